@@ -9,43 +9,34 @@ answer_may_be_unsigned(struct worker *w, const struct slot *s)
 		   &s->reply_to.from, w->now_us);
 }
 
-/* false: there is no answer after all. */
-static bool
-send_reply(struct worker *w, const struct slot *s, const struct reply *reply,
-    uint64_t signed_s)
-{
-	const struct client_msg *m = &s->msg;
-	uint8_t octets[REPLY_OCTETS_MAX];
-	size_t len;
-
-	/* A question that targets were asked has taken its share before. */
-	if (reply->sign != REPLY_SIGNED && s->state != SLOT_ASKING &&
-	    !answer_may_be_unsigned(w, s)) {
-		worker_stats_count(
-		    &w->stats, STAT_REFUSALS_UNSAID, &s->reply_to.from, m);
-		return false;
-	}
-	len = reply_write(m, reply, verify_hmac(&w->verifier, m->client),
-	    signed_s, reply_limit(m, reply), octets);
-	if (len == 0) {
-		w->stats.worker.count[STAT_SEND_FAILED]++;
-		return false;
-	}
-	if (m->is_tcp)
-		client_tcp_answer(&s->reply_to, octets, len);
-	else
-		client_udp_answer(w->udp, &s->reply_to, octets, len);
-	return true;
-}
-
 void
 answer_end(struct worker *w, const struct slot *s, enum counter cause,
     const struct reply *reply, uint64_t signed_s)
 {
-	if (reply != NULL && !send_reply(w, s, reply, signed_s))
+	const struct client_msg *m = &s->msg;
+	uint8_t octets[REPLY_OCTETS_MAX];
+	size_t len = 0;
+
+	/* A question that targets were asked has taken its share before. */
+	if (reply != NULL && reply->sign != REPLY_SIGNED &&
+	    s->state != SLOT_ASKING && !answer_may_be_unsigned(w, s)) {
+		worker_stats_count(
+		    &w->stats, STAT_REFUSALS_UNSAID, &s->reply_to.from, m);
 		reply = NULL;
-	worker_stats_end(&w->stats, s, cause, reply);
-	if (s->msg.is_tcp)
+	}
+	if (reply != NULL) {
+		len =
+		    reply_write(m, reply, verify_hmac(&w->verifier, m->client),
+			signed_s, reply_limit(m, reply), octets);
+		if (len == 0)
+			w->stats.worker.count[STAT_SEND_FAILED]++;
+		else if (m->is_tcp)
+			client_tcp_answer(&s->reply_to, octets, len);
+		else
+			client_udp_answer(w->udp, &s->reply_to, octets, len);
+	}
+	worker_stats_end(&w->stats, s, cause, len > 0 ? reply : NULL);
+	if (m->is_tcp)
 		client_tcp_settled(w->tcp, &s->reply_to);
 }
 
