@@ -51,6 +51,9 @@ m4_foreach_w([flag], [-Wall -Wextra -Wshadow -Wstrict-prototypes
     -Wimplicit-fallthrough -Wold-style-definition],
     [MUX_CFLAG(flag, [MUX_CFLAGS])])
 MUX_CFLAG([-Wconversion], [MUX_PURE_CFLAGS])
+# gcc for x86 copies and clears a name with "rep movs" and "rep stos", which
+# take longer to start than the C library takes for the whole name.
+MUX_CFLAG([-mstringop-strategy=libcall], [MUX_CFLAGS])
 
 AC_ARG_ENABLE([werror],
     [AS_HELP_STRING([--enable-werror], [make warnings errors])])
