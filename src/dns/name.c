@@ -21,8 +21,8 @@ read_labels(struct rd *r, struct name *out)
 	/* Where the part of the name begins that is being read. What a pointer
 	 * leads to must lie wholly before, so that no name can reach octets
 	 * behind its own record. */
-	size_t limit = r->pos, target;
-	unsigned pointers = 0, octet, i;
+	size_t limit = r->pos, len = 0, target;
+	unsigned pointers = 0, octet;
 	const uint8_t *label;
 
 	do {
@@ -45,14 +45,14 @@ read_labels(struct rd *r, struct name *out)
 		}
 		label = rd_octets(&at, octet);
 		if (label == NULL || octet > LABEL_OCTETS_MAX ||
-		    out->len + octet + 1 > NAME_OCTETS_MAX)
+		    len + octet + 1 > NAME_OCTETS_MAX)
 			return false;
-		/* Labels are short: what compilers make of memcpy takes longer
-		 * to begin. */
-		out->octets[out->len++] = (uint8_t)octet;
-		for (i = 0; i < octet; i++)
-			out->octets[out->len++] = label[i];
+		out->octets[len++] = (uint8_t)octet;
+		if (octet > 0)
+			memcpy(out->octets + len, label, octet);
+		len += octet;
 	} while (octet != 0);
+	out->len = (uint8_t)len;
 	if (pointers == 0)
 		r->pos = at.pos;
 	return true;
@@ -61,7 +61,6 @@ read_labels(struct rd *r, struct name *out)
 void
 name_read(struct rd *r, struct name *out)
 {
-	out->len = 0;
 	if (!rd_ok(r) || !read_labels(r, out)) {
 		rd_fail(r);
 		out->len = 1;
@@ -75,20 +74,30 @@ name_write(struct wr *w, const struct name *n)
 	wr_octets(w, n->octets, n->len);
 }
 
+static bool
+is_upper(uint8_t c)
+{
+	return c >= 'A' && c <= 'Z';
+}
+
 static uint8_t
 lower(uint8_t c)
 {
-	return c >= 'A' && c <= 'Z' ? (uint8_t)(c + ('a' - 'A')) : c;
+	return is_upper(c) ? (uint8_t)(c + ('a' - 'A')) : c;
 }
 
 /* Label lengths are at most 63 and so below 'A': one pass serves all. */
 void
 name_lower(struct name *n)
 {
-	size_t i;
+	size_t i, len = n->len;
 
-	for (i = 0; i < n->len; i++)
-		n->octets[i] = lower(n->octets[i]);
+	/* Most names are in lower case, and to read one is slow right after its
+	 * octets were stored one by one. */
+	for (i = 0; i < len; i++) {
+		if (is_upper(n->octets[i]))
+			n->octets[i] = lower(n->octets[i]);
+	}
 }
 
 bool
@@ -102,6 +111,8 @@ same_octets(const uint8_t *a, const uint8_t *b, size_t len)
 {
 	size_t i;
 
+	if (memcmp(a, b, len) == 0)
+		return true;
 	for (i = 0; i < len; i++) {
 		if (a[i] != b[i] && lower(a[i]) != lower(b[i]))
 			return false;

@@ -116,12 +116,10 @@ rd_u48(struct rd *r)
 static inline void
 rd_sub(struct rd *r, size_t len, struct rd *child)
 {
-	*child = *r;
-	if (rd_octets(r, len) == NULL) {
-		child->failed = true;
-		return;
-	}
-	child->end = r->pos;
+	size_t start = r->pos;
+
+	rd_octets(r, len);
+	*child = (struct rd){r->base, start, r->pos, r->steps_left, r->failed};
 }
 
 static inline void
@@ -154,13 +152,17 @@ wr_octets(struct wr *w, const void *octets, size_t len)
 static inline void
 write_uint(struct wr *w, uint64_t v, size_t len)
 {
+	uint8_t *octets;
+
 	if (w->failed || len > w->end - w->pos ||
 	    (len < 8 && v >> (8 * len) != 0)) {
 		w->failed = true;
 		return;
 	}
-	while (len-- > 0)
-		w->base[w->pos++] = (uint8_t)(v >> (8 * len));
+	octets = w->base + w->pos;
+	w->pos += len;
+	for (; len > 0; v >>= 8)
+		octets[--len] = (uint8_t)v;
 }
 
 static inline void
