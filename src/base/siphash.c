@@ -7,37 +7,36 @@ rotate(uint64_t x, unsigned bits)
 	return x << bits | x >> (64 - bits);
 }
 
-static void
-mix(uint64_t v[4], unsigned rounds)
+static inline void
+mix(uint64_t v[4])
 {
-	while (rounds-- > 0) {
-		v[0] += v[1];
-		v[2] += v[3];
-		v[1] = rotate(v[1], 13) ^ v[0];
-		v[3] = rotate(v[3], 16) ^ v[2];
-		v[0] = rotate(v[0], 32) + v[3];
-		v[2] += v[1];
-		v[3] = rotate(v[3], 21) ^ v[0];
-		v[1] = rotate(v[1], 17) ^ v[2];
-		v[2] = rotate(v[2], 32);
-	}
+	v[0] += v[1];
+	v[2] += v[3];
+	v[1] = rotate(v[1], 13) ^ v[0];
+	v[3] = rotate(v[3], 16) ^ v[2];
+	v[0] = rotate(v[0], 32) + v[3];
+	v[2] += v[1];
+	v[3] = rotate(v[3], 21) ^ v[0];
+	v[1] = rotate(v[1], 17) ^ v[2];
+	v[2] = rotate(v[2], 32);
 }
 
+/* Spelled out, so that compilers make one load of it. */
 static uint64_t
-little_endian(const uint8_t *octets, size_t len)
+little_endian(const uint8_t o[8])
 {
-	uint64_t word = 0;
-
-	while (len-- > 0)
-		word = word << 8 | octets[len];
-	return word;
+	return (uint64_t)o[0] | (uint64_t)o[1] << 8 | (uint64_t)o[2] << 16 |
+	       (uint64_t)o[3] << 24 | (uint64_t)o[4] << 32 |
+	       (uint64_t)o[5] << 40 | (uint64_t)o[6] << 48 |
+	       (uint64_t)o[7] << 56;
 }
 
-static void
+static inline void
 absorb(uint64_t v[4], uint64_t word)
 {
 	v[3] ^= word;
-	mix(v, 2);
+	mix(v);
+	mix(v);
 	v[0] ^= word;
 }
 
@@ -47,12 +46,16 @@ siphash(const uint64_t key[2], const uint8_t *octets, size_t len)
 	uint64_t v[4] = {key[0] ^ 0x736f6d6570736575,
 	    key[1] ^ 0x646f72616e646f6d, key[0] ^ 0x6c7967656e657261,
 	    key[1] ^ 0x7465646279746573};
+	uint64_t last = (uint64_t)len << 56;
 	size_t i;
 
 	for (i = 0; i + 8 <= len; i += 8)
-		absorb(v, little_endian(octets + i, 8));
-	absorb(v, little_endian(octets + i, len - i) | (uint64_t)len << 56);
+		absorb(v, little_endian(octets + i));
+	for (; i < len; i++)
+		last |= (uint64_t)octets[i] << i % 8 * 8;
+	absorb(v, last);
 	v[2] ^= 0xff;
-	mix(v, 4);
+	for (i = 0; i < 4; i++)
+		mix(v);
 	return v[0] ^ v[1] ^ v[2] ^ v[3];
 }

@@ -3,33 +3,17 @@
 
 #include <string.h>
 
+#include "base/siphash.h"
 #include "dns/dns.h"
 #include "dns/wire.h"
 
 /* Keyed, so that nobody can choose names that meet in one bucket. */
-static uint64_t
-hash(uint64_t seed, const uint8_t *octets, size_t len)
-{
-	uint64_t h = seed ^ len, word;
-	size_t n;
-
-	for (; len > 0; octets += n, len -= n) {
-		n = len < sizeof(word) ? len : sizeof(word);
-		word = 0;
-		memcpy(&word, octets, n);
-		h = (h ^ word) * UINT64_C(0x9e3779b97f4a7c15);
-		h ^= h >> 32;
-		h = (h + seed) * UINT64_C(0xd6e8feb86659fd93);
-		h ^= h >> 29;
-	}
-	return h;
-}
-
 static uint32_t *
-bucket_of(const struct doubts *ds, const struct name *lower)
+bucket_of(const struct doubts *ds, const uint8_t *lower, size_t len)
 {
-	return &ds->bucket[hash(ds->seed, lower->octets, lower->len) &
-			   (ds->nbuckets - 1)];
+	const uint64_t key[2] = {ds->seed, 0};
+
+	return &ds->bucket[siphash(key, lower, len) & (ds->nbuckets - 1)];
 }
 
 void
@@ -46,7 +30,7 @@ doubts_init(struct doubts *ds, struct doubt *records,
 	    .bucket = buckets,
 	    .nbuckets = nbuckets,
 	    .heap = heap,
-	    .seed = seed | 1};
+	    .seed = seed};
 	for (i = 0; i < nbuckets; i++)
 		buckets[i] = DOUBT_NONE;
 }
@@ -109,10 +93,10 @@ doubts_schedule_all(struct doubts *ds, uint64_t due_us)
 
 /* A record that is used becomes this worker's. */
 static void
-take_on(
-    struct doubts *ds, uint32_t i, const struct name *lower, uint32_t served)
+take_on(struct doubts *ds, uint32_t i, uint32_t served)
 {
-	uint32_t *bucket = bucket_of(ds, lower);
+	const struct doubt *d = &ds->record[i];
+	uint32_t *bucket = bucket_of(ds, d->text, d->name_octets);
 	struct doubt_entry *e = &ds->entry[i];
 
 	memset(e, 0, sizeof(*e));
@@ -155,7 +139,6 @@ doubts_adopt(struct doubts *ds, uint32_t i, uint32_t served)
 	struct doubt *d = &ds->record[i];
 	uint32_t holders = doubt_holders(d) & served;
 	uint64_t flags = doubt_flags(d) & ~DOUBT_GIVEN;
-	struct name name, zone;
 	size_t target;
 
 	/* A worker may have ended while it wrote the content. */
@@ -168,8 +151,7 @@ doubts_adopt(struct doubts *ds, uint32_t i, uint32_t served)
 		holders = served;
 		flags |= DOUBT_TORN;
 	}
-	doubt_name(d, &name, &zone);
-	take_on(ds, i, &name, served);
+	take_on(ds, i, served);
 	doubt_set(d, holders, flags);
 	for (target = 0; target < CONF_TARGETS_MAX; target++) {
 		if ((served >> target & 1) == 0)
@@ -192,7 +174,7 @@ doubts_find(
 	uint32_t i;
 
 	name_lower(&lower);
-	for (i = *bucket_of(ds, &lower); i != DOUBT_NONE;
+	for (i = *bucket_of(ds, lower.octets, lower.len); i != DOUBT_NONE;
 	     i = ds->entry[i].next) {
 		const struct doubt *d = &ds->record[i];
 
@@ -270,13 +252,11 @@ doubts_add(struct doubts *ds, const struct name *zone, const struct name *name,
     uint32_t served)
 {
 	uint32_t i = find_free(ds);
-	struct name lower = *name;
 
 	if (i == DOUBT_NONE)
 		return DOUBT_NONE;
-	name_lower(&lower);
-	fill(ds, &ds->record[i], zone, &lower);
-	take_on(ds, i, &lower, served);
+	fill(ds, &ds->record[i], zone, name);
+	take_on(ds, i, served);
 	doubt_set(&ds->record[i], served, 0);
 	return i;
 }
@@ -353,13 +333,11 @@ doubts_take_given(
 void
 doubts_remove(struct doubts *ds, uint32_t i)
 {
-	struct name name, zone;
-	uint32_t *link, last;
+	const struct doubt *d = &ds->record[i];
+	uint32_t *link = bucket_of(ds, d->text, d->name_octets), last;
 
-	doubt_name(&ds->record[i], &name, &zone);
-	for (link = bucket_of(ds, &name); *link != i;
-	     link = &ds->entry[*link].next)
-		;
+	while (*link != i)
+		link = &ds->entry[*link].next;
 	*link = ds->entry[i].next;
 	last = ds->heap[--ds->count];
 	if (last != i)
