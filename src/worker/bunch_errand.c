@@ -110,6 +110,8 @@ bunch_errand_send(struct owner *o)
 {
 	struct errand *e = o->healer->errands;
 
+	if (o->healer->open == 0)
+		return;
 	for (; e < o->healer->errands + HEALER_ERRANDS; e++) {
 		if (e->is_open && e->step == STEP_GATHER)
 			give(o, e, STEP_CHECK_BUNCH, e->bunch.source);
