@@ -4,27 +4,22 @@
 go on at half of what ddns-mux does with two such servers; and how long it
 would take to send it what it has missed, one update after the other.
 
-    sh tests/bench/run.sh --catch-up [--rounds N] [--owed N,N] [KIND ...]
+    sh tests/bench/run.sh --catch-up [--owed N,N] [--rounds N] [--other FILE]
+        [KIND ...]
 """
-import argparse
 import hashlib
 import pathlib
 import re
-import statistics
-import sys
 import tempfile
 import threading
 import time
+from statistics import median
 
-sys.path.insert(0, str(pathlib.Path(__file__).parents[1] / "e2e"))
+import programs
+from real import KINDS, mux, parse_args, ratio, servers
+from wire import Key
 
-import programs  # noqa: E402
-import servers  # noqa: E402
-from mux import Mux  # noqa: E402
-from wire import Key  # noqa: E402
-
-BUILD = pathlib.Path(servers.os.environ["DDNS_MUX"]).parent
-KINDS = {"pdns": servers.PowerDNS, "knot": servers.Knot, "bind": servers.Bind}
+BUILD = pathlib.Path(mux.BINARY).parent
 # As load.c has them.
 KEY = Key("k00000.", hashlib.sha256(b"k00000.").digest())
 ZONE = "z0000.bench."
@@ -57,7 +52,7 @@ class Clients(threading.Thread):
     def __init__(self, load, rate):
         super().__init__()
         self.load, self.rate = load, rate
-        self.is_over, self.p99, self.answered = False, [], 0
+        self.is_over, self.p99 = False, []
 
     def run(self):
         while not self.is_over:
@@ -85,62 +80,72 @@ def owe(daemon, load, names):
 
 
 def wait_until_equal(daemon, owed):
-    """Seconds from when the target is there again."""
+    """Seconds from when the target is there again. To list many names takes
+    the CPU from the name servers, so it is done seldom until few are left."""
     begun = time.monotonic()
     daemon.ctl("enable", "t1")
-    while any(int(serial, 16) in owed for serial in MISSING.findall(
+    while left := sum(int(serial, 16) in owed for serial in MISSING.findall(
             daemon.ctl("doubts", "t1"))):
-        time.sleep(0.02)
+        spent = time.monotonic() - begun
+        to_go = spent * left / max(1, len(owed) - left)
+        time.sleep(max(0.02, min(2 * spent, to_go / 2)))
     return time.monotonic() - begun
 
 
-def one_round(daemon, port, load, names):
+def resident(daemon):
+    """Octets of its worker."""
+    status = pathlib.Path(f"/proc/{daemon.workers()[0]}/status").read_text()
+    return int(re.search(r"VmRSS:\s+(\d+)", status)[1]) * 1024
+
+
+def one_round(daemon, port, names):
+    load = Load(daemon.udp[1])
     full, _ = load.run("-q", 64, ms=1000)
     rate = max(1, int(full["answered"] / 2))
     with Clients(load, rate):
         direct, _ = load.run("-q", 1, port=port, ms=ONE_BY_ONE_MS)
     with Clients(load, rate) as before:
         time.sleep(2)
+    empty = resident(daemon)
     owed, serials = owe(daemon, load, names)
+    octets = (resident(daemon) - empty) / owed
     with Clients(load, rate) as meanwhile:
         seconds = wait_until_equal(daemon, serials)
     one_by_one = owed / (direct["answered"] / ONE_BY_ONE_MS * 1e3)
-    return (owed, rate, seconds, one_by_one, one_by_one / seconds,
-            statistics.median(before.p99), statistics.median(meanwhile.p99))
+    return (rate, seconds, one_by_one, median(before.p99),
+            median(meanwhile.p99), octets)
 
 
-def measure(kind, names, rounds):
+def measure(kind, names, binary):
+    """One round, with name servers of its own."""
     with tempfile.TemporaryDirectory() as name:
         folder = pathlib.Path(name)
         (folder / "state").mkdir()
         keys = [[servers.random_key(f"t{i}."), KEY] for i in (0, 1)]
         with KINDS[kind](folder / "0", keys[0], zones=[ZONE]) as first, \
-             KINDS[kind](folder / "1", keys[1], zones=[ZONE]) as second, Mux(
-                 [first.as_target("t0"), second.as_target("t1")], [KEY],
-                 options=(), control_socket=True,
-                 state_dir=str(folder / "state")) as daemon:
-            load = Load(daemon.udp[1])
-            found = [one_round(daemon, second.port, load, names)
-                     for _ in range(rounds)]
-    owed, rate, seconds, direct, ratio, before, meanwhile = map(
-        statistics.median, zip(*found))
-    ratios = [row[4] for row in found]
-    print(f"  {kind:4}  {owed:6.0f}  {rate:9.0f}  {seconds:7.2f}  "
-          f"{direct:10.2f}  {ratio:5.1f}  {min(ratios):.1f} to "
-          f"{max(ratios):.1f}  {before:8.1f}  {meanwhile:9.1f}", flush=True)
+             KINDS[kind](folder / "1", keys[1], zones=[ZONE]) as second, \
+             mux.Mux([first.as_target("t0"), second.as_target("t1")], [KEY],
+                     options=(), binary=binary, control_socket=True,
+                     state_dir=str(folder / "state"),
+                     records=max(65536, 2 * names)) as daemon:
+            return one_round(daemon, second.port, names)
 
 
 def main():
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--rounds", type=int, default=3)
-    parser.add_argument("--owed", default="1000,10000")
-    parser.add_argument("kinds", nargs="*", default=list(KINDS))
-    args = parser.parse_args()
-    print("          owed  clients/s  equal s  one by one  times  of all "
-          "rounds  p99 ms    meanwhile")
+    args = parse_args(__doc__, 3, owed=[1000, 10000])
+    print("        owed            clients/s  equal s   times one by one     "
+          "p99 ms  meanwhile  octets a name")
     for kind in args.kinds:
-        for names in map(int, args.owed.split(",")):
-            measure(kind, names, args.rounds)
+        for names in args.owed:
+            rounds = [[measure(kind, names, binary)
+                       for binary in args.programs.values()]
+                      for _ in range(args.rounds)]
+            for label, found in zip(args.programs, zip(*rounds)):
+                rate, seconds, direct, before, meanwhile, octets = zip(*found)
+                print(f"{kind:4}  {names:6}  {label:8}  {median(rate):9.0f}  "
+                      f"{median(seconds):7.2f}  {ratio(direct, seconds)}"
+                      f"{median(before):6.1f}  {median(meanwhile):9.1f}  "
+                      f"{median(octets):13.0f}", flush=True)
 
 
 if __name__ == "__main__":

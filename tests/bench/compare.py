@@ -1,41 +1,43 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: ISC
 """What "ddns-muxctl compare" takes for a zone on two servers: its time as a
-ratio to that of two plain transfers at once, in turn, and its memory.
+ratio to that of two transfers at once, in turn, and its memory. The transfers
+are those of a client that only counts what comes, and those of kdig, which
+reads and verifies it, but prints nothing.
 
-    sh tests/bench/run.sh --compare [--rounds N] [--names N,N] [KIND ...]
+    sh tests/bench/run.sh --compare [--names N,N] [--rounds N] [--other FILE]
+        [KIND ...]
 """
-import argparse
 import concurrent.futures
 import pathlib
 import re
-import statistics
 import subprocess
 import tempfile
 import time
+from statistics import median
 
-from zones import KINDS, servers, transfer
-from mux import CTL, config_text, write_secret
+from real import mux, parse_args, ratio, servers
+from zones import KINDS, transfer
 
 KEYS = [servers.random_key("t0."), servers.random_key("t1.")]
 FEW = 10  # names, for what the program takes without any
 
 
-def start(file):
-    return subprocess.Popen([CTL, "-f", str(file), "compare",
-                             servers.FORWARD])
+def start(binary, file):
+    return subprocess.Popen([pathlib.Path(binary).with_name("ddns-muxctl"),
+                             "-f", file, "compare", servers.FORWARD])
 
 
-def compare(file):
+def compare(binary, file):
     """Seconds."""
     begun = time.perf_counter()
-    assert start(file).wait() == 0, "the zones differ"
+    assert start(binary, file).wait() == 0, "the zones differ"
     return time.perf_counter() - begun
 
 
-def memory(file):
+def memory(binary, file):
     """The most that it has, in octets, seen from outside."""
-    process, most = start(file), 0
+    process, most = start(binary, file), 0
     while process.poll() is None:
         status = pathlib.Path(f"/proc/{process.pid}/status").read_text()
         if found := re.search(r"VmHWM:\s+(\d+)", status):
@@ -44,49 +46,58 @@ def memory(file):
     return most
 
 
-def plain(pair, names):
+def count(server):
+    transfer(server.port, server.keys[0], server.names)
+
+
+def kdig(server):
+    key = "{algorithm}:{name}:{secret}".format(
+        **servers.key_text(server.keys[0]))
+    subprocess.run(["kdig", f"@{servers.HOST}", "-p", str(server.port), "-y",
+                    key, "+noall", "+timeout=60", servers.FORWARD, "AXFR"],
+                   stdout=subprocess.DEVNULL, check=True)
+
+
+def plain(client, pair):
     """Seconds until the zone has come from both."""
     begun = time.perf_counter()
     with concurrent.futures.ThreadPoolExecutor(2) as pool:
-        for _ in pool.map(lambda server: transfer(
-                server.port, server.keys[0], names), pair):
-            pass
+        list(pool.map(client, pair))
     return time.perf_counter() - begun
 
 
-def measure(kind, names, rounds):
-    """[(seconds of two transfers, of a comparison), ...], its octets."""
+def measure(kind, names, rounds, binaries):
+    """For each round the seconds of count, of kdig and of each comparison; the
+    octets of each comparison."""
     with tempfile.TemporaryDirectory() as name:
         folder = pathlib.Path(name)
         one, two = (KINDS[kind](folder / key.name, [key], names=names,
                                 zones=[servers.FORWARD]) for key in KEYS)
         with one, two:
-            file = write_secret(folder / "ddns-mux.conf", config_text(
+            file = mux.write_secret(folder / "ddns-mux.conf", mux.config_text(
                 [one.as_target("t0"), two.as_target("t1")]))
-            return [(plain((one, two), names), compare(file))
-                    for _ in range(rounds)], max(
-                        memory(file) for _ in range(3))
+            found = [(plain(count, (one, two)), plain(kdig, (one, two)),
+                      *(compare(binary, file) for binary in binaries))
+                     for _ in range(rounds)]
+            return found, [max(memory(binary, file) for _ in range(3))
+                           for binary in binaries]
 
 
 def main():
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--rounds", type=int, default=15)
-    parser.add_argument("--names", default="10000,100000")
-    parser.add_argument("kinds", nargs="*", default=list(KINDS))
-    args = parser.parse_args()
-    print("          names  transfers s  compare s  ratio  of all rounds  "
-          "octets a name")
+    args = parse_args(__doc__, 9, names=[10000, 100000])
+    binaries = args.programs.values()
+    print("        names            seconds   to counting           to kdig"
+          "              octets a name")
     for kind in args.kinds:
-        _, empty = measure(kind, FEW, 1)
-        for names in map(int, args.names.split(",")):
-            rounds, octets = measure(kind, names, args.rounds)
-            transfers, seconds = zip(*rounds)
-            ratios = sorted(b / a for a, b in rounds)
-            print(f"  {kind:4}  {names:7}  {statistics.median(transfers):11.3f}"
-                  f"  {statistics.median(seconds):9.3f}"
-                  f"  {statistics.median(ratios):5.2f}"
-                  f"  {ratios[0]:4.2f} to {ratios[-1]:4.2f}"
-                  f"  {(octets - empty) / names:13.1f}", flush=True)
+        _, empty = measure(kind, FEW, 0, binaries)
+        for names in args.names:
+            rounds, octets = measure(kind, names, args.rounds, binaries)
+            counted, dug, *compared = zip(*rounds)
+            for i, label in enumerate(args.programs):
+                print(f"{kind:4}  {names:7}  {label:8}  "
+                      f"{median(compared[i]):7.3f}  "
+                      f"{ratio(compared[i], counted)}{ratio(compared[i], dug)}"
+                      f"{(octets[i] - empty[i]) / names:13.1f}", flush=True)
 
 
 if __name__ == "__main__":

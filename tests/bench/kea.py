@@ -5,33 +5,21 @@ to one name server; to ddns-mux in front of one; straight to two or three,
 by as many kea-dhcp-ddns that are told the same; and to ddns-mux in front of
 them.
 
-    sh tests/bench/run.sh --kea [--names N] [--rounds N] [KIND ...]
+    sh tests/bench/run.sh --kea [--names N,N] [--rounds N] [--other FILE]
+        [KIND ...]
 """
-import argparse
 import concurrent.futures
 import contextlib
 import pathlib
-import statistics
-import sys
 import tempfile
 import time
+from statistics import median
 
-sys.path.insert(0, str(pathlib.Path(__file__).parents[1] / "e2e"))
+from real import KINDS, cpu_s, mux, parse_args, ratio, servers
 
-import servers  # noqa: E402
-from mux import Mux  # noqa: E402
-
-KINDS = {"pdns": servers.PowerDNS, "knot": servers.Knot, "bind": servers.Bind}
 AT_ONCE = 96  # of more, kea-dhcp-ddns loses some
 ALONE = 50  # one after the other, for the time that one takes
 PATIENCE = 60.0
-
-
-def cpu_s(pids):
-    """Of all their threads."""
-    return sum(int((task / "schedstat").read_text().split()[0])
-               for pid in pids
-               for task in pathlib.Path(f"/proc/{pid}/task").iterdir()) / 1e9
 
 
 class Kea:
@@ -68,21 +56,22 @@ class Kea:
 
 
 class Site:
-    """One or two name servers, and ddns-mux in front of them, or not."""
+    """Name servers, and this ddns-mux in front of them, or none."""
 
-    def __init__(self, stack, folder, kind, count, has_mux):
+    def __init__(self, stack, folder, kind, count, binary):
         folder.mkdir()
         keys = [servers.random_key(f"t{i}.") for i in range(count)]
         found = [stack.enter_context(KINDS[kind](folder / key.name, [key]))
                  for key in keys]
         self.mux = None
         where = list(zip(keys, (server.port for server in found)))
-        if has_mux:
+        if binary:
             client_key = servers.random_key("client.")
             (folder / "state").mkdir()
-            self.mux = stack.enter_context(Mux(
+            self.mux = stack.enter_context(mux.Mux(
                 [server.as_target(f"t{i}") for i, server in enumerate(found)],
-                [client_key], options=(), state_dir=str(folder / "state")))
+                [client_key], options=(), binary=binary,
+                state_dir=str(folder / "state")))
             where = [(client_key, self.mux.udp[1])]
         self.keas = [Kea(stack, folder / f"d2-{i}", *to)
                      for i, to in enumerate(where)]
@@ -108,50 +97,36 @@ def rounds_of(sites, names, rounds):
             before = site.mux_cpu_s()
             rate = names / site.add(names, AT_ONCE)
             cpu = (site.mux_cpu_s() - before) / names
-            alone = statistics.median(site.add(1, 1) for _ in range(ALONE))
+            alone = median(site.add(1, 1) for _ in range(ALONE))
             results.append((rate, alone, cpu))
     return found
 
 
-def ratio(base, results, column):
-    """Of each round: the median, and where half of them are."""
-    seen = [b[column] / a[column] for a, b in zip(base, results)]
-    low, middle, high = statistics.quantiles(seen, n=4)
-    return f"{middle:.2f}  {low:.2f} to {high:.2f}"
-
-
-def measure(kind, names, rounds):
-    for count in (1, 2, 3):
-        with contextlib.ExitStack() as stack:
-            folder = pathlib.Path(stack.enter_context(
-                tempfile.TemporaryDirectory()))
-            base, results = rounds_of([
-                Site(stack, folder / "straight", kind, count, False),
-                Site(stack, folder / "through", kind, count, True)],
-                names, rounds)
-        straight, through = ([statistics.median(column)
-                              for column in zip(*found)]
-                             for found in (base, results))
-        print(f"  {count} {kind:4}  {straight[0]:8.0f}  {through[0]:7.0f}  "
-              f"{ratio(base, results, 0)}  {1e3 * straight[1]:8.2f}  "
-              f"{1e3 * through[1]:7.2f}  {ratio(base, results, 1)}  "
-              f"{1e6 * through[2]:6.0f}", flush=True)
+def measure(kind, count, names, args):
+    ways = {"straight": None, **args.programs}
+    with contextlib.ExitStack() as stack:
+        folder = pathlib.Path(stack.enter_context(
+            tempfile.TemporaryDirectory()))
+        found = rounds_of([Site(stack, folder / label, kind, count, binary)
+                           for label, binary in ways.items()],
+                          names, args.rounds)
+    base_rate, base_alone, _ = zip(*found[0])
+    for label, results in zip(ways, found):
+        rate, alone, cpu = zip(*results)
+        print(f"{names:6}  {count} {kind:4}  {label:8}  {median(rate):7.0f}  "
+              f"{ratio(rate, base_rate)}{1e3 * median(alone):8.2f}  "
+              f"{ratio(alone, base_alone)}{1e6 * median(cpu):6.0f}",
+              flush=True)
 
 
 def main():
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--names", type=int, default=1000)
-    parser.add_argument("--rounds", type=int, default=15)
-    parser.add_argument("kinds", nargs="*", default=list(KINDS))
-    args = parser.parse_args()
-    print(f"{args.names} hosts at once, and one alone; {args.rounds} rounds: "
-          "medians, and where half of the ratios are\n"
-          "          hosts/s                              alone, ms"
-          "                            CPU us\n"
-          "          straight  through  ratio              straight  through"
-          "  ratio              a host")
-    for kind in args.kinds:
-        measure(kind, args.names, args.rounds)
+    args = parse_args(__doc__, 5, names=[2000])
+    print(" hosts                    hosts/s   to straight          alone ms"
+          "   to straight          CPU us")
+    for names in args.names:
+        for kind in args.kinds:
+            for count in (1, 2, 3):
+                measure(kind, count, names, args)
 
 
 if __name__ == "__main__":

@@ -2,27 +2,23 @@
 # SPDX-License-Identifier: ISC
 """What a question costs that is passed on to a name server: the CPU that
 ddns-mux and dnsdist take for it, in turn. ddns-mux verifies and signs four
-times for each, dnsdist passes the octets on.
+times for each and asks by TCP, unless the target has transport = "udp";
+dnsdist passes the octets on by UDP.
 
-    sh tests/bench/run.sh --questions
+    sh tests/bench/run.sh --questions [--rounds N] [--other FILE] [KIND ...]
 """
 import contextlib
 import pathlib
 import re
 import shutil
-import statistics
 import subprocess
-import sys
 import tempfile
+from statistics import median
 
-sys.path.insert(0, str(pathlib.Path(__file__).parents[1] / "e2e"))
+from programs import free_port, is_bound, wait_for
+from real import KINDS, cpu_s, mux, parse_args, ratio, servers
 
-import servers  # noqa: E402
-from kea import cpu_s  # noqa: E402
-from mux import Mux  # noqa: E402
-from programs import free_port, is_bound, wait_for  # noqa: E402
-
-ROUNDS, SECONDS, OUTSTANDING = 7, 2, 8
+SECONDS, OUTSTANDING = 2, 8
 SERVER_KEY, CLIENT_KEY = map(servers.random_key, ("mux.", "client."))
 
 
@@ -55,35 +51,41 @@ def ask(port, key, file):
     return int(re.search(r"Queries completed:\s+(\d+)", done)[1])
 
 
-def main():
+def measure(kind, args):
     with contextlib.ExitStack() as stack:
         folder = pathlib.Path(stack.enter_context(
             tempfile.TemporaryDirectory()))
         file = folder / "questions"
         file.write_text(f"{servers.FORWARD} SOA\n")
-        server = stack.enter_context(servers.Knot(
-            folder / "knot", [SERVER_KEY]))
-        daemon = stack.enter_context(Mux([server.as_target("one")],
-                                         [CLIENT_KEY], options=()))
+        server = stack.enter_context(KINDS[kind](folder / kind, [SERVER_KEY]))
         pids, port = stack.enter_context(dnsdist(folder, server.port))
-        ways = {"dnsdist": (pids, port, SERVER_KEY),
-                "ddns-mux": ([daemon.pid, *daemon.workers()], daemon.udp[1],
-                             CLIENT_KEY)}
+        ways = {"dnsdist": (pids, port, SERVER_KEY)}
+        for label, binary in args.programs.items():
+            for transport in ("auto", "udp"):
+                daemon = stack.enter_context(mux.Mux(
+                    [server.as_target("one", transport=transport)],
+                    [CLIENT_KEY], options=(), binary=binary))
+                ways[f"{label}, {transport}"] = (
+                    [daemon.pid, *daemon.workers()], daemon.udp[1], CLIENT_KEY)
         found = {name: [] for name in ways}
-        for _ in range(ROUNDS):
+        for _ in range(args.rounds):
             for name, (pids, port, key) in ways.items():
                 before = cpu_s(pids)
                 count = ask(port, key, file)
                 found[name].append((1e6 * (cpu_s(pids) - before) / count,
                                     count / SECONDS))
-    ratios = [mux[0] / other[0] for mux, other in zip(
-        found["ddns-mux"], found["dnsdist"])]
-    print(f"signed, {OUTSTANDING} outstanding; medians of {ROUNDS} rounds")
+    base, _ = zip(*found["dnsdist"])
     for name, results in found.items():
-        cpu, rate = map(statistics.median, zip(*results))
-        print(f"  {name:8}  {cpu:5.1f} us of CPU a question, {rate:6.0f}/s")
-    print(f"  ratio     {statistics.median(ratios):.2f}, {min(ratios):.2f} to "
-          f"{max(ratios):.2f}")
+        cpu, rate = zip(*results)
+        print(f"{kind:4}  {name:14}  {median(cpu):6.1f}  {ratio(cpu, base)}"
+              f"{median(rate):11.0f}")
+
+
+def main():
+    args = parse_args(__doc__, 7, kinds=["knot"])
+    print("                      CPU us   to dnsdist           questions/s")
+    for kind in args.kinds:
+        measure(kind, args)
 
 
 if __name__ == "__main__":

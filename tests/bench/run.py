@@ -31,7 +31,7 @@ def parse_args():
         help="where the programs are; run.sh says it")
     add("--quick", action="store_true", help="about a minute")
     add("--scale", action="store_true",
-        help="cost by targets, workers, outstanding, size, keys, zones")
+        help="cost by targets, outstanding, size, keys, zones")
     add("--trouble", action="store_true",
         help="with a target dead, slow, or losing")
     add("--other", type=pathlib.Path,
@@ -103,6 +103,7 @@ def main_table(bench, args):
                                           settings={"all": tables.BURST}),
                        2 * args.rounds) # it varies most
     tables.main_table(kinds, full, one, half, rate)
+    tables.by_udp(kinds, full, one)
     tables.spread(kinds, full)
     tables.mixed({n: interleaved(bench, ["floor", "ddns-mux"], Case(
         targets=n, load=("-q", 64, "-m")), args.rounds) for n in COUNTS})
@@ -132,6 +133,7 @@ def main():
     if not (args.scale or args.trouble):
         full = main_table(bench, args)
         with_dnsperf(bench, args, full)
+        tables.workers(bench, args)
     if args.scale:
         tables.scale(bench, args)
     if args.trouble:

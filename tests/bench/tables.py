@@ -65,6 +65,18 @@ def main_table(kinds, full, one, half, rate):
           f"the latencies.\nload average: {load_average()}")
 
 
+def by_udp(kinds, full, one):
+    print("\nThe same CPU as a ratio to the floor by UDP; p50 with one "
+          "outstanding to barest\n")
+    rows = [["", *(f"N={n}" for n in full), "one p50"]]
+    for kind in kinds:
+        seen = [ratios(found[kind], found["floor UDP"])
+                for found in full.values()]
+        seen.append(ratios(one[kind], one["barest"], "p50"))
+        rows.append([kind, *(f"{statistics.median(s):.2f}" for s in seen)])
+    print_rows(rows)
+
+
 def spread(kinds, full):
     print("\nLeast and greatest ratio of a round, updates per second, and "
           "the share of its CPU\nthat the program used\n")
@@ -155,17 +167,22 @@ def streams(**more):
     return Case(tcp=True, settings={"all": STREAMS}, **more)
 
 
+def workers(bench, args):
+    """With many zones, so that each worker owns its share."""
+    sweep(bench, "Workers, 3 targets, 64 zones, 256 outstanding; each on one "
+          "CPU, where all else\ncomes first",
+          [(f"{w} workers", Case(load=("-q", 256, "-f", 64), yields=True,
+                                 zones=64,
+                                 settings={"all": {"workers": w, **BURST}}))
+           for w in (1, 2)],
+          args.rounds, ("ddns-mux",), base=True)
+
+
 def scale(bench, args):
     only = ("ddns-mux",)
     sweep(bench, "Targets, 64 outstanding",
           [(f"N={n}", Case(targets=n)) for n in (1, 2, 4, 8, 16, 32)],
           args.rounds)
-    sweep(bench, "Workers, 3 targets, 256 outstanding; each on one CPU, in "
-          "turn, where all else\ncomes first",
-          [(f"{w} workers", Case(load=("-q", 256, "-f", 64), yields=True,
-                                 settings={"all": {"workers": w, **BURST}}))
-           for w in (1, 2, 3, 4)],
-          args.rounds, only)
     outstanding = (1, 10, 100, 1000, 10000, 20000)
     sweep(bench, "Outstanding, 3 targets that take 20 ms",
           [(str(q), many(q, options=SLOW))

@@ -1,17 +1,14 @@
 # SPDX-License-Identifier: ISC
 """Real name servers whose zone has many names before they start, and the
 quickest client that can read it."""
-import pathlib
 import socket
 import struct
-import sys
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).parents[1] / "e2e"))
+import dns.message
+import dns.tsigkeyring
 
-import dns.message  # noqa: E402
-import dns.tsigkeyring  # noqa: E402
-import servers  # noqa: E402
+from real import servers
 
 
 def hosts(count):

@@ -155,10 +155,10 @@ class Mux:
     """A running ddns-mux in the foreground."""
 
     def __init__(self, targets, keys=(wire.GOLDEN_KEY,), *, options=("-v",),
-                 popen=None, **settings):
+                 popen=None, binary=BINARY, **settings):
         """popen: further arguments of subprocess.Popen."""
         self.targets, self.settings, self.options = targets, settings, options
-        self.popen = popen or {}
+        self.popen, self.binary = popen or {}, binary
         self.folder = pathlib.Path(tempfile.mkdtemp(prefix="ddns-mux-e2e."))
         owner = settings.get("user")
         if owner and os.geteuid() == 0:
@@ -175,7 +175,8 @@ class Mux:
 
     def __enter__(self):
         self.process = subprocess.Popen(
-            [*self.before, BINARY, "-d", *self.options, "-f", str(self.file)],
+            [*self.before, self.binary, "-d", *self.options, "-f",
+             str(self.file)],
             stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL,
             stderr=subprocess.PIPE, start_new_session=True, **self.popen)
         self.log = Log(self.process.stderr)

@@ -1,0 +1,48 @@
+# SPDX-License-Identifier: ISC
+"""What the benchmarks with real name servers have in common."""
+import argparse
+import pathlib
+import statistics
+import sys
+
+sys.path.insert(0, str(pathlib.Path(__file__).parents[1] / "e2e"))
+
+import mux  # noqa: E402
+import servers  # noqa: E402
+
+KINDS = {"pdns": servers.PowerDNS, "knot": servers.Knot, "bind": servers.Bind}
+
+
+def numbers(text):
+    return [int(word) for word in text.split(",")]
+
+
+def parse_args(description, rounds, kinds=tuple(KINDS), **sizes):
+    """sizes: options that take a list of numbers, with their defaults. The
+    result has programs, {label: file}: our ddns-mux, and that of --other."""
+    parser = argparse.ArgumentParser(description=description)
+    parser.add_argument("--rounds", type=int, default=rounds)
+    parser.add_argument("--other", help="another ddns-mux to compare with, "
+                        "whose ddns-muxctl is in the same folder")
+    for name, default in sizes.items():
+        parser.add_argument(f"--{name}", type=numbers, default=default)
+    parser.add_argument("kinds", nargs="*", default=kinds)
+    args = parser.parse_args()
+    args.programs = {"ddns-mux": mux.BINARY}
+    if args.other:
+        args.programs["other"] = args.other
+    return args
+
+
+def cpu_s(pids):
+    """Of all their threads."""
+    return sum(int((task / "schedstat").read_text().split()[0])
+               for pid in pids
+               for task in pathlib.Path(f"/proc/{pid}/task").iterdir()) / 1e9
+
+
+def ratio(values, bases):
+    """Round by round, as text: the median, the least and the greatest."""
+    seen = sorted(value / base for value, base in zip(values, bases))
+    return (f"{statistics.median(seen):5.2f} "
+            f"({seen[0]:.2f} to {seen[-1]:.2f})").ljust(22)
