@@ -8,31 +8,27 @@
 #include "dns/wire.h"
 
 /* Keyed, so that nobody can choose names that meet in one bucket. */
-static uint32_t *
-bucket_of(const struct doubts *ds, const uint8_t *lower, size_t len)
+static uint32_t
+hash(const struct doubts *ds, const uint8_t *lower, size_t len)
 {
 	const uint64_t key[2] = {ds->seed, 0};
 
-	return &ds->bucket[siphash(key, lower, len) & (ds->nbuckets - 1)];
+	return (uint32_t)siphash(key, lower, len);
+}
+
+static uint32_t *
+bucket_of(const struct doubts *ds, const uint8_t *lower, size_t len)
+{
+	return &ds->bucket[hash(ds, lower, len) & (ds->nbuckets - 1)];
 }
 
 void
-doubts_init(struct doubts *ds, struct doubt *records,
-    _Atomic uint32_t *ever_used, struct doubt_entry *entries, uint32_t *heap,
-    uint32_t max, uint32_t *buckets, uint32_t nbuckets, uint64_t seed)
+doubts_init(struct doubts *ds)
 {
 	uint32_t i;
 
-	*ds = (struct doubts){.record = records,
-	    .ever_used = ever_used,
-	    .entry = entries,
-	    .max = max,
-	    .bucket = buckets,
-	    .nbuckets = nbuckets,
-	    .heap = heap,
-	    .seed = seed};
-	for (i = 0; i < nbuckets; i++)
-		buckets[i] = DOUBT_NONE;
+	for (i = 0; i < ds->nbuckets; i++)
+		ds->bucket[i] = DOUBT_NONE;
 }
 
 static void
@@ -100,6 +96,8 @@ take_on(struct doubts *ds, uint32_t i, uint32_t served)
 	struct doubt_entry *e = &ds->entry[i];
 
 	memset(e, 0, sizeof(*e));
+	e->copies = ds->copies + i * ds->ntargets;
+	memset(e->copies, 0, ds->ntargets * sizeof(*e->copies));
 	e->served = served;
 	e->due_us = UINT64_MAX;
 	e->next = *bucket;
@@ -156,7 +154,8 @@ doubts_adopt(struct doubts *ds, uint32_t i, uint32_t served)
 	for (target = 0; target < CONF_TARGETS_MAX; target++) {
 		if ((served >> target & 1) == 0)
 			d->until_s[target] = 0;
-		ds->entry[i].lost_s[target] = d->until_s[target];
+		else
+			ds->entry[i].copies[target].lost_s = d->until_s[target];
 	}
 }
 
@@ -399,10 +398,10 @@ doubts_sent(struct doubts *ds, uint32_t i, uint32_t targets, uint64_t now_s)
 	for (target = 0; targets_reach(targets, target); target++) {
 		if ((targets >> target & 1) == 0)
 			continue;
-		if (ds->entry[i].lost_s[target] < now_s)
-			ds->entry[i].lost_s[target] = 0;
+		if (ds->entry[i].copies[target].lost_s < now_s)
+			ds->entry[i].copies[target].lost_s = 0;
 		ds->record[i].until_s[target] = (uint32_t)now_s + DOUBT_LATE_S;
-		ds->entry[i].awaited[target]++;
+		ds->entry[i].copies[target].awaited++;
 	}
 }
 
@@ -413,17 +412,18 @@ doubts_answered(struct doubts *ds, uint32_t i, size_t target, uint64_t until_s)
 
 	if (until_s != 0)
 		e->outdated &= ~target_bit(target);
-	if (--e->awaited[target] > 0)
+	if (--e->copies[target].awaited > 0)
 		return;
-	ds->record[i].until_s[target] =
-	    e->lost_s[target] > until_s ? e->lost_s[target] : (uint32_t)until_s;
+	ds->record[i].until_s[target] = e->copies[target].lost_s > until_s
+					    ? e->copies[target].lost_s
+					    : (uint32_t)until_s;
 }
 
 void
 doubts_lost(struct doubts *ds, uint32_t i, size_t target)
 {
-	ds->entry[i].awaited[target]--;
-	ds->entry[i].lost_s[target] = ds->record[i].until_s[target];
+	ds->entry[i].copies[target].awaited--;
+	ds->entry[i].copies[target].lost_s = ds->record[i].until_s[target];
 	ds->entry[i].outdated &= ~target_bit(target);
 }
 
@@ -434,9 +434,10 @@ doubts_expired(const struct doubts *ds, uint32_t i, uint64_t now_s)
 	uint32_t expired = 0;
 	size_t target;
 
-	for (target = 0; target < CONF_TARGETS_MAX; target++) {
-		if (e->lost_s[target] != 0 && e->lost_s[target] < now_s &&
-		    e->awaited[target] == 0)
+	for (target = 0; targets_reach(e->served, target); target++) {
+		if (e->copies[target].lost_s != 0 &&
+		    e->copies[target].lost_s < now_s &&
+		    e->copies[target].awaited == 0)
 			expired |= target_bit(target);
 	}
 	return expired;
@@ -445,8 +446,8 @@ doubts_expired(const struct doubts *ds, uint32_t i, uint64_t now_s)
 void
 doubts_looked(struct doubts *ds, uint32_t i, size_t target, uint64_t then_s)
 {
-	if (ds->entry[i].awaited[target] == 0 &&
-	    ds->entry[i].lost_s[target] == 0 &&
+	if (ds->entry[i].copies[target].awaited == 0 &&
+	    ds->entry[i].copies[target].lost_s == 0 &&
 	    ds->record[i].until_s[target] < then_s)
 		ds->record[i].until_s[target] = 0;
 }
@@ -467,11 +468,11 @@ doubt_late(const struct doubt *d)
 uint32_t
 doubts_to_look(const struct doubts *ds, uint32_t i, uint64_t now_s)
 {
-	uint32_t late = doubt_late(&ds->record[i]);
+	uint32_t late = doubt_late(&ds->record[i]) & ds->entry[i].served;
 	size_t target;
 
 	for (target = 0; targets_reach(late, target); target++) {
-		if (ds->entry[i].lost_s[target] == 0 &&
+		if (ds->entry[i].copies[target].lost_s == 0 &&
 		    ds->record[i].until_s[target] >= now_s)
 			late &= ~target_bit(target);
 	}
@@ -484,8 +485,8 @@ entry_lost(const struct doubt_entry *e)
 	uint32_t lost = 0;
 	size_t target;
 
-	for (target = 0; target < CONF_TARGETS_MAX; target++) {
-		if (e->lost_s[target] != 0)
+	for (target = 0; targets_reach(e->served, target); target++) {
+		if (e->copies[target].lost_s != 0)
 			lost |= target_bit(target);
 	}
 	return lost;
@@ -497,8 +498,8 @@ entry_awaited(const struct doubt_entry *e)
 	uint32_t awaited = 0;
 	size_t target;
 
-	for (target = 0; target < CONF_TARGETS_MAX; target++) {
-		if (e->awaited[target] != 0)
+	for (target = 0; targets_reach(e->served, target); target++) {
+		if (e->copies[target].awaited != 0)
 			awaited |= target_bit(target);
 	}
 	return awaited;

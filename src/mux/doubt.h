@@ -69,6 +69,12 @@ _Static_assert(sizeof(struct doubt) == 512, "a record is one sector");
  * not taken this record on yet. */
 #define DOUBT_GIVEN (UINT64_C(1) << 36)
 
+/* The copies that could change a name at one target. */
+struct doubt_copies {
+	uint32_t lost_s; /* until when a lost one may come */
+	uint32_t awaited; /* without an answer yet */
+};
+
 /* What only the worker that owns the name has to know. */
 struct doubt_entry {
 	uint32_t next; /* of the same bucket */
@@ -76,12 +82,11 @@ struct doubt_entry {
 	uint64_t change; /* which update was the last one, */
 	uint64_t change_us; /* and when its copies left */
 	uint64_t due_us; /* when healing goes on */
+	struct doubt_copies *copies; /* by target */
 	uint32_t served; /* targets that serve the zone */
 	uint32_t refused; /* targets that refuse to hold the truth */
-	uint32_t lost_s[CONF_TARGETS_MAX]; /* until when a lost copy may come */
 	uint32_t outdated; /* targets whose lost copies all left before the last
 			    * update that a client was told of */
-	uint8_t awaited[CONF_TARGETS_MAX]; /* copies without an answer yet */
 	uint8_t tries; /* of healing, since the last update */
 	uint8_t former_ntypes; /* that might differ before it */
 	bool was_whole; /* or all of them */
@@ -94,30 +99,31 @@ struct doubt_entry {
 #define DOUBTS_FREED_MAX 256
 
 struct doubts {
-	struct doubt *record;
-	struct doubt_entry *entry;
-	_Atomic uint32_t *ever_used; /* no record from here on ever was */
-	uint32_t max;
-	uint32_t count;
+	/* The caller sets these. */
+	struct doubt *record; /* max of them, */
+	struct doubt_entry *entry; /* and of these, zeroed */
+	struct doubt_copies *copies; /* ntargets for each entry */
+	uint32_t *heap; /* max places: the records in use, by due_us */
 	uint32_t *bucket; /* first of each, or DOUBT_NONE */
+	_Atomic uint32_t *ever_used; /* no record from here on ever was */
+	size_t ntargets;
+	uint32_t max;
 	uint32_t nbuckets; /* a power of two */
-	uint32_t *heap; /* those in use, by due_us */
+	uint64_t seed; /* random */
+
+	uint32_t count;
 	/* Records that became free, the last one last: its memory is warm, and
 	 * few pages of the file ever change. */
 	uint32_t freed[DOUBTS_FREED_MAX];
 	uint32_t nfreed;
 	uint32_t next_free; /* where to look for one if there is none */
 	uint32_t searches_left_out; /* so often, after there was none */
-	uint64_t seed;
 	uint64_t last_change;
 	uint8_t list; /* of new records */
 };
 
-/* max records, entries and places of the heap, and nbuckets, a power of two;
- * entries zeroed. seed: random. */
-void doubts_init(struct doubts *ds, struct doubt *records,
-    _Atomic uint32_t *ever_used, struct doubt_entry *entries, uint32_t *heap,
-    uint32_t max, uint32_t *buckets, uint32_t nbuckets, uint64_t seed);
+/* ds has what the caller sets, and zeros in the rest. */
+void doubts_init(struct doubts *ds);
 /* Takes on a record that was there before this worker; nothing is known of
  * copies that had no answer. */
 void doubts_adopt(struct doubts *ds, uint32_t i, uint32_t served);

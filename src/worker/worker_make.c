@@ -52,31 +52,41 @@ make_targets(struct worker *w)
 	return true;
 }
 
+/* Memory that is not touched costs nothing: few names are in doubt, mostly. */
+static bool
+make_doubts(struct doubts *ds, const struct worker_setup *setup)
+{
+	*ds = (struct doubts){.record = setup->records,
+	    .ever_used = setup->records_used,
+	    .ntargets = setup->conf->ntargets,
+	    .max = setup->nrecords,
+	    .nbuckets = 1024};
+	while (ds->nbuckets < ds->max)
+		ds->nbuckets *= 2;
+	arc4random_buf(&ds->seed, sizeof(ds->seed));
+	ds->entry = calloc(ds->max, sizeof(*ds->entry));
+	ds->copies = calloc(ds->max, ds->ntargets * sizeof(*ds->copies));
+	ds->heap = calloc(ds->max, sizeof(*ds->heap));
+	ds->bucket = calloc(ds->nbuckets, sizeof(*ds->bucket));
+	if (ds->entry == NULL || ds->copies == NULL || ds->heap == NULL ||
+	    ds->bucket == NULL)
+		return false;
+	doubts_init(ds);
+	return true;
+}
+
 static bool
 make_owner(struct worker *w)
 {
 	const struct worker_setup *setup = w->setup;
-	uint32_t max = setup->nrecords, nbuckets = 1024;
 	uint32_t first_errand = (uint32_t)w->slots.count;
-	struct doubt_entry *entries;
-	uint32_t *numbers;
-	uint64_t seed;
 
-	while (nbuckets < max)
-		nbuckets *= 2;
-	arc4random_buf(&seed, sizeof(seed));
-	/* Memory that is not touched costs nothing: the entries, then the heap
-	 * and the buckets. */
-	w->doubts = calloc(1, max * (sizeof(*entries) + sizeof(*numbers)) +
-				  nbuckets * sizeof(*numbers));
 	w->owner.healer = healer_new(first_errand);
 	w->owner.scratch.octets = malloc(DNS_MSG_OCTETS_MAX);
 	w->owner.scratch.cap = DNS_MSG_OCTETS_MAX;
-	if (w->doubts == NULL || w->owner.healer == NULL ||
-	    w->owner.scratch.octets == NULL)
+	if (w->owner.healer == NULL || w->owner.scratch.octets == NULL ||
+	    !make_doubts(&w->owner.doubts, setup))
 		return false;
-	entries = w->doubts;
-	numbers = (uint32_t *)(entries + max);
 	w->owner.conf = w->conf;
 	w->owner.index = setup->index;
 	w->owner.targets = w->targets;
@@ -84,8 +94,6 @@ make_owner(struct worker *w)
 	TAILQ_INIT(&w->owner.held);
 	TAILQ_INIT(&w->owner.asked);
 	TAILQ_INIT(&w->owner.told);
-	doubts_init(&w->owner.doubts, setup->records, setup->records_used,
-	    entries, numbers, max, numbers + max, nbuckets, seed);
 	w->prober.first_slot = first_errand + HEALER_ERRANDS;
 	return flusher_init(
 	    &w->flusher, setup->file, setup->file_octets, &w->bell);
@@ -161,7 +169,10 @@ worker_free(struct worker *w)
 	flusher_free(&w->flusher);
 	healer_free(w->owner.healer);
 	free(w->owner.scratch.octets);
-	free(w->doubts);
+	free(w->owner.doubts.entry);
+	free(w->owner.doubts.copies);
+	free(w->owner.doubts.heap);
+	free(w->owner.doubts.bucket);
 	for (i = 0; w->hmacs != NULL && i < w->conf->nclients; i++)
 		hmac_free(w->hmacs[i]);
 	free(w->hmacs);

@@ -11,6 +11,7 @@
 
 static struct doubt records[NAMES];
 static struct doubt_entry entries[NAMES];
+static struct doubt_copies copies[NAMES][2];
 static struct doubts ds = {.record = records, .entry = entries};
 
 /* Each holds nothing of two types. */
@@ -32,7 +33,9 @@ set_up(void **state)
 		    .text = {1, 'h', 3, 'o', 'r', 'g', 0}};
 		doubt_set(d, HOLDS, 0);
 		doubt_keep_content(d, &nothing);
-		entries[i] = (struct doubt_entry){.served = HOLDS | LACKS};
+		memset(copies[i], 0, sizeof(copies[i]));
+		entries[i] = (struct doubt_entry){
+		    .copies = copies[i], .served = HOLDS | LACKS};
 	}
 	return 0;
 }
@@ -56,7 +59,7 @@ test_who_may(void **state)
 	entries[2].refused = LACKS;
 	assert_false(bunch_of(&b, &ds, 2, HOLDS | LACKS));
 	/* Its last copy may still be answered. */
-	entries[3].awaited[1] = 1;
+	copies[3][1].awaited = 1;
 	assert_false(bunch_of(&b, &ds, 3, HOLDS | LACKS));
 	/* Nobody knows what it holds. */
 	doubt_set(&records[4], HOLDS, 0);

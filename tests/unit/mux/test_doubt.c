@@ -14,6 +14,7 @@
 
 static struct doubt records[MAX];
 static struct doubt_entry entries[MAX];
+static struct doubt_copies copies[MAX * 3];
 static uint32_t heap[MAX], buckets[NBUCKETS];
 static _Atomic uint32_t ever_used;
 static struct doubts ds;
@@ -23,8 +24,16 @@ static void
 begin(void)
 {
 	memset(entries, 0, sizeof(entries));
-	doubts_init(&ds, records, &ever_used, entries, heap, MAX, buckets,
-	    NBUCKETS, 4711);
+	ds = (struct doubts){.record = records,
+	    .entry = entries,
+	    .copies = copies,
+	    .heap = heap,
+	    .bucket = buckets,
+	    .ever_used = &ever_used,
+	    .ntargets = 3,
+	    .max = MAX,
+	    .nbuckets = NBUCKETS};
+	doubts_init(&ds);
 }
 
 static int

@@ -194,12 +194,21 @@ test_targets(void **state)
 {
 	static struct doubt records[8];
 	static struct doubt_entry entries[8];
+	static struct doubt_copies copies[8 * 3];
 	static uint32_t heap[8], buckets[8];
 	static _Atomic uint32_t used;
 
 	(void)state;
-	doubts_init(
-	    &doubts, records, &used, entries, heap, 8, buckets, 8, 4711);
+	doubts = (struct doubts){.record = records,
+	    .entry = entries,
+	    .copies = copies,
+	    .heap = heap,
+	    .bucket = buckets,
+	    .ever_used = &used,
+	    .ntargets = 3,
+	    .max = 8,
+	    .nbuckets = 8};
+	doubts_init(&doubts);
 	assert_int_equal(targets(7, "a.example.test"), 7);
 	doubt("a.example.test", 6);
 	assert_int_equal(targets(7, "b.example.test"), 6);
