@@ -38,23 +38,30 @@ place(struct doubts *ds, uint32_t at, uint32_t i)
 	ds->entry[i].heap_at = at;
 }
 
-/* To where its time belongs, up or down. */
+static bool
+is_before(const struct doubts *ds, uint32_t i, uint32_t other)
+{
+	const struct doubt_entry *a = &ds->entry[i], *b = &ds->entry[other];
+
+	return a->due_us != b->due_us ? a->due_us < b->due_us
+				      : a->zone_hash < b->zone_hash;
+}
+
+/* Moves record i from this place of the heap to its own, up or down. */
 static void
 sift(struct doubts *ds, uint32_t at, uint32_t i)
 {
-	uint64_t due = ds->entry[i].due_us;
 	uint32_t child;
 
-	while (at > 0 && ds->entry[ds->heap[(at - 1) / 2]].due_us > due) {
+	while (at > 0 && is_before(ds, i, ds->heap[(at - 1) / 2])) {
 		place(ds, at, ds->heap[(at - 1) / 2]);
 		at = (at - 1) / 2;
 	}
 	while ((child = 2 * at + 1) < ds->count) {
 		if (child + 1 < ds->count &&
-		    ds->entry[ds->heap[child + 1]].due_us <
-			ds->entry[ds->heap[child]].due_us)
+		    is_before(ds, ds->heap[child + 1], ds->heap[child]))
 			child++;
-		if (ds->entry[ds->heap[child]].due_us >= due)
+		if (!is_before(ds, ds->heap[child], i))
 			break;
 		place(ds, at, ds->heap[child]);
 		at = child;
@@ -75,15 +82,20 @@ doubts_next(const struct doubts *ds)
 	return ds->count > 0 ? ds->heap[0] : DOUBT_NONE;
 }
 
-/* All have the same time: any order is a heap. */
+/* The heap is built anew, in its own place. */
 void
 doubts_schedule_all(struct doubts *ds, uint64_t due_us)
 {
-	uint32_t at, i;
+	uint32_t count = ds->count;
 
-	for (at = 0; at < ds->count; at++) {
-		i = ds->heap[at];
-		ds->entry[i].due_us = ds->record[i].due_us = due_us;
+	for (ds->count = 0; ds->count < count;) {
+		uint32_t i = ds->heap[ds->count];
+		struct doubt *d = &ds->record[i];
+
+		ds->entry[i].due_us = d->due_us = due_us;
+		ds->entry[i].zone_hash = hash(ds, d->text + d->zone_at,
+		    (uint8_t)(d->name_octets - d->zone_at));
+		sift(ds, ds->count++, i);
 	}
 }
 

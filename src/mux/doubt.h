@@ -83,6 +83,7 @@ struct doubt_entry {
 	uint64_t change_us; /* and when its copies left */
 	uint64_t due_us; /* when healing goes on */
 	struct doubt_copies *copies; /* by target */
+	uint32_t zone_hash; /* orders names that are due at the same time */
 	uint32_t served; /* targets that serve the zone */
 	uint32_t refused; /* targets that refuse to hold the truth */
 	uint32_t outdated; /* targets whose lost copies all left before the last
@@ -162,7 +163,8 @@ void doubts_remove(struct doubts *ds, uint32_t i);
 /* When a name is to be healed, and which one is next. */
 void doubts_schedule(struct doubts *ds, uint32_t i, uint64_t due_us);
 uint32_t doubts_next(const struct doubts *ds);
-/* All of them at once: a target is back. */
+/* All names at once, since a target is back. They come zone by zone: only names
+ * of one zone can share a message. */
 void doubts_schedule_all(struct doubts *ds, uint64_t due_us);
 
 void doubt_name(const struct doubt *d, struct name *name, struct name *zone);

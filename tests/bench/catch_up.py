@@ -22,7 +22,7 @@ from wire import Key
 BUILD = pathlib.Path(mux.BINARY).parent
 # As load.c has them.
 KEY = Key("k00000.", hashlib.sha256(b"k00000.").digest())
-ZONE = "z0000.bench."
+ZONES = ["z0000.bench.", "z0001.bench."]  # in turn, as forward and reverse
 SLICE_MS = 500
 ONE_BY_ONE_MS = 2000
 OWE_MS = 50
@@ -42,7 +42,7 @@ class Load:
             first = self.serial
             self.serial += ms * MOST_PER_MS
         found = programs.load(BUILD, None, port or self.port, "-d", ms,
-                              "-s", first, *words)
+                              "-s", first, "-z", len(ZONES), *words)
         return found, first
 
 
@@ -122,8 +122,8 @@ def measure(kind, names, binary):
         folder = pathlib.Path(name)
         (folder / "state").mkdir()
         keys = [[servers.random_key(f"t{i}."), KEY] for i in (0, 1)]
-        with KINDS[kind](folder / "0", keys[0], zones=[ZONE]) as first, \
-             KINDS[kind](folder / "1", keys[1], zones=[ZONE]) as second, \
+        with KINDS[kind](folder / "0", keys[0], zones=ZONES) as first, \
+             KINDS[kind](folder / "1", keys[1], zones=ZONES) as second, \
              mux.Mux([first.as_target("t0"), second.as_target("t1")], [KEY],
                      options=(), binary=binary, control_socket=True,
                      state_dir=str(folder / "state"),

@@ -370,7 +370,7 @@ class Server:
     def start(self):
         secret = base64.b64encode(self.key.secret).decode()
         self.server = MemServer(
-            self.address, [kinds.FORWARD], out=None,
+            self.address, [kinds.FORWARD, kinds.REVERSE], out=None,
             key=make_key(f"{self.key.name}:{self.key.algorithm}:{secret}"))
         self.address = self.server.address
         self.zones = self.server.zones = self.zones or self.server.zones
@@ -404,8 +404,8 @@ def fixture_third(stack):
     return server
 
 
-def tell(daemon, *updates):
-    request = sign(message(updates=updates))
+def tell(daemon, *updates, zone=kinds.FORWARD):
+    request = sign(message(updates=updates, zone=zone))
     with daemon.udp_client() as client:
         check(client.ask(request), request, SIGNED())
 
@@ -487,6 +487,27 @@ def test_what_was_missed_while_disabled(start, pair):
     healed = f'target_healed_total{{target="{pair[1].label}"}} '
     wait_for(lambda: healed + "52\n" in daemon.ctl("--prometheus", "stats"),
              "so many are counted")
+
+
+def test_zones_in_turn_are_healed_in_bunches(start, pair):
+    """As Kea's updates come: a host's name, then that of its address."""
+    daemon, hosts = start(pair, control_socket=True), 150
+    daemon.ctl("disable", pair[1].label)
+    for i in range(hosts):
+        for zone in kinds.FORWARD, kinds.REVERSE:
+            tell(daemon, rr(f"{i}.{zone}", A, ANY, 0), address(f"{i}.{zone}"),
+                 zone=zone)
+    answer, records = pair[1].server.answer, []
+
+    def count_records(data, transport):
+        records.append(int.from_bytes(data[8:10], "big"))
+        return answer(data, transport)
+    pair[1].server.answer = count_records
+    daemon.ctl("enable", pair[1].label)
+    daemon.ctl("wait")
+    assert pair[0].content() == pair[1].content()
+    # The first messages are short; so are those after a pause of the machine.
+    assert sum(n for n in records if n >= 32) >= hosts, records
 
 
 def test_fault_r06_what_was_missed_before_a_crash(start, pair, tmp_path):
@@ -664,7 +685,7 @@ def test_refuses_what_it_was_asked_about(start, pair, third):
     third.start()
     wait_for(lambda: third.content() == pair[1].content(), "they differ")
     daemon.wait_log(REFUSES.format(pair[0].label))
-    assert len(pair[1].content()) == 11
+    assert sum(line.startswith(HOST) for line in pair[1].content()) == 10
 
 
 def test_two_clients_want_one_name(start, pair):
