@@ -364,7 +364,8 @@ class Server:
     def __init__(self, number):
         self.label = f"mem-{number}"
         self.key = wire.Key(f"{self.label}.example.", bytes([number]) * 32)
-        self.address, self.zones, self.server = ("127.0.0.1", 0), None, None
+        self.address = "127.0.0.1", fake.free_port()
+        self.zones = self.server = None
         self.start()
 
     def start(self):
