@@ -5,6 +5,12 @@
 
 #include "mux/heal.h"
 
+/* A bunch may take twice as long as a small one, and so much longer; */
+#define GRACE_US 10000
+/* but never so long that its target would soon count as slow. */
+#define LONGEST_US 125000
+#define SIZE_LASTS_US 1000000
+
 /* The first target of the set, which has one. */
 static size_t
 first_of(uint32_t set)
@@ -36,6 +42,7 @@ bunch_of(struct bunch *b, const struct doubts *ds, uint32_t name, uint32_t up)
 	b->source = first_of(sources);
 	b->lagging = first_of(lagging);
 	b->records = heal_records(d);
+	b->took_us = 0;
 	b->count = 1;
 	b->names[0] = name;
 	b->changes[0] = e->change;
@@ -43,12 +50,13 @@ bunch_of(struct bunch *b, const struct doubts *ds, uint32_t name, uint32_t up)
 }
 
 bool
-bunch_join(struct bunch *b, const struct bunch *other, size_t names_max)
+bunch_join(struct bunch *b, const struct bunch *other, size_t names_max,
+    unsigned records_max)
 {
 	if (names_max > BUNCH_NAMES)
 		names_max = BUNCH_NAMES;
 	if (b->count + other->count > names_max ||
-	    b->records + other->records > BUNCH_RECORDS ||
+	    b->records + other->records > records_max ||
 	    b->source != other->source || b->lagging != other->lagging ||
 	    !name_eq(&b->zone, &other->zone))
 		return false;
@@ -65,4 +73,27 @@ bool
 bunch_is_unchanged(const struct bunch *b, const struct doubts *ds, size_t k)
 {
 	return ds->entry[b->names[k]].change == b->changes[k];
+}
+
+unsigned
+bunch_records_max(const struct bunch_size *s, uint64_t now_us)
+{
+	return BUNCH_RECORDS + (now_us < s->until_us ? s->more_records : 0);
+}
+
+void
+bunch_written(struct bunch_size *s, const struct bunch *b, uint64_t now_us)
+{
+	unsigned records = bunch_records_max(s, now_us);
+
+	if (b->records <= BUNCH_RECORDS)
+		s->small_us = b->took_us;
+	if (b->took_us > 2 * s->small_us + GRACE_US || b->took_us > LONGEST_US)
+		records = b->records * 3 / 4;
+	else if (records < b->records * 3 / 2)
+		records = b->records * 3 / 2;
+	if (records > BUNCH_RECORDS_MAX)
+		records = BUNCH_RECORDS_MAX;
+	s->more_records = records > BUNCH_RECORDS ? records - BUNCH_RECORDS : 0;
+	s->until_us = now_us + SIZE_LASTS_US;
 }

@@ -13,6 +13,9 @@ bunch_errand_leave(struct owner *o, struct errand *e, bool is_too_much)
 
 	e->has_name = false;
 	o->healer->names -= BUNCH_ROOM;
+	/* A large bunch fails sooner: one name that changes is enough. */
+	if (b->count > 0)
+		o->healer->sizes[b->lagging].more_records = 0;
 	for (k = 0; k < b->count; k++)
 		errand_leave_name(o, b->names[k],
 		    is_too_much ? o->now_us + ERRAND_AGAIN_US
@@ -70,6 +73,8 @@ bunch_errand_answered(struct owner *o, struct errand *e, const struct result *r)
 		end(o, e);
 		return;
 	}
+	if (b->took_us < o->now_us - e->sent_us)
+		b->took_us = o->now_us - e->sent_us;
 	if (e->step == STEP_CHECK_BUNCH) {
 		give(o, e, STEP_WRITE_BUNCH, b->lagging);
 		return;
@@ -79,6 +84,7 @@ bunch_errand_answered(struct owner *o, struct errand *e, const struct result *r)
 			errand_written(o, b->names[k], e->target);
 		errand_leave_name(o, b->names[k], o->now_us);
 	}
+	bunch_written(&o->healer->sizes[b->lagging], b, o->now_us);
 	b->count = 0;
 	end(o, e);
 }
@@ -87,11 +93,14 @@ bool
 bunch_errand_join(struct owner *o, const struct bunch *b)
 {
 	struct healer *h = o->healer;
+	size_t names =
+	    h->allowed < ERRAND_ALLOWED_MAX ? h->allowed : BUNCH_NAMES;
+	unsigned records = bunch_records_max(&h->sizes[b->lagging], o->now_us);
 	struct errand *e;
 
 	for (e = h->errands; e < h->errands + HEALER_ERRANDS; e++) {
 		if (e->is_open && e->step == STEP_GATHER &&
-		    bunch_join(&e->bunch, b, h->allowed))
+		    bunch_join(&e->bunch, b, names, records))
 			return true;
 	}
 	if (!errand_has_room(h))

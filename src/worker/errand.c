@@ -120,7 +120,7 @@ errand_written(struct owner *o, uint32_t name, size_t target)
 	doubt_set(d, doubt_holders(d) | target_bit(target), doubt_flags(d));
 	o->doubts.entry[name].refused &= ~target_bit(target);
 	target_count(o->targets[target], TSTAT_HEALED);
-	if (o->healer->allowed < HEALER_ERRANDS / 2)
+	if (o->healer->allowed < ERRAND_ALLOWED_MAX)
 		o->healer->allowed++;
 	o->has_news = true;
 }

@@ -14,6 +14,7 @@
 #include "worker/healer.h"
 
 #define ERRAND_AGAIN_US 100000 /* after the first try that did not end it */
+#define ERRAND_ALLOWED_MAX (HEALER_ERRANDS / 2)
 
 enum errand_step {
 	STEP_CHECK, /* does a target hold what we think? */
@@ -57,6 +58,7 @@ struct healer {
 	unsigned allowed; /* and how many there may be: more with each success,
 			   * so that no storm meets who is back */
 	uint64_t silent_us; /* when a message has gone unanswered for long */
+	struct bunch_size sizes[CONF_TARGETS_MAX]; /* by the target that lags */
 	struct errand errands[HEALER_ERRANDS];
 	uint8_t *octets; /* of all messages, answers and contents */
 };
