@@ -222,7 +222,7 @@ check_message(const struct verifier *v, const struct addr *from,
 	return check_update(v, m);
 }
 
-enum verdict
+enum action
 verify_message(const struct verifier *v, const struct addr *from,
     struct client_msg *m, struct reply *reply, enum counter *cause)
 {
@@ -234,10 +234,10 @@ verify_message(const struct verifier *v, const struct addr *from,
 	m->request_mac.len = 0;
 	*cause = STAT_DROP_SHORT;
 	if (parsed == MSG_SHORT)
-		return VERDICT_DROP;
+		return ACTION_DROP;
 	*cause = STAT_DROP_RESPONSE;
 	if ((m->msg.flags & DNS_FLAG_QR) != 0)
-		return VERDICT_DROP;
+		return ACTION_DROP;
 	reply->sign = REPLY_BARE;
 	reply->has_zone =
 	    has_known_opcode(&m->msg) && msg_zone_is_single(&m->msg);
@@ -261,10 +261,10 @@ verify_message(const struct verifier *v, const struct addr *from,
 	reply->error = f.error;
 	*cause = f.cause;
 	if (f.cause == STAT_DROP_CRYPTO)
-		return VERDICT_DROP;
+		return ACTION_DROP;
 	if (!is_fine(f))
-		return VERDICT_REPLY;
-	return is_question(&m->msg) ? VERDICT_ASK : VERDICT_ACCEPT;
+		return ACTION_REPLY;
+	return is_question(&m->msg) ? ACTION_ASK : ACTION_ACCEPT;
 }
 
 bool

@@ -40,7 +40,7 @@ burst_receive(int fd, struct burst_in *b, struct burst_peer *peers)
 
 /* How many from this one on have one length; a shorter one can be the last. */
 static size_t
-train_len(const struct burst_out *b, size_t from)
+count_segments(const struct burst_out *b, size_t from)
 {
 	size_t i = from + 1, len = b->lens[from];
 
@@ -60,7 +60,7 @@ burst_send(
 	union burst_control controls[BURST_MAX];
 	struct mmsghdr hdrs[BURST_MAX];
 	struct iovec iov[BURST_MAX];
-	size_t counts[BURST_MAX] = {0}; /* datagrams of each train */
+	size_t counts[BURST_MAX] = {0}; /* datagrams of each packet */
 	uint8_t *octets = b->octets;
 	int n, sent, taken = 0;
 	uint16_t segment;
@@ -75,7 +75,7 @@ burst_send(
 		    (struct msghdr){.msg_iov = &iov[n], .msg_iovlen = 1};
 		msg = &hdrs[n].msg_hdr;
 		iov[n] = (struct iovec){octets, 0};
-		counts[n] = peers == NULL ? train_len(b, i) : 1;
+		counts[n] = peers == NULL ? count_segments(b, i) : 1;
 		if (peers != NULL) {
 			burst_address(msg, &peers[i], &controls[n]);
 		} else if (counts[n] > 1) {

@@ -37,16 +37,16 @@ stream_fill(struct stream_in *in, int fd)
 const uint8_t *
 stream_next(struct stream_in *in, size_t *len)
 {
-	const uint8_t *frame = in->buf + in->start;
+	const uint8_t *next = in->buf + in->start;
 	size_t have = in->end - in->start;
 
 	if (have < STREAM_LEN_OCTETS)
 		return NULL;
-	*len = (size_t)frame[0] << 8 | frame[1];
+	*len = (size_t)next[0] << 8 | next[1];
 	if (have - STREAM_LEN_OCTETS < *len)
 		return NULL;
 	in->start += STREAM_LEN_OCTETS + *len;
-	return frame + STREAM_LEN_OCTETS;
+	return next + STREAM_LEN_OCTETS;
 }
 
 bool

@@ -132,7 +132,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	    .fudge = 300,
 	    .mac_len = 32};
 	struct client_msg in = {.is_tcp = true};
-	enum verdict verdict;
+	enum action action;
 	struct reply reply;
 	enum counter cause;
 	struct addr from;
@@ -140,8 +140,8 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
 	in.octets = octets;
 	addr_parse("192.0.2.7:5353", 0, &from);
-	verdict = verify_message(&v, &from, &in, &reply, &cause);
-	if (verdict == VERDICT_ACCEPT)
+	action = verify_message(&v, &from, &in, &reply, &cause);
+	if (action == ACTION_ACCEPT)
 		check_accepted(w, &in);
 	free(octets);
 	return 0;

@@ -36,20 +36,20 @@ is_timely(const struct ref_tsig *t)
 
 /* I3: an independent HMAC over an independent digest agrees. */
 static void
-check_verdict(const struct trial *t, enum verdict verdict, enum counter cause)
+check_verdict(const struct trial *t, enum action action, enum counter cause)
 {
 	const struct ref_tsig *tsig = &t->tsig;
 
-	if (verdict == VERDICT_DROP) {
+	if (action == ACTION_DROP) {
 		FUZZ_CHECK(t->len < DNS_HEADER_OCTETS ||
 			   t->len > FUZZ_OCTETS_MAX ||
 			   (t->octets[2] & 0x80) != 0);
 		return;
 	}
 	FUZZ_CHECK((t->reply.sign == REPLY_SIGNED) == t->may_sign);
-	FUZZ_CHECK((verdict == VERDICT_ACCEPT) == (cause == STAT_ACCEPTED));
+	FUZZ_CHECK((action == ACTION_ACCEPT) == (cause == STAT_ACCEPTED));
 	if (!t->may_sign) {
-		FUZZ_CHECK(verdict == VERDICT_REPLY);
+		FUZZ_CHECK(action == ACTION_REPLY);
 		return;
 	}
 	FUZZ_CHECK(ref_same_octets(&tsig->key, &t->in.client->tsig.name));
@@ -58,7 +58,7 @@ check_verdict(const struct trial *t, enum verdict verdict, enum counter cause)
 		FUZZ_CHECK((cause == STAT_BAD_TRUNC) ==
 			   (tsig->mac_len < t->signer->mac_min));
 	FUZZ_CHECK(t->in.request_mac.len == tsig->mac_len);
-	if (verdict != VERDICT_ACCEPT)
+	if (action != ACTION_ACCEPT)
 		return;
 	FUZZ_CHECK(DNS_OPCODE(t->in.msg.flags) == OPCODE_UPDATE);
 	FUZZ_CHECK(t->in.targets != 0 && msg_zone_is_single(&t->in.msg));
@@ -149,7 +149,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	struct fuzz_world *w = fuzz_world();
 	struct trial t = {.verifier = {&w->conf, w->hmacs, FUZZ_NOW}};
-	enum verdict verdict;
+	enum action action;
 	enum counter cause;
 	struct addr from;
 	uint8_t *before;
@@ -167,12 +167,12 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	t.in.len = t.len;
 	t.in.is_tcp = t.seal.is_tcp;
 	fuzz_work_begin();
-	verdict = verify_message(&t.verifier, &from, &t.in, &t.reply, &cause);
+	action = verify_message(&t.verifier, &from, &t.in, &t.reply, &cause);
 	fuzz_work_end(FUZZ_WORK(t.len));
 	FUZZ_CHECK(t.len == 0 || memcmp(before, t.octets, t.len) == 0);
 	free(before);
-	check_verdict(&t, verdict, cause);
-	if (verdict != VERDICT_DROP)
+	check_verdict(&t, action, cause);
+	if (action != ACTION_DROP)
 		write_reply(&t);
 	free(t.octets);
 	return 0;

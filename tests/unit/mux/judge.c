@@ -106,20 +106,20 @@ judge(const struct verifier *v, const uint8_t *message, size_t len)
 	uint8_t octets[REPLY_OCTETS_MAX];
 	struct reply reply;
 	enum counter cause;
-	enum verdict verdict;
+	enum action action;
 	struct addr from;
 	size_t n = 0;
 
 	addr_parse("127.0.0.1:53", 0, &from);
-	verdict = verify_message(v, &from, &in, &reply, &cause);
-	if (verdict != VERDICT_DROP)
+	action = verify_message(v, &from, &in, &reply, &cause);
+	if (action != ACTION_DROP)
 		n = reply_write(&in, &reply,
 		    reply.sign == REPLY_SIGNED ? verify_hmac(v, in.client)
 					       : NULL,
 		    v->now_s, reply_limit(&in, &reply), octets);
 	fputs(stats_name(cause), stdout);
 	put_hex(octets, n);
-	if (verdict == VERDICT_ACCEPT)
+	if (action == ACTION_ACCEPT)
 		put_copies(v, &in);
 	putchar('\n');
 }

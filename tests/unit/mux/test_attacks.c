@@ -4,7 +4,7 @@
 #include "verify_build.h"
 
 struct decided {
-	enum verdict verdict;
+	enum action action;
 	struct reply reply;
 	struct client_msg in;
 	uint8_t answer[REPLY_OCTETS_MAX];
@@ -24,11 +24,11 @@ decide(const struct verifier *v, const uint8_t *octets, size_t len,
 	memset(d, 0, sizeof(*d));
 	d->in.octets = exact;
 	d->in.len = len;
-	d->verdict = verify_message(v, &from, &d->in, &d->reply, &cause);
-	if (d->verdict == VERDICT_ACCEPT)
+	d->action = verify_message(v, &from, &d->in, &d->reply, &cause);
+	if (d->action == ACTION_ACCEPT)
 		d->reply =
 		    (struct reply){.sign = REPLY_SIGNED, .has_zone = true};
-	if (d->verdict != VERDICT_DROP) {
+	if (d->action != ACTION_DROP) {
 		d->len = reply_write(&d->in, &d->reply,
 		    d->reply.sign == REPLY_SIGNED ? verify_hmac(v, d->in.client)
 						  : NULL,
@@ -77,13 +77,13 @@ check_old_request(
 
 	snprintf(row, sizeof(row), "ST1 MAC of %zu", n);
 	decide(v, octets, len, &d);
-	check_row_int(row, d.verdict, VERDICT_REPLY);
+	check_row_int(row, d.action, ACTION_REPLY);
 	check_row_int(row, d.reply.sign == REPLY_SIGNED, captured != NULL);
 	check_row_int(
 	    row, d.reply.error == TSIG_ERROR_BADTIME, captured != NULL);
 	d.answer[2] &= 0x7f;
 	decide(v, d.answer, d.len, &again);
-	check_row_int(row, again.verdict, VERDICT_REPLY);
+	check_row_int(row, again.action, ACTION_REPLY);
 	check_row(row, again.reply.sign != REPLY_SIGNED);
 }
 
@@ -241,7 +241,7 @@ test_random_fields(void **state)
 		snprintf(row, sizeof(row), "ST6 %u: key %s alg %s MAC %u", i,
 		    r.s.key, r.s.alg, mac.len);
 		decide(&v, o.octets, o.len, &d);
-		check_row_int(row, d.verdict, want.verdict);
+		check_row_int(row, d.action, want.action);
 		check_row_int(row, d.reply.sign, want.sign);
 		check_row_int(row, d.reply.error, want.error);
 		check_row_int(row, d.reply.rcode, want.rcode);
@@ -272,7 +272,7 @@ check_time(struct fixture *f, uint64_t now, uint64_t then, unsigned fudge)
 	    (unsigned long long)then, (unsigned long long)now, fudge);
 	decide(&v, o.octets, o.len, &d);
 	check_row_int(
-	    row, d.verdict == VERDICT_ACCEPT, off >= -limit && off <= limit);
+	    row, d.action == ACTION_ACCEPT, off >= -limit && off <= limit);
 	check_row_int(row, d.reply.sign, REPLY_SIGNED);
 }
 
@@ -372,7 +372,7 @@ check_large(
 	build_seal(&o, &s, NULL, &mac);
 	check_row_int(row, o.len, len);
 	decide(&v, o.octets, o.len, &d);
-	check_row_int(row, d.verdict, VERDICT_ACCEPT);
+	check_row_int(row, d.action, ACTION_ACCEPT);
 	check_row(row, d.len <= 512);
 	d.in.octets = o.octets;
 	for (i = 0; i < nto; i++)

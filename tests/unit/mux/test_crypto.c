@@ -54,7 +54,7 @@ static struct {
 	struct copy copy;
 } w;
 
-static enum verdict
+static enum action
 verify(struct reply *reply, enum counter *cause)
 {
 	return verify_message(&w.verifier, &w.from, &w.in, reply, cause);
@@ -110,7 +110,7 @@ set_up(void **state)
 	w.verifier = (struct verifier){&w.conf, &w.hmac, BUILD_NOW};
 	assert_true(addr_parse("192.0.2.1:53", 0, &w.from));
 	make_request();
-	assert_int_equal(verify(&reply, &cause), VERDICT_ACCEPT);
+	assert_int_equal(verify(&reply, &cause), ACTION_ACCEPT);
 	make_answer();
 	return 0;
 }
@@ -131,7 +131,7 @@ test_request(void **state)
 
 	(void)state;
 	is_failing = true;
-	assert_int_equal(verify(&reply, &cause), VERDICT_DROP);
+	assert_int_equal(verify(&reply, &cause), ACTION_DROP);
 	assert_int_equal(cause, STAT_DROP_CRYPTO);
 	assert_int_equal(reply.sign, REPLY_BARE);
 }

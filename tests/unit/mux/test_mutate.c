@@ -63,7 +63,7 @@ build_mutated(
 	v->now_s = 0x6b0369a7;
 }
 
-static enum verdict
+static enum action
 verify(const struct verifier *v, const uint8_t *octets, size_t len,
     struct reply *reply)
 {
@@ -86,16 +86,16 @@ check_flips(size_t i, const struct build_out *o, const struct verifier *v)
 	assert_int_equal(msg_parse(o->octets, o->len, &m), MSG_OK);
 	for (bit = 0; bit < o->len * 8; bit++) {
 		bool harmless = build_is_harmless(o, m.tsig_start, bit);
-		enum verdict verdict;
+		enum action action;
 
 		o->octets[bit / 8] ^= (uint8_t)(1u << bit % 8);
 		memset(&reply, 0, sizeof(reply));
-		verdict = verify(v, o->octets, o->len, &reply);
+		action = verify(v, o->octets, o->len, &reply);
 		o->octets[bit / 8] ^= (uint8_t)(1u << bit % 8);
 		snprintf(row, sizeof(row), "message %zu octet %zu bit %zu", i,
 		    bit / 8, bit % 8);
-		check_row_int(row, verdict == VERDICT_ACCEPT, harmless);
-		if (verdict == VERDICT_REPLY)
+		check_row_int(row, action == ACTION_ACCEPT, harmless);
+		if (action == ACTION_REPLY)
 			check_row(row, reply.sign != REPLY_SIGNED);
 	}
 }
@@ -114,7 +114,7 @@ check_cuts(size_t i, const struct build_out *o, const struct verifier *v)
 		memcpy(exact, o->octets, len);
 		snprintf(row, sizeof(row), "message %zu cut to %zu", i, len);
 		check_row_int(row, verify(v, exact, len, &reply),
-		    len < 12 ? VERDICT_DROP : VERDICT_REPLY);
+		    len < 12 ? ACTION_DROP : ACTION_REPLY);
 		if (len >= 12)
 			check_row_int(row, reply.sign, REPLY_BARE);
 		free(exact);
@@ -135,7 +135,7 @@ test_mutations(void **state)
 
 		build_mutated(i, &o, &f, &v);
 		check_row_int("unchanged", verify(&v, o.octets, o.len, &reply),
-		    VERDICT_ACCEPT);
+		    ACTION_ACCEPT);
 		check_flips(i, &o, &v);
 		check_cuts(i, &o, &v);
 		if (mutated[i] == NULL)

@@ -4,7 +4,7 @@
 #include "verify_build.h"
 
 struct found {
-	enum verdict verdict;
+	enum action action;
 	enum rcode rcode;
 	enum counter cause;
 };
@@ -26,14 +26,14 @@ judge(struct fixture *f, const char *row, const struct build_out *o)
 		struct addr from;
 
 		parse_from(NULL, &from);
-		found[tcp].verdict =
+		found[tcp].action =
 		    verify_message(&v, &from, &in, &reply, &found[tcp].cause);
 		found[tcp].rcode = reply.rcode;
-		if (found[tcp].verdict == VERDICT_REPLY)
+		if (found[tcp].action == ACTION_REPLY)
 			check_row_int(row, reply.sign, REPLY_SIGNED);
 		free(exact);
 	}
-	check_row_int(row, found[1].verdict, found[0].verdict);
+	check_row_int(row, found[1].action, found[0].action);
 	check_row_int(row, found[1].rcode, found[0].rcode);
 	check_row_int(row, found[1].cause, found[0].cause);
 	return found[0];
@@ -42,8 +42,8 @@ judge(struct fixture *f, const char *row, const struct build_out *o)
 static void
 check_found(const char *row, struct found got, enum rcode rcode)
 {
-	check_row_int(row, got.verdict,
-	    rcode == RCODE_NOERROR ? VERDICT_ACCEPT : VERDICT_REPLY);
+	check_row_int(row, got.action,
+	    rcode == RCODE_NOERROR ? ACTION_ACCEPT : ACTION_REPLY);
 	check_row_int(row, got.rcode, rcode);
 }
 

@@ -457,7 +457,7 @@ static const struct row t_rows[] = {
 
 #define ASK(signature) \
 	{ \
-		VERDICT_ASK, STAT_ACCEPTED, RCODE_NOERROR, REPLY_##signature, \
+		ACTION_ASK, STAT_ACCEPTED, RCODE_NOERROR, REPLY_##signature, \
 		    TSIG_ERROR_NONE, Z1 \
 	}
 #define ASKED(tail) ZONE_ONLY("0000", "076578616d706c65047465737400" tail)

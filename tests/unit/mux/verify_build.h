@@ -15,7 +15,7 @@
 #define BUILD_RECORDS_MAX 5 /* kea-dhcp-ddns sends no more */
 
 struct want {
-	enum verdict verdict;
+	enum action action;
 	enum counter cause;
 	enum rcode rcode;
 	enum reply_sign sign;
@@ -25,7 +25,7 @@ struct want {
 
 #define WANT(cause, rcode, sign, error, zone) \
 	{ \
-		VERDICT_REPLY, STAT_##cause, RCODE_##rcode, REPLY_##sign, \
+		ACTION_REPLY, STAT_##cause, RCODE_##rcode, REPLY_##sign, \
 		    TSIG_ERROR_##error, zone \
 	}
 #define SIGNED(cause, rcode, zone) WANT(cause, rcode, SIGNED, NONE, zone)
@@ -34,12 +34,12 @@ struct want {
 #define SIGNED_ERROR(cause, error) WANT(cause, NOTAUTH, SIGNED, error, Z1)
 #define ACCEPT \
 	{ \
-		VERDICT_ACCEPT, STAT_ACCEPTED, RCODE_NOERROR, REPLY_SIGNED, \
+		ACTION_ACCEPT, STAT_ACCEPTED, RCODE_NOERROR, REPLY_SIGNED, \
 		    TSIG_ERROR_NONE, Z1 \
 	}
 #define DROP(why) \
 	{ \
-		.verdict = VERDICT_DROP, .cause = STAT_##why \
+		.action = ACTION_DROP, .cause = STAT_##why \
 	}
 
 struct row {
@@ -283,7 +283,7 @@ check_reflection(const char *row, const struct verifier *v, const uint8_t *got,
 	}
 	parse_from("127.0.0.1:5353", &from);
 	check_row_int(
-	    row, verify_message(v, &from, &in, &reply, &cause), VERDICT_REPLY);
+	    row, verify_message(v, &from, &in, &reply, &cause), ACTION_REPLY);
 	check_row(row, reply.sign != REPLY_SIGNED);
 	free(octets);
 }
@@ -320,11 +320,11 @@ run_message(struct fixture *f, const struct row *row,
 
 	parse_from(row->from, &from);
 	check_row_int(row->name, verify_message(&v, &from, &in, &reply, &cause),
-	    row->want.verdict);
+	    row->want.action);
 	check_row_int(row->name, cause, row->want.cause);
-	if (row->want.verdict == VERDICT_DROP)
+	if (row->want.action == ACTION_DROP)
 		return;
-	if (row->want.verdict == VERDICT_ASK) {
+	if (row->want.action == ACTION_ASK) {
 		check_row_int(row->name, in.targets, 1);
 		check_row_int(row->name, reply.sign, row->want.sign);
 		return;
@@ -333,7 +333,7 @@ run_message(struct fixture *f, const struct row *row,
 	check_row_int(row->name, reply.error, row->want.error);
 	check_row_int(row->name, reply.has_zone, row->want.has_zone);
 	/* The worker's answer once the targets are done. */
-	if (row->want.verdict == VERDICT_ACCEPT) {
+	if (row->want.action == ACTION_ACCEPT) {
 		check_row_int(row->name, in.targets, 1);
 		reply = (struct reply){.sign = REPLY_SIGNED, .has_zone = true};
 	}
