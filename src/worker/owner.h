@@ -46,6 +46,7 @@ struct owner {
 	uint64_t now_s; /* Unix time */
 	uint32_t disabled; /* targets that are given nothing */
 	struct doubts doubts;
+	uint32_t given; /* records that operators gave, and were taken on */
 	struct reach reach;
 	struct update_list held; /* the oldest first */
 	struct update_list asked;

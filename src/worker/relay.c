@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/log.h"
+#include "base/mono.h"
 #include "net/sock.h"
 
 void
@@ -54,6 +55,8 @@ relay_new(const struct relay_fds *fds, size_t self)
 	if (r != NULL) {
 		r->fds = fds;
 		r->self = self;
+		r->start_us = mono_us();
+		r->again_us = UINT64_MAX;
 	}
 	return r;
 }

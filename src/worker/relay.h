@@ -66,6 +66,10 @@ struct relay_packet {
 struct relay {
 	const struct relay_fds *fds;
 	size_t self;
+	uint64_t
+	    start_us; /* tells this worker from a former one of its number */
+	uint64_t again_us; /* when to send what found no room */
+	size_t others_done; /* workers that pass nothing on any more */
 	struct relay_packet in;
 	struct relay_packet out[]; /* by worker */
 };

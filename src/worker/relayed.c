@@ -23,7 +23,7 @@ relayed_send(
     struct worker *w, struct slot *s, size_t owner, uint64_t deadline_us)
 {
 	struct relay_msg msg = {.kind = RELAY_UPDATE,
-	    .start_us = w->start_us,
+	    .start_us = w->relay->start_us,
 	    .from = (uint32_t)w->setup->index,
 	    .slot = s->index,
 	    .id = s->msg.id,
@@ -99,13 +99,13 @@ relayed_receive(struct worker *w, bool is_any)
 			if (msg.kind == RELAY_UPDATE)
 				take_update(w, &msg, octets);
 			if (msg.kind == RELAY_DONE)
-				w->others_done++;
+				w->relay->others_done++;
 			if (msg.kind != RELAY_VERDICT)
 				continue;
 			s = &w->slots.all[msg.slot % w->slots.count];
 			/* The slot may have another update by now, or the
 			 * worker that asked may have died. */
-			if (msg.start_us == w->start_us &&
+			if (msg.start_us == w->relay->start_us &&
 			    s->msg.id == msg.id && s->state == SLOT_RELAYED)
 				settle(w, s, msg.is_silent, msg.rcode);
 		}

@@ -7,7 +7,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/mono.h"
 #include "os/sandbox.h"
 #include "worker/healer.h"
 
@@ -112,7 +111,6 @@ worker_new(const struct worker_setup *setup)
 	}
 	w->setup = setup;
 	w->conf = conf;
-	w->start_us = mono_us();
 	arc4random_buf(w->refusals.secret, sizeof(w->refusals.secret));
 	snprintf(w->id_prefix, sizeof(w->id_prefix), "%u.%zu.",
 	    setup->generation, setup->index);
@@ -128,7 +126,6 @@ worker_new(const struct worker_setup *setup)
 	w->tcp = client_tcp_new(conf, &w->stats, &w->now_us);
 	w->carriers = carriers_new(conf);
 	w->relay = relay_new(setup->relays, setup->index);
-	w->relay_us = UINT64_MAX;
 	/* Memory that is not touched costs nothing, and this fills slowly. */
 	seen = calloc(setup->replay_sets * REPLAY_WAYS, sizeof(*seen));
 	replay_init(&w->replay, setup->replay_sets, seen, setup->seen);

@@ -186,9 +186,9 @@ run_main(struct process *p)
 	flush_if_asked(p);
 	/* The worker looks once a second, with its report. */
 	if (w->state == WORKER_SERVING &&
-	    w->given != *p->daemon->records.given && below(20) == 0 &&
+	    w->owner.given != *p->daemon->records.given && below(20) == 0 &&
 	    owner_take_given(&w->owner))
-		w->given = *p->daemon->records.given;
+		w->owner.given = *p->daemon->records.given;
 	due_us = worker_poll(w);
 	schedule(&p->main, is_ready(&p->main, w->pfds, w->npfds)
 			       ? soon()

@@ -420,7 +420,7 @@ test_hostile_worker(void **state)
 
 	send_message(&x, GOLDEN, &seal);
 	verdict.slot = next_job(&x, 0).slot;
-	verdict.start_us = x.w->start_us;
+	verdict.start_us = x.w->relay->start_us;
 	verdict.id = x.w->last_id;
 	assert_true(relay_send(other, 0, &verdict, NULL) && relay_flush(other));
 	assert_true(turn(&x));
