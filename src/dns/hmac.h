@@ -3,7 +3,7 @@
  * The HMACs of TSIG (RFC 8945 6) behind one small interface. Two
  * back ends, chosen by configure: hmac_evp_mac.c, hmac_ctx.c.
  * Owner: whoever called hmac_new calls hmac_free. Contexts are keyed
- *   once and reset per message; nothing is allocated per message.
+ *   once and reset per message; OpenSSL 3.0 calls malloc for that, we do not.
  * Threads: one context per thread.
  * Errors: false, and the MAC must not be used.
  */
