@@ -26,6 +26,8 @@ ZONES = ["z0000.bench.", "z0001.bench."]  # in turn, as forward and reverse
 SLICE_MS = 500
 ONE_BY_ONE_MS = 2000
 OWE_MS = 50
+# The clients' hosts make Knot ever slower: who is not equal soon never is.
+GIVE_UP_S = 180
 MOST_PER_MS = 20  # that anybody can add
 MISSING = re.compile(r"^h([0-9a-f]{8})\.", re.M)
 
@@ -87,8 +89,10 @@ def wait_until_equal(daemon, owed):
     while left := sum(int(serial, 16) in owed for serial in MISSING.findall(
             daemon.ctl("doubts", "t1"))):
         spent = time.monotonic() - begun
+        if spent > GIVE_UP_S:
+            return float("inf")
         to_go = spent * left / max(1, len(owed) - left)
-        time.sleep(max(0.02, min(2 * spent, to_go / 2)))
+        time.sleep(max(0.02, min(2 * spent, to_go / 2, 10)))
     return time.monotonic() - begun
 
 

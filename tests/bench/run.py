@@ -98,7 +98,8 @@ def main_table(bench, args):
     full = {n: interleaved(bench, kinds, Case(targets=n), args.rounds)
             for n in COUNTS}
     one = interleaved(bench, kinds, Case(load=("-q", 1)), args.rounds)
-    rate = max(1, int(median(full[3]["ddns-mux"], "rate") / 2))
+    # Of the slowest, or its latency would be that of an overload.
+    rate = max(1, int(min(median(full[3][k], "rate") for k in kinds) / 2))
     half = interleaved(bench, kinds, Case(load=("-r", rate, "-f", 8),
                                           settings={"all": tables.BURST}),
                        2 * args.rounds) # it varies most
