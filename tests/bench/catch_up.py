@@ -71,14 +71,15 @@ class Clients(threading.Thread):
 
 
 def owe(daemon, load, names):
-    """The target misses about so many names; their serials."""
+    """The target misses about so many names: their serials, and how many the
+    other target took in a second at the end."""
     daemon.ctl("disable", "t1")
-    owed, serials = 0, []
-    while owed < names * 0.98:
-        found, first = load.run("-q", 32, ms=OWE_MS)
-        owed += found["answered"]
-        serials += range(first, first + found["answered"])
-    return owed, set(serials)
+    serials, rates = set(), []
+    while len(serials) < names * 0.98:
+        found, first = load.run("-q", 64, ms=OWE_MS)
+        serials.update(range(first, first + found["answered"]))
+        rates.append(found["answered"] / found["seconds"])
+    return serials, median(rates[-10:])
 
 
 def wait_until_equal(daemon, owed):
@@ -108,15 +109,17 @@ def one_round(daemon, port, names):
     rate = max(1, int(full["answered"] / 2))
     with Clients(load, rate):
         direct, _ = load.run("-q", 1, port=port, ms=ONE_BY_ONE_MS)
-    with Clients(load, rate) as before:
-        time.sleep(2)
     empty = resident(daemon)
-    owed, serials = owe(daemon, load, names)
-    octets = (resident(daemon) - empty) / owed
+    owed, last_rate = owe(daemon, load, names)
+    octets = (resident(daemon) - empty) / len(owed)
+    # With so many names in its zones Knot's full rate is a lower one.
+    rate = max(1, min(rate, int(last_rate / 2)))
     with Clients(load, rate) as meanwhile:
-        seconds = wait_until_equal(daemon, serials)
-    one_by_one = owed / (direct["answered"] / ONE_BY_ONE_MS * 1e3)
-    return (rate, seconds, one_by_one, median(before.p99),
+        seconds = wait_until_equal(daemon, owed)
+    with Clients(load, rate) as usual:
+        time.sleep(2)
+    one_by_one = len(owed) / (direct["answered"] / ONE_BY_ONE_MS * 1e3)
+    return (rate, seconds, one_by_one, median(usual.p99),
             median(meanwhile.p99), octets)
 
 
@@ -145,10 +148,10 @@ def main():
                        for binary in args.programs.values()]
                       for _ in range(args.rounds)]
             for label, found in zip(args.programs, zip(*rounds)):
-                rate, seconds, direct, before, meanwhile, octets = zip(*found)
+                rate, seconds, direct, usual, meanwhile, octets = zip(*found)
                 print(f"{kind:4}  {names:6}  {label:8}  {median(rate):9.0f}  "
                       f"{median(seconds):7.2f}  {ratio(direct, seconds)}"
-                      f"{median(before):6.1f}  {median(meanwhile):9.1f}  "
+                      f"{median(usual):6.1f}  {median(meanwhile):9.1f}  "
                       f"{median(octets):13.0f}", flush=True)
 
 
