@@ -26,7 +26,7 @@ class Kea:
     """kea-dhcp-ddns, told of new hosts."""
 
     def __init__(self, stack, folder, key, port):
-        self.hosts = 0
+        self.hosts = self.failed = 0
         self.d2 = stack.enter_context(servers.KeaD2(folder, key, port))
         self.log = stack.enter_context(open(self.d2.log_path))
 
@@ -49,7 +49,7 @@ class Kea:
             text += self.log.read()
             lines, newline, text = text.rpartition("\n")
             results = self.d2.RESULT.findall(lines + newline)
-            assert {result for result, _ in results} <= {"ADD_SUCCEEDED"}
+            self.failed += sum(end != "ADD_SUCCEEDED" for end, _ in results)
             done += len(results)
             assert time.perf_counter() < begun + PATIENCE + count / 20
         return time.perf_counter() - begun
@@ -107,22 +107,22 @@ def measure(kind, count, names, args):
     with contextlib.ExitStack() as stack:
         folder = pathlib.Path(stack.enter_context(
             tempfile.TemporaryDirectory()))
-        found = rounds_of([Site(stack, folder / label, kind, count, binary)
-                           for label, binary in ways.items()],
-                          names, args.rounds)
+        sites = [Site(stack, folder / label, kind, count, binary)
+                 for label, binary in ways.items()]
+        found = rounds_of(sites, names, args.rounds)
     base_rate, base_alone, _ = zip(*found[0])
-    for label, results in zip(ways, found):
+    for label, site, results in zip(ways, sites, found):
         rate, alone, cpu = zip(*results)
         print(f"{names:6}  {count} {kind:4}  {label:8}  {median(rate):7.0f}  "
               f"{ratio(rate, base_rate)}{1e3 * median(alone):8.2f}  "
-              f"{ratio(alone, base_alone)}{1e6 * median(cpu):6.0f}",
-              flush=True)
+              f"{ratio(alone, base_alone)}{1e6 * median(cpu):6.0f}"
+              f"{sum(kea.failed for kea in site.keas):8}", flush=True)
 
 
 def main():
     args = parse_args(__doc__, 5, names=[2000])
     print(" hosts                    hosts/s   to straight          alone ms"
-          "   to straight          CPU us")
+          "   to straight          CPU us  failed")
     for names in args.names:
         for kind in args.kinds:
             for count in (1, 2, 3):
