@@ -98,11 +98,27 @@ reach_lost(struct reach *r, size_t target, uint64_t now_us)
 
 	if (t->state == REACH_AWAY)
 		return false;
+	if (reach_is_slow(r, target, now_us))
+		t->silent_zone = t->probe.zone;
+	else
+		t->silent_zone = (struct name){.len = 1}; /* the root */
 	t->state = REACH_AWAY;
 	t->away_us = t->probe.due_us = now_us;
 	t->probe.target = target;
 	t->probe.tries = 0;
 	return true;
+}
+
+const struct name *
+reach_silent_zone(
+    const struct reach *r, size_t target, const struct name *answered)
+{
+	const struct reach_target *t = &r->targets[target];
+
+	if (t->state != REACH_AWAY || name_is_root(&t->silent_zone) ||
+	    name_eq(&t->silent_zone, answered))
+		return NULL;
+	return &t->silent_zone;
 }
 
 bool

@@ -43,6 +43,7 @@ struct reach_target {
 	uint64_t usual_us; /* that an answer takes: a moving average */
 	uint64_t away_us; /* since when it was the last time */
 	uint64_t silent_us; /* asked then, and silent since; 0: not asked */
+	struct name silent_zone; /* that made it go away; the root: none did */
 	struct reach_probe probe;
 	uint64_t refused_us; /* when it last refused a zone; 0: never */
 	bool has_other_zone; /* than the probe before had */
@@ -76,6 +77,10 @@ bool reach_heard(struct reach *r, size_t target, uint64_t took_us);
 bool reach_is_slow(const struct reach *r, size_t target, uint64_t now_us);
 /* It is silent, or out of reach. True if it was there before. */
 bool reach_lost(struct reach *r, size_t target, uint64_t now_us);
+/* A target that is away answers for this zone. The zone that it fell silent
+ * about, if that is another one, may still be frozen there; else NULL. */
+const struct name *reach_silent_zone(
+    const struct reach *r, size_t target, const struct name *answered);
 
 /* It refuses the zone, or takes it; true if that is new. */
 bool reach_refused(

@@ -141,6 +141,15 @@ errand_zone_refused(
 }
 
 void
+errand_zone_answered(struct owner *o, size_t target, const struct name *zone)
+{
+	const struct name *silent = reach_silent_zone(&o->reach, target, zone);
+
+	if (silent != NULL)
+		errand_zone_refused(o, target, silent, true);
+}
+
+void
 errand_probed(struct owner *o, const struct errand *e, const struct result *r)
 {
 	char text[NAME_TEXT_MAX];

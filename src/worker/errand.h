@@ -85,6 +85,11 @@ void errand_written(struct owner *o, uint32_t name, size_t target);
 /* What the target says to a probe holds for the whole zone. */
 void errand_zone_refused(
     struct owner *o, size_t target, const struct name *zone, bool is_silent);
+/* A probe of this zone has its answer; before owner_heard. If the target went
+ * away over another zone, that one needs a probe of its own: to heal a frozen
+ * zone would make the whole target go away again. */
+void errand_zone_answered(
+    struct owner *o, size_t target, const struct name *zone);
 void errand_probed(
     struct owner *o, const struct errand *e, const struct result *r);
 

@@ -55,6 +55,8 @@ healer_result(struct owner *o, size_t target, const struct result *r)
 {
 	struct errand *e = &o->healer->errands[r->slot - o->healer->first_slot];
 
+	if (e->step == STEP_PROBE && errand_is_verdict(r))
+		errand_zone_answered(o, target, &e->zone);
 	owner_heard(o, target, r);
 	if (is_bunch(e)) {
 		bunch_errand_answered(o, e, r);

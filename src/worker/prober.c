@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 #include "worker/prober.h"
 
+#include "worker/errand.h"
+
 /* The zone that the operator names, or one that the target has to do with: one
  * that it refuses first. */
 static const struct name *
@@ -78,6 +80,8 @@ prober_outcome(struct prober *p, struct owner *o, size_t target,
 	struct result heard = *r;
 	const struct update *u;
 
+	if (r->heard.kind != ANSWER_NONE)
+		errand_zone_answered(o, target, &zone);
 	/* A question is answered sooner than an update: its answer says that
 	 * the target is there, but not how quick it is with updates. */
 	heard.outcome.ms = (uint32_t)(o->reach.targets[target].usual_us / 1000);

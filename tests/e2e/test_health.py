@@ -308,6 +308,23 @@ def test_frozen_zone(start, targets):
         daemon.wait_log(TAKES.format("two"))
 
 
+def test_frozen_zone_of_a_quiet_site(start, targets):
+    """No answer for the other zone comes while a copy for the frozen one is
+    under way. Healing must not make the whole target go away again."""
+    def knot(r):
+        (drop if b"\7in-addr" in r.data else ok)(r)
+    one, two = targets("one", "two")
+    daemon = start([one, two.config(timeout_ms=1000)])
+    always(two, knot)
+    with daemon.udp_client() as client:
+        wait_for(lambda: "two=NOERROR" in send(daemon, client), "not there")
+        wait_for(lambda: "two=not-asked" in send(
+            daemon, client, "reverse-replace"), "not away")
+        send(daemon, client)
+        daemon.wait_log(REFUSES.format("two"))
+        wait_for(lambda: "two=NOERROR" in send(daemon, client), "not back")
+
+
 def test_sn1_nothing_but_a_zone_that_is_not_served(start, targets):
     """From the first message on. Such updates neither end the others' service
     nor take their places, however many there are."""

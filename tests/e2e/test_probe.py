@@ -123,7 +123,9 @@ def test_probe_finds_who_is_back(start, targets):
                             and ok(r)))
         assert "good" in daemon.ctl("probe", "two", "by.order")
         daemon.wait_log(AGAIN.format("two"))
-    assert count(daemon, REFUSES, "two") == 0
+    # About the client's zone the target is still silent: that may be said.
+    refused = re.findall(REFUSES.format("two"), daemon.log.tail())
+    assert set(refused) <= {"example.test."}
 
 
 def test_many_probes_at_a_time(start, targets):

@@ -51,6 +51,23 @@ test_away_and_back(void **state)
 	assert_int_equal(reach_there(&reach, 3, REACH_THERE), 3);
 }
 
+static void
+test_silent_zone(void **state)
+{
+	(void)state;
+	reach_asked(&reach, 1, &zone, 100 * MS);
+	assert_true(reach_lost(&reach, 1, 350 * MS));
+	reach_missed(&reach, 1, &other);
+	assert_null(reach_silent_zone(&reach, 1, &zone));
+	assert_true(name_eq(reach_silent_zone(&reach, 1, &other), &zone));
+	assert_true(reach_heard(&reach, 1, 1 * MS));
+	assert_null(reach_silent_zone(&reach, 1, &other));
+	/* A connection that is refused says nothing of a zone. */
+	reach_asked(&reach, 1, &zone, 900 * MS);
+	assert_true(reach_lost(&reach, 1, 901 * MS));
+	assert_null(reach_silent_zone(&reach, 1, &other));
+}
+
 /* A single late answer is forgotten soon; who is always late is slow, but not
  * away, until its answers come sooner again. */
 static void
@@ -215,6 +232,7 @@ main(void)
 	    cmocka_unit_test_setup(test_silence, setup),
 	    cmocka_unit_test_setup(test_refused_in_turns, setup),
 	    cmocka_unit_test_setup(test_away_and_back, setup),
+	    cmocka_unit_test_setup(test_silent_zone, setup),
 	    cmocka_unit_test_setup(test_slow, setup),
 	    cmocka_unit_test_setup(test_other_zone, setup),
 	    cmocka_unit_test_setup(test_probes, setup),
