@@ -155,10 +155,10 @@ class Mux:
     """A running ddns-mux in the foreground."""
 
     def __init__(self, targets, keys=(wire.GOLDEN_KEY,), *, options=("-v",),
-                 popen=None, binary=BINARY, **settings):
+                 popen=None, binary=None, **settings):
         """popen: further arguments of subprocess.Popen."""
         self.targets, self.settings, self.options = targets, settings, options
-        self.popen, self.binary = popen or {}, binary
+        self.popen, self.binary = popen or {}, binary or BINARY
         self.folder = pathlib.Path(tempfile.mkdtemp(prefix="ddns-mux-e2e."))
         owner = settings.get("user")
         if owner and os.geteuid() == 0:
