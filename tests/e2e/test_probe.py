@@ -119,13 +119,13 @@ def test_probe_finds_who_is_back(start, targets):
     with daemon.udp_client() as client:
         send(daemon, client)
         daemon.wait_log(AWAY.format("two"))
-        two.reset(by_opcode(soa, lambda r: wire.name("by.order") in r.data
-                            and ok(r)))
+        two.reset(lambda r: wire.name("by.order") in r.data
+                  and by_opcode(soa, ok)(r))
         assert "good" in daemon.ctl("probe", "two", "by.order")
         daemon.wait_log(AGAIN.format("two"))
-    # About the client's zone the target is still silent: that may be said.
+    # About the client's zone the target is still silent.
     refused = re.findall(REFUSES.format("two"), daemon.log.tail())
-    assert set(refused) <= {"example.test."}
+    assert refused == ["example.test."]
 
 
 def test_many_probes_at_a_time(start, targets):
