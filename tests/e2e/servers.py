@@ -7,6 +7,7 @@ ends exactly the process that was started.
 """
 
 import base64
+import contextlib
 import hashlib
 import heapq
 import json
@@ -32,6 +33,8 @@ import dns.name
 import dns.query
 import dns.rcode
 import dns.rdatatype
+import dns.tsig
+import dns.update
 import pytest
 
 from fake import LIVE
@@ -130,6 +133,33 @@ def zone_file(zone):
             f"@ NS {NAME_SERVER}\n")
 
 
+def make_update(key, lines, zone=FORWARD):
+    """A signed UPDATE. Lines are those of nsupdate without "update" and
+    "prereq", and names are relative to the zone unless they end in a dot:
+    "add www 60 A 192.0.2.1", "delete www [A [192.0.2.1]]", "nxdomain www",
+    "yxdomain www", "nxrrset www A", "yxrrset www A [192.0.2.1]"."""
+    update = dns.update.UpdateMessage(zone)
+    methods = {"delete": update.delete,
+               "nxdomain": update.absent, "nxrrset": update.absent,
+               "yxdomain": update.present, "yxrrset": update.present}
+    for line in lines:
+        verb, rest = line.split(None, 1)
+        if verb == "add":
+            name, ttl, rtype, rdata = rest.split(None, 3)
+            update.add(name, int(ttl), rtype, rdata)
+        else:
+            methods[verb](*rest.split(None, 2))
+    update.use_tsig(dns.tsig.Key(key.name, key.secret, key.wire_algorithm))
+    return update
+
+
+def send_update(port, key, lines, zone=FORWARD):
+    """Sends make_update() over TCP; returns the RCODE as text."""
+    response = dns.query.tcp(make_update(key, lines, zone), HOST, port=port,
+                             timeout=60)
+    return dns.rcode.to_text(response.rcode())
+
+
 class Server:
     """A program run in the foreground with its log in a file."""
 
@@ -194,6 +224,15 @@ class Server:
                 self.process.wait()
         self.process = None
 
+    @contextlib.contextmanager
+    def stopped(self):
+        """Down within the block; started again if it was running."""
+        was_running = not self.ended()
+        self.stop()
+        yield
+        if was_running:
+            self.start()
+
     def freeze(self):
         """Deaf and mute, but its port stays open."""
         self.process.send_signal(signal.SIGSTOP)
@@ -236,6 +275,8 @@ class DnsServer(Server):
     that its policy lets update nothing.
     """
 
+    DATA = ()  # patterns of the files that hold its zones
+
     def __init__(self, directory, keys, zones=ZONES, known_keys=()):
         super().__init__(directory)
         self.keys = list(keys)
@@ -272,10 +313,39 @@ class DnsServer(Server):
             if not path.exists():
                 path.write_text(zone_file(zone))
 
+    # What an operator does. A running server is restarted for a backup, a
+    # restore or a wipe; a stopped one stays stopped.
+
+    def data_files(self):
+        return [path for pattern in self.DATA
+                for path in self.dir.glob(pattern)]
+
+    def backup(self):
+        """A copy of all zones, for any number of calls to restore()."""
+        with self.stopped():
+            return {path: path.read_bytes() for path in self.data_files()}
+
+    def restore(self, backup):
+        with self.stopped():
+            for path in self.data_files():
+                path.unlink()
+            for path, content in backup.items():
+                path.write_bytes(content)
+
+    def wipe(self):
+        """Reinstalled: the same keys and zones, with only SOA and NS."""
+        self.restore({})
+
+    def edit(self, *lines, zone=FORWARD):
+        """An edit by hand, on this running server only; see make_update()."""
+        rcode = send_update(self.port, self.keys[0], lines, zone)
+        assert rcode == "NOERROR", f"{self}: {rcode}: {lines[:5]}"
+
 
 class PowerDNS(DnsServer):
     """pdns_server with the SQLite backend."""
 
+    DATA = ("pdns.sqlite3*",)
     TEMPLATE = """\
 launch=gsqlite3
 gsqlite3-database={dir}/pdns.sqlite3
@@ -347,6 +417,14 @@ log-timestamp=yes
         finally:
             db.close()
 
+    def pdnsutil(self, *words):
+        """Edits by hand that, unlike edit(), leave the serial unchanged."""
+        done = subprocess.run(
+            [find_program("pdnsutil"), f"--config-dir={self.dir}", *words],
+            capture_output=True, text=True, timeout=60, check=False)
+        assert done.returncode == 0, done
+        return done.stdout
+
     def counter(self, name):
         """One of its statistics, for example tcp-queries."""
         done = subprocess.run(
@@ -359,6 +437,7 @@ log-timestamp=yes
 class Bind(DnsServer):
     """named with dynamic zones."""
 
+    DATA = ("*.zone*",)
     TEMPLATE = """\
 options {{
 	directory "{dir}";
@@ -402,8 +481,9 @@ zone "{zone}" {{
 
 
 class Knot(DnsServer):
-    """knotd with updates by key."""
+    """knotd with updates and transfers by key."""
 
+    DATA = ("*.zone", "journal/*", "timers/*")
     TEMPLATE = """\
 server:
     rundir: {dir}
@@ -424,7 +504,7 @@ key:
 acl:
   - id: update
     key: [{allowed}]
-    action: update
+    action: [update, transfer]
   - id: transfer
     address: {host}
     action: transfer
