@@ -6,7 +6,8 @@
 #include "base/siphash.h"
 
 /* A shared word: 28 bits of the MAC's hash, 12 of that of the key's name, and
- * when it expires, modulo 2^24 s. */
+ * when it expires, modulo 2^24 s. Words of different updates can be equal, so a
+ * match is confirmed with the full tag, which is stored after the word. */
 #define TAG_SHIFT 36
 #define KEY_SHIFT 24
 #define EXPIRY_MASK (((uint64_t)1 << KEY_SHIFT) - 1)
@@ -19,7 +20,7 @@ size_t
 replay_shared_octets(size_t nsets)
 {
 	return sizeof(struct replay_shared) +
-	       nsets * REPLAY_WAYS * sizeof(uint64_t);
+	       2 * nsets * REPLAY_WAYS * sizeof(uint64_t);
 }
 
 void
@@ -95,24 +96,25 @@ remaining(uint64_t word, uint64_t now_s)
 	return word == 0 || left > WINDOW_MAX_S ? 0 : (uint32_t)left + 1;
 }
 
-static bool
-is_same(uint64_t word, uint64_t mine, uint64_t now_s)
+static _Atomic uint64_t *
+full_tag(const struct replay *r, _Atomic uint64_t *word)
 {
-	return ((word ^ mine) & ~EXPIRY_MASK) == 0 &&
-	       remaining(word, now_s) > 0;
+	return word + r->nsets * REPLAY_WAYS;
 }
 
-/* Index of the word in the set, but not at skip; REPLAY_WAYS if none. */
-static size_t
-find_word(_Atomic uint64_t *set, uint64_t mine, uint64_t now_s, size_t skip)
+/* Is the update in its set, at an index other than skip? */
+static bool
+has_update(const struct replay *r, uint64_t mine, uint64_t tag, size_t skip)
 {
+	_Atomic uint64_t *set = r->shared->words + set_of(r, tag);
 	size_t i;
 
 	for (i = 0; i < REPLAY_WAYS; i++) {
-		if (i != skip && is_same(atomic_load(&set[i]), mine, now_s))
-			break;
+		if (i != skip && atomic_load(&set[i]) == mine &&
+		    atomic_load(full_tag(r, &set[i])) == tag)
+			return true;
 	}
-	return i;
+	return false;
 }
 
 /* Does the mark say that what expires then may have been forgotten? */
@@ -155,30 +157,37 @@ gives_way(const uint64_t words[REPLAY_WAYS], uint64_t mine, uint64_t now_s,
 /* Puts the word in the place of one that has expired, or else has to give way.
  * false: another process has changed the set meanwhile, look again. */
 static bool
-put_word(struct replay *r, _Atomic uint64_t *set, uint64_t mine, uint64_t now_s,
+put_word(struct replay *r, uint64_t mine, uint64_t tag, uint64_t now_s,
     size_t *index)
 {
+	_Atomic uint64_t *set = r->shared->words + set_of(r, tag);
 	uint64_t words[REPLAY_WAYS];
 	size_t i, place = 0;
 
 	for (i = 0; i < REPLAY_WAYS; i++) {
 		words[i] = atomic_load(&set[i]);
-		/* Another process has put it there since find_word. */
-		if (is_same(words[i], mine, now_s))
-			return false;
 		if (remaining(words[i], now_s) == 0)
 			place = i;
 	}
+	/* Another process may have added the update in the meantime. */
+	if (has_update(r, mine, tag, REPLAY_WAYS))
+		return false;
 	if (remaining(words[place], now_s) > 0) {
 		for (i = 0; i < REPLAY_WAYS; i++) {
-			if (gives_way(words, mine, now_s, i, place))
+			/* An equal word stays: its tag may be on the way. */
+			if (words[place] == mine ||
+			    (words[i] != mine &&
+				gives_way(words, mine, now_s, i, place)))
 				place = i;
 		}
 		/* Whoever does not find the word has to find the mark. */
 		raise_mark(r, words[place], now_s);
 	}
 	*index = place;
-	return atomic_compare_exchange_strong(&set[place], &words[place], mine);
+	if (!atomic_compare_exchange_strong(&set[place], &words[place], mine))
+		return false;
+	atomic_store(full_tag(r, &set[place]), tag);
+	return true;
 }
 
 /*
@@ -206,13 +215,13 @@ claim(
 	size_t index = 0;
 
 	do {
-		if (find_word(set, mine, now_s, REPLAY_WAYS) != REPLAY_WAYS)
+		if (has_update(r, mine, tag, REPLAY_WAYS))
 			return REPLAY_FOREIGN;
 		if (!is_fresh &&
 		    has_mark(r->shared->marks[key_of(mine)], expires_s))
 			return REPLAY_FORGOTTEN;
-	} while (!put_word(r, set, mine, now_s, &index));
-	if (find_word(set, mine, now_s, index) == REPLAY_WAYS)
+	} while (!put_word(r, mine, tag, now_s, &index));
+	if (!has_update(r, mine, tag, index))
 		return REPLAY_NEW;
 	(void)atomic_compare_exchange_strong(&set[index], &mine, 0);
 	return REPLAY_FOREIGN;

@@ -62,7 +62,8 @@ struct replay_shared {
 	uint64_t nsets;
 	uint64_t boot_s;
 	_Atomic uint32_t marks[REPLAY_MARKS]; /* by the hash of a key's name */
-	_Atomic uint64_t words[]; /* REPLAY_WAYS for each set */
+	/* REPLAY_WAYS words for each set, then the full tag of each word. */
+	_Atomic uint64_t words[];
 };
 
 struct replay {

@@ -158,6 +158,27 @@ test_two_workers(void **state)
 	assert_int_equal(check(&b, &in, HERE, NOW), REPLAY_NEW);
 }
 
+/* Two updates whose shared words are equal, found by a birthday search. */
+static void
+test_collision_is_no_replay(void **state)
+{
+	static struct cache a, b;
+	struct client_msg in[] = {message(57247, NOW), message(110836, NOW)};
+	size_t i;
+
+	(void)state;
+	assert_int_equal(set_of(&in[0]), set_of(&in[1]));
+	assert_int_equal(siphash(secret, in[0].request_mac.octets, 16) >> 36,
+	    siphash(secret, in[1].request_mac.octets, 16) >> 36);
+	forget_all();
+	set_up(&a);
+	set_up(&b);
+	for (i = 0; i < NELEM(in); i++)
+		assert_int_equal(check(&a, &in[i], HERE, NOW), REPLAY_NEW);
+	for (i = 0; i < NELEM(in); i++)
+		assert_int_equal(check(&b, &in[i], HERE, NOW), REPLAY_FOREIGN);
+}
+
 /* What had to give way is not brought back by its end. */
 static void
 test_settled_when_forgotten(void **state)
@@ -527,6 +548,7 @@ main(void)
 	static const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(test_one_worker),
 	    cmocka_unit_test(test_two_workers),
+	    cmocka_unit_test(test_collision_is_no_replay),
 	    cmocka_unit_test(test_settled_when_forgotten),
 	    cmocka_unit_test(test_overflow),
 	    cmocka_unit_test(test_overflow_ahead),
