@@ -88,6 +88,15 @@ check_key(struct conf_ctx *ctx, size_t nth)
 	}
 }
 
+/* A server selects a view by the key or the source address of a request. */
+static bool
+is_same_view(const struct conf_target *a, const struct conf_target *b)
+{
+	return addr_eq(&a->addr, &b->addr) &&
+	       addr_cmp(&a->source, &b->source) == 0 &&
+	       name_eq(&a->tsig.name, &b->tsig.name);
+}
+
 static void
 check_target(struct conf_ctx *ctx, size_t nth)
 {
@@ -100,19 +109,20 @@ check_target(struct conf_ctx *ctx, size_t nth)
 
 	for (i = 0; i < nth; i++) {
 		has_name |= strcasecmp(conf->targets[i].name, t->name) == 0;
-		has_address |= addr_eq(&conf->targets[i].addr, &t->addr);
+		has_address |= is_same_view(&conf->targets[i], t);
 	}
 	/* The log tells targets apart by their names. */
 	if (has_name && t->name[0] != '\0')
 		conf_complain(ctx, place_of(ctx, "targets", nth, "name"),
-		    "duplicate target name \"%s\"", t->name);
+		    "duplicate target name \"%s\": set a unique \"name\"",
+		    t->name);
 	check_key(ctx, nth);
 	if (t->addr.sa.sa_family == AF_UNSPEC)
 		return;
 	/* One server's confirmation would count twice. */
 	if (has_address)
 		conf_complain(ctx, place_of(ctx, "targets", nth, "address"),
-		    "another target has the address %s, too",
+		    "another target has the same address %s, key and source",
 		    addr_text(&t->addr, theirs));
 	if (t->source.sa.sa_family != AF_UNSPEC &&
 	    t->source.sa.sa_family != t->addr.sa.sa_family)

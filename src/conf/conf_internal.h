@@ -145,14 +145,14 @@ const struct hmac_alg *conf_tsig_algorithm(const struct conf_tsig *tsig);
 /* What a key file says; wiped by who asked for it. */
 struct conf_key_file {
 	char text[CONF_KEY_FILE_MAX + 1];
-	const char *name; /* NULL if it holds the secret alone */
-	const char *algorithm; /* the same */
+	const char *algorithm; /* NULL if the file names none */
 	const char *secret; /* in base64 */
 };
 
-/* at is the setting that names the file at path. false after a complaint. */
+/* Reads the key called name from the file at path, which the setting at names.
+ * Returns false after reporting an error. */
 bool conf_key_file_read(struct conf_ctx *ctx, const config_setting_t *at,
-    const char *path, struct conf_key_file *out);
+    const char *path, const struct name *name, struct conf_key_file *out);
 
 /* What is wrong where libconfig stopped, as far as that can be told. */
 void conf_syntax_complain(struct conf_ctx *ctx);

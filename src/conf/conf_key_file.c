@@ -10,6 +10,35 @@
 
 #define BLANK " \t\r\n"
 
+/* The search for one key among those of a file. */
+struct search {
+	struct lexer lex;
+	const struct name *wanted;
+	const char *other; /* the name of some other key, for the diagnostic */
+	struct conf_key_file *out;
+};
+
+/* Keeps a parsed key if it is the wanted one. Absent parts are NULL. */
+static bool
+add_key(struct search *s, const char *name, const char *algorithm,
+    const char *secret)
+{
+	struct name parsed;
+
+	if (secret == NULL)
+		return lexer_fail(
+		    &s->lex, s->lex.line, "no secret in this key");
+	if (!name_from_text(name, &parsed) || !name_eq(&parsed, s->wanted)) {
+		s->other = name;
+		return true;
+	}
+	if (s->out->secret != NULL)
+		return lexer_fail(&s->lex, s->lex.line, "duplicate key name");
+	s->out->algorithm = algorithm;
+	s->out->secret = secret;
+	return true;
+}
+
 static bool
 expect_mark(struct lexer *lex, char mark, const char *message)
 {
@@ -44,15 +73,14 @@ terminate(struct token *tok)
 	return tok->text;
 }
 
-/* key NAME { algorithm WORD; secret WORD; }; */
+/* NAME { algorithm WORD; secret WORD; } */
 static bool
-parse_clause(struct lexer *lex, struct conf_key_file *out)
+parse_clause(struct search *s)
 {
-	struct token tok = lexer_next(lex), name, *value;
+	struct lexer *lex = &s->lex;
+	struct token tok, name, *value;
 	struct token algorithm = {.text = NULL}, secret = {.text = NULL};
 
-	if (!is_word(&tok, "key"))
-		return lexer_fail(lex, lex->line, "no key clause");
 	if (!expect_value(lex, &name) ||
 	    !expect_mark(lex, '{', "\"{\" is missing"))
 		return false;
@@ -74,16 +102,79 @@ parse_clause(struct lexer *lex, struct conf_key_file *out)
 		    !expect_mark(lex, ';', "\";\" is missing"))
 			return false;
 	}
-	if (!expect_mark(lex, ';', "\";\" is missing"))
-		return false;
-	if (lexer_next(lex).kind != TOKEN_END)
-		return lexer_fail(lex, lex->line, "more than one key clause");
-	if (secret.text == NULL)
-		return lexer_fail(lex, lex->line, "no secret in this key");
-	out->name = terminate(&name);
-	out->algorithm = terminate(&algorithm);
-	out->secret = terminate(&secret);
+	return add_key(
+	    s, terminate(&name), terminate(&algorithm), terminate(&secret));
+}
+
+/* Key clauses. BIND ends each with a semicolon; dhcpd needs none. */
+static bool
+parse_bind(struct search *s)
+{
+	struct token tok;
+
+	while ((tok = lexer_next(&s->lex)).kind != TOKEN_END) {
+		if (tok.kind == TOKEN_MARK && *tok.text == ';')
+			continue;
+		if (!is_word(&tok, "key"))
+			return lexer_fail(
+			    &s->lex, s->lex.line, "no key clause");
+		if (!parse_clause(s))
+			return false;
+	}
 	return true;
+}
+
+/* Removes the characters of set from both ends of text. */
+static char *
+trim(char *text, const char *set)
+{
+	char *end = text + strlen(text);
+
+	while (end > text && strchr(set, end[-1]) != NULL)
+		*--end = '\0';
+	return text + strspn(text, set);
+}
+
+/* Key sections of knot.conf, as "keymgr -t" prints them, and the lines
+ * ALGORITHM:NAME:SECRET of knsupdate. The lexer is of no use here: it would
+ * take a secret that begins with two slashes for a comment. */
+static bool
+parse_knot(struct search *s)
+{
+	char *name = NULL, *algorithm = NULL, *secret = NULL, *item, *value;
+	struct lexer *lex = &s->lex;
+
+	for (lex->line = 0; lex->at != NULL && lex->error == NULL;) {
+		lex->line++;
+		value = strsep(&lex->at, "\n");
+		value[strcspn(value, "#")] = '\0';
+		item = trim(strsep(&value, ":"), BLANK "-");
+		if (*item == '\0' || strcmp(item, "key") == 0 ||
+		    strcmp(item, "comment") == 0)
+			continue;
+		if (value == NULL)
+			return lexer_fail(lex, lex->line, "\":\" is missing");
+		value = trim(value, BLANK "\"");
+		if (strcmp(item, "id") == 0) {
+			if (name != NULL)
+				add_key(s, name, algorithm, secret);
+			name = value;
+			algorithm = secret = NULL;
+		} else if (strcmp(item, "algorithm") == 0) {
+			algorithm = value;
+		} else if (strcmp(item, "secret") == 0) {
+			secret = value;
+		} else if (strchr(value, ':') != NULL) {
+			const char *id = strsep(&value, ":");
+
+			add_key(s, id, item, value);
+		} else {
+			lexer_fail(lex, lex->line,
+			    "\"id\", \"algorithm\" or \"secret\" expected");
+		}
+	}
+	return lex->error == NULL &&
+	       (name == NULL || add_key(s, name, algorithm, secret));
 }
 
 /* All of the file, with a NUL behind it; what is wrong with it, or NULL. */
@@ -123,29 +214,34 @@ read_text(const char *path, char text[CONF_KEY_FILE_MAX + 1])
 
 bool
 conf_key_file_read(struct conf_ctx *ctx, const config_setting_t *at,
-    const char *path, struct conf_key_file *out)
+    const char *path, const struct name *name, struct conf_key_file *out)
 {
-	struct lexer lex = {.at = out->text, .marks = "{};", .line = 1};
+	struct search s = {.lex = {.at = out->text, .marks = "{};", .line = 1},
+	    .wanted = name,
+	    .other = "none",
+	    .out = out};
 	const char *wrong = read_text(path, out->text);
-	char *secret, *end;
+	char buf[NAME_TEXT_MAX];
 
-	out->name = out->algorithm = out->secret = NULL;
+	out->algorithm = out->secret = NULL;
 	if (wrong != NULL) {
 		conf_complain(ctx, at, "key_file \"%s\": %s",
 		    config_setting_get_string(at), wrong);
 		return false;
 	}
-	if (strchr(out->text, '{') == NULL) {
-		/* The secret alone, perhaps with blanks around it. */
-		secret = out->text + strspn(out->text, BLANK);
-		end = secret + strlen(secret);
-		while (strchr(BLANK, end[-1]) != NULL)
-			*--end = '\0';
-		out->secret = secret;
+	if (strpbrk(out->text, "{:") == NULL) {
+		out->secret = trim(out->text, BLANK);
 		return true;
 	}
-	if (parse_clause(&lex, out))
-		return true;
-	conf_complain_line(ctx, path, lex.error_line, lex.error);
-	return false;
+	if (!(strchr(out->text, '{') != NULL ? parse_bind(&s)
+					     : parse_knot(&s))) {
+		conf_complain_line(ctx, path, s.lex.error_line, s.lex.error);
+		return false;
+	}
+	if (out->secret == NULL)
+		conf_complain(ctx, at,
+		    "key_file \"%s\": no key \"%s\" (found: %s)",
+		    config_setting_get_string(at), name_text(name, buf),
+		    s.other);
+	return out->secret != NULL;
 }

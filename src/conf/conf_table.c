@@ -6,7 +6,8 @@
 
 #define DNS_PORT 53
 #define NAME_CHARS \
-	"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._-"
+	"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._-:[]" \
+	"%"
 
 /* An IPv6 address has more than one colon, or brackets. */
 static bool
@@ -120,7 +121,7 @@ read_target_name(
 	if (len == 0 || len >= CONF_NAME_MAX || text[strspn(text, NAME_CHARS)])
 		conf_complain(ctx, value,
 		    "bad target name \"%s\", it must be 1 to %d letters, "
-		    "digits, \".\", \"_\" or \"-\"",
+		    "digits or characters of \"._-:[]%%\"",
 		    text, CONF_NAME_MAX - 1);
 	else
 		memcpy(field, text, len + 1);
@@ -271,6 +272,10 @@ end_target(struct conf_ctx *ctx, const config_setting_t *group, void *base)
 	const config_setting_t *at = conf_setting_member(group, "unsigned");
 	struct conf_target *target = base;
 
+	if (config_setting_get_member(group, "name") == NULL &&
+	    target->addr.sa.sa_family != AF_UNSPEC)
+		read_target_name(
+		    ctx, conf_setting_member(group, "address"), target->name);
 	zone_set_sort(&target->zones);
 	if (!target->tsig.is_unsigned) {
 		if (tsig == NULL)
@@ -504,7 +509,6 @@ static const struct conf_setting target[] = {
     {.name = "name",
 	.type = CONF_TEXT,
 	FIELD(conf_target, name),
-	.is_required = true,
 	.read = read_target_name,
 	.text = target_name_text},
     {.name = "address",

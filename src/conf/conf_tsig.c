@@ -95,28 +95,21 @@ conf_tsig_algorithm(const struct conf_tsig *tsig)
 	return tsig->short_alg != NULL ? tsig->short_alg : tsig->alg;
 }
 
-/* What the file says of the key's name and algorithm has to agree with the
- * settings beside it. */
+/* An algorithm in the file has to agree with the setting, if both exist. */
 static void
 read_key_file(struct conf_ctx *ctx, const config_setting_t *at,
     const char *text, struct conf_tsig *out)
 {
 	const config_setting_t *group = config_setting_parent(at);
 	const struct hmac_alg *set = conf_tsig_algorithm(out), *alg = NULL;
-	char what[PATH_MAX], wanted[NAME_TEXT_MAX];
+	char what[PATH_MAX];
 	struct conf_key_file file;
-	struct name name;
 
 	out->key_file = conf_setting_path(ctx, at, text);
-	if (out->key_file == NULL)
+	if (out->key_file == NULL || out->name.len == 0)
 		return;
-	if (!conf_key_file_read(ctx, at, out->key_file, &file))
+	if (!conf_key_file_read(ctx, at, out->key_file, &out->name, &file))
 		goto out;
-	if (file.name != NULL && out->name.len != 0 &&
-	    (!name_from_text(file.name, &name) || !name_eq(&name, &out->name)))
-		conf_complain(ctx, at,
-		    "key_file \"%s\": the key is called \"%s\", not \"%s\"",
-		    text, file.name, name_text(&out->name, wanted));
 	if (file.algorithm != NULL)
 		alg = find_algorithm(ctx, at, file.algorithm);
 	if (alg != NULL && conf_setting_text(group, "algorithm") == NULL)

@@ -165,7 +165,7 @@ def least(key, value, listen):
     return GROUPS | {
         ("top", listen): '"127.0.0.1:5320"',
         ("client", "name"): '"a"', ("client", key): f'"{value}"',
-        ("target", "name"): '"a"', ("target", "address"): '"192.0.2.1"',
+        ("target", "address"): '"192.0.2.1"',
         ("tsig", "name"): '"b"', ("tsig", key): f'"{value}"'}
 
 
@@ -263,6 +263,8 @@ class Item:
             assert kind == unit_of(self.name), self.name
         one_of = re.findall('"(.*?)"', kind)
         said = TYPES["String" if one_of else kind]
+        if default == "the address":
+            default = '"192.0.2.1"'  # as in least()
         if kind == "Strings" and default:
             default = "[ ]" if default == "none" else f"[ {default} ]"
         return Setting(
