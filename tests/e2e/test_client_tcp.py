@@ -233,25 +233,36 @@ def alive(clients):
     return living
 
 
-def test_s14_limit_per_source(world):
-    with contextlib.ExitStack() as stack:
-        clients = opened(world, stack, PER_SOURCE + 1, "127.0.0.8")
-        living = alive(clients)
-        assert len(living) == PER_SOURCE
-        assert_serving(world)
-        living[0].close()
-        assert len(alive(living[1:])) == PER_SOURCE - 1
-        assert_recovers(world, "127.0.0.8")
+def test_s14_limit_per_source(start, targets, stack):
+    """A source may use all free entries, but evicts nobody while it has
+    too many unauthenticated connections."""
+    daemon = start(targets("one"), tcp_clients=2 * PER_SOURCE)
+
+    def connect(source="127.0.0.8"):
+        return stack.enter_context(daemon.tcp_client(source=source))
+    clients = [connect("127.0.0.9")]
+    clients += [connect() for _ in range(2 * PER_SOURCE - 1)]
+    assert connect().is_closed()
+    assert alive(clients) == clients
+    assert alive([connect()])
 
 
-def assert_recovers(world, source):
-    """A place became free: a client gets in, at once or on a second try."""
-    deadline = time.monotonic() + PATIENCE
-    while True:
-        with world.mux.tcp_client(source=source) as client:
-            if alive([client]):
-                return
-        assert time.monotonic() < deadline, "no connection is accepted"
+def test_connections_queue_while_all_are_busy(start, targets, stack):
+    one, = targets("one")
+    daemon, gate = start([one], tcp_clients=2), Gate()
+    one.reset(gate)
+    sent = []
+    for i in range(3):
+        client = stack.enter_context(daemon.tcp_client())
+        sent.append((client, update(f"h{i}")))
+        client.send(sent[-1][1])
+        gate.wait(min(i + 1, 2))
+    with daemon.udp_client() as other:
+        other.pending()  # the worker has seen the third connection
+    one.reset()
+    gate.open()
+    for client, request in sent:
+        check(client.receive(), request, SIGNED())
 
 
 def test_s14_limit_in_total(world):

@@ -174,12 +174,13 @@ def test_each_cause_of_refusal(stats):
 
 
 def test_tcp(start, targets, stats):
-    daemon = start(targets("one"), tcp_clients_per_source=1, **stats.settings)
+    daemon = start(targets("one"), tcp_clients=1, tcp_clients_per_source=1,
+                   **stats.settings)
     with daemon.tcp_client() as client:
-        request = update()
-        check(client.ask(request), request, SIGNED())
         with daemon.tcp_client() as another:
             assert another.is_closed()
+        request = update()
+        check(client.ask(request), request, SIGNED())
         client.raw(b"\0\4abcd")
         assert client.is_closed()
     stats.stop(daemon)
