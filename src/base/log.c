@@ -218,13 +218,20 @@ log_watch(int fd, const char *text)
 }
 
 bool
+log_record(const char *text)
+{
+	return to_channel(sink.fd, LOG_RECORD, text);
+}
+
+bool
 log_packet_text(
     const struct log_packet *packet, size_t len, char text[LOG_LINE_MAX])
 {
 	size_t i, n = len - offsetof(struct log_packet, text);
 
 	if (len <= offsetof(struct log_packet, text) || n >= LOG_LINE_MAX ||
-	    (packet->kind > LEVEL_DEBUG && packet->kind != LOG_WATCH))
+	    (packet->kind > LEVEL_DEBUG && packet->kind != LOG_WATCH &&
+		packet->kind != LOG_RECORD))
 		return false;
 	for (i = 0; i < n; i++) {
 		unsigned char c = (unsigned char)packet->text[i];

@@ -40,6 +40,7 @@ struct log_packet {
 };
 
 #define LOG_WATCH 0x80 /* not for the log: for who watches updates */
+#define LOG_RECORD 0x81 /* a notice from log_record() */
 
 /* Its text, with what is no printable ASCII as "?"; false if the packet
  * is none of ours. */
@@ -57,6 +58,9 @@ void log_to_syslog(void);
 void log_to_channel(int fd);
 /* For who watches, through the same channel. */
 void log_watch(int fd, const char *text);
+/* In a worker: logs a record that sync has removed. Such lines have a higher
+ * rate limit. Returns false if the channel is full; the caller may retry. */
+bool log_record(const char *text);
 /* In the parent: a line of worker index. */
 void log_relay(enum log_level level, const char *text, size_t index);
 /* Names the process in each line: "parent", "worker 0". */

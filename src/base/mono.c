@@ -19,12 +19,6 @@ mono_us(void)
 	return read_us(CLOCK_MONOTONIC);
 }
 
-uint64_t
-mono_cpu_us(void)
-{
-	return read_us(CLOCK_PROCESS_CPUTIME_ID);
-}
-
 int
 mono_timeout_ms(uint64_t due_us)
 {
@@ -49,4 +43,10 @@ wall_s(void)
 
 	wall_stamp(&ts);
 	return ts.tv_sec < 0 ? 0 : (uint64_t)ts.tv_sec;
+}
+
+uint64_t
+wall_ms(void)
+{
+	return read_us(CLOCK_REALTIME) / 1000;
 }

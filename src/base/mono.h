@@ -12,9 +12,6 @@
 /* Monotonic microseconds since some start; never goes back. */
 uint64_t mono_us(void);
 
-/* Microseconds of CPU that this process has used, with all its threads. */
-uint64_t mono_cpu_us(void);
-
 /* For poll(2): milliseconds until then, rounded up; 0 if that is over, -1 for
  * UINT64_MAX, which is never. */
 int mono_timeout_ms(uint64_t due_us);
@@ -27,6 +24,8 @@ mono_first(uint64_t a_us, uint64_t b_us)
 
 /* Seconds of Unix time, for TSIG Time Signed and what statistics say. */
 uint64_t wall_s(void);
+/* Milliseconds of Unix time, for versions. */
+uint64_t wall_ms(void);
 
 /* Unix time, for log lines and nothing else. */
 void wall_stamp(struct timespec *ts);

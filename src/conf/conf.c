@@ -71,14 +71,15 @@ zone_set_has(const struct zone_set *set, const struct name *name)
 		   compare_names) != NULL;
 }
 
-bool
-zone_set_covers(const struct zone_set *set, const struct name *name)
+const struct name *
+zone_set_find(const struct zone_set *set, const struct name *name)
 {
 	struct name lower = *name, suffix;
+	const struct name *found;
 	size_t at = 0;
 
 	if (set->count == 0)
-		return true;
+		return NULL;
 	name_lower(&lower);
 	/* The last name of the set is the longest. */
 	while (lower.len - at > set->names[set->count - 1].len)
@@ -86,12 +87,44 @@ zone_set_covers(const struct zone_set *set, const struct name *name)
 	for (;;) {
 		suffix.len = (uint8_t)(lower.len - at);
 		memcpy(suffix.octets, lower.octets + at, suffix.len);
-		if (zone_set_has(set, &suffix))
-			return true;
-		if (lower.octets[at] == 0)
-			return false;
+		found = bsearch(&suffix, set->names, set->count,
+		    sizeof(*set->names), compare_names);
+		if (found != NULL || lower.octets[at] == 0)
+			return found;
 		at += (size_t)lower.octets[at] + 1;
 	}
+}
+
+bool
+zone_set_covers(const struct zone_set *set, const struct name *name)
+{
+	return set->count == 0 || zone_set_find(set, name) != NULL;
+}
+
+bool
+conf_is_sync_metadata(const struct conf *conf, const struct name *name)
+{
+	const struct name *zone = zone_set_find(&conf->sync_zones, name);
+	struct name marker = {.octets = CONF_SYNC_LABEL};
+
+	if (zone == NULL || zone->len > CONF_SYNC_ZONE_LEN_MAX)
+		return false;
+	memcpy(marker.octets + CONF_SYNC_LABEL_LEN, zone->octets, zone->len);
+	marker.len = (uint8_t)(CONF_SYNC_LABEL_LEN + zone->len);
+	return name_is_under(name, &marker);
+}
+
+uint64_t
+conf_timeout_us(const struct conf *conf)
+{
+	uint64_t longest_ms = 0;
+	size_t i;
+
+	for (i = 0; i < conf->ntargets; i++) {
+		if (conf->targets[i].timeout_ms > longest_ms)
+			longest_ms = conf->targets[i].timeout_ms;
+	}
+	return longest_ms * 1000;
 }
 
 static int

@@ -41,6 +41,29 @@ targets_reach(uint32_t set, size_t i)
 	return (uint64_t)set >> i != 0;
 }
 
+/* Returns whether target i is in the set. */
+static inline bool
+targets_have(uint32_t set, size_t i)
+{
+	return (set >> i & 1) != 0;
+}
+
+/* Returns the first target in the set from number i on, or CONF_TARGETS_MAX. */
+static inline size_t
+targets_next(uint32_t set, size_t i)
+{
+	for (; i < CONF_TARGETS_MAX && set >> i != 0; i++) {
+		if (targets_have(set, i))
+			return i;
+	}
+	return CONF_TARGETS_MAX;
+}
+
+/* Iterates over a set, which is evaluated again for each step. */
+#define TARGETS_FOREACH(t, set) \
+	for ((t) = 0; ((t) = targets_next((set), (t))) < CONF_TARGETS_MAX; \
+	     (t)++)
+
 static inline unsigned
 targets_count(uint32_t set)
 {
@@ -93,9 +116,26 @@ conf_tsig_hmac(const struct conf_tsig *tsig, struct hmac **hmac)
 	return tsig->is_unsigned || *hmac != NULL;
 }
 
-/* How many targets have to confirm: CONFIRM_ALL, or 1 ("any") and up. */
-#define CONFIRM_ALL 0
+/* require_confirmation is a number of targets (1 is "any"), or one of these. */
+#define CONFIRM_ALL 0 /* every target that is not disabled */
+#define CONFIRM_AVAILABLE (UINT_MAX - 1) /* those that are up; at least one */
 #define CONFIRM_DEFAULT UINT_MAX /* of a key: as for all */
+
+/* Returns the confirmations that a strategy needs of so many enabled targets.
+ */
+static inline unsigned
+conf_confirmations(unsigned strategy, unsigned enabled)
+{
+	if (strategy == CONFIRM_ALL)
+		return enabled > 0 ? enabled : 1;
+	return strategy == CONFIRM_AVAILABLE ? 1 : strategy;
+}
+
+/* The label, in wire format, below which a synced zone holds its metadata. */
+#define CONF_SYNC_LABEL "\011_ddns-mux"
+#define CONF_SYNC_LABEL_LEN (sizeof(CONF_SYNC_LABEL) - 1)
+/* The longest zone name that leaves space for it and a stamp's label. */
+#define CONF_SYNC_ZONE_LEN_MAX (NAME_OCTETS_MAX - CONF_SYNC_LABEL_LEN - 25)
 
 enum conf_unconfirmed {
 	UNCONFIRMED_SILENT,
@@ -143,6 +183,7 @@ struct conf {
 	size_t nlisten_tcp;
 	unsigned require_confirmation;
 	unsigned client_deadline_ms;
+	struct zone_set sync_zones; /* exact names; empty: none */
 	enum conf_unconfirmed unconfirmed;
 	enum conf_questions unsigned_questions;
 	unsigned replay_cache; /* entries */
@@ -157,7 +198,6 @@ struct conf {
 	char *control_socket; /* an absolute path; "": none */
 	char *control_group; /* "": the group of user */
 	char *state_dir; /* an absolute path; "": none */
-	unsigned records; /* of names that may differ */
 	char *stats_file; /* an absolute path; "": none */
 	char *status_page; /* an absolute path; "": none */
 	struct conf_client *clients; /* sorted by the name of their key */
@@ -206,6 +246,14 @@ const char *conf_summary(const struct conf *conf, char text[CONF_SUMMARY_MAX]);
 void conf_diff(const struct conf *old, const struct conf *new,
     void (*line)(void *arg, const char *line), void *arg);
 
+/* Returns the longest timeout_ms of any target, in microseconds. */
+uint64_t conf_timeout_us(const struct conf *conf);
+/* Returns whether name is at or below _ddns-mux in a synced zone. */
+bool conf_is_sync_metadata(const struct conf *conf, const struct name *name);
+
+/* Returns the innermost zone of the set that contains name, or NULL. */
+const struct name *zone_set_find(
+    const struct zone_set *set, const struct name *name);
 /* Does the set hold name, or a zone above it? An empty set holds all. */
 bool zone_set_covers(const struct zone_set *set, const struct name *name);
 bool prefix_set_covers(const struct prefix_set *set, const struct addr *addr);

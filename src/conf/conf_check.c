@@ -269,7 +269,7 @@ conf_check(struct conf_ctx *ctx)
 	for (i = 0; i < conf->nclients; i++) {
 		unsigned targets = clients[i].require_confirmation;
 
-		if (targets == CONFIRM_DEFAULT || targets <= of_keys.targets)
+		if (targets > CONF_TARGETS_MAX || targets <= of_keys.targets)
 			continue;
 		of_keys.targets = targets;
 		of_keys.at =
@@ -292,6 +292,8 @@ conf_check(struct conf_ctx *ctx)
 
 	for (i = 0; i < conf->ntargets; i++)
 		check_target(ctx, i);
-	check_quorum(ctx, &for_all);
+	zone_set_sort(&conf->sync_zones);
+	if (for_all.targets != CONFIRM_AVAILABLE)
+		check_quorum(ctx, &for_all);
 	check_quorum(ctx, &of_keys);
 }

@@ -303,6 +303,7 @@ end_target(struct conf_ctx *ctx, const config_setting_t *group, void *base)
 
 static const struct conf_word confirmations[] = {
     {"all", CONFIRM_ALL},
+    {"available", CONFIRM_AVAILABLE},
     {"any", 1},
     {NULL, 0},
 };
@@ -317,6 +318,7 @@ static const struct conf_word unconfirmed_words[] = {
 static const struct conf_word key_confirmations[] = {
     {"default", CONFIRM_DEFAULT},
     {"all", CONFIRM_ALL},
+    {"available", CONFIRM_AVAILABLE},
     {"any", 1},
     {NULL, 0},
 };
@@ -385,6 +387,12 @@ static const struct conf_setting top[] = {
 	.max = CONF_TARGETS_MAX,
 	.def = CONFIRM_ALL,
 	.words = confirmations},
+    {.name = "sync_zones",
+	.type = CONF_TEXTS,
+	ITEMS(conf, sync_zones.names, sync_zones.count),
+	.max = UINT_MAX,
+	.read = read_zone,
+	.text = domain_text},
     {NUMBER(conf, client_deadline_ms, 10, 60000, 400)},
     {.name = "unconfirmed",
 	.type = CONF_WORD,
@@ -403,7 +411,6 @@ static const struct conf_setting top[] = {
     {NUMBER(conf, workers, 1, CONF_WORKERS_MAX, 1)},
     {NUMBER(conf, updates_in_hand, 2, 65536, 256)},
     {NUMBER(conf, tcp_clients, 1, 10000, 100)},
-    {NUMBER(conf, records, 1024, 16777216, 65536), .takes_restart = true},
     {NUMBER(conf, replay_cache, 1024, 4194304, 65536), .takes_restart = true},
     /* Protection */
     {.name = "unsigned_questions",

@@ -78,7 +78,7 @@ judge(const struct generation *g, const struct target_health *t, size_t i)
 		return TARGET_UNKNOWN;
 	if ((t->answers & 1) == 0)
 		return TARGET_DOWN;
-	if (generation_gauge(g, i, TGAUGE_ZONES_REFUSED) > 0 || !is_taking(t))
+	if (!is_taking(t))
 		return TARGET_REFUSING;
 	return t->lag.names > 0 ? TARGET_CATCHING_UP : TARGET_UP;
 }
@@ -158,7 +158,6 @@ set_state(struct target_health *t, enum target_state state)
 void
 health_tick(struct health *h, struct supervisor *s)
 {
-	struct records_lag lags[CONF_TARGETS_MAX];
 	struct generation *g = s->current;
 	uint64_t now_us = mono_us();
 	enum target_state state;
@@ -171,11 +170,19 @@ health_tick(struct health *h, struct supervisor *s)
 	if (now_us < h->due_us)
 		return;
 	h->due_us = now_us + LOOK_US;
-	records_count(&s->env.shared.records, g->conf, lags);
 	for (i = 0; i < g->conf->ntargets; i++) {
 		struct target_health *t = &h->targets[i];
 
-		t->lag = lags[i];
+		t->lag.names = 0; /* XXX interim */
+		for (size_t z = 0; z < g->conf->sync_zones.count; z++) {
+			const struct sync_status *st =
+			    &g->shared->sync_status[z * g->conf->ntargets + i];
+			if (zone_set_covers(&g->conf->targets[i].zones,
+				&g->conf->sync_zones.names[z]))
+				t->lag.names +=
+				    sync_status_state(st) != SYNC_IN_SYNC ||
+				    st->pass_us < s->live_settings.verify_us;
+		}
 		state = judge(g, t, i);
 		t->is_known = state != TARGET_UNKNOWN;
 		if (t->is_known && state != t->state) {

@@ -32,7 +32,9 @@ struct target_health {
 	bool is_known; /* the state is that of this moment */
 	uint8_t answers; /* bit 0 is the newest, 1: it came */
 	uint8_t nanswers; /* so many bits count */
-	struct records_lag lag;
+	struct {
+		uint64_t names, since_s;
+	} lag;
 	uint64_t unequal_s; /* since when it has not been up and equal, or 0 */
 	uint64_t asked_us; /* when the last poll was sent, */
 	uint64_t good_us; /* and the last one that was answered */

@@ -6,13 +6,11 @@
 
 #include "base/mono.h"
 #include "control/age.h"
-#include "control/doubts.h"
 #include "control/svg.h"
 #include "dns/text.h"
 #include "supervisor/sums.h"
 
 #define WRITE_S 10
-#define NAMES_MAX 10 /* that wait, on the page */
 
 /* No script could run even if one got in. */
 static const char head[] =
@@ -128,46 +126,6 @@ put_day(FILE *out, const struct day *d)
 	    out);
 }
 
-/* Names that targets lack. */
-static void
-put_names(FILE *out, const struct supervisor *s)
-{
-	char text[NAME_TEXT_MAX], age[AGE_TEXT_MAX];
-	const struct conf *conf = s->current->conf;
-	struct lacking l;
-	uint32_t at = 0;
-	size_t n = 0, i;
-
-	while (doubts_find_lacking(s, UINT32_MAX, &at, &l)) {
-		/* That one is being updated. */
-		if (doubt_is(&l.doubt, DOUBT_TORN) || n++ >= NAMES_MAX)
-			continue;
-		if (n == 1)
-			fputs("<section><h2>Names that wait</h2>\n<table><tr>"
-			      "<th>name</th><th>missing at</th><th>for</th>"
-			      "</tr>\n",
-			    out);
-		fputs("<tr><td>", out);
-		put_text(out, name_text(&l.name, text));
-		fputs("</td><td>", out);
-		for (i = 0; targets_reach(l.targets, i); i++) {
-			if ((l.targets >> i & 1) == 0)
-				continue;
-			put_text(out, conf->targets[i].name);
-			fputc(' ', out);
-		}
-		fprintf(out, "</td><td>%s</td></tr>\n",
-		    age_since(l.doubt.since_s, age));
-	}
-	if (n > 0)
-		fputs("</table>\n", out);
-	if (n > NAMES_MAX)
-		fprintf(
-		    out, "<p class='soft'>and %zu more</p>\n", n - NAMES_MAX);
-	if (n > 0)
-		fputs("</section>\n", out);
-}
-
 static void
 put_line(FILE *out, const char *label, const char *text)
 {
@@ -252,7 +210,6 @@ status_page_print(FILE *out, const struct status_page *p,
 		put_day(out, &t->day);
 		fputs("</section>\n", out);
 	}
-	put_names(out, s);
 	fputs("<section><h2>Clients</h2>\n", out);
 	put_day(out, &p->clients);
 	fputs("</section>\n<section><dl>\n", out);

@@ -43,6 +43,7 @@ enum rcode {
 #define TYPE_CNAME 5
 #define TYPE_SOA 6
 #define TYPE_PTR 12
+#define TYPE_TXT 16
 #define TYPE_SIG 24
 #define TYPE_AAAA 28
 #define TYPE_DNAME 39

@@ -4,6 +4,7 @@
 #include <strings.h>
 
 #include <openssl/crypto.h>
+#include <openssl/sha.h>
 
 /* RFC 8945 6. The shortest MAC is max(10, half of the hash), 5.2.2.1. */
 static const struct hmac_alg algs[] = {
@@ -48,4 +49,10 @@ bool
 hmac_is_equal(const uint8_t *a, const uint8_t *b, size_t len)
 {
 	return CRYPTO_memcmp(a, b, len) == 0;
+}
+
+bool
+hmac_plain_sha256(const void *data, size_t len, uint8_t digest[HMAC_SHA256_LEN])
+{
+	return SHA256(data, len, digest) != NULL;
 }

@@ -59,6 +59,11 @@ bool hmac_begin(struct hmac *h);
 bool hmac_add(struct hmac *h, const void *octets, size_t len);
 bool hmac_end(struct hmac *h, uint8_t mac[HMAC_MAC_MAX]);
 
+#define HMAC_SHA256_LEN 32
+/* Computes SHA-256 without a key (FIPS 180-4). Returns false on failure. */
+bool hmac_plain_sha256(
+    const void *data, size_t len, uint8_t digest[HMAC_SHA256_LEN]);
+
 /* In a time that depends on len only. */
 bool hmac_is_equal(const uint8_t *a, const uint8_t *b, size_t len);
 

@@ -129,3 +129,28 @@ msg_write_opt(struct wr *w, enum rcode rcode, bool wants_dnssec)
 	wr_u16(w, wants_dnssec ? OPT_DO : 0);
 	wr_u16(w, 0);
 }
+
+enum msg_answer
+msg_find_answer(const uint8_t *octets, size_t len, struct rr *rr)
+{
+	struct msg m;
+	struct rd r;
+
+	if (msg_parse(octets, len, &m) != MSG_OK || !m.has_zone ||
+	    (m.flags & DNS_FLAG_AA) == 0)
+		return MSG_ANSWER_FAILED;
+	rd_init(&r, octets, m.update_start);
+	r.pos = m.prereq_start;
+	while (rd_ok(&r) && !rd_at_end(&r)) {
+		rr_read(&r, rr);
+		if (rd_ok(&r) && rr->type == m.zone_type &&
+		    name_eq(&rr->owner, &m.zone))
+			return MSG_ANSWER_FOUND;
+	}
+	/* After a CNAME, the RCODE is about its target (RFC 6604 3). */
+	return m.counts[MSG_PREREQ] > 0 ||
+		       DNS_RCODE(m.flags) == RCODE_NOERROR ||
+		       DNS_RCODE(m.flags) == RCODE_NXDOMAIN
+		   ? MSG_ANSWER_NONE
+		   : MSG_ANSWER_FAILED;
+}

@@ -73,4 +73,12 @@ void rr_read(struct rd *r, struct rr *rr);
 /* Can the zone section be echoed as it stands: one entry, readable? */
 bool msg_zone_is_single(const struct msg *m);
 
+enum msg_answer { MSG_ANSWER_FOUND, MSG_ANSWER_NONE, MSG_ANSWER_FAILED };
+
+/* Finds the first record of the queried name and type in a response; CNAMEs are
+ * not followed. MSG_ANSWER_FAILED: the response is malformed, an error, or not
+ * authoritative (RFC 1035 4.1.1). */
+enum msg_answer msg_find_answer(
+    const uint8_t *octets, size_t len, struct rr *rr);
+
 #endif

@@ -163,3 +163,13 @@ rdata_add_text(struct sbuf *out, uint16_t type, struct rd rdata)
 			sbuf_add(out, " ");
 	}
 }
+
+void
+rr_add_text(struct sbuf *out, const struct rr *rr)
+{
+	char owner[NAME_TEXT_MAX], type[TYPE_TEXT_MAX];
+
+	sbuf_addf(out, "%s %" PRIu32 " IN %s ", name_text(&rr->owner, owner),
+	    rr->ttl, type_text(rr->type, type));
+	rdata_add_text(out, rr->type, rr->rdata);
+}

@@ -7,7 +7,7 @@
 #include <stdint.h>
 
 #include "base/sbuf.h"
-#include "dns/wire.h"
+#include "dns/msg.h"
 
 #define TYPE_TEXT_MAX 10 /* "TYPE65535" */
 /* Each octet as \DDD, and what stands around them. */
@@ -25,5 +25,10 @@ bool type_from_text(const char *text, uint16_t *type);
 /* Well-formed RDATA without compression, as zone files and nsupdate take it;
  * for opaque types in the form of RFC 3597 5. */
 void rdata_add_text(struct sbuf *out, uint16_t type, struct rd rdata);
+
+#define RR_TEXT_MAX (NAME_TEXT_MAX + 32 + RDATA_TEXT_MAX)
+/* Appends a record of class IN as a line of a zone file, without the newline
+ * (RFC 1035 5.1). That takes at most RR_TEXT_MAX bytes. */
+void rr_add_text(struct sbuf *out, const struct rr *rr);
 
 #endif

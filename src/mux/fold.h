@@ -29,8 +29,6 @@ struct outcome {
 	uint8_t rcode; /* with APPLIED, PREREQUISITE, REFUSED */
 	uint16_t cause; /* enum target_counter */
 	uint32_t ms; /* since the target was handed the update */
-	bool may_come; /* a copy may have been carried out, or still may */
-	bool is_by_udp; /* and what was answered may come once more */
 };
 
 enum outcome_class fold_class(unsigned rcode, enum update_kind kind);

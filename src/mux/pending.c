@@ -62,7 +62,7 @@ pending_add(struct pending_table *t)
 		return NULL;
 	set_state(t, p, PENDING_WAITING);
 	p->times_sent = 0;
-	p->may_come = false;
+	p->is_cancelled = false;
 	p->heard = (struct answer){.kind = ANSWER_NONE};
 	return p;
 }

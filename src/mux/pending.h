@@ -37,7 +37,7 @@ struct pending {
 	struct copy copy;
 	enum proto proto; /* how it is sent */
 	uint8_t times_sent;
-	bool may_come; /* one sent before may still be carried out */
+	bool is_cancelled; /* by the worker */
 	uint64_t stream_end; /* octets of the connection up to the copy's end */
 	struct answer heard; /* the last answer that came, counted or not */
 	uint8_t *answer; /* room for the octets of the answer, or NULL */

@@ -19,22 +19,20 @@ has_type(const uint16_t *types, size_t count, uint16_t type)
 	return count > 0;
 }
 
-static bool
-may_change_type(const struct conf_client *client, const struct rr *rr,
-    const struct name *zone)
+bool
+permit_type(const struct client_msg *m, const struct name *owner, uint16_t type)
 {
-	const struct type_set *set = &client->types;
+	const struct type_set *set = &m->client->types;
 
-	if (has_type(set->types, set->count, rr->type))
+	if (has_type(set->types, set->count, type))
 		return true;
-	if (has_type(never, sizeof(never) / sizeof(never[0]), rr->type) ||
+	if (has_type(never, sizeof(never) / sizeof(never[0]), type) ||
 	    (set->count > 0 &&
 		!has_type(set->types, set->count, CONF_TYPES_DEFAULT)))
 		return false;
 	return !has_type(never_at_apex,
-		   sizeof(never_at_apex) / sizeof(never_at_apex[0]),
-		   rr->type) ||
-	       !name_eq(&rr->owner, zone);
+		   sizeof(never_at_apex) / sizeof(never_at_apex[0]), type) ||
+	       !name_eq(owner, &m->msg.zone);
 }
 
 /* The label "*" of a pattern stands for one label or more. */
@@ -58,7 +56,7 @@ is_like(const struct name *name, const struct name *pattern)
 }
 
 enum counter
-permit_check(struct client_msg *m)
+permit_check(const struct conf *conf, struct client_msg *m)
 {
 	const struct zone_set *names = &m->client->names;
 	struct rr rr;
@@ -70,6 +68,8 @@ permit_check(struct client_msg *m)
 	while (!rd_at_end(&r)) {
 		m->denied = r.pos;
 		rr_read(&r, &rr);
+		if (conf_is_sync_metadata(conf, &rr.owner))
+			return STAT_SYNC_RESERVED;
 		/* Of prerequisites, too: they keep other updates of the name
 		 * waiting. */
 		for (i = 0; i < names->count; i++) {
@@ -79,7 +79,7 @@ permit_check(struct client_msg *m)
 		if (i == names->count && names->count > 0)
 			return STAT_BAD_NAME;
 		if (m->denied >= m->msg.update_start &&
-		    !may_change_type(m->client, &rr, &m->msg.zone))
+		    !permit_type(m, &rr.owner, rr.type))
 			return STAT_BAD_TYPE;
 	}
 	return STAT_ACCEPTED;

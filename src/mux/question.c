@@ -9,36 +9,6 @@ question_is_transfer(const struct client_msg *m)
 	return m->msg.zone_type == TYPE_AXFR || m->msg.zone_type == TYPE_IXFR;
 }
 
-/* Other workers change the records of their zones meanwhile: what is read here
- * is checked, and at worst the second best target is asked. */
-uint32_t
-question_targets(
-    const struct doubts *ds, uint32_t targets, const struct name *name)
-{
-	uint32_t have_zone = targets, have_name = targets, i;
-	uint32_t n = atomic_load_explicit(ds->ever_used, memory_order_acquire);
-	struct name owner, zone;
-
-	/* Until there is no choice: one bit is left. */
-	for (i = 0; i < n && (have_name & (have_name - 1)) != 0; i++) {
-		uint32_t holders = doubt_holders(&ds->record[i]);
-		struct doubt d;
-
-		if (!doubt_is(&ds->record[i], DOUBT_USED) ||
-		    (have_name & ~holders) == 0)
-			continue;
-		d = ds->record[i];
-		if (!doubt_is_sound(&d))
-			continue;
-		doubt_name(&d, &owner, &zone);
-		if (name_is_under(name, &zone))
-			have_zone &= holders;
-		if (name_eq(name, &owner) && (have_name & holders) != 0)
-			have_name &= holders;
-	}
-	return (have_zone & have_name) != 0 ? have_zone & have_name : have_name;
-}
-
 void
 question_write(struct wr *w, const struct msg *m)
 {

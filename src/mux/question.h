@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * A client's question: which targets may answer it, and what the client gets
- * of their answer. Whether it may be asked is said by mux/verify.h.
+ * A client's question: what is sent to a target, and what the client gets
+ * of its response. Whether it may be asked is said by mux/verify.h.
  * Threads: the worker's main thread; question_write any.
  * RFC 1035 4.1, 2181 9, 6891 6.1, 8945 5.3.
  */
@@ -9,15 +9,9 @@
 #define MUX_QUESTION_H
 
 #include "mux/client_msg.h"
-#include "mux/doubt.h"
 
 /* AXFR, IXFR */
 bool question_is_transfer(const struct client_msg *m);
-
-/* Of these targets, those that lack nothing of the name's zone; where each of
- * them lacks something, those that have the name as clients were told. */
-uint32_t question_targets(
-    const struct doubts *ds, uint32_t targets, const struct name *name);
 
 /* The question section, and an OPT record if the client sent one: its version
  * and DO are meant for whoever answers. */

@@ -151,7 +151,7 @@ check_update(const struct verifier *v, struct client_msg *m)
 		return refuse(STAT_OUT_OF_ZONE, rcode);
 	if (rcode != RCODE_NOERROR)
 		return refuse(STAT_BAD_FORM, rcode);
-	cause = permit_check(m);
+	cause = permit_check(v->conf, m);
 	return cause == STAT_ACCEPTED ? fine : refuse(cause, RCODE_REFUSED);
 }
 
@@ -178,6 +178,8 @@ check_question(const struct verifier *v, struct client_msg *m)
 		return refuse(STAT_NOT_SERVED, RCODE_REFUSED);
 	if (m->has_tsig && !zone_set_covers(&m->client->zones, &msg->zone))
 		return refuse(STAT_NOT_ALLOWED, RCODE_REFUSED);
+	if (conf_is_sync_metadata(v->conf, &msg->zone))
+		return refuse(STAT_SYNC_RESERVED, RCODE_REFUSED);
 	/* With a prerequisite, NXDOMAIN is an answer, no refusal. */
 	m->shape = (struct update_shape){.prereqs = PREREQ_OTHER};
 	return fine;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "supervisor/shared.h"
 
+#include <sys/file.h>
 #include <sys/mman.h>
 
 #include <errno.h>
@@ -43,25 +44,39 @@ shared_open(struct shared *shared, const struct conf *conf)
 		fd = state_file_open(
 		    conf, "replays", octets, "updates that were accepted");
 	shared->seen = map(octets, fd);
-	if (fd != -1)
-		close(fd);
+	shared->lock_fd = fd;
 	if (shared->seen == NULL)
 		return false;
 	arc4random_buf(secret, sizeof(secret));
 	replay_take_on(shared->seen, shared->replay_sets, secret,
 	    now_s - mono_us() / 1000000, now_s);
-	return records_open(&shared->records, conf);
+	return true;
+}
+
+bool
+shared_lock(const struct shared *shared)
+{
+	return shared->lock_fd == -1 ||
+	       flock(shared->lock_fd, LOCK_EX | LOCK_NB) == 0;
+}
+
+static size_t
+generation_size(const struct conf *conf)
+{
+	return sizeof(struct shared_generation) +
+	       conf->sync_zones.count * conf->ntargets *
+		   sizeof(struct sync_status);
 }
 
 struct shared_generation *
-shared_generation_new(void)
+shared_generation_new(const struct conf *conf)
 {
-	return map(sizeof(struct shared_generation), -1);
+	return map(generation_size(conf), -1);
 }
 
 void
-shared_generation_free(struct shared_generation *g)
+shared_generation_free(struct shared_generation *g, const struct conf *conf)
 {
 	if (g != NULL)
-		(void)munmap(g, sizeof(*g));
+		(void)munmap(g, generation_size(conf));
 }

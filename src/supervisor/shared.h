@@ -16,7 +16,7 @@
 
 #include "conf/conf.h"
 #include "mux/replay.h"
-#include "supervisor/records.h"
+#include "sync/sync_status.h"
 #include "worker/last_peer.h"
 #include "worker/relay.h"
 
@@ -24,18 +24,23 @@
 struct shared {
 	struct replay_shared *seen; /* updates that were accepted */
 	size_t replay_sets; /* of so many sets */
-	struct records records; /* of names that may differ */
+	int lock_fd; /* the file of that table, or -1 */
 };
 
 /* For the workers of one generation. */
 struct shared_generation {
 	struct last_peer last_peers[CONF_WORKERS_MAX];
+	struct sync_status sync_status[];
 };
 
 /* With what is left of a former daemon in state_dir. */
 bool shared_open(struct shared *shared, const struct conf *conf);
+/* Tries to lock state_dir. All processes of a daemon hold the lock, so a new
+ * daemon waits for the last of them. Returns whether we have it. */
+bool shared_lock(const struct shared *shared);
 /* Zeroed. */
-struct shared_generation *shared_generation_new(void);
-void shared_generation_free(struct shared_generation *g);
+struct shared_generation *shared_generation_new(const struct conf *conf);
+void shared_generation_free(
+    struct shared_generation *g, const struct conf *conf);
 
 #endif

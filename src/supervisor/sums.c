@@ -9,20 +9,13 @@
 struct totals *
 sums_new(const struct supervisor *s)
 {
-	struct records_lag lags[CONF_TARGETS_MAX];
 	const struct generation *g;
 	struct totals *sum;
-	size_t i;
 
 	if (s->current == NULL || (sum = totals_new(s->current->conf)) == NULL)
 		return NULL;
 	TAILQ_FOREACH (g, &s->env.list, link)
 		generation_sum(g, sum, s->current->conf);
-	records_count(&s->env.shared.records, s->current->conf, lags);
-	for (i = 0; i < s->current->conf->ntargets; i++) {
-		sum->targets[i].gauge[TGAUGE_BEHIND] = lags[i].names;
-		sum->targets[i].gauge[TGAUGE_BEHIND_SINCE_S] = lags[i].since_s;
-	}
 	return sum;
 }
 
@@ -111,9 +104,6 @@ sums_tick(struct supervisor *s)
 	}
 	due = sample->at_us + SAMPLE_US;
 	if (!has_file(s))
-		return due;
-	/* Until then the records have the former configuration's numbers. */
-	if (s->current->state == GENERATION_WAITING)
 		return due;
 	if (now >= s->stats_file.due_us) {
 		s->stats_file.due_us = now + FILE_US;

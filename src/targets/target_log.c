@@ -39,8 +39,8 @@ level_of(enum target_counter cause)
 		   : LEVEL_WARNING;
 }
 
-void
-target_log(const struct target *t, const struct client_msg *in,
+static void
+log_failure(const struct target *t, const struct client_msg *in,
     enum target_counter cause, const char *what, unsigned suppressed)
 {
 	char addr[ADDR_TEXT_MAX], name_buf[NAME_TEXT_MAX], buf[LOG_LINE_MAX];
@@ -80,5 +80,5 @@ target_warn(struct target *t, const struct pending *p,
 	va_start(ap, fmt);
 	vsnprintf(what, sizeof(what), fmt, ap);
 	va_end(ap);
-	target_log(t, p != NULL ? p->in : NULL, cause, what, suppressed);
+	log_failure(t, p != NULL ? p->in : NULL, cause, what, suppressed);
 }

@@ -19,13 +19,10 @@ void
 target_work(
     struct target *t, const struct pollfd pfd[TARGET_PFDS], uint64_t now_us)
 {
-	/* The turn of the worker may have begun before the last one of the
-	 * thread that hands the work back. */
-	if (now_us > t->now_us)
-		t->now_us = now_us;
-	if (pfd != NULL && pfd[PFD_UDP].revents != 0)
+	t->now_us = now_us;
+	if (pfd[PFD_UDP].revents != 0)
 		target_udp_ready(t);
-	if (pfd != NULL && pfd[PFD_TCP].revents != 0)
+	if (pfd[PFD_TCP].revents != 0)
 		target_tcp_ready(t, pfd[PFD_TCP].revents);
 	take_jobs(t);
 	expire(t);
@@ -67,6 +64,7 @@ give_up(struct target *t, uint32_t slot)
 	for (state = PENDING_WAITING; state < PENDING_STATES; state++) {
 		TAILQ_FOREACH (p, &t->table.list[state], link) {
 			if (p->slot == slot) {
+				p->is_cancelled = true;
 				target_fail(t, p, TSTAT_FAIL_TIMEOUT);
 				return;
 			}
@@ -91,7 +89,8 @@ take_jobs(struct target *t)
 			abort();
 		p->in = job.in;
 		p->slot = job.slot;
-		p->start_us = job.start_us;
+		/* The job may have been queued after this iteration began. */
+		p->start_us = mono_first(job.start_us, t->now_us);
 		p->answer = job.answer;
 		p->proto = proto_for(t, job.in);
 	}
@@ -140,7 +139,7 @@ overdue_us(const struct target *t, const struct pending *p)
 	       (p->proto == PROTO_UDP ? UDP_AGAIN_US : t->patience_us);
 }
 
-/* What waits to be sent does so no longer than a client would. What is sent
+/* What waits to be sent does so for timeout_ms at most. What is sent
  * has its time, and ends alone if the connection has brought other answers
  * meanwhile. */
 static void
@@ -149,7 +148,7 @@ expire(struct target *t)
 	struct pending *p;
 
 	while ((p = TAILQ_FIRST(&t->table.list[PENDING_WAITING])) != NULL &&
-	       t->now_us >= p->start_us + t->patience_us) {
+	       t->now_us >= p->start_us + t->timeout_us) {
 		if (t->tcp.state != TCP_CONNECTING)
 			target_fail(t, p, TSTAT_FAIL_BUSY);
 		else if (!target_tcp_try_udp(t, p))
@@ -186,8 +185,6 @@ target_wait(struct target *t, struct pollfd pfd[TARGET_PFDS])
 	const struct pending *sent = TAILQ_FIRST(&t->table.list[PENDING_SENT]);
 	const struct pending *oldest = pending_oldest_sent(&t->table);
 	const struct target_tcp *tcp = &t->tcp;
-	/* Given since the last turn, or while the thread handed the work back.
-	 */
 	uint64_t due = queue_is_empty(&t->jobs) ? UINT64_MAX : 0;
 
 	pfd[PFD_UDP] = (struct pollfd){.fd = t->udp.fd, .events = POLLIN};
@@ -199,7 +196,7 @@ target_wait(struct target *t, struct pollfd pfd[TARGET_PFDS])
 	if (waits != NULL) {
 		if (wants_connection(t))
 			return 0;
-		due = mono_first(due, waits->start_us + t->patience_us);
+		due = mono_first(due, waits->start_us + t->timeout_us);
 		if (t->udp.blocked_until_us > t->now_us)
 			due = mono_first(due, t->udp.blocked_until_us);
 	}

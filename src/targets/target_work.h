@@ -1,15 +1,14 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * The inside of a target: target*.c only.
- * Threads: whoever does the target's work, but for the queues, the bell and
+ * Threads: the target's own, but for the queues, the bell and
  *   stats.
  */
 #ifndef TARGETS_TARGET_WORK_H
 #define TARGETS_TARGET_WORK_H
 
-#include <pthread.h>
-
 #include "base/log.h"
+#include "base/thread.h"
 #include "mux/pace.h"
 #include "mux/pending.h"
 #include "net/burst.h"
@@ -18,7 +17,7 @@
 
 #define IDS_AT_ONCE 64
 
-enum { PFD_UDP, PFD_TCP, PFD_BELL };
+enum { PFD_UDP, PFD_TCP, PFD_BELL, TARGET_PFDS };
 
 enum tcp_state { TCP_CLOSED, TCP_CONNECTING, TCP_OPEN };
 
@@ -44,13 +43,6 @@ struct target_udp {
 	struct burst_in in;
 };
 
-/* Who does the target's work, and may touch what belongs to it. */
-enum target_hands {
-	HANDS_WORKER, /* the worker's main thread */
-	HANDS_THREAD, /* the target's own, */
-	HANDS_LETTING_GO /* for one more turn */
-};
-
 struct target {
 	/* Constant once the thread runs. */
 	const struct conf *conf;
@@ -65,17 +57,16 @@ struct target {
 	struct queue jobs;
 	struct queue results;
 	struct bell bell;
-	_Atomic enum target_hands hands;
+	atomic_bool has_lost_connection;
 	struct target_stats stats;
 
 	/* The worker's. */
 	size_t in_hand;
-	uint64_t refused; /* jobs not taken */
-	struct log_rate refused_rate;
-	pthread_t thread;
-	bool is_running;
+	uint64_t down_since_us;
+	struct thread thread;
 
-	/* Of who does the work. */
+	/* The thread's. */
+	uint64_t heard_us; /* last response, authentic or not */
 	uint64_t now_us;
 	struct hmac *hmac;
 	struct pace pace;
@@ -96,7 +87,7 @@ struct target {
 /* target_work.c */
 /* What to wait for, returning until when at the most. */
 uint64_t target_wait(struct target *t, struct pollfd pfd[TARGET_PFDS]);
-/* All that is to be done; pfd: what was found, or NULL. */
+/* All that is to be done; pfd: what poll has found. */
 void target_work(
     struct target *t, const struct pollfd pfd[TARGET_PFDS], uint64_t now_us);
 
@@ -119,8 +110,6 @@ void target_count_answer(struct target *t, unsigned rcode, uint64_t us);
  * update, or NULL. */
 void target_warn(struct target *t, const struct pending *p,
     enum target_counter cause, const char *fmt, ...) PRINTF_LIKE(4, 5);
-void target_log(const struct target *t, const struct client_msg *in,
-    enum target_counter cause, const char *what, unsigned suppressed);
 
 /* target_udp.c */
 /* The copy leaves with target_udp_flush at the latest. */

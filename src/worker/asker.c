@@ -53,28 +53,22 @@ asker_take(struct worker *w, struct slot *s)
 		end(w, s);
 }
 
-/* Of these targets, those that should answer at once, and of them those that
- * hold what clients were told of the name. To look through 65536 records takes
- * a millisecond: a flood of questions gets a tenth of the time for that, and in
- * between any target is asked. */
+/* Returns the best of these targets: up, then in sync, then responsive. */
 static uint32_t
-choose(struct worker *w, uint32_t targets, const struct name *name)
+choose(const struct worker *w, uint32_t targets, const struct name *name)
 {
-	const struct doubts *ds = &w->owner.doubts;
-	uint32_t up = reach_there(&w->owner.reach, targets, REACH_THERE);
-	struct asker *a = &w->asker;
+	uint32_t responsive = 0;
 	size_t t;
 
-	for (t = 0; targets_reach(up, t); t++) {
-		if (w->now_us < a->silent_until_us[t])
-			up &= ~target_bit(t);
+	if ((targets & w->usable) != 0)
+		targets &= w->usable;
+	targets =
+	    sync_status_best(w->setup->sync_status, w->conf, name, targets);
+	TARGETS_FOREACH (t, targets) {
+		if (w->now_us >= w->asker.silent_until_us[t])
+			responsive |= target_bit(t);
 	}
-	if (up != 0)
-		targets = up;
-	if (w->now_us < a->look_us)
-		return targets;
-	a->look_us = w->now_us + *ds->ever_used / 1024 * 200;
-	return question_targets(ds, targets, name);
+	return responsive != 0 ? responsive : targets;
 }
 
 /* The connection leaves us, and ends with the transfer. */
@@ -115,8 +109,7 @@ is_stuck(const struct worker *w, size_t target)
 	return false;
 }
 
-/* false: all have been asked. What they say here is no matter of the owner's:
- * it wants to know who carries out updates. */
+/* false: all have been asked. */
 static bool
 ask_next(struct worker *w, struct slot *s)
 {
@@ -134,13 +127,16 @@ ask_next(struct worker *w, struct slot *s)
 			q->target++;
 		q->left &= ~target_bit(q->target);
 		q->asked_us = 0;
-		if (is_stuck(w, q->target) ||
-		    !target_give(w->targets[q->target], &job))
+		if (is_stuck(w, q->target))
 			continue;
+		target_give(w->targets[q->target], &job);
 		q->asked_us = w->now_us;
-		w->owner.has_work[q->target] = true;
+		/* A slow target is not abandoned for one that is out of sync.
+		 */
+		set = sync_status_best(w->setup->sync_status, w->conf,
+		    &s->msg.msg.zone, q->left | target_bit(q->target));
 		s->deadline_us =
-		    q->left != 0 ? w->now_us + SLOW_US : UINT64_MAX;
+		    (q->left & set) != 0 ? w->now_us + SLOW_US : UINT64_MAX;
 		return true;
 	}
 	return false;
@@ -208,7 +204,6 @@ asker_tick(struct worker *w)
 			continue;
 		/* Its result comes at once, and the next target's turn. */
 		target_give_up(w->targets[s->question.target], s->index);
-		w->owner.has_work[s->question.target] = true;
 		s->deadline_us = UINT64_MAX;
 	}
 }

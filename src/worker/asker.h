@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * Asks targets what clients ask: one that is up and has the zone as clients
- * were told, and the next one if that says nothing of use. A zone transfer
+ * Asks targets what clients ask: one that is up and in sync,
+ * and the next one if that says nothing of use. A zone transfer
  * leaves with its connection (carrier.h).
  * Owner: the worker. Threads: its main thread.
  */
@@ -16,8 +16,6 @@ struct asker {
 	/* A target that has left a question unanswered is asked last until
 	 * then. */
 	uint64_t silent_until_us[CONF_TARGETS_MAX];
-	/* When the records can be looked through again. */
-	uint64_t look_us;
 };
 
 /* The message in the spare slot is a question that may be asked. */

@@ -2,13 +2,13 @@
 #include "worker/carrier.h"
 
 #include <errno.h>
-#include <pthread.h>
 #include <stdlib.h>
 
 #include "base/compat.h"
 #include "base/log.h"
 #include "base/mono.h"
 #include "base/sbuf.h"
+#include "base/thread.h"
 #include "dns/text.h"
 #include "mux/reply.h"
 #include "mux/xfr.h"
@@ -28,8 +28,7 @@ struct carrier {
 	const struct conf *conf;
 	struct bell bell;
 	atomic_bool is_busy; /* job is the thread's */
-	pthread_t thread;
-	bool is_running;
+	struct thread thread;
 
 	struct carrier_job job;
 	struct hmac *hmac; /* of the client's key */
@@ -104,6 +103,8 @@ pass_on(struct carrier *c, const uint8_t *octets, size_t len)
 	if (!c->xfr.is_proven)
 		return "it does not sign each message";
 	while (xfr_read(&c->xfr, &rr)) {
+		if (conf_is_sync_metadata(c->conf, &rr.owner))
+			continue;
 		c->nrecords++;
 		if (xfr_out_add(&c->xfr_out, &rr))
 			continue;
@@ -263,7 +264,7 @@ carry(struct carrier *c)
 	hmac_free(c->hmac);
 }
 
-static void *
+static void
 run(void *arg)
 {
 	struct carrier *c = arg;
@@ -278,7 +279,6 @@ run(void *arg)
 		carry(c);
 		atomic_store(&c->is_busy, false);
 	}
-	return NULL;
 }
 
 struct carriers *
@@ -314,9 +314,7 @@ carriers_start(struct carriers *cs)
 	for (i = 0; i < CARRIERS; i++) {
 		struct carrier *c = &cs->all[i];
 
-		errno = pthread_create(&c->thread, NULL, run, c);
-		c->is_running = errno == 0;
-		if (!c->is_running)
+		if (!thread_start(&c->thread, run, c))
 			return false;
 	}
 	return true;
@@ -329,10 +327,8 @@ carriers_stop(struct carriers *cs)
 
 	for (i = 0; i < CARRIERS; i++)
 		bell_stop(&cs->all[i].bell);
-	for (i = 0; i < CARRIERS; i++) {
-		if (cs->all[i].is_running)
-			(void)pthread_join(cs->all[i].thread, NULL);
-	}
+	for (i = 0; i < CARRIERS; i++)
+		thread_join(&cs->all[i].thread);
 }
 
 void

@@ -1,104 +1,127 @@
 /* SPDX-License-Identifier: ISC */
 #include "worker/prober.h"
 
-#include "worker/errand.h"
+#include "base/mono.h"
 
-/* The zone that the operator names, or one that the target has to do with: one
- * that it refuses first. */
+#define INTERVAL_US 250000
+
+/* Returns a zone that the target should serve, or the root if none is known. */
 static const struct name *
-choose_zone(const struct owner *o, const struct probe_request *request)
+choose_zone(const struct prober *p, size_t target)
 {
-	const struct conf_target *t = &o->conf->targets[request->target];
-	const struct name *asked =
-	    &o->reach.targets[request->target].probe.zone;
 	static const struct name root = {.len = 1};
-	unsigned i;
+	const struct zone_set *served = &p->conf->targets[target].zones;
+	const struct zone_set *synced = &p->conf->sync_zones;
+	size_t i;
 
-	if (request->zone.len > 0)
-		return &request->zone;
-	for (i = 0; i < o->reach.nrefusals; i++) {
-		if (o->reach.refusals[i].target == request->target)
-			return &o->reach.refusals[i].zone;
+	if (p->zones[target].len > 0)
+		return &p->zones[target];
+	for (i = 0; i < synced->count; i++) {
+		if (zone_set_covers(served, &synced->names[i]))
+			return &synced->names[i];
 	}
-	if (asked->len > root.len)
-		return asked;
-	if (t->zones.count > 0 && !name_is_root(&t->zones.names[0]))
-		return &t->zones.names[0];
-	return request->is_poll ? &root : NULL;
+	return served->count > 0 ? &served->names[0] : &root;
 }
 
-/* false: the target is too busy. */
-static bool
-send_step(struct prober *p, struct owner *o, size_t i, const struct name *zone)
+static void
+send_step(struct prober *p, struct prober_job *j, uint64_t now_us)
 {
-	struct job job = {.in = &p->all[i].probe.in,
-	    .slot = p->first_slot + (uint32_t)i,
-	    .start_us = o->now_us};
-	struct name copy = *zone;
+	struct job job = {.in = &j->probe.in,
+	    .slot = p->first_slot + (uint32_t)(j - p->jobs),
+	    .start_us = now_us};
 
-	probe_build(&p->all[i].probe, (enum probe_kind)p->all[i].step, &copy);
-	return owner_give(o, p->all[i].request.target, &copy, &job);
+	j->is_busy = true;
+	probe_build(&j->probe, j->step, &j->result.zone);
+	target_give(p->targets[j->request.target], &job);
 }
 
 bool
-prober_start(struct prober *p, struct owner *o,
-    const struct probe_request *request, struct probe_result *result)
+prober_start(struct prober *p, const struct probe_request *request,
+    uint64_t now_us, struct probe_result *result)
 {
-	const struct name *zone;
-	size_t i = 0;
+	struct prober_job *j = p->jobs + CONF_TARGETS_MAX;
 
-	*result =
-	    (struct probe_result){.id = request->id, .target = request->target};
-	zone = choose_zone(o, request);
-	if (zone == NULL)
+	*result = (struct probe_result){.id = request->id,
+	    .target = request->target,
+	    .zone = request->zone};
+	if (request->zone.len == 0) {
+		result->zone = *choose_zone(p, request->target);
+		if (name_is_root(&result->zone) && !request->is_poll)
+			return true;
+	}
+	while (j < p->jobs + PROBER_MAX && j->is_busy)
+		j++;
+	if (j == p->jobs + PROBER_MAX) {
+		result->steps[PROBE_QUERY].is_done = true;
+		result->steps[PROBE_QUERY].cause = TSTAT_FAIL_BUSY;
 		return true;
-	while (i < PROBER_MAX && p->all[i].is_busy)
-		i++;
-	if (i < PROBER_MAX) {
-		p->all[i].request = *request;
-		p->all[i].result = *result;
-		p->all[i].result.zone = *zone;
-		if (name_is_root(zone))
-			p->all[i].request.last = PROBE_QUERY;
-		p->all[i].step = PROBE_QUERY;
-		p->all[i].is_busy = send_step(p, o, i, zone);
-		if (p->all[i].is_busy)
-			return false;
 	}
-	result->steps[PROBE_QUERY].is_done = true;
-	result->steps[PROBE_QUERY].cause = TSTAT_FAIL_BUSY;
-	return true;
+	*j = (struct prober_job){.request = *request, .result = *result};
+	if (name_is_root(&result->zone))
+		j->request.last = PROBE_QUERY;
+	else if (request->is_poll && targets_have(p->suspect, request->target))
+		j->request.last = PROBE_UPDATE;
+	send_step(p, j, now_us);
+	return false;
 }
 
 bool
-prober_outcome(struct prober *p, struct owner *o, size_t target,
-    const struct result *r, struct probe_result *result)
+prober_outcome(struct prober *p, const struct result *r, uint64_t now_us,
+    struct probe_result *result)
 {
-	size_t i = r->slot - p->first_slot;
-	struct probe_step *step = &p->all[i].result.steps[p->all[i].step];
-	struct name zone = p->all[i].probe.in.msg.zone;
-	struct result heard = *r;
-	const struct update *u;
+	struct prober_job *j = &p->jobs[r->slot - p->first_slot];
+	struct probe_step *step = &j->result.steps[j->step];
 
-	if (r->heard.kind != ANSWER_NONE)
-		errand_zone_answered(o, target, &zone);
-	/* A question is answered sooner than an update: its answer says that
-	 * the target is there, but not how quick it is with updates. */
-	heard.outcome.ms = (uint32_t)(o->reach.targets[target].usual_us / 1000);
-	owner_heard(o, target, &heard);
-	/* Nor does it end the target's silence about updates in hand. */
-	TAILQ_FOREACH (u, &o->asked, link) {
-		if ((u->fanout.awaited >> target & 1) != 0)
-			reach_asked(&o->reach, target, &u->in->msg.zone,
-			    u->fanout.asked_us);
-	}
 	probe_fill(step, &r->outcome,
 	    r->heard.kind != ANSWER_NONE ? &r->heard : NULL,
-	    (int64_t)r->heard.target_time - (int64_t)o->now_s);
-	if (p->all[i].step++ < p->all[i].request.last &&
-	    !probe_is_hopeless(step) && send_step(p, o, i, &zone))
+	    (int64_t)r->heard.target_time - (int64_t)wall_s());
+	if (j->step < j->request.last && !probe_is_hopeless(step)) {
+		j->step++;
+		send_step(p, j, now_us);
 		return false;
-	p->all[i].is_busy = false;
-	*result = p->all[i].result;
-	return true;
+	}
+	j->is_busy = false;
+	if (j->request.is_poll && probe_is_good(&j->result))
+		p->suspect &= ~target_bit(j->request.target);
+	*result = j->result;
+	return j >= p->jobs + CONF_TARGETS_MAX;
+}
+
+void
+prober_note_update(struct prober *p, const struct name *zone,
+    uint32_t confirmed, uint32_t failed)
+{
+	size_t t;
+
+	TARGETS_FOREACH (t, (confirmed | failed) & ~p->suspect) {
+		if (confirmed != 0)
+			p->zones[t] = *zone;
+		if (targets_have(failed, t) && name_eq(choose_zone(p, t), zone))
+			p->suspect |= target_bit(t);
+	}
+}
+
+uint64_t
+prober_run(struct prober *p, uint32_t down, uint32_t lost, uint64_t now_us)
+{
+	uint64_t due_us = UINT64_MAX;
+	size_t t;
+
+	p->lost |= lost;
+	TARGETS_FOREACH (t, down | p->lost) {
+		struct prober_job *j = &p->jobs[t];
+
+		if (j->is_busy)
+			continue;
+		if (now_us < p->due_us[t]) {
+			due_us = mono_first(due_us, p->due_us[t]);
+			continue;
+		}
+		p->lost &= ~target_bit(t);
+		p->due_us[t] = now_us + INTERVAL_US;
+		*j = (struct prober_job){.request.target = (uint32_t)t,
+		    .result.zone = *choose_zone(p, t)};
+		send_step(p, j, now_us);
+	}
+	return due_us;
 }

@@ -78,8 +78,12 @@ relay_send(struct relay *r, size_t to, const struct relay_msg *msg,
 {
 	struct relay_packet *p = &r->out[to];
 	size_t len = sizeof(*msg) + msg->len;
+	/* Updates leave space for results, which must not be dropped. */
+	size_t limit = msg->kind == RELAY_UPDATE
+			   ? sizeof(*msg) + DNS_MSG_OCTETS_MAX
+			   : sizeof(p->octets);
 
-	if (len > sizeof(p->octets) - p->end && !flush(r, to))
+	if (p->end + len > limit && !flush(r, to))
 		return false;
 	memcpy(p->octets + p->end, msg, sizeof(*msg));
 	if (msg->len > 0)

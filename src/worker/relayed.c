@@ -3,10 +3,7 @@
 
 #include "worker/answer.h"
 
-/* The owner says its verdict at the client's deadline at the latest, or when it
- * has waited for the disk. */
-#define VERDICT_US (2 * SLOT_FLUSH_US)
-#define VERDICT_AGAIN_US 1000 /* while there is no room for it */
+#define VERDICT_US 200000 /* for the way back from the owner */
 /* Packets of other workers, before clients and targets have their turn. */
 #define AT_ONCE 4
 
@@ -34,7 +31,8 @@ relayed_send(
 	    .key = s->key};
 
 	if (relay_send(w->relay, owner, &msg, s->msg.octets)) {
-		s->deadline_us = deadline_us + VERDICT_US;
+		s->deadline_us =
+		    deadline_us + updater_limit_us(w->conf) + VERDICT_US;
 		slot_set_state(&w->slots, s, SLOT_RELAYED);
 		return;
 	}
@@ -62,11 +60,6 @@ take_update(
 {
 	struct slot *s = w->slots.spare;
 
-	/* It has waited for a worker that was started again. */
-	if (w->now_us >= msg->deadline_us) {
-		w->stats.worker.count[STAT_RELAY_FAILED]++;
-		return;
-	}
 	if (msg->key >= w->conf->nclients ||
 	    !slot_has_room(&w->slots, w->conf, msg->key)) {
 		w->stats.worker.count[STAT_RELAY_FAILED]++;
@@ -83,7 +76,7 @@ take_update(
 	s->msg.id = ++w->last_id;
 	slot_keep_spare(&w->slots, SLOT_WAITING, msg->key);
 	s->start_us = w->now_us;
-	owner_take(&w->owner, &s->update, msg->deadline_us);
+	updater_submit(w->updater, &s->update, &s->msg, msg->deadline_us, s);
 }
 
 void
@@ -115,19 +108,10 @@ relayed_receive(struct worker *w, bool is_any)
 		settle(w, s, true, RCODE_SERVFAIL);
 }
 
-bool
+void
 relayed_tell(struct worker *w, struct slot *s)
 {
-	const struct fanout *f = &s->update.fanout;
-
-	if (!send_verdict(w, &s->reply_to.relay, f->is_silent, f->rcode)) {
-		if (w->now_us < f->deadline_us + VERDICT_US) {
-			s->flush = UINT64_MAX;
-			s->deadline_us = w->now_us + VERDICT_AGAIN_US;
-			slot_set_state(&w->slots, s, SLOT_FLUSHING);
-			return false;
-		}
+	if (!send_verdict(
+		w, &s->reply_to.relay, s->update.is_silent, s->update.rcode))
 		w->stats.worker.count[STAT_RELAY_FAILED]++;
-	}
-	return true;
 }

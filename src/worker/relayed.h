@@ -15,8 +15,7 @@ void relayed_send(
 /* Takes what other workers have passed on, and their verdicts, if there is
  * any; gives up those that had none in time. */
 void relayed_receive(struct worker *w, bool is_any);
-/* The worker that the client has asked is told. false: it has too much to read,
- * and is told a moment later. */
-bool relayed_tell(struct worker *w, struct slot *s);
+/* Sends the result of an update to the worker that received it. */
+void relayed_tell(struct worker *w, struct slot *s);
 
 #endif

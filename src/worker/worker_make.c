@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "os/sandbox.h"
-#include "worker/healer.h"
+#include "worker/dispatch.h"
 
 static bool
 make_hmacs(struct worker *w)
@@ -37,7 +37,8 @@ static bool
 make_targets(struct worker *w)
 {
 	struct target_setup setup = {.conf = w->conf,
-	    .max_in_hand = w->slots.count + HEALER_ERRANDS + PROBER_MAX,
+	    .max_in_hand =
+		SLOT_QUESTIONS + updater_requests(w->conf) + PROBER_MAX,
 	    .worker_bell = &w->bell,
 	    .id_prefix = w->id_prefix};
 	size_t i;
@@ -51,51 +52,24 @@ make_targets(struct worker *w)
 	return true;
 }
 
-/* Memory that is not touched costs nothing: few names are in doubt, mostly. */
+/* Jobs are numbered: the slots of queries, the updater's, then the prober's. */
 static bool
-make_doubts(struct doubts *ds, const struct worker_setup *setup)
+make_updater(struct worker *w)
 {
-	*ds = (struct doubts){.record = setup->records,
-	    .ever_used = setup->records_used,
-	    .ntargets = setup->conf->ntargets,
-	    .max = setup->nrecords,
-	    .nbuckets = 1024};
-	while (ds->nbuckets < ds->max)
-		ds->nbuckets *= 2;
-	arc4random_buf(&ds->seed, sizeof(ds->seed));
-	ds->entry = calloc(ds->max, sizeof(*ds->entry));
-	ds->copies = calloc(ds->max, ds->ntargets * sizeof(*ds->copies));
-	ds->heap = calloc(ds->max, sizeof(*ds->heap));
-	ds->bucket = calloc(ds->nbuckets, sizeof(*ds->bucket));
-	if (ds->entry == NULL || ds->copies == NULL || ds->heap == NULL ||
-	    ds->bucket == NULL)
-		return false;
-	doubts_init(ds);
-	return true;
-}
+	struct updater_setup setup = {.conf = w->conf,
+	    .targets = w->targets,
+	    .first_slot = (uint32_t)w->slots.count,
+	    .respond = dispatch_respond,
+	    .release = dispatch_release,
+	    .arg = w};
 
-static bool
-make_owner(struct worker *w)
-{
-	const struct worker_setup *setup = w->setup;
-	uint32_t first_errand = (uint32_t)w->slots.count;
-
-	w->owner.healer = healer_new(first_errand);
-	w->owner.scratch.octets = malloc(DNS_MSG_OCTETS_MAX);
-	w->owner.scratch.cap = DNS_MSG_OCTETS_MAX;
-	if (w->owner.healer == NULL || w->owner.scratch.octets == NULL ||
-	    !make_doubts(&w->owner.doubts, setup))
-		return false;
-	w->owner.conf = w->conf;
-	w->owner.index = setup->index;
-	w->owner.targets = w->targets;
-	w->owner.due_us = UINT64_MAX;
-	TAILQ_INIT(&w->owner.held);
-	TAILQ_INIT(&w->owner.asked);
-	TAILQ_INIT(&w->owner.told);
-	w->prober.first_slot = first_errand + HEALER_ERRANDS;
-	return flusher_init(
-	    &w->flusher, setup->file, setup->file_octets, &w->bell);
+	w->prober.conf = w->conf;
+	w->prober.targets = w->targets;
+	w->prober.first_slot =
+	    setup.first_slot + (uint32_t)updater_requests(w->conf);
+	setup.sync = w->sync =
+	    sync_new(w->conf, w->setup->index, w->setup->sync_status);
+	return w->sync != NULL && (w->updater = updater_new(&setup)) != NULL;
 }
 
 struct worker *
@@ -115,11 +89,9 @@ worker_new(const struct worker_setup *setup)
 	snprintf(w->id_prefix, sizeof(w->id_prefix), "%u.%zu.",
 	    setup->generation, setup->index);
 	w->bell.fds[0] = w->bell.fds[1] = -1;
-	w->flusher.bell.fds[0] = w->flusher.bell.fds[1] = -1;
 	listen_share_all(
 	    setup->listen, setup->index, conf->workers, &w->listen);
-	w->pfds = calloc(WORKER_PFDS + w->listen.count + conf->tcp_clients +
-			     conf->ntargets * TARGET_PFDS,
+	w->pfds = calloc(WORKER_PFDS + w->listen.count + conf->tcp_clients,
 	    sizeof(*w->pfds));
 	w->udp = client_udp_new(
 	    &w->stats, (uint64_t)conf->client_deadline_ms * 1000);
@@ -132,10 +104,10 @@ worker_new(const struct worker_setup *setup)
 	if (w->pfds == NULL || w->udp == NULL || w->tcp == NULL ||
 	    w->carriers == NULL || w->relay == NULL || seen == NULL ||
 	    !slot_init(&w->slots, conf) ||
-	    !worker_stats_init(&w->stats, conf, w->targets, &w->owner.reach,
+	    !worker_stats_init(&w->stats, conf, w->targets, &w->prober,
 		&w->now_us, setup->stats_fd) ||
 	    !bell_init(&w->bell) || !make_hmacs(w) || !make_targets(w) ||
-	    !make_owner(w)) {
+	    !make_updater(w)) {
 		log_error("cannot start: %s", strerror(errno));
 		worker_free(w);
 		return NULL;
@@ -155,21 +127,14 @@ worker_free(struct worker *w)
 			target_stop(w->targets[i]);
 		target_free(w->targets[i]);
 	}
-	/* Nothing is sent from here on. The parent does not wait for the disk
-	 * before it lets the next workers serve. */
+	/* No update is forwarded from here on: the next workers may serve. */
 	if (w->setup->stats_fd != -1)
 		close(w->setup->stats_fd);
-	flusher_stop(&w->flusher);
 	if (w->carriers != NULL)
 		carriers_stop(w->carriers);
 	carriers_free(w->carriers);
-	flusher_free(&w->flusher);
-	healer_free(w->owner.healer);
-	free(w->owner.scratch.octets);
-	free(w->owner.doubts.entry);
-	free(w->owner.doubts.copies);
-	free(w->owner.doubts.heap);
-	free(w->owner.doubts.bucket);
+	sync_free(w->sync);
+	updater_free(w->updater);
 	for (i = 0; w->hmacs != NULL && i < w->conf->nclients; i++)
 		hmac_free(w->hmacs[i]);
 	free(w->hmacs);
@@ -209,21 +174,21 @@ worker_start(struct worker *w)
 			return false;
 		}
 	}
-	if (!flusher_start(&w->flusher) || !carriers_start(w->carriers)) {
+	if (!sync_start(w->sync) || !carriers_start(w->carriers)) {
 		log_error("no thread: %s", strerror(errno));
 		return false;
 	}
 	return sandbox_worker(&sandbox);
 }
 
-/* Standard ones, pipes and bells; those of a target: a bell, a UDP socket and a
- * connection; those of a transfer: a bell and two connections; a few for the C
- * library. After a reload with fewer workers all sockets of a listener may be
- * one worker's. */
+/* Standard ones, pipes and bells; those of a target: a bell, a UDP socket and
+ * two connections; those of a transfer: a bell and two connections; a few for
+ * the C library. After a reload with fewer workers all sockets of a listener
+ * may be one worker's. */
 size_t
 worker_descriptors(const struct conf *conf)
 {
 	return 20 + 4 * CARRIERS + conf->workers +
 	       conf->nlisten_udp * CONF_WORKERS_MAX + conf->nlisten_tcp +
-	       5 * conf->ntargets + conf->tcp_clients;
+	       6 * conf->ntargets + conf->tcp_clients;
 }

@@ -28,12 +28,13 @@ may conf dns base
 may stats conf dns base
 may mux stats conf dns base
 may net base
-may compare mux conf dns net base
 may os conf net dns base
 may targets mux stats conf dns net base
-may worker targets mux stats conf dns os net base
-may supervisor worker targets mux stats conf dns os net base
-may control supervisor worker targets mux stats conf dns os net base
+may sync targets mux stats conf dns net base
+may update sync targets mux stats conf dns net base
+may worker update sync targets mux stats conf dns os net base
+may supervisor worker update sync targets mux stats conf dns os net base
+may control supervisor worker update sync targets mux stats conf dns os net base
 
 found=$(grep -lE '#[[:space:]]*include[[:space:]]*<openssl/' -r "$src" |
     grep -vE '/dns/hmac[a-z_]*\.c$' || true)
@@ -77,23 +78,25 @@ $found"
 
 # What pure code needs: itself, what it may include, memory and strings of the
 # C library, and OpenSSL for the HMAC. A comparison grows with the zone.
-libc='mem(cmp|cpy|move|set)|str(cmp|casecmp|chr|cpy|len|tonum)|snprintf'
+libc='mem(chr|cmp|cpy|move|set)|str(cmp|casecmp|chr|cpy|len|tonum)|snprintf'
 libc="$libc|__(memcpy|memmove|memset|strcpy|snprintf)_chk|__stack_chk_fail"
 libc="$libc|_GLOBAL_OFFSET_TABLE_|explicit_bzero|bsearch|inet_ntop"
-libc="$libc|(EVP|HMAC|OSSL|OPENSSL|CRYPTO)_[A-Za-z0-9_]+"
+libc="$libc|(EVP|HMAC|OSSL|OPENSSL|CRYPTO)_[A-Za-z0-9_]+|SHA256"
 ours='(zone_set|prefix_set)_covers|addr_(eq|same_host)|sbuf_[a-z]+|base64_encode|siphash'
+ours="$ours|conf_is_sync_metadata"
 # Sanitizers and coverage bring their own.
 tools='__(asan|ubsan|tsan|gcov|sanitizer|llvm)_.*|__gcov.*'
 growing='malloc|calloc|realloc|free|qsort'
-pure='dns/|stats/|mux/|compare/(diff|name_sums)$'
-for folder in dns mux compare; do
+pure='dns/|stats/|mux/|update/(fanout|order)$'
+pure="$pure|sync/(diff|merge|metadata|name_sums|txn|version)\$"
+for folder in dns mux sync update; do
 	found=$(printf '%s\n' "$symbols" | awk -v folder="$folder" -v pure="^($pure)" '
 	    $3 !~ pure { next }
 	    $1 == "has" { is_pure[$2] = 1 }
 	    $1 == "needs" && index($3, folder "/") == 1 { needed[$2] = $3 }
 	    END { for (s in needed) if (!is_pure[s]) print s }' |
 	    grep -vxE "$libc|$ours|$tools" || true)
-	[ "$folder" != compare ] ||
+	[ "$folder" != sync ] ||
 	    found=$(printf '%s\n' "$found" | grep -vxE "$growing|" || true)
 	[ -z "$found" ] || say "src/$folder is not pure, it needs:
 $found"

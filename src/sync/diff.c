@@ -1,0 +1,321 @@
+/* SPDX-License-Identifier: ISC */
+#include "sync/diff.h"
+
+#include <stdlib.h>
+
+#include "base/siphash.h"
+
+static bool
+parse_stamp(const struct diff *d, const struct rr *rr, struct stamp *stamp)
+{
+	struct name_hash hash;
+
+	return rr->type == TYPE_CNAME &&
+	       metadata_parse_owner(&rr->owner, d->zone, &hash) &&
+	       metadata_parse_stamp(rr->rdata, d->now_ms, stamp);
+}
+
+static void
+add_marker(struct diff *d, size_t target, const struct rr *rr)
+{
+	struct marker *m =
+	    d->is_second ? &d->second_markers[target] : &d->markers[target];
+
+	if (m->lineage != 0 || !metadata_parse_marker(rr->rdata, d->now_ms, m))
+		d->bad_markers |= target_bit(target);
+}
+
+static bool
+add_expired(struct diff *d, size_t target, const struct stamp *stamp)
+{
+	struct diff_expired **list = &d->expired[target];
+
+	if (*list == NULL)
+		*list = calloc(DIFF_EXPIRED_MAX, sizeof(**list));
+	if (*list != NULL && d->nexpired[target] < DIFF_EXPIRED_MAX)
+		(*list)[d->nexpired[target]++] =
+		    (struct diff_expired){d->last_hash, *stamp};
+	return *list != NULL;
+}
+
+static int
+compare_data(const struct diff_record *a, const struct diff_record *b)
+{
+	int order = memcmp(a->data, b->data, a->len < b->len ? a->len : b->len);
+
+	return order != 0 ? order : (a->len > b->len) - (a->len < b->len);
+}
+
+static bool
+insert_record(
+    struct diff *d, struct diff_record **at, size_t target, const struct rr *rr)
+{
+	size_t rdata_len = rr->rdata.end - rr->rdata.pos;
+	size_t len = rr->owner.len + 2u + rdata_len;
+	struct diff_record *r = calloc(1, sizeof(*r) + len);
+	int order = 1;
+	struct wr w;
+
+	if (r == NULL)
+		return false;
+	r->ttl = rr->ttl;
+	r->type = rr->type;
+	r->len = (uint32_t)len;
+	wr_init(&w, r->data, len);
+	name_write(&w, &rr->owner);
+	wr_u16(&w, rr->type);
+	wr_octets(&w, rr->rdata.base + rr->rdata.pos, rdata_len);
+	for (; *at != NULL; at = &(*at)->next) {
+		order = compare_data(r, *at);
+		if (order == 0)
+			order = (r->ttl > (*at)->ttl) - (r->ttl < (*at)->ttl);
+		if (order <= 0)
+			break;
+	}
+	if (order == 0) {
+		free(r);
+	} else {
+		r->next = *at;
+		*at = r;
+		d->size += sizeof(*r) + len;
+	}
+	(*at)->targets |= target_bit(target);
+	(*at)->wanted = (*at)->targets;
+	return d->size <= DIFF_SIZE_MAX;
+}
+
+static int
+compare_id(const void *id, const void *name)
+{
+	uint64_t a = *(const uint64_t *)id;
+	uint64_t b = ((const struct diff_name *)name)->id;
+
+	return (a > b) - (a < b);
+}
+
+/* Adds a record of the name whose hash is d->last_hash. */
+static bool
+add_record(struct diff *d, size_t target, const struct rr *rr, uint64_t digest,
+    bool is_metadata)
+{
+	uint64_t id =
+	    siphash(d->key, d->last_hash.label, sizeof(d->last_hash.label));
+	struct diff_name *n;
+
+	if (!d->is_second)
+		return name_sums_add(&d->sums[0][target], id, digest);
+	n = bsearch(&id, d->names, d->count, sizeof(*n), compare_id);
+	if (n == NULL)
+		return true;
+	/* If two names collide, the next comparison has another key. */
+	if ((n->records != NULL || n->metadata != NULL) &&
+	    memcmp(&n->hash, &d->last_hash, sizeof(n->hash)) != 0)
+		return false;
+	n->hash = d->last_hash;
+	return name_sums_add(&d->sums[1][target], id, digest) &&
+	       insert_record(
+		   d, is_metadata ? &n->metadata : &n->records, target, rr);
+}
+
+bool
+diff_add(struct diff *d, size_t target, const struct record *record)
+{
+	uint64_t digest = siphash(d->key, record->octets, record->len);
+	struct name marker = metadata_owner(d->zone, NULL);
+	struct stamp stamp;
+	bool is_metadata;
+	struct rr rr;
+
+	rd_init(&rr.rdata, record->octets, record->len);
+	name_read(&rr.rdata, &rr.owner);
+	rr.type = rd_u16(&rr.rdata);
+	rr.ttl = rd_u32(&rr.rdata);
+	if (rr.type == TYPE_NS && !d->has_apex_ns &&
+	    rr.owner.len == d->zone->len)
+		return true;
+	is_metadata = d->zone->len <= CONF_SYNC_ZONE_LEN_MAX &&
+		      name_is_under(&rr.owner, &marker);
+	if (is_metadata && rr.type == TYPE_TXT && rr.owner.len == marker.len) {
+		add_marker(d, target, &rr);
+		return true;
+	}
+
+	/* A stamp is filed under the name that it belongs to. */
+	if (!name_eq(&rr.owner, &d->last_owner) &&
+	    !(is_metadata &&
+		metadata_parse_owner(&rr.owner, d->zone, &d->last_hash)) &&
+	    !metadata_hash(&rr.owner, &d->last_hash))
+		return false;
+	d->last_owner = rr.owner;
+	if (!is_metadata)
+		return add_record(d, target, &rr, digest, false);
+
+	/* Invalid metadata is a difference even if all targets have it. */
+	if (!parse_stamp(d, &rr, &stamp))
+		digest += target;
+	else if (!d->is_second && version_newest(&stamp) <= d->expiry &&
+		 !add_expired(d, target, &stamp))
+		return false;
+	return add_record(d, target, &rr, digest, true);
+}
+
+bool
+diff_end_first(struct diff *d, uint32_t targets)
+{
+	struct name_sums tables[CONF_TARGETS_MAX], all = {.count = 0};
+	size_t t, i, n = 0;
+	bool ok = true;
+
+	TARGETS_FOREACH (t, targets) {
+		name_sums_finish(&d->sums[0][t]);
+		d->nnames[t] = d->sums[0][t].count;
+		tables[n++] = d->sums[0][t];
+	}
+	d->is_second = true;
+	if (n == 0 || name_sums_keep_different(tables, n) == 0)
+		return true;
+	n = 0;
+	TARGETS_FOREACH (t, targets) {
+		d->sums[0][t] = tables[n++];
+		for (i = 0; ok && i < d->sums[0][t].count; i++)
+			ok = name_sums_add(&all, d->sums[0][t].sums[i].name, 0);
+	}
+	name_sums_finish(&all);
+	if (ok)
+		d->names = calloc(all.count, sizeof(*d->names));
+	for (; d->names != NULL && d->count < all.count; d->count++)
+		d->names[d->count].id = all.sums[d->count].name;
+	name_sums_free(&all);
+	return d->names != NULL;
+}
+
+/* Returns whether a target did not change between the transfers, and differed
+ * from some other target in both. */
+static bool
+is_persistent(const struct diff *d, uint64_t id, uint32_t targets)
+{
+	size_t t, other;
+
+	TARGETS_FOREACH (t, targets) {
+		uint64_t sum = name_sums_get(&d->sums[0][t], id);
+
+		if (name_sums_get(&d->sums[1][t], id) != sum)
+			continue;
+		TARGETS_FOREACH (other, targets) {
+			if (name_sums_get(&d->sums[0][other], id) != sum &&
+			    name_sums_get(&d->sums[1][other], id) != sum)
+				return true;
+		}
+	}
+	return false;
+}
+
+void
+diff_end_second(struct diff *d, uint32_t targets)
+{
+	size_t t, i;
+
+	TARGETS_FOREACH (t, targets) {
+		name_sums_finish(&d->sums[1][t]);
+		if (!version_markers_equal(
+			&d->markers[t], &d->second_markers[t]))
+			d->changed_markers |= target_bit(t);
+	}
+	for (i = 0; i < d->count; i++)
+		d->names[i].is_persistent =
+		    is_persistent(d, d->names[i].id, targets);
+}
+
+static void
+free_records(struct diff_record *r)
+{
+	struct diff_record *next;
+
+	for (; r != NULL; r = next) {
+		next = r->next;
+		free(r);
+	}
+}
+
+void
+diff_free(struct diff *d)
+{
+	size_t i;
+
+	for (i = 0; i < d->count; i++) {
+		free_records(d->names[i].records);
+		free_records(d->names[i].metadata);
+	}
+	free(d->names);
+	for (i = 0; i < CONF_TARGETS_MAX; i++) {
+		name_sums_free(&d->sums[0][i]);
+		name_sums_free(&d->sums[1][i]);
+		free(d->expired[i]);
+	}
+}
+
+void
+diff_record_read(const struct diff_record *record, struct rr *rr)
+{
+	rd_init(&rr->rdata, record->data, record->len);
+	name_read(&rr->rdata, &rr->owner);
+	rr->type = rd_u16(&rr->rdata);
+	rr->class = CLASS_IN;
+	rr->ttl = record->ttl;
+}
+
+bool
+diff_same_data(const struct diff_record *a, const struct diff_record *b)
+{
+	return compare_data(a, b) == 0;
+}
+
+struct diff_record *
+diff_next_rrset(const struct diff_record *rrset)
+{
+	struct diff_record *r = rrset->next;
+
+	while (r != NULL && r->type == rrset->type)
+		r = r->next;
+	return r;
+}
+
+uint32_t
+diff_rrset_targets(const struct diff_record *rrset)
+{
+	const struct diff_record *r;
+	uint32_t targets = 0;
+
+	for (r = rrset; r != NULL && r->type == rrset->type; r = r->next)
+		targets |= r->targets;
+	return targets;
+}
+
+uint32_t
+diff_rrset_changes(const struct diff_record *rrset)
+{
+	const struct diff_record *r;
+	uint32_t targets = 0;
+
+	for (r = rrset; r != NULL && r->type == rrset->type; r = r->next)
+		targets |= r->targets ^ r->wanted;
+	return targets;
+}
+
+bool
+diff_stamp(const struct diff *d, const struct diff_name *n, size_t target,
+    struct stamp *stamp)
+{
+	const struct diff_record *r;
+	struct rr rr;
+
+	*stamp = (struct stamp){.count = 0};
+	for (r = n->metadata; r != NULL; r = r->next) {
+		if (!targets_have(r->targets, target))
+			continue;
+		diff_record_read(r, &rr);
+		if (stamp->count > 0 || !parse_stamp(d, &rr, stamp))
+			return false;
+	}
+	return true;
+}

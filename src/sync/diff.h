@@ -1,0 +1,107 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * The differences between the targets' copies of a zone, found from two
+ * transfers of each. The first one reduces every name to a 16-byte digest. The
+ * second one collects the records of the names whose digests differ. Pure, but
+ * for its allocations.
+ * Owner: the caller, who zeroes it, sets the parameters, and calls diff_free().
+ */
+#ifndef SYNC_DIFF_H
+#define SYNC_DIFF_H
+
+#include "mux/xfr.h"
+#include "sync/metadata.h"
+#include "sync/name_sums.h"
+
+/* Limits of one comparison: bytes of records, and expired stamps per target. */
+#define DIFF_SIZE_MAX ((size_t)1 << 30)
+#define DIFF_EXPIRED_MAX 4096
+
+/* A record, in a list that is sorted by owner, type, RDATA and TTL. */
+struct diff_record {
+	struct diff_record *next;
+	uint32_t targets; /* that have it */
+	uint32_t wanted; /* that should have it; initially the same */
+	uint32_t ttl;
+	uint32_t len; /* of data */
+	uint16_t type;
+	uint8_t data[]; /* owner, type and RDATA in canonical form */
+};
+
+/* A name whose records or stamps differed in the first transfer. */
+struct diff_name {
+	uint64_t id; /* keyed hash of the hash */
+	struct name_hash hash;
+	struct diff_record *records; /* all of them, equal ones too */
+	struct diff_record *metadata; /* the records at its stamp's owner */
+	bool
+	    is_persistent; /* updates in flight do not explain the difference */
+
+	/* The repair, as sync/merge.h plans it. */
+	uint32_t behind; /* targets that need it */
+	struct stamp stamp; /* their new versions */
+};
+
+/* A stamp that can be purged. */
+struct diff_expired {
+	struct name_hash hash;
+	struct stamp stamp;
+};
+
+struct diff {
+	/* Parameters. */
+	const struct name *zone;
+	uint64_t key[2]; /* random */
+	uint64_t now_ms; /* Unix time, to reject future versions */
+	uint64_t expiry; /* stamps up to this version are listed; 0: none */
+	bool has_apex_ns; /* compare the NS RRset at the apex, too */
+
+	/* Results of the first transfer, by target. */
+	struct marker markers[CONF_TARGETS_MAX];
+	uint32_t bad_markers; /* targets with an invalid marker */
+	size_t nnames[CONF_TARGETS_MAX];
+	struct diff_expired *expired[CONF_TARGETS_MAX];
+	size_t nexpired[CONF_TARGETS_MAX];
+
+	/* Results of the second transfer. */
+	struct diff_name *names;
+	size_t count;
+	uint32_t changed_markers; /* targets whose marker has changed */
+
+	/* Private. */
+	bool is_second;
+	struct marker second_markers[CONF_TARGETS_MAX];
+	struct name_sums sums[2][CONF_TARGETS_MAX];
+	struct name last_owner; /* cache for last_hash */
+	struct name_hash last_hash;
+	size_t size;
+};
+
+/* Adds a transferred record. Returns false if memory or libcrypto fails. */
+bool diff_add(struct diff *d, size_t target, const struct record *record);
+/* Ends the first transfer, which these targets completed. A second one is
+ * needed unless d->count is 0. Returns false if memory allocation fails. */
+bool diff_end_first(struct diff *d, uint32_t targets);
+/* Ends the second transfer, which these targets completed. The bits of other
+ * targets in the records are meaningless. */
+void diff_end_second(struct diff *d, uint32_t targets);
+/* Frees the memory that d points to. */
+void diff_free(struct diff *d);
+
+/* Decodes a record. rr->rdata points into it. */
+void diff_record_read(const struct diff_record *record, struct rr *rr);
+/* Returns whether two records differ at most in their TTL. */
+bool diff_same_data(const struct diff_record *a, const struct diff_record *b);
+/* Returns the first record after the RRset that starts at rrset, or NULL. */
+struct diff_record *diff_next_rrset(const struct diff_record *rrset);
+/* Returns the targets that have any record of the RRset that starts at rrset.
+ */
+uint32_t diff_rrset_targets(const struct diff_record *rrset);
+/* Returns the targets on which the repair changes that RRset. */
+uint32_t diff_rrset_changes(const struct diff_record *rrset);
+/* Reads a target's stamp of the name; it is empty if there is none. Returns
+ * false if the target has invalid metadata there. */
+bool diff_stamp(const struct diff *d, const struct diff_name *n, size_t target,
+    struct stamp *stamp);
+
+#endif

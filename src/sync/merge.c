@@ -1,0 +1,211 @@
+/* SPDX-License-Identifier: ISC */
+#include "sync/merge.h"
+
+struct merge {
+	struct diff_name *name;
+	uint32_t targets;
+	uint64_t floor;
+	struct stamp held[CONF_TARGETS_MAX];
+	struct merge_result result;
+};
+
+void
+merge_copy_rrset(struct diff_record *rrset, size_t source, uint32_t targets)
+{
+	struct diff_record *r;
+
+	for (r = rrset; r != NULL && r->type == rrset->type; r = r->next)
+		r->wanted = targets_have(r->targets, source)
+				? r->targets | targets
+				: r->targets & ~targets;
+}
+
+/* Returns the targets whose copy of the RRset differs from that of source. */
+static uint32_t
+differing(const struct merge *m, const struct diff_record *rrset, size_t source,
+    bool ignore_ttl)
+{
+	const struct diff_record *r;
+	uint32_t targets = 0, have = 0;
+
+	for (r = rrset; r != NULL && r->type == rrset->type; r = r->next) {
+		have |= r->targets;
+		if (ignore_ttl && r->next != NULL && diff_same_data(r, r->next))
+			continue;
+		targets |= targets_have(have, source) ? ~have : have;
+		have = 0;
+	}
+	return targets & m->targets;
+}
+
+/* Returns the target with the highest version of the RRset. Among equals, one
+ * that has records is preferred to one that has none. */
+static size_t
+find_source(const struct merge *m, const struct diff_record *rrset)
+{
+	uint32_t have = diff_rrset_targets(rrset);
+	size_t t, source = targets_next(m->targets, 0);
+
+	TARGETS_FOREACH (t, m->targets) {
+		uint64_t version = version_of(&m->held[t], rrset->type);
+		uint64_t highest = version_of(&m->held[source], rrset->type);
+
+		if (version > highest ||
+		    (version == highest && !targets_have(have, source)))
+			source = t;
+	}
+	return source;
+}
+
+/* Returns whether the source's RRset supersedes a target's existing records,
+ * which have a lower version. */
+static bool
+may_overwrite(
+    const struct merge *m, uint16_t type, size_t source, size_t target)
+{
+	uint64_t version = version_of(&m->held[target], type);
+
+	/* Records that a new target brought along yield only to an update. */
+	if (version == 0)
+		return version_of(&m->held[source], type) > m->floor;
+	/* An update that only an empty target accepted had its prerequisites
+	 * checked against nothing: it must not displace a static record. */
+	return version > m->floor ||
+	       version_of(&m->held[source], TYPE_ANY) != 0;
+}
+
+static void
+merge_rrset(struct merge *m, struct diff_record *rrset)
+{
+	size_t t, source = find_source(m, rrset);
+	uint64_t highest = version_of(&m->held[source], rrset->type);
+	uint32_t different = differing(m, rrset, source, false), behind = 0;
+
+	TARGETS_FOREACH (t, different) {
+		if (version_of(&m->held[t], rrset->type) == highest)
+			m->result.conflicts = m->targets;
+		else if (targets_have(diff_rrset_targets(rrset), t) &&
+			 !may_overwrite(m, rrset->type, source, t))
+			m->result.conflicts |= target_bit(t);
+		else
+			behind |= target_bit(t);
+	}
+	if ((differing(m, rrset, source, true) & ~behind) != 0)
+		m->result.has_data_conflict = true;
+	merge_copy_rrset(rrset, source, behind);
+}
+
+/* Returns whether the planned repair puts a CNAME beside other data on some
+ * target (RFC 1034 3.6.2). */
+static bool
+has_cname_clash(const struct merge *m)
+{
+	uint32_t cname = 0, other = 0, added = 0;
+	const struct diff_record *r;
+
+	for (r = m->name->records; r != NULL; r = r->next) {
+		*(r->type == TYPE_CNAME ? &cname : &other) |= r->wanted;
+		added |= r->wanted & ~r->targets;
+	}
+	return (cname & other & added) != 0;
+}
+
+/*
+ * Handles a name that cannot be merged type by type: the target with the newest
+ * change supplies all of it, under a new version. Returns false, with no change
+ * planned, if that would affect a record that no recent update has written.
+ */
+static bool
+merge_whole_name(struct merge *m)
+{
+	size_t t, source = targets_next(m->targets, 0);
+	bool is_safe = m->result.conflicts == 0;
+	struct diff_record *r;
+
+	TARGETS_FOREACH (t, m->targets) {
+		if (version_newest(&m->held[t]) >
+		    version_newest(&m->held[source]))
+			source = t;
+	}
+	for (r = m->name->records; r != NULL; r = diff_next_rrset(r)) {
+		if (differing(m, r, source, false) != 0 &&
+		    version_of(&m->held[find_source(m, r)], r->type) <=
+			m->floor)
+			is_safe = false;
+	}
+	for (r = m->name->records; r != NULL; r = diff_next_rrset(r))
+		merge_copy_rrset(r, source, is_safe ? m->targets : 0);
+	(void)version_raise(
+	    &m->name->stamp, TYPE_ANY, version_newest(&m->held[source]) + 1);
+	return is_safe;
+}
+
+static void
+add_missing(struct merge *m, uint32_t targets, uint64_t version)
+{
+	m->name->behind |= targets;
+	if (targets != 0 && version < m->result.oldest_missing)
+		m->result.oldest_missing = version;
+}
+
+/* Finds the targets that the plan changes, and the versions they are missing.
+ */
+static void
+find_behind(struct merge *m)
+{
+	struct diff_name *n = m->name;
+	const struct diff_record *r;
+	uint32_t remaining = 0;
+	size_t t, i;
+
+	for (r = n->records; r != NULL; r = r->next) {
+		add_missing(
+		    m, r->targets ^ r->wanted, version_of(&n->stamp, r->type));
+		remaining |= r->wanted;
+	}
+	if (version_newest(&n->stamp) <= m->floor)
+		m->result.deleted = n->behind & ~remaining;
+	TARGETS_FOREACH (t, m->targets) {
+		for (i = 0; i < n->stamp.count; i++) {
+			uint64_t version = n->stamp.versions[i];
+
+			if (version > m->floor &&
+			    version >
+				version_of(&m->held[t], n->stamp.types[i]))
+				add_missing(m, target_bit(t), version);
+		}
+	}
+}
+
+struct merge_result
+merge_name(
+    const struct diff *d, struct diff_name *n, uint32_t targets, uint64_t floor)
+{
+	struct merge m = {
+	    .name = n, .floor = floor, .result.oldest_missing = UINT64_MAX};
+	struct diff_record *r;
+	struct stamp stored;
+	bool fits;
+	size_t t;
+
+	TARGETS_FOREACH (t, targets) {
+		if (diff_stamp(d, n, t, &stored))
+			m.held[t] =
+			    version_held(&stored, &d->markers[t], floor);
+		else
+			m.result.invalid |= target_bit(t);
+	}
+	m.targets = targets & ~m.result.invalid;
+	if (m.targets == 0)
+		return m.result;
+	fits = version_join_stamps(m.held, m.targets, &n->stamp);
+	for (r = n->records; r != NULL; r = diff_next_rrset(r))
+		merge_rrset(&m, r);
+	if ((fits && !has_cname_clash(&m)) || merge_whole_name(&m)) {
+		find_behind(&m);
+	} else {
+		m.result.conflicts = m.targets;
+		m.result.has_data_conflict = true;
+	}
+	return m.result;
+}

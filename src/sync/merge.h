@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * Plans the repair of one name. This is the only code that decides to remove or
+ * overwrite a record: an RRset is replaced by a higher version of that RRset,
+ * and any other difference is a conflict, which is left alone. Pure.
+ */
+#ifndef SYNC_MERGE_H
+#define SYNC_MERGE_H
+
+#include "sync/diff.h"
+
+/* What a merge found, as sets of targets. */
+struct merge_result {
+	uint32_t invalid; /* have an invalid stamp, and were left out */
+	uint32_t conflicts; /* have a difference that versions do not explain */
+	uint32_t deleted; /* lose the whole name, although it has no stamp */
+	bool has_data_conflict; /* a conflict is about more than a TTL */
+	uint64_t oldest_missing; /* of the versions to write; or UINT64_MAX */
+};
+
+/* Sets n->behind, n->stamp and each record's "wanted" from the versions on
+ * these targets. floor is their highest "purged". */
+struct merge_result merge_name(const struct diff *d, struct diff_name *n,
+    uint32_t targets, uint64_t floor);
+/* Plans to replace an RRset on these targets with the copy of target source. */
+void merge_copy_rrset(
+    struct diff_record *rrset, size_t source, uint32_t targets);
+
+#endif

@@ -1,0 +1,226 @@
+/* SPDX-License-Identifier: ISC */
+#include "sync/metadata.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "base/sbuf.h"
+
+#define METADATA_TTL 1
+#define MARKER_PREFIX "ddns-mux1"
+#define MARKER_RDATA_LEN (sizeof(MARKER_PREFIX) + 4 * 17)
+
+static const char digits[] = "0123456789abcdefghijklmnopqrstuv";
+
+bool
+metadata_hash(const struct name *name, struct name_hash *hash)
+{
+	uint8_t digest[HMAC_SHA256_LEN];
+	struct name lower = *name;
+	size_t i;
+
+	name_lower(&lower);
+	if (!hmac_plain_sha256(lower.octets, lower.len, digest))
+		return false;
+	for (i = 0; i < sizeof(hash->label); i++) {
+		const uint8_t *pair = digest + 5 * i / 8;
+
+		hash->label[i] = (uint8_t)
+		    digits[(pair[0] << 8 | pair[1]) >> (11 - 5 * i % 8) & 31];
+	}
+	return true;
+}
+
+bool
+metadata_parse_owner(
+    const struct name *owner, const struct name *zone, struct name_hash *hash)
+{
+	if (owner->octets[0] != sizeof(hash->label) ||
+	    owner->len !=
+		1 + sizeof(hash->label) + CONF_SYNC_LABEL_LEN + zone->len)
+		return false;
+	memcpy(hash->label, owner->octets + 1, sizeof(hash->label));
+	return true;
+}
+
+static struct name
+make_owner(const struct name *zone, const void *label, uint8_t label_len)
+{
+	struct name owner;
+	struct wr w;
+
+	wr_init(&w, owner.octets, sizeof(owner.octets));
+	if (label != NULL) {
+		wr_u8(&w, label_len);
+		wr_octets(&w, label, label_len);
+	}
+	wr_octets(&w, CONF_SYNC_LABEL, CONF_SYNC_LABEL_LEN);
+	name_write(&w, zone);
+	owner.len = (uint8_t)w.pos;
+	return owner;
+}
+
+struct name
+metadata_owner(const struct name *zone, const struct name_hash *hash)
+{
+	return make_owner(zone, hash, sizeof(*hash));
+}
+
+static void
+encode_stamp(const struct stamp *s, struct name *rdata)
+{
+	char buf[NAME_OCTETS_MAX];
+	struct sbuf text;
+	size_t i;
+
+	sbuf_init(&text, buf, sizeof(buf));
+	for (i = 0; i < s->count; i++) {
+		if (i == 0 || s->versions[i] != s->versions[i - 1])
+			sbuf_addf(&text, "%s%016" PRIx64, i > 0 ? "." : "",
+			    s->versions[i]);
+		sbuf_addf(&text, "-%x", (unsigned)s->types[i]);
+	}
+	sbuf_add(&text, ".invalid."); /* RFC 6761 6.4 */
+	/* STAMP_TYPES_MAX keeps the labels and the name within their limits. */
+	(void)name_from_text(buf, rdata);
+}
+
+static void
+encode_marker(const struct marker *m, uint8_t rdata[MARKER_RDATA_LEN + 1])
+{
+	rdata[0] = MARKER_RDATA_LEN - 1;
+	snprintf((char *)rdata + 1, MARKER_RDATA_LEN,
+	    MARKER_PREFIX " %016" PRIx64 " %016" PRIx64 " %016" PRIx64
+			  " %016" PRIx64,
+	    m->lineage, m->synced, m->purged, m->nonce);
+}
+
+/* Reads a hexadecimal number and the separator after it. The parsers detect
+ * all errors by encoding the result again: a guard must match exactly. */
+static uint64_t
+read_hex(struct rd *r)
+{
+	const char *digit;
+	uint64_t n = 0;
+
+	while ((digit = memchr(digits, rd_u8(r), 16)) != NULL)
+		n = n << 4 | (uint64_t)(digit - digits);
+	return n;
+}
+
+static bool
+is_future(uint64_t version, uint64_t now_ms)
+{
+	return version >> VERSION_RANDOM_BITS > now_ms + TSIG_FUDGE_S * 1000;
+}
+
+bool
+metadata_parse_stamp(struct rd rdata, uint64_t now_ms, struct stamp *s)
+{
+	struct name name, encoded;
+	struct rd labels, label;
+
+	*s = (struct stamp){.count = 0};
+	name_read(&rdata, &name);
+	if (!rd_at_end(&rdata))
+		return false;
+	name_lower(&name);
+	rd_init(&labels, name.octets, name.len);
+	while (!rd_at_end(&labels)) {
+		uint64_t version;
+
+		rd_sub(&labels, rd_u8(&labels), &label);
+		version = read_hex(&label);
+		while (rd_ok(&label))
+			(void)version_raise(
+			    s, (uint16_t)read_hex(&label), version);
+	}
+	if (s->count == 0)
+		return false;
+	encode_stamp(s, &encoded);
+	return name_eq(&name, &encoded) &&
+	       !is_future(version_newest(s), now_ms);
+}
+
+bool
+metadata_parse_marker(struct rd rdata, uint64_t now_ms, struct marker *m)
+{
+	const uint8_t *octets = rd_octets(&rdata, MARKER_RDATA_LEN);
+	uint8_t encoded[MARKER_RDATA_LEN + 1];
+	struct rd r;
+
+	if (octets == NULL || !rd_at_end(&rdata))
+		return false;
+	rd_init(&r, octets, MARKER_RDATA_LEN);
+	rd_octets(&r, 1 + sizeof(MARKER_PREFIX));
+	m->lineage = read_hex(&r);
+	m->synced = read_hex(&r);
+	m->purged = read_hex(&r);
+	m->nonce = read_hex(&r);
+	encode_marker(m, encoded);
+	return memcmp(octets, encoded, MARKER_RDATA_LEN) == 0 &&
+	       m->lineage != 0 && !is_future(m->synced, now_ms) &&
+	       !is_future(m->purged, now_ms);
+}
+
+/* Without RDATA: "RRset does not exist" (RFC 2136 2.4.3), or "delete an RRset"
+ * (2.5.2). */
+static void
+add_record(struct builder *b, enum msg_section section,
+    const struct name *owner, uint16_t type, const uint8_t *rdata, size_t len)
+{
+	struct rr rr = {.owner = *owner, .type = type, .class = CLASS_IN};
+
+	rd_init(&rr.rdata, rdata, len);
+	if (len == 0)
+		rr.class = section == MSG_PREREQ ? CLASS_NONE : CLASS_ANY;
+	else if (section == MSG_UPDATE)
+		rr.ttl = METADATA_TTL;
+	builder_add(b, section, &rr);
+}
+
+void
+metadata_add_stamp(struct builder *b, enum msg_section section,
+    const struct name *zone, const struct name_hash *hash,
+    const struct stamp *s)
+{
+	struct name owner = metadata_owner(zone, hash), rdata = {.len = 0};
+
+	if (s->count > 0)
+		encode_stamp(s, &rdata);
+	add_record(b, section, &owner, TYPE_CNAME, rdata.octets, rdata.len);
+}
+
+void
+metadata_add_marker(struct builder *b, enum msg_section section,
+    const struct name *zone, const struct marker *m)
+{
+	struct name owner = metadata_owner(zone, NULL);
+	uint8_t rdata[MARKER_RDATA_LEN + 1];
+
+	if (section == MSG_UPDATE || m->lineage == 0)
+		add_record(b, section, &owner, TYPE_TXT, NULL, 0);
+	if (m->lineage == 0)
+		return;
+	encode_marker(m, rdata);
+	add_record(b, section, &owner, TYPE_TXT, rdata, MARKER_RDATA_LEN);
+}
+
+void
+metadata_add_permission_check(struct builder *b, const struct name *zone)
+{
+	struct name owner = make_owner(zone, "probe", 5);
+
+	add_record(b, MSG_UPDATE, &owner, TYPE_CNAME, NULL, 0);
+	add_record(b, MSG_UPDATE, &owner, TYPE_TXT, NULL, 0);
+}
+
+bool
+metadata_end_request(struct builder *b, struct client_msg *request)
+{
+	/* With this shape, NXDOMAIN and NXRRSET are results, not refusals. */
+	*request = (struct client_msg){
+	    .octets = b->w.base, .shape.prereqs = PREREQ_OTHER};
+	request->len = builder_end(b, &request->msg);
+	return request->len > 0;
+}

@@ -1,0 +1,391 @@
+/* SPDX-License-Identifier: ISC */
+#include "sync/pass.h"
+
+#include <stdlib.h>
+
+#include "base/log.h"
+#include "base/mono.h"
+#include "dns/text.h"
+#include "net/sock.h"
+#include "sync/merge.h"
+#include "sync/repair.h"
+
+#define SETTLE_US 50000 /* between the transfers, for updates in flight */
+#define PURGE_US 500000 /* per target and pass */
+#define DELETIONS_ALLOWED 100 /* unstamped names, or a tenth of the zone */
+#define LOG_RETRIES 200
+#define LOG_RETRY_US 5000
+#define LOG_PART_LEN 700
+#define REMEDY "run \"ddns-muxctl sync ZONE --from TARGET\""
+
+/* What the comparison found on one target. Counts are names. */
+struct finding {
+	size_t behind, conflicts, deleted;
+	char reason[SYNC_REASON_SIZE];
+};
+
+struct run {
+	struct pass *pass;
+	struct session *session;
+	struct diff diff;
+	struct marker top; /* top.purged is the floor */
+	bool is_compared; /* the findings are valid */
+	bool is_log_stalled;
+	uint64_t oldest_missing;
+	struct finding findings[CONF_TARGETS_MAX];
+	char zone[NAME_TEXT_MAX];
+	char *text; /* RR_TEXT_MAX bytes */
+};
+
+static void
+fail_targets(struct session *s, uint32_t targets, const char *error)
+{
+	size_t t;
+
+	TARGETS_FOREACH (t, targets & s->targets)
+		session_fail(s, t, "%s", error);
+}
+
+static void
+transfer(struct run *run)
+{
+	uint64_t start_us = mono_us();
+
+	session_transfer(run->session, &run->diff);
+	run->pass->transfer_us += mono_us() - start_us;
+	fail_targets(run->session, run->diff.bad_markers,
+	    "the _ddns-mux marker is malformed or from the future; " REMEDY);
+}
+
+/* Sets run->top, and leaves out the targets of an unrelated lineage. Returns
+ * false if the remaining ones cannot repair each other. */
+static bool
+check_markers(struct run *run)
+{
+	const struct marker *markers = run->diff.markers;
+	struct marker *known = &run->pass->known;
+	struct session *s = run->session;
+	bool is_related = version_join_markers(markers, s->targets, &run->top);
+	uint32_t unrelated = 0;
+	size_t t;
+
+	if (is_related && s->targets == run->pass->targets) {
+		*known = run->top;
+		return true;
+	}
+	TARGETS_FOREACH (t, s->targets) {
+		if (markers[t].purged != 0 &&
+		    (known->purged != 0 ? markers[t].lineage != known->lineage
+					: !is_related))
+			unrelated |= target_bit(t);
+	}
+	fail_targets(s, unrelated,
+	    "unrelated lineage: the zone was synced with other "
+	    "servers; " REMEDY);
+	(void)version_join_markers(markers, s->targets, &run->top);
+	if (run->top.purged > known->purged)
+		*known = run->top;
+	/* Restored targets wait for one that has everything up to the floor. */
+	return run->top.synced >= known->purged;
+}
+
+/*
+ * Writes a nonce into the marker of each target that is new or was restored,
+ * before it is repaired. If it is restored again meanwhile, the guards fail.
+ * Returns whether there is such a target: it has to be transferred again.
+ */
+static bool
+flag_restored(struct run *run)
+{
+	struct session *s = run->session;
+	bool is_any = false;
+	size_t t;
+
+	TARGETS_FOREACH (t, s->targets) {
+		const struct marker *old = &run->diff.markers[t];
+		struct marker new = run->top;
+
+		if (old->synced >= new.purged)
+			continue;
+		if (run->pass->status[t].state != SYNC_FAILED)
+			run->pass->status[t].state = SYNC_BEHIND;
+		if (old->purged >= new.purged)
+			continue;
+		new.synced = old->synced;
+		new.nonce = (uint64_t)arc4random() + 1;
+		if (repair_marker(s, t, old, &new))
+			log_notice("zone %s: target %s: %s, resynchronising",
+			    run->zone, s->conf->targets[t].name,
+			    old->synced == 0 ? "new or empty"
+					     : "restored from a backup");
+		is_any |= targets_have(s->targets, t);
+	}
+	return is_any;
+}
+
+/* Of several conflicts the status names the same one in every pass. */
+static void
+note_conflict(struct finding *f, const struct diff_name *n, bool is_invalid)
+{
+	char owner[NAME_TEXT_MAX], reason[SYNC_REASON_SIZE];
+	struct rr rr;
+
+	diff_record_read(n->records != NULL ? n->records : n->metadata, &rr);
+	snprintf(reason, sizeof(reason), "%.140s %s; " REMEDY,
+	    name_text(&rr.owner, owner),
+	    is_invalid ? "has a stamp that is malformed or from the future"
+		       : "differs without a newer version");
+	if (f->conflicts++ == 0 || strcmp(reason, f->reason) < 0)
+		memcpy(f->reason, reason, sizeof(reason));
+}
+
+static void
+merge_names(struct run *run)
+{
+	uint32_t targets = run->session->targets;
+	struct pass *p = run->pass;
+	size_t i, t;
+
+	for (i = 0; i < run->diff.count; i++) {
+		struct diff_name *n = &run->diff.names[i];
+		struct merge_result m =
+		    merge_name(&run->diff, n, targets, run->top.purged);
+
+		if (m.has_data_conflict)
+			p->conflicts[p->nconflicts++] = n->hash;
+		if (m.oldest_missing < run->oldest_missing)
+			run->oldest_missing = m.oldest_missing;
+		TARGETS_FOREACH (t, m.conflicts | m.invalid)
+			note_conflict(
+			    &run->findings[t], n, targets_have(m.invalid, t));
+		TARGETS_FOREACH (t, n->behind) {
+			run->findings[t].behind++;
+			run->findings[t].deleted += targets_have(m.deleted, t);
+			if (n->is_persistent &&
+			    p->status[t].state != SYNC_FAILED)
+				p->status[t].state = SYNC_BEHIND;
+		}
+	}
+}
+
+/* Compares the targets and plans the repairs. Returns false if markers changed,
+ * so that the pass has to start over. */
+static bool
+compare(struct run *run)
+{
+	struct session *s = run->session;
+	struct pass *p = run->pass;
+
+	transfer(run);
+	if (!check_markers(run))
+		return true;
+	if (flag_restored(run))
+		return false;
+	if (run->diff.count > 0) {
+		p->conflicts = calloc(run->diff.count, sizeof(*p->conflicts));
+		run->text = malloc(RR_TEXT_MAX);
+		if (p->conflicts == NULL || run->text == NULL) {
+			fail_targets(s, s->targets, "out of memory");
+			return true;
+		}
+		session_sleep(s, SETTLE_US);
+		transfer(run);
+		if (run->diff.changed_markers != 0)
+			return false;
+		if (!check_markers(run))
+			return true;
+		merge_names(run);
+	}
+	run->is_compared = true;
+	p->is_complete = s->targets == p->targets;
+	return true;
+}
+
+/* Logs a record in zone-file syntax, a long one in several lines. A batch can
+ * fill the channel to the parent, so the parent is given time to read it. */
+static void
+log_removed(const struct repair *r, const struct rr *rr, bool is_certain)
+{
+	const char *event = is_certain ? "removed" : "possibly removed";
+	struct run *run = r->arg;
+	char line[LOG_LINE_MAX];
+	struct sbuf text;
+	unsigned retries;
+	size_t at;
+
+	sbuf_init(&text, run->text, RR_TEXT_MAX);
+	rr_add_text(&text, rr);
+	for (at = 0; at < text.len; at += LOG_PART_LEN) {
+		snprintf(line, sizeof(line), "zone %.200s: target %s: %s: %.*s",
+		    run->zone, r->session->conf->targets[r->target].name,
+		    at == 0 ? event : "continued", LOG_PART_LEN,
+		    text.text + at);
+		for (retries = 0; !log_record(line); retries++) {
+			run->is_log_stalled |= retries == LOG_RETRIES;
+			if (run->is_log_stalled) {
+				log_notice("%s", line); /* counts the loss */
+				break;
+			}
+			sock_poll(NULL, 0, mono_us() + LOG_RETRY_US);
+		}
+	}
+}
+
+static void
+publish_progress(const struct repair *r)
+{
+	const struct run *run = r->arg;
+
+	run->pass->status[r->target].pending =
+	    (uint32_t)(run->findings[r->target].behind - r->nwritten);
+}
+
+static void
+repair_target(struct run *run, size_t t)
+{
+	struct finding *f = &run->findings[t];
+	struct repair r = {.session = run->session,
+	    .diff = &run->diff,
+	    .target = t,
+	    .floor = run->top.purged,
+	    .removed = log_removed,
+	    .progress = publish_progress,
+	    .arg = run};
+
+	publish_progress(&r);
+	if (f->deleted > DELETIONS_ALLOWED &&
+	    f->deleted > run->diff.nnames[t] / 10) {
+		session_fail(run->session, t,
+		    "the repair would delete %zu of %zu names; " REMEDY,
+		    f->deleted, run->diff.nnames[t]);
+		return;
+	}
+	repair_names(&r);
+	f->behind -= r.noverlapped;
+	publish_progress(&r);
+	run->pass->status[t].repaired += r.nwritten;
+	if (r.nwritten > 0)
+		log_info("zone %s: target %s: %zu names repaired", run->zone,
+		    run->session->conf->targets[t].name, r.nwritten);
+	if (r.nrefused > 0 && targets_have(run->session->targets, t))
+		session_fail(run->session, t, "%s", r.refusal);
+}
+
+/* Advances the markers if no target is missing what they would vouch for. If
+ * they are up to date, purges the stamps that they make redundant. */
+static void
+checkpoint(struct run *run, uint64_t start_ms)
+{
+	const struct marker *markers = run->diff.markers;
+	struct session *s = run->session;
+	bool is_current = true;
+	struct marker next;
+	uint64_t random;
+	size_t t;
+
+	arc4random_buf(&random, sizeof(random));
+	next =
+	    version_checkpoint(markers, run->pass->targets, start_ms, random);
+	if (run->oldest_missing <= next.synced)
+		return;
+	TARGETS_FOREACH (t, run->pass->targets) {
+		if (version_markers_equal(&markers[t], &next))
+			continue;
+		is_current = false;
+		run->pass->needs_retry = true;
+		(void)repair_marker(s, t, &markers[t], &next);
+	}
+	if (!is_current || run->diff.expiry > next.purged)
+		return;
+	TARGETS_FOREACH (t, s->targets) {
+		struct repair r = {
+		    .session = s, .diff = &run->diff, .target = t};
+
+		repair_purge(&r, mono_us() + PURGE_US);
+	}
+}
+
+/* Returns whether the targets were compared with all others, or at least with
+ * one that has not missed anything since it was. */
+static bool
+is_conclusive(const struct run *run)
+{
+	size_t t;
+
+	if (!run->is_compared || run->top.purged == 0)
+		return false;
+	TARGETS_FOREACH (t, run->session->targets) {
+		enum sync_state state =
+		    sync_status_state(&run->pass->status[t]);
+
+		if (state == SYNC_IN_SYNC || state == SYNC_CONFLICT)
+			return true;
+	}
+	return run->pass->is_complete;
+}
+
+static void
+publish(struct run *run, size_t t, bool is_verified)
+{
+	const char *target = run->session->conf->targets[t].name;
+	struct sync_status *status = &run->pass->status[t];
+	const struct finding *f = &run->findings[t];
+	const char *reason = f->reason;
+	enum sync_state state = f->conflicts > 0 ? SYNC_CONFLICT : SYNC_IN_SYNC;
+
+	if (!targets_have(run->session->targets, t)) {
+		state = SYNC_FAILED;
+		reason = run->session->errors[t];
+	} else if (f->behind > 0 ||
+		   run->diff.markers[t].synced < run->pass->known.purged) {
+		state = SYNC_BEHIND;
+	} else if (!is_verified) {
+		state = SYNC_UNVERIFIED;
+	}
+	run->pass->needs_retry |= state == SYNC_FAILED || f->behind > 0;
+
+	if (reason[0] != '\0' &&
+	    strncmp(reason, status->reason, sizeof(status->reason)) != 0)
+		log_warn("zone %s: target %s: %s: %s", run->zone, target,
+		    state == SYNC_FAILED ? "not in sync" : "conflict", reason);
+	if (state == SYNC_IN_SYNC && status->state != SYNC_IN_SYNC)
+		log_notice("zone %s: target %s: in sync", run->zone, target);
+	strlcpy(status->reason, reason, sizeof(status->reason));
+	status->conflicts = (uint32_t)f->conflicts;
+	if (state == SYNC_IN_SYNC)
+		status->verified_s = wall_s();
+	status->state = state;
+	status->pass_us = run->pass->start_us;
+}
+
+void
+pass_run(struct pass *p)
+{
+	struct run run = {.pass = p,
+	    .session = p->session,
+	    .diff.expiry = p->known.purged,
+	    .oldest_missing = UINT64_MAX};
+	uint64_t start_ms = wall_ms();
+	struct session *s = p->session;
+	bool is_verified;
+	size_t t;
+
+	name_text(s->zone, run.zone);
+	if (compare(&run)) {
+		is_verified = is_conclusive(&run);
+		TARGETS_FOREACH (t, run.is_compared ? s->targets : 0)
+			repair_target(&run, t);
+		if (p->is_complete)
+			checkpoint(&run, start_ms);
+		/* A target that is down keeps its last result, withdrawn. */
+		TARGETS_FOREACH (t, p->targets & s->usable) {
+			if (targets_have(s->targets, t) ||
+			    s->errors[t][0] != '\0')
+				publish(&run, t, is_verified);
+		}
+	} else {
+		p->needs_retry = true;
+	}
+	diff_free(&run.diff);
+	free(run.text);
+}

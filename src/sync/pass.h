@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * One anti-entropy pass over a zone: compare the targets, repair those that are
+ * behind, advance the markers, purge old stamps, and publish the result. Any
+ * number of muxes may run passes at the same time.
+ * Threads: the sync thread. A pass blocks.
+ */
+#ifndef SYNC_PASS_H
+#define SYNC_PASS_H
+
+#include "sync/session.h"
+#include "sync/sync_status.h"
+
+/* The caller sets the parameters and zeroes the rest. */
+struct pass {
+	/* Parameters. */
+	struct session *session; /* begun, with the targets that are up */
+	uint32_t targets; /* all that serve the zone */
+	struct sync_status *status; /* by target */
+	uint64_t start_us;
+	struct marker known; /* lineage and floor; the pass updates them */
+
+	/* Results. */
+	bool needs_retry; /* repairs have to be verified, or something failed */
+	bool is_complete; /* all targets were compared */
+	uint64_t transfer_us; /* time spent in zone transfers */
+	struct name_hash *conflicts; /* names; the caller frees the array */
+	size_t nconflicts;
+};
+
+/* Runs the pass. Failures appear in the status and in the log. */
+void pass_run(struct pass *p);
+
+#endif

@@ -1,0 +1,412 @@
+/* SPDX-License-Identifier: ISC */
+#include "sync/repair.h"
+
+#include "base/mono.h"
+#include "dns/text.h"
+
+#define BATCH_MAX 512 /* names */
+/* Client updates wait while a server works on a batch. */
+#define BATCH_US 50000
+
+static void
+fail_permission(struct session *s, size_t target, int rcode)
+{
+	if (rcode == RCODE_REFUSED || rcode == RCODE_NOTAUTH)
+		session_fail(s, target,
+		    "update refused (%s); allow our key to update TXT and "
+		    "CNAME "
+		    "at and below _ddns-mux in this zone",
+		    rcode_text((unsigned)rcode));
+	else if (rcode > RCODE_NOERROR)
+		session_fail(s, target,
+		    "update failed (%s); see the server's log",
+		    rcode_text((unsigned)rcode));
+}
+
+bool
+repair_check_permission(struct session *s, size_t target)
+{
+	int rcode;
+
+	metadata_add_permission_check(
+	    session_request(s, OPCODE_UPDATE), s->zone);
+	rcode = session_exchange(s, target);
+	fail_permission(s, target, rcode);
+	return rcode == RCODE_NOERROR;
+}
+
+bool
+repair_marker(struct session *s, size_t target, const struct marker *old,
+    const struct marker *new)
+{
+	struct builder *b = session_request(s, OPCODE_UPDATE);
+	int rcode;
+
+	if (old != NULL)
+		metadata_add_marker(b, MSG_PREREQ, s->zone, old);
+	metadata_add_permission_check(b, s->zone);
+	metadata_add_marker(b, MSG_UPDATE, s->zone, new);
+	rcode = session_exchange(s, target);
+	if (!metadata_is_guard_rcode(rcode))
+		fail_permission(s, target, rcode);
+	return rcode == RCODE_NOERROR;
+}
+
+static bool
+is_running(const struct repair *r)
+{
+	return targets_have(r->session->targets, r->target);
+}
+
+static struct builder *
+begin_update(struct repair *r)
+{
+	struct builder *b = session_request(r->session, OPCODE_UPDATE);
+
+	if (!r->is_plain)
+		metadata_add_marker(
+		    b, MSG_PREREQ, r->diff->zone, &r->diff->markers[r->target]);
+	return b;
+}
+
+/* Adds a guard, or the new stamp. The marker makes old stamps redundant. */
+static void
+add_stamp(struct repair *r, struct builder *b, enum msg_section section,
+    const struct diff_name *n, const struct stamp *stamp)
+{
+	if (!r->is_plain &&
+	    (section == MSG_PREREQ || version_newest(stamp) > r->floor))
+		metadata_add_stamp(b, section, r->diff->zone, &n->hash, stamp);
+}
+
+/* Sends an update of count names. The next batch is sized to cost the server
+ * about BATCH_US, and a pause before it lets client updates through. */
+static int
+send_update(struct repair *r, size_t count)
+{
+	uint64_t start_us = mono_us(), took_us;
+	int rcode = session_exchange(r->session, r->target);
+
+	if (rcode != RCODE_NOERROR)
+		return rcode;
+	took_us = mono_us() - start_us;
+	if (r->fastest_us == 0 || took_us < r->fastest_us)
+		r->fastest_us = took_us;
+	took_us -= r->fastest_us;
+	if (took_us > BATCH_US)
+		r->batch_size = (count + 1) / 2;
+	else if (took_us < BATCH_US / 2 && count == r->batch_size)
+		r->batch_size = count < BATCH_MAX / 2 ? 2 * count : BATCH_MAX;
+	r->pause_us += took_us / 2;
+	return rcode;
+}
+
+static void
+end_batch(struct repair *r)
+{
+	session_sleep(r->session, r->pause_us);
+	r->pause_us = 0;
+}
+
+static bool
+is_changed(const struct repair *r, const struct diff_record *rrset)
+{
+	return targets_have(diff_rrset_changes(rrset), r->target);
+}
+
+/* Returns the first record of the RRset that the target should have, or NULL.
+ */
+static const struct diff_record *
+first_wanted(const struct repair *r, const struct diff_record *rrset)
+{
+	const struct diff_record *end = diff_next_rrset(rrset);
+
+	while (rrset != end && !targets_have(rrset->wanted, r->target))
+		rrset = rrset->next;
+	return rrset != end ? rrset : NULL;
+}
+
+/* Deletes the RRset as a whole: PowerDNS cannot delete by value what it stores
+ * in another text form. */
+static void
+add_deletion(
+    const struct repair *r, struct builder *b, const struct diff_record *rrset)
+{
+	struct rr rr;
+
+	if (!targets_have(diff_rrset_targets(rrset), r->target))
+		return;
+	diff_record_read(rrset, &rr);
+	rr.class = CLASS_ANY;
+	rr.ttl = 0;
+	rr.rdata.pos = rr.rdata.end;
+	builder_add(b, MSG_UPDATE, &rr);
+}
+
+static void
+add_rrset(
+    const struct repair *r, struct builder *b, const struct diff_record *rrset)
+{
+	const struct diff_record *end = diff_next_rrset(rrset);
+	struct rr rr;
+
+	/* A CNAME replaces its predecessor (RFC 2136 3.4.2.2). */
+	if (rrset->type != TYPE_CNAME || first_wanted(r, rrset) == NULL)
+		add_deletion(r, b, rrset);
+	for (; rrset != end; rrset = rrset->next) {
+		diff_record_read(rrset, &rr);
+		if (targets_have(rrset->wanted, r->target))
+			builder_add(b, MSG_UPDATE, &rr);
+	}
+}
+
+static void
+report_removed(const struct repair *r, const struct diff_record *record,
+    const struct diff_record *end, int rcode)
+{
+	struct rr rr;
+
+	if (rcode != RCODE_NOERROR && rcode != SESSION_FAILED)
+		return;
+	for (; record != end; record = record->next) {
+		if (!targets_have(record->targets & ~record->wanted, r->target))
+			continue;
+		diff_record_read(record, &rr);
+		r->removed(r, &rr, rcode == RCODE_NOERROR);
+	}
+}
+
+/* Writes one RRset, or none if rrset is NULL, and changes *stored to stamp. */
+static int
+write_rrset(struct repair *r, const struct diff_name *n,
+    const struct diff_record *rrset, struct stamp *stored,
+    const struct stamp *stamp)
+{
+	struct builder *b = begin_update(r);
+	int rcode;
+
+	add_stamp(r, b, MSG_PREREQ, n, stored);
+	if (rrset != NULL)
+		add_rrset(r, b, rrset);
+	add_stamp(r, b, MSG_UPDATE, n, stamp);
+	rcode = session_exchange(r->session, r->target);
+	if (rrset != NULL)
+		report_removed(r, rrset, diff_next_rrset(rrset), rcode);
+	if (rcode == RCODE_NOERROR && version_newest(stamp) > r->floor)
+		*stored = *stamp;
+	return rcode;
+}
+
+/* Knot ignores a CNAME that differs from the existing one only in its TTL, so
+ * such a CNAME is deleted first. */
+static void
+prepare_cname(struct repair *r, const struct diff_name *n,
+    const struct diff_record *rrset, const struct stamp *stored)
+{
+	const struct diff_record *old, *new = first_wanted(r, rrset);
+	struct builder *b;
+
+	for (old = rrset; old != NULL && new != NULL; old = old->next) {
+		if (!targets_have(old->targets, r->target) ||
+		    !diff_same_data(old, new))
+			continue;
+		b = begin_update(r);
+		add_stamp(r, b, MSG_PREREQ, n, stored);
+		add_deletion(r, b, rrset);
+		(void)session_exchange(r->session, r->target);
+	}
+}
+
+static bool
+is_refusal(int rcode)
+{
+	return rcode != RCODE_NOERROR && rcode != SESSION_FAILED &&
+	       !metadata_is_guard_rcode(rcode);
+}
+
+static void
+describe_refusal(struct repair *r, const struct diff_record *rrset, int rcode)
+{
+	char owner[NAME_TEXT_MAX], type[TYPE_TEXT_MAX];
+	struct rr rr;
+
+	diff_record_read(rrset, &rr);
+	snprintf(r->refusal, sizeof(r->refusal),
+	    "%.150s %s refused (%s); check the server's update policy",
+	    name_text(&rr.owner, owner), type_text(rr.type, type),
+	    rcode == SESSION_TOO_LARGE ? "too large for a message"
+				       : rcode_text((unsigned)rcode));
+}
+
+/*
+ * Writes a name RRset by RRset, so that a refusal affects only one of them.
+ * Deletions come first, and the complete stamp last. Returns the RCODE of a
+ * failure, or NOERROR.
+ */
+static int
+write_separately(struct repair *r, const struct diff_name *n)
+{
+	int step, rcode, result = RCODE_NOERROR;
+	const struct diff_record *rrset;
+	struct stamp stored, stamp;
+
+	(void)diff_stamp(r->diff, n, r->target, &stored);
+	for (step = 0; step < 2; step++) {
+		for (rrset = n->records; rrset != NULL;
+		     rrset = diff_next_rrset(rrset)) {
+			if (!is_changed(r, rrset) ||
+			    (first_wanted(r, rrset) == NULL) != (step == 0))
+				continue;
+			if (rrset->type == TYPE_CNAME)
+				prepare_cname(r, n, rrset, &stored);
+			stamp = stored;
+			(void)version_raise(&stamp, rrset->type,
+			    version_of(&n->stamp, rrset->type));
+			rcode = write_rrset(r, n, rrset, &stored, &stamp);
+			if (rcode == RCODE_NOERROR)
+				continue;
+			if (!is_refusal(rcode))
+				return rcode;
+			if (r->nrefused == 0)
+				describe_refusal(r, rrset, rcode);
+			result = rcode;
+		}
+	}
+	if (result != RCODE_NOERROR)
+		return result;
+	rcode = write_rrset(r, n, NULL, &stored, &n->stamp);
+	if (is_refusal(rcode))
+		fail_permission(r->session, r->target, rcode);
+	return rcode;
+}
+
+static void
+count_result(struct repair *r, struct diff_name *n, int rcode)
+{
+	if (rcode == RCODE_NOERROR) {
+		n->behind &= ~target_bit(r->target);
+		r->nwritten++;
+	} else if (is_refusal(rcode)) {
+		r->nrefused++;
+	} else if (metadata_is_guard_rcode(rcode) && !n->is_persistent) {
+		r->noverlapped++;
+	}
+}
+
+/* Writes names in one message. If that fails, tries each half. */
+static void
+write_batch(struct repair *r, struct diff_name **names, size_t count)
+{
+	struct builder *b = begin_update(r);
+	const struct diff_record *rrset;
+	struct stamp stored;
+	int rcode;
+	size_t i;
+
+	if (count == 0 || !is_running(r))
+		return;
+	for (i = 0; i < count; i++) {
+		(void)diff_stamp(r->diff, names[i], r->target, &stored);
+		add_stamp(r, b, MSG_PREREQ, names[i], &stored);
+	}
+	for (i = 0; i < count; i++) {
+		for (rrset = names[i]->records; rrset != NULL;
+		     rrset = diff_next_rrset(rrset)) {
+			if (is_changed(r, rrset))
+				add_rrset(r, b, rrset);
+		}
+		add_stamp(r, b, MSG_UPDATE, names[i], &names[i]->stamp);
+	}
+	rcode = send_update(r, count);
+
+	/* Do not try every name at a target that refuses the whole zone. */
+	if (is_refusal(rcode) && !r->is_plain && !r->is_permitted) {
+		r->is_permitted =
+		    repair_check_permission(r->session, r->target);
+		if (!r->is_permitted)
+			return;
+	}
+	if (rcode != RCODE_NOERROR && rcode != SESSION_FAILED && count > 1) {
+		write_batch(r, names, count / 2);
+		write_batch(r, names + count / 2, count - count / 2);
+	} else if (is_refusal(rcode)) {
+		count_result(r, names[0], write_separately(r, names[0]));
+	} else {
+		for (i = 0; i < count; i++) {
+			report_removed(r, names[i]->records, NULL, rcode);
+			count_result(r, names[i], rcode);
+		}
+	}
+}
+
+/*
+ * Returns whether a CNAME replaces other records, or is replaced. The order of
+ * such changes matters, and in a signed zone Knot 3.2 silently drops a CNAME if
+ * the same message deletes a record of that name.
+ */
+static bool
+replaces_cname(const struct repair *r, const struct diff_name *n)
+{
+	uint32_t cname = 0, added = 0, removed = 0;
+	const struct diff_record *record;
+
+	for (record = n->records; record != NULL; record = record->next) {
+		added |= record->wanted & ~record->targets;
+		removed |= record->targets & ~record->wanted;
+		if (record->type == TYPE_CNAME)
+			cname |= record->targets ^ record->wanted;
+	}
+	return targets_have(cname & added & removed, r->target);
+}
+
+void
+repair_names(struct repair *r)
+{
+	struct diff_name *batch[BATCH_MAX];
+	size_t next = 0, count;
+
+	r->batch_size = 1;
+	while (next < r->diff->count && is_running(r)) {
+		for (count = 0; count < r->batch_size &&
+				next < r->diff->count && is_running(r);
+		     next++) {
+			struct diff_name *n = &r->diff->names[next];
+
+			if (!targets_have(n->behind, r->target))
+				continue;
+			if (replaces_cname(r, n))
+				count_result(r, n, write_separately(r, n));
+			else
+				batch[count++] = n;
+		}
+		write_batch(r, batch, count);
+		r->progress(r);
+		end_batch(r);
+	}
+}
+
+void
+repair_purge(struct repair *r, uint64_t until_us)
+{
+	const struct diff_expired *e = r->diff->expired[r->target];
+	size_t left = r->diff->nexpired[r->target], count, i;
+	const struct stamp none = {.count = 0};
+
+	r->batch_size = 1;
+	while (left > 0 && is_running(r) && mono_us() < until_us) {
+		struct builder *b = begin_update(r);
+
+		count = left < r->batch_size ? left : r->batch_size;
+		for (i = 0; i < count; i++)
+			metadata_add_stamp(b, MSG_PREREQ, r->diff->zone,
+			    &e[i].hash, &e[i].stamp);
+		for (i = 0; i < count; i++)
+			metadata_add_stamp(
+			    b, MSG_UPDATE, r->diff->zone, &e[i].hash, &none);
+		/* A batch that fails is left to the next pass. */
+		(void)send_update(r, count);
+		end_batch(r);
+		e += count;
+		left -= count;
+	}
+}

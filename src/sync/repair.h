@@ -1,0 +1,55 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * Writes to one target what a comparison found missing. Each UPDATE is guarded:
+ * its prerequisites require the marker and the stamps that were transferred, so
+ * a concurrent update or restore makes it fail without effect.
+ * Threads: that of the session. The functions block.
+ * Errors: those of the session, and the results in struct repair.
+ */
+#ifndef SYNC_REPAIR_H
+#define SYNC_REPAIR_H
+
+#include "sync/session.h"
+
+/* The caller sets the parameters and zeroes the rest. */
+struct repair {
+	/* Parameters. */
+	struct session *session;
+	struct diff *diff;
+	size_t target;
+	uint64_t floor; /* stamps up to this version are not written */
+	bool is_plain; /* the zone is not synced: no guards, no stamps */
+	/* Reports a removed record; is_certain is false if no response came. */
+	void (*removed)(
+	    const struct repair *r, const struct rr *rr, bool is_certain);
+	void (*progress)(const struct repair *r); /* after each batch */
+	void *arg; /* for the callbacks */
+
+	/* Results, in names. */
+	size_t nwritten;
+	size_t noverlapped; /* differed only because of an update in flight */
+	size_t nrefused;
+	char refusal[SESSION_ERROR_SIZE]; /* describes the first one */
+
+	/* Private. */
+	size_t batch_size;
+	uint64_t fastest_us; /* shortest exchange */
+	uint64_t pause_us; /* before the next batch */
+	bool is_permitted; /* the permission check has passed */
+};
+
+/* Writes the names whose "behind" has the target, and clears that bit for those
+ * that it accepts. Only the next comparison proves the effect. */
+void repair_names(struct repair *r);
+/* Deletes the target's expired stamps, but starts no batch after
+ * until_us (mono_us). */
+void repair_purge(struct repair *r, uint64_t until_us);
+/* Replaces a target's marker if it still equals *old, or unconditionally if old
+ * is NULL. Returns whether it was written. */
+bool repair_marker(struct session *s, size_t target, const struct marker *old,
+    const struct marker *new);
+/* Returns whether the target accepts updates below _ddns-mux. If it does not,
+ * it fails in the session, with the remedy. */
+bool repair_check_permission(struct session *s, size_t target);
+
+#endif

@@ -1,0 +1,304 @@
+/* SPDX-License-Identifier: ISC */
+#include "sync/session.h"
+
+#include <errno.h>
+#include <stdarg.h>
+#include <stdlib.h>
+
+#include "base/mono.h"
+#include "dns/text.h"
+#include "mux/forward.h"
+#include "net/sock.h"
+#include "net/stream.h"
+
+/* Limits of a transfer, in units of the target's timeout_ms: a server may read
+ * the whole zone before it responds. */
+#define TRANSFER_IDLE 12
+#define TRANSFER_DURATION 720
+#define REUSE_US 1000000 /* servers close connections that are idle longer */
+#define ABORT_CHECK_US 100000
+
+struct session_conn {
+	int fd; /* -1: closed */
+	uint64_t active_us; /* last progress */
+	uint64_t start_us; /* of the request */
+	struct hmac *hmac;
+	struct xfr xfr;
+	struct stream_in in;
+	struct stream_out out;
+	uint8_t in_buf[2 * STREAM_OCTETS_MAX];
+	uint8_t out_buf[STREAM_OCTETS_MAX];
+};
+
+struct session *
+session_new(const struct conf *conf)
+{
+	struct session *s = calloc(1, sizeof(*s));
+	bool ok = true;
+	size_t t;
+
+	if (s == NULL)
+		return NULL;
+	s->conf = conf;
+	atomic_init(&s->usable, UINT32_MAX);
+	s->conns = calloc(conf->ntargets, sizeof(*s->conns));
+	for (t = 0; s->conns != NULL && t < conf->ntargets; t++) {
+		s->conns[t].fd = -1;
+		ok &= conf_tsig_hmac(&conf->targets[t].tsig, &s->conns[t].hmac);
+	}
+	if (s->conns != NULL && ok)
+		return s;
+	session_free(s);
+	return NULL;
+}
+
+static void
+disconnect(struct session_conn *c)
+{
+	if (c->fd != -1)
+		sock_close(c->fd);
+	c->fd = -1;
+}
+
+void
+session_free(struct session *s)
+{
+	size_t t;
+
+	if (s == NULL)
+		return;
+	for (t = 0; s->conns != NULL && t < s->conf->ntargets; t++) {
+		disconnect(&s->conns[t]);
+		hmac_free(s->conns[t].hmac);
+	}
+	free(s->conns);
+	free(s);
+}
+
+void
+session_begin(struct session *s, const struct name *zone, uint32_t targets)
+{
+	s->zone = zone;
+	s->targets = targets;
+	memset(s->errors, 0, sizeof(s->errors));
+}
+
+void
+session_disconnect(struct session *s)
+{
+	size_t t;
+
+	for (t = 0; t < s->conf->ntargets; t++)
+		disconnect(&s->conns[t]);
+}
+
+void
+session_fail(struct session *s, size_t target, const char *fmt, ...)
+{
+	va_list ap;
+
+	va_start(ap, fmt);
+	vsnprintf(s->errors[target], SESSION_ERROR_SIZE, fmt, ap);
+	va_end(ap);
+	s->targets &= ~target_bit(target);
+	disconnect(&s->conns[target]);
+}
+
+void
+session_sleep(struct session *s, uint64_t duration_us)
+{
+	uint64_t until_us = mono_us() + duration_us;
+
+	while (mono_us() < until_us && (s->targets & s->usable) != 0)
+		sock_poll(
+		    NULL, 0, mono_first(until_us, mono_us() + ABORT_CHECK_US));
+}
+
+/* Queues len bytes of s->signed_request, and connects if necessary. */
+static void
+send_request(struct session *s, size_t target, size_t len)
+{
+	const struct conf_target *conf = &s->conf->targets[target];
+	struct session_conn *c = &s->conns[target];
+
+	if (len == 0) {
+		session_fail(s, target, "cannot sign the request");
+		return;
+	}
+	if (mono_us() - c->active_us >= REUSE_US)
+		disconnect(c);
+	c->active_us = c->start_us = mono_us();
+	c->in = (struct stream_in){.buf = c->in_buf, .cap = sizeof(c->in_buf)};
+	c->out =
+	    (struct stream_out){.buf = c->out_buf, .cap = sizeof(c->out_buf)};
+	(void)stream_put(&c->out, s->signed_request, len);
+	if (c->fd == -1)
+		c->fd = sock_connect_tcp(&conf->addr, &conf->source);
+	if (c->fd == -1)
+		session_fail(s, target, "TCP: %s", strerror(errno));
+}
+
+static void
+handle_ready(struct session *s, size_t target)
+{
+	struct session_conn *c = &s->conns[target];
+	enum stream_io io = STREAM_ERROR;
+
+	errno = sock_error(c->fd);
+	if (errno == 0)
+		io = c->out.start < c->out.end ? stream_flush(&c->out, c->fd)
+					       : stream_fill(&c->in, c->fd);
+	if (io == STREAM_ERROR)
+		session_fail(s, target, "TCP: %s", strerror(errno));
+	else if (io == STREAM_CLOSED)
+		session_fail(s, target, "connection closed by the server");
+	c->active_us = mono_us();
+}
+
+/* Polls once, and sends or receives. Both limits are in units of timeout_ms. */
+static void
+poll_targets(struct session *s, uint32_t targets, unsigned max_idle,
+    unsigned max_duration)
+{
+	struct pollfd pfds[CONF_TARGETS_MAX], *pfd = pfds;
+	uint64_t now_us;
+	size_t t;
+
+	TARGETS_FOREACH (t, targets) {
+		const struct session_conn *c = &s->conns[t];
+
+		*pfd++ = (struct pollfd){.fd = c->fd,
+		    .events = c->out.start < c->out.end ? POLLOUT : POLLIN};
+	}
+	sock_poll(pfds, (size_t)(pfd - pfds), mono_us() + ABORT_CHECK_US);
+	now_us = mono_us();
+	pfd = pfds;
+	TARGETS_FOREACH (t, targets) {
+		const struct session_conn *c = &s->conns[t];
+		uint64_t unit_us =
+		    s->conf->targets[t].timeout_ms * UINT64_C(1000);
+		uint64_t idle_us =
+		    c->out.sent > 0 ? max_idle * unit_us : unit_us;
+		bool is_ready = pfd++->revents != 0;
+
+		if (!targets_have(s->usable, t))
+			session_fail(s, t, "down or disabled");
+		else if (c->active_us - c->start_us >= max_duration * unit_us)
+			session_fail(
+			    s, t, "timeout: the response does not end");
+		else if (is_ready)
+			handle_ready(s, t);
+		else if (now_us - c->active_us >= idle_us)
+			session_fail(s, t, "timeout");
+	}
+}
+
+struct builder *
+session_request(struct session *s, unsigned opcode)
+{
+	builder_init(&s->builder, s->request, opcode, s->zone, TYPE_SOA);
+	return &s->builder;
+}
+
+int
+session_exchange(struct session *s, size_t target)
+{
+	struct copy sent = {
+	    .id = (uint16_t)arc4random(), .time_signed = wall_s()};
+	struct session_conn *c = &s->conns[target];
+	struct client_msg request;
+	struct expected expected = {&request, &s->conf->targets[target].tsig,
+	    c->hmac, &sent, sent.time_signed};
+	struct answer answer;
+
+	if (!targets_have(s->targets, target))
+		return SESSION_FAILED;
+	if (!metadata_end_request(&s->builder, &request))
+		return SESSION_TOO_LARGE;
+	send_request(s, target,
+	    forward_write(
+		&request, expected.tsig, c->hmac, &sent, s->signed_request));
+	do {
+		if (!targets_have(s->targets, target))
+			return SESSION_FAILED;
+		poll_targets(s, target_bit(target), 1, 1);
+	} while ((s->response = stream_next(&c->in, &s->response_len)) == NULL);
+
+	forward_check(&expected, s->response, s->response_len, &answer);
+	if (answer.kind == ANSWER_VOTE)
+		return (int)answer.rcode;
+	/* Knot does not sign what its ACL denies. An unauthenticated refusal is
+	 * safe to accept, since it only causes a retry. */
+	if (answer.cause == TSTAT_IGN_UNSIGNED &&
+	    (answer.rcode == RCODE_NOTAUTH || answer.rcode == RCODE_REFUSED)) {
+		disconnect(c);
+		s->response_len = 0;
+		return (int)answer.rcode;
+	}
+	session_fail(s, target,
+	    "invalid response (%s); check the key and the clock",
+	    rcode_text(answer.rcode));
+	return SESSION_FAILED;
+}
+
+/* Adds the messages received so far to d. Returns whether more are expected. */
+static bool
+read_transfer(struct session *s, size_t target, struct diff *d)
+{
+	struct session_conn *c = &s->conns[target];
+	struct record record;
+	const uint8_t *msg;
+	size_t len;
+
+	d->now_ms = wall_ms();
+	while (c->xfr.state < XFR_ENDED &&
+	       (msg = stream_next(&c->in, &len)) != NULL &&
+	       xfr_take(&c->xfr, msg, len, d->now_ms / 1000)) {
+		while (xfr_next(&c->xfr, &record)) {
+			if (diff_add(d, target, &record))
+				continue;
+			session_fail(s, target, "out of memory");
+			return false;
+		}
+	}
+	if (c->xfr.rcode != RCODE_NOERROR)
+		session_fail(s, target,
+		    "AXFR refused (%s); allow it for our key: TSIG-ALLOW-AXFR "
+		    "in "
+		    "PowerDNS, allow-transfer in BIND, \"action: transfer\" in "
+		    "Knot",
+		    rcode_text(c->xfr.rcode));
+	else if (c->xfr.state == XFR_FAILED)
+		session_fail(s, target, "AXFR failed: %s", c->xfr.error);
+	return c->xfr.state < XFR_ENDED;
+}
+
+void
+session_transfer(struct session *s, struct diff *d)
+{
+	uint32_t running = s->targets;
+	size_t t;
+
+	d->zone = s->zone;
+	if (!d->is_second)
+		arc4random_buf(d->key, sizeof(d->key));
+	TARGETS_FOREACH (t, running)
+		send_request(s, t,
+		    xfr_ask(&s->conns[t].xfr, s->zone,
+			&s->conf->targets[t].tsig, s->conns[t].hmac,
+			(uint16_t)arc4random(), wall_s(), s->signed_request));
+	while ((running &= s->targets) != 0) {
+		poll_targets(s, running, TRANSFER_IDLE, TRANSFER_DURATION);
+		TARGETS_FOREACH (t, running & s->targets) {
+			if (!read_transfer(s, t, d))
+				running &= ~target_bit(t);
+		}
+	}
+	session_disconnect(s);
+	if (d->is_second) {
+		diff_end_second(d, s->targets);
+	} else if (!diff_end_first(d, s->targets)) {
+		TARGETS_FOREACH (t, s->targets)
+			session_fail(s, t, "out of memory");
+	}
+}

@@ -1,0 +1,68 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * A blocking DNS client for the sync thread and for ddns-muxctl: signed
+ * queries, updates and zone transfers, over one TCP connection per target.
+ * Threads: one per session.
+ * Errors: sticky per target. A target that fails is removed from s->targets,
+ *   and s->errors has the cause, until the next session_begin().
+ */
+#ifndef SYNC_SESSION_H
+#define SYNC_SESSION_H
+
+#include <stdatomic.h>
+
+#include "base/compat.h"
+#include "sync/diff.h"
+
+#define SESSION_ERROR_SIZE 256
+/* Results of session_exchange() that are not RCODEs. */
+#define SESSION_FAILED (-1) /* an update may or may not have been applied */
+#define SESSION_TOO_LARGE (-2) /* the request was not sent */
+
+struct session {
+	const struct conf *conf;
+	const struct name *zone;
+	uint32_t targets;
+	char errors[CONF_TARGETS_MAX][SESSION_ERROR_SIZE]; /* "": none */
+	/* Another thread may clear bits to abort the work on those targets. */
+	_Atomic uint32_t usable;
+	const uint8_t *response; /* of the last exchange, until the next call */
+	size_t response_len;
+
+	/* Private. */
+	struct session_conn *conns;
+	struct builder builder;
+	uint8_t request[DNS_MSG_OCTETS_MAX];
+	uint8_t signed_request[DNS_MSG_OCTETS_MAX];
+};
+
+/* Returns a session in which all targets are usable, or NULL if memory or
+ * libcrypto fails. conf must outlive it. */
+struct session *session_new(const struct conf *conf);
+/* Closes the connections and frees the session. Accepts NULL. */
+void session_free(struct session *s);
+/* Selects the zone and the targets for the next calls, and clears all errors.
+ */
+void session_begin(
+    struct session *s, const struct name *zone, uint32_t targets);
+/* Closes the connections. They are opened again on demand. */
+void session_disconnect(struct session *s);
+/* Records an error of a target, and removes it from s->targets. */
+void session_fail(struct session *s, size_t target, const char *fmt, ...)
+    PRINTF_LIKE(3, 4);
+/* Sleeps, but returns early if none of s->targets is usable. */
+void session_sleep(struct session *s, uint64_t duration_us);
+
+/* Starts a request: a SOA query, or an UPDATE to which the caller adds. */
+struct builder *session_request(struct session *s, unsigned opcode);
+/* Sends that request and waits for the target's timeout_ms. Returns the RCODE
+ * of the authenticated response, SESSION_FAILED or SESSION_TOO_LARGE. */
+int session_exchange(struct session *s, size_t target);
+/*
+ * Transfers the zone from s->targets in parallel (RFC 5936), as the first or
+ * the second transfer of d, and ends that transfer. Sets d->zone, d->key and
+ * d->now_ms.
+ */
+void session_transfer(struct session *s, struct diff *d);
+
+#endif

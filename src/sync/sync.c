@@ -1,0 +1,439 @@
+/* SPDX-License-Identifier: ISC */
+#include "sync/sync.h"
+
+#include <errno.h>
+#include <stdlib.h>
+
+#include "base/mono.h"
+#include "base/siphash.h"
+#include "base/thread.h"
+#include "dns/text.h"
+#include "mux/plan.h"
+#include "net/sock.h"
+#include "sync/pass.h"
+#include "targets/queue.h"
+
+#define POLL_US 5000000 /* between SOA queries */
+/* With nothing known to be missing, passes take 1/LOAD_DIVISOR of the time. */
+#define LOAD_DIVISOR 100
+/* Filling a target takes this many passes: flag, repair, checkpoint, verify.
+ * Further ones back off exponentially. */
+#define PROMPT_RETRIES 4
+#define RETRY_MIN_US 20000
+#define RETRY_MAX_US 8000000 /* or more, to respect LOAD_DIVISOR */
+#define ACKED_SETS 16384
+#define ACKED_WAYS 8
+
+struct sync_zone {
+	struct sync *sync;
+	const struct name *name;
+	uint32_t targets; /* 0: another worker owns the zone */
+	struct sync_status *status; /* by target */
+	/* Start of the last pass that found no target behind. */
+	_Atomic uint64_t converged_us;
+
+	/* Written by the sync thread under sync->lock. */
+	struct marker known;
+	struct name_hash *conflicts; /* sorted */
+	size_t nconflicts;
+
+	/* The sync thread's schedule. */
+	uint64_t pass_us; /* start of the last pass */
+	uint64_t poll_us; /* next SOA query */
+	uint64_t retry_us; /* earliest next pass for a miss or a retry */
+	unsigned retries; /* consecutive passes that needed another one */
+	bool has_new_serial;
+	uint32_t serials[CONF_TARGETS_MAX];
+};
+
+/* An acknowledged update that some target was missing. */
+struct acked {
+	uint64_t id; /* keyed hash of the zone and the name */
+	uint64_t version;
+	uint64_t at_us;
+};
+
+struct sync {
+	const struct conf *conf;
+	struct sync_zone *zones; /* parallel to conf->sync_zones */
+	struct session *session; /* NULL without synced zones */
+	struct thread thread;
+	struct bell bell;
+	pthread_mutex_t lock;
+	_Atomic uint64_t requested_us;
+	uint64_t routine_us; /* earliest next pass with nothing missing */
+
+	/* The main thread's. */
+	struct acked *acked;
+	uint64_t acked_key;
+};
+
+/* The sync thread */
+
+/* Begins a session and queries the serials. A target that fails, or whose
+ * serial has decreased (RFC 1982), is no longer in sync. */
+static void
+poll_serials(struct sync_zone *z)
+{
+	struct session *s = z->sync->session;
+	struct name skipped;
+	uint32_t serial;
+	struct rr soa;
+	int rcode;
+	size_t t;
+
+	session_begin(s, z->name, z->targets & s->usable);
+	TARGETS_FOREACH (t, s->targets) {
+		(void)session_request(s, OPCODE_QUERY);
+		rcode = session_exchange(s, t);
+		if (rcode < 0) {
+			sync_missed(z, target_bit(t));
+			continue;
+		}
+		if (msg_find_answer(s->response, s->response_len, &soa) !=
+		    MSG_ANSWER_FOUND) {
+			session_fail(s, t,
+			    "no SOA record (%s); check that the zone exists "
+			    "there, and that our key may query it",
+			    rcode_text((unsigned)rcode));
+			sync_missed(z, target_bit(t));
+			continue;
+		}
+		name_read(&soa.rdata, &skipped);
+		name_read(&soa.rdata, &skipped);
+		serial = rd_u32(&soa.rdata);
+		if (serial - z->serials[t] > INT32_MAX)
+			sync_missed(z, target_bit(t));
+		z->has_new_serial |= serial != z->serials[t];
+		z->serials[t] = serial;
+	}
+	z->poll_us = mono_us() + POLL_US;
+}
+
+static int
+compare_hashes(const void *a, const void *b)
+{
+	return memcmp(a, b, sizeof(struct name_hash));
+}
+
+/* Publishes a pass's results to the update path. A pass that lacked a target
+ * cannot show that a conflict has been resolved. */
+static void
+store_results(struct sync_zone *z, struct pass *p)
+{
+	struct name_hash *unused = p->conflicts;
+
+	if (p->nconflicts > 0)
+		qsort(p->conflicts, p->nconflicts, sizeof(*p->conflicts),
+		    compare_hashes);
+	(void)pthread_mutex_lock(&z->sync->lock);
+	z->known = p->known;
+	if (p->is_complete || z->nconflicts == 0) {
+		unused = z->conflicts;
+		z->conflicts = p->conflicts;
+		z->nconflicts = p->nconflicts;
+	}
+	(void)pthread_mutex_unlock(&z->sync->lock);
+	free(unused);
+	if (p->is_complete && !p->needs_retry)
+		z->converged_us = p->start_us;
+}
+
+static void
+run_pass(struct sync_zone *z)
+{
+	struct sync *s = z->sync;
+	struct pass p = {.session = s->session,
+	    .targets = z->targets,
+	    .status = z->status,
+	    .start_us = mono_us(),
+	    .known = z->known};
+	uint64_t delay_us, max_us;
+	unsigned i;
+
+	if (z->pass_us <= s->requested_us)
+		z->retries = 0;
+	z->pass_us = p.start_us;
+	poll_serials(z);
+	z->has_new_serial = false;
+	pass_run(&p);
+	store_results(z, &p);
+
+	z->retries = p.needs_retry ? z->retries + 1 : 0;
+	delay_us = RETRY_MIN_US + p.transfer_us;
+	max_us = RETRY_MAX_US + LOAD_DIVISOR * p.transfer_us;
+	for (i = PROMPT_RETRIES; i < z->retries && delay_us < max_us; i++)
+		delay_us *= 2;
+	z->retry_us = mono_us() + mono_first(delay_us, max_us);
+	if (!p.needs_retry)
+		s->routine_us = mono_us() + LOAD_DIVISOR * p.transfer_us;
+}
+
+/* Returns when the zone's next pass is due. */
+static uint64_t
+pass_due_us(const struct sync_zone *z, uint32_t usable)
+{
+	uint64_t checkpoint_us = z->pass_us + SYNC_KEEP_MS * UINT64_C(1000);
+	bool is_needed = z->retries > 0;
+	size_t t;
+
+	if (z->pass_us <= z->sync->requested_us)
+		return 0;
+	TARGETS_FOREACH (t, usable)
+		is_needed |= z->status[t].missed_us >= z->pass_us;
+	if (is_needed)
+		return z->retry_us;
+	return z->has_new_serial
+		   ? mono_first(z->sync->routine_us, checkpoint_us)
+		   : checkpoint_us;
+}
+
+/* Returns the zone that has waited longest of those with a pass or a poll due.
+ * If there is none, sets *due_us to the time of the next one. */
+static struct sync_zone *
+next_zone(struct sync *s, uint64_t *due_us)
+{
+	struct sync_zone *z, *next = NULL;
+	uint64_t now_us = mono_us();
+
+	*due_us = UINT64_MAX;
+	for (z = s->zones; z < s->zones + s->conf->sync_zones.count; z++) {
+		uint32_t usable = z->targets & s->session->usable;
+		uint64_t at_us = mono_first(pass_due_us(z, usable), z->poll_us);
+
+		if (usable == 0 || at_us > *due_us ||
+		    (at_us == *due_us && next != NULL &&
+			z->pass_us >= next->pass_us))
+			continue;
+		next = z;
+		*due_us = at_us;
+	}
+	return *due_us <= now_us ? next : NULL;
+}
+
+static void
+run_thread(void *arg)
+{
+	struct sync *s = arg;
+	struct pollfd pfd = {.fd = s->bell.fds[0], .events = POLLIN};
+	struct sync_zone *z;
+	uint64_t due_us;
+
+	while (!s->bell.is_stopping) {
+		bell_doze(&s->bell);
+		z = next_zone(s, &due_us);
+		if (z == NULL) {
+			session_disconnect(s->session);
+			sock_poll(&pfd, 1, due_us);
+			bell_rise(&s->bell, pfd.revents != 0);
+		} else if (due_us == z->poll_us && z->pass_us != 0) {
+			poll_serials(z);
+		} else {
+			run_pass(z);
+		}
+	}
+}
+
+/* The worker's main thread */
+
+struct sync *
+sync_new(const struct conf *conf, size_t worker, struct sync_status *table)
+{
+	struct sync *s = calloc(1, sizeof(*s));
+	size_t i;
+
+	if (s == NULL || (errno = pthread_mutex_init(&s->lock, NULL)) != 0) {
+		free(s);
+		return NULL;
+	}
+	s->conf = conf;
+	s->bell.fds[0] = s->bell.fds[1] = -1;
+	if (conf->sync_zones.count == 0)
+		return s;
+	arc4random_buf(&s->acked_key, sizeof(s->acked_key));
+	s->acked = calloc(ACKED_SETS, ACKED_WAYS * sizeof(*s->acked));
+	s->zones = calloc(conf->sync_zones.count, sizeof(*s->zones));
+	s->session = session_new(conf);
+	if (s->acked == NULL || s->zones == NULL || s->session == NULL ||
+	    !bell_init(&s->bell)) {
+		sync_free(s);
+		return NULL;
+	}
+	s->session->usable = 0;
+	for (i = 0; i < conf->sync_zones.count; i++) {
+		struct sync_zone *z = &s->zones[i];
+
+		z->sync = s;
+		z->name = &conf->sync_zones.names[i];
+		z->status = table + i * conf->ntargets;
+		if (plan_owner(z->name, conf->workers) == worker)
+			z->targets = plan_targets(conf, z->name);
+		/* A previous worker may have crashed with updates in flight. */
+		sync_missed(z, z->targets);
+	}
+	return s;
+}
+
+bool
+sync_start(struct sync *s)
+{
+	return s->session == NULL || thread_start(&s->thread, run_thread, s);
+}
+
+void
+sync_free(struct sync *s)
+{
+	size_t i;
+
+	if (s == NULL)
+		return;
+	if (s->thread.is_running) {
+		s->session->usable = 0;
+		bell_stop(&s->bell);
+		thread_join(&s->thread);
+	}
+	for (i = 0; s->zones != NULL && i < s->conf->sync_zones.count; i++)
+		free(s->zones[i].conflicts);
+	free(s->zones);
+	free(s->acked);
+	session_free(s->session);
+	bell_free(&s->bell);
+	(void)pthread_mutex_destroy(&s->lock);
+	free(s);
+}
+
+void
+sync_set_targets(struct sync *s, uint32_t usable, uint32_t lost)
+{
+	uint32_t previous;
+	size_t i;
+
+	if (s->session == NULL)
+		return;
+	previous = atomic_exchange(&s->session->usable, usable);
+	lost |= previous & ~usable;
+	for (i = 0; lost != 0 && i < s->conf->sync_zones.count; i++)
+		sync_missed(&s->zones[i], lost);
+	if ((usable & ~previous) != 0)
+		sync_request(s, mono_us());
+}
+
+void
+sync_request(struct sync *s, uint64_t since_us)
+{
+	if (since_us <= s->requested_us)
+		return;
+	s->requested_us = since_us;
+	bell_ring(&s->bell);
+}
+
+struct sync_zone *
+sync_find(struct sync *s, const struct name *zone)
+{
+	const struct name *found = zone_set_find(&s->conf->sync_zones, zone);
+
+	if (found == NULL || found->len != zone->len)
+		return NULL;
+	return &s->zones[found - s->conf->sync_zones.names];
+}
+
+void
+sync_missed(struct sync_zone *z, uint32_t targets)
+{
+	uint64_t now_us = mono_us();
+	size_t t;
+
+	TARGETS_FOREACH (t, targets & z->targets)
+		z->status[t].missed_us = now_us;
+	if ((targets & z->sync->session->usable) != 0)
+		bell_ring(&z->sync->bell);
+}
+
+bool
+sync_is_verified(const struct sync_zone *z, uint32_t targets)
+{
+	size_t t;
+
+	TARGETS_FOREACH (t, targets) {
+		if (sync_status_state(&z->status[t]) != SYNC_IN_SYNC)
+			return false;
+	}
+	return true;
+}
+
+struct marker
+sync_known_marker(struct sync_zone *z)
+{
+	struct marker known;
+
+	(void)pthread_mutex_lock(&z->sync->lock);
+	known = z->known;
+	(void)pthread_mutex_unlock(&z->sync->lock);
+	return known;
+}
+
+bool
+sync_touches_conflict(struct sync_zone *z, const struct txn *x)
+{
+	const struct txn_name *n;
+
+	(void)pthread_mutex_lock(&z->sync->lock);
+	for (n = z->nconflicts > 0 ? x->names : NULL; n != NULL; n = n->next) {
+		if ((n->is_in_prereq || x->holders != z->targets) &&
+		    bsearch(&n->hash, z->conflicts, z->nconflicts,
+			sizeof(n->hash), compare_hashes) != NULL)
+			break;
+	}
+	(void)pthread_mutex_unlock(&z->sync->lock);
+	return n != NULL;
+}
+
+/* Returns the entry of a name, or else the one to evict for it. */
+static struct acked *
+find_acked(const struct sync_zone *z, const struct txn_name *n, uint64_t *id)
+{
+	const struct sync *s = z->sync;
+	const uint64_t key[2] = {s->acked_key, (uint64_t)(z - s->zones)};
+	struct acked *set, *oldest;
+	size_t i;
+
+	*id = siphash(key, n->hash.label, sizeof(n->hash.label));
+	oldest = set = &s->acked[*id % ACKED_SETS * ACKED_WAYS];
+	for (i = 0; i < ACKED_WAYS; i++) {
+		if (set[i].id == *id)
+			return &set[i];
+		if (set[i].at_us < oldest->at_us)
+			oldest = &set[i];
+	}
+	return oldest;
+}
+
+void
+sync_remember(struct sync_zone *z, const struct txn *x)
+{
+	const struct txn_name *n;
+	uint64_t id;
+
+	for (n = x->names; n != NULL; n = n->next) {
+		struct acked *a = find_acked(z, n, &id);
+
+		if (n->is_updated)
+			*a = (struct acked){id, x->version, mono_us()};
+	}
+}
+
+bool
+sync_is_stale(const struct sync_zone *z, const struct txn *x)
+{
+	const struct txn_name *n;
+	uint64_t id;
+
+	for (n = x->names; n != NULL && x->valid != z->targets; n = n->next) {
+		const struct acked *a = find_acked(z, n, &id);
+
+		if (a->id == id && a->at_us >= z->converged_us &&
+		    a->version > version_newest(&n->stamp))
+			return true;
+	}
+	return false;
+}

@@ -1,0 +1,54 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * Zone sync in a worker: a thread that schedules the passes over the synced
+ * zones that the worker owns, and what the update path needs to know of them.
+ * doc/CONSISTENCY describes the design.
+ * Owner: the worker. Threads: its main thread calls these functions; none of
+ *   them waits for I/O.
+ */
+#ifndef SYNC_SYNC_H
+#define SYNC_SYNC_H
+
+#include "sync/sync_status.h"
+#include "sync/txn.h"
+
+struct sync;
+struct sync_zone;
+
+/* Creates the state for the worker with this index. conf and the status table
+ * must outlive it. Returns NULL and sets errno on failure. */
+struct sync *sync_new(
+    const struct conf *conf, size_t worker, struct sync_status *table);
+/* Starts the thread if there are synced zones. It is idle until targets are
+ * usable. Returns false and sets errno on failure. */
+bool sync_start(struct sync *s);
+/* Aborts a running pass, joins the thread and frees the state. Accepts NULL. */
+void sync_free(struct sync *s);
+
+/* Sets the targets that are up and enabled, and reports those that have lost a
+ * connection. A target that was interrupted is compared again. */
+void sync_set_targets(struct sync *s, uint32_t usable, uint32_t lost);
+/* Requests a pass over each zone whose last one began before since_us. */
+void sync_request(struct sync *s, uint64_t since_us);
+
+/* Returns the synced zone of this name, or NULL. */
+struct sync_zone *sync_find(struct sync *s, const struct name *zone);
+/* Withdraws "in sync" from targets that may be missing an update of the zone,
+ * and schedules a pass. */
+void sync_missed(struct sync_zone *z, uint32_t targets);
+/* Returns whether all of these targets are in sync, without conflicts. */
+bool sync_is_verified(const struct sync_zone *z, uint32_t targets);
+/* Returns the lineage and the floor that passes have seen. */
+struct marker sync_known_marker(struct sync_zone *z);
+/* Returns whether the update could overwrite one side of a known conflict: a
+ * prerequisite uses such a name, or some target is not a holder. */
+bool sync_touches_conflict(struct sync_zone *z, const struct txn *x);
+
+/* Remembers the version of an acknowledged update that some target is missing.
+ * The table has a fixed size, and evicts the oldest entries. */
+void sync_remember(struct sync_zone *z, const struct txn *x);
+/* Returns whether a remembered version of one of the update's names is missing
+ * from all targets that were read, while another one may have it. */
+bool sync_is_stale(const struct sync_zone *z, const struct txn *x);
+
+#endif

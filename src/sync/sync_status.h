@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * What has been verified of each synced zone on each target. The table is in
+ * memory that the parent shares with all workers, so that a target stops
+ * serving queries in every worker at the moment when it misses an update.
+ * Threads: only the worker that owns a zone writes its entries. Readers in
+ * other processes treat them as untrusted.
+ */
+#ifndef SYNC_SYNC_STATUS_H
+#define SYNC_SYNC_STATUS_H
+
+#include <stdatomic.h>
+
+#include "conf/conf.h"
+
+#define SYNC_REASON_SIZE 256
+
+enum sync_state {
+	SYNC_UNVERIFIED, /* not compared since it may have missed an update */
+	SYNC_IN_SYNC,
+	SYNC_CONFLICT, /* in sync, but for differences that need an operator */
+	SYNC_BEHIND, /* being repaired */
+	SYNC_FAILED /* cannot be read or repaired; see reason */
+};
+
+/* An entry; the table has conf->ntargets of them for each of conf->sync_zones,
+ * and starts zeroed. Times in microseconds are those of mono_us(). */
+struct sync_status {
+	_Atomic uint32_t state; /* result of the last pass */
+	_Atomic uint32_t pending; /* names to be repaired */
+	_Atomic uint32_t conflicts; /* names */
+	_Atomic uint64_t repaired; /* names, since the table was created */
+	_Atomic uint64_t pass_us; /* start of the last pass that has ended */
+	_Atomic uint64_t missed_us; /* last missed update or lost connection */
+	_Atomic uint64_t verified_s; /* Unix time when last in sync; 0: never */
+	char reason[SYNC_REASON_SIZE]; /* cause and remedy, or "" */
+};
+
+/* Returns the current state: a miss withdraws the result of the last pass. */
+enum sync_state sync_status_state(const struct sync_status *s);
+/* Returns those of the targets that are closest to being in sync for the
+ * innermost synced zone that contains name; all of them if there is none. */
+uint32_t sync_status_best(const struct sync_status *table,
+    const struct conf *conf, const struct name *name, uint32_t targets);
+
+#endif

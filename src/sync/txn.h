@@ -1,0 +1,79 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * A client's update of a synced zone, as an optimistic transaction: read the
+ * marker and the stamps from each target, choose the holders (the targets with
+ * the highest version of every name in the message), and send them the update
+ * with new stamps, guarded by what was read. Pure; update/updater.c does the
+ * I/O.
+ */
+#ifndef SYNC_TXN_H
+#define SYNC_TXN_H
+
+#include "stats/stats.h"
+#include "sync/metadata.h"
+
+/* One distinct owner name in the message. */
+struct txn_name {
+	struct txn_name *next;
+	struct name_hash hash;
+	bool is_in_prereq;
+	bool is_updated;
+	bool may_delete; /* the client's key may delete the whole name */
+	struct stamp types; /* those that get the new version, at version 1 */
+	struct stamp stamp; /* the new stamp */
+	struct stamp *stored; /* by target, as read; the caller's memory */
+};
+
+/* Zeroed before use, except for in. Sets of targets are bit masks. */
+struct txn {
+	const struct client_msg *in;
+	struct txn_name *names;
+	unsigned prereq_rcodes; /* bit n: a prerequisite can cause RCODE n */
+	uint64_t version; /* of the last attempt */
+	struct marker markers[CONF_TARGETS_MAX];
+
+	/* Results of the last read. */
+	uint32_t failed; /* no usable response */
+	uint32_t unparsed; /* a stamp is invalid, or comes from a wildcard */
+	uint32_t changed; /* metadata differs from that of the read before */
+
+	/* Results of txn_find_holders(). */
+	uint32_t valid; /* targets whose metadata is accepted */
+	uint32_t holders;
+	uint32_t applied; /* have our version, which is the highest one */
+	struct marker top;
+};
+
+/* Adds an owner name; stored has room for a stamp of each target. Returns false
+ * if libcrypto fails. */
+bool txn_add_name(struct txn *x, struct txn_name *n, const struct name *owner,
+    struct stamp *stored);
+/* Notes a record of the message, whose owner is n. */
+void txn_add_record(struct txn *x, struct txn_name *n, enum msg_section section,
+    const struct rr *rr);
+
+/* Builds the query for the stamp of n, or for the marker if n is NULL, in buf
+ * (DNS_MSG_OCTETS_MAX bytes). */
+void txn_build_query(const struct txn *x, const struct txn_name *n,
+    uint8_t *buf, struct client_msg *query);
+/* Stores a target's authenticated response to that query; len is 0 if there was
+ * none. now_ms is Unix time. */
+void txn_store_response(struct txn *x, struct txn_name *n, size_t target,
+    const uint8_t *response, size_t len, uint64_t now_ms);
+
+/*
+ * Evaluates what was read from these targets, and sets each name's stamp to its
+ * highest versions. known has the lineage and the floor of the last pass: they
+ * identify a restored target while the others are down.
+ */
+void txn_find_holders(
+    struct txn *x, uint32_t targets, const struct marker *known);
+/* Chooses the version and raises the stamps to it. Returns false if a stamp
+ * would have to cover types that the client's key may not change. */
+bool txn_choose_version(struct txn *x, uint64_t now_ms, uint32_t random);
+/* Builds the guarded UPDATE for a holder in buf (DNS_MSG_OCTETS_MAX bytes); a
+ * dry run has no update section. Returns false if it is too large. */
+bool txn_build_update(const struct txn *x, size_t target, bool is_dry_run,
+    uint8_t *buf, struct client_msg *update);
+
+#endif

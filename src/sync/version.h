@@ -1,0 +1,78 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * Versions, and the two kinds of metadata that hold them: a stamp for each
+ * recently changed name, and a marker for each zone (doc/CONSISTENCY). Pure.
+ *
+ * A version is Unix time in milliseconds followed by 22 random bits; 0 means
+ * none. Of two copies of an RRset, the one with the higher version is right.
+ * Arrays of stamps and markers are indexed by target.
+ */
+#ifndef SYNC_VERSION_H
+#define SYNC_VERSION_H
+
+#include "conf/conf.h"
+
+/* Minimum lifetime of a stamp. It exceeds the TSIG fudge plus any clock skew,
+ * so that no delayed update arrives after it. Tests shorten it. */
+#ifndef SYNC_KEEP_MS
+#define SYNC_KEEP_MS 3600000
+#endif
+
+#define VERSION_RANDOM_BITS 22
+#define VERSION_OF_MS(ms) ((uint64_t)(ms) << VERSION_RANDOM_BITS)
+#define STAMP_TYPES_MAX 10 /* nine types and ANY */
+
+/* The versions of one name. TYPE_ANY covers all types that are not listed.
+ * Entries are sorted newest first, then by type; all are newer than ANY. */
+struct stamp {
+	uint64_t versions[STAMP_TYPES_MAX];
+	uint16_t types[STAMP_TYPES_MAX];
+	uint8_t count; /* 0: the name has no stamp */
+};
+
+/* The state of a zone on one target. All zero: the zone is unmarked. */
+struct marker {
+	uint64_t lineage; /* random; provisional while purged is 0 */
+	uint64_t synced; /* the target has every update up to this version */
+	uint64_t purged; /* stamps up to this version may have been deleted */
+	uint64_t nonce; /* random while a restored target is being repaired */
+};
+
+/* Returns a version for now_ms, or a later one if that is not above seen. */
+uint64_t version_next(uint64_t now_ms, uint64_t seen, uint32_t random);
+/* Returns the version of the RRset of this type. */
+uint64_t version_of(const struct stamp *s, uint16_t type);
+/* Returns the highest version in the stamp. */
+uint64_t version_newest(const struct stamp *s);
+/* Raises a type to this version, unless it is higher already. Returns false,
+ * with s unchanged, if that needs more than STAMP_TYPES_MAX entries. */
+bool version_raise(struct stamp *s, uint16_t type, uint64_t version);
+/* Returns whether two stamps give every type the same version. */
+bool version_stamps_equal(const struct stamp *a, const struct stamp *b);
+/* Returns whether two markers are equal in all fields. */
+bool version_markers_equal(const struct marker *a, const struct marker *b);
+
+/*
+ * Returns the versions that a target holds of a name: its stored stamp, with
+ * every type raised to min(marker->synced, floor). floor is the highest
+ * "purged" of the zone's targets.
+ */
+struct stamp version_held(
+    const struct stamp *stored, const struct marker *marker, uint64_t floor);
+/* Sets *best to the highest version of each type among the targets. Returns
+ * false if that needs more than STAMP_TYPES_MAX entries. */
+bool version_join_stamps(
+    const struct stamp *stamps, uint32_t targets, struct stamp *best);
+/* Sets *top to the targets' lineage and their highest synced and purged.
+ * Returns false if they have different lineages that are not provisional. */
+bool version_join_markers(
+    const struct marker *markers, uint32_t targets, struct marker *top);
+/*
+ * Returns the marker that all targets of a zone should have after a comparison
+ * that began at start_ms. It may be written only if no target was missing a
+ * version up to its "synced". A new lineage is taken from random.
+ */
+struct marker version_checkpoint(const struct marker *markers, uint32_t targets,
+    uint64_t start_ms, uint64_t random);
+
+#endif

@@ -1,0 +1,99 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * Forwards the updates of the zones that a worker owns: one at a time per name,
+ * to all targets at once (RFC 2136 6). Nothing is allocated per update.
+ *
+ *   plain zone:   QUEUED -> WRITING -> DECIDED
+ *   synced zone:  QUEUED -> READING -> [CHECKING ->] WRITING -> DECIDED
+ *
+ * In a synced zone a failed guard leads from CHECKING or WRITING back to
+ * READING, and READING alternates with DELAYED while a pass repairs the names.
+ * An error leads from any state to DECIDED.
+ *
+ * Owner: the worker. Threads: its main thread.
+ */
+#ifndef UPDATE_UPDATER_H
+#define UPDATE_UPDATER_H
+
+#include "sync/sync.h"
+#include "targets/target.h"
+#include "update/fanout.h"
+#include "update/order.h"
+
+enum update_state {
+	UPDATE_QUEUED, /* behind an earlier update of one of its names */
+	UPDATE_READING, /* querying the markers and stamps */
+	UPDATE_DELAYED, /* too few targets hold the current version */
+	UPDATE_CHECKING, /* testing whether the prerequisites hold everywhere */
+	UPDATE_WRITING,
+	UPDATE_DECIDED /* rcode is final; slower targets may still be awaited */
+};
+
+/* One update. Sets of targets are bit masks; times are those of mono_us(). */
+struct update {
+	const struct client_msg *in;
+	void *arg; /* the submitter's */
+	enum update_state state;
+	struct fanout fanout; /* the last UPDATE that was sent */
+	uint32_t applied; /* targets that are known to have applied it */
+	enum rcode rcode;
+	bool is_silent; /* the client gets no response, so that it retries */
+	enum counter cause; /* why we rejected it, or STAT_ACCEPTED */
+
+	/* Private. */
+	TAILQ_ENTRY(update) link;
+	struct order_entry *names;
+	uint64_t round; /* identifies the requests of the current state */
+	uint64_t timer_us; /* ends READING or DELAYED */
+	uint32_t unsent; /* targets with requests still to be submitted */
+	uint32_t busy; /* targets with an UPDATE outstanding */
+	bool is_cancelled; /* they are no longer waited for */
+	struct sync_zone *zone; /* NULL: a plain zone */
+	unsigned attempts;
+	unsigned nnames;
+	uint32_t reading, read; /* targets queried, and those done */
+	struct {
+		struct txn_name *next; /* to query; NULL: the marker */
+		unsigned nawaited; /* responses */
+		uint32_t request; /* ID of the outstanding UPDATE */
+	} targets[CONF_TARGETS_MAX];
+	struct txn txn;
+};
+
+struct updater;
+
+/* Everything that is pointed to must outlive the updater. */
+struct updater_setup {
+	const struct conf *conf;
+	struct target *const *targets;
+	struct sync *sync;
+	/* Jobs use the slots from this one on, updater_requests() of them. */
+	uint32_t first_slot;
+	/* Called once when u->rcode is final. */
+	void (*respond)(void *arg, struct update *u);
+	/* Called once after that, when u and its message are no longer used. */
+	void (*release)(void *arg, struct update *u);
+	void *arg;
+};
+
+/* Returns how many jobs an updater may have outstanding at one target. */
+size_t updater_requests(const struct conf *conf);
+/* Returns how long after its deadline an update is decided at the latest. */
+uint64_t updater_limit_us(const struct conf *conf);
+/* Returns a new updater, or NULL if memory allocation fails. */
+struct updater *updater_new(const struct updater_setup *setup);
+/* Frees it, after the targets have stopped. Accepts NULL. */
+void updater_free(struct updater *up);
+
+/* Queues a verified update, for which u provides the memory. deadline_us is its
+ * arrival plus client_deadline_ms. */
+void updater_submit(struct updater *up, struct update *u,
+    const struct client_msg *in, uint64_t deadline_us, void *arg);
+/* Processes the result of one of the updater's jobs. */
+void updater_result(struct updater *up, size_t target, const struct result *r);
+/* Advances all updates, given the targets that are enabled and those of them
+ * that are up. Returns when to call it again if no result arrives. */
+uint64_t updater_run(
+    struct updater *up, uint32_t enabled, uint32_t usable, uint64_t now_us);
+
+#endif
