@@ -1,8 +1,8 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: ISC
 """A small authoritative server for DNS UPDATE that keeps its zones in
-memory: UDP and TCP, one TSIG key, the whole semantics of RFC 2136. For
-tests and demonstrations.
+memory: UDP and TCP, one TSIG key, the whole semantics of RFC 2136, and
+signed AXFR. For tests and demonstrations.
 
     memserver.py --listen 127.0.0.1:5301 --zone example.org
         --key name:hmac-sha256:base64 --name mem-1 [--dump FILE]
@@ -34,6 +34,8 @@ import dns.update
 import dns.wire
 
 from zone import Refused, Zone, canonical
+
+TRANSFER_RRSETS = 50  # per message
 
 
 class MemServer:
@@ -125,6 +127,7 @@ class MemServer:
             sock, _ = self.tcp.accept()
         except BlockingIOError:
             return
+        sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         buffer = bytearray()
         self._watch(sock, lambda: self._on_stream(sock, buffer))
 
@@ -152,9 +155,11 @@ class MemServer:
         reply = self.answer(message, "tcp")
         if not reply:
             return False
+        parts = reply if isinstance(reply, list) else [reply]
         try:
             sock.settimeout(2)
-            sock.sendall(struct.pack(">H", len(reply)) + reply)
+            sock.sendall(b"".join(struct.pack(">H", len(part)) + part
+                                  for part in parts))
             sock.setblocking(False)
         except OSError:
             return False
@@ -163,7 +168,7 @@ class MemServer:
     # Messages
 
     def answer(self, data, transport):
-        """The octets of the answer, or None for none."""
+        """The response; a list of them for a zone transfer; or None."""
         try:
             request = dns.message.from_wire(data, keyring=self.keyring,
                                             one_rr_per_rrset=True)
@@ -178,8 +183,31 @@ class MemServer:
         if request.opcode() == dns.opcode.UPDATE:
             restore_ttls(request, data)
         with self.lock:
+            if [q.rdtype for q in request.question] == [dns.rdatatype.AXFR]:
+                return self._transfer(request, transport)
             reply = self._respond(request, transport)
         return reply.to_wire(max_size=65535)
+
+    def _transfer(self, request, transport):
+        zone = self.zones.get(canonical(request.question[0].name))
+        if zone is None or transport != "tcp" or not request.had_tsig:
+            reply = dns.message.make_response(request)
+            reply.set_rcode(dns.rcode.REFUSED)
+            return reply.to_wire()
+        rrsets = [dns.rrset.from_rdata_list(name, ttl, list(rdatas))
+                  for name, node in zone.nodes.items()
+                  for ttl, rdatas in node.values()]
+        rrsets.sort(key=lambda rrset: rrset.rdtype != dns.rdatatype.SOA)
+        rrsets.append(rrsets[0])
+        parts, context = [], None
+        for at in range(0, len(rrsets), TRANSFER_RRSETS):
+            reply = dns.message.make_response(request)
+            reply.flags |= dns.flags.AA
+            reply.answer = rrsets[at:at + TRANSFER_RRSETS]
+            parts.append(reply.to_wire(max_size=65535, multi=True,
+                                       tsig_ctx=context))
+            context = reply.tsig_ctx
+        return parts
 
     @staticmethod
     def _bare(data, rcode):
@@ -244,7 +272,8 @@ class MemServer:
         if not reply.answer:
             reply.authority.append(dns.rrset.from_rdata_list(
                 zone.origin, 60, [zone.soa]))
-        is_there = any(name.is_subdomain(question.name)
+        labels = canonical(question.name).labels
+        is_there = any(name.labels[-len(labels):] == labels
                        for name in zone.nodes)
         return dns.rcode.NOERROR if is_there else dns.rcode.NXDOMAIN
 

@@ -83,11 +83,12 @@ class Zone:
         different now?"""
         self._check_prerequisites(update.prerequisite)
         self._prescan(update.update)
-        before = {name: dict(types) for name, types in self.nodes.items()}
+        names = {canonical(rrset.name) for rrset in update.update}
+        before = [dict(self.nodes.get(name, {})) for name in names]
         serial = self.soa.serial
         for rrset in update.update:
             self._change(rrset)
-        if self.nodes == before:
+        if [self.nodes.get(name, {}) for name in names] == before:
             return False
         if not serial_gt(self.soa.serial, serial):
             self._bump(serial)
