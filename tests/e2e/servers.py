@@ -398,10 +398,10 @@ log-timestamp=yes
                        " VALUES (?, ?, ?, ?, 3600, 1)",
                        (row, apex, kind, content))
         for key in self.keys:
-            db.execute("INSERT INTO domainmetadata"
-                       " (domain_id, kind, content)"
-                       " VALUES (?, 'TSIG-ALLOW-DNSUPDATE', ?)",
-                       (row, key_text(key)["name"]))
+            for kind in ("TSIG-ALLOW-DNSUPDATE", "TSIG-ALLOW-AXFR"):
+                db.execute("INSERT INTO domainmetadata"
+                           " (domain_id, kind, content) VALUES (?, ?, ?)",
+                           (row, kind, key_text(key)["name"]))
 
     def command(self):
         return [find_program("pdns_server"), f"--config-dir={self.dir}"]
