@@ -329,10 +329,8 @@ step_fail()
 # after the tests of who judges them.
 step_faults()
 {
-	configured build-gcc gcc --with-hmac=evp_mac &&
-	    pytests build-gcc -c tests/e2e/pytest.ini tests/faults &&
-	    sh tests/faults.sh --schedules 40 --out "$logs/faults" \
-		--program build-gcc/ddns-mux
+	$python -m pytest -q -c tests/e2e/pytest.ini tests/faults &&
+	    sh tests/faults.sh --schedules 32 --out "$logs/faults"
 }
 
 step_demo()

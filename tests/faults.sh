@@ -1,33 +1,58 @@
 #!/bin/sh
 # SPDX-License-Identifier: ISC
-# Do name servers behind ddns-mux ever end up different, whatever fails?
+# Do real name servers behind ddns-mux end up in sync, whatever fails?
 #
-#	sh tests/faults.sh [--schedules N] [--seed S] [--strategy all|any|2]
-#	    [--program PATH] [--faults KIND,...] [--jobs N] [--out FOLDER]
+#	sh tests/faults.sh [--schedules N] [--seed S] [--strategy STRATEGY]
+#	    [--faults KIND,...] [--jobs N] [--out DIRECTORY] [--program PATH]
 #
-# Each schedule has a seed, from which all of it follows: a ddns-mux in front of
-# two or three real servers, clients that do as kea-dhcp-ddns and nsupdate do,
-# and what fails meanwhile.  In the end everything is healed, the targets have
-# 30 seconds to become equal, and then:
+# A seed determines a schedule: one or two muxes in front of two or three
+# servers, clients that behave like kea-dhcp-ddns and nsupdate, faults (--help
+# lists them), and checkpoints.  After the faults the targets must converge
+# without an operator, "wait" and "status" must agree with the zones, each
+# removal must be in the log, and all stamps must be purged.  No name may be:
 #
-#	different   names of which the targets do not hold the same
-#	lost        names that lack what a client was told is done
-#	unasked     names that hold what nobody asked for, or what was refused
+#	different         the targets differ in its records or TTLs
+#	not linearizable  no single server could have given these responses and
+#	                  ended so: an update is lost, or a deleted name is back
+#	harmed            at some time an RRset was changed, but neither by a
+#	                  client nor to a higher version
+#	never applied     an update was acknowledged that no server applied
+#	unexplained       a server's content does not follow from its updates
 #
-# fail the schedule; other TTLs, and answers that can't all be true
-# (contradicted), are only counted.  What a failed name holds, what it may hold,
-# and all that happened to it, are in FOLDER/SEED.txt.  One schedule again:
+# The first two are excused, and counted, only if the traffic shows that this
+# name met a limit in doc/CONSISTENCY (faults/audit.py).  DIRECTORY/SEED.txt
+# has the history of a failed schedule.  To repeat one, with other timing:
 #
 #	sh tests/faults.sh --schedules 1 --seed S
 #
-# Without --program it is build/ddns-mux that is tried.  "--faults none" is the
-# cross-check of the judge: nothing fails, and clients never meet; "--faults
-# contention": they do.  Linux; without root it takes user namespaces.
+# Without --program it builds in ./build-faults, with a short stamp lifetime.
+# Linux only; without root it needs user namespaces.
 
 set -eu
+top=$(cd "$(dirname "$0")/.." && pwd)
+
+build()
+(
+	cd "$top"
+	if [ ! -x configure ] || [ ! -f build-aux/install-sh ]; then
+		autoreconf -fi
+	fi
+	mkdir -p build-faults
+	cd build-faults
+	[ -f Makefile ] || ../configure -q CPPFLAGS=-DSYNC_KEEP_MS=40000
+	make -s -j"$(nproc)" ddns-mux ddns-muxctl
+)
+
+case $* in
+*--program* | *--help*) ;;
+*)
+	build
+	set -- --program "$top/build-faults/ddns-mux" "$@"
+	;;
+esac
 
 python=/usr/bin/python3 # the one that has Debian's dnspython
 [ "$(id -u)" -eq 0 ] || python="unshare -r $python"
 # Words are meant to be split.
 # shellcheck disable=SC2086
-exec $python "$(dirname "$0")/faults/main.py" "$@"
+exec $python "$top/tests/faults/main.py" "$@"

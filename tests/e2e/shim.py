@@ -50,13 +50,17 @@ class Control(ctypes.Structure):
                 self._error[CALLS.index(call)] = 0
 
 
-@pytest.fixture(scope="session", name="library")
-def fixture_library(tmp_path_factory):
-    out = tmp_path_factory.mktemp("shim") / "shim.so"
+def build(directory):
+    out = directory / "shim.so"
     subprocess.run(["cc", "-D_GNU_SOURCE", "-O1", "-Wall", "-Wextra",
                     "-Werror", "-fno-builtin", "-shared", "-fPIC",
                     "-o", out, HERE / "shim.c"], check=True)
     return out
+
+
+@pytest.fixture(scope="session", name="library")
+def fixture_library(tmp_path_factory):
+    return build(tmp_path_factory.mktemp("shim"))
 
 
 @pytest.fixture(name="shim")

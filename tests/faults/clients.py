@@ -11,12 +11,10 @@ import socket
 import time
 from typing import NamedTuple
 
-import dns.rcode
-
 import servers
 import wire
 from updates import (Update, absent, add, delete, delete_one, equals, exists,
-                     in_use, not_in_use)
+                     in_use, not_in_use, zone_of)
 from wire import (A, AAAA, DHCID, NOERROR, NXDOMAIN, NXRRSET, PTR, YXDOMAIN,
                   YXRRSET)
 
@@ -25,36 +23,27 @@ D2_TRIES, D2_TIMEOUT_S, D2_TRANSACTIONS = 3, 0.5, 32
 MOST_STEPS = 8
 # nsupdate waits three times as long.
 PLAIN_TRIES, PLAIN_TIMEOUT_S = 3, 1.0
+# Servers disagree on an addition that changes only the TTL, so TTLs vary only
+# in reverse zones, where RRsets are always replaced.
+FORWARD_TTL = 300
 
 
-@dataclasses.dataclass
+@dataclasses.dataclass(eq=False)
 class Message:
     """An update that was signed once, and what became of it."""
 
-    client: str
+    mux: int
     update: Update
     begin: float
     end: float = 0.0  # answered, or given up
     rcode: int = None  # None: no answer
     is_repeated: bool = False  # the same octets were sent again
+    mux_clock: float = 0.0  # at begin
 
     @property
     def is_answered(self):
         """Did the answer say whether it was carried out?"""
         return self.rcode in (NOERROR, YXDOMAIN, YXRRSET, NXDOMAIN, NXRRSET)
-
-    @property
-    def answer(self):
-        return "no answer" if self.rcode is None else dns.rcode.to_text(
-            self.rcode)
-
-
-class Work(NamedTuple):
-    """What somebody wanted to be done, in one or several messages."""
-
-    begin: float
-    end: float
-    is_served: bool
 
 
 class Lease(NamedTuple):
@@ -88,8 +77,8 @@ MODES = ("check-with-dhcid", "check-exists-with-dhcid", "no-check-with-dhcid")
 def forward_add(mode, lease):
     """The first message, and that which follows "name in use"."""
     name, dhcid = lease.fqdn, lease.dhcid
-    address = add(name, lease.rtype, lease.rdata, lease.ttl)
-    both = address, add(name, DHCID, dhcid, lease.ttl)
+    address = add(name, lease.rtype, lease.rdata, FORWARD_TTL)
+    both = address, add(name, DHCID, dhcid, FORWARD_TTL)
     instead = delete(name, lease.rtype), delete(name, DHCID), *both
     if mode == "no-check-with-dhcid":
         return made((), instead), None
@@ -131,8 +120,7 @@ def reverse_remove(mode, lease):
 
 
 def made(prerequisites, records):
-    owner = records[0].owner.lower()
-    zone = next(z for z in servers.ZONES if owner.endswith(z))
+    zone = zone_of((records or prerequisites)[0].owner)
     return Update(zone, tuple(prerequisites), tuple(records))
 
 
@@ -140,20 +128,17 @@ def made(prerequisites, records):
 
 
 class Client:
-    def __init__(self, server, key, rest):
-        self.server, self.key, self.rest = server, key, rest
-        self.messages, self.work_done = [], []
+    def __init__(self, daemon, key, messages):
+        self.daemon, self.server = daemon, daemon.address
+        self.key, self.messages = key, messages
 
     async def work(self, what, about):
-        """what: a method that says if it was served."""
-        await self.rest()
-        begin = time.time()
-        is_served = await getattr(self, what)(about)
-        self.work_done.append(Work(begin, time.time(), is_served))
+        await getattr(self, what)(about)
 
     @contextlib.contextmanager
     def message(self, update):
-        begun = Message(type(self).__name__, update, time.time())
+        begun = Message(self.daemon.number, update, time.time(),
+                        mux_clock=self.daemon.clock())
         self.messages.append(begun)
         try:
             yield begun
@@ -196,7 +181,6 @@ class D2(Client):
 
     async def ask(self, update):
         for _ in range(D2_TRIES):
-            await self.rest()
             with udp_socket() as udp, self.message(update) as message:
                 request = update.signed(self.key)
                 # D2 signs one ID and sends another one.
@@ -218,21 +202,19 @@ class D2(Client):
         for _ in range(MOST_STEPS):
             rcode = await self.ask(step)
             if rcode == NOERROR:
-                return await self.ask(reverse_add(lease)) == NOERROR
+                await self.ask(reverse_add(lease))
             if step is first and rcode == YXDOMAIN and replace:
                 step = replace
             elif step is replace and rcode == NXDOMAIN:
                 step = first
             else:
-                return rcode == NXRRSET  # somebody else's name
-        return False
+                break
 
     async def remove(self, lease):
         for step in (*forward_remove(self.mode, lease),
                      reverse_remove(self.mode, lease)):
             if await self.ask(step) not in (NOERROR, NXRRSET, YXRRSET):
-                return False
-        return True
+                break
 
 
 class Plain(Client):
@@ -248,7 +230,6 @@ class Plain(Client):
                 if answer:
                     message.rcode = self.read(answer, request)
                     break
-        return message.rcode == NOERROR
 
     async def by_tcp(self, update):
         with self.message(update) as message:
@@ -263,4 +244,3 @@ class Plain(Client):
                                               "big")
                         message.rcode = self.read(
                             await reader.readexactly(size), request)
-        return message.rcode == NOERROR

@@ -1,20 +1,17 @@
 # SPDX-License-Identifier: ISC
-"""What names may hold after all that clients have asked for and were told.
+"""Judges the end of a schedule, name by name.
 
-An update takes effect at one moment between its sending and its answer. One
-without an answer may take effect or not, and also when its client has just
-given it up. So there is a set of contents that a name may have, and what its
-targets hold has to be one of them."""
+The responses and the final content must be those of a single server: an update
+takes effect at one moment between its request and its response. One without a
+response may take effect until the last time that a server applied it. Only a
+name that met a limit (audit.py) is excused, and never from the audit."""
 import collections
 import itertools
 from typing import NamedTuple
 
-from updates import text
-from wire import IN, NOERROR
-
-FAULTS = "different", "lost", "unasked"
-# Not judged: other TTLs, and answers that can't all be true.
-ODD = "TTL", "contradicted"
+from audit import CONFLICTS
+from updates import is_internal
+from wire import NOERROR
 
 
 class Part(NamedTuple):
@@ -32,17 +29,6 @@ class Part(NamedTuple):
         if self.is_certain and is_allowed != (self.rcode == NOERROR):
             return []
         return [self.update.result(content)] if is_allowed else [content]
-
-    def believed(self, record):
-        """What it says of one record, for answers that can't all be true: the
-        latest NOERROR counts, with all that it says of the prerequisites, and
-        what was refused may have been carried out."""
-        is_done = self.is_certain and self.rcode == NOERROR
-        before = self.update.assumed() if is_done else ()
-        return self._replace(is_certain=is_done, update=self.update._replace(
-            prerequisites=(), records=tuple(
-                r for r in (*before, *self.update.records)
-                if r.rclass != IN or (r.rtype, r.rdata) == record)))
 
 
 def possible(content, parts):
@@ -82,62 +68,44 @@ def spread(pairs, begun):
     return found
 
 
-class Verdict(NamedTuple):
-    name: str
-    contents: list  # {record: TTL} of each target
-    allowed: set  # frozensets of records
-    faults: list  # of FAULTS and ODD
+def different(contents):
+    """contents: {name: {record: TTL}} of each target."""
+    return {name for name in set().union(*contents) if not is_internal(name)
+            and any(c.get(name) != contents[0].get(name) for c in contents)}
 
 
-def judge(start, messages, late, contents):
-    """start: {name: content}; late(message): until when it may take effect;
-    contents: {name: {record: TTL}} of each target. All names that are not
-    as they should be."""
-    by_name = collections.defaultdict(list)
-    for message in messages:
+def parts_of(message, name, writes):
+    part = Part(message.begin, message.end, message.update.part(name),
+                message.rcode, True)
+    if message.is_answered:
+        yield part
+    if writes and (message.is_repeated or not message.is_answered):
+        yield part._replace(end=max(w.end for w in writes), is_certain=False)
+
+
+def judge(audit, contents):
+    """Yields (name, failed checks, limits that excused others)."""
+    messages = collections.defaultdict(list)
+    for message in audit.history.messages:
         for name in message.update.names():
-            part = Part(message.begin, late(message),
-                        message.update.part(name), message.rcode,
-                        message.is_answered)
-            by_name[name].append(part)
-            if message.is_repeated:  # and carried out again, perhaps
-                by_name[name].append(part._replace(is_certain=False))
-    for name in sorted({*start, *by_name, *itertools.chain(*contents)}):
-        verdict = judge_name(name, start.get(name, frozenset()),
-                             by_name[name],
-                             [have.get(name, {}) for have in contents])
-        if verdict.faults:
-            yield verdict
-
-
-def judge_name(name, start, parts, contents):
-    held = [frozenset(have) for have in contents]
-    allowed, faults = explain(start, parts, held)
-    if len(set(held)) > 1:
-        faults.append("different")
-    elif contents.count(contents[0]) < len(contents):
-        faults.append("TTL")
-    return Verdict(name, contents, allowed, faults)
-
-
-def explain(start, parts, held):
-    """What the name may hold, and what is wrong if no target holds that."""
-    allowed = {as_text(content) for content in possible(start, parts)}
-    asked = start.union((r.rtype, r.rdata) for part in parts
-                        for r in part.update.records if r.rclass == IN)
-    if any(have - as_text(asked) for have in held):
-        return allowed, ["unasked"]
-    if allowed.intersection(held):
-        return allowed, []
-    believed = {text(*record): {bool(content) for content in possible(
-        start & {record}, [part.believed(record) for part in parts])}
-        for record in asked}
-    if not any(all((record in have) in may for record, may in believed.items())
-               for have in held):
-        return allowed, ["lost"]
-    # It comes from an update that was refused, or that is for ever unclear.
-    return allowed, ["unasked"] if allowed else ["contradicted"]
-
-
-def as_text(content):
-    return frozenset(text(*record) for record in content)
+            messages[name].append(message)
+    differing = different(contents)
+    names = {*audit.start.contents, *audit.harm, *messages,
+             *itertools.chain(*contents)}
+    for name in sorted(itertools.filterfalse(is_internal, names)):
+        held = [frozenset(content.get(name, ())) for content in contents]
+        allowed = possible(audit.start.get(name), [
+            part for m in messages[name]
+            for part in parts_of(m, name, audit.applied[m])])
+        limits = audit.limits[name]
+        failed = {check: excuses for check, is_failed, excuses in (
+            ("different", name in differing, limits & CONFLICTS),
+            ("not linearizable", allowed.isdisjoint(held), limits),
+            ("harmed", audit.harm[name], ()),
+            ("never applied", any(m.rcode == NOERROR and not audit.applied[m]
+                                  for m in messages[name]), ()),
+            ("unexplained", held != [r.get(name) for r in audit.replicas], ()),
+        ) if is_failed}
+        if failed:
+            yield (name, [check for check in failed if not failed[check]],
+                   set().union(*failed.values()))

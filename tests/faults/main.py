@@ -2,6 +2,7 @@
 """Schedules of faults, several at a time: see ../faults.sh."""
 import argparse
 import collections
+import gc
 import os
 import pathlib
 import pickle
@@ -17,53 +18,47 @@ HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent / "e2e"))
 
 import apart  # noqa: E402
-import judge  # noqa: E402
 import mux  # noqa: E402
 import plan  # noqa: E402
 import run  # noqa: E402
 import world  # noqa: E402
-
-# Those that only wait to become equal take no time of the processors.
-WAITING_PER_JOB = 6
 
 
 def arguments():
     parser = argparse.ArgumentParser(prog="faults.sh", description=__doc__)
     parser.add_argument("--schedules", type=int, default=50)
     parser.add_argument("--seed", type=int, default=1, help="of the first")
-    parser.add_argument("--strategy", choices=["all", "any", "2"],
+    parser.add_argument("--strategy", choices=plan.STRATEGIES,
                         help="in place of what each seed says")
-    parser.add_argument("--faults", metavar="KIND,...",
+    parser.add_argument("--faults", metavar="KIND,...", default=plan.KINDS,
                         type=lambda text: text.split(","),
                         help="no others than " + ", ".join(plan.KINDS))
-    parser.add_argument("--program", type=os.path.abspath,
-                        default=mux.BINARY, help="%(default)s")
-    parser.add_argument("--jobs", type=int, default=4 * os.cpu_count(),
+    parser.add_argument("--program", type=os.path.abspath, required=True,
+                        help="a ddns-mux built as in faults.sh")
+    parser.add_argument("--jobs", type=int, default=8 * os.cpu_count(),
                         help="schedules at a time, %(default)s")
     parser.add_argument("--out", type=pathlib.Path,
-                        default=HERE.parents[1] / "build" / "faults",
+                        default=HERE.parents[1] / "build-faults" / "failed",
                         help="where evidence goes, %(default)s")
     return parser.parse_args()
 
 
 class Job:
-    """One schedule in a process of its own. It sends an octet when all is
-    healed, and then its result."""
+    """One schedule in a process of its own."""
 
-    def __init__(self, args, seed, folder, has_state):
-        self.seed, self.data = seed, b""
+    def __init__(self, schedule, folder):
+        self.plan, self.data = schedule, b""
         self.pipe, inside = os.pipe()
 
         def action():
             os.chdir(folder)
             tempfile.tempdir = folder
-            with open(inside, "wb", 0) as out:
+            with open(inside, "wb") as out:
                 try:
-                    result = run.run(
-                        plan.draw(seed, args.strategy, args.faults),
-                        has_state, lambda: out.write(b"."))
+                    result = run.run(schedule)
                 except Exception as cause:
-                    result = f"{cause!r:.200}\n{traceback.format_exc()}"
+                    result = run.Result([f"{cause!r:.200}"], {},
+                                        traceback.format_exc())
                 out.write(pickle.dumps(result))
         self.pid = apart.run(folder, action)
         os.close(inside)
@@ -75,95 +70,65 @@ class Job:
         return bool(data)
 
     def result(self):
-        """Text if there was none."""
         os.close(self.pipe)
         os.waitpid(self.pid, 0)
-        data = self.data.lstrip(b".")
-        return pickle.loads(data) if data else "its process has ended"
+        if not self.data:
+            return run.Result(["its process has exited"], {}, "")
+        return pickle.loads(self.data)
 
 
-def run_all(args, folder, has_state):
-    """Yields (seed, result) as they end."""
+def run_all(args, folder):
+    """Yields (plan, result) as they end."""
     jobs, seeds = {}, range(args.seed, args.seed + args.schedules)
     seeds = collections.deque(seeds)
     with selectors.DefaultSelector() as selector:
         while seeds or jobs:
-            while (seeds and len(jobs) < WAITING_PER_JOB * args.jobs and
-                   sum(not job.data for job in jobs.values()) < args.jobs):
-                job = Job(args, seeds.popleft(), folder, has_state)
+            while seeds and len(jobs) < args.jobs:
+                job = Job(plan.draw(seeds.popleft(), args.strategy,
+                                    args.faults), folder)
                 jobs[job.pipe] = job
                 selector.register(job.pipe, selectors.EVENT_READ)
             for key, _ in selector.select():
                 if not jobs[key.fd].read():
                     selector.unregister(key.fd)
                     job = jobs.pop(key.fd)
-                    yield job.seed, job.result()
+                    yield job.plan, job.result()
 
 
-def takes_state_dir(folder):
-    """Does this ddns-mux keep records?"""
-    path = pathlib.Path(folder, "ddns-mux.conf")
-    target = {"name": "one", "address": "127.0.0.1",
-              "tsig": world.MUX_KEY.config()}
-    mux.write_secret(path, mux.config_text(
-        [target], [world.CLIENT_KEY], state_dir=folder))
-    return mux.run("-n", "-f", str(path)).returncode == 0
-
-
-def summary(result):
-    """What it was and how it went, what was wrong, and evidence."""
-    if isinstance(result, str):
-        return "no result", result.partition("\n")[0], result
-    plan_ = result.plan
-    faults = ", ".join(f"{fault.what} {fault.begin:.1f}-{fault.end:.1f}"
-                       for fault in plan_.faults) or (
-        "no fault" if plan_.is_orderly else "contention")
-    equal = ("never equal" if result.equal_s is None else
-             f"equal after {result.equal_s:.1f} s")
-    line = (f"{' '.join(plan_.servers)}, {plan_.strategy}, {plan_.mode}: "
-            f"{faults}; {result.updates} updates, {result.answers} answers, "
-            f"served {result.served:.0%}, longest wait {result.longest_s:.1f} "
-            f"s, {equal}")
-    return line, result.faults(), result.evidence
-
-
-def report(args, seed, result, counts):
+def report(args, schedule, result):
     """One line; and a file, if there is anything to explain."""
-    line, found, evidence = summary(result)
-    print(f"seed {seed}: {line}: {found or 'passed'}", flush=True)
-    path = args.out / f"{seed}.txt"
+    failures = "; ".join(result.failures)
+    line = (f"seed {schedule.seed}: {schedule}: " +
+            (f"FAILED: {failures}" if failures else "passed"))
+    print(line, flush=True)
+    path = args.out / f"{schedule.seed}.txt"
     path.unlink(missing_ok=True)
-    if evidence:
-        path.write_text(f"{line}: {found or 'passed'}\n{evidence}\n")
-    counts["passed"] += not found
-    if isinstance(result, run.Result):
-        counts["operations"] += result.updates
-        for verdict in result.verdicts:
-            counts.update(verdict.faults)
+    if failures:
+        path.write_text(f"{line}\n{result.evidence}\n")
 
 
 def main():
     args = arguments()
-    mux.BINARY = args.program
+    mux.BINARY, mux.CTL = args.program, f"{args.program}ctl"
     args.out.mkdir(parents=True, exist_ok=True)
-    counts, begin, took_s = collections.Counter(), time.monotonic(), []
+    counts, kinds = collections.Counter(), collections.Counter()
+    begin, failed = time.monotonic(), 0
     with tempfile.TemporaryDirectory(prefix="ddns-mux-faults.") as folder:
-        world.PowerDNS.prepare(folder)
-        for seed, result in run_all(args, folder, takes_state_dir(folder)):
-            report(args, seed, result, counts)
-            took_s += getattr(result, "took_s", [])
-    if took_s:
-        took_s.sort()
-        print("targets without a fault answered in "
-              f"{took_s[len(took_s) // 2] * 1000:.0f} ms, 99 % within "
-              f"{took_s[len(took_s) * 99 // 100] * 1000:.0f} ms")
-    failed = args.schedules - counts["passed"]
+        world.prepare(folder)
+        gc.freeze()  # or each child copies the heap
+        for schedule, result in run_all(args, tempfile.mkdtemp(dir=folder)):
+            report(args, schedule, result)
+            failed += bool(result.failures)
+            counts.update(result.counts)
+            kinds.update(schedule.kinds())
+    for title, found in ("Schedules with", kinds), ("Totals", counts):
+        print(f"{title}:")
+        for what, count in sorted(found.items()):
+            print(f"{count:9} {what}")
     if failed:
         print(f"evidence: {args.out}")
-    print(f"{args.schedules} schedules in {time.monotonic() - begin:.0f} s, "
-          + ", ".join(f"{counts[what]} {what}" for what in (
-              "operations", *judge.FAULTS, *judge.ODD)))
-    print(f"{counts['passed']} passed, {failed} failed")
+    print(f"{args.schedules - failed} passed, {failed} failed in "
+          f"{time.monotonic() - begin:.0f} s")
     return failed > 0
 
 

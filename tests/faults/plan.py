@@ -5,19 +5,33 @@ from typing import NamedTuple
 
 import servers
 import wire
-from clients import MODES, Lease, made
-from updates import add, delete, delete_one
+from clients import FORWARD_TTL, MODES, Lease, made
+from updates import add, delete, delete_one, exists, in_use
 
-SECONDS = 4.0
-CALM = 0.1  # share of schedules without a fault of servers or networks
-CHANGES_S, PLAIN_S = 16, 8  # in a second
-HOSTS, CLIENTS, ADDRESSES = 14, 8, 10
+SECONDS, PAST_S = 4.0, 0.3
+# Clock steps before, during and after the faults. Three purge a stamp.
+PHASE_STEPS = 3
+MAX_STEPS, MAX_SKEW_S = 3 * PHASE_STEPS, 5
+CALM = 0.05  # share of schedules without a fault of servers or networks
+CHANGES_S, PLAIN_S = 12, 6  # in a second
+HOSTS, CLIENTS, ADDRESSES = 12, 8, 10
 TTLS = 300, 1200
-TARGET_FAULTS = ("killed", "stopped", "slow", "refused", "silent",
-                 "bad network", "wrong key", "updates off", "no zone")
-MUX_FAULTS = "worker killed", "ddns-mux killed", "reload", "takeover"
-KINDS = *TARGET_FAULTS, *MUX_FAULTS, "contention", "none"
-MUX = -1
+DATA_LOSS = "restored", "wiped"
+FAULTS = {  # a repeated kind is more likely
+    "target": ("killed", "stopped", "slow", "refused", "silent", "bad network",
+               "wrong key", "updates off", "no zone", "edited", "new", "new",
+               *DATA_LOSS * 3),
+    "mux": ("worker killed", "mux killed", "mux lost", "reload", "takeover",
+            "disable"),
+    "site": ("partition",)}
+KINDS = *dict.fromkeys(sum(FAULTS.values(), ())), "two muxes", "clock skew"
+STRATEGIES = "available", "all", "any", "2"
+# In the zone from the start. DHCP clients also want the first two names.
+STATIC = [add(f"h0.{servers.FORWARD}", wire.TXT, b"\4keep", 60),
+          add(f"h{HOSTS - 1}.{servers.FORWARD}", wire.A, bytes([192, 0, 2, 80]),
+              FORWARD_TTL),
+          add(f"static.{servers.FORWARD}", wire.TXT, b"\4keep", 60),
+          add(f"*.{servers.FORWARD}", wire.TXT, b"\4keep", 60)]
 MIXES = [("PowerDNS", "PowerDNS")] * 5 + [
     ("PowerDNS", "PowerDNS", "PowerDNS"), ("PowerDNS", "PowerDNS", "Knot"),
     ("PowerDNS", "PowerDNS", "Bind"), ("PowerDNS", "Knot"),
@@ -28,13 +42,14 @@ class Fault(NamedTuple):
     begin: float
     end: float
     kind: str
-    subject: int  # number of a target, or MUX
+    scope: str  # a key of FAULTS
+    subject: int  # which target or mux
 
     @property
     def what(self):
-        if self.subject == MUX:
+        if self.scope == "site":
             return self.kind
-        return f"target {self.subject + 1} {self.kind}"
+        return f"{self.scope} {self.subject + 1}: {self.kind}"
 
 
 class Job(NamedTuple):
@@ -43,6 +58,7 @@ class Job(NamedTuple):
     begin: float
     what: str
     about: object
+    mux: int = 0
 
 
 class Plan(NamedTuple):
@@ -50,61 +66,95 @@ class Plan(NamedTuple):
     servers: tuple
     strategy: str
     mode: str
+    transport: str
+    workers: int
+    skews_s: list  # of each mux
     faults: list
-    is_orderly: bool  # no client begins before the last one has ended
+    past: list  # lists of jobs before the faults, a checkpoint apart
+    backups: list  # for each target, the index in past that it follows
     jobs: list
+    steps: list  # when the clocks advance during the faults
+
+    @property
+    def new_target(self):
+        return next((f.subject for f in self.faults if f.kind == "new"), None)
+
+    @property
+    def may_conflict(self):
+        return bool(self.kinds() & {"edited", "wiped", "new"})
+
+    def kinds(self):
+        return {*(fault.kind for fault in self.faults),
+                *["two muxes"] * (len(self.skews_s) > 1),
+                *["clock skew"] * any(self.skews_s)}
+
+    def __str__(self):
+        return ", ".join([
+            " ".join(self.servers), self.strategy, self.transport,
+            f"mux clocks {self.skews_s}",
+            *(f"{f.what} {f.begin:.1f}-{f.end:.1f}" for f in self.faults)])
 
 
-def draw(seed, strategy=None, kinds=None):
-    """kinds: of faults; "contention" and "none" are without any, with clients
-    that meet and that never do."""
+def draw(seed, strategy=None, kinds=KINDS):
     rng = random.Random(seed)
-    drawn = rng.choice(["all", "any", "2"])
-    mix = rng.choice(MIXES)
-    mode = rng.choice(MODES[:1] * 4 + MODES)
-    if kinds is None and rng.random() < CALM:
-        kinds = rng.choice([["contention"], ["none"]])
-    return Plan(seed, mix, strategy or drawn, mode,
-                draw_faults(rng, len(mix), kinds), kinds == ["none"],
-                sorted([*dhcp_jobs(rng), *plain_jobs(rng)]))
+    drawn = rng.choice(STRATEGIES[:1] * 8 + STRATEGIES)
+    strategy, mix, skews_s = strategy or drawn, rng.choice(MIXES), [0]
+    if rng.random() < 0.5 and "two muxes" in kinds:
+        is_skewed = rng.random() < 0.5 and "clock skew" in kinds
+        skews_s.append(is_skewed * rng.randint(1, MAX_SKEW_S))
+    kinds = set() if rng.random() < CALM else set(kinds)
+    if strategy == str(len(mix)):
+        kinds.discard("new")
+    faults = draw_faults(rng, len(mix), len(skews_s), kinds)
+    leases = {}
+    *past, jobs = (
+        [job._replace(mux=rng.randrange(len(skews_s))) for job in
+         (*dhcp_jobs(rng, leases, seconds), *plain_jobs(rng, seconds))]
+        for seconds in [PAST_S] * rng.randint(1, PHASE_STEPS + 1) + [SECONDS])
+    return Plan(
+        seed, mix, strategy, rng.choice(MODES[:1] * 4 + MODES),
+        rng.choice(["auto"] * 6 + ["udp"]), rng.choice([1, 2]), skews_s,
+        faults, past, [rng.randrange(len(past)) for _ in mix], jobs,
+        [rng.uniform(0, SECONDS) for _ in range(rng.randint(0, PHASE_STEPS))])
 
 
 # Faults
 
 
-def draw_faults(rng, targets, kinds):
-    """Of one target, or of ddns-mux, one after the other; those of several
-    meet as it happens."""
-    usable = [[kind for kind in known if kinds is None or kind in kinds]
-              for known in (TARGET_FAULTS, MUX_FAULTS)]
-    found = []
-    while any(usable) and not found:
-        for subject in range(targets):
-            found += one_after_the_other(rng, subject, usable[0])
-        found += one_after_the_other(rng, MUX, usable[1])
+def draw_faults(rng, targets, muxes, kinds):
+    """The faults of one subject follow each other; those of several overlap.
+    One target keeps its disk, and only the last target can be new."""
+    intact, found = rng.randrange(targets), []
+    for i in range(targets):
+        usable = kinds - {*DATA_LOSS, "new"} if i == intact else kinds
+        found += sequence(rng, "target", i, rng.choice([0, 1, 1, 2]),
+                          usable if i == targets - 1 else usable - {"new"})
+    for i in range(muxes):
+        found += sequence(rng, "mux", i, rng.choice([0, 0, 1, 1, 2]), kinds)
+    found += sequence(rng, "site", 0, rng.randrange(muxes), kinds)
     return sorted(found)
 
 
-def one_after_the_other(rng, subject, kinds):
-    now = 0.0
-    for _ in range(rng.choice([0, 1, 1, 2]) if kinds else 0):
+def sequence(rng, scope, subject, count, kinds):
+    now, kinds = 0.0, [kind for kind in FAULTS[scope] if kind in kinds]
+    for _ in range(count if kinds else 0):
         kind = rng.choice(kinds)
-        begin = 0 if kind == "no zone" else now + rng.uniform(0, SECONDS / 2)
+        begin = 0 if kind == "new" else now + rng.uniform(0, SECONDS / 2)
         end = begin + rng.choice([rng.uniform(0.05, 0.5),
                                   rng.uniform(0.5, SECONDS)])
         if now <= begin < SECONDS:
             now = min(end, SECONDS)
-            yield Fault(begin, now, kind, subject)
+            yield Fault(begin, now, kind, scope, subject)
 
 
 # What DHCP servers want
 
 
-def dhcp_jobs(rng):
+def dhcp_jobs(rng, leases, seconds):
     """Leases begin, move, end, and are taken over; now and then two clients
     want a name in the same instant."""
-    leases, now = {}, 0.0
-    while (now := now + rng.expovariate(CHANGES_S)) < SECONDS:
+    now = 0.0
+    while (now := now + rng.expovariate(CHANGES_S)) < seconds:
         fqdn = f"h{rng.randrange(HOSTS)}.{servers.FORWARD}"
         old = leases.pop(fqdn, None)
         new = leases[fqdn] = draw_lease(rng, fqdn)
@@ -131,21 +181,24 @@ def draw_lease(rng, fqdn):
 # What others want
 
 
-def plain_jobs(rng):
+def plain_jobs(rng, seconds):
     now = 0.0
-    while (now := now + rng.expovariate(PLAIN_S)) < SECONDS:
+    while (now := now + rng.expovariate(PLAIN_S)) < seconds:
         yield Job(now, rng.choice(["by_udp", "by_udp", "by_tcp"]),
                   draw_update(rng))
 
 
 def draw_update(rng):
     host = f"{rng.choice('hs')}{rng.randrange(HOSTS // 4)}.{servers.FORWARD}"
+    if rng.random() < 0.15:  # changes nothing, like Ansible's --check
+        host = rng.choice([host, rng.choice(STATIC[:-1]).owner])
+        return made([rng.choice([in_use(host), exists(host, wire.A)])], ())
     if rng.random() < 0.5:
         return acme(rng, f"_acme-challenge.{host}")
     if rng.random() < 0.2:
         host = host.upper()
     address = add(host, wire.A, bytes([192, 0, 2, rng.randrange(200, 250)]),
-                  rng.choice(TTLS))
+                  FORWARD_TTL)
     return made((), rng.choice([
         [address], [delete(host, wire.A), address], [delete(host)],
         [delete(host, wire.A)], [*acme(rng, "s." + host).records, address]]))

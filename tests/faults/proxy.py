@@ -1,206 +1,263 @@
 # SPDX-License-Identifier: ISC
-"""What is between ddns-mux and a target: UDP and TCP on one port. It passes
-everything on at once, unless it is told to do harm."""
+"""The network between one mux and one target: UDP and TCP on one port.
+
+It injects faults, and adds each UPDATE that reaches the server to the history,
+with the server's response, even if the mux never receives that response."""
 import asyncio
+import collections
 import contextlib
 import ctypes
-import itertools
 import socket
 import struct
 import time
+
+from history import Write
 
 HOST = "127.0.0.1"
 ATTACH_FILTER, DETACH_FILTER = 26, 27  # SO_... of Linux
 DROP_ALL = ctypes.create_string_buffer(struct.pack("HBBI", 6, 0, 0, 0))
 FILTER = struct.pack("HP", 1, ctypes.addressof(DROP_ALL))
 RESET = struct.pack("ii", 1, 0)
-# Of a bad network. Time in seconds.
-LOST, DOUBLED, LATE, CUT = 0.15, 0.1, 0.1, 0.1
-MOST_LATE = 1.5
-
-
-class Cut(Exception):
-    """A connection ends here."""
+# Probabilities per message in a bad network.
+LOST, DUPLICATED, LATE, CUT = 0.1, 0.1, 0.1, 0.03
+MAX_DELAY_S = 1.5
+UDP_TIMEOUT_S = 30
+OPCODE_UPDATE = 5
 
 
 class Proxy:
-    """slow: seconds that each message is held back, in each direction.
-    bad: datagrams are lost, doubled and late, connections are cut."""
+    """faults counts the active faults by kind, since they may overlap:
 
-    def __init__(self, port, server_port, rng):
+    refused  the port is closed
+    silent   nothing passes, and nothing is refused
+    slow     each message is delayed, in each direction
+    bad      datagrams are lost, duplicated and late; connections are cut"""
+
+    def __init__(self, history, mux, target, port, server_port, rng):
+        self.history, self.mux, self.target = history, mux, target
         self.address, self.server = (HOST, port), (HOST, server_port)
-        self.rng, self.slow, self.bad = rng, 0, False
-        self.heard = asyncio.Event()
-        self.heard.set()
-        self.backs, self.streams = {}, set()
-        self.front = self.listener = None
-        self.held = 0  # messages that are still to come
-        self.asked, self.took_s = {}, []  # IDs without an answer; others
+        self.loop, self.rng = asyncio.get_running_loop(), rng
+        self.faults = collections.Counter(refused=1)
+        self.slow_s = rng.uniform(0.03, 0.6)
+        self.listeners, self.connections = [], set()
+        self.in_flight = set()  # writes that await the server's response
+        self.delayed = 0
+        self.is_server_up = False
 
-    # Is it there?
-
-    async def open(self):
-        self.front = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
-        self.front.setblocking(False)
-        self.front.bind(self.address)
-        asyncio.get_running_loop().add_reader(self.front, self._ask)
-        self.listener = await asyncio.start_server(self._serve, *self.address)
-
-    def close(self):
-        """From here on datagrams and connections are refused."""
-        for udp in self.front, *self.backs.values():
-            asyncio.get_running_loop().remove_reader(udp)
-            udp.close()
-        self.backs.clear()
-        self.listener.close()
-        for writer in itertools.chain(*self.streams):
-            reset(writer)
+    def change(self, **counts):
+        self.faults.update(counts)
+        if self.faults["refused"]:
+            self._close()
+        elif not self.listeners:
+            self._listen()
+        option = ATTACH_FILTER if self.faults["silent"] else DETACH_FILTER
+        for sock in *self.listeners, *(c.front for c in self.connections):
+            with contextlib.suppress(OSError):  # closed, or has no filter
+                sock.setsockopt(socket.SOL_SOCKET, option, FILTER)
+        for connection in list(self.connections):
+            connection.flush()
 
     def hang_up(self):
-        """Connections end, and others may begin."""
-        for writer in itertools.chain(*self.streams):
-            writer.close()
+        for connection in list(self.connections):
+            connection.close_front()
 
-    def silence(self, is_silent):
-        """Nothing that ddns-mux sends arrives, not even to be refused, and
-        it hears nothing."""
-        option = ATTACH_FILTER if is_silent else DETACH_FILTER
-        for sock in (self.front, *self.listener.sockets,
-                     *(socket_of(mux_side) for mux_side, _ in self.streams)):
-            with contextlib.suppress(OSError):  # a connection that has ended
-                sock.setsockopt(socket.SOL_SOCKET, option, FILTER)
-        (self.heard.clear if is_silent else self.heard.set)()
+    def _listen(self):
+        udp = socket.socket(type=socket.SOCK_DGRAM)
+        udp.bind(self.address)
+        tcp = socket.create_server(self.address)
+        self.listeners = [udp, tcp]
+        self.watch(udp, self._on_request)
+        self.watch(tcp, lambda _: Connection(self, tcp.accept()[0]))
 
-    async def settle(self):
-        """Returns when nothing is held back any more."""
-        while self.held:
-            await asyncio.sleep(0.01)
+    def _close(self):
+        while self.listeners:
+            self.discard(self.listeners.pop())
+        self.hang_up()
 
-    def _note(self, message):
-        """How long does an answer take?"""
-        ident, now = message[:2], time.monotonic()
-        if not message[2] & 0x80:
-            self.asked[ident] = now
-        elif ident in self.asked:
-            self.took_s.append(now - self.asked.pop(ident))
+    # For both transports
 
-    # Datagrams
+    def watch(self, sock, callback, *args):
+        sock.setblocking(False)
+        self.loop.add_reader(sock.fileno(), callback, sock, *args)
 
-    def _ask(self):
-        data, peer = self.front.recvfrom(65535)
-        if peer not in self.backs:
-            back = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
-            back.setblocking(False)
+    def discard(self, sock):
+        if sock.fileno() != -1:
+            self.loop.remove_reader(sock.fileno())
+            self.loop.remove_writer(sock.fileno())
+            sock.close()
+
+    def delay_s(self):
+        return self.slow_s if self.faults["slow"] else 0
+
+    def after(self, delay_s, action, *args):
+        def run():
+            self.delayed -= 1
+            action(*args)
+        self.delayed += 1
+        if delay_s:
+            self.loop.call_later(delay_s, run)
+        else:
+            run()
+
+    def record(self, request, sent):
+        """Called when a request is delivered. Returns its Write, or None."""
+        if request[2] >> 3 != OPCODE_UPDATE:
+            self.history.note_query(self.mux, self.target, request, sent)
+            return None
+        write = Write(self.mux, self.target, request, sent, time.time())
+        self.history.events.append(write)
+        self.in_flight.add(write)
+        return write
+
+    def finish(self, write, response=None):
+        if write in self.in_flight:
+            self.in_flight.remove(write)
+            write.end = time.time()
+            write.rcode = response[3] & 15 if response else None
+
+    # UDP
+
+    def _on_request(self, front):
+        data, peer = front.recvfrom(65535)
+        for delay_s in self._delays():
+            self.after(delay_s, self._deliver, data, time.time(), peer)
+
+    def _deliver(self, data, sent, peer):
+        if self.is_server_up:
+            back = socket.socket(type=socket.SOCK_DGRAM)
             back.connect(self.server)
-            asyncio.get_running_loop().add_reader(
-                back, self._answer, back, peer)
-            self.backs[peer] = back
-        self._note(data)
-        self._pass_on(self.backs[peer].send, data)
+            write = self.record(data, sent)
+            back.send(data)
+            self.watch(back, self._on_response, write, peer)
+            if write:
+                self.loop.call_later(UDP_TIMEOUT_S, self.finish, write)
 
-    def _answer(self, back, peer):
-        with contextlib.suppress(OSError):  # the server has just died
-            data = back.recv(65535)
-            self._note(data)
-            if self.heard.is_set():
-                self._pass_on(self.front.sendto, data, peer)
+    def _on_response(self, back, write, peer):
+        data = receive(back)
+        self.discard(back)
+        self.finish(write, data)
+        for delay_s in self._delays() if data else ():
+            self.after(delay_s, self._respond, data, peer)
 
-    def _pass_on(self, send, *args):
-        def arrive():
-            self.held -= 1
-            with contextlib.suppress(OSError):
-                send(*args)
-        for delay in self._fates():
-            self.held += 1
-            if delay:
-                asyncio.get_running_loop().call_later(delay, arrive)
-            else:
-                arrive()
+    def _respond(self, data, peer):
+        if self.listeners and not self.faults["silent"]:
+            self.listeners[0].sendto(data, peer)
 
-    def _fates(self):
-        """When each copy of a datagram arrives."""
-        chance = self.rng.random() if self.bad else 1
-        late = self.slow + self.rng.uniform(0.01, MOST_LATE)
+    def _delays(self):
+        """The delay of each copy of a datagram."""
+        chance = self.rng.random() if self.faults["bad"] else 1
+        late = self.delay_s() + self.rng.uniform(0.01, MAX_DELAY_S)
         if chance < LOST:
             return []
-        if chance < LOST + DOUBLED:
-            return [self.slow, late]
-        return [late if chance < LOST + DOUBLED + LATE else self.slow]
+        if chance < LOST + DUPLICATED:
+            return [self.delay_s(), late]
+        return [late if chance < LOST + DUPLICATED + LATE else self.delay_s()]
 
-    # Connections
 
-    async def _serve(self, reader, writer):
-        try:
-            back, there = await asyncio.open_connection(*self.server)
-        except OSError:
-            reset(writer)
+class Connection:
+    """front leads to the mux, back to the server. Messages keep their order.
+    The zones are small, so the socket buffers never fill."""
+
+    def __init__(self, proxy, front):
+        self.proxy, self.front, self.back = proxy, front, socket.socket()
+        self.partial = {front: b"", self.back: b""}  # by source
+        # By destination: (time due, time received, message or b"" for EOF).
+        self.queues = {sock: collections.deque() for sock in self.partial}
+        self.writes, self.is_connected = {}, False
+        for sock in self.partial:
+            sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        proxy.connections.add(self)
+        proxy.watch(front, self._on_data, self.back)
+        self.back.setblocking(False)
+        self.back.connect_ex(proxy.server)
+        proxy.loop.add_writer(self.back.fileno(), self._on_connect)
+
+    def _on_connect(self):
+        self.proxy.loop.remove_writer(self.back.fileno())
+        self.proxy.watch(self.back, self._on_data, self.front)
+        self.is_connected = True
+        self.flush()
+
+    def close_front(self):
+        """The server still gets, and applies, what was on its way."""
+        with contextlib.suppress(OSError):
+            self.front.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, RESET)
+        self.proxy.discard(self.front)
+
+    def _on_data(self, source, destination):
+        data = receive(source)
+        if data:
+            # A server that waits for this ACK would seem slow.
+            source.setsockopt(socket.IPPROTO_TCP, socket.TCP_QUICKACK, 1)
+            data = self.partial[source] + data
+            while len(data) >= (size := 2 + int.from_bytes(data[:2], "big")):
+                self._on_message(data[:size], destination)
+                data = data[size:]
+            self.partial[source] = data
+        else:
+            self.proxy.discard(source)
+            if source is self.back:
+                while self.writes:
+                    self.proxy.finish(self.writes.popitem()[1])
+                self._enqueue(self.front, b"", 0)
+        self.flush()
+
+    def _on_message(self, data, destination):
+        proxy, delay_s = self.proxy, self.proxy.delay_s()
+        if destination is self.front:
+            proxy.finish(self.writes.pop(data[2:4], None), data[2:])
+        if proxy.faults["bad"] and proxy.rng.random() < CUT:
+            # A response is truncated; a request is lost, or arrives late.
+            if destination is self.front:
+                self._enqueue(self.front,
+                              data[:proxy.rng.randrange(len(data))], delay_s)
+                data = b""
+            else:
+                self.close_front()
+                if proxy.rng.random() < 0.5:
+                    return
+                delay_s = proxy.rng.uniform(0, MAX_DELAY_S)
+        self._enqueue(destination, data, delay_s)
+
+    def _enqueue(self, destination, data, delay_s):
+        self.queues[destination].append(
+            (time.monotonic() + delay_s, time.time(), data))
+        if delay_s:
+            self.proxy.after(delay_s + 0.001, self.flush)
+
+    def _due(self, destination):
+        queue = self.queues[destination]
+        while queue and queue[0][0] <= time.monotonic():
+            yield queue.popleft()[1:]
+
+    def flush(self):
+        proxy, requests = self.proxy, b""
+        if proxy.faults["silent"] or not self.is_connected:
             return
-        stream = writer, there
-        self.streams.add(stream)
-        try:
-            await asyncio.gather(self._pump(reader, writer, there),
-                                 self._pump(back, there, writer))
-        except OSError:
-            reset(writer)
-            reset(there)
-        except Cut:
-            pass
-        self.streams.discard(stream)
-        writer.close()
-        there.close()
-
-    async def _pump(self, reader, near, far):
-        """One message after the other; each may take its time, and none
-        overtakes another."""
-        loop, due = asyncio.get_running_loop(), 0
-        with contextlib.suppress(EOFError):
-            while True:
-                data = await reader.readexactly(2)
-                data += await reader.readexactly(int.from_bytes(data, "big"))
-                # A server that keeps its next answer until it hears that this
-                # one has come would look slow.
-                socket_of(near).setsockopt(socket.IPPROTO_TCP,
-                                           socket.TCP_QUICKACK, 1)
-                self._note(data[2:])
-                await self.heard.wait()
-                if self.bad and self.rng.random() < CUT:
-                    await self._cut(data, near, far)
-                due = max(loop.time() + self.slow, due + 1e-6)
-                self._write_at(due, far, data)
-        # Later than the last write, which a busy machine may still owe.
-        await asyncio.sleep(max(due - loop.time(), 0) + 0.001)
-        far.write_eof()
-
-    def _write_at(self, due, far, data):
-        def write():
-            self.held -= 1
-            if not far.is_closing():
-                far.write(data)
-        self.held += 1
-        asyncio.get_running_loop().call_at(due, write)
-
-    async def _cut(self, data, near, far):
-        """The connection ends at any octet; or who has sent this message
-        hears of the end, and it arrives later: a busy server reads what came
-        before."""
-        if self.rng.random() < 0.5:
-            far.write(data[:self.rng.randrange(len(data))])
-            raise self.rng.choice([Cut, ConnectionResetError])
-        reset(near)
-        self.held += 1
-        await asyncio.sleep(self.rng.uniform(0, MOST_LATE))
-        self.held -= 1
-        far.write(data)
-        raise Cut
+        for sent, data in self._due(self.back):
+            if proxy.is_server_up and self.back.fileno() != -1:
+                requests += data
+                if write := proxy.record(data[2:], sent):
+                    self.writes[data[2:4]] = write
+        send(self.back, requests)
+        for _, data in self._due(self.front):
+            send(self.front, data)
+            if not data:
+                proxy.discard(self.front)
+        if self.front.fileno() == -1 and not (self.writes or
+                                              self.queues[self.back]):
+            proxy.discard(self.back)
+            proxy.connections.discard(self)
 
 
-def socket_of(writer):
-    return writer.get_extra_info("socket")
+def receive(sock):
+    try:
+        return sock.recv(65535)
+    except OSError:
+        return b""
 
 
-def reset(writer):
-    """As a peer does that has died."""
-    with contextlib.suppress(OSError):
-        socket_of(writer).setsockopt(socket.SOL_SOCKET, socket.SO_LINGER,
-                                     RESET)
-    writer.transport.abort()
+def send(sock, data):
+    if data:
+        with contextlib.suppress(OSError):
+            sock.sendall(data)

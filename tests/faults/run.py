@@ -1,182 +1,253 @@
 # SPDX-License-Identifier: ISC
-"""One schedule, from the start of its servers to the verdict."""
+"""One schedule, from the start of its servers to the result."""
 import asyncio
 import collections
+import concurrent.futures
 import contextlib
 import datetime
-import itertools
+import json
+import re
 import time
+import traceback
 from typing import NamedTuple
 
+import dns.rcode
+import dns.rdata
+
+import audit
 import judge
+import updates
+import wire
 import world
 from clients import D2, Lease, Plain
-from plan import MUX
+from history import Write
+from plan import PHASE_STEPS
+from world import TIMEOUT_S
 
-PATIENCE_S = 30  # until the targets are equal
-LOOK_S, MOST_LOOK_S = 0.1, 1.0  # between two looks
-# How long an update may take effect after its client has given it up, or
-# after ddns-mux was disturbed in its work on it: a busy machine reads late.
-LATE_S = 3
+REMOVED = re.compile(r"target (\S+): (?:possibly )?removed: (\S+) \d+ IN "
+                     r"(\S+) (.*)")
+DOWN = re.compile(r"\b([a-z]+)-(\d)\b.*\bdown\b")
 
 
 class Result(NamedTuple):
-    plan: object
-    updates: int
-    answers: int
-    equal_s: float  # None: not in time
-    served: float  # share of transactions
-    longest_s: float  # that a name could not be updated
-    verdicts: list
-    deaths: list  # of processes of ddns-mux, by themselves
-    took_s: list  # each answer of a target, if there was no fault
+    failures: list  # short texts
+    counts: collections.Counter
     evidence: str
 
-    def faults(self):
-        """"2 different, 1 lost", or nothing; a TTL is not judged."""
-        counts = collections.Counter(
-            fault for verdict in self.verdicts for fault in verdict.faults)
-        return ", ".join([f"{counts[what]} {what}" for what in judge.FAULTS
-                          if counts[what]] + self.deaths)
+
+def run(plan):
+    async def main():
+        asyncio.get_running_loop().set_default_executor(
+            concurrent.futures.ThreadPoolExecutor(32))
+        return await Run(plan).run()
+    return asyncio.run(main())
 
 
-def run(plan, has_state, say_healed):
-    return asyncio.run(Run(plan, has_state).run(say_healed))
+async def polls():
+    """Yields at growing intervals, until the timeout."""
+    deadline, pause_s = time.monotonic() + TIMEOUT_S, 0.3
+    while time.monotonic() < deadline:
+        yield
+        await asyncio.sleep(pause_s)
+        pause_s = min(1.5 * pause_s, 3)
 
 
 class Run:
-    def __init__(self, plan, has_state):
-        self.plan, self.world = plan, world.World(plan, has_state)
-        common = world.ADDRESS, world.CLIENT_KEY, self.rest
-        self.d2, self.plain = D2(plan.mode, *common), Plain(*common)
-        self.turn = asyncio.Semaphore(1 if plan.is_orderly else len(plan.jobs))
+    def __init__(self, plan):
+        self.plan, self.world = plan, world.World(plan)
+        self.history, self.begin = self.world.history, time.time()
+        common = world.CLIENT_KEY, self.history.messages
+        self.d2 = [D2(plan.mode, d, *common) for d in self.world.daemons]
+        self.plain = [Plain(d, *common) for d in self.world.daemons]
+        self.failures, self.notes = [], []
 
-    async def run(self, say_healed):
+    async def run(self):
         await self.world.start()
+        try:
+            await self.age()
+            await self.inject_faults()
+            await self.purge(await self.converge())
+        except (AssertionError, TimeoutError) as cause:
+            self.failures.append(f"{cause!r:.100}")
+            self.notes.append(traceback.format_exc())
+            for daemon in self.world.daemons:
+                self.notes.append((await daemon.ctl("status")).stdout)
+        return await self.result()
+
+    # The phases
+
+    async def age(self):
+        """Gives the zones a past: updates, checkpoints, and a backup."""
+        await self.verify()
+        for i, jobs in enumerate(self.plan.past):
+            if i > 0:
+                self.world.step_clocks()
+                await self.verify()
+            await asyncio.gather(*map(self.work, jobs))
+            for target, when in zip(self.world.targets, self.plan.backups):
+                if when == i:
+                    await target.backup()
+
+    async def inject_faults(self):
         clients = [asyncio.create_task(self.work(j)) for j in self.plan.jobs]
-        await asyncio.gather(*clients, *(
-            self.world.suffer(fault, clients) for fault in self.plan.faults))
-        say_healed()
-        equal_s, contents = await self.wait_until_equal()
-        self.messages = self.d2.messages + self.plain.messages
-        verdicts = list(judge.judge(world.START, self.messages, self.late,
-                                    contents))
-        deaths = list(self.world.daemon.deaths())
-        return Result(
-            self.plan, len(self.messages),
-            sum(m.rcode is not None for m in self.messages), equal_s,
-            self.served(), self.longest_s(), verdicts,
-            deaths,
-            [] if self.plan.faults else self.world.took_s(),
-            "\n".join(itertools.chain(*map(self.evidence, verdicts))) or
-            "\n".join(deaths and self.world.daemon.log()))
+        await asyncio.gather(
+            *clients, *map(self.step_clocks, self.plan.steps),
+            *(self.world.inject(fault, clients) for fault in self.plan.faults))
+
+    async def converge(self):
+        """Waits, without a command to any mux, until only conflicts are left.
+        Returns whether the targets still differ."""
+        async for _ in polls():
+            names = judge.different(await self.world.contents())
+            if not names or (self.plan.may_conflict and
+                             names <= self.audit().possible_conflicts()):
+                return bool(names)
+        raise AssertionError("the targets do not converge")
+
+    async def purge(self, is_different):
+        """Each mux has to report the truth. Then all stamps expire."""
+        if is_different and await self.has_conflicts():
+            return
+        await self.verify()
+        for _ in range(PHASE_STEPS):
+            self.world.step_clocks()
+            await self.verify()
+        async for _ in polls():
+            if not any("._ddns-mux." in name
+                       for found in await self.world.contents()
+                       for name in found):
+                return
+        raise AssertionError("stamps are not purged")
+
+    async def has_conflicts(self):
+        """Waits until each mux reports just the zones that differ."""
+        async for _ in polls():
+            await self.ctl("wait", "--timeout", "1")
+            zones = set(map(updates.zone_of,
+                            judge.different(await self.world.contents())))
+            if all({(z["zone"].rstrip(".") + ".", z["state"])
+                    for z in json.loads(done.stdout)["zones"]
+                    if z["state"] != "in sync"} ==
+                   {(zone, "conflict") for zone in zones}
+                   for done in await self.ctl("status", "--json")):
+                return bool(zones)
+        raise AssertionError("status does not report the conflicts")
 
     async def work(self, job):
         await asyncio.sleep(job.begin)
-        client = self.d2 if isinstance(job.about, Lease) else self.plain
-        async with self.turn:
-            await client.work(job.what, job.about)
+        clients = self.d2 if isinstance(job.about, Lease) else self.plain
+        await clients[job.mux].work(job.what, job.about)
 
-    async def rest(self):
-        """Where nothing is to be wrong, a client waits until all targets
-        have answered the last message, too."""
-        count = len(self.d2.messages) + len(self.plain.messages)
-        with contextlib.suppress(TimeoutError):
-            async with asyncio.timeout(1):
-                while self.plan.is_orderly and self.world.is_behind(count):
-                    await asyncio.sleep(0.001)
+    async def step_clocks(self, delay_s):
+        await asyncio.sleep(delay_s)
+        self.world.step_clocks()
+        await self.ctl("wait", "--timeout", "1")  # starts a pass
 
-    async def wait_until_equal(self):
-        """How long it took, and what the targets hold then. They have to be
-        the same a moment later: a last copy may be on its way."""
-        begin, pause, since, before = time.time(), LOOK_S, None, None
-        while True:
-            now = time.time() - begin
-            contents = await asyncio.to_thread(self.world.contents)
-            if not contents or not is_equal(contents):
-                since, pause = None, min(2 * pause, MOST_LOOK_S)
-            elif since is None:
-                since, pause = now, LOOK_S
-            elif contents == before:
-                return since, contents
-            if now > PATIENCE_S:
-                assert contents, "a target can't be read"
-                return None, contents
-            before = contents
-            await asyncio.sleep(pause)
+    async def ctl(self, *words):
+        return await asyncio.gather(
+            *(daemon.ctl(*words) for daemon in self.world.daemons))
 
-    # What happened meanwhile
+    async def verify(self):
+        for done in await self.ctl("wait", "--timeout", str(TIMEOUT_S)):
+            assert done.returncode == 0, f"wait: {done.stdout}"
 
-    def late(self, message):
-        """Until when it may take effect."""
-        if message.is_answered:
-            return message.end
-        return max([message.end] + [
-            fault.end for fault in self.world.happened
-            if fault.subject == MUX and fault.begin < message.end
-            and message.begin < fault.end]) + LATE_S
+    # The result
 
-    def is_possible(self, item):
-        """Was a target well, from its begin to its end?"""
-        ill = {fault.subject for fault in self.world.happened
-               if fault.begin < item.end and item.begin < fault.end}
-        return len(ill - {MUX}) < len(self.plan.servers)
+    def audit(self):
+        # On a busy machine a target can time out without an injected fault.
+        for daemon in self.world.daemons:
+            for at, line in self.log(daemon):
+                if found := DOWN.search(line):
+                    self.history.outages[
+                        daemon.number, int(found[2]) - 1].append((at, at))
+        return audit.Audit(self.history, world.START, len(self.plan.servers))
 
-    def served(self):
-        found = [t.is_served for t in self.d2.work_done + self.plain.work_done
-                 if self.is_possible(t)]
-        return sum(found) / max(1, len(found))
+    async def result(self):
+        contents = await self.world.contents()
+        found = self.audit()
+        counts = found.counts
+        for name, faults, limits in judge.judge(found, contents):
+            counts.update(f"excused: {limit}" for limit in limits)
+            if faults:
+                self.failures.append(f"{name} {' and '.join(faults)}")
+                self.notes += self.explain(name, found, contents)
+        async for _ in polls():
+            if not (unlogged := list(self.unlogged(found))):
+                break
+        self.failures += unlogged
+        for daemon in self.world.daemons:
+            self.failures += daemon.crashes()
+        counts["updates"] = len(self.history.messages)
+        counts["acknowledged"] = sum(m.rcode == wire.NOERROR
+                                     for m in self.history.messages)
+        if self.failures:
+            self.notes += ["\nAll events", *self.timeline()]
+        return Result(self.failures, counts, "\n".join(self.notes))
 
-    def longest_s(self):
-        """From the first try that failed to the next answer, or the end."""
-        longest, since = 0, {}
-        for message in sorted(self.messages, key=lambda m: m.begin):
-            for name in message.update.names():
-                if not self.is_possible(message):
-                    since.pop(name, None)
-                elif not message.is_answered or name in since:
-                    begin = since.setdefault(name, message.begin)
-                    longest = max(longest, message.end - begin)
-                if message.is_answered:
-                    since.pop(name, None)
-        return longest
+    def unlogged(self, found):
+        """Removals that are not in the log of a mux that lived to write it."""
+        logged = {(match[1], match[2].lower(), dns.rdata.from_text(
+            "IN", match[3], match[4]).to_digestable())
+            for daemon in self.world.daemons
+            for match in map(REMOVED.search, daemon.log()) if match}
+        for write, name, record in found.removed:
+            target = self.world.targets[write.target].name
+            if ((target, name, record[1]) not in logged and not any(
+                    write.sent < at + world.TARGET_TIMEOUT_S
+                    for at in self.world.daemons[write.mux].kills)):
+                yield f"{target}: {name} {updates.text(*record)} not logged"
 
-    # For who wants to know why
+    def log(self, daemon):
+        """(real time, text) of each line."""
+        for line in daemon.log():
+            when, _, text = line.partition(" ")
+            with contextlib.suppress(ValueError):
+                at = datetime.datetime.fromisoformat(when).timestamp()
+                yield min(at - offset for since, offset in daemon.offsets
+                          if at - offset > since - 1), text
 
-    def evidence(self, verdict):
-        yield f"\n{verdict.name} {' '.join(verdict.faults)}"
-        for target, held in zip(self.world.targets, verdict.contents):
-            yield f"  {target.name} holds " + (" + ".join(
-                f"{record} ({ttl})" for record, ttl in sorted(held.items()))
-                or "nothing")
-        for content in verdict.allowed:
-            yield f"  it may hold {' + '.join(sorted(content)) or 'nothing'}"
-        if not verdict.allowed:
-            yield "  the answers contradict each other"
-        yield from sorted(self.story(verdict.name))
+    def explain(self, name, found, contents):
+        yield f"\n{name} ({audit.stamp_name(name)})"
+        yield from found.harm[name]
+        yield from found.limits[name]
+        for target, held in zip(self.world.targets, contents):
+            yield f"  {target.name}: " + ", ".join(
+                f"{updates.text(*record)} (TTL {ttl})"
+                for record, ttl in sorted(held.get(name, {}).items()))
+        yield from self.timeline(name)
 
-    def story(self, name):
-        """Its updates, all faults, and the log without other names."""
-        for m in self.messages:
-            if name in m.update.names():
-                yield (f"{stamp(m.begin)} {m.client}: {m.update.part(name)}"
-                       f" -> {m.answer} at {stamp(m.end)}")
+    def timeline(self, name=None):
+        return [f"{at - self.begin:7.3f} {text}"
+                for at, text in sorted(self.events(name))]
+
+    def events(self, name):
+        """The faults, and either what concerns a name or the whole logs."""
         for fault in self.world.happened:
-            yield f"{stamp(fault.begin)} BEGINS: {fault.what}"
-            yield f"{stamp(fault.end)} HEALED: {fault.what}"
-        for line in self.world.daemon.log():
-            if " update id=" not in line or f"name={name}" in line.lower():
-                yield line
+            yield fault.begin, f"BEGIN {fault.what}"
+            yield fault.end, f"END {fault.what}"
+        for daemon in self.world.daemons:
+            for at, text in self.log(daemon):
+                if not name or f" {name}" in text.lower():
+                    yield at, f"mux {daemon.number + 1} {text}"
+        for m in self.history.messages:
+            if name in m.update.names():
+                yield m.begin, (f"CLIENT to mux {m.mux + 1}: "
+                                f"{m.update.part(name)}{self.outcome(m)}")
+        for write in self.history.events:
+            if name and isinstance(write, Write):
+                yield from self.describe(write, name)
 
+    def describe(self, write, name):
+        update = updates.parse(write.data)
+        marker = update.part(f"_ddns-mux.{updates.zone_of(name)}")
+        parts = (update.part(name), update.part(audit.stamp_name(name)),
+                 marker._replace(prerequisites=()))
+        if text := "; ".join(filter(None, map(str, parts))):
+            sender = "hand" if write.mux is None else f"mux {write.mux + 1}"
+            yield write.delivered, (f"  {sender} to target {write.target + 1}:"
+                                    f" {text}{self.outcome(write)}")
 
-def stamp(seconds):
-    """As ddns-mux has it."""
-    at = datetime.datetime.fromtimestamp(seconds, datetime.timezone.utc)
-    return at.isoformat(timespec="milliseconds")[:-6] + "Z"
-
-
-def is_equal(contents):
-    """TTLs are another matter."""
-    first, *others = ({name: set(have) for name, have in content.items()}
-                      for content in contents)
-    return all(other == first for other in others)
+    def outcome(self, request):
+        rcode = ("no response" if request.rcode is None
+                 else dns.rcode.to_text(request.rcode))
+        return f" -> {rcode} at {request.end - self.begin:.3f}"

@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: ISC
-"""The judge's own examples: a name, what was asked and told, what it may
-hold. /usr/bin/python3 -m pytest tests/faults"""
+"""Examples that the judge and the audit must accept or reject."""
 import pathlib
 import sys
 
@@ -10,10 +9,13 @@ sys.dont_write_bytecode = True
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path[:0] = [str(HERE), str(HERE.parent / "e2e")]
 
+import audit  # noqa: E402
 import judge  # noqa: E402
-from clients import Message  # noqa: E402
-from updates import (Update, absent, add, delete, equals,  # noqa: E402
-                     exists, in_use, not_in_use)
+import wire  # noqa: E402
+from clients import Message, made  # noqa: E402
+from history import Disk, History, Write  # noqa: E402
+from updates import (CNAME, Update, absent, add, delete,  # noqa: E402
+                     equals, exists, in_use, not_in_use, text)
 from wire import A, NOERROR, SERVFAIL, TXT, YXDOMAIN  # noqa: E402
 
 NAME = "h.example.org."
@@ -25,7 +27,7 @@ def address(last):
 
 
 def asks(begin, end, rcode, *records, given=(), **more):
-    return Message("test", Update("example.org.", tuple(given), records),
+    return Message(0, Update("example.org.", tuple(given), records),
                    begin, end, rcode, **more)
 
 
@@ -65,35 +67,106 @@ ROWS = {
 @pytest.mark.parametrize("row", ROWS)
 def test_possible(row):
     messages, good, bad = ROWS[row]
-    for text in good + bad:
-        held = dict.fromkeys(filter(None, text.split("+")), 60)
-        found = list(judge.judge({}, messages, lambda m: m.end,
-                                 [{NAME: held}, {NAME: held}]))
-        assert bool(found) == (text in bad), (text, found)
+    allowed = {"+".join(sorted(text(*record) for record in content))
+               for content in judge.possible(frozenset(), [
+                   part for m in messages
+                   for part in judge.parts_of(m, NAME, [m])])}
+    assert allowed.issuperset(good) and allowed.isdisjoint(bad)
 
 
-def faults(messages, *contents):
-    found = judge.judge({}, messages, lambda m: m.end,
-                        [{NAME: content} for content in contents])
-    return [fault for verdict in found for fault in verdict.faults]
+class Site:
+    """Builds the history of one mux and two targets, a second per step."""
+
+    def __init__(self):
+        self.history, self.now = History(), 0
+
+    def write(self, targets, *records, given=(), mux=0):
+        self.now += 1
+        data = made(given, records).signed(wire.GOLDEN_KEY)
+        self.history.events += [Write(mux, target, data, *[self.now] * 3,
+                                      NOERROR) for target in targets]
+
+    def update(self, targets, *records, given=(), version=None):
+        stamp = wire.name(f"{version or self.now + 10:016x}-1.invalid")
+        self.write(targets, *records,
+                   add(audit.stamp_name(NAME), CNAME, stamp, 1), given=given)
+        self.history.messages.append(asks(
+            self.now - 0.1, self.now + 0.1, NOERROR, *records, given=given))
+
+    def failures(self):
+        found = audit.Audit(self.history, {}, 2)
+        contents = [{name: dict.fromkeys(content, 60)
+                     for name, content in replica.contents.items() if content}
+                    for replica in found.replicas]
+        return [check for _, checks, _ in judge.judge(found, contents)
+                for check in checks]
 
 
-def test_names_what_is_wrong():
-    one, other = {ONE: 60}, {TWO: 60}
-    assert faults([ADD_ONE], one, {}) == ["different"]
-    assert faults([ADD_ONE], one, {ONE: 61}) == ["TTL"]
-    assert faults([ADD_ONE], {}, {}) == ["lost"]
-    assert faults([ADD_ONE], other, other) == ["unasked"]
-    refused = asks(3, 4, YXDOMAIN, address(2), given=FREE)
-    assert faults([ADD_ONE, refused], {**one, **other}, {**one, **other}) == [
-        "unasked"]
+@pytest.fixture(name="site")
+def fixture_site():
+    """Target 1 has missed an update."""
+    site = Site()
+    site.update([0], address(1))
+    return site
 
 
-def test_answers_that_contradict_each_other():
-    """The name was in use, and then it was not."""
-    other = asks(3, 4, NOERROR, address(2), given=FREE)
-    assert faults([ADD_ONE, other], {TWO: 60}, {TWO: 60}) == ["contradicted"]
-    assert faults([ADD_ONE, other], {ONE: 60}, {ONE: 60}) == ["lost"]
+def test_a_missed_update_must_be_repaired(site):
+    assert site.failures() == ["different"]
+    site.write([1], address(1))
+    assert site.failures() == []
+
+
+def test_a_repair_in_the_wrong_direction_is_harm_even_if_undone(site):
+    site.write([0], ANY_A)
+    assert site.failures() == ["not linearizable", "harmed"]
+    site.write([0, 1], address(1))
+    assert site.failures() == ["harmed"]
+
+
+def test_a_deleted_name_must_not_return(site):
+    site.update([0, 1], ANY_A)
+    site.write([0, 1], address(1))
+    assert site.failures() == ["not linearizable", "harmed"]
+
+
+def test_versions_must_rise(site):
+    site.update([0, 1], ANY_A, version=1)
+    assert site.failures() == ["harmed"]
+
+
+def test_an_acknowledged_update_must_reach_a_server(site):
+    site.update([], address(1))
+    assert "never applied" in site.failures()
+
+
+def test_a_stale_target_may_decide_only_during_an_outage(site):
+    site.update([1], address(2), given=FREE)
+    site.write([0], ANY_A, address(2))
+    assert site.failures() == ["not linearizable"]
+    site.history.outages[0, 0].append((1.2, 1.4))
+    assert site.failures() == []
+    site.history.reads[0, 0, wire.name("example.org")].append(1.5)
+    assert site.failures() == ["not linearizable"]
+
+
+def test_a_wipe_excuses_the_loss_of_the_only_copy(site):
+    site.history.events.append(Disk("wipe", 0))
+    assert site.failures() == []
+
+
+def test_a_wipe_must_not_spread(site):
+    site.write([1], address(1))
+    site.history.events.append(Disk("wipe", 0))
+    site.write([1], ANY_A)
+    assert site.failures() == ["not linearizable", "harmed"]
+
+
+def test_an_edit_by_hand_must_be_left_alone(site):
+    site.write([1], address(1))
+    site.write([1], address(2), mux=None)
+    assert site.failures() == []
+    site.write([1], ANY_A, address(1))
+    assert site.failures() == ["harmed"]
 
 
 CONTENTS = {"nothing": frozenset(), "text": frozenset([(TXT, b"\1x")]),

@@ -2,13 +2,17 @@
 """Records of DNS UPDATE messages, and what they mean for one name (RFC 2136).
 What a name holds is a frozenset of (type, RDATA)."""
 import functools
+import struct
 from typing import NamedTuple
 
 import dns.rdata
 import dns.rdatatype
 
+import servers
 import wire
 from wire import ANY, IN, NONE
+
+CNAME, AXFR = 5, 252
 
 
 class Record(NamedTuple):
@@ -75,7 +79,7 @@ def delete_one(owner, rtype, rdata):
 def carry_out(content, record):
     one = record.rtype, record.rdata
     if record.rclass == IN:
-        return content | {one}
+        return frozenset([one]) if record.rtype == CNAME else content | {one}
     if record.rclass == NONE:
         return content - {one}
     return frozenset(have for have in content
@@ -99,13 +103,16 @@ class Update(NamedTuple):
     def is_allowed(self, content):
         return all(is_met(content, r) for r in self.prerequisites)
 
-    def assumed(self):
-        """What makes a name meet the prerequisites, as far as they say it."""
-        for r in self.prerequisites:
-            if r.rclass != ANY:
-                yield delete(r.owner, r.rtype)
-            if r.rclass == IN:
-                yield add(r.owner, r.rtype, r.rdata, 0)
+    def lower(self):
+        return Update(self.zone, *(
+            tuple(r._replace(owner=r.owner.lower()) for r in section)
+            for section in self[1:]))
+
+    def visible(self):
+        """Without marker and stamps."""
+        return Update(self.zone, *(
+            tuple(r for r in section if not is_internal(r.owner))
+            for section in self[1:]))
 
     def result(self, content):
         for record in self.records:
@@ -125,6 +132,53 @@ class Update(NamedTuple):
 
 def of_name(records, name):
     return tuple(r for r in records if r.owner.lower() == name)
+
+
+def is_internal(name):
+    return "_ddns-mux." in name
+
+
+def zone_of(name):
+    return next(zone for zone in servers.ZONES if name.lower().endswith(zone))
+
+
+# From the wire; dnspython is too slow for this
+
+
+def read_name(data, at, seen):
+    """The name in lower case, and its end. seen: a cache, by offset."""
+    size = data[at]
+    if size == 0:
+        return "", at + 1
+    if size >= 0xc0:
+        to = (size & 0x3f) << 8 | data[at + 1]
+        return seen.get(to) or read_name(data, to, seen)[0], at + 2
+    rest, end = read_name(data, at + 1 + size, seen)
+    seen[at] = f"{data[at + 1:at + 1 + size].decode().lower()}.{rest}"
+    return seen[at], end
+
+
+def name_text(data):
+    return read_name(data, 0, {})[0]
+
+
+@functools.cache
+def parse(data):
+    """The first three sections of a message."""
+    zones, first, second = struct.unpack_from(">3H", data, 4)
+    zone, at, seen, records = None, 12, {}, []
+    if zones:
+        zone, at = read_name(data, at, seen)
+        at += 4
+    for _ in range(first + second):
+        owner, at = read_name(data, at, seen)
+        rtype, rclass, ttl, size = struct.unpack_from(">HHIH", data, at)
+        rdata = data[at + 10:at + 10 + size]
+        if rdata and rtype in (CNAME, wire.PTR):
+            rdata = wire.name(read_name(data, at + 10, seen)[0])
+        records.append(Record(owner, rtype, rclass, ttl, rdata))
+        at += 10 + size
+    return Update(zone, tuple(records[:first]), tuple(records[first:]))
 
 
 # For people

@@ -1,228 +1,249 @@
 # SPDX-License-Identifier: ISC
-"""Targets and ddns-mux, and what can happen to them. Each fault is a context:
-it begins when entered, and is healed when left."""
+"""Targets and muxes, and their faults. Each fault is a context manager: it
+begins on entry and is repaired on exit."""
 import asyncio
 import collections
 import contextlib
+import ctypes
+import math
+import mmap
 import os
 import random
 import re
+import shutil
 import signal
+import socket
 import sqlite3
+import subprocess
 import time
-
-from dns.exception import DNSException
 
 import mux
 import servers
+import shim
+import updates
 import wire
+from audit import DEADLINE_S
 from client import Udp
 from clients import made
-from plan import MUX, SECONDS
-from proxy import Proxy
-from updates import add
+from history import Disk, History, Write
+from plan import MAX_SKEW_S, MAX_STEPS, SECONDS, STATIC
+from proxy import HOST, Proxy
+from updates import add, delete
 
-ADDRESS = "127.0.0.1", 5320
-SERVER_PORT, PROXY_PORT = 5400, 5500
-# A busy machine takes its time.
-servers.START_TIMEOUT = mux.START_LIMIT = 60
+MUX_PORT, SERVER_PORT, PROXY_PORT = 5320, 5400, 5500
+# Only a failing schedule waits this long, however busy the machine is.
+TIMEOUT_S = servers.START_TIMEOUT = mux.START_LIMIT = 120
+servers.POLL = 0.05
+TARGET_TIMEOUT_S = 2
+# SYNC_KEEP_MS, as in faults.sh. The muxes' clocks advance in steps that each
+# make a checkpoint due, and stay within the TSIG fudge of the servers' clock.
+KEEP_S = 40
+STEP_S = KEEP_S + MAX_SKEW_S
 CLIENT_KEY = servers.random_key("client.example.")
 MUX_KEY = servers.random_key("mux.example.")
-STRANGER = servers.random_key("stranger.example.")
+OTHER_KEY = servers.random_key("other.example.")
 OTHER_SECRET = servers.random_key(MUX_KEY.name)
-# Nobody updates these; a name that clients want has one, too.
-STATIC = [made((), [add(f"{host}.{servers.FORWARD}", wire.TXT, b"\4keep", 60)])
-          for host in ("h0", "static")]
-START = {r.owner: frozenset([(r.rtype, r.rdata)])
-         for update in STATIC for r in update.records}
+START = {r.owner: frozenset([(r.rtype, r.rdata)]) for r in STATIC}
+
+
+def prepare(directory):
+    """The work that all schedules share."""
+    server = PowerDNS(directory, [MUX_KEY])
+    servers.PowerDNS.make_database(server)
+    PowerDNS.empty_database = server.database.read_bytes()
+    Daemon.library = shim.build(server.dir)
+
+
+async def until(condition):
+    async with asyncio.timeout(TIMEOUT_S):
+        while not condition():
+            await asyncio.sleep(0.02)
 
 
 class PowerDNS(servers.PowerDNS):
-    """Begins with a copy of a database that was made before."""
-
     TEMPLATE = servers.PowerDNS.TEMPLATE + """\
 zone-cache-refresh-interval=0
 domain-metadata-cache-ttl=0
 gsqlite3-pragma-synchronous=0
+distributor-threads=1
+signing-threads=1
+max-tcp-connections=100
+max-cache-entries=1024
+max-packet-cache-entries=1024
 """
-    prepared = None  # its octets
-
-    @classmethod
-    def prepare(cls, folder):
-        made = cls(folder, [MUX_KEY])
-        super(cls, made).make_database()
-        cls.prepared = made.database.read_bytes()
+    empty_database = None
 
     def make_database(self):
-        self.database.write_bytes(self.prepared)
+        self.database.write_bytes(self.empty_database)
 
     def configure(self):
         """What the other servers have in their configuration."""
         super().configure()
         with contextlib.closing(sqlite3.connect(self.database)) as db, db:
-            db.execute("PRAGMA foreign_keys = ON")  # a zone and its records
             db.execute("DELETE FROM tsigkeys")
             db.executemany("INSERT INTO tsigkeys (name, algorithm, secret)"
                            " VALUES (:name, :algorithm, :secret)",
                            map(servers.key_text, self.keys + self.known_keys))
             db.execute("UPDATE domainmetadata SET content = :name",
                        servers.key_text(self.keys[0]))
-            there = {f"{name}." for name, in db.execute(
-                "SELECT name FROM domains")}
-            for zone in there - set(self.zones):
-                db.execute("DELETE FROM domains WHERE name = ?", (zone[:-1],))
-            for zone in set(self.zones) - there:
-                self.add_zone(db, zone)
+            for row, zone in enumerate(servers.ZONES, 1):
+                name = zone[:-1] if zone in self.zones else f"{zone}invalid"
+                db.execute("UPDATE domains SET name = ? WHERE id = ?",
+                           (name, row))
+                db.execute("UPDATE records SET disabled = ?"
+                           " WHERE domain_id = ?",
+                           (zone not in self.zones, row))
 
 
 KINDS = {"PowerDNS": PowerDNS, "Knot": servers.Knot, "Bind": servers.Bind}
 
 
 class Target:
-    """A name server, and the network in front of it."""
+    """A name server, and a proxy for each mux."""
 
-    def __init__(self, number, kind, zones, rng):
-        self.name = f"{kind.lower()}-{number + 1}"
-        self.server = KINDS[kind](os.path.abspath(self.name), [MUX_KEY],
-                                  zones)
+    def __init__(self, world, number, kind):
+        self.name, self.number = f"{kind.lower()}-{number + 1}", number
+        self.events = world.history.events
+        self.server = KINDS[kind](os.path.abspath(self.name), [MUX_KEY])
         self.server.port = SERVER_PORT + number
-        self.proxy = Proxy(PROXY_PORT + number, self.server.port, rng)
+        self.proxies = [
+            Proxy(world.history, i, number, PROXY_PORT + 10 * i + number,
+                  self.server.port, world.rng)
+            for i in range(len(world.plan.skews_s))]
+        self.is_configured = number != world.plan.new_target
+        self.files = None  # the last backup
 
-    def config(self):
-        return self.server.as_target(self.name, port=self.proxy.address[1])
+    def in_flight(self):
+        return [write for p in self.proxies for write in p.in_flight]
+
+    def connect(self, is_up):
+        for proxy in self.proxies:
+            proxy.is_server_up = is_up
+            proxy.change(refused=-1 if is_up else 1)
 
     async def start(self):
+        """Returns the contents with which the server started."""
         await asyncio.to_thread(self.server.start)
-        await self.proxy.open()
+        contents = await self.contents()
+        self.connect(True)
+        return contents
+
+    async def kill(self):
+        self.server.process.kill()
+        await asyncio.to_thread(self.server.process.wait)
 
     async def stop(self):
-        self.proxy.close()
-        await asyncio.to_thread(self.server.stop)
+        self.connect(False)
+        await until(lambda: not self.in_flight())
+        await self.kill()
 
-    async def fill(self, zones):
-        """What nobody updates, in zones that are new there."""
-        for update in STATIC:
-            if update.zone in zones:
-                with Udp((servers.HOST, self.server.port)) as udp:
-                    answer = udp.ask(update.signed(MUX_KEY), 60)
-                assert answer and answer[3] & 15 == wire.NOERROR
-
-    async def restart(self, **policy):
+    async def restart(self, **settings):
         await self.stop()
-        vars(self.server).update(policy)
+        vars(self.server).update(settings)
         await self.start()
 
-    def contents(self):
-        """{name: {record: TTL}}, without what servers make themselves."""
-        found = {}
-        for zone in servers.ZONES:
-            for line in (servers.transfer(self.server.port, zone)
-                         - servers.zone_at_start(zone)):
-                name, ttl, record = line.split(" ", 2)
-                found.setdefault(name, {})[record] = int(ttl)
+    async def backup(self):
+        """A snapshot of the running server's files, between two writes."""
+        await until(lambda: not self.in_flight())
+        self.files = {path: path.read_bytes()
+                      for path in self.server.data_files()}
+        self.events.append(Disk("backup", self.number))
+
+    def send(self, records):
+        """Updates the server directly. Blocks the proxies meanwhile."""
+        data, now = made((), records).signed(MUX_KEY), time.time()
+        with Udp((HOST, self.server.port)) as udp:
+            rcode = udp.ask(data, TIMEOUT_S)[3] & 15
+        return Write(None, self.number, data, now, now, time.time(), rcode)
+
+    async def contents(self):
+        """{name: {record: TTL}}, without SOA and NS."""
+        return await asyncio.to_thread(
+            servers.wait_until, self._transfer, TIMEOUT_S, self.name)
+
+    def _transfer(self):
+        found = {".": {}}  # true even if the zones are empty
+        with socket.create_connection((HOST, self.server.port),
+                                      TIMEOUT_S) as sock:
+            stream = sock.makefile("rb")
+            for zone in self.server.zones:
+                query = wire.message(zone=[wire.question(zone, updates.AXFR)],
+                                     flags=0)
+                sock.sendall(len(query).to_bytes(2, "big") + query)
+                soas = 0
+                while soas < 2:
+                    data = stream.read(int.from_bytes(stream.read(2), "big"))
+                    if not data or data[3] & 15:
+                        return None  # not loaded yet
+                    for r in updates.parse(data).prerequisites:  # the answer
+                        soas += r.rtype == wire.SOA
+                        if r.owner != zone:
+                            found.setdefault(r.owner, {})[
+                                r.rtype, r.rdata] = r.ttl
         return found
 
 
-# What can happen to a target
-
-
-@contextlib.asynccontextmanager
-async def killed(target, rng):
-    target.proxy.close()
-    target.server.process.kill()
-    await asyncio.to_thread(target.server.stop)
-    yield
-    await target.start()
-
-
-@contextlib.asynccontextmanager
-async def stopped(target, rng):
-    """What it was sent is carried out afterwards, even if the connection has
-    ended meanwhile."""
-    target.server.freeze()
-    yield
-    if rng.random() < 0.5:
-        target.proxy.hang_up()
-    target.server.thaw()
-
-
-@contextlib.asynccontextmanager
-async def slow(target, rng):
-    """Below and above the time that clients are given."""
-    target.proxy.slow = rng.uniform(0.05, 0.6)
-    yield
-    target.proxy.slow = 0
-    await target.proxy.settle()
-
-
-@contextlib.asynccontextmanager
-async def refused(target, rng):
-    target.proxy.close()
-    yield
-    await target.proxy.open()
-
-
-@contextlib.asynccontextmanager
-async def silent(target, rng):
-    target.proxy.silence(True)
-    yield
-    target.proxy.silence(False)
-
-
-@contextlib.asynccontextmanager
-async def bad_network(target, rng):
-    target.proxy.bad = True
-    yield
-    target.proxy.bad = False
-    await target.proxy.settle()
-
-
-@contextlib.asynccontextmanager
-async def wrong_key(target, rng):
-    await target.restart(keys=[OTHER_SECRET])
-    yield
-    await target.restart(keys=[MUX_KEY])
-
-
-@contextlib.asynccontextmanager
-async def updates_off(target, rng):
-    await target.restart(keys=[STRANGER], known_keys=[MUX_KEY])
-    yield
-    await target.restart(keys=[MUX_KEY], known_keys=[])
-
-
-@contextlib.asynccontextmanager
-async def no_zone(target, rng):
-    """It was started without: see World."""
-    missing = set(servers.ZONES) - set(target.server.zones)
-    yield
-    await target.restart(zones=servers.ZONES)
-    await target.fill(missing)
-
-
-# ddns-mux, and what can happen to it
-
-
 class Daemon:
-    """Through all its lives it has one configuration and one state."""
+    """A mux, with its own clock and state directory, across restarts."""
 
-    def __init__(self, targets, strategy, has_state):
-        self.groups = [target.config() for target in targets]
+    library = None  # shim.c
+
+    def __init__(self, world, number, skew_s):
+        self.world, self.number = world, number
+        self.address = HOST, MUX_PORT + number
+        self.proxies = [target.proxies[number] for target in world.targets]
+        self.path = os.path.abspath(f"mux-{number + 1}")
+        strategy = world.plan.strategy
         self.settings = dict(
-            listen_udp="%s:%d" % ADDRESS, listen_tcp="%s:%d" % ADDRESS,
+            listen_udp="%s:%d" % self.address,
+            listen_tcp="%s:%d" % self.address,
             require_confirmation=(
                 int(strategy) if strategy.isdigit() else strategy),
-            workers=2, control_socket=os.path.abspath("control.sock"))
-        if has_state:
-            self.settings["state_dir"] = os.path.abspath("state")
-            os.makedirs("state", 0o700)
-        self.lives = []
+            sync_zones=list(servers.ZONES), workers=world.plan.workers,
+            client_deadline_ms=int(DEADLINE_S * 1000),
+            control_socket=f"{self.path}.sock", state_dir=self.path)
+        with open(f"{self.path}.shim", "w+b") as file:
+            file.truncate(ctypes.sizeof(shim.Control))
+            self.shim = shim.Control.from_buffer(mmap.mmap(file.fileno(), 0))
+        self.shim.wall_s = skew_s - STEP_S * MAX_STEPS // 2
+        self.offsets = [(0, self.shim.wall_s)]  # (since, seconds)
+        self.lives, self.starting = [], asyncio.Lock()
+        self.kills = []  # times
+
+    def clock(self):
+        return time.time() + self.shim.wall_s
+
+    def step_clock(self):
+        self.offsets.append((time.time(), self.shim.wall_s + STEP_S))
+        self.shim.wall_s += STEP_S
+
+    def groups(self):
+        return [target.server.as_target(
+            target.name, MUX_KEY, proxy.address[1],
+            timeout_ms=TARGET_TIMEOUT_S * 1000,
+            transport=self.world.plan.transport)
+            for target, proxy in zip(self.world.targets, self.proxies)
+            if target.is_configured]
 
     async def start(self, *options):
-        life = mux.Mux(self.groups, [CLIENT_KEY], options=("-v", *options),
-                       **self.settings)
-        self.lives.append(life)
-        await asyncio.to_thread(life.__enter__)
+        async with self.starting:
+            os.makedirs(self.path, 0o700, exist_ok=True)
+            env = dict(os.environ, LD_PRELOAD=str(self.library),
+                       SHIM_CONTROL=f"{self.path}.shim")
+            life = mux.Mux(self.groups(), [CLIENT_KEY], popen=dict(env=env),
+                           options=("-v", *options), **self.settings)
+            await asyncio.to_thread(life.__enter__)
+            self.lives.append(life)
+
+    async def reload(self):
+        async with self.starting:
+            self.now.rewrite(self.groups(), [CLIENT_KEY], **self.settings)
+            self.now.process.send_signal(signal.SIGHUP)
+
+    async def ctl(self, *words):
+        return await asyncio.to_thread(
+            subprocess.run, [mux.CTL, "-s", f"{self.path}.sock", *words],
+            stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
 
     @property
     def now(self):
@@ -231,95 +252,241 @@ class Daemon:
     def log(self):
         return [line for life in self.lives for line in life.log.lines]
 
-    def deaths(self):
-        """Those that are not our doing."""
+    def crashes(self):
         if self.now.process.poll() is not None:
-            yield "ddns-mux has ended"
+            yield "ddns-mux has exited"
         for line in self.log():
             if re.search(r"was killed by signal (?!9$)|ended with status",
                          line):
                 yield line
 
 
+# Faults of a target
+
+
 @contextlib.asynccontextmanager
-async def worker_killed(daemon, rng):
-    workers = daemon.now.workers()
-    if workers:
-        os.kill(rng.choice(workers), signal.SIGKILL)
+async def killed(world, target):
+    target.connect(False)
+    writes = target.in_flight()
+    await target.kill()
+    yield
+    contents = await target.start()
+    for write in writes:
+        write.after_crash = contents
+        target.proxies[write.mux].finish(write)
+
+
+@contextlib.asynccontextmanager
+async def stopped(world, target):
+    """It applies what it was sent afterwards, even if the connection has been
+    closed meanwhile."""
+    target.server.freeze()
+    yield
+    for proxy in target.proxies:
+        if world.rng.random() < 0.5:
+            proxy.hang_up()
+    target.server.thaw()
+
+
+@contextlib.asynccontextmanager
+async def impaired(proxies, kind):
+    for proxy in proxies:
+        proxy.change(**{kind: 1})
+    yield
+    for proxy in proxies:
+        proxy.change(**{kind: -1})
+
+
+def slow(world, target):
+    return impaired(target.proxies, "slow")
+
+
+def refused(world, target):
+    return impaired(target.proxies, "refused")
+
+
+def silent(world, target):
+    return impaired(target.proxies, "silent")
+
+
+def bad_network(world, target):
+    return impaired(target.proxies, "bad")
+
+
+@contextlib.asynccontextmanager
+async def misconfigured(target, **settings):
+    correct = {name: getattr(target.server, name) for name in settings}
+    await target.restart(**settings)
+    yield
+    await target.restart(**correct)
+
+
+def wrong_key(world, target):
+    return misconfigured(target, keys=[OTHER_SECRET])
+
+
+def updates_off(world, target):
+    return misconfigured(target, keys=[OTHER_KEY], known_keys=[MUX_KEY])
+
+
+def no_zone(world, target):
+    return misconfigured(target, zones=world.rng.sample(servers.ZONES, 2))
+
+
+@contextlib.asynccontextmanager
+async def disk_replaced(target, action, files):
+    await target.stop()
+    target.server.restore(files)
+    target.events.append(Disk(action, target.number))
+    yield
+    await target.start()
+
+
+def restored(world, target):
+    return disk_replaced(target, "restore", target.files)
+
+
+def wiped(world, target):
+    return disk_replaced(target, "wipe", {})
+
+
+@contextlib.asynccontextmanager
+async def new(world, target):
+    yield
+    target.is_configured = True
+    await asyncio.gather(*(daemon.reload() for daemon in world.daemons))
+
+
+@contextlib.asynccontextmanager
+async def edited(world, target):
+    name = f"{world.rng.choice(['h1', 'static', 'manual'])}.{servers.FORWARD}"
+    change = delete(name, wire.TXT), add(name, wire.TXT, b"\7by hand", 60)
+    await until(lambda: not target.in_flight())
+    target.events.append(target.send(
+        world.rng.choice([change, change[:1], change[1:]])))
+    yield
+
+
+# Faults of a mux
+
+
+@contextlib.asynccontextmanager
+async def worker_killed(world, daemon):
+    with contextlib.suppress(IndexError, ProcessLookupError):
+        os.kill(world.rng.choice(daemon.now.workers()), signal.SIGKILL)
+    daemon.kills.append(time.time())
     yield
 
 
 @contextlib.asynccontextmanager
-async def ddns_mux_killed(daemon, rng):
+async def mux_killed(world, daemon):
+    workers = daemon.now.workers()
+    daemon.kills.append(time.time())
+    os.killpg(daemon.now.pid, signal.SIGKILL)
     daemon.now.kill()
+    await until(lambda: not any(map(mux.is_running, workers)))
     yield
     await daemon.start()
 
 
 @contextlib.asynccontextmanager
-async def reload(daemon, rng):
-    daemon.now.process.send_signal(signal.SIGHUP)
+async def mux_lost(world, daemon):
+    async with mux_killed(world, daemon):
+        shutil.rmtree(daemon.path)
+        yield
+
+
+@contextlib.asynccontextmanager
+async def reload(world, daemon):
+    await daemon.reload()
     yield
 
 
 @contextlib.asynccontextmanager
-async def takeover(daemon, rng):
-    former = daemon.now
+async def takeover(world, daemon):
+    previous = daemon.now
     await daemon.start("-t")
     yield
-    await asyncio.to_thread(former.process.wait, mux.STOP_LIMIT)
+    await asyncio.to_thread(previous.process.wait, TIMEOUT_S)
 
 
-# All together
+@contextlib.asynccontextmanager
+async def disable(world, daemon):
+    target = world.targets[0]
+    with world.outage([daemon.proxies[0]]):
+        await daemon.ctl("disable", target.name)
+        yield
+        done = await daemon.ctl("enable", target.name)
+        assert done.returncode == 0, done
+
+
+# Faults of the site
+
+
+@contextlib.asynccontextmanager
+async def partition(world, _):
+    """Each mux keeps every other target."""
+    side = world.rng.randrange(2)
+    cut = [p for p in world.proxies if (p.mux + p.target) % 2 == side]
+    with world.outage(cut):
+        async with impaired(cut, world.rng.choice(["silent", "refused"])):
+            yield
 
 
 class World:
-    def __init__(self, plan, has_state):
-        rng = random.Random(f"faults {plan.seed}")
-        self.rng, self.happened = rng, []
-        self.turns = collections.defaultdict(asyncio.Lock)
-        self.targets = []
-        for number, kind in enumerate(plan.servers):
-            zones = list(servers.ZONES)
-            if any(fault.kind == "no zone" and fault.subject == number
-                   for fault in plan.faults):
-                zones.remove(rng.choice(zones))
-            self.targets.append(Target(number, kind, zones, rng))
-        self.daemon = Daemon(self.targets, plan.strategy, has_state)
+    def __init__(self, plan):
+        self.plan, self.rng = plan, random.Random(f"faults {plan.seed}")
+        self.history, self.happened = History(), []
+        self.locks = collections.defaultdict(asyncio.Lock)
+        self.targets = [Target(self, *t) for t in enumerate(plan.servers)]
+        self.daemons = [Daemon(self, *d) for d in enumerate(plan.skews_s)]
+        self.proxies = [p for target in self.targets for p in target.proxies]
 
     async def start(self):
-        await asyncio.gather(*(t.start() for t in self.targets))
+        await asyncio.gather(*(target.start() for target in self.targets))
         for target in self.targets:
-            await target.fill(target.server.zones)
-        await self.daemon.start()
+            if target.is_configured:
+                assert target.send(STATIC).rcode == wire.NOERROR
+            else:
+                target.events.append(Disk("wipe", target.number))
+        await asyncio.gather(*(daemon.start() for daemon in self.daemons))
 
-    async def suffer(self, fault, clients):
-        """Begins and heals it; what it did stands in happened. If it lasts
-        to the end, that is when the clients are done."""
+    @contextlib.contextmanager
+    def outage(self, proxies):
+        period = [time.time(), math.inf]
+        for proxy in proxies:
+            self.history.outages[proxy.mux, proxy.target].append(period)
+        yield
+        period[1] = time.time()
+
+    async def inject(self, fault, clients):
+        """A fault that lasts to the end lasts until the clients are done."""
+        subject = {"target": self.targets, "mux": self.daemons,
+                   "site": [self]}[fault.scope][fault.subject]
+        is_outage = fault.scope == "target" and fault.kind != "edited"
         await asyncio.sleep(fault.begin)
-        async with self.turns[fault.subject]:
-            begin = time.time()
-            async with self.context(fault):
-                await asyncio.sleep(fault.end - fault.begin)
-                if fault.end == SECONDS:
-                    await asyncio.wait(clients)
+        async with self.locks[subject]:
+            begin, context = time.time(), fault.kind.replace(" ", "_")
+            with self.outage(subject.proxies if is_outage else ()):
+                async with globals()[context](self, subject):
+                    await asyncio.sleep(fault.end - fault.begin)
+                    if fault.end == SECONDS:
+                        await asyncio.wait(clients)
             self.happened.append(fault._replace(begin=begin, end=time.time()))
 
-    def context(self, fault):
-        kind = fault.kind.replace("-", "_").replace(" ", "_")
-        return globals()[kind](
-            self.daemon if fault.subject == MUX
-            else self.targets[fault.subject], self.rng)
+    def step_clocks(self):
+        for daemon in self.daemons:
+            daemon.step_clock()
 
-    def is_behind(self, count):
-        """Has a target not yet answered so many messages?"""
-        return any(len(t.proxy.took_s) < count for t in self.targets)
-
-    def took_s(self):
-        return [took for t in self.targets for took in t.proxy.took_s]
-
-    def contents(self):
-        """Of each target, or None: one can't be read."""
-        with contextlib.suppress(OSError, EOFError, DNSException):
-            return [target.contents() for target in self.targets]
-        return None
+    async def contents(self):
+        """Of each target, as of the last event in the history."""
+        async with asyncio.timeout(TIMEOUT_S):
+            while True:
+                await until(lambda: not any(p.in_flight or p.delayed
+                                            for p in self.proxies))
+                count = len(self.history.events)
+                found = await asyncio.gather(
+                    *(target.contents() for target in self.targets))
+                if count == len(self.history.events):
+                    return found
+                await asyncio.sleep(0.2)

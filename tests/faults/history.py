@@ -1,0 +1,52 @@
+# SPDX-License-Identifier: ISC
+"""What was observed during a schedule. Muxes and targets are numbers."""
+import collections
+import dataclasses
+import math
+from typing import NamedTuple
+
+SYNC_LABEL = b"\x09_ddns-mux"
+STAMP_LABEL_AT = 12 + 1 + 24  # offset of SYNC_LABEL in a query for a stamp
+
+
+@dataclasses.dataclass(eq=False)
+class Write:
+    """An UPDATE that reached a server."""
+
+    mux: int  # None: an edit by hand
+    target: int
+    data: bytes
+    sent: float
+    delivered: float
+    end: float = math.inf
+    rcode: int = None
+    after_crash: dict = None  # the server's contents, if killed meanwhile
+
+
+class Disk(NamedTuple):
+    action: str  # "backup", "restore" or "wipe"
+    target: int
+
+
+class History:
+    def __init__(self):
+        # Write and Disk. A guarded write succeeds only if its sender has seen
+        # the previous write of the name, so the order of delivery is the order
+        # in which a server applied them.
+        self.events = []
+        self.messages = []  # of clients
+        self.outages = collections.defaultdict(list)  # by mux and target
+        self.reads = collections.defaultdict(list)
+
+    def note_query(self, mux, target, data, sent):
+        if data.startswith(SYNC_LABEL, STAMP_LABEL_AT):
+            at = STAMP_LABEL_AT + len(SYNC_LABEL)
+            zone = data[at:data.index(0, at) + 1].lower()
+            self.reads[mux, target, zone].append(sent)
+
+    def was_unreachable(self, mux, target, zone, begin, end):
+        """An outage lasts until the mux reads a stamp of the zone (in wire
+        format) from the target again."""
+        reads = self.reads[mux, target, zone]
+        return any(since <= end and not any(until < at < begin for at in reads)
+                   for since, until in self.outages[mux, target])
