@@ -59,28 +59,6 @@ bench_addr(const char *text)
 }
 
 /* Xorshift. */
-struct addr
-bench_key_addr(char *text)
-{
-	char *where = strchr(text, '=');
-
-	if (where == NULL)
-		errx(2, "%s: not key=address:port", text);
-	*where = '\0';
-	return bench_addr(where + 1);
-}
-
-void
-bench_print_port(int fd)
-{
-	struct addr here;
-
-	if (fd == -1 || sock_local(fd, &here) == -1)
-		err(1, "listener");
-	printf("%u\n", addr_port(&here));
-	fflush(stdout);
-}
-
 double
 bench_random(uint64_t *state)
 {
@@ -186,16 +164,6 @@ bench_answer(
 	answer[3] = (uint8_t)rcode;
 	memset(answer + 6, 0, 6);
 	return zone_end;
-}
-
-size_t
-bench_copy(const uint8_t *request, size_t len, uint16_t id, uint8_t *copy)
-{
-	memcpy(copy, request, len);
-	copy[0] = (uint8_t)(id >> 8);
-	copy[1] = (uint8_t)id;
-	copy[11]--;
-	return len;
 }
 
 void

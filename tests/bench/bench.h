@@ -23,10 +23,6 @@ void bench_punctual(void);
 /* A number of an option's argument; what it is for the complaint. */
 uint64_t bench_number(const char *text, uint64_t max, const char *what);
 struct addr bench_addr(const char *text);
-/* Of "key=address:port", and leaves the key in text. */
-struct addr bench_key_addr(char *text);
-/* A line with the port of a listener, for who has started the program. */
-void bench_print_port(int fd);
 /* 0 to 1, from a generator of our own, so that runs are alike. */
 double bench_random(uint64_t *state);
 
@@ -62,11 +58,9 @@ double bench_hist_us(const struct bench_hist *h, double share);
 #define BENCH_HEAD_OCTETS 64 /* header and zone section, at the most */
 /* Behind the zone section; 0 if it is not as we know it. */
 size_t bench_zone_end(const uint8_t *octets, size_t len);
-/* Both without a TSIG, and of the length that they return. */
+/* Writes a response without a TSIG, and returns its length. */
 size_t bench_answer(
     const uint8_t *request, size_t zone_end, unsigned rcode, uint8_t *answer);
-size_t bench_copy(
-    const uint8_t *request, size_t len, uint16_t id, uint8_t *copy);
 
 #define BATCH 32
 

@@ -3,7 +3,8 @@
 """What "ddns-muxctl compare" takes for a zone on two servers: its time as a
 ratio to that of two transfers at once, in turn, and its memory. The transfers
 are those of a client that only counts what comes, and those of kdig, which
-reads and verifies it, but prints nothing.
+reads and verifies it, but prints nothing. Also the memory that a worker needs
+to compare the same zone for sync.
 
     sh tests/bench/run.sh --compare [--names N,N] [--rounds N] [--other FILE]
         [KIND ...]
@@ -16,7 +17,7 @@ import tempfile
 import time
 from statistics import median
 
-from real import mux, parse_args, ratio, servers
+from real import mux, parse_args, ratio, servers, synced_mux
 from zones import KINDS, transfer
 
 KEYS = [servers.random_key("t0."), servers.random_key("t1.")]
@@ -25,7 +26,8 @@ FEW = 10  # names, for what the program takes without any
 
 def start(binary, file):
     return subprocess.Popen([pathlib.Path(binary).with_name("ddns-muxctl"),
-                             "-f", file, "compare", servers.FORWARD])
+                             "-f", file, "compare", servers.FORWARD],
+                            stdout=subprocess.DEVNULL)
 
 
 def compare(binary, file):
@@ -35,15 +37,20 @@ def compare(binary, file):
     return time.perf_counter() - begun
 
 
-def memory(binary, file):
-    """The most that it has, in octets, seen from outside."""
-    process, most = start(binary, file), 0
+def peak_bytes(pid):
+    status = pathlib.Path(f"/proc/{pid}/status").read_text()
+    found = re.search(r"VmHWM:\s+(\d+)", status)
+    return int(found[1]) * 1024 if found else 0
+
+
+def memory(binary, file, pair):
+    """The peak resident bytes of ddns-muxctl, and of a worker."""
+    process, peak = start(binary, file), 0
     while process.poll() is None:
-        status = pathlib.Path(f"/proc/{process.pid}/status").read_text()
-        if found := re.search(r"VmHWM:\s+(\d+)", status):
-            most = int(found[1]) * 1024
+        peak = max(peak, peak_bytes(process.pid))
         time.sleep(0.0005)
-    return most
+    with synced_mux(pair, servers.random_key("client."), binary) as daemon:
+        return peak, peak_bytes(*daemon.workers())
 
 
 def count(server):
@@ -79,7 +86,7 @@ def measure(kind, names, rounds, binaries):
             found = [(plain(count, (one, two)), plain(kdig, (one, two)),
                       *(compare(binary, file) for binary in binaries))
                      for _ in range(rounds)]
-            return found, [max(memory(binary, file) for _ in range(3))
+            return found, [memory(binary, file, (one, two))
                            for binary in binaries]
 
 
@@ -87,7 +94,7 @@ def main():
     args = parse_args(__doc__, 9, names=[10000, 100000])
     binaries = args.programs.values()
     print("        names            seconds   to counting           to kdig"
-          "              octets a name")
+          "              bytes per name: compare, sync")
     for kind in args.kinds:
         _, empty = measure(kind, FEW, 0, binaries)
         for names in args.names:
@@ -97,7 +104,8 @@ def main():
                 print(f"{kind:4}  {names:7}  {label:8}  "
                       f"{median(compared[i]):7.3f}  "
                       f"{ratio(compared[i], counted)}{ratio(compared[i], dug)}"
-                      f"{(octets[i] - empty[i]) / names:13.1f}", flush=True)
+                      + "".join(f"{(full - base) / names:8.1f}" for full, base
+                                in zip(octets[i], empty[i])), flush=True)
 
 
 if __name__ == "__main__":

@@ -1,12 +1,11 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: ISC
-"""What the real kea-dhcp-ddns does in a second, in turn: its updates straight
-to one name server; to ddns-mux in front of one; straight to two or three,
-by as many kea-dhcp-ddns that are told the same; and to ddns-mux in front of
-them.
+"""Hosts per second of the real kea-dhcp-ddns: straight to the name servers,
+each of which then has its own kea-dhcp-ddns; through a plain ddns-mux; and
+through one that syncs the zones.
 
-    sh tests/bench/run.sh --kea [--names N,N] [--rounds N] [--other FILE]
-        [KIND ...]
+    sh tests/bench/run.sh --kea [--names N,N] [--targets N,N] [--rounds N]
+        [--other FILE] [KIND ...]
 """
 import concurrent.futures
 import contextlib
@@ -15,19 +14,20 @@ import tempfile
 import time
 from statistics import median
 
-from real import KINDS, cpu_s, mux, parse_args, ratio, servers
+from real import (KINDS, cpu_s, parse_args, plain_mux, ratio, servers,
+                  synced_mux)
 
 AT_ONCE = 96  # of more, kea-dhcp-ddns loses some
-ALONE = 50  # one after the other, for the time that one takes
 PATIENCE = 60.0
 
 
 class Kea:
     """kea-dhcp-ddns, told of new hosts."""
 
-    def __init__(self, stack, folder, key, port):
+    def __init__(self, stack, folder, key, port, **settings):
         self.hosts = self.failed = 0
-        self.d2 = stack.enter_context(servers.KeaD2(folder, key, port))
+        self.d2 = stack.enter_context(
+            servers.KeaD2(folder, key, port, **settings))
         self.log = stack.enter_context(open(self.d2.log_path))
 
     def add(self, count, at_once):
@@ -45,7 +45,7 @@ class Kea:
             for request in requests[sent:done + at_once]:
                 self.d2.send(request)
                 sent += 1
-            time.sleep(0.0002)
+            time.sleep(0.002)
             text += self.log.read()
             lines, newline, text = text.rpartition("\n")
             results = self.d2.RESULT.findall(lines + newline)
@@ -58,7 +58,7 @@ class Kea:
 class Site:
     """Name servers, and this ddns-mux in front of them, or none."""
 
-    def __init__(self, stack, folder, kind, count, binary):
+    def __init__(self, stack, folder, kind, count, make_mux, binary):
         folder.mkdir()
         keys = [servers.random_key(f"t{i}.") for i in range(count)]
         found = [stack.enter_context(KINDS[kind](folder / key.name, [key]))
@@ -67,11 +67,7 @@ class Site:
         where = list(zip(keys, (server.port for server in found)))
         if binary:
             client_key = servers.random_key("client.")
-            (folder / "state").mkdir()
-            self.mux = stack.enter_context(mux.Mux(
-                [server.as_target(f"t{i}") for i, server in enumerate(found)],
-                [client_key], options=(), binary=binary,
-                state_dir=str(folder / "state")))
+            self.mux = stack.enter_context(make_mux(found, client_key, binary))
             where = [(client_key, self.mux.udp[1])]
         self.keas = [Kea(stack, folder / f"d2-{i}", *to)
                      for i, to in enumerate(where)]
@@ -87,8 +83,8 @@ class Site:
 
 
 def rounds_of(sites, names, rounds):
-    """For each site [(hosts a second, seconds of one, CPU of ddns-mux for
-    one), ...], the sites in turn."""
+    """For each site [(hosts a second, CPU of ddns-mux for one), ...],
+    the sites in turn."""
     found = [[] for _ in sites]
     for site in sites:
         site.add(2 * AT_ONCE, AT_ONCE)
@@ -97,35 +93,36 @@ def rounds_of(sites, names, rounds):
             before = site.mux_cpu_s()
             rate = names / site.add(names, AT_ONCE)
             cpu = (site.mux_cpu_s() - before) / names
-            alone = median(site.add(1, 1) for _ in range(ALONE))
-            results.append((rate, alone, cpu))
+            results.append((rate, cpu))
     return found
 
 
 def measure(kind, count, names, args):
-    ways = {"straight": None, **args.programs}
+    ways = {"straight": (None, None)}
+    for label, binary in args.programs.items():
+        ways[label] = plain_mux, binary
+        ways[f"{label}, sync"] = synced_mux, binary
     with contextlib.ExitStack() as stack:
         folder = pathlib.Path(stack.enter_context(
             tempfile.TemporaryDirectory()))
-        sites = [Site(stack, folder / label, kind, count, binary)
-                 for label, binary in ways.items()]
+        sites = [Site(stack, folder / label, kind, count, *way)
+                 for label, way in ways.items()]
         found = rounds_of(sites, names, args.rounds)
-    base_rate, base_alone, _ = zip(*found[0])
+    base_rate, _ = zip(*found[0])
     for label, site, results in zip(ways, sites, found):
-        rate, alone, cpu = zip(*results)
-        print(f"{names:6}  {count} {kind:4}  {label:8}  {median(rate):7.0f}  "
-              f"{ratio(rate, base_rate)}{1e3 * median(alone):8.2f}  "
-              f"{ratio(alone, base_alone)}{1e6 * median(cpu):6.0f}"
+        rate, cpu = zip(*results)
+        print(f"{names:6}  {count} {kind:4}  {label:14}  {median(rate):7.0f}  "
+              f"{ratio(rate, base_rate)}{1e6 * median(cpu):6.0f}"
               f"{sum(kea.failed for kea in site.keas):8}", flush=True)
 
 
 def main():
-    args = parse_args(__doc__, 5, names=[2000])
-    print(" hosts                    hosts/s   to straight          alone ms"
+    args = parse_args(__doc__, 5, names=[2000], targets=[2])
+    print(" hosts                          hosts/s"
           "   to straight          CPU us  failed")
     for names in args.names:
         for kind in args.kinds:
-            for count in (1, 2, 3):
+            for count in args.targets:
                 measure(kind, count, names, args)
 
 

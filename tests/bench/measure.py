@@ -8,13 +8,11 @@ import statistics
 import tempfile
 
 import programs
-from programs import (Barest, Dnsdist, Floor, FloorUdp, Mux, Sink, client_key,
-                      dnsperf, load)
+from programs import Dnsdist, Mux, Sink, client_key, load
 
 WARM_UP_MS = 200
 LOG_LINES = 3 # of a program's log, where something is not in order
-PROGRAMS = {"floor": Floor, "floor UDP": FloorUdp, "barest": Barest,
-            "ddns-mux": Mux, "other": Mux, "dnsdist": Dnsdist}
+PROGRAMS = {"ddns-mux": Mux, "other": Mux, "dnsdist": Dnsdist}
 
 
 @dataclasses.dataclass
@@ -39,17 +37,13 @@ class Result:
     """Of one trial. lost: sent and not answered; missing: answered, and a
     target has not got it."""
     cpu_us: float
-    busy: float # share of a CPU that the program used
     rate: float
     p50: float
     p99: float
-    late_p99: float
     rss_mb: float
     descriptors: int
     lost: int
     missing: int
-    load_cpu_us: float
-    sink_cpu_us: float
 
 
 def targets_of(case, kind):
@@ -108,12 +102,11 @@ class Bench:
                 words.append("-t")
                 port = program.tcp_port
             warm = load(self.build, where, port, *words, "-d", case.warm_ms)
-            before, sink_before = program.cpu_s(), sink.cpu_s()
+            before = program.cpu_s()
             got = load(self.build, where, port, *words,
                        "-d", self.milliseconds, "-s", warm["sent"])
             program.check()
-            cpu, sink_cpu = (program.cpu_s() - before,
-                             sink.cpu_s() - sink_before)
+            cpu = program.cpu_s() - before
             rss, descriptors = program.rss_mb(), program.descriptors()
             program.stop()
             counts = sink.counts()
@@ -121,16 +114,12 @@ class Bench:
                    if "statistics: " in line or ": warning: " in line]
             return self.judge(kind, case, got, Result(
                 cpu_us=cpu * 1e6 / max(got["answered"], 1),
-                busy=cpu / max(got["seconds"], 1e-9),
                 rate=got["in_time"] * 1e3 / self.milliseconds,
                 p50=got["us"]["p50"], p99=got["us"]["p99"],
-                late_p99=got["late_us"]["p99"],
                 rss_mb=rss, descriptors=descriptors,
                 lost=warm["sent"] - warm["answered"] + got["sent"] -
                 got["answered"],
-                missing=self.missing(case, folder, sink),
-                load_cpu_us=got["cpu_s"] * 1e6 / max(got["answered"], 1),
-                sink_cpu_us=sink_cpu * 1e6 / max(got["answered"], 1)),
+                missing=self.missing(case, folder, sink)),
                 counts, log[-LOG_LINES:])
 
     def missing(self, case, folder, sink):
@@ -157,42 +146,12 @@ class Bench:
             self.faults += [f"    {line}" for line in log]
         return result
 
-    def dnsperf(self, case, seconds, count):
-        """CPU per update, with dnsperf as the load."""
-        with self.running("ddns-mux", case) as (folder, sink, program, _):
-            before = program.cpu_s()
-            completed, lost = dnsperf(folder, program.port, seconds, 64,
-                                      count)
-            cpu = program.cpu_s() - before
-            program.stop()
-            fresh = min(c["fresh"] + c["again"] for c in sink.counts())
-            if lost or fresh < completed:
-                self.faults.append(f"dnsperf: lost {lost}, answered "
-                                   f"{completed}, a target has {fresh}")
-            return cpu * 1e6 / max(completed, 1)
-
-    def limit(self, targets, words=("-q", 64)):
-        """The load generator and a sink, with nothing between them:
-        updates per second, and microseconds of CPU for each on either
-        side."""
-        folder = pathlib.Path(tempfile.mkdtemp(prefix="ddns-mux-bench."))
-        with contextlib.ExitStack() as stack:
-            stack.callback(shutil.rmtree, folder, ignore_errors=True)
-            sink = Sink(folder, self.build, [{"key": client_key(0)}])
-            stack.callback(sink.stop)
-            before = sink.cpu_s()
-            got = load(self.build, programs.FAR, sink.ports[0], *words, "-d",
-                       self.milliseconds)
-            sink_us = (sink.cpu_s() - before) * 1e6 / got["answered"]
-            load_us = got["cpu_s"] * 1e6 / got["answered"]
-            return load_us, sink_us, 1e6 / (load_us + targets * sink_us)
-
 
 def median(results, field):
     return statistics.median(getattr(r, field) for r in results)
 
 
-def ratios(results, floor, field="cpu_us"):
-    """Of each trial to the floor's of the same round."""
+def ratios(results, base, field="cpu_us"):
+    """Of each trial to the base's of the same round."""
     return [getattr(r, field) / getattr(f, field)
-            for r, f in zip(results, floor)]
+            for r, f in zip(results, base)]

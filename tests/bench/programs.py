@@ -15,9 +15,8 @@ import sys
 import time
 
 PATIENCE = 20.0
-ZONE = "z0000.bench"
 SETTINGS = dict(listen_udp="127.0.0.1:0", listen_tcp="127.0.0.1:0",
-                workers=1, user="", control_socket="")
+                workers=1, user="", control_socket="", state_dir="")
 
 
 def cpus():
@@ -177,27 +176,6 @@ def is_bound(port):
     return f":{port:04X} " in pathlib.Path("/proc/net/udp").read_text()
 
 
-class Floor(Program):
-    """Copies by TCP, as ddns-mux sends them."""
-    name = "floor"
-    options = ["-t"]
-
-    def __init__(self, folder, build, sink, **_):
-        words = [f"{key}=127.0.0.1:{port}"
-                 for key, port in zip(sink.keys, sink.ports)]
-        super().__init__(folder, [build / "tests/bench" / self.name,
-                                  *self.options, client_key(0), *words], NEAR)
-        self.port = int(self.first_line()[0])
-
-
-class FloorUdp(Floor):
-    options = []
-
-
-class Barest(FloorUdp):
-    name = "barest"
-
-
 def literal(value):
     """In libconfig's notation."""
     if isinstance(value, bool):
@@ -235,10 +213,7 @@ class Mux(Program):
         file = folder / "ddns-mux.conf"
         file.touch(0o600)
         binary = binary or build / "ddns-mux"
-        text = config_text(sink, settings or {}, keys, zones)
-        if b"state_dir" in binary.read_bytes():  # older ones have none
-            text += f'state_dir = "{folder}/state";\n'
-        file.write_text(text)
+        file.write_text(config_text(sink, settings or {}, keys, zones))
         self.workers_wanted = (settings or {}).get("all", {}).get("workers", 1)
         super().__init__(folder, [binary, "-d", "-f", file], None)
         self.log_match(r"notice: ready")
@@ -313,25 +288,3 @@ def load(build, where, port, *words):
     if done.returncode != 0:
         raise RuntimeError(f"load: {done.stderr}")
     return json.loads(done.stdout)
-
-
-def dnsperf(folder, port, seconds, outstanding, count):
-    """How many updates dnsperf says were answered, and how many not."""
-    file = folder / "updates"
-    with open(file, "w", encoding="ascii") as out:
-        for i in range(count):
-            out.write(f"{ZONE}\nadd h{i:08x} 300 A 10.0.{i >> 8 & 255}."
-                      f"{i & 255}\nsend\n")
-    key = client_key(0)
-    done = subprocess.run(
-        ["dnsperf", "-u", "-s", "127.0.0.1", "-p", str(port), "-d", str(file),
-         "-n", "1", "-l", str(seconds), "-q", str(outstanding), "-c", "4",
-         "-y", f"hmac-sha256:{key}:{secret(key)}"],
-        capture_output=True, text=True, check=False,
-        preexec_fn=(lambda: os.sched_setaffinity(0, FAR)) if FAR else None)
-    completed = re.search(r"(?:Queries|Updates) completed:\s+(\d+)",
-                          done.stdout)
-    lost = re.search(r"(?:Queries|Updates) lost:\s+(\d+)", done.stdout)
-    if not completed or not lost:
-        raise RuntimeError(f"dnsperf: {done.stdout}{done.stderr}")
-    return int(completed[1]), int(lost[1])

@@ -1,8 +1,10 @@
 # SPDX-License-Identifier: ISC
 """What the benchmarks with real name servers have in common."""
 import argparse
+import contextlib
 import pathlib
 import statistics
+import subprocess
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).parents[1] / "e2e"))
@@ -32,6 +34,32 @@ def parse_args(description, rounds, kinds=tuple(KINDS), **sizes):
     if args.other:
         args.programs["other"] = args.other
     return args
+
+
+def groups(targets):
+    return [server.as_target(f"t{i}") for i, server in enumerate(targets)]
+
+
+def plain_mux(targets, key, binary, **settings):
+    return mux.Mux(groups(targets), [key], options=(), binary=binary,
+                   **settings)
+
+
+@contextlib.contextmanager
+def synced_mux(targets, key, binary, **settings):
+    """A mux that syncs all zones of the targets, and has verified them."""
+    with plain_mux(targets, key, binary, sync_zones=list(targets[0].zones),
+                   require_confirmation="available", control_socket=True,
+                   **settings) as daemon:
+        wait_in_sync(daemon)
+        yield daemon
+
+
+def wait_in_sync(daemon):
+    done = subprocess.run(
+        [mux.CTL, "-s", daemon.socket, "wait", "--timeout", "600"],
+        capture_output=True, text=True, check=False)
+    assert done.returncode == 0, f"{done}\n{daemon.report()}"
 
 
 def cpu_s(pids):

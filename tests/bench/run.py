@@ -1,8 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: ISC
-"""Runs ddns-mux, the floor and, where installed, dnsdist in turn, and prints
-what an update costs as a ratio to the floor. Exit status 1 if ddns-mux lost
-an update. See doc/PERFORMANCE.
+"""Runs ddns-mux and dnsdist alternately, and prints the CPU time per update.
+Exit status 1 if ddns-mux lost an update. See doc/PERFORMANCE.
 
     sh tests/bench/run.sh [--quick] [--scale] [--trouble] [option ...]
 """
@@ -11,15 +10,13 @@ import datetime
 import os
 import pathlib
 import platform
-import shutil
 import signal
-import statistics
 import subprocess
 import sys
 
 import programs
 import tables
-from measure import Bench, Case, median, ratios
+from measure import Bench, Case
 
 COUNTS = (1, 3, 8)
 
@@ -29,9 +26,9 @@ def parse_args():
     add = parser.add_argument
     add("--build", type=pathlib.Path, required=True,
         help="where the programs are; run.sh says it")
-    add("--quick", action="store_true", help="about a minute")
+    add("--quick", action="store_true", help="about 20 seconds")
     add("--scale", action="store_true",
-        help="cost by targets, outstanding, size, keys, zones")
+        help="cost by workers, targets, outstanding, size, keys, zones")
     add("--trouble", action="store_true",
         help="with a target dead, slow, or losing")
     add("--other", type=pathlib.Path,
@@ -74,15 +71,6 @@ def say_machine():
     print(f"load average before: {tables.load_average()}")
 
 
-def kinds_of(args):
-    kinds = ["floor", "floor UDP", "barest", "ddns-mux"]
-    if args.other:
-        kinds.append("other")
-    if shutil.which("dnsdist"):
-        kinds.append("dnsdist")
-    return kinds
-
-
 def interleaved(bench, kinds, case, rounds):
     """{kind: [result, ...]}, the kinds in turn in each round."""
     found = {kind: [] for kind in kinds}
@@ -93,38 +81,10 @@ def interleaved(bench, kinds, case, rounds):
 
 
 def main_table(bench, args):
-    """The goal's columns."""
-    kinds = kinds_of(args)
-    full = {n: interleaved(bench, kinds, Case(targets=n), args.rounds)
-            for n in COUNTS}
-    one = interleaved(bench, kinds, Case(load=("-q", 1)), args.rounds)
-    # Of the slowest, or its latency would be that of an overload.
-    rate = max(1, int(min(median(full[3][k], "rate") for k in kinds) / 2))
-    half = interleaved(bench, kinds, Case(load=("-r", rate, "-f", 8),
-                                          settings={"all": tables.BURST}),
-                       2 * args.rounds) # it varies most
-    tables.main_table(kinds, full, one, half, rate)
-    tables.by_udp(kinds, full, one)
-    tables.spread(kinds, full)
-    tables.mixed({n: interleaved(bench, ["floor", "ddns-mux"], Case(
-        targets=n, load=("-q", 64, "-m")), args.rounds) for n in COUNTS})
-    tables.other_side(bench, {n: full[n]["ddns-mux"] for n in COUNTS})
-    return full
-
-
-def with_dnsperf(bench, args, full):
-    if not shutil.which("dnsperf"):
-        print("\ndnsperf is not installed")
-        return
-    seconds = max(1, args.milliseconds // 1000)
-    found, floor = [], full[3]["floor"]
-    for _ in range(min(args.rounds, 3)):
-        found.append(bench.dnsperf(Case(), seconds, 60000 * seconds))
-    ratio = statistics.median(found) / median(floor, "cpu_us")
-    print(f"\nThe same with dnsperf as the load, 3 targets, 64 outstanding: "
-          f"{statistics.median(found):.1f} us,\n{ratio:.2f} x floor, where "
-          f"our own gives {median(full[3]['ddns-mux'], 'cpu_us'):.1f} us, "
-          f"{statistics.median(ratios(full[3]['ddns-mux'], floor)):.2f} x.")
+    kinds = ["dnsdist", "ddns-mux"] + ["other"] * bool(args.other)
+    tables.main_table({
+        n: interleaved(bench, kinds, Case(targets=n), args.rounds)
+        for n in COUNTS})
 
 
 def main():
@@ -132,10 +92,9 @@ def main():
     bench = Bench(args.build, args.other, args.milliseconds)
     say_machine()
     if not (args.scale or args.trouble):
-        full = main_table(bench, args)
-        with_dnsperf(bench, args, full)
-        tables.workers(bench, args)
+        main_table(bench, args)
     if args.scale:
+        tables.workers(bench, args)
         tables.scale(bench, args)
     if args.trouble:
         tables.trouble(bench, args)

@@ -7,8 +7,8 @@
 #
 # or one of those with real servers, each a file of its own beside this one:
 #
-#	sh tests/bench/run.sh --kea | --catch-up | --compare | --transfer |
-#	    --questions
+#	sh tests/bench/run.sh --kea | --repair | --fill | --compare |
+#	    --transfer | --questions
 #
 # It belongs to no test. doc/PERFORMANCE says what its figures mean.
 
@@ -36,11 +36,9 @@ build_all >"$build/bench.log" 2>&1 || {
 PYTHONDONTWRITEBYTECODE=1
 export PYTHONDONTWRITEBYTECODE
 case ${1-} in
---kea) file=kea.py ;;
---catch-up) file=catch_up.py ;;
---compare) file=compare.py ;;
---transfer) file=transfer.py ;;
---questions) file=questions.py ;;
+--kea | --repair | --fill | --compare | --transfer | --questions)
+	file=${1#--}.py
+	;;
 *) exec python3 tests/bench/run.py --build "$build" "$@" ;;
 esac
 shift

@@ -36,8 +36,7 @@ class Bind(FromFile, servers.Bind):
 
 
 class Knot(FromFile, servers.Knot):
-    TEMPLATE = servers.Knot.TEMPLATE.replace(
-        "action: update", "action: [update, transfer]")
+    pass
 
 
 class PowerDNS(servers.PowerDNS):
@@ -47,6 +46,8 @@ class PowerDNS(servers.PowerDNS):
 
     def add_zone(self, db, zone):
         super().add_zone(db, zone)
+        if zone != servers.FORWARD:
+            return
         db.executemany(
             "INSERT INTO records (domain_id, name, type, content, ttl, auth)"
             " VALUES (1, ?, 'A', ?, 3600, 1)",
