@@ -23,7 +23,8 @@ TYPES = A, AAAA, DHCID, PTR, TXT
 EMPTY = frozenset()
 WIPED, INITIAL = -1, 0  # versions of RRsets that no client has written
 RANDOM_BITS = 22
-DEADLINE_S = 0.4  # client_deadline_ms: a slower target is not waited for
+DEADLINE_S = 0.4  # client_deadline_ms
+STRAGGLER_S = DEADLINE_S / 2  # a mux does not wait longer for a stamp
 
 # The limits
 STALE = "only stale targets reachable"
@@ -120,9 +121,10 @@ class Audit:
         self.sent = collections.defaultdict(list)
         for message in history.messages:
             update = message.update.lower()
-            # The mux may first try the prerequisites alone.
-            for form in {update, update._replace(records=())}:
-                self.sent[message.mux, form].append(message)
+            self.sent[message.mux, update].append(message)
+            if update.prerequisites:  # the mux may first try them alone
+                check = update._replace(records=())
+                self.sent[message.mux, check].append(message)
 
         self.harm = collections.defaultdict(list)  # {name: [explanation]}
         self.limits = collections.defaultdict(set)  # by name
@@ -288,7 +290,7 @@ class Audit:
 
     def was_unreachable(self, attempt, target):
         end = max(m.end for m in attempt.messages)
-        return end - attempt.begin >= DEADLINE_S or (
+        return end - attempt.begin >= STRAGGLER_S or (
             self.history.was_unreachable(
                 attempt.write.mux, target, wire.name(attempt.update.zone),
                 attempt.begin, end))

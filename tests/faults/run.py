@@ -177,9 +177,8 @@ class Run:
         self.failures += unlogged
         for daemon in self.world.daemons:
             self.failures += daemon.crashes()
-        counts["updates"] = len(self.history.messages)
-        counts["acknowledged"] = sum(m.rcode == wire.NOERROR
-                                     for m in self.history.messages)
+        counts.update(f"updates with {rcode_text(m.rcode)}"
+                      for m in self.history.messages)
         if self.failures:
             self.notes += ["\nAll events", *self.timeline()]
         return Result(self.failures, counts, "\n".join(self.notes))
@@ -248,6 +247,9 @@ class Run:
                                     f" {text}{self.outcome(write)}")
 
     def outcome(self, request):
-        rcode = ("no response" if request.rcode is None
-                 else dns.rcode.to_text(request.rcode))
-        return f" -> {rcode} at {request.end - self.begin:.3f}"
+        return (f" -> {rcode_text(request.rcode)} "
+                f"at {request.end - self.begin:.3f}")
+
+
+def rcode_text(rcode):
+    return "no response" if rcode is None else dns.rcode.to_text(rcode)

@@ -32,7 +32,8 @@ from updates import add, delete
 
 MUX_PORT, SERVER_PORT, PROXY_PORT = 5320, 5400, 5500
 # Only a failing schedule waits this long, however busy the machine is.
-TIMEOUT_S = servers.START_TIMEOUT = mux.START_LIMIT = 120
+TIMEOUT_S = int(os.environ.get("FAULTS_TIMEOUT_S", 120))
+servers.START_TIMEOUT = mux.START_LIMIT = TIMEOUT_S
 servers.POLL = 0.05
 TARGET_TIMEOUT_S = 2
 # SYNC_KEEP_MS, as in faults.sh. The muxes' clocks advance in steps that each
