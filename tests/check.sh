@@ -333,10 +333,11 @@ step_faults()
 	    sh tests/faults.sh --schedules 32 --out "$logs/faults"
 }
 
+# The demo checks both repairs itself.  It prints the log of the start-up, which
+# must be free of warnings.
 step_demo()
 {
 	sh tests/demo.sh --once --port 5453 &&
-	    sh tests/demo.sh --once --powerdns --port 5453 &&
 	    ! grep -E 'ddns-mux: .* (warning|error): ' "$logs/demo.log"
 }
 

@@ -1,26 +1,23 @@
 #!/bin/sh
 # SPDX-License-Identifier: ISC
-# ddns-mux at work on this machine.  Installs what is missing, builds in
-# ./build-demo, starts ddns-mux in front of two targets, sends it one signed
-# update, shows the answer and what each target holds then, and stays until
-# Ctrl-C:
+# Runs ddns-mux in front of two PowerDNS servers on loopback.  Stops one server,
+# sends an update, restarts the server, then wipes it, and shows it back in sync
+# both times.  Installs missing packages, and builds in ./build-demo.
 #
-#	sh tests/demo.sh [--once] [--powerdns] [--port number]
+#	sh tests/demo.sh [--once] [--port number]
 #
-# --once      end after the first update
-# --powerdns  two real PowerDNS with SQLite, not small servers in memory
-# --port      where ddns-mux listens on 127.0.0.1; 5320 if not said
+# --once  exit at the end, instead of running until Ctrl-C
+# --port  where ddns-mux listens on 127.0.0.1; default 5320
 
 set -eu
 umask 077
 
 top=$(cd "$(dirname "$0")/.." && pwd)
 build=$top/build-demo
-python=/usr/bin/python3 # the one that has Debian's dnspython
+python=/usr/bin/python3
 zone=example.org
 host=127.0.0.1
 port=5320
-kind=memory
 once=
 
 say()
@@ -36,16 +33,13 @@ fail()
 
 usage()
 {
-	fail "usage: demo.sh [--once] [--powerdns] [--port number]"
+	fail "usage: demo.sh [--once] [--port number]"
 }
 
 while [ $# -gt 0 ]; do
 	case $1 in
 	--once)
 		once=yes
-		;;
-	--powerdns)
-		kind=powerdns
 		;;
 	--port)
 		[ $# -ge 2 ] || usage
@@ -93,7 +87,15 @@ start()
 	pids="$started $pids"
 }
 
-# wait_for what pid log command ...: until the command succeeds, 10 seconds
+# stop pid: terminates a process that start() began.
+stop()
+{
+	kill "$1"
+	{ wait "$1" || :; } 2>/dev/null
+	pids=$(echo " $pids" | sed "s/ $1 / /")
+}
+
+# wait_for what pid log command ...: until the command succeeds, 30 seconds
 # at most, and not longer than the process lives.
 wait_for()
 {
@@ -102,7 +104,7 @@ wait_for()
 	tries=0
 	until "$@"; do
 		tries=$((tries + 1))
-		if [ "$tries" -gt 100 ] || ! kill -0 "$awaited" 2>/dev/null
+		if [ "$tries" -gt 300 ] || ! kill -0 "$awaited" 2>/dev/null
 		then
 			tail -n 15 "$log" >&2
 			explain "$log"
@@ -200,31 +202,13 @@ free_port()
 	EOF
 }
 
-# Targets.  Each kind has three functions: start_, show_, how_to_look_.
-
-start_memory()
-{
-	start "$1" "$python" "$top/tests/e2e/memserver.py" --name "$1" \
-	    --listen "$host:$2" --zone "$zone" \
-	    --key "$1:hmac-sha256:$(secret_of "$1")" --dump "$work/$1.zone"
-	wait_for "target $1" "$started" "$work/$1.log" test -s "$work/$1.zone"
-}
-
-show_memory()
-{
-	cat "$work/$1.zone"
-}
-
-how_to_look_memory()
-{
-	echo "cat $work/target-1.zone $work/target-2.zone"
-}
+# The targets.  The arguments of these functions are a name and a port.
 
 powerdns_settings()
 {
 	cat <<-EOF
 	launch=gsqlite3
-	gsqlite3-database=$work/$1.sqlite3
+	gsqlite3-database=$work/$1/db.sqlite3
 	local-address=$host
 	local-port=$2
 	socket-dir=$work/$1
@@ -249,17 +233,23 @@ powerdns_rows()
 	INSERT INTO tsigkeys (name, algorithm, secret) VALUES
 	    ('$1', 'hmac-sha256', '$(secret_of "$1")');
 	INSERT INTO domainmetadata (domain_id, kind, content) VALUES
-	    (1, 'TSIG-ALLOW-DNSUPDATE', '$1');
+	    (1, 'TSIG-ALLOW-DNSUPDATE', '$1'), (1, 'TSIG-ALLOW-AXFR', '$1');
 	EOF
 }
 
-start_powerdns()
+# Creates a server with an empty zone, replacing any previous one.
+install_powerdns()
 {
+	rm -rf "${work:?}/$1"
 	mkdir "$work/$1"
 	powerdns_settings "$1" "$2" >"$work/$1/pdns.conf"
 	schema=/usr/share/pdns-backend-sqlite3/schema/schema.sqlite3.sql
 	{ cat "$schema" && powerdns_rows "$1"; } |
-	    sqlite3 -bail "$work/$1.sqlite3"
+	    sqlite3 -bail "$work/$1/db.sqlite3"
+}
+
+start_powerdns()
+{
 	start "$1" pdns_server --config-dir="$work/$1"
 	wait_for "PowerDNS $1" "$started" "$work/$1.log" answers "$2"
 }
@@ -270,15 +260,20 @@ answers()
 	    grep -q hostmaster
 }
 
-show_powerdns()
+# Prints the A records in a server's database; it need not be running.
+addresses()
 {
-	sqlite3 "$work/$1.sqlite3" "SELECT printf('%-24s %6d %-5s %s', name,
-	    ttl, type, content) FROM records ORDER BY name, type"
+	sqlite3 -cmd '.timeout 5000' "$work/$1/db.sqlite3" "SELECT
+	    printf('    %-20s %d A %s', name, ttl, content) FROM records
+	    WHERE type = 'A' ORDER BY name"
 }
 
-how_to_look_powerdns()
+show_targets()
 {
-	echo "dig @$host -p $port_1 $zone AXFR; dig @$host -p $port_2 $zone AXFR"
+	for name in target-1 target-2; do
+		echo "$name:"
+		addresses "$name" | grep . || echo "    (no addresses)"
+	done
 }
 
 # ddns-mux itself.
@@ -303,7 +298,8 @@ mux_settings()
 	cat <<-EOF
 	listen_udp = "$host:$port";
 	listen_tcp = "$host:$port";
-	require_confirmation = "all";
+	require_confirmation = "available";
+	sync_zones = [ "$zone" ];
 	user = "$user";
 	state_dir = "$work/state";
 	control_socket = "$socket";
@@ -324,21 +320,30 @@ is_ready()
 	grep -q 'notice: ready' "$work/ddns-mux.log"
 }
 
-# Prints its line about the update.
-has_told()
+ctl()
 {
-	grep 'update id=' "$work/ddns-mux.log"
+	"$build/ddns-muxctl" -s "$socket" "$@"
 }
 
-show_state()
+is_down()
 {
-	"$build/ddns-muxctl" -s "$socket"
+	ctl status | grep -q "$1 .* down"
 }
 
-# Workers tell what they have counted once a second.
-has_counted()
+# show_in_sync count: waits for sync, then checks in the databases that both
+# servers have the same addresses, and that many.
+show_in_sync()
 {
-	show_state | grep -q ' 1 accepted'
+	ctl wait --timeout 60 || {
+		cat "$work/ddns-mux.log" >&2
+		fail "the targets are not in sync"
+	}
+	show_targets
+	[ "$(addresses target-1)" = "$(addresses target-2)" ] &&
+	    [ "$(addresses target-2 | wc -l)" -eq "$1" ] ||
+	    fail "a target has the wrong records"
+	echo
+	ctl status
 }
 
 start_mux()
@@ -358,22 +363,20 @@ update_lines()
 update_command()
 {
 	printf '%s | %s\n' "printf '$(update_lines "$1" "$2")'" \
-	    "$3 -k $work/demo-client.key"
+	    "nsupdate -k $work/demo-client.key"
 }
 
 send_update()
 {
-	command=$(update_command "$1" "$2" "nsupdate -d")
-	printf '%s\n\n' "$command"
-	sh -c "$command" >"$work/answer" 2>&1 || failed=yes
-	sed -n '/^Reply from update query/,$p' "$work/answer"
+	echo "nsupdate: add $1.$zone 300 A $2"
+	sh -c "$(update_command "$1" "$2")" || {
+		cat "$work/ddns-mux.log" >&2
+		fail "the update failed"
+	}
 }
 
-installed="build demo"
-[ "$kind" != powerdns ] || installed="$installed powerdns"
-say "packages: $installed"
-# shellcheck disable=SC2086
-sh "$top/tests/install.sh" $installed
+say "installing missing packages"
+sh "$top/tests/install.sh" build demo powerdns
 PATH=$PATH:/usr/sbin:/sbin
 
 say "building in $build"
@@ -391,34 +394,49 @@ for name in demo-client target-1 target-2; do
 done
 port_1=$(free_port)
 port_2=$(free_port)
-say "starting two targets ($kind), each with a key of its own"
-"start_$kind" target-1 "$port_1"
-"start_$kind" target-2 "$port_2"
-say "starting ddns-mux -d on $host:$port"
+say "starting two PowerDNS servers, each with its own database and key"
+install_powerdns target-1 "$port_1"
+install_powerdns target-2 "$port_2"
+start_powerdns target-1 "$port_1"
+start_powerdns target-2 "$port_2"
+second=$started
+say "starting ddns-mux on $host:$port, with sync for $zone"
 start_mux
+ctl wait --timeout 60
 cat "$work/ddns-mux.log"
 
-say "one update, signed with the client's key"
-failed=
+say "1. One update reaches both servers"
 send_update hello 192.0.2.1
-if [ -n "$failed" ]; then
-	cat "$work/answer" "$work/ddns-mux.log" >&2
-	fail "the update failed"
-fi
-wait_for "the update's line" "$mux" "$work/ddns-mux.log" has_told
-for name in target-1 target-2; do
-	say "$name holds"
-	"show_$kind" "$name"
-done
-wait_for "the update in the statistics" "$mux" "$work/ddns-mux.log" has_counted
-say "ddns-muxctl -s $socket"
-show_state
+show_in_sync 1
+
+say "2. target-2 is stopped; updates still succeed"
+stop "$second"
+send_update outage 192.0.2.2
+show_targets
+wait_for "the outage in the status" "$mux" "$work/ddns-mux.log" is_down target-2
+echo
+ctl status || :
+
+say "3. target-2 is restarted, and gets the update that it missed"
+start_powerdns target-2 "$port_2"
+second=$started
+show_in_sync 2
+
+say "4. target-2 is wiped: a new database with an empty zone"
+stop "$second"
+install_powerdns target-2 "$port_2"
+show_targets
+
+say "5. target-2 is restarted, and is filled from target-1"
+start_powerdns target-2 "$port_2"
+show_in_sync 2
 [ -z "$once" ] || exit 0
 
-say "in another terminal you can send one more:"
-update_command again 192.0.2.2 nsupdate
-say "and look what the targets hold then:"
-"how_to_look_$kind"
+say "commands to try in another terminal:"
+update_command again 192.0.2.3
+echo "dig @$host -p $port_1 $zone AXFR"
+echo "dig @$host -p $port_2 $zone AXFR"
+echo "$build/ddns-muxctl -s $socket"
 say "the log of ddns-mux; Ctrl-C ends the demo"
 tail -n 0 -f "$work/ddns-mux.log" &
 pids="$! $pids"

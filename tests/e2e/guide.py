@@ -16,7 +16,8 @@ from typing import NamedTuple
 from mux import ROOT
 
 NAMES = ("README", "KEA", "POWERDNS", "BIND", "KNOT", "MIGRATION", "KEYS",
-         "MAINTENANCE", "MONITORING", "TROUBLESHOOTING", "FREEBSD")
+         "MAINTENANCE", "MONITORING", "TROUBLESHOOTING", "FREEBSD",
+         "CONSISTENCY")
 PROMPT = re.compile(r"([a-z][\w-]*)# (.*)")
 HEADING = re.compile(r"(\d+)\. \S")
 FILE = re.compile(r"\b[Oo]n ([\w-]+)(?: and ([\w-]+))?, (in )?(/\S+):$")

@@ -11,7 +11,7 @@ import pytest
 
 import guide
 from hosts import LIMIT, Host, Network
-from servers import name_change, wait_until, zone_file
+from servers import name_change, wait_until
 
 ADDRESSES = {"kea": "192.0.2.10", "mux-2": "192.0.2.11",
              "pdns-1": "192.0.2.1", "pdns-2": "192.0.2.2",
@@ -44,10 +44,15 @@ BEFORE = {
 }
 BEFORE["mux-2"] = BEFORE["kea"]
 BEFORE["pdns-1"] = BEFORE["pdns-2"] = BEFORE["pdns"]
+EMPTY_ZONE = """@ 3600 SOA ns.example.net. hostmaster 1 3600 600 604800 60
+@ 3600 NS ns.example.net.
+"""
 ZONE_FOLDER = {"bind": "/var/lib/bind", "knot": "/var/lib/knot"}
 
 # Commands that tell of a failure by their exit status, too.
 FAILURES = {
+    ("CONSISTENCY 7", "ddns-muxctl compare example.org"),
+    ("TROUBLESHOOTING 6", "ddns-muxctl status"),
     ("TROUBLESHOOTING 1", "ddns-muxctl status"),
     ("TROUBLESHOOTING 7", "ddns-muxctl probe pdns-2 example.org"),
     ("TROUBLESHOOTING 8", "ddns-muxctl probe pdns-2 example.org"),
@@ -109,8 +114,7 @@ class Site:
                 Host(self.network, name, ADDRESSES[name]))
             host.run(BEFORE[name])
             for zone in ZONES if name in ZONE_FOLDER else ():
-                host.write(f"{ZONE_FOLDER[name]}/{zone}.zone",
-                           zone_file(zone + "."))
+                host.write(f"{ZONE_FOLDER[name]}/{zone}.zone", EMPTY_ZONE)
             self.hosts[name] = host
         return self.hosts[name]
 
@@ -253,6 +257,7 @@ class Site:
         for name in ("pdns-1", "pdns-2"):
             if "pdns" not in self.host(name).running:
                 self.host(name).start("pdns")
+        self.kea.run("ddns-muxctl wait")
 
 
 READERS = {MUX_CONF: "ddns-mux", D2_CONF: D2}

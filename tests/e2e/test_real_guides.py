@@ -201,8 +201,8 @@ def add_and_remove(site, host):
 
 
 def compare(site):
-    """All targets can be read; a new one may well lack leases."""
-    site.kea.run("ddns-muxctl compare example.org || [ $? -eq 1 ]")
+    """All targets are in sync, and an independent comparison agrees."""
+    site.kea.run("ddns-muxctl wait && ddns-muxctl compare")
 
 
 def with_grants(old, part):
@@ -419,8 +419,47 @@ def test_one_after_the_other(site):
     """While leases come, of which none fails; both servers have them all."""
     with Leases(site):
         site.follow("MAINTENANCE 1")
-    site.kea.run("ddns-muxctl wait")
     compare(site)
+
+
+@follows("MAINTENANCE 2")
+def test_recreated_zone_is_filled(site):
+    name = "refilled.example.org."
+    assert site.lease(name=name, address="192.0.2.92") == "ADD_SUCCEEDED"
+    site.mark()
+    site.follow("MAINTENANCE 2")
+    site.wait_log("target pdns-2: new or empty")
+    assert holds(site.host("pdns-2"), name) == ["192.0.2.92"]
+    compare(site)
+
+
+# Consistency
+
+
+@follows("CONSISTENCY 7")
+def test_direct_edit_is_copied(site):
+    site.follow("CONSISTENCY 7")
+    assert holds(site.host("pdns-1"), "printer.example.org.") == ["192.0.2.9"]
+
+
+def records(host):
+    """Returns the records of the forward zone, except for the SOA."""
+    lines = host.run("pdnsutil list-zone example.org").splitlines()
+    return {line for line in lines if "\tIN\t" in line and "SOA" not in line}
+
+
+@follows("CONSISTENCY 8")
+def test_removal_deletes_only_the_sync_records(site):
+    assert site.lease() == "ADD_SUCCEEDED"
+    compare(site)
+    before = records(site.host("pdns-1"))
+    metadata = {line for line in before if "_ddns-mux" in line}
+    assert {line.split()[3] for line in metadata} == {"TXT", "CNAME"}
+    site.follow("CONSISTENCY 8",
+                lambda old, part: re.sub("sync_zones.*\n", part, old))
+    for name in ("pdns-1", "pdns-2"):
+        assert records(site.host(name)) == before - metadata
+    assert site.lease() == "ADD_SUCCEEDED"
 
 
 # Monitoring
