@@ -101,9 +101,11 @@ shows 'root:_ddnsmux' man/man5/ddns-mux.conf.5
 shows /var/run/ddns-mux.pid man/man8/ddns-mux.8
 shows /var/run/ddns-mux/control.sock man/man8/ddns-muxctl.8
 shows /var/db/ddns-mux man/man5/ddns-mux.conf.5
+# The DNS label of zone sync does not change with the user.
+shows '.Ql _ddns-mux' man/man8/ddns-mux.8
 found=$(cd "$work/root/usr/local" &&
-    grep -rn -e '_ddns-mux' -e '[^r]/run/ddns-mux' man share/doc/*/*.example ||
-    true)
+    grep -rn -e '_ddns-mux' -e '[^r]/run/ddns-mux' man share/doc/*/*.example |
+    grep -v 'Ql _ddns-mux' || true)
 [ -z "$found" ] || say "shown, but not configured: $found"
 
 made uninstall

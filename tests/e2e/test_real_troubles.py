@@ -9,8 +9,6 @@ import guide
 from guide_site import (D2, D2_CONF, MUX_CONF, check_output, follows, holds,
                         one_site)
 from guide_site import fixture_base, fixture_site  # noqa: F401
-from hosts import LIMIT
-from servers import wait_until
 
 pytestmark = one_site
 
@@ -76,7 +74,8 @@ REJECTED = [
     (lambda old: old.replace('zones = [ "example.org"',
                              'zones = [ "example.net"'),
      5, "not for this zone"),
-    (lambda old: target_setting(old, 'zones = "example.net"'),
+    (lambda old: target_setting(re.sub("sync_zones.*", "", old),
+                                'zones = "example.net"'),
      9, "no target"),
 ]
 
@@ -109,27 +108,38 @@ def test_no_match(site):
 
 
 @follows("TROUBLESHOOTING 5")
-def test_all_targets_away(site):
-    for name in ("pdns-1", "pdns-2"):
-        site.host(name).stop("pdns")
+def test_too_few_targets(site):
+    first, second = site.host("pdns-1"), site.host("pdns-2")
+    one = dict(name="watch.example.org.", address="192.0.2.84")
     site.mark()
+    second.stop("pdns")
+    assert site.lease(**one) == "ADD_SUCCEEDED"
+    first.stop("pdns")
     assert site.lease() == "ADD_FAILED"
-    site.follow("TROUBLESHOOTING 5")
-    for name in ("pdns-1", "pdns-2"):
-        site.host(name).start("pdns")
-        site.wait_log(f"target {name}: up and equal again")
+    site.do(find(5, "IO_ERROR"))
+    site.do(find(5, "pdns-1: down"))
+
+    second.start("pdns")
+    site.wait_log("target pdns-2: up again")
+    assert site.lease(client="thief", **one) == "ADD_FAILED"
+    site.do(find(5, "current version"))
+    assert site.lease() == "ADD_SUCCEEDED"
+
+    site.change(MUX_CONF, lambda old: old.replace('"available"', '"all"'))
+    assert site.lease() == "ADD_FAILED"
+    site.do(find(5, "not forwarded"))
 
 
 @follows("TROUBLESHOOTING 6")
 def test_target_away(site):
     one = dict(name="tablet.example.org.", address="192.0.2.81")
-    site.host("pdns-2").stop("pdns")
     site.mark()
+    site.host("pdns-2").stop("pdns")
     assert site.lease(**one) == "ADD_SUCCEEDED"
-    site.do(find(6, "down"))
-    site.do(find(6, "doubts"))
+    site.do(find(6, ": down"))
+    site.do(find(6, "status"))
     site.host("pdns-2").start("pdns")
-    site.do(find(6, "again"))
+    site.do(find(6, "in sync"))
     assert holds(site.host("pdns-2"), one["name"]) == ["192.0.2.81"]
 
 
@@ -138,6 +148,7 @@ def test_unknown_key(site):
     site.change(MUX_CONF, another("ddns-mux-pdns2"))
     site.change(MUX_CONF, lambda old: target_setting(  # probe waits so long
         old, "timeout_ms = 1000"))
+    site.marks = {}  # the first error is logged at start-up
     assert site.lease() == "ADD_SUCCEEDED"
     site.follow("TROUBLESHOOTING 7")
 
@@ -150,7 +161,7 @@ def test_refused(site):
     assert site.lease() == "ADD_SUCCEEDED"
     site.follow("TROUBLESHOOTING 8")
     site.host("pdns-2").run(allow + "192.0.2.10")
-    site.wait_log("takes updates of zone example.org. again")
+    site.wait_log("zone example.org.: target pdns-2: in sync")
 
 
 @follows("TROUBLESHOOTING 9")
@@ -158,11 +169,12 @@ def test_changed_by_hand(site):
     one = dict(name="desk.example.org.", address="192.0.2.83")
     site.host("pdns-2").run("pdnsutil add-record example.org desk A 192.0.2.9")
     site.mark()
-    site.lease(**one)
-    site.do(find(9, "disagree"))
-    wait_until(lambda: not site.kea.run("ddns-muxctl doubts"), LIMIT,
-               "all targets hold the same")
-    site.do(find(9, "compare"))
+    assert site.kea.shell("ddns-muxctl wait --timeout 1").returncode == 1
+    site.do(find(9, "conflict"))
+    assert site.lease(**one) == "ADD_FAILED"
+    site.do(find(9, "REFUSED"))
+    site.do(find(9, "--from"))
+    assert holds(site.host("pdns-1"), one["name"]) == ["192.0.2.9"]
 
 
 @follows("TROUBLESHOOTING 10")
