@@ -259,8 +259,7 @@ step_e2e_asan()
 	)
 }
 
-tsan_units='tests/unit/targets/test_hands tests/unit/targets/test_queue'
-tsan_units="$tsan_units tests/unit/mux/test_replay" # on one line, for make
+tsan_units='tests/unit/targets/test_queue tests/unit/mux/test_replay'
 step_e2e_tsan()
 {
 	configured build-tsan gcc --disable-hardening --disable-sandbox \
@@ -276,9 +275,9 @@ step_e2e_tsan()
 
 # Without the tests whose rounds would take minutes: the sanitizers have them.
 memchecked_units='base/test_base dns/test_hmac dns/test_msg dns/test_name
-    dns/test_tsig dns/test_update dns/test_wire mux/test_fanout mux/test_forward
+    dns/test_tsig dns/test_update dns/test_wire mux/test_forward
     mux/test_mutate mux/test_pending mux/test_plan mux/test_replay
-    mux/test_reply mux/test_verify stats/test_stats'
+    mux/test_reply mux/test_verify stats/test_stats update/test_fanout'
 memchecked_e2e='test_row or s1_ or s2_ or s6_ or s9_ or s11_ or s12_ or o30'
 memchecked_e2e="$memchecked_e2e or o27_reused or o28 or client_by_tcp"
 memcheck='valgrind -q --leak-check=full --show-leak-kinds=definite

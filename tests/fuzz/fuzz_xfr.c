@@ -8,9 +8,8 @@
 #include <string.h>
 
 #include "../unit/xfr_sign.h"
-#include "compare/diff.h"
-#include "base/siphash.h"
 #include "fuzz.h"
+#include "sync/diff.h"
 
 const char fuzz_what[] = "xfr";
 
@@ -21,7 +20,6 @@ enum { ORDER_UNSIGNED = 1, ORDER_CORRUPT = 2, ORDER_RAW = 4 };
 
 static struct xfr x;
 static struct xfr_signer server;
-static struct name_sums sums[2];
 static struct diff diff;
 
 static void
@@ -43,6 +41,7 @@ ask(void)
 	server.now_s = FUZZ_NOW;
 	server.request = &x.request;
 	server.covered_len = 0;
+	diff = (struct diff){.zone = &zone};
 }
 
 /* In lower case, without compression, of the zone, and not of a server's. */
@@ -70,15 +69,8 @@ check_record(const struct record *record)
 static void
 take_record(const struct record *record, size_t target)
 {
-	static const uint64_t key[2] = {1, 2};
-	size_t owner_len = record->owner_len;
-	uint64_t name = siphash(key, record->octets, owner_len);
-	uint64_t hash =
-	    siphash(key, record->octets + owner_len, record->len - owner_len);
-
 	check_record(record);
-	FUZZ_CHECK(name_sums_add(&sums[target], name, hash));
-	FUZZ_CHECK(diff_add(&diff, record, name, hash, target));
+	FUZZ_CHECK(diff_add(&diff, target, record));
 }
 
 /* Octets in memory of exactly that size; is_good: nothing is wrong with the
@@ -132,8 +124,6 @@ send_answer(const uint8_t *data, size_t size)
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	size_t i;
-
 	ask();
 	while (size > HEAD_OCTETS && x.state < XFR_ENDED) {
 		size_t n = send_answer(data, size);
@@ -141,15 +131,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		data += n;
 		size -= n;
 	}
-	for (i = 0; i < 2; i++)
-		name_sums_finish(&sums[i]);
-	(void)name_sums_keep_different(sums, 2);
-	diff_finish(&diff, sums, sums, 2);
-	for (i = 0; i < diff.count; i++)
-		FUZZ_CHECK(diff.records[i].targets == 1 ||
-			   diff.records[i].targets == 2);
+	FUZZ_CHECK(diff_end_first(&diff, 3));
 	diff_free(&diff);
-	for (i = 0; i < 2; i++)
-		name_sums_free(&sums[i]);
 	return 0;
 }

@@ -119,13 +119,15 @@ begin(struct build_out *o, unsigned updates)
 	build_patch(o->octets, 8, updates);
 }
 
+static struct conf conf;
+
 static enum counter
 check(const struct build_out *o, const struct conf_client *client,
     struct client_msg *m)
 {
 	build_inbound(m, o->octets, o->len);
 	m->client = client;
-	return permit_check(m);
+	return permit_check(&conf, m);
 }
 
 static void
@@ -168,6 +170,39 @@ test_one_among_others(void **state)
 	assert_int_equal(m.denied, at);
 }
 
+static void
+test_sync_metadata_is_reserved(void **state)
+{
+	static const struct {
+		const char *owner;
+		enum counter cause;
+	} names[] = {
+	    {"_ddns-mux.example.test", STAT_SYNC_RESERVED},
+	    {"a.b._DDNS-MUX.example.test", STAT_SYNC_RESERVED},
+	    {"_ddns-mux.a.example.test", STAT_ACCEPTED},
+	    {"x_ddns-mux.example.test", STAT_ACCEPTED},
+	};
+	struct conf_client client = {.names.count = 0};
+	uint8_t octets[1024];
+	struct build_out o = {octets, 0};
+	static struct name zone;
+	struct client_msg m;
+	size_t i;
+
+	(void)state;
+	build_name("example.test", &zone);
+	for (i = 0; i < NELEM(names); i++) {
+		begin(&o, 1);
+		put_record(&o, names[i].owner, "TXT");
+		conf.sync_zones = (struct zone_set){&zone, 1};
+		check_row_int(
+		    names[i].owner, check(&o, &client, &m), names[i].cause);
+		conf.sync_zones.count = 0;
+		check_row_int(
+		    names[i].owner, check(&o, &client, &m), STAT_ACCEPTED);
+	}
+}
+
 /* Of its names alone, but whatever their type. */
 static void
 test_prerequisites(void **state)
@@ -196,6 +231,7 @@ main(void)
 	static const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(test_rows),
 	    cmocka_unit_test(test_one_among_others),
+	    cmocka_unit_test(test_sync_metadata_is_reserved),
 	    cmocka_unit_test(test_prerequisites),
 	};
 

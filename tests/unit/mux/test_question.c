@@ -163,64 +163,6 @@ test_copy(void **state)
 	check_row_int("Q7 length", forward_len(&in, &client.tsig), len);
 }
 
-static struct doubts doubts;
-
-static void
-doubt(const char *text, uint32_t holders)
-{
-	struct name name, zone;
-	uint32_t i;
-
-	build_name("example.test", &zone);
-	build_name(text, &name);
-	i = doubts_add(&doubts, &zone, &name, 7);
-	assert_int_not_equal(i, DOUBT_NONE);
-	doubt_set(&doubts.record[i], holders, 0);
-}
-
-static uint32_t
-targets(uint32_t set, const char *text)
-{
-	struct name name;
-
-	build_name(text, &name);
-	return question_targets(&doubts, set, &name);
-}
-
-/* Q9: who lacks something of the zone is asked only if all do, and who lacks
- * the name itself after all others. */
-static void
-test_targets(void **state)
-{
-	static struct doubt records[8];
-	static struct doubt_entry entries[8];
-	static struct doubt_copies copies[8 * 3];
-	static uint32_t heap[8], buckets[8];
-	static _Atomic uint32_t used;
-
-	(void)state;
-	doubts = (struct doubts){.record = records,
-	    .entry = entries,
-	    .copies = copies,
-	    .heap = heap,
-	    .bucket = buckets,
-	    .ever_used = &used,
-	    .ntargets = 3,
-	    .max = 8,
-	    .nbuckets = 8};
-	doubts_init(&doubts);
-	assert_int_equal(targets(7, "a.example.test"), 7);
-	doubt("a.example.test", 6);
-	assert_int_equal(targets(7, "b.example.test"), 6);
-	assert_int_equal(targets(7, "b.other.test"), 7);
-	assert_int_equal(targets(1, "a.example.test"), 1);
-	doubt("b.example.test", 1);
-	assert_int_equal(targets(7, "a.example.test"), 6);
-	assert_int_equal(targets(7, "B.example.test"), 1);
-	assert_int_equal(targets(7, "c.example.test"), 7);
-	assert_int_equal(targets(3, "a.example.test"), 2);
-}
-
 int
 main(void)
 {
@@ -228,7 +170,6 @@ main(void)
 	    cmocka_unit_test(test_answers),
 	    cmocka_unit_test(test_limits),
 	    cmocka_unit_test(test_copy),
-	    cmocka_unit_test(test_targets),
 	};
 
 	return cmocka_run_group_tests_name(

@@ -15,7 +15,8 @@ static const struct {
 	uint64_t first; /* of the values */
 } frames[] = {
     {"worker", BLOCK_WORKER, 0, BLOCK_WORKER_VALUES, true, 1},
-    {"worker 1", BLOCK_WORKER, 1, BLOCK_WORKER_VALUES, false, 1},
+    {"worker 1", BLOCK_WORKER, 1, BLOCK_WORKER_VALUES, true, 1},
+    {"worker 2", BLOCK_WORKER, 2, BLOCK_WORKER_VALUES, false, 1},
     {"worker, one less", BLOCK_WORKER, 0, BLOCK_WORKER_VALUES - 1, false, 1},
     {"worker, one more", BLOCK_WORKER, 0, BLOCK_WORKER_VALUES + 1, false, 1},
     {"worker, none", BLOCK_WORKER, 0, 0, false, 1},

@@ -13,7 +13,6 @@
 #include "targets/target_work.h"
 
 #define TURNS_MAX 1000
-#define RECORDS 1024
 #define HELD 20
 
 struct world {
@@ -22,8 +21,6 @@ struct world {
 	struct conf_client client;
 	struct listen_set listen;
 	struct replay_shared *seen;
-	struct doubt records[RECORDS];
-	_Atomic uint32_t records_used, records_given;
 	struct relay_fds relays;
 	struct worker_setup setup;
 	struct worker *w;
@@ -74,10 +71,6 @@ set_up(struct world *x, size_t workers, size_t targets)
 	    .seen = x->seen,
 	    .replay_sets = 1,
 	    .last_peer = &x->last_peer,
-	    .records = x->records,
-	    .nrecords = RECORDS,
-	    .records_used = &x->records_used,
-	    .records_given = &x->records_given,
 	    .relays = &x->relays,
 	    .stats_fd = stats[1],
 	    .lines_fd = -1,
@@ -86,10 +79,6 @@ set_up(struct world *x, size_t workers, size_t targets)
 	assert_true(worker_msg_write(msgs[1], &serve));
 	x->w = worker_new(&x->setup);
 	assert_non_null(x->w);
-	/* Targets do nothing: their work is their threads', and there are none.
-	 */
-	while (targets-- > 0)
-		target_set_apart(x->w->targets[targets], true);
 	x->client_fd = sock_connect_udp(&x->listen.listeners[0].addr, NULL);
 	assert_int_not_equal(x->client_fd, -1);
 }
@@ -419,7 +408,8 @@ test_hostile_worker(void **state)
 	assert_int_equal(slot_in_hand(&x.w->slots), 0);
 
 	send_message(&x, GOLDEN, &seal);
-	verdict.slot = next_job(&x, 0).slot;
+	(void)next_job(&x, 0);
+	verdict.slot = TAILQ_FIRST(&x.w->slots.list[SLOT_WAITING])->index;
 	verdict.start_us = x.w->relay->start_us;
 	verdict.id = x.w->last_id;
 	assert_true(relay_send(other, 0, &verdict, NULL) && relay_flush(other));
@@ -429,8 +419,8 @@ test_hostile_worker(void **state)
 	clean_up(&x);
 }
 
-/* A name that an update has only required something of has no record any more
- * when the last target answers: another update's name may have its place. */
+/* A slot is released when the last target responds, after the client's
+ * response. */
 static void
 test_late_answer(void **state)
 {
@@ -459,83 +449,6 @@ test_late_answer(void **state)
 	say_noerror(&x, 1, &late[0]);
 	say_noerror(&x, 1, &late[1]);
 	assert_int_equal(slot_in_hand(&x.w->slots), 0);
-	assert_int_equal(x.w->owner.doubts.count, 0);
-	clean_up(&x);
-}
-
-/* A target that answers late, and otherwise than the others, may differ from
- * them in all that the name holds. */
-static void
-test_late_disagreement(void **state)
-{
-	struct job jobs[2];
-	struct world x;
-
-	(void)state;
-	set_up(&x, 1, 2);
-	x.conf.require_confirmation = 1;
-	x.conf.client_deadline_ms = 10000;
-	send_names(&x, 1);
-	jobs[0] = next_job(&x, 0);
-	jobs[1] = next_job(&x, 1);
-	say(&x, 0, &jobs[0], RCODE_YXDOMAIN);
-	assert_int_equal(slot_waiting(&x.w->slots), 0);
-	assert_false(doubt_is(&x.records[0], DOUBT_WHOLE));
-	say_noerror(&x, 1, &jobs[1]);
-	assert_true(doubt_is(&x.records[0], DOUBT_WHOLE));
-	clean_up(&x);
-}
-
-/* The answer to an update that one target lacks waits for the disk; answers to
- * others do not. */
-static void
-test_slow_disk(void **state)
-{
-	const struct seal seal = {.time_off = (long long)wall_s() - BUILD_NOW};
-	struct job jobs[2], later[2];
-	struct world x;
-
-	(void)state;
-	set_up(&x, 1, 2);
-	x.conf.require_confirmation = CONFIRM_ALL;
-	x.conf.client_deadline_ms = 10000;
-	x.w->flusher.memory = x.records;
-	send_names(&x, 1);
-	jobs[0] = next_job(&x, 0);
-	jobs[1] = next_job(&x, 1);
-	send_message(&x, GOLDEN, &seal);
-	later[0] = next_job(&x, 0);
-	later[1] = next_job(&x, 1);
-	say(&x, 1, &jobs[1], RCODE_REFUSED);
-	say_noerror(&x, 0, &jobs[0]);
-	assert_int_equal(slot_waiting(&x.w->slots), 2);
-	say_noerror(&x, 1, &later[1]);
-	say_noerror(&x, 0, &later[0]);
-	assert_int_equal(slot_waiting(&x.w->slots), 1);
-	x.w->flusher.done = x.w->flusher.wanted;
-	assert_true(turn(&x));
-	assert_int_equal(slot_waiting(&x.w->slots), 0);
-	clean_up(&x);
-}
-
-/* A worker died when it had claimed a name, and nothing that could change it
- * had left: nobody has to be asked. */
-static void
-test_required_before(void **state)
-{
-	struct doubt *d;
-	struct world x;
-
-	(void)state;
-	set_up(&x, 1, 2);
-	d = &x.records[0];
-	d->name_octets = (uint8_t)hex_octets(H1, d->text, sizeof(d->text));
-	d->zone_at = 3;
-	doubt_set(d, 3, DOUBT_TORN);
-	x.records_used = 1;
-	assert_true(turn(&x));
-	assert_int_equal(x.w->owner.doubts.count, 0);
-	assert_int_equal(x.w->targets[0]->in_hand, 0);
 	clean_up(&x);
 }
 
@@ -618,9 +531,6 @@ main(void)
 	    cmocka_unit_test(test_verdict_to_busy_worker),
 	    cmocka_unit_test(test_hostile_worker),
 	    cmocka_unit_test(test_late_answer),
-	    cmocka_unit_test(test_late_disagreement),
-	    cmocka_unit_test(test_slow_disk),
-	    cmocka_unit_test(test_required_before),
 	    cmocka_unit_test(test_many_names),
 	    cmocka_unit_test(test_many_held),
 	};

@@ -10,6 +10,7 @@
 
 #define KEYS 10000
 #define ROUNDS_MAX 10000
+#define FIXED_FRAMES 3 /* of each report */
 
 struct world {
 	struct build *b;
@@ -117,8 +118,8 @@ test_all_keys(void **state)
 	stats_answer(&x.stats.worker, RCODE_NOERROR);
 	send_all(&x, SIZE_MAX);
 	assert_true(is_complete(&x));
-	assert_int_equal(
-	    x.frames, 2 + (KEYS + BLOCK_KEYS_MAX - 1) / BLOCK_KEYS_MAX);
+	assert_int_equal(x.frames,
+	    FIXED_FRAMES + (KEYS + BLOCK_KEYS_MAX - 1) / BLOCK_KEYS_MAX);
 	clean_up(&x);
 }
 
@@ -133,14 +134,14 @@ test_changed_keys(void **state)
 	(void)state;
 	set_up(&x);
 	send_all(&x, SIZE_MAX);
-	assert_int_equal(x.frames, 2);
+	assert_int_equal(x.frames, FIXED_FRAMES);
 	for (i = 0; i < NELEM(changed); i++)
 		count(&x, changed[i], KSTAT_UNANSWERED);
 	send_all(&x, SIZE_MAX);
-	assert_int_equal(x.frames, 2 + 2 + 2);
+	assert_int_equal(x.frames, 2 * FIXED_FRAMES + 2);
 	assert_true(is_complete(&x));
 	send_all(&x, SIZE_MAX);
-	assert_int_equal(x.frames, 2 + 2 + 2 + 2);
+	assert_int_equal(x.frames, 3 * FIXED_FRAMES + 2);
 	clean_up(&x);
 }
 

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: ISC */
-/* base/siphash and compare/name_sums: a zone's names as numbers. */
+/* base/siphash and sync/name_sums: a zone's names as numbers. */
 #include "hex.h"
 
-#include "compare/name_sums.h"
+#include "sync/name_sums.h"
 #include "base/siphash.h"
 
 /* Here 16384 names are more than any zone has. */
 #undef NAME_SUMS_MAX
 #define NAME_SUMS_MAX 16384
-#include "compare/name_sums.c"
+#include "sync/name_sums.c"
 
 #define NAMES 5000
 #define NTABLES 3
