@@ -484,14 +484,14 @@ end_write(struct updater *up, struct update *u)
 	uint32_t accepted = fanout_in_class(f, OUTCOME_APPLIED);
 	uint32_t rejected = fanout_in_class(f, OUTCOME_PREREQUISITE);
 
-	if (guard_failures(f) != 0)
+	/* Values are compared last (RFC 2136 3.2.5), so the client's
+	 * prerequisite can hide a guard that another mux's write has broken. */
+	if (guard_failures(f) != 0 || (rejected != 0 && u->applied != 0))
 		start_attempt(up, u);
 	else if (is_enough(u, u->applied))
 		decide(up, u, RCODE_NOERROR);
-	else if (rejected != 0 && u->applied == 0)
-		decide(up, u, fold_rcode(KIND_OTHER, f->outcomes, rejected));
 	else if (rejected != 0)
-		decide(up, u, RCODE_SERVFAIL);
+		decide(up, u, fold_rcode(KIND_OTHER, f->outcomes, rejected));
 	else if (u->state == UPDATE_CHECKING && is_enough(u, accepted))
 		set_state(up, u, UPDATE_WRITING, accepted);
 	else
