@@ -21,6 +21,7 @@
 /* What the comparison found on one target. Counts are names. */
 struct finding {
 	size_t behind, conflicts, deleted;
+	const struct diff_name *unstamped; /* behind; the lowest hash */
 	char reason[SYNC_REASON_SIZE];
 };
 
@@ -159,8 +160,15 @@ merge_names(struct run *run)
 			note_conflict(
 			    &run->findings[t], n, targets_have(m.invalid, t));
 		TARGETS_FOREACH (t, n->behind) {
-			run->findings[t].behind++;
-			run->findings[t].deleted += targets_have(m.deleted, t);
+			struct finding *f = &run->findings[t];
+
+			f->behind++;
+			f->deleted += targets_have(m.deleted, t);
+			if (version_newest(&n->stamp) <= run->top.purged &&
+			    (f->unstamped == NULL ||
+				memcmp(&n->hash, &f->unstamped->hash,
+				    sizeof(n->hash)) < 0))
+				f->unstamped = n;
 			if (n->is_persistent &&
 			    p->status[t].state != SYNC_FAILED)
 				p->status[t].state = SYNC_BEHIND;
@@ -240,6 +248,24 @@ publish_progress(const struct repair *r)
 	    (uint32_t)(run->findings[r->target].behind - r->nwritten);
 }
 
+/* Fails a target that accepted all of the previous repair, and still lacks a
+ * name that no update has changed since. */
+static void
+report_ignored(struct run *run, size_t t)
+{
+	const struct diff_name *n = run->findings[t].unstamped;
+	char owner[NAME_TEXT_MAX];
+	struct rr rr;
+
+	if (n == NULL ||
+	    !targets_have(run->pass->unverified & run->pass->repaired, t))
+		return;
+	diff_record_read(n->records, &rr);
+	session_fail(run->session, t,
+	    "%.150s still differs after its repair; see the server's log",
+	    name_text(&rr.owner, owner));
+}
+
 static void
 repair_target(struct run *run, size_t t)
 {
@@ -269,6 +295,9 @@ repair_target(struct run *run, size_t t)
 		    run->session->conf->targets[t].name, r.nwritten);
 	if (r.nrefused > 0 && targets_have(run->session->targets, t))
 		session_fail(run->session, t, "%s", r.refusal);
+	if (r.nwritten > 0 && r.nwritten == f->behind)
+		run->pass->repaired |= target_bit(t);
+	report_ignored(run, t);
 }
 
 /* Advances the markers if no target is missing what they would vouch for. If
@@ -293,7 +322,8 @@ checkpoint(struct run *run, uint64_t start_ms)
 			continue;
 		is_current = false;
 		run->pass->needs_retry = true;
-		(void)repair_marker(s, t, &markers[t], &next);
+		if (repair_marker(s, t, &markers[t], &next))
+			run->pass->known = next;
 	}
 	if (!is_current || run->diff.expiry > next.purged)
 		return;

@@ -55,7 +55,7 @@ repair_marker(struct session *s, size_t target, const struct marker *old,
 static bool
 is_running(const struct repair *r)
 {
-	return targets_have(r->session->targets, r->target);
+	return targets_have(r->session->targets, r->target) && !r->is_obsolete;
 }
 
 static struct builder *
@@ -201,10 +201,12 @@ write_rrset(struct repair *r, const struct diff_name *n,
  * such a CNAME is deleted first. */
 static void
 prepare_cname(struct repair *r, const struct diff_name *n,
-    const struct diff_record *rrset, const struct stamp *stored)
+    struct diff_record *rrset, const struct stamp *stored)
 {
-	const struct diff_record *old, *new = first_wanted(r, rrset);
+	const struct diff_record *new = first_wanted(r, rrset);
+	struct diff_record *old;
 	struct builder *b;
+	int rcode;
 
 	for (old = rrset; old != NULL && new != NULL; old = old->next) {
 		if (!targets_have(old->targets, r->target) ||
@@ -213,7 +215,10 @@ prepare_cname(struct repair *r, const struct diff_name *n,
 		b = begin_update(r);
 		add_stamp(r, b, MSG_PREREQ, n, stored);
 		add_deletion(r, b, rrset);
-		(void)session_exchange(r->session, r->target);
+		rcode = session_exchange(r->session, r->target);
+		report_removed(r, old, old->next, rcode);
+		if (rcode == RCODE_NOERROR)
+			old->targets &= ~target_bit(r->target);
 	}
 }
 
@@ -247,7 +252,7 @@ static int
 write_separately(struct repair *r, const struct diff_name *n)
 {
 	int step, rcode, result = RCODE_NOERROR;
-	const struct diff_record *rrset;
+	struct diff_record *rrset;
 	struct stamp stored, stamp;
 
 	(void)diff_stamp(r->diff, n, r->target, &stored);
@@ -293,6 +298,24 @@ count_result(struct repair *r, struct diff_name *n, int rcode)
 	}
 }
 
+/* Returns false if a batch failed for a reason that applies to every name: the
+ * marker has changed, or the target refuses all updates. */
+static bool
+check_zone(struct repair *r)
+{
+	int rcode;
+
+	if (r->is_plain || r->is_checked)
+		return true;
+	metadata_add_permission_check(begin_update(r), r->diff->zone);
+	rcode = session_exchange(r->session, r->target);
+	r->is_checked = true;
+	r->is_obsolete = metadata_is_guard_rcode(rcode);
+	if (!r->is_obsolete)
+		fail_permission(r->session, r->target, rcode);
+	return is_running(r);
+}
+
 /* Writes names in one message. If that fails, tries each half. */
 static void
 write_batch(struct repair *r, struct diff_name **names, size_t count)
@@ -318,14 +341,8 @@ write_batch(struct repair *r, struct diff_name **names, size_t count)
 		add_stamp(r, b, MSG_UPDATE, names[i], &names[i]->stamp);
 	}
 	rcode = send_update(r, count);
-
-	/* Do not try every name at a target that refuses the whole zone. */
-	if (is_refusal(rcode) && !r->is_plain && !r->is_permitted) {
-		r->is_permitted =
-		    repair_check_permission(r->session, r->target);
-		if (!r->is_permitted)
-			return;
-	}
+	if (rcode > RCODE_NOERROR && !check_zone(r))
+		return;
 	if (rcode != RCODE_NOERROR && rcode != SESSION_FAILED && count > 1) {
 		write_batch(r, names, count / 2);
 		write_batch(r, names + count / 2, count - count / 2);
@@ -379,6 +396,7 @@ repair_names(struct repair *r)
 			else
 				batch[count++] = n;
 		}
+		r->is_checked = false;
 		write_batch(r, batch, count);
 		r->progress(r);
 		end_batch(r);

@@ -35,7 +35,8 @@ struct repair {
 	size_t batch_size;
 	uint64_t fastest_us; /* shortest exchange */
 	uint64_t pause_us; /* before the next batch */
-	bool is_permitted; /* the permission check has passed */
+	bool is_checked; /* marker and permission, during this batch */
+	bool is_obsolete; /* the marker has changed since the transfer */
 };
 
 /* Writes the names whose "behind" has the target, and clears that bit for those

@@ -42,6 +42,7 @@ struct sync_zone {
 	uint64_t poll_us; /* next SOA query */
 	uint64_t retry_us; /* earliest next pass for a miss or a retry */
 	unsigned retries; /* consecutive passes that needed another one */
+	uint32_t repaired; /* by the last pass */
 	bool has_new_serial;
 	uint32_t serials[CONF_TARGETS_MAX];
 };
@@ -147,6 +148,7 @@ run_pass(struct sync_zone *z)
 	    .targets = z->targets,
 	    .status = z->status,
 	    .start_us = mono_us(),
+	    .unverified = z->repaired,
 	    .known = z->known};
 	uint64_t delay_us, max_us;
 	unsigned i;
@@ -159,6 +161,7 @@ run_pass(struct sync_zone *z)
 	pass_run(&p);
 	store_results(z, &p);
 
+	z->repaired = p.repaired;
 	z->retries = p.needs_retry ? z->retries + 1 : 0;
 	delay_us = RETRY_MIN_US + p.transfer_us;
 	max_us = RETRY_MAX_US + LOAD_DIVISOR * p.transfer_us;
