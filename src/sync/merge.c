@@ -4,6 +4,7 @@
 struct merge {
 	struct diff_name *name;
 	uint32_t targets;
+	uint32_t based; /* their copy descends from the marked zone's */
 	uint64_t floor;
 	struct stamp held[CONF_TARGETS_MAX];
 	struct merge_result result;
@@ -64,14 +65,19 @@ may_overwrite(
     const struct merge *m, uint16_t type, size_t source, size_t target)
 {
 	uint64_t version = version_of(&m->held[target], type);
+	uint64_t highest = version_of(&m->held[source], type);
+	size_t t;
 
 	/* Records that a new target brought along yield only to an update. */
 	if (version == 0)
-		return version_of(&m->held[source], type) > m->floor;
+		return highest > m->floor;
 	/* An update that only an empty target accepted had its prerequisites
 	 * checked against nothing: it must not displace a static record. */
-	return version > m->floor ||
-	       version_of(&m->held[source], TYPE_ANY) != 0;
+	TARGETS_FOREACH (t, m->based) {
+		if (version_of(&m->held[t], type) == highest)
+			return true;
+	}
+	return version > m->floor;
 }
 
 static void
@@ -185,15 +191,20 @@ merge_name(
 	    .name = n, .floor = floor, .result.oldest_missing = UINT64_MAX};
 	struct diff_record *r;
 	struct stamp stored;
+	uint64_t any;
 	bool fits;
 	size_t t;
 
 	TARGETS_FOREACH (t, targets) {
-		if (diff_stamp(d, n, t, &stored))
-			m.held[t] =
-			    version_held(&stored, &d->markers[t], floor);
-		else
+		if (!diff_stamp(d, n, t, &stored)) {
 			m.result.invalid |= target_bit(t);
+			continue;
+		}
+		m.held[t] = version_held(&stored, &d->markers[t], floor);
+		/* Above the floor, ANY may be a client's deletion. */
+		any = version_of(&stored, TYPE_ANY);
+		if (d->markers[t].synced != 0 || (any != 0 && any <= floor))
+			m.based |= target_bit(t);
 	}
 	m.targets = targets & ~m.result.invalid;
 	if (m.targets == 0)

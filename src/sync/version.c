@@ -137,7 +137,9 @@ struct marker
 version_checkpoint(const struct marker *markers, uint32_t targets,
     uint64_t start_ms, uint64_t random)
 {
-	uint64_t horizon = VERSION_OF_MS(start_ms - SYNC_KEEP_MS);
+	uint64_t horizon = start_ms > SYNC_KEEP_MS
+			       ? VERSION_OF_MS(start_ms - SYNC_KEEP_MS)
+			       : 0;
 	struct marker next;
 	size_t t;
 
