@@ -277,7 +277,9 @@ step_e2e_tsan()
 memchecked_units='base/test_base dns/test_hmac dns/test_msg dns/test_name
     dns/test_tsig dns/test_update dns/test_wire mux/test_forward
     mux/test_mutate mux/test_pending mux/test_plan mux/test_replay
-    mux/test_reply mux/test_verify stats/test_stats update/test_fanout'
+    mux/test_reply mux/test_verify stats/test_stats dns/test_builder
+    sync/test_diff sync/test_merge sync/test_metadata sync/test_txn
+    sync/test_version update/test_fanout update/test_order'
 memchecked_e2e='test_row or s1_ or s2_ or s6_ or s9_ or s11_ or s12_ or o30'
 memchecked_e2e="$memchecked_e2e or o27_reused or o28 or client_by_tcp"
 memcheck='valgrind -q --leak-check=full --show-leak-kinds=definite

@@ -357,6 +357,42 @@ def xfr_seeds():
     put("xfr", "behind", answer(soa, soa, h1))
 
 
+def builder_seeds():
+    put("builder", "add", wire.golden())
+    put("builder", "names", wire.message(updates=[
+        wire.rr(b"\3Ptr\xc0\x0c", wire.PTR, rdata=b"\2H1\xc0\x0c"),
+        wire.rr(b"\3ptr\xc0\x0c", wire.TXT, rdata=b"\3abc\0"),
+        wire.rr(b"\4_sip\xc0\x1e", wire.SRV, rdata=bytes(6) + b"\xc0\x1e")]))
+
+
+def metadata_seeds():
+    def strings(*texts):
+        return b"".join(bytes([len(text)]) + text for text in texts)
+
+    stamp = strings(b"%016x-1-1c-31" % 9, b"%016x-ff" % 5, b"invalid", b"")
+    full = strings(*(b"%016x-ff0%x" % (n, n) for n in range(9, 0, -1)),
+                   b"invalid", b"")
+    marker = strings(b"ddns-mux1" + b" %016x" * 4 % (7, 30, 20, 0))
+    for name, rtype, rdata in (("stamp", 5, stamp), ("full", 5, full),
+                               ("marker", wire.TXT, marker)):
+        put("metadata", name, rdata)
+        put("metadata", f"{name}-response", wire.message(
+            flags=0x8400, zone=[wire.question(wire.ZONE, rtype)],
+            prereqs=[wire.rr(b"\xc0\x0c", rtype, rdata=rdata)]))
+
+
+def merge_seeds():
+    for name, text in {
+            "missed": "04050505 07010601 01010902",
+            "deleted": "04050505 07010601 020b0900",
+            "restored-and-new": "04050200 01010001 02010002 04020001",
+            "edited": "04050505 07010001 01010004",
+            "cname": "04050505 01000801 02010901",
+            "ten-types": "04050505" + "".join(
+                f"0{1 + n % 2}0{n:x}0801" for n in range(1, 11))}.items():
+        put("merge", name, bytes.fromhex(text))
+
+
 KEY = b'MDEyMzQ1Njc4OWFiY2RlZjAxMjM0NTY3ODlhYmNkZWY='
 WITH_KEY = (b'listen_udp="127.0.0.1:5353";incoming_tsig=({name="k";'
             b'key_file="key";});targets=({name="a";address="192.0.2.1";'
@@ -389,6 +425,9 @@ def main():
     stream_seeds()
     stats_seeds()
     xfr_seeds()
+    builder_seeds()
+    metadata_seeds()
+    merge_seeds()
     conf_seeds()
 
 

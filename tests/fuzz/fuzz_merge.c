@@ -1,0 +1,178 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * Compares and merges arbitrary copies of one name. A repair must do no harm,
+ * must report each difference that it leaves, and must be the last one needed.
+ *
+ * Input: the floor; each target's "synced"; then groups of four octets: a set
+ * of targets, a type, its version, and its records as a bit mask.
+ */
+#include "../unit/sync_build.h"
+#include "fuzz.h"
+#include "sync/merge.h"
+
+const char fuzz_what[] = "merge";
+
+#define TARGETS 3
+#define ALL 7
+#define TYPES 11
+#define RECORDS 4 /* two values, each with two TTLs */
+#define VERSIONS 16
+
+static const char letters[TYPES + 2] = "catdefghijk*";
+
+struct copies {
+	uint64_t floor, synced[TARGETS];
+	struct stamp stamps[TARGETS];
+	uint8_t rrsets[TARGETS][TYPES];
+};
+
+static void
+read_copies(struct rd *r, struct copies *c)
+{
+	const uint8_t *group;
+	size_t t, i;
+
+	*c = (struct copies){.floor = rd_u8(r) % VERSIONS};
+	for (t = 0; t < TARGETS; t++)
+		c->synced[t] = rd_u8(r) % VERSIONS;
+	while ((group = rd_octets(r, 4)) != NULL) {
+		i = group[1] % (TYPES + 1);
+		TARGETS_FOREACH (t, group[0] & ALL) {
+			(void)version_raise(&c->stamps[t], type_of(letters[i]),
+			    group[2] % VERSIONS);
+			if (i < TYPES)
+				c->rrsets[t][i] = group[3] % (1 << RECORDS);
+		}
+	}
+}
+
+static void
+transfer(struct diff *d, const struct copies *c)
+{
+	size_t t, i;
+
+	for (t = 0; t < TARGETS; t++) {
+		d->markers[t].synced = c->synced[t];
+		if (c->stamps[t].count > 0)
+			transfer_rr(
+			    d, t, metadata_rr(&sync_host, &c->stamps[t], NULL));
+		for (i = 0; i < TYPES * RECORDS; i++) {
+			const char text[] = {
+			    letters[i / RECORDS], i % 2 ? '1' : '0'};
+			struct rr rr = rr_of(&sync_host, text);
+
+			rr.ttl = (uint32_t)(i - i % 2);
+			if ((c->rrsets[t][i / RECORDS] >> i % RECORDS & 1) != 0)
+				transfer_rr(d, t, rr);
+		}
+	}
+}
+
+/* Plans a repair and applies it. Returns the targets that it wrote to. */
+static uint32_t
+repair(struct copies *c, struct merge_result *m)
+{
+	struct diff d = {.zone = &sync_zone};
+	const struct diff_record *r;
+	uint32_t behind = 0;
+	size_t t, i;
+
+	*m = (struct merge_result){.conflicts = 0};
+	transfer(&d, c);
+	FUZZ_CHECK(diff_end_first(&d, ALL) && d.count <= 1);
+	if (d.count > 0) {
+		transfer(&d, c);
+		diff_end_second(&d, ALL);
+		*m = merge_name(&d, d.names, ALL, c->floor);
+		FUZZ_CHECK(m->invalid == 0 && d.names->is_persistent);
+		behind = d.names->behind;
+	}
+	TARGETS_FOREACH (t, behind) {
+		memset(c->rrsets[t], 0, TYPES);
+		for (r = d.names->records; r != NULL; r = r->next) {
+			i = r->ttl + (r->data[r->len - 2] == '1');
+			if (targets_have(r->wanted, t))
+				c->rrsets[t][i / RECORDS] |=
+				    (uint8_t)(1 << i % RECORDS);
+		}
+		if (version_newest(&d.names->stamp) > c->floor)
+			c->stamps[t] = d.names->stamp;
+	}
+	diff_free(&d);
+	return behind;
+}
+
+static uint64_t
+version(const struct copies *c, size_t t, size_t i)
+{
+	uint64_t stamped = version_of(&c->stamps[t], type_of(letters[i]));
+	uint64_t marked = c->synced[t] < c->floor ? c->synced[t] : c->floor;
+
+	return stamped > marked ? stamped : marked;
+}
+
+static bool
+has_cname_clash(const uint8_t *rrsets)
+{
+	static const uint8_t none[TYPES - 1];
+
+	return rrsets[0] != 0 && memcmp(rrsets + 1, none, sizeof(none)) != 0;
+}
+
+/* Checks RRset i of target t. */
+static void
+check_no_harm(
+    const struct copies *old, const struct copies *new, size_t t, size_t i)
+{
+	bool is_highest_copy = false, is_whole_copy = false;
+	uint64_t highest = 0;
+	size_t source;
+
+	FUZZ_CHECK(version(new, t, i) >= version(old, t, i));
+	if (new->rrsets[t][i] == old->rrsets[t][i])
+		return;
+	for (source = 0; source < TARGETS; source++) {
+		if (version(old, source, i) > highest)
+			highest = version(old, source, i);
+	}
+	for (source = 0; source < TARGETS; source++) {
+		is_highest_copy |= version(old, source, i) == highest &&
+				   old->rrsets[source][i] == new->rrsets[t][i];
+		is_whole_copy |=
+		    memcmp(old->rrsets[source], new->rrsets[t], TYPES) == 0;
+	}
+	if (version(new, t, i) > highest) {
+		/* One target has supplied the whole name. */
+		FUZZ_CHECK(is_whole_copy && highest > old->floor);
+		return;
+	}
+	FUZZ_CHECK(is_highest_copy && version(old, t, i) < highest);
+	FUZZ_CHECK(has_cname_clash(old->rrsets[t]) ||
+		   !has_cname_clash(new->rrsets[t]));
+	/* Records without any version yield only to a recent update. */
+	if (old->rrsets[t][i] != 0 && version(old, t, i) == 0)
+		FUZZ_CHECK(highest > old->floor);
+}
+
+int
+LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+	struct copies old, new;
+	struct merge_result m;
+	bool is_equal = true;
+	struct rd r;
+	size_t t, i;
+
+	rd_init(&r, data, size);
+	read_copies(&r, &old);
+	new = old;
+	(void)repair(&new, &m);
+	for (t = 0; t < TARGETS; t++) {
+		for (i = 0; i < TYPES; i++)
+			check_no_harm(&old, &new, t, i);
+		is_equal &= memcmp(new.rrsets[0], new.rrsets[t], TYPES) == 0;
+	}
+	FUZZ_CHECK(is_equal == (m.conflicts == 0));
+	FUZZ_CHECK(repair(&new, &m) == 0);
+	return 0;
+}

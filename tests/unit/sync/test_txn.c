@@ -1,0 +1,322 @@
+/* SPDX-License-Identifier: ISC */
+/* A client's update of a synced zone: holders, versions and guards. */
+#include "sync/txn.h"
+
+#include "hex.h"
+#include "sync_build.h"
+
+#define NAMES_MAX 700
+
+static const struct marker current = {7, 30, 20, 0}, restored = {7, 10, 5, 0},
+			   unrelated = {8, 45, 40, 0}, unmarked;
+
+static uint8_t client_buf[DNS_MSG_OCTETS_MAX], buf[DNS_MSG_OCTETS_MAX];
+static struct builder builder;
+static struct conf_client key;
+static struct client_msg in;
+static struct txn x;
+static struct txn_name names[NAMES_MAX];
+static struct stamp stored[NAMES_MAX][2];
+
+/* Starts an update of sync_host, for two targets. */
+static void
+begin(void)
+{
+	key.types.count = 0;
+	in = (struct client_msg){.octets = client_buf,
+	    .client = &key,
+	    .targets = 3,
+	    .msg.zone = sync_zone};
+	x = (struct txn){.in = &in};
+	builder_init(&builder, client_buf, OPCODE_UPDATE, &sync_zone, TYPE_SOA);
+	assert_true(txn_add_name(&x, names, &sync_host, stored[0]));
+}
+
+/* Each record is a type and its class: = is IN, ? is ANY, and ! is NONE. */
+static void
+add(enum msg_section section, const char *records)
+{
+	for (; *records != '\0'; records += 2) {
+		struct rr rr = rr_of(&sync_host, records);
+
+		rr.ttl = 0;
+		if (records[1] != '=') {
+			rr.class = records[1] == '?' ? CLASS_ANY : CLASS_NONE;
+			rr.rdata.end = 0;
+		}
+		builder_add(&builder, section, &rr);
+		txn_add_record(&x, names, section, &rr);
+	}
+	in.len = builder_end(&builder, &in.msg);
+}
+
+/* Responds to a query with rr, unless that has no RDATA. */
+static void
+respond(size_t target, struct txn_name *n, struct rr rr)
+{
+	struct client_msg query;
+	struct builder b;
+	struct msg m;
+
+	txn_build_query(&x, n, buf, &query);
+	builder_init(
+	    &b, buf, OPCODE_QUERY, &query.msg.zone, query.msg.zone_type);
+	wr_patch_u16(&b.w, 2, DNS_FLAG_QR | DNS_FLAG_AA);
+	if (!rd_at_end(&rr.rdata))
+		builder_add(&b, MSG_PREREQ, &rr);
+	txn_store_response(
+	    &x, n, target, buf, builder_end(&b, &m), SYNC_NOW_MS);
+}
+
+/* Without a marker, the target does not respond. */
+static void
+read_target(size_t target, const struct marker *m, const char *stamp)
+{
+	respond(target, names, stamp_rr(&sync_host, stamp));
+	if (m != NULL)
+		respond(target, NULL, metadata_rr(NULL, NULL, m));
+	else
+		txn_store_response(&x, NULL, target, buf, 0, SYNC_NOW_MS);
+}
+
+/* The previous attempt had version 60. */
+static void
+test_holders(void **state)
+{
+	static const struct {
+		const char *name;
+		const struct marker *known, *markers[2];
+		const char *stamps[2];
+		uint32_t valid, holders, applied;
+	} rows[] = {
+	    {"in sync", &current, {&current, &current}, {"a50", "a50"}, 3, 3,
+		0},
+	    {"behind", &current, {&current, &current}, {"a40", "a50"}, 3, 2, 0},
+	    {"each behind", &current, {&current, &current}, {"t40", "a50"}, 3,
+		0, 0},
+	    {"ten types", &current, {&current, &current}, {NINE_TYPES, "a50"},
+		3, 0, 0},
+	    {"purged on one", &current, {&current, &current}, {"a20", ""}, 3, 3,
+		0},
+	    {"down", &current, {NULL, &current}, {"a50", ""}, 2, 2, 0},
+	    {"restored", &unmarked, {&restored, &current}, {"a15", ""}, 3, 2,
+		0},
+	    {"restored and alone", &current, {&restored, NULL}, {"", ""}, 1, 0,
+		0},
+	    {"all restored", &current, {&restored, &restored}, {"", ""}, 3, 3,
+		0},
+	    {"empty", &unmarked, {&unmarked, &current}, {"", ""}, 3, 2, 0},
+	    {"empty and alone", &current, {&unmarked, NULL}, {"", ""}, 1, 0, 0},
+	    {"never marked", &unmarked, {&unmarked, NULL}, {"", ""}, 1, 1, 0},
+	    {"wildcard", &unmarked, {&unmarked, &unmarked}, {"!", "!"}, 3, 3,
+		0},
+	    {"malformed", &current, {&current, &current}, {"!", ""}, 2, 2, 0},
+	    {"future", &current, {&current, &current},
+		{"a9000000000000000000", ""}, 2, 2, 0},
+	    {"unrelated", &current, {&unrelated, &current}, {"a50", ""}, 2, 2,
+		0},
+	    {"unrelated and alone", &current, {&unrelated, NULL}, {"", ""}, 0,
+		0, 0},
+	    {"unknown lineage", &unmarked, {&unrelated, &current}, {"", ""}, 3,
+		3, 0},
+	    {"all replaced", &current, {&unrelated, &unrelated}, {"", ""}, 3, 3,
+		0},
+	    {"applied", &current, {&current, &current}, {"a60", "a60"}, 3, 3,
+		3},
+	    {"race won", &current, {&current, &current}, {"a60", "a59"}, 3, 1,
+		1},
+	    {"race lost", &current, {&current, &current}, {"a60", "a61"}, 3, 2,
+		0},
+	};
+	size_t i, t;
+
+	(void)state;
+	for (i = 0; i < NELEM(rows); i++) {
+		begin();
+		add(MSG_UPDATE, "a=");
+		x.version = 60;
+		for (t = 0; t < 2; t++)
+			read_target(t, rows[i].markers[t], rows[i].stamps[t]);
+		txn_find_holders(&x, 3, rows[i].known);
+		check_row_int(rows[i].name, x.valid, rows[i].valid);
+		check_row_int(rows[i].name, x.holders, rows[i].holders);
+		check_row_int(rows[i].name, x.applied, rows[i].applied);
+	}
+}
+
+static void
+test_second_read_shows_changes(void **state)
+{
+	(void)state;
+	begin();
+	read_target(0, &current, "a50");
+	read_target(1, &current, "a50");
+	x.changed = 0;
+	read_target(0, &current, "a50");
+	assert_int_equal(x.changed, 0);
+	read_target(0, &current, "");
+	read_target(1, &restored, "a50");
+	assert_int_equal(x.changed, 3);
+}
+
+#define NEW "4194304" /* the version of 1 ms */
+#define NX (1u << RCODE_NXRRSET)
+#define YX (1u << RCODE_YXRRSET)
+
+static void
+test_types_that_get_the_version(void **state)
+{
+	static const struct {
+		const char *name, *prereqs, *updates;
+		const char *before, *after; /* NULL: refused */
+		unsigned rcodes;
+		bool is_restricted; /* the key may change only A */
+	} rows[] = {
+	    {"add if unused", "*!", "a=", "t50", "a" NEW " t50 *20", 0, false},
+	    {"required by value", "t=", "a?a=", "", "a" NEW " t" NEW " *20", NX,
+		false},
+	    {"not the key's type", "t=", "a=", "", "a" NEW " *20", NX, true},
+	    {"required to exist", "t?", "a?", "", "a" NEW " *20", NX, false},
+	    {"name deleted", "a!", "*?a=", "t50", "*" NEW, YX, false},
+	    {"only prerequisites", "t=", "", "t50", "t50 *20", NX, false},
+	    {"ten types at once", "", "d=e=f=g=h=i=j=k=l=m=", "", "*" NEW, 0,
+		false},
+	    {"tenth type", "", "a=", NINE_TYPES, "*" NEW, 0, false},
+	    {"tenth type denied", "", "a=", NINE_TYPES, NULL, 0, true},
+	};
+	static uint16_t only_a = TYPE_A;
+	size_t i;
+
+	(void)state;
+	for (i = 0; i < NELEM(rows); i++) {
+		begin();
+		key.types = (struct type_set){&only_a, rows[i].is_restricted};
+		x.names = NULL;
+		assert_true(txn_add_name(&x, names, &sync_host, stored[0]));
+		add(MSG_PREREQ, rows[i].prereqs);
+		add(MSG_UPDATE, rows[i].updates);
+		read_target(0, &current, rows[i].before);
+		txn_find_holders(&x, 1, &current);
+		check_row_int(rows[i].name, x.prereq_rcodes, rows[i].rcodes);
+		check_row_int(rows[i].name, txn_choose_version(&x, 1, 0),
+		    rows[i].after != NULL);
+		check_row(
+		    rows[i].name, rows[i].after == NULL ||
+				      stamp_is(&names->stamp, rows[i].after));
+		txn_find_holders(&x, 1, &current);
+		check_row_int(rows[i].name, x.applied, 0);
+	}
+}
+
+static void
+test_version_exceeds_all_seen(void **state)
+{
+	uint64_t *seen[] = {&x.top.synced, &x.version, names->stamp.versions};
+	size_t i;
+
+	(void)state;
+	for (i = 0; i < NELEM(seen); i++) {
+		begin();
+		names->stamp = stamp_of("t1");
+		*seen[i] = VERSION_OF_MS(9);
+		assert_true(txn_choose_version(&x, 1, 0));
+		assert_int_equal(x.version, VERSION_OF_MS(10));
+	}
+}
+
+/* A name that is only in the prerequisites is guarded, but not stamped. */
+static void
+test_guards_are_the_stored_metadata(void **state)
+{
+	static uint8_t expected[DNS_MSG_OCTETS_MAX];
+	const struct stamp old = stamp_of("a15"),
+			   new = stamp_of("a" NEW " *20");
+	struct rr rr = rr_of(&sync_host, "a=");
+	struct client_msg update;
+	struct builder b;
+	struct msg m;
+
+	(void)state;
+	begin();
+	add(MSG_PREREQ, "a=");
+	add(MSG_UPDATE, "a=");
+	assert_true(txn_add_name(&x, &names[1], &sync_zone, stored[1]));
+	read_target(0, &restored, "");
+	read_target(1, &current, "a15");
+	txn_find_holders(&x, 3, &current);
+	assert_true(txn_choose_version(&x, 1, 0));
+
+	rr.ttl = 0;
+	builder_init(&b, expected, OPCODE_UPDATE, &sync_zone, TYPE_SOA);
+	metadata_add_marker(&b, MSG_PREREQ, &sync_zone, &current);
+	metadata_add_stamp(
+	    &b, MSG_PREREQ, &sync_zone, &names[1].hash, &stored[1][1]);
+	metadata_add_stamp(&b, MSG_PREREQ, &sync_zone, &names->hash, &old);
+	builder_add(&b, MSG_PREREQ, &rr);
+	assert_true(txn_build_update(&x, 1, true, buf, &update));
+	check_row_octets(
+	    "dry run", buf, update.len, expected, builder_end(&b, &m));
+
+	builder_add(&b, MSG_UPDATE, &rr);
+	metadata_add_stamp(&b, MSG_UPDATE, &sync_zone, &names->hash, &new);
+	assert_true(txn_build_update(&x, 1, false, buf, &update));
+	check_row_octets(
+	    "update", buf, update.len, expected, builder_end(&b, &m));
+}
+
+/* Each name has an A and a DHCID record, and a stamp of its own version. */
+static bool
+names_fit(unsigned count)
+{
+	static const uint8_t dhcid[35];
+	struct client_msg update;
+	char text[64];
+	unsigned i;
+
+	begin();
+	x.names = NULL;
+	x.markers[0] = current;
+	for (i = 0; i < count; i++) {
+		struct rr rr = rr_of(&sync_host, "a1");
+
+		snprintf(text, sizeof(text), "host-%u.example.test", i);
+		rr.owner = name_of(text);
+		snprintf(text, sizeof(text), "a%u 1%u *20", 50 + i, 50 + i);
+		stored[i][0] = stamp_of(text);
+		assert_true(txn_add_name(&x, &names[i], &rr.owner, stored[i]));
+		builder_add(&builder, MSG_UPDATE, &rr);
+		txn_add_record(&x, &names[i], MSG_UPDATE, &rr);
+		rr.type = TYPE_DHCID;
+		rd_init(&rr.rdata, dhcid, sizeof(dhcid));
+		builder_add(&builder, MSG_UPDATE, &rr);
+		txn_add_record(&x, &names[i], MSG_UPDATE, &rr);
+	}
+	in.len = builder_end(&builder, &in.msg);
+	assert_int_not_equal(in.len, 0);
+	txn_find_holders(&x, 1, &current);
+	assert_true(txn_choose_version(&x, SYNC_NOW_MS, 0));
+	return txn_build_update(&x, 0, false, buf, &update);
+}
+
+static void
+test_300_names_fit(void **state)
+{
+	(void)state;
+	assert_true(names_fit(300));
+	assert_false(names_fit(NAMES_MAX));
+}
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+	    cmocka_unit_test(test_holders),
+	    cmocka_unit_test(test_second_read_shows_changes),
+	    cmocka_unit_test(test_types_that_get_the_version),
+	    cmocka_unit_test(test_version_exceeds_all_seen),
+	    cmocka_unit_test(test_guards_are_the_stored_metadata),
+	    cmocka_unit_test(test_300_names_fit),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
