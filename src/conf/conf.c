@@ -102,6 +102,14 @@ zone_set_covers(const struct zone_set *set, const struct name *name)
 }
 
 bool
+conf_is_synced(const struct conf *conf, const struct name *zone)
+{
+	const struct name *found = zone_set_find(&conf->sync_zones, zone);
+
+	return found != NULL && found->len == zone->len;
+}
+
+bool
 conf_is_sync_metadata(const struct conf *conf, const struct name *name)
 {
 	const struct name *zone = zone_set_find(&conf->sync_zones, name);

@@ -248,6 +248,8 @@ void conf_diff(const struct conf *old, const struct conf *new,
 
 /* Returns the longest timeout_ms of any target, in microseconds. */
 uint64_t conf_timeout_us(const struct conf *conf);
+/* Returns whether the zone is one of sync_zones. */
+bool conf_is_synced(const struct conf *conf, const struct name *zone);
 /* Returns whether name is at or below _ddns-mux in a synced zone. */
 bool conf_is_sync_metadata(const struct conf *conf, const struct name *name);
 

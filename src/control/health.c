@@ -7,11 +7,11 @@
 #include "base/compat.h"
 #include "base/log.h"
 #include "base/mono.h"
-#include "base/sbuf.h"
 #include "control/age.h"
 #include "dns/text.h"
 
 #define LOOK_US 1000000
+#define FIRST_PASS_US 2000000
 #define POLL_US 2000000 /* while all is well; else at each look */
 /* No number of an operator's probe has this bit. */
 #define POLL_BIT (UINT32_C(1) << 31)
@@ -37,6 +37,7 @@ follow_reload(struct health *h, const struct generation *g)
 		health_forget(h, i);
 	}
 	h->generation = g->number;
+	h->first_pass_us = mono_us() + FIRST_PASS_US;
 }
 
 void
@@ -80,7 +81,7 @@ judge(const struct generation *g, const struct target_health *t, size_t i)
 		return TARGET_DOWN;
 	if (!is_taking(t))
 		return TARGET_REFUSING;
-	return t->lag.names > 0 ? TARGET_CATCHING_UP : TARGET_UP;
+	return t->synced_us == 0 ? TARGET_OUT_OF_SYNC : TARGET_UP;
 }
 
 /* Asks the target, if that is due. */
@@ -93,11 +94,12 @@ poll_target(struct health *h, struct generation *g, size_t i, uint64_t now_us)
 	    g->conf->client_deadline_ms + g->conf->targets[i].timeout_ms;
 	/* Some servers log each update, even one that changes nothing. */
 	struct probe_request request = {.target = (uint32_t)i,
-	    .last = state == TARGET_UP ? PROBE_QUERY : PROBE_UPDATE,
+	    .last = health_is_serving(state) ? PROBE_QUERY : PROBE_UPDATE,
 	    .is_poll = true};
 
 	if (state == TARGET_DISABLED ||
-	    now_us < t->asked_us + (state == TARGET_UP ? POLL_US : LOOK_US))
+	    now_us <
+		t->asked_us + (health_is_serving(state) ? POLL_US : LOOK_US))
 		return;
 	/* The last poll is waited for, unless its worker may have died: each
 	 * message of it waits as long as a client would, and then for its
@@ -113,46 +115,65 @@ poll_target(struct health *h, struct generation *g, size_t i, uint64_t now_us)
 	t->asked_us = now_us;
 }
 
-static void
-add_reason(struct sbuf *out, const struct target_health *t)
+const char *
+health_reason(const struct target_health *t, char text[HEALTH_TEXT_MAX])
 {
 	char why[PROBE_TEXT_MAX], zone[NAME_TEXT_MAX];
 	const struct probe_result *r = &t->last;
+	const struct probe_step *query = &r->steps[PROBE_QUERY];
 
-	if (t->state == TARGET_REFUSING && !is_taking(t))
-		sbuf_addf(out, ": %s: %s", name_text(&r->zone, zone),
-		    probe_text(r, why));
-	else if (t->state == TARGET_DOWN && !r->steps[PROBE_QUERY].is_heard &&
-		 r->steps[PROBE_QUERY].is_done)
-		sbuf_addf(out, ": %s", probe_text(r, why));
+	if (t->state == TARGET_DOWN && query->is_done && !query->is_heard)
+		return probe_text(r, text);
+	if (t->state != TARGET_REFUSING || is_taking(t))
+		return "";
+	if (r->zone.len <= 1)
+		return probe_text(r, text);
+	snprintf(text, HEALTH_TEXT_MAX, "%s: %s", name_text(&r->zone, zone),
+	    probe_text(r, why));
+	return text;
 }
 
-/* What an outage leaves in the log; workers tell of theirs at level info. */
+/* Logs the start and the end of an outage. Workers log the state of zones. */
 static void
 set_state(struct target_health *t, enum target_state state)
 {
-	bool was_down = t->state == TARGET_DOWN;
 	char age[AGE_TEXT_MAX], buf[HEALTH_TEXT_MAX];
-	struct sbuf why;
+	const char *reason;
 
 	t->state = state;
 	t->since_s = wall_s();
-	sbuf_init(&why, buf, sizeof(buf));
-	add_reason(&why, t);
+	reason = health_reason(t, buf);
 	if (state == TARGET_DOWN || state == TARGET_REFUSING)
-		log_warn("target %s: %s%s; what it misses is kept for it",
-		    t->name, health_state_name(state), buf);
-	else if (state == TARGET_CATCHING_UP)
-		log_notice("target %s: %snames that wait for it: %llu", t->name,
-		    was_down ? "answers again; " : "",
-		    (unsigned long long)t->lag.names);
-	else if (state == TARGET_UP && t->unequal_s != 0)
-		log_notice("target %s: up and equal again after %s", t->name,
-		    age_since(t->unequal_s, age));
-	if (state == TARGET_UP)
-		t->unequal_s = 0;
-	else if (t->unequal_s == 0)
-		t->unequal_s = t->since_s;
+		log_warn("target %s: %s%s%s", t->name, health_state_name(state),
+		    reason[0] != '\0' ? ": " : "", reason);
+	else if (health_is_serving(state) && t->outage_s != 0)
+		log_notice("target %s: up again after %s", t->name,
+		    age_since(t->outage_s, age));
+	if (health_is_serving(state))
+		t->outage_s = 0;
+	else if (t->outage_s == 0)
+		t->outage_s = t->since_s;
+}
+
+static void
+read_zones(struct health *h, struct generation *g)
+{
+	const struct report_zone *z;
+	bool is_verified = true;
+	size_t i;
+
+	generation_read_zones(g);
+	for (i = 0; i < g->conf->ntargets; i++)
+		h->targets[i].synced_us = UINT64_MAX;
+	for (z = g->zones; z < g->zones + g->nzones; z++) {
+		struct target_health *t = &h->targets[z->target];
+
+		t->synced_us = mono_first(
+		    t->synced_us, z->state == SYNC_IN_SYNC ? z->pass_us : 0);
+		is_verified &= z->state != SYNC_UNVERIFIED;
+	}
+	if (is_verified)
+		h->first_pass_us = 0;
 }
 
 void
@@ -170,25 +191,18 @@ health_tick(struct health *h, struct supervisor *s)
 	if (now_us < h->due_us)
 		return;
 	h->due_us = now_us + LOOK_US;
+	read_zones(h, g);
 	for (i = 0; i < g->conf->ntargets; i++) {
 		struct target_health *t = &h->targets[i];
 
-		t->lag.names = 0; /* XXX interim */
-		for (size_t z = 0; z < g->conf->sync_zones.count; z++) {
-			const struct sync_status *st =
-			    &g->shared->sync_status[z * g->conf->ntargets + i];
-			if (zone_set_covers(&g->conf->targets[i].zones,
-				&g->conf->sync_zones.names[z]))
-				t->lag.names +=
-				    sync_status_state(st) != SYNC_IN_SYNC ||
-				    st->pass_us < s->live_settings.verify_us;
-		}
 		state = judge(g, t, i);
 		t->is_known = state != TARGET_UNKNOWN;
 		if (t->is_known && state != t->state) {
 			set_state(t, state);
 			h->changes++;
 		}
+		g->base->targets[i].gauge[TGAUGE_REFUSING] =
+		    t->state == TARGET_REFUSING;
 		poll_target(h, g, i, now_us);
 	}
 }
@@ -224,38 +238,21 @@ health_is_known(const struct health *h, const struct supervisor *s)
 	while (i < s->current->conf->ntargets && h->targets[i].is_known)
 		i++;
 	return h->generation == s->current->number &&
-	       i == s->current->conf->ntargets;
+	       i == s->current->conf->ntargets && mono_us() >= h->first_pass_us;
 }
 
 bool
 health_is_good(const struct target_health *t, uint64_t since_us)
 {
-	return t->is_known && t->state == TARGET_UP && t->good_us >= since_us;
+	return t->is_known && t->state == TARGET_UP && t->good_us >= since_us &&
+	       t->synced_us >= since_us;
 }
 
 const char *
 health_state_name(enum target_state state)
 {
 	static const char *const names[] = {
-	    "unknown", "up", "catching up", "refusing", "down", "disabled"};
+	    "unknown", "up", "not in sync", "refusing", "down", "disabled"};
 
 	return names[state];
-}
-
-const char *
-health_text(const struct target_health *t, char text[HEALTH_TEXT_MAX])
-{
-	char age[AGE_TEXT_MAX];
-	struct sbuf out;
-
-	sbuf_init(&out, text, HEALTH_TEXT_MAX);
-	sbuf_addf(&out, "%s for %s", health_state_name(t->state),
-	    age_since(t->since_s, age));
-	if (t->lag.names > 0)
-		sbuf_addf(&out, " (%llu name%s, the oldest for %s)",
-		    (unsigned long long)t->lag.names,
-		    t->lag.names == 1 ? " waits" : "s wait",
-		    age_since(t->lag.since_s, age));
-	add_reason(&out, t);
-	return text;
 }

@@ -19,8 +19,8 @@
 
 enum target_state {
 	TARGET_UNKNOWN, /* not heard of yet: for a second at the most */
-	TARGET_UP, /* and equal: it has all that the others have */
-	TARGET_CATCHING_UP,
+	TARGET_UP, /* and its synced zones, if any, are in sync */
+	TARGET_OUT_OF_SYNC, /* up, but some synced zone is not in sync */
 	TARGET_REFUSING, /* updates of some zone */
 	TARGET_DOWN,
 	TARGET_DISABLED
@@ -32,10 +32,9 @@ struct target_health {
 	bool is_known; /* the state is that of this moment */
 	uint8_t answers; /* bit 0 is the newest, 1: it came */
 	uint8_t nanswers; /* so many bits count */
-	struct {
-		uint64_t names, since_s;
-	} lag;
-	uint64_t unequal_s; /* since when it has not been up and equal, or 0 */
+	uint64_t synced_us; /* start of the oldest of the passes that found its
+			       zones in sync; 0: one is not in sync */
+	uint64_t outage_s; /* since when it has accepted no updates, or 0 */
 	uint64_t asked_us; /* when the last poll was sent, */
 	uint64_t good_us; /* and the last one that was answered */
 	struct probe_result last;
@@ -49,6 +48,7 @@ struct health {
 	uint32_t polls;
 	uint32_t changes; /* of any target's state */
 	uint64_t due_us;
+	uint64_t first_pass_us; /* until then "status" waits for it */
 	struct target_health targets[CONF_TARGETS_MAX];
 };
 
@@ -62,15 +62,22 @@ void health_forget(struct health *h, size_t target);
 void health_hurry(struct health *h);
 /* Is the state of every target known? */
 bool health_is_known(const struct health *h, const struct supervisor *s);
-/* Is the target up and equal, and has it been asked since then? */
+/* Returns whether the target was found up and in sync after since_us. */
 bool health_is_good(const struct target_health *t, uint64_t since_us);
+
+/* Returns whether a target in this state accepts updates. */
+static inline bool
+health_is_serving(enum target_state state)
+{
+	return state == TARGET_UP || state == TARGET_OUT_OF_SYNC;
+}
 
 const char *health_state_name(enum target_state state);
 
 #define HEALTH_TEXT_MAX 1400
 
-/* The state in words, since when, and why. */
-const char *health_text(
+/* Returns why the target is down or refusing, or "". */
+const char *health_reason(
     const struct target_health *t, char text[HEALTH_TEXT_MAX]);
 
 #endif

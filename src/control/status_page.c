@@ -7,7 +7,6 @@
 #include "base/mono.h"
 #include "control/age.h"
 #include "control/svg.h"
-#include "dns/text.h"
 #include "supervisor/sums.h"
 
 #define WRITE_S 10
@@ -37,7 +36,7 @@ static const char head[] =
     "header p { margin-top: .5rem }\n"
     "section { margin-top: 2.5rem; padding-top: 1.5rem;\n"
     "  border-top: 1px solid var(--line) }\n"
-    ".soft, figcaption, dt, th, .axis { color: var(--soft);\n"
+    ".soft, figcaption, dt, .axis { color: var(--soft);\n"
     "  font-size: .875rem; font-weight: 400 }\n"
     ".mark { width: 1.25em; height: 1.25em; flex: none }\n"
     ".mark path { stroke-width: 2 }\n"
@@ -71,17 +70,6 @@ static const char head[] =
     "  justify-content: center }\n"
     ".axis :first-child { justify-content: start }\n"
     ".axis :last-child { justify-content: end }\n"
-    "table { width: 100%; border-spacing: 0; margin-top: .75rem }\n"
-    "th, td { text-align: left; padding: .3rem 1rem .3rem 0;\n"
-    "  vertical-align: top }\n"
-    "th, td:last-child { white-space: nowrap }\n"
-    "@media (max-width: 32rem) {\n"
-    "  tr:first-child { display: none }\n"
-    "  tr { display: flex; flex-wrap: wrap; padding: .4rem 0 }\n"
-    "  td { padding: 0 .3rem 0 0; color: var(--soft) }\n"
-    "  td:first-child { width: 100%; color: var(--ink) }\n"
-    "  td:nth-child(2)::before { content: 'missing at ' }\n"
-    "  td:last-child::before { content: 'for ' } }\n"
     "dl { display: grid; grid-template-columns: 6rem 1fr; gap: .4rem 1rem;\n"
     "  align-items: baseline }\n"
     "</style>\n";
@@ -105,7 +93,7 @@ put_mark(FILE *out, enum target_state state)
 #define CIRCLE "M18 10a8 8 0 1 1-16 0a8 8 0 1 1 16 0"
 	static const char *const shapes[] = {[TARGET_UNKNOWN] = CIRCLE,
 	    [TARGET_UP] = CIRCLE "M6.5 10.5l2.5 2.5 4.5-5",
-	    [TARGET_CATCHING_UP] = CIRCLE "M10 5.5v5l3 1.5",
+	    [TARGET_OUT_OF_SYNC] = CIRCLE "M10 5.5v5l3 1.5",
 	    [TARGET_REFUSING] = "M10 2l8.5 15.5h-17zM10 8v4M10 14.5v0",
 	    [TARGET_DOWN] = "M2.5 2.5h15v15h-15zM7 7l6 6M13 7l-6 6",
 	    [TARGET_DISABLED] = CIRCLE "M6.5 10h7"};
@@ -135,6 +123,14 @@ put_line(FILE *out, const char *label, const char *text)
 }
 
 static void
+put_paragraph(FILE *out, const char *text)
+{
+	fputs("<p>", out);
+	put_text(out, text);
+	fputs("</p>\n", out);
+}
+
+static void
 put_header(FILE *out, enum daemon_state state, bool is_last,
     const struct conf *conf, const struct health *h)
 {
@@ -142,7 +138,7 @@ put_header(FILE *out, enum daemon_state state, bool is_last,
 		const char *title, *text;
 		enum target_state mark;
 	} said[] = {
-	    [STATE_GOOD] = {"good", "All targets are up and equal", TARGET_UP},
+	    [STATE_GOOD] = {"good", "All targets are up", TARGET_UP},
 	    [STATE_DEGRADED] = {"degraded",
 		"Clients are served, but not all is well", TARGET_REFUSING},
 	    [STATE_DOWN] = {"down", "Clients are not served", TARGET_DOWN},
@@ -188,7 +184,7 @@ status_page_print(FILE *out, const struct status_page *p,
     const struct status *v, const struct supervisor *s, const struct health *h)
 {
 	const struct conf *conf = s->current->conf;
-	char text[HEALTH_TEXT_MAX], address[ADDR_TEXT_MAX];
+	char age[AGE_TEXT_MAX], address[ADDR_TEXT_MAX];
 	char answers[HEALTH_ANSWERS + 1];
 	size_t i;
 
@@ -199,10 +195,11 @@ status_page_print(FILE *out, const struct status_page *p,
 		fputs("<section><h2>", out);
 		put_mark(out, t->state);
 		put_text(out, conf->targets[i].name);
-		fputs("</h2>\n<p>", out);
-		put_text(out, health_text(t, text));
+		fprintf(out, "</h2>\n<p>%s for %s</p>\n",
+		    health_state_name(t->state), age_since(t->since_s, age));
+		status_describe_target(
+		    out, s->current, h, i, false, put_paragraph);
 		fprintf(out,
-		    "</p>\n"
 		    "<p class='soft'>%s, last answers <code>%s</code></p>\n",
 		    addr_text(&conf->targets[i].addr, address),
 		    status_answers(t, answers));

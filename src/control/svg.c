@@ -10,7 +10,7 @@ static void
 put_bar(FILE *out, unsigned state, unsigned x, unsigned width)
 {
 	static const unsigned heights[] = {[TARGET_UP] = 4,
-	    [TARGET_CATCHING_UP] = 7,
+	    [TARGET_OUT_OF_SYNC] = 7,
 	    [TARGET_REFUSING] = 11,
 	    [TARGET_DOWN] = BAND_HEIGHT,
 	    [TARGET_DISABLED] = 1};

@@ -67,6 +67,13 @@ probe_is_hopeless(const struct probe_step *step)
 	return !step->is_heard && step->cause != TSTAT_NO_CAUSE;
 }
 
+bool
+probe_is_tsig_error(const struct probe_step *step)
+{
+	return step->cause == TSTAT_IGN_MAC ||
+	       (step->rcode == RCODE_NOTAUTH && step->cause != TSTAT_NO_CAUSE);
+}
+
 _Static_assert(
     sizeof(struct probe_result) <= sizeof(((struct stats_frame *)NULL)->values),
     "fits no frame");
@@ -235,6 +242,10 @@ probe_text(const struct probe_result *r, char buf[PROBE_TEXT_MAX])
 		return clock_text(q, buf);
 	if (!q->is_heard && !u->is_heard)
 		return silence_text(u->is_done ? u : q);
+	if (r->is_synced && is_vote(q) && q->has_records &&
+	    (says(u, RCODE_REFUSED) || says(u, RCODE_NOTAUTH)))
+		return "updates refused: allow our key to update this zone, "
+		       "including TXT and CNAME at and below _ddns-mux";
 	if (is_vote(q) || is_vote(u))
 		return update_text(u, q->has_records || is_vote(u), buf);
 	return unproven_text(q, u, buf);

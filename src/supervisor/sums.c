@@ -29,9 +29,12 @@ sums_facts(const struct supervisor *s)
 	    .is_reload_good = s->reload.is_good,
 	    .restarts = s->restarts,
 	    .compared_s = s->compared.at_s,
-	    .compared = s->compared.result};
+	    .compared = s->compared.result,
+	    .zones = s->current->zones,
+	    .nzones = s->current->nzones};
 	size_t i;
 
+	generation_read_zones(s->current);
 	for (i = 0; i < s->current->conf->workers; i++)
 		facts.workers += s->current->children[i].pid != 0;
 	return facts;

@@ -2,6 +2,7 @@
 #include "worker/prober.h"
 
 #include "base/mono.h"
+#include "sync/metadata.h"
 
 #define INTERVAL_US 250000
 
@@ -24,6 +25,18 @@ choose_zone(const struct prober *p, size_t target)
 }
 
 static void
+build_permission_check(struct probe *probe, const struct name *zone)
+{
+	uint8_t buf[DNS_MSG_OCTETS_MAX];
+	struct builder b;
+
+	builder_init(&b, buf, OPCODE_UPDATE, zone, TYPE_SOA);
+	metadata_add_permission_check(&b, zone);
+	(void)metadata_end_request(&b, &probe->in);
+	probe->in.octets = memcpy(probe->octets, buf, probe->in.len);
+}
+
+static void
 send_step(struct prober *p, struct prober_job *j, uint64_t now_us)
 {
 	struct job job = {.in = &j->probe.in,
@@ -31,7 +44,11 @@ send_step(struct prober *p, struct prober_job *j, uint64_t now_us)
 	    .start_us = now_us};
 
 	j->is_busy = true;
-	probe_build(&j->probe, j->step, &j->result.zone);
+	j->result.is_synced = conf_is_synced(p->conf, &j->result.zone);
+	if (j->result.is_synced && j->step == PROBE_UPDATE)
+		build_permission_check(&j->probe, &j->result.zone);
+	else
+		probe_build(&j->probe, j->step, &j->result.zone);
 	target_give(p->targets[j->request.target], &job);
 }
 
@@ -75,6 +92,10 @@ prober_outcome(struct prober *p, const struct result *r, uint64_t now_us,
 	probe_fill(step, &r->outcome,
 	    r->heard.kind != ANSWER_NONE ? &r->heard : NULL,
 	    (int64_t)r->heard.target_time - (int64_t)wall_s());
+	/* A wrong key shows even if no zone is known, or no client is active.
+	 */
+	if (j->request.is_poll && probe_is_tsig_error(step))
+		j->request.last = PROBE_UPDATE;
 	if (j->step < j->request.last && !probe_is_hopeless(step)) {
 		j->step++;
 		send_step(p, j, now_us);

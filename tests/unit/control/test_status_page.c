@@ -199,7 +199,7 @@ test_catching_up(void **state)
 
 	(void)state;
 	set_state(site, 1, TARGET_DOWN, 4000);
-	set_state(site, 1, TARGET_CATCHING_UP, 4);
+	set_state(site, 1, TARGET_OUT_OF_SYNC, 4);
 	site->health.targets[1].lag =
 	    (struct records_lag){412, wall_s() - 3900};
 	for (i = 0; i < 412; i++) {
