@@ -41,6 +41,8 @@ struct sync_zone {
 	uint64_t pass_us; /* start of the last pass */
 	uint64_t poll_us; /* next SOA query */
 	uint64_t retry_us; /* earliest next pass for a miss or a retry */
+	uint64_t pause_us; /* between passes, to respect LOAD_DIVISOR */
+	uint64_t backoff_us;
 	unsigned retries; /* consecutive passes that needed another one */
 	uint32_t repaired; /* by the last pass */
 	bool has_new_serial;
@@ -150,8 +152,6 @@ run_pass(struct sync_zone *z)
 	    .start_us = mono_us(),
 	    .unverified = z->repaired,
 	    .known = z->known};
-	uint64_t delay_us, max_us;
-	unsigned i;
 
 	if (z->pass_us <= s->requested_us)
 		z->retries = 0;
@@ -163,13 +163,16 @@ run_pass(struct sync_zone *z)
 
 	z->repaired = p.repaired;
 	z->retries = p.needs_retry ? z->retries + 1 : 0;
-	delay_us = RETRY_MIN_US + p.transfer_us;
-	max_us = RETRY_MAX_US + LOAD_DIVISOR * p.transfer_us;
-	for (i = PROMPT_RETRIES; i < z->retries && delay_us < max_us; i++)
-		delay_us *= 2;
-	z->retry_us = mono_us() + mono_first(delay_us, max_us);
+	/* A single transfer that stalled must not cause a long pause. */
+	z->pause_us =
+	    mono_first(LOAD_DIVISOR * p.transfer_us, 2 * z->pause_us + POLL_US);
+	z->backoff_us =
+	    z->retries <= PROMPT_RETRIES
+		? RETRY_MIN_US
+		: mono_first(2 * z->backoff_us, RETRY_MAX_US + z->pause_us);
+	z->retry_us = mono_us() + z->pause_us / LOAD_DIVISOR + z->backoff_us;
 	if (!p.needs_retry)
-		s->routine_us = mono_us() + LOAD_DIVISOR * p.transfer_us;
+		s->routine_us = mono_us() + z->pause_us;
 }
 
 /* Returns when the zone's next pass is due. */
@@ -306,15 +309,15 @@ sync_free(struct sync *s)
 }
 
 void
-sync_set_targets(struct sync *s, uint32_t usable, uint32_t lost)
+sync_set_targets(struct sync *s, uint32_t usable)
 {
-	uint32_t previous;
+	uint32_t previous, lost;
 	size_t i;
 
 	if (s->session == NULL)
 		return;
 	previous = atomic_exchange(&s->session->usable, usable);
-	lost |= previous & ~usable;
+	lost = previous & ~usable;
 	for (i = 0; lost != 0 && i < s->conf->sync_zones.count; i++)
 		sync_missed(&s->zones[i], lost);
 	if ((usable & ~previous) != 0)
