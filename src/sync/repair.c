@@ -198,18 +198,19 @@ write_rrset(struct repair *r, const struct diff_name *n,
 }
 
 /* Knot ignores a CNAME that differs from the existing one only in its TTL, so
- * such a CNAME is deleted first. */
-static void
+ * such a CNAME is deleted first. Returns the RCODE. */
+static int
 prepare_cname(struct repair *r, const struct diff_name *n,
     struct diff_record *rrset, const struct stamp *stored)
 {
 	const struct diff_record *new = first_wanted(r, rrset);
 	struct diff_record *old;
 	struct builder *b;
-	int rcode;
+	int rcode = RCODE_NOERROR;
 
 	for (old = rrset; old != NULL && new != NULL; old = old->next) {
-		if (!targets_have(old->targets, r->target) ||
+		if (old->type != TYPE_CNAME ||
+		    !targets_have(old->targets, r->target) ||
 		    !diff_same_data(old, new))
 			continue;
 		b = begin_update(r);
@@ -220,6 +221,7 @@ prepare_cname(struct repair *r, const struct diff_name *n,
 		if (rcode == RCODE_NOERROR)
 			old->targets &= ~target_bit(r->target);
 	}
+	return rcode;
 }
 
 static bool
@@ -244,6 +246,26 @@ describe_refusal(struct repair *r, const struct diff_record *rrset, int rcode)
 }
 
 /*
+ * Returns whether a CNAME replaces other records, or is replaced. The order of
+ * such changes matters, and in a signed zone Knot 3.2 silently drops a CNAME if
+ * the same message deletes a record of that name.
+ */
+static bool
+replaces_cname(const struct repair *r, const struct diff_name *n)
+{
+	uint32_t cname = 0, added = 0, removed = 0;
+	const struct diff_record *record;
+
+	for (record = n->records; record != NULL; record = record->next) {
+		added |= record->wanted & ~record->targets;
+		removed |= record->targets & ~record->wanted;
+		if (record->type == TYPE_CNAME)
+			cname |= record->targets ^ record->wanted;
+	}
+	return targets_have(cname & added & removed, r->target);
+}
+
+/*
  * Writes a name RRset by RRset, so that a refusal affects only one of them.
  * Deletions come first, and the complete stamp last. Returns the RCODE of a
  * failure, or NOERROR.
@@ -262,18 +284,23 @@ write_separately(struct repair *r, const struct diff_name *n)
 			if (!is_changed(r, rrset) ||
 			    (first_wanted(r, rrset) == NULL) != (step == 0))
 				continue;
-			if (rrset->type == TYPE_CNAME)
-				prepare_cname(r, n, rrset, &stored);
 			stamp = stored;
 			(void)version_raise(&stamp, rrset->type,
 			    version_of(&n->stamp, rrset->type));
-			rcode = write_rrset(r, n, rrset, &stored, &stamp);
+			rcode = prepare_cname(r, n, rrset, &stored);
+			if (rcode == RCODE_NOERROR)
+				rcode =
+				    write_rrset(r, n, rrset, &stored, &stamp);
 			if (rcode == RCODE_NOERROR)
 				continue;
 			if (!is_refusal(rcode))
 				return rcode;
 			if (r->nrefused == 0)
 				describe_refusal(r, rrset, rcode);
+			/* A server ignores what clashes with a CNAME, but would
+			 * accept its stamp. */
+			if (step == 0 && replaces_cname(r, n))
+				return rcode;
 			result = rcode;
 		}
 	}
@@ -354,26 +381,6 @@ write_batch(struct repair *r, struct diff_name **names, size_t count)
 			count_result(r, names[i], rcode);
 		}
 	}
-}
-
-/*
- * Returns whether a CNAME replaces other records, or is replaced. The order of
- * such changes matters, and in a signed zone Knot 3.2 silently drops a CNAME if
- * the same message deletes a record of that name.
- */
-static bool
-replaces_cname(const struct repair *r, const struct diff_name *n)
-{
-	uint32_t cname = 0, added = 0, removed = 0;
-	const struct diff_record *record;
-
-	for (record = n->records; record != NULL; record = record->next) {
-		added |= record->wanted & ~record->targets;
-		removed |= record->targets & ~record->wanted;
-		if (record->type == TYPE_CNAME)
-			cname |= record->targets ^ record->wanted;
-	}
-	return targets_have(cname & added & removed, r->target);
 }
 
 void
