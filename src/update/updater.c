@@ -151,7 +151,7 @@ set_state(struct updater *up, struct update *u, enum update_state state,
 		u->read = u->txn.failed = u->txn.unparsed = 0;
 		u->timer_us = UINT64_MAX;
 		TARGETS_FOREACH (t, targets) {
-			u->targets[t].next = u->txn.names;
+			u->targets[t].next = NULL;
 			u->targets[t].nawaited = u->nnames + 1;
 		}
 		break;
@@ -318,9 +318,9 @@ submit_request(struct updater *up, struct update *u, size_t t)
 	r->round = u->round;
 	r->is_query = m != NULL && u->state == UPDATE_READING;
 	r->name = r->is_query ? u->targets[t].next : NULL;
-	if (r->name != NULL)
-		u->targets[t].next = r->name->next;
-	else
+	/* The marker first: once it exists, no wildcard answers for a stamp. */
+	u->targets[t].next = r->name != NULL ? r->name->next : u->txn.names;
+	if (!r->is_query || u->targets[t].next == NULL)
 		u->unsent &= ~target_bit(t);
 
 	if (r->is_query) {
