@@ -209,6 +209,11 @@ AM_CONDITIONAL([LIBSECCOMP], [test "x$with_libseccomp" = xyes])
 PKG_CHECK_MODULES([CMOCKA], [cmocka], [have_cmocka=yes], [have_cmocka=no])
 AM_CONDITIONAL([HAVE_CMOCKA], [test "x$have_cmocka" = xyes])
 
+# The simulator needs ucontext, which OpenBSD and musl lack.
+AC_CHECK_FUNC([makecontext])
+AC_CHECK_HEADERS([valgrind/valgrind.h])
+AM_CONDITIONAL([HAVE_SIM], [test "x$ac_cv_func_makecontext" = xyes])
+
 AC_CONFIG_FILES([Makefile])
 AC_OUTPUT
 AC_MSG_NOTICE([HMAC interface: $with_hmac])

@@ -28,7 +28,7 @@ jobs=$(nproc 2>/dev/null || echo 2)
 PYTHONDONTWRITEBYTECODE=1
 export PYTHONDONTWRITEBYTECODE
 # In each "make check": the step sim does the rest.
-SIM_RUNS=400
+SIM_RUNS=40
 export SIM_RUNS
 
 # gcc first, whose build others use; then two lines at a time, the longest ones
@@ -163,19 +163,13 @@ step_asan_clang()
 		unit_tests build-asan-clang
 }
 
-# 20,000 runs of all that may go wrong, without real servers; and some of what
-# only a few of them have.
+# Simulated runs with random faults, then with combinations that are rare.
 step_sim()
 {
 	configured build-gcc gcc --with-hmac=evp_mac &&
 	    make -s -C build-gcc tests/sim/sim && {
-		seq -f '%.0f 2500' 1 2500 20000
-		echo "-f h 1 1000"
-		echo "-f os 1 1000"
-		echo "-f wh 1 1000"
-		echo "-f nk 11251 1000"
-		echo "-f nlk 57501 1000"
-		echo "-f nlpu 58001 1000"
+		echo "1 600"
+		echo "1501 900"
 	} | xargs -P "$jobs" -L 1 build-gcc/tests/sim/sim
 }
 
@@ -303,7 +297,7 @@ step_valgrind()
 		$(printf 'tests/unit/%s ' $memchecked_units) tests/sim/sim &&
 	    printf '%s\n' $memchecked_units | xargs -P "$jobs" -I '{}' \
 		$memcheck --error-exitcode=1 'build-valgrind/tests/unit/{}' &&
-	    $memcheck --error-exitcode=1 build-valgrind/tests/sim/sim 1 20 && (
+	    $memcheck --error-exitcode=1 build-valgrind/tests/sim/sim 1 8 && (
 		cd tests/e2e && DDNS_MUX=$logs/memchecked $pytest \
 		    test_client_udp.py::test_row test_client_tcp.py \
 		    test_targets_tcp.py -k "$memchecked_e2e"

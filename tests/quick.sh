@@ -12,7 +12,7 @@ set -eu
 cd "$(dirname "$0")/.."
 top=$(pwd)
 jobs=$(nproc 2>/dev/null || echo 2)
-SIM_RUNS=400
+SIM_RUNS=100
 export SIM_RUNS
 
 [ -x configure ] || autoreconf -fi

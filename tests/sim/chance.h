@@ -29,6 +29,9 @@ _Noreturn void die(const char *file, int line, const char *what);
 			die(__FILE__, __LINE__, #cond); \
 	} while (0)
 
+/* A check has failed. The run continues, and reports its first failure. */
+void fail(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
+
 void trace_line(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 
 #define trace(...) \
@@ -36,6 +39,12 @@ void trace_line(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 		if (chance.is_loud) \
 			trace_line(__VA_ARGS__); \
 	} while (0)
+
+static inline uint64_t
+larger(uint64_t a, uint64_t b)
+{
+	return a > b ? a : b;
+}
 
 /* splitmix64 */
 static inline uint64_t

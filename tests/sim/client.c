@@ -12,7 +12,7 @@
 #define TRIES 3
 #define TIMEOUT_US 500000
 #define TURNS_MAX 8 /* between Add and Replace */
-#define CLIENTS 100
+#define CLIENTS 400
 #define MSG_OCTETS 1024
 
 enum step {
@@ -23,6 +23,7 @@ enum step {
 	DDNS_REVERSE_ADD,
 	DDNS_REVERSE_REMOVE,
 	PLAIN,
+	QUERY,
 	DONE
 };
 
@@ -35,6 +36,8 @@ struct client {
 	uint8_t zone, host;
 	uint8_t rrset; /* A or AAAA */
 	uint8_t address, dhcid; /* values */
+	unsigned daemon;
+	enum client_key key;
 	unsigned tries;
 	unsigned turns;
 	unsigned op; /* that it waits for */
@@ -44,28 +47,22 @@ struct client {
 struct clients clients;
 static struct client table[CLIENTS];
 
-void
-client_reset(void)
-{
-	clients.nops = clients.count = 0;
-	clients.failed = clients.unheard = clients.daemon = 0;
-	clients.waited_us = 0;
-}
-
 /* ---- messages */
 
 static void
 put(struct zone_update *u, unsigned name, unsigned rrset, unsigned class,
     unsigned value)
 {
-	u->rrs[u->nrrs++] = (struct zone_rr){
-	    (uint8_t)name, (uint8_t)rrset, (uint8_t) class, (uint8_t)value, 1};
+	u->rrs[u->nrrs++] =
+	    (struct zone_rr){(uint8_t)name, (uint8_t)rrset, (uint8_t) class,
+		class == CLASS_IN, (uint16_t)(class == CLASS_ANY ? 0 : value)};
 }
 
 static void
 end_prereqs(struct zone_update *u)
 {
-	u->nprereqs = u->nrrs;
+	while (u->nprereqs < u->nrrs)
+		u->rrs[u->nprereqs++].ttl_min = 0;
 }
 
 static void
@@ -171,6 +168,7 @@ compose(const struct client *c, struct zone_update *u)
 	case PLAIN:
 		*u = c->plain;
 		return;
+	case QUERY:
 	case DONE:
 		return;
 	}
@@ -183,13 +181,12 @@ choose_plain(struct client *c)
 {
 	static const uint8_t rrsets[] = {RRSET_A, RRSET_AAAA, RRSET_TXT};
 	struct zone_update *u = &c->plain;
-	unsigned host = percent(10) ? 0 : c->host, value = below(VALUES);
+	unsigned host = percent(10) ? APEX : c->host, value = below(VALUES);
 	unsigned rrset = rrsets[below(NELEM(rrsets))], i;
 
 	u->zone = c->zone;
 	u->nprereqs = u->nrrs = 0;
-	/* What a CNAME makes servers ignore others still refuse. */
-	switch (below(world_has(FAULT_AVERSE) ? 6 : 10)) {
+	switch (below(13)) {
 	case 0:
 		put(u, host, RRSET_TXT, CLASS_NONE, value);
 		break;
@@ -216,40 +213,82 @@ choose_plain(struct client *c)
 		end_prereqs(u);
 		put(u, host, rrset, CLASS_IN, (value + 1) % VALUES);
 		break;
-	case 6:
-		put(u, c->host, RRSET_ANY, CLASS_ANY, 0);
-		put(u, c->host, RRSET_CNAME, CLASS_IN, value);
+	case 6: /* prerequisites only */
+		put(u, host, rrset, percent(50) ? CLASS_ANY : CLASS_NONE, 0);
+		end_prereqs(u);
+		break;
+	case 8: /* requires a type that its key may not change */
+		c->key = KEY_LIMITED;
+		put(u, host, RRSET_DHCID, CLASS_IN, c->dhcid);
+		end_prereqs(u);
+		put(u, host, RRSET_TXT, CLASS_IN, value);
+		break;
+	case 9: /* requires another name */
+		put(u, 1 + c->host % world.nhosts, RRSET_ANY, CLASS_ANY, 0);
+		end_prereqs(u);
+		put(u, host, rrset, CLASS_IN, value);
 		break;
 	default:
 		put(u, host, rrset, CLASS_IN, value);
 		break;
 	}
-	/* No look at a name sees its TTLs: what another ddns-mux changes, or a
-	 * datagram that comes twice, has to differ in more. */
-	for (i = u->nprereqs; i < u->nrrs && !world_has(FAULT_OTHER) &&
-			      !world_has(FAULT_NETWORK);
-	     i++)
-		u->rrs[i].ttl = (uint8_t)(1 + below(percent(50) ? 1 : 7));
+	if (world.has_aliases && percent(40)) {
+		c->key = KEY_FULL;
+		u->nprereqs = u->nrrs = 0;
+		if (percent(50))
+			put(u, c->host, RRSET_ANY, CLASS_ANY, 0);
+		put(u, c->host, RRSET_CNAME, percent(80) ? CLASS_IN : CLASS_ANY,
+		    value);
+	} else if (world.has_many_types && c->key == KEY_FULL) {
+		for (i = below(4); i > 0; i--)
+			put(u, host,
+			    RRSET_PRIVATE + below(RRSETS - RRSET_PRIVATE),
+			    CLASS_IN, value);
+	}
+	for (i = u->nprereqs; i < u->nrrs; i++) {
+		if (u->rrs[i].class == CLASS_IN && percent(50))
+			u->rrs[i].ttl_min = (uint8_t)(1 + below(7));
+	}
 }
 
-/* Signed with the clients' key. */
-static size_t
-write_msg(unsigned op, uint8_t octets[MSG_OCTETS])
+/* Lets the servers tell which request they apply: see struct zone_rr. */
+static void
+identify(struct zone_update *u, unsigned op)
 {
-	const struct conf_tsig *key = &world.conf.clients->tsig;
+	const struct zone_rr *first = &u->rrs[u->nprereqs];
+
+	u->op = op;
+	if (u->nrrs > u->nprereqs)
+		put(u, first->name,
+		    first->rrset == RRSET_ANY ? RRSET_A : first->rrset,
+		    CLASS_NONE, VALUES + op);
+}
+
+static size_t
+write_msg(struct op *op, uint8_t octets[MSG_OCTETS])
+{
+	const struct conf_tsig *key = &world.conf.clients[op->key].tsig;
 	struct tsig_params p = {.key = &key->name,
 	    .alg = &key->alg->wire,
-	    .hmac = clients.hmac,
+	    .hmac = clients.hmacs[op->key],
 	    .mac_len = key->alg->mac_len,
 	    .time_signed = wall_s(),
 	    .fudge_s = TSIG_FUDGE_S};
 	struct wr w;
 
 	wr_init(&w, octets, MSG_OCTETS);
-	w.pos = zone_write(
-	    &clients.ops[op].update, octets, MSG_OCTETS, op % 4 == 0);
-	wr_patch_u16(&w, 0, op);
-	tsig_write(&w, &p, &clients.ops[op].mac);
+	if (op->update.nrrs > 0) {
+		zone_write_update(&w, &op->update);
+	} else {
+		wr_u16(&w, op->update.op);
+		wr_u16(&w, 0);
+		wr_u16(&w, 1);
+		wr_u48(&w, 0);
+		name_write(&w, zone_name(op->update.zone, WWW));
+		wr_u16(&w, TYPE_A);
+		wr_u16(&w, CLASS_IN);
+	}
+	tsig_write(&w, &p, &op->mac);
 	must(wr_ok(&w));
 	return w.pos;
 }
@@ -258,12 +297,14 @@ write_msg(unsigned op, uint8_t octets[MSG_OCTETS])
 static enum rcode
 read_answer(unsigned op, const uint8_t *octets, size_t len)
 {
-	const struct conf_tsig *key = &world.conf.clients->tsig;
-	struct tsig_policy policy = {.hmac = clients.hmac,
+	const struct conf_tsig *key =
+	    &world.conf.clients[clients.ops[op]->key].tsig;
+	struct tsig_policy policy = {
+	    .hmac = clients.hmacs[clients.ops[op]->key],
 	    .alg = key->alg,
 	    .mac_min = key->alg->mac_len,
 	    .max_fudge_s = TSIG_FUDGE_S,
-	    .request = &clients.ops[op].mac,
+	    .request = &clients.ops[op]->mac,
 	    .now_s = wall_s()};
 	struct tsig t;
 	struct msg m;
@@ -288,20 +329,14 @@ static void
 deliver(void *who, uint64_t op)
 {
 	uint8_t octets[MSG_OCTETS];
-	size_t len = write_msg((unsigned)op, octets);
+	size_t len = write_msg(clients.ops[op], octets);
 
 	(void)who;
-	daemon_receive(&daemons[clients.daemon], (unsigned)op, octets, len);
+	daemon_receive(
+	    &daemons[clients.ops[op]->daemon], (unsigned)op, octets, len);
 	if (percent(net.doubled))
-		daemon_receive(
-		    &daemons[clients.daemon], (unsigned)op, octets, len);
-}
-
-static void
-finish(struct client *c, const char *how)
-{
-	trace("client %u %s", (unsigned)(c - table), how);
-	c->step = DONE;
+		daemon_receive(&daemons[clients.ops[op]->daemon], (unsigned)op,
+		    octets, len);
 }
 
 static void
@@ -309,44 +344,42 @@ give_up(void *who, uint64_t op)
 {
 	struct client *c = who;
 
-	if (c->op != op || clients.ops[op].end_us != 0)
+	if (clients.ops[op]->is_over)
 		return;
-	trace(
-	    "client %u: no answer to %u", (unsigned)(c - table), (unsigned)op);
-	clients.ops[op].end_us = clock_now.now_us;
-	clients.unheard++;
-	judge_unheard((unsigned)op);
-	if (c->tries < TRIES) {
+	trace("op %u: timeout", (unsigned)op);
+	clients.ops[op]->is_over = true;
+	judge_timeout((unsigned)op);
+	if (percent(30))
+		c->daemon = below(world.ndaemons);
+	if (c->tries < TRIES)
 		try_now(c);
-		return;
-	}
-	clients.failed++;
-	judge_failed((unsigned)op);
-	finish(c, "fails");
 }
 
 static void
 try_now(struct client *c)
 {
+	struct op *op = process_alloc(sizeof(*op));
 	char text[ZONE_TEXT];
-	struct op *op;
 
 	must(clients.nops < OPS);
 	c->tries++;
 	c->op = clients.nops++;
-	op = &clients.ops[c->op];
+	clients.ops[c->op] = op;
 	op->client = (unsigned)(c - table);
+	op->daemon = c->daemon;
+	op->key = c->key;
 	op->start_us = clock_now.now_us;
-	op->end_us = 0;
+	op->is_removal = c->step == DDNS_REMOVE_2;
 	compose(c, &op->update);
-	trace("client %u sends %u: %s", op->client, c->op,
+	identify(&op->update, c->op);
+	trace("op %u: to mux %u: %s", c->op, c->daemon,
 	    zone_text(&op->update, text));
 	judge_sent(c->op);
 	clock_at(travel_us(), deliver, NULL, c->op);
 	clock_at(clock_now.now_us + TIMEOUT_US, give_up, c, c->op);
 }
 
-/* KEA-AND-TARGETS 1.4. DONE: the transaction has failed. */
+/* RFC 4703 5. DONE: the transaction has failed. */
 static enum step
 next_step(const struct client *c, enum rcode rcode)
 {
@@ -374,6 +407,7 @@ next_step(const struct client *c, enum rcode rcode)
 	case DDNS_REVERSE_ADD:
 	case DDNS_REVERSE_REMOVE:
 	case PLAIN:
+	case QUERY:
 	case DONE:
 		break;
 	}
@@ -384,45 +418,31 @@ static void
 heard(void *who, uint64_t arg)
 {
 	unsigned n = (unsigned)(arg >> 8);
-	struct op *op = &clients.ops[n];
+	struct op *op = clients.ops[n];
 	struct client *c = &table[op->client];
 	enum rcode rcode = (enum rcode)(arg & 0xff);
 
 	(void)who;
-	if (op->end_us != 0)
+	if (op->is_over)
 		return;
-	trace("client %u hears %d of %u", op->client, (int)rcode, n);
-	judge_told(n, rcode);
-	op->end_us = clock_now.now_us;
-	clients.waited_us += op->end_us - op->start_us;
+	op->is_over = true;
 	c->step = next_step(c, rcode);
 	c->tries = 0;
 	if (c->step >= DDNS_REVERSE_ADD && c->step <= DDNS_REVERSE_REMOVE &&
 	    world.nzones == 1)
 		c->step = DONE;
-	if (c->step == DONE || ++c->turns == TURNS_MAX)
-		finish(c, "is done");
-	else
+	if (c->step != DONE && ++c->turns < TURNS_MAX)
 		try_now(c);
 }
 
 void
 client_hear(unsigned op, const uint8_t *octets, size_t len)
 {
-	clock_at(travel_us(), heard, NULL,
-	    (uint64_t)op << 8 | read_answer(op, octets, len));
-}
+	enum rcode rcode = read_answer(op, octets, len);
 
-bool
-client_is_busy(void)
-{
-	unsigned i;
-
-	for (i = 0; i < clients.count; i++) {
-		if (table[i].step != DONE)
-			return true;
-	}
-	return false;
+	trace("op %u: rcode %d", op, (int)rcode);
+	judge_response(op, rcode);
+	clock_at(travel_us(), heard, NULL, (uint64_t)op << 8 | rcode);
 }
 
 static void
@@ -435,19 +455,26 @@ begin(void *who, uint64_t arg)
 void
 client_start(uint64_t at_us)
 {
-	struct client *c = &table[clients.count++];
+	struct client *c = &table[clients.count];
 
-	must(clients.count <= CLIENTS);
-	*c = (struct client){.mode = percent(70)   ? CHECK_DHCID
-				     : percent(50) ? CHECK_EXISTS
-						   : NO_CHECK,
-	    .zone = (uint8_t)below(world.nzones),
-	    .host = (uint8_t)(1 + below(world.nhosts)),
-	    .rrset = percent(80) ? RRSET_A : RRSET_AAAA,
-	    .address = (uint8_t)below(VALUES),
-	    .dhcid = (uint8_t)below(2)};
+	if (clients.count == CLIENTS)
+		return;
+	clients.count++;
+	/* An initialiser would leave the order of the draws to the compiler. */
+	memset(c, 0, sizeof(*c));
+	c->mode = percent(70)	? CHECK_DHCID
+		  : percent(50) ? CHECK_EXISTS
+				: NO_CHECK;
+	c->daemon = below(world.ndaemons);
+	c->zone = (uint8_t)(percent(50) ? 0 : below(world.nzones));
+	c->host = (uint8_t)(percent(3) ? WWW : 1 + below(world.nhosts));
+	c->rrset = percent(70) ? RRSET_A : RRSET_AAAA;
+	c->address = (uint8_t)below(VALUES);
+	c->dhcid = (uint8_t)below(2);
 	c->step = percent(60) ? DDNS_ADD : DDNS_REMOVE_1;
-	if (percent(30)) {
+	if (percent(10)) {
+		c->step = QUERY;
+	} else if (percent(40)) {
 		c->step = PLAIN;
 		choose_plain(c);
 	}

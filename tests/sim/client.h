@@ -1,45 +1,41 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * Clients: kea-dhcp-ddns with a lease to add or to remove, by the state
- * machine of RFC 4703, and plain ones.
+ * Clients, over UDP: kea-dhcp-ddns with the state machine of RFC 4703, single
+ * updates as from nsupdate, and queries.
  */
 #ifndef SIM_CLIENT_H
 #define SIM_CLIENT_H
 
-#include "dns/dns.h"
 #include "dns/tsig.h"
 #include "zone.h"
 
-#define OPS 1000
+#define OPS 4000
 
-/* One message, as sent: each try is another one. */
+/* KEY_LIMITED may change only A and TXT. */
+enum client_key { KEY_FULL, KEY_LIMITED, KEYS };
+
+/* One request. A retry is another one. */
 struct op {
-	struct zone_update update;
-	unsigned client;
+	struct zone_update update; /* without records for a query */
+	unsigned client, daemon;
+	enum client_key key;
 	struct mac mac;
 	uint64_t start_us;
-	uint64_t end_us; /* heard or given up; 0: neither yet */
+	bool is_removal; /* the second step of RFC 4703 5.5 */
+	bool is_over; /* the client no longer waits */
 };
 
 struct clients {
-	unsigned nops;
-	unsigned count;
-	unsigned failed; /* after all tries */
-	unsigned unheard; /* tries without an answer */
-	uint64_t waited_us; /* for all the others */
-	unsigned daemon; /* the one that is asked */
-	struct hmac *hmac; /* of their key */
-	struct op ops[OPS];
+	unsigned count, nops;
+	struct hmac *hmacs[KEYS];
+	struct op *ops[OPS];
 };
 
 extern struct clients clients;
 
-void client_reset(void);
-/* One more, from then on. */
+/* Schedules a random client. */
 void client_start(uint64_t at_us);
-/* Does any of them still wait? */
-bool client_is_busy(void);
-/* What ddns-mux says of an op. */
+/* Delivers the response to a request. */
 void client_hear(unsigned op, const uint8_t *octets, size_t len);
 
 #endif

@@ -8,6 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include <openssl/evp.h>
+
 struct hmac {
 	uint64_t key, sum;
 };
@@ -90,6 +92,13 @@ hmac_alg_by_text(const char *text)
 
 	(void)text;
 	return &alg;
+}
+
+bool
+hmac_plain_sha256(
+    const void *octets, size_t len, uint8_t digest[HMAC_SHA256_LEN])
+{
+	return EVP_Digest(octets, len, digest, NULL, EVP_sha256(), NULL);
 }
 
 bool

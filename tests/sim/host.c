@@ -17,7 +17,8 @@
 struct queue_ends {
 	bool is_open;
 	bool has_ended; /* nothing more is written */
-	struct waiter *reader;
+	const struct process *process; /* that opened it, or NULL */
+	struct coroutine *reader;
 	struct datagram *first, **last;
 };
 
@@ -39,16 +40,10 @@ open_queue(void)
 		i++;
 		must(i < QUEUES);
 	}
-	queues[i] =
-	    (struct queue_ends){.is_open = true, .last = &queues[i].first};
+	queues[i] = (struct queue_ends){.is_open = true,
+	    .process = process_current,
+	    .last = &queues[i].first};
 	return (int)(2 * i);
-}
-
-static void
-wake(const struct queue_ends *q)
-{
-	if (q->reader != NULL)
-		q->reader->wake(q->reader);
 }
 
 static void
@@ -56,10 +51,10 @@ put(struct queue_ends *q, struct datagram *d)
 {
 	*q->last = d;
 	q->last = &d->next;
-	wake(q);
+	process_wake(q->reader);
 }
 
-/* The next one, which the caller frees; NULL with errno: there is none. */
+/* The next one; NULL with errno: there is none. */
 static struct datagram *
 take(struct queue_ends *q)
 {
@@ -78,10 +73,19 @@ take(struct queue_ends *q)
 void
 host_drain(int fd)
 {
-	struct datagram *d;
+	while (take(queue_of(fd)) != NULL)
+		continue;
+}
 
-	while ((d = take(queue_of(fd))) != NULL)
-		net_free(d);
+void
+host_abandon(const struct process *p)
+{
+	unsigned i;
+
+	for (i = 0; i < QUEUES; i++) {
+		if (queues[i].process == p)
+			queues[i].is_open = false;
+	}
 }
 
 void
@@ -91,11 +95,11 @@ host_reset(void)
 }
 
 short
-host_ready(struct waiter *w, int fd, short events)
+host_ready(int fd, short events)
 {
 	struct queue_ends *q = queue_of(fd);
 
-	q->reader = w;
+	q->reader = process_thread;
 	return q->first != NULL || q->has_ended ? events & POLLIN : 0;
 }
 
@@ -122,7 +126,7 @@ host_close(int fd)
 
 	if (fd % 2 != 0) {
 		q->has_ended = true;
-		wake(q);
+		process_wake(q->reader);
 		return;
 	}
 	host_drain(fd);
@@ -149,14 +153,13 @@ sock_read(int fd, void *octets, size_t len)
 	if (d->len < len)
 		len = d->len;
 	memcpy(octets, d->octets, len);
-	net_free(d);
 	return (ssize_t)len;
 }
 
 bool
 sock_send_packet(int fd, const struct sock_part *parts, size_t n)
 {
-	uint8_t octets[sizeof(((struct datagram *)NULL)->octets)];
+	static uint8_t octets[BURST_OUT_OCTETS];
 	size_t len = 0, i;
 
 	for (i = 0; i < n; i++) {
@@ -187,7 +190,6 @@ sock_receive_packet(
 		memcpy(parts[i].octets, d->octets + at, part);
 		at += part;
 	}
-	net_free(d);
 	return true;
 }
 
@@ -221,7 +223,6 @@ host_receive(int fd, struct burst_in *b, struct burst_peer *peers)
 		peers[n].waited_us = clock_now.now_us - d->sent_us;
 		memcpy(b->octets[n], d->octets, d->len);
 		b->lens[n++] = d->len;
-		net_free(d);
 	}
 	return n == 0 ? -1 : n;
 }
@@ -260,4 +261,3 @@ NEVER(int, sock_connect_local, const char *path, int type)
 NEVER(int, sock_accept, int fd, struct addr *from)
 NEVER(int, sock_set_flags, int fd)
 NEVER(int, sock_end_sending, int fd)
-NEVER(void, sock_poll, struct pollfd *pfd, size_t n, uint64_t until_us)

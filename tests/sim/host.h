@@ -12,12 +12,14 @@
 #define HOST_FDS 1000 /* from here on they are connections: net.h */
 
 void host_reset(void);
-short host_ready(struct waiter *w, int fd, short events);
+short host_ready(int fd, short events);
 /* A socket that clients send to; whoever polls it reads it. */
 int host_listen(void);
 /* A client's message reaches such a socket. */
 void host_arrive(int fd, unsigned op, const uint8_t *octets, size_t len);
 void host_close(int fd);
+/* Closes the pipes that a process has opened. */
+void host_abandon(const struct process *p);
 /* What nobody has read is gone. */
 void host_drain(int fd);
 

@@ -1,490 +1,966 @@
 /* SPDX-License-Identifier: ISC */
-/*
- * What a name may hold is a set of histories. Whatever is under way may be
- * carried out at any time, or never; what was answered has been, between the
- * client's message and the answer, though not in the order of the answers.
- * Updates of one name follow each other, so that a client's last hope for a try
- * without an answer ends when a later update is answered.
- */
 #include "judge.h"
-
-#include <string.h>
 
 #include "chance.h"
 #include "client.h"
 #include "daemon.h"
-#include "server.h"
-#include "world.h"
 
-#define STATES 512
-#define UNDER_WAY 24
-#define INSTANT_US 50000
-#define PROMPT_US 800000 /* to be carried out, if nothing was lost */
-#define HEALTHY_US 90000 /* when all is well, an answer takes no longer */
-#define NOTICED_US 1500000 /* a target that keeps clients waiting */
+#define ALL_RRSETS ((1u << RRSETS) - 1)
+#define STAMP_TYPES 9 /* besides ANY */
+#define TIMEOUT_US (11 * SECOND) /* of an update, in the queue and in flight \
+				  */
+#define NOTICE_US (30 * SECOND) /* for a change that only polling finds */
+#define ARRIVAL_US 20000 /* requests further apart arrive in order */
 
-/* What a name holds, and which of the updates that clients wait for have been
- * carried out by then, or found a prerequisite that failed: bits by their place
- * in ops. */
+#define SERVERS_FOREACH(s, zone) \
+	for ((s) = servers; (s) < servers + SERVERS; (s)++) \
+		if (server_serves(s, zone))
+#define RRSETS_FOREACH(h, zone) \
+	for ((h) = histories[zone]; (h) < histories[zone] + NAMES * RRSETS; \
+	     (h)++)
+#define TYPES_FOREACH(h, first) \
+	for ((h) = (first); (h) < (first) + RRSETS; (h)++)
+#define fail_at(h, s, text) \
+	fail("%s: %c%u %s on target %u", text, 'a' + (h)->zone, (h)->name, \
+	    zone_type_text((h)->rrset), (s)->index)
+
+#define TOTALS(X) \
+	X(REQUESTS, "requests") \
+	X(ACKED, "acknowledged") \
+	X(TIMEOUTS, "timeouts") \
+	X(TRANSFERS, "transfers") \
+	X(REPAIRS, "RRsets repaired") \
+	X(MERGES, "names merged") \
+	X(MARKERS, "markers") \
+	X(PURGES, "purges") \
+	X(RESTORES, "restores") \
+	X(STALE, "stale writes") \
+	X(DESTROYED, "only copies destroyed") \
+	X(CONFLICTS, "conflicts")
+
+enum total {
+#define X(name, text) TOTAL_##name,
+	TOTALS(X)
+#undef X
+	    TOTAL_COUNT
+};
+
+/* What is known of a client's request. */
+struct op_state {
+	const struct op *op;
+	const struct process *process; /* that forwarded it */
+	uint64_t version; /* the highest that was applied */
+	uint64_t acked_us, responded_us; /* 0: not yet */
+	uint32_t applied; /* servers */
+	unsigned rcodes; /* that its prerequisites had on some server */
+	bool is_partial; /* some target lacked it when it was acknowledged */
+	bool was_in_sync[SERVERS]; /* by the status, when it was sent */
+};
+
+/* Contents that an RRset has had. */
+struct revision {
+	struct revision *next;
+	struct zone_rrset data;
+	uint64_t version; /* of an edit: that of the contents it replaced */
+	uint64_t acked_us;
+	const struct op_state *writer; /* if a client wrote it */
+	bool is_edit;
+	bool is_destroyed;
+};
+
 struct history {
-	uint64_t state;
-	uint32_t done, failed;
+	unsigned zone, name, rrset;
+	struct revision *revisions;
+	bool may_conflict;
+	uint64_t written_us[SERVERS];
+	/* Records that sync has removed, less those in the log. */
+	int unlogged[SERVERS];
+	const struct process *remover[SERVERS];
 };
 
-struct name_judge {
-	unsigned nstates;
-	bool is_lost; /* too many states: anything goes */
-	uint64_t told_us; /* when a client last heard of it */
-	bool is_overtaken;
-	bool is_contested;
-	uint64_t sent_us[DAEMONS]; /* what was carried out last */
-	unsigned nformer;
-	uint64_t former[STATES]; /* that it had at some time */
-	uint16_t ops[UNDER_WAY]; /* 1 + the number of each; 0: none */
-	struct history states[STATES];
-};
+static struct history histories[ZONES][NAMES * RRSETS];
+static struct op_state op_states[OPS];
+static unsigned long long totals[TOTAL_COUNT];
 
-static struct name_judge names[ZONES][NAMES];
-static char complaint[200];
-/* In each zone, since a target changed: how often clients had to wait, and
- * since when the last time. */
 static struct {
-	uint64_t since_us;
-	unsigned times;
-} waits[ZONES];
+	uint64_t floor[ZONES]; /* the highest "purged" ever */
+	uint64_t restored_us[ZONES][SERVERS];
+	uint64_t any_restored_us;
+	const struct op_state *last_plain[SERVERS][NAMES];
+} run;
 
-void
-judge_reset(void)
+/* ---- histories */
+
+static const struct zone_node *
+node_at(const struct server *s, const struct history *h)
 {
-	unsigned zone, name;
+	return &s->zones[h->zone].nodes[h->name];
+}
 
-	complaint[0] = '\0';
-	memset(waits, 0, sizeof(waits));
-	for (zone = 0; zone < ZONES; zone++) {
-		for (name = 0; name < NAMES; name++) {
-			struct name_judge *j = &names[zone][name];
+static struct revision *
+add_revision(struct history *h, uint64_t version, struct zone_rrset data)
+{
+	struct revision *r = process_alloc(sizeof(*r));
 
-			j->nstates = 1;
-			j->states[0] = (struct history){0};
-			j->nformer = 0;
-			memset(j->ops, 0, sizeof(j->ops));
-			j->is_lost = j->is_contested = j->is_overtaken = false;
-			j->told_us = 0;
-			memset(j->sent_us, 0, sizeof(j->sent_us));
-		}
+	*r = (struct revision){
+	    .next = h->revisions, .data = data, .version = version};
+	return h->revisions = r;
+}
+
+/* Returns the oldest revision with these contents from a version on. */
+static const struct revision *
+find_revision(const struct history *h, struct zone_rrset data, uint64_t from)
+{
+	const struct revision *r, *found = NULL;
+
+	for (r = h->revisions; r != NULL; r = r->next) {
+		if (r->version >= from && zone_rrset_eq(r->data, data) &&
+		    (found == NULL || r->version <= found->version))
+			found = r;
 	}
+	return found;
 }
 
-const char *
-judge_complaint(void)
-{
-	return complaint[0] != '\0' ? complaint : NULL;
-}
-
-static void
-add_state(struct name_judge *j, uint64_t state, uint32_t done, uint32_t failed)
-{
-	unsigned i;
-
-	for (i = 0; i < j->nstates; i++) {
-		if (j->states[i].state == state && j->states[i].done == done &&
-		    j->states[i].failed == failed)
-			return;
-	}
-	if (j->nstates == STATES)
-		j->is_lost = true;
-	else
-		j->states[j->nstates++] = (struct history){state, done, failed};
-}
-
-/* Only what the update has of this name counts; false: a prerequisite
- * fails. */
+/* Returns true if a node has the effect of this version, or of a later one. */
 static bool
-apply(unsigned op, unsigned name, uint64_t *state)
+covers(const struct zone_node *node, const struct history *h, uint64_t version)
 {
-	const struct zone_update *all = &clients.ops[op].update;
-	uint64_t held[NAMES] = {0};
-	struct zone_update u = {.zone = all->zone};
-	unsigned i;
-
-	for (i = 0; i < all->nrrs; i++) {
-		if (all->rrs[i].name != name)
-			continue;
-		u.rrs[u.nrrs++] = all->rrs[i];
-		if (i < all->nprereqs)
-			u.nprereqs++;
-	}
-	held[name] = *state;
-	if (zone_check(held, &u) != RCODE_NOERROR)
-		return false;
-	zone_change(held, &u, true);
-	*state = held[name];
-	return true;
-}
-
-/* With all that may have happened meanwhile. */
-static void
-spread(struct name_judge *j, unsigned name)
-{
-	unsigned i, k;
-
-	for (i = 0; i < j->nstates; i++) {
-		for (k = 0; k < UNDER_WAY; k++) {
-			struct history h = j->states[i];
-			uint32_t bit;
-
-			if (j->ops[k] == 0)
-				continue;
-			bit = clients.ops[j->ops[k] - 1].end_us == 0
-				  ? UINT32_C(1) << k
-				  : 0;
-			if (apply(j->ops[k] - 1, name, &h.state))
-				add_state(j, h.state, h.done | bit, h.failed);
-			else
-				add_state(j, h.state, h.done, h.failed | bit);
-		}
-	}
-}
-
-/* Where this stands in ops; UNDER_WAY: nowhere. */
-static unsigned
-find_place(const struct name_judge *j, unsigned number)
-{
-	unsigned k = 0;
-
-	while (k < UNDER_WAY && j->ops[k] != number)
-		k++;
-	return k;
-}
-
-/* The place may be another one's from here on. */
-static void
-free_place(struct name_judge *j, unsigned place)
-{
-	unsigned i;
-
-	j->ops[place] = 0;
-	for (i = 0; i < j->nstates; i++) {
-		j->states[i].done &= ~(UINT32_C(1) << place);
-		j->states[i].failed &= ~(UINT32_C(1) << place);
-	}
+	return node->origin[h->rrset] >= version ||
+	       find_revision(h, node->rrsets[h->rrset], version) != NULL;
 }
 
 static bool
-has_name(const struct zone_update *u, unsigned name, bool is_changed)
+is_acked_before(const struct revision *r, uint64_t before_us)
 {
-	unsigned i;
+	/* Limit: an update whose only copy is destroyed is gone. */
+	return r->acked_us != 0 && r->acked_us < before_us && !r->is_destroyed;
+}
 
-	for (i = is_changed ? u->nprereqs : 0; i < u->nrrs; i++) {
-		if (u->rrs[i].name == name)
+static bool
+has_version(const struct history *h, uint64_t version)
+{
+	const struct revision *r = h->revisions;
+
+	while (r != NULL && r->version != version)
+		r = r->next;
+	return r != NULL;
+}
+
+/* Returns true if the server was restored, and is not completely repaired. */
+static bool
+is_recovering(const struct server *s, unsigned zone)
+{
+	return run.restored_us[zone][s->index] != 0 &&
+	       s->zones[zone].synced < run.floor[zone];
+}
+
+/* Returns true if a name has ever had a CNAME, or too many types for a stamp.
+ */
+static bool
+may_clash(const struct history *first)
+{
+	const struct history *h;
+	const struct revision *r;
+	unsigned types = 0;
+
+	TYPES_FOREACH (h, first) {
+		for (r = h->revisions; r != NULL; r = r->next) {
+			if (r->data.values != 0 || r->version != 0)
+				types |= 1u << h->rrset;
+			if (r->data.values != 0 && h->rrset == RRSET_CNAME)
+				return true;
+		}
+	}
+	return world.has_many_types && targets_count(types) > STAMP_TYPES;
+}
+
+/* Returns true if any RRset of the name may need an operator. */
+static bool
+name_may_conflict(const struct history *first)
+{
+	const struct history *h;
+
+	TYPES_FOREACH (h, first) {
+		if (h->may_conflict)
 			return true;
 	}
 	return false;
 }
 
-/* The next try of the same client: one of them is enough. */
 static bool
-is_same(unsigned former, unsigned op)
+may_conflict(const struct history *h)
 {
-	const struct op *a = &clients.ops[former], *b = &clients.ops[op];
+	return h->may_conflict ||
+	       (name_may_conflict(h - h->rrset) && may_clash(h - h->rrset));
+}
 
-	return a->client == b->client && a->update.nrrs == b->update.nrrs &&
-	       memcmp(a->update.rrs, b->update.rrs,
-		   a->update.nrrs * sizeof(a->update.rrs[0])) == 0;
+void
+judge_reset(void)
+{
+	struct history *h;
+	unsigned zone;
+
+	memset(&run, 0, sizeof(run));
+	for (zone = 0; zone < ZONES; zone++) {
+		RRSETS_FOREACH (h, zone) {
+			unsigned i = (unsigned)(h - histories[zone]);
+
+			*h = (struct history){.zone = zone,
+			    .name = i / RRSETS,
+			    .rrset = i % RRSETS};
+			add_revision(
+			    h, 0, node_at(servers, h)->rrsets[h->rrset]);
+		}
+	}
+}
+
+/* ---- clients */
+
+static bool
+is_in_sync(unsigned daemon, unsigned zone, const struct server *s)
+{
+	const struct daemon *d = &daemons[daemon];
+
+	return zone != PLAIN_ZONE && daemon_has_target(d, s->index) &&
+	       sync_status_state(daemon_status(d, zone, s->index)) ==
+		   SYNC_IN_SYNC;
+}
+
+/* Evaluates the prerequisites of open requests on new contents of a zone. */
+static void
+note_rcodes(const struct zone *z, unsigned zone)
+{
+	struct op_state *o;
+
+	for (o = op_states; o < op_states + clients.nops; o++) {
+		if (o->responded_us == 0 && o->op->update.zone == zone)
+			o->rcodes |= 1u << zone_check(z, &o->op->update);
+	}
 }
 
 void
 judge_sent(unsigned op)
 {
-	const struct zone_update *u = &clients.ops[op].update;
-	unsigned name, i;
+	const struct zone_update *u = &clients.ops[op]->update;
+	struct op_state *o = &op_states[op];
+	const struct server *s;
 
-	for (name = 0; name < NAMES; name++) {
-		struct name_judge *j = &names[u->zone][name];
-
-		if (!has_name(u, name, false))
-			continue;
-		for (i = 0; i < UNDER_WAY; i++) {
-			if (j->ops[i] != 0 && is_same(j->ops[i] - 1u, op))
-				free_place(j, i);
-		}
-		i = find_place(j, 0);
-		if (i == UNDER_WAY)
-			j->is_lost = true;
-		else
-			j->ops[i] = (uint16_t)(op + 1);
+	totals[TOTAL_REQUESTS]++;
+	*o = (struct op_state){.op = clients.ops[op]};
+	SERVERS_FOREACH (s, u->zone) {
+		o->rcodes |= 1u << zone_check(&s->zones[u->zone], u);
+		o->was_in_sync[s->index] =
+		    is_in_sync(o->op->daemon, u->zone, s);
 	}
 }
 
-/* What was given up before this one was answered has been carried out before
- * it, or never will be. */
-static void
-drop_former(struct name_judge *j, unsigned op)
+/* Returns how many targets must confirm, and how many have had no fault. */
+static unsigned
+count_required(const struct op *op, uint64_t since_us, unsigned *nsteady)
 {
+	unsigned strategy = world.conf.require_confirmation, count = 0;
+	const struct server *s;
+
+	*nsteady = 0;
+	SERVERS_FOREACH (s, op->update.zone) {
+		*nsteady += fault_is_steady(op->daemon, s->index, since_us);
+		count++;
+	}
+	if (strategy == CONFIRM_ALL)
+		return count;
+	return strategy == CONFIRM_AVAILABLE ? 1 : strategy;
+}
+
+/* A request got no result. Fails unless something explains that. */
+static void
+check_unserved(const struct op_state *o, const char *what)
+{
+	const struct op *op = o->op;
+	const struct zone_update *u = &op->update;
+	uint64_t since_us = op->start_us > NOTICE_US + SECOND
+				? op->start_us - NOTICE_US
+				: SECOND + 1;
 	unsigned i;
 
-	for (i = 0; i < UNDER_WAY; i++) {
-		if (j->ops[i] != 0 &&
-		    (j->ops[i] == op + 1 ||
-			clients.ops[j->ops[i] - 1].end_us != 0))
-			free_place(j, i);
+	for (i = 0; i < world.ndaemons; i++) {
+		if (!fault_is_calm(i, since_us))
+			return;
 	}
+	for (i = 0; i < u->nrrs; i++) {
+		if (name_may_conflict(
+			&histories[u->zone][u->rrs[i].name * RRSETS]))
+			return;
+	}
+	/* Two muxes can get in each other's way; the client retries. */
+	for (i = 0; i < clients.nops; i++) {
+		if (clients.ops[i]->daemon != op->daemon &&
+		    clients.ops[i]->start_us + SECOND > op->start_us &&
+		    clients.ops[i]->update.zone == u->zone)
+			return;
+	}
+	/* Limit: a key that may not delete names cannot overflow a stamp. */
+	if (op->key != KEY_LIMITED || !world.has_many_types)
+		fail("%s without a fault: op %u", what, u->op);
+}
+
+void
+judge_timeout(unsigned op)
+{
+	totals[TOTAL_TIMEOUTS]++;
+	check_unserved(&op_states[op], "no response");
+}
+
+static void
+acknowledge(struct op_state *o)
+{
+	unsigned zone = o->op->update.zone, nsteady;
+	unsigned required = count_required(o->op, 0, &nsteady);
+	const struct server *s;
+	struct revision *r;
+	struct history *h;
+
+	totals[TOTAL_ACKED]++;
+	o->acked_us = clock_now.now_us;
+	RRSETS_FOREACH (h, zone) {
+		for (r = h->revisions; r != NULL; r = r->next) {
+			if (r->writer == o && r->version == o->version)
+				r->acked_us = o->acked_us;
+		}
+	}
+	SERVERS_FOREACH (s, zone)
+		o->is_partial |= !targets_have(o->applied, s->index);
+	/* These change what "all" means. */
+	if (world_has(FAULT_DISABLED) || world_has(FAULT_NEW))
+		required = nsteady < required ? (unsigned)larger(nsteady, 1)
+					      : required;
+	/* In a plain zone, a failed prerequisite confirms too. */
+	if (zone == PLAIN_ZONE && o->op->update.nprereqs > 0)
+		required = 1;
+	if (targets_count(o->applied) < required)
+		fail("acknowledged with too few copies: op %u",
+		    o->op->update.op);
+}
+
+void
+judge_response(unsigned op, enum rcode rcode)
+{
+	struct op_state *o = &op_states[op];
+	const struct zone_update *u = &o->op->update;
+	unsigned results = 1u << RCODE_NOERROR | 1u << RCODE_NXDOMAIN |
+			   1u << RCODE_YXDOMAIN | 1u << RCODE_NXRRSET |
+			   1u << RCODE_YXRRSET;
+
+	if (o->responded_us != 0)
+		return;
+	o->responded_us = clock_now.now_us;
+	/* For Kea, which takes YXRRSET for a failure here. */
+	if (o->op->is_removal && (o->rcodes >> RCODE_YXRRSET & 1) != 0)
+		o->rcodes |= 1u << RCODE_NXRRSET;
+	if ((results >> rcode & 1) == 0)
+		check_unserved(o, "an error");
+	else if (u->nrrs > 0 && (o->rcodes >> rcode & 1) == 0)
+		fail("an RCODE that no target would return: op %u", op);
+	else if (rcode == RCODE_NOERROR && u->nrrs > u->nprereqs)
+		acknowledge(o);
+}
+
+void
+judge_query(const struct conn *c, unsigned zone)
+{
+	unsigned daemon = c->process->host;
+	const struct op_state *o;
+	const struct server *s;
+
+	if (is_in_sync(daemon, zone, c->server))
+		return;
+	SERVERS_FOREACH (s, zone) {
+		bool is_better = is_in_sync(daemon, zone, s), is_open = false;
+
+		/* It may be any of the recent queries. */
+		for (o = op_states; o < op_states + clients.nops; o++) {
+			if (o->op->update.nrrs > 0 ||
+			    o->op->update.zone != zone ||
+			    o->op->start_us + TIMEOUT_US < c->sent_us)
+				continue;
+			is_open = true;
+			is_better &=
+			    o->was_in_sync[s->index] &&
+			    !o->was_in_sync[c->server->index] &&
+			    daemon_status(&daemons[daemon], zone, s->index)
+					->pass_us +
+				    SECOND <
+				o->op->start_us &&
+			    daemon_is_steady(
+				&daemons[daemon], o->op->start_us) &&
+			    fault_is_steady(daemon, s->index, o->op->start_us);
+		}
+		if (is_open && is_better)
+			fail("a query is served out of sync: target %u",
+			    c->server->index);
+	}
+}
+
+/* ---- forwarded updates */
+
+/* Returns true if the mux should have known of r when it forwarded o. */
+static bool
+was_visible(
+    const struct history *h, const struct revision *r, const struct op_state *o)
+{
+	const struct server *s;
+
+	/* A worker remembers the newest update that some target has missed. */
+	if (r->writer->process == o->process && r->writer->is_partial &&
+	    world.ndaemons == 1 &&
+	    run.any_restored_us < r->writer->op->start_us)
+		return true;
+	SERVERS_FOREACH (s, h->zone) {
+		if (node_at(s, h)->origin[h->rrset] >= r->version &&
+		    h->written_us[s->index] < o->op->start_us &&
+		    !is_recovering(s, h->zone) &&
+		    fault_is_steady(o->op->daemon, s->index, o->op->start_us))
+			return true;
+	}
+	return false;
+}
+
+/* Checks an RRset of a name in the update against the earlier updates. */
+static void
+check_order(const struct server *s, const struct history *h,
+    const struct op_state *o, uint64_t version)
+{
+	uint64_t skew_us = world_has(FAULT_SKEW) ? SKEW_MAX_MS * 1000 : 0;
+	const struct revision *r;
+
+	for (r = h->revisions; r != NULL && !may_conflict(h); r = r->next) {
+		if (!is_acked_before(r, o->op->start_us))
+			continue;
+		/* Limit: a mux that reaches only stale targets uses them. */
+		if (!covers(node_at(s, h), h, r->version)) {
+			totals[TOTAL_STALE]++;
+			if (was_visible(h, r, o))
+				fail_at(
+				    h, s, "an update is applied to stale data");
+		}
+		/* Limit: across a partition the clocks decide. */
+		if (version <= r->version &&
+		    (was_visible(h, r, o) ||
+			r->acked_us + skew_us + ARRIVAL_US < o->op->start_us))
+			fail_at(h, s, "a later update has a lower version");
+	}
+}
+
+/* Returns the RRsets of a name to which an update must give its version. */
+static unsigned
+written_types(const struct op *op, unsigned name)
+{
+	unsigned changed = 0, required = 0, i;
+
+	for (i = 0; i < op->update.nrrs; i++) {
+		const struct zone_rr *rr = &op->update.rrs[i];
+
+		if (rr->name != name)
+			continue;
+		if (i >= op->update.nprereqs)
+			changed |= rr->rrset == RRSET_ANY ? ALL_RRSETS
+							  : 1u << rr->rrset;
+		else if (rr->class == CLASS_IN && op->key == KEY_FULL)
+			required |= 1u << rr->rrset;
+	}
+	return changed != 0 ? changed | required : 0;
 }
 
 /*
- * A ddns-mux does not know which targets lag behind for the other one: they
- * answer by what the name held at some time.
+ * Limit: an update does not displace a record that has no recent version if
+ * only an unmarked target accepted it, or if the whole name has to be replaced.
  */
 static void
-add_former(struct name_judge *j)
+note_conflicts(const struct server *s, struct history *h, bool is_written)
 {
-	unsigned i, n = j->nstates;
+	const struct server *other;
 
-	for (i = 0; i < j->nformer; i++)
-		add_state(j, j->former[i], 0, 0);
-	for (i = 0; i < n && j->nformer < STATES; i++)
-		j->former[j->nformer++] = j->states[i].state;
+	SERVERS_FOREACH (other, h->zone) {
+		const struct zone_node *node = node_at(other, h);
+
+		if (zone_rrset_eq(node->rrsets[h->rrset],
+			node_at(s, h)->rrsets[h->rrset]) ||
+		    zone_version(node, h->rrset) > other->zones[h->zone].synced)
+			continue;
+		h->may_conflict |=
+		    may_clash(h - h->rrset) ||
+		    (is_written && s->zones[h->zone].synced == 0);
+	}
 }
 
 static void
-judge_name(unsigned op, unsigned name, bool is_done, bool is_alone)
+check_forwarded(const struct server *s, struct history *first,
+    struct zone_node *new, struct op_state *o)
 {
-	struct name_judge *j = &names[clients.ops[op].update.zone][name];
-	unsigned place = find_place(j, op + 1), i, left = 0;
+	const struct zone_node *old = node_at(s, first);
+	unsigned types = written_types(o->op, first->name), listed = types;
+	uint64_t version = zone_newest(new);
+	struct history *h;
 
-	if (place == UNDER_WAY)
+	TYPES_FOREACH (h, first)
+		listed |= (unsigned)(old->stamped[h->rrset] != 0) << h->rrset;
+	if (types != 0 && new->stamped[RRSET_ANY] == version &&
+	    o->op->key == KEY_FULL &&targets_count(listed) > STAMP_TYPES)
+		types = ALL_RRSETS;
+	TYPES_FOREACH (h, first) {
+		uint64_t was = zone_version(old, h->rrset);
+		uint64_t is = zone_version(new, h->rrset);
+
+		if (types != 0)
+			check_order(s, h, o, version);
+		if ((types >> h->rrset & 1) == 0) {
+			if (is < was ||
+			    is > larger(was, s->zones[h->zone].synced))
+				fail_at(
+				    h, s, "an unchanged RRset gets a version");
+			continue;
+		}
+		if (is != version || is <= was)
+			fail_at(h, s, "a changed RRset gets no new version");
+		add_revision(h, version, new->rrsets[h->rrset])->writer = o;
+		new->origin[h->rrset] = version;
+		h->written_us[s->index] = clock_now.now_us;
+		o->version = larger(o->version, version);
+	}
+	TYPES_FOREACH (h, first) {
+		if (types != 0)
+			note_conflicts(s, h, (types >> h->rrset & 1) != 0);
+	}
+}
+
+/* Limit: a copy that the mux has given up on may be applied at any time. */
+static void
+check_plain(const struct conn *c, const struct op_state *o)
+{
+	const struct zone_update *u = &o->op->update;
+	unsigned i;
+
+	if (!c->is_open || c->is_udp ||
+	    c->sent_us + SECOND / 2 < clock_now.now_us ||
+	    !daemon_is_steady(&daemons[o->op->daemon], o->op->start_us))
 		return;
-	if (world_has(FAULT_OTHER))
-		add_former(j);
-	spread(j, name);
-	for (i = 0; i < j->nstates; i++) {
-		const struct history *h = &j->states[i];
+	for (i = 0; i < u->nrrs; i++) {
+		const struct op_state **last =
+		    &run.last_plain[c->server->index][u->rrs[i].name];
 
-		if (!is_alone ||
-		    ((is_done ? h->done : h->failed) >> place & 1) != 0)
-			j->states[left++] = *h;
+		if (*last != NULL && (*last)->process == o->process &&
+		    ((*last)->op->start_us > o->op->start_us + ARRIVAL_US ||
+			(o->responded_us != 0 &&
+			    (*last)->op->start_us > o->responded_us)))
+			fail("out of order: op %u on target %u", u->op,
+			    c->server->index);
+		*last = o;
 	}
-	j->nstates = left;
-	if (!is_done || has_name(&clients.ops[op].update, name, true))
-		j->told_us = clock_now.now_us;
-	if (j->nstates == 0 && !j->is_lost && !j->is_overtaken) {
-		snprintf(complaint, sizeof(complaint),
-		    "answer to %u is impossible: name %c%u", op,
-		    'a' + clients.ops[op].update.zone, name);
-		j->is_lost = true;
-	}
-	drop_former(j, op);
 }
 
-#define TRIES_BEFORE_US 1000000 /* two, of half a second each */
+/* ---- what sync writes */
 
-/* Has whoever the client has asked been there all the time? */
+/* Limit: if types cannot be merged, the newest side supplies the whole name,
+ * under its version plus one. */
 static bool
-was_served(unsigned op)
+is_merge(const struct history *first, uint64_t version)
 {
-	uint64_t start_us = clients.ops[op].start_us;
+	const struct history *h;
 
-	return daemon_is_steady(&daemons[0], start_us) &&
-	       (!world_has(FAULT_OTHER) ||
-		   daemon_is_steady(&daemons[1], start_us));
+	TYPES_FOREACH (h, first) {
+		if (version > 1 && has_version(h, version - 1))
+			return may_clash(first);
+	}
+	return false;
 }
 
-/* Whatever a target does, clients wait for it only until that is noticed, if it
- * is not now quick, now slow. */
-static void
-judge_time(unsigned op)
+/* Limit: for Knot, the TTL of a CNAME is changed by deleting it first. */
+static bool
+is_ttl_change(const struct history *h, const struct zone_node *node,
+    struct zone_rrset old)
 {
-	unsigned zone = clients.ops[op].update.zone;
+	const struct revision *r;
+
+	for (r = h->revisions; r != NULL && h->rrset == RRSET_CNAME;
+	     r = r->next) {
+		if (r->version > node->origin[h->rrset] &&
+		    r->data.values == old.values &&
+		    r->data.ttl_min != old.ttl_min)
+			return true;
+	}
+	return false;
+}
+
+static void
+check_replaced(const struct conn *c, struct history *h, struct zone_node *new)
+{
+	const struct server *s = c->server;
+	struct zone_rrset was = node_at(s, h)->rrsets[h->rrset];
+	struct zone_rrset is = new->rrsets[h->rrset];
+	/* The marker of a complete copy outranks that of a restored one. */
+	bool is_outranked = is_recovering(s, h->zone) &&
+			    (s->zones[h->zone].synced != 0 || was.values == 0);
+	const struct revision *r =
+	    find_revision(h, is, new->origin[h->rrset] + !is_outranked);
+
+	totals[TOTAL_REPAIRS]++;
+	if (is.values == 0 && is_ttl_change(h, new, was))
+		add_revision(h, new->origin[h->rrset], is)->is_edit = true;
+	else if (r == NULL)
+		fail_at(h, s, "sync writes what is not a higher version");
+	else if (!r->is_edit && !h->may_conflict)
+		new->origin[h->rrset] = r->version;
+	/* Such a server may commit and yet return SERVFAIL. */
+	if (s->failing > 0)
+		return;
+	h->unlogged[s->index] +=
+	    (int)targets_count(was.values & ~(unsigned)is.values);
+	if (h->remover[s->index] == NULL || !h->remover[s->index]->was_killed)
+		h->remover[s->index] = c->process;
+}
+
+static void
+check_repair(const struct conn *c, struct history *h, struct zone_node *new)
+{
+	const struct server *s = c->server;
+	const struct zone_node *old = node_at(s, h);
+	struct zone_rrset data = new->rrsets[h->rrset];
+	uint64_t version = zone_version(new, h->rrset);
+	uint64_t was = zone_version(old, h->rrset);
+	const struct revision *r;
+
+	if (version < was &&
+	    (was > run.floor[h->zone] || was > s->zones[h->zone].synced))
+		fail_at(h, s, "sync lowers a version");
+	if (version > was && is_merge(h - h->rrset, version) &&
+	    (data.values == 0 || find_revision(h, data, 0) != NULL)) {
+		totals[TOTAL_MERGES] += h->rrset == RRSET_A;
+		add_revision(h, version, data);
+	}
+	if (!zone_rrset_eq(old->rrsets[h->rrset], data))
+		check_replaced(c, h, new);
+	if (version > was && has_version(h, version)) {
+		if (!covers(new, h, version) && !may_conflict(h))
+			fail_at(h, s, "a stamp is written without its data");
+		new->origin[h->rrset] = larger(new->origin[h->rrset], version);
+		for (r = h->revisions; r != NULL; r = r->next) {
+			if (r->version == version && r->writer != NULL)
+				op_states[r->writer->op->update.op].applied |=
+				    target_bit(s->index);
+		}
+	}
+	if (new->origin[h->rrset] != old->origin[h->rrset])
+		h->written_us[s->index] = clock_now.now_us;
+}
+
+static void
+trace_changes(const struct zone *old, const struct zone *new, unsigned zone)
+{
+	char was[ZONE_TEXT], is[ZONE_TEXT];
+	unsigned name;
+
+	for (name = 0; name < NAMES && chance.is_loud; name++) {
+		if (strcmp(zone_node_text(&old->nodes[name], was),
+			zone_node_text(&new->nodes[name], is)) != 0)
+			trace("    %c%u = %s", 'a' + zone, name, is);
+	}
+	if (old->synced != new->synced || old->purged != new->purged)
+		trace("    marker %c = synced %.3f, purged %.3f", 'a' + zone,
+		    world_version_s(new->synced), world_version_s(new->purged));
+}
+
+void
+judge_write(
+    const struct conn *c, const struct zone_update *u, struct zone *after)
+{
+	const struct zone *before = &c->server->zones[u->zone];
+	struct op_state *o = u->op != NO_OP ? &op_states[u->op] : NULL;
+	struct history *h;
+
+	trace_changes(before, after, u->zone);
+	note_rcodes(after, u->zone);
+	if (o != NULL) {
+		const struct zone_update *sent = &o->op->update;
+
+		if (u->nprereqs != sent->nprereqs || u->nrrs != sent->nrrs ||
+		    memcmp(u->rrs, sent->rrs, u->nrrs * sizeof(*u->rrs)) != 0)
+			fail("an update is altered: op %u", u->op);
+		o->process = c->process;
+		o->applied |= target_bit(c->server->index);
+	}
+	if (u->zone == PLAIN_ZONE && o != NULL)
+		check_plain(c, o);
+	else if (o == NULL && after->serial != before->serial &&
+		 (u->zone == PLAIN_ZONE || u->nprereqs > 0))
+		fail("a change that no client has sent");
+	RRSETS_FOREACH (h, u->zone) {
+		struct zone_node *new = &after->nodes[h->name];
+
+		if (u->zone == PLAIN_ZONE && new->stamp.len > 0)
+			fail("a stamp in a zone that is not synced");
+		else if (o == NULL)
+			check_repair(c, h, new);
+		else if (h->rrset == 0 && u->zone != PLAIN_ZONE)
+			check_forwarded(c->server, h, new, o);
+		totals[TOTAL_PURGES] += h->rrset == 0 && new->stamp.len == 0 &&
+					before->nodes[h->name].stamp.len > 0;
+	}
+	if (after->synced < before->synced || after->purged < before->purged)
+		fail("a marker goes back on target %u", c->server->index);
+	totals[TOTAL_MARKERS] += after->purged != before->purged;
+	run.floor[u->zone] = larger(run.floor[u->zone], after->purged);
+}
+
+void
+judge_transfer(unsigned zone)
+{
+	totals[TOTAL_TRANSFERS]++;
+	if (zone == PLAIN_ZONE)
+		fail("a transfer of a zone that is not synced");
+}
+
+void
+judge_log(const char *line)
+{
+	const char *record = strstr(line, "removed: ");
+	char owner[100], type[20], rdata[2];
+	unsigned server, zone, name;
+	struct history *h;
+	struct name wire;
+
+	must(
+	    record != NULL && sscanf(line, "zone %*s target %u", &server) == 1);
+	must(sscanf(record, "removed: %99s %*u IN %19s %1s", owner, type,
+		 rdata) == 3);
+	must(name_from_text(owner, &wire));
+	name = zone_find(&wire, &zone);
+	TYPES_FOREACH (h, &histories[zone][name * RRSETS])
+		h->unlogged[server] -=
+		    strcmp(type, zone_type_text(h->rrset)) == 0;
+}
+
+/* ---- changes behind the mux's back */
+
+void
+judge_edit(const struct server *s, unsigned name, unsigned rrset,
+    struct zone_rrset data)
+{
+	struct history *h = &histories[0][name * RRSETS + rrset];
+	uint64_t version = node_at(s, h)->origin[rrset];
+	struct zone after = s->zones[0];
+	const struct revision *r;
+
+	for (r = h->revisions; r != NULL; r = r->next) {
+		if (zone_rrset_eq(r->data, node_at(s, h)->rrsets[rrset]))
+			version = larger(version, r->version);
+	}
+	/* Limit: differences without a version are only reported. */
+	h->may_conflict = true;
+	add_revision(h, version, data)->is_edit = true;
+	after.nodes[name].rrsets[rrset] = data;
+	note_rcodes(&after, 0);
+}
+
+bool
+judge_is_redundant(const struct server *s, unsigned zone)
+{
+	const struct server *other;
+
+	SERVERS_FOREACH (other, zone) {
+		if (other != s && other->zones[zone].purged != 0 &&
+		    other->zones[zone].synced >= run.floor[zone])
+			return true;
+	}
+	return false;
+}
+
+void
+judge_restored(const struct server *restored, unsigned zone)
+{
+	const struct server *s;
+	struct revision *r;
+	struct history *h;
+
+	totals[TOTAL_RESTORES]++;
+	run.any_restored_us = run.restored_us[zone][restored->index] =
+	    clock_now.now_us;
+	note_rcodes(&restored->zones[zone], zone);
+	RRSETS_FOREACH (h, zone) {
+		uint64_t highest = 0;
+
+		/* Limit: zones that differ when they are first marked. */
+		h->may_conflict |= run.floor[zone] == 0;
+		SERVERS_FOREACH (s, zone)
+			highest =
+			    larger(highest, node_at(s, h)->origin[h->rrset]);
+		for (r = h->revisions; r != NULL; r = r->next) {
+			if (r->version <= highest || r->is_destroyed)
+				continue;
+			r->is_destroyed = true;
+			totals[TOTAL_DESTROYED] += r->acked_us != 0;
+		}
+	}
+}
+
+/* ---- status and convergence */
+
+/* Checks a target that a mux reports in sync. */
+static void
+check_in_sync(unsigned daemon, unsigned zone, const struct server *s)
+{
+	const struct sync_status *status =
+	    daemon_status(&daemons[daemon], zone, s->index);
 	uint64_t now_us = clock_now.now_us;
+	bool is_complete = true;
+	const struct server *other;
+	const struct revision *r;
+	const struct history *h;
 
-	if (now_us <= clients.ops[op].start_us + HEALTHY_US ||
-	    !was_served(op) || world_has(FAULT_SLOW) || world_has(FAULT_LATE) ||
-	    world_has(FAULT_NETWORK))
+	SERVERS_FOREACH (other, zone)
+		is_complete &=
+		    is_in_sync(daemon, zone, other) &&
+		    daemon_status(&daemons[daemon], zone, other->index)
+			    ->pass_us == status->pass_us;
+	if (run.restored_us[zone][s->index] >= status->pass_us)
 		return;
-	if (waits[zone].since_us <= server_troubled_us())
-		waits[zone].times = 0;
-	else if (now_us < waits[zone].since_us + NOTICED_US)
-		return;
-	waits[zone].since_us = now_us;
-	if (world.faults == 0 || ++waits[zone].times > world.conf.ntargets)
-		snprintf(
-		    complaint, sizeof(complaint), "%u was answered late", op);
-}
-
-void
-judge_told(unsigned op, enum rcode rcode)
-{
-	const struct zone_update *u = &clients.ops[op].update;
-	bool is_done = rcode == RCODE_NOERROR, is_alone = true;
-	unsigned name, i;
-
-	if (!is_done && rcode != RCODE_YXDOMAIN && rcode != RCODE_YXRRSET &&
-	    rcode != RCODE_NXDOMAIN && rcode != RCODE_NXRRSET) {
-		if (!world_has(FAULT_REFUSING) && !world_has(FAULT_AVERSE) &&
-		    !world_has(FAULT_FROZEN))
-			snprintf(complaint, sizeof(complaint),
-			    "%u was refused by nobody", op);
-		return;
-	}
-	judge_time(op);
-	/* Which name a failed prerequisite is of is not said. */
-	for (i = 1; i < u->nrrs && !is_done; i++)
-		is_alone = is_alone && u->rrs[i].name == u->rrs[0].name;
-	for (name = 0; name < NAMES; name++) {
-		if (has_name(u, name, false))
-			judge_name(op, name, is_done, is_alone);
+	RRSETS_FOREACH (h, zone) {
+		for (r = h->revisions; r != NULL; r = r->next) {
+			if (!is_acked_before(r, now_us) ||
+			    covers(node_at(s, h), h, r->version) ||
+			    may_conflict(h))
+				continue;
+			if (is_complete && r->acked_us < status->pass_us)
+				fail_at(
+				    h, s, "verified, but an update is missing");
+			if (r->writer->op->daemon == daemon &&
+			    r->acked_us + TIMEOUT_US < now_us &&
+			    daemon_is_steady(
+				&daemons[daemon], now_us - TIMEOUT_US))
+				fail_at(h, s, "in sync after a missed update");
+		}
 	}
 }
 
 void
-judge_unheard(unsigned op)
+judge_status(void)
 {
-	if ((world.faults & ~(1u << FAULT_RELOAD)) == 0)
-		snprintf(complaint, sizeof(complaint), "%u has no answer", op);
+	const struct server *s;
+	unsigned daemon, zone;
+
+	for (daemon = 0; daemon < world.ndaemons; daemon++) {
+		if (!daemon_is_steady(&daemons[daemon], clock_now.now_us))
+			continue;
+		for (zone = 0; zone < world.nzones; zone++) {
+			SERVERS_FOREACH (s, zone) {
+				if (is_in_sync(daemon, zone, s))
+					check_in_sync(daemon, zone, s);
+			}
+		}
+	}
 }
 
-void
-judge_failed(unsigned op)
-{
-	unsigned untouched =
-	    server_count_untouched(clients.ops[op].update.zone);
-
-	/* After a crash or a hand-over, if one confirmation is enough, or by an
-	 * operator's word, a name may be known to be good at a single target,
-	 * which goes away. */
-	if ((world_has(FAULT_WORKER) || world_has(FAULT_RELOAD) ||
-		world_has(FAULT_POWER) || world_has(FAULT_GIVEN)) &&
-	    (world.conf.require_confirmation != CONFIRM_ALL ||
-		world_has_outage()))
-		return;
-	/* One target refuses it, another client changes the name, and all have
-	 * to confirm the next try as well. */
-	if (world_has(FAULT_AVERSE) &&
-	    world.conf.require_confirmation == world.conf.ntargets)
-		return;
-	/* Beside a CNAME servers ignore what they answer NOERROR to. Who has
-	 * been asked since may be the only one known to hold the name, and fail
-	 * three times. */
-	if (world_has(FAULT_FAILING) &&
-	    server_has_alias(&clients.ops[op].update))
-		return;
-	/* A worker that was stopped during the tries before has only the last
-	 * one to find that a target is silent. */
-	if (world_has(FAULT_BLOCKED) &&
-	    (world_has(FAULT_SLOW) || world_has(FAULT_LATE) ||
-		world_has(FAULT_PAUSED)) &&
-	    !daemon_is_steady(&daemons[clients.daemon],
-		clients.ops[op].start_us - TRIES_BEFORE_US))
-		return;
-	if (!world_has(FAULT_NETWORK) && was_served(op) && untouched > 0 &&
-	    untouched >= world.conf.require_confirmation)
-		snprintf(
-		    complaint, sizeof(complaint), "%u was never answered", op);
-}
-
+/* Returns true if the RRset is in conflict. */
 static bool
-is_newer_under_way(const struct name_judge *j, uint64_t sent_us)
+check_converged(const struct history *h)
 {
-	unsigned i;
+	const struct revision *r;
+	const struct server *s;
+	bool differs = false;
 
-	for (i = 0; i < UNDER_WAY; i++) {
-		if (j->ops[i] != 0 &&
-		    clients.ops[j->ops[i] - 1].start_us > sent_us)
-			return true;
+	SERVERS_FOREACH (s, h->zone) {
+		/* Limit: a crash loses log lines; an edit may go unseen. */
+		if (h->unlogged[s->index] > 0 && !h->may_conflict &&
+		    !h->remover[s->index]->was_killed)
+			fail_at(h, s, "a removed record is not logged");
+		if (zone_rrset_eq(node_at(s, h)->rrsets[h->rrset],
+			node_at(servers, h)->rrsets[h->rrset]))
+			continue;
+		differs = true;
+		if (h->zone == PLAIN_ZONE ? world.faults == 0
+					  : !may_conflict(h))
+			fail_at(h, s, "targets differ");
 	}
-	return false;
+	for (r = h->revisions; r != NULL; r = r->next) {
+		bool is_there = !is_acked_before(r, UINT64_MAX);
+
+		SERVERS_FOREACH (s, h->zone)
+			is_there |= covers(node_at(s, h), h, r->version);
+		if (!is_there)
+			fail_at(h, servers, "an acknowledged update is lost");
+	}
+	return differs;
+}
+
+static void
+check_final_status(const struct daemon *d, unsigned zone, bool has_conflict)
+{
+	enum sync_state worst = SYNC_IN_SYNC;
+	const struct server *s;
+
+	SERVERS_FOREACH (s, zone) {
+		const struct sync_status *status =
+		    daemon_status(d, zone, s->index);
+		enum sync_state state = sync_status_state(status);
+
+		if (state == SYNC_CONFLICT && status->reason[0] != '\0')
+			worst = state;
+		else if (state != SYNC_IN_SYNC)
+			fail("not in sync: mux %u, zone %c, target %u: state "
+			     "%d %s",
+			    d->index, 'a' + zone, s->index, (int)state,
+			    status->reason);
+	}
+	if ((worst == SYNC_CONFLICT) != has_conflict)
+		fail("%s: mux %u, zone %c",
+		    has_conflict ? "a conflict is not reported"
+				 : "a false conflict is reported",
+		    d->index, 'a' + zone);
 }
 
 void
-judge_overtaken(const struct zone_update *u, uint64_t sent_us)
+judge_converged(void)
 {
-	unsigned i;
+	const struct history *h;
+	unsigned zone, i;
 
-	for (i = u->nprereqs; i < u->nrrs; i++) {
-		struct name_judge *j = &names[u->zone][u->rrs[i].name];
+	for (zone = 0; zone < world.nzones; zone++) {
+		bool has_conflict = false;
 
-		if (is_newer_under_way(j, sent_us))
-			j->is_overtaken = true;
+		RRSETS_FOREACH (h, zone)
+			has_conflict |= check_converged(h);
+		if (zone == PLAIN_ZONE)
+			continue;
+		totals[TOTAL_CONFLICTS] += has_conflict;
+		for (i = 0; i < world.ndaemons; i++)
+			check_final_status(&daemons[i], zone, has_conflict);
 	}
 }
 
 void
-judge_changed(const struct zone_update *u, unsigned daemon, uint64_t sent_us,
-    bool is_alone)
+judge_purged(void)
 {
-	unsigned i;
+	const struct history *h;
+	const struct server *s;
+	unsigned zone;
 
-	for (i = u->nprereqs; i < u->nrrs; i++) {
-		struct name_judge *j = &names[u->zone][u->rrs[i].name];
-		uint64_t other_us = j->sent_us[1 - daemon];
-		/* What one ddns-mux has sent may wait at a late target while
-		 * the other one changes the name. */
-		bool is_prompt = world_has(FAULT_LATE) ||
-				 clock_now.now_us < sent_us + PROMPT_US;
-
-		/* A lost copy that comes behind a newer update. */
-		if (is_alone && sent_us < j->told_us)
-			j->is_overtaken = true;
-		j->sent_us[daemon] = sent_us;
-		if (other_us != 0 && other_us + INSTANT_US > sent_us &&
-		    (is_prompt || other_us < sent_us + INSTANT_US))
-			j->is_contested = true;
+	for (zone = 0; zone < world.nzones; zone++) {
+		RRSETS_FOREACH (h, zone) {
+			SERVERS_FOREACH (s, zone) {
+				if (node_at(s, h)->stamp.len > 0)
+					fail_at(h, s, "a stamp is not purged");
+			}
+		}
 	}
 }
 
-bool
-judge_is_awaited(unsigned zone, unsigned name)
-{
-	const struct name_judge *j = &names[zone][name];
-	unsigned i;
-
-	for (i = 0; i < UNDER_WAY; i++) {
-		if (j->ops[i] != 0 && clients.ops[j->ops[i] - 1].end_us == 0)
-			return true;
-	}
-	return false;
-}
-
 void
-judge_forget(unsigned zone, unsigned name)
+judge_print_totals(void)
 {
-	names[zone][name].is_contested = true;
-}
+	const char *separator = "";
 
-void
-judge_overrule(unsigned zone, unsigned name)
-{
-	names[zone][name].is_overtaken = true;
-}
-
-bool
-judge_is_contested(unsigned zone, unsigned name)
-{
-	return names[zone][name].is_contested;
-}
-
-bool
-judge_is_possible(unsigned zone, unsigned name, uint64_t state)
-{
-	struct name_judge *j = &names[zone][name];
-	unsigned i;
-
-	spread(j, name);
-	for (i = 0; i < j->nstates; i++) {
-		if (j->states[i].state == state)
-			return true;
-	}
-	return j->is_lost || j->is_overtaken || j->is_contested;
-}
-
-void
-judge_explain(unsigned zone, unsigned name)
-{
-	const struct name_judge *j = &names[zone][name];
-	char text[ZONE_TEXT];
-	unsigned i;
-
-	for (i = 0; i < j->nstates && i < 12; i++)
-		trace(
-		    "  may hold %s", name_state_text(j->states[i].state, text));
+#define X(name, text) \
+	printf("%s%llu " text, separator, totals[TOTAL_##name]); \
+	separator = ", ";
+	TOTALS(X)
+#undef X
+	putchar('\n');
 }

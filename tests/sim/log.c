@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "chance.h"
+#include "judge.h"
 
 void
 log_line(enum log_level level, const char *fmt, ...)
@@ -22,7 +23,15 @@ log_line(enum log_level level, const char *fmt, ...)
 	va_start(ap, fmt);
 	vsnprintf(text, sizeof(text), fmt, ap);
 	va_end(ap);
-	trace_line("    %s", text);
+	trace_line("    mux %u: %s", process_current->host, text);
+}
+
+bool
+log_record(const char *text)
+{
+	log_notice("%s", text);
+	judge_log(text);
+	return true;
 }
 
 bool

@@ -7,15 +7,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/mono.h"
 #include "chance.h"
 #include "host.h"
 #include "net/burst.h"
 #include "net/sock.h"
 #include "server.h"
 
-#define EVENTS 8192
-#define DATAGRAMS 1024
+#define EVENTS 262144
 #define FIRST_FD HOST_FDS
 
 struct event {
@@ -31,35 +29,8 @@ struct net net;
 
 static struct event heap[EVENTS]; /* a heap */
 static struct conn *conns[CONNS];
-static struct datagram datagrams[DATAGRAMS], *unused;
 
 /* ---- the clock */
-
-uint64_t
-mono_us(void)
-{
-	return clock_now.now_us;
-}
-
-/* Whether threads are used is drawn, see daemon.c. */
-uint64_t
-mono_cpu_us(void)
-{
-	return 0;
-}
-
-uint64_t
-wall_s(void)
-{
-	return WALL_START_S + clock_now.now_us / 1000000;
-}
-
-void
-wall_stamp(struct timespec *ts)
-{
-	*ts = (struct timespec){.tv_sec = (time_t)wall_s(),
-	    .tv_nsec = (long)(clock_now.now_us % 1000000 * 1000)};
-}
 
 void
 clock_reset(void)
@@ -124,12 +95,7 @@ net_conn(unsigned i)
 void
 net_reset(void)
 {
-	unsigned i;
-
 	net = (struct net){0};
-	unused = NULL;
-	for (i = 0; i < DATAGRAMS; i++)
-		net_free(&datagrams[i]);
 }
 
 static uint64_t
@@ -144,18 +110,11 @@ open_conn(const struct addr *remote, bool is_udp)
 	struct conn *c;
 
 	must(net.nconns < CONNS);
-	if (conns[net.nconns] == NULL)
-		conns[net.nconns] = calloc(1, sizeof(*c));
-	c = conns[net.nconns++];
-	must(c != NULL);
-	memset(c, 0, offsetof(struct conn, up));
-	memset(&c->up, 0, offsetof(struct flow, octets));
-	memset(&c->down, 0, offsetof(struct flow, octets));
+	c = conns[net.nconns++] = process_alloc(sizeof(*c));
 	c->up.cut_at = c->down.cut_at = UINT32_MAX;
-	c->received = NULL;
 	c->is_udp = is_udp;
 	c->is_open = true;
-	c->waiter = net.caller;
+	c->process = process_current;
 	c->server = server_at(addr_port(remote));
 	c->used_us = clock_now.now_us;
 	return c;
@@ -165,6 +124,7 @@ static struct conn *
 conn_of(int fd)
 {
 	must(fd >= FIRST_FD && (unsigned)fd - FIRST_FD < net.nconns);
+	must(conns[fd - FIRST_FD]->is_open);
 	return conns[fd - FIRST_FD];
 }
 
@@ -172,7 +132,7 @@ static void
 wake(const struct conn *c)
 {
 	if (c->is_open)
-		c->waiter->wake(c->waiter);
+		process_wake(c->waiter);
 }
 
 static void
@@ -183,7 +143,7 @@ connected(void *who, uint64_t arg)
 	(void)arg;
 	if (!c->is_open)
 		return;
-	switch (server_link(c->server, true)) {
+	switch (server_link(c->server, c->process->host, true)) {
 	case LINK_SILENT:
 		/* The system tries again and again. */
 		clock_at(clock_now.now_us + 1000000, connected, c, 0);
@@ -205,13 +165,13 @@ sock_connect_tcp(const struct addr *remote, const struct addr *source)
 	struct conn *c;
 
 	(void)source;
-	if (server_link(server_at(addr_port(remote)), true) != LINK_GOOD &&
+	if (server_link(server_at(addr_port(remote)), process_current->host,
+		true) != LINK_GOOD &&
 	    percent(10)) {
 		errno = EHOSTUNREACH;
 		return -1;
 	}
 	c = open_conn(remote, false);
-	trace("  connecting to target %u", c->server->index);
 	clock_at(clock_now.now_us + 2 * delay(), connected, c, 0);
 	return FIRST_FD + (int)net.nconns - 1;
 }
@@ -232,9 +192,9 @@ sock_connect_udp(const struct addr *remote, const struct addr *source)
 static void
 arrive(struct conn *c, struct flow *f, uint64_t arg)
 {
-	if (server_link(c->server, false) == LINK_SILENT)
-		return; /* net_resume knows */
-	if (arg >= END_AT(0))
+	if (server_link(c->server, c->process->host, false) == LINK_SILENT)
+		c->is_stalled = true;
+	else if (arg >= END_AT(0))
 		f->end = (enum flow_end)(arg - END_AT(0));
 	else if (arg > f->arrived && f->end == FLOW_OPEN)
 		f->arrived = arg < f->cut_at ? (uint32_t)arg : f->cut_at;
@@ -273,6 +233,8 @@ move(struct conn *c, struct flow *f, uint64_t arg)
 {
 	uint64_t at_us = clock_now.now_us + delay();
 
+	if (arg >= END_AT(0))
+		f->sent_end = (enum flow_end)(arg - END_AT(0));
 	/* In order. */
 	if (at_us < f->last_us)
 		at_us = f->last_us;
@@ -280,15 +242,29 @@ move(struct conn *c, struct flow *f, uint64_t arg)
 	clock_at(at_us, f == &c->up ? arrive_up : arrive_down, c, arg);
 }
 
+static void
+grow(struct flow *f)
+{
+	uint32_t size = f->size == 0 ? 512 : 4 * f->size, i;
+	uint8_t *octets = process_alloc(size);
+
+	for (i = f->read; i < f->written; i++)
+		octets[i & (size - 1)] = f->octets[i & (f->size - 1)];
+	f->octets = octets;
+	f->size = size;
+}
+
 static size_t
 put(struct conn *c, struct flow *f, const uint8_t *octets, size_t len)
 {
-	size_t room = FLOW_OCTETS - (f->written - f->read), i;
+	size_t unread = f->written - f->read, i;
 
-	if (len > room)
-		len = room;
+	if (f == &c->up && len > FLOW_OCTETS - unread)
+		len = FLOW_OCTETS - unread;
+	while (unread + len > f->size)
+		grow(f);
 	for (i = 0; i < len; i++)
-		f->octets[(f->written + i) % FLOW_OCTETS] = octets[i];
+		f->octets[(f->written + i) & (f->size - 1)] = octets[i];
 	f->written += (uint32_t)len;
 	f->writes[f->nwrites % WRITES].end = f->written;
 	f->writes[f->nwrites++ % WRITES].at_us = clock_now.now_us;
@@ -305,21 +281,21 @@ get(struct flow *f, uint8_t *octets, size_t cap)
 	if (len > cap)
 		len = cap;
 	for (i = 0; i < len; i++)
-		octets[i] = f->octets[(f->read + i) % FLOW_OCTETS];
+		octets[i] = f->octets[(f->read + i) & (f->size - 1)];
 	f->read += (uint32_t)len;
 	return len;
 }
 
 short
-net_ready(struct waiter *w, int fd, short events)
+net_ready(int fd, short events)
 {
 	struct conn *c;
 	int ready = 0;
 
 	if (fd < FIRST_FD)
-		return fd == -1 ? 0 : host_ready(w, fd, events);
+		return fd == -1 ? 0 : host_ready(fd, events);
 	c = conn_of(fd);
-	c->waiter = w;
+	c->waiter = process_thread;
 	if (c->is_udp)
 		return c->received != NULL || c->error != 0 ? events & POLLIN
 							    : 0;
@@ -392,7 +368,8 @@ leave(struct conn *c, enum flow_end how)
 	}
 	c->is_open = false;
 	/* With a reset the system throws away what it still has to send. */
-	if (how == FLOW_RESET && server_link(c->server, false) == LINK_SILENT)
+	if (how == FLOW_RESET &&
+	    server_link(c->server, c->process->host, false) == LINK_SILENT)
 		c->up.cut_at = c->up.arrived;
 	move(c, &c->up, END_AT(how));
 }
@@ -413,14 +390,14 @@ sock_close_now(int fd)
 }
 
 void
-net_abandon(struct waiter *w, bool has_power)
+net_abandon(const struct process *p, bool has_power)
 {
 	unsigned i;
 
 	for (i = 0; i < net.nconns; i++) {
 		struct conn *c = conns[i];
 
-		if (c->waiter != w || !c->is_open)
+		if (c->process != p || !c->is_open)
 			continue;
 		if (has_power)
 			leave(c, percent(80) ? FLOW_CLOSED : FLOW_RESET);
@@ -440,18 +417,18 @@ net_resume(struct server *s, uint64_t was_down_us)
 		struct flow *flows[] = {&c->up, &c->down};
 		unsigned k;
 
-		if (c->server != s || c->is_udp || c->is_gone)
+		if (c->server != s || !c->is_stalled)
 			continue;
+		c->is_stalled = false;
 		for (k = 0; k < 2; k++) {
-			if (flows[k]->end != FLOW_OPEN ||
-			    flows[k]->arrived == flows[k]->written)
-				continue;
-			flows[k]->last_us =
-			    clock_now.now_us + 1 + below((unsigned)was_down_us);
-			move(c, flows[k], flows[k]->written);
+			struct flow *f = flows[k];
+
+			f->last_us =
+			    clock_now.now_us + draw() % (was_down_us + 1);
+			move(c, f, f->written);
+			if (f->sent_end != FLOW_OPEN)
+				move(c, f, END_AT(f->sent_end));
 		}
-		if (!c->is_open && c->up.end == FLOW_OPEN)
-			move(c, &c->up, END_AT(FLOW_CLOSED));
 	}
 }
 
@@ -466,8 +443,8 @@ net_is_used(const struct conn *c, const struct server *s)
 static size_t
 next_len(const struct flow *f)
 {
-	return (size_t)f->octets[f->read % FLOW_OCTETS] << 8 |
-	       f->octets[(f->read + 1) % FLOW_OCTETS];
+	return (size_t)f->octets[f->read & (f->size - 1)] << 8 |
+	       f->octets[(f->read + 1) & (f->size - 1)];
 }
 
 bool
@@ -482,12 +459,15 @@ net_has_message(const struct conn *c)
 size_t
 net_take(struct conn *c, uint8_t *octets, size_t cap)
 {
-	size_t len = next_len(&c->up);
+	size_t len;
 	unsigned i;
 
 	if (!net_has_message(c))
 		return 0;
+	len = next_len(&c->up);
 	must(len <= cap);
+	if (c->up.written - c->up.read == FLOW_OCTETS)
+		wake(c);
 	c->up.read += 2;
 	(void)get(&c->up, octets, len);
 	for (i = c->up.nwrites; i > 0 && i + WRITES > c->up.nwrites; i--) {
@@ -564,23 +544,12 @@ net_cut(struct conn *c)
 
 /* ---- datagrams */
 
-void
-net_free(struct datagram *d)
-{
-	d->next = unused;
-	unused = d;
-}
-
 struct datagram *
 net_datagram(const void *octets, size_t len)
 {
-	struct datagram *d = unused;
+	struct datagram *d = process_alloc(sizeof(*d) + len);
 
-	must(d != NULL && len <= sizeof(d->octets));
-	unused = d->next;
-	d->next = NULL;
 	d->sent_us = clock_now.now_us;
-	d->conn = NULL;
 	d->len = len;
 	memcpy(d->octets, octets, len);
 	return d;
@@ -592,7 +561,7 @@ datagram_up(void *who, uint64_t arg)
 	struct datagram *d = who;
 
 	(void)arg;
-	switch (server_link(d->conn->server, false)) {
+	switch (server_link(d->conn->server, d->conn->process->host, false)) {
 	case LINK_GOOD:
 		server_receive(d->conn->server, d);
 		return;
@@ -603,7 +572,6 @@ datagram_up(void *who, uint64_t arg)
 	case LINK_SILENT:
 		break;
 	}
-	net_free(d);
 }
 
 static void
@@ -613,10 +581,9 @@ datagram_down(void *who, uint64_t arg)
 
 	(void)arg;
 	if (!d->conn->is_open ||
-	    server_link(d->conn->server, false) == LINK_SILENT) {
-		net_free(d);
+	    server_link(d->conn->server, d->conn->process->host, false) ==
+		LINK_SILENT)
 		return;
-	}
 	while (*last != NULL)
 		last = &(*last)->next;
 	*last = d;
@@ -667,7 +634,6 @@ burst_receive(int fd, struct burst_in *b, struct burst_peer *peers)
 		c->received = d->next;
 		memcpy(b->octets[n], d->octets, d->len);
 		b->lens[n++] = d->len;
-		net_free(d);
 	}
 	if (n == 0)
 		errno = EAGAIN;
@@ -696,7 +662,6 @@ burst_send(
 	for (i = 0; i < from; i++)
 		octets += b->lens[i];
 	for (; i < b->count; i++) {
-		trace("  a datagram to target %u", c->server->index);
 		transmit(c, octets, b->lens[i], datagram_up);
 		octets += b->lens[i];
 	}

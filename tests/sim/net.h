@@ -11,7 +11,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define WALL_START_S 1700000000
+#include "process.h"
 
 struct clock {
 	uint64_t now_us;
@@ -29,15 +29,9 @@ void clock_at(uint64_t at_us, void (*act)(void *who, uint64_t arg), void *who,
  * left to do. */
 bool clock_step(uint64_t until_us);
 
-/* A thread of the product that waits for its sockets. */
-struct waiter {
-	void (*wake)(struct waiter *w); /* one of them may be ready */
-	unsigned daemon; /* that it belongs to */
-};
-
 /* Octets one way of a TCP connection. */
-#define FLOW_OCTETS 16384
-#define WRITES 64
+#define FLOW_OCTETS 16384 /* unread, before the product has to wait */
+#define WRITES 16
 
 enum flow_end { FLOW_OPEN, FLOW_CLOSED, FLOW_RESET };
 
@@ -53,8 +47,10 @@ struct flow {
 		uint32_t end;
 		uint64_t at_us;
 	} writes[WRITES];
+	enum flow_end sent_end;
 	enum flow_end end; /* as the reader knows it */
-	uint8_t octets[FLOW_OCTETS];
+	uint32_t size; /* of the ring buffer: a power of two, or 0 */
+	uint8_t *octets;
 };
 
 struct datagram {
@@ -63,7 +59,7 @@ struct datagram {
 	unsigned op; /* the client's message that it is */
 	uint64_t sent_us;
 	size_t len;
-	uint8_t octets[32768];
+	uint8_t octets[];
 };
 
 struct server;
@@ -73,10 +69,12 @@ struct conn {
 	bool is_udp;
 	bool is_open; /* on the product's side */
 	bool is_connected;
+	bool is_stalled; /* a silent link has dropped segments */
 	bool is_served; /* the server is at a message */
 	bool is_gone; /* on the server's side */
 	int error; /* to be told */
-	struct waiter *waiter;
+	struct process *process;
+	struct coroutine *waiter;
 	struct server *server;
 	uint64_t used_us; /* by the server */
 	uint64_t sent_us; /* when what it reads was written */
@@ -89,21 +87,20 @@ enum link { LINK_GOOD, LINK_SILENT, LINK_REJECTING };
 struct net {
 	uint64_t delay_us; /* one way, at the least */
 	unsigned lost, doubled, late; /* of datagrams, percent */
-	struct waiter *caller; /* whose sockets are opened now */
 	unsigned nconns;
 };
 
 extern struct net net;
 
-#define CONNS 4000
+#define CONNS 200000
 
 struct conn *net_conn(unsigned i);
 void net_reset(void);
-/* For poll: w waits for it from now on. */
-short net_ready(struct waiter *w, int fd, short events);
+/* For poll: the running thread waits for it from now on. */
+short net_ready(int fd, short events);
 /* The process that has them ends: what it has written may still arrive.
  * Without power the other side hears nothing of it. */
-void net_abandon(struct waiter *w, bool has_power);
+void net_abandon(const struct process *p, bool has_power);
 /* The server's link is good again: what was held up arrives in time. */
 void net_resume(struct server *s, uint64_t was_down_us);
 
@@ -118,7 +115,7 @@ void net_close(struct conn *c, enum flow_end how);
 bool net_is_used(const struct conn *c, const struct server *s);
 /* In the middle of what is under way, for both. */
 void net_cut(struct conn *c);
+/* Returns a copy that lasts until the end of the run. */
 struct datagram *net_datagram(const void *octets, size_t len);
-void net_free(struct datagram *d);
 
 #endif

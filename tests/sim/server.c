@@ -5,32 +5,13 @@
 
 #include "base/mono.h"
 #include "chance.h"
-#include "dns/tsig.h"
+#include "dns/tsig_stream.h"
 #include "judge.h"
 #include "world.h"
 
 #define WAITING_MAX 32 /* datagrams in a socket's buffer */
-#define STEADY_US 5000000
-#define LATE_US 500000 /* for a datagram */
-#define ORPHAN_US 1000000 /* the shortest time-out */
 
 struct server servers[SERVERS];
-unsigned long long server_messages;
-bool server_had_orphans;
-
-void
-server_reset(unsigned i)
-{
-	struct hmac *hmac = servers[i].hmac;
-
-	servers[i] = (struct server){.index = i,
-	    .hmac = hmac,
-	    .is_running = true,
-	    .takes_tcp = true,
-	    .service_us = 200,
-	    .has_order = true,
-	    .idle_us = 5000000};
-}
 
 struct server *
 server_at(uint16_t port)
@@ -40,283 +21,215 @@ server_at(uint16_t port)
 }
 
 enum link
-server_link(const struct server *s, bool is_tcp)
+server_link(const struct server *s, unsigned daemon, bool is_tcp)
 {
-	if (s->link == LINK_SILENT)
+	if (s->links[daemon] == LINK_SILENT)
 		return LINK_SILENT;
-	if (s->link == LINK_REJECTING || !s->is_running ||
+	if (s->links[daemon] == LINK_REJECTING || !s->is_running ||
 	    (is_tcp && !s->takes_tcp))
 		return LINK_REJECTING;
 	return LINK_GOOD;
 }
 
-static bool
-is_steady(const struct server *s)
-{
-	return s->is_running && !s->is_stopped && s->link == LINK_GOOD &&
-	       s->zones[0] == ZONE_SERVED && s->zones[1] == ZONE_SERVED &&
-	       s->zones[2] == ZONE_SERVED && s->failing == 0 && !s->is_averse &&
-	       s->service_us < 10000 &&
-	       (s->troubled_us == 0 ||
-		   clock_now.now_us > s->troubled_us + STEADY_US);
-}
-
-uint64_t
-server_troubled_us(void)
-{
-	uint64_t last_us = 0;
-	unsigned i;
-
-	for (i = 0; i < world.conf.ntargets; i++) {
-		if (servers[i].troubled_us > last_us)
-			last_us = servers[i].troubled_us;
-	}
-	return last_us;
-}
-
 bool
 server_serves(const struct server *s, unsigned zone)
 {
-	struct name name;
-
-	zone_name(zone, 0, &name);
-	return zone_set_covers(&world.conf.targets[s->index].zones, &name);
+	return s->index < world.conf.ntargets &&
+	       zone_set_covers(
+		   &world.conf.targets[s->index].zones, zone_name(zone, APEX));
 }
 
-unsigned
-server_count_untouched(unsigned zone)
-{
-	unsigned i, n = 0;
+/* ---- one request */
 
-	for (i = 0; i < world.conf.ntargets; i++)
-		n += servers[i].troubled_us == 0 &&
-		     server_serves(&servers[i], zone);
-	return n;
+struct request {
+	struct conn *conn;
+	const struct conf_tsig *key;
+	const uint8_t *octets;
+	struct msg msg;
+	struct mac mac;
+	bool is_signed; /* the response */
+	struct tsig_stream stream; /* set by the first response */
+	struct wr response;
+};
+
+static void
+begin_response(struct request *r)
+{
+	static uint8_t octets[DNS_MSG_OCTETS_MAX];
+
+	wr_init(&r->response, octets, sizeof(octets));
+	wr_octets(&r->response, r->octets, r->msg.zone_end);
+	memset(octets + 6, 0, 6);
 }
 
-bool
-server_has_alias(const struct zone_update *u)
+static void
+respond(struct request *r, enum rcode rcode, unsigned nanswers)
 {
-	unsigned i, k;
+	const struct server *s = r->conn->server;
+	struct tsig_params p = {.key = &r->key->name,
+	    .alg = &r->key->alg->wire,
+	    .hmac = s->hmac,
+	    .mac_len = r->key->alg->mac_len,
+	    .request = &r->mac,
+	    .time_signed = wall_s() + s->skew_s,
+	    .fudge_s = TSIG_FUDGE_S};
+	struct wr *w = &r->response;
+	struct mac sent;
 
-	for (i = 0; i < world.conf.ntargets; i++) {
-		for (k = 0; k < u->nrrs; k++) {
-			if (name_values(
-				servers[i].names[u->zone][u->rrs[k].name],
-				RRSET_CNAME) != 0)
-				return true;
+	wr_patch_u16(w, 2,
+	    DNS_FLAG_QR | DNS_FLAG_AA |
+		DNS_OPCODE_FLAGS(DNS_OPCODE(r->msg.flags)) | rcode);
+	wr_patch_u16(w, 6, nanswers);
+	if (r->stream.hmac != NULL) {
+		tsig_stream_write(&r->stream, w, &p);
+	} else if (r->is_signed) {
+		tsig_write(w, &p, &sent);
+		tsig_stream_init_own(&r->stream, s->hmac, &sent);
+	}
+	must(wr_ok(w));
+	if (r->conn->is_udp)
+		net_answer_udp(r->conn, w->base, w->pos);
+	else
+		net_answer(r->conn, w->base, w->pos);
+}
+
+/* The names come in any order, in several messages. */
+static void
+transfer(struct request *r, unsigned zone)
+{
+	const struct server *s = r->conn->server;
+	const struct zone *z = &s->zones[zone];
+	unsigned count = zone_write_soa(&r->response, z, zone);
+	unsigned first = below(UNKNOWN), i;
+
+	must(!r->conn->is_udp);
+	trace("  target %u: AXFR of %c to mux %u", s->index, 'a' + zone,
+	    r->conn->process->host);
+	judge_transfer(zone);
+	for (i = 0; i < UNKNOWN; i++) {
+		count += zone_write_name(
+		    &r->response, z, zone, (first + i) % UNKNOWN);
+		if (count > 0 && percent(10)) {
+			respond(r, RCODE_NOERROR, count);
+			begin_response(r);
+			count = 0;
 		}
 	}
-	return false;
-}
-
-bool
-server_has_steady_others(const struct server *s, unsigned zone)
-{
-	unsigned i;
-
-	for (i = 0; i < world.conf.ntargets; i++) {
-		if (&servers[i] != s && is_steady(&servers[i]) &&
-		    server_serves(&servers[i], zone))
-			return true;
-	}
-	return false;
-}
-
-/* ---- one message */
-
-static void
-write_rr(struct wr *w, const struct name *owner, unsigned zone, unsigned rrset,
-    unsigned value, unsigned ttl)
-{
-	struct name apex;
-
-	zone_name(zone, 0, &apex);
-	name_write(w, owner);
-	wr_u16(w, zone_type(rrset));
-	wr_u16(w, CLASS_IN);
-	wr_u32(w, ttl * 60);
-	if (rrset == RRSET_SOA) {
-		wr_u16(w, 22);
-		wr_u16(w, 0);
-		wr_u32(w, 1);
-		wr_u32(w, 0);
-		wr_u32(w, 0);
-		wr_u32(w, 0);
-		wr_u32(w, 0);
-	} else {
-		/* The question's name ends in it. */
-		zone_write_rdata(w, rrset, value,
-		    DNS_HEADER_OCTETS + (size_t)(owner->len - apex.len));
-	}
-}
-
-/* The answer section; its number of records. */
-static unsigned
-write_answer(const struct server *s, struct wr *w, const struct msg *m,
-    enum rcode *rcode)
-{
-	unsigned rrset = zone_rrset(m->zone_type), values, value, n = 0;
-	uint8_t zone, name;
-	uint64_t state;
-
-	*rcode = RCODE_REFUSED;
-	if (!zone_find(&m->zone, &zone, &name) ||
-	    s->zones[zone] == ZONE_MISSING)
-		return 0;
-	*rcode = RCODE_NOERROR;
-	if (name == 0 && (rrset == RRSET_SOA || rrset == RRSET_NS)) {
-		write_rr(w, &m->zone, zone, rrset, 0, 1);
-		return 1;
-	}
-	state = s->names[zone][name];
-	if (state == 0 && name != 0)
-		state = s->names[zone][WILDCARD];
-	if (state == 0 && name != 0)
-		*rcode = RCODE_NXDOMAIN;
-	if (name_values(state, RRSET_CNAME) != 0)
-		rrset = RRSET_CNAME;
-	values = rrset < RRSETS ? name_values(state, rrset) : 0;
-	for (value = 0; value < VALUES; value++) {
-		if ((values >> value & 1) == 0)
-			continue;
-		write_rr(
-		    w, &m->zone, zone, rrset, value, name_ttl(state, rrset));
-		n++;
-	}
-	return n;
-}
-
-static void
-note_orphan(const struct zone_update *u, uint64_t sent_us)
-{
-	server_had_orphans = true;
-	judge_overtaken(u, sent_us);
+	count += zone_write_soa(&r->response, z, zone);
+	respond(r, RCODE_NOERROR, count);
+	if (percent(s->cuts))
+		net_cut(r->conn);
+	fault_trigger(s->index);
 }
 
 static enum rcode
-carry_out(struct server *s, const struct zone_update *u, const struct conn *c,
-    uint64_t sent_us)
+update(const struct conn *c, const uint8_t *octets, const struct msg *m)
 {
-	enum rcode rcode = zone_check(s->names[u->zone], u);
+	struct server *s = c->server;
+	struct zone_update u;
 	char text[ZONE_TEXT];
-	unsigned i;
+	struct zone after;
+	enum rcode rcode;
+	unsigned zone, i;
 
-	for (i = u->nprereqs; i < u->nrrs && s->is_averse; i++) {
-		if (u->rrs[i].rrset == RRSET_TXT &&
-		    u->rrs[i].class == CLASS_IN && rcode == RCODE_NOERROR)
+	(void)zone_find(&m->zone, &zone);
+	after = s->zones[zone];
+	rcode = zone_apply(&after, world.flavour, octets, m, &u);
+	for (i = u.nprereqs; i < u.nrrs && rcode == RCODE_NOERROR; i++) {
+		if (s->refuses_aaaa && u.rrs[i].rrset == RRSET_AAAA)
 			rcode = RCODE_REFUSED;
 	}
 	if (rcode == RCODE_NOERROR && percent(s->failing))
 		rcode = RCODE_SERVFAIL;
-	/* Nobody knows what a server did that fails. */
+	trace("  target %u: rcode %d to mux %u: %s", s->index, (int)rcode,
+	    c->process->host, zone_text(&u, text));
+	/* SERVFAIL does not prove that nothing was applied. */
 	if (rcode == RCODE_NOERROR ||
 	    (rcode == RCODE_SERVFAIL && percent(20))) {
-		zone_change(s->names[u->zone], u, s->has_order);
-		if (!c->is_open ||
-		    (c->is_udp && clock_now.now_us > sent_us + LATE_US))
-			note_orphan(u, sent_us);
-		judge_changed(u, c->waiter->daemon, sent_us,
-		    c->is_udp || !server_has_steady_others(s, u->zone));
+		judge_write(c, &u, &after);
+		s->zones[zone] = after;
 	}
-	trace("  target %u: rcode %d to %s", s->index, (int)rcode,
-	    zone_text(u, text));
+	if (u.op == NO_OP)
+		fault_trigger(s->index);
 	return rcode;
 }
 
-enum reply { REPLY_NONE, REPLY_UNSIGNED, REPLY_SIGNED };
-
-static enum reply
-update(struct server *s, const struct conn *c, const uint8_t *octets,
-    const struct msg *m, enum rcode *rcode)
-{
-	struct zone_update u;
-	char text[ZONE_TEXT];
-
-	must(zone_read(&u, octets, m) && server_serves(s, u.zone));
-	if (s->zones[u.zone] == ZONE_SERVED ||
-	    (s->zones[u.zone] == ZONE_LOCKED && u.nprereqs == u.nrrs)) {
-		*rcode = carry_out(s, &u, c, c->sent_us);
-		return REPLY_SIGNED;
-	}
-	if ((s->zones[u.zone] == ZONE_FROZEN ||
-		s->zones[u.zone] == ZONE_LOCKED) &&
-	    s->nfrozen < FROZEN_MAX) {
-		trace("  target %u keeps %s", s->index, zone_text(&u, text));
-		s->frozen[s->nfrozen++] = (struct frozen){u, c, c->sent_us};
-		return REPLY_NONE;
-	}
-	trace("  target %u refuses %s", s->index, zone_text(&u, text));
-	*rcode = s->zones[u.zone] == ZONE_MISSING ? RCODE_NOTAUTH : s->refusal;
-	return s->signs_refusals ? REPLY_SIGNED : REPLY_UNSIGNED;
-}
-
-/* Is it signed with our key, in time? */
+/* Returns false if the signature has expired. */
 static bool
-verify(const struct server *s, const uint8_t *octets, size_t len,
-    const struct msg *m, struct tsig *t, struct mac *mac)
+verify(struct request *r, size_t len)
 {
-	const struct conf_tsig *key = &world.conf.targets[s->index].tsig;
+	const struct server *s = r->conn->server;
 	struct tsig_policy policy = {.hmac = s->hmac,
-	    .alg = key->alg,
-	    .max_fudge_s = UINT16_MAX,
-	    .now_s = wall_s() + (uint64_t)(int64_t)s->clock_s};
+	    .alg = r->key->alg,
+	    .max_fudge_s = FUDGE_S,
+	    .now_s = wall_s() + s->skew_s};
+	size_t start = r->msg.tsig_start;
+	enum tsig_result result;
+	struct tsig t;
 
-	if (key->is_unsigned)
-		return m->tsig_start == 0;
-	must(m->tsig_start != 0 && tsig_parse(octets, len, m->tsig_start, t));
-	must(name_eq(&t->key, &key->name));
-	mac->len = (uint8_t)t->mac_len;
-	memcpy(mac->octets, t->mac, t->mac_len);
-	return tsig_verify(octets, m->tsig_start, t, &policy) == TSIG_OK;
+	must(r->key->is_unsigned == (start == 0));
+	if (r->key->is_unsigned)
+		return true;
+	must(tsig_parse(r->octets, len, start, &t));
+	must(name_eq(&t.key, &r->key->name));
+	r->mac.len = (uint8_t)t.mac_len;
+	memcpy(r->mac.octets, t.mac, t.mac_len);
+	result = tsig_verify(r->octets, start, &t, &policy);
+	must(result == TSIG_OK || result == TSIG_BADTIME);
+	return r->is_signed = result == TSIG_OK;
 }
 
-/* Its answer into out; the length, or 0: it says nothing. */
-static size_t
-handle(const struct conn *c, const uint8_t *octets, size_t len, uint8_t *out,
-    size_t cap)
+static void
+freeze(struct conn *c, const uint8_t *octets, size_t len)
 {
-	struct server *s = c->server;
-	const struct conf_tsig *key = &world.conf.targets[s->index].tsig;
-	enum rcode rcode = RCODE_REFUSED;
-	enum reply reply = REPLY_SIGNED;
-	struct tsig_params p;
-	struct mac mac, sent;
-	struct tsig t;
-	struct msg m;
-	struct wr w;
+	struct datagram **last = &c->server->frozen;
 
-	server_messages++;
-	must(msg_parse(octets, len, &m) == MSG_OK);
-	wr_init(&w, out, cap);
-	wr_u16(&w, m.id);
-	wr_u16(&w, 0);
-	wr_u16(&w, 1);
-	wr_u48(&w, 0);
-	wr_octets(
-	    &w, octets + DNS_HEADER_OCTETS, m.zone_end - DNS_HEADER_OCTETS);
-	if (!verify(s, octets, len, &m, &t, &mac)) {
-		trace("  target %u: too late", s->index);
-		reply = REPLY_UNSIGNED;
-	} else if (DNS_OPCODE(m.flags) == OPCODE_UPDATE) {
-		reply = update(s, c, octets, &m, &rcode);
-	} else {
-		wr_patch_u16(&w, 6, write_answer(s, &w, &m, &rcode));
+	while (*last != NULL)
+		last = &(*last)->next;
+	*last = net_datagram(octets, len);
+	(*last)->conn = c;
+	(*last)->sent_us = c->sent_us;
+}
+
+static void
+handle(struct conn *c, const uint8_t *octets, size_t len)
+{
+	const struct server *s = c->server;
+	struct request r = {.conn = c,
+	    .key = &world.conf.targets[s->index].tsig,
+	    .octets = octets};
+	unsigned zone, name, count;
+	enum rcode rcode;
+
+	must(msg_parse(octets, len, &r.msg) == MSG_OK);
+	begin_response(&r);
+	if (!verify(&r, len))
+		return;
+	if (name_is_root(&r.msg.zone)) {
+		respond(&r, RCODE_REFUSED, 0);
+		return;
 	}
-	wr_patch_u16(&w, 2,
-	    DNS_FLAG_QR | DNS_FLAG_AA |
-		(unsigned)DNS_OPCODE_FLAGS(DNS_OPCODE(m.flags)) | rcode);
-	p = (struct tsig_params){.key = &key->name,
-	    .alg = &key->alg->wire,
-	    .hmac = s->hmac,
-	    .mac_len = key->alg->mac_len,
-	    .request = &mac,
-	    .time_signed = wall_s() + (uint64_t)(int64_t)s->clock_s,
-	    .fudge_s = TSIG_FUDGE_S};
-	if (reply == REPLY_SIGNED && !key->is_unsigned)
-		tsig_write(&w, &p, &sent);
-	must(wr_ok(&w));
-	return reply == REPLY_NONE ? 0 : w.pos;
+	name = zone_find(&r.msg.zone, &zone);
+	must(server_serves(s, zone));
+	if (s->states[zone] == ZONE_MISSING) {
+		r.is_signed &= s->signs_refusals;
+		respond(&r, RCODE_NOTAUTH, 0);
+	} else if (r.msg.zone_type == TYPE_AXFR) {
+		transfer(&r, zone);
+	} else if (DNS_OPCODE(r.msg.flags) == OPCODE_QUERY) {
+		if (name == WWW)
+			judge_query(c, zone);
+		count = zone_write_answer(
+		    &r.response, &s->zones[zone], &r.msg, &rcode);
+		respond(&r, rcode, count);
+	} else if (s->states[zone] == ZONE_REFUSED) {
+		r.is_signed &= s->signs_refusals;
+		respond(&r, s->refusal, 0);
+	} else if (s->states[zone] == ZONE_FROZEN) {
+		freeze(c, octets, len);
+	} else {
+		respond(&r, update(c, octets, &r.msg), 0);
+	}
 }
 
 /* ---- by TCP */
@@ -326,8 +239,9 @@ static void serve(struct conn *c);
 static uint64_t
 service(const struct server *s)
 {
-	return clock_now.now_us + s->service_us / 2 +
-	       below((unsigned)s->service_us);
+	uint64_t mean_us = s->service_us + s->slow_us;
+
+	return clock_now.now_us + mean_us / 2 + draw() % mean_us;
 }
 
 /* What is left on a connection whose other end is gone may take its time: it
@@ -337,13 +251,13 @@ orphan_us(const struct conn *c)
 {
 	if (c->is_open || percent(70))
 		return 0;
-	return percent(10) ? below(300000000) : about(300000);
+	return percent(10) ? below(FUDGE_S * SECOND) : about(300000);
 }
 
 static void
 served(void *who, uint64_t arg)
 {
-	uint8_t octets[4096], answer[4096];
+	static uint8_t octets[FLOW_OCTETS];
 	struct conn *c = who;
 	size_t len;
 
@@ -353,9 +267,7 @@ served(void *who, uint64_t arg)
 		return;
 	len = net_take(c, octets, sizeof(octets));
 	if (len > 0)
-		len = handle(c, octets, len, answer, sizeof(answer));
-	if (len > 0)
-		net_answer(c, answer, len);
+		handle(c, octets, len);
 	c->used_us = clock_now.now_us;
 	serve(c);
 }
@@ -401,8 +313,6 @@ served_datagram(void *who, uint64_t arg)
 {
 	struct datagram *d = who;
 	struct server *s = d->conn->server;
-	uint8_t answer[4096];
-	size_t len = 0;
 
 	(void)arg;
 	if (s->is_running && s->is_stopped) {
@@ -411,11 +321,7 @@ served_datagram(void *who, uint64_t arg)
 	}
 	d->conn->sent_us = d->sent_us;
 	if (s->is_running)
-		len =
-		    handle(d->conn, d->octets, d->len, answer, sizeof(answer));
-	if (len > 0)
-		net_answer_udp(d->conn, answer, len);
-	net_free(d);
+		handle(d->conn, d->octets, d->len);
 }
 
 void
@@ -430,9 +336,7 @@ server_receive(struct server *s, struct datagram *d)
 	}
 	for (; *last != NULL; last = &(*last)->next)
 		n++;
-	if (n == WAITING_MAX)
-		net_free(d);
-	else
+	if (n < WAITING_MAX)
 		*last = d;
 }
 
@@ -441,7 +345,6 @@ server_receive(struct server *s, struct datagram *d)
 void
 server_kill(struct server *s)
 {
-	struct datagram *d;
 	unsigned i;
 
 	trace("target %u is killed", s->index);
@@ -452,24 +355,7 @@ server_kill(struct server *s)
 		if (c->server == s && !c->is_udp)
 			net_close(c, percent(50) ? FLOW_CLOSED : FLOW_RESET);
 	}
-	while ((d = s->waiting) != NULL) {
-		s->waiting = d->next;
-		net_free(d);
-	}
-}
-
-void
-server_start(struct server *s)
-{
-	trace("target %u is started", s->index);
-	s->is_running = true;
-}
-
-void
-server_stop(struct server *s)
-{
-	trace("target %u is stopped", s->index);
-	s->is_stopped = true;
+	s->waiting = s->frozen = NULL;
 }
 
 void
@@ -478,7 +364,6 @@ server_continue(struct server *s)
 	struct datagram *d = s->waiting, *next;
 	unsigned i;
 
-	trace("target %u is continued", s->index);
 	s->is_stopped = false;
 	s->waiting = NULL;
 	for (; d != NULL; d = next) {
@@ -493,34 +378,32 @@ server_continue(struct server *s)
 }
 
 void
-server_set_link(struct server *s, enum link link)
+server_set_link(struct server *s, unsigned daemon, enum link link)
 {
 	static const char *const texts[] = {"good", "silent", "rejecting"};
 
-	trace("the link to target %u is %s", s->index, texts[link]);
-	if (s->link == LINK_GOOD)
-		s->down_since_us = clock_now.now_us;
-	s->link = link;
+	trace(
+	    "link from mux %u to target %u: %s", daemon, s->index, texts[link]);
+	if (s->links[daemon] == LINK_GOOD)
+		s->down_since_us[daemon] = clock_now.now_us;
+	s->links[daemon] = link;
 	if (link == LINK_GOOD)
-		net_resume(s, clock_now.now_us - s->down_since_us);
+		net_resume(s, clock_now.now_us - s->down_since_us[daemon]);
 }
 
 void
 server_thaw(struct server *s)
 {
-	unsigned i;
+	struct datagram *d;
+	struct msg m;
 
-	trace("target %u serves all zones", s->index);
-	for (i = 0; i < ZONES; i++)
-		s->zones[i] = ZONE_SERVED;
-	/* Nobody has waited for these. */
-	for (i = 0; i < s->nfrozen; i++)
-		server_had_orphans |=
-		    clock_now.now_us > s->frozen[i].sent_us + ORPHAN_US;
-	for (i = 0; i < s->nfrozen; i++)
-		(void)carry_out(s, &s->frozen[i].update, s->frozen[i].conn,
-		    s->frozen[i].sent_us);
-	s->nfrozen = 0;
+	memset(s->states, 0, sizeof(s->states));
+	for (d = s->frozen; d != NULL; d = d->next) {
+		must(msg_parse(d->octets, d->len, &m) == MSG_OK);
+		d->conn->sent_us = d->sent_us;
+		(void)update(d->conn, d->octets, &m);
+	}
+	s->frozen = NULL;
 }
 
 void

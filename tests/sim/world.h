@@ -1,47 +1,31 @@
 /* SPDX-License-Identifier: ISC */
-/* What one run consists of; made in sim.c from the seed. */
+/* The parameters of one run, which sim.c derives from the seed. */
 #ifndef SIM_WORLD_H
 #define SIM_WORLD_H
 
 #include "conf/conf.h"
+#include "fault.h"
 #include "zone.h"
 
-/* What may go wrong, a letter each for the command line. */
-#define FAULTS(X) \
-	X('k', KILLED, "a target is killed and started again") \
-	X('p', PAUSED, "a target is stopped and continued") \
-	X('s', SLOW, "a target is slow") \
-	X('u', UNREACHABLE, "a target can't be reached, or rejects") \
-	X('c', CUT, "connections break") \
-	X('f', FAILING, "a target answers SERVFAIL") \
-	X('r', REFUSING, "a target refuses a zone, or lacks it") \
-	X('z', FROZEN, "a target freezes a zone: updates wait there") \
-	X('a', AVERSE, "a target takes no TXT records") \
-	X('w', WORKER, "a worker is killed, or all are") \
-	X('h', RELOAD, "new workers take over") \
-	X('e', LATE, "a target always takes a second or so") \
-	X('d', DISABLED, "a target is disabled and enabled") \
-	X('t', CLOCK, "clocks differ by seconds") \
-	X('o', OTHER, "a second ddns-mux, used in turn") \
-	X('l', POWER, "the host of ddns-mux loses its power") \
-	X('m', MEMORY, "there are too few records of names") \
-	X('n', NETWORK, "UDP: datagrams are lost, doubled, late") \
-	X('b', BLOCKED, "a worker is stopped and continued") \
-	X('g', GIVEN, "an operator heals names from one target")
+#define DAEMONS 2
+#define SERVERS 4
+#define PLAIN_ZONE 1 /* the others are in sync_zones */
 
-enum fault {
-#define X(letter, name, text) FAULT_##name,
-	FAULTS(X)
-#undef X
-	    FAULT_COUNT
-};
+#define SECOND UINT64_C(1000000)
+#define WALL_START_MS UINT64_C(1700000000000)
+/* sim.am shortens KEEP. It must exceed the TSIG fudge plus the clock skew. */
+#define KEEP_US (SYNC_KEEP_MS * UINT64_C(1000))
+#define FUDGE_S (SYNC_KEEP_MS / 2000)
+#define SKEW_MAX_MS 5000
 
 struct world {
 	struct conf conf;
-	unsigned faults; /* bit by enum fault */
-	unsigned nzones;
+	unsigned faults; /* a bit for each enum fault */
+	enum zone_flavour flavour;
+	unsigned ndaemons, nservers, nzones;
 	unsigned nhosts; /* that clients use */
-	uint32_t nrecords; /* of names in doubt */
+	bool has_aliases, has_many_types; /* in the clients' updates */
+	unsigned skew_ms[DAEMONS]; /* how far each clock is ahead */
 };
 
 extern struct world world;
@@ -52,13 +36,14 @@ world_has(enum fault fault)
 	return (world.faults >> fault & 1) != 0;
 }
 
-/* Do targets miss anything? */
-static inline bool
-world_has_outage(void)
+/* Converts a version to the time scale of traces. */
+static inline double
+world_version_s(uint64_t version)
 {
-	return (world.faults &
-		   ~(1u << FAULT_OTHER | 1u << FAULT_CUT | 1u << FAULT_WORKER |
-		       1u << FAULT_RELOAD | 1u << FAULT_CLOCK)) != 0;
+	if (version == 0)
+		return 0;
+	return (double)(int64_t)(version - (WALL_START_MS << 22)) / (1 << 22) /
+	       1000;
 }
 
 #endif

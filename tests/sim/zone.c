@@ -1,321 +1,645 @@
 /* SPDX-License-Identifier: ISC */
 #include "zone.h"
 
-#include <string.h>
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include <openssl/evp.h>
 
 #include "chance.h"
+#include "world.h"
+
+#define POINTER 0xc000u
 
 static const struct {
-	uint16_t type;
+	uint16_t code;
 	const char *text;
-} rrsets[] = {
-    [RRSET_A] = {TYPE_A, "A"},
-    [RRSET_AAAA] = {TYPE_AAAA, "AAAA"},
-    [RRSET_TXT] = {16, "TXT"},
-    [RRSET_DHCID] = {TYPE_DHCID, "DHCID"},
-    [RRSET_PTR] = {TYPE_PTR, "PTR"},
-    [RRSET_CNAME] = {TYPE_CNAME, "CNAME"},
-    [RRSET_SOA] = {TYPE_SOA, "SOA"},
-    [RRSET_NS] = {TYPE_NS, "NS"},
-    [RRSET_OTHER] = {0, "other"},
-    [RRSET_ANY] = {TYPE_ANY, "*"},
-};
+} types[] = {{1, "A"}, {28, "AAAA"}, {16, "TXT"}, {49, "DHCID"}, {12, "PTR"},
+    {5, "CNAME"}, {65280, "TYPE65280"}, {65281, "TYPE65281"},
+    {65282, "TYPE65282"}, {65283, "TYPE65283"}, {65284, "TYPE65284"},
+    {65285, "TYPE65285"}, {65286, "TYPE65286"}, {65287, "TYPE65287"},
+    {255, "ANY"}, {0, "other"}};
+
+static struct name owners[ZONES][UNKNOWN];
+
+/* ---- names and types */
+
+static void
+prepend(struct name *out, const char *label, const struct name *parent)
+{
+	size_t len = strlen(label);
+
+	out->octets[0] = (uint8_t)len;
+	memcpy(out->octets + 1, label, len);
+	memcpy(out->octets + 1 + len, parent->octets, parent->len);
+	out->len = (uint8_t)(1 + len + parent->len);
+}
+
+static void
+hash_label(const struct name *name, char label[25])
+{
+	uint8_t md[EVP_MAX_MD_SIZE];
+	unsigned bit;
+
+	must(EVP_Digest(name->octets, name->len, md, NULL, EVP_sha256(), NULL));
+	for (bit = 0; bit < 120; bit += 5) {
+		unsigned pair = (unsigned)md[bit / 8] << 8 | md[bit / 8 + 1];
+
+		*label++ =
+		    "0123456789abcdefghijklmnopqrstuv"[pair >> (11 - bit % 8) &
+						       31];
+	}
+	*label = '\0';
+}
+
+void
+zone_init(void)
+{
+	unsigned zone, i;
+	char text[25];
+
+	for (zone = 0; zone < ZONES; zone++) {
+		struct name *names = owners[zone];
+
+		snprintf(text, sizeof(text), "%c.test", 'a' + zone);
+		must(name_from_text(text, &names[APEX]));
+		for (i = 1; i <= HOSTS; i++) {
+			snprintf(text, sizeof(text), "h%u", i);
+			prepend(&names[i], text, &names[APEX]);
+		}
+		prepend(&names[WWW], "www", &names[APEX]);
+		prepend(&names[WILDCARD], "*", &names[APEX]);
+		prepend(&names[MARKER], "_ddns-mux", &names[APEX]);
+		for (i = 0; i < NAMES; i++) {
+			hash_label(&names[i], text);
+			prepend(&names[STAMPS + i], text, &names[MARKER]);
+		}
+	}
+}
+
+const struct name *
+zone_name(unsigned zone, unsigned name)
+{
+	return &owners[zone][name];
+}
+
+static bool
+is_identical(const struct name *a, const struct name *b)
+{
+	return a->len == b->len && memcmp(a->octets, b->octets, a->len) == 0;
+}
 
 unsigned
-zone_rrset(uint16_t type)
+zone_find(const struct name *owner, unsigned *zone)
 {
-	unsigned i = 0;
+	struct name lower = *owner;
+	unsigned name = 0;
 
-	while (i < NELEM(rrsets) && rrsets[i].type != type)
-		i++;
-	return i < NELEM(rrsets) ? i : RRSET_OTHER;
+	name_lower(&lower);
+	for (*zone = 0; !name_is_under(owner, &owners[*zone][APEX]); ++*zone)
+		must(*zone + 1 < ZONES);
+	while (name < UNKNOWN && !is_identical(&lower, &owners[*zone][name]))
+		name++;
+	return name;
 }
 
-uint16_t
-zone_type(unsigned rrset)
+static uint8_t
+find_rrset(unsigned long type)
 {
-	return rrsets[rrset].type;
+	uint8_t rrset = 0;
+
+	while (rrset < RRSET_OTHER && types[rrset].code != type)
+		rrset++;
+	return rrset;
 }
 
-/* Does the name have the RRset; which values? The apex has one SOA and one NS
- * record, whatever comes. */
+static bool
+has_target(unsigned rrset)
+{
+	return rrset == RRSET_CNAME || rrset == RRSET_PTR;
+}
+
+/* A bit for each RRset that exists. */
 static unsigned
-values_of(const uint64_t names[NAMES], const struct zone_rr *rr)
+types_at(const struct zone_node *node)
 {
-	if (rr->rrset == RRSET_ANY)
-		return names[rr->name] != 0 || rr->name == 0;
-	if (rr->rrset < RRSETS)
-		return name_values(names[rr->name], rr->rrset);
-	return rr->rrset != RRSET_OTHER && rr->name == 0;
+	unsigned rrset, set = 0;
+
+	for (rrset = 0; rrset < RRSETS; rrset++)
+		set |= (unsigned)(node->rrsets[rrset].values != 0) << rrset;
+	return set;
+}
+
+/* ---- stamps and markers */
+
+uint64_t
+zone_version(const struct zone_node *node, unsigned rrset)
+{
+	return larger(node->stamped[rrset], node->stamped[RRSET_ANY]);
+}
+
+uint64_t
+zone_newest(const struct zone_node *node)
+{
+	uint64_t newest = 0;
+	unsigned rrset;
+
+	for (rrset = 0; rrset <= RRSET_ANY; rrset++)
+		newest = larger(newest, node->stamped[rrset]);
+	return newest;
+}
+
+static void
+set_stamp(struct zone_node *node, const struct name *rdata)
+{
+	char text[NAME_TEXT_MAX], *p = text, *label;
+	uint64_t previous = UINT64_MAX, version;
+	unsigned count = 0, rrset;
+
+	node->stamp = *rdata;
+	memset(node->stamped, 0, sizeof(node->stamped));
+	if (rdata->len == 0)
+		return;
+	for (name_text(rdata, text); strcmp(p, "invalid.") != 0; p++) {
+		label = p;
+		version = strtoull(label, &p, 16);
+		must(p == label + 16 && version < previous && *p == '-');
+		while (*p == '-') {
+			rrset = find_rrset(strtoul(p + 1, &p, 16));
+			must(rrset <= RRSET_ANY && node->stamped[rrset] == 0);
+			node->stamped[rrset] = version;
+			count += rrset != RRSET_ANY;
+		}
+		must(*p == '.');
+		previous = version;
+	}
+	must(p > text && count <= 9);
+}
+
+static void
+set_marker(struct zone *z, const struct name *rdata)
+{
+	char text[NAME_OCTETS_MAX] = "";
+
+	z->marker = *rdata;
+	z->synced = z->purged = 0;
+	if (rdata->len == 0)
+		return;
+	memcpy(text, rdata->octets + 1, rdata->len - 1u);
+	must(strlen(text) == 9 + 4 * 17 &&
+	     sscanf(text, "ddns-mux1 %*s %" SCNx64 " %" SCNx64, &z->synced,
+		 &z->purged) == 2);
+}
+
+static const struct name absent;
+
+/* The RDATA of the only record that a name from STAMPS on can have. */
+static const struct name *
+metadata(const struct zone *z, unsigned name, unsigned rrset)
+{
+	if (name == MARKER && (rrset == RRSET_TXT || rrset == RRSET_ANY))
+		return &z->marker;
+	if (name < MARKER && (rrset == RRSET_CNAME || rrset == RRSET_ANY))
+		return &z->nodes[name - STAMPS].stamp;
+	return &absent;
+}
+
+/* ---- writing */
+
+/* Compresses against the apex at the end of the question. */
+static void
+write_name(struct wr *w, const struct name *name)
+{
+	size_t apex_len = owners[0][APEX].len;
+	size_t len = strlen((char *)w->base + DNS_HEADER_OCTETS) + 1;
+	size_t start = w->pos;
+
+	wr_octets(w, name->octets, name->len - apex_len);
+	wr_u16(w, POINTER | (unsigned)(DNS_HEADER_OCTETS + len - apex_len));
+	must(wr_ok(w));
+	if (name->octets[1] == 'h' && percent(20))
+		w->base[start + 1] = 'H';
+}
+
+static void
+write_head(struct wr *w, const struct name *owner, unsigned type,
+    unsigned class, unsigned ttl_s)
+{
+	write_name(w, owner);
+	wr_u16(w, type);
+	wr_u16(w, class);
+	wr_u32(w, ttl_s);
+}
+
+/* Each RDATA starts with a string of three letters that encodes its value. */
+static void
+write_rdata(struct wr *w, unsigned rrset, unsigned value)
+{
+	char label[16] = {3, (char)('a' + value / 256),
+	    (char)('a' + value / 16 % 16), (char)('a' + value % 16)};
+	unsigned len = rrset == RRSET_AAAA ? 16 : 4;
+
+	wr_u16(w, has_target(rrset) ? len + 2 : len);
+	wr_octets(w, label, len);
+	if (has_target(rrset))
+		write_name(w, &owners[0][APEX]);
+}
+
+void
+zone_write_update(struct wr *w, const struct zone_update *u)
+{
+	unsigned i;
+
+	wr_u16(w, u->op);
+	wr_u16(w, DNS_OPCODE_FLAGS(OPCODE_UPDATE));
+	wr_u16(w, 1);
+	wr_u16(w, u->nprereqs);
+	wr_u16(w, u->nrrs - u->nprereqs);
+	wr_u16(w, 0);
+	name_write(w, &owners[u->zone][APEX]);
+	wr_u16(w, TYPE_SOA);
+	wr_u16(w, CLASS_IN);
+	for (i = 0; i < u->nrrs; i++) {
+		const struct zone_rr *rr = &u->rrs[i];
+
+		write_head(w, &owners[u->zone][rr->name], types[rr->rrset].code,
+		    rr->class, rr->ttl_min * 60u);
+		if (rr->class == CLASS_IN ||
+		    (rr->class == CLASS_NONE && i >= u->nprereqs))
+			write_rdata(w, rr->rrset, rr->value);
+		else
+			wr_u16(w, 0);
+	}
+}
+
+unsigned
+zone_write_soa(struct wr *w, const struct zone *z, unsigned zone)
+{
+	static const uint8_t timers[16];
+
+	write_head(w, &owners[zone][APEX], TYPE_SOA, CLASS_IN, 60);
+	wr_u16(w, 24);
+	write_name(w, &owners[zone][APEX]);
+	write_name(w, &owners[zone][APEX]);
+	wr_u32(w, z->serial);
+	wr_octets(w, timers, sizeof(timers));
+	return 1;
+}
+
+static unsigned
+write_rrset(struct wr *w, const struct name *owner, const struct zone *z,
+    unsigned name, unsigned rrset)
+{
+	unsigned i, count = 0, order;
+	struct zone_rrset set;
+
+	if (name >= STAMPS) {
+		const struct name *rdata = metadata(z, name, rrset);
+
+		if (rdata->len == 0)
+			return 0;
+		write_head(w, owner, types[rrset].code, CLASS_IN, 1);
+		wr_u16(w, rdata->len);
+		wr_octets(w, rdata->octets, rdata->len);
+		return 1;
+	}
+	set = z->nodes[name].rrsets[rrset];
+	if (set.values == 0)
+		return 0;
+	order = below(VALUES);
+	for (i = 0; i < VALUES; i++) {
+		if ((set.values >> (i ^ order) & 1) == 0)
+			continue;
+		write_head(
+		    w, owner, types[rrset].code, CLASS_IN, set.ttl_min * 60u);
+		write_rdata(w, rrset, i ^ order);
+		count++;
+	}
+	return count;
+}
+
+unsigned
+zone_write_name(
+    struct wr *w, const struct zone *z, unsigned zone, unsigned name)
+{
+	unsigned rrset, count = 0;
+
+	for (rrset = 0; rrset < RRSETS; rrset++)
+		count += write_rrset(w, &owners[zone][name], z, name, rrset);
+	/* What differs between servers that are in sync. */
+	if (name == APEX) {
+		write_head(w, &owners[zone][name], TYPE_NS, CLASS_IN, 60);
+		write_rdata(w, RRSET_PTR, below(VALUES));
+		count++;
+	}
+	if (count > 0 && world.flavour == FLAVOUR_KNOT) {
+		static const uint8_t fields[19];
+
+		write_head(w, &owners[zone][name], TYPE_RRSIG, CLASS_IN, 60);
+		wr_u16(w, sizeof(fields) + 4);
+		wr_octets(w, fields, sizeof(fields));
+		wr_u32(w, (uint32_t)draw());
+		count++;
+	}
+	return count;
+}
+
+/* Empty non-terminals exist (RFC 4592 2.2.2). */
+static bool
+exists(const struct zone *z, unsigned name)
+{
+	unsigned i;
+
+	if (name < NAMES)
+		return name == APEX || types_at(&z->nodes[name]) != 0;
+	for (i = 0; i < NAMES && name == MARKER; i++) {
+		if (z->nodes[i].stamp.len > 0)
+			return true;
+	}
+	return metadata(z, name, RRSET_ANY)->len > 0;
+}
+
+unsigned
+zone_write_answer(
+    struct wr *w, const struct zone *z, const struct msg *m, enum rcode *rcode)
+{
+	unsigned zone, name = zone_find(&m->zone, &zone);
+	unsigned rrset = find_rrset(m->zone_type);
+
+	if (!exists(z, name) && (name < NAMES || !exists(z, MARKER)))
+		name = WILDCARD;
+	*rcode = exists(z, name) ? RCODE_NOERROR : RCODE_NXDOMAIN;
+	if (name == APEX && m->zone_type == TYPE_SOA)
+		return zone_write_soa(w, z, zone);
+	if (write_rrset(w, &m->zone, z, name, RRSET_CNAME) > 0)
+		return 1;
+	return rrset < RRSETS ? write_rrset(w, &m->zone, z, name, rrset) : 0;
+}
+
+/* ---- updates */
+
+static void
+read_rr(struct rd *r, unsigned zone, struct zone_rr *out, struct name *rdata)
+{
+	const uint8_t *p = rdata->octets;
+	unsigned found;
+	struct rr rr;
+
+	rr_read(r, &rr);
+	*out = (struct zone_rr){(uint8_t)zone_find(&rr.owner, &found),
+	    find_rrset(rr.type), (uint8_t)rr.class, (uint8_t)(rr.ttl / 60), 0};
+	must(rd_ok(r) && found == zone);
+	must(rr.class == CLASS_IN || rr.ttl == 0);
+	rdata->len = (uint8_t)(rr.rdata.end - rr.rdata.pos);
+	if (rdata->len == 0)
+		return;
+	if (has_target(out->rrset))
+		name_read(&rr.rdata, rdata);
+	else
+		memcpy(rdata->octets, rd_octets(&rr.rdata, rdata->len),
+		    rdata->len);
+	must(rd_at_end(&rr.rdata) && rr.class != CLASS_ANY);
+	if (out->name >= NAMES)
+		return;
+	must(p[0] == 3 && (!has_target(out->rrset) ||
+			      name_is_under(rdata, &owners[zone][APEX])));
+	out->value =
+	    (uint16_t)((p[1] - 'a') * 256 + (p[2] - 'a') * 16 + p[3] - 'a');
+}
+
+/* The prerequisites that do not depend on a value. */
+static enum rcode
+check_existence(const struct zone *z, const struct zone_rr *rr)
+{
+	bool is_name = rr->rrset == RRSET_ANY, is_there;
+
+	if (rr->name >= NAMES)
+		is_there = metadata(z, rr->name, rr->rrset)->len > 0;
+	else if (is_name)
+		is_there = exists(z, rr->name);
+	else if (rr->rrset == RRSET_OTHER)
+		is_there = rr->name == APEX;
+	else
+		is_there = z->nodes[rr->name].rrsets[rr->rrset].values != 0;
+	if (rr->class == CLASS_ANY && !is_there)
+		return is_name ? RCODE_NXDOMAIN : RCODE_NXRRSET;
+	if (rr->class == CLASS_NONE && is_there)
+		return is_name ? RCODE_YXDOMAIN : RCODE_YXRRSET;
+	return RCODE_NOERROR;
 }
 
 enum rcode
-zone_check(const uint64_t names[NAMES], const struct zone_update *u)
+zone_check(const struct zone *z, const struct zone_update *u)
 {
-	uint8_t wanted[NAMES][RRSET_ANY] = {{0}};
-	const struct zone_rr *rr;
-	unsigned i;
+	const struct zone_rr *rr, *end = u->rrs + u->nprereqs;
+	uint8_t wanted[NAMES][RRSETS] = {{0}};
 
-	for (i = 0; i < u->nprereqs; i++) {
-		rr = &u->rrs[i];
+	for (rr = u->rrs; rr < end; rr++) {
 		if (rr->class == CLASS_IN)
 			wanted[rr->name][rr->rrset] |=
 			    (uint8_t)(1 << rr->value);
-		else if (rr->class == CLASS_ANY && values_of(names, rr) == 0)
-			return rr->rrset == RRSET_ANY ? RCODE_NXDOMAIN
-						      : RCODE_NXRRSET;
-		else if (rr->class == CLASS_NONE && values_of(names, rr) != 0)
-			return rr->rrset == RRSET_ANY ? RCODE_YXDOMAIN
-						      : RCODE_YXRRSET;
+		else if (check_existence(z, rr) != RCODE_NOERROR)
+			return check_existence(z, rr);
 	}
-	for (i = 0; i < u->nprereqs; i++) {
-		rr = &u->rrs[i];
+	for (rr = u->rrs; rr < end; rr++) {
 		if (rr->class == CLASS_IN &&
-		    wanted[rr->name][rr->rrset] != values_of(names, rr))
+		    wanted[rr->name][rr->rrset] !=
+			z->nodes[rr->name].rrsets[rr->rrset].values)
 			return RCODE_NXRRSET;
 	}
 	return RCODE_NOERROR;
 }
 
-/* RFC 2136 3.4.2.2: a CNAME stands alone, and who comes second is ignored. */
 static void
-add(uint64_t *name, const struct zone_rr *rr)
+change_metadata(
+    struct zone *z, const struct zone_rr *rr, const struct name *rdata)
 {
-	unsigned had = name_values(*name, rr->rrset);
-	bool has_cname = name_values(*name, RRSET_CNAME) != 0;
+	const struct name *old = metadata(z, rr->name, rr->rrset);
 
-	if (rr->rrset >= RRSETS)
+	if (rr->class == CLASS_IN) {
+		must(old != &absent);
+		if (rr->name == MARKER && old->len > 0)
+			fail("a second marker is added");
+	} else if (old == &absent ||
+		   (rr->class == CLASS_NONE && !is_identical(old, rdata))) {
 		return;
-	if (rr->rrset == RRSET_CNAME && *name != 0 && !has_cname)
-		return;
-	if (rr->rrset != RRSET_CNAME && has_cname)
-		return;
-	if (rr->rrset == RRSET_CNAME)
-		had = 0;
-	*name = name_with(*name, rr->rrset, had | 1u << rr->value, rr->ttl);
-}
-
-static void
-change(uint64_t *name, const struct zone_rr *rr)
-{
-	if (rr->class == CLASS_IN)
-		add(name, rr);
-	else if (rr->rrset == RRSET_ANY)
-		*name = 0;
-	else if (rr->rrset < RRSETS && rr->class == CLASS_ANY)
-		*name = name_with(*name, rr->rrset, 0, 0);
-	else if (rr->rrset < RRSETS)
-		*name = name_with(*name, rr->rrset,
-		    name_values(*name, rr->rrset) & ~(1u << rr->value),
-		    name_ttl(*name, rr->rrset));
-}
-
-void
-zone_change(uint64_t names[NAMES], const struct zone_update *u, bool has_order)
-{
-	unsigned i, turn;
-
-	for (turn = 0; turn < 2; turn++) {
-		for (i = u->nprereqs; i < u->nrrs; i++) {
-			const struct zone_rr *rr = &u->rrs[i];
-
-			if (has_order ? turn == 0
-				      : (rr->class == CLASS_IN) == (turn == 1))
-				change(&names[rr->name], rr);
-		}
+	} else {
+		rdata = &absent;
 	}
-}
-
-void
-zone_name(unsigned zone, unsigned name, struct name *out)
-{
-	uint8_t octets[] = {
-	    1, (uint8_t)('0' + name), 1, (uint8_t)('a' + zone), 1, 't', 0};
-	size_t skip = name == 0 ? 2 : 0;
-
-	if (name == WILDCARD)
-		octets[1] = '*';
-	out->len = (uint8_t)(sizeof(octets) - skip);
-	memcpy(out->octets, octets + skip, out->len);
-}
-
-bool
-zone_find(const struct name *n, uint8_t *zone, uint8_t *name)
-{
-	struct name lower = *n, same;
-
-	name_lower(&lower);
-	if (lower.len != 5 && lower.len != 7)
-		return false;
-	*zone = (uint8_t)(lower.octets[lower.len - 4] - 'a');
-	*name = 0;
-	if (lower.len == 7)
-		*name = lower.octets[1] == '*'
-			    ? WILDCARD
-			    : (uint8_t)(lower.octets[1] - '0');
-	if (*zone >= ZONES || *name >= NAMES)
-		return false;
-	zone_name(*zone, *name, &same);
-	return name_eq(&lower, &same);
-}
-
-void
-zone_write_rdata(struct wr *w, unsigned rrset, unsigned value, size_t zone_at)
-{
-	static const uint8_t zeros[15];
-	size_t len_at = w->pos;
-
-	wr_u16(w, 0);
-	if (rrset == RRSET_A || rrset == RRSET_AAAA)
-		wr_octets(w, zeros, rrset == RRSET_A ? 3 : 15);
-	if (rrset == RRSET_TXT || rrset >= RRSET_PTR)
-		wr_u8(w, 1);
-	wr_u8(w, 'k' + value);
-	if (rrset >= RRSET_PTR)
-		wr_u16(w, 0xc000 | (unsigned)zone_at);
-	wr_patch_u16(w, len_at, (unsigned)(w->pos - len_at - 2));
-}
-
-static void
-write_rr(struct wr *w, const struct zone_update *u, const struct zone_rr *rr,
-    bool is_prereq, bool is_upper)
-{
-	struct name owner;
-
-	zone_name(u->zone, rr->name, &owner);
-	if (is_upper)
-		owner.octets[owner.len - 2] = 'T';
-	name_write(w, &owner);
-	wr_u16(w, rrsets[rr->rrset].type);
-	wr_u16(w, rr->class);
-	wr_u32(w, !is_prereq && rr->class == CLASS_IN ? rr->ttl * 60u : 0);
-	if (rr->rrset == RRSET_ANY || rr->class == CLASS_ANY ||
-	    (is_prereq && rr->class == CLASS_NONE))
-		wr_u16(w, 0);
+	if (rr->name == MARKER)
+		set_marker(z, rdata);
 	else
-		zone_write_rdata(w, rr->rrset, rr->value, DNS_HEADER_OCTETS);
+		set_stamp(&z->nodes[rr->name - STAMPS], rdata);
 }
 
-size_t
-zone_write(
-    const struct zone_update *u, uint8_t *octets, size_t cap, bool is_upper)
+/* RFC 2136 3.4.2. *drops_cname is the node's state within one message. */
+static void
+change_data(struct zone_node *node, const struct zone_rr *rr, bool is_knot,
+    bool *drops_cname)
 {
-	struct name zone;
-	struct wr w;
+	uint8_t bit = (uint8_t)(rr->value < VALUES ? 1 << rr->value : 0);
+	bool is_cname = rr->rrset == RRSET_CNAME;
+	unsigned cname = 1u << RRSET_CNAME;
+	struct zone_rrset *set;
+
+	if (rr->rrset == RRSET_ANY) {
+		memset(node->rrsets, 0, sizeof(node->rrsets));
+		*drops_cname = false;
+		return;
+	}
+	must(rr->rrset < RRSETS);
+	set = &node->rrsets[rr->rrset];
+	if (rr->class != CLASS_IN) {
+		if (set->values == 0)
+			return;
+		set->values &= (uint8_t)(rr->class == CLASS_ANY ? 0 : ~bit);
+		if (set->values == 0) {
+			set->ttl_min = 0;
+			*drops_cname = is_knot;
+		}
+		return;
+	}
+	if ((types_at(node) & (is_cname ? ~cname : cname)) != 0 ||
+	    (is_cname && *drops_cname) || (is_knot && (set->values & bit) != 0))
+		return;
+	set->values = is_cname ? bit : set->values | bit;
+	set->ttl_min = rr->ttl_min;
+}
+
+static bool
+is_unchanged(const struct zone *a, const struct zone *b)
+{
 	unsigned i;
 
-	wr_init(&w, octets, cap);
-	wr_u16(&w, 0);
-	wr_u16(&w, DNS_OPCODE_FLAGS(OPCODE_UPDATE));
-	wr_u16(&w, 1);
-	wr_u16(&w, u->nprereqs);
-	wr_u16(&w, u->nrrs - (unsigned)u->nprereqs);
-	wr_u16(&w, 0);
-	zone_name(u->zone, 0, &zone);
-	name_write(&w, &zone);
-	wr_u16(&w, TYPE_SOA);
-	wr_u16(&w, CLASS_IN);
-	for (i = 0; i < u->nrrs; i++)
-		write_rr(&w, u, &u->rrs[i], i < u->nprereqs, is_upper);
-	must(wr_ok(&w));
-	return w.pos;
-}
-
-/* Which value the RDATA stands for. */
-static unsigned
-read_value(unsigned rrset, struct rd rdata)
-{
-	struct name name;
-
-	if (rrset == RRSET_NS || rrset == RRSET_SOA)
-		return 0;
-	if (rrset == RRSET_PTR || rrset == RRSET_CNAME) {
-		name_read(&rdata, &name);
-		return name.octets[1] - 'k';
+	for (i = 0; i < NAMES; i++) {
+		if (!is_identical(&a->nodes[i].stamp, &b->nodes[i].stamp) ||
+		    memcmp(a->nodes[i].rrsets, b->nodes[i].rrsets,
+			sizeof(a->nodes[i].rrsets)) != 0)
+			return false;
 	}
-	return rdata.base[rdata.end - 1] - 'k';
+	return is_identical(&a->marker, &b->marker);
 }
 
-bool
-zone_read(struct zone_update *u, const uint8_t *octets, const struct msg *m)
+static void
+change(struct zone *z, enum zone_flavour flavour, const struct zone_rr *rrs,
+    const struct name *rdatas, unsigned count)
 {
-	uint8_t zone, apex;
-	struct rr rr;
+	bool drops_cname[NAMES] = {false};
+	struct zone before = *z;
+	unsigned round, i;
+
+	for (round = 0; round < 2; round++) {
+		for (i = 0; i < count; i++) {
+			const struct zone_rr *rr = &rrs[i];
+
+			if (round != (flavour == FLAVOUR_POWERDNS &&
+					 rr->class == CLASS_IN))
+				continue;
+			if (rr->name >= NAMES)
+				change_metadata(z, rr, &rdatas[i]);
+			else
+				change_data(&z->nodes[rr->name], rr,
+				    flavour == FLAVOUR_KNOT,
+				    &drops_cname[rr->name]);
+		}
+		if (!is_unchanged(&before, z))
+			z->serial = before.serial + 1;
+	}
+}
+
+enum rcode
+zone_apply(struct zone *z, enum zone_flavour flavour, const uint8_t *octets,
+    const struct msg *m, struct zone_update *u)
+{
+	static struct zone_rr rrs[ZONE_RRS_MAX];
+	static struct name rdatas[ZONE_RRS_MAX];
+	unsigned nprereqs = m->counts[MSG_PREREQ], i;
+	enum rcode rcode = RCODE_NOERROR;
+	bool is_guard_met = true;
 	struct rd r;
 
-	if (!zone_find(&m->zone, &u->zone, &apex) || apex != 0)
-		return false;
+	must(zone_find(&m->zone, &u->zone) == APEX);
+	u->op = NO_OP;
+	u->nprereqs = u->nrrs = 0;
 	rd_init(&r, octets, m->additional_start);
 	r.pos = m->prereq_start;
-	for (u->nprereqs = u->nrrs = 0; !rd_at_end(&r); u->nrrs++) {
-		struct zone_rr *out = &u->rrs[u->nrrs];
+	for (i = 0; !rd_at_end(&r); i++) {
+		struct zone_rr *rr = &rrs[i];
 
-		u->nprereqs =
-		    (uint8_t)(u->nprereqs + (r.pos < m->update_start));
-		rr_read(&r, &rr);
-		must(rd_ok(&r) && u->nrrs < ZONE_RRS);
-		if (!zone_find(&rr.owner, &zone, &out->name) || zone != u->zone)
-			return false;
-		out->rrset = (uint8_t)zone_rrset(rr.type);
-		out->class = (uint8_t)rr.class;
-		out->ttl = (uint8_t)(rr.ttl / 60);
-		out->value = 0;
-		if (!rd_at_end(&rr.rdata))
-			out->value = (uint8_t)read_value(out->rrset, rr.rdata);
-		must(out->value < VALUES);
+		must(i < ZONE_RRS_MAX);
+		read_rr(&r, u->zone, rr, &rdatas[i]);
+		if (i < nprereqs && rcode == RCODE_NOERROR)
+			rcode = check_existence(z, rr);
+		if (rr->value >= VALUES)
+			u->op = rr->value - (unsigned)VALUES;
+		if (rr->name < NAMES) {
+			u->rrs[u->nrrs++] = *rr;
+			u->nprereqs += i < nprereqs;
+		} else if (i < nprereqs && rr->class == CLASS_IN) {
+			is_guard_met &= is_identical(
+			    metadata(z, rr->name, rr->rrset), &rdatas[i]);
+		}
 	}
-	return true;
+	if (rcode == RCODE_NOERROR)
+		rcode = is_guard_met ? zone_check(z, u) : RCODE_NXRRSET;
+	if (rcode == RCODE_NOERROR)
+		change(z, flavour, rrs + nprereqs, rdatas + nprereqs,
+		    i - nprereqs);
+	return rcode;
+}
+
+/* ---- traces */
+
+#define append(text, ...) \
+	snprintf((text) + strlen(text), ZONE_TEXT - strlen(text), __VA_ARGS__)
+
+const char *
+zone_type_text(unsigned rrset)
+{
+	return types[rrset].text;
 }
 
 const char *
 zone_text(const struct zone_update *u, char text[ZONE_TEXT])
 {
-	size_t n = (size_t)snprintf(text, ZONE_TEXT, "%c:", 'a' + u->zone);
 	unsigned i;
 
-	for (i = 0; i < u->nrrs && n < ZONE_TEXT - 40; i++) {
+	snprintf(text, ZONE_TEXT, "zone %c", 'a' + u->zone);
+	for (i = 0; i < u->nrrs; i++) {
 		const struct zone_rr *rr = &u->rrs[i];
-		bool is_prereq = i < u->nprereqs;
-		/* A check of a whole name lists them all. */
-		if (rr->rrset == RRSET_OTHER || rr->rrset == RRSET_NS)
-			continue;
-		const char *sign = is_prereq && rr->class == CLASS_NONE ? "no "
-				   : is_prereq				? "has "
-				   : rr->class == CLASS_IN		? "+"
-									: "-";
+		const char *verb = rr->class == CLASS_IN ? "add" : "delete";
 
-		n += (size_t)snprintf(text + n, ZONE_TEXT - n, " %u %s%s",
-		    rr->name, sign, rrsets[rr->rrset].text);
+		if (rr->value >= VALUES) {
+			append(text, ", op %d", rr->value - VALUES);
+			continue;
+		}
+		if (i < u->nprereqs)
+			verb = rr->class == CLASS_NONE ? "unless" : "if";
+		append(text, ", %s %c%u %s", verb, 'a' + u->zone, rr->name,
+		    types[rr->rrset].text);
 		if (rr->class == CLASS_IN ||
-		    (rr->class == CLASS_NONE && !is_prereq))
-			n += (size_t)snprintf(
-			    text + n, ZONE_TEXT - n, "%u", rr->value);
-		if (rr->class == CLASS_IN && !is_prereq)
-			n += (size_t)snprintf(
-			    text + n, ZONE_TEXT - n, "/%u", rr->ttl);
+		    (rr->class == CLASS_NONE && i >= u->nprereqs))
+			append(text, " %02x", 1u << rr->value);
 	}
 	return text;
 }
 
 const char *
-name_state_text(uint64_t name, char text[ZONE_TEXT])
+zone_node_text(const struct zone_node *node, char text[ZONE_TEXT])
 {
-	unsigned i, value;
-	size_t n = 0;
+	unsigned i;
 
 	text[0] = '\0';
 	for (i = 0; i < RRSETS; i++) {
-		if (name_values(name, i) == 0)
-			continue;
-		n += (size_t)snprintf(text + n, ZONE_TEXT - n, "%s%s",
-		    n > 0 ? " " : "", rrsets[i].text);
-		for (value = 0; value < VALUES; value++) {
-			if ((name_values(name, i) >> value & 1) != 0)
-				n += (size_t)snprintf(
-				    text + n, ZONE_TEXT - n, "%u", value);
-		}
-		n += (size_t)snprintf(
-		    text + n, ZONE_TEXT - n, "/%u", name_ttl(name, i));
+		if (node->rrsets[i].values != 0)
+			append(text, "%s %02x/%u ", types[i].text,
+			    node->rrsets[i].values, node->rrsets[i].ttl_min);
 	}
-	return n > 0 ? text : "nothing";
+	append(text, "|");
+	for (i = 0; i <= RRSET_ANY; i++) {
+		if (node->stamped[i] != 0)
+			append(text, " %s@%.5f", types[i].text,
+			    world_version_s(node->stamped[i]));
+	}
+	return text;
 }

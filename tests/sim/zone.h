@@ -1,113 +1,125 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * Very small zones, and what an UPDATE does to them: RFC 2136 3.2 and 3.4.
- * All that a name holds is one number, so that two servers are compared in no
- * time.
+ * Zone data and RFC 2136 semantics over a small, fixed set of names, types and
+ * values. Stamps and markers are parsed from their specification, without any
+ * code of src/sync.
  */
 #ifndef SIM_ZONE_H
 #define SIM_ZONE_H
 
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include "dns/dns.h"
 #include "dns/msg.h"
 
 #define ZONES 3
-#define HOSTS 4
-/* Of each zone: its apex, which has SOA and NS besides, hosts 1 and up, and
- * the wildcard, which no client ever changes. */
-#define NAMES (HOSTS + 2)
-#define WILDCARD (NAMES - 1)
+#define HOSTS 6
+#define VALUES 8 /* per type */
+#define ZONE_TEXT 2000
+#define ZONE_RRS_MAX 400 /* per update */
+#define NO_OP UINT16_MAX
 
-enum rrset {
+/* Owner names. The hosts are 1 to HOSTS. */
+enum {
+	APEX,
+	WWW = HOSTS + 1,
+	WILDCARD,
+	NAMES,
+	STAMPS = NAMES, /* plus the name that is stamped */
+	MARKER = STAMPS + NAMES,
+	UNKNOWN /* any other name of the zone; it never exists */
+};
+
+enum {
 	RRSET_A,
 	RRSET_AAAA,
 	RRSET_TXT,
 	RRSET_DHCID,
 	RRSET_PTR,
 	RRSET_CNAME,
-	RRSETS, /* that a name can hold */
-	RRSET_SOA = RRSETS,
-	RRSET_NS,
-	RRSET_OTHER, /* which no name has */
-	RRSET_ANY
+	RRSET_PRIVATE, /* the first of enough types to overflow a stamp */
+	RRSETS = RRSET_PRIVATE + 8,
+	RRSET_ANY = RRSETS,
+	RRSET_OTHER
 };
 
-#define VALUES 6 /* of RDATA in each RRset, and TTLs from 1 to 7 minutes */
+/* Behaviour in which real servers differ. */
+enum zone_flavour {
+	FLAVOUR_BIND, /* as in the RFC */
+	FLAVOUR_POWERDNS, /* deletes first; always increments the serial */
+	FLAVOUR_KNOT, /* signed: drops some CNAMEs, and changes of a TTL alone
+		       */
+	FLAVOURS
+};
 
-/* Of each RRset a bit for each value that it has, and its TTL. */
-static inline unsigned
-name_values(uint64_t name, unsigned rrset)
-{
-	return name >> 9 * rrset & 0x3f;
-}
+struct zone_rrset {
+	uint8_t values; /* a bit for each */
+	uint8_t ttl_min; /* 0 if there are no values */
+};
 
-static inline unsigned
-name_ttl(uint64_t name, unsigned rrset)
-{
-	return name >> (9 * rrset + 6) & 7;
-}
+struct zone_node {
+	struct zone_rrset rrsets[RRSETS];
+	struct name stamp; /* RDATA; length 0 if absent */
+	uint64_t stamped[RRSETS + 1]; /* its versions; 0 if not listed */
+	/* For the judge, and never purged: a lower bound on the version of the
+	 * update that produced each RRset. */
+	uint64_t origin[RRSETS];
+};
 
-static inline uint64_t
-name_without_ttls(uint64_t name)
-{
-	return name & UINT64_C(0x7e3f1f8fc7e3f);
-}
+struct zone {
+	uint32_t serial;
+	struct name marker; /* RDATA; length 0 if absent */
+	uint64_t synced, purged;
+	struct zone_node nodes[NAMES];
+};
 
-static inline uint64_t
-name_with(uint64_t name, unsigned rrset, unsigned values, unsigned ttl)
-{
-	uint64_t bits = values != 0 ? values | ttl << 6 : 0;
-
-	return (name & ~(UINT64_C(0x1ff) << 9 * rrset)) | bits << 9 * rrset;
-}
-
-/* One record of an UPDATE: a prerequisite or a change. */
 struct zone_rr {
-	uint8_t name;
-	uint8_t rrset;
-	uint8_t class;
-	uint8_t value;
-	uint8_t ttl;
+	uint8_t name, rrset, class, ttl_min;
+	/* A client identifies its update by deleting the value VALUES + op,
+	 * which never exists. */
+	uint16_t value;
 };
 
-#define ZONE_RRS 80
-
+/* An UPDATE without its stamps and marker. */
 struct zone_update {
-	uint8_t zone;
-	uint8_t nprereqs; /* they come first */
-	uint8_t nrrs;
-	struct zone_rr rrs[ZONE_RRS];
+	unsigned zone;
+	unsigned op; /* or NO_OP */
+	unsigned nprereqs, nrrs; /* the prerequisites come first */
+	struct zone_rr rrs[ZONE_RRS_MAX];
 };
 
-/* Do the prerequisites hold? */
-enum rcode zone_check(const uint64_t names[NAMES], const struct zone_update *u);
-/* Carries out the changes; has_order: as they stand there, and not deletions
- * first. */
-void zone_change(
-    uint64_t names[NAMES], const struct zone_update *u, bool has_order);
+/* Computes the owner names. Call it once, first. */
+void zone_init(void);
+/* Returns an owner name below UNKNOWN. */
+const struct name *zone_name(unsigned zone, unsigned name);
+/* The inverse of zone_name(). The name must be in one of the zones. */
+unsigned zone_find(const struct name *owner, unsigned *zone);
+/* Returns the version that a node's stamp gives an RRset, or 0. */
+uint64_t zone_version(const struct zone_node *node, unsigned rrset);
+/* Returns the highest version in a node's stamp, or 0. */
+uint64_t zone_newest(const struct zone_node *node);
 
-/* On the wire. Zones are "a.t" and so on, hosts "1.a.t". */
-void zone_name(unsigned zone, unsigned name, struct name *out);
-uint16_t zone_type(unsigned rrset);
-/* Names in RDATA point to the zone's name, at this offset. */
-void zone_write_rdata(
-    struct wr *w, unsigned rrset, unsigned value, size_t zone_at);
-/* A message that is a whole UPDATE, but for ID and TSIG; its length. */
-size_t zone_write(
-    const struct zone_update *u, uint8_t *octets, size_t cap, bool is_upper);
-/* false: what it has does not exist here. */
-bool zone_read(
-    struct zone_update *u, const uint8_t *octets, const struct msg *m);
-unsigned zone_rrset(uint16_t type);
-/* The zone that a name is in, and its number there; false if it is none. */
-bool zone_find(const struct name *n, uint8_t *zone, uint8_t *name);
+/* Writes an UPDATE, with u->op as its ID. */
+void zone_write_update(struct wr *w, const struct zone_update *u);
+/* Evaluates the prerequisites of u (RFC 2136 3.2). */
+enum rcode zone_check(const struct zone *z, const struct zone_update *u);
+/* Parses an UPDATE into u, and applies it if its prerequisites hold. */
+enum rcode zone_apply(struct zone *z, enum zone_flavour flavour,
+    const uint8_t *octets, const struct msg *m, struct zone_update *u);
 
-/* For the trace; returns text. */
-#define ZONE_TEXT 800
+/* These append records behind a question in the zone, and return how many. */
+unsigned zone_write_soa(struct wr *w, const struct zone *z, unsigned zone);
+unsigned zone_write_name(
+    struct wr *w, const struct zone *z, unsigned zone, unsigned name);
+unsigned zone_write_answer(
+    struct wr *w, const struct zone *z, const struct msg *m, enum rcode *rcode);
+
+/* For traces. These return text, or a constant. */
+const char *zone_type_text(unsigned rrset);
 const char *zone_text(const struct zone_update *u, char text[ZONE_TEXT]);
-const char *name_state_text(uint64_t name, char text[ZONE_TEXT]);
+const char *zone_node_text(const struct zone_node *node, char text[ZONE_TEXT]);
+
+static inline bool
+zone_rrset_eq(struct zone_rrset a, struct zone_rrset b)
+{
+	return a.values == b.values && a.ttl_min == b.ttl_min;
+}
 
 #endif

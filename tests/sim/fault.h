@@ -1,0 +1,53 @@
+/* SPDX-License-Identifier: ISC */
+/* Fault injection. */
+#ifndef SIM_FAULT_H
+#define SIM_FAULT_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+/* With their letters for the command line. */
+#define FAULTS(X) \
+	X('k', KILLED, "a target is killed and restarted") \
+	X('p', PAUSED, "a target is stopped and continued") \
+	X('s', SLOW, "a target is slow") \
+	X('u', UNREACHABLE, "a target is unreachable") \
+	X('c', CUT, "connections break") \
+	X('f', FAILING, "a target responds with SERVFAIL") \
+	X('r', REFUSING, "a target refuses updates of a zone, or lacks it") \
+	X('z', FROZEN, "a target freezes a zone, and applies updates later") \
+	X('a', POLICY, "a target refuses AAAA records") \
+	X('d', DISABLED, "a target is disabled and enabled") \
+	X('R', RESTORE, "a target is restored from a backup") \
+	X('W', WIPE, "a target is reinstalled with empty zones") \
+	X('N', NEW, "an empty target is added to the configuration") \
+	X('P', PARTITION, "each of two muxes reaches only some targets") \
+	X('E', EDIT, "a target is edited by hand") \
+	X('w', WORKER, "workers are killed") \
+	X('b', BLOCKED, "a worker is stopped and continued") \
+	X('h', RELOAD, "new workers take over") \
+	X('l', LOST, "a mux loses power, and all its state") \
+	X('m', MEMORY, "allocations fail") \
+	X('e', LATE, "a target always takes up to a second") \
+	X('t', SKEW, "clocks differ by seconds") \
+	X('o', OTHER, "two muxes are active") \
+	X('n', NETWORK, "datagrams are lost, duplicated and delayed")
+
+enum fault {
+#define X(letter, name, text) FAULT_##name,
+	FAULTS(X)
+#undef X
+	    FAULT_COUNT,
+	FAULT_PERMANENT = FAULT_LATE /* from here on they last a whole run */
+};
+
+/* Schedules world.faults within a period. Returns when the last one ends. */
+uint64_t fault_plan(uint64_t from_us, uint64_t window_us);
+/* Reports a step of a sync pass. Some faults and clients wait for one. */
+void fault_trigger(unsigned server);
+/* Returns true if no fault has affected this path since the given time. */
+bool fault_is_steady(unsigned daemon, unsigned server, uint64_t since_us);
+/* The same for a daemon and all its targets. */
+bool fault_is_calm(unsigned daemon, uint64_t since_us);
+
+#endif
