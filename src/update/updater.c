@@ -35,6 +35,7 @@ struct updater {
 	uint64_t timeout_us; /* the longest of any target */
 	uint64_t now_us;
 	uint32_t enabled, usable;
+	uint32_t stalled; /* no response since a request was cancelled */
 	TAILQ_HEAD(, update) updates; /* oldest first */
 	size_t ndecided;
 	uint64_t last_round;
@@ -366,6 +367,8 @@ updater_result(struct updater *up, size_t target, const struct result *result)
 
 	r->next_free = up->free[target];
 	up->free[target] = r;
+	if (result->heard.kind != ANSWER_NONE)
+		up->stalled &= ~target_bit(target);
 	if (r->is_query) {
 		if (r->round != u->round)
 			return;
@@ -592,6 +595,7 @@ cancel(struct updater *up, struct update *u)
 	TARGETS_FOREACH (t, u->is_cancelled ? 0 : u->busy)
 		target_give_up(up->setup.targets[t], u->targets[t].request);
 	u->is_cancelled = true;
+	up->stalled |= u->busy;
 }
 
 uint64_t
@@ -610,7 +614,8 @@ updater_run(
 		/* A slow target must not occupy more than half of the slots. */
 		if (u->state == UPDATE_DECIDED &&
 		    ndecided-- > up->setup.conf->updates_in_hand / 2 &&
-		    now_us >= u->fanout.sent_us + STRAGGLER_US)
+		    (now_us >= u->fanout.sent_us + STRAGGLER_US ||
+			((u->unsent | u->busy) & ~up->stalled) == 0))
 			cancel(up, u);
 		due_us = mono_first(due_us, advance(up, u));
 		if (u->state != UPDATE_DECIDED || (u->unsent | u->busy) != 0)
