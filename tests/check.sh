@@ -238,16 +238,24 @@ sanitized()
 	! cat "$logs/$kind-report".* 2>/dev/null
 }
 
+# Zone sync with in-memory servers: repair, fill, restore, retry and reload.
+sync_tests=$(printf 'test_health.py::test_%s ' what_was_missed \
+    wiped_target_is_filled fault_t25_restored_target_is_repaired \
+    only_holder_goes_down answer_is_lost_after_an_old_update \
+    name_with_ten_types_is_repaired two_clients_want_one_name \
+    down_target_is_removed_from_the_zone)
+
 # Leaks are looked for by ptrace, which the daemon forbids.
 step_e2e_asan()
 {
+	# shellcheck disable=SC2086
 	asan_build gcc build-asan && (
 		cd tests/e2e && sanitized asan \
 		    ASAN_OPTIONS=detect_leaks=0:detect_stack_use_after_return=1 \
 		    test_client_udp.py test_client_tsig.py test_client_tcp.py \
 		    test_targets.py test_targets_loss.py test_targets_tcp.py \
 		    test_replay.py test_processes.py test_reload.py \
-		    test_control.py \
+		    test_control.py test_forwarding.py $sync_tests \
 		    --deselect test_client_tsig.py::test_t44_flood_of_bad_macs \
 		    --deselect test_reload.py::test_stop_during_a_reload_is_quick
 	)
@@ -256,6 +264,7 @@ step_e2e_asan()
 tsan_units='tests/unit/targets/test_queue tests/unit/mux/test_replay'
 step_e2e_tsan()
 {
+	# shellcheck disable=SC2086
 	configured build-tsan gcc --disable-hardening --disable-sandbox \
 	    CFLAGS='-g -O1 -fsanitize=thread' &&
 	    make -C build-tsan -j"$jobs" --no-print-directory check \
@@ -263,6 +272,7 @@ step_e2e_tsan()
 		cd tests/e2e && sanitized tsan TSAN_OPTIONS=halt_on_error=0 \
 		    test_targets.py test_targets_loss.py test_targets_tcp.py \
 		    test_fold.py test_replay.py test_probe.py \
+		    test_forwarding.py $sync_tests \
 		    test_reload.py::test_storm_of_reloads
 	)
 }
@@ -291,6 +301,7 @@ step_valgrind()
 		    "$top/build-valgrind/ddns-mux" "\$@"
 	EOF
 	chmod +x "$logs/memchecked"
+	ln -sf "$top/build-valgrind/ddns-muxctl" "$logs"
 	# shellcheck disable=SC2046,SC2086
 	configured build-valgrind gcc --disable-sandbox &&
 	    make -C build-valgrind -j"$jobs" --no-print-directory \
@@ -300,7 +311,8 @@ step_valgrind()
 	    $memcheck --error-exitcode=1 build-valgrind/tests/sim/sim 1 8 && (
 		cd tests/e2e && DDNS_MUX=$logs/memchecked $pytest \
 		    test_client_udp.py::test_row test_client_tcp.py \
-		    test_targets_tcp.py -k "$memchecked_e2e"
+		    test_targets_tcp.py -k "$memchecked_e2e" &&
+		    DDNS_MUX=$logs/memchecked $pytest $sync_tests
 	) && ! grep . "$report".*
 }
 

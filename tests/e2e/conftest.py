@@ -13,8 +13,8 @@ import mux  # noqa: E402
 import namespace  # noqa: E402
 
 namespace.own_network()
-# A target that is silent for 250 ms counts as away.  Tests' targets are threads
-# of this process: it comes before what keeps the processors busy, if it may.
+# Scripted targets are threads of this process, and some tests give them short
+# timeouts: raise its priority, if permitted.
 with contextlib.suppress(PermissionError):
     os.setpriority(os.PRIO_PROCESS, 0, -10)
 

@@ -78,15 +78,9 @@ class Request:
 
     @property
     def is_own(self):
-        """No copy of a client's update: ddns-mux asks for itself. Its writes
-        delete what may differ, and name the owner once; our clients never
-        use a pointer there."""
+        """A query, or an UPDATE without an update section, as in probes."""
         msg = self.msg
-        if msg.opcode == 0 or msg.prereqs and not msg.updates:
-            return True
-        return (not msg.prereqs and
-                [r.rclass for r in msg.updates[:1]] == [wire.ANY] and
-                all(self.data[r.start] >= 0xc0 for r in msg.updates[1:]))
+        return msg.opcode == 0 or bool(msg.prereqs and not msg.updates)
 
     @property
     def is_poll(self):

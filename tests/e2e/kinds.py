@@ -104,6 +104,6 @@ def fold(kind, outcomes, need, unconfirmed):
     confirming = [o for o, c in zip(outcomes, classes) if c == "confirming"]
     if len(confirming) >= need:
         return best(kind, confirming)
-    if set(classes) == {"refused"}:
-        return outcomes[0]
+    if len(outcomes) - classes.count("refused") < need:
+        return outcomes[classes.index("refused")]
     return SERVFAIL if unconfirmed == "servfail" else None

@@ -123,6 +123,11 @@ def transfer(port, zone, host=HOST):
     return lines
 
 
+def without_metadata(records):
+    """Without the marker and the stamps of zone sync."""
+    return {line for line in records if "_ddns-mux." not in line.split()[0]}
+
+
 def zone_at_start(zone):
     """What a zone holds before anybody updates it."""
     return {f"{zone} 3600 NS {NAME_SERVER}"}

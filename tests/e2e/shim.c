@@ -3,7 +3,8 @@
  * Preloaded into ddns-mux, for what no peer and no file can bring about:
  * clocks that jump, a message that a worker dies of, a worker that says
  * what is not ours, calls that fail. shim.py says what in a file that all
- * processes map (SHIM_CONTROL). All but the clocks is for workers only.
+ * processes map (SHIM_CONTROL). Only the clocks and posix_fallocate() also
+ * affect the parent.
  */
 #include <sys/mman.h>
 #include <sys/socket.h>
@@ -22,7 +23,8 @@
 #define FRAME_OCTETS 512
 
 /* In the order of shim.py. */
-#define CALLS(X) X(accept) X(connect) X(send) X(sendmsg) X(malloc) X(msync)
+#define CALLS(X) \
+	X(accept) X(connect) X(send) X(sendmsg) X(malloc) X(socket) X(fallocate)
 #define ENUM(f) F_##f,
 enum { CALLS(ENUM) NCALLS };
 
@@ -219,10 +221,19 @@ accept(int fd, struct sockaddr *addr, socklen_t *len)
 }
 
 int
-msync(void *addr, size_t len, int flags)
+socket(int domain, int type, int protocol)
 {
-	NEXT(msync);
-	return fails(F_msync) ? -1 : next(addr, len, flags);
+	NEXT(socket);
+	return fails(F_socket) ? -1 : next(domain, type, protocol);
+}
+
+int
+posix_fallocate(int fd, off_t offset, off_t len)
+{
+	int error = control != NULL ? (int)control->error[F_fallocate] : 0;
+
+	NEXT(posix_fallocate);
+	return error != 0 ? error : next(fd, offset, len);
 }
 
 #define MEMORY(f, params, args) \

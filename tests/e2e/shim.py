@@ -11,7 +11,8 @@ import tempfile
 import pytest
 
 HERE = pathlib.Path(__file__).resolve().parent
-CALLS = ("accept", "connect", "send", "sendmsg", "malloc", "msync")
+CALLS = ("accept", "connect", "send", "sendmsg", "malloc", "socket",
+         "fallocate")
 
 
 class Control(ctypes.Structure):

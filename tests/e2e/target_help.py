@@ -8,9 +8,10 @@ import types
 
 import wire
 from answers import SIGNED, check
+from daemon_help import wait_for
 from fake import FakeTarget
 from mux import Mux
-from wire import ANY, SERVFAIL, address, golden, rr, sign
+from wire import ANY, SERVFAIL, address, golden, message, rr, sign
 
 H1 = "h1." + wire.ZONE
 FAILED = SIGNED(SERVFAIL)
@@ -55,10 +56,21 @@ def careful(ident=None, **odd):
                   **odd)
 
 
+def wait_up(client):
+    """Waits until updates are forwarded again after a target was down. Scripted
+    targets treat the message as a probe. Failures must not be silent."""
+    def is_forwarded():
+        request = sign(message(
+            prereqs=[rr(f"{next(_owners)}.{wire.ZONE}", ANY, wire.NONE, 0)]))
+        return wire.parse(client.ask(request)).rcode == wire.NOERROR
+    wait_for(is_forwarded, "the target stays down")
+
+
 def ask(world, request, behaviour, want, copies=1):
     """The answer, and that there is only one; what the target received, at
     least so many copies."""
     world.one.reset(behaviour)
+    wait_up(world.client)
     check(world.client.ask(request), request, want)
     assert world.client.pending() == [], "O33: more than one answer"
     return world.one.wait(copies)

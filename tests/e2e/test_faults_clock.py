@@ -4,13 +4,18 @@ import base64
 import re
 import subprocess
 import time
+import types
 
+import dns.message
 import pytest
 
 import wire
+from daemon_help import wait_for
 from fake import Gate, drop
 from shim import fixture_library, fixture_shim  # noqa: F401
 from target_help import careful
+from test_health import assert_equal, miss
+from test_health import fixture_pair, fixture_synced  # noqa: F401
 from wire import BADTIME, NOERROR, NOTAUTH, SERVFAIL, parse
 
 JUMPS = [3600, -3600]
@@ -92,7 +97,8 @@ def test_fault_c01_one_target_is_off(start, targets, shim):
     two.default = lambda r: r.reply(
         NOTAUTH, error=BADTIME, time=r.msg.tsig.time,
         other=(int(time.time()) - 3600).to_bytes(6, "big"))
-    daemon = start([one, two], unconfirmed="servfail", popen=shim.popen)
+    daemon = start([one, two], require_confirmation="available",
+                   popen=shim.popen)
     with daemon.udp_client() as client:
         assert rcode_of(client, signed_by(0)) == NOERROR
     daemon.stop()
@@ -149,6 +155,8 @@ def test_fault_c05_suspend(start, targets, shim, counts):
         for _ in asked:
             assert parse(client.receive()).rcode == SERVFAIL
         one.reset(lambda r: r.reply(time=r.msg.tsig.time))
+        wait_for(lambda: rcode_of(client, signed_by(asleep)) == NOERROR,
+                 "the target stays down")
         for _ in range(10):
             assert rcode_of(client, signed_by(asleep)) == NOERROR
         assert client.pending() == []
@@ -160,25 +168,18 @@ def test_fault_c05_suspend(start, targets, shim, counts):
     assert 20 <= int(found[1]) < 30, "polls have none, either"
 
 
-def test_fault_c04_missed_for_days(start, targets, shim):
-    """What a target has missed is signed when it gets it."""
-    one, two = targets("one", "two")
-    daemon = start([one, two], popen=shim.popen)
-    two.reset(drop)
-    with daemon.udp_client() as client:
-        assert rcode_of(client, signed_by(0)) == NOERROR
-    daemon.wait_log("target two: away")
-    days_s = 3 * 86400
+def test_fault_c04_missed_for_days(synced, pair, shim, monkeypatch):
+    """Far longer than a signature is valid, or a stamp is normally kept."""
+    daemon = synced(pair, popen=shim.popen)
+    pair[1].stop()
+    miss(daemon)
+    days_s, clock = 3 * 86400, time.time
+    monkeypatch.setattr(dns.message, "time", types.SimpleNamespace(
+        time=lambda: clock() + days_s))
     shim.wall_s = shim.mono_s = days_s
-
-    def as_of_then(r):
-        is_now = abs(r.msg.tsig.time - days_s - time.time()) < 300
-        r.reply(NOERROR if is_now else NOTAUTH, aa=1, time=r.msg.tsig.time)
-    for target in one, two:
-        target.mux_ahead_s = days_s
-        target.own_default = as_of_then
-    two.reset()
-    daemon.wait_log("target two: has all that it missed")
+    pair[1].start()
+    assert_equal(pair)
+    daemon.ctl("wait")
 
 
 def test_st9_badtime_as_dig_reads_it(start, targets, shim):

@@ -23,7 +23,7 @@ from answers import SIGNED, check
 from client import PATIENCE, Tcp, Udp
 from daemon_help import assert_answers, needs_root, update, wait_for
 from shim import fixture_library, fixture_shim  # noqa: F401
-from target_help import FAILED, careful
+from target_help import FAILED, careful, wait_up
 from test_daemon import Detached
 from wire import golden, parse, sign
 
@@ -81,22 +81,22 @@ def test_fault_h04_no_descriptor_to_accept_with(start, targets, stack):
     assert daemon.workers() == [worker]
 
 
-@needs_root
 @pytest.mark.parametrize("transport", ["auto", "tcp"])
-def test_fault_h05_no_descriptor_for_a_target(start, targets, transport):
+def test_fault_h05_no_descriptor_for_a_target(start, targets, shim, transport):
     """Its update fails, and the next one does not."""
     one, = targets("one")
-    daemon = start([one.config(transport=transport)], unconfirmed="servfail")
-    worker, = daemon.workers()
+    daemon = start([one.config(transport=transport)], unconfirmed="servfail",
+                   popen=shim.popen)
     one.wait_until(lambda: one.own)  # a poll has opened a connection
-    before = descriptors(worker)
-    one.post(lambda: one.drop_connection(one.connections[0]))
-    wait_for(lambda: descriptors(worker) < before, "it stays open")
     with daemon.udp_client() as client:
-        with no_more_files(worker):
+        # The lost connection is replaced at once, unless that fails.
+        with shim.failing("socket", error=errno.EMFILE):
+            one.post(lambda: one.drop_connection(one.connections[0]))
+            wait_for(lambda: shim.failed("socket"), "no new connection")
             request = careful()
             check(client.ask(request), request, FAILED)
             daemon.wait_log("target one .*: Too many open files: ")
+        wait_up(client)
         request = careful()
         check(client.ask(request), request, SIGNED())
 
@@ -112,18 +112,15 @@ def test_fault_h05_descriptors_are_reserved(start, targets):
         assert resource.prlimit(worker, FILES)[0] > 200 + 2 * 4
 
 
-def test_fault_h02_disk_fails(start, targets, stack, shim, tmp_path):
-    """Clients are served, and the log says what to do."""
-    one, = targets("one")
-    two = stack.enter_context(fake.closed("two"))
-    daemon = start([one, two], popen=shim.popen, state_dir=str(tmp_path))
-    with daemon.udp_client() as client, shim.failing(
-            "msync", error=errno.EIO):
-        for _ in range(3):
-            request = update()
-            check(client.ask(request), request, SIGNED())
-        daemon.wait_log('Input/output error: .*"ddns-muxctl compare"')
-    assert sum("Input/output" in line for line in daemon.log.lines) == 1
+@pytest.mark.parametrize("error", [errno.ENOSPC, errno.EIO],
+                         ids=["fault_H01", "fault_H02"])
+def test_disk_fails(start, targets, shim, tmp_path, error):
+    """Clients are served, and the log says what that means."""
+    with shim.failing("fallocate", error=error):
+        daemon = start(targets("one"), popen=shim.popen,
+                       state_dir=str(tmp_path))
+    assert daemon.log.find(f"replays: {os.strerror(error)}.* only while")
+    assert_answers(daemon.udp)
 
 
 @pytest.mark.parametrize("name,why", [
@@ -132,7 +129,7 @@ def test_fault_h03_state_dir_is_wrong(start, targets, tmp_path, name, why):
     """Clients are served, and the log says what that means."""
     (tmp_path / "file").write_text("")
     daemon = start(targets("one"), state_dir=str(tmp_path / name))
-    assert daemon.log.find(f"{name}/records: {why}.* only while this daemon")
+    assert daemon.log.find(f"{name}/replays: {why}.* only while this daemon")
     with daemon.udp_client() as client:
         request = update()
         check(client.ask(request), request, SIGNED())
@@ -186,6 +183,7 @@ def test_fault_h07_unreachable(start, targets, shim, transport):
             with shim.failing("connect", "send", error=error):
                 request = careful()
                 check(client.ask(request), request, FAILED)
+            wait_up(client)
             request = careful()
             check(client.ask(request), request, SIGNED())
             conns = list(one.connections)  # a poll may open another one

@@ -71,7 +71,8 @@ def test_fault_t07_log_names_the_likely_cause(start, targets, code):
     daemon = start([one.config(timeout_ms=1000)], unconfirmed="servfail")
     with daemon.udp_client() as client:
         request = careful()
-        check(client.ask(request), request, FAILED)
+        check(client.ask(request), request,
+              SIGNED(NOTAUTH) if code == NOTAUTH else FAILED)
     name = daemon.wait_log(r"target one \S+: (\w+): unsigned answer: check "
                            "key name, secret, clock, ACL and zone")[1]
     assert getattr(wire, name, code) == code
@@ -117,19 +118,19 @@ def test_fault_t16_one_connection_for_a_zone(start, targets):
         client.sock.close()
 
 
-STRATEGIES = {"all": "all", "any": "any", "two": 2}
-# Of the update; of the targets; of the answer under "all", "any" and 2.
+STRATEGIES = {"all": "all", "available": "available", "any": "any", "two": 2}
+# Of the update; of the targets; of the answer under each strategy.
 N, V = NOERROR, SERVFAIL
 VOTES = {
-    "T17-one": ([V, N, N], [N, N, N]),
-    "T17-two": ([V, V, N], [N, N, V]),
-    "T17-all": ([V, V, V], [V, V, V]),
-    **{f"T18-one-{code}": ([code, N, N], [N, N, N])
+    "T17-one": ([V, N, N], [V, N, N, N]),
+    "T17-two": ([V, V, N], [V, N, N, V]),
+    "T17-all": ([V, V, V], [V] * 4),
+    **{f"T18-one-{code}": ([code, N, N], [code, N, N, N])
        for code in (REFUSED, NOTAUTH, NOTZONE)},
-    **{f"T18-all-{code}": ([code] * 3, [code] * 3)
+    **{f"T18-all-{code}": ([code] * 3, [code] * 4)
        for code in (REFUSED, NOTAUTH, NOTZONE)},
-    "T18-several": ([REFUSED, NOTAUTH, NOTZONE], [REFUSED] * 3),
-    **{f"T19-{code}": ([code] * 3, [code] * 3)
+    "T18-several": ([REFUSED, NOTAUTH, NOTZONE], [REFUSED] * 4),
+    **{f"T19-{code}": ([code] * 3, [code] * 4)
        for code in (YXDOMAIN, YXRRSET, NXRRSET, NXDOMAIN)},
 }
 

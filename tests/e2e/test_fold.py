@@ -18,13 +18,13 @@ from target_help import ENDLESS_MS
 from wire import (FORMERR, NOERROR, NXDOMAIN, NXRRSET, REFUSED, SERVFAIL,
                   YXDOMAIN, YXRRSET, address, message, sign)
 
-STRATEGIES = ["all", "any", 2]
+STRATEGIES = ["all", "available", "any", 2]
 LABELS = "abc"
 
 
-def need(strategy):
-    """"all" are all that are up: one of them, at least."""
-    return {"all": 1, "any": 1}.get(strategy, strategy)
+def need(strategy, count):
+    """The number of confirmations required of count targets."""
+    return {"all": count, "available": 1, "any": 1}.get(strategy, strategy)
 
 
 class Worlds:
@@ -93,7 +93,7 @@ def expect(world, request, code):
 def run(worlds, kind, outcomes, strategy, unconfirmed="silent"):
     world = worlds.get(len(outcomes), strategy, unconfirmed)
     request = send(world, kind, *map(behaviour_of, outcomes))
-    code = fold(kind, outcomes, need(strategy), unconfirmed)
+    code = fold(kind, outcomes, need(strategy, len(outcomes)), unconfirmed)
     return expect(world, request, code)
 
 
@@ -117,7 +117,7 @@ def mixes(codes, sizes=(1, 2, 3)):
     (outcomes, strategy)
     for outcomes in mixes([NOERROR, REFUSED, FAILED])
     for strategy in STRATEGIES
-    if need(strategy) <= len(outcomes)], ids=row_id)
+    if need(strategy, len(outcomes)) <= len(outcomes)], ids=row_id)
 def test_a1_a6_without_prerequisites(worlds, outcomes, strategy):
     run(worlds, "simple-add", outcomes, strategy)
 
@@ -163,6 +163,7 @@ def test_a3_precedence(worlds, kind, outcomes):
     ((YXDOMAIN, FAILED), "all"), ((YXDOMAIN, FAILED), 2),
     ((NOERROR, FAILED), "any"), ((YXDOMAIN, REFUSED), "all"),
     ((YXDOMAIN, REFUSED), 2), ((NOERROR, YXDOMAIN, FAILED), 2),
+    ((YXDOMAIN, FAILED), "available"), ((YXDOMAIN, REFUSED), "available"),
     ((YXDOMAIN, REFUSED, FAILED), "any")], ids=row_id)
 def test_a3_verdicts_and_failures(worlds, outcomes, strategy):
     run(worlds, "add", outcomes, strategy)
@@ -185,19 +186,19 @@ def test_a3_divergence_is_logged_with_names(worlds):
 def test_a10_applied_but_not_told(worlds):
     """Logged, with the targets that have it."""
     world = worlds.get(2, 2)
-    for other, said in ((rcode(REFUSED), "REFUSED"), (fail, "unsigned")):
-        request = send(world, "simple-add", ok, other)
-        line = expect(world, request, None)
-        assert re.search(f"a=NOERROR/.* b={said}/.*not told", line), line
+    line = expect(world, send(world, "simple-add", ok, fail), None)
+    assert re.search("a=NOERROR/.* b=unsigned/.*not told", line), line
+    line = expect(world, send(world, "simple-add", ok, rcode(REFUSED)), REFUSED)
+    assert re.search("a=NOERROR/.* b=REFUSED/.*not applied by every", line)
 
 
 def test_line_of_a_finished_update(worlds):
     """The client has not waited for who is silent."""
-    world = worlds.get(2, timeout_ms=1500)
+    world = worlds.get(2, "available", timeout_ms=1500, deadline_ms=400)
     request = send(world, "simple-add", ok, drop)
     line = expect(world, request, NOERROR)
     assert re.search(r"key=key\.example\. zone=example\.test\. name=\S+ "
-                     r"records=\d+ strategy=all answer=NOERROR "
+                     r"records=\d+ strategy=available answer=NOERROR "
                      r"a=NOERROR/\d+ms b=timeout/\d+ms", line), line
 
 
@@ -218,10 +219,7 @@ AT_ONCE = [
     ("simple-add", "any", (None, None, NOERROR), NOERROR),
     ("simple-add", "any", (REFUSED, NOERROR, None), NOERROR),
     ("simple-add", 2, (NOERROR, None, NOERROR), NOERROR),
-    ("simple-add", "all", (NOERROR, None), NOERROR),
-    ("simple-add", "all", (REFUSED, NOERROR, None), NOERROR),
     ("add", "any", (YXDOMAIN, None), YXDOMAIN),
-    ("add", "all", (YXDOMAIN, None), YXDOMAIN),
     ("add", 2, (YXDOMAIN, None, NOERROR), YXDOMAIN),
     ("remove-1", "any", (NOERROR, None), NOERROR),
     ("replace", "any", (NXRRSET, None), NXRRSET),
@@ -246,10 +244,14 @@ def test_a7_at_once(worlds, kind, strategy, outcomes, code):
 WAITING = [
     # kind, strategy, at first, what comes last, the answer
     ("simple-add", "any", (REFUSED, None), NOERROR, NOERROR),
-    ("simple-add", "all", (REFUSED, None), NOERROR, NOERROR),
-    ("simple-add", "all", (REFUSED, None), REFUSED, REFUSED),
-    ("simple-add", "all", (FORMERR, None), REFUSED, FORMERR),
-    ("simple-add", "all", (SERVFAIL, None), NOERROR, NOERROR),
+    ("simple-add", "available", (REFUSED, None), NOERROR, NOERROR),
+    ("simple-add", "available", (REFUSED, None), REFUSED, REFUSED),
+    ("simple-add", "available", (FORMERR, None), REFUSED, FORMERR),
+    ("simple-add", "available", (SERVFAIL, None), NOERROR, NOERROR),
+    ("add", "available", (NOERROR, None), YXDOMAIN, YXDOMAIN),
+    ("add", "all", (NOERROR, None), YXDOMAIN, YXDOMAIN),
+    ("simple-add", "all", (NOERROR, None), NOERROR, NOERROR),
+    ("simple-add", "all", (NOERROR, NOERROR, None), REFUSED, REFUSED),
     ("simple-add", 2, (NOERROR, None), NOERROR, NOERROR),
     ("add", 2, (NOERROR, None), YXDOMAIN, YXDOMAIN),
     ("replace", 2, (NXDOMAIN, None), NXRRSET, NXRRSET),
@@ -287,30 +289,17 @@ def settle(world, count):
 
 @pytest.mark.parametrize("unconfirmed", ["silent", "servfail"])
 def test_a7_deadline_is_not_the_timeout(worlds, unconfirmed):
-    """The answer leaves at the deadline; the target is waited for, and its
-    late outcome is logged."""
-    world = worlds.get(2, 2, unconfirmed, deadline_ms=400)
-    gate = Gate()
-    begun = time.monotonic()
-    request = send(world, "add", ok, gate)
-    gate.wait()
-    if unconfirmed == "servfail":
-        check(world.client.receive(), request, SIGNED(SERVFAIL))
-        assert time.monotonic() - begun > 0.3
-    else:
-        assert world.client.receive(1.5) is None
-    gate.open(rcode(YXDOMAIN))
-    # Only the log knows of what comes after the deadline.
-    line = world.mux.wait_update(world.client, start=world.start)
-    assert "b=YXDOMAIN/" in line
-    assert world.client.pending() == []
+    """A result that arrives after the deadline still reaches the client."""
+    world = worlds.get(2, 2, unconfirmed, deadline_ms=100)
+    request = send(world, "add", ok, after(0.5, rcode(YXDOMAIN)))
+    assert "b=YXDOMAIN/" in expect(world, request, YXDOMAIN)
 
 
 def test_a7_of_all_zones(start, targets):
     """Also where the zone is another worker's than the client's."""
     one, = targets("one", default=drop)
-    daemon = start([one], workers=2, unconfirmed="servfail",
-                   client_deadline_ms=200)
+    daemon = start([one.config(timeout_ms=500)], workers=2,
+                   unconfirmed="servfail", client_deadline_ms=200)
     for zone in "abcdef":
         request = sign(message(zone=f"{zone}.test",
                                updates=[address(f"h1.{zone}.test")]))

@@ -1,11 +1,11 @@
 # SPDX-License-Identifier: ISC
-"""Targets that are away, or take no updates: what that costs clients, and
+"""Targets that are down, or refuse updates: what that costs clients, and
 what a target gets when it is back. Rows T of the fault matrix."""
 import base64
+import copy
 import os
 import re
 import signal
-import socket
 import time
 
 import pytest
@@ -18,16 +18,16 @@ from daemon_help import update, wait_for
 from fake import FakeTarget, drop, odd, ok, rcode
 from memserver import MemServer, make_key
 from shim import fixture_library, fixture_shim  # noqa: F401
-from target_help import full_backlog
+from target_help import ENDLESS_MS, full_backlog
 from test_targets import bad_mac, bad_time, no_mac
 from wire import (A, ANY, IN, NOERROR, NONE, NOTAUTH, REFUSED, SERVFAIL, TXT,
                   YXDOMAIN, address, message, rr, sign)
 
-AWAY = r"target {}: away: (.*); what it misses is kept for it$"
-AGAIN = r"target {}: answers again after \d+ s$"
-EQUAL = r"target {}: has all that it missed$"
-REFUSES = r"target {}: takes no updates of zone (\S+);"
-TAKES = r"target {}: takes updates of zone (\S+) again$"
+DOWN = r"target {}: down(.*)"
+UP = r"target {}: up"
+AVAILABLE = dict(require_confirmation="available")
+SYNCED = dict(AVAILABLE, sync_zones=[kinds.FORWARD, kinds.REVERSE],
+              control_socket=True)
 
 
 def count(daemon, pattern, label):
@@ -55,58 +55,62 @@ def always(target, behaviour):
     target.own_default = behaviour
 
 
-# Away: it is given nothing, and nobody waits for it
+def wait_forwarded(daemon, client, label):
+    """Sends updates until the target applies one."""
+    wait_for(lambda: f"{label}=NOERROR" in send(daemon, client),
+             f"{label} gets no updates")
+
+
+# A target that is down gets no updates, and no client waits for it
 
 
 SILENCE = {
-    "fault_T02-silence": (drop, "no answer in time"),
-    "fault_T12-closed": (fake.hang_up, "no answer in time"),
-    "fault_T13-slow": (fake.stream(b"\0"), "no answer in time"),
+    "fault_T02-silence": drop,
+    "fault_T12-closed": fake.hang_up,
+    "fault_T13-slow": fake.stream(b"\0"),
 }
 
 
-@pytest.mark.parametrize("need", ["all", "any", 2])
+@pytest.mark.parametrize("need", ["available", "any", 2])
 @pytest.mark.parametrize("row", SILENCE)
 def test_away(start, targets, row, need):
-    """It is said why, and once. The first update may have waited for it;
+    """It is logged once. The first update may have waited for it;
     from then on there is no copy for it, and no wait."""
-    behaviour, why = SILENCE[row]
+    behaviour = SILENCE[row]
     one, two, three = targets("one", "two", "three")
     daemon = start([one, two.config(timeout_ms=1000), three],
                    require_confirmation=need)
     always(two, behaviour)
     with daemon.udp_client() as client:
         send(daemon, client)
-        assert why in daemon.wait_log(AWAY.format("two"))[1]
+        daemon.wait_log(DOWN.format("two"))
         two.reset(behaviour)
         for kind in kinds.SHAPES:
             assert "two=not-asked" in send(daemon, client, kind)
     assert two.received == []
-    assert count(daemon, AWAY, "two") == 1
-    assert count(daemon, AWAY, "one") == count(daemon, AWAY, "three") == 0
+    assert count(daemon, DOWN, "two") == 1
+    assert count(daemon, DOWN, "one") == count(daemon, DOWN, "three") == 0
 
 
-@pytest.mark.parametrize("way,why", [
-    ("auto", "TCP connection failed|refused or unreachable"),
-    ("tcp", "TCP connection failed"),
-    ("udp", "no answer in time|refused or unreachable")])
-def test_fault_t01_refused_port(start, targets, stack, way, why):
+@pytest.mark.parametrize("way", ["auto", "tcp", "udp"])
+def test_fault_t01_refused_port(start, targets, stack, way):
     one, = targets("one")
     two = stack.enter_context(fake.closed("two"))
-    daemon = start([one, two.config(transport=way)])
+    daemon = start([one, two.config(transport=way, timeout_ms=1000)],
+                   **AVAILABLE)
     with daemon.udp_client() as client:
         send(daemon, client)
-        assert re.search(why, daemon.wait_log(AWAY.format("two"))[1])
+        assert "unreachable" in daemon.wait_log(DOWN.format("two"))[1]
         assert "two=not-asked" in send(daemon, client)
 
 
 def test_fault_t11_tcp_connection_is_never_made(start, targets, stack):
     one, = targets("one")
     two = full_backlog(stack, "two")
-    daemon = start([one, two], client_deadline_ms=2000)
+    daemon = start([one, two.config(timeout_ms=1000)], **AVAILABLE)
     with daemon.udp_client() as client:
         send(daemon, client)
-        assert "no answer in time" in daemon.wait_log(AWAY.format("two"))[1]
+        daemon.wait_log(DOWN.format("two"))
         assert "two=not-asked" in send(daemon, client)
 
 
@@ -116,7 +120,6 @@ def test_fault_t11_udp_where_a_firewall_drops_tcp(start, stack, deadline_ms):
     daemon = start([one], client_deadline_ms=deadline_ms)
     with daemon.udp_client() as client:
         client.send(sign(message(updates=[address()])))
-        daemon.wait_log(AGAIN.format("one"))
         request = kinds.fresh("add")
         wait_for(lambda: client.ask(request, 1) is not None, "no answer")
 
@@ -138,44 +141,37 @@ def test_tcp_after_all(start, targets, shim):
         assert one.received[-1].transport == "tcp"
 
 
-def test_probes_of_who_is_away(start, targets):
-    """An update that RFC 2136 lets change nothing, ever more seldom, of a
-    zone that the target has to do with. Updates go nowhere before it is
-    answered."""
+def test_down_target_is_probed(start, targets):
+    """With SOA queries for a zone that it should serve, at a limited rate."""
     one, two = targets("one", "two")
-    daemon = start([one, two.config(timeout_ms=300)])
-    always(two, drop)
-
-    def probes():
-        return [r for r in two.own if r.msg.opcode]
+    daemon = start([one, two], **AVAILABLE)
     with daemon.udp_client() as client:
         send(daemon, client, "reverse-remove")
-        two.wait_until(lambda: len(probes()) >= 4)
-        first, second, third = probes()[:3]
+        always(two, fake.hang_up)
+        send(daemon, client, "reverse-remove")
+        daemon.wait_log(DOWN.format("two"))
+        two.reset(fake.hang_up)
+        two.wait_until(lambda: len(two.own) >= 8)
+        probes = two.own[:8]
         always(two, ok)
-        daemon.wait_log(AGAIN.format("two"))
-        assert "two=NOERROR" in send(daemon, client)
-    zone = wire.name(kinds.REVERSE)
-    for probe in (first, second, third):
-        assert probe.data[12:probe.msg.zone[0].end - 4] == zone
-        record, = probe.msg.prereqs
-        assert (record.rtype, record.rclass, record.ttl, record.rdata) == (
-            ANY, ANY, 0, b"")
-    assert third.at - first.at > 1.2  # 0.5 and 1 s, as seen from here
+        wait_forwarded(daemon, client, "two")
+    for probe in probes:
+        assert probe.msg.opcode == 0
+        assert probe.data[12:probe.msg.zone[0].end] == wire.question(
+            kinds.REVERSE)
+    assert probes[-1].at - probes[0].at > 0.5
 
 
 def test_fault_t04_flapping(start, targets):
-    """Probes succeed, updates do not: each client is answered, and each
-    change is logged once."""
+    """Probes succeed, updates time out: each client gets a response, and the
+    target is tried again each time."""
     one, two = targets("one", "two")
-    daemon = start([one, two.config(timeout_ms=1000)])
+    daemon = start([one, two.config(timeout_ms=500)], **AVAILABLE)
     two.reset(fake.after(0, lambda r: None))  # own messages are answered
     with daemon.udp_client() as client:
-        for cycle in range(1, 4):
-            assert "one=NOERROR" in send(daemon, client)
-            wait_for(lambda n=cycle: count(daemon, AGAIN, "two") == n,
-                     "it does not come back")
-            assert count(daemon, AWAY, "two") == cycle
+        for _ in range(3):
+            wait_for(lambda: "two=timeout" in send(daemon, client),
+                     "it is not tried again")
 
 
 @pytest.mark.parametrize("way", ["auto", "tcp", "udp"])
@@ -183,34 +179,32 @@ def test_server_starts_again(start, targets, way):
     """On its old port; it is asked before it gets anything."""
     one, = targets("one")
     two = FakeTarget("two")
-    daemon = start([one, two.config(transport=way)])
+    daemon = start([one, two.config(transport=way, timeout_ms=1000)],
+                   **AVAILABLE)
     with daemon.udp_client() as client:
         with two:
             assert "two=NOERROR" in send(daemon, client)
         send(daemon, client)
-        daemon.wait_log(AWAY.format("two"))
+        daemon.wait_log(DOWN.format("two"))
         with FakeTarget("two", port=two.port) as again:
-            daemon.wait_log(AGAIN.format("two"))
+            daemon.wait_log(UP.format("two"))
             assert again.received == []
             assert "two=NOERROR" in send(daemon, client)
 
 
 def test_only_the_slow_one_is_left(start, targets):
-    """It has the name, too: an update that got lost with the quick one keeps
-    no later one from it."""
     slow, = targets("slow", default=fake.after(0.3, ok))
     slow.own_default = fake.after(0.3, fake.willing)
     quick = FakeTarget("quick")
-    daemon = start([slow, quick])
+    daemon = start([slow, quick], client_deadline_ms=100, **AVAILABLE)
     with daemon.udp_client() as client:
         with quick:
-            wait_for(lambda: "slow=not-asked" in send(daemon, client),
-                     "it is not slow")
-        wait_for(lambda: client.ask(update("lost"), 1) is not None,
-                 "the name is blocked")
+            assert "slow=NOERROR" in send(daemon, client)
+        for request in update("lost"), update("lost"):
+            check(client.ask(request), request, SIGNED())
 
 
-# There, and refusing: that is said of the zone
+# A target that refuses updates is not down
 
 
 REFUSALS = {
@@ -225,41 +219,33 @@ REFUSALS = {
 
 @pytest.mark.parametrize("row", REFUSALS)
 def test_takes_no_updates(start, targets, row):
-    """The others serve the client. The zone is tried again from time to
-    time, and what the target has missed is written then."""
+    """The other target serves the client. Each update is forwarded anyway, so
+    the first one after the fault is applied."""
     one, two = targets("one", "two")
-    daemon = start([one, two])
+    daemon = start([one, two], **AVAILABLE)
     always(two, REFUSALS[row])
     with daemon.udp_client() as client:
-        assert "one=NOERROR" in send(daemon, client)
-        found = daemon.wait_log(REFUSES.format("two"))
-        assert found[1] == kinds.FORWARD + "."
-        two.reset(REFUSALS[row])
-        assert "two=not-asked" in send(daemon, client)
-        assert two.received == []
+        for _ in range(3):
+            assert "not applied by every target" in send(daemon, client)
+        daemon.wait_log("warning: target two: refusing.*" + kinds.FORWARD)
+        assert len(two.received) == 3
         always(two, ok)
-        daemon.wait_log(TAKES.format("two"))
         assert "two=NOERROR" in send(daemon, client)
-        two.wait_until(lambda: any(r.msg.updates for r in two.own))
-    assert count(daemon, REFUSES, "two") == count(daemon, TAKES, "two") == 1
-    assert count(daemon, AWAY, "two") == 0
+    daemon.wait_log(UP.format("two"))
+    assert count(daemon, DOWN, "two") == 0
 
 
-@pytest.mark.parametrize("need", ["all", "any"])
-@pytest.mark.parametrize("other", [rcode(REFUSED), drop])
-def test_who_is_there_refuses(start, targets, need, other):
-    """The client hears that at once, each time, and from the first update on
-    as soon as the other one is known to be away."""
-    one, two = targets("one", "two")
-    daemon = start([one, two], require_confirmation=need,
-                   client_deadline_ms=2000)
+@pytest.mark.parametrize("need", ["available", "any"])
+def test_refusal_of_the_only_target_that_is_up(start, targets, stack, need):
+    """It reaches the client each time."""
+    one, = targets("one")
     always(one, rcode(REFUSED))
-    always(two, other)
+    daemon = start([one, stack.enter_context(fake.closed("two"))],
+                   require_confirmation=need)
+    daemon.wait_log(DOWN.format("two"))
     with daemon.udp_client() as client:
-        for limit_s in (1, 0.2, 0.2):
-            request = kinds.fresh("add")
-            client.send(request)
-            check(client.receive(limit_s), request, SIGNED(REFUSED))
+        for _ in range(3):
+            send(daemon, client, code=REFUSED)
 
 
 def test_fault_t07_a_zone_that_is_not_served(start, targets):
@@ -267,13 +253,11 @@ def test_fault_t07_a_zone_that_is_not_served(start, targets):
     def knot(r):
         (unsigned(NOTAUTH) if b"\7in-addr" in r.data else ok)(r)
     one, two = targets("one", "two")
-    daemon = start([one, two])
+    daemon = start([one, two], **AVAILABLE)
     always(two, knot)
     with daemon.udp_client() as client:
         assert "two=NOERROR" in send(daemon, client)
-        assert "two=unsigned" in send(daemon, client, "reverse-replace")
-        daemon.wait_log(REFUSES.format("two"))
-        assert "two=not-asked" in send(daemon, client, "reverse-replace")
+        assert "two=NOTAUTH" in send(daemon, client, "reverse-replace")
         assert "two=NOERROR" in send(daemon, client)
 
 
@@ -291,38 +275,32 @@ def test_updates_of_a_name_keep_their_order(start, targets):
 
 
 def test_frozen_zone(start, targets):
-    """Knot says nothing at all of it. The target is still there for the other
-    zone, and clients of the frozen one wait for it no longer than it takes
-    to notice."""
-    def knot(r):
-        (drop if b"\7in-addr" in r.data else ok)(r)
+    """Knot does not respond to updates of a frozen zone. Their clients do not
+    wait for the timeout, and the target still gets the other zone's updates."""
+    gate = fake.Gate()
     one, two = targets("one", "two")
-    daemon = start([one, two.config(timeout_ms=1000)])
-    always(two, knot)
+    daemon = start([one, two.config(timeout_ms=ENDLESS_MS)],
+                   client_deadline_ms=100, **AVAILABLE)
+    two.reset(lambda r: (gate if b"\7in-addr" in r.data else ok)(r))
     with daemon.udp_client() as client:
-        def is_noticed():
-            return ("two=not-asked" in send(daemon, client, "reverse-replace")
-                    and "two=NOERROR" in send(daemon, client))
-        wait_for(lambda: all(is_noticed() for _ in range(5)), "not noticed")
-        two.own_default = two.default = ok
-        daemon.wait_log(TAKES.format("two"))
+        for _ in range(5):
+            request = kinds.fresh("reverse-replace")
+            check(client.ask(request), request, SIGNED())
+            assert "two=NOERROR" in send(daemon, client)
+    gate.open()
 
 
 def test_frozen_zone_of_a_quiet_site(start, targets):
-    """No answer for the other zone comes while a copy for the frozen one is
-    under way. Healing must not make the whole target go away again."""
+    """Nothing at all arrives until the timeout. Probes of the frozen zone must
+    not keep the target down."""
     def knot(r):
-        (drop if b"\7in-addr" in r.data else ok)(r)
+        (drop if b"\7in-addr" in r.data and r.msg.opcode else ok)(r)
     one, two = targets("one", "two")
-    daemon = start([one, two.config(timeout_ms=1000)])
+    daemon = start([one, two.config(timeout_ms=1000)], **AVAILABLE)
     always(two, knot)
     with daemon.udp_client() as client:
-        wait_for(lambda: "two=NOERROR" in send(daemon, client), "not there")
-        wait_for(lambda: "two=not-asked" in send(
-            daemon, client, "reverse-replace"), "not away")
-        send(daemon, client)
-        daemon.wait_log(REFUSES.format("two"))
-        wait_for(lambda: "two=NOERROR" in send(daemon, client), "not back")
+        assert "two=timeout" in send(daemon, client, "reverse-replace")
+        wait_forwarded(daemon, client, "two")
 
 
 def test_sn1_nothing_but_a_zone_that_is_not_served(start, targets):
@@ -336,11 +314,11 @@ def test_sn1_nothing_but_a_zone_that_is_not_served(start, targets):
     with daemon.udp_client() as dhcp, daemon.udp_client() as client:
         for _ in range(8):
             dhcp.send(kinds.fresh("reverse-replace"))
-        daemon.wait_log(REFUSES.format("one"))
+        assert [dhcp.receive()[3] & 15 for _ in range(8)] == [NOTAUTH] * 8
         for _ in range(20):
             dhcp.send(kinds.fresh("reverse-replace"))
             assert "one=NOERROR" in send(daemon, client)
-    assert count(daemon, AWAY, "one") == 0
+    assert count(daemon, DOWN, "one") == 0
 
 
 def test_sn3_one_key_leaves_places(start, targets):
@@ -363,16 +341,15 @@ def test_sn3_one_key_leaves_places(start, targets):
 def test_servfail_is_no_verdict(start, targets):
     """Neither of the update nor of the zone."""
     one, two = targets("one", "two")
-    daemon = start([one, two])
+    daemon = start([one, two], **AVAILABLE)
     two.say(rcode(SERVFAIL))
     with daemon.udp_client() as client:
         assert "one=NOERROR" in send(daemon, client)
-        two.wait_until(lambda: any(r.msg.updates for r in two.own))
         assert "two=NOERROR" in send(daemon, client)
-    assert count(daemon, REFUSES, "two") == count(daemon, AWAY, "two") == 0
+    assert count(daemon, DOWN, "two") == 0
 
 
-# What it gets when it is back: all that the other one holds
+# In a synced zone, a target that returns gets what it missed
 
 
 class Server:
@@ -404,7 +381,9 @@ class Server:
                     address="{}:{}".format(*self.address))
 
     def content(self):
-        return [line for line in self.server.content() if " SOA " not in line]
+        """Without SOA records and sync metadata."""
+        return [line for line in self.server.content()
+                if " SOA " not in line and "_ddns-mux" not in line]
 
 
 @pytest.fixture(name="pair")
@@ -420,6 +399,16 @@ def fixture_third(stack):
     server = Server(3)
     stack.callback(server.stop)
     return server
+
+
+@pytest.fixture(name="synced")
+def fixture_synced(start):
+    """Like start, with both zones synced and verified."""
+    def enter(servers, **settings):
+        daemon = start(servers, **{**SYNCED, **settings})
+        daemon.ctl("wait")
+        return daemon
+    return enter
 
 
 def tell(daemon, *updates, zone=kinds.FORWARD):
@@ -449,67 +438,92 @@ def assert_equal(pair):
     assert "new49" in text and "gone" not in text
 
 
-def test_what_was_missed(start, pair):
-    daemon = start(pair)
+@pytest.mark.parametrize("transport", ["auto", "udp"])
+def test_what_was_missed(synced, pair, transport):
+    daemon = synced([dict(s.config(), transport=transport) for s in pair])
     tell(daemon, address(name("kept")), address(name("gone")))
     pair[1].stop()
     miss(daemon)
     pair[1].start()
-    daemon.wait_log(EQUAL.format(pair[1].label))
     assert_equal(pair)
+    daemon.ctl("wait")
 
 
-def test_who_has_it_goes_away(start, pair):
-    """Before the other one is back: that gets it from what is written down,
-    and serves the next client."""
+def test_wiped_target_is_filled(synced, pair):
+    daemon = synced(pair, workers=2)
+    miss(daemon)
+    pair[1].stop()
+    pair[1].zones = None
+    pair[1].start()
+    assert_equal(pair)
+    daemon.ctl("wait")
+
+
+def test_fault_t25_restored_target_is_repaired(synced, pair):
+    """A deleted name does not return, and its removal is logged."""
+    daemon = synced(pair)
+    tell(daemon, address(name("kept")), address(name("gone")))
+    with pair[1].server.lock:
+        backup = copy.deepcopy(pair[1].zones)
+    miss(daemon)
+    pair[1].stop()
+    pair[1].zones = backup
+    pair[1].start()
+    assert_equal(pair)
+    daemon.wait_log(r"target mem-2: removed: gone\S+ 60 IN A 192\.0\.2\.1$")
+
+
+def test_only_holder_goes_down(synced, pair):
+    """Before the other target is back. Updates of the name fail until the
+    holder returns, instead of being applied to stale data."""
     first, second = pair
-    daemon = start(pair)
+    daemon = synced(pair, unconfirmed="servfail")
     tell(daemon, address(name("both")))
     second.stop()
-    tell(daemon, rr(name("new"), A, ANY, 0), address(name("new"), 7))
+    tell(daemon, address(HOST, 7))
+    daemon.wait_log(DOWN.format(second.label))
     first.stop()
     second.start()
-    wait_for(lambda: f"{name('new')}. 60 IN A 192.0.2.7" in second.content(),
-             "it does not get it")
-    tell(daemon, address(name("new"), 8))
+    with daemon.udp_client() as client:
+        wait_for(lambda: client.ask(update("both"))[3] & 15 == NOERROR,
+                 "other names fail, too")
+        request = sign(message(prereqs=[UNUSED], updates=[address(HOST, 8)]))
+        check(client.ask(request), request, SIGNED(SERVFAIL))
+    first.start()
+    daemon.ctl("wait")
+    assert addresses(first) == addresses(second) == [7]
 
 
-def test_log_of_an_outage(start, pair):
+def test_log_of_an_outage(synced, pair):
     """At the default level: a line when it begins, one when it is over, and
-    none of a worker."""
-    daemon = start(pair, options=(), workers=2)
+    none per update."""
+    daemon = synced(pair, options=(), workers=2)
     pair[1].stop()
-    daemon.wait_log(rf"target {pair[1].label}: down.*; what it misses is kept")
+    down = daemon.log.after(daemon.wait_log(DOWN.format("mem-2")))
     miss(daemon)
     pair[1].start()
-    daemon.wait_log(rf"target {pair[1].label}: up and equal again after \d+ s")
+    daemon.wait_log(UP.format("mem-2"), start=down)
+    daemon.wait_log(f"zone {kinds.FORWARD}.: target mem-2: in sync", start=down)
     assert_equal(pair)
-    assert count(daemon, "target {}: down", pair[1].label) == count(
-        daemon, "target {}: up and equal again", pair[1].label)
-    assert not any(": worker" in line for line in daemon.log.lines)
+    assert count(daemon, DOWN, "mem-2") == 1
+    assert len(daemon.log.lines) - down < 10, daemon.log.tail()
 
 
-def test_what_was_missed_while_disabled(start, pair):
-    daemon = start(pair, control_socket=True)
+def test_what_was_missed_while_disabled(synced, pair):
+    daemon = synced(pair)
     tell(daemon, address(name("kept")), address(name("gone")))
     daemon.ctl("disable", pair[1].label)
     miss(daemon)
     assert "new0" not in "\n".join(pair[1].content())
-    assert re.search(rf"(?m)^{name('new0')}\.  missing at {pair[1].label} "
-                     r"for \d seconds?; tried once it takes updates$",
-                     daemon.ctl("doubts"))
-    assert daemon.ctl("doubts", pair[0].label) == ""
+    daemon.ctl("status", status=1)
     daemon.ctl("enable", pair[1].label)
     assert_equal(pair)
     daemon.ctl("wait")
-    healed = f'target_healed_total{{target="{pair[1].label}"}} '
-    wait_for(lambda: healed + "52\n" in daemon.ctl("--prometheus", "stats"),
-             "so many are counted")
 
 
-def test_zones_in_turn_are_healed_in_bunches(start, pair):
+def test_zones_in_turn_are_repaired_in_batches(synced, pair):
     """As Kea's updates come: a host's name, then that of its address."""
-    daemon, hosts = start(pair, control_socket=True), 150
+    daemon, hosts = synced(pair), 150
     daemon.ctl("disable", pair[1].label)
     for i in range(hosts):
         for zone in kinds.FORWARD, kinds.REVERSE:
@@ -528,21 +542,21 @@ def test_zones_in_turn_are_healed_in_bunches(start, pair):
     assert sum(n for n in records if n >= 32) >= hosts, records
 
 
-def test_fault_r06_what_was_missed_before_a_crash(start, pair, tmp_path):
-    """Of the daemon: its records are in state_dir."""
-    first = start(pair, state_dir=str(tmp_path))
+def test_fault_r06_what_was_missed_before_a_crash(synced, pair):
+    """Of the daemon, which needs no state of its own."""
+    first = synced(pair)
     tell(first, address(name("kept")), address(name("gone")))
     pair[1].stop()
     miss(first)
     first.kill()
     pair[1].start()
-    start(pair, state_dir=str(tmp_path))
+    synced(pair)
     assert_equal(pair)
 
 
-def cut(server, last, times=1):
+def cut(server, last, times=2):
     """The connection ends that brings an update with 192.0.2.last, which is
-    kept."""
+    kept. Twice by default, since ddns-mux retries on a new connection."""
     answer, kept = server.server.answer, []
 
     def end(data, transport):
@@ -556,8 +570,13 @@ def cut(server, last, times=1):
 
 HOST = name("late")
 UNUSED = rr(HOST, ANY, NONE, 0)
-CAA = 257
 NO_A, TOKEN = rr(HOST, A, ANY, 0), rr(HOST, TXT, IN, 60, b"\5token")
+
+
+def addresses(server):
+    """The last octets of HOST's addresses."""
+    return [int(line.rpartition(".")[2]) for line in server.content()
+            if line.startswith(f"{HOST}. 60 IN A ")]
 
 
 @pytest.mark.parametrize("late,told,then", [
@@ -565,11 +584,11 @@ NO_A, TOKEN = rr(HOST, A, ANY, 0), rr(HOST, TXT, IN, 60, b"\5token")
      ([UNUSED], [address(HOST, 6)])),
     (([], [NO_A, address(HOST, 5)]), ([], [NO_A, address(HOST, 6)]),
      ([], [TOKEN]))], ids=["rejects what follows", "another type follows"])
-def test_old_update_comes_late(start, pair, late, told, then):
+def test_old_update_comes_late(synced, pair, late, told, then):
     """From a connection that is gone, to the only target that is up. What a
     client was told holds, whatever the next one wants."""
     first, second = pair
-    daemon = start(pair)
+    daemon = synced(pair)
     arrive = cut(first, 5)
     with daemon.udp_client() as client:
         for prereqs, updates in late, told, then:
@@ -577,23 +596,22 @@ def test_old_update_comes_late(start, pair, late, told, then):
                 second.stop()
                 arrive()
             client.ask(sign(message(prereqs=prereqs, updates=updates)))
-            wait_for(lambda: second.server is None or
-                     first.content() == second.content(), "they differ")
+            if second.server:
+                daemon.ctl("wait")
     second.start()
-    daemon.wait_log(EQUAL.format(second.label))
-    wait_for(lambda: first.content() == second.content(), "they differ")
+    daemon.ctl("wait")
+    assert first.content() == second.content()
     assert "192.0.2.5" not in "\n".join(first.content())
 
 
-def test_old_update_comes_late_beside_a_lost_one(start, pair):
-    """The other target may have carried out what the first one rejects: the
-    client hears of the rejection, so the name stays as it was."""
+def test_old_update_comes_late_beside_a_lost_one(synced, pair):
+    """The old update fails its guard, so it cannot make the new one fail."""
     first, second = pair
-    daemon = start(pair)
+    daemon = synced(pair)
     arrive = cut(first, 5)
     tell(daemon, address(HOST, 5))
     tell(daemon, rr(HOST, ANY, ANY, 0))
-    wait_for(lambda: first.content() == second.content(), "they differ")
+    daemon.ctl("wait")
     answers = first.server.answer, second.server.answer
 
     def overtaken(data, transport):
@@ -604,41 +622,20 @@ def test_old_update_comes_late_beside_a_lost_one(start, pair):
     cut(second, 6, times=9)
     request = sign(message(prereqs=[UNUSED], updates=[address(HOST, 6)]))
     with daemon.udp_client() as client:
-        assert client.ask(request)[3] & 15 == YXDOMAIN
+        assert client.ask(request)[3] & 15 == NOERROR
     second.server.answer = answers[1]
     wait_for(lambda: first.content() == second.content(), "they differ")
-    assert "192.0.2." not in "\n".join(first.content())
+    assert addresses(first) == [6]
 
 
-def test_old_update_comes_late_while_it_is_looked_for(start, pair):
-    """And the other target goes away: what it held is known."""
+def test_answer_is_lost_after_an_old_update(synced, pair):
+    """The retry finds the update's own version, and reports success."""
     first, second = pair
-    daemon = start(pair)
-    arrive = cut(first, 5)
-    tell(daemon, NO_A, address(HOST, 5))
-    answer = first.server.answer
-
-    def looked_for(data, transport):
-        is_look = data[8:10] == b"\0\0" and bytes([192, 0, 2, 6]) in data
-        if is_look and second.server:
-            second.stop()
-            arrive()
-        return answer(data, transport)
-    first.server.answer = looked_for
-    tell(daemon, NO_A, address(HOST, 6))
-    wait_for(lambda: second.server is None and
-             "192.0.2.6" in "\n".join(first.content()), "it is not put right")
-
-
-def test_answer_is_lost_after_an_old_update(start, pair):
-    """Its second copy finds what the first one did, which is right, whatever
-    was lost before."""
-    first, second = pair
-    daemon = start(pair)
+    daemon = synced(pair)
     cut(first, 5)
     tell(daemon, address(HOST, 5))
     tell(daemon, rr(HOST, ANY, ANY, 0))
-    wait_for(lambda: first.content() == second.content(), "they differ")
+    daemon.ctl("wait")
     second.stop()
     answer, lost = first.server.answer, []
 
@@ -651,19 +648,17 @@ def test_answer_is_lost_after_an_old_update(start, pair):
     first.server.answer = lose
     request = sign(message(prereqs=[UNUSED], updates=[address(HOST, 6)]))
     with daemon.udp_client() as client:
-        # The second copy is ours, or the client's.
-        told = wait_for(lambda: client.ask(request, 1), "no answer")
-    assert told[3] & 15 == YXDOMAIN
+        check(client.ask(request), request, SIGNED())
     second.start()
-    daemon.wait_log(EQUAL.format(second.label))
-    wait_for(lambda: first.content() == second.content(), "they differ")
+    daemon.ctl("wait")
+    assert first.content() == second.content()
     assert "192.0.2.6" in "\n".join(first.content())
 
 
-def test_old_update_comes_late_before_a_lost_one(start, pair):
+def test_old_update_comes_late_before_a_lost_one(synced, pair):
     """Which can't have changed anything, by what clients were told."""
     first, second = pair
-    daemon = start(pair)
+    daemon = synced(pair)
     arrive = cut(first, 5)
     tell(daemon, NO_A, address(HOST, 5))
     wait_for(lambda: first.content() == second.content(), "they differ")
@@ -676,39 +671,29 @@ def test_old_update_comes_late_before_a_lost_one(start, pair):
                                  updates=[address(HOST, 7)])))
         daemon.wait_log("answer=none")
     second.start()
-    daemon.wait_log(EQUAL.format(second.label))
-    wait_for(lambda: first.content() == second.content(), "they differ")
+    daemon.ctl("wait")
+    assert first.content() == second.content()
     assert "192.0.2.6" in "\n".join(first.content())
 
 
-def refuse_once_asked(server):
-    """It takes no more updates once it was asked about CAA, the last type."""
-    def query(request, reply, query=server.server._query):
-        if request.question[0].rdtype == CAA:
-            server.server._try_update = lambda *_: REFUSED
-        return query(request, reply)
-    server.server._query = query
-
-
-def test_refuses_what_it_was_asked_about(start, pair, third):
-    """One target is asked, type by type, what a name holds, but does not
-    confirm it: what had been known of the name before is not the truth."""
-    daemon = start([dict(s.config(), transport="udp") for s in (*pair, third)])
+def test_name_with_ten_types_is_repaired(synced, pair, third):
+    """From targets of which one has begun to refuse updates."""
+    daemon = synced([*pair, third])
     third.stop()
     tell(daemon, NO_A, address(HOST, 5))
     tell(daemon, *(rr(HOST, t, IN, 60, b"\5token")  # HINFO to OPENPGPKEY
                    for t in (TXT, 44, 49, 52, 53, 61, 99)),
          rr(HOST, 13, IN, 60, b"\1a\1b"), rr(HOST, 108, IN, 60, b"EUI-48"))
-    refuse_once_asked(pair[0])
+    pair[0].server._try_update = lambda *_: REFUSED
     third.start()
     wait_for(lambda: third.content() == pair[1].content(), "they differ")
-    daemon.wait_log(REFUSES.format(pair[0].label))
     assert sum(line.startswith(HOST) for line in pair[1].content()) == 10
 
 
-def test_two_clients_want_one_name(start, pair):
+@pytest.mark.parametrize("settings", [{}, SYNCED], ids=["plain", "synced"])
+def test_two_clients_want_one_name(start, pair, settings):
     """In the same instant: one has it, on both."""
-    daemon = start(pair)
+    daemon = start(pair, **settings)
     with daemon.udp_client() as client:
         for i in range(20):
             owner = name(f"wanted{i}")
@@ -726,12 +711,11 @@ LONG = [rr(HOST, TXT, IN, 60, bytes([200]) + bytes([i]) * 200)
         for i in b"ab"]
 
 
-def test_late_update_at_the_only_source(start, pair, third):
-    """What the name holds is too long to be written down. The target that
-    others are healed from has carried out an old update; who held the same
-    as that is away meanwhile, and must not stay different."""
+def test_late_update_at_the_only_source(synced, pair, third):
+    """An old update reaches the only target that others can be repaired
+    from."""
     first, second = pair
-    daemon = start([*pair, third])
+    daemon = synced([*pair, third])
     arrive = cut(first, 5)
     tell(daemon, NO_A, address(HOST, 5))
     wait_for(lambda: first.content() == second.content(), "they differ")
@@ -745,86 +729,40 @@ def test_late_update_at_the_only_source(start, pair, third):
     second.start()
     wait_for(lambda: first.content() == second.content(), "they differ")
     third.start()
-    daemon.wait_log(EQUAL.format(third.label))
-    wait_for(lambda: first.content() == second.content() == third.content(),
-             "they differ for ever")
+    daemon.ctl("wait")
+    assert first.content() == second.content() == third.content()
+    assert addresses(first) == [6]
 
 
-@pytest.mark.parametrize("is_taken", [True, False])
-def test_who_was_right_serves_the_zone_no_more(start, pair, third, is_taken):
-    """An operator's decision for a target does not outlive its zone there,
-    whether the worker knew of it before the reload or not."""
+def test_down_target_is_removed_from_the_zone(synced, pair, third):
     first, second = pair
-    daemon = start([*pair, third], control_socket=True)
+    daemon = synced([*pair, third])
     tell(daemon, NO_A, address(HOST, 5))
     second.stop()
     tell(daemon, NO_A, address(HOST, 6))
     third.stop()
     tell(daemon, NO_A, address(HOST, 7))
-    daemon.ctl("heal", HOST, "--from", second.label)
-    # Until the worker takes the decision, the name has a second line.
-    wait_for(lambda: not is_taken or daemon.ctl("doubts").count(HOST) == 1,
-             "the decision is not taken")
     daemon.rewrite([first, dict(second.config(), zones=["example.net"]),
-                    third], control_socket=True)
+                    third], **SYNCED)
     daemon.ctl("reload")
-    assert "does not serve" in daemon.ctl(
-        "heal", HOST, "--from", second.label, status=None)
     third.start()
-    wait_for(lambda: first.content() == third.content(), "they differ")
+    daemon.ctl("wait", third.label)
+    assert addresses(first) == addresses(third) == [7]
     tell(daemon, NO_A, address(HOST, 8))
 
 
-def test_heal_during_a_reload(start, pair):
-    """Records have the numbers of the former configuration's targets until the
-    last of its workers has ended."""
+def test_target_returns_during_a_reload(synced, pair):
+    """The reload also changes the order of the targets."""
     first, second = pair
-    daemon = start(pair, control_socket=True)
+    daemon = synced(pair)
     second.stop()
     tell(daemon, NO_A, address(HOST, 5))
     worker, = daemon.workers()
     os.kill(worker, signal.SIGSTOP)
+    daemon.rewrite([second, first], **SYNCED)
     daemon.process.send_signal(signal.SIGHUP)
-
-    def is_refused():
-        said = daemon.ctl("heal", HOST, "--from", first.label, status=None)
-        return "being replaced" in said
-    wait_for(is_refused, "it is taken")
-    os.kill(worker, signal.SIGCONT)
-    wait_for(lambda: not is_refused(), "it is not taken")
+    wait_for(lambda: len(daemon.workers()) == 2, "no new worker")
     second.start()
-    wait_for(lambda: first.content() == second.content(), "they differ")
-
-
-REQUEST_OCTETS, NAME_MAX = 512, 64
-
-
-def copy_name(daemon, source, to):
-    """As "ddns-muxctl copy" does it for HOST's addresses."""
-    def padded(text, size):
-        return text.encode().ljust(size, b"\0")
-    with socket.socket(socket.AF_UNIX) as control:
-        control.connect(str(daemon.socket))
-        control.sendall(padded("heal-list", REQUEST_OCTETS))
-        owner = wire.name(HOST)
-        control.sendall((padded(source.label, NAME_MAX) +
-                         padded(to.label, NAME_MAX) + bytes([5]) + owner +
-                         b"\1\0\1").ljust(REQUEST_OCTETS, b"\0"))
-        control.sendall(bytes(REQUEST_OCTETS))
-        assert b"names to be healed: 1" in control.makefile("rb").read()
-
-
-def test_update_before_a_copy(start, pair, third):
-    """A target gets what an operator says, also if an update comes first."""
-    servers = [*pair, third]
-    for last, server in enumerate(servers, 1):
-        tell(start([server]), address(HOST, last))
-    daemon = start(servers, control_socket=True)
-    daemon.ctl("disable", pair[1].label)
-    copy_name(daemon, third, pair[1])
-    wait_for(lambda: "once it takes" in daemon.ctl("doubts"),
-             "the worker does not know of it")
-    tell(daemon, TOKEN)
-    daemon.ctl("enable", pair[1].label)
-    wait_for(lambda: "token" in "\n".join(pair[1].content()), "it lacks it")
-    assert pair[1].content() == third.content()
+    os.kill(worker, signal.SIGCONT)
+    daemon.ctl("wait")
+    assert addresses(first) == addresses(second) == [5]

@@ -8,6 +8,7 @@ import wire
 from answers import BARE, SIGNED, check
 from fake import Gate, drop, hang_up, odd, rcode
 from target_help import update
+from test_health import fixture_pair, fixture_synced  # noqa: F401
 from wire import (GOLDEN_KEY, NOERROR, NXDOMAIN, REFUSED, SERVFAIL, SOA, TXT,
                   message, question, sign)
 
@@ -67,18 +68,16 @@ def test_q9_no_other_target(start, targets, all_say, want):
         daemon.wait_log("a question that no target answers: SERVFAIL")
 
 
-def test_q9_who_lags_is_not_asked(start, targets):
-    """What the client was told is there for whoever asks next."""
-    one, two = targets("one", "two")
-    one.own_default = lambda r: r.reply(0 if r.msg.opcode == 0 else SERVFAIL)
-    one.reset(rcode(SERVFAIL))
-    two.own_default = lambda r: r.reply(0 if r.msg.opcode else NXDOMAIN)
-    with start([one, two]).udp_client() as client:
-        for _ in range(10):
-            request = update("h1")
+def test_q9_who_lags_is_not_asked(synced, pair):
+    """In a synced zone, a query finds what an update has just added."""
+    daemon = synced(pair)
+    pair[0].server._try_update = lambda *_: SERVFAIL
+    with daemon.udp_client() as client:
+        for i in range(10):
+            request = update(f"h{i}")
             check(client.ask(request), request, SIGNED(NOERROR))
-            request = sign(asked())
-            check(client.ask(request), request, SIGNED(NXDOMAIN))
+            response = client.ask(sign(asked(f"h{i}.{wire.ZONE}", wire.A)))
+            assert wire.parse(response).counts[1] == 1
 
 
 def test_q9_is_not_repeated(start, targets):

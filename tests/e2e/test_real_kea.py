@@ -11,7 +11,7 @@ import pytest
 
 from servers import (FORWARD, REVERSE4, ZONES, KeaD2, PowerDNS, SlowPath,
                      dhcid, name_change, random_key, wait_until,
-                     zone_at_start)
+                     without_metadata, zone_at_start)
 
 KEA_KEY = random_key("kea-ddns-key.")
 LEASE = 1200
@@ -82,8 +82,8 @@ class Site:
         """expected: what is there beside the apexes. A target that was slow
         gets it when D2 has its answer already."""
         for server in self.servers:
-            wait_until(lambda s=server: s.contents() == EMPTY | expected, 60,
-                       f"{server} holds {expected}")
+            wait_until(lambda s=server: without_metadata(s.contents())
+                       == EMPTY | expected, 60, f"{server} holds {expected}")
 
     def outcomes(self, count):
         """[(zone, answer, outcomes), ...] of all updates so far, as ddns-mux
@@ -259,7 +259,7 @@ def come_back(server):
         server.start()
 
 
-STRATEGIES = ["all", "any"]
+STRATEGIES = ["available", "any"]
 PHONE = ("client-3", "phone.example.org.", "192.0.2.13")
 TABLET = ("client-4", "tablet.example.org.", "192.0.2.14")
 TAKEN = ("client-5", "phone.example.org.", "192.0.2.15")
@@ -267,8 +267,10 @@ TAKEN = ("client-5", "phone.example.org.", "192.0.2.15")
 
 @pytest.mark.parametrize("strategy", STRATEGIES)
 @pytest.mark.parametrize("leave", [stop, freeze])
-def test_reboot_of_one_and_then_the_other(site, tmp_path, strategy, leave):
-    s = site(strategy, state_dir=str(tmp_path))
+def test_reboot_of_one_and_then_the_other(site, strategy, leave):
+    s = site(strategy, sync_zones=list(ZONES), control_socket=True,
+             client_deadline_ms=400)
+    s.mux.ctl("wait")
     first, second = s.servers
     assert s.add(LAPTOP).result == "ADD_SUCCEEDED"
     assert s.add(PHONE).result == "ADD_SUCCEEDED"
@@ -291,14 +293,17 @@ def test_reboot_of_one_and_then_the_other(site, tmp_path, strategy, leave):
     s.wait_until_all_hold(now - lease(*TABLET))
 
 
-def test_a_number_of_targets_is_strict(site):
-    """D2 gives up; what the one that is up has done is made up for."""
-    s = site(2, d2=GIVES_UP)
+@pytest.mark.parametrize("strategy", ["all", 2])
+def test_a_number_of_targets_is_strict(site, strategy):
+    """D2 gives up, and the target that is up has applied nothing."""
+    s = site(strategy, d2=GIVES_UP, sync_zones=list(ZONES), control_socket=True)
+    s.mux.ctl("wait")
     s.servers[1].stop()
     assert s.add(LAPTOP).result == "ADD_FAILED"
     s.servers[1].start()
-    s.wait_until_all_hold(forward(*LAPTOP))
+    s.mux.ctl("wait")
     assert s.add(PHONE).result == "ADD_SUCCEEDED"
+    s.wait_until_all_hold(lease(*PHONE))
 
 
 # A target does not know our key
@@ -311,12 +316,12 @@ def test_wrong_key(site, pair, strategy, wrong):
     key = {"name": random_key("other-name."),
            "algorithm": random_key(right.name, "hmac-sha512"),
            "secret": random_key(right.name)}[wrong]
-    s = site(strategy, second={"key": key, **HASTY}, control_socket=True)
+    s = site(strategy, second={"key": key, **HASTY})
     assert s.add(LAPTOP).result == "ADD_SUCCEEDED"
     s.mux.wait_log(HINT)
     assert s.servers[0].contents() == EMPTY | lease(*LAPTOP)
     assert s.servers[1].contents() == EMPTY
-    assert "laptop.example.org.  missing at pdns-2" in s.mux.ctl("doubts")
+    s.mux.wait_log("warning: .*name=laptop.*not applied by every target")
 
 
 # A target is slow
@@ -331,6 +336,6 @@ def slow_site(site, stack, pair, strategy, delay_s, **settings):
 @pytest.mark.parametrize("delay_s", [0.1, 0.7, 3])
 def test_slow_target(site, stack, pair, strategy, delay_s):
     """Nobody waits for it for longer than it takes to notice."""
-    s = slow_site(site, stack, pair, strategy, delay_s)
+    s = slow_site(site, stack, pair, strategy, delay_s, client_deadline_ms=400)
     assert s.add(LAPTOP).result == "ADD_SUCCEEDED"
     s.wait_until_all_hold(lease(*LAPTOP))

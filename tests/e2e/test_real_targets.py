@@ -10,7 +10,7 @@ import pytest
 import wire
 from answers import SIGNED, check
 from servers import (FORWARD, Bind, Knot, PowerDNS, Updater, random_key,
-                     wait_until)
+                     wait_until, without_metadata)
 
 SERVERS = {"pdns": PowerDNS, "bind": Bind, "knot": Knot}
 ALGORITHMS = ["hmac-md5", "hmac-sha1", "hmac-sha224", "hmac-sha256",
@@ -48,7 +48,8 @@ class Group:
         return [self.target(kind) for kind in SERVERS]
 
     def zones(self):
-        return {kind: server.axfr() for kind, server in self.servers.items()}
+        return {kind: without_metadata(server.axfr())
+                for kind, server in self.servers.items()}
 
     def zone(self):
         """What all of them hold: one that was slow gets it a little later."""
@@ -236,7 +237,8 @@ def test_algorithm(group, start, tmp_path, kind, algorithm):
 def test_restarted_target(group, start, tmp_path, kind):
     """The connection that was kept is gone with the old process."""
     server, client = group.servers[kind], Updater("knsupdate", "tcp")
-    mux = start([group.target(kind, transport="tcp")], [CLIENT_KEY])
+    mux = start([group.target(kind, transport="tcp")], [CLIENT_KEY],
+                control_socket=True)
     zone, new = server.axfr(), {"restart.example.org. 60 A 192.0.2.1"}
     for lines, expected in [(adding(new), zone | new),
                             (deleting(["restart.example.org."]), zone)]:
@@ -245,6 +247,7 @@ def test_restarted_target(group, start, tmp_path, kind):
         assert server.axfr() == expected
         server.stop()
         server.start()
+        mux.ctl("wait")
 
 
 @each_server
@@ -252,7 +255,9 @@ def test_missed_delegation(group, start, tmp_path, before, kind):
     """A server answers questions at a delegation, and below it, with a
     referral: what it holds there can be copied nevertheless."""
     client = Updater("nsupdate", "tcp")
-    mux = start(group.targets(), [CLIENT_KEY], control_socket=True)
+    mux = start(group.targets(), [CLIENT_KEY], control_socket=True,
+                sync_zones=[FORWARD])
+    mux.ctl("wait")
     new = [{"sub.example.org. 300 NS ns1.sub.example.org."},
            {"ns1.sub.example.org. 300 A 192.0.2.53"}]
     mux.ctl("disable", kind)
@@ -261,6 +266,7 @@ def test_missed_delegation(group, start, tmp_path, before, kind):
                            tmp_path) == "NOERROR"
     mux.ctl("enable", kind)
     assert group.zone() == before | new[0] | new[1]
+    mux.ctl("wait")
     assert client.send(mux.tcp[1], CLIENT_KEY,
                        deleting(["ns1.sub.example.org.", "sub.example.org."]),
                        tmp_path) == "NOERROR"
@@ -268,8 +274,8 @@ def test_missed_delegation(group, start, tmp_path, before, kind):
 
 @pytest.mark.parametrize("kind", ["bind", "knot"])
 def test_changed_by_hand(group, start, tmp_path, before, kind):
-    """Targets that give different answers get the name as a whole, with types
-    that are seldom seen. PowerDNS takes no CDS."""
+    """The disagreement is logged, and nothing is copied or deleted. PowerDNS
+    takes no CDS."""
     client = Updater("nsupdate", "tcp")
     pair = ["bind", "knot"]
     mux = start([group.target(name) for name in pair], [CLIENT_KEY])
@@ -278,17 +284,16 @@ def test_changed_by_hand(group, start, tmp_path, before, kind):
 
     def send(port, key, lines):
         return client.send(port, key, lines, tmp_path)
-
-    def zones():
-        return [group.servers[name].axfr() for name in pair]
     assert send(mux.tcp[1], CLIENT_KEY, adding(rare | text)) == "NOERROR"
     assert send(group.servers[kind].port, group.keys[kind]["hmac-sha256"],
                 deleting(["rare.example.org. TXT"])) == "NOERROR"
+    new = {"rare.example.org. 300 A 192.0.2.7"}
     send(mux.tcp[1], CLIENT_KEY,
-         ["prereq yxrrset rare.example.org. TXT",
-          *adding({"rare.example.org. 300 A 192.0.2.7"})])
-    wait_until(lambda: zones()[0] == zones()[1], 20, "equal zones")
-    assert any(" CDS " in line for line in zones()[0] - before)
+         ["prereq yxrrset rare.example.org. TXT", *adding(new)])
+    mux.wait_log(f"warning: .*{kind}=NXRRSET.*targets disagree")
+    for name in pair:
+        assert group.zones()[name] - before == (
+            rare if name == kind else rare | text | new)
     assert send(mux.tcp[1], CLIENT_KEY,
                 deleting(["rare.example.org."])) == "NOERROR"
 

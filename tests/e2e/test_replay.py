@@ -11,6 +11,7 @@ import wire
 from answers import SIGNED, UNSIG, check
 from daemon_help import update, wait_for
 from fake import Gate, drop, ok
+from target_help import wait_up
 from wire import NOTAUTH, golden, parse, sign
 
 # Enough sources that each of a few workers is asked by some of them.
@@ -147,6 +148,8 @@ def test_unanswered_is_tried_again(start, targets):
         client.send(request)
         daemon.wait_update(client)
         one.reset(ok)
+        with daemon.tcp_client() as other:
+            wait_up(other)
         with daemon.udp_client() as other:
             assert other.at_once(request) is None
         check(client.ask(request), request, SIGNED())

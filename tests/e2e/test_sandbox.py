@@ -207,7 +207,7 @@ def test_descriptors(start, targets, tmp_path):
         found = kinds_of_descriptors(daemon, worker)
         assert found.pop("tcp target", 0) in (0, 2)  # the zone's owner has it
         assert found == {**base, "udp listener": 1, "pipe": 2,
-                         "bell": 8 + 2 * CARRIERS,
+                         "bell": 6 + 2 * CARRIERS,
                          "packets": 1 + 2}
 
 

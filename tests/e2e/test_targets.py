@@ -135,7 +135,7 @@ def test_sf2_right_id_on_the_wrong_socket(start, targets):
         two.post(sent.set)
         assert sent.wait(PATIENCE)
         first.open(fake.rcode(REFUSED))
-        check(client.receive(), request, SIGNED())
+        check(client.receive(), request, SIGNED(REFUSED))
         assert "one=REFUSED/" in daemon.wait_update(client)
 
 

@@ -12,7 +12,7 @@ from answers import SIGNED, check
 from client import PATIENCE
 from daemon_help import wait_for
 from fake import FakeTarget, Gate, after, both, by_transport, drop, odd, ok
-from target_help import (ENDLESS_MS, FAILED, ask, careful, two_worlds, update)
+from target_help import FAILED, ask, careful, two_worlds, update, wait_up
 from test_targets import IGNORED
 from test_targets_tcp import UNACCEPTABLE
 from wire import NOERROR, REFUSED
@@ -125,13 +125,10 @@ def test_sf4_copies_of_an_update(start, targets):
 
 @pytest.mark.parametrize("request_of", [update, careful])
 def test_o23_o24_fault_t21_lost_and_not_repeated(world, request_of):
-    """It may have been carried out: the name is looked at instead."""
-    received = ask(world.hasty, request_of(), drop, FAILED)
-    assert len(received) == 1
-    owner = received[0].owner
+    """It may have been applied."""
+    ask(world.hasty, request_of(), drop, FAILED)
     world.one.default = ok
-    world.one.wait_until(lambda: any(
-        owner.encode() in r.data for r in world.one.own))
+    wait_up(world.hasty.client)
     assert len(world.one.received) == 1
 
 
@@ -151,6 +148,7 @@ def test_o25_fault_t22_old_answer_to_a_new_request(world):
     gate = Gate()
     world.one.say(gate)
     request, client = careful(), world.hasty.client
+    wait_up(client)
     client.send(request)
     old, = gate.wait()
     check(client.receive(), request, FAILED)
@@ -162,7 +160,7 @@ def test_o26_refused_by_icmp(start, stack):
     """An ICMP error, which anybody can send, is no verdict: the client has
     its answer when its time is over."""
     target = stack.enter_context(fake.closed("one"))
-    daemon = start([target.config(timeout_ms=ENDLESS_MS, transport="udp")],
+    daemon = start([target.config(timeout_ms=1000, transport="udp")],
                    unconfirmed="servfail", client_deadline_ms=1000)
     with daemon.udp_client() as client:
         for request in (update(), careful()):
@@ -255,7 +253,7 @@ def test_many_in_flight(start, targets):
 
 @pytest.mark.parametrize("transport", ["auto", "tcp"])
 def test_target_goes_and_comes_back(start, stack, transport):
-    """On its old port. Who comes meanwhile is served when it does."""
+    """On its old port."""
     first = FakeTarget("one")
     daemon = start([first.config(transport=transport)],
                    unconfirmed="servfail", client_deadline_ms=4000)
@@ -267,11 +265,8 @@ def test_target_goes_and_comes_back(start, stack, transport):
     with first:
         tell(SIGNED())
     tell(FAILED)
-    request = update()
-    client.send(request)
-    assert client.pending() == []
     with FakeTarget("one", port=first.port):
-        check(client.receive(), request, SIGNED())
+        wait_up(client)
         tell(SIGNED())
 
 

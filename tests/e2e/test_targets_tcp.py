@@ -20,7 +20,8 @@ from answers import SIGNED, check
 from fake import (FakeTarget, Gate, both, drop, hang_up, octet_by_octet, odd,
                   ok, stream)
 from mux import Mux
-from target_help import (ENDLESS_MS, FAILED, careful, full_backlog, update)
+from target_help import (ENDLESS_MS, FAILED, careful, full_backlog, update,
+                         wait_up)
 from wire import NOTAUTH, REFUSED, message, rr, sign
 
 @pytest.fixture(name="world")
@@ -69,7 +70,7 @@ def conns(received):
 UNACCEPTABLE = {
     "O10": odd(signed=False),
     **{f"O11-bare-{code}": odd(rcode=code, signed=False)
-       for code in (REFUSED, NOTAUTH, 1, 4)},
+       for code in (REFUSED, 1, 4)},
     **{f"O11-error-{error}": odd(rcode=NOTAUTH, error=error,
                                  mac=lambda m: b"")
        for error in (wire.BADSIG, wire.BADKEY)},
@@ -96,12 +97,17 @@ def test_fails_at_once_and_serves_on(world, row):
     ask(world, SIGNED())
 
 
+def test_o11_unsigned_notauth_is_a_refusal(world):
+    """Knot's response for a zone that it does not serve."""
+    ask(world, SIGNED(NOTAUTH), odd(rcode=NOTAUTH, signed=False))
+    ask(world, SIGNED())
+
+
 def test_o30_pending_ones_fail_with_the_connection(world):
     ask(world, SIGNED())
     gate = Gate()
     world.one.reset(gate)
-    # Under valgrind more than two take so long that the target seems away.
-    count = 2 if os.environ["DDNS_MUX"].endswith("memchecked") else 5
+    count = 5
     requests = {i: careful(i) for i in range(count)}
     for request in requests.values():
         world.client.send(request)
@@ -125,6 +131,7 @@ def test_accepts_and_never_answers(start, targets, silence):
     with daemon.udp_client() as client:
         for behaviour, want in ((silence, FAILED), (ok, SIGNED())):
             one.reset(behaviour)
+            wait_up(client)
             request = careful()
             check(client.ask(request), request, want)
     assert one.accepted >= 2
@@ -176,10 +183,9 @@ def test_o21_o22_tcp_refused_after_a_tc(start, stack, signed):
 
 
 def test_o27_fault_t15_closed_when_idle(world):
-    """The target ends the idle connection; the next update opens one."""
-    for _ in range(3):
-        ask(world, SIGNED(), both(ok, hang_up))
-    assert world.one.accepted == 3
+    """The target ends the idle connection; the next update uses a new one."""
+    received = [ask(world, SIGNED(), both(ok, hang_up))[0] for _ in range(3)]
+    assert len(conns(received)) == 3
 
 
 def test_o27_fault_t15_reused_connection_ends_under_a_request(world):

@@ -95,7 +95,9 @@ def test_bind(start, stack, tmp_path):
     unsigned = stack.enter_context(OpenBind(
         tmp_path / "unsigned", [], zones=[FORWARD]))
     daemon = start([signed.as_target("signed"), unsigned.as_target("unsigned")],
-                   [KEY], require_confirmation="any", control_socket=True)
+                   [KEY], require_confirmation="any", control_socket=True,
+                   sync_zones=[FORWARD])
+    daemon.ctl("wait")
 
     def add(host):
         assert Updater("nsupdate").send(daemon.udp[1], KEY, [
