@@ -96,7 +96,10 @@ def fixture_port():
 def fixture_world(request, servers, start, port):
     daemon = start([s.as_target(s.dir.name) for s in servers], [KEY],
                    listen_udp=f"{HOST}:{port}", listen_tcp=f"{HOST}:{port}",
-                   client_deadline_ms=400, workers=2)
+                   client_deadline_ms=400, workers=2, control_socket=True,
+                   require_confirmation="available",
+                   sync_zones=list(servers[0].zones))
+    daemon.ctl("wait")
     # The first one: it is the one that is asked when all is well.
     if request.param == "one-down":
         servers[0].stop()
