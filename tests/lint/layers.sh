@@ -34,6 +34,7 @@ may sync targets mux stats conf dns net base
 may update sync targets mux stats conf dns net base
 may worker update sync targets mux stats conf dns os net base
 may supervisor worker update sync targets mux stats conf dns os net base
+may ctl control supervisor sync mux conf dns os net base
 may control supervisor worker update sync targets mux stats conf dns os net base
 
 found=$(grep -lE '#[[:space:]]*include[[:space:]]*<openssl/' -r "$src" |

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-#include "genkey.h"
+#include "ctl/genkey.h"
 
 #include <errno.h>
 #include <stdio.h>

@@ -12,10 +12,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "ask.h"
+#include "ctl/ask.h"
 #include "base/compat.h"
-#include "compare_zones.h"
-#include "genkey.h"
+#include "ctl/compare.h"
+#include "ctl/genkey.h"
 
 #define DEFAULT_FILE SYSCONFDIR "/ddns-mux/ddns-mux.conf"
 #define DEFAULT_SOCKET RUNSTATEDIR "/ddns-mux/control.sock"

@@ -5,7 +5,7 @@
 
 #include <stdio.h>
 
-#include "compare/compare.h"
+#include "ctl/compare.h"
 
 /*
  * A line for each record that not all targets have, as zone files take it;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-#include "compare/compare_print.h"
+#include "ctl/compare_print.h"
 
 #include <inttypes.h>
 

@@ -4,8 +4,8 @@
  * and what of it the daemon is given to heal.
  * Threads: one. Errors: said on standard error; the exit status.
  */
-#ifndef COMPARE_ZONES_H
-#define COMPARE_ZONES_H
+#ifndef CTL_COMPARE_H
+#define CTL_COMPARE_H
 
 #include <stdbool.h>
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-#include "compare_zones.h"
+#include "ctl/compare.h"
 
 #include <signal.h>
 #include <stdio.h>
@@ -7,12 +7,12 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "ask.h"
+#include "ctl/ask.h"
 #include "base/compat.h"
 #include "base/log.h"
-#include "compare/compare.h"
-#include "compare/compare_print.h"
-#include "complain.h"
+#include "ctl/compare.h"
+#include "ctl/compare_print.h"
+#include "conf/complain.h"
 #include "control/heal_request.h"
 #include "os/detach.h"
 #include "os/privs.h"

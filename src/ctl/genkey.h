@@ -4,8 +4,8 @@
  * need it. Needs no daemon and no file.
  * Threads: one. Errors: told on standard error; false.
  */
-#ifndef GENKEY_H
-#define GENKEY_H
+#ifndef CTL_GENKEY_H
+#define CTL_GENKEY_H
 
 #include <stdbool.h>
 

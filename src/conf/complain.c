@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-#include "complain.h"
+#include "conf/complain.h"
 
 static void
 complain(void *arg, enum conf_severity severity, const char *file,

@@ -3,8 +3,8 @@
  * One request to the daemon's control socket, and its answer.
  * Threads: one. Errors: said on standard error, and EXIT_TROUBLE.
  */
-#ifndef ASK_H
-#define ASK_H
+#ifndef CTL_ASK_H
+#define CTL_ASK_H
 
 #include <stdbool.h>
 #include <stdio.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-#include "ask.h"
+#include "ctl/ask.h"
 
 #include <sys/socket.h>
 #include <sys/time.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /* Complaints about a configuration, on standard error. Threads: one. */
-#ifndef COMPLAIN_H
-#define COMPLAIN_H
+#ifndef CONF_COMPLAIN_H
+#define CONF_COMPLAIN_H
 
 #include "conf/conf.h"
 
