@@ -11,51 +11,37 @@
 #include "base/compat.h"
 #include "net/sock.h"
 
-bool
-ask_more(FILE *daemon, const char request[CONTROL_REQUEST_OCTETS])
-{
-	size_t done = 0;
-	ssize_t n;
-
-	while (done < CONTROL_REQUEST_OCTETS) {
-		n = send(fileno(daemon), request + done,
-		    CONTROL_REQUEST_OCTETS - done, MSG_NOSIGNAL);
-		if (n == -1 && errno != EINTR)
-			return false;
-		if (n > 0)
-			done += (size_t)n;
-	}
-	return true;
-}
-
-FILE *
-ask_begin(const char *path, const char request[CONTROL_REQUEST_OCTETS])
-{
-	int fd = sock_connect_local(path, SOCK_STREAM);
-	FILE *daemon = fd != -1 ? fdopen(fd, "r") : NULL;
-
-	/* A daemon that reads no request has said why, and closed. */
-	if (daemon != NULL && (ask_more(daemon, request) || errno == EPIPE))
-		return daemon;
-	fprintf(stderr, "ddns-muxctl: %s: %s%s\n", path, strerror(errno),
-	    errno == ENOENT || errno == ECONNREFUSED ? ": is ddns-mux running?"
-						     : "");
-	if (daemon != NULL)
-		(void)fclose(daemon);
-	return NULL;
-}
-
-/* The status line, then text until the end. */
 int
-ask_end(FILE *daemon)
+ask_fail(const char *what, const char *why)
 {
-	char line[8192];
-	int status;
+	fprintf(stderr, "ddns-muxctl: %s: %s\n", what, why);
+	return EXIT_TROUBLE;
+}
 
+int
+ask_run(const char *path, const char request[CONTROL_REQUEST_OCTETS])
+{
+	int status, fd = sock_connect_local(path, SOCK_STREAM);
+	char line[8192];
+	FILE *daemon;
+
+	/* EPIPE: a daemon that reads no request has said why, and closed. */
+	if (fd == -1 ||
+	    (send(fd, request, CONTROL_REQUEST_OCTETS, MSG_NOSIGNAL) == -1 &&
+		errno != EPIPE) ||
+	    (daemon = fdopen(fd, "r")) == NULL) {
+		fprintf(stderr, "ddns-muxctl: %s: %s%s\n", path,
+		    strerror(errno),
+		    errno == ENOENT || errno == ECONNREFUSED
+			? ": is ddns-mux running?"
+			: "");
+		return EXIT_TROUBLE;
+	}
+	/* The status line, then text until the end. */
 	if (fgets(line, sizeof(line), daemon) == NULL || line[0] < '0' ||
 	    line[0] > '9' || line[1] != '\n') {
-		fprintf(stderr, "ddns-muxctl: no answer from the daemon\n");
-		return EXIT_TROUBLE;
+		(void)fclose(daemon);
+		return ask_fail(path, "no answer from the daemon");
 	}
 	status = line[0] - '0';
 	while (fgets(line, sizeof(line), daemon) != NULL) {
@@ -63,10 +49,8 @@ ask_end(FILE *daemon)
 		(void)fflush(stdout);
 	}
 	(void)fclose(daemon);
-	if (ferror(stdout)) {
-		perror("ddns-muxctl: standard output");
-		return EXIT_TROUBLE;
-	}
+	if (ferror(stdout))
+		return ask_fail("standard output", strerror(errno));
 	return status;
 }
 

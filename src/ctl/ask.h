@@ -13,14 +13,11 @@
 
 #define EXIT_TROUBLE 3 /* 0, 1, 2 are the daemon's to say */
 
-/* Connects and sends the request. NULL if the daemon is not there. */
-FILE *ask_begin(const char *path, const char request[CONTROL_REQUEST_OCTETS]);
-/* One more request on the same connection; false if the daemon has closed it:
- * its answer says why. */
-bool ask_more(FILE *daemon, const char request[CONTROL_REQUEST_OCTETS]);
-/* Copies the answer, line by line as it comes, and closes the connection; the
- * exit status. */
-int ask_end(FILE *daemon);
+/* Prints an error, and returns EXIT_TROUBLE. */
+int ask_fail(const char *what, const char *why);
+/* Sends a request, and copies the response to the output as it arrives.
+ * Returns the exit status. */
+int ask_run(const char *path, const char request[CONTROL_REQUEST_OCTETS]);
 /* Sends a request whose answer does not matter, nor whether anybody is there.
  */
 void ask_tell(const char *path, const char request[CONTROL_REQUEST_OCTETS]);

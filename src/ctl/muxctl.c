@@ -2,8 +2,9 @@
 /*
  * ddns-muxctl: most commands are one request to the daemon's control socket,
  * see control/control.h, and its answer on standard output. Keys are made and
- * zones compared here.
+ * zones compared and synced here.
  */
+#include <errno.h>
 #include <getopt.h>
 #include <signal.h>
 #include <stdbool.h>
@@ -12,10 +13,15 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/log.h"
+#include "conf/complain.h"
 #include "ctl/ask.h"
-#include "base/compat.h"
 #include "ctl/compare.h"
 #include "ctl/genkey.h"
+#include "ctl/resolve.h"
+#include "os/detach.h"
+#include "os/privs.h"
+#include "supervisor/conf_reader.h"
 
 #define DEFAULT_FILE SYSCONFDIR "/ddns-mux/ddns-mux.conf"
 #define DEFAULT_SOCKET RUNSTATEDIR "/ddns-mux/control.sock"
@@ -25,9 +31,9 @@ struct options {
 	bool has_help;
 	bool has_version;
 	const char *form; /* of the answer: a word that the daemon knows */
-	const char *from; /* target that is right: for "heal" */
+	const char *file; /* NULL: the default */
 	const char *timeout; /* seconds, for "wait" */
-	struct compare_options compare; /* for "compare" and "copy" */
+	struct resolve_options sync;
 };
 
 static void
@@ -41,14 +47,12 @@ print_usage(FILE *out)
 	    "       ddns-muxctl [-s socket] log-level level | reload | watch\n"
 	    "       ddns-muxctl [-s socket] wait [--timeout seconds] "
 	    "[target]\n"
-	    "       ddns-muxctl [-s socket] doubts [target]\n"
-	    "       ddns-muxctl [-s socket] heal name --from target\n"
+	    "       ddns-muxctl [-s socket] verify\n"
 	    "       ddns-muxctl [-f file] [--json] compare [zone] [target "
 	    "...]\n"
-	    "       ddns-muxctl [-f file] [--dry-run | --yes] "
-	    "compare --heal from [zone] [target ...]\n"
-	    "       ddns-muxctl [-f file] [--dry-run | --yes] "
-	    "copy zone from to\n"
+	    "       ddns-muxctl [-f file] sync zone --from target "
+	    "[--name name]\n"
+	    "                   [--dry-run | --yes]\n"
 	    "       ddns-muxctl genkey name [algorithm]\n"
 	    "       ddns-muxctl -V\n");
 }
@@ -67,7 +71,7 @@ parse_options(int argc, char **argv, struct options *o)
 	    {"dry-run", no_argument, NULL, 'n'},
 	    {"from", required_argument, NULL, 'F'},
 	    {"help", no_argument, NULL, 'h'},
-	    {"heal", required_argument, NULL, 'H'},
+	    {"name", required_argument, NULL, 'N'},
 	    {"json", no_argument, NULL, 'j'},
 	    {"prometheus", no_argument, NULL, 'P'},
 	    {"timeout", required_argument, NULL, 'T'},
@@ -80,7 +84,7 @@ parse_options(int argc, char **argv, struct options *o)
 	while ((c = getopt_long(argc, argv, "f:hs:Vv", longer, NULL)) != -1) {
 		switch (c) {
 		case 'f':
-			o->compare.file = optarg;
+			o->file = optarg;
 			break;
 		case 'h':
 			o->has_help = true;
@@ -95,22 +99,22 @@ parse_options(int argc, char **argv, struct options *o)
 			o->form = "-v";
 			break;
 		case 'F':
-			o->from = optarg;
+			o->sync.source = optarg;
 			break;
 		case 'T':
 			o->timeout = optarg;
 			break;
-		case 'H':
-			o->compare.from = optarg;
+		case 'N':
+			o->sync.name = optarg;
 			break;
 		case 'j':
 			o->form = "--json";
 			break;
 		case 'n':
-			o->compare.is_dry = true;
+			o->sync.is_dry_run = true;
 			break;
 		case 'y':
-			o->compare.is_sure = true;
+			o->sync.is_confirmed = true;
 			break;
 		case 'P':
 			o->form = "--prometheus";
@@ -134,11 +138,10 @@ add_word(char request[CONTROL_REQUEST_OCTETS], const char *word)
 }
 
 static bool
-has_compare_options(const struct options *o)
+has_sync_options(const struct options *o)
 {
-	const struct compare_options *c = &o->compare;
-
-	return c->file != NULL || c->from != NULL || c->is_dry || c->is_sure;
+	return o->sync.source != NULL || o->sync.name != NULL ||
+	       o->sync.is_dry_run || o->sync.is_confirmed;
 }
 
 /* The daemon stands still. */
@@ -172,18 +175,15 @@ static int
 run_request(const char *command, int argc, char **argv, const struct options *o)
 {
 	char request[CONTROL_REQUEST_OCTETS] = "";
-	FILE *daemon;
 	int i;
 
-	if (has_compare_options(o) || !add_word(request, command))
+	if (o->file != NULL || has_sync_options(o) ||
+	    !add_word(request, command))
 		return usage();
 	for (i = optind + 1; i < argc; i++) {
 		if (!add_word(request, argv[i]))
 			return usage();
 	}
-	if (o->from != NULL &&
-	    (!add_word(request, "--from") || !add_word(request, o->from)))
-		return usage();
 	if (o->timeout != NULL &&
 	    (!add_word(request, "--timeout") || !add_word(request, o->timeout)))
 		return usage();
@@ -191,9 +191,7 @@ run_request(const char *command, int argc, char **argv, const struct options *o)
 		return usage();
 	(void)signal(SIGALRM, give_up);
 	(void)alarm(patience_s(command));
-	daemon =
-	    ask_begin(o->socket != NULL ? o->socket : DEFAULT_SOCKET, request);
-	return daemon != NULL ? ask_end(daemon) : EXIT_TROUBLE;
+	return ask_run(o->socket != NULL ? o->socket : DEFAULT_SOCKET, request);
 }
 
 static int
@@ -201,36 +199,56 @@ run_genkey(int argc, char **argv, const struct options *o)
 {
 	int nwords = argc - optind - 1;
 
-	if (o->socket != NULL || o->form != NULL || o->from != NULL ||
-	    o->timeout != NULL || has_compare_options(o) || nwords < 1 ||
-	    nwords > 2)
+	if (o->socket != NULL || o->form != NULL || o->timeout != NULL ||
+	    o->file != NULL || has_sync_options(o) || nwords < 1 || nwords > 2)
 		return usage();
 	/* NULL stands behind the last word. */
 	return genkey_print(argv[optind + 1], argv[optind + 2]) ? 0
 								: EXIT_TROUBLE;
 }
 
-/* "copy zone from to" is "compare --heal from zone from to". */
+/* "compare" and "sync" connect to the targets themselves. */
 static int
-run_compare(int argc, char **argv, const struct options *o)
+run_session(char **words, const struct options *o)
 {
-	struct compare_options compare = o->compare;
-	char **words = argv + optind;
+	bool is_json = o->form != NULL && strcmp(o->form, "--json") == 0;
+	bool is_sync = strcmp(words[0], "sync") == 0;
+	struct session *s = NULL;
+	struct conf *conf;
+	int status;
 
-	if (compare.file == NULL)
-		compare.file = DEFAULT_FILE;
-	if (strcmp(words[0], "copy") == 0) {
-		if (argc - optind != 4 || compare.from != NULL)
-			return usage();
-		compare.has_zone = true;
-		compare.from = words[2];
-	}
-	compare.is_json = o->form != NULL && strcmp(o->form, "--json") == 0;
-	if (o->socket != NULL || o->from != NULL || o->timeout != NULL ||
-	    (o->form != NULL && (!compare.is_json || compare.from != NULL)) ||
-	    (compare.from == NULL && (compare.is_dry || compare.is_sure)))
+	if (o->socket != NULL || o->timeout != NULL ||
+	    (o->form != NULL && (is_sync || !is_json)) ||
+	    has_sync_options(o) != is_sync)
 		return usage();
-	return usage(); /* XXX interim */
+	if (is_sync &&
+	    (words[1] == NULL || words[2] != NULL || o->sync.source == NULL ||
+		(o->sync.is_dry_run && o->sync.is_confirmed)))
+		return usage();
+	detach_fill_places();
+	(void)signal(SIGPIPE, SIG_IGN);
+	log_init(LEVEL_ERROR, false);
+	if (!privs_hide_memory())
+		return EXIT_TROUBLE;
+	conf = conf_reader_load(o->file != NULL ? o->file : DEFAULT_FILE,
+	    &complain_errors_sink, false);
+	if (conf == NULL)
+		return ZONE_FAILED;
+	/* Root does not parse what targets send. */
+	if (geteuid() == 0 && !privs_drop(conf->user))
+		status = EXIT_TROUBLE;
+	else if ((s = session_new(conf)) == NULL)
+		status =
+		    ask_fail(words[0], "out of memory, or libcrypto failed");
+	else if (is_sync)
+		status = resolve_run(s, words[1], &o->sync);
+	else
+		status = compare_run(s, words + 1, is_json);
+	if (fflush(stdout) != 0 || ferror(stdout))
+		status = ask_fail("standard output", strerror(errno));
+	session_free(s);
+	conf_free(conf);
+	return status;
 }
 
 int
@@ -252,7 +270,7 @@ main(int argc, char **argv)
 	command = optind < argc ? argv[optind] : "status";
 	if (strcmp(command, "genkey") == 0)
 		return run_genkey(argc, argv, &o);
-	if (strcmp(command, "compare") == 0 || strcmp(command, "copy") == 0)
-		return run_compare(argc, argv, &o);
+	if (strcmp(command, "compare") == 0 || strcmp(command, "sync") == 0)
+		return run_session(argv + optind, &o);
 	return run_request(command, argc, argv, &o);
 }

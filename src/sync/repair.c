@@ -63,7 +63,8 @@ begin_update(struct repair *r)
 {
 	struct builder *b = session_request(r->session, OPCODE_UPDATE);
 
-	if (!r->is_plain)
+	/* Only ddns-muxctl writes to a target whose marker is invalid. */
+	if (!r->is_plain && !targets_have(r->diff->bad_markers, r->target))
 		metadata_add_marker(
 		    b, MSG_PREREQ, r->diff->zone, &r->diff->markers[r->target]);
 	return b;

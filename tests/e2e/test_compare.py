@@ -29,7 +29,7 @@ def muxctl(file, *words, status=0, **how):
     done = subprocess.run(
         [mux.CTL, "-f", file, *words], capture_output=True, text=True,
         timeout=60, check=False, **{"stdin": subprocess.DEVNULL, **how})
-    assert done.returncode == status, done
+    assert status in (None, done.returncode), done
     return done
 
 

@@ -1,0 +1,203 @@
+/* SPDX-License-Identifier: ISC */
+#include "ctl/comparison.h"
+
+#include <stdlib.h>
+
+#include "base/json.h"
+#include "dns/text.h"
+
+#define LABELS_MAX 128
+
+static char rr_text[RR_TEXT_MAX];
+
+static size_t
+find_labels(const struct diff_name *n, const uint8_t *labels[LABELS_MAX])
+{
+	const uint8_t *label = n->records != NULL ? n->records->data : NULL;
+	size_t count = 0;
+
+	for (; label != NULL && *label != 0; label += *label + 1)
+		labels[count++] = label;
+	return count;
+}
+
+/* RFC 4034 6.1. */
+static int
+order_names(const void *a, const void *b)
+{
+	const uint8_t *as[LABELS_MAX], *bs[LABELS_MAX];
+	size_t na = find_labels(a, as), nb = find_labels(b, bs);
+
+	while (na > 0 && nb > 0) {
+		const uint8_t *x = as[--na], *y = bs[--nb];
+		int order = memcmp(x + 1, y + 1, *x < *y ? *x : *y);
+
+		if (order != 0 || *x != *y)
+			return order != 0 ? order : (int)*x - (int)*y;
+	}
+	return na > 0 ? 1 : -(nb > 0);
+}
+
+/* Iterates over the records that differ; *name starts at 0, r at NULL. */
+static const struct diff_record *
+next_record(const struct session *s, const struct diff *d, size_t *name,
+    const struct diff_record *r)
+{
+	do {
+		r = r != NULL ? r->next : NULL;
+		for (; r == NULL && *name < d->count; ++*name) {
+			if (d->names[*name].is_persistent)
+				r = d->names[*name].records;
+		}
+	} while (r != NULL && r->targets == s->targets);
+	return r;
+}
+
+enum comparison_status
+comparison_run(struct session *s, struct diff *d, uint64_t settle_us)
+{
+	uint32_t targets = s->targets;
+	size_t i = 0;
+
+	session_transfer(s, d);
+	if (s->targets == targets && d->count > 0) {
+		session_sleep(s, settle_us);
+		session_transfer(s, d);
+		qsort(d->names, d->count, sizeof(*d->names), order_names);
+	}
+	if (s->targets != targets)
+		return ZONE_FAILED;
+	return next_record(s, d, &i, NULL) != NULL ? ZONE_DIFFERENT
+						   : ZONE_EQUAL;
+}
+
+void
+comparison_warn(const struct session *s, size_t target, const char *text)
+{
+	char zone[NAME_TEXT_MAX];
+
+	(void)fflush(stdout);
+	if (text[0] != '\0')
+		fprintf(stderr, "ddns-muxctl: %s: %s: %s\n",
+		    name_text(s->zone, zone), s->conf->targets[target].name,
+		    text);
+}
+
+void
+comparison_print_rr(const char *prefix, const struct rr *rr)
+{
+	struct sbuf text;
+
+	sbuf_init(&text, rr_text, sizeof(rr_text));
+	rr_add_text(&text, rr);
+	printf("%s%s\n", prefix, rr_text);
+}
+
+static void
+print_targets(const struct session *s, const char *prefix,
+    const char *separator, uint32_t targets)
+{
+	size_t t;
+
+	TARGETS_FOREACH (t, targets & s->targets) {
+		printf("%s%s", prefix, s->conf->targets[t].name);
+		prefix = separator;
+	}
+}
+
+/* Prints the comment above a group, and returns the prefix of its records. */
+static const char *
+print_heading(const struct session *s, uint32_t targets, size_t source)
+{
+	bool is_added = (uint64_t)targets >> source & 1;
+	char zone[NAME_TEXT_MAX];
+
+	printf("; %s: ", name_text(s->zone, zone));
+	if (source == COMPARISON_NO_SOURCE) {
+		print_targets(s, "on ", " ", targets);
+		print_targets(s, ", not on ", " ", ~targets);
+		putchar('\n');
+		return "";
+	}
+	print_targets(s, "at ", " ", is_added ? ~targets : targets);
+	putchar('\n');
+	return is_added ? "update add " : "update delete ";
+}
+
+void
+comparison_print(const struct session *s, const struct diff *d, size_t source)
+{
+	const struct diff_record *r = NULL;
+	uint64_t group, next, key;
+	const char *prefix = "";
+	struct rr rr;
+	size_t i;
+
+	for (group = 0; group != UINT64_MAX; group = next) {
+		if (group != 0)
+			prefix = print_heading(s, (uint32_t)group, source);
+		next = UINT64_MAX;
+		for (i = 0; (r = next_record(s, d, &i, r)) != NULL;) {
+			/* Deletions come first, because they ignore the TTL. */
+			key = r->targets;
+			key |= (key >> source & 1) << 32;
+			if (key > group && key < next)
+				next = key;
+			if (key != group)
+				continue;
+			diff_record_read(r, &rr);
+			comparison_print_rr(prefix, &rr);
+		}
+	}
+}
+
+void
+comparison_print_json(const struct session *s, const struct diff *d,
+    enum comparison_status status)
+{
+	const struct diff_record *r = NULL;
+	const char *separator = "";
+	struct sbuf rdata;
+	struct rr rr;
+	size_t t, i = 0;
+
+	json_print(stdout, "{\"zone\": ", name_text(s->zone, rr_text));
+	printf(", \"result\": \"%s\", \"targets\": {",
+	    comparison_status_text(status));
+	for (t = 0; t < s->conf->ntargets; t++) {
+		if (!targets_have(s->targets, t) && s->errors[t][0] == '\0')
+			continue;
+		json_print(stdout, separator, s->conf->targets[t].name);
+		printf(": {\"names\": %zu, \"error\": ", d->nnames[t]);
+		if (s->errors[t][0] != '\0')
+			json_print(stdout, "", s->errors[t]);
+		else
+			fputs("null", stdout);
+		separator = "}, ";
+	}
+	fputs("}}, \"differences\": [", stdout);
+	separator = "\n{\"name\": ";
+	while (
+	    status != ZONE_FAILED && (r = next_record(s, d, &i, r)) != NULL) {
+		diff_record_read(r, &rr);
+		json_print(stdout, separator, name_text(&rr.owner, rr_text));
+		printf(", \"ttl\": %u, \"type\": \"%s\"", (unsigned)rr.ttl,
+		    type_text(rr.type, rr_text));
+		sbuf_init(&rdata, rr_text, sizeof(rr_text));
+		rdata_add_text(&rdata, rr.type, rr.rdata);
+		json_print(stdout, ", \"data\": ", rr_text);
+		print_targets(s, ", \"on\": [\"", "\", \"", r->targets);
+		print_targets(s, "\"], \"not_on\": [\"", "\", \"", ~r->targets);
+		fputs("\"]}", stdout);
+		separator = ",\n{\"name\": ";
+	}
+	fputs("]}", stdout);
+}
+
+const char *
+comparison_status_text(enum comparison_status status)
+{
+	static const char *const texts[] = {"equal", "different", "failed"};
+
+	return texts[status];
+}

@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * One comparison of a zone for an operator, and its output. The records that
+ * differ are those of persistent names that some target lacks; _ddns-mux is not
+ * among them.
+ * Threads: one. Errors: those of the session.
+ */
+#ifndef CTL_COMPARISON_H
+#define CTL_COMPARISON_H
+
+#include "sync/session.h"
+
+#define COMPARISON_NO_SOURCE CONF_TARGETS_MAX
+
+/* Also the exit statuses of "compare" and "sync". */
+enum comparison_status { ZONE_EQUAL, ZONE_DIFFERENT, ZONE_FAILED };
+
+/* Fills d from the session's targets, with names in canonical order. If they
+ * differ, updates in flight get settle_us before the second transfer. */
+enum comparison_status comparison_run(
+    struct session *s, struct diff *d, uint64_t settle_us);
+/* Prints a message about the zone on a target to standard error, unless "". */
+void comparison_warn(const struct session *s, size_t target, const char *text);
+/* Prints prefix and a record in zone-file syntax. */
+void comparison_print_rr(const char *prefix, const struct rr *rr);
+/* Prints the records that differ, grouped by the targets that have them. With a
+ * source, prints the nsupdate commands that would make the others equal. */
+void comparison_print(
+    const struct session *s, const struct diff *d, size_t source);
+/* Prints a JSON object, also for a comparison that failed. */
+void comparison_print_json(const struct session *s, const struct diff *d,
+    enum comparison_status status);
+/* Returns the word for a status. */
+const char *comparison_status_text(enum comparison_status status);
+
+#endif

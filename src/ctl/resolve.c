@@ -1,0 +1,352 @@
+/* SPDX-License-Identifier: ISC */
+#include "ctl/resolve.h"
+
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "base/mono.h"
+#include "ctl/ask.h"
+#include "dns/text.h"
+#include "mux/plan.h"
+#include "sync/merge.h"
+#include "sync/repair.h"
+
+#define ATTEMPTS 3 /* concurrent updates make guards fail */
+#define SETTLE_US 1000000 /* at most, where writes are guarded */
+
+struct resolve {
+	const struct resolve_options *options;
+	struct session *session;
+	struct name zone;
+	struct name_hash hash; /* of options->name */
+	uint32_t targets;
+	size_t source;
+	bool is_synced;
+	uint64_t start_version;
+
+	/* Results of one comparison. */
+	struct diff diff;
+	struct marker marker; /* the valid one, or none */
+	uint32_t wrong_markers; /* targets that get it */
+	size_t nnames; /* that differ, or have invalid metadata */
+	size_t nreverted; /* RRsets with a higher version than the source's */
+	bool is_refused;
+};
+
+/* Keeps the source's lineage if it has one, or else that of another target. */
+static void
+plan_markers(struct resolve *r)
+{
+	const struct marker *markers = r->diff.markers;
+	size_t t;
+
+	r->wrong_markers = r->diff.bad_markers;
+	TARGETS_FOREACH (t, r->targets & ~r->wrong_markers) {
+		if (markers[t].purged != 0 &&
+		    (t == r->source || r->marker.purged == 0))
+			r->marker = markers[t];
+	}
+	TARGETS_FOREACH (t, r->targets) {
+		if (markers[t].purged != 0 &&
+		    markers[t].lineage != r->marker.lineage)
+			r->wrong_markers |= target_bit(t);
+	}
+}
+
+/* Gives each RRset that differs a version above all that the targets hold. */
+static void
+plan_stamp(struct resolve *r, struct diff_name *n, const struct stamp *stamps)
+{
+	bool fits = version_join_stamps(stamps, r->targets, &n->stamp);
+	uint64_t seen = r->marker.synced, version, highest;
+	const struct diff_record *rrset;
+	size_t t;
+
+	TARGETS_FOREACH (t, r->targets) {
+		if (version_newest(&stamps[t]) > seen)
+			seen = version_newest(&stamps[t]);
+	}
+	version = version_next(wall_ms(), seen, arc4random());
+	n->behind = r->targets;
+	for (rrset = n->records; rrset != NULL;
+	     rrset = diff_next_rrset(rrset)) {
+		if (diff_rrset_changes(rrset) == 0)
+			continue;
+		highest = version_of(&n->stamp, rrset->type);
+		fits &= version_raise(&n->stamp, rrset->type, version);
+		if (highest <= version_of(&stamps[r->source], rrset->type))
+			continue;
+		/* An update that is newer than this command is not undone. */
+		if (highest > r->start_version)
+			n->behind = 0;
+		else
+			r->nreverted++;
+	}
+	if (!fits)
+		(void)version_raise(&n->stamp, TYPE_ANY, version);
+}
+
+/* Afterwards n->is_persistent means that the name is to be written. */
+static void
+plan_name(struct resolve *r, struct diff_name *n)
+{
+	struct stamp stamps[CONF_TARGETS_MAX] = {0};
+	struct diff_record *rrset;
+	bool is_invalid = false;
+	size_t t;
+
+	/* With equal stamps, an update in flight cannot be the cause. */
+	n->is_persistent |= r->is_synced && n->metadata != NULL &&
+			    n->metadata->targets == r->targets;
+	n->is_persistent &= r->options->name == NULL ||
+			    memcmp(&n->hash, &r->hash, sizeof(r->hash)) == 0;
+	if (!n->is_persistent)
+		return;
+	for (rrset = n->records; rrset != NULL;
+	     rrset = diff_next_rrset(rrset)) {
+		merge_copy_rrset(rrset, r->source, r->targets);
+		n->behind |= diff_rrset_changes(rrset);
+	}
+	TARGETS_FOREACH (t, r->is_synced ? r->targets : 0) {
+		if (diff_stamp(&r->diff, n, t, &stamps[t]))
+			continue;
+		stamps[t].count = 0;
+		is_invalid = true;
+		for (rrset = n->metadata; rrset != NULL; rrset = rrset->next)
+			rrset->wanted &= ~target_bit(t);
+	}
+	r->nnames += n->behind != 0 || is_invalid;
+	if (r->is_synced && n->behind != 0) {
+		plan_stamp(r, n, stamps);
+		n->is_persistent = n->behind != 0;
+	}
+}
+
+static void
+print_removed(const struct repair *w, const struct rr *rr, bool is_certain)
+{
+	printf("; %s: ", w->session->conf->targets[w->target].name);
+	comparison_print_rr(
+	    is_certain ? "removed: " : "possibly removed: ", rr);
+}
+
+/* The cursor returns to the start, so that the next line overwrites this. */
+static void
+print_progress(const struct repair *w)
+{
+	const struct resolve *r = w->arg;
+
+	(void)fflush(stdout);
+	if (isatty(STDERR_FILENO))
+		fprintf(stderr, "%s: %zu of %zu names\r",
+		    w->session->conf->targets[w->target].name, w->nwritten,
+		    r->nnames);
+}
+
+/* Deletes a name's invalid metadata. The source's stamp is replaced instead:
+ * without one, its records could lose against those of another target. */
+static void
+remove_invalid(struct resolve *r, struct repair *w, struct diff_name *n)
+{
+	uint32_t bit = target_bit(w->target);
+	struct diff_record *m;
+	struct builder *b;
+	struct rr rr;
+	int rcode;
+
+	for (m = n->metadata; m != NULL; m = m->next) {
+		bool is_replaced = m->type == TYPE_CNAME &&
+				   w->target == r->source && n->behind != 0;
+
+		if ((m->targets & ~m->wanted & bit) == 0)
+			continue;
+		b = session_request(r->session, OPCODE_UPDATE);
+		diff_record_read(m, &rr);
+		rr.ttl = 0;
+		if (m->type == TYPE_CNAME)
+			builder_add(b, MSG_PREREQ, &rr);
+		rr.class = CLASS_ANY;
+		rr.rdata.pos = rr.rdata.end;
+		if (is_replaced)
+			metadata_add_stamp(
+			    b, MSG_UPDATE, &r->zone, &n->hash, &n->stamp);
+		else
+			builder_add(b, MSG_UPDATE, &rr);
+		rcode = session_exchange(r->session, w->target);
+		if (rcode > RCODE_NOERROR && !metadata_is_guard_rcode(rcode))
+			session_fail(r->session, w->target,
+			    "cannot delete an invalid record below _ddns-mux "
+			    "(%s); check the server's update policy",
+			    rcode_text((unsigned)rcode));
+		if (rcode != RCODE_NOERROR)
+			return;
+		diff_record_read(m, &rr);
+		print_removed(w, &rr, true);
+		m->targets &= ~bit;
+		if (is_replaced)
+			n->behind &= ~bit;
+	}
+}
+
+/* Returns whether the target accepted everything. A name that the source has
+ * not accepted is withdrawn from the plan. */
+static bool
+write_target(struct resolve *r, size_t target)
+{
+	struct repair w = {.session = r->session,
+	    .diff = &r->diff,
+	    .target = target,
+	    .is_plain = !r->is_synced,
+	    .removed = print_removed,
+	    .progress = print_progress,
+	    .arg = r};
+	struct diff_name *names = r->diff.names;
+	bool is_complete = true;
+	size_t i;
+
+	for (i = 0; i < r->diff.count; i++) {
+		if (names[i].is_persistent)
+			remove_invalid(r, &w, &names[i]);
+	}
+	repair_names(&w);
+	if (isatty(STDERR_FILENO))
+		fputc('\n', stderr);
+	comparison_warn(r->session, target, w.refusal);
+	r->is_refused |= w.nrefused > 0;
+	for (i = 0; i < r->diff.count; i++) {
+		if (!targets_have(names[i].behind, target))
+			continue;
+		is_complete = false;
+		if (target == r->source) {
+			names[i].behind = 0;
+			names[i].is_persistent = false;
+		}
+	}
+	return is_complete;
+}
+
+static void
+write_plan(struct resolve *r)
+{
+	bool is_complete = !r->is_synced || write_target(r, r->source);
+	size_t t;
+
+	TARGETS_FOREACH (t, r->targets & ~target_bit(r->source))
+		is_complete &= write_target(r, t);
+	TARGETS_FOREACH (t, is_complete ? r->wrong_markers : 0)
+		(void)repair_marker(r->session, t,
+		    targets_have(r->diff.bad_markers, t) ? NULL
+							 : &r->diff.markers[t],
+		    &r->marker);
+}
+
+/* Prints the plan, and returns whether to carry it out. */
+static bool
+confirm(const struct resolve *r)
+{
+	const struct conf_target *targets = r->session->conf->targets;
+	const struct diff_record *m;
+	char line[80];
+	struct rr rr;
+	size_t i, t;
+
+	comparison_print(r->session, &r->diff, r->source);
+	for (i = 0; i < r->diff.count; i++) {
+		for (m = r->diff.names[i].metadata; m != NULL; m = m->next) {
+			diff_record_read(m, &rr);
+			if (m->wanted != m->targets)
+				comparison_print_rr("; invalid: ", &rr);
+		}
+	}
+	TARGETS_FOREACH (t, r->wrong_markers)
+		printf("; %s: invalid or unrelated marker\n", targets[t].name);
+	printf("; names to change: %zu; %s has %zu\n", r->nnames,
+	    targets[r->source].name, r->diff.nnames[r->source]);
+	if (r->nreverted > 0)
+		printf("; warning: RRsets whose last update would be undone: "
+		       "%zu\n",
+		    r->nreverted);
+	if (fflush(stdout) != 0 || r->options->is_dry_run)
+		return false;
+	if (r->options->is_confirmed)
+		return true;
+	if (!isatty(STDIN_FILENO)) {
+		(void)ask_fail("nothing changed", "confirm with --yes");
+		return false;
+	}
+	fputs("Apply these changes? [y/N] ", stderr);
+	return fgets(line, sizeof(line), stdin) != NULL &&
+	       (line[0] == 'y' || line[0] == 'Y');
+}
+
+/* Compares and writes once. Returns the exit status, or -1 to compare again. */
+static int
+attempt(struct resolve *r, bool may_write)
+{
+	struct session *s = r->session;
+	uint64_t settle_us = conf_timeout_us(s->conf);
+	size_t i;
+
+	if (r->is_synced && settle_us > SETTLE_US)
+		settle_us = SETTLE_US;
+	if (comparison_run(s, &r->diff, settle_us) == ZONE_FAILED)
+		return ZONE_FAILED;
+	if (r->is_synced)
+		plan_markers(r);
+	if (r->wrong_markers != 0 && r->options->name != NULL)
+		return ask_fail("invalid or unrelated marker",
+		    "sync the whole zone, without --name");
+	for (i = 0; i < r->diff.count; i++)
+		plan_name(r, &r->diff.names[i]);
+	if (r->nnames == 0 && r->wrong_markers == 0) {
+		puts("; verified: no differences");
+		return ZONE_EQUAL;
+	}
+	if (!may_write)
+		(void)ask_fail("differences remain",
+		    "see \"ddns-muxctl compare\" and the servers' logs");
+	if (!may_write || !confirm(r))
+		return ZONE_DIFFERENT;
+	write_plan(r);
+	return r->is_refused || s->targets != r->targets ? ZONE_FAILED : -1;
+}
+
+int
+resolve_run(
+    struct session *s, const char *zone, const struct resolve_options *o)
+{
+	static const char verify[CONTROL_REQUEST_OCTETS] = "verify";
+	const struct conf_target *source = conf_find_target(s->conf, o->source);
+	struct resolve r = {.options = o,
+	    .session = s,
+	    .start_version = VERSION_OF_MS(wall_ms())};
+	struct name name;
+	int status = -1;
+	size_t i;
+
+	if (!name_from_text(zone, &r.zone))
+		return ask_fail(zone, "invalid zone name");
+	name_lower(&r.zone);
+	if (source == NULL || !zone_set_covers(&source->zones, &r.zone))
+		return ask_fail(o->source, "no such target for this zone");
+	if (o->name != NULL && (!name_from_text(o->name, &name) ||
+				   !name_is_under(&name, &r.zone) ||
+				   !metadata_hash(&name, &r.hash)))
+		return ask_fail(
+		    o->name, "not a fully qualified name in the zone");
+	r.source = (size_t)(source - s->conf->targets);
+	r.targets = plan_targets(s->conf, &r.zone);
+	r.is_synced = conf_is_synced(s->conf, &r.zone);
+	session_begin(s, &r.zone, r.targets);
+	for (i = 0; status == -1; i++) {
+		struct resolve fresh = r;
+
+		status = attempt(&fresh, i < ATTEMPTS);
+		diff_free(&fresh.diff);
+		if (r.is_synced && !o->is_dry_run)
+			ask_tell(s->conf->control_socket, verify);
+	}
+	TARGETS_FOREACH (i, r.targets)
+		comparison_warn(s, i, s->errors[i]);
+	return status;
+}
