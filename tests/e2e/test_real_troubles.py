@@ -169,7 +169,7 @@ def test_changed_by_hand(site):
     one = dict(name="desk.example.org.", address="192.0.2.83")
     site.host("pdns-2").run("pdnsutil add-record example.org desk A 192.0.2.9")
     site.mark()
-    assert site.kea.shell("ddns-muxctl wait --timeout 1").returncode == 1
+    site.kea.run("ddns-muxctl verify")
     site.do(find(9, "conflict"))
     assert site.lease(**one) == "ADD_FAILED"
     site.do(find(9, "REFUSED"))
