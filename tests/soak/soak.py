@@ -6,7 +6,9 @@
 
 So many updates a second, one in 20 with a fault of a client or a target;
 workers are killed and stopped, the configuration is reloaded, targets die
-and come back. In the middle third nothing is reloaded or killed, so that
+and come back. A second zone is synced, and repaired all the time.
+
+In the middle third nothing is reloaded or killed, so that
 workers grow old. It begins and ends with a pause, so that the accounts of what
 is between can be exact; then all targets die, which makes workers touch most
 of the memory that they may, and their growth is looked at a minute later:
@@ -16,6 +18,7 @@ accounted for. Needs root, to see into the processes. In FOLDER:
 soak-faults.log has every fault, soak-samples.log what was seen of processes,
 and soak-daemon.log the daemon's lines."""
 import argparse
+import contextlib
 import os
 import pathlib
 import random
@@ -29,12 +32,15 @@ sys.dont_write_bytecode = True
 sys.path.insert(0, str(pathlib.Path(__file__).parents[1] / "e2e"))
 
 import mux  # noqa: E402
+import wire  # noqa: E402
 from soak_load import CLIENT_DEADLINE_S, KEYS, Load, Loop  # noqa: E402
 from soak_load import Target, choose_faults  # noqa: E402
+from soak_sync import ZONE, SyncedZone  # noqa: E402
 from soak_watch import Watch, cpu_s, growth  # noqa: E402
 from soak_watch import kernel_drops  # noqa: E402
 
 WORKERS = 2
+THREADS = 6  # besides the targets': main, sync, and four for zone transfers
 # So few that those never used before, when a worker that was stopped finds
 # many at once, are no growth.
 IN_HAND = 128
@@ -149,7 +155,7 @@ class Chaos:
 
 
 class Soak:
-    def __init__(self, args):
+    def __init__(self, args, stack):
         self.args, self.seconds = args, args.minutes * 60
         self.loop = Loop()
         count = int(self.seconds * args.rate) + 2 * args.rate
@@ -158,18 +164,21 @@ class Soak:
         self.targets = [Target(i, faults, count) for i in range(3)]
         for target in self.targets:
             target.process.start()
+        self.synced = SyncedZone(stack)
         self.faults, self.started = faults, time.monotonic()
         self.settings = dict(
             workers=WORKERS, control_socket=True, updates_in_hand=IN_HAND,
             client_deadline_ms=int(CLIENT_DEADLINE_S * 1000),
-            replay_cache=16384, tcp_clients_per_source=100)
+            sync_zones=[ZONE], replay_cache=16384, tcp_clients_per_source=100)
         self.accounts = []  # at the beginning and at the end of the calm
         self.daemon = mux.Mux(self._groups(), KEYS, options=(),
                               **self.settings)
 
     def _groups(self):
-        return [t.fake.config(timeout_ms=TARGET_TIMEOUT_S * 1000)
-                for t in self.targets]
+        timeout_ms = TARGET_TIMEOUT_S * 1000
+        return self.synced.groups(timeout_ms=timeout_ms) + [
+            t.fake.config(timeout_ms=timeout_ms, zones=[wire.ZONE])
+            for t in self.targets]
 
     def configure(self, rng):
         """Another good file: targets in another order, and a limit."""
@@ -186,11 +195,13 @@ class Soak:
 
     def run(self):
         with self.daemon:
+            self.daemon.ctl("wait", "knot-1")
             self.started = time.monotonic()
             self.watch = Watch(self.daemon.pid)
             self.load = Load(self.loop, self.daemon, self.targets, self.faults,
                              random.Random(f"clients {self.args.seed}"),
                              self.args.rate)
+            self.synced.start(self.daemon.tcp[1], KEYS[0], self.load.is_paused)
             self.chaos = Chaos(self, self.args.seed)
             self._sample()
             third = self.seconds / 3
@@ -200,6 +211,8 @@ class Soak:
             self.loop.after(self.seconds, self.load.finish)
             self.loop.after(self.seconds + TARGET_TIMEOUT_S + 2, self._end)
             self.loop.run()
+            self.synced.stop()
+            self.daemon.ctl("wait", "knot-1")
             is_good = self._report(self._settle())
             self._write_logs()
             self.daemon.stop()
@@ -287,7 +300,7 @@ class Soak:
             *(found[:1] + found[-1:] or "--")), "", True)
         parent, worker = ({one.threads for one in looks}
                           for looks in (watch.parent, old))
-        wanted = {1}, {1 + len(self.targets)}
+        wanted = {1}, {THREADS + len(self._groups())}
         yield ("threads: parent, worker", f"{parent}, {worker}",
                "{}, {}".format(*wanted), parent <= wanted[0]
                and worker <= wanted[1])
@@ -332,6 +345,10 @@ class Soak:
         yield "copies that were wrong", str(bad), "0", bad == 0
         if not is_last:
             return
+        synced, found = self.synced, self.synced.differences()
+        yield ("synced zone: updates, wipes, differences",
+               f"{synced.acknowledged}, {synced.wipes}, {found}",
+               "0 differences", synced.acknowledged > 0 and found == 0)
         most = self._most_copies()
         yield ("most copies of an update at a target", str(most), "<= 3",
                most <= 3)
@@ -412,7 +429,8 @@ def main():
     print(f"seed {args.seed}", flush=True)
     # The daemon does not outlive us.
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
-    sys.exit(0 if Soak(args).run() else 1)
+    with contextlib.ExitStack() as stack:
+        sys.exit(0 if Soak(args, stack).run() else 1)
 
 
 if __name__ == "__main__":
