@@ -16,7 +16,7 @@ from kea import Kea
 from real import parse_args, servers, synced_mux, wait_in_sync
 from zones import KINDS
 
-KEY = servers.random_key("key.")
+KEY, MUX_KEY = map(servers.random_key, ("client.", "mux."))
 KEA_TIMEOUT_MS, CLIENT_DEADLINE_MS = 500, 400  # the defaults
 BATCH, BATCH_S = 5, 0.1  # 50 hosts per second
 
@@ -26,7 +26,7 @@ def measure(kind, names, binary):
         directory = stack.enter_context(tempfile.TemporaryDirectory())
         pool = stack.enter_context(concurrent.futures.ThreadPoolExecutor(1))
         targets = [stack.enter_context(KINDS[kind](
-            f"{directory}/{i}", [KEY], names=names)) for i in range(2)]
+            f"{directory}/{i}", [MUX_KEY], names=names)) for i in range(2)]
         daemon = stack.enter_context(synced_mux(
             targets, KEY, binary, client_deadline_ms=CLIENT_DEADLINE_MS))
         kea = Kea(stack, f"{directory}/d2", KEY, daemon.udp[1],

@@ -101,7 +101,7 @@ def measure(kind, count, names, args):
     ways = {"straight": (None, None)}
     for label, binary in args.programs.items():
         ways[label] = plain_mux, binary
-        ways[f"{label}, sync"] = synced_mux, binary
+        ways[f"{label}-sync"] = synced_mux, binary
     with contextlib.ExitStack() as stack:
         folder = pathlib.Path(stack.enter_context(
             tempfile.TemporaryDirectory()))

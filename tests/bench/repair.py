@@ -14,7 +14,8 @@ import time
 from statistics import median
 
 import programs
-from real import KINDS, mux, parse_args, ratio, synced_mux, wait_in_sync
+from real import (KINDS, mux, parse_args, ratio, servers, synced_mux,
+                  wait_in_sync)
 from wire import Key
 
 BUILD = pathlib.Path(mux.BINARY).parent
@@ -35,7 +36,8 @@ def measure(kind, names, binary):
     with contextlib.ExitStack() as stack:
         directory = stack.enter_context(tempfile.TemporaryDirectory())
         *targets, control = (stack.enter_context(KINDS[kind](
-            f"{directory}/{i}", [KEY], zones=ZONES)) for i in range(3))
+            f"{directory}/{i}", [servers.random_key("mux."), KEY], zones=ZONES))
+            for i in range(3))
         daemon = stack.enter_context(synced_mux(targets, KEY, binary))
         daemon.ctl("disable", "t1")
         sent = missed = 0
