@@ -16,7 +16,7 @@ import hashlib
 
 import updates
 import wire
-from history import Disk
+from history import Disk, Write
 from wire import A, AAAA, ANY, DHCID, IN, NOERROR, PTR, TXT
 
 TYPES = A, AAAA, DHCID, PTR, TXT
@@ -29,6 +29,7 @@ STRAGGLER_S = DEADLINE_S / 2  # a mux does not wait longer for a stamp
 # The limits
 STALE = "only stale targets reachable"
 LATE = "race with an unanswered update"
+RACE = "simultaneous updates through two muxes"
 DESTROYED = "only copy destroyed"
 EDITED = "edited by hand"
 UNMARKED = "accepted only by an unmarked target"
@@ -49,6 +50,12 @@ def parse_stamp(rdata):
               for label in updates.name_text(rdata).split(".")[:-2]]
     return {int(rtype, 16): int(version, 16)
             for version, *types in labels for rtype in types}
+
+
+def newest_version(write):
+    return max((max(parse_stamp(r.rdata).values())
+                for r in updates.parse(write.data).records
+                if r.rtype == updates.CNAME and r.rdata), default=None)
 
 
 def versioned_types(update):
@@ -112,7 +119,8 @@ class Attempt:
 
 
 class Audit:
-    def __init__(self, history, start, targets):
+    def __init__(self, history, start, targets, waits_for_all=True):
+        self.waits_for_all = waits_for_all
         self.history, self.start = history, Replica(start)
         self.replicas = [self.start.copy() for _ in range(targets)]
         self.backups, self.attempts = {}, {}
@@ -158,9 +166,7 @@ class Audit:
     def on_write(self, write):
         whole = updates.parse(write.data)
         update, replica = whole.visible(), self.replicas[write.target]
-        version = max((max(parse_stamp(r.rdata).values())
-                       for r in whole.records
-                       if r.rtype == updates.CNAME and r.rdata), default=None)
+        version = newest_version(write)
         results = {}
         for r in whole.records:
             results[r.owner] = updates.carry_out(
@@ -287,10 +293,31 @@ class Audit:
                     self.limits[name].add(STALE)
                 elif not (attempt.is_answered and rival.is_answered):
                     self.limits[name].add(LATE)
+                elif not self.is_race_resolved(attempt, rival, name):
+                    self.limits[name].add(RACE)
+
+    def is_race_resolved(self, one, other, name):
+        """Two updates were applied by different targets. The loser notices,
+        if its mux waits for all targets, and is undone in the types that the
+        winner has changed too."""
+        if not one.update.records:
+            return self.waits_for_all
+        lower, higher = (set(versioned_types(a.update.part(name))) for a in
+                         sorted((one, other),
+                                key=lambda a: newest_version(a.write)))
+        return self.waits_for_all and lower <= higher
 
     def was_unreachable(self, attempt, target):
+        """Had the target an outage, or was it too slow to be waited for?"""
         end = max(m.end for m in attempt.messages)
-        return end - attempt.begin >= STRAGGLER_S or (
+        form = newest_version(attempt.write), attempt.update
+        is_holder = all(form) and any(
+            isinstance(w, Write) and w.target == target and
+            w.mux == attempt.write.mux and attempt.begin < w.sent < end and
+            (newest_version(w), updates.parse(w.data).visible()) == form
+            for w in self.history.events)
+        limit_s = DEADLINE_S if is_holder else STRAGGLER_S
+        return end - attempt.begin >= limit_s or (
             self.history.was_unreachable(
                 attempt.write.mux, target, wire.name(attempt.update.zone),
                 attempt.begin, end))

@@ -26,7 +26,7 @@ from world import TIMEOUT_S
 
 REMOVED = re.compile(r"target (\S+): (?:possibly )?removed: (\S+) \d+ IN "
                      r"(\S+) (.*)")
-DOWN = re.compile(r"\b([a-z]+)-(\d)\b.*\bdown\b")
+DOWN = re.compile(r"target [a-z]+-(\d): .*\bdown\b")
 
 
 class Result(NamedTuple):
@@ -121,8 +121,8 @@ class Run:
 
     async def has_conflicts(self):
         """Waits until each mux reports just the zones that differ."""
+        await self.ctl("verify")
         async for _ in polls():
-            await self.ctl("wait", "--timeout", "1")
             zones = set(map(updates.zone_of,
                             judge.different(await self.world.contents())))
             if all({(z["zone"].rstrip(".") + ".", z["state"])
@@ -141,7 +141,7 @@ class Run:
     async def step_clocks(self, delay_s):
         await asyncio.sleep(delay_s)
         self.world.step_clocks()
-        await self.ctl("wait", "--timeout", "1")  # starts a pass
+        await self.ctl("verify")
 
     async def ctl(self, *words):
         return await asyncio.gather(
@@ -159,8 +159,9 @@ class Run:
             for at, line in self.log(daemon):
                 if found := DOWN.search(line):
                     self.history.outages[
-                        daemon.number, int(found[2]) - 1].append((at, at))
-        return audit.Audit(self.history, world.START, len(self.plan.servers))
+                        daemon.number, int(found[1]) - 1].append((at, at))
+        return audit.Audit(self.history, world.START, len(self.plan.servers),
+                           self.plan.strategy in ("available", "all"))
 
     async def result(self):
         contents = await self.world.contents()
