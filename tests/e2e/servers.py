@@ -106,7 +106,7 @@ def canonical(rrset, rdata):
     """One record as text, in one form for all servers."""
     text = rdata.to_text(chunksize=0)
     if rrset.rdtype in (dns.rdatatype.PTR, dns.rdatatype.CNAME,
-                        dns.rdatatype.NS):
+                        dns.rdatatype.NS, dns.rdatatype.MX, dns.rdatatype.SRV):
         text = text.lower()
     kind = dns.rdatatype.to_text(rrset.rdtype)
     return f"{rrset.name.to_text().lower()} {rrset.ttl} {kind} {text}"
@@ -341,6 +341,10 @@ class DnsServer(Server):
         """Reinstalled: the same keys and zones, with only SOA and NS."""
         self.restore({})
 
+    def load(self, records, zone=FORWARD):
+        """Before the first start: lines of a zone file, beside SOA and NS."""
+        self.dir.joinpath(f"{zone}zone").write_text(zone_file(zone) + records)
+
     def edit(self, *lines, zone=FORWARD):
         """An edit by hand, on this running server only; see make_update()."""
         rcode = send_update(self.port, self.keys[0], lines, zone)
@@ -422,6 +426,12 @@ log-timestamp=yes
         finally:
             db.close()
 
+    def load(self, records, zone=FORWARD):
+        super().load(records, zone)
+        self.port = self.port or free_port()
+        self.configure()
+        self.pdnsutil("load-zone", zone, self.dir / f"{zone}zone")
+
     def pdnsutil(self, *words):
         """Edits by hand that, unlike edit(), leave the serial unchanged."""
         done = subprocess.run(
@@ -495,6 +505,7 @@ server:
     listen: {host}@{port}
     udp-workers: 1
     tcp-workers: 1
+    tcp-io-timeout: 30000
     background-workers: 1
 log:
   - target: stderr

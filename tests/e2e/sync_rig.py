@@ -1,0 +1,436 @@
+# SPDX-License-Identifier: ISC
+"""Real servers with production-like zones behind one or more ddns-mux, and a
+control: one more server that gets the same updates directly."""
+import base64
+import contextlib
+import hashlib
+import json
+import re
+import socket
+import socketserver
+import subprocess
+import threading
+import time
+
+import dns.message
+import dns.name
+import dns.query
+import dns.rdatatype
+import dns.tsig
+import dns.zonefile
+import pytest
+
+import mux
+import servers
+from client import PATIENCE
+from namespace import free_port
+from servers import FORWARD, HOST, random_key, send_update
+
+KEY, CLIENT_KEY = random_key("mux."), random_key("client.")
+CHILD = "lab." + FORWARD  # delegated, and hosted by the same servers
+KINDS = ("pdns", "bind", "knot")
+DNSSEC_TYPES = {"RRSIG", "NSEC", "NSEC3", "NSEC3PARAM", "DNSKEY", "CDS",
+                "CDNSKEY", "TYPE65534"}
+HOUR_S = 3600
+POLL_S = 5  # how often ddns-mux reads the serial and the marker
+
+STATIC = f"""\
+@ A 192.0.2.80
+@ MX 10 mail
+@ TXT "v=spf1 mx -all"
+@ CAA 0 issue "ca.example.net"
+mail A 192.0.2.25
+www A 192.0.2.80
+www A 192.0.2.81
+www AAAA 2001:db8::80
+www 300 TXT "static"
+Intranet CNAME WWW
+_ldap._tcp SRV 0 5 389 www
+deep.below.empty A 192.0.2.7
+dkim._domainkey TXT "{"k" * 255}" "rest"
+*.apps A 192.0.2.90
+*.apps TXT "wildcard"
+*.cdn CNAME www
+old DNAME example.net.
+lab NS ns.lab
+ns.lab A 192.0.2.53
+branch NS ns.branch
+branch DS 1 13 2 {"ab" * 32}
+ns.branch A 192.0.2.54
+occluded.branch TXT "hidden"
+"""
+CHILD_STATIC = "ns A 192.0.2.153\nbench A 192.0.2.154\n"
+
+
+# Servers
+
+
+class PowerDNS(servers.PowerDNS):
+    """With the default caches."""
+
+    TEMPLATE = (re.sub(r".*cache-ttl=0\n", "", servers.PowerDNS.TEMPLATE) +
+                "gsqlite3-dnssec=yes\ngsqlite3-pragma-synchronous=0\n")
+
+
+class SignedPowerDNS(PowerDNS):
+    def configure(self):
+        super().configure()
+        if "ID = " not in self.pdnsutil("show-zone", FORWARD):
+            self.pdnsutil("secure-zone", FORWARD)
+        self.pdnsutil("rectify-zone", FORWARD)
+
+
+class SignedBind(servers.Bind):
+    ZONE = servers.Bind.ZONE.replace("primary;",
+                                     "primary; dnssec-policy default;")
+
+
+class InlineBind(SignedBind):
+    """Serves a signed copy, which follows the updated zone with a delay."""
+
+    ZONE = SignedBind.ZONE.replace(  # as doc/BIND 4 advises
+        "primary;",
+        "primary; inline-signing yes; sig-signing-signatures 100000;")
+
+    def command(self):
+        return [*super().command(), "-n", "2"]  # responds while it signs
+
+
+class SignedKnot(servers.Knot):
+    TEMPLATE = servers.Knot.TEMPLATE.replace(
+        "    zonefile-sync:", "    dnssec-signing: on\n    zonefile-sync:")
+
+
+CLASSES = {"pdns": PowerDNS, "bind": servers.Bind, "knot": servers.Knot,
+           "signed-pdns": SignedPowerDNS, "signed-bind": SignedBind,
+           "inline-bind": InlineBind, "signed-knot": SignedKnot}
+
+
+def reconfigure(server, old="", new=""):
+    """Restarts it with one change to its original configuration, or none."""
+    with server.stopped():
+        for name in ("TEMPLATE", "ZONE"):
+            setattr(server, name,
+                    getattr(type(server), name, "").replace(old, new))
+
+
+def restrict_types(server, *types, stamps=True):
+    """Sets an update policy on BIND or Knot."""
+    if isinstance(server, servers.Knot):
+        allowed = ", ".join(types + ("CNAME", "TXT") * stamps)
+        rule = "action: [update, transfer]"
+        reconfigure(server, rule, f"{rule}\n    update-type: [{allowed}]")
+    else:
+        grants = (f"grant mux zonesub {' '.join(types)};" +
+                  "grant mux subdomain _ddns-mux.{zone} TXT CNAME;" * stamps)
+        reconfigure(server, "allow-update {{ {keys} }}",
+                    "update-policy {{ " + grants + " }}")
+
+
+def data(server, zone=FORWARD):
+    """The zone without the records of signers and of ddns-mux."""
+    return {line for line in server.axfr(zone)
+            if "_ddns-mux." not in line.split()[0]
+            and line.split()[2] not in DNSSEC_TYPES}
+
+
+def stamps(server):
+    return {line for line in server.axfr()
+            if re.match(r"\S+\._ddns-mux\.\S+ \d+ CNAME", line)}
+
+
+def lookup(port, name, rtype, key=None):
+    """The response to a query for a name relative to the zone."""
+    query = dns.message.make_query(absolute(name), rtype)
+    if key:
+        query.use_tsig(dns.tsig.Key(key.name, key.secret))
+    return dns.query.tcp(query, HOST, port=port, timeout=PATIENCE)
+
+
+def values(response):
+    return sorted(str(rdata) for rrset in response.answer for rdata in rrset)
+
+
+def serial(server):
+    return lookup(server.port, "@", "SOA").answer[0][0].serial
+
+
+def absolute(name):
+    return dns.name.from_text(name, dns.name.from_text(FORWARD))
+
+
+def eventually(observe, expected):
+    """Polls, at growing intervals, until observe() returns that value."""
+    deadline, pause = time.monotonic() + 2 * PATIENCE, 0.02
+    while (found := observe()) != expected:
+        assert time.monotonic() < deadline, (
+            sorted(found ^ expected)[:20] if isinstance(found, set) else found)
+        time.sleep(pause)
+        pause = min(2 * pause, 0.3)
+
+
+# What ddns-mux writes into zones (doc/CONSISTENCY), as lines of a zone file
+
+
+def version(age_s):
+    return f"{int((time.time() - age_s) * 1000) << 22:016x}"
+
+
+def marker(synced_age_s, purged_age_s, lineage=1):
+    return (f'_ddns-mux 1 TXT "ddns-mux1 {lineage:016x} '
+            f'{version(synced_age_s)} {version(purged_age_s)} {1:016x}"\n')
+
+
+def stamp_owner(name):
+    digest = hashlib.sha256(absolute(name).canonicalize().to_wire()).digest()
+    return base64.b32hexencode(digest[:15]).decode().lower() + "._ddns-mux"
+
+
+def stamp(name, age_s, rtype="ANY"):
+    return (f"{stamp_owner(name)} 1 CNAME "
+            f"{version(age_s)}-{dns.rdatatype.from_text(rtype):x}.invalid.\n")
+
+
+# Kea's updates (RFC 4703)
+
+
+def dhcid(client):
+    digest = bytes.fromhex(servers.dhcid(client, FORWARD))
+    return "DHCID " + base64.b64encode(digest).decode()
+
+
+def claim(name, client, address="192.0.2.100"):
+    return (f"nxdomain {name}", f"add {name} 600 A {address}",
+            f"add {name} 600 {dhcid(client)}")
+
+
+def renew(name, client, address="192.0.2.101"):
+    return (f"yxdomain {name}", f"yxrrset {name} {dhcid(client)}",
+            f"delete {name} A", f"add {name} 600 A {address}")
+
+
+def release(name, client):
+    return f"yxrrset {name} {dhcid(client)}", f"delete {name}"
+
+
+# The network
+
+
+class Link(socketserver.ThreadingTCPServer):
+    """A TCP relay between one ddns-mux and one server."""
+
+    daemon_threads = True
+    request_queue_size = 64
+
+    def __init__(self, server):
+        super().__init__((HOST, free_port()), None)
+        self.server, self.port = server, self.server_address[1]
+        self.is_cut = False
+        self.connections = set()
+        self.transfers = self.updates = 0  # requests seen
+        self.transfer_gate = threading.Event()  # clear it to hold them back
+        self.transfer_gate.set()
+        self.on_update = lambda: None  # called before one is relayed
+        self.delay_s = 0
+        threading.Thread(target=self.serve_forever, args=(0.02,),
+                         daemon=True).start()
+
+    def __exit__(self, *unused):
+        self.cut()
+        self.transfer_gate.set()
+        self.shutdown()
+        self.server_close()
+
+    def cut(self):
+        self.is_cut = True
+        for connection in list(self.connections):
+            with contextlib.suppress(OSError):
+                connection.shutdown(socket.SHUT_RDWR)
+
+    def finish_request(self, near, unused):
+        self.connections.add(near)
+        with contextlib.suppress(OSError), \
+                socket.create_connection((HOST, self.server.port)) as far:
+            for each in (near, far):
+                each.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+            back = threading.Thread(target=self.relay, args=(far, near),
+                                    daemon=True)
+            back.start()
+            self.relay(near, far, self.inspect)
+            back.join()
+        self.connections.discard(near)
+
+    def relay(self, source, sink, inspect=lambda message: None):
+        with contextlib.suppress(OSError), source.makefile("rb") as stream:
+            while not self.is_cut and (length := stream.read(2)):
+                message = stream.read(int.from_bytes(length, "big"))
+                inspect(message)
+                sink.sendall(length + message)
+        with contextlib.suppress(OSError):
+            sink.shutdown(socket.SHUT_RDWR)
+
+    def inspect(self, request):
+        time.sleep(self.delay_s)
+        if request[2:3] == b"\x28":
+            self.updates += 1
+            self.on_update()
+        elif request[12:].partition(b"\0")[2].startswith(b"\0\xfc"):
+            self.transfers += 1
+            self.transfer_gate.wait()
+
+
+class Daemon(mux.Mux):
+    """ddns-mux, with a link of its own to each server."""
+
+    def __init__(self, rig, keys=(CLIENT_KEY,), timeout_ms=20000, **settings):
+        self.rig, self.keys, self.links = rig, keys, {}
+        self.timeout_ms = timeout_ms
+        settings = {"sync_zones": [FORWARD], "control_socket": True,
+                    "require_confirmation": "available", **settings}
+        if not settings["sync_zones"]:
+            del settings["sync_zones"]
+        super().__init__(self.target_groups(), keys, **settings)
+
+    def target_groups(self):
+        for server in set(self.rig.servers) - set(self.links):
+            self.links[server] = self.rig.stack.enter_context(Link(server))
+        return [server.as_target(server.name, port=self.links[server].port,
+                                 timeout_ms=self.timeout_ms)
+                for server in self.rig.servers]
+
+    def reload(self):
+        """With the servers that the rig has now."""
+        self.rewrite(self.target_groups(), self.keys, **self.settings)
+        self.ctl("reload")
+
+    @contextlib.contextmanager
+    def without(self, *unreachable):
+        for server in unreachable:
+            self.links[server].cut()
+        yield
+        for server in unreachable:
+            self.links[server].is_cut = False
+
+    def send(self, *lines, zone=FORWARD, key=CLIENT_KEY):
+        """Returns the RCODE; see servers.make_update()."""
+        return send_update(self.tcp[1], key, lines, zone)
+
+    def update(self, *lines, zone=FORWARD, key=CLIENT_KEY, rcode="NOERROR"):
+        """Sends it to the control, too. Both must respond with the RCODE."""
+        found = (self.send(*lines, zone=zone, key=key),
+                 send_update(self.rig.control.port, KEY, lines, zone))
+        assert found == (rcode, rcode), f"(mux, control) = {found}: {lines[:5]}"
+
+    def lookup(self, name, rtype):
+        return lookup(self.tcp[1], name, rtype, CLIENT_KEY)
+
+    def transfer(self):
+        """The owner names of a client's AXFR, as one string."""
+        messages = dns.query.xfr(
+            HOST, FORWARD, port=self.tcp[1], lifetime=PATIENCE,
+            keyring=dns.tsig.Key(CLIENT_KEY.name, CLIENT_KEY.secret))
+        return " ".join(str(rrset.name) for message in messages
+                        for rrset in message.answer)
+
+    def wait(self):
+        self.ctl("wait", "--timeout", "55")
+
+    def request_pass(self):
+        """For zones that are not expected to get in sync."""
+        self.ctl("wait", "--timeout", "1", status=1)
+
+    def status(self, server):
+        report = json.loads(self.ctl("status", "--json", status=None))
+        return next(row for row in report["zones"]
+                    if row["target"] == server.name and
+                    row["zone"].rstrip(".") + "." == FORWARD)
+
+    def wait_state(self, server, state):
+        eventually(lambda: self.status(server)["state"], state)
+
+    def wait_problem(self, server, text):
+        """Until both the log and a failing "status" give this reason."""
+        self.wait_log(f"target {server.name}: .*{text}")
+        eventually(lambda: text in str(self.status(server)["reason"]), True)
+        self.ctl("status", status=1)
+
+    def sync_from(self, server, *options):
+        done = subprocess.run(
+            [mux.CTL, "-f", self.file, "sync", FORWARD, "--from", server.name,
+             "--yes", *options], capture_output=True, text=True,
+            timeout=mux.START_LIMIT, check=False)
+        assert done.returncode == 0, done
+
+    def removed(self, server):
+        """The records logged as removed, parsed as a zone file."""
+        parts = re.findall(f"target {server.name}: (removed|continued): (.*)",
+                           "\n".join(self.log.lines))
+        text = "".join("\n" * (kind == "removed") + part
+                       for kind, part in parts)
+        return {servers.canonical(rrset, rdata) for rrset in
+                dns.zonefile.read_rrsets(text, rdclass=None) for rdata in rrset}
+
+
+class Rig:
+    def __init__(self, stack, directory):
+        self.stack, self.directory = stack, directory
+        self.servers, self.control = [], None
+
+    def launch(self, kind, name, records):
+        server = CLASSES[kind](self.directory / name, [KEY], (FORWARD, CHILD))
+        server.name = name
+        if records:
+            server.load(records)
+            server.load(CHILD_STATIC, CHILD)
+        return self.stack.enter_context(server)
+
+    def add(self, kind, records=STATIC):
+        """A new target. The control starts with the records of the first."""
+        self.control = self.control or self.launch("bind", "control", records)
+        self.servers.append(
+            self.launch(kind, f"{kind}-{len(self.servers) + 1}", records))
+        return self.servers[-1]
+
+    def daemon(self, **settings):
+        return self.stack.enter_context(Daemon(self, **settings))
+
+    def start(self, *kinds, records=STATIC, **settings):
+        """Returns a ddns-mux, and its targets, which are in sync."""
+        for kind in kinds:
+            self.add(kind, records)
+        daemon = self.daemon(**settings)
+        daemon.wait()
+        return daemon, *self.servers
+
+    def converge(self, *daemons, zone=FORWARD):
+        """All targets get the control's data before any command is run."""
+        expected = data(self.control, zone)
+        for server in self.servers:
+            eventually(lambda s=server: data(s, zone), expected)
+        self.verify(*daemons, zone=zone)
+
+    def verify(self, *daemons, zone=FORWARD):
+        """When "wait" has succeeded, all targets have the control's data."""
+        for daemon in daemons:
+            daemon.wait()
+        expected = data(self.control, zone)
+        for server in self.servers:
+            found = data(server, zone)
+            assert found == expected, (
+                f"{server.name} lacks {sorted(expected - found)[:20]} "
+                f"and has {sorted(found - expected)[:20]}")
+
+    @contextlib.contextmanager
+    def unchanged(self, observe=data):
+        before = list(map(observe, self.servers))
+        yield
+        for server, old in zip(self.servers, before):
+            new = observe(server)
+            assert new == old, (
+                server.name, new ^ old if isinstance(old, set) else (old, new))
+
+
+@pytest.fixture(name="rig")
+def fixture_rig(stack, tmp_path_factory):
+    # A short path: servers create sockets there.
+    return Rig(stack, tmp_path_factory.mktemp("rig"))

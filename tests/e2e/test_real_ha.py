@@ -1,0 +1,287 @@
+# SPDX-License-Identifier: ISC
+"""A Kea HA pair. Each host runs kea-dhcp4 with the HA hook, D2, ddns-mux and
+PowerDNS, and each ddns-mux updates both PowerDNS. The clients are dhclient.
+
+Run pytest with -s for a transcript."""
+import glob
+import json
+import os
+import re
+import signal
+import time
+
+import fake
+import mux
+from hosts import LIMIT, Host, Network
+from servers import (FORWARD, POWERDNS_SCHEMA, REVERSE4, key_text, random_key,
+                     wait_until)
+
+ADDRESSES = {"kea-1": "192.0.2.1", "kea-2": "192.0.2.2"}
+ZONES = (FORWARD, REVERSE4)
+KEA_KEY, MUX_KEY = random_key("kea."), random_key("mux.")
+D2, DHCP = "kea-dhcp-ddns-server", "kea-dhcp4-server"
+DATABASE = "/var/lib/powerdns/pdns.sqlite3"
+STATIC = {"www.example.org. A 192.0.2.80"}
+
+PDNS_CONF = f"""\
+launch=gsqlite3
+gsqlite3-database={DATABASE}
+dnsupdate=yes
+allow-dnsupdate-from=192.0.2.0/24
+"""
+PDNS_INSTALL = f"""set -e
+rm -f {DATABASE}*
+sqlite3 {DATABASE} <{POWERDNS_SCHEMA}
+pdnsutil import-tsig-key {" ".join(key_text(MUX_KEY).values())}
+for zone in {" ".join(ZONES)}; do
+    pdnsutil create-zone $zone ns.example.net
+    pdnsutil set-meta $zone TSIG-ALLOW-DNSUPDATE mux
+    pdnsutil set-meta $zone TSIG-ALLOW-AXFR mux
+done
+"""
+MUX_INSTALL = """set -e
+rm -rf /var/lib/ddns-mux
+id _ddns-mux || useradd --system --home-dir /nonexistent _ddns-mux
+install -d -g _ddns-mux -m 750 /etc/ddns-mux
+install -g _ddns-mux -m 640 /dev/null /etc/ddns-mux/ddns-mux.conf
+"""
+# The packaged script would also set the name of the machine.
+DHCLIENT_SCRIPT = """#!/bin/sh
+[ -z "$new_ip_address" ] || ip addr replace "$new_ip_address/24" dev eth0
+"""
+
+
+def mux_settings():
+    """The deadline, like D2's timeout, allows for a loaded machine."""
+    return dict(
+        listen_udp=["127.0.0.1:5320"], client_deadline_ms=1800,
+        require_confirmation="available", sync_zones=ZONES,
+        incoming_tsig=KEA_KEY.config(),
+        targets=[{"name": name.replace("kea", "pdns"),
+                  "address": f"{address}:53", "tsig": MUX_KEY.config()}
+                 for name, address in ADDRESSES.items()])
+
+
+def loggers(name):
+    return [{"name": name, "severity": "INFO",
+             "output_options": [{"output": "stdout"}]}]
+
+
+def d2_settings():
+    def domains(zone):
+        return {"ddns-domains": [{
+            "name": zone, "key-name": "kea",
+            "dns-servers": [{"ip-address": "127.0.0.1", "port": 5320}]}]}
+    return {"DhcpDdns": {
+        "dns-server-timeout": 2000, "tsig-keys": [key_text(KEA_KEY)],
+        "forward-ddns": domains(FORWARD), "reverse-ddns": domains(REVERSE4),
+        "loggers": loggers("kea-dhcp-ddns")}}
+
+
+def dhcp_settings(name):
+    hooks, = glob.glob("/usr/lib/*/kea/hooks")
+    pair = {
+        "this-server-name": name, "mode": "hot-standby",
+        "heartbeat-delay": 1000, "max-response-delay": 5000,
+        "max-unacked-clients": 0,
+        "multi-threading": {"enable-multi-threading": True,
+                            "http-dedicated-listener": True},
+        "peers": [{"name": peer, "url": f"http://{ADDRESSES[peer]}:8000/",
+                   "role": role}
+                  for peer, role in zip(ADDRESSES, ("primary", "standby"))]}
+    return {"Dhcp4": {
+        "interfaces-config": {"interfaces": ["eth0"]},
+        "multi-threading": {"enable-multi-threading": True,
+                            "thread-pool-size": 2},
+        "lease-database": {"type": "memfile"},
+        "hooks-libraries": [
+            {"library": f"{hooks}/libdhcp_lease_cmds.so"},
+            {"library": f"{hooks}/libdhcp_ha.so",
+             "parameters": {"high-availability": [pair]}}],
+        "dhcp-ddns": {"enable-updates": True},
+        "ddns-qualifying-suffix": FORWARD,
+        "subnet4": [{"id": 1, "subnet": "192.0.2.0/24",
+                     "pools": [{"pool": "192.0.2.100 - 192.0.2.199"}]}],
+        "loggers": loggers("kea-dhcp4")}}
+
+
+def note(text):
+    print(time.strftime("%T"), text, flush=True)
+
+
+class Node(Host):
+    """One host of the pair."""
+
+    def __enter__(self):
+        super().__enter__()
+        self.label = self.name
+        self.write("/etc/powerdns/pdns.d/test.conf", PDNS_CONF)
+        self.run(PDNS_INSTALL + MUX_INSTALL +
+                 "pdnsutil add-record example.org www A 192.0.2.80\n"
+                 "chown -R pdns /var/lib/powerdns")
+        self.write("/etc/ddns-mux/ddns-mux.conf",
+                   mux.settings_text(mux_settings()) + "\n")
+        self.write("/etc/kea/kea-dhcp-ddns.conf", json.dumps(d2_settings()))
+        self.write("/etc/kea/kea-dhcp4.conf",
+                   json.dumps(dhcp_settings(self.name)))
+        fake.LIVE.add(self)
+        return self
+
+    def __exit__(self, *unused):
+        fake.LIVE.discard(self)
+        super().__exit__()
+
+    def report(self):
+        return "\n".join(self.log(name).tail(30) for name in self.running)
+
+    def boot(self):
+        note(f"{self.name}: power on")
+        self.run("rm -rf /run/*; ip link set eth0 up")
+        wait_until(lambda: "state UP" in self.run("ip link show eth0"), LIMIT,
+                   "the link is up")
+        for service in ("ddns-mux", "pdns", D2, DHCP):
+            self.start(service)
+
+    def cut_power(self):
+        """The link goes first, so that the partner sees no FIN or RST."""
+        note(f"{self.name}: POWER CUT")
+        self.run("ip link set eth0 down")
+        for process in self.running.values():
+            os.killpg(process.pid, signal.SIGKILL)
+        for service in list(self.running):
+            self.stop(service)
+
+    def wipe_powerdns(self):
+        note(f"{self.name}: PowerDNS WIPED, and restarted with empty zones")
+        self.stop("pdns")
+        self.run(PDNS_INSTALL + "chown -R pdns /var/lib/powerdns")
+        self.start("pdns")
+
+    def wait_ha(self, state):
+        def is_reached():
+            return re.findall(r"HA_STATE_TRANSITION.* to (\S+) state",
+                              "\n".join(self.log(DHCP).lines))[-1:] == [state]
+        wait_until(is_reached, LIMIT, f"{self.name} is {state}")
+        note(f"{self.name}: Kea is in state {state}")
+
+    def status(self):
+        return self.shell("ddns-muxctl status")
+
+    def records(self):
+        """Its PowerDNS' zones, without SOA and the records of ddns-mux."""
+        lines = self.run("dig @127.0.0.1 +noall +answer " +
+                         " ".join(f"{zone} AXFR" for zone in ZONES))
+        return {f"{name} {rtype} {rdata}" for name, _, _, rtype, rdata in
+                (line.split(None, 4) for line in lines.splitlines())
+                if rtype != "SOA" and "_ddns-mux" not in name}
+
+    def has_exactly(self, clients):
+        found = {re.sub(" DHCID .*", " DHCID", record)
+                 for record in self.records() if " NS " not in record}
+        return found == STATIC.union(*(each.records() for each in clients))
+
+
+class Client(Host):
+    def __enter__(self):
+        super().__enter__()
+        self.write("/root/script", DHCLIENT_SCRIPT)
+        self.run("chmod +x script; touch leases; ip addr flush dev eth0")
+        return self
+
+    def dhclient(self, option, node, results):
+        """Runs it, and waits for these results of the node's D2."""
+        log = node.log(D2)
+        start = len(log.lines)
+        output = self.run("dhclient -v -sf /root/script -lf /root/leases "
+                          f"-pf /root/pid {option} eth0")
+        if option == "-1":  # it has become a daemon
+            self.run("until [ -s pid ]; do sleep 0.01; done\n"
+                     "kill $(cat pid); rm pid")
+        for result in results:
+            log.wait(f"DHCP_DDNS_{result} ", LIMIT, start)
+        message = re.search("DHCP(ACK|RELEASE) of ([0-9.]+) .*", output)
+        note(f"client {self.name}: {message[0]}; "
+             f"D2 on {node.name}: {', '.join(results) or 'nothing to do'}")
+        self.address = message[2]
+
+    def lease(self, node, name, results=("ADD_SUCCEEDED",)):
+        self.name = name
+        self.write("/etc/dhcp/dhclient.conf", f'send host-name "{name}";\n')
+        self.dhclient("-1", node, results)
+
+    def rename(self, node, name):
+        note(f"client {self.name}: renamed to {name}")
+        self.lease(node, name, ("REMOVE_SUCCEEDED", "ADD_SUCCEEDED"))
+
+    def release(self, node):
+        self.dhclient("-r", node, ("REMOVE_SUCCEEDED",))
+
+    def records(self):
+        name = f"{self.name}.{FORWARD}"
+        reverse = f"{self.address.rpartition('.')[2]}.{REVERSE4}"
+        return {f"{name} A {self.address}", f"{name} DHCID",
+                f"{reverse} PTR {name}", f"{reverse} DHCID"}
+
+
+def wait_in_sync(nodes, *clients):
+    """Only observes: "ddns-muxctl wait" would request a pass."""
+    for node in nodes:
+        wait_until(lambda n=node: n.has_exactly(clients), LIMIT,
+                   f"{node.name} has the records of the leases")
+    for node in nodes:
+        wait_until(lambda n=node: n.status().returncode == 0, LIMIT,
+                   f"status exits 0 on {node.name}")
+    assert nodes[0].records() == nodes[1].records()
+    note("status exits 0 on both hosts; both PowerDNS have exactly: " +
+         ", ".join(["www", *(client.name for client in clients)]))
+
+
+def wait_recovered(nodes, *clients):
+    wait_in_sync(nodes, *clients)
+    for node in nodes:
+        node.wait_ha("HOT-STANDBY")
+
+
+def check_degraded(node, *clients):
+    assert node.has_exactly(clients), node.records()
+    status = node.status()
+    note(f"{node.name}# ddns-muxctl status\n{status.stdout}")
+    assert status.returncode != 0
+
+
+def test_pair_survives_power_cuts_and_a_wiped_server(stack):
+    network = stack.enter_context(Network())
+    nodes = one, two = [stack.enter_context(Node(network, *host))
+                        for host in ADDRESSES.items()]
+    laptop, phone, printer, intruder = (
+        stack.enter_context(Client(network, "client", f"192.0.2.{number}"))
+        for number in range(20, 24))
+    one.boot()
+    two.boot()
+    wait_recovered(nodes)
+    laptop.lease(one, "laptop")
+    wait_in_sync(nodes, laptop)
+
+    one.cut_power()
+    two.wait_ha("PARTNER-DOWN")
+    phone.lease(two, "phone")
+    laptop.rename(two, "notebook")
+    check_degraded(two, laptop, phone)
+    one.boot()
+    wait_recovered(nodes, laptop, phone)
+
+    two.cut_power()
+    one.wait_ha("PARTNER-DOWN")
+    note("another client asks for the name phone, and must not get it")
+    intruder.lease(one, "phone", ("ADD_FAILED",))
+    phone.rename(one, "tablet")
+    laptop.lease(one, "notebook", ())
+    laptop.release(one)
+    check_degraded(one, phone)
+    two.boot()
+    wait_recovered(nodes, phone)
+
+    one.wipe_powerdns()
+    printer.lease(one, "printer")
+    wait_in_sync(nodes, phone, printer)
+    note(f"{one.name}# ddns-muxctl status\n{one.status().stdout}")
