@@ -5,6 +5,7 @@
 
 #include "base/log.h"
 #include "base/mono.h"
+#include "base/siphash.h"
 #include "dns/text.h"
 #include "net/sock.h"
 #include "sync/merge.h"
@@ -21,7 +22,7 @@
 /* What the comparison found on one target. Counts are names. */
 struct finding {
 	size_t behind, conflicts, deleted;
-	const struct diff_name *unstamped; /* behind; the lowest hash */
+	const struct diff_name *sample; /* behind; the lowest hash */
 	char reason[SYNC_REASON_SIZE];
 };
 
@@ -124,16 +125,23 @@ flag_restored(struct run *run)
 	return is_any;
 }
 
+static const char *
+owner_text(const struct diff_name *n, char text[NAME_TEXT_MAX])
+{
+	struct rr rr;
+
+	diff_record_read(n->records != NULL ? n->records : n->metadata, &rr);
+	return name_text(&rr.owner, text);
+}
+
 /* Of several conflicts the status names the same one in every pass. */
 static void
 note_conflict(struct finding *f, const struct diff_name *n, bool is_invalid)
 {
 	char owner[NAME_TEXT_MAX], reason[SYNC_REASON_SIZE];
-	struct rr rr;
 
-	diff_record_read(n->records != NULL ? n->records : n->metadata, &rr);
 	snprintf(reason, sizeof(reason), "%.140s %s; " REMEDY,
-	    name_text(&rr.owner, owner),
+	    owner_text(n, owner),
 	    is_invalid ? "has a stamp that is malformed or from the future"
 		       : "differs without a newer version");
 	if (f->conflicts++ == 0 || strcmp(reason, f->reason) < 0)
@@ -164,11 +172,10 @@ merge_names(struct run *run)
 
 			f->behind++;
 			f->deleted += targets_have(m.deleted, t);
-			if (version_newest(&n->stamp) <= run->top.purged &&
-			    (f->unstamped == NULL ||
-				memcmp(&n->hash, &f->unstamped->hash,
-				    sizeof(n->hash)) < 0))
-				f->unstamped = n;
+			if (f->sample == NULL ||
+			    memcmp(&n->hash, &f->sample->hash,
+				sizeof(n->hash)) < 0)
+				f->sample = n;
 			if (n->is_persistent &&
 			    p->status[t].state != SYNC_FAILED)
 				p->status[t].state = SYNC_BEHIND;
@@ -248,22 +255,21 @@ publish_progress(const struct repair *r)
 	    (uint32_t)(run->findings[r->target].behind - r->nwritten);
 }
 
-/* Fails a target that accepted all of the previous repair, and still lacks a
- * name that no update has changed since. */
+/* Fails a target that still needs the repair that the previous pass sent: the
+ * server ignores it, or its transfers do not show it. */
 static void
-report_ignored(struct run *run, size_t t)
+check_progress(struct run *run, size_t t)
 {
-	const struct diff_name *n = run->findings[t].unstamped;
+	const struct diff_name *n = run->findings[t].sample;
+	uint64_t key[2] = {version_newest(&n->stamp), 0};
 	char owner[NAME_TEXT_MAX];
-	struct rr rr;
 
-	if (n == NULL ||
-	    !targets_have(run->pass->unverified & run->pass->repaired, t))
-		return;
-	diff_record_read(n->records, &rr);
-	session_fail(run->session, t,
-	    "%.150s still differs after its repair; see the server's log",
-	    name_text(&rr.owner, owner));
+	run->pass->samples[t] =
+	    siphash(key, n->hash.label, sizeof(n->hash.label));
+	if (run->pass->samples[t] == run->pass->previous_samples[t])
+		session_fail(run->session, t,
+		    "%.150s still differs after a repair; see the server's log",
+		    owner_text(n, owner));
 }
 
 static void
@@ -293,11 +299,12 @@ repair_target(struct run *run, size_t t)
 	if (r.nwritten > 0)
 		log_info("zone %s: target %s: %zu names repaired", run->zone,
 		    run->session->conf->targets[t].name, r.nwritten);
-	if (r.nrefused > 0 && targets_have(run->session->targets, t))
+	if (!targets_have(run->session->targets, t) || r.is_obsolete)
+		return;
+	if (r.nrefused > 0)
 		session_fail(run->session, t, "%s", r.refusal);
-	if (r.nwritten > 0 && r.nwritten == f->behind)
-		run->pass->repaired |= target_bit(t);
-	report_ignored(run, t);
+	else if (f->sample != NULL)
+		check_progress(run, t);
 }
 
 /* Advances the markers if no target is missing what they would vouch for. If

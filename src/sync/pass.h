@@ -19,10 +19,10 @@ struct pass {
 	struct sync_status *status; /* by target */
 	uint64_t start_us;
 	struct marker known; /* lineage and floor; the pass updates them */
-	uint32_t unverified; /* "repaired" of the previous pass */
+	uint64_t previous_samples[CONF_TARGETS_MAX];
 
 	/* Results. */
-	uint32_t repaired; /* targets that accepted all of their repair */
+	uint64_t samples[CONF_TARGETS_MAX]; /* digest of a sent repair, or 0 */
 	bool needs_retry; /* repairs have to be verified, or something failed */
 	bool is_complete; /* all targets were compared */
 	uint64_t transfer_us; /* time spent in zone transfers */

@@ -30,13 +30,13 @@ struct repair {
 	size_t noverlapped; /* differed only because of an update in flight */
 	size_t nrefused;
 	char refusal[SESSION_ERROR_SIZE]; /* describes the first one */
+	bool is_obsolete; /* the marker has changed since the transfer */
 
 	/* Private. */
 	size_t batch_size;
 	uint64_t fastest_us; /* shortest exchange */
 	uint64_t pause_us; /* before the next batch */
 	bool is_checked; /* marker and permission, during this batch */
-	bool is_obsolete; /* the marker has changed since the transfer */
 };
 
 /* Writes the names whose "behind" has the target, and clears that bit for those

@@ -44,7 +44,7 @@ struct sync_zone {
 	uint64_t pause_us; /* between passes, to respect LOAD_DIVISOR */
 	uint64_t backoff_us;
 	unsigned retries; /* consecutive passes that needed another one */
-	uint32_t repaired; /* by the last pass */
+	uint64_t samples[CONF_TARGETS_MAX]; /* of the last pass */
 	bool has_new_serial;
 	uint32_t serials[CONF_TARGETS_MAX];
 };
@@ -150,7 +150,6 @@ run_pass(struct sync_zone *z)
 	    .targets = z->targets,
 	    .status = z->status,
 	    .start_us = mono_us(),
-	    .unverified = z->repaired,
 	    .known = z->known};
 
 	if (z->pass_us <= s->requested_us)
@@ -158,10 +157,11 @@ run_pass(struct sync_zone *z)
 	z->pass_us = p.start_us;
 	poll_serials(z);
 	z->has_new_serial = false;
+	memcpy(p.previous_samples, z->samples, sizeof(z->samples));
 	pass_run(&p);
+	memcpy(z->samples, p.samples, sizeof(z->samples));
 	store_results(z, &p);
 
-	z->repaired = p.repaired;
 	z->retries = p.needs_retry ? z->retries + 1 : 0;
 	/* A single transfer that stalled must not cause a long pause. */
 	z->pause_us =
