@@ -25,7 +25,7 @@ packages_of()
 	test)
 		echo bmake clang clang-format-14 clang-tidy-14 \
 		    libclang-rt-14-dev cppcheck groff-base shellcheck \
-		    libcmocka-dev libldns3 mandoc procps valgrind \
+		    libcmocka-dev libldns3 mandoc procps strace valgrind \
 		    python3-pytest python3-pytest-xdist python3-dnspython \
 		    bind9 bind9-dnsutils knot knot-dnsutils \
 		    pdns-server pdns-backend-sqlite3 sqlite3 \
