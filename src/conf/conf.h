@@ -187,7 +187,6 @@ struct conf {
 	enum conf_unconfirmed unconfirmed;
 	enum conf_questions unsigned_questions;
 	unsigned replay_cache; /* entries */
-	unsigned records_per_update; /* prerequisites included */
 	/* Of each worker: */
 	unsigned updates_in_hand;
 	unsigned refusals_per_source; /* unsigned, by UDP, in a second */

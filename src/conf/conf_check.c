@@ -3,6 +3,8 @@
 
 #include <sys/socket.h>
 
+static const struct name root = {.len = 1};
+
 /* What a complaint about a setting of one of several groups points at. */
 static const config_setting_t *
 place_of(struct conf_ctx *ctx, const char *list, size_t nth, const char *name)
@@ -146,6 +148,17 @@ compare_clients(const void *a, const void *b)
 	return name_cmp(&x->tsig.name, &y->tsig.name);
 }
 
+static unsigned
+count_targets(const struct conf *conf, const struct name *zone)
+{
+	unsigned n = 0;
+	size_t i;
+
+	for (i = 0; i < conf->ntargets; i++)
+		n += zone_set_covers(&conf->targets[i].zones, zone);
+	return n;
+}
+
 /* What a setting of require_confirmation asks for. */
 struct quorum {
 	unsigned targets;
@@ -158,15 +171,9 @@ static void
 check_quorum_of(
     struct conf_ctx *ctx, const struct quorum *q, const struct name *zone)
 {
-	static const struct name root = {.len = 1};
-	const struct conf *conf = ctx->conf;
-	const struct name *probe = zone != NULL ? zone : &root;
+	unsigned n = count_targets(ctx->conf, zone != NULL ? zone : &root);
 	char buf[NAME_TEXT_MAX];
-	unsigned n = 0;
-	size_t i;
 
-	for (i = 0; i < conf->ntargets; i++)
-		n += zone_set_covers(&conf->targets[i].zones, probe);
 	if (n >= q->targets)
 		return;
 	conf_complain(ctx, q->at,
@@ -214,6 +221,84 @@ check_quorum(struct conf_ctx *ctx, const struct quorum *q)
 	}
 	if (is_open)
 		check_quorum_of(ctx, q, NULL);
+}
+
+static void
+check_sync_zones(struct conf_ctx *ctx)
+{
+	const config_setting_t *at = config_lookup(&ctx->tree, "sync_zones");
+	struct zone_set *set = &ctx->conf->sync_zones;
+	char buf[NAME_TEXT_MAX];
+	size_t i;
+
+	/* After an error, the sets may contain invalid names. */
+	if (ctx->has_error)
+		return;
+	zone_set_sort(set);
+	for (i = 0; i < set->count; i++) {
+		name_text(&set->names[i], buf);
+		if (set->names[i].len > CONF_SYNC_ZONE_LEN_MAX)
+			conf_complain(ctx, at,
+			    "cannot sync %s: name longer than %d octets", buf,
+			    (int)CONF_SYNC_ZONE_LEN_MAX);
+		else if (count_targets(ctx->conf, &set->names[i]) == 0)
+			conf_complain(ctx, at,
+			    "cannot sync %s: not in the \"zones\" of any "
+			    "target",
+			    buf);
+	}
+}
+
+/* Warns, and returns true, if a target can miss the key's updates of one of
+ * these domains and no zone in that domain is synced. */
+static bool
+warn_unsynced(struct conf_ctx *ctx, const struct conf_client *key,
+    const struct zone_set *domains)
+{
+	const struct zone_set *synced = &ctx->conf->sync_zones;
+	unsigned strategy = key->require_confirmation;
+	char buf[NAME_TEXT_MAX];
+	size_t i, j;
+
+	if (strategy == CONFIRM_DEFAULT)
+		strategy = ctx->conf->require_confirmation;
+	for (i = 0; i == 0 || i < domains->count; i++) {
+		const struct name *d =
+		    domains->count > 0 ? &domains->names[i] : &root;
+		unsigned n = count_targets(ctx->conf, d);
+		bool is_safe = conf_confirmations(strategy, n) >= n ||
+			       !zone_set_covers(&key->zones, d) ||
+			       zone_set_has(synced, d);
+
+		for (j = 0; !is_safe && j < synced->count; j++)
+			is_safe = name_is_under(&synced->names[j], d);
+		if (is_safe)
+			continue;
+		conf_complain_as(ctx, CONF_WARNING, NULL,
+		    "a target that misses updates of %s is never repaired: "
+		    "list the zone in \"sync_zones\", or set "
+		    "require_confirmation = \"all\"",
+		    name_is_root(d) ? "a zone" : name_text(d, buf));
+		return true;
+	}
+	return false;
+}
+
+static void
+check_unsynced(struct conf_ctx *ctx)
+{
+	const struct conf *conf = ctx->conf;
+	bool is_done = ctx->has_error;
+	size_t i, t;
+
+	for (i = 0; !is_done && i < conf->nclients; i++) {
+		const struct conf_client *key = &conf->clients[i];
+
+		is_done = warn_unsynced(ctx, key, &key->zones);
+		for (t = 0; !is_done && t < conf->ntargets; t++)
+			is_done =
+			    warn_unsynced(ctx, key, &conf->targets[t].zones);
+	}
 }
 
 /* What comes from nowhere in them is refused before anything else is looked
@@ -292,8 +377,9 @@ conf_check(struct conf_ctx *ctx)
 
 	for (i = 0; i < conf->ntargets; i++)
 		check_target(ctx, i);
-	zone_set_sort(&conf->sync_zones);
 	if (for_all.targets != CONFIRM_AVAILABLE)
 		check_quorum(ctx, &for_all);
 	check_quorum(ctx, &of_keys);
+	check_sync_zones(ctx);
+	check_unsynced(ctx);
 }

@@ -3,6 +3,8 @@
 
 #include <stdarg.h>
 
+#define FILL_HINT "fill zones outside sync_zones with \"ddns-muxctl sync\""
+
 struct diff {
 	void (*say)(void *arg, const char *line);
 	void *arg;
@@ -115,19 +117,13 @@ compare_targets(struct diff *d, const struct conf *old, const struct conf *new)
 		const struct conf_target *a = conf_find_target(old, b->name);
 
 		if (a == NULL) {
-			say(d,
-			    "target %s: added: \"ddns-muxctl compare\" tells "
-			    "what it lacks",
-			    b->name);
+			say(d, "target %s: added: " FILL_HINT, b->name);
 			continue;
 		}
 		snprintf(where, sizeof(where), "target %s: ", b->name);
 		compare_group(d, where, &conf_table_target, a, b);
 		if (has_new_zones(&a->zones, &b->zones))
-			say(d,
-			    "%s\"ddns-muxctl compare\" tells what it lacks of "
-			    "its new zones",
-			    where);
+			say(d, "%snew zones: " FILL_HINT, where);
 		if (a->tsig.is_unsigned || b->tsig.is_unsigned)
 			continue;
 		strlcat(where, "tsig ", sizeof(where));

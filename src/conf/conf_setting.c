@@ -182,6 +182,18 @@ find_row(const struct conf_table *table, const char *name)
 	return NULL;
 }
 
+/* Returns the advice for a setting of earlier versions, or "". */
+static const char *
+removal_hint(const char *name)
+{
+	if (strcmp(name, "records") == 0)
+		return ": remove it, and list the zones to repair in "
+		       "\"sync_zones\"";
+	if (strcmp(name, "records_per_update") == 0)
+		return ": remove it; only the message size is limited now";
+	return "";
+}
+
 void
 conf_setting_read(struct conf_ctx *ctx, const config_setting_t *group,
     const struct conf_table *table, void *base)
@@ -207,8 +219,9 @@ conf_setting_read(struct conf_ctx *ctx, const config_setting_t *group,
 		row = find_row(table, config_setting_name(value));
 		if (row == NULL)
 			conf_complain(ctx, value,
-			    "unknown setting \"%s\" in %s",
-			    config_setting_name(value), table->title);
+			    "unknown setting \"%s\" in %s%s",
+			    config_setting_name(value), table->title,
+			    removal_hint(config_setting_name(value)));
 		else if (row->type == CONF_TEXTS || row->type == CONF_GROUPS)
 			read_list(ctx, row, value, base);
 		else

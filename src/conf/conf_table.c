@@ -418,7 +418,6 @@ static const struct conf_setting top[] = {
 	FIELD(conf, unsigned_questions),
 	.def = QUESTIONS_CLIENTS,
 	.words = questions_words},
-    {NUMBER(conf, records_per_update, 1, 10000, 500)},
     {NUMBER(conf, refusals_per_source, 1, 1000000, 100)},
     {NUMBER(conf, tcp_clients_per_source, 1, 10000, 10)},
     /* Every site, too: last, since their groups are long */

@@ -15,6 +15,8 @@ prereq_form(const struct rr *rr)
 		return PREREQ_DHCID_EXISTS;
 	if (rr->type == TYPE_PTR && rr->class == CLASS_IN)
 		return PREREQ_PTR_EQUALS;
+	if (rr->type == TYPE_SOA && rr->class == CLASS_IN)
+		return PREREQ_SOA_EQUALS;
 	if (rr->class == CLASS_NONE &&
 	    (rr->type == TYPE_A || rr->type == TYPE_AAAA))
 		return PREREQ_NO_ADDRESS;

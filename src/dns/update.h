@@ -21,7 +21,8 @@
 #define PREREQ_DHCID_EXISTS 0x08 /* ANY DHCID */
 #define PREREQ_NO_ADDRESS 0x10 /* NONE A, NONE AAAA */
 #define PREREQ_PTR_EQUALS 0x20 /* zone class PTR, with value */
-#define PREREQ_OTHER 0x40
+#define PREREQ_SOA_EQUALS 0x40 /* zone class SOA, with value */
+#define PREREQ_OTHER 0x80
 
 /* Which forms of update occur (RFC 2136 2.5). */
 #define UPDATE_ADD 0x01 /* zone class */

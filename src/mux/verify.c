@@ -121,13 +121,6 @@ check_tsig(
 	    m->octets, m->msg.tsig_start, &m->tsig, &policy)];
 }
 
-static bool
-has_too_many_records(const struct conf *conf, const struct msg *m)
-{
-	return (unsigned)m->counts[MSG_PREREQ] + m->counts[MSG_UPDATE] >
-	       conf->records_per_update;
-}
-
 /* The zone (RFC 2136 3.1), the client's permission, then prerequisites and
  * updates (3.2, 3.4.1). */
 static struct finding
@@ -144,13 +137,15 @@ check_update(const struct verifier *v, struct client_msg *m)
 		return refuse(STAT_BAD_ZONE, RCODE_NOTAUTH);
 	if (!zone_set_covers(&m->client->zones, &msg->zone))
 		return refuse(STAT_NOT_ALLOWED, RCODE_REFUSED);
-	if (has_too_many_records(v->conf, msg))
-		return refuse(STAT_TOO_MANY_RECORDS, RCODE_REFUSED);
 	rcode = update_check(m->octets, msg, &m->shape);
 	if (rcode == RCODE_NOTZONE)
 		return refuse(STAT_OUT_OF_ZONE, rcode);
 	if (rcode != RCODE_NOERROR)
 		return refuse(STAT_BAD_FORM, rcode);
+	/* Each target has its own serial: only some would apply the update. */
+	if ((m->shape.prereqs & PREREQ_SOA_EQUALS) != 0 &&
+	    targets_count(m->targets) > 1)
+		return refuse(STAT_SOA_PREREQUISITE, RCODE_REFUSED);
 	cause = permit_check(v->conf, m);
 	return cause == STAT_ACCEPTED ? fine : refuse(cause, RCODE_REFUSED);
 }
@@ -262,7 +257,7 @@ verify_message(const struct verifier *v, const struct addr *from,
 	reply->rcode = f.rcode;
 	reply->error = f.error;
 	*cause = f.cause;
-	if (f.cause == STAT_DROP_CRYPTO)
+	if (f.cause == STAT_DROP_CRYPTO && !m->is_tcp)
 		return ACTION_DROP;
 	if (!is_fine(f))
 		return ACTION_REPLY;
@@ -274,7 +269,6 @@ verify_relayed(const struct conf *conf, struct client_msg *m)
 {
 	if (msg_parse(m->octets, m->len, &m->msg) != MSG_OK ||
 	    m->msg.counts[MSG_ZONE] != 1 ||
-	    has_too_many_records(conf, &m->msg) ||
 	    update_check(m->octets, &m->msg, &m->shape) != RCODE_NOERROR)
 		return false;
 	m->targets = plan_targets(conf, &m->msg.zone);

@@ -67,7 +67,6 @@ def serve(**settings):
             *algorithm_keys().values()]
     half = HALF_KEY.config()
     half["algorithm"] = "hmac-sha256-128"
-    settings = {"records_per_update": 10000, **settings}
     with fake.FakeTarget("one") as target:
         group = target.config(zones=TARGET_ZONES, timeout_ms=60000)
         with mux.Mux([group], [*keys, half], **settings) as daemon:

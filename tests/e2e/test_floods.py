@@ -40,7 +40,7 @@ FATES = ("accepted drop_short drop_response drop_source drop_busy drop_stale "
          "no_tsig "
          "bad_key bad_sig bad_time bad_trunc bad_zone not_allowed "
          "bad_name bad_type replay_forgotten "
-         "too_many_records replay_answered replay_ignored replay_dropped "
+         "soa_prerequisite replay_answered replay_ignored replay_dropped "
          "out_of_zone questions not_served no_answer drop_question "
          "bad_question").split()
 
@@ -355,24 +355,11 @@ def of_records(count):
 
 @pytest.mark.parametrize("by", ["udp", "tcp"])
 def test_flood_a07_records(start, targets, by):
-    """500 are served; one more, and 5000, are refused, and signed."""
-    one, = targets("one", apart=False)
-    daemon = start([one])
+    """Only the size of a message limits the number of its records."""
+    daemon = start(targets("one"))
     with getattr(daemon, by + "_client")() as client:
-        for count, want in ((500, NOERROR), (501, REFUSED), (5000, REFUSED)):
-            request = of_records(count)
-            check(client.ask(request), request, SIGNED(want))
-    assert len({r.data for r in one.received if len(r.msg.updates) > 1}) == 1
-    wait_for_counters(daemon, lambda c: c["too_many_records"] == 2)
-    daemon.wait_log("warning: client .*more than records_per_update")
-
-
-def test_flood_a07_records_by_setting(start, targets):
-    daemon = start(targets("one"), records_per_update=5000)
-    with daemon.udp_client() as client:
-        for count, want in ((5000, NOERROR), (5001, REFUSED)):
-            request = of_records(count)
-            check(client.ask(request), request, SIGNED(want))
+        request = of_records(5000)
+        check(client.ask(request), request, SIGNED(NOERROR))
 
 
 @pytest.mark.parametrize("row", ["sn4-kept", "sn4-nowhere"])

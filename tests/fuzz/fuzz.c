@@ -147,7 +147,6 @@ make_clients(struct fuzz_world *w)
 		w->hmacs[i] = fuzz_hmac(key_of(&w->clients[i].tsig));
 	w->conf.clients = w->clients;
 	w->conf.nclients = FUZZ_KEY_UNKNOWN;
-	w->conf.records_per_update = FUZZ_MAX_RECORDS;
 }
 
 static void

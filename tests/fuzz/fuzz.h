@@ -15,7 +15,6 @@
 #include "conf/conf.h"
 
 #define FUZZ_NOW 1700000000
-#define FUZZ_MAX_RECORDS 500
 #define FUZZ_SECRET_OCTETS 64
 #define FUZZ_OCTETS_MAX 65535
 

@@ -721,14 +721,14 @@ differences(void **state)
 	assert_diff(LISTEN CLIENT(IN_PLACE) TARGET(IN_PLACE),
 	    LISTEN CLIENT_B TARGET_B,
 	    "key kea.: removed\nkey b.: added\n"
-	    "target a: removed\ntarget b: added: \"ddns-muxctl compare\" "
-	    "tells what it lacks\n");
+	    "target a: removed\ntarget b: added: "
+	    "fill zones outside sync_zones with \"ddns-muxctl sync\"\n");
 	assert_diff(LISTEN CLIENT(IN_PLACE) TARGET_ZONES("sub.example.org"),
 	    LISTEN CLIENT(IN_PLACE) TARGET_ZONES("example.org"),
 	    "target a: zones: [ \"sub.example.org.\" ] -> [ "
 	    "\"example.org.\" ]\n"
-	    "target a: \"ddns-muxctl compare\" tells what it lacks of its new "
-	    "zones\n");
+	    "target a: new zones: "
+	    "fill zones outside sync_zones with \"ddns-muxctl sync\"\n");
 	assert_diff(LISTEN CLIENT(IN_PLACE) TARGET_ZONES("example.org"),
 	    LISTEN CLIENT(IN_PLACE) TARGET_ZONES("sub.example.org"),
 	    "target a: zones: [ \"example.org.\" ] -> [ "

@@ -104,7 +104,6 @@ set_up(void **state)
 	w.hmac = hmac_new(HASH_SHA256, NULL, 0);
 	w.conf.clients = &w.client;
 	w.conf.nclients = 1;
-	w.conf.records_per_update = 500;
 	w.conf.targets[0].tsig = w.client.tsig;
 	w.conf.ntargets = 1;
 	w.verifier = (struct verifier){&w.conf, &w.hmac, BUILD_NOW};

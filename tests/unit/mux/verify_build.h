@@ -12,8 +12,6 @@
 #define Z1 true
 #define Z0 false
 
-#define BUILD_RECORDS_MAX 5 /* kea-dhcp-ddns sends no more */
-
 struct want {
 	enum action action;
 	enum counter cause;
@@ -172,7 +170,6 @@ tear_down(void **state)
 static inline struct verifier
 verifier_of(struct fixture *f, long long now_off)
 {
-	f->conf.records_per_update = BUILD_RECORDS_MAX;
 	return (struct verifier){.conf = &f->conf,
 	    .hmacs = f->hmacs,
 	    .now_s = (uint64_t)(BUILD_NOW + now_off)};

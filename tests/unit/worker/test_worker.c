@@ -40,7 +40,7 @@ set_up(struct world *x, size_t workers, size_t targets)
 	memset(x, 0, sizeof(*x));
 	assert_true(addr_parse("127.0.0.1:0", 0, &x->conf.listen_udp[0]));
 	x->conf.nlisten_udp = x->conf.workers = 1;
-	x->conf.records_per_update = x->conf.refusals_per_source = 100;
+	x->conf.refusals_per_source = 100;
 	x->conf.updates_in_hand = HELD + 2;
 	x->conf.tcp_clients = 2;
 	x->conf.client_deadline_ms = 1;
