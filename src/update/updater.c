@@ -205,6 +205,17 @@ reject(
 	decide(up, u, rcode);
 }
 
+void
+updater_abort(struct updater *up)
+{
+	struct update *u;
+
+	TAILQ_FOREACH (u, &up->updates, link) {
+		if (u->state != UPDATE_DECIDED)
+			reject(up, u, STAT_EXPIRED, RCODE_SERVFAIL);
+	}
+}
+
 /* Queueing */
 
 /* Joins the queues of the update's names. Returns STAT_ACCEPTED or the error.

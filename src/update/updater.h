@@ -95,5 +95,7 @@ void updater_result(struct updater *up, size_t target, const struct result *r);
  * that are up. Returns when to call it again if no result arrives. */
 uint64_t updater_run(
     struct updater *up, uint32_t enabled, uint32_t usable, uint64_t now_us);
+/* Fails every update that is not decided yet. */
+void updater_abort(struct updater *up);
 
 #endif

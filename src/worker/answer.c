@@ -47,15 +47,27 @@ answer_drop(struct worker *w, const struct slot *s, enum counter cause)
 }
 
 void
+answer_fail(struct worker *w, const struct slot *s, enum counter cause)
+{
+	struct reply reply = {.rcode = RCODE_SERVFAIL,
+	    .sign = s->msg.has_tsig ? REPLY_SIGNED : REPLY_BARE,
+	    .has_zone = true};
+
+	answer_end(w, s, cause, s->msg.is_tcp ? &reply : NULL, w->now_s);
+}
+
+void
 answer_settle(
     struct worker *w, struct slot *s, bool is_silent, enum rcode rcode)
 {
 	struct reply reply = {
 	    .rcode = rcode, .sign = REPLY_SIGNED, .has_zone = true};
 
-	answer_end(w, s, STAT_ACCEPTED, is_silent ? NULL : &reply, w->now_s);
-	if (is_silent)
+	if (is_silent) {
+		answer_fail(w, s, STAT_ACCEPTED);
 		replay_silent(&w->replay, &s->msg, w->now_s);
-	else
+	} else {
+		answer_end(w, s, STAT_ACCEPTED, &reply, w->now_s);
 		replay_answered(&w->replay, &s->msg, rcode, w->now_s);
+	}
 }

@@ -15,6 +15,9 @@ void answer_end(struct worker *w, const struct slot *s, enum counter cause,
     const struct reply *reply, uint64_t signed_s);
 /* Without an answer. */
 void answer_drop(struct worker *w, const struct slot *s, enum counter cause);
+/* Fails a verified request. A UDP client gets no response and will retry; a TCP
+ * client gets SERVFAIL. */
+void answer_fail(struct worker *w, const struct slot *s, enum counter cause);
 /* An accepted update is settled for its client, who is answered once, or not at
  * all. */
 void answer_settle(

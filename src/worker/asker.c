@@ -10,20 +10,12 @@
 /* Clients wait for two seconds and more, health checks for one. */
 #define SLOW_US 300000 /* for a target, while there is another one to ask */
 #define SILENT_US 5000000
-#define STUCK_US 1000000 /* after which a target gets no second one */
+/* While there is no capacity for a request: */
+#define RETRY_US 10000
+#define WAIT_MAX_US 4000000
 
-static void carry(struct worker *w, struct slot *s);
-static bool ask_next(struct worker *w, struct slot *s);
+static void advance(struct worker *w, struct slot *s);
 static void end(struct worker *w, struct slot *s);
-
-/* What the client hears of a question that no target answers. */
-static struct reply
-no_answer(const struct client_msg *m)
-{
-	return (struct reply){.rcode = RCODE_SERVFAIL,
-	    .sign = m->has_tsig ? REPLY_SIGNED : REPLY_BARE,
-	    .has_zone = true};
-}
 
 /* Questions have slots of their own, so that updates always find one; and half
  * of these are for who has a key. */
@@ -31,16 +23,9 @@ void
 asker_take(struct worker *w, struct slot *s)
 {
 	size_t max = s->msg.has_tsig ? SLOT_QUESTIONS : SLOT_QUESTIONS / 2;
-	struct reply reply = no_answer(&s->msg);
 
-	if (question_is_transfer(&s->msg)) {
-		carry(w, s);
-		return;
-	}
 	if (w->slots.in_state[SLOT_ASKING] >= max) {
-		/* Whoever asks by TCP does not ask again. */
-		answer_end(w, s, STAT_DROP_QUESTION,
-		    s->msg.is_tcp ? &reply : NULL, w->now_s);
+		answer_fail(w, s, STAT_DROP_QUESTION);
 		return;
 	}
 	if (!s->msg.has_tsig && !answer_may_be_unsigned(w, s)) {
@@ -49,8 +34,10 @@ asker_take(struct worker *w, struct slot *s)
 	}
 	slot_keep_spare(&w->slots, SLOT_ASKING, 0);
 	s->question = (struct question){.left = s->msg.targets};
-	if (!ask_next(w, s))
-		end(w, s);
+	s->start_us = w->now_us;
+	/* Queries start in asker_tick(), in order of arrival. */
+	if (question_is_transfer(&s->msg))
+		advance(w, s);
 }
 
 /* Returns the best of these targets: up, then in sync, then responsive. */
@@ -71,45 +58,28 @@ choose(const struct worker *w, uint32_t targets, const struct name *name)
 	return responsive != 0 ? responsive : targets;
 }
 
-/* The connection leaves us, and ends with the transfer. */
-static void
+/* Hands a zone transfer and its connection to a thread, if one is free. */
+static bool
 carry(struct worker *w, struct slot *s)
 {
 	struct carrier_job job = {.question = s->msg,
 	    .from = s->reply_to.from,
 	    .fd = -1,
 	    .targets = s->msg.targets & ~w->live_settings.disabled};
-	struct reply reply = no_answer(&s->msg);
 
 	if (carriers_have_room(w->carriers, s->msg.client, job.targets))
 		job.fd = client_tcp_leave(w->tcp, &s->reply_to);
-	if (job.fd == -1) {
-		answer_end(w, s, STAT_DROP_TRANSFER, &reply, w->now_s);
-		return;
-	}
+	if (job.fd == -1)
+		return false;
 	if (job.targets != 0)
 		job.rather = choose(w, job.targets, &s->msg.msg.zone);
 	carriers_give(w->carriers, &job);
 	answer_drop(w, s, STAT_TRANSFERS);
+	slot_set_state(&w->slots, s, SLOT_UNUSED);
+	return true;
 }
 
-/* One question that a target leaves unanswered shows when it is back. More
- * would take the places of those for other targets. */
-static bool
-is_stuck(const struct worker *w, size_t target)
-{
-	bool is_silent = w->now_us < w->asker.silent_until_us[target];
-	const struct slot *s;
-
-	TAILQ_FOREACH (s, &w->slots.list[SLOT_ASKING], link) {
-		if (s->question.target == target && s->question.asked_us != 0 &&
-		    (is_silent || w->now_us >= s->question.asked_us + STUCK_US))
-			return w->conf->ntargets > 1;
-	}
-	return false;
-}
-
-/* false: all have been asked. */
+/* Sends a query to the best remaining target, if that has capacity. */
 static bool
 ask_next(struct worker *w, struct slot *s)
 {
@@ -117,29 +87,41 @@ ask_next(struct worker *w, struct slot *s)
 	    .slot = s->index,
 	    .start_us = w->now_us,
 	    .answer = s->octets};
+	unsigned max = ASKER_IN_FLIGHT_MAX / (s->msg.has_tsig ? 1 : 2);
+	const struct name *name = &s->msg.msg.zone;
 	struct question *q = &s->question;
-	uint32_t set;
+	uint32_t best;
 
-	while ((q->left &= ~w->live_settings.disabled) != 0) {
-		set = choose(w, q->left, &s->msg.msg.zone);
-		q->target = 0;
-		while ((set >> q->target & 1) == 0)
-			q->target++;
-		q->left &= ~target_bit(q->target);
-		q->asked_us = 0;
-		if (is_stuck(w, q->target))
-			continue;
-		target_give(w->targets[q->target], &job);
-		q->asked_us = w->now_us;
-		/* A slow target is not abandoned for one that is out of sync.
-		 */
-		set = sync_status_best(w->setup->sync_status, w->conf,
-		    &s->msg.msg.zone, q->left | target_bit(q->target));
-		s->deadline_us =
-		    (q->left & set) != 0 ? w->now_us + SLOW_US : UINT64_MAX;
-		return true;
-	}
-	return false;
+	q->target = targets_next(choose(w, q->left, name), 0);
+	if (w->asker.in_flight[q->target] >= max)
+		return false;
+	w->asker.in_flight[q->target]++;
+	q->is_sent = true;
+	target_give(w->targets[q->target], &job);
+	/* A slow target is not abandoned for one that is down or out of sync.
+	 */
+	best = sync_status_best(
+	    w->setup->sync_status, w->conf, name, q->left & w->usable);
+	q->left &= ~target_bit(q->target);
+	s->deadline_us =
+	    (q->left & best) != 0 ? w->now_us + SLOW_US : UINT64_MAX;
+	return true;
+}
+
+/* Starts a request that no target has, lets it wait, or ends it. */
+static void
+advance(struct worker *w, struct slot *s)
+{
+	struct question *q = &s->question;
+
+	q->left &= ~w->live_settings.disabled;
+	if (q->left != 0 &&
+	    (question_is_transfer(&s->msg) ? carry(w, s) : ask_next(w, s)))
+		return;
+	if ((q->left & w->usable) != 0 && w->now_us < s->start_us + WAIT_MAX_US)
+		s->deadline_us = w->now_us + RETRY_US;
+	else
+		end(w, s);
 }
 
 void
@@ -147,14 +129,18 @@ asker_result(struct worker *w, struct slot *s, const struct result *r)
 {
 	struct question *q = &s->question;
 
+	w->asker.in_flight[q->target]--;
+	q->is_sent = false;
 	if (r->heard.kind == ANSWER_NONE)
 		w->asker.silent_until_us[q->target] = w->now_us + SILENT_US;
 	if (r->answer_len > 0)
 		q->answer_len = r->answer_len;
 	/* A refusal or a SERVFAIL may be this target's alone. */
 	if (r->outcome.class == OUTCOME_APPLIED ||
-	    r->outcome.class == OUTCOME_PREREQUISITE || !ask_next(w, s))
+	    r->outcome.class == OUTCOME_PREREQUISITE)
 		end(w, s);
+	else
+		advance(w, s);
 }
 
 /* The last target's answer stands in the slot, if there is any. */
@@ -163,21 +149,27 @@ end(struct worker *w, struct slot *s)
 {
 	const struct client_msg *m = &s->msg;
 	size_t limit, len = s->question.answer_len;
-	struct reply reply = no_answer(m);
+	struct reply reply = {.rcode = RCODE_SERVFAIL,
+	    .sign = m->has_tsig ? REPLY_SIGNED : REPLY_BARE,
+	    .has_zone = true};
 
 	if (len == 0) {
-		answer_end(w, s, STAT_NO_ANSWER, &reply, w->now_s);
+		answer_end(w, s,
+		    question_is_transfer(m) ? STAT_DROP_TRANSFER
+					    : STAT_NO_ANSWER,
+		    &reply, w->now_s);
 		slot_set_state(&w->slots, s, SLOT_UNUSED);
 		return;
 	}
 	reply.rcode = (enum rcode)DNS_RCODE(s->octets[3]);
 	limit = m->is_tcp ? client_tcp_room(w->tcp, &s->reply_to)
 			  : question_limit(m);
-	/* Whoever has seen a signed question can send it from any address. */
-	if (!m->is_tcp && m->has_tsig &&
+	/* A signed query can be replayed from a forged address: limit the
+	 * amplification to a factor of three, as RFC 9000 8 does. */
+	if (!m->is_tcp && m->has_tsig && limit > 3 * m->len &&
 	    !quota_take(&w->refusals, w->conf->refusals_per_source,
 		&s->reply_to.from, w->now_us))
-		limit = 0;
+		limit = 3 * m->len;
 	len = question_answer(m, verify_hmac(&w->verifier, m->client), w->now_s,
 	    limit, s->octets, len);
 	if (len == 0) {
@@ -197,14 +189,18 @@ end(struct worker *w, struct slot *s)
 void
 asker_tick(struct worker *w)
 {
-	struct slot *s;
+	struct slot *s = TAILQ_FIRST(&w->slots.list[SLOT_ASKING]), *next;
 
-	TAILQ_FOREACH (s, &w->slots.list[SLOT_ASKING], link) {
-		if (w->now_us < s->deadline_us)
-			continue;
-		/* Its result comes at once, and the next target's turn. */
-		target_give_up(w->targets[s->question.target], s->index);
-		s->deadline_us = UINT64_MAX;
+	for (; s != NULL; s = next) {
+		next = TAILQ_NEXT(s, link);
+		if (!s->question.is_sent) {
+			advance(w, s);
+		} else if (w->now_us >= s->deadline_us) {
+			/* Its result arrives at once. */
+			target_give_up(
+			    w->targets[s->question.target], s->index);
+			s->deadline_us = UINT64_MAX;
+		}
 	}
 }
 

@@ -12,7 +12,11 @@
 
 struct worker;
 
+/* Queries in flight at one target; more would delay its updates. */
+#define ASKER_IN_FLIGHT_MAX 16
+
 struct asker {
+	unsigned in_flight[CONF_TARGETS_MAX];
 	/* A target that has left a question unanswered is asked last until
 	 * then. */
 	uint64_t silent_until_us[CONF_TARGETS_MAX];
@@ -21,7 +25,7 @@ struct asker {
 /* The message in the spare slot is a question that may be asked. */
 void asker_take(struct worker *w, struct slot *s);
 void asker_result(struct worker *w, struct slot *s, const struct result *r);
-/* Goes on to the next target where one is too slow. */
+/* Starts requests that wait, and fails over from targets that are too slow. */
 void asker_tick(struct worker *w);
 uint64_t asker_due_us(const struct slots *slots);
 

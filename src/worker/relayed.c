@@ -103,8 +103,16 @@ relayed_receive(struct worker *w, bool is_any)
 				settle(w, s, msg.is_silent, msg.rcode);
 		}
 	}
+	relayed_expire(w, w->now_us);
+}
+
+void
+relayed_expire(struct worker *w, uint64_t until_us)
+{
+	struct slot *s;
+
 	while ((s = TAILQ_FIRST(&w->slots.list[SLOT_RELAYED])) != NULL &&
-	       s->deadline_us <= w->now_us)
+	       s->deadline_us <= until_us)
 		settle(w, s, true, RCODE_SERVFAIL);
 }
 

@@ -17,5 +17,7 @@ void relayed_send(
 void relayed_receive(struct worker *w, bool is_any);
 /* Sends the result of an update to the worker that received it. */
 void relayed_tell(struct worker *w, struct slot *s);
+/* Fails the relayed updates whose result was due by until_us. */
+void relayed_expire(struct worker *w, uint64_t until_us);
 
 #endif

@@ -38,7 +38,7 @@ make_targets(struct worker *w)
 {
 	struct target_setup setup = {.conf = w->conf,
 	    .max_in_hand =
-		SLOT_QUESTIONS + updater_requests(w->conf) + PROBER_MAX,
+		ASKER_IN_FLIGHT_MAX + updater_requests(w->conf) + PROBER_MAX,
 	    .worker_bell = &w->bell,
 	    .id_prefix = w->id_prefix};
 	size_t i;

@@ -399,3 +399,38 @@ def test_sn5_strangers_take_no_places(start, targets, stack):
     request = sign(golden())
     known.raw(struct.pack(">H", len(request))[1:] + request)
     check(known.receive(), request, SIGNED())
+
+
+def test_servfail_in_place_of_a_drop(start, targets):
+    """A replay, a full worker, and a zone without an enabled target."""
+    one, = targets("one")
+    daemon = start([one], updates_in_hand=2, control_socket=True)
+    gate, held = Gate(), update("held")
+    one.reset(gate)
+    with daemon.udp_client() as other, daemon.tcp_client() as client:
+        def assert_servfail(request):
+            check(client.ask(request), request, SIGNED(SERVFAIL))
+        other.send(held)
+        gate.wait()
+        assert_servfail(held)
+        other.send(update("second"))
+        gate.wait(2)
+        assert_servfail(update())
+        one.reset()
+        gate.open()
+        assert other.receive() and other.receive()
+        daemon.ctl("disable", "one")
+        assert_servfail(update())
+
+
+@pytest.mark.parametrize("workers", [1, 4])
+def test_servfail_if_a_stop_cannot_wait(start, targets, workers):
+    one, = targets("one")
+    daemon, gate = start([one.config(timeout_ms=60000)], workers=workers), Gate()
+    one.reset(gate)
+    with daemon.tcp_client() as client:
+        request = update()
+        client.send(request)
+        gate.wait()
+        daemon.stop()
+        check(client.receive(), request, SIGNED(SERVFAIL))

@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: ISC
 """Questions of clients: which target answers, and what the client gets."""
-import time
 
 import pytest
 
@@ -14,7 +13,7 @@ from wire import (GOLDEN_KEY, NOERROR, NXDOMAIN, REFUSED, SERVFAIL, SOA, TXT,
 
 NAME = "h1." + wire.ZONE
 GOOD = rcode(NXDOMAIN)
-SLOTS = 16  # SLOT_QUESTIONS of src/worker/slot.h
+SLOTS, IN_FLIGHT = 256, 16  # SLOT_QUESTIONS, ASKER_IN_FLIGHT_MAX
 
 
 def asked(name=NAME, rtype=TXT, **more):
@@ -100,12 +99,13 @@ def test_q10_updates_always_have_a_place(start, targets):
     with daemon.udp_client() as client, daemon.tcp_client() as other:
         for _ in range(SLOTS + 5):
             client.send(sign(asked()))
-        gate.wait(SLOTS)
+        gate.wait(IN_FLIGHT)
         for _ in range(20):
             request = update()
             check(client.ask(request), request, SIGNED(NOERROR))
         request = sign(asked())
         check(other.ask(request), request, SIGNED(SERVFAIL))
+        one.own_default = GOOD
         gate.open(GOOD)
         for _ in range(SLOTS):
             assert client.receive()[3] == NXDOMAIN
@@ -120,7 +120,7 @@ def test_q10_strangers_leave_places(start, targets):
     with daemon.udp_client() as stranger, daemon.udp_client() as client:
         for _ in range(SLOTS):
             stranger.send(asked())
-        gate.wait(SLOTS // 2)
+        gate.wait(IN_FLIGHT // 2)
         daemon.wait_log("too many questions at the same time")
         one.own_default = GOOD
         request = sign(asked())
@@ -140,8 +140,6 @@ def test_q10_silent_target_leaves_places(start, targets, wrap):
         for _ in range(5):
             stranger.send(wrap(asked("bad.test")))
     with daemon.udp_client() as stranger, daemon.udp_client() as client:
-        flood(stranger)
-        time.sleep(1.1)  # STUCK_US: it has a second for each of them
         for _ in range(5):
             flood(stranger)
             request = wrap(asked())
