@@ -163,7 +163,6 @@ choose_conf(void)
 	    strategies[below(NELEM(strategies) - (c->ntargets < 2))];
 	c->unconfirmed =
 	    percent(70) ? UNCONFIRMED_SILENT : UNCONFIRMED_SERVFAIL;
-	c->records_per_update = 16;
 	c->sync_zones = (struct zone_set){.names = synced};
 	for (zone = 0; zone < world.nzones; zone++) {
 		if (zone != PLAIN_ZONE)
