@@ -629,7 +629,8 @@ def test_old_update_comes_late_beside_a_lost_one(synced, pair):
 
 
 def test_answer_is_lost_after_an_old_update(synced, pair):
-    """The retry finds the update's own version, and reports success."""
+    """The retry finds the name in use, as a client's own retry would. What the
+    first attempt did is kept."""
     first, second = pair
     daemon = synced(pair)
     cut(first, 5)
@@ -648,7 +649,7 @@ def test_answer_is_lost_after_an_old_update(synced, pair):
     first.server.answer = lose
     request = sign(message(prereqs=[UNUSED], updates=[address(HOST, 6)]))
     with daemon.udp_client() as client:
-        check(client.ask(request), request, SIGNED())
+        check(client.ask(request), request, SIGNED(YXDOMAIN))
     second.start()
     daemon.ctl("wait")
     assert first.content() == second.content()
