@@ -21,7 +21,7 @@
 #define PROMPT_RETRIES 4
 #define RETRY_MIN_US 20000
 #define RETRY_MAX_US 8000000 /* or more, to respect LOAD_DIVISOR */
-#define ACKED_SETS 16384
+#define ACKED_SETS 8192
 #define ACKED_WAYS 8
 
 struct sync_zone {
@@ -52,8 +52,8 @@ struct sync_zone {
 /* An acknowledged update that some target was missing. */
 struct acked {
 	uint64_t id; /* keyed hash of the zone and the name */
-	uint64_t version;
 	uint64_t at_us;
+	struct stamp stamp;
 };
 
 struct sync {
@@ -424,7 +424,7 @@ sync_remember(struct sync_zone *z, const struct txn *x)
 		struct acked *a = find_acked(z, n, &id);
 
 		if (n->is_updated)
-			*a = (struct acked){id, x->version, mono_us()};
+			*a = (struct acked){id, mono_us(), n->stamp};
 	}
 }
 
@@ -433,13 +433,18 @@ sync_is_stale(const struct sync_zone *z, const struct txn *x)
 {
 	const struct txn_name *n;
 	uint64_t id;
+	size_t i;
 
 	for (n = x->names; n != NULL && x->valid != z->targets; n = n->next) {
 		const struct acked *a = find_acked(z, n, &id);
 
-		if (a->id == id && a->at_us >= z->converged_us &&
-		    a->version > version_newest(&n->stamp))
-			return true;
+		if (a->id != id || a->at_us < z->converged_us)
+			continue;
+		for (i = 0; i < a->stamp.count; i++) {
+			if (a->stamp.versions[i] >
+			    version_of(&n->stamp, a->stamp.types[i]))
+				return true;
+		}
 	}
 	return false;
 }
