@@ -7,9 +7,12 @@
 
 #define ALL_RRSETS ((1u << RRSETS) - 1)
 #define STAMP_TYPES 9 /* besides ANY */
-#define TIMEOUT_US (11 * SECOND) /* of an update, in the queue and in flight \
-				  */
+#define TIMEOUT_US \
+	(11 * SECOND) /* of an update, in the queue and in flight \
+		       */
 #define NOTICE_US (30 * SECOND) /* for a change that only polling finds */
+#define IDLE_TRANSFERS \
+	50 /* of each copy of a zone, for checkpoints and purges */
 #define ARRIVAL_US 20000 /* requests further apart arrive in order */
 
 #define SERVERS_FOREACH(s, zone) \
@@ -62,6 +65,7 @@ struct revision {
 	struct revision *next;
 	struct zone_rrset data;
 	uint64_t version; /* of an edit: that of the contents it replaced */
+	uint64_t base; /* the version that a client's update replaced */
 	uint64_t acked_us;
 	const struct op_state *writer; /* if a client wrote it */
 	bool is_edit;
@@ -86,6 +90,7 @@ static struct {
 	uint64_t floor[ZONES]; /* the highest "purged" ever */
 	uint64_t restored_us[ZONES][SERVERS];
 	uint64_t any_restored_us;
+	unsigned ntransfers; /* since the targets have converged */
 	const struct op_state *last_plain[SERVERS][NAMES];
 } run;
 
@@ -271,6 +276,29 @@ count_required(const struct op *op, uint64_t since_us, unsigned *nsteady)
 	return strategy == CONFIRM_AVAILABLE ? 1 : strategy;
 }
 
+static bool
+is_calm(uint64_t since_us)
+{
+	return since_us < clock_now.now_us && fault_is_calm(0, since_us) &&
+	       fault_is_calm(world.ndaemons - 1, since_us);
+}
+
+/* Returns true if enough targets have never had a fault, and the update does
+ * not have to queue. */
+static bool
+has_healthy_quorum(const struct op *op)
+{
+	unsigned nsteady, required = count_required(op, 0, &nsteady), i;
+
+	for (i = 0; i < clients.nops; i++) {
+		if (clients.ops[i] != op &&
+		    clients.ops[i]->start_us + SECOND > op->start_us)
+			return false;
+	}
+	return nsteady >= required && world.ndaemons == 1 &&
+	       op->update.nrrs > 0 && daemon_is_steady(daemons, SECOND + 1);
+}
+
 /* A request got no result. Fails unless something explains that. */
 static void
 check_unserved(const struct op_state *o, const char *what)
@@ -282,10 +310,8 @@ check_unserved(const struct op_state *o, const char *what)
 				: SECOND + 1;
 	unsigned i;
 
-	for (i = 0; i < world.ndaemons; i++) {
-		if (!fault_is_calm(i, since_us))
-			return;
-	}
+	if (!is_calm(since_us) && !has_healthy_quorum(op))
+		return;
 	for (i = 0; i < u->nrrs; i++) {
 		if (name_may_conflict(
 			&histories[u->zone][u->rrs[i].name * RRSETS]))
@@ -310,6 +336,26 @@ judge_timeout(unsigned op)
 	check_unserved(&op_states[op], "no response");
 }
 
+/* Without a fault, only one of two racing updates may win, unless the client
+ * does not wait for all targets. */
+static void
+check_race(const struct history *h, const struct revision *r)
+{
+	unsigned strategy = world.conf.require_confirmation;
+	uint64_t since_us = r->writer->op->start_us - SECOND;
+	const struct revision *other;
+
+	if (strategy != CONFIRM_ALL && strategy != CONFIRM_AVAILABLE)
+		return;
+	for (other = h->revisions; other != NULL; other = other->next) {
+		if (other->acked_us > since_us &&
+		    other->version != r->version && other->version > r->base &&
+		    r->version > other->base && is_calm(since_us - SECOND))
+			fail_at(h, servers,
+			    "both sides of a race are acknowledged");
+	}
+}
+
 static void
 acknowledge(struct op_state *o)
 {
@@ -323,8 +369,10 @@ acknowledge(struct op_state *o)
 	o->acked_us = clock_now.now_us;
 	RRSETS_FOREACH (h, zone) {
 		for (r = h->revisions; r != NULL; r = r->next) {
-			if (r->writer == o && r->version == o->version)
-				r->acked_us = o->acked_us;
+			if (r->writer != o || r->version != o->version)
+				continue;
+			r->acked_us = o->acked_us;
+			check_race(h, r);
 		}
 	}
 	SERVERS_FOREACH (s, zone)
@@ -409,9 +457,9 @@ was_visible(
 {
 	const struct server *s;
 
-	/* A worker remembers the newest update that some target has missed. */
+	/* A worker remembers the updates that some target has missed. */
 	if (r->writer->process == o->process && r->writer->is_partial &&
-	    world.ndaemons == 1 &&
+
 	    run.any_restored_us < r->writer->op->start_us)
 		return true;
 	SERVERS_FOREACH (s, h->zone) {
@@ -522,6 +570,7 @@ check_forwarded(const struct server *s, struct history *first,
 		if (is != version || is <= was)
 			fail_at(h, s, "a changed RRset gets no new version");
 		add_revision(h, version, new->rrsets[h->rrset])->writer = o;
+		h->revisions->base = old->origin[h->rrset];
 		new->origin[h->rrset] = version;
 		h->written_us[s->index] = clock_now.now_us;
 		o->version = larger(o->version, version);
@@ -590,6 +639,14 @@ is_ttl_change(const struct history *h, const struct zone_node *node,
 	return false;
 }
 
+static bool
+is_edited(const struct history *h, struct zone_rrset data)
+{
+	const struct revision *r = find_revision(h, data, 0);
+
+	return r != NULL && r->is_edit;
+}
+
 static void
 check_replaced(const struct conn *c, struct history *h, struct zone_node *new)
 {
@@ -605,6 +662,11 @@ check_replaced(const struct conn *c, struct history *h, struct zone_node *new)
 	totals[TOTAL_REPAIRS]++;
 	if (is.values == 0 && is_ttl_change(h, new, was))
 		add_revision(h, new->origin[h->rrset], is)->is_edit = true;
+	else if (r == NULL && is_edited(h, was) &&
+		 (was.values & ~is.values) == 0 && was.values != 0)
+		/* Limit: records are added to an edit that came after the
+		 * transfer. */
+		add_revision(h, UINT64_MAX, is)->is_edit = true;
 	else if (r == NULL)
 		fail_at(h, s, "sync writes what is not a higher version");
 	else if (!r->is_edit && !h->may_conflict)
@@ -714,6 +776,7 @@ void
 judge_transfer(unsigned zone)
 {
 	totals[TOTAL_TRANSFERS]++;
+	run.ntransfers++;
 	if (zone == PLAIN_ZONE)
 		fail("a transfer of a zone that is not synced");
 }
@@ -901,6 +964,9 @@ check_final_status(const struct daemon *d, unsigned zone, bool has_conflict)
 		    daemon_status(d, zone, s->index);
 		enum sync_state state = sync_status_state(status);
 
+		if (status->pass_us < d->compare_us)
+			fail("a requested comparison is missing: mux %u",
+			    d->index);
 		if (state == SYNC_CONFLICT && status->reason[0] != '\0')
 			worst = state;
 		else if (state != SYNC_IN_SYNC)
@@ -922,6 +988,7 @@ judge_converged(void)
 	const struct history *h;
 	unsigned zone, i;
 
+	run.ntransfers = 0;
 	for (zone = 0; zone < world.nzones; zone++) {
 		bool has_conflict = false;
 
@@ -936,12 +1003,16 @@ judge_converged(void)
 }
 
 void
-judge_purged(void)
+judge_idle(void)
 {
 	const struct history *h;
 	const struct server *s;
 	unsigned zone;
 
+	if (run.ntransfers > IDLE_TRANSFERS * world.ndaemons * world.nservers *
+				 world.conf.sync_zones.count &&
+	    !world_has(FAULT_NETWORK))
+		fail("too many transfers while idle: %u", run.ntransfers);
 	for (zone = 0; zone < world.nzones; zone++) {
 		RRSETS_FOREACH (h, zone) {
 			SERVERS_FOREACH (s, zone) {

@@ -26,6 +26,7 @@
 /* From the end of the last fault until all targets must be in sync. Slow
  * transfers are repeated less often. */
 #define JUDGE_REPAIR_US ((world_has(FAULT_LATE) ? 500 : 100) * SECOND)
+#define JUDGE_IDLE_US (4 * KEEP_US) /* until all stamps are purged */
 
 /* Starts a run, after the zones are loaded. */
 void judge_reset(void);
@@ -55,7 +56,8 @@ void judge_restored(const struct server *s, unsigned zone);
 /* The periodic check, and the final ones. */
 void judge_status(void);
 void judge_converged(void);
-void judge_purged(void);
+/* To be called JUDGE_IDLE_US after judge_converged(). */
+void judge_idle(void);
 /* Prints what all runs have exercised, and how often a limit applied. */
 void judge_print_totals(void);
 

@@ -286,9 +286,11 @@ run(uint64_t seed)
 	run_until(fault_plan(from_us, window_us) + JUDGE_REPAIR_US);
 	judge_converged();
 	if (percent(20)) {
-		run_until(clock_now.now_us + 4 * KEEP_US);
+		run_until(clock_now.now_us + JUDGE_IDLE_US);
+		judge_idle();
+		daemon_compare(daemons);
+		run_until(clock_now.now_us + 15 * SECOND);
 		judge_converged();
-		judge_purged();
 	}
 
 	for (i = 0; i < world.ndaemons; i++)
