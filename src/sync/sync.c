@@ -367,6 +367,18 @@ sync_is_verified(const struct sync_zone *z, uint32_t targets)
 	return true;
 }
 
+bool
+sync_is_behind(const struct sync_zone *z, uint32_t targets)
+{
+	size_t t;
+
+	TARGETS_FOREACH (t, targets) {
+		if (z->status[t].state < SYNC_BEHIND)
+			return false;
+	}
+	return true;
+}
+
 struct marker
 sync_known_marker(struct sync_zone *z)
 {

@@ -38,6 +38,8 @@ struct sync_zone *sync_find(struct sync *s, const struct name *zone);
 void sync_missed(struct sync_zone *z, uint32_t targets);
 /* Returns whether all of these targets are in sync, without conflicts. */
 bool sync_is_verified(const struct sync_zone *z, uint32_t targets);
+/* Returns whether a pass has found each of these targets behind, or failed. */
+bool sync_is_behind(const struct sync_zone *z, uint32_t targets);
 /* Returns the lineage and the floor that passes have seen. */
 struct marker sync_known_marker(struct sync_zone *z);
 /* Returns whether the update could overwrite one side of a known conflict: a

@@ -467,6 +467,19 @@ start_write(struct updater *up, struct update *u)
 		set_state(up, u, UPDATE_WRITING, x->holders);
 }
 
+/*
+ * Returns whether "available" should wait for a target that is unexpectedly
+ * behind. Another mux's update may be in flight to it, and if it were left out,
+ * no guard there would stop that mux's next update from superseding this one.
+ */
+static bool
+may_catch_up(const struct updater *up, const struct update *u)
+{
+	return u->fanout.strategy == CONFIRM_AVAILABLE &&
+	       up->now_us + 3 * DELAY_US < u->fanout.deadline_us &&
+	       !sync_is_behind(u->zone, u->txn.valid & ~u->txn.holders);
+}
+
 static void
 end_read(struct updater *up, struct update *u)
 {
@@ -485,7 +498,7 @@ end_read(struct updater *up, struct update *u)
 		reject(up, u, STAT_SYNC_CONFLICT, RCODE_REFUSED);
 	else if (!is_enough(u, x->valid) || sync_is_stale(u->zone, x))
 		reject(up, u, STAT_SYNC_STALE, RCODE_SERVFAIL);
-	else if (is_enough(u, x->holders))
+	else if (is_enough(u, x->holders) && !may_catch_up(up, u))
 		start_write(up, u);
 	else
 		set_state(up, u, UPDATE_DELAYED, 0);

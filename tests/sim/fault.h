@@ -31,6 +31,7 @@
 	X('e', LATE, "a target always takes up to a second") \
 	X('t', SKEW, "clocks differ by seconds") \
 	X('o', OTHER, "two muxes are active") \
+	X('x', RACE, "clients use one name through two muxes at once") \
 	X('n', NETWORK, "datagrams are lost, duplicated and delayed")
 
 enum fault {

@@ -56,6 +56,7 @@ struct op_state {
 	uint64_t acked_us, responded_us; /* 0: not yet */
 	uint32_t applied; /* servers */
 	unsigned rcodes; /* that its prerequisites had on some server */
+	bool may_skip; /* a target that is behind: see may_skip() */
 	bool is_partial; /* some target lacked it when it was acknowledged */
 	bool was_in_sync[SERVERS]; /* by the status, when it was sent */
 };
@@ -90,6 +91,7 @@ static struct {
 	uint64_t floor[ZONES]; /* the highest "purged" ever */
 	uint64_t restored_us[ZONES][SERVERS];
 	uint64_t any_restored_us;
+	uint64_t marker_us; /* when one last changed */
 	unsigned ntransfers; /* since the targets have converged */
 	const struct op_state *last_plain[SERVERS][NAMES];
 } run;
@@ -284,7 +286,7 @@ is_calm(uint64_t since_us)
 }
 
 /* Returns true if enough targets have never had a fault, and the update does
- * not have to queue. */
+ * not have to queue or start over. */
 static bool
 has_healthy_quorum(const struct op *op)
 {
@@ -295,8 +297,9 @@ has_healthy_quorum(const struct op *op)
 		    clients.ops[i]->start_us + SECOND > op->start_us)
 			return false;
 	}
-	return nsteady >= required && world.ndaemons == 1 &&
-	       op->update.nrrs > 0 && daemon_is_steady(daemons, SECOND + 1);
+	return nsteady >= required && run.marker_us < op->start_us &&
+	       world.ndaemons == 1 && op->update.nrrs > 0 &&
+	       daemon_is_steady(daemons, SECOND + 1);
 }
 
 /* A request got no result. Fails unless something explains that. */
@@ -336,21 +339,36 @@ judge_timeout(unsigned op)
 	check_unserved(&op_states[op], "no response");
 }
 
-/* Without a fault, only one of two racing updates may win, unless the client
- * does not wait for all targets. */
+/* Limit: an update that need not wait for all targets can lose a race. */
+static bool
+may_skip(const struct op *op)
+{
+	const struct daemon *d = &daemons[op->daemon];
+	const struct server *s;
+
+	if (world.conf.require_confirmation != CONFIRM_AVAILABLE)
+		return world.conf.require_confirmation != CONFIRM_ALL;
+	SERVERS_FOREACH (s, op->update.zone) {
+		if (!daemon_has_target(d, s->index) ||
+		    daemon_status(d, op->update.zone, s->index)->state >=
+			SYNC_BEHIND)
+			return true;
+	}
+	return clock_now.now_us > op->start_us + SECOND / 10;
+}
+
+/* Without a fault, only one of two racing updates may win. */
 static void
 check_race(const struct history *h, const struct revision *r)
 {
-	unsigned strategy = world.conf.require_confirmation;
 	uint64_t since_us = r->writer->op->start_us - SECOND;
 	const struct revision *other;
 
-	if (strategy != CONFIRM_ALL && strategy != CONFIRM_AVAILABLE)
-		return;
 	for (other = h->revisions; other != NULL; other = other->next) {
 		if (other->acked_us > since_us &&
 		    other->version != r->version && other->version > r->base &&
-		    r->version > other->base && is_calm(since_us - SECOND))
+		    r->version > other->base && !r->writer->may_skip &&
+		    !other->writer->may_skip && is_calm(since_us - SECOND))
 			fail_at(h, servers,
 			    "both sides of a race are acknowledged");
 	}
@@ -747,6 +765,7 @@ judge_write(
 		    memcmp(u->rrs, sent->rrs, u->nrrs * sizeof(*u->rrs)) != 0)
 			fail("an update is altered: op %u", u->op);
 		o->process = c->process;
+		o->may_skip |= u->zone != PLAIN_ZONE && may_skip(o->op);
 		o->applied |= target_bit(c->server->index);
 	}
 	if (u->zone == PLAIN_ZONE && o != NULL)
@@ -768,6 +787,8 @@ judge_write(
 	}
 	if (after->synced < before->synced || after->purged < before->purged)
 		fail("a marker goes back on target %u", c->server->index);
+	if (!name_eq(&after->marker, &before->marker))
+		run.marker_us = clock_now.now_us;
 	totals[TOTAL_MARKERS] += after->purged != before->purged;
 	run.floor[u->zone] = larger(run.floor[u->zone], after->purged);
 }

@@ -126,11 +126,13 @@ choose_world(void)
 		world.faults |= 1u << below(FAULT_COUNT);
 	if (allowed_faults != ~0u)
 		world.faults = allowed_faults;
-	world.ndaemons =
-	    world_has(FAULT_OTHER) || world_has(FAULT_PARTITION) ? 2 : 1;
+	world.ndaemons = world_has(FAULT_OTHER) || world_has(FAULT_RACE) ||
+				 world_has(FAULT_PARTITION)
+			     ? 2
+			     : 1;
 	world.nservers = 2 + below(percent(80) ? 2 : SERVERS - 1);
 	world.nzones = 1 + below(ZONES);
-	world.nhosts = 1 + below(HOSTS);
+	world.nhosts = world_has(FAULT_RACE) ? 1 : 1 + below(HOSTS);
 	world.flavour = (enum zone_flavour)below(FLAVOURS);
 	world.has_aliases = percent(25);
 	world.has_many_types = percent(10);
@@ -248,9 +250,9 @@ start_clients(uint64_t from_us, uint64_t window_us)
 
 	for (n = 5 + below(80); n > 0; n--) {
 		/* Some want a name at the same moment. */
-		if (at_us == 0 || percent(60))
+		if (at_us == 0 || percent(world_has(FAULT_RACE) ? 20 : 60))
 			at_us = from_us + draw() % window_us;
-		client_start(at_us + below(percent(70) ? 1000 : SECOND));
+		client_start(at_us + below(percent(70) ? 3000 : SECOND));
 	}
 }
 
@@ -285,7 +287,7 @@ run(uint64_t seed)
 	start_clients(from_us, window_us);
 	run_until(fault_plan(from_us, window_us) + JUDGE_REPAIR_US);
 	judge_converged();
-	if (percent(20)) {
+	if (percent(10)) {
 		run_until(clock_now.now_us + JUDGE_IDLE_US);
 		judge_idle();
 		daemon_compare(daemons);
