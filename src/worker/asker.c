@@ -131,6 +131,7 @@ asker_result(struct worker *w, struct slot *s, const struct result *r)
 
 	w->asker.in_flight[q->target]--;
 	q->is_sent = false;
+	q->is_refused = r->outcome.rcode == RCODE_REFUSED;
 	if (r->heard.kind == ANSWER_NONE)
 		w->asker.silent_until_us[q->target] = w->now_us + SILENT_US;
 	if (r->answer_len > 0)
@@ -154,6 +155,8 @@ end(struct worker *w, struct slot *s)
 	    .has_zone = true};
 
 	if (len == 0) {
+		if (s->question.is_refused)
+			reply.rcode = RCODE_REFUSED;
 		answer_end(w, s,
 		    question_is_transfer(m) ? STAT_DROP_TRANSFER
 					    : STAT_NO_ANSWER,

@@ -411,7 +411,7 @@ def test_update_that_fills_a_message(site_of, workers):
 def test_update_too_large_for_its_stamps_is_refused(site_of):
     site = site_of(Knot).start(sync=True)
     assert send(site.port, add(*hosts(3000))) == "REFUSED"
-    site.daemon.wait_log("too large")
+    site.daemon.wait_log("its stamps exceed")
     site.assert_like_control()
 
 
@@ -573,10 +573,11 @@ def test_rejected_update_does_not_affect_the_next(site_of, kind, sync):
 def test_requests_for_unknown_zones_change_no_health(site_of, kind, transport):
     site = site_of(kind)
     site.start(groups=[target(s, transport=transport) for s in site.targets])
-    with Udp((HOST, site.port)) as client:
-        assert client.ask(query("example.com.").to_wire(), 4)
-        assert client.ask(add("host", zone="example.com.").to_wire(), 4)
     for port in site.ports:
+        with Udp((HOST, port)) as client:
+            for message, want in ((query("example.com."), "REFUSED"),
+                                  (add("h", zone="example.com."), "NOTAUTH")):
+                assert rcode(client.ask(message.to_wire(), 4)) == want
         assert send(port, add("host"), "udp") == "NOERROR"
     site.assert_like_control()
 

@@ -398,7 +398,8 @@ test_hostile_worker(void **state)
 	set_up(&x, 2, 1);
 	x.conf.client_deadline_ms = 10000;
 	other = other_worker(&x.relays, 1);
-	build_many_names(&o, 51);
+	build_many_names(&o, 2);
+	o.len--; /* malformed */
 	update.client = x.listen.listeners[0].addr;
 	update.deadline_us = mono_us() + 10000000;
 	update.len = (uint32_t)o.len;
