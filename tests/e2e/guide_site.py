@@ -52,8 +52,9 @@ ZONE_FOLDER = {"bind": "/var/lib/bind", "knot": "/var/lib/knot"}
 # Commands that tell of a failure by their exit status, too.
 FAILURES = {
     ("CONSISTENCY 7", "ddns-muxctl compare example.org"),
-    ("TROUBLESHOOTING 6", "ddns-muxctl status"),
+    ("CONSISTENCY 7", "ddns-muxctl sync example.org --from pdns-2 --dry-run"),
     ("TROUBLESHOOTING 1", "ddns-muxctl status"),
+    ("TROUBLESHOOTING 6", "ddns-muxctl status"),
     ("TROUBLESHOOTING 7", "ddns-muxctl probe pdns-2 example.org"),
     ("TROUBLESHOOTING 8", "ddns-muxctl probe pdns-2 example.org"),
 }
@@ -257,7 +258,7 @@ class Site:
         for name in ("pdns-1", "pdns-2"):
             if "pdns" not in self.host(name).running:
                 self.host(name).start("pdns")
-        self.kea.run("ddns-muxctl wait")
+        self.kea.run("ddns-muxctl wait --timeout 50")
 
 
 READERS = {MUX_CONF: "ddns-mux", D2_CONF: D2}

@@ -202,7 +202,7 @@ def add_and_remove(site, host):
 
 def compare(site):
     """All targets are in sync, and an independent comparison agrees."""
-    site.kea.run("ddns-muxctl wait && ddns-muxctl compare")
+    site.kea.run("ddns-muxctl wait --timeout 50 && ddns-muxctl compare")
 
 
 def with_grants(old, part):
