@@ -140,7 +140,7 @@ void conf_tsig_read(
 /* As the configuration names it; NULL if that is unknown. */
 const struct hmac_alg *conf_tsig_algorithm(const struct conf_tsig *tsig);
 
-#define CONF_KEY_FILE_MAX 4096 /* octets */
+#define CONF_KEY_FILE_MAX 8192 /* octets */
 
 /* What a key file says; wiped by who asked for it. */
 struct conf_key_file {

@@ -11,7 +11,7 @@
 #include "dns/name.h"
 
 #define SECRET_MAX 64 /* octets */
-#define TEXT_MAX 4096 /* octets that ddns-mux takes in a key_file */
+#define TEXT_MAX 8192 /* octets that ddns-mux takes in a key_file */
 #define NAME_CHARACTERS \
 	"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._-"
 
@@ -137,10 +137,25 @@ print_key(struct key *key)
 	    "key:\n"
 	    "  - id: %s\n"
 	    "    algorithm: %s\n"
-	    "    secret: %s\n"
-	    "\n*/\n",
+	    "    secret: %s\n",
 	    key->name, key->alg->text, key->base64, key->name, key->name,
 	    key->name, key->alg->text, key->base64);
+	sbuf_addf(&out,
+	    "\n# Knot's ACL for each zone; with sync_zones, update-type "
+	    "needs TXT and CNAME:\n"
+	    "acl:\n"
+	    "  - id: ddns-mux\n"
+	    "    key: %s\n"
+	    "    action: [update, transfer]\n"
+	    "\n# named.conf, in each ZONE; sync_zones needs the second grant "
+	    "and the transfer:\n"
+	    "update-policy {\n"
+	    "\tgrant \"%s\" zonesub ANY; # or only the types to be updated\n"
+	    "\tgrant \"%s\" subdomain _ddns-mux.ZONE TXT CNAME;\n"
+	    "};\n"
+	    "allow-transfer { key \"%s\"; };\n"
+	    "\n*/\n",
+	    key->name, key->name, key->name, key->name);
 	return !out.truncated && write_text(&out);
 }
 

@@ -43,8 +43,10 @@ def check_ddns_mux(printed):
 
 
 def check_bind(printed):
+    policy = printed.part("named.conf").replace("ZONE", "example.org")
     path = printed.write("named.conf", f'include "{printed.file}";\n'
-                         f'acl updaters {{ key "{printed.name}"; }};\n')
+                         'zone "example.org" { type primary; file "z";\n'
+                         f"{policy} }};\n")
     done = run(find_program("named-checkconf"), "-px", path)
     assert f'key "{printed.name}"' in done.stdout
     assert f'algorithm "{printed.algorithm}"' in done.stdout
@@ -85,9 +87,8 @@ def check_powerdns(printed):
 
 
 def check_knot(printed):
-    path = printed.write("knot.conf", printed.part("knot.conf") +
-                         "\nacl:\n  - id: updaters\n    action: update\n"
-                         f"    key: {printed.name}\n")
+    path = printed.write("knot.conf", printed.part("knot.conf") + "\n" +
+                         printed.part("ACL") + "\n")
     run(find_program("knotc"), "-c", path, "conf-check")
 
 
@@ -100,7 +101,7 @@ def test_each_form_is_taken(tmp_path, words):
     assert printed.name == words[0].rstrip(".")
     assert printed.algorithm == (*words, "hmac-sha256")[1].lower()
     assert len(printed.key.secret) == OCTETS[printed.algorithm]
-    assert len(printed.parts) == 5
+    assert len(printed.parts) == 7
     assert printed.text.count(printed.base64) == 6
     for check in (check_ddns_mux, check_bind, check_kea, check_powerdns,
                   check_knot):
