@@ -42,7 +42,7 @@ groups:
           summary: target {{ $labels.target }} does not answer
 
       - alert: DdnsMuxTargetRefuses
-        expr: ddns_mux_target_zones_refused > 0
+        expr: ddns_mux_target_refusing > 0
         for: 1m
         labels:
           severity: critical
@@ -93,25 +93,26 @@ groups:
             clients of ddns-mux on {{ $labels.instance }} get no answer, as
             too few targets confirm
 
-      # Seconds are enough for a target that takes updates.
-      - alert: DdnsMuxTargetBehind
-        expr: ddns_mux_target_behind > 0
+      # State 1 is "in sync". A repair normally takes seconds.
+      - alert: DdnsMuxZoneNotInSync
+        expr: ddns_mux_zone_state != 1
         for: 10m
         labels:
           severity: warning
         annotations:
           summary: >-
-            target {{ $labels.target }} has lacked names that others have for
-            ten minutes
+            zone {{ $labels.zone }} has not been in sync on target
+            {{ $labels.target }} for ten minutes; see "ddns-muxctl status"
 
-      - alert: DdnsMuxUnrecorded
-        expr: increase(ddns_mux_unrecorded_total[10m]) > 0
+      - alert: DdnsMuxZoneConflict
+        expr: ddns_mux_zone_conflicts > 0
+        for: 1m
         labels:
-          severity: critical
+          severity: warning
         annotations:
           summary: >-
-            ddns-mux on {{ $labels.instance }} has no record free, and a target
-            that is away misses names for good
+            zone {{ $labels.zone }} has conflicts on target
+            {{ $labels.target }}; resolve them with "ddns-muxctl sync"
 
       - alert: DdnsMuxDiverged
         expr: increase(ddns_mux_diverged_total[1h]) > 10

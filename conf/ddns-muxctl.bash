@@ -6,6 +6,12 @@ _ddns_muxctl_targets()
 	ddns-muxctl "$@" status 2>/dev/null | awk '/^[-+~!x] / { print $2 }'
 }
 
+_ddns_muxctl_zones()
+{
+	ddns-muxctl "$@" --json status 2>/dev/null |
+	    grep -o '"zone": "[-a-z0-9._/]*"' | cut -d'"' -f4 | uniq
+}
+
 _ddns_muxctl()
 {
 	local word=${COMP_WORDS[COMP_CWORD]} command='' i words=''
@@ -31,24 +37,25 @@ _ddns_muxctl()
 		mapfile -t COMPREPLY < <(compgen -f -- "$word")
 		return
 		;;
-	--heal) command=disable i=$((COMP_CWORD - 1)) ;;
+	--name | --timeout) return ;;
+	--from) command=disable i=$((COMP_CWORD - 1)) ;;
 	esac
 	case $command in
 	'')
 		words='status wait stats watch probe disable enable
-		    log-level reload doubts heal compare copy genkey
+		    log-level reload verify compare sync genkey
 		    -f -s -V --json --prometheus'
 		;;
 	compare)
 		words="$(_ddns_muxctl_targets "${socket[@]}")
-		    --json --heal --dry-run --yes"
+		    $(_ddns_muxctl_zones "${socket[@]}") --json"
 		;;
-	copy)
-		((COMP_CWORD > i + 1)) &&
-		    words=$(_ddns_muxctl_targets "${socket[@]}")
-		words+=' --dry-run --yes'
+	sync)
+		words='--from --name --dry-run --yes'
+		((COMP_CWORD == i + 1)) &&
+		    words=$(_ddns_muxctl_zones "${socket[@]}")
 		;;
-	disable | doubts | enable | probe | wait)
+	disable | enable | probe | wait)
 		((COMP_CWORD == i + 1)) &&
 		    words=$(_ddns_muxctl_targets "${socket[@]}")
 		;;

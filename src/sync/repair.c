@@ -24,18 +24,6 @@ fail_permission(struct session *s, size_t target, int rcode)
 }
 
 bool
-repair_check_permission(struct session *s, size_t target)
-{
-	int rcode;
-
-	metadata_add_permission_check(
-	    session_request(s, OPCODE_UPDATE), s->zone);
-	rcode = session_exchange(s, target);
-	fail_permission(s, target, rcode);
-	return rcode == RCODE_NOERROR;
-}
-
-bool
 repair_marker(struct session *s, size_t target, const struct marker *old,
     const struct marker *new)
 {

@@ -49,8 +49,5 @@ void repair_purge(struct repair *r, uint64_t until_us);
  * is NULL. Returns whether it was written. */
 bool repair_marker(struct session *s, size_t target, const struct marker *old,
     const struct marker *new);
-/* Returns whether the target accepts updates below _ddns-mux. If it does not,
- * it fails in the session, with the remedy. */
-bool repair_check_permission(struct session *s, size_t target);
 
 #endif

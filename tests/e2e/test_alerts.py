@@ -12,6 +12,8 @@ import kinds
 from daemon_help import needs_root, wait_for
 from fake import after, drop, ok, rcode
 from mux import ROOT
+from servers import send_update
+from test_health import fixture_pair, fixture_synced  # noqa: F401
 from test_targets import bad_time
 from wire import REFUSED, YXDOMAIN, Key, golden, sign
 
@@ -20,7 +22,8 @@ ALERTS = set(re.findall(r"- alert: (\w+)", RULES.read_text()))
 MTIME = ('node_textfile_mtime_seconds{file="/var/lib/prometheus/'
          'node-exporter/ddns-mux.prom",instance="kea:9100"}')
 SAMPLE = re.compile(r"(\w+)(?:\{(.*)\})? (\S+)")
-BEHIND = "DdnsMuxTargetBehind"  # for longer than all others
+BEHIND = "DdnsMuxZoneNotInSync"  # for longer than all others
+CONFLICT = "DdnsMuxZoneConflict"
 STRANGER = Key("stranger.", bytes(32))
 
 
@@ -28,7 +31,8 @@ def unsigned(r):
     r.reply(REFUSED, signed=False)
 
 
-SETTINGS = dict(control_socket=True, updates_in_hand=8, records=1024)
+SETTINGS = dict(control_socket=True, updates_in_hand=8,
+                require_confirmation="available")
 FAULTS = {"refuses": rcode(REFUSED), "distrusted": unsigned,
           "clock": bad_time, "slow": after(0.22, ok), "down": drop,
           "differs": rcode(YXDOMAIN)}
@@ -59,9 +63,7 @@ def counted(daemon, **least):
 
 
 def groups(made, **more):
-    """The reverse zone is that of two targets alone."""
-    return [t.config(**more, zones="." if t.label in ("good", "down")
-                     else kinds.FORWARD) for t in made]
+    return [t.config(**more, zones=kinds.FORWARD) for t in made]
 
 
 def send(daemon, count, kind="add"):
@@ -93,21 +95,10 @@ def in_threes(daemon, count, kind="add"):
                                      daemon.log.lines[at:]) == 3, "they end")
 
 
-def use_up_records(daemon, target):
-    """With names that it misses, until it is back."""
-    target.reset(drop)
-    in_threes(daemon, SETTINGS["records"] // 3 + 1, "reverse-replace")
-    counted(daemon, unrecorded_total=1)
-    target.reset()
-    wait_for(lambda: value(samples(daemon), "target_behind") == 0,
-             "it lacks names")
-
-
 def go_wrong(daemon, made):
     os.kill(daemon.workers()[0], signal.SIGKILL)
     counted(daemon, worker_restarts_total=1, workers=1)
     by_label = {target.label: target for target in made}
-    use_up_records(daemon, by_label["down"])
     for label, fault in FAULTS.items():
         by_label[label].reset(fault)
     by_label["refuses"].own_default = rcode(REFUSED)
@@ -126,9 +117,9 @@ def go_wrong(daemon, made):
     daemon.file.write_text(daemon.file.read_text() + "nonsense = 1;\n")
     daemon.process.send_signal(signal.SIGHUP)
     return counted(daemon, unanswered_total=1, diverged_total=11,
-                   target_busy_total=1, worker_restarts_total=1,
-                   target_workers_down=1, bad_key_total=1, target_behind=1,
-                   target_zones_refused=1, target_badtime_total=1)
+                   drop_busy_total=1, worker_restarts_total=1,
+                   target_workers_down=1, bad_key_total=1,
+                   target_refusing=1, target_badtime_total=1)
 
 
 def steps(before, after_traffic, wrong):
@@ -181,11 +172,26 @@ def test_each_alert(start, targets, tmp_path):
         tmp_path,
         ([*steps(before, healthy, wrong), written],
          [fires(9, ()), fires(15, ()), fires(74, ()),
-          fires(83, ALERTS - {"DdnsMuxSilent", BEHIND}),
-          fires(89, {BEHIND}, BEHIND)]),
+          fires(83, ALERTS - {"DdnsMuxSilent", BEHIND, CONFLICT})]),
         ([*steps(before, healthy, healthy), left],
          [fires(80, ()), fires(89, {"DdnsMuxSilent"})]),
         ([ended], [fires(69, ()), fires(90, {"DdnsMuxSilent"})]))
+
+
+def test_zone_alerts(synced, pair, tmp_path):
+    daemon = synced(pair)
+    healthy = samples(daemon)
+    send_update(pair[0].address[1], pair[0].key, ["add a 60 TXT x"],
+                kinds.FORWARD)
+    daemon.ctl("verify")
+    wrong = counted(daemon, zone_conflicts=2)
+    evaluate(tmp_path, (steps(healthy, healthy, wrong), [
+        fires(74, ()), fires(83, {CONFLICT}), fires(89, {CONFLICT, BEHIND})]))
+
+
+def test_rules_and_dashboard_use_existing_metrics(synced, pair):
+    used = re.findall(r"ddns_mux_\w+", RULES.read_text() + str(DASHBOARD))
+    assert set(used) <= {s.partition("{")[0] for s in samples(synced(pair))}
 
 
 # The dashboard: what its panels ask is tried by test_real_guides.py

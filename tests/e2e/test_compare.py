@@ -1,13 +1,10 @@
 # SPDX-License-Identifier: ISC
-"""ddns-muxctl compare and copy, with servers that do what they should not.
+"""ddns-muxctl compare and sync, with servers that do what they should not.
 
-Real ones are in test_real_compare.py, where the daemon heals what it is given:
-the servers here take no updates.
+These take no updates; see test_real_compare.py and test_real_resolve.py.
 """
 import functools
 import json
-import os
-import pty
 import resource
 import socket
 import struct
@@ -143,7 +140,7 @@ def test_nothing_to_compare(compare):
     for words in ([], ["t1", "t2"], [ZONE, "t1"]):
         done = run("compare", *words, status=3)
         assert "name a zone that two of the targets have" in done.stderr
-    assert "no name of a zone" in run("compare", "a..b", status=3).stderr
+    assert "invalid zone name" in run("compare", "a..b", status=3).stderr
     file = run.args[0]
     file.write_text("nonsense = 1;")
     assert f"{file}:1: " in run("compare", ZONE, status=2).stderr
@@ -182,7 +179,7 @@ def reset(stream):
 
 BEHAVIOURS = {
     "refused": (in_parts([], flags=0x8405, signed=False),
-                "transfer refused (REFUSED): let key mux.example. transfer"),
+                "AXFR refused (REFUSED); allow it for our key"),
     "wrong secret": (wrong_secret, "signature is wrong"),
     "bad MAC": (in_parts([SOA_RR], [SOA_RR], change=lambda data: wire.flip(
         data, len(data) - 10)), "signature is wrong"),
@@ -195,11 +192,11 @@ BEHAVIOURS = {
     "elsewhere": (in_parts([SOA_RR, rr("other.test", wire.A,
                                        rdata=bytes(4))]), "another zone"),
     "malformed": (in_parts([SOA_RR], [b"\xc0\xff" * 9]), "is malformed"),
-    "cut off": (cut_off, "closed before the end of the zone"),
-    "half a message": (half_a_message, "closed before the end of the zone"),
+    "cut off": (cut_off, "connection closed by the server"),
+    "half a message": (half_a_message, "connection closed by the server"),
     "reset": (reset, "Connection reset by peer"),
-    "silent": (lambda stream: stream.wait(), "no answer in time"),
-    "silent later": (in_parts([SOA_RR]), "no answer in time"),
+    "silent": (lambda stream: stream.wait(), "timeout"),
+    "silent later": (in_parts([SOA_RR]), "timeout"),
 }
 
 
@@ -220,7 +217,7 @@ def test_nobody_there(compare):
     with Primary() as gone:
         target = gone.as_target("gone")
     done = compare(Primary(), target)("compare", ZONE, status=2)
-    assert "gone: Connection refused: does it run" in done.stderr
+    assert "gone: TCP: Connection refused" in done.stderr
 
 
 def test_endless_and_slow(compare, shim):
@@ -233,7 +230,7 @@ def test_endless_and_slow(compare, shim):
             time.sleep(0.01)
     done = compare(Primary(), Primary(behave=drip))(
         "compare", ZONE, status=2, env=shim.popen["env"])
-    assert "t2: the transfer does not end" in done.stderr
+    assert "t2: timeout: the response does not end" in done.stderr
 
 
 def test_endless_and_large(compare):
@@ -248,7 +245,7 @@ def test_endless_and_large(compare):
         resource.setrlimit(resource.RLIMIT_AS, (80 << 20, 80 << 20))
     done = compare(Primary(), Primary(behave=flood, timeout_ms=LONG_MS))(
         "compare", ZONE, status=2, preexec_fn=limit)
-    assert "t2: no memory for so large a zone" in done.stderr
+    assert "t2: out of memory" in done.stderr
 
 
 @needs_root
@@ -290,99 +287,33 @@ def test_result_is_shown(stack, start):
     assert "ago: equal" in daemon.ctl()
 
 
-# Healing
+# Sync
 
 
-@pytest.fixture(name="heal")
-def fixture_heal(stack, start):
-    """ddns-muxctl, with the configuration of a daemon that runs: t2 has lost
-    one name of thirty, t3 all of them."""
-    hosts = [host(number) for number in range(30)]
-    targets = [stack.enter_context(Primary(*records)).as_target(name)
-               for name, records in (("t1", hosts), ("t2", hosts[1:]),
-                                     ("t3", []))]
-    return functools.partial(muxctl, start(
-        targets, control_socket=True).file)
+def test_metadata_is_hidden_and_sync_zones_are_compared(compare):
+    one = Primary(rr(f"_ddns-mux.{ZONE}", TXT, rdata=b"\1x"),
+                  rr(f"a._ddns-mux.{ZONE}", TXT, rdata=b"\1x"))
+    assert compare(one, Primary(), sync_zones=[ZONE])("compare").stdout == ""
+    assert one.questions > 0
 
 
-ADD = f"update add h0.{ZONE}. 300 IN A 192.0.2.1\n"
-DELETE = ADD.replace("add", "delete")
-TAKEN = "names to be healed: 30\n"
-LOSES = (f"ddns-muxctl: {ZONE}.: t1 would lose 30 of its 31 names: "
-         "t3 has 1\n")
+def test_sync_dry_run(compare):
+    run = compare(Primary(host(1)), Primary(host(2)), Primary())
+    assert run("sync", ZONE, "--from", "t1", "--dry-run",
+               status=1).stdout == f"""\
+; {ZONE}.: at t2
+update delete h2.{ZONE}. 300 IN A 192.0.2.1
+; {ZONE}.: at t2 t3
+update add h1.{ZONE}. 300 IN A 192.0.2.1
+; names to change: 2; t1 has 1
+"""
 
 
-def test_heal_dry_run(heal):
-    """What would be done, as a text for nsupdate; nobody is asked."""
-    done = heal("compare", "--heal", "t1", "--dry-run", ZONE, "t1", "t2",
-                status=1)
-    assert done.stdout == f"; {ZONE}.: at t2\n" + ADD
-    assert done.stderr == ""
-    done = heal("copy", "--dry-run", ZONE, "t2", "t1", status=1)
-    assert done.stdout == f"; {ZONE}.: at t1\n" + DELETE
-    done = heal("copy", "--dry-run", ZONE, "t3", "t1", status=1)
-    assert done.stdout.count("update delete") == 30
-    assert done.stderr == LOSES
-
-
-def test_fault_t25_heal(heal):
-    """The daemon gets the names, and its answer is ours."""
-    done = heal("compare", "--heal", "t1", ZONE)
-    assert done.stdout.count(ADD) == 1
-    assert done.stdout.count("update add") == 30
-    assert done.stdout.endswith(TAKEN)
-    assert done.stderr == ""
-    assert "nothing to compare" in heal("copy", ZONE, "t1", "t1",
-                                        status=3).stderr
-    # The first word is a zone, though there is such a target.
-    assert "t1.: t2: " in heal("copy", "t1", "t1", "t2", status=2).stderr
-    assert "no such target" in heal("compare", "--heal", "t9", ZONE,
-                                    status=3).stderr
-
-
-def test_heal_refused(start, tmp_path):
-    """By a daemon that has no room, or another configuration."""
-    with Primary(*map(host, range(1100))) as one, Primary() as two:
-        targets = [one.as_target("t1"), two.as_target("t2")]
-        daemon = start(targets, control_socket=True, records=1024)
-        done = muxctl(daemon.file, "copy", ZONE, "t1", "t2", status=3)
-        assert done.stderr.startswith("all records are in use: ")
-        targets[0]["name"] = "t3"
-        file = mux.write_secret(tmp_path / "other.conf", mux.config_text(
-            targets, control_socket=str(daemon.socket)))
-        done = muxctl(file, "copy", ZONE, "t3", "t2", status=3)
-        assert done.stderr.startswith("there is no such target")
-
-
-def test_heal_nothing(start):
-    """Zones that are equal are no business of the daemon's."""
-    with Primary(host(1)) as one, Primary(host(1)) as two:
-        targets = [one.as_target("t1"), two.as_target("t2")]
-        file = start(targets, control_socket=True).file
-        done = muxctl(file, "compare", "--heal", "t1", ZONE)
-    assert done.stdout == done.stderr == ""
-
-
-def test_heal_without_daemon(compare):
-    run = compare(Primary(host(1)), Primary(), control_socket="/nowhere/s")
-    done = run("copy", ZONE, "t1", "t2", status=3)
-    assert "/nowhere/s: " in done.stderr and "is ddns-mux running" \
-        in done.stderr
-
-
-def test_alarm(heal):
-    """More than a tenth of a target's names, and nobody to ask."""
-    done = heal("copy", ZONE, "t3", "t1", status=1)
-    assert done.stderr.startswith(LOSES) and "--yes" in done.stderr
-    done = heal("copy", "--yes", ZONE, "t3", "t1")
-    assert done.stderr == LOSES and done.stdout.endswith(TAKEN)
-
-
-@pytest.mark.parametrize("answer, status", [("y", 0), ("n", 1), ("", 1)])
-def test_question(heal, answer, status):
-    ours, terminal = pty.openpty()
-    os.write(ours, f"{answer}\n".encode())
-    done = heal("copy", ZONE, "t3", "t1", status=status, stdin=terminal)
-    os.close(terminal)
-    os.close(ours)
-    assert "Go on? [y/N]" in done.stderr
+def test_sync_errors(compare):
+    run = functools.partial(compare(Primary(behave=cut_off), Primary(host(2))),
+                            "sync", "--yes", "--from")
+    done = run("t1", ZONE, status=2)
+    assert done.stdout == "" and "t1: connection closed" in done.stderr
+    assert "no such target" in run("t9", ZONE, status=3).stderr
+    assert "invalid zone" in run("t1", "a..b", status=3).stderr
+    assert "qualified" in run("t1", ZONE, "--name", "h2", status=3).stderr

@@ -16,11 +16,14 @@ import tempfile
 import pytest
 
 import fake
+import kinds
 import mux
 import wire
 from client import PATIENCE
 from daemon_help import assert_answers, needs_root, update, wait_for
 from mux import run
+from servers import send_update
+from test_health import fixture_pair, fixture_synced  # noqa: F401
 
 REQUEST_OCTETS = 512
 NOBODY = 65534
@@ -60,11 +63,12 @@ def test_status_good(controlled):
 def test_status_without_traffic(start, targets):
     """Who is there is known from the start, and who is not."""
     one, two = targets("one", "two")
-    daemon = start([one, two, fake.closed("three")], control_socket=True)
+    daemon = start([one, two, fake.closed("three")], control_socket=True,
+                   require_confirmation="available")
     found = json.loads(daemon.ctl("status", "--json", status=1))
     assert [t["state"] for t in found["targets"]] == ["up", "up", "down"]
     assert found["p50_s"] is None
-    assert re.search(r"(?m)^x three .* down for \d seconds?: unreachable",
+    assert re.search(r"(?m)^x three .* down for \d seconds?\n +unreachable",
                      daemon.ctl("status", status=1))
 
 
@@ -104,6 +108,78 @@ def line_for(daemon, watcher):
         assert_answers(daemon.udp)
         return watcher.stdout.readline()
     return wait_for(seen, "no line")
+
+
+def test_plain_zones_are_not_claimed_equal(controlled):
+    daemon, *_ = controlled()
+    assert zones(daemon) == {}
+    assert not re.search("equal|sync", daemon.ctl())
+
+
+# Synced zones
+
+
+def zones(daemon, status=None):
+    """The status of the forward zone, by target."""
+    found = json.loads(daemon.ctl("--json", status=status))["zones"]
+    return {z["target"]: z for z in found
+            if z["zone"].startswith(kinds.FORWARD)}
+
+
+def add(port, key, name):
+    assert send_update(port, key, [f"add {name} 60 A 192.0.2.1"],
+                       kinds.FORWARD) == "NOERROR"
+
+
+def test_wait_finds_a_conflict_and_status_explains_it(synced, pair):
+    daemon = synced(pair)
+    assert [z["state"] for z in zones(daemon, 0).values()] == ["in sync"] * 2
+    add(pair[0].address[1], pair[0].key, "x" * 50)
+    daemon.ctl("wait", "--timeout", "1", status=1)
+    wait_for(lambda: zones(daemon)["mem-2"]["state"] == "conflict", "conflict")
+    zone = zones(daemon, 1)["mem-2"]
+    assert zone["conflicts"] == 1 and '"ddns-muxctl sync' in zone["reason"]
+    text = daemon.ctl("-v", status=1)
+    assert zone["reason"] in " ".join(text.split())
+    assert max(map(len, text.splitlines())) <= 80
+    assert f'zone_state{{target="mem-2",zone="{zone["zone"]}"}} 2\n' \
+        in daemon.ctl("stats", "--prometheus")
+    assert f"zone {zone['zone']} on mem-2\n" in daemon.ctl("stats")
+
+
+def test_miss_shows_at_once_and_history_survives_a_reload(synced, pair):
+    daemon = synced(pair)
+    pair[1].stop()
+    add(daemon.tcp[1], wire.GOLDEN_KEY, "a")
+    assert zones(daemon, 1)["mem-2"]["state"] != "in sync"
+    pair[1].start()
+    daemon.ctl("wait")
+    pair[1].stop()
+    verified_s = zones(daemon)["mem-2"]["verified_s"]
+    daemon.rewrite(pair[::-1], **daemon.settings)
+    daemon.ctl("reload")
+    assert zones(daemon)["mem-2"]["verified_s"] >= verified_s > 0
+    assert re.search(r'zone_repaired_total{target="mem-2".*} 1\n',
+                     daemon.ctl("stats", "--prometheus"))
+    daemon.rewrite([pair[0], {**pair[1].config(), "address": "127.0.0.1:1"}],
+                   **daemon.settings)
+    daemon.ctl("reload")
+    assert zones(daemon)["mem-2"]["verified_s"] == 0
+
+
+def test_each_idle_owner_detects_an_outage(start):
+    daemon = start([fake.closed("one")], control_socket=True, workers=3,
+                   sync_zones=[f"z{n}.test" for n in range(20)])
+    wait_for(lambda: 'workers_down{target="one"} 3\n' in daemon.ctl(
+        "stats", "--prometheus"), "a worker is not polled")
+
+
+def test_mistake_of_a_client_leaves_targets_up(synced, pair):
+    daemon = synced(pair)
+    assert send_update(daemon.tcp[1], wire.GOLDEN_KEY, ["delete a"],
+                       "typo.test") == "NOTAUTH"
+    daemon.ctl("wait")
+    assert not daemon.log.find("refusing")
 
 
 # Changing
@@ -160,7 +236,7 @@ def test_wait(start, targets):
                               address=f"127.0.0.1:{port}")],
                    control_socket=True)
     assert daemon.ctl("wait", "one") == ""
-    assert "in time" in daemon.ctl("wait", "--timeout", "1", status=1)
+    assert "timeout" in daemon.ctl("wait", "--timeout", "1", status=1)
     with subprocess.Popen([mux.CTL, "-s", str(daemon.socket), "wait"]) as ctl:
         with pytest.raises(subprocess.TimeoutExpired):
             ctl.wait(1)
@@ -220,11 +296,13 @@ def test_usage():
                   ["genkey", "a", "hmac-sha256", "b"], ["genkey", "-a"],
                   ["-s", "/x", "genkey", "a"], ["--json", "genkey", "a"],
                   ["--yes", "status"], ["--dry-run", "compare"],
-                  ["copy", "zone", "from"]):
+                  ["sync", "zone"], ["sync", "--from", "a"],
+                  ["sync", "zone", "--from", "a", "--yes", "--dry-run"],
+                  ["compare", "--from", "a"]):
         done = subprocess.run([mux.CTL, *words], capture_output=True,
                               text=True, check=False)
         assert done.returncode == 3
-        assert done.stderr.rpartition("usage:")[2].count("\n") == 13
+        assert done.stderr.rpartition("usage:")[2].count("\n") == 12
 
 
 def test_nobody_there(tmp_path):
@@ -408,7 +486,7 @@ def test_no_secret_comes_out(controlled):
 
 
 def test_completion(controlled):
-    daemon, *_ = controlled()
+    daemon, *_ = controlled(sync_zones=["a.test"])
     file = mux.ROOT / "conf" / "ddns-muxctl.bash"
     folder = str(mux.pathlib.Path(mux.CTL).parent)
 
@@ -428,9 +506,9 @@ def test_completion(controlled):
     assert complete(*at, "disable", "") == ["one", "two"]
     assert complete(*at, "disable", "t") == ["two"]
     assert complete(*at, "stats", "--p") == ["--prometheus"]
-    assert complete(*at, "compare", "--h") == ["--heal"]
-    assert complete(*at, "compare", "--heal", "") == ["one", "two"]
-    assert complete(*at, "copy", "example.org", "o") == ["one"]
+    assert complete(*at, "sync", "") == ["a.test."]
+    assert complete(*at, "sync", "a.test.", "--f") == ["--from"]
+    assert complete(*at, "sync", "a.test.", "--from", "") == ["one", "two"]
 
 
 def test_places_for_who_is_short(start, targets, stack):

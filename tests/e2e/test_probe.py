@@ -7,6 +7,7 @@ import re
 import socket
 import struct
 import subprocess
+import time
 
 import pytest
 
@@ -17,7 +18,8 @@ import wire
 from client import PATIENCE
 from daemon_help import needs_root, wait_for
 from fake import by_transport, drop, odd, ok, willing
-from test_health import AGAIN, AWAY, REFUSES, count, send, unsigned
+from test_health import fixture_pair, fixture_synced  # noqa: F401
+from test_health import send, unsigned
 from wire import NOTAUTH, REFUSED
 
 
@@ -108,24 +110,22 @@ def test_probe_of_what(start, targets):
         daemon.ctl(*words, status=3)
 
 
-def test_probe_finds_who_is_back(start, targets):
-    """But a zone that nobody has ever updated says nothing of a target."""
-    one, two = targets("one", "two", apart=False)
-    daemon = start([one, two], control_socket=True)
-    two.reset(unsigned(REFUSED))
-    for _ in range(3):
-        daemon.ctl("probe", "two", "not.served", status=1)
-    two.reset(drop)
-    with daemon.udp_client() as client:
-        send(daemon, client)
-        daemon.wait_log(AWAY.format("two"))
-        two.reset(lambda r: wire.name("by.order") in r.data
-                  and by_opcode(soa, ok)(r))
-        assert "good" in daemon.ctl("probe", "two", "by.order")
-        daemon.wait_log(AGAIN.format("two"))
-    # About the client's zone the target is still silent.
-    refused = re.findall(REFUSES.format("two"), daemon.log.tail())
-    assert refused == ["example.test."]
+def test_failed_probe_leaves_the_target_up(start, targets):
+    one, = targets("one", default=unsigned(REFUSED), apart=False)
+    daemon = start([one], control_socket=True)
+    daemon.ctl("probe", "one", "not.served", status=1)
+    daemon.ctl("wait")
+
+
+def test_distant_target_of_a_synced_zone(synced, pair):
+    daemon = synced(pair, sync_zones=[kinds.FORWARD])
+    answer = pair[0].server.answer
+    pair[0].server.answer = lambda *args: time.sleep(0.2) or answer(*args)
+    assert re.match(r"good: .* dns-server-timeout to \d{4}$",
+                    daemon.ctl("probe", "mem-1", kinds.FORWARD))
+    assert "timeout" not in daemon.ctl("probe", "mem-1", kinds.REVERSE)
+    daemon.ctl("disable", "mem-2")
+    assert "AXFR was not tested" in daemon.ctl("probe", "mem-2")
 
 
 def test_many_probes_at_a_time(start, targets):

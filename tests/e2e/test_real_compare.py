@@ -4,7 +4,6 @@ zone with keys of its own, and lets our key transfer it, and nobody else."""
 import contextlib
 import functools
 import itertools
-import subprocess
 import threading
 
 import dns.message
@@ -19,7 +18,6 @@ from test_compare import muxctl
 
 KEY = random_key("compare.")
 CLIENT_KEY = random_key("client.")
-HEAL_LIMIT = 60
 NSUPDATE = Updater("nsupdate", "tcp")
 
 
@@ -81,7 +79,7 @@ def fixture_servers(tmp_path_factory):
         yield found
 
 
-def as_targets(servers, timeout_ms=100):
+def as_targets(servers, timeout_ms=500):
     return [server.as_target(name, timeout_ms=timeout_ms, zones=FORWARD)
             for name, server in servers.items()]
 
@@ -104,7 +102,7 @@ def fixture_update(servers, tmp_path):
 
 
 def test_difference(compare, update):
-    """What each has that the others lack; and what "--heal --dry-run" prints
+    """What each has that the others lack; and what "sync --dry-run" prints
     makes all of them equal, whatever the type."""
     for name in SERVERS:
         update(name, "update add same.example.org 300 A 192.0.2.1",
@@ -134,7 +132,8 @@ same.example.org. 600 IN A 192.0.2.1
 ; example.org.: on bind knot, not on pdns
 old.example.org. 300 IN A 192.0.2.3
 """)
-    found = compare("--heal", "pdns", "--dry-run", status=1).stdout
+    found = muxctl(compare.args[0], "sync", FORWARD, "--from", "pdns",
+                   "--dry-run", status=1).stdout
     for block in found.split("; example.org.: at ")[1:]:
         names, *lines = block.splitlines()
         for name in names.split():
@@ -142,34 +141,16 @@ old.example.org. 300 IN A 192.0.2.3
     assert compare().stdout == ""
 
 
-def test_heal(servers, start, update):
-    """What is given to the daemon, it makes equal on all targets."""
-    daemon = start(as_targets(servers, 3000), [CLIENT_KEY], control_socket=True)
-
-    def is_equal(*names):
-        return subprocess.run([mux.CTL, "-f", daemon.file, "compare", *names],
-                              stdout=subprocess.DEVNULL,
-                              check=False).returncode == 0
-    update("pdns", "update add healed.example.org 300 A 192.0.2.1",
-           "update add healed.example.org 300 TXT right",
-           "update add lost.example.org 300 AAAA 2001:db8::1")
-    update("bind", "update add healed.example.org 300 TXT wrong")
-    update("knot", "update add stray.example.org 300 A 192.0.2.3")
-    muxctl(daemon.file, "compare", "--heal", "pdns", "--yes")
-    wait_until(is_equal, HEAL_LIMIT, "compare --heal has made all equal")
-    assert ask(servers["knot"], "healed", "TXT") == ['"right"']
-    assert ask(servers["knot"], "stray", "A") == []
-
-    update("bind", "update delete lost.example.org",
-           "update add stray.example.org 300 A 192.0.2.3")
-    update("pdns", "update add stray.example.org 300 A 192.0.2.4")
-    muxctl(daemon.file, "copy", "--yes", FORWARD, "knot", "bind")
-    wait_until(lambda: is_equal("knot", "bind"), HEAL_LIMIT,
-               "copy has made both equal")
-    assert ask(servers["bind"], "lost", "AAAA") == ["2001:db8::1"]
-    assert ask(servers["pdns"], "stray", "A") == ["192.0.2.4"]
-    muxctl(daemon.file, "compare", "--heal", "knot", "--yes")
-    wait_until(is_equal, HEAL_LIMIT, "all are equal again")
+def test_sync_of_signed_zones(servers, tmp_path):
+    """Signed Knot drops a CNAME that is added together with a deletion."""
+    file = mux.write_secret(tmp_path / "sync.conf", mux.config_text(
+        as_targets(servers, 20000), sync_zones=[FORWARD]))
+    servers["pdns"].edit("add c1 60 CNAME new", "add c2 60 CNAME new")
+    for name in ("bind", "knot"):
+        servers[name].edit("add c1 60 CNAME old", "add c2 60 TXT old")
+    muxctl(file, "sync", FORWARD, "--from", "pdns", "--yes")
+    for server, host in itertools.product(servers.values(), ("c1", "c2")):
+        assert ask(server, host, "CNAME") == [f"new.{FORWARD}"]
 
 
 def test_updates_meanwhile(servers, start, tmp_path):
@@ -212,5 +193,4 @@ def test_not_allowed(servers, tmp_path, name):
                             mux.config_text(targets))
     [line] = muxctl(file, "compare", status=2).stderr.splitlines()
     assert line.startswith(
-        f"ddns-muxctl: example.org.: {name}: transfer refused (NOTAUTH): let "
-        "key other. transfer the zone there: ")
+        f"ddns-muxctl: example.org.: {name}: AXFR refused (NOTAUTH); allow")

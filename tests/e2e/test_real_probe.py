@@ -3,6 +3,7 @@
 each server answers each fault in its own way."""
 import contextlib
 import glob
+import json
 import os
 import re
 import types
@@ -104,3 +105,42 @@ def test_deaf_and_dead(group, start, kind):
         assert "unreachable: " in ask(group, start, kind, what, 1)
     server.start()
     assert GOOD in ask(group, start, kind, "nothing", 0)
+
+
+@pytest.mark.parametrize("kind", SERVERS)
+@pytest.mark.parametrize("what", ["nothing", "name", "secret"])
+def test_status_shows_a_wrong_key_without_clients(group, start, kind, what):
+    """Knot checks a key only for a zone that it serves."""
+    one = group[kind]
+    zones = {"zones": FORWARD} if kind == "knot" else {}
+    daemon = start([one.server.as_target(kind, key_of(one, what), **zones)],
+                   [CLIENT_KEY], control_socket=True)
+    [target] = json.loads(daemon.ctl("--json", status=None))["targets"]
+    assert target["state"] == ("up" if what == "nothing" else "refusing")
+    assert what == "nothing" or VERDICTS[what][
+        list(SERVERS).index(kind)] in target["reason"]
+
+
+@pytest.mark.parametrize("kind, part, old, new, words", [
+    ("bind", "TEMPLATE", "transfer {{ {host}", "transfer {{ none",
+     "AXFR refused"),
+    ("bind", "ZONE", "allow-update {{ {keys} }}",
+     "update-policy {{ grant mux zonesub A; }}", "below _ddns-mux"),
+    ("knot", "TEMPLATE", "action: [update, transfer]", "action: update",
+     "AXFR refused"),
+    ("knot", "TEMPLATE", "action: [update, transfer]",
+     "action: [update, transfer]\n    update-type: [A, TXT]",
+     "below _ddns-mux"),
+    ("pdns", "TEMPLATE", "daemon=no", "disable-axfr=yes", "AXFR refused")])
+def test_revoked_permission_is_named(stack, start, tmp_path, kind, part, old,
+                                     new, words):
+    server = stack.enter_context(
+        SERVERS[kind](tmp_path, [random_key("mux.")], [FORWARD]))
+    daemon = start([server.as_target(kind)], [CLIENT_KEY], control_socket=True,
+                   sync_zones=[FORWARD])
+    daemon.ctl("wait")
+    assert GOOD in daemon.ctl("probe", kind)
+    with server.stopped():
+        setattr(server, part, getattr(server, part).replace(old, new))
+    assert words in json.loads(
+        daemon.ctl("--json", "probe", kind, FORWARD, status=1))["verdict"]

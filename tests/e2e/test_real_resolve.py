@@ -191,7 +191,7 @@ def test_invalid_stamps_and_junk_are_removed(make_site, source):
     for name, stamp in zip(MIXED, (f"CNAME {version(86400)}-1.invalid.",
                                    "TXT junk", "CNAME junk.")):
         site.edit(name, f"add a 60 TXT {name}", "add x.y._ddns-mux 1 TXT junk",
-                  "add x.y._ddns-mux 1 TXT junk2", "add _ddns-mux 1 MX 1 junk.",
+                  "add x.y._ddns-mux 1 TXT junk2", "add _ddns-mux 1 PTR junk.",
                   f"add {site.stamp_owner('a')} 1 {stamp}")
     site.expect("malformed")
     assert "removed: x.y._ddns-mux" in site.resolve(source)

@@ -9,16 +9,15 @@ import xml.etree.ElementTree
 
 import pytest
 
-import wire
-from answers import SIGNED, check
+import fake
+import kinds
 from daemon_help import wait_for
-from fake import drop
-from wire import address, message, sign
+from servers import send_update
+from test_health import fixture_pair  # noqa: F401
 
 LIMIT = 30
 SCRIPT = "<script>document.title='run'</script>"
-HOSTILE = [f"{SCRIPT}.{wire.ZONE}", f"'\"&lt;<b>.{wire.ZONE}",
-           wire.long_name(255, wire.ZONE)]
+HOSTILE = f"{SCRIPT}.&lt<b>.{'x' * 63}"
 
 # A telephone, a desk, and one in the dark: what each shows of the page, and
 # what sticks out.
@@ -45,20 +44,16 @@ LOOKS = {(1000, "dark"): "rgb(20, 24, 28)",
 
 
 @pytest.fixture(name="page")
-def fixture_page(start, targets, tmp_path):
-    """While one target is away, names wait that want to be more."""
+def fixture_page(start, pair, tmp_path):
+    """One target is down; the others have a conflict at a hostile name."""
     path = tmp_path / "index.html"
-    one, two = targets("one", "two")
-    two.default = two.own_default = drop
-    daemon = start([one, two.config(timeout_ms=300)], status_page=str(path))
-    daemon.wait_log("target two: away")
-    with daemon.udp_client() as client:
-        for name in HOSTILE:
-            request = sign(message(updates=[address(name)]))
-            check(client.ask(request), request, SIGNED())
-    wait_for(lambda: path.exists() and
-             path.read_text().count("<td>two </td>") == len(HOSTILE),
-             "the names are not there", LIMIT)
+    send_update(pair[0].address[1], pair[0].key, [f"add {HOSTILE} 60 TXT x"],
+                kinds.FORWARD)
+    daemon = start([*pair, fake.closed("three").config(zones="other.test")],
+                   status_page=str(path), sync_zones=[kinds.FORWARD],
+                   require_confirmation="available")
+    wait_for(lambda: path.exists() and path.read_text().count("differs") == 2,
+             "the conflict is not shown", LIMIT)
     return daemon, path
 
 
@@ -71,11 +66,11 @@ def test_page(page):
     assert tree.find("head/title").text == "degraded: ddns-mux"
     assert {e.tag for e in tree.iter()}.isdisjoint(
         {"script", "iframe", "a", "img", "form"})
-    names = " ".join(row[0].text for row in tree.iter("tr"))
-    assert "<script>document" in names and "'\\034&lt\\;<b>." in names
+    shown = "".join(tree.itertext())
+    assert "<script>document" in shown and "</script>.&lt<b>." in shown
     states = [[e.get("class") for e in section.iter("rect")][-1]
-              for section in tree.findall("body/section")[:2]]
-    assert states == ["s1", "s4"]
+              for section in tree.findall("body/section")[:3]]
+    assert states == ["s2", "s2", "s4"]
     assert path.stat().st_mode & 0o777 == 0o644
     daemon.stop()
     assert "<title>stopped: ddns-mux</title>" in path.read_text()

@@ -11,6 +11,8 @@ struct site {
 	struct conf conf;
 	struct generation generation;
 	struct supervisor supervisor;
+	struct name zone_name;
+	struct report_zone zone;
 	struct health health;
 	struct status_page page;
 	uint64_t now_s;
@@ -52,13 +54,16 @@ set_state(struct site *site, size_t i, enum target_state state, unsigned s)
 }
 
 static void
-lack(struct site *site, const char *text, unsigned seconds)
+set_zone(struct site *site, enum sync_state state, const char *reason)
 {
-	struct doubt_given given = {.since_s = wall_s() - seconds};
-
-	assert_true(name_from_text(text, &given.name));
-	assert_true(name_from_text("example.org", &given.zone));
-	assert_true(records_give(&site->supervisor.env.shared.records, &given));
+	assert_true(name_from_text("example.org", &site->zone_name));
+	site->zone = (struct report_zone){.name = &site->zone_name,
+	    .target = 1,
+	    .state = state,
+	    .verified_s = wall_s() - 4000};
+	strlcpy(site->zone.reason, reason, sizeof(site->zone.reason));
+	site->generation.zones = &site->zone;
+	site->generation.nzones = 1;
 }
 
 static struct site *
@@ -73,14 +78,12 @@ site_new(void)
 	assert_non_null(site);
 	site->now_s = 1000 * DAY_POINT_S + 400;
 	conf->state_dir = none;
-	conf->records = 1024;
 	conf->workers = 2;
 	conf->require_confirmation = CONFIRM_ALL;
 	conf->ntargets = 2;
 	site->generation.conf = conf;
 	s->current = &site->generation;
 	s->reload.is_good = true;
-	assert_true(records_open(&s->env.shared.records, conf));
 	for (i = 0; i < conf->ntargets; i++) {
 		struct target_health *t = &site->health.targets[i];
 
@@ -94,16 +97,8 @@ site_new(void)
 		live(site, &t->day, (unsigned)i + 1, TARGET_UP);
 		set_state(site, i, TARGET_UP, 500000);
 	}
-	records_adapt(&s->env.shared.records, conf);
 	live(site, &site->page.clients, 3, 0);
 	return site;
-}
-
-static void
-site_free(struct site *site)
-{
-	records_close(&site->supervisor.env.shared.records);
-	free(site);
 }
 
 /* To be freed. */
@@ -157,13 +152,13 @@ test_good(void **state)
 	text = render(site, "good", STATE_GOOD);
 	check_has(text, "<title>good: ddns-mux</title>");
 	check_has(text, "up for 5 days");
-	assert_null(strstr(text, "Names that wait"));
+	assert_null(strstr(text, "equal"));
 	free(text);
 	site->page.is_last = true;
 	text = render(site, "stopped", STATE_DOWN);
 	check_has(text, "<title>stopped: ddns-mux</title>");
 	free(text);
-	site_free(site);
+	free(site);
 }
 
 static void
@@ -178,40 +173,30 @@ test_rebooting(void **state)
 	t->answers = 0xf8;
 	t->last.steps[PROBE_QUERY] =
 	    (struct probe_step){.is_done = true, .cause = TSTAT_FAIL_TIMEOUT};
-	t->lag = (struct records_lag){3, wall_s() - 30};
-	lack(site, "kitchen-tablet.example.org", 30);
-	lack(site, "printer-2.example.org", 12);
-	lack(site, "laptop-anna.example.org", 3);
+	set_zone(site, SYNC_UNVERIFIED, "");
 	text = render(site, "rebooting", STATE_DEGRADED);
-	check_has(text, "down for 42 seconds (3 names wait, the oldest for "
-			"30");
-	check_has(text, "<td>printer-2.example.org.</td><td>pdns-2 </td>");
+	check_has(text, "down for 4");
+	check_has(text, "example.org.: unverified, last verified 1 hour ago");
 	free(text);
-	site_free(site);
+	free(site);
 }
 
 static void
-test_catching_up(void **state)
+test_behind(void **state)
 {
 	struct site *site = site_new();
-	char *text, name[64];
-	unsigned i;
+	char *text;
 
 	(void)state;
 	set_state(site, 1, TARGET_DOWN, 4000);
 	set_state(site, 1, TARGET_OUT_OF_SYNC, 4);
-	site->health.targets[1].lag =
-	    (struct records_lag){412, wall_s() - 3900};
-	for (i = 0; i < 412; i++) {
-		snprintf(name, sizeof(name), "dhcp-%u.example.org", i);
-		lack(site, name, 3900 - 9 * i);
-	}
-	text = render(site, "catching-up", STATE_DEGRADED);
-	check_has(text, "dhcp-9.example.org.</td>");
-	assert_null(strstr(text, "dhcp-10.example.org."));
-	check_has(text, "and 402 more");
+	set_zone(site, SYNC_BEHIND, "");
+	site->zone.pending = 412;
+	text = render(site, "behind", STATE_DEGRADED);
+	check_has(text, "pdns-2 is not in sync");
+	check_has(text, "behind, 412 to repair");
 	free(text);
-	site_free(site);
+	free(site);
 }
 
 /* Nothing that others have chosen is more than text. */
@@ -224,7 +209,6 @@ test_refusing(void **state)
 
 	(void)state;
 	set_state(site, 1, TARGET_REFUSING, 7000);
-	t->lag = (struct records_lag){1, wall_s() - 6900};
 	t->last.steps[PROBE_QUERY] = t->last.steps[PROBE_UPDATE] =
 	    (struct probe_step){.is_done = true,
 		.is_heard = true,
@@ -232,7 +216,7 @@ test_refusing(void **state)
 		.has_records = true};
 	t->last.steps[PROBE_UPDATE].rcode = RCODE_REFUSED;
 	assert_true(name_from_text(HOSTILE, &t->last.zone));
-	lack(site, HOSTILE, 6900);
+	set_zone(site, SYNC_FAILED, HOSTILE);
 	text = render(site, "refusing", STATE_DEGRADED);
 	check_has(text,
 	    "&#60;script&#62;alert\\(&#39;x&#39;\\)&#60;/script&#62;"
@@ -240,7 +224,7 @@ test_refusing(void **state)
 	assert_null(strstr(text, "<script"));
 	assert_null(strstr(text, "<b>."));
 	free(text);
-	site_free(site);
+	free(site);
 }
 
 static void
@@ -261,7 +245,29 @@ test_down(void **state)
 	text = render(site, "down", STATE_DOWN);
 	check_has(text, "<title>down: ddns-mux</title>");
 	free(text);
-	site_free(site);
+	free(site);
+}
+
+/* A compromised worker controls every byte of the shared table. */
+static void
+test_shared_memory_is_sanitised(void **state)
+{
+	struct site *site = site_new();
+	struct generation *g = &site->generation;
+
+	(void)state;
+	set_zone(site, SYNC_IN_SYNC, "");
+	site->conf.sync_zones = (struct zone_set){&site->zone_name, 1};
+	g->shared = shared_generation_new(&site->conf);
+	assert_non_null(g->shared);
+	memset(&g->shared->sync_status[1], '\033', sizeof(struct sync_status));
+	g->shared->sync_status[1].reason[1] = '\233';
+	generation_read_zones(g);
+	assert_int_equal(site->zone.state, SYNC_UNVERIFIED);
+	assert_int_equal(strspn(site->zone.reason, "?"), SYNC_REASON_SIZE - 1);
+	free(render(site, "garbage", STATE_DEGRADED));
+	shared_generation_free(g->shared, &site->conf);
+	free(site);
 }
 
 int
@@ -270,9 +276,10 @@ main(void)
 	static const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(test_good),
 	    cmocka_unit_test(test_rebooting),
-	    cmocka_unit_test(test_catching_up),
+	    cmocka_unit_test(test_behind),
 	    cmocka_unit_test(test_refusing),
 	    cmocka_unit_test(test_down),
+	    cmocka_unit_test(test_shared_memory_is_sanitised),
 	};
 
 	return cmocka_run_group_tests_name("status_page", tests, NULL, NULL);
