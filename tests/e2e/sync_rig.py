@@ -367,8 +367,9 @@ class Daemon(mux.Mux):
                            "\n".join(self.log.lines))
         text = "".join("\n" * (kind == "removed") + part
                        for kind, part in parts)
-        return {servers.canonical(rrset, rdata) for rrset in
-                dns.zonefile.read_rrsets(text, rdclass=None) for rdata in rrset}
+        return {servers.canonical(rrset, rdata) for line in text.splitlines()
+                for rrset in dns.zonefile.read_rrsets(line, rdclass=None)
+                for rdata in rrset}
 
 
 class Rig:

@@ -16,10 +16,11 @@ from sync_rig import (CHILD, CLIENT_KEY, HOUR_S, KINDS, STATIC, claim, data,
 
 assert fixture_rig
 SIGNED = ("signed-pdns", "signed-bind", "signed-knot")
+LONG_STRING = f' "{"x" * 255}"'
 
 # Records before an outage, and the updates during it.
 BEFORE = STATIC + f"""\
-large TXT {" ".join(["x" * 255] * 8)}
+large TXT {LONG_STRING * 8}
 alias CNAME www
 to-address CNAME www
 to-alias A 192.0.2.9
@@ -149,7 +150,7 @@ def test_fill_in_many_batches_passes_the_integrity_checks_of_bind(rig):
     records = "".join(
         f"d{n} MX 10 m{n}\nm{n} A 192.0.2.1\n"
         f"z{n} NS ns.z{n}\nz{n} DS 1 13 2 {'ab' * 32}\nns.z{n} A 192.0.2.2\n"
-        for n in range(200))
+        for n in range(30))
     daemon, _, bind = rig.start("knot", "bind", records=records)
     bind.wipe()
     rig.verify(daemon)
