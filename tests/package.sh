@@ -250,8 +250,8 @@ check_cron()
 	is "cron, no configuration" "" "$(sh "$out/cron" 2>&1)"
 	is "cron, no zone" "" "$(cron '')"
 	cron 'zones = "example.org";' >"$out/said"
-	says 'example.org.: one: Connection refused'
-	says 'example.org.: two: Connection refused'
+	says 'example.org.: one: TCP: Connection refused'
+	says 'example.org.: two: TCP: Connection refused'
 	rm "$conf"
 }
 

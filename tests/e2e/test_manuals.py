@@ -78,7 +78,8 @@ def test_groff_is_content(manual):
 @pytest.mark.parametrize("binary, manual", [
     (mux.BINARY, "ddns-mux.8"), (mux.CTL, "ddns-muxctl.8")])
 def test_synopsis_is_usage(binary, manual):
-    usage = run(binary, "-?").stderr.partition("usage: ")[2].splitlines()
+    usage = run(binary, "-?").stderr.partition("usage: ")[2]
+    usage = re.sub(r"\n +\[", " [", usage).splitlines()  # join wrapped lines
     synopsis = [line.strip() for line in section(manual, "SYNOPSIS")]
     assert synopsis == [line.strip() for line in usage]
     described = set(re.findall(r"^ {5}(-*[\w-]+)", rendered(manual),
