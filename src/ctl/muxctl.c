@@ -51,8 +51,7 @@ print_usage(FILE *out)
 	    "       ddns-muxctl [-f file] [--json] compare [zone] [target "
 	    "...]\n"
 	    "       ddns-muxctl [-f file] sync zone --from target "
-	    "[--name name]\n"
-	    "                   [--dry-run | --yes]\n"
+	    "[--name name] [--dry-run | --yes]\n"
 	    "       ddns-muxctl genkey name [algorithm]\n"
 	    "       ddns-muxctl -V\n");
 }

@@ -5,6 +5,7 @@ These take no updates; see test_real_compare.py and test_real_resolve.py.
 """
 import functools
 import json
+import os
 import resource
 import socket
 import struct
@@ -233,18 +234,22 @@ def test_endless_and_slow(compare, shim):
     assert "t2: timeout: the response does not end" in done.stderr
 
 
-def test_endless_and_large(compare):
+def test_endless_and_large(compare, tmp_path):
     """More names than there is memory for."""
     def flood(stream):
+        pid = int((tmp_path / "pid").read_text())
+        with open(f"/proc/{pid}/statm", encoding="ascii") as statm:
+            size = int(statm.read().split()[0]) * resource.getpagesize()
+        resource.prlimit(pid, resource.RLIMIT_AS, (size + (3 << 20),) * 2)
         stream.send([SOA_RR])
         for number in range(10**9):
             stream.send([b"\4" + struct.pack(">HH", number, i) + b"\xc0\x0c"
                          b"\0\1\0\1\0\0\0\0\0\4abcd" for i in range(2000)])
 
-    def limit():
-        resource.setrlimit(resource.RLIMIT_AS, (80 << 20, 80 << 20))
+    def note_pid():
+        (tmp_path / "pid").write_text(str(os.getpid()))
     done = compare(Primary(), Primary(behave=flood, timeout_ms=LONG_MS))(
-        "compare", ZONE, status=2, preexec_fn=limit)
+        "compare", ZONE, status=2, preexec_fn=note_pid)
     assert "t2: out of memory" in done.stderr
 
 

@@ -302,7 +302,7 @@ def test_usage():
         done = subprocess.run([mux.CTL, *words], capture_output=True,
                               text=True, check=False)
         assert done.returncode == 3
-        assert done.stderr.rpartition("usage:")[2].count("\n") == 12
+        assert done.stderr.rpartition("usage:")[2].count("\n") == 11
 
 
 def test_nobody_there(tmp_path):

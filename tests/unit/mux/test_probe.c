@@ -60,7 +60,7 @@ test_names(void **state)
 	}
 	probe_build(&p, PROBE_UPDATE, &zone);
 	check_row("the longest", name_eq(&p.in.msg.zone, &zone));
-	check_row_int("its length", p.in.len, PROBE_OCTETS_MAX);
+	check_row_int("its length", p.in.len, 12 + NAME_OCTETS_MAX + 4 + 12);
 }
 
 #define FAILED(why) \
