@@ -36,6 +36,9 @@ KEY = random_key("client.")
 KEYS = [KEY, random_key("other-client.")]
 # The harness overrides these two.
 DEFAULTS = {"client_deadline_ms": 400, "refusals_per_source": 100}
+# For updates that cost PowerDNS a second or two of CPU time, which can take far
+# longer than the default timeout on a loaded machine.
+SLOW_MS = 60000
 
 each_transport = pytest.mark.parametrize("by", ["udp", "tcp"])
 each_mode = pytest.mark.parametrize("sync", [False, True],
@@ -59,7 +62,7 @@ def query(name=FORWARD, kind="SOA", key=KEY):
 
 
 def exchange(port, message, by="tcp"):
-    return getattr(dns.query, by)(message, HOST, port=port, timeout=PATIENCE)
+    return getattr(dns.query, by)(message, HOST, SLOW_MS / 1000, port)
 
 
 def send(port, message, by="tcp"):
@@ -300,8 +303,10 @@ def test_commands_accept_an_address_as_a_name(site_of):
         daemon.ctl("probe", name, FORWARD)
         for command in ("disable", "enable", "wait"):
             daemon.ctl(command, name)
-        daemon.ctl("-f", daemon.file, "sync", FORWARD, "--from", name, "--yes")
-    daemon.ctl("-f", daemon.file, "compare", FORWARD, *names)
+    for words in (["sync", FORWARD, "--from", names[1], "--yes"],
+                  ["compare", FORWARD, *names]):
+        subprocess.run([mux.CTL, "-f", daemon.file, *words], check=True,
+                       timeout=PATIENCE)
 
 
 class BindWithViews(Bind):
@@ -374,10 +379,8 @@ class LargePowerDNS(PowerDNS):
 
 @each_mode
 def test_fifty_hosts_in_a_large_powerdns_zone(site_of, sync):
-    """It takes a second or two of CPU time, so a loaded machine needs more
-    than the default timeout."""
     site = site_of(LargePowerDNS)
-    site.start(sync, [target(s, timeout_ms=30000) for s in site.targets])
+    site.start(sync, [target(s, timeout_ms=SLOW_MS) for s in site.targets])
     message = add()
     for host in hosts(50):
         message.replace(host, 300, "A", "192.0.2.3")
@@ -390,7 +393,8 @@ def test_fifty_hosts_in_a_large_powerdns_zone(site_of, sync):
 @pytest.mark.parametrize("kind", [PowerDNS, Bind, Knot])
 def test_three_hundred_ttls_in_one_update(site_of, kind, sync):
     """As octoDNS sends it: 600 records."""
-    site = site_of(kind).start(sync)
+    site = site_of(kind)
+    site.start(sync, [target(s, timeout_ms=SLOW_MS) for s in site.targets])
     message = add()
     for host in hosts(300):
         message.replace(host, 600, "A", "192.0.2.1")

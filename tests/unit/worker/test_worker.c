@@ -381,8 +381,7 @@ send_names(const struct world *x, unsigned names)
 	assert_int_equal(write(x->client_fd, octets, o.len), o.len);
 }
 
-/* A worker that somebody has taken over: it relays more names than an update
- * may have, and gives verdicts that nobody has asked for. */
+/* A compromised worker relays a malformed update and unsolicited results. */
 static void
 test_hostile_worker(void **state)
 {
