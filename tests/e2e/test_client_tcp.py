@@ -426,7 +426,8 @@ def test_servfail_in_place_of_a_drop(start, targets):
 @pytest.mark.parametrize("workers", [1, 4])
 def test_servfail_if_a_stop_cannot_wait(start, targets, workers):
     one, = targets("one")
-    daemon, gate = start([one.config(timeout_ms=60000)], workers=workers), Gate()
+    daemon = start([one.config(timeout_ms=60000)], workers=workers)
+    gate = Gate()
     one.reset(gate)
     with daemon.tcp_client() as client:
         request = update()
