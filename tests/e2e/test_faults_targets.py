@@ -37,7 +37,7 @@ NO_VERDICT = {
                   "wrong_opcode": [odd(opcode=0)],
                   "wrong_zone": [odd(zone=[wire.question("other.test")])]},
     "fault_T07": {"unsigned": [odd(rcode=code, signed=False)
-                               for code in range(1, 11)]},
+                               for code in range(1, 11) if code != NOTAUTH]},
     "fault_T08": {"wrong_key": [odd(key=fake.FOREIGN_KEY)],
                   "wrong_mac": [odd(mac=lambda mac: wire.flip(mac, 5)),
                                 odd(prior=None), odd(prior=bytes(32)),

@@ -453,6 +453,7 @@ def test_wiped_target_is_filled(synced, pair):
     daemon = synced(pair, workers=2)
     miss(daemon)
     pair[1].stop()
+    daemon.wait_log(DOWN.format("mem-2"))
     pair[1].zones = None
     pair[1].start()
     assert_equal(pair)
@@ -467,6 +468,7 @@ def test_fault_t25_restored_target_is_repaired(synced, pair):
         backup = copy.deepcopy(pair[1].zones)
     miss(daemon)
     pair[1].stop()
+    daemon.wait_log(DOWN.format("mem-2"))
     pair[1].zones = backup
     pair[1].start()
     assert_equal(pair)

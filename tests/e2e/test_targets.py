@@ -68,7 +68,7 @@ IGNORED = {
     "O9-fault_T06-two": odd(zone=[question(wire.ZONE)] * 2),
     "O10-fault_T07": odd(signed=False),
     **{f"O11-fault_T07-bare-{code}": odd(rcode=code, signed=False) for code in
-       (FORMERR, SERVFAIL, NOTIMP, REFUSED, 6, 8, NOTAUTH)},
+       (FORMERR, SERVFAIL, NOTIMP, REFUSED, 6, 8)},
     **{f"O11-error-{error}": odd(rcode=NOTAUTH, error=error, mac=no_mac)
        for error in (wire.BADSIG, wire.BADKEY)},
     "O11-NOERROR-without-mac": odd(mac=no_mac),
@@ -106,6 +106,13 @@ def test_o35_ignored_is_never_an_outcome(world, row):
     received = ask(world.hasty, careful(), IGNORED[row], FAILED)
     assert time.monotonic() - begun > TIMEOUT * 0.9, "did not wait"
     assert len(received) == 1, "O24: re-sent although it has prerequisites"
+
+
+def test_o11_unsigned_notauth_is_confirmed_over_tcp(world):
+    """Knot's response for a zone that it does not serve, or a forgery."""
+    notauth = odd(rcode=NOTAUTH, signed=False)
+    ask(world, careful(), fake.by_transport(notauth, ok), SIGNED())
+    ask(world, careful(), notauth, SIGNED(NOTAUTH))
 
 
 def test_o7_the_clients_id_is_nothing_to_the_target(world):
