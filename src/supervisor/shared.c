@@ -45,8 +45,11 @@ shared_open(struct shared *shared, const struct conf *conf)
 		    conf, "replays", octets, "updates that were accepted");
 	shared->seen = map(octets, fd);
 	shared->lock_fd = fd;
-	if (shared->seen == NULL)
+	shared->sync_cache = map(sizeof(*shared->sync_cache), -1);
+	if (shared->seen == NULL || shared->sync_cache == NULL)
 		return false;
+	arc4random_buf(
+	    shared->sync_cache->key, sizeof(shared->sync_cache->key));
 	arc4random_buf(secret, sizeof(secret));
 	replay_take_on(shared->seen, shared->replay_sets, secret,
 	    now_s - mono_us() / 1000000, now_s);

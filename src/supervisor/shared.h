@@ -16,6 +16,7 @@
 
 #include "conf/conf.h"
 #include "mux/replay.h"
+#include "sync/cache.h"
 #include "sync/sync_status.h"
 #include "worker/last_peer.h"
 #include "worker/relay.h"
@@ -25,6 +26,7 @@ struct shared {
 	struct replay_shared *seen; /* updates that were accepted */
 	size_t replay_sets; /* of so many sets */
 	int lock_fd; /* the file of that table, or -1 */
+	struct cache *sync_cache;
 };
 
 /* For the workers of one generation. */

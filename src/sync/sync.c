@@ -5,7 +5,6 @@
 #include <stdlib.h>
 
 #include "base/mono.h"
-#include "base/siphash.h"
 #include "base/thread.h"
 #include "dns/text.h"
 #include "mux/plan.h"
@@ -21,19 +20,16 @@
 #define PROMPT_RETRIES 4
 #define RETRY_MIN_US 20000
 #define RETRY_MAX_US 8000000 /* or more, to respect LOAD_DIVISOR */
-#define ACKED_SETS 8192
-#define ACKED_WAYS 8
 
 struct sync_zone {
 	struct sync *sync;
 	const struct name *name;
 	uint32_t targets; /* 0: another worker owns the zone */
 	struct sync_status *status; /* by target */
-	/* Start of the last pass that found no target behind. */
-	_Atomic uint64_t converged_us;
+	struct cache_zone *cached; /* its marker is protected by sync->lock */
+	struct cache_zone spare;
 
 	/* Written by the sync thread under sync->lock. */
-	struct marker known;
 	struct name_hash *conflicts; /* sorted */
 	size_t nconflicts;
 
@@ -49,15 +45,9 @@ struct sync_zone {
 	uint32_t serials[CONF_TARGETS_MAX];
 };
 
-/* An acknowledged update that some target was missing. */
-struct acked {
-	uint64_t id; /* keyed hash of the zone and the name */
-	uint64_t at_us;
-	struct stamp stamp;
-};
-
 struct sync {
 	const struct conf *conf;
+	struct cache *cache;
 	struct sync_zone *zones; /* parallel to conf->sync_zones */
 	struct session *session; /* NULL without synced zones */
 	struct thread thread;
@@ -65,10 +55,6 @@ struct sync {
 	pthread_mutex_t lock;
 	_Atomic uint64_t requested_us;
 	uint64_t routine_us; /* earliest next pass with nothing missing */
-
-	/* The main thread's. */
-	struct acked *acked;
-	uint64_t acked_key;
 };
 
 /* The sync thread */
@@ -130,7 +116,7 @@ store_results(struct sync_zone *z, struct pass *p)
 		qsort(p->conflicts, p->nconflicts, sizeof(*p->conflicts),
 		    compare_hashes);
 	(void)pthread_mutex_lock(&z->sync->lock);
-	z->known = p->known;
+	z->cached->known = p->known;
 	if (p->is_complete || z->nconflicts == 0) {
 		unused = z->conflicts;
 		z->conflicts = p->conflicts;
@@ -139,7 +125,7 @@ store_results(struct sync_zone *z, struct pass *p)
 	(void)pthread_mutex_unlock(&z->sync->lock);
 	free(unused);
 	if (p->is_complete && !p->needs_retry)
-		z->converged_us = p->start_us;
+		z->cached->converged_us = p->start_us;
 }
 
 static void
@@ -150,7 +136,7 @@ run_pass(struct sync_zone *z)
 	    .targets = z->targets,
 	    .status = z->status,
 	    .start_us = mono_us(),
-	    .known = z->known};
+	    .known = z->cached->known};
 
 	if (z->pass_us <= s->requested_us)
 		z->retries = 0;
@@ -243,7 +229,8 @@ run_thread(void *arg)
 /* The worker's main thread */
 
 struct sync *
-sync_new(const struct conf *conf, size_t worker, struct sync_status *table)
+sync_new(const struct conf *conf, size_t worker, struct sync_status *table,
+    struct cache *cache)
 {
 	struct sync *s = calloc(1, sizeof(*s));
 	size_t i;
@@ -253,15 +240,13 @@ sync_new(const struct conf *conf, size_t worker, struct sync_status *table)
 		return NULL;
 	}
 	s->conf = conf;
+	s->cache = cache;
 	s->bell.fds[0] = s->bell.fds[1] = -1;
 	if (conf->sync_zones.count == 0)
 		return s;
-	arc4random_buf(&s->acked_key, sizeof(s->acked_key));
-	s->acked = calloc(ACKED_SETS, ACKED_WAYS * sizeof(*s->acked));
 	s->zones = calloc(conf->sync_zones.count, sizeof(*s->zones));
 	s->session = session_new(conf);
-	if (s->acked == NULL || s->zones == NULL || s->session == NULL ||
-	    !bell_init(&s->bell)) {
+	if (s->zones == NULL || s->session == NULL || !bell_init(&s->bell)) {
 		sync_free(s);
 		return NULL;
 	}
@@ -271,6 +256,7 @@ sync_new(const struct conf *conf, size_t worker, struct sync_status *table)
 
 		z->sync = s;
 		z->name = &conf->sync_zones.names[i];
+		z->cached = cache_find_zone(cache, z->name, &z->spare);
 		z->status = table + i * conf->ntargets;
 		if (plan_owner(z->name, conf->workers) == worker)
 			z->targets = plan_targets(conf, z->name);
@@ -301,7 +287,6 @@ sync_free(struct sync *s)
 	for (i = 0; s->zones != NULL && i < s->conf->sync_zones.count; i++)
 		free(s->zones[i].conflicts);
 	free(s->zones);
-	free(s->acked);
 	session_free(s->session);
 	bell_free(&s->bell);
 	(void)pthread_mutex_destroy(&s->lock);
@@ -385,7 +370,7 @@ sync_known_marker(struct sync_zone *z)
 	struct marker known;
 
 	(void)pthread_mutex_lock(&z->sync->lock);
-	known = z->known;
+	known = z->cached->known;
 	(void)pthread_mutex_unlock(&z->sync->lock);
 	return known;
 }
@@ -406,57 +391,15 @@ sync_touches_conflict(struct sync_zone *z, const struct txn *x)
 	return n != NULL;
 }
 
-/* Returns the entry of a name, or else the one to evict for it. */
-static struct acked *
-find_acked(const struct sync_zone *z, const struct txn_name *n, uint64_t *id)
-{
-	const struct sync *s = z->sync;
-	const uint64_t key[2] = {s->acked_key, (uint64_t)(z - s->zones)};
-	struct acked *set, *oldest;
-	size_t i;
-
-	*id = siphash(key, n->hash.label, sizeof(n->hash.label));
-	oldest = set = &s->acked[*id % ACKED_SETS * ACKED_WAYS];
-	for (i = 0; i < ACKED_WAYS; i++) {
-		if (set[i].id == *id)
-			return &set[i];
-		if (set[i].at_us < oldest->at_us)
-			oldest = &set[i];
-	}
-	return oldest;
-}
-
 void
 sync_remember(struct sync_zone *z, const struct txn *x)
 {
-	const struct txn_name *n;
-	uint64_t id;
-
-	for (n = x->names; n != NULL; n = n->next) {
-		struct acked *a = find_acked(z, n, &id);
-
-		if (n->is_updated)
-			*a = (struct acked){id, mono_us(), n->stamp};
-	}
+	cache_store(z->sync->cache, z->cached, x, mono_us());
 }
 
 bool
 sync_is_stale(const struct sync_zone *z, const struct txn *x)
 {
-	const struct txn_name *n;
-	uint64_t id;
-	size_t i;
-
-	for (n = x->names; n != NULL && x->valid != z->targets; n = n->next) {
-		const struct acked *a = find_acked(z, n, &id);
-
-		if (a->id != id || a->at_us < z->converged_us)
-			continue;
-		for (i = 0; i < a->stamp.count; i++) {
-			if (a->stamp.versions[i] >
-			    version_of(&n->stamp, a->stamp.types[i]))
-				return true;
-		}
-	}
-	return false;
+	return x->valid != z->targets &&
+	       cache_has_newer(z->sync->cache, z->cached, x);
 }

@@ -9,16 +9,16 @@
 #ifndef SYNC_SYNC_H
 #define SYNC_SYNC_H
 
+#include "sync/cache.h"
 #include "sync/sync_status.h"
-#include "sync/txn.h"
 
 struct sync;
 struct sync_zone;
 
-/* Creates the state for the worker with this index. conf and the status table
+/* Creates the state for the worker with this index. The arguments
  * must outlive it. Returns NULL and sets errno on failure. */
-struct sync *sync_new(
-    const struct conf *conf, size_t worker, struct sync_status *table);
+struct sync *sync_new(const struct conf *conf, size_t worker,
+    struct sync_status *table, struct cache *cache);
 /* Starts the thread if there are synced zones. It is idle until targets are
  * usable. Returns false and sets errno on failure. */
 bool sync_start(struct sync *s);

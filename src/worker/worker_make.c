@@ -67,8 +67,8 @@ make_updater(struct worker *w)
 	w->prober.targets = w->targets;
 	w->prober.first_slot =
 	    setup.first_slot + (uint32_t)updater_requests(w->conf);
-	setup.sync = w->sync =
-	    sync_new(w->conf, w->setup->index, w->setup->sync_status);
+	setup.sync = w->sync = sync_new(w->conf, w->setup->index,
+	    w->setup->sync_status, w->setup->sync_cache);
 	return w->sync != NULL && (w->updater = updater_new(&setup)) != NULL;
 }
 

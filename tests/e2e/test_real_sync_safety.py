@@ -254,6 +254,8 @@ def test_wiped_target_decides_nothing_while_the_other_is_down(rig):
         wiped.wipe()
         daemon.wait_state(wiped, "behind")
         assert daemon.send(*claim("www", "stranger")) == "SERVFAIL"
+        daemon.reload()
+        assert daemon.send(*claim("www", "stranger")) == "SERVFAIL"
     rig.converge(daemon)
 
 
@@ -263,6 +265,8 @@ def test_stale_target_cannot_give_an_acknowledged_name_away(rig):
         daemon.update(*claim("laptop", "one"))
         holder.stop()
     eventually(lambda: daemon.send("yxdomain www"), "NOERROR")
+    assert daemon.send(*claim("laptop", "two")) == "SERVFAIL"
+    daemon.reload()
     assert daemon.send(*claim("laptop", "two")) == "SERVFAIL"
     holder.start()
     rig.converge(daemon)

@@ -89,7 +89,7 @@ ours="$ours|conf_is_sync_metadata"
 tools='__(asan|ubsan|tsan|gcov|sanitizer|llvm)_.*|__gcov.*'
 growing='malloc|calloc|realloc|free|qsort'
 pure='dns/|stats/|mux/|update/(fanout|order)$'
-pure="$pure|sync/(diff|merge|metadata|name_sums|txn|version)\$"
+pure="$pure|sync/(cache|diff|merge|metadata|name_sums|txn|version)\$"
 for folder in dns mux sync update; do
 	found=$(printf '%s\n' "$symbols" | awk -v folder="$folder" -v pure="^($pure)" '
 	    $3 !~ pure { next }

@@ -147,6 +147,7 @@ start_child(struct daemon *d, size_t index)
 	    .replay_sets = REPLAY_SETS,
 	    .last_peer = &d->last_peer,
 	    .sync_status = g->status,
+	    .sync_cache = d->cache,
 	    .relays = &g->relays,
 	    .stats_fd = -1,
 	    .lines_fd = -1,
@@ -204,6 +205,7 @@ daemon_start(struct daemon *d)
 		return;
 	d->has_power = true;
 	d->seen = process_alloc(replay_shared_octets(REPLAY_SETS));
+	d->cache = process_alloc(sizeof(*d->cache));
 	start_generation(d);
 }
 

@@ -26,6 +26,7 @@ struct daemon {
 	struct listen_set listen;
 	struct last_peer last_peer;
 	struct replay_shared *seen;
+	struct cache *cache;
 };
 
 extern struct daemon daemons[DAEMONS];

@@ -1,0 +1,51 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * What a daemon remembers of its synced zones, to recognise a stale target
+ * while the others are down. It is in shared memory, so that it survives
+ * reloads and worker crashes. It can only prevent a change, never cause one.
+ * Pure. Threads: a zone's entries are used by the worker that owns the zone.
+ */
+#ifndef SYNC_CACHE_H
+#define SYNC_CACHE_H
+
+#include <stdatomic.h>
+
+#include "sync/txn.h"
+
+#define CACHE_ZONES 4096
+#define CACHE_SETS 8192
+#define CACHE_WAYS 8
+
+/* Times are those of mono_us(). */
+struct cache_zone {
+	_Atomic uint64_t id; /* keyed hash of its name; 0: unused */
+	/* Start of the last pass that found no target behind. */
+	_Atomic uint64_t converged_us;
+	struct marker
+	    known; /* the lineage and the floor that passes have seen */
+};
+
+/* Zeroed before use, except for the key. */
+struct cache {
+	uint64_t key[2]; /* random */
+	struct cache_zone zones[CACHE_ZONES];
+	struct cache_name { /* an acknowledged update that a target missed */
+		uint64_t id; /* keyed hash of the zone and the name */
+		uint64_t at_us;
+		struct stamp stamp;
+	} names[CACHE_SETS][CACHE_WAYS];
+};
+
+/* Returns the entry of a zone, whose name is in lower case, and creates it if
+ * necessary. If the table is full, the caller's zeroed spare is used. */
+struct cache_zone *cache_find_zone(
+    struct cache *c, const struct name *zone, struct cache_zone *spare);
+/* Stores the new stamps of an update, and evicts the oldest entries. */
+void cache_store(struct cache *c, const struct cache_zone *z,
+    const struct txn *x, uint64_t now_us);
+/* Returns whether a stored version of one of the update's names is higher than
+ * those that txn_find_holders() has found. */
+bool cache_has_newer(
+    struct cache *c, const struct cache_zone *z, const struct txn *x);
+
+#endif
