@@ -182,7 +182,7 @@ class D2(Client):
     async def ask(self, update):
         for _ in range(D2_TRIES):
             with udp_socket() as udp, self.message(update) as message:
-                request = update.signed(self.key)
+                request = update.signed(self.key, int(message.mux_clock))
                 # D2 signs one ID and sends another one.
                 request = os.urandom(2) + request[2:]
                 answer = await self.datagram(udp, request, D2_TIMEOUT_S)
@@ -223,7 +223,7 @@ class Plain(Client):
     async def by_udp(self, update):
         """The same octets again and again, from the same port."""
         with udp_socket() as udp, self.message(update) as message:
-            request = update.signed(self.key)
+            request = update.signed(self.key, int(message.mux_clock))
             for i in range(PLAIN_TRIES):
                 message.is_repeated = i > 0
                 answer = await self.datagram(udp, request, PLAIN_TIMEOUT_S)
@@ -233,7 +233,7 @@ class Plain(Client):
 
     async def by_tcp(self, update):
         with self.message(update) as message:
-            request = update.signed(self.key)
+            request = update.signed(self.key, int(message.mux_clock))
             with contextlib.suppress(OSError, EOFError, TimeoutError):
                 async with asyncio.timeout(PLAIN_TRIES * PLAIN_TIMEOUT_S):
                     reader, writer = await asyncio.open_connection(

@@ -23,6 +23,9 @@ import plan  # noqa: E402
 import run  # noqa: E402
 import world  # noqa: E402
 
+# Between two starts, so that the schedules are not all busy at the same time.
+STAGGER_S = 1.2 / os.cpu_count()
+
 
 def arguments():
     parser = argparse.ArgumentParser(prog="faults.sh", description=__doc__)
@@ -88,6 +91,7 @@ def run_all(args, folder):
                                     args.faults), folder)
                 jobs[job.pipe] = job
                 selector.register(job.pipe, selectors.EVENT_READ)
+                time.sleep(STAGGER_S)
             for key, _ in selector.select():
                 if not jobs[key.fd].read():
                     selector.unregister(key.fd)
@@ -98,8 +102,9 @@ def run_all(args, folder):
 def report(args, schedule, result):
     """One line; and a file, if there is anything to explain."""
     failures = "; ".join(result.failures)
-    line = (f"seed {schedule.seed}: {schedule}: " +
-            (f"FAILED: {failures}" if failures else "passed"))
+    acknowledged = result.counts.get("updates with NOERROR", 0)
+    line = (f"seed {schedule.seed}: {schedule}: {acknowledged} acknowledged: "
+            + (f"FAILED: {failures}" if failures else "passed"))
     print(line, flush=True)
     path = args.out / f"{schedule.seed}.txt"
     path.unlink(missing_ok=True)

@@ -119,10 +119,11 @@ class Update(NamedTuple):
             content = carry_out(content, record)
         return content
 
-    def signed(self, key):
+    def signed(self, key, time=None):
         return wire.sign(wire.message(
             [wire.rr(*r) for r in self.records],
-            [wire.rr(*r) for r in self.prerequisites], zone=self.zone), key)
+            [wire.rr(*r) for r in self.prerequisites], zone=self.zone),
+            key, time=time)
 
     def __str__(self):
         return ", ".join(
