@@ -160,6 +160,10 @@ merge_names(struct run *run)
 		struct merge_result m =
 		    merge_name(&run->diff, n, targets, run->top.purged);
 
+		/* A stamp makes a conflict permanent, but a target that was not
+		 * read may yet show that the newer version is legitimate. */
+		if (targets != p->targets)
+			n->behind &= ~m.conflicts;
 		if (m.has_data_conflict)
 			p->conflicts[p->nconflicts++] = n->hash;
 		if (m.oldest_missing < run->oldest_missing)

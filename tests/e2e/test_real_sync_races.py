@@ -1,0 +1,41 @@
+# SPDX-License-Identifier: ISC
+"""Interleavings that tests/faults.sh has found, made deterministic."""
+import concurrent.futures
+import threading
+
+from client import PATIENCE
+from sync_rig import data, eventually, fixture_rig
+
+assert fixture_rig
+
+
+def test_loser_of_a_race_is_not_acknowledged(rig):
+    """Its NXDOMAIN from the second target hides a failed guard."""
+    loser, first, second = rig.start("pdns", "pdns")
+    loser.update("add pc 60 A 192.0.2.1")
+    winner = rig.daemon()
+    winner.wait()
+    loser.wait()
+    deleted = threading.Event()
+    loser.links[second].on_update = lambda: deleted.wait(PATIENCE)
+    with concurrent.futures.ThreadPoolExecutor(1) as pool:
+        with winner.without(first):
+            rcode = pool.submit(loser.send, "yxdomain pc", "add pc 60 TXT new")
+            eventually(lambda: data(first) != data(second), True)
+            winner.update("delete pc")
+        deleted.set()
+        assert rcode.result() == "NXDOMAIN"
+    rig.converge(loser, winner)
+
+
+def test_deletion_seen_first_on_a_refilled_target_is_repaired(rig):
+    daemon, stale, current, wiped = rig.start("knot", "knot", "knot")
+    daemon.ctl("disable", stale.name)
+    with daemon.without(stale):
+        daemon.update("delete www")
+        wiped.wipe()
+        eventually(lambda: data(wiped), data(current))
+    with current.stopped():
+        daemon.ctl("enable", stale.name)
+        daemon.wait_log(f"target {stale.name}: conflict")
+    rig.converge(daemon)
