@@ -302,21 +302,26 @@ class Audit:
         winner has changed too."""
         if not one.update.records:
             return self.waits_for_all
-        lower, higher = (set(versioned_types(a.update.part(name))) for a in
-                         sorted((one, other),
-                                key=lambda a: newest_version(a.write)))
-        return self.waits_for_all and lower <= higher
+        loser, winner = sorted((one, other),
+                               key=lambda a: newest_version(a.write))
+        lost, won = (set(versioned_types(a.update.part(name)))
+                     for a in (loser, winner))
+        return self.waits_for_all and lost <= won and all(
+            self.was_sent(loser, i) for i in range(len(self.replicas)))
+
+    def was_sent(self, attempt, target):
+        form = newest_version(attempt.write), attempt.update
+        return all(form) and any(
+            isinstance(w, Write) and w.target == target and
+            w.mux == attempt.write.mux and
+            (newest_version(w), updates.parse(w.data).visible()) == form and
+            any(w.sent < m.end for m in attempt.messages)
+            for w in self.history.events)
 
     def was_unreachable(self, attempt, target):
         """Had the target an outage, or was it too slow to be waited for?"""
         end = max(m.end for m in attempt.messages)
-        form = newest_version(attempt.write), attempt.update
-        is_holder = all(form) and any(
-            isinstance(w, Write) and w.target == target and
-            w.mux == attempt.write.mux and attempt.begin < w.sent < end and
-            (newest_version(w), updates.parse(w.data).visible()) == form
-            for w in self.history.events)
-        limit_s = DEADLINE_S if is_holder else STRAGGLER_S
+        limit_s = DEADLINE_S if self.was_sent(attempt, target) else STRAGGLER_S
         return end - attempt.begin >= limit_s or (
             self.history.was_unreachable(
                 attempt.write.mux, target, wire.name(attempt.update.zone),
