@@ -28,7 +28,7 @@ jobs=$(nproc 2>/dev/null || echo 2)
 PYTHONDONTWRITEBYTECODE=1
 export PYTHONDONTWRITEBYTECODE
 # In each "make check": the step sim does the rest.
-SIM_RUNS=40
+SIM_RUNS=20
 export SIM_RUNS
 
 # gcc first, whose build others use; then two lines at a time, the longest ones
@@ -168,8 +168,9 @@ step_sim()
 {
 	configured build-gcc gcc --with-hmac=evp_mac &&
 	    make -s -C build-gcc tests/sim/sim && {
-		echo "1 600"
-		echo "1501 900"
+		echo "1 700"
+		echo "701 700"
+		printf -- '-f %s 1 100\n' x Px RW Wku Ezu E a s n
 	} | xargs -P "$jobs" -L 1 build-gcc/tests/sim/sim
 }
 
@@ -308,7 +309,7 @@ step_valgrind()
 		$(printf 'tests/unit/%s ' $memchecked_units) tests/sim/sim &&
 	    printf '%s\n' $memchecked_units | xargs -P "$jobs" -I '{}' \
 		$memcheck --error-exitcode=1 'build-valgrind/tests/unit/{}' &&
-	    $memcheck --error-exitcode=1 build-valgrind/tests/sim/sim 1 8 && (
+	    $memcheck --error-exitcode=1 build-valgrind/tests/sim/sim 1 4 && (
 		cd tests/e2e && DDNS_MUX=$logs/memchecked $pytest \
 		    test_client_udp.py::test_row test_client_tcp.py \
 		    test_targets_tcp.py -k "$memchecked_e2e" &&

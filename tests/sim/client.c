@@ -480,3 +480,18 @@ client_start(uint64_t at_us)
 	}
 	clock_at(at_us, begin, c, 0);
 }
+
+void
+client_touch(unsigned zone, unsigned name)
+{
+	struct client *c = &table[clients.count];
+
+	if (clients.count == CLIENTS)
+		return;
+	client_start(clock_now.now_us);
+	c->step = DDNS_ADD;
+	c->mode = NO_CHECK;
+	c->key = KEY_FULL;
+	c->zone = (uint8_t)zone;
+	c->host = (uint8_t)name;
+}

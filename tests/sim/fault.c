@@ -17,6 +17,7 @@ struct incident {
 	uint64_t armed_us; /* from then on, a pass can start it early */
 	uint64_t from_us, to_us;
 	bool has_begun;
+	unsigned repeats; /* of a restore, during its repair */
 	struct zone *backup;
 };
 
@@ -91,12 +92,14 @@ take_backup(void *incident, uint64_t arg)
 
 /* Without a backup the zones become empty. */
 static void
-restore(struct server *s, const struct zone *backup)
+restore(void *incident, uint64_t arg)
 {
+	const struct incident *in = incident;
+	const struct zone *backup = in->backup;
+	struct server *s = in->server;
 	unsigned zone;
 
-	if (percent(70))
-		server_kill(s);
+	(void)arg;
 	for (zone = 0; zone < world.nzones; zone++) {
 		if (!judge_is_redundant(s, zone))
 			continue;
@@ -204,7 +207,10 @@ begin(void *incident, uint64_t arg)
 		break;
 	case FAULT_RESTORE:
 	case FAULT_WIPE:
-		restore(s, in->backup);
+		if (percent(70))
+			server_kill(s);
+		restore(in, 0);
+		in->repeats = below(3);
 		break;
 	case FAULT_NEW:
 		add_target();
@@ -283,16 +289,28 @@ end(void *incident, uint64_t arg)
 }
 
 void
-fault_trigger(unsigned server)
+fault_trigger(unsigned server, unsigned zone)
 {
+	const struct zone *z = &servers[server].zones[zone];
+	unsigned name = 1 + below(world.nhosts);
+	uint64_t now_us = clock_now.now_us;
+	bool is_expired = z->nodes[name].stamp.len > 0 &&
+			  zone_newest(&z->nodes[name]) <= z->purged;
 	struct incident *in;
 
-	if (clock_now.now_us < window_end_us && percent(5))
-		client_start(clock_now.now_us);
+	if (now_us < window_end_us && percent(3))
+		client_start(now_us);
+	if (now_us < window_end_us && is_expired && percent(30))
+		client_touch(zone, name);
 	for (in = incidents; in < incidents + nincidents; in++) {
-		if (!in->has_begun && in->armed_us <= clock_now.now_us &&
-		    in->server->index == server && percent(20))
-			clock_at(clock_now.now_us + below(1000), begin, in, 0);
+		if (in->server->index != server || now_us < in->armed_us ||
+		    now_us > in->to_us + SECOND || percent(80))
+			continue;
+		if (in->repeats > 0) {
+			in->repeats--;
+			clock_at(now_us, restore, in, 0);
+		}
+		clock_at(now_us + below(1000), begin, in, 0);
 	}
 }
 
@@ -308,6 +326,8 @@ plan_one(enum fault fault, unsigned server, uint64_t from_us)
 	if (percent(50))
 		in->armed_us -= draw() % (in->from_us - from_us + 1);
 	in->to_us = in->from_us + about(percent(60) ? window_us / 16 : SECOND);
+	if (percent(10))
+		in->to_us = larger(in->to_us, window_end_us);
 	if (fault == FAULT_RESTORE)
 		clock_at(from_us + draw() % (in->armed_us - from_us + 1),
 		    take_backup, in, 0);

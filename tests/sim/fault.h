@@ -45,7 +45,7 @@ enum fault {
 /* Schedules world.faults within a period. Returns when the last one ends. */
 uint64_t fault_plan(uint64_t from_us, uint64_t window_us);
 /* Reports a step of a sync pass. Some faults and clients wait for one. */
-void fault_trigger(unsigned server);
+void fault_trigger(unsigned server, unsigned zone);
 /* Returns true if no fault has affected this path since the given time. */
 bool fault_is_steady(unsigned daemon, unsigned server, uint64_t since_us);
 /* The same for a daemon and all its targets. */

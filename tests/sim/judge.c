@@ -56,6 +56,7 @@ struct op_state {
 	uint64_t acked_us, responded_us; /* 0: not yet */
 	uint32_t applied; /* servers */
 	unsigned rcodes; /* that its prerequisites had on some server */
+	uint64_t known; /* the floor that its mux had verified */
 	bool may_skip; /* a target that is behind: see may_skip() */
 	bool is_partial; /* some target lacked it when it was acknowledged */
 	bool was_in_sync[SERVERS]; /* by the status, when it was sent */
@@ -77,6 +78,7 @@ struct history {
 	unsigned zone, name, rrset;
 	struct revision *revisions;
 	bool may_conflict;
+	uint64_t changed_us; /* by a client or by hand */
 	uint64_t written_us[SERVERS];
 	/* Records that sync has removed, less those in the log. */
 	int unlogged[SERVERS];
@@ -91,6 +93,8 @@ static struct {
 	uint64_t floor[ZONES]; /* the highest "purged" ever */
 	uint64_t restored_us[ZONES][SERVERS];
 	uint64_t any_restored_us;
+	/* The floor that each mux has verified, and when. */
+	uint64_t known[DAEMONS][ZONES], known_us[DAEMONS][ZONES];
 	uint64_t marker_us; /* when one last changed */
 	unsigned ntransfers; /* since the targets have converged */
 	const struct op_state *last_plain[SERVERS][NAMES];
@@ -254,6 +258,9 @@ judge_sent(unsigned op)
 
 	totals[TOTAL_REQUESTS]++;
 	*o = (struct op_state){.op = clients.ops[op]};
+	if (daemon_is_steady(
+		&daemons[o->op->daemon], run.known_us[o->op->daemon][u->zone]))
+		o->known = run.known[o->op->daemon][u->zone];
 	SERVERS_FOREACH (s, u->zone) {
 		o->rcodes |= 1u << zone_check(&s->zones[u->zone], u);
 		o->was_in_sync[s->index] =
@@ -407,6 +414,24 @@ acknowledge(struct op_state *o)
 		    o->op->update.op);
 }
 
+/* Returns true if a prerequisite uses a name whose conflict must be known. */
+static bool
+requires_conflict(const struct zone_update *u)
+{
+	uint64_t since_us = clock_now.now_us - NOTICE_US;
+	const struct history *h;
+
+	if (u->nprereqs == 0 || u->zone == PLAIN_ZONE || !is_calm(since_us))
+		return false;
+	TYPES_FOREACH (h, &histories[u->zone][u->rrs[0].name * RRSETS]) {
+		if (h->changed_us < since_us &&
+		    node_at(&servers[0], h)->rrsets[h->rrset].values !=
+			node_at(&servers[1], h)->rrsets[h->rrset].values)
+			return true;
+	}
+	return false;
+}
+
 void
 judge_response(unsigned op, enum rcode rcode)
 {
@@ -422,6 +447,8 @@ judge_response(unsigned op, enum rcode rcode)
 	/* For Kea, which takes YXRRSET for a failure here. */
 	if (o->op->is_removal && (o->rcodes >> RCODE_YXRRSET & 1) != 0)
 		o->rcodes |= 1u << RCODE_NXRRSET;
+	if (rcode != RCODE_REFUSED && requires_conflict(u))
+		fail("a prerequisite on a conflict is not refused: op %u", op);
 	if ((results >> rcode & 1) == 0)
 		check_unserved(o, "an error");
 	else if (u->nrrs > 0 && (o->rcodes >> rcode & 1) == 0)
@@ -567,6 +594,11 @@ check_forwarded(const struct server *s, struct history *first,
 	uint64_t version = zone_newest(new);
 	struct history *h;
 
+	if (types != 0 &&
+	    larger(old->stamped[RRSET_ANY], s->zones[first->zone].synced) <
+		o->known &&
+	    daemon_is_steady(&daemons[o->op->daemon], o->op->start_us))
+		fail_at(first, s, "an update is applied to a restored zone");
 	TYPES_FOREACH (h, first)
 		listed |= (unsigned)(old->stamped[h->rrset] != 0) << h->rrset;
 	if (types != 0 && new->stamped[RRSET_ANY] == version &&
@@ -590,7 +622,7 @@ check_forwarded(const struct server *s, struct history *first,
 		add_revision(h, version, new->rrsets[h->rrset])->writer = o;
 		h->revisions->base = old->origin[h->rrset];
 		new->origin[h->rrset] = version;
-		h->written_us[s->index] = clock_now.now_us;
+		h->changed_us = h->written_us[s->index] = clock_now.now_us;
 		o->version = larger(o->version, version);
 	}
 	TYPES_FOREACH (h, first) {
@@ -606,8 +638,12 @@ check_plain(const struct conn *c, const struct op_state *o)
 	const struct zone_update *u = &o->op->update;
 	unsigned i;
 
-	if (!c->is_open || c->is_udp ||
-	    c->sent_us + SECOND / 2 < clock_now.now_us ||
+	/* A datagram may be a duplicate of one that has had its response. */
+	if (c->is_udp &&
+	    (world.faults != 1u << FAULT_NETWORK || u->nprereqs > 0 ||
+		targets_have(o->applied, c->server->index)))
+		return;
+	if (!c->is_open || c->sent_us + SECOND / 2 < clock_now.now_us ||
 	    !daemon_is_steady(&daemons[o->op->daemon], o->op->start_us))
 		return;
 	for (i = 0; i < u->nrrs; i++) {
@@ -765,13 +801,14 @@ judge_write(
 		    memcmp(u->rrs, sent->rrs, u->nrrs * sizeof(*u->rrs)) != 0)
 			fail("an update is altered: op %u", u->op);
 		o->process = c->process;
-		o->may_skip |= u->zone != PLAIN_ZONE && may_skip(o->op);
+		if (u->zone == PLAIN_ZONE)
+			check_plain(c, o);
+		else
+			o->may_skip |= may_skip(o->op);
 		o->applied |= target_bit(c->server->index);
 	}
-	if (u->zone == PLAIN_ZONE && o != NULL)
-		check_plain(c, o);
-	else if (o == NULL && after->serial != before->serial &&
-		 (u->zone == PLAIN_ZONE || u->nprereqs > 0))
+	if (o == NULL && after->serial != before->serial &&
+	    (u->zone == PLAIN_ZONE || u->nprereqs > 0))
 		fail("a change that no client has sent");
 	RRSETS_FOREACH (h, u->zone) {
 		struct zone_node *new = &after->nodes[h->name];
@@ -839,6 +876,7 @@ judge_edit(const struct server *s, unsigned name, unsigned rrset,
 	}
 	/* Limit: differences without a version are only reported. */
 	h->may_conflict = true;
+	h->changed_us = clock_now.now_us;
 	add_revision(h, version, data)->is_edit = true;
 	after.nodes[name].rrsets[rrset] = data;
 	note_rcodes(&after, 0);
@@ -906,6 +944,10 @@ check_in_sync(unsigned daemon, unsigned zone, const struct server *s)
 			    ->pass_us == status->pass_us;
 	if (run.restored_us[zone][s->index] >= status->pass_us)
 		return;
+	if (run.marker_us < status->pass_us) {
+		run.known[daemon][zone] = s->zones[zone].purged;
+		run.known_us[daemon][zone] = status->pass_us;
+	}
 	RRSETS_FOREACH (h, zone) {
 		for (r = h->revisions; r != NULL; r = r->next) {
 			if (!is_acked_before(r, now_us) ||

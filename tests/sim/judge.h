@@ -11,7 +11,9 @@
  * - no stamp claims an update that the target lacks;
  * - a zone that is not synced gets clients' updates only, in order per name.
  * At each response: enough targets applied the update, or one failed the
- * client's own prerequisite. Without a fault there is a response.
+ * client's own prerequisite. Without a fault there is a response, only one side
+ * of a race wins, and a prerequisite on a known conflict is refused.
+ *
  * Each second: a target that is reported in sync is in sync.
  * At the end: all targets are equal, and have each acknowledged update; the
  * status says so; removed records were logged; stamps are purged.

@@ -119,7 +119,7 @@ transfer(struct request *r, unsigned zone)
 	respond(r, RCODE_NOERROR, count);
 	if (percent(s->cuts))
 		net_cut(r->conn);
-	fault_trigger(s->index);
+	fault_trigger(s->index, zone);
 }
 
 static enum rcode
@@ -150,7 +150,7 @@ update(const struct conn *c, const uint8_t *octets, const struct msg *m)
 		s->zones[zone] = after;
 	}
 	if (u.op == NO_OP)
-		fault_trigger(s->index);
+		fault_trigger(s->index, zone);
 	return rcode;
 }
 
