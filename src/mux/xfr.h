@@ -32,7 +32,6 @@
 struct record {
 	const uint8_t *octets;
 	size_t len;
-	uint8_t owner_len; /* of the name that the octets begin with */
 };
 
 enum xfr_state {

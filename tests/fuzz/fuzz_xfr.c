@@ -53,7 +53,7 @@ check_record(const struct record *record)
 	size_t end = ref_read_name(record->octets, 0, record->len, &owner);
 	unsigned type;
 
-	FUZZ_CHECK(end == record->owner_len && owner.len == end);
+	FUZZ_CHECK(owner.len == end);
 	FUZZ_CHECK(memcmp(owner.octets, record->octets, end) == 0);
 	lower = owner;
 	ref_lower(&lower);

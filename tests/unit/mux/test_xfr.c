@@ -134,7 +134,6 @@ add_text(struct sbuf *out, const struct record *record)
 
 	rd_init(&r, record->octets, record->len);
 	name_read(&r, &owner);
-	assert_int_equal(owner.len, record->owner_len);
 	type = rd_u16(&r);
 	sbuf_addf(out, "%s %u ", name_text(&owner, text), rd_u32(&r));
 	sbuf_addf(out, "%s ", type_text(type, text));

@@ -149,6 +149,23 @@ test_two_stamps_are_invalid(void **state)
 	diff_free(&d);
 }
 
+static void
+test_changes_are_per_rrset(void **state)
+{
+	struct diff d = {.zone = &sync_zone};
+	struct diff_record *txt;
+
+	(void)state;
+	transfer_host(&d, 0, "", "a1");
+	assert_true(diff_end_first(&d, 3));
+	transfer_host(&d, 0, "", "a1 a2 t1");
+	txt = diff_next_rrset(d.names->records);
+	txt->wanted = 3;
+	assert_int_equal(diff_rrset_changes(d.names->records), 0);
+	assert_int_equal(diff_rrset_changes(txt), 2);
+	diff_free(&d);
+}
+
 int
 main(void)
 {
@@ -158,6 +175,7 @@ main(void)
 	    cmocka_unit_test(test_changed_and_duplicate_markers),
 	    cmocka_unit_test(test_expired_stamps_are_listed),
 	    cmocka_unit_test(test_two_stamps_are_invalid),
+	    cmocka_unit_test(test_changes_are_per_rrset),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -5,8 +5,7 @@
 #include "hex.h"
 #include "sync_build.h"
 
-#define HASH "0ltvjqeglf5lg65tfn400pto" /* of sync_host, by Python's hashlib \
-					 */
+#define HASH "0ltvjqeglf5lg65tfn400pto" /* of sync_host, by hashlib */
 #define V0 "0000000000000000"
 #define V10 "000000000000000a"
 #define V20 "0000000000000014"

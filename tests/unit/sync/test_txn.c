@@ -105,6 +105,8 @@ test_holders(void **state)
 		0},
 	    {"all restored", &current, {&restored, &restored}, {"", ""}, 3, 3,
 		0},
+	    {"all restored, one stamped", &unrelated, {&current, &current},
+		{"a25", ""}, 3, 1, 0},
 	    {"empty", &unmarked, {&unmarked, &current}, {"", ""}, 3, 2, 0},
 	    {"empty and alone", &current, {&unmarked, NULL}, {"", ""}, 1, 0, 0},
 	    {"never marked", &unmarked, {&unmarked, NULL}, {"", ""}, 1, 1, 0},
