@@ -16,6 +16,9 @@ HERE = pathlib.Path(__file__).resolve().parent
 # In the foreground, in the order of forks: the parent, the child that reads
 # the configuration, and the first worker.
 PARENT, READER, WORKER = 0, 1, 2
+# A worker's threads, in the order of creation. The sync thread follows those
+# of the targets.
+MAIN_THREAD, TARGET_THREAD = 0, 1
 PARALLEL = 2 * (os.cpu_count() or 1)
 REPORTS = ("Sanitizer", "runtime error", "Assertion")
 SANITIZER = ("verify_asan_link_order=0:detect_leaks=0:"
@@ -69,6 +72,7 @@ class Control(ctypes.Structure):
         ("error", ctypes.c_uint32), ("has_failed", ctypes.c_uint32),
         ("nprocesses", ctypes.c_uint32), ("bad_closes", ctypes.c_uint32),
         ("epoch", ctypes.c_uint32), ("is_lasting", ctypes.c_uint32),
+        ("tid", ctypes.c_int32),
         ("pid", ctypes.c_int32 * 32), ("site", ctypes.c_uint64),
         ("origin", ctypes.c_char * 64),
         ("name", ctypes.c_char * 32 * 64),
@@ -93,6 +97,8 @@ class Control(ctypes.Structure):
             self.has_failed = 0
             self.epoch += 1
         self.process = call.process
+        self.tid = call.thread and int(
+            os.listdir(f"/proc/{self.pid[call.process]}/task")[call.thread])
         self.function = FUNCTIONS.index(call.function)
         self.error, self.n = call.error, call.n
 
@@ -101,13 +107,13 @@ class Call:
     """Which call fails: the n-th of a function, in a process (0 is the one
     that was started)."""
 
-    def __init__(self, process, function, n, error):
-        self.process = process
+    def __init__(self, process, function, n, error, thread=MAIN_THREAD):
+        self.process, self.thread = process, thread
         self.function, self.n, self.error = function, n, error
 
     def __str__(self):
-        return (f"process {self.process}: {self.function} "
-                f"{self.n}: {e.errorcode[self.error]}")
+        return (f"process {self.process}, thread {self.thread}: "
+                f"{self.function} {self.n}: {e.errorcode[self.error]}")
 
 
 @pytest.fixture(scope="session", name="shim")
@@ -133,9 +139,9 @@ def shared(shim):
             "ASAN_OPTIONS": SANITIZER, "MALLOC_PERTURB_": "165"}
 
 
-def calls_of(control, process, functions=ERRORS):
+def calls_of(control, process, functions=ERRORS, thread=MAIN_THREAD):
     """Each call that was counted, with its first error."""
-    return [Call(process, function, n, ERRORS[function][0])
+    return [Call(process, function, n, ERRORS[function][0], thread)
             for function, count in control.counts(process).items()
             if function in functions for n in range(1, count + 1)]
 

@@ -2,7 +2,7 @@
 /*
  * Preloaded into ddns-mux: lets the n-th call of one function fail, in one
  * process, as the runner says in a file that all of them map (FAIL_CONTROL).
- * Counts all calls there, of main threads only: what others call has no order.
+ * Counts all calls there, of one thread at a time: only those have an order.
  *
  * System calls count when our own code makes them. Memory counts on two
  * lines: "memory", each request of our own code, if need be by way of the C
@@ -51,6 +51,7 @@ struct control {
 	_Atomic uint32_t bad_closes; /* of what is not ours to close */
 	_Atomic uint32_t epoch; /* changes when counting begins anew */
 	uint32_t is_lasting; /* from the n-th call on */
+	int32_t tid; /* the thread that counts; 0: each main thread */
 	int32_t pid[PROCESSES];
 	uint64_t site; /* in our program: the nearest caller */
 	char origin[64]; /* the library that asked for memory */
@@ -133,6 +134,12 @@ is_ours(const void *caller)
 	       (uintptr_t)caller < program_end;
 }
 
+static bool
+is_counted_thread(void)
+{
+	return gettid() == (control->tid != 0 ? control->tid : getpid());
+}
+
 /* Counts a call; is it the one? Then errno is set. The n-th may come while the
  * runner still says what shall fail: then it is the next one. */
 static bool
@@ -140,7 +147,7 @@ counts(int function, const void *site, const char *library)
 {
 	uint32_t n;
 
-	if (gettid() != getpid())
+	if (!is_counted_thread())
 		return false;
 	n = 1 + atomic_fetch_add(&control->count[process][function], 1);
 	if (control->n == 0 || control->process != process ||
@@ -236,7 +243,6 @@ is_watching(void)
 {
 	return control->n == 0 ||
 	       (control->process == process && control->has_failed == 0 &&
-		   gettid() == getpid() &&
 		   (control->function == F_memory ||
 		       control->function == F_foreign));
 }
@@ -247,7 +253,8 @@ memory_fails(void)
 	void *stack[DEPTH];
 	bool result;
 
-	if (control == NULL || is_inside || !is_watching())
+	if (control == NULL || is_inside || !is_counted_thread() ||
+	    !is_watching())
 		return false;
 	is_inside = true;
 	result = memory_fails_at(stack, backtrace(stack, DEPTH));

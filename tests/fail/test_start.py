@@ -132,7 +132,8 @@ def explained(run, cause):
 def configuration(folder, target, **settings):
     return str(mux.write_secret(
         folder / "ddns-mux.conf",
-        mux.config_text([target.config()], user=USER, **settings)))
+        mux.config_text([target.config()], user=USER,
+                        sync_zones=["synced.test"], **settings)))
 
 
 def check_end(run):

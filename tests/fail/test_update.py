@@ -13,7 +13,8 @@ import fake
 import wire
 from answers import SIGNED, check
 from client import Closed, Tcp, Udp
-from control import (ERRORS, REPORTS, WORKER, Call, calls_of, each, shared)
+from control import (ERRORS, MAIN_THREAD, REPORTS, TARGET_THREAD, WORKER, Call,
+                     calls_of, each, shared)
 from daemon_help import needs_root, update, wait_for
 from mux import Mux
 
@@ -117,25 +118,31 @@ class World:
         self.control.n = self.control.has_failed = 0
         self.serve_next()
 
+    def recover(self):
+        """A failure may have marked the target down until the next probe."""
+        self.control.n = self.control.has_failed = 0
+        wait_for(self.is_there, "the target stays down")
+        self.serve_well()
+
     def descriptors(self):
         """Those of the worker."""
         return len(os.listdir(f"/proc/{self.control.pid[WORKER]}/fd"))
 
 
-def every_call(world):
+def every_call(world, thread):
     """All errors of all functions, n = 1 .. all, in one daemon."""
     reached = 0
     for function, errors in ERRORS.items():
         for error in errors:
             for n in range(1, N_MAX):
-                call = Call(WORKER, function, n, error)
+                call = Call(WORKER, function, n, error, thread)
                 try:
                     world.control.arm(call, is_counted_anew=True)
                     world.serve()
                     if not world.control.has_failed:
                         break
                     reached += 1
-                    world.serve_well()
+                    world.recover()
                 except BaseException as cause:
                     raise AssertionError(f"{call}\n{cause!r}\n"
                         + world.mux.log.tail(20)) from cause
@@ -144,33 +151,33 @@ def every_call(world):
 
 @needs_root  # to see its descriptors
 @pytest.mark.parametrize("scenario", SCENARIOS)
-def test_every_call(shim, scenario):
+@pytest.mark.parametrize("thread", [MAIN_THREAD, TARGET_THREAD])
+def test_every_call(shim, scenario, thread):
     with World(shim, scenario) as world:
         world.serve_well()
         before = world.descriptors()
-        assert every_call(world) > 40
+        assert every_call(world, thread) > 15
         # Another socket to the target, and clients that have just gone.
         assert world.descriptors() <= before + 4, "descriptors are lost"
 
 
 @pytest.mark.parametrize("scenario", SCENARIOS)
-def test_first_update(shim, scenario):
+@pytest.mark.parametrize("thread", [MAIN_THREAD, TARGET_THREAD])
+def test_first_update(shim, scenario, thread):
     """What is called once for a target: a daemon each. None hangs up: the
     parent may just be asking whether the target is there."""
     with World(shim, scenario) as world:
-        world.control.arm(Call(WORKER, "memory", 0, 0),
+        world.control.arm(Call(WORKER, "memory", 0, 0, thread),
                           is_counted_anew=True)
         world.serve_next()
-        calls = calls_of(world.control, WORKER)
+        calls = calls_of(world.control, WORKER, thread=thread)
 
     def attempt(call):
         with World(shim, scenario) as world:
             world.control.arm(call, is_counted_anew=True)
             world.serve_next()
             has_failed = world.control.has_failed
-            world.control.n = world.control.has_failed = 0
-            wait_for(world.is_there, "the target stays away")
-            world.serve_well()
+            world.recover()
             return has_failed
     # There are more when the parent asks whether the target is there.
     each(attempt, calls, least=0.5)
@@ -191,14 +198,15 @@ def serve_although(world, call):
                                    errno.ENOMEM])
 def test_h06_sent_a_little_later(shim, scenario, function, error):
     with World(shim, scenario) as world:
-        serve_although(world, Call(WORKER, function, 1, error))
+        serve_although(world, Call(WORKER, function, 1, error, TARGET_THREAD))
 
 
 def test_second_try(shim):
     """A connection that is found broken when a copy is sent: the copy goes
     out by another one at once, and not when something else happens."""
     with World(shim, "udp to tcp") as world:
-        serve_although(world, Call(WORKER, "send", 1, errno.EPIPE))
+        serve_although(world,
+                       Call(WORKER, "send", 1, errno.EPIPE, TARGET_THREAD))
 
 
 @pytest.mark.parametrize("error", [errno.EMFILE, errno.ENFILE, errno.ENOMEM,
@@ -219,10 +227,10 @@ def test_h04_accept_pauses(shim, error):
             assert waiting.pending() == []
 
 
-def n_failing(world):
+def n_failing(world, thread):
     """For n = 1, 2 ... without memory for libcrypto, until none fails."""
     for n in range(1, N_MAX):
-        world.control.arm(Call(WORKER, "foreign", n, errno.ENOMEM),
+        world.control.arm(Call(WORKER, "foreign", n, errno.ENOMEM, thread),
                           is_counted_anew=True)
         yield n
         if not world.control.has_failed:
@@ -234,19 +242,19 @@ def test_forged_answer(shim):
     with World(shim, "udp to udp", timeout_ms=400) as world:
         world.serve_well()
         world.one.reset(fake.odd(key=fake.FOREIGN_KEY))
-        for _ in n_failing(world):
+        for _ in n_failing(world, TARGET_THREAD):
             answer = world.ask(world.request())
             assert (answer is None
                     or wire.parse(answer).rcode == wire.SERVFAIL)
         world.one.reset()
-        world.serve_well()
+        world.recover()
 
 
 def test_forged_update(shim):
     with World(shim, "udp to udp") as world:
         world.serve_well()
         world.one.reset()
-        for _ in n_failing(world):
+        for _ in n_failing(world, MAIN_THREAD):
             forged = wire.sign(wire.golden(), mac=lambda m: bytes(len(m)))
             answer = world.ask(forged)
             assert (answer is None

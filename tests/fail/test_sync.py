@@ -1,0 +1,105 @@
+# SPDX-License-Identifier: ISC
+"""Whichever call fails during a pass, or during an update of a synced zone,
+no record is lost and the targets converge."""
+import contextlib
+import copy
+import itertools
+
+import dns.tsig
+import pytest
+
+import wire
+from control import ERRORS, MAIN_THREAD, TARGET_THREAD, WORKER, Call, shared
+from daemon_help import needs_root
+from memserver import MemServer
+from mux import Mux
+from test_update import World
+
+SYNC_THREAD = TARGET_THREAD + 2
+KEY = wire.Key("target.example", bytes(range(100, 132)))
+
+
+class SyncedWorld(World):
+    """One worker, and two targets of a synced zone."""
+
+    def __enter__(self):
+        key = dns.tsig.Key(KEY.name, KEY.secret)
+        with contextlib.ExitStack() as stack:
+            self.control, env = stack.enter_context(shared(self.shim))
+            self.servers = [stack.enter_context(MemServer(
+                ("127.0.0.1", 0), [wire.ZONE], key, out=None))
+                for _ in range(2)]
+            groups = [dict(address="{}:{}".format(*s.address),
+                           name=f"t{i}", tsig=KEY.config())
+                      for i, s in enumerate(self.servers)]
+            self.mux = stack.enter_context(Mux(
+                groups, popen=dict(env=env), unconfirmed="servfail",
+                sync_zones=[wire.ZONE], control_socket=True))
+            self.converged()
+            self.stack = stack.pop_all()
+        return self
+
+    def has_arrived(self, owner):
+        return all(any(line.startswith(f"{owner}.") for line in s.content())
+                   for s in self.servers)
+
+    def converged(self):
+        """Runs a pass, and returns the records that both targets have."""
+        self.mux.ctl("wait")
+        one, two = ({line for line in s.content() if " SOA " not in line}
+                    for s in self.servers)
+        assert one == two
+        return one
+
+    def failures(self, thread, action):
+        """Runs the action with each of the thread's calls failing in turn.
+        Returns the functions that were reached."""
+        self.control.arm(Call(WORKER, "memory", 0, 0, thread),
+                         is_counted_anew=True)
+        action()
+        reached = set()
+        for function in self.control.counts(WORKER):
+            # A worker exits by design if the pipe from its parent is broken.
+            error = ERRORS[function][0 if function == "read" else -1]
+            for n in itertools.count(1):
+                call = Call(WORKER, function, n, error, thread)
+                print(call)
+                self.control.arm(call, is_counted_anew=True)
+                action()
+                if not self.control.has_failed:
+                    break
+                reached.add(function)
+        self.control.n = 0
+        return reached
+
+
+@needs_root  # to see its descriptors
+def test_pass_repairs_a_restored_target(shim):
+    with SyncedWorld(shim, "udp to udp") as world:
+        restored = world.servers[1]
+        world.serve_well()
+        backup = copy.deepcopy(restored.zones)
+        world.serve_well()
+        expected, before = world.converged(), world.descriptors()
+
+        def restore():
+            with restored.lock:
+                restored.zones = copy.deepcopy(backup)
+            assert world.converged() == expected
+
+        assert world.failures(SYNC_THREAD, restore) >= {
+            "memory", "foreign", "socket", "connect", "send", "recv"}
+        assert world.descriptors() <= before + 2, "descriptors are lost"
+
+
+@pytest.mark.parametrize("thread", [MAIN_THREAD, TARGET_THREAD])
+def test_acknowledged_update_is_on_both_targets(shim, thread):
+    with SyncedWorld(shim, "udp to udp") as world:
+        def serve():
+            world.serve_next()
+            has_failed = world.control.has_failed
+            world.recover()
+            world.control.has_failed = has_failed
+
+        assert world.failures(thread, serve) >= {"foreign", "poll"}
+        world.converged()
