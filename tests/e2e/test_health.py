@@ -450,7 +450,7 @@ def test_what_was_missed(synced, pair, transport):
 
 
 def test_wiped_target_is_filled(synced, pair):
-    daemon = synced(pair, workers=2)
+    daemon = synced(pair)
     miss(daemon)
     pair[1].stop()
     daemon.wait_log(DOWN.format("mem-2"))

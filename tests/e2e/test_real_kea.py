@@ -329,7 +329,8 @@ def test_wrong_key(site, pair, strategy, wrong):
 
 def slow_site(site, stack, pair, strategy, delay_s, **settings):
     path = stack.enter_context(SlowPath(pair[1].port, delay_s))
-    return site(strategy, second={"port": path.port}, **settings)
+    return site(strategy, second={"port": path.port, "transport": "udp"},
+                **settings)
 
 
 @pytest.mark.parametrize("strategy", STRATEGIES)
