@@ -201,7 +201,7 @@ class Soak:
             self.load = Load(self.loop, self.daemon, self.targets, self.faults,
                              random.Random(f"clients {self.args.seed}"),
                              self.args.rate)
-            self.synced.start(self.daemon.tcp[1], KEYS[0], self.load.is_paused)
+            self.synced.start(self.daemon.tcp[1], KEYS[0])
             self.chaos = Chaos(self, self.args.seed)
             self._sample()
             third = self.seconds / 3
@@ -236,6 +236,7 @@ class Soak:
     def _pause(self):
         """Long enough for all to be settled, and told to the parent."""
         self.load.pause(PAUSE_S)
+        self.synced.pause(PAUSE_S)
         self.loop.after(PAUSE_S - 0.5, lambda: self.accounts.append(
             self._missing(self._stats())))
 

@@ -5,6 +5,7 @@ import contextlib
 import itertools
 import tempfile
 import threading
+import time
 
 import dns.exception
 
@@ -20,27 +21,30 @@ class SyncedZone:
         self.servers = [stack.enter_context(servers.Knot(
             f"{directory}/{i}", [servers.random_key("mux.")], [ZONE]))
             for i in range(2)]
-        self.acknowledged = self.wipes = 0
+        self.acknowledged = self.wipes = self._resume_at = 0
         self._stopping, self._thread = threading.Event(), None
 
     def groups(self, **settings):
         return [server.as_target(f"knot-{i}", zones=[ZONE], **settings)
                 for i, server in enumerate(self.servers)]
 
-    def start(self, port, key, is_paused):
+    def start(self, port, key):
         self._thread = threading.Thread(target=self._run, daemon=True,
-                                        args=(port, key, is_paused))
+                                        args=(port, key))
         self._thread.start()
+
+    def pause(self, seconds):
+        self._resume_at = time.monotonic() + seconds
 
     def stop(self):
         self._stopping.set()
         self._thread.join()
 
-    def _run(self, port, key, is_paused):
+    def _run(self, port, key):
         for i in itertools.count(1):
             if self._stopping.wait(UPDATE_S):
                 return
-            if is_paused():
+            if time.monotonic() < self._resume_at:
                 continue
             if i % WIPE_EVERY == 0:
                 self.servers[1].wipe()
