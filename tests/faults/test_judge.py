@@ -91,7 +91,7 @@ class Site:
         self.write(targets, *records,
                    add(audit.stamp_name(NAME), CNAME, stamp, 1), given=given)
         self.history.messages.append(asks(
-            self.now - 0.1, self.now + 0.1, NOERROR, *records, given=given))
+            self.now, self.now + 0.1, NOERROR, *records, given=given))
 
     def failures(self):
         found = audit.Audit(self.history, {}, 2)
