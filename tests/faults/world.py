@@ -381,11 +381,13 @@ async def worker_killed(world, daemon):
 
 @contextlib.asynccontextmanager
 async def mux_killed(world, daemon):
-    workers = daemon.now.workers()
     daemon.kills.append(time.time())
     os.killpg(daemon.now.pid, signal.SIGKILL)
     daemon.now.kill()
-    await until(lambda: not any(map(mux.is_running, workers)))
+    # We inherit the workers, which hold the ports until their last thread ends.
+    with contextlib.suppress(ChildProcessError):
+        while True:
+            await asyncio.to_thread(os.waitpid, -daemon.now.pid, 0)
     yield
     await daemon.start()
 
