@@ -13,6 +13,8 @@
 #include "targets/queue.h"
 
 #define POLL_US 5000000 /* between SOA queries */
+#define CLOSING_US 30000000 /* a connection closed again this soon is routine \
+			     */
 /* With nothing known to be missing, passes take 1/LOAD_DIVISOR of the time. */
 #define LOAD_DIVISOR 100
 /* Filling a target takes this many passes: flag, repair, checkpoint, verify.
@@ -55,6 +57,7 @@ struct sync {
 	pthread_mutex_t lock;
 	_Atomic uint64_t requested_us;
 	uint64_t routine_us; /* earliest next pass with nothing missing */
+	uint64_t closing_until_us[CONF_TARGETS_MAX]; /* the main thread's */
 };
 
 /* The sync thread */
@@ -294,7 +297,7 @@ sync_free(struct sync *s)
 }
 
 void
-sync_set_targets(struct sync *s, uint32_t usable)
+sync_set_targets(struct sync *s, uint32_t usable, uint32_t closed)
 {
 	uint32_t previous, lost;
 	size_t i;
@@ -303,6 +306,13 @@ sync_set_targets(struct sync *s, uint32_t usable)
 		return;
 	previous = atomic_exchange(&s->session->usable, usable);
 	lost = previous & ~usable;
+	/* A server that closes connections all the time has a short idle
+	 * timeout. Its restarts are detected only by a probe that fails. */
+	TARGETS_FOREACH (i, closed) {
+		if (mono_us() >= s->closing_until_us[i])
+			lost |= target_bit(i);
+		s->closing_until_us[i] = mono_us() + CLOSING_US;
+	}
 	for (i = 0; lost != 0 && i < s->conf->sync_zones.count; i++)
 		sync_missed(&s->zones[i], lost);
 	if ((usable & ~previous) != 0)

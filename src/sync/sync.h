@@ -25,9 +25,10 @@ bool sync_start(struct sync *s);
 /* Aborts a running pass, joins the thread and frees the state. Accepts NULL. */
 void sync_free(struct sync *s);
 
-/* Sets the targets that are up and enabled. One that was interrupted is no
- * longer in sync, and is compared again when it returns. */
-void sync_set_targets(struct sync *s, uint32_t usable);
+/* Sets the targets that are up and enabled, and reports those that have closed
+ * a connection. One that was interrupted is no longer in sync, and is compared
+ * again when it returns. */
+void sync_set_targets(struct sync *s, uint32_t usable, uint32_t closed);
 /* Requests a pass over each zone whose last one began before since_us. */
 void sync_request(struct sync *s, uint64_t since_us);
 

@@ -243,6 +243,9 @@ class Link(socketserver.ThreadingTCPServer):
 
     def cut(self):
         self.is_cut = True
+        self.disconnect()
+
+    def disconnect(self):
         for connection in list(self.connections):
             with contextlib.suppress(OSError):
                 connection.shutdown(socket.SHUT_RDWR)

@@ -177,3 +177,14 @@ def test_no_pass_runs_while_serials_are_unchanged(rig):
     with rig.unchanged(load):
         time.sleep(2 * POLL_S + 1)  # there is no event to wait for
     daemon.ctl("status")
+
+
+def test_lost_connection_withdraws_in_sync(rig):
+    """A server can be restarted with other data before a probe fails."""
+    daemon, server, _ = rig.start("pdns", "bind")
+    link = daemon.links[server]
+    link.transfer_gate.clear()
+    link.disconnect()
+    daemon.wait_state(server, "unverified")
+    link.transfer_gate.set()
+    daemon.wait_state(server, "in sync")
