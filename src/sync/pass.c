@@ -34,6 +34,7 @@ struct run {
 	bool is_compared; /* the findings are valid */
 	bool is_log_stalled;
 	uint64_t oldest_missing;
+	uint32_t unfilled; /* may be missing a version up to top.synced */
 	struct finding findings[CONF_TARGETS_MAX];
 	char zone[NAME_TEXT_MAX];
 	char *text; /* RR_TEXT_MAX bytes */
@@ -168,6 +169,8 @@ merge_names(struct run *run)
 			p->conflicts[p->nconflicts++] = n->hash;
 		if (m.oldest_missing < run->oldest_missing)
 			run->oldest_missing = m.oldest_missing;
+		if (m.oldest_missing <= run->top.synced)
+			run->unfilled |= n->behind | m.conflicts;
 		TARGETS_FOREACH (t, m.conflicts | m.invalid)
 			note_conflict(
 			    &run->findings[t], n, targets_have(m.invalid, t));
@@ -311,6 +314,25 @@ repair_target(struct run *run, size_t t)
 		check_progress(run, t);
 }
 
+/* Gives each new or restored target that has been filled the marker of its
+ * sources. That advances nothing, so it need not wait for the other targets. */
+static void
+unflag_filled(struct run *run)
+{
+	const struct marker *markers = run->diff.markers;
+	size_t t;
+
+	/* With the marker, its side of a conflict could win. */
+	if (run->pass->nconflicts > 0)
+		return;
+	TARGETS_FOREACH (t, run->session->targets & ~run->unfilled) {
+		if (markers[t].synced >= run->top.purged)
+			continue;
+		run->pass->needs_retry = true;
+		(void)repair_marker(run->session, t, &markers[t], &run->top);
+	}
+}
+
 /* Advances the markers if no target is missing what they would vouch for. If
  * they are up to date, purges the stamps that they make redundant. */
 static void
@@ -326,8 +348,10 @@ checkpoint(struct run *run, uint64_t start_ms)
 	arc4random_buf(&random, sizeof(random));
 	next =
 	    version_checkpoint(markers, run->pass->targets, start_ms, random);
-	if (run->oldest_missing <= next.synced)
+	if (!run->pass->is_complete || run->oldest_missing <= next.synced) {
+		unflag_filled(run);
 		return;
+	}
 	TARGETS_FOREACH (t, run->pass->targets) {
 		if (version_markers_equal(&markers[t], &next))
 			continue;
@@ -416,7 +440,7 @@ pass_run(struct pass *p)
 		is_verified = is_conclusive(&run);
 		TARGETS_FOREACH (t, run.is_compared ? s->targets : 0)
 			repair_target(&run, t);
-		if (p->is_complete)
+		if (run.is_compared)
 			checkpoint(&run, start_ms);
 		/* A target that is down keeps its last result, withdrawn. */
 		TARGETS_FOREACH (t, p->targets & s->usable) {

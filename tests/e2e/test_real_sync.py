@@ -145,6 +145,17 @@ def test_wiped_targets_are_filled(rig, source, wiped):
     rig.converge(daemon)
 
 
+def test_filled_target_takes_updates_while_another_is_disabled(rig):
+    daemon, _, wiped, disabled = rig.start("knot", "knot", "knot",
+                                           require_confirmation="all")
+    daemon.ctl("disable", disabled.name)
+    wiped.wipe()
+    daemon.ctl("wait", "--timeout", "55", wiped.name)
+    daemon.update(*claim("laptop", "one"), "delete www")
+    daemon.ctl("enable", disabled.name)
+    rig.converge(daemon)
+
+
 def test_fill_in_many_batches_passes_the_integrity_checks_of_bind(rig):
     """BIND refuses an MX before its address, and drops a DS before its NS."""
     records = "".join(
