@@ -196,6 +196,6 @@ xfr_next(struct xfr *x, struct record *record)
 	wr_u16(&w, rr.type);
 	wr_u32(&w, rr.ttl);
 	rdata_write_canonical(&w, rr.type, rr.rdata);
-	*record = (struct record){x->record, w.pos};
+	*record = (struct record){x->record, w.pos, rr.rdata};
 	return wr_ok(&w) || fail(x, "a record is malformed");
 }

@@ -32,6 +32,7 @@
 struct record {
 	const uint8_t *octets;
 	size_t len;
+	struct rd rdata; /* as received; optional */
 };
 
 enum xfr_state {

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/siphash.h"
+#include "dns/rdata.h"
 
 static bool
 parse_stamp(const struct diff *d, const struct rr *rr, struct stamp *stamp)
@@ -47,12 +48,12 @@ compare_data(const struct diff_record *a, const struct diff_record *b)
 }
 
 static bool
-insert_record(
-    struct diff *d, struct diff_record **at, size_t target, const struct rr *rr)
+insert_record(struct diff *d, struct diff_record **at, size_t target,
+    const struct rr *rr, struct rd received)
 {
 	size_t rdata_len = rr->rdata.end - rr->rdata.pos;
 	size_t len = rr->owner.len + 2u + rdata_len;
-	struct diff_record *r = calloc(1, sizeof(*r) + len);
+	struct diff_record *r = calloc(1, sizeof(*r) + len + rdata_len);
 	int order = 1;
 	struct wr w;
 
@@ -61,10 +62,11 @@ insert_record(
 	r->ttl = rr->ttl;
 	r->type = rr->type;
 	r->len = (uint32_t)len;
-	wr_init(&w, r->data, len);
+	wr_init(&w, r->data, len + rdata_len);
 	name_write(&w, &rr->owner);
 	wr_u16(&w, rr->type);
 	wr_octets(&w, rr->rdata.base + rr->rdata.pos, rdata_len);
+	rdata_write(&w, rr->type, received.base != NULL ? received : rr->rdata);
 	for (; *at != NULL; at = &(*at)->next) {
 		order = compare_data(r, *at);
 		if (order == 0)
@@ -77,7 +79,7 @@ insert_record(
 	} else {
 		r->next = *at;
 		*at = r;
-		d->size += sizeof(*r) + len;
+		d->size += sizeof(*r) + len + rdata_len;
 	}
 	(*at)->targets |= target_bit(target);
 	(*at)->wanted = (*at)->targets;
@@ -95,8 +97,8 @@ compare_id(const void *id, const void *name)
 
 /* Adds a record of the name whose hash is d->last_hash. */
 static bool
-add_record(struct diff *d, size_t target, const struct rr *rr, uint64_t digest,
-    bool is_metadata)
+add_record(struct diff *d, size_t target, const struct rr *rr,
+    struct rd received, uint64_t digest, bool is_metadata)
 {
 	uint64_t id =
 	    siphash(d->key, d->last_hash.label, sizeof(d->last_hash.label));
@@ -113,8 +115,8 @@ add_record(struct diff *d, size_t target, const struct rr *rr, uint64_t digest,
 		return false;
 	n->hash = d->last_hash;
 	return name_sums_add(&d->sums[1][target], id, digest) &&
-	       insert_record(
-		   d, is_metadata ? &n->metadata : &n->records, target, rr);
+	       insert_record(d, is_metadata ? &n->metadata : &n->records,
+		   target, rr, received);
 }
 
 bool
@@ -148,7 +150,7 @@ diff_add(struct diff *d, size_t target, const struct record *record)
 		return false;
 	d->last_owner = rr.owner;
 	if (!is_metadata)
-		return add_record(d, target, &rr, digest, false);
+		return add_record(d, target, &rr, record->rdata, digest, false);
 
 	/* Invalid metadata is a difference even if all targets have it. */
 	if (!parse_stamp(d, &rr, &stamp))
@@ -156,7 +158,7 @@ diff_add(struct diff *d, size_t target, const struct record *record)
 	else if (!d->is_second && version_newest(&stamp) <= d->expiry &&
 		 !add_expired(d, target, &stamp))
 		return false;
-	return add_record(d, target, &rr, digest, true);
+	return add_record(d, target, &rr, record->rdata, digest, true);
 }
 
 bool
@@ -262,6 +264,14 @@ diff_record_read(const struct diff_record *record, struct rr *rr)
 	rr->type = rd_u16(&rr->rdata);
 	rr->class = CLASS_IN;
 	rr->ttl = record->ttl;
+}
+
+void
+diff_record_read_original(const struct diff_record *record, struct rr *rr)
+{
+	diff_record_read(record, rr);
+	rd_init(&rr->rdata, record->data + record->len,
+	    rr->rdata.end - rr->rdata.pos);
 }
 
 bool

@@ -90,6 +90,9 @@ void diff_free(struct diff *d);
 
 /* Decodes a record. rr->rdata points into it. */
 void diff_record_read(const struct diff_record *record, struct rr *rr);
+/* The same with the RDATA in its original case, which is stored after the len
+ * bytes of data. PowerDNS deletes by value only if the case matches. */
+void diff_record_read_original(const struct diff_record *record, struct rr *rr);
 /* Returns whether two records differ at most in their TTL. */
 bool diff_same_data(const struct diff_record *a, const struct diff_record *b);
 /* Returns the first record after the RRset that starts at rrset, or NULL. */

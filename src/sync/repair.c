@@ -143,7 +143,7 @@ add_rrset(
 	if (rrset->type != TYPE_CNAME || first_wanted(r, rrset) == NULL)
 		add_deletion(r, b, rrset);
 	for (; rrset != end; rrset = rrset->next) {
-		diff_record_read(rrset, &rr);
+		diff_record_read_original(rrset, &rr);
 		if (targets_have(rrset->wanted, r->target))
 			builder_add(b, MSG_UPDATE, &rr);
 	}

@@ -156,6 +156,17 @@ def test_filled_target_takes_updates_while_another_is_disabled(rig):
     rig.converge(daemon)
 
 
+def test_repaired_record_in_mixed_case_can_be_deleted_by_value(rig):
+    daemon, _, stale = rig.start("pdns", "pdns")
+    records = list(enumerate(f"{start} Host.example.net." for start in
+                             ("CNAME", "PTR", "MX 1", "SRV 1 1 1", "NS")))
+    with daemon.without(stale):
+        daemon.update(*(f"add r{n} 60 {rr}" for n, rr in records))
+    rig.verify(daemon)
+    daemon.update(*(f"delete r{n} {rr}" for n, rr in records))
+    rig.verify(daemon)
+
+
 def test_fill_in_many_batches_passes_the_integrity_checks_of_bind(rig):
     """BIND refuses an MX before its address, and drops a DS before its NS."""
     records = "".join(

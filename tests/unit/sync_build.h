@@ -122,7 +122,8 @@ transfer_rr(struct diff *d, size_t target, struct rr rr)
 	wr_u16(&w, rr.type);
 	wr_u32(&w, rr.ttl);
 	rdata_write_canonical(&w, rr.type, rr.rdata);
-	if (!wr_ok(&w) || !diff_add(d, target, &(struct record){buf, w.pos}))
+	if (!wr_ok(&w) ||
+	    !diff_add(d, target, &(struct record){.octets = buf, .len = w.pos}))
 		abort();
 }
 
