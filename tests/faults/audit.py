@@ -13,6 +13,7 @@ import collections
 import dataclasses
 import functools
 import hashlib
+import math
 
 import updates
 import wire
@@ -275,10 +276,13 @@ class Audit:
         """Was the update decided by a target that lacked a newer RRset, for a
         reason that the mux could not avoid?"""
         replica = self.replicas[write.target]
+        # With clock skew, an earlier update wins even if it changed nothing.
+        version = newest_version(write) or math.inf
         for rtype in TYPES:
             ahead = {i: other.version(name, rtype)
                      for i, other in enumerate(self.replicas)
-                     if other.is_ahead(replica, name, rtype)}
+                     if other.is_ahead(replica, name, rtype) or
+                     other.version(name, rtype) > version}
             if not ahead:
                 continue
             newest = max(ahead.values())

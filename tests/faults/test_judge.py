@@ -149,6 +149,16 @@ def test_a_stale_target_may_decide_only_during_an_outage(site):
     assert site.failures() == ["not linearizable"]
 
 
+def test_clock_skew_may_reorder_updates_only_during_an_outage(site):
+    site.write([1], address(1))
+    site.update([0], address(1), version=99)
+    site.update([1], ANY_A)
+    site.write([1], address(1))
+    assert site.failures() == ["not linearizable"]
+    site.history.outages[0, 0].append((3.5, 4.5))
+    assert site.failures() == []
+
+
 def test_a_wipe_excuses_the_loss_of_the_only_copy(site):
     site.history.events.append(Disk("wipe", 0))
     assert site.failures() == []
