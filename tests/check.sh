@@ -262,7 +262,7 @@ step_e2e_asan()
 	)
 }
 
-tsan_units='tests/unit/targets/test_queue tests/unit/mux/test_replay'
+tsan_units='tests/unit/net/test_queue tests/unit/frontend/test_replay'
 step_e2e_tsan()
 {
 	# shellcheck disable=SC2086
@@ -280,9 +280,9 @@ step_e2e_tsan()
 
 # Without the tests whose rounds would take minutes: the sanitizers have them.
 memchecked_units='base/test_base dns/test_hmac dns/test_msg dns/test_name
-    dns/test_tsig dns/test_update dns/test_wire mux/test_forward
-    mux/test_mutate mux/test_pending mux/test_plan mux/test_replay
-    mux/test_reply mux/test_verify stats/test_stats dns/test_builder
+    dns/test_tsig dns/test_update dns/test_wire target/test_forward
+    frontend/test_mutate target/test_pending request/test_route frontend/test_replay
+    request/test_response frontend/test_verify stats/test_stats dns/test_builder
     sync/test_diff sync/test_merge sync/test_metadata sync/test_txn
     sync/test_version update/test_fanout update/test_order'
 memchecked_e2e='test_row or s1_ or s2_ or s6_ or s9_ or s11_ or s12_ or o30'

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-#include "conf/complain.h"
+#include "conf/conf_diag.h"
 
 static void
 complain(void *arg, enum conf_severity severity, const char *file,

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 #include "ctl/compare.h"
 
-#include "ctl/ask.h"
-#include "mux/plan.h"
+#include "ctl/ctl_client.h"
+#include "request/route.h"
 
 struct compare {
 	struct session *session;

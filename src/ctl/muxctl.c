@@ -14,14 +14,14 @@
 #include <unistd.h>
 
 #include "base/log.h"
-#include "conf/complain.h"
-#include "ctl/ask.h"
+#include "conf/conf_diag.h"
 #include "ctl/compare.h"
+#include "ctl/ctl_client.h"
 #include "ctl/genkey.h"
 #include "ctl/resolve.h"
 #include "os/detach.h"
 #include "os/privs.h"
-#include "supervisor/conf_reader.h"
+#include "parent/conf_reader.h"
 
 #define DEFAULT_FILE SYSCONFDIR "/ddns-mux/ddns-mux.conf"
 #define DEFAULT_SOCKET RUNSTATEDIR "/ddns-mux/control.sock"

@@ -5,9 +5,9 @@
 #include <unistd.h>
 
 #include "base/mono.h"
-#include "ctl/ask.h"
+#include "ctl/ctl_client.h"
 #include "dns/text.h"
-#include "mux/plan.h"
+#include "request/route.h"
 #include "sync/merge.h"
 #include "sync/repair.h"
 

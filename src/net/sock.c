@@ -113,7 +113,7 @@ sock_listen_udp(const struct addr *local, bool is_shared)
 		return -1;
 	ask_for_room(fd);
 	/* What waits for one process may be too old when that looks: see
-	 * waited_us in net/burst.h. */
+	 * waited_us in net/batch.h. */
 	if (is_shared &&
 	    (setsockopt(fd, SOL_SOCKET, SO_SPREAD, &on, sizeof(on)) == -1 ||
 		setsockopt(fd, SOL_SOCKET, SO_TIMESTAMP, &on, sizeof(on)) ==

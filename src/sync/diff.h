@@ -9,9 +9,9 @@
 #ifndef SYNC_DIFF_H
 #define SYNC_DIFF_H
 
-#include "mux/xfr.h"
 #include "sync/metadata.h"
 #include "sync/name_sums.h"
+#include "target/xfr_in.h"
 
 /* Limits of one comparison: bytes of records, and expired stamps per target. */
 #define DIFF_SIZE_MAX ((size_t)1 << 30)

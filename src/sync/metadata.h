@@ -13,7 +13,7 @@
 #define SYNC_METADATA_H
 
 #include "dns/builder.h"
-#include "mux/client_msg.h"
+#include "request/request.h"
 #include "sync/version.h"
 
 /* The HASH label of a name: the first 120 bits of the SHA-256 of its canonical

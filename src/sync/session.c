@@ -7,9 +7,9 @@
 
 #include "base/mono.h"
 #include "dns/text.h"
-#include "mux/forward.h"
 #include "net/sock.h"
 #include "net/stream.h"
+#include "target/forward.h"
 
 /* Limits of a transfer, in units of the target's timeout_ms: a server may read
  * the whole zone before it responds. */

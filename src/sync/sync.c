@@ -7,10 +7,10 @@
 #include "base/mono.h"
 #include "base/thread.h"
 #include "dns/text.h"
-#include "mux/plan.h"
+#include "net/queue.h"
 #include "net/sock.h"
+#include "request/route.h"
 #include "sync/pass.h"
-#include "targets/queue.h"
 
 #define POLL_US 5000000 /* between SOA queries */
 #define CLOSING_US 30000000 /* a connection closed again this soon is routine \

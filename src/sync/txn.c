@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "sync/txn.h"
 
-#include "mux/permit.h"
+#include "request/acl.h"
 
 bool
 txn_add_name(struct txn *x, struct txn_name *n, const struct name *owner,

@@ -7,8 +7,8 @@
 #ifndef UPDATE_FANOUT_H
 #define UPDATE_FANOUT_H
 
-#include "mux/client_msg.h"
-#include "mux/fold.h"
+#include "request/request.h"
+#include "target/aggregate.h"
 
 /* How long a quorum above one waits for the other targets' results. */
 #define FANOUT_QUORUM_WAIT_US 50000

@@ -16,7 +16,7 @@
 #define UPDATE_UPDATER_H
 
 #include "sync/sync.h"
-#include "targets/target.h"
+#include "target/target.h"
 #include "update/fanout.h"
 #include "update/order.h"
 

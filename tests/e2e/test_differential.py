@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: ISC
 """The same messages to ddns-mux, dnspython and ldns: which does each accept
 as an authentic update? The messages are made by chance from a fixed seed,
-and judged at a fixed time; tests/unit/mux/judge.c asks the code of ddns-mux.
+and judged at a fixed time; tests/unit/frontend/judge.c asks the code of ddns-mux.
 
 Where they differ, a line of DIFFERENCES has to say why ddns-mux is right;
 a line that nothing needs is wrong, too.
@@ -53,9 +53,9 @@ class Verdict:
 
 def judge_program():
     build = pathlib.Path(mux.BINARY).parent
-    subprocess.run(["make", "-s", "-C", build, "tests/unit/mux/judge"],
+    subprocess.run(["make", "-s", "-C", build, "tests/unit/frontend/judge"],
                    check=True)
-    return build / "tests/unit/mux/judge"
+    return build / "tests/unit/frontend/judge"
 
 
 def configuration():

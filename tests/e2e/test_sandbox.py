@@ -23,7 +23,7 @@ from mux import Mux
 
 pytestmark = needs_root  # the processes hide from everybody else
 
-CARRIERS = 4  # threads of src/worker/carrier.h
+CARRIERS = 4  # threads of src/query/xfr_proxy.h
 FEATURES = subprocess.run([mux.BINARY, "-V"], capture_output=True, text=True,
                           check=True).stdout
 has_sandbox = pytest.mark.skipif("landlock" not in FEATURES,

@@ -26,7 +26,7 @@ from wire import (FORMERR, GOLDEN_KEY, REFUSED, SERVFAIL, SOA, ZONE, message,
                   question, rr, sign)
 
 IXFR, AXFR = 251, 252
-CARRIERS = 4  # of src/worker/carrier.h
+CARRIERS = 4  # of src/query/xfr_proxy.h
 BIG = [rr(f"t{i}.{ZONE}", wire.TXT, rdata=b"\xff" + bytes(255))
        for i in range(230)]
 

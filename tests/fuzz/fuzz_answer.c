@@ -9,8 +9,8 @@
 
 #include "dns/dns.h"
 #include "fuzz.h"
-#include "mux/forward.h"
-#include "mux/question.h"
+#include "target/forward.h"
+#include "request/query.h"
 
 const char fuzz_what[] = "answer";
 

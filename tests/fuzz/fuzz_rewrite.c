@@ -8,9 +8,9 @@
 
 #include "dns/dns.h"
 #include "fuzz.h"
-#include "mux/forward.h"
-#include "mux/plan.h"
-#include "mux/verify.h"
+#include "target/forward.h"
+#include "request/route.h"
+#include "frontend/verify.h"
 
 const char fuzz_what[] = "rewrite";
 

@@ -8,7 +8,7 @@
 
 #include "dns/dns.h"
 #include "fuzz.h"
-#include "mux/verify.h"
+#include "frontend/verify.h"
 
 const char fuzz_what[] = "verify";
 

@@ -24,7 +24,7 @@ sanitize=address,undefined
 flags="-g -O1 -fno-omit-frame-pointer -fno-sanitize-recover=all"
 # For the libraries alone: the calls in them are the work (fuzz.h).
 library_flags="$flags -fsanitize=$sanitize -finstrument-functions"
-libraries='libsync.a libmux.a libnet.a libstats.a libconf.a libdns.a libbase.a'
+libraries='libsync.a libpure.a libnet.a libstats.a libconf.a libdns.a libbase.a'
 packages='libcrypto libconfig libbsd-overlay'
 
 usage()

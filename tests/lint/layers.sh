@@ -48,7 +48,7 @@ found=$(grep -nE '^#[[:space:]]*(if|elif).*(__linux__|__OpenBSD__|__FreeBSD__)' 
 # What not all of the systems have: only where configure chooses the file.
 linux='accept4|epoll_[a-z0-9]+|eventfd|pipe2|ppoll|recvmmsg|sendmmsg|signalfd'
 found=$(grep -nE "(^|[^a-z_])($linux) *\(" -r "$src" |
-    grep -v '/net/burst_linux\.c:' || true)
+    grep -v '/net/batch_linux\.c:' || true)
 [ -z "$found" ] || say "not everywhere to be had: $found"
 
 # File names are unique in the tree.

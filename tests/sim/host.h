@@ -7,7 +7,7 @@
 #define SIM_HOST_H
 
 #include "net.h"
-#include "net/burst.h"
+#include "net/batch.h"
 
 #define HOST_FDS 1000 /* from here on they are connections: net.h */
 

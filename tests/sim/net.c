@@ -9,7 +9,7 @@
 
 #include "chance.h"
 #include "host.h"
-#include "net/burst.h"
+#include "net/batch.h"
 #include "net/sock.h"
 #include "server.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * The clock, what happens when, and the network between ddns-mux and its
- * targets: the other side of src/net/sock.h and src/net/burst.h.
+ * targets: the other side of src/net/sock.h and src/net/batch.h.
  */
 #ifndef SIM_NET_H
 #define SIM_NET_H

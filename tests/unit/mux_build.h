@@ -15,7 +15,7 @@
 #include "conf/conf.h"
 #include "dns/dns.h"
 #include "hex.h"
-#include "mux/client_msg.h"
+#include "request/request.h"
 
 #define BUILD_NOW 1700000000
 #define BUILD_SECRET_OCTETS 64

@@ -10,7 +10,7 @@
 #include "mux_build.h"
 #include "net/sock.h"
 #include "stats/totals.h"
-#include "targets/target_work.h"
+#include "target/target_internal.h"
 
 #define TURNS_MAX 1000
 #define HELD 20

@@ -1,0 +1,72 @@
+/* SPDX-License-Identifier: ISC */
+#include "ctl/ctl_client.h"
+
+#include <sys/socket.h>
+#include <sys/time.h>
+
+#include <errno.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/compat.h"
+#include "net/sock.h"
+
+int
+ask_fail(const char *what, const char *why)
+{
+	fprintf(stderr, "ddns-muxctl: %s: %s\n", what, why);
+	return EXIT_TROUBLE;
+}
+
+int
+ask_run(const char *path, const char request[CONTROL_REQUEST_OCTETS])
+{
+	int status, fd = sock_connect_local(path, SOCK_STREAM);
+	char line[8192];
+	FILE *daemon;
+
+	/* EPIPE: a daemon that reads no request has said why, and closed. */
+	if (fd == -1 ||
+	    (send(fd, request, CONTROL_REQUEST_OCTETS, MSG_NOSIGNAL) == -1 &&
+		errno != EPIPE) ||
+	    (daemon = fdopen(fd, "r")) == NULL) {
+		fprintf(stderr, "ddns-muxctl: %s: %s%s\n", path,
+		    strerror(errno),
+		    errno == ENOENT || errno == ECONNREFUSED
+			? ": is ddns-mux running?"
+			: "");
+		return EXIT_TROUBLE;
+	}
+	/* The status line, then text until the end. */
+	if (fgets(line, sizeof(line), daemon) == NULL || line[0] < '0' ||
+	    line[0] > '9' || line[1] != '\n') {
+		(void)fclose(daemon);
+		return ask_fail(path, "no answer from the daemon");
+	}
+	status = line[0] - '0';
+	while (fgets(line, sizeof(line), daemon) != NULL) {
+		fputs(line, status == EXIT_TROUBLE ? stderr : stdout);
+		(void)fflush(stdout);
+	}
+	(void)fclose(daemon);
+	if (ferror(stdout))
+		return ask_fail("standard output", strerror(errno));
+	return status;
+}
+
+void
+ask_tell(const char *path, const char request[CONTROL_REQUEST_OCTETS])
+{
+	const struct timeval patience = {.tv_sec = 15};
+	int fd = sock_connect_local(path, SOCK_STREAM);
+	char octet;
+
+	if (fd == -1)
+		return;
+	if (setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &patience,
+		sizeof(patience)) == 0 &&
+	    send(fd, request, CONTROL_REQUEST_OCTETS, MSG_NOSIGNAL) ==
+		CONTROL_REQUEST_OCTETS)
+		(void)recv(fd, &octet, sizeof(octet), 0);
+	close(fd);
+}

@@ -1,0 +1,104 @@
+/* SPDX-License-Identifier: ISC */
+#include "frontend/client_udp.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "net/batch.h"
+
+struct udp_clients {
+	struct worker_stats *stats;
+	uint64_t stale_us;
+	int in_fd;
+	size_t received, taken;
+	struct burst_in in;
+	struct burst_peer in_from[BURST_MAX];
+	int out_fd; /* of all answers in out */
+	struct burst_out out;
+	struct burst_peer out_to[BURST_MAX];
+};
+
+struct udp_clients *
+client_udp_new(struct worker_stats *stats, uint64_t stale_us)
+{
+	struct udp_clients *u = calloc(1, sizeof(*u));
+
+	if (u == NULL)
+		return NULL;
+	u->stats = stats;
+	u->stale_us = stale_us;
+	return u;
+}
+
+void
+client_udp_free(struct udp_clients *u)
+{
+	free(u);
+}
+
+size_t
+client_udp_receive(struct udp_clients *u, int fd)
+{
+	int n = burst_receive(fd, &u->in, u->in_from);
+
+	u->in_fd = fd;
+	/* -1: there is none, or the error belongs to a former answer. */
+	u->received = n == -1 ? 0 : (size_t)n;
+	u->taken = 0;
+	return u->received;
+}
+
+bool
+client_udp_next(struct udp_clients *u, struct slot *s)
+{
+	size_t i;
+
+	while (u->taken < u->received) {
+		const struct burst_peer *from = &u->in_from[u->taken];
+
+		i = u->taken++;
+		u->stats->worker.count[STAT_RECEIVED_UDP]++;
+		/* A client that has given up has sent its update again, maybe
+		 * to another socket, and somebody may have changed what that
+		 * did. */
+		if (from->waited_us >= u->stale_us) {
+			u->stats->worker.count[STAT_DROP_STALE]++;
+			continue;
+		}
+		s->reply_to = (struct reply_to){
+		    .fd = u->in_fd, .from = from->remote, .to = from->local};
+		slot_put(s, u->in.octets[i], u->in.lens[i]);
+		return true;
+	}
+	return false;
+}
+
+void
+client_udp_answer(struct udp_clients *u, const struct reply_to *to,
+    const uint8_t *octets, size_t len)
+{
+	if (burst_room(&u->out) == NULL || u->out_fd != to->fd)
+		client_udp_flush(u);
+	u->out_fd = to->fd;
+	u->out_to[u->out.count].remote = to->from;
+	u->out_to[u->out.count].local = to->to;
+	memcpy(burst_room(&u->out), octets, len);
+	burst_add(&u->out, len);
+}
+
+void
+client_udp_flush(struct udp_clients *u)
+{
+	size_t i = 0;
+
+	while (i < u->out.count) {
+		int n = burst_send(u->out_fd, &u->out, i, u->out_to);
+
+		/* What can't be sent at once is lost: nothing waits for a
+		 * client. */
+		if (n == -1)
+			u->stats->worker.count[STAT_SEND_FAILED]++;
+		i += n == -1 ? 1 : (size_t)n;
+	}
+	burst_clear(&u->out);
+}

@@ -1,0 +1,253 @@
+/* SPDX-License-Identifier: ISC */
+#include "frontend/listen.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "base/compat.h"
+#include "base/log.h"
+#include "net/sock.h"
+
+/*
+ * A socket that may share its address is bound beside any other daemon's
+ * that may, and takes half of its traffic: so one that may not is bound
+ * first, and tells the port where the kernel chooses it.
+ */
+static bool
+probe(struct listener *l)
+{
+	int fd = sock_listen_udp(&l->addr, false);
+	bool is_free = fd != -1 && sock_local(fd, &l->addr) == 0;
+
+	if (fd != -1)
+		sock_close(fd);
+	return is_free;
+}
+
+static const char *
+advice(int error)
+{
+	if (error == EADDRINUSE)
+		return ": is another daemon running? From one address to all "
+		       "of them, or back, takes a stop and a start";
+	/* Root was given up after the first listeners were bound. */
+	return error == EACCES ? ": a privileged port takes a start as root"
+			       : "";
+}
+
+static bool
+open_one(
+    struct listener *l, const struct addr *addr, bool is_tcp, size_t workers)
+{
+	bool is_shared = !is_tcp && SO_SPREAD != 0 && workers > 1;
+	size_t n = is_shared ? workers : 1;
+	const char *proto = is_tcp ? "tcp" : "udp";
+	char text[ADDR_TEXT_MAX];
+	int fd;
+
+	*l =
+	    (struct listener){.wanted = *addr, .addr = *addr, .is_tcp = is_tcp};
+	if (is_shared && !probe(l))
+		goto fail;
+	while (l->nfds < n) {
+		fd = is_tcp ? sock_listen_tcp(&l->addr)
+			    : sock_listen_udp(&l->addr, is_shared);
+		if (fd == -1)
+			goto fail;
+		l->fds[l->nfds++] = fd;
+	}
+	if (sock_local(l->fds[0], &l->addr) == -1)
+		goto fail;
+	log_notice("listening on %s %s", proto, addr_text(&l->addr, text));
+	return true;
+fail:
+	log_error("cannot listen on %s %s: %s%s", proto, addr_text(addr, text),
+	    strerror(errno), advice(errno));
+	while (l->nfds > 0)
+		sock_close(l->fds[--l->nfds]);
+	return false;
+}
+
+/* The index of a listener, or set->count. */
+static size_t
+find(const struct listen_set *set, const struct addr *wanted, bool is_tcp)
+{
+	size_t i;
+
+	for (i = 0; i < set->count; i++) {
+		const struct listener *l = &set->listeners[i];
+
+		if (l->is_tcp == is_tcp && addr_eq(&l->wanted, wanted))
+			break;
+	}
+	return i;
+}
+
+bool
+listen_open(const struct conf *conf, const struct listen_set *old,
+    struct listen_set *set)
+{
+	size_t n = conf->nlisten_udp + conf->nlisten_tcp, i, same;
+
+	for (i = 0; i < n; i++) {
+		bool is_tcp = i >= conf->nlisten_udp;
+		const struct addr *addr =
+		    is_tcp ? &conf->listen_tcp[i - conf->nlisten_udp]
+			   : &conf->listen_udp[i];
+
+		set->count = i;
+		same = find(old, addr, is_tcp);
+		if (same < old->count) {
+			set->listeners[i] = old->listeners[same];
+		} else if (!open_one(&set->listeners[i], addr, is_tcp,
+			       conf->workers)) {
+			listen_close(set, old);
+			return false;
+		}
+	}
+	set->count = n;
+	return true;
+}
+
+void
+listen_adopt(struct listen_set *set, int fd)
+{
+	struct listener *l;
+	struct addr addr;
+	bool is_tcp;
+	size_t i;
+
+	if (sock_set_flags(fd) == -1)
+		return;
+	if (!sock_is_listener(fd, &is_tcp) || !sock_mend_listener(fd, is_tcp) ||
+	    sock_local(fd, &addr) == -1 ||
+	    (i = find(set, &addr, is_tcp)) == LISTENERS_MAX) {
+		sock_close(fd);
+		return;
+	}
+	l = &set->listeners[i];
+	if (i == set->count) {
+		*l = (struct listener){
+		    .wanted = addr, .addr = addr, .is_tcp = is_tcp};
+		set->count++;
+	}
+	if (l->nfds == CONF_WORKERS_MAX)
+		sock_close(fd);
+	else
+		l->fds[l->nfds++] = fd;
+}
+
+bool
+listen_close_unwanted(struct listen_set *set, const struct conf *conf)
+{
+	size_t i, n = 0, left;
+	bool is_any;
+
+	for (i = 0; i < set->count; i++) {
+		struct listener *l = &set->listeners[i];
+		const struct addr *addrs =
+		    l->is_tcp ? conf->listen_tcp : conf->listen_udp;
+
+		left = l->is_tcp ? conf->nlisten_tcp : conf->nlisten_udp;
+		while (left > 0 && !addr_eq(&addrs[left - 1], &l->wanted))
+			left--;
+		if (left > 0)
+			set->listeners[n++] = *l;
+		while (left == 0 && l->nfds > 0)
+			sock_close(l->fds[--l->nfds]);
+	}
+	is_any = n < set->count;
+	set->count = n;
+	return is_any;
+}
+
+static bool
+has_fd(const struct listen_set *set, int fd)
+{
+	size_t i, k;
+
+	for (i = 0; set != NULL && i < set->count; i++) {
+		for (k = 0; k < set->listeners[i].nfds; k++) {
+			if (set->listeners[i].fds[k] == fd)
+				return true;
+		}
+	}
+	return false;
+}
+
+void
+listen_close(struct listen_set *set, const struct listen_set *keep)
+{
+	size_t i, k;
+
+	for (i = 0; i < set->count; i++) {
+		for (k = 0; k < set->listeners[i].nfds; k++) {
+			if (!has_fd(keep, set->listeners[i].fds[k]))
+				sock_close(set->listeners[i].fds[k]);
+		}
+	}
+	set->count = 0;
+}
+
+size_t
+listen_share(const struct listener *l, size_t index, size_t workers,
+    int fds[CONF_WORKERS_MAX])
+{
+	size_t n = 0, k;
+
+	if (workers > l->nfds) {
+		fds[n++] = l->fds[index % l->nfds];
+		return n;
+	}
+	for (k = index; k < l->nfds; k += workers)
+		fds[n++] = l->fds[k];
+	return n;
+}
+
+void
+listen_share_all(const struct listen_set *set, size_t index, size_t workers,
+    struct listen_fds *own)
+{
+	int fds[CONF_WORKERS_MAX];
+	size_t i, k, n;
+
+	own->count = 0;
+	for (i = 0; i < set->count; i++) {
+		n = listen_share(&set->listeners[i], index, workers, fds);
+		for (k = 0; k < n; k++)
+			own->fds[own->count++] = (struct listen_fd){
+			    fds[k], set->listeners[i].is_tcp};
+	}
+}
+
+void
+listen_mend(const struct listen_set *set, size_t index, size_t workers)
+{
+	struct listen_fds own;
+	size_t i;
+
+	listen_share_all(set, index, workers, &own);
+	for (i = 0; i < own.count; i++) {
+		if (!sock_mend_listener(own.fds[i].fd, own.fds[i].is_tcp))
+			log_error("somebody has broken into a worker, and "
+				  "shut a listener down: restart ddns-mux");
+	}
+}
+
+bool
+listen_is_own(const struct listen_set *set, const struct addr *from,
+    const struct addr *to)
+{
+	size_t i;
+
+	for (i = 0; i < set->count; i++) {
+		const struct listener *l = &set->listeners[i];
+
+		if (l->is_tcp || addr_port(&l->addr) != addr_port(from))
+			continue;
+		if (addr_same_host(&l->addr, from) ||
+		    (addr_is_wildcard(&l->addr) && addr_same_host(to, from)))
+			return true;
+	}
+	return false;
+}

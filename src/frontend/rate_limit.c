@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: ISC */
+#include "frontend/rate_limit.h"
+
+#include "base/siphash.h"
+
+#define SECOND_US 1000000
+
+bool
+quota_take(struct quota *q, unsigned per_second, const struct addr *source,
+    uint64_t now_us)
+{
+	struct quota_place *p;
+	uint64_t hash;
+
+	if (source->sa.sa_family == AF_INET6)
+		hash = siphash(q->secret, source->in6.sin6_addr.s6_addr, 8);
+	else
+		hash = siphash(q->secret, (const uint8_t *)&source->in.sin_addr,
+		    sizeof(source->in.sin_addr));
+	p = &q->places[hash % QUOTA_PLACES];
+	if (now_us - p->since_us >= SECOND_US) {
+		p->since_us = now_us;
+		p->used = 0;
+	}
+	if (p->used >= per_second)
+		return false;
+	p->used++;
+	return true;
+}

@@ -1,0 +1,189 @@
+/* SPDX-License-Identifier: ISC */
+#include "frontend/request_log.h"
+
+#include <stdio.h>
+
+#include "base/mono.h"
+#include "base/sbuf.h"
+#include "dns/text.h"
+
+/* Escaped names can be long; a line holds at most this much of one. */
+#define NAME_SHOWN 200
+
+static void
+add_name(struct sbuf *line, const char *label, const struct name *name)
+{
+	char text[NAME_TEXT_MAX];
+
+	sbuf_addf(line, " %s=%.*s", label, NAME_SHOWN, name_text(name, text));
+}
+
+void
+worker_log_cause(struct worker_stats *st, enum counter cause,
+    const struct addr *from, const struct client_msg *m)
+{
+	char addr[ADDR_TEXT_MAX], type[TYPE_TEXT_MAX], buf[800];
+	struct sbuf line;
+	unsigned suppressed;
+	struct rr rr;
+	struct rd r;
+
+	if (!log_is_on(LEVEL_WARNING) ||
+	    !log_rate_due(&st->rates[cause], *st->now_us, &suppressed))
+		return;
+	sbuf_init(&line, buf, sizeof(buf));
+	sbuf_addf(&line, "client %s/%s", addr_text(from, addr),
+	    m->is_tcp ? "tcp" : "udp");
+	if (m->has_tsig)
+		add_name(&line, "key", &m->tsig.key);
+	if (cause == STAT_BAD_TIME)
+		sbuf_addf(&line, " signed=%llu now=%llu",
+		    (unsigned long long)m->tsig.time_signed,
+		    (unsigned long long)wall_s());
+	if (cause == STAT_BAD_ZONE || cause == STAT_NOT_ALLOWED ||
+	    cause == STAT_OUT_OF_ZONE || cause == STAT_BAD_NAME ||
+	    cause == STAT_BAD_TYPE)
+		add_name(&line, "zone", &m->msg.zone);
+	if (cause == STAT_BAD_NAME || cause == STAT_BAD_TYPE) {
+		rd_init(&r, m->octets, m->len);
+		r.pos = m->denied;
+		rr_read(&r, &rr);
+		add_name(&line, "name", &rr.owner);
+		sbuf_addf(&line, " type=%s", type_text(rr.type, type));
+	}
+	if (m->id != 0 &&
+	    update_first_name(m->octets, m->len, &m->msg, &rr.owner))
+		add_name(&line, "name", &rr.owner);
+	sbuf_addf(&line, ": %s", stats_hint(cause));
+	if (suppressed > 0)
+		sbuf_addf(&line, " (%u more suppressed)", suppressed);
+	log_warn("%s", line.text);
+}
+
+static void
+describe(struct sbuf *line, const struct worker *w, const struct slot *s)
+{
+	const struct client_msg *m = &s->msg;
+	const struct fanout *f = &s->update.fanout;
+	char addr[ADDR_TEXT_MAX];
+	struct name first;
+	size_t i;
+
+	sbuf_addf(line, "update id=%s%llu client=%s/%s", w->id_prefix,
+	    (unsigned long long)m->id, addr_text(&s->reply_to.from, addr),
+	    m->is_tcp ? "tcp" : "udp");
+	add_name(line, "key", &m->client->tsig.name);
+	add_name(line, "zone", &m->msg.zone);
+	if (update_first_name(m->octets, m->len, &m->msg, &first))
+		add_name(line, "name", &first);
+	sbuf_addf(line, " records=%u", (unsigned)m->msg.counts[MSG_UPDATE]);
+	if (f->strategy == CONFIRM_ALL)
+		sbuf_add(line, " strategy=all");
+	else if (f->strategy == CONFIRM_AVAILABLE)
+		sbuf_add(line, " strategy=available");
+	else
+		sbuf_addf(line, " strategy=%u", f->strategy);
+	sbuf_addf(line, " answer=%s",
+	    s->update.is_silent ? "none" : rcode_text(s->update.rcode));
+	for (i = 0; targets_reach(m->targets, i); i++) {
+		const struct outcome *o = &f->outcomes[i];
+
+		if ((m->targets >> i & 1) == 0)
+			continue;
+		sbuf_addf(line, " %s=", w->conf->targets[i].name);
+		if ((f->sent >> i & 1) == 0)
+			sbuf_add(line, "not-asked");
+		else if (o->class == OUTCOME_OPEN)
+			sbuf_add(line, "abandoned");
+		else
+			sbuf_addf(line, "%s/%ums",
+			    o->class == OUTCOME_FAILED
+				? stats_target_name(
+				      (enum target_counter)o->cause)
+				: rcode_text(o->rcode),
+			    o->ms);
+	}
+}
+
+/* Do several targets say so, and none anything else? */
+static bool
+is_our_clock_suspect(const struct fanout *f)
+{
+	size_t i, n = 0;
+
+	for (i = 0; targets_reach(f->sent, i); i++) {
+		const struct outcome *o = &f->outcomes[i];
+
+		if ((f->sent >> i & 1) == 0)
+			continue;
+		if (o->class != OUTCOME_FAILED ||
+		    (o->cause != TSTAT_FAIL_BADTIME &&
+			o->cause != TSTAT_FAIL_TIME))
+			return false;
+		n++;
+	}
+	return n > 1;
+}
+
+/* Returns the number of the update's anomalies, and stores their counters. */
+static size_t
+find_anomalies(const struct update *u, enum counter found[3])
+{
+	size_t n = 0;
+
+	if (u->applied != u->in->targets && fanout_is_divergent(&u->fanout))
+		found[n++] = STAT_DIVERGED;
+	if (u->applied != 0 && u->applied != u->in->targets)
+		found[n++] = STAT_MISSED;
+	if (u->applied != 0 && u->rcode == RCODE_SERVFAIL)
+		found[n++] = STAT_APPLIED_UNTOLD;
+	return n;
+}
+
+bool
+worker_log_is_due(const struct worker *w, const struct slot *s)
+{
+	enum counter found[3];
+
+	return log_is_on(LEVEL_INFO) || w->live_settings.is_watched ||
+	       find_anomalies(&s->update, found) > 0 ||
+	       is_our_clock_suspect(&s->update.fanout);
+}
+
+void
+worker_log_update(struct worker *w, const struct slot *s)
+{
+	enum counter found[3];
+	size_t nfound = find_anomalies(&s->update, found);
+	unsigned suppressed;
+	enum log_level level = LEVEL_INFO;
+	struct worker_stats *st = &w->stats;
+	char buf[LOG_LINE_MAX];
+	struct sbuf line;
+	size_t i;
+
+	sbuf_init(&line, buf, sizeof(buf));
+	describe(&line, w, s);
+	for (i = 0; i < nfound; i++) {
+		enum counter c = found[i];
+
+		st->worker.count[c]++;
+		sbuf_addf(&line, ": %s", stats_hint(c));
+		suppressed = 0;
+		/* In a synced zone a missed update is repaired. */
+		if (log_rate_due(&st->rates[c], w->now_us, &suppressed) &&
+		    (c != STAT_MISSED || s->update.zone == NULL))
+			level = LEVEL_WARNING;
+		if (suppressed > 0)
+			sbuf_addf(&line, " (%u more suppressed)", suppressed);
+	}
+	if (is_our_clock_suspect(&s->update.fanout)) {
+		sbuf_add(&line,
+		    ": all targets disagree with our clock: is it wrong?");
+		if (log_rate_due(&st->clock_rate, w->now_us, &suppressed))
+			level = LEVEL_WARNING;
+	}
+	log_line(level, "%s", line.text);
+	if (w->live_settings.is_watched)
+		log_watch(w->setup->lines_fd, line.text);
+}

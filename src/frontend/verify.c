@@ -1,0 +1,276 @@
+/* SPDX-License-Identifier: ISC */
+#include "frontend/verify.h"
+
+#include <string.h>
+
+#include "dns/dns.h"
+#include "dns/rdata.h"
+#include "request/acl.h"
+#include "request/query.h"
+#include "request/route.h"
+
+/* What a check found: STAT_ACCEPTED goes on to the next one. */
+struct finding {
+	enum counter cause;
+	enum rcode rcode;
+	enum tsig_error error;
+};
+
+static const struct finding fine = {
+    STAT_ACCEPTED, RCODE_NOERROR, TSIG_ERROR_NONE};
+
+static struct finding
+refuse(enum counter cause, enum rcode rcode)
+{
+	return (struct finding){cause, rcode, TSIG_ERROR_NONE};
+}
+
+static bool
+is_fine(struct finding f)
+{
+	return f.cause == STAT_ACCEPTED;
+}
+
+struct hmac *
+verify_hmac(const struct verifier *v, const struct conf_client *client)
+{
+	return client != NULL ? v->hmacs[client - v->conf->clients] : NULL;
+}
+
+/* conf->clients is sorted by name_cmp. */
+static const struct conf_client *
+find_client(const struct conf *conf, const struct name *key)
+{
+	size_t low = 0, high = conf->nclients;
+
+	while (low < high) {
+		size_t mid = low + (high - low) / 2;
+		int order = name_cmp(key, &conf->clients[mid].tsig.name);
+
+		if (order == 0)
+			return &conf->clients[mid];
+		if (order < 0)
+			high = mid;
+		else
+			low = mid + 1;
+	}
+	return NULL;
+}
+
+/* What the message calls the algorithm of its key; NULL: another one. */
+static const struct hmac_alg *
+find_alg(const struct conf_tsig *key, const struct name *wire)
+{
+	if (name_eq(wire, &key->alg->wire))
+		return key->alg;
+	return key->short_alg != NULL && name_eq(wire, &key->short_alg->wire)
+		   ? key->short_alg
+		   : NULL;
+}
+
+static bool
+is_question(const struct msg *m)
+{
+	return DNS_OPCODE(m->flags) == OPCODE_QUERY;
+}
+
+static bool
+has_known_opcode(const struct msg *m)
+{
+	return is_question(m) || DNS_OPCODE(m->flags) == OPCODE_UPDATE;
+}
+
+static const struct finding tsig_findings[] = {
+    [TSIG_OK] = {STAT_ACCEPTED, RCODE_NOERROR, TSIG_ERROR_NONE},
+    [TSIG_FORMERR] = {STAT_BAD_FORM, RCODE_FORMERR, TSIG_ERROR_NONE},
+    [TSIG_BADSIG] = {STAT_BAD_SIG, RCODE_NOTAUTH, TSIG_ERROR_BADSIG},
+    [TSIG_BADTIME] = {STAT_BAD_TIME, RCODE_NOTAUTH, TSIG_ERROR_BADTIME},
+    [TSIG_BADTRUNC] = {STAT_BAD_TRUNC, RCODE_NOTAUTH, TSIG_ERROR_BADTRUNC},
+    [TSIG_FAILED] = {STAT_DROP_CRYPTO, RCODE_SERVFAIL, TSIG_ERROR_NONE},
+};
+
+/* The key comes first (RFC 8945 5.2.1), then its source, then MAC, time and
+ * truncation (5.2.2 to 5.2.4). */
+static struct finding
+check_tsig(
+    const struct verifier *v, const struct addr *from, struct client_msg *m)
+{
+	struct tsig_policy policy = {
+	    .max_fudge_s = TSIG_FUDGE_S, .now_s = v->now_s};
+	const struct conf_client *client;
+
+	if (!tsig_parse(m->octets, m->len, m->msg.tsig_start, &m->tsig))
+		return refuse(STAT_BAD_FORM, RCODE_FORMERR);
+	m->has_tsig = true;
+	client = find_client(v->conf, &m->tsig.key);
+	if (client != NULL)
+		policy.alg = find_alg(&client->tsig, &m->tsig.alg);
+	if (policy.alg == NULL)
+		return (struct finding){
+		    STAT_BAD_KEY, RCODE_NOTAUTH, TSIG_ERROR_BADKEY};
+	m->client = client;
+	if (!prefix_set_covers(&client->sources, from))
+		return refuse(STAT_BAD_SOURCE, RCODE_REFUSED);
+	if (m->tsig.mac_len <= HMAC_MAC_MAX) {
+		m->request_mac.len = (uint8_t)m->tsig.mac_len;
+		memcpy(m->request_mac.octets, m->tsig.mac, m->tsig.mac_len);
+	}
+	policy.hmac = verify_hmac(v, client);
+	policy.mac_min = client->tsig.mac_min;
+	return tsig_findings[tsig_verify(
+	    m->octets, m->msg.tsig_start, &m->tsig, &policy)];
+}
+
+/* The zone (RFC 2136 3.1), the client's permission, then prerequisites and
+ * updates (3.2, 3.4.1). */
+static struct finding
+check_update(const struct verifier *v, struct client_msg *m)
+{
+	const struct msg *msg = &m->msg;
+	enum counter cause;
+	enum rcode rcode;
+
+	if (msg->counts[MSG_ZONE] != 1 || msg->zone_type != TYPE_SOA)
+		return refuse(STAT_BAD_FORM, RCODE_FORMERR);
+	m->targets = plan_targets(v->conf, &msg->zone);
+	if (msg->zone_class != CLASS_IN || m->targets == 0)
+		return refuse(STAT_BAD_ZONE, RCODE_NOTAUTH);
+	if (!zone_set_covers(&m->client->zones, &msg->zone))
+		return refuse(STAT_NOT_ALLOWED, RCODE_REFUSED);
+	rcode = update_check(m->octets, msg, &m->shape);
+	if (rcode == RCODE_NOTZONE)
+		return refuse(STAT_OUT_OF_ZONE, rcode);
+	if (rcode != RCODE_NOERROR)
+		return refuse(STAT_BAD_FORM, rcode);
+	/* Each target has its own serial: only some would apply the update. */
+	if ((m->shape.prereqs & PREREQ_SOA_EQUALS) != 0 &&
+	    targets_count(m->targets) > 1)
+		return refuse(STAT_SOA_PREREQUISITE, RCODE_REFUSED);
+	cause = permit_check(v->conf, m);
+	return cause == STAT_ACCEPTED ? fine : refuse(cause, RCODE_REFUSED);
+}
+
+/* A question, signed or not, that a target can be given as it is. */
+static struct finding
+check_question(const struct verifier *v, struct client_msg *m)
+{
+	const struct msg *msg = &m->msg;
+	bool is_transfer = question_is_transfer(m);
+
+	/* An IXFR says what the client has; by UDP there is no transfer. */
+	if (msg->counts[MSG_ZONE] != 1 || msg->counts[MSG_PREREQ] != 0 ||
+	    msg->counts[MSG_UPDATE] != (msg->zone_type == TYPE_IXFR) ||
+	    (is_transfer && !m->is_tcp))
+		return refuse(STAT_BAD_FORM, RCODE_FORMERR);
+	if (rdata_is_meta_type(msg->zone_type) && msg->zone_type != TYPE_ANY &&
+	    !is_transfer)
+		return refuse(STAT_BAD_QUESTION, RCODE_NOTIMP);
+	if (!m->has_tsig &&
+	    (is_transfer || v->conf->unsigned_questions == QUESTIONS_NONE))
+		return refuse(STAT_NO_TSIG, RCODE_REFUSED);
+	m->targets = plan_targets(v->conf, &msg->zone);
+	if (msg->zone_class != CLASS_IN || m->targets == 0)
+		return refuse(STAT_NOT_SERVED, RCODE_REFUSED);
+	if (m->has_tsig && !zone_set_covers(&m->client->zones, &msg->zone))
+		return refuse(STAT_NOT_ALLOWED, RCODE_REFUSED);
+	if (conf_is_sync_metadata(v->conf, &msg->zone))
+		return refuse(STAT_SYNC_RESERVED, RCODE_REFUSED);
+	/* With a prerequisite, NXDOMAIN is an answer, no refusal. */
+	m->shape = (struct update_shape){.prereqs = PREREQ_OTHER};
+	return fine;
+}
+
+/* A message whose records could all be read. Its TSIG comes first, so that
+ * what else is wrong with an authentic message is answered signed. */
+static struct finding
+check_message(const struct verifier *v, const struct addr *from,
+    struct client_msg *m, enum reply_sign *sign)
+{
+	const struct msg *msg = &m->msg;
+	struct finding f;
+
+	if (msg->tsig_start != 0) {
+		f = check_tsig(v, from, m);
+		/* BADTIME and BADTRUNC are found behind a good MAC. */
+		if (is_fine(f) || f.error == TSIG_ERROR_BADTIME ||
+		    f.error == TSIG_ERROR_BADTRUNC)
+			*sign = REPLY_SIGNED;
+		else if (f.error != TSIG_ERROR_NONE)
+			*sign = REPLY_UNSIGNED;
+		if (!is_fine(f))
+			return f;
+	}
+	if (!has_known_opcode(msg))
+		return refuse(STAT_BAD_OPCODE, RCODE_NOTIMP);
+	if (msg->opt.is_bad)
+		return refuse(STAT_BAD_EDNS, RCODE_FORMERR);
+	if (msg->opt.version != 0) /* RFC 6891 6.1.3 */
+		return refuse(STAT_BAD_EDNS, RCODE_BADVERS);
+	if (is_question(msg))
+		return check_question(v, m);
+	if (msg->tsig_start == 0)
+		return refuse(STAT_NO_TSIG, RCODE_REFUSED);
+	/* kea-dhcp-ddns signs an empty UPDATE where its own does not fit. */
+	if ((msg->flags & DNS_FLAG_TC) != 0)
+		return refuse(STAT_BAD_TRUNCATED, RCODE_FORMERR);
+	/* RFC 2931 3.1: TSIG and SIG(0) exclude each other. */
+	if (msg->has_sig)
+		return refuse(STAT_BAD_FORM, RCODE_FORMERR);
+	return check_update(v, m);
+}
+
+enum action
+verify_message(const struct verifier *v, const struct addr *from,
+    struct client_msg *m, struct reply *reply, enum counter *cause)
+{
+	enum msg_result parsed = msg_parse(m->octets, m->len, &m->msg);
+	struct finding f;
+
+	m->has_tsig = false;
+	m->client = NULL;
+	m->request_mac.len = 0;
+	*cause = STAT_DROP_SHORT;
+	if (parsed == MSG_SHORT)
+		return ACTION_DROP;
+	*cause = STAT_DROP_RESPONSE;
+	if ((m->msg.flags & DNS_FLAG_QR) != 0)
+		return ACTION_DROP;
+	reply->sign = REPLY_BARE;
+	reply->has_zone =
+	    has_known_opcode(&m->msg) && msg_zone_is_single(&m->msg);
+	/* Does anybody at this address get more than a refusal? */
+	if (!prefix_set_covers(&v->conf->sources, from) &&
+	    (!is_question(&m->msg) ||
+		v->conf->unsigned_questions != QUESTIONS_ANYBODY))
+		f = refuse(STAT_BAD_SOURCE, RCODE_REFUSED);
+	else if (parsed == MSG_OK)
+		f = check_message(v, from, m, &reply->sign);
+	else if (!has_known_opcode(&m->msg))
+		f = refuse(STAT_BAD_OPCODE, RCODE_NOTIMP);
+	else
+		f = refuse(STAT_BAD_FORM, RCODE_FORMERR);
+	/* Strangers get the header and no more. */
+	if (f.cause == STAT_BAD_SOURCE) {
+		reply->has_zone = false;
+		m->msg.opt.is_present = false;
+	}
+	reply->rcode = f.rcode;
+	reply->error = f.error;
+	*cause = f.cause;
+	if (f.cause == STAT_DROP_CRYPTO && !m->is_tcp)
+		return ACTION_DROP;
+	if (!is_fine(f))
+		return ACTION_REPLY;
+	return is_question(&m->msg) ? ACTION_ASK : ACTION_ACCEPT;
+}
+
+bool
+verify_relayed(const struct conf *conf, struct client_msg *m)
+{
+	if (msg_parse(m->octets, m->len, &m->msg) != MSG_OK ||
+	    m->msg.counts[MSG_ZONE] != 1 ||
+	    update_check(m->octets, &m->msg, &m->shape) != RCODE_NOERROR)
+		return false;
+	m->targets = plan_targets(conf, &m->msg.zone);
+	return m->targets != 0;
+}

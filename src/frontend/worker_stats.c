@@ -1,0 +1,205 @@
+/* SPDX-License-Identifier: ISC */
+#include "frontend/worker_stats.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "frontend/request_log.h"
+#include "net/sock.h"
+
+#define INTERVAL_US 1000000
+#define AGAIN_US 50000 /* after the pipe was full */
+#define PAUSE_US 1000000
+
+static void
+add_block(struct worker_stats *st, enum frame_block type, size_t index)
+{
+	st->blocks[st->nblocks++] = (struct report_block){type, index};
+}
+
+bool
+worker_stats_init(struct worker_stats *st, const struct conf *conf,
+    struct target *const *targets, const struct prober *prober,
+    const uint64_t *now_us, int fd)
+{
+	size_t i;
+
+	st->conf = conf;
+	st->targets = targets;
+	st->prober = prober;
+	st->now_us = now_us;
+	st->fd = fd;
+	st->keys = calloc(conf->nclients, sizeof(*st->keys));
+	st->is_key_changed =
+	    calloc(conf->nclients, sizeof(*st->is_key_changed));
+	add_block(st, BLOCK_WORKER, 0);
+	add_block(st, BLOCK_WORKER, 1);
+	add_block(st, BLOCK_ANSWERS, 0);
+	for (i = 0; i < conf->ntargets; i++) {
+		add_block(st, BLOCK_TARGET, i);
+		add_block(st, BLOCK_TARGET_ANSWERS, i);
+	}
+	add_block(st, BLOCK_KEYS, 0);
+	return st->keys != NULL && st->is_key_changed != NULL;
+}
+
+void
+worker_stats_free(struct worker_stats *st)
+{
+	free(st->keys);
+	free(st->is_key_changed);
+}
+
+void
+worker_stats_count(struct worker_stats *st, enum counter cause,
+    const struct addr *from, const struct client_msg *m)
+{
+	st->worker.count[cause]++;
+	if (stats_hint(cause) != NULL)
+		worker_log_cause(st, cause, from, m);
+}
+
+void
+worker_stats_count_key(
+    struct worker_stats *st, const struct client_msg *m, enum key_counter k)
+{
+	size_t i;
+
+	if (m->client == NULL)
+		return;
+	i = (size_t)(m->client - st->conf->clients);
+	st->keys[i].count[k]++;
+	st->is_key_changed[i] = true;
+}
+
+void
+worker_stats_end(struct worker_stats *st, const struct slot *s,
+    enum counter cause, const struct reply *sent)
+{
+	enum key_counter k;
+
+	if (sent != NULL)
+		stats_answer(&st->worker, sent->rcode);
+	if (cause != STAT_ACCEPTED) {
+		worker_stats_count(st, cause, &s->reply_to.from, &s->msg);
+		k = cause == STAT_REPLAY_ANSWERED ||
+			    cause == STAT_REPLAY_IGNORED
+			? KSTAT_REPEATED
+			: stats_key_cause(cause);
+	} else if (sent != NULL) {
+		stats_latency(&st->worker, *st->now_us - s->start_us);
+		k = stats_key_answer(sent->rcode);
+	} else {
+		st->worker.count[STAT_UNANSWERED]++;
+		k = KSTAT_UNANSWERED;
+	}
+	worker_stats_count_key(st, &s->msg, k);
+}
+
+bool
+worker_stats_write(const struct worker_stats *st, const struct stats_frame *f)
+{
+	return sock_write(st->fd, f, sizeof(*f)) == sizeof(*f);
+}
+
+void
+worker_stats_probe(
+    const struct worker_stats *st, const struct probe_result *result)
+{
+	struct stats_frame f;
+
+	probe_encode(result, &f);
+	(void)worker_stats_write(st, &f);
+}
+
+/* The keys that have changed, as many as fit a frame; then the next ones. */
+static bool
+send_keys(struct worker_stats *st)
+{
+	while (st->next_key < st->conf->nclients) {
+		struct stats_frame f = {
+		    .type = FRAME_STATS, .block = BLOCK_KEYS};
+		size_t i = st->next_key;
+
+		while (i < st->conf->nclients &&
+		       (!st->is_key_changed[i] ||
+			   stats_add_key(&f, i, &st->keys[i])))
+			i++;
+		if (f.nvalues > 0 && !worker_stats_write(st, &f))
+			return false;
+		memset(st->is_key_changed + st->next_key, 0,
+		    (i - st->next_key) * sizeof(*st->is_key_changed));
+		st->next_key = i;
+	}
+	st->next_key = 0;
+	return true;
+}
+
+static void
+read_target(
+    const struct worker_stats *st, size_t target, struct target_values *v)
+{
+	uint64_t down_us = target_down_since_us(st->targets[target]);
+
+	memset(v->gauge, 0, sizeof(v->gauge));
+	target_read_values(st->targets[target], v);
+	/* A target that the next probes find up again is not reported. */
+	v->gauge[TGAUGE_WORKERS_DOWN] =
+	    down_us != 0 && *st->now_us >= down_us + PAUSE_US;
+	v->gauge[TGAUGE_WORKERS_SUSPECT] =
+	    targets_have(st->prober->suspect, target);
+}
+
+static bool
+send_block(struct worker_stats *st, const struct report_block *b)
+{
+	struct stats_frame f = {.type = FRAME_STATS,
+	    .block = (uint16_t)b->type,
+	    .index = (uint16_t)b->index,
+	    .nvalues = ANSWERS_COUNT};
+	const void *values = st->worker.answers;
+	struct target_values target;
+
+	switch (b->type) {
+	case BLOCK_WORKER:
+		values = (char *)&st->worker + BLOCK_WORKER_OFFSET(b->index);
+		f.nvalues = BLOCK_WORKER_VALUES;
+		break;
+	case BLOCK_ANSWERS:
+		break;
+	case BLOCK_TARGET:
+		read_target(st, b->index, &target);
+		values = &target;
+		f.nvalues = BLOCK_TARGET_VALUES;
+		break;
+	case BLOCK_TARGET_ANSWERS:
+		read_target(st, b->index, &target);
+		values = target.answers;
+		break;
+	case BLOCK_KEYS:
+		return send_keys(st);
+	}
+	memcpy(f.values, values, f.nvalues * sizeof(f.values[0]));
+	return worker_stats_write(st, &f);
+}
+
+bool
+worker_stats_report(struct worker_stats *st)
+{
+	while (st->next_block < st->nblocks) {
+		if (!send_block(st, &st->blocks[st->next_block])) {
+			st->due_us = *st->now_us + AGAIN_US;
+			return false;
+		}
+		st->next_block++;
+	}
+	st->next_block = 0;
+	st->due_us = *st->now_us + INTERVAL_US;
+	return true;
+}
+
+void
+worker_stats_restart(struct worker_stats *st)
+{
+	st->next_block = st->next_key = 0;
+}

@@ -1,0 +1,100 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * recvmmsg and sendmmsg; and on a connected socket neighbours of one length
+ * go through the network stack as one packet until they leave (UDP_SEGMENT).
+ */
+#include <errno.h>
+#include <netinet/in.h>
+#include <netinet/udp.h>
+
+#include "net/batch_peer.h"
+#include "net/cmsg.h"
+
+/* They can't be fragmented: this fits into any packet (RFC 8200 5). */
+#define SEGMENT_OCTETS_MAX 1200
+
+const size_t burst_max = BURST_MAX;
+
+int
+burst_receive(int fd, struct burst_in *b, struct burst_peer *peers)
+{
+	union burst_control controls[BURST_MAX];
+	struct mmsghdr hdrs[BURST_MAX];
+	struct iovec iov[BURST_MAX];
+	int n, i;
+
+	for (i = 0; i < BURST_MAX; i++) {
+		iov[i] = (struct iovec){b->octets[i], BURST_ITEM_OCTETS};
+		hdrs[i].msg_hdr =
+		    (struct msghdr){.msg_iov = &iov[i], .msg_iovlen = 1};
+		burst_expect(&hdrs[i].msg_hdr, peers != NULL ? &peers[i] : NULL,
+		    &controls[i]);
+	}
+	n = recvmmsg(fd, hdrs, BURST_MAX, MSG_DONTWAIT, NULL);
+	for (i = 0; i < n; i++) {
+		b->lens[i] = hdrs[i].msg_len;
+		burst_take(&hdrs[i].msg_hdr, peers != NULL ? &peers[i] : NULL);
+	}
+	return n;
+}
+
+/* How many from this one on have one length; a shorter one can be the last. */
+static size_t
+count_segments(const struct burst_out *b, size_t from)
+{
+	size_t i = from + 1, len = b->lens[from];
+
+	if (b->is_segmenting_refused || len == 0 || len > SEGMENT_OCTETS_MAX)
+		return 1;
+	while (i < b->count && b->lens[i] == len)
+		i++;
+	if (i < b->count && b->lens[i] > 0 && b->lens[i] < len)
+		i++;
+	return i - from;
+}
+
+int
+burst_send(
+    int fd, struct burst_out *b, size_t from, const struct burst_peer *peers)
+{
+	union burst_control controls[BURST_MAX];
+	struct mmsghdr hdrs[BURST_MAX];
+	struct iovec iov[BURST_MAX];
+	size_t counts[BURST_MAX] = {0}; /* datagrams of each packet */
+	uint8_t *octets = b->octets;
+	int n, sent, taken = 0;
+	uint16_t segment;
+	size_t i, end;
+
+	for (i = 0; i < from; i++)
+		octets += b->lens[i];
+	for (n = 0; i < b->count; n++) {
+		struct msghdr *msg;
+
+		hdrs[n].msg_hdr =
+		    (struct msghdr){.msg_iov = &iov[n], .msg_iovlen = 1};
+		msg = &hdrs[n].msg_hdr;
+		iov[n] = (struct iovec){octets, 0};
+		counts[n] = peers == NULL ? count_segments(b, i) : 1;
+		if (peers != NULL) {
+			burst_address(msg, &peers[i], &controls[n]);
+		} else if (counts[n] > 1) {
+			segment = (uint16_t)b->lens[i];
+			cmsg_put(msg, &controls[n], IPPROTO_UDP, UDP_SEGMENT,
+			    &segment, sizeof(segment));
+		}
+		for (end = i + counts[n]; i < end; i++)
+			iov[n].iov_len += b->lens[i];
+		octets += iov[n].iov_len;
+	}
+	sent = sendmmsg(fd, hdrs, (unsigned)n, MSG_NOSIGNAL);
+	/* A kernel that knows no segments, or a device that can't do them. */
+	if (sent == -1 && counts[0] > 1 &&
+	    (errno == EINVAL || errno == EIO || errno == EMSGSIZE)) {
+		b->is_segmenting_refused = true;
+		return burst_send(fd, b, from, peers);
+	}
+	for (n = 0; n < sent; n++)
+		taken += (int)counts[n];
+	return sent == -1 ? -1 : taken;
+}

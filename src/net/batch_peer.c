@@ -1,0 +1,63 @@
+/* SPDX-License-Identifier: ISC */
+#include "net/batch_peer.h"
+
+#include <string.h>
+
+#include "base/mono.h"
+
+/* By the wall clock, which somebody may have set since. */
+static uint64_t
+waited_us(struct msghdr *msg)
+{
+	struct cmsghdr *cmsg = CMSG_FIRSTHDR(msg);
+	struct timespec now;
+	struct timeval came;
+	int64_t us;
+
+	while (cmsg != NULL && (cmsg->cmsg_level != SOL_SOCKET ||
+				   cmsg->cmsg_type != SCM_TIMESTAMP))
+		cmsg = CMSG_NXTHDR(msg, cmsg);
+	if (cmsg == NULL)
+		return 0;
+	memcpy(&came, CMSG_DATA(cmsg), sizeof(came));
+	wall_stamp(&now);
+	us = (int64_t)(now.tv_sec - came.tv_sec) * 1000000 +
+	     now.tv_nsec / 1000 - came.tv_usec;
+	return us > 0 ? (uint64_t)us : 0;
+}
+
+void
+burst_expect(
+    struct msghdr *msg, struct burst_peer *peer, union burst_control *control)
+{
+	if (peer == NULL)
+		return;
+	memset(&peer->remote, 0, sizeof(peer->remote));
+	msg->msg_name = &peer->remote;
+	msg->msg_namelen = sizeof(peer->remote);
+	msg->msg_control = control;
+	msg->msg_controllen = sizeof(*control);
+}
+
+void
+burst_take(struct msghdr *msg, struct burst_peer *peer)
+{
+	if (peer == NULL)
+		return;
+	memset(&peer->local, 0, sizeof(peer->local));
+	pktinfo_get(msg, &peer->local);
+	peer->waited_us = waited_us(msg);
+}
+
+void
+burst_address(struct msghdr *msg, const struct burst_peer *peer,
+    union burst_control *control)
+{
+	if (peer == NULL)
+		return;
+	/* struct msghdr is not const, but only read. */
+	msg->msg_name = (void *)(uintptr_t)&peer->remote;
+	msg->msg_namelen = addr_len(&peer->remote);
+	if (peer->local.sa.sa_family != AF_UNSPEC)
+		pktinfo_put(msg, control, &peer->local);
+}

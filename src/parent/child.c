@@ -1,0 +1,245 @@
+/* SPDX-License-Identifier: ISC */
+#include "parent/child.h"
+
+#include <sys/socket.h>
+
+#include <errno.h>
+#include <signal.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/compat.h"
+#include "base/log.h"
+#include "base/mono.h"
+#include "net/sock.h"
+#include "os/privs.h"
+#include "os/signals.h"
+
+#define BACKOFF_US 100000
+#define BACKOFF_MAX_US 30000000
+#define HEALTHY_US 60000000
+/* Lines, and frames, taken at once from one worker, so that none can starve the
+ * others. A pipe holds fewer, so what a worker says at its end is heard. */
+#define TAKE_AT_ONCE 256
+/* In the log of each worker, of those that nobody has asked for. */
+#define LINES_MAX 1000
+#define RECORD_LINES_MAX 1000000 /* of records that sync has removed */
+#define LINES_INTERVAL_US 60000000
+
+void
+child_init(struct child *c, size_t index, const struct child_sink *sink)
+{
+	*c = (struct child){.index = index,
+	    .stats_fd = -1,
+	    .lines_fd = -1,
+	    .msg_fd = -1,
+	    .sink = sink};
+}
+
+static void
+close_one(int *fd)
+{
+	if (*fd != -1)
+		close(*fd);
+	*fd = -1;
+}
+
+static bool
+open_pipes(struct child *c, struct worker_setup *setup)
+{
+	int fds[2];
+
+	setup->stats_fd = setup->lines_fd = setup->msg_fd = -1;
+	if (sock_pipe(fds) == -1)
+		return false;
+	c->stats_fd = fds[0];
+	setup->stats_fd = fds[1];
+	if (sock_packet_pair(fds) == -1)
+		return false;
+	c->lines_fd = fds[0];
+	setup->lines_fd = fds[1];
+	if (sock_pipe(fds) == -1)
+		return false;
+	setup->msg_fd = fds[0];
+	c->msg_fd = fds[1];
+	return true;
+}
+
+pid_t
+child_fork(struct child *c, struct worker_setup *setup)
+{
+	pid_t pid = -1;
+
+	if (open_pipes(c, setup)) {
+		signals_block();
+		pid = fork();
+		if (pid == 0)
+			return 0;
+		signals_unblock();
+	}
+	if (pid == -1)
+		log_error("worker %zu can't be started: %s", c->index,
+		    strerror(errno));
+	close_one(&setup->stats_fd);
+	close_one(&setup->lines_fd);
+	close_one(&setup->msg_fd);
+	if (pid == -1) {
+		child_close(c);
+		return -1;
+	}
+	c->pid = pid;
+	c->is_ready = false;
+	c->is_told = true;
+	c->started_us = c->heard_us = mono_us();
+	return pid;
+}
+
+void
+child_run(const struct worker_setup *setup)
+{
+	int keep[4 + (LISTENERS_MAX + 1) * CONF_WORKERS_MAX];
+	size_t n = 0, i;
+
+	keep[n++] = setup->stats_fd;
+	keep[n++] = setup->lines_fd;
+	keep[n++] = setup->msg_fd;
+	if (setup->lock_fd != -1)
+		keep[n++] = setup->lock_fd;
+	for (i = 0; i < setup->conf->workers; i++)
+		keep[n++] = setup->relays->fds[i][i != setup->index];
+	for (i = 0; i < setup->listen->count; i++)
+		n += listen_share(&setup->listen->listeners[i], setup->index,
+		    setup->conf->workers, keep + n);
+	privs_close_all_but(keep, n);
+	signals_reset_in_worker();
+	signals_unblock();
+	setproctitle("worker %zu", setup->index);
+	_exit(worker_run(setup));
+}
+
+void
+child_drain(struct child *c)
+{
+	close_one(&c->msg_fd);
+}
+
+void
+child_kill(struct child *c)
+{
+	if (c->pid != 0)
+		(void)kill(c->pid, SIGKILL);
+}
+
+void
+child_close(struct child *c)
+{
+	c->pid = 0;
+	close_one(&c->stats_fd);
+	close_one(&c->lines_fd);
+	close_one(&c->msg_fd);
+}
+
+void
+child_schedule(struct child *c)
+{
+	uint64_t now = mono_us(), delay = BACKOFF_MAX_US;
+
+	if (now - c->started_us >= HEALTHY_US)
+		c->failures = 0;
+	if (c->failures < 9)
+		delay = (uint64_t)BACKOFF_US << c->failures;
+	if (delay > BACKOFF_MAX_US)
+		delay = BACKOFF_MAX_US;
+	c->failures++;
+	c->restart_us = now + delay;
+	log_notice("worker %zu is started again in %llu ms", c->index,
+	    (unsigned long long)(delay / 1000));
+}
+
+/* Only a worker that was taken over, or is broken, sends what it should not
+ * by this pipe. */
+static void
+kill_sender(struct child *c, int *fd)
+{
+	log_error("worker %zu sends rubbish: killed", c->index);
+	child_kill(c);
+	close_one(fd);
+}
+
+/* A worker that was taken over is not to fill the disk. Lines of updates, at
+ * level info, are as many as there are updates: the operator wants them. */
+static bool
+may_log(struct child *c, unsigned kind)
+{
+	uint64_t now = mono_us();
+
+	if (kind == LEVEL_INFO || kind == LEVEL_DEBUG)
+		return log_is_on((enum log_level)kind);
+	if (now >= c->lines_until_us) {
+		if (c->nlines > LINES_MAX)
+			log_warn("worker %zu: %u more lines were left out",
+			    c->index, c->nlines - LINES_MAX);
+		c->nlines = c->nrecords = 0;
+		c->lines_until_us = now + LINES_INTERVAL_US;
+	}
+	return (kind == LOG_RECORD && ++c->nrecords <= RECORD_LINES_MAX) ||
+	       ++c->nlines <= LINES_MAX;
+}
+
+void
+child_read(struct child *c)
+{
+	int frames = TAKE_AT_ONCE, lines = TAKE_AT_ONCE;
+	struct log_packet packet;
+	struct probe_result probe;
+	struct stats_frame f;
+	char text[LOG_LINE_MAX];
+	ssize_t n;
+
+	while (c->stats_fd != -1 && frames-- > 0 &&
+	       (n = read(c->stats_fd, &f, sizeof(f))) > 0) {
+		/* Frames are written whole. */
+		if ((size_t)n != sizeof(f) ||
+		    (f.type != FRAME_READY && !totals_take(c->totals, &f) &&
+			!probe_decode(&f, c->totals->ntargets, &probe))) {
+			kill_sender(c, &c->stats_fd);
+			break;
+		}
+		c->heard_us = mono_us();
+		if (f.type == FRAME_READY)
+			c->is_ready = true;
+		if (f.type == FRAME_PROBE)
+			c->sink->probed(c->sink->arg, &probe);
+	}
+	while (c->lines_fd != -1 && lines-- > 0 &&
+	       (n = recv(c->lines_fd, &packet, sizeof(packet), 0)) > 0) {
+		if (!log_packet_text(&packet, (size_t)n, text))
+			kill_sender(c, &c->lines_fd);
+		else if (packet.kind == LOG_WATCH)
+			c->sink->watch(c->sink->arg, text);
+		else if (may_log(c, packet.kind))
+			log_relay(packet.kind == LOG_RECORD
+				      ? LEVEL_NOTICE
+				      : (enum log_level)packet.kind,
+			    text, c->index);
+	}
+}
+
+void
+child_poll(const struct child *c, struct pollfd pfd[CHILD_PFDS])
+{
+	pfd[0] = (struct pollfd){.fd = c->stats_fd, .events = POLLIN};
+	pfd[1] = (struct pollfd){.fd = c->lines_fd, .events = POLLIN};
+}
+
+void
+child_ready(struct child *c, const struct pollfd pfd[CHILD_PFDS])
+{
+	if (((pfd[0].revents | pfd[1].revents) & POLLIN) != 0)
+		child_read(c);
+	/* A pipe at its end would wake poll until SIGCHLD has come. */
+	if ((pfd[0].revents & (POLLIN | POLLHUP)) == POLLHUP)
+		close_one(&c->stats_fd);
+	if ((pfd[1].revents & (POLLIN | POLLHUP)) == POLLHUP)
+		close_one(&c->lines_fd);
+}

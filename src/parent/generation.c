@@ -1,0 +1,400 @@
+/* SPDX-License-Identifier: ISC */
+#include "parent/generation.h"
+
+#include <stdlib.h>
+
+#include "base/log.h"
+#include "base/mono.h"
+#include "os/privs.h"
+#include "request/route.h"
+
+/* A worker drains for up to 5.5 seconds, and reports for up to one. Others
+ * wait for its end; but on a busy machine it may get little time. */
+#define STOP_US 8000000
+#define START_US 10000000
+/* Workers send a frame each second. */
+#define SILENT_US 10000000
+/* A tick that comes so late: the parent slept, or the machine did. */
+#define SLEPT_US 2000000
+#define RETRY_US 100000
+
+bool
+generation_allow_descriptors(const struct conf *conf)
+{
+	return privs_allow_descriptors(
+	    worker_descriptors(conf) +
+	    (size_t)conf->workers * (conf->nlisten_udp + 5 * GENERATIONS_MAX));
+}
+
+static bool
+list_zones(struct generation *g)
+{
+	const struct zone_set *set = &g->conf->sync_zones;
+	size_t i, t;
+
+	g->zones =
+	    calloc(set->count * g->conf->ntargets + 1, sizeof(*g->zones));
+	for (i = 0; g->zones != NULL && i < set->count; i++) {
+		TARGETS_FOREACH (t, plan_targets(g->conf, &set->names[i]))
+			g->zones[g->nzones++] = (struct report_zone){
+			    .name = &set->names[i], .target = t};
+	}
+	return g->zones != NULL;
+}
+
+/* zone points into the generation's sync_zones. */
+static struct sync_status *
+zone_status(const struct generation *g, const struct name *zone, size_t target)
+{
+	size_t row = (size_t)(zone - g->conf->sync_zones.names);
+
+	return &g->shared->sync_status[row * g->conf->ntargets + target];
+}
+
+void
+generation_read_zones(struct generation *g)
+{
+	struct report_zone *z;
+	char *c;
+
+	_Static_assert(sizeof(z->reason) == SYNC_REASON_SIZE, "sizes differ");
+	for (z = g->zones; z < g->zones + g->nzones; z++) {
+		const struct sync_status *s =
+		    zone_status(g, z->name, z->target);
+
+		z->pass_us = s->pass_us; /* first: a pass writes it last */
+		z->state = sync_status_state(s);
+		z->pending = s->pending;
+		z->conflicts = s->conflicts;
+		z->repaired = s->repaired;
+		z->verified_s = s->verified_s;
+		memcpy(z->reason, s->reason, sizeof(z->reason) - 1);
+		for (c = z->reason; *c != '\0'; c++) {
+			if (*c < ' ' || *c > '~')
+				*c = '?';
+		}
+	}
+}
+
+void
+generation_inherit_zones(struct generation *g, struct generation *former)
+{
+	const struct conf_target *old, *new;
+	const struct report_zone *z;
+	const struct name *zone;
+	struct sync_status *s;
+
+	generation_read_zones(former);
+	for (z = former->zones; z < former->zones + former->nzones; z++) {
+		old = &former->conf->targets[z->target];
+		new = conf_find_target(g->conf, old->name);
+		zone = zone_set_find(&g->conf->sync_zones, z->name);
+		if (new == NULL || !addr_eq(&new->addr, &old->addr) ||
+		    zone == NULL || zone->len != z->name->len)
+			continue;
+		s = zone_status(g, zone, (size_t)(new - g->conf->targets));
+		s->verified_s = z->verified_s;
+		s->repaired = z->repaired;
+	}
+}
+
+struct generation *
+generation_new(
+    struct generation_env *env, struct conf *conf, const struct listen_set *old)
+{
+	struct generation *g;
+	bool has_memory;
+	size_t i;
+
+	if (!generation_allow_descriptors(conf)) {
+		conf_free(conf);
+		return NULL;
+	}
+	g = calloc(1, sizeof(*g));
+	if (g == NULL) {
+		log_error("no memory");
+		conf_free(conf);
+		return NULL;
+	}
+	TAILQ_INSERT_TAIL(&env->list, g, link);
+	relay_init(&g->relays);
+	g->env = env;
+	g->number = ++env->last_number;
+	g->conf = conf;
+	g->base = totals_new(conf);
+	has_memory = g->base != NULL && list_zones(g);
+	for (i = 0; i < conf->workers; i++) {
+		child_init(&g->children[i], i, &env->sink);
+		g->children[i].totals = totals_new(conf);
+		has_memory &= g->children[i].totals != NULL;
+	}
+	if (!has_memory)
+		log_error("no memory");
+	else if ((g->shared = shared_generation_new(conf)) != NULL &&
+		 relay_open(&g->relays, conf->workers) &&
+		 listen_open(conf, old, &g->listen))
+		return g;
+	generation_free(g, old);
+	return NULL;
+}
+
+void
+generation_free(struct generation *g, const struct listen_set *keep)
+{
+	size_t i;
+
+	TAILQ_REMOVE(&g->env->list, g, link);
+	listen_close(&g->listen, keep);
+	for (i = 0; i < g->conf->workers; i++)
+		totals_free(g->children[i].totals);
+	totals_free(g->base);
+	free(g->zones);
+	shared_generation_free(g->shared, g->conf);
+	relay_close(&g->relays);
+	conf_free(g->conf);
+	free(g);
+}
+
+static bool
+start_worker(struct generation *g, struct child *c)
+{
+	struct worker_setup setup = {.conf = g->conf,
+	    .generation = g->number,
+	    .index = c->index,
+	    .listen = &g->listen,
+	    .seen = g->env->shared.seen,
+	    .replay_sets = g->env->shared.replay_sets,
+	    .sync_status = g->shared->sync_status,
+	    .sync_cache = g->env->shared.sync_cache,
+	    .lock_fd = g->env->shared.lock_fd,
+	    .relays = &g->relays,
+	    .last_peer = &g->shared->last_peers[c->index],
+	    .live_settings = g->live_settings,
+	    .is_daemon = g->env->is_daemon};
+	struct generation *other;
+	pid_t pid;
+
+	last_peer_clear(setup.last_peer);
+	listen_mend(&g->listen, c->index, g->conf->workers);
+	pid = child_fork(c, &setup);
+	if (pid == 0) {
+		/* The secrets of other generations are none of its business. */
+		TAILQ_FOREACH (other, &g->env->list, link) {
+			if (other != g)
+				conf_free(other->conf);
+		}
+		child_run(&setup);
+	}
+	return pid != -1;
+}
+
+bool
+generation_start(struct generation *g, const struct live_settings *live)
+{
+	size_t i;
+
+	generation_tell(g, live);
+	g->state = GENERATION_STARTING;
+	g->due_us = UINT64_MAX;
+	g->until_us = mono_us() + START_US;
+	for (i = 0; i < g->conf->workers; i++) {
+		if (!start_worker(g, &g->children[i])) {
+			generation_drain(g);
+			return false;
+		}
+	}
+	return true;
+}
+
+bool
+generation_is_ready(const struct generation *g)
+{
+	size_t i = 0;
+
+	while (i < g->conf->workers && g->children[i].is_ready)
+		i++;
+	return i == g->conf->workers;
+}
+
+void
+generation_drain(struct generation *g)
+{
+	size_t i;
+
+	if (g->state == GENERATION_DRAINING)
+		return;
+	g->state = GENERATION_DRAINING;
+	g->until_us = mono_us() + STOP_US;
+	for (i = 0; i < g->conf->workers; i++)
+		child_drain(&g->children[i]);
+}
+
+bool
+generation_is_over(const struct generation *g)
+{
+	size_t i;
+
+	for (i = 0; i < g->conf->workers; i++) {
+		if (g->children[i].pid != 0)
+			return false;
+	}
+	return g->state == GENERATION_DRAINING;
+}
+
+bool
+generation_is_silent(const struct generation *g)
+{
+	size_t i;
+
+	for (i = 0; i < g->conf->workers; i++) {
+		if (g->children[i].pid != 0 && g->children[i].stats_fd != -1)
+			return false;
+	}
+	return g->state == GENERATION_DRAINING;
+}
+
+/* A full pipe takes nothing: then the worker is told at the next tick. */
+static void
+tell(const struct generation *g, struct child *c)
+{
+	struct worker_msg msg = {
+	    .type = WORKER_MSG_SETTINGS, .live_settings = g->live_settings};
+
+	if (c->msg_fd != -1)
+		c->is_told = worker_msg_write(c->msg_fd, &msg);
+}
+
+void
+generation_tell(struct generation *g, const struct live_settings *live)
+{
+	uint32_t disabled = g->live_settings.disabled;
+	size_t i;
+
+	g->live_settings = *live;
+	g->live_settings.disabled = disabled;
+	g->live_settings.may_serve = g->state == GENERATION_SERVING;
+	for (i = 0; i < g->conf->workers; i++)
+		tell(g, &g->children[i]);
+}
+
+uint64_t
+generation_gauge(
+    const struct generation *g, size_t target, enum target_gauge gauge)
+{
+	uint64_t sum = 0;
+	size_t i;
+
+	for (i = 0; i < g->conf->workers; i++)
+		sum += g->children[i].totals->targets[target].gauge[gauge];
+	return sum;
+}
+
+static bool
+ask_worker(const struct child *c, const struct worker_msg *msg)
+{
+	return c->is_ready && c->msg_fd != -1 &&
+	       worker_msg_write(c->msg_fd, msg);
+}
+
+bool
+generation_probe(struct generation *g, const struct probe_request *probe)
+{
+	struct worker_msg msg = {.type = WORKER_MSG_PROBE, .probe = *probe};
+	size_t workers = g->conf->workers, i;
+	bool is_asked[CONF_WORKERS_MAX] = {false};
+	const struct report_zone *z;
+
+	/* A worker that suspects the target knows which zone to probe. */
+	for (i = 0; i < 2 * workers; i++) {
+		const struct child *c =
+		    &g->children[i < workers ? i : i - workers];
+		const uint64_t *gauges =
+		    c->totals->targets[probe->target].gauge;
+
+		if ((i >= workers || gauges[TGAUGE_WORKERS_SUSPECT] > 0) &&
+		    ask_worker(c, &msg)) {
+			is_asked[c->index] = true;
+			break;
+		}
+	}
+	msg.probe.id = 0;
+	msg.probe.last = PROBE_QUERY;
+	for (z = g->zones; probe->is_poll && z < g->zones + g->nzones; z++) {
+		size_t owner = plan_owner(z->name, workers);
+
+		if (z->target == probe->target && !is_asked[owner])
+			is_asked[owner] = ask_worker(&g->children[owner], &msg);
+	}
+	return i < 2 * workers;
+}
+
+static uint64_t
+tick_worker(struct generation *g, struct child *c, uint64_t now)
+{
+	if (c->pid == 0 && now >= c->restart_us && !start_worker(g, c))
+		child_schedule(c);
+	if (c->pid == 0)
+		return c->restart_us;
+	/* The parent may be late itself: what has come meanwhile counts. */
+	if (now >= c->heard_us + SILENT_US)
+		child_read(c);
+	if (now >= c->heard_us + SILENT_US) {
+		log_error("worker %zu, pid %ld, hangs: killed", c->index,
+		    (long)c->pid);
+		child_kill(c);
+		c->heard_us = now;
+	}
+	if (!c->is_told)
+		tell(g, c);
+	return c->is_told ? c->heard_us + SILENT_US : now + RETRY_US;
+}
+
+uint64_t
+generation_tick(struct generation *g)
+{
+	uint64_t now = mono_us(), due = UINT64_MAX, next;
+	bool has_slept = now > g->due_us && now - g->due_us >= SLEPT_US;
+	size_t i;
+
+	if (g->state == GENERATION_STARTING ||
+	    g->state == GENERATION_DRAINING) {
+		if (now < g->until_us)
+			return g->until_us;
+		for (i = 0; i < g->conf->workers; i++) {
+			const struct child *c = &g->children[i];
+
+			if (c->pid != 0)
+				log_error("worker %zu, pid %ld, takes too long "
+					  "to %s: killed",
+				    c->index, (long)c->pid,
+				    g->state == GENERATION_STARTING ? "start"
+								    : "end");
+			child_kill(&g->children[i]);
+		}
+		g->until_us = now + STOP_US;
+		return g->until_us;
+	}
+	for (i = 0; i < g->conf->workers; i++) {
+		struct child *c = &g->children[i];
+
+		/* While nobody ran, no worker was silent. */
+		if (has_slept)
+			c->heard_us = now;
+		next = tick_worker(g, c, now);
+		if (next < due)
+			due = next;
+	}
+	g->due_us = due;
+	return due;
+}
+
+void
+generation_sum(
+    const struct generation *g, struct totals *sum, const struct conf *conf)
+{
+	size_t i;
+
+	totals_carry(sum, conf, g->base, g->conf);
+	for (i = 0; i < g->conf->workers; i++)
+		totals_carry(sum, conf, g->children[i].totals, g->conf);
+}

@@ -1,0 +1,116 @@
+/* SPDX-License-Identifier: ISC */
+#include "parent/parent_stats.h"
+
+#include "base/mono.h"
+
+#define SAMPLE_US 10000000 /* between two samples, for rates */
+#define FILE_US 5000000 /* between two writings of stats_file */
+
+struct totals *
+sums_new(const struct supervisor *s)
+{
+	const struct generation *g;
+	struct totals *sum;
+
+	if (s->current == NULL || (sum = totals_new(s->current->conf)) == NULL)
+		return NULL;
+	TAILQ_FOREACH (g, &s->env.list, link)
+		generation_sum(g, sum, s->current->conf);
+	return sum;
+}
+
+struct report_facts
+sums_facts(const struct supervisor *s)
+{
+	struct report_facts facts = {.version = PACKAGE_VERSION,
+	    .start_time_s = s->start_time_s,
+	    .generation = s->current->number,
+	    .reload_time_s = s->current->served_s,
+	    .is_reload_good = s->reload.is_good,
+	    .restarts = s->restarts,
+	    .compared_s = s->compared.at_s,
+	    .compared = s->compared.result,
+	    .zones = s->current->zones,
+	    .nzones = s->current->nzones};
+	size_t i;
+
+	generation_read_zones(s->current);
+	for (i = 0; i < s->current->conf->workers; i++)
+		facts.workers += s->current->children[i].pid != 0;
+	return facts;
+}
+
+void
+sums_take_over(struct supervisor *s, const struct generation *g)
+{
+	const struct generation *old = s->current;
+
+	totals_carry(g->base, g->conf, old->base, old->conf);
+	totals_clear(old->base);
+}
+
+void
+sums_log(const struct supervisor *s)
+{
+	struct totals *sum = sums_new(s);
+
+	if (sum != NULL)
+		totals_log(sum, s->current->conf);
+	totals_free(sum);
+}
+
+/* Once another daemon has taken over, the file is written by that one. */
+static bool
+has_file(const struct supervisor *s)
+{
+	return s->current != NULL && s->current->conf->stats_file[0] != '\0' &&
+	       s->state != SUPERVISOR_HANDED_OVER;
+}
+
+void
+sums_write_file(struct supervisor *s)
+{
+	struct report_facts facts;
+	const struct conf *conf;
+	struct totals *sum;
+	FILE *out;
+
+	if (!has_file(s) || (sum = sums_new(s)) == NULL)
+		return;
+	facts = sums_facts(s);
+	conf = s->current->conf;
+	out = out_file_begin(conf->stats_file);
+	if (out != NULL)
+		report_prometheus(out, conf, sum, &facts);
+	out_file_end(&s->stats_file, "stats_file", conf->stats_file, out);
+	totals_free(sum);
+}
+
+uint64_t
+sums_tick(struct supervisor *s)
+{
+	struct rate_sample *sample = &s->rate_samples[0];
+	uint64_t now = mono_us(), due;
+	struct totals *sum;
+
+	if (now >= sample->at_us + SAMPLE_US) {
+		s->rate_samples[1] = *sample;
+		sample->at_us = now;
+		sum = sums_new(s);
+		if (sum != NULL) {
+			sample->received =
+			    sum->worker.count[STAT_RECEIVED_UDP] +
+			    sum->worker.count[STAT_RECEIVED_TCP];
+			sample->answered = sum->worker.count[STAT_ANSWERED];
+		}
+		totals_free(sum);
+	}
+	due = sample->at_us + SAMPLE_US;
+	if (!has_file(s))
+		return due;
+	if (now >= s->stats_file.due_us) {
+		s->stats_file.due_us = now + FILE_US;
+		sums_write_file(s);
+	}
+	return s->stats_file.due_us < due ? s->stats_file.due_us : due;
+}

@@ -1,0 +1,85 @@
+/* SPDX-License-Identifier: ISC */
+#include "parent/shared.h"
+
+#include <sys/file.h>
+#include <sys/mman.h>
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/compat.h"
+#include "base/log.h"
+#include "base/mono.h"
+#include "parent/state_file.h"
+
+/* fd: of a file, or -1. */
+static void *
+map(size_t octets, int fd)
+{
+	void *mem = mmap(NULL, octets, PROT_READ | PROT_WRITE,
+	    MAP_SHARED | (fd == -1 ? MAP_ANON : 0), fd, 0);
+
+	if (mem != MAP_FAILED)
+		return mem;
+	log_error("memory shared with workers: %s", strerror(errno));
+	return NULL;
+}
+
+bool
+shared_open(struct shared *shared, const struct conf *conf)
+{
+	uint64_t secret[2], now_s = wall_s();
+	size_t octets;
+	int fd = -1;
+
+	shared->replay_sets = 1;
+	while (shared->replay_sets * REPLAY_WAYS < conf->replay_cache)
+		shared->replay_sets *= 2;
+	octets = replay_shared_octets(shared->replay_sets);
+	/* In a file, so that nobody can repeat after a restart what was carried
+	 * out before. */
+	if (conf->state_dir[0] != '\0')
+		fd = state_file_open(
+		    conf, "replays", octets, "updates that were accepted");
+	shared->seen = map(octets, fd);
+	shared->lock_fd = fd;
+	shared->sync_cache = map(sizeof(*shared->sync_cache), -1);
+	if (shared->seen == NULL || shared->sync_cache == NULL)
+		return false;
+	arc4random_buf(
+	    shared->sync_cache->key, sizeof(shared->sync_cache->key));
+	arc4random_buf(secret, sizeof(secret));
+	replay_take_on(shared->seen, shared->replay_sets, secret,
+	    now_s - mono_us() / 1000000, now_s);
+	return true;
+}
+
+bool
+shared_lock(const struct shared *shared)
+{
+	return shared->lock_fd == -1 ||
+	       flock(shared->lock_fd, LOCK_EX | LOCK_NB) == 0;
+}
+
+static size_t
+generation_size(const struct conf *conf)
+{
+	return sizeof(struct shared_generation) +
+	       conf->sync_zones.count * conf->ntargets *
+		   sizeof(struct sync_status);
+}
+
+struct shared_generation *
+shared_generation_new(const struct conf *conf)
+{
+	return map(generation_size(conf), -1);
+}
+
+void
+shared_generation_free(struct shared_generation *g, const struct conf *conf)
+{
+	if (g != NULL)
+		(void)munmap(g, generation_size(conf));
+}

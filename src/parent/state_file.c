@@ -1,0 +1,66 @@
+/* SPDX-License-Identifier: ISC */
+#include "parent/state_file.h"
+
+#include <sys/stat.h>
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/compat.h"
+#include "base/log.h"
+
+/* All of it on the disk now, so that a full one is found, and then given back.
+ * 0, or an error. */
+static int
+grow(int fd, off_t from, off_t to)
+{
+	static const char zeros[65536];
+	int error = compat_fallocate(fd, from, to - from);
+	off_t at = from;
+	ssize_t n = 1;
+
+	/* ZFS does not do it, and says so in either way. */
+	if (error == EINVAL || error == EOPNOTSUPP) {
+		while (at < to && n > 0) {
+			n = pwrite(fd, zeros,
+			    to - at < (off_t)sizeof(zeros) ? (size_t)(to - at)
+							   : sizeof(zeros),
+			    at);
+			at += n;
+		}
+		error = n > 0 ? 0 : errno;
+	}
+	if (error != 0 && ftruncate(fd, from) == -1)
+		log_warn("a file in state_dir stays larger than it has to be");
+	return error;
+}
+
+int
+state_file_open(
+    const struct conf *conf, const char *name, size_t octets, const char *what)
+{
+	char path[PATH_MAX];
+	struct stat st = {.st_size = 0};
+	int fd, error = 0;
+
+	snprintf(path, sizeof(path), "%s/%s", conf->state_dir, name);
+	fd = open(path, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
+	if (fd == -1 || fstat(fd, &st) == -1)
+		error = errno;
+	else if (!S_ISREG(st.st_mode))
+		error = EINVAL;
+	if (error == 0 && (uint64_t)st.st_size < octets)
+		error = grow(fd, st.st_size, (off_t)octets);
+	if (error == 0)
+		return fd;
+	log_warn("%s: %s: %s are remembered only while this daemon lives", path,
+	    strerror(error), what);
+	if (fd != -1)
+		close(fd);
+	return -1;
+}

@@ -1,0 +1,439 @@
+/* SPDX-License-Identifier: ISC */
+#include "parent/supervisor.h"
+
+#include <sys/types.h>
+#include <sys/wait.h>
+
+#include <errno.h>
+#include <signal.h>
+#include <stdarg.h>
+#include <stdio.h>
+
+#include "base/log.h"
+#include "base/mono.h"
+#include "os/sandbox.h"
+#include "os/sd_notify.h"
+#include "parent/conf_reader.h"
+#include "parent/parent_stats.h"
+
+#define ALONE_US 5000 /* between two looks at the lock */
+/* Longer than the workers of a daemon that has ended can take. */
+#define ALONE_MAX_US 10000000
+
+void
+supervisor_init(struct supervisor *s, enum log_level level)
+{
+	TAILQ_INIT(&s->env.list);
+	s->live_settings.level = level;
+	s->reload.is_good = true;
+	s->start_us = mono_us();
+	s->start_time_s = wall_s();
+	s->rate_samples[0].at_us = s->rate_samples[1].at_us = s->start_us;
+}
+
+/* Reloads */
+
+static void say(struct supervisor *s, enum log_level level, const char *fmt,
+    ...) PRINTF_LIKE(3, 4);
+
+/* To the log, and to who asked for the reload. */
+static void
+say(struct supervisor *s, enum log_level level, const char *fmt, ...)
+{
+	char text[LOG_LINE_MAX];
+	va_list ap;
+
+	va_start(ap, fmt);
+	vsnprintf(text, sizeof(text), fmt, ap);
+	va_end(ap);
+	log_line(level, "%s", text);
+	sbuf_addf(&s->reload.text, "%s\n", text);
+}
+
+static void
+complain(void *arg, enum conf_severity severity, const char *file,
+    unsigned line, const char *message)
+{
+	enum log_level level =
+	    severity == CONF_WARNING ? LEVEL_WARNING : LEVEL_ERROR;
+
+	if (line != 0)
+		say(arg, level, "%s:%u: %s", file, line, message);
+	else
+		say(arg, level, "%s: %s", file, message);
+}
+
+static void
+say_change(void *arg, const char *line)
+{
+	say(arg, LEVEL_NOTICE, "reload: %s", line);
+}
+
+static void
+end_reload(struct supervisor *s, bool is_good)
+{
+	s->reload.is_good = is_good;
+	s->reload.ended = s->reload.begun;
+	if (is_good)
+		return;
+	say(s, LEVEL_ERROR, "not reloaded: the former configuration stays");
+	sd_notify_say("READY=1\nSTATUS=the last reload failed");
+}
+
+/* A target keeps its name, but perhaps not its place. */
+static void
+keep_disabled(struct generation *g, const struct generation *former)
+{
+	const struct conf_target *targets = former->conf->targets, *same;
+	size_t i;
+
+	for (i = 0; i < g->conf->ntargets; i++) {
+		same = conf_find_target(former->conf, g->conf->targets[i].name);
+		if (same != NULL &&
+		    (former->live_settings.disabled >> (same - targets) & 1))
+			g->live_settings.disabled |= target_bit(i);
+	}
+}
+
+/* Reads the file again, and starts workers for what it says. If anything
+ * fails, the generation that serves stays as it is. */
+static void
+reload(struct supervisor *s)
+{
+	const struct conf_sink sink = {complain, s};
+	struct reload *r = &s->reload;
+	struct generation *g = NULL;
+	struct conf *conf;
+	bool is_read;
+	size_t said;
+
+	r->is_wanted = false;
+	r->begun++;
+	sbuf_init(&r->text, r->octets, sizeof(r->octets));
+	sd_notify_reloading(mono_us());
+	conf = conf_reader_load(s->current->conf->file, &sink, false);
+	is_read = conf != NULL;
+	if (is_read)
+		g = generation_new(&s->env, conf, &s->current->listen);
+	if (g != NULL)
+		keep_disabled(g, s->current);
+	if (g == NULL || !generation_start(g, &s->live_settings)) {
+		if (is_read)
+			say(s, LEVEL_ERROR,
+			    "the file is good, but no worker can start with "
+			    "it: the log says why; if it takes root, restart "
+			    "the service, or run \"ddns-mux -t\" as root if "
+			    "root has started it");
+		end_reload(s, false);
+		return;
+	}
+	said = r->text.len;
+	conf_diff(s->current->conf, g->conf, say_change, s);
+	if (r->text.len == said && !r->text.truncated)
+		say(s, LEVEL_NOTICE, "reload: no setting has changed");
+}
+
+/* One at a time; what is asked for meanwhile is done once, afterwards. */
+static bool
+may_reload(const struct supervisor *s)
+{
+	const struct generation *g;
+	size_t n = 0;
+
+	if (s->state != SUPERVISOR_RUNNING || s->current == NULL)
+		return false;
+	TAILQ_FOREACH (g, &s->env.list, link) {
+		if (g->state == GENERATION_STARTING ||
+		    g->state == GENERATION_WAITING)
+			return false;
+		n++;
+	}
+	return n < GENERATIONS_MAX;
+}
+
+struct generation *
+supervisor_find_ready(const struct supervisor *s)
+{
+	struct generation *g = TAILQ_LAST(&s->env.list, generation_list);
+
+	return g != NULL && g->state == GENERATION_STARTING &&
+		       generation_is_ready(g)
+		   ? g
+		   : NULL;
+}
+
+void
+supervisor_replace(struct supervisor *s, struct generation *g)
+{
+	struct generation *former = s->current;
+
+	g->state = GENERATION_WAITING;
+	g->until_us = mono_us() + ALONE_MAX_US;
+	if (former != NULL) {
+		sums_take_over(s, g);
+		generation_inherit_zones(g, former);
+		generation_drain(former);
+	}
+	s->current = g;
+}
+
+/* Two workers that send updates of one zone at the same time would leave the
+ * targets different. */
+bool
+supervisor_is_alone(struct supervisor *s)
+{
+	const struct generation *g = s->current, *other;
+
+	if (g == NULL || g->state != GENERATION_WAITING)
+		return false;
+	TAILQ_FOREACH (other, &s->env.list, link) {
+		if (other != g && other->state == GENERATION_DRAINING &&
+		    !generation_is_silent(other))
+			return false;
+	}
+	return shared_lock(&s->env.shared);
+}
+
+void
+supervisor_serve(struct supervisor *s)
+{
+	struct generation *g = s->current;
+	char summary[CONF_SUMMARY_MAX];
+	size_t i;
+
+	g->state = GENERATION_SERVING;
+	g->served_s = wall_s();
+	generation_tell(g, &s->live_settings);
+	/* For the next program, if the service manager starts one. */
+	sd_notify_forget();
+	for (i = 0; i < g->listen.count; i++)
+		sd_notify_keep(
+		    g->listen.listeners[i].fds, g->listen.listeners[i].nfds);
+	log_notice("ready, %u worker%s: %s", g->conf->workers,
+	    g->conf->workers == 1 ? "" : "s", conf_summary(g->conf, summary));
+	sd_notify_say("READY=1\nSTATUS=serving, generation %u, %u workers",
+	    g->number, g->conf->workers);
+	if (s->reload.ended < s->reload.begun)
+		end_reload(s, true);
+}
+
+/* Workers that end */
+
+/* What a process dies of by itself; the others are sent by somebody, and SIGBUS
+ * by a file system that has no room for the replay cache. */
+static bool
+is_crash(int status)
+{
+	static const int crashes[] = {
+	    SIGSEGV, SIGILL, SIGFPE, SIGABRT, SIGTRAP, SIGSYS};
+	size_t i;
+
+	for (i = 0; i < sizeof(crashes) / sizeof(crashes[0]); i++) {
+		if (WIFSIGNALED(status) && WTERMSIG(status) == crashes[i])
+			return true;
+	}
+	return false;
+}
+
+static void
+worker_ended(
+    struct supervisor *s, struct generation *g, struct child *c, int status)
+{
+	char text[ADDR_TEXT_MAX];
+	struct addr peer;
+	bool is_tcp, is_banned;
+
+	child_read(c);
+	if (WIFSIGNALED(status))
+		log_error("worker %zu, pid %ld, was killed by signal %d%s",
+		    c->index, (long)c->pid, WTERMSIG(status),
+		    sandbox_hint(WTERMSIG(status)));
+	else if (g->state != GENERATION_DRAINING || WEXITSTATUS(status) != 0)
+		log_error("worker %zu, pid %ld, ended with status %d", c->index,
+		    (long)c->pid, WEXITSTATUS(status));
+	/* Whoever sends what kills workers is not heard for a while. Once is no
+	 * proof: it may have been the one whose messages come all the time. */
+	if (is_crash(status) &&
+	    last_peer_read(&g->shared->last_peers[c->index], &peer, &is_tcp)) {
+		is_banned =
+		    worker_msg_blame(&s->live_settings, &peer, mono_us());
+		log_error("worker %zu crashed at a message of %s/%s%s; please "
+			  "report this",
+		    c->index, addr_text(&peer, text), is_tcp ? "tcp" : "udp",
+		    is_banned ? " again: that host is ignored for 90 s" : "");
+		if (is_banned)
+			supervisor_tell(s);
+	}
+	child_close(c);
+	totals_retire(g->base, c->totals);
+	switch (g->state) {
+	case GENERATION_STARTING:
+		/* Its successor would fare no better. */
+		if (s->current != NULL)
+			end_reload(s, false);
+		else
+			supervisor_stop(s, SUPERVISOR_FAILED);
+		generation_drain(g);
+		break;
+	case GENERATION_WAITING:
+	case GENERATION_SERVING:
+		s->restarts++;
+		child_schedule(c);
+		break;
+	case GENERATION_DRAINING:
+		break;
+	}
+}
+
+void
+supervisor_reap(struct supervisor *s)
+{
+	struct generation *g;
+	int status;
+	size_t i;
+	pid_t pid;
+
+	while ((pid = waitpid(-1, &status, WNOHANG)) > 0 ||
+	       (pid == -1 && errno == EINTR)) {
+		TAILQ_FOREACH (g, &s->env.list, link) {
+			i = 0;
+			while (
+			    i < g->conf->workers && g->children[i].pid != pid)
+				i++;
+			if (i < g->conf->workers)
+				worker_ended(s, g, &g->children[i], status);
+		}
+	}
+}
+
+void
+supervisor_stop(struct supervisor *s, enum supervisor_state why)
+{
+	struct generation *g;
+
+	if (s->state != SUPERVISOR_RUNNING)
+		return;
+	s->state = why;
+	sd_notify_say("STOPPING=1");
+	TAILQ_FOREACH (g, &s->env.list, link)
+		generation_drain(g);
+}
+
+/* Frees the generations whose workers have all ended. The current one goes
+ * last, since it holds what all others have counted. */
+static void
+free_ended(struct supervisor *s)
+{
+	struct generation *g, *next, *current = s->current;
+
+	for (g = TAILQ_FIRST(&s->env.list); g != NULL; g = next) {
+		next = TAILQ_NEXT(g, link);
+		if (g == current || !generation_is_over(g))
+			continue;
+		if (current != NULL)
+			generation_sum(g, current->base, current->conf);
+		generation_free(g, current != NULL ? &current->listen : NULL);
+	}
+	if (current != NULL && generation_is_over(current) &&
+	    TAILQ_FIRST(&s->env.list) == current &&
+	    TAILQ_NEXT(current, link) == NULL) {
+		sums_log(s);
+		sums_write_file(s);
+		s->current = NULL;
+		generation_free(current, NULL);
+	}
+}
+
+uint64_t
+supervisor_tick(struct supervisor *s)
+{
+	struct generation *g;
+	uint64_t due, next;
+
+	free_ended(s);
+	due = sums_tick(s);
+	if (s->reload.is_wanted && may_reload(s)) {
+		reload(s);
+		/* Who waits for it is answered before another one begins. */
+		due = 0;
+	}
+	if (s->current != NULL && s->current->state == GENERATION_WAITING) {
+		/* Nobody tells when the last worker of a former daemon has
+		 * ended. */
+		if (mono_us() + ALONE_US < due)
+			due = mono_us() + ALONE_US;
+		/* With the lock it is our own workers that take so long. */
+		if (mono_us() >= s->current->until_us &&
+		    !shared_lock(&s->env.shared) &&
+		    s->state == SUPERVISOR_RUNNING) {
+			log_error("state_dir %s: another ddns-mux uses it: "
+				  "each needs one of its own",
+			    s->current->conf->state_dir);
+			supervisor_stop(s, SUPERVISOR_FAILED);
+		}
+	}
+	TAILQ_FOREACH (g, &s->env.list, link) {
+		next = generation_tick(g);
+		if (next < due)
+			due = next;
+	}
+	return due;
+}
+
+/* In the same order before poll and after it. */
+
+size_t
+supervisor_poll(struct supervisor *s, struct pollfd *pfd)
+{
+	struct generation *g;
+	size_t n = 0, i;
+
+	TAILQ_FOREACH (g, &s->env.list, link) {
+		for (i = 0; i < g->conf->workers; i++, n += CHILD_PFDS)
+			child_poll(&g->children[i], &pfd[n]);
+	}
+	return n;
+}
+
+void
+supervisor_ready(struct supervisor *s, const struct pollfd *pfd)
+{
+	struct generation *g;
+	size_t i;
+
+	TAILQ_FOREACH (g, &s->env.list, link) {
+		for (i = 0; i < g->conf->workers; i++, pfd += CHILD_PFDS)
+			child_ready(&g->children[i], pfd);
+	}
+}
+
+/* Settings of the moment */
+
+void
+supervisor_tell(struct supervisor *s)
+{
+	struct generation *g;
+
+	TAILQ_FOREACH (g, &s->env.list, link)
+		generation_tell(g, &s->live_settings);
+}
+
+void
+supervisor_disable(struct supervisor *s, const char *target, bool is_disabled)
+{
+	const struct conf_target *t;
+	struct generation *g;
+	uint32_t bit;
+
+	TAILQ_FOREACH (g, &s->env.list, link) {
+		t = conf_find_target(g->conf, target);
+		if (t == NULL)
+			continue;
+		bit = target_bit((size_t)(t - g->conf->targets));
+		if (is_disabled)
+			g->live_settings.disabled |= bit;
+		else
+			g->live_settings.disabled &= ~bit;
+	}
+	supervisor_tell(s);
+}

@@ -1,0 +1,52 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * Probes of targets (probe/probe.h): those that the parent requests, and the SOA
+ * queries that show when a target is up again.
+ * Owner: the worker. Threads: its main thread.
+ */
+#ifndef PROBE_PROBER_H
+#define PROBE_PROBER_H
+
+#include "probe/probe.h"
+#include "target/target.h"
+
+/* Concurrent probes: per target our own and the parent's; a few of operators.
+ */
+#define PROBER_MAX (2 * CONF_TARGETS_MAX + 4)
+
+/* The caller sets the first three fields and zeroes the rest. */
+struct prober {
+	const struct conf *conf;
+	struct target *const *targets;
+	uint32_t first_slot; /* jobs use PROBER_MAX slots from this one on */
+	uint32_t suspect; /* targets that failed an update that was valid */
+	uint32_t lost; /* targets to probe because a connection was lost */
+	uint64_t due_us[CONF_TARGETS_MAX]; /* earliest next probe of our own */
+	struct name zones[CONF_TARGETS_MAX]; /* known to exist; len 0: none */
+	struct prober_job { /* the first ones are our own, by target */
+		bool is_busy;
+		enum probe_kind step;
+		struct probe probe;
+		struct probe_request request;
+		struct probe_result result;
+	} jobs[PROBER_MAX];
+};
+
+/* Starts a probe. Returns true if it has ended already, with *result. */
+bool prober_start(struct prober *p, const struct probe_request *request,
+    uint64_t now_us, struct probe_result *result);
+/* Processes the result of one of the prober's jobs. Returns true if that ends a
+ * probe that the parent requested, with *result. */
+bool prober_outcome(struct prober *p, const struct result *r, uint64_t now_us,
+    struct probe_result *result);
+/* Notes which targets confirmed and which failed an update. A zone is used for
+ * probes only once a target has confirmed it, so that a client's mistake cannot
+ * affect a target's health. */
+void prober_note_update(struct prober *p, const struct name *zone,
+    uint32_t confirmed, uint32_t failed);
+/* Probes the targets that are down or have just lost a connection. Returns when
+ * to call it again (mono_us). */
+uint64_t prober_run(
+    struct prober *p, uint32_t down, uint32_t lost, uint64_t now_us);
+
+#endif

@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * Asks targets what clients ask: one that is up and in sync,
+ * and the next one if that says nothing of use. A zone transfer
+ * leaves with its connection (xfr_proxy.h).
+ * Owner: the worker. Threads: its main thread.
+ */
+#ifndef QUERY_QUERY_PROXY_H
+#define QUERY_QUERY_PROXY_H
+
+#include "frontend/slot.h"
+
+struct worker;
+
+/* Queries in flight at one target; more would delay its updates. */
+#define ASKER_IN_FLIGHT_MAX 16
+
+struct asker {
+	unsigned in_flight[CONF_TARGETS_MAX];
+	/* A target that has left a question unanswered is asked last until
+	 * then. */
+	uint64_t silent_until_us[CONF_TARGETS_MAX];
+};
+
+/* The message in the spare slot is a question that may be asked. */
+void asker_take(struct worker *w, struct slot *s);
+void asker_result(struct worker *w, struct slot *s, const struct result *r);
+/* Starts requests that wait, and fails over from targets that are too slow. */
+void asker_tick(struct worker *w);
+uint64_t asker_due_us(const struct slots *slots);
+
+#endif

@@ -1,0 +1,86 @@
+/* SPDX-License-Identifier: ISC */
+#include "request/acl.h"
+
+#include <string.h>
+
+/* Not by default: PowerDNS may run the one as a program, and Knot 3.2 ends
+ * where a name gets a second one of the other. */
+static const uint16_t never[] = {TYPE_LUA, TYPE_DNAME};
+
+/* Nor there: who serves the zone, how it is signed, and all of it. */
+static const uint16_t never_at_apex[] = {TYPE_NS, TYPE_SOA, TYPE_DNSKEY,
+    TYPE_NSEC3PARAM, TYPE_CDS, TYPE_CDNSKEY, TYPE_CSYNC, TYPE_ZONEMD, TYPE_ANY};
+
+static bool
+has_type(const uint16_t *types, size_t count, uint16_t type)
+{
+	while (count > 0 && types[count - 1] != type)
+		count--;
+	return count > 0;
+}
+
+bool
+permit_type(const struct client_msg *m, const struct name *owner, uint16_t type)
+{
+	const struct type_set *set = &m->client->types;
+
+	if (has_type(set->types, set->count, type))
+		return true;
+	if (has_type(never, sizeof(never) / sizeof(never[0]), type) ||
+	    (set->count > 0 &&
+		!has_type(set->types, set->count, CONF_TYPES_DEFAULT)))
+		return false;
+	return !has_type(never_at_apex,
+		   sizeof(never_at_apex) / sizeof(never_at_apex[0]), type) ||
+	       !name_eq(owner, &m->msg.zone);
+}
+
+/* The label "*" of a pattern stands for one label or more. */
+static bool
+is_like(const struct name *name, const struct name *pattern)
+{
+	struct name head = *pattern, tail;
+	size_t star = 0;
+
+	while (pattern->octets[star] != 0 &&
+	       memcmp(pattern->octets + star, "\1*", 2) != 0)
+		star += (size_t)pattern->octets[star] + 1;
+	if (pattern->octets[star] == 0)
+		return name_eq(name, pattern);
+	tail.len = (uint8_t)(pattern->len - star - 2);
+	memcpy(tail.octets, pattern->octets + star + 2, tail.len);
+	if (name->len < pattern->len || !name_is_under(name, &tail))
+		return false;
+	memcpy(head.octets, name->octets, star);
+	return name_eq(&head, pattern);
+}
+
+enum counter
+permit_check(const struct conf *conf, struct client_msg *m)
+{
+	const struct zone_set *names = &m->client->names;
+	struct rr rr;
+	struct rd r;
+	size_t i;
+
+	rd_init(&r, m->octets, m->msg.additional_start);
+	r.pos = m->msg.prereq_start;
+	while (!rd_at_end(&r)) {
+		m->denied = r.pos;
+		rr_read(&r, &rr);
+		if (conf_is_sync_metadata(conf, &rr.owner))
+			return STAT_SYNC_RESERVED;
+		/* Of prerequisites, too: they keep other updates of the name
+		 * waiting. */
+		for (i = 0; i < names->count; i++) {
+			if (is_like(&rr.owner, &names->names[i]))
+				break;
+		}
+		if (i == names->count && names->count > 0)
+			return STAT_BAD_NAME;
+		if (m->denied >= m->msg.update_start &&
+		    !permit_type(m, &rr.owner, rr.type))
+			return STAT_BAD_TYPE;
+	}
+	return STAT_ACCEPTED;
+}

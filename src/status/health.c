@@ -1,0 +1,258 @@
+/* SPDX-License-Identifier: ISC */
+#include "status/health.h"
+
+#include <string.h>
+#include <strings.h>
+
+#include "base/compat.h"
+#include "base/log.h"
+#include "base/mono.h"
+#include "dns/text.h"
+#include "status/age.h"
+
+#define LOOK_US 1000000
+#define FIRST_PASS_US 2000000
+#define POLL_US 2000000 /* while all is well; else at each look */
+/* No number of an operator's probe has this bit. */
+#define POLL_BIT (UINT32_C(1) << 31)
+
+/* A target keeps what is known of it, but perhaps not its place. */
+static void
+follow_reload(struct health *h, const struct generation *g)
+{
+	struct target_health old[CONF_TARGETS_MAX];
+	size_t i, k;
+
+	memcpy(old, h->targets, sizeof(old));
+	memset(h->targets, 0, sizeof(h->targets));
+	for (i = 0; i < g->conf->ntargets; i++) {
+		struct target_health *t = &h->targets[i];
+
+		for (k = 0; k < CONF_TARGETS_MAX; k++) {
+			if (strcasecmp(old[k].name, g->conf->targets[i].name) ==
+			    0)
+				*t = old[k];
+		}
+		strlcpy(t->name, g->conf->targets[i].name, sizeof(t->name));
+		health_forget(h, i);
+	}
+	h->generation = g->number;
+	h->first_pass_us = mono_us() + FIRST_PASS_US;
+}
+
+void
+health_forget(struct health *h, size_t target)
+{
+	struct target_health *t = &h->targets[target];
+
+	t->is_known = false;
+	t->poll = 0;
+	t->nanswers = 0;
+	health_hurry(h);
+}
+
+void
+health_hurry(struct health *h)
+{
+	size_t i;
+
+	for (i = 0; i < CONF_TARGETS_MAX; i++)
+		h->targets[i].asked_us = 0;
+	h->due_us = 0;
+}
+
+/* Does it take updates, as far as anybody has asked? */
+static bool
+is_taking(const struct target_health *t)
+{
+	return !t->last.steps[PROBE_UPDATE].is_done || probe_is_good(&t->last);
+}
+
+static enum target_state
+judge(const struct generation *g, const struct target_health *t, size_t i)
+{
+	if ((g->live_settings.disabled >> i & 1) != 0)
+		return TARGET_DISABLED;
+	if (generation_gauge(g, i, TGAUGE_WORKERS_DOWN) > 0)
+		return TARGET_DOWN;
+	if (t->nanswers == 0)
+		return TARGET_UNKNOWN;
+	if ((t->answers & 1) == 0)
+		return TARGET_DOWN;
+	if (!is_taking(t))
+		return TARGET_REFUSING;
+	return t->synced_us == 0 ? TARGET_OUT_OF_SYNC : TARGET_UP;
+}
+
+/* Asks the target, if that is due. */
+static void
+poll_target(struct health *h, struct generation *g, size_t i, uint64_t now_us)
+{
+	struct target_health *t = &h->targets[i];
+	enum target_state state = t->is_known ? t->state : TARGET_UNKNOWN;
+	uint64_t step_ms =
+	    g->conf->client_deadline_ms + g->conf->targets[i].timeout_ms;
+	/* Some servers log each update, even one that changes nothing. */
+	struct probe_request request = {.target = (uint32_t)i,
+	    .last = health_is_serving(state) ? PROBE_QUERY : PROBE_UPDATE,
+	    .is_poll = true};
+
+	if (state == TARGET_DISABLED ||
+	    now_us <
+		t->asked_us + (health_is_serving(state) ? POLL_US : LOOK_US))
+		return;
+	/* The last poll is waited for, unless its worker may have died: each
+	 * message of it waits as long as a client would, and then for its
+	 * answer. One that is down is asked again once it has answered the
+	 * workers: what it was asked before that has no answer. */
+	if (t->poll != 0 &&
+	    now_us < t->asked_us + LOOK_US + PROBE_STEPS * step_ms * 1000 &&
+	    (state != TARGET_DOWN ||
+		generation_gauge(g, i, TGAUGE_WORKERS_DOWN) > 0))
+		return;
+	request.id = POLL_BIT | ++h->polls;
+	t->poll = generation_probe(g, &request) ? request.id : 0;
+	t->asked_us = now_us;
+}
+
+const char *
+health_reason(const struct target_health *t, char text[HEALTH_TEXT_MAX])
+{
+	char why[PROBE_TEXT_MAX], zone[NAME_TEXT_MAX];
+	const struct probe_result *r = &t->last;
+	const struct probe_step *query = &r->steps[PROBE_QUERY];
+
+	if (t->state == TARGET_DOWN && query->is_done && !query->is_heard)
+		return probe_text(r, text);
+	if (t->state != TARGET_REFUSING || is_taking(t))
+		return "";
+	if (r->zone.len <= 1)
+		return probe_text(r, text);
+	snprintf(text, HEALTH_TEXT_MAX, "%s: %s", name_text(&r->zone, zone),
+	    probe_text(r, why));
+	return text;
+}
+
+/* Logs the start and the end of an outage. Workers log the state of zones. */
+static void
+set_state(struct target_health *t, enum target_state state)
+{
+	char age[AGE_TEXT_MAX], buf[HEALTH_TEXT_MAX];
+	const char *reason;
+
+	t->state = state;
+	t->since_s = wall_s();
+	reason = health_reason(t, buf);
+	if (state == TARGET_DOWN || state == TARGET_REFUSING)
+		log_warn("target %s: %s%s%s", t->name, health_state_name(state),
+		    reason[0] != '\0' ? ": " : "", reason);
+	else if (health_is_serving(state) && t->outage_s != 0)
+		log_notice("target %s: up again after %s", t->name,
+		    age_since(t->outage_s, age));
+	if (health_is_serving(state))
+		t->outage_s = 0;
+	else if (t->outage_s == 0)
+		t->outage_s = t->since_s;
+}
+
+static void
+read_zones(struct health *h, struct generation *g)
+{
+	const struct report_zone *z;
+	bool is_verified = true;
+	size_t i;
+
+	generation_read_zones(g);
+	for (i = 0; i < g->conf->ntargets; i++)
+		h->targets[i].synced_us = UINT64_MAX;
+	for (z = g->zones; z < g->zones + g->nzones; z++) {
+		struct target_health *t = &h->targets[z->target];
+
+		t->synced_us = mono_first(
+		    t->synced_us, z->state == SYNC_IN_SYNC ? z->pass_us : 0);
+		is_verified &= z->state != SYNC_UNVERIFIED;
+	}
+	if (is_verified)
+		h->first_pass_us = 0;
+}
+
+void
+health_tick(struct health *h, struct supervisor *s)
+{
+	struct generation *g = s->current;
+	uint64_t now_us = mono_us();
+	enum target_state state;
+	size_t i;
+
+	if (g == NULL || g->state != GENERATION_SERVING)
+		return;
+	if (h->generation != g->number)
+		follow_reload(h, g);
+	if (now_us < h->due_us)
+		return;
+	h->due_us = now_us + LOOK_US;
+	read_zones(h, g);
+	for (i = 0; i < g->conf->ntargets; i++) {
+		struct target_health *t = &h->targets[i];
+
+		state = judge(g, t, i);
+		t->is_known = state != TARGET_UNKNOWN;
+		if (t->is_known && state != t->state) {
+			set_state(t, state);
+			h->changes++;
+		}
+		g->base->targets[i].gauge[TGAUGE_REFUSING] =
+		    t->state == TARGET_REFUSING;
+		poll_target(h, g, i, now_us);
+	}
+}
+
+bool
+health_take(struct health *h, const struct probe_result *r)
+{
+	struct target_health *t = &h->targets[r->target];
+	bool is_heard = r->steps[PROBE_QUERY].is_heard;
+
+	if ((r->id & POLL_BIT) == 0)
+		return false;
+	if (r->id != t->poll)
+		return true;
+	t->poll = 0;
+	if (r->steps[PROBE_QUERY].cause == TSTAT_FAIL_BUSY)
+		return true;
+	t->answers = (uint8_t)(t->answers << 1 | is_heard);
+	if (t->nanswers < HEALTH_ANSWERS)
+		t->nanswers++;
+	if (is_heard)
+		t->good_us = t->asked_us;
+	t->last = *r;
+	h->due_us = 0;
+	return true;
+}
+
+bool
+health_is_known(const struct health *h, const struct supervisor *s)
+{
+	size_t i = 0;
+
+	while (i < s->current->conf->ntargets && h->targets[i].is_known)
+		i++;
+	return h->generation == s->current->number &&
+	       i == s->current->conf->ntargets && mono_us() >= h->first_pass_us;
+}
+
+bool
+health_is_good(const struct target_health *t, uint64_t since_us)
+{
+	return t->is_known && t->state == TARGET_UP && t->good_us >= since_us &&
+	       t->synced_us >= since_us;
+}
+
+const char *
+health_state_name(enum target_state state)
+{
+	static const char *const names[] = {
+	    "unknown", "up", "not in sync", "refusing", "down", "disabled"};
+
+	return names[state];
+}

@@ -1,0 +1,148 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * The inside of a target: target*.c only.
+ * Threads: the target's own, but for the queues, the bell and
+ *   stats.
+ */
+#ifndef TARGET_TARGET_INTERNAL_H
+#define TARGET_TARGET_INTERNAL_H
+
+#include "base/log.h"
+#include "base/thread.h"
+#include "net/batch.h"
+#include "net/stream.h"
+#include "target/pending.h"
+#include "target/target.h"
+#include "target/window.h"
+
+#define IDS_AT_ONCE 64
+
+enum { PFD_UDP, PFD_TCP, PFD_BELL, TARGET_PFDS };
+
+enum tcp_state { TCP_CLOSED, TCP_CONNECTING, TCP_OPEN };
+
+struct target_tcp {
+	int fd; /* -1: none */
+	enum tcp_state state;
+	bool is_taken; /* the target has taken a connection once */
+	bool has_answered; /* since it was opened */
+	bool was_idle; /* until it was used for what is awaited now */
+	uint64_t used_us; /* the last time that anything was sent or received */
+	uint64_t received_us;
+	struct stream_in in;
+	struct stream_out out;
+};
+
+/* A connected socket, so that the kernel drops what others send. */
+struct target_udp {
+	int fd; /* -1: none */
+	uint64_t opened_us;
+	uint64_t blocked_until_us; /* the system had no room */
+	struct burst_out out; /* not sent yet, */
+	struct pending *out_of[BURST_MAX]; /* of these copies */
+	struct burst_in in;
+};
+
+struct target {
+	/* Constant once the thread runs. */
+	const struct conf *conf;
+	const struct conf_target *target;
+	size_t max_in_hand;
+	uint64_t timeout_us; /* for an answer */
+	uint64_t patience_us; /* of clients */
+	struct bell *worker_bell;
+	const char *id_prefix;
+
+	/* Shared. */
+	struct queue jobs;
+	struct queue results;
+	struct bell bell;
+	atomic_bool has_lost_connection;
+	struct target_stats stats;
+
+	/* The worker's. */
+	size_t in_hand;
+	uint64_t down_since_us;
+	struct thread thread;
+
+	/* The thread's. */
+	uint64_t heard_us; /* last response, authentic or not */
+	uint64_t now_us;
+	struct hmac *hmac;
+	struct pace pace;
+	struct pending_table table;
+	struct pending *pendings;
+	struct pending_bucket *buckets;
+	struct target_tcp tcp;
+	struct target_udp udp;
+	uint64_t
+	    takes_udp_until_us; /* answers by UDP, and takes no connection */
+	uint64_t connect_again_us; /* when to see whether it takes one now */
+	uint16_t ids[IDS_AT_ONCE];
+	size_t ids_left;
+	struct log_rate rates[TSTAT_COUNT];
+	uint8_t copy[DNS_MSG_OCTETS_MAX];
+};
+
+/* target_io.c */
+/* What to wait for, returning until when at the most. */
+uint64_t target_wait(struct target *t, struct pollfd pfd[TARGET_PFDS]);
+/* All that is to be done; pfd: what poll has found. */
+void target_work(
+    struct target *t, const struct pollfd pfd[TARGET_PFDS], uint64_t now_us);
+
+/* target_request.c: a copy from its ID to its outcome. */
+void target_draw_ids(struct target *t);
+/* Signs it with a fresh random ID; 0 after having ended it. */
+size_t target_prepare(
+    struct target *t, struct pending *p, uint8_t octets[DNS_MSG_OCTETS_MAX]);
+/* Octets that came by this protocol; false: no name server sends such. */
+bool target_answered(
+    struct target *t, enum proto proto, const uint8_t *octets, size_t len);
+/* Ends it without a verdict, and counts why. */
+void target_fail(
+    struct target *t, struct pending *p, enum target_counter cause);
+
+/* target_log.c */
+/* A client's answer, with that RCODE after so long. */
+void target_count_answer(struct target *t, unsigned rcode, uint64_t us);
+/* A line in the log, as often as the cause's rate allows. p: of which
+ * update, or NULL. */
+void target_warn(struct target *t, const struct pending *p,
+    enum target_counter cause, const char *fmt, ...) PRINTF_LIKE(4, 5);
+
+/* target_udp.c */
+/* The copy leaves with target_udp_flush at the latest. */
+void target_udp_send(struct target *t, struct pending *p);
+void target_udp_flush(struct target *t);
+/* Sends once more what changes nothing. false: that was often enough. */
+bool target_udp_again(struct target *t, struct pending *p);
+void target_udp_ready(struct target *t);
+void target_udp_close(struct target *t);
+
+/* target_tcp.c */
+void target_tcp_connect(struct target *t);
+/* true: p, which waits for a connection, goes by UDP, and its time begins anew.
+ * Not if p changes anything, or a connection was ever made. */
+bool target_tcp_try_udp(const struct target *t, struct pending *p);
+/* Is there a connection that has room for this copy? */
+bool target_tcp_has_room(struct target *t, const struct pending *p);
+void target_tcp_send(struct target *t, struct pending *p);
+void target_tcp_flush(struct target *t);
+void target_tcp_ready(struct target *t, short revents);
+/* Closes it. What was never sent waits for the next connection; what may
+ * have been read ends with this cause. */
+void target_tcp_lose(
+    struct target *t, enum target_counter cause, const char *why);
+/* Closes it when nobody has used it for a while. */
+void target_tcp_tick(struct target *t);
+void target_tcp_close(struct target *t);
+
+/* It changes nothing, whatever becomes of it. */
+static inline bool
+target_is_harmless(const struct client_msg *in)
+{
+	return in->msg.counts[MSG_UPDATE] == 0;
+}
+
+#endif

@@ -1,0 +1,232 @@
+/* SPDX-License-Identifier: ISC */
+/* One copy: its ID and signature, the answer to it, and its outcome. */
+#include "target/target_internal.h"
+
+#include <string.h>
+
+#include "base/compat.h"
+#include "base/mono.h"
+#include "dns/dns.h"
+#include "dns/text.h"
+
+#define ID_TRIES 64 /* of 65536 at most some hundred are taken */
+
+static void vote(struct target *t, struct pending *p, size_t answer_len);
+static void ignore(struct target *t, struct pending *p);
+static void ask_by_tcp(struct target *t, struct pending *p);
+static void finish(
+    struct target *t, struct pending *p, struct outcome o, size_t answer_len);
+
+void
+target_draw_ids(struct target *t)
+{
+	arc4random_buf(t->ids, sizeof(t->ids));
+	t->ids_left = IDS_AT_ONCE;
+}
+
+size_t
+target_prepare(
+    struct target *t, struct pending *p, uint8_t octets[DNS_MSG_OCTETS_MAX])
+{
+	int tries = ID_TRIES;
+	size_t len;
+
+	if (forward_len(p->in, &t->target->tsig) > DNS_MSG_OCTETS_MAX) {
+		target_warn(t, p, TSTAT_FAIL_SIZE, "%s", "");
+		target_count(t, TSTAT_FAIL_SIZE);
+		finish(t, p,
+		    (struct outcome){.class = OUTCOME_REFUSED,
+			.rcode = RCODE_SERVFAIL,
+			.cause = TSTAT_FAIL_SIZE},
+		    0);
+		return 0;
+	}
+	do {
+		if (t->ids_left == 0)
+			target_draw_ids(t);
+	} while (
+	    !pending_send(&t->table, p, t->ids[--t->ids_left]) && --tries > 0);
+	if (tries == 0) {
+		target_fail(t, p, TSTAT_FAIL_LOCAL);
+		return 0;
+	}
+	p->sent_us = t->now_us;
+	p->copy.time_signed = wall_s();
+	len = forward_write(p->in, &t->target->tsig, t->hmac, &p->copy, octets);
+	if (len == 0)
+		target_fail(t, p, TSTAT_FAIL_CRYPTO);
+	return len;
+}
+
+bool
+target_answered(
+    struct target *t, enum proto proto, const uint8_t *octets, size_t len)
+{
+	struct expected e = {.tsig = &t->target->tsig, .hmac = t->hmac};
+	struct pending *p;
+
+	if (len < DNS_HEADER_OCTETS) {
+		target_count(t, TSTAT_IGN_SHORT);
+		return false;
+	}
+	t->heard_us = t->now_us;
+	p = pending_find(
+	    &t->table, proto, (uint16_t)(octets[0] << 8 | octets[1]));
+	if (p == NULL) {
+		target_count(t, TSTAT_IGN_ID);
+		return true;
+	}
+	e.in = p->in;
+	e.copy = &p->copy;
+	/* By the clock it was signed by, should that have been set since. */
+	e.now_s = p->copy.time_signed + (t->now_us - p->sent_us) / 1000000;
+	forward_check(&e, octets, len, &p->heard);
+	if (p->heard.target_time != 0 && p->heard.kind != ANSWER_IGNORED)
+		atomic_store_explicit(&t->stats.gauge[TGAUGE_CLOCK_OFFSET_S],
+		    p->heard.target_time - e.now_s, memory_order_relaxed);
+	switch (p->heard.kind) {
+	case ANSWER_VOTE:
+		if (p->answer != NULL)
+			memcpy(p->answer, octets, len);
+		vote(t, p, len);
+		break;
+	case ANSWER_TRUNCATED:
+		ask_by_tcp(t, p);
+		break;
+	case ANSWER_FAILED:
+		target_warn(t, p, p->heard.cause, "its clock %llu, ours %llu",
+		    (unsigned long long)p->heard.target_time,
+		    (unsigned long long)e.now_s);
+		target_fail(t, p, p->heard.cause);
+		break;
+	case ANSWER_IGNORED:
+		ignore(t, p);
+		return p->heard.cause != TSTAT_IGN_MALFORMED;
+	case ANSWER_NONE:
+		break;
+	}
+	return true;
+}
+
+/* An authentic answer: what does its RCODE say of the update? */
+static void
+vote(struct target *t, struct pending *p, size_t answer_len)
+{
+	static const enum target_counter counters[] = {
+	    [OUTCOME_APPLIED] = TSTAT_APPLIED,
+	    [OUTCOME_PREREQUISITE] = TSTAT_PREREQUISITE,
+	    [OUTCOME_REFUSED] = TSTAT_REFUSED,
+	    [OUTCOME_FAILED] = TSTAT_FAIL_RCODE,
+	};
+	unsigned rcode = p->heard.rcode;
+	enum outcome_class class = fold_class(rcode, plan_kind(&p->in->shape));
+	enum target_counter counter = counters[class];
+
+	/* What is wrong with a question is the client's business. */
+	if (DNS_OPCODE(p->in->msg.flags) == OPCODE_QUERY)
+		counter = TSTAT_QUESTIONS;
+	else if (class == OUTCOME_REFUSED || class == OUTCOME_FAILED)
+		target_warn(t, p, counter, "answers %s", rcode_text(rcode));
+	/* What clients ask is counted, not what we ask for ourselves. */
+	if (p->in->targets != 0) {
+		target_count(t, counter);
+		target_count_answer(t, rcode, t->now_us - p->start_us);
+	}
+	finish(t, p,
+	    (struct outcome){.class = (uint8_t) class,
+		.rcode = (uint8_t)rcode,
+		.cause = (uint16_t)counter},
+	    answer_len);
+}
+
+/* By UDP anybody may have sent it, so the copy goes on waiting. By TCP only
+ * the target can have, and it will say nothing better. */
+static void
+ignore(struct target *t, struct pending *p)
+{
+	const struct answer *a = &p->heard;
+	unsigned not_served = DNS_OPCODE(p->in->msg.flags) == OPCODE_QUERY
+				  ? RCODE_REFUSED
+				  : RCODE_NOTAUTH;
+
+	/* We ask for the root to see whether anybody is there: what is said of
+	 * it is no trouble. */
+	if (p->in->targets == 0 && name_is_root(&p->in->msg.zone)) {
+		target_fail(t, p, TSTAT_NO_CAUSE);
+		return;
+	}
+	target_warn(t, p, a->cause, "%s", rcode_text(a->rcode));
+	/* Knot does not sign its response for a zone that it does not serve. A
+	 * datagram could be forged, so it is confirmed over TCP. */
+	if (p->in->targets != 0 && a->cause == TSTAT_IGN_UNSIGNED &&
+	    a->rcode == not_served && a->error == TSIG_ERROR_NONE &&
+	    (p->proto == PROTO_TCP || t->target->transport == TRANSPORT_UDP)) {
+		target_count(t, a->cause);
+		if (p->proto == PROTO_UDP) {
+			pending_wait(&t->table, p);
+			p->proto = PROTO_TCP;
+			return;
+		}
+		finish(t, p,
+		    (struct outcome){.class = OUTCOME_REFUSED,
+			.rcode = (uint8_t)not_served,
+			.cause = TSTAT_IGN_UNSIGNED},
+		    0);
+		return;
+	}
+	if (p->proto == PROTO_TCP && a->cause != TSTAT_IGN_MALFORMED)
+		target_fail(t, p, a->cause);
+	else
+		target_count(t, a->cause);
+}
+
+/* Its answer by UDP was truncated. */
+static void
+ask_by_tcp(struct target *t, struct pending *p)
+{
+	target_warn(t, p, TSTAT_TRUNCATED, "%s",
+	    p->heard.is_authentic ? "it may have been applied already"
+				  : "unsigned");
+	if (p->proto == PROTO_TCP) {
+		target_fail(t, p, TSTAT_FAIL_TRUNCATED);
+		return;
+	}
+	target_count(t, TSTAT_TRUNCATED);
+	pending_wait(&t->table, p);
+	p->proto = PROTO_TCP;
+}
+
+void
+target_fail(struct target *t, struct pending *p, enum target_counter cause)
+{
+	struct outcome o = {.class = OUTCOME_FAILED, .cause = (uint16_t)cause};
+
+	/* An answer that did not count says more than that none came. */
+	if (p->heard.kind == ANSWER_IGNORED)
+		o.cause = (uint16_t)p->heard.cause;
+	if (cause != TSTAT_NO_CAUSE)
+		target_count(t, cause);
+	finish(t, p, o, 0);
+}
+
+/* The worker gets the outcome, and the loan ends. */
+static void
+finish(struct target *t, struct pending *p, struct outcome o, size_t answer_len)
+{
+	struct result r = {p->slot, o, p->heard, answer_len, false};
+
+	r.is_unreachable = o.cause == TSTAT_FAIL_CONNECT ||
+			   o.cause == TSTAT_FAIL_ICMP ||
+			   (o.cause == TSTAT_FAIL_TIMEOUT && !p->is_cancelled &&
+			       t->now_us - t->heard_us >= t->timeout_us);
+	/* A proxy without a backend accepts each connection and closes it. */
+	r.is_unreachable |= o.cause == TSTAT_FAIL_CLOSED &&
+			    p->in->targets == 0 && !t->tcp.has_answered;
+
+	if (p->heard.kind != ANSWER_NONE)
+		pace_answered(&t->pace, t->now_us - p->sent_us);
+	r.outcome.ms = (uint32_t)((t->now_us - p->start_us) / 1000);
+	pending_remove(&t->table, p);
+	/* There is room for every job that can be out. */
+	(void)queue_put(&t->results, &r);
+}

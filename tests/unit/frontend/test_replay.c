@@ -1,0 +1,564 @@
+/* SPDX-License-Identifier: ISC */
+/* The replay cache: who is new, who repeats, and what is forgotten. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+
+#include <cmocka.h>
+
+#include <pthread.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/siphash.h"
+#include "hex.h"
+#include "frontend/replay.h"
+
+#define NOW 1700000000u
+#define SETS 64
+#define ENTRIES (SETS * REPLAY_WAYS)
+
+struct cache {
+	struct replay replay;
+	struct replay_entry own[ENTRIES];
+};
+
+static const uint64_t secret[2] = {1, 2};
+static struct replay_shared *shared;
+
+static void
+set_up(struct cache *c)
+{
+	memset(c, 0, sizeof(*c));
+	replay_init(&c->replay, SETS, c->own, shared);
+}
+
+static void
+forget_all(void)
+{
+	if (shared == NULL)
+		shared = malloc(replay_shared_octets(SETS));
+	assert_non_null(shared);
+	memset(shared, 0, replay_shared_octets(SETS));
+	replay_take_on(shared, SETS, secret, 0, NOW);
+}
+
+static uint64_t
+mix(uint64_t n)
+{
+	n = (n ^ n >> 30) * 0xbf58476d1ce4e5b9u;
+	n = (n ^ n >> 27) * 0x94d049bb133111ebu;
+	return n ^ n >> 31;
+}
+
+/* The nth message; its MAC is all that matters of it. */
+static struct client_msg
+message(uint64_t n, uint64_t time_signed)
+{
+	struct client_msg in = {
+	    .tsig = {.time_signed = time_signed, .fudge_s = 300}};
+	uint64_t octets[4] = {mix(n + 1), mix(n + 2), mix(n + 3), mix(n + 4)};
+
+	in.request_mac.len = sizeof(octets);
+	memcpy(in.request_mac.octets, octets, sizeof(octets));
+	return in;
+}
+
+static size_t
+set_of(const struct client_msg *in)
+{
+	return siphash(secret, in->request_mac.octets, 16) % SETS;
+}
+
+/* The next one from *n on that belongs to this set, with another key for each
+ * octet. */
+static struct client_msg
+message_of(size_t set, uint64_t *n, uint8_t key, uint64_t time_signed)
+{
+	struct client_msg in;
+
+	do
+		in = message((*n)++, time_signed);
+	while (set_of(&in) != set);
+	in.tsig.key = (struct name){.len = 3, .octets = {1, key}};
+	return in;
+}
+
+static struct addr
+source(const char *text)
+{
+	struct addr a;
+
+	assert_true(addr_parse(text, 0, &a));
+	return a;
+}
+
+static enum replay_result
+check(struct cache *c, const struct client_msg *in, const char *from,
+    uint64_t now_s)
+{
+	const struct replay_entry *e;
+	struct addr a = source(from);
+
+	return replay_check(&c->replay, in, &a, now_s, &e);
+}
+
+#define HERE "192.0.2.1:1024"
+
+/* R1, R2, R3, and what a silent end means. */
+static void
+test_one_worker(void **state)
+{
+	static struct cache c;
+	struct client_msg in = message(1, NOW), tcp = in;
+	const struct replay_entry *e;
+	struct addr here = source(HERE);
+
+	(void)state;
+	forget_all();
+	set_up(&c);
+	tcp.is_tcp = true;
+	assert_int_equal(check(&c, &in, HERE, NOW), REPLAY_NEW);
+	assert_int_equal(check(&c, &in, HERE, NOW), REPLAY_IGNORE);
+	assert_int_equal(check(&c, &in, "192.0.2.1:1025", NOW), REPLAY_FOREIGN);
+	assert_int_equal(check(&c, &in, "192.0.2.2:1024", NOW), REPLAY_FOREIGN);
+	assert_int_equal(check(&c, &tcp, HERE, NOW), REPLAY_FOREIGN);
+	replay_silent(&c.replay, &in, NOW);
+	assert_int_equal(check(&c, &in, "192.0.2.2:1024", NOW), REPLAY_FOREIGN);
+	/* Later it may be anybody who has seen it. */
+	assert_int_equal(
+	    check(&c, &in, HERE, NOW + REPLAY_AGAIN_S + 1), REPLAY_FOREIGN);
+	assert_int_equal(
+	    check(&c, &in, HERE, NOW + REPLAY_AGAIN_S), REPLAY_NEW);
+	replay_answered(&c.replay, &in, RCODE_YXDOMAIN, NOW + 2);
+	assert_int_equal(
+	    replay_check(&c.replay, &in, &here, NOW + 300, &e), REPLAY_REPEAT);
+	assert_int_equal(e->rcode, RCODE_YXDOMAIN);
+	assert_int_equal(e->ended_s, NOW + 2);
+	assert_int_equal(check(&c, &in, "192.0.2.2:1024", NOW), REPLAY_FOREIGN);
+}
+
+/* R3 for another worker, and for the successor of a dead one. */
+static void
+test_two_workers(void **state)
+{
+	static struct cache a, b;
+	struct client_msg in = message(1, NOW);
+
+	(void)state;
+	forget_all();
+	set_up(&a);
+	set_up(&b);
+	assert_int_equal(check(&a, &in, HERE, NOW), REPLAY_NEW);
+	assert_int_equal(check(&b, &in, HERE, NOW), REPLAY_FOREIGN);
+	set_up(&a);
+	assert_int_equal(check(&a, &in, HERE, NOW + 300), REPLAY_FOREIGN);
+	/* A message of the same set is another one. */
+	in = message(2, NOW);
+	assert_int_equal(check(&b, &in, HERE, NOW), REPLAY_NEW);
+}
+
+/* Two updates whose shared words are equal, found by a birthday search. */
+static void
+test_collision_is_no_replay(void **state)
+{
+	static struct cache a, b;
+	struct client_msg in[] = {message(57247, NOW), message(110836, NOW)};
+	size_t i;
+
+	(void)state;
+	assert_int_equal(set_of(&in[0]), set_of(&in[1]));
+	assert_int_equal(siphash(secret, in[0].request_mac.octets, 16) >> 36,
+	    siphash(secret, in[1].request_mac.octets, 16) >> 36);
+	forget_all();
+	set_up(&a);
+	set_up(&b);
+	for (i = 0; i < NELEM(in); i++)
+		assert_int_equal(check(&a, &in[i], HERE, NOW), REPLAY_NEW);
+	for (i = 0; i < NELEM(in); i++)
+		assert_int_equal(check(&b, &in[i], HERE, NOW), REPLAY_FOREIGN);
+}
+
+/* What had to give way is not brought back by its end. */
+static void
+test_settled_when_forgotten(void **state)
+{
+	static struct cache c;
+	uint64_t n = 0;
+	struct client_msg in, other;
+	size_t i;
+
+	(void)state;
+	forget_all();
+	set_up(&c);
+	in = message_of(5, &n, 'a', NOW);
+	assert_int_equal(check(&c, &in, HERE, NOW), REPLAY_NEW);
+	for (i = 0; i < REPLAY_WAYS; i++) {
+		other = message_of(5, &n, 'a', NOW + 1);
+		assert_int_equal(check(&c, &other, HERE, NOW), REPLAY_NEW);
+	}
+	replay_answered(&c.replay, &in, RCODE_NOERROR, NOW);
+	replay_silent(&c.replay, &in, NOW);
+	for (i = 0; i < ENTRIES; i++)
+		assert_true(c.own[i].state == REPLAY_UNUSED ||
+			    c.own[i].state == REPLAY_OPEN);
+}
+
+#define OLD (NOW - 20)
+
+/* R5, SN4: what a full set forgets is not taken a second time, and nothing that
+ * its key has signed before. What is signed later is, and what others sign. */
+static void
+test_overflow(void **state)
+{
+	static struct cache c, other;
+	struct client_msg in[REPLAY_WAYS + 1], late, of_other;
+	uint64_t n = 0;
+	size_t i;
+
+	(void)state;
+	forget_all();
+	set_up(&c);
+	set_up(&other);
+	for (i = 0; i <= REPLAY_WAYS; i++) {
+		in[i] = message_of(5, &n, 'a', OLD + i);
+		assert_int_equal(check(&c, &in[i], HERE, NOW), REPLAY_NEW);
+	}
+	for (i = 1; i <= REPLAY_WAYS; i++) {
+		assert_int_equal(check(&c, &in[i], HERE, NOW), REPLAY_IGNORE);
+		assert_int_equal(
+		    check(&other, &in[i], HERE, NOW), REPLAY_FOREIGN);
+	}
+	assert_int_equal(check(&other, &in[0], HERE, NOW), REPLAY_FORGOTTEN);
+	late = message_of(6, &n, 'a', OLD);
+	assert_int_equal(check(&c, &late, HERE, NOW), REPLAY_FORGOTTEN);
+	late = message_of(6, &n, 'a', OLD + 1);
+	assert_int_equal(check(&c, &late, HERE, NOW), REPLAY_NEW);
+	/* Many updates in one second do not end their own key's service. */
+	for (i = 0; i <= REPLAY_WAYS; i++) {
+		late = message_of(6, &n, 'a', NOW);
+		assert_int_equal(check(&c, &late, HERE, NOW), REPLAY_NEW);
+	}
+	of_other = message_of(6, &n, 'b', NOW - 300);
+	assert_int_equal(check(&c, &of_other, HERE, NOW), REPLAY_NEW);
+}
+
+/* SN4: nor if the clock of the key's owner is ahead. */
+static void
+test_overflow_ahead(void **state)
+{
+	static struct cache c, other;
+	struct client_msg in, first;
+	uint64_t n = 0;
+	size_t i;
+
+	(void)state;
+	forget_all();
+	set_up(&c);
+	set_up(&other);
+	first = message_of(5, &n, 'a', NOW + 100);
+	assert_int_equal(check(&c, &first, HERE, NOW), REPLAY_NEW);
+	for (i = 0; i < REPLAY_WAYS; i++) {
+		in = message_of(5, &n, 'a', NOW + 101);
+		assert_int_equal(check(&c, &in, HERE, NOW), REPLAY_NEW);
+	}
+	assert_int_equal(check(&other, &first, HERE, NOW), REPLAY_FORGOTTEN);
+}
+
+/* SN4: one key signs as much as it likes, with times of its choice. Another
+ * one's update stays, before and behind that. */
+static void
+test_flood_of_one_key(void **state)
+{
+	static const int offsets[] = {-300, 0, 300};
+	static struct cache c, other;
+	struct client_msg first, later, flood;
+	size_t o, i;
+
+	(void)state;
+	for (o = 0; o < NELEM(offsets); o++) {
+		uint64_t n = 0, signed_s = NOW + (uint64_t)(int64_t)offsets[o];
+
+		forget_all();
+		set_up(&c);
+		set_up(&other);
+		first = message_of(5, &n, 'v', NOW);
+		assert_int_equal(check(&c, &first, HERE, NOW), REPLAY_NEW);
+		for (i = 0; i < 5 * (size_t)REPLAY_WAYS; i++) {
+			flood = message_of(5, &n, 'f', signed_s + i / 10);
+			(void)check(&c, &flood, HERE, NOW);
+		}
+		later = message_of(5, &n, 'v', NOW);
+		assert_int_equal(check(&c, &later, HERE, NOW), REPLAY_NEW);
+		assert_int_equal(
+		    check(&other, &first, HERE, NOW), REPLAY_FOREIGN);
+		assert_int_equal(
+		    check(&other, &later, HERE, NOW), REPLAY_FOREIGN);
+	}
+}
+
+/* SN4: a table that outlives its program, and one that does not. */
+static void
+test_restart(void **state)
+{
+	static const struct {
+		size_t nsets;
+		uint64_t boot_s;
+		enum replay_result before, now;
+	} rows[] = {
+	    {SETS, 1001, REPLAY_FOREIGN, REPLAY_NEW},
+	    {SETS / 2, 1001, REPLAY_FORGOTTEN, REPLAY_NEW},
+	    {SETS, 2000, REPLAY_FORGOTTEN, REPLAY_NEW},
+	};
+	static const uint64_t other[2] = {3, 4};
+	static struct cache c;
+	struct client_msg in = message(1, NOW), fresh = message(2, NOW + 5);
+	size_t i;
+
+	(void)state;
+	for (i = 0; i < NELEM(rows); i++) {
+		forget_all();
+		shared->boot_s = 1000;
+		set_up(&c);
+		assert_int_equal(check(&c, &in, HERE, NOW), REPLAY_NEW);
+		replay_take_on(
+		    shared, rows[i].nsets, other, rows[i].boot_s, NOW + 5);
+		set_up(&c);
+		c.replay.nsets = rows[i].nsets;
+		assert_int_equal(check(&c, &in, HERE, NOW + 5), rows[i].before);
+		assert_int_equal(check(&c, &fresh, HERE, NOW + 5), rows[i].now);
+	}
+}
+
+/* Expired ones give way first, also where the seconds wrap at 2^24. */
+static void
+test_expiry(void **state)
+{
+	static const uint64_t starts[] = {
+	    NOW, 0xffffff - 100, 0x1000000 - 300, ((uint64_t)1 << 48) - 100000};
+	static struct cache c, other;
+	size_t s, i;
+
+	(void)state;
+	for (s = 0; s < NELEM(starts); s++) {
+		uint64_t now = starts[s];
+
+		forget_all();
+		set_up(&c);
+		set_up(&other);
+		for (i = 0; i < 20 * ENTRIES; i++) {
+			struct client_msg in = message(i, now += 7);
+
+			assert_int_equal(check(&c, &in, HERE, now), REPLAY_NEW);
+			assert_int_equal(
+			    check(&other, &in, HERE, now), REPLAY_FOREIGN);
+		}
+	}
+}
+
+/* What was seen while the clock was ahead takes no place when that is over. */
+static void
+test_clock_set_back(void **state)
+{
+	static struct cache c, other;
+	struct client_msg in[REPLAY_WAYS];
+	uint64_t n = 0, ahead = NOW + 5000000;
+	size_t i;
+
+	(void)state;
+	forget_all();
+	set_up(&c);
+	set_up(&other);
+	for (i = 0; i < REPLAY_WAYS; i++) {
+		in[i] = message_of(5, &n, 'a', ahead);
+		assert_int_equal(check(&c, &in[i], HERE, ahead), REPLAY_NEW);
+	}
+	for (i = 0; i < REPLAY_WAYS; i++) {
+		in[i] = message_of(5, &n, 'a', NOW);
+		assert_int_equal(check(&c, &in[i], HERE, NOW), REPLAY_NEW);
+	}
+	for (i = 0; i < REPLAY_WAYS; i++)
+		assert_int_equal(
+		    check(&other, &in[i], HERE, NOW), REPLAY_FOREIGN);
+}
+
+/* The program is linked with libcounted.a, whose functions call these: a
+ * place where another process may come in between. */
+static void (*come_between)(void);
+
+void __cyg_profile_func_enter(void *function, void *site);
+void __cyg_profile_func_exit(void *function, void *site);
+
+void
+__cyg_profile_func_enter(void *function, void *site)
+{
+	(void)function;
+	(void)site;
+	if (come_between != NULL)
+		come_between();
+}
+
+void
+__cyg_profile_func_exit(void *function, void *site)
+{
+	(void)function;
+	(void)site;
+	if (come_between != NULL)
+		come_between();
+}
+
+static struct {
+	struct cache first, second;
+	struct client_msg in;
+	uint64_t now_s;
+	size_t calls, when;
+	bool second_wins;
+} inter;
+
+/* At one of the calls of the first worker, all that the second does. */
+static void
+second_comes(void)
+{
+	if (inter.calls++ != inter.when)
+		return;
+	come_between = NULL;
+	inter.second_wins =
+	    check(&inter.second, &inter.in, HERE, NOW) == REPLAY_NEW;
+	come_between = second_comes;
+}
+
+/* false once the first has no call left to come behind. */
+static bool
+interleave(size_t when)
+{
+	bool first_wins;
+
+	set_up(&inter.first);
+	set_up(&inter.second);
+	inter.calls = 0;
+	inter.when = when;
+	come_between = second_comes;
+	first_wins =
+	    check(&inter.first, &inter.in, HERE, inter.now_s) == REPLAY_NEW;
+	come_between = NULL;
+	if (inter.calls <= when)
+		return false;
+	/* One of them had nobody in its way. */
+	assert_true(first_wins != inter.second_wins);
+	assert_int_equal(
+	    check(&inter.first, &inter.in, HERE, NOW) == REPLAY_FOREIGN,
+	    !first_wins);
+	return true;
+}
+
+/* A set of others: none, some, and one that is over for the first worker
+ * only, whose clock is ahead. */
+static void
+fill(size_t n, uint64_t expires_s)
+{
+	size_t set = set_of(&inter.in) * (size_t)REPLAY_WAYS, i;
+
+	forget_all();
+	for (i = 0; i < n; i++)
+		atomic_store(&shared->words[set + i],
+		    (i + 1) << 24 |
+			((i == 0 ? expires_s : NOW + 200 + i) & 0xffffff));
+}
+
+/* How many words the message has in its set. */
+static size_t
+count_words(void)
+{
+	uint64_t tag = siphash(secret, inter.in.request_mac.octets, 16);
+	size_t i, n = 0;
+
+	for (i = 0; i < ENTRIES; i++)
+		n += ((atomic_load(&shared->words[i]) ^ tag) >> 36) == 0;
+	return n;
+}
+
+static void
+test_interleaved(void **state)
+{
+	size_t n, when;
+
+	(void)state;
+	inter.in = message(1, NOW);
+	for (n = 0; n <= REPLAY_WAYS; n++) {
+		for (inter.now_s = NOW; inter.now_s <= NOW + 1; inter.now_s++) {
+			for (when = 0;; when++) {
+				fill(n, NOW);
+				if (!interleave(when))
+					break;
+				assert_int_equal(count_words(), 1);
+			}
+			assert_true(when > REPLAY_WAYS);
+		}
+	}
+}
+
+#define RACERS 4
+#define RACES 2000
+
+static pthread_barrier_t barrier;
+static atomic_uint wins[RACES];
+
+static void *
+race(void *arg)
+{
+	struct cache *c = arg;
+	uint64_t n;
+
+	for (n = 0; n < RACES; n++) {
+		struct client_msg in = message(n, NOW);
+
+		pthread_barrier_wait(&barrier);
+		if (check(c, &in, HERE, NOW) == REPLAY_NEW)
+			atomic_fetch_add(&wins[n], 1);
+	}
+	return NULL;
+}
+
+/* Never two winners; perhaps none, if they undid each other. */
+static void
+test_race(void **state)
+{
+	static struct cache caches[RACERS];
+	pthread_t threads[RACERS];
+	size_t i, n;
+
+	(void)state;
+	forget_all();
+	assert_int_equal(pthread_barrier_init(&barrier, NULL, RACERS), 0);
+	for (i = 0; i < RACERS; i++) {
+		set_up(&caches[i]);
+		assert_int_equal(
+		    pthread_create(&threads[i], NULL, race, &caches[i]), 0);
+	}
+	for (i = 0; i < RACERS; i++)
+		pthread_join(threads[i], NULL);
+	for (n = 0; n < RACES; n++)
+		assert_true(atomic_load(&wins[n]) <= 1);
+	pthread_barrier_destroy(&barrier);
+}
+
+int
+main(void)
+{
+	static const struct CMUnitTest tests[] = {
+	    cmocka_unit_test(test_one_worker),
+	    cmocka_unit_test(test_two_workers),
+	    cmocka_unit_test(test_collision_is_no_replay),
+	    cmocka_unit_test(test_settled_when_forgotten),
+	    cmocka_unit_test(test_overflow),
+	    cmocka_unit_test(test_overflow_ahead),
+	    cmocka_unit_test(test_flood_of_one_key),
+	    cmocka_unit_test(test_restart),
+	    cmocka_unit_test(test_expiry),
+	    cmocka_unit_test(test_clock_set_back),
+	    cmocka_unit_test(test_interleaved),
+	    cmocka_unit_test(test_race),
+	};
+
+	return cmocka_run_group_tests_name("replay", tests, NULL, NULL);
+}

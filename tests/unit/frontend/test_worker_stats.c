@@ -1,0 +1,208 @@
+/* SPDX-License-Identifier: ISC */
+/* What a worker sends of its counters when the pipe holds less than that. */
+#include <fcntl.h>
+#include <unistd.h>
+
+#include "net/sock.h"
+#include "frontend/worker_stats.h"
+#include "stats/totals.h"
+#include "stats_build.h"
+
+#define KEYS 10000
+#define ROUNDS_MAX 10000
+#define FIXED_FRAMES 3 /* of each report */
+
+struct world {
+	struct build *b;
+	struct worker_stats stats;
+	uint64_t now_us;
+	int read_fd;
+	struct totals *parent;
+	size_t frames; /* that came */
+};
+
+static void
+set_up(struct world *x)
+{
+	int fds[2];
+
+	memset(x, 0, sizeof(*x));
+	x->b = build_new(0, KEYS);
+	assert_int_equal(sock_pipe(fds), 0);
+	x->read_fd = fds[0];
+	assert_true(worker_stats_init(
+	    &x->stats, &x->b->conf, NULL, NULL, &x->now_us, fds[1]));
+	x->parent = totals_new(&x->b->conf);
+	assert_non_null(x->parent);
+}
+
+static void
+clean_up(struct world *x)
+{
+	worker_stats_free(&x->stats);
+	totals_free(x->parent);
+	close(x->read_fd);
+	close(x->stats.fd);
+	build_free(x->b);
+}
+
+/* As the parent does it; at most max frames. */
+static size_t
+take_frames(struct world *x, size_t max)
+{
+	struct stats_frame f;
+	size_t n = 0;
+
+	while (n < max && read(x->read_fd, &f, sizeof(f)) == sizeof(f)) {
+		assert_true(totals_take(x->parent, &f));
+		n++;
+	}
+	x->frames += n;
+	return n;
+}
+
+static void
+count(struct world *x, size_t key, enum key_counter k)
+{
+	struct client_msg m = {.client = &x->b->clients[key]};
+
+	worker_stats_count_key(&x->stats, &m, k);
+}
+
+static bool
+is_complete(const struct world *x)
+{
+	const struct stats *worker = &x->stats.worker;
+
+	return memcmp(x->parent->keys, x->stats.keys,
+		   KEYS * sizeof(*x->parent->keys)) == 0 &&
+	       memcmp(x->parent->worker.count, worker->count,
+		   sizeof(worker->count)) == 0 &&
+	       memcmp(x->parent->worker.answers, worker->answers,
+		   sizeof(worker->answers)) == 0;
+}
+
+/* One report, of which the parent reads max frames at a time. */
+static void
+send_all(struct world *x, size_t max)
+{
+	int rounds = 0;
+	bool is_complete;
+
+	do {
+		x->now_us = x->stats.due_us;
+		is_complete = worker_stats_report(&x->stats);
+		assert_int_equal(
+		    x->stats.due_us - x->now_us, is_complete ? 1000000 : 50000);
+		(void)take_frames(x, max);
+		assert_true(++rounds < ROUNDS_MAX);
+	} while (!is_complete);
+	while (take_frames(x, max) > 0)
+		continue;
+}
+
+/* All keys at once are far more than the pipe takes. */
+static void
+test_all_keys(void **state)
+{
+	struct world x;
+	size_t i;
+
+	(void)state;
+	set_up(&x);
+	for (i = 0; i < KEYS; i++) {
+		x.stats.keys[i].count[KSTAT_BAD_SIG] = i;
+		count(&x, i, KSTAT_ACCEPTED);
+	}
+	x.stats.worker.count[STAT_ACCEPTED] = KEYS;
+	stats_answer(&x.stats.worker, RCODE_NOERROR);
+	send_all(&x, SIZE_MAX);
+	assert_true(is_complete(&x));
+	assert_int_equal(x.frames,
+	    FIXED_FRAMES + (KEYS + BLOCK_KEYS_MAX - 1) / BLOCK_KEYS_MAX);
+	clean_up(&x);
+}
+
+/* Then only those that have changed. */
+static void
+test_changed_keys(void **state)
+{
+	static const size_t changed[] = {KEYS - 1, 0, 7, 5000, 5001};
+	struct world x;
+	size_t i;
+
+	(void)state;
+	set_up(&x);
+	send_all(&x, SIZE_MAX);
+	assert_int_equal(x.frames, FIXED_FRAMES);
+	for (i = 0; i < NELEM(changed); i++)
+		count(&x, changed[i], KSTAT_UNANSWERED);
+	send_all(&x, SIZE_MAX);
+	assert_int_equal(x.frames, 2 * FIXED_FRAMES + 2);
+	assert_true(is_complete(&x));
+	send_all(&x, SIZE_MAX);
+	assert_int_equal(x.frames, 3 * FIXED_FRAMES + 2);
+	clean_up(&x);
+}
+
+/* A parent that reads one frame each time, while some keys change all the
+ * time: the others have their turn. */
+static void
+test_slow_parent(void **state)
+{
+	struct world x;
+	size_t i, round;
+
+	(void)state;
+	set_up(&x);
+	for (i = 0; i < KEYS; i++)
+		count(&x, i, KSTAT_ACCEPTED);
+	for (round = 0; round < KEYS; round++) {
+		x.stats.worker.count[STAT_ACCEPTED]++;
+		for (i = 0; i < 100; i++)
+			count(&x, i, KSTAT_BAD_SIG);
+		(void)worker_stats_report(&x.stats);
+		(void)take_frames(&x, 1);
+	}
+	for (i = 0; i < KEYS; i++)
+		assert_int_equal(x.parent->keys[i].count[KSTAT_ACCEPTED], 1);
+	assert_true(x.parent->worker.count[STAT_ACCEPTED] > 0);
+	/* The rest of one report, then one from its beginning. */
+	send_all(&x, SIZE_MAX);
+	send_all(&x, SIZE_MAX);
+	assert_true(is_complete(&x));
+	clean_up(&x);
+}
+
+/* The last report has everything, wherever the one before it had stopped. */
+static void
+test_restart(void **state)
+{
+	struct world x;
+	size_t i;
+
+	(void)state;
+	set_up(&x);
+	for (i = 0; i < KEYS; i++)
+		count(&x, i, KSTAT_ACCEPTED);
+	assert_false(worker_stats_report(&x.stats));
+	x.stats.worker.count[STAT_ACCEPTED] = KEYS;
+	count(&x, 0, KSTAT_NOERROR);
+	worker_stats_restart(&x.stats);
+	send_all(&x, SIZE_MAX);
+	assert_true(is_complete(&x));
+	clean_up(&x);
+}
+
+int
+main(void)
+{
+	static const struct CMUnitTest tests[] = {
+	    cmocka_unit_test(test_all_keys),
+	    cmocka_unit_test(test_changed_keys),
+	    cmocka_unit_test(test_slow_parent),
+	    cmocka_unit_test(test_restart),
+	};
+
+	return cmocka_run_group_tests_name("worker_stats", tests, NULL, NULL);
+}

@@ -1,0 +1,147 @@
+/* SPDX-License-Identifier: ISC */
+/* query/xfr_out: what its messages say is what target/xfr_in takes for a transfer. */
+#include "query/xfr_out.h"
+
+#include "target/xfr_in.h"
+#include "mux_build.h"
+
+#define APEX "076578616d706c65047465737400"
+#define SOA "00 00 00000007 00000000 00000000 00000000 00000000"
+#define TEXT_OCTETS 250
+
+static struct conf_client client;
+static struct hmac *ours, *theirs;
+static struct xfr_out out;
+static struct xfr xfr;
+
+static int
+set_up(void **state)
+{
+	(void)state;
+	build_tsig(&client.tsig, "key.example", "hmac-sha256", 0);
+	ours = build_hmac(&client.tsig, false);
+	theirs = build_hmac(&client.tsig, false);
+	return 0;
+}
+
+static int
+tear_down(void **state)
+{
+	(void)state;
+	hmac_free(ours);
+	hmac_free(theirs);
+	return 0;
+}
+
+/* A record whose RDATA are len octets, and those of hex before. */
+static struct rr
+make_rr(const char *owner, uint16_t type, const char *hex, size_t len)
+{
+	static uint8_t rdata[DNS_MSG_OCTETS_MAX];
+	struct rr rr = {.type = type, .class = CLASS_IN, .ttl = 60};
+
+	memset(rdata, 'x', sizeof(rdata));
+	len += hex_octets(hex, rdata, sizeof(rdata));
+	build_name(owner, &rr.owner);
+	rd_init(&rr.rdata, rdata, len);
+	return rr;
+}
+
+/* Takes what is in the message; how many records that are. */
+static unsigned
+take(struct xfr *x, bool is_first)
+{
+	size_t len = xfr_out_end(&out, BUILD_NOW);
+	unsigned n = 0;
+	struct msg m;
+	struct rr rr;
+
+	assert_int_not_equal(len, 0);
+	assert_int_equal(msg_parse(out.octets, len, &m), MSG_OK);
+	assert_int_equal(m.opt.is_present, is_first);
+	assert_int_equal(m.flags, 0x8400);
+	if (!xfr_take(x, out.octets, len, BUILD_NOW))
+		fail_msg("not taken: %s", x->error);
+	assert_true(x->is_proven);
+	while (xfr_read(x, &rr))
+		n++;
+	return n;
+}
+
+static void
+test_zone(void **state)
+{
+	const struct rr text =
+	    make_rr("a.b.example.test", 0xff00, "", TEXT_OCTETS);
+	const unsigned want = 1000;
+	uint8_t asked[XFR_REQUEST_OCTETS];
+	struct client_msg question;
+	unsigned i, n = 0, messages = 0;
+	struct rr soa;
+	struct name zone;
+	size_t len;
+
+	(void)state;
+	build_name("example.test", &zone);
+	len = xfr_ask(
+	    &xfr, &zone, &client.tsig, theirs, 0xbeef, BUILD_NOW, asked);
+	build_inbound(&question, asked, len);
+	question.client = &client;
+	question.msg.opt.is_present = true;
+	xfr_out_init(&out, &question, ours);
+	soa = make_rr("example.test", TYPE_SOA, SOA, 0);
+	assert_true(xfr_out_add(&out, &soa));
+	for (i = 0; i < want; i++) {
+		if (xfr_out_add(&out, &text))
+			continue;
+		n += take(&xfr, messages++ == 0);
+		assert_true(xfr_out_add(&out, &text));
+	}
+	soa = make_rr("example.test", TYPE_SOA, SOA, 0);
+	assert_true(xfr_out_add(&out, &soa));
+	n += take(&xfr, false);
+	assert_int_equal(xfr.state, XFR_ENDED);
+	assert_int_equal(n, want + 2);
+	assert_int_equal(messages, want * (TEXT_OCTETS + 16) / 65000);
+}
+
+/* The largest record that has room, and one octet more. */
+static void
+test_largest(void **state)
+{
+	const struct seal seal = {0};
+	uint8_t asked[512];
+	struct build_out o = {asked, 0};
+	struct client_msg question;
+	struct mac mac;
+	struct rr rr;
+	size_t len = DNS_MSG_OCTETS_MAX - 250;
+
+	(void)state;
+	build_hex(&o, "beef0000 0001000000000000" APEX "00fc0001");
+	build_seal(&o, &seal, NULL, &mac);
+	build_inbound(&question, asked, o.len);
+	question.client = &client;
+	do {
+		xfr_out_init(&out, &question, ours);
+		rr = make_rr("example.test", 0xff00, "", len++);
+	} while (xfr_out_add(&out, &rr));
+	/* Header, question, what stands before the RDATA, OPT and TSIG. */
+	assert_int_equal(len - 2,
+	    DNS_MSG_OCTETS_MAX - 12 - 18 - 12 - 11 - (13 + 10 + 13 + 16 + 32));
+	xfr_out_init(&out, &question, ours);
+	rr = make_rr("example.test", 0xff00, "", len - 2);
+	assert_true(xfr_out_add(&out, &rr));
+	assert_int_equal(xfr_out_end(&out, BUILD_NOW), DNS_MSG_OCTETS_MAX - 11);
+}
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+	    cmocka_unit_test(test_zone),
+	    cmocka_unit_test(test_largest),
+	};
+
+	return cmocka_run_group_tests_name("xfr_out", tests, set_up, tear_down);
+}

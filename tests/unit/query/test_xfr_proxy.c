@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: ISC */
+/* How a carrier's thread waits. */
+#include "query/xfr_proxy.c"
+
+#include "hex.h"
+
+#define WAIT_US 20000
+
+/* It may be awake already when the bell rings for its job: that ring is not the
+ * end of the worker, nor is it the target's silence. */
+static void
+test_late_ring(void **state)
+{
+	static struct carrier c;
+	uint64_t began_us;
+	int fds[2];
+
+	(void)state;
+	assert_true(bell_init(&c.bell));
+	assert_int_equal(sock_pipe(fds), 0);
+	bell_doze(&c.bell);
+	bell_ring(&c.bell);
+	began_us = mono_us();
+	assert_false(wait_for(&c, fds[0], POLLIN, WAIT_US));
+	assert_true(mono_us() - began_us >= WAIT_US);
+	assert_int_equal(write(fds[1], "", 1), 1);
+	assert_true(wait_for(&c, fds[0], POLLIN, UINT32_MAX));
+	bell_stop(&c.bell);
+	assert_false(wait_for(&c, fds[0], POLLIN, UINT32_MAX));
+	sock_close(fds[0]);
+	sock_close(fds[1]);
+	bell_free(&c.bell);
+}
+
+int
+main(void)
+{
+	static const struct CMUnitTest tests[] = {
+	    cmocka_unit_test(test_late_ring),
+	};
+
+	return cmocka_run_group_tests_name("carrier", tests, NULL, NULL);
+}

@@ -1,0 +1,239 @@
+/* SPDX-License-Identifier: ISC */
+/* SN2: what a key may change, by its "names" and "types"; where one record is
+ * refused, all are. */
+#include "request/acl.h"
+
+#include "dns/text.h"
+#include "mux_build.h"
+
+#define APEX "example.test"
+#define HOST "h.example.test"
+
+/* A space between several; NULL: the setting is not there. */
+struct row {
+	const char *names;
+	const char *types;
+	const char *owner;
+	const char *type;
+	enum counter cause;
+};
+
+static const struct row rows[] = {
+    /* By default: what runs on a server, and who serves and signs a zone. */
+    {NULL, NULL, HOST, "A", STAT_ACCEPTED},
+    {NULL, NULL, HOST, "NS", STAT_ACCEPTED},
+    {NULL, NULL, HOST, "ANY", STAT_ACCEPTED},
+    {NULL, NULL, HOST, "LUA", STAT_BAD_TYPE},
+    {NULL, NULL, HOST, "DNAME", STAT_BAD_TYPE},
+    {NULL, "default DNAME", HOST, "DNAME", STAT_ACCEPTED},
+    {NULL, NULL, APEX, "A", STAT_ACCEPTED},
+    {NULL, NULL, APEX, "LUA", STAT_BAD_TYPE},
+    {NULL, NULL, APEX, "NS", STAT_BAD_TYPE},
+    {NULL, NULL, "EXAMPLE.Test", "NS", STAT_BAD_TYPE},
+    {NULL, NULL, APEX, "SOA", STAT_BAD_TYPE},
+    {NULL, NULL, APEX, "DNAME", STAT_BAD_TYPE},
+    {NULL, NULL, APEX, "DNSKEY", STAT_BAD_TYPE},
+    {NULL, NULL, APEX, "NSEC3PARAM", STAT_BAD_TYPE},
+    {NULL, NULL, APEX, "CDS", STAT_BAD_TYPE},
+    {NULL, NULL, APEX, "CDNSKEY", STAT_BAD_TYPE},
+    {NULL, NULL, APEX, "CSYNC", STAT_BAD_TYPE},
+    {NULL, NULL, APEX, "ZONEMD", STAT_BAD_TYPE},
+    {NULL, NULL, APEX, "ANY", STAT_BAD_TYPE},
+    /* Those that are named, and no others. */
+    {NULL, "A NS", HOST, "A", STAT_ACCEPTED},
+    {NULL, "A NS", APEX, "NS", STAT_ACCEPTED},
+    {NULL, "A NS", HOST, "TXT", STAT_BAD_TYPE},
+    {NULL, "A NS", HOST, "ANY", STAT_BAD_TYPE},
+    {NULL, "LUA", HOST, "LUA", STAT_ACCEPTED},
+    {NULL, "default LUA", HOST, "LUA", STAT_ACCEPTED},
+    {NULL, "default LUA", HOST, "TXT", STAT_ACCEPTED},
+    {NULL, "default LUA", APEX, "NS", STAT_BAD_TYPE},
+    /* Names. */
+    {HOST, NULL, "H.example.test", "A", STAT_ACCEPTED},
+    {HOST, NULL, "a.h.example.test", "A", STAT_BAD_NAME},
+    {HOST, NULL, APEX, "A", STAT_BAD_NAME},
+    {HOST " " APEX, NULL, APEX, "A", STAT_ACCEPTED},
+    {"*.example.test", NULL, HOST, "A", STAT_ACCEPTED},
+    {"*.example.test", NULL, "a.b.example.test", "A", STAT_ACCEPTED},
+    {"*.example.test", NULL, APEX, "A", STAT_BAD_NAME},
+    {"*.ample.test", NULL, HOST, "A", STAT_BAD_NAME},
+    {"_acme-challenge.*", NULL, "_ACME-challenge.example.test", "TXT",
+	STAT_ACCEPTED},
+    {"_acme-challenge.*", NULL, "_acme-challenge.a.b.example.test", "TXT",
+	STAT_ACCEPTED},
+    {"_acme-challenge.*", NULL, "a._acme-challenge.example.test", "TXT",
+	STAT_BAD_NAME},
+    {"_acme-challenge.*", NULL, "_acme-challengE2.example.test", "TXT",
+	STAT_BAD_NAME},
+    {"a.*.example.test", NULL, "a.b.example.test", "A", STAT_ACCEPTED},
+    {"a.*.example.test", NULL, "a.b.c.example.test", "A", STAT_ACCEPTED},
+    {"a.*.example.test", NULL, "a.example.test", "A", STAT_BAD_NAME},
+    {"a.*.example.test", NULL, "b.a.example.test", "A", STAT_BAD_NAME},
+    {"a.*.a.example.test", NULL, "a.a.example.test", "A", STAT_BAD_NAME},
+    {"*", NULL, APEX, "A", STAT_ACCEPTED},
+    {"*", "A", APEX, "TXT", STAT_BAD_TYPE},
+};
+
+static void
+read_settings(const struct row *row, struct conf_client *client)
+{
+	static struct name names[4];
+	static uint16_t types[4];
+	char text[200], *word;
+
+	*client =
+	    (struct conf_client){.names.names = names, .types.types = types};
+	snprintf(text, sizeof(text), "%s", row->names ? row->names : "");
+	for (word = strtok(text, " "); word != NULL; word = strtok(NULL, " "))
+		build_name(word, &names[client->names.count++]);
+	snprintf(text, sizeof(text), "%s", row->types ? row->types : "");
+	for (word = strtok(text, " "); word != NULL; word = strtok(NULL, " ")) {
+		uint16_t *type = &types[client->types.count++];
+
+		*type = CONF_TYPES_DEFAULT;
+		if (strcmp(word, "default") != 0)
+			check_row(word, type_from_text(word, type));
+	}
+}
+
+/* A deletion of the RRset; of the name, for ANY. */
+static void
+put_record(struct build_out *o, const char *owner, const char *type_name)
+{
+	struct name name;
+	uint16_t type;
+
+	build_name(owner, &name);
+	check_row(type_name, type_from_text(type_name, &type));
+	build_put(o, name.octets, name.len);
+	build_uint(o, type, 2);
+	build_uint(o, CLASS_ANY, 2);
+	build_uint(o, 0, 6);
+}
+
+static void
+begin(struct build_out *o, unsigned updates)
+{
+	o->len = 0;
+	build_hex(o, "beef2800 0001000000000000" ZONE);
+	build_patch(o->octets, 8, updates);
+}
+
+static struct conf conf;
+
+static enum counter
+check(const struct build_out *o, const struct conf_client *client,
+    struct client_msg *m)
+{
+	build_inbound(m, o->octets, o->len);
+	m->client = client;
+	return permit_check(&conf, m);
+}
+
+static void
+test_rows(void **state)
+{
+	uint8_t octets[1024];
+	struct build_out o = {octets, 0};
+	struct conf_client client;
+	struct client_msg m;
+	char text[300];
+	size_t i;
+
+	(void)state;
+	for (i = 0; i < NELEM(rows); i++) {
+		snprintf(text, sizeof(text), "%zu: %s %s", i, rows[i].owner,
+		    rows[i].type);
+		read_settings(&rows[i], &client);
+		begin(&o, 1);
+		put_record(&o, rows[i].owner, rows[i].type);
+		check_row_int(text, check(&o, &client, &m), rows[i].cause);
+	}
+}
+
+static void
+test_one_among_others(void **state)
+{
+	struct conf_client client = {.names.count = 0};
+	uint8_t octets[1024];
+	struct build_out o = {octets, 0};
+	struct client_msg m;
+	size_t at;
+
+	(void)state;
+	begin(&o, 3);
+	put_record(&o, HOST, "A");
+	at = o.len;
+	put_record(&o, HOST, "LUA");
+	put_record(&o, HOST, "A");
+	assert_int_equal(check(&o, &client, &m), STAT_BAD_TYPE);
+	assert_int_equal(m.denied, at);
+}
+
+static void
+test_sync_metadata_is_reserved(void **state)
+{
+	static const struct {
+		const char *owner;
+		enum counter cause;
+	} names[] = {
+	    {"_ddns-mux.example.test", STAT_SYNC_RESERVED},
+	    {"a.b._DDNS-MUX.example.test", STAT_SYNC_RESERVED},
+	    {"_ddns-mux.a.example.test", STAT_ACCEPTED},
+	    {"x_ddns-mux.example.test", STAT_ACCEPTED},
+	};
+	struct conf_client client = {.names.count = 0};
+	uint8_t octets[1024];
+	struct build_out o = {octets, 0};
+	static struct name zone;
+	struct client_msg m;
+	size_t i;
+
+	(void)state;
+	build_name("example.test", &zone);
+	for (i = 0; i < NELEM(names); i++) {
+		begin(&o, 1);
+		put_record(&o, names[i].owner, "TXT");
+		conf.sync_zones = (struct zone_set){&zone, 1};
+		check_row_int(
+		    names[i].owner, check(&o, &client, &m), names[i].cause);
+		conf.sync_zones.count = 0;
+		check_row_int(
+		    names[i].owner, check(&o, &client, &m), STAT_ACCEPTED);
+	}
+}
+
+/* Of its names alone, but whatever their type. */
+static void
+test_prerequisites(void **state)
+{
+	static const struct row row = {.names = HOST, .types = "A"};
+	struct conf_client client;
+	uint8_t octets[1024];
+	struct build_out o = {octets, 0};
+	struct client_msg m;
+
+	(void)state;
+	read_settings(&row, &client);
+	begin(&o, 0);
+	build_patch(octets, 6, 1);
+	put_record(&o, HOST, "TXT");
+	assert_int_equal(check(&o, &client, &m), STAT_ACCEPTED);
+	begin(&o, 0);
+	build_patch(octets, 6, 1);
+	put_record(&o, APEX, "A");
+	assert_int_equal(check(&o, &client, &m), STAT_BAD_NAME);
+}
+
+int
+main(void)
+{
+	static const struct CMUnitTest tests[] = {
+	    cmocka_unit_test(test_rows),
+	    cmocka_unit_test(test_one_among_others),
+	    cmocka_unit_test(test_sync_metadata_is_reserved),
+	    cmocka_unit_test(test_prerequisites),
+	};
+
+	return cmocka_run_group_tests_name("permit", tests, NULL, NULL);
+}

@@ -1,0 +1,177 @@
+/* SPDX-License-Identifier: ISC */
+/* A question on its way to a target, and the target's answer on its way back.
+ */
+#include "request/query.h"
+
+#include "target/forward.h"
+#include "mux_build.h"
+
+#define ID "1234"
+#define NAME "0568656c6c6f 076578616d706c65047465737400"
+#define ASKED NAME "00010001"
+#define ANSWER "c00c 00010001 0000003c" A_RDATA
+#define OPT(size, ttl) "000029" size ttl "0000"
+
+static struct conf_client client;
+static struct hmac *hmac;
+
+static int
+set_up(void **state)
+{
+	(void)state;
+	build_tsig(&client.tsig, "key.example", "hmac-sha256", 0);
+	hmac = build_hmac(&client.tsig, false);
+	return 0;
+}
+
+static int
+tear_down(void **state)
+{
+	(void)state;
+	hmac_free(hmac);
+	return 0;
+}
+
+static const struct {
+	const char *name;
+	const char *question;
+	const char *target; /* what it answers, without its TSIG record */
+	const char *client; /* what the client gets, likewise */
+	size_t limit;
+} answers[] = {
+    {"Q7 AA and NXDOMAIN are the target's, RD and CD the client's",
+	"beef0110 0001000000000000" ASKED,
+	ID "84a3 0001000000010000" ASKED ANSWER,
+	"beef8533 0001000000010000" ASKED ANSWER, 512},
+    {"Q7 OPT of the target",
+	"beef0000 0001000000000001" ASKED OPT("1000", "00008000"),
+	ID "8400 0001000100000001" ASKED ANSWER OPT("0200", "00008000"),
+	"beef8400 0001000100000001" ASKED ANSWER OPT("0200", "00008000"), 512},
+    {"Q8 without additional records",
+	"beef0000 0001000000000001" ASKED OPT("1000", "00008000"),
+	ID "8400 0001000100000002" ASKED ANSWER ANSWER OPT("0200", "00008000"),
+	"beef8400 0001000100000001" ASKED ANSWER OPT("04d0", "00008000"), 150},
+    {"Q8 not without those of a referral", "beef0000 0001000000000000" ASKED,
+	ID "8000 0001000000010001" ASKED ANSWER ANSWER,
+	"beef8200 0001000000000000" ASKED, 140},
+    {"Q8 too long", "beef0000 0001000000000000" ASKED,
+	ID "8400 0001000100000000" ASKED ANSWER,
+	"beef8600 0001000000000000" ASKED, 135},
+    {"Q8 too long, with EDNS",
+	"beef0000 0001000000000001" ASKED OPT("1000", "00008000"),
+	ID "8400 0001000100000000" ASKED ANSWER,
+	"beef8600 0001000000000001" ASKED OPT("04d0", "00008000"), 0},
+};
+
+static void
+test_answers(void **state)
+{
+	const struct seal none = BUILD_NO_SEAL, golden = {0};
+	const struct seal target = {.key = "target.example"};
+	static uint8_t octets[DNS_MSG_OCTETS_MAX];
+	uint8_t asked[1024], want[1024];
+	struct mac request, mac;
+	size_t i, len;
+
+	(void)state;
+	for (i = 0; i < 4 * NELEM(answers); i++) {
+		const struct seal *seal = i % 2 == 0 ? &golden : &none;
+		const struct seal *of_target = i / 2 % 2 == 0 ? &target : &none;
+		const char *name = answers[i / 4].name;
+		struct build_out q = {asked, 0}, a = {octets, 0}, w = {want, 0};
+		struct client_msg in;
+
+		build_hex(&q, answers[i / 4].question);
+		build_seal(&q, seal, NULL, &request);
+		build_inbound(&in, asked, q.len);
+		in.client = in.has_tsig ? &client : NULL;
+		build_hex(&a, answers[i / 4].target);
+		build_seal(&a, of_target, &request, &mac);
+		build_hex(&w, answers[i / 4].client);
+		build_seal(&w, seal, &request, &mac);
+		/* An unsigned answer has more room. */
+		if (answers[i / 4].limit % 512 != 0 && !in.has_tsig)
+			continue;
+		len = question_answer(&in, in.has_tsig ? hmac : NULL, BUILD_NOW,
+		    answers[i / 4].limit, octets, a.len);
+		check_row_octets(name, octets, len, want, w.len);
+	}
+}
+
+static void
+test_limits(void **state)
+{
+	static const struct {
+		const char *name;
+		const char *question;
+		bool is_signed;
+		size_t limit;
+	} rows[] = {
+	    {"Q8 plain", "beef0000 0001000000000000" ASKED, false, 512},
+	    {"Q8 small",
+		"beef0000 0001000000000001" ASKED OPT("0010", "00000000"),
+		false, 512},
+	    {"Q8 768",
+		"beef0000 0001000000000001" ASKED OPT("0300", "00000000"),
+		false, 768},
+	    {"Q8 4096",
+		"beef0000 0001000000000001" ASKED OPT("1000", "00000000"), true,
+		1232},
+	    {"Q8 ANY", "beef0000 0001000000000000" NAME "00ff0001", false, 0},
+	    {"Q8 ANY, signed", "beef0000 0001000000000000" NAME "00ff0001",
+		true, 512},
+	};
+	size_t i;
+
+	(void)state;
+	for (i = 0; i < NELEM(rows); i++) {
+		const struct seal none = BUILD_NO_SEAL, golden = {0};
+		uint8_t octets[1024];
+		struct build_out o = {octets, 0};
+		struct client_msg in;
+		struct mac mac;
+
+		build_hex(&o, rows[i].question);
+		build_seal(&o, rows[i].is_signed ? &golden : &none, NULL, &mac);
+		build_inbound(&in, octets, o.len);
+		check_row_int(rows[i].name, question_limit(&in), rows[i].limit);
+	}
+}
+
+/* Each target gets the same, even after one has answered; EDNS as the client
+ * has it, its RD never. */
+static void
+test_copy(void **state)
+{
+	uint8_t octets[1024], want[1024], got[DNS_MSG_OCTETS_MAX];
+	struct build_out o = {octets, 0}, w = {want, 0};
+	struct copy copy = {.id = 0x1234, .time_signed = BUILD_NOW};
+	struct client_msg in;
+	struct seal seal = {0};
+	struct mac mac;
+	size_t len;
+
+	(void)state;
+	build_hex(
+	    &o, "beef0100 0001000000000001" ASKED OPT("1000", "00008000"));
+	build_inbound(&in, octets, o.len);
+	memset(octets, 0xff, sizeof(octets));
+	build_hex(&w, ID "0000 0001000000000001" ASKED OPT("04d0", "00008000"));
+	build_seal(&w, &seal, NULL, &mac);
+	len = forward_write(&in, &client.tsig, hmac, &copy, got);
+	check_row_octets("Q7 copy", got, len, want, w.len);
+	check_row_int("Q7 length", forward_len(&in, &client.tsig), len);
+}
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+	    cmocka_unit_test(test_answers),
+	    cmocka_unit_test(test_limits),
+	    cmocka_unit_test(test_copy),
+	};
+
+	return cmocka_run_group_tests_name(
+	    "question", tests, set_up, tear_down);
+}

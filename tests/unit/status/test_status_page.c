@@ -1,0 +1,286 @@
+/* SPDX-License-Identifier: ISC */
+/* The page in each situation. DDNS_MUX_PAGES, if set, names a folder that gets
+ * the pages: to be looked at. */
+#include "status/status_page.h"
+#include "base/mono.h"
+#include "hex.h"
+
+#define HOSTILE "<script>alert('x')</script>&amp;\\\"<b>.example.org"
+
+struct site {
+	struct conf conf;
+	struct generation generation;
+	struct supervisor supervisor;
+	struct name zone_name;
+	struct report_zone zone;
+	struct health health;
+	struct status_page page;
+	uint64_t now_s;
+};
+
+/* A day of updates: more by day than by night. */
+static void
+live(struct site *site, struct day *day, unsigned phase, uint8_t state)
+{
+	uint64_t answers[ANSWERS_COUNT] = {0}, at;
+	unsigned i, n, some = phase;
+
+	for (i = 0; i <= 1440; i++) {
+		at = site->now_s - (1440 - i) * 60;
+		some = some * 1103515245 + 12345;
+		n = 3 + i * (1440 - i) / 40000 + (some >> 16) % 8;
+		answers[ANSWERS_BUCKET + 3] += n;
+		answers[ANSWERS_SUM_US] +=
+		    (uint64_t)n * (900 + 300 * phase + (some >> 20) % 900);
+		day_note(day, at, state, answers);
+	}
+}
+
+static void
+set_state(struct site *site, size_t i, enum target_state state, unsigned s)
+{
+	struct target_health *t = &site->health.targets[i];
+	struct day_point *p;
+
+	t->state = state;
+	t->since_s = wall_s() - s;
+	for (; s > 0; s -= s < 600 ? s : 600) {
+		p = &t->day
+			 .points[(site->now_s - s) / DAY_POINT_S % DAY_POINTS];
+		p->state = (uint8_t)state;
+		if (state == TARGET_DOWN)
+			p->answers = 0;
+	}
+}
+
+static void
+set_zone(struct site *site, enum sync_state state, const char *reason)
+{
+	assert_true(name_from_text("example.org", &site->zone_name));
+	site->zone = (struct report_zone){.name = &site->zone_name,
+	    .target = 1,
+	    .state = state,
+	    .verified_s = wall_s() - 4000};
+	strlcpy(site->zone.reason, reason, sizeof(site->zone.reason));
+	site->generation.zones = &site->zone;
+	site->generation.nzones = 1;
+}
+
+static struct site *
+site_new(void)
+{
+	static char none[] = "";
+	struct site *site = calloc(1, sizeof(*site));
+	struct conf *conf = &site->conf;
+	struct supervisor *s = &site->supervisor;
+	size_t i;
+
+	assert_non_null(site);
+	site->now_s = 1000 * DAY_POINT_S + 400;
+	conf->state_dir = none;
+	conf->workers = 2;
+	conf->require_confirmation = CONFIRM_ALL;
+	conf->ntargets = 2;
+	site->generation.conf = conf;
+	s->current = &site->generation;
+	s->reload.is_good = true;
+	for (i = 0; i < conf->ntargets; i++) {
+		struct target_health *t = &site->health.targets[i];
+
+		snprintf(
+		    conf->targets[i].name, CONF_NAME_MAX, "pdns-%zu", i + 1);
+		assert_true(addr_parse(i == 0 ? "192.0.2.11" : "[2001:db8::12]",
+		    53, &conf->targets[i].addr));
+		t->answers = 0xff;
+		t->nanswers = 8;
+		t->is_known = true;
+		live(site, &t->day, (unsigned)i + 1, TARGET_UP);
+		set_state(site, i, TARGET_UP, 500000);
+	}
+	live(site, &site->page.clients, 3, 0);
+	return site;
+}
+
+/* To be freed. */
+static char *
+render(struct site *site, const char *name, enum daemon_state state)
+{
+	const struct status v = {.state = state,
+	    .uptime_s = 500000,
+	    .workers = 2,
+	    .received = 81236,
+	    .answered = 81236,
+	    .received_per_s = 1.4,
+	    .answered_per_s = 1.4,
+	    .accepted = 81230,
+	    .p50_s = "0.002",
+	    .p99_s = "0.005"};
+	const char *folder = getenv("DDNS_MUX_PAGES");
+	char *text = NULL, path[PATH_MAX];
+	size_t len;
+	FILE *out = open_memstream(&text, &len);
+
+	assert_non_null(out);
+	status_page_print(
+	    out, &site->page, &v, &site->supervisor, &site->health);
+	assert_int_equal(fclose(out), 0);
+	if (folder != NULL) {
+		snprintf(path, sizeof(path), "%s/%s.html", folder, name);
+		out = fopen(path, "w");
+		assert_non_null(out);
+		assert_true(fputs(text, out) >= 0 && fclose(out) == 0);
+	}
+	return text;
+}
+
+static void
+check_has(const char *text, const char *part)
+{
+	if (strstr(text, part) == NULL)
+		fail_msg("not there: %s\n%s", part, text);
+}
+
+static void
+test_good(void **state)
+{
+	struct site *site = site_new();
+	char *text;
+
+	(void)state;
+	/* It was away for two minutes this morning. */
+	site->health.targets[1].day.points[20].state = TARGET_DOWN;
+	text = render(site, "good", STATE_GOOD);
+	check_has(text, "<title>good: ddns-mux</title>");
+	check_has(text, "up for 5 days");
+	assert_null(strstr(text, "equal"));
+	free(text);
+	site->page.is_last = true;
+	text = render(site, "stopped", STATE_DOWN);
+	check_has(text, "<title>stopped: ddns-mux</title>");
+	free(text);
+	free(site);
+}
+
+static void
+test_rebooting(void **state)
+{
+	struct site *site = site_new();
+	struct target_health *t = &site->health.targets[1];
+	char *text;
+
+	(void)state;
+	set_state(site, 1, TARGET_DOWN, 42);
+	t->answers = 0xf8;
+	t->last.steps[PROBE_QUERY] =
+	    (struct probe_step){.is_done = true, .cause = TSTAT_FAIL_TIMEOUT};
+	set_zone(site, SYNC_UNVERIFIED, "");
+	text = render(site, "rebooting", STATE_DEGRADED);
+	check_has(text, "down for 4");
+	check_has(text, "example.org.: unverified, last verified 1 hour ago");
+	free(text);
+	free(site);
+}
+
+static void
+test_behind(void **state)
+{
+	struct site *site = site_new();
+	char *text;
+
+	(void)state;
+	set_state(site, 1, TARGET_DOWN, 4000);
+	set_state(site, 1, TARGET_OUT_OF_SYNC, 4);
+	set_zone(site, SYNC_BEHIND, "");
+	site->zone.pending = 412;
+	text = render(site, "behind", STATE_DEGRADED);
+	check_has(text, "pdns-2 is not in sync");
+	check_has(text, "behind, 412 to repair");
+	free(text);
+	free(site);
+}
+
+/* Nothing that others have chosen is more than text. */
+static void
+test_refusing(void **state)
+{
+	struct site *site = site_new();
+	struct target_health *t = &site->health.targets[1];
+	char *text;
+
+	(void)state;
+	set_state(site, 1, TARGET_REFUSING, 7000);
+	t->last.steps[PROBE_QUERY] = t->last.steps[PROBE_UPDATE] =
+	    (struct probe_step){.is_done = true,
+		.is_heard = true,
+		.is_authentic = true,
+		.has_records = true};
+	t->last.steps[PROBE_UPDATE].rcode = RCODE_REFUSED;
+	assert_true(name_from_text(HOSTILE, &t->last.zone));
+	set_zone(site, SYNC_FAILED, HOSTILE);
+	text = render(site, "refusing", STATE_DEGRADED);
+	check_has(text,
+	    "&#60;script&#62;alert\\(&#39;x&#39;\\)&#60;/script&#62;"
+	    "&#38;amp\\;");
+	assert_null(strstr(text, "<script"));
+	assert_null(strstr(text, "<b>."));
+	free(text);
+	free(site);
+}
+
+static void
+test_down(void **state)
+{
+	struct site *site = site_new();
+	char *text;
+	size_t i;
+
+	(void)state;
+	for (i = 0; i < 2; i++) {
+		set_state(site, i, TARGET_DOWN, 1300 + 60 * (unsigned)i);
+		site->health.targets[i].answers = 0;
+		site->health.targets[i].last.steps[PROBE_QUERY] =
+		    (struct probe_step){
+			.is_done = true, .cause = TSTAT_FAIL_ICMP};
+	}
+	text = render(site, "down", STATE_DOWN);
+	check_has(text, "<title>down: ddns-mux</title>");
+	free(text);
+	free(site);
+}
+
+/* A compromised worker controls every byte of the shared table. */
+static void
+test_shared_memory_is_sanitised(void **state)
+{
+	struct site *site = site_new();
+	struct generation *g = &site->generation;
+
+	(void)state;
+	set_zone(site, SYNC_IN_SYNC, "");
+	site->conf.sync_zones = (struct zone_set){&site->zone_name, 1};
+	g->shared = shared_generation_new(&site->conf);
+	assert_non_null(g->shared);
+	memset(&g->shared->sync_status[1], '\033', sizeof(struct sync_status));
+	g->shared->sync_status[1].reason[1] = '\233';
+	generation_read_zones(g);
+	assert_int_equal(site->zone.state, SYNC_UNVERIFIED);
+	assert_int_equal(strspn(site->zone.reason, "?"), SYNC_REASON_SIZE - 1);
+	free(render(site, "garbage", STATE_DEGRADED));
+	shared_generation_free(g->shared, &site->conf);
+	free(site);
+}
+
+int
+main(void)
+{
+	static const struct CMUnitTest tests[] = {
+	    cmocka_unit_test(test_good),
+	    cmocka_unit_test(test_rebooting),
+	    cmocka_unit_test(test_behind),
+	    cmocka_unit_test(test_refusing),
+	    cmocka_unit_test(test_down),
+	    cmocka_unit_test(test_shared_memory_is_sanitised),
+	};
+
+	return cmocka_run_group_tests_name("status_page", tests, NULL, NULL);
+}

@@ -1,0 +1,150 @@
+/* SPDX-License-Identifier: ISC */
+/* Random operations on a table of copies, beside a model: a number and an ID
+ * for each. */
+#include "target/pending.h"
+
+#include "hex.h"
+
+#define MAX 24
+#define NBUCKETS 8
+#define IDS 64 /* so few that they collide */
+#define STEPS 100000
+
+struct model {
+	enum pending_state state;
+	uint16_t id;
+	long order; /* among those of its state */
+};
+
+static struct pending_table table;
+static struct pending copies[MAX];
+static struct pending_bucket buckets[NBUCKETS];
+static struct model model[MAX];
+static unsigned long long seed = 1;
+
+static unsigned
+any(unsigned below)
+{
+	seed = seed * 6364136223846793005u + 1442695040888963407u;
+	return (unsigned)(seed >> 33) % below;
+}
+
+static struct pending *
+first(enum pending_state state)
+{
+	struct pending *found = NULL;
+	size_t i;
+
+	for (i = 0; i < MAX; i++) {
+		if (model[i].state == state &&
+		    (found == NULL ||
+			model[i].order < model[found - copies].order))
+			found = &copies[i];
+	}
+	return found;
+}
+
+static bool
+is_id_taken(uint16_t id)
+{
+	size_t i;
+
+	for (i = 0; i < MAX; i++) {
+		if ((model[i].state == PENDING_SENT ||
+			model[i].state == PENDING_OVERDUE) &&
+		    model[i].id == id)
+			return true;
+	}
+	return false;
+}
+
+static void
+move(struct pending *p, enum pending_state state, long order)
+{
+	model[p - copies].state = state;
+	model[p - copies].order = order;
+}
+
+static void
+add(long step)
+{
+	bool has_room = first(PENDING_UNUSED) != NULL;
+	struct pending *p = pending_add(&table);
+
+	assert_int_equal(p != NULL, has_room);
+	if (p != NULL)
+		move(p, PENDING_WAITING, step);
+}
+
+static void
+send_first(long step)
+{
+	struct pending *p = first(PENDING_WAITING);
+	uint16_t id = (uint16_t)any(IDS);
+
+	assert_ptr_equal(TAILQ_FIRST(&table.list[PENDING_WAITING]), p);
+	if (p == NULL)
+		return;
+	p->proto = any(2) == 0 ? PROTO_UDP : PROTO_TCP;
+	assert_int_equal(pending_send(&table, p, id), !is_id_taken(id));
+	if (is_id_taken(id))
+		return;
+	model[p - copies].id = id;
+	move(p, PENDING_SENT, step);
+	assert_ptr_equal(pending_find(&table, p->proto, id), p);
+	assert_null(pending_find(&table, (enum proto) !p->proto, id));
+}
+
+static void
+end_any(long step)
+{
+	struct pending *p = &copies[any(MAX)];
+	enum pending_state state = model[p - copies].state;
+
+	if (state == PENDING_UNUSED)
+		return;
+	if (state == PENDING_SENT && any(3) == 0) {
+		pending_mark_overdue(&table, p);
+		move(p, PENDING_OVERDUE, step);
+	} else if (state != PENDING_WAITING && any(3) == 0) {
+		pending_wait(&table, p);
+		move(p, PENDING_WAITING, -step);
+	} else {
+		pending_remove(&table, p);
+		move(p, PENDING_UNUSED, 0);
+	}
+}
+
+static void
+test_random(void **state)
+{
+	size_t in_use, i;
+	long step;
+
+	(void)state;
+	pending_init(&table, copies, MAX, buckets, NBUCKETS);
+	for (step = 1; step < STEPS; step++) {
+		if (any(2) == 0)
+			add(step);
+		else if (any(2) == 0)
+			send_first(step);
+		else
+			end_any(step);
+		assert_ptr_equal(pending_oldest_sent(&table),
+		    first(PENDING_OVERDUE) != NULL ? first(PENDING_OVERDUE)
+						   : first(PENDING_SENT));
+		for (in_use = 0, i = PENDING_WAITING; i < PENDING_STATES; i++)
+			in_use += table.count[i];
+		assert_int_equal(in_use + table.count[PENDING_UNUSED], MAX);
+	}
+}
+
+int
+main(void)
+{
+	static const struct CMUnitTest tests[] = {
+	    cmocka_unit_test(test_random),
+	};
+
+	return cmocka_run_group_tests_name("pending", tests, NULL, NULL);
+}

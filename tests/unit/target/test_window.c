@@ -1,0 +1,124 @@
+/* SPDX-License-Identifier: ISC */
+/* Targets of all kinds, with more to do than they can: how much each has at the
+ * same time, and how long its copies wait there. */
+#include "target/window.h"
+
+#include "hex.h"
+
+#define TICK_US 1000
+#define SECONDS 60
+#define PLACES (2 * PACE_MAX)
+
+/* Every batch_us it carries out up to so many at once, the oldest first. */
+static const struct {
+	const char *name;
+	unsigned max, batch_us, batch;
+	unsigned limit, limit_max; /* at the end */
+	unsigned late_max_us;
+} rows[] = {
+    {"quick", 64, 1000, 50, 64, 64, 5000},
+    {"commits all every 10 ms", 64, 10000, 1000, 64, 64, 11000},
+    {"commits all every 150 ms", 64, 150000, 1000, 64, 64, 151000},
+    {"200 a second", 64, 5000, 1, 38, 42, 215000},
+    {"50 a second", 64, 20000, 1, 9, 11, 240000},
+    {"2 a second", 64, 500000, 1, PACE_MIN, PACE_MIN, 2500000},
+    {"share of many workers", 2, 1000, 50, 2, 2, 5000},
+};
+
+static void
+check_target(size_t row)
+{
+	uint64_t now_us = 1, sent_us[PLACES], took_us = 0;
+	unsigned first = 0, next = 0, n;
+	struct pace p;
+
+	pace_init(&p, rows[row].max);
+	for (; now_us < SECONDS * 1000000; now_us += TICK_US) {
+		n = now_us % rows[row].batch_us == 1 ? rows[row].batch : 0;
+		for (; n > 0 && first != next; n--) {
+			took_us = now_us - sent_us[first++ % PLACES];
+			pace_answered(&p, took_us);
+		}
+		pace_set(&p, now_us);
+		while (next - first < p.limit)
+			sent_us[next++ % PLACES] = now_us;
+	}
+	check_row(rows[row].name, p.limit >= rows[row].limit);
+	check_row(rows[row].name, p.limit <= rows[row].limit_max);
+	check_row(rows[row].name, took_us <= rows[row].late_max_us);
+}
+
+static void
+test_targets(void **state)
+{
+	size_t i;
+
+	(void)state;
+	for (i = 0; i < NELEM(rows); i++)
+		check_target(i);
+}
+
+/* A target far away: each answer takes long, however few there are. None of 100
+ * copies a second has to wait for others. */
+static void
+test_distance(void **state)
+{
+	uint64_t now_us, sent_us[PLACES], took_us = 230000;
+	unsigned first = 0, next = 0, waiting = 0;
+	struct pace p;
+
+	(void)state;
+	pace_init(&p, PACE_MAX);
+	for (now_us = 1; now_us < SECONDS * 1000000; now_us += TICK_US) {
+		while (first != next &&
+		       now_us >= sent_us[first % PLACES] + took_us) {
+			first++;
+			pace_answered(&p, took_us);
+		}
+		pace_set(&p, now_us);
+		waiting += now_us % 10000 == 1;
+		for (; waiting > 0 && next - first < p.limit; waiting--)
+			sent_us[next++ % PLACES] = now_us;
+		assert_in_range(waiting, 0, 1);
+	}
+}
+
+/* It was slow, and is quick again; then it has little to do. */
+static void
+test_recovery(void **state)
+{
+	uint64_t now_us;
+	struct pace p;
+
+	(void)state;
+	pace_init(&p, PACE_MAX);
+	pace_answered(&p, 1);
+	pace_answered(&p, PACE_LATE_US + 1);
+	pace_set(&p, 1000000);
+	assert_int_equal(p.limit, PACE_MIN);
+	for (now_us = 1000000; now_us < 1500000; now_us += 10000) {
+		unsigned n = p.limit;
+
+		while (n-- > 0)
+			pace_answered(&p, 10000);
+		pace_set(&p, now_us);
+	}
+	assert_int_equal(p.limit, PACE_MAX);
+	for (; now_us < 3000000; now_us += 100000) {
+		pace_answered(&p, 1000);
+		pace_set(&p, now_us);
+	}
+	assert_int_equal(p.limit, PACE_MAX);
+}
+
+int
+main(void)
+{
+	static const struct CMUnitTest tests[] = {
+	    cmocka_unit_test(test_targets),
+	    cmocka_unit_test(test_distance),
+	    cmocka_unit_test(test_recovery),
+	};
+
+	return cmocka_run_group_tests_name("pace", tests, NULL, NULL);
+}

@@ -1,0 +1,383 @@
+/* SPDX-License-Identifier: ISC */
+/* target/xfr_in: which answers make a transfer, and what is left of them. */
+#include "hex.h"
+
+#include "target/xfr_in.h"
+#include "dns/text.h"
+#include "xfr_sign.h"
+
+#define NOW 1700000000
+#define ANSWERS_MAX 4
+#define TEXT_MAX 2048
+
+/* Records of example.org, which stands at offset 12. */
+#define AT_ZONE "c00c"
+#define SOA AT_ZONE SOA_OF
+#define SOA_OF "0006 0001 00000e10 0018 c00c c00c 00000007" TIMES
+#define TIMES "00000e10 00000258 00093a80 0000003c"
+#define NS AT_ZONE "0002 0001 00000e10 0005 026e73" AT_ZONE
+#define H1 "024831" AT_ZONE "0001 0001 0000012c 0004 c0000201"
+#define H2 "026832" AT_ZONE "0010 0001 0000012c 0002 0178"
+#define OF_SERVERS(type) "0178" AT_ZONE type "0001 0000012c 0001 00"
+
+#define NS_TEXT "example.org. 3600 NS ns.example.org.\n"
+#define H1_TEXT "h1.example.org. 300 A 192.0.2.1\n"
+#define H2_TEXT "h2.example.org. 300 TXT \"x\"\n"
+
+/* An answer: how many records, with a "-" if it is not signed, and the
+ * records. */
+static const struct row {
+	const char *name;
+	const char *answers[ANSWERS_MAX];
+	const char *records;
+	enum xfr_state state;
+	const char *error;
+} rows[] = {
+    {"one answer", {"5 " SOA NS H1 H2 SOA}, NS_TEXT H1_TEXT H2_TEXT, XFR_ENDED,
+	NULL},
+    {"an empty zone", {"2 " SOA SOA}, "", XFR_ENDED, NULL},
+    {"an answer each", {"1 " SOA, "1 " H1, "1 " H2, "1 " SOA}, H1_TEXT H2_TEXT,
+	XFR_ENDED, NULL},
+    {"unsigned ones in between", {"1 " SOA, "-1 " H1, "-1 " H2, "1 " SOA},
+	H1_TEXT H2_TEXT, XFR_ENDED, NULL},
+    {"it goes on", {"1 " SOA, "1 " H1}, H1_TEXT, XFR_STARTED, NULL},
+    {"what servers make",
+	{"6 " SOA OF_SERVERS("002e") OF_SERVERS("002f") OF_SERVERS("0030")
+		OF_SERVERS("0032") OF_SERVERS("0033"),
+	    "5 " OF_SERVERS("003b") OF_SERVERS("003c") OF_SERVERS("003f")
+		OF_SERVERS("fffe") SOA},
+	"", XFR_ENDED, NULL},
+    {"DS is the operator's", {"3 " SOA OF_SERVERS("002b") SOA},
+	"x.example.org. 300 DS \\# 1 00\n", XFR_ENDED, NULL},
+
+    {"the first one unsigned", {"-2 " SOA SOA}, "", XFR_FAILED,
+	"an answer is not signed"},
+    {"the last one unsigned", {"2 " SOA H1, "-1 " SOA}, H1_TEXT, XFR_FAILED,
+	"the last answer is not signed"},
+    {"no SOA", {"2 " H1 SOA}, "", XFR_FAILED,
+	"the transfer does not begin with SOA"},
+    {"the SOA of a zone below", {"2 0178" AT_ZONE SOA_OF SOA}, "", XFR_FAILED,
+	"a record of another zone has come"},
+    {"out of the zone", {"2 " SOA "0178 00 0001 0001 0000012c 0004 c0000201"},
+	"", XFR_FAILED, "a record of another zone has come"},
+    {"behind the end", {"3 " SOA SOA H1}, "", XFR_FAILED,
+	"records have come behind the end"},
+    {"a third SOA", {"3 " SOA SOA SOA}, "", XFR_FAILED,
+	"records have come behind the end"},
+    {"another class", {"2 " SOA AT_ZONE "0001 0003 0000012c 0004 c0000201"}, "",
+	XFR_FAILED, "a record is malformed"},
+    {"no data", {"2 " SOA AT_ZONE "00ff 0001 0000012c 0000"}, "", XFR_FAILED,
+	"a record is malformed"},
+    {"bad RDATA", {"2 " SOA AT_ZONE "0001 0001 0000012c 0003 c00002"}, "",
+	XFR_FAILED, "a record is malformed"},
+    {"fewer records than it says", {"3 " SOA H1}, "", XFR_FAILED,
+	"an answer is malformed"},
+    {"no records", {"0 "}, "", XFR_FAILED, "an answer has no records"},
+};
+
+static struct conf_tsig tsig;
+static struct hmac *client_hmac;
+static struct xfr_signer server;
+
+static int
+set_up(void **state)
+{
+	(void)state;
+	tsig.alg = hmac_alg_by_text("hmac-sha256");
+	tsig.mac_min = tsig.alg->mac_len;
+	server.tsig = &tsig;
+	server.now_s = NOW;
+	server.hmac = hmac_new(HASH_SHA256, (const uint8_t *)"secret", 6);
+	client_hmac = hmac_new(HASH_SHA256, (const uint8_t *)"secret", 6);
+	return server.hmac == NULL || client_hmac == NULL ||
+	       !name_from_text("key", &tsig.name);
+}
+
+static int
+tear_down(void **state)
+{
+	(void)state;
+	hmac_free(server.hmac);
+	hmac_free(client_hmac);
+	return 0;
+}
+
+static size_t
+write_answer(const char *answer, uint8_t octets[1024])
+{
+	bool is_signed = answer[0] != '-';
+	char *hex;
+	struct wr w;
+
+	wr_init(&w, octets, 1024);
+	w.pos = hex_octets("abcd 8400 0001 0000 0000 0000"
+			   "07 6578616d706c65 03 6f7267 00 00fc 0001",
+	    octets, 1024);
+	octets[7] = (uint8_t)strtoul(answer + !is_signed, &hex, 10);
+	w.pos += hex_octets(hex, octets + w.pos, 800);
+	if (is_signed)
+		assert_true(xfr_sign(&server, &w));
+	else
+		assert_true(xfr_sign_cover(&server, octets, w.pos));
+	return w.pos;
+}
+
+/* The client */
+
+static void
+add_text(struct sbuf *out, const struct record *record)
+{
+	char text[NAME_TEXT_MAX];
+	struct name owner;
+	uint16_t type;
+	struct rd r;
+
+	rd_init(&r, record->octets, record->len);
+	name_read(&r, &owner);
+	type = rd_u16(&r);
+	sbuf_addf(out, "%s %u ", name_text(&owner, text), rd_u32(&r));
+	sbuf_addf(out, "%s ", type_text(type, text));
+	rdata_add_text(out, type, r);
+	sbuf_add(out, "\n");
+}
+
+static struct xfr *
+ask(void)
+{
+	static struct name zone;
+	static struct xfr x;
+	uint8_t octets[XFR_REQUEST_OCTETS];
+	struct msg m;
+	size_t len;
+
+	assert_true(name_from_text("example.org", &zone));
+	len = xfr_ask(&x, &zone, &tsig, client_hmac, 0xabcd, NOW, octets);
+	assert_int_equal(msg_parse(octets, len, &m), MSG_OK);
+	assert_true(m.id == 0xabcd && m.flags == 0 && m.tsig_start != 0);
+	assert_true(name_eq(&m.zone, &zone) && m.zone_type == TYPE_AXFR);
+	server.request = &x.request;
+	server.covered_len = 0;
+	return &x;
+}
+
+/* Octets in a block of exactly that length. */
+static void
+take(struct xfr *x, const uint8_t *octets, size_t len, struct sbuf *out)
+{
+	uint8_t *copy = octets_dup(octets, len);
+	struct record record;
+
+	if (xfr_take(x, copy, len, NOW)) {
+		while (xfr_next(x, &record))
+			add_text(out, &record);
+	}
+	free(copy);
+}
+
+static void
+run(const struct row *row, struct xfr *x, struct sbuf *out)
+{
+	uint8_t octets[1024];
+	size_t i;
+
+	for (i = 0; i < ANSWERS_MAX && row->answers[i] != NULL; i++) {
+		size_t len = write_answer(row->answers[i], octets);
+
+		if (x->state != XFR_FAILED)
+			take(x, octets, len, out);
+	}
+}
+
+static void
+test_rows(void **state)
+{
+	char text[TEXT_MAX];
+	struct sbuf out;
+	struct xfr *x;
+	size_t i;
+
+	(void)state;
+	for (i = 0; i < NELEM(rows); i++) {
+		const struct row *row = &rows[i];
+
+		x = ask();
+		sbuf_init(&out, text, sizeof(text));
+		run(row, x, &out);
+		check_row_int(row->name, x->state, row->state);
+		check_row_octets(row->name, text, out.len, row->records,
+		    strlen(row->records));
+		if (row->error != NULL)
+			assert_string_equal(x->error, row->error);
+	}
+}
+
+/* What is wrong with the first answer, octet by octet from its start. */
+static void
+test_first(void **state)
+{
+	static const struct {
+		const char *name;
+		size_t at;
+		const char *hex;
+		const char *error;
+	} cases[] = {
+	    {"another ID", 0, "abce", "what came is no answer to our question"},
+	    {"a question", 2, "0400", "what came is no answer to our question"},
+	    {"of an update", 2, "ac00",
+		"what came is no answer to our question"},
+	    {"of another zone", 13, "58", NULL}, /* names have no case */
+	    {"of another zone", 13, "59",
+		"what came is no answer to our question"},
+	    {"of another type", 26, "fb",
+		"what came is no answer to our question"},
+	    {"cut off", 11, "02", "an answer is malformed"},
+	    {"NOTAUTH", 3, "09", "refused"},
+	};
+	uint8_t octets[1024];
+	struct record record;
+	struct xfr *x;
+	size_t i, len;
+
+	(void)state;
+	for (i = 0; i < NELEM(cases); i++) {
+		x = ask();
+		len = write_answer("3 " SOA H1 SOA, octets);
+		(void)hex_octets(cases[i].hex, octets + cases[i].at, 8);
+		check_row(cases[i].name, !xfr_take(x, octets, len, NOW));
+		check_row_int(cases[i].name, x->state, XFR_FAILED);
+		if (cases[i].error != NULL)
+			assert_string_equal(x->error, cases[i].error);
+		check_row(cases[i].name, !xfr_next(x, &record));
+	}
+}
+
+static void
+test_time(void **state)
+{
+	struct xfr *x = ask();
+	uint8_t octets[1024];
+	size_t len = write_answer("2 " SOA SOA, octets);
+
+	(void)state;
+	assert_false(xfr_take(x, octets, len, NOW + 301));
+	assert_string_equal(
+	    x->error, "its clock is off by more than five minutes");
+}
+
+/* One that has the same secret. */
+static void
+test_other_key(void **state)
+{
+	struct conf_tsig other = tsig;
+	struct xfr *x = ask();
+	uint8_t octets[1024];
+	size_t len;
+
+	(void)state;
+	assert_true(name_from_text("kez", &other.name));
+	server.tsig = &other;
+	len = write_answer("2 " SOA SOA, octets);
+	server.tsig = &tsig;
+	assert_false(xfr_take(x, octets, len, NOW));
+	assert_string_equal(x->error, "an answer is signed with another key");
+}
+
+/* A target without a key. Its first answer has to repeat the question. */
+static void
+test_unsigned(void **state)
+{
+	static const struct conf_tsig none = {.is_unsigned = true};
+	uint8_t octets[XFR_REQUEST_OCTETS];
+	struct xfr *x = ask();
+	const struct name *zone = x->zone;
+	char text[TEXT_MAX];
+	struct sbuf out;
+	struct msg m;
+	size_t len;
+
+	(void)state;
+	sbuf_init(&out, text, sizeof(text));
+	len = xfr_ask(x, zone, &none, NULL, 0xabcd, NOW, octets);
+	assert_int_equal(msg_parse(octets, len, &m), MSG_OK);
+	assert_int_equal(m.tsig_start, 0);
+	take(x, octets, write_answer("-2 " SOA H1, octets), &out);
+	assert_true(x->is_proven);
+	take(x, octets, write_answer("-1 " SOA, octets), &out);
+	assert_int_equal(x->state, XFR_ENDED);
+	assert_string_equal(text, H1_TEXT);
+
+	(void)xfr_ask(x, zone, &none, NULL, 0xabcd, NOW, octets);
+	len = hex_octets("abcd 8400 0000 0000 0000 0000", octets, 1024);
+	assert_false(xfr_take(x, octets, len, NOW));
+	assert_string_equal(x->error, "what came is no answer to our question");
+}
+
+/* Whatever is changed on the way, no other zone comes out. */
+static void
+test_changes(void **state)
+{
+	static const char *const answers[] = {"2 " SOA H1, "-1 " H2, "1 " SOA};
+	static uint8_t octets[3][1024];
+	char text[TEXT_MAX];
+	size_t len[3], i, at, j;
+	struct sbuf out;
+	struct xfr *x = ask(), asked = *x;
+
+	(void)state;
+	for (i = 0; i < 3; i++)
+		len[i] = write_answer(answers[i], octets[i]);
+	for (i = 0; i < 3; i++) {
+		for (at = 0; at < 8 * len[i]; at++) {
+			*x = asked;
+			octets[i][at / 8] ^= (uint8_t)(1 << at % 8);
+			sbuf_init(&out, text, sizeof(text));
+			for (j = 0; j < 3 && x->state != XFR_FAILED; j++)
+				take(x, octets[j], len[j], &out);
+			octets[i][at / 8] ^= (uint8_t)(1 << at % 8);
+			if (x->state == XFR_ENDED)
+				assert_string_equal(text, H1_TEXT H2_TEXT);
+			else
+				assert_int_equal(x->state, XFR_FAILED);
+		}
+	}
+	*x = asked;
+	sbuf_init(&out, text, sizeof(text));
+	for (j = 0; j < 3; j++)
+		take(x, octets[j], len[j], &out);
+	assert_int_equal(x->state, XFR_ENDED);
+}
+
+static void
+test_endless(void **state)
+{
+	struct xfr *x = ask();
+	uint8_t octets[1024];
+	char text[TEXT_MAX];
+	struct sbuf out;
+	unsigned n = 0;
+
+	(void)state;
+	sbuf_init(&out, text, sizeof(text));
+	x->octets_left = 10000;
+	take(x, octets, write_answer("2 " SOA H1, octets), &out);
+	for (; x->state == XFR_STARTED; n++)
+		take(x, octets, write_answer("1 " H2, octets), &out);
+	assert_string_equal(x->error, "the transfer does not end");
+	assert_in_range(n, 50, 120);
+}
+
+int
+main(void)
+{
+	static const struct CMUnitTest tests[] = {
+	    cmocka_unit_test(test_rows),
+	    cmocka_unit_test(test_first),
+	    cmocka_unit_test(test_time),
+	    cmocka_unit_test(test_other_key),
+	    cmocka_unit_test(test_unsigned),
+	    cmocka_unit_test(test_changes),
+	    cmocka_unit_test(test_endless),
+	};
+
+	return cmocka_run_group_tests_name("xfr", tests, set_up, tear_down);
+}
