@@ -5,6 +5,8 @@
 
 #include <stdarg.h>
 
+#include "conf/conf_diag.h"
+
 /* libconfig 1.5 leaves out the include directory that it opened with. */
 const char *
 conf_complain_path(
@@ -83,3 +85,27 @@ conf_complain_mode(
 	else
 		ctx->is_exposed = false;
 }
+
+static void
+complain(void *arg, enum conf_severity severity, const char *file,
+    unsigned line, const char *message)
+{
+	(void)arg;
+	if (line != 0)
+		fprintf(stderr, "%s:%u: ", file, line);
+	else
+		fprintf(stderr, "%s: ", file);
+	fprintf(stderr, "%s%s\n", severity == CONF_WARNING ? "warning: " : "",
+	    message);
+}
+
+static void
+complain_of_errors(void *arg, enum conf_severity severity, const char *file,
+    unsigned line, const char *message)
+{
+	if (severity == CONF_ERROR)
+		complain(arg, severity, file, line, message);
+}
+
+const struct conf_sink complain_sink = {complain, NULL};
+const struct conf_sink complain_errors_sink = {complain_of_errors, NULL};

@@ -90,6 +90,8 @@ uint64_t target_wait(struct target *t, struct pollfd pfd[TARGET_PFDS]);
 /* All that is to be done; pfd: what poll has found. */
 void target_work(
     struct target *t, const struct pollfd pfd[TARGET_PFDS], uint64_t now_us);
+void target_udp_close(struct target *t);
+void target_tcp_close(struct target *t);
 
 /* target_request.c: a copy from its ID to its outcome. */
 void target_draw_ids(struct target *t);
@@ -102,41 +104,12 @@ bool target_answered(
 /* Ends it without a verdict, and counts why. */
 void target_fail(
     struct target *t, struct pending *p, enum target_counter cause);
-
-/* target_log.c */
 /* A client's answer, with that RCODE after so long. */
 void target_count_answer(struct target *t, unsigned rcode, uint64_t us);
 /* A line in the log, as often as the cause's rate allows. p: of which
  * update, or NULL. */
 void target_warn(struct target *t, const struct pending *p,
     enum target_counter cause, const char *fmt, ...) PRINTF_LIKE(4, 5);
-
-/* target_udp.c */
-/* The copy leaves with target_udp_flush at the latest. */
-void target_udp_send(struct target *t, struct pending *p);
-void target_udp_flush(struct target *t);
-/* Sends once more what changes nothing. false: that was often enough. */
-bool target_udp_again(struct target *t, struct pending *p);
-void target_udp_ready(struct target *t);
-void target_udp_close(struct target *t);
-
-/* target_tcp.c */
-void target_tcp_connect(struct target *t);
-/* true: p, which waits for a connection, goes by UDP, and its time begins anew.
- * Not if p changes anything, or a connection was ever made. */
-bool target_tcp_try_udp(const struct target *t, struct pending *p);
-/* Is there a connection that has room for this copy? */
-bool target_tcp_has_room(struct target *t, const struct pending *p);
-void target_tcp_send(struct target *t, struct pending *p);
-void target_tcp_flush(struct target *t);
-void target_tcp_ready(struct target *t, short revents);
-/* Closes it. What was never sent waits for the next connection; what may
- * have been read ends with this cause. */
-void target_tcp_lose(
-    struct target *t, enum target_counter cause, const char *why);
-/* Closes it when nobody has used it for a while. */
-void target_tcp_tick(struct target *t);
-void target_tcp_close(struct target *t);
 
 /* It changes nothing, whatever becomes of it. */
 static inline bool

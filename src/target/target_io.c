@@ -1,19 +1,64 @@
 /* SPDX-License-Identifier: ISC */
-/* A turn of the work: jobs become copies, which are sent, and have their time.
- */
+/* A target thread's I/O: scheduling, one pipelined TCP connection, and UDP. */
 #include "target/target_internal.h"
 
+#include <errno.h>
+#include <poll.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/mono.h"
 #include "dns/dns.h"
+#include "net/sock.h"
 
 /* What changes nothing is sent once more by UDP after so long. */
 #define UDP_AGAIN_US 100000
 
+/* PowerDNS closes after 5 s, Knot after 10, BIND after 30: be first, so
+ * that no copy meets a connection that is just being closed. */
+#define IDLE_US 4000000
+/* The system asks ever more seldom: a target that is back would wait for the
+ * next time. */
+#define CONNECT_US 2000000
+/* So often a target that takes copies by UDP only is asked for a connection. */
+#define CONNECT_AGAIN_US 30000000
+
+/* What protects an answer is the TSIG that is chained to ours, and a random
+ * ID; the port is still changed now and then, when nothing is awaited. */
+#define PORT_AGE_US 10000000
+/* Poll calls a socket writable whose interface has no buffers. */
+#define RETRY_US 10000
+#define RECEIVE_AT_ONCE 64
+#define TRIES 3 /* of what changes nothing */
+/* So long a target that takes no connections gets its copies by UDP, once it
+ * has answered there. */
+#define UDP_ONLY_US 60000000
+
 static void take_jobs(struct target *t);
 static void send_waiting(struct target *t);
 static void expire(struct target *t);
+
+/* The copy leaves with target_udp_flush at the latest. */
+static void target_udp_send(struct target *t, struct pending *p);
+static void target_udp_flush(struct target *t);
+/* Sends once more what changes nothing. false: that was often enough. */
+static bool target_udp_again(struct target *t, struct pending *p);
+static void target_udp_ready(struct target *t);
+static void target_tcp_connect(struct target *t);
+/* true: p, which waits for a connection, goes by UDP, and its time begins anew.
+ * Not if p changes anything, or a connection was ever made. */
+static bool target_tcp_try_udp(const struct target *t, struct pending *p);
+/* Is there a connection that has room for this copy? */
+static bool target_tcp_has_room(struct target *t, const struct pending *p);
+static void target_tcp_send(struct target *t, struct pending *p);
+static void target_tcp_flush(struct target *t);
+static void target_tcp_ready(struct target *t, short revents);
+/* Closes it. What was never sent waits for the next connection; what may
+ * have been read ends with this cause. */
+static void target_tcp_lose(
+    struct target *t, enum target_counter cause, const char *why);
+/* Closes it when nobody has used it for a while. */
+static void target_tcp_tick(struct target *t);
 
 void
 target_work(
@@ -208,4 +253,328 @@ target_wait(struct target *t, struct pollfd pfd[TARGET_PFDS])
 	if (tcp->state != TCP_CLOSED)
 		due = mono_first(due, t->now_us + 1000000);
 	return due;
+}
+
+/*
+ * Copies that the target has not read are gone with a reset; after an
+ * ordinary close it would still carry them out.
+ */
+void
+target_tcp_close(struct target *t)
+{
+	struct target_tcp *tcp = &t->tcp;
+
+	if (tcp->fd != -1)
+		sock_close_now(tcp->fd);
+	tcp->fd = -1;
+	tcp->state = TCP_CLOSED;
+	tcp->has_answered = tcp->was_idle = false;
+	tcp->in.start = tcp->in.end = 0;
+	tcp->out.start = tcp->out.end = 0;
+	tcp->out.sent = 0;
+}
+
+/*
+ * The target may have closed a connection that nobody had used for a while,
+ * just when copies came: they go once more. Backwards, so that those who wait
+ * again keep their order.
+ */
+static void
+lose_copies(
+    struct target *t, enum pending_state state, enum target_counter cause)
+{
+	struct pending *p = TAILQ_LAST(&t->table.list[state], pending_list);
+	struct pending *former;
+	bool met_the_end = cause == TSTAT_FAIL_CLOSED && t->tcp.was_idle;
+
+	for (; p != NULL; p = former) {
+		bool has_left =
+		    p->stream_end - forward_len(p->in, &t->target->tsig) <=
+		    t->tcp.out.sent;
+
+		former = TAILQ_PREV(p, pending_list, link);
+		if (p->proto != PROTO_TCP)
+			continue;
+		if (has_left && !(met_the_end && p->times_sent < 2)) {
+			target_fail(t, p, cause);
+			continue;
+		}
+		pending_wait(&t->table, p);
+	}
+}
+
+static void
+target_tcp_lose(struct target *t, enum target_counter cause, const char *why)
+{
+	if (t->table.awaited[PROTO_TCP] > 0)
+		target_warn(t, NULL, cause, "%s", why);
+	t->has_lost_connection = true;
+	lose_copies(t, PENDING_SENT, cause);
+	lose_copies(t, PENDING_OVERDUE, cause);
+	target_tcp_close(t);
+}
+
+/* If UDP is answered, all copies go by UDP for UDP_ONLY_US. */
+static bool
+target_tcp_try_udp(const struct target *t, struct pending *p)
+{
+	if (p->proto != PROTO_TCP || t->tcp.is_taken ||
+	    t->target->transport != TRANSPORT_AUTO ||
+	    !target_is_harmless(p->in))
+		return false;
+	p->proto = PROTO_UDP;
+	p->start_us = t->now_us;
+	return true;
+}
+
+static void
+not_connected(struct target *t, int error)
+{
+	struct pending *p = TAILQ_FIRST(&t->table.list[PENDING_WAITING]), *next;
+
+	target_warn(t, NULL, TSTAT_FAIL_CONNECT, "%s", strerror(error));
+	target_tcp_close(t);
+	for (; p != NULL; p = next) {
+		next = TAILQ_NEXT(p, link);
+		if (p->proto == PROTO_TCP && !target_tcp_try_udp(t, p))
+			target_fail(t, p, TSTAT_FAIL_CONNECT);
+	}
+}
+
+static void
+target_tcp_connect(struct target *t)
+{
+	t->tcp.fd = sock_connect_tcp(&t->target->addr, &t->target->source);
+	if (t->tcp.fd == -1) {
+		not_connected(t, errno);
+		return;
+	}
+	target_count(t, TSTAT_TCP_CONNECTS);
+	t->tcp.state = TCP_CONNECTING;
+	t->tcp.used_us = t->now_us;
+	t->connect_again_us = t->now_us + CONNECT_AGAIN_US;
+}
+
+static bool
+target_tcp_has_room(struct target *t, const struct pending *p)
+{
+	size_t len = forward_len(p->in, &t->target->tsig);
+
+	if (t->tcp.state != TCP_OPEN)
+		return false;
+	/* What is too long for any message is found when it is prepared. */
+	if (len > DNS_MSG_OCTETS_MAX)
+		return true;
+	if (!stream_has_room(&t->tcp.out, len))
+		target_tcp_flush(t);
+	return t->tcp.state == TCP_OPEN && stream_has_room(&t->tcp.out, len);
+}
+
+static void
+target_tcp_send(struct target *t, struct pending *p)
+{
+	struct target_tcp *tcp = &t->tcp;
+	size_t len;
+
+	if (t->table.awaited[PROTO_TCP] == 0)
+		tcp->was_idle = tcp->has_answered;
+	len = target_prepare(t, p, t->copy);
+	if (len == 0)
+		return;
+	(void)stream_put(&tcp->out, t->copy, len);
+	p->stream_end = tcp->out.sent + (tcp->out.end - tcp->out.start);
+	target_count(t, TSTAT_SENT_TCP);
+	tcp->used_us = t->now_us;
+}
+
+static void
+target_tcp_flush(struct target *t)
+{
+	if (t->tcp.state == TCP_OPEN &&
+	    stream_flush(&t->tcp.out, t->tcp.fd) == STREAM_ERROR)
+		target_tcp_lose(t, TSTAT_FAIL_CLOSED, strerror(errno));
+}
+
+static void
+target_tcp_ready(struct target *t, short revents)
+{
+	struct target_tcp *tcp = &t->tcp;
+	const uint8_t *msg;
+	enum stream_io io;
+	size_t len;
+	int error;
+
+	if (tcp->state == TCP_CONNECTING) {
+		error = sock_error(tcp->fd);
+		if (error != 0) {
+			not_connected(t, error);
+			return;
+		}
+		tcp->state = TCP_OPEN;
+		tcp->is_taken = true;
+		t->takes_udp_until_us = 0;
+		return;
+	}
+	if ((revents & POLLOUT) != 0)
+		target_tcp_flush(t);
+	if (tcp->state != TCP_OPEN ||
+	    (revents & (POLLIN | POLLHUP | POLLERR)) == 0)
+		return;
+	io = stream_fill(&tcp->in, tcp->fd);
+	error = errno;
+	tcp->used_us = tcp->received_us = t->now_us;
+	while ((msg = stream_next(&tcp->in, &len)) != NULL) {
+		tcp->was_idle = false;
+		if (!target_answered(t, PROTO_TCP, msg, len)) {
+			target_tcp_lose(t, TSTAT_FAIL_CLOSED,
+			    "no DNS message on the connection");
+			return;
+		}
+		tcp->has_answered = true;
+	}
+	/* Some servers send the next small answer only when the last one is
+	 * confirmed. Else the next copy confirms it, too. */
+	if (t->table.awaited[PROTO_TCP] > 0)
+		sock_confirm_at_once(tcp->fd);
+	if (io == STREAM_CLOSED)
+		target_tcp_lose(t, TSTAT_FAIL_CLOSED, "end of file");
+	else if (io == STREAM_ERROR)
+		target_tcp_lose(t, TSTAT_FAIL_CLOSED, strerror(error));
+}
+
+static void
+target_tcp_tick(struct target *t)
+{
+	const struct target_tcp *tcp = &t->tcp;
+	bool is_udp_only = t->target->transport == TRANSPORT_AUTO &&
+			   t->now_us < t->takes_udp_until_us;
+	bool is_wanted = is_udp_only || t->table.awaited[PROTO_TCP] > 0 ||
+			 tcp->out.start < tcp->out.end ||
+			 t->table.count[PENDING_WAITING] > 0;
+
+	/* No copy waits for this one. */
+	if (is_udp_only && tcp->state == TCP_CLOSED &&
+	    t->now_us >= t->connect_again_us)
+		target_tcp_connect(t);
+	if (tcp->state != TCP_CLOSED && !is_wanted &&
+	    (tcp->state == TCP_CONNECTING ||
+		t->now_us - tcp->used_us >= IDLE_US))
+		target_tcp_close(t);
+	if (tcp->state == TCP_CONNECTING &&
+	    t->now_us - tcp->used_us >= CONNECT_US)
+		not_connected(t, ETIMEDOUT);
+}
+
+void
+target_udp_close(struct target *t)
+{
+	if (t->udp.fd != -1)
+		sock_close(t->udp.fd);
+	t->udp.fd = -1;
+}
+
+static bool
+target_udp_again(struct target *t, struct pending *p)
+{
+	if (p->times_sent == TRIES)
+		return false;
+	pending_wait(&t->table, p);
+	return true;
+}
+
+/* An ICMP error, which anybody can send: a copy goes on waiting for its answer,
+ * and whoever only asks whether somebody is there asks again. */
+static void
+handle_icmp_error(struct target *t, int error)
+{
+	struct pending *p = TAILQ_FIRST(&t->table.list[PENDING_SENT]), *next;
+
+	target_warn(t, NULL, TSTAT_FAIL_ICMP, "%s", strerror(error));
+	for (; p != NULL; p = next) {
+		next = TAILQ_NEXT(p, link);
+		if (p->proto == PROTO_UDP && target_is_harmless(p->in) &&
+		    !target_udp_again(t, p))
+			target_fail(t, p, TSTAT_FAIL_ICMP);
+	}
+}
+
+static void
+target_udp_send(struct target *t, struct pending *p)
+{
+	struct target_udp *udp = &t->udp;
+	uint8_t *octets = burst_room(&udp->out);
+	size_t len;
+
+	if (octets == NULL) {
+		target_udp_flush(t);
+		octets = burst_room(&udp->out);
+	}
+	if (t->table.awaited[PROTO_UDP] == 0 &&
+	    t->now_us - udp->opened_us >= PORT_AGE_US)
+		target_udp_close(t);
+	if (udp->fd == -1) {
+		udp->fd =
+		    sock_connect_udp(&t->target->addr, &t->target->source);
+		udp->opened_us = t->now_us;
+	}
+	if (udp->fd == -1) {
+		target_warn(t, p, TSTAT_FAIL_LOCAL, "%s", strerror(errno));
+		target_fail(t, p, TSTAT_FAIL_LOCAL);
+		return;
+	}
+	len = target_prepare(t, p, octets);
+	if (len == 0)
+		return;
+	udp->out_of[udp->out.count] = p;
+	burst_add(&udp->out, len);
+}
+
+static void
+target_udp_flush(struct target *t)
+{
+	struct target_udp *udp = &t->udp;
+	size_t i = 0, left;
+	int n;
+
+	while (i < udp->out.count) {
+		n = burst_send(udp->fd, &udp->out, i, NULL);
+		/* An error may stand for an earlier datagram: then this one
+		 * has not been sent, and is worth a second try. */
+		if (n == -1 && !sock_is_transient(errno))
+			n = burst_send(udp->fd, &udp->out, i, NULL);
+		if (n == -1 && sock_is_transient(errno)) {
+			udp->blocked_until_us = t->now_us + RETRY_US;
+			break;
+		}
+		if (n == -1) {
+			target_warn(t, udp->out_of[i], TSTAT_FAIL_ICMP, "%s",
+			    strerror(errno));
+			target_fail(t, udp->out_of[i++], TSTAT_FAIL_ICMP);
+		}
+		for (; n > 0; n--, i++)
+			target_count(t, TSTAT_SENT_UDP);
+	}
+	/* Those that the system did not take wait, in the same order. */
+	for (left = udp->out.count; left > i; left--)
+		pending_wait(&t->table, udp->out_of[left - 1]);
+	burst_clear(&udp->out);
+}
+
+static void
+target_udp_ready(struct target *t)
+{
+	struct target_udp *udp = &t->udp;
+	int n, i, taken = 0;
+
+	do {
+		n = burst_receive(udp->fd, &udp->in, NULL);
+		if (n == -1 && !sock_is_transient(errno))
+			handle_icmp_error(t, errno);
+		for (i = 0; i < n; i++)
+			(void)target_answered(
+			    t, PROTO_UDP, udp->in.octets[i], udp->in.lens[i]);
+		if (n > 0 && !t->tcp.is_taken)
+			t->takes_udp_until_us = t->now_us + UDP_ONLY_US;
+		taken += n;
+	} while (n == (int)burst_max && taken < RECEIVE_AT_ONCE);
 }
