@@ -7,7 +7,12 @@
 
 #include "base/log.h"
 #include "base/mono.h"
+#include "frontend/respond.h"
 #include "net/sock.h"
+
+#define VERDICT_US 200000 /* for the way back from the owner */
+/* Packets of other workers, before clients and targets have their turn. */
+#define AT_ONCE 4
 
 void
 relay_init(struct relay_fds *r)
@@ -130,4 +135,130 @@ relay_next(struct relay *r, struct relay_msg *msg, const uint8_t **octets)
 		return false;
 	p->start += msg->len;
 	return true;
+}
+
+/* It was relayed, and has its verdict, or gets none. */
+static void
+settle(struct relay *r, struct slot *s, bool is_silent, enum rcode rcode)
+{
+	answer_settle(r->frontend, s, is_silent, rcode);
+	slot_set_state(&r->frontend->slots, s, SLOT_UNUSED);
+}
+
+void
+relayed_send(
+    struct relay *r, struct slot *s, size_t owner, uint64_t deadline_us)
+{
+	struct frontend *fe = r->frontend;
+	struct relay_msg msg = {.kind = RELAY_UPDATE,
+	    .start_us = r->start_us,
+	    .from = (uint32_t)r->self,
+	    .slot = s->index,
+	    .id = s->msg.id,
+	    .len = (uint32_t)s->msg.len,
+	    .deadline_us = deadline_us,
+	    .client = s->reply_to.from,
+	    .is_tcp = s->msg.is_tcp,
+	    .key = s->key};
+
+	if (relay_send(r, owner, &msg, s->msg.octets)) {
+		s->deadline_us =
+		    deadline_us + updater_limit_us(fe->conf) + VERDICT_US;
+		slot_set_state(&fe->slots, s, SLOT_RELAYED);
+		return;
+	}
+	fe->stats.worker.count[STAT_RELAY_FAILED]++;
+	settle(r, s, true, RCODE_SERVFAIL);
+}
+
+static bool
+send_verdict(struct relay *r, const struct relay_origin *origin, bool is_silent,
+    enum rcode rcode)
+{
+	struct relay_msg verdict = {.kind = RELAY_VERDICT,
+	    .from = origin->worker,
+	    .start_us = origin->start_us,
+	    .slot = origin->slot,
+	    .id = origin->id,
+	    .is_silent = is_silent,
+	    .rcode = rcode};
+
+	return relay_send(r, verdict.from, &verdict, NULL);
+}
+
+/* Another worker has verified an update of a zone that is ours. */
+static void
+take_update(struct relay *r, const struct relay_msg *msg, const uint8_t *octets)
+{
+	struct frontend *fe = r->frontend;
+	struct slot *s = fe->slots.spare;
+	struct relay_origin origin = {.worker = msg->from,
+	    .slot = msg->slot,
+	    .start_us = msg->start_us,
+	    .id = msg->id};
+
+	if (msg->key >= fe->conf->nclients ||
+	    !slot_has_room(&fe->slots, fe->conf, msg->key)) {
+		fe->stats.worker.count[STAT_RELAY_FAILED]++;
+		(void)send_verdict(r, &origin, true, RCODE_SERVFAIL);
+		return;
+	}
+	s->reply_to = (struct reply_to){
+	    .from = msg->client, .is_relayed = true, .relay = origin};
+	slot_put(s, octets, msg->len);
+	s->msg.is_tcp = msg->is_tcp;
+	s->msg.client = &fe->conf->clients[msg->key];
+	if (!verify_relayed(fe->conf, &s->msg))
+		return;
+	s->msg.id = ++fe->last_id;
+	slot_keep_spare(&fe->slots, SLOT_WAITING, msg->key);
+	s->start_us = fe->now_us;
+	updater_submit(r->updater, &s->update, &s->msg, msg->deadline_us, s);
+}
+
+void
+relayed_receive(struct relay *r, bool is_any)
+{
+	struct frontend *fe = r->frontend;
+	int left = AT_ONCE;
+	struct relay_msg msg;
+	const uint8_t *octets;
+	struct slot *s;
+
+	while (is_any && left-- > 0 && relay_receive(r)) {
+		while (relay_next(r, &msg, &octets)) {
+			if (msg.kind == RELAY_UPDATE)
+				take_update(r, &msg, octets);
+			if (msg.kind == RELAY_DONE)
+				r->others_done++;
+			if (msg.kind != RELAY_VERDICT)
+				continue;
+			s = &fe->slots.all[msg.slot % fe->slots.count];
+			/* The slot may have another update by now, or the
+			 * worker that asked may have died. */
+			if (msg.start_us == r->start_us &&
+			    s->msg.id == msg.id && s->state == SLOT_RELAYED)
+				settle(r, s, msg.is_silent, msg.rcode);
+		}
+	}
+	relayed_expire(r, fe->now_us);
+}
+
+void
+relayed_expire(struct relay *r, uint64_t until_us)
+{
+	struct slot *s;
+
+	while (
+	    (s = TAILQ_FIRST(&r->frontend->slots.list[SLOT_RELAYED])) != NULL &&
+	    s->deadline_us <= until_us)
+		settle(r, s, true, RCODE_SERVFAIL);
+}
+
+void
+relayed_tell(struct relay *r, struct slot *s)
+{
+	if (!send_verdict(
+		r, &s->reply_to.relay, s->update.is_silent, s->update.rcode))
+		r->frontend->stats.worker.count[STAT_RELAY_FAILED]++;
 }

@@ -18,6 +18,8 @@
 #include "base/addr.h"
 #include "conf/conf.h"
 #include "dns/dns.h"
+#include "frontend/frontend.h"
+#include "update/updater.h"
 
 /* fds[i]: 0 is read by worker i, 1 is written by all others. */
 struct relay_fds {
@@ -64,6 +66,10 @@ struct relay_packet {
 
 /* A worker's. */
 struct relay {
+	/* Set by the owner before any update is sent or received. */
+	struct frontend *frontend;
+	struct updater *updater;
+
 	const struct relay_fds *fds;
 	size_t self;
 	uint64_t
@@ -84,5 +90,16 @@ bool relay_flush(struct relay *r);
 bool relay_receive(struct relay *r);
 /* and gives the next of them; octets: of msg->len. */
 bool relay_next(struct relay *r, struct relay_msg *msg, const uint8_t **octets);
+
+/* An accepted update goes to the worker that owns its zone. */
+void relayed_send(
+    struct relay *r, struct slot *s, size_t owner, uint64_t deadline_us);
+/* Takes what other workers have passed on, and their verdicts, if there is
+ * any; gives up those that had none in time. */
+void relayed_receive(struct relay *r, bool is_any);
+/* Sends the result of an update to the worker that received it. */
+void relayed_tell(struct relay *r, struct slot *s);
+/* Fails the relayed updates whose result was due by until_us. */
+void relayed_expire(struct relay *r, uint64_t until_us);
 
 #endif

@@ -61,7 +61,7 @@ worker_log_cause(struct worker_stats *st, enum counter cause,
 }
 
 static void
-describe(struct sbuf *line, const struct worker *w, const struct slot *s)
+describe(struct sbuf *line, const struct frontend *fe, const struct slot *s)
 {
 	const struct client_msg *m = &s->msg;
 	const struct fanout *f = &s->update.fanout;
@@ -69,7 +69,7 @@ describe(struct sbuf *line, const struct worker *w, const struct slot *s)
 	struct name first;
 	size_t i;
 
-	sbuf_addf(line, "update id=%s%llu client=%s/%s", w->id_prefix,
+	sbuf_addf(line, "update id=%s%llu client=%s/%s", fe->id_prefix,
 	    (unsigned long long)m->id, addr_text(&s->reply_to.from, addr),
 	    m->is_tcp ? "tcp" : "udp");
 	add_name(line, "key", &m->client->tsig.name);
@@ -90,7 +90,7 @@ describe(struct sbuf *line, const struct worker *w, const struct slot *s)
 
 		if ((m->targets >> i & 1) == 0)
 			continue;
-		sbuf_addf(line, " %s=", w->conf->targets[i].name);
+		sbuf_addf(line, " %s=", fe->conf->targets[i].name);
 		if ((f->sent >> i & 1) == 0)
 			sbuf_add(line, "not-asked");
 		else if (o->class == OUTCOME_OPEN)
@@ -141,29 +141,28 @@ find_anomalies(const struct update *u, enum counter found[3])
 }
 
 bool
-worker_log_is_due(const struct worker *w, const struct slot *s)
+worker_log_is_due(const struct slot *s)
 {
 	enum counter found[3];
 
-	return log_is_on(LEVEL_INFO) || w->live_settings.is_watched ||
-	       find_anomalies(&s->update, found) > 0 ||
+	return log_is_on(LEVEL_INFO) || find_anomalies(&s->update, found) > 0 ||
 	       is_our_clock_suspect(&s->update.fanout);
 }
 
 void
-worker_log_update(struct worker *w, const struct slot *s)
+worker_log_update(struct frontend *fe, const struct slot *s, int watch_fd)
 {
 	enum counter found[3];
 	size_t nfound = find_anomalies(&s->update, found);
 	unsigned suppressed;
 	enum log_level level = LEVEL_INFO;
-	struct worker_stats *st = &w->stats;
+	struct worker_stats *st = &fe->stats;
 	char buf[LOG_LINE_MAX];
 	struct sbuf line;
 	size_t i;
 
 	sbuf_init(&line, buf, sizeof(buf));
-	describe(&line, w, s);
+	describe(&line, fe, s);
 	for (i = 0; i < nfound; i++) {
 		enum counter c = found[i];
 
@@ -171,7 +170,7 @@ worker_log_update(struct worker *w, const struct slot *s)
 		sbuf_addf(&line, ": %s", stats_hint(c));
 		suppressed = 0;
 		/* In a synced zone a missed update is repaired. */
-		if (log_rate_due(&st->rates[c], w->now_us, &suppressed) &&
+		if (log_rate_due(&st->rates[c], fe->now_us, &suppressed) &&
 		    (c != STAT_MISSED || s->update.zone == NULL))
 			level = LEVEL_WARNING;
 		if (suppressed > 0)
@@ -180,10 +179,10 @@ worker_log_update(struct worker *w, const struct slot *s)
 	if (is_our_clock_suspect(&s->update.fanout)) {
 		sbuf_add(&line,
 		    ": all targets disagree with our clock: is it wrong?");
-		if (log_rate_due(&st->clock_rate, w->now_us, &suppressed))
+		if (log_rate_due(&st->clock_rate, fe->now_us, &suppressed))
 			level = LEVEL_WARNING;
 	}
 	log_line(level, "%s", line.text);
-	if (w->live_settings.is_watched)
-		log_watch(w->setup->lines_fd, line.text);
+	if (watch_fd != -1)
+		log_watch(watch_fd, line.text);
 }

@@ -7,17 +7,18 @@
 #ifndef FRONTEND_REQUEST_LOG_H
 #define FRONTEND_REQUEST_LOG_H
 
-#include "worker/worker.h"
+#include "frontend/frontend.h"
 
 /* Why a message was refused, or a TCP connection closed: one line of each cause
  * in a while. */
 void worker_log_cause(struct worker_stats *st, enum counter cause,
     const struct addr *from, const struct client_msg *m);
 
-/* Does anybody want a line of this update? */
-bool worker_log_is_due(const struct worker *w, const struct slot *s);
+/* Returns true if this update has to be logged even if nobody watches. */
+bool worker_log_is_due(const struct slot *s);
 /* An update that is done: a line at level info, or a warning if targets may
- * differ. Flaws are counted here, so worker_log_is_due is true for each. */
-void worker_log_update(struct worker *w, const struct slot *s);
+ * differ. Flaws are counted here, so worker_log_is_due is true for each.
+ * The line also goes to watch_fd, unless that is -1. */
+void worker_log_update(struct frontend *fe, const struct slot *s, int watch_fd);
 
 #endif

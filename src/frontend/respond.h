@@ -7,23 +7,23 @@
 #ifndef FRONTEND_RESPOND_H
 #define FRONTEND_RESPOND_H
 
-#include "worker/worker.h"
+#include "frontend/frontend.h"
 
 /* The client gets this answer, signed at that time, or none (NULL). cause:
  * STAT_ACCEPTED, or why the message was not accepted. */
-void answer_end(struct worker *w, const struct slot *s, enum counter cause,
+void answer_end(struct frontend *fe, const struct slot *s, enum counter cause,
     const struct reply *reply, uint64_t signed_s);
 /* Without an answer. */
-void answer_drop(struct worker *w, const struct slot *s, enum counter cause);
+void answer_drop(struct frontend *fe, const struct slot *s, enum counter cause);
 /* Fails a verified request. A UDP client gets no response and will retry; a TCP
  * client gets SERVFAIL. */
-void answer_fail(struct worker *w, const struct slot *s, enum counter cause);
+void answer_fail(struct frontend *fe, const struct slot *s, enum counter cause);
 /* An accepted update is settled for its client, who is answered once, or not at
  * all. */
 void answer_settle(
-    struct worker *w, struct slot *s, bool is_silent, enum rcode rcode);
+    struct frontend *fe, struct slot *s, bool is_silent, enum rcode rcode);
 /* The source of an unsigned datagram may be forged: whoever has that address
  * would be flooded with our answers. */
-bool answer_may_be_unsigned(struct worker *w, const struct slot *s);
+bool answer_may_be_unsigned(struct frontend *fe, const struct slot *s);
 
 #endif

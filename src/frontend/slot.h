@@ -16,7 +16,6 @@
 #include <stdint.h>
 
 #include "base/addr.h"
-#include "frontend/relay.h"
 #include "request/request.h"
 #include "update/updater.h"
 
@@ -31,6 +30,14 @@ struct question {
 	size_t answer_len; /* of the last authentic answer; 0: there is none */
 };
 
+/* Identifies a relayed update in the worker that received it. */
+struct relay_origin {
+	uint32_t worker;
+	uint32_t slot;
+	uint64_t start_us; /* when that worker started */
+	uint64_t id;
+};
+
 /* Where an answer goes: to a client, or to the worker that it asked. */
 struct reply_to {
 	int fd; /* of UDP: the listening socket */
@@ -39,7 +46,7 @@ struct reply_to {
 	struct tcp_client *client; /* of TCP */
 	uint64_t client_serial; /* which may be another connection by now */
 	bool is_relayed; /* by another worker, which answers */
-	struct relay_msg relay; /* its request */
+	struct relay_origin relay; /* its request */
 };
 
 /* So many questions at the same time, beside the updates. */

@@ -14,45 +14,46 @@
 #define RETRY_US 10000
 #define WAIT_MAX_US 4000000
 
-static void advance(struct worker *w, struct slot *s);
-static void end(struct worker *w, struct slot *s);
+static void advance(struct asker *a, struct slot *s);
+static void end(struct asker *a, struct slot *s);
 
 /* Questions have slots of their own, so that updates always find one; and half
  * of these are for who has a key. */
 void
-asker_take(struct worker *w, struct slot *s)
+asker_take(struct asker *a, struct slot *s)
 {
+	struct frontend *fe = a->frontend;
 	size_t max = s->msg.has_tsig ? SLOT_QUESTIONS : SLOT_QUESTIONS / 2;
 
-	if (w->slots.in_state[SLOT_ASKING] >= max) {
-		answer_fail(w, s, STAT_DROP_QUESTION);
+	if (fe->slots.in_state[SLOT_ASKING] >= max) {
+		answer_fail(fe, s, STAT_DROP_QUESTION);
 		return;
 	}
-	if (!s->msg.has_tsig && !answer_may_be_unsigned(w, s)) {
-		answer_drop(w, s, STAT_REFUSALS_UNSAID);
+	if (!s->msg.has_tsig && !answer_may_be_unsigned(fe, s)) {
+		answer_drop(fe, s, STAT_REFUSALS_UNSAID);
 		return;
 	}
-	slot_keep_spare(&w->slots, SLOT_ASKING, 0);
+	slot_keep_spare(&fe->slots, SLOT_ASKING, 0);
 	s->question = (struct question){.left = s->msg.targets};
-	s->start_us = w->now_us;
+	s->start_us = fe->now_us;
 	/* Queries start in asker_tick(), in order of arrival. */
 	if (question_is_transfer(&s->msg))
-		advance(w, s);
+		advance(a, s);
 }
 
 /* Returns the best of these targets: up, then in sync, then responsive. */
 static uint32_t
-choose(const struct worker *w, uint32_t targets, const struct name *name)
+choose(const struct asker *a, uint32_t targets, const struct name *name)
 {
 	uint32_t responsive = 0;
 	size_t t;
 
-	if ((targets & w->usable) != 0)
-		targets &= w->usable;
+	if ((targets & a->usable) != 0)
+		targets &= a->usable;
 	targets =
-	    sync_status_best(w->setup->sync_status, w->conf, name, targets);
+	    sync_status_best(a->sync_status, a->frontend->conf, name, targets);
 	TARGETS_FOREACH (t, targets) {
-		if (w->now_us >= w->asker.silent_until_us[t])
+		if (a->frontend->now_us >= a->silent_until_us[t])
 			responsive |= target_bit(t);
 	}
 	return responsive != 0 ? responsive : targets;
@@ -60,94 +61,98 @@ choose(const struct worker *w, uint32_t targets, const struct name *name)
 
 /* Hands a zone transfer and its connection to a thread, if one is free. */
 static bool
-carry(struct worker *w, struct slot *s)
+carry(struct asker *a, struct slot *s)
 {
+	struct frontend *fe = a->frontend;
 	struct carrier_job job = {.question = s->msg,
 	    .from = s->reply_to.from,
 	    .fd = -1,
-	    .targets = s->msg.targets & ~w->live_settings.disabled};
+	    .targets = s->msg.targets & ~a->disabled};
 
-	if (carriers_have_room(w->carriers, s->msg.client, job.targets))
-		job.fd = client_tcp_leave(w->tcp, &s->reply_to);
+	if (carriers_have_room(a->carriers, s->msg.client, job.targets))
+		job.fd = client_tcp_leave(fe->tcp, &s->reply_to);
 	if (job.fd == -1)
 		return false;
 	if (job.targets != 0)
-		job.rather = choose(w, job.targets, &s->msg.msg.zone);
-	carriers_give(w->carriers, &job);
-	answer_drop(w, s, STAT_TRANSFERS);
-	slot_set_state(&w->slots, s, SLOT_UNUSED);
+		job.rather = choose(a, job.targets, &s->msg.msg.zone);
+	carriers_give(a->carriers, &job);
+	answer_drop(fe, s, STAT_TRANSFERS);
+	slot_set_state(&fe->slots, s, SLOT_UNUSED);
 	return true;
 }
 
 /* Sends a query to the best remaining target, if that has capacity. */
 static bool
-ask_next(struct worker *w, struct slot *s)
+ask_next(struct asker *a, struct slot *s)
 {
+	struct frontend *fe = a->frontend;
 	struct job job = {.in = &s->msg,
 	    .slot = s->index,
-	    .start_us = w->now_us,
+	    .start_us = fe->now_us,
 	    .answer = s->octets};
 	unsigned max = ASKER_IN_FLIGHT_MAX / (s->msg.has_tsig ? 1 : 2);
 	const struct name *name = &s->msg.msg.zone;
 	struct question *q = &s->question;
 	uint32_t best;
 
-	q->target = targets_next(choose(w, q->left, name), 0);
-	if (w->asker.in_flight[q->target] >= max)
+	q->target = targets_next(choose(a, q->left, name), 0);
+	if (a->in_flight[q->target] >= max)
 		return false;
-	w->asker.in_flight[q->target]++;
+	a->in_flight[q->target]++;
 	q->is_sent = true;
-	target_give(w->targets[q->target], &job);
+	target_give(a->targets[q->target], &job);
 	/* A slow target is not abandoned for one that is down or out of sync.
 	 */
 	best = sync_status_best(
-	    w->setup->sync_status, w->conf, name, q->left & w->usable);
+	    a->sync_status, fe->conf, name, q->left & a->usable);
 	q->left &= ~target_bit(q->target);
 	s->deadline_us =
-	    (q->left & best) != 0 ? w->now_us + SLOW_US : UINT64_MAX;
+	    (q->left & best) != 0 ? fe->now_us + SLOW_US : UINT64_MAX;
 	return true;
 }
 
 /* Starts a request that no target has, lets it wait, or ends it. */
 static void
-advance(struct worker *w, struct slot *s)
+advance(struct asker *a, struct slot *s)
 {
 	struct question *q = &s->question;
 
-	q->left &= ~w->live_settings.disabled;
+	q->left &= ~a->disabled;
 	if (q->left != 0 &&
-	    (question_is_transfer(&s->msg) ? carry(w, s) : ask_next(w, s)))
+	    (question_is_transfer(&s->msg) ? carry(a, s) : ask_next(a, s)))
 		return;
-	if ((q->left & w->usable) != 0 && w->now_us < s->start_us + WAIT_MAX_US)
-		s->deadline_us = w->now_us + RETRY_US;
+	if ((q->left & a->usable) != 0 &&
+	    a->frontend->now_us < s->start_us + WAIT_MAX_US)
+		s->deadline_us = a->frontend->now_us + RETRY_US;
 	else
-		end(w, s);
+		end(a, s);
 }
 
 void
-asker_result(struct worker *w, struct slot *s, const struct result *r)
+asker_result(struct asker *a, struct slot *s, const struct result *r)
 {
 	struct question *q = &s->question;
 
-	w->asker.in_flight[q->target]--;
+	a->in_flight[q->target]--;
 	q->is_sent = false;
 	q->is_refused = r->outcome.rcode == RCODE_REFUSED;
 	if (r->heard.kind == ANSWER_NONE)
-		w->asker.silent_until_us[q->target] = w->now_us + SILENT_US;
+		a->silent_until_us[q->target] = a->frontend->now_us + SILENT_US;
 	if (r->answer_len > 0)
 		q->answer_len = r->answer_len;
 	/* A refusal or a SERVFAIL may be this target's alone. */
 	if (r->outcome.class == OUTCOME_APPLIED ||
 	    r->outcome.class == OUTCOME_PREREQUISITE)
-		end(w, s);
+		end(a, s);
 	else
-		advance(w, s);
+		advance(a, s);
 }
 
 /* The last target's answer stands in the slot, if there is any. */
 static void
-end(struct worker *w, struct slot *s)
+end(struct asker *a, struct slot *s)
 {
+	struct frontend *fe = a->frontend;
 	const struct client_msg *m = &s->msg;
 	size_t limit, len = s->question.answer_len;
 	struct reply reply = {.rcode = RCODE_SERVFAIL,
@@ -157,51 +162,52 @@ end(struct worker *w, struct slot *s)
 	if (len == 0) {
 		if (s->question.is_refused)
 			reply.rcode = RCODE_REFUSED;
-		answer_end(w, s,
+		answer_end(fe, s,
 		    question_is_transfer(m) ? STAT_DROP_TRANSFER
 					    : STAT_NO_ANSWER,
-		    &reply, w->now_s);
-		slot_set_state(&w->slots, s, SLOT_UNUSED);
+		    &reply, fe->now_s);
+		slot_set_state(&fe->slots, s, SLOT_UNUSED);
 		return;
 	}
 	reply.rcode = (enum rcode)DNS_RCODE(s->octets[3]);
-	limit = m->is_tcp ? client_tcp_room(w->tcp, &s->reply_to)
+	limit = m->is_tcp ? client_tcp_room(fe->tcp, &s->reply_to)
 			  : question_limit(m);
 	/* A signed query can be replayed from a forged address: limit the
 	 * amplification to a factor of three, as RFC 9000 8 does. */
 	if (!m->is_tcp && m->has_tsig && limit > 3 * m->len &&
-	    !quota_take(&w->refusals, w->conf->refusals_per_source,
-		&s->reply_to.from, w->now_us))
+	    !quota_take(&fe->refusals, fe->conf->refusals_per_source,
+		&s->reply_to.from, fe->now_us))
 		limit = 3 * m->len;
-	len = question_answer(m, verify_hmac(&w->verifier, m->client), w->now_s,
-	    limit, s->octets, len);
+	len = question_answer(m, verify_hmac(&fe->verifier, m->client),
+	    fe->now_s, limit, s->octets, len);
 	if (len == 0) {
-		w->stats.worker.count[STAT_SEND_FAILED]++;
+		fe->stats.worker.count[STAT_SEND_FAILED]++;
 	} else if (m->is_tcp) {
 		client_tcp_answer(&s->reply_to, s->octets, len);
 	} else {
-		client_udp_answer(w->udp, &s->reply_to, s->octets, len);
+		client_udp_answer(fe->udp, &s->reply_to, s->octets, len);
 	}
 	worker_stats_end(
-	    &w->stats, s, STAT_QUESTIONS, len != 0 ? &reply : NULL);
+	    &fe->stats, s, STAT_QUESTIONS, len != 0 ? &reply : NULL);
 	if (m->is_tcp)
-		client_tcp_settled(w->tcp, &s->reply_to);
-	slot_set_state(&w->slots, s, SLOT_UNUSED);
+		client_tcp_settled(fe->tcp, &s->reply_to);
+	slot_set_state(&fe->slots, s, SLOT_UNUSED);
 }
 
 void
-asker_tick(struct worker *w)
+asker_tick(struct asker *a)
 {
-	struct slot *s = TAILQ_FIRST(&w->slots.list[SLOT_ASKING]), *next;
+	struct slot *s = TAILQ_FIRST(&a->frontend->slots.list[SLOT_ASKING]),
+		    *next;
 
 	for (; s != NULL; s = next) {
 		next = TAILQ_NEXT(s, link);
 		if (!s->question.is_sent) {
-			advance(w, s);
-		} else if (w->now_us >= s->deadline_us) {
+			advance(a, s);
+		} else if (a->frontend->now_us >= s->deadline_us) {
 			/* Its result arrives at once. */
 			target_give_up(
-			    w->targets[s->question.target], s->index);
+			    a->targets[s->question.target], s->index);
 			s->deadline_us = UINT64_MAX;
 		}
 	}

@@ -8,14 +8,26 @@
 #ifndef QUERY_QUERY_PROXY_H
 #define QUERY_QUERY_PROXY_H
 
-#include "frontend/slot.h"
-
-struct worker;
+#include "frontend/frontend.h"
+#include "query/xfr_proxy.h"
+#include "sync/sync_status.h"
+#include "target/target.h"
 
 /* Queries in flight at one target; more would delay its updates. */
 #define ASKER_IN_FLIGHT_MAX 16
 
 struct asker {
+	/* Set once by the owner; all must outlive this structure. */
+	struct frontend *frontend;
+	struct target *const *targets;
+	struct sync_status *sync_status;
+	struct carriers *carriers;
+
+	/* Sets of targets that the owner keeps current. */
+	uint32_t usable; /* up and enabled */
+	uint32_t disabled;
+
+	/* Private. */
 	unsigned in_flight[CONF_TARGETS_MAX];
 	/* A target that has left a question unanswered is asked last until
 	 * then. */
@@ -23,10 +35,10 @@ struct asker {
 };
 
 /* The message in the spare slot is a question that may be asked. */
-void asker_take(struct worker *w, struct slot *s);
-void asker_result(struct worker *w, struct slot *s, const struct result *r);
+void asker_take(struct asker *a, struct slot *s);
+void asker_result(struct asker *a, struct slot *s, const struct result *r);
 /* Starts requests that wait, and fails over from targets that are too slow. */
-void asker_tick(struct worker *w);
+void asker_tick(struct asker *a);
 uint64_t asker_due_us(const struct slots *slots);
 
 #endif

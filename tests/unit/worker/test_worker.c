@@ -151,7 +151,7 @@ test_turns(void **state)
 	    ask(&x,
 		&(struct seal){.time_off = (long long)wall_s() - BUILD_NOW}),
 	    RCODE_SERVFAIL);
-	assert_int_equal(slot_in_hand(&x.w->slots), 1);
+	assert_int_equal(slot_in_hand(&x.w->frontend.slots), 1);
 
 	/* The parent's end of file is the end. */
 	close(x.msg_fd);
@@ -200,7 +200,7 @@ test_late_verdict(void **state)
 		assert_true(turn(&x));
 	}
 	assert_true(relay_next(owner, &msg, &octets));
-	for (i = 0; slot_in_hand(&x.w->slots) > 0; i++) {
+	for (i = 0; slot_in_hand(&x.w->frontend.slots) > 0; i++) {
 		assert_true(i < TURNS_MAX);
 		assert_true(turn(&x));
 	}
@@ -208,8 +208,8 @@ test_late_verdict(void **state)
 	msg.len = 0;
 	assert_true(relay_send(owner, 0, &msg, NULL) && relay_flush(owner));
 	assert_true(turn(&x));
-	assert_int_equal(slot_in_hand(&x.w->slots), 0);
-	assert_int_equal(slot_waiting(&x.w->slots), 0);
+	assert_int_equal(slot_in_hand(&x.w->frontend.slots), 0);
+	assert_int_equal(slot_waiting(&x.w->frontend.slots), 0);
 	free(owner);
 	clean_up(&x);
 }
@@ -337,8 +337,8 @@ test_verdict_to_busy_worker(void **state)
 	assert_true(turn(&x));
 	assert_true(relay_receive(asker) && relay_next(asker, &got, &none));
 	assert_int_equal(got.id, 7);
-	assert_int_equal(slot_in_hand(&x.w->slots), 0);
-	assert_int_equal(slot_waiting(&x.w->slots), 0);
+	assert_int_equal(slot_in_hand(&x.w->frontend.slots), 0);
+	assert_int_equal(slot_waiting(&x.w->frontend.slots), 0);
 	free(asker);
 	clean_up(&x);
 }
@@ -405,16 +405,17 @@ test_hostile_worker(void **state)
 	assert_true(
 	    relay_send(other, 0, &update, octets) && relay_flush(other));
 	assert_true(turn(&x));
-	assert_int_equal(slot_in_hand(&x.w->slots), 0);
+	assert_int_equal(slot_in_hand(&x.w->frontend.slots), 0);
 
 	send_message(&x, GOLDEN, &seal);
 	(void)next_job(&x, 0);
-	verdict.slot = TAILQ_FIRST(&x.w->slots.list[SLOT_WAITING])->index;
+	verdict.slot =
+	    TAILQ_FIRST(&x.w->frontend.slots.list[SLOT_WAITING])->index;
 	verdict.start_us = x.w->relay->start_us;
-	verdict.id = x.w->last_id;
+	verdict.id = x.w->frontend.last_id;
 	assert_true(relay_send(other, 0, &verdict, NULL) && relay_flush(other));
 	assert_true(turn(&x));
-	assert_int_equal(slot_in_hand(&x.w->slots), 1);
+	assert_int_equal(slot_in_hand(&x.w->frontend.slots), 1);
 	free(other);
 	clean_up(&x);
 }
@@ -448,7 +449,7 @@ test_late_answer(void **state)
 	say_noerror(&x, 0, &job);
 	say_noerror(&x, 1, &late[0]);
 	say_noerror(&x, 1, &late[1]);
-	assert_int_equal(slot_in_hand(&x.w->slots), 0);
+	assert_int_equal(slot_in_hand(&x.w->frontend.slots), 0);
 	clean_up(&x);
 }
 
@@ -468,7 +469,7 @@ work_of_names(unsigned names, enum rcode rcode)
 	began = work;
 	say(&x, 0, &job, rcode);
 	began = work - began;
-	assert_int_equal(slot_waiting(&x.w->slots), 0);
+	assert_int_equal(slot_waiting(&x.w->frontend.slots), 0);
 	clean_up(&x);
 	return began;
 }
@@ -510,7 +511,7 @@ test_many_held(void **state)
 		send_names(&x, 48);
 	send_message(&x, GOLDEN, &seal);
 	other = next_job(&x, 0);
-	assert_int_equal(slot_in_hand(&x.w->slots), HELD + 2);
+	assert_int_equal(slot_in_hand(&x.w->frontend.slots), HELD + 2);
 	began = work;
 	say_noerror(&x, 0, &other);
 	print_message("others: %llu\n", (unsigned long long)(work - began));

@@ -1,0 +1,54 @@
+/* SPDX-License-Identifier: ISC */
+#include "frontend/admit.h"
+
+#include "frontend/respond.h"
+
+bool
+admit_update(
+    struct frontend *fe, struct slot *s, bool is_closed, uint32_t disabled)
+{
+	static const enum counter causes[] = {
+	    [REPLAY_NEW] = STAT_ACCEPTED,
+	    [REPLAY_REPEAT] = STAT_REPLAY_ANSWERED,
+	    [REPLAY_IGNORE] = STAT_REPLAY_IGNORED,
+	    [REPLAY_FOREIGN] = STAT_REPLAY_DROPPED,
+	    [REPLAY_FORGOTTEN] = STAT_REPLAY_FORGOTTEN,
+	};
+	struct reply repeated = {.sign = REPLY_SIGNED, .has_zone = true};
+	struct client_msg *m = &s->msg;
+	uint32_t key = (uint32_t)(m->client - fe->conf->clients);
+	const struct replay_entry *first;
+	enum counter cause;
+
+	/* These two come before replay_check, which remembers the update: the
+	 * client has to be able to repeat it. */
+	if (is_closed || !slot_has_room(&fe->slots, fe->conf, key))
+		cause = STAT_DROP_BUSY;
+	else if ((m->targets & ~disabled) == 0)
+		cause = STAT_DROP_DISABLED;
+	else
+		cause = causes[replay_check(
+		    &fe->replay, m, &s->reply_to.from, fe->now_s, &first)];
+	if (cause == STAT_REPLAY_ANSWERED) {
+		/* The same octets, signed at the same time, are the same
+		 * answer. */
+		repeated.rcode = (enum rcode)first->rcode;
+		answer_end(fe, s, cause, &repeated, first->ended_s);
+		return false;
+	}
+	if (cause == STAT_REPLAY_IGNORED) {
+		/* The response to the original goes to the same socket. */
+		answer_drop(fe, s, cause);
+		return false;
+	}
+	if (cause != STAT_ACCEPTED) {
+		answer_fail(fe, s, cause);
+		return false;
+	}
+	m->id = ++fe->last_id;
+	fe->stats.worker.count[STAT_ACCEPTED]++;
+	worker_stats_count_key(&fe->stats, m, KSTAT_ACCEPTED);
+	slot_keep_spare(&fe->slots, SLOT_WAITING, key);
+	s->start_us = fe->now_us;
+	return true;
+}

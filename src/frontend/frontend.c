@@ -1,0 +1,70 @@
+/* SPDX-License-Identifier: ISC */
+#include "frontend/frontend.h"
+
+#include <errno.h>
+#include <stdlib.h>
+
+#include "base/compat.h"
+#include "base/log.h"
+
+static bool
+make_hmacs(struct frontend *fe)
+{
+	size_t i;
+
+	fe->hmacs = calloc(fe->conf->nclients, sizeof(*fe->hmacs));
+	if (fe->hmacs == NULL)
+		return false;
+	for (i = 0; i < fe->conf->nclients; i++) {
+		const struct conf_tsig *key = &fe->conf->clients[i].tsig;
+
+		fe->hmacs[i] =
+		    hmac_new(key->alg->hash, key->secret, key->secret_len);
+		if (fe->hmacs[i] == NULL) {
+			log_error("no %s from libcrypto", key->alg->text);
+			errno = ENOTSUP;
+			return false;
+		}
+	}
+	fe->verifier = (struct verifier){.conf = fe->conf, .hmacs = fe->hmacs};
+	return true;
+}
+
+bool
+frontend_init(struct frontend *fe, const struct conf *conf, size_t replay_sets,
+    struct replay_shared *shared)
+{
+	struct replay_entry *seen;
+
+	fe->conf = conf;
+	arc4random_buf(fe->refusals.secret, sizeof(fe->refusals.secret));
+	fe->udp = client_udp_new(
+	    &fe->stats, (uint64_t)conf->client_deadline_ms * 1000);
+	fe->tcp = client_tcp_new(conf, &fe->stats, &fe->now_us);
+	/* Memory that is not touched costs nothing, and this fills slowly. */
+	seen = calloc(replay_sets * REPLAY_WAYS, sizeof(*seen));
+	replay_init(&fe->replay, replay_sets, seen, shared);
+	return fe->udp != NULL && fe->tcp != NULL && seen != NULL &&
+	       slot_init(&fe->slots, conf) && make_hmacs(fe);
+}
+
+void
+frontend_free(struct frontend *fe)
+{
+	size_t i;
+
+	for (i = 0; fe->hmacs != NULL && i < fe->conf->nclients; i++)
+		hmac_free(fe->hmacs[i]);
+	free(fe->hmacs);
+	free(fe->replay.own);
+	client_tcp_free(fe->tcp);
+	client_udp_free(fe->udp);
+	slot_free(&fe->slots);
+}
+
+void
+frontend_set_time(struct frontend *fe, uint64_t now_us, uint64_t now_s)
+{
+	fe->now_us = now_us;
+	fe->now_s = fe->verifier.now_s = now_s;
+}

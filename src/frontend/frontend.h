@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * The client side of a worker: the state needed to receive, verify, hold and
+ * respond to requests.
+ * Threads: the worker's main thread.
+ */
+#ifndef FRONTEND_FRONTEND_H
+#define FRONTEND_FRONTEND_H
+
+#include "frontend/client_tcp.h"
+#include "frontend/client_udp.h"
+#include "frontend/rate_limit.h"
+#include "frontend/replay.h"
+#include "frontend/slot.h"
+#include "frontend/verify.h"
+#include "frontend/worker_stats.h"
+
+struct frontend {
+	const struct conf *conf;
+	uint64_t now_us; /* mono_us() at the start of this loop iteration */
+	uint64_t now_s; /* wall_s() at the same moment */
+	struct slots slots;
+	struct worker_stats stats; /* initialized and freed by the owner */
+	struct udp_clients *udp;
+	struct tcp_clients *tcp;
+	struct hmac **hmacs; /* by index into conf->clients */
+	struct verifier verifier;
+	struct replay replay;
+	struct quota refusals; /* limits unsigned UDP responses */
+	char id_prefix[32]; /* of update IDs in the log; set by the owner */
+	uint64_t last_id; /* of the last accepted update */
+};
+
+/* Initializes a zeroed frontend; conf and shared must outlive it. Returns false
+ * and sets errno on failure. Call frontend_free() in either case. */
+bool frontend_init(struct frontend *fe, const struct conf *conf,
+    size_t replay_sets, struct replay_shared *shared);
+/* Closes the client connections and frees what frontend_init() allocated. */
+void frontend_free(struct frontend *fe);
+/* Sets the monotonic and the wall-clock time of this loop iteration. */
+void frontend_set_time(struct frontend *fe, uint64_t now_us, uint64_t now_s);
+
+#endif
