@@ -14,7 +14,7 @@
 # build-check/.  --fuzz runs each fuzz target for so long; that they take
 # their corpora is a part of "make check".  --soak puts the daemon under load
 # and faults for so long and prints whether anything grows; it needs root.
-# --coverage prints which share of src/dns and src/mux the unit tests reach,
+# --coverage prints which share of libdns and libpure the unit tests reach,
 # and which the corpora.  --foreign runs the unit tests on 32-bit x86, or on
 # a big-endian machine that qemu plays.
 

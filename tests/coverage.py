@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: ISC
-"""What of src/dns and src/mux the programs that ran in a build with gcc's
+"""What of libdns and libpure the programs that ran in a build with gcc's
 --coverage have reached:
 
     coverage.py [-v] BUILD
@@ -13,6 +13,11 @@ import json
 import pathlib
 import subprocess
 import sys
+
+PURE = ("dns/", "request/", "frontend/rate_limit.", "frontend/replay.",
+        "frontend/verify.", "probe/probe.", "query/xfr_out.",
+        "target/aggregate.", "target/forward.", "target/pending.",
+        "target/window.", "target/xfr_in.")
 
 
 def reports(build):
@@ -31,7 +36,7 @@ def collect(build):
     for report in reports(build):
         for one in report["files"]:
             name = one["file"].split("/src/")[-1]
-            if not name.startswith(("dns/", "mux/")):
+            if not name.startswith(PURE):
                 continue
             for line in one["lines"]:
                 new = [branch["count"] for branch in line["branches"]]

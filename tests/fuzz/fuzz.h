@@ -35,7 +35,7 @@ bool fuzz_contains(
     const uint8_t *octets, size_t len, const void *what, size_t what_len);
 
 /* I6: the work for a message is bounded by its length. It is the number of
- * calls in src/dns and src/mux, since each loop over octets there calls a
+ * calls in libdns and libpure, since each loop over octets there calls a
  * function for each of them; nothing is counted unless these were built with
  * -finstrument-functions. A name is at most 255 octets and 127 pointers. */
 #define FUZZ_WORK_NAME 2000

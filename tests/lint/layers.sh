@@ -1,7 +1,7 @@
 #!/bin/sh
 # SPDX-License-Identifier: ISC
 # What may need what: includes between folders, calls between files, and what
-# the pure folders need of the C library.
+# the pure files need of the C library.
 #   sh layers.sh SRCDIR [BUILDDIR]
 set -eu
 src=$1/src
@@ -26,16 +26,24 @@ may base
 may dns base
 may conf dns base
 may stats conf dns base
-may mux stats conf dns base
 may net base
 may os conf net dns base
-may targets mux stats conf dns net base
-may sync targets mux stats conf dns net base
-may update sync targets mux stats conf dns net base
-may worker update sync targets mux stats conf dns os net base
-may supervisor worker update sync targets mux stats conf dns os net base
-may ctl control supervisor sync mux conf dns os net base
-may control supervisor worker update sync targets mux stats conf dns os net base
+may request stats conf dns base
+common='request stats conf dns net base'
+may target "$common"
+may sync target "$common"
+may update sync target "$common"
+may probe sync target "$common"
+may frontend probe update target "$common"
+may query frontend sync target "$common"
+may worker query frontend probe update sync target os "$common"
+may parent worker frontend probe sync os "$common"
+may status parent sync "$common"
+may control status parent frontend probe sync os "$common"
+may ctl control parent sync request conf dns os net base
+
+found=$(grep -rlw 'struct worker' "$src" | grep -v '/src/worker/' || true)
+[ -z "$found" ] || say "struct worker outside of worker/: $found"
 
 found=$(grep -lE '#[[:space:]]*include[[:space:]]*<openssl/' -r "$src" |
     grep -vE '/dns/hmac[a-z_]*\.c$' || true)
@@ -88,9 +96,11 @@ ours="$ours|conf_is_sync_metadata"
 # Sanitizers and coverage bring their own.
 tools='__(asan|ubsan|tsan|gcov|sanitizer|llvm)_.*|__gcov.*'
 growing='malloc|calloc|realloc|free|qsort'
-pure='dns/|stats/|mux/|update/(fanout|order)$'
+pure='dns/|stats/|request/|update/(fanout|order)$'
+pure="$pure|frontend/(rate_limit|replay|verify)\$|probe/probe\$|query/xfr_out\$"
+pure="$pure|target/(aggregate|forward|pending|window|xfr_in)\$"
 pure="$pure|sync/(cache|diff|merge|metadata|name_sums|txn|version)\$"
-for folder in dns mux sync update; do
+for folder in dns request target sync update probe frontend query; do
 	found=$(printf '%s\n' "$symbols" | awk -v folder="$folder" -v pure="^($pure)" '
 	    $3 !~ pure { next }
 	    $1 == "has" { is_pure[$2] = 1 }
@@ -99,7 +109,7 @@ for folder in dns mux sync update; do
 	    grep -vxE "$libc|$ours|$tools" || true)
 	[ "$folder" != sync ] ||
 	    found=$(printf '%s\n' "$found" | grep -vxE "$growing|" || true)
-	[ -z "$found" ] || say "src/$folder is not pure, it needs:
+	[ -z "$found" ] || say "the pure files of src/$folder need:
 $found"
 done
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * For the unit tests of src/mux: keys and messages. Messages are signed
+ * For the unit tests of libpure: keys and messages. Messages are signed
  * by code of its own, so that dns/tsig.c is not tested against itself.
  */
 #ifndef UNIT_MUX_BUILD_H

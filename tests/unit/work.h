@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * Work counted, not timed: every loop over octets calls a function for
- * each of them, so the calls in src/dns and src/mux are the work. For
+ * each of them, so the calls in libdns and libpure are the work. For
  * programs that are linked with libcounted.a, a build of these layers with
  * -finstrument-functions.
  */
