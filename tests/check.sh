@@ -281,7 +281,8 @@ step_e2e_tsan()
 # Without the tests whose rounds would take minutes: the sanitizers have them.
 memchecked_units='base/test_base dns/test_hmac dns/test_msg dns/test_name
     dns/test_tsig dns/test_update dns/test_wire target/test_forward
-    frontend/test_mutate target/test_pending request/test_route frontend/test_replay
+    frontend/test_mutate target/test_pending
+    request/test_route frontend/test_replay
     request/test_response frontend/test_verify stats/test_stats dns/test_builder
     sync/test_diff sync/test_merge sync/test_metadata sync/test_txn
     sync/test_version update/test_fanout update/test_order'

@@ -146,8 +146,8 @@ enum conf_unconfirmed {
 struct conf_client {
 	struct conf_tsig tsig;
 	struct zone_set zones; /* empty: every zone */
-	/* What it may change or require there: request/acl.h. Patterns, in which
-	 * one label may be "*"; empty: every name. */
+	/* What it may change or require there: request/acl.h. Patterns, in
+	 * which one label may be "*"; empty: every name. */
 	struct zone_set names;
 	struct type_set types; /* empty: CONF_TYPES_DEFAULT alone */
 	struct prefix_set sources; /* empty: every address */

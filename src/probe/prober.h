@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * Probes of targets (probe/probe.h): those that the parent requests, and the SOA
- * queries that show when a target is up again.
- * Owner: the worker. Threads: its main thread.
+ * Probes of targets (probe/probe.h): those that the parent requests, and the
+ * SOA queries that show when a target is up again. Owner: the worker. Threads:
+ * its main thread.
  */
 #ifndef PROBE_PROBER_H
 #define PROBE_PROBER_H

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: ISC
 """The same messages to ddns-mux, dnspython and ldns: which does each accept
 as an authentic update? The messages are made by chance from a fixed seed,
-and judged at a fixed time; tests/unit/frontend/judge.c asks the code of ddns-mux.
+and judged at a fixed time; tests/unit/frontend/judge.c asks ddns-mux.
 
 Where they differ, a line of DIFFERENCES has to say why ddns-mux is right;
 a line that nothing needs is wrong, too.

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
-/* query/xfr_out: what its messages say is what target/xfr_in takes for a transfer. */
+/* query/xfr_out: what its messages say is what target/xfr_in takes for a
+ * transfer. */
 #include "query/xfr_out.h"
 
 #include "target/xfr_in.h"
