@@ -33,7 +33,7 @@ export SIM_RUNS
 
 # gcc first, whose build others use; then two lines at a time, the longest ones
 # first, so that no processor waits for a test that waits: the steps of a line
-# share a build.  In the end the table of what they have shown.
+# share a build.
 first=gcc
 lines='asan fail e2e-asan
 analyse
@@ -50,8 +50,7 @@ storm
 faults
 demo
 lint'
-last=rows
-all="$first $(echo $lines) $last"
+all="$first $(echo $lines)"
 
 say()
 {
@@ -183,26 +182,13 @@ step_lint()
 step_e2e()
 {
 	configured build-gcc gcc --with-hmac=evp_mac &&
-	    pytests build-gcc tests/e2e --ignore-glob='*/test_real_*' \
-		--junitxml="$logs/e2e.xml"
+	    pytests build-gcc tests/e2e --ignore-glob='*/test_real_*'
 }
 
 step_real()
 {
 	configured build-gcc gcc --with-hmac=evp_mac &&
-	    pytests build-gcc tests/e2e/test_real_*.py \
-		--junitxml="$logs/real.xml"
-}
-
-# The tables of rows, from what gcc, e2e and real have left.
-step_rows()
-{
-	{ [ -f "$logs/e2e.xml" ] || step_e2e; } &&
-	    { [ -f "$logs/real.xml" ] || step_real; } &&
-	    { [ -f build-gcc/test-suite.log ] || step_gcc; } &&
-	    find build-gcc/tests/unit -name '*.log' \
-		-exec $python tests/rows/row_table.py "$logs/e2e.xml" \
-		"$logs/real.xml" {} +
+	    pytests build-gcc tests/e2e/test_real_*.py
 }
 
 step_analyse()
@@ -415,7 +401,6 @@ run()
 	say "==> $1 ..."
 	if "step_$(printf '%s' "$1" | tr - _)" >"$log" 2>&1 </dev/null; then
 		result=passed
-		[ "$1" != rows ] || cat "$log"
 	else
 		result=FAILED
 		tail -n 150 "$log"
@@ -470,7 +455,6 @@ if [ $# -gt 0 ]; then
 else
 	run_all $first
 	printf '%s\n' "$lines" | xargs -L 1 -P 2 sh tests/check.sh --line
-	run_all $last
 	set -- $all
 fi
 passed=$(grep -c passed "$logs/results" || true)
