@@ -188,7 +188,7 @@ step_e2e()
 step_real()
 {
 	configured build-gcc gcc --with-hmac=evp_mac &&
-	    pytests build-gcc tests/e2e/test_real_*.py
+	    pytests build-gcc tests/e2e/*/test_real_*.py
 }
 
 step_analyse()
@@ -204,10 +204,10 @@ step_e2e_portable()
 (
 	make=bmake MAKE=bmake
 	export MAKE
-	portable_build && pytests build-portable tests/e2e/test_client_udp.py \
-	    tests/e2e/test_client_tsig.py tests/e2e/test_targets.py &&
-	    pytests build-portable tests/e2e/test_processes.py \
-		tests/e2e/test_reload.py -k "$shared_socket"
+	portable_build && pytests build-portable tests/e2e/frontend/test_client_udp.py \
+	    tests/e2e/frontend/test_client_tsig.py tests/e2e/target/test_target_udp.py &&
+	    pytests build-portable tests/e2e/parent/test_processes.py \
+		tests/e2e/parent/test_reload.py -k "$shared_socket"
 )
 
 # sanitized kind options test ...: end to end with a sanitizer, whose reports
@@ -226,7 +226,7 @@ sanitized()
 }
 
 # Zone sync with in-memory servers: repair, fill, restore, retry and reload.
-sync_tests=$(printf 'test_health.py::test_%s ' what_was_missed \
+sync_tests=$(printf 'target/test_health.py::test_%s ' what_was_missed \
     wiped_target_is_filled fault_t25_restored_target_is_repaired \
     only_holder_goes_down answer_is_lost_after_an_old_update \
     name_with_ten_types_is_repaired two_clients_want_one_name \
@@ -239,12 +239,12 @@ step_e2e_asan()
 	asan_build gcc build-asan && (
 		cd tests/e2e && sanitized asan \
 		    ASAN_OPTIONS=detect_leaks=0:detect_stack_use_after_return=1 \
-		    test_client_udp.py test_client_tsig.py test_client_tcp.py \
-		    test_targets.py test_targets_loss.py test_targets_tcp.py \
-		    test_replay.py test_processes.py test_reload.py \
-		    test_control.py test_forwarding.py $sync_tests \
-		    --deselect test_client_tsig.py::test_t44_flood_of_bad_macs \
-		    --deselect test_reload.py::test_stop_during_a_reload_is_quick
+		    frontend/test_client_udp.py frontend/test_client_tsig.py frontend/test_client_tcp.py \
+		    target/test_target_udp.py target/test_target_loss.py target/test_target_tcp.py \
+		    frontend/test_replay.py parent/test_processes.py parent/test_reload.py \
+		    control/test_control.py update/test_forwarding.py $sync_tests \
+		    --deselect frontend/test_client_tsig.py::test_t44_flood_of_bad_macs \
+		    --deselect parent/test_reload.py::test_stop_during_a_reload_is_quick
 	)
 }
 
@@ -257,10 +257,10 @@ step_e2e_tsan()
 	    make -C build-tsan -j"$jobs" --no-print-directory check \
 		TESTS="$tsan_units" check_PROGRAMS="$tsan_units" && (
 		cd tests/e2e && sanitized tsan TSAN_OPTIONS=halt_on_error=0 \
-		    test_targets.py test_targets_loss.py test_targets_tcp.py \
-		    test_fold.py test_replay.py test_probe.py \
-		    test_forwarding.py $sync_tests \
-		    test_reload.py::test_storm_of_reloads
+		    target/test_target_udp.py target/test_target_loss.py target/test_target_tcp.py \
+		    update/test_aggregate.py frontend/test_replay.py probe/test_probe.py \
+		    update/test_forwarding.py $sync_tests \
+		    parent/test_reload.py::test_storm_of_reloads
 	)
 }
 
@@ -298,8 +298,8 @@ step_valgrind()
 		$memcheck --error-exitcode=1 'build-valgrind/tests/unit/{}' &&
 	    $memcheck --error-exitcode=1 build-valgrind/tests/sim/sim 1 4 && (
 		cd tests/e2e && DDNS_MUX=$logs/memchecked $pytest \
-		    test_client_udp.py::test_row test_client_tcp.py \
-		    test_targets_tcp.py -k "$memchecked_e2e" &&
+		    frontend/test_client_udp.py::test_row frontend/test_client_tcp.py \
+		    target/test_target_tcp.py -k "$memchecked_e2e" &&
 		    DDNS_MUX=$logs/memchecked $pytest $sync_tests
 	) && ! grep . "$report".*
 }
@@ -308,7 +308,7 @@ step_valgrind()
 step_storm()
 {
 	configured build-gcc gcc --with-hmac=evp_mac &&
-	    DDNS_MUX_STORM_S=30 pytests build-gcc -rP tests/e2e/test_reload.py \
+	    DDNS_MUX_STORM_S=30 pytests build-gcc -rP tests/e2e/parent/test_reload.py \
 		-k under-load
 }
 

@@ -7,7 +7,7 @@ import statistics
 import subprocess
 import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).parents[1] / "e2e"))
+sys.path.insert(0, str(pathlib.Path(__file__).parents[1] / "e2e/harness"))
 
 import mux  # noqa: E402
 import servers  # noqa: E402

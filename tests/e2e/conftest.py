@@ -5,6 +5,7 @@ import os
 import sys
 
 sys.dont_write_bytecode = True
+sys.path.insert(0, os.path.join(os.path.dirname(__file__), "harness"))
 
 import pytest  # noqa: E402
 

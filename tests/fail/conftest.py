@@ -4,7 +4,7 @@ import pathlib
 import sys
 
 sys.dont_write_bytecode = True
-sys.path[:0] = [str(pathlib.Path(__file__).resolve().parents[1] / "e2e")]
+sys.path[:0] = [str(pathlib.Path(__file__).parents[1] / "e2e/harness")]
 
 import namespace  # noqa: E402
 from control import fixture_shim  # noqa: E402,F401

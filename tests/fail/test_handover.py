@@ -8,7 +8,7 @@ import pytest
 import fake
 import mux
 from control import PARENT, calls_of, each
-from daemon_help import assert_answers
+from daemon_util import assert_answers
 from test_start import NOT_LOG, Run, check_end, explained
 
 # With an update in hand it would take longer to end, and nothing else.

@@ -15,7 +15,7 @@ import pytest
 import fake
 import mux
 from control import ERRORS, PARENT, REPORTS, Call
-from daemon_help import wait_for
+from daemon_util import wait_for
 from test_start import SYMPTOM, Run, explained, serve
 
 # Of the processes that a reload makes, in their order.

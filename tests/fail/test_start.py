@@ -14,11 +14,11 @@ import pytest
 import fake
 import mux
 import wire
-from answers import SIGNED, check
+from expect import SIGNED, check
 from client import Closed, Tcp, Udp
 from control import (ERRORS, PARENT, READER, REPORTS, WORKER, Call, calls_of,
                      each, shared)
-from daemon_help import is_running, update, wait_for
+from daemon_util import is_running, update, wait_for
 
 PATIENCE = 60.0
 USER = "nobody" if os.geteuid() == 0 else ""

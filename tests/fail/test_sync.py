@@ -10,7 +10,7 @@ import pytest
 
 import wire
 from control import ERRORS, MAIN_THREAD, TARGET_THREAD, WORKER, Call, shared
-from daemon_help import needs_root
+from daemon_util import needs_root
 from memserver import MemServer
 from mux import Mux
 from test_update import World

@@ -11,11 +11,11 @@ import pytest
 
 import fake
 import wire
-from answers import SIGNED, check
+from expect import SIGNED, check
 from client import Closed, Tcp, Udp
 from control import (ERRORS, MAIN_THREAD, REPORTS, TARGET_THREAD, WORKER, Call,
                      calls_of, each, shared)
-from daemon_help import needs_root, update, wait_for
+from daemon_util import needs_root, update, wait_for
 from mux import Mux
 
 PATIENCE = 20.0

@@ -15,7 +15,7 @@ import traceback
 
 sys.dont_write_bytecode = True
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "e2e"))
+sys.path.insert(0, str(HERE.parent / "e2e/harness"))
 
 import apart  # noqa: E402
 import mux  # noqa: E402

@@ -7,7 +7,7 @@ import pytest
 
 sys.dont_write_bytecode = True
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE), str(HERE.parent / "e2e")]
+sys.path[:0] = [str(HERE), str(HERE.parent / "e2e/harness")]
 
 import audit  # noqa: E402
 import judge  # noqa: E402

@@ -16,15 +16,15 @@ import sys
 import dns.update
 
 TESTS = pathlib.Path(__file__).resolve().parent.parent
-sys.path.insert(0, str(TESTS / "e2e"))
-import kinds  # noqa: E402
+sys.path.insert(0, str(TESTS / "e2e/harness"))
+import kea_updates  # noqa: E402
 import wire  # noqa: E402
 
 NOW = 1700000000
 SIZE_MAX = 1400
 UPDATES = {kind: wire.message(zone=zone, prereqs=prereqs, updates=updates,
                               ident=0xbeef)
-           for kind, (zone, prereqs, updates) in kinds.SHAPES.items()}
+           for kind, (zone, prereqs, updates) in kea_updates.SHAPES.items()}
 
 
 def put(target, name, data):
@@ -59,7 +59,7 @@ def captured():
 
 def ipv6(records):
     """The same for an address of the other family."""
-    head = wire.name(kinds.HOST) + struct.pack(">H", wire.A)
+    head = wire.name(kea_updates.HOST) + struct.pack(">H", wire.A)
     for record in records:
         if record.startswith(head):
             rest = record[len(head):]
@@ -70,7 +70,7 @@ def ipv6(records):
 
 
 def updates():
-    for kind, (zone, prereqs, records) in kinds.SHAPES.items():
+    for kind, (zone, prereqs, records) in kea_updates.SHAPES.items():
         yield kind, UPDATES[kind]
         if list(ipv6(records)) != records:
             yield f"{kind}-v6", wire.message(

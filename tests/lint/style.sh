@@ -13,7 +13,7 @@ say() {
 
 # Made by the pinned version only: others format otherwise.
 set -- src/*.[ch] src/*/*.[ch] tests/unit/*.[ch] tests/unit/*/*.[ch] \
-    tests/fuzz/*.[ch] tests/fail/*.c tests/e2e/*.c tests/bench/*.[ch]
+    tests/fuzz/*.[ch] tests/fail/*.c tests/e2e/*/*.c tests/bench/*.[ch]
 clang-format-14 --dry-run -Werror "$@" >&2 ||
     say "not as clang-format-14 has it"
 found=$(awk 'FNR == 1 && $0 != "/* SPDX-License-Identifier: ISC */" {

@@ -29,7 +29,7 @@ import textwrap
 import time
 
 sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).parents[1] / "e2e"))
+sys.path.insert(0, str(pathlib.Path(__file__).parents[1] / "e2e/harness"))
 
 import mux  # noqa: E402
 import wire  # noqa: E402

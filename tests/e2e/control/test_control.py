@@ -1,0 +1,532 @@
+# SPDX-License-Identifier: ISC
+"""The control socket, by ddns-muxctl and by hand."""
+import base64
+import contextlib
+import json
+import os
+import pathlib
+import pwd
+import re
+import signal
+import socket
+import stat
+import subprocess
+import tempfile
+
+import pytest
+
+import fake
+import kea_updates
+import mux
+import wire
+from client import PATIENCE
+from daemon_util import assert_answers, needs_root, update, wait_for
+from mux import run
+from servers import send_update
+from target.test_health import fixture_pair, fixture_synced  # noqa: F401
+
+REQUEST_OCTETS = 512
+NOBODY = 65534
+
+
+@pytest.fixture
+def controlled(start, targets):
+    """A daemon with a control socket and two targets."""
+    def enter(**settings):
+        one, two = targets("one", "two")
+        daemon = start([one, two], control_socket=True, **settings)
+        return daemon, one, two
+    return enter
+
+
+# Looking
+
+
+def test_status_good(controlled):
+    daemon, *_ = controlled(workers=2)
+    assert_answers(daemon.udp)
+
+    def is_counted():
+        return json.loads(daemon.ctl("status", "--json"))["accepted"] == 1
+    wait_for(is_counted, "the update is not counted")
+    text = daemon.ctl()
+    assert "state      good" in text
+    assert "workers    2 of 2, 0 restarts" in text
+    assert re.search(r"(?m)^\+ one .* \++ +up for \d+ seconds?$", text)
+    found = json.loads(daemon.ctl("--json", "status"))
+    assert found["state"] == "good" and found["accepted"] == 1
+    assert [t["state"] for t in found["targets"]] == ["up", "up"]
+    explained = daemon.ctl("-v")
+    assert len(explained.splitlines()) > len(text.splitlines())
+
+
+def test_status_without_traffic(start, targets):
+    """Who is there is known from the start, and who is not."""
+    one, two = targets("one", "two")
+    daemon = start([one, two, fake.closed("three")], control_socket=True,
+                   require_confirmation="available")
+    found = json.loads(daemon.ctl("status", "--json", status=1))
+    assert [t["state"] for t in found["targets"]] == ["up", "up", "down"]
+    assert found["p50_s"] is None
+    assert re.search(r"(?m)^x three .* down for \d seconds?\n +unreachable",
+                     daemon.ctl("status", status=1))
+
+
+def test_stats(controlled):
+    daemon, *_ = controlled()
+    assert_answers(daemon.udp)
+
+    def accepted():
+        text = daemon.ctl("stats", "--prometheus")
+        return "ddns_mux_accepted_total 1\n" in text
+    wait_for(accepted, "the update is not counted")
+    lines = [line.split() for line in daemon.ctl("stats").splitlines()]
+    assert ["accepted", "1"] in lines
+
+
+def test_watch(controlled):
+    daemon, *_ = controlled()
+    with subprocess.Popen([mux.CTL, "-s", str(daemon.socket), "watch"],
+                          stdout=subprocess.PIPE, text=True) as watcher:
+        try:
+            line = line_for(daemon, watcher)
+        finally:
+            watcher.kill()
+    assert re.match(r"update id=\S+ .* name=h1\.example\.test\. .*"
+                    r"answer=NOERROR one=NOERROR/\d+ms two=NOERROR/\d+ms$",
+                    line)
+    # Nobody watches any more: workers are told.
+    daemon.ctl("status")
+    assert_answers(daemon.udp)
+
+
+def line_for(daemon, watcher):
+    """The workers hear of watchers a moment after these are let in."""
+    os.set_blocking(watcher.stdout.fileno(), False)
+
+    def seen():
+        assert_answers(daemon.udp)
+        return watcher.stdout.readline()
+    return wait_for(seen, "no line")
+
+
+def test_plain_zones_are_not_claimed_equal(controlled):
+    daemon, *_ = controlled()
+    assert zones(daemon) == {}
+    assert not re.search("equal|sync", daemon.ctl())
+
+
+# Synced zones
+
+
+def zones(daemon, status=None):
+    """The status of the forward zone, by target."""
+    found = json.loads(daemon.ctl("--json", status=status))["zones"]
+    return {z["target"]: z for z in found
+            if z["zone"].startswith(kea_updates.FORWARD)}
+
+
+def add(port, key, name):
+    assert send_update(port, key, [f"add {name} 60 A 192.0.2.1"],
+                       kea_updates.FORWARD) == "NOERROR"
+
+
+def test_wait_finds_a_conflict_and_status_explains_it(synced, pair):
+    daemon = synced(pair)
+    assert [z["state"] for z in zones(daemon, 0).values()] == ["in sync"] * 2
+    add(pair[0].address[1], pair[0].key, "x" * 50)
+    daemon.ctl("wait", "--timeout", "1", status=1)
+    wait_for(lambda: zones(daemon)["mem-2"]["state"] == "conflict", "conflict")
+    zone = zones(daemon, 1)["mem-2"]
+    assert zone["conflicts"] == 1 and '"ddns-muxctl sync' in zone["reason"]
+    text = daemon.ctl("-v", status=1)
+    assert zone["reason"] in " ".join(text.split())
+    assert max(map(len, text.splitlines())) <= 80
+    assert f'zone_state{{target="mem-2",zone="{zone["zone"]}"}} 2\n' \
+        in daemon.ctl("stats", "--prometheus")
+    assert f"zone {zone['zone']} on mem-2\n" in daemon.ctl("stats")
+
+
+def test_miss_shows_at_once_and_history_survives_a_reload(synced, pair):
+    daemon = synced(pair)
+    pair[1].stop()
+    add(daemon.tcp[1], wire.GOLDEN_KEY, "a")
+    assert zones(daemon, 1)["mem-2"]["state"] != "in sync"
+    pair[1].start()
+    daemon.ctl("wait")
+    pair[1].stop()
+    verified_s = zones(daemon)["mem-2"]["verified_s"]
+    daemon.rewrite(pair[::-1], **daemon.settings)
+    daemon.ctl("reload")
+    assert zones(daemon)["mem-2"]["verified_s"] >= verified_s > 0
+    assert re.search(r'zone_repaired_total{target="mem-2".*} 1\n',
+                     daemon.ctl("stats", "--prometheus"))
+    daemon.rewrite([pair[0], {**pair[1].config(), "address": "127.0.0.1:1"}],
+                   **daemon.settings)
+    daemon.ctl("reload")
+    assert zones(daemon)["mem-2"]["verified_s"] == 0
+
+
+def test_each_idle_owner_detects_an_outage(start):
+    daemon = start([fake.closed("one")], control_socket=True, workers=3,
+                   sync_zones=[f"z{n}.test" for n in range(20)])
+    wait_for(lambda: 'workers_down{target="one"} 3\n' in daemon.ctl(
+        "stats", "--prometheus"), "a worker is not polled")
+
+
+def test_mistake_of_a_client_leaves_targets_up(synced, pair):
+    daemon = synced(pair)
+    assert send_update(daemon.tcp[1], wire.GOLDEN_KEY, ["delete a"],
+                       "typo.test") == "NOTAUTH"
+    daemon.ctl("wait")
+    assert not daemon.log.find("refusing")
+
+
+# Changing
+
+
+def test_reload(controlled):
+    daemon, one, two = controlled()
+    daemon.rewrite([one], control_socket=True)
+    assert daemon.ctl("reload") == "reload: target two: removed\n"
+    assert daemon.ctl("reload") == "reload: no setting has changed\n"
+    assert "was taken" in daemon.ctl("status")
+    daemon.file.write_text("workers = 3;\nfoo = 1;\n")
+    text = daemon.ctl("reload", status=1)
+    assert f"{daemon.file}:2: unknown setting" in text
+    assert text.endswith("not reloaded: the former configuration stays\n")
+    assert "FAILED" in daemon.ctl("status", status=1)
+    assert_answers(daemon.udp)
+
+
+def test_disable_and_enable(controlled):
+    """Not sent to, not waited for, not counted; reloads keep it so."""
+    daemon, one, two = controlled()
+    two.reset(fake.drop)
+    assert "gets no updates" in daemon.ctl("disable", "TWO")
+    daemon.wait_log("target two: disabled")
+    assert_answers(daemon.udp)
+    daemon.ctl("reload")
+    assert_answers(daemon.udp)
+    assert not two.received
+
+    def states():
+        found = json.loads(daemon.ctl("status", "--json", status=None))
+        return [found["state"], *(t["state"] for t in found["targets"])]
+    wait_for(lambda: states() == ["degraded", "up", "disabled"],
+             "it is not shown")
+    daemon.ctl("status", status=1)
+    two.reset()
+    daemon.ctl("enable", "two")
+
+    def is_given():
+        assert_answers(daemon.udp)
+        return two.received
+    wait_for(is_given, "it gets nothing")
+    wait_for(lambda: states() == ["good", "up", "up"], "it is not up again")
+    daemon.ctl("status")
+
+
+def test_wait(start, targets):
+    """Until who was away is back and has all: what it has said before that
+    does not count."""
+    one, = targets("one")
+    port = fake.free_port()
+    daemon = start([one, dict(fake.closed("two").config(),
+                              address=f"127.0.0.1:{port}")],
+                   control_socket=True)
+    assert daemon.ctl("wait", "one") == ""
+    assert "timeout" in daemon.ctl("wait", "--timeout", "1", status=1)
+    with subprocess.Popen([mux.CTL, "-s", str(daemon.socket), "wait"]) as ctl:
+        with pytest.raises(subprocess.TimeoutExpired):
+            ctl.wait(1)
+        with fake.FakeTarget("two", port=port):
+            assert ctl.wait(PATIENCE) == 0
+    one.own_default = fake.drop
+    daemon.ctl("wait", "--timeout", "1", "one", status=1)
+    assert "no such target" in daemon.ctl("wait", "three", status=3)
+
+
+def test_all_disabled(controlled):
+    daemon, *_ = controlled()
+    daemon.ctl("disable", "one")
+    daemon.ctl("disable", "two")
+    assert "state      down" in daemon.ctl("status", status=2)
+    with daemon.udp_client() as client:
+        assert client.at_once(update()) is None
+    daemon.wait_log("every target of this zone is disabled")
+
+
+def test_disabled_target_that_goes_is_forgotten(controlled):
+    daemon, one, two = controlled()
+    daemon.ctl("disable", "two")
+    daemon.rewrite([one], control_socket=True)
+    daemon.ctl("reload")
+    daemon.rewrite([one, two], control_socket=True)
+    daemon.ctl("reload")
+    assert_answers(daemon.udp)
+    assert two.received
+
+
+def test_log_level(controlled):
+    daemon, *_ = controlled(options=())
+    mark = daemon.mark()
+    assert_answers(daemon.udp)
+    daemon.ctl("log-level", "info")
+
+    def is_logged():
+        assert_answers(daemon.udp)
+        return daemon.log.find("update id=", mark)
+    wait_for(is_logged, "no line for an update")
+    assert "levels: " in daemon.ctl("log-level", "loud", status=3)
+
+
+def test_words(controlled):
+    daemon, *_ = controlled()
+    for words in (["frobnicate"], ["status", "x"], ["disable"],
+                  ["disable", "one", "two"], ["--prometheus", "status"],
+                  ["--json", "reload"]):
+        assert "no such command" in daemon.ctl(*words, status=3)
+    assert "no such target" in daemon.ctl("disable", "three", status=3)
+
+
+def test_usage():
+    for words in (["-x"], ["-V", "status"], ["status", "a b"],
+                  ["status", ""], ["genkey"],
+                  ["genkey", "a", "hmac-sha256", "b"], ["genkey", "-a"],
+                  ["-s", "/x", "genkey", "a"], ["--json", "genkey", "a"],
+                  ["--yes", "status"], ["--dry-run", "compare"],
+                  ["sync", "zone"], ["sync", "--from", "a"],
+                  ["sync", "zone", "--from", "a", "--yes", "--dry-run"],
+                  ["compare", "--from", "a"]):
+        done = subprocess.run([mux.CTL, *words], capture_output=True,
+                              text=True, check=False)
+        assert done.returncode == 3
+        assert done.stderr.rpartition("usage:")[2].count("\n") == 11
+
+
+def test_nobody_there(tmp_path):
+    done = subprocess.run([mux.CTL, "-s", str(tmp_path / "none"), "status"],
+                          capture_output=True, text=True, check=False)
+    assert done.returncode == 3
+    assert "is ddns-mux running?" in done.stderr
+
+
+# Who may
+
+
+@needs_root
+def test_sf8_owner_and_mode(controlled):
+    daemon, *_ = controlled(user="nobody", control_group="daemon")
+    found = daemon.socket.stat()
+    assert stat.S_IMODE(found.st_mode) == 0o660
+    assert found.st_uid == pwd.getpwnam("nobody").pw_uid
+    assert found.st_gid == 1
+    os.chmod(daemon.folder, 0o755)
+    daemon.ctl("log-level", "info")
+    daemon.ctl("log-level", "info", user=NOBODY, group=NOBODY,
+               extra_groups=[])
+    # Whom the group lets in may look.
+    member = dict(user=4242, group=1, extra_groups=[])
+    daemon.ctl("status", **member)
+    for words in (["reload"], ["disable", "one"], ["log-level", "debug"]):
+        assert daemon.ctl(*words, status=3, **member) == "not permitted\n"
+    assert "Permission denied" in daemon.ctl(
+        "status", status=3, user=4242, group=4242, extra_groups=[])
+
+
+@needs_root
+def test_directory_is_made(start, targets, stack):
+    """/run is empty after each boot."""
+    folder = stack.enter_context(tempfile.TemporaryDirectory())
+    os.chmod(folder, 0o755)
+    path = pathlib.Path(folder) / "ddns-mux" / "control.sock"
+    daemon = start(targets("one"), control_socket=str(path), user="nobody")
+    assert path.parent.stat().st_uid == NOBODY
+    daemon.stop()
+    assert not path.exists(), "its own directory: it can tidy up"
+
+
+def test_stale_socket_is_replaced(start, targets, tmp_path):
+    path = tmp_path / "control.sock"
+    with socket.socket(socket.AF_UNIX) as left:
+        left.bind(str(path))
+    start(targets("one"), control_socket=str(path))
+
+
+def test_what_is_in_use_is_left_alone(controlled, tmp_path):
+    """Another daemon's socket, and what is no socket."""
+    daemon, one, _ = controlled()
+    other = mux.write_secret(tmp_path / "other.conf", mux.config_text(
+        [one], control_socket=str(daemon.socket)))
+    done = run("-d", "-f", str(other))
+    assert done.returncode == 1
+    assert f"control_socket {daemon.socket}: Address already in use" \
+        in done.stderr
+    daemon.ctl("status")
+    file = tmp_path / "file"
+    file.write_text("precious")
+    mux.write_secret(other, mux.config_text([one], control_socket=str(file)))
+    assert run("-d", "-f", str(other)).returncode == 1
+    assert file.read_text() == "precious"
+
+
+@needs_root
+def test_sh4_those_who_look_lock_nobody_out(controlled):
+    """Nor do they hold more than their share of the places."""
+    daemon, *_ = controlled(user="nobody", control_group="daemon")
+    daemon.folder.chmod(0o755)
+    member = dict(user=4242, group=1, extra_groups=[])
+    with contextlib.ExitStack() as watchers:
+        watching = [watchers.enter_context(subprocess.Popen(
+            [mux.CTL, "-s", str(daemon.socket), "watch"],
+            stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True,
+            **member)) for _ in range(8)]
+        watchers.callback(lambda: [watcher.kill() for watcher in watching])
+        wait_for(lambda: sum(w.poll() is not None for w in watching) == 4,
+                 "all of them watch")
+        assert {w.stderr.read() for w in watching if w.poll() is not None} \
+            == {"too many others look\n"}
+        daemon.ctl("log-level", "info")
+
+
+# By hand
+
+
+def connect(daemon):
+    peer = socket.socket(socket.AF_UNIX)
+    peer.connect(str(daemon.socket))
+    peer.settimeout(PATIENCE)
+    return peer
+
+
+def answer_of(peer):
+    """All of it, until the end."""
+    found = b""
+    with contextlib.suppress(ConnectionResetError):
+        while data := peer.recv(65536):
+            found += data
+    return found
+
+
+def request(text):
+    return text.encode().ljust(REQUEST_OCTETS, b"\0")
+
+
+def test_pieces(controlled):
+    daemon, *_ = controlled()
+    with connect(daemon) as peer:
+        for octet in request("status"):
+            peer.send(bytes([octet]))
+        assert answer_of(peer).startswith(b"0\nddns-mux")
+
+
+@pytest.mark.parametrize("junk", [
+    b"\xff" * REQUEST_OCTETS, b"status " * 100, b" " * 511 + b"\0",
+    request("status\n"), request("disable " + "x" * 400), bytes(512),
+    request("status --json --json"), request("a b c d e f")])
+def test_sf8_junk(controlled, junk):
+    daemon, *_ = controlled()
+    with connect(daemon) as peer:
+        with contextlib.suppress(BrokenPipeError, ConnectionResetError):
+            peer.sendall(junk)
+            peer.sendall(b"x" * 100000)
+        assert answer_of(peer)[:2] in (b"3\n", b"0\n", b"")
+    assert "good" in daemon.ctl("status")
+
+
+def test_sf8_peers_are_limited(controlled):
+    """Those that say nothing give way after a while; nothing blocks."""
+    daemon, *_ = controlled()
+    peers = [connect(daemon) for _ in range(14)]
+    assert_answers(daemon.udp)
+    for peer in peers[:8]:
+        peer.close()
+    with peers[8], peers[9]:
+        peers[9].sendall(request("status"))
+        assert answer_of(peers[9]).startswith(b"0\n")
+    for peer in peers:
+        peer.close()
+    daemon.ctl("status")
+
+
+def test_sh4_what_was_given_up_is_not_done(controlled):
+    """The daemon was busy, and its caller waited for no answer."""
+    daemon, *_ = controlled()
+    daemon.process.send_signal(signal.SIGSTOP)
+    with connect(daemon) as peer:
+        peer.sendall(request("disable one"))
+    daemon.process.send_signal(signal.SIGCONT)
+    found = json.loads(daemon.ctl("status", "--json"))
+    assert [t["state"] for t in found["targets"]] == ["up", "up"]
+
+
+def test_silent_peer_is_cut_off(controlled):
+    daemon, *_ = controlled()
+    with connect(daemon) as peer:
+        assert answer_of(peer) == b""
+
+
+def test_no_secret_comes_out(controlled):
+    daemon, one, two = controlled()
+    assert_answers(daemon.udp)
+    said = daemon.ctl("status") + daemon.ctl("stats")
+    said += daemon.ctl("status", "--json")
+    said += daemon.ctl("stats", "--prometheus")
+    daemon.rewrite([one, two], [wire.Key(wire.GOLDEN_KEY.name, b"n" * 32)],
+                   control_socket=True)
+    said += daemon.ctl("reload")
+    assert "secret changed" in said
+    for secret in (wire.GOLDEN_KEY.secret, one.key.secret, b"n" * 32):
+        assert base64.b64encode(secret).decode()[:20] not in said
+        assert secret.hex()[:32] not in said
+
+
+# Completion
+
+
+def test_completion(controlled):
+    daemon, *_ = controlled(sync_zones=["a.test"])
+    file = mux.ROOT / "conf" / "ddns-muxctl.bash"
+    folder = str(mux.pathlib.Path(mux.CTL).parent)
+
+    def complete(*words):
+        script = (f"PATH={folder}:$PATH; . {file}; COMP_WORDS=(ddns-muxctl "
+                  + " ".join(f"'{w}'" for w in words)
+                  + f"); COMP_CWORD={len(words)}; _ddns_muxctl; "
+                  "printf '%s\\n' \"${COMPREPLY[@]}\"")
+        done = subprocess.run(["bash", "-c", script], capture_output=True,
+                              text=True, check=True)
+        return done.stdout.split()
+    assert complete("st") == ["status", "stats"]
+    assert complete("genkey", "name", "hmac-sha5") == ["hmac-sha512"]
+    assert complete("log-level", "") == ["error", "warning", "notice",
+                                         "info", "debug"]
+    at = ("-s", str(daemon.socket))
+    assert complete(*at, "disable", "") == ["one", "two"]
+    assert complete(*at, "disable", "t") == ["two"]
+    assert complete(*at, "stats", "--p") == ["--prometheus"]
+    assert complete(*at, "sync", "") == ["a.test."]
+    assert complete(*at, "sync", "a.test.", "--f") == ["--from"]
+    assert complete(*at, "sync", "a.test.", "--from", "") == ["one", "two"]
+
+
+def test_places_for_who_is_short(start, targets, stack):
+    """However many watch, another one can reload."""
+    daemon = start(targets("one"), control_socket=True)
+    for _ in range(8):
+        watcher = stack.enter_context(subprocess.Popen(
+            [mux.CTL, "-s", str(daemon.socket), "watch"],
+            stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL))
+        stack.callback(watcher.kill)
+    daemon.ctl("reload")
+
+
+def test_daemon_stands_still(start, targets):
+    """Whoever asks for its state hears of that."""
+    daemon = start(targets("one"), control_socket=True)
+    os.kill(daemon.pid, signal.SIGSTOP)
+    try:
+        assert "no answer" in daemon.ctl("status", status=3)
+    finally:
+        os.kill(daemon.pid, signal.SIGCONT)

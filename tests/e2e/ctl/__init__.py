@@ -1,0 +1,2 @@
+# SPDX-License-Identifier: ISC
+"""ddns-muxctl: compare, sync and genkey."""

@@ -1,0 +1,324 @@
+# SPDX-License-Identifier: ISC
+"""ddns-muxctl compare and sync, with servers that do what they should not.
+
+These take no updates; see test_real_compare.py and test_real_resolve.py.
+"""
+import functools
+import json
+import os
+import resource
+import socket
+import struct
+import subprocess
+import time
+
+import pytest
+
+import mux
+import wire
+from daemon_util import needs_root
+from xfr_server import (LONG_MS, SOA_RR, TARGET_KEY, TIMEOUT_MS, Primary, host,
+                        zone)
+from shim import fixture_library, fixture_shim  # noqa: F401
+from wire import GOLDEN_KEY, PTR, TXT, ZONE, rr
+
+
+def muxctl(file, *words, status=0, **how):
+    done = subprocess.run(
+        [mux.CTL, "-f", file, *words], capture_output=True, text=True,
+        timeout=60, check=False, **{"stdin": subprocess.DEVNULL, **how})
+    assert status in (None, done.returncode), done
+    return done
+
+
+@pytest.fixture(name="compare")
+def fixture_compare(stack, tmp_path):
+    """compare(target, ..., setting=value) gives ddns-muxctl, with that
+    configuration. Primaries are started, and called t1, t2 ..."""
+    def make(*targets, keys=(GOLDEN_KEY,), **settings):
+        entered = [t if isinstance(t, dict) else
+                   stack.enter_context(t).as_target(f"t{number}")
+                   for number, t in enumerate(targets, 1)]
+        return functools.partial(muxctl, mux.write_secret(
+            tmp_path / "compare.conf",
+            mux.config_text(entered, keys, **settings)))
+    return make
+
+
+# What differs
+
+
+def test_equal(compare):
+    """In any order and any case, in one answer or in many: no output."""
+    def one_by_one(stream):
+        for record in zone(host(2), rr(f"H1.{ZONE}", PTR,
+                                       rdata=wire.name("A.Example"))):
+            stream.send([record])
+    run = compare(Primary(rr(f"h1.{ZONE}", PTR, rdata=wire.name("a.example")),
+                          host(2)), Primary(behave=one_by_one))
+    done = run("compare", ZONE)
+    assert done.stdout == done.stderr == ""
+
+
+def test_different(compare):
+    run = compare(Primary(host(1), host(2), host(3)),
+                  Primary(host(1), host(2, last=9)),
+                  Primary(host(1), host(2), host(3)))
+    done = run("compare", ZONE, status=1)
+    assert done.stdout == f"""\
+; {ZONE}.: on t2, not on t1 t3
+h2.{ZONE}. 300 IN A 192.0.2.9
+; {ZONE}.: on t1 t3, not on t2
+h2.{ZONE}. 300 IN A 192.0.2.1
+h3.{ZONE}. 300 IN A 192.0.2.1
+"""
+    assert run("compare", ZONE, "t1", "T3").stdout == ""
+    assert run("compare", "t1", "t3", ZONE, status=3).stderr.endswith(
+        "no such target in the configuration\n")
+
+
+def test_json(compare):
+    odd = rr(b"\3a\"\\" + wire.name(ZONE), TXT, rdata=b"\4\"\\\n\xff")
+    run = compare(Primary(host(1), odd), Primary(host(1)))
+    found = json.loads(run("--json", "compare", ZONE, status=1).stdout)
+    assert found == {"zones": [{
+        "zone": f"{ZONE}.", "result": "different",
+        "targets": {"t1": {"names": 3, "error": None},
+                    "t2": {"names": 2, "error": None}},
+        "differences": [{
+            "name": f"a\\034\\\\.{ZONE}.", "ttl": 60, "type": "TXT",
+            "data": '"\\"\\\\\\010\\255"', "on": ["t1"], "not_on": ["t2"]}]}]}
+    refused = run("--json", "compare", "other.test", status=2)
+    [one] = json.loads(refused.stdout)["zones"]
+    assert one["result"] == "failed" and one["targets"]["t1"]["error"]
+
+
+def changing(*states):
+    """A zone's records in each look; the last ones stay."""
+    def send(stream):
+        stream.send(zone(*states[min(stream.number, len(states) - 1)]))
+    return Primary(behave=send)
+
+
+def test_updates_in_between(compare):
+    """Read before an update here, behind it there; then both have it. And
+    so again with the next update."""
+    old, new, newer = host(1), host(1, last=2), host(1, last=3)
+    run = compare(changing([old], [new]), changing([new], [new]))
+    assert run("compare", ZONE).stdout == ""
+    run = compare(changing([old], [new]), changing([new], [newer]))
+    assert run("compare", ZONE).stdout == ""
+    run = compare(changing([old], [new]), changing([], []))
+    assert run("compare", ZONE, status=1).stdout.endswith("A 192.0.2.2\n")
+
+
+def test_second_look_waits(compare):
+    """For as long as an update may take."""
+    begun = time.monotonic()
+    compare(Primary(host(1)), Primary())("compare", ZONE, status=1)
+    assert time.monotonic() - begun > TIMEOUT_MS / 1000
+
+
+# Which zones
+
+
+def test_zones_of_the_configuration(compare):
+    """Each once, where two of the targets have it."""
+    one, two, three = Primary(host(1)), Primary(), Primary()
+    with one, two, three:
+        run = compare(one.as_target("one", zones=[ZONE, "only-here.test"]),
+                      two.as_target("two", zones=ZONE),
+                      three.as_target("three", zones="elsewhere.test"),
+                      keys=[GOLDEN_KEY.config(zones=[ZONE.upper(), "."])])
+        assert f"; {ZONE}.: on one, not on two" in run(
+            "compare", status=1).stdout
+        assert one.questions == two.questions == 2
+        assert three.questions == 0
+
+
+def test_nothing_to_compare(compare):
+    run = compare(Primary(), Primary())
+    for words in ([], ["t1", "t2"], [ZONE, "t1"]):
+        done = run("compare", *words, status=3)
+        assert "name a zone that two of the targets have" in done.stderr
+    assert "invalid zone name" in run("compare", "a..b", status=3).stderr
+    file = run.args[0]
+    file.write_text("nonsense = 1;")
+    assert f"{file}:1: " in run("compare", ZONE, status=2).stderr
+
+
+# What targets may do
+
+
+def wrong_secret(stream):
+    stream.primary.key = wire.Key(TARGET_KEY.name, b"w" * 32)
+    stream.send_all()
+
+
+def in_parts(*parts, **how):
+    def send(stream):
+        for part in parts[:-1]:
+            stream.send(part)
+        stream.send(parts[-1], **how)
+        stream.wait()
+    return send
+
+
+def cut_off(stream):
+    stream.send([SOA_RR, host(1)])
+
+
+def half_a_message(stream):
+    stream.send([SOA_RR, host(1)])
+    stream.conn.sendall(b"\xff\xff" + bytes(1000))
+
+
+def reset(stream):
+    stream.conn.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER,
+                           struct.pack("ii", 1, 0))
+
+
+BEHAVIOURS = {
+    "refused": (in_parts([], flags=0x8405, signed=False),
+                "AXFR refused (REFUSED); allow it for our key"),
+    "wrong secret": (wrong_secret, "signature is wrong"),
+    "bad MAC": (in_parts([SOA_RR], [SOA_RR], change=lambda data: wire.flip(
+        data, len(data) - 10)), "signature is wrong"),
+    "unsigned": (in_parts(zone(), signed=False), "not signed"),
+    "unsigned end": (in_parts([SOA_RR], [SOA_RR], signed=False),
+                     "last answer is not signed"),
+    "clock": (in_parts(zone(), time=1), "clock is off"),
+    "ID": (in_parts(zone(), ident=1), "no answer to our question"),
+    "no SOA": (in_parts([host(1)]), "does not begin with SOA"),
+    "elsewhere": (in_parts([SOA_RR, rr("other.test", wire.A,
+                                       rdata=bytes(4))]), "another zone"),
+    "malformed": (in_parts([SOA_RR], [b"\xc0\xff" * 9]), "is malformed"),
+    "cut off": (cut_off, "connection closed by the server"),
+    "half a message": (half_a_message, "connection closed by the server"),
+    "reset": (reset, "Connection reset by peer"),
+    "silent": (lambda stream: stream.wait(), "timeout"),
+    "silent later": (in_parts([SOA_RR]), "timeout"),
+}
+
+
+@pytest.mark.parametrize("name", BEHAVIOURS)
+def test_bad_transfer(compare, name):
+    """It is said of the one that it is true of, and nothing is compared."""
+    behave, error = BEHAVIOURS[name]
+    timeout_ms = 50 if "silent" in name else LONG_MS
+    done = compare(Primary(host(1), timeout_ms=LONG_MS),
+                   Primary(behave=behave, timeout_ms=timeout_ms))(
+        "compare", ZONE, status=2)
+    assert done.stdout == ""
+    [line] = done.stderr.splitlines()
+    assert line.startswith(f"ddns-muxctl: {ZONE}.: t2: ") and error in line
+
+
+def test_nobody_there(compare):
+    with Primary() as gone:
+        target = gone.as_target("gone")
+    done = compare(Primary(), target)("compare", ZONE, status=2)
+    assert "gone: TCP: Connection refused" in done.stderr
+
+
+def test_endless_and_slow(compare, shim):
+    """Something comes all the time, but an hour is over."""
+    def drip(stream):
+        stream.send([SOA_RR])
+        while True:
+            stream.send([host(1)])
+            shim.mono_s += 1
+            time.sleep(0.01)
+    done = compare(Primary(), Primary(behave=drip))(
+        "compare", ZONE, status=2, env=shim.popen["env"])
+    assert "t2: timeout: the response does not end" in done.stderr
+
+
+def test_endless_and_large(compare, tmp_path):
+    """More names than there is memory for."""
+    def flood(stream):
+        pid = int((tmp_path / "pid").read_text())
+        with open(f"/proc/{pid}/statm", encoding="ascii") as statm:
+            size = int(statm.read().split()[0]) * resource.getpagesize()
+        resource.prlimit(pid, resource.RLIMIT_AS, (size + (3 << 20),) * 2)
+        stream.send([SOA_RR])
+        for number in range(10**9):
+            stream.send([b"\4" + struct.pack(">HH", number, i) + b"\xc0\x0c"
+                         b"\0\1\0\1\0\0\0\0\0\4abcd" for i in range(2000)])
+
+    def note_pid():
+        (tmp_path / "pid").write_text(str(os.getpid()))
+    done = compare(Primary(), Primary(behave=flood, timeout_ms=LONG_MS))(
+        "compare", ZONE, status=2, preexec_fn=note_pid)
+    assert "t2: out of memory" in done.stderr
+
+
+@needs_root
+def test_root_reads_nothing(compare):
+    """What targets send is read as the daemon's user."""
+    seen = []
+
+    def look(stream):
+        ends = [stream.conn.getpeername()[1], stream.conn.getsockname()[1]]
+        for line in open("/proc/net/tcp", encoding="ascii"):
+            fields = line.split()
+            if [int(f.partition(":")[2] or "0", 16)
+                    for f in fields[1:3]] == ends:
+                seen.append(int(fields[7]))
+        stream.send_all()
+    compare(Primary(), Primary(behave=look), user="nobody")("compare", ZONE)
+    assert seen == [65534]
+
+
+# What the daemon is told
+
+
+def test_result_is_shown(stack, start):
+    """Of all zones on all targets; anything less says nothing of the rest."""
+    pair = [stack.enter_context(Primary(*records)).as_target(name)
+            for name, records in (("t1", [host(1)]), ("t2", []))]
+    daemon = start([{**t, "zones": ZONE} for t in pair], control_socket=True)
+    muxctl(daemon.file, "compare", ZONE, status=1)
+    assert "compared_timestamp_seconds 0\n" in daemon.ctl(
+        "--prometheus", "stats")
+    muxctl(daemon.file, "compare", status=1)
+    daemon.wait_log("warning: zones compared: different: see")
+    assert "s ago: DIFFERENT: see" in daemon.ctl(status=1).replace(
+        "second ", "seconds ")
+    assert "ddns_mux_compared_result 1\n" in daemon.ctl(
+        "--prometheus", "stats")
+    daemon.ctl("compared", "equal")
+    daemon.wait_log("notice: zones compared: equal on all targets")
+    assert "ago: equal" in daemon.ctl()
+
+
+# Sync
+
+
+def test_metadata_is_hidden_and_sync_zones_are_compared(compare):
+    one = Primary(rr(f"_ddns-mux.{ZONE}", TXT, rdata=b"\1x"),
+                  rr(f"a._ddns-mux.{ZONE}", TXT, rdata=b"\1x"))
+    assert compare(one, Primary(), sync_zones=[ZONE])("compare").stdout == ""
+    assert one.questions > 0
+
+
+def test_sync_dry_run(compare):
+    run = compare(Primary(host(1)), Primary(host(2)), Primary())
+    assert run("sync", ZONE, "--from", "t1", "--dry-run",
+               status=1).stdout == f"""\
+; {ZONE}.: at t2
+update delete h2.{ZONE}. 300 IN A 192.0.2.1
+; {ZONE}.: at t2 t3
+update add h1.{ZONE}. 300 IN A 192.0.2.1
+; names to change: 2; t1 has 1
+"""
+
+
+def test_sync_errors(compare):
+    run = functools.partial(compare(Primary(behave=cut_off), Primary(host(2))),
+                            "sync", "--yes", "--from")
+    done = run("t1", ZONE, status=2)
+    assert done.stdout == "" and "t1: connection closed" in done.stderr
+    assert "no such target" in run("t9", ZONE, status=3).stderr
+    assert "invalid zone" in run("t1", "a..b", status=3).stderr
+    assert "qualified" in run("t1", ZONE, "--name", "h2", status=3).stderr

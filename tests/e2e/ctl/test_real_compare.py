@@ -1,0 +1,196 @@
+# SPDX-License-Identifier: ISC
+"""ddns-muxctl compare with PowerDNS, BIND and Knot, each of which signs the
+zone with keys of its own, and lets our key transfer it, and nobody else."""
+import contextlib
+import functools
+import itertools
+import threading
+
+import dns.message
+import dns.query
+import pytest
+
+import mux
+from genkey_util import run
+from servers import (FORWARD, HOST, START_TIMEOUT, Bind, Knot, PowerDNS,
+                     Updater, find_program, key_text, random_key, wait_until)
+from ctl.test_compare import muxctl
+
+KEY = random_key("compare.")
+CLIENT_KEY = random_key("client.")
+NSUPDATE = Updater("nsupdate", "tcp")
+
+
+class OurBind(Bind):
+    TEMPLATE = Bind.TEMPLATE.replace("allow-transfer {{ {host}; }}",
+                                     "allow-transfer {{ none; }}")
+    ZONE = Bind.ZONE.replace("type primary;", """type primary;
+	allow-transfer {{ {keys} }};
+	dnssec-policy default;
+	inline-signing yes;""")
+
+
+class OurKnot(Knot):
+    TEMPLATE = Knot.TEMPLATE.replace("action: update", """\
+action: [update, transfer]""").replace("    zonefile-sync: -1", """\
+    zonefile-sync: -1
+    dnssec-signing: on""")
+
+
+class OurPowerDNS(PowerDNS):
+    TEMPLATE = PowerDNS.TEMPLATE.replace(
+        "allow-axfr-ips=127.0.0.0/8",
+        "allow-axfr-ips=\ngsqlite3-dnssec=yes")
+
+    def make_database(self):
+        super().make_database()
+        for words in (["set-meta", FORWARD, "TSIG-ALLOW-AXFR",
+                       key_text(self.keys[0])["name"]],
+                      ["secure-zone", FORWARD]):
+            run(find_program("pdnsutil"), f"--config-dir={self.dir}", *words)
+
+
+SERVERS = {"pdns": OurPowerDNS, "bind": OurBind, "knot": OurKnot}
+
+
+def is_signed(server):
+    query = dns.message.make_query(FORWARD, "SOA", want_dnssec=True)
+    answer = dns.query.tcp(query, HOST, port=server.port, timeout=5)
+    return len(answer.answer) == 2
+
+
+def ask(server, host, rtype):
+    """The data of that host's records of this type."""
+    query = dns.message.make_query(f"{host}.{FORWARD}", rtype)
+    answer = dns.query.tcp(query, HOST, port=server.port, timeout=5)
+    return [str(data) for records in answer.answer for data in records]
+
+
+@pytest.fixture(scope="module", name="servers")
+def fixture_servers(tmp_path_factory):
+    folder = tmp_path_factory.mktemp("compare")
+    with contextlib.ExitStack() as entered:
+        found = {name: entered.enter_context(server(
+            folder / name, [KEY], zones=[FORWARD]))
+            for name, server in SERVERS.items()}
+        for server in found.values():
+            wait_until(lambda s=server: is_signed(s), START_TIMEOUT,
+                       f"{server} has signed the zone")
+        yield found
+
+
+def as_targets(servers, timeout_ms=500):
+    return [server.as_target(name, timeout_ms=timeout_ms, zones=FORWARD)
+            for name, server in servers.items()]
+
+
+@pytest.fixture(name="compare")
+def fixture_compare(servers, tmp_path):
+    """With a configuration that names the zone."""
+    file = mux.write_secret(tmp_path / "ddns-mux.conf",
+                            mux.config_text(as_targets(servers)))
+    return functools.partial(muxctl, file, "compare")
+
+
+@pytest.fixture(name="update")
+def fixture_update(servers, tmp_path):
+    def send(name, *lines):
+        """To that server alone."""
+        assert NSUPDATE.send(servers[name].port, KEY, lines,
+                             tmp_path) == "NOERROR"
+    return send
+
+
+def test_difference(compare, update):
+    """What each has that the others lack; and what "sync --dry-run" prints
+    makes all of them equal, whatever the type."""
+    for name in SERVERS:
+        update(name, "update add same.example.org 300 A 192.0.2.1",
+               "update add alias.example.org 300 CNAME same.example.org")
+    assert compare().stdout == ""
+    update("pdns", 'update add new.example.org 300 TXT "a;b" "\\\\"c"',
+           "update add new.example.org 300 A 192.0.2.2",
+           "update add new.example.org 300 AAAA 2001:db8::1",
+           "update add new.example.org 300 DHCID "
+           "AAIBY2/AuCccgoJbsaxcQc9TUapptP69lOjxfNuVAA2kjEA=",
+           "update add _x._tcp.example.org 300 SRV 1 2 443 New.example.org",
+           "update add new.example.org 300 MX 10 new.example.org",
+           "update add new.example.org 300 SSHFP 1 1 "
+           "0123456789abcdef0123456789abcdef01234567",
+           "update add a\\\\;b.example.org 300 TXT x")
+    update("knot", "update add old.example.org 300 A 192.0.2.3",
+           "update delete same.example.org",
+           "update add same.example.org 600 A 192.0.2.1")
+    update("bind", "update add old.example.org 300 A 192.0.2.3")
+    found = compare(status=1).stdout
+    assert found.startswith("; example.org.: on pdns, not on bind knot\n")
+    assert found.endswith("""\
+; example.org.: on pdns bind, not on knot
+same.example.org. 300 IN A 192.0.2.1
+; example.org.: on knot, not on pdns bind
+same.example.org. 600 IN A 192.0.2.1
+; example.org.: on bind knot, not on pdns
+old.example.org. 300 IN A 192.0.2.3
+""")
+    found = muxctl(compare.args[0], "sync", FORWARD, "--from", "pdns",
+                   "--dry-run", status=1).stdout
+    for block in found.split("; example.org.: at ")[1:]:
+        names, *lines = block.splitlines()
+        for name in names.split():
+            update(name, *lines)
+    assert compare().stdout == ""
+
+
+def test_sync_of_signed_zones(servers, tmp_path):
+    """Signed Knot drops a CNAME that is added together with a deletion."""
+    file = mux.write_secret(tmp_path / "sync.conf", mux.config_text(
+        as_targets(servers, 20000), sync_zones=[FORWARD]))
+    servers["pdns"].edit("add c1 60 CNAME new", "add c2 60 CNAME new")
+    for name in ("bind", "knot"):
+        servers[name].edit("add c1 60 CNAME old", "add c2 60 TXT old")
+    muxctl(file, "sync", FORWARD, "--from", "pdns", "--yes")
+    for server, host in itertools.product(servers.values(), ("c1", "c2")):
+        assert ask(server, host, "CNAME") == [f"new.{FORWARD}"]
+
+
+def test_updates_meanwhile(servers, start, tmp_path):
+    """One after the other all the time, by way of ddns-mux: not one is taken
+    for a difference. Knot takes more than a second now and then."""
+    daemon = start(as_targets(servers, 3000), [CLIENT_KEY], client_deadline_ms=3000)
+    is_over = threading.Event()
+    sent = []
+
+    def send():
+        while not is_over.is_set():
+            number = len(sent)
+            name = f"busy-{number % 3}.example.org"
+            assert NSUPDATE.send(daemon.tcp[1], CLIENT_KEY, [
+                f"update delete {name}",
+                f"update add {name} 300 A 192.0.2.{number % 250}"],
+                tmp_path) == "NOERROR"
+            sent.append(name)
+    thread = threading.Thread(target=send)
+    thread.start()
+    try:
+        for turn in itertools.count(1):
+            muxctl(daemon.file, "compare")
+            if turn >= 8 and len(sent) > 8:
+                break
+    finally:
+        is_over.set()
+        thread.join()
+
+
+@pytest.mark.parametrize("name", SERVERS)
+def test_not_allowed(servers, tmp_path, name):
+    """Each server says it in its way; we say what to do."""
+    targets = as_targets(servers)
+    other = random_key("other.")
+    for target in targets:
+        if target["name"] == name:
+            target["tsig"] = other.config()
+    file = mux.write_secret(tmp_path / "ddns-mux.conf",
+                            mux.config_text(targets))
+    [line] = muxctl(file, "compare", status=2).stderr.splitlines()
+    assert line.startswith(
+        f"ddns-muxctl: example.org.: {name}: AXFR refused (NOTAUTH); allow")

@@ -1,0 +1,295 @@
+# SPDX-License-Identifier: ISC
+"""ddns-muxctl sync with PowerDNS, BIND and Knot. Each test has its own zone."""
+import base64
+import concurrent.futures
+import contextlib
+import hashlib
+import json
+import os
+import pty
+import subprocess
+import time
+
+import dns.name
+import pytest
+
+import mux
+from client import PATIENCE
+from servers import Bind, Knot, PowerDNS, random_key, send_update, wait_until
+from ctl.test_compare import muxctl
+
+KEY = random_key("mux.")
+CLIENT_KEY = random_key("client.")
+KINDS = {"pdns": PowerDNS, "pdns2": PowerDNS, "bind": Bind, "knot": Knot}
+MIXED = ("pdns", "bind", "knot")
+VERIFIED = "; verified: no differences\n"
+
+
+def version(offset_s):
+    return f"{int((time.time() + offset_s) * 1000) << 22:016x}"
+
+
+def set_marker(text):
+    return "delete _ddns-mux TXT", f'add _ddns-mux 1 TXT "{text}"'
+
+
+class Site:
+    """One zone on some servers, and a daemon."""
+
+    def __init__(self, start, servers, zone, is_synced):
+        self.servers, self.zone = servers, zone
+        self.daemon = start(
+            [server.as_target(name, timeout_ms=20000 if is_synced else 3000)
+             for name, server in servers.items()], [CLIENT_KEY],
+            control_socket=True,
+            **({"sync_zones": [zone]} if is_synced else {}))
+        self.daemon.ctl("wait")
+
+    def edit(self, name, *lines):
+        self.servers[name].edit(*lines, zone=self.zone)
+
+    def update(self, *lines):
+        return send_update(self.daemon.tcp[1], CLIENT_KEY, lines, self.zone)
+
+    def data(self, name):
+        return {line for line in self.servers[name].axfr(self.zone)
+                if "_ddns-mux" not in line}
+
+    def everything(self):
+        return [server.axfr(self.zone) for server in self.servers.values()]
+
+    def stamp_owner(self, host):
+        name = dns.name.from_text(f"{host}.{self.zone}").to_wire()
+        label = base64.b32hexencode(hashlib.sha256(name).digest()[:15])
+        return f"{label.decode().lower()}._ddns-mux"
+
+    def status(self):
+        return json.loads(self.daemon.ctl("--json", status=None))
+
+    def expect(self, reason):
+        self.daemon.ctl("verify")
+        wait_until(lambda: any(reason in zone["reason"] for zone in
+                               self.status()["zones"]), PATIENCE, reason)
+
+    def sync(self, source, *words, **how):
+        return muxctl(self.daemon.file, "sync", self.zone, "--from", source,
+                      *words, **how)
+
+    def resolve(self, source):
+        """All end with the source's data, and the daemon agrees."""
+        wanted = self.data(source)
+        output = self.sync(source, "--yes").stdout
+        assert output.endswith(VERIFIED)
+        assert all(self.data(name) == wanted for name in self.servers)
+        self.daemon.ctl("wait")
+        assert all(self.data(name) == wanted for name in self.servers)
+        return output
+
+    @contextlib.contextmanager
+    def at_prompt(self, source, answer="y", status=0):
+        """The block runs between the comparison and the first write."""
+        ours, terminal = pty.openpty()
+        with subprocess.Popen(
+                [mux.CTL, "-f", self.daemon.file, "sync", self.zone, "--from",
+                 source], stdin=terminal, stderr=terminal,
+                stdout=subprocess.DEVNULL) as process, open(
+                    ours, "r+b", buffering=0) as screen:
+            os.close(terminal)
+            shown = bytearray()
+            while b"[y/N]" not in shown:
+                shown += screen.read(4096)
+            yield shown
+            screen.write(f"{answer}\n".encode() * 3)
+            with contextlib.suppress(OSError):
+                while more := screen.read(4096):
+                    shown += more
+            assert process.wait(PATIENCE) == status, shown
+
+
+@pytest.fixture(scope="module", name="farm")
+def fixture_farm(tmp_path_factory):
+    directory = tmp_path_factory.mktemp("resolve")
+    zones = [f"z{number}.example." for number in range(40)]
+    with contextlib.ExitStack() as entered:
+        yield {name: entered.enter_context(kind(directory / name, [KEY], zones))
+               for name, kind in KINDS.items()}, iter(zones)
+
+
+@pytest.fixture(name="make_site")
+def fixture_make_site(farm, start):
+    servers, zones = farm
+    return lambda names=MIXED, is_synced=True: Site(
+        start, {name: servers[name] for name in names}, next(zones), is_synced)
+
+
+@pytest.mark.parametrize("source, is_synced", [
+    *((name, True) for name in MIXED), ("pdns", False)])
+def test_manual_edits_are_resolved(make_site, source, is_synced):
+    site = make_site(is_synced=is_synced)
+    site.edit("pdns", "add a 60 A 192.0.2.1", "add b 60 CNAME a",
+              "add ttl 60 TXT x", "add *.w 60 MX 10 a")
+    site.edit("bind", "add a 60 A 192.0.2.2", "add b 60 TXT x",
+              "add ttl 70 TXT x", "add sub 60 NS ns.sub",
+              "add ns.sub 60 A 192.0.2.3")
+    site.edit("knot", "add b 70 CNAME a", "add ttl 80 TXT x", "add @ 60 TXT x")
+    before = site.everything()
+    lost = set().union(*map(site.data, MIXED)) - site.data(source)
+    plan = site.sync(source, "--dry-run", status=1).stdout
+    assert site.everything() == before
+    output = site.resolve(source)
+    assert output.startswith(plan)
+    for line in lost:
+        assert f"update delete {line}\n" in plan.replace(" IN ", " ")
+    assert ("_ddns-mux" in str(site.everything())) == is_synced
+    assert muxctl(site.daemon.file, "compare", site.zone).stdout == ""
+
+
+def test_one_name_without_a_daemon(make_site):
+    site = make_site()
+    site.daemon.stop()
+    site.edit("bind", "add a 60 A 192.0.2.1", "add b 60 A 192.0.2.2")
+    done = site.sync("pdns", "--name", f"A.{site.zone}", "--yes")
+    assert f"; bind: removed: a.{site.zone} 60 IN A 192.0.2.1\n" in done.stdout
+    assert f"b.{site.zone}" not in done.stdout and done.stderr == ""
+    assert site.data("bind") - site.data("pdns") == {
+        f"b.{site.zone} 60 A 192.0.2.2"}
+
+
+def test_lua_and_alias_are_copied_unexpanded(make_site):
+    site = make_site(("pdns", "pdns2", "bind"))
+    one, two = site.servers["pdns"], site.servers["pdns2"]
+    one.pdnsutil("add-record", site.zone, "lua", "LUA",
+                 "A \"pickrandom({'192.0.2.1','192.0.2.2'})\"")
+    one.pdnsutil("add-record", site.zone, "alias", "ALIAS", f"a.{site.zone}")
+    two.pdnsutil("add-record", site.zone, "old", "ALIAS", "example.net")
+    site.resolve("pdns")
+    rows = [[(name, kind, content.rstrip(".")) for name, kind, content, _ in
+             server.rows() if kind in ("LUA", "ALIAS")]
+            for server in (one, two)]
+    assert rows[0] == rows[1] and len(rows[0]) == 2
+
+
+def test_more_private_types_than_a_stamp_lists(make_site):
+    site = make_site(("bind", "knot"))
+    site.edit("bind", *(rf"add p 60 TYPE{65280 + n} \# 2 c00c"
+                        for n in range(12)))
+    site.resolve("bind")
+
+
+def test_refused_rrset_is_named_and_the_rest_written(make_site):
+    site = make_site(("pdns", "bind"))
+    site.edit("pdns", "add p 60 TXT x",
+              *(f"add p 60 A 192.0.2.{n}" for n in range(101)))
+    done = site.sync("pdns", "--yes", status=2)
+    assert f"bind: p.{site.zone} A refused" in done.stderr
+    assert f'p.{site.zone} 60 TXT "x"' in site.data("bind")
+
+
+@pytest.mark.parametrize("source", MIXED)
+def test_invalid_stamps_and_junk_are_removed(make_site, source):
+    site = make_site()
+    for name, stamp in zip(MIXED, (f"CNAME {version(86400)}-1.invalid.",
+                                   "TXT junk", "CNAME junk.")):
+        site.edit(name, f"add a 60 TXT {name}", "add x.y._ddns-mux 1 TXT junk",
+                  "add x.y._ddns-mux 1 TXT junk2", "add _ddns-mux 1 PTR junk.",
+                  f"add {site.stamp_owner('a')} 1 {stamp}")
+    site.expect("malformed")
+    assert "removed: x.y._ddns-mux" in site.resolve(source)
+    assert "junk" not in str(site.everything())
+    assert site.update("add a 60 A 192.0.2.1") == "NOERROR"
+
+
+@pytest.mark.parametrize("reason, where, source", [
+    ("malformed", ["bind"], "pdns"), ("malformed", ["bind"], "bind"),
+    ("malformed", MIXED, "knot"),
+    ("unrelated", ["bind"], "pdns"), ("unrelated", ["bind"], "bind")])
+def test_wrong_marker_is_replaced(make_site, reason, where, source):
+    site = make_site()
+    assert site.update("add ours 60 A 192.0.2.1") == "NOERROR"
+    marker = f"ddns-mux1 {7:016x} {version(-4000)} {version(-8000)} {0:016x}"
+    for name in where:
+        site.edit(name, *set_marker(marker if reason == "unrelated" else "x"),
+                  "delete ours", f"add theirs 60 TXT {name}",
+                  f"add {site.stamp_owner('theirs')} 1 CNAME "
+                  f"{version(-1)}-10.invalid.")
+    site.expect(reason)
+    assert "without --name" in site.sync(
+        source, "--name", f"ours.{site.zone}", "--yes", status=3).stderr
+    site.resolve(source)
+    assert site.update("add theirs 60 A 192.0.2.1") == "NOERROR"
+
+
+@pytest.mark.parametrize("source", ["bind", "pdns"])
+def test_mass_deletion_is_decided(make_site, source):
+    site = make_site(("pdns", "bind"))
+    [lineage] = [line.split()[4] for line in site.everything()[0]
+                 if line.startswith("_ddns-mux")]
+    old = version(-86400)
+    site.edit("bind", *set_marker(f"ddns-mux1 {lineage} {old} {old} {0:016x}"),
+              *(f"add h{n} 60 A 192.0.2.1" for n in range(120)))
+    site.expect("would delete")
+    site.resolve(source)
+
+
+def test_daemon_verifies_at_once(make_site):
+    """pdnsutil leaves the serial, so nothing else would start a pass."""
+    site = make_site(("pdns", "pdns2"))
+    for name in site.servers:
+        site.servers[name].pdnsutil("add-record", site.zone, "a", "A",
+                                    "192.0.2.1")
+        if name == "pdns":
+            site.expect("differs")
+    assert site.sync("pdns").stdout == VERIFIED
+    wait_until(lambda: site.status()["state"] == "good", PATIENCE, "in sync")
+
+
+def test_nothing_is_written_without_confirmation(make_site):
+    site = make_site()
+    site.edit("bind", "add a 60 A 192.0.2.1")
+    before = site.everything()
+    assert "--yes" in site.sync("pdns", status=1).stderr
+    for answer in ("n", ""):
+        with site.at_prompt("pdns", answer, status=1):
+            pass
+    assert site.everything() == before
+
+
+def test_update_after_the_comparison_survives(make_site):
+    site = make_site()
+    site.edit("bind", "add a 60 TXT manual", "add b 60 TXT manual")
+    with site.at_prompt("pdns") as shown:
+        assert site.update("delete a TXT", "add a 60 TXT new") == "NOERROR"
+    assert b"pdns: 1 of 2 names\r" in shown
+    site.daemon.ctl("wait")
+    for name in MIXED:
+        assert {line for line in site.data(name) if "TXT" in line} == {
+            f'a.{site.zone} 60 TXT "new"'}
+
+
+@pytest.mark.parametrize("holder, status", [("pdns", 0), ("bind", 1)])
+def test_update_that_one_target_got_meanwhile_survives(make_site, holder,
+                                                       status):
+    site = make_site(("pdns", "bind"))
+    site.daemon.stop()
+    site.edit("bind", "add a 60 TXT manual")
+    with site.at_prompt("pdns", status=status):
+        site.edit(holder, "delete a TXT", "add a 60 TXT new",
+                  f"add {site.stamp_owner('a')} 1 CNAME "
+                  f"{version(1)}-10.invalid.")
+    assert f'a.{site.zone} 60 TXT "new"' in site.data("bind")
+
+
+def test_no_update_is_lost_under_load(make_site):
+    site = make_site(("pdns", "bind"))
+    site.edit("bind", *(f"add h{n} 60 TXT manual" for n in range(50)))
+    acknowledged, count = set(), 0
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        done = pool.submit(site.sync, "pdns", "--yes", status=None)
+        while not done.done() and count < 4000:
+            count += 1
+            line = f"h{count % 50}.{site.zone} 60 AAAA 2001:db8::{count}"
+            if site.update(f"add {line}") == "NOERROR":
+                acknowledged.add(line)
+        assert done.result().returncode in (0, 1)
+    site.resolve("pdns")
+    assert acknowledged and acknowledged <= site.data("bind")

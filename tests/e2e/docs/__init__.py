@@ -1,0 +1,2 @@
+# SPDX-License-Identifier: ISC
+"""The manuals and guides match the programs."""

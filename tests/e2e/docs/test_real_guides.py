@@ -1,0 +1,541 @@
+# SPDX-License-Identifier: ISC
+"""The guides in doc/, followed to the letter: each command, each file and
+each line of a log in them, on hosts with the addresses that they use."""
+import contextlib
+import json
+import pathlib
+import re
+import shlex
+import threading
+import time
+import tomllib
+
+import pytest
+
+import guide
+from docs import test_real_troubleshooting
+from guide_site import (BASE, D2, D2_CONF, FOLLOWED, MUX_CONF, RESULT, ZONES,
+                        Site, follows, holds, one_site, running)
+from guide_site import fixture_base, fixture_site  # noqa: F401
+from hosts import LIMIT
+from mux import ROOT
+from servers import wait_until
+
+pytestmark = one_site
+
+
+@follows(*BASE, "KEA 6")
+def test_base(site):
+    """The fixture has done its sections."""
+    for section in BASE:
+        for block in guide.section(section):
+            site.take(block)
+    site.mark()
+    commands, *logs = guide.section("KEA 6")
+    site.do(commands)
+    assert site.lease() == "ADD_SUCCEEDED"
+    for block in logs:
+        site.do(block)
+
+
+def test_every_section_is_followed():
+    assert test_real_troubleshooting
+    assert set(FOLLOWED) == guide.sections()
+
+
+@follows(*(f"README {step}" for step in range(6)))
+def test_five_minutes(empty_site):
+    """A real client's lease is in both servers, and leaves them with it."""
+    site = empty_site
+    for step in range(5):
+        site.follow(f"README {step}")
+    block, *_ = map(site.take, guide.section("README 5"))
+    dhclient, *looks = block.commands
+    site.command(dhclient, block.section)
+    try:
+        site.wait_log("DHCP_DDNS_ADD_SUCCEEDED")
+        for look in looks:
+            site.command(look, block.section)
+    finally:
+        site.host("laptop").run("dhclient -r eth0")
+    for name in ("pdns-1", "pdns-2"):
+        wait_until(lambda n=name: not holds(
+            site.host(n), "laptop.example.org"), LIMIT, "the name is gone")
+
+
+# FreeBSD, and OPNsense in front
+
+
+def opnsense(form):
+    """What it writes for D2, of the fields of a subnet."""
+    server = {"ip-address": form["DNS server address"],
+              "port": int(form["DNS server port"])}
+
+    def domains(zone):
+        return {"ddns-domains": [{
+            "name": form[zone], "key-name": form["TSIG key name"],
+            "dns-servers": [server]}]}
+    return json.dumps({"DhcpDdns": {
+        "ip-address": "127.0.0.1", "port": 53001,
+        "tsig-keys": [{"name": form["TSIG key name"],
+                       "algorithm": form["TSIG algorithm"],
+                       "secret": form["TSIG secret"]}],
+        "forward-ddns": domains("DNS forward zone"),
+        "reverse-ddns": domains("DNS reverse zone"),
+        "loggers": [{"name": "kea-dhcp-ddns", "severity": "INFO",
+                     "output_options": [{"output": "stdout"}]}]}}, indent=4)
+
+
+@follows(*(f"FREEBSD {step}" for step in range(1, 8)))
+def test_freebsd(empty_site):
+    """Its folders lead to ours. What only FreeBSD has can't be done here:
+    tests/bsd.sh looks at the rc.d script."""
+    site = empty_site
+    site.kea.run("mount -t tmpfs none /usr/local/etc; "
+                 "ln -s /etc/ddns-mux /usr/local/etc; "
+                 "groupadd -o -g $(id -g _ddns-mux) _ddnsmux")
+    for step in (1, 2, 4, 5, 7):
+        for block in guide.section(f"FREEBSD {step}"):
+            site.take(block)
+    keys, conf, check = map(site.take, guide.section("FREEBSD 3"))
+    site.do(keys)
+    site.do(conf._replace(path=MUX_CONF))
+    site.do(check)
+    site.do(guide.section("POWERDNS 1")[-1])
+    site.follow("POWERDNS 2")
+    site.kea.restart("ddns-mux")
+    form, = map(site.take, guide.section("FREEBSD 6"))
+    secret = site.secret("kea-ddns-key.key")
+    fields = (re.split("  +", line.replace("SECRET==", secret))
+              for line in form.text.splitlines())
+    site.kea.write(D2_CONF, opnsense(dict(fields)).replace(
+        '"port": 53001', '"port": 53001, "dns-server-timeout": 2000'))
+    site.kea.restart(D2)
+    assert site.lease(name="one.example.org.") == "ADD_SUCCEEDED"
+    for name in ("pdns-1", "pdns-2"):
+        wait_until(lambda n=name: holds(site.host(n), "one.example.org"),
+                   LIMIT, f"{name} has the name")
+
+
+# Kea
+
+
+@follows("KEA 3")
+def test_dhcp_server(site):
+    """It takes the file, and starts with it."""
+    site.follow("KEA 3")
+    site.kea.stop("kea-dhcp4-server")
+
+
+def both_servers(old, part):
+    return re.sub(r'"dns-servers": \[.*?\]', part.strip(), old)
+
+
+@follows("KEA 5")
+def test_several(site):
+    part, listen = map(site.take, guide.section("KEA 5"))
+    second = site.host("mux-2")
+    second.run("chmod 750 /etc/ddns-mux")
+    for name in ("kea-ddns-key", "ddns-mux-pdns1", "ddns-mux-pdns2"):
+        second.write(f"/etc/ddns-mux/{name}.key",
+                     site.kea.run(f"cat /etc/ddns-mux/{name}.key"))
+    conf = site.kea.run(f"cat {MUX_CONF}")
+    second.write(MUX_CONF, re.sub(r"listen_udp = .*\n", listen.text, conf))
+    second.run("chgrp _ddns-mux /etc/ddns-mux/*; chmod 640 /etc/ddns-mux/*")
+    for name in ("pdns-1", "pdns-2"):
+        site.host(name).run("; ".join(
+            f"pdnsutil set-meta {zone} ALLOW-DNSUPDATE-FROM "
+            f"192.0.2.10 192.0.2.11" for zone in ZONES))
+    second.restart("ddns-mux")
+    site.change(D2_CONF, lambda old: both_servers(old, part.text))
+    site.kea.stop("ddns-mux")
+    begun = time.monotonic()
+    assert site.lease() == "ADD_SUCCEEDED"
+    assert time.monotonic() - begun > 2.8
+    errors = [line for line in site.kea.log(D2).lines if "IO_ERROR" in line]
+    assert len(errors) == 6 and "127.0.0.1" in errors[0]
+    second.stop("ddns-mux")
+
+
+def without_timeout(old):
+    return re.sub('"dns-server-timeout": .*', "", old)
+
+
+def test_default_timeout(site):
+    """KEA 4: three attempts of 0.1 s before Kea 2.3.4, of 0.5 s since."""
+    version = site.kea.run("kea-dhcp-ddns -v").strip()
+    is_old = tuple(map(int, version.split(".")[:3])) < (2, 3, 4)
+    site.change(D2_CONF, without_timeout)
+    site.kea.stop("ddns-mux")
+
+    def is_quick():
+        begun = time.monotonic()
+        assert site.lease() == "ADD_FAILED"
+        return time.monotonic() - begun < 1
+    # On a busy machine the first one may not be.
+    assert any(is_quick() for _ in range(5)) == is_old
+
+
+# The targets
+
+
+def one_more_target(old, part):
+    end = "\n    } );\n"
+    assert old.endswith(end)
+    return old[:-len(end)] + "\n    },\n" + part.rstrip() + " );\n"
+
+
+def add_and_remove(site, host):
+    """Kea may have its answer first: nobody waits for a slow target."""
+    one = dict(name=f"{host.name}.example.org.", address="192.0.2.90")
+
+    def wait_for(*wanted):
+        def found():
+            return (holds(host, one["name"]), holds(
+                host, "90.2.0.192.in-addr.arpa.", "PTR"))
+        wait_until(lambda: found() == wanted, LIMIT, f"{host.name}: {wanted}")
+    assert site.lease(**one) == "ADD_SUCCEEDED"
+    wait_for(["192.0.2.90"], [one["name"]])
+    assert site.lease("remove", **one) == "REMOVE_SUCCEEDED"
+    wait_for([], [])
+
+
+def compare(site):
+    """All targets are in sync, and an independent comparison agrees."""
+    site.kea.run("ddns-muxctl wait --timeout 50 && ddns-muxctl compare")
+
+
+def with_grants(old, part):
+    """What one key may, another may, too."""
+    if part.startswith("include"):
+        return part + re.sub(r"(grant|key) ddns-mux-bind([^;]*);",
+                             r"\g<0> \1 bind-2027\2;", old)
+    return with_part(old, part)
+
+
+@follows("BIND 1", "BIND 2", "BIND 3", "BIND 4", "KEYS 3")
+def test_bind(site):
+    bind = site.host("bind")
+    bind.start("named")
+    site.follow("BIND 1")
+    site.follow("BIND 2")
+    site.follow("BIND 3", one_more_target)
+    add_and_remove(site, bind)
+    compare(site)
+    freeze, thaw = site.take(guide.section("BIND 4")[0]).commands
+    site.command(freeze, "BIND 4")
+    one = dict(name="frozen.example.org.", address="192.0.2.91")
+    assert site.lease(**one) == "ADD_SUCCEEDED"
+    site.command(thaw, "BIND 4")
+    wait_until(lambda: holds(bind, one["name"]) == ["192.0.2.91"], LIMIT,
+               "BIND has what it missed")
+    site.follow("KEYS 3", with_grants)
+    add_and_remove(site, bind)
+    compare(site)
+    bind.stop("named")
+
+
+def with_entry(old, part):
+    if part.startswith("key:\n"):
+        return old.replace("key:\n", part, 1)
+    if part.startswith("key: ["):
+        return re.sub(r"(?m)^(    )key: .*\n", rf"\1{part}", old)
+    return with_part(old, part)
+
+
+@follows("KNOT 1", "KNOT 2", "KNOT 3", "KNOT 4", "KEYS 4")
+def test_knot(site):
+    knot = site.host("knot")
+    knot.start("knot")
+    site.follow("KNOT 1")
+    site.follow("KNOT 2")
+    site.follow("KNOT 3", one_more_target)
+    compare(site)
+    add_and_remove(site, knot)
+    site.follow("KEYS 4", with_entry)
+    add_and_remove(site, knot)
+    compare(site)
+    site.follow("KNOT 4")
+    assert holds(knot, "www.example.org.") == ["192.0.2.80"]
+    knot.stop("knot")
+
+
+# From TOML
+
+
+def with_secrets(site, text):
+    """In place of each SECRET==, in the order of the example."""
+    for name in ("kea-ddns-key", "ddns-mux-pdns1", "ddns-mux-pdns2"):
+        text = text.replace("SECRET==", site.secret(f"{name}.key"), 1)
+    assert "SECRET==" not in text
+    return text
+
+
+def in_ddns_mux(toml):
+    """What MIGRATION 2 and 3 make of the example."""
+    found = tomllib.loads(toml)
+    server = found["server"]
+    yield f'listen_udp = [ "{server["listen"]}" ];'
+    yield f'listen_tcp = [ "{server["listen"]}" ];'
+    yield f'workers = {server["workers"]};'
+    yield f'require_confirmation = "{server["confirm"]}";'
+    yield f'client_deadline_ms = {server["timeout"].removesuffix("ms")};'
+    for group in (server, *found["targets"]):
+        yield f'name = "{group["tsig"]["name"]}";'
+        yield f'algorithm = "{group["tsig"]["algorithm"]}";'
+    for target in found["targets"]:
+        yield f'name = "{target["name"]}";'
+        yield f'address = "{target["address"]}";'
+        yield f'timeout_ms = {target["timeout"].removesuffix("s")}000;'
+
+
+@follows("MIGRATION 1", "MIGRATION 4")
+def test_migration(site):
+    toml, ours = map(site.take, guide.section("MIGRATION 1"))
+    site.kea.write(MUX_CONF, with_secrets(site, ours.text))
+    printed = site.kea.run("ddns-mux -nv")
+    for line in in_ddns_mux(toml.text):
+        assert line in printed
+    site.kea.write(MUX_CONF, with_secrets(
+        site, ours.text.replace("5320", "5454")))
+    new, switch = guide.section("MIGRATION 4")
+    site.do(new)
+    site.edit(D2_CONF, lambda old: old.replace("5320", "5454"))
+    site.mark()
+    site.do(switch)
+    site.wait_log("DCTL_CONFIG_COMPLETE")
+    assert site.lease() == "ADD_SUCCEEDED"
+
+
+# Keys
+
+
+class Leases:
+    """One after the other all the time; none of them may fail."""
+
+    PACE = 0.02
+
+    def __init__(self, site):
+        self.site, self.sent = site, 0
+        self.log = site.kea.log(D2)
+        self.start = len(self.log.lines)
+        self.is_over, self.turn = threading.Event(), threading.Lock()
+        self.thread = threading.Thread(target=self.send)
+
+    def send(self):
+        while not self.is_over.wait(self.PACE):
+            with self.turn:
+                name = f"key-{self.start}-{self.sent}.example.org."
+                self.site.send("add", name, name,
+                               f"192.0.2.{self.sent % 100}")
+                self.sent += 1
+
+    def results(self):
+        found = (re.search(RESULT, line) for line in
+                 self.log.lines[self.start:])
+        return [match[1] for match in found if match]
+
+    def settle(self):
+        wait_until(lambda: len(self.results()) >= self.sent, LIMIT,
+                   "D2 is done")
+
+    @contextlib.contextmanager
+    def paused(self):
+        with self.turn:
+            self.settle()
+            yield
+
+    def __enter__(self):
+        self.thread.start()
+        return self
+
+    def __exit__(self, *failure):
+        self.is_over.set()
+        self.thread.join()
+        if failure[0] is None:
+            self.settle()
+            assert len(self.results()) > 10
+            assert set(self.results()) == {"ADD_SUCCEEDED"}
+
+
+@pytest.fixture(name="empty_site")
+def fixture_empty_site():
+    with contextlib.ExitStack() as entered:
+        yield Site(entered)
+
+
+@pytest.fixture(name="own_site")
+def fixture_own_site():
+    with running() as site:
+        yield site
+
+
+def with_part(old, part):
+    """The setting that the part is, in place of the former one."""
+    if part.startswith("incoming_tsig"):
+        return re.sub(r"(?s)incoming_tsig.*?(?=targets)", lambda _: part, old)
+    if part.startswith("tsig"):
+        name = re.search(r'"(\w+)-2027', part)[1]
+        return re.sub(rf'tsig = {{ name = "ddns-mux-{name}\..*?}};',
+                      lambda _: part.strip(), old)
+    if part.startswith('"tsig-keys"'):
+        old = re.sub(r'(?s)"tsig-keys": \[.*?\]', lambda _: part.strip(), old)
+        return re.sub(r'"key-name": "[^"]*"', '"key-name": "kea-2027."', old)
+    return old + part
+
+
+def are_counted(site):
+    """Workers tell of their counters once a second."""
+    found = site.kea.run("ddns-muxctl stats")
+    return "key kea-ddns-key." in found and "key kea-2027." in found
+
+
+@follows("KEYS 1", "KEYS 2", "KEYS 5")
+def test_keys(own_site):
+    """While leases come, of which none fails."""
+    site = own_site
+    with Leases(site) as stream:
+        site.wait_log("... update ... key=kea-ddns-key. ...")
+        for block in guide.section("KEYS 1"):
+            site.mark()
+            site.do(block, with_part)
+            if "kill -HUP" in block.text:
+                site.wait_log("DCTL_CONFIG_COMPLETE")
+                wait_until(lambda: are_counted(site), LIMIT, "both keys")
+        for block in guide.section("KEYS 2"):
+            # With SQLite an update at the same moment would be refused.
+            is_writing = "pdnsutil" in block.text
+            with stream.paused() if is_writing else contextlib.nullcontext():
+                site.do(block, with_part)
+        site.follow("KEYS 5")
+    compare(site)
+
+
+# Maintenance
+
+
+@follows("MAINTENANCE 1")
+def test_one_after_the_other(site):
+    """While leases come, of which none fails; both servers have them all."""
+    with Leases(site):
+        site.follow("MAINTENANCE 1")
+    compare(site)
+
+
+@follows("MAINTENANCE 2")
+def test_recreated_zone_is_filled(site):
+    name = "refilled.example.org."
+    assert site.lease(name=name, address="192.0.2.92") == "ADD_SUCCEEDED"
+    site.mark()
+    site.follow("MAINTENANCE 2")
+    site.wait_log("target pdns-2: new or empty")
+    assert holds(site.host("pdns-2"), name) == ["192.0.2.92"]
+    compare(site)
+
+
+# Consistency
+
+
+@follows("CONSISTENCY 7")
+def test_direct_edit_is_copied(site):
+    site.follow("CONSISTENCY 7")
+    assert holds(site.host("pdns-1"), "printer.example.org.") == ["192.0.2.9"]
+
+
+def records(host):
+    """Returns the records of the forward zone, except for the SOA."""
+    lines = host.run("pdnsutil list-zone example.org").splitlines()
+    return {line for line in lines if "\tIN\t" in line and "SOA" not in line}
+
+
+@follows("CONSISTENCY 8")
+def test_removal_deletes_only_the_sync_records(site):
+    assert site.lease() == "ADD_SUCCEEDED"
+    compare(site)
+    before = records(site.host("pdns-1"))
+    metadata = {line for line in before if "_ddns-mux" in line}
+    assert {line.split()[3] for line in metadata} == {"TXT", "CNAME"}
+    site.follow("CONSISTENCY 8",
+                lambda old, part: re.sub("sync_zones.*\n", part, old))
+    for name in ("pdns-1", "pdns-2"):
+        assert records(site.host(name)) == before - metadata
+    assert site.lease() == "ADD_SUCCEEDED"
+
+
+# Monitoring
+
+
+RULES = pathlib.Path(ROOT, "conf", "ddns-mux.rules.yml").read_text()
+SHARED = "/usr/local/share/doc/ddns-mux"
+
+
+def ask_prometheus(site, path, **words):
+    done = site.kea.run(" ".join(
+        ["curl -s -G", f"http://127.0.0.1:9090/api/v1/{path}"]
+        + [f"--data-urlencode {shlex.quote(f'{name}={value}')}"
+           for name, value in words.items()]))
+    answer = json.loads(done)
+    assert answer["status"] == "success", (words, answer)
+    return answer["data"]
+
+
+def query(site, expression):
+    """The labels of each series that it has."""
+    found = ask_prometheus(site, "query", query=expression)["result"]
+    return [series["metric"] for series in found]
+
+
+def panels():
+    """Each expression of the dashboard as Grafana would ask it."""
+    dashboard = json.loads(pathlib.Path(ROOT, "conf/grafana.json").read_text())
+    for panel in dashboard["panels"]:
+        for target in panel["targets"]:
+            yield (target["expr"].replace("$instance", ".*")
+                   .replace("$__rate_interval", "1m"))
+
+
+def assert_rules(site):
+    """All are loaded and told of, and none has anything to say, at the latest
+    when updates have been quick for a while."""
+    groups = ask_prometheus(site, "rules")["groups"]
+    rules = {r["name"]: r["query"] for g in groups for r in g["rules"]}
+    assert set(rules) == set(re.findall(r"- alert: (\w+)", RULES))
+    told = guide.path("MONITORING").read_text()
+    assert set(rules) == set(re.findall(r"^  (DdnsMux\w+)", told, re.M))
+    for name, expression in rules.items():
+        wait_until(lambda e=expression: not query(site, e) or not site.lease(),
+                   LIMIT, f"{name} is silent")
+
+
+def assert_panels(site):
+    """Each has series; a condition hides those where nothing happens."""
+    for expression in panels():
+        wait_until(lambda e=expression: query(site, e.removesuffix(" > 0")),
+                   LIMIT, expression)
+
+
+@follows("MONITORING 1", "MONITORING 2", "MONITORING 3", "MONITORING 5")
+def test_monitoring(site):
+    """From the daemon's file to Prometheus, by way of the node exporter."""
+    site.kea.run(f"mkdir -p {SHARED}")
+    site.kea.write(f"{SHARED}/ddns-mux.rules.yml", RULES)
+    site.kea.start("prometheus-node-exporter")
+    assert site.lease() == "ADD_SUCCEEDED"
+    site.follow("MONITORING 1")
+    for block in guide.section("MONITORING 2"):
+        if "scrape_interval" in block.text:
+            block = site.take(block)._replace(
+                text=block.text.replace("15s", "1s"))
+        site.do(block, with_part)
+    site.follow("MONITORING 3")
+    site.follow("MONITORING 5", with_part)
+    assert site.lease() == "ADD_SUCCEEDED"
+    wait_until(lambda: query(
+        site, f'increase({SCRAPED}[1m])'), LIMIT, "two scrapes")
+    assert_rules(site)
+    assert_panels(site)
+    for name in ("prometheus", "prometheus-node-exporter"):
+        site.kea.stop(name)
+
+
+SCRAPED = 'ddns_mux_accepted_total{instance="192.0.2.10:9100"}'

@@ -1,0 +1,2 @@
+# SPDX-License-Identifier: ISC
+"""Clients: UDP, TCP, TSIG, ACLs, replays and floods."""

@@ -1,0 +1,100 @@
+# SPDX-License-Identifier: ISC
+"""What the settings of a client's key are worth to that client: what it may
+change, what it is told, and how it signs."""
+import dataclasses
+
+import pytest
+
+import wire
+from expect import SIGNED, check
+from fake import drop
+from wire import ANY, REFUSED, SERVFAIL, ZONE, address, golden, rr, sign
+
+LUA, NS, TXT = 65402, 2, 16
+CERTBOT = wire.Key("certbot.example.", b"C" * 32)
+
+
+@pytest.mark.parametrize("row, denied, setting", [
+    ("sn2-lua", rr("l." + ZONE, LUA, rdata=b"\0\1\1;"), "types"),
+    ("sn2-apex", rr(ZONE, NS, rdata=wire.name("evil.test")), "types"),
+    ("sn2-name", rr("h1." + ZONE, TXT, ANY, 0), "names"),
+])
+def test_sn2_refused_as_a_whole(start, targets, row, denied, setting):
+    """No target hears of it, and the log says what to change where."""
+    one, = targets("one")
+    key = CERTBOT.config()
+    if setting == "names":
+        key.update(names=["_acme-challenge.*"], types=["TXT", "A"])
+    good = address("_acme-challenge.h1." + ZONE)
+    request = sign(golden(updates=[good, denied, good]), CERTBOT)
+    daemon = start([one], [key])
+    with daemon.udp_client() as client:
+        check(client.at_once(request), request, SIGNED(REFUSED), CERTBOT)
+        daemon.wait_log(rf"warning: client .* key={CERTBOT.name} "
+                        rf"zone={ZONE}\. name=\S*{ZONE}\. type=\w+: .*"
+                        rf'REFUSED; check its "{setting}"')
+        request = sign(golden(updates=[good]), CERTBOT)
+        check(client.ask(request), request, SIGNED(), CERTBOT)
+    assert len(one.received) == 1, row
+
+
+def test_sn2_requires_nothing_of_other_names(start, targets):
+    """It would keep their updates waiting."""
+    one, = targets("one")
+    daemon = start([one], [CERTBOT.config(names=["_acme-challenge.*"])])
+    request = sign(golden(
+        prereqs=[rr("h1." + ZONE, ANY, ANY, 0)],
+        updates=[address("_acme-challenge.h1." + ZONE)]), CERTBOT)
+    with daemon.udp_client() as client:
+        check(client.at_once(request), request, SIGNED(REFUSED), CERTBOT)
+    assert one.received == []
+
+
+def test_who_is_told_the_truth(start, targets):
+    """D2 asks again if nobody answers, certbot waits for 21 seconds."""
+    one, = targets("one")
+    one.reset(drop)
+    daemon = start([one], [wire.GOLDEN_KEY,
+                           CERTBOT.config(unconfirmed="servfail")],
+                   client_deadline_ms=300)
+    with daemon.udp_client() as d2, daemon.udp_client() as certbot:
+        d2.send(sign(golden()))
+        daemon.wait_update(d2)
+        request = sign(golden(), CERTBOT)
+        check(certbot.ask(request), request, SIGNED(SERVFAIL), CERTBOT)
+        assert d2.pending() == []
+
+
+def test_whose_confirmation_counts(start, targets):
+    """One key is content with any target, the other wants both."""
+    one, two = targets("one", "two")
+    two.reset(drop)
+    daemon = start([one, two], [CERTBOT.config(require_confirmation=2,
+                                               unconfirmed="servfail"),
+                                wire.GOLDEN_KEY],
+                   require_confirmation="any", client_deadline_ms=1000)
+    with daemon.udp_client() as client:
+        for key, rcode in [(wire.GOLDEN_KEY, 0), (CERTBOT, SERVFAIL)]:
+            request = sign(golden(updates=[address(f"{rcode}.{ZONE}")]), key)
+            check(client.ask(request), request, SIGNED(rcode), key)
+
+
+@pytest.mark.parametrize("name", ["hmac-sha256-128", "hmac-sha512-256"])
+def test_algorithm_with_a_length(start, targets, name):
+    """As an algorithm of its own, and as half of a MAC, as BIND takes it.
+    The target gets the whole MAC of the plain one, as every server does."""
+    plain = name.rpartition("-")[0]
+    one, = targets("one", key=wire.Key("t.example.", b"t" * 64, plain))
+    group = one.config()
+    group["tsig"]["algorithm"] = name
+    cut = dataclasses.replace(CERTBOT, secret=b"C" * 64, algorithm=name)
+    whole = dataclasses.replace(cut, algorithm=plain)
+    daemon = start([group], [cut])
+    with daemon.udp_client() as client:
+        for key, length in [(cut, None), (whole, None), (whole, cut.full)]:
+            request = sign(golden(), key, length=length)
+            check(client.ask(request), request,
+                  SIGNED(mac_min=length or 0), key)
+        one.reset(lambda r: r.reply(length=cut.full))
+        request = sign(golden(), cut)
+        check(client.ask(request), request, SIGNED(), cut)

@@ -1,0 +1,89 @@
+# SPDX-License-Identifier: ISC
+"""What the tests of ddns-mux as a client of its targets share: one target,
+and failures that are reported."""
+import contextlib
+import itertools
+import socket
+import types
+
+import wire
+from expect import SIGNED, check
+from daemon_util import wait_for
+from fake import FakeTarget
+from mux import Mux
+from wire import ANY, SERVFAIL, address, golden, message, rr, sign
+
+H1 = "h1." + wire.ZONE
+FAILED = SIGNED(SERVFAIL)
+# Longer than any test waits: where nothing else ends before, an answer that
+# comes at all has come at once.
+ENDLESS_MS = 60000
+
+
+@contextlib.contextmanager
+def two_worlds(timeout_s):
+    """All of it by UDP. One mux waits for an answer as long as it takes; the
+    one of world.hasty gives the same target up after so many seconds, for
+    tests in which nothing else ends the wait."""
+    with contextlib.ExitStack() as stack:
+        one = stack.enter_context(FakeTarget("one"))
+
+        def world(timeout_ms):
+            daemon = stack.enter_context(Mux(
+                [one.config(timeout_ms=timeout_ms, transport="udp")], unconfirmed="servfail"))
+            return types.SimpleNamespace(
+                mux=daemon, one=one,
+                client=stack.enter_context(daemon.udp_client()))
+        patient = world(ENDLESS_MS)
+        patient.hasty = world(int(timeout_s * 1000))
+        yield patient
+
+
+_owners = (f"n{i}" for i in itertools.count())
+
+
+def update(owner=None, prereqs=(), ident=None, **odd):
+    """Of a name of its own, so that it waits for no other update."""
+    owner = owner or next(_owners)
+    return sign(golden(ident=ident, prereqs=prereqs,
+                       updates=[address(f"{owner}.{wire.ZONE}")]), **odd)
+
+
+def careful(ident=None, **odd):
+    """With a prerequisite: it may be answered with any RCODE."""
+    owner = next(_owners)
+    return update(owner, [rr(f"{owner}.{wire.ZONE}", ANY, ANY, 0)], ident,
+                  **odd)
+
+
+def wait_up(client):
+    """Waits until updates are forwarded again after a target was down. Scripted
+    targets treat the message as a probe. Failures must not be silent."""
+    def is_forwarded():
+        request = sign(message(
+            prereqs=[rr(f"{next(_owners)}.{wire.ZONE}", ANY, wire.NONE, 0)]))
+        return wire.parse(client.ask(request)).rcode == wire.NOERROR
+    wait_for(is_forwarded, "the target stays down")
+
+
+def ask(world, request, behaviour, want, copies=1):
+    """The answer, and that there is only one; what the target received, at
+    least so many copies."""
+    world.one.reset(behaviour)
+    wait_up(world.client)
+    check(world.client.ask(request), request, want)
+    assert world.client.pending() == [], "O33: more than one answer"
+    return world.one.wait(copies)
+
+
+def full_backlog(stack, label):
+    """A target that takes no connection, and does not refuse one: the
+    kernel drops what would open it."""
+    target = FakeTarget(label, tcp=False)
+    stack.callback(target.udp.close)
+    stack.enter_context(target.listener).listen(0)
+    for _ in range(4):
+        sock = stack.enter_context(socket.socket())
+        sock.setblocking(False)
+        sock.connect_ex(("127.0.0.1", target.port))
+    return target

@@ -1,0 +1,2 @@
+# SPDX-License-Identifier: ISC
+"""Interoperability with other DNS software."""

@@ -1,0 +1,499 @@
+# SPDX-License-Identifier: ISC
+"""The programs that people update DNS with, as doc/CLIENTS has them: two real
+PowerDNS are behind ddns-mux, and then one."""
+import contextlib
+import json
+import os
+import re
+import shutil
+import subprocess
+import textwrap
+from pathlib import Path
+
+import dns.message
+import dns.name
+import dns.query
+import dns.rcode
+import dns.tsigkeyring
+import dns.zone
+import pytest
+
+import guide
+from ctl import test_real_compare
+from daemon_util import needs_root
+from hosts import Apart
+from mux import CTL, ROOT, run, write_secret
+from namespace import free_port, sh
+from servers import (FORWARD, HOST, NAME_SERVER, REVERSE4, Bind, Server,
+                     Updater, find_program, key_text, random_key,
+                     unconfined, wait_until)
+
+needs_tofu = pytest.mark.skipif(not shutil.which("tofu"),
+                                reason="no OpenTofu: Debian has none")
+needs_traefik = pytest.mark.skipif(not shutil.which("traefik"),
+                                   reason="no Traefik: Debian has none")
+KEY = random_key("acme.")
+GUIDE = guide.read("CLIENTS")
+ZONE = FORWARD.rstrip(".")
+
+
+class World:
+    """ddns-mux on one port, by UDP and TCP, and what is behind it."""
+
+    def __init__(self, daemon, port, servers):
+        self.daemon, self.port, self.servers = daemon, port, servers
+
+    def here(self, text, *changes):
+        """What the guide says, for this address, port and secret."""
+        for old, new in (*changes, ("SECRET==", key_text(KEY)["secret"]),
+                         ("192.0.2.10:53", f"{HOST}:{self.port}"),
+                         ("port = 53", f"port = {self.port}"),
+                         ("server 192.0.2.10", f"server {HOST} {self.port}"),
+                         ("192.0.2.10", HOST)):
+            text = text.replace(old, new)
+        return text
+
+    def follow(self, section, folder, *changes, **env):
+        """Its only command: all that it says."""
+        command, = (c for block in GUIDE if block.section == section
+                    for c in block.commands)
+        script = self.here(re.sub("(?m)^ +", "", command.script), *changes)
+        done = subprocess.run(
+            ["sh", "-c", script], env={**os.environ, **env}, cwd=folder,
+            text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+            timeout=120, check=False)
+        print(done.stdout)
+        assert done.returncode == 0, done.stdout
+        return done.stdout
+
+    def holds(self, name, kind, content):
+        """Do all that are up, once they have all?"""
+        def held(server):
+            return any(row[:3] == (name, kind, content)
+                       for row in server.rows())
+        for server in self.servers:
+            if not server.ended():
+                wait_until(lambda s=server: held(s), 20,
+                           f"{server} has {name} {kind}")
+
+
+@pytest.fixture(scope="module", name="servers")
+def fixture_servers(tmp_path_factory):
+    folder = tmp_path_factory.mktemp("clients")
+    with contextlib.ExitStack() as entered:
+        yield [entered.enter_context(test_real_compare.OurPowerDNS(
+            folder / name, [random_key(f"mux-{name}.")],
+            zones=[FORWARD, REVERSE4, "example.net."]))
+            for name in ("pdns-1", "pdns-2")]
+
+
+@pytest.fixture(name="port")
+def fixture_port():
+    return free_port()
+
+
+@pytest.fixture(name="world", params=["both", "one-down"])
+def fixture_world(request, servers, start, port):
+    daemon = start([s.as_target(s.dir.name) for s in servers], [KEY],
+                   listen_udp=f"{HOST}:{port}", listen_tcp=f"{HOST}:{port}",
+                   client_deadline_ms=400, workers=2, control_socket=True,
+                   require_confirmation="available",
+                   sync_zones=list(servers[0].zones))
+    daemon.ctl("wait")
+    # The first one: it is the one that is asked when all is well.
+    if request.param == "one-down":
+        servers[0].stop()
+    yield World(daemon, port, servers)
+    if servers[0].ended():
+        servers[0].start()
+
+
+def test_configuration(tmp_path):
+    """The guide's, with the targets of README and one without a key."""
+    part, = (b for b in GUIDE if b.path == "/etc/ddns-mux/ddns-mux.conf")
+    for name in ("acme", "kea-ddns-key", "ddns-mux-pdns1", "ddns-mux-pdns2"):
+        write_secret(tmp_path / f"{name}.key", subprocess.run(
+            [CTL, "genkey", name], capture_output=True, text=True,
+            check=True).stdout)
+    targets = re.search(r"(?ms)^    targets = .*? \);$",
+                        (ROOT / "README").read_text())[0]
+    windows, = (b.text for b in GUIDE if b.section == "CLIENTS 9")
+    conf = write_secret(tmp_path / "conf", part.text + targets.replace(
+        "(", f"( {windows},", 1))
+    done = run("-nv", "-f", str(conf))
+    warning, = done.stderr.splitlines()
+    assert done.returncode == 0 and "dc-1 is unsigned" in warning
+
+
+@pytest.mark.parametrize("option", ["", " -v"], ids=["udp", "tcp"])
+def test_nsupdate(world, tmp_path, option):
+    """Without "zone": it asks for the SOA of the name."""
+    write_secret(tmp_path / "acme.key", Bind.KEY.format(**key_text(KEY)))
+    name = f"nsupdate{len(option)}.{ZONE}"
+    world.follow("CLIENTS 2", tmp_path, ("nsupdate", "nsupdate" + option),
+                 ("test.example.org", name))
+    world.holds(name, "A", "192.0.2.99")
+
+
+@needs_root
+@pytest.mark.parametrize("port", [53])
+def test_nsupdate_without_server(world, tmp_path):
+    """It asks its resolver who has the zone: that name leads to us."""
+    updater = Updater("nsupdate")
+    assert updater.send(world.port, KEY, [
+        f"update add {NAME_SERVER} 300 A {HOST}"], tmp_path,
+        zone="example.net.") == "NOERROR"
+    (tmp_path / "resolv.conf").write_text(f"nameserver {HOST}\n")
+    (tmp_path / "script").write_text(
+        f"update add mname.{FORWARD} 300 A 192.0.2.3\nsend\n")
+    subprocess.run(
+        ["unshare", "-m", "sh", "-euc",
+         "mount --bind resolv.conf /etc/resolv.conf; "
+         f"{find_program('nsupdate')} -k nsupdate.key script"],
+        cwd=tmp_path, timeout=60, check=True)
+    world.holds(f"mname.{ZONE}", "A", "192.0.2.3")
+
+
+def test_knsupdate(world, tmp_path):
+    said = Updater("knsupdate").send(world.port, KEY, [
+        f"update add knsupdate.{FORWARD} 300 A 192.0.2.2"], tmp_path)
+    assert said == "NOERROR"
+    world.holds(f"knsupdate.{ZONE}", "A", "192.0.2.2")
+
+
+def test_ddclient(world, tmp_path):
+    write_secret(tmp_path / "acme.key", Bind.KEY.format(**key_text(KEY)))
+    text, = (b.text for b in GUIDE if "protocol=nsupdate" in b.text)
+    write_secret(tmp_path / "conf", world.here(
+        text, ("/etc/acme.key", "acme.key"),
+        ("server=192.0.2.10", f"server={HOST}:{world.port}")))
+    done = subprocess.run(
+        [find_program("ddclient"), "-daemon=0", "-force", "-use=ip",
+         "-ip=192.0.2.7", "-file=conf", f"-cache={tmp_path}/cache"],
+        cwd=tmp_path, capture_output=True, text=True, timeout=60, check=False)
+    assert "SUCCESS" in done.stdout + done.stderr, done
+    world.holds(f"router.{ZONE}", "A", "192.0.2.7")
+
+
+# DHCP
+
+LAPTOP = """
+ip link add eth0 type veth peer name dhcp0 netns "$PPID"
+ip link set eth0 up
+echo
+exec cat
+"""
+# What dhclient has its script do is for a whole machine.
+ADDRESS = """#!/bin/sh
+[ "$reason" != BOUND ] || ip addr add "$new_ip_address/24" dev eth0
+"""
+
+
+class Dhcpd(Server):
+    """With the guide's zones, for one client."""
+
+    CONF = """\
+authoritative;
+ping-check false;
+ddns-update-style standard;
+ddns-domainname "example.org.";
+subnet 192.0.2.0 netmask 255.255.255.0 { range 192.0.2.77; }
+"""
+
+    def __init__(self, directory, text):
+        super().__init__(directory)
+        self.text = text
+
+    def configure(self):
+        self.dir.joinpath("dhcpd.conf").write_text(self.CONF + self.text)
+        self.dir.joinpath("leases").touch()
+
+    def command(self):
+        program = unconfined(find_program("dhcpd"), self.dir)
+        return [program, "-f", "-d", "-4", "-cf", "dhcpd.conf", "-lf",
+                "leases", "--no-pid", "dhcp0"]
+
+    def answers(self):
+        return "Server starting service" in self.log()
+
+
+@needs_root
+@pytest.mark.parametrize("port", [53])
+def test_dhcpd(world, tmp_path, stack):
+    """A client gets an address, and gives it back."""
+    laptop = stack.enter_context(Apart(["-n"], LAPTOP))
+    stack.callback(sh, "ip link del dhcp0")
+    sh("ip addr add 192.0.2.1/24 dev dhcp0; ip link set dhcp0 up")
+    text, = (b.text for b in GUIDE if b.section == "CLIENTS 7")
+    stack.enter_context(Dhcpd(tmp_path / "dhcpd", world.here(text)))
+    program = unconfined(find_program("dhclient"), tmp_path)
+    script = tmp_path / "script"
+    script.write_text(ADDRESS)
+    script.chmod(0o755)
+    (tmp_path / "conf").write_text('send host-name "laptop";\n')
+    (tmp_path / "leases").touch()
+
+    def dhclient(option):
+        subprocess.run(
+            ["nsenter", "-t", laptop.pid, "-n", program,
+             option, "-cf", "conf", "-lf", "leases", "-pf", "pid", "-sf",
+             str(script), "eth0"], cwd=tmp_path, timeout=60, check=True,
+            capture_output=True)
+    dhclient("-1")
+    try:
+        world.holds(f"laptop.{ZONE}", "A", "192.0.2.77")
+        world.holds("77.2.0.192.in-addr.arpa", "PTR", f"laptop.{ZONE}")
+    finally:
+        dhclient("-r")
+    wait_until(lambda: not any("laptop" in row[0] + row[2]
+                               for s in world.servers for row in s.rows()),
+               20, "both names are gone")
+
+
+# Certificates
+
+
+class Pebble(Server):
+    """A certificate authority, which looks for the answers to its challenges
+    where the clients have put them: in the zone, through ddns-mux."""
+
+    def __init__(self, directory, resolver):
+        super().__init__(directory)
+        self.resolver = resolver
+
+    def configure(self):
+        subprocess.run(
+            [find_program("openssl"), "req", "-x509", "-newkey", "rsa:2048",
+             "-nodes", "-keyout", "key.pem", "-out", "cert.pem", "-subj",
+             "/CN=localhost", "-addext", "subjectAltName=DNS:localhost"],
+            cwd=self.dir, check=True, capture_output=True)
+        self.dir.joinpath("pebble.json").write_text(json.dumps({"pebble": {
+            "listenAddress": f"{HOST}:{self.port}",
+            "managementListenAddress": "",
+            "certificate": "cert.pem", "privateKey": "key.pem",
+            "httpPort": free_port(), "tlsPort": free_port()}}))
+
+    def command(self):
+        return [find_program("pebble"), "-config", "pebble.json",
+                "-dnsserver", self.resolver]
+
+    def environment(self):
+        return {**os.environ, "PEBBLE_VA_NOSLEEP": "1",
+                "PEBBLE_WFE_NONCEREJECT": "0"}
+
+    def answers(self):
+        return "ACME directory available" in self.log()
+
+    @property
+    def url(self):
+        return f"https://localhost:{self.port}/dir"
+
+
+@pytest.fixture(name="authority")
+def fixture_authority(world, tmp_path, stack):
+    return stack.enter_context(
+        Pebble(tmp_path / "pebble", f"{HOST}:{world.port}"))
+
+
+def test_certbot(world, authority, tmp_path):
+    file, = (b for b in GUIDE if b.path == "/etc/rfc2136.ini")
+    write_secret(tmp_path / "rfc2136.ini", world.here(file.text))
+    said = world.follow(
+        "CLIENTS 4", tmp_path, ("/etc/rfc2136.ini", "rfc2136.ini"),
+        ("certonly", "certonly --non-interactive --agree-tos "
+         "--register-unsafely-without-email --no-verify-ssl "
+         f"--server {authority.url} --config-dir etc --work-dir work "
+         "--logs-dir log --dns-rfc2136-propagation-seconds 1 -d '*.example.org'"))
+    assert "Successfully received certificate" in said
+
+
+def test_lego(world, authority, tmp_path):
+    """It can't look up the zone's name servers here, to ask these, too."""
+    said = world.follow(
+        "CLIENTS 5", tmp_path,
+        ("--accept-tos", f"--accept-tos --server {authority.url} "
+         "--path lego --dns.disable-cp"),
+        LEGO_CA_CERTIFICATES=str(authority.dir / "cert.pem"))
+    assert "Server responded with a certificate" in said
+
+
+class Traefik(Server):
+    """It gets a certificate for the site that it is to serve."""
+
+    def __init__(self, directory, authority, resolver, variables):
+        super().__init__(directory)
+        self.authority, self.resolver = authority, resolver
+        self.variables = variables
+
+    def configure(self):
+        self.dir.joinpath("site.yml").write_text(json.dumps({
+            "http": {"routers": {"site": {
+                "rule": "Host(`traefik.example.org`)",
+                "service": "noop@internal", "tls": {"certResolver": "ca"}}}}}))
+        self.dir.joinpath("traefik.yml").write_text(json.dumps({
+            "entryPoints": {"https": {"address": f"{HOST}:{self.port}"}},
+            "providers": {"file": {"filename": "site.yml"}},
+            "certificatesResolvers": {"ca": {"acme": {
+                "storage": "acme.json", "caServer": self.authority.url,
+                "caCertificates": [str(self.authority.dir / "cert.pem")],
+                "dnsChallenge": {
+                    "provider": "rfc2136", "resolvers": [self.resolver],
+                    "propagation": {"disableChecks": True}}}}}}))
+
+    def command(self):
+        return [find_program("traefik"), "--configfile=traefik.yml"]
+
+    def environment(self):
+        return {**os.environ, **self.variables}
+
+    def answers(self):
+        store = self.dir / "acme.json"
+        return store.exists() and "traefik.example.org" in store.read_text()
+
+
+@needs_traefik
+def test_traefik(world, authority, tmp_path, stack):
+    """It has the variables of lego."""
+    lego, = (c.script for b in GUIDE if b.section == "CLIENTS 5"
+             for c in b.commands)
+    stack.enter_context(Traefik(
+        tmp_path / "traefik", authority, f"{HOST}:{world.port}",
+        dict(re.findall(r"(RFC2136_\w+)=(\S+)", world.here(lego)))))
+
+
+# Zones
+
+
+def names_of(port):
+    """By a signed AXFR from the address that they update."""
+    zone = dns.zone.Zone(FORWARD)
+    dns.query.inbound_xfr(
+        HOST, zone, signed(dns.message.make_query(FORWARD, "AXFR")), port=port,
+        timeout=20)
+    return {str(name) for name in zone}
+
+
+def test_as_external_dns_and_octodns(world, tmp_path):
+    assert Updater("nsupdate", "tcp").send(world.port, KEY, [
+        f"update add octodns.{FORWARD} 300 A 192.0.2.8"],
+        tmp_path) == "NOERROR"
+    assert "octodns" in names_of(world.port)
+
+
+@pytest.mark.parametrize("kind", test_real_compare.SERVERS)
+def test_transfer_of_a_long_zone(tmp_path, start, kind):
+    """It does not fit into one message."""
+    key = test_real_compare.KEY
+    server = test_real_compare.SERVERS[kind](tmp_path / kind, [key],
+                                             zones=[FORWARD])
+    hosts = {f"h{i}" for i in range(500)}
+    with server:
+        daemon = start([server.as_target(kind)], [KEY])
+        updater = Updater("nsupdate", "tcp")
+        for letter in "abc":
+            assert updater.send(server.port, key, [
+                f"update add {name}.{FORWARD} 300 TXT {letter * 50}"
+                for name in hosts], tmp_path) == "NOERROR"
+        # BIND signs what it sends a moment later.
+        wait_until(lambda: hosts <= names_of(daemon.tcp[1]), 20,
+                   "all of the zone")
+
+
+# Others
+
+
+def test_dnsdist(world, tmp_path, stack):
+    """Its own health check, a.root-servers.net A, finds us up."""
+    class Dnsdist(Server):
+        def configure(self):
+            self.dir.joinpath("dnsdist.conf").write_text(
+                f'setLocal("{HOST}:{self.port}")\n'
+                + world.here(*(b.text for b in GUIDE
+                               if b.section == "CLIENTS 8")).replace(
+                    HOST, f"{HOST}:{world.port}"))
+
+        def command(self):
+            return [find_program("dnsdist"), "--supervised", "--disable-syslog",
+                    "-C", "dnsdist.conf"]
+
+        def answers(self):
+            return re.search(r"Marking downstream .* as '(\w+)'", self.log())
+
+    front = stack.enter_context(Dnsdist(tmp_path / "dnsdist"))
+    assert front.answers()[1] == "up"
+    answer = dns.query.udp(dns.message.make_query(FORWARD, "SOA"), HOST,
+                           port=front.port, timeout=20)
+    assert answer.rcode() == dns.rcode.NOERROR and answer.answer
+
+
+def signed(message):
+    key = key_text(KEY)
+    message.use_tsig(dns.tsigkeyring.from_text(
+        {key["name"]: (key["algorithm"], key["secret"])}))
+    return message
+
+
+def text_of(word):
+    """What the guide has for the program that knows this word."""
+    text, = (b.text for b in GUIDE if b.section == "CLIENTS 6"
+             and word in b.text)
+    return text
+
+
+def test_ansible(world, tmp_path):
+    """Its module makes a record, finds it there, and takes it away."""
+    task = world.here(text_of("nsupdate:"),
+                      ("{ server", f"{{ port: {world.port}, server"))
+    playbook = tmp_path / "playbook.yml"
+
+    def play(task):
+        playbook.write_text("- hosts: localhost\n  gather_facts: false\n"
+                            "  tasks:\n" + textwrap.indent(task, "    "))
+        done = subprocess.run(
+            [find_program("ansible-playbook"), playbook], cwd=tmp_path,
+            text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+            env={**os.environ, "ANSIBLE_LOCALHOST_WARNING": "false",
+                 "ANSIBLE_HOME": str(tmp_path),
+                 "ANSIBLE_PYTHON_INTERPRETER": "/usr/bin/python3"},
+            timeout=120, check=False)
+        print(done.stdout)
+        return re.search(r"changed=(\d) .* failed=(\d)", done.stdout).groups()
+    assert play(task) == ("1", "0")
+    world.holds(f"ansible.{ZONE}", "A", "192.0.2.99")
+    assert play(task) == ("0", "0")
+    assert play(task.replace("value:", "state: absent, value:")) == ("1", "0")
+
+
+RECORD = """
+terraform {
+  required_providers {
+    dns = { source = "registry.terraform.io/hashicorp/dns" }
+  }
+}
+resource "dns_a_record_set" "www" {
+  zone = "example.org."
+  name = "terraform"
+  addresses = ["192.0.2.5", "192.0.2.6"]
+}
+"""
+
+
+@needs_tofu
+def test_terraform(world, tmp_path):
+    """OpenTofu, with Terraform's provider, finds what it has written."""
+    (tmp_path / "main.tf").write_text(RECORD + world.here(
+        text_of('provider "dns"'), ("server =", f"port = {world.port}\nserver =")))
+    tofu = Path(find_program("tofu"))
+
+    def run_tofu(*command):
+        done = subprocess.run(
+            [tofu, *command, "-no-color"], cwd=tmp_path, text=True,
+            stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=120,
+            check=False)
+        print(done.stdout)
+        assert done.returncode == 0, done.stdout
+    run_tofu("init", f"-plugin-dir={tofu.parent.parent / 'plugins'}")
+    run_tofu("apply", "-auto-approve")
+    world.holds(f"terraform.{ZONE}", "A", "192.0.2.6")
+    run_tofu("plan", "-detailed-exitcode")
+    run_tofu("destroy", "-auto-approve")

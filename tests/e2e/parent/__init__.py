@@ -1,0 +1,2 @@
+# SPDX-License-Identifier: ISC
+"""Start-up, supervision, reload and shutdown."""

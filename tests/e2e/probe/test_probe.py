@@ -1,0 +1,172 @@
+# SPDX-License-Identifier: ISC
+"""An operator's probe of scripted targets: what is sent, what is said, and
+what it does to what is thought of the target. Real servers are in
+test_real_probe.py."""
+import json
+import re
+import socket
+import struct
+import subprocess
+import time
+
+import pytest
+
+import fake
+import kea_updates
+import mux
+import wire
+from client import PATIENCE
+from daemon_util import needs_root, wait_for
+from fake import by_transport, drop, odd, ok, willing
+from target.test_health import fixture_pair, fixture_synced  # noqa: F401
+from target.test_health import send, unsigned
+from wire import NOTAUTH, REFUSED
+
+
+def by_opcode(query, other):
+    return lambda r: (query if r.msg.opcode == 0 else other)(r)
+
+
+def soa(r):
+    """With a record in its answer section."""
+    data = r.data[:2] + b"\x84\0\0\1\0\1\0\0\0\0"
+    data += r.data[12:r.msg.zone[0].end]
+    data += b"\xc0\x0c\0\6\0\1" + struct.pack(">IH", 60, 22)
+    data += b"\0" * 22
+    r.send(wire.sign(data, r.target.key, prior=r.mac))
+
+
+def clock(offset):
+    return lambda r: r.reply(NOTAUTH, error=wire.BADTIME,
+                             time=r.msg.tsig.time,
+                             other=(r.msg.tsig.time + offset)
+                             .to_bytes(6, "big"))
+
+
+VERDICTS = {
+    "good": (soa, ok, "good: updates are accepted"),
+    "key": (unsigned(NOTAUTH, wire.BADKEY),) * 2 + ("unknown key:",),
+    "secret": (unsigned(NOTAUTH, wire.BADSIG),) * 2 + ("wrong secret:",),
+    "clock-ahead": (clock(4000),) * 2 + (
+        "clock off by (4000|3999) s: the target's clock is ahead of ours",),
+    "clock-behind": (clock(-4000),) * 2 + (
+        "clock off by (4000|4001) s: the target's clock is behind ours",),
+    "zone": (odd(rcode=REFUSED), odd(rcode=NOTAUTH), "zone not served"),
+    "refused": (soa, odd(rcode=REFUSED), "updates refused:"),
+    "PowerDNS": (unsigned(NOTAUTH), unsigned(REFUSED),
+                 "unknown key, wrong secret, or clock off"),
+    "silence": (drop, drop, "no answer in time:"),
+    "no-updates": (soa, drop, "queries are answered, updates are not:"),
+    "truncated": (by_transport(odd(tc=1), soa), by_transport(odd(tc=1), ok),
+                  "good:"),
+}
+
+
+@pytest.mark.parametrize("way", ["udp", "tcp"])
+@pytest.mark.parametrize("row", VERDICTS)
+def test_probe_verdict(start, targets, row, way):
+    """Each message is sent once by TCP, and a few times by UDP."""
+    query, update, words = VERDICTS[row]
+    if row == "truncated" and way == "tcp":
+        query, update = soa, ok
+    one, = targets("one", default=by_opcode(query, update), apart=False)
+    daemon = start([one.config(transport=way, timeout_ms=1000)],
+                   control_socket=True)
+    said = daemon.ctl("probe", "one", wire.ZONE,
+                      status=0 if words.startswith("good") else 1)
+    assert re.match(words, said)
+    # Who is silent is polled, too.
+    queries = [r for r in one.received if r.msg.opcode == 0]
+    assert len(queries) == 1 or way == "udp" or drop in (query, update)
+    assert not any(r.msg.updates for r in one.received)
+
+
+def test_probe_as_json(start, targets):
+    one, = targets("one", default=by_opcode(soa, ok), apart=False)
+    daemon = start([one], control_socket=True)
+    assert json.loads(daemon.ctl("--json", "probe", "one", "a.example")) == {
+        "good": True, "verdict": "good: updates are accepted"}
+    one.default = unsigned(REFUSED)
+    found = json.loads(daemon.ctl("--json", "probe", "one", "a.example",
+                                  status=1))
+    assert not found["good"] and "unsigned" in found["verdict"]
+
+
+def test_probe_of_what(start, targets):
+    """Of the zone that the target is known for, if none is named."""
+    one, two = targets("one", "two", apart=False)
+    daemon = start([one.config(zones=["example.test"]), two.config()],
+                   control_socket=True)
+    assert "no zone is known" in daemon.ctl("probe", "two", status=1)
+    assert two.received == []
+    daemon.ctl("probe", "one")
+    assert wire.name("example.test") in one.received[-1].data
+    with daemon.udp_client() as client:
+        send(daemon, client, "add")
+    daemon.ctl("probe", "two")
+    assert wire.name(kea_updates.FORWARD) in two.received[-1].data
+    for words in (["probe"], ["probe", "nobody"], ["probe", "one", "a..b"],
+                  ["probe", "one", "a", "b"]):
+        daemon.ctl(*words, status=3)
+
+
+def test_failed_probe_leaves_the_target_up(start, targets):
+    one, = targets("one", default=unsigned(REFUSED), apart=False)
+    daemon = start([one], control_socket=True)
+    daemon.ctl("probe", "one", "not.served", status=1)
+    daemon.ctl("wait")
+
+
+def test_distant_target_of_a_synced_zone(synced, pair):
+    daemon = synced(pair, sync_zones=[kea_updates.FORWARD])
+    answer = pair[0].server.answer
+    pair[0].server.answer = lambda *args: time.sleep(0.2) or answer(*args)
+    assert re.match(r"good: .* dns-server-timeout to \d{4}$",
+                    daemon.ctl("probe", "mem-1", kea_updates.FORWARD))
+    assert "timeout" not in daemon.ctl("probe", "mem-1", kea_updates.REVERSE)
+    daemon.ctl("disable", "mem-2")
+    assert "AXFR was not tested" in daemon.ctl("probe", "mem-2")
+
+
+def test_many_probes_at_a_time(start, targets):
+    """One after the other, each with its own answer."""
+    gate = fake.Gate()
+    one, = targets("one", default=gate, apart=False)
+    daemon = start([one.config(timeout_ms=60000)], control_socket=True)
+    asked = [subprocess.Popen([mux.CTL, "-s", str(daemon.socket), "probe",
+                               "one", f"z{i}.example"],
+                              stdout=subprocess.PIPE) for i in range(3)]
+
+    def are_answered():
+        gate.open(by_opcode(soa, ok))
+        return all(p.poll() is not None for p in asked)
+    wait_for(are_answered, "they hang")
+    assert [p.communicate(timeout=PATIENCE)[0] for p in asked] == [
+        b"good: updates are accepted\n"] * 3
+
+
+@needs_root
+def test_sn6_forged_icmp_error(start, targets):
+    """Sent blind, it only has the target asked once more."""
+    def forge(r):
+        if r.is_poll:
+            willing(r)
+            return
+        r.target.own_default = willing
+        udp = struct.pack(">4H", r.peer[1], r.target.port, 8, 0)
+        ip = struct.pack(">BBHHHBBH4s4s", 0x45, 0, 28, 0, 0, 64, 17, 0,
+                         *[bytes([127, 0, 0, 1])] * 2)
+        total = 0x0303 + sum(struct.unpack(">14H", ip + udp))
+        total = (total & 0xffff) + (total >> 16)
+        total = (total & 0xffff) + (total >> 16)
+        with socket.socket(socket.AF_INET, socket.SOCK_RAW,
+                           socket.IPPROTO_ICMP) as raw:
+            raw.sendto(struct.pack(">BBHI", 3, 3, 0xffff - total, 0)
+                       + ip + udp, ("127.0.0.1", 0))
+    one, = targets("one")
+    one.own_default = forge
+    daemon = start([one.config(transport="udp")], control_socket=True)
+    assert "good" in daemon.ctl("probe", "one", wire.ZONE)
+    first, second, *_ = [r.body for r in one.own if not r.is_poll]
+    assert first == second
+    daemon.wait_log("target one .*refused or unreachable")

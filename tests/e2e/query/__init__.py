@@ -1,0 +1,2 @@
+# SPDX-License-Identifier: ISC
+"""The query and zone transfer proxies."""

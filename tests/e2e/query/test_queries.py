@@ -1,0 +1,207 @@
+# SPDX-License-Identifier: ISC
+"""Questions of clients: which target answers, and what the client gets."""
+
+import pytest
+
+import wire
+from expect import BARE, SIGNED, check
+from fake import Gate, drop, hang_up, odd, rcode
+from target_util import update
+from target.test_health import fixture_pair, fixture_synced  # noqa: F401
+from wire import (GOLDEN_KEY, NOERROR, NXDOMAIN, REFUSED, SERVFAIL, SOA, TXT,
+                  message, question, sign)
+
+NAME = "h1." + wire.ZONE
+GOOD = rcode(NXDOMAIN)
+SLOTS, IN_FLIGHT = 256, 16  # SLOT_QUESTIONS, ASKER_IN_FLIGHT_MAX
+
+
+def asked(name=NAME, rtype=TXT, **more):
+    return message(zone=[question(name, rtype)], flags=0, **more)
+
+
+def own(target):
+    """The questions that it has got, as they went out; not those for the root,
+    which ask whether it is there."""
+    return [r for r in target.own if r.msg.opcode == 0 and r.data[12] != 0]
+
+
+@pytest.mark.parametrize("first", [
+    drop, hang_up, rcode(SERVFAIL), rcode(REFUSED), odd(signed=False),
+    odd(key=wire.Key("other.", b"x" * 32)), odd(prior=bytes(32)),
+    odd(zone=[question("h2." + wire.ZONE, TXT)])],
+    ids=["silent", "hangs-up", "fails", "refuses", "unsigned", "other-key",
+         "wrong-mac", "other-question"])
+@pytest.mark.parametrize("transport", ["udp", "tcp"])
+def test_q9_next_target(start, targets, first, transport):
+    """What one says is of no use: the next one is asked."""
+    one, two = targets("one", "two")
+    one.own_default, two.own_default = first, GOOD
+    daemon = start([one, two])
+    with getattr(daemon, transport + "_client")() as client:
+        request = sign(asked())
+        check(client.ask(request), request, SIGNED(NXDOMAIN))
+        request = asked()
+        check(client.ask(request), request, BARE(NXDOMAIN))
+    # Who hangs up at the first poll is known to be down, and not asked.
+    assert own(one) or first is hang_up
+    assert len(own(two)) == 2
+
+
+@pytest.mark.parametrize("all_say,want", [
+    (drop, SERVFAIL), (odd(signed=False), SERVFAIL), (rcode(REFUSED), REFUSED)],
+    ids=["silent", "unsigned", "refused"])
+def test_q9_no_other_target(start, targets, all_say, want):
+    group = targets("one", "two")
+    for target in group:
+        target.own_default = all_say
+    daemon = start([t.config(timeout_ms=500) for t in group],
+                   # One for each answer that is unsigned, or a target's.
+                   refusals_per_source=1 + (want == REFUSED))
+    with daemon.udp_client() as client:
+        request = sign(asked())
+        check(client.ask(request), request, SIGNED(want))
+        request = asked(additional=[wire.opt()])
+        check(client.ask(request), request, BARE(want, opt=want != REFUSED))
+    if want == SERVFAIL:
+        daemon.wait_log("a question that no target answers: SERVFAIL")
+
+
+def test_q9_who_lags_is_not_asked(synced, pair):
+    """In a synced zone, a query finds what an update has just added."""
+    daemon = synced(pair)
+    pair[0].server._try_update = lambda *_: SERVFAIL
+    with daemon.udp_client() as client:
+        for i in range(10):
+            request = update(f"h{i}")
+            check(client.ask(request), request, SIGNED(NOERROR))
+            response = client.ask(sign(asked(f"h{i}.{wire.ZONE}", wire.A)))
+            assert wire.parse(response).counts[1] == 1
+
+
+def test_q9_is_not_repeated(start, targets):
+    """Where targets are each other's, three times as many would go round."""
+    one, = targets("one")
+    one.own_default = drop
+    daemon = start([one.config(transport="udp", timeout_ms=1000)])
+    with daemon.udp_client() as client:
+        request = asked()
+        check(client.ask(request), request, BARE(SERVFAIL))
+    assert len(own(one)) == 1
+
+
+def test_q10_updates_always_have_a_place(start, targets):
+    """As many questions as there may be, and more, while a target answers
+    none: updates are carried out."""
+    one, = targets("one")
+    one.own_default = gate = Gate()
+    daemon = start([one])
+    with daemon.udp_client() as client, daemon.tcp_client() as other:
+        for _ in range(SLOTS + 5):
+            client.send(sign(asked()))
+        gate.wait(IN_FLIGHT)
+        for _ in range(20):
+            request = update()
+            check(client.ask(request), request, SIGNED(NOERROR))
+        request = sign(asked())
+        check(other.ask(request), request, SIGNED(SERVFAIL))
+        one.own_default = GOOD
+        gate.open(GOOD)
+        for _ in range(SLOTS):
+            assert client.receive()[3] == NXDOMAIN
+        daemon.wait_log("too many questions at the same time")
+
+
+def test_q10_strangers_leave_places(start, targets):
+    """Whoever has a key is still answered."""
+    one, = targets("one")
+    one.own_default = gate = Gate()
+    daemon = start([one])
+    with daemon.udp_client() as stranger, daemon.udp_client() as client:
+        for _ in range(SLOTS):
+            stranger.send(asked())
+        gate.wait(IN_FLIGHT // 2)
+        daemon.wait_log("too many questions at the same time")
+        one.own_default = GOOD
+        request = sign(asked())
+        check(client.ask(request), request, SIGNED(NXDOMAIN))
+
+
+@pytest.mark.parametrize("wrap", [sign, lambda msg: msg],
+                         ids=["signed", "unsigned"])
+def test_q10_silent_target_leaves_places(start, targets, wrap):
+    """Questions for its zone take no places from those for others."""
+    bad, good = targets("bad", "good")
+    bad.own_default, good.own_default = drop, GOOD
+    daemon = start([bad.config(zones=["bad.test"]),
+                    good.config(zones=[wire.ZONE])])
+
+    def flood(stranger):
+        for _ in range(5):
+            stranger.send(wrap(asked("bad.test")))
+    with daemon.udp_client() as stranger, daemon.udp_client() as client:
+        for _ in range(5):
+            flood(stranger)
+            request = wrap(asked())
+            check(client.ask(request, 2), request,
+                  SIGNED(NXDOMAIN) if wrap is sign else BARE(NXDOMAIN))
+
+
+def test_q10_signed_ones_from_anywhere(start, targets):
+    """Whoever has seen a signed question can send it from any address: beyond
+    the limit it brings no long answers there."""
+    one, = targets("one")
+    one.own_default = lambda r: r.reply(additional=[
+        wire.rr("x", TXT, rdata=b"\xff" + b"x" * 255)] * 3)
+    daemon = start([one], refusals_per_source=3)
+    request = sign(asked(additional=[wire.opt()]))
+    with daemon.udp_client() as client:
+        sizes = [len(client.ask(request)) for _ in range(50)]
+    assert max(sizes) > 700 and sum(sizes) < 50 * 1.5 * len(request)
+
+
+def test_q8_as_long_as_can_be(start, targets):
+    """There is no room for our signature: TC, and no silence."""
+    one, = targets("one")
+
+    def longest(r):
+        room = 65535 - len(r.build())
+        r.reply(additional=[wire.rr(".", 65280, rdata=b"x" * (room - 11))])
+    one.own_default = lambda r: longest(r) if r.data[12] else r.reply()
+    key = wire.Key("a" * 60 + "." + "b" * 60 + ".example.", bytes(64))
+    with start([one], [key]).tcp_client() as client:
+        answer = client.ask(sign(asked(), key), 5)
+    assert wire.parse(answer).flags & 0x200
+
+
+def test_q10_one_source(start, targets):
+    """No better reflector than who limits its answers."""
+    one, = targets("one")
+    one.own_default = GOOD
+    daemon = start([one], refusals_per_source=3)
+    with daemon.udp_client() as client, \
+            daemon.udp_client(source="127.0.0.7") as other:
+        for _ in range(10):
+            client.send(asked())
+        for _ in range(4):  # nobody else is limited, nor who has a key
+            request = sign(asked())
+            client.send(request)
+            while client.receive()[:2] != request[:2]:
+                pass
+        check(other.ask(request := asked()), request, BARE(NXDOMAIN))
+        daemon.wait_log("more datagrams without a valid TSIG")
+
+
+@pytest.mark.parametrize("setting,near,far", [
+    ("clients", NXDOMAIN, REFUSED), ("anybody", NXDOMAIN, NXDOMAIN),
+    ("none", REFUSED, REFUSED)])
+def test_q6_unsigned(start, targets, setting, near, far):
+    one, = targets("one")
+    one.own_default = GOOD
+    daemon = start([one], [GOLDEN_KEY.config(sources=["127.0.0.9"])],
+                   unsigned_questions=setting)
+    for source, want in (("127.0.0.9", near), ("127.0.0.8", far)):
+        with daemon.udp_client(source=source) as client:
+            request = asked(rtype=SOA)
+            is_known = source == "127.0.0.9" or setting == "anybody"
+            check(client.ask(request), request, BARE(want, zone=is_known))

@@ -1,0 +1,275 @@
+# SPDX-License-Identifier: ISC
+"""Zones from targets to clients."""
+import contextlib
+import itertools
+import socket
+import struct
+import threading
+import time
+
+import dns.exception
+import dns.query
+import dns.rcode
+import dns.rdatatype
+import dns.tsigkeyring
+import dns.xfr
+import dns.zone
+import pytest
+
+import wire
+from expect import BARE, SIGNED, check
+from client import PATIENCE, Closed
+from daemon_util import wait_for_counters
+from xfr_server import Primary, host, zone
+from servers import key_text
+from wire import (FORMERR, GOLDEN_KEY, REFUSED, SERVFAIL, SOA, ZONE, message,
+                  question, rr, sign)
+
+IXFR, AXFR = 251, 252
+CARRIERS = 4  # of src/query/xfr_proxy.h
+BIG = [rr(f"t{i}.{ZONE}", wire.TXT, rdata=b"\xff" + bytes(255))
+       for i in range(230)]
+
+
+def transfer(daemon, rtype="AXFR", serial=0, key=GOLDEN_KEY):
+    """The zone's names as dnspython has them, which checks the signatures."""
+    text = key_text(key)
+    ring = dns.tsigkeyring.from_text({text["name"]: (text["algorithm"],
+                                                     text["secret"])})
+    got = dns.zone.Zone(ZONE)
+    host_, port = daemon.tcp
+    query, _ = dns.xfr.make_query(got, serial=serial, keyring=ring)
+    assert query.question[0].rdtype == dns.rdatatype.from_text(rtype)
+    dns.query.inbound_xfr(host_, got, query, port, timeout=PATIENCE,
+                          lifetime=PATIENCE)
+    return {str(name) for name in got}
+
+
+def asked(rtype=AXFR):
+    soa = [rr(ZONE, SOA, ttl=3600, rdata=bytes(22))] if rtype == IXFR else []
+    return message(zone=[question(ZONE, rtype)], flags=0, updates=soa)
+
+
+def one_by_one(*records):
+    def send(stream):
+        for record in zone(*records):
+            stream.send([record])
+    return Primary(behave=send)
+
+
+@pytest.mark.parametrize("rtype,serial", [("AXFR", None), ("IXFR", 0xffffffff)])
+def test_q11_zone(start, stack, rtype, serial):
+    """In one message or in many; a client that knows a serial gets the whole
+    zone, too."""
+    whole = stack.enter_context(Primary(host(1), host(2)))
+    parts = stack.enter_context(one_by_one(*BIG, host(1)))
+    assert transfer(start([whole.as_target("one")]), rtype, serial) == {
+        "@", "h1", "h2"}
+    names = transfer(start([parts.as_target("one")]), rtype, serial)
+    assert names == {"@", "h1", *(f"t{i}" for i in range(len(BIG)))}
+
+
+def test_q12_who_may(start, stack):
+    """With a key, by TCP, and only what the key is for."""
+    one = stack.enter_context(Primary())
+    other = wire.Key("other.example.", b"O" * 32)
+    daemon = start([one.as_target("one")],
+                   [GOLDEN_KEY, other.config(zones=["other.test"])])
+    for rtype in (AXFR, IXFR):
+        with daemon.udp_client() as client:
+            request = sign(asked(rtype))
+            check(client.ask(request), request, SIGNED(FORMERR))
+        with daemon.tcp_client() as client:
+            request = asked(rtype)
+            check(client.ask(request), request, BARE(REFUSED))
+            request = sign(asked(rtype), other)
+            check(client.ask(request), request, SIGNED(REFUSED), other)
+    assert one.questions == 0
+
+
+def refused(stream):
+    stream.send([], flags=0x8405)
+
+
+def unsigned(stream):
+    stream.send(zone(host(9)), signed=False)
+
+
+def forged(stream):
+    stream.send(zone(host(9)), mac=lambda mac: bytes(32))
+
+
+def first_unsigned_later(stream):
+    """It would have our signature before its own."""
+    stream.send(zone(host(9))[:1])
+    stream.send(zone(host(9))[1:2], signed=False)
+    stream.send(zone(host(9))[2:])
+
+
+def outside(stream):
+    stream.send(zone(rr("h9.other.test", wire.A, rdata=bytes(4))))
+
+
+def cut(stream):
+    stream.send(zone(host(9))[:2])
+
+
+@pytest.mark.parametrize("behave", [
+    refused, unsigned, forged, first_unsigned_later, outside, cut],
+    ids=lambda f: f.__name__)
+def test_q13_next_target(start, stack, behave):
+    """While nothing has been sent, the next target is as good."""
+    one = stack.enter_context(Primary(behave=behave))
+    two = stack.enter_context(Primary(host(1)))
+    daemon = start([one.as_target("one"), two.as_target("two")])
+    assert transfer(daemon) == {"@", "h1"}
+    assert one.questions == 1
+    daemon.wait_log("no transfer from target one to client")
+
+
+@pytest.mark.parametrize("behave,want", [(refused, REFUSED), (cut, SERVFAIL)])
+def test_q13_no_other_target(start, stack, behave, want):
+    one = stack.enter_context(Primary(behave=behave))
+    with start([one.as_target("one")]).tcp_client() as client:
+        request = sign(asked())
+        check(client.ask(request), request, SIGNED(want))
+        with pytest.raises(Closed):
+            client.receive()
+
+
+def test_q13_refused_after_other_messages(start, stack):
+    """The answer repeats the question, and nothing of what came since."""
+    is_asked, may_answer = threading.Event(), threading.Event()
+
+    def behave(stream):
+        is_asked.set()
+        assert may_answer.wait(PATIENCE)
+        refused(stream)
+    one = stack.enter_context(Primary(behave=behave))
+    daemon = start([one.as_target("one")])
+    with daemon.tcp_client() as client, daemon.udp_client() as other:
+        request = sign(asked())
+        client.send(request)
+        assert is_asked.wait(PATIENCE)
+        later = message(zone="of.somebody.else")
+        check(other.ask(later), later, BARE(REFUSED))
+        may_answer.set()
+        check(client.receive(), request, SIGNED(REFUSED))
+
+
+def test_q13_broken_off(start, stack):
+    """What has begun and can't go on ends before its end."""
+    def behave(stream):
+        for record in zone(*BIG, *BIG)[:-1]:
+            stream.send([record])
+    one = stack.enter_context(Primary(behave=behave))
+    two = stack.enter_context(Primary())
+    daemon = start([one.as_target("one"), two.as_target("two")])
+    with pytest.raises((EOFError, dns.exception.DNSException)):
+        transfer(daemon)
+    assert two.questions == 0
+
+
+def test_q13_client_has_gone(start, stack):
+    """Before the first message: no other target is asked for the next one."""
+    is_asked, has_gone = threading.Event(), threading.Event()
+
+    def behave(stream):
+        is_asked.set()
+        assert has_gone.wait(PATIENCE)
+        for record in zone(*BIG, *BIG):
+            stream.send([record])
+    primaries = [stack.enter_context(Primary(behave=behave)) for _ in range(2)]
+    daemon = start([p.as_target(f"t{i}") for i, p in enumerate(primaries)])
+    with socket.create_connection(daemon.tcp) as client:
+        request = sign(asked())
+        client.sendall(struct.pack("!H", len(request)) + request)
+        assert is_asked.wait(PATIENCE)
+        client.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER,
+                          struct.pack("ii", 1, 0))
+    has_gone.set()
+    daemon.wait_log("the client does not read")
+    assert transfer(daemon) == {"@", *(f"t{i}" for i in range(len(BIG)))}
+    assert sum(p.questions for p in primaries) == 2
+
+
+def test_q14_who_does_not_read(start, stack):
+    """Takes one of a few places, and not for long; updates go on."""
+    def endless(stream):
+        stream.send(zone()[:1])
+        for record in itertools.cycle(BIG):
+            stream.send([record] * 200)
+    primaries = [stack.enter_context(Primary(behave=endless, timeout_ms=5000))
+                 for _ in range(CARRIERS)]
+    daemon = start([p.as_target(f"t{i}", zones=[ZONE])
+                    for i, p in enumerate(primaries)])
+    with contextlib.ExitStack() as clients:
+        for _ in range(CARRIERS):
+            client = clients.enter_context(
+                daemon.tcp_client(receive_buffer=4096))
+            client.send(sign(asked()))
+        wait_for_counters(daemon, lambda c: c["transfers"] == CARRIERS)
+        with daemon.tcp_client() as client:
+            request = sign(asked())
+            check(client.ask(request), request, SIGNED(SERVFAIL))
+        begun = time.monotonic()
+        for _ in range(CARRIERS):
+            daemon.wait_log("the client does not read")
+        assert time.monotonic() - begun < PATIENCE
+
+
+def test_q14_one_target_leaves_places(start, stack):
+    """However slowly it sends, though its clients have gone."""
+    def trickle(stream):
+        stream.conn.sendall(b"\xff\xff")
+        while not is_over.wait(0.2):
+            stream.conn.sendall(b"x")
+    is_over = threading.Event()
+    bad = [stack.enter_context(Primary(behave=trickle, timeout_ms=100))
+           for _ in range(CARRIERS)]
+    good = stack.enter_context(Primary(host(1)))
+    stack.callback(is_over.set)
+    daemon = start([*(p.as_target(f"t{i}", zones=["bad.test"])
+                      for i, p in enumerate(bad)),
+                    good.as_target("good", zones=[ZONE])])
+    for _ in range(CARRIERS):
+        with daemon.tcp_client() as client:
+            client.send(sign(message(zone=[question("bad.test", AXFR)],
+                                     flags=0)))
+    wait_for_counters(daemon, lambda c: c["transfers"] > 0)
+    assert transfer(daemon) == {"@", "h1"}
+    # 1.2 s without a whole message are enough, whatever comes.
+    daemon.wait_log("bad.test.: no transfer .* nothing comes from it")
+
+
+def test_q14_refusals_leave_room_in_the_log(start, stack):
+    one = stack.enter_context(Primary(
+        behave=lambda stream: stream.send([], flags=0x8405)))
+    daemon = start([one.as_target("one")])
+    for _ in range(50):
+        with daemon.tcp_client() as client:
+            client.ask(sign(asked()))
+    assert sum("no transfer" in line for line in daemon.log.lines) < 10
+
+
+def test_q14_one_key_leaves_places(start, stack):
+    """However slowly its clients read."""
+    def slow(stream):
+        stream.send(zone()[:1])
+        is_over.wait(PATIENCE)
+    is_over = threading.Event()
+    one = stack.enter_context(Primary(behave=slow, timeout_ms=5000))
+    stack.callback(is_over.set)
+    other = wire.Key("other.example.", b"O" * 32)
+    daemon = start([one.as_target("one")], [GOLDEN_KEY, other])
+
+    def ask(key):
+        client = stack.enter_context(daemon.tcp_client())
+        client.send(sign(asked(), key))
+    for _ in range(CARRIERS):
+        ask(GOLDEN_KEY)
+    half = CARRIERS // 2
+    wait_for_counters(
+        daemon, lambda c: c["transfers"] == c["drop_transfer"] == half)
+    ask(other)
+    wait_for_counters(daemon, lambda c: c["transfers"] == half + 1)

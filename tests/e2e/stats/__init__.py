@@ -1,0 +1,2 @@
+# SPDX-License-Identifier: ISC
+"""Metrics, alerts and the status page."""

@@ -1,0 +1,445 @@
+# SPDX-License-Identifier: ISC
+"""Statistics: what was sent is what stats_file says, to the last count."""
+import os
+import pathlib
+import signal
+import stat
+import subprocess
+import time
+
+import pytest
+from prometheus_client.parser import text_string_to_metric_families
+
+import cases
+import wire
+from expect import SIGNED, check
+from daemon_util import update, wait_for
+from fake import Gate, by_owner, drop, ok, rcode
+from mux import Mux
+from wire import (ANY, GOLDEN_KEY, NXDOMAIN, REFUSED, SERVFAIL, YXDOMAIN,
+                  address, golden, message, opt, rr, sign)
+
+KEY = GOLDEN_KEY.name
+LIMIT = 60  # seconds until a file says what has happened
+
+
+class Stats:
+    """The file; every look at it is a check of it. While the daemon runs,
+    its workers' numbers are up to two seconds old: where they need not be
+    watched, it is stopped first."""
+
+    def __init__(self, folder):
+        self.path = pathlib.Path(folder) / "ddns-mux.prom"
+        self.settings = {"stats_file": str(self.path)}
+        self.values = {}
+
+    def text(self):
+        return self.path.read_text("ascii")
+
+    def read(self):
+        families = {}
+        for family in text_string_to_metric_families(self.text()):
+            assert family.name not in families, f"{family.name} twice"
+            assert family.documentation and family.type != "unknown"
+            assert "(null)" not in family.documentation, family.name
+            families[family.name] = family
+        assert "ddns_mux_key_refused" in families, "cut off"
+        self.values = {
+            (s.name.removeprefix("ddns_mux_"), *sorted(s.labels.items())):
+            s.value for family in families.values() for s in family.samples}
+        return self
+
+    def get(self, name, **labels):
+        return self.values[name, *sorted(labels.items())]
+
+    def plain(self, **labels):
+        """All counters with exactly these labels, but for zeros, and for what
+        is sent to targets: they are asked without a client, too."""
+        wanted = tuple(sorted(labels.items()))
+        return {name.removesuffix("_total"): int(value)
+                for (name, *found), value in self.values.items()
+                if name.endswith("_total") and value
+                and not name.startswith("target_sent_")
+                and tuple(found) == wanted}
+
+    def rcodes(self, name="answers_total", **labels):
+        return {dict(found)["rcode"]: int(value)
+                for (which, *found), value in self.values.items()
+                if which == name and value
+                and labels.items() <= dict(found).items()}
+
+    def stop(self, daemon):
+        daemon.stop()
+        return self.read()
+
+    def wait(self, name, value, **labels):
+        def is_there():
+            return self.path.exists() and (
+                self.read().get(name, **labels) == value)
+        wait_for(is_there, f"{name} {labels} is not {value}", LIMIT)
+        return self
+
+
+@pytest.fixture(name="stats")
+def fixture_stats(tmp_path):
+    return Stats(tmp_path)
+
+
+def histogram_is_sound(stats, name, **labels):
+    """Its count; buckets only grow, to that."""
+    buckets = [(float(dict(found)["le"]), value)
+               for (which, *found), value in stats.values.items()
+               if which == name + "_bucket"
+               and labels.items() <= dict(found).items()]
+    assert len(buckets) == 16 and buckets == sorted(buckets)
+    counts = [value for _, value in buckets]
+    assert counts == sorted(counts)
+    assert counts[-1] == stats.get(name + "_count", **labels)
+    assert stats.get(name + "_sum", **labels) >= 0
+    return int(counts[-1])
+
+
+# Refusals: (counter, how it is caused, RCODE of the answer, key it is of)
+
+
+def seen(octets):
+    return lambda: octets
+
+
+UNKNOWN = wire.Key("nokey.example.", b"x" * 32)
+REFUSALS = [
+    ("drop_short", seen(b"short"), None, None),
+    ("drop_response", lambda: golden(flags=0xa800), None, None),
+    ("bad_opcode", lambda: sign(golden(flags=0x1000)), "NOTIMP", GOLDEN_KEY),
+    ("bad_form", lambda: golden()[:-1], "FORMERR", None),
+    ("bad_truncated", lambda: sign(golden(flags=0x2a00)), "FORMERR",
+     GOLDEN_KEY),
+    ("bad_edns", lambda: sign(golden(additional=[opt(version=1)])),
+     "BADVERS", GOLDEN_KEY),
+    ("bad_source", lambda: sign(golden(), cases.NEAR_KEY), "REFUSED",
+     cases.NEAR_KEY),
+    ("no_tsig", golden, "REFUSED", None),
+    ("bad_key", lambda: sign(golden(), UNKNOWN), "NOTAUTH", None),
+    ("bad_sig", lambda: sign(golden(), mac=lambda m: bytes(32)), "NOTAUTH",
+     GOLDEN_KEY),
+    ("bad_time", lambda: sign(golden(), time=int(time.time()) - 999),
+     "NOTAUTH", GOLDEN_KEY),
+    ("bad_trunc", lambda: sign(golden(), length=16), "NOTAUTH", GOLDEN_KEY),
+    ("bad_zone", lambda: sign(golden(zone="nowhere.test")), "NOTAUTH",
+     GOLDEN_KEY),
+    ("not_allowed", lambda: sign(golden(), cases.OTHER_KEY), "REFUSED",
+     cases.OTHER_KEY),
+    ("bad_type", lambda: sign(golden(updates=[wire.rr(wire.ZONE, 65402)])),
+     "REFUSED", GOLDEN_KEY),
+    ("out_of_zone", lambda: sign(golden(updates=[address("h.other.test")])),
+     "NOTZONE", GOLDEN_KEY),
+]
+KEY_CAUSES = {"bad_type": "not_allowed"}
+OF_KEYS = {"bad_source", "bad_sig", "bad_time", "bad_trunc", "not_allowed"}
+
+
+def add(table, name, count):
+    table[name] = table.get(name, 0) + count
+
+
+def test_each_cause_of_refusal(stats):
+    """Each as often as no other of its neighbours."""
+    total, by_rcode, by_key = {}, {}, {}
+    with cases.serve(**stats.settings) as world, world.mux.udp_client() as one:
+        for i, (cause, make, answer, key) in enumerate(REFUSALS):
+            count = i % 4 + 1
+            for _ in range(count):
+                one.send(make())
+            add(total, cause, count)
+            if answer:
+                add(by_rcode, answer, count)
+            of_key = KEY_CAUSES.get(cause, cause)
+            if key:
+                add(by_key.setdefault(key.name, {}),
+                    "key_" + (of_key if of_key in OF_KEYS else "refused"),
+                    count)
+        answers = len(one.pending())
+        add(total, "bad_opcode", 1)  # the probe in it
+        add(by_rcode, "NOTIMP", 1)
+        assert answers + 1 == sum(by_rcode.values())
+        received = sum(total.values())
+        stats.stop(world.mux)
+        assert stats.plain() == {**total, "received_udp": received,
+                                 "answered": answers + 1}
+        assert stats.rcodes() == by_rcode
+        for name, want in by_key.items():
+            assert stats.plain(key=name) == want
+        assert stats.plain(key=cases.ZONE_KEY.name) == {}
+        assert histogram_is_sound(stats, "answer_duration_seconds") == 0
+
+
+def test_tcp(start, targets, stats):
+    daemon = start(targets("one"), tcp_clients=1, tcp_clients_per_source=1,
+                   **stats.settings)
+    with daemon.tcp_client() as client:
+        with daemon.tcp_client() as another:
+            assert another.is_closed()
+        request = update()
+        check(client.ask(request), request, SIGNED())
+        client.raw(b"\0\4abcd")
+        assert client.is_closed()
+    stats.stop(daemon)
+    assert stats.plain() == dict(
+        received_tcp=2, tcp_accepted=1, tcp_refused=1, tcp_bad_frame=1,
+        drop_short=1, accepted=1, answered=1)
+    assert stats.plain(target="one") == dict(
+        target_tcp_connects=1, target_applied=1)
+    assert stats.get("target_sent_tcp_total", target="one") >= 1
+
+
+# Answers
+
+
+IN_USE = [rr("h1.example.test", ANY, ANY, 0)]
+
+
+def ask(client, owner, prereqs=()):
+    request = sign(golden(updates=[address(f"{owner}.example.test")],
+                          prereqs=prereqs))
+    return client.ask(request)
+
+
+def test_each_answer(start, targets, stats):
+    pair = targets("one", "two")
+    for target in pair:
+        target.reset(by_owner({"ref": rcode(REFUSED), "nx": rcode(NXDOMAIN)}))
+    daemon = start(pair, **stats.settings)
+    with daemon.udp_client() as client:
+        for owner in ("a", "b", "c", "ref", "ref"):
+            assert ask(client, owner)
+        for _ in range(3):
+            assert ask(client, "nx", IN_USE)
+    stats.stop(daemon)
+    assert stats.plain() == dict(received_udp=8, accepted=8, answered=8)
+    wanted = dict(NOERROR=3, REFUSED=2, NXDOMAIN=3)
+    assert stats.rcodes() == wanted
+    assert histogram_is_sound(stats, "answer_duration_seconds") == 8
+    assert stats.plain(key=KEY) == dict(
+        key_accepted=8, key_answer_noerror=3, key_answer_prerequisite=3,
+        key_answer_other=2)
+    for label in ("one", "two"):
+        assert stats.rcodes("target_answers_total", target=label) == wanted
+        assert histogram_is_sound(
+            stats, "target_answer_duration_seconds", target=label) == 8
+        assert stats.plain(target=label) == dict(
+            target_tcp_connects=1, target_applied=3, target_prerequisite=3,
+            target_refused=2)
+
+
+def test_answers_that_differ_or_are_missing(start, targets, stats):
+    """Both targets have to confirm. What they hold differently is healed, so
+    that they are asked more than clients ask."""
+    one, two = targets("one", "two")
+    one.reset(by_owner({"odd": rcode(SERVFAIL)}))
+    two.reset(by_owner({"odd": rcode(SERVFAIL), "yx": rcode(YXDOMAIN),
+                        "lost": drop}))
+    daemon = start([one, two.config(timeout_ms=2000)], require_confirmation=2,
+                   client_deadline_ms=1000, **stats.settings)
+    with daemon.udp_client() as client:
+        assert ask(client, "yx", IN_USE)
+        client.send(update("odd"))
+        client.send(update("lost"))
+        daemon.wait_log("answer=none .*two=no_verdict")
+        daemon.wait_log("answer=none .*two=timeout")
+    stats.stop(daemon)
+    assert stats.plain() == dict(
+        received_udp=3, accepted=3, answered=1, unanswered=2, diverged=1,
+        missed=2, applied_untold=1)
+    assert stats.rcodes() == dict(YXDOMAIN=1)
+    assert stats.plain(key=KEY) == dict(
+        key_accepted=3, key_answer_prerequisite=1, key_unanswered=2)
+    assert stats.get("target_timeout_total", target="two") == 1
+
+
+def test_replays(start, targets, stats):
+    one, = targets("one")
+    gate = Gate()
+    one.reset(gate)
+    daemon = start([one], **stats.settings)
+    request = update()
+    with daemon.udp_client() as client, daemon.udp_client() as thief:
+        client.send(request)
+        gate.wait()
+        client.send(request)
+        assert client.pending() == []
+        gate.open()
+        answer = client.receive()
+        for _ in range(2):
+            assert client.ask(request) == answer
+        for _ in range(3):
+            assert thief.at_once(request) is None
+    stats.stop(daemon)
+    total = stats.plain()
+    assert (total["replay_ignored"], total["replay_answered"]) == (1, 2)
+    assert stats.plain(key=KEY) == dict(
+        key_accepted=1, key_answer_noerror=1, key_repeated=3, key_refused=3)
+
+
+# Gauges
+
+
+def test_in_hand(start, targets, stats):
+    """Two slots, and a third update that finds none."""
+    one, = targets("one")
+    gate = Gate()
+    one.reset(gate)
+    daemon = start([one.config(timeout_ms=30000)], updates_in_hand=2,
+                   **stats.settings)
+    with daemon.tcp_client(), daemon.udp_client() as client:
+        # Who says nothing does not stay for long.
+        stats.wait("tcp_clients", 1)
+        for owner in "abc":
+            client.send(update(owner))
+        gate.wait(2)
+        stats.wait("drop_busy_total", 1)
+        stats.wait("updates_in_hand", 2)
+        stats.wait("target_in_flight", 2, target="one")
+        stats.wait("key_refused_total", 1, key=KEY)
+        gate.open()
+        stats.wait("updates_in_hand", 0)
+        stats.wait("target_in_flight", 0, target="one")
+
+
+def test_queued(start, targets, stats):
+    """What is more than 64 updates, and perhaps the question whether it is
+    still there."""
+    one, = targets("one")
+    gate = Gate()
+    one.reset(gate)
+    daemon = start([one.config(timeout_ms=30000)], **stats.settings)
+    with daemon.udp_client() as client:
+        for i in range(67):
+            client.send(update(f"h{i}"))
+        gate.wait(64)
+        stats.wait("target_in_flight", 64, target="one")
+        wait_for(lambda: stats.read().get("target_queued", target="one") >= 3,
+                 "they do not wait", LIMIT)
+        one.default = ok
+        gate.open()
+        stats.wait("target_queued", 0, target="one")
+
+
+def test_clocks_of_targets(start, targets, stats):
+    offsets = {"fast": 100, "slow": -200}
+    pair = targets(*offsets)
+    for target, offset in zip(pair, offsets.values()):
+        target.default = target.own_default = (
+            lambda r, offset=offset: r.reply(time=int(time.time()) + offset))
+    daemon = start(pair, **stats.settings)
+    request = update()
+    with daemon.udp_client() as client:
+        check(client.ask(request), request, SIGNED())
+    for label, offset in offsets.items():
+        stats.wait("target_applied_total", 1, target=label)
+        late = offset - stats.get("target_clock_offset_seconds", target=label)
+        assert -wire.TICK <= late <= wire.LATE
+
+
+# Workers that end
+
+
+def test_counters_outlive_their_worker(start, targets, stats):
+    one, = targets("one")
+    gate = Gate()
+    daemon = start([one], workers=2, **stats.settings)
+    for i in range(6):
+        request = update(f"h{i}")
+        with daemon.udp_client() as client:
+            check(client.ask(request), request, SIGNED())
+    one.reset(gate)
+    with daemon.udp_client() as client:
+        client.send(update("held"))
+        gate.wait()
+        stats.wait("accepted_total", 7)
+        # A probe may be on its way, too.
+        wait_for(lambda: stats.read().get("target_in_flight",
+                                          target="one") >= 1, "none is there")
+        assert stats.get("workers") == 2
+        assert stats.get("worker_restarts_total") == 0
+        for pid in daemon.workers():
+            os.kill(pid, signal.SIGKILL)
+        stats.wait("worker_restarts_total", 2).wait("workers", 2)
+    assert stats.get("accepted_total") == 7
+    assert stats.get("key_accepted_total", key=KEY) == 7
+    assert stats.get("updates_in_hand") == 0
+    stats.wait("target_in_flight", 0, target="one")
+    assert histogram_is_sound(stats, "answer_duration_seconds") == 6
+    one.reset()
+    request = update("after")
+    with daemon.udp_client() as client:
+        check(client.ask(request), request, SIGNED())
+    stats.wait("accepted_total", 8)
+
+
+def test_last_words(stack, targets, stats):
+    """What was counted in the last second is there when it has ended."""
+    daemon = stack.enter_context(
+        Mux(targets("one"), stats_file=str(stats.path)))
+    begun = int(time.time())
+    with daemon.udp_client() as client:
+        for i in range(5):
+            request = update(f"h{i}")
+            check(client.ask(request), request, SIGNED())
+    stats.stop(daemon)
+    assert stats.plain(key=KEY) == dict(key_accepted=5, key_answer_noerror=5)
+    assert stats.get("workers") == 0
+    assert begun - 60 < stats.get("start_time_seconds") <= begun
+    assert daemon.log.find(r"statistics:.* accepted=5 ")
+    assert daemon.log.find(r"statistics of answers: NOERROR=5$")
+
+
+# The file
+
+
+def test_promtool(start, targets, stats):
+    daemon = start(targets("one", "two"), **stats.settings)
+    request = update()
+    with daemon.udp_client() as client:
+        check(client.ask(request), request, SIGNED())
+    stats.stop(daemon)
+    found = subprocess.run(["promtool", "check", "metrics"], text=True,
+                           input=stats.text(), capture_output=True,
+                           timeout=60, check=False)
+    assert (found.returncode, found.stdout, found.stderr) == (0, "", "")
+
+
+def test_file_is_replaced(start, targets, stats):
+    """As a whole, readable by all, through no link that lies there."""
+    victim = stats.path.with_name("victim")
+    victim.write_text("untouched")
+    stats.path.symlink_to(victim)
+    new = pathlib.Path(f"{stats.path}.new")
+    new.symlink_to(victim)
+    former = os.umask(0o077)
+    try:
+        start(targets("one"), **stats.settings)
+    finally:
+        os.umask(former)
+    wait_for(lambda: not stats.path.is_symlink(), "it is not written", LIMIT)
+    found = stats.path.lstat()
+    assert stat.S_ISREG(found.st_mode) and found.st_mode & 0o777 == 0o644
+    wait_for(lambda: stats.path.lstat().st_ino != found.st_ino,
+             "it is not written again", LIMIT)
+    assert victim.read_text() == "untouched"
+    wait_for(lambda: {p.name for p in stats.path.parent.iterdir()}
+             == {"victim", stats.path.name}, "something is left")
+
+
+def test_file_that_cannot_be_written(start, targets, tmp_path):
+    """One line for that, and one when it can be again."""
+    stats = Stats(tmp_path / "later")
+    daemon = start(targets("one"), **stats.settings)
+    daemon.wait_log("warning: stats_file .*No such file or directory")
+    request = update()
+    with daemon.udp_client() as client:
+        check(client.ask(request), request, SIGNED())
+    stats.path.parent.mkdir()
+    daemon.wait_log("notice: stats_file .*: written again", LIMIT)
+    stats.wait("accepted_total", 1)
+    lines = [line for line in daemon.log.lines if "stats_file" in line]
+    assert len(lines) == 2

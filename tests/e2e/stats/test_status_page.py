@@ -1,0 +1,97 @@
+# SPDX-License-Identifier: ISC
+"""The status page: a file that any browser shows, whatever clients send."""
+import html
+import os
+import pathlib
+import re
+import subprocess
+import xml.etree.ElementTree
+
+import pytest
+
+import fake
+import kea_updates
+from daemon_util import wait_for
+from servers import send_update
+from target.test_health import fixture_pair  # noqa: F401
+
+LIMIT = 30
+SCRIPT = "<script>document.title='run'</script>"
+HOSTILE = f"{SCRIPT}.&lt<b>.{'x' * 63}"
+
+# A telephone, a desk, and one in the dark: what each shows of the page, and
+# what sticks out.
+LOOK = """<!DOCTYPE html><title>-</title><script>
+const said = [];
+function look(frame) {
+  const page = frame.contentDocument, wide = page.documentElement.clientWidth;
+  const out = [...page.body.querySelectorAll('*')].filter(e => {
+    const r = e.getBoundingClientRect();
+    return r.left < 0 || r.right > wide + 0.5 });
+  const paper = frame.contentWindow.getComputedStyle(page.body);
+  said.push(`width=${wide} out=${out.map(e => e.outerHTML.slice(0, 80))}` +
+    ` scripts=${page.scripts.length} high=${page.body.offsetHeight > 500}` +
+    ` on=${paper.backgroundColor}`);
+  document.title = said.sort().join('|');
+}
+</script>
+"""
+FRAME = """<iframe width={} height=1480 frameborder=0 onload="look(this)"
+style="color-scheme: {}" src="{}"></iframe>"""
+LOOKS = {(1000, "dark"): "rgb(20, 24, 28)",
+         (1000, "light"): "rgb(255, 255, 255)",
+         (360, "light"): "rgb(255, 255, 255)"}
+
+
+@pytest.fixture(name="page")
+def fixture_page(start, pair, tmp_path):
+    """One target is down; the others have a conflict at a hostile name."""
+    path = tmp_path / "index.html"
+    send_update(pair[0].address[1], pair[0].key, [f"add {HOSTILE} 60 TXT x"],
+                kea_updates.FORWARD)
+    daemon = start([*pair, fake.closed("three").config(zones="other.test")],
+                   status_page=str(path), sync_zones=[kea_updates.FORWARD],
+                   require_confirmation="available")
+    wait_for(lambda: path.exists() and path.read_text().count("differs") == 2,
+             "the conflict is not shown", LIMIT)
+    return daemon, path
+
+
+def test_page(page):
+    """Well-formed, without anything that acts; names are text. Who reads it
+    sees when the daemon was stopped."""
+    daemon, path = page
+    text = path.read_text("ascii")
+    tree = xml.etree.ElementTree.fromstring(text)
+    assert tree.find("head/title").text == "degraded: ddns-mux"
+    assert {e.tag for e in tree.iter()}.isdisjoint(
+        {"script", "iframe", "a", "img", "form"})
+    shown = "".join(tree.itertext())
+    assert "<script>document" in shown and "</script>.&lt<b>." in shown
+    states = [[e.get("class") for e in section.iter("rect")][-1]
+              for section in tree.findall("body/section")[:3]]
+    assert states == ["s2", "s2", "s4"]
+    assert path.stat().st_mode & 0o777 == 0o644
+    daemon.stop()
+    assert "<title>stopped: ddns-mux</title>" in path.read_text()
+
+
+def test_in_a_browser(page, tmp_path):
+    """All is in view on a telephone, too, and nothing runs. The picture is
+    for whoever wants to look: DDNS_MUX_PICTURES names a folder for it."""
+    look = tmp_path / "look.html"
+    look.write_text(LOOK + "".join(
+        FRAME.format(*frame, page[1]) for frame in LOOKS))
+    picture = pathlib.Path(os.environ.get("DDNS_MUX_PICTURES", tmp_path),
+                           "status_page.png")
+    done = subprocess.run(
+        ["chromium-headless-shell", "--no-sandbox", "--disable-gpu",
+         "--allow-file-access-from-files", f"--user-data-dir={tmp_path}/user",
+         "--hide-scrollbars", "--window-size=2400,1500",
+         f"--screenshot={picture}", "--dump-dom", f"file://{look}"],
+        capture_output=True, text=True, timeout=120, check=True)
+    title = re.search("(?s)<title>(.*?)</title>", done.stdout)[1]
+    assert html.unescape(title).split("|") == [
+        f"width={width} out= scripts=0 high=true on={colour}"
+        for (width, _), colour in LOOKS.items()]
+    assert picture.stat().st_size > 10000

@@ -1,0 +1,2 @@
+# SPDX-License-Identifier: ISC
+"""Targets: transports, response validation and health."""

@@ -1,0 +1,772 @@
+# SPDX-License-Identifier: ISC
+"""Targets that are down, or refuse updates: what that costs clients, and
+what a target gets when it is back. Rows T of the fault matrix."""
+import base64
+import copy
+import os
+import re
+import signal
+import time
+
+import pytest
+
+import fake
+import kea_updates
+import wire
+from expect import SIGNED, check
+from daemon_util import update, wait_for
+from fake import FakeTarget, drop, odd, ok, rcode
+from memserver import MemServer, make_key
+from shim import fixture_library, fixture_shim  # noqa: F401
+from target_util import ENDLESS_MS, full_backlog
+from target.test_target_udp import bad_mac, bad_time, no_mac
+from wire import (A, ANY, IN, NOERROR, NONE, NOTAUTH, REFUSED, SERVFAIL, TXT,
+                  YXDOMAIN, address, message, rr, sign)
+
+DOWN = r"target {}: down(.*)"
+UP = r"target {}: up"
+AVAILABLE = dict(require_confirmation="available")
+SYNCED = dict(AVAILABLE, sync_zones=[kea_updates.FORWARD, kea_updates.REVERSE],
+              control_socket=True)
+
+
+def count(daemon, pattern, label):
+    return sum(bool(re.search(pattern.format(label), line))
+               for line in daemon.log.lines)
+
+
+def send(daemon, client, kind="add", code=NOERROR):
+    """One update, answered so: its line, once all targets are done."""
+    start = daemon.mark()
+    request = kea_updates.fresh(kind)
+    check(client.ask(request), request, SIGNED(code))
+    return daemon.wait_update(client, start=start)
+
+
+def unsigned(code, error=None):
+    if error is None:
+        return odd(rcode=code, signed=False)
+    return odd(rcode=code, error=error, mac=no_mac)
+
+
+def always(target, behaviour):
+    """To what ddns-mux asks for itself, too."""
+    target.reset(behaviour)
+    target.own_default = behaviour
+
+
+def wait_forwarded(daemon, client, label):
+    """Sends updates until the target applies one."""
+    wait_for(lambda: f"{label}=NOERROR" in send(daemon, client),
+             f"{label} gets no updates")
+
+
+# A target that is down gets no updates, and no client waits for it
+
+
+SILENCE = {
+    "fault_T02-silence": drop,
+    "fault_T12-closed": fake.hang_up,
+    "fault_T13-slow": fake.stream(b"\0"),
+}
+
+
+@pytest.mark.parametrize("need", ["available", "any", 2])
+@pytest.mark.parametrize("row", SILENCE)
+def test_away(start, targets, row, need):
+    """It is logged once. The first update may have waited for it;
+    from then on there is no copy for it, and no wait."""
+    behaviour = SILENCE[row]
+    one, two, three = targets("one", "two", "three")
+    daemon = start([one, two.config(timeout_ms=1000), three],
+                   require_confirmation=need)
+    always(two, behaviour)
+    with daemon.udp_client() as client:
+        send(daemon, client)
+        daemon.wait_log(DOWN.format("two"))
+        two.reset(behaviour)
+        for kind in kea_updates.SHAPES:
+            assert "two=not-asked" in send(daemon, client, kind)
+    assert two.received == []
+    assert count(daemon, DOWN, "two") == 1
+    assert count(daemon, DOWN, "one") == count(daemon, DOWN, "three") == 0
+
+
+@pytest.mark.parametrize("way", ["auto", "tcp", "udp"])
+def test_fault_t01_refused_port(start, targets, stack, way):
+    one, = targets("one")
+    two = stack.enter_context(fake.closed("two"))
+    daemon = start([one, two.config(transport=way, timeout_ms=1000)],
+                   **AVAILABLE)
+    with daemon.udp_client() as client:
+        send(daemon, client)
+        assert "unreachable" in daemon.wait_log(DOWN.format("two"))[1]
+        assert "two=not-asked" in send(daemon, client)
+
+
+def test_fault_t11_tcp_connection_is_never_made(start, targets, stack):
+    one, = targets("one")
+    two = full_backlog(stack, "two")
+    daemon = start([one, two.config(timeout_ms=1000)], **AVAILABLE)
+    with daemon.udp_client() as client:
+        send(daemon, client)
+        daemon.wait_log(DOWN.format("two"))
+        assert "two=not-asked" in send(daemon, client)
+
+
+@pytest.mark.parametrize("deadline_ms", [400, 60000])
+def test_fault_t11_udp_where_a_firewall_drops_tcp(start, stack, deadline_ms):
+    one = stack.enter_context(full_backlog(stack, "one"))
+    daemon = start([one], client_deadline_ms=deadline_ms)
+    with daemon.udp_client() as client:
+        client.send(sign(message(updates=[address()])))
+        request = kea_updates.fresh("add")
+        wait_for(lambda: client.ask(request, 1) is not None, "no answer")
+
+
+def test_tcp_after_all(start, targets, shim):
+    """A target that took no connections at first gets its updates by TCP as
+    soon as it does."""
+    one, = targets("one", tcp=False)
+    daemon = start([one], popen=shim.popen)
+    with daemon.udp_client() as client:
+        # The first one may have no answer: a connection was tried for it.
+        assert any(client.ask(sign(message(updates=[address()])), 1)
+                   for _ in range(10))
+        assert one.received[-1].transport == "udp"
+        one.open_tcp()
+        for _ in range(5):
+            shim.mono_s += 31
+            send(daemon, client)
+        assert one.received[-1].transport == "tcp"
+
+
+def test_down_target_is_probed(start, targets):
+    """With SOA queries for a zone that it should serve, at a limited rate."""
+    one, two = targets("one", "two")
+    daemon = start([one, two], **AVAILABLE)
+    with daemon.udp_client() as client:
+        send(daemon, client, "reverse-remove")
+        always(two, fake.hang_up)
+        send(daemon, client, "reverse-remove")
+        daemon.wait_log(DOWN.format("two"))
+        two.reset(fake.hang_up)
+        two.wait_until(lambda: len(two.own) >= 8)
+        probes = two.own[:8]
+        always(two, ok)
+        wait_forwarded(daemon, client, "two")
+    for probe in probes:
+        assert probe.msg.opcode == 0
+        assert probe.data[12:probe.msg.zone[0].end] == wire.question(
+            kea_updates.REVERSE)
+    assert probes[-1].at - probes[0].at > 0.5
+
+
+def test_fault_t04_flapping(start, targets):
+    """Probes succeed, updates time out: each client gets a response, and the
+    target is tried again each time."""
+    one, two = targets("one", "two")
+    daemon = start([one, two.config(timeout_ms=500)], **AVAILABLE)
+    two.reset(fake.after(0, lambda r: None))  # own messages are answered
+    with daemon.udp_client() as client:
+        for _ in range(3):
+            wait_for(lambda: "two=timeout" in send(daemon, client),
+                     "it is not tried again")
+
+
+@pytest.mark.parametrize("way", ["auto", "tcp", "udp"])
+def test_server_starts_again(start, targets, way):
+    """On its old port; it is asked before it gets anything."""
+    one, = targets("one")
+    two = FakeTarget("two")
+    daemon = start([one, two.config(transport=way, timeout_ms=1000)],
+                   **AVAILABLE)
+    with daemon.udp_client() as client:
+        with two:
+            assert "two=NOERROR" in send(daemon, client)
+        send(daemon, client)
+        daemon.wait_log(DOWN.format("two"))
+        with FakeTarget("two", port=two.port) as again:
+            daemon.wait_log(UP.format("two"))
+            assert again.received == []
+            assert "two=NOERROR" in send(daemon, client)
+
+
+def test_only_the_slow_one_is_left(start, targets):
+    slow, = targets("slow", default=fake.after(0.3, ok))
+    slow.own_default = fake.after(0.3, fake.willing)
+    quick = FakeTarget("quick")
+    daemon = start([slow, quick], client_deadline_ms=100, **AVAILABLE)
+    with daemon.udp_client() as client:
+        with quick:
+            assert "slow=NOERROR" in send(daemon, client)
+        for request in update("lost"), update("lost"):
+            check(client.ask(request), request, SIGNED())
+
+
+# A target that refuses updates is not down
+
+
+REFUSALS = {
+    "fault_T07-unsigned": unsigned(REFUSED),
+    "fault_T08-wrong-mac": odd(mac=bad_mac),
+    "fault_T08-wrong-key": odd(key=fake.FOREIGN_KEY),
+    "fault_T09-badtime": bad_time,
+    "fault_T18-refused": rcode(REFUSED),
+    "fault_T26-wrong-secret": unsigned(NOTAUTH, wire.BADSIG),
+}
+
+
+@pytest.mark.parametrize("row", REFUSALS)
+def test_takes_no_updates(start, targets, row):
+    """The other target serves the client. Each update is forwarded anyway, so
+    the first one after the fault is applied."""
+    one, two = targets("one", "two")
+    daemon = start([one, two], **AVAILABLE)
+    always(two, REFUSALS[row])
+    with daemon.udp_client() as client:
+        for _ in range(3):
+            assert "not applied by every target" in send(daemon, client)
+        daemon.wait_log("warning: target two: refusing.*" + kea_updates.FORWARD)
+        assert len(two.received) == 3
+        always(two, ok)
+        assert "two=NOERROR" in send(daemon, client)
+    daemon.wait_log(UP.format("two"))
+    assert count(daemon, DOWN, "two") == 0
+
+
+@pytest.mark.parametrize("need", ["available", "any"])
+def test_refusal_of_the_only_target_that_is_up(start, targets, stack, need):
+    """It reaches the client each time."""
+    one, = targets("one")
+    always(one, rcode(REFUSED))
+    daemon = start([one, stack.enter_context(fake.closed("two"))],
+                   require_confirmation=need)
+    daemon.wait_log(DOWN.format("two"))
+    with daemon.udp_client() as client:
+        for _ in range(3):
+            send(daemon, client, code=REFUSED)
+
+
+def test_fault_t07_a_zone_that_is_not_served(start, targets):
+    """Knot does not sign that; the other zone must not suffer."""
+    def knot(r):
+        (unsigned(NOTAUTH) if b"\7in-addr" in r.data else ok)(r)
+    one, two = targets("one", "two")
+    daemon = start([one, two], **AVAILABLE)
+    always(two, knot)
+    with daemon.udp_client() as client:
+        assert "two=NOERROR" in send(daemon, client)
+        assert "two=NOTAUTH" in send(daemon, client, "reverse-replace")
+        assert "two=NOERROR" in send(daemon, client)
+
+
+def test_updates_of_a_name_keep_their_order(start, targets):
+    """What waits for the name goes first when the name is free."""
+    one, = targets("one", default=fake.after(0.002, ok))
+    daemon = start([one], client_deadline_ms=5000)
+    with daemon.tcp_client() as client:
+        for i in range(100):
+            client.send(sign(message(updates=[address(name("one"), i)])))
+            time.sleep(0.0005)  # so that answers come in between
+        one.wait(100)
+    came = [r.data[r.msg.updates[0].end - 1] for r in one.received]
+    assert came == [*range(100)]
+
+
+def test_frozen_zone(start, targets):
+    """Knot does not respond to updates of a frozen zone. Their clients do not
+    wait for the timeout, and the target still gets the other zone's updates."""
+    gate = fake.Gate()
+    one, two = targets("one", "two")
+    daemon = start([one, two.config(timeout_ms=ENDLESS_MS)],
+                   client_deadline_ms=100, **AVAILABLE)
+    two.reset(lambda r: (gate if b"\7in-addr" in r.data else ok)(r))
+    with daemon.udp_client() as client:
+        for _ in range(5):
+            request = kea_updates.fresh("reverse-replace")
+            check(client.ask(request), request, SIGNED())
+            assert "two=NOERROR" in send(daemon, client)
+    gate.open()
+
+
+def test_frozen_zone_of_a_quiet_site(start, targets):
+    """Nothing at all arrives until the timeout. Probes of the frozen zone must
+    not keep the target down."""
+    def knot(r):
+        (drop if b"\7in-addr" in r.data and r.msg.opcode else ok)(r)
+    one, two = targets("one", "two")
+    daemon = start([one, two.config(timeout_ms=1000)], **AVAILABLE)
+    always(two, knot)
+    with daemon.udp_client() as client:
+        assert "two=timeout" in send(daemon, client, "reverse-replace")
+        wait_forwarded(daemon, client, "two")
+
+
+def test_sn1_nothing_but_a_zone_that_is_not_served(start, targets):
+    """From the first message on. Such updates neither end the others' service
+    nor take their places, however many there are."""
+    def knot(r):
+        (unsigned(NOTAUTH) if b"\7in-addr" in r.data else ok)(r)
+    one, = targets("one")
+    always(one, knot)
+    daemon = start([one], updates_in_hand=16, client_deadline_ms=1000)
+    with daemon.udp_client() as dhcp, daemon.udp_client() as client:
+        for _ in range(8):
+            dhcp.send(kea_updates.fresh("reverse-replace"))
+        assert [dhcp.receive()[3] & 15 for _ in range(8)] == [NOTAUTH] * 8
+        for _ in range(20):
+            dhcp.send(kea_updates.fresh("reverse-replace"))
+            assert "one=NOERROR" in send(daemon, client)
+    assert count(daemon, DOWN, "one") == 0
+
+
+def test_sn3_one_key_leaves_places(start, targets):
+    """A target is silent to all that one key's clients send."""
+    other = wire.Key("other.example.", b"o" * 32)
+    one, = targets("one")
+    always(one, lambda r: None if b"\4slow" in r.data else r.reply(aa=1))
+    daemon = start([one], [wire.GOLDEN_KEY, other], updates_in_hand=8)
+    with daemon.udp_client() as flooder, daemon.udp_client() as client:
+        for i in range(20):
+            flooder.send(sign(message(
+                updates=[address(f"n{i}.slow.{wire.ZONE}")]), other))
+        one.wait(4)
+        request = sign(message(updates=[address(name("quick"))]))
+        check(client.ask(request), request, SIGNED())
+    assert sum(b"\4slow" in r.data for r in one.received) == 4
+    daemon.wait_log("warning: client .*half of them for this key")
+
+
+def test_servfail_is_no_verdict(start, targets):
+    """Neither of the update nor of the zone."""
+    one, two = targets("one", "two")
+    daemon = start([one, two], **AVAILABLE)
+    two.say(rcode(SERVFAIL))
+    with daemon.udp_client() as client:
+        assert "one=NOERROR" in send(daemon, client)
+        assert "two=NOERROR" in send(daemon, client)
+    assert count(daemon, DOWN, "two") == 0
+
+
+# In a synced zone, a target that returns gets what it missed
+
+
+class Server:
+    """A name server in memory that can go away, and keeps what it holds."""
+
+    def __init__(self, number):
+        self.label = f"mem-{number}"
+        self.key = wire.Key(f"{self.label}.example.", bytes([number]) * 32)
+        self.address = "127.0.0.1", fake.free_port()
+        self.zones = self.server = None
+        self.start()
+
+    def start(self):
+        secret = base64.b64encode(self.key.secret).decode()
+        self.server = MemServer(
+            self.address, [kea_updates.FORWARD, kea_updates.REVERSE], out=None,
+            key=make_key(f"{self.key.name}:{self.key.algorithm}:{secret}"))
+        self.address = self.server.address
+        self.zones = self.server.zones = self.zones or self.server.zones
+        self.server.__enter__()
+
+    def stop(self):
+        if self.server:
+            self.server.__exit__(None, None, None)
+        self.server = None
+
+    def config(self):
+        return dict(name=self.label, tsig=self.key.config(),
+                    address="{}:{}".format(*self.address))
+
+    def content(self):
+        """Without SOA records and sync metadata."""
+        return [line for line in self.server.content()
+                if " SOA " not in line and "_ddns-mux" not in line]
+
+
+@pytest.fixture(name="pair")
+def fixture_pair(stack):
+    servers = [Server(1), Server(2)]
+    for server in servers:
+        stack.callback(server.stop)
+    return servers
+
+
+@pytest.fixture(name="third")
+def fixture_third(stack):
+    server = Server(3)
+    stack.callback(server.stop)
+    return server
+
+
+@pytest.fixture(name="synced")
+def fixture_synced(start):
+    """Like start, with both zones synced and verified."""
+    def enter(servers, **settings):
+        daemon = start(servers, **{**SYNCED, **settings})
+        daemon.ctl("wait")
+        return daemon
+    return enter
+
+
+def tell(daemon, *updates, zone=kea_updates.FORWARD):
+    request = sign(message(updates=updates, zone=zone))
+    with daemon.udp_client() as client:
+        check(client.ask(request), request, SIGNED())
+
+
+def name(label):
+    return f"{label}.{kea_updates.FORWARD}"
+
+
+def miss(daemon):
+    """Updates that one target does not get."""
+    tell(daemon, rr(name("kept"), A, ANY, 0), address(name("kept"), 2))
+    tell(daemon, rr(name("gone"), ANY, ANY, 0))
+    for i in range(50):
+        tell(daemon, address(name(f"new{i}")))
+
+
+def assert_equal(pair):
+    """Once it has all again."""
+    first, second = pair
+    wait_for(lambda: first.content() == second.content(), "they differ")
+    text = "\n".join(second.content())
+    assert f"{name('kept')}. 60 IN A 192.0.2.2" in text
+    assert "new49" in text and "gone" not in text
+
+
+@pytest.mark.parametrize("transport", ["auto", "udp"])
+def test_what_was_missed(synced, pair, transport):
+    daemon = synced([dict(s.config(), transport=transport) for s in pair])
+    tell(daemon, address(name("kept")), address(name("gone")))
+    pair[1].stop()
+    miss(daemon)
+    pair[1].start()
+    assert_equal(pair)
+    daemon.ctl("wait")
+
+
+def test_wiped_target_is_filled(synced, pair):
+    daemon = synced(pair)
+    miss(daemon)
+    pair[1].stop()
+    daemon.wait_log(DOWN.format("mem-2"))
+    pair[1].zones = None
+    pair[1].start()
+    assert_equal(pair)
+    daemon.ctl("wait")
+
+
+def test_fault_t25_restored_target_is_repaired(synced, pair):
+    """A deleted name does not return, and its removal is logged."""
+    daemon = synced(pair)
+    tell(daemon, address(name("kept")), address(name("gone")))
+    with pair[1].server.lock:
+        backup = copy.deepcopy(pair[1].zones)
+    miss(daemon)
+    pair[1].stop()
+    daemon.wait_log(DOWN.format("mem-2"))
+    pair[1].zones = backup
+    pair[1].start()
+    assert_equal(pair)
+    daemon.wait_log(r"target mem-2: removed: gone\S+ 60 IN A 192\.0\.2\.1$")
+
+
+def test_only_holder_goes_down(synced, pair):
+    """Before the other target is back. Updates of the name fail until the
+    holder returns, instead of being applied to stale data."""
+    first, second = pair
+    daemon = synced(pair, unconfirmed="servfail")
+    tell(daemon, address(name("both")))
+    second.stop()
+    tell(daemon, address(HOST, 7))
+    daemon.wait_log(DOWN.format(second.label))
+    first.stop()
+    second.start()
+    with daemon.udp_client() as client:
+        wait_for(lambda: client.ask(update("both"))[3] & 15 == NOERROR,
+                 "other names fail, too")
+        request = sign(message(prereqs=[UNUSED], updates=[address(HOST, 8)]))
+        check(client.ask(request), request, SIGNED(SERVFAIL))
+    first.start()
+    daemon.ctl("wait")
+    assert addresses(first) == addresses(second) == [7]
+
+
+def test_log_of_an_outage(synced, pair):
+    """At the default level: a line when it begins, one when it is over, and
+    none per update."""
+    daemon = synced(pair, options=(), workers=2)
+    pair[1].stop()
+    down = daemon.log.after(daemon.wait_log(DOWN.format("mem-2")))
+    miss(daemon)
+    pair[1].start()
+    daemon.wait_log(UP.format("mem-2"), start=down)
+    daemon.wait_log(f"zone {kea_updates.FORWARD}.: target mem-2: in sync",
+                    start=down)
+    assert_equal(pair)
+    assert count(daemon, DOWN, "mem-2") == 1
+    assert len(daemon.log.lines) - down < 10, daemon.log.tail()
+
+
+def test_what_was_missed_while_disabled(synced, pair):
+    daemon = synced(pair)
+    tell(daemon, address(name("kept")), address(name("gone")))
+    daemon.ctl("disable", pair[1].label)
+    miss(daemon)
+    assert "new0" not in "\n".join(pair[1].content())
+    daemon.ctl("status", status=1)
+    daemon.ctl("enable", pair[1].label)
+    assert_equal(pair)
+    daemon.ctl("wait")
+
+
+def test_zones_in_turn_are_repaired_in_batches(synced, pair):
+    """As Kea's updates come: a host's name, then that of its address."""
+    daemon, hosts = synced(pair), 150
+    daemon.ctl("disable", pair[1].label)
+    for i in range(hosts):
+        for zone in kea_updates.FORWARD, kea_updates.REVERSE:
+            tell(daemon, rr(f"{i}.{zone}", A, ANY, 0), address(f"{i}.{zone}"),
+                 zone=zone)
+    answer, records = pair[1].server.answer, []
+
+    def count_records(data, transport):
+        records.append(int.from_bytes(data[8:10], "big"))
+        return answer(data, transport)
+    pair[1].server.answer = count_records
+    daemon.ctl("enable", pair[1].label)
+    daemon.ctl("wait")
+    assert pair[0].content() == pair[1].content()
+    # The first messages are short; so are those after a pause of the machine.
+    assert sum(n for n in records if n >= 32) >= hosts, records
+
+
+def test_fault_r06_what_was_missed_before_a_crash(synced, pair):
+    """Of the daemon, which needs no state of its own."""
+    first = synced(pair)
+    tell(first, address(name("kept")), address(name("gone")))
+    pair[1].stop()
+    miss(first)
+    first.kill()
+    pair[1].start()
+    synced(pair)
+    assert_equal(pair)
+
+
+def cut(server, last, times=2):
+    """The connection ends that brings an update with 192.0.2.last, which is
+    kept. Twice by default, since ddns-mux retries on a new connection."""
+    answer, kept = server.server.answer, []
+
+    def end(data, transport):
+        if len(kept) == times or bytes([192, 0, 2, last]) not in data:
+            return answer(data, transport)
+        kept.append(data)
+        return None
+    server.server.answer = end
+    return lambda: answer(kept[0], "tcp")
+
+
+HOST = name("late")
+UNUSED = rr(HOST, ANY, NONE, 0)
+NO_A, TOKEN = rr(HOST, A, ANY, 0), rr(HOST, TXT, IN, 60, b"\5token")
+
+
+def addresses(server):
+    """The last octets of HOST's addresses."""
+    return [int(line.rpartition(".")[2]) for line in server.content()
+            if line.startswith(f"{HOST}. 60 IN A ")]
+
+
+@pytest.mark.parametrize("late,told,then", [
+    (([UNUSED], [address(HOST, 5)]), ([], [rr(HOST, ANY, ANY, 0)]),
+     ([UNUSED], [address(HOST, 6)])),
+    (([], [NO_A, address(HOST, 5)]), ([], [NO_A, address(HOST, 6)]),
+     ([], [TOKEN]))], ids=["rejects what follows", "another type follows"])
+def test_old_update_comes_late(synced, pair, late, told, then):
+    """From a connection that is gone, to the only target that is up. What a
+    client was told holds, whatever the next one wants."""
+    first, second = pair
+    daemon = synced(pair)
+    arrive = cut(first, 5)
+    with daemon.udp_client() as client:
+        for prereqs, updates in late, told, then:
+            if updates is then[1]:
+                second.stop()
+                arrive()
+            client.ask(sign(message(prereqs=prereqs, updates=updates)))
+            if second.server:
+                daemon.ctl("wait")
+    second.start()
+    daemon.ctl("wait")
+    assert first.content() == second.content()
+    assert "192.0.2.5" not in "\n".join(first.content())
+
+
+def test_old_update_comes_late_beside_a_lost_one(synced, pair):
+    """The old update fails its guard, so it cannot make the new one fail."""
+    first, second = pair
+    daemon = synced(pair)
+    arrive = cut(first, 5)
+    tell(daemon, address(HOST, 5))
+    tell(daemon, rr(HOST, ANY, ANY, 0))
+    daemon.ctl("wait")
+    answers = first.server.answer, second.server.answer
+
+    def overtaken(data, transport):
+        if bytes([192, 0, 2, 6]) in data:
+            arrive()
+        return answers[0](data, transport)
+    first.server.answer = overtaken
+    cut(second, 6, times=9)
+    request = sign(message(prereqs=[UNUSED], updates=[address(HOST, 6)]))
+    with daemon.udp_client() as client:
+        assert client.ask(request)[3] & 15 == NOERROR
+    second.server.answer = answers[1]
+    wait_for(lambda: first.content() == second.content(), "they differ")
+    assert addresses(first) == [6]
+
+
+def test_answer_is_lost_after_an_old_update(synced, pair):
+    """The retry finds the name in use, as a client's own retry would. What the
+    first attempt did is kept."""
+    first, second = pair
+    daemon = synced(pair)
+    cut(first, 5)
+    tell(daemon, address(HOST, 5))
+    tell(daemon, rr(HOST, ANY, ANY, 0))
+    daemon.ctl("wait")
+    second.stop()
+    answer, lost = first.server.answer, []
+
+    def lose(data, transport):
+        reply = answer(data, transport)
+        if bytes([192, 0, 2, 6]) not in data or lost:
+            return reply
+        lost.append(reply)
+        return None
+    first.server.answer = lose
+    request = sign(message(prereqs=[UNUSED], updates=[address(HOST, 6)]))
+    with daemon.udp_client() as client:
+        check(client.ask(request), request, SIGNED(YXDOMAIN))
+    second.start()
+    daemon.ctl("wait")
+    assert first.content() == second.content()
+    assert "192.0.2.6" in "\n".join(first.content())
+
+
+def test_old_update_comes_late_before_a_lost_one(synced, pair):
+    """Which can't have changed anything, by what clients were told."""
+    first, second = pair
+    daemon = synced(pair)
+    arrive = cut(first, 5)
+    tell(daemon, NO_A, address(HOST, 5))
+    wait_for(lambda: first.content() == second.content(), "they differ")
+    tell(daemon, NO_A, address(HOST, 6))
+    second.stop()
+    arrive()
+    cut(first, 7, times=9)
+    with daemon.udp_client() as client:
+        client.send(sign(message(prereqs=[rr(HOST, A, NONE, 0)],
+                                 updates=[address(HOST, 7)])))
+        daemon.wait_log("answer=none")
+    second.start()
+    daemon.ctl("wait")
+    assert first.content() == second.content()
+    assert "192.0.2.6" in "\n".join(first.content())
+
+
+def test_name_with_ten_types_is_repaired(synced, pair, third):
+    """From targets of which one has begun to refuse updates."""
+    daemon = synced([*pair, third])
+    third.stop()
+    tell(daemon, NO_A, address(HOST, 5))
+    tell(daemon, *(rr(HOST, t, IN, 60, b"\5token")  # HINFO to OPENPGPKEY
+                   for t in (TXT, 44, 49, 52, 53, 61, 99)),
+         rr(HOST, 13, IN, 60, b"\1a\1b"), rr(HOST, 108, IN, 60, b"EUI-48"))
+    pair[0].server._try_update = lambda *_: REFUSED
+    third.start()
+    wait_for(lambda: third.content() == pair[1].content(), "they differ")
+    assert sum(line.startswith(HOST) for line in pair[1].content()) == 10
+
+
+@pytest.mark.parametrize("settings", [{}, SYNCED], ids=["plain", "synced"])
+def test_two_clients_want_one_name(start, pair, settings):
+    """In the same instant: one has it, on both."""
+    daemon = start(pair, **settings)
+    with daemon.udp_client() as client:
+        for i in range(20):
+            owner = name(f"wanted{i}")
+            requests = [sign(message(
+                prereqs=[rr(owner, ANY, NONE, 0)],
+                updates=[address(owner, last)])) for last in (1, 2)]
+            for request in requests:
+                client.send(request)
+            codes = sorted(client.receive()[3] & 15 for _ in requests)
+            assert codes == [NOERROR, YXDOMAIN]
+    assert pair[0].content() == pair[1].content()
+
+
+LONG = [rr(HOST, TXT, IN, 60, bytes([200]) + bytes([i]) * 200)
+        for i in b"ab"]
+
+
+def test_late_update_at_the_only_source(synced, pair, third):
+    """An old update reaches the only target that others can be repaired
+    from."""
+    first, second = pair
+    daemon = synced([*pair, third])
+    arrive = cut(first, 5)
+    tell(daemon, NO_A, address(HOST, 5))
+    wait_for(lambda: first.content() == second.content(), "they differ")
+    tell(daemon, NO_A, rr(HOST, TXT, ANY, 0), address(HOST, 6), *LONG)
+    wait_for(lambda: first.content() == second.content() == third.content(),
+             "they differ")
+    second.stop()
+    tell(daemon, TOKEN)
+    third.stop()
+    arrive()
+    second.start()
+    wait_for(lambda: first.content() == second.content(), "they differ")
+    third.start()
+    daemon.ctl("wait")
+    assert first.content() == second.content() == third.content()
+    assert addresses(first) == [6]
+
+
+def test_down_target_is_removed_from_the_zone(synced, pair, third):
+    first, second = pair
+    daemon = synced([*pair, third])
+    tell(daemon, NO_A, address(HOST, 5))
+    second.stop()
+    tell(daemon, NO_A, address(HOST, 6))
+    third.stop()
+    tell(daemon, NO_A, address(HOST, 7))
+    daemon.rewrite([first, dict(second.config(), zones=["example.net"]),
+                    third], **SYNCED)
+    daemon.ctl("reload")
+    third.start()
+    daemon.ctl("wait", third.label)
+    assert addresses(first) == addresses(third) == [7]
+    tell(daemon, NO_A, address(HOST, 8))
+
+
+def test_target_returns_during_a_reload(synced, pair):
+    """The reload also changes the order of the targets."""
+    first, second = pair
+    daemon = synced(pair)
+    second.stop()
+    tell(daemon, NO_A, address(HOST, 5))
+    worker, = daemon.workers()
+    os.kill(worker, signal.SIGSTOP)
+    daemon.rewrite([second, first], **SYNCED)
+    daemon.process.send_signal(signal.SIGHUP)
+    wait_for(lambda: len(daemon.workers()) == 2, "no new worker")
+    second.start()
+    os.kill(worker, signal.SIGCONT)
+    daemon.ctl("wait")
+    assert addresses(first) == addresses(second) == [5]

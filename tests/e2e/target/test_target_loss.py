@@ -1,0 +1,308 @@
+# SPDX-License-Identifier: ISC
+"""ddns-mux as the client of its targets, by UDP: truncation, loss,
+silence and storms. Section 10 of the conformance matrix."""
+import collections
+import struct
+import time
+
+import pytest
+
+import fake
+from expect import SIGNED, check
+from client import PATIENCE
+from daemon_util import wait_for
+from fake import FakeTarget, Gate, after, both, by_transport, drop, odd, ok
+from target_util import FAILED, ask, careful, two_worlds, update, wait_up
+from target.test_target_udp import IGNORED
+from target.test_target_tcp import UNACCEPTABLE
+from wire import NOERROR, REFUSED
+
+
+# Long enough for what has to come within it, or within the half after which an
+# update is sent again.
+TIMEOUT = 2.0
+
+
+@pytest.fixture(scope="module", name="world")
+def fixture_world():
+    with two_worlds(TIMEOUT) as world:
+        yield world
+
+
+# Truncated answers
+
+
+def assert_asked_again_by_tcp(received):
+    first, second = received
+    assert (first.transport, second.transport) == ("udp", "tcp")
+    assert second.mac != first.mac
+    assert second.body == first.body
+    return first, second
+
+
+@pytest.mark.parametrize("signed", [True, False])
+def test_o21_o22_truncated(world, signed):
+    behaviour = by_transport(odd(tc=1, signed=signed), ok)
+    received = ask(world, careful(), behaviour, SIGNED())
+    assert_asked_again_by_tcp(received)
+
+
+def test_o21_its_rcode_is_no_vote(world):
+    behaviour = by_transport(odd(tc=1, rcode=REFUSED), fake.rcode(7))
+    ask(world, careful(), behaviour, SIGNED(7))
+
+
+def test_o21_new_id(world):
+    different = 0
+    for _ in range(3):
+        received = ask(world, careful(), by_transport(odd(tc=1), ok),
+                       SIGNED())
+        first, second = assert_asked_again_by_tcp(received)
+        different += first.msg.ident != second.msg.ident
+    assert different >= 2
+
+
+@pytest.mark.parametrize("signed", [True, False])
+@pytest.mark.parametrize("over_tcp", [True, False])
+def test_st5_fault_t10_truncated_for_ever(world, signed, over_tcp):
+    received = ask(world.hasty, careful(), by_transport(
+        odd(tc=1, signed=signed), odd(tc=1, signed=over_tcp)), FAILED, 2)
+    assert len(received) == 2, "F4: one by UDP and one by TCP"
+
+
+def test_st5_truncated_and_cut(world):
+    """Its last octet is missing: a hint, as unsigned ones are."""
+    received = ask(world, careful(), fake.by_transport(
+        lambda r: r.send(r.build(tc=1)[:-1]), ok), SIGNED())
+    assert [r.transport for r in received] == ["udp", "tcp"]
+
+
+def test_many_unsigned_tcs_are_one_tcp_attempt(world):
+    hint = odd(tc=1, signed=False)
+    received = ask(world, careful(), by_transport(
+        both(hint, hint, hint), ok), SIGNED())
+    assert [r.transport for r in received] == ["udp", "tcp"]
+
+
+# What each fault costs
+
+
+def faults():
+    """All that a target can do wrong, by UDP and by TCP after a TC."""
+    by_tcp = {f"tcp-{name}": fake.by_transport(odd(tc=1), behaviour)
+              for name, behaviour in UNACCEPTABLE.items()}
+    return {**IGNORED, **by_tcp, "drop": drop,
+            "tcp-drop": fake.by_transport(odd(tc=1, signed=False), drop)}
+
+
+def test_sf4_copies_of_an_update(start, targets):
+    """Two at the most, however many faults come at a time."""
+    one, = targets("one")
+    daemon = start([one.config(timeout_ms=1500, transport="udp")],
+                   unconfirmed="servfail", updates_in_hand=1024)
+    table, requests = {}, {}
+    for name, behaviour in faults().items():
+        owner = f"h{len(table)}"
+        table[owner] = behaviour
+        requests[owner] = name, update(owner)
+    one.reset(fake.by_owner(table))
+    answers = {}
+    with daemon.udp_client() as client:
+        for _, request in requests.values():
+            client.send(request)
+        for _ in requests:
+            answer = client.receive()
+            answers[answer[:2]] = answer
+    copies = collections.Counter(r.owner for r in one.received)
+    assert len(copies) > len(requests) / 2
+    for owner, (name, request) in requests.items():
+        check(answers[request[:2]], request, FAILED)
+        assert copies[owner] <= 2, f"{name}: {copies[owner]} copies"
+
+
+# Loss and silence
+
+
+@pytest.mark.parametrize("request_of", [update, careful])
+def test_o23_o24_fault_t21_lost_and_not_repeated(world, request_of):
+    """It may have been applied."""
+    ask(world.hasty, request_of(), drop, FAILED)
+    world.one.default = ok
+    wait_up(world.hasty.client)
+    assert len(world.one.received) == 1
+
+
+def test_o25_o33_fault_t22_two_answers(world):
+    ask(world, careful(), both(ok, ok, fake.rcode(REFUSED)), SIGNED())
+    ask(world, careful(), ok, SIGNED())
+
+
+def test_o25_fault_t03_answer_after_the_timeout(world):
+    ask(world.hasty, careful(), after(TIMEOUT + 0.1, ok), FAILED)
+    ask(world.hasty, careful(), after(0.2, ok), SIGNED())
+
+
+def test_o25_fault_t22_old_answer_to_a_new_request(world):
+    """What was right for the last copy is nothing for the next."""
+    world.one.reset()
+    gate = Gate()
+    world.one.say(gate)
+    request, client = careful(), world.hasty.client
+    wait_up(client)
+    client.send(request)
+    old, = gate.wait()
+    check(client.receive(), request, FAILED)
+    ask(world.hasty, careful(),
+        both(lambda r: old.reply(), fake.rcode(REFUSED)), SIGNED(REFUSED))
+
+
+def test_o26_refused_by_icmp(start, stack):
+    """An ICMP error, which anybody can send, is no verdict: the client has
+    its answer when its time is over."""
+    target = stack.enter_context(fake.closed("one"))
+    daemon = start([target.config(timeout_ms=1000, transport="udp")],
+                   unconfirmed="servfail", client_deadline_ms=1000)
+    with daemon.udp_client() as client:
+        for request in (update(), careful()):
+            check(client.ask(request), request, FAILED)
+
+
+class Slow:
+    """Answers one after the other, and knows how many wait."""
+
+    def __init__(self, seconds):
+        self.seconds, self.free_at, self.now, self.most = seconds, 0, 0, 0
+
+    def __call__(self, r):
+        self.now += 1
+        self.most = max(self.most, self.now)
+        now = time.monotonic()
+        self.free_at = max(self.free_at, now) + self.seconds
+        after(self.free_at - now, self.finish)(r)
+
+    def finish(self, r):
+        self.now -= 1
+        r.reply()
+
+
+def test_slow_target_has_less_in_hand(start, targets):
+    """The first 64 tell that it is slow; then the others wait in the mux."""
+    slow = Slow(0.02)
+    one, = targets("one", default=slow)
+    daemon = start([one.config()], client_deadline_ms=8000)
+    requests = {i: update(f"h{i}", ident=i) for i in range(120)}
+    with daemon.udp_client() as client:
+        for request in requests.values():
+            client.send(request)
+        for n in range(len(requests)):
+            answer = client.receive()
+            check(answer, requests[answer[1]], SIGNED())
+            if n == 64:
+                slow.most = 0
+    assert 4 <= slow.most <= 30
+
+
+def test_lost_copies_take_no_place(start, targets):
+    """They are waited for much longer than a client waits."""
+    one, = targets("one", default=drop)
+    one.own_default = ok  # a poll has a place for a moment
+    daemon = start([one.config(timeout_ms=6000)], client_deadline_ms=1500)
+    with daemon.udp_client() as client:
+        for _ in range(64):
+            client.send(careful())
+        one.wait(64)
+        assert client.receive(1.6) is None
+        one.default = ok
+        for _ in range(3):
+            request = careful()
+            check(client.ask(request), request, SIGNED())
+
+
+def test_lost_copy_wakes_who_waits_for_its_place(start, targets):
+    """When its time is over, and not when something else happens."""
+    one, = targets("one", default=drop)
+    one.own_default = ok  # a poll has a place for a moment
+    daemon = start([one.config(timeout_ms=6000)], client_deadline_ms=3000)
+    with daemon.udp_client() as client:
+        for _ in range(64):
+            client.send(careful())
+        one.wait(64)
+        one.default = ok
+        assert client.receive(1.5) is None
+        request = careful()
+        check(client.ask(request), request, SIGNED())
+
+
+def test_many_in_flight(start, targets):
+    """Answers in reverse order, each to its own request."""
+    one, = targets("one")
+    gate = Gate()
+    daemon = start([one])
+    one.reset(gate)
+    requests = {i: careful(ident=i) for i in range(40)}
+    with daemon.udp_client() as client:
+        for request in requests.values():
+            client.send(request)
+        held = gate.wait(40)
+        assert len({r.msg.ident for r in held}) == 40
+        gate.open(reverse=True)
+        for _ in requests:
+            answer = client.receive()
+            check(answer, requests[answer[1]], SIGNED())
+
+
+@pytest.mark.parametrize("transport", ["auto", "tcp"])
+def test_target_goes_and_comes_back(start, stack, transport):
+    """On its old port."""
+    first = FakeTarget("one")
+    daemon = start([first.config(transport=transport)],
+                   unconfirmed="servfail", client_deadline_ms=4000)
+    client = stack.enter_context(daemon.udp_client())
+
+    def tell(want):
+        request = update()
+        check(client.ask(request), request, want)
+    with first:
+        tell(SIGNED())
+    tell(FAILED)
+    with FakeTarget("one", port=first.port):
+        wait_up(client)
+        tell(SIGNED())
+
+
+def test_o2_source_port_is_changed_now_and_then(start, targets):
+    """And nothing is lost when it is."""
+    one, = targets("one")
+    daemon = start([one.config(transport="udp")])
+
+    def is_changed():
+        request = update()
+        check(client.ask(request), request, SIGNED())
+        return one.received[-1].peer != one.received[0].peer
+    with daemon.udp_client() as client:
+        wait_for(is_changed, "the port stays the same")
+
+
+def test_every_slot_in_use(start, targets):
+    """A storm while the target is silent: what is too much is dropped,
+    other things are answered, and all is well when the target is."""
+    one, = targets("one", default=drop)
+    daemon = start([one.config(timeout_ms=4000)], unconfirmed="servfail",
+                   client_deadline_ms=3000)
+    worker = daemon.workers()
+    with daemon.udp_client() as client:
+        for _ in range(600):
+            client.send(careful())
+        assert len(client.pending()) < 600  # the probe in it is answered
+        one.wait()
+        one.default = ok
+        deadline = time.monotonic() + PATIENCE
+        while True:
+            request = update()
+            client.send(request)
+            answer = client.receive_id(struct.unpack(">H", request[:2])[0], 1)
+            if answer is not None and answer[3] & 15 == NOERROR:
+                break
+            assert time.monotonic() < deadline, "it does not recover"
+        check(answer, request, SIGNED())
+    assert daemon.workers() == worker

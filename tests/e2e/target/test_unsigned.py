@@ -1,0 +1,130 @@
+# SPDX-License-Identifier: ISC
+"""Targets without a key, as Windows DNS is one: what goes there and what comes
+from there has no TSIG."""
+import signal
+
+import dns.message
+import dns.query
+import dns.tsigkeyring
+import dns.zone
+import pytest
+
+import wire
+from expect import SIGNED, check
+from fake import NO_KEY, closed, hang_up, odd, rcode
+from servers import (FORWARD, HOST, Bind, Updater, key_text, random_key,
+                     wait_until)
+from target_util import careful, update
+from ctl.test_compare import muxctl
+from wire import (GOLDEN_KEY, NXDOMAIN, SERVFAIL, TXT, YXDOMAIN, message,
+                  question, sign)
+
+KEY = random_key("client.")
+
+
+def test_update(start, targets):
+    """The client's octets, and its verdict; with one warning at the start."""
+    one, = targets("one", key=NO_KEY)
+    one.reset(rcode(YXDOMAIN))
+    daemon = start([one])
+    with daemon.udp_client() as client:
+        request = careful()
+        check(client.ask(request), request, SIGNED(YXDOMAIN))
+        copy, = one.wait()
+        assert copy.transport == "tcp"
+        assert copy.body == request[4:10] + request[
+            12:wire.parse(request).additional_start]
+    assert sum("one is unsigned" in line for line in daemon.log.lines) == 1
+
+
+@pytest.mark.parametrize("said", [
+    odd(ident=1), odd(opcode=0), odd(qr=0), odd(tc=1), odd(zone=[]),
+    odd(zone=[question("other.test")]), hang_up],
+    ids=["other-id", "other-opcode", "question", "truncated", "no-zone",
+         "other-zone", "hangs-up"])
+def test_no_answer(start, targets, said):
+    """Nothing but our ID and our question makes an answer of it."""
+    one, = targets("one", key=NO_KEY)
+    one.reset(said)
+    daemon = start([one.config(timeout_ms=500)], unconfirmed="servfail")
+    with daemon.udp_client() as client:
+        request = update()
+        check(client.ask(request), request, SIGNED(SERVFAIL))
+
+
+def test_reload(start):
+    """From a key to none."""
+    one = closed("one")
+    daemon = start([one])
+    group = one.config(unsigned=True)
+    del group["tsig"]
+    mark = daemon.mark()
+    daemon.rewrite([group])
+    daemon.process.send_signal(signal.SIGHUP)
+    daemon.wait_log("reload: target one: unsigned: false -> true")
+    daemon.wait_log("notice: ready", start=mark)
+
+
+def test_question(start, targets):
+    """The client's answer is signed, whoever knows it."""
+    one, = targets("one", key=NO_KEY)
+    one.own_default = rcode(NXDOMAIN)
+    daemon = start([one])
+    with daemon.tcp_client() as client:
+        request = sign(message(zone=[question(f"h1.{wire.ZONE}", TXT)],
+                               flags=0), GOLDEN_KEY)
+        check(client.ask(request), request, SIGNED(NXDOMAIN))
+
+
+class OpenBind(Bind):
+    """Whoever has the right address may change its zones."""
+
+    ZONE = Bind.ZONE.replace("{keys}", HOST + ";")
+
+    def as_target(self, name, **settings):
+        group = super().as_target(name, KEY, **settings)
+        del group["tsig"]
+        return {**group, "unsigned": True}
+
+
+def test_bind(start, stack, tmp_path):
+    """Beside one with a key: updates, what it has missed, what ddns-muxctl
+    asks it, and all that it is asked for clients."""
+    signed = stack.enter_context(Bind(
+        tmp_path / "signed", [random_key("mux.")], zones=[FORWARD]))
+    unsigned = stack.enter_context(OpenBind(
+        tmp_path / "unsigned", [], zones=[FORWARD]))
+    daemon = start([signed.as_target("signed"), unsigned.as_target("unsigned")],
+                   [KEY], require_confirmation="any", control_socket=True,
+                   sync_zones=[FORWARD])
+    daemon.ctl("wait")
+
+    def add(host):
+        assert Updater("nsupdate").send(daemon.udp[1], KEY, [
+            f"update add {host}.{FORWARD} 300 A 192.0.2.1"], tmp_path) == (
+                "NOERROR")
+
+    def has(host):
+        return f"{host}.{FORWARD} 300 A 192.0.2.1" in unsigned.axfr()
+    assert "good: updates are accepted" in daemon.ctl(
+        "probe", "unsigned", FORWARD)
+    add("one")
+    wait_until(lambda: has("one"), 20, "the update is there")
+    unsigned.stop()
+    add("two")
+    unsigned.start()
+    wait_until(lambda: has("two"), 60, "what it has missed is there")
+    done = muxctl(daemon.file, "compare", FORWARD)
+    assert done.stdout + done.stderr == "", "cron would mail it every day"
+    signed.stop()
+    assert {"one", "two"} <= transferred(daemon)
+
+
+def transferred(daemon):
+    """The names that a client gets, whose key signs all of it."""
+    key, zone = key_text(KEY), dns.zone.Zone(FORWARD)
+    query = dns.message.make_query(FORWARD, "AXFR")
+    query.use_tsig(dns.tsigkeyring.from_text(
+        {key["name"]: (key["algorithm"], key["secret"])}))
+    dns.query.inbound_xfr(HOST, zone, query, port=daemon.tcp[1], timeout=20)
+    return {str(name) for name in zone}

@@ -1,0 +1,2 @@
+# SPDX-License-Identifier: ISC
+"""UPDATE forwarding and RCODE aggregation."""

@@ -1,0 +1,326 @@
+# SPDX-License-Identifier: ISC
+"""One answer from many: section 11 of the conformance matrix."""
+import contextlib
+import itertools
+import re
+import time
+import types
+
+import pytest
+
+import fake
+import kea_updates
+from expect import SIGNED, check
+from fake import FakeTarget, Gate, after, drop, ok, rcode
+from kea_updates import FAILED, fold
+from mux import Mux
+from target_util import ENDLESS_MS
+from wire import (FORMERR, NOERROR, NXDOMAIN, NXRRSET, REFUSED, SERVFAIL,
+                  YXDOMAIN, YXRRSET, address, message, sign)
+
+STRATEGIES = ["all", "available", "any", 2]
+LABELS = "abc"
+
+
+def need(strategy, count):
+    """The number of confirmations required of count targets."""
+    return {"all": count, "available": 1, "any": 1}.get(strategy, strategy)
+
+
+class Worlds:
+    """A mux with its targets for each set of settings, made when asked."""
+
+    def __init__(self, stack):
+        self.stack, self.made = stack, {}
+
+    def get(self, count, strategy="all", unconfirmed="silent",
+            timeout_ms=ENDLESS_MS, deadline_ms=ENDLESS_MS):
+        settings = (count, strategy, unconfirmed, timeout_ms, deadline_ms)
+        if settings not in self.made:
+            self.made[settings] = self._make(*settings)
+        world = self.made[settings]
+        for target in world.targets:
+            target.reset()
+        return world
+
+    def _make(self, count, strategy, unconfirmed, timeout_ms, deadline_ms):
+        enter = self.stack.enter_context
+        made = [enter(FakeTarget(label)) for label in LABELS[:count]]
+        daemon = enter(Mux(
+            [t.config(timeout_ms=timeout_ms) for t in made],
+            require_confirmation=strategy, unconfirmed=unconfirmed,
+            client_deadline_ms=deadline_ms))
+        return types.SimpleNamespace(mux=daemon, targets=made, client=None)
+
+
+@pytest.fixture(scope="module", name="worlds")
+def fixture_worlds():
+    with contextlib.ExitStack() as stack:
+        yield Worlds(stack)
+
+
+def send(world, kind, *behaviours):
+    """Sends a message of the kind to targets that do so; the request. It has
+    a client of its own, by which the log tells it from others."""
+    for target, behaviour in zip(world.targets, behaviours):
+        target.reset(behaviour)
+    request = kea_updates.fresh(kind)
+    world.start = world.mux.mark()
+    world.client = world.mux.udp_client()
+    world.client.send(request)
+    return request
+
+
+# An unsigned refusal is no verdict, and by TCP there will be no other one.
+fail = fake.odd(rcode=REFUSED, signed=False)
+
+
+def behaviour_of(outcome):
+    return fail if outcome == FAILED else rcode(outcome)
+
+
+def expect(world, request, code):
+    """The answer with this RCODE, or silence until all is over."""
+    if code is not None:
+        check(world.client.receive(), request, SIGNED(code))
+    line = world.mux.wait_update(world.client, start=world.start)
+    assert world.client.pending() == [], "more than one answer"
+    said = re.search(r"answer=(\S+)", line)[1]
+    assert (said == "none") == (code is None), line
+    return line
+
+
+def run(worlds, kind, outcomes, strategy, unconfirmed="silent"):
+    world = worlds.get(len(outcomes), strategy, unconfirmed)
+    request = send(world, kind, *map(behaviour_of, outcomes))
+    code = fold(kind, outcomes, need(strategy, len(outcomes)), unconfirmed)
+    return expect(world, request, code)
+
+
+def row_id(value):
+    return "-".join(str(v) for v in value) if isinstance(
+        value, tuple) else str(value)
+
+
+def mixes(codes, sizes=(1, 2, 3)):
+    """Unordered mixes for three targets, ordered for fewer."""
+    for size in sizes:
+        pick = (itertools.product(codes, repeat=size) if size < 3 else
+                itertools.combinations_with_replacement(codes, size))
+        yield from pick
+
+
+# A1, A2, A4, A5, A6: what each strategy makes of each mix
+
+
+@pytest.mark.parametrize("outcomes,strategy", [
+    (outcomes, strategy)
+    for outcomes in mixes([NOERROR, REFUSED, FAILED])
+    for strategy in STRATEGIES
+    if need(strategy, len(outcomes)) <= len(outcomes)], ids=row_id)
+def test_a1_a6_without_prerequisites(worlds, outcomes, strategy):
+    run(worlds, "simple-add", outcomes, strategy)
+
+
+@pytest.mark.parametrize("outcomes", [
+    (FAILED,), (FAILED, FAILED), (NOERROR, FAILED), (FAILED, REFUSED),
+    (NOERROR, NOERROR, FAILED), (FAILED, FAILED, FAILED)], ids=row_id)
+def test_a4_a6_servfail(worlds, outcomes):
+    run(worlds, "simple-add", outcomes, "all", "servfail")
+
+
+@pytest.mark.parametrize("strategy", STRATEGIES, ids=str)
+@pytest.mark.parametrize("code", range(16))
+def test_a2_a8_unanimous(worlds, code, strategy):
+    run(worlds, "simple-add", (code, code), strategy)
+
+
+@pytest.mark.parametrize("outcomes", [
+    (REFUSED, FORMERR), (NOERROR, FORMERR), (10, 9), (SERVFAIL, NOERROR),
+    (12, REFUSED), (12, NOERROR), (REFUSED, REFUSED, FORMERR),
+    (NOERROR, REFUSED, FORMERR), (NOERROR, NOERROR, FORMERR),
+    (YXDOMAIN, NOERROR), (YXDOMAIN, FAILED)], ids=row_id)
+@pytest.mark.parametrize("strategy", STRATEGIES, ids=str)
+def test_a5_refusals(worlds, outcomes, strategy):
+    run(worlds, "simple-add", outcomes, strategy)
+
+
+def verdict_rows():
+    for kind, order in kea_updates.PRECEDENCE.items():
+        for outcomes in mixes(sorted(order), sizes=(2, 3)):
+            yield kind, outcomes
+
+
+# Where all of them are needed, all of them are heard.
+
+
+@pytest.mark.parametrize("kind,outcomes", verdict_rows(), ids=row_id)
+def test_a3_precedence(worlds, kind, outcomes):
+    run(worlds, kind, outcomes, len(outcomes))
+
+
+@pytest.mark.parametrize("outcomes,strategy", [
+    ((YXDOMAIN, FAILED), "all"), ((YXDOMAIN, FAILED), 2),
+    ((NOERROR, FAILED), "any"), ((YXDOMAIN, REFUSED), "all"),
+    ((YXDOMAIN, REFUSED), 2), ((NOERROR, YXDOMAIN, FAILED), 2),
+    ((YXDOMAIN, FAILED), "available"), ((YXDOMAIN, REFUSED), "available"),
+    ((YXDOMAIN, REFUSED, FAILED), "any")], ids=row_id)
+def test_a3_verdicts_and_failures(worlds, outcomes, strategy):
+    run(worlds, "add", outcomes, strategy)
+
+
+@pytest.mark.parametrize("outcomes", itertools.product(
+    [NOERROR, YXRRSET, NXDOMAIN, NXRRSET], repeat=2), ids=row_id)
+def test_a3_message_of_another_shape(worlds, outcomes):
+    """The verdict of the first target, in configuration order, with one."""
+    run(worlds, "other", outcomes, 2)
+
+
+def test_a3_divergence_is_logged_with_names(worlds):
+    world = worlds.get(2, 2)
+    request = send(world, "add", ok, rcode(YXDOMAIN))
+    line = expect(world, request, YXDOMAIN)
+    assert re.search("a=NOERROR/.* b=YXDOMAIN/.*(disagree|diverge)", line)
+
+
+def test_a10_applied_but_not_told(worlds):
+    """Logged, with the targets that have it."""
+    world = worlds.get(2, 2)
+    line = expect(world, send(world, "simple-add", ok, fail), None)
+    assert re.search("a=NOERROR/.* b=unsigned/.*not told", line), line
+    line = expect(world, send(world, "simple-add", ok, rcode(REFUSED)), REFUSED)
+    assert re.search("a=NOERROR/.* b=REFUSED/.*not applied by every", line)
+
+
+def test_line_of_a_finished_update(worlds):
+    """The client has not waited for who is silent."""
+    world = worlds.get(2, "available", timeout_ms=1500, deadline_ms=400)
+    request = send(world, "simple-add", ok, drop)
+    line = expect(world, request, NOERROR)
+    assert re.search(r"key=key\.example\. zone=example\.test\. name=\S+ "
+                     r"records=\d+ strategy=available answer=NOERROR "
+                     r"a=NOERROR/\d+ms b=timeout/\d+ms", line), line
+
+
+def test_line_names_rcodes(worlds):
+    world = worlds.get(2)
+    request = send(world, "add", rcode(YXDOMAIN), rcode(YXDOMAIN))
+    line = expect(world, request, YXDOMAIN)
+    assert re.search(r"answer=YXDOMAIN a=YXDOMAIN/\d+ms b=YXDOMAIN/\d+ms",
+                     line)
+
+
+# A7: when the answer leaves. Nobody waits for a target that is not needed.
+
+
+AT_ONCE = [
+    # kind, strategy, what the targets do (None: nothing yet), the answer
+    ("simple-add", "any", (NOERROR, None), NOERROR),
+    ("simple-add", "any", (None, None, NOERROR), NOERROR),
+    ("simple-add", "any", (REFUSED, NOERROR, None), NOERROR),
+    ("simple-add", 2, (NOERROR, None, NOERROR), NOERROR),
+    ("add", "any", (YXDOMAIN, None), YXDOMAIN),
+    ("add", 2, (YXDOMAIN, None, NOERROR), YXDOMAIN),
+    ("remove-1", "any", (NOERROR, None), NOERROR),
+    ("replace", "any", (NXRRSET, None), NXRRSET),
+    ("remove-2", 2, (NXRRSET, NOERROR, None), NOERROR),
+    ("other", "any", (YXRRSET, None), YXRRSET),
+    ("other", 2, (NXDOMAIN, NOERROR, None), NXDOMAIN),
+]
+
+
+@pytest.mark.parametrize("kind,strategy,outcomes,code", AT_ONCE, ids=row_id)
+def test_a7_at_once(worlds, kind, strategy, outcomes, code):
+    """The answer, while the last targets are still thinking."""
+    gate = Gate()
+    world = worlds.get(len(outcomes), strategy)
+    request = send(world, kind, *[
+        gate if o is None else rcode(o) for o in outcomes])
+    check(world.client.receive(), request, SIGNED(code))
+    gate.wait()
+    gate.open()
+
+
+WAITING = [
+    # kind, strategy, at first, what comes last, the answer
+    ("simple-add", "any", (REFUSED, None), NOERROR, NOERROR),
+    ("simple-add", "available", (REFUSED, None), NOERROR, NOERROR),
+    ("simple-add", "available", (REFUSED, None), REFUSED, REFUSED),
+    ("simple-add", "available", (FORMERR, None), REFUSED, FORMERR),
+    ("simple-add", "available", (SERVFAIL, None), NOERROR, NOERROR),
+    ("add", "available", (NOERROR, None), YXDOMAIN, YXDOMAIN),
+    ("add", "all", (NOERROR, None), YXDOMAIN, YXDOMAIN),
+    ("simple-add", "all", (NOERROR, None), NOERROR, NOERROR),
+    ("simple-add", "all", (NOERROR, NOERROR, None), REFUSED, REFUSED),
+    ("simple-add", 2, (NOERROR, None), NOERROR, NOERROR),
+    ("add", 2, (NOERROR, None), YXDOMAIN, YXDOMAIN),
+    ("replace", 2, (NXDOMAIN, None), NXRRSET, NXRRSET),
+    ("remove-1", 2, (NXRRSET, None), NOERROR, NOERROR),
+    ("other", 2, (None, NXRRSET), YXRRSET, YXRRSET),
+]
+
+
+@pytest.mark.parametrize("kind,strategy,first,last,code", WAITING,
+                         ids=row_id)
+def test_a7_o32_no_early_answer(worlds, kind, strategy, first, last, code):
+    """The held target is needed, so there is no answer."""
+    world = worlds.get(len(first), strategy)
+    gate = Gate()
+    request = send(world, kind, *[
+        gate if o is None else rcode(o) for o in first])
+    gate.wait()
+    settle(world, len(first))
+    assert world.client.pending() == [], "an early answer"
+    gate.open(rcode(last))
+    check(world.client.receive(), request, SIGNED(code))
+
+
+def settle(world, count):
+    """Another update takes the same way through all the targets' threads
+    and is answered: so what came before it was dealt with. The held target
+    answers the second one only when it is no Gate's."""
+    for target in world.targets[:count]:
+        target.wait()
+        target.say(ok)
+    with world.mux.udp_client() as other:
+        request = kea_updates.fresh("simple-remove")
+        check(other.ask(request), request, SIGNED())
+
+
+@pytest.mark.parametrize("unconfirmed", ["silent", "servfail"])
+def test_a7_deadline_is_not_the_timeout(worlds, unconfirmed):
+    """A result that arrives after the deadline still reaches the client."""
+    world = worlds.get(2, 2, unconfirmed, deadline_ms=100)
+    request = send(world, "add", ok, after(0.5, rcode(YXDOMAIN)))
+    assert "b=YXDOMAIN/" in expect(world, request, YXDOMAIN)
+
+
+def test_a7_of_all_zones(start, targets):
+    """Also where the zone is another worker's than the client's."""
+    one, = targets("one", default=drop)
+    daemon = start([one.config(timeout_ms=500)], workers=2,
+                   unconfirmed="servfail", client_deadline_ms=200)
+    for zone in "abcdef":
+        request = sign(message(zone=f"{zone}.test",
+                               updates=[address(f"h1.{zone}.test")]))
+        with daemon.udp_client() as client:
+            check(client.ask(request), request, SIGNED(SERVFAIL))
+
+
+def test_deadline_is_honoured_when_all_are_slow(worlds):
+    world = worlds.get(3, 2, deadline_ms=2000)
+    slow, gate = after(0.5, ok), Gate()
+    request = send(world, "add", slow, slow, gate)
+    check(world.client.receive(), request, SIGNED())
+    gate.open()
+
+
+def test_zone_decides_which_targets_count(start, targets):
+    """The strategy counts the targets that the zone goes to."""
+    both, forward = targets("both", "forward")
+    daemon = start([both, forward.config(zones=[kea_updates.FORWARD])])
+    with daemon.udp_client() as client:
+        for kind in ("simple-add", "reverse-replace"):
+            request = kea_updates.request(kind)
+            check(client.ask(request), request, SIGNED())
+    assert (len(both.received), len(forward.received)) == (2, 1)

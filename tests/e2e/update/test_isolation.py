@@ -1,0 +1,83 @@
+# SPDX-License-Identifier: ISC
+"""What dead targets cost: neither memory nor the others' time."""
+import re
+import signal
+import socket
+
+import wire
+from expect import SIGNED, check
+from daemon_util import wait_for
+from fake import drop, ok
+from target_util import update
+from frontend.test_client_tsig import resident_kb
+from wire import address, golden, sign
+
+FLOOD = 21000
+BATCH = 100
+
+
+def test_su10_flood_with_dead_targets(start, stack):
+    """Nobody reads what the targets get. So many updates wait for them, what
+    is more is counted, and memory does not grow."""
+    dead = []
+    for label in "ab":
+        sock = stack.enter_context(
+            socket.socket(socket.AF_INET, socket.SOCK_DGRAM))
+        sock.bind(("127.0.0.1", 0))
+        dead.append(dict(name=label, timeout_ms=60000, transport="udp",
+                         tsig=wire.Key(f"{label}.", b"s" * 32).config(),
+                         address="{}:{}".format(*sock.getsockname())))
+    daemon = start(dead, options=(), replay_cache=1024)
+    worker, = daemon.workers()
+    memory, full = [], []
+    with daemon.udp_client() as client:
+        for sent in range(0, FLOOD, BATCH):
+            for i in range(BATCH):
+                client.send(sign(golden(ident=(sent + i) & 0xffff, updates=[
+                    address(f"h{sent + i}.{wire.ZONE}")])))
+            assert client.pending() == [], "an answer without a target"
+            if sent % (FLOOD // 3) == 0:
+                memory.append(resident_kb(worker))
+                wait_for(lambda: count(daemon, "received_udp") > sent,
+                         "no statistics")
+                full.append(count(daemon, "drop_busy"))
+    memory.append(resident_kb(worker))
+    assert daemon.workers() == [worker]
+    assert memory[-1] - memory[1] < 512, f"memory grows: {memory}"
+    assert sorted(set(full)) == full and full[-1] > FLOOD / 2, full
+    daemon.wait_log("warning: .*updates_in_hand are in hand, .*dropped")
+    assert count(daemon, "accepted") == 256
+    assert sum("warning" in line for line in daemon.log.lines) < 100
+
+
+def count(daemon, name):
+    """A counter as the parent knows it now; without a line it is 0. The
+    second "statistics:" says that all of the first are there."""
+    at = [daemon.mark()]
+    for _ in range(2):
+        daemon.process.send_signal(signal.SIGUSR1)
+        at.append(daemon.log.after(
+            daemon.wait_log("notice: statistics:", start=at[-1])))
+    found = re.search(rf"statistics:.* {name}=(\d+)",
+                      "\n".join(daemon.log.lines[at[1] - 1:at[2] - 1]))
+    return int(found[1]) if found else 0
+
+
+def test_su13_dead_target_delays_nobody(start, targets):
+    """What waits for it alone keeps half of the places at most: three times as
+    many updates as there are places are answered at once."""
+    dead, *others = targets("dead", "b", "c", default=drop)
+    for other in others:
+        other.default = ok
+    daemon = start([dead.config(timeout_ms=60000)] + others,
+                   require_confirmation=2, updates_in_hand=128)
+    with daemon.udp_client() as client:
+        for turn in range(20):
+            requests = {i: update(f"h{turn}-{i}", ident=i) for i in range(20)}
+            for request in requests.values():
+                client.send(request)
+            for _ in requests:
+                answer = client.receive()
+                check(answer, requests[answer[1]], SIGNED())
+            if turn == 3:
+                daemon.wait_log("dead=timeout")
