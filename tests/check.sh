@@ -198,14 +198,16 @@ step_analyse()
 }
 
 # The same on the wire; the last ones are about workers with one socket.
-shared_socket='datagrams_wait or killed_worker or all_workers'
+shared_socket='datagrams_wait or killed_worker'
 shared_socket="$shared_socket or number_of_workers or listeners_change"
 step_e2e_portable()
 (
 	make=bmake MAKE=bmake
 	export MAKE
-	portable_build && pytests build-portable tests/e2e/frontend/test_client_udp.py \
-	    tests/e2e/frontend/test_client_tsig.py tests/e2e/target/test_target_udp.py &&
+	portable_build && pytests build-portable \
+	    tests/e2e/frontend/test_client_udp.py \
+	    tests/e2e/frontend/test_client_tsig.py \
+	    tests/e2e/target/test_target_udp.py &&
 	    pytests build-portable tests/e2e/parent/test_processes.py \
 		tests/e2e/parent/test_reload.py -k "$shared_socket"
 )
@@ -226,10 +228,14 @@ sanitized()
 }
 
 # Zone sync with in-memory servers: repair, fill, restore, retry and reload.
-sync_tests=$(printf 'target/test_health.py::test_%s ' what_was_missed \
-    wiped_target_is_filled fault_t25_restored_target_is_repaired \
-    only_holder_goes_down answer_is_lost_after_an_old_update \
-    name_with_ten_types_is_repaired two_clients_want_one_name \
+sync_tests=$(printf 'target/test_health.py::test_%s ' \
+    missed_updates_are_repaired \
+    wiped_target_is_filled \
+    restored_target_is_repaired \
+    update_fails_while_only_stale_targets_are_up \
+    update_is_kept_when_its_response_is_lost \
+    name_with_ten_types_is_repaired \
+    only_one_of_two_clients_gets_a_name \
     down_target_is_removed_from_the_zone)
 
 # Leaks are looked for by ptrace, which the daemon forbids.
@@ -239,12 +245,13 @@ step_e2e_asan()
 	asan_build gcc build-asan && (
 		cd tests/e2e && sanitized asan \
 		    ASAN_OPTIONS=detect_leaks=0:detect_stack_use_after_return=1 \
-		    frontend/test_client_udp.py frontend/test_client_tsig.py frontend/test_client_tcp.py \
-		    target/test_target_udp.py target/test_target_loss.py target/test_target_tcp.py \
-		    frontend/test_replay.py parent/test_processes.py parent/test_reload.py \
-		    control/test_control.py update/test_forwarding.py $sync_tests \
-		    --deselect frontend/test_client_tsig.py::test_t44_flood_of_bad_macs \
-		    --deselect parent/test_reload.py::test_stop_during_a_reload_is_quick
+		    frontend/test_client_udp.py frontend/test_client_tsig.py \
+		    frontend/test_client_tcp.py target/test_target_udp.py \
+		    target/test_target_loss.py target/test_target_tcp.py \
+		    frontend/test_replay.py parent/test_processes.py \
+		    parent/test_reload.py control/test_control.py \
+		    update/test_forwarding.py $sync_tests \
+		    -k 'not (bad_mac_flood or during_a_reload_is_quick)'
 	)
 }
 
@@ -257,10 +264,11 @@ step_e2e_tsan()
 	    make -C build-tsan -j"$jobs" --no-print-directory check \
 		TESTS="$tsan_units" check_PROGRAMS="$tsan_units" && (
 		cd tests/e2e && sanitized tsan TSAN_OPTIONS=halt_on_error=0 \
-		    target/test_target_udp.py target/test_target_loss.py target/test_target_tcp.py \
-		    update/test_aggregate.py frontend/test_replay.py probe/test_probe.py \
+		    target/test_target_udp.py target/test_target_loss.py \
+		    target/test_target_tcp.py update/test_aggregate.py \
+		    frontend/test_replay.py probe/test_probe.py \
 		    update/test_forwarding.py $sync_tests \
-		    parent/test_reload.py::test_storm_of_reloads
+		    parent/test_reload.py::test_reload_storm_loses_no_update
 	)
 }
 
@@ -272,8 +280,11 @@ memchecked_units='base/test_base dns/test_hmac dns/test_msg dns/test_name
     request/test_response frontend/test_verify stats/test_stats dns/test_builder
     sync/test_diff sync/test_merge sync/test_metadata sync/test_txn
     sync/test_version update/test_fanout update/test_order'
-memchecked_e2e='test_row or s1_ or s2_ or s6_ or s9_ or s11_ or s12_ or o30'
-memchecked_e2e="$memchecked_e2e or o27_reused or o28 or client_by_tcp"
+memchecked_e2e=$(printf '%s or ' request_is_validated single_request \
+    pipelined_requests fragmented_request split_length_prefix \
+    malformed_request half_closed client_disconnect framing \
+    pending_updates_fail connection_is_reused)
+memchecked_e2e="$memchecked_e2e tcp_clients_share"
 memcheck='valgrind -q --leak-check=full --show-leak-kinds=definite
     --errors-for-leak-kinds=definite'
 
@@ -298,8 +309,9 @@ step_valgrind()
 		$memcheck --error-exitcode=1 'build-valgrind/tests/unit/{}' &&
 	    $memcheck --error-exitcode=1 build-valgrind/tests/sim/sim 1 4 && (
 		cd tests/e2e && DDNS_MUX=$logs/memchecked $pytest \
-		    frontend/test_client_udp.py::test_row frontend/test_client_tcp.py \
-		    target/test_target_tcp.py -k "$memchecked_e2e" &&
+		    frontend/test_client_udp.py::test_request_is_validated \
+		    frontend/test_client_tcp.py target/test_target_tcp.py \
+		    -k "$memchecked_e2e" &&
 		    DDNS_MUX=$logs/memchecked $pytest $sync_tests
 	) && ! grep . "$report".*
 }
@@ -308,8 +320,8 @@ step_valgrind()
 step_storm()
 {
 	configured build-gcc gcc --with-hmac=evp_mac &&
-	    DDNS_MUX_STORM_S=30 pytests build-gcc -rP tests/e2e/parent/test_reload.py \
-		-k under-load
+	    DDNS_MUX_STORM_S=30 pytests build-gcc -rP \
+		tests/e2e/parent/test_reload.py -k under-load
 }
 
 # Each call that may fail, failing once, in the build with the sanitizers. A

@@ -63,6 +63,6 @@ def check_refusal(run, old):
     old.ctl("status")
 
 
-def test_each_call_of_the_new_parent(shim, target):
+def test_one_daemon_serves_after_any_failure(shim, target):
     calls = take_over(shim, target)
     each(lambda call: take_over(shim, target, call), calls)

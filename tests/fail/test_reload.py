@@ -191,7 +191,7 @@ def check_reason(lines, call):
     (PARENT, OF_RELOAD, 60),
     (NEW_READER, OF_READER, 20),
     (NEW_WORKER, OF_WORKER, 5)], ids=["parent", "reader", "worker"])
-def test_hangup(daemon, process, functions, least):
+def test_sighup_reloads_or_logs_the_failure(daemon, process, functions, least):
     """More of everything, or less: it is taken, or it is said why not."""
     def attempt(call):
         wanted = 3 - daemon.ntargets
@@ -204,7 +204,7 @@ def test_hangup(daemon, process, functions, least):
     assert n_tried(daemon, process, functions, attempt) >= least
 
 
-def test_bad_file(daemon):
+def test_invalid_file_is_never_loaded(daemon):
     def attempt(call):
         replace(daemon, "listen_udp = [1];\n")
         assert not is_taken(daemon, hang_up(daemon, call), 0)
@@ -212,7 +212,7 @@ def test_bad_file(daemon):
     assert n_tried(daemon, NEW_READER, ["memory", "foreign"], attempt) > 10
 
 
-def test_fifo_without_poll(daemon):
+def test_poll_failure_does_not_hang_on_a_fifo(daemon):
     """The child that reads a FIFO is not waited for in vain."""
     os.mkfifo(daemon.folder / "fifo")
     replace(daemon, '@include "fifo"\n')
@@ -226,7 +226,7 @@ def test_fifo_without_poll(daemon):
 # Questions
 
 
-def test_reload_command(daemon):
+def test_reload_command_reports_the_true_result(daemon):
     """Its answer is what has happened, if there is one."""
     def attempt(call):
         wanted = 3 - daemon.ntargets
@@ -250,7 +250,7 @@ def test_reload_command(daemon):
 @pytest.mark.parametrize("words", [
     ["status"], ["stats", "--prometheus"], ["disable", "one"],
     ["probe", "one"]], ids=" ".join)
-def test_answer(daemon, words):
+def test_control_response_is_correct_or_an_error(daemon, words):
     """The usual one, or none, or that there is no memory for it."""
     usual = ask(daemon, *words)
 
@@ -268,8 +268,8 @@ def test_answer(daemon, words):
 
 
 @pytest.mark.parametrize("error", [errno.EMFILE, errno.ENFILE, errno.ENOMEM,
-                                   errno.ENOBUFS])
-def test_accept_pauses(daemon, error):
+                                   errno.ENOBUFS], ids=errno.errorcode.get)
+def test_control_accept_backs_off(daemon, error):
     """Ten tries in a second for one who waits, and then he is heard."""
     daemon.control.is_lasting = 1
     began = time.monotonic()

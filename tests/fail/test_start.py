@@ -175,8 +175,10 @@ NOT_LOG = [f for f in ERRORS if f != "write"]
 
 
 @pytest.mark.parametrize("process, functions, workers", [
-    (PARENT, NOT_LOG, 2), (READER, ERRORS, 1), (WORKER, ERRORS, 1)])
-def test_foreground(shim, target, tmp_path, process, functions, workers):
+    (PARENT, NOT_LOG, 2), (READER, ERRORS, 1), (WORKER, ERRORS, 1)],
+    ids=["parent", "reader", "worker"])
+def test_foreground_start_serves_or_exits_1(shim, target, tmp_path, process,
+                                            functions, workers):
     """The parent of two workers, who reads its file, and a worker alone."""
     file = configuration(tmp_path, target, workers=workers)
     args = ["-d", "-f", file, "-p", str(tmp_path / "pid")]
@@ -211,8 +213,9 @@ def detach(shim, file, pidfile, call=None):
             raise explained(run, cause) from cause
 
 
-@pytest.mark.parametrize("process", [0, 2, 3])
-def test_background(shim, target, tmp_path, process):
+@pytest.mark.parametrize("process", [0, 2, 3],
+                         ids=["launcher", "parent", "worker"])
+def test_background_start_serves_or_exits_1(shim, target, tmp_path, process):
     """Who starts it, the parent, and a worker."""
     file = configuration(tmp_path, target)
     counted = detach(shim, file, tmp_path / "pid")
@@ -245,7 +248,7 @@ def full_configuration(folder):
     return str(file)
 
 
-def test_check(shim, tmp_path):
+def test_check_prints_everything_or_exits_1(shim, tmp_path):
     """-nv prints all of the configuration, or ends with status 1."""
     file = full_configuration(tmp_path)
 
@@ -293,7 +296,7 @@ def restart(shim, target, call, folder):
             raise explained(run, cause) from cause
 
 
-def test_restart(shim, target, tmp_path):
+def test_worker_restart_survives_any_failure(shim, target, tmp_path):
     calls = restart(shim, target, None, tmp_path)
 
     def attempt(call):

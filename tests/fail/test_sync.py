@@ -92,7 +92,8 @@ def test_pass_repairs_a_restored_target(shim):
         assert world.descriptors() <= before + 2, "descriptors are lost"
 
 
-@pytest.mark.parametrize("thread", [MAIN_THREAD, TARGET_THREAD])
+@pytest.mark.parametrize("thread", [MAIN_THREAD, TARGET_THREAD],
+                         ids=["main-thread", "target-thread"])
 def test_acknowledged_update_is_on_both_targets(shim, thread):
     with SyncedWorld(shim, "udp to udp") as world:
         def serve():

@@ -151,8 +151,9 @@ def every_call(world, thread):
 
 @needs_root  # to see its descriptors
 @pytest.mark.parametrize("scenario", SCENARIOS)
-@pytest.mark.parametrize("thread", [MAIN_THREAD, TARGET_THREAD])
-def test_every_call(shim, scenario, thread):
+@pytest.mark.parametrize("thread", [MAIN_THREAD, TARGET_THREAD],
+                         ids=["main-thread", "target-thread"])
+def test_no_failure_causes_a_wrong_response(shim, scenario, thread):
     with World(shim, scenario) as world:
         world.serve_well()
         before = world.descriptors()
@@ -162,8 +163,9 @@ def test_every_call(shim, scenario, thread):
 
 
 @pytest.mark.parametrize("scenario", SCENARIOS)
-@pytest.mark.parametrize("thread", [MAIN_THREAD, TARGET_THREAD])
-def test_first_update(shim, scenario, thread):
+@pytest.mark.parametrize("thread", [MAIN_THREAD, TARGET_THREAD],
+                         ids=["main-thread", "target-thread"])
+def test_first_update_survives_any_failure(shim, scenario, thread):
     """What is called once for a target: a daemon each. None hangs up: the
     parent may just be asking whether the target is there."""
     with World(shim, scenario) as world:
@@ -195,13 +197,13 @@ def serve_although(world, call):
 @pytest.mark.parametrize("scenario, function", [
     ("udp to udp", "sendmmsg"), ("udp to tcp", "send")])
 @pytest.mark.parametrize("error", [errno.EAGAIN, errno.EINTR, errno.ENOBUFS,
-                                   errno.ENOMEM])
-def test_h06_sent_a_little_later(shim, scenario, function, error):
+                                   errno.ENOMEM], ids=errno.errorcode.get)
+def test_transient_send_error_is_retried(shim, scenario, function, error):
     with World(shim, scenario) as world:
         serve_although(world, Call(WORKER, function, 1, error, TARGET_THREAD))
 
 
-def test_second_try(shim):
+def test_broken_connection_is_retried_immediately(shim):
     """A connection that is found broken when a copy is sent: the copy goes
     out by another one at once, and not when something else happens."""
     with World(shim, "udp to tcp") as world:
@@ -210,8 +212,8 @@ def test_second_try(shim):
 
 
 @pytest.mark.parametrize("error", [errno.EMFILE, errno.ENFILE, errno.ENOMEM,
-                                   errno.ENOBUFS])
-def test_h04_accept_pauses(shim, error):
+                                   errno.ENOBUFS], ids=errno.errorcode.get)
+def test_accept_backs_off(shim, error):
     """Ten tries in a second, and datagrams are served meanwhile."""
     with World(shim, "udp to udp") as world:
         world.control.is_lasting = 1
@@ -238,7 +240,7 @@ def n_failing(world, thread):
     assert n > 1, "libcrypto asks for no memory"
 
 
-def test_forged_answer(shim):
+def test_forged_response_is_never_accepted(shim):
     with World(shim, "udp to udp", timeout_ms=400) as world:
         world.serve_well()
         world.one.reset(fake.odd(key=fake.FOREIGN_KEY))
@@ -250,7 +252,7 @@ def test_forged_answer(shim):
         world.recover()
 
 
-def test_forged_update(shim):
+def test_forged_update_is_never_forwarded(shim):
     with World(shim, "udp to udp") as world:
         world.serve_well()
         world.one.reset()

@@ -42,7 +42,7 @@ def controlled(start, targets):
 # Looking
 
 
-def test_status_good(controlled):
+def test_status_reports_a_healthy_daemon(controlled):
     daemon, *_ = controlled(workers=2)
     assert_answers(daemon.udp)
 
@@ -60,7 +60,7 @@ def test_status_good(controlled):
     assert len(explained.splitlines()) > len(text.splitlines())
 
 
-def test_status_without_traffic(start, targets):
+def test_status_shows_health_without_traffic(start, targets):
     """Who is there is known from the start, and who is not."""
     one, two = targets("one", "two")
     daemon = start([one, two, fake.closed("three")], control_socket=True,
@@ -72,7 +72,7 @@ def test_status_without_traffic(start, targets):
                      daemon.ctl("status", status=1))
 
 
-def test_stats(controlled):
+def test_stats_prints_counters(controlled):
     daemon, *_ = controlled()
     assert_answers(daemon.udp)
 
@@ -84,7 +84,7 @@ def test_stats(controlled):
     assert ["accepted", "1"] in lines
 
 
-def test_watch(controlled):
+def test_watch_streams_updates(controlled):
     daemon, *_ = controlled()
     with subprocess.Popen([mux.CTL, "-s", str(daemon.socket), "watch"],
                           stdout=subprocess.PIPE, text=True) as watcher:
@@ -110,7 +110,7 @@ def line_for(daemon, watcher):
     return wait_for(seen, "no line")
 
 
-def test_plain_zones_are_not_claimed_equal(controlled):
+def test_plain_zones_are_not_reported_in_sync(controlled):
     daemon, *_ = controlled()
     assert zones(daemon) == {}
     assert not re.search("equal|sync", daemon.ctl())
@@ -147,7 +147,7 @@ def test_wait_finds_a_conflict_and_status_explains_it(synced, pair):
     assert f"zone {zone['zone']} on mem-2\n" in daemon.ctl("stats")
 
 
-def test_miss_shows_at_once_and_history_survives_a_reload(synced, pair):
+def test_missed_update_shows_and_survives_a_reload(synced, pair):
     daemon = synced(pair)
     pair[1].stop()
     add(daemon.tcp[1], wire.GOLDEN_KEY, "a")
@@ -167,14 +167,14 @@ def test_miss_shows_at_once_and_history_survives_a_reload(synced, pair):
     assert zones(daemon)["mem-2"]["verified_s"] == 0
 
 
-def test_each_idle_owner_detects_an_outage(start):
+def test_each_idle_shard_detects_an_outage(start):
     daemon = start([fake.closed("one")], control_socket=True, workers=3,
                    sync_zones=[f"z{n}.test" for n in range(20)])
     wait_for(lambda: 'workers_down{target="one"} 3\n' in daemon.ctl(
         "stats", "--prometheus"), "a worker is not polled")
 
 
-def test_mistake_of_a_client_leaves_targets_up(synced, pair):
+def test_client_error_leaves_targets_up(synced, pair):
     daemon = synced(pair)
     assert send_update(daemon.tcp[1], wire.GOLDEN_KEY, ["delete a"],
                        "typo.test") == "NOTAUTH"
@@ -185,7 +185,7 @@ def test_mistake_of_a_client_leaves_targets_up(synced, pair):
 # Changing
 
 
-def test_reload(controlled):
+def test_reload_reports_its_result(controlled):
     daemon, one, two = controlled()
     daemon.rewrite([one], control_socket=True)
     assert daemon.ctl("reload") == "reload: target two: removed\n"
@@ -199,7 +199,7 @@ def test_reload(controlled):
     assert_answers(daemon.udp)
 
 
-def test_disable_and_enable(controlled):
+def test_disabled_target_is_skipped_until_enabled(controlled):
     """Not sent to, not waited for, not counted; reloads keep it so."""
     daemon, one, two = controlled()
     two.reset(fake.drop)
@@ -227,7 +227,7 @@ def test_disable_and_enable(controlled):
     daemon.ctl("status")
 
 
-def test_wait(start, targets):
+def test_wait_blocks_until_targets_are_in_sync(start, targets):
     """Until who was away is back and has all: what it has said before that
     does not count."""
     one, = targets("one")
@@ -247,7 +247,7 @@ def test_wait(start, targets):
     assert "no such target" in daemon.ctl("wait", "three", status=3)
 
 
-def test_all_disabled(controlled):
+def test_status_is_down_with_all_targets_disabled(controlled):
     daemon, *_ = controlled()
     daemon.ctl("disable", "one")
     daemon.ctl("disable", "two")
@@ -257,7 +257,7 @@ def test_all_disabled(controlled):
     daemon.wait_log("every target of this zone is disabled")
 
 
-def test_disabled_target_that_goes_is_forgotten(controlled):
+def test_removing_a_target_clears_its_disabled_state(controlled):
     daemon, one, two = controlled()
     daemon.ctl("disable", "two")
     daemon.rewrite([one], control_socket=True)
@@ -268,7 +268,7 @@ def test_disabled_target_that_goes_is_forgotten(controlled):
     assert two.received
 
 
-def test_log_level(controlled):
+def test_log_level_can_be_changed(controlled):
     daemon, *_ = controlled(options=())
     mark = daemon.mark()
     assert_answers(daemon.udp)
@@ -281,7 +281,7 @@ def test_log_level(controlled):
     assert "levels: " in daemon.ctl("log-level", "loud", status=3)
 
 
-def test_words(controlled):
+def test_invalid_commands_are_rejected(controlled):
     daemon, *_ = controlled()
     for words in (["frobnicate"], ["status", "x"], ["disable"],
                   ["disable", "one", "two"], ["--prometheus", "status"],
@@ -290,7 +290,7 @@ def test_words(controlled):
     assert "no such target" in daemon.ctl("disable", "three", status=3)
 
 
-def test_usage():
+def test_invalid_option_prints_usage():
     for words in (["-x"], ["-V", "status"], ["status", "a b"],
                   ["status", ""], ["genkey"],
                   ["genkey", "a", "hmac-sha256", "b"], ["genkey", "-a"],
@@ -305,7 +305,7 @@ def test_usage():
         assert done.stderr.rpartition("usage:")[2].count("\n") == 11
 
 
-def test_nobody_there(tmp_path):
+def test_missing_daemon_is_reported(tmp_path):
     done = subprocess.run([mux.CTL, "-s", str(tmp_path / "none"), "status"],
                           capture_output=True, text=True, check=False)
     assert done.returncode == 3
@@ -316,7 +316,7 @@ def test_nobody_there(tmp_path):
 
 
 @needs_root
-def test_sf8_owner_and_mode(controlled):
+def test_control_group_has_read_only_access(controlled):
     daemon, *_ = controlled(user="nobody", control_group="daemon")
     found = daemon.socket.stat()
     assert stat.S_IMODE(found.st_mode) == 0o660
@@ -336,7 +336,7 @@ def test_sf8_owner_and_mode(controlled):
 
 
 @needs_root
-def test_directory_is_made(start, targets, stack):
+def test_socket_directory_is_created(start, targets, stack):
     """/run is empty after each boot."""
     folder = stack.enter_context(tempfile.TemporaryDirectory())
     os.chmod(folder, 0o755)
@@ -354,7 +354,7 @@ def test_stale_socket_is_replaced(start, targets, tmp_path):
     start(targets("one"), control_socket=str(path))
 
 
-def test_what_is_in_use_is_left_alone(controlled, tmp_path):
+def test_socket_path_in_use_is_not_replaced(controlled, tmp_path):
     """Another daemon's socket, and what is no socket."""
     daemon, one, _ = controlled()
     other = mux.write_secret(tmp_path / "other.conf", mux.config_text(
@@ -372,7 +372,7 @@ def test_what_is_in_use_is_left_alone(controlled, tmp_path):
 
 
 @needs_root
-def test_sh4_those_who_look_lock_nobody_out(controlled):
+def test_read_only_users_cannot_lock_out_admins(controlled):
     """Nor do they hold more than their share of the places."""
     daemon, *_ = controlled(user="nobody", control_group="daemon")
     daemon.folder.chmod(0o755)
@@ -413,7 +413,7 @@ def request(text):
     return text.encode().ljust(REQUEST_OCTETS, b"\0")
 
 
-def test_pieces(controlled):
+def test_fragmented_command_is_reassembled(controlled):
     daemon, *_ = controlled()
     with connect(daemon) as peer:
         for octet in request("status"):
@@ -424,8 +424,10 @@ def test_pieces(controlled):
 @pytest.mark.parametrize("junk", [
     b"\xff" * REQUEST_OCTETS, b"status " * 100, b" " * 511 + b"\0",
     request("status\n"), request("disable " + "x" * 400), bytes(512),
-    request("status --json --json"), request("a b c d e f")])
-def test_sf8_junk(controlled, junk):
+    request("status --json --json"), request("a b c d e f")],
+    ids=["binary", "unterminated", "spaces", "newline", "long-argument",
+         "empty", "repeated-option", "too-many-arguments"])
+def test_malformed_command_is_harmless(controlled, junk):
     daemon, *_ = controlled()
     with connect(daemon) as peer:
         with contextlib.suppress(BrokenPipeError, ConnectionResetError):
@@ -435,7 +437,7 @@ def test_sf8_junk(controlled, junk):
     assert "good" in daemon.ctl("status")
 
 
-def test_sf8_peers_are_limited(controlled):
+def test_control_connections_are_limited(controlled):
     """Those that say nothing give way after a while; nothing blocks."""
     daemon, *_ = controlled()
     peers = [connect(daemon) for _ in range(14)]
@@ -450,7 +452,7 @@ def test_sf8_peers_are_limited(controlled):
     daemon.ctl("status")
 
 
-def test_sh4_what_was_given_up_is_not_done(controlled):
+def test_abandoned_command_is_not_executed(controlled):
     """The daemon was busy, and its caller waited for no answer."""
     daemon, *_ = controlled()
     daemon.process.send_signal(signal.SIGSTOP)
@@ -461,13 +463,13 @@ def test_sh4_what_was_given_up_is_not_done(controlled):
     assert [t["state"] for t in found["targets"]] == ["up", "up"]
 
 
-def test_silent_peer_is_cut_off(controlled):
+def test_idle_connection_is_closed(controlled):
     daemon, *_ = controlled()
     with connect(daemon) as peer:
         assert answer_of(peer) == b""
 
 
-def test_no_secret_comes_out(controlled):
+def test_output_contains_no_secret(controlled):
     daemon, one, two = controlled()
     assert_answers(daemon.udp)
     said = daemon.ctl("status") + daemon.ctl("stats")
@@ -485,7 +487,7 @@ def test_no_secret_comes_out(controlled):
 # Completion
 
 
-def test_completion(controlled):
+def test_bash_completes_commands_and_targets(controlled):
     daemon, *_ = controlled(sync_zones=["a.test"])
     file = mux.ROOT / "conf" / "ddns-muxctl.bash"
     folder = str(mux.pathlib.Path(mux.CTL).parent)
@@ -511,7 +513,7 @@ def test_completion(controlled):
     assert complete(*at, "sync", "a.test.", "--from", "") == ["one", "two"]
 
 
-def test_places_for_who_is_short(start, targets, stack):
+def test_watchers_cannot_block_a_reload(start, targets, stack):
     """However many watch, another one can reload."""
     daemon = start(targets("one"), control_socket=True)
     for _ in range(8):
@@ -522,7 +524,7 @@ def test_places_for_who_is_short(start, targets, stack):
     daemon.ctl("reload")
 
 
-def test_daemon_stands_still(start, targets):
+def test_unresponsive_daemon_is_reported(start, targets):
     """Whoever asks for its state hears of that."""
     daemon = start(targets("one"), control_socket=True)
     os.kill(daemon.pid, signal.SIGSTOP)

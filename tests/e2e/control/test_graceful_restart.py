@@ -80,7 +80,7 @@ def fails(daemon, *, status=1, **how):
 
 
 @pytest.mark.parametrize("before, after", [(1, 1), (3, 3), (1, 3), (3, 1)])
-def test_takes_over(stack, began, targets, before, after):
+def test_new_daemon_replaces_the_old_one(stack, began, targets, before, after):
     one, = targets("one")
     daemon = began([one], workers=before)
     old = daemon.workers()
@@ -124,7 +124,7 @@ def test_nothing_is_lost_under_load(stack, began, targets):
     assert not daemon.log.find("error|killed")
 
 
-def test_former_finishes_what_it_has(stack, began, targets):
+def test_old_daemon_completes_inflight_updates(stack, began, targets):
     """An update of before is answered by the former, one of after by the
     new one, while the first still waits."""
     gate = fake.Gate()
@@ -146,7 +146,7 @@ def test_former_finishes_what_it_has(stack, began, targets):
     is_alive(heir)
 
 
-def test_other_listeners(stack, began, targets):
+def test_listeners_can_change(stack, began, targets):
     """What both have stays; the rest is bound, or closed."""
     one, = targets("one")
     daemon = began([one], listen_udp=["127.0.0.1:0", "127.0.0.2:0"])
@@ -160,7 +160,7 @@ def test_other_listeners(stack, began, targets):
         free.bind(gone)
 
 
-def test_one_that_fails_changes_nothing(stack, began, targets):
+def test_failed_restart_changes_nothing(stack, began, targets):
     """A mistake in the file, a port that another has, no user: and then it
     works all the same."""
     one, = targets("one")
@@ -179,7 +179,7 @@ def test_one_that_fails_changes_nothing(stack, began, targets):
     is_alive(succeed(stack, daemon, [one]))
 
 
-def test_nobody_to_take_over_from(began, targets, tmp_path):
+def test_restart_needs_a_running_daemon(began, targets, tmp_path):
     one, = targets("one")
     daemon = began([one])
     daemon.rewrite([one], control_socket=str(tmp_path / "other.sock"))
@@ -189,7 +189,7 @@ def test_nobody_to_take_over_from(began, targets, tmp_path):
 
 
 @needs_root
-def test_sh3_stranger_hands_nothing_over(targets, tmp_path):
+def test_sockets_from_an_untrusted_user_are_rejected(targets, tmp_path):
     """Whose sockets a daemon took, would get its clients' updates."""
     script = ("import socket, sys, time\ns = socket.socket(socket.AF_UNIX)\n"
               "s.bind(sys.argv[1])\ns.listen()\nprint(flush=True)\n"
@@ -234,7 +234,7 @@ def receive_all(sock):
     return said, found
 
 
-def test_one_at_a_time(stack, began, targets):
+def test_concurrent_restart_is_rejected(stack, began, targets):
     one, = targets("one")
     daemon = began([one], workers=2)
     daemon.rewrite([one], **fixed(daemon))
@@ -249,7 +249,7 @@ def test_one_at_a_time(stack, began, targets):
 
 
 @needs_root
-def test_strangers_get_no_sockets(began, targets):
+def test_unprivileged_users_get_no_sockets(began, targets):
     """Not even one who may look: control_group."""
     one, = targets("one")
     daemon = began([one], control_group="daemon")
@@ -267,7 +267,7 @@ def test_strangers_get_no_sockets(began, targets):
 
 
 @needs_root
-def test_drops_root_and_keeps_its_files(stack, began, targets):
+def test_new_daemon_drops_privileges_and_keeps_its_files(stack, began, targets):
     """As on a system: root starts it, and folders are root's."""
     one, = targets("one")
     daemon = began([one], user="nobody")
@@ -299,7 +299,7 @@ def begin_taking(daemon, group):
     return heir
 
 
-def test_former_daemon_is_stopped_meanwhile(began, targets):
+def test_restart_survives_shutdown_of_the_old_daemon(began, targets):
     """The new one goes on with its control socket and its pid file."""
     group = targets("one")
     daemon = began(group)
@@ -391,7 +391,7 @@ def managed(start, keeper, targets, **settings):
     return daemon
 
 
-def test_manager_keeps_what_waits(stack, start, targets, keeper):
+def test_fd_store_preserves_queued_requests(stack, start, targets, keeper):
     """What is sent between one program and the next is answered."""
     one, = targets("one")
     daemon = managed(start, keeper, [one], workers=2)
@@ -411,7 +411,7 @@ def test_manager_keeps_what_waits(stack, start, targets, keeper):
         assert by_tcp.receive()
 
 
-def test_manager_forgets_what_is_not_used(stack, start, targets, keeper):
+def test_unused_sockets_leave_the_fd_store(stack, start, targets, keeper):
     one, = targets("one")
     daemon = managed(start, keeper, [one],
                      listen_udp=["127.0.0.1:0", "127.0.0.2:0"])
@@ -432,7 +432,8 @@ def test_manager_forgets_what_is_not_used(stack, start, targets, keeper):
         free.bind(kept)
 
 
-def test_what_others_were_given_is_not_touched(stack, start, targets, keeper):
+def test_sockets_passed_to_another_pid_are_ignored(stack, start, targets,
+                                                   keeper):
     one, = targets("one")
     daemon = managed(start, keeper, [one])
     daemon.rewrite([one])

@@ -48,7 +48,7 @@ def fixture_compare(stack, tmp_path):
 # What differs
 
 
-def test_equal(compare):
+def test_equal_zones_print_nothing(compare):
     """In any order and any case, in one answer or in many: no output."""
     def one_by_one(stream):
         for record in zone(host(2), rr(f"H1.{ZONE}", PTR,
@@ -60,7 +60,7 @@ def test_equal(compare):
     assert done.stdout == done.stderr == ""
 
 
-def test_different(compare):
+def test_differences_are_listed(compare):
     run = compare(Primary(host(1), host(2), host(3)),
                   Primary(host(1), host(2, last=9)),
                   Primary(host(1), host(2), host(3)))
@@ -77,7 +77,7 @@ h3.{ZONE}. 300 IN A 192.0.2.1
         "no such target in the configuration\n")
 
 
-def test_json(compare):
+def test_result_is_printed_as_json(compare):
     odd = rr(b"\3a\"\\" + wire.name(ZONE), TXT, rdata=b"\4\"\\\n\xff")
     run = compare(Primary(host(1), odd), Primary(host(1)))
     found = json.loads(run("--json", "compare", ZONE, status=1).stdout)
@@ -100,7 +100,7 @@ def changing(*states):
     return Primary(behave=send)
 
 
-def test_updates_in_between(compare):
+def test_concurrent_updates_are_not_differences(compare):
     """Read before an update here, behind it there; then both have it. And
     so again with the next update."""
     old, new, newer = host(1), host(1, last=2), host(1, last=3)
@@ -112,7 +112,7 @@ def test_updates_in_between(compare):
     assert run("compare", ZONE, status=1).stdout.endswith("A 192.0.2.2\n")
 
 
-def test_second_look_waits(compare):
+def test_second_transfer_waits_for_inflight_updates(compare):
     """For as long as an update may take."""
     begun = time.monotonic()
     compare(Primary(host(1)), Primary())("compare", ZONE, status=1)
@@ -122,7 +122,7 @@ def test_second_look_waits(compare):
 # Which zones
 
 
-def test_zones_of_the_configuration(compare):
+def test_configured_zones_are_compared_by_default(compare):
     """Each once, where two of the targets have it."""
     one, two, three = Primary(host(1)), Primary(), Primary()
     with one, two, three:
@@ -136,7 +136,7 @@ def test_zones_of_the_configuration(compare):
         assert three.questions == 0
 
 
-def test_nothing_to_compare(compare):
+def test_invalid_arguments_are_reported(compare):
     run = compare(Primary(), Primary())
     for words in ([], ["t1", "t2"], [ZONE, "t1"]):
         done = run("compare", *words, status=3)
@@ -202,7 +202,7 @@ BEHAVIOURS = {
 
 
 @pytest.mark.parametrize("name", BEHAVIOURS)
-def test_bad_transfer(compare, name):
+def test_failed_transfer_names_its_target(compare, name):
     """It is said of the one that it is true of, and nothing is compared."""
     behave, error = BEHAVIOURS[name]
     timeout_ms = 50 if "silent" in name else LONG_MS
@@ -214,14 +214,14 @@ def test_bad_transfer(compare, name):
     assert line.startswith(f"ddns-muxctl: {ZONE}.: t2: ") and error in line
 
 
-def test_nobody_there(compare):
+def test_unreachable_target_is_reported(compare):
     with Primary() as gone:
         target = gone.as_target("gone")
     done = compare(Primary(), target)("compare", ZONE, status=2)
     assert "gone: TCP: Connection refused" in done.stderr
 
 
-def test_endless_and_slow(compare, shim):
+def test_endless_transfer_times_out(compare, shim):
     """Something comes all the time, but an hour is over."""
     def drip(stream):
         stream.send([SOA_RR])
@@ -234,7 +234,7 @@ def test_endless_and_slow(compare, shim):
     assert "t2: timeout: the response does not end" in done.stderr
 
 
-def test_endless_and_large(compare, tmp_path):
+def test_endless_transfer_hits_the_memory_limit(compare, tmp_path):
     """More names than there is memory for."""
     def flood(stream):
         pid = int((tmp_path / "pid").read_text())
@@ -254,7 +254,7 @@ def test_endless_and_large(compare, tmp_path):
 
 
 @needs_root
-def test_root_reads_nothing(compare):
+def test_transfers_are_parsed_without_privileges(compare):
     """What targets send is read as the daemon's user."""
     seen = []
 
@@ -273,7 +273,7 @@ def test_root_reads_nothing(compare):
 # What the daemon is told
 
 
-def test_result_is_shown(stack, start):
+def test_result_of_a_full_comparison_is_recorded(stack, start):
     """Of all zones on all targets; anything less says nothing of the rest."""
     pair = [stack.enter_context(Primary(*records)).as_target(name)
             for name, records in (("t1", [host(1)]), ("t2", []))]
@@ -302,7 +302,7 @@ def test_metadata_is_hidden_and_sync_zones_are_compared(compare):
     assert one.questions > 0
 
 
-def test_sync_dry_run(compare):
+def test_sync_dry_run_prints_the_changes(compare):
     run = compare(Primary(host(1)), Primary(host(2)), Primary())
     assert run("sync", ZONE, "--from", "t1", "--dry-run",
                status=1).stdout == f"""\
@@ -314,7 +314,7 @@ update add h1.{ZONE}. 300 IN A 192.0.2.1
 """
 
 
-def test_sync_errors(compare):
+def test_sync_reports_errors(compare):
     run = functools.partial(compare(Primary(behave=cut_off), Primary(host(2))),
                             "sync", "--yes", "--from")
     done = run("t1", ZONE, status=2)

@@ -96,7 +96,7 @@ def check_knot(printed):
     ("kea-ddns-key",), ("kea-ddns-key.example.org.", "hmac-sha384"),
     ("a", "hmac-sha224"), (LONGEST, "hmac-sha512"), ("1.2", "HMAC-SHA256"),
     ("true",), ("_x.-y_.z-",), ("key",)], ids=lambda w: "-".join(w)[-30:])
-def test_each_form_is_taken(tmp_path, words):
+def test_each_format_is_accepted_by_its_program(tmp_path, words):
     printed = Printed(tmp_path, *words)
     assert printed.name == words[0].rstrip(".")
     assert printed.algorithm == (*words, "hmac-sha256")[1].lower()
@@ -108,7 +108,7 @@ def test_each_form_is_taken(tmp_path, words):
         check(printed)
 
 
-def test_round_trip(tmp_path, start):
+def test_generated_keys_authenticate_an_update(tmp_path, start):
     """nsupdate -k, ddns-mux with the same file, and a target that has the
     secret of another one."""
     client = Printed(tmp_path, "kea-ddns-key")
@@ -134,7 +134,7 @@ def test_keys_differ():
     assert len(set(octets)) > 200, "640 octets of chance have 235 values"
 
 
-def test_names_have_no_case():
+def test_key_name_is_lower_cased():
     """PowerDNS finds keys in lower case only."""
     text = genkey("Kea-DDNS-Key.Example.ORG", "HMAC-sha512")
     assert 'key "kea-ddns-key.example.org" {' in text
@@ -146,12 +146,12 @@ def test_names_have_no_case():
     "a\\032b", "a/b", "a*b", "*/", "a;b", "a{b", "a$b", "a`b", "a#b", "a@b",
     "a:b", "a,b", "a=b", "a%sb", "\xe4", "x" * 64, LONGEST + "w",
     LONGEST + ".w", "x" * 100000])
-def test_bad_names(name):
+def test_invalid_name_is_rejected(name):
     text = genkey(name, status=3)
     assert text.startswith("ddns-muxctl: bad key name ")
 
 
-def test_names_that_look_like_options():
+def test_option_like_name_is_rejected():
     assert "usage:" in genkey("-a", status=3)
     assert "bad key name" in genkey("--", "-a", status=3)
 
@@ -160,13 +160,13 @@ def test_names_that_look_like_options():
     "hmac-md5", "hmac-md5.sig-alg.reg.int", "HMAC-MD5", "hmac-sha1",
     "hmac-sha256-128", "hmac-sha512-256", "sha256", "hmac-sha", "", "gss-tsig",
     "hmac-sha256 "])
-def test_bad_algorithms(algorithm):
+def test_invalid_algorithm_is_rejected(algorithm):
     text = genkey("a", algorithm, status=3)
     assert text.startswith(f'ddns-muxctl: no keys are made for "{algorithm}"')
     assert all(name in text for name in OCTETS)
 
 
-def test_needs_nothing(tmp_path):
+def test_needs_no_environment_and_creates_no_file(tmp_path):
     """No environment; and it leaves no file."""
     assert 'key "a"' in subprocess.run(
         [mux.CTL, "genkey", "a"], cwd=tmp_path, env={}, check=True,
@@ -174,7 +174,7 @@ def test_needs_nothing(tmp_path):
     assert not list(tmp_path.iterdir())
 
 
-def test_full_disk():
+def test_write_error_is_a_failure():
     """A key that was printed in part is none."""
     with open("/dev/full", "w", encoding="ascii") as full:
         done = subprocess.run([mux.CTL, "genkey", "a"], stdout=full,

@@ -101,7 +101,7 @@ def fixture_update(servers, tmp_path):
     return send
 
 
-def test_difference(compare, update):
+def test_dry_run_output_resolves_all_differences(compare, update):
     """What each has that the others lack; and what "sync --dry-run" prints
     makes all of them equal, whatever the type."""
     for name in SERVERS:
@@ -141,7 +141,7 @@ old.example.org. 300 IN A 192.0.2.3
     assert compare().stdout == ""
 
 
-def test_sync_of_signed_zones(servers, tmp_path):
+def test_signed_zones_are_synced(servers, tmp_path):
     """Signed Knot drops a CNAME that is added together with a deletion."""
     file = mux.write_secret(tmp_path / "sync.conf", mux.config_text(
         as_targets(servers, 20000), sync_zones=[FORWARD]))
@@ -153,7 +153,7 @@ def test_sync_of_signed_zones(servers, tmp_path):
         assert ask(server, host, "CNAME") == [f"new.{FORWARD}"]
 
 
-def test_updates_meanwhile(servers, start, tmp_path):
+def test_concurrent_updates_are_not_differences(servers, start, tmp_path):
     """One after the other all the time, by way of ddns-mux: not one is taken
     for a difference. Knot takes more than a second now and then."""
     daemon = start(as_targets(servers, 3000), [CLIENT_KEY], client_deadline_ms=3000)
@@ -182,7 +182,7 @@ def test_updates_meanwhile(servers, start, tmp_path):
 
 
 @pytest.mark.parametrize("name", SERVERS)
-def test_not_allowed(servers, tmp_path, name):
+def test_refused_transfer_is_explained(servers, tmp_path, name):
     """Each server says it in its way; we say what to do."""
     targets = as_targets(servers)
     other = random_key("other.")

@@ -47,7 +47,7 @@ class KeaAsPrinted(KeaD2):
         path.write_text(json.dumps(whole))
 
 
-def test_all_have_what_is_printed(tmp_path, start, stack):
+def test_generated_keys_work_with_all_servers(tmp_path, start, stack):
     kinds = {"pdns": (PowerDNSAsPrinted, "hmac-sha256"),
              "bind": (BindAsPrinted, "hmac-sha384"),
              "knot": (KnotAsPrinted, "hmac-sha512")}

@@ -144,7 +144,7 @@ def test_manual_edits_are_resolved(make_site, source, is_synced):
     assert muxctl(site.daemon.file, "compare", site.zone).stdout == ""
 
 
-def test_one_name_without_a_daemon(make_site):
+def test_one_name_is_synced_without_a_daemon(make_site):
     site = make_site()
     site.daemon.stop()
     site.edit("bind", "add a 60 A 192.0.2.1", "add b 60 A 192.0.2.2")

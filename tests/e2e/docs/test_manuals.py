@@ -57,7 +57,7 @@ def words(text):
 
 
 @each_manual
-def test_groff_renders_all(manual):
+def test_groff_and_mandoc_render_the_same_text(manual):
     done = run(find_program("groff"), "-mandoc", "-Tutf8", "-P-cbou", "-ww",
                "-rLL=1000n", "-rLT=1000n", str(DOC / manual))
     assert done.stderr == ""
@@ -65,7 +65,7 @@ def test_groff_renders_all(manual):
 
 
 @each_manual
-def test_groff_is_content(manual):
+def test_groff_prints_no_warnings(manual):
     """At the usual width."""
     done = run(find_program("groff"), "-mandoc", "-Tutf8", "-ww",
                str(DOC / manual))
@@ -76,8 +76,9 @@ def test_groff_is_content(manual):
 
 
 @pytest.mark.parametrize("binary, manual", [
-    (mux.BINARY, "ddns-mux.8"), (mux.CTL, "ddns-muxctl.8")])
-def test_synopsis_is_usage(binary, manual):
+    (mux.BINARY, "ddns-mux.8"), (mux.CTL, "ddns-muxctl.8")],
+    ids=["ddns-mux", "ddns-muxctl"])
+def test_synopsis_matches_usage(binary, manual):
     usage = run(binary, "-?").stderr.partition("usage: ")[2]
     usage = re.sub(r"\n +\[", " [", usage).splitlines()  # join wrapped lines
     synopsis = [line.strip() for line in section(manual, "SYNOPSIS")]
@@ -291,7 +292,7 @@ def read_items():
     return found
 
 
-def test_manual_is_parser(parser, items):
+def test_documented_settings_match_the_parser(parser, items):
     """Names, types, ranges, words, what is required, and defaults."""
     said = {(group, item.name): item.setting()
             for item in items for group in item.groups}
@@ -301,7 +302,7 @@ def test_manual_is_parser(parser, items):
         assert said[at] == setting, at
 
 
-def test_all_kinds_were_seen(parser):
+def test_parser_reports_every_setting_type(parser):
     """That the parser could not answer with less than it knows."""
     assert len(parser) > 40
     assert {s.type for s in parser.values()} == {
@@ -316,7 +317,7 @@ def test_all_kinds_were_seen(parser):
         "listen_udp", "listen_tcp", "targets"}
 
 
-def test_algorithms(tmp_path, items):
+def test_all_algorithms_are_documented(tmp_path, items):
     values = least("key", SECRET, "listen_udp")
     values["client", "algorithm"] = '"?"'
     [[_, text]] = Asked(tmp_path, values).complaints
@@ -325,7 +326,7 @@ def test_algorithms(tmp_path, items):
     assert set(known) == set(re.findall(r"hmac-[\w-]+\w", item.text[0]))
 
 
-def test_examples_in_the_manual(tmp_path, items, parser):
+def test_manual_examples_are_valid(tmp_path, items, parser):
     """Each is taken, and none says what holds anyhow."""
     for name in ("pdns1.key", "pdns2.key", "kea.key", "kea-ddns-key.key"):
         mux.write_secret(tmp_path / name, SECRET)
@@ -360,7 +361,7 @@ def assert_taken(folder, text, parser):
 # The files beside it
 
 
-def test_example_file(tmp_path, parser):
+def test_example_file_lists_all_settings_and_defaults(tmp_path, parser):
     """It has all settings, and what is commented out is the default."""
     file = mux.ROOT / "conf" / "ddns-mux.conf.example"
     as_it_is = re.sub(r'"ZXhhbXBsZSBv[^"]+"', '"c2VjcmV0IG5vdCBzaG93bg=="',
@@ -376,7 +377,7 @@ def test_example_file(tmp_path, parser):
     assert both[0].stdout == both[1].stdout
 
 
-def test_readme(parser):
+def test_readme_names_only_existing_settings(parser):
     """There are the settings that it names."""
     text = (mux.ROOT / "README").read_text(encoding="ascii")
     listed = text.partition("\nSettings\n---")[2].partition("\n\n\n")[0]

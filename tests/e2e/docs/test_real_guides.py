@@ -25,7 +25,7 @@ pytestmark = one_site
 
 
 @follows(*BASE, "KEA 6")
-def test_base(site):
+def test_base_setup_works(site):
     """The fixture has done its sections."""
     for section in BASE:
         for block in guide.section(section):
@@ -44,7 +44,7 @@ def test_every_section_is_followed():
 
 
 @follows(*(f"README {step}" for step in range(6)))
-def test_five_minutes(empty_site):
+def test_quick_start_works(empty_site):
     """A real client's lease is in both servers, and leaves them with it."""
     site = empty_site
     for step in range(5):
@@ -87,7 +87,7 @@ def opnsense(form):
 
 
 @follows(*(f"FREEBSD {step}" for step in range(1, 8)))
-def test_freebsd(empty_site):
+def test_freebsd_guide_works(empty_site):
     """Its folders lead to ours. What only FreeBSD has can't be done here:
     tests/bsd.sh looks at the rc.d script."""
     site = empty_site
@@ -121,7 +121,7 @@ def test_freebsd(empty_site):
 
 
 @follows("KEA 3")
-def test_dhcp_server(site):
+def test_dhcp_server_configuration_is_valid(site):
     """It takes the file, and starts with it."""
     site.follow("KEA 3")
     site.kea.stop("kea-dhcp4-server")
@@ -132,7 +132,7 @@ def both_servers(old, part):
 
 
 @follows("KEA 5")
-def test_several(site):
+def test_kea_works_with_several_daemons(site):
     part, listen = map(site.take, guide.section("KEA 5"))
     second = site.host("mux-2")
     second.run("chmod 750 /etc/ddns-mux")
@@ -161,7 +161,7 @@ def without_timeout(old):
     return re.sub('"dns-server-timeout": .*', "", old)
 
 
-def test_default_timeout(site):
+def test_kea_default_timeout_is_as_documented(site):
     """KEA 4: three attempts of 0.1 s before Kea 2.3.4, of 0.5 s since."""
     version = site.kea.run("kea-dhcp-ddns -v").strip()
     is_old = tuple(map(int, version.split(".")[:3])) < (2, 3, 4)
@@ -214,7 +214,7 @@ def with_grants(old, part):
 
 
 @follows("BIND 1", "BIND 2", "BIND 3", "BIND 4", "KEYS 3")
-def test_bind(site):
+def test_bind_guide_works(site):
     bind = site.host("bind")
     bind.start("named")
     site.follow("BIND 1")
@@ -244,7 +244,7 @@ def with_entry(old, part):
 
 
 @follows("KNOT 1", "KNOT 2", "KNOT 3", "KNOT 4", "KEYS 4")
-def test_knot(site):
+def test_knot_guide_works(site):
     knot = site.host("knot")
     knot.start("knot")
     site.follow("KNOT 1")
@@ -290,7 +290,7 @@ def in_ddns_mux(toml):
 
 
 @follows("MIGRATION 1", "MIGRATION 4")
-def test_migration(site):
+def test_migration_guide_works(site):
     toml, ours = map(site.take, guide.section("MIGRATION 1"))
     site.kea.write(MUX_CONF, with_secrets(site, ours.text))
     printed = site.kea.run("ddns-mux -nv")
@@ -391,7 +391,7 @@ def are_counted(site):
 
 
 @follows("KEYS 1", "KEYS 2", "KEYS 5")
-def test_keys(own_site):
+def test_key_rotation_loses_no_update(own_site):
     """While leases come, of which none fails."""
     site = own_site
     with Leases(site) as stream:
@@ -415,7 +415,7 @@ def test_keys(own_site):
 
 
 @follows("MAINTENANCE 1")
-def test_one_after_the_other(site):
+def test_rolling_maintenance_loses_no_update(site):
     """While leases come, of which none fails; both servers have them all."""
     with Leases(site):
         site.follow("MAINTENANCE 1")
@@ -515,7 +515,7 @@ def assert_panels(site):
 
 
 @follows("MONITORING 1", "MONITORING 2", "MONITORING 3", "MONITORING 5")
-def test_monitoring(site):
+def test_metrics_reach_prometheus(site):
     """From the daemon's file to Prometheus, by way of the node exporter."""
     site.kea.run(f"mkdir -p {SHARED}")
     site.kea.write(f"{SHARED}/ddns-mux.rules.yml", RULES)

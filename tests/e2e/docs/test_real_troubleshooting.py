@@ -34,7 +34,7 @@ def key_setting(text):
 
 
 @follows("TROUBLESHOOTING 0", "TROUBLESHOOTING 1")
-def test_no_daemon(site):
+def test_log_shows_a_stopped_daemon(site):
     site.follow("TROUBLESHOOTING 0")
     site.kea.stop("ddns-mux")
     site.mark()
@@ -56,7 +56,7 @@ CORRUPT = [
 
 
 @follows("TROUBLESHOOTING 2")
-def test_corrupt(site):
+def test_log_shows_a_corrupt_response(site):
     for path, change, word in CORRUPT:
         site.restore()
         site.change(path, change)
@@ -81,7 +81,7 @@ REJECTED = [
 
 
 @follows("TROUBLESHOOTING 3")
-def test_rejected(site):
+def test_log_shows_a_rejected_update(site):
     for change, code, word in REJECTED:
         site.restore()
         site.change(MUX_CONF, change)
@@ -101,14 +101,14 @@ def test_rejected(site):
 
 
 @follows("TROUBLESHOOTING 4")
-def test_no_match(site):
+def test_log_shows_an_unmatched_domain(site):
     site.mark()
     assert site.lease(name="host.example.net.") == "NO_FWD_MATCH_ERROR"
     site.follow("TROUBLESHOOTING 4")
 
 
 @follows("TROUBLESHOOTING 5")
-def test_too_few_targets(site):
+def test_log_shows_too_few_targets(site):
     first, second = site.host("pdns-1"), site.host("pdns-2")
     one = dict(name="watch.example.org.", address="192.0.2.84")
     site.mark()
@@ -131,7 +131,7 @@ def test_too_few_targets(site):
 
 
 @follows("TROUBLESHOOTING 6")
-def test_target_away(site):
+def test_log_shows_a_down_target(site):
     one = dict(name="tablet.example.org.", address="192.0.2.81")
     site.mark()
     site.host("pdns-2").stop("pdns")
@@ -144,7 +144,7 @@ def test_target_away(site):
 
 
 @follows("TROUBLESHOOTING 7")
-def test_unknown_key(site):
+def test_log_shows_an_unknown_key(site):
     site.change(MUX_CONF, another("ddns-mux-pdns2"))
     site.change(MUX_CONF, lambda old: target_setting(  # probe waits so long
         old, "timeout_ms = 1000"))
@@ -154,7 +154,7 @@ def test_unknown_key(site):
 
 
 @follows("TROUBLESHOOTING 8")
-def test_refused(site):
+def test_log_shows_a_refusing_target(site):
     allow = "pdnsutil set-meta example.org ALLOW-DNSUPDATE-FROM "
     site.host("pdns-2").run(allow + "192.0.2.99")
     site.mark()
@@ -165,7 +165,7 @@ def test_refused(site):
 
 
 @follows("TROUBLESHOOTING 9")
-def test_changed_by_hand(site):
+def test_log_shows_a_manual_edit(site):
     one = dict(name="desk.example.org.", address="192.0.2.83")
     site.host("pdns-2").run("pdnsutil add-record example.org desk A 192.0.2.9")
     site.mark()
@@ -178,7 +178,7 @@ def test_changed_by_hand(site):
 
 
 @follows("TROUBLESHOOTING 10")
-def test_conflict(site):
+def test_log_shows_a_name_conflict(site):
     one = dict(name="phone.example.org.", address="192.0.2.82")
     assert site.lease(**one) == "ADD_SUCCEEDED"
     site.mark()
@@ -187,7 +187,7 @@ def test_conflict(site):
 
 
 @follows("TROUBLESHOOTING 11")
-def test_start(site):
+def test_log_shows_a_startup_failure(site):
     site.kea.run("chmod 644 /etc/ddns-mux/kea-ddns-key.key")
     commands, log = map(site.take, guide.section("TROUBLESHOOTING 11"))
     first, *others = commands.commands
@@ -211,7 +211,7 @@ def long_messages(old):
 
 
 @follows("TROUBLESHOOTING 12")
-def test_long_name(site):
+def test_log_shows_an_overlong_name(site):
     key = "/etc/ddns-mux/kea-ddns-key.key"
     site.kea.run(f"sed -i s/hmac-sha256/hmac-sha512/ {key}")
     site.change(MUX_CONF, key_setting('algorithm = "hmac-sha512"'))

@@ -70,13 +70,13 @@ def assert_serving(world):
             assert time.monotonic() - begun < MESSAGE_S
 
 
-def test_s1_one_message(client):
+def test_single_request_gets_a_response(client):
     request = update()
     check(client.ask(request), request, SIGNED())
 
 
 @pytest.mark.parametrize("count", [3, 40, 1000])
-def test_s2_s4_pipelined(client, count):
+def test_pipelined_requests_get_their_own_responses(client, count):
     """Each answer verifies with the MAC of its own request only."""
     idents = random.sample(range(0x10000), count)
     requests = {i: update(f"h{i}-{count}", ident=i) for i in idents}
@@ -89,7 +89,7 @@ def test_s2_s4_pipelined(client, count):
         check(seen[ident], request, SIGNED())
 
 
-def test_s3_answers_out_of_order(world, client):
+def test_responses_may_be_out_of_order(world, client):
     gate = Gate()
     world.slow.reset(gate)
     first, second = slow_update(), update()
@@ -100,7 +100,7 @@ def test_s3_answers_out_of_order(world, client):
     check(client.receive(), first, SIGNED())
 
 
-def test_s5_one_id_twice_in_flight(world, client):
+def test_duplicate_ids_in_flight_both_get_responses(world, client):
     gate = Gate()
     world.one.reset(gate)
     requests = [update(owner, ident=7) for owner in ("a", "b")]
@@ -120,8 +120,8 @@ def test_s5_one_id_twice_in_flight(world, client):
 
 
 @pytest.mark.parametrize("step", [7, 50])
-def test_s6_partial_delivery(client, step):
-    """In fewer pieces than would be too many: test_flood_a03_small_pieces."""
+def test_fragmented_request_is_reassembled(client, step):
+    """In fewer pieces than would be too many: see test_floods.py."""
     request = update()
     framed = struct.pack(">H", len(request)) + request
     for at in range(0, len(framed), step):
@@ -129,7 +129,7 @@ def test_s6_partial_delivery(client, step):
     check(client.receive(), request, SIGNED())
 
 
-def test_s6_length_split_behind_a_message(client):
+def test_split_length_prefix_is_reassembled(client):
     first, second = update("a"), update("b")
     size = struct.pack(">H", len(second))
     client.raw(struct.pack(">H", len(first)) + first + size[:1])
@@ -139,25 +139,25 @@ def test_s6_length_split_behind_a_message(client):
 
 
 @pytest.mark.parametrize("size", [0, 1, 2, 11])
-def test_s8_runts_close(client, size):
+def test_short_message_closes_the_connection(client, size):
     client.raw(struct.pack(">H", size) + update()[:size])
     assert client.is_closed()
 
 
-def test_s9_malformed_keeps_the_connection(client):
+def test_malformed_request_keeps_the_connection(client):
     loop = sign(message(zone=[b"\xc0\x0c\0\6\0\1"]))
     check(client.ask(loop), loop, BARE(FORMERR, zone=False))
     request = update()
     check(client.ask(request), request, SIGNED())
 
 
-def test_s10_response_is_skipped(client):
+def test_response_is_skipped(client):
     client.send(update("a", flags=0xa800))
     request = update("b")
     check(client.ask(request), request, SIGNED())
 
 
-def test_s11_half_close(world, client):
+def test_half_closed_client_gets_its_response(world, client):
     gate = Gate()
     world.one.reset(gate)
     request = update()
@@ -170,7 +170,7 @@ def test_s11_half_close(world, client):
 
 
 @pytest.mark.parametrize("end", ["close", "reset"])
-def test_s12_client_gone(world, client, end):
+def test_client_disconnect_affects_no_other_client(world, client, end):
     gate = Gate()
     world.one.reset(gate)
     client.send(update())
@@ -188,7 +188,7 @@ def test_s12_client_gone(world, client, end):
     assert world.mux.workers() == worker
 
 
-def test_s13_client_never_reads(world):
+def test_client_that_never_reads_is_disconnected(world):
     """Answers pile up to a bound; then the connection ends."""
     big = message(zone=cases.LONG_ZONE)  # unsigned: REFUSED, zone echoed
     framed = (struct.pack(">H", len(big)) + big) * 200
@@ -233,7 +233,7 @@ def alive(clients):
     return living
 
 
-def test_s14_limit_per_source(start, targets, stack):
+def test_connections_per_source_are_limited(start, targets, stack):
     """A source may use all free entries, but evicts nobody while it has
     too many unauthenticated connections."""
     daemon = start(targets("one"), tcp_clients=2 * PER_SOURCE)
@@ -265,7 +265,7 @@ def test_connections_queue_while_all_are_busy(start, targets, stack):
         check(client.receive(), request, SIGNED())
 
 
-def test_s14_limit_in_total(world):
+def test_total_connections_are_limited(world):
     with contextlib.ExitStack() as stack:
         clients = alive(
             client for last in range(10, 10 + TOTAL // PER_SOURCE)
@@ -278,7 +278,7 @@ def test_s14_limit_in_total(world):
             check(client.ask(request), request, SIGNED())
 
 
-def test_s14_pipelined_in_flight(start, targets):
+def test_inflight_updates_per_connection_are_limited(start, targets):
     """No more than so many of one connection are with the targets: a later
     update by UDP passes."""
     one, = targets("one")
@@ -300,7 +300,7 @@ def test_s14_pipelined_in_flight(start, targets):
     assert len(found) == len(requests)
 
 
-def test_s15_largest_message(world, client):
+def test_largest_message_is_forwarded(world, client):
     """65535 octets with a target key of a name as long as the client's."""
     request = of_size(65535, wire.ZONE, cases.ZONE_KEY)
     check(client.ask(request), request, SIGNED(), cases.ZONE_KEY)
@@ -308,7 +308,7 @@ def test_s15_largest_message(world, client):
     cases.same_update(copy, request)
 
 
-def test_s15_copy_would_be_too_large(world, client):
+def test_update_too_large_to_sign_gets_servfail(world, client):
     request = of_size(65535, SLOW_ZONE, cases.ZONE_KEY)
     check(client.ask(request), request, SIGNED(SERVFAIL), cases.ZONE_KEY)
     assert not world.slow.received
@@ -321,12 +321,12 @@ def of_size(size, zone, key):
     return make(size - len(make(0)))
 
 
-def test_s16_tcp_goes_out_by_tcp(world, client):
+def test_tcp_update_is_forwarded_over_tcp(world, client):
     client.ask(update())
     assert [r.transport for r in world.one.wait()] == ["tcp"]
 
 
-def test_s17_many_half_sent(world):
+def test_incomplete_requests_do_not_block_service(world):
     with contextlib.ExitStack() as stack:
         for last in range(70, 79):
             for client in opened(world, stack, PER_SOURCE,
@@ -336,16 +336,17 @@ def test_s17_many_half_sent(world):
 
 
 S18 = cases.table(
-    ("T2", lambda: sign(golden(), cases.OTHER_KEY), UNSIG(BADKEY),
+    ("unknown-key", lambda: sign(golden(), cases.OTHER_KEY), UNSIG(BADKEY),
      cases.OTHER_KEY),
-    ("T6", lambda: sign(golden(), mac=lambda m: bytes(32)), UNSIG(BADSIG)),
-    ("T15", lambda: sign(golden(), time=1700000000),
+    ("tampered", lambda: sign(golden(), mac=lambda m: bytes(32)),
+     UNSIG(BADSIG)),
+    ("badtime", lambda: sign(golden(), time=1700000000),
      SIGNED(NOTAUTH, BADTIME)),
 )
 
 
 @pytest.mark.parametrize("row", S18, ids=cases.idents(S18))
-def test_s18_tsig_failures(world, client, row):
+def test_tsig_error_keeps_the_connection(world, client, row):
     request = row.make()
     check(client.ask(request), request, row.want, row.key)
     request = update()
@@ -353,19 +354,19 @@ def test_s18_tsig_failures(world, client, row):
     assert len(world.one.received) == 1
 
 
-def test_e14_keepalive_is_ignored(client):
+def test_keepalive_is_ignored(client):
     request = sign(golden(additional=[
         wire.opt(options=struct.pack(">HH", 11, 0))]))
     check(client.ask(request), request, SIGNED(opt=True))
 
 
-def test_long_zone_is_echoed_by_tcp(client):
+def test_long_zone_name_is_echoed(client):
     """H10's limit is one of UDP."""
     request = message(zone=cases.LONG_ZONE)
     check(client.ask(request), request, BARE(wire.REFUSED))
 
 
-def test_quick_and_slow_on_one_connection(world, client):
+def test_slow_update_does_not_block_its_connection(world, client):
     """One held update does not hold the next of the same zone."""
     gate = Gate()
     world.one.reset(by_owner({"held": gate}))
@@ -377,7 +378,7 @@ def test_quick_and_slow_on_one_connection(world, client):
     check(client.receive(), held, SIGNED())
 
 
-def test_sn5_strangers_take_no_places(start, targets, stack):
+def test_unauthenticated_clients_cannot_hold_slots(start, targets, stack):
     """Who is in no key's sources is let go at once; who may be a client, and
     has brought nothing signed, gives way to who comes next."""
     key = wire.GOLDEN_KEY.config(sources=["127.0.0.0/28", "::1"])
@@ -401,7 +402,7 @@ def test_sn5_strangers_take_no_places(start, targets, stack):
     check(known.receive(), request, SIGNED())
 
 
-def test_servfail_in_place_of_a_drop(start, targets):
+def test_servfail_is_sent_instead_of_a_drop(start, targets):
     """A replay, a full worker, and a zone without an enabled target."""
     one, = targets("one")
     daemon = start([one], updates_in_hand=2, control_socket=True)
@@ -424,7 +425,7 @@ def test_servfail_in_place_of_a_drop(start, targets):
 
 
 @pytest.mark.parametrize("workers", [1, 4])
-def test_servfail_if_a_stop_cannot_wait(start, targets, workers):
+def test_shutdown_fails_pending_updates_with_servfail(start, targets, workers):
     one, = targets("one")
     daemon = start([one.config(timeout_ms=60000)], workers=workers)
     gate = Gate()

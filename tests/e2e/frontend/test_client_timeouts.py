@@ -35,7 +35,7 @@ class Timed:
             self.client.sock.send(self.drip)
 
 
-def test_s7_timers(start, targets):
+def test_slow_and_idle_connections_time_out(start, targets):
     """First message 5 s, a whole message 5 s, idle 10 s: octets that drip
     in do not prolong any of them."""
     daemon, request = start(targets("one")), sign(golden())

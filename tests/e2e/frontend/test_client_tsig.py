@@ -97,85 +97,90 @@ def other_ids(covered):
 
 
 FULL = cases.table(
-    ("T1", lambda: golden(), BARE(REFUSED)),
-    ("T2-T5", signed(wire.Key("nokey.example.", b"x" * 32)), UNSIG(BADKEY),
+    ("unsigned", lambda: golden(), BARE(REFUSED)),
+    ("unknown-key", signed(wire.Key("nokey.example.", b"x" * 32)),
+     UNSIG(BADKEY),
      wire.Key("nokey.example.", b"x" * 32)),
-    ("T3", signed(wire.Key("key.example.", bytes(range(64)), "hmac-sha512")),
+    ("wrong-algorithm",
+     signed(wire.Key("key.example.", bytes(range(64)), "hmac-sha512")),
      UNSIG(BADKEY),
      wire.Key("key.example.", bytes(range(64)), "hmac-sha512")),
-    ("T6-mac", signed(mac=bad_mac), BAD),
-    ("T6-mac-last-bit", signed(mac=lambda m: wire.flip(m, 31)), BAD),
-    ("T6-other-secret", signed(wire.Key("key.example.", b"x" * 64)), BAD),
-    ("T6-original-id", flipped(-5), BAD),
-    ("T6-error", flipped(-3), BAD),
-    ("T6-body", flipped(50), BAD),
-    ("T8", signed(mac=lambda m: m + b"x"),
+    ("tampered-mac", signed(mac=bad_mac), BAD),
+    ("tampered-mac-last-bit", signed(mac=lambda m: wire.flip(m, 31)), BAD),
+    ("tampered-other-secret", signed(wire.Key("key.example.", b"x" * 64)), BAD),
+    ("tampered-original-id", flipped(-5), BAD),
+    ("tampered-error", flipped(-3), BAD),
+    ("tampered-body", flipped(50), BAD),
+    ("long-mac", signed(mac=lambda m: m + b"x"),
      (BARE(FORMERR), UNSIG(BADSIG, FORMERR))),
-    *[(f"T9-{n}", cut(n), BARE(FORMERR)) for n in (15, 9, 1)],
-    *[(f"T9-{name}-{n}", cut(n, KEYS[name]), BARE(FORMERR), KEYS[name])
+    *[(f"short-mac-{n}", cut(n), BARE(FORMERR)) for n in (15, 9, 1)],
+    *[(f"short-mac-{name}-{n}", cut(n, KEYS[name]), BARE(FORMERR), KEYS[name])
       for name, n in (("hmac-sha1", 9), ("hmac-sha512", 31),
                       ("hmac-md5", 9), ("hmac-sha224", 13),
                       ("hmac-sha384", 23))],
-    ("T10-error-0", cut(0), BAD),
-    ("T10-error-16", cut(0, error=BADSIG), BAD),
-    ("T11", signed(mac=lambda m: bad_mac(m)[:16]), BAD),
-    ("T11-policy-16", signed(cases.HALF_KEY, mac=lambda m: bad_mac(m)[:16]),
+    ("empty-mac-error-0", cut(0), BAD),
+    ("empty-mac-error-16", cut(0, error=BADSIG), BAD),
+    ("bad-truncated-mac", signed(mac=lambda m: bad_mac(m)[:16]), BAD),
+    ("bad-truncated-mac-policy-16",
+     signed(cases.HALF_KEY, mac=lambda m: bad_mac(m)[:16]),
      BAD, cases.HALF_KEY),
-    ("T12", cut(16), SIGNED(NOTAUTH, BADTRUNC)),
-    ("T12-31", cut(31), SIGNED(NOTAUTH, BADTRUNC)),
-    ("T12-sha1-10", cut(10, KEYS["hmac-sha1"]), SIGNED(NOTAUTH, BADTRUNC),
+    ("badtrunc", cut(16), SIGNED(NOTAUTH, BADTRUNC)),
+    ("badtrunc-31", cut(31), SIGNED(NOTAUTH, BADTRUNC)),
+    ("badtrunc-sha1-10", cut(10, KEYS["hmac-sha1"]), SIGNED(NOTAUTH, BADTRUNC),
      KEYS["hmac-sha1"]),
-    *[(f"T13-{n}", cut(n, cases.HALF_KEY), SIGNED(mac_min=n), cases.HALF_KEY)
+    *[(f"allowed-truncation-{n}", cut(n, cases.HALF_KEY), SIGNED(mac_min=n),
+       cases.HALF_KEY)
       for n in (16, 24, 32)],
-    ("T15-late", shifted(-302), LATE),
-    ("T15-early", shifted(300 + MARGIN), LATE),
-    ("T15-hours", shifted(-9999), LATE),
-    ("T16-late", shifted(MARGIN - 300), SIGNED()),
-    ("T16-early", shifted(299), SIGNED()),
-    ("T17-zero", shifted(-2, fudge=0), LATE),
-    ("T17-small", shifted(-5, fudge=3), LATE),
-    ("T17-above-maximum", shifted(-400, fudge=65535), LATE),
-    ("T17-huge-but-fresh", shifted(0, fudge=65535), SIGNED()),
-    ("T18-zero", signed(time=0, fudge=65535), LATE),
-    ("T18-last", signed(time=2 ** 48 - 1), LATE),
-    ("T18-last-fudge", signed(time=2 ** 48 - 1, fudge=65535), LATE),
-    ("T18-2-32", lambda: sign(golden(),
-                              time=int(time.time()) + 2 ** 32), LATE),
-    ("T19-T38-ST1", shifted(-1000, mac=bad_mac), BAD),
-    ("T20", shifted(-1000, length=16), LATE),
-    ("T22", shifted(-5), SIGNED()),
-    ("T23-OPT", lambda: behind_tsig(opt()),
+    ("badtime-late", shifted(-302), LATE),
+    ("badtime-early", shifted(300 + MARGIN), LATE),
+    ("badtime-hours", shifted(-9999), LATE),
+    ("time-limit-late", shifted(MARGIN - 300), SIGNED()),
+    ("time-limit-early", shifted(299), SIGNED()),
+    ("fudge-zero", shifted(-2, fudge=0), LATE),
+    ("fudge-small", shifted(-5, fudge=3), LATE),
+    ("fudge-above-maximum", shifted(-400, fudge=65535), LATE),
+    ("fudge-huge-but-fresh", shifted(0, fudge=65535), SIGNED()),
+    ("time-48-bit-zero", signed(time=0, fudge=65535), LATE),
+    ("time-48-bit-last", signed(time=2 ** 48 - 1), LATE),
+    ("time-48-bit-last-fudge", signed(time=2 ** 48 - 1, fudge=65535), LATE),
+    ("time-48-bit-2-32", lambda: sign(golden(),
+                                      time=int(time.time()) + 2 ** 32), LATE),
+    ("mac-before-time", shifted(-1000, mac=bad_mac), BAD),
+    ("time-before-truncation", shifted(-1000, length=16), LATE),
+    ("earlier-time", shifted(-5), SIGNED()),
+    ("tsig-before-OPT", lambda: behind_tsig(opt()),
      (BARE(FORMERR), BARE(FORMERR, opt=True))),
-    ("T23-A", lambda: behind_tsig(address()), BARE(FORMERR)),
-    ("T24", two_tsigs, BARE(FORMERR)),
-    ("T25-update", lambda: tsig_in("update"), BARE(FORMERR)),
-    ("T25-prerequisite", lambda: tsig_in("prerequisite"), BARE(FORMERR)),
-    *[(f"T26-{c}-hashed-{h}", signed(rclass=c, hashed_class=h),
+    ("tsig-before-A", lambda: behind_tsig(address()), BARE(FORMERR)),
+    ("two-tsigs", two_tsigs, BARE(FORMERR)),
+    ("tsig-in-update", lambda: tsig_in("update"), BARE(FORMERR)),
+    ("tsig-in-prerequisite", lambda: tsig_in("prerequisite"), BARE(FORMERR)),
+    *[(f"class-{c}-hashed-{h}", signed(rclass=c, hashed_class=h),
        BARE(FORMERR)) for c in (IN, CH) for h in (ANY, c)],
-    *[(f"T27-hashed-{h}", signed(ttl=5, hashed_ttl=h), BARE(FORMERR))
+    *[(f"ttl-hashed-{h}", signed(ttl=5, hashed_ttl=h), BARE(FORMERR))
       for h in (0, 5)],
-    ("T28", signed(owner=wire.name("KEY.Example"),
-                   algorithm=wire.name("HMAC-SHA256")), SIGNED()),
-    ("T29", lambda: sign(message(
+    ("upper-case-tsig", signed(owner=wire.name("KEY.Example"),
+                               algorithm=wire.name("HMAC-SHA256")), SIGNED()),
+    ("upper-case-body", lambda: sign(message(
         zone="EXAMPLE.Test", updates=[address("H1.eXample.tesT")])),
      SIGNED()),
-    ("T30", compressed_owner, SIGNED(), cases.ZONE_KEY),
-    ("T31", compressed_algorithm, SIGNED()),
-    ("T32-W11", other_ids(0x2222), SIGNED()),
-    ("T33", other_ids(0x1111), BAD),
-    ("T34", signed(digest_arcount=1), BAD),
-    *[(f"T35-{e}", signed(error=e), SIGNED()) for e in (16, 18)],
-    *[(f"T36-{n}", signed(other=bytes(n)), SIGNED()) for n in (3, 6)],
-    ("T37-mac-size", signed(mac_size=200), BARE(FORMERR)),
-    ("T37-other-len", signed(other_len=1), BARE(FORMERR)),
-    ("T37-rdlength-long", signed(rdlength=1), BARE(FORMERR)),
-    ("T37-rdlength-short", signed(rdlength=-1), BARE(FORMERR)),
-    ("T40", lambda: golden(additional=[sig0()]), BARE(REFUSED)),
-    ("T41", lambda: sign(golden(additional=[sig0()])), SIGNED(FORMERR)),
-    ("T42-query", lambda: message(
+    ("compressed-key", compressed_owner, SIGNED(), cases.ZONE_KEY),
+    ("compressed-algorithm", compressed_algorithm, SIGNED()),
+    ("original-id-hashed", other_ids(0x2222), SIGNED()),
+    ("header-id-hashed", other_ids(0x1111), BAD),
+    ("arcount-hashed", signed(digest_arcount=1), BAD),
+    *[(f"error-{e}", signed(error=e), SIGNED()) for e in (16, 18)],
+    *[(f"other-data-{n}", signed(other=bytes(n)), SIGNED()) for n in (3, 6)],
+    ("bad-mac-size", signed(mac_size=200), BARE(FORMERR)),
+    ("bad-other-len", signed(other_len=1), BARE(FORMERR)),
+    ("bad-rdlength-long", signed(rdlength=1), BARE(FORMERR)),
+    ("bad-rdlength-short", signed(rdlength=-1), BARE(FORMERR)),
+    ("sig0", lambda: golden(additional=[sig0()]), BARE(REFUSED)),
+    ("sig0-and-tsig", lambda: sign(golden(additional=[sig0()])),
+     SIGNED(FORMERR)),
+    ("tkey-query", lambda: message(
         zone=[wire.question("k.example", wire.TKEY)], flags=0),
      BARE(NOTIMP)),
-    *[(f"A-{name}", signed(key), SIGNED(), key)
+    *[(f"valid-{name}", signed(key), SIGNED(), key)
       for name, key in KEYS.items()],
 )
 
@@ -186,13 +191,13 @@ def unknown_algorithm(text):
 
 
 @pytest.mark.parametrize("row", FULL, ids=cases.idents(FULL))
-def test_tsig(world, row):
+def test_tsig_is_verified(world, row):
     cases.run(world, row)
 
 
 @pytest.mark.parametrize("text", ["hmac-foo", "gss-tsig", "hmac-sha257"],
-                         ids=["T4", "T42-gss-tsig", "T4-near"])
-def test_t4_unknown_algorithm(world, text):
+                         ids=["unknown", "tkey-gss-tsig", "unknown-near"])
+def test_unknown_algorithm_gets_badkey(world, text):
     """BADKEY, and the algorithm comes back as it was sent."""
     request = unknown_algorithm(text)
     world.target.reset()
@@ -205,7 +210,7 @@ def test_t4_unknown_algorithm(world, text):
     assert not world.target.received
 
 
-def test_t6_every_bit(world):
+def test_every_flipped_bit_is_detected(world):
     """Each bit of the signed message but those that are allowed to differ:
     header ID (T32), case of letters in the TSIG's names (T28)."""
     base = sign(golden(ident=0xbeef))
@@ -235,7 +240,7 @@ def test_t6_every_bit(world):
     assert not world.target.received
 
 
-def test_t21_skew_is_logged_with_limit(world):
+def test_clock_skew_logging_is_rate_limited(world):
     start = world.mux.mark()
     with world.mux.udp_client() as client:
         for _ in range(200):
@@ -246,7 +251,7 @@ def test_t21_skew_is_logged_with_limit(world):
     world.mux.wait_log(r"signed=\d+ now=\d+: .*BADTIME")
 
 
-def test_t39_each_answer_under_its_own_key(world):
+def test_response_is_signed_with_the_request_key(world):
     with world.mux.udp_client() as client:
         for key in (GOLDEN_KEY, cases.ZONE_KEY, cases.HALF_KEY):
             client.send(sign(golden(), key))
@@ -261,7 +266,7 @@ def resident_kb(pid):
     return int(text.split("VmRSS:")[1].split()[0])
 
 
-def test_t44_flood_of_bad_macs(world):
+def test_bad_mac_flood_grows_neither_log_nor_memory(world):
     """Rate-limited log, flat memory."""
     worker = world.mux.workers()[0]
     bad = sign(golden(), mac=bad_mac)
@@ -275,7 +280,7 @@ def test_t44_flood_of_bad_macs(world):
     assert len(world.mux.log.lines) - start < 100
 
 
-def test_t43_short_secret_is_a_warning(start, targets):
+def test_short_secret_is_a_warning(start, targets):
     key = wire.Key("short.example.", b"sixteen octets: ")
     daemon = start(targets("one"), [key])
     daemon.wait_log("warning: .*(short|secret|octets|bits)")
@@ -300,46 +305,47 @@ EDNS_OK = SIGNED(opt=True)
 BADVERS = dict(opt=True, ext_rcode=1)
 UNKNOWN = wire.Key("nokey.example.", b"x" * 32)
 EDNS = cases.table(
-    ("E1", with_opt(), EDNS_OK),
-    ("E2", signed(), SIGNED()),
-    ("E3-T1", with_opt(make=lambda m: m), BARE(REFUSED, opt=True)),
-    ("E3-T2", with_opt(make=lambda m: sign(m, UNKNOWN)),
+    ("opt", with_opt(), EDNS_OK),
+    ("no-opt", signed(), SIGNED()),
+    ("error-unsigned", with_opt(make=lambda m: m), BARE(REFUSED, opt=True)),
+    ("error-unknown-key", with_opt(make=lambda m: sign(m, UNKNOWN)),
      UNSIG(BADKEY, opt=True), UNKNOWN),
-    ("E3-T6", with_opt(make=lambda m: sign(m, mac=bad_mac)),
+    ("error-tampered", with_opt(make=lambda m: sign(m, mac=bad_mac)),
      UNSIG(BADSIG, opt=True)),
-    ("E3-T15", with_opt(make=lambda m: sign(m, time=1700000000)),
+    ("error-badtime", with_opt(make=lambda m: sign(m, time=1700000000)),
      SIGNED(NOTAUTH, BADTIME, opt=True)),
-    ("E3-U8", lambda: sign(golden(updates=[address("a.b")],
-                                  additional=[opt()])),
+    ("error-out-of-zone", lambda: sign(golden(updates=[address("a.b")],
+                                              additional=[opt()])),
      SIGNED(wire.NOTZONE, opt=True)),
-    ("E4", lambda: sign(golden(additional=[opt(), opt()])),
+    ("two-opts", lambda: sign(golden(additional=[opt(), opt()])),
      SIGNED(FORMERR, opt=True)),
-    ("E5", with_opt(owner=b"\1a\0"),
+    ("non-root-owner", with_opt(owner=b"\1a\0"),
      tuple(a(FORMERR, opt=o) for a in (SIGNED, BARE) for o in (0, 1))),
-    ("E6-unsigned", with_opt(version=1, make=lambda m: m),
+    ("badvers-unsigned", with_opt(version=1, make=lambda m: m),
      BARE(0, **BADVERS)),
-    ("E6-signed", with_opt(version=1), SIGNED(0, **BADVERS)),
-    ("E7", with_opt(size=0), EDNS_OK),
-    *[(f"E8-E10-{code}", with_opt(option(code, octets)), EDNS_OK)
+    ("badvers-signed", with_opt(version=1), SIGNED(0, **BADVERS)),
+    ("small-size", with_opt(size=0), EDNS_OK),
+    *[(f"unknown-option-{code}", with_opt(option(code, octets)), EDNS_OK)
       for code, octets in ((65001, b"abc"), (3, b""),
                            (8, b"\0\1\x18\0\xc0\0\2"), (12, bytes(20)))],
-    ("E9", with_opt(struct.pack(">HH", 3, 255)), SIGNED(FORMERR, opt=True)),
-    ("E11", with_opt(flags=0xffff), EDNS_OK),
-    ("E12-8", with_opt(option(10, bytes(8))), EDNS_OK),
-    ("E12-3", with_opt(option(10, bytes(3))), EDNS_OK),
-    ("E14", with_opt(option(11)), EDNS_OK),
-    ("W2", lambda: sign(golden(additional=[
+    ("malformed-option", with_opt(struct.pack(">HH", 3, 255)),
+     SIGNED(FORMERR, opt=True)),
+    ("flags", with_opt(flags=0xffff), EDNS_OK),
+    ("cookie-8", with_opt(option(10, bytes(8))), EDNS_OK),
+    ("cookie-3", with_opt(option(10, bytes(3))), EDNS_OK),
+    ("keepalive", with_opt(option(11)), EDNS_OK),
+    ("opt-not-last", lambda: sign(golden(additional=[
         opt(), address("ns." + wire.ZONE)])), EDNS_OK),
 )
 
 
 @pytest.mark.parametrize("row", EDNS, ids=cases.idents(EDNS))
-def test_edns(world, row):
+def test_edns_is_validated_and_not_forwarded(world, row):
     """E10 is in every row: a copy holds its TSIG and nothing else."""
     cases.run(world, row)
 
 
-def test_e13_opt_when_all_targets_are_down(start, stack):
+def test_response_has_opt_when_all_targets_are_down(start, stack):
     """Who is known to be down is waited for until the deadline."""
     target = stack.enter_context(cases.fake.closed("one"))
     daemon = start([target], unconfirmed="servfail", client_deadline_ms=400)

@@ -55,33 +55,33 @@ def labels(octets):
 
 LONG = dict(zone=cases.LONG_ZONE)
 HEADER = cases.table(
-    ("H1", lambda: sign(golden()), SIGNED()),
-    ("H1-id-0", lambda: sign(golden(ident=0)), SIGNED()),
-    ("H1-id-ffff", lambda: sign(golden(ident=0xffff)), SIGNED()),
-    *[(f"H2-opcode-{n}", lambda n=n: opcode(n), BARE(NOTIMP, zone=False))
+    ("valid", lambda: sign(golden()), SIGNED()),
+    ("valid-id-0", lambda: sign(golden(ident=0)), SIGNED()),
+    ("valid-id-ffff", lambda: sign(golden(ident=0xffff)), SIGNED()),
+    *[(f"unsigned-opcode-{n}", lambda n=n: opcode(n), BARE(NOTIMP, zone=False))
       for n in (1, 2, 3, 4, 6, 7, 15)],
-    ("H3-opcode-7", lambda: sign(opcode(7)), SIGNED(NOTIMP, zone=False)),
-    ("H4-signed", with_flags(0x8000), DROP),
-    ("H4-bare", lambda: golden(flags=0xa800), DROP),
-    ("H4-query", lambda: message(flags=0x8000), DROP),
-    *[(f"H5-{n}", bytes.fromhex("beef28000001000000000000")[:n], DROP)
+    ("signed-opcode-7", lambda: sign(opcode(7)), SIGNED(NOTIMP, zone=False)),
+    ("response-signed", with_flags(0x8000), DROP),
+    ("response-bare", lambda: golden(flags=0xa800), DROP),
+    ("response-query", lambda: message(flags=0x8000), DROP),
+    *[(f"short-header-{n}", bytes.fromhex("beef28000001000000000000")[:n], DROP)
       for n in (0, 1, 2, 11)],
-    ("H6", message(zone=[], counts=[1]), BARE(FORMERR, zone=False)),
-    *[(f"H7-{name}", with_flags(bit), SIGNED()) for name, bit in [
+    ("header-only", message(zone=[], counts=[1]), BARE(FORMERR, zone=False)),
+    *[(f"flag-{name}", with_flags(bit), SIGNED()) for name, bit in [
         ("AA", 0x400), ("RD", 0x100), ("RA", 0x80), ("Z", 0x40),
         ("AD", 0x20), ("CD", 0x10)]],
-    ("H7-TC", with_flags(0x200), SIGNED(FORMERR)),
-    ("H7-TC-empty", lambda: sign(message(flags=0x2a00)), SIGNED(FORMERR)),
-    ("H8", with_flags(5), SIGNED()),
-    *[(f"H9-{n}", lambda n=n: padded(n), SIGNED())
+    ("flag-TC", with_flags(0x200), SIGNED(FORMERR)),
+    ("flag-TC-empty", lambda: sign(message(flags=0x2a00)), SIGNED(FORMERR)),
+    ("rcode-set", with_flags(5), SIGNED()),
+    *[(f"size-{n}", lambda n=n: padded(n), SIGNED())
       for n in (600, 1232, 4096, 60000)],
-    ("H10", lambda: sign(message(**LONG), cases.LONG_KEY),
+    ("long-names", lambda: sign(message(**LONG), cases.LONG_KEY),
      SIGNED(zone=False), cases.LONG_KEY),
-    ("H10-opt", lambda: sign(message(additional=[wire.opt()], **LONG),
-                             cases.LONG_KEY),
+    ("long-names-opt", lambda: sign(message(additional=[wire.opt()], **LONG),
+                                    cases.LONG_KEY),
      SIGNED(opt=True), cases.LONG_KEY),
-    ("H10-bad-mac", lambda: sign(message(**LONG), cases.LONG_KEY,
-                                 mac=lambda m: bytes(64)),
+    ("long-names-bad-mac", lambda: sign(message(**LONG), cases.LONG_KEY,
+                                        mac=lambda m: bytes(64)),
      UNSIG(wire.BADSIG, zone=False), cases.LONG_KEY),
 )
 
@@ -118,103 +118,114 @@ def meta(rtype):
 
 SHORT = BARE(FORMERR, zone=False)
 STRUCTURE = cases.table(
-    ("M1-none", lambda: sign(golden(zone=[])), SIGNED(FORMERR, zone=False)),
-    ("M1-two", lambda: sign(golden(zone=[question(wire.ZONE)] * 2)),
+    ("zone-count-none", lambda: sign(golden(zone=[])),
      SIGNED(FORMERR, zone=False)),
-    ("M2", lambda: sign(golden(zone=[question(wire.ZONE, A)])),
+    ("zone-count-two", lambda: sign(golden(zone=[question(wire.ZONE)] * 2)),
+     SIGNED(FORMERR, zone=False)),
+    ("zone-type", lambda: sign(golden(zone=[question(wire.ZONE, A)])),
      SIGNED(FORMERR)),
-    ("M3", lambda: golden(zone=[question(wire.ZONE, A)]), BARE(REFUSED)),
-    *[(f"M4-class-{c}", lambda c=c: sign(golden(
+    ("zone-type-unsigned", lambda: golden(zone=[question(wire.ZONE, A)]),
+     BARE(REFUSED)),
+    *[(f"zone-class-{c}", lambda c=c: sign(golden(
         zone=[question(wire.ZONE, SOA, c)])), SIGNED(NOTAUTH))
       for c in (CH, ANY, NONE)],
-    ("M5-PRCOUNT", counts(None, 1), BARE(FORMERR)),
-    ("M5-UPCOUNT", counts(None, None, 2), BARE(FORMERR)),
-    ("M5-ADCOUNT", counts(None, None, None, 1), BARE(FORMERR)),
-    ("M5-ZOCOUNT", counts(65535), SHORT),
-    ("M6", lambda: add(rr(H1, A, rdata=bytes(4), rdlength=400)),
+    ("overrun-PRCOUNT", counts(None, 1), BARE(FORMERR)),
+    ("overrun-UPCOUNT", counts(None, None, 2), BARE(FORMERR)),
+    ("overrun-ADCOUNT", counts(None, None, None, 1), BARE(FORMERR)),
+    ("overrun-ZOCOUNT", counts(65535), SHORT),
+    ("rdlength-overrun", lambda: add(rr(H1, A, rdata=bytes(4), rdlength=400)),
      BARE(FORMERR)),
-    ("M7-1", lambda: sign(golden()) + b"\0", BARE(FORMERR)),
-    ("M7-20", lambda: sign(golden()) + bytes(20), BARE(FORMERR)),
-    ("M8-self", zone_entry(TO_ZONE), SHORT),
-    ("M8-forward", zone_entry(b"\xc0\x20"), SHORT),
-    ("M8-past-end", zone_entry(b"\xff\xff"), SHORT),
-    *[(f"M8-header-{n}", zone_entry(bytes([0xc0, n])), SHORT)
+    ("trailing-bytes-1", lambda: sign(golden()) + b"\0", BARE(FORMERR)),
+    ("trailing-bytes-20", lambda: sign(golden()) + bytes(20), BARE(FORMERR)),
+    ("zone-pointer-self", zone_entry(TO_ZONE), SHORT),
+    ("zone-pointer-forward", zone_entry(b"\xc0\x20"), SHORT),
+    ("zone-pointer-past-end", zone_entry(b"\xff\xff"), SHORT),
+    *[(f"zone-pointer-header-{n}", zone_entry(bytes([0xc0, n])), SHORT)
       for n in (0, 4, 11)],
-    ("M9-self", owner(b"\xc0\x1e"), BARE(FORMERR)),
-    ("M9-cycle", pointer_cycle, BARE(FORMERR)),
-    ("M9-into-tsig", pointer_behind, BARE(FORMERR)),
-    ("M9-header", owner(b"\xc0\x04"), BARE(FORMERR)),
-    *[(f"M11-zone-{b:02x}", zone_entry(bytes([b]) + bytes(80)), SHORT)
+    ("owner-pointer-self", owner(b"\xc0\x1e"), BARE(FORMERR)),
+    ("owner-pointer-cycle", pointer_cycle, BARE(FORMERR)),
+    ("owner-pointer-into-tsig", pointer_behind, BARE(FORMERR)),
+    ("owner-pointer-header", owner(b"\xc0\x04"), BARE(FORMERR)),
+    *[(f"label-type-zone-{b:02x}", zone_entry(bytes([b]) + bytes(80)), SHORT)
       for b in (0x41, 0x81)],
-    *[(f"M11-owner-{b:02x}", owner(bytes([b]) + bytes(80)), BARE(FORMERR))
+    *[(f"label-type-owner-{b:02x}", owner(bytes([b]) + bytes(80)),
+       BARE(FORMERR))
       for b in (0x41, 0x81)],
-    ("M12-zone-255", lambda: sign(message(zone=cases.LONG_ZONE)), SIGNED()),
-    ("M12-zone-256", lambda: sign(message(
+    ("length-zone-255", lambda: sign(message(zone=cases.LONG_ZONE)), SIGNED()),
+    ("length-zone-256", lambda: sign(message(
         zone=wire.long_name(256, "long.test"))), SHORT),
-    ("M12-owner-255", owner(labels(255 - 14) + TO_ZONE), SIGNED()),
-    ("M12-owner-256", owner(labels(256 - 14) + TO_ZONE), BARE(FORMERR)),
-    ("M12-owner-255-plain", owner(labels(255 - 14) + wire.name(wire.ZONE)),
+    ("length-owner-255", owner(labels(255 - 14) + TO_ZONE), SIGNED()),
+    ("length-owner-256", owner(labels(256 - 14) + TO_ZONE), BARE(FORMERR)),
+    ("length-owner-255-plain", owner(labels(255 - 14) + wire.name(wire.ZONE)),
      SIGNED()),
-    ("M13", owner(b"\x04\x00.\xffX\x02aB" + TO_ZONE), SIGNED()),
-    ("M14", lambda: sign(golden())[:-10], BARE(FORMERR)),
-    ("M15", lambda: add(rr(H1, OPAQUE, rdata=b"\1\2\3\4")), SIGNED()),
-    ("M15-pointer-like", lambda: add(rr(H1, OPAQUE, rdata=b"\1\2\xc0\x0c")),
+    ("binary-name", owner(b"\x04\x00.\xffX\x02aB" + TO_ZONE), SIGNED()),
+    ("truncated-tsig", lambda: sign(golden())[:-10], BARE(FORMERR)),
+    ("unknown-type", lambda: add(rr(H1, OPAQUE, rdata=b"\1\2\3\4")), SIGNED()),
+    ("unknown-type-pointer-like",
+     lambda: add(rr(H1, OPAQUE, rdata=b"\1\2\xc0\x0c")),
      SIGNED()),
-    ("M16-TSIG", meta(wire.TSIG), BARE(FORMERR)),
-    *[(f"M16-{t}", meta(t), SIGNED(FORMERR))
+    ("meta-type-TSIG", meta(wire.TSIG), BARE(FORMERR)),
+    *[(f"meta-type-{t}", meta(t), SIGNED(FORMERR))
       for t in (wire.OPT, wire.TKEY, 252, ANY)],
-    ("M17", lambda: sign(message()), SIGNED()),
+    ("empty-update", lambda: sign(message()), SIGNED()),
 )
 
 FOUR = b"\xc0\x00\x02\x01"
 OUTSIDE = "a.outside.test"
 RULES = cases.table(
-    *[(f"U1-class-{c}", lambda c=c: with_prereq(rr(H1, A, c, 5)),
+    *[(f"prereq-ttl-class-{c}", lambda c=c: with_prereq(rr(H1, A, c, 5)),
        SIGNED(FORMERR)) for c in (ANY, NONE)],
-    ("U1-class-IN", lambda: with_prereq(rr(H1, A, IN, 5, FOUR)),
+    ("prereq-ttl-class-IN", lambda: with_prereq(rr(H1, A, IN, 5, FOUR)),
      SIGNED(FORMERR)),
-    *[(f"U2-class-{c}", lambda c=c: with_prereq(rr(H1, A, c, 0, FOUR)),
+    *[(f"prereq-rdata-class-{c}",
+       lambda c=c: with_prereq(rr(H1, A, c, 0, FOUR)),
        SIGNED(FORMERR)) for c in (ANY, NONE)],
-    ("U3", lambda: with_prereq(rr(H1, A, CH, 0, FOUR)), SIGNED(FORMERR)),
-    ("U4", lambda: add(rr(H1, A, CH, 0, FOUR)), SIGNED(FORMERR)),
-    ("U5-ANY", lambda: add(rr(H1, A, ANY, 5)), SIGNED(FORMERR)),
-    ("U5-NONE", lambda: add(rr(H1, A, NONE, 5, FOUR)), SIGNED(FORMERR)),
-    ("U6", lambda: add(rr(H1, A, ANY, 0, FOUR)), SIGNED(FORMERR)),
-    *[(f"U7-{n}-{t}", lambda c=c, t=t: add(rr(H1, t, c, 0, FOUR)),
+    ("prereq-class", lambda: with_prereq(rr(H1, A, CH, 0, FOUR)),
+     SIGNED(FORMERR)),
+    ("update-class", lambda: add(rr(H1, A, CH, 0, FOUR)), SIGNED(FORMERR)),
+    ("delete-ttl-ANY", lambda: add(rr(H1, A, ANY, 5)), SIGNED(FORMERR)),
+    ("delete-ttl-NONE", lambda: add(rr(H1, A, NONE, 5, FOUR)), SIGNED(FORMERR)),
+    ("delete-rdata", lambda: add(rr(H1, A, ANY, 0, FOUR)), SIGNED(FORMERR)),
+    *[(f"qtype-{n}-{t}", lambda c=c, t=t: add(rr(H1, t, c, 0, FOUR)),
        SIGNED(FORMERR))
       for n, c in (("zone", IN), ("NONE", NONE))
       for t in (255, 252, 253, 254, 251)],
-    ("U7-ANY-252", lambda: add(rr(H1, 252, ANY, 0)), SIGNED(FORMERR)),
-    ("U8-prerequisite", lambda: with_prereq(rr(OUTSIDE, ANY, ANY, 0)),
+    ("qtype-ANY-252", lambda: add(rr(H1, 252, ANY, 0)), SIGNED(FORMERR)),
+    ("out-of-zone-prerequisite", lambda: with_prereq(rr(OUTSIDE, ANY, ANY, 0)),
      SIGNED(NOTZONE)),
-    ("U8-update", lambda: add(address(OUTSIDE)), SIGNED(NOTZONE)),
-    ("U8-label-boundary", lambda: add(address("notexample.test")),
+    ("out-of-zone-update", lambda: add(address(OUTSIDE)), SIGNED(NOTZONE)),
+    ("out-of-zone-label-boundary", lambda: add(address("notexample.test")),
      SIGNED(NOTZONE)),
-    ("U8-apex", lambda: add(address("EXAMPLE.test")), SIGNED()),
-    ("U9", lambda: sign(message(zone="nope.test",
-                                updates=[address("h.nope.test")])),
+    ("out-of-zone-apex", lambda: add(address("EXAMPLE.test")), SIGNED()),
+    ("unknown-zone", lambda: sign(message(zone="nope.test",
+                                          updates=[address("h.nope.test")])),
      SIGNED(NOTAUTH)),
-    ("U9-label-boundary", lambda: sign(message(zone="notexample.test")),
+    ("unknown-zone-label-boundary",
+     lambda: sign(message(zone="notexample.test")),
      SIGNED(NOTAUTH)),
-    ("U10", lambda: sign(golden(), cases.OTHER_KEY), SIGNED(REFUSED),
+    ("key-acl", lambda: sign(golden(), cases.OTHER_KEY), SIGNED(REFUSED),
      cases.OTHER_KEY),
-    ("U10-label-boundary", lambda: sign(message(zone="another.test"),
-                                        cases.OTHER_KEY),
+    ("key-acl-label-boundary", lambda: sign(message(zone="another.test"),
+                                            cases.OTHER_KEY),
      SIGNED(REFUSED), cases.OTHER_KEY),
-    ("U10-its-zone", lambda: sign(message(zone="Other.TEST"),
-                                  cases.OTHER_KEY),
+    ("key-acl-its-zone", lambda: sign(message(zone="Other.TEST"),
+                                      cases.OTHER_KEY),
      SIGNED(), cases.OTHER_KEY),
-    ("U10-below", lambda: sign(message(zone="a.other.test"),
-                               cases.OTHER_KEY), SIGNED(), cases.OTHER_KEY),
-    ("U11-PTR", lambda: add(rr(H1, PTR, rdata=b"\xff\xff")),
+    ("key-acl-below", lambda: sign(message(zone="a.other.test"),
+                                   cases.OTHER_KEY), SIGNED(), cases.OTHER_KEY),
+    ("bad-rdata-PTR", lambda: add(rr(H1, PTR, rdata=b"\xff\xff")),
      SIGNED(FORMERR)),
-    *[(f"U11-A-{n}", lambda n=n: add(rr(H1, A, rdata=FOUR[:n] + FOUR[4:])),
+    *[(f"bad-rdata-A-{n}",
+       lambda n=n: add(rr(H1, A, rdata=FOUR[:n] + FOUR[4:])),
        SIGNED(FORMERR)) for n in (0, 3)],
-    ("U11-A-5", lambda: add(rr(H1, A, rdata=FOUR + b"x")), SIGNED(FORMERR)),
-    ("U12-PTR", lambda: add(rr(H1, PTR, rdata=b"\1x" + TO_ZONE)), SIGNED()),
-    ("U12-SRV", lambda: add(rr(H1, SRV, rdata=bytes(6) + TO_ZONE)),
+    ("bad-rdata-A-5", lambda: add(rr(H1, A, rdata=FOUR + b"x")),
+     SIGNED(FORMERR)),
+    ("compressed-PTR", lambda: add(rr(H1, PTR, rdata=b"\1x" + TO_ZONE)),
      SIGNED()),
-    ("U13", lambda: sign(golden(additional=[address("ns." + wire.ZONE)])),
+    ("compressed-SRV", lambda: add(rr(H1, SRV, rdata=bytes(6) + TO_ZONE)),
+     SIGNED()),
+    ("additional-records",
+     lambda: sign(golden(additional=[address("ns." + wire.ZONE)])),
      SIGNED()),
     ("prerequisites", lambda: with_prereq(
         rr(H1, ANY, ANY, 0), rr(H1, TXT, NONE, 0), rr(H1, A, IN, 0, FOUR)),
@@ -227,17 +238,17 @@ ALL = HEADER + STRUCTURE + RULES
 
 
 @pytest.mark.parametrize("row", ALL, ids=cases.idents(ALL))
-def test_row(world, row):
+def test_request_is_validated(world, row):
     answer, copies = cases.run(world, row)
     for copy in copies:
-        assert copy.transport == "tcp", "H9"
-    if row.ident.startswith("H10"):
-        assert len(answer) <= 512 or row.ident == "H10-opt"
+        assert copy.transport == "tcp", "too large for UDP"
+    if row.ident.startswith("long-names"):
+        assert len(answer) <= 512 or row.ident == "long-names-opt"
 
 
 @pytest.mark.parametrize("size,want", [
     (300, SIGNED()), (12000, BARE(FORMERR))], ids=["some", "too-many"])
-def test_m10_pointer_chains_are_cheap(world, size, want):
+def test_compression_pointer_chains_are_bounded(world, size, want):
     """Each owner one label longer than the one before: it ends where names
     have more labels for their octets than any honest ones."""
     updates, previous, depth, at = [], 12, 0, 30
@@ -274,7 +285,7 @@ ZONES = {
 
 
 @pytest.mark.parametrize("zone", ZONES, ids=ascii)
-def test_su4_zones_of_a_key_by_both(world, zone):
+def test_key_is_restricted_to_its_zones(world, zone):
     """As written, on label boundaries, by UDP and by TCP."""
     world.target.reset()
     for make in (world.mux.udp_client, world.mux.tcp_client):
@@ -290,7 +301,7 @@ def unescaped(text):
 
 
 @pytest.mark.parametrize("first", range(0, 256, 32))
-def test_su9_octets_in_the_log(start, targets, first):
+def test_names_are_escaped_in_the_log(start, targets, first):
     """As zone and as key, in lines of updates and of refusals."""
     octets = bytes(range(first, first + 32))
     odd = bytes([32]) + octets + b"\0"
@@ -307,11 +318,11 @@ def test_su9_octets_in_the_log(start, targets, first):
                for line in daemon.log.lines)
 
 
-@pytest.mark.parametrize("row", ["H13-port-0", "H13-own-address"])
-def test_h13_flood_a11_impossible_source(world, row):
+@pytest.mark.parametrize("row", ["from-port-0", "from-own-address"])
+def test_impossible_source_is_dropped(world, row):
     world.target.reset()
     server = world.mux.udp
-    source = ("127.0.0.1", 0) if row == "H13-port-0" else server
+    source = ("127.0.0.1", 0) if row == "from-port-0" else server
     try:
         raw_datagram(source, server, sign(golden()))
     except PermissionError:
@@ -322,14 +333,14 @@ def test_h13_flood_a11_impossible_source(world, row):
     assert [r.owner for r in cases.copies_of(world.target)] == ["probe"]
 
 
-def test_h14_source_not_allowed(world):
+def test_disallowed_source_is_refused_unsigned(world):
     """No HMAC is computed for it, so its answer bears none."""
-    row = cases.Row("H14", lambda: sign(golden(), cases.NEAR_KEY),
+    row = cases.Row("source", lambda: sign(golden(), cases.NEAR_KEY),
                     BARE(REFUSED, zone=False), cases.NEAR_KEY)
     cases.run(world, row)
 
 
-def test_h14_source_of_no_key(start, targets):
+def test_source_allowed_by_no_key_is_not_parsed(start, targets):
     """A stranger's message is not even looked into."""
     one, = targets("one")
     daemon = start([one], [wire.GOLDEN_KEY.config(sources=["127.0.0.9"])])
@@ -339,13 +350,13 @@ def test_h14_source_of_no_key(start, targets):
     assert not one.received
 
 
-def test_h14_source_allowed(world):
-    row = cases.Row("H14", lambda: sign(golden(), cases.NEAR_KEY), SIGNED(),
+def test_allowed_source_is_accepted(world):
+    row = cases.Row("source", lambda: sign(golden(), cases.NEAR_KEY), SIGNED(),
                     cases.NEAR_KEY)
     cases.run(world, row, source="127.0.0.9")
 
 
-def test_s15_largest_udp(world):
+def test_largest_datagram_is_forwarded(world):
     """65507 octets is all that UDP can carry."""
-    row = cases.Row("H9-65507", lambda: padded(65507), SIGNED())
+    row = cases.Row("size-65507", lambda: padded(65507), SIGNED())
     cases.run(world, row)

@@ -121,7 +121,7 @@ class Reflected:
             assert len(answer) <= self.sent[answer[:2]], "an amplifier"
 
 
-def test_flood_a01_junk(start, targets):
+def test_garbage_flood_is_rate_limited(start, targets):
     """Refusals are short and few, and signed clients are served."""
     daemon = start(targets("one"), refusals_per_source=100)
     kinds_of_junk = junk()
@@ -152,7 +152,7 @@ def assert_few_lines(daemon, seconds):
     assert len(lines) <= len(FATES) * (1 + seconds // 10)
 
 
-def test_flood_a02_wrong_macs(start, targets):
+def test_bad_mac_flood_does_not_lock_out_its_source(start, targets):
     """Each is verified: with a limit by source, whoever is named as the
     source of such ones would be shut out. Only answers are limited."""
     one, = targets("one")
@@ -201,7 +201,7 @@ def assert_served(daemon):
             ask_until(client)
 
 
-def test_flood_a03_small_pieces(start, targets):
+def test_excessive_fragmentation_closes_the_connection(start, targets):
     """A message in many small reads ends the connection before its time is
     over; one in fewer, or in many large ones, is a message."""
     daemon = start(targets("one"))
@@ -225,7 +225,7 @@ def test_flood_a03_small_pieces(start, targets):
         check(client.receive(), large, SIGNED())
 
 
-def test_flood_a03_slow_senders(start, targets):
+def test_slow_senders_time_out(start, targets):
     """Nothing, a length, and half a message: each has 5 seconds."""
     daemon = start(targets("one"))
     with contextlib.ExitStack() as stack:
@@ -249,7 +249,7 @@ def flood_of_connections(daemon, stack, sources, each, first=b""):
                 client.raw(first)
 
 
-def test_flood_a04_connections(start, targets):
+def test_connection_flood_evicts_idle_connections(start, targets):
     """More of them than anybody may have: idle ones give way."""
     daemon = start(targets("one"), tcp_clients=20, tcp_clients_per_source=5)
     with contextlib.ExitStack() as stack, flat_memory(daemon, 20 * 100):
@@ -264,7 +264,7 @@ def test_flood_a04_connections(start, targets):
     daemon.wait_log("warning: client .*too many TCP connections")
 
 
-def test_flood_a04_connections_that_are_not_idle(start, targets):
+def test_busy_connections_do_not_block_signed_clients(start, targets):
     """They hold their places for 5 seconds, and keep out nobody who signs."""
     daemon = start(targets("one"), tcp_clients=20, tcp_clients_per_source=5)
     with contextlib.ExitStack() as stack:
@@ -291,7 +291,7 @@ def write_until_closed(client, octets, limit=2 * PATIENCE):
     raise AssertionError("never closed")
 
 
-def test_flood_a05_never_reads(start, targets):
+def test_unread_responses_are_bounded(start, targets):
     """What is unsent is bounded, and so is the time that it is kept."""
     daemon = start(targets("one"))
     big = message(zone=cases.LONG_ZONE)  # unsigned: REFUSED, zone echoed
@@ -305,7 +305,7 @@ def test_flood_a05_never_reads(start, targets):
     daemon.wait_log("warning: client .*reads none of its answers")
 
 
-def test_flood_a06_pipelined(start, targets):
+def test_deep_pipeline_uses_constant_memory(start, targets):
     """10,000 on one connection are all answered, in constant memory."""
     daemon = start(targets("one"))
     query = message(flags=0x1000)
@@ -317,7 +317,7 @@ def test_flood_a06_pipelined(start, targets):
     wait_for_counters(daemon, lambda c: c["bad_opcode"] == 10000 * TIMES)
 
 
-def test_flood_a06_many_at_the_same_time(start, targets):
+def test_pipelined_connections_are_served_fairly(start, targets):
     """Nobody waits until one connection has had its fill."""
     daemon = start(targets("one"))
     query = message(flags=0x1000)
@@ -354,7 +354,7 @@ def of_records(count):
 
 
 @pytest.mark.parametrize("by", ["udp", "tcp"])
-def test_flood_a07_records(start, targets, by):
+def test_record_count_is_limited_only_by_message_size(start, targets, by):
     """Only the size of a message limits the number of its records."""
     daemon = start(targets("one"))
     with getattr(daemon, by + "_client")() as client:
@@ -362,12 +362,13 @@ def test_flood_a07_records(start, targets, by):
         check(client.ask(request), request, SIGNED(NOERROR))
 
 
-@pytest.mark.parametrize("row", ["sn4-kept", "sn4-nowhere"])
-def test_flood_a08_sn4_restart(start, targets, tmp_path, row):
+@pytest.mark.parametrize("row", ["state-dir", "no-state-dir"])
+def test_replay_cache_persists_only_with_state_dir(start, targets, tmp_path,
+                                                   row):
     """As the manual says: what was accepted before is remembered in
     state_dir, and without one it is not."""
     one, = targets("one")
-    request, is_kept = update(), row == "sn4-kept"
+    request, is_kept = update(), row == "state-dir"
     for was_there in (False, is_kept):
         daemon = start([one], state_dir=str(tmp_path) if is_kept else "")
         with daemon.udp_client() as client:
@@ -406,7 +407,7 @@ def held(servers):
     return look()[0]
 
 
-def test_flood_a09_storm(start, servers):
+def test_retry_storm_is_absorbed(start, servers):
     """As after an outage: all at once, and again what was not answered.
     What is too much is dropped or left to the next attempt; in the end
     every target has all of it."""
@@ -462,7 +463,7 @@ def change(number):
     return sign(golden(updates=[address(host, number % 250)]))
 
 
-def test_flood_a10_one_name_in_turn(start, servers):
+def test_alternating_updates_of_a_name_keep_their_order(start, servers):
     """Two clients, each of which waits for the other's answer: with "all",
     every target has the last word, whichever workers they meet."""
     made, groups = servers
@@ -480,7 +481,7 @@ def ask_until_given(client, make):
     check(client.ask(request), request, SIGNED())
 
 
-def test_flood_a10_one_name_at_once(start, servers):
+def test_concurrent_updates_of_a_name_are_serialised(start, servers):
     """Each waits for the one before it: both targets apply all of them in
     the same order."""
     made, groups = servers
@@ -505,7 +506,7 @@ def test_flood_a10_one_name_at_once(start, servers):
     held(made)
 
 
-def test_flood_a11_loop_of_two(start, targets, stack):
+def test_forwarding_loop_terminates(start, targets, stack):
     """Two ddns-mux that are each other's target: what goes in circles meets
     itself, and waits until its time is over."""
     back = wire.Key("back.example.", b"b" * 32)

@@ -15,11 +15,12 @@ CERTBOT = wire.Key("certbot.example.", b"C" * 32)
 
 
 @pytest.mark.parametrize("row, denied, setting", [
-    ("sn2-lua", rr("l." + ZONE, LUA, rdata=b"\0\1\1;"), "types"),
-    ("sn2-apex", rr(ZONE, NS, rdata=wire.name("evil.test")), "types"),
-    ("sn2-name", rr("h1." + ZONE, TXT, ANY, 0), "names"),
-])
-def test_sn2_refused_as_a_whole(start, targets, row, denied, setting):
+    ("lua", rr("l." + ZONE, LUA, rdata=b"\0\1\1;"), "types"),
+    ("apex", rr(ZONE, NS, rdata=wire.name("evil.test")), "types"),
+    ("name", rr("h1." + ZONE, TXT, ANY, 0), "names"),
+], ids=["lua-record", "apex-ns", "other-name"])
+def test_one_denied_record_refuses_the_whole_update(start, targets, row, denied,
+                                                    setting):
     """No target hears of it, and the log says what to change where."""
     one, = targets("one")
     key = CERTBOT.config()
@@ -38,7 +39,7 @@ def test_sn2_refused_as_a_whole(start, targets, row, denied, setting):
     assert len(one.received) == 1, row
 
 
-def test_sn2_requires_nothing_of_other_names(start, targets):
+def test_prerequisite_on_a_denied_name_is_refused(start, targets):
     """It would keep their updates waiting."""
     one, = targets("one")
     daemon = start([one], [CERTBOT.config(names=["_acme-challenge.*"])])
@@ -50,7 +51,7 @@ def test_sn2_requires_nothing_of_other_names(start, targets):
     assert one.received == []
 
 
-def test_who_is_told_the_truth(start, targets):
+def test_unconfirmed_is_set_per_key(start, targets):
     """D2 asks again if nobody answers, certbot waits for 21 seconds."""
     one, = targets("one")
     one.reset(drop)
@@ -65,7 +66,7 @@ def test_who_is_told_the_truth(start, targets):
         assert d2.pending() == []
 
 
-def test_whose_confirmation_counts(start, targets):
+def test_require_confirmation_is_set_per_key(start, targets):
     """One key is content with any target, the other wants both."""
     one, two = targets("one", "two")
     two.reset(drop)
@@ -80,7 +81,7 @@ def test_whose_confirmation_counts(start, targets):
 
 
 @pytest.mark.parametrize("name", ["hmac-sha256-128", "hmac-sha512-256"])
-def test_algorithm_with_a_length(start, targets, name):
+def test_truncated_algorithm_is_accepted_in_both_forms(start, targets, name):
     """As an algorithm of its own, and as half of a MAC, as BIND takes it.
     The target gets the whole MAC of the plain one, as every server does."""
     plain = name.rpartition("-")[0]

@@ -27,7 +27,7 @@ def client_of(daemon, by, **how):
     return getattr(daemon, by + "_client")(**how)
 
 
-def test_r1_while_the_first_is_in_flight(start, targets, by):
+def test_retransmission_in_flight_is_not_forwarded(start, targets, by):
     one, = targets("one")
     gate = Gate()
     one.reset(gate)
@@ -45,7 +45,7 @@ def test_r1_while_the_first_is_in_flight(start, targets, by):
     assert len(one.received) == 1
 
 
-def test_r2_flood_a08_after_completion(start, targets, by):
+def test_retransmission_gets_the_cached_response(start, targets, by):
     one, = targets("one")
     daemon = start([one])
     request = update()
@@ -60,7 +60,7 @@ def test_r2_flood_a08_after_completion(start, targets, by):
 
 
 @pytest.mark.parametrize("workers", [1, 4])
-def test_r3_from_another_source(start, targets, workers):
+def test_replay_from_another_source_is_not_forwarded(start, targets, workers):
     """Whichever worker the copy reaches."""
     one, = targets("one")
     daemon = start([one], workers=workers)
@@ -76,7 +76,7 @@ def test_r3_from_another_source(start, targets, workers):
     daemon.wait_log("warning: client .*same octets as before")
 
 
-def test_r3_after_the_worker_has_died(start, targets):
+def test_replay_cache_survives_a_worker_crash(start, targets):
     one, = targets("one")
     daemon = start([one], workers=1)
     request = update()
@@ -92,7 +92,7 @@ def test_r3_after_the_worker_has_died(start, targets):
     assert len(one.received) == 2
 
 
-def test_r4_flood_a08_after_the_window(start, targets):
+def test_replay_after_the_window_gets_badtime(start, targets):
     one, = targets("one")
     daemon = start([one])
     request = sign(golden(), time=int(time.time()), fudge=1)
@@ -105,7 +105,7 @@ def test_r4_flood_a08_after_the_window(start, targets):
     assert len(one.received) == 1
 
 
-def test_sn4_with_a_shorter_mac(start, targets):
+def test_replay_with_a_truncated_mac_is_detected(start, targets):
     """Where a key takes MACs that are cut, whoever has seen an update can cut
     its MAC, and sends other octets with the same meaning."""
     one, = targets("one")
@@ -126,7 +126,7 @@ def test_sn4_with_a_shorter_mac(start, targets):
     assert len(one.received) == 1
 
 
-def test_r6_same_id_other_message(start, targets, by):
+def test_reused_id_is_not_a_replay(start, targets, by):
     one, = targets("one")
     daemon = start([one])
     with client_of(daemon, by) as client:
@@ -138,7 +138,7 @@ def test_r6_same_id_other_message(start, targets, by):
     assert len(one.received) == 2
 
 
-def test_unanswered_is_tried_again(start, targets):
+def test_retransmission_after_no_response_is_forwarded(start, targets):
     """What its own sender repeats, as nsupdate does, since we were silent."""
     one, = targets("one")
     one.reset(drop)
@@ -155,7 +155,7 @@ def test_unanswered_is_tried_again(start, targets):
         check(client.ask(request), request, SIGNED())
 
 
-def test_wrong_ones_are_not_remembered(start, targets):
+def test_forged_request_is_not_cached(start, targets):
     """A forged copy must not shut the true one out."""
     one, = targets("one")
     daemon = start([one])

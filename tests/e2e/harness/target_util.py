@@ -72,7 +72,7 @@ def ask(world, request, behaviour, want, copies=1):
     world.one.reset(behaviour)
     wait_up(world.client)
     check(world.client.ask(request), request, want)
-    assert world.client.pending() == [], "O33: more than one answer"
+    assert world.client.pending() == [], "more than one answer"
     return world.one.wait(copies)
 
 

@@ -53,7 +53,7 @@ MACS = [
 ]
 
 
-def test_golden_message():
+def test_golden_message_matches_its_vector():
     data = golden(ident=0xbeef)
     assert data.hex() == UNSIGNED
     signed = sign(data, time=NOW)
@@ -61,8 +61,9 @@ def test_golden_message():
     wire.verify(signed, GOLDEN_KEY)
 
 
-@pytest.mark.parametrize("algorithm,request_mac,answer_mac", MACS)
-def test_vectors(algorithm, request_mac, answer_mac):
+@pytest.mark.parametrize("algorithm,request_mac,answer_mac", MACS,
+                         ids=[algorithm for algorithm, *_ in MACS])
+def test_macs_match_the_vectors(algorithm, request_mac, answer_mac):
     key = wire.Key("key.example.", bytes(range(64)), algorithm)
     signed = sign(golden(ident=0xbeef), key, time=NOW)
     assert wire.request_mac(signed).hex() == request_mac
@@ -108,21 +109,21 @@ CONDEMNED = {
 
 
 @pytest.mark.parametrize("row", JUDGED)
-def test_check_accepts(row):
+def test_check_accepts_valid_responses(row):
     how, want = JUDGED[row]
     request = sign(golden())
     check(answer_to(request, **how), request, want)
 
 
 @pytest.mark.parametrize("row", CONDEMNED)
-def test_check_rejects(row):
+def test_check_rejects_invalid_responses(row):
     how, want = CONDEMNED[row]
     request = sign(golden(ident=99))
     with pytest.raises(AssertionError):
         check(answer_to(request, **how), request, want)
 
 
-def test_check_badtime():
+def test_check_validates_badtime_fields():
     request = sign(golden(), time=NOW)
     now = int(time.time()).to_bytes(6, "big")
     late = dict(rcode=9, error=18, time=NOW, other=now)
@@ -138,19 +139,19 @@ def keyring(key):
         key.wire_algorithm, base64.b64encode(key.secret).decode())})
 
 
-def test_dnspython_agrees():
+def test_dnspython_verifies_signed_messages():
     data = sign(golden(additional=[opt()]))
     parsed = dns.message.from_wire(data, keyring=keyring(GOLDEN_KEY))
     assert parsed.opcode() == 5 and parsed.had_tsig
 
 
-def test_bad_mac_is_noticed():
+def test_bad_mac_is_detected():
     data = wire.flip(sign(golden()), 60)
     with pytest.raises(AssertionError):
         wire.verify(data, GOLDEN_KEY)
 
 
-def test_fake_target():
+def test_fake_target_follows_its_script():
     with FakeTarget("one") as target:
         request = sign(golden(), target.key)
         target.say(fake.drop, fake.both(fake.rcode(6), fake.ok))
@@ -171,7 +172,7 @@ def test_fake_target():
             "udp", "udp", "tcp", "tcp"]
 
 
-def test_fake_target_judges_requests():
+def test_fake_target_validates_requests():
     with FakeTarget("one") as target:
         with Udp(("127.0.0.1", target.port)) as client:
             client.send(sign(golden()))  # not the target's key
@@ -221,7 +222,7 @@ def records(server, rtype="A"):
     return [line for line in server.content() if f" IN {rtype} " in line]
 
 
-def test_memserver_add_and_delete(server):
+def test_memserver_adds_and_deletes(server):
     assert tell(server, address(HOST)) == 0
     assert records(server) == [f"{HOST}. 60 IN A 192.0.2.1"]
     assert tell(server, rr(HOST, A, NONE, 0, FOUR), how=Tcp) == 0
@@ -240,7 +241,7 @@ PREREQUISITES = [
 
 @pytest.mark.parametrize("prereq,empty,full", PREREQUISITES,
                          ids=range(len(PREREQUISITES)))
-def test_memserver_prerequisites(server, prereq, empty, full):
+def test_memserver_checks_prerequisites(server, prereq, empty, full):
     assert tell(server, prereqs=[prereq]) == empty
     assert tell(server, address(HOST)) == 0
     assert tell(server, prereqs=[prereq]) == full
@@ -254,7 +255,7 @@ def test_memserver_is_atomic(server):
     assert server.content() == before
 
 
-def test_memserver_apex(server):
+def test_memserver_protects_the_apex(server):
     """SOA and the last NS stay, whatever is deleted."""
     apex = wire.ZONE
     name_server = wire.name("ns." + apex)
@@ -289,18 +290,18 @@ def test_memserver_serial_counts_changes(server):
     assert serial() == first + 1, "no change, no new serial"
 
 
-def test_memserver_case_and_ttl(server):
+def test_memserver_normalises_case_and_ttl(server):
     tell(server, address(HOST), address(HOST.upper(), 2, ttl=90))
     assert records(server) == [f"{HOST}. 90 IN A 192.0.2.1",
                                f"{HOST}. 90 IN A 192.0.2.2"]
 
 
-def test_memserver_dump(server):
+def test_memserver_dumps_its_zones(server):
     tell(server, address(HOST))
     assert server.dump_file.read_text().splitlines() == server.content()
 
 
-def test_memserver_refuses_strangers(server):
+def test_memserver_refuses_unauthorised_updates(server):
     for request in (golden(), sign(golden())):
         with Udp(server.address) as client:
             answer = wire.parse(client.ask(request))
@@ -309,7 +310,7 @@ def test_memserver_refuses_strangers(server):
     assert server.applied == 0
 
 
-def test_memserver_query(server):
+def test_memserver_responds_to_queries(server):
     tell(server, address(HOST))
     question = dns.message.make_query(HOST, "A")
     answer = dns.query.udp(question, *server.address[:1],
@@ -319,7 +320,7 @@ def test_memserver_query(server):
 
 @pytest.mark.parametrize("program", ["nsupdate", "knsupdate"])
 @pytest.mark.parametrize("tcp", [False, True])
-def test_memserver_with_real_clients(server, program, tcp):
+def test_memserver_accepts_real_clients(server, program, tcp):
     if not shutil.which(program):
         pytest.skip(f"no {program}")
     script = "\n".join([

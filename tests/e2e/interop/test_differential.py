@@ -150,7 +150,7 @@ def fixture_clock(monkeypatch):
 
 
 @pytest.mark.parametrize("judge", JUDGES)
-def test_differences(world, judge):
+def test_all_parser_differences_are_documented(world, judge):
     """Each is listed, and each line is the only one for some message."""
     needed, agreed, unlisted = set(), collections.Counter(), []
     for data, verdict in world:
@@ -170,7 +170,7 @@ def test_differences(world, judge):
     assert min(agreed.values()) > COUNT / 10, agreed
 
 
-def test_refusals(world):
+def test_documented_rejections_are_enforced(world):
     """Nothing is accepted that a line says is refused."""
     for data, verdict in world:
         if verdict.cause == ACCEPTED:
@@ -184,7 +184,7 @@ def signer(data):
     return {wire.name(key.name): key for key in KEYS}[owner]
 
 
-def test_macs(world):
+def test_mac_verification_agrees_with_other_libraries(world):
     """I3: who is accepted or gets a signed answer has signed; who is told
     BADSIG has not. Each signed answer verifies over the request's MAC."""
     seen = collections.Counter()
@@ -221,7 +221,7 @@ def same_records(copy, data):
     return known
 
 
-def test_copies(world):
+def test_forwarded_updates_verify_and_keep_their_records(world):
     """I2, I4: authentic under each target's key, with the same records."""
     known = collections.Counter()
     for data, verdict in world:

@@ -128,14 +128,14 @@ BODIES = {
 BORDERS = {"border": border(), "border-many": border(*many(300))}
 
 
-def test_vectors_are_there():
+def test_vectors_are_loaded():
     assert sum(body in BODIES.values() for body, _ in vectors()) >= 2
     assert any(name.startswith("kea-d2") for name in BODIES)
 
 
 @pytest.mark.parametrize("transport", ["udp", "tcp"])
 @pytest.mark.parametrize("name", BODIES)
-def test_body(world, name, transport):
+def test_forwarded_update_keeps_its_records(world, name, transport):
     """Each with another of the clients' keys."""
     keys = list(KEYS.values())
     key = keys[(list(BODIES).index(name) + 5 * (transport == "tcp"))
@@ -146,7 +146,7 @@ def test_body(world, name, transport):
 
 
 @pytest.mark.parametrize("name", BORDERS)
-def test_border(name):
+def test_update_at_the_size_limit_is_forwarded(name):
     """Targets of its own: who takes too long for it counts as away, and gets
     more than the copy then."""
     request = sign(BORDERS[name], cases.ZONE_KEY)
@@ -191,7 +191,7 @@ def seconds_ago(seconds):
 
 @pytest.mark.parametrize("way", WAYS)
 @pytest.mark.parametrize("key", KEYS.values(), ids=KEYS)
-def test_way(world, key, way):
+def test_tsig_variant_verifies(world, key, way):
     run(world, "udp", WAYS[way](key), key)
 
 
@@ -220,7 +220,7 @@ def can_be_cut(key):
 @pytest.mark.parametrize("key,refusal", [
     (name, refusal) for name, key in KEYS.items() for refusal in REFUSALS
     if refusal != "badtrunc" or can_be_cut(key)])
-def test_refusal(world, key, refusal):
+def test_error_response_verifies(world, key, refusal):
     make, want = REFUSALS[refusal]
     key = KEYS[key]
     request = make(key)
@@ -233,7 +233,7 @@ def test_refusal(world, key, refusal):
 
 @pytest.mark.parametrize("prior", [b"", bytes(range(20))], ids=len)
 @pytest.mark.parametrize("key", KEYS.values(), ids=KEYS)
-def test_judges_can_refuse(key, prior):
+def test_oracles_reject_invalid_macs(key, prior):
     """With and without the MAC of a request."""
     good = sign(golden(), key, prior=prior or None)
     assert len(oracle.check_mac(good, key, prior)) == 1 + (
@@ -248,7 +248,7 @@ def test_judges_can_refuse(key, prior):
             assert not judge(data, key, over), (i, judge.__name__)
 
 
-def test_records_can_differ():
+def test_oracles_detect_different_records():
     request = sign(golden())
     for other in (golden(updates=[address(last=2)]),
                   golden(updates=[address("H1." + wire.ZONE)]),

@@ -108,7 +108,7 @@ def fixture_world(request, servers, start, port):
         servers[0].start()
 
 
-def test_configuration(tmp_path):
+def test_documented_configuration_is_valid(tmp_path):
     """The guide's, with the targets of README and one without a key."""
     part, = (b for b in GUIDE if b.path == "/etc/ddns-mux/ddns-mux.conf")
     for name in ("acme", "kea-ddns-key", "ddns-mux-pdns1", "ddns-mux-pdns2"):
@@ -126,7 +126,7 @@ def test_configuration(tmp_path):
 
 
 @pytest.mark.parametrize("option", ["", " -v"], ids=["udp", "tcp"])
-def test_nsupdate(world, tmp_path, option):
+def test_nsupdate_discovers_the_zone(world, tmp_path, option):
     """Without "zone": it asks for the SOA of the name."""
     write_secret(tmp_path / "acme.key", Bind.KEY.format(**key_text(KEY)))
     name = f"nsupdate{len(option)}.{ZONE}"
@@ -137,7 +137,7 @@ def test_nsupdate(world, tmp_path, option):
 
 @needs_root
 @pytest.mark.parametrize("port", [53])
-def test_nsupdate_without_server(world, tmp_path):
+def test_nsupdate_discovers_the_server(world, tmp_path):
     """It asks its resolver who has the zone: that name leads to us."""
     updater = Updater("nsupdate")
     assert updater.send(world.port, KEY, [
@@ -154,14 +154,14 @@ def test_nsupdate_without_server(world, tmp_path):
     world.holds(f"mname.{ZONE}", "A", "192.0.2.3")
 
 
-def test_knsupdate(world, tmp_path):
+def test_knsupdate_updates_the_zone(world, tmp_path):
     said = Updater("knsupdate").send(world.port, KEY, [
         f"update add knsupdate.{FORWARD} 300 A 192.0.2.2"], tmp_path)
     assert said == "NOERROR"
     world.holds(f"knsupdate.{ZONE}", "A", "192.0.2.2")
 
 
-def test_ddclient(world, tmp_path):
+def test_ddclient_updates_its_address(world, tmp_path):
     write_secret(tmp_path / "acme.key", Bind.KEY.format(**key_text(KEY)))
     text, = (b.text for b in GUIDE if "protocol=nsupdate" in b.text)
     write_secret(tmp_path / "conf", world.here(
@@ -219,7 +219,7 @@ subnet 192.0.2.0 netmask 255.255.255.0 { range 192.0.2.77; }
 
 @needs_root
 @pytest.mark.parametrize("port", [53])
-def test_dhcpd(world, tmp_path, stack):
+def test_dhcpd_adds_and_removes_a_lease(world, tmp_path, stack):
     """A client gets an address, and gives it back."""
     laptop = stack.enter_context(Apart(["-n"], LAPTOP))
     stack.callback(sh, "ip link del dhcp0")
@@ -295,7 +295,7 @@ def fixture_authority(world, tmp_path, stack):
         Pebble(tmp_path / "pebble", f"{HOST}:{world.port}"))
 
 
-def test_certbot(world, authority, tmp_path):
+def test_certbot_obtains_a_certificate(world, authority, tmp_path):
     file, = (b for b in GUIDE if b.path == "/etc/rfc2136.ini")
     write_secret(tmp_path / "rfc2136.ini", world.here(file.text))
     said = world.follow(
@@ -307,7 +307,7 @@ def test_certbot(world, authority, tmp_path):
     assert "Successfully received certificate" in said
 
 
-def test_lego(world, authority, tmp_path):
+def test_lego_obtains_a_certificate(world, authority, tmp_path):
     """It can't look up the zone's name servers here, to ask these, too."""
     said = world.follow(
         "CLIENTS 5", tmp_path,
@@ -352,7 +352,7 @@ class Traefik(Server):
 
 
 @needs_traefik
-def test_traefik(world, authority, tmp_path, stack):
+def test_traefik_obtains_a_certificate(world, authority, tmp_path, stack):
     """It has the variables of lego."""
     lego, = (c.script for b in GUIDE if b.section == "CLIENTS 5"
              for c in b.commands)
@@ -373,7 +373,7 @@ def names_of(port):
     return {str(name) for name in zone}
 
 
-def test_as_external_dns_and_octodns(world, tmp_path):
+def test_external_dns_and_octodns_requests_work(world, tmp_path):
     assert Updater("nsupdate", "tcp").send(world.port, KEY, [
         f"update add octodns.{FORWARD} 300 A 192.0.2.8"],
         tmp_path) == "NOERROR"
@@ -381,7 +381,7 @@ def test_as_external_dns_and_octodns(world, tmp_path):
 
 
 @pytest.mark.parametrize("kind", test_real_compare.SERVERS)
-def test_transfer_of_a_long_zone(tmp_path, start, kind):
+def test_large_zone_is_transferred(tmp_path, start, kind):
     """It does not fit into one message."""
     key = test_real_compare.KEY
     server = test_real_compare.SERVERS[kind](tmp_path / kind, [key],
@@ -402,7 +402,7 @@ def test_transfer_of_a_long_zone(tmp_path, start, kind):
 # Others
 
 
-def test_dnsdist(world, tmp_path, stack):
+def test_dnsdist_health_check_passes(world, tmp_path, stack):
     """Its own health check, a.root-servers.net A, finds us up."""
     class Dnsdist(Server):
         def configure(self):
@@ -440,7 +440,7 @@ def text_of(word):
     return text
 
 
-def test_ansible(world, tmp_path):
+def test_ansible_manages_a_record(world, tmp_path):
     """Its module makes a record, finds it there, and takes it away."""
     task = world.here(text_of("nsupdate:"),
                       ("{ server", f"{{ port: {world.port}, server"))
@@ -479,7 +479,7 @@ resource "dns_a_record_set" "www" {
 
 
 @needs_tofu
-def test_terraform(world, tmp_path):
+def test_terraform_reads_back_its_records(world, tmp_path):
     """OpenTofu, with Terraform's provider, finds what it has written."""
     (tmp_path / "main.tf").write_text(RECORD + world.here(
         text_of('provider "dns"'), ("server =", f"port = {world.port}\nserver =")))

@@ -130,7 +130,7 @@ def site(stack, start, tmp_path, pair):
 ADDED = (FORWARD, "NOERROR"), (REVERSE4, "NOERROR")
 
 
-def test_add(site):
+def test_ipv4_lease_is_added(site):
     s = site()
     done = s.add(LAPTOP)
     assert done.result == "ADD_SUCCEEDED"
@@ -139,13 +139,13 @@ def test_add(site):
     assert s.servers[0].rows() == s.servers[1].rows()
 
 
-def test_add_ipv6(site):
+def test_ipv6_lease_is_added(site):
     s = site()
     assert s.add(LAPTOP_V6).result == "ADD_SUCCEEDED"
     s.wait_until_all_hold(lease(*LAPTOP_V6))
 
 
-def test_one_name_with_both_families(site):
+def test_dual_stack_name_is_added_and_removed(site):
     s = site()
     for one in (LAPTOP, LAPTOP_V6):
         assert s.add(one).result == "ADD_SUCCEEDED"
@@ -157,7 +157,7 @@ def test_one_name_with_both_families(site):
         s.wait_until_all_hold(left)
 
 
-def test_replace(site):
+def test_owner_replaces_its_address(site):
     """D2's Add is answered YXDOMAIN; its Replace proves the ownership."""
     s = site()
     assert s.add(LAPTOP).result == "ADD_SUCCEEDED"
@@ -166,7 +166,7 @@ def test_replace(site):
     s.assert_answers(*ADDED, (FORWARD, "YXDOMAIN"), *ADDED)
 
 
-def test_move_as_the_dhcp_server_asks_for_it(site):
+def test_lease_moves_to_a_new_address(site):
     s = site()
     assert s.add(LAPTOP).result == "ADD_SUCCEEDED"
     assert s.remove(LAPTOP).result == "REMOVE_SUCCEEDED"
@@ -174,7 +174,7 @@ def test_move_as_the_dhcp_server_asks_for_it(site):
     s.wait_until_all_hold(lease(*LAPTOP_MOVED))
 
 
-def test_conflict(site):
+def test_name_of_another_client_is_not_replaced(site):
     """Another client's name stays what it was, and D2 is told why."""
     s = site()
     assert s.add(LAPTOP).result == "ADD_SUCCEEDED"
@@ -186,7 +186,7 @@ def test_conflict(site):
     s.assert_answers(*ADDED, (FORWARD, "YXDOMAIN"), (FORWARD, "NXRRSET"))
 
 
-def test_remove(site):
+def test_lease_is_removed(site):
     s = site()
     assert s.add(LAPTOP).result == "ADD_SUCCEEDED"
     done = s.remove(LAPTOP)
@@ -195,7 +195,7 @@ def test_remove(site):
     s.wait_until_all_hold(set())
 
 
-def test_remove_of_another_clients_name(site):
+def test_name_of_another_client_is_not_removed(site):
     s = site()
     assert s.add(LAPTOP).result == "ADD_SUCCEEDED"
     s.remove(THIEF)
@@ -204,28 +204,28 @@ def test_remove_of_another_clients_name(site):
 
 @pytest.mark.parametrize("algorithm", [
     "hmac-md5", "hmac-sha1", "hmac-sha224", "hmac-sha384", "hmac-sha512"])
-def test_algorithms_of_d2(site, algorithm):
+def test_each_d2_algorithm_is_accepted(site, algorithm):
     s = site(key=random_key("kea-ddns-key.", algorithm))
     assert s.add(LAPTOP).result == "ADD_SUCCEEDED"
     assert s.remove(LAPTOP).result == "REMOVE_SUCCEEDED"
     s.wait_until_all_hold(set())
 
 
-def test_truncated_mac_of_d2(site):
+def test_truncated_d2_mac_is_accepted(site):
     s = site(incoming={"algorithm": "hmac-sha256-128"},
              d2={"digest_bits": 128})
     assert s.add(LAPTOP).result == "ADD_SUCCEEDED"
     s.wait_until_all_hold(lease(*LAPTOP))
 
 
-def test_d2_over_ipv6(site):
+def test_d2_connects_over_ipv6(site):
     s = site(listen_udp="[::1]:0", listen_tcp="[::1]:0")
     assert s.add(LAPTOP).result == "ADD_SUCCEEDED"
     s.wait_until_all_hold(lease(*LAPTOP))
 
 
 @pytest.mark.parametrize("transport", ["auto", "tcp"])
-def test_burst(site, transport):
+def test_burst_of_leases_is_applied(site, transport):
     """As many leases at once as D2 takes without loss."""
     s = site(first={"transport": transport}, second={"transport": transport})
     leases = [(f"client-{n}", f"host-{n}.example.org.", f"192.0.2.{n}")
@@ -267,7 +267,7 @@ TAKEN = ("client-5", "phone.example.org.", "192.0.2.15")
 
 @pytest.mark.parametrize("strategy", STRATEGIES)
 @pytest.mark.parametrize("leave", [stop, freeze])
-def test_reboot_of_one_and_then_the_other(site, strategy, leave):
+def test_rolling_reboot_loses_no_lease(site, strategy, leave):
     s = site(strategy, sync_zones=list(ZONES), control_socket=True,
              client_deadline_ms=400)
     s.mux.ctl("wait")
@@ -294,7 +294,7 @@ def test_reboot_of_one_and_then_the_other(site, strategy, leave):
 
 
 @pytest.mark.parametrize("strategy", ["all", 2])
-def test_a_number_of_targets_is_strict(site, strategy):
+def test_update_fails_with_too_few_targets(site, strategy):
     """D2 gives up, and the target that is up has applied nothing."""
     s = site(strategy, d2=GIVES_UP, sync_zones=list(ZONES), control_socket=True)
     s.mux.ctl("wait")
@@ -311,7 +311,7 @@ def test_a_number_of_targets_is_strict(site, strategy):
 
 @pytest.mark.parametrize("strategy", STRATEGIES)
 @pytest.mark.parametrize("wrong", ["name", "algorithm", "secret"])
-def test_wrong_key(site, pair, strategy, wrong):
+def test_wrong_key_on_one_target_is_tolerated(site, pair, strategy, wrong):
     right = pair[1].keys[0]
     key = {"name": random_key("other-name."),
            "algorithm": random_key(right.name, "hmac-sha512"),
@@ -335,7 +335,7 @@ def slow_site(site, stack, pair, strategy, delay_s, **settings):
 
 @pytest.mark.parametrize("strategy", STRATEGIES)
 @pytest.mark.parametrize("delay_s", [0.1, 0.7, 3])
-def test_slow_target(site, stack, pair, strategy, delay_s):
+def test_slow_target_does_not_delay_d2(site, stack, pair, strategy, delay_s):
     """Nobody waits for it for longer than it takes to notice."""
     s = slow_site(site, stack, pair, strategy, delay_s, client_deadline_ms=400)
     assert s.add(LAPTOP).result == "ADD_SUCCEEDED"

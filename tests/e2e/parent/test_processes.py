@@ -34,7 +34,7 @@ DRAIN_S = 5  # that a worker has for what it has in hand
 
 
 @pytest.mark.parametrize("how", [signal.SIGTERM, signal.SIGINT])
-def test_fault_r07_stop_finishes_what_is_in_flight(start, targets, how):
+def test_shutdown_completes_inflight_updates(start, targets, how):
     one, = targets("one")
     gate = Gate()
     one.reset(gate)
@@ -52,7 +52,7 @@ def test_fault_r07_stop_finishes_what_is_in_flight(start, targets, how):
     assert daemon.process.wait(PATIENCE) == 0
 
 
-def test_fault_r07_stop_is_bounded(start, targets):
+def test_shutdown_time_is_bounded(start, targets):
     """A target that never answers does not keep the daemon for as long as an
     answer is waited for."""
     one, = targets("one", default=fake.drop)
@@ -65,7 +65,7 @@ def test_fault_r07_stop_is_bounded(start, targets):
         assert time.monotonic() - begun < 30
 
 
-def test_stop_when_idle_is_quick(start, targets):
+def test_idle_shutdown_is_quick(start, targets):
     daemon = start(targets("one"), workers=2)
     with daemon.tcp_client():  # an idle client does not hold it
         begun = time.monotonic()
@@ -85,7 +85,7 @@ def body_of(function, text):
                      re.DOTALL | re.MULTILINE)[1]
 
 
-def test_sp1_handlers_do_nothing_but_write():
+def test_signal_handlers_are_async_signal_safe():
     """Nothing else sets a handler, and those there are call nothing that a
     handler may not."""
     setters = r"\b(signal|sigaction|sigset|sigvec|bsd_signal)\s*\("
@@ -103,7 +103,7 @@ def test_sp1_handlers_do_nothing_but_write():
     assert re.search(r"static volatile sig_atomic_t has_come", text)
 
 
-def test_sp1_storm_of_signals(start, targets):
+def test_signal_storm_is_survived(start, targets):
     """None is lost, and none makes a process end that should not."""
     daemon = start(targets("one"), workers=2)
     workers = daemon.workers()
@@ -140,7 +140,7 @@ def test_killed_worker_is_replaced(start, targets):
     assert old[1] in daemon.workers(), "the other one was not disturbed"
 
 
-def test_sf6_all_workers_killed_again_and_again(start, targets):
+def test_killed_worker_restarts_with_backoff(start, targets):
     """Each restart waits longer, and none is forgotten."""
     daemon = start(targets("one"))
     for delay in (100, 200, 400, 800):
@@ -203,7 +203,7 @@ def say_for(daemon, worker, octets):
     random.Random(1).randbytes(512), random.Random(2).randbytes(1 << 14),
     b"x", b"%s%n" * 128, bytes(512), b"\xff" * 512,
 ], ids=["random", "much", "short", "format", "zero", "ones"])
-def test_sp5_fault_r12_worker_that_sends_rubbish(start, targets, octets):
+def test_worker_sending_invalid_messages_is_replaced(start, targets, octets):
     """It is killed and replaced; the parent and the others live on."""
     daemon = start(targets("one"), workers=2)
     bad, good = daemon.workers()
@@ -241,7 +241,7 @@ def shut_tcp_down(sock):
 
 @needs_root
 @pytest.mark.parametrize("spoil", [connect_udp, shut_tcp_down])
-def test_sh5_worker_that_spoils_its_listeners(start, targets, spoil):
+def test_listeners_damaged_by_a_worker_are_restored(start, targets, spoil):
     """The next one can use them."""
     server = "127.0.0.1", free_port()
     where = "{}:{}".format(*server)
@@ -270,7 +270,7 @@ def libraries(command, pattern):
             for name in re.findall(pattern, done.stdout, re.MULTILINE)}
 
 
-def test_sp6_libraries_are_on_the_list():
+def test_only_expected_libraries_are_linked():
     """What is linked, and what that brings along: a library more is a way
     in more."""
     direct = libraries(["readelf", "-d"], r"NEEDED.*\[(.*?)\]")
@@ -282,7 +282,7 @@ def test_sp6_libraries_are_on_the_list():
 
 
 @needs_root
-def test_no_descriptor_is_left_to_the_wrong(start, targets):
+def test_workers_inherit_no_extra_descriptors(start, targets):
     """A worker has no sibling's pipe, and no file of the configuration."""
     daemon = start(targets("one"), workers=2)
     pipes = [open_pipes(pid) for pid in daemon.workers()]
@@ -327,7 +327,7 @@ def test_privileges_are_dropped(start, targets):
     assert_answers(daemon.udp)
 
 
-def test_fault_r10_no_core_files(start, targets):
+def test_core_dumps_are_disabled(start, targets):
     daemon = start(targets("one"))
     for pid in [daemon.pid, *daemon.workers()]:
         limits = pathlib.Path(f"/proc/{pid}/limits").read_text()
@@ -343,7 +343,7 @@ def forms(secret):
     return [whole, whole[:20], secret.hex(), secret.hex()[:32]]
 
 
-def test_o34_secrets_are_not_in_the_log(stack):
+def test_secrets_are_not_in_the_log(stack):
     """At the highest level, after good and bad messages."""
     one = stack.enter_context(FakeTarget("one"))
     daemon = stack.enter_context(Mux([one.config(timeout_ms=1000)],

@@ -52,7 +52,7 @@ def ended(daemon, workers):
 # What changes, and what is said of it
 
 
-def test_new_target(start, targets):
+def test_target_is_added(start, targets):
     one, two = targets("one", "two")
     daemon = start([one], workers=2)
     old = daemon.workers()
@@ -64,7 +64,7 @@ def test_new_target(start, targets):
     assert len(two.received) == 1
 
 
-def test_target_goes_and_changes(start, targets):
+def test_targets_are_removed_and_changed(start, targets):
     one, two = targets("one", "two")
     daemon = start([one, two], workers=1)
     mark = reload(daemon, [one.config(timeout_ms=1234)])
@@ -75,7 +75,7 @@ def test_target_goes_and_changes(start, targets):
     assert not two.received
 
 
-def test_fault_r08_keys_change(start, targets):
+def test_keys_are_replaced(start, targets):
     """A key is known from its generation on, and not before."""
     one, = targets("one")
     daemon = start([one])
@@ -91,7 +91,7 @@ def test_fault_r08_keys_change(start, targets):
         assert wire.parse(client.ask(update())).rcode == wire.NOTAUTH
 
 
-def test_secret_changes_unseen(start, targets):
+def test_changed_secret_is_not_logged(start, targets):
     one, = targets("one")
     daemon = start([one])
     key = Key(wire.GOLDEN_KEY.name, b"n" * 32)
@@ -101,7 +101,7 @@ def test_secret_changes_unseen(start, targets):
     assert "bm5ubm5u" not in text and "nnnn" not in text
 
 
-def test_settings_change(start, targets):
+def test_changed_settings_are_logged(start, targets):
     one, = targets("one")
     daemon = start([one])
     mark = reload(daemon, [one], unconfirmed="servfail", replay_cache=2048)
@@ -112,7 +112,7 @@ def test_settings_change(start, targets):
 
 
 @pytest.mark.parametrize("before, after", [(1, 3), (3, 1), (4, 2), (2, 5)])
-def test_number_of_workers(start, targets, before, after):
+def test_number_of_workers_changes(start, targets, before, after):
     """Each socket that was bound is read by somebody ever after."""
     one, = targets("one")
     daemon = start([one], workers=before)
@@ -155,7 +155,7 @@ def is_refused(server):
 # What is not taken
 
 
-def test_fault_r08_bad_file_changes_nothing(start, targets):
+def test_invalid_file_changes_nothing(start, targets):
     one, = targets("one")
     daemon = start([one])
     text = mux.config_text([one])
@@ -177,7 +177,7 @@ def test_missing_file_changes_nothing(start, targets):
 
 
 @pytest.mark.parametrize("name", [".", "..", "", "/", "fifo"])
-def test_include_that_ends_the_parser(start, targets, name):
+def test_include_of_a_special_file_is_rejected(start, targets, name):
     """libconfig ends the process on a directory, and waits on a FIFO."""
     one, = targets("one")
     daemon = start([one])
@@ -188,7 +188,7 @@ def test_include_that_ends_the_parser(start, targets, name):
     assert done.returncode == 1 and "can't be read" in done.stderr
 
 
-def test_listener_that_is_taken(start, targets):
+def test_address_in_use_is_rejected(start, targets):
     one, = targets("one")
     daemon, other = start([one]), start([one])
     host, port = other.udp
@@ -197,7 +197,7 @@ def test_listener_that_is_taken(start, targets):
         f"cannot listen on udp {host}:{port}: Address already in use")
 
 
-def test_who_asked_is_told_what_works(start, targets):
+def test_failed_reload_suggests_a_remedy(start, targets):
     one, = targets("one")
     daemon, other = start([one], control_socket=True), start([one])
     daemon.rewrite([one], control_socket=True,
@@ -207,7 +207,7 @@ def test_who_asked_is_told_what_works(start, targets):
 
 
 @needs_root
-def test_privileged_port_takes_a_restart(start, targets):
+def test_privileged_port_requires_a_restart(start, targets):
     one, = targets("one")
     daemon = start([one], user="nobody")
     os.chmod(daemon.folder, 0o755)
@@ -221,7 +221,7 @@ def test_privileged_port_takes_a_restart(start, targets):
 # What is in flight
 
 
-def test_update_in_flight_is_finished(start, targets):
+def test_inflight_update_is_completed(start, targets):
     """By the old generation, with its targets; UDP and TCP. The new one
     waits for that."""
     one, two = targets("one", "two")
@@ -261,7 +261,7 @@ def test_reload_with_a_dead_target_does_not_wait(start, targets):
     assert_answers(daemon.udp)
 
 
-def test_stop_ends_every_generation(start, targets):
+def test_shutdown_stops_every_generation(start, targets):
     one, = targets("one", default=fake.drop)
     daemon = start([one])
     with daemon.udp_client() as client:
@@ -274,7 +274,7 @@ def test_stop_ends_every_generation(start, targets):
     ended(daemon, workers)
 
 
-def test_stop_during_a_reload_is_quick(start, targets):
+def test_shutdown_during_a_reload_is_quick(start, targets):
     """New workers with much memory are the last to end."""
     daemon = start(targets("one"), updates_in_hand=30000, tcp_clients=4000)
     mark = daemon.mark()
@@ -285,7 +285,7 @@ def test_stop_during_a_reload_is_quick(start, targets):
     assert time.monotonic() - begun < 5
 
 
-def test_counters_go_on(start, targets):
+def test_counters_survive_a_reload(start, targets):
     one, two = targets("one", "two")
     daemon = start([one])
     assert_answers(daemon.udp)
@@ -353,9 +353,9 @@ def descriptors(pid):
 
 @needs_root
 @pytest.mark.parametrize("period_s", [
-    pytest.param(0.01, id="fault_R08-ST14-SU11-SP3-SP4-SP8"),
+    pytest.param(0.01, id="brief"),
     pytest.param(0.05, id="under-load")])
-def test_storm_of_reloads(start, targets, period_s):
+def test_reload_storm_loses_no_update(start, targets, period_s):
     """SIGHUP under load, with other targets, keys and numbers of workers, or
     a mistake, each time: no datagram is lost, no client without its answer;
     no descriptor and no zombie is left."""

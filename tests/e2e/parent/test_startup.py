@@ -35,13 +35,13 @@ def fixture_file(tmp_path):
     return write
 
 
-def test_version():
+def test_version_number_is_printed():
     done = run("-V")
     assert done.returncode == 0
     assert re.search(r"\d+\.\d+", done.stdout + done.stderr)
 
 
-def test_output_that_is_lost(file):
+def test_output_write_error_is_a_failure(file):
     """Half a configuration must not look like one."""
     for args in (["-V"], ["-nv", "-f", file()]):
         with open("/dev/full", "w", encoding="ascii") as full:
@@ -52,13 +52,13 @@ def test_output_that_is_lost(file):
 
 @pytest.mark.parametrize("args", [["-x"], ["-f"], ["-p"], ["a", "b"],
                                   ["-f", "a", "b"]], ids=" ".join)
-def test_bad_usage(args):
+def test_invalid_arguments_print_usage(args):
     done = run(*args)
     assert done.returncode == 1
     assert "usage: ddns-mux" in done.stderr
 
 
-def test_check_only(file):
+def test_check_summarises_the_configuration(file):
     done = run("-n", "-f", file())
     assert (done.returncode, done.stderr) == (0, "")
     assert re.fullmatch(r"good: 1 target, 1 client key, listening on "
@@ -73,8 +73,9 @@ def test_check_reads_as_the_service_user(file):
     assert "user nobody can't: set group and mode" in done.stderr
 
 
-@pytest.mark.parametrize("program", [mux.BINARY, mux.CTL])
-def test_help_and_version(program):
+@pytest.mark.parametrize("program", [mux.BINARY, mux.CTL],
+                         ids=["ddns-mux", "ddns-muxctl"])
+def test_long_help_and_version_options_work(program):
     for option, text in (("--help", "usage: ddns-mux"),
                          ("--version", "ddns-mux")):
         done = subprocess.run([program, option], capture_output=True,
@@ -82,12 +83,12 @@ def test_help_and_version(program):
         assert done.stdout.startswith(text)
 
 
-def test_operand_is_the_file(file):
+def test_operand_is_the_configuration_file(file):
     assert run("-n", file()).returncode == 0
     assert run("-n", file() + ".nowhere").returncode == 1
 
 
-def test_print_masks_and_parses_again(file, tmp_path):
+def test_printed_configuration_is_valid_and_masks_secrets(file, tmp_path):
     printed = run("-nv", "-f", file())
     assert printed.returncode == 0
     for secret in (wire.GOLDEN_KEY.secret, b"t" * 32):
@@ -111,19 +112,19 @@ def test_errors_name_file_and_line(file):
     assert "listening" not in done.stderr
 
 
-def test_missing_file(tmp_path):
+def test_missing_configuration_is_an_error(tmp_path):
     done = run("-d", "-f", str(tmp_path / "none.conf"))
     assert done.returncode == 1 and "none.conf" in done.stderr
 
 
-def test_secret_file_that_others_can_read(file):
+def test_world_readable_secret_file_is_an_error(file):
     path = file()
     os.chmod(path, 0o644)
     done = run("-n", "-f", path)
     assert done.returncode == 1 and f"{path}:" in done.stderr
 
 
-def test_address_in_use(file, start, targets):
+def test_address_in_use_is_an_error(file, start, targets):
     daemon = start(targets("one"))
     taken = f"127.0.0.1:{daemon.udp[1]}"
     done = run("-d", "-f", file(listen_udp=taken, listen_tcp=[]))
@@ -132,7 +133,7 @@ def test_address_in_use(file, start, targets):
 
 
 @needs_root
-def test_state_dir_in_use(file, start, targets, tmp_path):
+def test_state_dir_in_use_is_an_error(file, start, targets, tmp_path):
     """Two daemons with the same records would spoil them."""
     folder = str(tmp_path / "state")
     start(targets("one"), state_dir=folder)
@@ -141,7 +142,7 @@ def test_state_dir_in_use(file, start, targets, tmp_path):
     assert f"state_dir {folder}: another ddns-mux uses it" in done.stderr
 
 
-def test_closed_streams(file, tmp_path):
+def test_closed_standard_descriptors_are_not_reused(file, tmp_path):
     """Nothing else gets the places of standard input and output."""
     done = subprocess.run(["sh", "-c", f"{mux.BINARY} -n -f {file()} <&- >&-"],
                           capture_output=True, text=True, check=False)
@@ -150,7 +151,7 @@ def test_closed_streams(file, tmp_path):
     assert "output" in done.stderr or done.returncode == 0
 
 
-def test_relative_pid_file(file, tmp_path):
+def test_relative_pid_file_is_resolved_before_chdir(file, tmp_path):
     """It is where its name says, though the daemon leaves that folder."""
     done = subprocess.run([mux.BINARY, "-f", file(), "-p", "run.pid"],
                           cwd=tmp_path, capture_output=True, check=False)
@@ -160,7 +161,7 @@ def test_relative_pid_file(file, tmp_path):
     wait_for(lambda: not (tmp_path / "run.pid").exists(), "it stays")
 
 
-def test_unknown_user(file):
+def test_unknown_user_is_an_error(file):
     done = run("-d", "-f", file(user="no-such-user"))
     assert done.returncode == 1 and "no-such-user" in done.stderr
 
@@ -181,7 +182,7 @@ needs_ipv6 = pytest.mark.skipif(not has_ipv6(), reason="no ::1 here")
 
 
 @needs_ipv6
-def test_every_listener_answers(start, targets):
+def test_every_listener_responds(start, targets):
     addresses = ["127.0.0.1:0", "127.0.0.3:0", "[::1]:0"]
     daemon = start(targets("one"), listen_udp=addresses,
                    listen_tcp=addresses)
@@ -195,7 +196,7 @@ def test_every_listener_answers(start, targets):
 
 
 @pytest.mark.parametrize("asked", ["127.0.0.1", "127.0.0.2", "127.3.2.1"])
-def test_h12_wildcard_answers_from_the_address_asked(start, targets, asked):
+def test_wildcard_responds_from_the_destination_address(start, targets, asked):
     """A connected client would not see an answer from elsewhere."""
     daemon = start(targets("one"), listen_udp="0.0.0.0:0",
                    listen_tcp="0.0.0.0:0")
@@ -204,7 +205,7 @@ def test_h12_wildcard_answers_from_the_address_asked(start, targets, asked):
 
 
 @needs_ipv6
-def test_h12_wildcard_ipv6(start, targets):
+def test_ipv6_wildcard_listener_responds(start, targets):
     daemon = start(targets("one"), listen_udp="[::]:0", listen_tcp=[])
     assert_answers(("::1", daemon.udp[1]))
 
@@ -273,7 +274,7 @@ def test_exit_0_means_ready(detached):
     assert_answers(detached.server, Tcp)
 
 
-def test_pid_file(detached):
+def test_pid_file_contains_the_pid(detached):
     assert detached.pid_file.read_text() == f"{detached.pid}\n"
     assert is_running(detached.pid)
     status = pathlib.Path(f"/proc/{detached.pid}/status").read_text()
@@ -281,7 +282,7 @@ def test_pid_file(detached):
 
 
 @needs_root
-def test_detached_from_its_starter(detached):
+def test_daemon_detaches_from_its_session(detached):
     """Own session, no terminal, / as folder, standard files elsewhere."""
     assert os.getsid(detached.pid) != os.getsid(0)
     assert os.readlink(f"/proc/{detached.pid}/cwd") == "/"
@@ -290,7 +291,7 @@ def test_detached_from_its_starter(detached):
         assert where == "/dev/null", f"descriptor {number} is {where}"
 
 
-def test_fault_r09_second_instance_is_refused(detached):
+def test_second_instance_is_refused(detached):
     second = detached.start()
     assert second.returncode == 1
     assert str(detached.pid_file) in second.stderr
@@ -314,13 +315,13 @@ def refused_pid_file(tmp_path, target, make):
     lambda path, victim: path.symlink_to(victim.with_name("nowhere")),
     lambda path, victim: path.hardlink_to(victim),
     lambda path, _: path.mkdir(), lambda path, _: os.mkfifo(path),
-], ids=["symlink", "dangling", "hard-link", "folder", "fifo"])
-def test_sp2_pid_file_is_no_link(tmp_path, targets, make):
+], ids=["symlink", "dangling", "hard-link", "directory", "fifo"])
+def test_pid_file_must_be_a_regular_file(tmp_path, targets, make):
     refused_pid_file(tmp_path, *targets("one"), make)
     assert not (tmp_path / "nowhere").exists()
 
 
-def test_sp2_pid_file_locked_by_a_reader(tmp_path, targets):
+def test_read_lock_on_pid_file_does_not_block_startup(tmp_path, targets):
     """Who may only read it can't keep the daemon from starting."""
     target, = targets("one")
     daemon = Detached(tmp_path, target)
@@ -331,7 +332,7 @@ def test_sp2_pid_file_locked_by_a_reader(tmp_path, targets):
             assert_answers(daemon.server)
 
 
-def test_detached_config_error(tmp_path, targets):
+def test_background_start_reports_configuration_errors(tmp_path, targets):
     broken = Detached(tmp_path, *targets("one"), colour="red")
     done = broken.start()
     assert done.returncode == 1
@@ -339,7 +340,7 @@ def test_detached_config_error(tmp_path, targets):
     assert not broken.pid_file.exists() or not broken.pid_file.read_text()
 
 
-def test_stopped_by_its_pid_file(tmp_path, targets):
+def test_daemon_can_be_stopped_through_its_pid_file(tmp_path, targets):
     with Detached(tmp_path, *targets("one")) as daemon:
         workers = children(daemon.pid)
         assert len(workers) == 2

@@ -23,7 +23,7 @@ from mux import run
 AT_ONCE = 2.0
 
 
-def test_fault_r04_hung_worker_is_replaced(start, targets):
+def test_hung_worker_is_replaced(start, targets):
     """Nothing is heard of it for 10 s; the other one serves on."""
     daemon = start(targets("one"), workers=2)
     hung, other = daemon.workers()
@@ -35,7 +35,7 @@ def test_fault_r04_hung_worker_is_replaced(start, targets):
         assert_answers(daemon.udp)
 
 
-def test_fault_r04_parent_that_slept_kills_nobody(start, targets):
+def test_resumed_parent_kills_no_worker(start, targets):
     """What workers sent meanwhile is read first."""
     daemon = start(targets("one"), workers=2)
     workers = daemon.workers()
@@ -47,7 +47,7 @@ def test_fault_r04_parent_that_slept_kills_nobody(start, targets):
     assert daemon.workers() == workers
 
 
-def test_fault_r05_parent_killed(start, targets):
+def test_killed_parent_leaves_no_worker_or_socket(start, targets):
     """Workers end, and all is free for the next start."""
     one, = targets("one")
     first = start([one], workers=2, control_socket=True)
@@ -63,7 +63,7 @@ def test_fault_r05_parent_killed(start, targets):
 
 
 @needs_root
-def test_fault_r05_hung_worker_ends_with_its_parent(start, targets):
+def test_hung_worker_exits_with_its_parent(start, targets):
     """One that is stopped can't see the end of its pipe."""
     daemon = start(targets("one"))
     worker, = daemon.workers()
@@ -74,7 +74,7 @@ def test_fault_r05_hung_worker_ends_with_its_parent(start, targets):
     wait_for(lambda: not is_running(worker), "it lives on")
 
 
-def test_fault_r11_many_starts_leave_nothing(targets, tmp_path):
+def test_repeated_starts_leak_nothing(targets, tmp_path):
     """No lock, no socket, no shared memory, no process."""
     one, = targets("one")
     file = mux.write_secret(tmp_path / "ddns-mux.conf", mux.config_text(
@@ -90,7 +90,7 @@ def test_fault_r11_many_starts_leave_nothing(targets, tmp_path):
     assert set(os.listdir("/dev/shm")) == before
 
 
-def test_generations_number_updates(start, targets):
+def test_update_ids_are_unique_across_reloads(start, targets):
     """An id is one update's for as long as the daemon runs."""
     daemon = start(targets("one"), workers=1)
     for _ in range(2):
@@ -104,7 +104,7 @@ def test_generations_number_updates(start, targets):
     wait_for(lambda: ids() == ["1.0.1", "2.0.1"], "they have other numbers")
 
 
-def test_id_ties_the_lines_of_an_update(start, targets):
+def test_log_lines_of_an_update_share_its_id(start, targets):
     """What a target is blamed for names the update."""
     one, = targets("one", default=fake.rcode(wire.REFUSED))
     daemon = start([one], workers=1)
@@ -157,7 +157,7 @@ def environment(manager, **more):
     return dict(env=dict(os.environ, NOTIFY_SOCKET=manager.path, **more))
 
 
-def test_notify(start, targets, manager):
+def test_service_manager_is_notified(start, targets, manager):
     daemon = start(targets("one"), workers=2, popen=environment(manager))
     said = manager.next()
     assert said["READY"] == "1"
@@ -186,7 +186,7 @@ def test_notify_ready_after_all_workers(start, targets, manager):
     assert len(daemon.workers()) == 4
 
 
-def test_watchdog(start, targets, manager):
+def test_watchdog_is_notified(start, targets, manager):
     daemon = start(targets("one"), popen=environment(
         manager, WATCHDOG_USEC="200000"))
     for _ in range(5):
@@ -201,7 +201,7 @@ def test_watchdog(start, targets, manager):
         os.kill(daemon.pid, signal.SIGCONT)
 
 
-def test_notify_is_for_the_parent_alone(start, targets, manager):
+def test_workers_do_not_inherit_the_notify_socket(start, targets, manager):
     """Nothing of it is in the environment of workers, or open there."""
     daemon = start(targets("one"), popen=environment(manager))
     if os.geteuid() != 0:
@@ -216,7 +216,7 @@ def test_notify_is_for_the_parent_alone(start, targets, manager):
                     if link[8:-1] in local]) == 2
 
 
-def test_bad_notify_socket_is_no_obstacle(start, targets):
+def test_invalid_notify_socket_is_ignored(start, targets):
     daemon = start(targets("one"), popen=dict(
         env=dict(os.environ, NOTIFY_SOCKET="/nonexistent/notify")))
     daemon.wait_log("cannot reach NOTIFY_SOCKET")
@@ -226,7 +226,7 @@ def test_bad_notify_socket_is_no_obstacle(start, targets):
 # How lines look
 
 
-def test_timestamps(start, targets):
+def test_log_lines_have_timestamps(start, targets):
     daemon = start(targets("one"))
     assert re.match(r"\d{4}-\d\d-\d\dT", daemon.log.lines[0])
 

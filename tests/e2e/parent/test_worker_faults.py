@@ -36,8 +36,8 @@ def updates_in_hand(stack, daemon, gate, count):
 
 
 @pytest.mark.parametrize("number", [0, 1])
-def test_fault_r01_worker_killed_with_updates_in_hand(start, targets, stack,
-                                                      number):
+def test_retry_succeeds_after_a_worker_is_killed(start, targets, stack,
+                                                 number):
     """Its clients hear nothing, and are answered when they ask again. If it
     owns the zone, that is true for the other worker's clients, too. What one
     of them has asked is never answered with another one's verdict."""
@@ -68,7 +68,7 @@ def test_fault_r01_worker_killed_with_updates_in_hand(start, targets, stack,
     assert (answered > 0) == (number == 1)  # worker 0 owns the zone
 
 
-def test_fault_r02_all_workers_killed_again_and_again(start, targets, stack):
+def test_requests_queue_while_all_workers_restart(start, targets, stack):
     """The sockets stay: what comes meanwhile is for the next workers. The
     wait gets longer each time."""
     one, = targets("one")
@@ -133,7 +133,7 @@ def crashes(daemon, mark):
                for line in daemon.log.lines[mark:])
 
 
-def test_fault_r03_message_that_workers_die_of(start, targets, shim, tmp_path):
+def test_source_that_crashes_workers_is_blocked(start, targets, shim, tmp_path):
     """The second time its host is not heard for 90 s, all others are; so is
     that host when they are over."""
     deadly = b"\x06deadly\x04host"
@@ -167,7 +167,7 @@ def test_fault_r03_message_that_workers_die_of(start, targets, shim, tmp_path):
     assert counters["key_accepted"] > 0 and "key_refused" not in counters
 
 
-def test_sn8_crash_that_no_client_caused(start, targets, shim):
+def test_unrelated_crash_blocks_no_client(start, targets, shim):
     """Whoever was being served then, mostly D2, is served on."""
     shim.die_of(b"\x06deadly\x04host")
     daemon = start(targets("one"), popen=shim.popen)
@@ -179,7 +179,7 @@ def test_sn8_crash_that_no_client_caused(start, targets, shim):
         check(client.ask(request), request, SIGNED())
 
 
-def test_fault_r07_stop_under_load(start, targets, stack):
+def test_shutdown_under_load_completes_forwarded_updates(start, targets, stack):
     """What a target was given is answered, within the half second that there
     is for it."""
     one, = targets("one", default=after(0.05, ok))
@@ -207,7 +207,7 @@ def no_limit():
     resource.setrlimit(resource.RLIMIT_CORE, (resource.RLIM_INFINITY,) * 2)
 
 
-def test_fault_r10_abort_leaves_no_core(start, targets, tmp_path):
+def test_abort_leaves_no_core(start, targets, tmp_path):
     """Though whoever started it would have them."""
     os.chmod(tmp_path, 0o777)
     how = dict(cwd=tmp_path, preexec_fn=no_limit)
@@ -228,7 +228,7 @@ def test_fault_r10_abort_leaves_no_core(start, targets, tmp_path):
 RUBBISH = [b"\0", b"\x2ahello", bytes(3000)]  # short, unknown kind, long
 
 
-def test_fault_r12_lines_that_are_rubbish(start, targets, shim):
+def test_worker_sending_invalid_log_lines_is_replaced(start, targets, shim):
     """Whoever sends them is killed and replaced; nobody else is."""
     daemon = start(targets("one"), workers=4, popen=shim.popen)
     for octets in RUBBISH:
@@ -244,7 +244,7 @@ def test_fault_r12_lines_that_are_rubbish(start, targets, shim):
     assert killed == len(RUBBISH)
 
 
-def test_fault_r12_lines_of_a_worker_are_text(start, targets, shim):
+def test_worker_log_lines_are_sanitised(start, targets, shim):
     """What would be more to a terminal is not."""
     daemon = start(targets("one"), popen=shim.popen)
     shim.send_line(b"\0red \x1b[31m\nddns-mux: parent: \xff")
@@ -252,7 +252,7 @@ def test_fault_r12_lines_of_a_worker_are_text(start, targets, shim):
     assert not daemon.log.find("killed")
 
 
-def test_poll_that_a_worker_took_along(start, targets):
+def test_health_check_is_retried_after_a_worker_dies(start, targets):
     """What it has asked a target has no answer: it is asked again."""
     one, = targets("one")
     one.own_default = gate = Gate()
@@ -265,8 +265,8 @@ def test_poll_that_a_worker_took_along(start, targets):
     assert "state      good" in daemon.ctl("status")
 
 
-def test_fault_r01_stopped_worker_carries_out_nothing_old(start, targets,
-                                                          stack):
+def test_resumed_worker_discards_stale_updates(start, targets,
+                                               stack):
     """Its clients have sent their updates again since, to the other worker,
     and somebody may have changed what those did."""
     one, = targets("one")

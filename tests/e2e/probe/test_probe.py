@@ -64,7 +64,7 @@ VERDICTS = {
 
 @pytest.mark.parametrize("way", ["udp", "tcp"])
 @pytest.mark.parametrize("row", VERDICTS)
-def test_probe_verdict(start, targets, row, way):
+def test_probe_diagnoses_the_target(start, targets, row, way):
     """Each message is sent once by TCP, and a few times by UDP."""
     query, update, words = VERDICTS[row]
     if row == "truncated" and way == "tcp":
@@ -81,7 +81,7 @@ def test_probe_verdict(start, targets, row, way):
     assert not any(r.msg.updates for r in one.received)
 
 
-def test_probe_as_json(start, targets):
+def test_probe_prints_json(start, targets):
     one, = targets("one", default=by_opcode(soa, ok), apart=False)
     daemon = start([one], control_socket=True)
     assert json.loads(daemon.ctl("--json", "probe", "one", "a.example")) == {
@@ -92,7 +92,7 @@ def test_probe_as_json(start, targets):
     assert not found["good"] and "unsigned" in found["verdict"]
 
 
-def test_probe_of_what(start, targets):
+def test_probe_defaults_to_a_zone_of_the_target(start, targets):
     """Of the zone that the target is known for, if none is named."""
     one, two = targets("one", "two", apart=False)
     daemon = start([one.config(zones=["example.test"]), two.config()],
@@ -117,7 +117,7 @@ def test_failed_probe_leaves_the_target_up(start, targets):
     daemon.ctl("wait")
 
 
-def test_distant_target_of_a_synced_zone(synced, pair):
+def test_probe_warns_of_high_latency_in_a_synced_zone(synced, pair):
     daemon = synced(pair, sync_zones=[kea_updates.FORWARD])
     answer = pair[0].server.answer
     pair[0].server.answer = lambda *args: time.sleep(0.2) or answer(*args)
@@ -128,7 +128,7 @@ def test_distant_target_of_a_synced_zone(synced, pair):
     assert "AXFR was not tested" in daemon.ctl("probe", "mem-2")
 
 
-def test_many_probes_at_a_time(start, targets):
+def test_concurrent_probes_get_their_own_results(start, targets):
     """One after the other, each with its own answer."""
     gate = fake.Gate()
     one, = targets("one", default=gate, apart=False)
@@ -146,7 +146,7 @@ def test_many_probes_at_a_time(start, targets):
 
 
 @needs_root
-def test_sn6_forged_icmp_error(start, targets):
+def test_forged_icmp_error_only_triggers_a_probe(start, targets):
     """Sent blind, it only has the target asked once more."""
     def forge(r):
         if r.is_poll:

@@ -83,7 +83,7 @@ def ask(group, start, kind, what, status):
 
 @pytest.mark.parametrize("kind", SERVERS)
 @pytest.mark.parametrize("what", VERDICTS)
-def test_verdict(group, start, kind, what):
+def test_probe_diagnoses_the_server(group, start, kind, what):
     words = VERDICTS[what][list(SERVERS).index(kind)]
     before = group[kind].server.axfr()
     said = ask(group, start, kind, what, 0 if words == GOOD else 1)
@@ -95,7 +95,7 @@ def test_verdict(group, start, kind, what):
 
 
 @pytest.mark.parametrize("kind", SERVERS)
-def test_deaf_and_dead(group, start, kind):
+def test_probe_distinguishes_timeout_from_unreachable(group, start, kind):
     server = group[kind].server
     server.freeze()
     assert "no answer in time: " in ask(group, start, kind, "nothing", 1)
@@ -131,7 +131,8 @@ def test_status_shows_a_wrong_key_without_clients(group, start, kind, what):
     ("knot", "TEMPLATE", "action: [update, transfer]",
      "action: [update, transfer]\n    update-type: [A, TXT]",
      "below _ddns-mux"),
-    ("pdns", "TEMPLATE", "daemon=no", "disable-axfr=yes", "AXFR refused")])
+    ("pdns", "TEMPLATE", "daemon=no", "disable-axfr=yes", "AXFR refused")],
+    ids=["bind-axfr", "bind-stamps", "knot-axfr", "knot-stamps", "pdns-axfr"])
 def test_revoked_permission_is_named(stack, start, tmp_path, kind, part, old,
                                      new, words):
     server = stack.enter_context(

@@ -30,10 +30,10 @@ def own(target):
     drop, hang_up, rcode(SERVFAIL), rcode(REFUSED), odd(signed=False),
     odd(key=wire.Key("other.", b"x" * 32)), odd(prior=bytes(32)),
     odd(zone=[question("h2." + wire.ZONE, TXT)])],
-    ids=["silent", "hangs-up", "fails", "refuses", "unsigned", "other-key",
+    ids=["silent", "disconnects", "fails", "refuses", "unsigned", "other-key",
          "wrong-mac", "other-question"])
 @pytest.mark.parametrize("transport", ["udp", "tcp"])
-def test_q9_next_target(start, targets, first, transport):
+def test_query_fails_over_to_the_next_target(start, targets, first, transport):
     """What one says is of no use: the next one is asked."""
     one, two = targets("one", "two")
     one.own_default, two.own_default = first, GOOD
@@ -51,7 +51,7 @@ def test_q9_next_target(start, targets, first, transport):
 @pytest.mark.parametrize("all_say,want", [
     (drop, SERVFAIL), (odd(signed=False), SERVFAIL), (rcode(REFUSED), REFUSED)],
     ids=["silent", "unsigned", "refused"])
-def test_q9_no_other_target(start, targets, all_say, want):
+def test_query_fails_if_no_target_is_left(start, targets, all_say, want):
     group = targets("one", "two")
     for target in group:
         target.own_default = all_say
@@ -67,7 +67,7 @@ def test_q9_no_other_target(start, targets, all_say, want):
         daemon.wait_log("a question that no target answers: SERVFAIL")
 
 
-def test_q9_who_lags_is_not_asked(synced, pair):
+def test_stale_target_is_not_queried(synced, pair):
     """In a synced zone, a query finds what an update has just added."""
     daemon = synced(pair)
     pair[0].server._try_update = lambda *_: SERVFAIL
@@ -79,7 +79,7 @@ def test_q9_who_lags_is_not_asked(synced, pair):
             assert wire.parse(response).counts[1] == 1
 
 
-def test_q9_is_not_repeated(start, targets):
+def test_query_is_not_retransmitted(start, targets):
     """Where targets are each other's, three times as many would go round."""
     one, = targets("one")
     one.own_default = drop
@@ -90,7 +90,7 @@ def test_q9_is_not_repeated(start, targets):
     assert len(own(one)) == 1
 
 
-def test_q10_updates_always_have_a_place(start, targets):
+def test_queries_cannot_starve_updates(start, targets):
     """As many questions as there may be, and more, while a target answers
     none: updates are carried out."""
     one, = targets("one")
@@ -112,7 +112,7 @@ def test_q10_updates_always_have_a_place(start, targets):
         daemon.wait_log("too many questions at the same time")
 
 
-def test_q10_strangers_leave_places(start, targets):
+def test_unsigned_queries_cannot_starve_signed_ones(start, targets):
     """Whoever has a key is still answered."""
     one, = targets("one")
     one.own_default = gate = Gate()
@@ -129,7 +129,7 @@ def test_q10_strangers_leave_places(start, targets):
 
 @pytest.mark.parametrize("wrap", [sign, lambda msg: msg],
                          ids=["signed", "unsigned"])
-def test_q10_silent_target_leaves_places(start, targets, wrap):
+def test_unresponsive_target_cannot_exhaust_slots(start, targets, wrap):
     """Questions for its zone take no places from those for others."""
     bad, good = targets("bad", "good")
     bad.own_default, good.own_default = drop, GOOD
@@ -147,7 +147,7 @@ def test_q10_silent_target_leaves_places(start, targets, wrap):
                   SIGNED(NXDOMAIN) if wrap is sign else BARE(NXDOMAIN))
 
 
-def test_q10_signed_ones_from_anywhere(start, targets):
+def test_replayed_signed_queries_cannot_amplify(start, targets):
     """Whoever has seen a signed question can send it from any address: beyond
     the limit it brings no long answers there."""
     one, = targets("one")
@@ -160,7 +160,7 @@ def test_q10_signed_ones_from_anywhere(start, targets):
     assert max(sizes) > 700 and sum(sizes) < 50 * 1.5 * len(request)
 
 
-def test_q8_as_long_as_can_be(start, targets):
+def test_response_too_large_to_sign_is_truncated(start, targets):
     """There is no room for our signature: TC, and no silence."""
     one, = targets("one")
 
@@ -174,7 +174,7 @@ def test_q8_as_long_as_can_be(start, targets):
     assert wire.parse(answer).flags & 0x200
 
 
-def test_q10_one_source(start, targets):
+def test_queries_are_rate_limited_per_source(start, targets):
     """No better reflector than who limits its answers."""
     one, = targets("one")
     one.own_default = GOOD
@@ -195,7 +195,8 @@ def test_q10_one_source(start, targets):
 @pytest.mark.parametrize("setting,near,far", [
     ("clients", NXDOMAIN, REFUSED), ("anybody", NXDOMAIN, NXDOMAIN),
     ("none", REFUSED, REFUSED)])
-def test_q6_unsigned(start, targets, setting, near, far):
+def test_unsigned_queries_follow_the_setting(start, targets, setting, near,
+                                             far):
     one, = targets("one")
     one.own_default = GOOD
     daemon = start([one], [GOLDEN_KEY.config(sources=["127.0.0.9"])],

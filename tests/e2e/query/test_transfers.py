@@ -58,7 +58,7 @@ def one_by_one(*records):
 
 
 @pytest.mark.parametrize("rtype,serial", [("AXFR", None), ("IXFR", 0xffffffff)])
-def test_q11_zone(start, stack, rtype, serial):
+def test_whole_zone_is_transferred(start, stack, rtype, serial):
     """In one message or in many; a client that knows a serial gets the whole
     zone, too."""
     whole = stack.enter_context(Primary(host(1), host(2)))
@@ -69,7 +69,7 @@ def test_q11_zone(start, stack, rtype, serial):
     assert names == {"@", "h1", *(f"t{i}" for i in range(len(BIG)))}
 
 
-def test_q12_who_may(start, stack):
+def test_transfer_requires_tcp_and_an_authorised_key(start, stack):
     """With a key, by TCP, and only what the key is for."""
     one = stack.enter_context(Primary())
     other = wire.Key("other.example.", b"O" * 32)
@@ -117,7 +117,7 @@ def cut(stream):
 @pytest.mark.parametrize("behave", [
     refused, unsigned, forged, first_unsigned_later, outside, cut],
     ids=lambda f: f.__name__)
-def test_q13_next_target(start, stack, behave):
+def test_transfer_fails_over_to_the_next_target(start, stack, behave):
     """While nothing has been sent, the next target is as good."""
     one = stack.enter_context(Primary(behave=behave))
     two = stack.enter_context(Primary(host(1)))
@@ -128,7 +128,7 @@ def test_q13_next_target(start, stack, behave):
 
 
 @pytest.mark.parametrize("behave,want", [(refused, REFUSED), (cut, SERVFAIL)])
-def test_q13_no_other_target(start, stack, behave, want):
+def test_transfer_fails_if_no_target_is_left(start, stack, behave, want):
     one = stack.enter_context(Primary(behave=behave))
     with start([one.as_target("one")]).tcp_client() as client:
         request = sign(asked())
@@ -137,7 +137,7 @@ def test_q13_no_other_target(start, stack, behave, want):
             client.receive()
 
 
-def test_q13_refused_after_other_messages(start, stack):
+def test_refusal_echoes_the_original_question(start, stack):
     """The answer repeats the question, and nothing of what came since."""
     is_asked, may_answer = threading.Event(), threading.Event()
 
@@ -157,7 +157,7 @@ def test_q13_refused_after_other_messages(start, stack):
         check(client.receive(), request, SIGNED(REFUSED))
 
 
-def test_q13_broken_off(start, stack):
+def test_interrupted_transfer_is_aborted(start, stack):
     """What has begun and can't go on ends before its end."""
     def behave(stream):
         for record in zone(*BIG, *BIG)[:-1]:
@@ -170,7 +170,7 @@ def test_q13_broken_off(start, stack):
     assert two.questions == 0
 
 
-def test_q13_client_has_gone(start, stack):
+def test_client_disconnect_cancels_failover(start, stack):
     """Before the first message: no other target is asked for the next one."""
     is_asked, has_gone = threading.Event(), threading.Event()
 
@@ -193,7 +193,7 @@ def test_q13_client_has_gone(start, stack):
     assert sum(p.questions for p in primaries) == 2
 
 
-def test_q14_who_does_not_read(start, stack):
+def test_client_that_never_reads_times_out(start, stack):
     """Takes one of a few places, and not for long; updates go on."""
     def endless(stream):
         stream.send(zone()[:1])
@@ -218,7 +218,7 @@ def test_q14_who_does_not_read(start, stack):
         assert time.monotonic() - begun < PATIENCE
 
 
-def test_q14_one_target_leaves_places(start, stack):
+def test_one_target_cannot_exhaust_slots(start, stack):
     """However slowly it sends, though its clients have gone."""
     def trickle(stream):
         stream.conn.sendall(b"\xff\xff")
@@ -242,7 +242,7 @@ def test_q14_one_target_leaves_places(start, stack):
     daemon.wait_log("bad.test.: no transfer .* nothing comes from it")
 
 
-def test_q14_refusals_leave_room_in_the_log(start, stack):
+def test_refusal_logging_is_rate_limited(start, stack):
     one = stack.enter_context(Primary(
         behave=lambda stream: stream.send([], flags=0x8405)))
     daemon = start([one.as_target("one")])
@@ -252,7 +252,7 @@ def test_q14_refusals_leave_room_in_the_log(start, stack):
     assert sum("no transfer" in line for line in daemon.log.lines) < 10
 
 
-def test_q14_one_key_leaves_places(start, stack):
+def test_one_key_cannot_exhaust_slots(start, stack):
     """However slowly its clients read."""
     def slow(stream):
         stream.send(zone()[:1])

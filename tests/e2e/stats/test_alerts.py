@@ -154,7 +154,7 @@ def evaluate(folder, *tests):
 
 
 @needs_root
-def test_each_alert(start, targets, tmp_path):
+def test_each_alert_fires(start, targets, tmp_path):
     made = targets("good", *FAULTS)
     daemon = start(groups(made), **SETTINGS)
     before = samples(daemon)
@@ -178,7 +178,7 @@ def test_each_alert(start, targets, tmp_path):
         ([ended], [fires(69, ()), fires(90, {"DdnsMuxSilent"})]))
 
 
-def test_zone_alerts(synced, pair, tmp_path):
+def test_zone_alerts_fire(synced, pair, tmp_path):
     daemon = synced(pair)
     healthy = samples(daemon)
     send_update(pair[0].address[1], pair[0].key, ["add a 60 TXT x"],
@@ -210,7 +210,7 @@ def cells(panel):
             for y in range(at["y"], at["y"] + at["h"])}
 
 
-def test_dashboard_is_as_grafana_documents_it():
+def test_dashboard_follows_the_grafana_schema():
     assert DASHBOARD["id"] is None and DASHBOARD["title"] == "ddns-mux"
     assert isinstance(DASHBOARD["schemaVersion"], int)
     assert {"from", "to"} <= set(DASHBOARD["time"])

@@ -142,7 +142,7 @@ def add(table, name, count):
     table[name] = table.get(name, 0) + count
 
 
-def test_each_cause_of_refusal(stats):
+def test_rejections_are_counted_by_reason(stats):
     """Each as often as no other of its neighbours."""
     total, by_rcode, by_key = {}, {}, {}
     with cases.serve(**stats.settings) as world, world.mux.udp_client() as one:
@@ -173,7 +173,7 @@ def test_each_cause_of_refusal(stats):
         assert histogram_is_sound(stats, "answer_duration_seconds") == 0
 
 
-def test_tcp(start, targets, stats):
+def test_tcp_connections_are_counted(start, targets, stats):
     daemon = start(targets("one"), tcp_clients=1, tcp_clients_per_source=1,
                    **stats.settings)
     with daemon.tcp_client() as client:
@@ -204,7 +204,7 @@ def ask(client, owner, prereqs=()):
     return client.ask(request)
 
 
-def test_each_answer(start, targets, stats):
+def test_responses_are_counted_by_rcode(start, targets, stats):
     pair = targets("one", "two")
     for target in pair:
         target.reset(by_owner({"ref": rcode(REFUSED), "nx": rcode(NXDOMAIN)}))
@@ -231,7 +231,7 @@ def test_each_answer(start, targets, stats):
             target_refused=2)
 
 
-def test_answers_that_differ_or_are_missing(start, targets, stats):
+def test_mismatched_and_missing_responses_are_counted(start, targets, stats):
     """Both targets have to confirm. What they hold differently is healed, so
     that they are asked more than clients ask."""
     one, two = targets("one", "two")
@@ -256,7 +256,7 @@ def test_answers_that_differ_or_are_missing(start, targets, stats):
     assert stats.get("target_timeout_total", target="two") == 1
 
 
-def test_replays(start, targets, stats):
+def test_replays_are_counted(start, targets, stats):
     one, = targets("one")
     gate = Gate()
     one.reset(gate)
@@ -283,7 +283,7 @@ def test_replays(start, targets, stats):
 # Gauges
 
 
-def test_in_hand(start, targets, stats):
+def test_inflight_updates_are_reported(start, targets, stats):
     """Two slots, and a third update that finds none."""
     one, = targets("one")
     gate = Gate()
@@ -305,7 +305,7 @@ def test_in_hand(start, targets, stats):
         stats.wait("target_in_flight", 0, target="one")
 
 
-def test_queued(start, targets, stats):
+def test_queued_updates_are_reported(start, targets, stats):
     """What is more than 64 updates, and perhaps the question whether it is
     still there."""
     one, = targets("one")
@@ -324,7 +324,7 @@ def test_queued(start, targets, stats):
         stats.wait("target_queued", 0, target="one")
 
 
-def test_clocks_of_targets(start, targets, stats):
+def test_target_clock_skew_is_reported(start, targets, stats):
     offsets = {"fast": 100, "slow": -200}
     pair = targets(*offsets)
     for target, offset in zip(pair, offsets.values()):
@@ -376,7 +376,7 @@ def test_counters_outlive_their_worker(start, targets, stats):
     stats.wait("accepted_total", 8)
 
 
-def test_last_words(stack, targets, stats):
+def test_final_counts_are_written_at_shutdown(stack, targets, stats):
     """What was counted in the last second is there when it has ended."""
     daemon = stack.enter_context(
         Mux(targets("one"), stats_file=str(stats.path)))
@@ -396,7 +396,7 @@ def test_last_words(stack, targets, stats):
 # The file
 
 
-def test_promtool(start, targets, stats):
+def test_promtool_accepts_the_metrics(start, targets, stats):
     daemon = start(targets("one", "two"), **stats.settings)
     request = update()
     with daemon.udp_client() as client:
@@ -408,7 +408,7 @@ def test_promtool(start, targets, stats):
     assert (found.returncode, found.stdout, found.stderr) == (0, "", "")
 
 
-def test_file_is_replaced(start, targets, stats):
+def test_file_is_replaced_atomically(start, targets, stats):
     """As a whole, readable by all, through no link that lies there."""
     victim = stats.path.with_name("victim")
     victim.write_text("untouched")
@@ -430,7 +430,7 @@ def test_file_is_replaced(start, targets, stats):
              == {"victim", stats.path.name}, "something is left")
 
 
-def test_file_that_cannot_be_written(start, targets, tmp_path):
+def test_write_error_is_logged_once(start, targets, tmp_path):
     """One line for that, and one when it can be again."""
     stats = Stats(tmp_path / "later")
     daemon = start(targets("one"), **stats.settings)

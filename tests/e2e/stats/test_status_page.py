@@ -57,7 +57,7 @@ def fixture_page(start, pair, tmp_path):
     return daemon, path
 
 
-def test_page(page):
+def test_page_is_well_formed_and_escaped(page):
     """Well-formed, without anything that acts; names are text. Who reads it
     sees when the daemon was stopped."""
     daemon, path = page
@@ -76,7 +76,7 @@ def test_page(page):
     assert "<title>stopped: ddns-mux</title>" in path.read_text()
 
 
-def test_in_a_browser(page, tmp_path):
+def test_page_fits_a_narrow_browser(page, tmp_path):
     """All is in view on a telephone, too, and nothing runs. The picture is
     for whoever wants to look: DDNS_MUX_PICTURES names a folder for it."""
     look = tmp_path / "look.html"

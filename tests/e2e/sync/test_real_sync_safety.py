@@ -107,7 +107,7 @@ def test_views_synced_by_mistake_exchange_no_record(rig):
         daemon.request_pass()
 
 
-def test_edits_by_hand_are_reported_and_left_alone(rig):
+def test_manual_edits_are_reported_and_left_alone(rig):
     daemon, pdns, bind, knot = rig.start(*KINDS)
     daemon.update(*claim("laptop", "one"))
     pdns.pdnsutil("add-record", FORWARD, "added", "A", "192.0.2.1")

@@ -57,7 +57,7 @@ def lines(daemon, text):
 
 
 @pytest.mark.parametrize("seconds", JUMPS)
-def test_fault_c01_clock_jumps(start, targets, shim, seconds):
+def test_clock_jump_causes_badtime_and_is_logged(start, targets, shim, seconds):
     """Clients are told BADTIME with our time, targets' BADTIME is
     understood, our own clock is named, and deadlines hold."""
     both = targets("one", "two", default=strict)
@@ -90,7 +90,7 @@ def test_fault_c01_clock_jumps(start, targets, shim, seconds):
     assert len(warned) == 1
 
 
-def test_fault_c01_one_target_is_off(start, targets, shim):
+def test_clock_skew_of_one_target_is_attributed_to_it(start, targets, shim):
     """Then it is not our clock that is the suspect, and the other one serves
     the client."""
     one, two = targets("one", "two")
@@ -108,8 +108,8 @@ def test_fault_c01_one_target_is_off(start, targets, shim):
 
 @pytest.mark.parametrize("seconds", JUMPS)
 @pytest.mark.parametrize("transport", ["udp", "tcp"])
-def test_fault_c02_jump_inside_a_transaction(start, targets, shim, seconds,
-                                             transport):
+def test_inflight_update_survives_a_clock_jump(start, targets, shim, seconds,
+                                               transport):
     """The answer is one to what we sent, when we sent it."""
     one, = targets("one")
     gate = Gate()
@@ -138,7 +138,7 @@ def suspended(shim, targets, wall, mono):
 
 @pytest.mark.parametrize("counts", [True, False],
                          ids=["counts", "stands still"])
-def test_fault_c05_suspend(start, targets, shim, counts):
+def test_daemon_survives_a_suspend(start, targets, shim, counts):
     """Whether or not the system's steady clock counts the time asleep: no
     worker is taken for hung, what was in flight ends once, with one line in
     the log, and all goes on."""
@@ -168,7 +168,8 @@ def test_fault_c05_suspend(start, targets, shim, counts):
     assert 20 <= int(found[1]) < 30, "polls have none, either"
 
 
-def test_fault_c04_missed_for_days(synced, pair, shim, monkeypatch):
+def test_target_is_repaired_after_days_of_downtime(synced, pair, shim,
+                                                   monkeypatch):
     """Far longer than a signature is valid, or a stamp is normally kept."""
     daemon = synced(pair, popen=shim.popen)
     pair[1].stop()
@@ -182,7 +183,7 @@ def test_fault_c04_missed_for_days(synced, pair, shim, monkeypatch):
     daemon.ctl("wait")
 
 
-def test_st9_badtime_as_dig_reads_it(start, targets, shim):
+def test_dig_verifies_a_badtime_response(start, targets, shim):
     """It verifies there, and says that the clocks differ."""
     shim.wall_s = 1000
     daemon = start(targets("one"), popen=shim.popen)

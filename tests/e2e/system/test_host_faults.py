@@ -60,7 +60,7 @@ def status_kib(pid, field):
 
 
 @needs_root
-def test_fault_h04_no_descriptor_to_accept_with(start, targets, stack):
+def test_accept_pauses_without_descriptors(start, targets, stack):
     """It pauses, and goes on serving UDP; who waits is served later."""
     daemon = start(targets("one"))
     assert_answers(daemon.udp)  # its socket for the target is open
@@ -82,7 +82,8 @@ def test_fault_h04_no_descriptor_to_accept_with(start, targets, stack):
 
 
 @pytest.mark.parametrize("transport", ["auto", "tcp"])
-def test_fault_h05_no_descriptor_for_a_target(start, targets, shim, transport):
+def test_descriptor_shortage_fails_only_one_update(start, targets, shim,
+                                                   transport):
     """Its update fails, and the next one does not."""
     one, = targets("one")
     daemon = start([one.config(transport=transport)], unconfirmed="servfail",
@@ -102,7 +103,7 @@ def test_fault_h05_no_descriptor_for_a_target(start, targets, shim, transport):
 
 
 @needs_root
-def test_fault_h05_descriptors_are_reserved(start, targets):
+def test_descriptors_are_reserved(start, targets):
     """Whatever limit the starter had, there will be enough for all."""
     def few():
         resource.setrlimit(FILES, (12, 4096))
@@ -113,8 +114,9 @@ def test_fault_h05_descriptors_are_reserved(start, targets):
 
 
 @pytest.mark.parametrize("error", [errno.ENOSPC, errno.EIO],
-                         ids=["fault_H01", "fault_H02"])
-def test_disk_fails(start, targets, shim, tmp_path, error):
+                         ids=["ENOSPC", "EIO"])
+def test_service_continues_after_a_disk_error(start, targets, shim, tmp_path,
+                                              error):
     """Clients are served, and the log says what that means."""
     with shim.failing("fallocate", error=error):
         daemon = start(targets("one"), popen=shim.popen,
@@ -125,7 +127,8 @@ def test_disk_fails(start, targets, shim, tmp_path, error):
 
 @pytest.mark.parametrize("name,why", [
     ("missing/folder", "No such file"), ("file", "Not a directory")])
-def test_fault_h03_state_dir_is_wrong(start, targets, tmp_path, name, why):
+def test_service_continues_with_an_invalid_state_dir(start, targets, tmp_path,
+                                                     name, why):
     """Clients are served, and the log says what that means."""
     (tmp_path / "file").write_text("")
     daemon = start(targets("one"), state_dir=str(tmp_path / name))
@@ -139,7 +142,7 @@ SHORTAGES = [errno.ENOBUFS, errno.ENOMEM, errno.EAGAIN]
 
 
 @pytest.mark.parametrize("error", SHORTAGES, ids=errno.errorcode.get)
-def test_fault_h06_copy_waits_for_room(start, targets, shim, error):
+def test_forwarding_waits_for_buffer_space(start, targets, shim, error):
     """It is not given up, and the wait is no busy loop."""
     one, = targets("one")
     daemon = start([one.config(timeout_ms=60000, transport="udp")],
@@ -155,7 +158,7 @@ def test_fault_h06_copy_waits_for_room(start, targets, shim, error):
 
 
 @pytest.mark.parametrize("error", SHORTAGES, ids=errno.errorcode.get)
-def test_fault_h06_answer_that_cannot_be_sent(start, targets, shim, error):
+def test_response_send_error_is_counted(start, targets, shim, error):
     """Counted, and no more: the client asks again."""
     daemon = start(targets("one"), popen=shim.popen)
     with daemon.udp_client() as client:
@@ -173,7 +176,8 @@ UNREACHABLE = [errno.ENETUNREACH, errno.EHOSTUNREACH, errno.EPERM,
 
 
 @pytest.mark.parametrize("transport", ["udp", "tcp"])
-def test_fault_h07_unreachable(start, targets, shim, transport):
+def test_unreachable_target_fails_fast_and_recovers(start, targets, shim,
+                                                    transport):
     """Failed at once, with few words; well as soon as it is reached."""
     one, = targets("one")
     daemon = start([one.config(transport=transport)], popen=shim.popen,
@@ -196,7 +200,7 @@ def test_fault_h07_unreachable(start, targets, shim, transport):
     assert warned <= 3, "one for each way to fail"
 
 
-def test_fault_h08_no_memory(start, targets, shim):
+def test_allocation_failure_is_survived(start, targets, shim):
     """We need none while we serve. Where a library does, the message is
     dropped. Each call, one after the other: tests/fail."""
     one, = targets("one")
@@ -216,7 +220,7 @@ def test_fault_h08_no_memory(start, targets, shim):
     assert daemon.workers() == workers
 
 
-def test_fault_h09_no_more_memory_than_at_the_start(start, targets, stack):
+def test_flood_needs_no_additional_memory(start, targets, stack):
     """A flood of all kinds in what the workers have mapped by then."""
     daemon = start(targets("one"), workers=2, options=())
     assert_answers(daemon.udp)
@@ -244,7 +248,7 @@ def is_served(daemon):
 
 
 @needs_root
-def test_fault_h10_interface_goes_and_comes_back(start, targets):
+def test_service_resumes_after_an_interface_flap(start, targets):
     """And another address on it takes a reload."""
     namespace.apart(namespace.NETWORK, lambda: without_interface(
         start, targets))
@@ -294,7 +298,7 @@ class Syslog:
 
 
 @needs_root
-def test_fault_h11_syslog_restarted(targets, tmp_path):
+def test_logging_resumes_after_a_syslog_restart(targets, tmp_path):
     """Lines go to the new one, and nobody waits for any of them."""
     one, = targets("one")
     dev = tmp_path / "dev"
@@ -327,7 +331,7 @@ def test_fault_h11_syslog_restarted(targets, tmp_path):
 
 
 @pytest.mark.parametrize("kind", ["pipe", "journal", "terminal"])
-def test_sh1_log_that_nobody_reads(targets, tmp_path, kind):
+def test_blocked_log_does_not_block_updates(targets, tmp_path, kind):
     """Each update has its line, and they are served without it."""
     ends = {"pipe": os.pipe, "terminal": os.openpty,
             "journal": lambda: [s.detach() for s in socket.socketpair()]}
@@ -389,7 +393,7 @@ def without_entropy():
 
 @pytest.mark.skipif(platform.machine() not in GETRANDOM,
                     reason="no number of getrandom")
-def test_fault_h12_no_entropy(targets, tmp_path):
+def test_startup_fails_without_entropy(targets, tmp_path):
     """It does not start, and says so: no ID is ever weak."""
     one, = targets("one")
     file = mux.write_secret(tmp_path / "conf", mux.config_text([one]))
@@ -402,7 +406,7 @@ def test_fault_h12_no_entropy(targets, tmp_path):
 
 
 @needs_root
-def test_fault_h13_wake_ups_without_data(start, targets):
+def test_spurious_wakeups_are_harmless(start, targets):
     """A datagram whose checksum is found wrong when it is read, and clients
     that are gone before they are accepted."""
     daemon = start(targets("one"), unconfirmed="servfail")

@@ -80,7 +80,7 @@ def check_identity(pid, user):
 
 
 @has_sandbox
-def test_workers_are_limited(start, targets):
+def test_workers_have_resource_limits(start, targets):
     daemon = start(targets("one"))
     worker, = daemon.workers()
     limits = pathlib.Path(f"/proc/{worker}/limits").read_text()
@@ -91,7 +91,7 @@ def test_workers_are_limited(start, targets):
     assert soft == hard and int(soft) < 300, limits
 
 
-def test_log_to_a_file(targets, tmp_path):
+def test_sandboxed_worker_can_log_to_a_file(targets, tmp_path):
     """A worker may write to no file but that one."""
     text = mux.config_text(targets("one"))
     conf = mux.write_secret(tmp_path / "ddns-mux.conf", text)
@@ -131,7 +131,7 @@ def test_killed_parent_lets_workers_finish(start, targets):
 
 
 @has_sandbox
-def test_kill_by_the_filter_is_seen(start, targets):
+def test_seccomp_kill_is_logged(start, targets):
     """As if it had called what it must not."""
     daemon = start(targets("one"))
     worker, = daemon.workers()
@@ -192,7 +192,7 @@ def kinds_of_descriptors(daemon, pid):
     return collections.Counter(map(kind, links.values()))
 
 
-def test_descriptors(start, targets, tmp_path):
+def test_only_expected_descriptors_are_open(start, targets, tmp_path):
     """Every one is known, and there are as many as there should be."""
     lock = str(tmp_path / "pid")
     daemon = start(targets("one", "two"), workers=2, user="nobody",
@@ -272,7 +272,7 @@ def writable_memory(pid):
 
 
 @has_sandbox  # a sanitizer's allocator keeps what was freed
-def test_secrets_are_nowhere_else(stack, targets, tmp_path):
+def test_memory_has_no_stray_secrets(stack, targets, tmp_path):
     """One copy of each, in the configuration; a worker has another one
     where it computes with it. None of what was read is left."""
     secrets = Secrets(tmp_path)

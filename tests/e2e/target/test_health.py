@@ -65,15 +65,15 @@ def wait_forwarded(daemon, client, label):
 
 
 SILENCE = {
-    "fault_T02-silence": drop,
-    "fault_T12-closed": fake.hang_up,
-    "fault_T13-slow": fake.stream(b"\0"),
+    "silence": drop,
+    "closed": fake.hang_up,
+    "slow": fake.stream(b"\0"),
 }
 
 
 @pytest.mark.parametrize("need", ["available", "any", 2])
 @pytest.mark.parametrize("row", SILENCE)
-def test_away(start, targets, row, need):
+def test_down_target_is_logged_once_and_skipped(start, targets, row, need):
     """It is logged once. The first update may have waited for it;
     from then on there is no copy for it, and no wait."""
     behaviour = SILENCE[row]
@@ -93,7 +93,7 @@ def test_away(start, targets, row, need):
 
 
 @pytest.mark.parametrize("way", ["auto", "tcp", "udp"])
-def test_fault_t01_refused_port(start, targets, stack, way):
+def test_refused_connection_marks_the_target_down(start, targets, stack, way):
     one, = targets("one")
     two = stack.enter_context(fake.closed("two"))
     daemon = start([one, two.config(transport=way, timeout_ms=1000)],
@@ -104,7 +104,7 @@ def test_fault_t01_refused_port(start, targets, stack, way):
         assert "two=not-asked" in send(daemon, client)
 
 
-def test_fault_t11_tcp_connection_is_never_made(start, targets, stack):
+def test_connect_timeout_marks_the_target_down(start, targets, stack):
     one, = targets("one")
     two = full_backlog(stack, "two")
     daemon = start([one, two.config(timeout_ms=1000)], **AVAILABLE)
@@ -115,7 +115,7 @@ def test_fault_t11_tcp_connection_is_never_made(start, targets, stack):
 
 
 @pytest.mark.parametrize("deadline_ms", [400, 60000])
-def test_fault_t11_udp_where_a_firewall_drops_tcp(start, stack, deadline_ms):
+def test_udp_is_used_if_a_firewall_drops_tcp(start, stack, deadline_ms):
     one = stack.enter_context(full_backlog(stack, "one"))
     daemon = start([one], client_deadline_ms=deadline_ms)
     with daemon.udp_client() as client:
@@ -124,7 +124,7 @@ def test_fault_t11_udp_where_a_firewall_drops_tcp(start, stack, deadline_ms):
         wait_for(lambda: client.ask(request, 1) is not None, "no answer")
 
 
-def test_tcp_after_all(start, targets, shim):
+def test_tcp_is_used_once_it_becomes_available(start, targets, shim):
     """A target that took no connections at first gets its updates by TCP as
     soon as it does."""
     one, = targets("one", tcp=False)
@@ -162,7 +162,7 @@ def test_down_target_is_probed(start, targets):
     assert probes[-1].at - probes[0].at > 0.5
 
 
-def test_fault_t04_flapping(start, targets):
+def test_flapping_target_is_retried(start, targets):
     """Probes succeed, updates time out: each client gets a response, and the
     target is tried again each time."""
     one, two = targets("one", "two")
@@ -175,7 +175,7 @@ def test_fault_t04_flapping(start, targets):
 
 
 @pytest.mark.parametrize("way", ["auto", "tcp", "udp"])
-def test_server_starts_again(start, targets, way):
+def test_restarted_target_is_probed_before_use(start, targets, way):
     """On its old port; it is asked before it gets anything."""
     one, = targets("one")
     two = FakeTarget("two")
@@ -192,7 +192,7 @@ def test_server_starts_again(start, targets, way):
             assert "two=NOERROR" in send(daemon, client)
 
 
-def test_only_the_slow_one_is_left(start, targets):
+def test_slow_target_is_used_if_no_other_is_up(start, targets):
     slow, = targets("slow", default=fake.after(0.3, ok))
     slow.own_default = fake.after(0.3, fake.willing)
     quick = FakeTarget("quick")
@@ -208,17 +208,17 @@ def test_only_the_slow_one_is_left(start, targets):
 
 
 REFUSALS = {
-    "fault_T07-unsigned": unsigned(REFUSED),
-    "fault_T08-wrong-mac": odd(mac=bad_mac),
-    "fault_T08-wrong-key": odd(key=fake.FOREIGN_KEY),
-    "fault_T09-badtime": bad_time,
-    "fault_T18-refused": rcode(REFUSED),
-    "fault_T26-wrong-secret": unsigned(NOTAUTH, wire.BADSIG),
+    "unsigned": unsigned(REFUSED),
+    "wrong-mac": odd(mac=bad_mac),
+    "wrong-key": odd(key=fake.FOREIGN_KEY),
+    "badtime": bad_time,
+    "refused": rcode(REFUSED),
+    "wrong-secret": unsigned(NOTAUTH, wire.BADSIG),
 }
 
 
 @pytest.mark.parametrize("row", REFUSALS)
-def test_takes_no_updates(start, targets, row):
+def test_rejecting_target_still_receives_updates(start, targets, row):
     """The other target serves the client. Each update is forwarded anyway, so
     the first one after the fault is applied."""
     one, two = targets("one", "two")
@@ -236,7 +236,8 @@ def test_takes_no_updates(start, targets, row):
 
 
 @pytest.mark.parametrize("need", ["available", "any"])
-def test_refusal_of_the_only_target_that_is_up(start, targets, stack, need):
+def test_refusal_by_the_only_live_target_is_returned(start, targets, stack,
+                                                     need):
     """It reaches the client each time."""
     one, = targets("one")
     always(one, rcode(REFUSED))
@@ -248,7 +249,7 @@ def test_refusal_of_the_only_target_that_is_up(start, targets, stack, need):
             send(daemon, client, code=REFUSED)
 
 
-def test_fault_t07_a_zone_that_is_not_served(start, targets):
+def test_unserved_zone_does_not_affect_other_zones(start, targets):
     """Knot does not sign that; the other zone must not suffer."""
     def knot(r):
         (unsigned(NOTAUTH) if b"\7in-addr" in r.data else ok)(r)
@@ -274,7 +275,7 @@ def test_updates_of_a_name_keep_their_order(start, targets):
     assert came == [*range(100)]
 
 
-def test_frozen_zone(start, targets):
+def test_frozen_zone_does_not_delay_clients(start, targets):
     """Knot does not respond to updates of a frozen zone. Their clients do not
     wait for the timeout, and the target still gets the other zone's updates."""
     gate = fake.Gate()
@@ -290,7 +291,7 @@ def test_frozen_zone(start, targets):
     gate.open()
 
 
-def test_frozen_zone_of_a_quiet_site(start, targets):
+def test_frozen_zone_does_not_keep_the_target_down(start, targets):
     """Nothing at all arrives until the timeout. Probes of the frozen zone must
     not keep the target down."""
     def knot(r):
@@ -303,7 +304,7 @@ def test_frozen_zone_of_a_quiet_site(start, targets):
         wait_forwarded(daemon, client, "two")
 
 
-def test_sn1_nothing_but_a_zone_that_is_not_served(start, targets):
+def test_updates_of_an_unserved_zone_cannot_exhaust_slots(start, targets):
     """From the first message on. Such updates neither end the others' service
     nor take their places, however many there are."""
     def knot(r):
@@ -321,7 +322,7 @@ def test_sn1_nothing_but_a_zone_that_is_not_served(start, targets):
     assert count(daemon, DOWN, "one") == 0
 
 
-def test_sn3_one_key_leaves_places(start, targets):
+def test_one_key_cannot_exhaust_slots(start, targets):
     """A target is silent to all that one key's clients send."""
     other = wire.Key("other.example.", b"o" * 32)
     one, = targets("one")
@@ -338,7 +339,7 @@ def test_sn3_one_key_leaves_places(start, targets):
     daemon.wait_log("warning: client .*half of them for this key")
 
 
-def test_servfail_is_no_verdict(start, targets):
+def test_servfail_is_not_a_definitive_result(start, targets):
     """Neither of the update nor of the zone."""
     one, two = targets("one", "two")
     daemon = start([one, two], **AVAILABLE)
@@ -439,7 +440,7 @@ def assert_equal(pair):
 
 
 @pytest.mark.parametrize("transport", ["auto", "udp"])
-def test_what_was_missed(synced, pair, transport):
+def test_missed_updates_are_repaired(synced, pair, transport):
     daemon = synced([dict(s.config(), transport=transport) for s in pair])
     tell(daemon, address(name("kept")), address(name("gone")))
     pair[1].stop()
@@ -460,7 +461,7 @@ def test_wiped_target_is_filled(synced, pair):
     daemon.ctl("wait")
 
 
-def test_fault_t25_restored_target_is_repaired(synced, pair):
+def test_restored_target_is_repaired(synced, pair):
     """A deleted name does not return, and its removal is logged."""
     daemon = synced(pair)
     tell(daemon, address(name("kept")), address(name("gone")))
@@ -475,7 +476,7 @@ def test_fault_t25_restored_target_is_repaired(synced, pair):
     daemon.wait_log(r"target mem-2: removed: gone\S+ 60 IN A 192\.0\.2\.1$")
 
 
-def test_only_holder_goes_down(synced, pair):
+def test_update_fails_while_only_stale_targets_are_up(synced, pair):
     """Before the other target is back. Updates of the name fail until the
     holder returns, instead of being applied to stale data."""
     first, second = pair
@@ -496,7 +497,7 @@ def test_only_holder_goes_down(synced, pair):
     assert addresses(first) == addresses(second) == [7]
 
 
-def test_log_of_an_outage(synced, pair):
+def test_outage_is_logged_at_its_start_and_end(synced, pair):
     """At the default level: a line when it begins, one when it is over, and
     none per update."""
     daemon = synced(pair, options=(), workers=2)
@@ -512,7 +513,7 @@ def test_log_of_an_outage(synced, pair):
     assert len(daemon.log.lines) - down < 10, daemon.log.tail()
 
 
-def test_what_was_missed_while_disabled(synced, pair):
+def test_updates_missed_while_disabled_are_repaired(synced, pair):
     daemon = synced(pair)
     tell(daemon, address(name("kept")), address(name("gone")))
     daemon.ctl("disable", pair[1].label)
@@ -524,7 +525,7 @@ def test_what_was_missed_while_disabled(synced, pair):
     daemon.ctl("wait")
 
 
-def test_zones_in_turn_are_repaired_in_batches(synced, pair):
+def test_interleaved_zones_are_repaired_in_batches(synced, pair):
     """As Kea's updates come: a host's name, then that of its address."""
     daemon, hosts = synced(pair), 150
     daemon.ctl("disable", pair[1].label)
@@ -545,7 +546,7 @@ def test_zones_in_turn_are_repaired_in_batches(synced, pair):
     assert sum(n for n in records if n >= 32) >= hosts, records
 
 
-def test_fault_r06_what_was_missed_before_a_crash(synced, pair):
+def test_updates_missed_before_a_crash_are_repaired(synced, pair):
     """Of the daemon, which needs no state of its own."""
     first = synced(pair)
     tell(first, address(name("kept")), address(name("gone")))
@@ -587,7 +588,8 @@ def addresses(server):
      ([UNUSED], [address(HOST, 6)])),
     (([], [NO_A, address(HOST, 5)]), ([], [NO_A, address(HOST, 6)]),
      ([], [TOKEN]))], ids=["rejects what follows", "another type follows"])
-def test_old_update_comes_late(synced, pair, late, told, then):
+def test_delayed_update_cannot_undo_an_acknowledged_one(synced, pair, late,
+                                                        told, then):
     """From a connection that is gone, to the only target that is up. What a
     client was told holds, whatever the next one wants."""
     first, second = pair
@@ -607,7 +609,7 @@ def test_old_update_comes_late(synced, pair, late, told, then):
     assert "192.0.2.5" not in "\n".join(first.content())
 
 
-def test_old_update_comes_late_beside_a_lost_one(synced, pair):
+def test_delayed_update_cannot_make_a_lost_one_fail(synced, pair):
     """The old update fails its guard, so it cannot make the new one fail."""
     first, second = pair
     daemon = synced(pair)
@@ -631,7 +633,7 @@ def test_old_update_comes_late_beside_a_lost_one(synced, pair):
     assert addresses(first) == [6]
 
 
-def test_answer_is_lost_after_an_old_update(synced, pair):
+def test_update_is_kept_when_its_response_is_lost(synced, pair):
     """The retry finds the name in use, as a client's own retry would. What the
     first attempt did is kept."""
     first, second = pair
@@ -659,7 +661,7 @@ def test_answer_is_lost_after_an_old_update(synced, pair):
     assert "192.0.2.6" in "\n".join(first.content())
 
 
-def test_old_update_comes_late_before_a_lost_one(synced, pair):
+def test_delayed_update_before_a_lost_one_changes_nothing(synced, pair):
     """Which can't have changed anything, by what clients were told."""
     first, second = pair
     daemon = synced(pair)
@@ -695,7 +697,7 @@ def test_name_with_ten_types_is_repaired(synced, pair, third):
 
 
 @pytest.mark.parametrize("settings", [{}, SYNCED], ids=["plain", "synced"])
-def test_two_clients_want_one_name(start, pair, settings):
+def test_only_one_of_two_clients_gets_a_name(start, pair, settings):
     """In the same instant: one has it, on both."""
     daemon = start(pair, **settings)
     with daemon.udp_client() as client:
@@ -715,7 +717,7 @@ LONG = [rr(HOST, TXT, IN, 60, bytes([200]) + bytes([i]) * 200)
         for i in b"ab"]
 
 
-def test_late_update_at_the_only_source(synced, pair, third):
+def test_delayed_update_at_the_repair_source_converges(synced, pair, third):
     """An old update reaches the only target that others can be repaired
     from."""
     first, second = pair

@@ -124,7 +124,7 @@ def deleting(operands):
 
 
 @each_updater
-def test_add_and_delete(group, ask, before, updater):
+def test_records_are_added_and_deleted(group, ask, before, updater):
     assert ask(updater, adding(ADDED)) == "NOERROR"
     left = before | ADDED
     assert group.zone() == left
@@ -151,7 +151,7 @@ PREREQUISITES = [
 
 
 @each_updater
-def test_prerequisites(group, ask, before, updater):
+def test_prerequisites_are_evaluated(group, ask, before, updater):
     assert ask(updater, adding(PRESENT)) == "NOERROR"
     new = {"new.example.org. 300 A 192.0.2.9"}
     for operands, rcode in PREREQUISITES:
@@ -174,7 +174,7 @@ knsupdate_udp = Updater("knsupdate", "udp")
 @pytest.mark.parametrize("updater", [knsupdate_udp,
                                      Updater("nsupdate", "tcp")],
                          ids=lambda u: f"{u.program}-{u.transport}")
-def test_oversized_update(group, ask, before, updater):
+def test_oversized_update_is_forwarded_over_tcp(group, ask, before, updater):
     """PowerDNS never sees a datagram of more than 1232 octets; knsupdate
     sends one of about 4800."""
     by_tcp = group.servers["pdns"].counter("tcp-queries")
@@ -198,7 +198,7 @@ def padded_update(octets, target_key):
 
 @pytest.mark.parametrize("octets, by_tcp", [
     (POWERDNS_UDP_LIMIT, 0), (POWERDNS_UDP_LIMIT + 1, 1)])
-def test_transport_by_size(group, start, octets, by_tcp):
+def test_signed_size_selects_the_transport(group, start, octets, by_tcp):
     """The copy's own size with its own TSIG decides, to the octet."""
     pdns, key = group.servers["pdns"], group.keys["pdns"]["hmac-sha256"]
     with start([group.target("pdns", transport="udp")],
@@ -218,7 +218,7 @@ def test_transport_by_size(group, start, octets, by_tcp):
 
 @each_server
 @pytest.mark.parametrize("algorithm", ALGORITHMS)
-def test_algorithm(group, start, tmp_path, kind, algorithm):
+def test_each_algorithm_is_accepted(group, start, tmp_path, kind, algorithm):
     """One target, one algorithm on both sides, both ways to it."""
     server, client_key = group.servers[kind], CLIENT_KEYS[algorithm]
     zone, updater = server.axfr(), knsupdate_udp
@@ -234,7 +234,7 @@ def test_algorithm(group, start, tmp_path, kind, algorithm):
 
 
 @each_server
-def test_restarted_target(group, start, tmp_path, kind):
+def test_restarted_target_is_reconnected(group, start, tmp_path, kind):
     """The connection that was kept is gone with the old process."""
     server, client = group.servers[kind], Updater("knsupdate", "tcp")
     mux = start([group.target(kind, transport="tcp")], [CLIENT_KEY],
@@ -251,7 +251,7 @@ def test_restarted_target(group, start, tmp_path, kind):
 
 
 @each_server
-def test_missed_delegation(group, start, tmp_path, before, kind):
+def test_missed_delegation_is_repaired(group, start, tmp_path, before, kind):
     """A server answers questions at a delegation, and below it, with a
     referral: what it holds there can be copied nevertheless."""
     client = Updater("nsupdate", "tcp")
@@ -273,7 +273,8 @@ def test_missed_delegation(group, start, tmp_path, before, kind):
 
 
 @pytest.mark.parametrize("kind", ["bind", "knot"])
-def test_changed_by_hand(group, start, tmp_path, before, kind):
+def test_manual_edit_is_logged_and_left_alone(group, start, tmp_path, before,
+                                              kind):
     """The disagreement is logged, and nothing is copied or deleted. PowerDNS
     takes no CDS."""
     client = Updater("nsupdate", "tcp")
@@ -298,7 +299,7 @@ def test_changed_by_hand(group, start, tmp_path, before, kind):
                 deleting(["rare.example.org."])) == "NOERROR"
 
 
-def test_truncated_mac_of_nsupdate(group, start, tmp_path):
+def test_truncated_nsupdate_mac_is_accepted(group, start, tmp_path):
     """It writes hmac-sha256 with half of the MAC."""
     cut = random_key("cut.", "hmac-sha256-128")
     mux = start([group.target("bind")], [cut])
@@ -332,7 +333,8 @@ def wrong_key(group, kind, what):
             "policy": group.barred[kind]}[what]
 
 
-@pytest.mark.parametrize("kind, what, words", REFUSALS)
+@pytest.mark.parametrize("kind, what, words", REFUSALS,
+                         ids=[f"{kind}-{what}" for kind, what, _ in REFUSALS])
 def test_refusal_is_explained(group, start, tmp_path, kind, what, words):
     target = group.target(kind, key=wrong_key(group, kind, what),
                           timeout_ms=2000)

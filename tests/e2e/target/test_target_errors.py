@@ -30,25 +30,25 @@ def counters(daemon, target):
 
 # What is no verdict, by the counter that has it.
 NO_VERDICT = {
-    "fault_T05": {"short": [fake.octets(bytes(n)) for n in (0, 1, 11)],
+    "malformed": {"short": [fake.octets(bytes(n)) for n in (0, 1, 11)],
                   "unknown_id": [fake.octets(b"garbage" * 73)]},
-    "fault_T06": {"unknown_id": [lambda r: r.reply(ident=r.msg.ident ^ 1)],
-                  "not_response": [odd(qr=0)],
-                  "wrong_opcode": [odd(opcode=0)],
-                  "wrong_zone": [odd(zone=[wire.question("other.test")])]},
-    "fault_T07": {"unsigned": [odd(rcode=code, signed=False)
-                               for code in range(1, 11) if code != NOTAUTH]},
-    "fault_T08": {"wrong_key": [odd(key=fake.FOREIGN_KEY)],
-                  "wrong_mac": [odd(mac=lambda mac: wire.flip(mac, 5)),
-                                odd(prior=None), odd(prior=bytes(32)),
-                                lambda r: r.reply(mac=lambda _: r.mac)],
-                  "answer_time": [odd(time=int(time.time()) - 1000)]},
+    "mismatched": {"unknown_id": [lambda r: r.reply(ident=r.msg.ident ^ 1)],
+                   "not_response": [odd(qr=0)],
+                   "wrong_opcode": [odd(opcode=0)],
+                   "wrong_zone": [odd(zone=[wire.question("other.test")])]},
+    "unsigned": {"unsigned": [odd(rcode=code, signed=False)
+                              for code in range(1, 11) if code != NOTAUTH]},
+    "bad-tsig": {"wrong_key": [odd(key=fake.FOREIGN_KEY)],
+                 "wrong_mac": [odd(mac=lambda mac: wire.flip(mac, 5)),
+                               odd(prior=None), odd(prior=bytes(32)),
+                               lambda r: r.reply(mac=lambda _: r.mac)],
+                 "answer_time": [odd(time=int(time.time()) - 1000)]},
 }
 ENDS = {"answer_time"}  # authentic: nothing better will come
 
 
 @pytest.mark.parametrize("row", NO_VERDICT)
-def test_counted_by_kind(start, targets, row):
+def test_invalid_responses_are_counted_by_reason(start, targets, row):
     """And none of them is taken for what the target has decided."""
     one, = targets("one")
     daemon = start([one.config(transport="udp")], unconfirmed="servfail")
@@ -66,7 +66,7 @@ def test_counted_by_kind(start, targets, row):
 
 
 @pytest.mark.parametrize("code", range(1, 11))
-def test_fault_t07_log_names_the_likely_cause(start, targets, code):
+def test_log_names_the_likely_cause(start, targets, code):
     one, = targets("one", default=odd(rcode=code, signed=False))
     daemon = start([one.config(timeout_ms=1000)], unconfirmed="servfail")
     with daemon.udp_client() as client:
@@ -78,7 +78,7 @@ def test_fault_t07_log_names_the_likely_cause(start, targets, code):
     assert getattr(wire, name, code) == code
 
 
-def test_fault_t09_badtime(start, targets):
+def test_badtime_is_logged_with_both_clocks(start, targets):
     """Failed, with both clocks in one line; no storm of repetitions."""
     behind = 5000
 
@@ -100,7 +100,7 @@ def test_fault_t09_badtime(start, targets):
     assert sum("clocks differ" in line for line in daemon.log.lines) == 1
 
 
-def test_fault_t16_one_connection_for_a_zone(start, targets):
+def test_each_zone_uses_one_connection(start, targets):
     """However much is in flight, whichever worker it has reached. (Another
     worker may ask whether the target is there.)"""
     gate = Gate()
@@ -122,15 +122,15 @@ STRATEGIES = {"all": "all", "available": "available", "any": "any", "two": 2}
 # Of the update; of the targets; of the answer under each strategy.
 N, V = NOERROR, SERVFAIL
 VOTES = {
-    "T17-one": ([V, N, N], [V, N, N, N]),
-    "T17-two": ([V, V, N], [V, N, N, V]),
-    "T17-all": ([V, V, V], [V] * 4),
-    **{f"T18-one-{code}": ([code, N, N], [code, N, N, N])
+    "servfail-one": ([V, N, N], [V, N, N, N]),
+    "servfail-two": ([V, V, N], [V, N, N, V]),
+    "servfail-all": ([V, V, V], [V] * 4),
+    **{f"rejected-one-{code}": ([code, N, N], [code, N, N, N])
        for code in (REFUSED, NOTAUTH, NOTZONE)},
-    **{f"T18-all-{code}": ([code] * 3, [code] * 4)
+    **{f"rejected-all-{code}": ([code] * 3, [code] * 4)
        for code in (REFUSED, NOTAUTH, NOTZONE)},
-    "T18-several": ([REFUSED, NOTAUTH, NOTZONE], [REFUSED] * 4),
-    **{f"T19-{code}": ([code] * 3, [code] * 4)
+    "rejected-several": ([REFUSED, NOTAUTH, NOTZONE], [REFUSED] * 4),
+    **{f"prerequisite-{code}": ([code] * 3, [code] * 4)
        for code in (YXDOMAIN, YXRRSET, NXRRSET, NXDOMAIN)},
 }
 
@@ -148,11 +148,11 @@ def fixture_worlds():
         yield {name: make(value) for name, value in STRATEGIES.items()}
 
 
-@pytest.mark.parametrize("row", [f"fault_{row}" for row in VOTES])
-def test_votes(worlds, row):
+@pytest.mark.parametrize("row", VOTES)
+def test_error_rcodes_are_aggregated(worlds, row):
     """What all say is said to the client; a refusal by some is not, if as
     many as are needed confirm."""
-    votes, wanted = VOTES[row.removeprefix("fault_")]
+    votes, wanted = VOTES[row]
     for (targets, daemon), want in zip(worlds.values(), wanted):
         gates = []
         for target, vote in zip(targets, votes):
@@ -170,7 +170,7 @@ def test_votes(worlds, row):
             check(client.receive(), request, SIGNED(want))
 
 
-def test_fault_t27_names_are_no_addresses(targets, tmp_path):
+def test_host_name_is_rejected_as_an_address(targets, tmp_path):
     """Nothing is resolved, so nothing changes but by a reload."""
     one, = targets("one")
     file = mux.write_secret(tmp_path / "conf", mux.config_text(

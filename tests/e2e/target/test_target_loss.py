@@ -41,18 +41,18 @@ def assert_asked_again_by_tcp(received):
 
 
 @pytest.mark.parametrize("signed", [True, False])
-def test_o21_o22_truncated(world, signed):
+def test_truncated_response_is_retried_over_tcp(world, signed):
     behaviour = by_transport(odd(tc=1, signed=signed), ok)
     received = ask(world, careful(), behaviour, SIGNED())
     assert_asked_again_by_tcp(received)
 
 
-def test_o21_its_rcode_is_no_vote(world):
+def test_rcode_of_a_truncated_response_is_ignored(world):
     behaviour = by_transport(odd(tc=1, rcode=REFUSED), fake.rcode(7))
     ask(world, careful(), behaviour, SIGNED(7))
 
 
-def test_o21_new_id(world):
+def test_tcp_retry_uses_a_new_id(world):
     different = 0
     for _ in range(3):
         received = ask(world, careful(), by_transport(odd(tc=1), ok),
@@ -64,20 +64,20 @@ def test_o21_new_id(world):
 
 @pytest.mark.parametrize("signed", [True, False])
 @pytest.mark.parametrize("over_tcp", [True, False])
-def test_st5_fault_t10_truncated_for_ever(world, signed, over_tcp):
+def test_truncation_is_retried_only_once(world, signed, over_tcp):
     received = ask(world.hasty, careful(), by_transport(
         odd(tc=1, signed=signed), odd(tc=1, signed=over_tcp)), FAILED, 2)
-    assert len(received) == 2, "F4: one by UDP and one by TCP"
+    assert len(received) == 2, "one by UDP and one by TCP"
 
 
-def test_st5_truncated_and_cut(world):
+def test_incomplete_truncated_response_is_retried(world):
     """Its last octet is missing: a hint, as unsigned ones are."""
     received = ask(world, careful(), fake.by_transport(
         lambda r: r.send(r.build(tc=1)[:-1]), ok), SIGNED())
     assert [r.transport for r in received] == ["udp", "tcp"]
 
 
-def test_many_unsigned_tcs_are_one_tcp_attempt(world):
+def test_many_truncated_responses_cause_one_retry(world):
     hint = odd(tc=1, signed=False)
     received = ask(world, careful(), by_transport(
         both(hint, hint, hint), ok), SIGNED())
@@ -95,7 +95,7 @@ def faults():
             "tcp-drop": fake.by_transport(odd(tc=1, signed=False), drop)}
 
 
-def test_sf4_copies_of_an_update(start, targets):
+def test_update_is_sent_at_most_twice(start, targets):
     """Two at the most, however many faults come at a time."""
     one, = targets("one")
     daemon = start([one.config(timeout_ms=1500, transport="udp")],
@@ -124,7 +124,7 @@ def test_sf4_copies_of_an_update(start, targets):
 
 
 @pytest.mark.parametrize("request_of", [update, careful])
-def test_o23_o24_fault_t21_lost_and_not_repeated(world, request_of):
+def test_lost_update_is_not_retransmitted(world, request_of):
     """It may have been applied."""
     ask(world.hasty, request_of(), drop, FAILED)
     world.one.default = ok
@@ -132,17 +132,17 @@ def test_o23_o24_fault_t21_lost_and_not_repeated(world, request_of):
     assert len(world.one.received) == 1
 
 
-def test_o25_o33_fault_t22_two_answers(world):
+def test_duplicate_response_is_ignored(world):
     ask(world, careful(), both(ok, ok, fake.rcode(REFUSED)), SIGNED())
     ask(world, careful(), ok, SIGNED())
 
 
-def test_o25_fault_t03_answer_after_the_timeout(world):
+def test_response_after_the_timeout_is_ignored(world):
     ask(world.hasty, careful(), after(TIMEOUT + 0.1, ok), FAILED)
     ask(world.hasty, careful(), after(0.2, ok), SIGNED())
 
 
-def test_o25_fault_t22_old_answer_to_a_new_request(world):
+def test_replayed_response_is_ignored(world):
     """What was right for the last copy is nothing for the next."""
     world.one.reset()
     gate = Gate()
@@ -156,7 +156,7 @@ def test_o25_fault_t22_old_answer_to_a_new_request(world):
         both(lambda r: old.reply(), fake.rcode(REFUSED)), SIGNED(REFUSED))
 
 
-def test_o26_refused_by_icmp(start, stack):
+def test_icmp_error_is_not_a_result(start, stack):
     """An ICMP error, which anybody can send, is no verdict: the client has
     its answer when its time is over."""
     target = stack.enter_context(fake.closed("one"))
@@ -185,7 +185,7 @@ class Slow:
         r.reply()
 
 
-def test_slow_target_has_less_in_hand(start, targets):
+def test_slow_target_gets_a_smaller_window(start, targets):
     """The first 64 tell that it is slow; then the others wait in the mux."""
     slow = Slow(0.02)
     one, = targets("one", default=slow)
@@ -202,7 +202,7 @@ def test_slow_target_has_less_in_hand(start, targets):
     assert 4 <= slow.most <= 30
 
 
-def test_lost_copies_take_no_place(start, targets):
+def test_lost_updates_do_not_fill_the_window(start, targets):
     """They are waited for much longer than a client waits."""
     one, = targets("one", default=drop)
     one.own_default = ok  # a poll has a place for a moment
@@ -218,7 +218,7 @@ def test_lost_copies_take_no_place(start, targets):
             check(client.ask(request), request, SIGNED())
 
 
-def test_lost_copy_wakes_who_waits_for_its_place(start, targets):
+def test_expired_update_wakes_the_queue(start, targets):
     """When its time is over, and not when something else happens."""
     one, = targets("one", default=drop)
     one.own_default = ok  # a poll has a place for a moment
@@ -233,7 +233,7 @@ def test_lost_copy_wakes_who_waits_for_its_place(start, targets):
         check(client.ask(request), request, SIGNED())
 
 
-def test_many_in_flight(start, targets):
+def test_reordered_responses_match_their_requests(start, targets):
     """Answers in reverse order, each to its own request."""
     one, = targets("one")
     gate = Gate()
@@ -252,7 +252,7 @@ def test_many_in_flight(start, targets):
 
 
 @pytest.mark.parametrize("transport", ["auto", "tcp"])
-def test_target_goes_and_comes_back(start, stack, transport):
+def test_restarted_target_is_used_again(start, stack, transport):
     """On its old port."""
     first = FakeTarget("one")
     daemon = start([first.config(transport=transport)],
@@ -270,7 +270,7 @@ def test_target_goes_and_comes_back(start, stack, transport):
         tell(SIGNED())
 
 
-def test_o2_source_port_is_changed_now_and_then(start, targets):
+def test_source_port_is_rotated(start, targets):
     """And nothing is lost when it is."""
     one, = targets("one")
     daemon = start([one.config(transport="udp")])
@@ -283,7 +283,7 @@ def test_o2_source_port_is_changed_now_and_then(start, targets):
         wait_for(is_changed, "the port stays the same")
 
 
-def test_every_slot_in_use(start, targets):
+def test_excess_updates_are_dropped_when_slots_run_out(start, targets):
     """A storm while the target is silent: what is too much is dropped,
     other things are answered, and all is well when the target is."""
     one, = targets("one", default=drop)

@@ -68,42 +68,42 @@ def conns(received):
 # An unsigned answer is not acceptable; by TCP it fails the target at once.
 
 UNACCEPTABLE = {
-    "O10": odd(signed=False),
-    **{f"O11-bare-{code}": odd(rcode=code, signed=False)
+    "unsigned": odd(signed=False),
+    **{f"unsigned-bare-{code}": odd(rcode=code, signed=False)
        for code in (REFUSED, 1, 4)},
-    **{f"O11-error-{error}": odd(rcode=NOTAUTH, error=error,
-                                 mac=lambda m: b"")
+    **{f"unsigned-error-{error}": odd(rcode=NOTAUTH, error=error,
+                                      mac=lambda m: b"")
        for error in (wire.BADSIG, wire.BADKEY)},
-    "O16": lambda r: r.reply(
+    "badtime": lambda r: r.reply(
         NOTAUTH, error=wire.BADTIME, time=r.msg.tsig.time,
         other=(int(time.time()) + 5000).to_bytes(6, "big")),
-    "O18": odd(rcode=NOTAUTH, error=wire.BADTRUNC),
-    "ST5-signed": odd(tc=1),
-    "ST5-unsigned": odd(tc=1, signed=False),
-    "O27-fault_T12-close-after-accept": hang_up,
-    "O27-reset": reset,
-    "O27-fault_T12-close-after-length": part(2),
-    "O27-fault_T12-close-after-half": part(60),
-    "O27-fault_T12-close-before-the-last": part(-1),
-    **{f"O30-fault_T14-length-{n}": stream(framed(bytes(n))) for n in (0, 1, 11)},
-    "O30-junk": lambda r: r.send(
+    "badtrunc": odd(rcode=NOTAUTH, error=wire.BADTRUNC),
+    "truncated-signed": odd(tc=1),
+    "truncated-unsigned": odd(tc=1, signed=False),
+    "close-after-accept": hang_up,
+    "reset": reset,
+    "close-after-length": part(2),
+    "close-after-half": part(60),
+    "close-before-the-last": part(-1),
+    **{f"framing-length-{n}": stream(framed(bytes(n))) for n in (0, 1, 11)},
+    "framing-junk": lambda r: r.send(
         r.build(signed=False)[:12] + random.Random(1).randbytes(300)),
 }
 
 
 @pytest.mark.parametrize("row", UNACCEPTABLE)
-def test_fails_at_once_and_serves_on(world, row):
+def test_invalid_response_fails_only_its_update(world, row):
     ask(world, FAILED, default=UNACCEPTABLE[row], request=careful())
     ask(world, SIGNED())
 
 
-def test_o11_unsigned_notauth_is_a_refusal(world):
+def test_unsigned_notauth_is_a_refusal(world):
     """Knot's response for a zone that it does not serve."""
     ask(world, SIGNED(NOTAUTH), odd(rcode=NOTAUTH, signed=False))
     ask(world, SIGNED())
 
 
-def test_o30_pending_ones_fail_with_the_connection(world):
+def test_pending_updates_fail_with_the_connection(world):
     ask(world, SIGNED())
     gate = Gate()
     world.one.reset(gate)
@@ -120,9 +120,10 @@ def test_o30_pending_ones_fail_with_the_connection(world):
 
 
 @pytest.mark.parametrize("silence", [
-    pytest.param(drop, id="fault_T11"),
-    pytest.param(stream(struct.pack(">H", 65535) + b"few"), id="fault_T14")])
-def test_accepts_and_never_answers(start, targets, silence):
+    pytest.param(drop, id="no-response"),
+    pytest.param(stream(struct.pack(">H", 65535) + b"few"),
+                 id="partial-response")])
+def test_stalled_connection_times_out(start, targets, silence):
     """Or with less than it promises: it is waited for no longer than for any
     other answer; the next update has another connection."""
     one, = targets("one")
@@ -137,7 +138,7 @@ def test_accepts_and_never_answers(start, targets, silence):
     assert one.accepted >= 2
 
 
-def test_fault_t13_total_deadline_counts_not_idle_time(start, targets):
+def test_trickled_response_does_not_extend_the_timeout(start, targets):
     """An octet now and then does not prolong the wait (T13): all of them take
     longer than this test."""
     def drip(r):
@@ -151,7 +152,7 @@ def test_fault_t13_total_deadline_counts_not_idle_time(start, targets):
         check(client.ask(request), request, FAILED)
 
 
-def test_o27_connect_refused(start, stack):
+def test_refused_connection_fails_the_update(start, stack):
     target = stack.enter_context(FakeTarget("one", tcp=False))
     daemon = start([target.config(transport="tcp", timeout_ms=ENDLESS_MS)],
                    unconfirmed="servfail", client_deadline_ms=1000)
@@ -160,7 +161,7 @@ def test_o27_connect_refused(start, stack):
         check(client.ask(request), request, FAILED)
 
 
-def test_t11_connection_is_never_made(start, stack):
+def test_stalled_connect_counts_as_a_timeout(start, stack):
     """That is the target's silence, and no "busy" of ours."""
     one = full_backlog(stack, "one")
     daemon = start([one.config(transport="tcp", timeout_ms=200)],
@@ -172,7 +173,7 @@ def test_t11_connection_is_never_made(start, stack):
 
 
 @pytest.mark.parametrize("signed", [True, False])
-def test_o21_o22_tcp_refused_after_a_tc(start, stack, signed):
+def test_refused_tcp_retry_fails_the_update(start, stack, signed):
     target = stack.enter_context(
         FakeTarget("one", default=odd(tc=1, signed=signed), tcp=False))
     daemon = start([target.config(transport="udp")], unconfirmed="servfail")
@@ -182,13 +183,13 @@ def test_o21_o22_tcp_refused_after_a_tc(start, stack, signed):
     assert [r.transport for r in target.received] == ["udp"]
 
 
-def test_o27_fault_t15_closed_when_idle(world):
+def test_close_after_each_response_causes_a_reconnect(world):
     """The target ends the idle connection; the next update uses a new one."""
     received = [ask(world, SIGNED(), both(ok, hang_up))[0] for _ in range(3)]
     assert len(conns(received)) == 3
 
 
-def test_o27_fault_t15_reused_connection_ends_under_a_request(world):
+def test_update_is_retried_if_a_reused_connection_closes(world):
     """It was idle when the request went out: once more on a new one."""
     ask(world, SIGNED())
     first, second = ask(world, SIGNED(), hang_up)
@@ -196,7 +197,7 @@ def test_o27_fault_t15_reused_connection_ends_under_a_request(world):
     assert second.body == first.body
 
 
-def test_o27_fault_t15_all_that_met_the_end_go_again(world):
+def test_all_pipelined_updates_are_retried(world):
     """Not only the first of those that went out behind each other."""
     ask(world, SIGNED())
     gate = Gate()
@@ -214,13 +215,13 @@ def test_o27_fault_t15_all_that_met_the_end_go_again(world):
         check(answer, requests[answer[1]], SIGNED())
 
 
-def test_o27_fault_t15_no_third_attempt(world):
+def test_update_is_retried_only_once(world):
     ask(world, SIGNED())
     received = ask(world, FAILED, default=hang_up)
     assert len(received) == 2
 
 
-def test_o27_closed_between_without_a_word(world):
+def test_idle_close_causes_a_reconnect(world):
     """The connection ends while nothing is in flight."""
     ask(world, SIGNED())
     conn = world.one.received[0].conn
@@ -229,7 +230,7 @@ def test_o27_closed_between_without_a_word(world):
     ask(world, SIGNED())
 
 
-def test_o28_o29_connections_are_few_and_ids_unique(world):
+def test_connection_is_reused_with_unique_ids(world):
     """Updates for ever on one connection, many at a time."""
     world.one.reset()
     with world.mux.tcp_client() as client:
@@ -250,11 +251,11 @@ def test_o28_o29_connections_are_few_and_ids_unique(world):
         check(answer, requests[answer[1]], SIGNED())
 
 
-def test_octet_by_octet(world):
+def test_response_in_single_bytes_is_reassembled(world):
     ask(world, SIGNED(), octet_by_octet)
 
 
-def test_fault_t14_two_answers_in_one_segment(world):
+def test_two_responses_in_one_segment_are_read(world):
     gate = Gate()
     world.one.reset(gate)
     requests = {i: update(ident=i) for i in range(2)}
@@ -267,39 +268,39 @@ def test_fault_t14_two_answers_in_one_segment(world):
         check(answer, requests[answer[1]], SIGNED())
 
 
-def test_fault_t14_answer_to_an_unknown_id_is_skipped(world):
+def test_response_with_an_unknown_id_is_skipped(world):
     ask(world, SIGNED(), both(
         lambda r: r.reply(ident=r.msg.ident ^ 1), ok))
 
 
-def test_o25_two_answers(world):
+def test_duplicate_response_is_ignored(world):
     ask(world, SIGNED(), both(ok, fake.rcode(REFUSED)))
     ask(world, SIGNED())
     assert world.client.pending() == []
 
 
-def test_o31_largest_answer(world):
+def test_largest_response_is_accepted(world):
     def huge(r):
         size = 65535 - len(r.build(additional=[rr("", 65280)]))
         r.reply(additional=[rr("", 65280, rdata=bytes(size))])
     ask(world, SIGNED(), huge)
 
 
-def test_o19_every_rcode(world):
+def test_no_rcode_closes_the_connection(world):
     for code in range(16):
         want = SIGNED(code) if code <= 10 else FAILED
         ask(world, want, fake.rcode(code), request=careful())
     assert world.one.accepted == 1
 
 
-def test_body_is_verbatim(world):
+def test_body_is_forwarded_verbatim(world):
     request = sign(message(
         updates=[rr(b"\3aBc\xc0\x0c", 65280, rdata=b"\xc0\x0c")]))
     copy, = ask(world, SIGNED(), request=request)
     cases.same_update(copy, request)
 
 
-def test_client_by_tcp_target_by_tcp(start, targets):
+def test_tcp_clients_share_target_connections(start, targets):
     """S16 with two workers: each has its own few connections."""
     one, = targets("one")
     daemon = start([one], workers=2)
@@ -313,7 +314,7 @@ def test_client_by_tcp_target_by_tcp(start, targets):
     assert one.accepted <= 4
 
 
-def test_more_than_the_buffer_holds(world):
+def test_backlog_larger_than_the_buffer_is_sent(world):
     """What is in hand goes out in one turn, though it does not fit at once:
     no answer has to come before the rest."""
     gate = Gate()

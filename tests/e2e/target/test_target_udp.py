@@ -56,37 +56,37 @@ class Misnamed(wire.Key):
 ONE = "mux-one.example.", b"one" * 8 + bytes(32), "hmac-sha512"
 # Each of these is no answer: the wait goes on.
 IGNORED = {
-    "O7-fault_T06-id": wrong_id,
-    "O7-fault_T23-port": fake.from_another_port,
-    "O7-fault_T23-address": fake.from_another_address,
-    "O8-fault_T06-QR": odd(qr=0),
-    "O8-fault_T06-opcode-0": odd(opcode=0),
-    "O8-fault_T06-opcode-4": odd(opcode=4),
-    "O9-fault_T06-name": odd(zone=[question("other.test")]),
-    "O9-fault_T06-type": odd(zone=[question(wire.ZONE, wire.A)]),
-    "O9-fault_T06-class": odd(zone=[question(wire.ZONE, wire.SOA, wire.CH)]),
-    "O9-fault_T06-two": odd(zone=[question(wire.ZONE)] * 2),
-    "O10-fault_T07": odd(signed=False),
-    **{f"O11-fault_T07-bare-{code}": odd(rcode=code, signed=False) for code in
+    "wrong-id": wrong_id,
+    "wrong-port": fake.from_another_port,
+    "wrong-address": fake.from_another_address,
+    "header-QR": odd(qr=0),
+    "header-opcode-0": odd(opcode=0),
+    "header-opcode-4": odd(opcode=4),
+    "zone-name": odd(zone=[question("other.test")]),
+    "zone-type": odd(zone=[question(wire.ZONE, wire.A)]),
+    "zone-class": odd(zone=[question(wire.ZONE, wire.SOA, wire.CH)]),
+    "zone-two": odd(zone=[question(wire.ZONE)] * 2),
+    "unsigned": odd(signed=False),
+    **{f"unsigned-bare-{code}": odd(rcode=code, signed=False) for code in
        (FORMERR, SERVFAIL, NOTIMP, REFUSED, 6, 8)},
-    **{f"O11-error-{error}": odd(rcode=NOTAUTH, error=error, mac=no_mac)
+    **{f"unsigned-error-{error}": odd(rcode=NOTAUTH, error=error, mac=no_mac)
        for error in (wire.BADSIG, wire.BADKEY)},
-    "O11-NOERROR-without-mac": odd(mac=no_mac),
-    "O12-fault_T08-mac": odd(mac=bad_mac),
-    "O12-fault_T08-other-request": odd(prior=bytes(32)),
-    "O12-fault_T08-no-request": odd(prior=None),
-    "O12-fault_T08-time-not-covered": lambda r: r.send(wire.flip(r.build(), -44)),
-    "O13-fault_T08-key-of-client": odd(key=GOLDEN_KEY),
-    "O13-fault_T08-unknown-key": odd(key=fake.FOREIGN_KEY),
-    "O13-fault_T08-algorithm": odd(key=wire.Key(*ONE)),
-    "O13-fault_T08-algorithm-name": odd(key=Misnamed(*ONE)),
-    "O14-16": odd(length=16),
-    "O14-9": odd(length=9),
-    "O17-other-len": odd(rcode=NOTAUTH, error=wire.BADTIME, other=b"abc"),
-    "O17-unsigned": odd(rcode=NOTAUTH, error=wire.BADTIME, mac=no_mac,
-                        other=bytes(6)),
+    "unsigned-NOERROR-without-mac": odd(mac=no_mac),
+    "badsig-mac": odd(mac=bad_mac),
+    "badsig-other-request": odd(prior=bytes(32)),
+    "badsig-no-request": odd(prior=None),
+    "badsig-time-not-covered": lambda r: r.send(wire.flip(r.build(), -44)),
+    "badkey-key-of-client": odd(key=GOLDEN_KEY),
+    "badkey-unknown-key": odd(key=fake.FOREIGN_KEY),
+    "badkey-algorithm": odd(key=wire.Key(*ONE)),
+    "badkey-algorithm-name": odd(key=Misnamed(*ONE)),
+    "short-mac-16": odd(length=16),
+    "short-mac-9": odd(length=9),
+    "badtime-other-len": odd(rcode=NOTAUTH, error=wire.BADTIME, other=b"abc"),
+    "badtime-unsigned": odd(rcode=NOTAUTH, error=wire.BADTIME, mac=no_mac,
+                            other=bytes(6)),
     "Original-ID": odd(original_id=1, digest_id=2),
-    **{f"fault_T05-junk-{n}": fake.octets(random.Random(n).randbytes(n))
+    **{f"junk-{n}": fake.octets(random.Random(n).randbytes(n))
        for n in (0, 1, 11, 12, 512)},
     "cut": lambda r: r.send(r.build()[:-3]),
     "counts": odd(counts=[None, None, None, 3]),
@@ -95,34 +95,34 @@ IGNORED = {
 
 
 @pytest.mark.parametrize("row", IGNORED)
-def test_ignored_then_a_good_one(world, row):
+def test_valid_response_is_accepted_after_an_invalid_one(world, row):
     ask(world, careful(), both(IGNORED[row], ok), SIGNED())
 
 
 @pytest.mark.parametrize("row", IGNORED)
-def test_o35_ignored_is_never_an_outcome(world, row):
+def test_invalid_response_alone_causes_servfail(world, row):
     """The client is told SERVFAIL, with Error 0."""
     begun = time.monotonic()
     received = ask(world.hasty, careful(), IGNORED[row], FAILED)
     assert time.monotonic() - begun > TIMEOUT * 0.9, "did not wait"
-    assert len(received) == 1, "O24: re-sent although it has prerequisites"
+    assert len(received) == 1, "re-sent although it has prerequisites"
 
 
-def test_o11_unsigned_notauth_is_confirmed_over_tcp(world):
+def test_unsigned_notauth_is_confirmed_over_tcp(world):
     """Knot's response for a zone that it does not serve, or a forgery."""
     notauth = odd(rcode=NOTAUTH, signed=False)
     ask(world, careful(), fake.by_transport(notauth, ok), SIGNED())
     ask(world, careful(), notauth, SIGNED(NOTAUTH))
 
 
-def test_o7_the_clients_id_is_nothing_to_the_target(world):
+def test_response_with_the_client_id_is_ignored(world):
     def refuse_by_it(r):
         if r.msg.ident != 0x1234:  # 1 in 65536 by chance
             r.reply(REFUSED, ident=0x1234)
     ask(world, careful(ident=0x1234), both(refuse_by_it, ok), SIGNED())
 
 
-def test_sf2_right_id_on_the_wrong_socket(start, targets):
+def test_response_from_another_target_is_ignored(start, targets):
     """One target sends what would be right from the other one."""
     one, two = targets("one", "two")
     first, second = fake.Gate(), fake.Gate()
@@ -146,7 +146,7 @@ def test_sf2_right_id_on_the_wrong_socket(start, targets):
         assert "one=REFUSED/" in daemon.wait_update(client)
 
 
-def test_o1_ids_are_random(world):
+def test_ids_are_random(world):
     world.one.reset()
     for _ in range(400):
         world.client.ask(update())
@@ -157,7 +157,7 @@ def test_o1_ids_are_random(world):
         assert 0.35 < ones / len(idents) < 0.65, f"bit {bit}"
 
 
-def test_o1_every_target_its_own_id(start, targets):
+def test_each_target_gets_its_own_id(start, targets):
     both_targets = targets("a", "b")
     daemon = start(both_targets)
     with daemon.udp_client() as client:
@@ -170,39 +170,39 @@ def test_o1_every_target_its_own_id(start, targets):
 ALL_FLAGS = wire.UPDATE_FLAGS | 0x5f0  # but QR and TC
 
 
-def test_o3_o4_o5_head_and_tsig_are_new(world):
+def test_header_and_tsig_are_regenerated(world):
     """Whatever the client has set."""
     request = sign(golden(flags=ALL_FLAGS | REFUSED), original_id=1,
                    digest_id=1, fudge=200, other=b"abc")
     copy, = ask(world, request, ok, SIGNED())
     key, tsig = world.one.key, wire.verify(copy.data, world.one.key)
-    assert copy.msg.flags == wire.UPDATE_FLAGS, "O5"
-    assert tsig.original_id == copy.msg.ident, "O3"
+    assert copy.msg.flags == wire.UPDATE_FLAGS, "flags"
+    assert tsig.original_id == copy.msg.ident, "Original ID"
     assert wire.was_now(tsig.time) and tsig.fudge == 300
     assert (tsig.error, tsig.other) == (0, b"")
     assert tsig.owner == wire.name(key.name)
     assert tsig.algorithm == wire.name(key.wire_algorithm)
 
 
-def test_o6_body_is_verbatim(world):
+def test_body_is_forwarded_verbatim(world):
     request = careful()
     copy, = ask(world, request, ok, SIGNED())
     cases.same_update(copy, request)
 
 
-def test_o9_empty_zone_section_is_fine(world):
+def test_empty_zone_section_is_accepted(world):
     ask(world, careful(), odd(zone=[]), SIGNED())
 
 
-def test_o9_zone_in_another_case_is_the_same(world):
+def test_zone_name_is_matched_case_insensitively(world):
     ask(world, careful(), odd(zone=[question("EXAMPLE.Test")]), SIGNED())
 
 
-def test_o15_time_off(world):
+def test_response_outside_the_time_window_is_rejected(world):
     ask(world, careful(), odd(time=int(time.time()) - 1000), FAILED)
 
 
-def test_o15_time_of_the_request(world):
+def test_response_may_echo_the_request_time(world):
     """As PowerDNS does."""
     ask(world, careful(),
         lambda r: r.reply(time=r.msg.tsig.time), SIGNED())
@@ -222,24 +222,24 @@ def logged_failure(world, behaviour):
         return world.mux.wait_update(client)
 
 
-def test_o16_fault_t09_signed_badtime(world):
+def test_signed_badtime_is_a_failure(world):
     assert "one=badtime/" in logged_failure(world, bad_time)
     assert len(world.one.received) == 1
 
 
-def test_o18_signed_badtrunc(world):
+def test_signed_badtrunc_is_a_failure(world):
     assert "one=badtrunc/" in logged_failure(
         world, odd(rcode=NOTAUTH, error=wire.BADTRUNC))
 
 
 @pytest.mark.parametrize("code", range(16))
-def test_o19_signed_rcode(world, code):
+def test_rcode_is_returned_with_prerequisites(world, code):
     want = SIGNED(code) if code <= 10 else FAILED
     ask(world, careful(), fake.rcode(code), want)
 
 
 @pytest.mark.parametrize("code", range(16))
-def test_o19_signed_rcode_without_prerequisites(world, code):
+def test_rcode_is_returned_without_prerequisites(world, code):
     want = SIGNED(code) if code <= 10 else FAILED
     ask(world, update(), fake.rcode(code), want)
 
@@ -256,7 +256,7 @@ def sized_for(target, size):
         rr(H1, 65280, rdata=bytes(size - own - len(plain)))]))
 
 
-def test_o20_w8_transport_by_signed_size(start, targets):
+def test_signed_size_selects_the_transport(start, targets):
     """Each copy is measured with its target's own TSIG."""
     small, = targets("small")
     big, = targets("big", key=wire.Key("a-long-name.for.a.key", b"k" * 64,
@@ -276,7 +276,7 @@ def test_o20_w8_transport_by_signed_size(start, targets):
 
 
 @pytest.mark.parametrize("transport", ["auto", "tcp"])
-def test_transport_tcp(start, targets, transport):
+def test_tcp_is_used_unless_udp_is_configured(start, targets, transport):
     one, = targets("one")
     daemon = start([one.config(transport=transport)])
     with daemon.udp_client() as client:
@@ -285,7 +285,7 @@ def test_transport_tcp(start, targets, transport):
     assert [r.transport for r in one.received] == ["tcp"]
 
 
-def test_udp_where_nobody_takes_connections(start, targets):
+def test_udp_is_used_if_tcp_is_refused(start, targets):
     """What changes nothing finds that out, so no copy is sent both ways."""
     one, = targets("one", tcp=False)
     daemon = start([one], unconfirmed="servfail")
@@ -299,7 +299,7 @@ def test_udp_where_nobody_takes_connections(start, targets):
 
 
 @pytest.mark.parametrize("name", cases.algorithm_keys())
-def test_algorithms_of_targets(start, targets, name):
+def test_each_algorithm_signs_forwarded_updates(start, targets, name):
     one, = targets("one", key=cases.algorithm_keys()[name])
     daemon = start([one])
     with daemon.udp_client() as client:
@@ -307,7 +307,7 @@ def test_algorithms_of_targets(start, targets, name):
         check(client.ask(request), request, SIGNED())
 
 
-def test_w6_key_name_goes_out_in_lower_case(start, targets):
+def test_key_name_is_sent_in_lower_case(start, targets):
     one, = targets("one", key=wire.Key("MyKey.Example", b"k" * 32))
     daemon = start([one])
     with daemon.udp_client() as client:
@@ -316,7 +316,7 @@ def test_w6_key_name_goes_out_in_lower_case(start, targets):
     assert wire.name("mykey.example") in one.received[0].data
 
 
-def test_what_has_gathered(start, targets):
+def test_batched_updates_are_each_forwarded_once(start, targets):
     """Many of all lengths at once, from three clients: each goes to each
     target once, and each is answered."""
     both_targets = targets("one", "two")
@@ -344,7 +344,7 @@ def test_what_has_gathered(start, targets):
 
 
 @pytest.mark.parametrize("transport", ["tcp", "udp"])
-def test_source(start, targets, transport):
+def test_source_address_is_configurable(start, targets, transport):
     """The address that a target sees is ours to choose."""
     one, = targets("one")
     daemon = start([one.config(source="127.0.0.5", transport=transport)])

@@ -22,7 +22,7 @@ from wire import (GOLDEN_KEY, NXDOMAIN, SERVFAIL, TXT, YXDOMAIN, message,
 KEY = random_key("client.")
 
 
-def test_update(start, targets):
+def test_update_is_forwarded_unsigned(start, targets):
     """The client's octets, and its verdict; with one warning at the start."""
     one, = targets("one", key=NO_KEY)
     one.reset(rcode(YXDOMAIN))
@@ -41,8 +41,8 @@ def test_update(start, targets):
     odd(ident=1), odd(opcode=0), odd(qr=0), odd(tc=1), odd(zone=[]),
     odd(zone=[question("other.test")]), hang_up],
     ids=["other-id", "other-opcode", "question", "truncated", "no-zone",
-         "other-zone", "hangs-up"])
-def test_no_answer(start, targets, said):
+         "other-zone", "disconnects"])
+def test_mismatched_response_is_ignored(start, targets, said):
     """Nothing but our ID and our question makes an answer of it."""
     one, = targets("one", key=NO_KEY)
     one.reset(said)
@@ -52,7 +52,7 @@ def test_no_answer(start, targets, said):
         check(client.ask(request), request, SIGNED(SERVFAIL))
 
 
-def test_reload(start):
+def test_reload_removes_the_key(start):
     """From a key to none."""
     one = closed("one")
     daemon = start([one])
@@ -65,7 +65,7 @@ def test_reload(start):
     daemon.wait_log("notice: ready", start=mark)
 
 
-def test_question(start, targets):
+def test_query_response_is_signed_for_the_client(start, targets):
     """The client's answer is signed, whoever knows it."""
     one, = targets("one", key=NO_KEY)
     one.own_default = rcode(NXDOMAIN)
@@ -87,7 +87,7 @@ class OpenBind(Bind):
         return {**group, "unsigned": True}
 
 
-def test_bind(start, stack, tmp_path):
+def test_bind_works_without_a_key(start, stack, tmp_path):
     """Beside one with a key: updates, what it has missed, what ddns-muxctl
     asks it, and all that it is asked for clients."""
     signed = stack.enter_context(Bind(

@@ -118,20 +118,20 @@ def mixes(codes, sizes=(1, 2, 3)):
     for outcomes in mixes([NOERROR, REFUSED, FAILED])
     for strategy in STRATEGIES
     if need(strategy, len(outcomes)) <= len(outcomes)], ids=row_id)
-def test_a1_a6_without_prerequisites(worlds, outcomes, strategy):
+def test_rcode_follows_the_confirmation_policy(worlds, outcomes, strategy):
     run(worlds, "simple-add", outcomes, strategy)
 
 
 @pytest.mark.parametrize("outcomes", [
     (FAILED,), (FAILED, FAILED), (NOERROR, FAILED), (FAILED, REFUSED),
     (NOERROR, NOERROR, FAILED), (FAILED, FAILED, FAILED)], ids=row_id)
-def test_a4_a6_servfail(worlds, outcomes):
+def test_unconfirmed_update_gets_servfail(worlds, outcomes):
     run(worlds, "simple-add", outcomes, "all", "servfail")
 
 
 @pytest.mark.parametrize("strategy", STRATEGIES, ids=str)
 @pytest.mark.parametrize("code", range(16))
-def test_a2_a8_unanimous(worlds, code, strategy):
+def test_unanimous_rcode_is_returned(worlds, code, strategy):
     run(worlds, "simple-add", (code, code), strategy)
 
 
@@ -141,7 +141,7 @@ def test_a2_a8_unanimous(worlds, code, strategy):
     (NOERROR, REFUSED, FORMERR), (NOERROR, NOERROR, FORMERR),
     (YXDOMAIN, NOERROR), (YXDOMAIN, FAILED)], ids=row_id)
 @pytest.mark.parametrize("strategy", STRATEGIES, ids=str)
-def test_a5_refusals(worlds, outcomes, strategy):
+def test_error_rcodes_are_aggregated(worlds, outcomes, strategy):
     run(worlds, "simple-add", outcomes, strategy)
 
 
@@ -155,7 +155,7 @@ def verdict_rows():
 
 
 @pytest.mark.parametrize("kind,outcomes", verdict_rows(), ids=row_id)
-def test_a3_precedence(worlds, kind, outcomes):
+def test_prerequisite_rcodes_follow_precedence(worlds, kind, outcomes):
     run(worlds, kind, outcomes, len(outcomes))
 
 
@@ -165,25 +165,25 @@ def test_a3_precedence(worlds, kind, outcomes):
     ((YXDOMAIN, REFUSED), 2), ((NOERROR, YXDOMAIN, FAILED), 2),
     ((YXDOMAIN, FAILED), "available"), ((YXDOMAIN, REFUSED), "available"),
     ((YXDOMAIN, REFUSED, FAILED), "any")], ids=row_id)
-def test_a3_verdicts_and_failures(worlds, outcomes, strategy):
+def test_prerequisite_rcode_needs_confirmation(worlds, outcomes, strategy):
     run(worlds, "add", outcomes, strategy)
 
 
 @pytest.mark.parametrize("outcomes", itertools.product(
     [NOERROR, YXRRSET, NXDOMAIN, NXRRSET], repeat=2), ids=row_id)
-def test_a3_message_of_another_shape(worlds, outcomes):
+def test_other_updates_get_the_first_prerequisite_error(worlds, outcomes):
     """The verdict of the first target, in configuration order, with one."""
     run(worlds, "other", outcomes, 2)
 
 
-def test_a3_divergence_is_logged_with_names(worlds):
+def test_rcode_mismatch_is_logged_with_target_names(worlds):
     world = worlds.get(2, 2)
     request = send(world, "add", ok, rcode(YXDOMAIN))
     line = expect(world, request, YXDOMAIN)
     assert re.search("a=NOERROR/.* b=YXDOMAIN/.*(disagree|diverge)", line)
 
 
-def test_a10_applied_but_not_told(worlds):
+def test_update_applied_without_a_response_is_logged(worlds):
     """Logged, with the targets that have it."""
     world = worlds.get(2, 2)
     line = expect(world, send(world, "simple-add", ok, fail), None)
@@ -192,7 +192,7 @@ def test_a10_applied_but_not_told(worlds):
     assert re.search("a=NOERROR/.* b=REFUSED/.*not applied by every", line)
 
 
-def test_line_of_a_finished_update(worlds):
+def test_completed_update_is_logged(worlds):
     """The client has not waited for who is silent."""
     world = worlds.get(2, "available", timeout_ms=1500, deadline_ms=400)
     request = send(world, "simple-add", ok, drop)
@@ -202,7 +202,7 @@ def test_line_of_a_finished_update(worlds):
                      r"a=NOERROR/\d+ms b=timeout/\d+ms", line), line
 
 
-def test_line_names_rcodes(worlds):
+def test_update_log_line_names_rcodes(worlds):
     world = worlds.get(2)
     request = send(world, "add", rcode(YXDOMAIN), rcode(YXDOMAIN))
     line = expect(world, request, YXDOMAIN)
@@ -230,7 +230,8 @@ AT_ONCE = [
 
 
 @pytest.mark.parametrize("kind,strategy,outcomes,code", AT_ONCE, ids=row_id)
-def test_a7_at_once(worlds, kind, strategy, outcomes, code):
+def test_response_is_sent_once_confirmed(worlds, kind, strategy, outcomes,
+                                         code):
     """The answer, while the last targets are still thinking."""
     gate = Gate()
     world = worlds.get(len(outcomes), strategy)
@@ -262,7 +263,8 @@ WAITING = [
 
 @pytest.mark.parametrize("kind,strategy,first,last,code", WAITING,
                          ids=row_id)
-def test_a7_o32_no_early_answer(worlds, kind, strategy, first, last, code):
+def test_response_waits_for_required_targets(worlds, kind, strategy, first,
+                                             last, code):
     """The held target is needed, so there is no answer."""
     world = worlds.get(len(first), strategy)
     gate = Gate()
@@ -288,14 +290,14 @@ def settle(world, count):
 
 
 @pytest.mark.parametrize("unconfirmed", ["silent", "servfail"])
-def test_a7_deadline_is_not_the_timeout(worlds, unconfirmed):
+def test_late_result_reaches_the_client(worlds, unconfirmed):
     """A result that arrives after the deadline still reaches the client."""
     world = worlds.get(2, 2, unconfirmed, deadline_ms=100)
     request = send(world, "add", ok, after(0.5, rcode(YXDOMAIN)))
     assert "b=YXDOMAIN/" in expect(world, request, YXDOMAIN)
 
 
-def test_a7_of_all_zones(start, targets):
+def test_early_response_works_across_workers(start, targets):
     """Also where the zone is another worker's than the client's."""
     one, = targets("one", default=drop)
     daemon = start([one.config(timeout_ms=500)], workers=2,

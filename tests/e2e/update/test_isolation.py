@@ -16,7 +16,7 @@ FLOOD = 21000
 BATCH = 100
 
 
-def test_su10_flood_with_dead_targets(start, stack):
+def test_flood_with_dead_targets_uses_bounded_memory(start, stack):
     """Nobody reads what the targets get. So many updates wait for them, what
     is more is counted, and memory does not grow."""
     dead = []
@@ -63,7 +63,7 @@ def count(daemon, name):
     return int(found[1]) if found else 0
 
 
-def test_su13_dead_target_delays_nobody(start, targets):
+def test_dead_target_delays_no_client(start, targets):
     """What waits for it alone keeps half of the places at most: three times as
     many updates as there are places are answered at once."""
     dead, *others = targets("dead", "b", "c", default=drop)

@@ -236,7 +236,7 @@ def test_each_target_has_a_thread_that_does_its_io(site_of, tmp_path):
 
 @each_mode
 @pytest.mark.parametrize("kind", [PowerDNS, Bind, Knot])
-def test_udp_transport(site_of, kind, sync):
+def test_updates_work_over_udp(site_of, kind, sync):
     """UDP first; TCP for a large update and after a truncated response."""
     site = site_of(kind)
     site.start(sync, [target(s, transport="udp") for s in site.targets],
@@ -265,7 +265,7 @@ def test_udp_transport(site_of, kind, sync):
 
 
 @needs_root
-def test_original_configuration_as_an_operand(site_of, stack):
+def test_original_configuration_is_accepted_as_an_operand(site_of, stack):
     """Five settings, no option, and a user who may write nowhere."""
     site = site_of(PowerDNS)
     directory = Path(stack.enter_context(tempfile.TemporaryDirectory()))
@@ -325,7 +325,7 @@ class BindWithViews(Bind):
 
 
 @each_mode
-def test_two_views_at_one_address(stack, start, tmp_path, sync):
+def test_keys_select_views_at_one_address(stack, start, tmp_path, sync):
     keys = [random_key("internal."), random_key("external.")]
     server = stack.enter_context(BindWithViews(tmp_path, keys, [FORWARD]))
     daemon = start([target(server, name=key.name, tsig=key.config())
@@ -378,7 +378,7 @@ class LargePowerDNS(PowerDNS):
 
 
 @each_mode
-def test_fifty_hosts_in_a_large_powerdns_zone(site_of, sync):
+def test_fifty_hosts_are_added_to_a_large_powerdns_zone(site_of, sync):
     site = site_of(LargePowerDNS)
     site.start(sync, [target(s, timeout_ms=SLOW_MS) for s in site.targets])
     message = add()
@@ -391,7 +391,7 @@ def test_fifty_hosts_in_a_large_powerdns_zone(site_of, sync):
 
 @each_mode
 @pytest.mark.parametrize("kind", [PowerDNS, Bind, Knot])
-def test_three_hundred_ttls_in_one_update(site_of, kind, sync):
+def test_one_update_changes_three_hundred_ttls(site_of, kind, sync):
     """As octoDNS sends it: 600 records."""
     site = site_of(kind)
     site.start(sync, [target(s, timeout_ms=SLOW_MS) for s in site.targets])
@@ -405,7 +405,7 @@ def test_three_hundred_ttls_in_one_update(site_of, kind, sync):
 
 
 @pytest.mark.parametrize("workers", [1, 2])
-def test_update_that_fills_a_message(site_of, workers):
+def test_largest_update_is_applied(site_of, workers):
     site = site_of(Knot).start(workers=workers)
     for port in site.ports:
         assert send(port, add(*hosts(3000))) == "NOERROR"
@@ -448,7 +448,7 @@ resource "dns_a_record_set" "host" {{
 @needs_tofu
 @pytest.mark.parametrize("parallelism, sync",
                          [(10, False), (20, False), (20, True)])
-def test_opentofu_in_parallel(site_of, tmp_path, parallelism, sync):
+def test_parallel_opentofu_run_succeeds(site_of, tmp_path, parallelism, sync):
     site = site_of(PowerDNS).start(sync)
     tofu = Path(find_program("tofu"))
     for port in site.ports:
@@ -467,7 +467,7 @@ def test_opentofu_in_parallel(site_of, tmp_path, parallelism, sync):
 
 @pytest.mark.parametrize("connections, depth", [(100, 1), (30, 16)])
 @pytest.mark.parametrize("what", ["update", "query", "unsigned-query"])
-def test_burst_of_connections(site_of, what, connections, depth):
+def test_burst_of_connections_is_served(site_of, what, connections, depth):
     """All are open before the first one sends, and all send before a server
     responds."""
     make = {"update": add, "query": lambda _: query(),
@@ -485,7 +485,7 @@ def test_burst_of_connections(site_of, what, connections, depth):
     site.assert_like_control()
 
 
-def test_many_messages_on_one_connection(site_of):
+def test_one_connection_serves_many_messages(site_of):
     site = site_of(Knot).start()
     messages = [add(host).to_wire() for host in hosts(1100)]
     for port in site.ports:
@@ -515,7 +515,7 @@ def test_queries_wait_for_busy_targets(site_of):
     site.assert_like_control()
 
 
-def test_ten_transfers_at_once(site_of):
+def test_ten_concurrent_transfers_succeed(site_of):
     site = site_of(Knot).start()
     for port in site.ports:
         clients = [site.stack.enter_context(Tcp((HOST, port)))

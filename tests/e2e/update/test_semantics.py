@@ -56,7 +56,7 @@ def owners(world):
     return {line.split()[0] for line in held(world)}
 
 
-def test_d2_add_and_remove(world):
+def test_d2_adds_and_removes_records(world):
     """The messages of kea-dhcp-ddns, forward and reverse."""
     tell(world, "add", NOERROR)
     tell(world, "reverse-replace", NOERROR)
@@ -70,7 +70,7 @@ def test_d2_add_and_remove(world):
     tell(world, "remove-1", NXRRSET)
 
 
-def test_d2_conflict_and_replace(world):
+def test_d2_replaces_only_its_own_records(world):
     tell(world, "replace", NXDOMAIN)
     tell(world, "add", NOERROR)
     tell(world, "add", YXDOMAIN)
@@ -94,7 +94,7 @@ def test_targets_that_disagree_converge(world):
                 for s in world.servers}) == 1
 
 
-def test_m13_m15_u12_odd_octets_survive(world):
+def test_unusual_records_are_preserved(world):
     """Unknown types, odd octets and compression arrive as they were."""
     odd = b"\x04\x00.\xffX\xc0\x0c"
     request = sign(message(updates=[
@@ -135,7 +135,7 @@ ODD = [
 ]
 
 
-def test_su1_su12_as_if_told_directly(world, stack):
+def test_result_matches_a_direct_update(world, stack):
     """Each update is for the targets what it is for a server that gets it
     without us, and so is its RCODE; what is no message changes nothing."""
     secret = base64.b64encode(DIRECT.secret).decode()
@@ -172,7 +172,7 @@ def script(server, host):
 
 @pytest.mark.parametrize("program", ["nsupdate", "knsupdate"])
 @pytest.mark.parametrize("tcp", [False, True])
-def test_real_clients(world, program, tcp):
+def test_real_clients_get_the_right_rcodes(world, program, tcp):
     if not shutil.which(program):
         pytest.skip(f"no {program}")
     secret = base64.b64encode(GOLDEN_KEY.secret).decode()
