@@ -77,11 +77,12 @@ def measure(kind, names, rounds, binaries):
     """For each round the seconds of count, of kdig and of each comparison; the
     octets of each comparison."""
     with tempfile.TemporaryDirectory() as name:
-        folder = pathlib.Path(name)
-        one, two = (KINDS[kind](folder / key.name, [key], names=names,
+        directory = pathlib.Path(name)
+        one, two = (KINDS[kind](directory / key.name, [key], names=names,
                                 zones=[servers.FORWARD]) for key in KEYS)
         with one, two:
-            file = mux.write_secret(folder / "ddns-mux.conf", mux.config_text(
+            file = mux.write_secret(directory / "ddns-mux.conf",
+                                    mux.config_text(
                 [one.as_target("t0"), two.as_target("t1")]))
             found = [(plain(count, (one, two)), plain(kdig, (one, two)),
                       *(compare(binary, file) for binary in binaries))

@@ -18,16 +18,16 @@ from real import (KINDS, cpu_s, parse_args, plain_mux, ratio, servers,
                   synced_mux)
 
 AT_ONCE = 96  # of more, kea-dhcp-ddns loses some
-PATIENCE = 60.0
+TIMEOUT_S = 60.0
 
 
 class Kea:
     """kea-dhcp-ddns, told of new hosts."""
 
-    def __init__(self, stack, folder, key, port, **settings):
+    def __init__(self, stack, directory, key, port, **settings):
         self.hosts = self.failed = 0
         self.d2 = stack.enter_context(
-            servers.KeaD2(folder, key, port, **settings))
+            servers.KeaD2(directory, key, port, **settings))
         self.log = stack.enter_context(open(self.d2.log_path))
 
     def add(self, count, at_once):
@@ -51,17 +51,17 @@ class Kea:
             results = self.d2.RESULT.findall(lines + newline)
             self.failed += sum(end != "ADD_SUCCEEDED" for end, _ in results)
             done += len(results)
-            assert time.perf_counter() < begun + PATIENCE + count / 20
+            assert time.perf_counter() < begun + TIMEOUT_S + count / 20
         return time.perf_counter() - begun
 
 
 class Site:
     """Name servers, and this ddns-mux in front of them, or none."""
 
-    def __init__(self, stack, folder, kind, count, make_mux, binary):
-        folder.mkdir()
+    def __init__(self, stack, directory, kind, count, make_mux, binary):
+        directory.mkdir()
         keys = [servers.random_key(f"t{i}.") for i in range(count)]
-        found = [stack.enter_context(KINDS[kind](folder / key.name, [key]))
+        found = [stack.enter_context(KINDS[kind](directory / key.name, [key]))
                  for key in keys]
         self.mux = None
         where = list(zip(keys, (server.port for server in found)))
@@ -69,7 +69,7 @@ class Site:
             client_key = servers.random_key("client.")
             self.mux = stack.enter_context(make_mux(found, client_key, binary))
             where = [(client_key, self.mux.udp[1])]
-        self.keas = [Kea(stack, folder / f"d2-{i}", *to)
+        self.keas = [Kea(stack, directory / f"d2-{i}", *to)
                      for i, to in enumerate(where)]
         self.pool = stack.enter_context(
             concurrent.futures.ThreadPoolExecutor(count))
@@ -103,9 +103,9 @@ def measure(kind, count, names, args):
         ways[label] = plain_mux, binary
         ways[f"{label}-sync"] = synced_mux, binary
     with contextlib.ExitStack() as stack:
-        folder = pathlib.Path(stack.enter_context(
+        directory = pathlib.Path(stack.enter_context(
             tempfile.TemporaryDirectory()))
-        sites = [Site(stack, folder / label, kind, count, *way)
+        sites = [Site(stack, directory / label, kind, count, *way)
                  for label, way in ways.items()]
         found = rounds_of(sites, names, args.rounds)
     base_rate, _ = zip(*found[0])

@@ -73,10 +73,10 @@ class Bench:
     @contextlib.contextmanager
     def running(self, kind, case):
         """The sink and the program in front of it, in a folder of theirs."""
-        folder = pathlib.Path(tempfile.mkdtemp(prefix="ddns-mux-bench."))
+        directory = pathlib.Path(tempfile.mkdtemp(prefix="ddns-mux-bench."))
         with contextlib.ExitStack() as stack:
-            stack.callback(shutil.rmtree, folder, ignore_errors=True)
-            sink = Sink(folder, self.build, targets_of(case, kind))
+            stack.callback(shutil.rmtree, directory, ignore_errors=True)
+            sink = Sink(directory, self.build, targets_of(case, kind))
             stack.callback(sink.stop)
             how = dict(settings=case.settings, keys=case.keys,
                        zones=case.zones)
@@ -88,15 +88,15 @@ class Bench:
                 how["yields"] = True
                 sink.pin(where)
                 for cpu in sorted(where)[case.settings["all"]["workers"]:]:
-                    stack.callback(programs.Spinner(folder, cpu).stop)
-            program = PROGRAMS[kind](folder, self.build, sink, **how)
+                    stack.callback(programs.Spinner(directory, cpu).stop)
+            program = PROGRAMS[kind](directory, self.build, sink, **how)
             stack.callback(program.stop)
-            yield folder, sink, program, where
+            yield directory, sink, program, where
 
     def trial(self, kind, case):
-        with self.running(kind, case) as (folder, sink, program, where):
+        with self.running(kind, case) as (directory, sink, program, where):
             words = [*case.load, "-k", case.keys, "-z", case.zones,
-                     "-b", folder / "answered"]
+                     "-b", directory / "answered"]
             port = program.port
             if case.tcp:
                 words.append("-t")
@@ -119,12 +119,12 @@ class Bench:
                 rss_mb=rss, descriptors=descriptors,
                 lost=warm["sent"] - warm["answered"] + got["sent"] -
                 got["answered"],
-                missing=self.missing(case, folder, sink)),
+                missing=self.missing(case, directory, sink)),
                 counts, log[-LOG_LINES:])
 
-    def missing(self, case, folder, sink):
+    def missing(self, case, directory, sink):
         bits = sink.bits[:-1] if case.is_last_sick else sink.bits
-        return max(missing(folder / "answered", path) for path in bits)
+        return max(missing(directory / "answered", path) for path in bits)
 
     def judge(self, kind, case, got, result, counts, log):
         """Remembers what should not be; dnsdist promises nothing."""

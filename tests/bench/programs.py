@@ -14,7 +14,7 @@ import subprocess
 import sys
 import time
 
-PATIENCE = 20.0
+TIMEOUT_S = 20.0
 SETTINGS = dict(listen_udp="127.0.0.1:0", listen_tcp="127.0.0.1:0",
                 workers=1, user="", control_socket="", state_dir="")
 
@@ -46,7 +46,7 @@ def client_key(i):
 
 
 def wait_for(what, ready):
-    end = time.monotonic() + PATIENCE
+    end = time.monotonic() + TIMEOUT_S
     while not (found := ready()):
         if time.monotonic() > end:
             raise RuntimeError(f"{what} does not start")
@@ -58,10 +58,10 @@ class Program:
     """Runs in folder, with its output in files there."""
     name = ""
 
-    def __init__(self, folder, command, where):
-        self.folder = folder
-        self.out = folder / f"{self.name}.out"
-        self.log = folder / f"{self.name}.log"
+    def __init__(self, directory, command, where):
+        self.directory = directory
+        self.out = directory / f"{self.name}.out"
+        self.log = directory / f"{self.name}.log"
         with open(self.out, "wb") as out, open(self.log, "wb") as log:
             self.process = subprocess.Popen(
                 [str(word) for word in command], stdin=subprocess.DEVNULL,
@@ -128,12 +128,12 @@ class Program:
         if self.process.poll() is None:
             self.process.send_signal(signal.SIGTERM)
         try:
-            self.process.wait(PATIENCE)
+            self.process.wait(TIMEOUT_S)
         except subprocess.TimeoutExpired:
             self.process.kill()
             # What hangs in the kernel does not end; nobody waits for it.
             with contextlib.suppress(subprocess.TimeoutExpired):
-                self.process.wait(PATIENCE)
+                self.process.wait(TIMEOUT_S)
         LIVE.discard(self)
 
 
@@ -141,14 +141,14 @@ class Sink(Program):
     """Targets; each a dict of options for sink.c, with its key's name."""
     name = "sink"
 
-    def __init__(self, folder, build, targets):
+    def __init__(self, directory, build, targets):
         words = []
-        self.bits = [folder / f"target{i}" for i in range(len(targets))]
+        self.bits = [directory / f"target{i}" for i in range(len(targets))]
         for bits, target in zip(self.bits, targets):
             options = "".join(f",{k}={v}" for k, v in target.items()
                               if k not in ("key", "dead"))
             words.append(f"{target['key']},bits={bits}{options}")
-        super().__init__(folder, [build / "tests/bench/sink", *words], FAR)
+        super().__init__(directory, [build / "tests/bench/sink", *words], FAR)
         self.ports = [int(word) for word in self.first_line()]
         self.keys = [target["key"] for target in targets]
         for i, target in enumerate(targets):
@@ -208,14 +208,14 @@ def config_text(sink, settings, keys, zones):
 class Mux(Program):
     name = "ddns-mux"
 
-    def __init__(self, folder, build, sink, *, binary=None, settings=None,
+    def __init__(self, directory, build, sink, *, binary=None, settings=None,
                  keys=1, zones=1, yields=False):
-        file = folder / "ddns-mux.conf"
+        file = directory / "ddns-mux.conf"
         file.touch(0o600)
         binary = binary or build / "ddns-mux"
         file.write_text(config_text(sink, settings or {}, keys, zones))
         self.workers_wanted = (settings or {}).get("all", {}).get("workers", 1)
-        super().__init__(folder, [binary, "-d", "-f", file], None)
+        super().__init__(directory, [binary, "-d", "-f", file], None)
         self.log_match(r"notice: ready")
         self.port = int(self.log_match(
             r"listening on udp 127\.0\.0\.1:(\d+)")[1])
@@ -249,8 +249,8 @@ class Spinner(Program):
     same on another one is not given the quieter of the two."""
     name = "spinner"
 
-    def __init__(self, folder, cpu):
-        super().__init__(folder, [sys.executable, "-c", "while True: pass"],
+    def __init__(self, directory, cpu):
+        super().__init__(directory, [sys.executable, "-c", "while True: pass"],
                          {cpu})
         os.sched_setscheduler(self.process.pid, os.SCHED_IDLE,
                               os.sched_param(0))
@@ -261,17 +261,17 @@ class Dnsdist(Program):
     it neither verifies nor signs. All have to have the client's key."""
     name = "dnsdist"
 
-    def __init__(self, folder, build, sink, **_):
+    def __init__(self, directory, build, sink, **_):
         self.port = free_port()
         lines = [f'setLocal("127.0.0.1:{self.port}")',
                  'setSecurityPollSuffix("")',
                  f'newServer({{address="127.0.0.1:{sink.ports[0]}"}}):setUp()']
         lines += [f'addAction(AllRule(), TeeAction("127.0.0.1:{port}"))'
                   for port in sink.ports[1:]]
-        file = folder / "dnsdist.conf"
+        file = directory / "dnsdist.conf"
         file.write_text("\n".join(lines) + "\n")
-        super().__init__(folder, [shutil.which("dnsdist"), "--supervised",
-                                  "--disable-syslog", "-C", file], None)
+        super().__init__(directory, [shutil.which("dnsdist"), "--supervised",
+                                     "--disable-syslog", "-C", file], None)
         # What it says stays in its buffer.
         wait_for(self.name, lambda: is_bound(self.port))
         if NEAR:

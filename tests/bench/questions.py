@@ -23,9 +23,9 @@ SERVER_KEY, CLIENT_KEY = map(servers.random_key, ("mux.", "client."))
 
 
 @contextlib.contextmanager
-def dnsdist(folder, server_port):
+def dnsdist(directory, server_port):
     """Its process and its port."""
-    port, file = free_port(), folder / "dnsdist.conf"
+    port, file = free_port(), directory / "dnsdist.conf"
     file.write_text(f'setLocal("127.0.0.1:{port}")\n'
                     'setSecurityPollSuffix("")\n'
                     f'newServer({{address="127.0.0.1:{server_port}"}}):setUp()\n')
@@ -39,7 +39,7 @@ def dnsdist(folder, server_port):
             process.terminate()
 
 
-def ask(port, key, file):
+def exchange(port, key, file):
     """How many answers dnsperf has got."""
     text = servers.key_text(key)
     done = subprocess.run(
@@ -53,12 +53,13 @@ def ask(port, key, file):
 
 def measure(kind, args):
     with contextlib.ExitStack() as stack:
-        folder = pathlib.Path(stack.enter_context(
+        directory = pathlib.Path(stack.enter_context(
             tempfile.TemporaryDirectory()))
-        file = folder / "questions"
+        file = directory / "questions"
         file.write_text(f"{servers.FORWARD} SOA\n")
-        server = stack.enter_context(KINDS[kind](folder / kind, [SERVER_KEY]))
-        pids, port = stack.enter_context(dnsdist(folder, server.port))
+        server = stack.enter_context(KINDS[kind](directory / kind,
+                                                 [SERVER_KEY]))
+        pids, port = stack.enter_context(dnsdist(directory, server.port))
         ways = {"dnsdist": (pids, port, SERVER_KEY)}
         for label, binary in args.programs.items():
             for transport in ("auto", "udp"):
@@ -71,7 +72,7 @@ def measure(kind, args):
         for _ in range(args.rounds):
             for name, (pids, port, key) in ways.items():
                 before = cpu_s(pids)
-                count = ask(port, key, file)
+                count = exchange(port, key, file)
                 found[name].append((1e6 * (cpu_s(pids) - before) / count,
                                     count / SECONDS))
     base, _ = zip(*found["dnsdist"])

@@ -28,8 +28,9 @@ def main():
     print(f"{NAMES} names, {ROUNDS} rounds: medians, least and greatest ratio")
     print("  source      direct s  through s  ratio            MB before  most")
     for name, kind in KINDS.items():
-        with tempfile.TemporaryDirectory() as folder, kind(
-                folder, [KEY], zones=[servers.FORWARD], names=NAMES) as server, Mux(
+        with tempfile.TemporaryDirectory() as directory, kind(
+                directory, [KEY], zones=[servers.FORWARD],
+                names=NAMES) as server, Mux(
                     [server.as_target("one")], [CLIENT_KEY]) as daemon:
             before = memory_mb(daemon, "VmRSS")
             rounds = [(transfer(server.port, KEY, NAMES),

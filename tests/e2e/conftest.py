@@ -13,7 +13,7 @@ import fake  # noqa: E402
 import mux  # noqa: E402
 import namespace  # noqa: E402
 
-namespace.own_network()
+namespace.private_network()
 # Scripted targets are threads of this process, and some tests give them short
 # timeouts: raise its priority, if permitted.
 with contextlib.suppress(PermissionError):

@@ -9,4 +9,4 @@ sys.path[:0] = [str(pathlib.Path(__file__).parents[1] / "e2e/harness")]
 import namespace  # noqa: E402
 from control import fixture_shim  # noqa: E402,F401
 
-namespace.own_network()
+namespace.private_network()

@@ -8,7 +8,7 @@ import pytest
 import fake
 import mux
 from control import PARENT, calls_of, each
-from daemon_util import assert_answers
+from daemon_util import assert_responds
 from test_start import NOT_LOG, Run, check_end, explained
 
 # With an update in hand it would take longer to end, and nothing else.
@@ -24,7 +24,7 @@ def fixture_target():
 def former(target):
     """One that is to be replaced, with addresses that can be had again."""
     made = mux.Mux([target], workers=2, control_socket=True)
-    made.options = ("-p", str(made.folder / "pid"))
+    made.options = ("-p", str(made.directory / "pid"))
     return made
 
 
@@ -35,12 +35,13 @@ def take_over(shim, target, call=None):
         old.rewrite([target], workers=2, control_socket=True,
                     listen_udp="%s:%d" % old.udp,
                     listen_tcp="%s:%d" % old.tcp)
-        args = ["-d", "-t", "-f", str(old.file), "-p", str(old.folder / "pid")]
+        args = ["-d", "-t", "-f", str(old.file), "-p",
+                str(old.directory / "pid")]
         with Run(shim, args, call) as run:
             try:
                 if run.is_ready():
                     assert old.process.wait(STOPPED) == 0
-                    assert_answers(old.udp)
+                    assert_responds(old.udp)
                     calls = calls_of(run.control, PARENT, NOT_LOG)
                     run.process.send_signal(signal.SIGTERM)
                     check_end(run)
@@ -58,8 +59,8 @@ def check_refusal(run, old):
     run.check_gone()
     assert run.process.returncode in (1, 2) or run.is_excused(), \
         run.process.returncode
-    assert_answers(old.udp)
-    assert int((old.folder / "pid").read_text()) == old.pid
+    assert_responds(old.udp)
+    assert int((old.directory / "pid").read_text()) == old.pid
     old.ctl("status")
 
 

@@ -29,7 +29,7 @@ OF_READER = ["memory", "foreign", "fdopen", "fstat", "open", "realpath",
 OF_WORKER = ["fcntl", "getsockname", "pthread_create", "setrlimit", "socket"]
 OF_CONTROL = ["memory", "accept", "fcntl", "recv", "send", "write"]
 NOTHING = Call(PARENT, "fork", 2**31, 0)
-PATIENCE = 30
+TIMEOUT_S = 30
 N_MAX, LEAP = 400, 19
 REFUSED = "not reloaded: the former configuration stays"
 READY = "notice: ready"
@@ -44,8 +44,8 @@ def fixture_targets():
 
 def replace(run, text):
     """Another file, whole at any time."""
-    new = mux.write_secret(run.folder / "new.conf", text)
-    return str(new.rename(run.folder / "ddns-mux.conf"))
+    new = mux.write_secret(run.directory / "new.conf", text)
+    return str(new.rename(run.directory / "ddns-mux.conf"))
 
 
 def write(run, ntargets):
@@ -53,18 +53,18 @@ def write(run, ntargets):
     listen = ["127.0.0.1:0", "127.0.0.2:0"][:ntargets]
     return replace(run, mux.config_text(
         run.targets[:ntargets], listen_udp=listen,
-        control_socket=str(run.folder / "control.sock")))
+        control_socket=str(run.directory / "control.sock")))
 
 
-def ask(run, *words):
+def exchange(run, *words):
     """An answer, or an end: never a hang."""
-    return subprocess.run([mux.CTL, "-s", str(run.folder / "control.sock"),
+    return subprocess.run([mux.CTL, "-s", str(run.directory / "control.sock"),
                            *words], capture_output=True, text=True,
-                          timeout=PATIENCE, check=False)
+                          timeout=TIMEOUT_S, check=False)
 
 
 def count_targets(run):
-    done = ask(run, "status", "--json")
+    done = exchange(run, "status", "--json")
     assert done.returncode in (0, 1), done
     return len(json.loads(done.stdout)["targets"])
 
@@ -82,7 +82,7 @@ def settle(run):
     """Generations that drain would be in the way of the next one."""
     run.control.arm(NOTHING)
     wait_for(lambda: len(mux.children(run.process.pid)) == 1,
-             "an old worker or a zombie stays", PATIENCE)
+             "an old worker or a zombie stays", TIMEOUT_S)
 
 
 def hang_up(run, call):
@@ -90,7 +90,7 @@ def hang_up(run, call):
     start = len(run.log.lines)
     arm(run, call)
     run.process.send_signal(signal.SIGHUP)
-    run.log.wait(READY + "|" + REFUSED, PATIENCE, start)
+    run.log.wait(READY + "|" + REFUSED, TIMEOUT_S, start)
     serve(run.log)
     settle(run)
     lines = run.log.lines[start:]
@@ -99,7 +99,7 @@ def hang_up(run, call):
 
 
 def count_updates(run):
-    done = ask(run, "status", "--json")
+    done = exchange(run, "status", "--json")
     assert done.returncode in (0, 1), done
     return json.loads(done.stdout)["accepted"]
 
@@ -124,7 +124,7 @@ def check_recovers(run):
     wait_for(lambda: descriptors(run) == run.base, "descriptors are left")
     run.process.send_signal(signal.SIGTERM)
     run.check_gone()
-    run.log.thread.join(PATIENCE)
+    run.log.thread.join(TIMEOUT_S)
     assert run.process.returncode == 0, run.process.returncode
     assert not re.search("|".join(REPORTS), "\n".join(run.log.lines))
 
@@ -132,7 +132,7 @@ def check_recovers(run):
 @pytest.fixture(name="daemon")
 def fixture_daemon(shim, targets, tmp_path):
     run = Run(shim, ["-d", "-f", str(tmp_path / "ddns-mux.conf")], NOTHING)
-    run.folder, run.targets, run.ntargets = tmp_path, targets, 1
+    run.directory, run.targets, run.ntargets = tmp_path, targets, 1
     run.updates = 0
     write(run, 1)
     with run:
@@ -214,7 +214,7 @@ def test_invalid_file_is_never_loaded(daemon):
 
 def test_poll_failure_does_not_hang_on_a_fifo(daemon):
     """The child that reads a FIFO is not waited for in vain."""
-    os.mkfifo(daemon.folder / "fifo")
+    os.mkfifo(daemon.directory / "fifo")
     replace(daemon, '@include "fifo"\n')
 
     def is_met(n):
@@ -233,7 +233,7 @@ def test_reload_command_reports_the_true_result(daemon):
         write(daemon, wanted)
         start = len(daemon.log.lines)
         arm(daemon, call)
-        done = ask(daemon, "reload")
+        done = exchange(daemon, "reload")
         lost = done.returncode == 3
         assert not lost or re.search(UNHEARD, done.stderr), done
         assert not lost or daemon.control.has_failed
@@ -252,17 +252,17 @@ def test_reload_command_reports_the_true_result(daemon):
     ["probe", "one"]], ids=" ".join)
 def test_control_response_is_correct_or_an_error(daemon, words):
     """The usual one, or none, or that there is no memory for it."""
-    usual = ask(daemon, *words)
+    usual = exchange(daemon, *words)
 
     def attempt(call):
         arm(daemon, call)
-        done = ask(daemon, *words)
+        done = exchange(daemon, *words)
         failed = daemon.control.has_failed
         daemon.control.arm(NOTHING)
         assert (done.returncode == usual.returncode
                 or failed and done.returncode == 3
                 and re.search(UNHEARD, done.stderr)), done
-        assert ask(daemon, "enable", "one").returncode == 0
+        assert exchange(daemon, "enable", "one").returncode == 0
         serve(daemon.log)
     assert n_tried(daemon, PARENT, OF_CONTROL, attempt) > 2
 
@@ -275,7 +275,7 @@ def test_control_accept_backs_off(daemon, error):
     began = time.monotonic()
     arm(daemon, Call(PARENT, "accept", 1, error))
     with subprocess.Popen(
-            [mux.CTL, "-s", str(daemon.folder / "control.sock"), "status"],
+            [mux.CTL, "-s", str(daemon.directory / "control.sock"), "status"],
             stdout=subprocess.DEVNULL) as waiting:
         try:
             wait_for(lambda: daemon.control.has_failed, "nobody is let in")
@@ -286,4 +286,4 @@ def test_control_accept_backs_off(daemon, error):
         finally:
             daemon.control.is_lasting = 0
             daemon.control.arm(NOTHING)
-        assert waiting.wait(PATIENCE) == 0
+        assert waiting.wait(TIMEOUT_S) == 0

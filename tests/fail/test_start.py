@@ -14,13 +14,13 @@ import pytest
 import fake
 import mux
 import wire
-from expect import SIGNED, check
 from client import Closed, Tcp, Udp
 from control import (ERRORS, PARENT, READER, REPORTS, WORKER, Call, calls_of,
                      each, shared)
 from daemon_util import is_running, update, wait_for
+from expect import SIGNED, check
 
-PATIENCE = 60.0
+TIMEOUT_S = 60.0
 USER = "nobody" if os.geteuid() == 0 else ""
 # It does not look at what it gets in glibc; it is called before anything is
 # served.
@@ -68,7 +68,7 @@ class Run:
         with self.log.grown:
             assert self.log.grown.wait_for(
                 lambda: self.log.find(wanted) or self.log.is_at_end,
-                PATIENCE), "neither ready nor at its end"
+                TIMEOUT_S), "neither ready nor at its end"
         return self.log.find(wanted) is not None
 
     def where(self):
@@ -79,9 +79,9 @@ class Run:
                 + self.control.origin.decode())
 
     def check_gone(self):
-        self.process.wait(PATIENCE)
+        self.process.wait(TIMEOUT_S)
         wait_for(lambda: not any(map(is_running, self.control.pids())),
-                 "a process stays behind", PATIENCE)
+                 "a process stays behind", TIMEOUT_S)
         assert self.control.bad_closes == 0, "closes what is not its own"
 
     def is_excused(self):
@@ -90,7 +90,7 @@ class Run:
     def check_refusal(self):
         """Ended with status 1, and a line that says why."""
         self.check_gone()
-        self.log.thread.join(PATIENCE)
+        self.log.thread.join(TIMEOUT_S)
         text = "\n".join(self.log.lines)
         if self.is_excused():
             return
@@ -106,13 +106,13 @@ def serve(log):
     """Updates by both transports; one may be lost to what fails late."""
     for transport, how in (("udp", Udp), ("tcp", Tcp)):
         host, port = log.wait(rf"listening on {transport} (\S+):(\d+)",
-                              PATIENCE).groups()
+                              TIMEOUT_S).groups()
         answer = None
         for _ in range(5):
             request = update()
             with contextlib.suppress(Closed), \
                     how((host, int(port))) as client:
-                if answer := client.ask(request, 2.0):
+                if answer := client.exchange(request, 2.0):
                     break
         check(answer, request, SIGNED())
 
@@ -129,9 +129,9 @@ def explained(run, cause):
                           f"at {run.where()}\n" + run.log.tail(25))
 
 
-def configuration(folder, target, **settings):
+def configuration(directory, target, **settings):
     return str(mux.write_secret(
-        folder / "ddns-mux.conf",
+        directory / "ddns-mux.conf",
         mux.config_text([target.config()], user=USER,
                         sync_zones=["synced.test"], **settings)))
 
@@ -139,7 +139,7 @@ def configuration(folder, target, **settings):
 def check_end(run):
     """It served, was asked to end, and nothing was wrong until then."""
     run.check_gone()
-    run.log.thread.join(PATIENCE)
+    run.log.thread.join(TIMEOUT_S)
     text = "\n".join(run.log.lines)
     assert run.process.returncode == 0, run.process.returncode
     assert not re.search("|".join((*REPORTS, SYMPTOM, "was killed")), text)
@@ -198,7 +198,7 @@ DETACHED = ["chdir", "dup2", "fcntl", "fork", "open", "pipe", "read",
 def detach(shim, file, pidfile, call=None):
     with Run(shim, ["-f", file, "-p", str(pidfile)], call) as run:
         try:
-            status = run.process.wait(PATIENCE)
+            status = run.process.wait(TIMEOUT_S)
             if status == 0:
                 serve(run.log)
                 pid = int(pidfile.read_text())
@@ -227,13 +227,13 @@ def test_background_start_serves_or_exits_1(shim, target, tmp_path, process):
     each(attempt, calls)
 
 
-def full_configuration(folder):
+def full_configuration(directory):
     """One of everything that is read from a file."""
     secret = wire.Key("a.example.", bytes(32)).config()["key"]
-    mux.write_secret(folder / "bare.key", secret)
-    mux.write_secret(folder / "clause.key", 'key "b.example." { algorithm '
+    mux.write_secret(directory / "bare.key", secret)
+    mux.write_secret(directory / "clause.key", 'key "b.example." { algorithm '
                      f'hmac-sha256; secret "{secret}"; }};')
-    mux.write_secret(folder / "more.conf",
+    mux.write_secret(directory / "more.conf",
                      mux.settings_text({"unconfirmed": "servfail"}))
     one = dict(name="one", address="192.0.2.1:5300", zones=["c.", "b.", "c."],
                tsig=dict(name="t.", key=secret))
@@ -242,7 +242,7 @@ def full_configuration(folder):
     keys = [dict(name="a.example.", key_file="bare.key",
                  sources=["192.0.2.0/24", "::1"], zones=["b.", "c."]),
             dict(name="b.example.", key_file="clause.key")]
-    file = mux.write_secret(folder / "full.conf", mux.config_text(
+    file = mux.write_secret(directory / "full.conf", mux.config_text(
         [one, two], keys, listen_udp=["0.0.0.0:5300"], user="nobody",
         require_confirmation=1) + '@include "more.conf"\n')
     return str(file)
@@ -255,8 +255,8 @@ def test_check_prints_everything_or_exits_1(shim, tmp_path):
     def check_file(call=None):
         with Run(shim, ["-nv", "-f", file], call) as run:
             try:
-                run.out.thread.join(PATIENCE)
-                if run.process.wait(PATIENCE) != 0:
+                run.out.thread.join(TIMEOUT_S)
+                if run.process.wait(TIMEOUT_S) != 0:
                     run.check_refusal()
                 elif call is not None:
                     run.check_gone()
@@ -277,9 +277,9 @@ def test_check_prints_everything_or_exits_1(shim, tmp_path):
 OF_PARENT = ["fcntl", "fork", "mmap", "pipe", "socketpair"]
 
 
-def restart(shim, target, call, folder):
+def restart(shim, target, call, directory):
     """The only worker dies: there is another one soon, whatever fails."""
-    file = configuration(folder, target)
+    file = configuration(directory, target)
     with Run(shim, ["-d", "-f", file]) as run:
         try:
             assert run.is_ready()
@@ -300,7 +300,7 @@ def test_worker_restart_survives_any_failure(shim, target, tmp_path):
     calls = restart(shim, target, None, tmp_path)
 
     def attempt(call):
-        folder = tmp_path / f"{call.function}-{call.n}"
-        folder.mkdir()
-        return restart(shim, target, call, folder)
+        directory = tmp_path / f"{call.function}-{call.n}"
+        directory.mkdir()
+        return restart(shim, target, call, directory)
     each(attempt, calls)

@@ -11,14 +11,14 @@ import pytest
 
 import fake
 import wire
-from expect import SIGNED, check
 from client import Closed, Tcp, Udp
 from control import (ERRORS, MAIN_THREAD, REPORTS, TARGET_THREAD, WORKER, Call,
                      calls_of, each, shared)
 from daemon_util import needs_root, update, wait_for
+from expect import SIGNED, check
 from mux import Mux
 
-PATIENCE = 20.0
+TIMEOUT_S = 20.0
 N_MAX = 100
 SCENARIOS = {
     "udp to udp": (Udp, "udp"),
@@ -66,7 +66,7 @@ class World:
         self.serial += 1
         return update(f"h{self.serial}")
 
-    def hang_up(self):
+    def disconnect(self):
         """Each update by TCP meets a connection that was closed."""
         done = threading.Event()
 
@@ -75,14 +75,14 @@ class World:
                 self.one.drop_connection(conn)
             done.set()
         self.one.post(act)
-        assert done.wait(PATIENCE)
+        assert done.wait(TIMEOUT_S)
 
     def has_arrived(self, owner):
         return any(r.owner == owner for r in self.one.received)
 
-    def ask(self, request):
+    def exchange(self, request):
         """The answer; None if a call has failed and there is none."""
-        deadline = time.monotonic() + PATIENCE
+        deadline = time.monotonic() + TIMEOUT_S
         with contextlib.suppress(Closed), self.how(self.server()) as client:
             client.send(request)
             while time.monotonic() < deadline:
@@ -94,12 +94,12 @@ class World:
         return None
 
     def serve(self):
-        self.hang_up()
+        self.disconnect()
         self.serve_next()
 
     def serve_next(self):
         request = self.request()
-        answer = self.ask(request)
+        answer = self.exchange(request)
         rcode = None if answer is None else wire.parse(answer).rcode
         if rcode == wire.NOERROR or not self.control.has_failed:
             check(answer, request, SIGNED())
@@ -109,7 +109,7 @@ class World:
 
     def is_there(self):
         """What could not be reached is left out until it has been probed."""
-        answer = self.ask(self.request())
+        answer = self.exchange(self.request())
         return wire.parse(answer).rcode == wire.NOERROR
 
     def serve_well(self):
@@ -190,7 +190,7 @@ def serve_although(world, call):
     request = world.request()
     world.control.arm(call, is_counted_anew=True)
     with world.how(world.server()) as client:
-        check(client.ask(request), request, SIGNED())
+        check(client.exchange(request), request, SIGNED())
     assert world.control.has_failed
 
 
@@ -243,9 +243,9 @@ def n_failing(world, thread):
 def test_forged_response_is_never_accepted(shim):
     with World(shim, "udp to udp", timeout_ms=400) as world:
         world.serve_well()
-        world.one.reset(fake.odd(key=fake.FOREIGN_KEY))
+        world.one.reset(fake.custom_reply(key=fake.FOREIGN_KEY))
         for _ in n_failing(world, TARGET_THREAD):
-            answer = world.ask(world.request())
+            answer = world.exchange(world.request())
             assert (answer is None
                     or wire.parse(answer).rcode == wire.SERVFAIL)
         world.one.reset()
@@ -258,7 +258,7 @@ def test_forged_update_is_never_forwarded(shim):
         world.one.reset()
         for _ in n_failing(world, MAIN_THREAD):
             forged = wire.sign(wire.golden(), mac=lambda m: bytes(len(m)))
-            answer = world.ask(forged)
+            answer = world.exchange(forged)
             assert (answer is None
                     or wire.parse(answer).rcode == wire.NOTAUTH)
         assert not world.one.received

@@ -28,11 +28,11 @@ def mount(kind, place):
     call("mount", b"none", os.fsencode(place), kind, 0, None)
 
 
-def begin(folder):
+def begin(directory):
     """In the first process of the new world."""
     call("mount", b"none", b"/", None, PRIVATE_AND_BELOW, None)
     mount(b"proc", "/proc")
-    mount(b"tmpfs", folder)
+    mount(b"tmpfs", directory)
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as any_socket:
         fcntl.ioctl(any_socket, SET_INTERFACE_FLAGS,
                     struct.pack("16sH14x", b"lo", INTERFACE_UP))
@@ -54,11 +54,11 @@ def fork(action):
     os._exit(status)
 
 
-def run(folder, action):
+def run(directory, action):
     """Starts action apart from everything, with folder empty there; the
     number of the process to wait for."""
     def inside():
-        begin(folder)
+        begin(directory)
         action()
 
     def outside():

@@ -179,7 +179,7 @@ class D2(Client):
         self.places = asyncio.Semaphore(D2_TRANSACTIONS)
         self.turns = collections.defaultdict(asyncio.Lock)
 
-    async def ask(self, update):
+    async def exchange(self, update):
         for _ in range(D2_TRIES):
             with udp_socket() as udp, self.message(update) as message:
                 request = update.signed(self.key, int(message.mux_clock))
@@ -200,9 +200,9 @@ class D2(Client):
         first, replace = forward_add(self.mode, lease)
         step = first
         for _ in range(MOST_STEPS):
-            rcode = await self.ask(step)
+            rcode = await self.exchange(step)
             if rcode == NOERROR:
-                await self.ask(reverse_add(lease))
+                await self.exchange(reverse_add(lease))
             if step is first and rcode == YXDOMAIN and replace:
                 step = replace
             elif step is replace and rcode == NXDOMAIN:
@@ -213,7 +213,7 @@ class D2(Client):
     async def remove(self, lease):
         for step in (*forward_remove(self.mode, lease),
                      reverse_remove(self.mode, lease)):
-            if await self.ask(step) not in (NOERROR, NXRRSET, YXRRSET):
+            if await self.exchange(step) not in (NOERROR, NXRRSET, YXRRSET):
                 break
 
 

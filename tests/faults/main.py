@@ -49,13 +49,13 @@ def arguments():
 class Job:
     """One schedule in a process of its own."""
 
-    def __init__(self, schedule, folder):
+    def __init__(self, schedule, directory):
         self.plan, self.data = schedule, b""
         self.pipe, inside = os.pipe()
 
         def action():
-            os.chdir(folder)
-            tempfile.tempdir = folder
+            os.chdir(directory)
+            tempfile.tempdir = directory
             with open(inside, "wb") as out:
                 try:
                     result = run.run(schedule)
@@ -63,7 +63,7 @@ class Job:
                     result = run.Result([f"{cause!r:.200}"], {},
                                         traceback.format_exc())
                 out.write(pickle.dumps(result))
-        self.pid = apart.run(folder, action)
+        self.pid = apart.run(directory, action)
         os.close(inside)
 
     def read(self):
@@ -80,7 +80,7 @@ class Job:
         return pickle.loads(self.data)
 
 
-def run_all(args, folder):
+def run_all(args, directory):
     """Yields (plan, result) as they end."""
     jobs, seeds = {}, range(args.seed, args.seed + args.schedules)
     seeds = collections.deque(seeds)
@@ -88,7 +88,7 @@ def run_all(args, folder):
         while seeds or jobs:
             while seeds and len(jobs) < args.jobs:
                 job = Job(plan.draw(seeds.popleft(), args.strategy,
-                                    args.faults), folder)
+                                    args.faults), directory)
                 jobs[job.pipe] = job
                 selector.register(job.pipe, selectors.EVENT_READ)
                 time.sleep(STAGGER_S)
@@ -118,10 +118,10 @@ def main():
     args.out.mkdir(parents=True, exist_ok=True)
     counts, kinds = collections.Counter(), collections.Counter()
     begin, failed = time.monotonic(), 0
-    with tempfile.TemporaryDirectory(prefix="ddns-mux-faults.") as folder:
-        world.prepare(folder)
+    with tempfile.TemporaryDirectory(prefix="ddns-mux-faults.") as directory:
+        world.prepare(directory)
         gc.freeze()  # or each child copies the heap
-        for schedule, result in run_all(args, tempfile.mkdtemp(dir=folder)):
+        for schedule, result in run_all(args, tempfile.mkdtemp(dir=directory)):
             report(args, schedule, result)
             failed += bool(result.failures)
             counts.update(result.counts)

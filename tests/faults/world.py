@@ -154,7 +154,7 @@ class Target:
         """Updates the server directly. Blocks the proxies meanwhile."""
         data, now = made((), records).signed(MUX_KEY), time.time()
         with Udp((HOST, self.server.port)) as udp:
-            rcode = udp.ask(data, TIMEOUT_S)[3] & 15
+            rcode = udp.exchange(data, TIMEOUT_S)[3] & 15
         return Write(None, self.number, data, now, now, time.time(), rcode)
 
     async def contents(self):

@@ -29,9 +29,9 @@ UPDATES = {kind: wire.message(zone=zone, prereqs=prereqs, updates=updates,
 
 def put(target, name, data):
     assert len(data) <= SIZE_MAX, (target, name, len(data))
-    folder = TESTS / "fuzz" / f"{target}.in"
-    folder.mkdir(exist_ok=True)
-    (folder / re.sub(r"[^\w.-]+", "-", f"seed-{name}")).write_bytes(data)
+    directory = TESTS / "fuzz" / f"{target}.in"
+    directory.mkdir(exist_ok=True)
+    (directory / re.sub(r"[^\w.-]+", "-", f"seed-{name}")).write_bytes(data)
 
 
 def vectors():

@@ -406,15 +406,15 @@ class Soak:
                                 initial_indent="  ", subsequent_indent="    "))
 
     def _write_logs(self):
-        folder = pathlib.Path(self.args.out)
-        folder.mkdir(parents=True, exist_ok=True)
+        directory = pathlib.Path(self.args.out)
+        directory.mkdir(parents=True, exist_ok=True)
         lines = self.chaos.lines + [
             f"update {serial}: {fault} {index}"
             for serial, (fault, index) in self.faults.items()
             if serial < self.load.sent]
         for name, text in (("faults", lines), ("samples", self.watch.lines()),
                            ("daemon", self.daemon.log.lines)):
-            (folder / f"soak-{name}.log").write_text("\n".join(text) + "\n")
+            (directory / f"soak-{name}.log").write_text("\n".join(text) + "\n")
 
 
 def main():

@@ -72,12 +72,12 @@ TARGET_FAULTS = {
     "target-silent": fake.drop,
     "target-first-copy-lost": first_lost,
     "target-late": fake.after(LATE_S, answer),
-    "target-wrong-mac": fake.odd(mac=lambda m: bytes(len(m))),
+    "target-wrong-mac": fake.custom_reply(mac=lambda m: bytes(len(m))),
     "target-wrong-id": lambda r: r.reply(ident=r.msg.ident ^ 1),
-    "target-unsigned": fake.odd(signed=False),
+    "target-unsigned": fake.custom_reply(signed=False),
     "target-refuses": fake.rcode(wire.REFUSED),
     "target-truncates": through_tcp(answer),
-    "target-closes-tcp": through_tcp(fake.hang_up),
+    "target-closes-tcp": through_tcp(fake.disconnect),
 }
 CLIENT_FAULTS = ["junk", "bad-mac", "replay", "stolen-replay", "half-sent",
                  "reset", "client-gone"]

@@ -19,8 +19,8 @@ import fake
 import kea_updates
 import mux
 import wire
-from client import PATIENCE
-from daemon_util import assert_answers, needs_root, update, wait_for
+from client import TIMEOUT_S
+from daemon_util import assert_responds, needs_root, update, wait_for
 from mux import run
 from servers import send_update
 from target.test_health import fixture_pair, fixture_synced  # noqa: F401
@@ -44,7 +44,7 @@ def controlled(start, targets):
 
 def test_status_reports_a_healthy_daemon(controlled):
     daemon, *_ = controlled(workers=2)
-    assert_answers(daemon.udp)
+    assert_responds(daemon.udp)
 
     def is_counted():
         return json.loads(daemon.ctl("status", "--json"))["accepted"] == 1
@@ -74,7 +74,7 @@ def test_status_shows_health_without_traffic(start, targets):
 
 def test_stats_prints_counters(controlled):
     daemon, *_ = controlled()
-    assert_answers(daemon.udp)
+    assert_responds(daemon.udp)
 
     def accepted():
         text = daemon.ctl("stats", "--prometheus")
@@ -97,7 +97,7 @@ def test_watch_streams_updates(controlled):
                     line)
     # Nobody watches any more: workers are told.
     daemon.ctl("status")
-    assert_answers(daemon.udp)
+    assert_responds(daemon.udp)
 
 
 def line_for(daemon, watcher):
@@ -105,7 +105,7 @@ def line_for(daemon, watcher):
     os.set_blocking(watcher.stdout.fileno(), False)
 
     def seen():
-        assert_answers(daemon.udp)
+        assert_responds(daemon.udp)
         return watcher.stdout.readline()
     return wait_for(seen, "no line")
 
@@ -196,7 +196,7 @@ def test_reload_reports_its_result(controlled):
     assert f"{daemon.file}:2: unknown setting" in text
     assert text.endswith("not reloaded: the former configuration stays\n")
     assert "FAILED" in daemon.ctl("status", status=1)
-    assert_answers(daemon.udp)
+    assert_responds(daemon.udp)
 
 
 def test_disabled_target_is_skipped_until_enabled(controlled):
@@ -205,9 +205,9 @@ def test_disabled_target_is_skipped_until_enabled(controlled):
     two.reset(fake.drop)
     assert "gets no updates" in daemon.ctl("disable", "TWO")
     daemon.wait_log("target two: disabled")
-    assert_answers(daemon.udp)
+    assert_responds(daemon.udp)
     daemon.ctl("reload")
-    assert_answers(daemon.udp)
+    assert_responds(daemon.udp)
     assert not two.received
 
     def states():
@@ -220,7 +220,7 @@ def test_disabled_target_is_skipped_until_enabled(controlled):
     daemon.ctl("enable", "two")
 
     def is_given():
-        assert_answers(daemon.udp)
+        assert_responds(daemon.udp)
         return two.received
     wait_for(is_given, "it gets nothing")
     wait_for(lambda: states() == ["good", "up", "up"], "it is not up again")
@@ -241,7 +241,7 @@ def test_wait_blocks_until_targets_are_in_sync(start, targets):
         with pytest.raises(subprocess.TimeoutExpired):
             ctl.wait(1)
         with fake.FakeTarget("two", port=port):
-            assert ctl.wait(PATIENCE) == 0
+            assert ctl.wait(TIMEOUT_S) == 0
     one.own_default = fake.drop
     daemon.ctl("wait", "--timeout", "1", "one", status=1)
     assert "no such target" in daemon.ctl("wait", "three", status=3)
@@ -253,7 +253,7 @@ def test_status_is_down_with_all_targets_disabled(controlled):
     daemon.ctl("disable", "two")
     assert "state      down" in daemon.ctl("status", status=2)
     with daemon.udp_client() as client:
-        assert client.at_once(update()) is None
+        assert client.exchange_now(update()) is None
     daemon.wait_log("every target of this zone is disabled")
 
 
@@ -264,18 +264,18 @@ def test_removing_a_target_clears_its_disabled_state(controlled):
     daemon.ctl("reload")
     daemon.rewrite([one, two], control_socket=True)
     daemon.ctl("reload")
-    assert_answers(daemon.udp)
+    assert_responds(daemon.udp)
     assert two.received
 
 
 def test_log_level_can_be_changed(controlled):
     daemon, *_ = controlled(options=())
     mark = daemon.mark()
-    assert_answers(daemon.udp)
+    assert_responds(daemon.udp)
     daemon.ctl("log-level", "info")
 
     def is_logged():
-        assert_answers(daemon.udp)
+        assert_responds(daemon.udp)
         return daemon.log.find("update id=", mark)
     wait_for(is_logged, "no line for an update")
     assert "levels: " in daemon.ctl("log-level", "loud", status=3)
@@ -322,7 +322,7 @@ def test_control_group_has_read_only_access(controlled):
     assert stat.S_IMODE(found.st_mode) == 0o660
     assert found.st_uid == pwd.getpwnam("nobody").pw_uid
     assert found.st_gid == 1
-    os.chmod(daemon.folder, 0o755)
+    os.chmod(daemon.directory, 0o755)
     daemon.ctl("log-level", "info")
     daemon.ctl("log-level", "info", user=NOBODY, group=NOBODY,
                extra_groups=[])
@@ -338,9 +338,9 @@ def test_control_group_has_read_only_access(controlled):
 @needs_root
 def test_socket_directory_is_created(start, targets, stack):
     """/run is empty after each boot."""
-    folder = stack.enter_context(tempfile.TemporaryDirectory())
-    os.chmod(folder, 0o755)
-    path = pathlib.Path(folder) / "ddns-mux" / "control.sock"
+    directory = stack.enter_context(tempfile.TemporaryDirectory())
+    os.chmod(directory, 0o755)
+    path = pathlib.Path(directory) / "ddns-mux" / "control.sock"
     daemon = start(targets("one"), control_socket=str(path), user="nobody")
     assert path.parent.stat().st_uid == NOBODY
     daemon.stop()
@@ -375,7 +375,7 @@ def test_socket_path_in_use_is_not_replaced(controlled, tmp_path):
 def test_read_only_users_cannot_lock_out_admins(controlled):
     """Nor do they hold more than their share of the places."""
     daemon, *_ = controlled(user="nobody", control_group="daemon")
-    daemon.folder.chmod(0o755)
+    daemon.directory.chmod(0o755)
     member = dict(user=4242, group=1, extra_groups=[])
     with contextlib.ExitStack() as watchers:
         watching = [watchers.enter_context(subprocess.Popen(
@@ -396,7 +396,7 @@ def test_read_only_users_cannot_lock_out_admins(controlled):
 def connect(daemon):
     peer = socket.socket(socket.AF_UNIX)
     peer.connect(str(daemon.socket))
-    peer.settimeout(PATIENCE)
+    peer.settimeout(TIMEOUT_S)
     return peer
 
 
@@ -441,7 +441,7 @@ def test_control_connections_are_limited(controlled):
     """Those that say nothing give way after a while; nothing blocks."""
     daemon, *_ = controlled()
     peers = [connect(daemon) for _ in range(14)]
-    assert_answers(daemon.udp)
+    assert_responds(daemon.udp)
     for peer in peers[:8]:
         peer.close()
     with peers[8], peers[9]:
@@ -471,7 +471,7 @@ def test_idle_connection_is_closed(controlled):
 
 def test_output_contains_no_secret(controlled):
     daemon, one, two = controlled()
-    assert_answers(daemon.udp)
+    assert_responds(daemon.udp)
     said = daemon.ctl("status") + daemon.ctl("stats")
     said += daemon.ctl("status", "--json")
     said += daemon.ctl("stats", "--prometheus")
@@ -490,10 +490,10 @@ def test_output_contains_no_secret(controlled):
 def test_bash_completes_commands_and_targets(controlled):
     daemon, *_ = controlled(sync_zones=["a.test"])
     file = mux.ROOT / "conf" / "ddns-muxctl.bash"
-    folder = str(mux.pathlib.Path(mux.CTL).parent)
+    directory = str(mux.pathlib.Path(mux.CTL).parent)
 
     def complete(*words):
-        script = (f"PATH={folder}:$PATH; . {file}; COMP_WORDS=(ddns-muxctl "
+        script = (f"PATH={directory}:$PATH; . {file}; COMP_WORDS=(ddns-muxctl "
                   + " ".join(f"'{w}'" for w in words)
                   + f"); COMP_CWORD={len(words)}; _ddns_muxctl; "
                   "printf '%s\\n' \"${COMPREPLY[@]}\"")

@@ -13,11 +13,12 @@ import pytest
 
 import fake
 import mux
-from expect import SIGNED, check
-from client import PATIENCE, Tcp, Udp
-from daemon_util import (assert_answers, is_running, needs_root, update,
+from client import TIMEOUT_S, Tcp, Udp
+from daemon_util import (assert_responds, is_running, needs_root, update,
                          wait_for)
-from parent.test_reload import Asker, ask_tcp, ask_udp, descriptors
+from expect import SIGNED, check
+from parent.test_reload import (LoadClient, exchange_tcp, exchange_udp,
+                                descriptors)
 
 NOBODY = 2
 
@@ -27,9 +28,9 @@ class Heir(mux.Mux):
 
     def __init__(self, former, targets, **how):
         super().__init__(targets, options=(
-            "-t", "-v", "-p", str(former.folder / "pid")), **how)
-        shutil.rmtree(self.folder)
-        self.folder, self.file = former.folder, former.file
+            "-t", "-v", "-p", str(former.directory / "pid")), **how)
+        shutil.rmtree(self.directory)
+        self.directory, self.file = former.directory, former.file
 
 
 @pytest.fixture
@@ -37,7 +38,7 @@ def began(stack):
     """Starts one with a pid file and a control socket."""
     def enter(targets, **settings):
         made = mux.Mux(targets, control_socket=True, **settings)
-        made.options = ("-v", "-p", str(made.folder / "pid"))
+        made.options = ("-v", "-p", str(made.directory / "pid"))
         return stack.enter_context(made)
     return enter
 
@@ -49,7 +50,7 @@ def fixed(daemon, **more):
 
 
 def pid_in(daemon):
-    return int((daemon.folder / "pid").read_text())
+    return int((daemon.directory / "pid").read_text())
 
 
 def is_alive(daemon):
@@ -69,10 +70,10 @@ def succeed(stack, daemon, targets, **how):
 def fails(daemon, *, status=1, **how):
     """One that does not get to be ready; the former stays as it is."""
     done = mux.run("-d", "-t", "-f", str(daemon.file), "-p",
-                   str(daemon.folder / "pid"), **how)
+                   str(daemon.directory / "pid"), **how)
     assert done.returncode == status, done
     is_alive(daemon)
-    assert_answers(daemon.udp)
+    assert_responds(daemon.udp)
     return done.stderr
 
 
@@ -94,10 +95,10 @@ def test_new_daemon_replaces_the_old_one(stack, began, targets, before, after):
     assert len(heir.workers()) == after
     # Each socket has a reader, whatever the numbers.
     for _ in range(20):
-        assert_answers(daemon.udp)
-    assert_answers(daemon.tcp, Tcp)
+        assert_responds(daemon.udp)
+    assert_responds(daemon.tcp, Tcp)
     heir.stop()
-    assert not heir.socket.exists() and not (heir.folder / "pid").exists()
+    assert not heir.socket.exists() and not (heir.directory / "pid").exists()
 
 
 @needs_root
@@ -107,7 +108,8 @@ def test_nothing_is_lost_under_load(stack, began, targets):
     daemon = began([one], workers=2)
     udp, tcp = daemon.udp, daemon.tcp
     daemon.rewrite([one], **fixed(daemon, workers=2))
-    askers = [Asker(udp, ask_udp), Asker(udp, ask_udp), Asker(tcp, ask_tcp)]
+    askers = [LoadClient(udp, exchange_udp), LoadClient(udp, exchange_udp),
+              LoadClient(tcp, exchange_tcp)]
     for asker in askers:
         asker.start()
     for n in range(5):
@@ -138,11 +140,11 @@ def test_old_daemon_completes_inflight_updates(stack, began, targets):
         one.reset()
         daemon.rewrite([one], **fixed(daemon))
         heir = stack.enter_context(Heir(daemon, [one]))
-        assert_answers(udp)
+        assert_responds(udp)
         assert is_running(daemon.pid)
         gate.open()
         check(early.receive(), request, SIGNED())
-    assert daemon.process.wait(PATIENCE) == 0
+    assert daemon.process.wait(TIMEOUT_S) == 0
     is_alive(heir)
 
 
@@ -154,8 +156,8 @@ def test_listeners_can_change(stack, began, targets):
     daemon.rewrite([one], control_socket=True,
                    listen_udp=["%s:%d" % kept, "127.0.0.3:0"])
     heir = succeed(stack, daemon, [one])
-    assert_answers(kept)
-    assert_answers(heir.udp)
+    assert_responds(kept)
+    assert_responds(heir.udp)
     with socket.socket(type=socket.SOCK_DGRAM) as free:
         free.bind(gone)
 
@@ -194,12 +196,12 @@ def test_sockets_from_an_untrusted_user_are_rejected(targets, tmp_path):
     script = ("import socket, sys, time\ns = socket.socket(socket.AF_UNIX)\n"
               "s.bind(sys.argv[1])\ns.listen()\nprint(flush=True)\n"
               "c = s.accept()[0]\nprint(len(c.recv(512)), flush=True)")
-    folder = tmp_path / "of-nobody"
-    folder.mkdir()
-    shutil.chown(folder, "nobody")
-    for above in list(folder.parents)[:-2]:
+    directory = tmp_path / "of-nobody"
+    directory.mkdir()
+    shutil.chown(directory, "nobody")
+    for above in list(directory.parents)[:-2]:
         above.chmod(0o755)
-    path = folder / "control.sock"
+    path = directory / "control.sock"
     conf = mux.write_secret(tmp_path / "conf", mux.config_text(
         targets("one"), control_socket=str(path)))
     with subprocess.Popen(["/usr/bin/python3", "-c", script, str(path)],
@@ -213,7 +215,7 @@ def test_sockets_from_an_untrusted_user_are_rejected(targets, tmp_path):
 
 def request_to(daemon):
     sock = socket.socket(socket.AF_UNIX)
-    sock.settimeout(PATIENCE)
+    sock.settimeout(TIMEOUT_S)
     sock.connect(str(daemon.socket))
     sock.sendall(b"hand-over".ljust(512, b"\0"))
     return sock
@@ -253,7 +255,7 @@ def test_unprivileged_users_get_no_sockets(began, targets):
     """Not even one who may look: control_group."""
     one, = targets("one")
     daemon = began([one], control_group="daemon")
-    os.chmod(daemon.folder, 0o755)
+    os.chmod(daemon.directory, 0o755)
     user = 1
     script = ("import socket, sys\ns = socket.socket(socket.AF_UNIX)\n"
               "s.connect(sys.argv[1])\n"
@@ -262,7 +264,7 @@ def test_unprivileged_users_get_no_sockets(began, targets):
     done = subprocess.run(
         ["/usr/bin/python3", "-c", script, str(daemon.socket)], user=user,
         group=user, extra_groups=[], capture_output=True, text=True,
-        timeout=PATIENCE, check=True)
+        timeout=TIMEOUT_S, check=True)
     assert done.stdout.strip() == "(b'3\\nnot permitted\\n', [])"
 
 
@@ -271,7 +273,7 @@ def test_new_daemon_drops_privileges_and_keeps_its_files(stack, began, targets):
     """As on a system: root starts it, and folders are root's."""
     one, = targets("one")
     daemon = began([one], user="nobody")
-    os.chmod(daemon.folder, 0o755)
+    os.chmod(daemon.directory, 0o755)
     shutil.chown(daemon.file, "nobody")
     daemon.rewrite([one], **fixed(daemon, user="nobody"))
     shutil.chown(daemon.file, "nobody")
@@ -306,13 +308,13 @@ def test_restart_survives_shutdown_of_the_old_daemon(began, targets):
     heir = begin_taking(daemon, group)
     heir.process.send_signal(signal.SIGSTOP)
     daemon.process.send_signal(signal.SIGTERM)
-    daemon.process.wait(PATIENCE)
+    daemon.process.wait(TIMEOUT_S)
     heir.process.send_signal(signal.SIGCONT)
     heir.log.wait("notice: ready")
     done = subprocess.run([mux.CTL, "-s", str(heir.socket), "status"],
                           capture_output=True, text=True, check=False)
     heir.process.terminate()
-    heir.process.wait(PATIENCE)
+    heir.process.wait(TIMEOUT_S)
     assert "state      good" in done.stdout, done
 
 
@@ -322,7 +324,7 @@ class Keeper:
     def __init__(self, path):
         self.sock = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
         self.sock.bind(str(path))
-        self.sock.settimeout(PATIENCE)
+        self.sock.settimeout(TIMEOUT_S)
         self.path, self.kept = str(path), []
 
     def forget(self):
@@ -377,8 +379,8 @@ def given(keeper, daemon, targets, others=0):
     another process."""
     made = mux.Mux(targets, popen=dict(
         pass_fds=keeper.kept, env=dict(os.environ, NOTIFY_SOCKET=keeper.path)))
-    shutil.rmtree(made.folder)
-    made.folder, made.file = daemon.folder, daemon.file
+    shutil.rmtree(made.directory)
+    made.directory, made.file = daemon.directory, daemon.file
     made.before = ["/usr/bin/python3", "-c", GIVES,
                    " ".join(map(str, keeper.kept)), str(others)]
     return made
@@ -427,7 +429,7 @@ def test_unused_sockets_leave_the_fd_store(stack, start, targets, keeper):
     keeper.take("READY=1")
     assert len(keeper.kept) == 1
     assert heir.udp == gone
-    assert_answers(gone)
+    assert_responds(gone)
     with socket.socket(type=socket.SOCK_DGRAM) as free:
         free.bind(kept)
 
@@ -440,4 +442,4 @@ def test_sockets_passed_to_another_pid_are_ignored(stack, start, targets,
     daemon.stop()
     heir = stack.enter_context(given(keeper, daemon, [one], others=1))
     assert not heir.log.find("taken over")
-    assert_answers(heir.udp)
+    assert_responds(heir.udp)

@@ -17,10 +17,10 @@ import pytest
 import mux
 import wire
 from daemon_util import needs_root
-from xfr_server import (LONG_MS, SOA_RR, TARGET_KEY, TIMEOUT_MS, Primary, host,
-                        zone)
 from shim import fixture_library, fixture_shim  # noqa: F401
 from wire import GOLDEN_KEY, PTR, TXT, ZONE, rr
+from xfr_server import (LONG_MS, SOA_RR, TARGET_KEY, TIMEOUT_MS, Primary, host,
+                        zone)
 
 
 def muxctl(file, *words, status=0, **how):
@@ -132,8 +132,8 @@ def test_configured_zones_are_compared_by_default(compare):
                       keys=[GOLDEN_KEY.config(zones=[ZONE.upper(), "."])])
         assert f"; {ZONE}.: on one, not on two" in run(
             "compare", status=1).stdout
-        assert one.questions == two.questions == 2
-        assert three.questions == 0
+        assert one.queries == two.queries == 2
+        assert three.queries == 0
 
 
 def test_invalid_arguments_are_reported(compare):
@@ -299,7 +299,7 @@ def test_metadata_is_hidden_and_sync_zones_are_compared(compare):
     one = Primary(rr(f"_ddns-mux.{ZONE}", TXT, rdata=b"\1x"),
                   rr(f"a._ddns-mux.{ZONE}", TXT, rdata=b"\1x"))
     assert compare(one, Primary(), sync_zones=[ZONE])("compare").stdout == ""
-    assert one.questions > 0
+    assert one.queries > 0
 
 
 def test_sync_dry_run_prints_the_changes(compare):

@@ -12,7 +12,7 @@ import pytest
 
 import fake
 import mux
-from genkey_util import Printed, genkey, run, run_pdnsutil
+from genkey_util import GeneratedKey, genkey, run, run_pdnsutil
 from servers import POWERDNS_SCHEMA, find_program, unconfined
 
 OCTETS = {"hmac-sha256": 32, "hmac-sha384": 48, "hmac-sha512": 64,
@@ -30,9 +30,9 @@ def check_ddns_mux(printed):
                f'key_file = "{printed.file}"; }};')
     targets = ", ".join([target % (1, 1, printed.part("a group of targets")),
                          target % (2, 2, by_file)])
-    folder = printed.folder / "client"  # which has a key of its own
-    folder.mkdir()
-    client = Printed(folder, printed.name, printed.algorithm)
+    directory = printed.directory / "client"  # which has a key of its own
+    directory.mkdir()
+    client = GeneratedKey(directory, printed.name, printed.algorithm)
     path = printed.write("ddns-mux.conf", settings +
                          client.part("the key of a client") +
                          f"targets = ( {targets} );\n")
@@ -60,13 +60,13 @@ def check_kea(printed):
     path = printed.write("kea.json", json.dumps({"DhcpDdns": {
         "tsig-keys": [key], "forward-ddns": {"ddns-domains": [domain]},
         "reverse-ddns": {}}}))
-    program = unconfined(find_program("kea-dhcp-ddns"), printed.folder)
+    program = unconfined(find_program("kea-dhcp-ddns"), printed.directory)
     run(program, "-t", path)
 
 
 def check_powerdns(printed):
     """The commands as they stand there, in a shell."""
-    database = printed.folder / "pdns.sqlite3"
+    database = printed.directory / "pdns.sqlite3"
     with sqlite3.connect(database) as db:
         db.executescript(Path(POWERDNS_SCHEMA).read_text())
         db.execute("INSERT INTO domains (name, type)"
@@ -74,7 +74,7 @@ def check_powerdns(printed):
     db.close()
     printed.write("pdns.conf",
                   f"launch=gsqlite3\ngsqlite3-database={database}\n")
-    run_pdnsutil(printed, printed.folder, "example.org")
+    run_pdnsutil(printed, printed.directory, "example.org")
     with sqlite3.connect(database) as db:
         assert db.execute("SELECT name, algorithm, secret FROM tsigkeys"
                           ).fetchall() == [
@@ -97,7 +97,7 @@ def check_knot(printed):
     ("a", "hmac-sha224"), (LONGEST, "hmac-sha512"), ("1.2", "HMAC-SHA256"),
     ("true",), ("_x.-y_.z-",), ("key",)], ids=lambda w: "-".join(w)[-30:])
 def test_each_format_is_accepted_by_its_program(tmp_path, words):
-    printed = Printed(tmp_path, *words)
+    printed = GeneratedKey(tmp_path, *words)
     assert printed.name == words[0].rstrip(".")
     assert printed.algorithm == (*words, "hmac-sha256")[1].lower()
     assert len(printed.key.secret) == OCTETS[printed.algorithm]
@@ -111,8 +111,8 @@ def test_each_format_is_accepted_by_its_program(tmp_path, words):
 def test_generated_keys_authenticate_an_update(tmp_path, start):
     """nsupdate -k, ddns-mux with the same file, and a target that has the
     secret of another one."""
-    client = Printed(tmp_path, "kea-ddns-key")
-    other = Printed(tmp_path, "ddns-mux-pdns1", "hmac-sha512")
+    client = GeneratedKey(tmp_path, "kea-ddns-key")
+    other = GeneratedKey(tmp_path, "ddns-mux-pdns1", "hmac-sha512")
     with fake.FakeTarget("pdns-1", key=other.key) as target:
         group = {**target.config(), "tsig": {
             "name": other.name, "key_file": str(other.file)}}

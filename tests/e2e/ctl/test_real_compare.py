@@ -11,10 +11,10 @@ import dns.query
 import pytest
 
 import mux
+from ctl.test_compare import muxctl
 from genkey_util import run
 from servers import (FORWARD, HOST, START_TIMEOUT, Bind, Knot, PowerDNS,
                      Updater, find_program, key_text, random_key, wait_until)
-from ctl.test_compare import muxctl
 
 KEY = random_key("compare.")
 CLIENT_KEY = random_key("client.")
@@ -59,7 +59,7 @@ def is_signed(server):
     return len(answer.answer) == 2
 
 
-def ask(server, host, rtype):
+def exchange(server, host, rtype):
     """The data of that host's records of this type."""
     query = dns.message.make_query(f"{host}.{FORWARD}", rtype)
     answer = dns.query.tcp(query, HOST, port=server.port, timeout=5)
@@ -68,10 +68,10 @@ def ask(server, host, rtype):
 
 @pytest.fixture(scope="module", name="servers")
 def fixture_servers(tmp_path_factory):
-    folder = tmp_path_factory.mktemp("compare")
+    directory = tmp_path_factory.mktemp("compare")
     with contextlib.ExitStack() as entered:
         found = {name: entered.enter_context(server(
-            folder / name, [KEY], zones=[FORWARD]))
+            directory / name, [KEY], zones=[FORWARD]))
             for name, server in SERVERS.items()}
         for server in found.values():
             wait_until(lambda s=server: is_signed(s), START_TIMEOUT,
@@ -150,7 +150,7 @@ def test_signed_zones_are_synced(servers, tmp_path):
         servers[name].edit("add c1 60 CNAME old", "add c2 60 TXT old")
     muxctl(file, "sync", FORWARD, "--from", "pdns", "--yes")
     for server, host in itertools.product(servers.values(), ("c1", "c2")):
-        assert ask(server, host, "CNAME") == [f"new.{FORWARD}"]
+        assert exchange(server, host, "CNAME") == [f"new.{FORWARD}"]
 
 
 def test_concurrent_updates_are_not_differences(servers, start, tmp_path):

@@ -3,7 +3,7 @@
 have their keys as ddns-muxctl has printed them."""
 import json
 
-from genkey_util import Printed, run_pdnsutil
+from genkey_util import GeneratedKey, run_pdnsutil
 from servers import (FORWARD, REVERSE4, Bind, KeaD2, Knot, PowerDNS,
                      wait_until)
 
@@ -53,11 +53,11 @@ def test_generated_keys_work_with_all_servers(tmp_path, start, stack):
              "knot": (KnotAsPrinted, "hmac-sha512")}
     servers, groups = [], []
     for name, (kind, algorithm) in kinds.items():
-        printed = Printed(tmp_path, f"ddns-mux-{name}", algorithm)
+        printed = GeneratedKey(tmp_path, f"ddns-mux-{name}", algorithm)
         servers.append(stack.enter_context(kind(tmp_path / name, printed)))
         groups.append({**servers[-1].as_target(name, printed.key), "tsig": {
             "name": printed.name, "key_file": str(printed.file)}})
-    client = Printed(tmp_path, "kea-ddns-key", "hmac-sha224")
+    client = GeneratedKey(tmp_path, "kea-ddns-key", "hmac-sha224")
     daemon = start(groups, [{"name": client.name,
                              "key_file": str(client.file)}])
     d2 = stack.enter_context(KeaAsPrinted(

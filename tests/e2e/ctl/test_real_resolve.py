@@ -14,9 +14,9 @@ import dns.name
 import pytest
 
 import mux
-from client import PATIENCE
-from servers import Bind, Knot, PowerDNS, random_key, send_update, wait_until
+from client import TIMEOUT_S
 from ctl.test_compare import muxctl
+from servers import Bind, Knot, PowerDNS, random_key, send_update, wait_until
 
 KEY = random_key("mux.")
 CLIENT_KEY = random_key("client.")
@@ -69,7 +69,7 @@ class Site:
     def expect(self, reason):
         self.daemon.ctl("verify")
         wait_until(lambda: any(reason in zone["reason"] for zone in
-                               self.status()["zones"]), PATIENCE, reason)
+                               self.status()["zones"]), TIMEOUT_S, reason)
 
     def sync(self, source, *words, **how):
         return muxctl(self.daemon.file, "sync", self.zone, "--from", source,
@@ -103,7 +103,7 @@ class Site:
             with contextlib.suppress(OSError):
                 while more := screen.read(4096):
                     shown += more
-            assert process.wait(PATIENCE) == status, shown
+            assert process.wait(TIMEOUT_S) == status, shown
 
 
 @pytest.fixture(scope="module", name="farm")
@@ -240,7 +240,7 @@ def test_daemon_verifies_at_once(make_site):
         if name == "pdns":
             site.expect("differs")
     assert site.sync("pdns").stdout == VERIFIED
-    wait_until(lambda: site.status()["state"] == "good", PATIENCE, "in sync")
+    wait_until(lambda: site.status()["state"] == "good", TIMEOUT_S, "in sync")
 
 
 def test_nothing_is_written_without_confirmation(make_site):

@@ -130,10 +130,10 @@ def by_group(text):
 class Asked:
     """One run of ddns-mux -nv on values {(group, setting): text}."""
 
-    def __init__(self, folder, values):
+    def __init__(self, directory, values):
         self.places, self.lines = {}, []
         self.add("top", values)
-        path = mux.write_secret(folder / "asked.conf",
+        path = mux.write_secret(directory / "asked.conf",
                                 "\n".join(self.lines) + "\n")
         done = run(mux.BINARY, "-nv", "-f", str(path))
         self.printed = by_group(done.stdout)
@@ -174,48 +174,48 @@ def least(key, value, listen):
 @pytest.fixture(scope="module", name="parser")
 def ask_parser(tmp_path_factory):
     """{(group, setting): Setting} as the parser has them."""
-    folder = tmp_path_factory.mktemp("asked")
-    mux.write_secret(folder / "a.key", SECRET)
-    found = defaults(folder)
+    directory = tmp_path_factory.mktemp("asked")
+    mux.write_secret(directory / "a.key", SECRET)
+    found = defaults(directory)
     same = functools.partial(dict.fromkeys, found)
 
-    def ask(values, pattern):
-        for at, match in Asked(folder, values).say(pattern).items():
+    def exchange(values, pattern):
+        for at, match in Asked(directory, values).say(pattern).items():
             yield at, found[at], match
     wrong_type = '"(.*)" must be (.*)'
     for values in (same("{ }") | GROUPS,
                    same("{ }") | {("top", "incoming_tsig"): "true",
                                   ("top", "targets"): "true"},
                    same("{ }") | GROUPS | {("target", "tsig"): "true"}):
-        for at, setting, match in ask(values, wrong_type):
+        for at, setting, match in exchange(values, wrong_type):
             found[at] = setting.of(type=match[2])
-    for at, setting, match in ask(same("4294967295L") | GROUPS,
-                                  r"must be (\d+) to (\d+), not"):
+    for at, setting, match in exchange(same("4294967295L") | GROUPS,
+                                       r"must be (\d+) to (\d+), not"):
         found[at] = setting.of(range=match.groups())
-    for at, setting, match in ask(same('"?"') | GROUPS,
-                                  r'must be (".*), not "\?"'):
+    for at, setting, match in exchange(same('"?"') | GROUPS,
+                                       r'must be (".*), not "\?"'):
         found[at] = setting.of(words=frozenset(
             re.findall('"(.*?)"', match[1])))
     many = {("top", name): "(" + ", ".join(["{ }"] * 100) + ")"
             for name in LISTS}
-    for at, setting, match in ask(same("1") | many, r"more than (\d+)$"):
+    for at, setting, match in exchange(same("1") | many, r"more than (\d+)$"):
         found[at] = setting.of(most=match[1])
     missing = re.compile(r'"(\w+)" is missing in (.*)')
     for values in ({}, {("top", "incoming_tsig"): "{",
                         ("top", "targets"): "{"}, GROUPS):
-        for _, text in Asked(folder, values).complaints:
+        for _, text in Asked(directory, values).complaints:
             if match := missing.fullmatch(text):
                 at = TITLES[match[2]], match[1]
                 found[at] = found[at].of(is_required=True)
     return found
 
 
-def defaults(folder):
+def defaults(directory):
     """Both keys, since one that is not there is not printed."""
     found = collections.defaultdict(Setting)
     for values in (least("key", SECRET, "listen_udp"),
                    least("key_file", "a.key", "listen_tcp")):
-        asked = Asked(folder, values)
+        asked = Asked(directory, values)
         assert asked.is_good, asked.complaints
         for at, value in asked.printed.items():
             given = at in values
@@ -348,8 +348,8 @@ def test_manual_examples_are_valid(tmp_path, items, parser):
         section("ddns-mux.conf.5", "EXAMPLES")[1:]), parser)
 
 
-def assert_taken(folder, text, parser):
-    path = mux.write_secret(folder / "example.conf", text)
+def assert_taken(directory, text, parser):
+    path = mux.write_secret(directory / "example.conf", text)
     done = run(mux.BINARY, "-nv", "-f", str(path))
     assert done.returncode == 0, done.stderr + text
     given = re.findall(r"^ *(\w+) = ", text, re.MULTILINE)

@@ -8,11 +8,11 @@ import types
 
 import pytest
 
-import fake
 import cases
+import fake
 import wire
-from expect import BARE, SIGNED, UNSIG, check
-from client import PATIENCE, Closed
+from client import TIMEOUT_S, Closed
+from expect import BARE, SIGNED, TSIG_ERROR, check
 from fake import Gate, by_owner
 from mux import Mux
 from wire import (BADKEY, BADSIG, BADTIME, FORMERR, NOTAUTH, SERVFAIL,
@@ -66,13 +66,13 @@ def assert_serving(world):
                    world.mux.tcp_client(source="127.0.0.99")):
         with client:
             begun, request = time.monotonic(), update("serving")
-            check(client.ask(request), request, SIGNED())
+            check(client.exchange(request), request, SIGNED())
             assert time.monotonic() - begun < MESSAGE_S
 
 
 def test_single_request_gets_a_response(client):
     request = update()
-    check(client.ask(request), request, SIGNED())
+    check(client.exchange(request), request, SIGNED())
 
 
 @pytest.mark.parametrize("count", [3, 40, 1000])
@@ -80,7 +80,7 @@ def test_pipelined_requests_get_their_own_responses(client, count):
     """Each answer verifies with the MAC of its own request only."""
     idents = random.sample(range(0x10000), count)
     requests = {i: update(f"h{i}-{count}", ident=i) for i in idents}
-    answers = client.exchange(list(requests.values()))
+    answers = client.pipeline(list(requests.values()))
     seen = {}
     for answer in answers:
         seen[struct.unpack_from(">H", answer)[0]] = answer
@@ -95,7 +95,7 @@ def test_responses_may_be_out_of_order(world, client):
     first, second = slow_update(), update()
     client.send(first)
     gate.wait()
-    check(client.ask(second), second, SIGNED())
+    check(client.exchange(second), second, SIGNED())
     gate.open()
     check(client.receive(), first, SIGNED())
 
@@ -146,15 +146,15 @@ def test_short_message_closes_the_connection(client, size):
 
 def test_malformed_request_keeps_the_connection(client):
     loop = sign(message(zone=[b"\xc0\x0c\0\6\0\1"]))
-    check(client.ask(loop), loop, BARE(FORMERR, zone=False))
+    check(client.exchange(loop), loop, BARE(FORMERR, zone=False))
     request = update()
-    check(client.ask(request), request, SIGNED())
+    check(client.exchange(request), request, SIGNED())
 
 
 def test_response_is_skipped(client):
     client.send(update("a", flags=0xa800))
     request = update("b")
-    check(client.ask(request), request, SIGNED())
+    check(client.exchange(request), request, SIGNED())
 
 
 def test_half_closed_client_gets_its_response(world, client):
@@ -179,11 +179,11 @@ def test_client_disconnect_affects_no_other_client(world, client, end):
     getattr(client, end)()
     with world.mux.tcp_client() as other:  # may get the old descriptor
         request = sign(message(flags=0x1000))
-        check(other.ask(request), request, SIGNED(4, zone=False))
+        check(other.exchange(request), request, SIGNED(4, zone=False))
         gate.open()
         world.one.reset()
         request = update("next")
-        check(other.ask(request), request, SIGNED())
+        check(other.exchange(request), request, SIGNED())
         assert other.receive(0) is None
     assert world.mux.workers() == worker
 
@@ -200,7 +200,7 @@ def test_client_that_never_reads_is_disconnected(world):
     assert_serving(world)
 
 
-def write_for_ever(sock, octets, on_stall, limit=PATIENCE):
+def write_for_ever(sock, octets, on_stall, limit=TIMEOUT_S):
     """As fast as the peer takes it, until it closes."""
     deadline, out = time.monotonic() + limit, b""
     while time.monotonic() < deadline:
@@ -275,7 +275,7 @@ def test_total_connections_are_limited(world):
         assert len(alive(clients)) == TOTAL
         with world.mux.udp_client() as client:
             request = update()
-            check(client.ask(request), request, SIGNED())
+            check(client.exchange(request), request, SIGNED())
 
 
 def test_inflight_updates_per_connection_are_limited(start, targets):
@@ -303,14 +303,14 @@ def test_inflight_updates_per_connection_are_limited(start, targets):
 def test_largest_message_is_forwarded(world, client):
     """65535 octets with a target key of a name as long as the client's."""
     request = of_size(65535, wire.ZONE, cases.ZONE_KEY)
-    check(client.ask(request), request, SIGNED(), cases.ZONE_KEY)
+    check(client.exchange(request), request, SIGNED(), cases.ZONE_KEY)
     copy, = world.one.wait()
     cases.same_update(copy, request)
 
 
 def test_update_too_large_to_sign_gets_servfail(world, client):
     request = of_size(65535, SLOW_ZONE, cases.ZONE_KEY)
-    check(client.ask(request), request, SIGNED(SERVFAIL), cases.ZONE_KEY)
+    check(client.exchange(request), request, SIGNED(SERVFAIL), cases.ZONE_KEY)
     assert not world.slow.received
 
 
@@ -322,7 +322,7 @@ def of_size(size, zone, key):
 
 
 def test_tcp_update_is_forwarded_over_tcp(world, client):
-    client.ask(update())
+    client.exchange(update())
     assert [r.transport for r in world.one.wait()] == ["tcp"]
 
 
@@ -336,10 +336,10 @@ def test_incomplete_requests_do_not_block_service(world):
 
 
 S18 = cases.table(
-    ("unknown-key", lambda: sign(golden(), cases.OTHER_KEY), UNSIG(BADKEY),
+    ("unknown-key", lambda: sign(golden(), cases.OTHER_KEY), TSIG_ERROR(BADKEY),
      cases.OTHER_KEY),
     ("tampered", lambda: sign(golden(), mac=lambda m: bytes(32)),
-     UNSIG(BADSIG)),
+     TSIG_ERROR(BADSIG)),
     ("badtime", lambda: sign(golden(), time=1700000000),
      SIGNED(NOTAUTH, BADTIME)),
 )
@@ -348,22 +348,22 @@ S18 = cases.table(
 @pytest.mark.parametrize("row", S18, ids=cases.idents(S18))
 def test_tsig_error_keeps_the_connection(world, client, row):
     request = row.make()
-    check(client.ask(request), request, row.want, row.key)
+    check(client.exchange(request), request, row.want, row.key)
     request = update()
-    check(client.ask(request), request, SIGNED())
+    check(client.exchange(request), request, SIGNED())
     assert len(world.one.received) == 1
 
 
 def test_keepalive_is_ignored(client):
     request = sign(golden(additional=[
         wire.opt(options=struct.pack(">HH", 11, 0))]))
-    check(client.ask(request), request, SIGNED(opt=True))
+    check(client.exchange(request), request, SIGNED(opt=True))
 
 
 def test_long_zone_name_is_echoed(client):
     """H10's limit is one of UDP."""
     request = message(zone=cases.LONG_ZONE)
-    check(client.ask(request), request, BARE(wire.REFUSED))
+    check(client.exchange(request), request, BARE(wire.REFUSED))
 
 
 def test_slow_update_does_not_block_its_connection(world, client):
@@ -373,7 +373,7 @@ def test_slow_update_does_not_block_its_connection(world, client):
     held, quick = update("held"), update("quick")
     client.send(held)
     gate.wait()
-    check(client.ask(quick), quick, SIGNED())
+    check(client.exchange(quick), quick, SIGNED())
     gate.open()
     check(client.receive(), held, SIGNED())
 
@@ -389,14 +389,14 @@ def test_unauthenticated_clients_cannot_hold_slots(start, targets, stack):
     daemon.wait_log(r'warning: client 127.0.0.99\S*/tcp: .*"sources"')
     known = stack.enter_context(daemon.tcp_client())
     request = sign(golden())
-    check(known.ask(request), request, SIGNED())
+    check(known.exchange(request), request, SIGNED())
     known.raw(b"\0")  # it is not idle, and neither are those:
     for last in range(2, 9):
         other = daemon.tcp_client(source=f"127.0.0.{last}")
         stack.enter_context(other).raw(b"\0")
     with daemon.tcp_client(source="127.0.0.15") as client:
         request = sign(golden())
-        check(client.ask(request), request, SIGNED())
+        check(client.exchange(request), request, SIGNED())
     request = sign(golden())
     known.raw(struct.pack(">H", len(request))[1:] + request)
     check(known.receive(), request, SIGNED())
@@ -410,7 +410,7 @@ def test_servfail_is_sent_instead_of_a_drop(start, targets):
     one.reset(gate)
     with daemon.udp_client() as other, daemon.tcp_client() as client:
         def assert_servfail(request):
-            check(client.ask(request), request, SIGNED(SERVFAIL))
+            check(client.exchange(request), request, SIGNED(SERVFAIL))
         other.send(held)
         gate.wait()
         assert_servfail(held)

@@ -5,7 +5,7 @@ import select
 import struct
 import time
 
-from client import PATIENCE, remaining
+from client import TIMEOUT_S, remaining
 from wire import golden, sign
 
 # The slow rows run side by side: each is a connection and its own clock.
@@ -51,7 +51,7 @@ def test_slow_and_idle_connections_time_out(start, targets):
             "drips behind a message": (
                 Timed(connect, framed + b"\0", b"\x80"), 5),
         }
-        watch([timed for timed, _ in cases.values()], PATIENCE)
+        watch([timed for timed, _ in cases.values()], TIMEOUT_S)
         for name, (timed, limit) in cases.items():
             assert timed.life is not None, f"{name}: never closed"
             assert limit - 0.1 < timed.life < limit + 4, (

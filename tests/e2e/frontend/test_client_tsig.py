@@ -10,14 +10,14 @@ import pytest
 
 import cases
 import wire
-from expect import BARE, SIGNED, UNSIG, check
+from expect import BARE, SIGNED, TSIG_ERROR, check
 from wire import (ANY, BADKEY, BADSIG, BADTIME, BADTRUNC, CH, FORMERR,
                   GOLDEN_KEY, IN, NOTAUTH, NOTIMP, REFUSED, address, golden,
                   message, opt, rr, sign)
 
 KEYS = cases.algorithm_keys()
 LATE = SIGNED(NOTAUTH, BADTIME)
-BAD = UNSIG(BADSIG)
+BAD = TSIG_ERROR(BADSIG)
 
 
 @pytest.fixture(scope="module", name="world")
@@ -99,11 +99,11 @@ def other_ids(covered):
 FULL = cases.table(
     ("unsigned", lambda: golden(), BARE(REFUSED)),
     ("unknown-key", signed(wire.Key("nokey.example.", b"x" * 32)),
-     UNSIG(BADKEY),
+     TSIG_ERROR(BADKEY),
      wire.Key("nokey.example.", b"x" * 32)),
     ("wrong-algorithm",
      signed(wire.Key("key.example.", bytes(range(64)), "hmac-sha512")),
-     UNSIG(BADKEY),
+     TSIG_ERROR(BADKEY),
      wire.Key("key.example.", bytes(range(64)), "hmac-sha512")),
     ("tampered-mac", signed(mac=bad_mac), BAD),
     ("tampered-mac-last-bit", signed(mac=lambda m: wire.flip(m, 31)), BAD),
@@ -112,7 +112,7 @@ FULL = cases.table(
     ("tampered-error", flipped(-3), BAD),
     ("tampered-body", flipped(50), BAD),
     ("long-mac", signed(mac=lambda m: m + b"x"),
-     (BARE(FORMERR), UNSIG(BADSIG, FORMERR))),
+     (BARE(FORMERR), TSIG_ERROR(BADSIG, FORMERR))),
     *[(f"short-mac-{n}", cut(n), BARE(FORMERR)) for n in (15, 9, 1)],
     *[(f"short-mac-{name}-{n}", cut(n, KEYS[name]), BARE(FORMERR), KEYS[name])
       for name, n in (("hmac-sha1", 9), ("hmac-sha512", 31),
@@ -202,7 +202,7 @@ def test_unknown_algorithm_gets_badkey(world, text):
     request = unknown_algorithm(text)
     world.target.reset()
     with world.mux.udp_client() as client:
-        answer = wire.parse(client.at_once(request))
+        answer = wire.parse(client.exchange_now(request))
     assert answer.rcode == NOTAUTH and answer.counts == (1, 0, 0, 1)
     assert answer.tsig.error == BADKEY and answer.tsig.mac == b""
     assert answer.tsig.owner == wire.name("key.example.")
@@ -228,7 +228,7 @@ def test_every_flipped_bit_is_detected(world):
                 if bit == 5 and offset in letters:
                     continue
                 request = wire.flip(base, offset, bit)
-                answer = client.at_once(request)
+                answer = client.exchange_now(request)
                 where = f"octet {offset} bit {bit}"
                 if answer is None:
                     assert (offset, bit) == (2, 7), where
@@ -244,7 +244,7 @@ def test_clock_skew_logging_is_rate_limited(world):
     start = world.mux.mark()
     with world.mux.udp_client() as client:
         for _ in range(200):
-            client.at_once(shifted(-5000)())
+            client.exchange_now(shifted(-5000)())
     lines = [line for line in world.mux.log.lines[start:]
              if "BADTIME" in line or "skew" in line or "clock" in line]
     assert len(lines) <= 20
@@ -286,7 +286,7 @@ def test_short_secret_is_a_warning(start, targets):
     daemon.wait_log("warning: .*(short|secret|octets|bits)")
     with daemon.udp_client() as client:
         request = sign(golden(), key)
-        check(client.ask(request), request, SIGNED(), key)
+        check(client.exchange(request), request, SIGNED(), key)
 
 
 # EDNS
@@ -309,9 +309,9 @@ EDNS = cases.table(
     ("no-opt", signed(), SIGNED()),
     ("error-unsigned", with_opt(make=lambda m: m), BARE(REFUSED, opt=True)),
     ("error-unknown-key", with_opt(make=lambda m: sign(m, UNKNOWN)),
-     UNSIG(BADKEY, opt=True), UNKNOWN),
+     TSIG_ERROR(BADKEY, opt=True), UNKNOWN),
     ("error-tampered", with_opt(make=lambda m: sign(m, mac=bad_mac)),
-     UNSIG(BADSIG, opt=True)),
+     TSIG_ERROR(BADSIG, opt=True)),
     ("error-badtime", with_opt(make=lambda m: sign(m, time=1700000000)),
      SIGNED(NOTAUTH, BADTIME, opt=True)),
     ("error-out-of-zone", lambda: sign(golden(updates=[address("a.b")],
@@ -351,7 +351,7 @@ def test_response_has_opt_when_all_targets_are_down(start, stack):
     daemon = start([target], unconfirmed="servfail", client_deadline_ms=400)
     request = with_opt()()
     with daemon.udp_client() as client:
-        check(client.ask(request), request,
+        check(client.exchange(request), request,
               SIGNED(wire.SERVFAIL, opt=True))
 
 

@@ -9,7 +9,7 @@ import pytest
 
 import cases
 import wire
-from expect import BARE, DROP, SIGNED, UNSIG, check
+from expect import BARE, DROP, SIGNED, TSIG_ERROR, check
 from wire import (A, ANY, CH, FORMERR, IN, NONE, NOTAUTH, NOTIMP, NOTZONE,
                   PTR, REFUSED, SOA, SRV, TXT, address, golden, message,
                   question, rr, sign)
@@ -82,7 +82,7 @@ HEADER = cases.table(
      SIGNED(opt=True), cases.LONG_KEY),
     ("long-names-bad-mac", lambda: sign(message(**LONG), cases.LONG_KEY,
                                         mac=lambda m: bytes(64)),
-     UNSIG(wire.BADSIG, zone=False), cases.LONG_KEY),
+     TSIG_ERROR(wire.BADSIG, zone=False), cases.LONG_KEY),
 )
 
 
@@ -239,8 +239,8 @@ ALL = HEADER + STRUCTURE + RULES
 
 @pytest.mark.parametrize("row", ALL, ids=cases.idents(ALL))
 def test_request_is_validated(world, row):
-    answer, copies = cases.run(world, row)
-    for copy in copies:
+    answer, forwarded = cases.run(world, row)
+    for copy in forwarded:
         assert copy.transport == "tcp", "too large for UDP"
     if row.ident.startswith("long-names"):
         assert len(answer) <= 512 or row.ident == "long-names-opt"
@@ -261,7 +261,7 @@ def test_compression_pointer_chains_are_bounded(world, size, want):
     request = sign(message(updates=updates))
     world.target.reset()
     with world.mux.udp_client() as client:
-        check(client.ask(request), request, want)
+        check(client.exchange(request), request, want)
 
 
 def raw_datagram(source, destination, payload):
@@ -291,7 +291,8 @@ def test_key_is_restricted_to_its_zones(world, zone):
     for make in (world.mux.udp_client, world.mux.tcp_client):
         request = sign(message(zone=zone), cases.OTHER_KEY)
         with make() as client:
-            check(client.ask(request), request, ZONES[zone], cases.OTHER_KEY)
+            check(client.exchange(request), request, ZONES[zone],
+                  cases.OTHER_KEY)
 
 
 def unescaped(text):
@@ -308,10 +309,10 @@ def test_names_are_escaped_in_the_log(start, targets, first):
     daemon = start(targets("one"))
     with daemon.udp_client() as client:
         request = sign(message(zone=[odd + struct.pack(">HH", SOA, IN)]))
-        check(client.ask(request), request, SIGNED())
+        check(client.exchange(request), request, SIGNED())
         shown = daemon.wait_log(r" zone=(\S+)\. .*answer=NOERROR")[1]
         assert unescaped(shown) == octets
-        client.at_once(sign(golden(), owner=odd))
+        client.exchange_now(sign(golden(), owner=odd))
         shown = daemon.wait_log(r" key=(\S+)\.: .*BADKEY")[1]
         assert unescaped(shown).lower() == octets.lower()
     assert all(line.isascii() and line.isprintable()
@@ -329,14 +330,14 @@ def test_impossible_source_is_dropped(world, row):
         pytest.skip("no right to raw sockets")
     request = sign(golden(updates=[address("probe." + wire.ZONE)]))
     with world.mux.udp_client() as client:
-        check(client.ask(request), request, SIGNED())
-    assert [r.owner for r in cases.copies_of(world.target)] == ["probe"]
+        check(client.exchange(request), request, SIGNED())
+    assert [r.owner for r in cases.forwarded_to(world.target)] == ["probe"]
 
 
 def test_disallowed_source_is_refused_unsigned(world):
     """No HMAC is computed for it, so its answer bears none."""
-    row = cases.Row("source", lambda: sign(golden(), cases.NEAR_KEY),
-                    BARE(REFUSED, zone=False), cases.NEAR_KEY)
+    row = cases.Case("source", lambda: sign(golden(), cases.NEAR_KEY),
+                     BARE(REFUSED, zone=False), cases.NEAR_KEY)
     cases.run(world, row)
 
 
@@ -346,17 +347,17 @@ def test_source_allowed_by_no_key_is_not_parsed(start, targets):
     daemon = start([one], [wire.GOLDEN_KEY.config(sources=["127.0.0.9"])])
     with daemon.udp_client() as client:
         for request in (sign(golden()), golden(), sign(golden()) + b"x"):
-            check(client.ask(request), request, BARE(REFUSED, zone=False))
+            check(client.exchange(request), request, BARE(REFUSED, zone=False))
     assert not one.received
 
 
 def test_allowed_source_is_accepted(world):
-    row = cases.Row("source", lambda: sign(golden(), cases.NEAR_KEY), SIGNED(),
-                    cases.NEAR_KEY)
+    row = cases.Case("source", lambda: sign(golden(), cases.NEAR_KEY), SIGNED(),
+                     cases.NEAR_KEY)
     cases.run(world, row, source="127.0.0.9")
 
 
 def test_largest_datagram_is_forwarded(world):
     """65507 octets is all that UDP can carry."""
-    row = cases.Row("size-65507", lambda: padded(65507), SIGNED())
+    row = cases.Case("size-65507", lambda: padded(65507), SIGNED())
     cases.run(world, row)

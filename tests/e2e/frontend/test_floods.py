@@ -15,12 +15,12 @@ import time
 
 import pytest
 
-import kea_updates
 import cases
+import kea_updates
 import wire
-from expect import SIGNED, UNSIG, check
-from client import PATIENCE, Closed, remaining
+from client import TIMEOUT_S, Closed, remaining
 from daemon_util import update, wait_for, wait_for_counters
+from expect import SIGNED, TSIG_ERROR, check
 from fake import willing
 from memserver import MemServer, make_key
 from wire import (ANY, BADSIG, NOERROR, REFUSED, address, golden, message, rr,
@@ -65,7 +65,7 @@ def flat_memory(daemon, more_kb=0):
 def ask_until(client, make=update, key=wire.GOLDEN_KEY):
     """As a client does it: signed anew until there is an answer, which has
     to be the right one. How often it asked."""
-    for attempt in range(1, int(PATIENCE / TRY_S)):
+    for attempt in range(1, int(TIMEOUT_S / TRY_S)):
         request = make()
         client.send(request)
         answer = client.receive_id(*struct.unpack(">H", request[:2]), TRY_S)
@@ -161,7 +161,7 @@ def test_bad_mac_flood_does_not_lock_out_its_source(start, targets):
             daemon.udp_client(source=FLOODER) as named, \
             daemon.udp_client(source=INNOCENT) as client:
         first = sign(golden(), mac=lambda m: bytes(32))
-        check(flooder.ask(first), first, UNSIG(BADSIG))
+        check(flooder.exchange(first), first, TSIG_ERROR(BADSIG))
         reflected, begun = Reflected(flooder), time.monotonic()
         with flat_memory(daemon):
             for _ in range(30 * TIMES):
@@ -276,7 +276,7 @@ def test_busy_connections_do_not_block_signed_clients(start, targets):
         wait_for_counters(daemon, lambda c: c["tcp_timeout"] >= 19)
 
 
-def write_until_closed(client, octets, limit=2 * PATIENCE):
+def write_until_closed(client, octets, limit=2 * TIMEOUT_S):
     """As fast as the peer takes it, without ever reading."""
     deadline, out = time.monotonic() + limit, b""
     client.sock.settimeout(0.2)
@@ -331,7 +331,7 @@ def test_pipelined_connections_are_served_fairly(start, targets):
             reader.start()
         assert_served(daemon)
         for reader in readers:
-            reader.join(2 * PATIENCE)
+            reader.join(2 * TIMEOUT_S)
             assert not reader.is_alive()
     wait_for_counters(daemon, lambda c: c["bad_opcode"] == 8 * 1000)
 
@@ -359,7 +359,7 @@ def test_record_count_is_limited_only_by_message_size(start, targets, by):
     daemon = start(targets("one"))
     with getattr(daemon, by + "_client")() as client:
         request = of_records(5000)
-        check(client.ask(request), request, SIGNED(NOERROR))
+        check(client.exchange(request), request, SIGNED(NOERROR))
 
 
 @pytest.mark.parametrize("row", ["state-dir", "no-state-dir"])
@@ -373,11 +373,11 @@ def test_replay_cache_persists_only_with_state_dir(start, targets, tmp_path,
         daemon = start([one], state_dir=str(tmp_path) if is_kept else "")
         with daemon.udp_client() as client:
             if was_there:
-                assert client.at_once(request) is None
+                assert client.exchange_now(request) is None
                 fresh = update("h2")
-                check(client.ask(fresh), fresh, SIGNED())
+                check(client.exchange(fresh), fresh, SIGNED())
             else:
-                check(client.ask(request), request, SIGNED())
+                check(client.exchange(request), request, SIGNED())
         daemon.stop()
     assert len(one.received) == 2
 
@@ -426,7 +426,7 @@ def test_retry_storm_is_absorbed(start, servers):
 
 def storm(daemon, names):
     """Send all, and again all that are left; how often."""
-    sent, rounds, deadline = {}, 0, time.monotonic() + 4 * PATIENCE * TIMES
+    sent, rounds, deadline = {}, 0, time.monotonic() + 4 * TIMEOUT_S * TIMES
     with contextlib.ExitStack() as stack:
         clients = [stack.enter_context(daemon.udp_client(
             source=f"127.0.0.{i + 1}")) for i in range(8)]
@@ -478,7 +478,7 @@ def test_alternating_updates_of_a_name_keep_their_order(start, servers):
 def ask_until_given(client, make):
     """Patient: a second copy of an update would be a second update."""
     request = make()
-    check(client.ask(request), request, SIGNED())
+    check(client.exchange(request), request, SIGNED())
 
 
 def test_concurrent_updates_of_a_name_are_serialised(start, servers):

@@ -30,12 +30,12 @@ def test_one_denied_record_refuses_the_whole_update(start, targets, row, denied,
     request = sign(golden(updates=[good, denied, good]), CERTBOT)
     daemon = start([one], [key])
     with daemon.udp_client() as client:
-        check(client.at_once(request), request, SIGNED(REFUSED), CERTBOT)
+        check(client.exchange_now(request), request, SIGNED(REFUSED), CERTBOT)
         daemon.wait_log(rf"warning: client .* key={CERTBOT.name} "
                         rf"zone={ZONE}\. name=\S*{ZONE}\. type=\w+: .*"
                         rf'REFUSED; check its "{setting}"')
         request = sign(golden(updates=[good]), CERTBOT)
-        check(client.ask(request), request, SIGNED(), CERTBOT)
+        check(client.exchange(request), request, SIGNED(), CERTBOT)
     assert len(one.received) == 1, row
 
 
@@ -47,7 +47,7 @@ def test_prerequisite_on_a_denied_name_is_refused(start, targets):
         prereqs=[rr("h1." + ZONE, ANY, ANY, 0)],
         updates=[address("_acme-challenge.h1." + ZONE)]), CERTBOT)
     with daemon.udp_client() as client:
-        check(client.at_once(request), request, SIGNED(REFUSED), CERTBOT)
+        check(client.exchange_now(request), request, SIGNED(REFUSED), CERTBOT)
     assert one.received == []
 
 
@@ -62,7 +62,7 @@ def test_unconfirmed_is_set_per_key(start, targets):
         d2.send(sign(golden()))
         daemon.wait_update(d2)
         request = sign(golden(), CERTBOT)
-        check(certbot.ask(request), request, SIGNED(SERVFAIL), CERTBOT)
+        check(certbot.exchange(request), request, SIGNED(SERVFAIL), CERTBOT)
         assert d2.pending() == []
 
 
@@ -77,7 +77,7 @@ def test_require_confirmation_is_set_per_key(start, targets):
     with daemon.udp_client() as client:
         for key, rcode in [(wire.GOLDEN_KEY, 0), (CERTBOT, SERVFAIL)]:
             request = sign(golden(updates=[address(f"{rcode}.{ZONE}")]), key)
-            check(client.ask(request), request, SIGNED(rcode), key)
+            check(client.exchange(request), request, SIGNED(rcode), key)
 
 
 @pytest.mark.parametrize("name", ["hmac-sha256-128", "hmac-sha512-256"])
@@ -94,8 +94,8 @@ def test_truncated_algorithm_is_accepted_in_both_forms(start, targets, name):
     with daemon.udp_client() as client:
         for key, length in [(cut, None), (whole, None), (whole, cut.full)]:
             request = sign(golden(), key, length=length)
-            check(client.ask(request), request,
+            check(client.exchange(request), request,
                   SIGNED(mac_min=length or 0), key)
         one.reset(lambda r: r.reply(length=cut.full))
         request = sign(golden(), cut)
-        check(client.ask(request), request, SIGNED(), cut)
+        check(client.exchange(request), request, SIGNED(), cut)

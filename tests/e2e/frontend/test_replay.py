@@ -8,8 +8,8 @@ import time
 import pytest
 
 import wire
-from expect import SIGNED, UNSIG, check
 from daemon_util import update, wait_for
+from expect import SIGNED, TSIG_ERROR, check
 from fake import Gate, drop, ok
 from target_util import wait_up
 from wire import NOTAUTH, golden, parse, sign
@@ -50,12 +50,12 @@ def test_retransmission_gets_the_cached_response(start, targets, by):
     daemon = start([one])
     request = update()
     with client_of(daemon, by) as client:
-        first = client.ask(request)
+        first = client.exchange(request)
         check(first, request, SIGNED())
         begun = time.time()
         wait_for(lambda: int(time.time()) > int(begun) + 1, "time stands")
-        assert client.ask(request) == first, "not the same octets"
-        assert client.ask(request) == first
+        assert client.exchange(request) == first, "not the same octets"
+        assert client.exchange(request) == first
     assert len(one.received) == 1
 
 
@@ -66,12 +66,12 @@ def test_replay_from_another_source_is_not_forwarded(start, targets, workers):
     daemon = start([one], workers=workers)
     request = update()
     with daemon.udp_client() as client:
-        check(client.ask(request), request, SIGNED())
+        check(client.exchange(request), request, SIGNED())
     for i in range(SOURCES):
         with daemon.udp_client(source=f"127.0.0.{i + 2}") as other:
-            assert other.at_once(request) is None
+            assert other.exchange_now(request) is None
     with daemon.tcp_client() as other:
-        assert other.at_once(request) is None
+        assert other.exchange_now(request) is None
     assert len(one.received) == 1
     daemon.wait_log("warning: client .*same octets as before")
 
@@ -82,13 +82,13 @@ def test_replay_cache_survives_a_worker_crash(start, targets):
     request = update()
     old = daemon.workers()
     with daemon.udp_client() as client:
-        check(client.ask(request), request, SIGNED())
+        check(client.exchange(request), request, SIGNED())
         os.kill(old[0], signal.SIGKILL)
         wait_for(lambda: daemon.workers() not in ([], old), "no new worker")
     with daemon.udp_client() as other:
         fresh = update("h2")
-        check(other.ask(fresh), fresh, SIGNED())
-        assert other.at_once(request) is None
+        check(other.exchange(fresh), fresh, SIGNED())
+        assert other.exchange_now(request) is None
     assert len(one.received) == 2
 
 
@@ -97,10 +97,10 @@ def test_replay_after_the_window_gets_badtime(start, targets):
     daemon = start([one])
     request = sign(golden(), time=int(time.time()), fudge=1)
     with daemon.udp_client() as client:
-        check(client.ask(request), request, SIGNED())
+        check(client.exchange(request), request, SIGNED())
         signed = time.time()
         wait_for(lambda: time.time() > signed + 3, "time stands")
-        answer = client.ask(request)
+        answer = client.exchange(request)
     assert answer[3] & 15 == NOTAUTH
     assert len(one.received) == 1
 
@@ -113,7 +113,7 @@ def test_replay_with_a_truncated_mac_is_detected(start, targets):
     daemon = start([one], [wire.Key("cut.", secret, "hmac-sha256-128")])
     full = sign(golden(), wire.Key("cut.", secret))
     with daemon.udp_client() as client:
-        assert parse(client.ask(full)).rcode == 0
+        assert parse(client.exchange(full)).rcode == 0
     tsig = parse(full).additional[-1]
     at = tsig.rdata.index(struct.pack(">H", 32), 21)
     with daemon.udp_client(source="127.0.0.9") as thief:
@@ -134,7 +134,7 @@ def test_reused_id_is_not_a_replay(start, targets, by):
             request = sign(golden(
                 ident=0x1234,
                 updates=[wire.address(f"{owner}.{wire.ZONE}")]))
-            check(client.ask(request), request, SIGNED())
+            check(client.exchange(request), request, SIGNED())
     assert len(one.received) == 2
 
 
@@ -151,8 +151,8 @@ def test_retransmission_after_no_response_is_forwarded(start, targets):
         with daemon.tcp_client() as other:
             wait_up(other)
         with daemon.udp_client() as other:
-            assert other.at_once(request) is None
-        check(client.ask(request), request, SIGNED())
+            assert other.exchange_now(request) is None
+        check(client.exchange(request), request, SIGNED())
 
 
 def test_forged_request_is_not_cached(start, targets):
@@ -162,6 +162,6 @@ def test_forged_request_is_not_cached(start, targets):
     request = update()
     with daemon.udp_client() as other:
         forged = wire.flip(request, 40)
-        check(other.ask(forged), forged, UNSIG(16))
+        check(other.exchange(forged), forged, TSIG_ERROR(16))
     with daemon.udp_client() as client:
-        check(client.ask(request), request, SIGNED())
+        check(client.exchange(request), request, SIGNED())

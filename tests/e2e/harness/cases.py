@@ -13,7 +13,7 @@ import fake
 import mux
 import oracle
 import wire
-from expect import Answer, check
+from expect import Response, check
 
 LONG_ZONE = wire.long_name(255, "long.test")
 LONG_KEY = wire.Key(wire.long_name(255, "key.test"), b"L" * 64, "hmac-sha512")
@@ -25,25 +25,25 @@ TARGET_ZONES = ["example.test", "other.test", "another.test", "long.test"]
 
 
 @dataclasses.dataclass(frozen=True)
-class Row:
+class Case:
     ident: str
     make: object  # a function without arguments, or the octets
     want: object
     key: wire.Key = wire.GOLDEN_KEY
-    copies: int = None  # None: one for a signed NOERROR, else none
+    forwarded: int = None  # None: one for a signed NOERROR, else none
 
     @property
-    def expected_copies(self):
-        if self.copies is not None:
-            return self.copies
+    def expected_forwarded(self):
+        if self.forwarded is not None:
+            return self.forwarded
         want = self.want
-        return int(isinstance(want, Answer) and want.rcode == wire.NOERROR
+        return int(isinstance(want, Response) and want.rcode == wire.NOERROR
                    and want.kind == "signed" and want.ext_rcode == 0)
 
 
 def table(*rows):
     """(ident, make, want[, key[, copies]]) tuples for parametrize."""
-    return [Row(*row) for row in rows]
+    return [Case(*row) for row in rows]
 
 
 def idents(rows):
@@ -73,7 +73,7 @@ def serve(**settings):
             yield types.SimpleNamespace(mux=daemon, target=target)
 
 
-def copies_of(target):
+def forwarded_to(target):
     """Updates that reached the target, re-sent datagrams counted once."""
     return list({r.data: r for r in target.received
                  if not r.is_probe}.values())
@@ -83,7 +83,7 @@ def same_update(copy, request):
     msg = wire.parse(request)
     assert copy.body == request[4:10] + request[12:msg.additional_start], (
         "the copy is not the client's update")
-    oracle.check_copy(copy.data, copy.target.key, request)
+    oracle.check_forwarded(copy.data, copy.target.key, request)
 
 
 def run(world, row, source=None):
@@ -91,22 +91,22 @@ def run(world, row, source=None):
     world.target.reset()
     request = row.make() if callable(row.make) else row.make
     with world.mux.udp_client(source=source) as client:
-        if row.expected_copies:
-            answer = client.ask(request)
+        if row.expected_forwarded:
+            answer = client.exchange(request)
         else:
-            answer = client.at_once(request)
-        check_or_silence(answer, request, row)
+            answer = client.exchange_now(request)
+        check_or_dropped(answer, request, row)
         probe = wire.sign(wire.golden(updates=[wire.address("probe.example.test")]))
-        check(client.ask(probe), probe, Answer(wire.NOERROR, "signed"))
-    *copies, last = copies_of(world.target)
+        check(client.exchange(probe), probe, Response(wire.NOERROR, "signed"))
+    *forwarded, last = forwarded_to(world.target)
     assert last.owner == "probe"
-    assert len(copies) == row.expected_copies, "copies to the target"
-    for copy in copies:
+    assert len(forwarded) == row.expected_forwarded, "copies to the target"
+    for copy in forwarded:
         same_update(copy, request)
-    return answer, copies
+    return answer, forwarded
 
 
-def check_or_silence(answer, request, row):
+def check_or_dropped(answer, request, row):
     if row.want is None:
         assert answer is None, "an answer where none belongs"
     else:

@@ -9,7 +9,7 @@ import wire
 
 # For what has to come: it costs nothing when it does, and a machine may be
 # busy. What is measured, or must not come, has times of its own.
-PATIENCE = 30.0
+TIMEOUT_S = 30.0
 
 
 def remaining(deadline):
@@ -36,14 +36,14 @@ class Client:
                 return found
             found.append(data)
 
-    def at_once(self, data):
+    def exchange_now(self, data):
         """The answer that needs no target, or None: not a moment's wait."""
         self.send(data)
         found = self.pending()
         assert len(found) <= 1, "more than one answer"
         return found[0] if found else None
 
-    def receive_id(self, ident, timeout=PATIENCE):
+    def receive_id(self, ident, timeout=TIMEOUT_S):
         """The answer with this ID; others before it are lost."""
         deadline = time.monotonic() + timeout
         while True:
@@ -75,13 +75,13 @@ class Udp(Client):
     def send(self, data):
         self.sock.send(data)
 
-    def receive(self, timeout=PATIENCE):
+    def receive(self, timeout=TIMEOUT_S):
         """The next datagram, or None."""
         if not select.select([self.sock], [], [], timeout)[0]:
             return None
         return self.sock.recv(65535)
 
-    def ask(self, data, timeout=PATIENCE):
+    def exchange(self, data, timeout=TIMEOUT_S):
         self.send(data)
         return self.receive(timeout)
 
@@ -102,7 +102,7 @@ class Tcp(Client):
         self.sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         if source:
             self.sock.bind((source, 0))
-        self.sock.settimeout(PATIENCE)
+        self.sock.settimeout(TIMEOUT_S)
         self.sock.connect(server)
         self.buffer = b""
 
@@ -152,7 +152,7 @@ class Tcp(Client):
             raise Closed
         self.buffer += data
 
-    def receive(self, timeout=PATIENCE):
+    def receive(self, timeout=TIMEOUT_S):
         """The next message, or None; Closed when there is no more."""
         deadline = time.monotonic() + timeout
         while True:
@@ -164,18 +164,18 @@ class Tcp(Client):
                 return None
             self._read()
 
-    def ask(self, data, timeout=PATIENCE):
+    def exchange(self, data, timeout=TIMEOUT_S):
         self.send(data)
         return self.receive(timeout)
 
-    def is_closed(self, timeout=PATIENCE):
+    def is_closed(self, timeout=TIMEOUT_S):
         """Has the server closed it without another message?"""
         try:
             return self.receive(timeout) is None and False
         except Closed:
             return True
 
-    def exchange(self, requests, timeout=2 * PATIENCE):
+    def pipeline(self, requests, timeout=2 * TIMEOUT_S):
         """All requests pipelined as fast as the server takes them; the
         answers in the order of arrival."""
         out = b"".join(struct.pack(">H", len(r)) + r for r in requests)

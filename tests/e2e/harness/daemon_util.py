@@ -9,8 +9,8 @@ import time
 import pytest
 
 import wire
+from client import TIMEOUT_S, Udp
 from expect import SIGNED, check
-from client import PATIENCE, Udp
 from mux import is_running  # noqa: F401
 from wire import address, golden, sign
 
@@ -23,13 +23,13 @@ def update(owner="h1"):
     return sign(golden(updates=[address(f"{owner}.{wire.ZONE}")]))
 
 
-def assert_answers(server, how=Udp, **more):
+def assert_responds(server, how=Udp, **more):
     request = update()
     with how(server, **more) as client:
-        check(client.ask(request), request, SIGNED())
+        check(client.exchange(request), request, SIGNED())
 
 
-def wait_for(condition, what, timeout=PATIENCE):
+def wait_for(condition, what, timeout=TIMEOUT_S):
     deadline = time.monotonic() + timeout
     while not (found := condition()):
         assert time.monotonic() < deadline, what

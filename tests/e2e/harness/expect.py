@@ -17,7 +17,7 @@ DROP = None
 
 
 @dataclasses.dataclass(frozen=True)
-class Answer:
+class Response:
     rcode: int
     kind: str  # "signed", "unsig", "bare"
     error: int = 0
@@ -31,15 +31,15 @@ class Answer:
 
 
 def SIGNED(rcode=wire.NOERROR, error=0, **more):
-    return Answer(rcode, "signed", error, **more)
+    return Response(rcode, "signed", error, **more)
 
 
-def UNSIG(error, rcode=wire.NOTAUTH, **more):
-    return Answer(rcode, "unsig", error, **more)
+def TSIG_ERROR(error, rcode=wire.NOTAUTH, **more):
+    return Response(rcode, "unsig", error, **more)
 
 
 def BARE(rcode, **more):
-    return Answer(rcode, "bare", **more)
+    return Response(rcode, "bare", **more)
 
 
 def zone_octets(request):

@@ -17,7 +17,7 @@ import traceback
 import types
 
 import wire
-from client import PATIENCE, remaining
+from client import TIMEOUT_S, remaining
 from namespace import free_port
 
 LIVE = set()
@@ -125,7 +125,7 @@ class Request:
         if not self.conn.is_open:
             return
         try:
-            self.conn.sock.settimeout(PATIENCE)
+            self.conn.sock.settimeout(TIMEOUT_S)
             self.conn.sock.sendall(octets)
             self.conn.sock.settimeout(0)
         except OSError:
@@ -150,7 +150,7 @@ def rcode(code):
     return lambda r: r.reply(code)
 
 
-def odd(**how):
+def custom_reply(**how):
     return lambda r: r.reply(**how)
 
 
@@ -163,7 +163,7 @@ def stream(data):
     return lambda r: r.raw(data)
 
 
-def hang_up(r):
+def disconnect(r):
     r.close()
 
 
@@ -187,7 +187,7 @@ def by_owner(table, default=ok):
     return lambda r: table.get(r.owner, default)(r)
 
 
-def octet_by_octet(r):
+def byte_by_byte(r):
     data = r.build()
     for octet in struct.pack(">H", len(data)) + data:
         r.raw(bytes([octet]))
@@ -226,7 +226,7 @@ class Gate:
             self.held.append(r)
             self.arrived.notify_all()
 
-    def wait(self, count=1, timeout=PATIENCE):
+    def wait(self, count=1, timeout=TIMEOUT_S):
         with self.arrived:
             assert self.arrived.wait_for(lambda: len(self.held) >= count,
                                          timeout), f"{len(self.held)} held"
@@ -311,7 +311,7 @@ class FakeTarget:
         LIVE.discard(self)
         self._is_stopping = True
         self._wake.send(b"x")
-        self._thread.join(PATIENCE)
+        self._thread.join(TIMEOUT_S)
         assert not self._thread.is_alive(), "fake target hangs"
         for conn in list(self.connections):
             self.drop_connection(conn)
@@ -434,18 +434,18 @@ class FakeTarget:
             is_done.set()
         former = []
         self.post(forget)
-        assert is_done.wait(PATIENCE), f"{self.label} hangs"
+        assert is_done.wait(TIMEOUT_S), f"{self.label} hangs"
         self._check(former)
 
-    def say(self, *behaviours):
+    def set_script(self, *behaviours):
         """The next requests get these, one each."""
         with self.changed:
             self.script.extend(behaviours)
 
-    def wait(self, count=1, timeout=PATIENCE):
+    def wait(self, count=1, timeout=TIMEOUT_S):
         return self.wait_until(lambda: len(self.received) >= count, timeout)
 
-    def wait_until(self, condition, timeout=PATIENCE):
+    def wait_until(self, condition, timeout=TIMEOUT_S):
         with self.changed:
             assert self.changed.wait_for(condition, timeout), (
                 f"{self.label}: {len(self.received)} received")

@@ -179,9 +179,9 @@ def odd_end(rng, draft):
     draft.counts[3] += len(draft.behind) > 4 and rng.randrange(2)
 
 
-ODDITIES = [odd_record, odd_record, odd_record, odd_rdlength, move_record,
-            damage_record, drop_record, odd_zone, odd_flags, odd_counts,
-            odd_opt, odd_glue, odd_tsig, odd_tsig, odd_end]
+MUTATIONS = [odd_record, odd_record, odd_record, odd_rdlength, move_record,
+             damage_record, drop_record, odd_zone, odd_flags, odd_counts,
+             odd_opt, odd_glue, odd_tsig, odd_tsig, odd_end]
 
 
 def change_octets(rng, data):
@@ -201,7 +201,7 @@ def messages(rng, count, keys):
         for _ in range(rng.choice([0, 1, 1, 1, 2, 3])):
             if not any(draft.sections):
                 break
-            rng.choice(ODDITIES)(rng, draft)
+            rng.choice(MUTATIONS)(rng, draft)
         draft.tsig.setdefault("time", NOW)
         key = rng.choice(keys)
         if rng.randrange(2):

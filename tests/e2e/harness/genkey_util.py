@@ -21,13 +21,13 @@ def genkey(*words, status=0, **how):
     return done.stdout or done.stderr
 
 
-class Printed:
+class GeneratedKey:
     """The parts of one run's output, as an administrator cuts them out."""
 
-    def __init__(self, folder, *words):
-        self.folder = folder
+    def __init__(self, directory, *words):
+        self.directory = directory
         self.text = genkey(*words)
-        self.file = mux.write_secret(folder / f"{words[0][:30]}.key",
+        self.file = mux.write_secret(directory / f"{words[0][:30]}.key",
                                      self.text)
         self.name, self.algorithm, self.base64 = re.search(
             r'^key "(\S+)" {\n\talgorithm (\S+);\n\tsecret "(\S+)";\n};\n',
@@ -45,7 +45,7 @@ class Printed:
         return found
 
     def write(self, name, text):
-        return str(mux.write_secret(self.folder / name, text))
+        return str(mux.write_secret(self.directory / name, text))
 
 
 def run(*command, **how):
@@ -56,11 +56,11 @@ def run(*command, **how):
     return done
 
 
-def run_pdnsutil(printed, folder, zone):
+def run_pdnsutil(printed, directory, zone):
     """The printed commands as they stand there, in a shell, for the server
     that has its configuration in that folder."""
     commands = printed.part("PowerDNS").replace(" ZONE ", f" {zone} ")
     real = shlex.join(["command", find_program("pdnsutil"),
-                       f"--config-dir={folder}"])
+                       f"--config-dir={directory}"])
     script = f'set -e\npdnsutil() {{ {real} "$@"; }}\n{commands}\n'
     run("/bin/sh", "-c", script)

@@ -47,7 +47,7 @@ BEFORE["pdns-1"] = BEFORE["pdns-2"] = BEFORE["pdns"]
 EMPTY_ZONE = """@ 3600 SOA ns.example.net. hostmaster 1 3600 600 604800 60
 @ 3600 NS ns.example.net.
 """
-ZONE_FOLDER = {"bind": "/var/lib/bind", "knot": "/var/lib/knot"}
+ZONE_DIR = {"bind": "/var/lib/bind", "knot": "/var/lib/knot"}
 
 # Commands that tell of a failure by their exit status, too.
 FAILURES = {
@@ -114,8 +114,8 @@ class Site:
             host = self.entered.enter_context(
                 Host(self.network, name, ADDRESSES[name]))
             host.run(BEFORE[name])
-            for zone in ZONES if name in ZONE_FOLDER else ():
-                host.write(f"{ZONE_FOLDER[name]}/{zone}.zone", EMPTY_ZONE)
+            for zone in ZONES if name in ZONE_DIR else ():
+                host.write(f"{ZONE_DIR[name]}/{zone}.zone", EMPTY_ZONE)
             self.hosts[name] = host
         return self.hosts[name]
 
@@ -172,7 +172,7 @@ class Site:
     def command(self, command, section):
         host, words = self.host(command.host), command.script.split()
         if words[0] == "cd":
-            host.folder = words[1]
+            host.directory = words[1]
             host.run("true")
         elif words[0] == "service":  # no init: the harness is what starts it
             assert words[2] == "restart"
@@ -187,9 +187,9 @@ class Site:
 
     def copy(self, host, words):
         """scp -p FILE root@ADDRESS:[FOLDER/]"""
-        address, folder = words[3].removeprefix("root@").split(":")
+        address, directory = words[3].removeprefix("root@").split(":")
         name, = (n for n, a in ADDRESSES.items() if a == address)
-        self.host(name).write(f"{folder or '/root/'}{words[2]}",
+        self.host(name).write(f"{directory or '/root/'}{words[2]}",
                               host.run(f"cat {words[2]}"))
 
     # Logs of D2 and ddns-mux

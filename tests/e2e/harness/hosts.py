@@ -80,7 +80,7 @@ AS_USER = ("setpriv --reuid={0} --regid={0} --init-groups "
            "--ambient-caps=+net_bind_service,+net_raw ")
 
 
-class Apart:
+class Namespace:
     """A process that keeps namespaces alive until its input ends."""
 
     def __init__(self, kinds, script):
@@ -102,18 +102,18 @@ class Apart:
         return str(self.process.pid)
 
 
-class Network(Apart):
+class Network(Namespace):
     def __init__(self):
         super().__init__(["-n"], NETWORK)
 
 
-class Host(Apart):
+class Host(Namespace):
     """Commands run there as a shell of root runs them."""
 
     def __init__(self, network, name, address):
         super().__init__(["-m", "-n"], HOST)
         self.network, self.name, self.address = network, name, address
-        self.folder = "/root"
+        self.directory = "/root"
         self.running = {}
 
     def __enter__(self):
@@ -136,7 +136,7 @@ class Host(Apart):
     def shell(self, script):
         """The finished run of a script, whatever its status."""
         return subprocess.run(
-            self.enter("sh", "-c", f"cd {self.folder}\n{script}"),
+            self.enter("sh", "-c", f"cd {self.directory}\n{script}"),
             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
             stderr=subprocess.STDOUT, text=True, timeout=LIMIT, check=False,
             cwd="/", env=ENVIRONMENT)

@@ -241,7 +241,7 @@ REFUSED = [
      lambda m: MAX_FUDGE < age(m) <= m.tsig.fudge,
      "RFC 8945 10"),
 ]
-TAKEN = [
+ACCEPTED = [
     ("TSIG Error", "dnspython", lambda m: m.tsig.error,
      "means nothing in a request, BIND and Knot take it; dnspython says what "
      "the peer did not like"),
@@ -258,7 +258,7 @@ TAKEN = [
 ]
 DIFFERENCES = [Difference(*line) for line in REFUSED] + [
     Difference(what, judges, "accepted", *more)
-    for what, judges, *more in TAKEN]
+    for what, judges, *more in ACCEPTED]
 
 
 def parse(data):

@@ -12,13 +12,13 @@ import tempfile
 import threading
 
 import wire
-from client import PATIENCE, Tcp, Udp
+from client import TIMEOUT_S, Tcp, Udp
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 BINARY = os.environ.get("DDNS_MUX", str(ROOT / "build" / "ddns-mux"))
 CTL = str(pathlib.Path(BINARY).parent / "ddns-muxctl")
 LIVE = set()
-START_LIMIT = STOP_LIMIT = 2 * PATIENCE
+START_LIMIT = STOP_LIMIT = 2 * TIMEOUT_S
 
 
 # Configuration text
@@ -121,7 +121,7 @@ class Log:
 
     def end(self):
         """Returns once all lines of a program that has ended are there."""
-        self.thread.join(PATIENCE)
+        self.thread.join(TIMEOUT_S)
         assert self.is_at_end, "somebody else has the log open"
 
     def find(self, pattern, start=0):
@@ -132,7 +132,7 @@ class Log:
                 return found
         return None
 
-    def wait(self, pattern, timeout=PATIENCE, start=0):
+    def wait(self, pattern, timeout=TIMEOUT_S, start=0):
         """The match in the first line that has one."""
         def is_over():
             return self.find(pattern, start) or self.is_at_end
@@ -159,12 +159,12 @@ class Mux:
         """popen: further arguments of subprocess.Popen."""
         self.targets, self.settings, self.options = targets, settings, options
         self.popen, self.binary = popen or {}, binary or BINARY
-        self.folder = pathlib.Path(tempfile.mkdtemp(prefix="ddns-mux-e2e."))
+        self.directory = pathlib.Path(tempfile.mkdtemp(prefix="ddns-mux-e2e."))
         owner = settings.get("user")
         if owner and os.geteuid() == 0:
-            shutil.chown(self.folder, owner)  # who makes the socket there
+            shutil.chown(self.directory, owner)  # who makes the socket there
         self._name_socket(settings)
-        self.file = write_secret(self.folder / "ddns-mux.conf",
+        self.file = write_secret(self.directory / "ddns-mux.conf",
                                  config_text(targets, keys, **settings))
         self.process = self.log = None
         self.before = []  # a command that executes the program
@@ -194,12 +194,12 @@ class Mux:
                 self.stop()
         finally:
             LIVE.discard(self)
-            shutil.rmtree(self.folder, ignore_errors=True)
+            shutil.rmtree(self.directory, ignore_errors=True)
 
     def rewrite(self, targets, keys=(wire.GOLDEN_KEY,), **settings):
         """Another configuration in its file, whole at any time."""
         self._name_socket(settings)
-        new = write_secret(self.folder / "new.conf",
+        new = write_secret(self.directory / "new.conf",
                            config_text(targets, keys, **settings))
         shutil.copymode(self.file, new)
         new.rename(self.file)
@@ -214,7 +214,7 @@ class Mux:
     @property
     def socket(self):
         """Of ddns-muxctl, if the configuration has control_socket=True."""
-        return self.folder / "control.sock"
+        return self.directory / "control.sock"
 
     def ctl(self, *words, status=0, **how):
         """What ddns-muxctl prints; status None: whatever that is."""
@@ -253,10 +253,10 @@ class Mux:
         would do, too, log.after() says what was waited for."""
         return len(self.log.lines)
 
-    def wait_log(self, pattern, timeout=PATIENCE, start=0):
+    def wait_log(self, pattern, timeout=TIMEOUT_S, start=0):
         return self.log.wait(pattern, timeout, start)
 
-    def wait_update(self, client, timeout=PATIENCE, start=0):
+    def wait_update(self, client, timeout=TIMEOUT_S, start=0):
         """The line of the finished update that came from this client."""
         line = rf"update id=.* client=\S*:{client.port}/\w+ (.*)$"
         return self.wait_log(line, timeout, start)[1]
@@ -277,7 +277,7 @@ class Mux:
         for pid in [*self.workers(), self.pid]:
             with contextlib.suppress(ProcessLookupError):
                 os.kill(pid, signal.SIGKILL)
-        self.process.wait(PATIENCE)
+        self.process.wait(TIMEOUT_S)
 
     def report(self):
         return self.log.tail(30) if self.log else ""

@@ -19,7 +19,7 @@ def unshare(kinds):
         raise OSError(ctypes.get_errno(), "unshare")
 
 
-def apart(kinds, body):
+def run_unshared(kinds, body):
     """Runs body in a thread apart: what it starts is there, too."""
     def run():
         unshare(kinds)
@@ -32,7 +32,7 @@ def apart(kinds, body):
 # not the tests beside them, nor a socket that the kernel chooses a port for.
 
 
-def own_network():
+def private_network():
     """For all that this process will test. Without the right to make one,
     chance has to do."""
     with contextlib.suppress(PermissionError):
@@ -40,7 +40,7 @@ def own_network():
         sh("ip link set lo up")
 
 
-CHOSEN_BY_KERNEL = 32768  # and above
+EPHEMERAL_MIN = 32768  # and above
 FIRST = 10000
 _numbers = itertools.count(random.randrange(FIRST))
 
@@ -48,7 +48,7 @@ _numbers = itertools.count(random.randrange(FIRST))
 def free_port(host="127.0.0.1"):
     """One that is free for UDP and for TCP, and not among the kernel's."""
     while True:
-        port = FIRST + next(_numbers) % (CHOSEN_BY_KERNEL - FIRST)
+        port = FIRST + next(_numbers) % (EPHEMERAL_MIN - FIRST)
         with contextlib.suppress(OSError), socket.socket() as tcp, \
                 socket.socket(type=socket.SOCK_DGRAM) as udp:
             tcp.bind((host, port))
@@ -64,7 +64,7 @@ def sh(script, *args):
     return done.stdout
 
 
-def own_dev(folder):
+def private_dev(directory):
     """/dev becomes this folder, with a few devices and nothing else."""
     sh("""mount --make-rprivate /
           mount -t tmpfs none "$1"
@@ -72,4 +72,4 @@ def own_dev(folder):
               : >"$1/$n"
               mount --bind "/dev/$n" "$1/$n"
           done
-          mount --rbind "$1" /dev""", str(folder))
+          mount --rbind "$1" /dev""", str(directory))

@@ -163,7 +163,7 @@ def ldns_records(data):
 RECORDS = dnspython_records, ldns_records
 
 
-def judges_of(data, key):
+def verifiers_for(data, key):
     """Those that know this algorithm, and MACs of this length."""
     is_whole = len(wire.parse(data).tsig.mac) == key.full
     if key.wire_algorithm in LDNS_ALGORITHMS and is_whole:
@@ -174,13 +174,13 @@ def judges_of(data, key):
 def check_mac(data, key, prior=b""):
     """AssertionError unless all judges find that this key has signed it,
     over the MAC of the request if this is an answer; the judges."""
-    judges = judges_of(data, key)
+    judges = verifiers_for(data, key)
     for judge in judges:
         assert judge(data, key, prior), f"MAC: {judge.__name__}"
     return judges
 
 
-def check_copy(copy, key, request):
+def check_forwarded(copy, key, request):
     """A target's copy: authentic, with the records of the client's."""
     read(copy, key)
     check_mac(copy, key)

@@ -67,7 +67,7 @@ def is_now(seconds, request):
     return request.made - wire.TICK <= seconds <= time.time()
 
 
-def mac_words(msg, request, mac):
+def describe_mac(msg, request, mac):
     """It verifies, or this fails; the digest knows lower case only."""
     algorithm, octets = msg.tsig.algorithm, msg.tsig.mac
     lower = msg.data.replace(algorithm, algorithm.lower())
@@ -77,7 +77,7 @@ def mac_words(msg, request, mac):
             [f"mac={len(octets)}"] * is_cut)
 
 
-def tsig_words(msg, request):
+def describe_tsig(msg, request):
     if msg.tsig is None:
         return ["bare"]
     found = msg.tsig
@@ -86,7 +86,7 @@ def tsig_words(msg, request):
     if found.error:
         words[0] += f"({ERRORS[found.error]})"
     if found.mac:
-        words += mac_words(msg, request, mac)
+        words += describe_mac(msg, request, mac)
     assert found.original_id == msg.ident, "Original ID"
     if not is_now(found.time, request):
         assert found.time == time_signed, "Time Signed"
@@ -101,7 +101,7 @@ def tsig_words(msg, request):
     return words
 
 
-def in_words(answer, request):
+def describe(answer, request):
     assert answer is not None, "no answer"
     msg = wire.parse(answer)
     ident, flags = struct.unpack_from(">HH", request.octets)
@@ -110,7 +110,7 @@ def in_words(answer, request):
     assert not msg.flags & TC, "TC"
     assert not msg.prereqs and not msg.updates, "more than the zone"
     rcode = msg.rcode | (msg.opt.ttl >> 24 << 4 if msg.opt else 0)
-    words = [RCODES[rcode], *tsig_words(msg, request)]
+    words = [RCODES[rcode], *describe_tsig(msg, request)]
     if not msg.zone:
         words.append("zoneless")
     else:
@@ -143,7 +143,7 @@ def silence(sock, request):
         answer = sock.receive()
         assert answer is not None, "the server does not answer any more"
         if not probes.pop(answer[:2], None):
-            found.append(in_words(answer, request))
+            found.append(describe(answer, request))
     return found or ["-"]
 
 
@@ -156,7 +156,7 @@ def by_udp(server, requests, wanted):
             if want == "-":
                 found += silence(sock, request)
             else:
-                found.append(in_words(sock.receive(), request))
+                found.append(describe(sock.receive(), request))
     return found
 
 
@@ -185,7 +185,7 @@ def by_tcp(send=send_whole):
             try:
                 send(sock, requests)
                 for request in requests:
-                    found.append(in_words(sock.receive(), request))
+                    found.append(describe(sock.receive(), request))
             except client.Closed:
                 found.append("closed")
         return found
@@ -197,7 +197,7 @@ def and_query(owner, rtype):
     def talk(server, requests, wanted):
         found = by_udp(server, requests, wanted[:-1])
         answer = dns.query.udp(dns.message.make_query(owner, rtype), HOST,
-                               port=server.port, timeout=client.PATIENCE)
+                               port=server.port, timeout=client.TIMEOUT_S)
         return found + [f"= {rdata}" for rrset in answer.answer
                         for rdata in rrset]
     return talk

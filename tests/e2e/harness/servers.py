@@ -648,7 +648,7 @@ class KeaD2(Server):
             found.setdefault(ident, []).append(result)
         return found
 
-    def ask(self, kind, client, fqdn, address, timeout=90):
+    def exchange(self, kind, client, fqdn, address, timeout=90):
         """Send one request and wait for what D2 says about it."""
         start = self.log_end()
         ident = dhcid(client, fqdn)
@@ -658,10 +658,10 @@ class KeaD2(Server):
         return Outcome(found[0], self.log(start))
 
     def add(self, client, fqdn, address):
-        return self.ask("add", client, fqdn, address)
+        return self.exchange("add", client, fqdn, address)
 
     def remove(self, client, fqdn, address):
-        return self.ask("remove", client, fqdn, address)
+        return self.exchange("remove", client, fqdn, address)
 
 
 class Updater(NamedTuple):

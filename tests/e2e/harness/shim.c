@@ -31,7 +31,7 @@ enum { CALLS(ENUM) NCALLS };
 struct control {
 	_Atomic int64_t wall_s; /* added to the clocks */
 	_Atomic int64_t mono_s;
-	_Atomic uint32_t deadly_len;
+	_Atomic uint32_t crash_len;
 	uint8_t deadly[60]; /* who computes a MAC of it, aborts */
 	_Atomic uint32_t line_len;
 	uint8_t line[4096]; /* sent once, with a frame */
@@ -104,7 +104,7 @@ clock_gettime(clockid_t id, struct timespec *ts)
 static void
 look_at(const void *data, size_t len)
 {
-	size_t n = is_worker() ? control->deadly_len : 0;
+	size_t n = is_worker() ? control->crash_len : 0;
 
 	if (n > 0 && memmem(data, len, control->deadly, n) != NULL)
 		abort();

@@ -19,16 +19,16 @@ class Control(ctypes.Structure):
     """struct control of shim.c."""
     _fields_ = [
         ("wall_s", ctypes.c_int64), ("mono_s", ctypes.c_int64),
-        ("deadly_len", ctypes.c_uint32), ("_deadly", ctypes.c_uint8 * 60),
+        ("crash_len", ctypes.c_uint32), ("_deadly", ctypes.c_uint8 * 60),
         ("line_len", ctypes.c_uint32), ("_line", ctypes.c_uint8 * 4096),
         ("_error", ctypes.c_uint32 * len(CALLS)),
         ("_failed", ctypes.c_uint32 * len(CALLS)),
     ]
 
-    def die_of(self, octets):
+    def crash_on(self, octets):
         """A worker does that hashes them."""
         self._deadly[:len(octets)] = octets
-        self.deadly_len = len(octets)
+        self.crash_len = len(octets)
 
     def send_line(self, octets):
         """One worker does, with its next frame."""

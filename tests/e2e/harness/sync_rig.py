@@ -22,7 +22,7 @@ import pytest
 
 import mux
 import servers
-from client import PATIENCE
+from client import TIMEOUT_S
 from namespace import free_port
 from servers import FORWARD, HOST, random_key, send_update
 
@@ -144,7 +144,7 @@ def lookup(port, name, rtype, key=None):
     query = dns.message.make_query(absolute(name), rtype)
     if key:
         query.use_tsig(dns.tsig.Key(key.name, key.secret))
-    return dns.query.tcp(query, HOST, port=port, timeout=PATIENCE)
+    return dns.query.tcp(query, HOST, port=port, timeout=TIMEOUT_S)
 
 
 def values(response):
@@ -161,7 +161,7 @@ def absolute(name):
 
 def eventually(observe, expected):
     """Polls, at growing intervals, until observe() returns that value."""
-    deadline, pause = time.monotonic() + 2 * PATIENCE, 0.02
+    deadline, pause = time.monotonic() + 2 * TIMEOUT_S, 0.02
     while (found := observe()) != expected:
         assert time.monotonic() < deadline, (
             sorted(found ^ expected)[:20] if isinstance(found, set) else found)
@@ -330,7 +330,7 @@ class Daemon(mux.Mux):
     def transfer(self):
         """The owner names of a client's AXFR, as one string."""
         messages = dns.query.xfr(
-            HOST, FORWARD, port=self.tcp[1], lifetime=PATIENCE,
+            HOST, FORWARD, port=self.tcp[1], lifetime=TIMEOUT_S,
             keyring=dns.tsig.Key(CLIENT_KEY.name, CLIENT_KEY.secret))
         return " ".join(str(rrset.name) for message in messages
                         for rrset in message.answer)

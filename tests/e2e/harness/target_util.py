@@ -7,8 +7,8 @@ import socket
 import types
 
 import wire
-from expect import SIGNED, check
 from daemon_util import wait_for
+from expect import SIGNED, check
 from fake import FakeTarget
 from mux import Mux
 from wire import ANY, SERVFAIL, address, golden, message, rr, sign
@@ -49,7 +49,7 @@ def update(owner=None, prereqs=(), ident=None, **odd):
                        updates=[address(f"{owner}.{wire.ZONE}")]), **odd)
 
 
-def careful(ident=None, **odd):
+def conditional_update(ident=None, **odd):
     """With a prerequisite: it may be answered with any RCODE."""
     owner = next(_owners)
     return update(owner, [rr(f"{owner}.{wire.ZONE}", ANY, ANY, 0)], ident,
@@ -62,18 +62,18 @@ def wait_up(client):
     def is_forwarded():
         request = sign(message(
             prereqs=[rr(f"{next(_owners)}.{wire.ZONE}", ANY, wire.NONE, 0)]))
-        return wire.parse(client.ask(request)).rcode == wire.NOERROR
+        return wire.parse(client.exchange(request)).rcode == wire.NOERROR
     wait_for(is_forwarded, "the target stays down")
 
 
-def ask(world, request, behaviour, want, copies=1):
+def exchange(world, request, behaviour, want, forwarded=1):
     """The answer, and that there is only one; what the target received, at
     least so many copies."""
     world.one.reset(behaviour)
     wait_up(world.client)
-    check(world.client.ask(request), request, want)
+    check(world.client.exchange(request), request, want)
     assert world.client.pending() == [], "more than one answer"
-    return world.one.wait(copies)
+    return world.one.wait(forwarded)
 
 
 def full_backlog(stack, label):

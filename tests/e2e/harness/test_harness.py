@@ -16,8 +16,8 @@ import pytest
 
 import fake
 import wire
-from expect import BARE, SIGNED, UNSIG, check
 from client import Tcp, Udp
+from expect import BARE, SIGNED, TSIG_ERROR, check
 from fake import FakeTarget
 from memserver import MemServer, make_key
 from wire import (A, ANY, GOLDEN_KEY, IN, NONE, address, golden, message,
@@ -87,7 +87,7 @@ JUDGED = {
     "rcode": (dict(rcode=6), SIGNED(6)),
     "no zone": (dict(zone=[]), SIGNED(zone=False)),
     "opt": (dict(additional=[opt()]), SIGNED(opt=True)),
-    "badsig": (UNSIGNED_ERROR, UNSIG(16)),
+    "badsig": (UNSIGNED_ERROR, TSIG_ERROR(16)),
 }
 CONDEMNED = {
     "rcode": (dict(rcode=6), SIGNED()),
@@ -102,7 +102,7 @@ CONDEMNED = {
     "opt": (dict(additional=[opt()]), SIGNED()),
     "original id": (dict(original_id=7), SIGNED()),
     "upper case": (dict(owner=wire.name("KEY.example")), SIGNED()),
-    "signed badsig": (dict(rcode=9, error=16), UNSIG(16)),
+    "signed badsig": (dict(rcode=9, error=16), TSIG_ERROR(16)),
     "tsig": ({}, BARE(0)),
     "no tsig": (UNSIGNED_ERROR, SIGNED(9, 16)),
 }
@@ -154,17 +154,17 @@ def test_bad_mac_is_detected():
 def test_fake_target_follows_its_script():
     with FakeTarget("one") as target:
         request = sign(golden(), target.key)
-        target.say(fake.drop, fake.both(fake.rcode(6), fake.ok))
+        target.set_script(fake.drop, fake.both(fake.rcode(6), fake.ok))
         with Udp(("127.0.0.1", target.port)) as client:
-            assert client.ask(request, 0.05) is None
+            assert client.exchange(request, 0.05) is None
             for code in (6, 0):
                 client.send(request) if code else None
                 answer = client.receive()
                 assert answer[3] == code
                 wire.verify(answer, target.key, wire.request_mac(request))
         with Tcp(("127.0.0.1", target.port)) as client:
-            target.say(fake.octet_by_octet, fake.hang_up)
-            answer = client.ask(request)
+            target.set_script(fake.byte_by_byte, fake.disconnect)
+            answer = client.exchange(request)
             wire.verify(answer, target.key, wire.request_mac(request))
             client.send(request)
             assert client.is_closed()
@@ -213,7 +213,7 @@ def tell(server, *updates, prereqs=(), how=Udp, zone=wire.ZONE):
     """The RCODE of the verified answer."""
     request = sign(message(updates, prereqs, zone=zone), KEY)
     with how(server.address) as client:
-        answer = client.ask(request)
+        answer = client.exchange(request)
     wire.verify(answer, KEY, wire.request_mac(request))
     return wire.parse(answer).rcode
 
@@ -304,7 +304,7 @@ def test_memserver_dumps_its_zones(server):
 def test_memserver_refuses_unauthorised_updates(server):
     for request in (golden(), sign(golden())):
         with Udp(server.address) as client:
-            answer = wire.parse(client.ask(request))
+            answer = wire.parse(client.exchange(request))
         assert answer.rcode in (5, 9)
     assert tell(server, zone="nope.test") == 9
     assert server.applied == 0

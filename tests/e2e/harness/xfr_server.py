@@ -7,7 +7,7 @@ import threading
 import time
 
 import wire
-from client import PATIENCE
+from client import TIMEOUT_S
 from wire import SOA, ZONE, rr
 
 AXFR = 252
@@ -34,7 +34,7 @@ class Primary:
         self.records, self.key = list(records), TARGET_KEY
         self.timeout_ms = timeout_ms
         self.behave = behave or (lambda stream: stream.send_all())
-        self.questions = 0
+        self.queries = 0
         self.sock = socket.create_server(("127.0.0.1", 0), backlog=32)
         self.thread = threading.Thread(target=self._run, daemon=True)
 
@@ -45,7 +45,7 @@ class Primary:
             except OSError:
                 return
             with conn, contextlib.suppress(OSError, EOFError):
-                conn.settimeout(4 * PATIENCE)
+                conn.settimeout(4 * TIMEOUT_S)
                 self.behave(Stream(self, conn))
 
     def __enter__(self):
@@ -55,7 +55,7 @@ class Primary:
     def __exit__(self, *unused):
         self.sock.shutdown(socket.SHUT_RDWR)
         self.sock.close()
-        self.thread.join(PATIENCE)
+        self.thread.join(TIMEOUT_S)
 
     def as_target(self, name, **settings):
         return {"name": name, "timeout_ms": self.timeout_ms,
@@ -76,8 +76,8 @@ class Stream:
             self._answer_poll()
         self.prior, self.covered = wire.request_mac(self.request), b""
         self.is_first = True
-        self.number = primary.questions
-        primary.questions += 1
+        self.number = primary.queries
+        primary.queries += 1
 
     def _answer_poll(self):
         """A daemon asks whether this target is well, and it is."""

@@ -19,14 +19,14 @@ import dns.message
 import dns.update
 import pytest
 
-import known_differences
 import generator
+import known_differences
 import mux
 import oracle
 import wire
+from generator import NOW
 from known_differences import (DIFFERENCES, HALF_KEY, HALF_ZONES, MAX_FUDGE,
                                SERVED_ZONES)
-from generator import NOW
 from wire import A, rr
 
 pytestmark = pytest.mark.xdist_group("differential")
@@ -48,7 +48,7 @@ class Verdict:
     """Of ddns-mux: what it counts the message as, the answer, the copies."""
     cause: str
     answer: bytes
-    copies: list
+    forwarded: list
 
 
 def judge_program():
@@ -68,16 +68,16 @@ def configuration():
         listen_udp="127.0.0.1:5353", listen_tcp=[])
 
 
-def ask_mux(folder, messages):
-    file = mux.write_secret(folder / "judge.conf", configuration())
+def ask_mux(directory, messages):
+    file = mux.write_secret(directory / "judge.conf", configuration())
     done = subprocess.run(
         [judge_program(), file, str(NOW)], check=True, timeout=120,
         input=b"".join(struct.pack(">H", len(m)) + m for m in messages),
         stdout=subprocess.PIPE)
     for line in done.stdout.decode().splitlines():
-        cause, answer, *copies = line.split(" ")
+        cause, answer, *forwarded = line.split(" ")
         yield Verdict(cause, bytes.fromhex(answer.strip("-")),
-                      [bytes.fromhex(copy) for copy in copies])
+                      [bytes.fromhex(copy) for copy in forwarded])
 
 
 def ask_dnspython(data):
@@ -226,10 +226,10 @@ def test_forwarded_updates_verify_and_keep_their_records(world):
     known = collections.Counter()
     for data, verdict in world:
         if verdict.cause != ACCEPTED:
-            assert not verdict.copies
+            assert not verdict.forwarded
             continue
         msg = wire.parse(data)
-        for copy, key in zip(verdict.copies, TARGET_KEYS, strict=True):
+        for copy, key in zip(verdict.forwarded, TARGET_KEYS, strict=True):
             assert copy[4:10] == data[4:10] and copy[12:].startswith(
                 data[12:msg.additional_start])
             assert oracle.dnspython_verifies(copy, key), data.hex()

@@ -10,10 +10,10 @@ import types
 
 import pytest
 
+import cases
 import fake
 import mux
 import oracle
-import cases
 import wire
 from expect import SIGNED, check
 from wire import A, ANY, IN, NONE, NOTAUTH, TXT, address, golden, rr, sign
@@ -58,9 +58,9 @@ def run(world, transport, request, key, want=SIGNED()):
     for target in world.targets:
         target.reset()
     with getattr(world.mux, f"{transport}_client")() as client:
-        check(client.ask(request), request, want, key)
+        check(client.exchange(request), request, want, key)
     for target in world.targets:
-        copy, = cases.copies_of(target)
+        copy, = cases.forwarded_to(target)
         cases.same_update(copy, request)
 
 
@@ -151,11 +151,11 @@ def test_update_at_the_size_limit_is_forwarded(name):
     more than the copy then."""
     request = sign(BORDERS[name], cases.ZONE_KEY)
     with nine_targets() as world, world.mux.tcp_client() as client:
-        check(client.ask(request), request, SIGNED(), cases.ZONE_KEY)
-        copies = [target.wait()[0] for target in world.targets]
-    for copy in copies:
+        check(client.exchange(request), request, SIGNED(), cases.ZONE_KEY)
+        forwarded = [target.wait()[0] for target in world.targets]
+    for copy in forwarded:
         cases.same_update(copy, request)
-    assert max(len(copy.data) for copy in copies) == 65535
+    assert max(len(copy.data) for copy in forwarded) == 65535
 
 
 # Ways to sign
@@ -225,7 +225,7 @@ def test_error_response_verifies(world, key, refusal):
     key = KEYS[key]
     request = make(key)
     with world.mux.udp_client() as client:
-        check(client.at_once(request), request, want, key)
+        check(client.exchange_now(request), request, want, key)
 
 
 # The judges themselves
@@ -244,7 +244,7 @@ def test_oracles_reject_invalid_macs(key, prior):
                          dict(hashed_ttl=1), dict(mac=lambda m: m[::-1]))],
            (wire.flip(good, 13), prior)]
     for i, (data, over) in enumerate(bad):
-        for judge in oracle.judges_of(data, key):
+        for judge in oracle.verifiers_for(data, key):
             assert not judge(data, key, over), (i, judge.__name__)
 
 

@@ -21,7 +21,7 @@ import pytest
 import guide
 from ctl import test_real_compare
 from daemon_util import needs_root
-from hosts import Apart
+from hosts import Namespace
 from mux import CTL, ROOT, run, write_secret
 from namespace import free_port, sh
 from servers import (FORWARD, HOST, NAME_SERVER, REVERSE4, Bind, Server,
@@ -53,13 +53,13 @@ class World:
             text = text.replace(old, new)
         return text
 
-    def follow(self, section, folder, *changes, **env):
+    def follow(self, section, directory, *changes, **env):
         """Its only command: all that it says."""
         command, = (c for block in GUIDE if block.section == section
                     for c in block.commands)
         script = self.here(re.sub("(?m)^ +", "", command.script), *changes)
         done = subprocess.run(
-            ["sh", "-c", script], env={**os.environ, **env}, cwd=folder,
+            ["sh", "-c", script], env={**os.environ, **env}, cwd=directory,
             text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
             timeout=120, check=False)
         print(done.stdout)
@@ -79,10 +79,10 @@ class World:
 
 @pytest.fixture(scope="module", name="servers")
 def fixture_servers(tmp_path_factory):
-    folder = tmp_path_factory.mktemp("clients")
+    directory = tmp_path_factory.mktemp("clients")
     with contextlib.ExitStack() as entered:
         yield [entered.enter_context(test_real_compare.OurPowerDNS(
-            folder / name, [random_key(f"mux-{name}.")],
+            directory / name, [random_key(f"mux-{name}.")],
             zones=[FORWARD, REVERSE4, "example.net."]))
             for name in ("pdns-1", "pdns-2")]
 
@@ -221,7 +221,7 @@ subnet 192.0.2.0 netmask 255.255.255.0 { range 192.0.2.77; }
 @pytest.mark.parametrize("port", [53])
 def test_dhcpd_adds_and_removes_a_lease(world, tmp_path, stack):
     """A client gets an address, and gives it back."""
-    laptop = stack.enter_context(Apart(["-n"], LAPTOP))
+    laptop = stack.enter_context(Namespace(["-n"], LAPTOP))
     stack.callback(sh, "ip link del dhcp0")
     sh("ip addr add 192.0.2.1/24 dev dhcp0; ip link set dhcp0 up")
     text, = (b.text for b in GUIDE if b.section == "CLIENTS 7")

@@ -13,15 +13,15 @@ import struct
 import pytest
 
 import cases
-from frontend import test_client_tsig as tsig
-from frontend import test_client_udp as udp
 import wire
 from client import Udp
+from frontend import test_client_tsig as tsig
+from frontend import test_client_udp as udp
+from response_text import (BITS, TC, and_query, by_tcp, by_udp, requests_of,
+                           send_and_close, send_single_octets)
 from servers import HOST, Bind, Knot, PowerDNS
 from wire import (A, ANY, CH, GOLDEN_KEY, IN, NONE, SOA, address, golden,
                   message, opt, question, rr, sign)
-from response_text import (BITS, TC, and_query, by_tcp, by_udp, requests_of,
-                           send_and_close, send_single_octets)
 
 MX, DNAME = 15, 39
 OTHER_SECRET = dataclasses.replace(GOLDEN_KEY, secret=b"x" * 64)
@@ -54,7 +54,7 @@ def fixture_servers(tmp_path_factory):
         for server in made.values():
             # h1 has an address: BIND wants one for what an MX names.
             with Udp((HOST, server.port)) as client:
-                assert wire.parse(client.ask(sign(golden()))).rcode == 0
+                assert wire.parse(client.exchange(sign(golden()))).rcode == 0
         yield made
 
 
@@ -62,7 +62,7 @@ def fixture_servers(tmp_path_factory):
 
 
 @dataclasses.dataclass(frozen=True)
-class Row:
+class Case:
     ident: str
     make: object  # a function, or octets; one message or a list
     bind: str
@@ -74,7 +74,7 @@ class Row:
 
 def each(ident, makes, *wanted, **more):
     """A row for each of the makes, which are named."""
-    return [Row(f"{ident}-{name}", make, *wanted, **more)
+    return [Case(f"{ident}-{name}", make, *wanted, **more)
             for name, make in makes.items()]
 
 
@@ -107,10 +107,10 @@ def compressed(rtype, fixed=b""):
     owner = f"{kind}.x57.{wire.ZONE}"
     make = add(owner, rtype, fixed + b"\2h1" + udp.TO_ZONE)
     held = " ".join(["=", *["0"] * (len(fixed) // 2), udp.H1 + "."])
-    return Row(f"compressed-rdata-{kind}", make,
-               *[f"{answer}; {held}" for answer in
-                 (OK, OK, OK_AA)],
-               talk=and_query(owner, kind))
+    return Case(f"compressed-rdata-{kind}", make,
+                *[f"{answer}; {held}" for answer in
+                  (OK, OK, OK_AA)],
+                talk=and_query(owner, kind))
 
 
 def times(count, answer):
@@ -128,99 +128,105 @@ X44 = "x44." + wire.ZONE
 
 TABLE = [
     # TSIG
-    Row("valid", lambda: sign(golden()), OK, OK, OK_AA),
-    Row("valid-copied", tsig.shifted(-60, fudge=299), OK, OK,
-        "NOERROR signed its-time its-fudge AA"),
-    Row("unknown-key", tsig.signed(tsig.UNKNOWN), BADKEY, BADKEY, PDNS_NO,
-        tsig.UNKNOWN),
-    Row("unknown-other-algorithm", tsig.signed(OTHER_ALGORITHM), BADKEY, BADKEY,
-        PDNS_NO, OTHER_ALGORITHM),
-    Row("unknown-algorithm", lambda: tsig.unknown_algorithm("hmac-foo"), BADKEY,
-        BADKEY, PDNS_NO),
+    Case("valid", lambda: sign(golden()), OK, OK, OK_AA),
+    Case("valid-copied", tsig.shifted(-60, fudge=299), OK, OK,
+         "NOERROR signed its-time its-fudge AA"),
+    Case("unknown-key", tsig.signed(tsig.UNKNOWN), BADKEY, BADKEY, PDNS_NO,
+         tsig.UNKNOWN),
+    Case("unknown-other-algorithm", tsig.signed(OTHER_ALGORITHM), BADKEY,
+         BADKEY,
+         PDNS_NO, OTHER_ALGORITHM),
+    Case("unknown-algorithm", lambda: tsig.unknown_algorithm("hmac-foo"),
+         BADKEY,
+         BADKEY, PDNS_NO),
     *each("wrong", {"mac": tsig.signed(mac=tsig.bad_mac),
                     "secret": tsig.signed(OTHER_SECRET)},
           BADSIG, BADSIG, PDNS_NO),
-    Row("half-mac", tsig.cut(16), "NOTAUTH signed(BADTRUNC)", BADSIG, PDNS_NO),
+    Case("half-mac", tsig.cut(16), "NOTAUTH signed(BADTRUNC)", BADSIG, PDNS_NO),
     *each("mac-size", {"15": tsig.cut(15), "9": tsig.cut(9),
                        "33": tsig.signed(mac=lambda m: m + b"x")},
           "FORMERR unsigned(BADSIG)", BADSIG, PDNS_NO),
-    Row("empty-mac", tsig.cut(0), BADSIG, BADSIG, PDNS_NO),
-    Row("allowed-half-mac", tsig.cut(16, HALF_KEY), "NOERROR signed mac=16",
-        None, None,
-        HALF_KEY),
-    Row("full-mac-for-half-key", tsig.signed(HALF_KEY), OK, None, None,
-        HALF_KEY),
+    Case("empty-mac", tsig.cut(0), BADSIG, BADSIG, PDNS_NO),
+    Case("allowed-half-mac", tsig.cut(16, HALF_KEY), "NOERROR signed mac=16",
+         None, None,
+         HALF_KEY),
+    Case("full-mac-for-half-key", tsig.signed(HALF_KEY), OK, None, None,
+         HALF_KEY),
     *each("time", {"late": tsig.shifted(-1000, fudge=200),
                    "early": tsig.shifted(1000, fudge=200),
                    "zero": tsig.signed(time=0, fudge=200),
                    "2-40": tsig.signed(time=2 ** 40, fudge=200)},
           BADTIME, BADTIME, PDNS_NO),
-    Row("bad-time-and-mac", tsig.shifted(-1000, mac=tsig.bad_mac), BADSIG,
-        BADSIG + " its-time", PDNS_NO),
-    Row("bad-time-short-mac", tsig.shifted(-1000, length=16), BADTIME,
-        BADSIG + " its-time", PDNS_NO),
-    Row("huge-fudge", tsig.shifted(-60000, fudge=65535), OK, OK,
-        "NOERROR signed its-time its-fudge AA"),
+    Case("bad-time-and-mac", tsig.shifted(-1000, mac=tsig.bad_mac), BADSIG,
+         BADSIG + " its-time", PDNS_NO),
+    Case("bad-time-short-mac", tsig.shifted(-1000, length=16), BADTIME,
+         BADSIG + " its-time", PDNS_NO),
+    Case("huge-fudge", tsig.shifted(-60000, fudge=65535), OK, OK,
+         "NOERROR signed its-time its-fudge AA"),
     *each("misplaced-tsig", {"opt": lambda: tsig.behind_tsig(opt()),
                              "record": lambda: tsig.behind_tsig(address()),
                              "two": tsig.two_tsigs,
                              "update": lambda: tsig.tsig_in("update")},
           BROKEN, BROKEN, "-"),
-    Row("tsig-class-IN-hashed-ANY", tsig.signed(rclass=IN), BROKEN, BADSIG,
-        PDNS_NO),
-    Row("tsig-class-IN-hashed-IN", tsig.signed(rclass=IN, hashed_class=IN),
-        BROKEN, OK,
-        PDNS_NO),
-    Row("tsig-ttl-hashed-0", tsig.signed(ttl=5), BADSIG, BADSIG, OK_AA),
-    Row("tsig-ttl-hashed-5", tsig.signed(ttl=5, hashed_ttl=5), OK, OK, PDNS_NO),
-    Row("upper-case-key", tsig.signed(owner=wire.name("KEY.Example")), OK, OK,
-        PDNS_NO),
-    Row("upper-case-algorithm", tsig.signed(algorithm=wire.name("HMAC-SHA256")),
-        OK, OK,
-        "NOERROR signed its-case AA"),
-    Row("compressed-key", tsig.compressed_owner, OK, OK, OK_AA, cases.ZONE_KEY),
-    Row("compressed-algorithm", tsig.compressed_algorithm, OK, OK, OK_AA),
-    Row("original-id-hashed", tsig.other_ids(0x2222), OK, OK, OK_AA),
-    Row("header-id-hashed", tsig.other_ids(0x1111), BADSIG, BADSIG, PDNS_NO),
-    Row("tsig-error-16", tsig.signed(error=16), OK, OK,
-        "NOERROR signed(BADSIG) AA"),
-    Row("tsig-error-18", tsig.signed(error=18), OK, OK,
-        "NOERROR signed(BADTIME) AA"),
+    Case("tsig-class-IN-hashed-ANY", tsig.signed(rclass=IN), BROKEN, BADSIG,
+         PDNS_NO),
+    Case("tsig-class-IN-hashed-IN", tsig.signed(rclass=IN, hashed_class=IN),
+         BROKEN, OK,
+         PDNS_NO),
+    Case("tsig-ttl-hashed-0", tsig.signed(ttl=5), BADSIG, BADSIG, OK_AA),
+    Case("tsig-ttl-hashed-5", tsig.signed(ttl=5, hashed_ttl=5), OK, OK,
+         PDNS_NO),
+    Case("upper-case-key", tsig.signed(owner=wire.name("KEY.Example")), OK, OK,
+         PDNS_NO),
+    Case("upper-case-algorithm",
+         tsig.signed(algorithm=wire.name("HMAC-SHA256")),
+         OK, OK,
+         "NOERROR signed its-case AA"),
+    Case("compressed-key", tsig.compressed_owner, OK, OK, OK_AA,
+         cases.ZONE_KEY),
+    Case("compressed-algorithm", tsig.compressed_algorithm, OK, OK, OK_AA),
+    Case("original-id-hashed", tsig.other_ids(0x2222), OK, OK, OK_AA),
+    Case("header-id-hashed", tsig.other_ids(0x1111), BADSIG, BADSIG, PDNS_NO),
+    Case("tsig-error-16", tsig.signed(error=16), OK, OK,
+         "NOERROR signed(BADSIG) AA"),
+    Case("tsig-error-18", tsig.signed(error=18), OK, OK,
+         "NOERROR signed(BADTIME) AA"),
     *each("other-data", {"3": tsig.signed(other=bytes(3)),
                          "6": tsig.signed(other=bytes(6))}, OK, OK, PDNS_NO),
 
     # Who may change what
-    Row("unsigned", lambda: golden(), "REFUSED bare", "NOTAUTH bare", PDNS_NO),
-    Row("unserved-zone", lambda: sign(message([address("h1.nope.test")],
-                                              zone="nope.test")),
-        "NOTAUTH signed", "NOTAUTH bare", "NOTAUTH signed AA"),
-    Row("denied-key", tsig.signed(BARRED_KEY), "REFUSED signed", BADKEY,
-        "REFUSED signed AA", BARRED_KEY),
-    Row("out-of-zone", lambda: udp.add(address(udp.OUTSIDE)), "NOTZONE signed",
-        "NOTZONE signed", "NOTZONE signed AA"),
+    Case("unsigned", lambda: golden(), "REFUSED bare", "NOTAUTH bare", PDNS_NO),
+    Case("unserved-zone", lambda: sign(message([address("h1.nope.test")],
+                                               zone="nope.test")),
+         "NOTAUTH signed", "NOTAUTH bare", "NOTAUTH signed AA"),
+    Case("denied-key", tsig.signed(BARRED_KEY), "REFUSED signed", BADKEY,
+         "REFUSED signed AA", BARRED_KEY),
+    Case("out-of-zone", lambda: udp.add(address(udp.OUTSIDE)), "NOTZONE signed",
+         "NOTZONE signed", "NOTZONE signed AA"),
 
     # RFC 2136's own rules
-    Row("no-zone", lambda: sign(golden(zone=[])), "FORMERR signed zoneless",
-        NO_ZONE, "-"),
-    Row("two-zones", lambda: sign(golden(zone=[question(wire.ZONE)] * 2)),
-        BROKEN,
-        "-", "-"),
-    Row("zone-type-A", with_zone(question(wire.ZONE, A)), "FORMERR signed",
-        BROKEN,
-        "FORMERR signed AA"),
-    Row("zone-class-CH", with_zone(question(wire.ZONE, SOA, CH)),
-        "NOTIMP signed",
-        "NOTIMP bare", "NOTAUTH signed AA"),
+    Case("no-zone", lambda: sign(golden(zone=[])), "FORMERR signed zoneless",
+         NO_ZONE, "-"),
+    Case("two-zones", lambda: sign(golden(zone=[question(wire.ZONE)] * 2)),
+         BROKEN,
+         "-", "-"),
+    Case("zone-type-A", with_zone(question(wire.ZONE, A)), "FORMERR signed",
+         BROKEN,
+         "FORMERR signed AA"),
+    Case("zone-class-CH", with_zone(question(wire.ZONE, SOA, CH)),
+         "NOTIMP signed",
+         "NOTIMP bare", "NOTAUTH signed AA"),
     *each("A-rdlength", {str(n): add(udp.H1, A, bytes(n)) for n in (0, 3, 5)},
           BROKEN, BROKEN, "SERVFAIL signed AA"),
-    Row("delete-with-ttl", lambda: udp.add(rr(udp.H1, A, ANY, 5)),
-        "FORMERR signed", OK,
-        "FORMERR signed AA"),
-    Row("delete-without-rdata", lambda: udp.add(rr(udp.H1, A, NONE, 0)), BROKEN,
-        OK,
-        "SERVFAIL signed AA"),
-    Row("unknown-type", add(udp.H1, udp.OPAQUE, b"\1\2\3\4"), OK, OK,
-        "FORMERR signed AA"),
+    Case("delete-with-ttl", lambda: udp.add(rr(udp.H1, A, ANY, 5)),
+         "FORMERR signed", OK,
+         "FORMERR signed AA"),
+    Case("delete-without-rdata", lambda: udp.add(rr(udp.H1, A, NONE, 0)),
+         BROKEN,
+         OK,
+         "SERVFAIL signed AA"),
+    Case("unknown-type", add(udp.H1, udp.OPAQUE, b"\1\2\3\4"), OK, OK,
+         "FORMERR signed AA"),
 
     # Structure
     *each("overrun", {
@@ -229,7 +235,7 @@ TABLE = [
         "RDLENGTH": lambda: udp.add(rr(udp.H1, A, rdata=bytes(4),
                                        rdlength=400)),
         "cut": lambda: sign(golden())[:-10]}, BROKEN, BROKEN, "-"),
-    Row("overrun-ZOCOUNT", udp.counts(65535), BROKEN, "-", "-"),
+    Case("overrun-ZOCOUNT", udp.counts(65535), BROKEN, "-", "-"),
     *each("trailing-bytes", {str(n): lambda n=n: sign(golden()) + bytes(n)
                              for n in (1, 8, 20)}, OK, BROKEN, OK_AA),
     *each("bad-zone-name", {name: udp.zone_entry(octets) for name, octets in {
@@ -238,90 +244,90 @@ TABLE = [
     *each("bad-owner", {name: udp.owner(octets) for name, octets in {
         "loop": b"\xc0\x1e", "forward": b"\xc0\x2c", **NAMES}.items()},
           BROKEN, BROKEN, "-"),
-    Row("owner-length-255", udp.owner(udp.labels(255 - 14) + udp.TO_ZONE), OK,
-        OK,
-        OK_AA),
-    Row("owner-length-256", udp.owner(udp.labels(256 - 14) + udp.TO_ZONE),
-        BROKEN,
-        BROKEN, "-"),
+    Case("owner-length-255", udp.owner(udp.labels(255 - 14) + udp.TO_ZONE), OK,
+         OK,
+         OK_AA),
+    Case("owner-length-256", udp.owner(udp.labels(256 - 14) + udp.TO_ZONE),
+         BROKEN,
+         BROKEN, "-"),
 
     # Header
     *each("short-header", {str(n): golden()[:n] for n in (0, 1, 2, 11)},
           "-", "-", "-"),
     *each("response", {"signed": udp.with_flags(0x8000),
                        "bare": lambda: golden(flags=0xa800)}, "-", "-", "-"),
-    Row("flag-TC", udp.with_flags(TC), OK, OK, "-"),
-    Row("rcode-set", lambda: sign(message([address(X44)],
-                                          flags=wire.UPDATE_FLAGS | 5)),
-        OK + "; = 192.0.2.1", "REFUSED signed; = 192.0.2.1",
-        OK_AA + "; = 192.0.2.1", talk=and_query(X44, "A")),
+    Case("flag-TC", udp.with_flags(TC), OK, OK, "-"),
+    Case("rcode-set", lambda: sign(message([address(X44)],
+                                           flags=wire.UPDATE_FLAGS | 5)),
+         OK + "; = 192.0.2.1", "REFUSED signed; = 192.0.2.1",
+         OK_AA + "; = 192.0.2.1", talk=and_query(X44, "A")),
     *each("flag", {bit: udp.with_flags(BITS[bit])
                    for bit in ("AA", "RA", "Z", "AD")}, OK, OK, OK_AA),
-    Row("flag-RD", udp.with_flags(BITS["RD"]), OK, OK + " RD", OK_AA + " RD"),
-    Row("flag-CD", udp.with_flags(BITS["CD"]), OK, OK + " CD", OK_AA),
+    Case("flag-RD", udp.with_flags(BITS["RD"]), OK, OK + " RD", OK_AA + " RD"),
+    Case("flag-CD", udp.with_flags(BITS["CD"]), OK, OK + " CD", OK_AA),
     *each("opcode", {str(n): lambda n=n: udp.opcode(n)
                      for n in (1, 2, 6, 7, 15)},
           "NOTIMP bare zoneless", "NOTIMP bare", "-"),
     *each("opcode-signed", {str(n): lambda n=n: sign(udp.opcode(n))
                             for n in (1, 2, 6, 7, 15)},
           "NOTIMP signed zoneless", "NOTIMP bare", "-"),
-    Row("notify", lambda: udp.opcode(4), "NOERROR bare AA", "NOTAUTH bare",
-        PDNS_NO),
+    Case("notify", lambda: udp.opcode(4), "NOERROR bare AA", "NOTAUTH bare",
+         PDNS_NO),
 
     # EDNS, SIG(0)
-    Row("opt", tsig.with_opt(), OK + " OPT", OK, OK_AA + " OPT"),
-    Row("two-opts", lambda: sign(golden(additional=[opt(), opt()])), BROKEN,
-        BROKEN, OK_AA + " OPT"),
-    Row("edns-version-1", tsig.with_opt(version=1), "BADVERS bare OPT",
-        "BADVERS bare OPT", "BADVERS bare AA OPT"),
-    Row("option-overrun", tsig.with_opt(struct.pack(">HH", 3, 255)), BROKEN,
-        BROKEN,
-        OK_AA + " OPT"),
-    Row("short-cookie", tsig.with_opt(tsig.option(10, bytes(3))),
-        "FORMERR bare OPT",
-        OK, OK_AA + " OPT"),
-    Row("sig0", lambda: golden(additional=[tsig.sig0()]), "REFUSED bare",
-        "NOTAUTH bare", PDNS_NO),
-    Row("sig0-and-tsig", lambda: sign(golden(additional=[tsig.sig0()])),
-        "SERVFAIL bare", OK, OK_AA),
+    Case("opt", tsig.with_opt(), OK + " OPT", OK, OK_AA + " OPT"),
+    Case("two-opts", lambda: sign(golden(additional=[opt(), opt()])), BROKEN,
+         BROKEN, OK_AA + " OPT"),
+    Case("edns-version-1", tsig.with_opt(version=1), "BADVERS bare OPT",
+         "BADVERS bare OPT", "BADVERS bare AA OPT"),
+    Case("option-overrun", tsig.with_opt(struct.pack(">HH", 3, 255)), BROKEN,
+         BROKEN,
+         OK_AA + " OPT"),
+    Case("short-cookie", tsig.with_opt(tsig.option(10, bytes(3))),
+         "FORMERR bare OPT",
+         OK, OK_AA + " OPT"),
+    Case("sig0", lambda: golden(additional=[tsig.sig0()]), "REFUSED bare",
+         "NOTAUTH bare", PDNS_NO),
+    Case("sig0-and-tsig", lambda: sign(golden(additional=[tsig.sig0()])),
+         "SERVFAIL bare", OK, OK_AA),
 
     # Size, names in RDATA
     *each("size", {str(n): padded(n) for n in (600, 1232)}, OK, OK, OK_AA),
     *each("size", {str(n): padded(n) for n in (1233, 1700, 55000)}, OK, OK,
           "-"),
-    Row("pointer-into-tsig", udp.pointer_behind, BROKEN, BROKEN, "-"),
+    Case("pointer-into-tsig", udp.pointer_behind, BROKEN, BROKEN, "-"),
     compressed(wire.PTR), compressed(wire.SRV, bytes(6)),
     compressed(MX, bytes(2)), compressed(DNAME),
 
     # Once more, and earlier
-    Row("replay", lambda: [when_unused("x58." + wire.ZONE)] * 2,
-        OK + "; YXDOMAIN signed", OK + "; YXDOMAIN signed",
-        OK_AA + "; YXDOMAIN signed AA"),
-    Row("earlier-time", lambda: [sign(golden()), tsig.shifted(-5)()],
-        times(2, OK),
-        times(2, OK), OK_AA + "; NOERROR signed its-time AA"),
+    Case("replay", lambda: [when_unused("x58." + wire.ZONE)] * 2,
+         OK + "; YXDOMAIN signed", OK + "; YXDOMAIN signed",
+         OK_AA + "; YXDOMAIN signed AA"),
+    Case("earlier-time", lambda: [sign(golden()), tsig.shifted(-5)()],
+         times(2, OK),
+         times(2, OK), OK_AA + "; NOERROR signed its-time AA"),
 
     # TCP
-    Row("tcp-pipeline", lambda: [sign(golden()) for _ in range(40)],
-        times(40, OK),
-        times(40, OK), times(40, OK_AA), talk=by_tcp()),
+    Case("tcp-pipeline", lambda: [sign(golden()) for _ in range(40)],
+         times(40, OK),
+         times(40, OK), times(40, OK_AA), talk=by_tcp()),
     *each("tcp-short", {str(n): lambda n=n: [golden()[:n], sign(golden())]
                         for n in (0, 11)}, "closed", "closed", "closed",
           talk=by_tcp()),
-    Row("tcp-malformed",
-        lambda: [udp.zone_entry(udp.TO_ZONE)(), sign(golden())],
-        f"{NO_ZONE}; {OK}", "closed", "closed", talk=by_tcp()),
-    Row("tcp-octets", lambda: sign(golden()), OK, OK, OK_AA,
-        talk=by_tcp(send_single_octets)),
-    Row("tcp-half-close", lambda: sign(golden()), OK, OK, OK_AA,
-        talk=by_tcp(send_and_close)),
+    Case("tcp-malformed",
+         lambda: [udp.zone_entry(udp.TO_ZONE)(), sign(golden())],
+         f"{NO_ZONE}; {OK}", "closed", "closed", talk=by_tcp()),
+    Case("tcp-octets", lambda: sign(golden()), OK, OK, OK_AA,
+         talk=by_tcp(send_single_octets)),
+    Case("tcp-half-close", lambda: sign(golden()), OK, OK, OK_AA,
+         talk=by_tcp(send_and_close)),
 
     # Not in that section
-    Row("zone-class-ANY", with_zone(question(wire.ZONE, SOA, ANY)), NO_ZONE,
-        "FORMERR signed", "NOTAUTH signed AA"),
-    Row("failed-prerequisite",
-        lambda: sign(golden(prereqs=[rr(wire.ZONE, ANY, NONE, 0)])),
-        "YXDOMAIN signed", "YXDOMAIN signed", "YXDOMAIN signed AA"),
+    Case("zone-class-ANY", with_zone(question(wire.ZONE, SOA, ANY)), NO_ZONE,
+         "FORMERR signed", "NOTAUTH signed AA"),
+    Case("failed-prerequisite",
+         lambda: sign(golden(prereqs=[rr(wire.ZONE, ANY, NONE, 0)])),
+         "YXDOMAIN signed", "YXDOMAIN signed", "YXDOMAIN signed AA"),
 ]
 CASES = [(row, kind) for row in TABLE for kind in SERVERS
          if getattr(row, kind) is not None]

@@ -94,7 +94,7 @@ class Site:
         wait_until(lambda: len(found()) >= count, 60, f"{count} log lines")
         return found()
 
-    def assert_answers(self, *expected):
+    def assert_responds(self, *expected):
         """These (zone, RCODE), and no others."""
         found = self.outcomes(len(expected))
         assert sorted(o[:2] for o in found) == sorted(expected)
@@ -135,7 +135,7 @@ def test_ipv4_lease_is_added(site):
     done = s.add(LAPTOP)
     assert done.result == "ADD_SUCCEEDED"
     s.wait_until_all_hold(lease(*LAPTOP))
-    s.assert_answers(*ADDED)
+    s.assert_responds(*ADDED)
     assert s.servers[0].rows() == s.servers[1].rows()
 
 
@@ -163,7 +163,7 @@ def test_owner_replaces_its_address(site):
     assert s.add(LAPTOP).result == "ADD_SUCCEEDED"
     assert s.add(LAPTOP_MOVED).result == "ADD_SUCCEEDED"
     s.wait_until_all_hold(lease(*LAPTOP_MOVED) | reverse(*LAPTOP))
-    s.assert_answers(*ADDED, (FORWARD, "YXDOMAIN"), *ADDED)
+    s.assert_responds(*ADDED, (FORWARD, "YXDOMAIN"), *ADDED)
 
 
 def test_lease_moves_to_a_new_address(site):
@@ -183,7 +183,7 @@ def test_name_of_another_client_is_not_replaced(site):
     assert "DHCP_DDNS_FORWARD_REPLACE_REJECTED" in done.log
     assert re.search(r"laptop\.example\.org\., with an RCODE: 8\b", done.log)
     s.wait_until_all_hold(lease(*LAPTOP))
-    s.assert_answers(*ADDED, (FORWARD, "YXDOMAIN"), (FORWARD, "NXRRSET"))
+    s.assert_responds(*ADDED, (FORWARD, "YXDOMAIN"), (FORWARD, "NXRRSET"))
 
 
 def test_lease_is_removed(site):
@@ -262,7 +262,7 @@ def come_back(server):
 STRATEGIES = ["available", "any"]
 PHONE = ("client-3", "phone.example.org.", "192.0.2.13")
 TABLET = ("client-4", "tablet.example.org.", "192.0.2.14")
-TAKEN = ("client-5", "phone.example.org.", "192.0.2.15")
+ACCEPTED = ("client-5", "phone.example.org.", "192.0.2.15")
 
 
 @pytest.mark.parametrize("strategy", STRATEGIES)
@@ -280,10 +280,10 @@ def test_rolling_reboot_loses_no_lease(site, strategy, leave):
     assert s.add(LAPTOP_MOVED).result == "ADD_SUCCEEDED"
     assert s.add(THIEF).result == "ADD_FAILED"
     assert s.remove(PHONE).result == "REMOVE_SUCCEEDED"
-    assert s.add(TAKEN).result == "ADD_SUCCEEDED"
+    assert s.add(ACCEPTED).result == "ADD_SUCCEEDED"
     come_back(first)
     now = (lease(*LAPTOP_MOVED) | reverse(*LAPTOP) | lease(*TABLET)
-           | lease(*TAKEN))
+           | lease(*ACCEPTED))
     s.wait_until_all_hold(now)
 
     leave(second)

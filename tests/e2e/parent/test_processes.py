@@ -18,10 +18,10 @@ import pytest
 
 import fake
 import wire
-from expect import SIGNED, check
-from client import PATIENCE, Tcp
-from daemon_util import (assert_answers, is_running, needs_root, update,
+from client import TIMEOUT_S, Tcp
+from daemon_util import (assert_responds, is_running, needs_root, update,
                          wait_for, wait_for_counters)
+from expect import SIGNED, check
 from fake import FakeTarget, Gate
 from mux import BINARY, ROOT, Mux
 from namespace import free_port
@@ -49,7 +49,7 @@ def test_shutdown_completes_inflight_updates(start, targets, how):
         gate.open()
         check(udp.receive(), by_udp, SIGNED())
         check(tcp.receive(), by_tcp, SIGNED())
-    assert daemon.process.wait(PATIENCE) == 0
+    assert daemon.process.wait(TIMEOUT_S) == 0
 
 
 def test_shutdown_time_is_bounded(start, targets):
@@ -75,7 +75,7 @@ def test_idle_shutdown_is_quick(start, targets):
 
 def test_sigusr1_logs_counters(start, targets):
     daemon = start(targets("one"))
-    assert_answers(daemon.udp)
+    assert_responds(daemon.udp)
 
     wait_for_counters(daemon, lambda c: c["accepted"] == 1)
 
@@ -115,12 +115,12 @@ def test_signal_storm_is_survived(start, targets):
         for worker in workers:
             os.kill(worker, storm[i % len(storm)])
         if i % 5000 == 0:
-            assert_answers(daemon.udp)
+            assert_responds(daemon.udp)
     assert daemon.workers() == workers
     os.kill(workers[0], signal.SIGKILL)
     wait_for(lambda: len(set(daemon.workers()) - {workers[0]}) == 2,
              "no new worker")
-    assert_answers(daemon.udp)
+    assert_responds(daemon.udp)
     assert len(daemon.log.lines) < 100000
 
 
@@ -135,8 +135,8 @@ def test_killed_worker_is_replaced(start, targets):
              "no new worker")
     daemon.wait_log("worker 0.* killed by signal 9")
     for _ in range(30):  # both workers get some
-        assert_answers(daemon.udp)
-    assert_answers(daemon.tcp, Tcp)
+        assert_responds(daemon.udp)
+    assert_responds(daemon.tcp, Tcp)
     assert old[1] in daemon.workers(), "the other one was not disturbed"
 
 
@@ -145,7 +145,7 @@ def test_killed_worker_restarts_with_backoff(start, targets):
     daemon = start(targets("one"))
     for delay in (100, 200, 400, 800):
         worker, = wait_for(daemon.workers, "no worker")
-        assert_answers(daemon.udp)
+        assert_responds(daemon.udp)
         begun = time.monotonic()
         os.kill(worker, signal.SIGKILL)
         wait_for(lambda: daemon.workers() not in ([], [worker]),
@@ -170,7 +170,7 @@ def test_workers_end_with_the_parent(start, targets):
     daemon = start(targets("one"), workers=2)
     workers = daemon.workers()
     daemon.process.kill()
-    daemon.process.wait(PATIENCE)
+    daemon.process.wait(TIMEOUT_S)
     wait_for(lambda: not any(map(is_running, workers)), "workers live on")
 
 
@@ -212,7 +212,7 @@ def test_worker_sending_invalid_messages_is_replaced(start, targets, octets):
              "no new worker")
     assert good in daemon.workers()
     daemon.wait_log(r"worker 0 sends rubbish: killed")
-    assert_answers(daemon.udp)
+    assert_responds(daemon.udp)
 
 
 def sockets_of(pid):
@@ -253,8 +253,8 @@ def test_listeners_damaged_by_a_worker_are_restored(start, targets, spoil):
             spoil(sock)
         end(bad)
         wait_for(lambda: bad not in (daemon.workers() or [bad]), "no other")
-        assert_answers(server)
-        assert_answers(server, Tcp)
+        assert_responds(server)
+        assert_responds(server, Tcp)
 
 
 SANITIZERS = {"libasan", "libubsan", "libtsan"}
@@ -290,8 +290,8 @@ def test_workers_inherit_no_extra_descriptors(start, targets):
 
 
 def open_pipes(pid):
-    folder = pathlib.Path(f"/proc/{pid}/fd")
-    links = [os.readlink(entry) for entry in folder.iterdir()]
+    directory = pathlib.Path(f"/proc/{pid}/fd")
+    links = [os.readlink(entry) for entry in directory.iterdir()]
     assert not any("ddns-mux.conf" in link for link in links)
     return {link for link in links if link.startswith("pipe:")}
 
@@ -320,11 +320,11 @@ def test_privileges_are_dropped(start, targets):
         assert who["Gid"] == [str(nobody.pw_gid)] * 4
         assert set(who["Groups"]) <= {str(nobody.pw_gid)}
         assert int(who["CapEff"][0], 16) == 0
-    assert_answers(daemon.udp)
+    assert_responds(daemon.udp)
     worker = daemon.workers()[0]
     os.kill(worker, signal.SIGKILL)  # a new one can be made without root
     wait_for(lambda: len(set(daemon.workers()) - {worker}) == 2, "no worker")
-    assert_answers(daemon.udp)
+    assert_responds(daemon.udp)
 
 
 def test_core_dumps_are_disabled(start, targets):
@@ -350,10 +350,10 @@ def test_secrets_are_not_in_the_log(stack):
                                      options=("-vv",)))
     good = update()
     with daemon.udp_client() as client:
-        check(client.ask(good), good, SIGNED())
-        client.at_once(sign(golden(), mac=lambda m: bytes(32)))
-        client.at_once(sign(golden(), time=1700000000))
-        one.reset(fake.odd(mac=lambda m: bytes(32)))
+        check(client.exchange(good), good, SIGNED())
+        client.exchange_now(sign(golden(), mac=lambda m: bytes(32)))
+        client.exchange_now(sign(golden(), time=1700000000))
+        one.reset(fake.custom_reply(mac=lambda m: bytes(32)))
         client.send(update())
         daemon.wait_log("wrong MAC in the answer")
     daemon.stop()

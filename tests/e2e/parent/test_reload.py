@@ -11,10 +11,10 @@ import pytest
 import fake
 import mux
 import wire
-from expect import SIGNED, check
-from client import PATIENCE, Closed, Tcp, Udp
-from daemon_util import (assert_answers, is_running, needs_root, update,
+from client import TIMEOUT_S, Closed, Tcp, Udp
+from daemon_util import (assert_responds, is_running, needs_root, update,
                          wait_for)
+from expect import SIGNED, check
 from fake import Gate
 from wire import Key, address, golden, sign
 
@@ -41,7 +41,7 @@ def refused(daemon, text, reason):
     daemon.wait_log("not reloaded: the former configuration stays",
                     start=mark)
     assert set(workers) <= set(daemon.workers())
-    assert_answers(daemon.udp)
+    assert_responds(daemon.udp)
 
 
 def ended(daemon, workers):
@@ -60,7 +60,7 @@ def test_target_is_added(start, targets):
     daemon.wait_log("reload: target two: added", start=mark)
     ended(daemon, old)
     assert len(daemon.workers()) == 2
-    assert_answers(daemon.udp)
+    assert_responds(daemon.udp)
     assert len(two.received) == 1
 
 
@@ -71,7 +71,7 @@ def test_targets_are_removed_and_changed(start, targets):
     daemon.wait_log("reload: target two: removed", start=mark)
     daemon.wait_log("reload: target one: timeout_ms: 5000 -> 1234",
                     start=mark)
-    assert_answers(daemon.udp)
+    assert_responds(daemon.udp)
     assert not two.received
 
 
@@ -81,14 +81,14 @@ def test_keys_are_replaced(start, targets):
     daemon = start([one])
     by_other = sign(golden(), key=OTHER_KEY)
     with daemon.udp_client() as client:
-        assert wire.parse(client.ask(by_other)).rcode == wire.NOTAUTH
+        assert wire.parse(client.exchange(by_other)).rcode == wire.NOTAUTH
     mark = reload(daemon, [one], [OTHER_KEY])
     daemon.wait_log("reload: key key.example.: removed", start=mark)
     daemon.wait_log("reload: key other.example.: added", start=mark)
     with daemon.udp_client() as client:
         by_other = sign(golden(), key=OTHER_KEY)
-        check(client.ask(by_other), by_other, SIGNED(), key=OTHER_KEY)
-        assert wire.parse(client.ask(update())).rcode == wire.NOTAUTH
+        check(client.exchange(by_other), by_other, SIGNED(), key=OTHER_KEY)
+        assert wire.parse(client.exchange(update())).rcode == wire.NOTAUTH
 
 
 def test_changed_secret_is_not_logged(start, targets):
@@ -121,8 +121,8 @@ def test_number_of_workers_changes(start, targets, before, after):
     ended(daemon, old)
     wait_for(lambda: len(daemon.workers()) == after, "workers that stay")
     for _ in range(40):
-        assert_answers(daemon.udp)
-    assert_answers(daemon.tcp, Tcp)
+        assert_responds(daemon.udp)
+    assert_responds(daemon.tcp, Tcp)
 
 
 def test_listeners_change(start, targets):
@@ -133,13 +133,13 @@ def test_listeners_change(start, targets):
     mark = reload(daemon, [one], listen_udp=["127.0.0.1:0", "127.0.0.2:0"])
     ended(daemon, old)
     _, second = daemon.listeners("udp")
-    assert_answers(first)
-    assert_answers(second)
+    assert_responds(first)
+    assert_responds(second)
     assert not daemon.log.find("listening on tcp", mark), "bound again"
     old = daemon.workers()
     reload(daemon, [one], listen_udp="127.0.0.2:0")
     ended(daemon, old)
-    assert_answers(second)
+    assert_responds(second)
     wait_for(lambda: is_refused(first), "it is still listened there")
 
 
@@ -173,7 +173,7 @@ def test_missing_file_changes_nothing(start, targets):
     daemon.process.send_signal(signal.SIGHUP)
     daemon.wait_log("ddns-mux.conf: No such file", start=mark)
     daemon.wait_log("not reloaded", start=mark)
-    assert_answers(daemon.udp)
+    assert_responds(daemon.udp)
 
 
 @pytest.mark.parametrize("name", [".", "..", "", "/", "fifo"])
@@ -181,7 +181,7 @@ def test_include_of_a_special_file_is_rejected(start, targets, name):
     """libconfig ends the process on a directory, and waits on a FIFO."""
     one, = targets("one")
     daemon = start([one])
-    os.mkfifo(daemon.folder / "fifo")
+    os.mkfifo(daemon.directory / "fifo")
     refused(daemon, mux.config_text([one]) + f'@include "{name}"\n',
             "ddns-mux.conf: can't be read")
     done = mux.run("-n", "-f", str(daemon.file))
@@ -210,7 +210,7 @@ def test_failed_reload_suggests_a_remedy(start, targets):
 def test_privileged_port_requires_a_restart(start, targets):
     one, = targets("one")
     daemon = start([one], user="nobody")
-    os.chmod(daemon.folder, 0o755)
+    os.chmod(daemon.directory, 0o755)
     os.chown(daemon.file, 65534, 65534)
     refused(daemon, mux.config_text([one], user="nobody", listen_udp=[
         "127.0.0.1:0", "127.0.0.1:53"]),
@@ -241,7 +241,7 @@ def test_inflight_update_is_completed(start, targets):
         check(udp.receive(), by_udp, SIGNED())
         check(tcp.receive(), by_tcp, SIGNED())
         assert tcp.is_closed(), "its generation has ended"
-        assert_answers(daemon.udp)
+        assert_responds(daemon.udp)
     assert len(two.received) == 1
     ended(daemon, old)
 
@@ -258,7 +258,7 @@ def test_reload_with_a_dead_target_does_not_wait(start, targets):
             one.wait()
         reload(daemon, [one])
     reload(daemon, [two])
-    assert_answers(daemon.udp)
+    assert_responds(daemon.udp)
 
 
 def test_shutdown_stops_every_generation(start, targets):
@@ -288,11 +288,11 @@ def test_shutdown_during_a_reload_is_quick(start, targets):
 def test_counters_survive_a_reload(start, targets):
     one, two = targets("one", "two")
     daemon = start([one])
-    assert_answers(daemon.udp)
+    assert_responds(daemon.udp)
     old = daemon.workers()
     reload(daemon, [two, one])
     ended(daemon, old)
-    assert_answers(daemon.udp)
+    assert_responds(daemon.udp)
     daemon.stop()
     line = daemon.log.find("statistics: .*").string
     assert "accepted=2 " in line
@@ -303,7 +303,7 @@ def test_counters_survive_a_reload(start, targets):
 # A storm
 
 
-class Asker(threading.Thread):
+class LoadClient(threading.Thread):
     """Asks one update after another; each has to be answered NOERROR."""
 
     def __init__(self, server, how):
@@ -322,25 +322,25 @@ class Asker(threading.Thread):
 
     def end(self):
         self.is_over.set()
-        self.join(2 * PATIENCE)
+        self.join(2 * TIMEOUT_S)
         assert not self.is_alive(), "hangs"
         assert self.problem is None, repr(self.problem)
 
 
-def ask_udp(asker):
+def exchange_udp(asker):
     request = sign(golden(updates=[address("u." + wire.ZONE)]))
     with Udp(asker.server) as client:
-        check(client.ask(request), request, SIGNED())
+        check(client.exchange(request), request, SIGNED())
 
 
-def ask_tcp(asker):
+def exchange_tcp(asker):
     """A server may close a connection that owes nothing (RFC 7766 6.2.4):
     what it has not answered by then was not taken."""
     request = sign(golden(updates=[address("t." + wire.ZONE)]))
     for _ in range(20):
         try:
             with Tcp(asker.server) as client:
-                check(client.ask(request), request, SIGNED())
+                check(client.exchange(request), request, SIGNED())
                 return
         except Closed:
             continue
@@ -367,8 +367,9 @@ def test_reload_storm_loses_no_update(start, targets, period_s):
                 dict(targets=[one], nonsense=1)]
     daemon = start([one], workers=2)
     before = descriptors(daemon.pid)
-    askers = [Asker(daemon.udp, ask_udp), Asker(daemon.udp, ask_udp),
-              Asker(daemon.tcp, ask_tcp)]
+    askers = [LoadClient(daemon.udp, exchange_udp),
+              LoadClient(daemon.udp, exchange_udp),
+              LoadClient(daemon.tcp, exchange_tcp)]
     for asker in askers:
         asker.start()
 
@@ -380,7 +381,7 @@ def test_reload_storm_loses_no_update(start, targets, period_s):
                 and all(asker.count > 10 or asker.problem for asker in askers))
     until, n = time.monotonic() + STORM_S, 0
     while time.monotonic() < until or not is_enough():
-        assert time.monotonic() < until + 2 * PATIENCE, "it stands still"
+        assert time.monotonic() < until + 2 * TIMEOUT_S, "it stands still"
         if n % 2:
             daemon.rewrite(**variants[n // 2 % 4])
         daemon.process.send_signal(signal.SIGHUP)

@@ -13,9 +13,9 @@ import pytest
 
 import mux
 import wire
-from expect import SIGNED, check
 from client import Tcp
-from daemon_util import assert_answers, is_running, needs_root, wait_for
+from daemon_util import assert_responds, is_running, needs_root, wait_for
+from expect import SIGNED, check
 from mux import children, run
 from namespace import free_port
 from wire import address, message, sign
@@ -129,17 +129,17 @@ def test_address_in_use_is_an_error(file, start, targets):
     taken = f"127.0.0.1:{daemon.udp[1]}"
     done = run("-d", "-f", file(listen_udp=taken, listen_tcp=[]))
     assert done.returncode == 1 and taken in done.stderr
-    assert_answers(daemon.udp)
+    assert_responds(daemon.udp)
 
 
 @needs_root
 def test_state_dir_in_use_is_an_error(file, start, targets, tmp_path):
     """Two daemons with the same records would spoil them."""
-    folder = str(tmp_path / "state")
-    start(targets("one"), state_dir=folder)
-    done = run("-f", file(state_dir=folder), "-p", str(tmp_path / "pid"))
+    directory = str(tmp_path / "state")
+    start(targets("one"), state_dir=directory)
+    done = run("-f", file(state_dir=directory), "-p", str(tmp_path / "pid"))
     assert done.returncode == 1
-    assert f"state_dir {folder}: another ddns-mux uses it" in done.stderr
+    assert f"state_dir {directory}: another ddns-mux uses it" in done.stderr
 
 
 def test_closed_standard_descriptors_are_not_reused(file, tmp_path):
@@ -190,9 +190,9 @@ def test_every_listener_responds(start, targets):
     assert [host for host, _ in udp] == ["127.0.0.1", "127.0.0.3", "::1"]
     assert len(tcp) == 3
     for server in udp:
-        assert_answers(server)
+        assert_responds(server)
     for server in tcp:
-        assert_answers(server, Tcp)
+        assert_responds(server, Tcp)
 
 
 @pytest.mark.parametrize("asked", ["127.0.0.1", "127.0.0.2", "127.3.2.1"])
@@ -200,14 +200,14 @@ def test_wildcard_responds_from_the_destination_address(start, targets, asked):
     """A connected client would not see an answer from elsewhere."""
     daemon = start(targets("one"), listen_udp="0.0.0.0:0",
                    listen_tcp="0.0.0.0:0")
-    assert_answers((asked, daemon.udp[1]))
-    assert_answers((asked, daemon.tcp[1]), Tcp)
+    assert_responds((asked, daemon.udp[1]))
+    assert_responds((asked, daemon.tcp[1]), Tcp)
 
 
 @needs_ipv6
 def test_ipv6_wildcard_listener_responds(start, targets):
     daemon = start(targets("one"), listen_udp="[::]:0", listen_tcp=[])
-    assert_answers(("::1", daemon.udp[1]))
+    assert_responds(("::1", daemon.udp[1]))
 
 
 def test_two_workers_share_the_load(start, targets):
@@ -219,7 +219,7 @@ def test_two_workers_share_the_load(start, targets):
         request = sign(message(zone=f"z{i}.test",
                                updates=[address(f"h.z{i}.test")]))
         with daemon.udp_client() as client:
-            check(client.ask(request), request, SIGNED())
+            check(client.exchange(request), request, SIGNED())
     wait_for(lambda: len(logging_roles(daemon)) == 2, "one worker idles")
 
 
@@ -235,13 +235,13 @@ def logging_roles(daemon):
 class Detached:
     """A ddns-mux in the background, with an address known beforehand."""
 
-    def __init__(self, folder, target, **settings):
+    def __init__(self, directory, target, **settings):
         self.server = "127.0.0.1", free_port()
-        self.pid_file = folder / "ddns-mux.pid"
+        self.pid_file = directory / "ddns-mux.pid"
         text = mux.config_text(
             [target], listen_udp="{}:{}".format(*self.server),
             listen_tcp="{}:{}".format(*self.server), workers=2, **settings)
-        self.file = mux.write_secret(folder / "ddns-mux.conf", text)
+        self.file = mux.write_secret(directory / "ddns-mux.conf", text)
 
     def start(self):
         return run("-f", str(self.file), "-p", str(self.pid_file))
@@ -270,8 +270,8 @@ def fixture_detached(stack, tmp_path, targets):
 
 def test_exit_0_means_ready(detached):
     """The very first datagram after the start is answered."""
-    assert_answers(detached.server)
-    assert_answers(detached.server, Tcp)
+    assert_responds(detached.server)
+    assert_responds(detached.server, Tcp)
 
 
 def test_pid_file_contains_the_pid(detached):
@@ -296,7 +296,7 @@ def test_second_instance_is_refused(detached):
     assert second.returncode == 1
     assert str(detached.pid_file) in second.stderr
     assert detached.pid_file.read_text() == f"{detached.pid}\n"
-    assert_answers(detached.server)
+    assert_responds(detached.server)
 
 
 def refused_pid_file(tmp_path, target, make):
@@ -329,7 +329,7 @@ def test_read_lock_on_pid_file_does_not_block_startup(tmp_path, targets):
     with open(daemon.pid_file, encoding="ascii") as reader:
         fcntl.flock(reader, fcntl.LOCK_EX | fcntl.LOCK_NB)
         with daemon:
-            assert_answers(daemon.server)
+            assert_responds(daemon.server)
 
 
 def test_background_start_reports_configuration_errors(tmp_path, targets):

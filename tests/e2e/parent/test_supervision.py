@@ -14,8 +14,8 @@ import pytest
 import fake
 import mux
 import wire
-from client import PATIENCE
-from daemon_util import (assert_answers, is_running, needs_root, update,
+from client import TIMEOUT_S
+from daemon_util import (assert_responds, is_running, needs_root, update,
                          wait_for)
 from mux import run
 
@@ -32,7 +32,7 @@ def test_hung_worker_is_replaced(start, targets):
     wait_for(lambda: len(set(daemon.workers()) - {hung}) == 2, "no new one")
     assert other in daemon.workers()
     for _ in range(20):
-        assert_answers(daemon.udp)
+        assert_responds(daemon.udp)
 
 
 def test_resumed_parent_kills_no_worker(start, targets):
@@ -42,7 +42,7 @@ def test_resumed_parent_kills_no_worker(start, targets):
     os.kill(daemon.pid, signal.SIGSTOP)
     time.sleep(11)  # longer than a worker may be silent
     os.kill(daemon.pid, signal.SIGCONT)
-    assert_answers(daemon.udp)
+    assert_responds(daemon.udp)
     time.sleep(0.3)  # long enough for a hasty parent
     assert daemon.workers() == workers
 
@@ -53,13 +53,13 @@ def test_killed_parent_leaves_no_worker_or_socket(start, targets):
     first = start([one], workers=2, control_socket=True)
     workers, (host, port) = first.workers(), first.udp
     first.process.kill()
-    first.process.wait(PATIENCE)
+    first.process.wait(TIMEOUT_S)
     begun = time.monotonic()
     wait_for(lambda: not any(map(is_running, workers)), "they live on")
     assert time.monotonic() - begun < AT_ONCE
     second = start([one], workers=2, listen_udp=f"{host}:{port}",
                    control_socket=str(first.socket))
-    assert_answers(second.udp)
+    assert_responds(second.udp)
 
 
 @needs_root
@@ -69,7 +69,7 @@ def test_hung_worker_exits_with_its_parent(start, targets):
     worker, = daemon.workers()
     os.kill(worker, signal.SIGSTOP)
     daemon.process.kill()
-    daemon.process.wait(PATIENCE)
+    daemon.process.wait(TIMEOUT_S)
     os.kill(worker, signal.SIGCONT)
     wait_for(lambda: not is_running(worker), "it lives on")
 
@@ -94,7 +94,7 @@ def test_update_ids_are_unique_across_reloads(start, targets):
     """An id is one update's for as long as the daemon runs."""
     daemon = start(targets("one"), workers=1)
     for _ in range(2):
-        assert_answers(daemon.udp)
+        assert_responds(daemon.udp)
         mark = daemon.mark()
         daemon.process.send_signal(signal.SIGHUP)
         daemon.wait_log("notice: ready", start=mark)
@@ -109,7 +109,7 @@ def test_log_lines_of_an_update_share_its_id(start, targets):
     one, = targets("one", default=fake.rcode(wire.REFUSED))
     daemon = start([one], workers=1)
     with daemon.udp_client() as client:
-        client.ask(update())
+        client.exchange(update())
     line = daemon.wait_log(r"update id=(\S+) client=")
     blame = daemon.wait_log(r"target one .*answers REFUSED.*"
                             r"\(update id=(\S+) zone=")
@@ -126,7 +126,7 @@ class Manager:
         self.path = str(path)
         self.sock = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
         self.sock.bind(self.path.replace("@", "\0"))
-        self.sock.settimeout(PATIENCE)
+        self.sock.settimeout(TIMEOUT_S)
 
     def next(self):
         """What is said of its state: test_graceful_restart.py has the rest."""
@@ -162,12 +162,12 @@ def test_service_manager_is_notified(start, targets, manager):
     said = manager.next()
     assert said["READY"] == "1"
     assert said["STATUS"] == "serving, generation 1, 2 workers"
-    assert_answers(daemon.udp)
+    assert_responds(daemon.udp)
     daemon.process.send_signal(signal.SIGHUP)
     said = manager.next()
     assert said["RELOADING"] == "1"
     assert 0 <= time.monotonic() - int(
-        said["MONOTONIC_USEC"]) / 1e6 < PATIENCE
+        said["MONOTONIC_USEC"]) / 1e6 < TIMEOUT_S
     said = manager.next()
     assert said["READY"] == "1" and "generation 2" in said["STATUS"]
     daemon.file.write_text("nonsense = 1;")
@@ -220,7 +220,7 @@ def test_invalid_notify_socket_is_ignored(start, targets):
     daemon = start(targets("one"), popen=dict(
         env=dict(os.environ, NOTIFY_SOCKET="/nonexistent/notify")))
     daemon.wait_log("cannot reach NOTIFY_SOCKET")
-    assert_answers(daemon.udp)
+    assert_responds(daemon.udp)
 
 
 # How lines look
@@ -243,6 +243,6 @@ def test_no_timestamps_in_the_journal(targets, tmp_path):
             env=dict(os.environ, JOURNAL_STREAM=f"{st.st_dev}:{st.st_ino}"))
         wait_for(lambda: "ready" in log.read_text(), "not ready")
         process.terminate()
-        assert process.wait(PATIENCE) == 0
+        assert process.wait(TIMEOUT_S) == 0
     assert log.read_text().startswith("ddns-mux: parent: notice: ")
 

@@ -12,14 +12,14 @@ import time
 
 import pytest
 
-from expect import SIGNED, check
-from client import PATIENCE, Udp
-from daemon_util import (assert_answers, is_running, update, wait_for,
+from client import TIMEOUT_S, Udp
+from daemon_util import (assert_responds, is_running, update, wait_for,
                          wait_for_counters)
+from expect import SIGNED, check
 from fake import Gate, after, ok, willing
 from shim import fixture_library, fixture_shim  # noqa: F401
-from target_util import careful
 from stats.test_stats import KEY, Stats
+from target_util import conditional_update
 from wire import NOERROR, YXDOMAIN, golden, parse, rr, sign
 
 SOURCES = 16  # of which each of two workers hears some
@@ -27,7 +27,7 @@ SOURCES = 16  # of which each of two workers hears some
 
 def updates_in_hand(stack, daemon, gate, count):
     """[(client, request), ...], all of them with the target."""
-    found = [(stack.enter_context(daemon.udp_client()), careful())
+    found = [(stack.enter_context(daemon.udp_client()), conditional_update())
              for _ in range(count)]
     for client, request in found:
         client.send(request)
@@ -51,7 +51,7 @@ def test_retry_succeeds_after_a_worker_is_killed(start, targets, stack,
     os.kill(killed, signal.SIGKILL)
     daemon.wait_log(rf"worker {number}, pid {killed}, was killed by signal 9")
     daemon.wait_log(f"worker {number} is started again in 100 ms")
-    again = [(client, careful()) for client, _ in asked]
+    again = [(client, conditional_update()) for client, _ in asked]
     for client, request in again:
         client.send(request)
     one.wait(2 * SOURCES)
@@ -81,7 +81,8 @@ def test_requests_queue_while_all_workers_restart(start, targets, stack):
                            and daemon.workers(), "not two workers")
         for worker in workers:
             os.kill(worker, signal.SIGKILL)
-        asked = [(stack.enter_context(daemon.udp_client()), careful())
+        asked = [(stack.enter_context(daemon.udp_client()),
+                  conditional_update())
                  for _ in range(8)]
         one.default = ok
         for client, request in asked:
@@ -112,7 +113,7 @@ class Attacker(threading.Thread):
 
     def __exit__(self, *exc):
         self.is_over.set()
-        self.join(PATIENCE)
+        self.join(TIMEOUT_S)
 
 
 def serve_some(server, count):
@@ -121,7 +122,7 @@ def serve_some(server, count):
     for _ in range(count):
         request = update()
         with Udp(server) as client:
-            answer = client.ask(request, 2)
+            answer = client.exchange(request, 2)
         if answer is not None:
             check(answer, request, SIGNED())
             answered += 1
@@ -137,7 +138,7 @@ def test_source_that_crashes_workers_is_blocked(start, targets, shim, tmp_path):
     """The second time its host is not heard for 90 s, all others are; so is
     that host when they are over."""
     deadly = b"\x06deadly\x04host"
-    shim.die_of(deadly)
+    shim.crash_on(deadly)
     stats = Stats(tmp_path)
     daemon = start(targets("one"), workers=2, popen=shim.popen,
                    **stats.settings)
@@ -169,14 +170,14 @@ def test_source_that_crashes_workers_is_blocked(start, targets, shim, tmp_path):
 
 def test_unrelated_crash_blocks_no_client(start, targets, shim):
     """Whoever was being served then, mostly D2, is served on."""
-    shim.die_of(b"\x06deadly\x04host")
+    shim.crash_on(b"\x06deadly\x04host")
     daemon = start(targets("one"), popen=shim.popen)
     with daemon.udp_client() as client:
         client.send(sign(golden(
             updates=[rr("deadly.host.example.test", 1)])))
         daemon.wait_log(r"worker 0 crashed at a message of \S+/udp; please")
         request = update()
-        check(client.ask(request), request, SIGNED())
+        check(client.exchange(request), request, SIGNED())
 
 
 def test_shutdown_under_load_completes_forwarded_updates(start, targets, stack):
@@ -220,7 +221,7 @@ def test_abort_leaves_no_core(start, targets, tmp_path):
     daemon.wait_log(f"pid {worker}, was killed by signal 6")
     new, = wait_for(daemon.workers, "no new worker")
     daemon.process.send_signal(signal.SIGABRT)
-    assert daemon.process.wait(PATIENCE) == -signal.SIGABRT
+    assert daemon.process.wait(TIMEOUT_S) == -signal.SIGABRT
     wait_for(lambda: not is_running(new), "it lives on")
     assert set(os.listdir(tmp_path)) == left
 
@@ -238,7 +239,7 @@ def test_worker_sending_invalid_log_lines_is_replaced(start, targets, shim):
                                 start=mark)[1]
         daemon.wait_log(rf"worker {index}, pid \d+, was killed by signal 9",
                         start=mark)
-        assert_answers(daemon.udp)
+        assert_responds(daemon.udp)
     wait_for(lambda: len(daemon.workers()) == 4, "not four workers")
     killed = sum("was killed by" in line for line in daemon.log.lines)
     assert killed == len(RUBBISH)
@@ -276,13 +277,13 @@ def test_resumed_worker_discards_stale_updates(start, targets,
     clients = [stack.enter_context(daemon.udp_client())
                for _ in range(SOURCES)]
     for client in clients:
-        client.send(careful())
+        client.send(conditional_update())
     # Half a second for each that has no answer: longer than it waits for one.
     answered = sum(client.receive(0.5) is not None for client in clients)
     os.kill(stopped, signal.SIGCONT)
     for client in clients:
-        request = careful()
-        check(client.ask(request), request, SIGNED())
+        request = conditional_update()
+        check(client.exchange(request), request, SIGNED())
     assert 0 < answered < SOURCES
     assert len(one.received) == answered + SOURCES
     wait_for_counters(

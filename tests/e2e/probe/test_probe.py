@@ -15,9 +15,9 @@ import fake
 import kea_updates
 import mux
 import wire
-from client import PATIENCE
+from client import TIMEOUT_S
 from daemon_util import needs_root, wait_for
-from fake import by_transport, drop, odd, ok, willing
+from fake import by_transport, drop, custom_reply, ok, willing
 from target.test_health import fixture_pair, fixture_synced  # noqa: F401
 from target.test_health import send, unsigned
 from wire import NOTAUTH, REFUSED
@@ -51,13 +51,15 @@ VERDICTS = {
         "clock off by (4000|3999) s: the target's clock is ahead of ours",),
     "clock-behind": (clock(-4000),) * 2 + (
         "clock off by (4000|4001) s: the target's clock is behind ours",),
-    "zone": (odd(rcode=REFUSED), odd(rcode=NOTAUTH), "zone not served"),
-    "refused": (soa, odd(rcode=REFUSED), "updates refused:"),
+    "zone": (custom_reply(rcode=REFUSED), custom_reply(rcode=NOTAUTH),
+             "zone not served"),
+    "refused": (soa, custom_reply(rcode=REFUSED), "updates refused:"),
     "PowerDNS": (unsigned(NOTAUTH), unsigned(REFUSED),
                  "unknown key, wrong secret, or clock off"),
     "silence": (drop, drop, "no answer in time:"),
     "no-updates": (soa, drop, "queries are answered, updates are not:"),
-    "truncated": (by_transport(odd(tc=1), soa), by_transport(odd(tc=1), ok),
+    "truncated": (by_transport(custom_reply(tc=1), soa),
+                  by_transport(custom_reply(tc=1), ok),
                   "good:"),
 }
 
@@ -141,7 +143,7 @@ def test_concurrent_probes_get_their_own_results(start, targets):
         gate.open(by_opcode(soa, ok))
         return all(p.poll() is not None for p in asked)
     wait_for(are_answered, "they hang")
-    assert [p.communicate(timeout=PATIENCE)[0] for p in asked] == [
+    assert [p.communicate(timeout=TIMEOUT_S)[0] for p in asked] == [
         b"good: updates are accepted\n"] * 3
 
 

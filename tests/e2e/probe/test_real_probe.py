@@ -41,14 +41,14 @@ VERDICTS = {
 
 @pytest.fixture(scope="module", name="group")
 def fixture_group(tmp_path_factory):
-    folder = tmp_path_factory.mktemp("probe")
+    directory = tmp_path_factory.mktemp("probe")
     with contextlib.ExitStack() as entered:
         made = {}
         for kind, server in SERVERS.items():
             key, barred = random_key(f"mux-{kind}."), random_key("barred.")
             made[kind] = types.SimpleNamespace(
                 key=key, barred=barred, server=entered.enter_context(server(
-                    folder / kind, [key], zones=[FORWARD],
+                    directory / kind, [key], zones=[FORWARD],
                     known_keys=[barred])))
         yield made
 
@@ -70,7 +70,7 @@ def clock(what):
                     "FAKETIME_DONT_FAKE_MONOTONIC": "1"}}
 
 
-def ask(group, start, kind, what, status):
+def exchange(group, start, kind, what, status):
     one = group[kind]
     target = one.server.as_target(
         kind, key=key_of(one, what), timeout_ms=1500,
@@ -86,7 +86,7 @@ def ask(group, start, kind, what, status):
 def test_probe_diagnoses_the_server(group, start, kind, what):
     words = VERDICTS[what][list(SERVERS).index(kind)]
     before = group[kind].server.axfr()
-    said = ask(group, start, kind, what, 0 if words == GOOD else 1)
+    said = exchange(group, start, kind, what, 0 if words == GOOD else 1)
     found = re.match(words, said)
     assert found, said
     if "clock off by" in said and found.groups():
@@ -98,13 +98,13 @@ def test_probe_diagnoses_the_server(group, start, kind, what):
 def test_probe_distinguishes_timeout_from_unreachable(group, start, kind):
     server = group[kind].server
     server.freeze()
-    assert "no answer in time: " in ask(group, start, kind, "nothing", 1)
+    assert "no answer in time: " in exchange(group, start, kind, "nothing", 1)
     server.thaw()
     server.stop()
     for what in ("nothing", "by-tcp"):
-        assert "unreachable: " in ask(group, start, kind, what, 1)
+        assert "unreachable: " in exchange(group, start, kind, what, 1)
     server.start()
-    assert GOOD in ask(group, start, kind, "nothing", 0)
+    assert GOOD in exchange(group, start, kind, "nothing", 0)
 
 
 @pytest.mark.parametrize("kind", SERVERS)

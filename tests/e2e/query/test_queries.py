@@ -5,9 +5,9 @@ import pytest
 
 import wire
 from expect import BARE, SIGNED, check
-from fake import Gate, drop, hang_up, odd, rcode
-from target_util import update
+from fake import Gate, drop, disconnect, custom_reply, rcode
 from target.test_health import fixture_pair, fixture_synced  # noqa: F401
+from target_util import update
 from wire import (GOLDEN_KEY, NOERROR, NXDOMAIN, REFUSED, SERVFAIL, SOA, TXT,
                   message, question, sign)
 
@@ -27,9 +27,11 @@ def own(target):
 
 
 @pytest.mark.parametrize("first", [
-    drop, hang_up, rcode(SERVFAIL), rcode(REFUSED), odd(signed=False),
-    odd(key=wire.Key("other.", b"x" * 32)), odd(prior=bytes(32)),
-    odd(zone=[question("h2." + wire.ZONE, TXT)])],
+    drop, disconnect, rcode(SERVFAIL), rcode(REFUSED),
+    custom_reply(signed=False),
+    custom_reply(key=wire.Key("other.", b"x" * 32)),
+    custom_reply(prior=bytes(32)),
+    custom_reply(zone=[question("h2." + wire.ZONE, TXT)])],
     ids=["silent", "disconnects", "fails", "refuses", "unsigned", "other-key",
          "wrong-mac", "other-question"])
 @pytest.mark.parametrize("transport", ["udp", "tcp"])
@@ -40,16 +42,17 @@ def test_query_fails_over_to_the_next_target(start, targets, first, transport):
     daemon = start([one, two])
     with getattr(daemon, transport + "_client")() as client:
         request = sign(asked())
-        check(client.ask(request), request, SIGNED(NXDOMAIN))
+        check(client.exchange(request), request, SIGNED(NXDOMAIN))
         request = asked()
-        check(client.ask(request), request, BARE(NXDOMAIN))
+        check(client.exchange(request), request, BARE(NXDOMAIN))
     # Who hangs up at the first poll is known to be down, and not asked.
-    assert own(one) or first is hang_up
+    assert own(one) or first is disconnect
     assert len(own(two)) == 2
 
 
 @pytest.mark.parametrize("all_say,want", [
-    (drop, SERVFAIL), (odd(signed=False), SERVFAIL), (rcode(REFUSED), REFUSED)],
+    (drop, SERVFAIL), (custom_reply(signed=False), SERVFAIL),
+    (rcode(REFUSED), REFUSED)],
     ids=["silent", "unsigned", "refused"])
 def test_query_fails_if_no_target_is_left(start, targets, all_say, want):
     group = targets("one", "two")
@@ -60,9 +63,10 @@ def test_query_fails_if_no_target_is_left(start, targets, all_say, want):
                    refusals_per_source=1 + (want == REFUSED))
     with daemon.udp_client() as client:
         request = sign(asked())
-        check(client.ask(request), request, SIGNED(want))
+        check(client.exchange(request), request, SIGNED(want))
         request = asked(additional=[wire.opt()])
-        check(client.ask(request), request, BARE(want, opt=want != REFUSED))
+        check(client.exchange(request), request,
+              BARE(want, opt=want != REFUSED))
     if want == SERVFAIL:
         daemon.wait_log("a question that no target answers: SERVFAIL")
 
@@ -74,8 +78,8 @@ def test_stale_target_is_not_queried(synced, pair):
     with daemon.udp_client() as client:
         for i in range(10):
             request = update(f"h{i}")
-            check(client.ask(request), request, SIGNED(NOERROR))
-            response = client.ask(sign(asked(f"h{i}.{wire.ZONE}", wire.A)))
+            check(client.exchange(request), request, SIGNED(NOERROR))
+            response = client.exchange(sign(asked(f"h{i}.{wire.ZONE}", wire.A)))
             assert wire.parse(response).counts[1] == 1
 
 
@@ -86,7 +90,7 @@ def test_query_is_not_retransmitted(start, targets):
     daemon = start([one.config(transport="udp", timeout_ms=1000)])
     with daemon.udp_client() as client:
         request = asked()
-        check(client.ask(request), request, BARE(SERVFAIL))
+        check(client.exchange(request), request, BARE(SERVFAIL))
     assert len(own(one)) == 1
 
 
@@ -102,9 +106,9 @@ def test_queries_cannot_starve_updates(start, targets):
         gate.wait(IN_FLIGHT)
         for _ in range(20):
             request = update()
-            check(client.ask(request), request, SIGNED(NOERROR))
+            check(client.exchange(request), request, SIGNED(NOERROR))
         request = sign(asked())
-        check(other.ask(request), request, SIGNED(SERVFAIL))
+        check(other.exchange(request), request, SIGNED(SERVFAIL))
         one.own_default = GOOD
         gate.open(GOOD)
         for _ in range(SLOTS):
@@ -124,7 +128,7 @@ def test_unsigned_queries_cannot_starve_signed_ones(start, targets):
         daemon.wait_log("too many questions at the same time")
         one.own_default = GOOD
         request = sign(asked())
-        check(client.ask(request), request, SIGNED(NXDOMAIN))
+        check(client.exchange(request), request, SIGNED(NXDOMAIN))
 
 
 @pytest.mark.parametrize("wrap", [sign, lambda msg: msg],
@@ -143,7 +147,7 @@ def test_unresponsive_target_cannot_exhaust_slots(start, targets, wrap):
         for _ in range(5):
             flood(stranger)
             request = wrap(asked())
-            check(client.ask(request, 2), request,
+            check(client.exchange(request, 2), request,
                   SIGNED(NXDOMAIN) if wrap is sign else BARE(NXDOMAIN))
 
 
@@ -156,7 +160,7 @@ def test_replayed_signed_queries_cannot_amplify(start, targets):
     daemon = start([one], refusals_per_source=3)
     request = sign(asked(additional=[wire.opt()]))
     with daemon.udp_client() as client:
-        sizes = [len(client.ask(request)) for _ in range(50)]
+        sizes = [len(client.exchange(request)) for _ in range(50)]
     assert max(sizes) > 700 and sum(sizes) < 50 * 1.5 * len(request)
 
 
@@ -170,7 +174,7 @@ def test_response_too_large_to_sign_is_truncated(start, targets):
     one.own_default = lambda r: longest(r) if r.data[12] else r.reply()
     key = wire.Key("a" * 60 + "." + "b" * 60 + ".example.", bytes(64))
     with start([one], [key]).tcp_client() as client:
-        answer = client.ask(sign(asked(), key), 5)
+        answer = client.exchange(sign(asked(), key), 5)
     assert wire.parse(answer).flags & 0x200
 
 
@@ -188,7 +192,7 @@ def test_queries_are_rate_limited_per_source(start, targets):
             client.send(request)
             while client.receive()[:2] != request[:2]:
                 pass
-        check(other.ask(request := asked()), request, BARE(NXDOMAIN))
+        check(other.exchange(request := asked()), request, BARE(NXDOMAIN))
         daemon.wait_log("more datagrams without a valid TSIG")
 
 
@@ -205,4 +209,4 @@ def test_unsigned_queries_follow_the_setting(start, targets, setting, near,
         with daemon.udp_client(source=source) as client:
             request = asked(rtype=SOA)
             is_known = source == "127.0.0.9" or setting == "anybody"
-            check(client.ask(request), request, BARE(want, zone=is_known))
+            check(client.exchange(request), request, BARE(want, zone=is_known))

@@ -17,13 +17,13 @@ import dns.zone
 import pytest
 
 import wire
-from expect import BARE, SIGNED, check
-from client import PATIENCE, Closed
+from client import TIMEOUT_S, Closed
 from daemon_util import wait_for_counters
-from xfr_server import Primary, host, zone
+from expect import BARE, SIGNED, check
 from servers import key_text
 from wire import (FORMERR, GOLDEN_KEY, REFUSED, SERVFAIL, SOA, ZONE, message,
                   question, rr, sign)
+from xfr_server import Primary, host, zone
 
 IXFR, AXFR = 251, 252
 CARRIERS = 4  # of src/query/xfr_proxy.h
@@ -40,8 +40,8 @@ def transfer(daemon, rtype="AXFR", serial=0, key=GOLDEN_KEY):
     host_, port = daemon.tcp
     query, _ = dns.xfr.make_query(got, serial=serial, keyring=ring)
     assert query.question[0].rdtype == dns.rdatatype.from_text(rtype)
-    dns.query.inbound_xfr(host_, got, query, port, timeout=PATIENCE,
-                          lifetime=PATIENCE)
+    dns.query.inbound_xfr(host_, got, query, port, timeout=TIMEOUT_S,
+                          lifetime=TIMEOUT_S)
     return {str(name) for name in got}
 
 
@@ -78,13 +78,13 @@ def test_transfer_requires_tcp_and_an_authorised_key(start, stack):
     for rtype in (AXFR, IXFR):
         with daemon.udp_client() as client:
             request = sign(asked(rtype))
-            check(client.ask(request), request, SIGNED(FORMERR))
+            check(client.exchange(request), request, SIGNED(FORMERR))
         with daemon.tcp_client() as client:
             request = asked(rtype)
-            check(client.ask(request), request, BARE(REFUSED))
+            check(client.exchange(request), request, BARE(REFUSED))
             request = sign(asked(rtype), other)
-            check(client.ask(request), request, SIGNED(REFUSED), other)
-    assert one.questions == 0
+            check(client.exchange(request), request, SIGNED(REFUSED), other)
+    assert one.queries == 0
 
 
 def refused(stream):
@@ -123,7 +123,7 @@ def test_transfer_fails_over_to_the_next_target(start, stack, behave):
     two = stack.enter_context(Primary(host(1)))
     daemon = start([one.as_target("one"), two.as_target("two")])
     assert transfer(daemon) == {"@", "h1"}
-    assert one.questions == 1
+    assert one.queries == 1
     daemon.wait_log("no transfer from target one to client")
 
 
@@ -132,7 +132,7 @@ def test_transfer_fails_if_no_target_is_left(start, stack, behave, want):
     one = stack.enter_context(Primary(behave=behave))
     with start([one.as_target("one")]).tcp_client() as client:
         request = sign(asked())
-        check(client.ask(request), request, SIGNED(want))
+        check(client.exchange(request), request, SIGNED(want))
         with pytest.raises(Closed):
             client.receive()
 
@@ -143,16 +143,16 @@ def test_refusal_echoes_the_original_question(start, stack):
 
     def behave(stream):
         is_asked.set()
-        assert may_answer.wait(PATIENCE)
+        assert may_answer.wait(TIMEOUT_S)
         refused(stream)
     one = stack.enter_context(Primary(behave=behave))
     daemon = start([one.as_target("one")])
     with daemon.tcp_client() as client, daemon.udp_client() as other:
         request = sign(asked())
         client.send(request)
-        assert is_asked.wait(PATIENCE)
+        assert is_asked.wait(TIMEOUT_S)
         later = message(zone="of.somebody.else")
-        check(other.ask(later), later, BARE(REFUSED))
+        check(other.exchange(later), later, BARE(REFUSED))
         may_answer.set()
         check(client.receive(), request, SIGNED(REFUSED))
 
@@ -167,7 +167,7 @@ def test_interrupted_transfer_is_aborted(start, stack):
     daemon = start([one.as_target("one"), two.as_target("two")])
     with pytest.raises((EOFError, dns.exception.DNSException)):
         transfer(daemon)
-    assert two.questions == 0
+    assert two.queries == 0
 
 
 def test_client_disconnect_cancels_failover(start, stack):
@@ -176,7 +176,7 @@ def test_client_disconnect_cancels_failover(start, stack):
 
     def behave(stream):
         is_asked.set()
-        assert has_gone.wait(PATIENCE)
+        assert has_gone.wait(TIMEOUT_S)
         for record in zone(*BIG, *BIG):
             stream.send([record])
     primaries = [stack.enter_context(Primary(behave=behave)) for _ in range(2)]
@@ -184,13 +184,13 @@ def test_client_disconnect_cancels_failover(start, stack):
     with socket.create_connection(daemon.tcp) as client:
         request = sign(asked())
         client.sendall(struct.pack("!H", len(request)) + request)
-        assert is_asked.wait(PATIENCE)
+        assert is_asked.wait(TIMEOUT_S)
         client.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER,
                           struct.pack("ii", 1, 0))
     has_gone.set()
     daemon.wait_log("the client does not read")
     assert transfer(daemon) == {"@", *(f"t{i}" for i in range(len(BIG)))}
-    assert sum(p.questions for p in primaries) == 2
+    assert sum(p.queries for p in primaries) == 2
 
 
 def test_client_that_never_reads_times_out(start, stack):
@@ -211,11 +211,11 @@ def test_client_that_never_reads_times_out(start, stack):
         wait_for_counters(daemon, lambda c: c["transfers"] == CARRIERS)
         with daemon.tcp_client() as client:
             request = sign(asked())
-            check(client.ask(request), request, SIGNED(SERVFAIL))
+            check(client.exchange(request), request, SIGNED(SERVFAIL))
         begun = time.monotonic()
         for _ in range(CARRIERS):
             daemon.wait_log("the client does not read")
-        assert time.monotonic() - begun < PATIENCE
+        assert time.monotonic() - begun < TIMEOUT_S
 
 
 def test_one_target_cannot_exhaust_slots(start, stack):
@@ -248,7 +248,7 @@ def test_refusal_logging_is_rate_limited(start, stack):
     daemon = start([one.as_target("one")])
     for _ in range(50):
         with daemon.tcp_client() as client:
-            client.ask(sign(asked()))
+            client.exchange(sign(asked()))
     assert sum("no transfer" in line for line in daemon.log.lines) < 10
 
 
@@ -256,20 +256,20 @@ def test_one_key_cannot_exhaust_slots(start, stack):
     """However slowly its clients read."""
     def slow(stream):
         stream.send(zone()[:1])
-        is_over.wait(PATIENCE)
+        is_over.wait(TIMEOUT_S)
     is_over = threading.Event()
     one = stack.enter_context(Primary(behave=slow, timeout_ms=5000))
     stack.callback(is_over.set)
     other = wire.Key("other.example.", b"O" * 32)
     daemon = start([one.as_target("one")], [GOLDEN_KEY, other])
 
-    def ask(key):
+    def exchange(key):
         client = stack.enter_context(daemon.tcp_client())
         client.send(sign(asked(), key))
     for _ in range(CARRIERS):
-        ask(GOLDEN_KEY)
+        exchange(GOLDEN_KEY)
     half = CARRIERS // 2
     wait_for_counters(
         daemon, lambda c: c["transfers"] == c["drop_transfer"] == half)
-    ask(other)
+    exchange(other)
     wait_for_counters(daemon, lambda c: c["transfers"] == half + 1)

@@ -141,14 +141,14 @@ def fires(minute, alerts, among=".*"):
                 for name in sorted(alerts)]}
 
 
-def evaluate(folder, *tests):
+def evaluate(directory, *tests):
     """Each is (series, expectations)."""
-    folder.joinpath("tests.yml").write_text(json.dumps({
+    directory.joinpath("tests.yml").write_text(json.dumps({
         "rule_files": [str(RULES)], "evaluation_interval": "1m",
         "tests": [{"interval": "1m", "input_series": list(series),
                    "promql_expr_test": wanted} for series, wanted in tests]}))
     done = subprocess.run(["promtool", "test", "rules", "tests.yml"],
-                          cwd=folder, capture_output=True, text=True,
+                          cwd=directory, capture_output=True, text=True,
                           timeout=60, check=False)
     assert done.returncode == 0, done.stdout + done.stderr
 

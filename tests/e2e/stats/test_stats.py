@@ -12,8 +12,8 @@ from prometheus_client.parser import text_string_to_metric_families
 
 import cases
 import wire
-from expect import SIGNED, check
 from daemon_util import update, wait_for
+from expect import SIGNED, check
 from fake import Gate, by_owner, drop, ok, rcode
 from mux import Mux
 from wire import (ANY, GOLDEN_KEY, NXDOMAIN, REFUSED, SERVFAIL, YXDOMAIN,
@@ -28,8 +28,8 @@ class Stats:
     its workers' numbers are up to two seconds old: where they need not be
     watched, it is stopped first."""
 
-    def __init__(self, folder):
-        self.path = pathlib.Path(folder) / "ddns-mux.prom"
+    def __init__(self, directory):
+        self.path = pathlib.Path(directory) / "ddns-mux.prom"
         self.settings = {"stats_file": str(self.path)}
         self.values = {}
 
@@ -180,7 +180,7 @@ def test_tcp_connections_are_counted(start, targets, stats):
         with daemon.tcp_client() as another:
             assert another.is_closed()
         request = update()
-        check(client.ask(request), request, SIGNED())
+        check(client.exchange(request), request, SIGNED())
         client.raw(b"\0\4abcd")
         assert client.is_closed()
     stats.stop(daemon)
@@ -198,10 +198,10 @@ def test_tcp_connections_are_counted(start, targets, stats):
 IN_USE = [rr("h1.example.test", ANY, ANY, 0)]
 
 
-def ask(client, owner, prereqs=()):
+def exchange(client, owner, prereqs=()):
     request = sign(golden(updates=[address(f"{owner}.example.test")],
                           prereqs=prereqs))
-    return client.ask(request)
+    return client.exchange(request)
 
 
 def test_responses_are_counted_by_rcode(start, targets, stats):
@@ -211,9 +211,9 @@ def test_responses_are_counted_by_rcode(start, targets, stats):
     daemon = start(pair, **stats.settings)
     with daemon.udp_client() as client:
         for owner in ("a", "b", "c", "ref", "ref"):
-            assert ask(client, owner)
+            assert exchange(client, owner)
         for _ in range(3):
-            assert ask(client, "nx", IN_USE)
+            assert exchange(client, "nx", IN_USE)
     stats.stop(daemon)
     assert stats.plain() == dict(received_udp=8, accepted=8, answered=8)
     wanted = dict(NOERROR=3, REFUSED=2, NXDOMAIN=3)
@@ -241,7 +241,7 @@ def test_mismatched_and_missing_responses_are_counted(start, targets, stats):
     daemon = start([one, two.config(timeout_ms=2000)], require_confirmation=2,
                    client_deadline_ms=1000, **stats.settings)
     with daemon.udp_client() as client:
-        assert ask(client, "yx", IN_USE)
+        assert exchange(client, "yx", IN_USE)
         client.send(update("odd"))
         client.send(update("lost"))
         daemon.wait_log("answer=none .*two=no_verdict")
@@ -270,9 +270,9 @@ def test_replays_are_counted(start, targets, stats):
         gate.open()
         answer = client.receive()
         for _ in range(2):
-            assert client.ask(request) == answer
+            assert client.exchange(request) == answer
         for _ in range(3):
-            assert thief.at_once(request) is None
+            assert thief.exchange_now(request) is None
     stats.stop(daemon)
     total = stats.plain()
     assert (total["replay_ignored"], total["replay_answered"]) == (1, 2)
@@ -333,7 +333,7 @@ def test_target_clock_skew_is_reported(start, targets, stats):
     daemon = start(pair, **stats.settings)
     request = update()
     with daemon.udp_client() as client:
-        check(client.ask(request), request, SIGNED())
+        check(client.exchange(request), request, SIGNED())
     for label, offset in offsets.items():
         stats.wait("target_applied_total", 1, target=label)
         late = offset - stats.get("target_clock_offset_seconds", target=label)
@@ -350,7 +350,7 @@ def test_counters_outlive_their_worker(start, targets, stats):
     for i in range(6):
         request = update(f"h{i}")
         with daemon.udp_client() as client:
-            check(client.ask(request), request, SIGNED())
+            check(client.exchange(request), request, SIGNED())
     one.reset(gate)
     with daemon.udp_client() as client:
         client.send(update("held"))
@@ -372,7 +372,7 @@ def test_counters_outlive_their_worker(start, targets, stats):
     one.reset()
     request = update("after")
     with daemon.udp_client() as client:
-        check(client.ask(request), request, SIGNED())
+        check(client.exchange(request), request, SIGNED())
     stats.wait("accepted_total", 8)
 
 
@@ -384,7 +384,7 @@ def test_final_counts_are_written_at_shutdown(stack, targets, stats):
     with daemon.udp_client() as client:
         for i in range(5):
             request = update(f"h{i}")
-            check(client.ask(request), request, SIGNED())
+            check(client.exchange(request), request, SIGNED())
     stats.stop(daemon)
     assert stats.plain(key=KEY) == dict(key_accepted=5, key_answer_noerror=5)
     assert stats.get("workers") == 0
@@ -400,7 +400,7 @@ def test_promtool_accepts_the_metrics(start, targets, stats):
     daemon = start(targets("one", "two"), **stats.settings)
     request = update()
     with daemon.udp_client() as client:
-        check(client.ask(request), request, SIGNED())
+        check(client.exchange(request), request, SIGNED())
     stats.stop(daemon)
     found = subprocess.run(["promtool", "check", "metrics"], text=True,
                            input=stats.text(), capture_output=True,
@@ -437,7 +437,7 @@ def test_write_error_is_logged_once(start, targets, tmp_path):
     daemon.wait_log("warning: stats_file .*No such file or directory")
     request = update()
     with daemon.udp_client() as client:
-        check(client.ask(request), request, SIGNED())
+        check(client.exchange(request), request, SIGNED())
     stats.path.parent.mkdir()
     daemon.wait_log("notice: stats_file .*: written again", LIMIT)
     stats.wait("accepted_total", 1)

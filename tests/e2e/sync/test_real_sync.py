@@ -8,7 +8,7 @@ import sqlite3
 import dns.query
 import pytest
 
-from client import PATIENCE
+from client import TIMEOUT_S
 from servers import FORWARD, make_update
 from sync_rig import (CHILD, CLIENT_KEY, HOUR_S, KINDS, STATIC, claim, data,
                       eventually, fixture_rig, marker, release, renew, stamp,
@@ -78,7 +78,7 @@ def test_rapid_updates_of_one_name_get_the_right_rcodes(rig, kinds):
     daemon, *_ = rig.start(*kinds, require_confirmation="all")
     updates = [claim("desk", "one"), renew("desk", "one"),
                release("desk", "one")] * 10
-    with socket.create_connection(daemon.tcp, PATIENCE) as tcp:
+    with socket.create_connection(daemon.tcp, TIMEOUT_S) as tcp:
         for lines in updates:
             dns.query.send_tcp(tcp, make_update(CLIENT_KEY, lines))
         with tcp.makefile("rb") as stream:

@@ -3,7 +3,7 @@
 import concurrent.futures
 import threading
 
-from client import PATIENCE
+from client import TIMEOUT_S
 from sync_rig import data, eventually, fixture_rig
 
 assert fixture_rig
@@ -17,7 +17,7 @@ def test_loser_of_a_race_is_not_acknowledged(rig):
     winner.wait()
     loser.wait()
     deleted = threading.Event()
-    loser.links[second].on_update = lambda: deleted.wait(PATIENCE)
+    loser.links[second].on_update = lambda: deleted.wait(TIMEOUT_S)
     with concurrent.futures.ThreadPoolExecutor(1) as pool:
         with winner.without(first):
             rcode = pool.submit(loser.send, "yxdomain pc", "add pc 60 TXT new")

@@ -13,9 +13,9 @@ import wire
 from daemon_util import wait_for
 from fake import Gate, drop
 from shim import fixture_library, fixture_shim  # noqa: F401
-from target_util import careful
 from target.test_health import assert_equal, miss
 from target.test_health import fixture_pair, fixture_synced  # noqa: F401
+from target_util import conditional_update
 from wire import BADTIME, NOERROR, NOTAUTH, SERVFAIL, parse
 
 JUMPS = [3600, -3600]
@@ -41,7 +41,7 @@ def jump(shim, seconds, *targets):
 
 
 def rcode_of(client, request):
-    answer = client.ask(request)
+    answer = client.exchange(request)
     assert answer is not None, "no answer"
     wire.verify(answer, wire.GOLDEN_KEY, wire.request_mac(request))
     return parse(answer).rcode
@@ -49,7 +49,7 @@ def rcode_of(client, request):
 
 def signed_by(seconds):
     """Whose clock is so much ahead."""
-    return careful(time=int(time.time()) + seconds)
+    return conditional_update(time=int(time.time()) + seconds)
 
 
 def lines(daemon, text):
@@ -66,7 +66,7 @@ def test_clock_jump_causes_badtime_and_is_logged(start, targets, shim, seconds):
         assert rcode_of(client, signed_by(0)) == NOERROR
         jump(shim, seconds, *both)
         request = signed_by(0)
-        answer = parse(client.ask(request))
+        answer = parse(client.exchange(request))
         assert (answer.rcode, answer.tsig.error) == (NOTAUTH, BADTIME)
         ours = int.from_bytes(answer.tsig.other, "big")
         assert wire.was_now(ours - seconds)
@@ -117,7 +117,7 @@ def test_inflight_update_survives_a_clock_jump(start, targets, shim, seconds,
     daemon = start([one.config(transport=transport)],
                    unconfirmed="servfail", popen=shim.popen, **DEADLINE)
     with daemon.udp_client() as client:
-        request = careful()
+        request = conditional_update()
         client.send(request)
         gate.wait()
         shim.wall_s = seconds
@@ -147,7 +147,7 @@ def test_daemon_survives_a_suspend(start, targets, shim, counts):
                    unconfirmed="servfail", popen=shim.popen)
     workers, asleep = daemon.workers(), 3600
     with daemon.udp_client() as client:
-        asked = [careful() for _ in range(20)]
+        asked = [conditional_update() for _ in range(20)]
         for request in asked:
             client.send(request)
         one.wait(20)

@@ -19,12 +19,12 @@ import pytest
 import fake
 import mux
 import namespace
+from client import TIMEOUT_S, Tcp, Udp
+from daemon_util import assert_responds, needs_root, update, wait_for
 from expect import SIGNED, check
-from client import PATIENCE, Tcp, Udp
-from daemon_util import assert_answers, needs_root, update, wait_for
-from shim import fixture_library, fixture_shim  # noqa: F401
-from target_util import FAILED, careful, wait_up
 from parent.test_startup import Detached
+from shim import fixture_library, fixture_shim  # noqa: F401
+from target_util import FAILED, conditional_update, wait_up
 from wire import golden, parse, sign
 
 FILES = resource.RLIMIT_NOFILE
@@ -63,7 +63,7 @@ def status_kib(pid, field):
 def test_accept_pauses_without_descriptors(start, targets, stack):
     """It pauses, and goes on serving UDP; who waits is served later."""
     daemon = start(targets("one"))
-    assert_answers(daemon.udp)  # its socket for the target is open
+    assert_responds(daemon.udp)  # its socket for the target is open
     worker, = daemon.workers()
     with no_more_files(worker):
         clients = [stack.enter_context(daemon.tcp_client())
@@ -73,11 +73,11 @@ def test_accept_pauses_without_descriptors(start, targets, stack):
         assert clients[0].receive(1.5) is None  # the time that is measured
         assert cpu_s(worker) - before < 0.3, "a busy loop"
         for _ in range(10):
-            assert_answers(daemon.udp)
+            assert_responds(daemon.udp)
     check(clients[0].receive(), request, SIGNED())
     for client in clients[1:]:
         request = update()
-        check(client.ask(request), request, SIGNED())
+        check(client.exchange(request), request, SIGNED())
     assert daemon.workers() == [worker]
 
 
@@ -94,12 +94,12 @@ def test_descriptor_shortage_fails_only_one_update(start, targets, shim,
         with shim.failing("socket", error=errno.EMFILE):
             one.post(lambda: one.drop_connection(one.connections[0]))
             wait_for(lambda: shim.failed("socket"), "no new connection")
-            request = careful()
-            check(client.ask(request), request, FAILED)
+            request = conditional_update()
+            check(client.exchange(request), request, FAILED)
             daemon.wait_log("target one .*: Too many open files: ")
         wait_up(client)
-        request = careful()
-        check(client.ask(request), request, SIGNED())
+        request = conditional_update()
+        check(client.exchange(request), request, SIGNED())
 
 
 @needs_root
@@ -122,7 +122,7 @@ def test_service_continues_after_a_disk_error(start, targets, shim, tmp_path,
         daemon = start(targets("one"), popen=shim.popen,
                        state_dir=str(tmp_path))
     assert daemon.log.find(f"replays: {os.strerror(error)}.* only while")
-    assert_answers(daemon.udp)
+    assert_responds(daemon.udp)
 
 
 @pytest.mark.parametrize("name,why", [
@@ -135,7 +135,7 @@ def test_service_continues_with_an_invalid_state_dir(start, targets, tmp_path,
     assert daemon.log.find(f"{name}/replays: {why}.* only while this daemon")
     with daemon.udp_client() as client:
         request = update()
-        check(client.ask(request), request, SIGNED())
+        check(client.exchange(request), request, SIGNED())
 
 
 SHORTAGES = [errno.ENOBUFS, errno.ENOMEM, errno.EAGAIN]
@@ -148,7 +148,7 @@ def test_forwarding_waits_for_buffer_space(start, targets, shim, error):
     daemon = start([one.config(timeout_ms=60000, transport="udp")],
                    popen=shim.popen)
     with daemon.udp_client() as client:
-        request = careful()
+        request = conditional_update()
         with shim.failing("send", error=error):
             client.send(request)
             assert client.receive(0.5) is None
@@ -166,7 +166,7 @@ def test_response_send_error_is_counted(start, targets, shim, error):
         with shim.failing("sendmsg", error=error):
             client.send(request)
             wait_for(lambda: shim.failed("sendmsg"), "nothing is sent")
-        check(client.ask(request), request, SIGNED())
+        check(client.exchange(request), request, SIGNED())
     daemon.stop()
     assert daemon.log.find(r"statistics: .*answer_send_failed=1\b")
 
@@ -185,11 +185,11 @@ def test_unreachable_target_fails_fast_and_recovers(start, targets, shim,
     with daemon.udp_client() as client:
         for error in UNREACHABLE:
             with shim.failing("connect", "send", error=error):
-                request = careful()
-                check(client.ask(request), request, FAILED)
+                request = conditional_update()
+                check(client.exchange(request), request, FAILED)
             wait_up(client)
-            request = careful()
-            check(client.ask(request), request, SIGNED())
+            request = conditional_update()
+            check(client.exchange(request), request, SIGNED())
             conns = list(one.connections)  # a poll may open another one
             for conn in conns:
                 one.post(lambda conn=conn: one.drop_connection(conn))
@@ -223,7 +223,7 @@ def test_allocation_failure_is_survived(start, targets, shim):
 def test_flood_needs_no_additional_memory(start, targets, stack):
     """A flood of all kinds in what the workers have mapped by then."""
     daemon = start(targets("one"), workers=2, options=())
-    assert_answers(daemon.udp)
+    assert_responds(daemon.udp)
     workers = daemon.workers()
     for worker in workers:
         size = status_kib(worker, "VmSize") * 1024
@@ -243,14 +243,14 @@ def test_flood_needs_no_additional_memory(start, targets, stack):
 def is_served(daemon):
     request = update()
     with daemon.udp_client() as client:
-        answer = client.ask(request, 1)
+        answer = client.exchange(request, 1)
     return answer is not None and check(answer, request, SIGNED())
 
 
 @needs_root
 def test_service_resumes_after_an_interface_flap(start, targets):
     """And another address on it takes a reload."""
-    namespace.apart(namespace.NETWORK, lambda: without_interface(
+    namespace.run_unshared(namespace.NETWORK, lambda: without_interface(
         start, targets))
 
 
@@ -262,19 +262,19 @@ def without_interface(start, targets):
     how = dict(listen_tcp="127.0.0.1:0")
     daemon = start([one], listen_udp=["192.0.2.1:0", "127.0.0.1:0"], **how)
     there, here = daemon.listeners("udp")
-    assert_answers(there)
+    assert_responds(there)
     namespace.sh("ip link del v0")
-    assert_answers(here)
+    assert_responds(here)
     with pytest.raises(OSError), Udp(there) as client:
         client.send(update())
     namespace.sh(add.format("192.0.2.1"))
-    assert_answers(there)
+    assert_responds(there)
     namespace.sh("ip link del v0; " + add.format("192.0.2.2"))
     mark = daemon.mark()
     daemon.rewrite([one], listen_udp="192.0.2.2:0", **how)
     daemon.process.send_signal(signal.SIGHUP)
     daemon.wait_log("notice: ready", start=mark)
-    assert_answers(daemon.listeners("udp")[-1])
+    assert_responds(daemon.listeners("udp")[-1])
 
 
 class Syslog:
@@ -283,7 +283,7 @@ class Syslog:
     def __init__(self):
         self.sock = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
         self.sock.bind("/dev/log")
-        self.sock.settimeout(PATIENCE)
+        self.sock.settimeout(TIMEOUT_S)
 
     def wait(self, word):
         while word not in self.sock.recv(4096).decode():
@@ -305,18 +305,18 @@ def test_logging_resumes_after_a_syslog_restart(targets, tmp_path):
     dev.mkdir()
 
     def body():
-        namespace.own_dev(dev)
+        namespace.private_dev(dev)
         first = Syslog()
         with Detached(tmp_path, one) as daemon:
             wait_for(lambda: hears(daemon, first), "nothing is logged")
             first.close()
             os.kill(daemon.pid, signal.SIGUSR1)  # lost
-            assert_answers(daemon.server)
+            assert_responds(daemon.server)
             second = Syslog()
             wait_for(lambda: hears(daemon, second), "nothing is logged")
             for _ in range(40):  # nobody reads: its queue is soon full
                 os.kill(daemon.pid, signal.SIGUSR1)
-                assert_answers(daemon.server)
+                assert_responds(daemon.server)
             killed, *_ = mux.children(daemon.pid)
             os.kill(killed, signal.SIGKILL)
             wait_for(lambda: len({*mux.children(daemon.pid)} - {killed}) == 2,
@@ -326,8 +326,8 @@ def test_logging_resumes_after_a_syslog_restart(targets, tmp_path):
             os.kill(daemon.pid, signal.SIGUSR1)
             second.wait("lines are missing here")
             second.close()
-            assert_answers(daemon.server)
-    namespace.apart(namespace.MOUNTS, body)
+            assert_responds(daemon.server)
+    namespace.run_unshared(namespace.MOUNTS, body)
 
 
 @pytest.mark.parametrize("kind", ["pipe", "journal", "terminal"])
@@ -349,14 +349,14 @@ def test_blocked_log_does_not_block_updates(targets, tmp_path, kind):
 
     def says_what_is_lost():
         """With the next line that is taken."""
-        assert_answers(server)
+        assert_responds(server)
         return has_said(b"lines are missing here")
     with subprocess.Popen([mux.BINARY, "-dv", "-f", str(conf)],
                           stderr=writer) as process:
         try:
             wait_for(lambda: has_said(b"notice: ready"), "it is not ready")
             for _ in range(600):
-                assert_answers(server)
+                assert_responds(server)
             wait_for(says_what_is_lost, "nobody hears what is lost")
         finally:
             process.kill()
@@ -417,8 +417,8 @@ def test_spurious_wakeups_are_harmless(start, targets):
         for _ in range(3):
             Tcp(daemon.tcp).reset()
         os.kill(worker, signal.SIGCONT)
-        assert_answers(daemon.udp)
-        assert_answers(daemon.tcp, Tcp)
+        assert_responds(daemon.udp)
+        assert_responds(daemon.tcp, Tcp)
     assert daemon.workers() == [worker]
 
 

@@ -15,9 +15,10 @@ import pytest
 
 import mux
 import wire
+from client import TIMEOUT_S
+from daemon_util import (assert_responds, is_running, needs_root, update,
+                         wait_for)
 from expect import SIGNED, check
-from client import PATIENCE
-from daemon_util import assert_answers, is_running, needs_root, update, wait_for
 from fake import Gate
 from mux import Mux
 
@@ -52,7 +53,7 @@ def test_every_process_is_confined(start, targets, user):
     os.kill(workers[0], signal.SIGKILL)  # its successor is no different
     wait_for(lambda: len(set(daemon.workers()) - {workers[0]}) == 2,
              "no new worker")
-    assert_answers(daemon.udp)
+    assert_responds(daemon.udp)
     for pid in processes(daemon):
         wait_for(lambda p=pid: is_confined(p, daemon), f"{pid} is at large")
         check_identity(pid, pwd.getpwnam(user or "root"))
@@ -102,11 +103,11 @@ def test_sandboxed_worker_can_log_to_a_file(targets, tmp_path):
             stderr=out) as process:
         try:
             found = wait_for(lambda: ready.search(log.read_text()), "no start")
-            assert_answers((found[1], int(found[2])))
+            assert_responds((found[1], int(found[2])))
             wait_for(lambda: "info: update" in log.read_text(), "no line")
         finally:
             process.terminate()
-        assert process.wait(PATIENCE) == 0
+        assert process.wait(TIMEOUT_S) == 0
 
 
 # Ends
@@ -124,7 +125,7 @@ def test_killed_parent_lets_workers_finish(start, targets):
         client.send(request)
         gate.wait(1)
         daemon.process.kill()
-        daemon.process.wait(PATIENCE)
+        daemon.process.wait(TIMEOUT_S)
         gate.open()
         check(client.receive(), request, SIGNED())
     wait_for(lambda: not any(map(is_running, workers)), "workers live on")
@@ -138,7 +139,7 @@ def test_seccomp_kill_is_logged(start, targets):
     os.kill(worker, signal.SIGSYS)
     daemon.wait_log("killed by signal 31: by the sandbox; please report")
     wait_for(lambda: daemon.workers() not in ([], [worker]), "no new one")
-    assert_answers(daemon.udp)
+    assert_responds(daemon.udp)
 
 
 # Descriptors
@@ -166,9 +167,9 @@ def packet_sockets(pid):
 
 def kinds_of_descriptors(daemon, pid):
     """Counts by kind; what is none of them stands for itself."""
-    folder = pathlib.Path(f"/proc/{pid}/fd")
+    directory = pathlib.Path(f"/proc/{pid}/fd")
     links = {int(entry.name): os.readlink(entry)
-             for entry in folder.iterdir()}
+             for entry in directory.iterdir()}
     known = {"/dev/null": "null", links[2]: "log"}
     if "-p" in daemon.options:
         known[daemon.options[-1]] = "lock file"
@@ -198,7 +199,7 @@ def test_only_expected_descriptors_are_open(start, targets, tmp_path):
     daemon = start(targets("one", "two"), workers=2, user="nobody",
                    options=("-v", "-p", lock))
     for _ in range(20):
-        assert_answers(daemon.udp)
+        assert_responds(daemon.udp)
     base = {"null": 2, "log": 1, "tcp listener": 1}
     assert kinds_of_descriptors(daemon, daemon.pid) == {
         **base, "lock file": 1, "bell": 2, "udp listener": 2, "pipe": 4,
@@ -217,8 +218,8 @@ def test_only_expected_descriptors_are_open(start, targets, tmp_path):
 class Secrets:
     """A configuration with a key in every place that may hold one."""
 
-    def __init__(self, folder):
-        self.folder = folder
+    def __init__(self, directory):
+        self.directory = directory
         self.all = {name: os.urandom(45) for name in
                     ("first", "second", "bare", "clause", "target", "last")}
 
@@ -226,7 +227,7 @@ class Secrets:
         return base64.b64encode(self.all[name]).decode()
 
     def file(self, name, text):
-        return str(mux.write_secret(self.folder / f"{name}.key", text))
+        return str(mux.write_secret(self.directory / f"{name}.key", text))
 
     def key(self, name):
         return dict(name=f"{name}.example.", key=self.text(name))
@@ -255,7 +256,7 @@ def include_keys(daemon):
     """Moves the clients' keys into a file of their own."""
     text = daemon.file.read_text()
     line = next(l for l in text.splitlines() if "incoming_tsig" in l)
-    mux.write_secret(daemon.folder / "keys.inc", line + "\n")
+    mux.write_secret(daemon.directory / "keys.inc", line + "\n")
     mux.write_secret(daemon.file,
                      text.replace(line, '@include "keys.inc"'))
 
@@ -281,11 +282,11 @@ def test_memory_has_no_stray_secrets(stack, targets, tmp_path):
     daemon = Mux([one, two], keys=secrets.keys(), require_confirmation=1)
     include_keys(daemon)
     stack.enter_context(daemon)
-    assert_answers(daemon.udp)
+    assert_responds(daemon.udp)
     for pid in processes(daemon):
         memory = list(writable_memory(pid))
         for name, form, piece in secrets.pieces():
-            copies = sum(area.count(piece) for area in memory)
+            forwarded = sum(area.count(piece) for area in memory)
             most = 0 if form == "base64" else 1 + (pid != daemon.pid)
-            assert copies <= most, f"{copies} of {name}, {form}, in {pid}"
-            assert copies or form == "base64", f"where is {name}?"
+            assert forwarded <= most, f"{forwarded} of {name}, {form}, in {pid}"
+            assert forwarded or form == "base64", f"where is {name}?"

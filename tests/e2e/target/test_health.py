@@ -13,13 +13,13 @@ import pytest
 import fake
 import kea_updates
 import wire
-from expect import SIGNED, check
 from daemon_util import update, wait_for
-from fake import FakeTarget, drop, odd, ok, rcode
+from expect import SIGNED, check
+from fake import FakeTarget, drop, custom_reply, ok, rcode
 from memserver import MemServer, make_key
 from shim import fixture_library, fixture_shim  # noqa: F401
-from target_util import ENDLESS_MS, full_backlog
 from target.test_target_udp import bad_mac, bad_time, no_mac
+from target_util import ENDLESS_MS, full_backlog
 from wire import (A, ANY, IN, NOERROR, NONE, NOTAUTH, REFUSED, SERVFAIL, TXT,
                   YXDOMAIN, address, message, rr, sign)
 
@@ -39,14 +39,14 @@ def send(daemon, client, kind="add", code=NOERROR):
     """One update, answered so: its line, once all targets are done."""
     start = daemon.mark()
     request = kea_updates.fresh(kind)
-    check(client.ask(request), request, SIGNED(code))
+    check(client.exchange(request), request, SIGNED(code))
     return daemon.wait_update(client, start=start)
 
 
 def unsigned(code, error=None):
     if error is None:
-        return odd(rcode=code, signed=False)
-    return odd(rcode=code, error=error, mac=no_mac)
+        return custom_reply(rcode=code, signed=False)
+    return custom_reply(rcode=code, error=error, mac=no_mac)
 
 
 def always(target, behaviour):
@@ -66,7 +66,7 @@ def wait_forwarded(daemon, client, label):
 
 SILENCE = {
     "silence": drop,
-    "closed": fake.hang_up,
+    "closed": fake.disconnect,
     "slow": fake.stream(b"\0"),
 }
 
@@ -121,7 +121,7 @@ def test_udp_is_used_if_a_firewall_drops_tcp(start, stack, deadline_ms):
     with daemon.udp_client() as client:
         client.send(sign(message(updates=[address()])))
         request = kea_updates.fresh("add")
-        wait_for(lambda: client.ask(request, 1) is not None, "no answer")
+        wait_for(lambda: client.exchange(request, 1) is not None, "no answer")
 
 
 def test_tcp_is_used_once_it_becomes_available(start, targets, shim):
@@ -131,7 +131,7 @@ def test_tcp_is_used_once_it_becomes_available(start, targets, shim):
     daemon = start([one], popen=shim.popen)
     with daemon.udp_client() as client:
         # The first one may have no answer: a connection was tried for it.
-        assert any(client.ask(sign(message(updates=[address()])), 1)
+        assert any(client.exchange(sign(message(updates=[address()])), 1)
                    for _ in range(10))
         assert one.received[-1].transport == "udp"
         one.open_tcp()
@@ -147,10 +147,10 @@ def test_down_target_is_probed(start, targets):
     daemon = start([one, two], **AVAILABLE)
     with daemon.udp_client() as client:
         send(daemon, client, "reverse-remove")
-        always(two, fake.hang_up)
+        always(two, fake.disconnect)
         send(daemon, client, "reverse-remove")
         daemon.wait_log(DOWN.format("two"))
-        two.reset(fake.hang_up)
+        two.reset(fake.disconnect)
         two.wait_until(lambda: len(two.own) >= 8)
         probes = two.own[:8]
         always(two, ok)
@@ -201,7 +201,7 @@ def test_slow_target_is_used_if_no_other_is_up(start, targets):
         with quick:
             assert "slow=NOERROR" in send(daemon, client)
         for request in update("lost"), update("lost"):
-            check(client.ask(request), request, SIGNED())
+            check(client.exchange(request), request, SIGNED())
 
 
 # A target that refuses updates is not down
@@ -209,8 +209,8 @@ def test_slow_target_is_used_if_no_other_is_up(start, targets):
 
 REFUSALS = {
     "unsigned": unsigned(REFUSED),
-    "wrong-mac": odd(mac=bad_mac),
-    "wrong-key": odd(key=fake.FOREIGN_KEY),
+    "wrong-mac": custom_reply(mac=bad_mac),
+    "wrong-key": custom_reply(key=fake.FOREIGN_KEY),
     "badtime": bad_time,
     "refused": rcode(REFUSED),
     "wrong-secret": unsigned(NOTAUTH, wire.BADSIG),
@@ -286,7 +286,7 @@ def test_frozen_zone_does_not_delay_clients(start, targets):
     with daemon.udp_client() as client:
         for _ in range(5):
             request = kea_updates.fresh("reverse-replace")
-            check(client.ask(request), request, SIGNED())
+            check(client.exchange(request), request, SIGNED())
             assert "two=NOERROR" in send(daemon, client)
     gate.open()
 
@@ -334,7 +334,7 @@ def test_one_key_cannot_exhaust_slots(start, targets):
                 updates=[address(f"n{i}.slow.{wire.ZONE}")]), other))
         one.wait(4)
         request = sign(message(updates=[address(name("quick"))]))
-        check(client.ask(request), request, SIGNED())
+        check(client.exchange(request), request, SIGNED())
     assert sum(b"\4slow" in r.data for r in one.received) == 4
     daemon.wait_log("warning: client .*half of them for this key")
 
@@ -343,7 +343,7 @@ def test_servfail_is_not_a_definitive_result(start, targets):
     """Neither of the update nor of the zone."""
     one, two = targets("one", "two")
     daemon = start([one, two], **AVAILABLE)
-    two.say(rcode(SERVFAIL))
+    two.set_script(rcode(SERVFAIL))
     with daemon.udp_client() as client:
         assert "one=NOERROR" in send(daemon, client)
         assert "two=NOERROR" in send(daemon, client)
@@ -415,7 +415,7 @@ def fixture_synced(start):
 def tell(daemon, *updates, zone=kea_updates.FORWARD):
     request = sign(message(updates=updates, zone=zone))
     with daemon.udp_client() as client:
-        check(client.ask(request), request, SIGNED())
+        check(client.exchange(request), request, SIGNED())
 
 
 def name(label):
@@ -488,10 +488,10 @@ def test_update_fails_while_only_stale_targets_are_up(synced, pair):
     first.stop()
     second.start()
     with daemon.udp_client() as client:
-        wait_for(lambda: client.ask(update("both"))[3] & 15 == NOERROR,
+        wait_for(lambda: client.exchange(update("both"))[3] & 15 == NOERROR,
                  "other names fail, too")
         request = sign(message(prereqs=[UNUSED], updates=[address(HOST, 8)]))
-        check(client.ask(request), request, SIGNED(SERVFAIL))
+        check(client.exchange(request), request, SIGNED(SERVFAIL))
     first.start()
     daemon.ctl("wait")
     assert addresses(first) == addresses(second) == [7]
@@ -600,7 +600,7 @@ def test_delayed_update_cannot_undo_an_acknowledged_one(synced, pair, late,
             if updates is then[1]:
                 second.stop()
                 arrive()
-            client.ask(sign(message(prereqs=prereqs, updates=updates)))
+            client.exchange(sign(message(prereqs=prereqs, updates=updates)))
             if second.server:
                 daemon.ctl("wait")
     second.start()
@@ -627,7 +627,7 @@ def test_delayed_update_cannot_make_a_lost_one_fail(synced, pair):
     cut(second, 6, times=9)
     request = sign(message(prereqs=[UNUSED], updates=[address(HOST, 6)]))
     with daemon.udp_client() as client:
-        assert client.ask(request)[3] & 15 == NOERROR
+        assert client.exchange(request)[3] & 15 == NOERROR
     second.server.answer = answers[1]
     wait_for(lambda: first.content() == second.content(), "they differ")
     assert addresses(first) == [6]
@@ -654,7 +654,7 @@ def test_update_is_kept_when_its_response_is_lost(synced, pair):
     first.server.answer = lose
     request = sign(message(prereqs=[UNUSED], updates=[address(HOST, 6)]))
     with daemon.udp_client() as client:
-        check(client.ask(request), request, SIGNED(YXDOMAIN))
+        check(client.exchange(request), request, SIGNED(YXDOMAIN))
     second.start()
     daemon.ctl("wait")
     assert first.content() == second.content()

@@ -67,7 +67,7 @@ def group(tmp_path_factory):
 
 
 @pytest.fixture
-def ask(group, start, tmp_path):
+def exchange(group, start, tmp_path):
     """ask(updater, lines) sends one update to all three through a
     ddns-mux, and returns the RCODE."""
     mux = start(group.targets(), [CLIENT_KEY])
@@ -124,12 +124,12 @@ def deleting(operands):
 
 
 @each_updater
-def test_records_are_added_and_deleted(group, ask, before, updater):
-    assert ask(updater, adding(ADDED)) == "NOERROR"
+def test_records_are_added_and_deleted(group, exchange, before, updater):
+    assert exchange(updater, adding(ADDED)) == "NOERROR"
     left = before | ADDED
     assert group.zone() == left
     for operands, gone in DELETED:
-        assert ask(updater, deleting(operands)) == "NOERROR"
+        assert exchange(updater, deleting(operands)) == "NOERROR"
         left -= gone
         assert group.zone() == left
 
@@ -151,16 +151,16 @@ PREREQUISITES = [
 
 
 @each_updater
-def test_prerequisites_are_evaluated(group, ask, before, updater):
-    assert ask(updater, adding(PRESENT)) == "NOERROR"
+def test_prerequisites_are_evaluated(group, exchange, before, updater):
+    assert exchange(updater, adding(PRESENT)) == "NOERROR"
     new = {"new.example.org. 300 A 192.0.2.9"}
     for operands, rcode in PREREQUISITES:
         lines = [f"prereq {operand}" for operand in operands] + adding(new)
-        assert (operands, ask(updater, lines)) == (operands, rcode)
+        assert (operands, exchange(updater, lines)) == (operands, rcode)
         expected = new if rcode == "NOERROR" else set()
         assert group.zone() == before | PRESENT | expected
-    assert ask(updater, deleting(["there.example.org.",
-                                  "new.example.org."])) == "NOERROR"
+    assert exchange(updater, deleting(["there.example.org.",
+                                       "new.example.org."])) == "NOERROR"
 
 
 # Size
@@ -174,13 +174,14 @@ knsupdate_udp = Updater("knsupdate", "udp")
 @pytest.mark.parametrize("updater", [knsupdate_udp,
                                      Updater("nsupdate", "tcp")],
                          ids=lambda u: f"{u.program}-{u.transport}")
-def test_oversized_update_is_forwarded_over_tcp(group, ask, before, updater):
+def test_oversized_update_is_forwarded_over_tcp(group, exchange, before,
+                                                updater):
     """PowerDNS never sees a datagram of more than 1232 octets; knsupdate
     sends one of about 4800."""
     by_tcp = group.servers["pdns"].counter("tcp-queries")
-    assert ask(updater, adding(MANY)) == "NOERROR"
+    assert exchange(updater, adding(MANY)) == "NOERROR"
     assert group.zone() == before | MANY
-    assert ask(updater, deleting(MANY_OWNERS)) == "NOERROR"
+    assert exchange(updater, deleting(MANY_OWNERS)) == "NOERROR"
     assert group.servers["pdns"].counter("tcp-queries") >= by_tcp + 2
 
 
@@ -205,12 +206,12 @@ def test_signed_size_selects_the_transport(group, start, octets, by_tcp):
                [CLIENT_KEY]).udp_client() as client:
         count = pdns.counter("tcp-queries")
         request = wire.sign(padded_update(octets, key), CLIENT_KEY)
-        check(client.ask(request), request, SIGNED(), CLIENT_KEY)
+        check(client.exchange(request), request, SIGNED(), CLIENT_KEY)
         assert pdns.counter("tcp-queries") == count + by_tcp
         clean = wire.sign(wire.message(
             [wire.rr("padded." + FORWARD, wire.ANY, wire.ANY, 0)],
             zone=FORWARD), CLIENT_KEY)
-        check(client.ask(clean), clean, SIGNED(), CLIENT_KEY)
+        check(client.exchange(clean), clean, SIGNED(), CLIENT_KEY)
 
 
 # Each one alone

@@ -11,11 +11,11 @@ import pytest
 import fake
 import mux
 import wire
-from expect import SIGNED, check
 from daemon_util import update
-from fake import FakeTarget, Gate, both, odd, ok, rcode
+from expect import SIGNED, check
+from fake import FakeTarget, Gate, both, custom_reply, ok, rcode
 from mux import Mux
-from target_util import FAILED, careful
+from target_util import FAILED, conditional_update
 from wire import (BADTIME, NOERROR, NOTAUTH, NOTZONE, NXDOMAIN, NXRRSET,
                   REFUSED, SERVFAIL, YXDOMAIN, YXRRSET)
 
@@ -33,16 +33,18 @@ NO_VERDICT = {
     "malformed": {"short": [fake.octets(bytes(n)) for n in (0, 1, 11)],
                   "unknown_id": [fake.octets(b"garbage" * 73)]},
     "mismatched": {"unknown_id": [lambda r: r.reply(ident=r.msg.ident ^ 1)],
-                   "not_response": [odd(qr=0)],
-                   "wrong_opcode": [odd(opcode=0)],
-                   "wrong_zone": [odd(zone=[wire.question("other.test")])]},
-    "unsigned": {"unsigned": [odd(rcode=code, signed=False)
+                   "not_response": [custom_reply(qr=0)],
+                   "wrong_opcode": [custom_reply(opcode=0)],
+                   "wrong_zone": [
+                       custom_reply(zone=[wire.question("other.test")])]},
+    "unsigned": {"unsigned": [custom_reply(rcode=code, signed=False)
                               for code in range(1, 11) if code != NOTAUTH]},
-    "bad-tsig": {"wrong_key": [odd(key=fake.FOREIGN_KEY)],
-                 "wrong_mac": [odd(mac=lambda mac: wire.flip(mac, 5)),
-                               odd(prior=None), odd(prior=bytes(32)),
+    "bad-tsig": {"wrong_key": [custom_reply(key=fake.FOREIGN_KEY)],
+                 "wrong_mac": [custom_reply(mac=lambda mac: wire.flip(mac, 5)),
+                               custom_reply(prior=None),
+                               custom_reply(prior=bytes(32)),
                                lambda r: r.reply(mac=lambda _: r.mac)],
-                 "answer_time": [odd(time=int(time.time()) - 1000)]},
+                 "answer_time": [custom_reply(time=int(time.time()) - 1000)]},
 }
 ENDS = {"answer_time"}  # authentic: nothing better will come
 
@@ -57,8 +59,8 @@ def test_invalid_responses_are_counted_by_reason(start, targets, row):
             for behaviour in behaviours:
                 one.reset(behaviour if kind in ENDS else
                           both(behaviour, ok))
-                request = careful()
-                check(client.ask(request), request,
+                request = conditional_update()
+                check(client.exchange(request), request,
                       FAILED if kind in ENDS else SIGNED())
     counted = counters(daemon, "one")
     for kind, behaviours in NO_VERDICT[row].items():
@@ -67,11 +69,11 @@ def test_invalid_responses_are_counted_by_reason(start, targets, row):
 
 @pytest.mark.parametrize("code", range(1, 11))
 def test_log_names_the_likely_cause(start, targets, code):
-    one, = targets("one", default=odd(rcode=code, signed=False))
+    one, = targets("one", default=custom_reply(rcode=code, signed=False))
     daemon = start([one.config(timeout_ms=1000)], unconfirmed="servfail")
     with daemon.udp_client() as client:
-        request = careful()
-        check(client.ask(request), request,
+        request = conditional_update()
+        check(client.exchange(request), request,
               SIGNED(NOTAUTH) if code == NOTAUTH else FAILED)
     name = daemon.wait_log(r"target one \S+: (\w+): unsigned answer: check "
                            "key name, secret, clock, ACL and zone")[1]
@@ -90,7 +92,7 @@ def test_badtime_is_logged_with_both_clocks(start, targets):
     with daemon.udp_client() as client:
         for _ in range(20):
             request = update()
-            check(client.ask(request), request, FAILED)
+            check(client.exchange(request), request, FAILED)
     assert len(one.received) == 20
     theirs, ours = daemon.wait_log(
         r"target one .*: its clock (\d+), ours (\d+): clocks differ: target "
@@ -108,7 +110,7 @@ def test_each_zone_uses_one_connection(start, targets):
     daemon = start([one.config(timeout_ms=60000)], workers=4)
     clients = [daemon.udp_client() for _ in range(16)]
     for client in clients:
-        client.send(careful())
+        client.send(conditional_update())
     held = gate.wait(16)
     assert len({id(r.conn) for r in held}) == 1
     one.default = ok
@@ -158,7 +160,7 @@ def test_error_rcodes_are_aggregated(worlds, row):
         for target, vote in zip(targets, votes):
             gates.append(Gate())
             target.reset(gates[-1])
-        request = careful()
+        request = conditional_update()
         with daemon.udp_client() as client:
             client.send(request)
             for gate in gates:

@@ -8,13 +8,15 @@ import time
 import pytest
 
 import fake
-from expect import SIGNED, check
-from client import PATIENCE
+from client import TIMEOUT_S
 from daemon_util import wait_for
-from fake import FakeTarget, Gate, after, both, by_transport, drop, odd, ok
-from target_util import FAILED, ask, careful, two_worlds, update, wait_up
-from target.test_target_udp import IGNORED
+from expect import SIGNED, check
+from fake import (FakeTarget, Gate, after, both, by_transport, drop,
+                  custom_reply, ok)
 from target.test_target_tcp import UNACCEPTABLE
+from target.test_target_udp import IGNORED
+from target_util import (FAILED, exchange, conditional_update, two_worlds,
+                         update, wait_up)
 from wire import NOERROR, REFUSED
 
 
@@ -42,21 +44,22 @@ def assert_asked_again_by_tcp(received):
 
 @pytest.mark.parametrize("signed", [True, False])
 def test_truncated_response_is_retried_over_tcp(world, signed):
-    behaviour = by_transport(odd(tc=1, signed=signed), ok)
-    received = ask(world, careful(), behaviour, SIGNED())
+    behaviour = by_transport(custom_reply(tc=1, signed=signed), ok)
+    received = exchange(world, conditional_update(), behaviour, SIGNED())
     assert_asked_again_by_tcp(received)
 
 
 def test_rcode_of_a_truncated_response_is_ignored(world):
-    behaviour = by_transport(odd(tc=1, rcode=REFUSED), fake.rcode(7))
-    ask(world, careful(), behaviour, SIGNED(7))
+    behaviour = by_transport(custom_reply(tc=1, rcode=REFUSED), fake.rcode(7))
+    exchange(world, conditional_update(), behaviour, SIGNED(7))
 
 
 def test_tcp_retry_uses_a_new_id(world):
     different = 0
     for _ in range(3):
-        received = ask(world, careful(), by_transport(odd(tc=1), ok),
-                       SIGNED())
+        received = exchange(world, conditional_update(),
+                            by_transport(custom_reply(tc=1), ok),
+                            SIGNED())
         first, second = assert_asked_again_by_tcp(received)
         different += first.msg.ident != second.msg.ident
     assert different >= 2
@@ -65,21 +68,22 @@ def test_tcp_retry_uses_a_new_id(world):
 @pytest.mark.parametrize("signed", [True, False])
 @pytest.mark.parametrize("over_tcp", [True, False])
 def test_truncation_is_retried_only_once(world, signed, over_tcp):
-    received = ask(world.hasty, careful(), by_transport(
-        odd(tc=1, signed=signed), odd(tc=1, signed=over_tcp)), FAILED, 2)
+    received = exchange(world.hasty, conditional_update(), by_transport(
+        custom_reply(tc=1, signed=signed), custom_reply(tc=1, signed=over_tcp)),
+                        FAILED, 2)
     assert len(received) == 2, "one by UDP and one by TCP"
 
 
 def test_incomplete_truncated_response_is_retried(world):
     """Its last octet is missing: a hint, as unsigned ones are."""
-    received = ask(world, careful(), fake.by_transport(
+    received = exchange(world, conditional_update(), fake.by_transport(
         lambda r: r.send(r.build(tc=1)[:-1]), ok), SIGNED())
     assert [r.transport for r in received] == ["udp", "tcp"]
 
 
 def test_many_truncated_responses_cause_one_retry(world):
-    hint = odd(tc=1, signed=False)
-    received = ask(world, careful(), by_transport(
+    hint = custom_reply(tc=1, signed=False)
+    received = exchange(world, conditional_update(), by_transport(
         both(hint, hint, hint), ok), SIGNED())
     assert [r.transport for r in received] == ["udp", "tcp"]
 
@@ -89,10 +93,11 @@ def test_many_truncated_responses_cause_one_retry(world):
 
 def faults():
     """All that a target can do wrong, by UDP and by TCP after a TC."""
-    by_tcp = {f"tcp-{name}": fake.by_transport(odd(tc=1), behaviour)
+    by_tcp = {f"tcp-{name}": fake.by_transport(custom_reply(tc=1), behaviour)
               for name, behaviour in UNACCEPTABLE.items()}
     return {**IGNORED, **by_tcp, "drop": drop,
-            "tcp-drop": fake.by_transport(odd(tc=1, signed=False), drop)}
+            "tcp-drop": fake.by_transport(custom_reply(tc=1, signed=False),
+                                          drop)}
 
 
 def test_update_is_sent_at_most_twice(start, targets):
@@ -113,47 +118,49 @@ def test_update_is_sent_at_most_twice(start, targets):
         for _ in requests:
             answer = client.receive()
             answers[answer[:2]] = answer
-    copies = collections.Counter(r.owner for r in one.received)
-    assert len(copies) > len(requests) / 2
+    forwarded = collections.Counter(r.owner for r in one.received)
+    assert len(forwarded) > len(requests) / 2
     for owner, (name, request) in requests.items():
         check(answers[request[:2]], request, FAILED)
-        assert copies[owner] <= 2, f"{name}: {copies[owner]} copies"
+        assert forwarded[owner] <= 2, f"{name}: {forwarded[owner]} copies"
 
 
 # Loss and silence
 
 
-@pytest.mark.parametrize("request_of", [update, careful])
+@pytest.mark.parametrize("request_of", [update, conditional_update])
 def test_lost_update_is_not_retransmitted(world, request_of):
     """It may have been applied."""
-    ask(world.hasty, request_of(), drop, FAILED)
+    exchange(world.hasty, request_of(), drop, FAILED)
     world.one.default = ok
     wait_up(world.hasty.client)
     assert len(world.one.received) == 1
 
 
 def test_duplicate_response_is_ignored(world):
-    ask(world, careful(), both(ok, ok, fake.rcode(REFUSED)), SIGNED())
-    ask(world, careful(), ok, SIGNED())
+    exchange(world, conditional_update(), both(ok, ok, fake.rcode(REFUSED)),
+             SIGNED())
+    exchange(world, conditional_update(), ok, SIGNED())
 
 
 def test_response_after_the_timeout_is_ignored(world):
-    ask(world.hasty, careful(), after(TIMEOUT + 0.1, ok), FAILED)
-    ask(world.hasty, careful(), after(0.2, ok), SIGNED())
+    exchange(world.hasty, conditional_update(), after(TIMEOUT + 0.1, ok),
+             FAILED)
+    exchange(world.hasty, conditional_update(), after(0.2, ok), SIGNED())
 
 
 def test_replayed_response_is_ignored(world):
     """What was right for the last copy is nothing for the next."""
     world.one.reset()
     gate = Gate()
-    world.one.say(gate)
-    request, client = careful(), world.hasty.client
+    world.one.set_script(gate)
+    request, client = conditional_update(), world.hasty.client
     wait_up(client)
     client.send(request)
     old, = gate.wait()
     check(client.receive(), request, FAILED)
-    ask(world.hasty, careful(),
-        both(lambda r: old.reply(), fake.rcode(REFUSED)), SIGNED(REFUSED))
+    exchange(world.hasty, conditional_update(),
+             both(lambda r: old.reply(), fake.rcode(REFUSED)), SIGNED(REFUSED))
 
 
 def test_icmp_error_is_not_a_result(start, stack):
@@ -163,8 +170,8 @@ def test_icmp_error_is_not_a_result(start, stack):
     daemon = start([target.config(timeout_ms=1000, transport="udp")],
                    unconfirmed="servfail", client_deadline_ms=1000)
     with daemon.udp_client() as client:
-        for request in (update(), careful()):
-            check(client.ask(request), request, FAILED)
+        for request in (update(), conditional_update()):
+            check(client.exchange(request), request, FAILED)
 
 
 class Slow:
@@ -209,13 +216,13 @@ def test_lost_updates_do_not_fill_the_window(start, targets):
     daemon = start([one.config(timeout_ms=6000)], client_deadline_ms=1500)
     with daemon.udp_client() as client:
         for _ in range(64):
-            client.send(careful())
+            client.send(conditional_update())
         one.wait(64)
         assert client.receive(1.6) is None
         one.default = ok
         for _ in range(3):
-            request = careful()
-            check(client.ask(request), request, SIGNED())
+            request = conditional_update()
+            check(client.exchange(request), request, SIGNED())
 
 
 def test_expired_update_wakes_the_queue(start, targets):
@@ -225,12 +232,12 @@ def test_expired_update_wakes_the_queue(start, targets):
     daemon = start([one.config(timeout_ms=6000)], client_deadline_ms=3000)
     with daemon.udp_client() as client:
         for _ in range(64):
-            client.send(careful())
+            client.send(conditional_update())
         one.wait(64)
         one.default = ok
         assert client.receive(1.5) is None
-        request = careful()
-        check(client.ask(request), request, SIGNED())
+        request = conditional_update()
+        check(client.exchange(request), request, SIGNED())
 
 
 def test_reordered_responses_match_their_requests(start, targets):
@@ -239,7 +246,7 @@ def test_reordered_responses_match_their_requests(start, targets):
     gate = Gate()
     daemon = start([one])
     one.reset(gate)
-    requests = {i: careful(ident=i) for i in range(40)}
+    requests = {i: conditional_update(ident=i) for i in range(40)}
     with daemon.udp_client() as client:
         for request in requests.values():
             client.send(request)
@@ -261,7 +268,7 @@ def test_restarted_target_is_used_again(start, stack, transport):
 
     def tell(want):
         request = update()
-        check(client.ask(request), request, want)
+        check(client.exchange(request), request, want)
     with first:
         tell(SIGNED())
     tell(FAILED)
@@ -277,7 +284,7 @@ def test_source_port_is_rotated(start, targets):
 
     def is_changed():
         request = update()
-        check(client.ask(request), request, SIGNED())
+        check(client.exchange(request), request, SIGNED())
         return one.received[-1].peer != one.received[0].peer
     with daemon.udp_client() as client:
         wait_for(is_changed, "the port stays the same")
@@ -292,11 +299,11 @@ def test_excess_updates_are_dropped_when_slots_run_out(start, targets):
     worker = daemon.workers()
     with daemon.udp_client() as client:
         for _ in range(600):
-            client.send(careful())
+            client.send(conditional_update())
         assert len(client.pending()) < 600  # the probe in it is answered
         one.wait()
         one.default = ok
-        deadline = time.monotonic() + PATIENCE
+        deadline = time.monotonic() + TIMEOUT_S
         while True:
             request = update()
             client.send(request)

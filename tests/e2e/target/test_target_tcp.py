@@ -13,14 +13,16 @@ import types
 
 import pytest
 
-import fake
 import cases
+import fake
 import wire
 from expect import SIGNED, check
-from fake import (FakeTarget, Gate, both, drop, hang_up, octet_by_octet, odd,
+from fake import (FakeTarget, Gate, both, drop, disconnect, byte_by_byte,
+                  custom_reply,
                   ok, stream)
 from mux import Mux
-from target_util import (ENDLESS_MS, FAILED, careful, full_backlog, update,
+from target_util import (ENDLESS_MS, FAILED, conditional_update, full_backlog,
+                         update,
                          wait_up)
 from wire import NOTAUTH, REFUSED, message, rr, sign
 
@@ -36,12 +38,12 @@ def fixture_world(stack):
     return types.SimpleNamespace(mux=daemon, one=one, client=client)
 
 
-def ask(world, want, *script, default=ok, request=None):
+def exchange(world, want, *script, default=ok, request=None):
     """The answer; the next requests get the script."""
     world.one.reset(default)
-    world.one.say(*script)
+    world.one.set_script(*script)
     request = request or update()
-    check(world.client.ask(request), request, want)
+    check(world.client.exchange(request), request, want)
     return list(world.one.received)
 
 
@@ -68,19 +70,19 @@ def conns(received):
 # An unsigned answer is not acceptable; by TCP it fails the target at once.
 
 UNACCEPTABLE = {
-    "unsigned": odd(signed=False),
-    **{f"unsigned-bare-{code}": odd(rcode=code, signed=False)
+    "unsigned": custom_reply(signed=False),
+    **{f"unsigned-bare-{code}": custom_reply(rcode=code, signed=False)
        for code in (REFUSED, 1, 4)},
-    **{f"unsigned-error-{error}": odd(rcode=NOTAUTH, error=error,
-                                      mac=lambda m: b"")
+    **{f"unsigned-error-{error}": custom_reply(rcode=NOTAUTH, error=error,
+                                               mac=lambda m: b"")
        for error in (wire.BADSIG, wire.BADKEY)},
     "badtime": lambda r: r.reply(
         NOTAUTH, error=wire.BADTIME, time=r.msg.tsig.time,
         other=(int(time.time()) + 5000).to_bytes(6, "big")),
-    "badtrunc": odd(rcode=NOTAUTH, error=wire.BADTRUNC),
-    "truncated-signed": odd(tc=1),
-    "truncated-unsigned": odd(tc=1, signed=False),
-    "close-after-accept": hang_up,
+    "badtrunc": custom_reply(rcode=NOTAUTH, error=wire.BADTRUNC),
+    "truncated-signed": custom_reply(tc=1),
+    "truncated-unsigned": custom_reply(tc=1, signed=False),
+    "close-after-accept": disconnect,
     "reset": reset,
     "close-after-length": part(2),
     "close-after-half": part(60),
@@ -93,22 +95,23 @@ UNACCEPTABLE = {
 
 @pytest.mark.parametrize("row", UNACCEPTABLE)
 def test_invalid_response_fails_only_its_update(world, row):
-    ask(world, FAILED, default=UNACCEPTABLE[row], request=careful())
-    ask(world, SIGNED())
+    exchange(world, FAILED, default=UNACCEPTABLE[row],
+             request=conditional_update())
+    exchange(world, SIGNED())
 
 
 def test_unsigned_notauth_is_a_refusal(world):
     """Knot's response for a zone that it does not serve."""
-    ask(world, SIGNED(NOTAUTH), odd(rcode=NOTAUTH, signed=False))
-    ask(world, SIGNED())
+    exchange(world, SIGNED(NOTAUTH), custom_reply(rcode=NOTAUTH, signed=False))
+    exchange(world, SIGNED())
 
 
 def test_pending_updates_fail_with_the_connection(world):
-    ask(world, SIGNED())
+    exchange(world, SIGNED())
     gate = Gate()
     world.one.reset(gate)
     count = 5
-    requests = {i: careful(i) for i in range(count)}
+    requests = {i: conditional_update(i) for i in range(count)}
     for request in requests.values():
         world.client.send(request)
     held = gate.wait(count)
@@ -133,8 +136,8 @@ def test_stalled_connection_times_out(start, targets, silence):
         for behaviour, want in ((silence, FAILED), (ok, SIGNED())):
             one.reset(behaviour)
             wait_up(client)
-            request = careful()
-            check(client.ask(request), request, want)
+            request = conditional_update()
+            check(client.exchange(request), request, want)
     assert one.accepted >= 2
 
 
@@ -148,8 +151,8 @@ def test_trickled_response_does_not_extend_the_timeout(start, targets):
     daemon = start([one.config(transport="tcp", timeout_ms=900)],
                    unconfirmed="servfail")
     with daemon.udp_client() as client:
-        request = careful()
-        check(client.ask(request), request, FAILED)
+        request = conditional_update()
+        check(client.exchange(request), request, FAILED)
 
 
 def test_refused_connection_fails_the_update(start, stack):
@@ -157,8 +160,8 @@ def test_refused_connection_fails_the_update(start, stack):
     daemon = start([target.config(transport="tcp", timeout_ms=ENDLESS_MS)],
                    unconfirmed="servfail", client_deadline_ms=1000)
     with daemon.udp_client() as client:
-        request = careful()
-        check(client.ask(request), request, FAILED)
+        request = conditional_update()
+        check(client.exchange(request), request, FAILED)
 
 
 def test_stalled_connect_counts_as_a_timeout(start, stack):
@@ -168,41 +171,42 @@ def test_stalled_connect_counts_as_a_timeout(start, stack):
                    unconfirmed="servfail", client_deadline_ms=1000)
     with daemon.udp_client() as client:
         request = update()
-        check(client.ask(request), request, FAILED)
+        check(client.exchange(request), request, FAILED)
         assert "one=timeout/" in daemon.wait_update(client)
 
 
 @pytest.mark.parametrize("signed", [True, False])
 def test_refused_tcp_retry_fails_the_update(start, stack, signed):
     target = stack.enter_context(
-        FakeTarget("one", default=odd(tc=1, signed=signed), tcp=False))
+        FakeTarget("one", default=custom_reply(tc=1, signed=signed), tcp=False))
     daemon = start([target.config(transport="udp")], unconfirmed="servfail")
     with daemon.udp_client() as client:
-        request = careful()
-        check(client.ask(request), request, FAILED)
+        request = conditional_update()
+        check(client.exchange(request), request, FAILED)
     assert [r.transport for r in target.received] == ["udp"]
 
 
 def test_close_after_each_response_causes_a_reconnect(world):
     """The target ends the idle connection; the next update uses a new one."""
-    received = [ask(world, SIGNED(), both(ok, hang_up))[0] for _ in range(3)]
+    received = [exchange(world, SIGNED(), both(ok, disconnect))[0]
+                for _ in range(3)]
     assert len(conns(received)) == 3
 
 
 def test_update_is_retried_if_a_reused_connection_closes(world):
     """It was idle when the request went out: once more on a new one."""
-    ask(world, SIGNED())
-    first, second = ask(world, SIGNED(), hang_up)
+    exchange(world, SIGNED())
+    first, second = exchange(world, SIGNED(), disconnect)
     assert first.conn is not second.conn
     assert second.body == first.body
 
 
 def test_all_pipelined_updates_are_retried(world):
     """Not only the first of those that went out behind each other."""
-    ask(world, SIGNED())
+    exchange(world, SIGNED())
     gate = Gate()
     world.one.reset(gate)
-    requests = {i: careful(i) for i in range(3)}
+    requests = {i: conditional_update(i) for i in range(3)}
     for request in requests.values():
         world.client.send(request)
     held = gate.wait(3)
@@ -216,25 +220,25 @@ def test_all_pipelined_updates_are_retried(world):
 
 
 def test_update_is_retried_only_once(world):
-    ask(world, SIGNED())
-    received = ask(world, FAILED, default=hang_up)
+    exchange(world, SIGNED())
+    received = exchange(world, FAILED, default=disconnect)
     assert len(received) == 2
 
 
 def test_idle_close_causes_a_reconnect(world):
     """The connection ends while nothing is in flight."""
-    ask(world, SIGNED())
+    exchange(world, SIGNED())
     conn = world.one.received[0].conn
     world.one.post(lambda: world.one.drop_connection(conn))
     world.one.wait_until(lambda: not conn.is_open)
-    ask(world, SIGNED())
+    exchange(world, SIGNED())
 
 
 def test_connection_is_reused_with_unique_ids(world):
     """Updates for ever on one connection, many at a time."""
     world.one.reset()
     with world.mux.tcp_client() as client:
-        client.exchange([update(ident=i) for i in range(500)])
+        client.pipeline([update(ident=i) for i in range(500)])
     assert world.one.accepted <= 2
     gate = Gate()
     world.one.reset(gate)
@@ -252,7 +256,7 @@ def test_connection_is_reused_with_unique_ids(world):
 
 
 def test_response_in_single_bytes_is_reassembled(world):
-    ask(world, SIGNED(), octet_by_octet)
+    exchange(world, SIGNED(), byte_by_byte)
 
 
 def test_two_responses_in_one_segment_are_read(world):
@@ -269,13 +273,13 @@ def test_two_responses_in_one_segment_are_read(world):
 
 
 def test_response_with_an_unknown_id_is_skipped(world):
-    ask(world, SIGNED(), both(
+    exchange(world, SIGNED(), both(
         lambda r: r.reply(ident=r.msg.ident ^ 1), ok))
 
 
 def test_duplicate_response_is_ignored(world):
-    ask(world, SIGNED(), both(ok, fake.rcode(REFUSED)))
-    ask(world, SIGNED())
+    exchange(world, SIGNED(), both(ok, fake.rcode(REFUSED)))
+    exchange(world, SIGNED())
     assert world.client.pending() == []
 
 
@@ -283,20 +287,20 @@ def test_largest_response_is_accepted(world):
     def huge(r):
         size = 65535 - len(r.build(additional=[rr("", 65280)]))
         r.reply(additional=[rr("", 65280, rdata=bytes(size))])
-    ask(world, SIGNED(), huge)
+    exchange(world, SIGNED(), huge)
 
 
 def test_no_rcode_closes_the_connection(world):
     for code in range(16):
         want = SIGNED(code) if code <= 10 else FAILED
-        ask(world, want, fake.rcode(code), request=careful())
+        exchange(world, want, fake.rcode(code), request=conditional_update())
     assert world.one.accepted == 1
 
 
 def test_body_is_forwarded_verbatim(world):
     request = sign(message(
         updates=[rr(b"\3aBc\xc0\x0c", 65280, rdata=b"\xc0\x0c")]))
-    copy, = ask(world, SIGNED(), request=request)
+    copy, = exchange(world, SIGNED(), request=request)
     cases.same_update(copy, request)
 
 
@@ -309,7 +313,7 @@ def test_tcp_clients_share_target_connections(start, targets):
                    for _ in range(8)]
         for client in clients * 5:
             request = update()
-            check(client.ask(request), request, SIGNED())
+            check(client.exchange(request), request, SIGNED())
     assert {r.transport for r in one.received} == {"tcp"}
     assert one.accepted <= 4
 

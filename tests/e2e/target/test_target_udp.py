@@ -12,14 +12,15 @@ import time
 
 import pytest
 
-import fake
 import cases
+import fake
 import wire
-from expect import SIGNED, check
-from client import PATIENCE
+from client import TIMEOUT_S
 from daemon_util import wait_for
-from fake import both, odd, ok
-from target_util import FAILED, H1, ask, careful, two_worlds, update
+from expect import SIGNED, check
+from fake import both, custom_reply, ok
+from target_util import (FAILED, H1, exchange, conditional_update, two_worlds,
+                         update)
 from wire import (FORMERR, GOLDEN_KEY, NOERROR, NOTAUTH, NOTIMP, REFUSED,
                   SERVFAIL, golden, message, question, rr, sign)
 
@@ -59,67 +60,73 @@ IGNORED = {
     "wrong-id": wrong_id,
     "wrong-port": fake.from_another_port,
     "wrong-address": fake.from_another_address,
-    "header-QR": odd(qr=0),
-    "header-opcode-0": odd(opcode=0),
-    "header-opcode-4": odd(opcode=4),
-    "zone-name": odd(zone=[question("other.test")]),
-    "zone-type": odd(zone=[question(wire.ZONE, wire.A)]),
-    "zone-class": odd(zone=[question(wire.ZONE, wire.SOA, wire.CH)]),
-    "zone-two": odd(zone=[question(wire.ZONE)] * 2),
-    "unsigned": odd(signed=False),
-    **{f"unsigned-bare-{code}": odd(rcode=code, signed=False) for code in
+    "header-QR": custom_reply(qr=0),
+    "header-opcode-0": custom_reply(opcode=0),
+    "header-opcode-4": custom_reply(opcode=4),
+    "zone-name": custom_reply(zone=[question("other.test")]),
+    "zone-type": custom_reply(zone=[question(wire.ZONE, wire.A)]),
+    "zone-class": custom_reply(zone=[question(wire.ZONE, wire.SOA, wire.CH)]),
+    "zone-two": custom_reply(zone=[question(wire.ZONE)] * 2),
+    "unsigned": custom_reply(signed=False),
+    **{f"unsigned-bare-{code}": custom_reply(rcode=code, signed=False)
+       for code in
        (FORMERR, SERVFAIL, NOTIMP, REFUSED, 6, 8)},
-    **{f"unsigned-error-{error}": odd(rcode=NOTAUTH, error=error, mac=no_mac)
+    **{f"unsigned-error-{error}": custom_reply(rcode=NOTAUTH, error=error,
+                                               mac=no_mac)
        for error in (wire.BADSIG, wire.BADKEY)},
-    "unsigned-NOERROR-without-mac": odd(mac=no_mac),
-    "badsig-mac": odd(mac=bad_mac),
-    "badsig-other-request": odd(prior=bytes(32)),
-    "badsig-no-request": odd(prior=None),
+    "unsigned-NOERROR-without-mac": custom_reply(mac=no_mac),
+    "badsig-mac": custom_reply(mac=bad_mac),
+    "badsig-other-request": custom_reply(prior=bytes(32)),
+    "badsig-no-request": custom_reply(prior=None),
     "badsig-time-not-covered": lambda r: r.send(wire.flip(r.build(), -44)),
-    "badkey-key-of-client": odd(key=GOLDEN_KEY),
-    "badkey-unknown-key": odd(key=fake.FOREIGN_KEY),
-    "badkey-algorithm": odd(key=wire.Key(*ONE)),
-    "badkey-algorithm-name": odd(key=Misnamed(*ONE)),
-    "short-mac-16": odd(length=16),
-    "short-mac-9": odd(length=9),
-    "badtime-other-len": odd(rcode=NOTAUTH, error=wire.BADTIME, other=b"abc"),
-    "badtime-unsigned": odd(rcode=NOTAUTH, error=wire.BADTIME, mac=no_mac,
-                            other=bytes(6)),
-    "Original-ID": odd(original_id=1, digest_id=2),
+    "badkey-key-of-client": custom_reply(key=GOLDEN_KEY),
+    "badkey-unknown-key": custom_reply(key=fake.FOREIGN_KEY),
+    "badkey-algorithm": custom_reply(key=wire.Key(*ONE)),
+    "badkey-algorithm-name": custom_reply(key=Misnamed(*ONE)),
+    "short-mac-16": custom_reply(length=16),
+    "short-mac-9": custom_reply(length=9),
+    "badtime-other-len": custom_reply(rcode=NOTAUTH, error=wire.BADTIME,
+                                      other=b"abc"),
+    "badtime-unsigned": custom_reply(rcode=NOTAUTH, error=wire.BADTIME,
+                                     mac=no_mac,
+                                     other=bytes(6)),
+    "Original-ID": custom_reply(original_id=1, digest_id=2),
     **{f"junk-{n}": fake.octets(random.Random(n).randbytes(n))
        for n in (0, 1, 11, 12, 512)},
     "cut": lambda r: r.send(r.build()[:-3]),
-    "counts": odd(counts=[None, None, None, 3]),
+    "counts": custom_reply(counts=[None, None, None, 3]),
     "request-itself": lambda r: r.send(r.data),
 }
 
 
 @pytest.mark.parametrize("row", IGNORED)
 def test_valid_response_is_accepted_after_an_invalid_one(world, row):
-    ask(world, careful(), both(IGNORED[row], ok), SIGNED())
+    exchange(world, conditional_update(), both(IGNORED[row], ok), SIGNED())
 
 
 @pytest.mark.parametrize("row", IGNORED)
 def test_invalid_response_alone_causes_servfail(world, row):
     """The client is told SERVFAIL, with Error 0."""
     begun = time.monotonic()
-    received = ask(world.hasty, careful(), IGNORED[row], FAILED)
+    received = exchange(world.hasty, conditional_update(), IGNORED[row], FAILED)
     assert time.monotonic() - begun > TIMEOUT * 0.9, "did not wait"
     assert len(received) == 1, "re-sent although it has prerequisites"
 
 
 def test_unsigned_notauth_is_confirmed_over_tcp(world):
     """Knot's response for a zone that it does not serve, or a forgery."""
-    notauth = odd(rcode=NOTAUTH, signed=False)
-    ask(world, careful(), fake.by_transport(notauth, ok), SIGNED())
-    ask(world, careful(), notauth, SIGNED(NOTAUTH))
+    notauth = custom_reply(rcode=NOTAUTH, signed=False)
+    exchange(world, conditional_update(), fake.by_transport(notauth, ok),
+             SIGNED())
+    exchange(world, conditional_update(), notauth, SIGNED(NOTAUTH))
 
 
 def test_response_with_the_client_id_is_ignored(world):
     def refuse_by_it(r):
         if r.msg.ident != 0x1234:  # 1 in 65536 by chance
             r.reply(REFUSED, ident=0x1234)
-    ask(world, careful(ident=0x1234), both(refuse_by_it, ok), SIGNED())
+    exchange(world, conditional_update(ident=0x1234), both(refuse_by_it, ok),
+             SIGNED())
 
 
 def test_response_from_another_target_is_ignored(start, targets):
@@ -130,7 +137,7 @@ def test_response_from_another_target_is_ignored(start, targets):
     two.reset(second)
     daemon = start([t.config(transport="udp") for t in (one, two)],
                    unconfirmed="servfail")
-    request = careful()
+    request = conditional_update()
     with daemon.udp_client() as client:
         client.send(request)
         mine, = first.wait()
@@ -140,7 +147,7 @@ def test_response_from_another_target_is_ignored(start, targets):
                           for peer in (other.peer, mine.peer)])
         two.post(other.reply)
         two.post(sent.set)
-        assert sent.wait(PATIENCE)
+        assert sent.wait(TIMEOUT_S)
         first.open(fake.rcode(REFUSED))
         check(client.receive(), request, SIGNED(REFUSED))
         assert "one=REFUSED/" in daemon.wait_update(client)
@@ -149,8 +156,8 @@ def test_response_from_another_target_is_ignored(start, targets):
 def test_ids_are_random(world):
     world.one.reset()
     for _ in range(400):
-        world.client.ask(update())
-    idents = [r.msg.ident for r in cases.copies_of(world.one)]
+        world.client.exchange(update())
+    idents = [r.msg.ident for r in cases.forwarded_to(world.one)]
     assert len(set(idents)) > 380
     for bit in range(16):
         ones = sum(ident >> bit & 1 for ident in idents)
@@ -162,7 +169,7 @@ def test_each_target_gets_its_own_id(start, targets):
     daemon = start(both_targets)
     with daemon.udp_client() as client:
         for _ in range(5):
-            client.ask(update())
+            client.exchange(update())
     a, b = ([r.msg.ident for r in t.wait(5)] for t in both_targets)
     assert len(set(a + b)) > 8
 
@@ -174,7 +181,7 @@ def test_header_and_tsig_are_regenerated(world):
     """Whatever the client has set."""
     request = sign(golden(flags=ALL_FLAGS | REFUSED), original_id=1,
                    digest_id=1, fudge=200, other=b"abc")
-    copy, = ask(world, request, ok, SIGNED())
+    copy, = exchange(world, request, ok, SIGNED())
     key, tsig = world.one.key, wire.verify(copy.data, world.one.key)
     assert copy.msg.flags == wire.UPDATE_FLAGS, "flags"
     assert tsig.original_id == copy.msg.ident, "Original ID"
@@ -185,27 +192,29 @@ def test_header_and_tsig_are_regenerated(world):
 
 
 def test_body_is_forwarded_verbatim(world):
-    request = careful()
-    copy, = ask(world, request, ok, SIGNED())
+    request = conditional_update()
+    copy, = exchange(world, request, ok, SIGNED())
     cases.same_update(copy, request)
 
 
 def test_empty_zone_section_is_accepted(world):
-    ask(world, careful(), odd(zone=[]), SIGNED())
+    exchange(world, conditional_update(), custom_reply(zone=[]), SIGNED())
 
 
 def test_zone_name_is_matched_case_insensitively(world):
-    ask(world, careful(), odd(zone=[question("EXAMPLE.Test")]), SIGNED())
+    exchange(world, conditional_update(),
+             custom_reply(zone=[question("EXAMPLE.Test")]), SIGNED())
 
 
 def test_response_outside_the_time_window_is_rejected(world):
-    ask(world, careful(), odd(time=int(time.time()) - 1000), FAILED)
+    exchange(world, conditional_update(),
+             custom_reply(time=int(time.time()) - 1000), FAILED)
 
 
 def test_response_may_echo_the_request_time(world):
     """As PowerDNS does."""
-    ask(world, careful(),
-        lambda r: r.reply(time=r.msg.tsig.time), SIGNED())
+    exchange(world, conditional_update(),
+             lambda r: r.reply(time=r.msg.tsig.time), SIGNED())
 
 
 def bad_time(r):
@@ -216,9 +225,9 @@ def bad_time(r):
 def logged_failure(world, behaviour):
     """The line of an update that fails by it."""
     world.one.reset(behaviour)
-    request = careful()
+    request = conditional_update()
     with world.mux.udp_client() as client:
-        check(client.ask(request), request, FAILED)
+        check(client.exchange(request), request, FAILED)
         return world.mux.wait_update(client)
 
 
@@ -229,19 +238,19 @@ def test_signed_badtime_is_a_failure(world):
 
 def test_signed_badtrunc_is_a_failure(world):
     assert "one=badtrunc/" in logged_failure(
-        world, odd(rcode=NOTAUTH, error=wire.BADTRUNC))
+        world, custom_reply(rcode=NOTAUTH, error=wire.BADTRUNC))
 
 
 @pytest.mark.parametrize("code", range(16))
 def test_rcode_is_returned_with_prerequisites(world, code):
     want = SIGNED(code) if code <= 10 else FAILED
-    ask(world, careful(), fake.rcode(code), want)
+    exchange(world, conditional_update(), fake.rcode(code), want)
 
 
 @pytest.mark.parametrize("code", range(16))
 def test_rcode_is_returned_without_prerequisites(world, code):
     want = SIGNED(code) if code <= 10 else FAILED
-    ask(world, update(), fake.rcode(code), want)
+    exchange(world, update(), fake.rcode(code), want)
 
 
 UDP_SIZE = 1232
@@ -267,11 +276,11 @@ def test_signed_size_selects_the_transport(start, targets):
         for target in (small, big):
             for size in SIZES:
                 request = sized_for(target, size)
-                check(client.ask(request), request, SIGNED())
+                check(client.exchange(request), request, SIGNED())
     for target in (small, big):
-        copies = cases.copies_of(target)
-        assert set(SIZES) <= {len(r.data) for r in copies}
-        for copy in copies:
+        forwarded = cases.forwarded_to(target)
+        assert set(SIZES) <= {len(r.data) for r in forwarded}
+        for copy in forwarded:
             assert (copy.transport == "udp") == (len(copy.data) <= UDP_SIZE)
 
 
@@ -281,7 +290,7 @@ def test_tcp_is_used_unless_udp_is_configured(start, targets, transport):
     daemon = start([one.config(transport=transport)])
     with daemon.udp_client() as client:
         request = update()
-        check(client.ask(request), request, SIGNED())
+        check(client.exchange(request), request, SIGNED())
     assert [r.transport for r in one.received] == ["tcp"]
 
 
@@ -291,10 +300,11 @@ def test_udp_is_used_if_tcp_is_refused(start, targets):
     daemon = start([one], unconfirmed="servfail")
     with daemon.udp_client() as client:
         # Until that is known, updates fail.
-        wait_for(lambda: client.ask(update())[3] & 15 == NOERROR, "not found")
+        wait_for(lambda: client.exchange(update())[3] & 15 == NOERROR,
+                 "not found")
         for _ in range(3):
             request = update()
-            check(client.ask(request), request, SIGNED())
+            check(client.exchange(request), request, SIGNED())
     assert [r.transport for r in one.received] == ["udp"] * 4
 
 
@@ -304,7 +314,7 @@ def test_each_algorithm_signs_forwarded_updates(start, targets, name):
     daemon = start([one])
     with daemon.udp_client() as client:
         request = update()
-        check(client.ask(request), request, SIGNED())
+        check(client.exchange(request), request, SIGNED())
 
 
 def test_key_name_is_sent_in_lower_case(start, targets):
@@ -312,7 +322,7 @@ def test_key_name_is_sent_in_lower_case(start, targets):
     daemon = start([one])
     with daemon.udp_client() as client:
         request = update()
-        check(client.ask(request), request, SIGNED())
+        check(client.exchange(request), request, SIGNED())
     assert wire.name("mykey.example") in one.received[0].data
 
 
@@ -350,7 +360,7 @@ def test_source_address_is_configurable(start, targets, transport):
     daemon = start([one.config(source="127.0.0.5", transport=transport)])
     with daemon.udp_client() as client:
         request = update()
-        check(client.ask(request), request, SIGNED())
+        check(client.exchange(request), request, SIGNED())
     request, = one.wait(1)
     assert request.transport == transport
     assert request.peer[0] == "127.0.0.5"

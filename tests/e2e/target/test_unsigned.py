@@ -10,12 +10,12 @@ import dns.zone
 import pytest
 
 import wire
+from ctl.test_compare import muxctl
 from expect import SIGNED, check
-from fake import NO_KEY, closed, hang_up, odd, rcode
+from fake import NO_KEY, closed, disconnect, custom_reply, rcode
 from servers import (FORWARD, HOST, Bind, Updater, key_text, random_key,
                      wait_until)
-from target_util import careful, update
-from ctl.test_compare import muxctl
+from target_util import conditional_update, update
 from wire import (GOLDEN_KEY, NXDOMAIN, SERVFAIL, TXT, YXDOMAIN, message,
                   question, sign)
 
@@ -28,8 +28,8 @@ def test_update_is_forwarded_unsigned(start, targets):
     one.reset(rcode(YXDOMAIN))
     daemon = start([one])
     with daemon.udp_client() as client:
-        request = careful()
-        check(client.ask(request), request, SIGNED(YXDOMAIN))
+        request = conditional_update()
+        check(client.exchange(request), request, SIGNED(YXDOMAIN))
         copy, = one.wait()
         assert copy.transport == "tcp"
         assert copy.body == request[4:10] + request[
@@ -38,8 +38,9 @@ def test_update_is_forwarded_unsigned(start, targets):
 
 
 @pytest.mark.parametrize("said", [
-    odd(ident=1), odd(opcode=0), odd(qr=0), odd(tc=1), odd(zone=[]),
-    odd(zone=[question("other.test")]), hang_up],
+    custom_reply(ident=1), custom_reply(opcode=0), custom_reply(qr=0),
+    custom_reply(tc=1), custom_reply(zone=[]),
+    custom_reply(zone=[question("other.test")]), disconnect],
     ids=["other-id", "other-opcode", "question", "truncated", "no-zone",
          "other-zone", "disconnects"])
 def test_mismatched_response_is_ignored(start, targets, said):
@@ -49,7 +50,7 @@ def test_mismatched_response_is_ignored(start, targets, said):
     daemon = start([one.config(timeout_ms=500)], unconfirmed="servfail")
     with daemon.udp_client() as client:
         request = update()
-        check(client.ask(request), request, SIGNED(SERVFAIL))
+        check(client.exchange(request), request, SIGNED(SERVFAIL))
 
 
 def test_reload_removes_the_key(start):
@@ -73,7 +74,7 @@ def test_query_response_is_signed_for_the_client(start, targets):
     with daemon.tcp_client() as client:
         request = sign(message(zone=[question(f"h1.{wire.ZONE}", TXT)],
                                flags=0), GOLDEN_KEY)
-        check(client.ask(request), request, SIGNED(NXDOMAIN))
+        check(client.exchange(request), request, SIGNED(NXDOMAIN))
 
 
 class OpenBind(Bind):

@@ -72,7 +72,7 @@ def send(world, kind, *behaviours):
 
 
 # An unsigned refusal is no verdict, and by TCP there will be no other one.
-fail = fake.odd(rcode=REFUSED, signed=False)
+fail = fake.custom_reply(rcode=REFUSED, signed=False)
 
 
 def behaviour_of(outcome):
@@ -283,10 +283,10 @@ def settle(world, count):
     answers the second one only when it is no Gate's."""
     for target in world.targets[:count]:
         target.wait()
-        target.say(ok)
+        target.set_script(ok)
     with world.mux.udp_client() as other:
         request = kea_updates.fresh("simple-remove")
-        check(other.ask(request), request, SIGNED())
+        check(other.exchange(request), request, SIGNED())
 
 
 @pytest.mark.parametrize("unconfirmed", ["silent", "servfail"])
@@ -306,7 +306,7 @@ def test_early_response_works_across_workers(start, targets):
         request = sign(message(zone=f"{zone}.test",
                                updates=[address(f"h1.{zone}.test")]))
         with daemon.udp_client() as client:
-            check(client.ask(request), request, SIGNED(SERVFAIL))
+            check(client.exchange(request), request, SIGNED(SERVFAIL))
 
 
 def test_deadline_is_honoured_when_all_are_slow(worlds):
@@ -324,5 +324,5 @@ def test_zone_decides_which_targets_count(start, targets):
     with daemon.udp_client() as client:
         for kind in ("simple-add", "reverse-replace"):
             request = kea_updates.request(kind)
-            check(client.ask(request), request, SIGNED())
+            check(client.exchange(request), request, SIGNED())
     assert (len(both.received), len(forward.received)) == (2, 1)

@@ -5,15 +5,15 @@ import time
 
 import pytest
 
+import cases
 import fake
 import kea_updates
-import cases
 import wire
-from expect import SIGNED, check
 from daemon_util import wait_for_counters
+from expect import SIGNED, check
 from fake import Gate, after, drop, ok, rcode
-from target_util import ENDLESS_MS, FAILED, update
 from target.test_health import DOWN, send
+from target_util import ENDLESS_MS, FAILED, update
 from wire import NOERROR, REFUSED, SERVFAIL, YXDOMAIN, address, message, sign
 
 STRATEGIES = ["all", "available", "any", 2]
@@ -125,7 +125,7 @@ def test_result_after_the_deadline_reaches_the_client(start, targets, strategy,
 def test_deadline_limits_queueing_only_over_udp(start, targets):
     gate = Gate()
     one, = targets("one")
-    one.say(gate)
+    one.set_script(gate)
     daemon = start(patient([one]), unconfirmed="servfail",
                    client_deadline_ms=200)
     with daemon.tcp_client() as tcp, daemon.udp_client() as udp:
@@ -177,8 +177,9 @@ def test_update_of_two_names_is_not_overtaken(start, targets):
 # A TCP client always gets a response, although "unconfirmed" is "silent"
 
 
-FAULTS = {"timeout": drop, "closed": fake.hang_up, "servfail": rcode(SERVFAIL),
-          "unsigned": fake.odd(signed=False)}
+FAULTS = {"timeout": drop, "closed": fake.disconnect,
+          "servfail": rcode(SERVFAIL),
+          "unsigned": fake.custom_reply(signed=False)}
 
 
 @pytest.mark.parametrize("fault", FAULTS)
@@ -228,7 +229,7 @@ def test_targets_get_no_change_that_no_client_sent(start, targets):
         def forward(code=NOERROR):
             sent.append(kea_updates.fresh("add"))
             expect_all(client, sent[-1:], SIGNED(code))
-        two.say(rcode(YXDOMAIN), rcode(REFUSED), drop)
+        two.set_script(rcode(YXDOMAIN), rcode(REFUSED), drop)
         forward(YXDOMAIN)
         forward()
         two.own_default = drop

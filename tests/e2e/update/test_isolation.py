@@ -5,11 +5,11 @@ import signal
 import socket
 
 import wire
-from expect import SIGNED, check
 from daemon_util import wait_for
+from expect import SIGNED, check
 from fake import drop, ok
-from target_util import update
 from frontend.test_client_tsig import resident_kb
+from target_util import update
 from wire import address, golden, sign
 
 FLOOD = 21000

@@ -23,12 +23,12 @@ import dns.update
 import pytest
 
 import mux
-from client import PATIENCE, Tcp, Udp
+from client import TIMEOUT_S, Tcp, Udp
 from daemon_util import needs_root, wait_for
+from interop.test_real_clients import needs_tofu
 from namespace import free_port
 from servers import (FORWARD, HOST, Bind, Knot, PowerDNS, find_program,
                      key_text, random_key, unconfined, zone_file)
-from interop.test_real_clients import needs_tofu
 from wire import Key
 
 KEY = random_key("client.")
@@ -205,7 +205,7 @@ def test_slow_update_survives_a_reload(site_of):
     site = site_of(PowerDNS).start()
     with site.daemon.tcp_client() as client:
         with frozen(site.targets):
-            assert client.at_once(add("host").to_wire()) is None
+            assert client.exchange_now(add("host").to_wire()) is None
             site.daemon.process.send_signal(signal.SIGHUP)
             assert client.receive(2) is None
         assert rcode(client.receive()) == "NOERROR"
@@ -251,7 +251,7 @@ def test_updates_work_over_udp(site_of, kind, sync):
             large.add("large", 300, "TXT", str(i) * 200)
         assert send(port, large) == "NOERROR"
         response, used_tcp = dns.query.udp_with_fallback(
-            query(f"large.{FORWARD}", "TXT"), HOST, PATIENCE, port)
+            query(f"large.{FORWARD}", "TXT"), HOST, TIMEOUT_S, port)
         assert used_tcp and len(response.answer[0]) == 10
     site.assert_like_control()
     site.daemon.stop()
@@ -277,7 +277,8 @@ def test_original_configuration_is_accepted_as_an_operand(site_of, stack):
         "targets": [target(server) for server in site.targets]}))
     shutil.chown(file, "nobody")
     program = shutil.copy(mux.BINARY, directory)
-    subprocess.run([program, file], user="nobody", check=True, timeout=PATIENCE)
+    subprocess.run([program, file], user="nobody", check=True,
+                   timeout=TIMEOUT_S)
     try:
         for by in ("udp", "tcp"):
             for port in site.ports:
@@ -306,7 +307,7 @@ def test_commands_accept_an_address_as_a_name(site_of):
     for words in (["sync", FORWARD, "--from", names[1], "--yes"],
                   ["compare", FORWARD, *names]):
         subprocess.run([mux.CTL, "-f", daemon.file, *words], check=True,
-                       timeout=PATIENCE)
+                       timeout=TIMEOUT_S)
 
 
 class BindWithViews(Bind):
@@ -490,7 +491,7 @@ def test_one_connection_serves_many_messages(site_of):
     messages = [add(host).to_wire() for host in hosts(1100)]
     for port in site.ports:
         with Tcp((HOST, port)) as client:
-            assert set(map(rcode, client.exchange(messages))) == {"NOERROR"}
+            assert set(map(rcode, client.pipeline(messages))) == {"NOERROR"}
     site.assert_like_control()
 
 
@@ -500,7 +501,7 @@ def test_signed_udp_queries_are_not_rate_limited(site_of):
     for port in site.ports:
         with Udp((HOST, port)) as client:
             for message in messages:
-                assert client.ask(message)[6:8] == b"\0\1"  # ANCOUNT
+                assert client.exchange(message)[6:8] == b"\0\1"  # ANCOUNT
 
 
 def test_queries_wait_for_busy_targets(site_of):
@@ -537,7 +538,7 @@ def test_unknown_zone_leaves_targets_up(site_of, kind, by):
     for port in site.ports:
         with {"udp": Udp, "tcp": Tcp}[by]((HOST, port)) as client:
             message = add("host", zone="example.com.").to_wire()
-            assert rcode(client.ask(message, 4)) == "NOTAUTH"
+            assert rcode(client.exchange(message, 4)) == "NOTAUTH"
         assert send(port, add("host"), by) == "NOERROR"
     site.assert_like_control()
 
@@ -567,7 +568,7 @@ def test_rejected_update_does_not_affect_the_next(site_of, kind, sync):
         for port in site.ports:
             assert send(port, add("host", f"h{i}")) == "NOERROR"
             with Tcp((HOST, port)) as client:
-                results.append(rcode(client.ask(message.to_wire())))
+                results.append(rcode(client.exchange(message.to_wire())))
         assert results[0] == results[1], message
     site.assert_like_control()
 
@@ -581,7 +582,7 @@ def test_requests_for_unknown_zones_change_no_health(site_of, kind, transport):
         with Udp((HOST, port)) as client:
             for message, want in ((query("example.com."), "REFUSED"),
                                   (add("h", zone="example.com."), "NOTAUTH")):
-                assert rcode(client.ask(message.to_wire(), 4)) == want
+                assert rcode(client.exchange(message.to_wire(), 4)) == want
         assert send(port, add("host"), "udp") == "NOERROR"
     site.assert_like_control()
 

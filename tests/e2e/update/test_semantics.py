@@ -10,8 +10,8 @@ import pytest
 
 import kea_updates
 import wire
-from expect import BARE, SIGNED, check
 from client import Udp
+from expect import BARE, SIGNED, check
 from memserver import MemServer, make_key
 from mux import Mux
 from wire import (FORMERR, GOLDEN_KEY, NOERROR, NXDOMAIN, NXRRSET, YXDOMAIN,
@@ -41,7 +41,7 @@ def fixture_world(stack):
 
 def tell(world, kind, code):
     request = kea_updates.request(kind)
-    check(world.client.ask(request), request, SIGNED(code))
+    check(world.client.exchange(request), request, SIGNED(code))
 
 
 def held(world):
@@ -100,7 +100,7 @@ def test_unusual_records_are_preserved(world):
     request = sign(message(updates=[
         rr(odd, 65280, rdata=b"\1\2\xc0\x0c"),
         rr("p." + wire.ZONE, wire.PTR, rdata=b"\1q\xc0\x0c")]))
-    check(world.client.ask(request), request, SIGNED())
+    check(world.client.exchange(request), request, SIGNED())
     lines = held(world)
     assert any(r"TYPE65280 \# 4 0102c00c" in line for line in lines)
     assert any("PTR q.example.test." in line for line in lines)
@@ -147,13 +147,13 @@ def test_result_matches_a_direct_update(world, stack):
     seen = set()
     for updates, more in ODD:
         body = message(updates=updates, **more)
-        told = direct.ask(sign(body, DIRECT))[3] & 15
+        told = direct.exchange(sign(body, DIRECT))[3] & 15
         for client in (world.client, tcp):
             bad = sign(message(updates=updates, **more)) + ONE
-            check(client.ask(bad), bad, BARE(FORMERR, opt=(
+            check(client.exchange(bad), bad, BARE(FORMERR, opt=(
                 "additional" in more)))
         request = sign(body)
-        answer = world.client.ask(request)
+        answer = world.client.exchange(request)
         assert answer[3] & 15 == told, f"{updates} {more}"
         assert told != NOERROR or server.content() == (
             world.servers[0].content())
