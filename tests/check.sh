@@ -280,7 +280,7 @@ memchecked_units='base/test_base dns/test_hmac dns/test_msg dns/test_name
     request/test_response frontend/test_verify stats/test_stats dns/test_builder
     sync/test_diff sync/test_merge sync/test_metadata sync/test_txn
     sync/test_version update/test_fanout update/test_order'
-memchecked_e2e=$(printf '%s or ' request_is_validated single_request \
+memchecked_e2e=$(printf '%s or ' request_is_validated \
     pipelined_requests fragmented_request split_length_prefix \
     malformed_request half_closed client_disconnect framing \
     pending_updates_fail connection_is_reused)

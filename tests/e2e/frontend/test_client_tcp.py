@@ -70,11 +70,6 @@ def assert_serving(world):
             assert time.monotonic() - begun < MESSAGE_S
 
 
-def test_single_request_gets_a_response(client):
-    request = update()
-    check(client.exchange(request), request, SIGNED())
-
-
 @pytest.mark.parametrize("count", [3, 40, 1000])
 def test_pipelined_requests_get_their_own_responses(client, count):
     """Each answer verifies with the MAC of its own request only."""

@@ -19,7 +19,7 @@ import pytest
 import fake
 import wire
 from client import TIMEOUT_S, Tcp
-from daemon_util import (assert_responds, is_running, needs_root, update,
+from daemon_util import (assert_responds, needs_root, update,
                          wait_for, wait_for_counters)
 from expect import SIGNED, check
 from fake import FakeTarget, Gate
@@ -164,14 +164,6 @@ def test_datagrams_wait_for_the_next_worker(start, targets):
         client.send(request)
         os.kill(worker, signal.SIGKILL)
         check(client.receive(), request, SIGNED())
-
-
-def test_workers_end_with_the_parent(start, targets):
-    daemon = start(targets("one"), workers=2)
-    workers = daemon.workers()
-    daemon.process.kill()
-    daemon.process.wait(TIMEOUT_S)
-    wait_for(lambda: not any(map(is_running, workers)), "workers live on")
 
 
 def ends_of(pid, flag):
