@@ -176,7 +176,8 @@ step_sim()
 step_lint()
 {
 	configured build-gcc gcc --with-hmac=evp_mac &&
-	    sh tests/lint/layers.sh . build-gcc && sh tests/lint/style.sh .
+	    sh tests/lint/layers.sh . build-gcc && sh tests/lint/style.sh . &&
+	    sh tests/lint/conformance.sh .
 }
 
 step_e2e()
