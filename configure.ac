@@ -117,7 +117,7 @@ AC_SUBST([STATE_DIR], [$with_state_dir])
 AC_ARG_ENABLE([reuseport], [AS_HELP_STRING([--disable-reuseport],
     [let all workers share one UDP socket per address])])
 AS_IF([test "x$enable_reuseport" = xno],
-    [AC_DEFINE([SO_SPREAD], [0], [workers share UDP sockets])])
+    [AC_DEFINE([SO_LOAD_BALANCE], [0], [workers share UDP sockets])])
 
 # The local address of a datagram: Linux's way or the BSDs'.
 AC_CHECK_DECL([IP_RECVDSTADDR], [pktinfo=recvdstaddr], [pktinfo=ip_pktinfo],

@@ -126,7 +126,7 @@ portable_build()
 # Did it get what it asked for?
 is_portable()
 {
-	grep -qx '#define SO_SPREAD 0' build-portable/config.h &&
+	grep -qx '#define SO_LOAD_BALANCE 0' build-portable/config.h &&
 	    nm -u build-portable/ddns-mux | grep -q ' HMAC_Init_ex' &&
 	    ! nm -u build-portable/ddns-mux | grep -q 'mmsg' &&
 	    ! build-portable/ddns-mux -V | grep seccomp

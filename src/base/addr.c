@@ -84,7 +84,7 @@ prefix_parse(const char *text, struct prefix *out)
 {
 	const char *slash = strchr(text, '/');
 	size_t len = slash != NULL ? (size_t)(slash - text) : strlen(text);
-	uint8_t *octets;
+	uint8_t *data;
 	struct prefix p;
 	unsigned max, i;
 
@@ -94,10 +94,10 @@ prefix_parse(const char *text, struct prefix *out)
 	p.bits = max;
 	if (slash != NULL && !parse_number(slash + 1, max, &p.bits))
 		return false;
-	octets = max == 32 ? (uint8_t *)&p.addr.in.sin_addr
-			   : p.addr.in6.sin6_addr.s6_addr;
+	data = max == 32 ? (uint8_t *)&p.addr.in.sin_addr
+			 : p.addr.in6.sin6_addr.s6_addr;
 	for (i = p.bits; i < max; i++)
-		octets[i / 8] &= (uint8_t) ~(0x80u >> i % 8);
+		data[i / 8] &= (uint8_t) ~(0x80u >> i % 8);
 	*out = p;
 	return true;
 }
@@ -200,7 +200,7 @@ addr_unmap(struct addr *a)
 }
 
 bool
-prefix_has(const struct prefix *p, const struct addr *a)
+prefix_contains(const struct prefix *p, const struct addr *a)
 {
 	const uint8_t *x, *y;
 	size_t xlen, ylen, whole = p->bits / 8;

@@ -48,7 +48,7 @@ int addr_cmp(const struct addr *a, const struct addr *b);
 bool addr_is_wildcard(const struct addr *a);
 /* ::ffff:a.b.c.d becomes AF_INET, so that one rule matches both. */
 void addr_unmap(struct addr *a);
-bool prefix_has(const struct prefix *p, const struct addr *a);
+bool prefix_contains(const struct prefix *p, const struct addr *a);
 
 /* Written as addr_parse reads it; returns buf. */
 const char *addr_text(const struct addr *a, char buf[ADDR_TEXT_MAX]);

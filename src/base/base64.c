@@ -44,7 +44,7 @@ base64_decode(const char *text, size_t text_len, uint8_t *out, size_t cap,
 }
 
 void
-base64_encode(const uint8_t *octets, size_t len, char *out)
+base64_encode(const uint8_t *data, size_t len, char *out)
 {
 	static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
 				     "abcdefghijklmnopqrstuvwxyz0123456789+/";
@@ -53,9 +53,9 @@ base64_encode(const uint8_t *octets, size_t len, char *out)
 
 	for (i = 0; i < len; i += 3) {
 		left = len - i;
-		bits = (uint32_t)octets[i] << 16;
-		bits |= left > 1 ? (uint32_t)octets[i + 1] << 8 : 0;
-		bits |= left > 2 ? octets[i + 2] : 0;
+		bits = (uint32_t)data[i] << 16;
+		bits |= left > 1 ? (uint32_t)data[i + 1] << 8 : 0;
+		bits |= left > 2 ? data[i + 2] : 0;
 		*out++ = digits[bits >> 18];
 		*out++ = digits[bits >> 12 & 63];
 		*out++ = digits[bits >> 6 & 63];

@@ -17,6 +17,6 @@ bool base64_decode(const char *text, size_t text_len, uint8_t *out, size_t cap,
 
 /* The text of len octets with its NUL, BASE64_TEXT_MAX(len) characters. */
 #define BASE64_TEXT_MAX(len) (((len) + 2) / 3 * 4 + 1)
-void base64_encode(const uint8_t *octets, size_t len, char *out);
+void base64_encode(const uint8_t *data, size_t len, char *out);
 
 #endif

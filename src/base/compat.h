@@ -26,14 +26,14 @@
 
 /* The option that spreads datagrams over several sockets of one address;
  * without it all workers share one socket. */
-#if defined(SO_SPREAD)
+#if defined(SO_LOAD_BALANCE)
 /* configure was asked for none. */
 #elif defined(__linux__)
-#define SO_SPREAD SO_REUSEPORT
+#define SO_LOAD_BALANCE SO_REUSEPORT
 #elif defined(SO_REUSEPORT_LB)
-#define SO_SPREAD SO_REUSEPORT_LB
+#define SO_LOAD_BALANCE SO_REUSEPORT_LB
 #else
-#define SO_SPREAD 0
+#define SO_LOAD_BALANCE 0
 #endif
 
 /* Where the C library packs their arguments into memory (socketcall), no
@@ -54,21 +54,21 @@
 /* Other processes of the same user can't read this one's memory. */
 #if defined(__linux__)
 #include <sys/prctl.h>
-#define compat_no_dump() (prctl(PR_SET_DUMPABLE, 0, 0, 0, 0) == 0)
+#define compat_disable_dump() (prctl(PR_SET_DUMPABLE, 0, 0, 0, 0) == 0)
 #else
-#define compat_no_dump() true
+#define compat_disable_dump() true
 #endif
 
 /* The signal for this process when its parent ends. */
 #if defined(__linux__)
-#define compat_signal_on_orphaning(signo) \
+#define compat_set_pdeathsig(signo) \
 	(prctl(PR_SET_PDEATHSIG, (signo), 0, 0, 0) == 0)
 #elif defined(__FreeBSD__)
 #include <sys/procctl.h>
-#define compat_signal_on_orphaning(signo) \
+#define compat_set_pdeathsig(signo) \
 	(procctl(P_PID, 0, PROC_PDEATHSIG_CTL, &(int){(signo)}) == 0)
 #else
-#define compat_signal_on_orphaning(signo) ((void)(signo), true)
+#define compat_set_pdeathsig(signo) ((void)(signo), true)
 #endif
 
 /* A line for syslogd, wherever that is by now; false if it does not take it at

@@ -23,7 +23,7 @@ static struct {
 	_Atomic uint32_t max; /* changed while threads run */
 	_Atomic unsigned lost; /* lines, since the last one that was taken */
 	enum sink_kind kind;
-	bool has_stamps;
+	bool has_timestamps;
 	int fd;
 	char role[32];
 } sink = {LEVEL_NOTICE, 0, SINK_STDERR, true, STDERR_FILENO, ""};
@@ -40,13 +40,13 @@ static const struct {
 };
 
 void
-log_init(enum log_level max, bool has_stamps)
+log_init(enum log_level max, bool has_timestamps)
 {
 	const char *terminal = ttyname(STDERR_FILENO);
 	int fd = -1;
 
 	log_set_level(max);
-	sink.has_stamps = has_stamps;
+	sink.has_timestamps = has_timestamps;
 	/* The time zone must not be looked for later, in a sandbox. */
 	tzset();
 	/* A terminal takes a part of a line, and waits with the rest. It does
@@ -103,7 +103,7 @@ log_set_role(const char *role)
 }
 
 bool
-log_is_on(enum log_level level)
+log_is_enabled(enum log_level level)
 {
 	return level <= atomic_load_explicit(&sink.max, memory_order_relaxed);
 }
@@ -120,8 +120,8 @@ to_stderr(enum log_level level, const char *role, const char *text)
 	struct tm tm;
 
 	sbuf_init(&line, buf, sizeof(buf));
-	if (sink.has_stamps) {
-		wall_stamp(&now);
+	if (sink.has_timestamps) {
+		wall_timespec(&now);
 		gmtime_r(&now.tv_sec, &tm);
 		strftime(when, sizeof(when), "%Y-%m-%dT%H:%M:%S", &tm);
 		sbuf_addf(&line, "%s.%03ldZ ", when, now.tv_nsec / 1000000);
@@ -203,7 +203,7 @@ log_line(enum log_level level, const char *fmt, ...)
 	char text[LOG_LINE_MAX];
 	va_list ap;
 
-	if (!log_is_on(level))
+	if (!log_is_enabled(level))
 		return;
 	va_start(ap, fmt);
 	vsnprintf(text, sizeof(text), fmt, ap);
@@ -254,7 +254,7 @@ log_relay(enum log_level level, const char *text, size_t index)
 }
 
 bool
-log_rate_due(struct log_rate *rate, uint64_t now_us, unsigned *suppressed)
+log_rate_allow(struct log_rate *rate, uint64_t now_us, unsigned *suppressed)
 {
 	if (now_us < rate->next_us) {
 		rate->suppressed++;

@@ -48,7 +48,7 @@ bool log_packet_text(
     const struct log_packet *packet, size_t len, char text[LOG_LINE_MAX]);
 
 /* Without stamps: whoever reads standard error has clocks of its own. */
-void log_init(enum log_level max, bool has_stamps);
+void log_init(enum log_level max, bool has_timestamps);
 void log_set_level(enum log_level max);
 /* "error", "warning", "notice", "info", "debug". */
 bool log_level_parse(const char *text, enum log_level *level);
@@ -65,12 +65,13 @@ bool log_record(const char *text);
 void log_relay(enum log_level level, const char *text, size_t index);
 /* Names the process in each line: "parent", "worker 0". */
 void log_set_role(const char *role);
-bool log_is_on(enum log_level level);
+bool log_is_enabled(enum log_level level);
 void log_line(enum log_level level, const char *fmt, ...) PRINTF_LIKE(2, 3);
 
 /* Is this line due? Then *suppressed says how many were left out since
  * the last one. */
-bool log_rate_due(struct log_rate *rate, uint64_t now_us, unsigned *suppressed);
+bool log_rate_allow(
+    struct log_rate *rate, uint64_t now_us, unsigned *suppressed);
 
 #define log_error(...) log_line(LEVEL_ERROR, __VA_ARGS__)
 #define log_warn(...) log_line(LEVEL_WARNING, __VA_ARGS__)

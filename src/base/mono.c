@@ -30,7 +30,7 @@ mono_timeout_ms(uint64_t due_us)
 }
 
 void
-wall_stamp(struct timespec *ts)
+wall_timespec(struct timespec *ts)
 {
 	if (clock_gettime(CLOCK_REALTIME, ts) == -1)
 		abort();
@@ -41,7 +41,7 @@ wall_s(void)
 {
 	struct timespec ts;
 
-	wall_stamp(&ts);
+	wall_timespec(&ts);
 	return ts.tv_sec < 0 ? 0 : (uint64_t)ts.tv_sec;
 }
 

@@ -17,7 +17,7 @@ uint64_t mono_us(void);
 int mono_timeout_ms(uint64_t due_us);
 
 static inline uint64_t
-mono_first(uint64_t a_us, uint64_t b_us)
+mono_min(uint64_t a_us, uint64_t b_us)
 {
 	return a_us < b_us ? a_us : b_us;
 }
@@ -28,6 +28,6 @@ uint64_t wall_s(void);
 uint64_t wall_ms(void);
 
 /* Unix time, for log lines and nothing else. */
-void wall_stamp(struct timespec *ts);
+void wall_timespec(struct timespec *ts);
 
 #endif

@@ -41,7 +41,7 @@ absorb(uint64_t v[4], uint64_t word)
 }
 
 uint64_t
-siphash(const uint64_t key[2], const uint8_t *octets, size_t len)
+siphash(const uint64_t key[2], const uint8_t *data, size_t len)
 {
 	uint64_t v[4] = {key[0] ^ 0x736f6d6570736575,
 	    key[1] ^ 0x646f72616e646f6d, key[0] ^ 0x6c7967656e657261,
@@ -50,9 +50,9 @@ siphash(const uint64_t key[2], const uint8_t *octets, size_t len)
 	size_t i;
 
 	for (i = 0; i + 8 <= len; i += 8)
-		absorb(v, little_endian(octets + i));
+		absorb(v, little_endian(data + i));
 	for (; i < len; i++)
-		last |= (uint64_t)octets[i] << i % 8 * 8;
+		last |= (uint64_t)data[i] << i % 8 * 8;
 	absorb(v, last);
 	v[2] ^= 0xff;
 	for (i = 0; i < 4; i++)

@@ -10,6 +10,6 @@
 #include <stddef.h>
 #include <stdint.h>
 
-uint64_t siphash(const uint64_t key[2], const uint8_t *octets, size_t len);
+uint64_t siphash(const uint64_t key[2], const uint8_t *data, size_t len);
 
 #endif

@@ -15,8 +15,8 @@ conf_new(void)
 
 	if (conf == MAP_FAILED)
 		return NULL;
-	conf->octets = sizeof(*conf);
-	conf->block_octets = BLOCK_OCTETS;
+	conf->used_size = sizeof(*conf);
+	conf->block_size = BLOCK_OCTETS;
 	return conf;
 }
 
@@ -24,22 +24,22 @@ void
 conf_shrink(struct conf *conf)
 {
 	size_t page = (size_t)sysconf(_SC_PAGESIZE);
-	size_t kept = (conf->octets + page - 1) / page * page;
+	size_t kept = (conf->used_size + page - 1) / page * page;
 
-	if (munmap((char *)conf + kept, conf->block_octets - kept) == 0)
-		conf->block_octets = kept;
+	if (munmap((char *)conf + kept, conf->block_size - kept) == 0)
+		conf->block_size = kept;
 }
 
 void
 conf_free(struct conf *conf)
 {
-	size_t block_octets;
+	size_t block_size;
 
 	if (conf == NULL)
 		return;
-	block_octets = conf->block_octets;
-	explicit_bzero(conf, conf->octets);
-	(void)munmap(conf, block_octets);
+	block_size = conf->block_size;
+	explicit_bzero(conf, conf->used_size);
+	(void)munmap(conf, block_size);
 }
 
 static int
@@ -64,7 +64,7 @@ zone_set_sort(struct zone_set *set)
 }
 
 bool
-zone_set_has(const struct zone_set *set, const struct name *name)
+zone_set_contains(const struct zone_set *set, const struct name *name)
 {
 	return set->count > 0 &&
 	       bsearch(name, set->names, set->count, sizeof(*set->names),
@@ -83,15 +83,15 @@ zone_set_find(const struct zone_set *set, const struct name *name)
 	name_lower(&lower);
 	/* The last name of the set is the longest. */
 	while (lower.len - at > set->names[set->count - 1].len)
-		at += (size_t)lower.octets[at] + 1;
+		at += (size_t)lower.data[at] + 1;
 	for (;;) {
 		suffix.len = (uint8_t)(lower.len - at);
-		memcpy(suffix.octets, lower.octets + at, suffix.len);
+		memcpy(suffix.data, lower.data + at, suffix.len);
 		found = bsearch(&suffix, set->names, set->count,
 		    sizeof(*set->names), compare_names);
-		if (found != NULL || lower.octets[at] == 0)
+		if (found != NULL || lower.data[at] == 0)
 			return found;
-		at += (size_t)lower.octets[at] + 1;
+		at += (size_t)lower.data[at] + 1;
 	}
 }
 
@@ -113,17 +113,17 @@ bool
 conf_is_sync_metadata(const struct conf *conf, const struct name *name)
 {
 	const struct name *zone = zone_set_find(&conf->sync_zones, name);
-	struct name marker = {.octets = CONF_SYNC_LABEL};
+	struct name marker = {.data = CONF_SYNC_LABEL};
 
 	if (zone == NULL || zone->len > CONF_SYNC_ZONE_LEN_MAX)
 		return false;
-	memcpy(marker.octets + CONF_SYNC_LABEL_LEN, zone->octets, zone->len);
+	memcpy(marker.data + CONF_SYNC_LABEL_LEN, zone->data, zone->len);
 	marker.len = (uint8_t)(CONF_SYNC_LABEL_LEN + zone->len);
-	return name_is_under(name, &marker);
+	return name_is_subdomain(name, &marker);
 }
 
 uint64_t
-conf_timeout_us(const struct conf *conf)
+conf_max_timeout_us(const struct conf *conf)
 {
 	uint64_t longest_ms = 0;
 	size_t i;
@@ -155,7 +155,8 @@ prefix_set_sort(struct prefix_set *set)
 	    compare_prefixes);
 	/* What holds a prefix comes before it. */
 	for (i = 1; i < set->count; i++) {
-		if (!prefix_has(&set->prefixes[kept], &set->prefixes[i].addr))
+		if (!prefix_contains(
+			&set->prefixes[kept], &set->prefixes[i].addr))
 			set->prefixes[++kept] = set->prefixes[i];
 	}
 	set->count = kept + 1;
@@ -166,7 +167,7 @@ compare_to_prefix(const void *addr, const void *prefix)
 {
 	const struct prefix *p = prefix;
 
-	return prefix_has(p, addr) ? 0 : addr_cmp(addr, &p->addr);
+	return prefix_contains(p, addr) ? 0 : addr_cmp(addr, &p->addr);
 }
 
 bool
@@ -193,12 +194,12 @@ conf_find_target(const struct conf *conf, const char *name)
 }
 
 bool
-conf_has_source(const struct conf *conf)
+conf_has_source_address(const struct conf *conf)
 {
 	size_t i = 0;
 
 	while (i < conf->ntargets &&
-	       conf->targets[i].source.sa.sa_family == AF_UNSPEC)
+	       conf->targets[i].source_address.sa.sa_family == AF_UNSPEC)
 		i++;
 	return i < conf->ntargets;
 }

@@ -36,14 +36,14 @@ target_bit(size_t i)
 /* Are there any from number i on? A shift by all 32 bits would not be
  * defined. */
 static inline bool
-targets_reach(uint32_t set, size_t i)
+targets_any_from(uint32_t set, size_t i)
 {
 	return (uint64_t)set >> i != 0;
 }
 
 /* Returns whether target i is in the set. */
 static inline bool
-targets_have(uint32_t set, size_t i)
+targets_contain(uint32_t set, size_t i)
 {
 	return (set >> i & 1) != 0;
 }
@@ -53,7 +53,7 @@ static inline size_t
 targets_next(uint32_t set, size_t i)
 {
 	for (; i < CONF_TARGETS_MAX && set >> i != 0; i++) {
-		if (targets_have(set, i))
+		if (targets_contain(set, i))
 			return i;
 	}
 	return CONF_TARGETS_MAX;
@@ -135,7 +135,7 @@ conf_confirmations(unsigned strategy, unsigned enabled)
 #define CONF_SYNC_LABEL "\011_ddns-mux"
 #define CONF_SYNC_LABEL_LEN (sizeof(CONF_SYNC_LABEL) - 1)
 /* The longest zone name that leaves space for it and a stamp's label. */
-#define CONF_SYNC_ZONE_LEN_MAX (NAME_OCTETS_MAX - CONF_SYNC_LABEL_LEN - 25)
+#define CONF_SYNC_ZONE_LEN_MAX (NAME_LEN_MAX - CONF_SYNC_LABEL_LEN - 25)
 
 enum conf_unconfirmed {
 	UNCONFIRMED_SILENT,
@@ -160,7 +160,7 @@ enum conf_transport { TRANSPORT_AUTO, TRANSPORT_TCP, TRANSPORT_UDP };
 struct conf_target {
 	char name[CONF_NAME_MAX];
 	struct addr addr;
-	struct addr source; /* AF_UNSPEC: the system chooses */
+	struct addr source_address; /* AF_UNSPEC: the system chooses */
 	struct conf_tsig tsig;
 	unsigned timeout_ms;
 	enum conf_transport transport;
@@ -168,14 +168,18 @@ struct conf_target {
 };
 
 /* Whose questions are answered without a TSIG. */
-enum conf_questions { QUESTIONS_CLIENTS, QUESTIONS_ANYBODY, QUESTIONS_NONE };
+enum conf_unsigned_queries {
+	UNSIGNED_QUERIES_CLIENTS,
+	UNSIGNED_QUERIES_ANY,
+	UNSIGNED_QUERIES_NONE
+};
 
 #define CONF_CONTROL_SOCKET_DEFAULT RUNSTATEDIR "/ddns-mux/control.sock"
 #define CONF_USER_DEFAULT SERVICE_USER /* by configure */
 
 struct conf {
-	size_t octets; /* of the block, in use from its start on */
-	size_t block_octets;
+	size_t used_size; /* of the block, in use from its start on */
+	size_t block_size;
 	char *file;
 	struct addr listen_udp[CONF_LISTEN_MAX];
 	size_t nlisten_udp;
@@ -185,13 +189,13 @@ struct conf {
 	unsigned client_deadline_ms;
 	struct zone_set sync_zones; /* exact names; empty: none */
 	enum conf_unconfirmed unconfirmed;
-	enum conf_questions unsigned_questions;
-	unsigned replay_cache; /* entries */
+	enum conf_unsigned_queries allow_unsigned_queries;
+	unsigned replay_cache_size; /* entries */
 	/* Of each worker: */
-	unsigned updates_in_hand;
-	unsigned refusals_per_source; /* unsigned, by UDP, in a second */
-	unsigned tcp_clients;
-	unsigned tcp_clients_per_source;
+	unsigned max_inflight_updates;
+	unsigned rate_limit; /* unsigned, by UDP, in a second */
+	unsigned max_tcp_clients;
+	unsigned max_tcp_clients_per_source;
 	unsigned workers;
 	char *user; /* "" : do not change the identity */
 	char *control_socket; /* an absolute path; "": none */
@@ -211,8 +215,8 @@ enum conf_severity { CONF_WARNING, CONF_ERROR };
 
 /* line is 0 where no line can be named. message has no newline. */
 struct conf_sink {
-	void (*complain)(void *arg, enum conf_severity severity,
-	    const char *file, unsigned line, const char *message);
+	void (*report)(void *arg, enum conf_severity severity, const char *file,
+	    unsigned line, const char *message);
 	void *arg;
 };
 
@@ -228,7 +232,7 @@ const struct conf_target *conf_find_target(
     const struct conf *conf, const char *name);
 
 /* Does any target have to see a certain address of ours? */
-bool conf_has_source(const struct conf *conf);
+bool conf_has_source_address(const struct conf *conf);
 
 /* The canonical form: every setting, secrets masked; parses again and
  * then prints the same. */
@@ -246,7 +250,7 @@ void conf_diff(const struct conf *old, const struct conf *new,
     void (*line)(void *arg, const char *line), void *arg);
 
 /* Returns the longest timeout_ms of any target, in microseconds. */
-uint64_t conf_timeout_us(const struct conf *conf);
+uint64_t conf_max_timeout_us(const struct conf *conf);
 /* Returns whether the zone is one of sync_zones. */
 bool conf_is_synced(const struct conf *conf, const struct name *zone);
 /* Returns whether name is at or below _ddns-mux in a synced zone. */

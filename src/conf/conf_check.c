@@ -27,7 +27,7 @@ check_listeners(struct conf_ctx *ctx, const char *name,
 		for (j = 0; j < i && !addr_eq(&addrs[j], &addrs[i]); j++)
 			continue;
 		if (j < i)
-			conf_complain(ctx,
+			conf_diag_error(ctx,
 			    conf_setting_item(
 				config_lookup(&ctx->tree, name), i),
 			    "duplicate address %s in \"%s\"",
@@ -83,7 +83,7 @@ check_key(struct conf_ctx *ctx, size_t nth)
 		    key->secret_len == 0 || ctx->conf->is_masked ||
 		    memcmp(key->secret, other->secret, key->secret_len) != 0)
 			continue;
-		conf_complain(ctx, place_of(ctx, "targets", nth, "tsig"),
+		conf_diag_error(ctx, place_of(ctx, "targets", nth, "tsig"),
 		    "clients have the key \"%s\", too: make another one for "
 		    "this target",
 		    name_text(&key->name, buf));
@@ -95,7 +95,7 @@ static bool
 is_same_view(const struct conf_target *a, const struct conf_target *b)
 {
 	return addr_eq(&a->addr, &b->addr) &&
-	       addr_cmp(&a->source, &b->source) == 0 &&
+	       addr_cmp(&a->source_address, &b->source_address) == 0 &&
 	       name_eq(&a->tsig.name, &b->tsig.name);
 }
 
@@ -115,7 +115,7 @@ check_target(struct conf_ctx *ctx, size_t nth)
 	}
 	/* The log tells targets apart by their names. */
 	if (has_name && t->name[0] != '\0')
-		conf_complain(ctx, place_of(ctx, "targets", nth, "name"),
+		conf_diag_error(ctx, place_of(ctx, "targets", nth, "name"),
 		    "duplicate target name \"%s\": set a unique \"name\"",
 		    t->name);
 	check_key(ctx, nth);
@@ -123,19 +123,21 @@ check_target(struct conf_ctx *ctx, size_t nth)
 		return;
 	/* One server's confirmation would count twice. */
 	if (has_address)
-		conf_complain(ctx, place_of(ctx, "targets", nth, "address"),
-		    "another target has the same address %s, key and source",
+		conf_diag_error(ctx, place_of(ctx, "targets", nth, "address"),
+		    "another target has the same address %s, key and "
+		    "source_address",
 		    addr_text(&t->addr, theirs));
-	if (t->source.sa.sa_family != AF_UNSPEC &&
-	    t->source.sa.sa_family != t->addr.sa.sa_family)
-		conf_complain(ctx, place_of(ctx, "targets", nth, "source"),
-		    "\"source\" and \"address\" are not of one family");
+	if (t->source_address.sa.sa_family != AF_UNSPEC &&
+	    t->source_address.sa.sa_family != t->addr.sa.sa_family)
+		conf_diag_error(ctx,
+		    place_of(ctx, "targets", nth, "source_address"),
+		    "\"source_address\" and \"address\" are not of one family");
 	own = find_listener(&t->addr, conf->listen_udp, conf->nlisten_udp);
 	if (own == NULL)
 		own = find_listener(
 		    &t->addr, conf->listen_tcp, conf->nlisten_tcp);
 	if (own != NULL)
-		conf_complain(ctx, place_of(ctx, "targets", nth, "address"),
+		conf_diag_error(ctx, place_of(ctx, "targets", nth, "address"),
 		    "the target %s is our own listener %s",
 		    addr_text(&t->addr, theirs), addr_text(own, ours));
 }
@@ -176,7 +178,7 @@ check_quorum_of(
 
 	if (n >= q->targets)
 		return;
-	conf_complain(ctx, q->at,
+	conf_diag_error(ctx, q->at,
 	    "%u targets have to confirm, but updates of %s%s go to %u",
 	    q->targets, zone != NULL ? "" : "any other zone",
 	    zone != NULL ? name_text(zone, buf) : "", n);
@@ -188,7 +190,7 @@ was_checked(const struct conf *conf, size_t before, const struct name *zone)
 	size_t i;
 
 	for (i = 0; i < before; i++) {
-		if (zone_set_has(&conf->targets[i].zones, zone))
+		if (zone_set_contains(&conf->targets[i].zones, zone))
 			return true;
 	}
 	return false;
@@ -203,7 +205,7 @@ check_quorum(struct conf_ctx *ctx, const struct quorum *q)
 	size_t i, j;
 
 	if (q->targets > conf->ntargets) {
-		conf_complain(ctx, q->at,
+		conf_diag_error(ctx, q->at,
 		    "%u targets have to confirm, but there are %zu", q->targets,
 		    conf->ntargets);
 		return;
@@ -238,11 +240,11 @@ check_sync_zones(struct conf_ctx *ctx)
 	for (i = 0; i < set->count; i++) {
 		name_text(&set->names[i], buf);
 		if (set->names[i].len > CONF_SYNC_ZONE_LEN_MAX)
-			conf_complain(ctx, at,
+			conf_diag_error(ctx, at,
 			    "cannot sync %s: name longer than %d octets", buf,
 			    (int)CONF_SYNC_ZONE_LEN_MAX);
 		else if (count_targets(ctx->conf, &set->names[i]) == 0)
-			conf_complain(ctx, at,
+			conf_diag_error(ctx, at,
 			    "cannot sync %s: not in the \"zones\" of any "
 			    "target",
 			    buf);
@@ -268,13 +270,13 @@ warn_unsynced(struct conf_ctx *ctx, const struct conf_client *key,
 		unsigned n = count_targets(ctx->conf, d);
 		bool is_safe = conf_confirmations(strategy, n) >= n ||
 			       !zone_set_covers(&key->zones, d) ||
-			       zone_set_has(synced, d);
+			       zone_set_contains(synced, d);
 
 		for (j = 0; !is_safe && j < synced->count; j++)
-			is_safe = name_is_under(&synced->names[j], d);
+			is_safe = name_is_subdomain(&synced->names[j], d);
 		if (is_safe)
 			continue;
-		conf_complain_as(ctx, CONF_WARNING, NULL,
+		conf_diag_report(ctx, CONF_WARNING, NULL,
 		    "a target that misses updates of %s is never repaired: "
 		    "list the zone in \"sync_zones\", or set "
 		    "require_confirmation = \"all\"",
@@ -343,10 +345,10 @@ conf_check(struct conf_ctx *ctx)
 
 	if (config_lookup(&ctx->tree, "listen_udp") == NULL &&
 	    config_lookup(&ctx->tree, "listen_tcp") == NULL)
-		conf_complain(
+		conf_diag_error(
 		    ctx, NULL, "\"listen_udp\" or \"listen_tcp\" is missing");
 	else if (conf->nlisten_udp + conf->nlisten_tcp == 0 && !ctx->has_error)
-		conf_complain(ctx, NULL,
+		conf_diag_error(ctx, NULL,
 		    "no address in \"listen_udp\" or \"listen_tcp\"");
 	check_listeners(ctx, "listen_udp", conf->listen_udp, conf->nlisten_udp);
 	check_listeners(ctx, "listen_tcp", conf->listen_tcp, conf->nlisten_tcp);
@@ -369,7 +371,7 @@ conf_check(struct conf_ctx *ctx)
 		const struct name *name = &clients[i].tsig.name;
 
 		if (name->len != 0 && name_eq(name, &clients[i - 1].tsig.name))
-			conf_complain(ctx,
+			conf_diag_error(ctx,
 			    config_lookup(&ctx->tree, "incoming_tsig"),
 			    "duplicate key name \"%s\"", name_text(name, buf));
 	}

@@ -9,24 +9,24 @@
 
 /* libconfig 1.5 leaves out the include directory that it opened with. */
 const char *
-conf_complain_path(
+conf_diag_path(
     const struct conf_ctx *ctx, const char *source, char buf[PATH_MAX])
 {
-	size_t len = ctx->given_dir != NULL ? strlen(ctx->given_dir) : 0;
+	size_t len = ctx->file_dir != NULL ? strlen(ctx->file_dir) : 0;
 
 	if (source == NULL)
 		return ctx->file;
 	if (len == 0 || source[0] == '/' ||
-	    (strncmp(source, ctx->given_dir, len) == 0 && source[len] == '/'))
+	    (strncmp(source, ctx->file_dir, len) == 0 && source[len] == '/'))
 		return source;
-	if ((size_t)snprintf(buf, PATH_MAX, "%s/%s", ctx->given_dir, source) >=
+	if ((size_t)snprintf(buf, PATH_MAX, "%s/%s", ctx->file_dir, source) >=
 	    PATH_MAX)
 		return source;
 	return buf;
 }
 
 void
-conf_complain_as(struct conf_ctx *ctx, enum conf_severity severity,
+conf_diag_report(struct conf_ctx *ctx, enum conf_severity severity,
     const config_setting_t *at, const char *fmt, ...)
 {
 	const char *source = at != NULL ? config_setting_source_file(at) : NULL;
@@ -43,22 +43,22 @@ conf_complain_as(struct conf_ctx *ctx, enum conf_severity severity,
 			*c = '?';
 	}
 	ctx->has_error |= severity == CONF_ERROR;
-	ctx->sink->complain(ctx->sink->arg, severity,
-	    conf_complain_path(ctx, source, path), line, message);
+	ctx->sink->report(ctx->sink->arg, severity,
+	    conf_diag_path(ctx, source, path), line, message);
 }
 
 void
-conf_complain_line(
+conf_diag_error_at_line(
     struct conf_ctx *ctx, const char *file, unsigned line, const char *message)
 {
 	ctx->has_error = true;
-	ctx->sink->complain(ctx->sink->arg, CONF_ERROR, file, line, message);
+	ctx->sink->report(ctx->sink->arg, CONF_ERROR, file, line, message);
 }
 
 /* Who writes in a configuration decides who the daemon runs as, and which files
  * it reads. One complaint for each file is enough. */
 void
-conf_complain_mode(
+conf_diag_check_mode(
     struct conf_ctx *ctx, const config_setting_t *at, bool is_key)
 {
 	const char *source = config_setting_source_file(at);
@@ -66,24 +66,24 @@ conf_complain_mode(
 	struct stat st;
 
 	if (source != ctx->source) {
-		if (stat(conf_complain_path(ctx, source, path), &st) == -1)
+		if (stat(conf_diag_path(ctx, source, path), &st) == -1)
 			return;
 		ctx->source = source;
 		ctx->mode = st.st_mode;
-		ctx->is_exposed = false;
+		ctx->is_mode_reported = false;
 	}
-	if (ctx->is_exposed)
+	if (ctx->is_mode_reported)
 		return;
-	ctx->is_exposed = true;
+	ctx->is_mode_reported = true;
 	if ((ctx->mode & (S_IWGRP | S_IWOTH)) != 0)
-		conf_complain(
+		conf_diag_error(
 		    ctx, at, "others can change this file: chmod 640");
 	else if (is_key && (ctx->mode & S_IROTH) != 0)
-		conf_complain(ctx, at,
+		conf_diag_error(ctx, at,
 		    "there is a key in this file, and others can read it: "
 		    "chmod 640");
 	else
-		ctx->is_exposed = false;
+		ctx->is_mode_reported = false;
 }
 
 static void
@@ -107,5 +107,5 @@ complain_of_errors(void *arg, enum conf_severity severity, const char *file,
 		complain(arg, severity, file, line, message);
 }
 
-const struct conf_sink complain_sink = {complain, NULL};
-const struct conf_sink complain_errors_sink = {complain_of_errors, NULL};
+const struct conf_sink conf_diag_stderr = {complain, NULL};
+const struct conf_sink conf_diag_stderr_errors = {complain_of_errors, NULL};

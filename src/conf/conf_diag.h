@@ -5,8 +5,8 @@
 
 #include "conf/conf.h"
 
-extern const struct conf_sink complain_sink;
+extern const struct conf_sink conf_diag_stderr;
 /* Where somebody else gives the warnings. */
-extern const struct conf_sink complain_errors_sink;
+extern const struct conf_sink conf_diag_stderr_errors;
 
 #endif

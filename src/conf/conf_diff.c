@@ -61,7 +61,7 @@ compare_group(struct diff *d, const char *where, const struct conf_table *table,
 			    row->name);
 		else if (strcmp(a, b) != 0)
 			say(d, "%s%s: %s -> %s%s", where, row->name, a, b,
-			    row->takes_restart ? " (takes a restart)" : "");
+			    row->requires_restart ? " (takes a restart)" : "");
 		free(a);
 		free(b);
 	}

@@ -4,7 +4,7 @@
  * settings there are; reading, printing and comparing go by them.
  * Owner: conf_load owns the context and all that hangs on it.
  * Threads: one per context.
- * Errors: told to the sink through conf_complain*; loading goes on, and
+ * Errors: told to the sink through conf_diag_error*; loading goes on, and
  *   has_error refuses the result in the end.
  */
 #ifndef CONF_CONF_INTERNAL_H
@@ -26,11 +26,11 @@ struct conf_ctx {
 	struct conf *conf;
 	const struct conf_sink *sink;
 	const char *file; /* as the caller named it */
-	char *given_dir; /* its directory part; NULL without one */
+	char *file_dir; /* its directory part; NULL without one */
 	char dir[PATH_MAX]; /* its directory, absolute */
 	const char *source; /* the last file that a setting came from, */
 	mode_t mode; /* its mode, */
-	bool is_exposed; /* and was there a complaint about that? */
+	bool is_mode_reported; /* and was there a complaint about that? */
 	config_t tree;
 	bool has_error;
 };
@@ -38,15 +38,15 @@ struct conf_ctx {
 enum conf_type {
 	CONF_UINT,
 	CONF_BOOL,
-	CONF_WORD, /* one of words, stored as an unsigned */
-	CONF_WORD_OR_UINT, /* the same, or a number */
-	CONF_TEXT,
+	CONF_KEYWORD, /* one of words, stored as an unsigned */
+	CONF_KEYWORD_OR_UINT, /* the same, or a number */
+	CONF_STRING,
 	CONF_GROUP, /* of the settings in table */
-	CONF_TEXTS, /* a string, or a list of them */
+	CONF_STRINGS, /* a string, or a list of them */
 	CONF_GROUPS /* a group, or a list of them */
 };
 
-struct conf_word {
+struct conf_keyword {
 	const char *text;
 	unsigned value;
 };
@@ -57,18 +57,18 @@ struct conf_setting {
 	const char *name;
 	enum conf_type type;
 	bool is_required;
-	bool takes_restart; /* a reload changes nothing */
+	bool requires_restart; /* a reload changes nothing */
 	bool is_checked_only; /* conf_tsig_read takes the value */
 	bool is_inline; /* of a list: the field is an array, not a pointer */
 	size_t offset; /* of the field, in the struct of the group */
 	unsigned min, max; /* of a number; of how many, for a list */
 	unsigned def;
 	const char *def_text; /* how an empty list is printed, for a list */
-	const struct conf_word *words; /* up to one without text */
+	const struct conf_keyword *keywords; /* up to one without text */
 	const struct conf_table *table; /* of a group */
 	/* Of a list: */
 	size_t count_offset; /* of the field that counts its items */
-	size_t item_octets;
+	size_t item_size;
 	/* Puts a string into the field, or complains. NULL: a copy of it. */
 	void (*read)(
 	    struct conf_ctx *ctx, const config_setting_t *value, void *field);
@@ -91,19 +91,19 @@ extern const struct conf_table conf_table_target; /* struct conf_target */
 extern const struct conf_table conf_table_tsig; /* struct conf_tsig */
 
 /* at: the setting that is wrong; NULL: the file as a whole. */
-void conf_complain_as(struct conf_ctx *ctx, enum conf_severity severity,
+void conf_diag_report(struct conf_ctx *ctx, enum conf_severity severity,
     const config_setting_t *at, const char *fmt, ...) PRINTF_LIKE(4, 5);
-#define conf_complain(ctx, at, ...) \
-	conf_complain_as(ctx, CONF_ERROR, at, __VA_ARGS__)
+#define conf_diag_error(ctx, at, ...) \
+	conf_diag_report(ctx, CONF_ERROR, at, __VA_ARGS__)
 /* Of a line that is no setting; the message quotes nothing. */
-void conf_complain_line(
+void conf_diag_error_at_line(
     struct conf_ctx *ctx, const char *file, unsigned line, const char *message);
 /* If others may change the file that a setting stands in, or read it and the
  * setting is a key. */
-void conf_complain_mode(
+void conf_diag_check_mode(
     struct conf_ctx *ctx, const config_setting_t *at, bool is_key);
 /* The file a setting stands in, as complaints name it. */
-const char *conf_complain_path(
+const char *conf_diag_path(
     const struct conf_ctx *ctx, const char *source, char buf[PATH_MAX]);
 
 /* Reads a whole group into the struct at base, which is zeroed. */
@@ -111,9 +111,9 @@ void conf_setting_read(struct conf_ctx *ctx, const config_setting_t *group,
     const struct conf_table *table, void *base);
 /* Room for n items in the configuration's block; NULL after a complaint. */
 void *conf_setting_alloc(
-    struct conf_ctx *ctx, const config_setting_t *at, size_t n, size_t octets);
+    struct conf_ctx *ctx, const config_setting_t *at, size_t n, size_t size);
 /* A copy of text there; NULL after a complaint. */
-char *conf_setting_copy(
+char *conf_setting_strdup(
     struct conf_ctx *ctx, const config_setting_t *at, const char *text);
 /* The same of a file's name, which may be relative to the configuration's
  * folder, as an absolute path. */
@@ -155,7 +155,7 @@ bool conf_key_file_read(struct conf_ctx *ctx, const config_setting_t *at,
     const char *path, const struct name *name, struct conf_key_file *out);
 
 /* What is wrong where libconfig stopped, as far as that can be told. */
-void conf_syntax_complain(struct conf_ctx *ctx);
+void conf_syntax_report(struct conf_ctx *ctx);
 
 /* What only shows in the configuration as a whole. */
 void conf_check(struct conf_ctx *ctx);
@@ -169,6 +169,6 @@ void conf_print_value(FILE *out, const struct conf_setting *row,
 void zone_set_sort(struct zone_set *set);
 void prefix_set_sort(struct prefix_set *set);
 /* Does the set hold this very name, in lower case? */
-bool zone_set_has(const struct zone_set *set, const struct name *name);
+bool zone_set_contains(const struct zone_set *set, const struct name *name);
 
 #endif

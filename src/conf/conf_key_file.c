@@ -44,7 +44,7 @@ expect_mark(struct lexer *lex, char mark, const char *message)
 {
 	struct token tok = lexer_next(lex);
 
-	if (tok.kind == TOKEN_MARK && *tok.text == mark)
+	if (tok.kind == TOKEN_PUNCT && *tok.text == mark)
 		return true;
 	return lexer_fail(lex, lex->line, message);
 }
@@ -86,7 +86,7 @@ parse_clause(struct search *s)
 		return false;
 	for (;;) {
 		tok = lexer_next(lex);
-		if (tok.kind == TOKEN_MARK && *tok.text == '}')
+		if (tok.kind == TOKEN_PUNCT && *tok.text == '}')
 			break;
 		if (is_word(&tok, "algorithm"))
 			value = &algorithm;
@@ -113,7 +113,7 @@ parse_bind(struct search *s)
 	struct token tok;
 
 	while ((tok = lexer_next(&s->lex)).kind != TOKEN_END) {
-		if (tok.kind == TOKEN_MARK && *tok.text == ';')
+		if (tok.kind == TOKEN_PUNCT && *tok.text == ';')
 			continue;
 		if (!is_word(&tok, "key"))
 			return lexer_fail(
@@ -216,7 +216,8 @@ bool
 conf_key_file_read(struct conf_ctx *ctx, const config_setting_t *at,
     const char *path, const struct name *name, struct conf_key_file *out)
 {
-	struct search s = {.lex = {.at = out->text, .marks = "{};", .line = 1},
+	struct search s = {
+	    .lex = {.at = out->text, .punctuation = "{};", .line = 1},
 	    .wanted = name,
 	    .other = "none",
 	    .out = out};
@@ -225,7 +226,7 @@ conf_key_file_read(struct conf_ctx *ctx, const config_setting_t *at,
 
 	out->algorithm = out->secret = NULL;
 	if (wrong != NULL) {
-		conf_complain(ctx, at, "key_file \"%s\": %s",
+		conf_diag_error(ctx, at, "key_file \"%s\": %s",
 		    config_setting_get_string(at), wrong);
 		return false;
 	}
@@ -235,11 +236,12 @@ conf_key_file_read(struct conf_ctx *ctx, const config_setting_t *at,
 	}
 	if (!(strchr(out->text, '{') != NULL ? parse_bind(&s)
 					     : parse_knot(&s))) {
-		conf_complain_line(ctx, path, s.lex.error_line, s.lex.error);
+		conf_diag_error_at_line(
+		    ctx, path, s.lex.error_line, s.lex.error);
 		return false;
 	}
 	if (out->secret == NULL)
-		conf_complain(ctx, at,
+		conf_diag_error(ctx, at,
 		    "key_file \"%s\": no key \"%s\" (found: %s)",
 		    config_setting_get_string(at), name_text(name, buf),
 		    s.other);

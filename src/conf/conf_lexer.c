@@ -53,7 +53,7 @@ skip(struct lexer *lex)
 struct token
 lexer_next(struct lexer *lex)
 {
-	struct token tok = {TOKEN_BAD, NULL, 0};
+	struct token tok = {TOKEN_INVALID, NULL, 0};
 	char *end;
 
 	if (!skip(lex))
@@ -73,12 +73,12 @@ lexer_next(struct lexer *lex)
 		tok.kind = TOKEN_STRING;
 		tok.len = (size_t)(end - tok.text);
 		lex->at = end + 1;
-	} else if (strchr(lex->marks, *lex->at++) != NULL) {
-		tok.kind = TOKEN_MARK;
+	} else if (strchr(lex->punctuation, *lex->at++) != NULL) {
+		tok.kind = TOKEN_PUNCT;
 	} else {
 		tok.kind = TOKEN_WORD;
 		while (strchr(BLANK "\"", *lex->at) == NULL &&
-		       strchr(lex->marks, *lex->at) == NULL)
+		       strchr(lex->punctuation, *lex->at) == NULL)
 			lex->at++;
 		tok.len = (size_t)(lex->at - tok.text);
 	}

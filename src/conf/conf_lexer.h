@@ -12,13 +12,19 @@
 
 struct lexer {
 	char *at;
-	const char *marks; /* characters that are tokens of their own */
+	const char *punctuation; /* characters that are tokens of their own */
 	unsigned line;
 	const char *error; /* what was wrong first; NULL: nothing */
 	unsigned error_line;
 };
 
-enum token_kind { TOKEN_WORD, TOKEN_STRING, TOKEN_MARK, TOKEN_END, TOKEN_BAD };
+enum token_kind {
+	TOKEN_WORD,
+	TOKEN_STRING,
+	TOKEN_PUNCT,
+	TOKEN_END,
+	TOKEN_INVALID
+};
 
 struct token {
 	enum token_kind kind;
@@ -26,7 +32,7 @@ struct token {
 	size_t len;
 };
 
-/* TOKEN_BAD: see the lexer's error. */
+/* TOKEN_INVALID: see the lexer's error. */
 struct token lexer_next(struct lexer *lex);
 /* Always false. */
 bool lexer_fail(struct lexer *lex, unsigned line, const char *message);

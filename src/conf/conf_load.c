@@ -15,14 +15,14 @@ open_file(struct conf_ctx *ctx)
 	FILE *in = NULL;
 
 	if (fd == -1 || fstat(fd, &st) == -1) {
-		conf_complain(ctx, NULL, "%s", strerror(errno));
+		conf_diag_error(ctx, NULL, "%s", strerror(errno));
 	} else if (!S_ISREG(st.st_mode)) {
-		conf_complain(ctx, NULL, "not a regular file");
+		conf_diag_error(ctx, NULL, "not a regular file");
 	} else {
 		ctx->mode = st.st_mode;
 		in = fdopen(fd, "r");
 		if (in == NULL)
-			conf_complain(ctx, NULL, "%s", strerror(errno));
+			conf_diag_error(ctx, NULL, "%s", strerror(errno));
 	}
 	if (in == NULL && fd != -1)
 		close(fd);
@@ -36,15 +36,14 @@ find_directory(struct conf_ctx *ctx)
 	const char *slash = strrchr(ctx->file, '/');
 
 	if (slash != NULL) {
-		ctx->given_dir = conf_setting_copy(ctx, NULL, ctx->file);
-		if (ctx->given_dir == NULL)
+		ctx->file_dir = conf_setting_strdup(ctx, NULL, ctx->file);
+		if (ctx->file_dir == NULL)
 			return false;
-		ctx->given_dir[slash > ctx->file ? slash - ctx->file : 1] =
-		    '\0';
-		config_set_include_dir(&ctx->tree, ctx->given_dir);
+		ctx->file_dir[slash > ctx->file ? slash - ctx->file : 1] = '\0';
+		config_set_include_dir(&ctx->tree, ctx->file_dir);
 	}
-	if (realpath(slash != NULL ? ctx->given_dir : ".", ctx->dir) == NULL) {
-		conf_complain(ctx, NULL, "%s", strerror(errno));
+	if (realpath(slash != NULL ? ctx->file_dir : ".", ctx->dir) == NULL) {
+		conf_diag_error(ctx, NULL, "%s", strerror(errno));
 		return false;
 	}
 	ctx->conf->file =
@@ -86,7 +85,7 @@ conf_load(struct conf *conf, const char *file, const struct conf_sink *sink)
 			    &conf_table_top, conf);
 			conf_check(&ctx);
 		} else {
-			conf_syntax_complain(&ctx);
+			conf_syntax_report(&ctx);
 		}
 	}
 	fclose(in);

@@ -44,15 +44,15 @@ conf_print_value(
     FILE *out, const struct conf_setting *row, const void *base, unsigned depth)
 {
 	const void *field = (const char *)base + row->offset;
-	const struct conf_word *w = row->words;
+	const struct conf_keyword *w = row->keywords;
 	char buf[CONF_TEXT_MAX];
 	const char *text, *items;
 	size_t i, n;
 
 	switch (row->type) {
 	case CONF_UINT:
-	case CONF_WORD:
-	case CONF_WORD_OR_UINT:
+	case CONF_KEYWORD:
+	case CONF_KEYWORD_OR_UINT:
 		while (w != NULL && w->text != NULL &&
 		       w->value != *(const unsigned *)field)
 			w++;
@@ -64,7 +64,7 @@ conf_print_value(
 	case CONF_BOOL:
 		fputs(*(const bool *)field ? "true" : "false", out);
 		break;
-	case CONF_TEXT:
+	case CONF_STRING:
 		text = text_of(row, field, buf);
 		if (text != NULL)
 			print_text(out, text);
@@ -72,13 +72,13 @@ conf_print_value(
 	case CONF_GROUP:
 		print_group(out, row->table, field, depth);
 		break;
-	case CONF_TEXTS:
+	case CONF_STRINGS:
 		items = conf_setting_items(row, base, &n);
 		fputc('[', out);
 		for (i = 0; i < n; i++) {
 			fputs(i > 0 ? ", " : " ", out);
 			print_text(
-			    out, row->text(items + i * row->item_octets, buf));
+			    out, row->text(items + i * row->item_size, buf));
 		}
 		if (n == 0 && row->def_text != NULL)
 			fprintf(out, " %s", row->def_text);
@@ -89,8 +89,8 @@ conf_print_value(
 		fputs("(\n", out);
 		for (i = 0; i < n; i++) {
 			indent(out, depth + 1);
-			print_group(out, row->table,
-			    items + i * row->item_octets, depth + 1);
+			print_group(out, row->table, items + i * row->item_size,
+			    depth + 1);
 			fputs(i + 1 < n ? ",\n" : "\n", out);
 		}
 		fputc(')', out);
@@ -108,7 +108,7 @@ print_settings(
 	for (i = 0; i < table->nsettings; i++) {
 		const struct conf_setting *row = &table->settings[i];
 
-		if ((row->type == CONF_TEXT || row->type == CONF_GROUP) &&
+		if ((row->type == CONF_STRING || row->type == CONF_GROUP) &&
 		    text_of(row, (const char *)base + row->offset, buf) == NULL)
 			continue;
 		indent(out, depth);

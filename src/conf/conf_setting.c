@@ -17,24 +17,24 @@ read_word(struct conf_ctx *ctx, const struct conf_setting *row,
     const config_setting_t *value, unsigned *field)
 {
 	const char *text = config_setting_get_string(value);
-	bool has_number = row->type == CONF_WORD_OR_UINT;
-	const struct conf_word *w;
+	bool has_number = row->type == CONF_KEYWORD_OR_UINT;
+	const struct conf_keyword *w;
 	char buf[128];
 	struct sbuf words;
 
 	sbuf_init(&words, buf, sizeof(buf));
-	for (w = row->words; w->text != NULL; w++) {
+	for (w = row->keywords; w->text != NULL; w++) {
 		if (strcmp(w->text, text) == 0) {
 			*field = w->value;
 			return;
 		}
-		if (w > row->words)
+		if (w > row->keywords)
 			sbuf_add(&words,
 			    w[1].text != NULL || has_number ? ", " : " or ");
 		sbuf_addf(&words, "\"%s\"", w->text);
 	}
-	conf_complain(ctx, value, "\"%s\" must be %s%s, not \"%s\"", row->name,
-	    buf, has_number ? " or a number" : "", text);
+	conf_diag_error(ctx, value, "\"%s\" must be %s%s, not \"%s\"",
+	    row->name, buf, has_number ? " or a number" : "", text);
 }
 
 /* A value that is no list, or one of a list. */
@@ -48,12 +48,12 @@ read_value(struct conf_ctx *ctx, const struct conf_setting *row,
 	} wanted[] = {
 	    [CONF_UINT] = {CONFIG_TYPE_INT, "an integer"},
 	    [CONF_BOOL] = {CONFIG_TYPE_BOOL, "true or false"},
-	    [CONF_WORD] = {CONFIG_TYPE_STRING, "a string"},
-	    [CONF_WORD_OR_UINT] = {CONFIG_TYPE_STRING,
+	    [CONF_KEYWORD] = {CONFIG_TYPE_STRING, "a string"},
+	    [CONF_KEYWORD_OR_UINT] = {CONFIG_TYPE_STRING,
 		"a string or an integer"},
-	    [CONF_TEXT] = {CONFIG_TYPE_STRING, "a string"},
+	    [CONF_STRING] = {CONFIG_TYPE_STRING, "a string"},
 	    [CONF_GROUP] = {CONFIG_TYPE_GROUP, "a group"},
-	    [CONF_TEXTS] = {CONFIG_TYPE_STRING,
+	    [CONF_STRINGS] = {CONFIG_TYPE_STRING,
 		"a string or a list of strings"},
 	    [CONF_GROUPS] = {CONFIG_TYPE_GROUP, "a group or a list of groups"},
 	};
@@ -63,18 +63,18 @@ read_value(struct conf_ctx *ctx, const struct conf_setting *row,
 	if (type == CONFIG_TYPE_INT64)
 		type = CONFIG_TYPE_INT;
 	if (type != wanted[row->type].type &&
-	    (type != CONFIG_TYPE_INT || row->type != CONF_WORD_OR_UINT)) {
-		conf_complain(ctx, value, "\"%s\" must be %s", row->name,
+	    (type != CONFIG_TYPE_INT || row->type != CONF_KEYWORD_OR_UINT)) {
+		conf_diag_error(ctx, value, "\"%s\" must be %s", row->name,
 		    wanted[row->type].text);
 	} else if (type == CONFIG_TYPE_INT) {
 		n = config_setting_get_int64(value);
 		if (n >= row->min && n <= row->max)
 			*(unsigned *)field = (unsigned)n;
 		else
-			conf_complain(ctx, value,
+			conf_diag_error(ctx, value,
 			    "\"%s\" must be %u to %u, not %lld", row->name,
 			    row->min, row->max, n);
-	} else if (row->words != NULL) {
+	} else if (row->keywords != NULL) {
 		read_word(ctx, row, value, field);
 	} else if (row->type == CONF_BOOL) {
 		*(bool *)field = config_setting_get_bool(value);
@@ -83,7 +83,7 @@ read_value(struct conf_ctx *ctx, const struct conf_setting *row,
 	} else if (row->read != NULL) {
 		row->read(ctx, value, field);
 	} else if (!row->is_checked_only) {
-		*(char **)field = conf_setting_copy(
+		*(char **)field = conf_setting_strdup(
 		    ctx, value, config_setting_get_string(value));
 	}
 }
@@ -125,15 +125,15 @@ read_list(struct conf_ctx *ctx, const struct conf_setting *row,
 	char *items = (char *)base + row->offset;
 
 	if (n < row->min)
-		conf_complain(ctx, value, "\"%s\" is empty", row->name);
+		conf_diag_error(ctx, value, "\"%s\" is empty", row->name);
 	if (n > row->max)
-		conf_complain(ctx, value, "\"%s\" has %zu values, more than %u",
-		    row->name, n, row->max);
+		conf_diag_error(ctx, value,
+		    "\"%s\" has %zu values, more than %u", row->name, n,
+		    row->max);
 	if (n == 0 || n > row->max)
 		return;
 	if (!row->is_inline) {
-		char *room =
-		    conf_setting_alloc(ctx, value, n, row->item_octets);
+		char *room = conf_setting_alloc(ctx, value, n, row->item_size);
 
 		if (room == NULL)
 			return;
@@ -143,7 +143,7 @@ read_list(struct conf_ctx *ctx, const struct conf_setting *row,
 	memcpy((char *)base + row->count_offset, &n, sizeof(n));
 	for (i = 0; i < n; i++)
 		read_value(ctx, row, conf_setting_item(value, i),
-		    items + i * row->item_octets);
+		    items + i * row->item_size);
 }
 
 static void
@@ -151,20 +151,20 @@ set_default(struct conf_ctx *ctx, const struct conf_setting *row, void *field)
 {
 	switch (row->type) {
 	case CONF_UINT:
-	case CONF_WORD:
-	case CONF_WORD_OR_UINT:
+	case CONF_KEYWORD:
+	case CONF_KEYWORD_OR_UINT:
 		*(unsigned *)field = row->def;
 		break;
 	case CONF_BOOL:
 		*(bool *)field = row->def != 0;
 		break;
-	case CONF_TEXT:
+	case CONF_STRING:
 		if (row->def_text != NULL)
 			*(char **)field =
-			    conf_setting_copy(ctx, NULL, row->def_text);
+			    conf_setting_strdup(ctx, NULL, row->def_text);
 		break;
 	case CONF_GROUP:
-	case CONF_TEXTS:
+	case CONF_STRINGS:
 	case CONF_GROUPS:
 		break;
 	}
@@ -206,7 +206,7 @@ conf_setting_read(struct conf_ctx *ctx, const config_setting_t *group,
 		if (config_setting_get_member(group, row->name) != NULL)
 			continue;
 		if (row->is_required)
-			conf_complain(ctx, group, "\"%s\" is missing in %s",
+			conf_diag_error(ctx, group, "\"%s\" is missing in %s",
 			    row->name, table->title);
 		set_default(ctx, row, (char *)base + row->offset);
 	}
@@ -215,14 +215,14 @@ conf_setting_read(struct conf_ctx *ctx, const config_setting_t *group,
 		const config_setting_t *value =
 		    config_setting_get_elem(group, i);
 
-		conf_complain_mode(ctx, value, false);
+		conf_diag_check_mode(ctx, value, false);
 		row = find_row(table, config_setting_name(value));
 		if (row == NULL)
-			conf_complain(ctx, value,
+			conf_diag_error(ctx, value,
 			    "unknown setting \"%s\" in %s%s",
 			    config_setting_name(value), table->title,
 			    removal_hint(config_setting_name(value)));
-		else if (row->type == CONF_TEXTS || row->type == CONF_GROUPS)
+		else if (row->type == CONF_STRINGS || row->type == CONF_GROUPS)
 			read_list(ctx, row, value, base);
 		else
 			read_value(ctx, row, value, (char *)base + row->offset);
@@ -233,26 +233,25 @@ conf_setting_read(struct conf_ctx *ctx, const config_setting_t *group,
 
 void *
 conf_setting_alloc(
-    struct conf_ctx *ctx, const config_setting_t *at, size_t n, size_t octets)
+    struct conf_ctx *ctx, const config_setting_t *at, size_t n, size_t size)
 {
 	struct conf *conf = ctx->conf;
 	size_t align = _Alignof(max_align_t);
-	size_t start = (conf->octets + align - 1) / align * align;
+	size_t start = (conf->used_size + align - 1) / align * align;
 
-	if (start > conf->block_octets ||
-	    n > (conf->block_octets - start) / octets) {
-		conf_complain(ctx, at,
+	if (start > conf->block_size || n > (conf->block_size - start) / size) {
+		conf_diag_error(ctx, at,
 		    "the configuration is too large: it would take more than "
 		    "%zu MB",
-		    conf->block_octets >> 20);
+		    conf->block_size >> 20);
 		return NULL;
 	}
-	conf->octets = start + n * octets;
+	conf->used_size = start + n * size;
 	return (char *)conf + start;
 }
 
 char *
-conf_setting_copy(
+conf_setting_strdup(
     struct conf_ctx *ctx, const config_setting_t *at, const char *text)
 {
 	size_t len = strlen(text) + 1;
@@ -271,8 +270,8 @@ conf_setting_path(
 
 	if ((size_t)snprintf(path, sizeof(path), "%s%s%s", dir, slash, name) <
 	    sizeof(path))
-		return conf_setting_copy(ctx, at, path);
-	conf_complain(ctx, at, "\"%s\": %s", name, strerror(ENAMETOOLONG));
+		return conf_setting_strdup(ctx, at, path);
+	conf_diag_error(ctx, at, "\"%s\": %s", name, strerror(ENAMETOOLONG));
 	return NULL;
 }
 

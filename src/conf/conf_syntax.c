@@ -59,7 +59,7 @@ take(struct syntax *s, const struct token *t)
 {
 	char mark = ' ';
 
-	if (t->kind == TOKEN_MARK)
+	if (t->kind == TOKEN_PUNCT)
 		mark = *t->text;
 	if (strchr("})]", mark) != NULL) {
 		if (s->depth == 0 || s->state == AT_EQUALS ||
@@ -110,7 +110,7 @@ describe(const struct syntax *s, const struct token *t, struct sbuf *out)
 {
 	if (t->kind == TOKEN_END)
 		sbuf_add(out, " at the end of the file");
-	else if (t->kind == TOKEN_MARK ||
+	else if (t->kind == TOKEN_PUNCT ||
 		 (t->kind == TOKEN_WORD && strspn(t->text, LETTERS) == t->len))
 		sbuf_addf(out, " at \"%.*s\"", (int)t->len, t->text);
 	if (t->kind == TOKEN_WORD && s->state == BEHIND_VALUE)
@@ -118,7 +118,7 @@ describe(const struct syntax *s, const struct token *t, struct sbuf *out)
 	else if (s->depth > 0)
 		sbuf_addf(out, ": the \"%c\" of line %u is still open",
 		    s->open[s->depth - 1].mark, s->open[s->depth - 1].line);
-	else if (t->kind == TOKEN_MARK && *t->text == '[')
+	else if (t->kind == TOKEN_PUNCT && *t->text == '[')
 		sbuf_add(out, ": is this TOML? See doc/MIGRATION");
 }
 
@@ -142,22 +142,22 @@ read_again(struct conf_ctx *ctx, const char *path)
 }
 
 void
-conf_syntax_complain(struct conf_ctx *ctx)
+conf_syntax_report(struct conf_ctx *ctx)
 {
 	char path_buf[PATH_MAX], buf[200];
 	const char *path =
-	    conf_complain_path(ctx, config_error_file(&ctx->tree), path_buf);
+	    conf_diag_path(ctx, config_error_file(&ctx->tree), path_buf);
 	const char *error = config_error_text(&ctx->tree);
 	unsigned line = (unsigned)config_error_line(&ctx->tree);
 	struct syntax s = {
-	    .lex = {.marks = "{}()[]=:;,", .line = 1}, .state = AT_NAME};
+	    .lex = {.punctuation = "{}()[]=:;,", .line = 1}, .state = AT_NAME};
 	struct token t;
 	struct sbuf out;
 
 	if (strcmp(error, "syntax error") == 0)
 		s.lex.at = read_again(ctx, path);
 	if (s.lex.at == NULL) {
-		conf_complain_line(ctx, path, line, error);
+		conf_diag_error_at_line(ctx, path, line, error);
 		return;
 	}
 	/* Up to what may not stand where it does. */
@@ -166,12 +166,13 @@ conf_syntax_complain(struct conf_ctx *ctx)
 		/* "@include" and the name of the file are no setting. */
 		if (t.kind == TOKEN_WORD && *t.text == '@')
 			(void)lexer_next(&s.lex);
-		else if (t.kind == TOKEN_END || t.kind == TOKEN_BAD ||
+		else if (t.kind == TOKEN_END || t.kind == TOKEN_INVALID ||
 			 !take(&s, &t))
 			break;
 	}
 	if (s.lex.error != NULL && s.lex.error_line <= line) {
-		conf_complain_line(ctx, path, s.lex.error_line, s.lex.error);
+		conf_diag_error_at_line(
+		    ctx, path, s.lex.error_line, s.lex.error);
 		return;
 	}
 	sbuf_init(&out, buf, sizeof(buf));
@@ -179,5 +180,5 @@ conf_syntax_complain(struct conf_ctx *ctx)
 	/* Elsewhere only libconfig sees what is wrong. */
 	if (s.lex.line == line)
 		describe(&s, &t, &out);
-	conf_complain_line(ctx, path, line, buf);
+	conf_diag_error_at_line(ctx, path, line, buf);
 }

@@ -26,17 +26,17 @@ complain_address(
 	const char *text = config_setting_get_string(value);
 
 	if (*text == '*')
-		conf_complain(ctx, value,
+		conf_diag_error(ctx, value,
 		    "bad address \"%s\": all of this machine are \"0.0.0.0%s\" "
 		    "and \"[::]%s\"",
 		    text, text + 1, text + 1);
 	else if (is_host_name(text))
-		conf_complain(ctx, value,
+		conf_diag_error(ctx, value,
 		    "bad address \"%s\": names are not looked up, it must be "
 		    "like %s",
 		    text, examples);
 	else
-		conf_complain(ctx, value,
+		conf_diag_error(ctx, value,
 		    "bad address \"%s\", it must be like %s", text, examples);
 }
 
@@ -66,9 +66,9 @@ read_target_address(
 	}
 	addr_unmap(&a);
 	if (addr_port(&a) == 0)
-		conf_complain(ctx, value, "a target has no port 0");
+		conf_diag_error(ctx, value, "a target has no port 0");
 	else if (addr_is_wildcard(&a))
-		conf_complain(
+		conf_diag_error(
 		    ctx, value, "\"%s\" is no address of a target", text);
 	else
 		*out = a;
@@ -91,8 +91,9 @@ read_target_source(
 		return;
 	if (strchr(text, '/') != NULL || !prefix_parse(text, &p) ||
 	    addr_is_wildcard(&p.addr))
-		conf_complain(ctx, value,
-		    "bad source \"%s\", it must be like \"192.0.2.10\" or "
+		conf_diag_error(ctx, value,
+		    "bad source_address \"%s\", it must be like \"192.0.2.10\" "
+		    "or "
 		    "\"2001:db8::10\"",
 		    text);
 	else
@@ -119,7 +120,7 @@ read_target_name(
 	size_t len = strlen(text);
 
 	if (len == 0 || len >= CONF_NAME_MAX || text[strspn(text, NAME_CHARS)])
-		conf_complain(ctx, value,
+		conf_diag_error(ctx, value,
 		    "bad target name \"%s\", it must be 1 to %d letters, "
 		    "digits or characters of \"._-:[]%%\"",
 		    text, CONF_NAME_MAX - 1);
@@ -142,7 +143,7 @@ read_zone(struct conf_ctx *ctx, const config_setting_t *value, void *field)
 	if (name_from_text(text, field))
 		name_lower(field);
 	else
-		conf_complain(ctx, value, "bad domain name \"%s\"", text);
+		conf_diag_error(ctx, value, "bad domain name \"%s\"", text);
 }
 
 static const char *
@@ -159,10 +160,10 @@ read_pattern(struct conf_ctx *ctx, const config_setting_t *value, void *field)
 	unsigned stars = 0;
 
 	read_zone(ctx, value, field);
-	for (; at + 1 < pattern->len; at += (size_t)pattern->octets[at] + 1)
-		stars += memcmp(pattern->octets + at, "\1*", 2) == 0;
+	for (; at + 1 < pattern->len; at += (size_t)pattern->data[at] + 1)
+		stars += memcmp(pattern->data + at, "\1*", 2) == 0;
 	if (stars > 1)
-		conf_complain(ctx, value,
+		conf_diag_error(ctx, value,
 		    "\"%s\" has more than one label \"*\"",
 		    config_setting_get_string(value));
 }
@@ -175,7 +176,7 @@ read_type(struct conf_ctx *ctx, const config_setting_t *value, void *field)
 	if (strcmp(text, "default") == 0)
 		*(uint16_t *)field = CONF_TYPES_DEFAULT;
 	else if (!type_from_text(text, field))
-		conf_complain(ctx, value,
+		conf_diag_error(ctx, value,
 		    "unknown record type \"%s\", it must be \"default\", or "
 		    "like \"A\" or \"TYPE65280\"",
 		    text);
@@ -196,7 +197,7 @@ read_source(struct conf_ctx *ctx, const config_setting_t *value, void *field)
 	struct prefix *out = field;
 
 	if (!prefix_parse(text, out)) {
-		conf_complain(ctx, value,
+		conf_diag_error(ctx, value,
 		    "bad prefix \"%s\", it must be like \"192.0.2.0/24\" or "
 		    "\"2001:db8::1\"",
 		    text);
@@ -223,11 +224,11 @@ read_path(struct conf_ctx *ctx, const config_setting_t *value, void *field)
 	const char *text = config_setting_get_string(value);
 
 	if (*text != '\0' && *text != '/')
-		conf_complain(ctx, value,
+		conf_diag_error(ctx, value,
 		    "\"%s\" must be an absolute path, not \"%s\"",
 		    config_setting_name(value), text);
 	else
-		*(char **)field = conf_setting_copy(ctx, value, text);
+		*(char **)field = conf_setting_strdup(ctx, value, text);
 }
 
 static const char *
@@ -279,7 +280,7 @@ end_target(struct conf_ctx *ctx, const config_setting_t *group, void *base)
 	zone_set_sort(&target->zones);
 	if (!target->tsig.is_unsigned) {
 		if (tsig == NULL)
-			conf_complain(ctx, group,
+			conf_diag_error(ctx, group,
 			    "\"tsig\" or \"unsigned\" is missing in this "
 			    "target");
 		return;
@@ -287,35 +288,35 @@ end_target(struct conf_ctx *ctx, const config_setting_t *group, void *base)
 	/* Nothing proves an answer without a TSIG but the connection that it
 	 * came by: by UDP anybody could send one. */
 	if (tsig != NULL)
-		conf_complain(
+		conf_diag_error(
 		    ctx, at, "\"tsig\" and \"unsigned\" exclude each other");
 	else if (target->transport == TRANSPORT_UDP)
-		conf_complain(ctx, conf_setting_member(group, "transport"),
+		conf_diag_error(ctx, conf_setting_member(group, "transport"),
 		    "an unsigned target takes TCP: by UDP anybody could answer "
 		    "in its place");
 	else
-		conf_complain_as(ctx, CONF_WARNING, at,
+		conf_diag_report(ctx, CONF_WARNING, at,
 		    "target %s is unsigned: whoever is on the way to it can "
 		    "change what it gets, and what it says",
 		    target->name);
 	target->transport = TRANSPORT_TCP;
 }
 
-static const struct conf_word confirmations[] = {
+static const struct conf_keyword confirmations[] = {
     {"all", CONFIRM_ALL},
     {"available", CONFIRM_AVAILABLE},
     {"any", 1},
     {NULL, 0},
 };
 
-static const struct conf_word unconfirmed_words[] = {
+static const struct conf_keyword unconfirmed_words[] = {
     {"silent", UNCONFIRMED_SILENT},
     {"servfail", UNCONFIRMED_SERVFAIL},
     {NULL, 0},
 };
 
 /* Those of a key. */
-static const struct conf_word key_confirmations[] = {
+static const struct conf_keyword key_confirmations[] = {
     {"default", CONFIRM_DEFAULT},
     {"all", CONFIRM_ALL},
     {"available", CONFIRM_AVAILABLE},
@@ -323,21 +324,21 @@ static const struct conf_word key_confirmations[] = {
     {NULL, 0},
 };
 
-static const struct conf_word key_unconfirmed_words[] = {
+static const struct conf_keyword key_unconfirmed_words[] = {
     {"default", UNCONFIRMED_DEFAULT},
     {"silent", UNCONFIRMED_SILENT},
     {"servfail", UNCONFIRMED_SERVFAIL},
     {NULL, 0},
 };
 
-static const struct conf_word questions_words[] = {
-    {"clients", QUESTIONS_CLIENTS},
-    {"anybody", QUESTIONS_ANYBODY},
-    {"none", QUESTIONS_NONE},
+static const struct conf_keyword questions_words[] = {
+    {"clients", UNSIGNED_QUERIES_CLIENTS},
+    {"any", UNSIGNED_QUERIES_ANY},
+    {"none", UNSIGNED_QUERIES_NONE},
     {NULL, 0},
 };
 
-static const struct conf_word transports[] = {
+static const struct conf_keyword transports[] = {
     {"auto", TRANSPORT_AUTO},
     {"tcp", TRANSPORT_TCP},
     {"udp", TRANSPORT_UDP},
@@ -345,7 +346,7 @@ static const struct conf_word transports[] = {
 };
 
 _Static_assert(sizeof(enum conf_unconfirmed) == sizeof(unsigned) &&
-		   sizeof(enum conf_questions) == sizeof(unsigned) &&
+		   sizeof(enum conf_unsigned_queries) == sizeof(unsigned) &&
 		   sizeof(enum conf_transport) == sizeof(unsigned),
     "words are stored as unsigned");
 
@@ -354,72 +355,73 @@ _Static_assert(sizeof(enum conf_unconfirmed) == sizeof(unsigned) &&
 #define ITEMS(group, array, count) \
 	FIELD(group, array), \
 	    .count_offset = offsetof(struct group, count), \
-	    .item_octets = sizeof(((struct group *)NULL)->array[0])
+	    .item_size = sizeof(((struct group *)NULL)->array[0])
 /* Most settings are a number or a string, in the field of the same name. */
 #define NUMBER(group, field, lowest, highest, standard) \
 	.name = #field, .type = CONF_UINT, FIELD(group, field), \
 	.min = (lowest), .max = (highest), .def = (standard)
 
 #define TEXT(group, field, standard) \
-	.name = #field, .type = CONF_TEXT, FIELD(group, field), \
+	.name = #field, .type = CONF_STRING, FIELD(group, field), \
 	.def_text = standard
 
 static const struct conf_setting top[] = {
     /* Every site */
     {.name = "listen_udp",
-	.type = CONF_TEXTS,
+	.type = CONF_STRINGS,
 	ITEMS(conf, listen_udp, nlisten_udp),
 	.is_inline = true,
 	.max = CONF_LISTEN_MAX,
 	.read = read_listener,
 	.text = address_text},
     {.name = "listen_tcp",
-	.type = CONF_TEXTS,
+	.type = CONF_STRINGS,
 	ITEMS(conf, listen_tcp, nlisten_tcp),
 	.is_inline = true,
 	.max = CONF_LISTEN_MAX,
 	.read = read_listener,
 	.text = address_text},
     {.name = "require_confirmation",
-	.type = CONF_WORD_OR_UINT,
+	.type = CONF_KEYWORD_OR_UINT,
 	FIELD(conf, require_confirmation),
 	.min = 1,
 	.max = CONF_TARGETS_MAX,
 	.def = CONFIRM_ALL,
-	.words = confirmations},
+	.keywords = confirmations},
     {.name = "sync_zones",
-	.type = CONF_TEXTS,
+	.type = CONF_STRINGS,
 	ITEMS(conf, sync_zones.names, sync_zones.count),
 	.max = UINT_MAX,
 	.read = read_zone,
 	.text = domain_text},
     {NUMBER(conf, client_deadline_ms, 10, 60000, 400)},
     {.name = "unconfirmed",
-	.type = CONF_WORD,
+	.type = CONF_KEYWORD,
 	FIELD(conf, unconfirmed),
 	.def = UNCONFIRMED_SILENT,
-	.words = unconfirmed_words},
-    {TEXT(conf, user, CONF_USER_DEFAULT), .takes_restart = true},
-    {TEXT(conf, state_dir, STATE_DIR), .takes_restart = true,
+	.keywords = unconfirmed_words},
+    {TEXT(conf, user, CONF_USER_DEFAULT), .requires_restart = true},
+    {TEXT(conf, state_dir, STATE_DIR), .requires_restart = true,
 	.read = read_path},
     {TEXT(conf, control_socket, CONF_CONTROL_SOCKET_DEFAULT),
-	.takes_restart = true, .read = read_path},
-    {TEXT(conf, control_group, ""), .takes_restart = true},
+	.requires_restart = true, .read = read_path},
+    {TEXT(conf, control_group, ""), .requires_restart = true},
     {TEXT(conf, stats_file, ""), .read = read_path},
     {TEXT(conf, status_page, ""), .read = read_path},
     /* Larger sites */
     {NUMBER(conf, workers, 1, CONF_WORKERS_MAX, 1)},
-    {NUMBER(conf, updates_in_hand, 2, 65536, 256)},
-    {NUMBER(conf, tcp_clients, 1, 10000, 100)},
-    {NUMBER(conf, replay_cache, 1024, 4194304, 65536), .takes_restart = true},
+    {NUMBER(conf, max_inflight_updates, 2, 65536, 256)},
+    {NUMBER(conf, max_tcp_clients, 1, 10000, 100)},
+    {NUMBER(conf, replay_cache_size, 1024, 4194304, 65536),
+	.requires_restart = true},
     /* Protection */
-    {.name = "unsigned_questions",
-	.type = CONF_WORD,
-	FIELD(conf, unsigned_questions),
-	.def = QUESTIONS_CLIENTS,
-	.words = questions_words},
-    {NUMBER(conf, refusals_per_source, 1, 1000000, 100)},
-    {NUMBER(conf, tcp_clients_per_source, 1, 10000, 10)},
+    {.name = "allow_unsigned_queries",
+	.type = CONF_KEYWORD,
+	FIELD(conf, allow_unsigned_queries),
+	.def = UNSIGNED_QUERIES_CLIENTS,
+	.keywords = questions_words},
+    {NUMBER(conf, rate_limit, 1, 1000000, 100)},
+    {NUMBER(conf, max_tcp_clients_per_source, 1, 10000, 10)},
     /* Every site, too: last, since their groups are long */
     {.name = "incoming_tsig",
 	.type = CONF_GROUPS,
@@ -440,7 +442,7 @@ static const struct conf_setting top[] = {
 
 #define ZONES(group) \
 	{ \
-		.name = "zones", .type = CONF_TEXTS, \
+		.name = "zones", .type = CONF_STRINGS, \
 		ITEMS(group, zones.names, zones.count), .min = 1, \
 		.max = UINT_MAX, .def_text = "\".\"", .read = read_zone, \
 		.text = domain_text \
@@ -449,23 +451,23 @@ static const struct conf_setting top[] = {
 /* at: where in its struct the group has its struct conf_tsig. */
 #define TSIG_SETTINGS(at) \
 	{.name = "name", \
-	    .type = CONF_TEXT, \
+	    .type = CONF_STRING, \
 	    .is_required = true, \
 	    .is_checked_only = true, \
 	    .offset = (at) + offsetof(struct conf_tsig, name), \
 	    .text = domain_text}, \
 	    {.name = "algorithm", \
-		.type = CONF_TEXT, \
+		.type = CONF_STRING, \
 		.is_checked_only = true, \
 		.offset = (at), \
 		.text = algorithm_text}, \
 	    {.name = "key", \
-		.type = CONF_TEXT, \
+		.type = CONF_STRING, \
 		.is_checked_only = true, \
 		.offset = (at), \
 		.text = key_text}, \
 	{ \
-		.name = "key_file", .type = CONF_TEXT, \
+		.name = "key_file", .type = CONF_STRING, \
 		.is_checked_only = true, \
 		.offset = (at) + offsetof(struct conf_tsig, key_file) \
 	}
@@ -474,7 +476,7 @@ static const struct conf_setting client[] = {
     TSIG_SETTINGS(offsetof(struct conf_client, tsig)),
     ZONES(conf_client),
     {.name = "names",
-	.type = CONF_TEXTS,
+	.type = CONF_STRINGS,
 	ITEMS(conf_client, names.names, names.count),
 	.min = 1,
 	.max = UINT_MAX,
@@ -482,7 +484,7 @@ static const struct conf_setting client[] = {
 	.read = read_pattern,
 	.text = domain_text},
     {.name = "types",
-	.type = CONF_TEXTS,
+	.type = CONF_STRINGS,
 	ITEMS(conf_client, types.types, types.count),
 	.min = 1,
 	.max = UINT_MAX,
@@ -490,7 +492,7 @@ static const struct conf_setting client[] = {
 	.read = read_type,
 	.text = record_type_text},
     {.name = "sources",
-	.type = CONF_TEXTS,
+	.type = CONF_STRINGS,
 	ITEMS(conf_client, sources.prefixes, sources.count),
 	.min = 1,
 	.max = UINT_MAX,
@@ -498,34 +500,34 @@ static const struct conf_setting client[] = {
 	.read = read_source,
 	.text = source_text},
     {.name = "require_confirmation",
-	.type = CONF_WORD_OR_UINT,
+	.type = CONF_KEYWORD_OR_UINT,
 	FIELD(conf_client, require_confirmation),
 	.min = 1,
 	.max = CONF_TARGETS_MAX,
 	.def = CONFIRM_DEFAULT,
-	.words = key_confirmations},
+	.keywords = key_confirmations},
     {.name = "unconfirmed",
-	.type = CONF_WORD,
+	.type = CONF_KEYWORD,
 	FIELD(conf_client, unconfirmed),
 	.def = UNCONFIRMED_DEFAULT,
-	.words = key_unconfirmed_words},
+	.keywords = key_unconfirmed_words},
 };
 
 static const struct conf_setting target[] = {
     {.name = "name",
-	.type = CONF_TEXT,
+	.type = CONF_STRING,
 	FIELD(conf_target, name),
 	.read = read_target_name,
 	.text = target_name_text},
     {.name = "address",
-	.type = CONF_TEXT,
+	.type = CONF_STRING,
 	FIELD(conf_target, addr),
 	.is_required = true,
 	.read = read_target_address,
 	.text = address_text},
-    {.name = "source",
-	.type = CONF_TEXT,
-	FIELD(conf_target, source),
+    {.name = "source_address",
+	.type = CONF_STRING,
+	FIELD(conf_target, source_address),
 	.read = read_target_source,
 	.text = target_source_text},
     {.name = "tsig",
@@ -538,10 +540,10 @@ static const struct conf_setting target[] = {
 	FIELD(conf_target, tsig.is_unsigned)},
     {NUMBER(conf_target, timeout_ms, 10, 60000, 5000)},
     {.name = "transport",
-	.type = CONF_WORD,
+	.type = CONF_KEYWORD,
 	FIELD(conf_target, transport),
 	.def = TRANSPORT_AUTO,
-	.words = transports},
+	.keywords = transports},
     ZONES(conf_target),
 };
 

@@ -30,7 +30,7 @@ find_algorithm(
 			return alg;
 		sbuf_addf(&known, "%s%s", known.len > 0 ? ", " : "", alg->text);
 	}
-	conf_complain(ctx, at, "unknown algorithm \"%s\", there are %s", text,
+	conf_diag_error(ctx, at, "unknown algorithm \"%s\", there are %s", text,
 	    known.text);
 	return NULL;
 }
@@ -62,28 +62,28 @@ read_secret(struct conf_ctx *ctx, const config_setting_t *at, const char *what,
 	size_t len = strlen(base64);
 
 	if (len == 0) {
-		conf_complain(ctx, at, "%s: the secret is empty", what);
+		conf_diag_error(ctx, at, "%s: the secret is empty", what);
 		return;
 	}
 	out->secret = conf_setting_alloc(ctx, at, len, 1);
 	if (out->secret == NULL)
 		return;
 	if (!base64_decode(base64, len, out->secret, len, &out->secret_len))
-		conf_complain(ctx, at, "%s: the secret is not base64", what);
+		conf_diag_error(ctx, at, "%s: the secret is not base64", what);
 	else if (strcmp(base64, CONF_PLACEHOLDER) == 0)
 		ctx->conf->is_masked = true;
 	else if (out->secret_len < SECRET_OCTETS_MIN)
-		conf_complain(ctx, at,
+		conf_diag_error(ctx, at,
 		    "%s: the secret has %zu octets, and needs %d at least: "
 		    "make one with \"ddns-muxctl genkey\"",
 		    what, out->secret_len, SECRET_OCTETS_MIN);
 	else if (memcmp(out->secret, EXAMPLE_SECRET, SECRET_OCTETS_MIN) == 0)
-		conf_complain(ctx, at,
+		conf_diag_error(ctx, at,
 		    "%s: everybody knows this secret of the example: make one "
 		    "with \"ddns-muxctl genkey\"",
 		    what);
 	else if (out->alg != NULL && out->secret_len < out->alg->mac_len)
-		conf_complain_as(ctx, CONF_WARNING, at,
+		conf_diag_report(ctx, CONF_WARNING, at,
 		    "%s: the secret has %zu of the %u octets that %s asks for",
 		    what, out->secret_len, (unsigned)out->alg->mac_len,
 		    out->alg->text);
@@ -115,7 +115,7 @@ read_key_file(struct conf_ctx *ctx, const config_setting_t *at,
 	if (alg != NULL && conf_setting_text(group, "algorithm") == NULL)
 		set_algorithm(out, alg);
 	else if (alg != NULL && set != NULL && set != alg)
-		conf_complain(ctx, at,
+		conf_diag_error(ctx, at,
 		    "key_file \"%s\": the key is for %s, not %s", text,
 		    alg->text, set->text);
 	snprintf(what, sizeof(what), "key_file \"%s\"", text);
@@ -139,7 +139,7 @@ conf_tsig_read(struct conf_ctx *ctx, const config_setting_t *group, void *tsig)
 
 	if (name != NULL &&
 	    (!name_from_text(name, &out->name) || name_is_root(&out->name))) {
-		conf_complain(ctx, config_setting_get_member(group, "name"),
+		conf_diag_error(ctx, config_setting_get_member(group, "name"),
 		    "bad key name \"%s\", it must be a domain name", name);
 		out->name.len = 0;
 	}
@@ -150,29 +150,29 @@ conf_tsig_read(struct conf_ctx *ctx, const config_setting_t *group, void *tsig)
 		set_algorithm(out, alg);
 
 	if (key == NULL && file == NULL)
-		conf_complain(ctx, group,
+		conf_diag_error(ctx, group,
 		    "\"key\" or \"key_file\" is missing in this group");
 	else if (key != NULL && file != NULL)
-		conf_complain(
+		conf_diag_error(
 		    ctx, file, "\"key\" and \"key_file\" exclude each other");
 	else if (file != NULL && path != NULL)
 		read_key_file(ctx, file, path, out);
 	else if (key != NULL && secret != NULL) {
 		read_secret(ctx, key, "\"key\"", secret, out);
 		if (strcmp(secret, CONF_PLACEHOLDER) != 0)
-			conf_complain_mode(ctx, key, true);
+			conf_diag_check_mode(ctx, key, true);
 	}
 
 	if (out->alg == NULL || !out->alg->is_weak)
 		return;
 	/* Whoever has such a key without having chosen it is to know. */
 	if (algorithm == NULL)
-		conf_complain(ctx, file,
+		conf_diag_error(ctx, file,
 		    "key_file \"%s\": %s is weak: make a new key, or say "
 		    "algorithm = \"%s\" here",
 		    path, out->alg->text, out->alg->text);
 	else
-		conf_complain_as(ctx, CONF_WARNING,
+		conf_diag_report(ctx, CONF_WARNING,
 		    config_setting_get_member(group, "algorithm"),
 		    "%s is weak: choose another if the other side has one",
 		    out->alg->text);

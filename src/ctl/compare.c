@@ -20,10 +20,10 @@ compare_zone(struct compare *c, const struct name *zone)
 	enum comparison_status status;
 	size_t t;
 
-	session_begin(s, zone, c->targets & plan_targets(s->conf, zone));
+	session_begin(s, zone, c->targets & route_targets(s->conf, zone));
 	if (targets_count(s->targets) < 2)
 		return;
-	status = comparison_run(s, &diff, conf_timeout_us(s->conf));
+	status = comparison_run(s, &diff, conf_max_timeout_us(s->conf));
 	if (c->is_json) {
 		fputs(c->nzones > 0 ? ",\n" : "", stdout);
 		comparison_print_json(s, &diff, status);
@@ -74,7 +74,7 @@ int
 compare_run(struct session *s, char **words, bool is_json)
 {
 	struct compare c = {.session = s, .is_json = is_json};
-	char request[CONTROL_REQUEST_OCTETS] = "compared ";
+	char request[CONTROL_REQUEST_SIZE] = "compared ";
 	const struct conf_target *target;
 	const struct name *zone = NULL;
 	struct name named = {.len = 0};
@@ -83,7 +83,7 @@ compare_run(struct session *s, char **words, bool is_json)
 	/* The first word is a zone, unless it is the name of a target. */
 	if (!is_all && conf_find_target(s->conf, *words) == NULL) {
 		if (!name_from_text(*words, &named))
-			return ask_fail(*words, "invalid zone name");
+			return ctl_client_fail(*words, "invalid zone name");
 		name_lower(&named);
 		words++;
 	}
@@ -91,7 +91,7 @@ compare_run(struct session *s, char **words, bool is_json)
 	     words++) {
 		target = conf_find_target(s->conf, *words);
 		if (target == NULL)
-			return ask_fail(
+			return ctl_client_fail(
 			    *words, "no such target in the configuration");
 		c.targets |= target_bit((size_t)(target - s->conf->targets));
 	}
@@ -102,11 +102,11 @@ compare_run(struct session *s, char **words, bool is_json)
 		compare_zone(&c, zone);
 	fputs(is_json ? "]}\n" : "", stdout);
 	if (c.nzones == 0)
-		return ask_fail("nothing to compare",
+		return ctl_client_fail("nothing to compare",
 		    "name a zone that two of the targets have, or list it in "
 		    "\"sync_zones\" or \"zones\"");
 	strlcat(request, comparison_status_text(c.status), sizeof(request));
 	if (is_all)
-		ask_tell(s->conf->control_socket, request);
+		ctl_client_notify(s->conf->control_socket, request);
 	return (int)c.status;
 }

@@ -165,7 +165,7 @@ comparison_print_json(const struct session *s, const struct diff *d,
 	printf(", \"result\": \"%s\", \"targets\": {",
 	    comparison_status_text(status));
 	for (t = 0; t < s->conf->ntargets; t++) {
-		if (!targets_have(s->targets, t) && s->errors[t][0] == '\0')
+		if (!targets_contain(s->targets, t) && s->errors[t][0] == '\0')
 			continue;
 		json_print(stdout, separator, s->conf->targets[t].name);
 		printf(": {\"names\": %zu, \"error\": ", d->nnames[t]);

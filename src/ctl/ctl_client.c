@@ -12,22 +12,22 @@
 #include "net/sock.h"
 
 int
-ask_fail(const char *what, const char *why)
+ctl_client_fail(const char *what, const char *why)
 {
 	fprintf(stderr, "ddns-muxctl: %s: %s\n", what, why);
-	return EXIT_TROUBLE;
+	return EXIT_CTL_ERROR;
 }
 
 int
-ask_run(const char *path, const char request[CONTROL_REQUEST_OCTETS])
+ctl_client_run(const char *path, const char request[CONTROL_REQUEST_SIZE])
 {
-	int status, fd = sock_connect_local(path, SOCK_STREAM);
+	int status, fd = sock_connect_unix(path, SOCK_STREAM);
 	char line[8192];
 	FILE *daemon;
 
 	/* EPIPE: a daemon that reads no request has said why, and closed. */
 	if (fd == -1 ||
-	    (send(fd, request, CONTROL_REQUEST_OCTETS, MSG_NOSIGNAL) == -1 &&
+	    (send(fd, request, CONTROL_REQUEST_SIZE, MSG_NOSIGNAL) == -1 &&
 		errno != EPIPE) ||
 	    (daemon = fdopen(fd, "r")) == NULL) {
 		fprintf(stderr, "ddns-muxctl: %s: %s%s\n", path,
@@ -35,38 +35,38 @@ ask_run(const char *path, const char request[CONTROL_REQUEST_OCTETS])
 		    errno == ENOENT || errno == ECONNREFUSED
 			? ": is ddns-mux running?"
 			: "");
-		return EXIT_TROUBLE;
+		return EXIT_CTL_ERROR;
 	}
 	/* The status line, then text until the end. */
 	if (fgets(line, sizeof(line), daemon) == NULL || line[0] < '0' ||
 	    line[0] > '9' || line[1] != '\n') {
 		(void)fclose(daemon);
-		return ask_fail(path, "no answer from the daemon");
+		return ctl_client_fail(path, "no answer from the daemon");
 	}
 	status = line[0] - '0';
 	while (fgets(line, sizeof(line), daemon) != NULL) {
-		fputs(line, status == EXIT_TROUBLE ? stderr : stdout);
+		fputs(line, status == EXIT_CTL_ERROR ? stderr : stdout);
 		(void)fflush(stdout);
 	}
 	(void)fclose(daemon);
 	if (ferror(stdout))
-		return ask_fail("standard output", strerror(errno));
+		return ctl_client_fail("standard output", strerror(errno));
 	return status;
 }
 
 void
-ask_tell(const char *path, const char request[CONTROL_REQUEST_OCTETS])
+ctl_client_notify(const char *path, const char request[CONTROL_REQUEST_SIZE])
 {
 	const struct timeval patience = {.tv_sec = 15};
-	int fd = sock_connect_local(path, SOCK_STREAM);
+	int fd = sock_connect_unix(path, SOCK_STREAM);
 	char octet;
 
 	if (fd == -1)
 		return;
 	if (setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &patience,
 		sizeof(patience)) == 0 &&
-	    send(fd, request, CONTROL_REQUEST_OCTETS, MSG_NOSIGNAL) ==
-		CONTROL_REQUEST_OCTETS)
+	    send(fd, request, CONTROL_REQUEST_SIZE, MSG_NOSIGNAL) ==
+		CONTROL_REQUEST_SIZE)
 		(void)recv(fd, &octet, sizeof(octet), 0);
 	close(fd);
 }

@@ -20,7 +20,7 @@
 static const struct algorithm {
 	const char *text;
 	const char *kea;
-	size_t octets; /* of the hash, and so of the secret */
+	size_t size; /* of the hash, and so of the secret */
 } algorithms[] = {
     {"hmac-sha256", "HMAC-SHA256", 32},
     {"hmac-sha384", "HMAC-SHA384", 48},
@@ -103,8 +103,8 @@ print_key(struct key *key)
 {
 	struct sbuf out;
 
-	arc4random_buf(key->secret, key->alg->octets);
-	base64_encode(key->secret, key->alg->octets, key->base64);
+	arc4random_buf(key->secret, key->alg->size);
+	base64_encode(key->secret, key->alg->size, key->base64);
 	sbuf_init(&out, key->text, sizeof(key->text));
 	sbuf_addf(&out,
 	    "# The TSIG key %s. This file is a key_file of ddns-mux, can be\n"

@@ -60,7 +60,7 @@ static int
 usage(void)
 {
 	print_usage(stderr);
-	return EXIT_TROUBLE;
+	return EXIT_CTL_ERROR;
 }
 
 static bool
@@ -126,14 +126,14 @@ parse_options(int argc, char **argv, struct options *o)
 }
 
 static bool
-add_word(char request[CONTROL_REQUEST_OCTETS], const char *word)
+add_word(char request[CONTROL_REQUEST_SIZE], const char *word)
 {
 	return word[strcspn(word, " \t\n")] == '\0' && word[0] != '\0' &&
 	       (request[0] == '\0' ||
-		   strlcat(request, " ", CONTROL_REQUEST_OCTETS) <
-		       CONTROL_REQUEST_OCTETS) &&
-	       strlcat(request, word, CONTROL_REQUEST_OCTETS) <
-		   CONTROL_REQUEST_OCTETS;
+		   strlcat(request, " ", CONTROL_REQUEST_SIZE) <
+		       CONTROL_REQUEST_SIZE) &&
+	       strlcat(request, word, CONTROL_REQUEST_SIZE) <
+		   CONTROL_REQUEST_SIZE;
 }
 
 static bool
@@ -152,8 +152,8 @@ give_up(int signo)
 
 	(void)signo;
 	if (write(STDERR_FILENO, text, sizeof(text) - 1) == -1)
-		_exit(EXIT_TROUBLE);
-	_exit(EXIT_TROUBLE);
+		_exit(EXIT_CTL_ERROR);
+	_exit(EXIT_CTL_ERROR);
 }
 
 /* Longer than the daemon takes for any answer; 0: it takes as long as it likes.
@@ -173,7 +173,7 @@ patience_s(const char *command)
 static int
 run_request(const char *command, int argc, char **argv, const struct options *o)
 {
-	char request[CONTROL_REQUEST_OCTETS] = "";
+	char request[CONTROL_REQUEST_SIZE] = "";
 	int i;
 
 	if (o->file != NULL || has_sync_options(o) ||
@@ -190,7 +190,8 @@ run_request(const char *command, int argc, char **argv, const struct options *o)
 		return usage();
 	(void)signal(SIGALRM, give_up);
 	(void)alarm(patience_s(command));
-	return ask_run(o->socket != NULL ? o->socket : DEFAULT_SOCKET, request);
+	return ctl_client_run(
+	    o->socket != NULL ? o->socket : DEFAULT_SOCKET, request);
 }
 
 static int
@@ -202,8 +203,9 @@ run_genkey(int argc, char **argv, const struct options *o)
 	    o->file != NULL || has_sync_options(o) || nwords < 1 || nwords > 2)
 		return usage();
 	/* NULL stands behind the last word. */
-	return genkey_print(argv[optind + 1], argv[optind + 2]) ? 0
-								: EXIT_TROUBLE;
+	return genkey_print(argv[optind + 1], argv[optind + 2])
+		   ? 0
+		   : EXIT_CTL_ERROR;
 }
 
 /* "compare" and "sync" connect to the targets themselves. */
@@ -224,27 +226,27 @@ run_session(char **words, const struct options *o)
 	    (words[1] == NULL || words[2] != NULL || o->sync.source == NULL ||
 		(o->sync.is_dry_run && o->sync.is_confirmed)))
 		return usage();
-	detach_fill_places();
+	detach_open_stdio();
 	(void)signal(SIGPIPE, SIG_IGN);
 	log_init(LEVEL_ERROR, false);
-	if (!privs_hide_memory())
-		return EXIT_TROUBLE;
+	if (!privs_protect_memory())
+		return EXIT_CTL_ERROR;
 	conf = conf_reader_load(o->file != NULL ? o->file : DEFAULT_FILE,
-	    &complain_errors_sink, false);
+	    &conf_diag_stderr_errors, false);
 	if (conf == NULL)
 		return ZONE_FAILED;
 	/* Root does not parse what targets send. */
 	if (geteuid() == 0 && !privs_drop(conf->user))
-		status = EXIT_TROUBLE;
+		status = EXIT_CTL_ERROR;
 	else if ((s = session_new(conf)) == NULL)
-		status =
-		    ask_fail(words[0], "out of memory, or libcrypto failed");
+		status = ctl_client_fail(
+		    words[0], "out of memory, or libcrypto failed");
 	else if (is_sync)
 		status = resolve_run(s, words[1], &o->sync);
 	else
 		status = compare_run(s, words + 1, is_json);
 	if (fflush(stdout) != 0 || ferror(stdout))
-		status = ask_fail("standard output", strerror(errno));
+		status = ctl_client_fail("standard output", strerror(errno));
 	session_free(s);
 	conf_free(conf);
 	return status;

@@ -214,7 +214,7 @@ write_target(struct resolve *r, size_t target)
 	comparison_warn(r->session, target, w.refusal);
 	r->is_refused |= w.nrefused > 0;
 	for (i = 0; i < r->diff.count; i++) {
-		if (!targets_have(names[i].behind, target))
+		if (!targets_contain(names[i].behind, target))
 			continue;
 		is_complete = false;
 		if (target == r->source) {
@@ -235,8 +235,9 @@ write_plan(struct resolve *r)
 		is_complete &= write_target(r, t);
 	TARGETS_FOREACH (t, is_complete ? r->wrong_markers : 0)
 		(void)repair_marker(r->session, t,
-		    targets_have(r->diff.bad_markers, t) ? NULL
-							 : &r->diff.markers[t],
+		    targets_contain(r->diff.bad_markers, t)
+			? NULL
+			: &r->diff.markers[t],
 		    &r->marker);
 }
 
@@ -271,7 +272,7 @@ confirm(const struct resolve *r)
 	if (r->options->is_confirmed)
 		return true;
 	if (!isatty(STDIN_FILENO)) {
-		(void)ask_fail("nothing changed", "confirm with --yes");
+		(void)ctl_client_fail("nothing changed", "confirm with --yes");
 		return false;
 	}
 	fputs("Apply these changes? [y/N] ", stderr);
@@ -284,7 +285,7 @@ static int
 attempt(struct resolve *r, bool may_write)
 {
 	struct session *s = r->session;
-	uint64_t settle_us = conf_timeout_us(s->conf);
+	uint64_t settle_us = conf_max_timeout_us(s->conf);
 	size_t i;
 
 	if (r->is_synced && settle_us > SETTLE_US)
@@ -294,7 +295,7 @@ attempt(struct resolve *r, bool may_write)
 	if (r->is_synced)
 		plan_markers(r);
 	if (r->wrong_markers != 0 && r->options->name != NULL)
-		return ask_fail("invalid or unrelated marker",
+		return ctl_client_fail("invalid or unrelated marker",
 		    "sync the whole zone, without --name");
 	for (i = 0; i < r->diff.count; i++)
 		plan_name(r, &r->diff.names[i]);
@@ -303,7 +304,7 @@ attempt(struct resolve *r, bool may_write)
 		return ZONE_EQUAL;
 	}
 	if (!may_write)
-		(void)ask_fail("differences remain",
+		(void)ctl_client_fail("differences remain",
 		    "see \"ddns-muxctl compare\" and the servers' logs");
 	if (!may_write || !confirm(r))
 		return ZONE_DIFFERENT;
@@ -315,7 +316,7 @@ int
 resolve_run(
     struct session *s, const char *zone, const struct resolve_options *o)
 {
-	static const char verify[CONTROL_REQUEST_OCTETS] = "verify";
+	static const char verify[CONTROL_REQUEST_SIZE] = "verify";
 	const struct conf_target *source = conf_find_target(s->conf, o->source);
 	struct resolve r = {.options = o,
 	    .session = s,
@@ -325,17 +326,18 @@ resolve_run(
 	size_t i;
 
 	if (!name_from_text(zone, &r.zone))
-		return ask_fail(zone, "invalid zone name");
+		return ctl_client_fail(zone, "invalid zone name");
 	name_lower(&r.zone);
 	if (source == NULL || !zone_set_covers(&source->zones, &r.zone))
-		return ask_fail(o->source, "no such target for this zone");
+		return ctl_client_fail(
+		    o->source, "no such target for this zone");
 	if (o->name != NULL && (!name_from_text(o->name, &name) ||
-				   !name_is_under(&name, &r.zone) ||
+				   !name_is_subdomain(&name, &r.zone) ||
 				   !metadata_hash(&name, &r.hash)))
-		return ask_fail(
+		return ctl_client_fail(
 		    o->name, "not a fully qualified name in the zone");
 	r.source = (size_t)(source - s->conf->targets);
-	r.targets = plan_targets(s->conf, &r.zone);
+	r.targets = route_targets(s->conf, &r.zone);
 	r.is_synced = conf_is_synced(s->conf, &r.zone);
 	session_begin(s, &r.zone, r.targets);
 	for (i = 0; status == -1; i++) {
@@ -344,7 +346,7 @@ resolve_run(
 		status = attempt(&fresh, i < ATTEMPTS);
 		diff_free(&fresh.diff);
 		if (r.is_synced && !o->is_dry_run)
-			ask_tell(s->conf->control_socket, verify);
+			ctl_client_notify(s->conf->control_socket, verify);
 	}
 	TARGETS_FOREACH (i, r.targets)
 		comparison_warn(s, i, s->errors[i]);

@@ -6,7 +6,7 @@
 #define POINTER 0xc000u
 #define POINTER_OFFSET_MAX 0x3fffu
 /* The longest key name, algorithm name and MAC, and the fixed fields. */
-#define TSIG_SIZE_MAX (NAME_OCTETS_MAX + 26 + 64 + 26)
+#define TSIG_SIZE_MAX (NAME_LEN_MAX + 26 + 64 + 26)
 
 /* Returns the slot that has this suffix, or the empty one where it belongs.
  * Case is significant, so that compression preserves it. */
@@ -29,7 +29,7 @@ find_suffix(struct builder *b, const uint8_t *suffix, size_t len)
 		r.pos = *slot;
 		name_read(&r, &name);
 		if (rd_ok(&r) && name.len == len &&
-		    memcmp(name.octets, suffix, len) == 0)
+		    memcmp(name.data, suffix, len) == 0)
 			return slot;
 	}
 }
@@ -39,9 +39,9 @@ write_name(struct builder *b, const struct name *name)
 {
 	size_t at;
 
-	for (at = 0; name->octets[at] != 0; at += name->octets[at] + 1u) {
+	for (at = 0; name->data[at] != 0; at += name->data[at] + 1u) {
 		uint16_t *slot =
-		    find_suffix(b, name->octets + at, name->len - at);
+		    find_suffix(b, name->data + at, name->len - at);
 
 		if (*slot != 0) {
 			wr_u16(&b->w, POINTER | *slot);
@@ -52,7 +52,7 @@ write_name(struct builder *b, const struct name *name)
 			*slot = (uint16_t)b->w.pos;
 			b->nsuffixes++;
 		}
-		wr_octets(&b->w, name->octets + at, name->octets[at] + 1u);
+		wr_bytes(&b->w, name->data + at, name->data[at] + 1u);
 	}
 	wr_u8(&b->w, 0);
 }
@@ -62,10 +62,10 @@ builder_init(struct builder *b, uint8_t *buf, unsigned opcode,
     const struct name *name, uint16_t type)
 {
 	*b = (struct builder){.counts = {[MSG_ZONE] = 1}};
-	wr_init(&b->w, buf, DNS_MSG_OCTETS_MAX - TSIG_SIZE_MAX);
+	wr_init(&b->w, buf, DNS_MSG_MAX - TSIG_SIZE_MAX);
 	wr_u16(&b->w, 0);
 	wr_u16(&b->w, DNS_OPCODE_FLAGS(opcode));
-	b->w.pos = DNS_HEADER_OCTETS;
+	b->w.pos = DNS_HEADER_LEN;
 	write_name(b, name);
 	wr_u16(&b->w, type);
 	wr_u16(&b->w, CLASS_IN);
@@ -108,7 +108,8 @@ builder_end(struct builder *b, struct msg *m)
 
 	for (i = 0; i < 4; i++)
 		wr_patch_u16(&b->w, 4 + 2 * i, b->counts[i]);
-	if (!wr_ok(&b->w) || msg_parse_own(b->w.base, b->w.pos, m) != MSG_OK)
+	if (!wr_ok(&b->w) ||
+	    msg_parse_trusted(b->w.base, b->w.pos, m) != MSG_OK)
 		return 0;
 	return b->w.pos;
 }

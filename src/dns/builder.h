@@ -19,7 +19,7 @@ struct builder {
 };
 
 /*
- * Starts a message in buf (DNS_MSG_OCTETS_MAX bytes) with its question or zone
+ * Starts a message in buf (DNS_MSG_MAX bytes) with its question or zone
  * section. Space for a TSIG record is reserved.
  */
 void builder_init(struct builder *b, uint8_t *buf, unsigned opcode,

@@ -3,11 +3,11 @@
 #ifndef DNS_DNS_H
 #define DNS_DNS_H
 
-#define DNS_HEADER_OCTETS 12
-#define DNS_MSG_OCTETS_MAX 65535
-#define DNS_UDP_OCTETS_MIN 512 /* every receiver takes these; RFC 1035 */
+#define DNS_HEADER_LEN 12
+#define DNS_MSG_MAX 65535
+#define DNS_UDP_SIZE_MIN 512 /* every receiver takes these; RFC 1035 */
 #define DNS_UDP_SIZE 1232 /* in our OPT records: never fragmented */
-#define DNS_OPT_OCTETS 11 /* without options */
+#define DNS_OPT_LEN 11 /* without options */
 
 /* The second 16 bits of the header. */
 #define DNS_FLAG_QR 0x8000u

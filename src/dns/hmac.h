@@ -38,7 +38,7 @@ struct hmac_alg {
 };
 
 struct hmac_part {
-	const void *octets;
+	const void *data;
 	size_t len;
 };
 
@@ -56,7 +56,7 @@ bool hmac_compute(struct hmac *h, const struct hmac_part *parts, size_t nparts,
     uint8_t mac[HMAC_MAC_MAX]);
 /* The same in steps, for octets that do not stay until the MAC is due. */
 bool hmac_begin(struct hmac *h);
-bool hmac_add(struct hmac *h, const void *octets, size_t len);
+bool hmac_add(struct hmac *h, const void *data, size_t len);
 bool hmac_end(struct hmac *h, uint8_t mac[HMAC_MAC_MAX]);
 
 #define HMAC_SHA256_LEN 32

@@ -56,9 +56,9 @@ hmac_begin(struct hmac *h)
 }
 
 bool
-hmac_add(struct hmac *h, const void *octets, size_t len)
+hmac_add(struct hmac *h, const void *data, size_t len)
 {
-	return HMAC_Update(h->ctx, octets, len) == 1;
+	return HMAC_Update(h->ctx, data, len) == 1;
 }
 
 bool
@@ -77,6 +77,6 @@ hmac_compute(struct hmac *h, const struct hmac_part *parts, size_t nparts,
 	size_t i;
 
 	for (i = 0; i < nparts; i++)
-		is_good = is_good && hmac_add(h, parts[i].octets, parts[i].len);
+		is_good = is_good && hmac_add(h, parts[i].data, parts[i].len);
 	return is_good && hmac_end(h, mac);
 }

@@ -28,17 +28,17 @@ parse_opt(const struct rr *rr, struct msg_opt *opt)
 	struct rd options = rr->rdata;
 
 	if (opt->is_present || !name_is_root(&rr->owner))
-		opt->is_bad = true;
+		opt->is_malformed = true;
 	while (rd_ok(&options) && !rd_at_end(&options)) {
 		rd_u16(&options);
-		rd_octets(&options, rd_u16(&options));
+		rd_bytes(&options, rd_u16(&options));
 	}
 	if (!rd_ok(&options))
-		opt->is_bad = true;
+		opt->is_malformed = true;
 	if (!opt->is_present) {
 		opt->udp_size = rr->class;
 		opt->version = (uint8_t)(rr->ttl >> 16);
-		opt->wants_dnssec = (rr->ttl & OPT_DO) != 0;
+		opt->dnssec_ok = (rr->ttl & OPT_DO) != 0;
 	}
 	opt->is_present = true;
 }
@@ -69,16 +69,16 @@ parse_records(struct rd *r, enum msg_section section, struct msg *m)
 }
 
 static enum msg_result
-parse(const uint8_t *octets, size_t len, unsigned *steps_left, struct msg *m)
+parse(const uint8_t *wire, size_t len, unsigned *steps_left, struct msg *m)
 {
 	struct name name;
 	struct rd r;
 	unsigned i;
 
-	if (len < DNS_HEADER_OCTETS || len > DNS_MSG_OCTETS_MAX)
+	if (len < DNS_HEADER_LEN || len > DNS_MSG_MAX)
 		return MSG_SHORT;
 	memset(m, 0, sizeof(*m));
-	rd_init(&r, octets, len);
+	rd_init(&r, wire, len);
 	r.steps_left = steps_left;
 	m->id = rd_u16(&r);
 	m->flags = rd_u16(&r);
@@ -105,41 +105,41 @@ parse(const uint8_t *octets, size_t len, unsigned *steps_left, struct msg *m)
 }
 
 enum msg_result
-msg_parse(const uint8_t *octets, size_t len, struct msg *m)
+msg_parse(const uint8_t *wire, size_t len, struct msg *m)
 {
 	unsigned steps = (unsigned)len * NAME_STEPS_PER_OCTET;
 
-	return parse(octets, len, &steps, m);
+	return parse(wire, len, &steps, m);
 }
 
 enum msg_result
-msg_parse_own(const uint8_t *octets, size_t len, struct msg *m)
+msg_parse_trusted(const uint8_t *wire, size_t len, struct msg *m)
 {
-	return parse(octets, len, NULL, m);
+	return parse(wire, len, NULL, m);
 }
 
 void
-msg_write_opt(struct wr *w, enum rcode rcode, bool wants_dnssec)
+msg_write_opt(struct wr *w, enum rcode rcode, bool dnssec_ok)
 {
 	wr_u8(w, 0);
 	wr_u16(w, TYPE_OPT);
 	wr_u16(w, DNS_UDP_SIZE);
 	wr_u8(w, (unsigned)rcode >> 4);
 	wr_u8(w, 0); /* version */
-	wr_u16(w, wants_dnssec ? OPT_DO : 0);
+	wr_u16(w, dnssec_ok ? OPT_DO : 0);
 	wr_u16(w, 0);
 }
 
 enum msg_answer
-msg_find_answer(const uint8_t *octets, size_t len, struct rr *rr)
+msg_find_answer(const uint8_t *wire, size_t len, struct rr *rr)
 {
 	struct msg m;
 	struct rd r;
 
-	if (msg_parse(octets, len, &m) != MSG_OK || !m.has_zone ||
+	if (msg_parse(wire, len, &m) != MSG_OK || !m.has_zone ||
 	    (m.flags & DNS_FLAG_AA) == 0)
 		return MSG_ANSWER_FAILED;
-	rd_init(&r, octets, m.update_start);
+	rd_init(&r, wire, m.update_start);
 	r.pos = m.prereq_start;
 	while (rd_ok(&r) && !rd_at_end(&r)) {
 		rr_read(&r, rr);

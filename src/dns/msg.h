@@ -31,9 +31,9 @@ struct rr {
 struct msg_opt {
 	uint16_t udp_size;
 	uint8_t version;
-	bool wants_dnssec; /* DO: RFC 3225 */
+	bool dnssec_ok; /* DO: RFC 3225 */
 	bool is_present;
-	bool is_bad; /* two of them, owner not the root, broken options */
+	bool is_malformed; /* two of them, owner not the root, broken options */
 };
 
 struct msg {
@@ -60,12 +60,13 @@ enum msg_result { MSG_OK, MSG_SHORT, MSG_FORMERR };
 
 /* After MSG_SHORT (no header) nothing in m is set; after MSG_FORMERR the
  * header is, and the zone if has_zone. */
-enum msg_result msg_parse(const uint8_t *octets, size_t len, struct msg *m);
+enum msg_result msg_parse(const uint8_t *wire, size_t len, struct msg *m);
 /* One that we have written: its names may cost more than a stranger's. */
-enum msg_result msg_parse_own(const uint8_t *octets, size_t len, struct msg *m);
+enum msg_result msg_parse_trusted(
+    const uint8_t *wire, size_t len, struct msg *m);
 
 /* Appends an OPT record without options: RFC 6891 6.1.2. */
-void msg_write_opt(struct wr *w, enum rcode rcode, bool wants_dnssec);
+void msg_write_opt(struct wr *w, enum rcode rcode, bool dnssec_ok);
 
 /* Reads one record; fails the cursor if it is broken. */
 void rr_read(struct rd *r, struct rr *rr);
@@ -78,7 +79,6 @@ enum msg_answer { MSG_ANSWER_FOUND, MSG_ANSWER_NONE, MSG_ANSWER_FAILED };
 /* Finds the first record of the queried name and type in a response; CNAMEs are
  * not followed. MSG_ANSWER_FAILED: the response is malformed, an error, or not
  * authoritative (RFC 1035 4.1.1). */
-enum msg_answer msg_find_answer(
-    const uint8_t *octets, size_t len, struct rr *rr);
+enum msg_answer msg_find_answer(const uint8_t *wire, size_t len, struct rr *rr);
 
 #endif

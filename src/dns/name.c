@@ -43,13 +43,13 @@ read_labels(struct rd *r, struct name *out)
 			at.pos = limit = target;
 			continue;
 		}
-		label = rd_octets(&at, octet);
+		label = rd_bytes(&at, octet);
 		if (label == NULL || octet > LABEL_OCTETS_MAX ||
-		    len + octet + 1 > NAME_OCTETS_MAX)
+		    len + octet + 1 > NAME_LEN_MAX)
 			return false;
-		out->octets[len++] = (uint8_t)octet;
+		out->data[len++] = (uint8_t)octet;
 		if (octet > 0)
-			memcpy(out->octets + len, label, octet);
+			memcpy(out->data + len, label, octet);
 		len += octet;
 	} while (octet != 0);
 	out->len = (uint8_t)len;
@@ -64,14 +64,14 @@ name_read(struct rd *r, struct name *out)
 	if (!rd_ok(r) || !read_labels(r, out)) {
 		rd_fail(r);
 		out->len = 1;
-		out->octets[0] = 0;
+		out->data[0] = 0;
 	}
 }
 
 void
 name_write(struct wr *w, const struct name *n)
 {
-	wr_octets(w, n->octets, n->len);
+	wr_bytes(w, n->data, n->len);
 }
 
 static bool
@@ -95,8 +95,8 @@ name_lower(struct name *n)
 	/* Most names are in lower case, and to read one is slow right after its
 	 * octets were stored one by one. */
 	for (i = 0; i < len; i++) {
-		if (is_upper(n->octets[i]))
-			n->octets[i] = lower(n->octets[i]);
+		if (is_upper(n->data[i]))
+			n->data[i] = lower(n->data[i]);
 	}
 }
 
@@ -123,18 +123,18 @@ same_octets(const uint8_t *a, const uint8_t *b, size_t len)
 bool
 name_eq(const struct name *a, const struct name *b)
 {
-	return a->len == b->len && same_octets(a->octets, b->octets, a->len);
+	return a->len == b->len && same_octets(a->data, b->data, a->len);
 }
 
 bool
-name_is_under(const struct name *n, const struct name *zone)
+name_is_subdomain(const struct name *n, const struct name *zone)
 {
 	size_t skip = 0;
 
 	while ((size_t)n->len - skip > zone->len)
-		skip += (size_t)n->octets[skip] + 1;
+		skip += (size_t)n->data[skip] + 1;
 	return (size_t)n->len - skip == zone->len &&
-	       same_octets(n->octets + skip, zone->octets, zone->len);
+	       same_octets(n->data + skip, zone->data, zone->len);
 }
 
 int
@@ -142,7 +142,7 @@ name_cmp(const struct name *a, const struct name *b)
 {
 	if (a->len != b->len)
 		return a->len < b->len ? -1 : 1;
-	return memcmp(a->octets, b->octets, a->len);
+	return memcmp(a->data, b->data, a->len);
 }
 
 /* One character of a text, escapes resolved; -1 for a bad escape. */
@@ -175,31 +175,31 @@ name_from_text(const char *text, struct name *out)
 
 	if (strcmp(text, ".") == 0) {
 		out->len = 1;
-		out->octets[0] = 0;
+		out->data[0] = 0;
 		return true;
 	}
 	while (*text != '\0') {
 		bool escaped;
 		int c = next_char(&text, &escaped);
 
-		if (c < 0 || len >= NAME_OCTETS_MAX)
+		if (c < 0 || len >= NAME_LEN_MAX)
 			return false;
 		if (c != '.' || escaped) {
 			if (len - label > LABEL_OCTETS_MAX)
 				return false;
-			out->octets[len++] = (uint8_t)c;
+			out->data[len++] = (uint8_t)c;
 			continue;
 		}
 		if (len - label == 1)
 			return false;
-		out->octets[label] = (uint8_t)(len - label - 1);
+		out->data[label] = (uint8_t)(len - label - 1);
 		label = len++;
 	}
-	out->octets[label] = (uint8_t)(len - label - 1);
-	if (out->octets[label] != 0) {
-		if (len >= NAME_OCTETS_MAX)
+	out->data[label] = (uint8_t)(len - label - 1);
+	if (out->data[label] != 0) {
+		if (len >= NAME_LEN_MAX)
 			return false;
-		out->octets[len++] = 0;
+		out->data[len++] = 0;
 	}
 	out->len = (uint8_t)len;
 	return len > 1;
@@ -212,11 +212,11 @@ name_text(const struct name *n, char buf[NAME_TEXT_MAX])
 
 	if (name_is_root(n))
 		return memcpy(buf, ".", 2);
-	while (n->octets[i] != 0) {
-		size_t end = i + n->octets[i] + 1;
+	while (n->data[i] != 0) {
+		size_t end = i + n->data[i] + 1;
 
 		for (i++; i < end; i++) {
-			uint8_t c = n->octets[i];
+			uint8_t c = n->data[i];
 
 			/* They mean something in zone files and nsupdate. */
 			if (c != '\0' && strchr(".\\;()@$", c) != NULL)

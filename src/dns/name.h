@@ -14,7 +14,7 @@
 
 #include "dns/wire.h"
 
-#define NAME_OCTETS_MAX 255
+#define NAME_LEN_MAX 255
 /*
  * Labels and pointers that all names of a message may have, for each of its
  * octets. A pointer of two octets can stand for 127 of each, and whoever sends
@@ -26,7 +26,7 @@
 
 struct name {
 	uint8_t len; /* 1..255, the root label included */
-	uint8_t octets[NAME_OCTETS_MAX];
+	uint8_t data[NAME_LEN_MAX];
 };
 
 /* Reads and expands; case is kept. Pointers have to aim strictly
@@ -39,7 +39,7 @@ bool name_is_root(const struct name *n);
 /* Without case. */
 bool name_eq(const struct name *a, const struct name *b);
 /* Is n the zone's apex or below it, on label boundaries? */
-bool name_is_under(const struct name *n, const struct name *zone);
+bool name_is_subdomain(const struct name *n, const struct name *zone);
 /* A total order of names in lower case, for tables. */
 int name_cmp(const struct name *a, const struct name *b);
 

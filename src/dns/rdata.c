@@ -55,21 +55,21 @@ read_field(char field, struct rd *rdata)
 
 	switch (field) {
 	case '2':
-		rd_octets(rdata, 2);
+		rd_bytes(rdata, 2);
 		break;
 	case '4':
 	case 'i':
-		rd_octets(rdata, 4);
+		rd_bytes(rdata, 4);
 		break;
 	case 'I':
-		rd_octets(rdata, 16);
+		rd_bytes(rdata, 16);
 		break;
 	case 'n':
 		name_read(rdata, &name);
 		break;
 	default:
 		do
-			rd_octets(rdata, rd_u8(rdata));
+			rd_bytes(rdata, rd_u8(rdata));
 		while (field == 't' && rd_ok(rdata) && !rd_at_end(rdata));
 	}
 }
@@ -111,11 +111,11 @@ write_fields(struct wr *w, uint16_t type, struct rd rdata, bool is_canonical)
 			name_write(w, &name);
 		} else {
 			read_field(*field, &rdata);
-			wr_octets(w, rdata.base + start, rdata.pos - start);
+			wr_bytes(w, rdata.base + start, rdata.pos - start);
 		}
 	}
 	if (is_opaque && rd_ok(&rdata))
-		wr_octets(w, rdata.base + rdata.pos, rdata.end - rdata.pos);
+		wr_bytes(w, rdata.base + rdata.pos, rdata.end - rdata.pos);
 	else if (!rd_at_end(&rdata))
 		w->failed = true;
 }

@@ -80,12 +80,12 @@ static void
 add_string(struct sbuf *out, struct rd *rdata)
 {
 	size_t len = rd_u8(rdata), i;
-	const uint8_t *octets = rd_octets(rdata, len);
+	const uint8_t *wire = rd_bytes(rdata, len);
 	char text[4 * UINT8_MAX + 1];
 	size_t at = 0;
 
-	for (i = 0; octets != NULL && i < len; i++) {
-		uint8_t c = octets[i];
+	for (i = 0; wire != NULL && i < len; i++) {
+		uint8_t c = wire[i];
 
 		if (c < ' ' || c > '~') {
 			at += (size_t)snprintf(
@@ -105,19 +105,19 @@ static void
 add_opaque(struct sbuf *out, uint16_t type, struct rd *rdata)
 {
 	size_t len = rdata->end - rdata->pos, i;
-	const uint8_t *octets = rd_octets(rdata, len);
+	const uint8_t *wire = rd_bytes(rdata, len);
 	char text[BASE64_TEXT_MAX(UINT8_MAX)];
 
-	if (octets == NULL)
+	if (wire == NULL)
 		return;
 	if (type == TYPE_DHCID && len > 0 && len <= UINT8_MAX) {
-		base64_encode(octets, len, text);
+		base64_encode(wire, len, text);
 		sbuf_add(out, text);
 		return;
 	}
 	sbuf_addf(out, "\\# %zu%s", len, len > 0 ? " " : "");
 	for (i = 0; i < len; i++)
-		sbuf_addf(out, "%02x", octets[i]);
+		sbuf_addf(out, "%02x", wire[i]);
 }
 
 void
@@ -125,7 +125,7 @@ rdata_add_text(struct sbuf *out, uint16_t type, struct rd rdata)
 {
 	const char *field = rdata_layout(type);
 	char text[NAME_TEXT_MAX];
-	const uint8_t *octets;
+	const uint8_t *wire;
 	struct name name;
 
 	if (*field == '\0')
@@ -139,15 +139,15 @@ rdata_add_text(struct sbuf *out, uint16_t type, struct rd rdata)
 			sbuf_addf(out, "%" PRIu32, rd_u32(&rdata));
 			break;
 		case 'i':
-			octets = rd_octets(&rdata, 4);
-			if (octets != NULL)
-				sbuf_add(out, inet_ntop(AF_INET, octets, text,
+			wire = rd_bytes(&rdata, 4);
+			if (wire != NULL)
+				sbuf_add(out, inet_ntop(AF_INET, wire, text,
 						  sizeof(text)));
 			break;
 		case 'I':
-			octets = rd_octets(&rdata, 16);
-			if (octets != NULL)
-				sbuf_add(out, inet_ntop(AF_INET6, octets, text,
+			wire = rd_bytes(&rdata, 16);
+			if (wire != NULL)
+				sbuf_add(out, inet_ntop(AF_INET6, wire, text,
 						  sizeof(text)));
 			break;
 		case 'n':

@@ -10,15 +10,15 @@
 #define FIXED_OCTETS 16u
 #define RR_FIXED_OCTETS 10u
 /* Names, class, TTL and the fixed fields, as hashed (4.3.3). */
-#define VARIABLES_MAX (2 * NAME_OCTETS_MAX + 6 + 12 + TSIG_OTHER_TIME)
+#define VARIABLES_MAX (2 * NAME_LEN_MAX + 6 + 12 + TSIG_OTHER_TIME_LEN)
 
 bool
-tsig_parse(const uint8_t *octets, size_t len, size_t start, struct tsig *t)
+tsig_parse(const uint8_t *wire, size_t len, size_t start, struct tsig *t)
 {
 	struct rd r, *rdata;
 	struct rr rr;
 
-	rd_init(&r, octets, len);
+	rd_init(&r, wire, len);
 	r.pos = start;
 	rr_read(&r, &rr);
 	rdata = &rr.rdata;
@@ -26,11 +26,11 @@ tsig_parse(const uint8_t *octets, size_t len, size_t start, struct tsig *t)
 	t->time_signed = rd_u48(rdata);
 	t->fudge_s = rd_u16(rdata);
 	t->mac_len = rd_u16(rdata);
-	t->mac = rd_octets(rdata, t->mac_len);
+	t->mac = rd_bytes(rdata, t->mac_len);
 	t->original_id = rd_u16(rdata);
 	t->error = rd_u16(rdata);
 	t->other_len = rd_u16(rdata);
-	t->other = rd_octets(rdata, t->other_len);
+	t->other = rd_bytes(rdata, t->other_len);
 	t->key = rr.owner;
 	name_lower(&t->key);
 	name_lower(&t->alg);
@@ -55,9 +55,9 @@ struct variables {
  * copy of the first 12 octets, so that the message is not touched.
  */
 static bool
-digest(struct hmac *hmac, const struct mac *request, const uint8_t *octets,
-    size_t len, const uint8_t header[DNS_HEADER_OCTETS],
-    const struct variables *v, uint8_t mac[HMAC_MAC_MAX])
+digest(struct hmac *hmac, const struct mac *request, const uint8_t *wire,
+    size_t len, const uint8_t header[DNS_HEADER_LEN], const struct variables *v,
+    uint8_t mac[HMAC_MAC_MAX])
 {
 	uint8_t vars[VARIABLES_MAX], request_len[2] = {0, 0};
 	struct hmac_part parts[6];
@@ -78,11 +78,11 @@ digest(struct hmac *hmac, const struct mac *request, const uint8_t *octets,
 	if (request != NULL && request->len > 0) {
 		request_len[1] = request->len;
 		parts[n++] = (struct hmac_part){request_len, 2};
-		parts[n++] = (struct hmac_part){request->octets, request->len};
+		parts[n++] = (struct hmac_part){request->data, request->len};
 	}
-	parts[n++] = (struct hmac_part){header, DNS_HEADER_OCTETS};
-	parts[n++] = (struct hmac_part){
-	    octets + DNS_HEADER_OCTETS, len - DNS_HEADER_OCTETS};
+	parts[n++] = (struct hmac_part){header, DNS_HEADER_LEN};
+	parts[n++] =
+	    (struct hmac_part){wire + DNS_HEADER_LEN, len - DNS_HEADER_LEN};
 	parts[n++] = (struct hmac_part){vars, w.pos};
 	if (v->other_len > 0)
 		parts[n++] = (struct hmac_part){v->other, v->other_len};
@@ -90,12 +90,12 @@ digest(struct hmac *hmac, const struct mac *request, const uint8_t *octets,
 }
 
 void
-tsig_signed_header(const uint8_t octets[DNS_HEADER_OCTETS],
-    const struct tsig *t, uint8_t header[DNS_HEADER_OCTETS])
+tsig_signed_header(const uint8_t wire[DNS_HEADER_LEN], const struct tsig *t,
+    uint8_t header[DNS_HEADER_LEN])
 {
-	unsigned arcount = ((unsigned)octets[10] << 8 | octets[11]) - 1;
+	unsigned arcount = ((unsigned)wire[10] << 8 | wire[11]) - 1;
 
-	memcpy(header, octets, DNS_HEADER_OCTETS);
+	memcpy(header, wire, DNS_HEADER_LEN);
 	header[0] = (uint8_t)(t->original_id >> 8);
 	header[1] = (uint8_t)t->original_id;
 	header[10] = (uint8_t)(arcount >> 8);
@@ -103,14 +103,14 @@ tsig_signed_header(const uint8_t octets[DNS_HEADER_OCTETS],
 }
 
 enum tsig_result
-tsig_verify(const uint8_t *octets, size_t start, const struct tsig *t,
+tsig_verify(const uint8_t *wire, size_t start, const struct tsig *t,
     const struct tsig_policy *policy)
 {
 	const struct variables v = {&t->key, &t->alg, t->time_signed,
 	    t->fudge_s, t->error, t->other_len, t->other};
 	uint64_t now = policy->now_s, then = t->time_signed;
 	uint64_t off = now > then ? now - then : then - now;
-	uint8_t header[DNS_HEADER_OCTETS], mac[HMAC_MAC_MAX];
+	uint8_t header[DNS_HEADER_LEN], mac[HMAC_MAC_MAX];
 
 	/* An empty MAC belongs to answers that are unsigned. */
 	if (t->mac_len == 0)
@@ -118,9 +118,9 @@ tsig_verify(const uint8_t *octets, size_t start, const struct tsig *t,
 	if (t->mac_len > policy->alg->mac_len ||
 	    t->mac_len < policy->alg->mac_min)
 		return TSIG_FORMERR;
-	tsig_signed_header(octets, t, header);
+	tsig_signed_header(wire, t, header);
 	if (!digest(
-		policy->hmac, policy->request, octets, start, header, &v, mac))
+		policy->hmac, policy->request, wire, start, header, &v, mac))
 		return TSIG_FAILED;
 	if (!hmac_is_equal(mac, t->mac, t->mac_len))
 		return TSIG_BADSIG;
@@ -134,7 +134,7 @@ tsig_verify(const uint8_t *octets, size_t start, const struct tsig *t,
 static uint16_t
 other_len(const struct tsig_params *p)
 {
-	return p->error == TSIG_ERROR_BADTIME ? TSIG_OTHER_TIME : 0;
+	return p->error == TSIG_ERROR_BADTIME ? TSIG_OTHER_TIME_LEN : 0;
 }
 
 size_t
@@ -160,8 +160,8 @@ tsig_write_record(
 	wr_u48(w, p->time_signed);
 	wr_u16(w, p->fudge_s);
 	wr_u16(w, mac->len);
-	wr_octets(w, mac->octets, mac->len);
-	wr_octets(w, w->base, 2);
+	wr_bytes(w, mac->data, mac->len);
+	wr_bytes(w, w->base, 2);
 	wr_u16(w, p->error);
 	wr_u16(w, other);
 	if (other > 0)
@@ -172,7 +172,7 @@ tsig_write_record(
 void
 tsig_write(struct wr *w, const struct tsig_params *p, struct mac *mac)
 {
-	uint8_t other[TSIG_OTHER_TIME];
+	uint8_t other[TSIG_OTHER_TIME_LEN];
 	struct variables v = {p->key, p->alg, p->time_signed, p->fudge_s,
 	    (uint16_t)p->error, other_len(p), other};
 	struct wr ow;
@@ -180,10 +180,10 @@ tsig_write(struct wr *w, const struct tsig_params *p, struct mac *mac)
 	mac->len = p->hmac != NULL ? p->mac_len : 0;
 	wr_init(&ow, other, sizeof(other));
 	wr_u48(&ow, p->other_time);
-	if (!wr_ok(w) || !wr_ok(&ow) || w->pos < DNS_HEADER_OCTETS ||
+	if (!wr_ok(w) || !wr_ok(&ow) || w->pos < DNS_HEADER_LEN ||
 	    mac->len > HMAC_MAC_MAX ||
 	    (mac->len > 0 && !digest(p->hmac, p->request, w->base, w->pos,
-				 w->base, &v, mac->octets))) {
+				 w->base, &v, mac->data))) {
 		w->failed = true;
 		return;
 	}

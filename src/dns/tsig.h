@@ -22,7 +22,7 @@
 /* Of what we send, and the most that a client's clock may differ: RFC 8945 10
  */
 #define TSIG_FUDGE_S 300
-#define TSIG_OTHER_TIME 6 /* octets of Other Data with BADTIME */
+#define TSIG_OTHER_TIME_LEN 6 /* octets of Other Data with BADTIME */
 
 enum tsig_error {
 	TSIG_ERROR_NONE = 0,
@@ -35,7 +35,7 @@ enum tsig_error {
 /* A MAC with its length in octets; 0 for none. */
 struct mac {
 	uint8_t len;
-	uint8_t octets[HMAC_MAC_MAX];
+	uint8_t data[HMAC_MAC_MAX];
 };
 
 /* The record as it stands in a message. */
@@ -73,18 +73,17 @@ enum tsig_result {
 
 /* Reads the TSIG record at offset start of a message that msg_parse took;
  * false if it is malformed. */
-bool tsig_parse(
-    const uint8_t *octets, size_t len, size_t start, struct tsig *t);
+bool tsig_parse(const uint8_t *wire, size_t len, size_t start, struct tsig *t);
 
 /* Checks MAC, time and truncation, in this order (RFC 8945 5.2). start is
  * the record's offset; the caller has found key and algorithm. */
-enum tsig_result tsig_verify(const uint8_t *octets, size_t start,
+enum tsig_result tsig_verify(const uint8_t *wire, size_t start,
     const struct tsig *t, const struct tsig_policy *policy);
 
 /* The header as it was when the message was signed: with the Original ID,
  * and without the TSIG record, which is the last one. */
-void tsig_signed_header(const uint8_t octets[DNS_HEADER_OCTETS],
-    const struct tsig *t, uint8_t header[DNS_HEADER_OCTETS]);
+void tsig_signed_header(const uint8_t wire[DNS_HEADER_LEN],
+    const struct tsig *t, uint8_t header[DNS_HEADER_LEN]);
 
 /* What goes into a record that we write. */
 struct tsig_params {

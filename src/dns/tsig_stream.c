@@ -9,12 +9,12 @@ static void
 remember(struct tsig_stream *s, const struct tsig *t)
 {
 	s->prior.len = (uint8_t)t->mac_len;
-	memcpy(s->prior.octets, t->mac, t->mac_len);
+	memcpy(s->prior.data, t->mac, t->mac_len);
 	s->nunsigned = 0;
 }
 
 void
-tsig_stream_init(
+tsig_stream_init_verify(
     struct tsig_stream *s, struct hmac *hmac, const struct tsig *first)
 {
 	s->hmac = hmac;
@@ -22,7 +22,7 @@ tsig_stream_init(
 }
 
 void
-tsig_stream_init_own(
+tsig_stream_init_sign(
     struct tsig_stream *s, struct hmac *hmac, const struct mac *first)
 {
 	*s = (struct tsig_stream){.hmac = hmac, .prior = *first};
@@ -36,15 +36,15 @@ begin(struct tsig_stream *s)
 
 	return s->nunsigned > 0 ||
 	       (hmac_begin(s->hmac) && hmac_add(s->hmac, len, sizeof(len)) &&
-		   hmac_add(s->hmac, s->prior.octets, s->prior.len));
+		   hmac_add(s->hmac, s->prior.data, s->prior.len));
 }
 
 enum tsig_result
-tsig_stream_skip(struct tsig_stream *s, const uint8_t *octets, size_t len)
+tsig_stream_add_unsigned(struct tsig_stream *s, const uint8_t *wire, size_t len)
 {
 	if (s->nunsigned == TSIG_UNSIGNED_MAX)
 		return TSIG_BADSIG;
-	if (!begin(s) || !hmac_add(s->hmac, octets, len))
+	if (!begin(s) || !hmac_add(s->hmac, wire, len))
 		return TSIG_FAILED;
 	s->nunsigned++;
 	return TSIG_OK;
@@ -52,8 +52,8 @@ tsig_stream_skip(struct tsig_stream *s, const uint8_t *octets, size_t len)
 
 /* header: the first 12 octets as they are signed. */
 static bool
-digest(struct tsig_stream *s, const uint8_t header[DNS_HEADER_OCTETS],
-    const uint8_t *octets, size_t len, uint64_t time_signed, uint16_t fudge_s,
+digest(struct tsig_stream *s, const uint8_t header[DNS_HEADER_LEN],
+    const uint8_t *wire, size_t len, uint64_t time_signed, uint16_t fudge_s,
     uint8_t mac[HMAC_MAC_MAX])
 {
 	uint8_t timers[TIMERS_OCTETS];
@@ -62,9 +62,8 @@ digest(struct tsig_stream *s, const uint8_t header[DNS_HEADER_OCTETS],
 	wr_init(&w, timers, sizeof(timers));
 	wr_u48(&w, time_signed);
 	wr_u16(&w, fudge_s);
-	return begin(s) && hmac_add(s->hmac, header, DNS_HEADER_OCTETS) &&
-	       hmac_add(s->hmac, octets + DNS_HEADER_OCTETS,
-		   len - DNS_HEADER_OCTETS) &&
+	return begin(s) && hmac_add(s->hmac, header, DNS_HEADER_LEN) &&
+	       hmac_add(s->hmac, wire + DNS_HEADER_LEN, len - DNS_HEADER_LEN) &&
 	       hmac_add(s->hmac, timers, sizeof(timers)) &&
 	       hmac_end(s->hmac, mac);
 }
@@ -73,9 +72,9 @@ void
 tsig_stream_write(
     struct tsig_stream *s, struct wr *w, const struct tsig_params *p)
 {
-	if (!wr_ok(w) || w->pos < DNS_HEADER_OCTETS ||
+	if (!wr_ok(w) || w->pos < DNS_HEADER_LEN ||
 	    !digest(s, w->base, w->base, w->pos, p->time_signed, p->fudge_s,
-		s->prior.octets)) {
+		s->prior.data)) {
 		w->failed = true;
 		return;
 	}
@@ -83,15 +82,15 @@ tsig_stream_write(
 }
 
 enum tsig_result
-tsig_stream_verify(struct tsig_stream *s, const uint8_t *octets, size_t start,
+tsig_stream_verify(struct tsig_stream *s, const uint8_t *wire, size_t start,
     const struct tsig *t)
 {
-	uint8_t header[DNS_HEADER_OCTETS], mac[HMAC_MAC_MAX];
+	uint8_t header[DNS_HEADER_LEN], mac[HMAC_MAC_MAX];
 
 	if (t->mac_len != s->prior.len)
 		return TSIG_BADSIG;
-	tsig_signed_header(octets, t, header);
-	if (!digest(s, header, octets, start, t->time_signed, t->fudge_s, mac))
+	tsig_signed_header(wire, t, header);
+	if (!digest(s, header, wire, start, t->time_signed, t->fudge_s, mac))
 		return TSIG_FAILED;
 	if (!hmac_is_equal(mac, t->mac, t->mac_len))
 		return TSIG_BADSIG;

@@ -23,21 +23,21 @@ struct tsig_stream {
 
 /* first is the record of the first answer, which has been verified. All MACs
  * have to be as long as its MAC. */
-void tsig_stream_init(
+void tsig_stream_init_verify(
     struct tsig_stream *s, struct hmac *hmac, const struct tsig *first);
 /* The same for a stream of our own; first is the MAC that tsig_write gave. */
-void tsig_stream_init_own(
+void tsig_stream_init_sign(
     struct tsig_stream *s, struct hmac *hmac, const struct mac *first);
 /* Signs a message of ours, which fills w from its start. */
 void tsig_stream_write(
     struct tsig_stream *s, struct wr *w, const struct tsig_params *p);
 /* A message without a TSIG record: authentic only once a later one is. */
-enum tsig_result tsig_stream_skip(
-    struct tsig_stream *s, const uint8_t *octets, size_t len);
+enum tsig_result tsig_stream_add_unsigned(
+    struct tsig_stream *s, const uint8_t *wire, size_t len);
 /* A message with a TSIG record, at offset start. Its time is not compared
  * with the clock: PowerDNS signs all answers with the time of the request,
  * which a long transfer leaves behind; and the MAC ties it to the first. */
-enum tsig_result tsig_stream_verify(struct tsig_stream *s,
-    const uint8_t *octets, size_t start, const struct tsig *t);
+enum tsig_result tsig_stream_verify(struct tsig_stream *s, const uint8_t *wire,
+    size_t start, const struct tsig *t);
 
 #endif

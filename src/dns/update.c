@@ -34,7 +34,7 @@ check_record(const struct rr *rr, const struct name *zone, bool is_prereq)
 
 	if (is_prereq && rr->ttl != 0)
 		return RCODE_FORMERR;
-	if (!name_is_under(&rr->owner, zone))
+	if (!name_is_subdomain(&rr->owner, zone))
 		return RCODE_NOTZONE;
 	if (rr->class != CLASS_IN && rr->class != CLASS_ANY &&
 	    rr->class != CLASS_NONE)
@@ -51,15 +51,15 @@ check_record(const struct rr *rr, const struct name *zone, bool is_prereq)
 
 enum rcode
 update_check(
-    const uint8_t *octets, const struct msg *m, struct update_shape *shape)
+    const uint8_t *wire, const struct msg *m, struct update_forms *forms)
 {
 	unsigned steps = (unsigned)m->additional_start * NAME_STEPS_PER_OCTET;
 	enum rcode rcode;
 	struct rr rr;
 	struct rd r;
 
-	shape->prereqs = shape->updates = 0;
-	rd_init(&r, octets, m->additional_start);
+	forms->prereqs = forms->updates = 0;
+	rd_init(&r, wire, m->additional_start);
 	r.steps_left = &steps;
 	r.pos = m->prereq_start;
 	while (!rd_at_end(&r)) {
@@ -72,29 +72,29 @@ update_check(
 		if (rcode != RCODE_NOERROR)
 			return rcode;
 		if (is_prereq)
-			shape->prereqs |= prereq_form(&rr);
+			forms->prereqs |= prereq_form(&rr);
 		else if (rr.class == CLASS_IN)
-			shape->updates |= UPDATE_ADD;
+			forms->updates |= UPDATE_ADD;
 		else if (rr.class == CLASS_NONE)
-			shape->updates |= UPDATE_DELETE_RR;
+			forms->updates |= UPDATE_DELETE_RR;
 		else if (rr.type == TYPE_ANY)
-			shape->updates |= UPDATE_DELETE_NAME;
+			forms->updates |= UPDATE_DELETE_NAME;
 		else
-			shape->updates |= UPDATE_DELETE_RRSET;
+			forms->updates |= UPDATE_DELETE_RRSET;
 	}
 	return RCODE_NOERROR;
 }
 
 bool
 update_first_name(
-    const uint8_t *octets, size_t len, const struct msg *m, struct name *out)
+    const uint8_t *wire, size_t len, const struct msg *m, struct name *out)
 {
 	struct rd r;
 	struct rr rr;
 
 	if (m->counts[MSG_UPDATE] + m->counts[MSG_PREREQ] == 0)
 		return false;
-	rd_init(&r, octets, len);
+	rd_init(&r, wire, len);
 	r.pos = m->counts[MSG_UPDATE] > 0 ? m->update_start : m->prereq_start;
 	rr_read(&r, &rr);
 	*out = rr.owner;

@@ -30,7 +30,7 @@
 #define UPDATE_DELETE_RRSET 0x04 /* ANY, a type */
 #define UPDATE_DELETE_NAME 0x08 /* ANY ANY */
 
-struct update_shape {
+struct update_forms {
 	unsigned prereqs;
 	unsigned updates;
 };
@@ -38,11 +38,11 @@ struct update_shape {
 /* For a message of class IN with one zone that msg_parse took: NOERROR,
  * FORMERR or NOTZONE; shape is set with NOERROR. RFC 2136 3.2, 3.4.1. */
 enum rcode update_check(
-    const uint8_t *octets, const struct msg *m, struct update_shape *shape);
+    const uint8_t *wire, const struct msg *m, struct update_forms *forms);
 
 /* Of the first update, or of the first prerequisite if there is none: the name
  * that the log calls a message by. */
 bool update_first_name(
-    const uint8_t *octets, size_t len, const struct msg *m, struct name *out);
+    const uint8_t *wire, size_t len, const struct msg *m, struct name *out);
 
 #endif

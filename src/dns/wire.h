@@ -61,55 +61,55 @@ rd_fail(struct rd *r)
 
 /* The next len octets, or NULL. */
 static inline const uint8_t *
-rd_octets(struct rd *r, size_t len)
+rd_bytes(struct rd *r, size_t len)
 {
-	const uint8_t *octets;
+	const uint8_t *data;
 
 	if (r->failed || len > r->end - r->pos) {
 		r->failed = true;
 		return NULL;
 	}
-	octets = r->base + r->pos;
+	data = r->base + r->pos;
 	r->pos += len;
-	return octets;
+	return data;
 }
 
 static inline uint64_t
-read_uint(struct rd *r, size_t len)
+rd_uint(struct rd *r, size_t len)
 {
-	const uint8_t *octets = rd_octets(r, len);
+	const uint8_t *data = rd_bytes(r, len);
 	uint64_t v = 0;
 	size_t i;
 
-	if (octets == NULL)
+	if (data == NULL)
 		return 0;
 	for (i = 0; i < len; i++)
-		v = v << 8 | octets[i];
+		v = v << 8 | data[i];
 	return v;
 }
 
 static inline uint8_t
 rd_u8(struct rd *r)
 {
-	return (uint8_t)read_uint(r, 1);
+	return (uint8_t)rd_uint(r, 1);
 }
 
 static inline uint16_t
 rd_u16(struct rd *r)
 {
-	return (uint16_t)read_uint(r, 2);
+	return (uint16_t)rd_uint(r, 2);
 }
 
 static inline uint32_t
 rd_u32(struct rd *r)
 {
-	return (uint32_t)read_uint(r, 4);
+	return (uint32_t)rd_uint(r, 4);
 }
 
 static inline uint64_t
 rd_u48(struct rd *r)
 {
-	return read_uint(r, 6);
+	return rd_uint(r, 6);
 }
 
 /* Carves the next len octets out as child, and passes them. */
@@ -118,7 +118,7 @@ rd_sub(struct rd *r, size_t len, struct rd *child)
 {
 	size_t start = r->pos;
 
-	rd_octets(r, len);
+	rd_bytes(r, len);
 	*child = (struct rd){r->base, start, r->pos, r->steps_left, r->failed};
 }
 
@@ -138,57 +138,57 @@ wr_ok(const struct wr *w)
 }
 
 static inline void
-wr_octets(struct wr *w, const void *octets, size_t len)
+wr_bytes(struct wr *w, const void *data, size_t len)
 {
 	if (w->failed || len > w->end - w->pos) {
 		w->failed = true;
 		return;
 	}
 	if (len > 0)
-		memcpy(w->base + w->pos, octets, len);
+		memcpy(w->base + w->pos, data, len);
 	w->pos += len;
 }
 
 static inline void
-write_uint(struct wr *w, uint64_t v, size_t len)
+wr_uint(struct wr *w, uint64_t v, size_t len)
 {
-	uint8_t *octets;
+	uint8_t *data;
 
 	if (w->failed || len > w->end - w->pos ||
 	    (len < 8 && v >> (8 * len) != 0)) {
 		w->failed = true;
 		return;
 	}
-	octets = w->base + w->pos;
+	data = w->base + w->pos;
 	w->pos += len;
 	for (; len > 0; v >>= 8)
-		octets[--len] = (uint8_t)v;
+		data[--len] = (uint8_t)v;
 }
 
 static inline void
 wr_u8(struct wr *w, unsigned v)
 {
-	write_uint(w, v, 1);
+	wr_uint(w, v, 1);
 }
 
 /* Fails above 65535. */
 static inline void
 wr_u16(struct wr *w, unsigned v)
 {
-	write_uint(w, v, 2);
+	wr_uint(w, v, 2);
 }
 
 static inline void
 wr_u32(struct wr *w, uint32_t v)
 {
-	write_uint(w, v, 4);
+	wr_uint(w, v, 4);
 }
 
 /* Fails at 2^48. */
 static inline void
 wr_u48(struct wr *w, uint64_t v)
 {
-	write_uint(w, v, 6);
+	wr_uint(w, v, 6);
 }
 
 /* Overwrites the 16 bits at offset pos, already written. */

@@ -9,46 +9,46 @@ admit_update(
 {
 	static const enum counter causes[] = {
 	    [REPLAY_NEW] = STAT_ACCEPTED,
-	    [REPLAY_REPEAT] = STAT_REPLAY_ANSWERED,
+	    [REPLAY_RESEND] = STAT_REPLAY_ANSWERED,
 	    [REPLAY_IGNORE] = STAT_REPLAY_IGNORED,
-	    [REPLAY_FOREIGN] = STAT_REPLAY_DROPPED,
-	    [REPLAY_FORGOTTEN] = STAT_REPLAY_FORGOTTEN,
+	    [REPLAY_WRONG_SOURCE] = STAT_REPLAY_DROPPED,
+	    [REPLAY_TOO_OLD] = STAT_REPLAY_FORGOTTEN,
 	};
-	struct reply repeated = {.sign = REPLY_SIGNED, .has_zone = true};
-	struct client_msg *m = &s->msg;
-	uint32_t key = (uint32_t)(m->client - fe->conf->clients);
+	struct response repeated = {.sign = RESPONSE_SIGNED, .has_zone = true};
+	struct request *req = &s->msg;
+	uint32_t key = (uint32_t)(req->client - fe->conf->clients);
 	const struct replay_entry *first;
 	enum counter cause;
 
 	/* These two come before replay_check, which remembers the update: the
 	 * client has to be able to repeat it. */
-	if (is_closed || !slot_has_room(&fe->slots, fe->conf, key))
+	if (is_closed || !slot_is_available(&fe->slots, fe->conf, key))
 		cause = STAT_DROP_BUSY;
-	else if ((m->targets & ~disabled) == 0)
+	else if ((req->targets & ~disabled) == 0)
 		cause = STAT_DROP_DISABLED;
 	else
 		cause = causes[replay_check(
-		    &fe->replay, m, &s->reply_to.from, fe->now_s, &first)];
+		    &fe->replay, req, &s->origin.from, fe->now_s, &first)];
 	if (cause == STAT_REPLAY_ANSWERED) {
 		/* The same octets, signed at the same time, are the same
 		 * answer. */
 		repeated.rcode = (enum rcode)first->rcode;
-		answer_end(fe, s, cause, &repeated, first->ended_s);
+		respond_finish(fe, s, cause, &repeated, first->ended_s);
 		return false;
 	}
 	if (cause == STAT_REPLAY_IGNORED) {
 		/* The response to the original goes to the same socket. */
-		answer_drop(fe, s, cause);
+		respond_drop(fe, s, cause);
 		return false;
 	}
 	if (cause != STAT_ACCEPTED) {
-		answer_fail(fe, s, cause);
+		respond_fail(fe, s, cause);
 		return false;
 	}
-	m->id = ++fe->last_id;
+	req->id = ++fe->last_id;
 	fe->stats.worker.count[STAT_ACCEPTED]++;
-	worker_stats_count_key(&fe->stats, m, KSTAT_ACCEPTED);
-	slot_keep_spare(&fe->slots, SLOT_WAITING, key);
+	worker_stats_count_key(&fe->stats, req, KSTAT_ACCEPTED);
+	slot_claim_spare(&fe->slots, SLOT_WAITING, key);
 	s->start_us = fe->now_us;
 	return true;
 }

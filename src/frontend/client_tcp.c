@@ -23,9 +23,9 @@
 #define IDLE_S 10 /* between messages */
 #define UNREAD_S 2 /* without taking any of its answers */
 
-#define ANSWER_ROOM (REPLY_OCTETS_MAX + STREAM_LEN_OCTETS)
+#define ANSWER_ROOM (RESPONSE_LEN_MAX + STREAM_PREFIX_LEN)
 /* Ours, and one of a target. */
-#define OUT_OCTETS (2 * PIPELINED_MAX * ANSWER_ROOM + STREAM_OCTETS_MAX)
+#define OUT_OCTETS (2 * PIPELINED_MAX * ANSWER_ROOM + STREAM_FRAME_MAX)
 
 enum conn_state {
 	CONN_CLOSED,
@@ -40,7 +40,7 @@ struct tcp_client {
 	int fd;
 	uint64_t serial; /* another one for each connection of this place */
 	struct addr from;
-	size_t in_hand; /* messages that are neither answered nor dropped */
+	size_t inflight; /* messages that are neither answered nor dropped */
 	bool is_known; /* has brought a message with a good MAC */
 	unsigned small_reads; /* since the last message */
 	/* It is closed if nothing has come by then, */
@@ -51,14 +51,14 @@ struct tcp_client {
 	struct stream_out out;
 };
 
-struct tcp_clients {
+struct tcp_server {
 	const struct conf *conf;
 	struct worker_stats *stats;
 	const uint64_t *now_us;
-	struct tcp_client *clients; /* conf->tcp_clients of them */
-	uint8_t *octets; /* the buffers of all */
+	struct tcp_client *clients; /* conf->max_tcp_clients of them */
+	uint8_t *data; /* the buffers of all */
 	size_t count; /* of those that are not closed */
-	size_t in_flight; /* messages of all connections */
+	size_t inflight; /* messages of all connections */
 	size_t *polled; /* index of the client of each poll entry */
 	size_t npolled;
 	size_t next; /* index of the client whose messages are taken, */
@@ -67,15 +67,15 @@ struct tcp_clients {
 };
 
 /* What is counted and logged of a connection as such. */
-static const struct client_msg no_message = {.is_tcp = true};
+static const struct request no_message = {.is_tcp = true};
 
-struct tcp_clients *
+struct tcp_server *
 client_tcp_new(
     const struct conf *conf, struct worker_stats *stats, const uint64_t *now_us)
 {
-	struct tcp_clients *t = calloc(1, sizeof(*t));
-	size_t i, max = conf->tcp_clients;
-	uint8_t *octets;
+	struct tcp_server *t = calloc(1, sizeof(*t));
+	size_t i, max = conf->max_tcp_clients;
+	uint8_t *wire;
 
 	if (t == NULL)
 		return NULL;
@@ -85,54 +85,54 @@ client_tcp_new(
 	t->clients = calloc(max, sizeof(*t->clients));
 	t->polled = calloc(max, sizeof(*t->polled));
 	/* Memory that no connection has touched costs nothing. */
-	t->octets = octets = calloc(max, STREAM_OCTETS_MAX + OUT_OCTETS);
-	if (t->clients == NULL || t->polled == NULL || t->octets == NULL) {
+	t->data = wire = calloc(max, STREAM_FRAME_MAX + OUT_OCTETS);
+	if (t->clients == NULL || t->polled == NULL || t->data == NULL) {
 		client_tcp_free(t);
 		return NULL;
 	}
 	for (i = 0; i < max; i++) {
 		struct tcp_client *c = &t->clients[i];
 
-		c->in.buf = octets;
-		c->in.cap = STREAM_OCTETS_MAX;
-		c->out.buf = octets + STREAM_OCTETS_MAX;
+		c->in.buf = wire;
+		c->in.cap = STREAM_FRAME_MAX;
+		c->out.buf = wire + STREAM_FRAME_MAX;
 		c->out.cap = OUT_OCTETS;
-		octets += STREAM_OCTETS_MAX + OUT_OCTETS;
+		wire += STREAM_FRAME_MAX + OUT_OCTETS;
 	}
 	return t;
 }
 
 void
-client_tcp_free(struct tcp_clients *t)
+client_tcp_free(struct tcp_server *t)
 {
 	size_t i;
 
 	if (t == NULL)
 		return;
-	for (i = 0; t->count > 0 && i < t->conf->tcp_clients; i++) {
+	for (i = 0; t->count > 0 && i < t->conf->max_tcp_clients; i++) {
 		if (t->clients[i].state != CONN_CLOSED)
 			sock_close(t->clients[i].fd);
 	}
 	free(t->clients);
 	free(t->polled);
-	free(t->octets);
+	free(t->data);
 	free(t);
 }
 
 size_t
-client_tcp_count(const struct tcp_clients *t)
+client_tcp_count(const struct tcp_server *t)
 {
 	return t->count;
 }
 
 static uint64_t
-after_us(const struct tcp_clients *t, unsigned seconds)
+after_us(const struct tcp_server *t, unsigned seconds)
 {
 	return *t->now_us + (uint64_t)seconds * 1000000;
 }
 
 static void
-set_state(struct tcp_clients *t, struct tcp_client *c, enum conn_state state)
+set_state(struct tcp_server *t, struct tcp_client *c, enum conn_state state)
 {
 	c->state = state;
 	switch (state) {
@@ -141,7 +141,7 @@ set_state(struct tcp_clients *t, struct tcp_client *c, enum conn_state state)
 			sock_close(c->fd);
 		c->serial++;
 		t->count--;
-		t->in_flight -= c->in_hand;
+		t->inflight -= c->inflight;
 		break;
 	case CONN_OPEN:
 		t->count++;
@@ -153,7 +153,7 @@ set_state(struct tcp_clients *t, struct tcp_client *c, enum conn_state state)
 
 /* Closes a connection, and counts why. */
 static void
-drop(struct tcp_clients *t, struct tcp_client *c, enum counter cause)
+drop(struct tcp_server *t, struct tcp_client *c, enum counter cause)
 {
 	worker_stats_count(t->stats, cause, &c->from, &no_message);
 	set_state(t, c, CONN_CLOSED);
@@ -168,7 +168,7 @@ has_unsent(const struct tcp_client *c)
 static bool
 has_all_answers(const struct tcp_client *c)
 {
-	return c->in_hand == 0 && !has_unsent(c);
+	return c->inflight == 0 && !has_unsent(c);
 }
 
 /* The order in which connections are evicted when the table is full. */
@@ -179,21 +179,21 @@ rank_of(const struct tcp_client *c)
 {
 	if (!c->is_known)
 		return RANK_UNAUTHENTICATED;
-	if (!has_all_answers(c) || stream_is_whole(&c->in))
+	if (!has_all_answers(c) || stream_has_message(&c->in))
 		return RANK_NEVER;
-	return stream_is_partial(&c->in) ? RANK_RECEIVING : RANK_IDLE;
+	return stream_has_data(&c->in) ? RANK_RECEIVING : RANK_IDLE;
 }
 
 /* Returns an entry for a new connection, or NULL. The limit per source applies
  * only when the table is full: until its first message arrives, a client with a
  * key cannot be told from an attacker. */
 static struct tcp_client *
-find_place(struct tcp_clients *t, const struct addr *from)
+find_place(struct tcp_server *t, const struct addr *from)
 {
 	struct tcp_client *victim = t->clients;
 	size_t i, same = 0;
 
-	for (i = 0; i < t->conf->tcp_clients; i++) {
+	for (i = 0; i < t->conf->max_tcp_clients; i++) {
 		struct tcp_client *c = &t->clients[i];
 
 		if (c->state == CONN_CLOSED)
@@ -204,7 +204,7 @@ find_place(struct tcp_clients *t, const struct addr *from)
 			c->receive_by_us < victim->receive_by_us))
 			victim = c;
 	}
-	if (same >= t->conf->tcp_clients_per_source ||
+	if (same >= t->conf->max_tcp_clients_per_source ||
 	    rank_of(victim) == RANK_NEVER)
 		return NULL;
 	drop(t, victim, STAT_TCP_GAVE_WAY);
@@ -212,17 +212,17 @@ find_place(struct tcp_clients *t, const struct addr *from)
 }
 
 bool
-client_tcp_may_accept(const struct tcp_clients *t)
+client_tcp_may_accept(const struct tcp_server *t)
 {
-	size_t i, busy = 0, max = t->conf->tcp_clients;
+	size_t i, busy = 0, max = t->conf->max_tcp_clients;
 
 	for (i = 0; t->count == max && i < max; i++)
-		busy += t->clients[i].is_known && t->clients[i].in_hand > 0;
+		busy += t->clients[i].is_known && t->clients[i].inflight > 0;
 	return busy <= max / 2 && *t->now_us >= t->accept_after_us;
 }
 
 void
-client_tcp_accept(struct tcp_clients *t, int listen_fd)
+client_tcp_accept(struct tcp_server *t, int listen_fd)
 {
 	struct tcp_client *c;
 	struct addr from;
@@ -262,43 +262,44 @@ client_tcp_accept(struct tcp_clients *t, int listen_fd)
 /* May another message be read? Its response needs buffer space. Pipelining
  * pauses well before the worker runs out of slots and has to fail requests. */
 static bool
-may_take_more(const struct tcp_clients *t, const struct tcp_client *c)
+may_take_more(const struct tcp_server *t, const struct tcp_client *c)
 {
-	if (c->in_hand > 0 && t->in_flight >= t->conf->updates_in_hand / 4)
+	if (c->inflight > 0 && t->inflight >= t->conf->max_inflight_updates / 4)
 		return false;
-	return c->in_hand < PIPELINED_MAX &&
-	       stream_has_room(&c->out, (c->in_hand + 1) * ANSWER_ROOM);
+	return c->inflight < PIPELINED_MAX &&
+	       stream_has_space(&c->out, (c->inflight + 1) * ANSWER_ROOM);
 }
 
 /* A whole message is taken from the buffer before more is read. */
 static bool
-may_read(const struct tcp_clients *t, const struct tcp_client *c)
+may_read(const struct tcp_server *t, const struct tcp_client *c)
 {
 	return c->state == CONN_OPEN && may_take_more(t, c) &&
-	       !stream_is_whole(&c->in);
+	       !stream_has_message(&c->in);
 }
 
 /* Was TAKE_AT_ONCE not enough? */
 static bool
-has_more(const struct tcp_clients *t, const struct tcp_client *c)
+has_more(const struct tcp_server *t, const struct tcp_client *c)
 {
-	return stream_is_whole(&c->in) && may_take_more(t, c);
+	return stream_has_message(&c->in) && may_take_more(t, c);
 }
 
 /* When the client has to have done something; UINT64_MAX while it waits for us.
  */
 static uint64_t
-deadline_us(const struct tcp_clients *t, const struct tcp_client *c)
+deadline_us(const struct tcp_server *t, const struct tcp_client *c)
 {
 	if (has_more(t, c))
 		return UINT64_MAX;
 	if (has_unsent(c))
 		return c->send_by_us;
-	return c->in_hand > 0 ? UINT64_MAX : c->receive_by_us;
+	return c->inflight > 0 ? UINT64_MAX : c->receive_by_us;
 }
 
 size_t
-client_tcp_poll(struct tcp_clients *t, struct pollfd *pfd, uint64_t *due_us)
+client_tcp_prepare_poll(
+    struct tcp_server *t, struct pollfd *pfd, uint64_t *due_us)
 {
 	size_t i;
 
@@ -323,15 +324,15 @@ client_tcp_poll(struct tcp_clients *t, struct pollfd *pfd, uint64_t *due_us)
 /* The time for a message starts with its first octet, and the time to be idle
  * with the last answer or message. */
 static void
-restart_clock(struct tcp_clients *t, struct tcp_client *c)
+restart_clock(struct tcp_server *t, struct tcp_client *c)
 {
 	c->receive_by_us =
-	    after_us(t, stream_is_partial(&c->in) ? MESSAGE_S : IDLE_S);
+	    after_us(t, stream_has_data(&c->in) ? MESSAGE_S : IDLE_S);
 }
 
 /* Reads once: if there is more, poll says so again. */
 static void
-receive(struct tcp_clients *t, struct tcp_client *c)
+receive(struct tcp_server *t, struct tcp_client *c)
 {
 	size_t had = c->in.end - c->in.start;
 
@@ -347,7 +348,7 @@ receive(struct tcp_clients *t, struct tcp_client *c)
 		set_state(t, c, CONN_CLOSED);
 		return;
 	}
-	if (stream_is_whole(&c->in))
+	if (stream_has_message(&c->in))
 		return;
 	if (had == 0)
 		restart_clock(t, c);
@@ -357,7 +358,7 @@ receive(struct tcp_clients *t, struct tcp_client *c)
 }
 
 static void
-flush(struct tcp_clients *t, struct tcp_client *c)
+flush(struct tcp_server *t, struct tcp_client *c)
 {
 	uint64_t before = c->out.sent;
 
@@ -377,7 +378,7 @@ flush(struct tcp_clients *t, struct tcp_client *c)
 }
 
 void
-client_tcp_ready(struct tcp_clients *t, const struct pollfd *pfd)
+client_tcp_handle_events(struct tcp_server *t, const struct pollfd *pfd)
 {
 	size_t i;
 
@@ -397,28 +398,28 @@ client_tcp_ready(struct tcp_clients *t, const struct pollfd *pfd)
 }
 
 bool
-client_tcp_next(struct tcp_clients *t, struct slot *s)
+client_tcp_next(struct tcp_server *t, struct slot *s)
 {
-	for (; t->next < t->conf->tcp_clients && t->count > 0; t->next++) {
+	for (; t->next < t->conf->max_tcp_clients && t->count > 0; t->next++) {
 		struct tcp_client *c = &t->clients[t->next];
-		const uint8_t *octets = NULL;
+		const uint8_t *wire = NULL;
 		size_t len;
 
 		if (c->state != CONN_CLOSED && t->taken < TAKE_AT_ONCE &&
 		    may_take_more(t, c))
-			octets = stream_next(&c->in, &len);
-		if (octets != NULL) {
+			wire = stream_next(&c->in, &len);
+		if (wire != NULL) {
 			t->stats->worker.count[STAT_RECEIVED_TCP]++;
 			t->taken++;
-			c->in_hand++;
-			t->in_flight++;
+			c->inflight++;
+			t->inflight++;
 			c->small_reads = 0;
 			restart_clock(t, c);
-			s->reply_to = (struct reply_to){.fd = -1,
+			s->origin = (struct request_origin){.fd = -1,
 			    .from = c->from,
 			    .client = c,
 			    .client_serial = c->serial};
-			slot_put(s, octets, len);
+			slot_store(s, wire, len);
 			return true;
 		}
 		t->taken = 0;
@@ -428,7 +429,7 @@ client_tcp_next(struct tcp_clients *t, struct slot *s)
 }
 
 void
-client_tcp_tick(struct tcp_clients *t, bool is_draining)
+client_tcp_tick(struct tcp_server *t, bool is_draining)
 {
 	struct tcp_client *c = t->clients;
 	size_t left;
@@ -441,7 +442,7 @@ client_tcp_tick(struct tcp_clients *t, bool is_draining)
 		 * whose first octets are here. */
 		if (is_draining && c->state == CONN_OPEN && may_read(t, c)) {
 			receive(t, c);
-			if (c->state == CONN_OPEN && !stream_is_partial(&c->in))
+			if (c->state == CONN_OPEN && !stream_has_data(&c->in))
 				set_state(t, c, CONN_PEER_DONE);
 		}
 		/* If the system has not taken all of them, poll says when to go
@@ -456,7 +457,7 @@ client_tcp_tick(struct tcp_clients *t, bool is_draining)
 			continue;
 		if (has_unsent(c))
 			drop(t, c, STAT_TCP_UNREAD);
-		else if (stream_is_partial(&c->in))
+		else if (stream_has_data(&c->in))
 			drop(t, c, STAT_TCP_TIMEOUT);
 		else
 			drop(t, c, STAT_TCP_IDLE);
@@ -465,13 +466,13 @@ client_tcp_tick(struct tcp_clients *t, bool is_draining)
 
 /* NULL if the connection is closed; another one may have its place. */
 static struct tcp_client *
-find(const struct reply_to *to)
+find(const struct request_origin *to)
 {
 	return to->client->serial == to->client_serial ? to->client : NULL;
 }
 
 void
-client_tcp_known(const struct reply_to *to)
+client_tcp_set_authenticated(const struct request_origin *to)
 {
 	struct tcp_client *c = find(to);
 
@@ -480,21 +481,21 @@ client_tcp_known(const struct reply_to *to)
 }
 
 void
-client_tcp_settled(struct tcp_clients *t, const struct reply_to *to)
+client_tcp_request_done(struct tcp_server *t, const struct request_origin *to)
 {
 	struct tcp_client *c = find(to);
 
 	if (c == NULL)
 		return;
-	c->in_hand--;
-	t->in_flight--;
+	c->inflight--;
+	t->inflight--;
 	/* The time that we took is not the client's. */
-	if (c->in_hand == 0)
+	if (c->inflight == 0)
 		restart_clock(t, c);
 }
 
 size_t
-client_tcp_room(struct tcp_clients *t, const struct reply_to *to)
+client_tcp_response_limit(struct tcp_server *t, const struct request_origin *to)
 {
 	struct tcp_client *c;
 	size_t taken;
@@ -503,23 +504,24 @@ client_tcp_room(struct tcp_clients *t, const struct reply_to *to)
 	c = find(to);
 	if (c == NULL)
 		return 0;
-	taken = c->out.end - c->out.start + c->in_hand * ANSWER_ROOM;
-	if (taken + DNS_MSG_OCTETS_MAX <= c->out.cap)
-		return DNS_MSG_OCTETS_MAX;
+	taken = c->out.end - c->out.start + c->inflight * ANSWER_ROOM;
+	if (taken + DNS_MSG_MAX <= c->out.cap)
+		return DNS_MSG_MAX;
 	return taken < c->out.cap ? c->out.cap - taken : 0;
 }
 
 void
-client_tcp_answer(const struct reply_to *to, const uint8_t *octets, size_t len)
+client_tcp_respond(
+    const struct request_origin *to, const uint8_t *wire, size_t len)
 {
 	struct tcp_client *c = find(to);
 
 	if (c != NULL)
-		(void)stream_put(&c->out, octets, len);
+		(void)stream_put(&c->out, wire, len);
 }
 
 void
-client_tcp_flush(struct tcp_clients *t, const struct reply_to *to)
+client_tcp_flush(struct tcp_server *t, const struct request_origin *to)
 {
 	struct tcp_client *c = find(to);
 
@@ -528,14 +530,14 @@ client_tcp_flush(struct tcp_clients *t, const struct reply_to *to)
 }
 
 int
-client_tcp_leave(struct tcp_clients *t, const struct reply_to *to)
+client_tcp_detach(struct tcp_server *t, const struct request_origin *to)
 {
 	struct tcp_client *c;
 	int fd;
 
 	client_tcp_flush(t, to);
 	c = find(to);
-	if (c == NULL || c->in_hand > 1 || has_unsent(c))
+	if (c == NULL || c->inflight > 1 || has_unsent(c))
 		return -1;
 	fd = c->fd;
 	c->fd = -1;
@@ -544,7 +546,7 @@ client_tcp_leave(struct tcp_clients *t, const struct reply_to *to)
 }
 
 void
-client_tcp_reject(struct tcp_clients *t, const struct reply_to *to)
+client_tcp_reject(struct tcp_server *t, const struct request_origin *to)
 {
 	struct tcp_client *c = find(to);
 

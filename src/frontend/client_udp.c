@@ -6,22 +6,22 @@
 
 #include "net/batch.h"
 
-struct udp_clients {
+struct udp_server {
 	struct worker_stats *stats;
 	uint64_t stale_us;
 	int in_fd;
 	size_t received, taken;
-	struct burst_in in;
-	struct burst_peer in_from[BURST_MAX];
+	struct batch_in in;
+	struct batch_peer in_from[BATCH_MAX];
 	int out_fd; /* of all answers in out */
-	struct burst_out out;
-	struct burst_peer out_to[BURST_MAX];
+	struct batch_out out;
+	struct batch_peer out_to[BATCH_MAX];
 };
 
-struct udp_clients *
+struct udp_server *
 client_udp_new(struct worker_stats *stats, uint64_t stale_us)
 {
-	struct udp_clients *u = calloc(1, sizeof(*u));
+	struct udp_server *u = calloc(1, sizeof(*u));
 
 	if (u == NULL)
 		return NULL;
@@ -31,15 +31,15 @@ client_udp_new(struct worker_stats *stats, uint64_t stale_us)
 }
 
 void
-client_udp_free(struct udp_clients *u)
+client_udp_free(struct udp_server *u)
 {
 	free(u);
 }
 
 size_t
-client_udp_receive(struct udp_clients *u, int fd)
+client_udp_receive(struct udp_server *u, int fd)
 {
-	int n = burst_receive(fd, &u->in, u->in_from);
+	int n = batch_receive(fd, &u->in, u->in_from);
 
 	u->in_fd = fd;
 	/* -1: there is none, or the error belongs to a former answer. */
@@ -49,12 +49,12 @@ client_udp_receive(struct udp_clients *u, int fd)
 }
 
 bool
-client_udp_next(struct udp_clients *u, struct slot *s)
+client_udp_next(struct udp_server *u, struct slot *s)
 {
 	size_t i;
 
 	while (u->taken < u->received) {
-		const struct burst_peer *from = &u->in_from[u->taken];
+		const struct batch_peer *from = &u->in_from[u->taken];
 
 		i = u->taken++;
 		u->stats->worker.count[STAT_RECEIVED_UDP]++;
@@ -65,34 +65,34 @@ client_udp_next(struct udp_clients *u, struct slot *s)
 			u->stats->worker.count[STAT_DROP_STALE]++;
 			continue;
 		}
-		s->reply_to = (struct reply_to){
+		s->origin = (struct request_origin){
 		    .fd = u->in_fd, .from = from->remote, .to = from->local};
-		slot_put(s, u->in.octets[i], u->in.lens[i]);
+		slot_store(s, u->in.data[i], u->in.lens[i]);
 		return true;
 	}
 	return false;
 }
 
 void
-client_udp_answer(struct udp_clients *u, const struct reply_to *to,
-    const uint8_t *octets, size_t len)
+client_udp_respond(struct udp_server *u, const struct request_origin *to,
+    const uint8_t *wire, size_t len)
 {
-	if (burst_room(&u->out) == NULL || u->out_fd != to->fd)
+	if (batch_reserve(&u->out) == NULL || u->out_fd != to->fd)
 		client_udp_flush(u);
 	u->out_fd = to->fd;
 	u->out_to[u->out.count].remote = to->from;
 	u->out_to[u->out.count].local = to->to;
-	memcpy(burst_room(&u->out), octets, len);
-	burst_add(&u->out, len);
+	memcpy(batch_reserve(&u->out), wire, len);
+	batch_add(&u->out, len);
 }
 
 void
-client_udp_flush(struct udp_clients *u)
+client_udp_flush(struct udp_server *u)
 {
 	size_t i = 0;
 
 	while (i < u->out.count) {
-		int n = burst_send(u->out_fd, &u->out, i, u->out_to);
+		int n = batch_send(u->out_fd, &u->out, i, u->out_to);
 
 		/* What can't be sent at once is lost: nothing waits for a
 		 * client. */
@@ -100,5 +100,5 @@ client_udp_flush(struct udp_clients *u)
 			u->stats->worker.count[STAT_SEND_FAILED]++;
 		i += n == -1 ? 1 : (size_t)n;
 	}
-	burst_clear(&u->out);
+	batch_clear(&u->out);
 }

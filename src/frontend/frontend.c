@@ -37,7 +37,7 @@ frontend_init(struct frontend *fe, const struct conf *conf, size_t replay_sets,
 	struct replay_entry *seen;
 
 	fe->conf = conf;
-	arc4random_buf(fe->refusals.secret, sizeof(fe->refusals.secret));
+	arc4random_buf(fe->rate_limit.secret, sizeof(fe->rate_limit.secret));
 	fe->udp = client_udp_new(
 	    &fe->stats, (uint64_t)conf->client_deadline_ms * 1000);
 	fe->tcp = client_tcp_new(conf, &fe->stats, &fe->now_us);
@@ -56,7 +56,7 @@ frontend_free(struct frontend *fe)
 	for (i = 0; fe->hmacs != NULL && i < fe->conf->nclients; i++)
 		hmac_free(fe->hmacs[i]);
 	free(fe->hmacs);
-	free(fe->replay.own);
+	free(fe->replay.local);
 	client_tcp_free(fe->tcp);
 	client_udp_free(fe->udp);
 	slot_free(&fe->slots);

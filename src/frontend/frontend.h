@@ -21,12 +21,12 @@ struct frontend {
 	uint64_t now_s; /* wall_s() at the same moment */
 	struct slots slots;
 	struct worker_stats stats; /* initialized and freed by the owner */
-	struct udp_clients *udp;
-	struct tcp_clients *tcp;
+	struct udp_server *udp;
+	struct tcp_server *tcp;
 	struct hmac **hmacs; /* by index into conf->clients */
 	struct verifier verifier;
 	struct replay replay;
-	struct quota refusals; /* limits unsigned UDP responses */
+	struct rate_limit rate_limit; /* limits unsigned UDP responses */
 	char id_prefix[32]; /* of update IDs in the log; set by the owner */
 	uint64_t last_id; /* of the last accepted update */
 };

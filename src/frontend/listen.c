@@ -17,7 +17,7 @@ static bool
 probe(struct listener *l)
 {
 	int fd = sock_listen_udp(&l->addr, false);
-	bool is_free = fd != -1 && sock_local(fd, &l->addr) == 0;
+	bool is_free = fd != -1 && sock_local_addr(fd, &l->addr) == 0;
 
 	if (fd != -1)
 		sock_close(fd);
@@ -39,14 +39,14 @@ static bool
 open_one(
     struct listener *l, const struct addr *addr, bool is_tcp, size_t workers)
 {
-	bool is_shared = !is_tcp && SO_SPREAD != 0 && workers > 1;
+	bool is_shared = !is_tcp && SO_LOAD_BALANCE != 0 && workers > 1;
 	size_t n = is_shared ? workers : 1;
 	const char *proto = is_tcp ? "tcp" : "udp";
 	char text[ADDR_TEXT_MAX];
 	int fd;
 
-	*l =
-	    (struct listener){.wanted = *addr, .addr = *addr, .is_tcp = is_tcp};
+	*l = (struct listener){
+	    .configured = *addr, .addr = *addr, .is_tcp = is_tcp};
 	if (is_shared && !probe(l))
 		goto fail;
 	while (l->nfds < n) {
@@ -56,7 +56,7 @@ open_one(
 			goto fail;
 		l->fds[l->nfds++] = fd;
 	}
-	if (sock_local(l->fds[0], &l->addr) == -1)
+	if (sock_local_addr(l->fds[0], &l->addr) == -1)
 		goto fail;
 	log_notice("listening on %s %s", proto, addr_text(&l->addr, text));
 	return true;
@@ -77,7 +77,7 @@ find(const struct listen_set *set, const struct addr *wanted, bool is_tcp)
 	for (i = 0; i < set->count; i++) {
 		const struct listener *l = &set->listeners[i];
 
-		if (l->is_tcp == is_tcp && addr_eq(&l->wanted, wanted))
+		if (l->is_tcp == is_tcp && addr_eq(&l->configured, wanted))
 			break;
 	}
 	return i;
@@ -119,8 +119,9 @@ listen_adopt(struct listen_set *set, int fd)
 
 	if (sock_set_flags(fd) == -1)
 		return;
-	if (!sock_is_listener(fd, &is_tcp) || !sock_mend_listener(fd, is_tcp) ||
-	    sock_local(fd, &addr) == -1 ||
+	if (!sock_is_listener(fd, &is_tcp) ||
+	    !sock_restore_listener(fd, is_tcp) ||
+	    sock_local_addr(fd, &addr) == -1 ||
 	    (i = find(set, &addr, is_tcp)) == LISTENERS_MAX) {
 		sock_close(fd);
 		return;
@@ -128,7 +129,7 @@ listen_adopt(struct listen_set *set, int fd)
 	l = &set->listeners[i];
 	if (i == set->count) {
 		*l = (struct listener){
-		    .wanted = addr, .addr = addr, .is_tcp = is_tcp};
+		    .configured = addr, .addr = addr, .is_tcp = is_tcp};
 		set->count++;
 	}
 	if (l->nfds == CONF_WORKERS_MAX)
@@ -138,7 +139,7 @@ listen_adopt(struct listen_set *set, int fd)
 }
 
 bool
-listen_close_unwanted(struct listen_set *set, const struct conf *conf)
+listen_close_unconfigured(struct listen_set *set, const struct conf *conf)
 {
 	size_t i, n = 0, left;
 	bool is_any;
@@ -149,7 +150,7 @@ listen_close_unwanted(struct listen_set *set, const struct conf *conf)
 		    l->is_tcp ? conf->listen_tcp : conf->listen_udp;
 
 		left = l->is_tcp ? conf->nlisten_tcp : conf->nlisten_udp;
-		while (left > 0 && !addr_eq(&addrs[left - 1], &l->wanted))
+		while (left > 0 && !addr_eq(&addrs[left - 1], &l->configured))
 			left--;
 		if (left > 0)
 			set->listeners[n++] = *l;
@@ -190,7 +191,7 @@ listen_close(struct listen_set *set, const struct listen_set *keep)
 }
 
 size_t
-listen_share(const struct listener *l, size_t index, size_t workers,
+listen_worker_fds(const struct listener *l, size_t index, size_t workers,
     int fds[CONF_WORKERS_MAX])
 {
 	size_t n = 0, k;
@@ -205,15 +206,15 @@ listen_share(const struct listener *l, size_t index, size_t workers,
 }
 
 void
-listen_share_all(const struct listen_set *set, size_t index, size_t workers,
-    struct listen_fds *own)
+listen_all_worker_fds(const struct listen_set *set, size_t index,
+    size_t workers, struct listen_fds *own)
 {
 	int fds[CONF_WORKERS_MAX];
 	size_t i, k, n;
 
 	own->count = 0;
 	for (i = 0; i < set->count; i++) {
-		n = listen_share(&set->listeners[i], index, workers, fds);
+		n = listen_worker_fds(&set->listeners[i], index, workers, fds);
 		for (k = 0; k < n; k++)
 			own->fds[own->count++] = (struct listen_fd){
 			    fds[k], set->listeners[i].is_tcp};
@@ -221,21 +222,21 @@ listen_share_all(const struct listen_set *set, size_t index, size_t workers,
 }
 
 void
-listen_mend(const struct listen_set *set, size_t index, size_t workers)
+listen_restore(const struct listen_set *set, size_t index, size_t workers)
 {
 	struct listen_fds own;
 	size_t i;
 
-	listen_share_all(set, index, workers, &own);
+	listen_all_worker_fds(set, index, workers, &own);
 	for (i = 0; i < own.count; i++) {
-		if (!sock_mend_listener(own.fds[i].fd, own.fds[i].is_tcp))
+		if (!sock_restore_listener(own.fds[i].fd, own.fds[i].is_tcp))
 			log_error("somebody has broken into a worker, and "
 				  "shut a listener down: restart ddns-mux");
 	}
 }
 
 bool
-listen_is_own(const struct listen_set *set, const struct addr *from,
+listen_is_own_address(const struct listen_set *set, const struct addr *from,
     const struct addr *to)
 {
 	size_t i;

@@ -16,7 +16,7 @@
 #define LISTENERS_MAX (2 * CONF_LISTEN_MAX)
 
 struct listener {
-	struct addr wanted; /* as configured */
+	struct addr configured; /* as configured */
 	struct addr addr; /* with the port that the kernel chose for 0 */
 	bool is_tcp;
 	size_t nfds; /* one per worker when it was bound, or one for all */
@@ -46,22 +46,22 @@ bool listen_open(const struct conf *conf, const struct listen_set *old,
 void listen_adopt(struct listen_set *set, int fd);
 /* Closes those that conf does not name: one of 127.0.0.1 would be in the way of
  * one of 0.0.0.0, and the other way round. False: there was none. */
-bool listen_close_unwanted(struct listen_set *set, const struct conf *conf);
+bool listen_close_unconfigured(struct listen_set *set, const struct conf *conf);
 /* Closes the sockets of set, except those that keep (or NULL) shares. */
 void listen_close(struct listen_set *set, const struct listen_set *keep);
 /* Which sockets of l the worker with this index reads, and how many. Each
  * socket has a reader, whatever the number of workers was when it was bound. */
-size_t listen_share(const struct listener *l, size_t index, size_t workers,
+size_t listen_worker_fds(const struct listener *l, size_t index, size_t workers,
     int fds[CONF_WORKERS_MAX]);
 /* All of them that this worker reads. */
-void listen_share_all(const struct listen_set *set, size_t index,
+void listen_all_worker_fds(const struct listen_set *set, size_t index,
     size_t workers, struct listen_fds *own);
 /* In the parent, before this worker starts: the one before it may have been
  * taken over, and have left them so that nobody can use them. */
-void listen_mend(const struct listen_set *set, size_t index, size_t workers);
+void listen_restore(const struct listen_set *set, size_t index, size_t workers);
 /* Did a datagram come from one of our own listeners? to: where it arrived,
  * since a wildcard listener sends from there. */
-bool listen_is_own(const struct listen_set *set, const struct addr *from,
-    const struct addr *to);
+bool listen_is_own_address(const struct listen_set *set,
+    const struct addr *from, const struct addr *to);
 
 #endif

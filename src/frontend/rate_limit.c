@@ -6,10 +6,10 @@
 #define SECOND_US 1000000
 
 bool
-quota_take(struct quota *q, unsigned per_second, const struct addr *source,
-    uint64_t now_us)
+rate_limit_allow(struct rate_limit *q, unsigned per_second,
+    const struct addr *source, uint64_t now_us)
 {
-	struct quota_place *p;
+	struct rate_limit_bucket *p;
 	uint64_t hash;
 
 	if (source->sa.sa_family == AF_INET6)
@@ -17,7 +17,7 @@ quota_take(struct quota *q, unsigned per_second, const struct addr *source,
 	else
 		hash = siphash(q->secret, (const uint8_t *)&source->in.sin_addr,
 		    sizeof(source->in.sin_addr));
-	p = &q->places[hash % QUOTA_PLACES];
+	p = &q->buckets[hash % RATE_LIMIT_BUCKETS];
 	if (now_us - p->since_us >= SECOND_US) {
 		p->since_us = now_us;
 		p->used = 0;

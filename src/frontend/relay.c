@@ -61,7 +61,7 @@ relay_new(const struct relay_fds *fds, size_t self)
 		r->fds = fds;
 		r->self = self;
 		r->start_us = mono_us();
-		r->again_us = UINT64_MAX;
+		r->retry_us = UINT64_MAX;
 	}
 	return r;
 }
@@ -70,7 +70,7 @@ static bool
 flush(struct relay *r, size_t to)
 {
 	struct relay_packet *p = &r->out[to];
-	struct sock_part part = {p->octets, p->end};
+	struct sock_part part = {p->data, p->end};
 
 	if (p->end > 0 && sock_send_packet(r->fds->fds[to][1], &part, 1))
 		p->end = 0;
@@ -79,20 +79,19 @@ flush(struct relay *r, size_t to)
 
 bool
 relay_send(struct relay *r, size_t to, const struct relay_msg *msg,
-    const uint8_t *octets)
+    const uint8_t *wire)
 {
 	struct relay_packet *p = &r->out[to];
 	size_t len = sizeof(*msg) + msg->len;
 	/* Updates leave space for results, which must not be dropped. */
-	size_t limit = msg->kind == RELAY_UPDATE
-			   ? sizeof(*msg) + DNS_MSG_OCTETS_MAX
-			   : sizeof(p->octets);
+	size_t limit = msg->kind == RELAY_UPDATE ? sizeof(*msg) + DNS_MSG_MAX
+						 : sizeof(p->data);
 
 	if (p->end + len > limit && !flush(r, to))
 		return false;
-	memcpy(p->octets + p->end, msg, sizeof(*msg));
+	memcpy(p->data + p->end, msg, sizeof(*msg));
 	if (msg->len > 0)
-		memcpy(p->octets + p->end + sizeof(*msg), octets, msg->len);
+		memcpy(p->data + p->end + sizeof(*msg), wire, msg->len);
 	p->end += len;
 	return true;
 }
@@ -111,7 +110,7 @@ relay_flush(struct relay *r)
 bool
 relay_receive(struct relay *r)
 {
-	struct sock_part part = {r->in.octets, sizeof(r->in.octets)};
+	struct sock_part part = {r->in.data, sizeof(r->in.data)};
 
 	r->in.start = 0;
 	return sock_receive_packet(
@@ -121,16 +120,16 @@ relay_receive(struct relay *r)
 /* What another worker sends may be anything, should somebody have broken into
  * it. */
 bool
-relay_next(struct relay *r, struct relay_msg *msg, const uint8_t **octets)
+relay_next(struct relay *r, struct relay_msg *msg, const uint8_t **wire)
 {
 	struct relay_packet *p = &r->in;
 
 	if (p->end - p->start < sizeof(*msg))
 		return false;
-	memcpy(msg, p->octets + p->start, sizeof(*msg));
+	memcpy(msg, p->data + p->start, sizeof(*msg));
 	p->start += sizeof(*msg);
-	*octets = p->octets + p->start;
-	if (msg->len > DNS_MSG_OCTETS_MAX || msg->len > p->end - p->start ||
+	*wire = p->data + p->start;
+	if (msg->len > DNS_MSG_MAX || msg->len > p->end - p->start ||
 	    msg->from >= r->fds->count)
 		return false;
 	p->start += msg->len;
@@ -141,13 +140,13 @@ relay_next(struct relay *r, struct relay_msg *msg, const uint8_t **octets)
 static void
 settle(struct relay *r, struct slot *s, bool is_silent, enum rcode rcode)
 {
-	answer_settle(r->frontend, s, is_silent, rcode);
+	respond_to_update(r->frontend, s, is_silent, rcode);
 	slot_set_state(&r->frontend->slots, s, SLOT_UNUSED);
 }
 
 void
-relayed_send(
-    struct relay *r, struct slot *s, size_t owner, uint64_t deadline_us)
+relay_forward_update(
+    struct relay *r, struct slot *s, size_t shard, uint64_t deadline_us)
 {
 	struct frontend *fe = r->frontend;
 	struct relay_msg msg = {.kind = RELAY_UPDATE,
@@ -157,11 +156,11 @@ relayed_send(
 	    .id = s->msg.id,
 	    .len = (uint32_t)s->msg.len,
 	    .deadline_us = deadline_us,
-	    .client = s->reply_to.from,
+	    .client = s->origin.from,
 	    .is_tcp = s->msg.is_tcp,
 	    .key = s->key};
 
-	if (relay_send(r, owner, &msg, s->msg.octets)) {
+	if (relay_send(r, shard, &msg, s->msg.data)) {
 		s->deadline_us =
 		    deadline_us + updater_limit_us(fe->conf) + VERDICT_US;
 		slot_set_state(&fe->slots, s, SLOT_RELAYED);
@@ -175,7 +174,7 @@ static bool
 send_verdict(struct relay *r, const struct relay_origin *origin, bool is_silent,
     enum rcode rcode)
 {
-	struct relay_msg verdict = {.kind = RELAY_VERDICT,
+	struct relay_msg verdict = {.kind = RELAY_RESULT,
 	    .from = origin->worker,
 	    .start_us = origin->start_us,
 	    .slot = origin->slot,
@@ -188,7 +187,7 @@ send_verdict(struct relay *r, const struct relay_origin *origin, bool is_silent,
 
 /* Another worker has verified an update of a zone that is ours. */
 static void
-take_update(struct relay *r, const struct relay_msg *msg, const uint8_t *octets)
+take_update(struct relay *r, const struct relay_msg *msg, const uint8_t *wire)
 {
 	struct frontend *fe = r->frontend;
 	struct slot *s = fe->slots.spare;
@@ -198,40 +197,40 @@ take_update(struct relay *r, const struct relay_msg *msg, const uint8_t *octets)
 	    .id = msg->id};
 
 	if (msg->key >= fe->conf->nclients ||
-	    !slot_has_room(&fe->slots, fe->conf, msg->key)) {
+	    !slot_is_available(&fe->slots, fe->conf, msg->key)) {
 		fe->stats.worker.count[STAT_RELAY_FAILED]++;
 		(void)send_verdict(r, &origin, true, RCODE_SERVFAIL);
 		return;
 	}
-	s->reply_to = (struct reply_to){
+	s->origin = (struct request_origin){
 	    .from = msg->client, .is_relayed = true, .relay = origin};
-	slot_put(s, octets, msg->len);
+	slot_store(s, wire, msg->len);
 	s->msg.is_tcp = msg->is_tcp;
 	s->msg.client = &fe->conf->clients[msg->key];
 	if (!verify_relayed(fe->conf, &s->msg))
 		return;
 	s->msg.id = ++fe->last_id;
-	slot_keep_spare(&fe->slots, SLOT_WAITING, msg->key);
+	slot_claim_spare(&fe->slots, SLOT_WAITING, msg->key);
 	s->start_us = fe->now_us;
 	updater_submit(r->updater, &s->update, &s->msg, msg->deadline_us, s);
 }
 
 void
-relayed_receive(struct relay *r, bool is_any)
+relay_process(struct relay *r, bool is_readable)
 {
 	struct frontend *fe = r->frontend;
 	int left = AT_ONCE;
 	struct relay_msg msg;
-	const uint8_t *octets;
+	const uint8_t *wire;
 	struct slot *s;
 
-	while (is_any && left-- > 0 && relay_receive(r)) {
-		while (relay_next(r, &msg, &octets)) {
+	while (is_readable && left-- > 0 && relay_receive(r)) {
+		while (relay_next(r, &msg, &wire)) {
 			if (msg.kind == RELAY_UPDATE)
-				take_update(r, &msg, octets);
+				take_update(r, &msg, wire);
 			if (msg.kind == RELAY_DONE)
-				r->others_done++;
-			if (msg.kind != RELAY_VERDICT)
+				r->npeers_done++;
+			if (msg.kind != RELAY_RESULT)
 				continue;
 			s = &fe->slots.all[msg.slot % fe->slots.count];
 			/* The slot may have another update by now, or the
@@ -241,11 +240,11 @@ relayed_receive(struct relay *r, bool is_any)
 				settle(r, s, msg.is_silent, msg.rcode);
 		}
 	}
-	relayed_expire(r, fe->now_us);
+	relay_expire(r, fe->now_us);
 }
 
 void
-relayed_expire(struct relay *r, uint64_t until_us)
+relay_expire(struct relay *r, uint64_t until_us)
 {
 	struct slot *s;
 
@@ -256,9 +255,9 @@ relayed_expire(struct relay *r, uint64_t until_us)
 }
 
 void
-relayed_tell(struct relay *r, struct slot *s)
+relay_send_result(struct relay *r, struct slot *s)
 {
 	if (!send_verdict(
-		r, &s->reply_to.relay, s->update.is_silent, s->update.rcode))
+		r, &s->origin.relay, s->update.is_silent, s->update.rcode))
 		r->frontend->stats.worker.count[STAT_RELAY_FAILED]++;
 }

@@ -29,7 +29,7 @@ struct relay_fds {
 
 enum relay_kind {
 	RELAY_UPDATE,
-	RELAY_VERDICT,
+	RELAY_RESULT,
 	RELAY_DONE /* no update will come any more from this worker */
 };
 
@@ -45,7 +45,7 @@ struct relay_msg {
 	struct addr client;
 	bool is_tcp;
 	uint32_t key; /* index of conf->clients */
-	/* RELAY_VERDICT */
+	/* RELAY_RESULT */
 	bool is_silent;
 	enum rcode rcode;
 };
@@ -56,12 +56,12 @@ bool relay_open(struct relay_fds *r, size_t workers);
 void relay_close(struct relay_fds *r);
 
 /* Room for the longest message, or for some hundred short ones. */
-#define RELAY_OCTETS_MAX (DNS_MSG_OCTETS_MAX + 8192)
+#define RELAY_PACKET_SIZE (DNS_MSG_MAX + 8192)
 
 /* Messages that go, or have come, with one call. */
 struct relay_packet {
 	size_t start, end; /* of those that are not taken yet */
-	uint8_t octets[RELAY_OCTETS_MAX];
+	uint8_t data[RELAY_PACKET_SIZE];
 };
 
 /* A worker's. */
@@ -74,8 +74,8 @@ struct relay {
 	size_t self;
 	uint64_t
 	    start_us; /* tells this worker from a former one of its number */
-	uint64_t again_us; /* when to send what found no room */
-	size_t others_done; /* workers that pass nothing on any more */
+	uint64_t retry_us; /* when to send what found no room */
+	size_t npeers_done; /* workers that pass nothing on any more */
 	struct relay_packet in;
 	struct relay_packet out[]; /* by worker */
 };
@@ -83,23 +83,23 @@ struct relay {
 struct relay *relay_new(const struct relay_fds *fds, size_t self); /* or NULL */
 /* It goes with relay_flush; false: that worker has too much to read. */
 bool relay_send(struct relay *r, size_t to, const struct relay_msg *msg,
-    const uint8_t *octets);
+    const uint8_t *wire);
 /* false: some have to be sent later. */
 bool relay_flush(struct relay *r);
 /* Receives some messages, */
 bool relay_receive(struct relay *r);
 /* and gives the next of them; octets: of msg->len. */
-bool relay_next(struct relay *r, struct relay_msg *msg, const uint8_t **octets);
+bool relay_next(struct relay *r, struct relay_msg *msg, const uint8_t **wire);
 
 /* An accepted update goes to the worker that owns its zone. */
-void relayed_send(
-    struct relay *r, struct slot *s, size_t owner, uint64_t deadline_us);
+void relay_forward_update(
+    struct relay *r, struct slot *s, size_t shard, uint64_t deadline_us);
 /* Takes what other workers have passed on, and their verdicts, if there is
  * any; gives up those that had none in time. */
-void relayed_receive(struct relay *r, bool is_any);
+void relay_process(struct relay *r, bool is_readable);
 /* Sends the result of an update to the worker that received it. */
-void relayed_tell(struct relay *r, struct slot *s);
+void relay_send_result(struct relay *r, struct slot *s);
 /* Fails the relayed updates whose result was due by until_us. */
-void relayed_expire(struct relay *r, uint64_t until_us);
+void relay_expire(struct relay *r, uint64_t until_us);
 
 #endif

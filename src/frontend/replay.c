@@ -17,15 +17,15 @@
 #define MAC_OCTETS_MIN 16 /* the shortest that any key takes */
 
 size_t
-replay_shared_octets(size_t nsets)
+replay_shared_size(size_t nsets)
 {
 	return sizeof(struct replay_shared) +
 	       2 * nsets * REPLAY_WAYS * sizeof(uint64_t);
 }
 
 void
-replay_take_on(struct replay_shared *s, size_t nsets, const uint64_t secret[2],
-    uint64_t boot_s, uint64_t now_s)
+replay_shared_init(struct replay_shared *s, size_t nsets,
+    const uint64_t secret[2], uint64_t boot_s, uint64_t now_s)
 {
 	bool is_used = s->nsets != 0;
 	size_t i;
@@ -34,12 +34,12 @@ replay_take_on(struct replay_shared *s, size_t nsets, const uint64_t secret[2],
 	if (s->nsets == nsets && s->boot_s + 1 >= boot_s &&
 	    s->boot_s <= boot_s + 1)
 		return;
-	memset(s, 0, replay_shared_octets(nsets));
+	memset(s, 0, replay_shared_size(nsets));
 	memcpy(s->secret, secret, sizeof(s->secret));
 	s->nsets = nsets;
 	s->boot_s = boot_s;
-	for (i = 0; is_used && i < REPLAY_MARKS; i++)
-		s->marks[i] = (uint32_t)(now_s - 1 + TSIG_FUDGE_S);
+	for (i = 0; is_used && i < REPLAY_WATERMARKS; i++)
+		s->watermarks[i] = (uint32_t)(now_s - 1 + TSIG_FUDGE_S);
 }
 
 void
@@ -47,18 +47,18 @@ replay_init(struct replay *r, size_t nsets, struct replay_entry *own,
     struct replay_shared *shared)
 {
 	r->nsets = nsets;
-	r->own = own;
+	r->local = own;
 	r->shared = shared;
 }
 
 /* Where a key takes MACs that are cut, anybody can cut the one that he has
  * seen: only what all of them have tells updates apart. */
 static uint64_t
-tag_of(const struct replay *r, const struct client_msg *m)
+tag_of(const struct replay *r, const struct request *req)
 {
-	size_t len = m->request_mac.len;
+	size_t len = req->request_mac.len;
 
-	return siphash(r->shared->secret, m->request_mac.octets,
+	return siphash(r->shared->secret, req->request_mac.data,
 	    len < MAC_OCTETS_MIN ? len : MAC_OCTETS_MIN);
 }
 
@@ -71,7 +71,7 @@ set_of(const struct replay *r, uint64_t tag)
 static struct replay_entry *
 find_own(struct replay *r, uint64_t tag)
 {
-	struct replay_entry *e = r->own + set_of(r, tag);
+	struct replay_entry *e = r->local + set_of(r, tag);
 	size_t i;
 
 	for (i = 0; i < REPLAY_WAYS; i++) {
@@ -84,7 +84,7 @@ find_own(struct replay *r, uint64_t tag)
 static size_t
 key_of(uint64_t word)
 {
-	return word >> KEY_SHIFT & (REPLAY_MARKS - 1);
+	return word >> KEY_SHIFT & (REPLAY_WATERMARKS - 1);
 }
 
 /* Seconds until the word expires, 0 if it has, or is empty. */
@@ -127,7 +127,7 @@ has_mark(uint32_t mark, uint32_t expires_s)
 static void
 raise_mark(struct replay *r, uint64_t word, uint64_t now_s)
 {
-	_Atomic uint32_t *mark = &r->shared->marks[key_of(word)];
+	_Atomic uint32_t *mark = &r->shared->watermarks[key_of(word)];
 	uint32_t expires_s = (uint32_t)now_s + remaining(word, now_s) - 1;
 	uint32_t was = atomic_load(mark);
 
@@ -197,96 +197,96 @@ put_word(struct replay *r, uint64_t mine, uint64_t tag, uint64_t now_s,
  * update is taken on when its client asks again.
  */
 static enum replay_result
-claim(
-    struct replay *r, const struct client_msg *m, uint64_t tag, uint64_t now_s)
+claim(struct replay *r, const struct request *req, uint64_t tag, uint64_t now_s)
 {
 	_Atomic uint64_t *set = r->shared->words + set_of(r, tag);
-	const struct name *name = &m->tsig.key;
-	uint64_t key = siphash(r->shared->secret, name->octets, name->len);
+	const struct name *name = &req->tsig.key;
+	uint64_t key = siphash(r->shared->secret, name->data, name->len);
 	/* The key's own fudge does not count: so what was signed later expires
 	 * later, and a mark is a time of signing. */
-	uint32_t expires_s = (uint32_t)(m->tsig.time_signed + TSIG_FUDGE_S);
+	uint32_t expires_s = (uint32_t)(req->tsig.time_signed + TSIG_FUDGE_S);
 	uint64_t mine = tag >> TAG_SHIFT << TAG_SHIFT |
-			key % REPLAY_MARKS << KEY_SHIFT |
+			key % REPLAY_WATERMARKS << KEY_SHIFT |
 			(expires_s & EXPIRY_MASK);
 	/* What a clock that is ahead has signed is no fresher for that. */
-	bool is_fresh = m->tsig.time_signed + REPLAY_FRESH_S >= now_s &&
-			m->tsig.time_signed <= now_s + REPLAY_FRESH_S;
+	bool is_fresh = req->tsig.time_signed + REPLAY_FRESH_S >= now_s &&
+			req->tsig.time_signed <= now_s + REPLAY_FRESH_S;
 	size_t index = 0;
 
 	do {
 		if (has_update(r, mine, tag, REPLAY_WAYS))
-			return REPLAY_FOREIGN;
+			return REPLAY_WRONG_SOURCE;
 		if (!is_fresh &&
-		    has_mark(r->shared->marks[key_of(mine)], expires_s))
-			return REPLAY_FORGOTTEN;
+		    has_mark(r->shared->watermarks[key_of(mine)], expires_s))
+			return REPLAY_TOO_OLD;
 	} while (!put_word(r, mine, tag, now_s, &index));
 	if (!has_update(r, mine, tag, index))
 		return REPLAY_NEW;
 	(void)atomic_compare_exchange_strong(&set[index], &mine, 0);
-	return REPLAY_FOREIGN;
+	return REPLAY_WRONG_SOURCE;
 }
 
 enum replay_result
-replay_check(struct replay *r, const struct client_msg *m,
+replay_check(struct replay *r, const struct request *req,
     const struct addr *source, uint64_t now_s,
     const struct replay_entry **entry)
 {
-	uint64_t tag = tag_of(r, m);
+	uint64_t tag = tag_of(r, req);
 	struct replay_entry *e = find_own(r, tag), *set;
 	enum replay_result result;
 	size_t i;
 
 	*entry = e;
 	if (e != NULL) {
-		if (e->is_tcp != m->is_tcp || !addr_eq(&e->source, source))
-			return REPLAY_FOREIGN;
-		if (e->state == REPLAY_OPEN)
+		if (e->is_tcp != req->is_tcp || !addr_eq(&e->source, source))
+			return REPLAY_WRONG_SOURCE;
+		if (e->state == REPLAY_INFLIGHT)
 			return REPLAY_IGNORE;
-		if (e->state == REPLAY_ANSWERED)
-			return REPLAY_REPEAT;
-		if (now_s > e->ended_s + REPLAY_AGAIN_S)
-			return REPLAY_FOREIGN;
-		e->state = REPLAY_OPEN;
+		if (e->state == REPLAY_RESPONDED)
+			return REPLAY_RESEND;
+		if (now_s > e->ended_s + REPLAY_RETRY_S)
+			return REPLAY_WRONG_SOURCE;
+		e->state = REPLAY_INFLIGHT;
 		return REPLAY_NEW;
 	}
-	result = claim(r, m, tag, now_s);
+	result = claim(r, req, tag, now_s);
 	if (result != REPLAY_NEW)
 		return result;
 	/* In the place of the one that expires first: an unused one at 0. */
-	set = r->own + set_of(r, tag);
+	set = r->local + set_of(r, tag);
 	for (e = set, i = 1; i < REPLAY_WAYS; i++) {
 		if (set[i].expires_s < e->expires_s)
 			e = &set[i];
 	}
 	*e = (struct replay_entry){.tag = tag,
-	    .expires_s = m->tsig.time_signed + TSIG_FUDGE_S,
+	    .expires_s = req->tsig.time_signed + TSIG_FUDGE_S,
 	    .source = *source,
-	    .is_tcp = m->is_tcp,
-	    .state = REPLAY_OPEN};
+	    .is_tcp = req->is_tcp,
+	    .state = REPLAY_INFLIGHT};
 	return REPLAY_NEW;
 }
 
 void
-replay_answered(struct replay *r, const struct client_msg *m, enum rcode rcode,
-    uint64_t now_s)
+replay_store_response(struct replay *r, const struct request *req,
+    enum rcode rcode, uint64_t now_s)
 {
-	struct replay_entry *e = find_own(r, tag_of(r, m));
+	struct replay_entry *e = find_own(r, tag_of(r, req));
 
 	if (e == NULL)
 		return;
-	e->state = REPLAY_ANSWERED;
+	e->state = REPLAY_RESPONDED;
 	e->rcode = (uint8_t)rcode;
 	e->ended_s = now_s;
 }
 
 void
-replay_silent(struct replay *r, const struct client_msg *m, uint64_t now_s)
+replay_store_no_response(
+    struct replay *r, const struct request *req, uint64_t now_s)
 {
-	struct replay_entry *e = find_own(r, tag_of(r, m));
+	struct replay_entry *e = find_own(r, tag_of(r, req));
 
 	if (e == NULL)
 		return;
-	e->state = REPLAY_SILENT;
+	e->state = REPLAY_NO_RESPONSE;
 	e->ended_s = now_s;
 }

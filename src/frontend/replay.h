@@ -33,17 +33,17 @@
 #include "request/request.h"
 
 #define REPLAY_WAYS 8 /* entries of a set */
-#define REPLAY_MARKS 4096
+#define REPLAY_WATERMARKS 4096
 #define REPLAY_FRESH_S 2
 /* An update without an answer may be repeated by its source for so long, as
  * nsupdate does; whoever has seen it could forge that source. */
-#define REPLAY_AGAIN_S 15
+#define REPLAY_RETRY_S 15
 
 enum replay_state {
 	REPLAY_UNUSED,
-	REPLAY_OPEN, /* its client waits for the answer */
-	REPLAY_ANSWERED, /* with rcode, at ended_s */
-	REPLAY_SILENT /* got no answer: its client may ask again */
+	REPLAY_INFLIGHT, /* its client waits for the answer */
+	REPLAY_RESPONDED, /* with rcode, at ended_s */
+	REPLAY_NO_RESPONSE /* got no answer: its client may ask again */
 };
 
 struct replay_entry {
@@ -61,45 +61,47 @@ struct replay_shared {
 	uint64_t secret[2]; /* of the hash: nobody can choose a set */
 	uint64_t nsets;
 	uint64_t boot_s;
-	_Atomic uint32_t marks[REPLAY_MARKS]; /* by the hash of a key's name */
+	_Atomic uint32_t
+	    watermarks[REPLAY_WATERMARKS]; /* by the hash of a key's name */
 	/* REPLAY_WAYS words for each set, then the full tag of each word. */
 	_Atomic uint64_t words[];
 };
 
 struct replay {
 	size_t nsets; /* a power of two */
-	struct replay_entry *own;
+	struct replay_entry *local;
 	struct replay_shared *shared;
 };
 
 enum replay_result {
 	REPLAY_NEW, /* carry it out */
 	REPLAY_IGNORE, /* the first one is in hand, and will be answered */
-	REPLAY_REPEAT, /* send the same answer again */
-	REPLAY_FOREIGN, /* from another source than the first one: drop it */
-	REPLAY_FORGOTTEN /* signed before what had to be forgotten: drop it */
+	REPLAY_RESEND, /* send the same answer again */
+	REPLAY_WRONG_SOURCE, /* from another source than the first one: drop it
+			      */
+	REPLAY_TOO_OLD /* signed before what had to be forgotten: drop it */
 };
 
-size_t replay_shared_octets(size_t nsets);
+size_t replay_shared_size(size_t nsets);
 /* Takes on a table that is zeroed, or of a former program. If that had another
  * size, or the machine has started since (at boot_s), some of it is lost: what
  * was signed before now is not taken then. */
-void replay_take_on(struct replay_shared *s, size_t nsets,
+void replay_shared_init(struct replay_shared *s, size_t nsets,
     const uint64_t secret[2], uint64_t boot_s, uint64_t now_s);
 
 /* own has REPLAY_WAYS zeroed entries for each of nsets. */
 void replay_init(struct replay *r, size_t nsets, struct replay_entry *own,
     struct replay_shared *shared);
 
-/* For a verified message. *entry is set with REPLAY_REPEAT. */
-enum replay_result replay_check(struct replay *r, const struct client_msg *m,
+/* For a verified message. *entry is set with REPLAY_RESEND. */
+enum replay_result replay_check(struct replay *r, const struct request *req,
     const struct addr *source, uint64_t now_s,
     const struct replay_entry **entry);
 
 /* How an update that was REPLAY_NEW ended. */
-void replay_answered(struct replay *r, const struct client_msg *m,
+void replay_store_response(struct replay *r, const struct request *req,
     enum rcode rcode, uint64_t now_s);
-void replay_silent(
-    struct replay *r, const struct client_msg *m, uint64_t now_s);
+void replay_store_no_response(
+    struct replay *r, const struct request *req, uint64_t now_s);
 
 #endif

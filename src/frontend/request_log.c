@@ -19,8 +19,8 @@ add_name(struct sbuf *line, const char *label, const struct name *name)
 }
 
 void
-worker_log_cause(struct worker_stats *st, enum counter cause,
-    const struct addr *from, const struct client_msg *m)
+request_log_cause(struct worker_stats *st, enum counter cause,
+    const struct addr *from, const struct request *req)
 {
 	char addr[ADDR_TEXT_MAX], type[TYPE_TEXT_MAX], buf[800];
 	struct sbuf line;
@@ -28,31 +28,31 @@ worker_log_cause(struct worker_stats *st, enum counter cause,
 	struct rr rr;
 	struct rd r;
 
-	if (!log_is_on(LEVEL_WARNING) ||
-	    !log_rate_due(&st->rates[cause], *st->now_us, &suppressed))
+	if (!log_is_enabled(LEVEL_WARNING) ||
+	    !log_rate_allow(&st->rates[cause], *st->now_us, &suppressed))
 		return;
 	sbuf_init(&line, buf, sizeof(buf));
 	sbuf_addf(&line, "client %s/%s", addr_text(from, addr),
-	    m->is_tcp ? "tcp" : "udp");
-	if (m->has_tsig)
-		add_name(&line, "key", &m->tsig.key);
+	    req->is_tcp ? "tcp" : "udp");
+	if (req->has_tsig)
+		add_name(&line, "key", &req->tsig.key);
 	if (cause == STAT_BAD_TIME)
 		sbuf_addf(&line, " signed=%llu now=%llu",
-		    (unsigned long long)m->tsig.time_signed,
+		    (unsigned long long)req->tsig.time_signed,
 		    (unsigned long long)wall_s());
 	if (cause == STAT_BAD_ZONE || cause == STAT_NOT_ALLOWED ||
 	    cause == STAT_OUT_OF_ZONE || cause == STAT_BAD_NAME ||
 	    cause == STAT_BAD_TYPE)
-		add_name(&line, "zone", &m->msg.zone);
+		add_name(&line, "zone", &req->msg.zone);
 	if (cause == STAT_BAD_NAME || cause == STAT_BAD_TYPE) {
-		rd_init(&r, m->octets, m->len);
-		r.pos = m->denied;
+		rd_init(&r, req->data, req->len);
+		r.pos = req->denied;
 		rr_read(&r, &rr);
 		add_name(&line, "name", &rr.owner);
 		sbuf_addf(&line, " type=%s", type_text(rr.type, type));
 	}
-	if (m->id != 0 &&
-	    update_first_name(m->octets, m->len, &m->msg, &rr.owner))
+	if (req->id != 0 &&
+	    update_first_name(req->data, req->len, &req->msg, &rr.owner))
 		add_name(&line, "name", &rr.owner);
 	sbuf_addf(&line, ": %s", stats_hint(cause));
 	if (suppressed > 0)
@@ -63,20 +63,20 @@ worker_log_cause(struct worker_stats *st, enum counter cause,
 static void
 describe(struct sbuf *line, const struct frontend *fe, const struct slot *s)
 {
-	const struct client_msg *m = &s->msg;
+	const struct request *req = &s->msg;
 	const struct fanout *f = &s->update.fanout;
 	char addr[ADDR_TEXT_MAX];
 	struct name first;
 	size_t i;
 
 	sbuf_addf(line, "update id=%s%llu client=%s/%s", fe->id_prefix,
-	    (unsigned long long)m->id, addr_text(&s->reply_to.from, addr),
-	    m->is_tcp ? "tcp" : "udp");
-	add_name(line, "key", &m->client->tsig.name);
-	add_name(line, "zone", &m->msg.zone);
-	if (update_first_name(m->octets, m->len, &m->msg, &first))
+	    (unsigned long long)req->id, addr_text(&s->origin.from, addr),
+	    req->is_tcp ? "tcp" : "udp");
+	add_name(line, "key", &req->client->tsig.name);
+	add_name(line, "zone", &req->msg.zone);
+	if (update_first_name(req->data, req->len, &req->msg, &first))
 		add_name(line, "name", &first);
-	sbuf_addf(line, " records=%u", (unsigned)m->msg.counts[MSG_UPDATE]);
+	sbuf_addf(line, " records=%u", (unsigned)req->msg.counts[MSG_UPDATE]);
 	if (f->strategy == CONFIRM_ALL)
 		sbuf_add(line, " strategy=all");
 	else if (f->strategy == CONFIRM_AVAILABLE)
@@ -85,15 +85,15 @@ describe(struct sbuf *line, const struct frontend *fe, const struct slot *s)
 		sbuf_addf(line, " strategy=%u", f->strategy);
 	sbuf_addf(line, " answer=%s",
 	    s->update.is_silent ? "none" : rcode_text(s->update.rcode));
-	for (i = 0; targets_reach(m->targets, i); i++) {
+	for (i = 0; targets_any_from(req->targets, i); i++) {
 		const struct outcome *o = &f->outcomes[i];
 
-		if ((m->targets >> i & 1) == 0)
+		if ((req->targets >> i & 1) == 0)
 			continue;
 		sbuf_addf(line, " %s=", fe->conf->targets[i].name);
 		if ((f->sent >> i & 1) == 0)
 			sbuf_add(line, "not-asked");
-		else if (o->class == OUTCOME_OPEN)
+		else if (o->class == OUTCOME_PENDING)
 			sbuf_add(line, "abandoned");
 		else
 			sbuf_addf(line, "%s/%ums",
@@ -111,7 +111,7 @@ is_our_clock_suspect(const struct fanout *f)
 {
 	size_t i, n = 0;
 
-	for (i = 0; targets_reach(f->sent, i); i++) {
+	for (i = 0; targets_any_from(f->sent, i); i++) {
 		const struct outcome *o = &f->outcomes[i];
 
 		if ((f->sent >> i & 1) == 0)
@@ -131,9 +131,9 @@ find_anomalies(const struct update *u, enum counter found[3])
 {
 	size_t n = 0;
 
-	if (u->applied != u->in->targets && fanout_is_divergent(&u->fanout))
+	if (u->applied != u->req->targets && fanout_is_divergent(&u->fanout))
 		found[n++] = STAT_DIVERGED;
-	if (u->applied != 0 && u->applied != u->in->targets)
+	if (u->applied != 0 && u->applied != u->req->targets)
 		found[n++] = STAT_MISSED;
 	if (u->applied != 0 && u->rcode == RCODE_SERVFAIL)
 		found[n++] = STAT_APPLIED_UNTOLD;
@@ -141,16 +141,17 @@ find_anomalies(const struct update *u, enum counter found[3])
 }
 
 bool
-worker_log_is_due(const struct slot *s)
+request_log_is_needed(const struct slot *s)
 {
 	enum counter found[3];
 
-	return log_is_on(LEVEL_INFO) || find_anomalies(&s->update, found) > 0 ||
+	return log_is_enabled(LEVEL_INFO) ||
+	       find_anomalies(&s->update, found) > 0 ||
 	       is_our_clock_suspect(&s->update.fanout);
 }
 
 void
-worker_log_update(struct frontend *fe, const struct slot *s, int watch_fd)
+request_log_update(struct frontend *fe, const struct slot *s, int watch_fd)
 {
 	enum counter found[3];
 	size_t nfound = find_anomalies(&s->update, found);
@@ -170,7 +171,7 @@ worker_log_update(struct frontend *fe, const struct slot *s, int watch_fd)
 		sbuf_addf(&line, ": %s", stats_hint(c));
 		suppressed = 0;
 		/* In a synced zone a missed update is repaired. */
-		if (log_rate_due(&st->rates[c], fe->now_us, &suppressed) &&
+		if (log_rate_allow(&st->rates[c], fe->now_us, &suppressed) &&
 		    (c != STAT_MISSED || s->update.zone == NULL))
 			level = LEVEL_WARNING;
 		if (suppressed > 0)
@@ -179,7 +180,7 @@ worker_log_update(struct frontend *fe, const struct slot *s, int watch_fd)
 	if (is_our_clock_suspect(&s->update.fanout)) {
 		sbuf_add(&line,
 		    ": all targets disagree with our clock: is it wrong?");
-		if (log_rate_due(&st->clock_rate, fe->now_us, &suppressed))
+		if (log_rate_allow(&st->clock_rate, fe->now_us, &suppressed))
 			level = LEVEL_WARNING;
 	}
 	log_line(level, "%s", line.text);

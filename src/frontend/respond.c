@@ -2,72 +2,74 @@
 #include "frontend/respond.h"
 
 bool
-answer_may_be_unsigned(struct frontend *fe, const struct slot *s)
+respond_allow_unsigned(struct frontend *fe, const struct slot *s)
 {
 	return s->msg.is_tcp ||
-	       quota_take(&fe->refusals, fe->conf->refusals_per_source,
-		   &s->reply_to.from, fe->now_us);
+	       rate_limit_allow(&fe->rate_limit, fe->conf->rate_limit,
+		   &s->origin.from, fe->now_us);
 }
 
 void
-answer_end(struct frontend *fe, const struct slot *s, enum counter cause,
-    const struct reply *reply, uint64_t signed_s)
+respond_finish(struct frontend *fe, const struct slot *s, enum counter cause,
+    const struct response *response, uint64_t signed_s)
 {
-	const struct client_msg *m = &s->msg;
-	uint8_t octets[REPLY_OCTETS_MAX];
+	const struct request *req = &s->msg;
+	uint8_t wire[RESPONSE_LEN_MAX];
 	size_t len = 0;
 
 	/* A question that targets were asked has taken its share before. */
-	if (reply != NULL && reply->sign != REPLY_SIGNED &&
-	    s->state != SLOT_ASKING && !answer_may_be_unsigned(fe, s)) {
+	if (response != NULL && response->sign != RESPONSE_SIGNED &&
+	    s->state != SLOT_QUERY && !respond_allow_unsigned(fe, s)) {
 		worker_stats_count(
-		    &fe->stats, STAT_REFUSALS_UNSAID, &s->reply_to.from, m);
-		reply = NULL;
+		    &fe->stats, STAT_REFUSALS_UNSAID, &s->origin.from, req);
+		response = NULL;
 	}
-	if (reply != NULL) {
-		len =
-		    reply_write(m, reply, verify_hmac(&fe->verifier, m->client),
-			signed_s, reply_limit(m, reply), octets);
+	if (response != NULL) {
+		len = response_write(req, response,
+		    verify_hmac(&fe->verifier, req->client), signed_s,
+		    response_limit(req, response), wire);
 		if (len == 0)
 			fe->stats.worker.count[STAT_SEND_FAILED]++;
-		else if (m->is_tcp)
-			client_tcp_answer(&s->reply_to, octets, len);
+		else if (req->is_tcp)
+			client_tcp_respond(&s->origin, wire, len);
 		else
-			client_udp_answer(fe->udp, &s->reply_to, octets, len);
+			client_udp_respond(fe->udp, &s->origin, wire, len);
 	}
-	worker_stats_end(&fe->stats, s, cause, len > 0 ? reply : NULL);
-	if (m->is_tcp)
-		client_tcp_settled(fe->tcp, &s->reply_to);
+	worker_stats_request_done(
+	    &fe->stats, s, cause, len > 0 ? response : NULL);
+	if (req->is_tcp)
+		client_tcp_request_done(fe->tcp, &s->origin);
 }
 
 void
-answer_drop(struct frontend *fe, const struct slot *s, enum counter cause)
+respond_drop(struct frontend *fe, const struct slot *s, enum counter cause)
 {
-	answer_end(fe, s, cause, NULL, 0);
+	respond_finish(fe, s, cause, NULL, 0);
 }
 
 void
-answer_fail(struct frontend *fe, const struct slot *s, enum counter cause)
+respond_fail(struct frontend *fe, const struct slot *s, enum counter cause)
 {
-	struct reply reply = {.rcode = RCODE_SERVFAIL,
-	    .sign = s->msg.has_tsig ? REPLY_SIGNED : REPLY_BARE,
+	struct response response = {.rcode = RCODE_SERVFAIL,
+	    .sign = s->msg.has_tsig ? RESPONSE_SIGNED : RESPONSE_WITHOUT_TSIG,
 	    .has_zone = true};
 
-	answer_end(fe, s, cause, s->msg.is_tcp ? &reply : NULL, fe->now_s);
+	respond_finish(
+	    fe, s, cause, s->msg.is_tcp ? &response : NULL, fe->now_s);
 }
 
 void
-answer_settle(
+respond_to_update(
     struct frontend *fe, struct slot *s, bool is_silent, enum rcode rcode)
 {
-	struct reply reply = {
-	    .rcode = rcode, .sign = REPLY_SIGNED, .has_zone = true};
+	struct response response = {
+	    .rcode = rcode, .sign = RESPONSE_SIGNED, .has_zone = true};
 
 	if (is_silent) {
-		answer_fail(fe, s, STAT_ACCEPTED);
-		replay_silent(&fe->replay, &s->msg, fe->now_s);
+		respond_fail(fe, s, STAT_ACCEPTED);
+		replay_store_no_response(&fe->replay, &s->msg, fe->now_s);
 	} else {
-		answer_end(fe, s, STAT_ACCEPTED, &reply, fe->now_s);
-		replay_answered(&fe->replay, &s->msg, rcode, fe->now_s);
+		respond_finish(fe, s, STAT_ACCEPTED, &response, fe->now_s);
+		replay_store_response(&fe->replay, &s->msg, rcode, fe->now_s);
 	}
 }

@@ -11,19 +11,21 @@
 
 /* The client gets this answer, signed at that time, or none (NULL). cause:
  * STAT_ACCEPTED, or why the message was not accepted. */
-void answer_end(struct frontend *fe, const struct slot *s, enum counter cause,
-    const struct reply *reply, uint64_t signed_s);
+void respond_finish(struct frontend *fe, const struct slot *s,
+    enum counter cause, const struct response *response, uint64_t signed_s);
 /* Without an answer. */
-void answer_drop(struct frontend *fe, const struct slot *s, enum counter cause);
+void respond_drop(
+    struct frontend *fe, const struct slot *s, enum counter cause);
 /* Fails a verified request. A UDP client gets no response and will retry; a TCP
  * client gets SERVFAIL. */
-void answer_fail(struct frontend *fe, const struct slot *s, enum counter cause);
+void respond_fail(
+    struct frontend *fe, const struct slot *s, enum counter cause);
 /* An accepted update is settled for its client, who is answered once, or not at
  * all. */
-void answer_settle(
+void respond_to_update(
     struct frontend *fe, struct slot *s, bool is_silent, enum rcode rcode);
 /* The source of an unsigned datagram may be forged: whoever has that address
  * would be flooded with our answers. */
-bool answer_may_be_unsigned(struct frontend *fe, const struct slot *s);
+bool respond_allow_unsigned(struct frontend *fe, const struct slot *s);
 
 #endif

@@ -17,11 +17,11 @@ void
 slot_set_state(struct slots *slots, struct slot *s, enum slot_state to)
 {
 	TAILQ_REMOVE(&slots->list[s->state], s, link);
-	slots->in_state[s->state]--;
-	slots->of_key[s->key] -= is_update(s->state);
+	slots->count_by_state[s->state]--;
+	slots->inflight_by_key[s->key] -= is_update(s->state);
 	s->state = to;
-	slots->of_key[s->key] += is_update(to);
-	slots->in_state[to]++;
+	slots->inflight_by_key[s->key] += is_update(to);
+	slots->count_by_state[to]++;
 	/* The last one released comes first: its memory is in the cache. */
 	if (to == SLOT_UNUSED)
 		TAILQ_INSERT_HEAD(&slots->list[to], s, link);
@@ -39,26 +39,27 @@ take_spare(struct slots *slots)
 bool
 slot_init(struct slots *slots, const struct conf *conf)
 {
-	size_t i, n = conf->updates_in_hand + SLOT_QUESTIONS + 1;
+	size_t i, n = conf->max_inflight_updates + SLOT_QUERIES_MAX + 1;
 
 	for (i = 0; i < SLOT_STATES; i++)
 		TAILQ_INIT(&slots->list[i]);
 	slots->all = calloc(n, sizeof(*slots->all));
 	/* Memory that is not touched costs nothing: most updates are short. */
-	slots->octets = malloc(n * (DNS_MSG_OCTETS_MAX + 1));
-	slots->of_key = calloc(conf->nclients, sizeof(*slots->of_key));
-	if (slots->all == NULL || slots->octets == NULL ||
-	    slots->of_key == NULL)
+	slots->data = malloc(n * (DNS_MSG_MAX + 1));
+	slots->inflight_by_key =
+	    calloc(conf->nclients, sizeof(*slots->inflight_by_key));
+	if (slots->all == NULL || slots->data == NULL ||
+	    slots->inflight_by_key == NULL)
 		return false;
 	slots->count = n;
 	for (i = 0; i < n; i++) {
 		struct slot *s = &slots->all[i];
 
 		s->index = (uint32_t)i;
-		s->octets = slots->octets + i * (DNS_MSG_OCTETS_MAX + 1);
+		s->data = slots->data + i * (DNS_MSG_MAX + 1);
 		TAILQ_INSERT_TAIL(&slots->list[SLOT_UNUSED], s, link);
 	}
-	slots->in_state[SLOT_UNUSED] = n;
+	slots->count_by_state[SLOT_UNUSED] = n;
 	take_spare(slots);
 	return true;
 }
@@ -66,29 +67,30 @@ slot_init(struct slots *slots, const struct conf *conf)
 void
 slot_free(struct slots *slots)
 {
-	free(slots->octets);
+	free(slots->data);
 	free(slots->all);
-	free(slots->of_key);
-	slots->octets = NULL;
-	slots->of_key = NULL;
+	free(slots->inflight_by_key);
+	slots->data = NULL;
+	slots->inflight_by_key = NULL;
 	slots->all = NULL;
 }
 
 bool
-slot_has_room(const struct slots *slots, const struct conf *conf, uint32_t key)
+slot_is_available(
+    const struct slots *slots, const struct conf *conf, uint32_t key)
 {
-	return slot_in_hand(slots) < conf->updates_in_hand &&
-	       (conf->nclients == 1 ||
-		   slots->of_key[key] < conf->updates_in_hand / 2);
+	return slot_count_inflight(slots) < conf->max_inflight_updates &&
+	       (conf->nclients == 1 || slots->inflight_by_key[key] <
+					   conf->max_inflight_updates / 2);
 }
 
 void
-slot_put(struct slot *s, const uint8_t *octets, size_t len)
+slot_store(struct slot *s, const uint8_t *wire, size_t len)
 {
-	memcpy(s->octets, octets, len);
-	s->msg.octets = s->octets;
+	memcpy(s->data, wire, len);
+	s->msg.data = s->data;
 	s->msg.len = len;
-	s->msg.is_tcp = s->reply_to.client != NULL;
+	s->msg.is_tcp = s->origin.client != NULL;
 	/* A message that is dropped unread has no key in the log. */
 	s->msg.has_tsig = false;
 	s->msg.id = 0;
@@ -96,7 +98,7 @@ slot_put(struct slot *s, const uint8_t *octets, size_t len)
 }
 
 void
-slot_keep_spare(struct slots *slots, enum slot_state state, uint32_t key)
+slot_claim_spare(struct slots *slots, enum slot_state state, uint32_t key)
 {
 	slots->spare->key = key;
 	slot_set_state(slots, slots->spare, state);
@@ -104,13 +106,15 @@ slot_keep_spare(struct slots *slots, enum slot_state state, uint32_t key)
 }
 
 size_t
-slot_waiting(const struct slots *slots)
+slot_count_waiting(const struct slots *slots)
 {
-	return slots->in_state[SLOT_WAITING] + slots->in_state[SLOT_RELAYED];
+	return slots->count_by_state[SLOT_WAITING] +
+	       slots->count_by_state[SLOT_RELAYED];
 }
 
 size_t
-slot_in_hand(const struct slots *slots)
+slot_count_inflight(const struct slots *slots)
 {
-	return slot_waiting(slots) + slots->in_state[SLOT_ANSWERED];
+	return slot_count_waiting(slots) +
+	       slots->count_by_state[SLOT_RESPONDED];
 }

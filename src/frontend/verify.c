@@ -93,90 +93,90 @@ static const struct finding tsig_findings[] = {
  * truncation (5.2.2 to 5.2.4). */
 static struct finding
 check_tsig(
-    const struct verifier *v, const struct addr *from, struct client_msg *m)
+    const struct verifier *v, const struct addr *from, struct request *req)
 {
 	struct tsig_policy policy = {
 	    .max_fudge_s = TSIG_FUDGE_S, .now_s = v->now_s};
 	const struct conf_client *client;
 
-	if (!tsig_parse(m->octets, m->len, m->msg.tsig_start, &m->tsig))
+	if (!tsig_parse(req->data, req->len, req->msg.tsig_start, &req->tsig))
 		return refuse(STAT_BAD_FORM, RCODE_FORMERR);
-	m->has_tsig = true;
-	client = find_client(v->conf, &m->tsig.key);
+	req->has_tsig = true;
+	client = find_client(v->conf, &req->tsig.key);
 	if (client != NULL)
-		policy.alg = find_alg(&client->tsig, &m->tsig.alg);
+		policy.alg = find_alg(&client->tsig, &req->tsig.alg);
 	if (policy.alg == NULL)
 		return (struct finding){
 		    STAT_BAD_KEY, RCODE_NOTAUTH, TSIG_ERROR_BADKEY};
-	m->client = client;
+	req->client = client;
 	if (!prefix_set_covers(&client->sources, from))
 		return refuse(STAT_BAD_SOURCE, RCODE_REFUSED);
-	if (m->tsig.mac_len <= HMAC_MAC_MAX) {
-		m->request_mac.len = (uint8_t)m->tsig.mac_len;
-		memcpy(m->request_mac.octets, m->tsig.mac, m->tsig.mac_len);
+	if (req->tsig.mac_len <= HMAC_MAC_MAX) {
+		req->request_mac.len = (uint8_t)req->tsig.mac_len;
+		memcpy(req->request_mac.data, req->tsig.mac, req->tsig.mac_len);
 	}
 	policy.hmac = verify_hmac(v, client);
 	policy.mac_min = client->tsig.mac_min;
 	return tsig_findings[tsig_verify(
-	    m->octets, m->msg.tsig_start, &m->tsig, &policy)];
+	    req->data, req->msg.tsig_start, &req->tsig, &policy)];
 }
 
 /* The zone (RFC 2136 3.1), the client's permission, then prerequisites and
  * updates (3.2, 3.4.1). */
 static struct finding
-check_update(const struct verifier *v, struct client_msg *m)
+check_update(const struct verifier *v, struct request *req)
 {
-	const struct msg *msg = &m->msg;
+	const struct msg *msg = &req->msg;
 	enum counter cause;
 	enum rcode rcode;
 
 	if (msg->counts[MSG_ZONE] != 1 || msg->zone_type != TYPE_SOA)
 		return refuse(STAT_BAD_FORM, RCODE_FORMERR);
-	m->targets = plan_targets(v->conf, &msg->zone);
-	if (msg->zone_class != CLASS_IN || m->targets == 0)
+	req->targets = route_targets(v->conf, &msg->zone);
+	if (msg->zone_class != CLASS_IN || req->targets == 0)
 		return refuse(STAT_BAD_ZONE, RCODE_NOTAUTH);
-	if (!zone_set_covers(&m->client->zones, &msg->zone))
+	if (!zone_set_covers(&req->client->zones, &msg->zone))
 		return refuse(STAT_NOT_ALLOWED, RCODE_REFUSED);
-	rcode = update_check(m->octets, msg, &m->shape);
+	rcode = update_check(req->data, msg, &req->forms);
 	if (rcode == RCODE_NOTZONE)
 		return refuse(STAT_OUT_OF_ZONE, rcode);
 	if (rcode != RCODE_NOERROR)
 		return refuse(STAT_BAD_FORM, rcode);
 	/* Each target has its own serial: only some would apply the update. */
-	if ((m->shape.prereqs & PREREQ_SOA_EQUALS) != 0 &&
-	    targets_count(m->targets) > 1)
+	if ((req->forms.prereqs & PREREQ_SOA_EQUALS) != 0 &&
+	    targets_count(req->targets) > 1)
 		return refuse(STAT_SOA_PREREQUISITE, RCODE_REFUSED);
-	cause = permit_check(v->conf, m);
+	cause = acl_check(v->conf, req);
 	return cause == STAT_ACCEPTED ? fine : refuse(cause, RCODE_REFUSED);
 }
 
 /* A question, signed or not, that a target can be given as it is. */
 static struct finding
-check_question(const struct verifier *v, struct client_msg *m)
+check_question(const struct verifier *v, struct request *req)
 {
-	const struct msg *msg = &m->msg;
-	bool is_transfer = question_is_transfer(m);
+	const struct msg *msg = &req->msg;
+	bool is_transfer = query_is_transfer(req);
 
 	/* An IXFR says what the client has; by UDP there is no transfer. */
 	if (msg->counts[MSG_ZONE] != 1 || msg->counts[MSG_PREREQ] != 0 ||
 	    msg->counts[MSG_UPDATE] != (msg->zone_type == TYPE_IXFR) ||
-	    (is_transfer && !m->is_tcp))
+	    (is_transfer && !req->is_tcp))
 		return refuse(STAT_BAD_FORM, RCODE_FORMERR);
 	if (rdata_is_meta_type(msg->zone_type) && msg->zone_type != TYPE_ANY &&
 	    !is_transfer)
 		return refuse(STAT_BAD_QUESTION, RCODE_NOTIMP);
-	if (!m->has_tsig &&
-	    (is_transfer || v->conf->unsigned_questions == QUESTIONS_NONE))
+	if (!req->has_tsig && (is_transfer || v->conf->allow_unsigned_queries ==
+						  UNSIGNED_QUERIES_NONE))
 		return refuse(STAT_NO_TSIG, RCODE_REFUSED);
-	m->targets = plan_targets(v->conf, &msg->zone);
-	if (msg->zone_class != CLASS_IN || m->targets == 0)
+	req->targets = route_targets(v->conf, &msg->zone);
+	if (msg->zone_class != CLASS_IN || req->targets == 0)
 		return refuse(STAT_NOT_SERVED, RCODE_REFUSED);
-	if (m->has_tsig && !zone_set_covers(&m->client->zones, &msg->zone))
+	if (req->has_tsig && !zone_set_covers(&req->client->zones, &msg->zone))
 		return refuse(STAT_NOT_ALLOWED, RCODE_REFUSED);
 	if (conf_is_sync_metadata(v->conf, &msg->zone))
 		return refuse(STAT_SYNC_RESERVED, RCODE_REFUSED);
 	/* With a prerequisite, NXDOMAIN is an answer, no refusal. */
-	m->shape = (struct update_shape){.prereqs = PREREQ_OTHER};
+	req->forms = (struct update_forms){.prereqs = PREREQ_OTHER};
 	return fine;
 }
 
@@ -184,30 +184,30 @@ check_question(const struct verifier *v, struct client_msg *m)
  * what else is wrong with an authentic message is answered signed. */
 static struct finding
 check_message(const struct verifier *v, const struct addr *from,
-    struct client_msg *m, enum reply_sign *sign)
+    struct request *req, enum response_sign *sign)
 {
-	const struct msg *msg = &m->msg;
+	const struct msg *msg = &req->msg;
 	struct finding f;
 
 	if (msg->tsig_start != 0) {
-		f = check_tsig(v, from, m);
+		f = check_tsig(v, from, req);
 		/* BADTIME and BADTRUNC are found behind a good MAC. */
 		if (is_fine(f) || f.error == TSIG_ERROR_BADTIME ||
 		    f.error == TSIG_ERROR_BADTRUNC)
-			*sign = REPLY_SIGNED;
+			*sign = RESPONSE_SIGNED;
 		else if (f.error != TSIG_ERROR_NONE)
-			*sign = REPLY_UNSIGNED;
+			*sign = RESPONSE_UNSIGNED;
 		if (!is_fine(f))
 			return f;
 	}
 	if (!has_known_opcode(msg))
 		return refuse(STAT_BAD_OPCODE, RCODE_NOTIMP);
-	if (msg->opt.is_bad)
+	if (msg->opt.is_malformed)
 		return refuse(STAT_BAD_EDNS, RCODE_FORMERR);
 	if (msg->opt.version != 0) /* RFC 6891 6.1.3 */
 		return refuse(STAT_BAD_EDNS, RCODE_BADVERS);
 	if (is_question(msg))
-		return check_question(v, m);
+		return check_question(v, req);
 	if (msg->tsig_start == 0)
 		return refuse(STAT_NO_TSIG, RCODE_REFUSED);
 	/* kea-dhcp-ddns signs an empty UPDATE where its own does not fit. */
@@ -216,61 +216,61 @@ check_message(const struct verifier *v, const struct addr *from,
 	/* RFC 2931 3.1: TSIG and SIG(0) exclude each other. */
 	if (msg->has_sig)
 		return refuse(STAT_BAD_FORM, RCODE_FORMERR);
-	return check_update(v, m);
+	return check_update(v, req);
 }
 
 enum action
 verify_message(const struct verifier *v, const struct addr *from,
-    struct client_msg *m, struct reply *reply, enum counter *cause)
+    struct request *req, struct response *response, enum counter *cause)
 {
-	enum msg_result parsed = msg_parse(m->octets, m->len, &m->msg);
+	enum msg_result parsed = msg_parse(req->data, req->len, &req->msg);
 	struct finding f;
 
-	m->has_tsig = false;
-	m->client = NULL;
-	m->request_mac.len = 0;
+	req->has_tsig = false;
+	req->client = NULL;
+	req->request_mac.len = 0;
 	*cause = STAT_DROP_SHORT;
 	if (parsed == MSG_SHORT)
 		return ACTION_DROP;
 	*cause = STAT_DROP_RESPONSE;
-	if ((m->msg.flags & DNS_FLAG_QR) != 0)
+	if ((req->msg.flags & DNS_FLAG_QR) != 0)
 		return ACTION_DROP;
-	reply->sign = REPLY_BARE;
-	reply->has_zone =
-	    has_known_opcode(&m->msg) && msg_zone_is_single(&m->msg);
+	response->sign = RESPONSE_WITHOUT_TSIG;
+	response->has_zone =
+	    has_known_opcode(&req->msg) && msg_zone_is_single(&req->msg);
 	/* Does anybody at this address get more than a refusal? */
 	if (!prefix_set_covers(&v->conf->sources, from) &&
-	    (!is_question(&m->msg) ||
-		v->conf->unsigned_questions != QUESTIONS_ANYBODY))
+	    (!is_question(&req->msg) ||
+		v->conf->allow_unsigned_queries != UNSIGNED_QUERIES_ANY))
 		f = refuse(STAT_BAD_SOURCE, RCODE_REFUSED);
 	else if (parsed == MSG_OK)
-		f = check_message(v, from, m, &reply->sign);
-	else if (!has_known_opcode(&m->msg))
+		f = check_message(v, from, req, &response->sign);
+	else if (!has_known_opcode(&req->msg))
 		f = refuse(STAT_BAD_OPCODE, RCODE_NOTIMP);
 	else
 		f = refuse(STAT_BAD_FORM, RCODE_FORMERR);
 	/* Strangers get the header and no more. */
 	if (f.cause == STAT_BAD_SOURCE) {
-		reply->has_zone = false;
-		m->msg.opt.is_present = false;
+		response->has_zone = false;
+		req->msg.opt.is_present = false;
 	}
-	reply->rcode = f.rcode;
-	reply->error = f.error;
+	response->rcode = f.rcode;
+	response->error = f.error;
 	*cause = f.cause;
-	if (f.cause == STAT_DROP_CRYPTO && !m->is_tcp)
+	if (f.cause == STAT_DROP_CRYPTO && !req->is_tcp)
 		return ACTION_DROP;
 	if (!is_fine(f))
-		return ACTION_REPLY;
-	return is_question(&m->msg) ? ACTION_ASK : ACTION_ACCEPT;
+		return ACTION_RESPOND;
+	return is_question(&req->msg) ? ACTION_QUERY : ACTION_UPDATE;
 }
 
 bool
-verify_relayed(const struct conf *conf, struct client_msg *m)
+verify_relayed(const struct conf *conf, struct request *req)
 {
-	if (msg_parse(m->octets, m->len, &m->msg) != MSG_OK ||
-	    m->msg.counts[MSG_ZONE] != 1 ||
-	    update_check(m->octets, &m->msg, &m->shape) != RCODE_NOERROR)
+	if (msg_parse(req->data, req->len, &req->msg) != MSG_OK ||
+	    req->msg.counts[MSG_ZONE] != 1 ||
+	    update_check(req->data, &req->msg, &req->forms) != RCODE_NOERROR)
 		return false;
-	m->targets = plan_targets(conf, &m->msg.zone);
-	return m->targets != 0;
+	req->targets = route_targets(conf, &req->msg.zone);
+	return req->targets != 0;
 }

@@ -14,7 +14,7 @@
 #include "request/response.h"
 #include "stats/stats.h"
 
-enum action { ACTION_DROP, ACTION_REPLY, ACTION_ACCEPT, ACTION_ASK };
+enum action { ACTION_DROP, ACTION_RESPOND, ACTION_UPDATE, ACTION_QUERY };
 
 struct verifier {
 	const struct conf *conf;
@@ -23,13 +23,13 @@ struct verifier {
 };
 
 /* The caller has set octets, len and is_tcp of m. *reply is what to answer with
- * ACTION_REPLY, *cause what to count and to log. */
+ * ACTION_RESPOND, *cause what to count and to log. */
 enum action verify_message(const struct verifier *v, const struct addr *from,
-    struct client_msg *m, struct reply *reply, enum counter *cause);
+    struct request *req, struct response *response, enum counter *cause);
 
 /* Reads an update once more that another worker has verified: octets, len and
  * client are set. False if it is none. */
-bool verify_relayed(const struct conf *conf, struct client_msg *m);
+bool verify_relayed(const struct conf *conf, struct request *req);
 
 /* The context that signs for this client; NULL if client is NULL. */
 struct hmac *verify_hmac(

@@ -52,36 +52,36 @@ worker_stats_free(struct worker_stats *st)
 
 void
 worker_stats_count(struct worker_stats *st, enum counter cause,
-    const struct addr *from, const struct client_msg *m)
+    const struct addr *from, const struct request *req)
 {
 	st->worker.count[cause]++;
 	if (stats_hint(cause) != NULL)
-		worker_log_cause(st, cause, from, m);
+		request_log_cause(st, cause, from, req);
 }
 
 void
 worker_stats_count_key(
-    struct worker_stats *st, const struct client_msg *m, enum key_counter k)
+    struct worker_stats *st, const struct request *req, enum key_counter k)
 {
 	size_t i;
 
-	if (m->client == NULL)
+	if (req->client == NULL)
 		return;
-	i = (size_t)(m->client - st->conf->clients);
+	i = (size_t)(req->client - st->conf->clients);
 	st->keys[i].count[k]++;
 	st->is_key_changed[i] = true;
 }
 
 void
-worker_stats_end(struct worker_stats *st, const struct slot *s,
-    enum counter cause, const struct reply *sent)
+worker_stats_request_done(struct worker_stats *st, const struct slot *s,
+    enum counter cause, const struct response *sent)
 {
 	enum key_counter k;
 
 	if (sent != NULL)
 		stats_answer(&st->worker, sent->rcode);
 	if (cause != STAT_ACCEPTED) {
-		worker_stats_count(st, cause, &s->reply_to.from, &s->msg);
+		worker_stats_count(st, cause, &s->origin.from, &s->msg);
 		k = cause == STAT_REPLAY_ANSWERED ||
 			    cause == STAT_REPLAY_IGNORED
 			? KSTAT_REPEATED
@@ -103,7 +103,7 @@ worker_stats_write(const struct worker_stats *st, const struct stats_frame *f)
 }
 
 void
-worker_stats_probe(
+worker_stats_send_probe(
     const struct worker_stats *st, const struct probe_result *result)
 {
 	struct stats_frame f;
@@ -147,7 +147,7 @@ read_target(
 	v->gauge[TGAUGE_WORKERS_DOWN] =
 	    down_us != 0 && *st->now_us >= down_us + PAUSE_US;
 	v->gauge[TGAUGE_WORKERS_SUSPECT] =
-	    targets_have(st->prober->suspect, target);
+	    targets_contain(st->prober->suspect, target);
 }
 
 static bool

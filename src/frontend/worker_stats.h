@@ -55,23 +55,23 @@ void worker_stats_free(struct worker_stats *st);
 /* Counts a cause. If it has a hint for operators, the log gets a line, too, but
  * not many of one cause. */
 void worker_stats_count(struct worker_stats *st, enum counter cause,
-    const struct addr *from, const struct client_msg *m);
+    const struct addr *from, const struct request *req);
 /* Counts for the key that m names, if we know it. */
 void worker_stats_count_key(
-    struct worker_stats *st, const struct client_msg *m, enum key_counter k);
+    struct worker_stats *st, const struct request *req, enum key_counter k);
 /*
  * A client's message has come to its end: counts that for the worker, for the
  * key, and in the log. cause: STAT_ACCEPTED, or why it was not accepted.
  * sent: the answer; NULL if the client gets none.
  */
-void worker_stats_end(struct worker_stats *st, const struct slot *s,
-    enum counter cause, const struct reply *sent);
+void worker_stats_request_done(struct worker_stats *st, const struct slot *s,
+    enum counter cause, const struct response *sent);
 
 /* To the parent; false if the pipe has no room. */
 bool worker_stats_write(
     const struct worker_stats *st, const struct stats_frame *f);
 /* If the pipe is full, the result is lost: whoever waits for it knows that. */
-void worker_stats_probe(
+void worker_stats_send_probe(
     const struct worker_stats *st, const struct probe_result *result);
 /* As much of the report as the pipe takes; true if that was the rest of it. */
 bool worker_stats_report(struct worker_stats *st);

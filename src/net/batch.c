@@ -2,23 +2,23 @@
 #include "net/batch.h"
 
 uint8_t *
-burst_room(struct burst_out *b)
+batch_reserve(struct batch_out *b)
 {
-	if (b->count == burst_max ||
-	    sizeof(b->octets) - b->used < BURST_ITEM_OCTETS)
+	if (b->count == batch_max ||
+	    sizeof(b->data) - b->used < BATCH_ITEM_SIZE)
 		return NULL;
-	return b->octets + b->used;
+	return b->data + b->used;
 }
 
 void
-burst_add(struct burst_out *b, size_t len)
+batch_add(struct batch_out *b, size_t len)
 {
 	b->lens[b->count++] = len;
 	b->used += len;
 }
 
 void
-burst_clear(struct burst_out *b)
+batch_clear(struct batch_out *b)
 {
 	b->count = b->used = 0;
 }

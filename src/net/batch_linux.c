@@ -13,38 +13,39 @@
 /* They can't be fragmented: this fits into any packet (RFC 8200 5). */
 #define SEGMENT_OCTETS_MAX 1200
 
-const size_t burst_max = BURST_MAX;
+const size_t batch_max = BATCH_MAX;
 
 int
-burst_receive(int fd, struct burst_in *b, struct burst_peer *peers)
+batch_receive(int fd, struct batch_in *b, struct batch_peer *peers)
 {
-	union burst_control controls[BURST_MAX];
-	struct mmsghdr hdrs[BURST_MAX];
-	struct iovec iov[BURST_MAX];
+	union batch_control controls[BATCH_MAX];
+	struct mmsghdr hdrs[BATCH_MAX];
+	struct iovec iov[BATCH_MAX];
 	int n, i;
 
-	for (i = 0; i < BURST_MAX; i++) {
-		iov[i] = (struct iovec){b->octets[i], BURST_ITEM_OCTETS};
+	for (i = 0; i < BATCH_MAX; i++) {
+		iov[i] = (struct iovec){b->data[i], BATCH_ITEM_SIZE};
 		hdrs[i].msg_hdr =
 		    (struct msghdr){.msg_iov = &iov[i], .msg_iovlen = 1};
-		burst_expect(&hdrs[i].msg_hdr, peers != NULL ? &peers[i] : NULL,
-		    &controls[i]);
+		batch_peer_prepare(&hdrs[i].msg_hdr,
+		    peers != NULL ? &peers[i] : NULL, &controls[i]);
 	}
-	n = recvmmsg(fd, hdrs, BURST_MAX, MSG_DONTWAIT, NULL);
+	n = recvmmsg(fd, hdrs, BATCH_MAX, MSG_DONTWAIT, NULL);
 	for (i = 0; i < n; i++) {
 		b->lens[i] = hdrs[i].msg_len;
-		burst_take(&hdrs[i].msg_hdr, peers != NULL ? &peers[i] : NULL);
+		batch_peer_get(
+		    &hdrs[i].msg_hdr, peers != NULL ? &peers[i] : NULL);
 	}
 	return n;
 }
 
 /* How many from this one on have one length; a shorter one can be the last. */
 static size_t
-count_segments(const struct burst_out *b, size_t from)
+count_segments(const struct batch_out *b, size_t from)
 {
 	size_t i = from + 1, len = b->lens[from];
 
-	if (b->is_segmenting_refused || len == 0 || len > SEGMENT_OCTETS_MAX)
+	if (b->is_gso_disabled || len == 0 || len > SEGMENT_OCTETS_MAX)
 		return 1;
 	while (i < b->count && b->lens[i] == len)
 		i++;
@@ -54,30 +55,30 @@ count_segments(const struct burst_out *b, size_t from)
 }
 
 int
-burst_send(
-    int fd, struct burst_out *b, size_t from, const struct burst_peer *peers)
+batch_send(
+    int fd, struct batch_out *b, size_t from, const struct batch_peer *peers)
 {
-	union burst_control controls[BURST_MAX];
-	struct mmsghdr hdrs[BURST_MAX];
-	struct iovec iov[BURST_MAX];
-	size_t counts[BURST_MAX] = {0}; /* datagrams of each packet */
-	uint8_t *octets = b->octets;
+	union batch_control controls[BATCH_MAX];
+	struct mmsghdr hdrs[BATCH_MAX];
+	struct iovec iov[BATCH_MAX];
+	size_t counts[BATCH_MAX] = {0}; /* datagrams of each packet */
+	uint8_t *data = b->data;
 	int n, sent, taken = 0;
 	uint16_t segment;
 	size_t i, end;
 
 	for (i = 0; i < from; i++)
-		octets += b->lens[i];
+		data += b->lens[i];
 	for (n = 0; i < b->count; n++) {
 		struct msghdr *msg;
 
 		hdrs[n].msg_hdr =
 		    (struct msghdr){.msg_iov = &iov[n], .msg_iovlen = 1};
 		msg = &hdrs[n].msg_hdr;
-		iov[n] = (struct iovec){octets, 0};
+		iov[n] = (struct iovec){data, 0};
 		counts[n] = peers == NULL ? count_segments(b, i) : 1;
 		if (peers != NULL) {
-			burst_address(msg, &peers[i], &controls[n]);
+			batch_peer_set(msg, &peers[i], &controls[n]);
 		} else if (counts[n] > 1) {
 			segment = (uint16_t)b->lens[i];
 			cmsg_put(msg, &controls[n], IPPROTO_UDP, UDP_SEGMENT,
@@ -85,14 +86,14 @@ burst_send(
 		}
 		for (end = i + counts[n]; i < end; i++)
 			iov[n].iov_len += b->lens[i];
-		octets += iov[n].iov_len;
+		data += iov[n].iov_len;
 	}
 	sent = sendmmsg(fd, hdrs, (unsigned)n, MSG_NOSIGNAL);
 	/* A kernel that knows no segments, or a device that can't do them. */
 	if (sent == -1 && counts[0] > 1 &&
 	    (errno == EINVAL || errno == EIO || errno == EMSGSIZE)) {
-		b->is_segmenting_refused = true;
-		return burst_send(fd, b, from, peers);
+		b->is_gso_disabled = true;
+		return batch_send(fd, b, from, peers);
 	}
 	for (n = 0; n < sent; n++)
 		taken += (int)counts[n];

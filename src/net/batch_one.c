@@ -2,35 +2,35 @@
 /* Where no call takes more than one datagram. */
 #include "net/batch_peer.h"
 
-const size_t burst_max = 1;
+const size_t batch_max = 1;
 
 int
-burst_receive(int fd, struct burst_in *b, struct burst_peer *peers)
+batch_receive(int fd, struct batch_in *b, struct batch_peer *peers)
 {
-	union burst_control control;
-	struct iovec iov = {b->octets[0], BURST_ITEM_OCTETS};
+	union batch_control control;
+	struct iovec iov = {b->data[0], BATCH_ITEM_SIZE};
 	struct msghdr msg = {.msg_iov = &iov, .msg_iovlen = 1};
 	ssize_t n;
 
-	burst_expect(&msg, peers, &control);
+	batch_peer_prepare(&msg, peers, &control);
 	n = recvmsg(fd, &msg, 0);
 	if (n == -1)
 		return -1;
 	b->lens[0] = (size_t)n;
-	burst_take(&msg, peers);
+	batch_peer_get(&msg, peers);
 	return 1;
 }
 
 int
-burst_send(
-    int fd, struct burst_out *b, size_t from, const struct burst_peer *peers)
+batch_send(
+    int fd, struct batch_out *b, size_t from, const struct batch_peer *peers)
 {
-	union burst_control control;
-	struct iovec iov = {b->octets, b->lens[0]};
+	union batch_control control;
+	struct iovec iov = {b->data, b->lens[0]};
 	struct msghdr msg = {.msg_iov = &iov, .msg_iovlen = 1};
 
 	/* There is no other: from is 0. */
 	(void)from;
-	burst_address(&msg, peers, &control);
+	batch_peer_set(&msg, peers, &control);
 	return sendmsg(fd, &msg, MSG_NOSIGNAL) == -1 ? -1 : 1;
 }

@@ -20,15 +20,15 @@ waited_us(struct msghdr *msg)
 	if (cmsg == NULL)
 		return 0;
 	memcpy(&came, CMSG_DATA(cmsg), sizeof(came));
-	wall_stamp(&now);
+	wall_timespec(&now);
 	us = (int64_t)(now.tv_sec - came.tv_sec) * 1000000 +
 	     now.tv_nsec / 1000 - came.tv_usec;
 	return us > 0 ? (uint64_t)us : 0;
 }
 
 void
-burst_expect(
-    struct msghdr *msg, struct burst_peer *peer, union burst_control *control)
+batch_peer_prepare(
+    struct msghdr *msg, struct batch_peer *peer, union batch_control *control)
 {
 	if (peer == NULL)
 		return;
@@ -40,7 +40,7 @@ burst_expect(
 }
 
 void
-burst_take(struct msghdr *msg, struct burst_peer *peer)
+batch_peer_get(struct msghdr *msg, struct batch_peer *peer)
 {
 	if (peer == NULL)
 		return;
@@ -50,8 +50,8 @@ burst_take(struct msghdr *msg, struct burst_peer *peer)
 }
 
 void
-burst_address(struct msghdr *msg, const struct burst_peer *peer,
-    union burst_control *control)
+batch_peer_set(struct msghdr *msg, const struct batch_peer *peer,
+    union batch_control *control)
 {
 	if (peer == NULL)
 		return;

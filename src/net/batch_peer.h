@@ -12,18 +12,17 @@
 #include "net/batch.h"
 #include "net/pktinfo.h"
 
-union burst_control {
+union batch_control {
 	struct cmsghdr align;
-	uint8_t
-	    octets[PKTINFO_CONTROL_MAX + CMSG_SPACE(sizeof(struct timeval))];
+	uint8_t data[PKTINFO_CONTROL_MAX + CMSG_SPACE(sizeof(struct timeval))];
 };
 
 /* Before msg receives, and when it has. peer may be NULL. */
-void burst_expect(
-    struct msghdr *msg, struct burst_peer *peer, union burst_control *control);
-void burst_take(struct msghdr *msg, struct burst_peer *peer);
+void batch_peer_prepare(
+    struct msghdr *msg, struct batch_peer *peer, union batch_control *control);
+void batch_peer_get(struct msghdr *msg, struct batch_peer *peer);
 /* Before msg is sent. It and peer stay where they are until then. */
-void burst_address(struct msghdr *msg, const struct burst_peer *peer,
-    union burst_control *control);
+void batch_peer_set(struct msghdr *msg, const struct batch_peer *peer,
+    union batch_control *control);
 
 #endif

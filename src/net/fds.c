@@ -12,15 +12,15 @@
 
 union control {
 	struct cmsghdr head;
-	unsigned char octets[CMSG_SPACE(FDS_MAX * sizeof(int))];
+	unsigned char data[CMSG_SPACE(FDS_MAX * sizeof(int))];
 };
 
 bool
-fds_send(int sock, const void *octets, size_t len, const int *fds, size_t nfds)
+fds_send(int sock, const void *data, size_t len, const int *fds, size_t nfds)
 {
 	union control control;
 	/* struct iovec is not const, but only read here. */
-	struct iovec iov = {(void *)(uintptr_t)octets, len};
+	struct iovec iov = {(void *)(uintptr_t)data, len};
 	struct msghdr msg = {.msg_iov = &iov, .msg_iovlen = 1};
 
 	if (nfds > 0)
@@ -30,10 +30,10 @@ fds_send(int sock, const void *octets, size_t len, const int *fds, size_t nfds)
 }
 
 ssize_t
-fds_receive(int sock, void *octets, size_t cap, int fds[FDS_MAX], size_t *nfds)
+fds_receive(int sock, void *data, size_t cap, int fds[FDS_MAX], size_t *nfds)
 {
 	union control control;
-	struct iovec iov = {octets, cap};
+	struct iovec iov = {data, cap};
 	struct msghdr msg = {.msg_iov = &iov,
 	    .msg_iovlen = 1,
 	    .msg_control = &control,

@@ -15,9 +15,9 @@
 
 /* All of it, or false with errno. */
 bool fds_send(
-    int sock, const void *octets, size_t len, const int *fds, size_t nfds);
+    int sock, const void *data, size_t len, const int *fds, size_t nfds);
 /* As recv; what came along is close-on-exec, and the caller's to close. */
 ssize_t fds_receive(
-    int sock, void *octets, size_t cap, int fds[FDS_MAX], size_t *nfds);
+    int sock, void *data, size_t cap, int fds[FDS_MAX], size_t *nfds);
 
 #endif

@@ -30,7 +30,7 @@ queue_free(struct queue *q)
 }
 
 bool
-queue_put(struct queue *q, const void *item)
+queue_push(struct queue *q, const void *item)
 {
 	size_t tail = atomic_load_explicit(&q->tail, memory_order_relaxed);
 	size_t head = atomic_load_explicit(&q->head, memory_order_acquire);
@@ -38,13 +38,13 @@ queue_put(struct queue *q, const void *item)
 	if (tail - head > q->mask)
 		return false;
 	memcpy(q->items + (tail & q->mask) * q->item_len, item, q->item_len);
-	/* In one order with is_asleep: see bell_doze. */
+	/* In one order with is_sleeping: see wakeup_begin_wait. */
 	atomic_store(&q->tail, tail + 1);
 	return true;
 }
 
 bool
-queue_take(struct queue *q, void *item)
+queue_pop(struct queue *q, void *item)
 {
 	size_t head = atomic_load_explicit(&q->head, memory_order_relaxed);
 
@@ -63,9 +63,9 @@ queue_is_empty(struct queue *q)
 }
 
 bool
-bell_init(struct bell *b)
+wakeup_init(struct wakeup *b)
 {
-	atomic_init(&b->is_asleep, false);
+	atomic_init(&b->is_sleeping, false);
 	atomic_init(&b->is_stopping, false);
 	if (sock_pipe(b->fds) == -1) {
 		b->fds[0] = b->fds[1] = -1;
@@ -75,7 +75,7 @@ bell_init(struct bell *b)
 }
 
 void
-bell_free(struct bell *b)
+wakeup_free(struct wakeup *b)
 {
 	if (b->fds[0] != -1) {
 		sock_close(b->fds[0]);
@@ -85,17 +85,17 @@ bell_free(struct bell *b)
 }
 
 void
-bell_ring(struct bell *b)
+wakeup_signal(struct wakeup *b)
 {
 	/* If it fails, the next ring shall try again. A full pipe has been
 	 * rung already. */
-	if (atomic_exchange(&b->is_asleep, false) &&
+	if (atomic_exchange(&b->is_sleeping, false) &&
 	    sock_write(b->fds[1], "", 1) == -1)
-		atomic_store(&b->is_asleep, true);
+		atomic_store(&b->is_sleeping, true);
 }
 
 void
-bell_stop(struct bell *b)
+wakeup_stop(struct wakeup *b)
 {
 	atomic_store(&b->is_stopping, true);
 	/* A full pipe wakes it, too. */
@@ -105,20 +105,20 @@ bell_stop(struct bell *b)
 /*
  * Either the producer's put comes before this store, and the consumer's
  * look at the queue sees the item; or it comes behind, and the producer
- * sees is_asleep. All four accesses are sequentially consistent.
+ * sees is_sleeping. All four accesses are sequentially consistent.
  */
 void
-bell_doze(struct bell *b)
+wakeup_begin_wait(struct wakeup *b)
 {
-	atomic_store(&b->is_asleep, true);
+	atomic_store(&b->is_sleeping, true);
 }
 
 void
-bell_rise(struct bell *b, bool is_readable)
+wakeup_end_wait(struct wakeup *b, bool is_readable)
 {
 	char drain[16];
 
-	atomic_store(&b->is_asleep, false);
+	atomic_store(&b->is_sleeping, false);
 	while (is_readable &&
 	       sock_read(b->fds[0], drain, sizeof(drain)) == sizeof(drain))
 		continue;

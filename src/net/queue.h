@@ -24,26 +24,26 @@ struct queue {
 /* Room for at least capacity items of item_len octets. */
 bool queue_init(struct queue *q, size_t capacity, size_t item_len);
 void queue_free(struct queue *q);
-bool queue_put(struct queue *q, const void *item); /* the producer */
-bool queue_take(struct queue *q, void *item); /* the consumer */
+bool queue_push(struct queue *q, const void *item); /* the producer */
+bool queue_pop(struct queue *q, void *item); /* the consumer */
 bool queue_is_empty(struct queue *q); /* either; exact for the consumer */
 
-struct bell {
-	atomic_bool is_asleep;
+struct wakeup {
+	atomic_bool is_sleeping;
 	atomic_bool is_stopping; /* the consumer's thread shall end */
 	int fds[2]; /* the consumer polls fds[0] */
 };
 
-bool bell_init(struct bell *b);
-void bell_free(struct bell *b);
-/* After queue_put, once for any number of items; any thread. */
-void bell_ring(struct bell *b);
+bool wakeup_init(struct wakeup *b);
+void wakeup_free(struct wakeup *b);
+/* After queue_push, once for any number of items; any thread. */
+void wakeup_signal(struct wakeup *b);
 /* Ends the consumer's thread, even if it is just about to fall asleep. */
-void bell_stop(struct bell *b);
-/* The consumer: bell_doze, then look at its queues once more, then poll
- * (without waiting if one is not empty), then bell_rise with what poll
+void wakeup_stop(struct wakeup *b);
+/* The consumer: wakeup_begin_wait, then look at its queues once more, then poll
+ * (without waiting if one is not empty), then wakeup_end_wait with what poll
  * found: a ring can reach the pipe later than it is noticed. */
-void bell_doze(struct bell *b);
-void bell_rise(struct bell *b, bool is_readable);
+void wakeup_begin_wait(struct wakeup *b);
+void wakeup_end_wait(struct wakeup *b, bool is_readable);
 
 #endif

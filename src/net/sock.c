@@ -114,10 +114,10 @@ sock_listen_udp(const struct addr *local, bool is_shared)
 	ask_for_room(fd);
 	/* What waits for one process may be too old when that looks: see
 	 * waited_us in net/batch.h. */
-	if (is_shared &&
-	    (setsockopt(fd, SOL_SOCKET, SO_SPREAD, &on, sizeof(on)) == -1 ||
-		setsockopt(fd, SOL_SOCKET, SO_TIMESTAMP, &on, sizeof(on)) ==
-		    -1))
+	if (is_shared && (setsockopt(fd, SOL_SOCKET, SO_LOAD_BALANCE, &on,
+			      sizeof(on)) == -1 ||
+			     setsockopt(fd, SOL_SOCKET, SO_TIMESTAMP, &on,
+				 sizeof(on)) == -1))
 		return close_failed(fd);
 	if (addr_is_wildcard(local) && !pktinfo_enable(fd, local->sa.sa_family))
 		return close_failed(fd);
@@ -140,7 +140,7 @@ sock_listen_tcp(const struct addr *local)
 }
 
 int
-sock_local(int fd, struct addr *out)
+sock_local_addr(int fd, struct addr *out)
 {
 	socklen_t len = sizeof(*out);
 
@@ -156,7 +156,7 @@ sock_is_listener(int fd, bool *is_tcp)
 	struct addr local;
 
 	if (getsockopt(fd, SOL_SOCKET, SO_TYPE, &type, &len) == -1 ||
-	    sock_local(fd, &local) == -1 || addr_port(&local) == 0)
+	    sock_local_addr(fd, &local) == -1 || addr_port(&local) == 0)
 		return false;
 	*is_tcp = type == SOCK_STREAM;
 	len = sizeof(listens);
@@ -168,7 +168,7 @@ sock_is_listener(int fd, bool *is_tcp)
 }
 
 bool
-sock_mend_listener(int fd, bool is_tcp)
+sock_restore_listener(int fd, bool is_tcp)
 {
 	const struct sockaddr nobody = {.sa_family = AF_UNSPEC};
 	struct addr to;
@@ -178,7 +178,7 @@ sock_mend_listener(int fd, bool is_tcp)
 		return listen(fd, TCP_BACKLOG) == 0;
 	if (getpeername(fd, &to.sa, &len) == 0)
 		(void)connect(fd, &nobody, sizeof(nobody));
-	if (sock_local(fd, &to) == -1)
+	if (sock_local_addr(fd, &to) == -1)
 		return false;
 	/* Only who sends learns of a shutdown. Port 9 is that of "discard". */
 	addr_set_port(&to, 9);
@@ -238,7 +238,7 @@ sock_close(int fd)
 }
 
 void
-sock_close_now(int fd)
+sock_abort(int fd)
 {
 	struct linger reset = {.l_onoff = 1, .l_linger = 0};
 
@@ -248,7 +248,7 @@ sock_close_now(int fd)
 }
 
 void
-sock_confirm_at_once(int fd)
+sock_quickack(int fd)
 {
 #ifdef TCP_QUICKACK
 	int on = 1;
@@ -260,15 +260,15 @@ sock_confirm_at_once(int fd)
 }
 
 ssize_t
-sock_receive(int fd, void *octets, size_t cap)
+sock_receive(int fd, void *data, size_t cap)
 {
-	return recv(fd, octets, cap, 0);
+	return recv(fd, data, cap, 0);
 }
 
 ssize_t
-sock_send(int fd, const void *octets, size_t len)
+sock_send(int fd, const void *data, size_t len)
 {
-	return send(fd, octets, len, MSG_NOSIGNAL);
+	return send(fd, data, len, MSG_NOSIGNAL);
 }
 
 int
@@ -308,7 +308,7 @@ sock_poll(struct pollfd *pfd, size_t n, uint64_t until_us)
 }
 
 int
-sock_end_sending(int fd)
+sock_shutdown_write(int fd)
 {
 	return shutdown(fd, SHUT_WR);
 }
@@ -322,7 +322,7 @@ packet_of(struct iovec iov[PARTS_MAX], const struct sock_part *parts, size_t n)
 	size_t i;
 
 	for (i = 0; i < n && i < PARTS_MAX; i++)
-		iov[i] = (struct iovec){parts[i].octets, parts[i].len};
+		iov[i] = (struct iovec){parts[i].data, parts[i].len};
 	msg.msg_iovlen = i;
 	return msg;
 }
@@ -349,19 +349,19 @@ sock_receive_packet(
 }
 
 ssize_t
-sock_write(int fd, const void *octets, size_t len)
+sock_write(int fd, const void *data, size_t len)
 {
-	return write(fd, octets, len);
+	return write(fd, data, len);
 }
 
 ssize_t
-sock_read(int fd, void *octets, size_t len)
+sock_read(int fd, void *data, size_t len)
 {
-	return read(fd, octets, len);
+	return read(fd, data, len);
 }
 
 int
-sock_connect_local(const char *path, int type)
+sock_connect_unix(const char *path, int type)
 {
 	struct sockaddr_un sun = {.sun_family = AF_UNIX};
 	size_t len = strlen(path);

@@ -16,11 +16,11 @@
 
 #include "base/addr.h"
 
-/* A UDP listener. is_shared: SO_SPREAD, for one socket per worker. */
+/* A UDP listener. is_shared: SO_LOAD_BALANCE, for one socket per worker. */
 int sock_listen_udp(const struct addr *local, bool is_shared);
 int sock_listen_tcp(const struct addr *local);
 /* The address that a socket is bound to, the kernel's choices filled in. */
-int sock_local(int fd, struct addr *out);
+int sock_local_addr(int fd, struct addr *out);
 /* Connected, with a source port of the kernel's choice, and such an address if
  * that is NULL or AF_UNSPEC. */
 int sock_connect_udp(const struct addr *remote, const struct addr *source);
@@ -30,21 +30,21 @@ int sock_connect_tcp(const struct addr *remote, const struct addr *source);
 bool sock_is_listener(int fd, bool *is_tcp);
 /* Undoes what others who have the same listener can do to it: connect it, or
  * shut it down. False: a new one is needed. */
-bool sock_mend_listener(int fd, bool is_tcp);
+bool sock_restore_listener(int fd, bool is_tcp);
 /* On a connection, as recv and send; no signal if it has ended. */
-ssize_t sock_receive(int fd, void *octets, size_t cap);
-ssize_t sock_send(int fd, const void *octets, size_t len);
+ssize_t sock_receive(int fd, void *data, size_t cap);
+ssize_t sock_send(int fd, const void *data, size_t len);
 /* Blocking, of this type, to a local socket: a path, or "@name" in Linux's
  * abstract namespace. */
-int sock_connect_local(const char *path, int type);
+int sock_connect_unix(const char *path, int type);
 int sock_error(int fd); /* and clears it; 0 if there is none */
 int sock_accept(int fd, struct addr *from);
 void sock_close(int fd);
 /* Of a TCP connection: what the peer has not read yet, it never will. */
-void sock_close_now(int fd);
+void sock_abort(int fd);
 /* Has the peer's next octets confirmed at once: a peer that waits for that
  * before it sends its next small answer would wait for 40 ms. */
-void sock_confirm_at_once(int fd);
+void sock_quickack(int fd);
 int sock_set_flags(int fd); /* non-blocking, close-on-exec; -1 and closed */
 /* Both ends non-blocking and close-on-exec. */
 int sock_pipe(int fds[2]);
@@ -56,10 +56,10 @@ int sock_packet_pair(int fds[2]);
 void sock_poll(struct pollfd *pfd, size_t n, uint64_t until_us);
 
 /* The peer reads an end of file; what it sends can still be received. */
-int sock_end_sending(int fd);
+int sock_shutdown_write(int fd);
 /* A packet of several parts, whole or not at all. */
 struct sock_part {
-	void *octets;
+	void *data;
 	size_t len;
 };
 bool sock_send_packet(int fd, const struct sock_part *parts, size_t n);
@@ -68,8 +68,8 @@ bool sock_receive_packet(
     int fd, const struct sock_part *parts, size_t n, size_t *len);
 /* To or from a pipe: at most _POSIX_PIPE_BUF octets are written whole, or not
  * at all. */
-ssize_t sock_write(int fd, const void *octets, size_t len);
-ssize_t sock_read(int fd, void *octets, size_t len);
+ssize_t sock_write(int fd, const void *data, size_t len);
+ssize_t sock_read(int fd, void *data, size_t len);
 
 /* EAGAIN, EINTR and the like: nothing is wrong, poll again. */
 bool sock_is_transient(int error);

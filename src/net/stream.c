@@ -40,17 +40,17 @@ stream_next(struct stream_in *in, size_t *len)
 	const uint8_t *next = in->buf + in->start;
 	size_t have = in->end - in->start;
 
-	if (have < STREAM_LEN_OCTETS)
+	if (have < STREAM_PREFIX_LEN)
 		return NULL;
 	*len = (size_t)next[0] << 8 | next[1];
-	if (have - STREAM_LEN_OCTETS < *len)
+	if (have - STREAM_PREFIX_LEN < *len)
 		return NULL;
-	in->start += STREAM_LEN_OCTETS + *len;
-	return next + STREAM_LEN_OCTETS;
+	in->start += STREAM_PREFIX_LEN + *len;
+	return next + STREAM_PREFIX_LEN;
 }
 
 bool
-stream_is_whole(const struct stream_in *in)
+stream_has_message(const struct stream_in *in)
 {
 	struct stream_in copy = *in;
 	size_t len;
@@ -59,21 +59,21 @@ stream_is_whole(const struct stream_in *in)
 }
 
 bool
-stream_is_partial(const struct stream_in *in)
+stream_has_data(const struct stream_in *in)
 {
 	return in->start != in->end;
 }
 
 bool
-stream_has_room(const struct stream_out *out, size_t len)
+stream_has_space(const struct stream_out *out, size_t len)
 {
-	return out->cap - (out->end - out->start) >= len + STREAM_LEN_OCTETS;
+	return out->cap - (out->end - out->start) >= len + STREAM_PREFIX_LEN;
 }
 
 bool
 stream_put(struct stream_out *out, const uint8_t *msg, size_t len)
 {
-	if (!stream_has_room(out, len))
+	if (!stream_has_space(out, len))
 		return false;
 	compact(out->buf, &out->start, &out->end);
 	out->buf[out->end++] = (uint8_t)(len >> 8);

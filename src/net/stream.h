@@ -12,8 +12,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define STREAM_LEN_OCTETS 2
-#define STREAM_OCTETS_MAX (STREAM_LEN_OCTETS + 65535)
+#define STREAM_PREFIX_LEN 2
+#define STREAM_FRAME_MAX (STREAM_PREFIX_LEN + 65535)
 
 enum stream_io {
 	STREAM_OK, /* something moved, or there was nothing to do */
@@ -23,7 +23,7 @@ enum stream_io {
 };
 
 /* Received octets that no message has been made of yet are
- * buf[start, end). cap is at least STREAM_OCTETS_MAX. */
+ * buf[start, end). cap is at least STREAM_FRAME_MAX. */
 struct stream_in {
 	uint8_t *buf;
 	size_t cap;
@@ -45,12 +45,12 @@ enum stream_io stream_fill(struct stream_in *in, int fd);
 /* The next whole message, or NULL. */
 const uint8_t *stream_next(struct stream_in *in, size_t *len);
 /* Is there one? */
-bool stream_is_whole(const struct stream_in *in);
+bool stream_has_message(const struct stream_in *in);
 /* Is there anything, be it a part of one? */
-bool stream_is_partial(const struct stream_in *in);
+bool stream_has_data(const struct stream_in *in);
 
 /* Room for a message of len octets, behind what is queued? */
-bool stream_has_room(const struct stream_out *out, size_t len);
+bool stream_has_space(const struct stream_out *out, size_t len);
 /* Queues it; false: there is no room. */
 bool stream_put(struct stream_out *out, const uint8_t *msg, size_t len);
 /* STREAM_OK once all is sent. */

@@ -54,7 +54,7 @@ pid_file_lock(struct pid_file *f)
 		    f->path);
 		return false;
 	}
-	f->is_ours = true;
+	f->is_locked = true;
 	len = snprintf(pid, sizeof(pid), "%ld\n", (long)getpid());
 	if (ftruncate(f->fd, 0) == -1 ||
 	    pwrite(f->fd, pid, (size_t)len, 0) != len) {
@@ -65,18 +65,18 @@ pid_file_lock(struct pid_file *f)
 }
 
 void
-pid_file_leave(struct pid_file *f)
+pid_file_unlock(struct pid_file *f)
 {
 	if (f->fd != -1)
 		close(f->fd);
 	f->fd = -1;
-	f->is_ours = false;
+	f->is_locked = false;
 }
 
 void
 pid_file_remove(struct pid_file *f)
 {
-	if (f->is_ours && unlink(f->path) == -1 && ftruncate(f->fd, 0) == -1)
+	if (f->is_locked && unlink(f->path) == -1 && ftruncate(f->fd, 0) == -1)
 		log_warn("%s: %s", f->path, strerror(errno));
-	pid_file_leave(f);
+	pid_file_unlock(f);
 }

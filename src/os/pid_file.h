@@ -11,7 +11,7 @@
 struct pid_file {
 	const char *path; /* NULL: there is none */
 	int fd; /* its lock ends when this is closed */
-	bool is_ours; /* locked */
+	bool is_locked; /* locked */
 };
 
 /* Makes the file if need be; path as in struct pid_file. */
@@ -19,7 +19,7 @@ bool pid_file_open(struct pid_file *f, const char *path);
 /* Locks it, unless another daemon has it, and writes our process's number. */
 bool pid_file_lock(struct pid_file *f);
 /* Lets another daemon lock it. */
-void pid_file_leave(struct pid_file *f);
+void pid_file_unlock(struct pid_file *f);
 /* If it is ours, removes it, or empties it in a directory that is not ours any
  * more. */
 void pid_file_remove(struct pid_file *f);

@@ -31,7 +31,7 @@ child_init(struct child *c, size_t index, const struct child_sink *sink)
 {
 	*c = (struct child){.index = index,
 	    .stats_fd = -1,
-	    .lines_fd = -1,
+	    .log_fd = -1,
 	    .msg_fd = -1,
 	    .sink = sink};
 }
@@ -49,15 +49,15 @@ open_pipes(struct child *c, struct worker_setup *setup)
 {
 	int fds[2];
 
-	setup->stats_fd = setup->lines_fd = setup->msg_fd = -1;
+	setup->stats_fd = setup->log_fd = setup->msg_fd = -1;
 	if (sock_pipe(fds) == -1)
 		return false;
 	c->stats_fd = fds[0];
 	setup->stats_fd = fds[1];
 	if (sock_packet_pair(fds) == -1)
 		return false;
-	c->lines_fd = fds[0];
-	setup->lines_fd = fds[1];
+	c->log_fd = fds[0];
+	setup->log_fd = fds[1];
 	if (sock_pipe(fds) == -1)
 		return false;
 	setup->msg_fd = fds[0];
@@ -81,7 +81,7 @@ child_fork(struct child *c, struct worker_setup *setup)
 		log_error("worker %zu can't be started: %s", c->index,
 		    strerror(errno));
 	close_one(&setup->stats_fd);
-	close_one(&setup->lines_fd);
+	close_one(&setup->log_fd);
 	close_one(&setup->msg_fd);
 	if (pid == -1) {
 		child_close(c);
@@ -89,8 +89,8 @@ child_fork(struct child *c, struct worker_setup *setup)
 	}
 	c->pid = pid;
 	c->is_ready = false;
-	c->is_told = true;
-	c->started_us = c->heard_us = mono_us();
+	c->has_settings = true;
+	c->started_us = c->last_seen_us = mono_us();
 	return pid;
 }
 
@@ -101,16 +101,16 @@ child_run(const struct worker_setup *setup)
 	size_t n = 0, i;
 
 	keep[n++] = setup->stats_fd;
-	keep[n++] = setup->lines_fd;
+	keep[n++] = setup->log_fd;
 	keep[n++] = setup->msg_fd;
 	if (setup->lock_fd != -1)
 		keep[n++] = setup->lock_fd;
 	for (i = 0; i < setup->conf->workers; i++)
 		keep[n++] = setup->relays->fds[i][i != setup->index];
 	for (i = 0; i < setup->listen->count; i++)
-		n += listen_share(&setup->listen->listeners[i], setup->index,
-		    setup->conf->workers, keep + n);
-	privs_close_all_but(keep, n);
+		n += listen_worker_fds(&setup->listen->listeners[i],
+		    setup->index, setup->conf->workers, keep + n);
+	privs_close_fds_except(keep, n);
 	signals_reset_in_worker();
 	signals_unblock();
 	setproctitle("worker %zu", setup->index);
@@ -135,12 +135,12 @@ child_close(struct child *c)
 {
 	c->pid = 0;
 	close_one(&c->stats_fd);
-	close_one(&c->lines_fd);
+	close_one(&c->log_fd);
 	close_one(&c->msg_fd);
 }
 
 void
-child_schedule(struct child *c)
+child_schedule_restart(struct child *c)
 {
 	uint64_t now = mono_us(), delay = BACKOFF_MAX_US;
 
@@ -174,7 +174,7 @@ may_log(struct child *c, unsigned kind)
 	uint64_t now = mono_us();
 
 	if (kind == LEVEL_INFO || kind == LEVEL_DEBUG)
-		return log_is_on((enum log_level)kind);
+		return log_is_enabled((enum log_level)kind);
 	if (now >= c->lines_until_us) {
 		if (c->nlines > LINES_MAX)
 			log_warn("worker %zu: %u more lines were left out",
@@ -205,16 +205,16 @@ child_read(struct child *c)
 			kill_sender(c, &c->stats_fd);
 			break;
 		}
-		c->heard_us = mono_us();
+		c->last_seen_us = mono_us();
 		if (f.type == FRAME_READY)
 			c->is_ready = true;
 		if (f.type == FRAME_PROBE)
-			c->sink->probed(c->sink->arg, &probe);
+			c->sink->probe_done(c->sink->arg, &probe);
 	}
-	while (c->lines_fd != -1 && lines-- > 0 &&
-	       (n = recv(c->lines_fd, &packet, sizeof(packet), 0)) > 0) {
+	while (c->log_fd != -1 && lines-- > 0 &&
+	       (n = recv(c->log_fd, &packet, sizeof(packet), 0)) > 0) {
 		if (!log_packet_text(&packet, (size_t)n, text))
-			kill_sender(c, &c->lines_fd);
+			kill_sender(c, &c->log_fd);
 		else if (packet.kind == LOG_WATCH)
 			c->sink->watch(c->sink->arg, text);
 		else if (may_log(c, packet.kind))
@@ -226,14 +226,14 @@ child_read(struct child *c)
 }
 
 void
-child_poll(const struct child *c, struct pollfd pfd[CHILD_PFDS])
+child_prepare_poll(const struct child *c, struct pollfd pfd[CHILD_PFDS])
 {
 	pfd[0] = (struct pollfd){.fd = c->stats_fd, .events = POLLIN};
-	pfd[1] = (struct pollfd){.fd = c->lines_fd, .events = POLLIN};
+	pfd[1] = (struct pollfd){.fd = c->log_fd, .events = POLLIN};
 }
 
 void
-child_ready(struct child *c, const struct pollfd pfd[CHILD_PFDS])
+child_handle_events(struct child *c, const struct pollfd pfd[CHILD_PFDS])
 {
 	if (((pfd[0].revents | pfd[1].revents) & POLLIN) != 0)
 		child_read(c);
@@ -241,5 +241,5 @@ child_ready(struct child *c, const struct pollfd pfd[CHILD_PFDS])
 	if ((pfd[0].revents & (POLLIN | POLLHUP)) == POLLHUP)
 		close_one(&c->stats_fd);
 	if ((pfd[1].revents & (POLLIN | POLLHUP)) == POLLHUP)
-		close_one(&c->lines_fd);
+		close_one(&c->log_fd);
 }

@@ -26,7 +26,7 @@
 /* Who is told of lines for "watch", and of probes that are done. */
 struct child_sink {
 	void (*watch)(void *arg, const char *text);
-	void (*probed)(void *arg, const struct probe_result *result);
+	void (*probe_done)(void *arg, const struct probe_result *result);
 	void *arg;
 };
 
@@ -34,13 +34,13 @@ struct child {
 	pid_t pid; /* 0: not running */
 	size_t index;
 	int stats_fd; /* brings its counters */
-	int lines_fd; /* brings its log */
+	int log_fd; /* brings its log */
 	int msg_fd; /* to it; closing it means: finish and end */
 	bool is_ready;
-	bool is_told; /* the live settings have reached it */
+	bool has_settings; /* the live settings have reached it */
 	unsigned failures; /* in a row */
 	uint64_t started_us;
-	uint64_t heard_us;
+	uint64_t last_seen_us;
 	uint64_t restart_us;
 	unsigned nlines; /* of its log, in the interval that ends then: */
 	uint64_t lines_until_us;
@@ -61,11 +61,11 @@ void child_kill(struct child *c);
 /* Called once the process is gone. */
 void child_close(struct child *c);
 /* After a failure: sets restart_us, later with each one in a row. */
-void child_schedule(struct child *c);
+void child_schedule_restart(struct child *c);
 
-void child_poll(const struct child *c, struct pollfd pfd[CHILD_PFDS]);
+void child_prepare_poll(const struct child *c, struct pollfd pfd[CHILD_PFDS]);
 /* Reads what poll has found. */
-void child_ready(struct child *c, const struct pollfd pfd[CHILD_PFDS]);
+void child_handle_events(struct child *c, const struct pollfd pfd[CHILD_PFDS]);
 /* Reads whatever the worker has sent. */
 void child_read(struct child *c);
 

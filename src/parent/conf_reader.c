@@ -34,9 +34,9 @@ struct reader_msg {
  * too long. */
 
 static bool
-send_octets(int fd, const void *octets, size_t len)
+send_octets(int fd, const void *data, size_t len)
 {
-	const char *at = octets;
+	const char *at = data;
 	ssize_t n;
 
 	while (len > 0) {
@@ -71,13 +71,14 @@ run_child(int fd, struct conf *conf, const char *file)
 	struct reader_msg msg = {.kind = READER_NO_CONF};
 
 	/* Nobody else would end it, nor free the sockets that it has. */
-	(void)compat_signal_on_orphaning(SIGKILL);
+	(void)compat_set_pdeathsig(SIGKILL);
 	/* libconfig's last words name no file. */
-	detach_leave_terminal();
+	detach_redirect_stdio();
 	if (conf_load(conf, file, &sink))
 		msg.kind = READER_CONF;
 	if (!send_octets(fd, &msg, sizeof(msg)) ||
-	    (msg.kind == READER_CONF && !send_octets(fd, conf, conf->octets)))
+	    (msg.kind == READER_CONF &&
+		!send_octets(fd, conf, conf->used_size)))
 		_exit(1);
 	conf_free(conf);
 	_exit(0);
@@ -92,10 +93,10 @@ struct receiver {
 };
 
 static bool
-receive_octets(struct receiver *r, void *octets, size_t len)
+receive_octets(struct receiver *r, void *data, size_t len)
 {
 	struct pollfd pfd = {.fd = r->fd, .events = POLLIN};
-	char *at = octets;
+	char *at = data;
 	int timeout_ms, ready;
 	ssize_t n;
 
@@ -146,17 +147,17 @@ receive_conf(
 
 	while (receive_octets(&r, &msg, sizeof(msg)) &&
 	       msg.kind == READER_COMPLAINT)
-		sink->complain(
+		sink->report(
 		    sink->arg, msg.severity, msg.file, msg.line, msg.message);
 	if (r.error == 0 && msg.kind == READER_NO_CONF)
 		return false;
 	/* The struct comes first, and says how much follows. */
 	if (receive_octets(&r, conf, sizeof(*conf)) &&
-	    receive_octets(&r, conf + 1, conf->octets - sizeof(*conf))) {
+	    receive_octets(&r, conf + 1, conf->used_size - sizeof(*conf))) {
 		conf_shrink(conf);
 		return true;
 	}
-	sink->complain(sink->arg, CONF_ERROR, file, 0, reason(r.error));
+	sink->report(sink->arg, CONF_ERROR, file, 0, reason(r.error));
 	return false;
 }
 
@@ -182,7 +183,7 @@ conf_reader_load(const char *file, const struct conf_sink *sink, bool is_check)
 	if (pid == -1) {
 		snprintf(message, sizeof(message),
 		    "can't be read: no child for it: %s", strerror(errno));
-		sink->complain(sink->arg, CONF_ERROR, file, 0, message);
+		sink->report(sink->arg, CONF_ERROR, file, 0, message);
 	} else {
 		is_good = receive_conf(fds[0], conf, file, sink);
 		/* It has nothing more to say. */
@@ -196,7 +197,7 @@ conf_reader_load(const char *file, const struct conf_sink *sink, bool is_check)
 	if (is_good && (is_check || !conf->is_masked))
 		return conf;
 	if (is_good)
-		sink->complain(sink->arg, CONF_ERROR, conf->file, 0,
+		sink->report(sink->arg, CONF_ERROR, conf->file, 0,
 		    "its keys are masked, as -nv prints them: put the real "
 		    "ones in");
 	conf_free(conf);

@@ -19,10 +19,10 @@
 #define RETRY_US 100000
 
 bool
-generation_allow_descriptors(const struct conf *conf)
+generation_raise_fd_limit(const struct conf *conf)
 {
-	return privs_allow_descriptors(
-	    worker_descriptors(conf) +
+	return privs_raise_fd_limit(
+	    worker_max_fds(conf) +
 	    (size_t)conf->workers * (conf->nlisten_udp + 5 * GENERATIONS_MAX));
 }
 
@@ -35,7 +35,7 @@ list_zones(struct generation *g)
 	g->zones =
 	    calloc(set->count * g->conf->ntargets + 1, sizeof(*g->zones));
 	for (i = 0; g->zones != NULL && i < set->count; i++) {
-		TARGETS_FOREACH (t, plan_targets(g->conf, &set->names[i]))
+		TARGETS_FOREACH (t, route_targets(g->conf, &set->names[i]))
 			g->zones[g->nzones++] = (struct report_zone){
 			    .name = &set->names[i], .target = t};
 	}
@@ -77,16 +77,16 @@ generation_read_zones(struct generation *g)
 }
 
 void
-generation_inherit_zones(struct generation *g, struct generation *former)
+generation_inherit_zones(struct generation *g, struct generation *previous)
 {
 	const struct conf_target *old, *new;
 	const struct report_zone *z;
 	const struct name *zone;
 	struct sync_status *s;
 
-	generation_read_zones(former);
-	for (z = former->zones; z < former->zones + former->nzones; z++) {
-		old = &former->conf->targets[z->target];
+	generation_read_zones(previous);
+	for (z = previous->zones; z < previous->zones + previous->nzones; z++) {
+		old = &previous->conf->targets[z->target];
 		new = conf_find_target(g->conf, old->name);
 		zone = zone_set_find(&g->conf->sync_zones, z->name);
 		if (new == NULL || !addr_eq(&new->addr, &old->addr) ||
@@ -106,7 +106,7 @@ generation_new(
 	bool has_memory;
 	size_t i;
 
-	if (!generation_allow_descriptors(conf)) {
+	if (!generation_raise_fd_limit(conf)) {
 		conf_free(conf);
 		return NULL;
 	}
@@ -162,7 +162,7 @@ start_worker(struct generation *g, struct child *c)
 	    .generation = g->number,
 	    .index = c->index,
 	    .listen = &g->listen,
-	    .seen = g->env->shared.seen,
+	    .replay_table = g->env->shared.replay_table,
 	    .replay_sets = g->env->shared.replay_sets,
 	    .sync_status = g->shared->sync_status,
 	    .sync_cache = g->env->shared.sync_cache,
@@ -175,7 +175,7 @@ start_worker(struct generation *g, struct child *c)
 	pid_t pid;
 
 	last_peer_clear(setup.last_peer);
-	listen_mend(&g->listen, c->index, g->conf->workers);
+	listen_restore(&g->listen, c->index, g->conf->workers);
 	pid = child_fork(c, &setup);
 	if (pid == 0) {
 		/* The secrets of other generations are none of its business. */
@@ -193,7 +193,7 @@ generation_start(struct generation *g, const struct live_settings *live)
 {
 	size_t i;
 
-	generation_tell(g, live);
+	generation_send_settings(g, live);
 	g->state = GENERATION_STARTING;
 	g->due_us = UINT64_MAX;
 	g->until_us = mono_us() + START_US;
@@ -230,7 +230,7 @@ generation_drain(struct generation *g)
 }
 
 bool
-generation_is_over(const struct generation *g)
+generation_has_exited(const struct generation *g)
 {
 	size_t i;
 
@@ -242,7 +242,7 @@ generation_is_over(const struct generation *g)
 }
 
 bool
-generation_is_silent(const struct generation *g)
+generation_is_quiescent(const struct generation *g)
 {
 	size_t i;
 
@@ -261,11 +261,11 @@ tell(const struct generation *g, struct child *c)
 	    .type = WORKER_MSG_SETTINGS, .live_settings = g->live_settings};
 
 	if (c->msg_fd != -1)
-		c->is_told = worker_msg_write(c->msg_fd, &msg);
+		c->has_settings = worker_msg_write(c->msg_fd, &msg);
 }
 
 void
-generation_tell(struct generation *g, const struct live_settings *live)
+generation_send_settings(struct generation *g, const struct live_settings *live)
 {
 	uint32_t disabled = g->live_settings.disabled;
 	size_t i;
@@ -320,7 +320,7 @@ generation_probe(struct generation *g, const struct probe_request *probe)
 	msg.probe.id = 0;
 	msg.probe.last = PROBE_QUERY;
 	for (z = g->zones; probe->is_poll && z < g->zones + g->nzones; z++) {
-		size_t owner = plan_owner(z->name, workers);
+		size_t owner = route_shard(z->name, workers);
 
 		if (z->target == probe->target && !is_asked[owner])
 			is_asked[owner] = ask_worker(&g->children[owner], &msg);
@@ -332,21 +332,21 @@ static uint64_t
 tick_worker(struct generation *g, struct child *c, uint64_t now)
 {
 	if (c->pid == 0 && now >= c->restart_us && !start_worker(g, c))
-		child_schedule(c);
+		child_schedule_restart(c);
 	if (c->pid == 0)
 		return c->restart_us;
 	/* The parent may be late itself: what has come meanwhile counts. */
-	if (now >= c->heard_us + SILENT_US)
+	if (now >= c->last_seen_us + SILENT_US)
 		child_read(c);
-	if (now >= c->heard_us + SILENT_US) {
+	if (now >= c->last_seen_us + SILENT_US) {
 		log_error("worker %zu, pid %ld, hangs: killed", c->index,
 		    (long)c->pid);
 		child_kill(c);
-		c->heard_us = now;
+		c->last_seen_us = now;
 	}
-	if (!c->is_told)
+	if (!c->has_settings)
 		tell(g, c);
-	return c->is_told ? c->heard_us + SILENT_US : now + RETRY_US;
+	return c->has_settings ? c->last_seen_us + SILENT_US : now + RETRY_US;
 }
 
 uint64_t
@@ -379,7 +379,7 @@ generation_tick(struct generation *g)
 
 		/* While nobody ran, no worker was silent. */
 		if (has_slept)
-			c->heard_us = now;
+			c->last_seen_us = now;
 		next = tick_worker(g, c, now);
 		if (next < due)
 			due = next;

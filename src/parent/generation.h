@@ -40,7 +40,7 @@ struct generation {
 	struct live_settings live_settings; /* disabled: by indexes of conf */
 	struct totals *base; /* what its dead workers had counted, and, of the
 				one that serves, generations before it */
-	uint64_t served_s; /* Unix time when it began to serve */
+	uint64_t serving_since_s; /* Unix time when it began to serve */
 	uint64_t until_us; /* starting or draining: then it is killed */
 	uint64_t due_us; /* serving: when it wanted the next tick */
 };
@@ -58,7 +58,7 @@ struct generation_env {
 
 /* Raises the limit of descriptors: the parent needs the sockets of all workers
  * and the pipes of all generations. False after a line in the log. */
-bool generation_allow_descriptors(const struct conf *conf);
+bool generation_raise_fd_limit(const struct conf *conf);
 
 /* Opens the listeners of conf, but for those that old has, and puts the
  * generation into the list. Takes conf over. NULL after a line in the log. */
@@ -72,23 +72,25 @@ void generation_free(struct generation *g, const struct listen_set *keep);
 bool generation_start(struct generation *g, const struct live_settings *live);
 bool generation_is_ready(const struct generation *g); /* are all workers? */
 void generation_drain(struct generation *g);
-bool generation_is_over(const struct generation *g); /* drained, none runs */
+bool generation_has_exited(const struct generation *g); /* drained, none runs */
 /* Drained: none of its workers sends anything any more. */
-bool generation_is_silent(const struct generation *g);
+bool generation_is_quiescent(const struct generation *g);
 
 /* Kills workers that hang, and starts those again that have ended; returns when
  * to call it again. */
 uint64_t generation_tick(struct generation *g);
 /* Tells these settings to every worker, and to those that are started later.
  * live->disabled does not count: each generation has its own. */
-void generation_tell(struct generation *g, const struct live_settings *live);
+void generation_send_settings(
+    struct generation *g, const struct live_settings *live);
 /* Of all its workers. */
 uint64_t generation_gauge(
     const struct generation *g, size_t target, enum target_gauge gauge);
 /* Refreshes g->zones from the memory that the workers write. */
 void generation_read_zones(struct generation *g);
 /* Copies the history of zones whose target has kept its name and address. */
-void generation_inherit_zones(struct generation *g, struct generation *former);
+void generation_inherit_zones(
+    struct generation *g, struct generation *previous);
 /* Has one of the workers probe a target. False: none can take it now. A poll
  * also goes, with ID 0, to the other workers that own a synced zone, so that
  * they detect an outage while they are idle. */

@@ -7,7 +7,7 @@
 #define FILE_US 5000000 /* between two writings of stats_file */
 
 struct totals *
-sums_new(const struct supervisor *s)
+parent_stats_collect(const struct supervisor *s)
 {
 	const struct generation *g;
 	struct totals *sum;
@@ -20,13 +20,13 @@ sums_new(const struct supervisor *s)
 }
 
 struct report_facts
-sums_facts(const struct supervisor *s)
+parent_stats_facts(const struct supervisor *s)
 {
 	struct report_facts facts = {.version = PACKAGE_VERSION,
 	    .start_time_s = s->start_time_s,
 	    .generation = s->current->number,
-	    .reload_time_s = s->current->served_s,
-	    .is_reload_good = s->reload.is_good,
+	    .reload_time_s = s->current->serving_since_s,
+	    .is_reload_good = s->reload.is_ok,
 	    .restarts = s->restarts,
 	    .compared_s = s->compared.at_s,
 	    .compared = s->compared.result,
@@ -41,7 +41,7 @@ sums_facts(const struct supervisor *s)
 }
 
 void
-sums_take_over(struct supervisor *s, const struct generation *g)
+parent_stats_inherit(struct supervisor *s, const struct generation *g)
 {
 	const struct generation *old = s->current;
 
@@ -50,9 +50,9 @@ sums_take_over(struct supervisor *s, const struct generation *g)
 }
 
 void
-sums_log(const struct supervisor *s)
+parent_stats_log(const struct supervisor *s)
 {
-	struct totals *sum = sums_new(s);
+	struct totals *sum = parent_stats_collect(s);
 
 	if (sum != NULL)
 		totals_log(sum, s->current->conf);
@@ -68,16 +68,16 @@ has_file(const struct supervisor *s)
 }
 
 void
-sums_write_file(struct supervisor *s)
+parent_stats_write_file(struct supervisor *s)
 {
 	struct report_facts facts;
 	const struct conf *conf;
 	struct totals *sum;
 	FILE *out;
 
-	if (!has_file(s) || (sum = sums_new(s)) == NULL)
+	if (!has_file(s) || (sum = parent_stats_collect(s)) == NULL)
 		return;
-	facts = sums_facts(s);
+	facts = parent_stats_facts(s);
 	conf = s->current->conf;
 	out = out_file_begin(conf->stats_file);
 	if (out != NULL)
@@ -87,7 +87,7 @@ sums_write_file(struct supervisor *s)
 }
 
 uint64_t
-sums_tick(struct supervisor *s)
+parent_stats_tick(struct supervisor *s)
 {
 	struct rate_sample *sample = &s->rate_samples[0];
 	uint64_t now = mono_us(), due;
@@ -96,12 +96,12 @@ sums_tick(struct supervisor *s)
 	if (now >= sample->at_us + SAMPLE_US) {
 		s->rate_samples[1] = *sample;
 		sample->at_us = now;
-		sum = sums_new(s);
+		sum = parent_stats_collect(s);
 		if (sum != NULL) {
 			sample->received =
 			    sum->worker.count[STAT_RECEIVED_UDP] +
 			    sum->worker.count[STAT_RECEIVED_TCP];
-			sample->answered = sum->worker.count[STAT_ANSWERED];
+			sample->responded = sum->worker.count[STAT_ANSWERED];
 		}
 		totals_free(sum);
 	}
@@ -110,7 +110,7 @@ sums_tick(struct supervisor *s)
 		return due;
 	if (now >= s->stats_file.due_us) {
 		s->stats_file.due_us = now + FILE_US;
-		sums_write_file(s);
+		parent_stats_write_file(s);
 	}
 	return s->stats_file.due_us < due ? s->stats_file.due_us : due;
 }

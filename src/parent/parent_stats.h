@@ -12,19 +12,19 @@
 #include "stats/report.h"
 
 /* For totals_free. NULL without memory, and while nothing serves. */
-struct totals *sums_new(const struct supervisor *s);
+struct totals *parent_stats_collect(const struct supervisor *s);
 /* Only while there is a current generation. */
-struct report_facts sums_facts(const struct supervisor *s);
+struct report_facts parent_stats_facts(const struct supervisor *s);
 
 /* Called before g becomes the current generation: it gets what the present one
  * has counted of workers that have ended. */
-void sums_take_over(struct supervisor *s, const struct generation *g);
+void parent_stats_inherit(struct supervisor *s, const struct generation *g);
 
-void sums_log(const struct supervisor *s);
+void parent_stats_log(const struct supervisor *s);
 /* Writes stats_file, if there is to be one. */
-void sums_write_file(struct supervisor *s);
+void parent_stats_write_file(struct supervisor *s);
 /* Takes samples and writes stats_file when they are due; returns when to call
  * it again. */
-uint64_t sums_tick(struct supervisor *s);
+uint64_t parent_stats_tick(struct supervisor *s);
 
 #endif

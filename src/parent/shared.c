@@ -16,9 +16,9 @@
 
 /* fd: of a file, or -1. */
 static void *
-map(size_t octets, int fd)
+map(size_t size, int fd)
 {
-	void *mem = mmap(NULL, octets, PROT_READ | PROT_WRITE,
+	void *mem = mmap(NULL, size, PROT_READ | PROT_WRITE,
 	    MAP_SHARED | (fd == -1 ? MAP_ANON : 0), fd, 0);
 
 	if (mem != MAP_FAILED)
@@ -31,27 +31,27 @@ bool
 shared_open(struct shared *shared, const struct conf *conf)
 {
 	uint64_t secret[2], now_s = wall_s();
-	size_t octets;
+	size_t size;
 	int fd = -1;
 
 	shared->replay_sets = 1;
-	while (shared->replay_sets * REPLAY_WAYS < conf->replay_cache)
+	while (shared->replay_sets * REPLAY_WAYS < conf->replay_cache_size)
 		shared->replay_sets *= 2;
-	octets = replay_shared_octets(shared->replay_sets);
+	size = replay_shared_size(shared->replay_sets);
 	/* In a file, so that nobody can repeat after a restart what was carried
 	 * out before. */
 	if (conf->state_dir[0] != '\0')
 		fd = state_file_open(
-		    conf, "replays", octets, "updates that were accepted");
-	shared->seen = map(octets, fd);
+		    conf, "replays", size, "updates that were accepted");
+	shared->replay_table = map(size, fd);
 	shared->lock_fd = fd;
 	shared->sync_cache = map(sizeof(*shared->sync_cache), -1);
-	if (shared->seen == NULL || shared->sync_cache == NULL)
+	if (shared->replay_table == NULL || shared->sync_cache == NULL)
 		return false;
 	arc4random_buf(
 	    shared->sync_cache->key, sizeof(shared->sync_cache->key));
 	arc4random_buf(secret, sizeof(secret));
-	replay_take_on(shared->seen, shared->replay_sets, secret,
+	replay_shared_init(shared->replay_table, shared->replay_sets, secret,
 	    now_s - mono_us() / 1000000, now_s);
 	return true;
 }

@@ -23,7 +23,7 @@
 
 /* For as long as the daemon runs, whatever is reloaded. */
 struct shared {
-	struct replay_shared *seen; /* updates that were accepted */
+	struct replay_shared *replay_table; /* updates that were accepted */
 	size_t replay_sets; /* of so many sets */
 	int lock_fd; /* the file of that table, or -1 */
 	struct cache *sync_cache;

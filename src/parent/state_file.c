@@ -42,7 +42,7 @@ grow(int fd, off_t from, off_t to)
 
 int
 state_file_open(
-    const struct conf *conf, const char *name, size_t octets, const char *what)
+    const struct conf *conf, const char *name, size_t size, const char *what)
 {
 	char path[PATH_MAX];
 	struct stat st = {.st_size = 0};
@@ -54,8 +54,8 @@ state_file_open(
 		error = errno;
 	else if (!S_ISREG(st.st_mode))
 		error = EINVAL;
-	if (error == 0 && (uint64_t)st.st_size < octets)
-		error = grow(fd, st.st_size, (off_t)octets);
+	if (error == 0 && (uint64_t)st.st_size < size)
+		error = grow(fd, st.st_size, (off_t)size);
 	if (error == 0)
 		return fd;
 	log_warn("%s: %s: %s are remembered only while this daemon lives", path,

@@ -13,6 +13,6 @@
 /* Opens or makes a file with room for so many octets. -1 after a line in the
  * log, which says what is remembered only while this daemon lives. */
 int state_file_open(
-    const struct conf *conf, const char *name, size_t octets, const char *what);
+    const struct conf *conf, const char *name, size_t size, const char *what);
 
 #endif

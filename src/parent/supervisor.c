@@ -25,7 +25,7 @@ supervisor_init(struct supervisor *s, enum log_level level)
 {
 	TAILQ_INIT(&s->env.list);
 	s->live_settings.level = level;
-	s->reload.is_good = true;
+	s->reload.is_ok = true;
 	s->start_us = mono_us();
 	s->start_time_s = wall_s();
 	s->rate_samples[0].at_us = s->rate_samples[1].at_us = s->start_us;
@@ -72,25 +72,26 @@ say_change(void *arg, const char *line)
 static void
 end_reload(struct supervisor *s, bool is_good)
 {
-	s->reload.is_good = is_good;
-	s->reload.ended = s->reload.begun;
+	s->reload.is_ok = is_good;
+	s->reload.ended = s->reload.started;
 	if (is_good)
 		return;
 	say(s, LEVEL_ERROR, "not reloaded: the former configuration stays");
-	sd_notify_say("READY=1\nSTATUS=the last reload failed");
+	sd_notify_send("READY=1\nSTATUS=the last reload failed");
 }
 
 /* A target keeps its name, but perhaps not its place. */
 static void
-keep_disabled(struct generation *g, const struct generation *former)
+keep_disabled(struct generation *g, const struct generation *previous)
 {
-	const struct conf_target *targets = former->conf->targets, *same;
+	const struct conf_target *targets = previous->conf->targets, *same;
 	size_t i;
 
 	for (i = 0; i < g->conf->ntargets; i++) {
-		same = conf_find_target(former->conf, g->conf->targets[i].name);
+		same =
+		    conf_find_target(previous->conf, g->conf->targets[i].name);
 		if (same != NULL &&
-		    (former->live_settings.disabled >> (same - targets) & 1))
+		    (previous->live_settings.disabled >> (same - targets) & 1))
 			g->live_settings.disabled |= target_bit(i);
 	}
 }
@@ -107,9 +108,9 @@ reload(struct supervisor *s)
 	bool is_read;
 	size_t said;
 
-	r->is_wanted = false;
-	r->begun++;
-	sbuf_init(&r->text, r->octets, sizeof(r->octets));
+	r->is_requested = false;
+	r->started++;
+	sbuf_init(&r->text, r->data, sizeof(r->data));
 	sd_notify_reloading(mono_us());
 	conf = conf_reader_load(s->current->conf->file, &sink, false);
 	is_read = conf != NULL;
@@ -165,14 +166,14 @@ supervisor_find_ready(const struct supervisor *s)
 void
 supervisor_replace(struct supervisor *s, struct generation *g)
 {
-	struct generation *former = s->current;
+	struct generation *previous = s->current;
 
 	g->state = GENERATION_WAITING;
 	g->until_us = mono_us() + ALONE_MAX_US;
-	if (former != NULL) {
-		sums_take_over(s, g);
-		generation_inherit_zones(g, former);
-		generation_drain(former);
+	if (previous != NULL) {
+		parent_stats_inherit(s, g);
+		generation_inherit_zones(g, previous);
+		generation_drain(previous);
 	}
 	s->current = g;
 }
@@ -180,7 +181,7 @@ supervisor_replace(struct supervisor *s, struct generation *g)
 /* Two workers that send updates of one zone at the same time would leave the
  * targets different. */
 bool
-supervisor_is_alone(struct supervisor *s)
+supervisor_can_serve(struct supervisor *s)
 {
 	const struct generation *g = s->current, *other;
 
@@ -188,7 +189,7 @@ supervisor_is_alone(struct supervisor *s)
 		return false;
 	TAILQ_FOREACH (other, &s->env.list, link) {
 		if (other != g && other->state == GENERATION_DRAINING &&
-		    !generation_is_silent(other))
+		    !generation_is_quiescent(other))
 			return false;
 	}
 	return shared_lock(&s->env.shared);
@@ -202,18 +203,18 @@ supervisor_serve(struct supervisor *s)
 	size_t i;
 
 	g->state = GENERATION_SERVING;
-	g->served_s = wall_s();
-	generation_tell(g, &s->live_settings);
+	g->serving_since_s = wall_s();
+	generation_send_settings(g, &s->live_settings);
 	/* For the next program, if the service manager starts one. */
-	sd_notify_forget();
+	sd_notify_remove_fds();
 	for (i = 0; i < g->listen.count; i++)
-		sd_notify_keep(
+		sd_notify_store_fds(
 		    g->listen.listeners[i].fds, g->listen.listeners[i].nfds);
 	log_notice("ready, %u worker%s: %s", g->conf->workers,
 	    g->conf->workers == 1 ? "" : "s", conf_summary(g->conf, summary));
-	sd_notify_say("READY=1\nSTATUS=serving, generation %u, %u workers",
+	sd_notify_send("READY=1\nSTATUS=serving, generation %u, %u workers",
 	    g->number, g->conf->workers);
-	if (s->reload.ended < s->reload.begun)
+	if (s->reload.ended < s->reload.started)
 		end_reload(s, true);
 }
 
@@ -255,14 +256,14 @@ worker_ended(
 	 * proof: it may have been the one whose messages come all the time. */
 	if (is_crash(status) &&
 	    last_peer_read(&g->shared->last_peers[c->index], &peer, &is_tcp)) {
-		is_banned =
-		    worker_msg_blame(&s->live_settings, &peer, mono_us());
+		is_banned = worker_msg_record_crash(
+		    &s->live_settings, &peer, mono_us());
 		log_error("worker %zu crashed at a message of %s/%s%s; please "
 			  "report this",
 		    c->index, addr_text(&peer, text), is_tcp ? "tcp" : "udp",
 		    is_banned ? " again: that host is ignored for 90 s" : "");
 		if (is_banned)
-			supervisor_tell(s);
+			supervisor_send_settings(s);
 	}
 	child_close(c);
 	totals_retire(g->base, c->totals);
@@ -278,7 +279,7 @@ worker_ended(
 	case GENERATION_WAITING:
 	case GENERATION_SERVING:
 		s->restarts++;
-		child_schedule(c);
+		child_schedule_restart(c);
 		break;
 	case GENERATION_DRAINING:
 		break;
@@ -314,7 +315,7 @@ supervisor_stop(struct supervisor *s, enum supervisor_state why)
 	if (s->state != SUPERVISOR_RUNNING)
 		return;
 	s->state = why;
-	sd_notify_say("STOPPING=1");
+	sd_notify_send("STOPPING=1");
 	TAILQ_FOREACH (g, &s->env.list, link)
 		generation_drain(g);
 }
@@ -328,17 +329,17 @@ free_ended(struct supervisor *s)
 
 	for (g = TAILQ_FIRST(&s->env.list); g != NULL; g = next) {
 		next = TAILQ_NEXT(g, link);
-		if (g == current || !generation_is_over(g))
+		if (g == current || !generation_has_exited(g))
 			continue;
 		if (current != NULL)
 			generation_sum(g, current->base, current->conf);
 		generation_free(g, current != NULL ? &current->listen : NULL);
 	}
-	if (current != NULL && generation_is_over(current) &&
+	if (current != NULL && generation_has_exited(current) &&
 	    TAILQ_FIRST(&s->env.list) == current &&
 	    TAILQ_NEXT(current, link) == NULL) {
-		sums_log(s);
-		sums_write_file(s);
+		parent_stats_log(s);
+		parent_stats_write_file(s);
 		s->current = NULL;
 		generation_free(current, NULL);
 	}
@@ -351,8 +352,8 @@ supervisor_tick(struct supervisor *s)
 	uint64_t due, next;
 
 	free_ended(s);
-	due = sums_tick(s);
-	if (s->reload.is_wanted && may_reload(s)) {
+	due = parent_stats_tick(s);
+	if (s->reload.is_requested && may_reload(s)) {
 		reload(s);
 		/* Who waits for it is answered before another one begins. */
 		due = 0;
@@ -383,43 +384,44 @@ supervisor_tick(struct supervisor *s)
 /* In the same order before poll and after it. */
 
 size_t
-supervisor_poll(struct supervisor *s, struct pollfd *pfd)
+supervisor_prepare_poll(struct supervisor *s, struct pollfd *pfd)
 {
 	struct generation *g;
 	size_t n = 0, i;
 
 	TAILQ_FOREACH (g, &s->env.list, link) {
 		for (i = 0; i < g->conf->workers; i++, n += CHILD_PFDS)
-			child_poll(&g->children[i], &pfd[n]);
+			child_prepare_poll(&g->children[i], &pfd[n]);
 	}
 	return n;
 }
 
 void
-supervisor_ready(struct supervisor *s, const struct pollfd *pfd)
+supervisor_handle_events(struct supervisor *s, const struct pollfd *pfd)
 {
 	struct generation *g;
 	size_t i;
 
 	TAILQ_FOREACH (g, &s->env.list, link) {
 		for (i = 0; i < g->conf->workers; i++, pfd += CHILD_PFDS)
-			child_ready(&g->children[i], pfd);
+			child_handle_events(&g->children[i], pfd);
 	}
 }
 
 /* Settings of the moment */
 
 void
-supervisor_tell(struct supervisor *s)
+supervisor_send_settings(struct supervisor *s)
 {
 	struct generation *g;
 
 	TAILQ_FOREACH (g, &s->env.list, link)
-		generation_tell(g, &s->live_settings);
+		generation_send_settings(g, &s->live_settings);
 }
 
 void
-supervisor_disable(struct supervisor *s, const char *target, bool is_disabled)
+supervisor_set_disabled(
+    struct supervisor *s, const char *target, bool is_disabled)
 {
 	const struct conf_target *t;
 	struct generation *g;
@@ -435,5 +437,5 @@ supervisor_disable(struct supervisor *s, const char *target, bool is_disabled)
 		else
 			g->live_settings.disabled &= ~bit;
 	}
-	supervisor_tell(s);
+	supervisor_send_settings(s);
 }

@@ -13,7 +13,7 @@
 
 #define SUPERVISOR_PFDS_MAX \
 	((size_t)GENERATIONS_MAX * CONF_WORKERS_MAX * CHILD_PFDS)
-#define RELOAD_TEXT_OCTETS 16384
+#define RELOAD_TEXT_SIZE 16384
 
 /* Does it run, or why does it end? The first reason stays. */
 enum supervisor_state {
@@ -24,12 +24,12 @@ enum supervisor_state {
 };
 
 struct reload {
-	bool is_wanted;
-	uint64_t begun; /* how many; the last one may be under way */
+	bool is_requested;
+	uint64_t started; /* how many; the last one may be under way */
 	uint64_t ended;
-	bool is_good; /* was the last one that ended taken? */
+	bool is_ok; /* was the last one that ended taken? */
 	struct sbuf text; /* what the log says of the last one */
-	char octets[RELOAD_TEXT_OCTETS];
+	char data[RELOAD_TEXT_SIZE];
 };
 
 /* What ddns-muxctl has found when it compared all zones. */
@@ -44,7 +44,7 @@ struct comparison_result {
 struct rate_sample {
 	uint64_t at_us;
 	uint64_t received;
-	uint64_t answered;
+	uint64_t responded;
 };
 
 struct supervisor {
@@ -72,7 +72,7 @@ struct generation *supervisor_find_ready(const struct supervisor *s);
 void supervisor_replace(struct supervisor *s, struct generation *g);
 /* Is it time for the current generation to serve, since all workers before it
  * have ended, those of a former daemon included? */
-bool supervisor_is_alone(struct supervisor *s);
+bool supervisor_can_serve(struct supervisor *s);
 void supervisor_serve(struct supervisor *s);
 /* Reloads, starts workers again and frees generations that have ended, as it is
  * due; returns when to call it again. */
@@ -83,15 +83,15 @@ void supervisor_reap(struct supervisor *s);
 void supervisor_stop(struct supervisor *s, enum supervisor_state why);
 
 /* Fills up to SUPERVISOR_PFDS_MAX entries; how many. */
-size_t supervisor_poll(struct supervisor *s, struct pollfd *pfd);
+size_t supervisor_prepare_poll(struct supervisor *s, struct pollfd *pfd);
 /* Reads what poll has found. */
-void supervisor_ready(struct supervisor *s, const struct pollfd *pfd);
+void supervisor_handle_events(struct supervisor *s, const struct pollfd *pfd);
 
 /* Tells live_settings to every worker: called when they have changed. */
-void supervisor_tell(struct supervisor *s);
+void supervisor_send_settings(struct supervisor *s);
 /* Gives a target no more updates, or gives it updates again. It stays so when
  * the configuration is reloaded. */
-void supervisor_disable(
+void supervisor_set_disabled(
     struct supervisor *s, const char *target, bool is_disabled);
 
 #endif

@@ -8,7 +8,7 @@
 #include "dns/dns.h"
 #include "dns/text.h"
 
-#define APEX_POINTER (0xc000 | DNS_HEADER_OCTETS)
+#define APEX_POINTER (0xc000 | DNS_HEADER_LEN)
 
 void
 probe_build(struct probe *p, enum probe_kind kind, const struct name *zone)
@@ -18,7 +18,7 @@ probe_build(struct probe *p, enum probe_kind kind, const struct name *zone)
 	struct wr w;
 
 	memset(p, 0, sizeof(*p));
-	wr_init(&w, p->octets, sizeof(p->octets));
+	wr_init(&w, p->data, sizeof(p->data));
 	wr_u16(&w, 0);
 	wr_u16(&w, DNS_OPCODE_FLAGS(opcode));
 	wr_u16(&w, 1);
@@ -34,37 +34,37 @@ probe_build(struct probe *p, enum probe_kind kind, const struct name *zone)
 		wr_u32(&w, 0);
 		wr_u16(&w, 0);
 	}
-	p->in.octets = p->octets;
-	p->in.len = w.pos;
-	(void)msg_parse(p->octets, w.pos, &p->in.msg);
+	p->req.data = p->data;
+	p->req.len = w.pos;
+	(void)msg_parse(p->data, w.pos, &p->req.msg);
 	/* Of a query, too: NXDOMAIN is an answer to it. */
-	p->in.shape.prereqs = PREREQ_NAME_IN_USE;
+	p->req.forms.prereqs = PREREQ_NAME_IN_USE;
 }
 
 void
-probe_fill(struct probe_step *step, const struct outcome *outcome,
-    const struct answer *heard, int64_t offset_s)
+probe_store_result(struct probe_step *step, const struct outcome *outcome,
+    const struct forward_response *received, int64_t offset_s)
 {
 	memset(step, 0, sizeof(*step));
 	step->is_done = true;
 	step->ms = outcome->ms;
 	if (outcome->class == OUTCOME_FAILED)
 		step->cause = outcome->cause;
-	if (heard == NULL)
+	if (received == NULL)
 		return;
-	step->is_heard = true;
-	step->is_authentic = heard->is_authentic;
-	step->has_records = heard->has_records;
-	step->has_clock = heard->is_authentic && heard->target_time != 0;
-	step->rcode = (uint8_t)heard->rcode;
-	step->error = (uint16_t)heard->error;
+	step->has_response = true;
+	step->is_verified = received->is_verified;
+	step->has_records = received->has_records;
+	step->has_clock = received->is_verified && received->target_time != 0;
+	step->rcode = (uint8_t)received->rcode;
+	step->error = (uint16_t)received->error;
 	step->offset_s = step->has_clock ? offset_s : 0;
 }
 
 bool
-probe_is_hopeless(const struct probe_step *step)
+probe_is_fatal(const struct probe_step *step)
 {
-	return !step->is_heard && step->cause != TSTAT_NO_CAUSE;
+	return !step->has_response && step->cause != TSTAT_NO_CAUSE;
 }
 
 bool
@@ -95,7 +95,7 @@ probe_decode(
 	size_t i;
 
 	memcpy(r, f->values, sizeof(*r));
-	rd_init(&zone, r->zone.octets, r->zone.len);
+	rd_init(&zone, r->zone.data, r->zone.len);
 	if (r->zone.len > 0)
 		name_read(&zone, &name);
 	if (!rd_at_end(&zone))
@@ -113,13 +113,13 @@ probe_decode(
 static bool
 is_vote(const struct probe_step *s)
 {
-	return s->is_authentic && s->cause == TSTAT_NO_CAUSE;
+	return s->is_verified && s->cause == TSTAT_NO_CAUSE;
 }
 
 static bool
 says(const struct probe_step *s, unsigned rcode)
 {
-	return s->is_heard && s->rcode == rcode;
+	return s->has_response && s->rcode == rcode;
 }
 
 static bool
@@ -169,7 +169,7 @@ static const char *
 update_text(
     const struct probe_step *u, bool is_served, char buf[PROBE_TEXT_MAX])
 {
-	if (!u->is_heard)
+	if (!u->has_response)
 		snprintf(buf, PROBE_TEXT_MAX,
 		    "queries are answered, updates are not: %s",
 		    silence_text(u));
@@ -196,7 +196,7 @@ static const char *
 unproven_text(const struct probe_step *q, const struct probe_step *u,
     char buf[PROBE_TEXT_MAX])
 {
-	const struct probe_step *s = q->is_heard ? q : u;
+	const struct probe_step *s = q->has_response ? q : u;
 	unsigned error = q->error != 0 ? q->error : u->error;
 
 	if (error == TSIG_ERROR_BADKEY)
@@ -219,7 +219,7 @@ unproven_text(const struct probe_step *q, const struct probe_step *u,
 }
 
 bool
-probe_is_good(const struct probe_result *r)
+probe_is_ok(const struct probe_result *r)
 {
 	const struct probe_step *u = &r->steps[PROBE_UPDATE];
 
@@ -234,13 +234,13 @@ probe_text(const struct probe_result *r, char buf[PROBE_TEXT_MAX])
 
 	if (!q->is_done)
 		return "no zone is known yet: name one";
-	if (probe_is_good(r))
+	if (probe_is_ok(r))
 		return "good: updates are accepted";
 	if (is_clock(u))
 		return clock_text(u, buf);
 	if (is_clock(q))
 		return clock_text(q, buf);
-	if (!q->is_heard && !u->is_heard)
+	if (!q->has_response && !u->has_response)
 		return silence_text(u->is_done ? u : q);
 	if (r->is_synced && is_vote(q) && q->has_records &&
 	    (says(u, RCODE_REFUSED) || says(u, RCODE_NOTAUTH)))

@@ -25,11 +25,11 @@ enum probe_kind {
 };
 
 /* The longest: a zone, and two short records without RDATA. */
-#define PROBE_OCTETS_MAX (DNS_HEADER_OCTETS + NAME_OCTETS_MAX + 4 + 64)
+#define PROBE_LEN_MAX (DNS_HEADER_LEN + NAME_LEN_MAX + 4 + 64)
 
 struct probe {
-	struct client_msg in; /* points into octets */
-	uint8_t octets[PROBE_OCTETS_MAX];
+	struct request req; /* points into octets */
+	uint8_t data[PROBE_LEN_MAX];
 };
 
 /* It changes nothing. */
@@ -50,8 +50,8 @@ struct probe_request {
  * worker sends is true or false. */
 struct probe_step {
 	bool is_done : 1; /* it was tried */
-	bool is_heard : 1; /* something came; rcode and error are set */
-	bool is_authentic : 1;
+	bool has_response : 1; /* something came; rcode and error are set */
+	bool is_verified : 1;
 	bool has_records : 1; /* in the answer section */
 	bool has_clock : 1; /* authentic; offset_s is set */
 	uint8_t rcode;
@@ -71,12 +71,12 @@ struct probe_result {
 };
 
 /* A probe is over; heard is the last that came, or NULL. */
-void probe_fill(struct probe_step *step, const struct outcome *outcome,
-    const struct answer *heard, int64_t offset_s);
+void probe_store_result(struct probe_step *step, const struct outcome *outcome,
+    const struct forward_response *received, int64_t offset_s);
 /* Returns whether the response shows that the target rejects our TSIG. */
 bool probe_is_tsig_error(const struct probe_step *step);
 /* Is it of no use to go on? */
-bool probe_is_hopeless(const struct probe_step *step);
+bool probe_is_fatal(const struct probe_step *step);
 
 /* Into the frame that takes it to the parent, and out of it; false if it can't
  * be the result of a probe. */
@@ -86,7 +86,7 @@ bool probe_decode(
 
 #define PROBE_TEXT_MAX 200
 
-bool probe_is_good(const struct probe_result *r);
+bool probe_is_ok(const struct probe_result *r);
 /* In words; buf is for those that have numbers in them. */
 const char *probe_text(const struct probe_result *r, char buf[PROBE_TEXT_MAX]);
 

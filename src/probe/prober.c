@@ -27,19 +27,19 @@ choose_zone(const struct prober *p, size_t target)
 static void
 build_permission_check(struct probe *probe, const struct name *zone)
 {
-	uint8_t buf[DNS_MSG_OCTETS_MAX];
+	uint8_t buf[DNS_MSG_MAX];
 	struct builder b;
 
 	builder_init(&b, buf, OPCODE_UPDATE, zone, TYPE_SOA);
 	metadata_add_permission_check(&b, zone);
-	(void)metadata_end_request(&b, &probe->in);
-	probe->in.octets = memcpy(probe->octets, buf, probe->in.len);
+	(void)metadata_end_request(&b, &probe->req);
+	probe->req.data = memcpy(probe->data, buf, probe->req.len);
 }
 
 static void
 send_step(struct prober *p, struct prober_job *j, uint64_t now_us)
 {
-	struct job job = {.in = &j->probe.in,
+	struct target_job job = {.req = &j->probe.req,
 	    .slot = p->first_slot + (uint32_t)(j - p->jobs),
 	    .start_us = now_us};
 
@@ -49,7 +49,7 @@ send_step(struct prober *p, struct prober_job *j, uint64_t now_us)
 		build_permission_check(&j->probe, &j->result.zone);
 	else
 		probe_build(&j->probe, j->step, &j->result.zone);
-	target_give(p->targets[j->request.target], &job);
+	target_submit(p->targets[j->request.target], &job);
 }
 
 bool
@@ -76,33 +76,34 @@ prober_start(struct prober *p, const struct probe_request *request,
 	*j = (struct prober_job){.request = *request, .result = *result};
 	if (name_is_root(&result->zone))
 		j->request.last = PROBE_QUERY;
-	else if (request->is_poll && targets_have(p->suspect, request->target))
+	else if (request->is_poll &&
+		 targets_contain(p->suspect, request->target))
 		j->request.last = PROBE_UPDATE;
 	send_step(p, j, now_us);
 	return false;
 }
 
 bool
-prober_outcome(struct prober *p, const struct result *r, uint64_t now_us,
-    struct probe_result *result)
+prober_handle_result(struct prober *p, const struct target_result *r,
+    uint64_t now_us, struct probe_result *result)
 {
 	struct prober_job *j = &p->jobs[r->slot - p->first_slot];
 	struct probe_step *step = &j->result.steps[j->step];
 
-	probe_fill(step, &r->outcome,
-	    r->heard.kind != ANSWER_NONE ? &r->heard : NULL,
-	    (int64_t)r->heard.target_time - (int64_t)wall_s());
+	probe_store_result(step, &r->outcome,
+	    r->received.kind != FORWARD_NO_RESPONSE ? &r->received : NULL,
+	    (int64_t)r->received.target_time - (int64_t)wall_s());
 	/* A wrong key shows even if no zone is known, or no client is active.
 	 */
 	if (j->request.is_poll && probe_is_tsig_error(step))
 		j->request.last = PROBE_UPDATE;
-	if (j->step < j->request.last && !probe_is_hopeless(step)) {
+	if (j->step < j->request.last && !probe_is_fatal(step)) {
 		j->step++;
 		send_step(p, j, now_us);
 		return false;
 	}
 	j->is_busy = false;
-	if (j->request.is_poll && probe_is_good(&j->result))
+	if (j->request.is_poll && probe_is_ok(&j->result))
 		p->suspect &= ~target_bit(j->request.target);
 	*result = j->result;
 	return j >= p->jobs + CONF_TARGETS_MAX;
@@ -117,7 +118,8 @@ prober_note_update(struct prober *p, const struct name *zone,
 	TARGETS_FOREACH (t, (confirmed | failed) & ~p->suspect) {
 		if (confirmed != 0)
 			p->zones[t] = *zone;
-		if (targets_have(failed, t) && name_eq(choose_zone(p, t), zone))
+		if (targets_contain(failed, t) &&
+		    name_eq(choose_zone(p, t), zone))
 			p->suspect |= target_bit(t);
 	}
 }
@@ -135,7 +137,7 @@ prober_run(struct prober *p, uint32_t down, uint32_t lost, uint64_t now_us)
 		if (j->is_busy)
 			continue;
 		if (now_us < p->due_us[t]) {
-			due_us = mono_first(due_us, p->due_us[t]);
+			due_us = mono_min(due_us, p->due_us[t]);
 			continue;
 		}
 		p->lost &= ~target_bit(t);

@@ -37,8 +37,8 @@ bool prober_start(struct prober *p, const struct probe_request *request,
     uint64_t now_us, struct probe_result *result);
 /* Processes the result of one of the prober's jobs. Returns true if that ends a
  * probe that the parent requested, with *result. */
-bool prober_outcome(struct prober *p, const struct result *r, uint64_t now_us,
-    struct probe_result *result);
+bool prober_handle_result(struct prober *p, const struct target_result *r,
+    uint64_t now_us, struct probe_result *result);
 /* Notes which targets confirmed and which failed an update. A zone is used for
  * probes only once a target has confirmed it, so that a client's mistake cannot
  * affect a target's health. */

@@ -14,46 +14,47 @@
 #define RETRY_US 10000
 #define WAIT_MAX_US 4000000
 
-static void advance(struct asker *a, struct slot *s);
-static void end(struct asker *a, struct slot *s);
+static void advance(struct query_proxy *proxy, struct slot *s);
+static void end(struct query_proxy *proxy, struct slot *s);
 
 /* Questions have slots of their own, so that updates always find one; and half
  * of these are for who has a key. */
 void
-asker_take(struct asker *a, struct slot *s)
+query_proxy_submit(struct query_proxy *proxy, struct slot *s)
 {
-	struct frontend *fe = a->frontend;
-	size_t max = s->msg.has_tsig ? SLOT_QUESTIONS : SLOT_QUESTIONS / 2;
+	struct frontend *fe = proxy->frontend;
+	size_t max = s->msg.has_tsig ? SLOT_QUERIES_MAX : SLOT_QUERIES_MAX / 2;
 
-	if (fe->slots.in_state[SLOT_ASKING] >= max) {
-		answer_fail(fe, s, STAT_DROP_QUESTION);
+	if (fe->slots.count_by_state[SLOT_QUERY] >= max) {
+		respond_fail(fe, s, STAT_DROP_QUESTION);
 		return;
 	}
-	if (!s->msg.has_tsig && !answer_may_be_unsigned(fe, s)) {
-		answer_drop(fe, s, STAT_REFUSALS_UNSAID);
+	if (!s->msg.has_tsig && !respond_allow_unsigned(fe, s)) {
+		respond_drop(fe, s, STAT_REFUSALS_UNSAID);
 		return;
 	}
-	slot_keep_spare(&fe->slots, SLOT_ASKING, 0);
-	s->question = (struct question){.left = s->msg.targets};
+	slot_claim_spare(&fe->slots, SLOT_QUERY, 0);
+	s->query = (struct query_state){.untried = s->msg.targets};
 	s->start_us = fe->now_us;
-	/* Queries start in asker_tick(), in order of arrival. */
-	if (question_is_transfer(&s->msg))
-		advance(a, s);
+	/* Queries start in query_proxy_tick(), in order of arrival. */
+	if (query_is_transfer(&s->msg))
+		advance(proxy, s);
 }
 
 /* Returns the best of these targets: up, then in sync, then responsive. */
 static uint32_t
-choose(const struct asker *a, uint32_t targets, const struct name *name)
+choose(
+    const struct query_proxy *proxy, uint32_t targets, const struct name *name)
 {
 	uint32_t responsive = 0;
 	size_t t;
 
-	if ((targets & a->usable) != 0)
-		targets &= a->usable;
-	targets =
-	    sync_status_best(a->sync_status, a->frontend->conf, name, targets);
+	if ((targets & proxy->usable) != 0)
+		targets &= proxy->usable;
+	targets = sync_status_best(
+	    proxy->sync_status, proxy->frontend->conf, name, targets);
 	TARGETS_FOREACH (t, targets) {
-		if (a->frontend->now_us >= a->silent_until_us[t])
+		if (proxy->frontend->now_us >= proxy->backoff_until_us[t])
 			responsive |= target_bit(t);
 	}
 	return responsive != 0 ? responsive : targets;
@@ -61,165 +62,169 @@ choose(const struct asker *a, uint32_t targets, const struct name *name)
 
 /* Hands a zone transfer and its connection to a thread, if one is free. */
 static bool
-carry(struct asker *a, struct slot *s)
+carry(struct query_proxy *proxy, struct slot *s)
 {
-	struct frontend *fe = a->frontend;
-	struct carrier_job job = {.question = s->msg,
-	    .from = s->reply_to.from,
+	struct frontend *fe = proxy->frontend;
+	struct xfr_proxy_job job = {.query = s->msg,
+	    .from = s->origin.from,
 	    .fd = -1,
-	    .targets = s->msg.targets & ~a->disabled};
+	    .targets = s->msg.targets & ~proxy->disabled};
 
-	if (carriers_have_room(a->carriers, s->msg.client, job.targets))
-		job.fd = client_tcp_leave(fe->tcp, &s->reply_to);
+	if (xfr_proxy_has_capacity(
+		proxy->xfr_proxy, s->msg.client, job.targets))
+		job.fd = client_tcp_detach(fe->tcp, &s->origin);
 	if (job.fd == -1)
 		return false;
 	if (job.targets != 0)
-		job.rather = choose(a, job.targets, &s->msg.msg.zone);
-	carriers_give(a->carriers, &job);
-	answer_drop(fe, s, STAT_TRANSFERS);
+		job.preferred = choose(proxy, job.targets, &s->msg.msg.zone);
+	xfr_proxy_submit(proxy->xfr_proxy, &job);
+	respond_drop(fe, s, STAT_TRANSFERS);
 	slot_set_state(&fe->slots, s, SLOT_UNUSED);
 	return true;
 }
 
 /* Sends a query to the best remaining target, if that has capacity. */
 static bool
-ask_next(struct asker *a, struct slot *s)
+ask_next(struct query_proxy *proxy, struct slot *s)
 {
-	struct frontend *fe = a->frontend;
-	struct job job = {.in = &s->msg,
+	struct frontend *fe = proxy->frontend;
+	struct target_job job = {.req = &s->msg,
 	    .slot = s->index,
 	    .start_us = fe->now_us,
-	    .answer = s->octets};
-	unsigned max = ASKER_IN_FLIGHT_MAX / (s->msg.has_tsig ? 1 : 2);
+	    .response = s->data};
+	unsigned max = QUERY_PROXY_INFLIGHT_MAX / (s->msg.has_tsig ? 1 : 2);
 	const struct name *name = &s->msg.msg.zone;
-	struct question *q = &s->question;
+	struct query_state *q = &s->query;
 	uint32_t best;
 
-	q->target = targets_next(choose(a, q->left, name), 0);
-	if (a->in_flight[q->target] >= max)
+	q->target = targets_next(choose(proxy, q->untried, name), 0);
+	if (proxy->inflight[q->target] >= max)
 		return false;
-	a->in_flight[q->target]++;
+	proxy->inflight[q->target]++;
 	q->is_sent = true;
-	target_give(a->targets[q->target], &job);
+	target_submit(proxy->targets[q->target], &job);
 	/* A slow target is not abandoned for one that is down or out of sync.
 	 */
 	best = sync_status_best(
-	    a->sync_status, fe->conf, name, q->left & a->usable);
-	q->left &= ~target_bit(q->target);
+	    proxy->sync_status, fe->conf, name, q->untried & proxy->usable);
+	q->untried &= ~target_bit(q->target);
 	s->deadline_us =
-	    (q->left & best) != 0 ? fe->now_us + SLOW_US : UINT64_MAX;
+	    (q->untried & best) != 0 ? fe->now_us + SLOW_US : UINT64_MAX;
 	return true;
 }
 
 /* Starts a request that no target has, lets it wait, or ends it. */
 static void
-advance(struct asker *a, struct slot *s)
+advance(struct query_proxy *proxy, struct slot *s)
 {
-	struct question *q = &s->question;
+	struct query_state *q = &s->query;
 
-	q->left &= ~a->disabled;
-	if (q->left != 0 &&
-	    (question_is_transfer(&s->msg) ? carry(a, s) : ask_next(a, s)))
+	q->untried &= ~proxy->disabled;
+	if (q->untried != 0 &&
+	    (query_is_transfer(&s->msg) ? carry(proxy, s) : ask_next(proxy, s)))
 		return;
-	if ((q->left & a->usable) != 0 &&
-	    a->frontend->now_us < s->start_us + WAIT_MAX_US)
-		s->deadline_us = a->frontend->now_us + RETRY_US;
+	if ((q->untried & proxy->usable) != 0 &&
+	    proxy->frontend->now_us < s->start_us + WAIT_MAX_US)
+		s->deadline_us = proxy->frontend->now_us + RETRY_US;
 	else
-		end(a, s);
+		end(proxy, s);
 }
 
 void
-asker_result(struct asker *a, struct slot *s, const struct result *r)
+query_proxy_handle_result(
+    struct query_proxy *proxy, struct slot *s, const struct target_result *r)
 {
-	struct question *q = &s->question;
+	struct query_state *q = &s->query;
 
-	a->in_flight[q->target]--;
+	proxy->inflight[q->target]--;
 	q->is_sent = false;
 	q->is_refused = r->outcome.rcode == RCODE_REFUSED;
-	if (r->heard.kind == ANSWER_NONE)
-		a->silent_until_us[q->target] = a->frontend->now_us + SILENT_US;
-	if (r->answer_len > 0)
-		q->answer_len = r->answer_len;
+	if (r->received.kind == FORWARD_NO_RESPONSE)
+		proxy->backoff_until_us[q->target] =
+		    proxy->frontend->now_us + SILENT_US;
+	if (r->response_len > 0)
+		q->response_len = r->response_len;
 	/* A refusal or a SERVFAIL may be this target's alone. */
 	if (r->outcome.class == OUTCOME_APPLIED ||
 	    r->outcome.class == OUTCOME_PREREQUISITE)
-		end(a, s);
+		end(proxy, s);
 	else
-		advance(a, s);
+		advance(proxy, s);
 }
 
 /* The last target's answer stands in the slot, if there is any. */
 static void
-end(struct asker *a, struct slot *s)
+end(struct query_proxy *proxy, struct slot *s)
 {
-	struct frontend *fe = a->frontend;
-	const struct client_msg *m = &s->msg;
-	size_t limit, len = s->question.answer_len;
-	struct reply reply = {.rcode = RCODE_SERVFAIL,
-	    .sign = m->has_tsig ? REPLY_SIGNED : REPLY_BARE,
+	struct frontend *fe = proxy->frontend;
+	const struct request *req = &s->msg;
+	size_t limit, len = s->query.response_len;
+	struct response response = {.rcode = RCODE_SERVFAIL,
+	    .sign = req->has_tsig ? RESPONSE_SIGNED : RESPONSE_WITHOUT_TSIG,
 	    .has_zone = true};
 
 	if (len == 0) {
-		if (s->question.is_refused)
-			reply.rcode = RCODE_REFUSED;
-		answer_end(fe, s,
-		    question_is_transfer(m) ? STAT_DROP_TRANSFER
-					    : STAT_NO_ANSWER,
-		    &reply, fe->now_s);
+		if (s->query.is_refused)
+			response.rcode = RCODE_REFUSED;
+		respond_finish(fe, s,
+		    query_is_transfer(req) ? STAT_DROP_TRANSFER
+					   : STAT_NO_ANSWER,
+		    &response, fe->now_s);
 		slot_set_state(&fe->slots, s, SLOT_UNUSED);
 		return;
 	}
-	reply.rcode = (enum rcode)DNS_RCODE(s->octets[3]);
-	limit = m->is_tcp ? client_tcp_room(fe->tcp, &s->reply_to)
-			  : question_limit(m);
+	response.rcode = (enum rcode)DNS_RCODE(s->data[3]);
+	limit = req->is_tcp ? client_tcp_response_limit(fe->tcp, &s->origin)
+			    : query_response_limit(req);
 	/* A signed query can be replayed from a forged address: limit the
 	 * amplification to a factor of three, as RFC 9000 8 does. */
-	if (!m->is_tcp && m->has_tsig && limit > 3 * m->len &&
-	    !quota_take(&fe->refusals, fe->conf->refusals_per_source,
-		&s->reply_to.from, fe->now_us))
-		limit = 3 * m->len;
-	len = question_answer(m, verify_hmac(&fe->verifier, m->client),
-	    fe->now_s, limit, s->octets, len);
+	if (!req->is_tcp && req->has_tsig && limit > 3 * req->len &&
+	    !rate_limit_allow(&fe->rate_limit, fe->conf->rate_limit,
+		&s->origin.from, fe->now_us))
+		limit = 3 * req->len;
+	len =
+	    query_rewrite_response(req, verify_hmac(&fe->verifier, req->client),
+		fe->now_s, limit, s->data, len);
 	if (len == 0) {
 		fe->stats.worker.count[STAT_SEND_FAILED]++;
-	} else if (m->is_tcp) {
-		client_tcp_answer(&s->reply_to, s->octets, len);
+	} else if (req->is_tcp) {
+		client_tcp_respond(&s->origin, s->data, len);
 	} else {
-		client_udp_answer(fe->udp, &s->reply_to, s->octets, len);
+		client_udp_respond(fe->udp, &s->origin, s->data, len);
 	}
-	worker_stats_end(
-	    &fe->stats, s, STAT_QUESTIONS, len != 0 ? &reply : NULL);
-	if (m->is_tcp)
-		client_tcp_settled(fe->tcp, &s->reply_to);
+	worker_stats_request_done(
+	    &fe->stats, s, STAT_QUESTIONS, len != 0 ? &response : NULL);
+	if (req->is_tcp)
+		client_tcp_request_done(fe->tcp, &s->origin);
 	slot_set_state(&fe->slots, s, SLOT_UNUSED);
 }
 
 void
-asker_tick(struct asker *a)
+query_proxy_tick(struct query_proxy *proxy)
 {
-	struct slot *s = TAILQ_FIRST(&a->frontend->slots.list[SLOT_ASKING]),
+	struct slot *s = TAILQ_FIRST(&proxy->frontend->slots.list[SLOT_QUERY]),
 		    *next;
 
 	for (; s != NULL; s = next) {
 		next = TAILQ_NEXT(s, link);
-		if (!s->question.is_sent) {
-			advance(a, s);
-		} else if (a->frontend->now_us >= s->deadline_us) {
+		if (!s->query.is_sent) {
+			advance(proxy, s);
+		} else if (proxy->frontend->now_us >= s->deadline_us) {
 			/* Its result arrives at once. */
-			target_give_up(
-			    a->targets[s->question.target], s->index);
+			target_cancel(
+			    proxy->targets[s->query.target], s->index);
 			s->deadline_us = UINT64_MAX;
 		}
 	}
 }
 
 uint64_t
-asker_due_us(const struct slots *slots)
+query_proxy_due_us(const struct slots *slots)
 {
 	const struct slot *s;
 	uint64_t due = UINT64_MAX;
 
-	TAILQ_FOREACH (s, &slots->list[SLOT_ASKING], link)
-		due = mono_first(due, s->deadline_us);
+	TAILQ_FOREACH (s, &slots->list[SLOT_QUERY], link)
+		due = mono_min(due, s->deadline_us);
 	return due;
 }

@@ -14,31 +14,32 @@
 #include "target/target.h"
 
 /* Queries in flight at one target; more would delay its updates. */
-#define ASKER_IN_FLIGHT_MAX 16
+#define QUERY_PROXY_INFLIGHT_MAX 16
 
-struct asker {
+struct query_proxy {
 	/* Set once by the owner; all must outlive this structure. */
 	struct frontend *frontend;
 	struct target *const *targets;
 	struct sync_status *sync_status;
-	struct carriers *carriers;
+	struct xfr_proxy *xfr_proxy;
 
 	/* Sets of targets that the owner keeps current. */
 	uint32_t usable; /* up and enabled */
 	uint32_t disabled;
 
 	/* Private. */
-	unsigned in_flight[CONF_TARGETS_MAX];
+	unsigned inflight[CONF_TARGETS_MAX];
 	/* A target that has left a question unanswered is asked last until
 	 * then. */
-	uint64_t silent_until_us[CONF_TARGETS_MAX];
+	uint64_t backoff_until_us[CONF_TARGETS_MAX];
 };
 
 /* The message in the spare slot is a question that may be asked. */
-void asker_take(struct asker *a, struct slot *s);
-void asker_result(struct asker *a, struct slot *s, const struct result *r);
+void query_proxy_submit(struct query_proxy *proxy, struct slot *s);
+void query_proxy_handle_result(
+    struct query_proxy *proxy, struct slot *s, const struct target_result *r);
 /* Starts requests that wait, and fails over from targets that are too slow. */
-void asker_tick(struct asker *a);
-uint64_t asker_due_us(const struct slots *slots);
+void query_proxy_tick(struct query_proxy *proxy);
+uint64_t query_proxy_due_us(const struct slots *slots);
 
 #endif

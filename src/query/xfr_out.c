@@ -4,25 +4,25 @@
 #include "dns/rdata.h"
 #include "request/response.h"
 
-#define ZONE_POINTER (0xc000u | DNS_HEADER_OCTETS)
+#define ZONE_POINTER (0xc000u | DNS_HEADER_LEN)
 
 static struct tsig_params
 tsig_params(const struct xfr_out *x, uint64_t now_s)
 {
-	const struct reply reply = {.sign = REPLY_SIGNED};
+	const struct response response = {.sign = RESPONSE_SIGNED};
 
-	return reply_tsig(x->question, &reply, x->hmac, now_s);
+	return response_tsig(x->query, &response, x->hmac, now_s);
 }
 
 /* Each message repeats the question, so that owners can point to the zone. */
 static void
 begin(struct xfr_out *x)
 {
-	const struct msg *m = &x->question->msg;
+	const struct msg *m = &x->query->msg;
 	const struct tsig_params tsig = tsig_params(x, 0);
 
 	x->nrecords = 0;
-	wr_init(&x->w, x->octets, sizeof(x->octets));
+	wr_init(&x->w, x->data, sizeof(x->data));
 	wr_u16(&x->w, m->id);
 	wr_u16(&x->w, DNS_FLAG_QR | DNS_FLAG_AA | (m->flags & DNS_FLAG_RD));
 	wr_u16(&x->w, 1);
@@ -30,14 +30,13 @@ begin(struct xfr_out *x)
 	name_write(&x->w, &m->zone);
 	wr_u16(&x->w, m->zone_type);
 	wr_u16(&x->w, m->zone_class);
-	x->w.end -= tsig_len(&tsig) + DNS_OPT_OCTETS;
+	x->w.end -= tsig_len(&tsig) + DNS_OPT_LEN;
 }
 
 void
-xfr_out_init(
-    struct xfr_out *x, const struct client_msg *question, struct hmac *hmac)
+xfr_out_init(struct xfr_out *x, const struct request *query, struct hmac *hmac)
 {
-	x->question = question;
+	x->query = query;
 	x->hmac = hmac;
 	x->is_first = true;
 	x->w.pos = 0;
@@ -46,14 +45,14 @@ xfr_out_init(
 bool
 xfr_out_add(struct xfr_out *x, const struct rr *rr)
 {
-	const struct name *zone = &x->question->msg.zone;
+	const struct name *zone = &x->query->msg.zone;
 	size_t start, rdata;
 
 	if (x->w.pos == 0)
 		begin(x);
 	start = x->w.pos;
-	if (name_is_under(&rr->owner, zone)) {
-		wr_octets(&x->w, rr->owner.octets, rr->owner.len - zone->len);
+	if (name_is_subdomain(&rr->owner, zone)) {
+		wr_bytes(&x->w, rr->owner.data, rr->owner.len - zone->len);
 		wr_u16(&x->w, ZONE_POINTER);
 	} else {
 		name_write(&x->w, &rr->owner);
@@ -82,15 +81,15 @@ xfr_out_end(struct xfr_out *x, uint64_t now_s)
 	size_t len;
 
 	wr_patch_u16(&x->w, 6, x->nrecords);
-	x->w.end = sizeof(x->octets);
-	if (x->is_first && x->question->msg.opt.is_present) {
+	x->w.end = sizeof(x->data);
+	if (x->is_first && x->query->msg.opt.is_present) {
 		wr_patch_u16(&x->w, 10, 1);
 		msg_write_opt(
-		    &x->w, RCODE_NOERROR, x->question->msg.opt.wants_dnssec);
+		    &x->w, RCODE_NOERROR, x->query->msg.opt.dnssec_ok);
 	}
 	if (x->is_first) {
 		tsig_write(&x->w, &tsig, &mac);
-		tsig_stream_init_own(&x->stream, x->hmac, &mac);
+		tsig_stream_init_sign(&x->stream, x->hmac, &mac);
 	} else {
 		tsig_stream_write(&x->stream, &x->w, &tsig);
 	}

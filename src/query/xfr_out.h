@@ -14,17 +14,17 @@
 #include "request/request.h"
 
 struct xfr_out {
-	const struct client_msg *question;
+	const struct request *query;
 	struct hmac *hmac; /* of its key */
 	bool is_first; /* message */
 	struct tsig_stream stream; /* of those behind the first */
 	unsigned nrecords; /* of the message in hand */
 	struct wr w;
-	uint8_t octets[DNS_MSG_OCTETS_MAX];
+	uint8_t data[DNS_MSG_MAX];
 };
 
 void xfr_out_init(
-    struct xfr_out *x, const struct client_msg *question, struct hmac *hmac);
+    struct xfr_out *x, const struct request *query, struct hmac *hmac);
 /* false: there is no room for it, and the message has to be ended first. */
 bool xfr_out_add(struct xfr_out *x, const struct rr *rr);
 /* Signs the message, which stands in octets; its length. */

@@ -26,25 +26,25 @@
 
 struct carrier {
 	const struct conf *conf;
-	struct bell bell;
+	struct wakeup wakeup;
 	atomic_bool is_busy; /* job is the thread's */
 	struct thread thread;
 
-	struct carrier_job job;
+	struct xfr_proxy_job job;
 	struct hmac *hmac; /* of the client's key */
 	bool is_refused; /* by a target */
 	struct log_rate rate; /* of failures */
 	uint64_t nrecords;
-	struct xfr xfr;
+	struct xfr_in xfr;
 	struct xfr_out xfr_out;
 	struct stream_in in;
 	struct stream_out out;
-	uint8_t in_octets[2 * STREAM_OCTETS_MAX];
-	uint8_t out_octets[STREAM_OCTETS_MAX];
+	uint8_t in_octets[2 * STREAM_FRAME_MAX];
+	uint8_t out_octets[STREAM_FRAME_MAX];
 };
 
-struct carriers {
-	struct carrier all[CARRIERS];
+struct xfr_proxy {
+	struct carrier all[XFR_PROXY_THREADS];
 };
 
 /* false: not within that time, or the worker ends. */
@@ -52,27 +52,27 @@ static bool
 wait_for(struct carrier *c, int fd, short events, uint64_t us)
 {
 	struct pollfd p[] = {{.fd = fd, .events = events},
-	    {.fd = c->bell.fds[0], .events = POLLIN}};
+	    {.fd = c->wakeup.fds[0], .events = POLLIN}};
 	uint64_t until_us = mono_us() + us;
 	bool is_stopping;
 
 	do {
-		bell_doze(&c->bell);
-		is_stopping = atomic_load(&c->bell.is_stopping);
+		wakeup_begin_wait(&c->wakeup);
+		is_stopping = atomic_load(&c->wakeup.is_stopping);
 		sock_poll(p, 2, is_stopping ? 0 : until_us);
-		bell_rise(&c->bell, p[1].revents != 0);
+		wakeup_end_wait(&c->wakeup, p[1].revents != 0);
 		/* The ring for this job may have come late. */
 	} while (p[0].revents == 0 && p[1].revents != 0 && !is_stopping);
 	return p[0].revents != 0 && !is_stopping;
 }
 
 static bool
-send_message(struct carrier *c, const uint8_t *octets, size_t len)
+send_message(struct carrier *c, const uint8_t *wire, size_t len)
 {
 	uint64_t until_us = mono_us() + UNREAD_US, now_us;
 	enum stream_io io;
 
-	if (len == 0 || !stream_put(&c->out, octets, len))
+	if (len == 0 || !stream_put(&c->out, wire, len))
 		return false;
 	while ((io = stream_flush(&c->out, c->job.fd)) == STREAM_AGAIN) {
 		now_us = mono_us();
@@ -88,21 +88,21 @@ end_message(struct carrier *c)
 {
 	size_t len = xfr_out_end(&c->xfr_out, wall_s());
 
-	return send_message(c, c->xfr_out.octets, len);
+	return send_message(c, c->xfr_out.data, len);
 }
 
 /* NULL, or what went wrong. */
 static const char *
-pass_on(struct carrier *c, const uint8_t *octets, size_t len)
+pass_on(struct carrier *c, const uint8_t *wire, size_t len)
 {
 	struct rr rr;
 
-	if (!xfr_take(&c->xfr, octets, len, wall_s()))
+	if (!xfr_in_handle_response(&c->xfr, wire, len, wall_s()))
 		return c->xfr.error;
 	/* What is not verified yet can't get our signature. */
-	if (!c->xfr.is_proven)
+	if (!c->xfr.is_verified)
 		return "it does not sign each message";
-	while (xfr_read(&c->xfr, &rr)) {
+	while (xfr_in_next_rr(&c->xfr, &rr)) {
 		if (conf_is_sync_metadata(c->conf, &rr.owner))
 			continue;
 		c->nrecords++;
@@ -122,22 +122,22 @@ pass_on(struct carrier *c, const uint8_t *octets, size_t len)
 static const char *
 fetch(struct carrier *c, const struct conf_target *t, struct hmac *hmac)
 {
-	uint8_t octets[STREAM_LEN_OCTETS + XFR_REQUEST_OCTETS];
-	struct stream_out out = {.buf = octets, .cap = sizeof(octets)};
+	uint8_t wire[STREAM_PREFIX_LEN + XFR_REQUEST_SIZE];
+	struct stream_out out = {.buf = wire, .cap = sizeof(wire)};
 	uint64_t silence_us = (uint64_t)t->timeout_ms * 1000 * SILENCE;
 	uint64_t until_us, sent = c->out.sent;
-	uint8_t request[XFR_REQUEST_OCTETS];
+	uint8_t request[XFR_REQUEST_SIZE];
 	const char *error = NULL;
 	const uint8_t *message;
 	enum stream_io io;
 	size_t len;
 	int fd;
 
-	len = xfr_ask(&c->xfr, &c->job.question.msg.zone, &t->tsig, hmac,
+	len = xfr_in_start(&c->xfr, &c->job.query.msg.zone, &t->tsig, hmac,
 	    (uint16_t)arc4random(), wall_s(), request);
 	if (len == 0)
 		return "no signature can be computed here";
-	fd = sock_connect_tcp(&t->addr, &t->source);
+	fd = sock_connect_tcp(&t->addr, &t->source_address);
 	if (fd == -1)
 		return "no connection";
 	c->in.start = c->in.end = 0;
@@ -163,7 +163,7 @@ fetch(struct carrier *c, const struct conf_target *t, struct hmac *hmac)
 				error = "it closed the connection";
 		}
 	}
-	sock_close_now(fd);
+	sock_abort(fd);
 	return error;
 }
 
@@ -176,7 +176,7 @@ log_failure(struct carrier *c, const char *target, const char *zone,
 	struct sbuf line;
 	unsigned suppressed;
 
-	if (!log_rate_due(&c->rate, mono_us(), &suppressed))
+	if (!log_rate_allow(&c->rate, mono_us(), &suppressed))
 		return;
 	sbuf_init(&line, buf, sizeof(buf));
 	sbuf_addf(&line,
@@ -198,11 +198,11 @@ carry_from(struct carrier *c, size_t target)
 	const char *error = "no memory";
 
 	c->nrecords = 0;
-	xfr_out_init(&c->xfr_out, &c->job.question, c->hmac);
+	xfr_out_init(&c->xfr_out, &c->job.query, c->hmac);
 	if (conf_tsig_hmac(&t->tsig, &hmac))
 		error = fetch(c, t, hmac);
 	hmac_free(hmac);
-	name_text(&c->job.question.msg.zone, zone);
+	name_text(&c->job.query.msg.zone, zone);
 	addr_text(&c->job.from, from);
 	if (error == NULL)
 		log_info("zone %.200s: %llu records from target %s to client "
@@ -221,7 +221,7 @@ close_client(struct carrier *c, bool is_good)
 {
 	uint64_t until_us = mono_us() + LINGER_US;
 
-	if (is_good && sock_end_sending(c->job.fd) == 0) {
+	if (is_good && sock_shutdown_write(c->job.fd) == 0) {
 		while (mono_us() < until_us &&
 		       wait_for(c, c->job.fd, POLLIN, until_us - mono_us()) &&
 		       sock_receive(
@@ -234,10 +234,10 @@ close_client(struct carrier *c, bool is_good)
 static void
 carry(struct carrier *c)
 {
-	const struct conf_tsig *key = &c->job.question.client->tsig;
-	struct reply refusal = {.sign = REPLY_SIGNED, .has_zone = true};
+	const struct conf_tsig *key = &c->job.query.client->tsig;
+	struct response refusal = {.sign = RESPONSE_SIGNED, .has_zone = true};
 	uint32_t left = c->job.targets, set;
-	uint8_t octets[REPLY_OCTETS_MAX];
+	uint8_t wire[RESPONSE_LEN_MAX];
 	bool is_done = false;
 	size_t t, len;
 
@@ -248,7 +248,8 @@ carry(struct carrier *c)
 	/* After the first message for the client, sent or not, no other target
 	 * can begin anew: there is no room for it. */
 	while (c->hmac != NULL && left != 0 && !is_done && c->out.end == 0) {
-		set = (left & c->job.rather) != 0 ? left & c->job.rather : left;
+		set = (left & c->job.preferred) != 0 ? left & c->job.preferred
+						     : left;
 		for (t = 0; (set >> t & 1) == 0; t++)
 			continue;
 		left &= ~target_bit(t);
@@ -256,9 +257,9 @@ carry(struct carrier *c)
 	}
 	if (c->hmac != NULL && c->out.end == 0) {
 		refusal.rcode = c->is_refused ? RCODE_REFUSED : RCODE_SERVFAIL;
-		len = reply_write(&c->job.question, &refusal, c->hmac, wall_s(),
-		    sizeof(octets), octets);
-		(void)send_message(c, octets, len);
+		len = response_write(&c->job.query, &refusal, c->hmac, wall_s(),
+		    sizeof(wire), wire);
+		(void)send_message(c, wire, len);
 	}
 	close_client(c, is_done || c->out.start == c->out.end);
 	hmac_free(c->hmac);
@@ -268,12 +269,12 @@ static void
 run(void *arg)
 {
 	struct carrier *c = arg;
-	struct pollfd pfd = {.fd = c->bell.fds[0], .events = POLLIN};
+	struct pollfd pfd = {.fd = c->wakeup.fds[0], .events = POLLIN};
 
-	while (!atomic_load(&c->bell.is_stopping)) {
-		bell_doze(&c->bell);
+	while (!atomic_load(&c->wakeup.is_stopping)) {
+		wakeup_begin_wait(&c->wakeup);
 		sock_poll(&pfd, 1, atomic_load(&c->is_busy) ? 0 : UINT64_MAX);
-		bell_rise(&c->bell, pfd.revents != 0);
+		wakeup_end_wait(&c->wakeup, pfd.revents != 0);
 		if (!atomic_load(&c->is_busy))
 			continue;
 		carry(c);
@@ -281,38 +282,38 @@ run(void *arg)
 	}
 }
 
-struct carriers *
-carriers_new(const struct conf *conf)
+struct xfr_proxy *
+xfr_proxy_new(const struct conf *conf)
 {
-	struct carriers *cs = calloc(1, sizeof(*cs));
+	struct xfr_proxy *proxy = calloc(1, sizeof(*proxy));
 	size_t i;
 
-	for (i = 0; cs != NULL && i < CARRIERS; i++) {
-		struct carrier *c = &cs->all[i];
+	for (i = 0; proxy != NULL && i < XFR_PROXY_THREADS; i++) {
+		struct carrier *c = &proxy->all[i];
 
 		c->conf = conf;
 		c->in.buf = c->in_octets;
 		c->in.cap = sizeof(c->in_octets);
 		c->out.buf = c->out_octets;
 		c->out.cap = sizeof(c->out_octets);
-		c->bell.fds[0] = c->bell.fds[1] = -1;
+		c->wakeup.fds[0] = c->wakeup.fds[1] = -1;
 	}
-	for (i = 0; cs != NULL && i < CARRIERS; i++) {
-		if (!bell_init(&cs->all[i].bell)) {
-			carriers_free(cs);
+	for (i = 0; proxy != NULL && i < XFR_PROXY_THREADS; i++) {
+		if (!wakeup_init(&proxy->all[i].wakeup)) {
+			xfr_proxy_free(proxy);
 			return NULL;
 		}
 	}
-	return cs;
+	return proxy;
 }
 
 bool
-carriers_start(struct carriers *cs)
+xfr_proxy_start(struct xfr_proxy *proxy)
 {
 	size_t i;
 
-	for (i = 0; i < CARRIERS; i++) {
-		struct carrier *c = &cs->all[i];
+	for (i = 0; i < XFR_PROXY_THREADS; i++) {
+		struct carrier *c = &proxy->all[i];
 
 		if (!thread_start(&c->thread, run, c))
 			return false;
@@ -321,63 +322,64 @@ carriers_start(struct carriers *cs)
 }
 
 void
-carriers_stop(struct carriers *cs)
+xfr_proxy_stop(struct xfr_proxy *proxy)
 {
 	size_t i;
 
-	for (i = 0; i < CARRIERS; i++)
-		bell_stop(&cs->all[i].bell);
-	for (i = 0; i < CARRIERS; i++)
-		thread_join(&cs->all[i].thread);
+	for (i = 0; i < XFR_PROXY_THREADS; i++)
+		wakeup_stop(&proxy->all[i].wakeup);
+	for (i = 0; i < XFR_PROXY_THREADS; i++)
+		thread_join(&proxy->all[i].thread);
 }
 
 void
-carriers_free(struct carriers *cs)
+xfr_proxy_free(struct xfr_proxy *proxy)
 {
 	size_t i;
 
-	for (i = 0; cs != NULL && i < CARRIERS; i++)
-		bell_free(&cs->all[i].bell);
-	free(cs);
+	for (i = 0; proxy != NULL && i < XFR_PROXY_THREADS; i++)
+		wakeup_free(&proxy->all[i].wakeup);
+	free(proxy);
 }
 
 static struct carrier *
-find_idle(struct carriers *cs)
+find_idle(struct xfr_proxy *proxy)
 {
 	size_t i;
 
-	for (i = 0; i < CARRIERS; i++) {
-		if (!atomic_load(&cs->all[i].is_busy))
-			return &cs->all[i];
+	for (i = 0; i < XFR_PROXY_THREADS; i++) {
+		if (!atomic_load(&proxy->all[i].is_busy))
+			return &proxy->all[i];
 	}
 	return NULL;
 }
 
 bool
-carriers_have_room(
-    struct carriers *cs, const struct conf_client *key, uint32_t targets)
+xfr_proxy_has_capacity(
+    struct xfr_proxy *proxy, const struct conf_client *key, uint32_t targets)
 {
-	const struct conf *conf = cs->all[0].conf;
-	size_t i, of_key = 0, of_targets = 0;
+	const struct conf *conf = proxy->all[0].conf;
+	size_t i, inflight_by_key = 0, of_targets = 0;
 
-	for (i = 0; i < CARRIERS; i++) {
-		const struct carrier_job *job = &cs->all[i].job;
+	for (i = 0; i < XFR_PROXY_THREADS; i++) {
+		const struct xfr_proxy_job *job = &proxy->all[i].job;
 
-		if (!atomic_load(&cs->all[i].is_busy))
+		if (!atomic_load(&proxy->all[i].is_busy))
 			continue;
-		of_key += job->question.client == key;
+		inflight_by_key += job->query.client == key;
 		of_targets += (job->targets & ~targets) == 0;
 	}
-	return find_idle(cs) != NULL &&
-	       (conf->nclients == 1 || of_key < CARRIERS / 2) &&
+	return find_idle(proxy) != NULL &&
+	       (conf->nclients == 1 ||
+		   inflight_by_key < XFR_PROXY_THREADS / 2) &&
 	       (targets_count(targets) == conf->ntargets ||
-		   of_targets < CARRIERS / 2);
+		   of_targets < XFR_PROXY_THREADS / 2);
 }
 
 void
-carriers_give(struct carriers *cs, const struct carrier_job *job)
+xfr_proxy_submit(struct xfr_proxy *proxy, const struct xfr_proxy_job *job)
 {
-	struct carrier *c = find_idle(cs);
+	struct carrier *c = find_idle(proxy);
 
 	if (c == NULL) {
 		sock_close(job->fd);
@@ -385,5 +387,5 @@ carriers_give(struct carriers *cs, const struct carrier_job *job)
 	}
 	c->job = *job;
 	atomic_store(&c->is_busy, true);
-	bell_ring(&c->bell);
+	wakeup_signal(&c->wakeup);
 }

@@ -20,9 +20,10 @@ has_type(const uint16_t *types, size_t count, uint16_t type)
 }
 
 bool
-permit_type(const struct client_msg *m, const struct name *owner, uint16_t type)
+acl_allows_type(
+    const struct request *req, const struct name *owner, uint16_t type)
 {
-	const struct type_set *set = &m->client->types;
+	const struct type_set *set = &req->client->types;
 
 	if (has_type(set->types, set->count, type))
 		return true;
@@ -32,7 +33,7 @@ permit_type(const struct client_msg *m, const struct name *owner, uint16_t type)
 		return false;
 	return !has_type(never_at_apex,
 		   sizeof(never_at_apex) / sizeof(never_at_apex[0]), type) ||
-	       !name_eq(owner, &m->msg.zone);
+	       !name_eq(owner, &req->msg.zone);
 }
 
 /* The label "*" of a pattern stands for one label or more. */
@@ -42,31 +43,31 @@ is_like(const struct name *name, const struct name *pattern)
 	struct name head = *pattern, tail;
 	size_t star = 0;
 
-	while (pattern->octets[star] != 0 &&
-	       memcmp(pattern->octets + star, "\1*", 2) != 0)
-		star += (size_t)pattern->octets[star] + 1;
-	if (pattern->octets[star] == 0)
+	while (pattern->data[star] != 0 &&
+	       memcmp(pattern->data + star, "\1*", 2) != 0)
+		star += (size_t)pattern->data[star] + 1;
+	if (pattern->data[star] == 0)
 		return name_eq(name, pattern);
 	tail.len = (uint8_t)(pattern->len - star - 2);
-	memcpy(tail.octets, pattern->octets + star + 2, tail.len);
-	if (name->len < pattern->len || !name_is_under(name, &tail))
+	memcpy(tail.data, pattern->data + star + 2, tail.len);
+	if (name->len < pattern->len || !name_is_subdomain(name, &tail))
 		return false;
-	memcpy(head.octets, name->octets, star);
+	memcpy(head.data, name->data, star);
 	return name_eq(&head, pattern);
 }
 
 enum counter
-permit_check(const struct conf *conf, struct client_msg *m)
+acl_check(const struct conf *conf, struct request *req)
 {
-	const struct zone_set *names = &m->client->names;
+	const struct zone_set *names = &req->client->names;
 	struct rr rr;
 	struct rd r;
 	size_t i;
 
-	rd_init(&r, m->octets, m->msg.additional_start);
-	r.pos = m->msg.prereq_start;
+	rd_init(&r, req->data, req->msg.additional_start);
+	r.pos = req->msg.prereq_start;
 	while (!rd_at_end(&r)) {
-		m->denied = r.pos;
+		req->denied = r.pos;
 		rr_read(&r, &rr);
 		if (conf_is_sync_metadata(conf, &rr.owner))
 			return STAT_SYNC_RESERVED;
@@ -78,8 +79,8 @@ permit_check(const struct conf *conf, struct client_msg *m)
 		}
 		if (i == names->count && names->count > 0)
 			return STAT_BAD_NAME;
-		if (m->denied >= m->msg.update_start &&
-		    !permit_type(m, &rr.owner, rr.type))
+		if (req->denied >= req->msg.update_start &&
+		    !acl_allows_type(req, &rr.owner, rr.type))
 			return STAT_BAD_TYPE;
 	}
 	return STAT_ACCEPTED;

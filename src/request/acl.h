@@ -12,10 +12,10 @@
 
 /* For a well-formed update of m->client: STAT_ACCEPTED, or why it is refused,
  * and m->denied. */
-enum counter permit_check(const struct conf *conf, struct client_msg *m);
+enum counter acl_check(const struct conf *conf, struct request *req);
 /* Returns whether the key of update m may change this type at owner. TYPE_ANY
  * stands for deleting the name. */
-bool permit_type(
-    const struct client_msg *m, const struct name *owner, uint16_t type);
+bool acl_allows_type(
+    const struct request *req, const struct name *owner, uint16_t type);
 
 #endif

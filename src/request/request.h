@@ -17,9 +17,9 @@
 #include "dns/tsig.h"
 #include "dns/update.h"
 
-struct client_msg {
+struct request {
 	uint64_t id; /* of an accepted update, for the log */
-	const uint8_t *octets;
+	const uint8_t *data;
 	size_t len;
 	bool is_tcp;
 	struct msg msg;
@@ -28,7 +28,7 @@ struct client_msg {
 	const struct conf_client *client; /* NULL while the key is unknown */
 	struct mac request_mac; /* as received */
 	size_t denied; /* offset of a record that the key may not change */
-	struct update_shape shape; /* of an accepted update */
+	struct update_forms forms; /* of an accepted update */
 	uint32_t targets; /* that serve its zone: bit i is target i; 0: the
 			   * message is our own */
 };

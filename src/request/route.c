@@ -4,7 +4,7 @@
 _Static_assert(CONF_TARGETS_MAX <= 32, "a target is a bit of 32");
 
 uint32_t
-plan_targets(const struct conf *conf, const struct name *zone)
+route_targets(const struct conf *conf, const struct name *zone)
 {
 	uint32_t targets = 0;
 	size_t i;
@@ -17,7 +17,7 @@ plan_targets(const struct conf *conf, const struct name *zone)
 }
 
 size_t
-plan_owner(const struct name *zone, size_t workers)
+route_shard(const struct name *zone, size_t workers)
 {
 	struct name lower = *zone;
 	uint32_t h = 2166136261;
@@ -27,7 +27,7 @@ plan_owner(const struct name *zone, size_t workers)
 		return 0;
 	name_lower(&lower);
 	for (i = 0; i < lower.len; i++)
-		h = (h ^ lower.octets[i]) * 16777619;
+		h = (h ^ lower.data[i]) * 16777619;
 	return (h ^ h >> 16) % workers;
 }
 
@@ -45,33 +45,34 @@ static const struct {
     {PREREQ_NAME_IN_USE | PREREQ_DHCID_EQUALS, UPDATE_ADD, DELETES,
 	KIND_REPLACE},
     {PREREQ_DHCID_EXISTS, UPDATE_ADD, DELETES, KIND_REPLACE},
-    {PREREQ_DHCID_EQUALS, UPDATE_DELETE_RR, 0, KIND_REMOVE_1},
-    {PREREQ_DHCID_EXISTS, UPDATE_DELETE_RR, 0, KIND_REMOVE_1},
-    {PREREQ_PTR_EQUALS, DELETES, 0, KIND_REMOVE_1},
-    {PREREQ_DHCID_EQUALS | PREREQ_NO_ADDRESS, DELETES, 0, KIND_REMOVE_2},
+    {PREREQ_DHCID_EQUALS, UPDATE_DELETE_RR, 0, KIND_REMOVE_ADDRESS},
+    {PREREQ_DHCID_EXISTS, UPDATE_DELETE_RR, 0, KIND_REMOVE_ADDRESS},
+    {PREREQ_PTR_EQUALS, DELETES, 0, KIND_REMOVE_ADDRESS},
+    {PREREQ_DHCID_EQUALS | PREREQ_NO_ADDRESS, DELETES, 0, KIND_REMOVE_NAME},
     /* ISC dhcpd deletes a single record there, and wants to hear YXRRSET. */
-    {PREREQ_NO_ADDRESS, UPDATE_DELETE_RRSET, 0, KIND_REMOVE_2},
+    {PREREQ_NO_ADDRESS, UPDATE_DELETE_RRSET, 0, KIND_REMOVE_NAME},
 };
 
 enum update_kind
-plan_kind(const struct update_shape *shape)
+route_classify(const struct update_forms *forms)
 {
 	size_t i;
 
-	if (shape->prereqs == 0)
+	if (forms->prereqs == 0)
 		return KIND_PLAIN;
 	for (i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
-		if (shape->prereqs == kinds[i].prereqs &&
-		    (shape->updates & kinds[i].has) != 0 &&
-		    (shape->updates & ~(kinds[i].has | kinds[i].may)) == 0)
+		if (forms->prereqs == kinds[i].prereqs &&
+		    (forms->updates & kinds[i].has) != 0 &&
+		    (forms->updates & ~(kinds[i].has | kinds[i].may)) == 0)
 			return kinds[i].kind;
 	}
 	return KIND_OTHER;
 }
 
 enum rcode
-plan_told(enum update_kind kind, enum rcode rcode)
+route_client_rcode(enum update_kind kind, enum rcode rcode)
 {
-	return kind == KIND_REMOVE_2 && rcode == RCODE_YXRRSET ? RCODE_NXRRSET
-							       : rcode;
+	return kind == KIND_REMOVE_NAME && rcode == RCODE_YXRRSET
+		   ? RCODE_NXRRSET
+		   : rcode;
 }

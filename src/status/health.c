@@ -34,30 +34,30 @@ follow_reload(struct health *h, const struct generation *g)
 				*t = old[k];
 		}
 		strlcpy(t->name, g->conf->targets[i].name, sizeof(t->name));
-		health_forget(h, i);
+		health_reset(h, i);
 	}
 	h->generation = g->number;
 	h->first_pass_us = mono_us() + FIRST_PASS_US;
 }
 
 void
-health_forget(struct health *h, size_t target)
+health_reset(struct health *h, size_t target)
 {
 	struct target_health *t = &h->targets[target];
 
 	t->is_known = false;
 	t->poll = 0;
-	t->nanswers = 0;
-	health_hurry(h);
+	t->nresponses = 0;
+	health_poll_now(h);
 }
 
 void
-health_hurry(struct health *h)
+health_poll_now(struct health *h)
 {
 	size_t i;
 
 	for (i = 0; i < CONF_TARGETS_MAX; i++)
-		h->targets[i].asked_us = 0;
+		h->targets[i].polled_us = 0;
 	h->due_us = 0;
 }
 
@@ -65,7 +65,7 @@ health_hurry(struct health *h)
 static bool
 is_taking(const struct target_health *t)
 {
-	return !t->last.steps[PROBE_UPDATE].is_done || probe_is_good(&t->last);
+	return !t->last.steps[PROBE_UPDATE].is_done || probe_is_ok(&t->last);
 }
 
 static enum target_state
@@ -75,9 +75,9 @@ judge(const struct generation *g, const struct target_health *t, size_t i)
 		return TARGET_DISABLED;
 	if (generation_gauge(g, i, TGAUGE_WORKERS_DOWN) > 0)
 		return TARGET_DOWN;
-	if (t->nanswers == 0)
+	if (t->nresponses == 0)
 		return TARGET_UNKNOWN;
-	if ((t->answers & 1) == 0)
+	if ((t->responses & 1) == 0)
 		return TARGET_DOWN;
 	if (!is_taking(t))
 		return TARGET_REFUSING;
@@ -99,20 +99,20 @@ poll_target(struct health *h, struct generation *g, size_t i, uint64_t now_us)
 
 	if (state == TARGET_DISABLED ||
 	    now_us <
-		t->asked_us + (health_is_serving(state) ? POLL_US : LOOK_US))
+		t->polled_us + (health_is_serving(state) ? POLL_US : LOOK_US))
 		return;
 	/* The last poll is waited for, unless its worker may have died: each
 	 * message of it waits as long as a client would, and then for its
 	 * answer. One that is down is asked again once it has answered the
 	 * workers: what it was asked before that has no answer. */
 	if (t->poll != 0 &&
-	    now_us < t->asked_us + LOOK_US + PROBE_STEPS * step_ms * 1000 &&
+	    now_us < t->polled_us + LOOK_US + PROBE_STEPS * step_ms * 1000 &&
 	    (state != TARGET_DOWN ||
 		generation_gauge(g, i, TGAUGE_WORKERS_DOWN) > 0))
 		return;
 	request.id = POLL_BIT | ++h->polls;
 	t->poll = generation_probe(g, &request) ? request.id : 0;
-	t->asked_us = now_us;
+	t->polled_us = now_us;
 }
 
 const char *
@@ -122,7 +122,7 @@ health_reason(const struct target_health *t, char text[HEALTH_TEXT_MAX])
 	const struct probe_result *r = &t->last;
 	const struct probe_step *query = &r->steps[PROBE_QUERY];
 
-	if (t->state == TARGET_DOWN && query->is_done && !query->is_heard)
+	if (t->state == TARGET_DOWN && query->is_done && !query->has_response)
 		return probe_text(r, text);
 	if (t->state != TARGET_REFUSING || is_taking(t))
 		return "";
@@ -168,7 +168,7 @@ read_zones(struct health *h, struct generation *g)
 	for (z = g->zones; z < g->zones + g->nzones; z++) {
 		struct target_health *t = &h->targets[z->target];
 
-		t->synced_us = mono_first(
+		t->synced_us = mono_min(
 		    t->synced_us, z->state == SYNC_IN_SYNC ? z->pass_us : 0);
 		is_verified &= z->state != SYNC_UNVERIFIED;
 	}
@@ -208,10 +208,10 @@ health_tick(struct health *h, struct supervisor *s)
 }
 
 bool
-health_take(struct health *h, const struct probe_result *r)
+health_handle_result(struct health *h, const struct probe_result *r)
 {
 	struct target_health *t = &h->targets[r->target];
-	bool is_heard = r->steps[PROBE_QUERY].is_heard;
+	bool has_response = r->steps[PROBE_QUERY].has_response;
 
 	if ((r->id & POLL_BIT) == 0)
 		return false;
@@ -220,11 +220,11 @@ health_take(struct health *h, const struct probe_result *r)
 	t->poll = 0;
 	if (r->steps[PROBE_QUERY].cause == TSTAT_FAIL_BUSY)
 		return true;
-	t->answers = (uint8_t)(t->answers << 1 | is_heard);
-	if (t->nanswers < HEALTH_ANSWERS)
-		t->nanswers++;
-	if (is_heard)
-		t->good_us = t->asked_us;
+	t->responses = (uint8_t)(t->responses << 1 | has_response);
+	if (t->nresponses < HEALTH_RECENT_POLLS)
+		t->nresponses++;
+	if (has_response)
+		t->last_ok_us = t->polled_us;
 	t->last = *r;
 	h->due_us = 0;
 	return true;
@@ -242,10 +242,10 @@ health_is_known(const struct health *h, const struct supervisor *s)
 }
 
 bool
-health_is_good(const struct target_health *t, uint64_t since_us)
+health_is_ok(const struct target_health *t, uint64_t since_us)
 {
-	return t->is_known && t->state == TARGET_UP && t->good_us >= since_us &&
-	       t->synced_us >= since_us;
+	return t->is_known && t->state == TARGET_UP &&
+	       t->last_ok_us >= since_us && t->synced_us >= since_us;
 }
 
 const char *

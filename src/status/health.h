@@ -15,7 +15,7 @@
 #include "parent/supervisor.h"
 #include "stats/history.h"
 
-#define HEALTH_ANSWERS 8
+#define HEALTH_RECENT_POLLS 8
 
 enum target_state {
 	TARGET_UNKNOWN, /* not heard of yet: for a second at the most */
@@ -30,15 +30,15 @@ struct target_health {
 	uint64_t since_s; /* it has this state: Unix time */
 	enum target_state state;
 	bool is_known; /* the state is that of this moment */
-	uint8_t answers; /* bit 0 is the newest, 1: it came */
-	uint8_t nanswers; /* so many bits count */
+	uint8_t responses; /* bit 0 is the newest, 1: it came */
+	uint8_t nresponses; /* so many bits count */
 	uint64_t synced_us; /* start of the oldest of the passes that found its
 			       zones in sync; 0: one is not in sync */
 	uint64_t outage_s; /* since when it has accepted no updates, or 0 */
-	uint64_t asked_us; /* when the last poll was sent, */
-	uint64_t good_us; /* and the last one that was answered */
+	uint64_t polled_us; /* when the last poll was sent, */
+	uint64_t last_ok_us; /* and the last one that was answered */
 	struct probe_result last;
-	struct day day; /* status_page.c's */
+	struct history history; /* status_page.c's */
 	uint32_t poll; /* whose result is awaited; 0: none */
 	char name[CONF_NAME_MAX];
 };
@@ -55,15 +55,15 @@ struct health {
 /* Polls and looks, once a second. Workers report as often, which wakes us. */
 void health_tick(struct health *h, struct supervisor *s);
 /* False: that was no poll, but an operator's probe. */
-bool health_take(struct health *h, const struct probe_result *r);
+bool health_handle_result(struct health *h, const struct probe_result *r);
 /* What was known of the target counts no more: it has been disabled. */
-void health_forget(struct health *h, size_t target);
+void health_reset(struct health *h, size_t target);
 /* Asks all targets at the next tick. */
-void health_hurry(struct health *h);
+void health_poll_now(struct health *h);
 /* Is the state of every target known? */
 bool health_is_known(const struct health *h, const struct supervisor *s);
 /* Returns whether the target was found up and in sync after since_us. */
-bool health_is_good(const struct target_health *t, uint64_t since_us);
+bool health_is_ok(const struct target_health *t, uint64_t since_us);
 
 /* Returns whether a target in this state accepts updates. */
 static inline bool

@@ -38,16 +38,16 @@ status_read(struct status *v, const struct supervisor *s,
 	*v = (struct status){.uptime_s = (mono_us() - s->start_us) / 1000000,
 	    .received =
 		w->count[STAT_RECEIVED_UDP] + w->count[STAT_RECEIVED_TCP],
-	    .answered = w->count[STAT_ANSWERED],
+	    .responded = w->count[STAT_ANSWERED],
 	    .accepted = w->count[STAT_ACCEPTED],
-	    .in_hand = w->gauge[GAUGE_IN_HAND],
-	    .unanswered = w->count[STAT_UNANSWERED],
+	    .inflight = w->gauge[GAUGE_IN_HAND],
+	    .no_response = w->count[STAT_UNANSWERED],
 	    .diverged = w->count[STAT_DIVERGED],
 	    .missed = w->count[STAT_MISSED],
 	    .p50_s = hist_quantile(w->answers + ANSWERS_BUCKET, 50),
 	    .p99_s = hist_quantile(w->answers + ANSWERS_BUCKET, 99)};
 	v->received_per_s = per_second(since, v->received, since->received);
-	v->answered_per_s = per_second(since, v->answered, since->answered);
+	v->responded_per_s = per_second(since, v->responded, since->responded);
 	for (i = 0; i < conf->workers; i++)
 		v->workers += s->current->children[i].pid != 0 &&
 			      s->current->children[i].is_ready;
@@ -63,10 +63,10 @@ status_read(struct status *v, const struct supervisor *s,
 	if (v->workers == 0 || serving < need)
 		v->state = STATE_DOWN;
 	else if (v->workers < conf->workers || up < conf->ntargets ||
-		 !s->reload.is_good || s->compared.result > COMPARED_EQUAL)
+		 !s->reload.is_ok || s->compared.result > COMPARED_EQUAL)
 		v->state = STATE_DEGRADED;
 	else
-		v->state = STATE_GOOD;
+		v->state = STATE_OK;
 }
 
 /* For people */
@@ -78,7 +78,8 @@ in_words(const char *quantile)
 }
 
 void
-status_tell(FILE *out, const struct status *v, const struct supervisor *s,
+status_describe_daemon(FILE *out, const struct status *v,
+    const struct supervisor *s,
     void (*line)(FILE *out, const char *label, const char *text))
 {
 	static const char *const results[] = {[COMPARED_EQUAL] = "equal",
@@ -93,12 +94,12 @@ status_tell(FILE *out, const struct status *v, const struct supervisor *s,
 	snprintf(text, sizeof(text), "%zu of %u, %llu restarts", v->workers,
 	    s->current->conf->workers, (unsigned long long)s->restarts);
 	line(out, "workers", text);
-	if (s->reload.begun > 0) {
+	if (s->reload.started > 0) {
 		snprintf(text, sizeof(text), "the last one %s%s ago",
-		    s->reload.is_good ? "was taken, "
-				      : "FAILED: see the log; the "
-					"configuration is of ",
-		    age_since(s->current->served_s, age));
+		    s->reload.is_ok ? "was taken, "
+				    : "FAILED: see the log; the "
+				      "configuration is of ",
+		    age_since(s->current->serving_since_s, age));
 		line(out, "reload", text);
 	}
 	if (s->compared.at_s != 0) {
@@ -109,11 +110,11 @@ status_tell(FILE *out, const struct status *v, const struct supervisor *s,
 	}
 	snprintf(text, sizeof(text),
 	    "%llu received, %.1f/s; %llu answered, %.1f/s", v->received,
-	    v->received_per_s, v->answered, v->answered_per_s);
+	    v->received_per_s, v->responded, v->responded_per_s);
 	line(out, "messages", text);
 	snprintf(text, sizeof(text),
 	    "%llu accepted, %llu in hand, %llu without an answer", v->accepted,
-	    v->in_hand, v->unanswered);
+	    v->inflight, v->no_response);
 	line(out, "updates", text);
 	if (v->p50_s == NULL)
 		return;
@@ -187,7 +188,7 @@ status_print_targets(
     FILE *out, const struct generation *g, const struct health *h, bool is_full)
 {
 	static const char *const marks[] = {"?", "+", "~", "!", "x", "-"};
-	char address[ADDR_TEXT_MAX], answers[HEALTH_ANSWERS + 1];
+	char address[ADDR_TEXT_MAX], answers[HEALTH_RECENT_POLLS + 1];
 	char text[HEALTH_TEXT_MAX], age[AGE_TEXT_MAX];
 	size_t i;
 
@@ -198,21 +199,23 @@ status_print_targets(
 
 		snprintf(text, sizeof(text), "%-18s %-22s %-8s  %s for %s",
 		    conf->name, addr_text(&conf->addr, address),
-		    status_answers(t, answers), health_state_name(t->state),
-		    age_since(t->since_s, age));
+		    status_recent_polls(t, answers),
+		    health_state_name(t->state), age_since(t->since_s, age));
 		print_wrapped(out, marks[t->state], 2, text);
 		status_describe_target(out, g, h, i, is_full, print_detail);
 	}
 }
 
 const char *
-status_answers(const struct target_health *t, char text[HEALTH_ANSWERS + 1])
+status_recent_polls(
+    const struct target_health *t, char text[HEALTH_RECENT_POLLS + 1])
 {
 	unsigned i;
 
-	for (i = 0; i < t->nanswers; i++)
-		text[i] =
-		    (t->answers >> (t->nanswers - 1 - i) & 1) != 0 ? '+' : '.';
+	for (i = 0; i < t->nresponses; i++)
+		text[i] = (t->responses >> (t->nresponses - 1 - i) & 1) != 0
+			      ? '+'
+			      : '.';
 	text[i] = '\0';
 	return text;
 }
@@ -230,7 +233,7 @@ static void
 print_json(FILE *out, const struct status *v, const struct supervisor *s,
     const struct health *h)
 {
-	char address[ADDR_TEXT_MAX], answers[HEALTH_ANSWERS + 1];
+	char address[ADDR_TEXT_MAX], answers[HEALTH_RECENT_POLLS + 1];
 	const struct conf *conf = s->current->conf;
 	char text[HEALTH_TEXT_MAX];
 	size_t i;
@@ -246,10 +249,9 @@ print_json(FILE *out, const struct status *v, const struct supervisor *s,
 	    "\"p99_s\": %s, \"targets\": [",
 	    PACKAGE_VERSION, s->current->number, v->uptime_s,
 	    daemon_states[v->state], v->workers, conf->workers,
-	    (unsigned long long)s->restarts,
-	    s->reload.is_good ? "true" : "false", v->received,
-	    v->received_per_s, v->answered, v->answered_per_s, v->accepted,
-	    v->in_hand, v->unanswered, v->diverged, v->missed,
+	    (unsigned long long)s->restarts, s->reload.is_ok ? "true" : "false",
+	    v->received, v->received_per_s, v->responded, v->responded_per_s,
+	    v->accepted, v->inflight, v->no_response, v->diverged, v->missed,
 	    or_null(v->p50_s), or_null(v->p99_s));
 	for (i = 0; i < conf->ntargets; i++) {
 		const struct target_health *t = &h->targets[i];
@@ -261,7 +263,7 @@ print_json(FILE *out, const struct status *v, const struct supervisor *s,
 		    i > 0 ? ", " : "", conf->targets[i].name,
 		    addr_text(&conf->targets[i].addr, address),
 		    health_state_name(t->state), (unsigned long long)t->since_s,
-		    status_answers(t, answers));
+		    status_recent_polls(t, answers));
 		json_print(out, ", \"reason\": ", health_reason(t, text));
 		fputc('}', out);
 	}
@@ -285,24 +287,24 @@ print_json(FILE *out, const struct status *v, const struct supervisor *s,
 
 enum daemon_state
 status_print(FILE *out, const struct supervisor *s, const struct totals *sum,
-    const struct health *h, enum status_form form)
+    const struct health *h, enum status_format format)
 {
 	struct status v;
 
 	status_read(&v, s, sum, h);
-	if (form == STATUS_JSON) {
+	if (format == STATUS_JSON) {
 		print_json(out, &v, s, h);
 		return v.state;
 	}
-	status_tell(out, &v, s, print_line);
+	status_describe_daemon(out, &v, s, print_line);
 	fputc('\n', out);
-	if (form == STATUS_EXPLAINED)
+	if (format == STATUS_EXPLAINED)
 		fprintf(out,
 		    ".-- + up, ~ not in sync, ! refuses updates, "
 		    "x down, - disabled\n"
 		    "|%43s.-- last eight polls, newest last:\n"
 		    "|%43s|   + response, . none\n",
 		    "", "");
-	status_print_targets(out, s->current, h, form == STATUS_EXPLAINED);
+	status_print_targets(out, s->current, h, format == STATUS_EXPLAINED);
 	return v.state;
 }

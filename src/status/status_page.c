@@ -105,10 +105,10 @@ put_mark(FILE *out, enum target_state state)
 }
 
 static void
-put_day(FILE *out, const struct day *d)
+put_day(FILE *out, const struct history *d)
 {
-	svg_curve(out, d, "Updates a minute", svg_updates);
-	svg_curve(out, d, "Milliseconds until the answer", svg_latency);
+	svg_line_chart(out, d, "Updates a minute", svg_updates);
+	svg_line_chart(out, d, "Milliseconds until the answer", svg_latency);
 	fputs("<p class='axis'><span>24 h</span><span>18 h</span>"
 	      "<span>12 h</span><span>6 h</span><span>now</span></p>\n",
 	    out);
@@ -138,7 +138,7 @@ put_header(FILE *out, enum daemon_state state, bool is_last,
 		const char *title, *text;
 		enum target_state mark;
 	} said[] = {
-	    [STATE_GOOD] = {"good", "All targets are up", TARGET_UP},
+	    [STATE_OK] = {"good", "All targets are up", TARGET_UP},
 	    [STATE_DEGRADED] = {"degraded",
 		"Clients are served, but not all is well", TARGET_REFUSING},
 	    [STATE_DOWN] = {"down", "Clients are not served", TARGET_DOWN},
@@ -185,7 +185,7 @@ status_page_print(FILE *out, const struct status_page *p,
 {
 	const struct conf *conf = s->current->conf;
 	char age[AGE_TEXT_MAX], address[ADDR_TEXT_MAX];
-	char answers[HEALTH_ANSWERS + 1];
+	char answers[HEALTH_RECENT_POLLS + 1];
 	size_t i;
 
 	put_header(out, v->state, p->is_last, conf, h);
@@ -202,15 +202,15 @@ status_page_print(FILE *out, const struct status_page *p,
 		fprintf(out,
 		    "<p class='soft'>%s, last answers <code>%s</code></p>\n",
 		    addr_text(&conf->targets[i].addr, address),
-		    status_answers(t, answers));
-		svg_band(out, &t->day);
-		put_day(out, &t->day);
+		    status_recent_polls(t, answers));
+		svg_state_timeline(out, &t->history);
+		put_day(out, &t->history);
 		fputs("</section>\n", out);
 	}
 	fputs("<section><h2>Clients</h2>\n", out);
 	put_day(out, &p->clients);
 	fputs("</section>\n<section><dl>\n", out);
-	status_tell(out, v, s, put_line);
+	status_describe_daemon(out, v, s, put_line);
 	fputs("</dl></section>\n</body></html>\n", out);
 }
 
@@ -236,14 +236,14 @@ status_page_tick(
 	p->file.due_us = now_us + WRITE_S * UINT64_C(1000000);
 	p->changes = h->changes;
 	p->is_last = is_last;
-	sum = sums_new(s);
+	sum = parent_stats_collect(s);
 	if (sum == NULL)
 		return;
 	conf = s->current->conf;
 	for (i = 0; i < conf->ntargets; i++)
-		day_note(&h->targets[i].day, now_us / 1000000,
+		history_sample(&h->targets[i].history, now_us / 1000000,
 		    (uint8_t)h->targets[i].state, sum->targets[i].answers);
-	day_note(&p->clients, now_us / 1000000, 0, sum->worker.answers);
+	history_sample(&p->clients, now_us / 1000000, 0, sum->worker.answers);
 	status_read(&v, s, sum, h);
 	out = out_file_begin(conf->status_page);
 	if (out != NULL)

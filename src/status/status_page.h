@@ -16,7 +16,7 @@ struct status_page {
 	struct out_file file;
 	uint32_t changes; /* of struct health, when it was written */
 	bool is_last; /* it says that the daemon was stopped */
-	struct day clients;
+	struct history clients;
 };
 
 /* Writes the page now and then, and when the state of a target has changed. It

@@ -38,18 +38,19 @@ svg_legend(FILE *out)
 }
 
 void
-svg_band(FILE *out, const struct day *d)
+svg_state_timeline(FILE *out, const struct history *d)
 {
 	unsigned i, first, state;
 
 	fprintf(out,
 	    "<svg class='band' viewBox='0 0 %d 16' "
 	    "preserveAspectRatio='none'>",
-	    DAY_POINTS);
-	for (first = 0; first < DAY_POINTS; first = i) {
-		state = day_point(d, first)->state;
+	    HISTORY_POINTS);
+	for (first = 0; first < HISTORY_POINTS; first = i) {
+		state = history_point(d, first)->state;
 		for (i = first + 1;
-		     i < DAY_POINTS && day_point(d, i)->state == state; i++)
+		     i < HISTORY_POINTS && history_point(d, i)->state == state;
+		     i++)
 			continue;
 		if (state != TARGET_UNKNOWN)
 			put_bar(out, state, first, i - first);
@@ -58,35 +59,36 @@ svg_band(FILE *out, const struct day *d)
 }
 
 double
-svg_updates(const struct day_point *p)
+svg_updates(const struct history_point *p)
 {
 	/* So short a time tells nothing of a minute. */
-	return p->seconds < 60 ? -1 : p->answers * 60.0 / p->seconds;
+	return p->seconds < 60 ? -1 : p->responses * 60.0 / p->seconds;
 }
 
 double
-svg_latency(const struct day_point *p)
+svg_latency(const struct history_point *p)
 {
-	return p->answers == 0 ? -1 : p->mean_us / 1000.0;
+	return p->responses == 0 ? -1 : p->mean_us / 1000.0;
 }
 
 /* 1, 2, 3, 5, 10 ...: the first that is not below the highest point. */
 static double
-find_scale(const struct day *d, svg_value *value)
+find_scale(const struct history *d, svg_value *value)
 {
 	static const double steps[] = {2, 1.5, 5 / 3.0, 2};
 	double scale = 1;
 	unsigned i, step = 0;
 
-	for (i = 0; i < DAY_POINTS; i++) {
-		while (value(day_point(d, i)) > scale)
+	for (i = 0; i < HISTORY_POINTS; i++) {
+		while (value(history_point(d, i)) > scale)
 			scale *= steps[step++ % 4];
 	}
 	return scale;
 }
 
 void
-svg_curve(FILE *out, const struct day *d, const char *name, svg_value *value)
+svg_line_chart(
+    FILE *out, const struct history *d, const char *name, svg_value *value)
 {
 	double scale = find_scale(d, value), v;
 	bool is_drawn = false;
@@ -95,9 +97,9 @@ svg_curve(FILE *out, const struct day *d, const char *name, svg_value *value)
 	fprintf(out,
 	    "<figure><figcaption>%s</figcaption><b>%.0f</b><b>0</b>"
 	    "<svg viewBox='0 0 %d %d' preserveAspectRatio='none'><path d='",
-	    name, scale, DAY_POINTS, CURVE_HEIGHT);
-	for (i = 0; i < DAY_POINTS; i++) {
-		v = value(day_point(d, i));
+	    name, scale, HISTORY_POINTS, CURVE_HEIGHT);
+	for (i = 0; i < HISTORY_POINTS; i++) {
+		v = value(history_point(d, i));
 		/* One that stands alone is a line of no length: a dot. */
 		if (v >= 0)
 			fprintf(out, "%s%u.5 %.1f", is_drawn ? "L" : "M", i,

@@ -12,16 +12,16 @@
 #include "stats/history.h"
 
 /* What a point of a curve is; below 0: there is none. */
-typedef double svg_value(const struct day_point *p);
+typedef double svg_value(const struct history_point *p);
 
 svg_value svg_updates; /* a minute */
 svg_value svg_latency; /* milliseconds */
 
 /* States: the worse, the higher. */
-void svg_band(FILE *out, const struct day *d);
+void svg_state_timeline(FILE *out, const struct history *d);
 void svg_legend(FILE *out);
 /* With its name, and a scale that fits what it shows. */
-void svg_curve(
-    FILE *out, const struct day *d, const char *name, svg_value *value);
+void svg_line_chart(
+    FILE *out, const struct history *d, const char *name, svg_value *value);
 
 #endif

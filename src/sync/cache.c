@@ -7,7 +7,7 @@ struct cache_zone *
 cache_find_zone(
     struct cache *c, const struct name *zone, struct cache_zone *spare)
 {
-	uint64_t id = siphash(c->key, zone->octets, zone->len) | 1;
+	uint64_t id = siphash(c->key, zone->data, zone->len) | 1;
 	struct cache_zone *z;
 
 	for (z = c->zones; z < c->zones + CACHE_ZONES; z++) {

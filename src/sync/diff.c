@@ -65,7 +65,7 @@ insert_record(struct diff *d, struct diff_record **at, size_t target,
 	wr_init(&w, r->data, len + rdata_len);
 	name_write(&w, &rr->owner);
 	wr_u16(&w, rr->type);
-	wr_octets(&w, rr->rdata.base + rr->rdata.pos, rdata_len);
+	wr_bytes(&w, rr->rdata.base + rr->rdata.pos, rdata_len);
 	rdata_write(&w, rr->type, received.base != NULL ? received : rr->rdata);
 	for (; *at != NULL; at = &(*at)->next) {
 		order = compare_data(r, *at);
@@ -122,13 +122,13 @@ add_record(struct diff *d, size_t target, const struct rr *rr,
 bool
 diff_add(struct diff *d, size_t target, const struct record *record)
 {
-	uint64_t digest = siphash(d->key, record->octets, record->len);
+	uint64_t digest = siphash(d->key, record->data, record->len);
 	struct name marker = metadata_owner(d->zone, NULL);
 	struct stamp stamp;
 	bool is_metadata;
 	struct rr rr;
 
-	rd_init(&rr.rdata, record->octets, record->len);
+	rd_init(&rr.rdata, record->data, record->len);
 	name_read(&rr.rdata, &rr.owner);
 	rr.type = rd_u16(&rr.rdata);
 	rr.ttl = rd_u32(&rr.rdata);
@@ -136,7 +136,7 @@ diff_add(struct diff *d, size_t target, const struct record *record)
 	    rr.owner.len == d->zone->len)
 		return true;
 	is_metadata = d->zone->len <= CONF_SYNC_ZONE_LEN_MAX &&
-		      name_is_under(&rr.owner, &marker);
+		      name_is_subdomain(&rr.owner, &marker);
 	if (is_metadata && rr.type == TYPE_TXT && rr.owner.len == marker.len) {
 		add_marker(d, target, &rr);
 		return true;
@@ -321,7 +321,7 @@ diff_stamp(const struct diff *d, const struct diff_name *n, size_t target,
 
 	*stamp = (struct stamp){.count = 0};
 	for (r = n->metadata; r != NULL; r = r->next) {
-		if (!targets_have(r->targets, target))
+		if (!targets_contain(r->targets, target))
 			continue;
 		diff_record_read(r, &rr);
 		if (stamp->count > 0 || !parse_stamp(d, &rr, stamp))

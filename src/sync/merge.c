@@ -16,7 +16,7 @@ merge_copy_rrset(struct diff_record *rrset, size_t source, uint32_t targets)
 	struct diff_record *r;
 
 	for (r = rrset; r != NULL && r->type == rrset->type; r = r->next)
-		r->wanted = targets_have(r->targets, source)
+		r->wanted = targets_contain(r->targets, source)
 				? r->targets | targets
 				: r->targets & ~targets;
 }
@@ -33,7 +33,7 @@ differing(const struct merge *m, const struct diff_record *rrset, size_t source,
 		have |= r->targets;
 		if (ignore_ttl && r->next != NULL && diff_same_data(r, r->next))
 			continue;
-		targets |= targets_have(have, source) ? ~have : have;
+		targets |= targets_contain(have, source) ? ~have : have;
 		have = 0;
 	}
 	return targets & m->targets;
@@ -52,7 +52,7 @@ find_source(const struct merge *m, const struct diff_record *rrset)
 		uint64_t highest = version_of(&m->held[source], rrset->type);
 
 		if (version > highest ||
-		    (version == highest && !targets_have(have, source)))
+		    (version == highest && !targets_contain(have, source)))
 			source = t;
 	}
 	return source;
@@ -90,7 +90,7 @@ merge_rrset(struct merge *m, struct diff_record *rrset)
 	TARGETS_FOREACH (t, different) {
 		if (version_of(&m->held[t], rrset->type) == highest)
 			m->result.conflicts = m->targets;
-		else if (targets_have(diff_rrset_targets(rrset), t) &&
+		else if (targets_contain(diff_rrset_targets(rrset), t) &&
 			 !may_overwrite(m, rrset->type, source, t))
 			m->result.conflicts |= target_bit(t);
 		else

@@ -20,7 +20,7 @@ metadata_hash(const struct name *name, struct name_hash *hash)
 	size_t i;
 
 	name_lower(&lower);
-	if (!hmac_plain_sha256(lower.octets, lower.len, digest))
+	if (!hmac_plain_sha256(lower.data, lower.len, digest))
 		return false;
 	for (i = 0; i < sizeof(hash->label); i++) {
 		const uint8_t *pair = digest + 5 * i / 8;
@@ -35,11 +35,11 @@ bool
 metadata_parse_owner(
     const struct name *owner, const struct name *zone, struct name_hash *hash)
 {
-	if (owner->octets[0] != sizeof(hash->label) ||
+	if (owner->data[0] != sizeof(hash->label) ||
 	    owner->len !=
 		1 + sizeof(hash->label) + CONF_SYNC_LABEL_LEN + zone->len)
 		return false;
-	memcpy(hash->label, owner->octets + 1, sizeof(hash->label));
+	memcpy(hash->label, owner->data + 1, sizeof(hash->label));
 	return true;
 }
 
@@ -49,12 +49,12 @@ make_owner(const struct name *zone, const void *label, uint8_t label_len)
 	struct name owner;
 	struct wr w;
 
-	wr_init(&w, owner.octets, sizeof(owner.octets));
+	wr_init(&w, owner.data, sizeof(owner.data));
 	if (label != NULL) {
 		wr_u8(&w, label_len);
-		wr_octets(&w, label, label_len);
+		wr_bytes(&w, label, label_len);
 	}
-	wr_octets(&w, CONF_SYNC_LABEL, CONF_SYNC_LABEL_LEN);
+	wr_bytes(&w, CONF_SYNC_LABEL, CONF_SYNC_LABEL_LEN);
 	name_write(&w, zone);
 	owner.len = (uint8_t)w.pos;
 	return owner;
@@ -69,7 +69,7 @@ metadata_owner(const struct name *zone, const struct name_hash *hash)
 static void
 encode_stamp(const struct stamp *s, struct name *rdata)
 {
-	char buf[NAME_OCTETS_MAX];
+	char buf[NAME_LEN_MAX];
 	struct sbuf text;
 	size_t i;
 
@@ -125,7 +125,7 @@ metadata_parse_stamp(struct rd rdata, uint64_t now_ms, struct stamp *s)
 	if (!rd_at_end(&rdata))
 		return false;
 	name_lower(&name);
-	rd_init(&labels, name.octets, name.len);
+	rd_init(&labels, name.data, name.len);
 	while (!rd_at_end(&labels)) {
 		uint64_t version;
 
@@ -145,20 +145,20 @@ metadata_parse_stamp(struct rd rdata, uint64_t now_ms, struct stamp *s)
 bool
 metadata_parse_marker(struct rd rdata, uint64_t now_ms, struct marker *m)
 {
-	const uint8_t *octets = rd_octets(&rdata, MARKER_RDATA_LEN);
+	const uint8_t *data = rd_bytes(&rdata, MARKER_RDATA_LEN);
 	uint8_t encoded[MARKER_RDATA_LEN + 1];
 	struct rd r;
 
-	if (octets == NULL || !rd_at_end(&rdata))
+	if (data == NULL || !rd_at_end(&rdata))
 		return false;
-	rd_init(&r, octets, MARKER_RDATA_LEN);
-	rd_octets(&r, 1 + sizeof(MARKER_PREFIX));
+	rd_init(&r, data, MARKER_RDATA_LEN);
+	rd_bytes(&r, 1 + sizeof(MARKER_PREFIX));
 	m->lineage = read_hex(&r);
 	m->synced = read_hex(&r);
 	m->purged = read_hex(&r);
 	m->nonce = read_hex(&r);
 	encode_marker(m, encoded);
-	return memcmp(octets, encoded, MARKER_RDATA_LEN) == 0 &&
+	return memcmp(data, encoded, MARKER_RDATA_LEN) == 0 &&
 	       m->lineage != 0 && !is_future(m->synced, now_ms) &&
 	       !is_future(m->purged, now_ms);
 }
@@ -188,7 +188,7 @@ metadata_add_stamp(struct builder *b, enum msg_section section,
 
 	if (s->count > 0)
 		encode_stamp(s, &rdata);
-	add_record(b, section, &owner, TYPE_CNAME, rdata.octets, rdata.len);
+	add_record(b, section, &owner, TYPE_CNAME, rdata.data, rdata.len);
 }
 
 void
@@ -216,11 +216,11 @@ metadata_add_permission_check(struct builder *b, const struct name *zone)
 }
 
 bool
-metadata_end_request(struct builder *b, struct client_msg *request)
+metadata_end_request(struct builder *b, struct request *request)
 {
 	/* With this shape, NXDOMAIN and NXRRSET are results, not refusals. */
-	*request = (struct client_msg){
-	    .octets = b->w.base, .shape.prereqs = PREREQ_OTHER};
+	*request =
+	    (struct request){.data = b->w.base, .forms.prereqs = PREREQ_OTHER};
 	request->len = builder_end(b, &request->msg);
 	return request->len > 0;
 }

@@ -74,11 +74,11 @@ name_sums_finish(struct name_sums *s)
 static bool
 make_room(struct name_sums *s)
 {
-	size_t room = s->room > 0 ? 2 * s->room : ROOM_MIN;
+	size_t room = s->capacity > 0 ? 2 * s->capacity : ROOM_MIN;
 	struct name_sum *sums;
 
 	name_sums_finish(s);
-	if (s->count < s->room / 2)
+	if (s->count < s->capacity / 2)
 		return true;
 	if (room > NAME_SUMS_MAX)
 		return false;
@@ -86,7 +86,7 @@ make_room(struct name_sums *s)
 	if (sums == NULL)
 		return false;
 	s->sums = sums;
-	s->room = room;
+	s->capacity = room;
 	return true;
 }
 
@@ -97,7 +97,7 @@ name_sums_add(struct name_sums *s, uint64_t name, uint64_t record)
 		s->sums[s->count - 1].sum += record;
 		return true;
 	}
-	if (s->count == s->room && !make_room(s))
+	if (s->count == s->capacity && !make_room(s))
 		return false;
 	s->sums[s->count++] = (struct name_sum){name, record};
 	return true;

@@ -24,7 +24,7 @@ struct name_sum {
 struct name_sums {
 	struct name_sum *sums;
 	size_t count;
-	size_t room;
+	size_t capacity;
 };
 
 /* Adds a record. Those of one name may come in any order, and cost least in

@@ -121,7 +121,7 @@ flag_restored(struct run *run)
 			    run->zone, s->conf->targets[t].name,
 			    old->synced == 0 ? "new or empty"
 					     : "restored from a backup");
-		is_any |= targets_have(s->targets, t);
+		is_any |= targets_contain(s->targets, t);
 	}
 	return is_any;
 }
@@ -172,13 +172,13 @@ merge_names(struct run *run)
 		if (m.oldest_missing <= run->top.synced)
 			run->unfilled |= n->behind | m.conflicts;
 		TARGETS_FOREACH (t, m.conflicts | m.invalid)
-			note_conflict(
-			    &run->findings[t], n, targets_have(m.invalid, t));
+			note_conflict(&run->findings[t], n,
+			    targets_contain(m.invalid, t));
 		TARGETS_FOREACH (t, n->behind) {
 			struct finding *f = &run->findings[t];
 
 			f->behind++;
-			f->deleted += targets_have(m.deleted, t);
+			f->deleted += targets_contain(m.deleted, t);
 			if (f->sample == NULL ||
 			    memcmp(&n->hash, &f->sample->hash,
 				sizeof(n->hash)) < 0)
@@ -306,7 +306,7 @@ repair_target(struct run *run, size_t t)
 	if (r.nwritten > 0)
 		log_info("zone %s: target %s: %zu names repaired", run->zone,
 		    run->session->conf->targets[t].name, r.nwritten);
-	if (!targets_have(run->session->targets, t) || r.is_obsolete)
+	if (!targets_contain(run->session->targets, t) || r.is_obsolete)
 		return;
 	if (r.nrefused > 0)
 		session_fail(run->session, t, "%s", r.refusal);
@@ -398,7 +398,7 @@ publish(struct run *run, size_t t, bool is_verified)
 	const char *reason = f->reason;
 	enum sync_state state = f->conflicts > 0 ? SYNC_CONFLICT : SYNC_IN_SYNC;
 
-	if (!targets_have(run->session->targets, t)) {
+	if (!targets_contain(run->session->targets, t)) {
 		state = SYNC_FAILED;
 		reason = run->session->errors[t];
 	} else if (f->behind > 0 ||
@@ -444,7 +444,7 @@ pass_run(struct pass *p)
 			checkpoint(&run, start_ms);
 		/* A target that is down keeps its last result, withdrawn. */
 		TARGETS_FOREACH (t, p->targets & s->usable) {
-			if (targets_have(s->targets, t) ||
+			if (targets_contain(s->targets, t) ||
 			    s->errors[t][0] != '\0')
 				publish(&run, t, is_verified);
 		}

@@ -43,7 +43,8 @@ repair_marker(struct session *s, size_t target, const struct marker *old,
 static bool
 is_running(const struct repair *r)
 {
-	return targets_have(r->session->targets, r->target) && !r->is_obsolete;
+	return targets_contain(r->session->targets, r->target) &&
+	       !r->is_obsolete;
 }
 
 static struct builder *
@@ -52,7 +53,7 @@ begin_update(struct repair *r)
 	struct builder *b = session_request(r->session, OPCODE_UPDATE);
 
 	/* Only ddns-muxctl writes to a target whose marker is invalid. */
-	if (!r->is_plain && !targets_have(r->diff->bad_markers, r->target))
+	if (!r->is_plain && !targets_contain(r->diff->bad_markers, r->target))
 		metadata_add_marker(
 		    b, MSG_PREREQ, r->diff->zone, &r->diff->markers[r->target]);
 	return b;
@@ -100,7 +101,7 @@ end_batch(struct repair *r)
 static bool
 is_changed(const struct repair *r, const struct diff_record *rrset)
 {
-	return targets_have(diff_rrset_changes(rrset), r->target);
+	return targets_contain(diff_rrset_changes(rrset), r->target);
 }
 
 /* Returns the first record of the RRset that the target should have, or NULL.
@@ -110,7 +111,7 @@ first_wanted(const struct repair *r, const struct diff_record *rrset)
 {
 	const struct diff_record *end = diff_next_rrset(rrset);
 
-	while (rrset != end && !targets_have(rrset->wanted, r->target))
+	while (rrset != end && !targets_contain(rrset->wanted, r->target))
 		rrset = rrset->next;
 	return rrset != end ? rrset : NULL;
 }
@@ -123,7 +124,7 @@ add_deletion(
 {
 	struct rr rr;
 
-	if (!targets_have(diff_rrset_targets(rrset), r->target))
+	if (!targets_contain(diff_rrset_targets(rrset), r->target))
 		return;
 	diff_record_read(rrset, &rr);
 	rr.class = CLASS_ANY;
@@ -144,7 +145,7 @@ add_rrset(
 		add_deletion(r, b, rrset);
 	for (; rrset != end; rrset = rrset->next) {
 		diff_record_read_original(rrset, &rr);
-		if (targets_have(rrset->wanted, r->target))
+		if (targets_contain(rrset->wanted, r->target))
 			builder_add(b, MSG_UPDATE, &rr);
 	}
 }
@@ -158,7 +159,8 @@ report_removed(const struct repair *r, const struct diff_record *record,
 	if (rcode != RCODE_NOERROR && rcode != SESSION_FAILED)
 		return;
 	for (; record != end; record = record->next) {
-		if (!targets_have(record->targets & ~record->wanted, r->target))
+		if (!targets_contain(
+			record->targets & ~record->wanted, r->target))
 			continue;
 		diff_record_read(record, &rr);
 		r->removed(r, &rr, rcode == RCODE_NOERROR);
@@ -199,7 +201,7 @@ prepare_cname(struct repair *r, const struct diff_name *n,
 
 	for (old = rrset; old != NULL && new != NULL; old = old->next) {
 		if (old->type != TYPE_CNAME ||
-		    !targets_have(old->targets, r->target) ||
+		    !targets_contain(old->targets, r->target) ||
 		    !diff_same_data(old, new))
 			continue;
 		b = begin_update(r);
@@ -251,7 +253,7 @@ replaces_cname(const struct repair *r, const struct diff_name *n)
 		if (record->type == TYPE_CNAME)
 			cname |= record->targets ^ record->wanted;
 	}
-	return targets_have(cname & added & removed, r->target);
+	return targets_contain(cname & added & removed, r->target);
 }
 
 /*
@@ -385,7 +387,7 @@ repair_names(struct repair *r)
 		     next++) {
 			struct diff_name *n = &r->diff->names[next];
 
-			if (!targets_have(n->behind, r->target))
+			if (!targets_contain(n->behind, r->target))
 				continue;
 			if (replaces_cname(r, n))
 				count_result(r, n, write_separately(r, n));

@@ -23,11 +23,11 @@ struct session_conn {
 	uint64_t active_us; /* last progress */
 	uint64_t start_us; /* of the request */
 	struct hmac *hmac;
-	struct xfr xfr;
+	struct xfr_in xfr;
 	struct stream_in in;
 	struct stream_out out;
-	uint8_t in_buf[2 * STREAM_OCTETS_MAX];
-	uint8_t out_buf[STREAM_OCTETS_MAX];
+	uint8_t in_buf[2 * STREAM_FRAME_MAX];
+	uint8_t out_buf[STREAM_FRAME_MAX];
 };
 
 struct session *
@@ -111,7 +111,7 @@ session_sleep(struct session *s, uint64_t duration_us)
 
 	while (mono_us() < until_us && (s->targets & s->usable) != 0)
 		sock_poll(
-		    NULL, 0, mono_first(until_us, mono_us() + ABORT_CHECK_US));
+		    NULL, 0, mono_min(until_us, mono_us() + ABORT_CHECK_US));
 }
 
 /* Queues len bytes of s->signed_request, and connects if necessary. */
@@ -133,7 +133,7 @@ send_request(struct session *s, size_t target, size_t len)
 	    (struct stream_out){.buf = c->out_buf, .cap = sizeof(c->out_buf)};
 	(void)stream_put(&c->out, s->signed_request, len);
 	if (c->fd == -1)
-		c->fd = sock_connect_tcp(&conf->addr, &conf->source);
+		c->fd = sock_connect_tcp(&conf->addr, &conf->source_address);
 	if (c->fd == -1)
 		session_fail(s, target, "TCP: %s", strerror(errno));
 }
@@ -181,7 +181,7 @@ poll_targets(struct session *s, uint32_t targets, unsigned max_idle,
 		    c->out.sent > 0 ? max_idle * unit_us : unit_us;
 		bool is_ready = pfd++->revents != 0;
 
-		if (!targets_have(s->usable, t))
+		if (!targets_contain(s->usable, t))
 			session_fail(s, t, "down or disabled");
 		else if (c->active_us - c->start_us >= max_duration * unit_us)
 			session_fail(
@@ -203,15 +203,15 @@ session_request(struct session *s, unsigned opcode)
 int
 session_exchange(struct session *s, size_t target)
 {
-	struct copy sent = {
+	struct forward_state sent = {
 	    .id = (uint16_t)arc4random(), .time_signed = wall_s()};
 	struct session_conn *c = &s->conns[target];
-	struct client_msg request;
-	struct expected expected = {&request, &s->conf->targets[target].tsig,
-	    c->hmac, &sent, sent.time_signed};
-	struct answer answer;
+	struct request request;
+	struct forward_context expected = {&request,
+	    &s->conf->targets[target].tsig, c->hmac, &sent, sent.time_signed};
+	struct forward_response response;
 
-	if (!targets_have(s->targets, target))
+	if (!targets_contain(s->targets, target))
 		return SESSION_FAILED;
 	if (!metadata_end_request(&s->builder, &request))
 		return SESSION_TOO_LARGE;
@@ -219,25 +219,27 @@ session_exchange(struct session *s, size_t target)
 	    forward_write(
 		&request, expected.tsig, c->hmac, &sent, s->signed_request));
 	do {
-		if (!targets_have(s->targets, target))
+		if (!targets_contain(s->targets, target))
 			return SESSION_FAILED;
 		poll_targets(s, target_bit(target), 1, 1);
 	} while ((s->response = stream_next(&c->in, &s->response_len)) == NULL);
 
-	forward_check(&expected, s->response, s->response_len, &answer);
-	if (answer.kind == ANSWER_VOTE)
-		return (int)answer.rcode;
+	forward_check_response(
+	    &expected, s->response, s->response_len, &response);
+	if (response.kind == FORWARD_VALID)
+		return (int)response.rcode;
 	/* Knot does not sign what its ACL denies. An unauthenticated refusal is
 	 * safe to accept, since it only causes a retry. */
-	if (answer.cause == TSTAT_IGN_UNSIGNED &&
-	    (answer.rcode == RCODE_NOTAUTH || answer.rcode == RCODE_REFUSED)) {
+	if (response.cause == TSTAT_IGN_UNSIGNED &&
+	    (response.rcode == RCODE_NOTAUTH ||
+		response.rcode == RCODE_REFUSED)) {
 		disconnect(c);
 		s->response_len = 0;
-		return (int)answer.rcode;
+		return (int)response.rcode;
 	}
 	session_fail(s, target,
 	    "invalid response (%s); check the key and the clock",
-	    rcode_text(answer.rcode));
+	    rcode_text(response.rcode));
 	return SESSION_FAILED;
 }
 
@@ -253,8 +255,8 @@ read_transfer(struct session *s, size_t target, struct diff *d)
 	d->now_ms = wall_ms();
 	while (c->xfr.state < XFR_ENDED &&
 	       (msg = stream_next(&c->in, &len)) != NULL &&
-	       xfr_take(&c->xfr, msg, len, d->now_ms / 1000)) {
-		while (xfr_next(&c->xfr, &record)) {
+	       xfr_in_handle_response(&c->xfr, msg, len, d->now_ms / 1000)) {
+		while (xfr_in_next_canonical(&c->xfr, &record)) {
 			if (diff_add(d, target, &record))
 				continue;
 			session_fail(s, target, "out of memory");
@@ -284,7 +286,7 @@ session_transfer(struct session *s, struct diff *d)
 		arc4random_buf(d->key, sizeof(d->key));
 	TARGETS_FOREACH (t, running)
 		send_request(s, t,
-		    xfr_ask(&s->conns[t].xfr, s->zone,
+		    xfr_in_start(&s->conns[t].xfr, s->zone,
 			&s->conf->targets[t].tsig, s->conns[t].hmac,
 			(uint16_t)arc4random(), wall_s(), s->signed_request));
 	while ((running &= s->targets) != 0) {

@@ -32,8 +32,8 @@ struct session {
 	/* Private. */
 	struct session_conn *conns;
 	struct builder builder;
-	uint8_t request[DNS_MSG_OCTETS_MAX];
-	uint8_t signed_request[DNS_MSG_OCTETS_MAX];
+	uint8_t request[DNS_MSG_MAX];
+	uint8_t signed_request[DNS_MSG_MAX];
 };
 
 /* Returns a session in which all targets are usable, or NULL if memory or

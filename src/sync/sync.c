@@ -13,8 +13,9 @@
 #include "sync/pass.h"
 
 #define POLL_US 5000000 /* between SOA queries */
-#define CLOSING_US 30000000 /* a connection closed again this soon is routine \
-			     */
+#define CLOSING_US \
+	30000000 /* a connection closed again this soon is routine \
+		  */
 /* With nothing known to be missing, passes take 1/LOAD_DIVISOR of the time. */
 #define LOAD_DIVISOR 100
 /* Filling a target takes this many passes: flag, repair, checkpoint, verify.
@@ -53,7 +54,7 @@ struct sync {
 	struct sync_zone *zones; /* parallel to conf->sync_zones */
 	struct session *session; /* NULL without synced zones */
 	struct thread thread;
-	struct bell bell;
+	struct wakeup wakeup;
 	pthread_mutex_t lock;
 	_Atomic uint64_t requested_us;
 	uint64_t routine_us; /* earliest next pass with nothing missing */
@@ -154,11 +155,11 @@ run_pass(struct sync_zone *z)
 	z->retries = p.needs_retry ? z->retries + 1 : 0;
 	/* A single transfer that stalled must not cause a long pause. */
 	z->pause_us =
-	    mono_first(LOAD_DIVISOR * p.transfer_us, 2 * z->pause_us + POLL_US);
+	    mono_min(LOAD_DIVISOR * p.transfer_us, 2 * z->pause_us + POLL_US);
 	z->backoff_us =
 	    z->retries <= PROMPT_RETRIES
 		? RETRY_MIN_US
-		: mono_first(2 * z->backoff_us, RETRY_MAX_US + z->pause_us);
+		: mono_min(2 * z->backoff_us, RETRY_MAX_US + z->pause_us);
 	z->retry_us = mono_us() + z->pause_us / LOAD_DIVISOR + z->backoff_us;
 	if (!p.needs_retry)
 		s->routine_us = mono_us() + z->pause_us;
@@ -178,9 +179,8 @@ pass_due_us(const struct sync_zone *z, uint32_t usable)
 		is_needed |= z->status[t].missed_us >= z->pass_us;
 	if (is_needed)
 		return z->retry_us;
-	return z->has_new_serial
-		   ? mono_first(z->sync->routine_us, checkpoint_us)
-		   : checkpoint_us;
+	return z->has_new_serial ? mono_min(z->sync->routine_us, checkpoint_us)
+				 : checkpoint_us;
 }
 
 /* Returns the zone that has waited longest of those with a pass or a poll due.
@@ -194,7 +194,7 @@ next_zone(struct sync *s, uint64_t *due_us)
 	*due_us = UINT64_MAX;
 	for (z = s->zones; z < s->zones + s->conf->sync_zones.count; z++) {
 		uint32_t usable = z->targets & s->session->usable;
-		uint64_t at_us = mono_first(pass_due_us(z, usable), z->poll_us);
+		uint64_t at_us = mono_min(pass_due_us(z, usable), z->poll_us);
 
 		if (usable == 0 || at_us > *due_us ||
 		    (at_us == *due_us && next != NULL &&
@@ -210,17 +210,17 @@ static void
 run_thread(void *arg)
 {
 	struct sync *s = arg;
-	struct pollfd pfd = {.fd = s->bell.fds[0], .events = POLLIN};
+	struct pollfd pfd = {.fd = s->wakeup.fds[0], .events = POLLIN};
 	struct sync_zone *z;
 	uint64_t due_us;
 
-	while (!s->bell.is_stopping) {
-		bell_doze(&s->bell);
+	while (!s->wakeup.is_stopping) {
+		wakeup_begin_wait(&s->wakeup);
 		z = next_zone(s, &due_us);
 		if (z == NULL) {
 			session_disconnect(s->session);
 			sock_poll(&pfd, 1, due_us);
-			bell_rise(&s->bell, pfd.revents != 0);
+			wakeup_end_wait(&s->wakeup, pfd.revents != 0);
 		} else if (due_us == z->poll_us && z->pass_us != 0) {
 			poll_serials(z);
 		} else {
@@ -244,12 +244,13 @@ sync_new(const struct conf *conf, size_t worker, struct sync_status *table,
 	}
 	s->conf = conf;
 	s->cache = cache;
-	s->bell.fds[0] = s->bell.fds[1] = -1;
+	s->wakeup.fds[0] = s->wakeup.fds[1] = -1;
 	if (conf->sync_zones.count == 0)
 		return s;
 	s->zones = calloc(conf->sync_zones.count, sizeof(*s->zones));
 	s->session = session_new(conf);
-	if (s->zones == NULL || s->session == NULL || !bell_init(&s->bell)) {
+	if (s->zones == NULL || s->session == NULL ||
+	    !wakeup_init(&s->wakeup)) {
 		sync_free(s);
 		return NULL;
 	}
@@ -261,8 +262,8 @@ sync_new(const struct conf *conf, size_t worker, struct sync_status *table,
 		z->name = &conf->sync_zones.names[i];
 		z->cached = cache_find_zone(cache, z->name, &z->spare);
 		z->status = table + i * conf->ntargets;
-		if (plan_owner(z->name, conf->workers) == worker)
-			z->targets = plan_targets(conf, z->name);
+		if (route_shard(z->name, conf->workers) == worker)
+			z->targets = route_targets(conf, z->name);
 		/* A previous worker may have crashed with updates in flight. */
 		sync_missed(z, z->targets);
 	}
@@ -284,14 +285,14 @@ sync_free(struct sync *s)
 		return;
 	if (s->thread.is_running) {
 		s->session->usable = 0;
-		bell_stop(&s->bell);
+		wakeup_stop(&s->wakeup);
 		thread_join(&s->thread);
 	}
 	for (i = 0; s->zones != NULL && i < s->conf->sync_zones.count; i++)
 		free(s->zones[i].conflicts);
 	free(s->zones);
 	session_free(s->session);
-	bell_free(&s->bell);
+	wakeup_free(&s->wakeup);
 	(void)pthread_mutex_destroy(&s->lock);
 	free(s);
 }
@@ -325,7 +326,7 @@ sync_request(struct sync *s, uint64_t since_us)
 	if (since_us <= s->requested_us)
 		return;
 	s->requested_us = since_us;
-	bell_ring(&s->bell);
+	wakeup_signal(&s->wakeup);
 }
 
 struct sync_zone *
@@ -347,7 +348,7 @@ sync_missed(struct sync_zone *z, uint32_t targets)
 	TARGETS_FOREACH (t, targets & z->targets)
 		z->status[t].missed_us = now_us;
 	if ((targets & z->sync->session->usable) != 0)
-		bell_ring(&z->sync->bell);
+		wakeup_signal(&z->sync->wakeup);
 }
 
 bool

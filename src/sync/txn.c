@@ -8,7 +8,7 @@ txn_add_name(struct txn *x, struct txn_name *n, const struct name *owner,
     struct stamp *stored)
 {
 	*n = (struct txn_name){.next = x->names,
-	    .may_delete = permit_type(x->in, owner, TYPE_ANY),
+	    .may_delete = acl_allows_type(x->req, owner, TYPE_ANY),
 	    .stored = stored};
 	x->names = n;
 	return metadata_hash(owner, &n->hash);
@@ -30,7 +30,7 @@ txn_add_record(struct txn *x, struct txn_name *n, enum msg_section section,
 		 * version too, so that it stays with the records it protects.
 		 */
 		if (rr->class != CLASS_IN ||
-		    !permit_type(x->in, &rr->owner, rr->type))
+		    !acl_allows_type(x->req, &rr->owner, rr->type))
 			return;
 	}
 	if (!version_raise(&n->types, rr->type, 1))
@@ -39,10 +39,10 @@ txn_add_record(struct txn *x, struct txn_name *n, enum msg_section section,
 
 void
 txn_build_query(const struct txn *x, const struct txn_name *n, uint8_t *buf,
-    struct client_msg *query)
+    struct request *query)
 {
 	struct name owner =
-	    metadata_owner(&x->in->msg.zone, n != NULL ? &n->hash : NULL);
+	    metadata_owner(&x->req->msg.zone, n != NULL ? &n->hash : NULL);
 	struct builder b;
 
 	builder_init(
@@ -91,7 +91,7 @@ txn_store_response(struct txn *x, struct txn_name *n, size_t target,
 static void
 validate_metadata(struct txn *x, uint32_t targets, const struct marker *known)
 {
-	bool is_unanimous = targets == x->in->targets &&
+	bool is_unanimous = targets == x->req->targets &&
 			    version_join_markers(x->markers, targets, &x->top);
 	size_t t;
 
@@ -103,7 +103,7 @@ validate_metadata(struct txn *x, uint32_t targets, const struct marker *known)
 				    m->lineage != known->lineage;
 
 		if (is_unrelated ||
-		    (m->lineage != 0 && targets_have(x->unparsed, t)))
+		    (m->lineage != 0 && targets_contain(x->unparsed, t)))
 			x->valid &= ~target_bit(t);
 	}
 	if (!version_join_markers(x->markers, x->valid, &x->top))
@@ -121,8 +121,9 @@ txn_find_holders(struct txn *x, uint32_t targets, const struct marker *known)
 
 	validate_metadata(x, targets & ~x->failed, known);
 	x->holders = x->valid;
-	x->applied =
-	    x->version != 0 && x->in->msg.counts[MSG_UPDATE] > 0 ? x->valid : 0;
+	x->applied = x->version != 0 && x->req->msg.counts[MSG_UPDATE] > 0
+			 ? x->valid
+			 : 0;
 	for (n = x->names; n != NULL; n = n->next) {
 		TARGETS_FOREACH (t, x->valid)
 			held[t] = version_held(
@@ -130,7 +131,7 @@ txn_find_holders(struct txn *x, uint32_t targets, const struct marker *known)
 		if (!version_join_stamps(held, x->valid, &n->stamp))
 			x->holders = 0;
 		/* A target that was not read may have all up to the floor. */
-		if (x->valid != x->in->targets)
+		if (x->valid != x->req->targets)
 			(void)version_raise(&n->stamp, TYPE_ANY, x->top.purged);
 		TARGETS_FOREACH (t, x->valid) {
 			if (!version_stamps_equal(&held[t], &n->stamp))
@@ -173,16 +174,16 @@ txn_choose_version(struct txn *x, uint64_t now_ms, uint32_t random)
  */
 static void
 copy_section(
-    struct builder *b, const struct client_msg *in, enum msg_section section)
+    struct builder *b, const struct request *req, enum msg_section section)
 {
 	struct rr rr;
 	struct rd r;
 	unsigned i;
 
-	rd_init(&r, in->octets, in->len);
-	r.pos =
-	    section == MSG_PREREQ ? in->msg.prereq_start : in->msg.update_start;
-	for (i = 0; i < in->msg.counts[section]; i++) {
+	rd_init(&r, req->data, req->len);
+	r.pos = section == MSG_PREREQ ? req->msg.prereq_start
+				      : req->msg.update_start;
+	for (i = 0; i < req->msg.counts[section]; i++) {
 		rr_read(&r, &rr);
 		builder_add(b, section, &rr);
 	}
@@ -190,9 +191,9 @@ copy_section(
 
 bool
 txn_build_update(const struct txn *x, size_t target, bool is_dry_run,
-    uint8_t *buf, struct client_msg *update)
+    uint8_t *buf, struct request *update)
 {
-	const struct name *zone = &x->in->msg.zone;
+	const struct name *zone = &x->req->msg.zone;
 	const struct txn_name *n;
 	struct builder b;
 
@@ -201,11 +202,11 @@ txn_build_update(const struct txn *x, size_t target, bool is_dry_run,
 	for (n = x->names; n != NULL; n = n->next)
 		metadata_add_stamp(
 		    &b, MSG_PREREQ, zone, &n->hash, &n->stored[target]);
-	copy_section(&b, x->in, MSG_PREREQ);
+	copy_section(&b, x->req, MSG_PREREQ);
 	if (is_dry_run)
 		return metadata_end_request(&b, update);
 
-	copy_section(&b, x->in, MSG_UPDATE);
+	copy_section(&b, x->req, MSG_UPDATE);
 	for (n = x->names; n != NULL; n = n->next) {
 		if (n->is_updated)
 			metadata_add_stamp(
@@ -214,8 +215,8 @@ txn_build_update(const struct txn *x, size_t target, bool is_dry_run,
 	if (!metadata_end_request(&b, update))
 		return false;
 	/* It is counted, logged and transported as the client's message. */
-	update->id = x->in->id;
-	update->targets = x->in->targets;
-	update->is_tcp = x->in->is_tcp;
+	update->id = x->req->id;
+	update->targets = x->req->targets;
+	update->is_tcp = x->req->is_tcp;
 	return true;
 }

@@ -26,7 +26,7 @@ struct txn_name {
 
 /* Zeroed before use, except for in. Sets of targets are bit masks. */
 struct txn {
-	const struct client_msg *in;
+	const struct request *req;
 	struct txn_name *names;
 	unsigned prereq_rcodes; /* bit n: a prerequisite can cause RCODE n */
 	uint64_t version; /* of the last attempt */
@@ -53,9 +53,9 @@ void txn_add_record(struct txn *x, struct txn_name *n, enum msg_section section,
     const struct rr *rr);
 
 /* Builds the query for the stamp of n, or for the marker if n is NULL, in buf
- * (DNS_MSG_OCTETS_MAX bytes). */
+ * (DNS_MSG_MAX bytes). */
 void txn_build_query(const struct txn *x, const struct txn_name *n,
-    uint8_t *buf, struct client_msg *query);
+    uint8_t *buf, struct request *query);
 /* Stores a target's authenticated response to that query; len is 0 if there was
  * none. now_ms is Unix time. */
 void txn_store_response(struct txn *x, struct txn_name *n, size_t target,
@@ -71,9 +71,9 @@ void txn_find_holders(
 /* Chooses the version and raises the stamps to it. Returns false if a stamp
  * would have to cover types that the client's key may not change. */
 bool txn_choose_version(struct txn *x, uint64_t now_ms, uint32_t random);
-/* Builds the guarded UPDATE for a holder in buf (DNS_MSG_OCTETS_MAX bytes); a
+/* Builds the guarded UPDATE for a holder in buf (DNS_MSG_MAX bytes); a
  * dry run has no update section. Returns false if it is too large. */
 bool txn_build_update(const struct txn *x, size_t target, bool is_dry_run,
-    uint8_t *buf, struct client_msg *update);
+    uint8_t *buf, struct request *update);
 
 #endif

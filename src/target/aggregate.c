@@ -15,14 +15,14 @@ static const uint8_t precedence[][5] = {
     [KIND_ADD] = {RCODE_YXDOMAIN, REST, RCODE_NOERROR, LIST_END},
     [KIND_REPLACE] = {RCODE_NXRRSET, RCODE_NXDOMAIN, REST, RCODE_NOERROR,
 	LIST_END},
-    [KIND_REMOVE_1] = {RCODE_NOERROR, RCODE_NXRRSET, REST, LIST_END},
-    [KIND_REMOVE_2] = {RCODE_NOERROR, RCODE_NXRRSET, RCODE_YXRRSET, REST,
+    [KIND_REMOVE_ADDRESS] = {RCODE_NOERROR, RCODE_NXRRSET, REST, LIST_END},
+    [KIND_REMOVE_NAME] = {RCODE_NOERROR, RCODE_NXRRSET, RCODE_YXRRSET, REST,
 	LIST_END},
     [KIND_OTHER] = {REST, RCODE_NOERROR, LIST_END},
 };
 
 enum outcome_class
-fold_class(unsigned rcode, enum update_kind kind)
+aggregate_classify(unsigned rcode, enum update_kind kind)
 {
 	switch (rcode) {
 	case RCODE_NOERROR:
@@ -57,14 +57,14 @@ is_listed(const uint8_t *list, uint8_t rcode)
 }
 
 enum rcode
-fold_rcode(enum update_kind kind,
+aggregate_rcode(enum update_kind kind,
     const struct outcome outcomes[CONF_TARGETS_MAX], uint32_t set)
 {
 	const uint8_t *list = precedence[kind], *entry;
 	size_t i;
 
 	for (entry = list; *entry != LIST_END; entry++) {
-		for (i = 0; targets_reach(set, i); i++) {
+		for (i = 0; targets_any_from(set, i); i++) {
 			uint8_t rcode = outcomes[i].rcode;
 
 			if ((set >> i & 1) != 0 &&

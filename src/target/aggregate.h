@@ -16,7 +16,7 @@
 #include "request/route.h"
 
 enum outcome_class {
-	OUTCOME_OPEN, /* nothing yet */
+	OUTCOME_PENDING, /* nothing yet */
 	OUTCOME_APPLIED, /* verified NOERROR */
 	OUTCOME_PREREQUISITE, /* verified answer to the prerequisites */
 	OUTCOME_REFUSED, /* any other verified RCODE that is a verdict */
@@ -31,12 +31,12 @@ struct outcome {
 	uint32_t ms; /* since the target was handed the update */
 };
 
-enum outcome_class fold_class(unsigned rcode, enum update_kind kind);
+enum outcome_class aggregate_classify(unsigned rcode, enum update_kind kind);
 
 /* Of the outcomes in the set (bit i: outcomes[i]), which all have an RCODE:
  * the one after which every client of RFC 4703 does what makes the targets
  * equal. */
-enum rcode fold_rcode(enum update_kind kind,
+enum rcode aggregate_rcode(enum update_kind kind,
     const struct outcome outcomes[CONF_TARGETS_MAX], uint32_t set);
 
 #endif

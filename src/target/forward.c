@@ -25,24 +25,24 @@ forward_sign(struct wr *w, const struct conf_tsig *tsig, struct hmac *hmac,
 }
 
 static bool
-is_question(const struct client_msg *in)
+is_question(const struct request *req)
 {
-	return DNS_OPCODE(in->msg.flags) == OPCODE_QUERY;
+	return DNS_OPCODE(req->msg.flags) == OPCODE_QUERY;
 }
 
 static bool
-has_opt(const struct client_msg *in)
+has_opt(const struct request *req)
 {
-	return is_question(in) && in->msg.opt.is_present;
+	return is_question(req) && req->msg.opt.is_present;
 }
 
 size_t
-forward_len(const struct client_msg *in, const struct conf_tsig *tsig)
+forward_len(const struct request *req, const struct conf_tsig *tsig)
 {
-	size_t len = in->msg.additional_start;
+	size_t len = req->msg.additional_start;
 
-	if (has_opt(in))
-		len += DNS_OPT_OCTETS;
+	if (has_opt(req))
+		len += DNS_OPT_LEN;
 	/* 10 octets of record and 16 of RDATA, the names, and the MAC. */
 	if (!tsig->is_unsigned)
 		len += 26u + tsig->name.len + tsig->alg->wire.len +
@@ -58,48 +58,48 @@ forward_len(const struct client_msg *in, const struct conf_tsig *tsig)
  * A question is written anew: a former target's answer may have its place.
  */
 size_t
-forward_write(const struct client_msg *in, const struct conf_tsig *tsig,
-    struct hmac *hmac, struct copy *copy, uint8_t octets[DNS_MSG_OCTETS_MAX])
+forward_write(const struct request *req, const struct conf_tsig *tsig,
+    struct hmac *hmac, struct forward_state *forward, uint8_t wire[DNS_MSG_MAX])
 {
-	const struct msg *m = &in->msg;
+	const struct msg *m = &req->msg;
 	struct wr w;
 
-	wr_init(&w, octets, DNS_MSG_OCTETS_MAX);
-	wr_u16(&w, copy->id);
+	wr_init(&w, wire, DNS_MSG_MAX);
+	wr_u16(&w, forward->id);
 	wr_u16(&w, DNS_OPCODE_FLAGS(DNS_OPCODE(m->flags)));
 	wr_u16(&w, m->counts[MSG_ZONE]);
 	wr_u16(&w, m->counts[MSG_PREREQ]);
 	wr_u16(&w, m->counts[MSG_UPDATE]);
-	wr_u16(&w, has_opt(in));
-	if (is_question(in))
-		question_write(&w, m);
+	wr_u16(&w, has_opt(req));
+	if (is_question(req))
+		query_write(&w, m);
 	else
-		wr_octets(&w, in->octets + DNS_HEADER_OCTETS,
-		    m->additional_start - DNS_HEADER_OCTETS);
-	forward_sign(&w, tsig, hmac, copy->time_signed, &copy->mac);
+		wr_bytes(&w, req->data + DNS_HEADER_LEN,
+		    m->additional_start - DNS_HEADER_LEN);
+	forward_sign(&w, tsig, hmac, forward->time_signed, &forward->mac);
 	return wr_ok(&w) ? w.pos : 0;
 }
 
 static void
-ignore(struct answer *a, enum target_counter cause)
+ignore(struct forward_response *a, enum target_counter cause)
 {
-	a->kind = ANSWER_IGNORED;
+	a->kind = FORWARD_IGNORED;
 	a->cause = cause;
 }
 
 static void
-fail(struct answer *a, enum target_counter cause)
+fail(struct forward_response *a, enum target_counter cause)
 {
-	a->kind = ANSWER_FAILED;
+	a->kind = FORWARD_FAILED;
 	a->cause = cause;
 }
 
 /* RFC 5452 9.1: the zone that we sent, or none if a TSIG ties the answer to our
  * message. */
 static bool
-is_our_zone(const struct expected *e, const struct msg *m)
+is_our_zone(const struct forward_context *e, const struct msg *m)
 {
-	const struct msg *sent = &e->in->msg;
+	const struct msg *sent = &e->req->msg;
 
 	if (m->counts[MSG_ZONE] == 0)
 		return !e->tsig->is_unsigned;
@@ -109,15 +109,16 @@ is_our_zone(const struct expected *e, const struct msg *m)
 }
 
 static void
-judge_authentic(const struct msg *m, const struct tsig *t, struct answer *a)
+judge_authentic(
+    const struct msg *m, const struct tsig *t, struct forward_response *a)
 {
 	struct rd other;
 
-	a->is_authentic = true;
+	a->is_verified = true;
 	a->target_time = t->time_signed;
 	if (t->error == TSIG_ERROR_NONE) {
-		a->kind = (m->flags & DNS_FLAG_TC) != 0 ? ANSWER_TRUNCATED
-							: ANSWER_VOTE;
+		a->kind = (m->flags & DNS_FLAG_TC) != 0 ? FORWARD_TRUNCATED
+							: FORWARD_VALID;
 		return;
 	}
 	if (t->error == TSIG_ERROR_BADTRUNC) {
@@ -137,22 +138,22 @@ judge_authentic(const struct msg *m, const struct tsig *t, struct answer *a)
 /* An answer that proves nothing: a hint for the log, and TC for a try by
  * TCP, which does no harm if it was forged. */
 static void
-judge_unsigned(const struct msg *m, struct answer *a)
+judge_unsigned(const struct msg *m, struct forward_response *a)
 {
 	ignore(a, TSTAT_IGN_UNSIGNED);
 	if ((m->flags & DNS_FLAG_TC) != 0)
-		a->kind = ANSWER_TRUNCATED;
+		a->kind = FORWARD_TRUNCATED;
 }
 
 static void
-judge_signed(const struct expected *e, const uint8_t *octets,
-    const struct msg *m, struct answer *a, const struct tsig *t)
+judge_signed(const struct forward_context *e, const uint8_t *wire,
+    const struct msg *m, struct forward_response *a, const struct tsig *t)
 {
 	struct tsig_policy policy = {.hmac = e->hmac,
 	    .alg = e->tsig->alg,
 	    .mac_min = e->tsig->mac_min,
 	    .max_fudge_s = UINT16_MAX,
-	    .request = &e->copy->mac,
+	    .request = &e->forward->mac,
 	    .now_s = e->now_s};
 
 	a->error = t->error;
@@ -166,12 +167,12 @@ judge_signed(const struct expected *e, const uint8_t *octets,
 		ignore(a, TSTAT_IGN_KEY);
 		return;
 	}
-	switch (tsig_verify(octets, m->tsig_start, t, &policy)) {
+	switch (tsig_verify(wire, m->tsig_start, t, &policy)) {
 	case TSIG_OK:
 		judge_authentic(m, t, a);
 		return;
 	case TSIG_BADTIME:
-		a->is_authentic = true;
+		a->is_verified = true;
 		a->target_time = t->time_signed;
 		fail(a, TSTAT_FAIL_TIME);
 		return;
@@ -187,8 +188,8 @@ judge_signed(const struct expected *e, const uint8_t *octets,
 }
 
 void
-forward_check(const struct expected *e, const uint8_t *octets, size_t len,
-    struct answer *a)
+forward_check_response(const struct forward_context *e, const uint8_t *wire,
+    size_t len, struct forward_response *a)
 {
 	static const struct tsig no_tsig = {.error = TSIG_ERROR_NONE};
 	enum msg_result parsed;
@@ -196,7 +197,7 @@ forward_check(const struct expected *e, const uint8_t *octets, size_t len,
 	struct msg m;
 
 	memset(a, 0, sizeof(*a));
-	parsed = msg_parse(octets, len, &m);
+	parsed = msg_parse(wire, len, &m);
 	if (parsed == MSG_SHORT) {
 		ignore(a, TSTAT_IGN_SHORT);
 		return;
@@ -205,11 +206,11 @@ forward_check(const struct expected *e, const uint8_t *octets, size_t len,
 	a->has_records = m.counts[MSG_PREREQ] > 0;
 	if ((m.flags & DNS_FLAG_QR) == 0) {
 		ignore(a, TSTAT_IGN_NOT_RESPONSE);
-	} else if (DNS_OPCODE(m.flags) != DNS_OPCODE(e->in->msg.flags)) {
+	} else if (DNS_OPCODE(m.flags) != DNS_OPCODE(e->req->msg.flags)) {
 		ignore(a, TSTAT_IGN_OPCODE);
 	} else if (parsed == MSG_FORMERR ||
 		   (m.tsig_start != 0 &&
-		       !tsig_parse(octets, len, m.tsig_start, &t))) {
+		       !tsig_parse(wire, len, m.tsig_start, &t))) {
 		/* A truncated answer may be cut anywhere. */
 		judge_unsigned(&m, a);
 		a->cause = TSTAT_IGN_MALFORMED;
@@ -220,6 +221,6 @@ forward_check(const struct expected *e, const uint8_t *octets, size_t len,
 	} else if (m.tsig_start == 0) {
 		judge_unsigned(&m, a);
 	} else {
-		judge_signed(e, octets, &m, a, &t);
+		judge_signed(e, wire, &m, a, &t);
 	}
 }

@@ -16,7 +16,7 @@
 #include "stats/stats.h"
 
 /* What a copy was sent with, and its answer is matched against. */
-struct copy {
+struct forward_state {
 	uint16_t id;
 	uint64_t time_signed; /* seconds of Unix time */
 	struct mac mac; /* set by forward_write */
@@ -28,43 +28,44 @@ void forward_sign(struct wr *w, const struct conf_tsig *tsig, struct hmac *hmac,
     uint64_t time_signed, struct mac *mac);
 
 /* Octets of the signed copy. */
-size_t forward_len(const struct client_msg *in, const struct conf_tsig *tsig);
+size_t forward_len(const struct request *req, const struct conf_tsig *tsig);
 
 /* Writes the copy with the ID and the time given; the same ones give the
  * same octets again. Returns its length; 0 if it is longer than a message
  * can be, or crypto fails. */
-size_t forward_write(const struct client_msg *in, const struct conf_tsig *tsig,
-    struct hmac *hmac, struct copy *copy, uint8_t octets[DNS_MSG_OCTETS_MAX]);
+size_t forward_write(const struct request *req, const struct conf_tsig *tsig,
+    struct hmac *hmac, struct forward_state *forward,
+    uint8_t wire[DNS_MSG_MAX]);
 
-enum answer_kind {
-	ANSWER_NONE, /* nothing has come */
-	ANSWER_IGNORED, /* as if it had not come; cause says why */
-	ANSWER_VOTE, /* authentic, with rcode */
-	ANSWER_FAILED, /* authentic, but this target has failed: cause */
-	ANSWER_TRUNCATED, /* ask by TCP */
+enum forward_status {
+	FORWARD_NO_RESPONSE, /* nothing has come */
+	FORWARD_IGNORED, /* as if it had not come; cause says why */
+	FORWARD_VALID, /* authentic, with rcode */
+	FORWARD_FAILED, /* authentic, but this target has failed: cause */
+	FORWARD_TRUNCATED, /* ask by TCP */
 };
 
-struct answer {
-	enum answer_kind kind;
+struct forward_response {
+	enum forward_status kind;
 	enum target_counter cause;
 	unsigned rcode; /* of the header, authentic or not */
 	unsigned error; /* of the TSIG, authentic or not */
 	bool has_records; /* in the answer section, of a query */
-	bool is_authentic;
+	bool is_verified;
 	uint64_t target_time; /* its clock, if authentic and not ignored */
 };
 
-struct expected {
-	const struct client_msg *in;
+struct forward_context {
+	const struct request *req;
 	const struct conf_tsig *tsig;
 	struct hmac *hmac;
-	const struct copy *copy;
+	const struct forward_state *forward;
 	uint64_t now_s;
 };
 
 /* octets came on our socket, with the copy's ID. Of an unsigned target they
  * count if they answer our question, too: there is nothing else to go by. */
-void forward_check(const struct expected *e, const uint8_t *octets, size_t len,
-    struct answer *answer);
+void forward_check_response(const struct forward_context *e,
+    const uint8_t *wire, size_t len, struct forward_response *response);
 
 #endif

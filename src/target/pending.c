@@ -4,7 +4,7 @@
 #include <string.h>
 
 void
-pending_init(struct pending_table *t, struct pending *copies, size_t max,
+pending_init(struct pending_table *t, struct pending *entries, size_t max,
     struct pending_bucket *buckets, size_t nbuckets)
 {
 	size_t i;
@@ -17,8 +17,8 @@ pending_init(struct pending_table *t, struct pending *copies, size_t max,
 	for (i = 0; i < nbuckets; i++)
 		LIST_INIT(&buckets[i]);
 	for (i = 0; i < max; i++) {
-		copies[i].state = PENDING_UNUSED;
-		TAILQ_INSERT_TAIL(&t->list[PENDING_UNUSED], &copies[i], link);
+		entries[i].state = PENDING_UNUSED;
+		TAILQ_INSERT_TAIL(&t->list[PENDING_UNUSED], &entries[i], link);
 	}
 	t->count[PENDING_UNUSED] = max;
 }
@@ -38,7 +38,7 @@ set_state(struct pending_table *t, struct pending *p, enum pending_state to)
 			(to == PENDING_WAITING && p->state != PENDING_UNUSED);
 
 	if (has_id(p->state) && !has_id(to))
-		LIST_REMOVE(p, same_hash);
+		LIST_REMOVE(p, hash_link);
 	if (has_id(p->state))
 		t->awaited[p->proto]--;
 	if (has_id(to))
@@ -63,7 +63,7 @@ pending_add(struct pending_table *t)
 	set_state(t, p, PENDING_WAITING);
 	p->times_sent = 0;
 	p->is_cancelled = false;
-	p->heard = (struct answer){.kind = ANSWER_NONE};
+	p->received = (struct forward_response){.kind = FORWARD_NO_RESPONSE};
 	return p;
 }
 
@@ -74,15 +74,15 @@ bucket_of(const struct pending_table *t, uint16_t id)
 }
 
 bool
-pending_send(struct pending_table *t, struct pending *p, uint16_t id)
+pending_mark_sent(struct pending_table *t, struct pending *p, uint16_t id)
 {
 	if (pending_find(t, PROTO_UDP, id) != NULL ||
 	    pending_find(t, PROTO_TCP, id) != NULL)
 		return false;
-	p->copy.id = id;
+	p->forward.id = id;
 	p->times_sent++;
 	set_state(t, p, PENDING_SENT);
-	LIST_INSERT_HEAD(bucket_of(t, id), p, same_hash);
+	LIST_INSERT_HEAD(bucket_of(t, id), p, hash_link);
 	return true;
 }
 
@@ -91,15 +91,15 @@ pending_find(const struct pending_table *t, enum proto proto, uint16_t id)
 {
 	struct pending *p;
 
-	LIST_FOREACH (p, bucket_of(t, id), same_hash) {
-		if (p->copy.id == id && p->proto == proto)
+	LIST_FOREACH (p, bucket_of(t, id), hash_link) {
+		if (p->forward.id == id && p->proto == proto)
 			return p;
 	}
 	return NULL;
 }
 
 void
-pending_wait(struct pending_table *t, struct pending *p)
+pending_requeue(struct pending_table *t, struct pending *p)
 {
 	set_state(t, p, PENDING_WAITING);
 }
@@ -114,7 +114,7 @@ void
 pending_remove(struct pending_table *t, struct pending *p)
 {
 	set_state(t, p, PENDING_UNUSED);
-	p->in = NULL;
+	p->req = NULL;
 }
 
 struct pending *

@@ -28,19 +28,20 @@ enum pending_state {
 
 struct pending {
 	TAILQ_ENTRY(pending) link; /* in the list of its state */
-	LIST_ENTRY(pending) same_hash; /* while it is sent or overdue */
+	LIST_ENTRY(pending) hash_link; /* while it is sent or overdue */
 	enum pending_state state;
-	const struct client_msg *in; /* lent by the worker */
+	const struct request *req; /* lent by the worker */
 	uint32_t slot;
 	uint64_t start_us; /* when the worker gave it */
 	uint64_t sent_us;
-	struct copy copy;
+	struct forward_state forward;
 	enum proto proto; /* how it is sent */
 	uint8_t times_sent;
 	bool is_cancelled; /* by the worker */
 	uint64_t stream_end; /* octets of the connection up to the copy's end */
-	struct answer heard; /* the last answer that came, counted or not */
-	uint8_t *answer; /* room for the octets of the answer, or NULL */
+	struct forward_response
+	    received; /* the last answer that came, counted or not */
+	uint8_t *response; /* room for the octets of the answer, or NULL */
 };
 
 TAILQ_HEAD(pending_list, pending);
@@ -55,17 +56,17 @@ struct pending_table {
 };
 
 /* max copies and nbuckets, a power of two, of the caller's memory. */
-void pending_init(struct pending_table *t, struct pending *copies, size_t max,
+void pending_init(struct pending_table *t, struct pending *entries, size_t max,
     struct pending_bucket *buckets, size_t nbuckets);
 /* One that waits to be sent; NULL if max are in use. */
 struct pending *pending_add(struct pending_table *t);
 /* It is about to be sent with this ID; false if the ID is taken. */
-bool pending_send(struct pending_table *t, struct pending *p, uint16_t id);
+bool pending_mark_sent(struct pending_table *t, struct pending *p, uint16_t id);
 /* The one sent by this protocol with this ID, or NULL. */
 struct pending *pending_find(
     const struct pending_table *t, enum proto proto, uint16_t id);
 /* To the head of those that wait: it is sent once more. */
-void pending_wait(struct pending_table *t, struct pending *p);
+void pending_requeue(struct pending_table *t, struct pending *p);
 /* It is sent, and keeps no other from being sent any more. */
 void pending_mark_overdue(struct pending_table *t, struct pending *p);
 void pending_remove(struct pending_table *t, struct pending *p);

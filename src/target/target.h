@@ -25,18 +25,19 @@
 struct target;
 
 /* in and answer are lent until the result for the same slot has come back. */
-struct job {
-	const struct client_msg *in; /* NULL: give up the job of this slot */
+struct target_job {
+	const struct request *req; /* NULL: give up the job of this slot */
 	uint32_t slot;
 	uint64_t start_us;
-	uint8_t *answer; /* DNS_MSG_OCTETS_MAX octets for the answer, or NULL */
+	uint8_t *response; /* DNS_MSG_MAX octets for the answer, or NULL */
 };
 
-struct result {
+struct target_result {
 	uint32_t slot;
 	struct outcome outcome;
-	struct answer heard; /* the last answer that came, counted or not */
-	size_t answer_len; /* octets in answer, of an authentic one */
+	struct forward_response
+	    received; /* the last answer that came, counted or not */
+	size_t response_len; /* octets in answer, of an authentic one */
 	bool is_unreachable; /* no connection, or a timeout with no response at
 				all */
 };
@@ -44,8 +45,8 @@ struct result {
 struct target_setup {
 	const struct conf *conf;
 	size_t index; /* of conf->targets */
-	size_t max_in_hand; /* jobs not returned, at the most */
-	struct bell *worker_bell;
+	size_t max_inflight; /* jobs not returned, at the most */
+	struct wakeup *worker_wakeup;
 	const char *id_prefix; /* of IDs of updates, for the log */
 };
 
@@ -56,12 +57,12 @@ bool target_start(struct target *t);
 void target_stop(struct target *t);
 void target_free(struct target *t);
 
-/* Queues a job for the target's thread. At most max_in_hand jobs may be
+/* Queues a job for the target's thread. At most max_inflight jobs may be
  * outstanding. */
-void target_give(struct target *t, const struct job *job);
+void target_submit(struct target *t, const struct target_job *job);
 /* The slot is needed: its job ends as if its time was over. */
-void target_give_up(struct target *t, uint32_t slot);
-bool target_take(struct target *t, struct result *result);
+void target_cancel(struct target *t, uint32_t slot);
+bool target_next_result(struct target *t, struct target_result *result);
 bool target_has_result(struct target *t);
 
 /* One more, from any thread. */
@@ -75,6 +76,6 @@ void target_flush(struct target *t);
 uint64_t target_down_since_us(const struct target *t);
 /* Returns whether a connection was lost since the last call. The server may
  * have been restarted with other data. */
-bool target_take_lost(struct target *t);
+bool target_test_and_clear_lost(struct target *t);
 
 #endif

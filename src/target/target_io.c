@@ -42,33 +42,33 @@ static void expire(struct target *t);
 static void target_udp_send(struct target *t, struct pending *p);
 static void target_udp_flush(struct target *t);
 /* Sends once more what changes nothing. false: that was often enough. */
-static bool target_udp_again(struct target *t, struct pending *p);
-static void target_udp_ready(struct target *t);
+static bool target_udp_retransmit(struct target *t, struct pending *p);
+static void target_udp_receive(struct target *t);
 static void target_tcp_connect(struct target *t);
 /* true: p, which waits for a connection, goes by UDP, and its time begins anew.
  * Not if p changes anything, or a connection was ever made. */
 static bool target_tcp_try_udp(const struct target *t, struct pending *p);
 /* Is there a connection that has room for this copy? */
-static bool target_tcp_has_room(struct target *t, const struct pending *p);
+static bool target_tcp_has_space(struct target *t, const struct pending *p);
 static void target_tcp_send(struct target *t, struct pending *p);
 static void target_tcp_flush(struct target *t);
-static void target_tcp_ready(struct target *t, short revents);
+static void target_tcp_handle_events(struct target *t, short revents);
 /* Closes it. What was never sent waits for the next connection; what may
  * have been read ends with this cause. */
-static void target_tcp_lose(
+static void target_tcp_abort(
     struct target *t, enum target_counter cause, const char *why);
 /* Closes it when nobody has used it for a while. */
 static void target_tcp_tick(struct target *t);
 
 void
-target_work(
+target_io_process(
     struct target *t, const struct pollfd pfd[TARGET_PFDS], uint64_t now_us)
 {
 	t->now_us = now_us;
 	if (pfd[PFD_UDP].revents != 0)
-		target_udp_ready(t);
+		target_udp_receive(t);
 	if (pfd[PFD_TCP].revents != 0)
-		target_tcp_ready(t, pfd[PFD_TCP].revents);
+		target_tcp_handle_events(t, pfd[PFD_TCP].revents);
 	take_jobs(t);
 	expire(t);
 	send_waiting(t);
@@ -84,20 +84,19 @@ target_work(
  * is asked for, or where nobody takes connections.
  */
 static enum proto
-proto_for(const struct target *t, const struct client_msg *in)
+proto_for(const struct target *t, const struct request *req)
 {
-	bool fits = forward_len(in, &t->target->tsig) <= DNS_UDP_SIZE;
+	bool fits = forward_len(req, &t->target->tsig) <= DNS_UDP_SIZE;
 
 	switch (t->target->transport) {
 	case TRANSPORT_TCP:
 		return PROTO_TCP;
 	case TRANSPORT_UDP:
-		return fits && !in->is_tcp ? PROTO_UDP : PROTO_TCP;
+		return fits && !req->is_tcp ? PROTO_UDP : PROTO_TCP;
 	case TRANSPORT_AUTO:
 		break;
 	}
-	return fits && t->now_us < t->takes_udp_until_us ? PROTO_UDP
-							 : PROTO_TCP;
+	return fits && t->now_us < t->udp_only_until_us ? PROTO_UDP : PROTO_TCP;
 }
 
 static void
@@ -110,7 +109,7 @@ give_up(struct target *t, uint32_t slot)
 		TAILQ_FOREACH (p, &t->table.list[state], link) {
 			if (p->slot == slot) {
 				p->is_cancelled = true;
-				target_fail(t, p, TSTAT_FAIL_TIMEOUT);
+				target_request_fail(t, p, TSTAT_FAIL_TIMEOUT);
 				return;
 			}
 		}
@@ -121,10 +120,10 @@ static void
 take_jobs(struct target *t)
 {
 	struct pending *p;
-	struct job job;
+	struct target_job job;
 
-	while (queue_take(&t->jobs, &job)) {
-		if (job.in == NULL) {
+	while (queue_pop(&t->jobs, &job)) {
+		if (job.req == NULL) {
 			give_up(t, job.slot);
 			continue;
 		}
@@ -132,12 +131,12 @@ take_jobs(struct target *t)
 		/* There are as many as there can be jobs. */
 		if (p == NULL)
 			abort();
-		p->in = job.in;
+		p->req = job.req;
 		p->slot = job.slot;
 		/* The job may have been queued after this iteration began. */
-		p->start_us = mono_first(job.start_us, t->now_us);
-		p->answer = job.answer;
-		p->proto = proto_for(t, job.in);
+		p->start_us = mono_min(job.start_us, t->now_us);
+		p->response = job.response;
+		p->proto = proto_for(t, job.req);
 	}
 }
 
@@ -161,12 +160,12 @@ send_waiting(struct target *t)
 
 	if (wants_connection(t))
 		target_tcp_connect(t);
-	pace_set(&t->pace, t->now_us);
+	window_adjust(&t->window, t->now_us);
 	p = TAILQ_FIRST(&t->table.list[PENDING_WAITING]);
-	for (; p != NULL && t->table.count[PENDING_SENT] < t->pace.limit;
+	for (; p != NULL && t->table.count[PENDING_SENT] < t->window.limit;
 	     p = next) {
 		next = TAILQ_NEXT(p, link);
-		if (p->proto == PROTO_TCP && target_tcp_has_room(t, p))
+		if (p->proto == PROTO_TCP && target_tcp_has_space(t, p))
 			target_tcp_send(t, p);
 		else if (p->proto == PROTO_UDP &&
 			 t->now_us >= t->udp.blocked_until_us)
@@ -181,7 +180,7 @@ static uint64_t
 overdue_us(const struct target *t, const struct pending *p)
 {
 	return p->sent_us +
-	       (p->proto == PROTO_UDP ? UDP_AGAIN_US : t->patience_us);
+	       (p->proto == PROTO_UDP ? UDP_AGAIN_US : t->client_timeout_us);
 }
 
 /* What waits to be sent does so for timeout_ms at most. What is sent
@@ -195,35 +194,35 @@ expire(struct target *t)
 	while ((p = TAILQ_FIRST(&t->table.list[PENDING_WAITING])) != NULL &&
 	       t->now_us >= p->start_us + t->timeout_us) {
 		if (t->tcp.state != TCP_CONNECTING)
-			target_fail(t, p, TSTAT_FAIL_BUSY);
+			target_request_fail(t, p, TSTAT_FAIL_BUSY);
 		else if (!target_tcp_try_udp(t, p))
-			target_fail(t, p, TSTAT_FAIL_TIMEOUT);
+			target_request_fail(t, p, TSTAT_FAIL_TIMEOUT);
 	}
 	while ((p = pending_oldest_sent(&t->table)) != NULL &&
 	       t->now_us >= p->sent_us + t->timeout_us) {
-		if (p->proto == PROTO_TCP &&
-		    (t->tcp.received_us < p->sent_us ||
-			stream_is_partial(&t->tcp.in))) {
-			target_tcp_lose(
+		if (p->proto == PROTO_TCP && (t->tcp.received_us < p->sent_us ||
+						 stream_has_data(&t->tcp.in))) {
+			target_tcp_abort(
 			    t, TSTAT_FAIL_TIMEOUT, "nothing comes from it");
 			continue;
 		}
 		target_warn(t, p, TSTAT_FAIL_TIMEOUT, "%s", "");
-		target_fail(t, p, TSTAT_FAIL_TIMEOUT);
+		target_request_fail(t, p, TSTAT_FAIL_TIMEOUT);
 	}
 	while ((p = TAILQ_FIRST(&t->table.list[PENDING_SENT])) != NULL &&
 	       t->now_us >= overdue_us(t, p)) {
 		/* We ask again for ourselves only. A client repeats its
 		 * question itself; and if targets ask each other in a circle,
 		 * questions must not multiply there. */
-		if (p->proto != PROTO_UDP || p->in->targets != 0 ||
-		    !target_is_harmless(p->in) || !target_udp_again(t, p))
+		if (p->proto != PROTO_UDP || p->req->targets != 0 ||
+		    !target_is_read_only(p->req) ||
+		    !target_udp_retransmit(t, p))
 			pending_mark_overdue(&t->table, p);
 	}
 }
 
 uint64_t
-target_wait(struct target *t, struct pollfd pfd[TARGET_PFDS])
+target_io_prepare_poll(struct target *t, struct pollfd pfd[TARGET_PFDS])
 {
 	const struct pending *waits =
 	    TAILQ_FIRST(&t->table.list[PENDING_WAITING]);
@@ -241,17 +240,17 @@ target_wait(struct target *t, struct pollfd pfd[TARGET_PFDS])
 	if (waits != NULL) {
 		if (wants_connection(t))
 			return 0;
-		due = mono_first(due, waits->start_us + t->timeout_us);
+		due = mono_min(due, waits->start_us + t->timeout_us);
 		if (t->udp.blocked_until_us > t->now_us)
-			due = mono_first(due, t->udp.blocked_until_us);
+			due = mono_min(due, t->udp.blocked_until_us);
 	}
 	if (oldest != NULL)
-		due = mono_first(due, oldest->sent_us + t->timeout_us);
+		due = mono_min(due, oldest->sent_us + t->timeout_us);
 	if (sent != NULL)
-		due = mono_first(due, overdue_us(t, sent));
+		due = mono_min(due, overdue_us(t, sent));
 	/* An idle connection is closed within a second of its time. */
 	if (tcp->state != TCP_CLOSED)
-		due = mono_first(due, t->now_us + 1000000);
+		due = mono_min(due, t->now_us + 1000000);
 	return due;
 }
 
@@ -265,10 +264,10 @@ target_tcp_close(struct target *t)
 	struct target_tcp *tcp = &t->tcp;
 
 	if (tcp->fd != -1)
-		sock_close_now(tcp->fd);
+		sock_abort(tcp->fd);
 	tcp->fd = -1;
 	tcp->state = TCP_CLOSED;
-	tcp->has_answered = tcp->was_idle = false;
+	tcp->has_responded = tcp->was_idle = false;
 	tcp->in.start = tcp->in.end = 0;
 	tcp->out.start = tcp->out.end = 0;
 	tcp->out.sent = 0;
@@ -284,27 +283,27 @@ lose_copies(
     struct target *t, enum pending_state state, enum target_counter cause)
 {
 	struct pending *p = TAILQ_LAST(&t->table.list[state], pending_list);
-	struct pending *former;
+	struct pending *previous;
 	bool met_the_end = cause == TSTAT_FAIL_CLOSED && t->tcp.was_idle;
 
-	for (; p != NULL; p = former) {
+	for (; p != NULL; p = previous) {
 		bool has_left =
-		    p->stream_end - forward_len(p->in, &t->target->tsig) <=
+		    p->stream_end - forward_len(p->req, &t->target->tsig) <=
 		    t->tcp.out.sent;
 
-		former = TAILQ_PREV(p, pending_list, link);
+		previous = TAILQ_PREV(p, pending_list, link);
 		if (p->proto != PROTO_TCP)
 			continue;
 		if (has_left && !(met_the_end && p->times_sent < 2)) {
-			target_fail(t, p, cause);
+			target_request_fail(t, p, cause);
 			continue;
 		}
-		pending_wait(&t->table, p);
+		pending_requeue(&t->table, p);
 	}
 }
 
 static void
-target_tcp_lose(struct target *t, enum target_counter cause, const char *why)
+target_tcp_abort(struct target *t, enum target_counter cause, const char *why)
 {
 	if (t->table.awaited[PROTO_TCP] > 0)
 		target_warn(t, NULL, cause, "%s", why);
@@ -318,9 +317,9 @@ target_tcp_lose(struct target *t, enum target_counter cause, const char *why)
 static bool
 target_tcp_try_udp(const struct target *t, struct pending *p)
 {
-	if (p->proto != PROTO_TCP || t->tcp.is_taken ||
+	if (p->proto != PROTO_TCP || t->tcp.has_connected ||
 	    t->target->transport != TRANSPORT_AUTO ||
-	    !target_is_harmless(p->in))
+	    !target_is_read_only(p->req))
 		return false;
 	p->proto = PROTO_UDP;
 	p->start_us = t->now_us;
@@ -337,14 +336,15 @@ not_connected(struct target *t, int error)
 	for (; p != NULL; p = next) {
 		next = TAILQ_NEXT(p, link);
 		if (p->proto == PROTO_TCP && !target_tcp_try_udp(t, p))
-			target_fail(t, p, TSTAT_FAIL_CONNECT);
+			target_request_fail(t, p, TSTAT_FAIL_CONNECT);
 	}
 }
 
 static void
 target_tcp_connect(struct target *t)
 {
-	t->tcp.fd = sock_connect_tcp(&t->target->addr, &t->target->source);
+	t->tcp.fd =
+	    sock_connect_tcp(&t->target->addr, &t->target->source_address);
 	if (t->tcp.fd == -1) {
 		not_connected(t, errno);
 		return;
@@ -352,22 +352,22 @@ target_tcp_connect(struct target *t)
 	target_count(t, TSTAT_TCP_CONNECTS);
 	t->tcp.state = TCP_CONNECTING;
 	t->tcp.used_us = t->now_us;
-	t->connect_again_us = t->now_us + CONNECT_AGAIN_US;
+	t->reconnect_us = t->now_us + CONNECT_AGAIN_US;
 }
 
 static bool
-target_tcp_has_room(struct target *t, const struct pending *p)
+target_tcp_has_space(struct target *t, const struct pending *p)
 {
-	size_t len = forward_len(p->in, &t->target->tsig);
+	size_t len = forward_len(p->req, &t->target->tsig);
 
 	if (t->tcp.state != TCP_OPEN)
 		return false;
 	/* What is too long for any message is found when it is prepared. */
-	if (len > DNS_MSG_OCTETS_MAX)
+	if (len > DNS_MSG_MAX)
 		return true;
-	if (!stream_has_room(&t->tcp.out, len))
+	if (!stream_has_space(&t->tcp.out, len))
 		target_tcp_flush(t);
-	return t->tcp.state == TCP_OPEN && stream_has_room(&t->tcp.out, len);
+	return t->tcp.state == TCP_OPEN && stream_has_space(&t->tcp.out, len);
 }
 
 static void
@@ -377,11 +377,11 @@ target_tcp_send(struct target *t, struct pending *p)
 	size_t len;
 
 	if (t->table.awaited[PROTO_TCP] == 0)
-		tcp->was_idle = tcp->has_answered;
-	len = target_prepare(t, p, t->copy);
+		tcp->was_idle = tcp->has_responded;
+	len = target_request_sign(t, p, t->send_buf);
 	if (len == 0)
 		return;
-	(void)stream_put(&tcp->out, t->copy, len);
+	(void)stream_put(&tcp->out, t->send_buf, len);
 	p->stream_end = tcp->out.sent + (tcp->out.end - tcp->out.start);
 	target_count(t, TSTAT_SENT_TCP);
 	tcp->used_us = t->now_us;
@@ -392,11 +392,11 @@ target_tcp_flush(struct target *t)
 {
 	if (t->tcp.state == TCP_OPEN &&
 	    stream_flush(&t->tcp.out, t->tcp.fd) == STREAM_ERROR)
-		target_tcp_lose(t, TSTAT_FAIL_CLOSED, strerror(errno));
+		target_tcp_abort(t, TSTAT_FAIL_CLOSED, strerror(errno));
 }
 
 static void
-target_tcp_ready(struct target *t, short revents)
+target_tcp_handle_events(struct target *t, short revents)
 {
 	struct target_tcp *tcp = &t->tcp;
 	const uint8_t *msg;
@@ -411,8 +411,8 @@ target_tcp_ready(struct target *t, short revents)
 			return;
 		}
 		tcp->state = TCP_OPEN;
-		tcp->is_taken = true;
-		t->takes_udp_until_us = 0;
+		tcp->has_connected = true;
+		t->udp_only_until_us = 0;
 		return;
 	}
 	if ((revents & POLLOUT) != 0)
@@ -425,21 +425,21 @@ target_tcp_ready(struct target *t, short revents)
 	tcp->used_us = tcp->received_us = t->now_us;
 	while ((msg = stream_next(&tcp->in, &len)) != NULL) {
 		tcp->was_idle = false;
-		if (!target_answered(t, PROTO_TCP, msg, len)) {
-			target_tcp_lose(t, TSTAT_FAIL_CLOSED,
+		if (!target_request_handle_response(t, PROTO_TCP, msg, len)) {
+			target_tcp_abort(t, TSTAT_FAIL_CLOSED,
 			    "no DNS message on the connection");
 			return;
 		}
-		tcp->has_answered = true;
+		tcp->has_responded = true;
 	}
 	/* Some servers send the next small answer only when the last one is
 	 * confirmed. Else the next copy confirms it, too. */
 	if (t->table.awaited[PROTO_TCP] > 0)
-		sock_confirm_at_once(tcp->fd);
+		sock_quickack(tcp->fd);
 	if (io == STREAM_CLOSED)
-		target_tcp_lose(t, TSTAT_FAIL_CLOSED, "end of file");
+		target_tcp_abort(t, TSTAT_FAIL_CLOSED, "end of file");
 	else if (io == STREAM_ERROR)
-		target_tcp_lose(t, TSTAT_FAIL_CLOSED, strerror(error));
+		target_tcp_abort(t, TSTAT_FAIL_CLOSED, strerror(error));
 }
 
 static void
@@ -447,14 +447,14 @@ target_tcp_tick(struct target *t)
 {
 	const struct target_tcp *tcp = &t->tcp;
 	bool is_udp_only = t->target->transport == TRANSPORT_AUTO &&
-			   t->now_us < t->takes_udp_until_us;
+			   t->now_us < t->udp_only_until_us;
 	bool is_wanted = is_udp_only || t->table.awaited[PROTO_TCP] > 0 ||
 			 tcp->out.start < tcp->out.end ||
 			 t->table.count[PENDING_WAITING] > 0;
 
 	/* No copy waits for this one. */
 	if (is_udp_only && tcp->state == TCP_CLOSED &&
-	    t->now_us >= t->connect_again_us)
+	    t->now_us >= t->reconnect_us)
 		target_tcp_connect(t);
 	if (tcp->state != TCP_CLOSED && !is_wanted &&
 	    (tcp->state == TCP_CONNECTING ||
@@ -474,11 +474,11 @@ target_udp_close(struct target *t)
 }
 
 static bool
-target_udp_again(struct target *t, struct pending *p)
+target_udp_retransmit(struct target *t, struct pending *p)
 {
 	if (p->times_sent == TRIES)
 		return false;
-	pending_wait(&t->table, p);
+	pending_requeue(&t->table, p);
 	return true;
 }
 
@@ -492,9 +492,9 @@ handle_icmp_error(struct target *t, int error)
 	target_warn(t, NULL, TSTAT_FAIL_ICMP, "%s", strerror(error));
 	for (; p != NULL; p = next) {
 		next = TAILQ_NEXT(p, link);
-		if (p->proto == PROTO_UDP && target_is_harmless(p->in) &&
-		    !target_udp_again(t, p))
-			target_fail(t, p, TSTAT_FAIL_ICMP);
+		if (p->proto == PROTO_UDP && target_is_read_only(p->req) &&
+		    !target_udp_retransmit(t, p))
+			target_request_fail(t, p, TSTAT_FAIL_ICMP);
 	}
 }
 
@@ -502,31 +502,31 @@ static void
 target_udp_send(struct target *t, struct pending *p)
 {
 	struct target_udp *udp = &t->udp;
-	uint8_t *octets = burst_room(&udp->out);
+	uint8_t *wire = batch_reserve(&udp->out);
 	size_t len;
 
-	if (octets == NULL) {
+	if (wire == NULL) {
 		target_udp_flush(t);
-		octets = burst_room(&udp->out);
+		wire = batch_reserve(&udp->out);
 	}
 	if (t->table.awaited[PROTO_UDP] == 0 &&
 	    t->now_us - udp->opened_us >= PORT_AGE_US)
 		target_udp_close(t);
 	if (udp->fd == -1) {
-		udp->fd =
-		    sock_connect_udp(&t->target->addr, &t->target->source);
+		udp->fd = sock_connect_udp(
+		    &t->target->addr, &t->target->source_address);
 		udp->opened_us = t->now_us;
 	}
 	if (udp->fd == -1) {
 		target_warn(t, p, TSTAT_FAIL_LOCAL, "%s", strerror(errno));
-		target_fail(t, p, TSTAT_FAIL_LOCAL);
+		target_request_fail(t, p, TSTAT_FAIL_LOCAL);
 		return;
 	}
-	len = target_prepare(t, p, octets);
+	len = target_request_sign(t, p, wire);
 	if (len == 0)
 		return;
-	udp->out_of[udp->out.count] = p;
-	burst_add(&udp->out, len);
+	udp->out_pending[udp->out.count] = p;
+	batch_add(&udp->out, len);
 }
 
 static void
@@ -537,44 +537,45 @@ target_udp_flush(struct target *t)
 	int n;
 
 	while (i < udp->out.count) {
-		n = burst_send(udp->fd, &udp->out, i, NULL);
+		n = batch_send(udp->fd, &udp->out, i, NULL);
 		/* An error may stand for an earlier datagram: then this one
 		 * has not been sent, and is worth a second try. */
 		if (n == -1 && !sock_is_transient(errno))
-			n = burst_send(udp->fd, &udp->out, i, NULL);
+			n = batch_send(udp->fd, &udp->out, i, NULL);
 		if (n == -1 && sock_is_transient(errno)) {
 			udp->blocked_until_us = t->now_us + RETRY_US;
 			break;
 		}
 		if (n == -1) {
-			target_warn(t, udp->out_of[i], TSTAT_FAIL_ICMP, "%s",
-			    strerror(errno));
-			target_fail(t, udp->out_of[i++], TSTAT_FAIL_ICMP);
+			target_warn(t, udp->out_pending[i], TSTAT_FAIL_ICMP,
+			    "%s", strerror(errno));
+			target_request_fail(
+			    t, udp->out_pending[i++], TSTAT_FAIL_ICMP);
 		}
 		for (; n > 0; n--, i++)
 			target_count(t, TSTAT_SENT_UDP);
 	}
 	/* Those that the system did not take wait, in the same order. */
 	for (left = udp->out.count; left > i; left--)
-		pending_wait(&t->table, udp->out_of[left - 1]);
-	burst_clear(&udp->out);
+		pending_requeue(&t->table, udp->out_pending[left - 1]);
+	batch_clear(&udp->out);
 }
 
 static void
-target_udp_ready(struct target *t)
+target_udp_receive(struct target *t)
 {
 	struct target_udp *udp = &t->udp;
 	int n, i, taken = 0;
 
 	do {
-		n = burst_receive(udp->fd, &udp->in, NULL);
+		n = batch_receive(udp->fd, &udp->in, NULL);
 		if (n == -1 && !sock_is_transient(errno))
 			handle_icmp_error(t, errno);
 		for (i = 0; i < n; i++)
-			(void)target_answered(
-			    t, PROTO_UDP, udp->in.octets[i], udp->in.lens[i]);
-		if (n > 0 && !t->tcp.is_taken)
-			t->takes_udp_until_us = t->now_us + UDP_ONLY_US;
+			(void)target_request_handle_response(
+			    t, PROTO_UDP, udp->in.data[i], udp->in.lens[i]);
+		if (n > 0 && !t->tcp.has_connected)
+			t->udp_only_until_us = t->now_us + UDP_ONLY_US;
 		taken += n;
-	} while (n == (int)burst_max && taken < RECEIVE_AT_ONCE);
+	} while (n == (int)batch_max && taken < RECEIVE_AT_ONCE);
 }

@@ -16,11 +16,11 @@
 
 #define ID_TRIES 64 /* of 65536 at most some hundred are taken */
 
-static void vote(struct target *t, struct pending *p, size_t answer_len);
+static void vote(struct target *t, struct pending *p, size_t response_len);
 static void ignore(struct target *t, struct pending *p);
 static void ask_by_tcp(struct target *t, struct pending *p);
 static void finish(
-    struct target *t, struct pending *p, struct outcome o, size_t answer_len);
+    struct target *t, struct pending *p, struct outcome o, size_t response_len);
 
 void
 target_count(struct target *t, enum target_counter s)
@@ -29,7 +29,7 @@ target_count(struct target *t, enum target_counter s)
 }
 
 void
-target_count_answer(struct target *t, unsigned rcode, uint64_t us)
+target_count_response(struct target *t, unsigned rcode, uint64_t us)
 {
 	_Atomic uint64_t *answers = t->stats.answers;
 
@@ -52,7 +52,7 @@ level_of(enum target_counter cause)
 }
 
 static void
-log_failure(const struct target *t, const struct client_msg *in,
+log_failure(const struct target *t, const struct request *req,
     enum target_counter cause, const char *what, unsigned suppressed)
 {
 	char addr[ADDR_TEXT_MAX], name_buf[NAME_TEXT_MAX], buf[LOG_LINE_MAX];
@@ -64,11 +64,11 @@ log_failure(const struct target *t, const struct client_msg *in,
 	    addr_text(&t->target->addr, addr), what,
 	    what[0] != '\0' ? ": " : "", stats_target_hint(cause));
 	/* Which update it is about, for who looks for it in a zone. */
-	if (in != NULL && in->id != 0) {
+	if (req != NULL && req->id != 0) {
 		sbuf_addf(&line, " (update id=%s%llu zone=%.*s", t->id_prefix,
-		    (unsigned long long)in->id, NAME_SHOWN,
-		    name_text(&in->msg.zone, name_buf));
-		if (update_first_name(in->octets, in->len, &in->msg, &name))
+		    (unsigned long long)req->id, NAME_SHOWN,
+		    name_text(&req->msg.zone, name_buf));
+		if (update_first_name(req->data, req->len, &req->msg, &name))
 			sbuf_addf(&line, " name=%.*s", NAME_SHOWN,
 			    name_text(&name, name_buf));
 		sbuf_add(&line, ")");
@@ -86,30 +86,30 @@ target_warn(struct target *t, const struct pending *p,
 	char what[256];
 	va_list ap;
 
-	if (!log_is_on(level_of(cause)) ||
-	    !log_rate_due(&t->rates[cause], t->now_us, &suppressed))
+	if (!log_is_enabled(level_of(cause)) ||
+	    !log_rate_allow(&t->rates[cause], t->now_us, &suppressed))
 		return;
 	va_start(ap, fmt);
 	vsnprintf(what, sizeof(what), fmt, ap);
 	va_end(ap);
-	log_failure(t, p != NULL ? p->in : NULL, cause, what, suppressed);
+	log_failure(t, p != NULL ? p->req : NULL, cause, what, suppressed);
 }
 
 void
-target_draw_ids(struct target *t)
+target_request_refill_ids(struct target *t)
 {
 	arc4random_buf(t->ids, sizeof(t->ids));
-	t->ids_left = IDS_AT_ONCE;
+	t->ids_left = TARGET_ID_POOL_SIZE;
 }
 
 size_t
-target_prepare(
-    struct target *t, struct pending *p, uint8_t octets[DNS_MSG_OCTETS_MAX])
+target_request_sign(
+    struct target *t, struct pending *p, uint8_t wire[DNS_MSG_MAX])
 {
 	int tries = ID_TRIES;
 	size_t len;
 
-	if (forward_len(p->in, &t->target->tsig) > DNS_MSG_OCTETS_MAX) {
+	if (forward_len(p->req, &t->target->tsig) > DNS_MSG_MAX) {
 		target_warn(t, p, TSTAT_FAIL_SIZE, "%s", "");
 		target_count(t, TSTAT_FAIL_SIZE);
 		finish(t, p,
@@ -121,66 +121,67 @@ target_prepare(
 	}
 	do {
 		if (t->ids_left == 0)
-			target_draw_ids(t);
-	} while (
-	    !pending_send(&t->table, p, t->ids[--t->ids_left]) && --tries > 0);
+			target_request_refill_ids(t);
+	} while (!pending_mark_sent(&t->table, p, t->ids[--t->ids_left]) &&
+		 --tries > 0);
 	if (tries == 0) {
-		target_fail(t, p, TSTAT_FAIL_LOCAL);
+		target_request_fail(t, p, TSTAT_FAIL_LOCAL);
 		return 0;
 	}
 	p->sent_us = t->now_us;
-	p->copy.time_signed = wall_s();
-	len = forward_write(p->in, &t->target->tsig, t->hmac, &p->copy, octets);
+	p->forward.time_signed = wall_s();
+	len =
+	    forward_write(p->req, &t->target->tsig, t->hmac, &p->forward, wire);
 	if (len == 0)
-		target_fail(t, p, TSTAT_FAIL_CRYPTO);
+		target_request_fail(t, p, TSTAT_FAIL_CRYPTO);
 	return len;
 }
 
 bool
-target_answered(
-    struct target *t, enum proto proto, const uint8_t *octets, size_t len)
+target_request_handle_response(
+    struct target *t, enum proto proto, const uint8_t *wire, size_t len)
 {
-	struct expected e = {.tsig = &t->target->tsig, .hmac = t->hmac};
+	struct forward_context e = {.tsig = &t->target->tsig, .hmac = t->hmac};
 	struct pending *p;
 
-	if (len < DNS_HEADER_OCTETS) {
+	if (len < DNS_HEADER_LEN) {
 		target_count(t, TSTAT_IGN_SHORT);
 		return false;
 	}
-	t->heard_us = t->now_us;
-	p = pending_find(
-	    &t->table, proto, (uint16_t)(octets[0] << 8 | octets[1]));
+	t->last_seen_us = t->now_us;
+	p = pending_find(&t->table, proto, (uint16_t)(wire[0] << 8 | wire[1]));
 	if (p == NULL) {
 		target_count(t, TSTAT_IGN_ID);
 		return true;
 	}
-	e.in = p->in;
-	e.copy = &p->copy;
+	e.req = p->req;
+	e.forward = &p->forward;
 	/* By the clock it was signed by, should that have been set since. */
-	e.now_s = p->copy.time_signed + (t->now_us - p->sent_us) / 1000000;
-	forward_check(&e, octets, len, &p->heard);
-	if (p->heard.target_time != 0 && p->heard.kind != ANSWER_IGNORED)
+	e.now_s = p->forward.time_signed + (t->now_us - p->sent_us) / 1000000;
+	forward_check_response(&e, wire, len, &p->received);
+	if (p->received.target_time != 0 && p->received.kind != FORWARD_IGNORED)
 		atomic_store_explicit(&t->stats.gauge[TGAUGE_CLOCK_OFFSET_S],
-		    p->heard.target_time - e.now_s, memory_order_relaxed);
-	switch (p->heard.kind) {
-	case ANSWER_VOTE:
-		if (p->answer != NULL)
-			memcpy(p->answer, octets, len);
+		    p->received.target_time - e.now_s, memory_order_relaxed);
+	switch (p->received.kind) {
+	case FORWARD_VALID:
+		if (p->response != NULL)
+			memcpy(p->response, wire, len);
 		vote(t, p, len);
 		break;
-	case ANSWER_TRUNCATED:
+	case FORWARD_TRUNCATED:
 		ask_by_tcp(t, p);
 		break;
-	case ANSWER_FAILED:
-		target_warn(t, p, p->heard.cause, "its clock %llu, ours %llu",
-		    (unsigned long long)p->heard.target_time,
+	case FORWARD_FAILED:
+		target_warn(t, p, p->received.cause,
+		    "its clock %llu, ours %llu",
+		    (unsigned long long)p->received.target_time,
 		    (unsigned long long)e.now_s);
-		target_fail(t, p, p->heard.cause);
+		target_request_fail(t, p, p->received.cause);
 		break;
-	case ANSWER_IGNORED:
+	case FORWARD_IGNORED:
 		ignore(t, p);
-		return p->heard.cause != TSTAT_IGN_MALFORMED;
-	case ANSWER_NONE:
+		return p->received.cause != TSTAT_IGN_MALFORMED;
+	case FORWARD_NO_RESPONSE:
 		break;
 	}
 	return true;
@@ -188,7 +189,7 @@ target_answered(
 
 /* An authentic answer: what does its RCODE say of the update? */
 static void
-vote(struct target *t, struct pending *p, size_t answer_len)
+vote(struct target *t, struct pending *p, size_t response_len)
 {
 	static const enum target_counter counters[] = {
 	    [OUTCOME_APPLIED] = TSTAT_APPLIED,
@@ -196,25 +197,26 @@ vote(struct target *t, struct pending *p, size_t answer_len)
 	    [OUTCOME_REFUSED] = TSTAT_REFUSED,
 	    [OUTCOME_FAILED] = TSTAT_FAIL_RCODE,
 	};
-	unsigned rcode = p->heard.rcode;
-	enum outcome_class class = fold_class(rcode, plan_kind(&p->in->shape));
+	unsigned rcode = p->received.rcode;
+	enum outcome_class class =
+	    aggregate_classify(rcode, route_classify(&p->req->forms));
 	enum target_counter counter = counters[class];
 
 	/* What is wrong with a question is the client's business. */
-	if (DNS_OPCODE(p->in->msg.flags) == OPCODE_QUERY)
+	if (DNS_OPCODE(p->req->msg.flags) == OPCODE_QUERY)
 		counter = TSTAT_QUESTIONS;
 	else if (class == OUTCOME_REFUSED || class == OUTCOME_FAILED)
 		target_warn(t, p, counter, "answers %s", rcode_text(rcode));
 	/* What clients ask is counted, not what we ask for ourselves. */
-	if (p->in->targets != 0) {
+	if (p->req->targets != 0) {
 		target_count(t, counter);
-		target_count_answer(t, rcode, t->now_us - p->start_us);
+		target_count_response(t, rcode, t->now_us - p->start_us);
 	}
 	finish(t, p,
 	    (struct outcome){.class = (uint8_t) class,
 		.rcode = (uint8_t)rcode,
 		.cause = (uint16_t)counter},
-	    answer_len);
+	    response_len);
 }
 
 /* By UDP anybody may have sent it, so the copy goes on waiting. By TCP only
@@ -222,26 +224,26 @@ vote(struct target *t, struct pending *p, size_t answer_len)
 static void
 ignore(struct target *t, struct pending *p)
 {
-	const struct answer *a = &p->heard;
-	unsigned not_served = DNS_OPCODE(p->in->msg.flags) == OPCODE_QUERY
+	const struct forward_response *a = &p->received;
+	unsigned not_served = DNS_OPCODE(p->req->msg.flags) == OPCODE_QUERY
 				  ? RCODE_REFUSED
 				  : RCODE_NOTAUTH;
 
 	/* We ask for the root to see whether anybody is there: what is said of
 	 * it is no trouble. */
-	if (p->in->targets == 0 && name_is_root(&p->in->msg.zone)) {
-		target_fail(t, p, TSTAT_NO_CAUSE);
+	if (p->req->targets == 0 && name_is_root(&p->req->msg.zone)) {
+		target_request_fail(t, p, TSTAT_NO_CAUSE);
 		return;
 	}
 	target_warn(t, p, a->cause, "%s", rcode_text(a->rcode));
 	/* Knot does not sign its response for a zone that it does not serve. A
 	 * datagram could be forged, so it is confirmed over TCP. */
-	if (p->in->targets != 0 && a->cause == TSTAT_IGN_UNSIGNED &&
+	if (p->req->targets != 0 && a->cause == TSTAT_IGN_UNSIGNED &&
 	    a->rcode == not_served && a->error == TSIG_ERROR_NONE &&
 	    (p->proto == PROTO_TCP || t->target->transport == TRANSPORT_UDP)) {
 		target_count(t, a->cause);
 		if (p->proto == PROTO_UDP) {
-			pending_wait(&t->table, p);
+			pending_requeue(&t->table, p);
 			p->proto = PROTO_TCP;
 			return;
 		}
@@ -253,7 +255,7 @@ ignore(struct target *t, struct pending *p)
 		return;
 	}
 	if (p->proto == PROTO_TCP && a->cause != TSTAT_IGN_MALFORMED)
-		target_fail(t, p, a->cause);
+		target_request_fail(t, p, a->cause);
 	else
 		target_count(t, a->cause);
 }
@@ -263,25 +265,26 @@ static void
 ask_by_tcp(struct target *t, struct pending *p)
 {
 	target_warn(t, p, TSTAT_TRUNCATED, "%s",
-	    p->heard.is_authentic ? "it may have been applied already"
-				  : "unsigned");
+	    p->received.is_verified ? "it may have been applied already"
+				    : "unsigned");
 	if (p->proto == PROTO_TCP) {
-		target_fail(t, p, TSTAT_FAIL_TRUNCATED);
+		target_request_fail(t, p, TSTAT_FAIL_TRUNCATED);
 		return;
 	}
 	target_count(t, TSTAT_TRUNCATED);
-	pending_wait(&t->table, p);
+	pending_requeue(&t->table, p);
 	p->proto = PROTO_TCP;
 }
 
 void
-target_fail(struct target *t, struct pending *p, enum target_counter cause)
+target_request_fail(
+    struct target *t, struct pending *p, enum target_counter cause)
 {
 	struct outcome o = {.class = OUTCOME_FAILED, .cause = (uint16_t)cause};
 
 	/* An answer that did not count says more than that none came. */
-	if (p->heard.kind == ANSWER_IGNORED)
-		o.cause = (uint16_t)p->heard.cause;
+	if (p->received.kind == FORWARD_IGNORED)
+		o.cause = (uint16_t)p->received.cause;
 	if (cause != TSTAT_NO_CAUSE)
 		target_count(t, cause);
 	finish(t, p, o, 0);
@@ -289,22 +292,23 @@ target_fail(struct target *t, struct pending *p, enum target_counter cause)
 
 /* The worker gets the outcome, and the loan ends. */
 static void
-finish(struct target *t, struct pending *p, struct outcome o, size_t answer_len)
+finish(
+    struct target *t, struct pending *p, struct outcome o, size_t response_len)
 {
-	struct result r = {p->slot, o, p->heard, answer_len, false};
+	struct target_result r = {p->slot, o, p->received, response_len, false};
 
 	r.is_unreachable = o.cause == TSTAT_FAIL_CONNECT ||
 			   o.cause == TSTAT_FAIL_ICMP ||
 			   (o.cause == TSTAT_FAIL_TIMEOUT && !p->is_cancelled &&
-			       t->now_us - t->heard_us >= t->timeout_us);
+			       t->now_us - t->last_seen_us >= t->timeout_us);
 	/* A proxy without a backend accepts each connection and closes it. */
 	r.is_unreachable |= o.cause == TSTAT_FAIL_CLOSED &&
-			    p->in->targets == 0 && !t->tcp.has_answered;
+			    p->req->targets == 0 && !t->tcp.has_responded;
 
-	if (p->heard.kind != ANSWER_NONE)
-		pace_answered(&t->pace, t->now_us - p->sent_us);
+	if (p->received.kind != FORWARD_NO_RESPONSE)
+		window_add_sample(&t->window, t->now_us - p->sent_us);
 	r.outcome.ms = (uint32_t)((t->now_us - p->start_us) / 1000);
 	pending_remove(&t->table, p);
 	/* There is room for every job that can be out. */
-	(void)queue_put(&t->results, &r);
+	(void)queue_push(&t->results, &r);
 }

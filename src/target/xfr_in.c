@@ -7,7 +7,7 @@
 #include "target/forward.h"
 
 static bool
-fail(struct xfr *x, const char *error)
+fail(struct xfr_in *x, const char *error)
 {
 	x->state = XFR_FAILED;
 	x->error = error;
@@ -15,22 +15,22 @@ fail(struct xfr *x, const char *error)
 }
 
 size_t
-xfr_ask(struct xfr *x, const struct name *zone, const struct conf_tsig *tsig,
-    struct hmac *hmac, uint16_t id, uint64_t now_s,
-    uint8_t octets[XFR_REQUEST_OCTETS])
+xfr_in_start(struct xfr_in *x, const struct name *zone,
+    const struct conf_tsig *tsig, struct hmac *hmac, uint16_t id,
+    uint64_t now_s, uint8_t wire[XFR_REQUEST_SIZE])
 {
 	struct wr w;
 
-	x->state = XFR_ASKED;
+	x->state = XFR_REQUESTED;
 	x->error = NULL;
 	x->rcode = RCODE_NOERROR;
-	x->octets_left = XFR_OCTETS_MAX;
+	x->bytes_left = XFR_SIZE_MAX;
 	x->zone = zone;
 	x->tsig = tsig;
 	x->hmac = hmac;
 	x->id = id;
 	x->nrecords = 0;
-	wr_init(&w, octets, XFR_REQUEST_OCTETS);
+	wr_init(&w, wire, XFR_REQUEST_SIZE);
 	wr_u16(&w, id);
 	wr_u16(&w, DNS_OPCODE_FLAGS(OPCODE_QUERY));
 	wr_u16(&w, 1);
@@ -44,7 +44,7 @@ xfr_ask(struct xfr *x, const struct name *zone, const struct conf_tsig *tsig,
 }
 
 static bool
-verify(struct xfr *x, const uint8_t *octets, size_t len, const struct msg *m,
+verify(struct xfr_in *x, const uint8_t *wire, size_t len, const struct msg *m,
     const struct tsig *t, uint64_t now_s)
 {
 	struct tsig_policy policy = {.hmac = x->hmac,
@@ -55,24 +55,23 @@ verify(struct xfr *x, const uint8_t *octets, size_t len, const struct msg *m,
 	    .now_s = now_s};
 	enum tsig_result result;
 
-	x->is_proven = x->tsig->is_unsigned || m->tsig_start != 0;
+	x->is_verified = x->tsig->is_unsigned || m->tsig_start != 0;
 	if (x->tsig->is_unsigned)
 		return true;
-	if (x->is_proven && (!name_eq(&t->key, &x->tsig->name) ||
-				!name_eq(&t->alg, &x->tsig->alg->wire)))
+	if (x->is_verified && (!name_eq(&t->key, &x->tsig->name) ||
+				  !name_eq(&t->alg, &x->tsig->alg->wire)))
 		return fail(x, "an answer is signed with another key");
-	if (x->state == XFR_ASKED && x->is_proven) {
+	if (x->state == XFR_REQUESTED && x->is_verified) {
 		/* As of any answer to a signed question. */
-		result = tsig_verify(octets, m->tsig_start, t, &policy);
+		result = tsig_verify(wire, m->tsig_start, t, &policy);
 		if (result == TSIG_OK)
-			tsig_stream_init(&x->stream, x->hmac, t);
-	} else if (x->state == XFR_ASKED) {
+			tsig_stream_init_verify(&x->stream, x->hmac, t);
+	} else if (x->state == XFR_REQUESTED) {
 		result = TSIG_BADSIG;
-	} else if (x->is_proven) {
-		result =
-		    tsig_stream_verify(&x->stream, octets, m->tsig_start, t);
+	} else if (x->is_verified) {
+		result = tsig_stream_verify(&x->stream, wire, m->tsig_start, t);
 	} else {
-		result = tsig_stream_skip(&x->stream, octets, len);
+		result = tsig_stream_add_unsigned(&x->stream, wire, len);
 	}
 	switch (result) {
 	case TSIG_OK:
@@ -82,58 +81,59 @@ verify(struct xfr *x, const uint8_t *octets, size_t len, const struct msg *m,
 	case TSIG_FAILED:
 		return fail(x, "no signature can be computed here");
 	default:
-		return fail(x, x->is_proven ? "an answer's signature is wrong"
-					    : "an answer is not signed");
+		return fail(x, x->is_verified ? "an answer's signature is wrong"
+					      : "an answer is not signed");
 	}
 }
 
 /* The first answer repeats the question, others may. Without a signature it is
  * asked for: nothing else shows what was answered. */
 static bool
-is_to_our_question(const struct xfr *x, const struct msg *m)
+is_to_our_question(const struct xfr_in *x, const struct msg *m)
 {
 	if (m->id != x->id || (m->flags & DNS_FLAG_QR) == 0 ||
 	    DNS_OPCODE(m->flags) != OPCODE_QUERY)
 		return false;
 	if (m->counts[MSG_ZONE] == 0)
-		return x->state != XFR_ASKED || !x->tsig->is_unsigned;
+		return x->state != XFR_REQUESTED || !x->tsig->is_unsigned;
 	return msg_zone_is_single(m) && name_eq(&m->zone, x->zone) &&
 	       m->zone_type == TYPE_AXFR && m->zone_class == CLASS_IN;
 }
 
 bool
-xfr_take(struct xfr *x, const uint8_t *octets, size_t len, uint64_t now_s)
+xfr_in_handle_response(
+    struct xfr_in *x, const uint8_t *wire, size_t len, uint64_t now_s)
 {
 	enum msg_result parsed;
 	struct tsig t = {.error = 0};
 	struct msg m;
 
-	if (len > x->octets_left)
+	if (len > x->bytes_left)
 		return fail(x, "the transfer does not end");
-	x->octets_left -= len;
-	parsed = msg_parse(octets, len, &m);
+	x->bytes_left -= len;
+	parsed = msg_parse(wire, len, &m);
 	if (parsed == MSG_SHORT || !is_to_our_question(x, &m))
 		return fail(x, "what came is no answer to our question");
 	if (parsed != MSG_OK ||
-	    (m.tsig_start != 0 && !tsig_parse(octets, len, m.tsig_start, &t)))
+	    (m.tsig_start != 0 && !tsig_parse(wire, len, m.tsig_start, &t)))
 		return fail(x, "an answer is malformed");
 	x->rcode = DNS_RCODE(m.flags);
 	if (x->rcode != RCODE_NOERROR)
 		return fail(x, "refused");
-	if (!verify(x, octets, len, &m, &t, now_s))
+	if (!verify(x, wire, len, &m, &t, now_s))
 		return false;
 	x->nrecords = m.counts[MSG_PREREQ]; /* the answer section, of a query */
 	if (x->nrecords == 0)
 		return fail(x, "an answer has no records");
 	x->steps_left = (unsigned)len * NAME_STEPS_PER_OCTET;
-	rd_init(&x->records, octets, len);
+	rd_init(&x->records, wire, len);
 	x->records.pos = m.prereq_start;
 	x->records.steps_left = &x->steps_left;
 	return true;
 }
 
 bool
-xfr_read(struct xfr *x, struct rr *rr)
+xfr_in_next_rr(struct xfr_in *x, struct rr *rr)
 {
 	if (x->state == XFR_FAILED || x->nrecords == 0)
 		return false;
@@ -142,7 +142,7 @@ xfr_read(struct xfr *x, struct rr *rr)
 	if (!rd_ok(&x->records) || rr->class != CLASS_IN ||
 	    rdata_is_meta_type(rr->type))
 		return fail(x, "a record is malformed");
-	if (!name_is_under(&rr->owner, x->zone))
+	if (!name_is_subdomain(&rr->owner, x->zone))
 		return fail(x, "a record of another zone has come");
 	if (x->state == XFR_ENDED)
 		return fail(x, "records have come behind the end");
@@ -152,9 +152,9 @@ xfr_read(struct xfr *x, struct rr *rr)
 	/* The zone's SOA record comes first, and once more at the end. */
 	if (!name_eq(&rr->owner, x->zone))
 		return fail(x, "a record of another zone has come");
-	if (x->state == XFR_STARTED && !x->is_proven)
+	if (x->state == XFR_STARTED && !x->is_verified)
 		return fail(x, "the last answer is not signed");
-	x->state = x->state == XFR_ASKED ? XFR_STARTED : XFR_ENDED;
+	x->state = x->state == XFR_REQUESTED ? XFR_STARTED : XFR_ENDED;
 	return true;
 }
 
@@ -181,13 +181,13 @@ is_made_by_servers(uint16_t type)
 }
 
 bool
-xfr_next(struct xfr *x, struct record *record)
+xfr_in_next_canonical(struct xfr_in *x, struct record *record)
 {
 	struct rr rr;
 	struct wr w;
 
 	do {
-		if (!xfr_read(x, &rr))
+		if (!xfr_in_next_rr(x, &rr))
 			return false;
 	} while (is_made_by_servers(rr.type));
 	name_lower(&rr.owner);

@@ -3,19 +3,20 @@
 
 void
 fanout_init(struct fanout *f, const struct conf *conf,
-    const struct client_msg *in, uint64_t deadline_us)
+    const struct request *req, uint64_t deadline_us)
 {
-	const struct conf_client *key = in->client;
+	const struct conf_client *key = req->client;
 	enum conf_unconfirmed unconfirmed = conf->unconfirmed;
 
 	*f = (struct fanout){.strategy = conf->require_confirmation,
-	    .kind = plan_kind(&in->shape),
+	    .kind = route_classify(&req->forms),
 	    .deadline_us = deadline_us};
 	if (key->require_confirmation != CONFIRM_DEFAULT)
 		f->strategy = key->require_confirmation;
 	if (key->unconfirmed != UNCONFIRMED_DEFAULT)
 		unconfirmed = key->unconfirmed;
-	f->is_failure_silent = unconfirmed == UNCONFIRMED_SILENT && !in->is_tcp;
+	f->is_failure_silent =
+	    unconfirmed == UNCONFIRMED_SILENT && !req->is_tcp;
 }
 
 void
@@ -82,9 +83,9 @@ fanout_rcode(const struct fanout *f)
 	uint32_t refused = fanout_in_class(f, OUTCOME_REFUSED);
 
 	if (targets_count(confirmed) >= f->required)
-		return fold_rcode(f->kind, f->outcomes, confirmed);
+		return aggregate_rcode(f->kind, f->outcomes, confirmed);
 	if (targets_count(f->sent & ~refused) < f->required)
-		return fold_rcode(KIND_OTHER, f->outcomes, refused);
+		return aggregate_rcode(KIND_OTHER, f->outcomes, refused);
 	return RCODE_SERVFAIL;
 }
 

@@ -27,7 +27,7 @@ struct fanout {
 
 /* Initialises f for a verified update. */
 void fanout_init(struct fanout *f, const struct conf *conf,
-    const struct client_msg *in, uint64_t deadline_us);
+    const struct request *req, uint64_t deadline_us);
 /* Sets f->required, given the zone's targets that are not disabled. */
 void fanout_require(struct fanout *f, uint32_t enabled);
 /* Notes that the update goes to these targets, and clears previous results. */

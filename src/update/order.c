@@ -20,7 +20,7 @@ order_join(struct order *o, const struct update *u, const struct name *name,
 	uint64_t id;
 
 	name_lower(&lower);
-	id = siphash(o->key, lower.octets, lower.len);
+	id = siphash(o->key, lower.data, lower.len);
 	e = find(LIST_FIRST(&o->buckets[id % ORDER_BUCKETS]), id);
 	if (e != NULL && e->update == u)
 		return e;

@@ -16,8 +16,8 @@
 #define STRAGGLER_US 250000
 
 /* A job at one target. */
-struct request {
-	struct request *next_free;
+struct subrequest {
+	struct subrequest *next_free;
 	struct update *update; /* may be reused before a query returns */
 	uint64_t round;
 	bool is_query;
@@ -26,8 +26,8 @@ struct request {
 
 /* The message of a request for a synced zone. A response replaces its query. */
 struct message {
-	struct client_msg parsed;
-	uint8_t buf[DNS_MSG_OCTETS_MAX];
+	struct request parsed;
+	uint8_t buf[DNS_MSG_MAX];
 };
 
 struct updater {
@@ -41,8 +41,8 @@ struct updater {
 	uint64_t last_round;
 	struct order order;
 	size_t nrequests; /* per target */
-	struct request *requests;
-	struct request *free[CONF_TARGETS_MAX];
+	struct subrequest *requests;
+	struct subrequest *free[CONF_TARGETS_MAX];
 
 	/* Only with synced zones. Untouched pages use no memory. */
 	struct message *messages; /* parallel to requests */
@@ -54,14 +54,16 @@ size_t
 updater_requests(const struct conf *conf)
 {
 	/* More would only wait for the target's window. */
-	return conf->updates_in_hand < 448 ? conf->updates_in_hand + 64 : 512;
+	return conf->max_inflight_updates < 448
+		   ? conf->max_inflight_updates + 64
+		   : 512;
 }
 
 uint64_t
 updater_limit_us(const struct conf *conf)
 {
 	/* One timeout in the queue, and one at the targets. */
-	return 2 * conf_timeout_us(conf);
+	return 2 * conf_max_timeout_us(conf);
 }
 
 struct updater *
@@ -70,14 +72,14 @@ updater_new(const struct updater_setup *setup)
 	const struct conf *conf = setup->conf;
 	struct updater *up = calloc(1, sizeof(*up));
 	size_t nnames =
-	    NAMES_EXTRA + NAMES_PER_UPDATE * (size_t)conf->updates_in_hand;
+	    NAMES_EXTRA + NAMES_PER_UPDATE * (size_t)conf->max_inflight_updates;
 	size_t i = updater_requests(conf) * conf->ntargets;
 	bool ok = true;
 
 	if (up == NULL)
 		return NULL;
 	up->setup = *setup;
-	up->timeout_us = conf_timeout_us(conf);
+	up->timeout_us = conf_max_timeout_us(conf);
 	TAILQ_INIT(&up->updates);
 	arc4random_buf(up->order.key, sizeof(up->order.key));
 	up->order.capacity = nnames;
@@ -180,7 +182,7 @@ report_missed(const struct update *u)
 	if (u->zone == NULL)
 		return;
 	if (u->applied != 0 || fanout_is_divergent(&u->fanout))
-		missed = u->in->targets;
+		missed = u->req->targets;
 	sync_missed(u->zone, missed & ~(u->applied | u->unsent | u->busy));
 }
 
@@ -188,11 +190,11 @@ static void
 decide(struct updater *up, struct update *u, enum rcode rcode)
 {
 	set_state(up, u, UPDATE_DECIDED, 0);
-	u->rcode = plan_told(u->fanout.kind, rcode);
+	u->rcode = route_client_rcode(u->fanout.kind, rcode);
 	u->is_silent = rcode == RCODE_SERVFAIL && u->fanout.is_failure_silent;
 	report_missed(u);
 	if (u->zone != NULL && rcode == RCODE_NOERROR &&
-	    u->applied != u->in->targets)
+	    u->applied != u->req->targets)
 		sync_remember(u->zone, &u->txn);
 	up->setup.respond(up->setup.arg, u);
 }
@@ -223,11 +225,11 @@ updater_abort(struct updater *up)
 static enum counter
 add_names(struct updater *up, struct update *u)
 {
-	const struct msg *msg = &u->in->msg;
+	const struct msg *msg = &u->req->msg;
 	struct rr rr;
 	struct rd r;
 
-	rd_init(&r, u->in->octets, msg->additional_start);
+	rd_init(&r, u->req->data, msg->additional_start);
 	r.pos = msg->prereq_start;
 	while (!rd_at_end(&r)) {
 		enum msg_section section =
@@ -254,14 +256,14 @@ add_names(struct updater *up, struct update *u)
 }
 
 void
-updater_submit(struct updater *up, struct update *u,
-    const struct client_msg *in, uint64_t deadline_us, void *arg)
+updater_submit(struct updater *up, struct update *u, const struct request *req,
+    uint64_t deadline_us, void *arg)
 {
-	*u = (struct update){.in = in,
+	*u = (struct update){.req = req,
 	    .arg = arg,
-	    .zone = sync_find(up->setup.sync, &in->msg.zone),
-	    .txn.in = in};
-	fanout_init(&u->fanout, up->setup.conf, in, deadline_us);
+	    .zone = sync_find(up->setup.sync, &req->msg.zone),
+	    .txn.req = req};
+	fanout_init(&u->fanout, up->setup.conf, req, deadline_us);
 	TAILQ_INSERT_TAIL(&up->updates, u, link);
 	u->cause = add_names(up, u);
 	if (u->cause != STAT_ACCEPTED)
@@ -292,15 +294,15 @@ is_first(const struct update *u, uint32_t *blocked)
 static uint64_t
 queue_limit_us(const struct updater *up, const struct update *u)
 {
-	return u->fanout.deadline_us + (u->in->is_tcp ? up->timeout_us : 0);
+	return u->fanout.deadline_us + (u->req->is_tcp ? up->timeout_us : 0);
 }
 
 static void
 start_attempt(struct updater *up, struct update *u)
 {
-	uint32_t targets = u->in->targets & up->usable;
+	uint32_t targets = u->req->targets & up->usable;
 
-	fanout_require(&u->fanout, u->in->targets & up->enabled);
+	fanout_require(&u->fanout, u->req->targets & up->enabled);
 	if (targets_count(targets) >= u->fanout.required)
 		set_state(up, u,
 		    u->zone != NULL ? UPDATE_READING : UPDATE_WRITING, targets);
@@ -319,10 +321,10 @@ submit_request(struct updater *up, struct update *u, size_t t)
 	static const struct outcome too_large = {.class = OUTCOME_REFUSED,
 	    .rcode = RCODE_REFUSED,
 	    .cause = TSTAT_FAIL_SIZE};
-	struct request *r = up->free[t];
+	struct subrequest *r = up->free[t];
 	size_t i = (size_t)(r - up->requests);
 	struct message *m = u->zone != NULL ? &up->messages[i] : NULL;
-	struct job job = {.in = m != NULL ? &m->parsed : u->in,
+	struct target_job job = {.req = m != NULL ? &m->parsed : u->req,
 	    .slot = up->setup.first_slot + (uint32_t)(i % up->nrequests),
 	    .start_us = up->now_us};
 
@@ -337,7 +339,7 @@ submit_request(struct updater *up, struct update *u, size_t t)
 
 	if (r->is_query) {
 		txn_build_query(&u->txn, r->name, m->buf, &m->parsed);
-		job.answer = m->buf;
+		job.response = m->buf;
 	} else if (m == NULL ||
 		   txn_build_update(&u->txn, t, u->state == UPDATE_CHECKING,
 		       m->buf, &m->parsed)) {
@@ -349,7 +351,7 @@ submit_request(struct updater *up, struct update *u, size_t t)
 		return;
 	}
 	up->free[t] = r->next_free;
-	target_give(up->setup.targets[t], &job);
+	target_submit(up->setup.targets[t], &job);
 }
 
 /* Submits what each target can accept without reordering a name's updates. */
@@ -364,27 +366,28 @@ submit_requests(struct updater *up, struct update *u)
 	if (u->state != UPDATE_READING)
 		drop_unsent(u, ~up->usable);
 	TARGETS_FOREACH (t, u->unsent & up->usable & ~blocked & ~u->busy) {
-		while (targets_have(u->unsent, t) && up->free[t] != NULL)
+		while (targets_contain(u->unsent, t) && up->free[t] != NULL)
 			submit_request(up, u, t);
 	}
 }
 
 void
-updater_result(struct updater *up, size_t target, const struct result *result)
+updater_result(
+    struct updater *up, size_t target, const struct target_result *result)
 {
 	size_t i = target * up->nrequests + result->slot - up->setup.first_slot;
-	struct request *r = &up->requests[i];
+	struct subrequest *r = &up->requests[i];
 	struct update *u = r->update;
 
 	r->next_free = up->free[target];
 	up->free[target] = r;
-	if (result->heard.kind != ANSWER_NONE)
+	if (result->received.kind != FORWARD_NO_RESPONSE)
 		up->stalled &= ~target_bit(target);
 	if (r->is_query) {
 		if (r->round != u->round)
 			return;
 		txn_store_response(&u->txn, r->name, target,
-		    up->messages[i].buf, result->answer_len, wall_ms());
+		    up->messages[i].buf, result->response_len, wall_ms());
 		if (--u->targets[target].nawaited == 0)
 			u->read |= target_bit(target);
 		return;
@@ -397,7 +400,7 @@ updater_result(struct updater *up, size_t target, const struct result *result)
 	}
 	fanout_store(&u->fanout, target, &result->outcome);
 	if (result->outcome.class == OUTCOME_APPLIED &&
-	    u->state != UPDATE_CHECKING && u->in->msg.counts[MSG_UPDATE] > 0)
+	    u->state != UPDATE_CHECKING && u->req->msg.counts[MSG_UPDATE] > 0)
 		u->applied |= target_bit(target);
 	if (u->state == UPDATE_DECIDED)
 		report_missed(u);
@@ -452,7 +455,7 @@ failed_prerequisite(const struct update *u)
 static void
 start_write(struct updater *up, struct update *u)
 {
-	const uint16_t *counts = u->in->msg.counts;
+	const uint16_t *counts = u->req->msg.counts;
 	struct txn *x = &u->txn;
 
 	if (u->attempts++ == ATTEMPTS_MAX)
@@ -518,7 +521,8 @@ end_write(struct updater *up, struct update *u)
 	else if (is_enough(u, u->applied))
 		decide(up, u, RCODE_NOERROR);
 	else if (rejected != 0)
-		decide(up, u, fold_rcode(KIND_OTHER, f->outcomes, rejected));
+		decide(
+		    up, u, aggregate_rcode(KIND_OTHER, f->outcomes, rejected));
 	else if (u->state == UPDATE_CHECKING && is_enough(u, accepted))
 		set_state(up, u, UPDATE_WRITING, accepted);
 	else
@@ -544,10 +548,10 @@ state_due_us(const struct updater *up, struct update *u)
 		/* Slower targets get half of client_deadline_ms. */
 		if (is_enough(u, u->read & ~u->txn.failed))
 			u->timer_us =
-			    mono_first(u->timer_us, up->now_us + wait_us);
+			    mono_min(u->timer_us, up->now_us + wait_us);
 		return u->timer_us;
 	case UPDATE_DELAYED:
-		return mono_first(u->timer_us, queue_limit_us(up, u));
+		return mono_min(u->timer_us, queue_limit_us(up, u));
 	case UPDATE_CHECKING:
 		due_us = fanout_due_us(&u->fanout);
 		return u->fanout.awaited == 0 || due_us == UINT64_MAX
@@ -605,7 +609,7 @@ advance(struct updater *up, struct update *u)
 		else if (limit_us <= up->now_us)
 			reject(up, u, STAT_EXPIRED, RCODE_SERVFAIL);
 		else
-			return mono_first(due_us, limit_us);
+			return mono_min(due_us, limit_us);
 	}
 }
 
@@ -617,7 +621,7 @@ cancel(struct updater *up, struct update *u)
 
 	drop_unsent(u, u->unsent);
 	TARGETS_FOREACH (t, u->is_cancelled ? 0 : u->busy)
-		target_give_up(up->setup.targets[t], u->targets[t].request);
+		target_cancel(up->setup.targets[t], u->targets[t].request);
 	u->is_cancelled = true;
 	up->stalled |= u->busy;
 }
@@ -637,11 +641,11 @@ updater_run(
 		next = TAILQ_NEXT(u, link);
 		/* A slow target must not occupy more than half of the slots. */
 		if (u->state == UPDATE_DECIDED &&
-		    ndecided-- > up->setup.conf->updates_in_hand / 2 &&
+		    ndecided-- > up->setup.conf->max_inflight_updates / 2 &&
 		    (now_us >= u->fanout.sent_us + STRAGGLER_US ||
 			((u->unsent | u->busy) & ~up->stalled) == 0))
 			cancel(up, u);
-		due_us = mono_first(due_us, advance(up, u));
+		due_us = mono_min(due_us, advance(up, u));
 		if (u->state != UPDATE_DECIDED || (u->unsent | u->busy) != 0)
 			continue;
 		report_missed(u);

@@ -31,7 +31,7 @@ enum update_state {
 
 /* One update. Sets of targets are bit masks; times are those of mono_us(). */
 struct update {
-	const struct client_msg *in;
+	const struct request *req;
 	void *arg; /* the submitter's */
 	enum update_state state;
 	struct fanout fanout; /* the last UPDATE that was sent */
@@ -88,9 +88,10 @@ void updater_free(struct updater *up);
 /* Queues a verified update, for which u provides the memory. deadline_us is its
  * arrival plus client_deadline_ms. */
 void updater_submit(struct updater *up, struct update *u,
-    const struct client_msg *in, uint64_t deadline_us, void *arg);
+    const struct request *req, uint64_t deadline_us, void *arg);
 /* Processes the result of one of the updater's jobs. */
-void updater_result(struct updater *up, size_t target, const struct result *r);
+void updater_result(
+    struct updater *up, size_t target, const struct target_result *r);
 /* Advances all updates, given the targets that are enabled and those of them
  * that are up. Returns when to call it again if no result arrives. */
 uint64_t updater_run(

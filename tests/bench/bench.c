@@ -17,7 +17,7 @@
 #include "net/sock.h"
 
 /* Not a power of two: else the same lines of the cache would serve all. */
-#define BATCH_STRIDE (DNS_MSG_OCTETS_MAX + 1 + 832)
+#define BATCH_STRIDE (DNS_MSG_MAX + 1 + 832)
 
 uint64_t
 bench_ns(void)
@@ -79,9 +79,9 @@ bits_open(struct bits *b, const char *path)
 		if (fd == -1 || ftruncate(fd, (off_t)len) == -1)
 			err(1, "%s", path);
 	}
-	b->octets = mmap(NULL, len, PROT_READ | PROT_WRITE,
+	b->data = mmap(NULL, len, PROT_READ | PROT_WRITE,
 	    path != NULL ? MAP_SHARED : MAP_PRIVATE | MAP_ANON, fd, 0);
-	if (b->octets == MAP_FAILED)
+	if (b->data == MAP_FAILED)
 		err(1, "mmap");
 	if (fd != -1)
 		close(fd);
@@ -90,7 +90,7 @@ bits_open(struct bits *b, const char *path)
 bool
 bits_set(struct bits *b, uint32_t serial)
 {
-	uint8_t *octet = &b->octets[serial % SERIALS_MAX / 8];
+	uint8_t *octet = &b->data[serial % SERIALS_MAX / 8];
 	uint8_t bit = (uint8_t)(1u << (serial & 7));
 	bool was_set = (*octet & bit) != 0;
 
@@ -146,12 +146,12 @@ bench_hist_us(const struct bench_hist *h, double share)
 }
 
 size_t
-bench_zone_end(const uint8_t *octets, size_t len)
+bench_zone_end(const uint8_t *data, size_t len)
 {
-	size_t at = DNS_HEADER_OCTETS;
+	size_t at = DNS_HEADER_LEN;
 
-	while (at < len && octets[at] != 0)
-		at += (size_t)octets[at] + 1;
+	while (at < len && data[at] != 0)
+		at += (size_t)data[at] + 1;
 	return at + 5 < len && at + 5 <= BENCH_HEAD_OCTETS ? at + 5 : 0;
 }
 
@@ -172,8 +172,8 @@ batch_init(struct batch *b)
 	size_t i;
 
 	memset(b, 0, sizeof(*b));
-	b->octets = calloc(BATCH, BATCH_STRIDE);
-	if (b->octets == NULL)
+	b->data = calloc(BATCH, BATCH_STRIDE);
+	if (b->data == NULL)
 		err(1, "no memory");
 	for (i = 0; i < BATCH; i++) {
 		b->iov[i].iov_base = batch_at(b, i);
@@ -185,7 +185,7 @@ batch_init(struct batch *b)
 uint8_t *
 batch_at(struct batch *b, size_t i)
 {
-	return b->octets + i * BATCH_STRIDE;
+	return b->data + i * BATCH_STRIDE;
 }
 
 size_t
@@ -201,7 +201,7 @@ batch_receive(struct batch *b, int fd, size_t max, int flags)
 	int n;
 
 	for (i = 0; i < max; i++) {
-		b->iov[i].iov_len = DNS_MSG_OCTETS_MAX;
+		b->iov[i].iov_len = DNS_MSG_MAX;
 		b->hdrs[i].msg_hdr.msg_name = &b->peers[i];
 		b->hdrs[i].msg_hdr.msg_namelen = sizeof(b->peers[i]);
 	}

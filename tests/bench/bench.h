@@ -31,7 +31,7 @@ double bench_random(uint64_t *state);
 #define SERIALS_MAX (1u << 26)
 
 struct bits {
-	uint8_t *octets;
+	uint8_t *data;
 };
 
 /* path: NULL for none that anybody reads. */
@@ -57,7 +57,7 @@ double bench_hist_us(const struct bench_hist *h, double share);
 /* Of messages as load_msg.c makes them: nothing is parsed. */
 #define BENCH_HEAD_OCTETS 64 /* header and zone section, at the most */
 /* Behind the zone section; 0 if it is not as we know it. */
-size_t bench_zone_end(const uint8_t *octets, size_t len);
+size_t bench_zone_end(const uint8_t *data, size_t len);
 /* Writes a response without a TSIG, and returns its length. */
 size_t bench_answer(
     const uint8_t *request, size_t zone_end, unsigned rcode, uint8_t *answer);
@@ -69,7 +69,7 @@ struct batch {
 	struct mmsghdr hdrs[BATCH];
 	struct iovec iov[BATCH];
 	struct addr peers[BATCH];
-	uint8_t *octets;
+	uint8_t *data;
 };
 
 void batch_init(struct batch *b);

@@ -83,7 +83,7 @@ set_number(struct load *l, int option, uint64_t n)
 		l->timeout_ns = n * MS;
 		break;
 	case 'x':
-		l->octets = n;
+		l->size = n;
 		break;
 	case 'z':
 		l->nzones = (unsigned)n;
@@ -127,7 +127,7 @@ parse_options(struct load *l, int argc, char **argv)
 	    l->nkeys > 100000 || l->nzones == 0 || l->nzones > 10000 ||
 	    l->first >= SERIALS_MAX)
 		errx(2, "see the beginning of load.c");
-	if (l->answered.octets == NULL)
+	if (l->answered.data == NULL)
 		bits_open(&l->answered, NULL);
 }
 

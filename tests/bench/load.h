@@ -23,7 +23,7 @@ struct load {
 	uint64_t timeout_ns;
 	size_t nkeys;
 	unsigned nzones;
-	size_t octets; /* of an update, about; 0: as kea-dhcp-ddns sends it */
+	size_t size; /* of an update, about; 0: as kea-dhcp-ddns sends it */
 	bool has_prereq;
 	bool is_mixed; /* names of different lengths */
 	uint32_t first; /* serial */
@@ -53,7 +53,7 @@ extern struct tally tally;
 /* load_msg.c: keys are k00000. and so on, zones z0000.bench. */
 void load_msg_init(const struct load *l);
 size_t load_msg_write(
-    const struct load *l, uint8_t *octets, uint16_t id, uint32_t serial);
+    const struct load *l, uint8_t *data, uint16_t id, uint32_t serial);
 
 /* One that waits for its answer. */
 struct slot {

@@ -53,7 +53,7 @@ open_flow(struct flow *f, const struct load *l)
 void
 flow_init(struct flow *f, const struct load *l, size_t index)
 {
-	if (batch.octets == NULL)
+	if (batch.data == NULL)
 		batch_init(&batch);
 	f->quota =
 	    l->outstanding / l->nflows + (index < l->outstanding % l->nflows);
@@ -63,8 +63,8 @@ flow_init(struct flow *f, const struct load *l, size_t index)
 	/* IDs of the flows differ, too. */
 	f->next = f->oldest = arc4random();
 	if (l->is_tcp) {
-		f->in.cap = STREAM_OCTETS_MAX;
-		f->out.cap = 16 * STREAM_OCTETS_MAX;
+		f->in.cap = STREAM_FRAME_MAX;
+		f->out.cap = 16 * STREAM_FRAME_MAX;
 		f->in.buf = malloc(f->in.cap);
 		f->out.buf = malloc(f->out.cap);
 	}
@@ -126,7 +126,7 @@ may_begin(const struct flow *f, const struct load *l, uint64_t now_ns)
 	    now_ns >= l->end_ns || l->next + l->first >= SERIALS_MAX)
 		return false;
 	if (l->is_tcp && (f->sent == CONNECTION_MESSAGES ||
-			     !stream_has_room(&f->out, DNS_MSG_OCTETS_MAX)))
+			     !stream_has_space(&f->out, DNS_MSG_MAX)))
 		return false;
 	if (l->period_ns != 0)
 		return flow_due_ns(f, l) <= now_ns &&
@@ -136,7 +136,7 @@ may_begin(const struct flow *f, const struct load *l, uint64_t now_ns)
 
 /* Of the next update; its length. */
 static size_t
-begin(struct flow *f, struct load *l, uint64_t now_ns, uint8_t *octets)
+begin(struct flow *f, struct load *l, uint64_t now_ns, uint8_t *data)
 {
 	struct slot *s = slot_of(f, f->next);
 	const struct signer *key;
@@ -154,9 +154,9 @@ begin(struct flow *f, struct load *l, uint64_t now_ns, uint8_t *octets)
 		f->next_due += l->nflows;
 	}
 	key = &l->keys[s->serial % l->nkeys];
-	len = load_msg_write(l, octets, s->id, s->serial);
+	len = load_msg_write(l, data, s->id, s->serial);
 	tally.sent++;
-	return signer_sign(key, octets, len, wall_s(), NULL, s->mac);
+	return signer_sign(key, data, len, wall_s(), NULL, s->mac);
 }
 
 static size_t
@@ -183,10 +183,10 @@ flush(struct flow *f)
 static void
 fill_stream(struct flow *f, struct load *l, uint64_t now_ns)
 {
-	uint8_t *octets = batch_at(&batch, 0);
+	uint8_t *data = batch_at(&batch, 0);
 
 	while (may_begin(f, l, now_ns))
-		stream_put(&f->out, octets, begin(f, l, now_ns, octets));
+		stream_put(&f->out, data, begin(f, l, now_ns, data));
 	flush(f);
 }
 
@@ -202,30 +202,29 @@ flow_fill(struct flow *f, struct load *l, uint64_t now_ns)
 }
 
 static void
-take_answer(struct flow *f, const struct load *l, const uint8_t *octets,
+take_answer(struct flow *f, const struct load *l, const uint8_t *data,
     size_t len, uint64_t now_ns)
 {
-	uint16_t id = len < DNS_HEADER_OCTETS
-			  ? 0
-			  : (uint16_t)(octets[0] << 8 | octets[1]);
+	uint16_t id =
+	    len < DNS_HEADER_LEN ? 0 : (uint16_t)(data[0] << 8 | data[1]);
 	struct slot *s = slot_of(f, id);
 
-	if (len < DNS_HEADER_OCTETS || !s->is_busy || s->id != id) {
+	if (len < DNS_HEADER_LEN || !s->is_busy || s->id != id) {
 		tally.stray++;
 		return;
 	}
-	if ((octets[2] & 0x80) == 0 ||
-	    !signer_verify(&l->keys[s->serial % l->nkeys], octets, len,
-		wall_s(), s->mac, NULL)) {
+	if ((data[2] & 0x80) == 0 ||
+	    !signer_verify(&l->keys[s->serial % l->nkeys], data, len, wall_s(),
+		s->mac, NULL)) {
 		tally.bad++;
 		return;
 	}
 	release(f, s);
 	tally.answered++;
-	tally.rcodes[octets[3] & 0xf]++;
+	tally.rcodes[data[3] & 0xf]++;
 	tally.in_time += now_ns <= l->end_ns;
 	bench_hist_add(&tally.latency, now_ns - s->due_ns);
-	if ((octets[3] & 0xf) == RCODE_NOERROR)
+	if ((data[3] & 0xf) == RCODE_NOERROR)
 		(void)bits_set(
 		    (struct bits *)(uintptr_t)&l->answered, s->serial);
 }
@@ -265,11 +264,11 @@ take_frames(struct flow *f, const struct load *l)
 {
 	enum stream_io io = stream_fill(&f->in, f->fd);
 	uint64_t now = bench_ns();
-	const uint8_t *octets;
+	const uint8_t *data;
 	size_t len;
 
-	while ((octets = stream_next(&f->in, &len)) != NULL)
-		take_answer(f, l, octets, len, now);
+	while ((data = stream_next(&f->in, &len)) != NULL)
+		take_answer(f, l, data, len, now);
 	if (io == STREAM_CLOSED || io == STREAM_ERROR ||
 	    (f->sent == CONNECTION_MESSAGES && f->busy == 0))
 		reconnect(f, l);

@@ -22,9 +22,9 @@
 #define PADDING_MIN 12 /* octets of a record with nothing in it */
 #define POINTER 0xc000u
 
-static uint8_t pattern[DNS_MSG_OCTETS_MAX];
+static uint8_t pattern[DNS_MSG_MAX];
 static size_t pattern_len, label_at, address_at;
-#define ZONE_DIGITS_AT (DNS_HEADER_OCTETS + 2)
+#define ZONE_DIGITS_AT (DNS_HEADER_LEN + 2)
 
 static void
 write_record(struct wr *w, unsigned type, unsigned class, size_t len)
@@ -37,12 +37,12 @@ write_record(struct wr *w, unsigned type, unsigned class, size_t len)
 }
 
 static void
-write_padding(struct wr *w, size_t octets)
+write_padding(struct wr *w, size_t size)
 {
-	static const uint8_t zeros[DNS_MSG_OCTETS_MAX];
+	static const uint8_t zeros[DNS_MSG_MAX];
 
-	write_record(w, TYPE_PRIVATE, CLASS_IN, octets);
-	wr_octets(w, zeros, octets);
+	write_record(w, TYPE_PRIVATE, CLASS_IN, size);
+	wr_bytes(w, zeros, size);
 }
 
 static void
@@ -55,10 +55,10 @@ write_updates(struct wr *w, const struct load *l)
 	address_at = w->pos;
 	wr_u32(w, 0);
 	write_record(w, TYPE_DHCID, CLASS_IN, sizeof(dhcid));
-	wr_octets(w, dhcid, sizeof(dhcid));
+	wr_bytes(w, dhcid, sizeof(dhcid));
 	whole = w->pos + l->keys[0].record_len + PADDING_MIN;
-	if (l->octets > whole) {
-		write_padding(w, l->octets - whole);
+	if (l->size > whole) {
+		write_padding(w, l->size - whole);
 		wr_patch_u16(w, 8, 3 + !l->has_prereq);
 	}
 }
@@ -70,8 +70,8 @@ write_first(struct wr *w, const struct load *l)
 {
 	label_at = w->pos + 1;
 	wr_u8(w, sizeof(LABEL) - 1);
-	wr_octets(w, LABEL, sizeof(LABEL) - 1);
-	wr_u16(w, POINTER | DNS_HEADER_OCTETS);
+	wr_bytes(w, LABEL, sizeof(LABEL) - 1);
+	wr_u16(w, POINTER | DNS_HEADER_LEN);
 	wr_u16(w, l->has_prereq ? TYPE_ANY : TYPE_A);
 	wr_u16(w, l->has_prereq ? CLASS_NONE : CLASS_ANY);
 	wr_u32(w, 0);
@@ -100,7 +100,7 @@ load_msg_init(const struct load *l)
 	write_first(&w, l);
 	write_updates(&w, l);
 	if (!wr_ok(&w))
-		errx(2, "no update has %zu octets", l->octets);
+		errx(2, "no update has %zu octets", l->size);
 	pattern_len = w.pos;
 }
 
@@ -115,29 +115,29 @@ put_digits(uint8_t *at, unsigned n, int count, unsigned base)
 
 /* Its first label becomes longer, and what follows moves. */
 static size_t
-lengthen(uint8_t *octets, uint32_t serial)
+lengthen(uint8_t *data, uint32_t serial)
 {
 	size_t more = serial * 2654435761u >> 16 & (MIXED_LENGTHS - 1);
 	size_t end = label_at + sizeof(LABEL) - 1;
 
-	memmove(octets + end + more, octets + end, pattern_len - end);
-	memset(octets + end, 'x', more);
-	octets[label_at - 1] += (uint8_t)more;
+	memmove(data + end + more, data + end, pattern_len - end);
+	memset(data + end, 'x', more);
+	data[label_at - 1] += (uint8_t)more;
 	return more;
 }
 
 size_t
 load_msg_write(
-    const struct load *l, uint8_t *octets, uint16_t id, uint32_t serial)
+    const struct load *l, uint8_t *data, uint16_t id, uint32_t serial)
 {
-	memcpy(octets, pattern, pattern_len);
-	octets[0] = (uint8_t)(id >> 8);
-	octets[1] = (uint8_t)id;
-	put_digits(octets + ZONE_DIGITS_AT, serial % l->nzones, 4, 10);
-	put_digits(octets + label_at + 1, serial, 8, 16);
-	octets[address_at] = 10;
-	octets[address_at + 1] = (uint8_t)(serial >> 16);
-	octets[address_at + 2] = (uint8_t)(serial >> 8);
-	octets[address_at + 3] = (uint8_t)serial;
-	return pattern_len + (l->is_mixed ? lengthen(octets, serial) : 0);
+	memcpy(data, pattern, pattern_len);
+	data[0] = (uint8_t)(id >> 8);
+	data[1] = (uint8_t)id;
+	put_digits(data + ZONE_DIGITS_AT, serial % l->nzones, 4, 10);
+	put_digits(data + label_at + 1, serial, 8, 16);
+	data[address_at] = 10;
+	data[address_at + 1] = (uint8_t)(serial >> 16);
+	data[address_at + 2] = (uint8_t)(serial >> 8);
+	data[address_at + 3] = (uint8_t)serial;
+	return pattern_len + (l->is_mixed ? lengthen(data, serial) : 0);
 }

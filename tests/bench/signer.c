@@ -52,8 +52,8 @@ key_state(SHA256_CTX *c, const uint8_t *secret, size_t len, uint8_t pad)
 
 /* header: the first octets, with the Original ID and without the record. */
 static void
-compute(const struct signer *s, const uint8_t header[DNS_HEADER_OCTETS],
-    const uint8_t *octets, size_t len, uint64_t time_s, const uint8_t *request,
+compute(const struct signer *s, const uint8_t header[DNS_HEADER_LEN],
+    const uint8_t *data, size_t len, uint64_t time_s, const uint8_t *request,
     uint8_t mac[SIGNER_MAC_OCTETS])
 {
 	static const uint8_t request_len[2] = {0, SIGNER_MAC_OCTETS};
@@ -66,8 +66,8 @@ compute(const struct signer *s, const uint8_t header[DNS_HEADER_OCTETS],
 		SHA256_Update(&c, request_len, sizeof(request_len));
 		SHA256_Update(&c, request, SIGNER_MAC_OCTETS);
 	}
-	SHA256_Update(&c, header, DNS_HEADER_OCTETS);
-	SHA256_Update(&c, octets + DNS_HEADER_OCTETS, len - DNS_HEADER_OCTETS);
+	SHA256_Update(&c, header, DNS_HEADER_LEN);
+	SHA256_Update(&c, data + DNS_HEADER_LEN, len - DNS_HEADER_LEN);
 	SHA256_Update(&c, vars, s->vars_len);
 	SHA256_Final(mac, &c);
 	c = s->outer;
@@ -76,38 +76,37 @@ compute(const struct signer *s, const uint8_t header[DNS_HEADER_OCTETS],
 }
 
 size_t
-signer_sign(const struct signer *s, uint8_t *octets, size_t len, uint64_t now_s,
+signer_sign(const struct signer *s, uint8_t *data, size_t len, uint64_t now_s,
     const uint8_t *request, uint8_t mac[SIGNER_MAC_OCTETS])
 {
-	uint8_t *end = octets + len + s->record_len;
+	uint8_t *end = data + len + s->record_len;
 
-	compute(s, octets, octets, len, now_s, request, mac);
-	memcpy(octets + len, s->record, s->record_len);
+	compute(s, data, data, len, now_s, request, mac);
+	memcpy(data + len, s->record, s->record_len);
 	put_u48(end - TIME_BACK, now_s);
 	memcpy(end - MAC_BACK, mac, SIGNER_MAC_OCTETS);
-	memcpy(end - ID_BACK, octets, 2);
-	octets[11]++;
+	memcpy(end - ID_BACK, data, 2);
+	data[11]++;
 	return len + s->record_len;
 }
 
 bool
-signer_verify(const struct signer *s, const uint8_t *octets, size_t len,
+signer_verify(const struct signer *s, const uint8_t *data, size_t len,
     uint64_t now_s, const uint8_t *request, uint8_t *mac)
 {
-	uint8_t header[DNS_HEADER_OCTETS], wanted[SIGNER_MAC_OCTETS];
-	const uint8_t *end = octets + len, *record = end - s->record_len;
+	uint8_t header[DNS_HEADER_LEN], wanted[SIGNER_MAC_OCTETS];
+	const uint8_t *end = data + len, *record = end - s->record_len;
 	uint64_t time_s;
 
-	if (len < DNS_HEADER_OCTETS + s->record_len || octets[11] != 1 ||
+	if (len < DNS_HEADER_LEN + s->record_len || data[11] != 1 ||
 	    memcmp(record, s->record, s->record_len - TIME_BACK) != 0 ||
 	    memcmp(end - TIME_BACK + 6, s->record + s->record_len - 42, 4) != 0)
 		return false;
-	memcpy(header, octets, sizeof(header));
+	memcpy(header, data, sizeof(header));
 	memcpy(header, end - ID_BACK, 2);
 	header[11]--;
 	time_s = get_u48(end - TIME_BACK);
-	compute(
-	    s, header, octets, len - s->record_len, time_s, request, wanted);
+	compute(s, header, data, len - s->record_len, time_s, request, wanted);
 	if (mac != NULL)
 		memcpy(mac, wanted, sizeof(wanted));
 	return memcmp(wanted, end - MAC_BACK, sizeof(wanted)) == 0 &&
@@ -118,19 +117,19 @@ signer_verify(const struct signer *s, const uint8_t *octets, size_t len,
 static void
 take_patterns(struct signer *s, const struct tsig_params *p)
 {
-	uint8_t octets[DNS_HEADER_OCTETS + SIGNER_RECORD_MAX] = {0};
-	uint8_t again[sizeof(octets)] = {0}, ours[SIGNER_MAC_OCTETS];
+	uint8_t data[DNS_HEADER_LEN + SIGNER_RECORD_MAX] = {0};
+	uint8_t again[sizeof(data)] = {0}, ours[SIGNER_MAC_OCTETS];
 	size_t names = (size_t)p->key->len + p->alg->len;
 	struct mac mac;
 	struct wr w;
 
-	wr_init(&w, octets, sizeof(octets));
-	w.pos = DNS_HEADER_OCTETS;
+	wr_init(&w, data, sizeof(data));
+	w.pos = DNS_HEADER_LEN;
 	tsig_write(&w, p, &mac);
 	if (!wr_ok(&w))
 		errx(1, "no TSIG for this key");
-	s->record_len = w.pos - DNS_HEADER_OCTETS;
-	memcpy(s->record, octets + DNS_HEADER_OCTETS, s->record_len);
+	s->record_len = w.pos - DNS_HEADER_LEN;
+	memcpy(s->record, data + DNS_HEADER_LEN, s->record_len);
 	wr_init(&w, s->vars, sizeof(s->vars));
 	name_write(&w, p->key);
 	wr_u16(&w, CLASS_ANY);
@@ -141,11 +140,11 @@ take_patterns(struct signer *s, const struct tsig_params *p)
 	wr_u32(&w, 0);
 	s->vars_len = w.pos;
 	if (!wr_ok(&w) || s->vars_len != names + 18 ||
-	    signer_sign(s, again, DNS_HEADER_OCTETS, p->time_signed,
-		p->request->octets, ours) != s->record_len + 12 ||
-	    memcmp(again, octets, sizeof(octets)) != 0 ||
-	    !signer_verify(s, octets, s->record_len + 12, p->time_signed,
-		p->request->octets, NULL))
+	    signer_sign(s, again, DNS_HEADER_LEN, p->time_signed,
+		p->request->data, ours) != s->record_len + 12 ||
+	    memcmp(again, data, sizeof(data)) != 0 ||
+	    !signer_verify(s, data, s->record_len + 12, p->time_signed,
+		p->request->data, NULL))
 		errx(1, "not the same TSIG as that of libdns.a");
 }
 
@@ -154,7 +153,7 @@ signer_init(struct signer *s, const char *key)
 {
 	const struct hmac_alg *alg = hmac_alg_by_text("hmac-sha256");
 	uint8_t secret[SIGNER_MAC_OCTETS];
-	struct mac request = {.len = SIGNER_MAC_OCTETS, .octets = "a request"};
+	struct mac request = {.len = SIGNER_MAC_OCTETS, .data = "a request"};
 	struct name name;
 	struct tsig_params p = {.key = &name,
 	    .alg = &alg->wire,

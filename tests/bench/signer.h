@@ -35,11 +35,11 @@ void signer_init(struct signer *s, const char *key);
 
 /* Signs len octets and gives the new length. request: the MAC of what is
  * answered, or NULL; mac: the one that was made. */
-size_t signer_sign(const struct signer *s, uint8_t *octets, size_t len,
+size_t signer_sign(const struct signer *s, uint8_t *data, size_t len,
     uint64_t now_s, const uint8_t *request, uint8_t mac[SIGNER_MAC_OCTETS]);
 
 /* mac, if not NULL, gets the one that was found. */
-bool signer_verify(const struct signer *s, const uint8_t *octets, size_t len,
+bool signer_verify(const struct signer *s, const uint8_t *data, size_t len,
     uint64_t now_s, const uint8_t *request, uint8_t *mac);
 
 #endif

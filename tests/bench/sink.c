@@ -64,8 +64,8 @@ accept_conn(struct sink_target *t)
 		errx(1, "too many connections");
 	if (c == conns + nconns) {
 		nconns++;
-		c->in.cap = STREAM_OCTETS_MAX;
-		c->out.cap = 16 * STREAM_OCTETS_MAX;
+		c->in.cap = STREAM_FRAME_MAX;
+		c->out.cap = 16 * STREAM_FRAME_MAX;
 		c->in.buf = malloc(c->in.cap);
 		c->out.buf = malloc(c->out.cap);
 		if (c->in.buf == NULL || c->out.buf == NULL)
@@ -77,19 +77,19 @@ accept_conn(struct sink_target *t)
 
 /* A client that does not read has to ask again. */
 static void
-put_frame(struct sink_conn *c, const uint8_t *octets, size_t len)
+put_frame(struct sink_conn *c, const uint8_t *data, size_t len)
 {
-	if (stream_has_room(&c->out, len))
-		stream_put(&c->out, octets, len);
+	if (stream_has_space(&c->out, len))
+		stream_put(&c->out, data, len);
 }
 
 static void
-wait_with(const struct sink_way *proto, uint64_t due_ns, const uint8_t *octets,
+wait_with(const struct sink_way *proto, uint64_t due_ns, const uint8_t *data,
     size_t len)
 {
 	struct sink_answer a = {.due_ns = due_ns, .proto = *proto, .len = len};
 
-	memcpy(a.octets, octets, len);
+	memcpy(a.data, data, len);
 	sink_wait_put(&a);
 }
 
@@ -126,13 +126,13 @@ serve_conn(struct sink_conn *c)
 	    .target = c->target, .conn = c, .generation = c->generation};
 	enum stream_io io = stream_fill(&c->in, c->fd);
 	uint8_t answer[ANSWER_MAX];
-	const uint8_t *octets;
+	const uint8_t *data;
 	size_t len;
 
-	while ((octets = stream_next(&c->in, &len)) != NULL) {
+	while ((data = stream_next(&c->in, &len)) != NULL) {
 		uint64_t due = 0;
 
-		len = sink_judge(c->target, octets, len, answer, &due);
+		len = sink_judge(c->target, data, len, answer, &due);
 		if (len > 0 && due == 0)
 			put_frame(c, answer, len);
 		else if (len > 0)
@@ -153,11 +153,11 @@ send_due(void)
 		struct sink_conn *c = a->proto.conn;
 
 		if (c == NULL) {
-			(void)sendto(a->proto.target->udp, a->octets, a->len,
+			(void)sendto(a->proto.target->udp, a->data, a->len,
 			    MSG_NOSIGNAL, &a->proto.peer.sa,
 			    addr_len(&a->proto.peer));
 		} else if (c->generation == a->proto.generation) {
-			put_frame(c, a->octets, a->len);
+			put_frame(c, a->data, a->len);
 			if (stream_flush(&c->out, c->fd) == STREAM_ERROR)
 				close_conn(c);
 		}
@@ -234,7 +234,7 @@ listen_both(struct sink_target *t)
 	for (;;) {
 		addr_set_port(&here, 0);
 		t->udp = sock_listen_udp(&here, false);
-		if (t->udp == -1 || sock_local(t->udp, &here) == -1)
+		if (t->udp == -1 || sock_local_addr(t->udp, &here) == -1)
 			err(1, "no UDP listener");
 		t->tcp = sock_listen_tcp(&here);
 		if (t->tcp != -1)

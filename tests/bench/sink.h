@@ -55,7 +55,7 @@ struct sink_answer {
 	uint64_t due_ns;
 	struct sink_way proto;
 	size_t len;
-	uint8_t octets[ANSWER_MAX];
+	uint8_t data[ANSWER_MAX];
 };
 
 /* sink_wait.c: a heap of answers by their time. */
@@ -66,7 +66,7 @@ uint64_t sink_wait_due_ns(void); /* UINT64_MAX if none waits */
 
 /* sink_target.c: the answer to a message, and when it is due. Its length,
  * or 0 if there is none. */
-size_t sink_judge(struct sink_target *t, const uint8_t *octets, size_t len,
+size_t sink_judge(struct sink_target *t, const uint8_t *data, size_t len,
     uint8_t answer[ANSWER_MAX], uint64_t *due_ns);
 void sink_target_init(struct sink_target *t, char *text);
 void sink_target_print(const struct sink_target *t, bool is_last);

@@ -17,15 +17,15 @@ static uint64_t seed = 0x9e3779b97f4a7c15;
 
 /* The name of the first record begins with "h" and the serial in hex. */
 static bool
-serial_of(const uint8_t *octets, size_t len, size_t at, uint32_t *serial)
+serial_of(const uint8_t *data, size_t len, size_t at, uint32_t *serial)
 {
 	size_t i;
 
-	if (at + 2 + LABEL_DIGITS > len || octets[at] < 1 + LABEL_DIGITS)
+	if (at + 2 + LABEL_DIGITS > len || data[at] < 1 + LABEL_DIGITS)
 		return false;
 	*serial = 0;
 	for (i = 0; i < LABEL_DIGITS; i++) {
-		uint8_t c = octets[at + 2 + i];
+		uint8_t c = data[at + 2 + i];
 
 		*serial = *serial << 4 | ((c & 0xfu) + (c > 0x39 ? 9u : 0u));
 	}
@@ -45,7 +45,7 @@ due_ns(const struct sink_target *t)
 }
 
 size_t
-sink_judge(struct sink_target *t, const uint8_t *octets, size_t len,
+sink_judge(struct sink_target *t, const uint8_t *data, size_t len,
     uint8_t answer[ANSWER_MAX], uint64_t *due)
 {
 	uint8_t request[SIGNER_MAC_OCTETS], mac[SIGNER_MAC_OCTETS];
@@ -55,14 +55,14 @@ sink_judge(struct sink_target *t, const uint8_t *octets, size_t len,
 	size_t zone;
 
 	/* ddns-mux asks each second whether somebody is there. */
-	if (len > t->signer.record_len && (octets[2] & OPCODE_BITS) == 0 &&
-	    signer_verify(&t->signer, octets, len, now_s, NULL, request))
+	if (len > t->signer.record_len && (data[2] & OPCODE_BITS) == 0 &&
+	    signer_verify(&t->signer, data, len, now_s, NULL, request))
 		return signer_sign(&t->signer, answer,
-		    bench_answer(octets, len - t->signer.record_len, 0, answer),
+		    bench_answer(data, len - t->signer.record_len, 0, answer),
 		    now_s, request, mac);
-	zone = bench_zone_end(octets, len);
-	if (zone == 0 || !serial_of(octets, len, zone, &serial) ||
-	    !signer_verify(&t->signer, octets, len, now_s, NULL, request)) {
+	zone = bench_zone_end(data, len);
+	if (zone == 0 || !serial_of(data, len, zone, &serial) ||
+	    !signer_verify(&t->signer, data, len, now_s, NULL, request)) {
 		t->bad++;
 		return 0;
 	}
@@ -78,7 +78,7 @@ sink_judge(struct sink_target *t, const uint8_t *octets, size_t len,
 		rcode = t->rcode;
 	*due = due_ns(t);
 	return signer_sign(&t->signer, answer,
-	    bench_answer(octets, zone, rcode, answer), now_s, request, mac);
+	    bench_answer(data, zone, rcode, answer), now_s, request, mac);
 }
 
 static void
@@ -119,7 +119,7 @@ sink_target_init(struct sink_target *t, char *text)
 		*value++ = '\0';
 		set_option(t, option, value);
 	}
-	if (t->got.octets == NULL)
+	if (t->got.data == NULL)
 		bits_open(&t->got, NULL);
 }
 

@@ -9,8 +9,8 @@ SLOW = {"delay_us": 20000}
 KNOWN_MS = 1000 # until a silent target counts as away
 LOSING = {"exp_us": 2000, "loss_ppm": 10000}
 # What comes at once after a pause of a busy machine is not refused.
-BURST = {"updates_in_hand": 4096}
-STREAMS = {"tcp_clients": 100, "tcp_clients_per_source": 100}
+BURST = {"max_inflight_updates": 4096}
+STREAMS = {"max_tcp_clients": 100, "max_tcp_clients_per_source": 100}
 
 
 def load_average():
@@ -81,7 +81,7 @@ def many(outstanding, *words, **more):
     """Nothing in ddns-mux limits them; they begin one after the other."""
     return Case(load=("-q", outstanding, "-f", 8, "-u", 500, "-w", 4500,
                       *words),
-                settings={"all": {"updates_in_hand": 65536,
+                settings={"all": {"max_inflight_updates": 65536,
                                   "client_deadline_ms": 4000}}, **more)
 
 

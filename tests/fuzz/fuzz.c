@@ -16,26 +16,26 @@ fuzz_fail(const char *file, int line, const char *condition)
 }
 
 uint8_t *
-fuzz_copy(const void *octets, size_t len)
+fuzz_copy(const void *data, size_t len)
 {
 	uint8_t *copy = malloc(len > 0 ? len : 1);
 
 	if (copy == NULL)
 		abort();
 	if (len > 0)
-		memcpy(copy, octets, len);
+		memcpy(copy, data, len);
 	return copy;
 }
 
 bool
 fuzz_contains(
-    const uint8_t *octets, size_t len, const void *what, size_t what_len)
+    const uint8_t *data, size_t len, const void *what, size_t what_len)
 {
 	size_t i;
 
 	for (i = 0; i + what_len <= len; i++) {
-		if (octets[i] == *(const uint8_t *)what &&
-		    memcmp(octets + i, what, what_len) == 0)
+		if (data[i] == *(const uint8_t *)what &&
+		    memcmp(data + i, what, what_len) == 0)
 			return true;
 	}
 	return false;
@@ -84,7 +84,7 @@ static void
 copy_name(const char *wire, struct name *n)
 {
 	n->len = (uint8_t)(strlen(wire) + 1);
-	memcpy(n->octets, wire, n->len);
+	memcpy(n->data, wire, n->len);
 }
 
 void
@@ -123,7 +123,7 @@ key_of(const struct conf_tsig *tsig)
 {
 	size_t i = 0;
 
-	while (strcmp((const char *)tsig->name.octets, fuzz_keys[i].name) != 0)
+	while (strcmp((const char *)tsig->name.data, fuzz_keys[i].name) != 0)
 		i++;
 	return &fuzz_keys[i];
 }

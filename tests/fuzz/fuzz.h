@@ -30,9 +30,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 void fuzz_fail(const char *file, int line, const char *condition)
     __attribute__((noreturn));
 /* In memory of exactly that size, to be freed. */
-uint8_t *fuzz_copy(const void *octets, size_t len);
+uint8_t *fuzz_copy(const void *data, size_t len);
 bool fuzz_contains(
-    const uint8_t *octets, size_t len, const void *what, size_t what_len);
+    const uint8_t *data, size_t len, const void *what, size_t what_len);
 
 /* I6: the work for a message is bounded by its length. It is the number of
  * calls in libdns and libpure, since each loop over octets there calls a
@@ -104,8 +104,7 @@ struct fuzz_seal {
 	size_t other_len;
 };
 
-void fuzz_seal_read(
-    const uint8_t octets[FUZZ_SEAL_OCTETS], struct fuzz_seal *s);
+void fuzz_seal_read(const uint8_t data[FUZZ_SEAL_OCTETS], struct fuzz_seal *s);
 /* The body, with that record behind it if it is to be signed and can be;
  * to be freed. request is the MAC answered. */
 uint8_t *fuzz_sign(const uint8_t *body, size_t body_len,
@@ -116,7 +115,7 @@ uint8_t *fuzz_sign(const uint8_t *body, size_t body_len,
 struct ref_name {
 	size_t len;
 	size_t steps; /* labels and pointers */
-	uint8_t octets[NAME_OCTETS_MAX];
+	uint8_t data[NAME_LEN_MAX];
 };
 
 struct ref_rr {
@@ -149,20 +148,20 @@ struct ref_tsig {
 	size_t other_len; /* of the data alone */
 };
 
-unsigned ref_u16(const uint8_t *octets, size_t at);
+unsigned ref_u16(const uint8_t *data, size_t at);
 void ref_lower(struct ref_name *n);
 bool ref_same_octets(const struct ref_name *a, const struct name *b);
 /* Each gives the offset behind what was read, or 0. */
 size_t ref_read_name(
-    const uint8_t *octets, size_t pos, size_t end, struct ref_name *out);
+    const uint8_t *data, size_t pos, size_t end, struct ref_name *out);
 size_t ref_read_rr(
-    const uint8_t *octets, size_t pos, size_t end, struct ref_rr *rr);
-bool ref_read_msg(const uint8_t *octets, size_t len, struct ref_msg *m);
+    const uint8_t *data, size_t pos, size_t end, struct ref_rr *rr);
+bool ref_read_msg(const uint8_t *data, size_t len, struct ref_msg *m);
 /* The record at start, which ends the message. */
 bool ref_read_tsig(
-    const uint8_t *octets, size_t len, size_t start, struct ref_tsig *t);
+    const uint8_t *data, size_t len, size_t start, struct ref_tsig *t);
 /* The key whose MAC ends this message, or NULL; the time may be wrong. */
-const struct fuzz_key *ref_signer(const uint8_t *octets, size_t len,
+const struct fuzz_key *ref_signer(const uint8_t *data, size_t len,
     const uint8_t *request, size_t request_len, struct ref_tsig *t);
 
 #endif

@@ -28,8 +28,8 @@ expand(struct rd *r, uint8_t *buf)
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	static uint8_t buf[DNS_MSG_OCTETS_MAX], records[2][2 * FUZZ_OCTETS_MAX];
-	struct update_shape shape;
+	static uint8_t buf[DNS_MSG_MAX], records[2][2 * FUZZ_OCTETS_MAX];
+	struct update_forms forms;
 	struct msg in, out;
 	struct builder b;
 	struct rd r, copy;
@@ -37,7 +37,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	size_t len;
 
 	if (size > FUZZ_OCTETS_MAX || msg_parse(data, size, &in) != MSG_OK ||
-	    !in.has_zone || update_check(data, &in, &shape) != RCODE_NOERROR)
+	    !in.has_zone || update_check(data, &in, &forms) != RCODE_NOERROR)
 		return 0;
 	builder_init(&b, buf, OPCODE_UPDATE, &in.zone, TYPE_SOA);
 	metadata_add_marker(&b, MSG_PREREQ, &sync_zone, &(struct marker){0});
@@ -48,7 +48,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	}
 	rd_init(&copy, buf, builder_end(&b, &out));
 	if (copy.end == 0) {
-		FUZZ_CHECK(b.w.pos + size + NAME_OCTETS_MAX > b.w.end);
+		FUZZ_CHECK(b.w.pos + size + NAME_LEN_MAX > b.w.end);
 		return 0;
 	}
 	copy.pos = out.update_start;

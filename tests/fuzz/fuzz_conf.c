@@ -61,12 +61,12 @@ set_up(void)
 }
 
 static void
-put_file(const char *name, const void *octets, size_t len)
+put_file(const char *name, const void *data, size_t len)
 {
 	int fd = open(name, O_WRONLY | O_CREAT | O_TRUNC, 0600);
 
 	FUZZ_CHECK(fd != -1);
-	FUZZ_CHECK(len == 0 || write(fd, octets, len) == (ssize_t)len);
+	FUZZ_CHECK(len == 0 || write(fd, data, len) == (ssize_t)len);
 	close(fd);
 }
 

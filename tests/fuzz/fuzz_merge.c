@@ -38,7 +38,7 @@ read_copies(struct rd *r, struct copies *c)
 	/* A pass merges only if some target has everything up to the floor. */
 	if (c->synced[0] < c->floor && c->synced[1] < c->floor)
 		c->synced[2] = c->floor;
-	while ((group = rd_octets(r, 4)) != NULL) {
+	while ((group = rd_bytes(r, 4)) != NULL) {
 		i = group[1] % (TYPES + 1);
 		TARGETS_FOREACH (t, group[0] & ALL) {
 			(void)version_raise(&c->stamps[t], type_of(letters[i]),
@@ -94,7 +94,7 @@ repair(struct copies *c, struct merge_result *m)
 		memset(c->rrsets[t], 0, TYPES);
 		for (r = d.names->records; r != NULL; r = r->next) {
 			i = r->ttl + (r->data[r->len - 2] == '1');
-			if (targets_have(r->wanted, t))
+			if (targets_contain(r->wanted, t))
 				c->rrsets[t][i / RECORDS] |=
 				    (uint8_t)(1 << i % RECORDS);
 		}

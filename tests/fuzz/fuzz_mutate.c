@@ -44,19 +44,19 @@ below(unsigned n)
 }
 
 static bool
-read_doc(const uint8_t *octets, size_t len, struct doc *d)
+read_doc(const uint8_t *data, size_t len, struct doc *d)
 {
 	struct ref_msg m;
 	unsigned section = 1;
 	size_t pos;
 
-	if (!ref_read_msg(octets, len, &m))
+	if (!ref_read_msg(data, len, &m))
 		return false;
-	memcpy(d->head, octets, HEADER);
-	d->zone = octets + HEADER;
+	memcpy(d->head, data, HEADER);
+	d->zone = data + HEADER;
 	d->zone_len = m.start[1] - HEADER;
-	if (ref_u16(octets, 4) != 1 ||
-	    ref_read_name(octets, HEADER, len, &d->apex) == 0)
+	if (ref_u16(data, 4) != 1 ||
+	    ref_read_name(data, HEADER, len, &d->apex) == 0)
 		d->apex.len = 0;
 	d->count = 0;
 	for (pos = m.start[1]; pos < len;) {
@@ -64,9 +64,9 @@ read_doc(const uint8_t *octets, size_t len, struct doc *d)
 
 		while (section < 3 && pos >= m.start[section + 1])
 			section++;
-		pos = ref_read_rr(octets, pos, len, &r->rr);
+		pos = ref_read_rr(data, pos, len, &r->rr);
 		r->section = section;
-		r->rdata = octets + r->rr.rdata;
+		r->rdata = data + r->rr.rdata;
 		r->len = r->rr.end - r->rr.rdata;
 		if (d->count == RECORDS_MAX)
 			return false;
@@ -81,12 +81,12 @@ put_owner(uint8_t *out, const struct ref_name *n, const struct ref_name *apex)
 	size_t head = n->len - apex->len;
 
 	if (apex->len < 2 || n->len < apex->len ||
-	    memcmp(n->octets + head, apex->octets, apex->len) != 0 ||
+	    memcmp(n->data + head, apex->data, apex->len) != 0 ||
 	    below(4) == 0) {
-		memcpy(out, n->octets, n->len);
+		memcpy(out, n->data, n->len);
 		return n->len;
 	}
-	memcpy(out, n->octets, head);
+	memcpy(out, n->data, head);
 	memcpy(out + head, "\300\014", 2);
 	return head + 2;
 }
@@ -101,18 +101,18 @@ put_u16(uint8_t *out, size_t v)
 /* Sound, whatever has been changed: as many records as it says, and
  * nothing else. */
 static void
-check_sound(const struct doc *d, const uint8_t *octets, size_t len)
+check_sound(const struct doc *d, const uint8_t *data, size_t len)
 {
 	size_t pos = HEADER + d->zone_len, i;
 	struct ref_rr rr;
 
 	for (i = 0; i < d->count; i++) {
-		pos = ref_read_rr(octets, pos, len, &rr);
+		pos = ref_read_rr(data, pos, len, &rr);
 		FUZZ_CHECK(pos != 0);
 	}
-	FUZZ_CHECK(pos == len && d->count == ref_u16(octets, 6) +
-						 ref_u16(octets, 8) +
-						 ref_u16(octets, 10));
+	FUZZ_CHECK(pos == len && d->count == ref_u16(data, 6) +
+						 ref_u16(data, 8) +
+						 ref_u16(data, 10));
 }
 
 /* Gives the length; 0 if there is no room. */
@@ -165,15 +165,14 @@ change_owner(struct doc *d, struct record *r)
 		break;
 	case 2:
 		/* An octet of the first label. */
-		if (n->octets[0] != 0)
-			n->octets[1 + below(n->octets[0])] =
-			    (uint8_t)below(256);
+		if (n->data[0] != 0)
+			n->data[1 + below(n->data[0])] = (uint8_t)below(256);
 		break;
 	default:
-		if (n->len + 2u > sizeof(n->octets))
+		if (n->len + 2u > sizeof(n->data))
 			break;
-		memmove(n->octets + 2, n->octets, n->len);
-		memcpy(n->octets, "\001x", 2);
+		memmove(n->data + 2, n->data, n->len);
+		memcpy(n->data, "\001x", 2);
 		n->len += 2;
 	}
 }
@@ -263,7 +262,7 @@ sign_anew(struct doc *d, uint8_t *out, size_t max)
 {
 	static const uint8_t good[FUZZ_SEAL_OCTETS] = {1};
 	struct fuzz_seal seal;
-	uint8_t *octets;
+	uint8_t *data;
 	size_t len;
 
 	while (d->count > 0 && d->records[d->count - 1].rr.type == TYPE_TSIG)
@@ -272,10 +271,10 @@ sign_anew(struct doc *d, uint8_t *out, size_t max)
 	if (len == 0)
 		return 0;
 	fuzz_seal_read(good, &seal);
-	octets = fuzz_sign(out, len, &seal, NULL, 0, &len);
+	data = fuzz_sign(out, len, &seal, NULL, 0, &len);
 	if (len <= max)
-		memcpy(out, octets, len);
-	free(octets);
+		memcpy(out, data, len);
+	free(data);
 	return len <= max ? len : 0;
 }
 

@@ -23,7 +23,7 @@ check_text(const struct name *n)
 		FUZZ_CHECK(text[i] > 0x20 && text[i] < 0x7f);
 	FUZZ_CHECK(name_from_text(text, &again));
 	FUZZ_CHECK(again.len == n->len);
-	FUZZ_CHECK(memcmp(again.octets, n->octets, n->len) == 0);
+	FUZZ_CHECK(memcmp(again.data, n->data, n->len) == 0);
 }
 
 /* Under itself, and under each of its tails. */
@@ -35,13 +35,13 @@ check_tails(const struct name *n)
 
 	for (;;) {
 		tail.len = (uint8_t)(n->len - skip);
-		memcpy(tail.octets, n->octets + skip, tail.len);
-		FUZZ_CHECK(name_is_under(n, &tail));
-		FUZZ_CHECK(name_is_under(&tail, n) == (skip == 0));
+		memcpy(tail.data, n->data + skip, tail.len);
+		FUZZ_CHECK(name_is_subdomain(n, &tail));
+		FUZZ_CHECK(name_is_subdomain(&tail, n) == (skip == 0));
 		FUZZ_CHECK(name_eq(n, &tail) == (skip == 0));
-		if (n->octets[skip] == 0)
+		if (n->data[skip] == 0)
 			return;
-		skip += n->octets[skip] + 1u;
+		skip += n->data[skip] + 1u;
 	}
 }
 
@@ -49,7 +49,7 @@ static void
 check_name(const struct name *n)
 {
 	struct name low = *n, low_again;
-	uint8_t octets[NAME_OCTETS_MAX];
+	uint8_t data[NAME_LEN_MAX];
 	struct name again;
 	struct wr w;
 	struct rd r;
@@ -57,28 +57,28 @@ check_name(const struct name *n)
 	name_lower(&low);
 	low_again = low;
 	name_lower(&low_again);
-	FUZZ_CHECK(memcmp(low.octets, low_again.octets, low.len) == 0);
+	FUZZ_CHECK(memcmp(low.data, low_again.data, low.len) == 0);
 	FUZZ_CHECK(name_eq(n, &low) && name_cmp(&low, &low_again) == 0);
-	wr_init(&w, octets, sizeof(octets));
+	wr_init(&w, data, sizeof(data));
 	name_write(&w, n);
 	FUZZ_CHECK(wr_ok(&w) && w.pos == n->len);
-	rd_init(&r, octets, w.pos);
+	rd_init(&r, data, w.pos);
 	name_read(&r, &again);
 	FUZZ_CHECK(rd_at_end(&r) && again.len == n->len);
-	FUZZ_CHECK(memcmp(again.octets, n->octets, n->len) == 0);
+	FUZZ_CHECK(memcmp(again.data, n->data, n->len) == 0);
 	check_text(n);
 	check_tails(n);
 }
 
 static void
-try_wire(const uint8_t *octets, size_t len, size_t at)
+try_wire(const uint8_t *data, size_t len, size_t at)
 {
 	struct ref_name expected;
-	size_t end = ref_read_name(octets, at, len, &expected);
+	size_t end = ref_read_name(data, at, len, &expected);
 	struct name got;
 	struct rd r;
 
-	rd_init(&r, octets, len);
+	rd_init(&r, data, len);
 	r.pos = at;
 	fuzz_work_begin();
 	name_read(&r, &got);
@@ -95,7 +95,7 @@ try_wire(const uint8_t *octets, size_t len, size_t at)
 }
 
 static void
-try_text(const uint8_t *octets, size_t len)
+try_text(const uint8_t *data, size_t len)
 {
 	char *text = malloc(len + 1);
 	struct ref_name whole;
@@ -103,10 +103,10 @@ try_text(const uint8_t *octets, size_t len)
 
 	FUZZ_CHECK(text != NULL);
 	if (len > 0)
-		memcpy(text, octets, len);
+		memcpy(text, data, len);
 	text[len] = '\0';
 	if (name_from_text(text, &n)) {
-		FUZZ_CHECK(ref_read_name(n.octets, 0, n.len, &whole) == n.len);
+		FUZZ_CHECK(ref_read_name(n.data, 0, n.len, &whole) == n.len);
 		FUZZ_CHECK(ref_same_octets(&whole, &n));
 		check_name(&n);
 	}
@@ -116,13 +116,13 @@ try_text(const uint8_t *octets, size_t len)
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	uint8_t *octets;
+	uint8_t *bytes;
 
 	if (size < 2)
 		return 0;
-	octets = fuzz_copy(data + 2, size - 2);
-	try_wire(octets, size - 2, ref_u16(data, 0) % (size - 1));
-	try_text(octets, size - 2);
-	free(octets);
+	bytes = fuzz_copy(data + 2, size - 2);
+	try_wire(bytes, size - 2, ref_u16(data, 0) % (size - 1));
+	try_text(bytes, size - 2);
+	free(bytes);
 	return 0;
 }

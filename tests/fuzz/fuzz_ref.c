@@ -17,9 +17,9 @@
 #define RECORD_MAX 1024
 
 unsigned
-ref_u16(const uint8_t *octets, size_t at)
+ref_u16(const uint8_t *data, size_t at)
 {
-	return (unsigned)octets[at] * 256 + octets[at + 1];
+	return (unsigned)data[at] * 256 + data[at + 1];
 }
 
 void
@@ -28,91 +28,89 @@ ref_lower(struct ref_name *n)
 	size_t i;
 
 	for (i = 0; i < n->len; i++) {
-		if (n->octets[i] >= 'A' && n->octets[i] <= 'Z')
-			n->octets[i] |= 0x20;
+		if (n->data[i] >= 'A' && n->data[i] <= 'Z')
+			n->data[i] |= 0x20;
 	}
 }
 
 bool
 ref_same_octets(const struct ref_name *a, const struct name *b)
 {
-	return a->len == b->len && memcmp(a->octets, b->octets, a->len) == 0;
+	return a->len == b->len && memcmp(a->data, b->data, a->len) == 0;
 }
 
 /* The part of a name that begins at start; what a pointer in it leads to
  * ends where that part begins. */
 static size_t
-read_part(const uint8_t *octets, size_t start, size_t end, unsigned pointers,
+read_part(const uint8_t *data, size_t start, size_t end, unsigned pointers,
     struct ref_name *out)
 {
 	size_t pos = start, target;
 
-	for (; pos < end && octets[pos] != 0 && octets[pos] < 64;
-	     out->steps++) {
-		size_t n = octets[pos] + 1u;
+	for (; pos < end && data[pos] != 0 && data[pos] < 64; out->steps++) {
+		size_t n = data[pos] + 1u;
 
-		if (n > end - pos || out->len + n >= NAME_OCTETS_MAX)
+		if (n > end - pos || out->len + n >= NAME_LEN_MAX)
 			return 0;
-		memcpy(out->octets + out->len, octets + pos, n);
+		memcpy(out->data + out->len, data + pos, n);
 		out->len += n;
 		pos += n;
 	}
 	out->steps++;
-	if (pos < end && octets[pos] == 0) {
-		out->octets[out->len++] = 0;
+	if (pos < end && data[pos] == 0) {
+		out->data[out->len++] = 0;
 		return pos + 1;
 	}
-	if (end - pos < 2 || octets[pos] < 192 || pointers == POINTERS)
+	if (end - pos < 2 || data[pos] < 192 || pointers == POINTERS)
 		return 0;
-	target = ref_u16(octets, pos) - 192u * 256;
+	target = ref_u16(data, pos) - 192u * 256;
 	if (target < 12 || target >= start ||
-	    read_part(octets, target, start, pointers + 1, out) == 0)
+	    read_part(data, target, start, pointers + 1, out) == 0)
 		return 0;
 	return pos + 2;
 }
 
 size_t
-ref_read_name(
-    const uint8_t *octets, size_t pos, size_t end, struct ref_name *out)
+ref_read_name(const uint8_t *data, size_t pos, size_t end, struct ref_name *out)
 {
 	out->len = out->steps = 0;
-	return read_part(octets, pos, end, 0, out);
+	return read_part(data, pos, end, 0, out);
 }
 
 size_t
-ref_read_rr(const uint8_t *octets, size_t pos, size_t end, struct ref_rr *rr)
+ref_read_rr(const uint8_t *data, size_t pos, size_t end, struct ref_rr *rr)
 {
 	rr->start = pos;
-	pos = ref_read_name(octets, pos, end, &rr->owner);
+	pos = ref_read_name(data, pos, end, &rr->owner);
 	if (pos == 0 || end - pos < 10)
 		return 0;
-	rr->type = ref_u16(octets, pos);
-	rr->class = ref_u16(octets, pos + 2);
-	rr->ttl = ref_u16(octets, pos + 4) * UINT32_C(65536) +
-		  ref_u16(octets, pos + 6);
+	rr->type = ref_u16(data, pos);
+	rr->class = ref_u16(data, pos + 2);
+	rr->ttl =
+	    ref_u16(data, pos + 4) * UINT32_C(65536) + ref_u16(data, pos + 6);
 	rr->rdata = pos + 10;
-	if (end - rr->rdata < ref_u16(octets, pos + 8))
+	if (end - rr->rdata < ref_u16(data, pos + 8))
 		return 0;
-	rr->end = rr->rdata + ref_u16(octets, pos + 8);
+	rr->end = rr->rdata + ref_u16(data, pos + 8);
 	return rr->end;
 }
 
 static size_t
-read_section(const uint8_t *octets, size_t pos, size_t len, unsigned section,
+read_section(const uint8_t *data, size_t pos, size_t len, unsigned section,
     struct ref_msg *m)
 {
-	unsigned count = ref_u16(octets, 4 + 2 * section), i;
+	unsigned count = ref_u16(data, 4 + 2 * section), i;
 	struct ref_name name;
 	struct ref_rr rr;
 
 	for (i = 1; i <= count && pos != 0; i++) {
 		if (section == 0) {
-			pos = ref_read_name(octets, pos, len, &name);
+			pos = ref_read_name(data, pos, len, &name);
 			m->steps += name.steps;
 			pos = pos != 0 && len - pos >= 4 ? pos + 4 : 0;
 			continue;
 		}
-		pos = ref_read_rr(octets, pos, len, &rr);
+		pos = ref_read_rr(data, pos, len, &rr);
 		m->steps += rr.owner.steps;
 		if (pos == 0 || rr.type != TYPE_TSIG)
 			continue;
@@ -124,7 +122,7 @@ read_section(const uint8_t *octets, size_t pos, size_t len, unsigned section,
 }
 
 bool
-ref_read_msg(const uint8_t *octets, size_t len, struct ref_msg *m)
+ref_read_msg(const uint8_t *data, size_t len, struct ref_msg *m)
 {
 	unsigned section;
 	size_t pos = 12;
@@ -134,65 +132,64 @@ ref_read_msg(const uint8_t *octets, size_t len, struct ref_msg *m)
 		return false;
 	for (section = 0; section < 4 && pos != 0; section++) {
 		m->start[section] = pos;
-		pos = read_section(octets, pos, len, section, m);
+		pos = read_section(data, pos, len, section, m);
 	}
 	m->start[4] = pos;
 	return pos == len && m->steps <= STEPS_PER_OCTET * len;
 }
 
 static uint64_t
-read_u48(const uint8_t *octets)
+read_u48(const uint8_t *data)
 {
 	uint64_t v = 0;
 	size_t i;
 
 	for (i = 0; i < 6; i++)
-		v = v * 256 + octets[i];
+		v = v * 256 + data[i];
 	return v;
 }
 
 bool
-ref_read_tsig(
-    const uint8_t *octets, size_t len, size_t start, struct ref_tsig *t)
+ref_read_tsig(const uint8_t *data, size_t len, size_t start, struct ref_tsig *t)
 {
 	struct ref_rr rr;
 	size_t pos;
 
-	if (ref_read_rr(octets, start, len, &rr) != len ||
-	    rr.type != TYPE_TSIG || rr.class != CLASS_ANY || rr.ttl != 0)
+	if (ref_read_rr(data, start, len, &rr) != len || rr.type != TYPE_TSIG ||
+	    rr.class != CLASS_ANY || rr.ttl != 0)
 		return false;
 	t->key = rr.owner;
 	ref_lower(&t->key);
-	pos = ref_read_name(octets, rr.rdata, rr.end, &t->alg);
+	pos = ref_read_name(data, rr.rdata, rr.end, &t->alg);
 	ref_lower(&t->alg);
 	if (pos == 0 || len - pos < 16)
 		return false;
-	t->fixed = octets + pos;
-	t->time_signed = read_u48(octets + pos);
-	t->fudge = ref_u16(octets, pos + 6);
-	t->mac_len = ref_u16(octets, pos + 8);
-	t->mac = octets + pos + 10;
+	t->fixed = data + pos;
+	t->time_signed = read_u48(data + pos);
+	t->fudge = ref_u16(data, pos + 6);
+	t->mac_len = ref_u16(data, pos + 8);
+	t->mac = data + pos + 10;
 	if (len - pos - 16 < t->mac_len)
 		return false;
 	pos += 10 + t->mac_len;
-	t->original_id = ref_u16(octets, pos);
-	t->error = ref_u16(octets, pos + 2);
-	t->other = octets + pos + 2;
-	t->other_len = ref_u16(octets, pos + 4);
+	t->original_id = ref_u16(data, pos);
+	t->error = ref_u16(data, pos + 2);
+	t->other = data + pos + 2;
+	t->other_len = ref_u16(data, pos + 4);
 	return len - pos - 6 == t->other_len;
 }
 
 /* Octets to be hashed, and to be sent. */
 struct out {
-	uint8_t *octets;
+	uint8_t *data;
 	size_t len;
 };
 
 static void
-put(struct out *o, const void *octets, size_t len)
+put(struct out *o, const void *data, size_t len)
 {
 	if (len > 0)
-		memcpy(o->octets + o->len, octets, len);
+		memcpy(o->data + o->len, data, len);
 	o->len += len;
 }
 
@@ -200,12 +197,12 @@ static void
 put_uint(struct out *o, uint64_t v, unsigned len)
 {
 	while (len-- > 0)
-		o->octets[o->len++] = (uint8_t)(v >> (8 * len));
+		o->data[o->len++] = (uint8_t)(v >> (8 * len));
 }
 
 /* RFC 8945 4.3: the message before the TSIG record, and the variables. */
 static struct out
-begin_digest(const uint8_t *octets, size_t len, unsigned id, unsigned arcount,
+begin_digest(const uint8_t *data, size_t len, unsigned id, unsigned arcount,
     const uint8_t *request, size_t request_len)
 {
 	static uint8_t buf[2 * FUZZ_OCTETS_MAX + 4 * RECORD_MAX];
@@ -216,9 +213,9 @@ begin_digest(const uint8_t *octets, size_t len, unsigned id, unsigned arcount,
 		put(&o, request, request_len);
 	}
 	put_uint(&o, id, 2);
-	put(&o, octets + 2, 8);
+	put(&o, data + 2, 8);
 	put_uint(&o, arcount, 2);
-	put(&o, octets + 12, len - 12);
+	put(&o, data + 12, len - 12);
 	return o;
 }
 
@@ -231,14 +228,13 @@ finish(const struct out *o, const struct fuzz_key *key, bool is_other,
 	fuzz_secret(key, secret);
 	secret[0] ^= is_other;
 	FUZZ_CHECK(HMAC(EVP_get_digestbyname(key->md), secret, sizeof(secret),
-		       o->octets, o->len, mac, NULL) != NULL);
+		       o->data, o->len, mac, NULL) != NULL);
 }
 
 static bool
 is_wire(const struct ref_name *n, const char *wire)
 {
-	return n->len == strlen(wire) + 1 &&
-	       memcmp(n->octets, wire, n->len) == 0;
+	return n->len == strlen(wire) + 1 && memcmp(n->data, wire, n->len) == 0;
 }
 
 static const struct fuzz_key *
@@ -255,7 +251,7 @@ find_key(const struct ref_tsig *t)
 }
 
 const struct fuzz_key *
-ref_signer(const uint8_t *octets, size_t len, const uint8_t *request,
+ref_signer(const uint8_t *data, size_t len, const uint8_t *request,
     size_t request_len, struct ref_tsig *t)
 {
 	uint8_t mac[EVP_MAX_MD_SIZE];
@@ -263,18 +259,18 @@ ref_signer(const uint8_t *octets, size_t len, const uint8_t *request,
 	struct ref_msg m;
 	struct out o;
 
-	if (!ref_read_msg(octets, len, &m) || m.tsig == 0 ||
-	    !ref_read_tsig(octets, len, m.tsig, t))
+	if (!ref_read_msg(data, len, &m) || m.tsig == 0 ||
+	    !ref_read_tsig(data, len, m.tsig, t))
 		return NULL;
 	key = find_key(t);
 	if (key == NULL || t->mac_len < key->alg_min ||
 	    t->mac_len > key->mac_len)
 		return NULL;
-	o = begin_digest(octets, m.tsig, t->original_id,
-	    ref_u16(octets, 10) - 1, request, request_len);
-	put(&o, t->key.octets, t->key.len);
+	o = begin_digest(data, m.tsig, t->original_id, ref_u16(data, 10) - 1,
+	    request, request_len);
+	put(&o, t->key.data, t->key.len);
 	put(&o, "\0\377\0\0\0\0", 6);
-	put(&o, t->alg.octets, t->alg.len);
+	put(&o, t->alg.data, t->alg.len);
 	put(&o, t->fixed, 8);
 	put(&o, t->other, 4 + t->other_len);
 	finish(&o, key, false, mac);
@@ -282,14 +278,14 @@ ref_signer(const uint8_t *octets, size_t len, const uint8_t *request,
 }
 
 void
-fuzz_seal_read(const uint8_t octets[FUZZ_SEAL_OCTETS], struct fuzz_seal *s)
+fuzz_seal_read(const uint8_t data[FUZZ_SEAL_OCTETS], struct fuzz_seal *s)
 {
 	static const int64_t shifts[] = {
 	    0, 1, -300, 300, -301, 601, 3600, -FUZZ_NOW};
 	static const unsigned fudges[] = {300, 0, 65535, 3600};
 	static const unsigned errors[] = {0, 0, 0, 16, 17, 18, 22, 1};
 	static const size_t others[] = {0, 0, 6, 1};
-	unsigned a = octets[0], b = octets[1], c = octets[2];
+	unsigned a = data[0], b = data[1], c = data[2];
 	size_t full;
 
 	s->is_signed = a & 1;
@@ -323,8 +319,8 @@ put_variables(struct out *o, const struct fuzz_seal *s, bool is_record)
 		put_uint(
 		    o, strlen(s->key->alg) + 17 + s->mac_len + s->other_len, 2);
 	for (i = at; is_record && s->is_upper && i < o->len; i++) {
-		if (o->octets[i] >= 'a' && o->octets[i] <= 'z')
-			o->octets[i] &= 0xdf;
+		if (o->data[i] >= 'a' && o->data[i] <= 'z')
+			o->data[i] &= 0xdf;
 	}
 	put(o, s->key->alg, strlen(s->key->alg) + 1);
 	put_uint(o, s->time_signed, 6);
@@ -369,5 +365,5 @@ fuzz_sign(const uint8_t *body, size_t body_len, const struct fuzz_seal *s,
 	put_uint(&o, id, 2);
 	put_error(&o, s);
 	*len = o.len;
-	return fuzz_copy(o.octets, o.len);
+	return fuzz_copy(o.data, o.len);
 }

@@ -19,7 +19,7 @@ const char fuzz_what[] = "stream";
 #define STREAM_MAX 140000
 
 struct stream {
-	uint8_t octets[STREAM_MAX];
+	uint8_t data[STREAM_MAX];
 	size_t len;
 	size_t taken; /* what stream_next has given, with the lengths */
 };
@@ -43,9 +43,9 @@ expand(const uint8_t *data, size_t size)
 		if (n > STREAM_MAX - stream.len)
 			return;
 		if (is_run)
-			memset(stream.octets + stream.len, data[i], n);
+			memset(stream.data + stream.len, data[i], n);
 		else
-			memcpy(stream.octets + stream.len, data + i, n);
+			memcpy(stream.data + stream.len, data + i, n);
 		stream.len += n;
 		i += is_run ? 1 : n;
 	}
@@ -57,7 +57,7 @@ next_is_whole(size_t received)
 {
 	size_t have = received - stream.taken;
 
-	return have >= 2 && have - 2 >= ref_u16(stream.octets, stream.taken);
+	return have >= 2 && have - 2 >= ref_u16(stream.data, stream.taken);
 }
 
 static void
@@ -68,17 +68,17 @@ drain(struct stream_in *in, size_t received)
 
 	while ((msg = stream_next(in, &len)) != NULL) {
 		FUZZ_CHECK(next_is_whole(received));
-		FUZZ_CHECK(len == ref_u16(stream.octets, stream.taken));
+		FUZZ_CHECK(len == ref_u16(stream.data, stream.taken));
 		FUZZ_CHECK(msg >= in->buf && msg + len <= in->buf + in->end);
 		FUZZ_CHECK(
 		    len == 0 ||
-		    memcmp(msg, stream.octets + stream.taken + 2, len) == 0);
+		    memcmp(msg, stream.data + stream.taken + 2, len) == 0);
 		stream.taken += 2 + len;
 	}
 	FUZZ_CHECK(!next_is_whole(received));
 	FUZZ_CHECK(in->start <= in->end && in->end <= in->cap);
 	FUZZ_CHECK(in->end - in->start == received - stream.taken);
-	FUZZ_CHECK(stream_is_partial(in) == (received != stream.taken));
+	FUZZ_CHECK(stream_has_data(in) == (received != stream.taken));
 }
 
 static void
@@ -103,8 +103,8 @@ split_of(const uint8_t splits[SPLITS], size_t i)
 static void
 try_in(const uint8_t splits[SPLITS])
 {
-	uint8_t *buf = malloc(STREAM_OCTETS_MAX);
-	struct stream_in in = {buf, STREAM_OCTETS_MAX, 0, 0};
+	uint8_t *buf = malloc(STREAM_FRAME_MAX);
+	struct stream_in in = {buf, STREAM_FRAME_MAX, 0, 0};
 	size_t sent = 0, received = 0, before, i;
 	enum stream_io io;
 	ssize_t n;
@@ -119,7 +119,7 @@ try_in(const uint8_t splits[SPLITS])
 			piece = 1 + stream.len / 32;
 		if (piece > stream.len - sent)
 			piece = stream.len - sent;
-		n = piece > 0 ? write(fds[1], stream.octets + sent, piece) : 0;
+		n = piece > 0 ? write(fds[1], stream.data + sent, piece) : 0;
 		sent += n > 0 ? (size_t)n : 0;
 		do {
 			before = in.end - in.start;
@@ -145,7 +145,7 @@ read_back(int fd, size_t at, size_t most)
 
 	if (n <= 0)
 		return 0;
-	FUZZ_CHECK(memcmp(buf, stream.octets + at, (size_t)n) == 0);
+	FUZZ_CHECK(memcmp(buf, stream.data + at, (size_t)n) == 0);
 	return (size_t)n;
 }
 
@@ -153,8 +153,8 @@ read_back(int fd, size_t at, size_t most)
 static void
 try_out(const uint8_t splits[SPLITS])
 {
-	uint8_t *buf = malloc(STREAM_OCTETS_MAX);
-	struct stream_out out = {buf, STREAM_OCTETS_MAX, 0, 0, 0};
+	uint8_t *buf = malloc(STREAM_FRAME_MAX);
+	struct stream_out out = {buf, STREAM_FRAME_MAX, 0, 0, 0};
 	size_t queued = 0, back = 0, len, i;
 	int fds[2], small = 4096;
 
@@ -162,10 +162,10 @@ try_out(const uint8_t splits[SPLITS])
 	setsockopt(fds[1], SOL_SOCKET, SO_SNDBUF, &small, sizeof(small));
 	for (i = 0; back < stream.taken; i++) {
 		while (queued < stream.taken) {
-			len = ref_u16(stream.octets, queued);
-			if (!stream_has_room(&out, len))
+			len = ref_u16(stream.data, queued);
+			if (!stream_has_space(&out, len))
 				break;
-			stream_put(&out, stream.octets + queued + 2, len);
+			stream_put(&out, stream.data + queued + 2, len);
 			queued += 2 + len;
 		}
 		FUZZ_CHECK(out.end <= out.cap);

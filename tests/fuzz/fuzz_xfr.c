@@ -18,7 +18,7 @@ const char fuzz_what[] = "xfr";
 
 enum { ORDER_UNSIGNED = 1, ORDER_CORRUPT = 2, ORDER_RAW = 4 };
 
-static struct xfr x;
+static struct xfr_in x;
 static struct xfr_signer server;
 static struct diff diff;
 
@@ -28,14 +28,14 @@ ask(void)
 	static struct name zone;
 	static struct hmac *hmac;
 	struct fuzz_world *w = fuzz_world();
-	uint8_t octets[XFR_REQUEST_OCTETS];
+	uint8_t data[XFR_REQUEST_SIZE];
 
 	if (hmac == NULL) {
 		hmac = fuzz_hmac(w->target_keys[0]);
 		FUZZ_CHECK(name_from_text("example.test", &zone));
 	}
-	FUZZ_CHECK(xfr_ask(&x, &zone, &w->conf.targets[0].tsig, hmac, ID,
-		       FUZZ_NOW, octets) != 0);
+	FUZZ_CHECK(xfr_in_start(&x, &zone, &w->conf.targets[0].tsig, hmac, ID,
+		       FUZZ_NOW, data) != 0);
 	server.tsig = &w->conf.targets[0].tsig;
 	server.hmac = w->target_hmacs[0];
 	server.now_s = FUZZ_NOW;
@@ -50,19 +50,19 @@ check_record(const struct record *record)
 {
 	static const char zone[] = "\007example\004test";
 	struct ref_name owner, lower;
-	size_t end = ref_read_name(record->octets, 0, record->len, &owner);
+	size_t end = ref_read_name(record->data, 0, record->len, &owner);
 	unsigned type;
 
 	FUZZ_CHECK(owner.len == end);
-	FUZZ_CHECK(memcmp(owner.octets, record->octets, end) == 0);
+	FUZZ_CHECK(memcmp(owner.data, record->data, end) == 0);
 	lower = owner;
 	ref_lower(&lower);
-	FUZZ_CHECK(memcmp(owner.octets, lower.octets, end) == 0);
+	FUZZ_CHECK(memcmp(owner.data, lower.data, end) == 0);
 	FUZZ_CHECK(
 	    end >= sizeof(zone) &&
-	    memcmp(owner.octets + end - sizeof(zone), zone, sizeof(zone)) == 0);
+	    memcmp(owner.data + end - sizeof(zone), zone, sizeof(zone)) == 0);
 	FUZZ_CHECK(record->len >= end + 6);
-	type = ref_u16(record->octets, end);
+	type = ref_u16(record->data, end);
 	FUZZ_CHECK(type != 6 && type != 46 && type != 47 && type != 41);
 }
 
@@ -76,20 +76,20 @@ take_record(const struct record *record, size_t target)
 /* Octets in memory of exactly that size; is_good: nothing is wrong with the
  * signature, or there is none. */
 static void
-take(const uint8_t *octets, size_t len, bool is_good)
+take(const uint8_t *data, size_t len, bool is_good)
 {
-	uint8_t *copy = fuzz_copy(octets, len);
+	uint8_t *copy = fuzz_copy(data, len);
 	struct record record;
 	size_t n = 0;
 	bool is_taken;
 
 	fuzz_work_begin();
-	is_taken = xfr_take(&x, copy, len, FUZZ_NOW);
+	is_taken = xfr_in_handle_response(&x, copy, len, FUZZ_NOW);
 	FUZZ_CHECK(is_good || !is_taken);
-	while (is_taken && xfr_next(&x, &record))
+	while (is_taken && xfr_in_next_canonical(&x, &record))
 		take_record(&record, n++ % 2);
 	fuzz_work_end(FUZZ_WORK(2 * len));
-	FUZZ_CHECK(x.state != XFR_ASKED);
+	FUZZ_CHECK(x.state != XFR_REQUESTED);
 	FUZZ_CHECK((x.state == XFR_FAILED) == (x.error != NULL));
 	free(copy);
 }
@@ -98,7 +98,7 @@ take(const uint8_t *octets, size_t len, bool is_good)
 static size_t
 send_answer(const uint8_t *data, size_t size)
 {
-	static uint8_t octets[DNS_MSG_OCTETS_MAX];
+	static uint8_t bytes[DNS_MSG_MAX];
 	unsigned orders = data[0];
 	size_t len = ref_u16(data, 1);
 	bool is_signed;
@@ -106,17 +106,17 @@ send_answer(const uint8_t *data, size_t size)
 
 	if (len > size - HEAD_OCTETS)
 		len = size - HEAD_OCTETS;
-	wr_init(&w, octets, sizeof(octets));
-	wr_octets(&w, data + HEAD_OCTETS, len);
-	if (len >= DNS_HEADER_OCTETS && (orders & ORDER_RAW) == 0)
-		memcpy(octets, "\xbe\xef\x84\0", 4);
-	is_signed = (orders & ORDER_UNSIGNED) == 0 &&
-		    len >= DNS_HEADER_OCTETS && xfr_sign(&server, &w);
+	wr_init(&w, bytes, sizeof(bytes));
+	wr_bytes(&w, data + HEAD_OCTETS, len);
+	if (len >= DNS_HEADER_LEN && (orders & ORDER_RAW) == 0)
+		memcpy(bytes, "\xbe\xef\x84\0", 4);
+	is_signed = (orders & ORDER_UNSIGNED) == 0 && len >= DNS_HEADER_LEN &&
+		    xfr_sign(&server, &w);
 	if (is_signed && (orders & ORDER_CORRUPT) != 0)
-		octets[w.pos - 7] ^= 1;
-	if (!is_signed && !xfr_sign_cover(&server, octets, len))
+		bytes[w.pos - 7] ^= 1;
+	if (!is_signed && !xfr_sign_cover(&server, bytes, len))
 		return size;
-	take(octets, is_signed ? w.pos : len,
+	take(bytes, is_signed ? w.pos : len,
 	    !is_signed || (orders & ORDER_CORRUPT) == 0);
 	return HEAD_OCTETS + len;
 }

@@ -265,7 +265,7 @@ identify(struct zone_update *u, unsigned op)
 }
 
 static size_t
-write_msg(struct op *op, uint8_t octets[MSG_OCTETS])
+write_msg(struct op *op, uint8_t data[MSG_OCTETS])
 {
 	const struct conf_tsig *key = &world.conf.clients[op->key].tsig;
 	struct tsig_params p = {.key = &key->name,
@@ -276,7 +276,7 @@ write_msg(struct op *op, uint8_t octets[MSG_OCTETS])
 	    .fudge_s = TSIG_FUDGE_S};
 	struct wr w;
 
-	wr_init(&w, octets, MSG_OCTETS);
+	wr_init(&w, data, MSG_OCTETS);
 	if (op->update.nrrs > 0) {
 		zone_write_update(&w, &op->update);
 	} else {
@@ -295,7 +295,7 @@ write_msg(struct op *op, uint8_t octets[MSG_OCTETS])
 
 /* The RCODE of an answer, which has to be authentic. */
 static enum rcode
-read_answer(unsigned op, const uint8_t *octets, size_t len)
+read_answer(unsigned op, const uint8_t *data, size_t len)
 {
 	const struct conf_tsig *key =
 	    &world.conf.clients[clients.ops[op]->key].tsig;
@@ -309,10 +309,10 @@ read_answer(unsigned op, const uint8_t *octets, size_t len)
 	struct tsig t;
 	struct msg m;
 
-	must(msg_parse(octets, len, &m) == MSG_OK && m.id == op);
-	must(m.tsig_start != 0 && tsig_parse(octets, len, m.tsig_start, &t));
-	must(tsig_verify(octets, m.tsig_start, &t, &policy) == TSIG_OK);
-	return (enum rcode)DNS_RCODE(octets[3]);
+	must(msg_parse(data, len, &m) == MSG_OK && m.id == op);
+	must(m.tsig_start != 0 && tsig_parse(data, len, m.tsig_start, &t));
+	must(tsig_verify(data, m.tsig_start, &t, &policy) == TSIG_OK);
+	return (enum rcode)DNS_RCODE(data[3]);
 }
 
 /* ---- one step after another */
@@ -328,15 +328,15 @@ travel_us(void)
 static void
 deliver(void *who, uint64_t op)
 {
-	uint8_t octets[MSG_OCTETS];
-	size_t len = write_msg(clients.ops[op], octets);
+	uint8_t data[MSG_OCTETS];
+	size_t len = write_msg(clients.ops[op], data);
 
 	(void)who;
 	daemon_receive(
-	    &daemons[clients.ops[op]->daemon], (unsigned)op, octets, len);
+	    &daemons[clients.ops[op]->daemon], (unsigned)op, data, len);
 	if (percent(net.doubled))
-		daemon_receive(&daemons[clients.ops[op]->daemon], (unsigned)op,
-		    octets, len);
+		daemon_receive(
+		    &daemons[clients.ops[op]->daemon], (unsigned)op, data, len);
 }
 
 static void
@@ -436,9 +436,9 @@ heard(void *who, uint64_t arg)
 }
 
 void
-client_hear(unsigned op, const uint8_t *octets, size_t len)
+client_hear(unsigned op, const uint8_t *data, size_t len)
 {
-	enum rcode rcode = read_answer(op, octets, len);
+	enum rcode rcode = read_answer(op, data, len);
 
 	trace("op %u: rcode %d", op, (int)rcode);
 	judge_response(op, rcode);

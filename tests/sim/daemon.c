@@ -143,14 +143,14 @@ start_child(struct daemon *d, size_t index)
 	    .listen = &d->listen,
 	    .generation = g->number,
 	    .index = index,
-	    .seen = d->seen,
+	    .replay_table = d->seen,
 	    .replay_sets = REPLAY_SETS,
 	    .last_peer = &d->last_peer,
 	    .sync_status = g->status,
 	    .sync_cache = d->cache,
 	    .relays = &g->relays,
 	    .stats_fd = -1,
-	    .lines_fd = -1,
+	    .log_fd = -1,
 	    .msg_fd = fds[0]};
 	g->children[index] = c;
 	process_start(&c->process);
@@ -204,7 +204,7 @@ daemon_start(struct daemon *d)
 	if (d->has_power)
 		return;
 	d->has_power = true;
-	d->seen = process_alloc(replay_shared_octets(REPLAY_SETS));
+	d->seen = process_alloc(replay_shared_size(REPLAY_SETS));
 	d->cache = process_alloc(sizeof(*d->cache));
 	start_generation(d);
 }
@@ -267,12 +267,12 @@ daemon_compare(struct daemon *d)
 }
 
 void
-daemon_receive(struct daemon *d, unsigned op, const uint8_t *octets, size_t len)
+daemon_receive(struct daemon *d, unsigned op, const uint8_t *data, size_t len)
 {
 	const struct listener *l = &d->listen.listeners[0];
 
 	if (d->has_power)
-		host_arrive(l->fds[below((unsigned)l->nfds)], op, octets, len);
+		host_arrive(l->fds[below((unsigned)l->nfds)], op, data, len);
 }
 
 /* ---- faults */

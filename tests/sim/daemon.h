@@ -44,7 +44,7 @@ void daemon_disable(struct daemon *d, uint32_t servers);
 void daemon_compare(struct daemon *d);
 /* Delivers a client's request. */
 void daemon_receive(
-    struct daemon *d, unsigned op, const uint8_t *octets, size_t len);
+    struct daemon *d, unsigned op, const uint8_t *data, size_t len);
 
 /* Faults. A worker that is killed is restarted. */
 void daemon_lose_power(struct daemon *d);

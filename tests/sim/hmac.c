@@ -15,15 +15,15 @@ struct hmac {
 };
 
 static uint64_t
-mix(uint64_t h, const uint8_t *octets, size_t len)
+mix(uint64_t h, const uint8_t *data, size_t len)
 {
 	uint64_t word;
 	size_t n;
 
-	for (; len > 0; octets += n, len -= n) {
+	for (; len > 0; data += n, len -= n) {
 		n = len < sizeof(word) ? len : sizeof(word);
 		word = n;
-		memcpy(&word, octets, n);
+		memcpy(&word, data, n);
 		h = (h ^ word) * UINT64_C(0x9e3779b97f4a7c15);
 		h ^= h >> 29;
 	}
@@ -54,9 +54,9 @@ hmac_begin(struct hmac *h)
 }
 
 bool
-hmac_add(struct hmac *h, const void *octets, size_t len)
+hmac_add(struct hmac *h, const void *data, size_t len)
 {
-	h->sum = mix(h->sum, octets, len);
+	h->sum = mix(h->sum, data, len);
 	return true;
 }
 
@@ -80,7 +80,7 @@ hmac_compute(struct hmac *h, const struct hmac_part *parts, size_t nparts,
 
 	(void)hmac_begin(h);
 	for (i = 0; i < nparts; i++)
-		(void)hmac_add(h, parts[i].octets, parts[i].len);
+		(void)hmac_add(h, parts[i].data, parts[i].len);
 	return hmac_end(h, mac);
 }
 
@@ -95,10 +95,9 @@ hmac_alg_by_text(const char *text)
 }
 
 bool
-hmac_plain_sha256(
-    const void *octets, size_t len, uint8_t digest[HMAC_SHA256_LEN])
+hmac_plain_sha256(const void *data, size_t len, uint8_t digest[HMAC_SHA256_LEN])
 {
-	return EVP_Digest(octets, len, digest, NULL, EVP_sha256(), NULL);
+	return EVP_Digest(data, len, digest, NULL, EVP_sha256(), NULL);
 }
 
 bool

@@ -135,15 +135,15 @@ host_close(int fd)
 
 /* Nobody reads what workers report. */
 ssize_t
-sock_write(int fd, const void *octets, size_t len)
+sock_write(int fd, const void *data, size_t len)
 {
 	if (fd != -1)
-		put(queue_of(fd), net_datagram(octets, len));
+		put(queue_of(fd), net_datagram(data, len));
 	return (ssize_t)len;
 }
 
 ssize_t
-sock_read(int fd, void *octets, size_t len)
+sock_read(int fd, void *data, size_t len)
 {
 	struct queue_ends *q = queue_of(fd);
 	struct datagram *d = take(q);
@@ -152,23 +152,23 @@ sock_read(int fd, void *octets, size_t len)
 		return q->has_ended ? 0 : -1;
 	if (d->len < len)
 		len = d->len;
-	memcpy(octets, d->octets, len);
+	memcpy(data, d->data, len);
 	return (ssize_t)len;
 }
 
 bool
 sock_send_packet(int fd, const struct sock_part *parts, size_t n)
 {
-	static uint8_t octets[BURST_OUT_OCTETS];
+	static uint8_t data[BATCH_OUT_SIZE];
 	size_t len = 0, i;
 
 	for (i = 0; i < n; i++) {
-		must(len + parts[i].len <= sizeof(octets));
+		must(len + parts[i].len <= sizeof(data));
 		if (parts[i].len > 0)
-			memcpy(octets + len, parts[i].octets, parts[i].len);
+			memcpy(data + len, parts[i].data, parts[i].len);
 		len += parts[i].len;
 	}
-	put(queue_of(fd), net_datagram(octets, len));
+	put(queue_of(fd), net_datagram(data, len));
 	return true;
 }
 
@@ -187,7 +187,7 @@ sock_receive_packet(
 
 		if (part > parts[i].len)
 			part = parts[i].len;
-		memcpy(parts[i].octets, d->octets + at, part);
+		memcpy(parts[i].data, d->data + at, part);
 		at += part;
 	}
 	return true;
@@ -202,26 +202,26 @@ host_listen(void)
 }
 
 void
-host_arrive(int fd, unsigned op, const uint8_t *octets, size_t len)
+host_arrive(int fd, unsigned op, const uint8_t *data, size_t len)
 {
-	struct datagram *d = net_datagram(octets, len);
+	struct datagram *d = net_datagram(data, len);
 
 	d->op = op;
 	put(queue_of(fd), d);
 }
 
 int
-host_receive(int fd, struct burst_in *b, struct burst_peer *peers)
+host_receive(int fd, struct batch_in *b, struct batch_peer *peers)
 {
 	struct datagram *d;
 	int n = 0;
 
-	while (n < BURST_MAX && (d = take(queue_of(fd))) != NULL) {
+	while (n < BATCH_MAX && (d = take(queue_of(fd))) != NULL) {
 		must(addr_parse("192.0.2.1", (uint16_t)(CLIENT_PORT + d->op),
 		    &peers[n].remote));
 		peers[n].local = (struct addr){0};
 		peers[n].waited_us = clock_now.now_us - d->sent_us;
-		memcpy(b->octets[n], d->octets, d->len);
+		memcpy(b->data[n], d->data, d->len);
 		b->lens[n++] = d->len;
 	}
 	return n == 0 ? -1 : n;
@@ -229,15 +229,15 @@ host_receive(int fd, struct burst_in *b, struct burst_peer *peers)
 
 int
 host_send(
-    const struct burst_out *b, size_t from, const struct burst_peer *peers)
+    const struct batch_out *b, size_t from, const struct batch_peer *peers)
 {
-	const uint8_t *octets = b->octets;
+	const uint8_t *data = b->data;
 	size_t i;
 
-	for (i = 0; i < b->count; octets += b->lens[i], i++) {
+	for (i = 0; i < b->count; data += b->lens[i], i++) {
 		if (i >= from)
 			client_hear(addr_port(&peers[i].remote) - CLIENT_PORT,
-			    octets, b->lens[i]);
+			    data, b->lens[i]);
 	}
 	return (int)(b->count - from);
 }
@@ -254,10 +254,10 @@ host_send(
 
 NEVER(int, sock_listen_udp, const struct addr *local, bool is_shared)
 NEVER(int, sock_listen_tcp, const struct addr *local)
-NEVER(int, sock_local, int fd, struct addr *out)
+NEVER(int, sock_local_addr, int fd, struct addr *out)
 NEVER(bool, sock_is_listener, int fd, bool *is_tcp)
-NEVER(bool, sock_mend_listener, int fd, bool is_tcp)
-NEVER(int, sock_connect_local, const char *path, int type)
+NEVER(bool, sock_restore_listener, int fd, bool is_tcp)
+NEVER(int, sock_connect_unix, const char *path, int type)
 NEVER(int, sock_accept, int fd, struct addr *from)
 NEVER(int, sock_set_flags, int fd)
-NEVER(int, sock_end_sending, int fd)
+NEVER(int, sock_shutdown_write, int fd)

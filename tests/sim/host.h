@@ -16,15 +16,15 @@ short host_ready(int fd, short events);
 /* A socket that clients send to; whoever polls it reads it. */
 int host_listen(void);
 /* A client's message reaches such a socket. */
-void host_arrive(int fd, unsigned op, const uint8_t *octets, size_t len);
+void host_arrive(int fd, unsigned op, const uint8_t *data, size_t len);
 void host_close(int fd);
 /* Closes the pipes that a process has opened. */
 void host_abandon(const struct process *p);
 /* What nobody has read is gone. */
 void host_drain(int fd);
 
-int host_receive(int fd, struct burst_in *b, struct burst_peer *peers);
+int host_receive(int fd, struct batch_in *b, struct batch_peer *peers);
 int host_send(
-    const struct burst_out *b, size_t from, const struct burst_peer *peers);
+    const struct batch_out *b, size_t from, const struct batch_peer *peers);
 
 #endif

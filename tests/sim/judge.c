@@ -401,7 +401,7 @@ acknowledge(struct op_state *o)
 		}
 	}
 	SERVERS_FOREACH (s, zone)
-		o->is_partial |= !targets_have(o->applied, s->index);
+		o->is_partial |= !targets_contain(o->applied, s->index);
 	/* These change what "all" means. */
 	if (world_has(FAULT_DISABLED) || world_has(FAULT_NEW))
 		required = nsteady < required ? (unsigned)larger(nsteady, 1)
@@ -641,7 +641,7 @@ check_plain(const struct conn *c, const struct op_state *o)
 	/* A datagram may be a duplicate of one that has had its response. */
 	if (c->is_udp &&
 	    (world.faults != 1u << FAULT_NETWORK || u->nprereqs > 0 ||
-		targets_have(o->applied, c->server->index)))
+		targets_contain(o->applied, c->server->index)))
 		return;
 	if (!c->is_open || c->sent_us + SECOND / 2 < clock_now.now_us ||
 	    !daemon_is_steady(&daemons[o->op->daemon], o->op->start_us))

@@ -35,14 +35,14 @@ log_record(const char *text)
 }
 
 bool
-log_is_on(enum log_level level)
+log_is_enabled(enum log_level level)
 {
 	(void)level;
 	return true;
 }
 
 bool
-log_rate_due(struct log_rate *rate, uint64_t now_us, unsigned *suppressed)
+log_rate_allow(struct log_rate *rate, uint64_t now_us, unsigned *suppressed)
 {
 	(void)rate;
 	(void)now_us;

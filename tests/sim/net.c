@@ -246,16 +246,16 @@ static void
 grow(struct flow *f)
 {
 	uint32_t size = f->size == 0 ? 512 : 4 * f->size, i;
-	uint8_t *octets = process_alloc(size);
+	uint8_t *data = process_alloc(size);
 
 	for (i = f->read; i < f->written; i++)
-		octets[i & (size - 1)] = f->octets[i & (f->size - 1)];
-	f->octets = octets;
+		data[i & (size - 1)] = f->data[i & (f->size - 1)];
+	f->data = data;
 	f->size = size;
 }
 
 static size_t
-put(struct conn *c, struct flow *f, const uint8_t *octets, size_t len)
+put(struct conn *c, struct flow *f, const uint8_t *data, size_t len)
 {
 	size_t unread = f->written - f->read, i;
 
@@ -264,7 +264,7 @@ put(struct conn *c, struct flow *f, const uint8_t *octets, size_t len)
 	while (unread + len > f->size)
 		grow(f);
 	for (i = 0; i < len; i++)
-		f->octets[(f->written + i) & (f->size - 1)] = octets[i];
+		f->data[(f->written + i) & (f->size - 1)] = data[i];
 	f->written += (uint32_t)len;
 	f->writes[f->nwrites % WRITES].end = f->written;
 	f->writes[f->nwrites++ % WRITES].at_us = clock_now.now_us;
@@ -274,14 +274,14 @@ put(struct conn *c, struct flow *f, const uint8_t *octets, size_t len)
 }
 
 static size_t
-get(struct flow *f, uint8_t *octets, size_t cap)
+get(struct flow *f, uint8_t *data, size_t cap)
 {
 	size_t len = f->arrived - f->read, i;
 
 	if (len > cap)
 		len = cap;
 	for (i = 0; i < len; i++)
-		octets[i] = f->octets[(f->read + i) & (f->size - 1)];
+		data[i] = f->data[(f->read + i) & (f->size - 1)];
 	f->read += (uint32_t)len;
 	return len;
 }
@@ -321,7 +321,7 @@ sock_error(int fd)
 }
 
 ssize_t
-sock_send(int fd, const void *octets, size_t len)
+sock_send(int fd, const void *data, size_t len)
 {
 	struct conn *c = conn_of(fd);
 	size_t n;
@@ -333,7 +333,7 @@ sock_send(int fd, const void *octets, size_t len)
 	/* Sometimes the system takes less. */
 	if (len > 1 && percent(2))
 		len = 1 + below((unsigned)len - 1);
-	n = put(c, &c->up, octets, len);
+	n = put(c, &c->up, data, len);
 	if (n > 0 && c->server->cuts > 0 && percent(c->server->cuts)) {
 		trace(
 		    "  this connection to target %u is cut", c->server->index);
@@ -345,10 +345,10 @@ sock_send(int fd, const void *octets, size_t len)
 }
 
 ssize_t
-sock_receive(int fd, void *octets, size_t cap)
+sock_receive(int fd, void *data, size_t cap)
 {
 	struct conn *c = conn_of(fd);
-	size_t n = get(&c->down, octets, cap);
+	size_t n = get(&c->down, data, cap);
 
 	if (n > 0)
 		return (ssize_t)n;
@@ -384,7 +384,7 @@ sock_close(int fd)
 }
 
 void
-sock_close_now(int fd)
+sock_abort(int fd)
 {
 	leave(conn_of(fd), FLOW_RESET);
 }
@@ -443,8 +443,8 @@ net_is_used(const struct conn *c, const struct server *s)
 static size_t
 next_len(const struct flow *f)
 {
-	return (size_t)f->octets[f->read & (f->size - 1)] << 8 |
-	       f->octets[(f->read + 1) & (f->size - 1)];
+	return (size_t)f->data[f->read & (f->size - 1)] << 8 |
+	       f->data[(f->read + 1) & (f->size - 1)];
 }
 
 bool
@@ -457,7 +457,7 @@ net_has_message(const struct conn *c)
 }
 
 size_t
-net_take(struct conn *c, uint8_t *octets, size_t cap)
+net_take(struct conn *c, uint8_t *data, size_t cap)
 {
 	size_t len;
 	unsigned i;
@@ -469,7 +469,7 @@ net_take(struct conn *c, uint8_t *octets, size_t cap)
 	if (c->up.written - c->up.read == FLOW_OCTETS)
 		wake(c);
 	c->up.read += 2;
-	(void)get(&c->up, octets, len);
+	(void)get(&c->up, data, len);
 	for (i = c->up.nwrites; i > 0 && i + WRITES > c->up.nwrites; i--) {
 		if (c->up.writes[(i - 1) % WRITES].end < c->up.read)
 			break;
@@ -479,14 +479,14 @@ net_take(struct conn *c, uint8_t *octets, size_t cap)
 }
 
 void
-net_answer(struct conn *c, const uint8_t *octets, size_t len)
+net_answer(struct conn *c, const uint8_t *data, size_t len)
 {
 	uint8_t prefix[2] = {(uint8_t)(len >> 8), (uint8_t)len};
 
 	if (c->is_gone || !c->is_open)
 		return;
 	must(put(c, &c->down, prefix, 2) == 2);
-	must(put(c, &c->down, octets, len) == len);
+	must(put(c, &c->down, data, len) == len);
 }
 
 void
@@ -545,13 +545,13 @@ net_cut(struct conn *c)
 /* ---- datagrams */
 
 struct datagram *
-net_datagram(const void *octets, size_t len)
+net_datagram(const void *data, size_t len)
 {
 	struct datagram *d = process_alloc(sizeof(*d) + len);
 
 	d->sent_us = clock_now.now_us;
 	d->len = len;
-	memcpy(d->octets, octets, len);
+	memcpy(d->data, data, len);
 	return d;
 }
 
@@ -591,14 +591,14 @@ datagram_down(void *who, uint64_t arg)
 }
 
 static void
-transmit(struct conn *c, const uint8_t *octets, size_t len,
+transmit(struct conn *c, const uint8_t *data, size_t len,
     void (*arrives)(void *, uint64_t))
 {
 	unsigned copies = percent(net.lost) ? 0 : 1u + percent(net.doubled);
 
 	while (copies-- > 0) {
 		uint64_t at_us = clock_now.now_us + delay();
-		struct datagram *d = net_datagram(octets, len);
+		struct datagram *d = net_datagram(data, len);
 
 		d->conn = c;
 		if (percent(net.late))
@@ -608,15 +608,15 @@ transmit(struct conn *c, const uint8_t *octets, size_t len,
 }
 
 void
-net_answer_udp(struct conn *c, const uint8_t *octets, size_t len)
+net_answer_udp(struct conn *c, const uint8_t *data, size_t len)
 {
-	transmit(c, octets, len, datagram_down);
+	transmit(c, data, len, datagram_down);
 }
 
-const size_t burst_max = BURST_MAX;
+const size_t batch_max = BATCH_MAX;
 
 int
-burst_receive(int fd, struct burst_in *b, struct burst_peer *peers)
+batch_receive(int fd, struct batch_in *b, struct batch_peer *peers)
 {
 	struct conn *c;
 	int n = 0;
@@ -628,11 +628,11 @@ burst_receive(int fd, struct burst_in *b, struct burst_peer *peers)
 		errno = sock_error(fd);
 		return -1;
 	}
-	while (c->received != NULL && n < BURST_MAX) {
+	while (c->received != NULL && n < BATCH_MAX) {
 		struct datagram *d = c->received;
 
 		c->received = d->next;
-		memcpy(b->octets[n], d->octets, d->len);
+		memcpy(b->data[n], d->data, d->len);
 		b->lens[n++] = d->len;
 	}
 	if (n == 0)
@@ -641,10 +641,10 @@ burst_receive(int fd, struct burst_in *b, struct burst_peer *peers)
 }
 
 int
-burst_send(
-    int fd, struct burst_out *b, size_t from, const struct burst_peer *peers)
+batch_send(
+    int fd, struct batch_out *b, size_t from, const struct batch_peer *peers)
 {
-	const uint8_t *octets = b->octets;
+	const uint8_t *data = b->data;
 	struct conn *c;
 	size_t i;
 
@@ -660,10 +660,10 @@ burst_send(
 		return -1;
 	}
 	for (i = 0; i < from; i++)
-		octets += b->lens[i];
+		data += b->lens[i];
 	for (; i < b->count; i++) {
-		transmit(c, octets, b->lens[i], datagram_up);
-		octets += b->lens[i];
+		transmit(c, data, b->lens[i], datagram_up);
+		data += b->lens[i];
 	}
 	return (int)(b->count - from);
 }
@@ -671,7 +671,7 @@ burst_send(
 /* ---- what is left of sock.h */
 
 void
-sock_confirm_at_once(int fd)
+sock_quickack(int fd)
 {
 	(void)fd;
 }

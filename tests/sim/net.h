@@ -50,7 +50,7 @@ struct flow {
 	enum flow_end sent_end;
 	enum flow_end end; /* as the reader knows it */
 	uint32_t size; /* of the ring buffer: a power of two, or 0 */
-	uint8_t *octets;
+	uint8_t *data;
 };
 
 struct datagram {
@@ -59,7 +59,7 @@ struct datagram {
 	unsigned op; /* the client's message that it is */
 	uint64_t sent_us;
 	size_t len;
-	uint8_t octets[];
+	uint8_t data[];
 };
 
 struct server;
@@ -105,10 +105,10 @@ void net_abandon(const struct process *p, bool has_power);
 void net_resume(struct server *s, uint64_t was_down_us);
 
 /* For the server: the next whole message; its length, or 0. */
-size_t net_take(struct conn *c, uint8_t *octets, size_t cap);
+size_t net_take(struct conn *c, uint8_t *data, size_t cap);
 bool net_has_message(const struct conn *c);
-void net_answer(struct conn *c, const uint8_t *octets, size_t len);
-void net_answer_udp(struct conn *c, const uint8_t *octets, size_t len);
+void net_answer(struct conn *c, const uint8_t *data, size_t len);
+void net_answer_udp(struct conn *c, const uint8_t *data, size_t len);
 /* The server ends it; how: FLOW_CLOSED or FLOW_RESET. */
 void net_close(struct conn *c, enum flow_end how);
 /* Is it a connection to this server that is in use? */
@@ -116,6 +116,6 @@ bool net_is_used(const struct conn *c, const struct server *s);
 /* In the middle of what is under way, for both. */
 void net_cut(struct conn *c);
 /* Returns a copy that lasts until the end of the run. */
-struct datagram *net_datagram(const void *octets, size_t len);
+struct datagram *net_datagram(const void *data, size_t len);
 
 #endif

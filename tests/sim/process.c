@@ -417,9 +417,9 @@ wall_s(void)
 }
 
 void
-arc4random_buf(void *octets, size_t len)
+arc4random_buf(void *data, size_t len)
 {
-	uint8_t *p = octets;
+	uint8_t *p = data;
 
 	for (; len > 0; len--)
 		*p++ = (uint8_t)draw();

@@ -41,10 +41,10 @@ server_serves(const struct server *s, unsigned zone)
 
 /* ---- one request */
 
-struct request {
+struct server_request {
 	struct conn *conn;
 	const struct conf_tsig *key;
-	const uint8_t *octets;
+	const uint8_t *data;
 	struct msg msg;
 	struct mac mac;
 	bool is_signed; /* the response */
@@ -53,17 +53,17 @@ struct request {
 };
 
 static void
-begin_response(struct request *r)
+begin_response(struct server_request *r)
 {
-	static uint8_t octets[DNS_MSG_OCTETS_MAX];
+	static uint8_t data[DNS_MSG_MAX];
 
-	wr_init(&r->response, octets, sizeof(octets));
-	wr_octets(&r->response, r->octets, r->msg.zone_end);
-	memset(octets + 6, 0, 6);
+	wr_init(&r->response, data, sizeof(data));
+	wr_bytes(&r->response, r->data, r->msg.zone_end);
+	memset(data + 6, 0, 6);
 }
 
 static void
-respond(struct request *r, enum rcode rcode, unsigned nanswers)
+respond(struct server_request *r, enum rcode rcode, unsigned nresponses)
 {
 	const struct server *s = r->conn->server;
 	struct tsig_params p = {.key = &r->key->name,
@@ -79,12 +79,12 @@ respond(struct request *r, enum rcode rcode, unsigned nanswers)
 	wr_patch_u16(w, 2,
 	    DNS_FLAG_QR | DNS_FLAG_AA |
 		DNS_OPCODE_FLAGS(DNS_OPCODE(r->msg.flags)) | rcode);
-	wr_patch_u16(w, 6, nanswers);
+	wr_patch_u16(w, 6, nresponses);
 	if (r->stream.hmac != NULL) {
 		tsig_stream_write(&r->stream, w, &p);
 	} else if (r->is_signed) {
 		tsig_write(w, &p, &sent);
-		tsig_stream_init_own(&r->stream, s->hmac, &sent);
+		tsig_stream_init_sign(&r->stream, s->hmac, &sent);
 	}
 	must(wr_ok(w));
 	if (r->conn->is_udp)
@@ -95,7 +95,7 @@ respond(struct request *r, enum rcode rcode, unsigned nanswers)
 
 /* The names come in any order, in several messages. */
 static void
-transfer(struct request *r, unsigned zone)
+transfer(struct server_request *r, unsigned zone)
 {
 	const struct server *s = r->conn->server;
 	const struct zone *z = &s->zones[zone];
@@ -123,7 +123,7 @@ transfer(struct request *r, unsigned zone)
 }
 
 static enum rcode
-update(const struct conn *c, const uint8_t *octets, const struct msg *m)
+update(const struct conn *c, const uint8_t *data, const struct msg *m)
 {
 	struct server *s = c->server;
 	struct zone_update u;
@@ -134,7 +134,7 @@ update(const struct conn *c, const uint8_t *octets, const struct msg *m)
 
 	(void)zone_find(&m->zone, &zone);
 	after = s->zones[zone];
-	rcode = zone_apply(&after, world.flavour, octets, m, &u);
+	rcode = zone_apply(&after, world.flavour, data, m, &u);
 	for (i = u.nprereqs; i < u.nrrs && rcode == RCODE_NOERROR; i++) {
 		if (s->refuses_aaaa && u.rrs[i].rrset == RRSET_AAAA)
 			rcode = RCODE_REFUSED;
@@ -156,7 +156,7 @@ update(const struct conn *c, const uint8_t *octets, const struct msg *m)
 
 /* Returns false if the signature has expired. */
 static bool
-verify(struct request *r, size_t len)
+verify(struct server_request *r, size_t len)
 {
 	const struct server *s = r->conn->server;
 	struct tsig_policy policy = {.hmac = s->hmac,
@@ -170,38 +170,37 @@ verify(struct request *r, size_t len)
 	must(r->key->is_unsigned == (start == 0));
 	if (r->key->is_unsigned)
 		return true;
-	must(tsig_parse(r->octets, len, start, &t));
+	must(tsig_parse(r->data, len, start, &t));
 	must(name_eq(&t.key, &r->key->name));
 	r->mac.len = (uint8_t)t.mac_len;
-	memcpy(r->mac.octets, t.mac, t.mac_len);
-	result = tsig_verify(r->octets, start, &t, &policy);
+	memcpy(r->mac.data, t.mac, t.mac_len);
+	result = tsig_verify(r->data, start, &t, &policy);
 	must(result == TSIG_OK || result == TSIG_BADTIME);
 	return r->is_signed = result == TSIG_OK;
 }
 
 static void
-freeze(struct conn *c, const uint8_t *octets, size_t len)
+freeze(struct conn *c, const uint8_t *data, size_t len)
 {
 	struct datagram **last = &c->server->frozen;
 
 	while (*last != NULL)
 		last = &(*last)->next;
-	*last = net_datagram(octets, len);
+	*last = net_datagram(data, len);
 	(*last)->conn = c;
 	(*last)->sent_us = c->sent_us;
 }
 
 static void
-handle(struct conn *c, const uint8_t *octets, size_t len)
+handle(struct conn *c, const uint8_t *data, size_t len)
 {
 	const struct server *s = c->server;
-	struct request r = {.conn = c,
-	    .key = &world.conf.targets[s->index].tsig,
-	    .octets = octets};
+	struct server_request r = {
+	    .conn = c, .key = &world.conf.targets[s->index].tsig, .data = data};
 	unsigned zone, name, count;
 	enum rcode rcode;
 
-	must(msg_parse(octets, len, &r.msg) == MSG_OK);
+	must(msg_parse(data, len, &r.msg) == MSG_OK);
 	begin_response(&r);
 	if (!verify(&r, len))
 		return;
@@ -226,9 +225,9 @@ handle(struct conn *c, const uint8_t *octets, size_t len)
 		r.is_signed &= s->signs_refusals;
 		respond(&r, s->refusal, 0);
 	} else if (s->states[zone] == ZONE_FROZEN) {
-		freeze(c, octets, len);
+		freeze(c, data, len);
 	} else {
-		respond(&r, update(c, octets, &r.msg), 0);
+		respond(&r, update(c, data, &r.msg), 0);
 	}
 }
 
@@ -257,7 +256,7 @@ orphan_us(const struct conn *c)
 static void
 served(void *who, uint64_t arg)
 {
-	static uint8_t octets[FLOW_OCTETS];
+	static uint8_t data[FLOW_OCTETS];
 	struct conn *c = who;
 	size_t len;
 
@@ -265,9 +264,9 @@ served(void *who, uint64_t arg)
 	c->is_served = false;
 	if (c->is_gone || !c->server->is_running || c->server->is_stopped)
 		return;
-	len = net_take(c, octets, sizeof(octets));
+	len = net_take(c, data, sizeof(data));
 	if (len > 0)
-		handle(c, octets, len);
+		handle(c, data, len);
 	c->used_us = clock_now.now_us;
 	serve(c);
 }
@@ -321,7 +320,7 @@ served_datagram(void *who, uint64_t arg)
 	}
 	d->conn->sent_us = d->sent_us;
 	if (s->is_running)
-		handle(d->conn, d->octets, d->len);
+		handle(d->conn, d->data, d->len);
 }
 
 void
@@ -399,9 +398,9 @@ server_thaw(struct server *s)
 
 	memset(s->states, 0, sizeof(s->states));
 	for (d = s->frozen; d != NULL; d = d->next) {
-		must(msg_parse(d->octets, d->len, &m) == MSG_OK);
+		must(msg_parse(d->data, d->len, &m) == MSG_OK);
 		d->conn->sent_us = d->sent_us;
-		(void)update(d->conn, d->octets, &m);
+		(void)update(d->conn, d->data, &m);
 	}
 	s->frozen = NULL;
 }

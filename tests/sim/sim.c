@@ -157,8 +157,8 @@ choose_conf(void)
 	unsigned zone;
 
 	c->workers = percent(60) ? 1 : 1 + below(WORKERS_MAX);
-	c->updates_in_hand = 64;
-	c->tcp_clients = c->refusals_per_source = 1;
+	c->max_inflight_updates = 64;
+	c->max_tcp_clients = c->rate_limit = 1;
 	c->ntargets = world.nservers - world_has(FAULT_NEW);
 	c->client_deadline_ms = 400;
 	c->require_confirmation =

@@ -29,9 +29,9 @@ prepend(struct name *out, const char *label, const struct name *parent)
 {
 	size_t len = strlen(label);
 
-	out->octets[0] = (uint8_t)len;
-	memcpy(out->octets + 1, label, len);
-	memcpy(out->octets + 1 + len, parent->octets, parent->len);
+	out->data[0] = (uint8_t)len;
+	memcpy(out->data + 1, label, len);
+	memcpy(out->data + 1 + len, parent->data, parent->len);
 	out->len = (uint8_t)(1 + len + parent->len);
 }
 
@@ -41,7 +41,7 @@ hash_label(const struct name *name, char label[25])
 	uint8_t md[EVP_MAX_MD_SIZE];
 	unsigned bit;
 
-	must(EVP_Digest(name->octets, name->len, md, NULL, EVP_sha256(), NULL));
+	must(EVP_Digest(name->data, name->len, md, NULL, EVP_sha256(), NULL));
 	for (bit = 0; bit < 120; bit += 5) {
 		unsigned pair = (unsigned)md[bit / 8] << 8 | md[bit / 8 + 1];
 
@@ -86,7 +86,7 @@ zone_name(unsigned zone, unsigned name)
 static bool
 is_identical(const struct name *a, const struct name *b)
 {
-	return a->len == b->len && memcmp(a->octets, b->octets, a->len) == 0;
+	return a->len == b->len && memcmp(a->data, b->data, a->len) == 0;
 }
 
 unsigned
@@ -96,7 +96,8 @@ zone_find(const struct name *owner, unsigned *zone)
 	unsigned name = 0;
 
 	name_lower(&lower);
-	for (*zone = 0; !name_is_under(owner, &owners[*zone][APEX]); ++*zone)
+	for (*zone = 0; !name_is_subdomain(owner, &owners[*zone][APEX]);
+	     ++*zone)
 		must(*zone + 1 < ZONES);
 	while (name < UNKNOWN && !is_identical(&lower, &owners[*zone][name]))
 		name++;
@@ -179,13 +180,13 @@ set_stamp(struct zone_node *node, const struct name *rdata)
 static void
 set_marker(struct zone *z, const struct name *rdata)
 {
-	char text[NAME_OCTETS_MAX] = "";
+	char text[NAME_LEN_MAX] = "";
 
 	z->marker = *rdata;
 	z->synced = z->purged = 0;
 	if (rdata->len == 0)
 		return;
-	memcpy(text, rdata->octets + 1, rdata->len - 1u);
+	memcpy(text, rdata->data + 1, rdata->len - 1u);
 	must(strlen(text) == 9 + 4 * 17 &&
 	     sscanf(text, "ddns-mux1 %*s %" SCNx64 " %" SCNx64, &z->synced,
 		 &z->purged) == 2);
@@ -211,13 +212,13 @@ static void
 write_name(struct wr *w, const struct name *name)
 {
 	size_t apex_len = owners[0][APEX].len;
-	size_t len = strlen((char *)w->base + DNS_HEADER_OCTETS) + 1;
+	size_t len = strlen((char *)w->base + DNS_HEADER_LEN) + 1;
 	size_t start = w->pos;
 
-	wr_octets(w, name->octets, name->len - apex_len);
-	wr_u16(w, POINTER | (unsigned)(DNS_HEADER_OCTETS + len - apex_len));
+	wr_bytes(w, name->data, name->len - apex_len);
+	wr_u16(w, POINTER | (unsigned)(DNS_HEADER_LEN + len - apex_len));
 	must(wr_ok(w));
-	if (name->octets[1] == 'h' && percent(20))
+	if (name->data[1] == 'h' && percent(20))
 		w->base[start + 1] = 'H';
 }
 
@@ -240,7 +241,7 @@ write_rdata(struct wr *w, unsigned rrset, unsigned value)
 	unsigned len = rrset == RRSET_AAAA ? 16 : 4;
 
 	wr_u16(w, has_target(rrset) ? len + 2 : len);
-	wr_octets(w, label, len);
+	wr_bytes(w, label, len);
 	if (has_target(rrset))
 		write_name(w, &owners[0][APEX]);
 }
@@ -282,7 +283,7 @@ zone_write_soa(struct wr *w, const struct zone *z, unsigned zone)
 	write_name(w, &owners[zone][APEX]);
 	write_name(w, &owners[zone][APEX]);
 	wr_u32(w, z->serial);
-	wr_octets(w, timers, sizeof(timers));
+	wr_bytes(w, timers, sizeof(timers));
 	return 1;
 }
 
@@ -300,7 +301,7 @@ write_rrset(struct wr *w, const struct name *owner, const struct zone *z,
 			return 0;
 		write_head(w, owner, types[rrset].code, CLASS_IN, 1);
 		wr_u16(w, rdata->len);
-		wr_octets(w, rdata->octets, rdata->len);
+		wr_bytes(w, rdata->data, rdata->len);
 		return 1;
 	}
 	set = z->nodes[name].rrsets[rrset];
@@ -337,7 +338,7 @@ zone_write_name(
 
 		write_head(w, &owners[zone][name], TYPE_RRSIG, CLASS_IN, 60);
 		wr_u16(w, sizeof(fields) + 4);
-		wr_octets(w, fields, sizeof(fields));
+		wr_bytes(w, fields, sizeof(fields));
 		wr_u32(w, (uint32_t)draw());
 		count++;
 	}
@@ -381,7 +382,7 @@ zone_write_answer(
 static void
 read_rr(struct rd *r, unsigned zone, struct zone_rr *out, struct name *rdata)
 {
-	const uint8_t *p = rdata->octets;
+	const uint8_t *p = rdata->data;
 	unsigned found;
 	struct rr rr;
 
@@ -396,13 +397,13 @@ read_rr(struct rd *r, unsigned zone, struct zone_rr *out, struct name *rdata)
 	if (has_target(out->rrset))
 		name_read(&rr.rdata, rdata);
 	else
-		memcpy(rdata->octets, rd_octets(&rr.rdata, rdata->len),
-		    rdata->len);
+		memcpy(
+		    rdata->data, rd_bytes(&rr.rdata, rdata->len), rdata->len);
 	must(rd_at_end(&rr.rdata) && rr.class != CLASS_ANY);
 	if (out->name >= NAMES)
 		return;
 	must(p[0] == 3 && (!has_target(out->rrset) ||
-			      name_is_under(rdata, &owners[zone][APEX])));
+			      name_is_subdomain(rdata, &owners[zone][APEX])));
 	out->value =
 	    (uint16_t)((p[1] - 'a') * 256 + (p[2] - 'a') * 16 + p[3] - 'a');
 }
@@ -548,7 +549,7 @@ change(struct zone *z, enum zone_flavour flavour, const struct zone_rr *rrs,
 }
 
 enum rcode
-zone_apply(struct zone *z, enum zone_flavour flavour, const uint8_t *octets,
+zone_apply(struct zone *z, enum zone_flavour flavour, const uint8_t *data,
     const struct msg *m, struct zone_update *u)
 {
 	static struct zone_rr rrs[ZONE_RRS_MAX];
@@ -561,7 +562,7 @@ zone_apply(struct zone *z, enum zone_flavour flavour, const uint8_t *octets,
 	must(zone_find(&m->zone, &u->zone) == APEX);
 	u->op = NO_OP;
 	u->nprereqs = u->nrrs = 0;
-	rd_init(&r, octets, m->additional_start);
+	rd_init(&r, data, m->additional_start);
 	r.pos = m->prereq_start;
 	for (i = 0; !rd_at_end(&r); i++) {
 		struct zone_rr *rr = &rrs[i];

@@ -102,7 +102,7 @@ void zone_write_update(struct wr *w, const struct zone_update *u);
 enum rcode zone_check(const struct zone *z, const struct zone_update *u);
 /* Parses an UPDATE into u, and applies it if its prerequisites hold. */
 enum rcode zone_apply(struct zone *z, enum zone_flavour flavour,
-    const uint8_t *octets, const struct msg *m, struct zone_update *u);
+    const uint8_t *data, const struct msg *m, struct zone_update *u);
 
 /* These append records behind a question in the zone, and return how many. */
 unsigned zone_write_soa(struct wr *w, const struct zone *z, unsigned zone);

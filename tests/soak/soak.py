@@ -167,9 +167,9 @@ class Soak:
         self.synced = SyncedZone(stack)
         self.faults, self.started = faults, time.monotonic()
         self.settings = dict(
-            workers=WORKERS, control_socket=True, updates_in_hand=IN_HAND,
+            workers=WORKERS, control_socket=True, max_inflight_updates=IN_HAND,
             client_deadline_ms=int(CLIENT_DEADLINE_S * 1000),
-            sync_zones=[ZONE], replay_cache=16384, tcp_clients_per_source=100)
+            sync_zones=[ZONE], replay_cache_size=16384, max_tcp_clients_per_source=100)
         self.accounts = []  # at the beginning and at the end of the calm
         self.daemon = mux.Mux(self._groups(), KEYS, options=(),
                               **self.settings)
@@ -185,7 +185,7 @@ class Soak:
         groups = self._groups()
         rng.shuffle(groups)
         self.daemon.rewrite(groups, KEYS, **{
-            **self.settings, "tcp_clients": rng.randrange(80, 121)})
+            **self.settings, "max_tcp_clients": rng.randrange(80, 121)})
 
     def now(self):
         return time.monotonic() - self.started

@@ -75,30 +75,30 @@ hex_octets(const char *hex, uint8_t *out, size_t cap)
 /* A copy on the heap of exactly len octets, so that the address sanitizer
  * sees every read behind it. To be freed. */
 static inline uint8_t *
-octets_dup(const void *octets, size_t len)
+octets_dup(const void *data, size_t len)
 {
 	uint8_t *copy = malloc(len > 0 ? len : 1);
 
 	if (copy == NULL)
 		fail_msg("no memory");
 	else if (len > 0)
-		memcpy(copy, octets, len);
+		memcpy(copy, data, len);
 	return copy;
 }
 
 /* One line of the diff: up to 16 octets, the differing ones in []. */
 static inline void
-hex_diff_line(const char *sign, size_t at, const uint8_t *octets, size_t len,
+hex_diff_line(const char *sign, size_t at, const uint8_t *data, size_t len,
     const uint8_t *other, size_t other_len)
 {
 	char line[128];
 	size_t i, n = 0;
 
 	for (i = at; i < at + 16 && i < len; i++) {
-		bool same = i < other_len && octets[i] == other[i];
+		bool same = i < other_len && data[i] == other[i];
 
 		n += (size_t)snprintf(line + n, sizeof(line) - n,
-		    same ? " %02x " : "[%02x]", octets[i]);
+		    same ? " %02x " : "[%02x]", data[i]);
 	}
 	line[n] = '\0';
 	print_error("%s %04zx %s\n", sign, at, line);

@@ -58,12 +58,12 @@ build_long_name(size_t len, struct name *n)
 
 		if (left == 65)
 			label = 30;
-		n->octets[at] = (uint8_t)label;
-		memset(n->octets + at + 1, 'a', label);
+		n->data[at] = (uint8_t)label;
+		memset(n->data + at + 1, 'a', label);
 		at += label + 1;
 		left -= label + 1;
 	}
-	memcpy(n->octets + at, "\004test", 6);
+	memcpy(n->data + at, "\004test", 6);
 	n->len = (uint8_t)len;
 }
 
@@ -159,14 +159,14 @@ struct seal {
 	}
 
 struct build_out {
-	uint8_t *octets;
+	uint8_t *data;
 	size_t len;
 };
 
 static inline void
-build_put(struct build_out *o, const void *octets, size_t len)
+build_put(struct build_out *o, const void *data, size_t len)
 {
-	memcpy(o->octets + o->len, octets, len);
+	memcpy(o->data + o->len, data, len);
 	o->len += len;
 }
 
@@ -174,26 +174,26 @@ static inline void
 build_uint(struct build_out *o, uint64_t v, unsigned len)
 {
 	while (len-- > 0)
-		o->octets[o->len++] = (uint8_t)(v >> (8 * len));
+		o->data[o->len++] = (uint8_t)(v >> (8 * len));
 }
 
 static inline unsigned
-build_u16_at(const uint8_t *octets, size_t at)
+build_u16_at(const uint8_t *data, size_t at)
 {
-	return (unsigned)octets[at] << 8 | octets[at + 1];
+	return (unsigned)data[at] << 8 | data[at + 1];
 }
 
 static inline void
-build_patch(uint8_t *octets, size_t at, unsigned v)
+build_patch(uint8_t *data, size_t at, unsigned v)
 {
-	octets[at] = (uint8_t)(v >> 8);
-	octets[at + 1] = (uint8_t)v;
+	data[at] = (uint8_t)(v >> 8);
+	data[at + 1] = (uint8_t)v;
 }
 
 static inline void
 build_hex(struct build_out *o, const char *hex)
 {
-	o->len += hex_octets(hex, o->octets + o->len, 1024);
+	o->len += hex_octets(hex, o->data + o->len, 1024);
 }
 
 /* An update with one opaque record, len octets before its additional. */
@@ -203,7 +203,7 @@ build_large(struct build_out *o, size_t len)
 	o->len = 0;
 	build_hex(o, "beef2800 0001000000010000" ZONE "c00c ff000001 0000003c");
 	build_uint(o, len - o->len - 2, 2);
-	memset(o->octets + o->len, 0xc0, len - o->len);
+	memset(o->data + o->len, 0xc0, len - o->len);
 	o->len = len;
 }
 
@@ -225,27 +225,27 @@ static inline void
 build_digest_input(struct build_out *d, const struct build_out *msg,
     const struct seal *s, const struct mac *request)
 {
-	unsigned id = build_u16_at(msg->octets, 0);
+	unsigned id = build_u16_at(msg->data, 0);
 	struct name key, alg;
 
 	d->len = 0;
 	if (request != NULL && request->len > 0) {
 		build_uint(d, request->len, 2);
-		build_put(d, request->octets, request->len);
+		build_put(d, request->data, request->len);
 	}
 	build_uint(
 	    d, s->is_header_id_hashed ? id : id + (unsigned)s->id_off, 2);
-	build_put(d, msg->octets + 2, 8);
+	build_put(d, msg->data + 2, 8);
 	build_uint(
-	    d, build_u16_at(msg->octets, 10) + (unsigned)s->arcount_off, 2);
-	build_put(d, msg->octets + 12, msg->len - 12);
+	    d, build_u16_at(msg->data, 10) + (unsigned)s->arcount_off, 2);
+	build_put(d, msg->data + 12, msg->len - 12);
 	build_seal_names(s, &key, &alg);
 	name_lower(&key);
 	name_lower(&alg);
-	build_put(d, key.octets, key.len);
+	build_put(d, key.data, key.len);
 	build_uint(d, s->is_class_in_hashed ? CLASS_IN : CLASS_ANY, 2);
 	build_uint(d, s->ttl_hashed, 4);
-	build_put(d, alg.octets, alg.len);
+	build_put(d, alg.data, alg.len);
 	build_uint(d, (uint64_t)(BUILD_NOW + s->time_off), 6);
 	build_uint(d, (uint64_t)(300 + s->fudge_off), 2);
 	build_uint(d, s->error, 2);
@@ -267,12 +267,12 @@ build_mac(const struct build_out *msg, const struct seal *s,
 	build_secret(s->other_secret, secret);
 	build_digest_input(&d, msg, s, request);
 	assert_non_null(HMAC(EVP_get_digestbyname(alg->md), secret,
-	    sizeof(secret), d.octets, d.len, mac->octets, NULL));
+	    sizeof(secret), d.data, d.len, mac->data, NULL));
 	mac->len = s->mac_len == 0  ? alg->mac_len
 		   : s->mac_len < 0 ? 0
 				    : (uint8_t)s->mac_len;
 	if (s->is_mac_flipped)
-		mac->octets[mac->len - 1] ^= 1;
+		mac->data[mac->len - 1] ^= 1;
 }
 
 static inline void
@@ -284,12 +284,12 @@ build_seal_rdata(struct build_out *o, const struct seal *s,
 	if (s->alg_hex != NULL)
 		build_hex(o, s->alg_hex);
 	else
-		build_put(o, alg->octets, alg->len);
+		build_put(o, alg->data, alg->len);
 	build_uint(o, (uint64_t)(BUILD_NOW + s->time_off), 6);
 	build_uint(o, (uint64_t)(300 + s->fudge_off), 2);
 	build_uint(o, (uint64_t)(mac->len + s->mac_len_off), 2);
-	build_put(o, mac->octets, mac->len);
-	build_uint(o, build_u16_at(o->octets, 0) + (unsigned)s->id_off, 2);
+	build_put(o, mac->data, mac->len);
+	build_uint(o, build_u16_at(o->data, 0) + (unsigned)s->id_off, 2);
 	build_uint(o, s->error, 2);
 	build_uint(o, other_len + (unsigned)s->other_len_off, 2);
 	build_hex(o, s->other != NULL ? s->other : "");
@@ -311,16 +311,16 @@ build_seal(struct build_out *o, const struct seal *s, const struct mac *request,
 	if (s->key_hex != NULL)
 		build_hex(o, s->key_hex);
 	else
-		build_put(o, key.octets, key.len);
+		build_put(o, key.data, key.len);
 	build_uint(o, TYPE_TSIG, 2);
 	build_uint(o, s->is_class_in ? CLASS_IN : CLASS_ANY, 2);
 	build_uint(o, s->ttl, 4);
 	rdlen_at = o->len;
 	o->len += 2;
 	build_seal_rdata(o, s, &alg, mac);
-	build_patch(o->octets, rdlen_at,
+	build_patch(o->data, rdlen_at,
 	    (unsigned)((int)(o->len - rdlen_at - 2) + s->rdlen_off));
-	build_patch(o->octets, 10, build_u16_at(o->octets, 10) + 1);
+	build_patch(o->data, 10, build_u16_at(o->data, 10) + 1);
 }
 
 /* May this bit be flipped? Case in the names of the TSIG record is no
@@ -336,10 +336,10 @@ build_is_harmless(const struct build_out *o, size_t tsig_start, size_t bit)
 	if (bit % 8 != 5 || at < tsig_start)
 		return false;
 	for (names = 0; names < 2; names++) {
-		for (; o->octets[label] != 0; label += o->octets[label] + 1u) {
-			uint8_t c = o->octets[at] | 0x20;
+		for (; o->data[label] != 0; label += o->data[label] + 1u) {
+			uint8_t c = o->data[at] | 0x20;
 
-			if (at > label && at <= label + o->octets[label])
+			if (at > label && at <= label + o->data[label])
 				return c >= 'a' && c <= 'z';
 		}
 		label += 11;
@@ -349,18 +349,18 @@ build_is_harmless(const struct build_out *o, size_t tsig_start, size_t bit)
 
 /* What verify_message leaves behind for an accepted message. */
 static inline void
-build_inbound(struct client_msg *in, const uint8_t *octets, size_t len)
+build_inbound(struct request *req, const uint8_t *data, size_t len)
 {
-	memset(in, 0, sizeof(*in));
-	in->octets = octets;
-	in->len = len;
-	assert_int_equal(msg_parse(octets, len, &in->msg), MSG_OK);
-	if (in->msg.tsig_start == 0)
+	memset(req, 0, sizeof(*req));
+	req->data = data;
+	req->len = len;
+	assert_int_equal(msg_parse(data, len, &req->msg), MSG_OK);
+	if (req->msg.tsig_start == 0)
 		return;
-	assert_true(tsig_parse(octets, len, in->msg.tsig_start, &in->tsig));
-	in->has_tsig = true;
-	in->request_mac.len = (uint8_t)in->tsig.mac_len;
-	memcpy(in->request_mac.octets, in->tsig.mac, in->tsig.mac_len);
+	assert_true(tsig_parse(data, len, req->msg.tsig_start, &req->tsig));
+	req->has_tsig = true;
+	req->request_mac.len = (uint8_t)req->tsig.mac_len;
+	memcpy(req->request_mac.data, req->tsig.mac, req->tsig.mac_len);
 }
 
 #endif

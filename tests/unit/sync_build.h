@@ -92,7 +92,7 @@ static inline struct rr
 metadata_rr(
     const struct name *name, const struct stamp *s, const struct marker *m)
 {
-	static uint8_t buf[DNS_MSG_OCTETS_MAX];
+	static uint8_t buf[DNS_MSG_MAX];
 	struct name_hash hash;
 	struct builder b;
 	struct msg msg;
@@ -123,7 +123,7 @@ transfer_rr(struct diff *d, size_t target, struct rr rr)
 	wr_u32(&w, rr.ttl);
 	rdata_write_canonical(&w, rr.type, rr.rdata);
 	if (!wr_ok(&w) ||
-	    !diff_add(d, target, &(struct record){.octets = buf, .len = w.pos}))
+	    !diff_add(d, target, &(struct record){.data = buf, .len = w.pos}))
 		abort();
 }
 

@@ -24,18 +24,18 @@ struct xfr_signer {
 };
 
 static inline bool
-xfr_sign_cover(struct xfr_signer *s, const void *octets, size_t len)
+xfr_sign_cover(struct xfr_signer *s, const void *data, size_t len)
 {
 	if (len > XFR_SIGN_MAX - s->covered_len)
 		return false;
-	memcpy(s->covered + s->covered_len, octets, len);
+	memcpy(s->covered + s->covered_len, data, len);
 	s->covered_len += len;
 	return true;
 }
 
 /* MAC and timers of an answer that is not the first. */
 static inline bool
-xfr_sign_mac(struct xfr_signer *s, const struct wr *answer,
+xfr_sign_mac(struct xfr_signer *s, const struct wr *response,
     const struct tsig_params *params, uint8_t mac[HMAC_MAC_MAX])
 {
 	uint8_t timers[8];
@@ -45,7 +45,7 @@ xfr_sign_mac(struct xfr_signer *s, const struct wr *answer,
 	wr_init(&w, timers, sizeof(timers));
 	wr_u48(&w, params->time_signed);
 	wr_u16(&w, params->fudge_s);
-	if (!xfr_sign_cover(s, answer->base, answer->pos) ||
+	if (!xfr_sign_cover(s, response->base, response->pos) ||
 	    !xfr_sign_cover(s, timers, sizeof(timers)))
 		return false;
 	part = (struct hmac_part){s->covered, s->covered_len};
@@ -73,12 +73,12 @@ xfr_sign(struct xfr_signer *s, struct wr *w)
 	if (s->request == NULL) {
 		/* Behind the MAC come Original ID, Error and Other Len. */
 		memcpy(w->base + w->pos - 6 - s->prior.len, mac, s->prior.len);
-		memcpy(s->prior.octets, mac, s->prior.len);
+		memcpy(s->prior.data, mac, s->prior.len);
 	}
 	s->request = NULL;
 	s->covered_len = 0;
 	return xfr_sign_cover(s, len, sizeof(len)) &&
-	       xfr_sign_cover(s, s->prior.octets, s->prior.len);
+	       xfr_sign_cover(s, s->prior.data, s->prior.len);
 }
 
 #endif

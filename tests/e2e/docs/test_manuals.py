@@ -241,7 +241,7 @@ TYPES = {"String": "a string", "Strings": "a string or a list of strings",
          **dict.fromkeys(["Number", "Milliseconds", "Seconds", "Octets",
                           "Bits"], "an integer")}
 UNITS = {"_ms": "Milliseconds", "_s": "Seconds", "_bits": "Bits",
-         "_size": "Octets"}
+         "_cache_size": "Number", "_size": "Octets"}
 
 
 def unit_of(name):

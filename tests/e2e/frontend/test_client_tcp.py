@@ -231,7 +231,7 @@ def alive(clients):
 def test_connections_per_source_are_limited(start, targets, stack):
     """A source may use all free entries, but evicts nobody while it has
     too many unauthenticated connections."""
-    daemon = start(targets("one"), tcp_clients=2 * PER_SOURCE)
+    daemon = start(targets("one"), max_tcp_clients=2 * PER_SOURCE)
 
     def connect(source="127.0.0.8"):
         return stack.enter_context(daemon.tcp_client(source=source))
@@ -244,7 +244,7 @@ def test_connections_per_source_are_limited(start, targets, stack):
 
 def test_connections_queue_while_all_are_busy(start, targets, stack):
     one, = targets("one")
-    daemon, gate = start([one], tcp_clients=2), Gate()
+    daemon, gate = start([one], max_tcp_clients=2), Gate()
     one.reset(gate)
     sent = []
     for i in range(3):
@@ -377,7 +377,7 @@ def test_unauthenticated_clients_cannot_hold_slots(start, targets, stack):
     """Who is in no key's sources is let go at once; who may be a client, and
     has brought nothing signed, gives way to who comes next."""
     key = wire.GOLDEN_KEY.config(sources=["127.0.0.0/28", "::1"])
-    daemon = start(targets("one"), [key], tcp_clients=4,
+    daemon = start(targets("one"), [key], max_tcp_clients=4,
                    listen_tcp=["127.0.0.1:0", "[::1]:0"])
     stranger = stack.enter_context(daemon.tcp_client(source="127.0.0.99"))
     assert stranger.is_closed()
@@ -400,7 +400,7 @@ def test_unauthenticated_clients_cannot_hold_slots(start, targets, stack):
 def test_servfail_is_sent_instead_of_a_drop(start, targets):
     """A replay, a full worker, and a zone without an enabled target."""
     one, = targets("one")
-    daemon = start([one], updates_in_hand=2, control_socket=True)
+    daemon = start([one], max_inflight_updates=2, control_socket=True)
     gate, held = Gate(), update("held")
     one.reset(gate)
     with daemon.udp_client() as other, daemon.tcp_client() as client:

@@ -123,7 +123,7 @@ class Reflected:
 
 def test_garbage_flood_is_rate_limited(start, targets):
     """Refusals are short and few, and signed clients are served."""
-    daemon = start(targets("one"), refusals_per_source=100)
+    daemon = start(targets("one"), rate_limit=100)
     kinds_of_junk = junk()
     with daemon.udp_client(source=FLOODER) as flooder, \
             daemon.udp_client(source=INNOCENT) as client:
@@ -156,7 +156,7 @@ def test_bad_mac_flood_does_not_lock_out_its_source(start, targets):
     """Each is verified: with a limit by source, whoever is named as the
     source of such ones would be shut out. Only answers are limited."""
     one, = targets("one")
-    daemon = start([one], refusals_per_source=100)
+    daemon = start([one], rate_limit=100)
     with daemon.udp_client(source=FLOODER) as flooder, \
             daemon.udp_client(source=FLOODER) as named, \
             daemon.udp_client(source=INNOCENT) as client:
@@ -251,7 +251,7 @@ def flood_of_connections(daemon, stack, sources, each, first=b""):
 
 def test_connection_flood_evicts_idle_connections(start, targets):
     """More of them than anybody may have: idle ones give way."""
-    daemon = start(targets("one"), tcp_clients=20, tcp_clients_per_source=5)
+    daemon = start(targets("one"), max_tcp_clients=20, max_tcp_clients_per_source=5)
     with contextlib.ExitStack() as stack, flat_memory(daemon, 20 * 100):
         for _ in range(TIMES):
             flood_of_connections(daemon, stack, 10, 30)
@@ -266,7 +266,7 @@ def test_connection_flood_evicts_idle_connections(start, targets):
 
 def test_busy_connections_do_not_block_signed_clients(start, targets):
     """They hold their places for 5 seconds, and keep out nobody who signs."""
-    daemon = start(targets("one"), tcp_clients=20, tcp_clients_per_source=5)
+    daemon = start(targets("one"), max_tcp_clients=20, max_tcp_clients_per_source=5)
     with contextlib.ExitStack() as stack:
         flood_of_connections(daemon, stack, 10, 5, b"\0\x80half a message")
         with daemon.udp_client() as client:
@@ -412,7 +412,7 @@ def test_retry_storm_is_absorbed(start, servers):
     What is too much is dropped or left to the next attempt; in the end
     every target has all of it."""
     made, groups = servers
-    daemon = start(groups, updates_in_hand=32, workers=2, replay_cache=1024)
+    daemon = start(groups, max_inflight_updates=32, workers=2, replay_cache_size=1024)
     names = {f"h{i}.{wire.ZONE}." for i in range(150 * TIMES)}
     with flat_memory(daemon, 2 * 33 * 6):
         rounds = storm(daemon, set(names))

@@ -53,7 +53,7 @@ def config_text(targets, keys=(wire.GOLDEN_KEY,), **settings):
         return item if isinstance(item, dict) else item.config()
     base = dict(listen_udp="127.0.0.1:0", listen_tcp="127.0.0.1:0",
                 workers=1, user="", control_socket="", state_dir="",
-                client_deadline_ms=60000, refusals_per_source=1000000)
+                client_deadline_ms=60000, rate_limit=1000000)
     if settings.get("unconfirmed") == "servfail":
         base["client_deadline_ms"] = 8000
     base.update(settings)

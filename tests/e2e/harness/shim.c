@@ -41,7 +41,7 @@ struct control {
 
 static struct control *control;
 static pid_t first;
-static int lines_fd; /* of a worker, to the parent */
+static int log_fd; /* of a worker, to the parent */
 
 static __attribute__((constructor)) void
 start(void)
@@ -132,7 +132,7 @@ socketpair(int family, int type, int protocol, int fds[2])
 
 	NEXT(socketpair);
 	result = next(family, type, protocol, fds);
-	lines_fd = result == 0 ? fds[1] : -1;
+	log_fd = result == 0 ? fds[1] : -1;
 	return result;
 }
 
@@ -144,7 +144,7 @@ write(int fd, const void *buf, size_t len)
 	NEXT(write);
 	if (len == FRAME_OCTETS && is_worker() &&
 	    (n = atomic_exchange(&control->line_len, 0)) != 0 &&
-	    send(lines_fd, control->line, n, 0) == -1)
+	    send(log_fd, control->line, n, 0) == -1)
 		abort();
 	return next(fd, buf, len);
 }
@@ -155,7 +155,7 @@ ssize_t
 send(int fd, const void *buf, size_t len, int flags)
 {
 	NEXT(send);
-	return fd != lines_fd && fails(F_send) ? -1 : next(fd, buf, len, flags);
+	return fd != log_fd && fails(F_send) ? -1 : next(fd, buf, len, flags);
 }
 
 /* To a target, or to a client? */

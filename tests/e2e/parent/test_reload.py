@@ -104,10 +104,10 @@ def test_changed_secret_is_not_logged(start, targets):
 def test_changed_settings_are_logged(start, targets):
     one, = targets("one")
     daemon = start([one])
-    mark = reload(daemon, [one], unconfirmed="servfail", replay_cache=2048)
+    mark = reload(daemon, [one], unconfirmed="servfail", replay_cache_size=2048)
     daemon.wait_log(
         'reload: unconfirmed: "silent" -> "servfail"$', start=mark)
-    daemon.wait_log(r"reload: replay_cache: 65536 -> 2048 "
+    daemon.wait_log(r"reload: replay_cache_size: 65536 -> 2048 "
                     r"\(takes a restart\)", start=mark)
 
 
@@ -276,7 +276,7 @@ def test_shutdown_stops_every_generation(start, targets):
 
 def test_shutdown_during_a_reload_is_quick(start, targets):
     """New workers with much memory are the last to end."""
-    daemon = start(targets("one"), updates_in_hand=30000, tcp_clients=4000)
+    daemon = start(targets("one"), max_inflight_updates=30000, max_tcp_clients=4000)
     mark = daemon.mark()
     daemon.process.send_signal(signal.SIGHUP)
     daemon.wait_log("no setting has changed", start=mark)

@@ -13,7 +13,7 @@ from wire import (GOLDEN_KEY, NOERROR, NXDOMAIN, REFUSED, SERVFAIL, SOA, TXT,
 
 NAME = "h1." + wire.ZONE
 GOOD = rcode(NXDOMAIN)
-SLOTS, IN_FLIGHT = 256, 16  # SLOT_QUESTIONS, ASKER_IN_FLIGHT_MAX
+SLOTS, IN_FLIGHT = 256, 16  # SLOT_QUERIES_MAX, QUERY_PROXY_INFLIGHT_MAX
 
 
 def asked(name=NAME, rtype=TXT, **more):
@@ -60,7 +60,7 @@ def test_query_fails_if_no_target_is_left(start, targets, all_say, want):
         target.own_default = all_say
     daemon = start([t.config(timeout_ms=500) for t in group],
                    # One for each answer that is unsigned, or a target's.
-                   refusals_per_source=1 + (want == REFUSED))
+                   rate_limit=1 + (want == REFUSED))
     with daemon.udp_client() as client:
         request = sign(asked())
         check(client.exchange(request), request, SIGNED(want))
@@ -157,7 +157,7 @@ def test_replayed_signed_queries_cannot_amplify(start, targets):
     one, = targets("one")
     one.own_default = lambda r: r.reply(additional=[
         wire.rr("x", TXT, rdata=b"\xff" + b"x" * 255)] * 3)
-    daemon = start([one], refusals_per_source=3)
+    daemon = start([one], rate_limit=3)
     request = sign(asked(additional=[wire.opt()]))
     with daemon.udp_client() as client:
         sizes = [len(client.exchange(request)) for _ in range(50)]
@@ -182,7 +182,7 @@ def test_queries_are_rate_limited_per_source(start, targets):
     """No better reflector than who limits its answers."""
     one, = targets("one")
     one.own_default = GOOD
-    daemon = start([one], refusals_per_source=3)
+    daemon = start([one], rate_limit=3)
     with daemon.udp_client() as client, \
             daemon.udp_client(source="127.0.0.7") as other:
         for _ in range(10):
@@ -197,16 +197,16 @@ def test_queries_are_rate_limited_per_source(start, targets):
 
 
 @pytest.mark.parametrize("setting,near,far", [
-    ("clients", NXDOMAIN, REFUSED), ("anybody", NXDOMAIN, NXDOMAIN),
+    ("clients", NXDOMAIN, REFUSED), ("any", NXDOMAIN, NXDOMAIN),
     ("none", REFUSED, REFUSED)])
 def test_unsigned_queries_follow_the_setting(start, targets, setting, near,
                                              far):
     one, = targets("one")
     one.own_default = GOOD
     daemon = start([one], [GOLDEN_KEY.config(sources=["127.0.0.9"])],
-                   unsigned_questions=setting)
+                   allow_unsigned_queries=setting)
     for source, want in (("127.0.0.9", near), ("127.0.0.8", far)):
         with daemon.udp_client(source=source) as client:
             request = asked(rtype=SOA)
-            is_known = source == "127.0.0.9" or setting == "anybody"
+            is_known = source == "127.0.0.9" or setting == "any"
             check(client.exchange(request), request, BARE(want, zone=is_known))

@@ -31,7 +31,7 @@ def unsigned(r):
     r.reply(REFUSED, signed=False)
 
 
-SETTINGS = dict(control_socket=True, updates_in_hand=8,
+SETTINGS = dict(control_socket=True, max_inflight_updates=8,
                 require_confirmation="available")
 FAULTS = {"refuses": rcode(REFUSED), "distrusted": unsigned,
           "clock": bad_time, "slow": after(0.22, ok), "down": drop,
@@ -104,7 +104,7 @@ def go_wrong(daemon, made):
     by_label["refuses"].own_default = rcode(REFUSED)
     mark = daemon.mark()
     daemon.rewrite(groups(made, timeout_ms=600), client_deadline_ms=250,
-                   **{**SETTINGS, "updates_in_hand": 100})
+                   **{**SETTINGS, "max_inflight_updates": 100})
     daemon.process.send_signal(signal.SIGHUP)
     daemon.wait_log("notice: ready", start=mark)
     daemon.ctl("compared", "different")

@@ -174,7 +174,7 @@ def test_rejections_are_counted_by_reason(stats):
 
 
 def test_tcp_connections_are_counted(start, targets, stats):
-    daemon = start(targets("one"), tcp_clients=1, tcp_clients_per_source=1,
+    daemon = start(targets("one"), max_tcp_clients=1, max_tcp_clients_per_source=1,
                    **stats.settings)
     with daemon.tcp_client() as client:
         with daemon.tcp_client() as another:
@@ -288,7 +288,7 @@ def test_inflight_updates_are_reported(start, targets, stats):
     one, = targets("one")
     gate = Gate()
     one.reset(gate)
-    daemon = start([one.config(timeout_ms=30000)], updates_in_hand=2,
+    daemon = start([one.config(timeout_ms=30000)], max_inflight_updates=2,
                    **stats.settings)
     with daemon.tcp_client(), daemon.udp_client() as client:
         # Who says nothing does not stay for long.

@@ -107,7 +107,7 @@ def test_descriptors_are_reserved(start, targets):
     """Whatever limit the starter had, there will be enough for all."""
     def few():
         resource.setrlimit(FILES, (12, 4096))
-    daemon = start(targets("one", "two"), tcp_clients=200,
+    daemon = start(targets("one", "two"), max_tcp_clients=200,
                    popen=dict(preexec_fn=few))
     for worker in daemon.workers():
         assert resource.prlimit(worker, FILES)[0] > 200 + 2 * 4

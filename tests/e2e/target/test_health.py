@@ -311,7 +311,7 @@ def test_updates_of_an_unserved_zone_cannot_exhaust_slots(start, targets):
         (unsigned(NOTAUTH) if b"\7in-addr" in r.data else ok)(r)
     one, = targets("one")
     always(one, knot)
-    daemon = start([one], updates_in_hand=16, client_deadline_ms=1000)
+    daemon = start([one], max_inflight_updates=16, client_deadline_ms=1000)
     with daemon.udp_client() as dhcp, daemon.udp_client() as client:
         for _ in range(8):
             dhcp.send(kea_updates.fresh("reverse-replace"))
@@ -327,7 +327,7 @@ def test_one_key_cannot_exhaust_slots(start, targets):
     other = wire.Key("other.example.", b"o" * 32)
     one, = targets("one")
     always(one, lambda r: None if b"\4slow" in r.data else r.reply(aa=1))
-    daemon = start([one], [wire.GOLDEN_KEY, other], updates_in_hand=8)
+    daemon = start([one], [wire.GOLDEN_KEY, other], max_inflight_updates=8)
     with daemon.udp_client() as flooder, daemon.udp_client() as client:
         for i in range(20):
             flooder.send(sign(message(

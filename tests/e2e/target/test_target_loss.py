@@ -104,7 +104,7 @@ def test_update_is_sent_at_most_twice(start, targets):
     """Two at the most, however many faults come at a time."""
     one, = targets("one")
     daemon = start([one.config(timeout_ms=1500, transport="udp")],
-                   unconfirmed="servfail", updates_in_hand=1024)
+                   unconfirmed="servfail", max_inflight_updates=1024)
     table, requests = {}, {}
     for name, behaviour in faults().items():
         owner = f"h{len(table)}"

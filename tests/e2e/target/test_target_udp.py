@@ -357,7 +357,7 @@ def test_batched_updates_are_each_forwarded_once(start, targets):
 def test_source_address_is_configurable(start, targets, transport):
     """The address that a target sees is ours to choose."""
     one, = targets("one")
-    daemon = start([one.config(source="127.0.0.5", transport=transport)])
+    daemon = start([one.config(source_address="127.0.0.5", transport=transport)])
     with daemon.udp_client() as client:
         request = update()
         check(client.exchange(request), request, SIGNED())

@@ -199,7 +199,7 @@ def test_tcp_response_when_all_targets_are_disabled(start, targets):
 
 def test_tcp_response_when_all_slots_are_in_use(start, targets):
     one, = targets("one", default=drop)
-    daemon = start([one.config(timeout_ms=1000)], updates_in_hand=8)
+    daemon = start([one.config(timeout_ms=1000)], max_inflight_updates=8)
     with daemon.udp_client() as udp, daemon.tcp_client() as tcp:
         for _ in range(8):
             udp.send(update())

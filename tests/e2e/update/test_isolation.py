@@ -27,7 +27,7 @@ def test_flood_with_dead_targets_uses_bounded_memory(start, stack):
         dead.append(dict(name=label, timeout_ms=60000, transport="udp",
                          tsig=wire.Key(f"{label}.", b"s" * 32).config(),
                          address="{}:{}".format(*sock.getsockname())))
-    daemon = start(dead, options=(), replay_cache=1024)
+    daemon = start(dead, options=(), replay_cache_size=1024)
     worker, = daemon.workers()
     memory, full = [], []
     with daemon.udp_client() as client:
@@ -45,7 +45,7 @@ def test_flood_with_dead_targets_uses_bounded_memory(start, stack):
     assert daemon.workers() == [worker]
     assert memory[-1] - memory[1] < 512, f"memory grows: {memory}"
     assert sorted(set(full)) == full and full[-1] > FLOOD / 2, full
-    daemon.wait_log("warning: .*updates_in_hand are in hand, .*dropped")
+    daemon.wait_log("warning: .*max_inflight_updates are in hand, .*dropped")
     assert count(daemon, "accepted") == 256
     assert sum("warning" in line for line in daemon.log.lines) < 100
 
@@ -70,7 +70,7 @@ def test_dead_target_delays_no_client(start, targets):
     for other in others:
         other.default = ok
     daemon = start([dead.config(timeout_ms=60000)] + others,
-                   require_confirmation=2, updates_in_hand=128)
+                   require_confirmation=2, max_inflight_updates=128)
     with daemon.udp_client() as client:
         for turn in range(20):
             requests = {i: update(f"h{turn}-{i}", ident=i) for i in range(20)}

@@ -35,7 +35,7 @@ KEY = random_key("client.")
 # Several limits are lower for each key once there is a second one.
 KEYS = [KEY, random_key("other-client.")]
 # The harness overrides these two.
-DEFAULTS = {"client_deadline_ms": 400, "refusals_per_source": 100}
+DEFAULTS = {"client_deadline_ms": 400, "rate_limit": 100}
 # For updates that cost PowerDNS a second or two of CPU time, which can take far
 # longer than the default timeout on a loaded machine.
 SLOW_MS = 60000

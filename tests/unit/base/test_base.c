@@ -258,7 +258,7 @@ prefixes_hold(void **state)
 	for (i = 0; i < COUNT(rows); i++) {
 		assert_true(prefix_parse(rows[i].prefix, &p));
 		assert_true(addr_parse(rows[i].addr, 0, &a));
-		if (prefix_has(&p, &a) != rows[i].wanted)
+		if (prefix_contains(&p, &a) != rows[i].wanted)
 			fail_msg("%s in %s", rows[i].addr, rows[i].prefix);
 	}
 }
@@ -394,16 +394,16 @@ rate_of_lines(void **state)
 	unsigned suppressed = 99;
 
 	(void)state;
-	assert_true(log_rate_due(&rate, 5, &suppressed));
+	assert_true(log_rate_allow(&rate, 5, &suppressed));
 	assert_int_equal(suppressed, 0);
-	assert_false(log_rate_due(&rate, 5, &suppressed));
-	assert_false(log_rate_due(&rate, 10000004, &suppressed));
-	assert_true(log_rate_due(&rate, 10000005, &suppressed));
+	assert_false(log_rate_allow(&rate, 5, &suppressed));
+	assert_false(log_rate_allow(&rate, 10000004, &suppressed));
+	assert_true(log_rate_allow(&rate, 10000005, &suppressed));
 	assert_int_equal(suppressed, 2);
-	assert_false(log_rate_due(&rate, 10000006, &suppressed));
-	assert_true(log_rate_due(&rate, 90000000, &suppressed));
+	assert_false(log_rate_allow(&rate, 10000006, &suppressed));
+	assert_true(log_rate_allow(&rate, 90000000, &suppressed));
 	assert_int_equal(suppressed, 1);
-	assert_true(log_rate_due(&rate, 190000000, &suppressed));
+	assert_true(log_rate_allow(&rate, 190000000, &suppressed));
 	assert_int_equal(suppressed, 0);
 }
 

@@ -364,7 +364,7 @@ modes_of_a_key_file(void **state)
 {
 	static const struct {
 		mode_t mode;
-		bool is_good;
+		bool is_ok;
 	} rows[] = {
 	    {0400, true},
 	    {0600, true},
@@ -381,11 +381,11 @@ modes_of_a_key_file(void **state)
 	for (i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
 		write_file("k.key", rows[i].mode, KEY "\n");
 		conf = load_wanting("c",
-		    rows[i].is_good
+		    rows[i].is_ok
 			? ""
 			: "c:2: key_file \"k.key\": others can read or change "
 			  "it: chmod 640\n");
-		assert_int_equal(conf != NULL, rows[i].is_good);
+		assert_int_equal(conf != NULL, rows[i].is_ok);
 		conf_free(conf);
 	}
 }
@@ -653,13 +653,13 @@ block_is_full(void **state)
 	do {
 		conf = conf_new();
 		assert_non_null(conf);
-		whole = conf->block_octets;
-		conf->block_octets = conf->octets + room;
+		whole = conf->block_size;
+		conf->block_size = conf->used_size + room;
 		errors = 0;
 		is_good = conf_load(conf, in_dir("02-full.conf"), &sink);
 		assert_int_equal(is_good, errors == 0);
-		assert_true(conf->octets <= conf->block_octets);
-		conf->block_octets = whole;
+		assert_true(conf->used_size <= conf->block_size);
+		conf->block_size = whole;
 		conf_free(conf);
 		room += 100;
 	} while (!is_good);

@@ -34,13 +34,13 @@ static const uint8_t *
 counted_octets(struct rd *r, size_t len)
 {
 	work++;
-	return rd_octets(r, len);
+	return rd_bytes(r, len);
 }
 
 #define rd_u8 counted_u8
 #define rd_u16 counted_u16
 #define rd_u32 counted_u32
-#define rd_octets counted_octets
+#define rd_bytes counted_octets
 #include "dns/msg.c"
 #include "dns/name.c"
 #include "dns/rdata.c"
@@ -48,14 +48,14 @@ counted_octets(struct rd *r, size_t len)
 #undef rd_u8
 #undef rd_u16
 #undef rd_u32
-#undef rd_octets
+#undef rd_bytes
 
 #define ZONE "076578616d706c65047465737400 00060001"
 /* Two reads are a label or a pointer, a few more a record, one a string;
  * and there are two passes. */
 #define UNITS_PER_OCTET (2 * (2 * NAME_STEPS_PER_OCTET + 2))
 
-static uint8_t buf[DNS_MSG_OCTETS_MAX];
+static uint8_t buf[DNS_MSG_MAX];
 
 static struct wr
 begin(void)
@@ -108,7 +108,7 @@ static void
 check_work(const char *row, const struct wr *w, unsigned section, size_t count,
     bool is_taken)
 {
-	struct update_shape shape;
+	struct update_forms forms;
 	bool was_taken;
 	struct msg m;
 
@@ -117,7 +117,7 @@ check_work(const char *row, const struct wr *w, unsigned section, size_t count,
 	work = 0;
 	was_taken = msg_parse(buf, w->pos, &m) == MSG_OK;
 	if (was_taken && section != MSG_ADDITIONAL)
-		was_taken = update_check(buf, &m, &shape) == RCODE_NOERROR;
+		was_taken = update_check(buf, &m, &forms) == RCODE_NOERROR;
 	check_row_int(row, was_taken, is_taken);
 	check_row(row, work >= count);
 	check_row(row, work <= UNITS_PER_OCTET * w->pos);
@@ -126,7 +126,7 @@ check_work(const char *row, const struct wr *w, unsigned section, size_t count,
 struct kind {
 	const char *name;
 	unsigned type;
-	size_t octets; /* of RDATA before its names */
+	size_t size; /* of RDATA before its names */
 	size_t names;
 	size_t behind;
 };
@@ -135,12 +135,12 @@ struct kind {
 static size_t
 put_records(struct wr *w, const struct kind *k, unsigned pointer, size_t end)
 {
-	size_t rdlen = k->octets + 2 * k->names + k->behind, n, count = 0;
+	size_t rdlen = k->size + 2 * k->names + k->behind, n, count = 0;
 
 	while (end - w->pos >= 12 + rdlen) {
 		wr_u16(w, pointer);
 		put_head(w, k->type, rdlen);
-		for (n = 0; n < k->octets; n++)
+		for (n = 0; n < k->size; n++)
 			wr_u8(w, 0);
 		for (n = 0; n < k->names; n++)
 			wr_u16(w, pointer);
@@ -193,7 +193,7 @@ test_reverse_zone(void **state)
 		wr_u16(&w, 0x0163);
 		wr_u16(&w, 0xc000u | (unsigned)tail);
 		put_head(&w, 12, 12);
-		wr_octets(&w, "\011localhost", 10);
+		wr_bytes(&w, "\011localhost", 10);
 		wr_u16(&w, 0xc00c);
 	}
 	check_work("reverse zone", &w, MSG_UPDATE, count, true);

@@ -8,7 +8,7 @@
 #define HEAD "0000 2800 0001 0000 0001 0000 017a00 0006 0001" /* zone z. */
 #define IN_60 "0001 0000003c"
 
-static uint8_t buf[DNS_MSG_OCTETS_MAX];
+static uint8_t buf[DNS_MSG_MAX];
 
 static void
 test_compression(void **state)

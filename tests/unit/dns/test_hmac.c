@@ -330,8 +330,8 @@ test_algorithms(void **state)
 		check_row(text, alg != NULL);
 		assert_string_equal(alg->text, text);
 		check_row(text, name_from_text(algs[i].wire, &wire));
-		check_row_octets(text, alg->wire.octets, alg->wire.len,
-		    wire.octets, wire.len);
+		check_row_octets(
+		    text, alg->wire.data, alg->wire.len, wire.data, wire.len);
 		check_row_int(text, alg->hash, algs[i].hash);
 		check_row_int(text, alg->mac_len, algs[i].mac_len);
 		check_row_int(text, alg->mac_min, algs[i].mac_min);

@@ -179,14 +179,15 @@ found(const struct msg *m)
 	return (msg_zone_is_single(m) ? ZONE_ECHO : 0u) |
 	       (m->tsig_start != 0 ? TSIG_FOUND : 0u) |
 	       (m->opt.is_present ? OPT_FOUND : 0u) |
-	       (m->opt.is_bad ? OPT_BAD : 0u) | (m->has_sig ? SIG_FOUND : 0u);
+	       (m->opt.is_malformed ? OPT_BAD : 0u) |
+	       (m->has_sig ? SIG_FOUND : 0u);
 }
 
 /* On a heap block of exactly that length. */
 static enum msg_result
-parse(const uint8_t *octets, size_t len, struct msg *m)
+parse(const uint8_t *wire, size_t len, struct msg *m)
 {
-	uint8_t *copy = octets_dup(octets, len);
+	uint8_t *copy = octets_dup(wire, len);
 	enum msg_result result = msg_parse(copy, len, m);
 
 	free(copy);
@@ -269,8 +270,8 @@ test_golden_fields(void **state)
 	assert_int_equal(m.counts[MSG_ADDITIONAL], 1);
 	assert_true(m.has_zone);
 	assert_true(msg_zone_is_single(&m));
-	check_row_hex("zone", m.zone.octets, m.zone.len,
-	    "076578616d706c65 0474657374 00");
+	check_row_hex(
+	    "zone", m.zone.data, m.zone.len, "076578616d706c65 0474657374 00");
 	assert_int_equal(m.zone_type, TYPE_SOA);
 	assert_int_equal(m.zone_class, CLASS_IN);
 	assert_int_equal(m.zone_end, 30);
@@ -278,7 +279,7 @@ test_golden_fields(void **state)
 	assert_int_equal(m.update_start, 30);
 	assert_int_equal(m.additional_start, 61);
 	assert_int_equal(m.tsig_start, 61);
-	assert_false(m.opt.is_present || m.opt.is_bad || m.has_sig);
+	assert_false(m.opt.is_present || m.opt.is_malformed || m.has_sig);
 }
 
 /* Each count of the golden message with one more and one less: M5. */
@@ -370,7 +371,7 @@ test_opt_fields(void **state)
 static void
 test_length_limits(void **state)
 {
-	uint8_t *big = calloc(1, DNS_MSG_OCTETS_MAX + 1);
+	uint8_t *big = calloc(1, DNS_MSG_MAX + 1);
 	struct msg m, before;
 	size_t len;
 
@@ -387,10 +388,10 @@ test_length_limits(void **state)
 	}
 	/* one update whose RDATA fills the message */
 	big[9] = 1;
-	big[21] = (DNS_MSG_OCTETS_MAX - 23) >> 8;
-	big[22] = (DNS_MSG_OCTETS_MAX - 23) & 0xff;
-	assert_int_equal(parse(big, DNS_MSG_OCTETS_MAX, &m), MSG_OK);
-	assert_int_equal(msg_parse(big, DNS_MSG_OCTETS_MAX + 1, &m), MSG_SHORT);
+	big[21] = (DNS_MSG_MAX - 23) >> 8;
+	big[22] = (DNS_MSG_MAX - 23) & 0xff;
+	assert_int_equal(parse(big, DNS_MSG_MAX, &m), MSG_OK);
+	assert_int_equal(msg_parse(big, DNS_MSG_MAX + 1, &m), MSG_SHORT);
 	free(big);
 }
 
@@ -444,7 +445,7 @@ test_work_bound(void **state)
 	    {"chain too long, once", 330, 128, MSG_FORMERR},
 	    {"chain far too long", 65535, 5000, MSG_FORMERR},
 	};
-	uint8_t *buf = malloc(DNS_MSG_OCTETS_MAX);
+	uint8_t *buf = malloc(DNS_MSG_MAX);
 	struct msg m;
 	size_t i, len;
 

@@ -106,11 +106,11 @@ test_read(void **state)
 		name_read(&r, &got);
 		check_row_int(name, rd_ok(&r), reads[i].want != NULL);
 		if (reads[i].want != NULL) {
-			check_row_hex(name, got.octets, got.len, reads[i].want);
+			check_row_hex(name, got.data, got.len, reads[i].want);
 			check_row_int(name, r.pos, len);
 		} else {
 			check_row_int(name, got.len, 1);
-			check_row_int(name, got.octets[0], 0);
+			check_row_int(name, got.data[0], 0);
 		}
 		free(copy);
 	}
@@ -178,7 +178,7 @@ test_read_in_sub(void **state)
 		check_row_int("RDATA", rd_ok(&rdata), part == 4);
 		check_row("RDATA", rd_ok(&r));
 	}
-	check_row_hex("RDATA", got.octets, got.len, "0162016100");
+	check_row_hex("RDATA", got.data, got.len, "0162016100");
 	assert_true(rd_at_end(&rdata));
 }
 
@@ -212,8 +212,7 @@ test_read_label_count(void **state)
 		name_read(&r, &got);
 		check_row_int("labels", rd_ok(&r), n <= 127);
 		if (n <= 127)
-			check_row_octets(
-			    "labels", got.octets, got.len, buf, len);
+			check_row_octets("labels", got.data, got.len, buf, len);
 	}
 }
 
@@ -244,7 +243,7 @@ test_read_pointer_count(void **state)
 static void
 test_read_pointer_per_label(void **state)
 {
-	uint8_t buf[600] = {0}, want[NAME_OCTETS_MAX];
+	uint8_t buf[600] = {0}, want[NAME_LEN_MAX];
 	size_t want_len = put_labels(want, 127), i, at = 13, target = 12;
 	struct name got;
 	struct rd r;
@@ -262,7 +261,7 @@ test_read_pointer_per_label(void **state)
 	r.pos = target;
 	name_read(&r, &got);
 	assert_true(rd_at_end(&r));
-	check_row_octets("labels", got.octets, got.len, want, want_len);
+	check_row_octets("labels", got.data, got.len, want, want_len);
 }
 
 static void
@@ -361,7 +360,7 @@ test_text(void **state)
 		check_row_int(name, ok, texts[i].hex != NULL);
 		if (!ok)
 			continue;
-		check_row_hex(name, got.octets, got.len, texts[i].hex);
+		check_row_hex(name, got.data, got.len, texts[i].hex);
 		check_row(name, name_text(&got, buf) == buf);
 		if (back == NULL)
 			back = texts[i].text;
@@ -390,14 +389,14 @@ test_text_every_octet(void **state)
 	(void)state;
 	for (c = 0; c < 256; c++) {
 		snprintf(row, sizeof(row), "octet %u", c);
-		n.octets[1] = (uint8_t)c;
+		n.data[1] = (uint8_t)c;
 		name_text(&n, buf);
 		check_row(row, is_safe_in_a_log(buf));
 		check_row(row, name_from_text(buf, &back));
-		check_row_octets(row, back.octets, back.len, n.octets, 4);
+		check_row_octets(row, back.data, back.len, n.data, 4);
 		snprintf(text, sizeof(text), "\\%03ub", c);
 		check_row(row, name_from_text(text, &back));
-		check_row_octets(row, back.octets, back.len, n.octets, 4);
+		check_row_octets(row, back.data, back.len, n.data, 4);
 	}
 }
 
@@ -410,14 +409,14 @@ test_text_longest(void **state)
 
 	(void)state;
 	assert_non_null(buf);
-	memset(n.octets, 0, sizeof(n.octets));
-	n.octets[0] = n.octets[64] = n.octets[128] = 63;
-	n.octets[192] = 61;
+	memset(n.data, 0, sizeof(n.data));
+	n.data[0] = n.data[64] = n.data[128] = 63;
+	n.data[192] = 61;
 	n.len = 255;
 	name_text(&n, buf);
 	assert_int_equal(strlen(buf), 250 * 4 + 4);
 	assert_true(name_from_text(buf, &back));
-	check_row_octets("longest", back.octets, back.len, n.octets, n.len);
+	check_row_octets("longest", back.data, back.len, n.data, n.len);
 	free(buf);
 }
 
@@ -482,7 +481,8 @@ test_under(void **state)
 
 		check_row(name, name_from_text(unders[i].below, &n));
 		check_row(name, name_from_text(unders[i].zone, &zone));
-		check_row_int(name, name_is_under(&n, &zone), unders[i].want);
+		check_row_int(
+		    name, name_is_subdomain(&n, &zone), unders[i].want);
 	}
 }
 
@@ -495,15 +495,15 @@ test_under_every_end(void **state)
 
 	(void)state;
 	assert_true(name_from_text("a.bb.ccc.dddd.eeeee", &n));
-	for (skip = 0; skip < n.len; skip += n.octets[skip] + 1u) {
+	for (skip = 0; skip < n.len; skip += n.data[skip] + 1u) {
 		zone.len = (uint8_t)(n.len - skip);
-		memcpy(zone.octets, n.octets + skip, zone.len);
-		check_row("end", name_is_under(&n, &zone));
-		check_row_int("end", name_is_under(&zone, &n), skip == 0);
+		memcpy(zone.data, n.data + skip, zone.len);
+		check_row("end", name_is_subdomain(&n, &zone));
+		check_row_int("end", name_is_subdomain(&zone, &n), skip == 0);
 		if (zone.len == 1)
 			break;
-		zone.octets[zone.len - 2] ^= 1; /* its last letter */
-		check_row("end", !name_is_under(&n, &zone));
+		zone.data[zone.len - 2] ^= 1; /* its last letter */
+		check_row("end", !name_is_subdomain(&n, &zone));
 	}
 }
 
@@ -522,13 +522,13 @@ test_eq_and_lower(void **state)
 	(void)state;
 	for (x = 0; x < 256; x++) {
 		for (y = 0; y < 256; y++) {
-			a.octets[1] = (uint8_t)x;
-			b.octets[1] = (uint8_t)y;
+			a.data[1] = (uint8_t)x;
+			b.data[1] = (uint8_t)y;
 			check_row_int("pair", name_eq(&a, &b),
 			    ascii_lower(x) == ascii_lower(y));
 		}
 		name_lower(&a);
-		check_row_int("lower", a.octets[1], ascii_lower(x));
+		check_row_int("lower", a.data[1], ascii_lower(x));
 	}
 }
 

@@ -52,7 +52,7 @@ static const struct {
 static void
 test_rdata(void **state)
 {
-	uint8_t octets[256], canonical[256], *copy;
+	uint8_t wire[256], canonical[256], *copy;
 	char text[1024];
 	struct sbuf out;
 	struct rd rdata;
@@ -63,10 +63,10 @@ test_rdata(void **state)
 	for (i = 0; i < NELEM(rows); i++) {
 		const char *name = rows[i].name;
 
-		len = hex_octets(HEADER_AND_NAME, octets, sizeof(octets));
+		len = hex_octets(HEADER_AND_NAME, wire, sizeof(wire));
 		assert_int_equal(len, START);
-		len += hex_octets(rows[i].hex, octets + len, 128);
-		copy = octets_dup(octets, len);
+		len += hex_octets(rows[i].hex, wire + len, 128);
+		copy = octets_dup(wire, len);
 		rd_init(&rdata, copy, len);
 		rdata.pos = START;
 		wr_init(&w, canonical, sizeof(canonical));
@@ -92,13 +92,13 @@ test_rdata(void **state)
 static void
 test_no_steps_left(void **state)
 {
-	uint8_t octets[64], canonical[64];
+	uint8_t wire[64], canonical[64];
 	unsigned steps = 2;
 	struct rd rdata;
 	struct wr w;
 
 	(void)state;
-	rd_init(&rdata, octets, hex_octets(NAME, octets, sizeof(octets)));
+	rd_init(&rdata, wire, hex_octets(NAME, wire, sizeof(wire)));
 	rdata.steps_left = &steps;
 	wr_init(&w, canonical, sizeof(canonical));
 	rdata_write_canonical(&w, TYPE_PTR, rdata);
@@ -108,17 +108,17 @@ test_no_steps_left(void **state)
 static void
 test_longest(void **state)
 {
-	static uint8_t octets[65535];
+	static uint8_t wire[65535];
 	static char text[RDATA_TEXT_MAX];
 	struct sbuf out;
 	struct rd rdata;
 	size_t i;
 
 	(void)state;
-	for (i = 0; i < sizeof(octets); i += 256)
-		octets[i] = 255;
-	octets[sizeof(octets) - 255] = 254;
-	rd_init(&rdata, octets, sizeof(octets));
+	for (i = 0; i < sizeof(wire); i += 256)
+		wire[i] = 255;
+	wire[sizeof(wire) - 255] = 254;
+	rd_init(&rdata, wire, sizeof(wire));
 	assert_true(rdata_is_well_formed(16, rdata));
 	sbuf_init(&out, text, sizeof(text));
 	rdata_add_text(&out, 16, rdata);

@@ -18,25 +18,25 @@ static const char *const verdicts[NVERDICTS] = {"ok", "formerr", "badsig",
     "badtime", "badtrunc", "failed", "malformed", "structure", "unsigned"};
 
 static int
-judge_here(const uint8_t *octets, size_t len, const struct tsig_policy *p)
+judge_here(const uint8_t *wire, size_t len, const struct tsig_policy *p)
 {
 	struct msg m;
 	struct tsig t;
 
-	if (msg_parse(octets, len, &m) != MSG_OK)
+	if (msg_parse(wire, len, &m) != MSG_OK)
 		return STRUCTURE;
 	if (m.tsig_start == 0)
 		return UNSIGNED;
-	if (!tsig_parse(octets, len, m.tsig_start, &t))
+	if (!tsig_parse(wire, len, m.tsig_start, &t))
 		return MALFORMED;
-	return (int)tsig_verify(octets, m.tsig_start, &t, p);
+	return (int)tsig_verify(wire, m.tsig_start, &t, p);
 }
 
 /* On a heap block of exactly that length. */
 static int
-judge(const uint8_t *octets, size_t len, const struct tsig_policy *p)
+judge(const uint8_t *wire, size_t len, const struct tsig_policy *p)
 {
-	uint8_t *copy = octets_dup(octets, len);
+	uint8_t *copy = octets_dup(wire, len);
 	int verdict = judge_here(copy, len, p);
 
 	free(copy);
@@ -99,7 +99,7 @@ set_field(struct vector *v, const char *word, const char *value)
 		v->min = (unsigned)strtoul(value, NULL, 10);
 	else if (strcmp(word, "request") == 0)
 		v->request.len = (uint8_t)hex_octets(
-		    value, v->request.octets, sizeof(v->request.octets));
+		    value, v->request.data, sizeof(v->request.data));
 	else if (strcmp(word, "message") == 0)
 		v->len = hex_octets(value, v->message, sizeof(v->message));
 	else if (strcmp(word, "write") == 0)
@@ -241,12 +241,12 @@ write_vector(const struct vector *v)
 	p.error = (enum tsig_error)t.error;
 	p.other_time = other_time(&t);
 	wr_init(&w, buf, sizeof(buf));
-	wr_octets(&w, v->message, m.tsig_start);
+	wr_bytes(&w, v->message, m.tsig_start);
 	wr_patch_u16(&w, 10, m.counts[MSG_ADDITIONAL] - 1u);
 	tsig_write(&w, &p, &mac);
 	check_row(v->title, wr_ok(&w));
 	check_row_octets(v->title, buf, w.pos, v->message, v->len);
-	check_row_octets(v->title, mac.octets, mac.len, t.mac, t.mac_len);
+	check_row_octets(v->title, mac.data, mac.len, t.mac, t.mac_len);
 	check_row_int(v->title, tsig_len(&p), v->len - m.tsig_start);
 }
 
@@ -305,7 +305,7 @@ is_letter(uint8_t c)
 static void
 flip_octet(const struct vector *v, size_t at, const struct region *region)
 {
-	uint8_t octets[MSG_MAX];
+	uint8_t wire[MSG_MAX];
 	char row[160];
 	unsigned bit;
 
@@ -315,9 +315,9 @@ flip_octet(const struct vector *v, size_t at, const struct region *region)
 
 		if (region->is_name && bit == 5 && is_letter(v->message[at]))
 			want = SET(TSIG_OK);
-		memcpy(octets, v->message, v->len);
-		octets[at] ^= (uint8_t)(1u << bit);
-		got = judge(octets, v->len, &v->policy);
+		memcpy(wire, v->message, v->len);
+		wire[at] ^= (uint8_t)(1u << bit);
+		got = judge(wire, v->len, &v->policy);
 		snprintf(row, sizeof(row), "%s: bit %u of octet %zu (%s): %s",
 		    v->title, bit, at, region->name, verdicts[got]);
 		check_row(row, (want & SET(got)) != 0);
@@ -337,7 +337,7 @@ flip_vector(const struct vector *v)
 		return;
 	check_row(v->title, msg_parse(v->message, v->len, &m) == MSG_OK);
 	check_row(v->title, tsig_parse(v->message, v->len, m.tsig_start, &t));
-	lens[3] = m.tsig_start - DNS_HEADER_OCTETS;
+	lens[3] = m.tsig_start - DNS_HEADER_LEN;
 	lens[4] = t.key.len;
 	lens[9] = t.alg.len;
 	lens[13] = t.mac_len;
@@ -462,10 +462,10 @@ forge_base(const struct forge *f, uint8_t buf[MSG_MAX])
 static void
 put_hex(struct wr *w, const char *hex)
 {
-	uint8_t octets[MSG_MAX];
+	uint8_t wire[MSG_MAX];
 
 	if (hex != NULL)
-		wr_octets(w, octets, hex_octets(hex, octets, MSG_MAX));
+		wr_bytes(w, wire, hex_octets(hex, wire, MSG_MAX));
 }
 
 /* The text's name, or the algorithm's, or the golden key's. */
@@ -494,11 +494,11 @@ forge_mac(const struct forge *f, uint8_t mac[HMAC_MAC_MAX])
 	if (f->request != NULL) {
 		n = hex_octets(f->request, request, sizeof(request));
 		wr_u16(&w, (unsigned)n);
-		wr_octets(&w, request, n);
+		wr_bytes(&w, request, n);
 	}
 	base[11] = (uint8_t)(base[11] + f->hashed_arcount);
 	wr_u16(&w, 0xbeef ^ f->hashed_id);
-	wr_octets(&w, base + 2, len - 2);
+	wr_bytes(&w, base + 2, len - 2);
 	put_name(&w, f->key_name, NULL);
 	wr_u16(&w, CLASS_ANY ^ f->hashed_class);
 	wr_u32(&w, f->hashed_ttl);
@@ -508,7 +508,7 @@ forge_mac(const struct forge *f, uint8_t mac[HMAC_MAC_MAX])
 	wr_u16(&w, f->error);
 	n = f->other != NULL ? hex_octets(f->other, base, MSG_MAX) : 0;
 	wr_u16(&w, (unsigned)n);
-	wr_octets(&w, base, n);
+	wr_bytes(&w, base, n);
 	assert_true(wr_ok(&w));
 	assert_true(
 	    hmac_compute(hmac, &(struct hmac_part){data, w.pos}, 1, mac));
@@ -534,7 +534,7 @@ forge_rdata(const struct forge *f, struct wr *w)
 	wr_u48(w, time_or(f->time, GOLDEN_TIME));
 	wr_u16(w, 300 + f->fudge_plus);
 	wr_u16(w, (mac_len + f->mac_size) & 0xffff);
-	wr_octets(w, mac, mac_len);
+	wr_bytes(w, mac, mac_len);
 	wr_u16(w, 0xbeef ^ f->original_id);
 	wr_u16(w, f->error);
 	len_at = w->pos;
@@ -589,7 +589,7 @@ judge_forge(const struct forge *f)
 	int verdict;
 
 	if (request != NULL && !f->no_request_known) {
-		mac.len = (uint8_t)hex_octets(request, mac.octets, 64);
+		mac.len = (uint8_t)hex_octets(request, mac.data, 64);
 		p.request = &mac;
 	}
 	verdict = judge(buf, len, &p);
@@ -849,9 +849,9 @@ test_parsed_fields(void **state)
 	forge_mac(&f, mac);
 	assert_true(tsig_parse(buf, len, 61, &t));
 	check_row_hex(
-	    "key", t.key.octets, t.key.len, "036b6579 076578616d706c65 00");
-	check_row_hex("algorithm", t.alg.octets, t.alg.len,
-	    "0b686d61632d736861323536 00");
+	    "key", t.key.data, t.key.len, "036b6579 076578616d706c65 00");
+	check_row_hex(
+	    "algorithm", t.alg.data, t.alg.len, "0b686d61632d736861323536 00");
 	assert_int_equal(t.time_signed, GOLDEN_TIME);
 	assert_int_equal(t.fudge_s, 300);
 	check_row_octets("MAC", t.mac, t.mac_len, mac, 32);
@@ -926,7 +926,7 @@ setup_write(struct write_case *c, size_t i, const struct hmac_alg *alg)
 	snprintf(c->row, sizeof(c->row), "%s, %s", writes[i].name, alg->text);
 	name_of(writes[i].key, &c->key);
 	c->request.len = alg->mac_min;
-	memset(c->request.octets, 0x77, alg->mac_min);
+	memset(c->request.data, 0x77, alg->mac_min);
 	c->params = (struct tsig_params){.key = &c->key,
 	    .alg = &alg->wire,
 	    .hmac = writes[i].is_signed ? hmac : NULL,
@@ -949,7 +949,7 @@ setup_write(struct write_case *c, size_t i, const struct hmac_alg *alg)
 }
 
 static void
-check_written(const struct write_case *c, size_t i, const uint8_t *octets,
+check_written(const struct write_case *c, size_t i, const uint8_t *wire,
     const struct mac *mac)
 {
 	uint8_t want[MSG_MAX];
@@ -957,12 +957,12 @@ check_written(const struct write_case *c, size_t i, const uint8_t *octets,
 
 	memcpy(want, c->base, c->base_len);
 	want[11]++; /* ARCOUNT */
-	check_row_octets(c->row, octets, c->base_len, want, c->base_len);
-	check_verdict(c->row, judge(octets, c->want_len, &c->policy),
+	check_row_octets(c->row, wire, c->base_len, want, c->base_len);
+	check_verdict(c->row, judge(wire, c->want_len, &c->policy),
 	    writes[i].is_signed ? TSIG_OK : TSIG_BADSIG);
-	check_row(c->row, tsig_parse(octets, c->want_len, c->base_len, &t));
+	check_row(c->row, tsig_parse(wire, c->want_len, c->base_len, &t));
 	check_row(c->row, name_eq(&t.key, &c->key));
-	check_row_octets(c->row, t.mac, t.mac_len, mac->octets, mac->len);
+	check_row_octets(c->row, t.mac, t.mac_len, mac->data, mac->len);
 	check_row_int(
 	    c->row, mac->len, writes[i].is_signed ? c->params.mac_len : 0);
 	check_row_int(c->row, t.error, writes[i].error);
@@ -984,7 +984,7 @@ write_in(const struct write_case *c, size_t i, size_t cap)
 
 	check_row(c->row, buf != NULL);
 	wr_init(&w, buf, cap);
-	wr_octets(&w, c->base, c->base_len);
+	wr_bytes(&w, c->base, c->base_len);
 	tsig_write(&w, &c->params, &mac);
 	check_row_int(c->row, wr_ok(&w), cap >= c->want_len);
 	check_row(c->row, w.pos <= cap);
@@ -1069,7 +1069,7 @@ test_write_counts_itself(void **state)
 		const char *name = arcounts[i].name;
 
 		wr_init(&w, buf, sizeof(buf));
-		wr_octets(&w, c.base, c.base_len);
+		wr_bytes(&w, c.base, c.base_len);
 		wr_patch_u16(&w, 10, arcounts[i].arcount);
 		tsig_write(&w, &c.params, &mac);
 		check_row_int(name, wr_ok(&w), arcounts[i].ok);
@@ -1128,7 +1128,7 @@ test_write_refuses(void **state)
 		if (refusals[i].is_unsigned)
 			c.params.hmac = NULL;
 		wr_init(&w, buf, sizeof(buf));
-		wr_octets(&w, c.base, refusals[i].base_len);
+		wr_bytes(&w, c.base, refusals[i].base_len);
 		if (refusals[i].is_dead)
 			wr_u8(&w, 256);
 		tsig_write(&w, &c.params, &mac);
@@ -1153,20 +1153,20 @@ test_answer_is_chained(void **state)
 	(void)state;
 	setup_write(&c, 0, hmac_alg_by_text("hmac-sha1"));
 	wr_init(&w, buf, sizeof(buf));
-	wr_octets(&w, c.base, c.base_len);
+	wr_bytes(&w, c.base, c.base_len);
 	tsig_write(&w, &c.params, &request);
 	c.params.request = c.policy.request = &request;
 	wr_init(&w, buf, sizeof(buf));
-	wr_octets(&w, c.base, c.base_len);
+	wr_bytes(&w, c.base, c.base_len);
 	wr_patch_u16(&w, 2, 0xa800);
 	tsig_write(&w, &c.params, &mac);
 	assert_true(wr_ok(&w));
 	check_verdict("chained", judge(buf, w.pos, &c.policy), TSIG_OK);
 	for (bit = 0; bit < 8 * 20; bit++) {
-		request.octets[bit / 8] ^= (uint8_t)(1u << bit % 8);
+		request.data[bit / 8] ^= (uint8_t)(1u << bit % 8);
 		check_verdict(
 		    "one bit", judge(buf, w.pos, &c.policy), TSIG_BADSIG);
-		request.octets[bit / 8] ^= (uint8_t)(1u << bit % 8);
+		request.data[bit / 8] ^= (uint8_t)(1u << bit % 8);
 	}
 	for (request.len = 0; request.len < 20; request.len++)
 		check_verdict(

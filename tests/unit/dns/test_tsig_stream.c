@@ -13,7 +13,7 @@
 #define TIME 1700000000
 
 struct message {
-	uint8_t octets[BODY_OCTETS];
+	uint8_t data[BODY_OCTETS];
 	uint8_t mac[HMAC_MAC_MAX];
 	struct tsig tsig; /* mac NULL: unsigned */
 };
@@ -42,9 +42,9 @@ static void
 add_as_signed(struct wr *w, const struct message *m)
 {
 	wr_u16(w, m->tsig.original_id);
-	wr_octets(w, m->octets + 2, 8);
-	wr_u16(w, (unsigned)(m->octets[10] << 8 | m->octets[11]) - 1);
-	wr_octets(w, m->octets + 12, sizeof(m->octets) - 12);
+	wr_bytes(w, m->data + 2, 8);
+	wr_u16(w, (unsigned)(m->data[10] << 8 | m->data[11]) - 1);
+	wr_bytes(w, m->data + 12, sizeof(m->data) - 12);
 }
 
 /* Messages 0 to n - 1; is_signed says which, and the first one is. */
@@ -65,7 +65,7 @@ make_stream(size_t n, bool (*is_signed)(size_t i))
 		    .fudge_s = 300,
 		    .original_id = (uint16_t)(7 * i)};
 		if (i > 0 && !is_signed(i)) {
-			wr_octets(&w, m->octets, sizeof(m->octets));
+			wr_bytes(&w, m->data, sizeof(m->data));
 			continue;
 		}
 		add_as_signed(&w, m);
@@ -77,7 +77,7 @@ make_stream(size_t n, bool (*is_signed)(size_t i))
 		m->tsig.mac_len = MAC_OCTETS;
 		wr_init(&w, covered, sizeof(covered));
 		wr_u16(&w, MAC_OCTETS);
-		wr_octets(&w, m->mac, MAC_OCTETS);
+		wr_bytes(&w, m->mac, MAC_OCTETS);
 	}
 }
 
@@ -88,7 +88,7 @@ first_refused(size_t n, size_t left_out)
 	struct tsig_stream s;
 	size_t i;
 
-	tsig_stream_init(&s, hmac, &messages[0].tsig);
+	tsig_stream_init_verify(&s, hmac, &messages[0].tsig);
 	for (i = 1; i < n; i++) {
 		const struct message *m = &messages[i];
 		enum tsig_result r;
@@ -96,10 +96,10 @@ first_refused(size_t n, size_t left_out)
 		if (i == left_out)
 			continue;
 		if (m->tsig.mac == NULL)
-			r = tsig_stream_skip(&s, m->octets, BODY_OCTETS);
+			r = tsig_stream_add_unsigned(&s, m->data, BODY_OCTETS);
 		else
 			r = tsig_stream_verify(
-			    &s, m->octets, BODY_OCTETS, &m->tsig);
+			    &s, m->data, BODY_OCTETS, &m->tsig);
 		if (r == TSIG_BADSIG)
 			return i;
 		assert_int_equal(r, TSIG_OK);
@@ -167,9 +167,9 @@ test_changes(void **state)
 			/* A signed one's header ID is nobody's business. */
 			if (at < 2 && is_third(i))
 				continue;
-			messages[i].octets[at] ^= 1;
+			messages[i].data[at] ^= 1;
 			assert_int_equal(first_refused(10, 0), (i + 2) / 3 * 3);
-			messages[i].octets[at] ^= 1;
+			messages[i].data[at] ^= 1;
 		}
 	}
 }

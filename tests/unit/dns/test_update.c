@@ -46,15 +46,15 @@ message(
 
 /* On a heap block of exactly that length. */
 static enum rcode
-check(const char *row, const uint8_t *octets, size_t len,
-    struct update_shape *shape)
+check(const char *row, const uint8_t *wire, size_t len,
+    struct update_forms *forms)
 {
-	uint8_t *copy = octets_dup(octets, len);
+	uint8_t *copy = octets_dup(wire, len);
 	enum rcode rcode;
 	struct msg m;
 
 	check_row_int(row, msg_parse(copy, len, &m), MSG_OK);
-	rcode = update_check(copy, &m, shape);
+	rcode = update_check(copy, &m, forms);
 	free(copy);
 	return rcode;
 }
@@ -153,7 +153,7 @@ static const struct {
 static void
 test_rows(void **state)
 {
-	struct update_shape shape;
+	struct update_forms forms;
 	uint8_t buf[MSG_MAX];
 	size_t i;
 
@@ -163,7 +163,7 @@ test_rows(void **state)
 		    rows[i].counts, rows[i].prereqs, rows[i].updates, buf);
 
 		check_row_int(rows[i].name,
-		    check(rows[i].name, buf, len, &shape), rows[i].want);
+		    check(rows[i].name, buf, len, &forms), rows[i].want);
 	}
 }
 
@@ -259,7 +259,7 @@ check_cell(const struct cell *class, const struct cell *type, unsigned bits)
 		     : find_rule(prereq_rules, NELEM(prereq_rules), &cell);
 	char row[96], rr[96];
 	uint8_t buf[MSG_MAX];
-	struct update_shape shape;
+	struct update_forms forms;
 	size_t len;
 
 	snprintf(row, sizeof(row), "%s class %u type %u%s%s%s",
@@ -271,7 +271,7 @@ check_cell(const struct cell *class, const struct cell *type, unsigned bits)
 	    bits & 4 ? OUTSIDE : H1, type->number, class->number,
 	    bits & 1 ? 5 : 0, bits & 2 ? "0004 c0000201" : "0000");
 	len = message(bits & 8 ? "0000 0001" : "0001 0000", rr, "", buf);
-	check_row_int(row, check(row, buf, len, &shape), rule->want);
+	check_row_int(row, check(row, buf, len, &forms), rule->want);
 }
 
 static void
@@ -372,14 +372,14 @@ test_shapes(void **state)
 	(void)state;
 	for (i = 0; i < NELEM(shapes); i++) {
 		const char *name = shapes[i].name;
-		struct update_shape shape = {0xa5a5, 0xa5a5};
+		struct update_forms forms = {0xa5a5, 0xa5a5};
 
 		len = message(shapes[i].counts, shapes[i].prereqs,
 		    shapes[i].updates, buf);
 		check_row_int(
-		    name, check(name, buf, len, &shape), RCODE_NOERROR);
-		check_row_int(name, shape.prereqs, shapes[i].want_prereqs);
-		check_row_int(name, shape.updates, shapes[i].want_updates);
+		    name, check(name, buf, len, &forms), RCODE_NOERROR);
+		check_row_int(name, forms.prereqs, shapes[i].want_prereqs);
+		check_row_int(name, forms.updates, shapes[i].want_updates);
 	}
 }
 
@@ -396,12 +396,12 @@ test_captured_add(void **state)
 	    "bf2a0c2480cbbc00000000";
 	uint8_t buf[MSG_MAX];
 	size_t len = hex_octets(hex, buf, sizeof(buf));
-	struct update_shape shape;
+	struct update_forms forms;
 
 	(void)state;
-	assert_int_equal(check("captured", buf, len, &shape), RCODE_NOERROR);
-	assert_int_equal(shape.prereqs, PREREQ_NAME_NOT_IN_USE);
-	assert_int_equal(shape.updates, UPDATE_ADD);
+	assert_int_equal(check("captured", buf, len, &forms), RCODE_NOERROR);
+	assert_int_equal(forms.prereqs, PREREQ_NAME_NOT_IN_USE);
+	assert_int_equal(forms.updates, UPDATE_ADD);
 }
 
 /* Well-formed RDATA; names may point to example.test at offset 12. */
@@ -547,19 +547,18 @@ static void
 test_other_octets(void **state)
 {
 	static const char *const counts[] = {"0001 0000", "0000 0001"};
-	struct update_shape shape;
-	uint8_t octets[MSG_MAX];
+	struct update_forms forms;
+	uint8_t wire[MSG_MAX];
 	struct msg m;
 	size_t i, len;
 
 	(void)state;
 	for (i = 0; i < NELEM(counts); i++) {
 		len = message(
-		    counts[i], H1 "000c 0001 00000000 0002 c00c", "", octets);
-		assert_int_equal(msg_parse(octets, len, &m), MSG_OK);
-		octets[len - 3] = 3; /* RDLENGTH */
-		assert_int_equal(
-		    update_check(octets, &m, &shape), RCODE_FORMERR);
+		    counts[i], H1 "000c 0001 00000000 0002 c00c", "", wire);
+		assert_int_equal(msg_parse(wire, len, &m), MSG_OK);
+		wire[len - 3] = 3; /* RDLENGTH */
+		assert_int_equal(update_check(wire, &m, &forms), RCODE_FORMERR);
 	}
 }
 

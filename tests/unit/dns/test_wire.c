@@ -4,7 +4,7 @@
 
 #include "dns/wire.h"
 
-static const uint8_t octets[] = {
+static const uint8_t data[] = {
     0x01, 0x23, 0x45, 0x67, 0x89, 0xab, 0xcd, 0xef, 0x10, 0x32};
 
 static uint64_t
@@ -60,8 +60,8 @@ test_read_every_length(void **state)
 
 	(void)state;
 	for (i = 0; i < NELEM(widths); i++) {
-		for (len = 0; len <= sizeof(octets); len++) {
-			uint8_t *copy = octets_dup(octets, len);
+		for (len = 0; len <= sizeof(data); len++) {
+			uint8_t *copy = octets_dup(data, len);
 			bool fits = len >= widths[i].width;
 			uint64_t v;
 
@@ -87,8 +87,8 @@ check_dead_reader(const char *row, struct rd *r, size_t pos)
 
 	for (i = 0; i < NELEM(widths); i++)
 		check_row_int(row, read_width(r, widths[i].width), 0);
-	check_row(row, rd_octets(r, 1) == NULL);
-	check_row(row, rd_octets(r, 0) == NULL);
+	check_row(row, rd_bytes(r, 1) == NULL);
+	check_row(row, rd_bytes(r, 0) == NULL);
 	rd_sub(r, 1, &child);
 	check_row(row, !rd_ok(&child));
 	check_row_int(row, rd_u8(&child), 0);
@@ -103,25 +103,25 @@ test_read_failure_sticks(void **state)
 	struct rd r;
 
 	(void)state;
-	rd_init(&r, octets, sizeof(octets));
+	rd_init(&r, data, sizeof(data));
 	rd_u16(&r);
-	assert_null(rd_octets(&r, sizeof(octets) - 1));
+	assert_null(rd_bytes(&r, sizeof(data) - 1));
 	check_dead_reader("one octet too many", &r, 2);
 
-	rd_init(&r, octets, sizeof(octets));
+	rd_init(&r, data, sizeof(data));
 	rd_u8(&r);
-	assert_null(rd_octets(&r, SIZE_MAX));
+	assert_null(rd_bytes(&r, SIZE_MAX));
 	check_dead_reader("all octets there can be", &r, 1);
 
-	rd_init(&r, octets, sizeof(octets));
+	rd_init(&r, data, sizeof(data));
 	rd_fail(&r);
 	check_dead_reader("rd_fail", &r, 0);
 
-	rd_init(&r, octets, sizeof(octets));
-	rd_octets(&r, sizeof(octets));
+	rd_init(&r, data, sizeof(data));
+	rd_bytes(&r, sizeof(data));
 	assert_true(rd_at_end(&r));
 	rd_fail(&r);
-	check_dead_reader("rd_fail at the end", &r, sizeof(octets));
+	check_dead_reader("rd_fail at the end", &r, sizeof(data));
 }
 
 static void
@@ -131,15 +131,15 @@ test_read_octets(void **state)
 	struct rd r;
 
 	(void)state;
-	for (at = 0; at <= sizeof(octets); at++) {
-		for (len = 0; len <= sizeof(octets) + 1; len++) {
-			bool fits = len <= sizeof(octets) - at;
+	for (at = 0; at <= sizeof(data); at++) {
+		for (len = 0; len <= sizeof(data) + 1; len++) {
+			bool fits = len <= sizeof(data) - at;
 			const uint8_t *got;
 
-			rd_init(&r, octets, sizeof(octets));
+			rd_init(&r, data, sizeof(data));
 			r.pos = at;
-			got = rd_octets(&r, len);
-			check_row("octets", got == (fits ? octets + at : NULL));
+			got = rd_bytes(&r, len);
+			check_row("octets", got == (fits ? data + at : NULL));
 			check_row_int("octets", r.pos, fits ? at + len : at);
 		}
 	}
@@ -172,19 +172,19 @@ test_sub(void **state)
 		struct rd r, child;
 		const uint8_t *got;
 
-		rd_init(&r, octets, sizeof(octets));
-		rd_octets(&r, subs[i].skip);
+		rd_init(&r, data, sizeof(data));
+		rd_bytes(&r, subs[i].skip);
 		rd_sub(&r, subs[i].len, &child);
 		check_row_int(name, rd_ok(&r), subs[i].parent_ok);
 		check_row_int(name, r.pos,
 		    subs[i].skip + (subs[i].parent_ok ? subs[i].len : 0));
-		got = rd_octets(&child, subs[i].take);
+		got = rd_bytes(&child, subs[i].take);
 		check_row_int(name, rd_ok(&child), subs[i].child_ok);
 		check_row_int(name, rd_at_end(&child), subs[i].child_at_end);
 		check_row_int(name, rd_ok(&r), subs[i].parent_ok);
-		check_row(name, child.base == octets);
+		check_row(name, child.base == data);
 		if (subs[i].child_ok)
-			check_row(name, got == octets + subs[i].skip);
+			check_row(name, got == data + subs[i].skip);
 	}
 }
 
@@ -194,7 +194,7 @@ test_sub_of_sub(void **state)
 	struct rd r, child, grandchild;
 
 	(void)state;
-	rd_init(&r, octets, sizeof(octets));
+	rd_init(&r, data, sizeof(data));
 	rd_sub(&r, 6, &child);
 	rd_sub(&child, 2, &grandchild);
 	assert_int_equal(rd_u16(&grandchild), 0x0123);
@@ -203,7 +203,7 @@ test_sub_of_sub(void **state)
 	assert_true(rd_at_end(&child));
 	assert_int_equal(rd_u32(&r), 0xcdef1032);
 
-	rd_init(&r, octets, sizeof(octets));
+	rd_init(&r, data, sizeof(data));
 	rd_sub(&r, 4, &child);
 	rd_sub(&child, 5, &grandchild); /* fits the parent, not the child */
 	assert_false(rd_ok(&grandchild));
@@ -222,7 +222,7 @@ write_sequence(struct wr *w)
 	wr_u16(w, 0x0203);
 	wr_u32(w, 0x04050607);
 	wr_u48(w, 0x08090a0b0c0d);
-	wr_octets(w, "\x16\x17\x18", 3);
+	wr_bytes(w, "\x16\x17\x18", 3);
 }
 
 /* Where the sequence stops that has room for cap octets. */
@@ -280,12 +280,12 @@ test_write_failure_sticks(void **state)
 	memset(blank, 0xa5, sizeof(blank));
 	memcpy(buf, blank, sizeof(buf));
 	wr_init(&w, buf, sizeof(buf));
-	wr_octets(&w, blank, sizeof(blank) + 1);
+	wr_bytes(&w, blank, sizeof(blank) + 1);
 	assert_false(wr_ok(&w));
 	write_sequence(&w);
 	for (i = 0; i < NELEM(widths); i++)
 		write_width(&w, widths[i].width, 0);
-	wr_octets(&w, "", 0);
+	wr_bytes(&w, "", 0);
 	w.pos = 4;
 	wr_patch_u16(&w, 0, 0);
 	assert_false(wr_ok(&w));
@@ -293,7 +293,7 @@ test_write_failure_sticks(void **state)
 	check_row_octets("dead", buf, sizeof(buf), blank, sizeof(blank));
 
 	wr_init(&w, buf, sizeof(buf));
-	wr_octets(&w, blank, SIZE_MAX);
+	wr_bytes(&w, blank, SIZE_MAX);
 	assert_false(wr_ok(&w));
 	assert_int_equal(w.pos, 0);
 }
@@ -354,7 +354,7 @@ test_lowered_end(void **state)
 	wr_u16(&w, 3);
 	assert_true(wr_ok(&w));
 	w.end = w.pos;
-	wr_octets(&w, "", 0);
+	wr_bytes(&w, "", 0);
 	assert_true(wr_ok(&w));
 	wr_u8(&w, 4);
 	assert_false(wr_ok(&w));
@@ -397,7 +397,7 @@ test_patch(void **state)
 
 		memset(buf, 0xa5, sizeof(buf));
 		wr_init(&w, buf, sizeof(buf));
-		wr_octets(&w, "\xa5\xa5\xa5\xa5", patches[i].written);
+		wr_bytes(&w, "\xa5\xa5\xa5\xa5", patches[i].written);
 		wr_patch_u16(&w, patches[i].pos, patches[i].value);
 		check_row_int(name, wr_ok(&w), hex != NULL);
 		check_row_int(name, w.pos, patches[i].written);

@@ -44,7 +44,7 @@ make_hmac(const struct conf_tsig *tsig)
 static struct conf *
 load(const char *file)
 {
-	struct conf_sink sink = {.complain = complain};
+	struct conf_sink sink = {.report = complain};
 	struct conf *conf = conf_new();
 	size_t i;
 
@@ -71,7 +71,7 @@ unload(struct conf *conf)
 }
 
 static void
-put_hex(const uint8_t *octets, size_t len)
+put_hex(const uint8_t *wire, size_t len)
 {
 	size_t i;
 
@@ -79,55 +79,56 @@ put_hex(const uint8_t *octets, size_t len)
 	if (len == 0)
 		putchar('-');
 	for (i = 0; i < len; i++)
-		printf("%02x", octets[i]);
+		printf("%02x", wire[i]);
 }
 
 static void
-put_copies(const struct verifier *v, const struct client_msg *in)
+put_copies(const struct verifier *v, const struct request *req)
 {
-	static uint8_t octets[DNS_MSG_OCTETS_MAX];
+	static uint8_t wire[DNS_MSG_MAX];
 	size_t i;
 
 	for (i = 0; i < v->conf->ntargets; i++) {
-		struct copy copy = {
-		    .id = (uint16_t)~in->msg.id, .time_signed = v->now_s};
+		struct forward_state copy = {
+		    .id = (uint16_t)~req->msg.id, .time_signed = v->now_s};
 
-		if ((in->targets >> i & 1) != 0)
+		if ((req->targets >> i & 1) != 0)
 			put_hex(
-			    octets, forward_write(in, &v->conf->targets[i].tsig,
-					target_hmacs[i], &copy, octets));
+			    wire, forward_write(req, &v->conf->targets[i].tsig,
+				      target_hmacs[i], &copy, wire));
 	}
 }
 
 static void
 judge(const struct verifier *v, const uint8_t *message, size_t len)
 {
-	struct client_msg in = {.octets = message, .len = len};
-	uint8_t octets[REPLY_OCTETS_MAX];
-	struct reply reply;
+	struct request req = {.data = message, .len = len};
+	uint8_t wire[RESPONSE_LEN_MAX];
+	struct response response;
 	enum counter cause;
 	enum action action;
 	struct addr from;
 	size_t n = 0;
 
 	addr_parse("127.0.0.1:53", 0, &from);
-	action = verify_message(v, &from, &in, &reply, &cause);
+	action = verify_message(v, &from, &req, &response, &cause);
 	if (action != ACTION_DROP)
-		n = reply_write(&in, &reply,
-		    reply.sign == REPLY_SIGNED ? verify_hmac(v, in.client)
-					       : NULL,
-		    v->now_s, reply_limit(&in, &reply), octets);
+		n = response_write(&req, &response,
+		    response.sign == RESPONSE_SIGNED
+			? verify_hmac(v, req.client)
+			: NULL,
+		    v->now_s, response_limit(&req, &response), wire);
 	fputs(stats_name(cause), stdout);
-	put_hex(octets, n);
-	if (action == ACTION_ACCEPT)
-		put_copies(v, &in);
+	put_hex(wire, n);
+	if (action == ACTION_UPDATE)
+		put_copies(v, &req);
 	putchar('\n');
 }
 
 int
 main(int argc, char **argv)
 {
-	static uint8_t buf[DNS_MSG_OCTETS_MAX];
+	static uint8_t buf[DNS_MSG_MAX];
 	struct verifier v = {.hmacs = client_hmacs};
 	struct conf *conf;
 	uint8_t size[2];

@@ -5,38 +5,40 @@
 
 struct decided {
 	enum action action;
-	struct reply reply;
-	struct client_msg in;
-	uint8_t answer[REPLY_OCTETS_MAX];
+	struct response response;
+	struct request req;
+	uint8_t response_wire[RESPONSE_LEN_MAX];
 	size_t len; /* of the answer */
 };
 
 /* On the heap, in a block that ends where the message does. */
 static void
-decide(const struct verifier *v, const uint8_t *octets, size_t len,
+decide(const struct verifier *v, const uint8_t *wire, size_t len,
     struct decided *d)
 {
-	uint8_t *exact = octets_dup(octets, len);
+	uint8_t *exact = octets_dup(wire, len);
 	enum counter cause;
 	struct addr from;
 
 	parse_from(NULL, &from);
 	memset(d, 0, sizeof(*d));
-	d->in.octets = exact;
-	d->in.len = len;
-	d->action = verify_message(v, &from, &d->in, &d->reply, &cause);
-	if (d->action == ACTION_ACCEPT)
-		d->reply =
-		    (struct reply){.sign = REPLY_SIGNED, .has_zone = true};
+	d->req.data = exact;
+	d->req.len = len;
+	d->action = verify_message(v, &from, &d->req, &d->response, &cause);
+	if (d->action == ACTION_UPDATE)
+		d->response = (struct response){
+		    .sign = RESPONSE_SIGNED, .has_zone = true};
 	if (d->action != ACTION_DROP) {
-		d->len = reply_write(&d->in, &d->reply,
-		    d->reply.sign == REPLY_SIGNED ? verify_hmac(v, d->in.client)
-						  : NULL,
-		    v->now_s, reply_limit(&d->in, &d->reply), d->answer);
+		d->len = response_write(&d->req, &d->response,
+		    d->response.sign == RESPONSE_SIGNED
+			? verify_hmac(v, d->req.client)
+			: NULL,
+		    v->now_s, response_limit(&d->req, &d->response),
+		    d->response_wire);
 		assert_int_not_equal(d->len, 0);
 	}
 	free(exact);
-	d->in.octets = NULL;
+	d->req.data = NULL;
 }
 
 /*
@@ -44,13 +46,13 @@ decide(const struct verifier *v, const uint8_t *octets, size_t len,
  * true one makes us sign; and no answer serves as a request.
  */
 static size_t
-old_request(uint8_t *octets, size_t n, const struct mac *captured)
+old_request(uint8_t *wire, size_t n, const struct mac *captured)
 {
-	struct build_out o = {octets, 0};
+	struct build_out o = {wire, 0};
 	size_t left;
 
 	build_hex(&o, GOLDEN);
-	build_patch(octets, 10, 1);
+	build_patch(wire, 10, 1);
 	build_hex(&o, "036b6579076578616d706c6500 00fa 00ff 00000000");
 	left = 13 + 16 + n < 65535 - o.len - 2 ? n : 65535 - o.len - 2 - 29;
 	build_uint(&o, 29 + left, 2);
@@ -58,9 +60,9 @@ old_request(uint8_t *octets, size_t n, const struct mac *captured)
 	build_uint(&o, BUILD_NOW - 100000, 6);
 	build_uint(&o, 300, 2);
 	build_uint(&o, n, 2);
-	memset(o.octets + o.len, 0x5a, left);
+	memset(o.data + o.len, 0x5a, left);
 	if (captured != NULL)
-		memcpy(o.octets + o.len, captured->octets, captured->len);
+		memcpy(o.data + o.len, captured->data, captured->len);
 	o.len += left;
 	build_hex(&o, "beef 0000 0000");
 	return o.len;
@@ -70,29 +72,30 @@ static void
 check_old_request(
     const struct verifier *v, size_t n, const struct mac *captured)
 {
-	static uint8_t octets[BUILD_OCTETS_MAX];
-	size_t len = old_request(octets, n, captured);
+	static uint8_t wire[BUILD_OCTETS_MAX];
+	size_t len = old_request(wire, n, captured);
 	struct decided d, again;
 	char row[40];
 
 	snprintf(row, sizeof(row), "ST1 MAC of %zu", n);
-	decide(v, octets, len, &d);
-	check_row_int(row, d.action, ACTION_REPLY);
-	check_row_int(row, d.reply.sign == REPLY_SIGNED, captured != NULL);
+	decide(v, wire, len, &d);
+	check_row_int(row, d.action, ACTION_RESPOND);
 	check_row_int(
-	    row, d.reply.error == TSIG_ERROR_BADTIME, captured != NULL);
-	d.answer[2] &= 0x7f;
-	decide(v, d.answer, d.len, &again);
-	check_row_int(row, again.action, ACTION_REPLY);
-	check_row(row, again.reply.sign != REPLY_SIGNED);
+	    row, d.response.sign == RESPONSE_SIGNED, captured != NULL);
+	check_row_int(
+	    row, d.response.error == TSIG_ERROR_BADTIME, captured != NULL);
+	d.response_wire[2] &= 0x7f;
+	decide(v, d.response_wire, d.len, &again);
+	check_row_int(row, again.action, ACTION_RESPOND);
+	check_row(row, again.response.sign != RESPONSE_SIGNED);
 }
 
 static void
 test_known_answer(void **state)
 {
 	struct verifier v = verifier_of(*state, 0);
-	static uint8_t octets[512];
-	struct build_out o = {octets, 0};
+	static uint8_t wire[512];
+	struct build_out o = {wire, 0};
 	struct seal old = {.time_off = -100000};
 	struct mac mac;
 	size_t n;
@@ -223,11 +226,11 @@ test_random_fields(void **state)
 {
 	struct fixture *f = *state;
 	struct verifier v = verifier_of(f, 0);
-	uint8_t octets[1024];
+	uint8_t wire[1024];
 	unsigned i, seen[3] = {0};
 
 	for (i = 0; i < 30000; i++) {
-		struct build_out o = {octets, 0};
+		struct build_out o = {wire, 0};
 		struct random_seal r;
 		struct decided d;
 		struct want want;
@@ -240,11 +243,11 @@ test_random_fields(void **state)
 		want = expect(f, &r.s, &mac);
 		snprintf(row, sizeof(row), "ST6 %u: key %s alg %s MAC %u", i,
 		    r.s.key, r.s.alg, mac.len);
-		decide(&v, o.octets, o.len, &d);
+		decide(&v, o.data, o.len, &d);
 		check_row_int(row, d.action, want.action);
-		check_row_int(row, d.reply.sign, want.sign);
-		check_row_int(row, d.reply.error, want.error);
-		check_row_int(row, d.reply.rcode, want.rcode);
+		check_row_int(row, d.response.sign, want.sign);
+		check_row_int(row, d.response.error, want.error);
+		check_row_int(row, d.response.rcode, want.rcode);
 		seen[want.sign]++;
 	}
 	assert_true(seen[0] > 500 && seen[1] > 500 && seen[2] > 500);
@@ -259,8 +262,8 @@ check_time(struct fixture *f, uint64_t now, uint64_t then, unsigned fudge)
 	    .fudge_off = (int)fudge - 300};
 	long long limit = fudge < TSIG_FUDGE_S ? fudge : TSIG_FUDGE_S;
 	long long off = (long long)then - (long long)now;
-	uint8_t octets[512];
-	struct build_out o = {octets, 0};
+	uint8_t wire[512];
+	struct build_out o = {wire, 0};
 	struct decided d;
 	struct mac mac;
 	char row[120];
@@ -270,10 +273,10 @@ check_time(struct fixture *f, uint64_t now, uint64_t then, unsigned fudge)
 	build_seal(&o, &s, NULL, &mac);
 	snprintf(row, sizeof(row), "ST8 %llu at %llu fudge %u",
 	    (unsigned long long)then, (unsigned long long)now, fudge);
-	decide(&v, o.octets, o.len, &d);
+	decide(&v, o.data, o.len, &d);
 	check_row_int(
-	    row, d.action == ACTION_ACCEPT, off >= -limit && off <= limit);
-	check_row_int(row, d.reply.sign, REPLY_SIGNED);
+	    row, d.action == ACTION_UPDATE, off >= -limit && off <= limit);
+	check_row_int(row, d.response.sign, RESPONSE_SIGNED);
 }
 
 #define LAST 0xffffffffffffull
@@ -328,25 +331,25 @@ make_side(struct side *s, size_t name_len, const char *alg)
 }
 
 static void
-check_copy(const char *row, const struct client_msg *in, const struct side *to)
+check_copy(const char *row, const struct request *req, const struct side *to)
 {
-	static uint8_t got[DNS_MSG_OCTETS_MAX], expected[BUILD_OCTETS_MAX];
-	struct copy copy = {.id = 0xbeef, .time_signed = BUILD_NOW};
+	static uint8_t got[DNS_MSG_MAX], expected[BUILD_OCTETS_MAX];
+	struct forward_state copy = {.id = 0xbeef, .time_signed = BUILD_NOW};
 	const struct conf_tsig *key = &to->client.tsig;
 	struct seal s = {.key_name = &key->name, .alg = to->alg};
 	struct build_out want = {expected, 0};
-	size_t body = in->msg.additional_start, len;
+	size_t body = req->msg.additional_start, len;
 	struct mac mac;
 
-	check_row_int(row, forward_len(in, key), body + to->own);
-	len = forward_write(in, key, to->hmac, &copy, got);
+	check_row_int(row, forward_len(req, key), body + to->own);
+	len = forward_write(req, key, to->hmac, &copy, got);
 	if (body + to->own > 65535) {
 		check_row_int(row, len, 0);
 		return;
 	}
 	build_large(&want, body);
 	build_seal(&want, &s, NULL, &mac);
-	check_row_octets(row, got, len, want.octets, want.len);
+	check_row_octets(row, got, len, want.data, want.len);
 }
 
 /* From a client with this key, to targets with those. */
@@ -354,8 +357,8 @@ static void
 check_large(
     const struct side *from, const struct side *to, size_t nto, size_t len)
 {
-	static uint8_t octets[BUILD_OCTETS_MAX];
-	struct build_out o = {octets, 0};
+	static uint8_t wire[BUILD_OCTETS_MAX];
+	struct build_out o = {wire, 0};
 	struct conf conf = {.nclients = 1, .ntargets = 1};
 	struct conf_client client = from->client;
 	struct verifier v = {&conf, &from->hmac, BUILD_NOW};
@@ -370,12 +373,12 @@ check_large(
 	build_large(&o, len - from->own);
 	build_seal(&o, &s, NULL, &mac);
 	check_row_int(row, o.len, len);
-	decide(&v, o.octets, o.len, &d);
-	check_row_int(row, d.action, ACTION_ACCEPT);
+	decide(&v, o.data, o.len, &d);
+	check_row_int(row, d.action, ACTION_UPDATE);
 	check_row(row, d.len <= 512);
-	d.in.octets = o.octets;
+	d.req.data = o.data;
 	for (i = 0; i < nto; i++)
-		check_copy(row, &d.in, &to[i]);
+		check_copy(row, &d.req, &to[i]);
 }
 
 static void

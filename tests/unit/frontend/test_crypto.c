@@ -48,16 +48,16 @@ static struct {
 	struct hmac *hmac;
 	struct verifier verifier;
 	struct addr from;
-	uint8_t octets[512], sent[DNS_MSG_OCTETS_MAX], answer[512];
-	struct client_msg in;
-	size_t sent_len, answer_len;
-	struct copy copy;
+	uint8_t data[512], sent[DNS_MSG_MAX], response[512];
+	struct request req;
+	size_t sent_len, response_len;
+	struct forward_state forward;
 } w;
 
 static enum action
-verify(struct reply *reply, enum counter *cause)
+verify(struct response *response, enum counter *cause)
 {
-	return verify_message(&w.verifier, &w.from, &w.in, reply, cause);
+	return verify_message(&w.verifier, &w.from, &w.req, response, cause);
 }
 
 static void
@@ -72,30 +72,31 @@ make_request(void)
 	struct mac mac;
 	struct wr wr;
 
-	wr_init(&wr, w.octets, sizeof(w.octets));
-	wr.pos = hex_octets(GOLDEN, w.octets, sizeof(w.octets));
+	wr_init(&wr, w.data, sizeof(w.data));
+	wr.pos = hex_octets(GOLDEN, w.data, sizeof(w.data));
 	tsig_write(&wr, &p, &mac);
 	assert_true(wr_ok(&wr));
-	w.in = (struct client_msg){.octets = w.octets, .len = wr.pos};
+	w.req = (struct request){.data = w.data, .len = wr.pos};
 }
 
 /* The copy with QR set: its MAC is as good as any here. */
 static void
 make_answer(void)
 {
-	w.copy = (struct copy){.id = 0x1234, .time_signed = BUILD_NOW};
+	w.forward =
+	    (struct forward_state){.id = 0x1234, .time_signed = BUILD_NOW};
 	w.sent_len =
-	    forward_write(&w.in, &w.client.tsig, w.hmac, &w.copy, w.sent);
-	assert_true(w.sent_len > 0 && w.sent_len <= sizeof(w.answer));
-	memcpy(w.answer, w.sent, w.sent_len);
-	w.answer_len = w.sent_len;
-	w.answer[2] |= 0x80;
+	    forward_write(&w.req, &w.client.tsig, w.hmac, &w.forward, w.sent);
+	assert_true(w.sent_len > 0 && w.sent_len <= sizeof(w.response));
+	memcpy(w.response, w.sent, w.sent_len);
+	w.response_len = w.sent_len;
+	w.response[2] |= 0x80;
 }
 
 static int
 set_up(void **state)
 {
-	struct reply reply;
+	struct response response;
 	enum counter cause;
 
 	(void)state;
@@ -109,7 +110,7 @@ set_up(void **state)
 	w.verifier = (struct verifier){&w.conf, &w.hmac, BUILD_NOW};
 	assert_true(addr_parse("192.0.2.1:53", 0, &w.from));
 	make_request();
-	assert_int_equal(verify(&reply, &cause), ACTION_ACCEPT);
+	assert_int_equal(verify(&response, &cause), ACTION_UPDATE);
 	make_answer();
 	return 0;
 }
@@ -125,14 +126,14 @@ tear_down(void **state)
 static void
 test_request(void **state)
 {
-	struct reply reply;
+	struct response response;
 	enum counter cause;
 
 	(void)state;
 	is_failing = true;
-	assert_int_equal(verify(&reply, &cause), ACTION_DROP);
+	assert_int_equal(verify(&response, &cause), ACTION_DROP);
 	assert_int_equal(cause, STAT_DROP_CRYPTO);
-	assert_int_equal(reply.sign, REPLY_BARE);
+	assert_int_equal(response.sign, RESPONSE_WITHOUT_TSIG);
 }
 
 static void
@@ -141,41 +142,43 @@ test_copy(void **state)
 	(void)state;
 	is_failing = true;
 	assert_int_equal(
-	    forward_write(&w.in, &w.client.tsig, w.hmac, &w.copy, w.sent), 0);
+	    forward_write(&w.req, &w.client.tsig, w.hmac, &w.forward, w.sent),
+	    0);
 }
 
 static void
 test_answer(void **state)
 {
-	struct expected e = {&w.in, &w.client.tsig, w.hmac, &w.copy, BUILD_NOW};
-	struct answer a;
+	struct forward_context e = {
+	    &w.req, &w.client.tsig, w.hmac, &w.forward, BUILD_NOW};
+	struct forward_response a;
 
 	(void)state;
-	forward_check(&e, w.answer, w.answer_len, &a);
-	assert_int_equal(a.kind, ANSWER_VOTE);
+	forward_check_response(&e, w.response, w.response_len, &a);
+	assert_int_equal(a.kind, FORWARD_VALID);
 	is_failing = true;
-	forward_check(&e, w.answer, w.answer_len, &a);
-	assert_int_equal(a.kind, ANSWER_FAILED);
+	forward_check_response(&e, w.response, w.response_len, &a);
+	assert_int_equal(a.kind, FORWARD_FAILED);
 	assert_int_equal(a.cause, TSTAT_FAIL_CRYPTO);
-	assert_false(a.is_authentic);
+	assert_false(a.is_verified);
 }
 
 static void
 test_reply(void **state)
 {
-	struct reply reply = {.sign = REPLY_SIGNED, .has_zone = true};
-	uint8_t octets[REPLY_OCTETS_MAX];
+	struct response response = {.sign = RESPONSE_SIGNED, .has_zone = true};
+	uint8_t wire[RESPONSE_LEN_MAX];
 
 	(void)state;
-	assert_true(
-	    reply_write(&w.in, &reply, w.hmac, BUILD_NOW, 512, octets) > 0);
+	assert_true(response_write(
+			&w.req, &response, w.hmac, BUILD_NOW, 512, wire) > 0);
 	is_failing = true;
 	assert_int_equal(
-	    reply_write(&w.in, &reply, w.hmac, BUILD_NOW, 512, octets), 0);
+	    response_write(&w.req, &response, w.hmac, BUILD_NOW, 512, wire), 0);
 	/* The other kinds need none. */
-	reply.sign = REPLY_BARE;
+	response.sign = RESPONSE_WITHOUT_TSIG;
 	assert_true(
-	    reply_write(&w.in, &reply, NULL, BUILD_NOW, 512, octets) > 0);
+	    response_write(&w.req, &response, NULL, BUILD_NOW, 512, wire) > 0);
 }
 
 int

@@ -7,13 +7,13 @@ static void
 test_golden(void **state)
 {
 	static const struct row row = {.name = "golden", .msg = GOLDEN};
-	uint8_t octets[512];
-	struct build_out o = {octets, 0};
+	uint8_t wire[512];
+	struct build_out o = {wire, 0};
 	struct mac mac;
 
 	(void)state;
 	build_row(&row, &o, &mac);
-	check_row_hex("golden", o.octets, o.len,
+	check_row_hex("golden", o.data, o.len,
 	    "beef28000001000000010001" ZONE ADD_A
 	    "036b6579076578616d706c650000fa00ff00000000003d"
 	    "0b686d61632d7368613235360000006553f100012c0020"
@@ -64,46 +64,46 @@ build_mutated(
 }
 
 static enum action
-verify(const struct verifier *v, const uint8_t *octets, size_t len,
-    struct reply *reply)
+verify(const struct verifier *v, const uint8_t *wire, size_t len,
+    struct response *response)
 {
-	struct client_msg in = {.octets = octets, .len = len};
+	struct request req = {.data = wire, .len = len};
 	enum counter cause;
 	struct addr from;
 
 	parse_from(NULL, &from);
-	return verify_message(v, &from, &in, reply, &cause);
+	return verify_message(v, &from, &req, response, &cause);
 }
 
 static void
 check_flips(size_t i, const struct build_out *o, const struct verifier *v)
 {
-	struct reply reply;
+	struct response response;
 	struct msg m;
 	char row[60];
 	size_t bit;
 
-	assert_int_equal(msg_parse(o->octets, o->len, &m), MSG_OK);
+	assert_int_equal(msg_parse(o->data, o->len, &m), MSG_OK);
 	for (bit = 0; bit < o->len * 8; bit++) {
 		bool harmless = build_is_harmless(o, m.tsig_start, bit);
 		enum action action;
 
-		o->octets[bit / 8] ^= (uint8_t)(1u << bit % 8);
-		memset(&reply, 0, sizeof(reply));
-		action = verify(v, o->octets, o->len, &reply);
-		o->octets[bit / 8] ^= (uint8_t)(1u << bit % 8);
+		o->data[bit / 8] ^= (uint8_t)(1u << bit % 8);
+		memset(&response, 0, sizeof(response));
+		action = verify(v, o->data, o->len, &response);
+		o->data[bit / 8] ^= (uint8_t)(1u << bit % 8);
 		snprintf(row, sizeof(row), "message %zu octet %zu bit %zu", i,
 		    bit / 8, bit % 8);
-		check_row_int(row, action == ACTION_ACCEPT, harmless);
-		if (action == ACTION_REPLY)
-			check_row(row, reply.sign != REPLY_SIGNED);
+		check_row_int(row, action == ACTION_UPDATE, harmless);
+		if (action == ACTION_RESPOND)
+			check_row(row, response.sign != RESPONSE_SIGNED);
 	}
 }
 
 static void
 check_cuts(size_t i, const struct build_out *o, const struct verifier *v)
 {
-	struct reply reply;
+	struct response response;
 	char row[60];
 	size_t len;
 
@@ -111,12 +111,13 @@ check_cuts(size_t i, const struct build_out *o, const struct verifier *v)
 		uint8_t *exact = malloc(len + (len == 0));
 
 		assert_non_null(exact);
-		memcpy(exact, o->octets, len);
+		memcpy(exact, o->data, len);
 		snprintf(row, sizeof(row), "message %zu cut to %zu", i, len);
-		check_row_int(row, verify(v, exact, len, &reply),
-		    len < 12 ? ACTION_DROP : ACTION_REPLY);
+		check_row_int(row, verify(v, exact, len, &response),
+		    len < 12 ? ACTION_DROP : ACTION_RESPOND);
 		if (len >= 12)
-			check_row_int(row, reply.sign, REPLY_BARE);
+			check_row_int(
+			    row, response.sign, RESPONSE_WITHOUT_TSIG);
 		free(exact);
 	}
 }
@@ -124,18 +125,18 @@ check_cuts(size_t i, const struct build_out *o, const struct verifier *v)
 static void
 test_mutations(void **state)
 {
-	uint8_t octets[512];
+	uint8_t wire[512];
 	size_t i;
 
 	for (i = 0; i < NELEM(mutated); i++) {
 		struct fixture f = *(struct fixture *)*state;
-		struct build_out o = {octets, 0};
-		struct reply reply;
+		struct build_out o = {wire, 0};
+		struct response response;
 		struct verifier v;
 
 		build_mutated(i, &o, &f, &v);
-		check_row_int("unchanged", verify(&v, o.octets, o.len, &reply),
-		    ACTION_ACCEPT);
+		check_row_int("unchanged", verify(&v, o.data, o.len, &response),
+		    ACTION_UPDATE);
 		check_flips(i, &o, &v);
 		check_cuts(i, &o, &v);
 		if (mutated[i] == NULL)

@@ -18,18 +18,18 @@ judge(struct fixture *f, const char *row, const struct build_out *o)
 	unsigned tcp;
 
 	for (tcp = 0; tcp < 2; tcp++) {
-		uint8_t *exact = octets_dup(o->octets, o->len);
-		struct client_msg in = {
-		    .octets = exact, .len = o->len, .is_tcp = tcp};
-		struct reply reply = {.rcode = RCODE_NOERROR};
+		uint8_t *exact = octets_dup(o->data, o->len);
+		struct request req = {
+		    .data = exact, .len = o->len, .is_tcp = tcp};
+		struct response response = {.rcode = RCODE_NOERROR};
 		struct addr from;
 
 		parse_from(NULL, &from);
-		found[tcp].action =
-		    verify_message(&v, &from, &in, &reply, &found[tcp].cause);
-		found[tcp].rcode = reply.rcode;
-		if (found[tcp].action == ACTION_REPLY)
-			check_row_int(row, reply.sign, REPLY_SIGNED);
+		found[tcp].action = verify_message(
+		    &v, &from, &req, &response, &found[tcp].cause);
+		found[tcp].rcode = response.rcode;
+		if (found[tcp].action == ACTION_RESPOND)
+			check_row_int(row, response.sign, RESPONSE_SIGNED);
 		free(exact);
 	}
 	check_row_int(row, found[1].action, found[0].action);
@@ -42,7 +42,7 @@ static void
 check_found(const char *row, struct found got, enum rcode rcode)
 {
 	check_row_int(row, got.action,
-	    rcode == RCODE_NOERROR ? ACTION_ACCEPT : ACTION_REPLY);
+	    rcode == RCODE_NOERROR ? ACTION_UPDATE : ACTION_RESPOND);
 	check_row_int(row, got.rcode, rcode);
 }
 
@@ -57,8 +57,8 @@ test_zone_section(void **state)
 
 	for (count = 0; count < 3; count++) {
 		for (i = 0; i < NELEM(classes) * NELEM(types); i++) {
-			uint8_t octets[512];
-			struct build_out o = {octets, 0};
+			uint8_t wire[512];
+			struct build_out o = {wire, 0};
 			struct seal s = {.error = 0};
 			enum rcode want = RCODE_NOERROR;
 			struct mac mac;
@@ -140,22 +140,22 @@ put_padded(struct build_out *o, size_t bad)
 			if (i < n)
 				build_hex(o, padding[section][below(5)]);
 		}
-		build_patch(o->octets, 6 + 2 * section, n + has_bad);
+		build_patch(o->data, 6 + 2 * section, n + has_bad);
 	}
 	for (i = 0; i < NELEM(more) && below(2) == 0; i++) {
 		build_hex(o, more[i]);
-		build_patch(o->octets, 10, i + 1);
+		build_patch(o->data, 10, i + 1);
 	}
 }
 
 static void
 test_padding(void **state)
 {
-	static uint8_t octets[8192];
+	static uint8_t wire[8192];
 	unsigned i;
 
 	for (i = 0; i < 20000; i++) {
-		struct build_out o = {octets, 0};
+		struct build_out o = {wire, 0};
 		struct seal s = {.error = 0};
 		size_t bad = below(NELEM(forbidden) + 2);
 		enum rcode want = bad < NELEM(forbidden) ? forbidden[bad].rcode
@@ -200,13 +200,13 @@ static void
 check_zone(struct fixture *f, const char *row, const struct name *zone,
     enum rcode want)
 {
-	uint8_t octets[1024];
-	struct build_out o = {octets, 0};
+	uint8_t wire[1024];
+	struct build_out o = {wire, 0};
 	struct seal s = {.key = "inside.example"};
 	struct mac mac;
 
 	build_hex(&o, "beef2800 0001000000000000");
-	build_put(&o, zone->octets, zone->len);
+	build_put(&o, zone->data, zone->len);
 	build_hex(&o, "0006 0001");
 	build_seal(&o, &s, NULL, &mac);
 	check_found(row, judge(f, row, &o), want);
@@ -226,13 +226,13 @@ test_zones(void **state)
 	}
 	/* Names of every length that end in test., then in example.test. */
 	build_name("example.test", &tail);
-	for (len = 8; len <= NAME_OCTETS_MAX; len++) {
+	for (len = 8; len <= NAME_LEN_MAX; len++) {
 		snprintf(row, sizeof(row), "SU4 %zu octets", len);
 		build_long_name(len, &zone);
 		check_zone(*state, row, &zone, RCODE_REFUSED);
-		if (len + 8 > NAME_OCTETS_MAX)
+		if (len + 8 > NAME_LEN_MAX)
 			continue;
-		memcpy(zone.octets + len - 6, tail.octets, tail.len);
+		memcpy(zone.data + len - 6, tail.data, tail.len);
 		zone.len = (uint8_t)(len - 6 + tail.len);
 		check_zone(*state, row, &zone, RCODE_NOERROR);
 	}

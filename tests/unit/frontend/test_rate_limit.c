@@ -7,7 +7,7 @@
 #define SECOND_US 1000000
 #define START_US 5000000000
 
-static struct quota quota;
+static struct rate_limit quota;
 
 static struct addr
 source_of(const char *text)
@@ -26,7 +26,7 @@ taken(const char *source, unsigned per_second, unsigned count, uint64_t now_us)
 	unsigned n = 0;
 
 	while (count-- > 0)
-		n += quota_take(&quota, per_second, &a, now_us);
+		n += rate_limit_allow(&quota, per_second, &a, now_us);
 	return n;
 }
 
@@ -100,11 +100,11 @@ test_spread(void **state)
 	unsigned i, served = 0;
 
 	(void)state;
-	for (i = 0; i < QUOTA_PLACES; i++) {
+	for (i = 0; i < RATE_LIMIT_BUCKETS; i++) {
 		snprintf(text, sizeof(text), "192.0.%u.%u", i / 256, i % 256);
 		served += taken(text, 1, 2, START_US);
 	}
-	assert_in_range(served, QUOTA_PLACES / 2, QUOTA_PLACES);
+	assert_in_range(served, RATE_LIMIT_BUCKETS / 2, RATE_LIMIT_BUCKETS);
 }
 
 /* Nobody can find a source that uses up what another one has: they share a

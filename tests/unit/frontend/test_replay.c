@@ -20,7 +20,7 @@
 
 struct cache {
 	struct replay replay;
-	struct replay_entry own[ENTRIES];
+	struct replay_entry local[ENTRIES];
 };
 
 static const uint64_t secret[2] = {1, 2};
@@ -30,17 +30,17 @@ static void
 set_up(struct cache *c)
 {
 	memset(c, 0, sizeof(*c));
-	replay_init(&c->replay, SETS, c->own, shared);
+	replay_init(&c->replay, SETS, c->local, shared);
 }
 
 static void
 forget_all(void)
 {
 	if (shared == NULL)
-		shared = malloc(replay_shared_octets(SETS));
+		shared = malloc(replay_shared_size(SETS));
 	assert_non_null(shared);
-	memset(shared, 0, replay_shared_octets(SETS));
-	replay_take_on(shared, SETS, secret, 0, NOW);
+	memset(shared, 0, replay_shared_size(SETS));
+	replay_shared_init(shared, SETS, secret, 0, NOW);
 }
 
 static uint64_t
@@ -52,36 +52,36 @@ mix(uint64_t n)
 }
 
 /* The nth message; its MAC is all that matters of it. */
-static struct client_msg
+static struct request
 message(uint64_t n, uint64_t time_signed)
 {
-	struct client_msg in = {
+	struct request req = {
 	    .tsig = {.time_signed = time_signed, .fudge_s = 300}};
-	uint64_t octets[4] = {mix(n + 1), mix(n + 2), mix(n + 3), mix(n + 4)};
+	uint64_t size[4] = {mix(n + 1), mix(n + 2), mix(n + 3), mix(n + 4)};
 
-	in.request_mac.len = sizeof(octets);
-	memcpy(in.request_mac.octets, octets, sizeof(octets));
-	return in;
+	req.request_mac.len = sizeof(size);
+	memcpy(req.request_mac.data, size, sizeof(size));
+	return req;
 }
 
 static size_t
-set_of(const struct client_msg *in)
+set_of(const struct request *req)
 {
-	return siphash(secret, in->request_mac.octets, 16) % SETS;
+	return siphash(secret, req->request_mac.data, 16) % SETS;
 }
 
 /* The next one from *n on that belongs to this set, with another key for each
  * octet. */
-static struct client_msg
+static struct request
 message_of(size_t set, uint64_t *n, uint8_t key, uint64_t time_signed)
 {
-	struct client_msg in;
+	struct request req;
 
 	do
-		in = message((*n)++, time_signed);
-	while (set_of(&in) != set);
-	in.tsig.key = (struct name){.len = 3, .octets = {1, key}};
-	return in;
+		req = message((*n)++, time_signed);
+	while (set_of(&req) != set);
+	req.tsig.key = (struct name){.len = 3, .data = {1, key}};
+	return req;
 }
 
 static struct addr
@@ -94,13 +94,13 @@ source(const char *text)
 }
 
 static enum replay_result
-check(struct cache *c, const struct client_msg *in, const char *from,
+check(struct cache *c, const struct request *req, const char *from,
     uint64_t now_s)
 {
 	const struct replay_entry *e;
 	struct addr a = source(from);
 
-	return replay_check(&c->replay, in, &a, now_s, &e);
+	return replay_check(&c->replay, req, &a, now_s, &e);
 }
 
 #define HERE "192.0.2.1:1024"
@@ -110,7 +110,7 @@ static void
 test_one_worker(void **state)
 {
 	static struct cache c;
-	struct client_msg in = message(1, NOW), tcp = in;
+	struct request req = message(1, NOW), tcp = req;
 	const struct replay_entry *e;
 	struct addr here = source(HERE);
 
@@ -118,24 +118,28 @@ test_one_worker(void **state)
 	forget_all();
 	set_up(&c);
 	tcp.is_tcp = true;
-	assert_int_equal(check(&c, &in, HERE, NOW), REPLAY_NEW);
-	assert_int_equal(check(&c, &in, HERE, NOW), REPLAY_IGNORE);
-	assert_int_equal(check(&c, &in, "192.0.2.1:1025", NOW), REPLAY_FOREIGN);
-	assert_int_equal(check(&c, &in, "192.0.2.2:1024", NOW), REPLAY_FOREIGN);
-	assert_int_equal(check(&c, &tcp, HERE, NOW), REPLAY_FOREIGN);
-	replay_silent(&c.replay, &in, NOW);
-	assert_int_equal(check(&c, &in, "192.0.2.2:1024", NOW), REPLAY_FOREIGN);
+	assert_int_equal(check(&c, &req, HERE, NOW), REPLAY_NEW);
+	assert_int_equal(check(&c, &req, HERE, NOW), REPLAY_IGNORE);
+	assert_int_equal(
+	    check(&c, &req, "192.0.2.1:1025", NOW), REPLAY_WRONG_SOURCE);
+	assert_int_equal(
+	    check(&c, &req, "192.0.2.2:1024", NOW), REPLAY_WRONG_SOURCE);
+	assert_int_equal(check(&c, &tcp, HERE, NOW), REPLAY_WRONG_SOURCE);
+	replay_store_no_response(&c.replay, &req, NOW);
+	assert_int_equal(
+	    check(&c, &req, "192.0.2.2:1024", NOW), REPLAY_WRONG_SOURCE);
 	/* Later it may be anybody who has seen it. */
+	assert_int_equal(check(&c, &req, HERE, NOW + REPLAY_RETRY_S + 1),
+	    REPLAY_WRONG_SOURCE);
 	assert_int_equal(
-	    check(&c, &in, HERE, NOW + REPLAY_AGAIN_S + 1), REPLAY_FOREIGN);
+	    check(&c, &req, HERE, NOW + REPLAY_RETRY_S), REPLAY_NEW);
+	replay_store_response(&c.replay, &req, RCODE_YXDOMAIN, NOW + 2);
 	assert_int_equal(
-	    check(&c, &in, HERE, NOW + REPLAY_AGAIN_S), REPLAY_NEW);
-	replay_answered(&c.replay, &in, RCODE_YXDOMAIN, NOW + 2);
-	assert_int_equal(
-	    replay_check(&c.replay, &in, &here, NOW + 300, &e), REPLAY_REPEAT);
+	    replay_check(&c.replay, &req, &here, NOW + 300, &e), REPLAY_RESEND);
 	assert_int_equal(e->rcode, RCODE_YXDOMAIN);
 	assert_int_equal(e->ended_s, NOW + 2);
-	assert_int_equal(check(&c, &in, "192.0.2.2:1024", NOW), REPLAY_FOREIGN);
+	assert_int_equal(
+	    check(&c, &req, "192.0.2.2:1024", NOW), REPLAY_WRONG_SOURCE);
 }
 
 /* R3 for another worker, and for the successor of a dead one. */
@@ -143,19 +147,19 @@ static void
 test_two_workers(void **state)
 {
 	static struct cache a, b;
-	struct client_msg in = message(1, NOW);
+	struct request req = message(1, NOW);
 
 	(void)state;
 	forget_all();
 	set_up(&a);
 	set_up(&b);
-	assert_int_equal(check(&a, &in, HERE, NOW), REPLAY_NEW);
-	assert_int_equal(check(&b, &in, HERE, NOW), REPLAY_FOREIGN);
+	assert_int_equal(check(&a, &req, HERE, NOW), REPLAY_NEW);
+	assert_int_equal(check(&b, &req, HERE, NOW), REPLAY_WRONG_SOURCE);
 	set_up(&a);
-	assert_int_equal(check(&a, &in, HERE, NOW + 300), REPLAY_FOREIGN);
+	assert_int_equal(check(&a, &req, HERE, NOW + 300), REPLAY_WRONG_SOURCE);
 	/* A message of the same set is another one. */
-	in = message(2, NOW);
-	assert_int_equal(check(&b, &in, HERE, NOW), REPLAY_NEW);
+	req = message(2, NOW);
+	assert_int_equal(check(&b, &req, HERE, NOW), REPLAY_NEW);
 }
 
 /* Two updates whose shared words are equal, found by a birthday search. */
@@ -163,20 +167,21 @@ static void
 test_collision_is_no_replay(void **state)
 {
 	static struct cache a, b;
-	struct client_msg in[] = {message(57247, NOW), message(110836, NOW)};
+	struct request req[] = {message(57247, NOW), message(110836, NOW)};
 	size_t i;
 
 	(void)state;
-	assert_int_equal(set_of(&in[0]), set_of(&in[1]));
-	assert_int_equal(siphash(secret, in[0].request_mac.octets, 16) >> 36,
-	    siphash(secret, in[1].request_mac.octets, 16) >> 36);
+	assert_int_equal(set_of(&req[0]), set_of(&req[1]));
+	assert_int_equal(siphash(secret, req[0].request_mac.data, 16) >> 36,
+	    siphash(secret, req[1].request_mac.data, 16) >> 36);
 	forget_all();
 	set_up(&a);
 	set_up(&b);
-	for (i = 0; i < NELEM(in); i++)
-		assert_int_equal(check(&a, &in[i], HERE, NOW), REPLAY_NEW);
-	for (i = 0; i < NELEM(in); i++)
-		assert_int_equal(check(&b, &in[i], HERE, NOW), REPLAY_FOREIGN);
+	for (i = 0; i < NELEM(req); i++)
+		assert_int_equal(check(&a, &req[i], HERE, NOW), REPLAY_NEW);
+	for (i = 0; i < NELEM(req); i++)
+		assert_int_equal(
+		    check(&b, &req[i], HERE, NOW), REPLAY_WRONG_SOURCE);
 }
 
 /* What had to give way is not brought back by its end. */
@@ -185,23 +190,23 @@ test_settled_when_forgotten(void **state)
 {
 	static struct cache c;
 	uint64_t n = 0;
-	struct client_msg in, other;
+	struct request req, other;
 	size_t i;
 
 	(void)state;
 	forget_all();
 	set_up(&c);
-	in = message_of(5, &n, 'a', NOW);
-	assert_int_equal(check(&c, &in, HERE, NOW), REPLAY_NEW);
+	req = message_of(5, &n, 'a', NOW);
+	assert_int_equal(check(&c, &req, HERE, NOW), REPLAY_NEW);
 	for (i = 0; i < REPLAY_WAYS; i++) {
 		other = message_of(5, &n, 'a', NOW + 1);
 		assert_int_equal(check(&c, &other, HERE, NOW), REPLAY_NEW);
 	}
-	replay_answered(&c.replay, &in, RCODE_NOERROR, NOW);
-	replay_silent(&c.replay, &in, NOW);
+	replay_store_response(&c.replay, &req, RCODE_NOERROR, NOW);
+	replay_store_no_response(&c.replay, &req, NOW);
 	for (i = 0; i < ENTRIES; i++)
-		assert_true(c.own[i].state == REPLAY_UNUSED ||
-			    c.own[i].state == REPLAY_OPEN);
+		assert_true(c.local[i].state == REPLAY_UNUSED ||
+			    c.local[i].state == REPLAY_INFLIGHT);
 }
 
 #define OLD (NOW - 20)
@@ -212,7 +217,7 @@ static void
 test_overflow(void **state)
 {
 	static struct cache c, other;
-	struct client_msg in[REPLAY_WAYS + 1], late, of_other;
+	struct request req[REPLAY_WAYS + 1], late, of_other;
 	uint64_t n = 0;
 	size_t i;
 
@@ -221,17 +226,17 @@ test_overflow(void **state)
 	set_up(&c);
 	set_up(&other);
 	for (i = 0; i <= REPLAY_WAYS; i++) {
-		in[i] = message_of(5, &n, 'a', OLD + i);
-		assert_int_equal(check(&c, &in[i], HERE, NOW), REPLAY_NEW);
+		req[i] = message_of(5, &n, 'a', OLD + i);
+		assert_int_equal(check(&c, &req[i], HERE, NOW), REPLAY_NEW);
 	}
 	for (i = 1; i <= REPLAY_WAYS; i++) {
-		assert_int_equal(check(&c, &in[i], HERE, NOW), REPLAY_IGNORE);
+		assert_int_equal(check(&c, &req[i], HERE, NOW), REPLAY_IGNORE);
 		assert_int_equal(
-		    check(&other, &in[i], HERE, NOW), REPLAY_FOREIGN);
+		    check(&other, &req[i], HERE, NOW), REPLAY_WRONG_SOURCE);
 	}
-	assert_int_equal(check(&other, &in[0], HERE, NOW), REPLAY_FORGOTTEN);
+	assert_int_equal(check(&other, &req[0], HERE, NOW), REPLAY_TOO_OLD);
 	late = message_of(6, &n, 'a', OLD);
-	assert_int_equal(check(&c, &late, HERE, NOW), REPLAY_FORGOTTEN);
+	assert_int_equal(check(&c, &late, HERE, NOW), REPLAY_TOO_OLD);
 	late = message_of(6, &n, 'a', OLD + 1);
 	assert_int_equal(check(&c, &late, HERE, NOW), REPLAY_NEW);
 	/* Many updates in one second do not end their own key's service. */
@@ -248,7 +253,7 @@ static void
 test_overflow_ahead(void **state)
 {
 	static struct cache c, other;
-	struct client_msg in, first;
+	struct request req, first;
 	uint64_t n = 0;
 	size_t i;
 
@@ -259,10 +264,10 @@ test_overflow_ahead(void **state)
 	first = message_of(5, &n, 'a', NOW + 100);
 	assert_int_equal(check(&c, &first, HERE, NOW), REPLAY_NEW);
 	for (i = 0; i < REPLAY_WAYS; i++) {
-		in = message_of(5, &n, 'a', NOW + 101);
-		assert_int_equal(check(&c, &in, HERE, NOW), REPLAY_NEW);
+		req = message_of(5, &n, 'a', NOW + 101);
+		assert_int_equal(check(&c, &req, HERE, NOW), REPLAY_NEW);
 	}
-	assert_int_equal(check(&other, &first, HERE, NOW), REPLAY_FORGOTTEN);
+	assert_int_equal(check(&other, &first, HERE, NOW), REPLAY_TOO_OLD);
 }
 
 /* SN4: one key signs as much as it likes, with times of its choice. Another
@@ -272,7 +277,7 @@ test_flood_of_one_key(void **state)
 {
 	static const int offsets[] = {-300, 0, 300};
 	static struct cache c, other;
-	struct client_msg first, later, flood;
+	struct request first, later, flood;
 	size_t o, i;
 
 	(void)state;
@@ -291,9 +296,9 @@ test_flood_of_one_key(void **state)
 		later = message_of(5, &n, 'v', NOW);
 		assert_int_equal(check(&c, &later, HERE, NOW), REPLAY_NEW);
 		assert_int_equal(
-		    check(&other, &first, HERE, NOW), REPLAY_FOREIGN);
+		    check(&other, &first, HERE, NOW), REPLAY_WRONG_SOURCE);
 		assert_int_equal(
-		    check(&other, &later, HERE, NOW), REPLAY_FOREIGN);
+		    check(&other, &later, HERE, NOW), REPLAY_WRONG_SOURCE);
 	}
 }
 
@@ -306,13 +311,13 @@ test_restart(void **state)
 		uint64_t boot_s;
 		enum replay_result before, now;
 	} rows[] = {
-	    {SETS, 1001, REPLAY_FOREIGN, REPLAY_NEW},
-	    {SETS / 2, 1001, REPLAY_FORGOTTEN, REPLAY_NEW},
-	    {SETS, 2000, REPLAY_FORGOTTEN, REPLAY_NEW},
+	    {SETS, 1001, REPLAY_WRONG_SOURCE, REPLAY_NEW},
+	    {SETS / 2, 1001, REPLAY_TOO_OLD, REPLAY_NEW},
+	    {SETS, 2000, REPLAY_TOO_OLD, REPLAY_NEW},
 	};
 	static const uint64_t other[2] = {3, 4};
 	static struct cache c;
-	struct client_msg in = message(1, NOW), fresh = message(2, NOW + 5);
+	struct request req = message(1, NOW), fresh = message(2, NOW + 5);
 	size_t i;
 
 	(void)state;
@@ -320,12 +325,13 @@ test_restart(void **state)
 		forget_all();
 		shared->boot_s = 1000;
 		set_up(&c);
-		assert_int_equal(check(&c, &in, HERE, NOW), REPLAY_NEW);
-		replay_take_on(
+		assert_int_equal(check(&c, &req, HERE, NOW), REPLAY_NEW);
+		replay_shared_init(
 		    shared, rows[i].nsets, other, rows[i].boot_s, NOW + 5);
 		set_up(&c);
 		c.replay.nsets = rows[i].nsets;
-		assert_int_equal(check(&c, &in, HERE, NOW + 5), rows[i].before);
+		assert_int_equal(
+		    check(&c, &req, HERE, NOW + 5), rows[i].before);
 		assert_int_equal(check(&c, &fresh, HERE, NOW + 5), rows[i].now);
 	}
 }
@@ -347,11 +353,12 @@ test_expiry(void **state)
 		set_up(&c);
 		set_up(&other);
 		for (i = 0; i < 20 * ENTRIES; i++) {
-			struct client_msg in = message(i, now += 7);
+			struct request req = message(i, now += 7);
 
-			assert_int_equal(check(&c, &in, HERE, now), REPLAY_NEW);
 			assert_int_equal(
-			    check(&other, &in, HERE, now), REPLAY_FOREIGN);
+			    check(&c, &req, HERE, now), REPLAY_NEW);
+			assert_int_equal(check(&other, &req, HERE, now),
+			    REPLAY_WRONG_SOURCE);
 		}
 	}
 }
@@ -361,7 +368,7 @@ static void
 test_clock_set_back(void **state)
 {
 	static struct cache c, other;
-	struct client_msg in[REPLAY_WAYS];
+	struct request req[REPLAY_WAYS];
 	uint64_t n = 0, ahead = NOW + 5000000;
 	size_t i;
 
@@ -370,16 +377,16 @@ test_clock_set_back(void **state)
 	set_up(&c);
 	set_up(&other);
 	for (i = 0; i < REPLAY_WAYS; i++) {
-		in[i] = message_of(5, &n, 'a', ahead);
-		assert_int_equal(check(&c, &in[i], HERE, ahead), REPLAY_NEW);
+		req[i] = message_of(5, &n, 'a', ahead);
+		assert_int_equal(check(&c, &req[i], HERE, ahead), REPLAY_NEW);
 	}
 	for (i = 0; i < REPLAY_WAYS; i++) {
-		in[i] = message_of(5, &n, 'a', NOW);
-		assert_int_equal(check(&c, &in[i], HERE, NOW), REPLAY_NEW);
+		req[i] = message_of(5, &n, 'a', NOW);
+		assert_int_equal(check(&c, &req[i], HERE, NOW), REPLAY_NEW);
 	}
 	for (i = 0; i < REPLAY_WAYS; i++)
 		assert_int_equal(
-		    check(&other, &in[i], HERE, NOW), REPLAY_FOREIGN);
+		    check(&other, &req[i], HERE, NOW), REPLAY_WRONG_SOURCE);
 }
 
 /* The program is linked with libcounted.a, whose functions call these: a
@@ -409,7 +416,7 @@ __cyg_profile_func_exit(void *function, void *site)
 
 static struct {
 	struct cache first, second;
-	struct client_msg in;
+	struct request req;
 	uint64_t now_s;
 	size_t calls, when;
 	bool second_wins;
@@ -423,7 +430,7 @@ second_comes(void)
 		return;
 	come_between = NULL;
 	inter.second_wins =
-	    check(&inter.second, &inter.in, HERE, NOW) == REPLAY_NEW;
+	    check(&inter.second, &inter.req, HERE, NOW) == REPLAY_NEW;
 	come_between = second_comes;
 }
 
@@ -439,14 +446,14 @@ interleave(size_t when)
 	inter.when = when;
 	come_between = second_comes;
 	first_wins =
-	    check(&inter.first, &inter.in, HERE, inter.now_s) == REPLAY_NEW;
+	    check(&inter.first, &inter.req, HERE, inter.now_s) == REPLAY_NEW;
 	come_between = NULL;
 	if (inter.calls <= when)
 		return false;
 	/* One of them had nobody in its way. */
 	assert_true(first_wins != inter.second_wins);
 	assert_int_equal(
-	    check(&inter.first, &inter.in, HERE, NOW) == REPLAY_FOREIGN,
+	    check(&inter.first, &inter.req, HERE, NOW) == REPLAY_WRONG_SOURCE,
 	    !first_wins);
 	return true;
 }
@@ -456,7 +463,7 @@ interleave(size_t when)
 static void
 fill(size_t n, uint64_t expires_s)
 {
-	size_t set = set_of(&inter.in) * (size_t)REPLAY_WAYS, i;
+	size_t set = set_of(&inter.req) * (size_t)REPLAY_WAYS, i;
 
 	forget_all();
 	for (i = 0; i < n; i++)
@@ -469,7 +476,7 @@ fill(size_t n, uint64_t expires_s)
 static size_t
 count_words(void)
 {
-	uint64_t tag = siphash(secret, inter.in.request_mac.octets, 16);
+	uint64_t tag = siphash(secret, inter.req.request_mac.data, 16);
 	size_t i, n = 0;
 
 	for (i = 0; i < ENTRIES; i++)
@@ -483,7 +490,7 @@ test_interleaved(void **state)
 	size_t n, when;
 
 	(void)state;
-	inter.in = message(1, NOW);
+	inter.req = message(1, NOW);
 	for (n = 0; n <= REPLAY_WAYS; n++) {
 		for (inter.now_s = NOW; inter.now_s <= NOW + 1; inter.now_s++) {
 			for (when = 0;; when++) {
@@ -510,10 +517,10 @@ race(void *arg)
 	uint64_t n;
 
 	for (n = 0; n < RACES; n++) {
-		struct client_msg in = message(n, NOW);
+		struct request req = message(n, NOW);
 
 		pthread_barrier_wait(&barrier);
-		if (check(c, &in, HERE, NOW) == REPLAY_NEW)
+		if (check(c, &req, HERE, NOW) == REPLAY_NEW)
 			atomic_fetch_add(&wins[n], 1);
 	}
 	return NULL;

@@ -449,16 +449,16 @@ static const struct row t_rows[] = {
 
 #define ASK(signature) \
 	{ \
-		ACTION_ASK, STAT_ACCEPTED, RCODE_NOERROR, REPLY_##signature, \
-		    TSIG_ERROR_NONE, Z1 \
+		ACTION_QUERY, STAT_ACCEPTED, RCODE_NOERROR, \
+		    RESPONSE_##signature, TSIG_ERROR_NONE, Z1 \
 	}
 #define ASKED(tail) ZONE_ONLY("0000", "076578616d706c65047465737400" tail)
 #define APEX "076578616d706c65047465737400"
 
 static const struct row q_rows[] = {
     ROW("Q1 signed", ASKED("00060001"), ASK(SIGNED)),
-    ROW("Q1 unsigned", ASKED("00060001"), ASK(BARE), UNSIGNED_ROW),
-    ROW("Q1 RD, ANY", ZONE_ONLY("0100", APEX "00ff0001"), ASK(BARE),
+    ROW("Q1 unsigned", ASKED("00060001"), ASK(WITHOUT_TSIG), UNSIGNED_ROW),
+    ROW("Q1 RD, ANY", ZONE_ONLY("0100", APEX "00ff0001"), ASK(WITHOUT_TSIG),
 	UNSIGNED_ROW),
     ROW("Q2 malformed", HEAD("0000", "0001000000000000") "c00c",
 	BARE(BAD_FORM, FORMERR, Z0), UNSIGNED_ROW),
@@ -554,12 +554,12 @@ TEST_ROWS(test_edns, e_rows)
 TEST_ROWS(test_questions, q_rows)
 
 static void
-hex_of(const uint8_t *octets, size_t len, char *text)
+hex_of(const uint8_t *wire, size_t len, char *text)
 {
 	size_t i;
 
 	for (i = 0; i < len; i++)
-		snprintf(text + 2 * i, 3, "%02x", octets[i]);
+		snprintf(text + 2 * i, 3, "%02x", wire[i]);
 }
 
 /* M12: names of 255 octets, as the zone and through a pointer. */
@@ -567,34 +567,34 @@ static void
 test_long_names(void **state)
 {
 	struct row row = {.name = "M12 zone of 255", .want = ACCEPT};
-	char text[1200], name_hex[2 * NAME_OCTETS_MAX + 1];
+	char text[1200], name_hex[2 * NAME_LEN_MAX + 1];
 	struct name name;
 
-	build_long_name(NAME_OCTETS_MAX, &name);
-	hex_of(name.octets, name.len, name_hex);
+	build_long_name(NAME_LEN_MAX, &name);
+	hex_of(name.data, name.len, name_hex);
 	row.msg = text;
 	snprintf(text, sizeof(text), "%s%s00060001",
 	    HEAD("2800", "0001000000000000"), name_hex);
 	run_row(*state, &row);
 	row.name = "M12 zone of 256";
 	row.want = (struct want)BARE(BAD_FORM, FORMERR, Z0);
-	build_long_name(NAME_OCTETS_MAX - 1, &name);
-	hex_of(name.octets, name.len - 1u, name_hex);
+	build_long_name(NAME_LEN_MAX - 1, &name);
+	hex_of(name.data, name.len - 1u, name_hex);
 	snprintf(text, sizeof(text), "%s%s016100%s",
 	    HEAD("2800", "0001000000000000"), name_hex, "00060001");
 	run_row(*state, &row);
 	row.name = "M12 owner of 255";
 	row.want = (struct want)ACCEPT;
 	/* All but "test." and root, then a pointer to the zone. */
-	build_long_name(NAME_OCTETS_MAX - 14 + 6, &name);
-	hex_of(name.octets, name.len - 6u, name_hex);
+	build_long_name(NAME_LEN_MAX - 14 + 6, &name);
+	hex_of(name.data, name.len - 6u, name_hex);
 	snprintf(text, sizeof(text), "%s%sc00c00010001%s", UPDATES(1), name_hex,
 	    "0000003c" A_RDATA);
 	run_row(*state, &row);
 	row.name = "M12 owner of 256";
 	row.want = (struct want)BARE(BAD_FORM, FORMERR, Z1);
-	build_long_name(NAME_OCTETS_MAX - 14 + 6 - 1, &name);
-	hex_of(name.octets, name.len - 6u, name_hex);
+	build_long_name(NAME_LEN_MAX - 14 + 6 - 1, &name);
+	hex_of(name.data, name.len - 6u, name_hex);
 	snprintf(text, sizeof(text), "%s%s0161c00c00010001%s", UPDATES(1),
 	    name_hex, "0000003c" A_RDATA);
 	run_row(*state, &row);

@@ -7,7 +7,7 @@
 #include "request/route.h"
 #include "mux_build.h"
 
-#define LONG DNS_MSG_OCTETS_MAX
+#define LONG DNS_MSG_MAX
 #define HALF (LONG / 2)
 #define FIXED 10000
 #define PER_OCTET 100
@@ -30,14 +30,14 @@ put_chain(struct build_out *o)
 {
 	unsigned at = 12, rdata = (unsigned)o->len, i;
 
-	for (i = 0; i < (NAME_OCTETS_MAX - 14) / 2; i++) {
+	for (i = 0; i < (NAME_LEN_MAX - 14) / 2; i++) {
 		unsigned next = (unsigned)o->len;
 
 		build_hex(o, "0161");
 		build_uint(o, 0xc000 | at, 2);
 		at = next;
 	}
-	build_patch(o->octets, rdata - 2, (unsigned)o->len - rdata);
+	build_patch(o->data, rdata - 2, (unsigned)o->len - rdata);
 	return at;
 }
 
@@ -48,7 +48,7 @@ put_names(struct build_out *o, size_t max)
 
 	/* MINFO: two names */
 	for (; o->len + 16 <= max;
-	     build_patch(o->octets, 8, build_u16_at(o->octets, 8) + 1)) {
+	     build_patch(o->data, 8, build_u16_at(o->data, 8) + 1)) {
 		build_uint(o, 0xc000 | at, 2);
 		build_hex(o, "000e 0001 0000003c 0004");
 		build_uint(o, 0xc000 | at, 2);
@@ -61,7 +61,7 @@ static void
 put_tiny(struct build_out *o, size_t max)
 {
 	for (; o->len + 12 <= max;
-	     build_patch(o->octets, 8, build_u16_at(o->octets, 8) + 1))
+	     build_patch(o->data, 8, build_u16_at(o->data, 8) + 1))
 		build_hex(o, "c00c 0001 00ff 00000000 0000");
 }
 
@@ -71,9 +71,9 @@ put_strings(struct build_out *o, size_t max)
 {
 	build_hex(o, "c00c 0010 0001 0000003c");
 	build_uint(o, max - o->len - 2, 2);
-	memset(o->octets + o->len, 0, max - o->len);
+	memset(o->data + o->len, 0, max - o->len);
 	o->len = max;
-	build_patch(o->octets, 8, 2);
+	build_patch(o->data, 8, 2);
 }
 
 /* One OPT of empty options. */
@@ -82,9 +82,9 @@ put_options(struct build_out *o, size_t max)
 {
 	build_hex(o, "00 0029 04d0 00000000");
 	build_uint(o, (max - o->len - 2) / 4 * 4, 2);
-	memset(o->octets + o->len, 0, max - o->len);
+	memset(o->data + o->len, 0, max - o->len);
 	o->len += (max - o->len) / 4 * 4;
-	build_patch(o->octets, 10, 1);
+	build_patch(o->data, 10, 1);
 }
 
 /* Counts that promise more than there is. */
@@ -92,7 +92,7 @@ static void
 put_counts(struct build_out *o, size_t max)
 {
 	put_tiny(o, max);
-	memset(o->octets + 6, 0xff, 6);
+	memset(o->data + 6, 0xff, 6);
 }
 
 static const struct {
@@ -109,9 +109,9 @@ static const struct {
 static uint64_t
 work_of(size_t kind, size_t max)
 {
-	static uint8_t octets[BUILD_OCTETS_MAX];
-	struct build_out o = {octets, 0};
-	struct update_shape shape;
+	static uint8_t wire[BUILD_OCTETS_MAX];
+	struct build_out o = {wire, 0};
+	struct update_forms forms;
 	uint64_t began;
 	struct msg m;
 
@@ -119,9 +119,8 @@ work_of(size_t kind, size_t max)
 	kinds[kind].put(&o, max);
 	assert_true(o.len > max - 16 && o.len <= max);
 	began = work;
-	if (msg_parse(octets, o.len, &m) == MSG_OK)
-		assert_int_equal(
-		    update_check(octets, &m, &shape), RCODE_NOERROR);
+	if (msg_parse(wire, o.len, &m) == MSG_OK)
+		assert_int_equal(update_check(wire, &m, &forms), RCODE_NOERROR);
 	else /* names have too many labels: given up there */
 		assert_true(kinds[kind].put == put_counts ||
 			    kinds[kind].put == put_names);
@@ -151,9 +150,9 @@ test_linear(void **state)
 static void
 test_before_the_mac(void **state)
 {
-	static uint8_t octets[BUILD_OCTETS_MAX];
+	static uint8_t wire[BUILD_OCTETS_MAX];
 	static const size_t sizes[] = {1232, 6000, LONG};
-	struct build_out o = {octets, 0};
+	struct build_out o = {wire, 0};
 	uint64_t began;
 	struct msg m;
 	char row[80];
@@ -164,7 +163,7 @@ test_before_the_mac(void **state)
 		begin(&o);
 		put_names(&o, sizes[i]);
 		began = work;
-		(void)msg_parse(octets, o.len, &m);
+		(void)msg_parse(wire, o.len, &m);
 		snprintf(row, sizeof(row), "%zu octets: %llu", o.len,
 		    (unsigned long long)(work - began));
 		print_message("%s\n", row);
@@ -178,7 +177,7 @@ test_long_question(void **state)
 {
 	static struct conf conf = {.ntargets = CONF_TARGETS_MAX};
 	static struct name zones[1000];
-	struct name asked = {.len = NAME_OCTETS_MAX};
+	struct name asked = {.len = NAME_LEN_MAX};
 	char text[32];
 	uint64_t began;
 	size_t i;
@@ -190,11 +189,11 @@ test_long_question(void **state)
 	}
 	for (i = 0; i < CONF_TARGETS_MAX; i++)
 		conf.targets[i].zones = (struct zone_set){zones, NELEM(zones)};
-	for (i = 0; i + 1 < NAME_OCTETS_MAX; i += 2)
-		memcpy(asked.octets + i, "\1a", 2);
-	asked.octets[i] = 0;
+	for (i = 0; i + 1 < NAME_LEN_MAX; i += 2)
+		memcpy(asked.data + i, "\1a", 2);
+	asked.data[i] = 0;
 	began = work;
-	assert_int_equal(plan_targets(&conf, &asked), 0);
+	assert_int_equal(route_targets(&conf, &asked), 0);
 	check_row("a question of 271 octets", work - began <= PER_OCTET * 271);
 }
 

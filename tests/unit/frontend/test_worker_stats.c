@@ -64,7 +64,7 @@ take_frames(struct world *x, size_t max)
 static void
 count(struct world *x, size_t key, enum key_counter k)
 {
-	struct client_msg m = {.client = &x->b->clients[key]};
+	struct request m = {.client = &x->b->clients[key]};
 
 	worker_stats_count_key(&x->stats, &m, k);
 }

@@ -16,23 +16,23 @@ struct want {
 	enum action action;
 	enum counter cause;
 	enum rcode rcode;
-	enum reply_sign sign;
+	enum response_sign sign;
 	enum tsig_error error;
 	bool has_zone;
 };
 
 #define WANT(cause, rcode, sign, error, zone) \
 	{ \
-		ACTION_REPLY, STAT_##cause, RCODE_##rcode, REPLY_##sign, \
+		ACTION_RESPOND, STAT_##cause, RCODE_##rcode, RESPONSE_##sign, \
 		    TSIG_ERROR_##error, zone \
 	}
 #define SIGNED(cause, rcode, zone) WANT(cause, rcode, SIGNED, NONE, zone)
-#define BARE(cause, rcode, zone) WANT(cause, rcode, BARE, NONE, zone)
+#define BARE(cause, rcode, zone) WANT(cause, rcode, WITHOUT_TSIG, NONE, zone)
 #define UNSIG(cause, error) WANT(cause, NOTAUTH, UNSIGNED, error, Z1)
 #define SIGNED_ERROR(cause, error) WANT(cause, NOTAUTH, SIGNED, error, Z1)
 #define ACCEPT \
 	{ \
-		ACTION_ACCEPT, STAT_ACCEPTED, RCODE_NOERROR, REPLY_SIGNED, \
+		ACTION_UPDATE, STAT_ACCEPTED, RCODE_NOERROR, RESPONSE_SIGNED, \
 		    TSIG_ERROR_NONE, Z1 \
 	}
 #define DROP(why) \
@@ -187,9 +187,9 @@ put_zone(struct build_out *o, const struct build_out *msg)
 {
 	size_t end = 12;
 
-	while (msg->octets[end] != 0)
-		end += msg->octets[end] + 1u;
-	build_put(o, msg->octets + 12, end + 5 - 12);
+	while (msg->data[end] != 0)
+		end += msg->data[end] + 1u;
+	build_put(o, msg->data + 12, end + 5 - 12);
 }
 
 static inline void
@@ -208,7 +208,7 @@ put_answer_seal(
 	struct mac mac;
 	char other[16];
 
-	if (row->want.sign == REPLY_UNSIGNED)
+	if (row->want.sign == RESPONSE_UNSIGNED)
 		s.mac_len = -1;
 	if (is_badtime) {
 		s.time_off = row->seal.time_off;
@@ -226,10 +226,10 @@ expect_answer(const struct row *row, const struct build_out *msg,
     const struct mac *request, struct build_out *o)
 {
 	const struct want *w = &row->want;
-	unsigned flags = build_u16_at(msg->octets, 2);
+	unsigned flags = build_u16_at(msg->data, 2);
 
 	o->len = 0;
-	build_put(o, msg->octets, 2);
+	build_put(o, msg->data, 2);
 	build_uint(o, 0x8000u | (flags & 0x7800u) | (w->rcode & 0xfu), 2);
 	build_uint(o, w->has_zone, 2);
 	build_uint(o, 0, 4);
@@ -241,7 +241,7 @@ expect_answer(const struct row *row, const struct build_out *msg,
 		build_uint(o, (uint64_t)w->rcode >> 4, 1);
 		build_hex(o, "00 0000 0000");
 	}
-	if (w->sign != REPLY_BARE)
+	if (w->sign != RESPONSE_WITHOUT_TSIG)
 		put_answer_seal(row, o, request);
 }
 
@@ -254,8 +254,7 @@ build_row(const struct row *row, struct build_out *o, struct mac *mac)
 	if (row->after != NULL)
 		build_hex(o, row->after);
 	if (row->more > 0)
-		build_patch(
-		    o->octets, 10, build_u16_at(o->octets, 10) + row->more);
+		build_patch(o->data, 10, build_u16_at(o->data, 10) + row->more);
 	o->len -= row->cut;
 }
 
@@ -265,38 +264,39 @@ static inline void
 check_reflection(const char *row, const struct verifier *v, const uint8_t *got,
     size_t len, int other_len)
 {
-	uint8_t *octets = octets_dup(got, len);
-	struct client_msg in = {.octets = octets, .len = len};
-	struct reply reply = {.rcode = RCODE_NOERROR};
+	uint8_t *wire = octets_dup(got, len);
+	struct request req = {.data = wire, .len = len};
+	struct response response = {.rcode = RCODE_NOERROR};
 	enum counter cause;
 	struct addr from;
 	struct tsig t;
 
-	octets[2] &= 0x7f;
-	assert_int_equal(msg_parse(octets, len, &in.msg), MSG_OK);
-	if (in.msg.tsig_start != 0 && other_len >= 0) {
-		assert_true(tsig_parse(octets, len, in.msg.tsig_start, &t));
-		build_patch(octets, len - t.other_len - 2, (unsigned)other_len);
+	wire[2] &= 0x7f;
+	assert_int_equal(msg_parse(wire, len, &req.msg), MSG_OK);
+	if (req.msg.tsig_start != 0 && other_len >= 0) {
+		assert_true(tsig_parse(wire, len, req.msg.tsig_start, &t));
+		build_patch(wire, len - t.other_len - 2, (unsigned)other_len);
 	}
 	parse_from("127.0.0.1:5353", &from);
-	check_row_int(
-	    row, verify_message(v, &from, &in, &reply, &cause), ACTION_REPLY);
-	check_row(row, reply.sign != REPLY_SIGNED);
-	free(octets);
+	check_row_int(row, verify_message(v, &from, &req, &response, &cause),
+	    ACTION_RESPOND);
+	check_row(row, response.sign != RESPONSE_SIGNED);
+	free(wire);
 }
 
 static inline void
 check_answer(const struct row *row, const struct verifier *v,
-    const struct client_msg *in, const struct reply *reply,
+    const struct request *req, const struct response *response,
     const struct build_out *want)
 {
-	uint8_t got[REPLY_OCTETS_MAX];
+	uint8_t got[RESPONSE_LEN_MAX];
 	size_t len;
 
-	len = reply_write(in, reply,
-	    reply->sign == REPLY_SIGNED ? verify_hmac(v, in->client) : NULL,
-	    v->now_s, reply_limit(in, reply), got);
-	check_row_octets(row->name, got, len, want->octets, want->len);
+	len = response_write(req, response,
+	    response->sign == RESPONSE_SIGNED ? verify_hmac(v, req->client)
+					      : NULL,
+	    v->now_s, response_limit(req, response), got);
+	check_row_octets(row->name, got, len, want->data, want->len);
 	check_reflection(row->name, v, got, len, -1);
 	check_reflection(row->name, v, got, len, 0);
 	check_reflection(row->name, v, got, len, 6);
@@ -308,51 +308,53 @@ run_message(struct fixture *f, const struct row *row,
     const struct build_out *msg, const struct mac *mac)
 {
 	struct verifier v = verifier_of(f, row->now_off);
-	uint8_t answer[1024];
-	struct build_out want = {answer, 0};
-	struct client_msg in = {.octets = msg->octets, .len = msg->len};
-	struct reply reply = {.rcode = RCODE_SERVFAIL};
+	uint8_t response_wire[1024];
+	struct build_out want = {response_wire, 0};
+	struct request req = {.data = msg->data, .len = msg->len};
+	struct response response = {.rcode = RCODE_SERVFAIL};
 	enum counter cause;
 	struct addr from;
 
 	parse_from(row->from, &from);
-	check_row_int(row->name, verify_message(&v, &from, &in, &reply, &cause),
+	check_row_int(row->name,
+	    verify_message(&v, &from, &req, &response, &cause),
 	    row->want.action);
 	check_row_int(row->name, cause, row->want.cause);
 	if (row->want.action == ACTION_DROP)
 		return;
-	if (row->want.action == ACTION_ASK) {
-		check_row_int(row->name, in.targets, 1);
-		check_row_int(row->name, reply.sign, row->want.sign);
+	if (row->want.action == ACTION_QUERY) {
+		check_row_int(row->name, req.targets, 1);
+		check_row_int(row->name, response.sign, row->want.sign);
 		return;
 	}
-	check_row_int(row->name, reply.rcode, row->want.rcode);
-	check_row_int(row->name, reply.error, row->want.error);
-	check_row_int(row->name, reply.has_zone, row->want.has_zone);
+	check_row_int(row->name, response.rcode, row->want.rcode);
+	check_row_int(row->name, response.error, row->want.error);
+	check_row_int(row->name, response.has_zone, row->want.has_zone);
 	/* The worker's answer once the targets are done. */
-	if (row->want.action == ACTION_ACCEPT) {
-		check_row_int(row->name, in.targets, 1);
-		reply = (struct reply){.sign = REPLY_SIGNED, .has_zone = true};
+	if (row->want.action == ACTION_UPDATE) {
+		check_row_int(row->name, req.targets, 1);
+		response = (struct response){
+		    .sign = RESPONSE_SIGNED, .has_zone = true};
 	}
-	check_row_int(row->name, reply.sign, row->want.sign);
+	check_row_int(row->name, response.sign, row->want.sign);
 	expect_answer(row, msg, mac, &want);
-	check_answer(row, &v, &in, &reply, &want);
+	check_answer(row, &v, &req, &response, &want);
 }
 
 /* On the heap, in a block that ends where the message does. */
 static inline void
 run_row(struct fixture *f, const struct row *row)
 {
-	static uint8_t octets[4096];
-	struct build_out o = {octets, 0};
+	static uint8_t wire[4096];
+	struct build_out o = {wire, 0};
 	struct mac mac;
 	uint8_t *exact;
 
 	build_row(row, &o, &mac);
 	exact = malloc(o.len + (o.len == 0));
 	assert_non_null(exact);
-	memcpy(exact, o.octets, o.len);
-	o.octets = exact;
+	memcpy(exact, o.data, o.len);
+	o.data = exact;
 	run_message(f, row, &o, &mac);
 	free(exact);
 }

@@ -13,8 +13,8 @@
 #include "hex.h"
 #include "net/sock.h"
 
-static struct burst_out *out;
-static struct burst_in *in;
+static struct batch_out *out;
+static struct batch_in *in;
 static int listener, connected;
 static struct addr to;
 
@@ -28,7 +28,7 @@ listen_on(const char *host, struct addr *local)
 	addr_set_port(local, 0);
 	fd = sock_listen_udp(local, false);
 	if (fd != -1)
-		assert_int_equal(sock_local(fd, local), 0);
+		assert_int_equal(sock_local_addr(fd, local), 0);
 	return fd;
 }
 
@@ -72,27 +72,27 @@ octet_of(size_t serial, size_t at)
 static void
 add(size_t serial, size_t len)
 {
-	uint8_t *octets = burst_room(out);
+	uint8_t *data = batch_reserve(out);
 	size_t i;
 
-	assert_non_null(octets);
+	assert_non_null(data);
 	for (i = 0; i < len; i++)
-		octets[i] = octet_of(serial, i);
-	burst_add(out, len);
+		data[i] = octet_of(serial, i);
+	batch_add(out, len);
 }
 
 static void
-send_all(const struct burst_peer *peers)
+send_all(const struct batch_peer *peers)
 {
 	size_t i = 0;
 	int n;
 
 	while (i < out->count) {
-		n = burst_send(connected, out, i, peers);
+		n = batch_send(connected, out, i, peers);
 		assert_in_range(n, 1, out->count - i);
 		i += (size_t)n;
 	}
-	burst_clear(out);
+	batch_clear(out);
 }
 
 /* The next ones, first to be the one with this serial. */
@@ -104,13 +104,13 @@ receive(size_t first, const size_t *lens)
 	size_t k;
 
 	assert_int_equal(poll(&pfd, 1, 5000), 1);
-	n = burst_receive(listener, in, NULL);
-	assert_in_range(n, 1, burst_max);
+	n = batch_receive(listener, in, NULL);
+	assert_in_range(n, 1, batch_max);
 	for (i = 0; i < n; i++) {
 		assert_int_equal(in->lens[i], lens[first + (size_t)i]);
 		for (k = 0; k < in->lens[i]; k++)
 			assert_int_equal(
-			    in->octets[i][k], octet_of(first + (size_t)i, k));
+			    in->data[i][k], octet_of(first + (size_t)i, k));
 	}
 	return (size_t)n;
 }
@@ -121,14 +121,14 @@ carry(const size_t *lens, size_t n)
 	size_t sent, got = 0;
 
 	for (sent = 0; sent < n; sent++) {
-		if (burst_room(out) == NULL)
+		if (batch_reserve(out) == NULL)
 			send_all(NULL);
 		add(sent, lens[sent]);
 	}
 	send_all(NULL);
 	while (got < n)
 		got += receive(got, lens);
-	assert_int_equal(burst_receive(listener, in, NULL), -1);
+	assert_int_equal(batch_receive(listener, in, NULL), -1);
 	assert_true(sock_is_transient(errno));
 }
 
@@ -158,7 +158,7 @@ by_ipv6(void **state)
 static void
 as_many_as_there_are(void **state)
 {
-	size_t lens[3 * BURST_MAX + 1], i;
+	size_t lens[3 * BATCH_MAX + 1], i;
 
 	(void)state;
 	for (i = 0; i < NELEM(lens); i++)
@@ -182,14 +182,14 @@ room_is_enough(void **state)
 	size_t n;
 
 	(void)state;
-	for (n = 0; burst_room(out) != NULL; n++) {
-		assert_in_range(n, 0, burst_max - 1);
-		assert_true(burst_room(out) + BURST_ITEM_OCTETS <=
-			    out->octets + sizeof(out->octets));
+	for (n = 0; batch_reserve(out) != NULL; n++) {
+		assert_in_range(n, 0, batch_max - 1);
+		assert_true(batch_reserve(out) + BATCH_ITEM_SIZE <=
+			    out->data + sizeof(out->data));
 		add(n, 9000);
 	}
-	burst_clear(out);
-	assert_non_null(burst_room(out));
+	batch_clear(out);
+	assert_non_null(batch_reserve(out));
 }
 
 #ifdef SO_NO_CHECK
@@ -204,7 +204,7 @@ refused_segments_go_alone(void **state)
 	assert_int_equal(
 	    setsockopt(connected, SOL_SOCKET, SO_NO_CHECK, &on, sizeof(on)), 0);
 	carry(mixed, NELEM(mixed));
-	assert_int_equal(out->is_segmenting_refused, burst_max > 1);
+	assert_int_equal(out->is_gso_disabled, batch_max > 1);
 	carry(mixed, NELEM(mixed));
 }
 #endif
@@ -222,12 +222,12 @@ nobody_listens(void **state)
 	send_all(NULL);
 	assert_int_equal(poll(&pfd, 1, 5000), 1);
 	add(1, 100);
-	assert_int_equal(burst_send(connected, out, 0, NULL), -1);
+	assert_int_equal(batch_send(connected, out, 0, NULL), -1);
 	assert_int_equal(errno, ECONNREFUSED);
-	assert_int_equal(burst_send(connected, out, 0, NULL), 1);
-	burst_clear(out);
+	assert_int_equal(batch_send(connected, out, 0, NULL), 1);
+	batch_clear(out);
 	assert_int_equal(poll(&pfd, 1, 5000), 1);
-	assert_int_equal(burst_receive(connected, in, NULL), -1);
+	assert_int_equal(batch_receive(connected, in, NULL), -1);
 	assert_int_equal(errno, ECONNREFUSED);
 }
 
@@ -237,7 +237,7 @@ nobody_listens(void **state)
 static void
 the_way_back(const char *wildcard, const char *const hosts[2])
 {
-	struct burst_peer peers[BURST_MAX], answer[BURST_MAX];
+	struct batch_peer peers[BATCH_MAX], response[BATCH_MAX];
 	struct pollfd pfd = {.events = POLLIN};
 	struct addr local, there[2], from;
 	int fd = listen_on(wildcard, &local), peer[2], sent;
@@ -251,29 +251,29 @@ the_way_back(const char *wildcard, const char *const hosts[2])
 		assert_int_equal(send(peer[i], "one", 3, 0), 3);
 		pfd.fd = fd;
 		assert_int_equal(poll(&pfd, 1, 5000), 1);
-		assert_int_equal(burst_receive(fd, in, peers), 1);
+		assert_int_equal(batch_receive(fd, in, peers), 1);
 		assert_int_equal(in->lens[0], 3);
-		assert_int_equal(sock_local(peer[i], &from), 0);
+		assert_int_equal(sock_local_addr(peer[i], &from), 0);
 		assert_true(addr_eq(&peers[0].remote, &from));
-		answer[i] = peers[0];
+		response[i] = peers[0];
 		addr_set_port(&peers[0].local, addr_port(&local));
 		assert_true(addr_eq(&peers[0].local, &there[i]));
 	}
 	for (i = 0; i < 2; i += (size_t)sent) {
-		size_t k, n = burst_max < 2 ? 1 : 2;
+		size_t k, n = batch_max < 2 ? 1 : 2;
 
 		for (k = 0; k < n; k++)
 			add(i + k, 77);
-		sent = burst_send(fd, out, 0, answer + i);
+		sent = batch_send(fd, out, 0, response + i);
 		assert_int_equal(sent, n);
-		burst_clear(out);
+		batch_clear(out);
 	}
 	for (i = 0; i < 2; i++) {
 		pfd.fd = peer[i];
 		if (poll(&pfd, 1, 5000) != 1)
 			fail_msg("nothing from %s", hosts[i]);
-		assert_int_equal(burst_receive(peer[i], in, NULL), 1);
-		assert_int_equal(in->octets[0][0], octet_of(i, 0));
+		assert_int_equal(batch_receive(peer[i], in, NULL), 1);
+		assert_int_equal(in->data[0][0], octet_of(i, 0));
 		close(peer[i]);
 	}
 	close(fd);
@@ -294,19 +294,19 @@ answers_leave_from_where_it_came(void **state)
 static void
 many_peers(void **state)
 {
-	struct burst_peer peers[BURST_MAX];
+	struct batch_peer peers[BATCH_MAX];
 	int fds[4];
 	size_t i;
 
 	(void)state;
 	memset(peers, 0, sizeof(peers));
-	for (i = 0; i < NELEM(fds) && burst_room(out) != NULL; i++) {
+	for (i = 0; i < NELEM(fds) && batch_reserve(out) != NULL; i++) {
 		fds[i] = listen_on("127.0.0.1", &peers[i].remote);
 		add(i, 100 + i % 2);
 	}
 	i = 0;
 	while (i < out->count) {
-		int n = burst_send(listener, out, i, peers);
+		int n = batch_send(listener, out, i, peers);
 
 		assert_true(n > 0);
 		i += (size_t)n;
@@ -315,9 +315,9 @@ many_peers(void **state)
 		struct pollfd pfd = {.fd = fds[i], .events = POLLIN};
 
 		assert_int_equal(poll(&pfd, 1, 5000), 1);
-		assert_int_equal(burst_receive(fds[i], in, NULL), 1);
+		assert_int_equal(batch_receive(fds[i], in, NULL), 1);
 		assert_int_equal(in->lens[0], 100 + i % 2);
-		assert_int_equal(in->octets[0][0], octet_of(i, 0));
+		assert_int_equal(in->data[0][0], octet_of(i, 0));
 		close(fds[i]);
 	}
 }

@@ -49,10 +49,10 @@ check_ring(const char *row, struct queue *q, size_t room)
 		if ((seed >> 16) % 4 < (step / (2 * room) % 2 == 0 ? 3 : 1)) {
 			fill_item(item, q->item_len, put);
 			check_row_int(
-			    row, queue_put(q, item), put - taken < room);
+			    row, queue_push(q, item), put - taken < room);
 			put += put - taken < room;
 		} else {
-			check_row_int(row, queue_take(q, item), taken < put);
+			check_row_int(row, queue_pop(q, item), taken < put);
 			if (taken == put)
 				continue;
 			fill_item(want, q->item_len, taken++);
@@ -83,7 +83,7 @@ test_ring(void **state)
 }
 
 static bool
-can_hear(const struct bell *b)
+can_hear(const struct wakeup *b)
 {
 	struct pollfd pfd = {.fd = b->fds[0], .events = POLLIN};
 
@@ -93,38 +93,38 @@ can_hear(const struct bell *b)
 static void
 test_bell(void **state)
 {
-	struct bell b;
+	struct wakeup b;
 
 	(void)state;
-	check_row("bell", bell_init(&b));
-	bell_ring(&b);
+	check_row("bell", wakeup_init(&b));
+	wakeup_signal(&b);
 	check_row("rung while awake", !can_hear(&b));
-	bell_doze(&b);
+	wakeup_begin_wait(&b);
 	check_row("asleep", !can_hear(&b));
-	bell_ring(&b);
+	wakeup_signal(&b);
 	check_row("rung while asleep", can_hear(&b));
-	bell_ring(&b);
-	bell_ring(&b);
-	bell_rise(&b, true);
+	wakeup_signal(&b);
+	wakeup_signal(&b);
+	wakeup_end_wait(&b, true);
 	check_row("up", !can_hear(&b));
-	bell_ring(&b);
+	wakeup_signal(&b);
 	check_row("rung while up again", !can_hear(&b));
-	bell_doze(&b);
-	bell_rise(&b, false);
+	wakeup_begin_wait(&b);
+	wakeup_end_wait(&b, false);
 	check_row("nobody rang", !can_hear(&b));
-	bell_ring(&b);
+	wakeup_signal(&b);
 	check_row("up since", !can_hear(&b));
-	bell_stop(&b);
+	wakeup_stop(&b);
 	check_row("stopped while up", can_hear(&b));
-	bell_free(&b);
-	bell_free(&b);
+	wakeup_free(&b);
+	wakeup_free(&b);
 }
 
 static void
-take_a_turn(struct bell *b)
+take_a_turn(struct wakeup *b)
 {
-	bell_doze(b);
-	bell_rise(b, can_hear(b));
+	wakeup_begin_wait(b);
+	wakeup_end_wait(b, can_hear(b));
 }
 
 /*
@@ -135,44 +135,44 @@ take_a_turn(struct bell *b)
 static void
 test_late_ring(void **state)
 {
-	struct bell b;
+	struct wakeup b;
 
 	(void)state;
-	check_row("late ring", bell_init(&b));
-	bell_doze(&b);
-	check_row("late ring", atomic_exchange(&b.is_asleep, false));
-	bell_rise(&b, false);
+	check_row("late ring", wakeup_init(&b));
+	wakeup_begin_wait(&b);
+	check_row("late ring", atomic_exchange(&b.is_sleeping, false));
+	wakeup_end_wait(&b, false);
 	check_row_int("late ring", write(b.fds[1], "", 1), 1);
 	take_a_turn(&b);
-	bell_doze(&b);
+	wakeup_begin_wait(&b);
 	check_row("late ring, a turn later", !can_hear(&b));
-	bell_ring(&b);
+	wakeup_signal(&b);
 	check_row("the next ring is heard", can_hear(&b));
-	bell_rise(&b, true);
-	bell_free(&b);
+	wakeup_end_wait(&b, true);
+	wakeup_free(&b);
 }
 
 /* Many late rings are one idle turn too, and the pipe never fills. */
 static void
 test_many_late_rings(void **state)
 {
-	struct bell b;
+	struct wakeup b;
 	size_t i;
 
 	(void)state;
-	check_row("late rings", bell_init(&b));
+	check_row("late rings", wakeup_init(&b));
 	for (i = 0; i < 200000; i++) {
-		bell_doze(&b);
-		bell_ring(&b);
-		bell_rise(&b, false);
+		wakeup_begin_wait(&b);
+		wakeup_signal(&b);
+		wakeup_end_wait(&b, false);
 	}
 	for (i = 0; i < 200000 && can_hear(&b); i++)
 		take_a_turn(&b);
 	check_row("late rings", !can_hear(&b));
-	bell_doze(&b);
-	bell_ring(&b);
+	wakeup_begin_wait(&b);
+	wakeup_signal(&b);
 	check_row("the next ring is heard", can_hear(&b));
-	bell_free(&b);
+	wakeup_free(&b);
 }
 
 /* Producers with a queue each; one bell, one consumer. */
@@ -180,7 +180,7 @@ test_many_late_rings(void **state)
 
 struct line {
 	struct queue q;
-	struct bell *bell;
+	struct wakeup *wakeup;
 	unsigned items;
 	unsigned burst;
 	bool waits_for_sleep;
@@ -193,18 +193,18 @@ produce(void *arg)
 	unsigned i;
 
 	for (i = 0; i < l->items; i++) {
-		while (!queue_put(&l->q, &i)) {
-			bell_ring(l->bell);
+		while (!queue_push(&l->q, &i)) {
+			wakeup_signal(l->wakeup);
 			sched_yield();
 		}
 		if (i % l->burst != 0 && i + 1 != l->items)
 			continue;
 		/* The last moment before it sleeps, and the time after. */
 		while (l->waits_for_sleep && i % 64 == 0 &&
-		       !atomic_load(&l->bell->is_asleep) &&
+		       !atomic_load(&l->wakeup->is_sleeping) &&
 		       !queue_is_empty(&l->q))
 			sched_yield();
-		bell_ring(l->bell);
+		wakeup_signal(l->wakeup);
 	}
 	return NULL;
 }
@@ -223,26 +223,26 @@ are_empty(struct line *lines, size_t n)
 
 /* As the daemon's threads do. */
 static void
-sleep_on(struct bell *b, struct line *lines, size_t n)
+sleep_on(struct wakeup *b, struct line *lines, size_t n)
 {
 	struct pollfd pfd = {.fd = b->fds[0], .events = POLLIN};
 	int ready;
 
-	bell_doze(b);
+	wakeup_begin_wait(b);
 	ready = poll(&pfd, 1, are_empty(lines, n) ? -1 : 0);
-	bell_rise(b, ready > 0 && pfd.revents != 0);
+	wakeup_end_wait(b, ready > 0 && pfd.revents != 0);
 }
 
 /* The first item that is not the one expected; UINT32_MAX if none. */
 static unsigned
-consume(struct bell *b, struct line *lines, size_t n)
+consume(struct wakeup *b, struct line *lines, size_t n)
 {
 	unsigned next[PRODUCERS_MAX] = {0}, item;
 	size_t i, left = n;
 
 	while (left > 0) {
 		for (i = 0; i < n; i++) {
-			while (queue_take(&lines[i].q, &item)) {
+			while (queue_pop(&lines[i].q, &item)) {
 				if (item != next[i])
 					return next[i];
 				if (++next[i] == lines[i].items)
@@ -276,11 +276,11 @@ run_traffic(size_t row)
 	struct line lines[PRODUCERS_MAX];
 	pthread_t threads[PRODUCERS_MAX];
 	size_t i, n = traffics[row].producers;
-	struct bell b;
+	struct wakeup b;
 
-	assert_true(bell_init(&b));
+	assert_true(wakeup_init(&b));
 	for (i = 0; i < n; i++) {
-		lines[i].bell = &b;
+		lines[i].wakeup = &b;
 		lines[i].items = traffics[row].items;
 		lines[i].burst = traffics[row].burst;
 		lines[i].waits_for_sleep = traffics[row].waits_for_sleep;
@@ -295,7 +295,7 @@ run_traffic(size_t row)
 		check_row(traffics[row].name, queue_is_empty(&lines[i].q));
 		queue_free(&lines[i].q);
 	}
-	bell_free(&b);
+	wakeup_free(&b);
 }
 
 static void
@@ -322,16 +322,16 @@ echo(struct side *s, unsigned first)
 	for (i = 0; i < ROUND_TRIPS; i++) {
 		item = i;
 		if (first != 0) {
-			(void)queue_put(&s->out->q, &item);
-			bell_ring(s->out->bell);
+			(void)queue_push(&s->out->q, &item);
+			wakeup_signal(s->out->wakeup);
 		}
-		while (!queue_take(&s->in.q, &item))
-			sleep_on(s->in.bell, &s->in, 1);
+		while (!queue_pop(&s->in.q, &item))
+			sleep_on(s->in.wakeup, &s->in, 1);
 		if (item != i)
 			return false;
 		if (first == 0) {
-			(void)queue_put(&s->out->q, &item);
-			bell_ring(s->out->bell);
+			(void)queue_push(&s->out->q, &item);
+			wakeup_signal(s->out->wakeup);
 		}
 	}
 	return true;
@@ -346,7 +346,7 @@ echo_thread(void *arg)
 static void
 test_round_trips(void **state)
 {
-	struct bell bells[2];
+	struct wakeup bells[2];
 	struct side sides[2];
 	pthread_t thread;
 	void *result;
@@ -354,9 +354,9 @@ test_round_trips(void **state)
 
 	(void)state;
 	for (i = 0; i < 2; i++) {
-		assert_true(bell_init(&bells[i]));
+		assert_true(wakeup_init(&bells[i]));
 		assert_true(queue_init(&sides[i].in.q, 4, sizeof(unsigned)));
-		sides[i].in.bell = &bells[i];
+		sides[i].in.wakeup = &bells[i];
 		sides[i].out = &sides[1 - i].in;
 	}
 	assert_int_equal(
@@ -366,7 +366,7 @@ test_round_trips(void **state)
 	check_row("round trips", result != NULL);
 	for (i = 0; i < 2; i++) {
 		queue_free(&sides[i].in.q);
-		bell_free(&bells[i]);
+		wakeup_free(&bells[i]);
 	}
 }
 

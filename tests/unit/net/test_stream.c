@@ -24,30 +24,30 @@ struct stream {
 
 /* Octets that tell where they stand in which message. */
 static void
-fill_message(uint8_t *octets, size_t len, size_t which)
+fill_message(uint8_t *data, size_t len, size_t which)
 {
 	size_t i;
 
 	for (i = 0; i < len; i++)
-		octets[i] = (uint8_t)(i + i / 251 + 7 * which);
+		data[i] = (uint8_t)(i + i / 251 + 7 * which);
 }
 
 static size_t
-put_frame(uint8_t *octets, size_t len, size_t which)
+put_frame(uint8_t *data, size_t len, size_t which)
 {
-	octets[0] = (uint8_t)(len >> 8);
-	octets[1] = (uint8_t)len;
-	fill_message(octets + STREAM_LEN_OCTETS, len, which);
-	return STREAM_LEN_OCTETS + len;
+	data[0] = (uint8_t)(len >> 8);
+	data[1] = (uint8_t)len;
+	fill_message(data + STREAM_PREFIX_LEN, len, which);
+	return STREAM_PREFIX_LEN + len;
 }
 
 static size_t
-whole_stream(uint8_t *octets)
+whole_stream(uint8_t *data)
 {
 	size_t i, len = 0;
 
 	for (i = 0; i < NMESSAGES; i++)
-		len += put_frame(octets + len, lengths[i], i);
+		len += put_frame(data + len, lengths[i], i);
 	return len;
 }
 
@@ -60,7 +60,7 @@ open_stream(struct stream *s, size_t out_cap)
 	assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM, 0, s->fds), 0);
 	for (i = 0; i < 2; i++)
 		assert_int_equal(fcntl(s->fds[i], F_SETFL, O_NONBLOCK), 0);
-	s->in.cap = STREAM_OCTETS_MAX;
+	s->in.cap = STREAM_FRAME_MAX;
 	s->in.buf = malloc(s->in.cap);
 	s->out.cap = out_cap;
 	s->out.buf = malloc(out_cap);
@@ -78,9 +78,9 @@ close_stream(struct stream *s)
 }
 
 static void
-peer_sends(struct stream *s, const uint8_t *octets, size_t len)
+peer_sends(struct stream *s, const uint8_t *data, size_t len)
 {
-	assert_int_equal(send(s->fds[1], octets, len, 0), (ssize_t)len);
+	assert_int_equal(send(s->fds[1], data, len, 0), (ssize_t)len);
 }
 
 /* Takes what is there; gives how many messages there were in all. */
@@ -107,7 +107,7 @@ whole_in(size_t len)
 	size_t i, at = 0;
 
 	for (i = 0; i < NMESSAGES; i++) {
-		at += STREAM_LEN_OCTETS + lengths[i];
+		at += STREAM_PREFIX_LEN + lengths[i];
 		if (at > len)
 			return i;
 	}
@@ -115,21 +115,21 @@ whole_in(size_t len)
 }
 
 static void
-check_part(const char *row, struct stream *s, const uint8_t *octets,
-    size_t from, size_t to)
+check_part(const char *row, struct stream *s, const uint8_t *data, size_t from,
+    size_t to)
 {
 	size_t seen = whole_in(from), i, at = 0;
 
 	if (from < to) {
-		peer_sends(s, octets + from, to - from);
+		peer_sends(s, data + from, to - from);
 		check_row_int(row, stream_fill(&s->in, s->fds[0]), STREAM_OK);
 	}
 	seen = take_messages(row, s, seen);
 	check_row_int(row, seen, whole_in(to));
 	for (i = 0; i < seen; i++)
-		at += STREAM_LEN_OCTETS + lengths[i];
-	check_row(row, !stream_is_whole(&s->in));
-	check_row_int(row, stream_is_partial(&s->in), at != to);
+		at += STREAM_PREFIX_LEN + lengths[i];
+	check_row(row, !stream_has_message(&s->in));
+	check_row_int(row, stream_has_data(&s->in), at != to);
 	check_row_int(row, stream_fill(&s->in, s->fds[0]), STREAM_AGAIN);
 }
 
@@ -137,8 +137,8 @@ check_part(const char *row, struct stream *s, const uint8_t *octets,
 static void
 test_splits(void **state)
 {
-	uint8_t octets[2048];
-	size_t len = whole_stream(octets), i, j;
+	uint8_t data[2048];
+	size_t len = whole_stream(data), i, j;
 	struct stream s;
 	char row[40];
 
@@ -148,9 +148,9 @@ test_splits(void **state)
 		/* Near the first cut, and here and there. */
 		for (j = i; j <= len; j += j < i + 20 ? 1 : 41) {
 			snprintf(row, sizeof(row), "cut at %zu, %zu", i, j);
-			check_part(row, &s, octets, 0, i);
-			check_part(row, &s, octets, i, j);
-			check_part(row, &s, octets, j, len);
+			check_part(row, &s, data, 0, i);
+			check_part(row, &s, data, i, j);
+			check_part(row, &s, data, j, len);
 		}
 	}
 	close_stream(&s);
@@ -159,8 +159,8 @@ test_splits(void **state)
 static void
 test_single_octets(void **state)
 {
-	uint8_t octets[2048];
-	size_t len = whole_stream(octets), i;
+	uint8_t data[2048];
+	size_t len = whole_stream(data), i;
 	struct stream s;
 	char row[40];
 
@@ -168,7 +168,7 @@ test_single_octets(void **state)
 	open_stream(&s, 1);
 	for (i = 0; i < len; i++) {
 		snprintf(row, sizeof(row), "octet %zu", i);
-		check_part(row, &s, octets, i, i + 1);
+		check_part(row, &s, data, i, i + 1);
 	}
 	close_stream(&s);
 }
@@ -177,8 +177,8 @@ test_single_octets(void **state)
 static void
 test_eof(void **state)
 {
-	uint8_t octets[2048];
-	size_t len = whole_stream(octets), i, at, k;
+	uint8_t data[2048];
+	size_t len = whole_stream(data), i, at, k;
 	struct stream s;
 	char row[40];
 
@@ -187,7 +187,7 @@ test_eof(void **state)
 		snprintf(row, sizeof(row), "end at %zu", i);
 		open_stream(&s, 1);
 		if (i > 0)
-			peer_sends(&s, octets, i);
+			peer_sends(&s, data, i);
 		close(s.fds[1]);
 		s.fds[1] = -1;
 		if (i > 0)
@@ -196,8 +196,8 @@ test_eof(void **state)
 		check_row_int(row, take_messages(row, &s, 0), whole_in(i));
 		check_row_int(row, stream_fill(&s.in, s.fds[0]), STREAM_CLOSED);
 		for (k = at = 0; k < whole_in(i); k++)
-			at += STREAM_LEN_OCTETS + lengths[k];
-		check_row_int(row, stream_is_partial(&s.in), at != i);
+			at += STREAM_PREFIX_LEN + lengths[k];
+		check_row_int(row, stream_has_data(&s.in), at != i);
 		close_stream(&s);
 	}
 }
@@ -211,7 +211,7 @@ test_fill_error(void **state)
 	open_stream(&s, 1);
 	check_row_int(
 	    "nothing yet", stream_fill(&s.in, s.fds[0]), STREAM_AGAIN);
-	check_row("nothing yet", !stream_is_partial(&s.in));
+	check_row("nothing yet", !stream_has_data(&s.in));
 	check_row_int("no descriptor", stream_fill(&s.in, -1), STREAM_ERROR);
 	check_row_int("no descriptor", errno, EBADF);
 	close_stream(&s);
@@ -222,7 +222,7 @@ static void
 test_longest(void **state)
 {
 	static const size_t lens[] = {65535, 1, 65535, 0, 65534};
-	static uint8_t octets[4 * STREAM_OCTETS_MAX], want[65535];
+	static uint8_t data[4 * STREAM_FRAME_MAX], want[65535];
 	size_t len = 0, sent = 0, seen = 0, msg_len, i;
 	const uint8_t *msg;
 	struct stream s;
@@ -230,9 +230,9 @@ test_longest(void **state)
 	(void)state;
 	open_stream(&s, 1);
 	for (i = 0; i < NELEM(lens); i++)
-		len += put_frame(octets + len, lens[i], i);
+		len += put_frame(data + len, lens[i], i);
 	while (seen < NELEM(lens)) {
-		ssize_t n = send(s.fds[1], octets + sent, len - sent, 0);
+		ssize_t n = send(s.fds[1], data + sent, len - sent, 0);
 		enum stream_io io;
 
 		sent += n > 0 ? (size_t)n : 0;
@@ -246,7 +246,7 @@ test_longest(void **state)
 			seen++;
 		}
 	}
-	check_row("longest", !stream_is_partial(&s.in));
+	check_row("longest", !stream_has_data(&s.in));
 	close_stream(&s);
 }
 
@@ -254,18 +254,18 @@ test_longest(void **state)
 static void
 test_full_in(void **state)
 {
-	static uint8_t octets[STREAM_OCTETS_MAX + 100];
-	size_t len = put_frame(octets, 65535, 3), msg_len;
+	static uint8_t data[STREAM_FRAME_MAX + 100];
+	size_t len = put_frame(data, 65535, 3), msg_len;
 	struct stream s;
 
 	(void)state;
 	open_stream(&s, 1);
-	memset(octets + len, 0, sizeof(octets) - len);
-	memcpy(s.in.buf, octets, len);
+	memset(data + len, 0, sizeof(data) - len);
+	memcpy(s.in.buf, data, len);
 	s.in.end = len;
-	peer_sends(&s, octets + len, 100);
+	peer_sends(&s, data + len, 100);
 	check_row_int("full", stream_fill(&s.in, s.fds[0]), STREAM_OK);
-	check_row_int("full", s.in.end, STREAM_OCTETS_MAX);
+	check_row_int("full", s.in.end, STREAM_FRAME_MAX);
 	check_row("full", stream_next(&s.in, &msg_len) != NULL);
 	check_row_int("full", msg_len, 65535);
 	check_row("full", stream_next(&s.in, &msg_len) == NULL);
@@ -287,7 +287,7 @@ struct slow {
 static void
 read_some(struct slow *o, size_t max)
 {
-	static uint8_t buf[8192], want[STREAM_OCTETS_MAX];
+	static uint8_t buf[8192], want[STREAM_FRAME_MAX];
 	ssize_t n = recv(o->s.fds[1], buf, max, 0), i;
 
 	for (i = 0; i < n; i++) {
@@ -298,7 +298,7 @@ read_some(struct slow *o, size_t max)
 			    o->got_at);
 		o->got_at++;
 		o->total++;
-		if (o->got_at < STREAM_LEN_OCTETS + o->got_len)
+		if (o->got_at < STREAM_PREFIX_LEN + o->got_len)
 			continue;
 		o->got_at = 0;
 		o->got_which++;
@@ -311,7 +311,7 @@ put_all(struct slow *o)
 {
 	uint8_t msg[3000];
 
-	while (stream_has_room(&o->s.out, o->len)) {
+	while (stream_has_space(&o->s.out, o->len)) {
 		fill_message(msg, o->len, o->which);
 		stream_put(&o->s.out, msg, o->len);
 		o->which++;
@@ -386,7 +386,7 @@ test_room(void **state)
 		assert_non_null(out.buf);
 		fill_message(out.buf, 100, 1);
 		check_row_int(rooms[i].name,
-		    stream_has_room(&out, rooms[i].len), rooms[i].has_room);
+		    stream_has_space(&out, rooms[i].len), rooms[i].has_room);
 		if (rooms[i].has_room) {
 			memcpy(want, out.buf + out.start, queued);
 			(void)put_frame(want + queued, rooms[i].len, 2);
@@ -394,7 +394,7 @@ test_room(void **state)
 			stream_put(&out, msg, rooms[i].len);
 			check_row_octets(rooms[i].name, out.buf + out.start,
 			    out.end - out.start, want,
-			    queued + STREAM_LEN_OCTETS + rooms[i].len);
+			    queued + STREAM_PREFIX_LEN + rooms[i].len);
 		}
 		free(out.buf);
 	}

@@ -220,9 +220,9 @@ static int
 use_random(void)
 {
 	/* Enough for it to ask the kernel again. */
-	static unsigned char octets[3000000];
+	static unsigned char data[3000000];
 
-	arc4random_buf(octets, sizeof(octets));
+	arc4random_buf(data, sizeof(data));
 	return 0;
 }
 

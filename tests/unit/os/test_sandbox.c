@@ -140,7 +140,7 @@ static struct conf conf = {.file = conf_file, .ntargets = 1, .workers = 1};
 static struct sandbox_fd given[4];
 static struct sandbox_worker setup = {
     .conf = &conf, .descriptors = 64, .fds = given, .nfds = 4};
-static int *answer; /* of the innermost process, shared with all */
+static int *response; /* of the innermost process, shared with all */
 
 static enum kind
 this_kind(void)
@@ -164,8 +164,9 @@ set_up(void **state)
 		return -1;
 	stranger = target;
 	listening_fd = sock_listen_tcp(&target);
-	if (listening_fd == -1 || sock_local(listening_fd, &target) == -1 ||
-	    sock_local(sock_listen_tcp(&stranger), &stranger) == -1 ||
+	if (listening_fd == -1 ||
+	    sock_local_addr(listening_fd, &target) == -1 ||
+	    sock_local_addr(sock_listen_tcp(&stranger), &stranger) == -1 ||
 	    sock_pipe(pipe_fds) == -1 || sock_packet_pair(log_fds) == -1)
 		return -1;
 	conf.targets[0].addr = target;
@@ -173,9 +174,9 @@ set_up(void **state)
 	given[1] = (struct sandbox_fd){pipe_fds[0], USE_READ};
 	given[2] = (struct sandbox_fd){pipe_fds[1], USE_WRITE};
 	given[3] = (struct sandbox_fd){log_fds[1], USE_PACKETS};
-	answer = mmap(NULL, sizeof(*answer), PROT_READ | PROT_WRITE,
+	response = mmap(NULL, sizeof(*response), PROT_READ | PROT_WRITE,
 	    MAP_SHARED | MAP_ANON, -1, 0);
-	return answer == MAP_FAILED ? -1 : 0;
+	return response == MAP_FAILED ? -1 : 0;
 }
 
 /* As in row.want. */
@@ -198,7 +199,7 @@ static void
 become_parent(void)
 {
 	if (geteuid() == 0)
-		sandbox_while_root();
+		sandbox_init_privileged();
 	if (!signals_open() || !privs_drop(geteuid() == 0 ? "nobody" : "") ||
 	    !sandbox_parent(&conf, NULL))
 		_exit(200);
@@ -251,10 +252,10 @@ attempt(const struct row *row, bool is_worker)
 		worker = fork();
 		if (worker == 0)
 			be_worker(row);
-		*answer = wait_for(worker);
+		*response = wait_for(worker);
 		_exit(0);
 	}
-	return is_worker && wait_for(pid) == 0 ? *answer : wait_for(pid);
+	return is_worker && wait_for(pid) == 0 ? *response : wait_for(pid);
 }
 
 static void

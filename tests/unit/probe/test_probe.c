@@ -20,7 +20,7 @@ static const struct {
 static void
 test_messages(void **state)
 {
-	struct update_shape shape;
+	struct update_forms forms;
 	uint8_t want[64];
 	struct name zone;
 	struct probe p;
@@ -32,14 +32,15 @@ test_messages(void **state)
 		probe_build(&p, messages[i].kind, &zone);
 		len = hex_octets(messages[i].hex, want, sizeof(want));
 		check_row_octets(
-		    messages[i].name, p.in.octets, p.in.len, want, len);
-		check_row_int(messages[i].name, p.in.msg.additional_start, len);
-		check_row(messages[i].name, p.in.shape.prereqs != 0);
+		    messages[i].name, p.req.data, p.req.len, want, len);
+		check_row_int(
+		    messages[i].name, p.req.msg.additional_start, len);
+		check_row(messages[i].name, p.req.forms.prereqs != 0);
 	}
-	check_row_int("by the rules", update_check(p.octets, &p.in.msg, &shape),
+	check_row_int("by the rules", update_check(p.data, &p.req.msg, &forms),
 	    RCODE_NOERROR);
-	check_row_int("prerequisites", shape.prereqs, PREREQ_NAME_IN_USE);
-	check_row_int("updates", shape.updates, 0);
+	check_row_int("prerequisites", forms.prereqs, PREREQ_NAME_IN_USE);
+	check_row_int("updates", forms.updates, 0);
 }
 
 /* The longest name, and the root. */
@@ -52,15 +53,15 @@ test_names(void **state)
 
 	(void)state;
 	probe_build(&p, PROBE_UPDATE, &zone);
-	check_row("the root", name_eq(&p.in.msg.zone, &zone));
-	zone.len = NAME_OCTETS_MAX;
-	for (i = 0; i < NAME_OCTETS_MAX - 1; i += 2) {
-		zone.octets[i] = 1;
-		zone.octets[i + 1] = 'x';
+	check_row("the root", name_eq(&p.req.msg.zone, &zone));
+	zone.len = NAME_LEN_MAX;
+	for (i = 0; i < NAME_LEN_MAX - 1; i += 2) {
+		zone.data[i] = 1;
+		zone.data[i + 1] = 'x';
 	}
 	probe_build(&p, PROBE_UPDATE, &zone);
-	check_row("the longest", name_eq(&p.in.msg.zone, &zone));
-	check_row_int("its length", p.in.len, 12 + NAME_OCTETS_MAX + 4 + 12);
+	check_row("the longest", name_eq(&p.req.msg.zone, &zone));
+	check_row_int("its length", p.req.len, 12 + NAME_LEN_MAX + 4 + 12);
 }
 
 #define FAILED(why) \
@@ -69,17 +70,17 @@ test_names(void **state)
 	}
 #define SIGNED(code, ...) \
 	{ \
-		.is_done = true, .is_heard = true, .is_authentic = true, \
+		.is_done = true, .has_response = true, .is_verified = true, \
 		.rcode = RCODE_##code, __VA_ARGS__ \
 	}
 #define BARE(code, ...) \
 	{ \
-		.is_done = true, .is_heard = true, .rcode = RCODE_##code, \
+		.is_done = true, .has_response = true, .rcode = RCODE_##code, \
 		.cause = TSTAT_IGN_UNSIGNED, __VA_ARGS__ \
 	}
 #define HEARD(why) \
 	{ \
-		.is_done = true, .is_heard = true, .cause = TSTAT_##why \
+		.is_done = true, .has_response = true, .cause = TSTAT_##why \
 	}
 #define OFF(seconds) \
 	SIGNED(NOTAUTH, .cause = TSTAT_FAIL_BADTIME, .error = 18, \
@@ -151,7 +152,7 @@ test_verdicts(void **state)
 		if (strncmp(got, row->verdict, strlen(row->verdict)) != 0)
 			fail_msg("row \"%s\": %s", row->name, got);
 		check_row_int(
-		    row->name, probe_is_good(&r), strncmp(got, "good", 4) == 0);
+		    row->name, probe_is_ok(&r), strncmp(got, "good", 4) == 0);
 		check_row(row->name, strpbrk(got, "\"\\\n") == NULL);
 	}
 }
@@ -167,14 +168,14 @@ test_every_cause(void **state)
 	for (cause = 0; cause < TSTAT_COUNT; cause++) {
 		for (flags = 0; flags < 64; flags++) {
 			struct probe_step q = {.is_done = (flags & 1) != 0,
-			    .is_heard = (flags & 2) != 0,
-			    .is_authentic = (flags & 4) != 0,
+			    .has_response = (flags & 2) != 0,
+			    .is_verified = (flags & 4) != 0,
 			    .cause = (flags & 8) != 0 ? (uint16_t)cause : 0};
 			struct probe_step u = q;
 			struct probe_result r = {.steps = {q, u}};
 			const char *got;
 
-			r.steps[PROBE_UPDATE].is_heard = (flags & 16) != 0;
+			r.steps[PROBE_UPDATE].has_response = (flags & 16) != 0;
 			r.steps[PROBE_UPDATE].cause =
 			    (flags & 32) != 0 ? (uint16_t)cause : 0;
 			got = probe_text(&r, buf);
@@ -191,7 +192,7 @@ test_frames(void **state)
 	static const struct {
 		const char *name;
 		struct probe_step step;
-		bool is_good;
+		bool is_ok;
 	} rows[] = {
 	    {"last cause", {.cause = TSTAT_COUNT - 1}, true},
 	    {"no cause", {.cause = TSTAT_COUNT}, false},
@@ -212,7 +213,7 @@ test_frames(void **state)
 		r.steps[i % PROBE_STEPS] = rows[i].step;
 		probe_encode(&r, &f);
 		check_row_int(
-		    rows[i].name, probe_decode(&f, 4, &got), rows[i].is_good);
+		    rows[i].name, probe_decode(&f, 4, &got), rows[i].is_ok);
 		check_row_octets(
 		    rows[i].name, &got, sizeof(got), &r, sizeof(r));
 	}
@@ -231,30 +232,30 @@ test_fill(void **state)
 	static const struct outcome in_vain = {
 	    .class = OUTCOME_FAILED, .cause = TSTAT_FAIL_TIMEOUT, .ms = 9};
 	static const struct outcome good = {.class = OUTCOME_APPLIED, .ms = 7};
-	struct answer heard = {.rcode = RCODE_REFUSED,
+	struct forward_response received = {.rcode = RCODE_REFUSED,
 	    .error = 17,
 	    .has_records = true,
-	    .is_authentic = true,
+	    .is_verified = true,
 	    .target_time = 1};
 	struct probe_step s;
 
 	(void)state;
-	probe_fill(&s, &in_vain, NULL, 5);
-	check_row("silence", s.is_done && !s.is_heard && !s.has_clock &&
+	probe_store_result(&s, &in_vain, NULL, 5);
+	check_row("silence", s.is_done && !s.has_response && !s.has_clock &&
 				 s.offset_s == 0 && s.ms == 9 &&
 				 s.cause == TSTAT_FAIL_TIMEOUT);
-	check_row("which ends it", probe_is_hopeless(&s));
-	probe_fill(&s, &good, &heard, -5);
-	check_row("an answer", s.is_heard && s.is_authentic && s.has_records &&
-				   s.has_clock && s.offset_s == -5 &&
-				   s.rcode == RCODE_REFUSED && s.error == 17 &&
-				   s.cause == TSTAT_NO_CAUSE);
-	check_row("which does not", !probe_is_hopeless(&s));
-	heard.is_authentic = false;
-	probe_fill(&s, &in_vain, &heard, -5);
-	check_row("an unsigned one", s.is_heard && !s.has_clock &&
+	check_row("which ends it", probe_is_fatal(&s));
+	probe_store_result(&s, &good, &received, -5);
+	check_row("an answer",
+	    s.has_response && s.is_verified && s.has_records && s.has_clock &&
+		s.offset_s == -5 && s.rcode == RCODE_REFUSED && s.error == 17 &&
+		s.cause == TSTAT_NO_CAUSE);
+	check_row("which does not", !probe_is_fatal(&s));
+	received.is_verified = false;
+	probe_store_result(&s, &in_vain, &received, -5);
+	check_row("an unsigned one", s.has_response && !s.has_clock &&
 					 s.offset_s == 0 &&
-					 !probe_is_hopeless(&s));
+					 !probe_is_fatal(&s));
 }
 
 int

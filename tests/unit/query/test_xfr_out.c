@@ -13,7 +13,7 @@
 static struct conf_client client;
 static struct hmac *ours, *theirs;
 static struct xfr_out out;
-static struct xfr xfr;
+static struct xfr_in xfr;
 
 static int
 set_up(void **state)
@@ -38,7 +38,7 @@ tear_down(void **state)
 static struct rr
 make_rr(const char *owner, uint16_t type, const char *hex, size_t len)
 {
-	static uint8_t rdata[DNS_MSG_OCTETS_MAX];
+	static uint8_t rdata[DNS_MSG_MAX];
 	struct rr rr = {.type = type, .class = CLASS_IN, .ttl = 60};
 
 	memset(rdata, 'x', sizeof(rdata));
@@ -50,7 +50,7 @@ make_rr(const char *owner, uint16_t type, const char *hex, size_t len)
 
 /* Takes what is in the message; how many records that are. */
 static unsigned
-take(struct xfr *x, bool is_first)
+take(struct xfr_in *x, bool is_first)
 {
 	size_t len = xfr_out_end(&out, BUILD_NOW);
 	unsigned n = 0;
@@ -58,13 +58,13 @@ take(struct xfr *x, bool is_first)
 	struct rr rr;
 
 	assert_int_not_equal(len, 0);
-	assert_int_equal(msg_parse(out.octets, len, &m), MSG_OK);
+	assert_int_equal(msg_parse(out.data, len, &m), MSG_OK);
 	assert_int_equal(m.opt.is_present, is_first);
 	assert_int_equal(m.flags, 0x8400);
-	if (!xfr_take(x, out.octets, len, BUILD_NOW))
+	if (!xfr_in_handle_response(x, out.data, len, BUILD_NOW))
 		fail_msg("not taken: %s", x->error);
-	assert_true(x->is_proven);
-	while (xfr_read(x, &rr))
+	assert_true(x->is_verified);
+	while (xfr_in_next_rr(x, &rr))
 		n++;
 	return n;
 }
@@ -75,8 +75,8 @@ test_zone(void **state)
 	const struct rr text =
 	    make_rr("a.b.example.test", 0xff00, "", TEXT_OCTETS);
 	const unsigned want = 1000;
-	uint8_t asked[XFR_REQUEST_OCTETS];
-	struct client_msg question;
+	uint8_t asked[XFR_REQUEST_SIZE];
+	struct request query;
 	unsigned i, n = 0, messages = 0;
 	struct rr soa;
 	struct name zone;
@@ -84,12 +84,12 @@ test_zone(void **state)
 
 	(void)state;
 	build_name("example.test", &zone);
-	len = xfr_ask(
+	len = xfr_in_start(
 	    &xfr, &zone, &client.tsig, theirs, 0xbeef, BUILD_NOW, asked);
-	build_inbound(&question, asked, len);
-	question.client = &client;
-	question.msg.opt.is_present = true;
-	xfr_out_init(&out, &question, ours);
+	build_inbound(&query, asked, len);
+	query.client = &client;
+	query.msg.opt.is_present = true;
+	xfr_out_init(&out, &query, ours);
 	soa = make_rr("example.test", TYPE_SOA, SOA, 0);
 	assert_true(xfr_out_add(&out, &soa));
 	for (i = 0; i < want; i++) {
@@ -113,27 +113,27 @@ test_largest(void **state)
 	const struct seal seal = {0};
 	uint8_t asked[512];
 	struct build_out o = {asked, 0};
-	struct client_msg question;
+	struct request query;
 	struct mac mac;
 	struct rr rr;
-	size_t len = DNS_MSG_OCTETS_MAX - 250;
+	size_t len = DNS_MSG_MAX - 250;
 
 	(void)state;
 	build_hex(&o, "beef0000 0001000000000000" APEX "00fc0001");
 	build_seal(&o, &seal, NULL, &mac);
-	build_inbound(&question, asked, o.len);
-	question.client = &client;
+	build_inbound(&query, asked, o.len);
+	query.client = &client;
 	do {
-		xfr_out_init(&out, &question, ours);
+		xfr_out_init(&out, &query, ours);
 		rr = make_rr("example.test", 0xff00, "", len++);
 	} while (xfr_out_add(&out, &rr));
 	/* Header, question, what stands before the RDATA, OPT and TSIG. */
 	assert_int_equal(len - 2,
-	    DNS_MSG_OCTETS_MAX - 12 - 18 - 12 - 11 - (13 + 10 + 13 + 16 + 32));
-	xfr_out_init(&out, &question, ours);
+	    DNS_MSG_MAX - 12 - 18 - 12 - 11 - (13 + 10 + 13 + 16 + 32));
+	xfr_out_init(&out, &query, ours);
 	rr = make_rr("example.test", 0xff00, "", len - 2);
 	assert_true(xfr_out_add(&out, &rr));
-	assert_int_equal(xfr_out_end(&out, BUILD_NOW), DNS_MSG_OCTETS_MAX - 11);
+	assert_int_equal(xfr_out_end(&out, BUILD_NOW), DNS_MSG_MAX - 11);
 }
 
 int

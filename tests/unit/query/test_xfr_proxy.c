@@ -16,20 +16,20 @@ test_late_ring(void **state)
 	int fds[2];
 
 	(void)state;
-	assert_true(bell_init(&c.bell));
+	assert_true(wakeup_init(&c.wakeup));
 	assert_int_equal(sock_pipe(fds), 0);
-	bell_doze(&c.bell);
-	bell_ring(&c.bell);
+	wakeup_begin_wait(&c.wakeup);
+	wakeup_signal(&c.wakeup);
 	began_us = mono_us();
 	assert_false(wait_for(&c, fds[0], POLLIN, WAIT_US));
 	assert_true(mono_us() - began_us >= WAIT_US);
 	assert_int_equal(write(fds[1], "", 1), 1);
 	assert_true(wait_for(&c, fds[0], POLLIN, UINT32_MAX));
-	bell_stop(&c.bell);
+	wakeup_stop(&c.wakeup);
 	assert_false(wait_for(&c, fds[0], POLLIN, UINT32_MAX));
 	sock_close(fds[0]);
 	sock_close(fds[1]);
-	bell_free(&c.bell);
+	wakeup_free(&c.wakeup);
 }
 
 int

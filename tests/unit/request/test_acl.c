@@ -105,7 +105,7 @@ put_record(struct build_out *o, const char *owner, const char *type_name)
 
 	build_name(owner, &name);
 	check_row(type_name, type_from_text(type_name, &type));
-	build_put(o, name.octets, name.len);
+	build_put(o, name.data, name.len);
 	build_uint(o, type, 2);
 	build_uint(o, CLASS_ANY, 2);
 	build_uint(o, 0, 6);
@@ -116,27 +116,27 @@ begin(struct build_out *o, unsigned updates)
 {
 	o->len = 0;
 	build_hex(o, "beef2800 0001000000000000" ZONE);
-	build_patch(o->octets, 8, updates);
+	build_patch(o->data, 8, updates);
 }
 
 static struct conf conf;
 
 static enum counter
 check(const struct build_out *o, const struct conf_client *client,
-    struct client_msg *m)
+    struct request *m)
 {
-	build_inbound(m, o->octets, o->len);
+	build_inbound(m, o->data, o->len);
 	m->client = client;
-	return permit_check(&conf, m);
+	return acl_check(&conf, m);
 }
 
 static void
 test_rows(void **state)
 {
-	uint8_t octets[1024];
-	struct build_out o = {octets, 0};
+	uint8_t wire[1024];
+	struct build_out o = {wire, 0};
 	struct conf_client client;
-	struct client_msg m;
+	struct request m;
 	char text[300];
 	size_t i;
 
@@ -155,9 +155,9 @@ static void
 test_one_among_others(void **state)
 {
 	struct conf_client client = {.names.count = 0};
-	uint8_t octets[1024];
-	struct build_out o = {octets, 0};
-	struct client_msg m;
+	uint8_t wire[1024];
+	struct build_out o = {wire, 0};
+	struct request m;
 	size_t at;
 
 	(void)state;
@@ -183,10 +183,10 @@ test_sync_metadata_is_reserved(void **state)
 	    {"x_ddns-mux.example.test", STAT_ACCEPTED},
 	};
 	struct conf_client client = {.names.count = 0};
-	uint8_t octets[1024];
-	struct build_out o = {octets, 0};
+	uint8_t wire[1024];
+	struct build_out o = {wire, 0};
 	static struct name zone;
-	struct client_msg m;
+	struct request m;
 	size_t i;
 
 	(void)state;
@@ -209,18 +209,18 @@ test_prerequisites(void **state)
 {
 	static const struct row row = {.names = HOST, .types = "A"};
 	struct conf_client client;
-	uint8_t octets[1024];
-	struct build_out o = {octets, 0};
-	struct client_msg m;
+	uint8_t wire[1024];
+	struct build_out o = {wire, 0};
+	struct request m;
 
 	(void)state;
 	read_settings(&row, &client);
 	begin(&o, 0);
-	build_patch(octets, 6, 1);
+	build_patch(wire, 6, 1);
 	put_record(&o, HOST, "TXT");
 	assert_int_equal(check(&o, &client, &m), STAT_ACCEPTED);
 	begin(&o, 0);
-	build_patch(octets, 6, 1);
+	build_patch(wire, 6, 1);
 	put_record(&o, APEX, "A");
 	assert_int_equal(check(&o, &client, &m), STAT_BAD_NAME);
 }

@@ -68,7 +68,7 @@ test_answers(void **state)
 {
 	const struct seal none = BUILD_NO_SEAL, golden = {0};
 	const struct seal target = {.key = "target.example"};
-	static uint8_t octets[DNS_MSG_OCTETS_MAX];
+	static uint8_t wire[DNS_MSG_MAX];
 	uint8_t asked[1024], want[1024];
 	struct mac request, mac;
 	size_t i, len;
@@ -78,23 +78,23 @@ test_answers(void **state)
 		const struct seal *seal = i % 2 == 0 ? &golden : &none;
 		const struct seal *of_target = i / 2 % 2 == 0 ? &target : &none;
 		const char *name = answers[i / 4].name;
-		struct build_out q = {asked, 0}, a = {octets, 0}, w = {want, 0};
-		struct client_msg in;
+		struct build_out q = {asked, 0}, a = {wire, 0}, w = {want, 0};
+		struct request req;
 
 		build_hex(&q, answers[i / 4].question);
 		build_seal(&q, seal, NULL, &request);
-		build_inbound(&in, asked, q.len);
-		in.client = in.has_tsig ? &client : NULL;
+		build_inbound(&req, asked, q.len);
+		req.client = req.has_tsig ? &client : NULL;
 		build_hex(&a, answers[i / 4].target);
 		build_seal(&a, of_target, &request, &mac);
 		build_hex(&w, answers[i / 4].client);
 		build_seal(&w, seal, &request, &mac);
 		/* An unsigned answer has more room. */
-		if (answers[i / 4].limit % 512 != 0 && !in.has_tsig)
+		if (answers[i / 4].limit % 512 != 0 && !req.has_tsig)
 			continue;
-		len = question_answer(&in, in.has_tsig ? hmac : NULL, BUILD_NOW,
-		    answers[i / 4].limit, octets, a.len);
-		check_row_octets(name, octets, len, want, w.len);
+		len = query_rewrite_response(&req, req.has_tsig ? hmac : NULL,
+		    BUILD_NOW, answers[i / 4].limit, wire, a.len);
+		check_row_octets(name, wire, len, want, w.len);
 	}
 }
 
@@ -126,15 +126,16 @@ test_limits(void **state)
 	(void)state;
 	for (i = 0; i < NELEM(rows); i++) {
 		const struct seal none = BUILD_NO_SEAL, golden = {0};
-		uint8_t octets[1024];
-		struct build_out o = {octets, 0};
-		struct client_msg in;
+		uint8_t wire[1024];
+		struct build_out o = {wire, 0};
+		struct request req;
 		struct mac mac;
 
 		build_hex(&o, rows[i].question);
 		build_seal(&o, rows[i].is_signed ? &golden : &none, NULL, &mac);
-		build_inbound(&in, octets, o.len);
-		check_row_int(rows[i].name, question_limit(&in), rows[i].limit);
+		build_inbound(&req, wire, o.len);
+		check_row_int(
+		    rows[i].name, query_response_limit(&req), rows[i].limit);
 	}
 }
 
@@ -143,10 +144,10 @@ test_limits(void **state)
 static void
 test_copy(void **state)
 {
-	uint8_t octets[1024], want[1024], got[DNS_MSG_OCTETS_MAX];
-	struct build_out o = {octets, 0}, w = {want, 0};
-	struct copy copy = {.id = 0x1234, .time_signed = BUILD_NOW};
-	struct client_msg in;
+	uint8_t wire[1024], want[1024], got[DNS_MSG_MAX];
+	struct build_out o = {wire, 0}, w = {want, 0};
+	struct forward_state copy = {.id = 0x1234, .time_signed = BUILD_NOW};
+	struct request req;
 	struct seal seal = {0};
 	struct mac mac;
 	size_t len;
@@ -154,13 +155,13 @@ test_copy(void **state)
 	(void)state;
 	build_hex(
 	    &o, "beef0100 0001000000000001" ASKED OPT("1000", "00008000"));
-	build_inbound(&in, octets, o.len);
-	memset(octets, 0xff, sizeof(octets));
+	build_inbound(&req, wire, o.len);
+	memset(wire, 0xff, sizeof(wire));
 	build_hex(&w, ID "0000 0001000000000001" ASKED OPT("04d0", "00008000"));
 	build_seal(&w, &seal, NULL, &mac);
-	len = forward_write(&in, &client.tsig, hmac, &copy, got);
+	len = forward_write(&req, &client.tsig, hmac, &copy, got);
 	check_row_octets("Q7 copy", got, len, want, w.len);
-	check_row_int("Q7 length", forward_len(&in, &client.tsig), len);
+	check_row_int("Q7 length", forward_len(&req, &client.tsig), len);
 }
 
 int

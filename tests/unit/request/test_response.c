@@ -12,9 +12,9 @@
 struct asked {
 	struct conf_client client;
 	struct hmac *hmac;
-	uint8_t octets[2048];
+	uint8_t data[2048];
 	size_t len;
-	struct client_msg in;
+	struct request req;
 };
 
 static void
@@ -22,13 +22,13 @@ ask_with(struct asked *a, const struct build_out *msg, const struct seal *s,
     uint8_t mac_min)
 {
 	const char *alg = s->alg != NULL ? s->alg : "hmac-sha256";
-	struct build_out o = {a->octets, 0};
+	struct build_out o = {a->data, 0};
 	struct mac mac;
 
-	build_put(&o, msg->octets, msg->len);
+	build_put(&o, msg->data, msg->len);
 	build_seal(&o, s, NULL, &mac);
 	a->len = o.len;
-	build_inbound(&a->in, a->octets, a->len);
+	build_inbound(&a->req, a->data, a->len);
 	if (strncmp(alg, "hmac-md5", 8) == 0)
 		alg = "hmac-md5";
 	build_tsig(&a->client.tsig, s->key != NULL ? s->key : "key.example",
@@ -36,27 +36,27 @@ ask_with(struct asked *a, const struct build_out *msg, const struct seal *s,
 	if (s->key_name != NULL)
 		a->client.tsig.name = *s->key_name;
 	a->hmac = build_hmac(&a->client.tsig, s->other_secret);
-	a->in.client = &a->client;
+	a->req.client = &a->client;
 }
 
 static void
 ask(struct asked *a, const char *hex, const struct seal *s, uint8_t mac_min)
 {
-	uint8_t octets[1024];
-	struct build_out o = {octets, 0};
+	uint8_t wire[1024];
+	struct build_out o = {wire, 0};
 
 	build_hex(&o, hex);
 	ask_with(a, &o, s, mac_min);
 }
 
 static void
-check_mac(const char *row, const uint8_t *octets, size_t len, const char *hex)
+check_mac(const char *row, const uint8_t *wire, size_t len, const char *hex)
 {
 	struct tsig t;
 	struct msg m;
 
-	check_row_int(row, msg_parse(octets, len, &m), MSG_OK);
-	check_row(row, tsig_parse(octets, len, m.tsig_start, &t));
+	check_row_int(row, msg_parse(wire, len, &m), MSG_OK);
+	check_row(row, tsig_parse(wire, len, m.tsig_start, &t));
 	check_row_hex(row, t.mac, t.mac_len, hex);
 }
 
@@ -65,7 +65,7 @@ static const struct {
 	const char *alg;
 	int mac_len;
 	const char *request;
-	const char *answer; /* a second later */
+	const char *response; /* a second later */
 	const char *badtime; /* 1000 seconds later */
 } vectors[] = {
     {"hmac-md5.sig-alg.reg.int", 16, "f4a13f5cbcc6ff5c98fa42ad7311e6ac",
@@ -120,13 +120,13 @@ static const struct {
 static void
 test_vectors(void **state)
 {
-	static const struct reply good = {
-	    .sign = REPLY_SIGNED, .has_zone = true};
-	static const struct reply late = {.rcode = RCODE_NOTAUTH,
-	    .sign = REPLY_SIGNED,
+	static const struct response good = {
+	    .sign = RESPONSE_SIGNED, .has_zone = true};
+	static const struct response late = {.rcode = RCODE_NOTAUTH,
+	    .sign = RESPONSE_SIGNED,
 	    .error = TSIG_ERROR_BADTIME,
 	    .has_zone = true};
-	uint8_t octets[REPLY_OCTETS_MAX];
+	uint8_t wire[RESPONSE_LEN_MAX];
 	struct asked a = {.len = 0};
 	size_t i, len;
 
@@ -136,13 +136,13 @@ test_vectors(void **state)
 		struct seal s = {.alg = row, .mac_len = vectors[i].mac_len};
 
 		ask(&a, GOLDEN, &s, (uint8_t)vectors[i].mac_len);
-		check_mac(row, a.octets, a.len, vectors[i].request);
-		len = reply_write(
-		    &a.in, &good, a.hmac, BUILD_NOW + 1, 512, octets);
-		check_mac(row, octets, len, vectors[i].answer);
-		len = reply_write(
-		    &a.in, &late, a.hmac, BUILD_NOW + 1000, 512, octets);
-		check_mac(row, octets, len, vectors[i].badtime);
+		check_mac(row, a.data, a.len, vectors[i].request);
+		len = response_write(
+		    &a.req, &good, a.hmac, BUILD_NOW + 1, 512, wire);
+		check_mac(row, wire, len, vectors[i].response);
+		len = response_write(
+		    &a.req, &late, a.hmac, BUILD_NOW + 1000, 512, wire);
+		check_mac(row, wire, len, vectors[i].badtime);
 		hmac_free(a.hmac);
 	}
 }
@@ -169,8 +169,9 @@ static const struct {
 static void
 test_mac_len(void **state)
 {
-	static const struct reply r = {.sign = REPLY_SIGNED, .has_zone = true};
-	uint8_t got[REPLY_OCTETS_MAX], expected[1024];
+	static const struct response r = {
+	    .sign = RESPONSE_SIGNED, .has_zone = true};
+	uint8_t got[RESPONSE_LEN_MAX], expected[1024];
 	struct asked a = {.len = 0};
 	size_t i, len;
 
@@ -182,21 +183,21 @@ test_mac_len(void **state)
 		struct mac mac;
 
 		ask(&a, GOLDEN, &s, mac_lens[i].mac_min);
-		len = reply_write(&a.in, &r, a.hmac, BUILD_NOW, 512, got);
+		len = response_write(&a.req, &r, a.hmac, BUILD_NOW, 512, got);
 		build_hex(&want, "beefa800 0001000000000000" ZONE);
 		s.mac_len = (int)mac_lens[i].answer_mac;
-		build_seal(&want, &s, &a.in.request_mac, &mac);
+		build_seal(&want, &s, &a.req.request_mac, &mac);
 		check_row_octets(
-		    mac_lens[i].name, got, len, want.octets, want.len);
+		    mac_lens[i].name, got, len, want.data, want.len);
 		hmac_free(a.hmac);
 	}
 }
 
 /* Every RCODE by every way of signing, with and without OPT and zone. */
 static void
-check_form(struct asked *a, const struct reply *r, bool has_opt)
+check_form(struct asked *a, const struct response *r, bool has_opt)
 {
-	uint8_t got[REPLY_OCTETS_MAX], expected[1024];
+	uint8_t got[RESPONSE_LEN_MAX], expected[1024];
 	struct build_out want = {expected, 0};
 	struct seal s = {.error = r->error};
 	struct mac mac;
@@ -205,8 +206,9 @@ check_form(struct asked *a, const struct reply *r, bool has_opt)
 
 	snprintf(row, sizeof(row), "rcode %u sign %u error %u zone %d opt %d",
 	    r->rcode, r->sign, r->error, r->has_zone, has_opt);
-	len = reply_write(&a->in, r, r->sign == REPLY_SIGNED ? a->hmac : NULL,
-	    BUILD_NOW + 5, 512, got);
+	len = response_write(&a->req, r,
+	    r->sign == RESPONSE_SIGNED ? a->hmac : NULL, BUILD_NOW + 5, 512,
+	    got);
 	build_hex(&want, "beefa800");
 	expected[3] |= r->rcode & 0xf;
 	build_uint(&want, r->has_zone, 2);
@@ -216,12 +218,12 @@ check_form(struct asked *a, const struct reply *r, bool has_opt)
 	build_hex(&want, has_opt ? PLAIN_OPT : "");
 	if (has_opt)
 		expected[want.len - 6] = (uint8_t)(r->rcode >> 4);
-	s.is_missing = r->sign == REPLY_BARE;
-	s.mac_len = r->sign == REPLY_UNSIGNED ? -1 : 0;
+	s.is_missing = r->sign == RESPONSE_WITHOUT_TSIG;
+	s.mac_len = r->sign == RESPONSE_UNSIGNED ? -1 : 0;
 	s.time_off = r->error == TSIG_ERROR_BADTIME ? 0 : 5;
 	s.other = r->error == TSIG_ERROR_BADTIME ? "00006553f105" : NULL;
-	build_seal(&want, &s, &a->in.request_mac, &mac);
-	check_row_octets(row, got, len, want.octets, want.len);
+	build_seal(&want, &s, &a->req.request_mac, &mac);
+	check_row_octets(row, got, len, want.data, want.len);
 }
 
 static void
@@ -238,8 +240,8 @@ test_forms(void **state)
 	for (bits = 0; bits < 4; bits++) {
 		ask(&a, (bits & 1) != 0 ? GOLDEN_OPT : GOLDEN, &plain, 0);
 		for (i = 0; i < 17 * 3 * NELEM(errors); i++) {
-			struct reply r = {.rcode = (enum rcode)(i % 17),
-			    .sign = (enum reply_sign)(i / 17 % 3),
+			struct response r = {.rcode = (enum rcode)(i % 17),
+			    .sign = (enum response_sign)(i / 17 % 3),
 			    .error = errors[i / 17 / 3],
 			    .has_zone = (bits & 2) != 0};
 
@@ -251,30 +253,31 @@ test_forms(void **state)
 
 /* H11: what goes and what stays, at every limit. */
 static void
-check_limit(struct asked *a, const struct reply *r, size_t limit)
+check_limit(struct asked *a, const struct response *r, size_t limit)
 {
-	size_t opt = a->in.msg.opt.is_present ? OPT_OCTETS : 0;
-	size_t tsig = r->sign == REPLY_BARE	? 0
-		      : r->sign == REPLY_SIGNED ? 13 + 10 + 13 + 16 + 32
-						: 13 + 10 + 13 + 16;
+	size_t opt = a->req.msg.opt.is_present ? OPT_OCTETS : 0;
+	size_t tsig = r->sign == RESPONSE_WITHOUT_TSIG ? 0
+		      : r->sign == RESPONSE_SIGNED     ? 13 + 10 + 13 + 16 + 32
+						       : 13 + 10 + 13 + 16;
 	size_t len;
 	bool has_zone, is_cut;
-	uint8_t got[REPLY_OCTETS_MAX];
+	uint8_t got[RESPONSE_LEN_MAX];
 	struct msg m;
 	char row[60];
 
 	snprintf(row, sizeof(row), "limit %zu sign %u opt %zu zone %d", limit,
 	    r->sign, opt, r->has_zone);
 	/* One that proves nothing goes first. */
-	if (r->sign == REPLY_UNSIGNED && 12 + tsig > limit)
+	if (r->sign == RESPONSE_UNSIGNED && 12 + tsig > limit)
 		tsig = 0;
 	len = 12 + opt + tsig;
 	has_zone = r->has_zone && len + 18 <= limit;
 	is_cut = len > limit;
 	len = is_cut ? 12 + tsig : len + (has_zone ? 18 : 0);
 	check_row_int(row,
-	    reply_write(&a->in, r, r->sign == REPLY_SIGNED ? a->hmac : NULL,
-		BUILD_NOW, limit, got),
+	    response_write(&a->req, r,
+		r->sign == RESPONSE_SIGNED ? a->hmac : NULL, BUILD_NOW, limit,
+		got),
 	    len);
 	check_row_int(row, msg_parse(got, len, &m), MSG_OK);
 	check_row_int(
@@ -297,8 +300,8 @@ test_limits(void **state)
 	for (bits = 0; bits < 4; bits++) {
 		ask(&a, (bits & 1) != 0 ? GOLDEN_OPT : GOLDEN, &plain, 0);
 		for (sign = 0; sign < 3; sign++) {
-			struct reply r = {.rcode = RCODE_REFUSED,
-			    .sign = (enum reply_sign)sign,
+			struct response r = {.rcode = RCODE_REFUSED,
+			    .sign = (enum response_sign)sign,
 			    .has_zone = (bits & 2) != 0};
 
 			for (limit = 0; limit <= 700; limit++)
@@ -317,35 +320,35 @@ test_client_limit(void **state)
 		const char *name;
 		unsigned udp_size;
 		bool is_tcp;
-		enum reply_sign sign;
+		enum response_sign sign;
 		size_t len; /* of the request */
 		size_t limit;
 	} rows[] = {
-	    {"no OPT", 0, false, REPLY_SIGNED, 12, 512},
-	    {"OPT 511", 511, false, REPLY_SIGNED, 12, 512},
-	    {"OPT 513", 513, false, REPLY_SIGNED, 12, 513},
-	    {"OPT 1232", 1232, false, REPLY_SIGNED, 12, 1232},
-	    {"OPT 65535", 65535, false, REPLY_SIGNED, 12, 65535},
-	    {"TCP", 0, true, REPLY_SIGNED, 12, 65535},
-	    {"TCP and OPT", 512, true, REPLY_SIGNED, 12, 65535},
-	    {"unsigned", 0, false, REPLY_UNSIGNED, 100, 100},
-	    {"unsigned, OPT 1232", 1232, false, REPLY_UNSIGNED, 600, 600},
-	    {"unsigned, long", 0, false, REPLY_UNSIGNED, 600, 512},
-	    {"bare", 1232, false, REPLY_BARE, 12, 12},
-	    {"unsigned, TCP", 0, true, REPLY_UNSIGNED, 100, 65535},
+	    {"no OPT", 0, false, RESPONSE_SIGNED, 12, 512},
+	    {"OPT 511", 511, false, RESPONSE_SIGNED, 12, 512},
+	    {"OPT 513", 513, false, RESPONSE_SIGNED, 12, 513},
+	    {"OPT 1232", 1232, false, RESPONSE_SIGNED, 12, 1232},
+	    {"OPT 65535", 65535, false, RESPONSE_SIGNED, 12, 65535},
+	    {"TCP", 0, true, RESPONSE_SIGNED, 12, 65535},
+	    {"TCP and OPT", 512, true, RESPONSE_SIGNED, 12, 65535},
+	    {"unsigned", 0, false, RESPONSE_UNSIGNED, 100, 100},
+	    {"unsigned, OPT 1232", 1232, false, RESPONSE_UNSIGNED, 600, 600},
+	    {"unsigned, long", 0, false, RESPONSE_UNSIGNED, 600, 512},
+	    {"bare", 1232, false, RESPONSE_WITHOUT_TSIG, 12, 12},
+	    {"unsigned, TCP", 0, true, RESPONSE_UNSIGNED, 100, 65535},
 	};
 	size_t i;
 
 	(void)state;
 	for (i = 0; i < NELEM(rows); i++) {
-		struct client_msg in = {
+		struct request req = {
 		    .is_tcp = rows[i].is_tcp, .len = rows[i].len};
-		struct reply r = {.sign = rows[i].sign};
+		struct response r = {.sign = rows[i].sign};
 
-		in.msg.opt.is_present = rows[i].udp_size != 0;
-		in.msg.opt.udp_size = (uint16_t)rows[i].udp_size;
+		req.msg.opt.is_present = rows[i].udp_size != 0;
+		req.msg.opt.udp_size = (uint16_t)rows[i].udp_size;
 		check_row_int(
-		    rows[i].name, reply_limit(&in, &r), rows[i].limit);
+		    rows[i].name, response_limit(&req, &r), rows[i].limit);
 	}
 }
 
@@ -353,15 +356,15 @@ test_client_limit(void **state)
 static void
 ask_long(struct asked *a, const char *alg, bool has_opt, const char *alg_hex)
 {
-	uint8_t octets[1024];
-	struct build_out o = {octets, 0};
+	uint8_t wire[1024];
+	struct build_out o = {wire, 0};
 	struct seal s = {.alg = alg, .alg_hex = alg_hex};
 	struct name name;
 
-	build_long_name(NAME_OCTETS_MAX, &name);
+	build_long_name(NAME_LEN_MAX, &name);
 	build_hex(&o, "beef2800 0001000000000000");
-	o.octets[11] = has_opt;
-	build_put(&o, name.octets, name.len);
+	o.data[11] = has_opt;
+	build_put(&o, name.data, name.len);
 	build_hex(&o, "00060001");
 	build_hex(&o, has_opt ? PLAIN_OPT : "");
 	s.key_name = &name;
@@ -384,8 +387,9 @@ static const struct {
 static void
 test_long_names(void **state)
 {
-	static const struct reply r = {.sign = REPLY_SIGNED, .has_zone = true};
-	uint8_t got[REPLY_OCTETS_MAX];
+	static const struct response r = {
+	    .sign = RESPONSE_SIGNED, .has_zone = true};
+	uint8_t got[RESPONSE_LEN_MAX];
 	struct asked a = {.len = 0};
 	struct msg m;
 	size_t i;
@@ -396,9 +400,9 @@ test_long_names(void **state)
 		size_t limit, len;
 
 		ask_long(&a, "hmac-sha512", long_rows[i].has_opt, NULL);
-		a.in.is_tcp = long_rows[i].is_tcp;
-		limit = reply_limit(&a.in, &r);
-		len = reply_write(&a.in, &r, a.hmac, BUILD_NOW, limit, got);
+		a.req.is_tcp = long_rows[i].is_tcp;
+		limit = response_limit(&a.req, &r);
+		len = response_write(&a.req, &r, a.hmac, BUILD_NOW, limit, got);
 		check_row_int(row, len, long_rows[i].len);
 		check_row_int(row, msg_parse(got, len, &m), MSG_OK);
 		check_row_int(row, m.flags, 0xa800);
@@ -415,17 +419,17 @@ static void
 check_long_algorithm(
     const char *row, struct asked *a, size_t want, bool has_zone)
 {
-	static const struct reply r = {.rcode = RCODE_NOTAUTH,
-	    .sign = REPLY_UNSIGNED,
+	static const struct response r = {.rcode = RCODE_NOTAUTH,
+	    .sign = RESPONSE_UNSIGNED,
 	    .error = TSIG_ERROR_BADKEY,
 	    .has_zone = true};
-	uint8_t got[REPLY_OCTETS_MAX];
+	uint8_t got[RESPONSE_LEN_MAX];
 	struct tsig t;
 	struct msg m;
 	size_t len;
 
-	len = reply_write(
-	    &a->in, &r, NULL, BUILD_NOW, reply_limit(&a->in, &r), got);
+	len = response_write(
+	    &a->req, &r, NULL, BUILD_NOW, response_limit(&a->req, &r), got);
 	check_row_int(row, len, want);
 	check_row_int(row, msg_parse(got, len, &m), MSG_OK);
 	check_row_int(row, m.flags, 0xa809);
@@ -435,7 +439,7 @@ check_long_algorithm(
 		return;
 	check_row(row, tsig_parse(got, len, m.tsig_start, &t));
 	check_row_int(row, t.error, TSIG_ERROR_BADKEY);
-	check_row(row, name_eq(&t.alg, &a->in.tsig.alg));
+	check_row(row, name_eq(&t.alg, &a->req.tsig.alg));
 }
 
 static void
@@ -461,9 +465,9 @@ test_long_algorithm(void **state)
 	for (i = 0; i < NELEM(rows); i++) {
 		/* A pointer to the zone's name. */
 		ask_long(&a, "hmac-sha256", rows[i].has_opt, "c00c");
-		check_row_int(rows[i].name, a.in.tsig.alg.len, NAME_OCTETS_MAX);
-		a.in.client = NULL;
-		a.in.is_tcp = rows[i].is_tcp;
+		check_row_int(rows[i].name, a.req.tsig.alg.len, NAME_LEN_MAX);
+		a.req.client = NULL;
+		a.req.is_tcp = rows[i].is_tcp;
 		check_long_algorithm(rows[i].name, &a, rows[i].len,
 		    rows[i].len != 12 + 11 + tsig);
 		hmac_free(a.hmac);
@@ -474,17 +478,17 @@ test_long_algorithm(void **state)
 static void
 test_no_key(void **state)
 {
-	static const struct reply r = {.sign = REPLY_SIGNED};
+	static const struct response r = {.sign = RESPONSE_SIGNED};
 	static const struct seal plain = {.is_missing = false};
-	uint8_t got[REPLY_OCTETS_MAX];
+	uint8_t got[RESPONSE_LEN_MAX];
 	struct asked a = {.len = 0};
 
 	(void)state;
 	ask(&a, GOLDEN, &plain, 0);
-	check_row_int(
-	    "no context", reply_write(&a.in, &r, NULL, BUILD_NOW, 512, got), 0);
+	check_row_int("no context",
+	    response_write(&a.req, &r, NULL, BUILD_NOW, 512, got), 0);
 	check_row_int("time beyond 48 bits",
-	    reply_write(&a.in, &r, a.hmac, (uint64_t)1 << 48, 512, got), 0);
+	    response_write(&a.req, &r, a.hmac, (uint64_t)1 << 48, 512, got), 0);
 	hmac_free(a.hmac);
 }
 

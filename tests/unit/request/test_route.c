@@ -38,16 +38,16 @@ static const struct {
 	HEAD("0002", "0002") NAME_USED DHCID_IS DEL_ADDRS ADD_ADDR,
 	KIND_REPLACE},
     {"with dhcid: remove 1", HEAD("0001", "0001") DHCID_IS DEL_ADDR,
-	KIND_REMOVE_1},
+	KIND_REMOVE_ADDRESS},
     {"with dhcid: remove 2",
-	HEAD("0003", "0001") DHCID_IS NO_A NO_AAAA DEL_NAME, KIND_REMOVE_2},
+	HEAD("0003", "0001") DHCID_IS NO_A NO_AAAA DEL_NAME, KIND_REMOVE_NAME},
     {"check exists: replace",
 	HEAD("0001", "0004") DHCID_ANY DEL_ADDRS DEL_DHCID ADD_ADDR ADD_DHCID,
 	KIND_REPLACE},
     {"check exists: remove 1", HEAD("0001", "0001") DHCID_ANY DEL_ADDR,
-	KIND_REMOVE_1},
+	KIND_REMOVE_ADDRESS},
     {"check exists: remove 2", HEAD("0002", "0001") NO_A NO_AAAA DEL_DHCID,
-	KIND_REMOVE_2},
+	KIND_REMOVE_NAME},
     {"ISC dhcpd: remove 2",
 	HEAD("0002", "0001") NO_A NO_AAAA OWNER "003100fe 00000000 0003000101",
 	KIND_OTHER},
@@ -60,7 +60,8 @@ static const struct {
     {"no check: remove", HEAD("0000", "0001") DEL_ADDRS, KIND_PLAIN},
     {"reverse: replace",
 	HEAD("0000", "0004") DEL_PTRS DEL_DHCID ADD_PTR ADD_DHCID, KIND_PLAIN},
-    {"reverse: remove", HEAD("0001", "0001") PTR_IS DEL_NAME, KIND_REMOVE_1},
+    {"reverse: remove", HEAD("0001", "0001") PTR_IS DEL_NAME,
+	KIND_REMOVE_ADDRESS},
     {"reverse, no check: remove", HEAD("0000", "0002") DEL_PTRS DEL_DHCID,
 	KIND_PLAIN},
     {"empty", HEAD("0000", "0000"), KIND_PLAIN},
@@ -101,39 +102,37 @@ static const struct {
 static void
 test_kinds(void **state)
 {
-	uint8_t octets[512];
+	uint8_t wire[512];
 	size_t i;
 
 	(void)state;
 	for (i = 0; i < NELEM(messages); i++) {
 		const char *row = messages[i].name;
-		struct update_shape shape;
+		struct update_forms forms;
 		struct msg m;
-		size_t len =
-		    hex_octets(messages[i].msg, octets, sizeof(octets));
+		size_t len = hex_octets(messages[i].msg, wire, sizeof(wire));
 
-		check_row_int(row, msg_parse(octets, len, &m), MSG_OK);
+		check_row_int(row, msg_parse(wire, len, &m), MSG_OK);
 		check_row_int(
-		    row, update_check(octets, &m, &shape), RCODE_NOERROR);
-		check_row_int(row, plan_kind(&shape), messages[i].kind);
+		    row, update_check(wire, &m, &forms), RCODE_NOERROR);
+		check_row_int(row, route_classify(&forms), messages[i].kind);
 	}
 }
 
 static bool
-is_listed(const struct update_shape *shape)
+is_listed(const struct update_forms *forms)
 {
 	size_t i;
 
 	for (i = 0; i < NELEM(messages); i++) {
-		uint8_t octets[512];
-		struct update_shape s;
+		uint8_t wire[512];
+		struct update_forms s;
 		struct msg m;
-		size_t len =
-		    hex_octets(messages[i].msg, octets, sizeof(octets));
+		size_t len = hex_octets(messages[i].msg, wire, sizeof(wire));
 
-		assert_int_equal(msg_parse(octets, len, &m), MSG_OK);
-		(void)update_check(octets, &m, &s);
-		if (s.prereqs == shape->prereqs)
+		assert_int_equal(msg_parse(wire, len, &m), MSG_OK);
+		(void)update_check(wire, &m, &s);
+		if (s.prereqs == forms->prereqs)
 			return true;
 	}
 	return false;
@@ -143,7 +142,7 @@ is_listed(const struct update_shape *shape)
 static void
 test_foreign_shapes(void **state)
 {
-	struct update_shape s;
+	struct update_forms s;
 	char row[40];
 
 	(void)state;
@@ -154,7 +153,7 @@ test_foreign_shapes(void **state)
 		for (; s.updates < 0x10; s.updates++) {
 			snprintf(row, sizeof(row), "prereqs %#x updates %#x",
 			    s.prereqs, s.updates);
-			check_row_int(row, plan_kind(&s), KIND_OTHER);
+			check_row_int(row, route_classify(&s), KIND_OTHER);
 		}
 	}
 }
@@ -211,11 +210,11 @@ test_targets(void **state)
 	fill_conf(&conf);
 	for (i = 0; i < NELEM(zones); i++) {
 		build_name(zones[i].zone, &zone);
-		check_row_int(zones[i].zone, plan_targets(&conf, &zone),
+		check_row_int(zones[i].zone, route_targets(&conf, &zone),
 		    zones[i].targets);
 	}
-	build_long_name(NAME_OCTETS_MAX, &zone);
-	check_row_int("255 octets", plan_targets(&conf, &zone), 0x5);
+	build_long_name(NAME_LEN_MAX, &zone);
+	check_row_int("255 octets", route_targets(&conf, &zone), 0x5);
 	free(conf.targets[1].zones.names);
 	free(conf.targets[2].zones.names);
 	free(conf.targets[3].zones.names);
@@ -230,9 +229,9 @@ test_target_counts(void **state)
 
 	(void)state;
 	build_name("example.test", &zone);
-	check_row_int("none", plan_targets(&conf, &zone), 0);
+	check_row_int("none", route_targets(&conf, &zone), 0);
 	conf.ntargets = CONF_TARGETS_MAX;
-	check_row_int("32", plan_targets(&conf, &zone), 0xffffffff);
+	check_row_int("32", route_targets(&conf, &zone), 0xffffffff);
 }
 
 int

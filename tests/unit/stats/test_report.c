@@ -281,7 +281,7 @@ test_worst(void **state)
 	(void)state;
 	memset(name, 0, sizeof(*name));
 	for (i = 0; i < 254; i++)
-		name->octets[i] =
+		name->data[i] =
 		    i % 64 == 0 ? (i < 192 ? 63 : 61) : (uint8_t)odd[i % 13];
 	name->len = 255;
 	for (i = 0; i < CONF_TARGETS_MAX; i++)

@@ -11,7 +11,7 @@ static const struct {
 	unsigned block;
 	unsigned index;
 	unsigned nvalues;
-	bool is_good;
+	bool is_ok;
 	uint64_t first; /* of the values */
 } frames[] = {
     {"worker", BLOCK_WORKER, 0, BLOCK_WORKER_VALUES, true, 1},
@@ -64,9 +64,9 @@ test_take(void **state)
 			f.values[s] = frames[i].first + s;
 		totals_clear(t);
 		check_row_int(
-		    frames[i].name, totals_take(t, &f), frames[i].is_good);
-		check_row_int(frames[i].name, build_same(t, untouched),
-		    !frames[i].is_good);
+		    frames[i].name, totals_take(t, &f), frames[i].is_ok);
+		check_row_int(
+		    frames[i].name, build_same(t, untouched), !frames[i].is_ok);
 		f.type = FRAME_READY;
 		check_row(frames[i].name, !totals_take(t, &f));
 	}
@@ -99,7 +99,7 @@ test_offsets(void **state)
 {
 	static const struct {
 		int64_t offset;
-		bool is_good;
+		bool is_ok;
 	} rows[] = {
 	    {0, true},
 	    {-300, true},
@@ -122,7 +122,7 @@ test_offsets(void **state)
 
 		f.values[TSTAT_COUNT + TGAUGE_CLOCK_OFFSET_S] =
 		    (uint64_t)rows[i].offset;
-		check_row_int("offset", totals_take(t, &f), rows[i].is_good);
+		check_row_int("offset", totals_take(t, &f), rows[i].is_ok);
 	}
 	totals_free(t);
 	build_free(b);

@@ -20,7 +20,7 @@ struct site {
 
 /* A day of updates: more by day than by night. */
 static void
-live(struct site *site, struct day *day, unsigned phase, uint8_t state)
+live(struct site *site, struct history *day, unsigned phase, uint8_t state)
 {
 	uint64_t answers[ANSWERS_COUNT] = {0}, at;
 	unsigned i, n, some = phase;
@@ -32,7 +32,7 @@ live(struct site *site, struct day *day, unsigned phase, uint8_t state)
 		answers[ANSWERS_BUCKET + 3] += n;
 		answers[ANSWERS_SUM_US] +=
 		    (uint64_t)n * (900 + 300 * phase + (some >> 20) % 900);
-		day_note(day, at, state, answers);
+		history_sample(day, at, state, answers);
 	}
 }
 
@@ -40,16 +40,16 @@ static void
 set_state(struct site *site, size_t i, enum target_state state, unsigned s)
 {
 	struct target_health *t = &site->health.targets[i];
-	struct day_point *p;
+	struct history_point *p;
 
 	t->state = state;
 	t->since_s = wall_s() - s;
 	for (; s > 0; s -= s < 600 ? s : 600) {
-		p = &t->day
-			 .points[(site->now_s - s) / DAY_POINT_S % DAY_POINTS];
+		p = &t->history.points[(site->now_s - s) / HISTORY_INTERVAL_S %
+				       HISTORY_POINTS];
 		p->state = (uint8_t)state;
 		if (state == TARGET_DOWN)
-			p->answers = 0;
+			p->responses = 0;
 	}
 }
 
@@ -76,14 +76,14 @@ site_new(void)
 	size_t i;
 
 	assert_non_null(site);
-	site->now_s = 1000 * DAY_POINT_S + 400;
+	site->now_s = 1000 * HISTORY_INTERVAL_S + 400;
 	conf->state_dir = none;
 	conf->workers = 2;
 	conf->require_confirmation = CONFIRM_ALL;
 	conf->ntargets = 2;
 	site->generation.conf = conf;
 	s->current = &site->generation;
-	s->reload.is_good = true;
+	s->reload.is_ok = true;
 	for (i = 0; i < conf->ntargets; i++) {
 		struct target_health *t = &site->health.targets[i];
 
@@ -91,10 +91,10 @@ site_new(void)
 		    conf->targets[i].name, CONF_NAME_MAX, "pdns-%zu", i + 1);
 		assert_true(addr_parse(i == 0 ? "192.0.2.11" : "[2001:db8::12]",
 		    53, &conf->targets[i].addr));
-		t->answers = 0xff;
-		t->nanswers = 8;
+		t->responses = 0xff;
+		t->nresponses = 8;
 		t->is_known = true;
-		live(site, &t->day, (unsigned)i + 1, TARGET_UP);
+		live(site, &t->history, (unsigned)i + 1, TARGET_UP);
 		set_state(site, i, TARGET_UP, 500000);
 	}
 	live(site, &site->page.clients, 3, 0);
@@ -109,9 +109,9 @@ render(struct site *site, const char *name, enum daemon_state state)
 	    .uptime_s = 500000,
 	    .workers = 2,
 	    .received = 81236,
-	    .answered = 81236,
+	    .responded = 81236,
 	    .received_per_s = 1.4,
-	    .answered_per_s = 1.4,
+	    .responded_per_s = 1.4,
 	    .accepted = 81230,
 	    .p50_s = "0.002",
 	    .p99_s = "0.005"};
@@ -148,8 +148,8 @@ test_good(void **state)
 
 	(void)state;
 	/* It was away for two minutes this morning. */
-	site->health.targets[1].day.points[20].state = TARGET_DOWN;
-	text = render(site, "good", STATE_GOOD);
+	site->health.targets[1].history.points[20].state = TARGET_DOWN;
+	text = render(site, "good", STATE_OK);
 	check_has(text, "<title>good: ddns-mux</title>");
 	check_has(text, "up for 5 days");
 	assert_null(strstr(text, "equal"));
@@ -170,7 +170,7 @@ test_rebooting(void **state)
 
 	(void)state;
 	set_state(site, 1, TARGET_DOWN, 42);
-	t->answers = 0xf8;
+	t->responses = 0xf8;
 	t->last.steps[PROBE_QUERY] =
 	    (struct probe_step){.is_done = true, .cause = TSTAT_FAIL_TIMEOUT};
 	set_zone(site, SYNC_UNVERIFIED, "");
@@ -211,8 +211,8 @@ test_refusing(void **state)
 	set_state(site, 1, TARGET_REFUSING, 7000);
 	t->last.steps[PROBE_QUERY] = t->last.steps[PROBE_UPDATE] =
 	    (struct probe_step){.is_done = true,
-		.is_heard = true,
-		.is_authentic = true,
+		.has_response = true,
+		.is_verified = true,
 		.has_records = true};
 	t->last.steps[PROBE_UPDATE].rcode = RCODE_REFUSED;
 	assert_true(name_from_text(HOSTILE, &t->last.zone));
@@ -237,7 +237,7 @@ test_down(void **state)
 	(void)state;
 	for (i = 0; i < 2; i++) {
 		set_state(site, i, TARGET_DOWN, 1300 + 60 * (unsigned)i);
-		site->health.targets[i].answers = 0;
+		site->health.targets[i].responses = 0;
 		site->health.targets[i].last.steps[PROBE_QUERY] =
 		    (struct probe_step){
 			.is_done = true, .cause = TSTAT_FAIL_ICMP};

@@ -128,7 +128,7 @@ test_expired_stamps_are_listed(void **state)
 	assert_int_equal(d.nexpired[1], 0);
 	assert_true(stamp_is(&d.expired[0]->stamp, "a20"));
 	assert_memory_equal(
-	    &d.expired[0]->hash, rr.owner.octets + 1, sizeof(struct name_hash));
+	    &d.expired[0]->hash, rr.owner.data + 1, sizeof(struct name_hash));
 	diff_free(&d);
 }
 

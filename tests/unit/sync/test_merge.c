@@ -153,7 +153,7 @@ check_wanted(const char *row, const struct diff_record *r, size_t target,
 	struct rr rr;
 
 	for (; r != NULL; r = r->next) {
-		if (!targets_have(r->wanted, target))
+		if (!targets_contain(r->wanted, target))
 			continue;
 		check_row(row, *records != '\0');
 		rr = rr_of(&sync_host, records);

@@ -68,7 +68,7 @@ test_only_canonical_stamps_parse(void **state)
 	for (i = 0; i < NELEM(rows); i++) {
 		struct name rdata = name_of(rows[i].rdata);
 
-		rd_init(&r, rdata.octets, rdata.len);
+		rd_init(&r, rdata.data, rdata.len);
 		check_row_int(rows[i].rdata, metadata_parse_stamp(r, 0, &s),
 		    rows[i].stamp != NULL);
 		check_row(rows[i].rdata,
@@ -149,10 +149,10 @@ test_guards_and_writes_follow_rfc2136(void **state)
 	    {TYPE_CNAME, CLASS_ANY, 0}, /* purge the stamp */
 	    {TYPE_CNAME, CLASS_IN, 1}, /* replace it */
 	};
-	static uint8_t buf[DNS_MSG_OCTETS_MAX];
+	static uint8_t buf[DNS_MSG_MAX];
 	const struct stamp none = stamp_of(""), s = stamp_of("a1");
 	const struct name_hash hash = {{0}};
-	struct client_msg request;
+	struct request request;
 	enum msg_section section;
 	struct builder b;
 	struct rr rr;

@@ -24,14 +24,14 @@ test_siphash(void **state)
 	    {7, 0xab0200f58b01d137}, {8, 0x93f5f5799a932462},
 	    {15, 0xa129ca6149be45e5}, {63, 0x958a324ceb064572}};
 	const uint64_t key[2] = {0x0706050403020100, 0x0f0e0d0c0b0a0908};
-	uint8_t octets[64], *copy;
+	uint8_t data[64], *copy;
 	size_t i;
 
 	(void)state;
-	for (i = 0; i < sizeof(octets); i++)
-		octets[i] = (uint8_t)i;
+	for (i = 0; i < sizeof(data); i++)
+		data[i] = (uint8_t)i;
 	for (i = 0; i < NELEM(vectors); i++) {
-		copy = octets_dup(octets, vectors[i].len);
+		copy = octets_dup(data, vectors[i].len);
 		assert_true(
 		    siphash(key, copy, vectors[i].len) == vectors[i].hash);
 		free(copy);
@@ -96,7 +96,7 @@ test_order(void **state)
 		assert_true(name_sums_get(&in_a_row, names[i]) == 10 * (i + 1));
 	assert_true(name_sums_get(&in_a_row, names[5] + 1) == 0);
 	/* Memory goes by the name. */
-	assert_true(scattered.room <= 4 * NAMES);
+	assert_true(scattered.capacity <= 4 * NAMES);
 	name_sums_free(&in_a_row);
 	name_sums_free(&scattered);
 	name_sums_finish(&in_a_row);

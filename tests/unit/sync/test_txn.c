@@ -10,10 +10,10 @@
 static const struct marker current = {7, 30, 20, 0}, restored = {7, 10, 5, 0},
 			   unrelated = {8, 45, 40, 0}, unmarked;
 
-static uint8_t client_buf[DNS_MSG_OCTETS_MAX], buf[DNS_MSG_OCTETS_MAX];
+static uint8_t client_buf[DNS_MSG_MAX], buf[DNS_MSG_MAX];
 static struct builder builder;
 static struct conf_client key;
-static struct client_msg in;
+static struct request in;
 static struct txn x;
 static struct txn_name names[NAMES_MAX];
 static struct stamp stored[NAMES_MAX][2];
@@ -23,11 +23,11 @@ static void
 begin(void)
 {
 	key.types.count = 0;
-	in = (struct client_msg){.octets = client_buf,
+	in = (struct request){.data = client_buf,
 	    .client = &key,
 	    .targets = 3,
 	    .msg.zone = sync_zone};
-	x = (struct txn){.in = &in};
+	x = (struct txn){.req = &in};
 	builder_init(&builder, client_buf, OPCODE_UPDATE, &sync_zone, TYPE_SOA);
 	assert_true(txn_add_name(&x, names, &sync_host, stored[0]));
 }
@@ -54,7 +54,7 @@ add(enum msg_section section, const char *records)
 static void
 respond(size_t target, struct txn_name *n, struct rr rr)
 {
-	struct client_msg query;
+	struct request query;
 	struct builder b;
 	struct msg m;
 
@@ -230,11 +230,11 @@ test_version_exceeds_all_seen(void **state)
 static void
 test_guards_are_the_stored_metadata(void **state)
 {
-	static uint8_t expected[DNS_MSG_OCTETS_MAX];
+	static uint8_t expected[DNS_MSG_MAX];
 	const struct stamp old = stamp_of("a15"),
 			   new = stamp_of("a" NEW " *20");
 	struct rr rr = rr_of(&sync_host, "a=");
-	struct client_msg update;
+	struct request update;
 	struct builder b;
 	struct msg m;
 
@@ -271,7 +271,7 @@ static bool
 names_fit(unsigned count)
 {
 	static const uint8_t dhcid[35];
-	struct client_msg update;
+	struct request update;
 	char text[64];
 	unsigned i;
 

@@ -38,8 +38,9 @@ test_classes(void **state)
 	for (i = 0; i < NELEM(classes); i++) {
 		for (kind = 0; ALL_KINDS >> kind != 0; kind++) {
 			if ((classes[i].kinds >> kind & 1) != 0)
-				assert_int_equal(fold_class(classes[i].rcode,
-						     (enum update_kind)kind),
+				assert_int_equal(
+				    aggregate_classify(classes[i].rcode,
+					(enum update_kind)kind),
 				    classes[i].class);
 		}
 	}
@@ -54,8 +55,8 @@ static const struct {
     {KIND_PLAIN, "0"},
     {KIND_ADD, "6/378/0"},
     {KIND_REPLACE, "8/3/67/0"},
-    {KIND_REMOVE_1, "0/8/367"},
-    {KIND_REMOVE_2, "0/8/7/36"},
+    {KIND_REMOVE_ADDRESS, "0/8/367"},
+    {KIND_REMOVE_NAME, "0/8/7/36"},
     {KIND_OTHER, "3678/0"},
 };
 
@@ -78,8 +79,8 @@ test_orders(void **state)
 					continue;
 				o[1].rcode = (uint8_t)(*a - '0');
 				o[31].rcode = (uint8_t)(*b - '0');
-				assert_int_equal(
-				    fold_rcode(orders[i].kind, o, 0x80000002),
+				assert_int_equal(aggregate_rcode(orders[i].kind,
+						     o, 0x80000002),
 				    (rank_a <= rank_b ? *a : *b) - '0');
 			}
 		}

@@ -34,7 +34,7 @@ static const struct {
 	const char *msg;
 	const char *additional;
 	const char *header; /* of the copy, with the counts but the last */
-} copies[] = {
+} entries[] = {
     {"golden", GOLDEN, "", "12342800 000100000001"},
     {"H7 all flags", "beef2ff0 0001000000010000" ZONE ADD_A, "",
 	"12342800 000100000001"},
@@ -65,48 +65,49 @@ static const struct {
 static void
 test_copies(void **state)
 {
-	static uint8_t got[DNS_MSG_OCTETS_MAX];
-	uint8_t octets[1024], expected[1024];
+	static uint8_t got[DNS_MSG_MAX];
+	uint8_t wire[1024], expected[1024];
 	size_t i, len;
 
 	(void)state;
-	for (i = 0; i < NELEM(copies); i++) {
-		struct build_out o = {octets, 0}, want = {expected, 0};
-		struct copy copy = {.id = ID, .time_signed = BUILD_NOW + 7};
+	for (i = 0; i < NELEM(entries); i++) {
+		struct build_out o = {wire, 0}, want = {expected, 0};
+		struct forward_state forward = {
+		    .id = ID, .time_signed = BUILD_NOW + 7};
 		struct seal s = {.key = TARGET_KEY, .time_off = 7};
 		struct seal plain = {.other = "010203"};
-		struct client_msg in;
+		struct request req;
 		struct mac mac;
 
-		build_hex(&o, copies[i].msg);
-		build_put(&want, octets, o.len);
+		build_hex(&o, entries[i].msg);
+		build_put(&want, wire, o.len);
 		want.len = 0;
-		build_hex(&want, copies[i].header);
+		build_hex(&want, entries[i].header);
 		build_uint(&want, 0, 2);
 		want.len = o.len;
-		build_hex(&o, copies[i].additional);
+		build_hex(&o, entries[i].additional);
 		build_seal(&o, &plain, NULL, &mac);
-		build_inbound(&in, octets, o.len);
-		len = forward_write(&in, &tsig, hmac, &copy, got);
+		build_inbound(&req, wire, o.len);
+		len = forward_write(&req, &tsig, hmac, &forward, got);
 		build_seal(&want, &s, NULL, &mac);
 		check_row_octets(
-		    copies[i].name, got, len, want.octets, want.len);
-		check_row_octets(copies[i].name, copy.mac.octets, copy.mac.len,
-		    mac.octets, mac.len);
-		check_row_int(copies[i].name, forward_len(&in, &tsig), len);
+		    entries[i].name, got, len, want.data, want.len);
+		check_row_octets(entries[i].name, forward.mac.data,
+		    forward.mac.len, mac.data, mac.len);
+		check_row_int(entries[i].name, forward_len(&req, &tsig), len);
 	}
 }
 
 static void
-golden(struct client_msg *in, uint8_t octets[1024])
+golden(struct request *req, uint8_t wire[1024])
 {
 	static const struct seal plain = {.is_missing = false};
-	struct build_out o = {octets, 0};
+	struct build_out o = {wire, 0};
 	struct mac mac;
 
 	build_hex(&o, GOLDEN);
 	build_seal(&o, &plain, NULL, &mac);
-	build_inbound(in, o.octets, o.len);
+	build_inbound(req, o.data, o.len);
 }
 
 /* A key name of len octets, as far as there are any. */
@@ -125,23 +126,24 @@ key_of_len(struct name *n, size_t len)
 static void
 test_len(void **state)
 {
-	static uint8_t got[DNS_MSG_OCTETS_MAX];
+	static uint8_t got[DNS_MSG_MAX];
 	const struct hmac_alg *alg = NULL;
 	struct conf_tsig key;
-	uint8_t octets[1024];
-	struct client_msg in;
+	uint8_t wire[1024];
+	struct request req;
 	char row[60];
 	size_t len;
 
 	(void)state;
-	golden(&in, octets);
+	golden(&req, wire);
 	while ((alg = hmac_alg_next(alg)) != NULL) {
 		struct hmac *h;
 
 		build_tsig(&key, "a", alg->text, 0);
 		h = build_hmac(&key, false);
-		for (len = 1; len <= NAME_OCTETS_MAX; len++) {
-			struct copy copy = {.id = ID, .time_signed = 1};
+		for (len = 1; len <= NAME_LEN_MAX; len++) {
+			struct forward_state forward = {
+			    .id = ID, .time_signed = 1};
 
 			if (!key_of_len(&key.name, len))
 				continue;
@@ -149,9 +151,9 @@ test_len(void **state)
 			    len);
 			check_row_int(row, key.name.len, len);
 			check_row_int(row,
-			    forward_write(&in, &key, h, &copy, got),
-			    forward_len(&in, &key));
-			check_row_int(row, copy.mac.len, alg->mac_len);
+			    forward_write(&req, &key, h, &forward, got),
+			    forward_len(&req, &key));
+			check_row_int(row, forward.mac.len, alg->mac_len);
 		}
 		hmac_free(h);
 	}
@@ -161,45 +163,47 @@ test_len(void **state)
 static void
 test_again(void **state)
 {
-	static uint8_t one[DNS_MSG_OCTETS_MAX], two[DNS_MSG_OCTETS_MAX];
-	struct copy copy = {.id = ID, .time_signed = BUILD_NOW}, again;
-	uint8_t octets[1024];
-	struct client_msg in;
+	static uint8_t one[DNS_MSG_MAX], two[DNS_MSG_MAX];
+	struct forward_state forward = {.id = ID, .time_signed = BUILD_NOW},
+			     again;
+	uint8_t wire[1024];
+	struct request req;
 	size_t len;
 
 	(void)state;
-	golden(&in, octets);
-	len = forward_write(&in, &tsig, hmac, &copy, one);
-	again = copy;
+	golden(&req, wire);
+	len = forward_write(&req, &tsig, hmac, &forward, one);
+	again = forward;
 	check_row_octets("again", two,
-	    forward_write(&in, &tsig, hmac, &again, two), one, len);
-	check_row_octets("again, the MAC", again.mac.octets, again.mac.len,
-	    copy.mac.octets, copy.mac.len);
+	    forward_write(&req, &tsig, hmac, &again, two), one, len);
+	check_row_octets("again, the MAC", again.mac.data, again.mac.len,
+	    forward.mac.data, forward.mac.len);
 }
 
 /* S15: a copy is never longer than a message can be. */
 static void
 test_large(void **state)
 {
-	static uint8_t octets[DNS_MSG_OCTETS_MAX];
-	static uint8_t got[DNS_MSG_OCTETS_MAX], expected[BUILD_OCTETS_MAX];
+	static uint8_t wire[DNS_MSG_MAX];
+	static uint8_t got[DNS_MSG_MAX], expected[BUILD_OCTETS_MAX];
 	size_t len, own = 16 + 13 + 26 + 32;
 	struct seal s = {.key = TARGET_KEY};
-	struct client_msg in;
+	struct request req;
 	struct mac mac;
 	char row[40];
 
 	(void)state;
 	for (len = 65535 - own - 3; len <= 65535; len++) {
-		struct build_out o = {octets, 0}, want = {expected, 0};
-		struct copy copy = {.id = ID, .time_signed = BUILD_NOW};
+		struct build_out o = {wire, 0}, want = {expected, 0};
+		struct forward_state forward = {
+		    .id = ID, .time_signed = BUILD_NOW};
 		size_t got_len;
 
 		build_large(&o, len);
-		build_inbound(&in, o.octets, o.len);
+		build_inbound(&req, o.data, o.len);
 		snprintf(row, sizeof(row), "%zu octets", len);
-		check_row_int(row, forward_len(&in, &tsig), len + own);
-		got_len = forward_write(&in, &tsig, hmac, &copy, got);
+		check_row_int(row, forward_len(&req, &tsig), len + own);
+		got_len = forward_write(&req, &tsig, hmac, &forward, got);
 		if (len + own > 65535) {
 			check_row_int(row, got_len, 0);
 			continue;
@@ -207,7 +211,7 @@ test_large(void **state)
 		build_large(&want, len);
 		build_patch(expected, 0, ID);
 		build_seal(&want, &s, NULL, &mac);
-		check_row_octets(row, got, got_len, want.octets, want.len);
+		check_row_octets(row, got, got_len, want.data, want.len);
 	}
 }
 
@@ -216,7 +220,7 @@ enum request_mac { RIGHT_MAC, OTHER_MAC, NO_MAC };
 struct row {
 	const char *name;
 	const char *msg; /* hex, without its TSIG record */
-	enum answer_kind kind;
+	enum forward_status kind;
 	enum target_counter cause;
 	struct seal seal; /* under the target's key if no key is named */
 	enum request_mac request;
@@ -224,7 +228,7 @@ struct row {
 	size_t cut;
 	unsigned more; /* added to ARCOUNT for .after */
 	const char *after;
-	bool is_authentic;
+	bool is_verified;
 	unsigned rcode;
 	long long target_off; /* of its clock, where it isn't time_off */
 };
@@ -234,30 +238,31 @@ struct row {
 #define UNSIGNED .seal = BUILD_NO_SEAL
 #define ROW(n, m, k, c, ...) \
 	{ \
-		.name = n, .msg = m, .kind = ANSWER_##k, .cause = TSTAT_##c, \
+		.name = n, .msg = m, .kind = FORWARD_##k, .cause = TSTAT_##c, \
 		__VA_ARGS__ \
 	}
-#define VOTE(n, m, ...) \
-	ROW(n, m, VOTE, NO_CAUSE, .is_authentic = true, __VA_ARGS__)
+#define VALID(n, m, ...) \
+	ROW(n, m, VALID, NO_CAUSE, .is_verified = true, __VA_ARGS__)
 #define IGN(n, m, c, ...) ROW(n, m, IGNORED, IGN_##c, __VA_ARGS__)
 /* Behind a good MAC, and yet it does not count. */
 #define LIE(n, m, ...) \
-	ROW(n, m, IGNORED, IGN_ERROR, .is_authentic = true, __VA_ARGS__)
+	ROW(n, m, IGNORED, IGN_ERROR, .is_verified = true, __VA_ARGS__)
 #define FAIL(n, m, c, ...) \
-	ROW(n, m, FAILED, FAIL_##c, .is_authentic = true, __VA_ARGS__)
+	ROW(n, m, FAILED, FAIL_##c, .is_verified = true, __VA_ARGS__)
 
 static const struct row answers[] = {
-    VOTE("O19 NOERROR", ANSWER("a800")),
-    VOTE("other flags", ANSWER("adb0")),
-    VOTE("O9 without a zone", "1234a800 0000000000000000"),
-    VOTE("O9 other case", HEAD("a800") "074558414d504c45045465737400 00060001"),
-    VOTE("with OPT", "1234a800 0001000000000001" ZONE OPT),
-    VOTE("Original ID differs", ANSWER("a800"), .seal = {.id_off = 1}),
-    VOTE("Other Data", ANSWER("a800"), .seal = {.other = "010203"}),
-    VOTE("O15 within its fudge", ANSWER("a800"), .seal = {.time_off = -300}),
-    VOTE("O15 fudge 65535", ANSWER("a800"),
+    VALID("O19 NOERROR", ANSWER("a800")),
+    VALID("other flags", ANSWER("adb0")),
+    VALID("O9 without a zone", "1234a800 0000000000000000"),
+    VALID(
+	"O9 other case", HEAD("a800") "074558414d504c45045465737400 00060001"),
+    VALID("with OPT", "1234a800 0001000000000001" ZONE OPT),
+    VALID("Original ID differs", ANSWER("a800"), .seal = {.id_off = 1}),
+    VALID("Other Data", ANSWER("a800"), .seal = {.other = "010203"}),
+    VALID("O15 within its fudge", ANSWER("a800"), .seal = {.time_off = -300}),
+    VALID("O15 fudge 65535", ANSWER("a800"),
 	.seal = {.time_off = 60000, .fudge_off = 65235}),
-    VOTE("O14 policy 16", ANSWER("a800"), .seal = {.mac_len = 16},
+    VALID("O14 policy 16", ANSWER("a800"), .seal = {.mac_len = 16},
 	.mac_min = 16),
 
     IGN("short", "1234a8000000000000000000", SHORT, UNSIGNED, .cut = 1),
@@ -313,8 +318,8 @@ static const struct row answers[] = {
     LIE("BADKEY, signed", ANSWER("a809"), .rcode = 9, .seal = {.error = 17}),
     LIE("error 1, signed", ANSWER("a800"), .seal = {.error = 1}),
 
-    ROW("O21", ANSWER("aa00"), TRUNCATED, NO_CAUSE, .is_authentic = true),
-    ROW("O21 RCODE", ANSWER("aa06"), TRUNCATED, NO_CAUSE, .is_authentic = true,
+    ROW("O21", ANSWER("aa00"), TRUNCATED, NO_CAUSE, .is_verified = true),
+    ROW("O21 RCODE", ANSWER("aa06"), TRUNCATED, NO_CAUSE, .is_verified = true,
 	.rcode = 6),
     ROW("O22 unsigned", ANSWER("aa00"), TRUNCATED, IGN_UNSIGNED, UNSIGNED),
     ROW("O22 cut in the TSIG", ANSWER("aa00"), TRUNCATED, IGN_MALFORMED,
@@ -335,27 +340,27 @@ static const struct row answers[] = {
 
 /* The golden update as sent with ID, and what its answer is held against. */
 struct sent {
-	uint8_t octets[1024];
-	struct client_msg in;
-	struct copy copy;
+	uint8_t data[1024];
+	struct request req;
+	struct forward_state forward;
 	struct conf_tsig key;
-	struct expected e;
+	struct forward_context e;
 };
 
 static void
 send_golden(struct sent *s)
 {
-	static uint8_t scratch[DNS_MSG_OCTETS_MAX];
+	static uint8_t scratch[DNS_MSG_MAX];
 
-	golden(&s->in, s->octets);
-	s->copy = (struct copy){.id = ID, .time_signed = BUILD_NOW};
+	golden(&s->req, s->data);
+	s->forward = (struct forward_state){.id = ID, .time_signed = BUILD_NOW};
 	s->key = tsig;
 	assert_int_not_equal(
-	    forward_write(&s->in, &s->key, hmac, &s->copy, scratch), 0);
-	s->e = (struct expected){.in = &s->in,
+	    forward_write(&s->req, &s->key, hmac, &s->forward, scratch), 0);
+	s->e = (struct forward_context){.req = &s->req,
 	    .tsig = &s->key,
 	    .hmac = hmac,
-	    .copy = &s->copy,
+	    .forward = &s->forward,
 	    .now_s = BUILD_NOW};
 }
 
@@ -363,11 +368,11 @@ static void
 build_answer(
     const struct row *row, const struct sent *sent, struct build_out *o)
 {
-	struct mac request = sent->copy.mac, mac;
+	struct mac request = sent->forward.mac, mac;
 	struct seal s = row->seal;
 
 	if (row->request == OTHER_MAC)
-		request.octets[0] ^= 1;
+		request.data[0] ^= 1;
 	if (s.key == NULL)
 		s.key = TARGET_KEY;
 	o->len = 0;
@@ -375,48 +380,47 @@ build_answer(
 	build_seal(o, &s, row->request == NO_MAC ? NULL : &request, &mac);
 	build_hex(o, row->after != NULL ? row->after : "");
 	if (row->more > 0)
-		build_patch(
-		    o->octets, 10, build_u16_at(o->octets, 10) + row->more);
+		build_patch(o->data, 10, build_u16_at(o->data, 10) + row->more);
 	o->len -= row->cut;
 }
 
 /* In a block that ends where the answer does. */
 static void
-check_exact(const struct expected *e, const uint8_t *octets, size_t len,
-    struct answer *a)
+check_exact(const struct forward_context *e, const uint8_t *wire, size_t len,
+    struct forward_response *a)
 {
 	uint8_t *exact = malloc(len + (len == 0));
 
 	assert_non_null(exact);
-	memcpy(exact, octets, len);
+	memcpy(exact, wire, len);
 	memset(a, 0xff, sizeof(*a));
-	forward_check(e, exact, len, a);
+	forward_check_response(e, exact, len, a);
 	free(exact);
 }
 
 static void
 test_answers(void **state)
 {
-	uint8_t octets[1024];
+	uint8_t wire[1024];
 	struct sent sent;
 	size_t i;
 
 	(void)state;
 	for (i = 0; i < NELEM(answers); i++) {
 		const struct row *row = &answers[i];
-		struct build_out o = {octets, 0};
-		struct answer a;
+		struct build_out o = {wire, 0};
+		struct forward_response a;
 
 		send_golden(&sent);
 		if (row->mac_min != 0)
 			sent.key.mac_min = row->mac_min;
 		build_answer(row, &sent, &o);
-		check_exact(&sent.e, o.octets, o.len, &a);
+		check_exact(&sent.e, o.data, o.len, &a);
 		check_row_int(row->name, a.kind, row->kind);
 		check_row_int(row->name, a.cause, row->cause);
 		check_row_int(row->name, a.rcode, row->rcode);
-		check_row_int(row->name, a.is_authentic, row->is_authentic);
-		if (row->is_authentic && row->kind != ANSWER_IGNORED)
+		check_row_int(row->name, a.is_verified, row->is_verified);
+		if (row->is_verified && row->kind != FORWARD_IGNORED)
 			check_row_int(row->name, a.target_time,
 			    BUILD_NOW + (row->target_off != 0
 						? row->target_off
@@ -428,24 +432,24 @@ static void
 test_rcodes(void **state)
 {
 	struct row row = {.name = "O19"};
-	uint8_t octets[1024];
+	uint8_t wire[1024];
 	char text[120], name[20];
 	struct sent sent;
-	struct answer a;
+	struct forward_response a;
 	unsigned rcode;
 
 	(void)state;
 	send_golden(&sent);
 	row.msg = text;
 	for (rcode = 0; rcode < 16; rcode++) {
-		struct build_out o = {octets, 0};
+		struct build_out o = {wire, 0};
 
 		snprintf(text, sizeof(text), "1234a80%x 0001000000000000 %s",
 		    rcode, ZONE);
 		snprintf(name, sizeof(name), "O19 RCODE %u", rcode);
 		build_answer(&row, &sent, &o);
-		check_exact(&sent.e, o.octets, o.len, &a);
-		check_row_int(name, a.kind, ANSWER_VOTE);
+		check_exact(&sent.e, o.data, o.len, &a);
+		check_row_int(name, a.kind, FORWARD_VALID);
 		check_row_int(name, a.rcode, rcode);
 	}
 }
@@ -458,46 +462,46 @@ test_unsigned(void **state)
 	static const struct {
 		const char *name;
 		const char *msg;
-		enum answer_kind kind;
+		enum forward_status kind;
 		enum target_counter cause;
 		unsigned rcode;
 	} rows[] = {
-	    {"NOERROR", ANSWER("a800"), ANSWER_VOTE, TSTAT_NO_CAUSE, 0},
-	    {"REFUSED", ANSWER("a805"), ANSWER_VOTE, TSTAT_NO_CAUSE, 5},
-	    {"TC", ANSWER("aa00"), ANSWER_TRUNCATED, TSTAT_NO_CAUSE, 0},
-	    {"no question", "1234a800 0000000000000000", ANSWER_IGNORED,
+	    {"NOERROR", ANSWER("a800"), FORWARD_VALID, TSTAT_NO_CAUSE, 0},
+	    {"REFUSED", ANSWER("a805"), FORWARD_VALID, TSTAT_NO_CAUSE, 5},
+	    {"TC", ANSWER("aa00"), FORWARD_TRUNCATED, TSTAT_NO_CAUSE, 0},
+	    {"no question", "1234a800 0000000000000000", FORWARD_IGNORED,
 		TSTAT_IGN_ZONE, 0},
 	    {"another question",
-		HEAD("a800") "056f7468657204746573740000060001", ANSWER_IGNORED,
-		TSTAT_IGN_ZONE, 0},
-	    {"a question's answer", ANSWER("8000"), ANSWER_IGNORED,
+		HEAD("a800") "056f7468657204746573740000060001",
+		FORWARD_IGNORED, TSTAT_IGN_ZONE, 0},
+	    {"a question's answer", ANSWER("8000"), FORWARD_IGNORED,
 		TSTAT_IGN_OPCODE, 0},
-	    {"no answer", ANSWER("2800"), ANSWER_IGNORED,
+	    {"no answer", ANSWER("2800"), FORWARD_IGNORED,
 		TSTAT_IGN_NOT_RESPONSE, 0},
-	    {"an octet behind", ANSWER("a800") "00", ANSWER_IGNORED,
+	    {"an octet behind", ANSWER("a800") "00", FORWARD_IGNORED,
 		TSTAT_IGN_MALFORMED, 0},
 	};
-	static uint8_t got[DNS_MSG_OCTETS_MAX];
-	uint8_t octets[1024];
+	static uint8_t got[DNS_MSG_MAX];
+	uint8_t wire[1024];
 	struct sent sent;
-	struct answer a;
+	struct forward_response a;
 	size_t i, len;
 
 	(void)state;
 	send_golden(&sent);
 	sent.key = (struct conf_tsig){.is_unsigned = true};
 	sent.e.hmac = NULL;
-	len = forward_write(&sent.in, &sent.key, NULL, &sent.copy, got);
-	check_row_int("length", len, sent.in.msg.additional_start);
-	check_row_int("length", forward_len(&sent.in, &sent.key), len);
+	len = forward_write(&sent.req, &sent.key, NULL, &sent.forward, got);
+	check_row_int("length", len, sent.req.msg.additional_start);
+	check_row_int("length", forward_len(&sent.req, &sent.key), len);
 	check_row_int("ARCOUNT", build_u16_at(got, 10), 0);
 	check_row_octets(
-	    "the rest", got + 12, len - 12, sent.octets + 12, len - 12);
+	    "the rest", got + 12, len - 12, sent.data + 12, len - 12);
 	for (i = 0; i < NELEM(rows); i++) {
-		struct build_out o = {octets, 0};
+		struct build_out o = {wire, 0};
 
 		build_hex(&o, rows[i].msg);
-		check_exact(&sent.e, o.octets, o.len, &a);
+		check_exact(&sent.e, o.data, o.len, &a);
 		check_row_int(rows[i].name, a.kind, rows[i].kind);
 		check_row_int(rows[i].name, a.cause, rows[i].cause);
 		check_row_int(rows[i].name, a.rcode, rows[i].rcode);
@@ -508,23 +512,23 @@ test_unsigned(void **state)
 static void
 check_flips(const struct sent *sent, struct build_out *o)
 {
-	struct answer a;
+	struct forward_response a;
 	struct msg m;
 	char row[60];
 	size_t bit;
 
-	assert_int_equal(msg_parse(o->octets, o->len, &m), MSG_OK);
+	assert_int_equal(msg_parse(o->data, o->len, &m), MSG_OK);
 	for (bit = 0; bit < o->len * 8; bit++) {
 		bool harmless = build_is_harmless(o, m.tsig_start, bit);
 
-		o->octets[bit / 8] ^= (uint8_t)(1u << bit % 8);
-		check_exact(&sent->e, o->octets, o->len, &a);
-		o->octets[bit / 8] ^= (uint8_t)(1u << bit % 8);
+		o->data[bit / 8] ^= (uint8_t)(1u << bit % 8);
+		check_exact(&sent->e, o->data, o->len, &a);
+		o->data[bit / 8] ^= (uint8_t)(1u << bit % 8);
 		snprintf(
 		    row, sizeof(row), "octet %zu bit %zu", bit / 8, bit % 8);
 		check_row_int(
-		    row, a.kind, harmless ? ANSWER_VOTE : ANSWER_IGNORED);
-		check_row_int(row, a.is_authentic, harmless);
+		    row, a.kind, harmless ? FORWARD_VALID : FORWARD_IGNORED);
+		check_row_int(row, a.is_verified, harmless);
 	}
 }
 
@@ -533,26 +537,26 @@ static void
 test_mutations(void **state)
 {
 	static const struct row rows[] = {
-	    VOTE("plain", ANSWER("a800")),
-	    VOTE("with OPT", "1234a806 0001000000000001" ZONE OPT),
-	    VOTE("without a zone", "1234a800 0000000000000000"),
+	    VALID("plain", ANSWER("a800")),
+	    VALID("with OPT", "1234a806 0001000000000001" ZONE OPT),
+	    VALID("without a zone", "1234a800 0000000000000000"),
 	};
-	uint8_t octets[1024];
+	uint8_t wire[1024];
 	struct sent sent;
-	struct answer a;
+	struct forward_response a;
 	size_t i, len;
 
 	(void)state;
 	send_golden(&sent);
 	for (i = 0; i < NELEM(rows); i++) {
-		struct build_out o = {octets, 0};
+		struct build_out o = {wire, 0};
 
 		build_answer(&rows[i], &sent, &o);
 		check_flips(&sent, &o);
 		for (len = 0; len < o.len; len++) {
-			check_exact(&sent.e, o.octets, len, &a);
-			check_row_int(rows[i].name, a.kind, ANSWER_IGNORED);
-			check_row_int(rows[i].name, a.is_authentic, false);
+			check_exact(&sent.e, o.data, len, &a);
+			check_row_int(rows[i].name, a.kind, FORWARD_IGNORED);
+			check_row_int(rows[i].name, a.is_verified, false);
 		}
 	}
 }
@@ -561,23 +565,23 @@ test_mutations(void **state)
 static void
 test_longest(void **state)
 {
-	static uint8_t octets[BUILD_OCTETS_MAX];
-	struct build_out o = {octets, 0};
+	static uint8_t wire[BUILD_OCTETS_MAX];
+	struct build_out o = {wire, 0};
 	struct seal s = {.key = TARGET_KEY};
 	size_t own = 16 + 13 + 26 + 32;
 	struct sent sent;
-	struct answer a;
+	struct forward_response a;
 	struct mac mac;
 
 	(void)state;
 	send_golden(&sent);
 	build_large(&o, 65535 - own);
-	build_patch(octets, 0, ID);
-	build_patch(octets, 2, 0xa806);
-	build_seal(&o, &s, &sent.copy.mac, &mac);
+	build_patch(wire, 0, ID);
+	build_patch(wire, 2, 0xa806);
+	build_seal(&o, &s, &sent.forward.mac, &mac);
 	check_row_int("O31", o.len, 65535);
-	check_exact(&sent.e, o.octets, o.len, &a);
-	check_row_int("O31", a.kind, ANSWER_VOTE);
+	check_exact(&sent.e, o.data, o.len, &a);
+	check_row_int("O31", a.kind, FORWARD_VALID);
 	check_row_int("O31", a.rcode, RCODE_YXDOMAIN);
 }
 

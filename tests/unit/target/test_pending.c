@@ -17,7 +17,7 @@ struct model {
 };
 
 static struct pending_table table;
-static struct pending copies[MAX];
+static struct pending entries[MAX];
 static struct pending_bucket buckets[NBUCKETS];
 static struct model model[MAX];
 static unsigned long long seed = 1;
@@ -38,8 +38,8 @@ first(enum pending_state state)
 	for (i = 0; i < MAX; i++) {
 		if (model[i].state == state &&
 		    (found == NULL ||
-			model[i].order < model[found - copies].order))
-			found = &copies[i];
+			model[i].order < model[found - entries].order))
+			found = &entries[i];
 	}
 	return found;
 }
@@ -61,8 +61,8 @@ is_id_taken(uint16_t id)
 static void
 move(struct pending *p, enum pending_state state, long order)
 {
-	model[p - copies].state = state;
-	model[p - copies].order = order;
+	model[p - entries].state = state;
+	model[p - entries].order = order;
 }
 
 static void
@@ -86,10 +86,10 @@ send_first(long step)
 	if (p == NULL)
 		return;
 	p->proto = any(2) == 0 ? PROTO_UDP : PROTO_TCP;
-	assert_int_equal(pending_send(&table, p, id), !is_id_taken(id));
+	assert_int_equal(pending_mark_sent(&table, p, id), !is_id_taken(id));
 	if (is_id_taken(id))
 		return;
-	model[p - copies].id = id;
+	model[p - entries].id = id;
 	move(p, PENDING_SENT, step);
 	assert_ptr_equal(pending_find(&table, p->proto, id), p);
 	assert_null(pending_find(&table, (enum proto) !p->proto, id));
@@ -98,8 +98,8 @@ send_first(long step)
 static void
 end_any(long step)
 {
-	struct pending *p = &copies[any(MAX)];
-	enum pending_state state = model[p - copies].state;
+	struct pending *p = &entries[any(MAX)];
+	enum pending_state state = model[p - entries].state;
 
 	if (state == PENDING_UNUSED)
 		return;
@@ -107,7 +107,7 @@ end_any(long step)
 		pending_mark_overdue(&table, p);
 		move(p, PENDING_OVERDUE, step);
 	} else if (state != PENDING_WAITING && any(3) == 0) {
-		pending_wait(&table, p);
+		pending_requeue(&table, p);
 		move(p, PENDING_WAITING, -step);
 	} else {
 		pending_remove(&table, p);
@@ -122,7 +122,7 @@ test_random(void **state)
 	long step;
 
 	(void)state;
-	pending_init(&table, copies, MAX, buckets, NBUCKETS);
+	pending_init(&table, entries, MAX, buckets, NBUCKETS);
 	for (step = 1; step < STEPS; step++) {
 		if (any(2) == 0)
 			add(step);

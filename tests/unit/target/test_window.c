@@ -7,7 +7,7 @@
 
 #define TICK_US 1000
 #define SECONDS 60
-#define PLACES (2 * PACE_MAX)
+#define PLACES (2 * WINDOW_MAX)
 
 /* Every batch_us it carries out up to so many at once, the oldest first. */
 static const struct {
@@ -21,31 +21,31 @@ static const struct {
     {"commits all every 150 ms", 64, 150000, 1000, 64, 64, 151000},
     {"200 a second", 64, 5000, 1, 38, 42, 215000},
     {"50 a second", 64, 20000, 1, 9, 11, 240000},
-    {"2 a second", 64, 500000, 1, PACE_MIN, PACE_MIN, 2500000},
+    {"2 a second", 64, 500000, 1, WINDOW_MIN, WINDOW_MIN, 2500000},
     {"share of many workers", 2, 1000, 50, 2, 2, 5000},
 };
 
 static void
 check_target(size_t row)
 {
-	uint64_t now_us = 1, sent_us[PLACES], took_us = 0;
+	uint64_t now_us = 1, sent_us[PLACES], rtt_us = 0;
 	unsigned first = 0, next = 0, n;
-	struct pace p;
+	struct window p;
 
-	pace_init(&p, rows[row].max);
+	window_init(&p, rows[row].max);
 	for (; now_us < SECONDS * 1000000; now_us += TICK_US) {
 		n = now_us % rows[row].batch_us == 1 ? rows[row].batch : 0;
 		for (; n > 0 && first != next; n--) {
-			took_us = now_us - sent_us[first++ % PLACES];
-			pace_answered(&p, took_us);
+			rtt_us = now_us - sent_us[first++ % PLACES];
+			window_add_sample(&p, rtt_us);
 		}
-		pace_set(&p, now_us);
+		window_adjust(&p, now_us);
 		while (next - first < p.limit)
 			sent_us[next++ % PLACES] = now_us;
 	}
 	check_row(rows[row].name, p.limit >= rows[row].limit);
 	check_row(rows[row].name, p.limit <= rows[row].limit_max);
-	check_row(rows[row].name, took_us <= rows[row].late_max_us);
+	check_row(rows[row].name, rtt_us <= rows[row].late_max_us);
 }
 
 static void
@@ -63,19 +63,19 @@ test_targets(void **state)
 static void
 test_distance(void **state)
 {
-	uint64_t now_us, sent_us[PLACES], took_us = 230000;
+	uint64_t now_us, sent_us[PLACES], rtt_us = 230000;
 	unsigned first = 0, next = 0, waiting = 0;
-	struct pace p;
+	struct window p;
 
 	(void)state;
-	pace_init(&p, PACE_MAX);
+	window_init(&p, WINDOW_MAX);
 	for (now_us = 1; now_us < SECONDS * 1000000; now_us += TICK_US) {
 		while (first != next &&
-		       now_us >= sent_us[first % PLACES] + took_us) {
+		       now_us >= sent_us[first % PLACES] + rtt_us) {
 			first++;
-			pace_answered(&p, took_us);
+			window_add_sample(&p, rtt_us);
 		}
-		pace_set(&p, now_us);
+		window_adjust(&p, now_us);
 		waiting += now_us % 10000 == 1;
 		for (; waiting > 0 && next - first < p.limit; waiting--)
 			sent_us[next++ % PLACES] = now_us;
@@ -88,27 +88,27 @@ static void
 test_recovery(void **state)
 {
 	uint64_t now_us;
-	struct pace p;
+	struct window p;
 
 	(void)state;
-	pace_init(&p, PACE_MAX);
-	pace_answered(&p, 1);
-	pace_answered(&p, PACE_LATE_US + 1);
-	pace_set(&p, 1000000);
-	assert_int_equal(p.limit, PACE_MIN);
+	window_init(&p, WINDOW_MAX);
+	window_add_sample(&p, 1);
+	window_add_sample(&p, WINDOW_LATE_US + 1);
+	window_adjust(&p, 1000000);
+	assert_int_equal(p.limit, WINDOW_MIN);
 	for (now_us = 1000000; now_us < 1500000; now_us += 10000) {
 		unsigned n = p.limit;
 
 		while (n-- > 0)
-			pace_answered(&p, 10000);
-		pace_set(&p, now_us);
+			window_add_sample(&p, 10000);
+		window_adjust(&p, now_us);
 	}
-	assert_int_equal(p.limit, PACE_MAX);
+	assert_int_equal(p.limit, WINDOW_MAX);
 	for (; now_us < 3000000; now_us += 100000) {
-		pace_answered(&p, 1000);
-		pace_set(&p, now_us);
+		window_add_sample(&p, 1000);
+		window_adjust(&p, now_us);
 	}
-	assert_int_equal(p.limit, PACE_MAX);
+	assert_int_equal(p.limit, WINDOW_MAX);
 }
 
 int

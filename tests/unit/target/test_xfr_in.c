@@ -30,7 +30,7 @@ static const struct row {
 	const char *name;
 	const char *answers[ANSWERS_MAX];
 	const char *records;
-	enum xfr_state state;
+	enum xfr_in_state state;
 	const char *error;
 } rows[] = {
     {"one answer", {"5 " SOA NS H1 H2 SOA}, NS_TEXT H1_TEXT H2_TEXT, XFR_ENDED,
@@ -103,22 +103,22 @@ tear_down(void **state)
 }
 
 static size_t
-write_answer(const char *answer, uint8_t octets[1024])
+write_answer(const char *response, uint8_t wire[1024])
 {
-	bool is_signed = answer[0] != '-';
+	bool is_signed = response[0] != '-';
 	char *hex;
 	struct wr w;
 
-	wr_init(&w, octets, 1024);
+	wr_init(&w, wire, 1024);
 	w.pos = hex_octets("abcd 8400 0001 0000 0000 0000"
 			   "07 6578616d706c65 03 6f7267 00 00fc 0001",
-	    octets, 1024);
-	octets[7] = (uint8_t)strtoul(answer + !is_signed, &hex, 10);
-	w.pos += hex_octets(hex, octets + w.pos, 800);
+	    wire, 1024);
+	wire[7] = (uint8_t)strtoul(response + !is_signed, &hex, 10);
+	w.pos += hex_octets(hex, wire + w.pos, 800);
 	if (is_signed)
 		assert_true(xfr_sign(&server, &w));
 	else
-		assert_true(xfr_sign_cover(&server, octets, w.pos));
+		assert_true(xfr_sign_cover(&server, wire, w.pos));
 	return w.pos;
 }
 
@@ -132,7 +132,7 @@ add_text(struct sbuf *out, const struct record *record)
 	uint16_t type;
 	struct rd r;
 
-	rd_init(&r, record->octets, record->len);
+	rd_init(&r, record->data, record->len);
 	name_read(&r, &owner);
 	type = rd_u16(&r);
 	sbuf_addf(out, "%s %u ", name_text(&owner, text), rd_u32(&r));
@@ -141,18 +141,18 @@ add_text(struct sbuf *out, const struct record *record)
 	sbuf_add(out, "\n");
 }
 
-static struct xfr *
+static struct xfr_in *
 ask(void)
 {
 	static struct name zone;
-	static struct xfr x;
-	uint8_t octets[XFR_REQUEST_OCTETS];
+	static struct xfr_in x;
+	uint8_t wire[XFR_REQUEST_SIZE];
 	struct msg m;
 	size_t len;
 
 	assert_true(name_from_text("example.org", &zone));
-	len = xfr_ask(&x, &zone, &tsig, client_hmac, 0xabcd, NOW, octets);
-	assert_int_equal(msg_parse(octets, len, &m), MSG_OK);
+	len = xfr_in_start(&x, &zone, &tsig, client_hmac, 0xabcd, NOW, wire);
+	assert_int_equal(msg_parse(wire, len, &m), MSG_OK);
 	assert_true(m.id == 0xabcd && m.flags == 0 && m.tsig_start != 0);
 	assert_true(name_eq(&m.zone, &zone) && m.zone_type == TYPE_AXFR);
 	server.request = &x.request;
@@ -162,29 +162,29 @@ ask(void)
 
 /* Octets in a block of exactly that length. */
 static void
-take(struct xfr *x, const uint8_t *octets, size_t len, struct sbuf *out)
+take(struct xfr_in *x, const uint8_t *wire, size_t len, struct sbuf *out)
 {
-	uint8_t *copy = octets_dup(octets, len);
+	uint8_t *forward = octets_dup(wire, len);
 	struct record record;
 
-	if (xfr_take(x, copy, len, NOW)) {
-		while (xfr_next(x, &record))
+	if (xfr_in_handle_response(x, forward, len, NOW)) {
+		while (xfr_in_next_canonical(x, &record))
 			add_text(out, &record);
 	}
-	free(copy);
+	free(forward);
 }
 
 static void
-run(const struct row *row, struct xfr *x, struct sbuf *out)
+run(const struct row *row, struct xfr_in *x, struct sbuf *out)
 {
-	uint8_t octets[1024];
+	uint8_t wire[1024];
 	size_t i;
 
 	for (i = 0; i < ANSWERS_MAX && row->answers[i] != NULL; i++) {
-		size_t len = write_answer(row->answers[i], octets);
+		size_t len = write_answer(row->answers[i], wire);
 
 		if (x->state != XFR_FAILED)
-			take(x, octets, len, out);
+			take(x, wire, len, out);
 	}
 }
 
@@ -193,7 +193,7 @@ test_rows(void **state)
 {
 	char text[TEXT_MAX];
 	struct sbuf out;
-	struct xfr *x;
+	struct xfr_in *x;
 	size_t i;
 
 	(void)state;
@@ -233,33 +233,34 @@ test_first(void **state)
 	    {"cut off", 11, "02", "an answer is malformed"},
 	    {"NOTAUTH", 3, "09", "refused"},
 	};
-	uint8_t octets[1024];
+	uint8_t wire[1024];
 	struct record record;
-	struct xfr *x;
+	struct xfr_in *x;
 	size_t i, len;
 
 	(void)state;
 	for (i = 0; i < NELEM(cases); i++) {
 		x = ask();
-		len = write_answer("3 " SOA H1 SOA, octets);
-		(void)hex_octets(cases[i].hex, octets + cases[i].at, 8);
-		check_row(cases[i].name, !xfr_take(x, octets, len, NOW));
+		len = write_answer("3 " SOA H1 SOA, wire);
+		(void)hex_octets(cases[i].hex, wire + cases[i].at, 8);
+		check_row(
+		    cases[i].name, !xfr_in_handle_response(x, wire, len, NOW));
 		check_row_int(cases[i].name, x->state, XFR_FAILED);
 		if (cases[i].error != NULL)
 			assert_string_equal(x->error, cases[i].error);
-		check_row(cases[i].name, !xfr_next(x, &record));
+		check_row(cases[i].name, !xfr_in_next_canonical(x, &record));
 	}
 }
 
 static void
 test_time(void **state)
 {
-	struct xfr *x = ask();
-	uint8_t octets[1024];
-	size_t len = write_answer("2 " SOA SOA, octets);
+	struct xfr_in *x = ask();
+	uint8_t wire[1024];
+	size_t len = write_answer("2 " SOA SOA, wire);
 
 	(void)state;
-	assert_false(xfr_take(x, octets, len, NOW + 301));
+	assert_false(xfr_in_handle_response(x, wire, len, NOW + 301));
 	assert_string_equal(
 	    x->error, "its clock is off by more than five minutes");
 }
@@ -269,16 +270,16 @@ static void
 test_other_key(void **state)
 {
 	struct conf_tsig other = tsig;
-	struct xfr *x = ask();
-	uint8_t octets[1024];
+	struct xfr_in *x = ask();
+	uint8_t wire[1024];
 	size_t len;
 
 	(void)state;
 	assert_true(name_from_text("kez", &other.name));
 	server.tsig = &other;
-	len = write_answer("2 " SOA SOA, octets);
+	len = write_answer("2 " SOA SOA, wire);
 	server.tsig = &tsig;
-	assert_false(xfr_take(x, octets, len, NOW));
+	assert_false(xfr_in_handle_response(x, wire, len, NOW));
 	assert_string_equal(x->error, "an answer is signed with another key");
 }
 
@@ -287,8 +288,8 @@ static void
 test_unsigned(void **state)
 {
 	static const struct conf_tsig none = {.is_unsigned = true};
-	uint8_t octets[XFR_REQUEST_OCTETS];
-	struct xfr *x = ask();
+	uint8_t wire[XFR_REQUEST_SIZE];
+	struct xfr_in *x = ask();
 	const struct name *zone = x->zone;
 	char text[TEXT_MAX];
 	struct sbuf out;
@@ -297,18 +298,18 @@ test_unsigned(void **state)
 
 	(void)state;
 	sbuf_init(&out, text, sizeof(text));
-	len = xfr_ask(x, zone, &none, NULL, 0xabcd, NOW, octets);
-	assert_int_equal(msg_parse(octets, len, &m), MSG_OK);
+	len = xfr_in_start(x, zone, &none, NULL, 0xabcd, NOW, wire);
+	assert_int_equal(msg_parse(wire, len, &m), MSG_OK);
 	assert_int_equal(m.tsig_start, 0);
-	take(x, octets, write_answer("-2 " SOA H1, octets), &out);
-	assert_true(x->is_proven);
-	take(x, octets, write_answer("-1 " SOA, octets), &out);
+	take(x, wire, write_answer("-2 " SOA H1, wire), &out);
+	assert_true(x->is_verified);
+	take(x, wire, write_answer("-1 " SOA, wire), &out);
 	assert_int_equal(x->state, XFR_ENDED);
 	assert_string_equal(text, H1_TEXT);
 
-	(void)xfr_ask(x, zone, &none, NULL, 0xabcd, NOW, octets);
-	len = hex_octets("abcd 8400 0000 0000 0000 0000", octets, 1024);
-	assert_false(xfr_take(x, octets, len, NOW));
+	(void)xfr_in_start(x, zone, &none, NULL, 0xabcd, NOW, wire);
+	len = hex_octets("abcd 8400 0000 0000 0000 0000", wire, 1024);
+	assert_false(xfr_in_handle_response(x, wire, len, NOW));
 	assert_string_equal(x->error, "what came is no answer to our question");
 }
 
@@ -317,23 +318,23 @@ static void
 test_changes(void **state)
 {
 	static const char *const answers[] = {"2 " SOA H1, "-1 " H2, "1 " SOA};
-	static uint8_t octets[3][1024];
+	static uint8_t wire[3][1024];
 	char text[TEXT_MAX];
 	size_t len[3], i, at, j;
 	struct sbuf out;
-	struct xfr *x = ask(), asked = *x;
+	struct xfr_in *x = ask(), asked = *x;
 
 	(void)state;
 	for (i = 0; i < 3; i++)
-		len[i] = write_answer(answers[i], octets[i]);
+		len[i] = write_answer(answers[i], wire[i]);
 	for (i = 0; i < 3; i++) {
 		for (at = 0; at < 8 * len[i]; at++) {
 			*x = asked;
-			octets[i][at / 8] ^= (uint8_t)(1 << at % 8);
+			wire[i][at / 8] ^= (uint8_t)(1 << at % 8);
 			sbuf_init(&out, text, sizeof(text));
 			for (j = 0; j < 3 && x->state != XFR_FAILED; j++)
-				take(x, octets[j], len[j], &out);
-			octets[i][at / 8] ^= (uint8_t)(1 << at % 8);
+				take(x, wire[j], len[j], &out);
+			wire[i][at / 8] ^= (uint8_t)(1 << at % 8);
 			if (x->state == XFR_ENDED)
 				assert_string_equal(text, H1_TEXT H2_TEXT);
 			else
@@ -343,25 +344,25 @@ test_changes(void **state)
 	*x = asked;
 	sbuf_init(&out, text, sizeof(text));
 	for (j = 0; j < 3; j++)
-		take(x, octets[j], len[j], &out);
+		take(x, wire[j], len[j], &out);
 	assert_int_equal(x->state, XFR_ENDED);
 }
 
 static void
 test_endless(void **state)
 {
-	struct xfr *x = ask();
-	uint8_t octets[1024];
+	struct xfr_in *x = ask();
+	uint8_t wire[1024];
 	char text[TEXT_MAX];
 	struct sbuf out;
 	unsigned n = 0;
 
 	(void)state;
 	sbuf_init(&out, text, sizeof(text));
-	x->octets_left = 10000;
-	take(x, octets, write_answer("2 " SOA H1, octets), &out);
+	x->bytes_left = 10000;
+	take(x, wire, write_answer("2 " SOA H1, wire), &out);
 	for (; x->state == XFR_STARTED; n++)
-		take(x, octets, write_answer("1 " H2, octets), &out);
+		take(x, wire, write_answer("1 " H2, wire), &out);
 	assert_string_equal(x->error, "the transfer does not end");
 	assert_in_range(n, 50, 120);
 }

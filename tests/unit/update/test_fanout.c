@@ -27,7 +27,7 @@ fanout_of(unsigned strategy, const char *results)
 	TARGETS_FOREACH (t, sent) {
 		struct outcome o = {.rcode = (uint8_t)(results[t] - '0')};
 
-		o.class = (uint8_t)fold_class(o.rcode, f.kind);
+		o.class = (uint8_t)aggregate_classify(o.rcode, f.kind);
 		if (results[t] != '?')
 			fanout_store(&f, t, &o);
 	}
@@ -101,20 +101,20 @@ test_key_overrides_global_settings(void **state)
 	    .require_confirmation = 2, .unconfirmed = UNCONFIRMED_SERVFAIL};
 	struct conf_client key = {.require_confirmation = CONFIRM_DEFAULT,
 	    .unconfirmed = UNCONFIRMED_DEFAULT};
-	struct client_msg in = {.client = &key};
+	struct request req = {.client = &key};
 	struct fanout f;
 
 	(void)state;
-	fanout_init(&f, &conf, &in, DEADLINE);
+	fanout_init(&f, &conf, &req, DEADLINE);
 	assert_true(f.strategy == 2 && !f.is_failure_silent);
 
 	key.require_confirmation = CONFIRM_ALL;
 	key.unconfirmed = UNCONFIRMED_SILENT;
-	fanout_init(&f, &conf, &in, DEADLINE);
+	fanout_init(&f, &conf, &req, DEADLINE);
 	assert_true(f.strategy == CONFIRM_ALL && f.is_failure_silent);
 
-	in.is_tcp = true;
-	fanout_init(&f, &conf, &in, DEADLINE);
+	req.is_tcp = true;
+	fanout_init(&f, &conf, &req, DEADLINE);
 	assert_false(f.is_failure_silent);
 }
 

@@ -40,9 +40,9 @@ set_up(struct world *x, size_t workers, size_t targets)
 	memset(x, 0, sizeof(*x));
 	assert_true(addr_parse("127.0.0.1:0", 0, &x->conf.listen_udp[0]));
 	x->conf.nlisten_udp = x->conf.workers = 1;
-	x->conf.refusals_per_source = 100;
-	x->conf.updates_in_hand = HELD + 2;
-	x->conf.tcp_clients = 2;
+	x->conf.rate_limit = 100;
+	x->conf.max_inflight_updates = HELD + 2;
+	x->conf.max_tcp_clients = 2;
 	x->conf.client_deadline_ms = 1;
 	x->conf.unconfirmed = UNCONFIRMED_SERVFAIL;
 	build_tsig(&x->client.tsig, "key.example", "hmac-sha256", 0);
@@ -64,16 +64,16 @@ set_up(struct world *x, size_t workers, size_t targets)
 	assert_int_equal(sock_pipe(msgs), 0);
 	x->stats_fd = stats[0];
 	x->msg_fd = msgs[1];
-	x->seen = calloc(1, replay_shared_octets(1));
+	x->seen = calloc(1, replay_shared_size(1));
 	assert_non_null(x->seen);
 	x->setup = (struct worker_setup){.conf = &x->conf,
 	    .listen = &x->listen,
-	    .seen = x->seen,
+	    .replay_table = x->seen,
 	    .replay_sets = 1,
 	    .last_peer = &x->last_peer,
 	    .relays = &x->relays,
 	    .stats_fd = stats[1],
-	    .lines_fd = -1,
+	    .log_fd = -1,
 	    .msg_fd = msgs[0]};
 	/* Nobody serves any more. */
 	assert_true(worker_msg_write(msgs[1], &serve));
@@ -101,38 +101,38 @@ clean_up(struct world *x)
 static bool
 turn(struct world *x)
 {
-	uint64_t due_us = worker_poll(x->w), now_us = mono_us();
+	uint64_t due_us = worker_prepare_poll(x->w), now_us = mono_us();
 
 	(void)poll(x->w->pfds, x->w->npfds,
 	    due_us > now_us ? (int)((due_us - now_us) / 1000) + 1 : 0);
-	return worker_turn(x->w);
+	return worker_run_once(x->w);
 }
 
 static void
 send_message(const struct world *x, const char *hex, const struct seal *seal)
 {
-	static uint8_t octets[BUILD_OCTETS_MAX];
-	struct build_out o = {octets, 0};
+	static uint8_t data[BUILD_OCTETS_MAX];
+	struct build_out o = {data, 0};
 	struct mac mac;
 
 	build_hex(&o, hex);
 	build_seal(&o, seal, NULL, &mac);
-	assert_int_equal(write(x->client_fd, octets, o.len), o.len);
+	assert_int_equal(write(x->client_fd, data, o.len), o.len);
 }
 
 /* The RCODE that the client gets. */
 static unsigned
 ask(struct world *x, const struct seal *seal)
 {
-	uint8_t octets[BUILD_OCTETS_MAX];
+	uint8_t data[BUILD_OCTETS_MAX];
 	int i;
 
 	send_message(x, GOLDEN, seal);
-	for (i = 0; read(x->client_fd, octets, sizeof(octets)) == -1; i++) {
+	for (i = 0; read(x->client_fd, data, sizeof(data)) == -1; i++) {
 		assert_true(i < TURNS_MAX);
 		assert_true(turn(x));
 	}
-	return octets[3] & 15u;
+	return data[3] & 15u;
 }
 
 static void
@@ -151,7 +151,7 @@ test_turns(void **state)
 	    ask(&x,
 		&(struct seal){.time_off = (long long)wall_s() - BUILD_NOW}),
 	    RCODE_SERVFAIL);
-	assert_int_equal(slot_in_hand(&x.w->frontend.slots), 1);
+	assert_int_equal(slot_count_inflight(&x.w->frontend.slots), 1);
 
 	/* The parent's end of file is the end. */
 	close(x.msg_fd);
@@ -185,7 +185,7 @@ static void
 test_late_verdict(void **state)
 {
 	const struct seal seal = {.time_off = (long long)wall_s() - BUILD_NOW};
-	const uint8_t *octets;
+	const uint8_t *data;
 	struct relay *owner;
 	struct relay_msg msg;
 	struct world x;
@@ -199,17 +199,17 @@ test_late_verdict(void **state)
 		assert_true(i < TURNS_MAX);
 		assert_true(turn(&x));
 	}
-	assert_true(relay_next(owner, &msg, &octets));
-	for (i = 0; slot_in_hand(&x.w->frontend.slots) > 0; i++) {
+	assert_true(relay_next(owner, &msg, &data));
+	for (i = 0; slot_count_inflight(&x.w->frontend.slots) > 0; i++) {
 		assert_true(i < TURNS_MAX);
 		assert_true(turn(&x));
 	}
-	msg.kind = RELAY_VERDICT;
+	msg.kind = RELAY_RESULT;
 	msg.len = 0;
 	assert_true(relay_send(owner, 0, &msg, NULL) && relay_flush(owner));
 	assert_true(turn(&x));
-	assert_int_equal(slot_in_hand(&x.w->frontend.slots), 0);
-	assert_int_equal(slot_waiting(&x.w->frontend.slots), 0);
+	assert_int_equal(slot_count_inflight(&x.w->frontend.slots), 0);
+	assert_int_equal(slot_count_waiting(&x.w->frontend.slots), 0);
 	free(owner);
 	clean_up(&x);
 }
@@ -221,11 +221,11 @@ test_relay_from_nobody(void **state)
 {
 	static const struct {
 		uint32_t from, len;
-		bool is_good;
+		bool is_ok;
 	} rows[] = {{1, 0, true}, {2, 0, false}, {1, 1, false},
 	    {1, UINT32_MAX, false}, {0, 0, true}};
-	struct relay_msg msg = {.kind = RELAY_VERDICT};
-	const uint8_t *octets;
+	struct relay_msg msg = {.kind = RELAY_RESULT};
+	const uint8_t *data;
 	struct relay_fds relays;
 	struct sock_part part = {&msg, sizeof(msg)};
 	struct relay *r;
@@ -240,8 +240,8 @@ test_relay_from_nobody(void **state)
 		msg.len = rows[i].len;
 		assert_true(sock_send_packet(relays.fds[0][1], &part, 1));
 		assert_true(relay_receive(r));
-		assert_int_equal(relay_next(r, &msg, &octets), rows[i].is_good);
-		assert_false(relay_next(r, &msg, &octets));
+		assert_int_equal(relay_next(r, &msg, &data), rows[i].is_ok);
+		assert_false(relay_next(r, &msg, &data));
 	}
 	free(r);
 	relay_close(&relays);
@@ -251,7 +251,7 @@ test_relay_from_nobody(void **state)
 static void
 fill(struct relay *from, size_t to)
 {
-	const struct relay_msg msg = {.kind = RELAY_VERDICT};
+	const struct relay_msg msg = {.kind = RELAY_RESULT};
 
 	do
 		assert_true(relay_send(from, to, &msg, NULL));
@@ -277,13 +277,13 @@ test_many_relayed(void **state)
 }
 
 /* As a target's thread: the next copy that it has to send. */
-static struct job
+static struct target_job
 next_job(struct world *x, size_t target)
 {
-	struct job job;
+	struct target_job job;
 	int i;
 
-	for (i = 0; !queue_take(&x->w->targets[target]->jobs, &job); i++) {
+	for (i = 0; !queue_pop(&x->w->targets[target]->jobs, &job); i++) {
 		assert_true(i < TURNS_MAX);
 		assert_true(turn(x));
 	}
@@ -291,18 +291,20 @@ next_job(struct world *x, size_t target)
 }
 
 static void
-say(struct world *x, size_t target, const struct job *job, enum rcode rcode)
+say(struct world *x, size_t target, const struct target_job *job,
+    enum rcode rcode)
 {
-	const struct result r = {.slot = job->slot,
-	    .outcome = {.class = fold_class(rcode, KIND_OTHER), .rcode = rcode},
-	    .heard = {.kind = ANSWER_VOTE}};
+	const struct target_result r = {.slot = job->slot,
+	    .outcome = {.class = aggregate_classify(rcode, KIND_OTHER),
+		.rcode = rcode},
+	    .received = {.kind = FORWARD_VALID}};
 
-	assert_true(queue_put(&x->w->targets[target]->results, &r));
+	assert_true(queue_push(&x->w->targets[target]->results, &r));
 	assert_true(turn(x));
 }
 
 static void
-say_noerror(struct world *x, size_t target, const struct job *job)
+say_noerror(struct world *x, size_t target, const struct target_job *job)
 {
 	say(x, target, job, RCODE_NOERROR);
 }
@@ -311,35 +313,37 @@ say_noerror(struct world *x, size_t target, const struct job *job)
 static void
 test_verdict_to_busy_worker(void **state)
 {
-	static uint8_t octets[BUILD_OCTETS_MAX];
+	static uint8_t data[BUILD_OCTETS_MAX];
 	struct relay_msg got, msg = {.kind = RELAY_UPDATE, .from = 1, .id = 7};
-	struct build_out o = {octets, 0};
+	struct build_out o = {data, 0};
 	const uint8_t *none;
-	struct relay *asker;
+	struct relay *query_proxy;
 	struct world x;
-	struct job job;
+	struct target_job job;
 
 	(void)state;
 	set_up(&x, 2, 1);
-	asker = other_worker(&x.relays, 1);
+	query_proxy = other_worker(&x.relays, 1);
 	build_hex(&o, GOLDEN);
 	msg.client = x.listen.listeners[0].addr;
 	msg.deadline_us = mono_us() + 10000000;
 	msg.len = (uint32_t)o.len;
-	assert_true(relay_send(asker, 0, &msg, octets) && relay_flush(asker));
+	assert_true(
+	    relay_send(query_proxy, 0, &msg, data) && relay_flush(query_proxy));
 	job = next_job(&x, 0);
-	fill(asker, 1);
+	fill(query_proxy, 1);
 	say_noerror(&x, 0, &job);
-	while (relay_receive(asker)) {
-		while (relay_next(asker, &got, &none))
+	while (relay_receive(query_proxy)) {
+		while (relay_next(query_proxy, &got, &none))
 			assert_int_equal(got.id, 0);
 	}
 	assert_true(turn(&x));
-	assert_true(relay_receive(asker) && relay_next(asker, &got, &none));
+	assert_true(
+	    relay_receive(query_proxy) && relay_next(query_proxy, &got, &none));
 	assert_int_equal(got.id, 7);
-	assert_int_equal(slot_in_hand(&x.w->frontend.slots), 0);
-	assert_int_equal(slot_waiting(&x.w->frontend.slots), 0);
-	free(asker);
+	assert_int_equal(slot_count_inflight(&x.w->frontend.slots), 0);
+	assert_int_equal(slot_count_waiting(&x.w->frontend.slots), 0);
+	free(query_proxy);
 	clean_up(&x);
 }
 
@@ -361,9 +365,9 @@ build_many_names(struct build_out *o, unsigned names)
 	static uint16_t id;
 
 	build_hex(o, "beef2800 0001000000000000" ZONE);
-	build_patch(o->octets, 0, ++id);
-	build_patch(o->octets, 6, names);
-	build_patch(o->octets, 8, names);
+	build_patch(o->data, 0, ++id);
+	build_patch(o->data, 6, names);
+	build_patch(o->data, 8, names);
 	build_names(o, names, "c00c 00ff00fe 00000000 0000");
 	build_names(o, names, "c00c 00010001 0000003c" A_RDATA);
 }
@@ -372,13 +376,13 @@ static void
 send_names(const struct world *x, unsigned names)
 {
 	const struct seal seal = {.time_off = (long long)wall_s() - BUILD_NOW};
-	static uint8_t octets[BUILD_OCTETS_MAX];
-	struct build_out o = {octets, 0};
+	static uint8_t data[BUILD_OCTETS_MAX];
+	struct build_out o = {data, 0};
 	struct mac mac;
 
 	build_many_names(&o, names);
 	build_seal(&o, &seal, NULL, &mac);
-	assert_int_equal(write(x->client_fd, octets, o.len), o.len);
+	assert_int_equal(write(x->client_fd, data, o.len), o.len);
 }
 
 /* A compromised worker relays a malformed update and unsolicited results. */
@@ -386,10 +390,10 @@ static void
 test_hostile_worker(void **state)
 {
 	const struct seal seal = {.time_off = (long long)wall_s() - BUILD_NOW};
-	static uint8_t octets[BUILD_OCTETS_MAX];
+	static uint8_t data[BUILD_OCTETS_MAX];
 	struct relay_msg update = {.kind = RELAY_UPDATE, .from = 1};
-	struct relay_msg verdict = {.kind = RELAY_VERDICT, .from = 1};
-	struct build_out o = {octets, 0};
+	struct relay_msg verdict = {.kind = RELAY_RESULT, .from = 1};
+	struct build_out o = {data, 0};
 	struct relay *other;
 	struct world x;
 
@@ -402,10 +406,9 @@ test_hostile_worker(void **state)
 	update.client = x.listen.listeners[0].addr;
 	update.deadline_us = mono_us() + 10000000;
 	update.len = (uint32_t)o.len;
-	assert_true(
-	    relay_send(other, 0, &update, octets) && relay_flush(other));
+	assert_true(relay_send(other, 0, &update, data) && relay_flush(other));
 	assert_true(turn(&x));
-	assert_int_equal(slot_in_hand(&x.w->frontend.slots), 0);
+	assert_int_equal(slot_count_inflight(&x.w->frontend.slots), 0);
 
 	send_message(&x, GOLDEN, &seal);
 	(void)next_job(&x, 0);
@@ -415,7 +418,7 @@ test_hostile_worker(void **state)
 	verdict.id = x.w->frontend.last_id;
 	assert_true(relay_send(other, 0, &verdict, NULL) && relay_flush(other));
 	assert_true(turn(&x));
-	assert_int_equal(slot_in_hand(&x.w->frontend.slots), 1);
+	assert_int_equal(slot_count_inflight(&x.w->frontend.slots), 1);
 	free(other);
 	clean_up(&x);
 }
@@ -426,7 +429,7 @@ static void
 test_late_answer(void **state)
 {
 	const struct seal seal = {.time_off = (long long)wall_s() - BUILD_NOW};
-	struct job late[2], job;
+	struct target_job late[2], job;
 	struct world x;
 
 	(void)state;
@@ -449,7 +452,7 @@ test_late_answer(void **state)
 	say_noerror(&x, 0, &job);
 	say_noerror(&x, 1, &late[0]);
 	say_noerror(&x, 1, &late[1]);
-	assert_int_equal(slot_in_hand(&x.w->frontend.slots), 0);
+	assert_int_equal(slot_count_inflight(&x.w->frontend.slots), 0);
 	clean_up(&x);
 }
 
@@ -457,7 +460,7 @@ test_late_answer(void **state)
 static uint64_t
 work_of_names(unsigned names, enum rcode rcode)
 {
-	struct job job;
+	struct target_job job;
 	struct world x;
 	uint64_t began;
 
@@ -469,7 +472,7 @@ work_of_names(unsigned names, enum rcode rcode)
 	began = work;
 	say(&x, 0, &job, rcode);
 	began = work - began;
-	assert_int_equal(slot_waiting(&x.w->frontend.slots), 0);
+	assert_int_equal(slot_count_waiting(&x.w->frontend.slots), 0);
 	clean_up(&x);
 	return began;
 }
@@ -497,7 +500,7 @@ static void
 test_many_held(void **state)
 {
 	const struct seal seal = {.time_off = (long long)wall_s() - BUILD_NOW};
-	struct job first, other;
+	struct target_job first, other;
 	struct world x;
 	uint64_t began;
 	unsigned i;
@@ -511,7 +514,7 @@ test_many_held(void **state)
 		send_names(&x, 48);
 	send_message(&x, GOLDEN, &seal);
 	other = next_job(&x, 0);
-	assert_int_equal(slot_in_hand(&x.w->frontend.slots), HELD + 2);
+	assert_int_equal(slot_count_inflight(&x.w->frontend.slots), HELD + 2);
 	began = work;
 	say_noerror(&x, 0, &other);
 	print_message("others: %llu\n", (unsigned long long)(work - began));
