@@ -194,6 +194,46 @@ removal_hint(const char *name)
 	return "";
 }
 
+/* Returns the current name of a renamed setting of this table, or NULL. */
+static const char *
+find_new_name(const struct conf_table *table, const char *name)
+{
+	static const struct {
+		const char *old, *new;
+	} renamed[] = {
+	    {"refusals_per_source", "rate_limit"},
+	    {"replay_cache", "replay_cache_size"},
+	    {"source", "source_address"},
+	    {"tcp_clients", "max_tcp_clients"},
+	    {"tcp_clients_per_source", "max_tcp_clients_per_source"},
+	    {"unsigned_questions", "allow_unsigned_queries"},
+	    {"updates_in_hand", "max_inflight_updates"},
+	};
+	size_t i;
+
+	for (i = 0; i < sizeof(renamed) / sizeof(renamed[0]); i++) {
+		if (strcmp(renamed[i].old, name) == 0 &&
+		    find_row(table, renamed[i].new) != NULL)
+			return renamed[i].new;
+	}
+	return NULL;
+}
+
+static void
+report_unknown(struct conf_ctx *ctx, const struct conf_table *table,
+    const config_setting_t *value)
+{
+	const char *name = config_setting_name(value);
+	const char *new_name = find_new_name(table, name);
+
+	if (new_name != NULL)
+		conf_diag_error(ctx, value,
+		    "setting \"%s\" was renamed to \"%s\"", name, new_name);
+	else
+		conf_diag_error(ctx, value, "unknown setting \"%s\" in %s%s",
+		    name, table->title, removal_hint(name));
+}
+
 void
 conf_setting_read(struct conf_ctx *ctx, const config_setting_t *group,
     const struct conf_table *table, void *base)
@@ -218,10 +258,7 @@ conf_setting_read(struct conf_ctx *ctx, const config_setting_t *group,
 		conf_diag_check_mode(ctx, value, false);
 		row = find_row(table, config_setting_name(value));
 		if (row == NULL)
-			conf_diag_error(ctx, value,
-			    "unknown setting \"%s\" in %s%s",
-			    config_setting_name(value), table->title,
-			    removal_hint(config_setting_name(value)));
+			report_unknown(ctx, table, value);
 		else if (row->type == CONF_STRINGS || row->type == CONF_GROUPS)
 			read_list(ctx, row, value, base);
 		else
