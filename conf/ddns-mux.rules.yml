@@ -1,11 +1,11 @@
 # SPDX-License-Identifier: ISC
-# Alerts of Prometheus for ddns-mux: doc/MONITORING says what each means, and
-# where to read on. The names of metrics are explained in stats_file.
+# Prometheus alerting rules for ddns-mux. doc/MONITORING describes the alerts
+# and the metrics.
 groups:
   - name: ddns-mux
     rules:
-      # A daemon that has ended leaves its last file behind.
-      - alert: DdnsMuxSilent
+      # The statistics file remains after the daemon exits, so check its age.
+      - alert: DdnsMuxDown
         expr: |
           time() - node_textfile_mtime_seconds{file=~".*/ddns-mux.prom"} > 120
           or ddns_mux_start_time_seconds offset 1h
@@ -14,14 +14,14 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: ddns-mux on {{ $labels.instance }} writes no statistics
+          summary: ddns-mux on {{ $labels.instance }} is not writing metrics
 
-      - alert: DdnsMuxWorkersRestart
+      - alert: DdnsMuxWorkerRestarts
         expr: increase(ddns_mux_worker_restarts_total[15m]) > 0
         labels:
           severity: warning
         annotations:
-          summary: workers of ddns-mux on {{ $labels.instance }} end
+          summary: a ddns-mux worker on {{ $labels.instance }} was restarted
 
       - alert: DdnsMuxReloadFailed
         expr: ddns_mux_config_last_reload_successful == 0
@@ -30,68 +30,70 @@ groups:
           severity: warning
         annotations:
           summary: >-
-            the configuration of ddns-mux on {{ $labels.instance }} has
-            errors, the former one is in use
+            ddns-mux on {{ $labels.instance }} failed to reload and is using
+            the previous configuration
 
       - alert: DdnsMuxTargetDown
-        expr: ddns_mux_target_workers_down > 0
-        for: 1m
-        labels:
-          severity: critical
-        annotations:
-          summary: target {{ $labels.target }} does not answer
-
-      - alert: DdnsMuxTargetRefuses
-        expr: ddns_mux_target_refusing > 0
-        for: 1m
-        labels:
-          severity: critical
-        annotations:
-          summary: target {{ $labels.target }} refuses updates of a zone
-
-      - alert: DdnsMuxTargetDistrusted
         expr: |
-          increase(ddns_mux_target_unsigned_total[10m]) > 0
-          or increase(ddns_mux_target_wrong_key_total[10m]) > 0
-          or increase(ddns_mux_target_wrong_mac_total[10m]) > 0
+          ddns_mux_target_up == 0
+          unless ignoring (state) ddns_mux_target_state{state="disabled"} == 1
+        for: 1m
         labels:
           severity: critical
         annotations:
-          summary: answers of target {{ $labels.target }} do not verify
+          summary: target {{ $labels.target }} is down
 
-      - alert: DdnsMuxTargetClock
+      - alert: DdnsMuxTargetRefusing
+        expr: ddns_mux_target_state{state="refusing"} == 1
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: target {{ $labels.target }} is refusing updates
+
+      - alert: DdnsMuxTargetTsigFailure
+        expr: |
+          increase(ddns_mux_target_errors_total{
+            reason=~"unsigned|wrong_key|wrong_mac"}[10m]) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: responses from {{ $labels.target }} fail TSIG verification
+
+      - alert: DdnsMuxTargetClockSkew
         expr: |
           abs(ddns_mux_target_clock_offset_seconds) > 60
-          or increase(ddns_mux_target_badtime_total[10m]) > 0
+          or ignoring (reason)
+          increase(ddns_mux_target_errors_total{reason="badtime"}[10m]) > 0
         for: 5m
         labels:
           severity: warning
         annotations:
-          summary: the clock of target {{ $labels.target }} is off
+          summary: clock skew on target {{ $labels.target }}
 
-      # 0.2 is a bound of the histogram; Kea waits for 0.5 s, ddns-mux for 0.4.
+      # 0.2 is a bucket bound. Kea times out after 0.5 s, ddns-mux after 0.4 s.
       - alert: DdnsMuxTargetSlow
         expr: |
-          increase(ddns_mux_target_answer_duration_seconds_bucket{le="0.2"}[10m])
+          increase(ddns_mux_target_request_duration_seconds_bucket{le="0.2"}[10m])
           / ignoring (le)
-          increase(ddns_mux_target_answer_duration_seconds_count[10m])
+          increase(ddns_mux_target_request_duration_seconds_count[10m])
           < 0.95
         for: 5m
         labels:
           severity: warning
         annotations:
           summary: >-
-            target {{ $labels.target }} needs longer than 0.2 s for one update
-            in twenty
+            p95 latency of target {{ $labels.target }} exceeds 200 ms
 
-      - alert: DdnsMuxUnanswered
-        expr: increase(ddns_mux_unanswered_total[10m]) > 0
+      - alert: DdnsMuxUpdatesUnconfirmed
+        expr: |
+          increase(ddns_mux_update_errors_total{reason="no_response"}[10m]) > 0
         labels:
           severity: critical
         annotations:
           summary: >-
-            clients of ddns-mux on {{ $labels.instance }} get no answer, as
-            too few targets confirm
+            clients of ddns-mux on {{ $labels.instance }} get no response
+            because too few targets confirm their updates
 
       # State 1 is "in sync". A repair normally takes seconds.
       - alert: DdnsMuxZoneNotInSync
@@ -105,7 +107,7 @@ groups:
             {{ $labels.target }} for ten minutes; see "ddns-muxctl status"
 
       - alert: DdnsMuxZoneConflict
-        expr: ddns_mux_zone_conflicts > 0
+        expr: ddns_mux_zone_unsynced_names{state="conflict"} > 0
         for: 1m
         labels:
           severity: warning
@@ -114,47 +116,42 @@ groups:
             zone {{ $labels.zone }} has conflicts on target
             {{ $labels.target }}; resolve them with "ddns-muxctl sync"
 
-      - alert: DdnsMuxDiverged
-        expr: increase(ddns_mux_diverged_total[1h]) > 10
-        labels:
-          severity: warning
-        annotations:
-          summary: targets of ddns-mux on {{ $labels.instance }} disagree
-
-      - alert: DdnsMuxCompared
-        expr: ddns_mux_compared_result > 0
-        labels:
-          severity: warning
-        annotations:
-          summary: >-
-            zones behind ddns-mux on {{ $labels.instance }} are not the same on
-            all targets, or could not be compared
-
-      - alert: DdnsMuxClientRefused
+      - alert: DdnsMuxRcodeMismatch
         expr: |
-          increase(ddns_mux_bad_key_total[10m])
-          + increase(ddns_mux_bad_sig_total[10m])
-          + increase(ddns_mux_bad_time_total[10m])
-          + increase(ddns_mux_bad_source_total[10m])
-          + increase(ddns_mux_bad_trunc_total[10m])
-          + increase(ddns_mux_bad_zone_total[10m])
-          + increase(ddns_mux_not_allowed_total[10m])
-          + increase(ddns_mux_bad_name_total[10m])
-          + increase(ddns_mux_bad_type_total[10m])
-          + increase(ddns_mux_no_tsig_total[10m]) > 0
+          increase(ddns_mux_update_errors_total{reason="rcode_mismatch"}[1h])
+          > 10
+        labels:
+          severity: warning
+        annotations:
+          summary: targets of {{ $labels.instance }} return different RCODEs
+
+      - alert: DdnsMuxCompareFailed
+        expr: ddns_mux_compare_result > 0
         labels:
           severity: warning
         annotations:
           summary: >-
-            ddns-mux on {{ $labels.instance }} refuses a client: its key, its
-            clock, or what it asks for is wrong
+            zones behind ddns-mux on {{ $labels.instance }} differ between
+            targets, or could not be compared
+
+      - alert: DdnsMuxRequestsRejected
+        expr: |
+          increase(ddns_mux_rejected_total{
+            reason=~"no_tsig|bad_(key|sig|time|trunc)|.*_denied|unknown_zone"
+          }[10m]) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: >-
+            ddns-mux on {{ $labels.instance }} is rejecting requests
+            ({{ $labels.reason }})
 
       - alert: DdnsMuxOverload
         expr: |
-          increase(ddns_mux_drop_busy_total[10m]) > 0
-          or sum without (target) (increase(ddns_mux_target_busy_total[10m]))
+          increase(ddns_mux_dropped_total{reason="inflight_limit"}[10m]) > 0
+          or increase(ddns_mux_target_errors_total{reason="overloaded"}[10m])
           > 0
         labels:
           severity: warning
         annotations:
-          summary: ddns-mux on {{ $labels.instance }} drops updates
+          summary: ddns-mux on {{ $labels.instance }} is dropping updates

@@ -9,10 +9,10 @@ admit_update(
 {
 	static const enum counter causes[] = {
 	    [REPLAY_NEW] = STAT_ACCEPTED,
-	    [REPLAY_RESEND] = STAT_REPLAY_ANSWERED,
-	    [REPLAY_IGNORE] = STAT_REPLAY_IGNORED,
-	    [REPLAY_WRONG_SOURCE] = STAT_REPLAY_DROPPED,
-	    [REPLAY_TOO_OLD] = STAT_REPLAY_FORGOTTEN,
+	    [REPLAY_RESEND] = STAT_RETRANSMISSION,
+	    [REPLAY_IGNORE] = STAT_DUPLICATE,
+	    [REPLAY_WRONG_SOURCE] = STAT_REPLAY_DETECTED,
+	    [REPLAY_TOO_OLD] = STAT_OUTSIDE_REPLAY_WINDOW,
 	};
 	struct response repeated = {.sign = RESPONSE_SIGNED, .has_zone = true};
 	struct request *req = &s->msg;
@@ -23,20 +23,20 @@ admit_update(
 	/* These two come before replay_check, which remembers the update: the
 	 * client has to be able to repeat it. */
 	if (is_closed || !slot_is_available(&fe->slots, fe->conf, key))
-		cause = STAT_DROP_BUSY;
+		cause = STAT_INFLIGHT_LIMIT;
 	else if ((req->targets & ~disabled) == 0)
-		cause = STAT_DROP_DISABLED;
+		cause = STAT_TARGETS_DISABLED;
 	else
 		cause = causes[replay_check(
 		    &fe->replay, req, &s->origin.from, fe->now_s, &first)];
-	if (cause == STAT_REPLAY_ANSWERED) {
+	if (cause == STAT_RETRANSMISSION) {
 		/* The same octets, signed at the same time, are the same
 		 * answer. */
 		repeated.rcode = (enum rcode)first->rcode;
 		respond_finish(fe, s, cause, &repeated, first->ended_s);
 		return false;
 	}
-	if (cause == STAT_REPLAY_IGNORED) {
+	if (cause == STAT_DUPLICATE) {
 		/* The response to the original goes to the same socket. */
 		respond_drop(fe, s, cause);
 		return false;

@@ -207,7 +207,7 @@ find_place(struct tcp_server *t, const struct addr *from)
 	if (same >= t->conf->max_tcp_clients_per_source ||
 	    rank_of(victim) == RANK_NEVER)
 		return NULL;
-	drop(t, victim, STAT_TCP_GAVE_WAY);
+	drop(t, victim, STAT_TCP_EVICTED);
 	return victim;
 }
 
@@ -239,7 +239,7 @@ client_tcp_accept(struct tcp_server *t, int listen_fd)
 		c = is_source ? find_place(t, &from) : NULL;
 		if (c == NULL) {
 			worker_stats_count(t->stats,
-			    is_source ? STAT_TCP_REFUSED : STAT_TCP_SOURCE,
+			    is_source ? STAT_TCP_LIMIT : STAT_TCP_SOURCE_DENIED,
 			    &from, &no_message);
 			sock_close(fd);
 			continue;
@@ -354,7 +354,7 @@ receive(struct tcp_server *t, struct tcp_client *c)
 		restart_clock(t, c);
 	if (c->in.end - c->in.start - had < SMALL_READ_OCTETS &&
 	    ++c->small_reads >= SMALL_READS_MAX)
-		drop(t, c, STAT_TCP_READS);
+		drop(t, c, STAT_TCP_READ_LIMIT);
 }
 
 static void
@@ -456,11 +456,11 @@ client_tcp_tick(struct tcp_server *t, bool is_draining)
 		if (c->state == CONN_CLOSED || *t->now_us < deadline_us(t, c))
 			continue;
 		if (has_unsent(c))
-			drop(t, c, STAT_TCP_UNREAD);
+			drop(t, c, STAT_TCP_WRITE_TIMEOUT);
 		else if (stream_has_data(&c->in))
-			drop(t, c, STAT_TCP_TIMEOUT);
+			drop(t, c, STAT_TCP_READ_TIMEOUT);
 		else
-			drop(t, c, STAT_TCP_IDLE);
+			drop(t, c, STAT_TCP_IDLE_TIMEOUT);
 	}
 }
 

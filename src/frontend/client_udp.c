@@ -62,7 +62,7 @@ client_udp_next(struct udp_server *u, struct slot *s)
 		 * to another socket, and somebody may have changed what that
 		 * did. */
 		if (from->waited_us >= u->stale_us) {
-			u->stats->worker.count[STAT_DROP_STALE]++;
+			u->stats->worker.count[STAT_STALE_REQUEST]++;
 			continue;
 		}
 		s->origin = (struct request_origin){

@@ -40,11 +40,11 @@ request_log_cause(struct worker_stats *st, enum counter cause,
 		sbuf_addf(&line, " signed=%llu now=%llu",
 		    (unsigned long long)req->tsig.time_signed,
 		    (unsigned long long)wall_s());
-	if (cause == STAT_BAD_ZONE || cause == STAT_NOT_ALLOWED ||
-	    cause == STAT_OUT_OF_ZONE || cause == STAT_BAD_NAME ||
-	    cause == STAT_BAD_TYPE)
+	if (cause == STAT_UNKNOWN_ZONE || cause == STAT_ZONE_DENIED ||
+	    cause == STAT_OUT_OF_ZONE || cause == STAT_NAME_DENIED ||
+	    cause == STAT_TYPE_DENIED)
 		add_name(&line, "zone", &req->msg.zone);
-	if (cause == STAT_BAD_NAME || cause == STAT_BAD_TYPE) {
+	if (cause == STAT_NAME_DENIED || cause == STAT_TYPE_DENIED) {
 		rd_init(&r, req->data, req->len);
 		r.pos = req->denied;
 		rr_read(&r, &rr);
@@ -117,8 +117,7 @@ is_our_clock_suspect(const struct fanout *f)
 		if ((f->sent >> i & 1) == 0)
 			continue;
 		if (o->class != OUTCOME_FAILED ||
-		    (o->cause != TSTAT_FAIL_BADTIME &&
-			o->cause != TSTAT_FAIL_TIME))
+		    (o->cause != TSTAT_BADTIME && o->cause != TSTAT_CLOCK_SKEW))
 			return false;
 		n++;
 	}
@@ -132,11 +131,11 @@ find_anomalies(const struct update *u, enum counter found[3])
 	size_t n = 0;
 
 	if (u->applied != u->req->targets && fanout_is_divergent(&u->fanout))
-		found[n++] = STAT_DIVERGED;
+		found[n++] = STAT_RCODE_MISMATCH;
 	if (u->applied != 0 && u->applied != u->req->targets)
-		found[n++] = STAT_MISSED;
+		found[n++] = STAT_PARTIALLY_APPLIED;
 	if (u->applied != 0 && u->rcode == RCODE_SERVFAIL)
-		found[n++] = STAT_APPLIED_UNTOLD;
+		found[n++] = STAT_APPLIED_UNCONFIRMED;
 	return n;
 }
 
@@ -172,7 +171,7 @@ request_log_update(struct frontend *fe, const struct slot *s, int watch_fd)
 		suppressed = 0;
 		/* In a synced zone a missed update is repaired. */
 		if (log_rate_allow(&st->rates[c], fe->now_us, &suppressed) &&
-		    (c != STAT_MISSED || s->update.zone == NULL))
+		    (c != STAT_PARTIALLY_APPLIED || s->update.zone == NULL))
 			level = LEVEL_WARNING;
 		if (suppressed > 0)
 			sbuf_addf(&line, " (%u more suppressed)", suppressed);

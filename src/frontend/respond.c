@@ -21,7 +21,7 @@ respond_finish(struct frontend *fe, const struct slot *s, enum counter cause,
 	if (response != NULL && response->sign != RESPONSE_SIGNED &&
 	    s->state != SLOT_QUERY && !respond_allow_unsigned(fe, s)) {
 		worker_stats_count(
-		    &fe->stats, STAT_REFUSALS_UNSAID, &s->origin.from, req);
+		    &fe->stats, STAT_RATE_LIMITED, &s->origin.from, req);
 		response = NULL;
 	}
 	if (response != NULL) {

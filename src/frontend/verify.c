@@ -82,11 +82,11 @@ has_known_opcode(const struct msg *m)
 
 static const struct finding tsig_findings[] = {
     [TSIG_OK] = {STAT_ACCEPTED, RCODE_NOERROR, TSIG_ERROR_NONE},
-    [TSIG_FORMERR] = {STAT_BAD_FORM, RCODE_FORMERR, TSIG_ERROR_NONE},
+    [TSIG_FORMERR] = {STAT_MALFORMED, RCODE_FORMERR, TSIG_ERROR_NONE},
     [TSIG_BADSIG] = {STAT_BAD_SIG, RCODE_NOTAUTH, TSIG_ERROR_BADSIG},
     [TSIG_BADTIME] = {STAT_BAD_TIME, RCODE_NOTAUTH, TSIG_ERROR_BADTIME},
     [TSIG_BADTRUNC] = {STAT_BAD_TRUNC, RCODE_NOTAUTH, TSIG_ERROR_BADTRUNC},
-    [TSIG_FAILED] = {STAT_DROP_CRYPTO, RCODE_SERVFAIL, TSIG_ERROR_NONE},
+    [TSIG_FAILED] = {STAT_CRYPTO_ERROR, RCODE_SERVFAIL, TSIG_ERROR_NONE},
 };
 
 /* The key comes first (RFC 8945 5.2.1), then its source, then MAC, time and
@@ -100,7 +100,7 @@ check_tsig(
 	const struct conf_client *client;
 
 	if (!tsig_parse(req->data, req->len, req->msg.tsig_start, &req->tsig))
-		return refuse(STAT_BAD_FORM, RCODE_FORMERR);
+		return refuse(STAT_MALFORMED, RCODE_FORMERR);
 	req->has_tsig = true;
 	client = find_client(v->conf, &req->tsig.key);
 	if (client != NULL)
@@ -110,7 +110,7 @@ check_tsig(
 		    STAT_BAD_KEY, RCODE_NOTAUTH, TSIG_ERROR_BADKEY};
 	req->client = client;
 	if (!prefix_set_covers(&client->sources, from))
-		return refuse(STAT_BAD_SOURCE, RCODE_REFUSED);
+		return refuse(STAT_SOURCE_DENIED, RCODE_REFUSED);
 	if (req->tsig.mac_len <= HMAC_MAC_MAX) {
 		req->request_mac.len = (uint8_t)req->tsig.mac_len;
 		memcpy(req->request_mac.data, req->tsig.mac, req->tsig.mac_len);
@@ -131,17 +131,17 @@ check_update(const struct verifier *v, struct request *req)
 	enum rcode rcode;
 
 	if (msg->counts[MSG_ZONE] != 1 || msg->zone_type != TYPE_SOA)
-		return refuse(STAT_BAD_FORM, RCODE_FORMERR);
+		return refuse(STAT_MALFORMED, RCODE_FORMERR);
 	req->targets = route_targets(v->conf, &msg->zone);
 	if (msg->zone_class != CLASS_IN || req->targets == 0)
-		return refuse(STAT_BAD_ZONE, RCODE_NOTAUTH);
+		return refuse(STAT_UNKNOWN_ZONE, RCODE_NOTAUTH);
 	if (!zone_set_covers(&req->client->zones, &msg->zone))
-		return refuse(STAT_NOT_ALLOWED, RCODE_REFUSED);
+		return refuse(STAT_ZONE_DENIED, RCODE_REFUSED);
 	rcode = update_check(req->data, msg, &req->forms);
 	if (rcode == RCODE_NOTZONE)
 		return refuse(STAT_OUT_OF_ZONE, rcode);
 	if (rcode != RCODE_NOERROR)
-		return refuse(STAT_BAD_FORM, rcode);
+		return refuse(STAT_MALFORMED, rcode);
 	/* Each target has its own serial: only some would apply the update. */
 	if ((req->forms.prereqs & PREREQ_SOA_EQUALS) != 0 &&
 	    targets_count(req->targets) > 1)
@@ -161,10 +161,10 @@ check_question(const struct verifier *v, struct request *req)
 	if (msg->counts[MSG_ZONE] != 1 || msg->counts[MSG_PREREQ] != 0 ||
 	    msg->counts[MSG_UPDATE] != (msg->zone_type == TYPE_IXFR) ||
 	    (is_transfer && !req->is_tcp))
-		return refuse(STAT_BAD_FORM, RCODE_FORMERR);
+		return refuse(STAT_MALFORMED, RCODE_FORMERR);
 	if (rdata_is_meta_type(msg->zone_type) && msg->zone_type != TYPE_ANY &&
 	    !is_transfer)
-		return refuse(STAT_BAD_QUESTION, RCODE_NOTIMP);
+		return refuse(STAT_BAD_QTYPE, RCODE_NOTIMP);
 	if (!req->has_tsig && (is_transfer || v->conf->allow_unsigned_queries ==
 						  UNSIGNED_QUERIES_NONE))
 		return refuse(STAT_NO_TSIG, RCODE_REFUSED);
@@ -172,7 +172,7 @@ check_question(const struct verifier *v, struct request *req)
 	if (msg->zone_class != CLASS_IN || req->targets == 0)
 		return refuse(STAT_NOT_SERVED, RCODE_REFUSED);
 	if (req->has_tsig && !zone_set_covers(&req->client->zones, &msg->zone))
-		return refuse(STAT_NOT_ALLOWED, RCODE_REFUSED);
+		return refuse(STAT_ZONE_DENIED, RCODE_REFUSED);
 	if (conf_is_sync_metadata(v->conf, &msg->zone))
 		return refuse(STAT_SYNC_RESERVED, RCODE_REFUSED);
 	/* With a prerequisite, NXDOMAIN is an answer, no refusal. */
@@ -212,10 +212,10 @@ check_message(const struct verifier *v, const struct addr *from,
 		return refuse(STAT_NO_TSIG, RCODE_REFUSED);
 	/* kea-dhcp-ddns signs an empty UPDATE where its own does not fit. */
 	if ((msg->flags & DNS_FLAG_TC) != 0)
-		return refuse(STAT_BAD_TRUNCATED, RCODE_FORMERR);
+		return refuse(STAT_TC_BIT_SET, RCODE_FORMERR);
 	/* RFC 2931 3.1: TSIG and SIG(0) exclude each other. */
 	if (msg->has_sig)
-		return refuse(STAT_BAD_FORM, RCODE_FORMERR);
+		return refuse(STAT_MALFORMED, RCODE_FORMERR);
 	return check_update(v, req);
 }
 
@@ -229,10 +229,10 @@ verify_message(const struct verifier *v, const struct addr *from,
 	req->has_tsig = false;
 	req->client = NULL;
 	req->request_mac.len = 0;
-	*cause = STAT_DROP_SHORT;
+	*cause = STAT_SHORT_MESSAGE;
 	if (parsed == MSG_SHORT)
 		return ACTION_DROP;
-	*cause = STAT_DROP_RESPONSE;
+	*cause = STAT_NOT_REQUEST;
 	if ((req->msg.flags & DNS_FLAG_QR) != 0)
 		return ACTION_DROP;
 	response->sign = RESPONSE_WITHOUT_TSIG;
@@ -242,22 +242,22 @@ verify_message(const struct verifier *v, const struct addr *from,
 	if (!prefix_set_covers(&v->conf->sources, from) &&
 	    (!is_question(&req->msg) ||
 		v->conf->allow_unsigned_queries != UNSIGNED_QUERIES_ANY))
-		f = refuse(STAT_BAD_SOURCE, RCODE_REFUSED);
+		f = refuse(STAT_SOURCE_DENIED, RCODE_REFUSED);
 	else if (parsed == MSG_OK)
 		f = check_message(v, from, req, &response->sign);
 	else if (!has_known_opcode(&req->msg))
 		f = refuse(STAT_BAD_OPCODE, RCODE_NOTIMP);
 	else
-		f = refuse(STAT_BAD_FORM, RCODE_FORMERR);
+		f = refuse(STAT_MALFORMED, RCODE_FORMERR);
 	/* Strangers get the header and no more. */
-	if (f.cause == STAT_BAD_SOURCE) {
+	if (f.cause == STAT_SOURCE_DENIED) {
 		response->has_zone = false;
 		req->msg.opt.is_present = false;
 	}
 	response->rcode = f.rcode;
 	response->error = f.error;
 	*cause = f.cause;
-	if (f.cause == STAT_DROP_CRYPTO && !req->is_tcp)
+	if (f.cause == STAT_CRYPTO_ERROR && !req->is_tcp)
 		return ACTION_DROP;
 	if (!is_fine(f))
 		return ACTION_RESPOND;

@@ -34,10 +34,10 @@ worker_stats_init(struct worker_stats *st, const struct conf *conf,
 	    calloc(conf->nclients, sizeof(*st->is_key_changed));
 	add_block(st, BLOCK_WORKER, 0);
 	add_block(st, BLOCK_WORKER, 1);
-	add_block(st, BLOCK_ANSWERS, 0);
+	add_block(st, BLOCK_RESPONSES, 0);
 	for (i = 0; i < conf->ntargets; i++) {
 		add_block(st, BLOCK_TARGET, i);
-		add_block(st, BLOCK_TARGET_ANSWERS, i);
+		add_block(st, BLOCK_TARGET_RESPONSES, i);
 	}
 	add_block(st, BLOCK_KEYS, 0);
 	return st->keys != NULL && st->is_key_changed != NULL;
@@ -79,19 +79,18 @@ worker_stats_request_done(struct worker_stats *st, const struct slot *s,
 	enum key_counter k;
 
 	if (sent != NULL)
-		stats_answer(&st->worker, sent->rcode);
+		stats_count_response(&st->worker, sent->rcode);
 	if (cause != STAT_ACCEPTED) {
 		worker_stats_count(st, cause, &s->origin.from, &s->msg);
-		k = cause == STAT_REPLAY_ANSWERED ||
-			    cause == STAT_REPLAY_IGNORED
-			? KSTAT_REPEATED
+		k = cause == STAT_RETRANSMISSION || cause == STAT_DUPLICATE
+			? KSTAT_RETRANSMISSION
 			: stats_key_cause(cause);
 	} else if (sent != NULL) {
-		stats_latency(&st->worker, *st->now_us - s->start_us);
-		k = stats_key_answer(sent->rcode);
+		stats_record_latency(&st->worker, *st->now_us - s->start_us);
+		k = stats_key_rcode(sent->rcode);
 	} else {
-		st->worker.count[STAT_UNANSWERED]++;
-		k = KSTAT_UNANSWERED;
+		st->worker.count[STAT_NO_RESPONSE]++;
+		k = KSTAT_NO_RESPONSE;
 	}
 	worker_stats_count_key(st, &s->msg, k);
 }
@@ -156,8 +155,8 @@ send_block(struct worker_stats *st, const struct report_block *b)
 	struct stats_frame f = {.type = FRAME_STATS,
 	    .block = (uint16_t)b->type,
 	    .index = (uint16_t)b->index,
-	    .nvalues = ANSWERS_COUNT};
-	const void *values = st->worker.answers;
+	    .nvalues = RESPONSES_COUNT};
+	const void *values = st->worker.responses;
 	struct target_values target;
 
 	switch (b->type) {
@@ -165,16 +164,16 @@ send_block(struct worker_stats *st, const struct report_block *b)
 		values = (char *)&st->worker + BLOCK_WORKER_OFFSET(b->index);
 		f.nvalues = BLOCK_WORKER_VALUES;
 		break;
-	case BLOCK_ANSWERS:
+	case BLOCK_RESPONSES:
 		break;
 	case BLOCK_TARGET:
 		read_target(st, b->index, &target);
 		values = &target;
 		f.nvalues = BLOCK_TARGET_VALUES;
 		break;
-	case BLOCK_TARGET_ANSWERS:
+	case BLOCK_TARGET_RESPONSES:
 		read_target(st, b->index, &target);
-		values = target.answers;
+		values = target.responses;
 		break;
 	case BLOCK_KEYS:
 		return send_keys(st);

@@ -200,7 +200,8 @@ child_read(struct child *c)
 	       (n = read(c->stats_fd, &f, sizeof(f))) > 0) {
 		/* Frames are written whole. */
 		if ((size_t)n != sizeof(f) ||
-		    (f.type != FRAME_READY && !totals_take(c->totals, &f) &&
+		    (f.type != FRAME_READY &&
+			!totals_store_frame(c->totals, &f) &&
 			!probe_decode(&f, c->totals->ntargets, &probe))) {
 			kill_sender(c, &c->stats_fd);
 			break;

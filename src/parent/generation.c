@@ -394,7 +394,7 @@ generation_sum(
 {
 	size_t i;
 
-	totals_carry(sum, conf, g->base, g->conf);
+	totals_merge(sum, conf, g->base, g->conf);
 	for (i = 0; i < g->conf->workers; i++)
-		totals_carry(sum, conf, g->children[i].totals, g->conf);
+		totals_merge(sum, conf, g->children[i].totals, g->conf);
 }

@@ -19,14 +19,14 @@ parent_stats_collect(const struct supervisor *s)
 	return sum;
 }
 
-struct report_facts
+struct report_info
 parent_stats_facts(const struct supervisor *s)
 {
-	struct report_facts facts = {.version = PACKAGE_VERSION,
+	struct report_info facts = {.version = PACKAGE_VERSION,
 	    .start_time_s = s->start_time_s,
 	    .generation = s->current->number,
 	    .reload_time_s = s->current->serving_since_s,
-	    .is_reload_good = s->reload.is_ok,
+	    .is_reload_ok = s->reload.is_ok,
 	    .restarts = s->restarts,
 	    .compared_s = s->compared.at_s,
 	    .compared = s->compared.result,
@@ -45,7 +45,7 @@ parent_stats_inherit(struct supervisor *s, const struct generation *g)
 {
 	const struct generation *old = s->current;
 
-	totals_carry(g->base, g->conf, old->base, old->conf);
+	totals_merge(g->base, g->conf, old->base, old->conf);
 	totals_clear(old->base);
 }
 
@@ -70,7 +70,7 @@ has_file(const struct supervisor *s)
 void
 parent_stats_write_file(struct supervisor *s)
 {
-	struct report_facts facts;
+	struct report_info facts;
 	const struct conf *conf;
 	struct totals *sum;
 	FILE *out;
@@ -101,7 +101,7 @@ parent_stats_tick(struct supervisor *s)
 			sample->received =
 			    sum->worker.count[STAT_RECEIVED_UDP] +
 			    sum->worker.count[STAT_RECEIVED_TCP];
-			sample->responded = sum->worker.count[STAT_ANSWERED];
+			sample->responded = sum->worker.count[STAT_RESPONSES];
 		}
 		totals_free(sum);
 	}

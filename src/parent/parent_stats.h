@@ -14,7 +14,7 @@
 /* For totals_free. NULL without memory, and while nothing serves. */
 struct totals *parent_stats_collect(const struct supervisor *s);
 /* Only while there is a current generation. */
-struct report_facts parent_stats_facts(const struct supervisor *s);
+struct report_info parent_stats_facts(const struct supervisor *s);
 
 /* Called before g becomes the current generation: it gets what the present one
  * has counted of workers that have ended. */

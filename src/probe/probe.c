@@ -70,7 +70,7 @@ probe_is_fatal(const struct probe_step *step)
 bool
 probe_is_tsig_error(const struct probe_step *step)
 {
-	return step->cause == TSTAT_IGN_MAC ||
+	return step->cause == TSTAT_WRONG_MAC ||
 	       (step->rcode == RCODE_NOTAUTH && step->cause != TSTAT_NO_CAUSE);
 }
 
@@ -125,7 +125,7 @@ says(const struct probe_step *s, unsigned rcode)
 static bool
 is_clock(const struct probe_step *s)
 {
-	return s->cause == TSTAT_FAIL_BADTIME || s->cause == TSTAT_FAIL_TIME;
+	return s->cause == TSTAT_BADTIME || s->cause == TSTAT_CLOCK_SKEW;
 }
 
 static const char *
@@ -153,10 +153,10 @@ static const char *
 silence_text(const struct probe_step *s)
 {
 	switch (s->cause) {
-	case TSTAT_FAIL_ICMP:
-	case TSTAT_FAIL_CONNECT:
+	case TSTAT_UNREACHABLE:
+	case TSTAT_CONNECT_FAILED:
 		return "unreachable: nothing takes messages at its address";
-	case TSTAT_FAIL_TIMEOUT:
+	case TSTAT_TIMEOUT:
 		return "no answer in time: is it running, is it slow, does a "
 		       "firewall drop what we send?";
 	default:
@@ -202,10 +202,10 @@ unproven_text(const struct probe_step *q, const struct probe_step *u,
 	if (error == TSIG_ERROR_BADKEY)
 		return "unknown key: the target has no key of this name and "
 		       "algorithm, or (Knot) no ACL that names it";
-	if (error == TSIG_ERROR_BADSIG || s->cause == TSTAT_IGN_MAC)
+	if (error == TSIG_ERROR_BADSIG || s->cause == TSTAT_WRONG_MAC)
 		return "wrong secret: the target has another one under this "
 		       "name";
-	if (s->cause != TSTAT_IGN_UNSIGNED)
+	if (s->cause != TSTAT_UNSIGNED)
 		return cause_text(s);
 	if (says(u, RCODE_NOTAUTH))
 		return "zone not served there (unsigned)";

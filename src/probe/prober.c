@@ -70,7 +70,7 @@ prober_start(struct prober *p, const struct probe_request *request,
 		j++;
 	if (j == p->jobs + PROBER_MAX) {
 		result->steps[PROBE_QUERY].is_done = true;
-		result->steps[PROBE_QUERY].cause = TSTAT_FAIL_BUSY;
+		result->steps[PROBE_QUERY].cause = TSTAT_OVERLOADED;
 		return true;
 	}
 	*j = (struct prober_job){.request = *request, .result = *result};

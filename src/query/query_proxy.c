@@ -26,11 +26,11 @@ query_proxy_submit(struct query_proxy *proxy, struct slot *s)
 	size_t max = s->msg.has_tsig ? SLOT_QUERIES_MAX : SLOT_QUERIES_MAX / 2;
 
 	if (fe->slots.count_by_state[SLOT_QUERY] >= max) {
-		respond_fail(fe, s, STAT_DROP_QUESTION);
+		respond_fail(fe, s, STAT_QUERY_LIMIT);
 		return;
 	}
 	if (!s->msg.has_tsig && !respond_allow_unsigned(fe, s)) {
-		respond_drop(fe, s, STAT_REFUSALS_UNSAID);
+		respond_drop(fe, s, STAT_RATE_LIMITED);
 		return;
 	}
 	slot_claim_spare(&fe->slots, SLOT_QUERY, 0);
@@ -167,8 +167,8 @@ end(struct query_proxy *proxy, struct slot *s)
 		if (s->query.is_refused)
 			response.rcode = RCODE_REFUSED;
 		respond_finish(fe, s,
-		    query_is_transfer(req) ? STAT_DROP_TRANSFER
-					   : STAT_NO_ANSWER,
+		    query_is_transfer(req) ? STAT_TRANSFER_LIMIT
+					   : STAT_QUERY_FAILED,
 		    &response, fe->now_s);
 		slot_set_state(&fe->slots, s, SLOT_UNUSED);
 		return;
@@ -193,7 +193,7 @@ end(struct query_proxy *proxy, struct slot *s)
 		client_udp_respond(fe->udp, &s->origin, s->data, len);
 	}
 	worker_stats_request_done(
-	    &fe->stats, s, STAT_QUESTIONS, len != 0 ? &response : NULL);
+	    &fe->stats, s, STAT_QUERIES, len != 0 ? &response : NULL);
 	if (req->is_tcp)
 		client_tcp_request_done(fe->tcp, &s->origin);
 	slot_set_state(&fe->slots, s, SLOT_UNUSED);

@@ -78,10 +78,10 @@ acl_check(const struct conf *conf, struct request *req)
 				break;
 		}
 		if (i == names->count && names->count > 0)
-			return STAT_BAD_NAME;
+			return STAT_NAME_DENIED;
 		if (req->denied >= req->msg.update_start &&
 		    !acl_allows_type(req, &rr.owner, rr.type))
-			return STAT_BAD_TYPE;
+			return STAT_TYPE_DENIED;
 	}
 	return STAT_ACCEPTED;
 }

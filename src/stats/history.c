@@ -13,14 +13,14 @@ more(uint64_t now, uint64_t before)
 
 void
 history_sample(struct history *d, uint64_t now_s, uint8_t state,
-    const uint64_t responses[ANSWERS_COUNT])
+    const uint64_t responses[RESPONSES_COUNT])
 {
 	uint64_t number = now_s / HISTORY_INTERVAL_S, count = 0, sum_us;
 	struct history_point *p = &d->points[number % HISTORY_POINTS];
 	unsigned i;
 
 	for (i = 0; i < HIST_BUCKETS; i++)
-		count += responses[ANSWERS_BUCKET + i];
+		count += responses[RESPONSES_BUCKET + i];
 	if (number != d->newest) {
 		/* Nothing was noted meanwhile. */
 		if (number - d->newest > HISTORY_POINTS)
@@ -30,12 +30,12 @@ history_sample(struct history *d, uint64_t now_s, uint8_t state,
 			    sizeof(*p));
 		d->started_s = now_s;
 		d->responses = count;
-		d->sum_us = responses[ANSWERS_SUM_US];
+		d->sum_us = responses[RESPONSES_SUM_US];
 	}
 	if (state > p->state)
 		p->state = state;
 	count = more(count, d->responses);
-	sum_us = more(responses[ANSWERS_SUM_US], d->sum_us);
+	sum_us = more(responses[RESPONSES_SUM_US], d->sum_us);
 	p->responses = (uint32_t)count;
 	p->seconds = (uint32_t)(now_s - d->started_s);
 	p->mean_us = count == 0 ? 0 : (uint32_t)(sum_us / count);

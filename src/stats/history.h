@@ -32,7 +32,7 @@ struct history {
 
 /* now_s: of a clock that never goes back. answers: as in struct stats. */
 void history_sample(struct history *d, uint64_t now_s, uint8_t state,
-    const uint64_t responses[ANSWERS_COUNT]);
+    const uint64_t responses[RESPONSES_COUNT]);
 /* 0 is the oldest one, HISTORY_POINTS - 1 the newest. */
 const struct history_point *history_point(const struct history *d, unsigned i);
 

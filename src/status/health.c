@@ -176,6 +176,15 @@ read_zones(struct health *h, struct generation *g)
 		h->first_pass_us = 0;
 }
 
+/* Publishes a target's state in the gauges that the parent owns. */
+static void
+export_state(uint64_t gauge[TGAUGE_COUNT], enum target_state state)
+{
+	gauge[TGAUGE_UP] = health_is_serving(state) || state == TARGET_REFUSING;
+	gauge[TGAUGE_REFUSING] = state == TARGET_REFUSING;
+	gauge[TGAUGE_DISABLED] = state == TARGET_DISABLED;
+}
+
 void
 health_tick(struct health *h, struct supervisor *s)
 {
@@ -201,8 +210,7 @@ health_tick(struct health *h, struct supervisor *s)
 			set_state(t, state);
 			h->changes++;
 		}
-		g->base->targets[i].gauge[TGAUGE_REFUSING] =
-		    t->state == TARGET_REFUSING;
+		export_state(g->base->targets[i].gauge, t->state);
 		poll_target(h, g, i, now_us);
 	}
 }
@@ -218,7 +226,7 @@ health_handle_result(struct health *h, const struct probe_result *r)
 	if (r->id != t->poll)
 		return true;
 	t->poll = 0;
-	if (r->steps[PROBE_QUERY].cause == TSTAT_FAIL_BUSY)
+	if (r->steps[PROBE_QUERY].cause == TSTAT_OVERLOADED)
 		return true;
 	t->responses = (uint8_t)(t->responses << 1 | has_response);
 	if (t->nresponses < HEALTH_RECENT_POLLS)

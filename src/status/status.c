@@ -38,14 +38,14 @@ status_read(struct status *v, const struct supervisor *s,
 	*v = (struct status){.uptime_s = (mono_us() - s->start_us) / 1000000,
 	    .received =
 		w->count[STAT_RECEIVED_UDP] + w->count[STAT_RECEIVED_TCP],
-	    .responded = w->count[STAT_ANSWERED],
+	    .responded = w->count[STAT_RESPONSES],
 	    .accepted = w->count[STAT_ACCEPTED],
-	    .inflight = w->gauge[GAUGE_IN_HAND],
-	    .no_response = w->count[STAT_UNANSWERED],
-	    .diverged = w->count[STAT_DIVERGED],
-	    .missed = w->count[STAT_MISSED],
-	    .p50_s = hist_quantile(w->answers + ANSWERS_BUCKET, 50),
-	    .p99_s = hist_quantile(w->answers + ANSWERS_BUCKET, 99)};
+	    .inflight = w->gauge[GAUGE_INFLIGHT_UPDATES],
+	    .no_response = w->count[STAT_NO_RESPONSE],
+	    .diverged = w->count[STAT_RCODE_MISMATCH],
+	    .missed = w->count[STAT_PARTIALLY_APPLIED],
+	    .p50_s = hist_quantile(w->responses + RESPONSES_BUCKET, 50),
+	    .p99_s = hist_quantile(w->responses + RESPONSES_BUCKET, 99)};
 	v->received_per_s = per_second(since, v->received, since->received);
 	v->responded_per_s = per_second(since, v->responded, since->responded);
 	for (i = 0; i < conf->workers; i++)

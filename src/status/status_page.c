@@ -242,8 +242,8 @@ status_page_tick(
 	conf = s->current->conf;
 	for (i = 0; i < conf->ntargets; i++)
 		history_sample(&h->targets[i].history, now_us / 1000000,
-		    (uint8_t)h->targets[i].state, sum->targets[i].answers);
-	history_sample(&p->clients, now_us / 1000000, 0, sum->worker.answers);
+		    (uint8_t)h->targets[i].state, sum->targets[i].responses);
+	history_sample(&p->clients, now_us / 1000000, 0, sum->worker.responses);
 	status_read(&v, s, sum, h);
 	out = out_file_begin(conf->status_page);
 	if (out != NULL)

@@ -230,7 +230,7 @@ session_exchange(struct session *s, size_t target)
 		return (int)response.rcode;
 	/* Knot does not sign what its ACL denies. An unauthenticated refusal is
 	 * safe to accept, since it only causes a retry. */
-	if (response.cause == TSTAT_IGN_UNSIGNED &&
+	if (response.cause == TSTAT_UNSIGNED &&
 	    (response.rcode == RCODE_NOTAUTH ||
 		response.rcode == RCODE_REFUSED)) {
 		disconnect(c);

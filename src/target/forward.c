@@ -122,17 +122,17 @@ judge_authentic(
 		return;
 	}
 	if (t->error == TSIG_ERROR_BADTRUNC) {
-		fail(a, TSTAT_FAIL_BADTRUNC);
+		fail(a, TSTAT_BADTRUNC);
 		return;
 	}
-	ignore(a, TSTAT_IGN_ERROR);
+	ignore(a, TSTAT_INVALID_TSIG_ERROR);
 	if (t->error != TSIG_ERROR_BADTIME || a->rcode != RCODE_NOTAUTH)
 		return;
 	/* RFC 8945 5.4.3: other data is the target's clock. */
 	rd_init(&other, t->other, t->other_len);
 	a->target_time = rd_u48(&other);
 	if (rd_at_end(&other))
-		fail(a, TSTAT_FAIL_BADTIME);
+		fail(a, TSTAT_BADTIME);
 }
 
 /* An answer that proves nothing: a hint for the log, and TC for a try by
@@ -140,7 +140,7 @@ judge_authentic(
 static void
 judge_unsigned(const struct msg *m, struct forward_response *a)
 {
-	ignore(a, TSTAT_IGN_UNSIGNED);
+	ignore(a, TSTAT_UNSIGNED);
 	if ((m->flags & DNS_FLAG_TC) != 0)
 		a->kind = FORWARD_TRUNCATED;
 }
@@ -164,7 +164,7 @@ judge_signed(const struct forward_context *e, const uint8_t *wire,
 	}
 	if (!name_eq(&t->key, &e->tsig->name) ||
 	    !name_eq(&t->alg, &e->tsig->alg->wire)) {
-		ignore(a, TSTAT_IGN_KEY);
+		ignore(a, TSTAT_WRONG_KEY);
 		return;
 	}
 	switch (tsig_verify(wire, m->tsig_start, t, &policy)) {
@@ -174,17 +174,17 @@ judge_signed(const struct forward_context *e, const uint8_t *wire,
 	case TSIG_BADTIME:
 		a->is_verified = true;
 		a->target_time = t->time_signed;
-		fail(a, TSTAT_FAIL_TIME);
+		fail(a, TSTAT_CLOCK_SKEW);
 		return;
 	case TSIG_FAILED:
-		fail(a, TSTAT_FAIL_CRYPTO);
+		fail(a, TSTAT_CRYPTO_ERROR);
 		return;
 	case TSIG_FORMERR:
 	case TSIG_BADSIG:
 	case TSIG_BADTRUNC:
 		break;
 	}
-	ignore(a, TSTAT_IGN_MAC);
+	ignore(a, TSTAT_WRONG_MAC);
 }
 
 void
@@ -199,23 +199,23 @@ forward_check_response(const struct forward_context *e, const uint8_t *wire,
 	memset(a, 0, sizeof(*a));
 	parsed = msg_parse(wire, len, &m);
 	if (parsed == MSG_SHORT) {
-		ignore(a, TSTAT_IGN_SHORT);
+		ignore(a, TSTAT_SHORT_RESPONSE);
 		return;
 	}
 	a->rcode = DNS_RCODE(m.flags);
 	a->has_records = m.counts[MSG_PREREQ] > 0;
 	if ((m.flags & DNS_FLAG_QR) == 0) {
-		ignore(a, TSTAT_IGN_NOT_RESPONSE);
+		ignore(a, TSTAT_NOT_RESPONSE);
 	} else if (DNS_OPCODE(m.flags) != DNS_OPCODE(e->req->msg.flags)) {
-		ignore(a, TSTAT_IGN_OPCODE);
+		ignore(a, TSTAT_WRONG_OPCODE);
 	} else if (parsed == MSG_FORMERR ||
 		   (m.tsig_start != 0 &&
 		       !tsig_parse(wire, len, m.tsig_start, &t))) {
 		/* A truncated answer may be cut anywhere. */
 		judge_unsigned(&m, a);
-		a->cause = TSTAT_IGN_MALFORMED;
+		a->cause = TSTAT_MALFORMED;
 	} else if (!is_our_zone(e, &m)) {
-		ignore(a, TSTAT_IGN_ZONE);
+		ignore(a, TSTAT_WRONG_ZONE);
 	} else if (e->tsig->is_unsigned) {
 		judge_authentic(&m, &no_tsig, a);
 	} else if (m.tsig_start == 0) {

@@ -109,7 +109,7 @@ give_up(struct target *t, uint32_t slot)
 		TAILQ_FOREACH (p, &t->table.list[state], link) {
 			if (p->slot == slot) {
 				p->is_cancelled = true;
-				target_request_fail(t, p, TSTAT_FAIL_TIMEOUT);
+				target_request_fail(t, p, TSTAT_TIMEOUT);
 				return;
 			}
 		}
@@ -194,20 +194,20 @@ expire(struct target *t)
 	while ((p = TAILQ_FIRST(&t->table.list[PENDING_WAITING])) != NULL &&
 	       t->now_us >= p->start_us + t->timeout_us) {
 		if (t->tcp.state != TCP_CONNECTING)
-			target_request_fail(t, p, TSTAT_FAIL_BUSY);
+			target_request_fail(t, p, TSTAT_OVERLOADED);
 		else if (!target_tcp_try_udp(t, p))
-			target_request_fail(t, p, TSTAT_FAIL_TIMEOUT);
+			target_request_fail(t, p, TSTAT_TIMEOUT);
 	}
 	while ((p = pending_oldest_sent(&t->table)) != NULL &&
 	       t->now_us >= p->sent_us + t->timeout_us) {
 		if (p->proto == PROTO_TCP && (t->tcp.received_us < p->sent_us ||
 						 stream_has_data(&t->tcp.in))) {
 			target_tcp_abort(
-			    t, TSTAT_FAIL_TIMEOUT, "nothing comes from it");
+			    t, TSTAT_TIMEOUT, "nothing comes from it");
 			continue;
 		}
-		target_warn(t, p, TSTAT_FAIL_TIMEOUT, "%s", "");
-		target_request_fail(t, p, TSTAT_FAIL_TIMEOUT);
+		target_warn(t, p, TSTAT_TIMEOUT, "%s", "");
+		target_request_fail(t, p, TSTAT_TIMEOUT);
 	}
 	while ((p = TAILQ_FIRST(&t->table.list[PENDING_SENT])) != NULL &&
 	       t->now_us >= overdue_us(t, p)) {
@@ -284,7 +284,7 @@ lose_copies(
 {
 	struct pending *p = TAILQ_LAST(&t->table.list[state], pending_list);
 	struct pending *previous;
-	bool met_the_end = cause == TSTAT_FAIL_CLOSED && t->tcp.was_idle;
+	bool met_the_end = cause == TSTAT_CLOSED && t->tcp.was_idle;
 
 	for (; p != NULL; p = previous) {
 		bool has_left =
@@ -331,12 +331,12 @@ not_connected(struct target *t, int error)
 {
 	struct pending *p = TAILQ_FIRST(&t->table.list[PENDING_WAITING]), *next;
 
-	target_warn(t, NULL, TSTAT_FAIL_CONNECT, "%s", strerror(error));
+	target_warn(t, NULL, TSTAT_CONNECT_FAILED, "%s", strerror(error));
 	target_tcp_close(t);
 	for (; p != NULL; p = next) {
 		next = TAILQ_NEXT(p, link);
 		if (p->proto == PROTO_TCP && !target_tcp_try_udp(t, p))
-			target_request_fail(t, p, TSTAT_FAIL_CONNECT);
+			target_request_fail(t, p, TSTAT_CONNECT_FAILED);
 	}
 }
 
@@ -392,7 +392,7 @@ target_tcp_flush(struct target *t)
 {
 	if (t->tcp.state == TCP_OPEN &&
 	    stream_flush(&t->tcp.out, t->tcp.fd) == STREAM_ERROR)
-		target_tcp_abort(t, TSTAT_FAIL_CLOSED, strerror(errno));
+		target_tcp_abort(t, TSTAT_CLOSED, strerror(errno));
 }
 
 static void
@@ -426,7 +426,7 @@ target_tcp_handle_events(struct target *t, short revents)
 	while ((msg = stream_next(&tcp->in, &len)) != NULL) {
 		tcp->was_idle = false;
 		if (!target_request_handle_response(t, PROTO_TCP, msg, len)) {
-			target_tcp_abort(t, TSTAT_FAIL_CLOSED,
+			target_tcp_abort(t, TSTAT_CLOSED,
 			    "no DNS message on the connection");
 			return;
 		}
@@ -437,9 +437,9 @@ target_tcp_handle_events(struct target *t, short revents)
 	if (t->table.awaited[PROTO_TCP] > 0)
 		sock_quickack(tcp->fd);
 	if (io == STREAM_CLOSED)
-		target_tcp_abort(t, TSTAT_FAIL_CLOSED, "end of file");
+		target_tcp_abort(t, TSTAT_CLOSED, "end of file");
 	else if (io == STREAM_ERROR)
-		target_tcp_abort(t, TSTAT_FAIL_CLOSED, strerror(error));
+		target_tcp_abort(t, TSTAT_CLOSED, strerror(error));
 }
 
 static void
@@ -489,12 +489,12 @@ handle_icmp_error(struct target *t, int error)
 {
 	struct pending *p = TAILQ_FIRST(&t->table.list[PENDING_SENT]), *next;
 
-	target_warn(t, NULL, TSTAT_FAIL_ICMP, "%s", strerror(error));
+	target_warn(t, NULL, TSTAT_UNREACHABLE, "%s", strerror(error));
 	for (; p != NULL; p = next) {
 		next = TAILQ_NEXT(p, link);
 		if (p->proto == PROTO_UDP && target_is_read_only(p->req) &&
 		    !target_udp_retransmit(t, p))
-			target_request_fail(t, p, TSTAT_FAIL_ICMP);
+			target_request_fail(t, p, TSTAT_UNREACHABLE);
 	}
 }
 
@@ -518,8 +518,8 @@ target_udp_send(struct target *t, struct pending *p)
 		udp->opened_us = t->now_us;
 	}
 	if (udp->fd == -1) {
-		target_warn(t, p, TSTAT_FAIL_LOCAL, "%s", strerror(errno));
-		target_request_fail(t, p, TSTAT_FAIL_LOCAL);
+		target_warn(t, p, TSTAT_LOCAL_ERROR, "%s", strerror(errno));
+		target_request_fail(t, p, TSTAT_LOCAL_ERROR);
 		return;
 	}
 	len = target_request_sign(t, p, wire);
@@ -547,10 +547,10 @@ target_udp_flush(struct target *t)
 			break;
 		}
 		if (n == -1) {
-			target_warn(t, udp->out_pending[i], TSTAT_FAIL_ICMP,
+			target_warn(t, udp->out_pending[i], TSTAT_UNREACHABLE,
 			    "%s", strerror(errno));
 			target_request_fail(
-			    t, udp->out_pending[i++], TSTAT_FAIL_ICMP);
+			    t, udp->out_pending[i++], TSTAT_UNREACHABLE);
 		}
 		for (; n > 0; n--, i++)
 			target_count(t, TSTAT_SENT_UDP);

@@ -31,13 +31,13 @@ target_count(struct target *t, enum target_counter s)
 void
 target_count_response(struct target *t, unsigned rcode, uint64_t us)
 {
-	_Atomic uint64_t *answers = t->stats.answers;
+	_Atomic uint64_t *answers = t->stats.responses;
 
 	atomic_fetch_add_explicit(&answers[rcode], 1, memory_order_relaxed);
-	atomic_fetch_add_explicit(&answers[ANSWERS_BUCKET + hist_bucket(us)], 1,
-	    memory_order_relaxed);
+	atomic_fetch_add_explicit(&answers[RESPONSES_BUCKET + hist_bucket(us)],
+	    1, memory_order_relaxed);
 	atomic_fetch_add_explicit(
-	    &answers[ANSWERS_SUM_US], us, memory_order_relaxed);
+	    &answers[RESPONSES_SUM_US], us, memory_order_relaxed);
 }
 
 /* The parent says when a target is down, and when it is back: what each update
@@ -45,8 +45,8 @@ target_count_response(struct target *t, unsigned rcode, uint64_t us)
 static enum log_level
 level_of(enum target_counter cause)
 {
-	return cause == TSTAT_FAIL_TIMEOUT || cause == TSTAT_FAIL_ICMP ||
-		       cause == TSTAT_FAIL_CONNECT || cause == TSTAT_FAIL_CLOSED
+	return cause == TSTAT_TIMEOUT || cause == TSTAT_UNREACHABLE ||
+		       cause == TSTAT_CONNECT_FAILED || cause == TSTAT_CLOSED
 		   ? LEVEL_INFO
 		   : LEVEL_WARNING;
 }
@@ -110,12 +110,12 @@ target_request_sign(
 	size_t len;
 
 	if (forward_len(p->req, &t->target->tsig) > DNS_MSG_MAX) {
-		target_warn(t, p, TSTAT_FAIL_SIZE, "%s", "");
-		target_count(t, TSTAT_FAIL_SIZE);
+		target_warn(t, p, TSTAT_TOO_LARGE, "%s", "");
+		target_count(t, TSTAT_TOO_LARGE);
 		finish(t, p,
 		    (struct outcome){.class = OUTCOME_REFUSED,
 			.rcode = RCODE_SERVFAIL,
-			.cause = TSTAT_FAIL_SIZE},
+			.cause = TSTAT_TOO_LARGE},
 		    0);
 		return 0;
 	}
@@ -125,7 +125,7 @@ target_request_sign(
 	} while (!pending_mark_sent(&t->table, p, t->ids[--t->ids_left]) &&
 		 --tries > 0);
 	if (tries == 0) {
-		target_request_fail(t, p, TSTAT_FAIL_LOCAL);
+		target_request_fail(t, p, TSTAT_LOCAL_ERROR);
 		return 0;
 	}
 	p->sent_us = t->now_us;
@@ -133,7 +133,7 @@ target_request_sign(
 	len =
 	    forward_write(p->req, &t->target->tsig, t->hmac, &p->forward, wire);
 	if (len == 0)
-		target_request_fail(t, p, TSTAT_FAIL_CRYPTO);
+		target_request_fail(t, p, TSTAT_CRYPTO_ERROR);
 	return len;
 }
 
@@ -145,13 +145,13 @@ target_request_handle_response(
 	struct pending *p;
 
 	if (len < DNS_HEADER_LEN) {
-		target_count(t, TSTAT_IGN_SHORT);
+		target_count(t, TSTAT_SHORT_RESPONSE);
 		return false;
 	}
 	t->last_seen_us = t->now_us;
 	p = pending_find(&t->table, proto, (uint16_t)(wire[0] << 8 | wire[1]));
 	if (p == NULL) {
-		target_count(t, TSTAT_IGN_ID);
+		target_count(t, TSTAT_UNKNOWN_ID);
 		return true;
 	}
 	e.req = p->req;
@@ -180,7 +180,7 @@ target_request_handle_response(
 		break;
 	case FORWARD_IGNORED:
 		ignore(t, p);
-		return p->received.cause != TSTAT_IGN_MALFORMED;
+		return p->received.cause != TSTAT_MALFORMED;
 	case FORWARD_NO_RESPONSE:
 		break;
 	}
@@ -193,9 +193,9 @@ vote(struct target *t, struct pending *p, size_t response_len)
 {
 	static const enum target_counter counters[] = {
 	    [OUTCOME_APPLIED] = TSTAT_APPLIED,
-	    [OUTCOME_PREREQUISITE] = TSTAT_PREREQUISITE,
+	    [OUTCOME_PREREQUISITE] = TSTAT_PREREQ_FAILED,
 	    [OUTCOME_REFUSED] = TSTAT_REFUSED,
-	    [OUTCOME_FAILED] = TSTAT_FAIL_RCODE,
+	    [OUTCOME_FAILED] = TSTAT_SERVER_FAILURE,
 	};
 	unsigned rcode = p->received.rcode;
 	enum outcome_class class =
@@ -204,7 +204,7 @@ vote(struct target *t, struct pending *p, size_t response_len)
 
 	/* What is wrong with a question is the client's business. */
 	if (DNS_OPCODE(p->req->msg.flags) == OPCODE_QUERY)
-		counter = TSTAT_QUESTIONS;
+		counter = TSTAT_QUERIES;
 	else if (class == OUTCOME_REFUSED || class == OUTCOME_FAILED)
 		target_warn(t, p, counter, "answers %s", rcode_text(rcode));
 	/* What clients ask is counted, not what we ask for ourselves. */
@@ -238,7 +238,7 @@ ignore(struct target *t, struct pending *p)
 	target_warn(t, p, a->cause, "%s", rcode_text(a->rcode));
 	/* Knot does not sign its response for a zone that it does not serve. A
 	 * datagram could be forged, so it is confirmed over TCP. */
-	if (p->req->targets != 0 && a->cause == TSTAT_IGN_UNSIGNED &&
+	if (p->req->targets != 0 && a->cause == TSTAT_UNSIGNED &&
 	    a->rcode == not_served && a->error == TSIG_ERROR_NONE &&
 	    (p->proto == PROTO_TCP || t->target->transport == TRANSPORT_UDP)) {
 		target_count(t, a->cause);
@@ -250,11 +250,11 @@ ignore(struct target *t, struct pending *p)
 		finish(t, p,
 		    (struct outcome){.class = OUTCOME_REFUSED,
 			.rcode = (uint8_t)not_served,
-			.cause = TSTAT_IGN_UNSIGNED},
+			.cause = TSTAT_UNSIGNED},
 		    0);
 		return;
 	}
-	if (p->proto == PROTO_TCP && a->cause != TSTAT_IGN_MALFORMED)
+	if (p->proto == PROTO_TCP && a->cause != TSTAT_MALFORMED)
 		target_request_fail(t, p, a->cause);
 	else
 		target_count(t, a->cause);
@@ -268,7 +268,7 @@ ask_by_tcp(struct target *t, struct pending *p)
 	    p->received.is_verified ? "it may have been applied already"
 				    : "unsigned");
 	if (p->proto == PROTO_TCP) {
-		target_request_fail(t, p, TSTAT_FAIL_TRUNCATED);
+		target_request_fail(t, p, TSTAT_TRUNCATED_TCP);
 		return;
 	}
 	target_count(t, TSTAT_TRUNCATED);
@@ -297,13 +297,13 @@ finish(
 {
 	struct target_result r = {p->slot, o, p->received, response_len, false};
 
-	r.is_unreachable = o.cause == TSTAT_FAIL_CONNECT ||
-			   o.cause == TSTAT_FAIL_ICMP ||
-			   (o.cause == TSTAT_FAIL_TIMEOUT && !p->is_cancelled &&
+	r.is_unreachable = o.cause == TSTAT_CONNECT_FAILED ||
+			   o.cause == TSTAT_UNREACHABLE ||
+			   (o.cause == TSTAT_TIMEOUT && !p->is_cancelled &&
 			       t->now_us - t->last_seen_us >= t->timeout_us);
 	/* A proxy without a backend accepts each connection and closes it. */
-	r.is_unreachable |= o.cause == TSTAT_FAIL_CLOSED &&
-			    p->req->targets == 0 && !t->tcp.has_responded;
+	r.is_unreachable |= o.cause == TSTAT_CLOSED && p->req->targets == 0 &&
+			    !t->tcp.has_responded;
 
 	if (p->received.kind != FORWARD_NO_RESPONSE)
 		window_add_sample(&t->window, t->now_us - p->sent_us);

@@ -125,7 +125,7 @@ static void
 drop_unsent(struct update *u, uint32_t targets)
 {
 	const struct outcome dropped = {
-	    .class = OUTCOME_FAILED, .cause = TSTAT_FAIL_BUSY};
+	    .class = OUTCOME_FAILED, .cause = TSTAT_OVERLOADED};
 	size_t t;
 
 	TARGETS_FOREACH (t, u->unsent & targets)
@@ -240,7 +240,7 @@ add_names(struct updater *up, struct update *u)
 		rr_read(&r, &rr);
 		e = order_join(&up->order, u, &rr.owner, &u->names);
 		if (e == NULL)
-			return STAT_DROP_BUSY;
+			return STAT_INFLIGHT_LIMIT;
 		if (u->zone == NULL)
 			continue;
 		i = (size_t)(e - up->order.entries);
@@ -248,7 +248,7 @@ add_names(struct updater *up, struct update *u)
 			u->nnames++;
 			if (!txn_add_name(&u->txn, &up->names[i], &rr.owner,
 				&up->stamps[i * up->setup.conf->ntargets]))
-				return STAT_DROP_CRYPTO;
+				return STAT_CRYPTO_ERROR;
 		}
 		txn_add_record(&u->txn, &up->names[i], section, &rr);
 	}
@@ -320,7 +320,7 @@ submit_request(struct updater *up, struct update *u, size_t t)
 {
 	static const struct outcome too_large = {.class = OUTCOME_REFUSED,
 	    .rcode = RCODE_REFUSED,
-	    .cause = TSTAT_FAIL_SIZE};
+	    .cause = TSTAT_TOO_LARGE};
 	struct subrequest *r = up->free[t];
 	size_t i = (size_t)(r - up->requests);
 	struct message *m = u->zone != NULL ? &up->messages[i] : NULL;
@@ -461,7 +461,7 @@ start_write(struct updater *up, struct update *u)
 	if (u->attempts++ == ATTEMPTS_MAX)
 		reject(up, u, STAT_SYNC_CONTENTION, RCODE_SERVFAIL);
 	else if (!txn_choose_version(x, wall_ms(), arc4random()))
-		reject(up, u, STAT_SYNC_TYPES, RCODE_REFUSED);
+		reject(up, u, STAT_SYNC_TYPE_LIMIT, RCODE_REFUSED);
 	else if (counts[MSG_PREREQ] > 0 && counts[MSG_UPDATE] > 0 &&
 		 targets_count(x->holders) > 1 &&
 		 !sync_is_verified(u->zone, x->holders))

@@ -85,12 +85,12 @@ check(const uint8_t *data, size_t len, const struct forward_response *a)
 	FUZZ_CHECK(a->kind != FORWARD_TRUNCATED || has_tc);
 	if (is_ours && !is_timely(&t))
 		FUZZ_CHECK(
-		    a->kind == FORWARD_FAILED && a->cause == TSTAT_FAIL_TIME);
-	if (a->cause == TSTAT_FAIL_BADTIME)
+		    a->kind == FORWARD_FAILED && a->cause == TSTAT_CLOCK_SKEW);
+	if (a->cause == TSTAT_BADTIME)
 		FUZZ_CHECK(is_good && t.error == 18 && t.other_len == 6);
 	if (a->kind == FORWARD_IGNORED)
-		FUZZ_CHECK(
-		    a->cause >= TSTAT_IGN_SHORT && a->cause <= TSTAT_IGN_ERROR);
+		FUZZ_CHECK(a->cause >= TSTAT_SHORT_RESPONSE &&
+			   a->cause <= TSTAT_INVALID_TSIG_ERROR);
 }
 
 /* Were it the answer to a question, a client would get it, whole or cut. */

@@ -79,7 +79,7 @@ check_answer(const struct forward_context *e, const struct fuzz_key *key)
 	FUZZ_CHECK(a.kind == FORWARD_VALID && a.rcode == RCODE_YXDOMAIN);
 	data[3] ^= 1;
 	forward_check_response(e, data, len, &a);
-	FUZZ_CHECK(a.kind == FORWARD_IGNORED && a.cause == TSTAT_IGN_MAC);
+	FUZZ_CHECK(a.kind == FORWARD_IGNORED && a.cause == TSTAT_WRONG_MAC);
 	free(data);
 	free(body);
 }

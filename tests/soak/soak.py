@@ -18,6 +18,7 @@ accounted for. Needs root, to see into the processes. In FOLDER:
 soak-faults.log has every fault, soak-samples.log what was seen of processes,
 and soak-daemon.log the daemon's lines."""
 import argparse
+import collections
 import contextlib
 import os
 import pathlib
@@ -54,9 +55,9 @@ PAUSE_S = 12
 # A leak would make more of them in half an hour; chance makes fewer.
 KIB_PARENT, KIB_WORKER, DESCRIPTORS = 128, 512, 8
 ENOUGH = 8  # looks at a worker
-DROPS = ("unanswered", "replay_ignored", "replay_dropped", "drop_short",
-         "drop_response", "drop_source", "drop_busy", "drop_penalty",
-         "drop_stale", "drop_disabled", "drop_crypto")
+DROPS = ("no_response", "duplicate", "replay_detected", "short_message",
+         "not_request", "invalid_source", "inflight_limit", "blocked",
+         "stale_request", "targets_disabled", "crypto_error")
 PROVOKED = [r"was killed by signal 9$", r"ddns-mux\.conf:",
             r"not reloaded: "]
 
@@ -243,10 +244,9 @@ class Soak:
     # Accounts
 
     def _stats(self):
-        """What all clients and targets have in common."""
-        return {name: int(value) for name, value in re.findall(
-            r"^ddns_mux_(\w+?)(?:_total)? (\d+)$",
-            self.daemon.ctl("stats", "--prometheus"), re.M)}
+        """The client-side counters; those that are not listed are 0."""
+        return collections.Counter({name: int(n) for name, n in re.findall(
+            r"^(\w+) +(\d+)$", self.daemon.ctl("stats"), re.M)})
 
     def _settle(self):
         """The counts once they have stopped to change."""
@@ -316,7 +316,7 @@ class Soak:
     def _missing(self, total):
         """Messages that came and have no fate; datagrams that never came."""
         return (total["received_udp"] + total["received_tcp"]
-                - total["answered"] - sum(total[name] for name in DROPS),
+                - total["responses"] - sum(total[name] for name in DROPS),
                 self.load.sent_udp - total["received_udp"]
                 - kernel_drops(self.daemon.udp[1]))
 

@@ -78,7 +78,7 @@ def test_stats_prints_counters(controlled):
 
     def accepted():
         text = daemon.ctl("stats", "--prometheus")
-        return "ddns_mux_accepted_total 1\n" in text
+        return 'ddns_mux_accepted_total{type="update"} 1\n' in text
     wait_for(accepted, "the update is not counted")
     lines = [line.split() for line in daemon.ctl("stats").splitlines()]
     assert ["accepted", "1"] in lines
@@ -170,8 +170,8 @@ def test_missed_update_shows_and_survives_a_reload(synced, pair):
 def test_each_idle_shard_detects_an_outage(start):
     daemon = start([fake.closed("one")], control_socket=True, workers=3,
                    sync_zones=[f"z{n}.test" for n in range(20)])
-    wait_for(lambda: 'workers_down{target="one"} 3\n' in daemon.ctl(
-        "stats", "--prometheus"), "a worker is not polled")
+    wait_for(lambda: re.search(r"workers_down +3\n", daemon.ctl("stats")),
+             "a worker is not polled")
 
 
 def test_client_error_leaves_targets_up(synced, pair):

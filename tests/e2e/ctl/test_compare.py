@@ -279,13 +279,13 @@ def test_result_of_a_full_comparison_is_recorded(stack, start):
             for name, records in (("t1", [host(1)]), ("t2", []))]
     daemon = start([{**t, "zones": ZONE} for t in pair], control_socket=True)
     muxctl(daemon.file, "compare", ZONE, status=1)
-    assert "compared_timestamp_seconds 0\n" in daemon.ctl(
+    assert "compare_timestamp_seconds 0\n" in daemon.ctl(
         "--prometheus", "stats")
     muxctl(daemon.file, "compare", status=1)
     daemon.wait_log("warning: zones compared: different: see")
     assert "s ago: DIFFERENT: see" in daemon.ctl(status=1).replace(
         "second ", "seconds ")
-    assert "ddns_mux_compared_result 1\n" in daemon.ctl(
+    assert "ddns_mux_compare_result 1\n" in daemon.ctl(
         "--prometheus", "stats")
     daemon.ctl("compared", "equal")
     daemon.wait_log("notice: zones compared: equal on all targets")

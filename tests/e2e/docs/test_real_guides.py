@@ -538,4 +538,4 @@ def test_metrics_reach_prometheus(site):
         site.kea.stop(name)
 
 
-SCRAPED = 'ddns_mux_accepted_total{instance="192.0.2.10:9100"}'
+SCRAPED = 'ddns_mux_accepted_total{type="update",instance="192.0.2.10:9100"}'

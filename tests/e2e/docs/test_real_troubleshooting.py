@@ -73,7 +73,7 @@ def target_setting(old, text):
 REJECTED = [
     (lambda old: old.replace('zones = [ "example.org"',
                              'zones = [ "example.net"'),
-     5, "not for this zone"),
+     5, "zone not allowed"),
     (lambda old: target_setting(re.sub("sync_zones.*", "", old),
                                 'zones = "example.net"'),
      9, "no target"),

@@ -35,14 +35,14 @@ FLOODER, INNOCENT = "127.0.0.66", "127.0.0.1"
 SLACK_KB = 2048
 TRY_S = 0.5  # until a client asks again
 # Of the counters, those that say what became of one message.
-FATES = ("accepted drop_short drop_response drop_source drop_busy drop_stale "
-         "drop_crypto bad_opcode bad_form bad_truncated bad_edns bad_source "
-         "no_tsig "
-         "bad_key bad_sig bad_time bad_trunc bad_zone not_allowed "
-         "bad_name bad_type replay_forgotten "
-         "soa_prerequisite replay_answered replay_ignored replay_dropped "
-         "out_of_zone questions not_served no_answer drop_question "
-         "bad_question").split()
+FATES = ("accepted short_message not_request invalid_source "
+         "inflight_limit stale_request crypto_error bad_opcode "
+         "malformed tc_bit_set bad_edns source_denied no_tsig bad_key "
+         "bad_sig bad_time bad_trunc unknown_zone zone_denied "
+         "name_denied type_denied outside_replay_window "
+         "soa_prerequisite retransmission duplicate replay_detected "
+         "out_of_zone queries not_served query_failed query_limit "
+         "bad_qtype").split()
 
 
 def memory_kb(daemon):
@@ -88,14 +88,14 @@ def junk():
     by_pointer = sign(message(zone=zone, additional=[wire.opt(4096)]),
                       wire.Key(zone, b"k" * 32), owner=b"\xc0\x0c",
                       algorithm=b"\xc0\x0c", mac=lambda m: b"")
-    return [("drop_short", b""), ("drop_short", bytes(11)),
-            ("drop_response", golden(flags=0xa800)),
+    return [("short_message", b""), ("short_message", bytes(11)),
+            ("not_request", golden(flags=0xa800)),
             ("no_tsig", golden()),
             ("no_tsig", golden(additional=[wire.opt(65535)])),
             ("bad_opcode", golden(flags=0x1000)),
-            ("bad_form", golden()[:-1]),
-            ("bad_form", golden(counts=[65535] * 4)),
-            ("bad_form", b"\x28" * 500),
+            ("malformed", golden()[:-1]),
+            ("malformed", golden(counts=[65535] * 4)),
+            ("malformed", b"\x28" * 500),
             ("bad_key", sign(golden(), unknown)),
             ("bad_key", by_pointer),
             ("bad_sig", sign(golden(), mac=lambda m: bytes(32)))]
@@ -140,8 +140,8 @@ def test_garbage_flood_is_rate_limited(start, targets):
     found = wait_for_counters(daemon, lambda c: c["accepted"] > 40
                               and is_balanced(c))
     assert all(found[name] for name, _ in kinds_of_junk)
-    assert found["refusals_unsaid"] > 0
-    daemon.wait_log(rf"warning: client {FLOODER}:\d+/udp.*not answered")
+    assert found["rate_limited"] > 0
+    daemon.wait_log(rf"warning: client {FLOODER}:\d+/udp.*rate_limit exceeded")
     assert_few_lines(daemon, seconds)
 
 
@@ -175,8 +175,8 @@ def test_bad_mac_flood_does_not_lock_out_its_source(start, targets):
     found = wait_for_counters(daemon, lambda c: c["accepted"] >= 60
                               and is_balanced(c))
     assert found["bad_sig"] > BURST
-    assert found["answered"] - found["accepted"] < found["bad_sig"]
-    assert found["refusals_unsaid"] > 0
+    assert found["responses"] - found["accepted"] < found["bad_sig"]
+    assert found["rate_limited"] > 0
     assert_few_lines(daemon, seconds)
 
 
@@ -207,8 +207,8 @@ def test_excessive_fragmentation_closes_the_connection(start, targets):
     daemon = start(targets("one"))
     with daemon.tcp_client() as client:
         assert drip(client, b"\xff\xff" + bytes(20000)) < 20000
-    wait_for_counters(daemon, lambda c: c["tcp_reads"] == 1)
-    daemon.wait_log("warning: client .*too many small pieces")
+    wait_for_counters(daemon, lambda c: c["tcp_read_limit"] == 1)
+    daemon.wait_log("warning: client .*too many small segments")
     with daemon.tcp_client() as client:
         request = update()
         framed = struct.pack(">H", len(request)) + request
@@ -235,9 +235,9 @@ def test_slow_senders_time_out(start, targets):
             slow[-1].raw(first)
         assert_served(daemon)
         assert all(client.is_closed(CLOSING_S) for client in slow)
-    wait_for_counters(daemon, lambda c: c["tcp_timeout"] == 6
-                      and c["tcp_idle"] == 3)
-    daemon.wait_log("warning: client .*no whole message in time")
+    wait_for_counters(daemon, lambda c: c["tcp_read_timeout"] == 6
+                      and c["tcp_idle_timeout"] == 3)
+    daemon.wait_log("warning: client .*read timeout")
 
 
 def flood_of_connections(daemon, stack, sources, each, first=b""):
@@ -258,9 +258,9 @@ def test_connection_flood_evicts_idle_connections(start, targets):
             assert_served(daemon)
             for pid in daemon.workers():
                 assert len(os.listdir(f"/proc/{pid}/fd")) < 20 + 40
-        wait_for_counters(daemon, lambda c: c["tcp_gave_way"] > 0
-                          and c["tcp_refused"] >= 9 * 25)
-    daemon.wait_log("warning: client .*one was closed that was idle")
+        wait_for_counters(daemon, lambda c: c["tcp_evicted"] > 0
+                          and c["tcp_limit"] >= 9 * 25)
+    daemon.wait_log("warning: client .*connection evicted")
     daemon.wait_log("warning: client .*too many TCP connections")
 
 
@@ -273,7 +273,7 @@ def test_busy_connections_do_not_block_signed_clients(start, targets):
             ask_until(client)
         with daemon.tcp_client(source="127.0.0.99") as client:
             ask_until(client)
-        wait_for_counters(daemon, lambda c: c["tcp_timeout"] >= 19)
+        wait_for_counters(daemon, lambda c: c["tcp_read_timeout"] >= 19)
 
 
 def write_until_closed(client, octets, limit=2 * TIMEOUT_S):
@@ -301,8 +301,8 @@ def test_unread_responses_are_bounded(start, targets):
             with daemon.tcp_client(receive_buffer=2048) as client:
                 write_until_closed(client, framed)
         assert_served(daemon)
-    wait_for_counters(daemon, lambda c: c["tcp_unread"] == TIMES)
-    daemon.wait_log("warning: client .*reads none of its answers")
+    wait_for_counters(daemon, lambda c: c["tcp_write_timeout"] == TIMES)
+    daemon.wait_log("warning: client .*write timeout")
 
 
 def test_deep_pipeline_uses_constant_memory(start, targets):
@@ -419,9 +419,9 @@ def test_retry_storm_is_absorbed(start, servers):
     assert rounds > 1, "the limits did not hold"
     assert {line.split()[0] for line in held(made)} == names
     found = wait_for_counters(daemon, lambda c: is_balanced(c) and c[
-        "accepted"] == c["answered"] + c["unanswered"] and c[
-            "answered"] >= len(names))
-    assert found["drop_busy"] + found["unanswered"] > 0
+        "accepted"] == c["responses"] + c["no_response"] and c[
+            "responses"] >= len(names))
+    assert found["inflight_limit"] + found["no_response"] > 0
 
 
 def storm(daemon, names):
@@ -524,7 +524,7 @@ def test_forwarding_loop_terminates(start, targets, stack):
     relay.reset(lambda r: out.sendto(r.data, second.udp))
     with first.udp_client() as client:
         client.send(update())
-        wait_for_counters(first, lambda c: c["unanswered"] >= 2)
+        wait_for_counters(first, lambda c: c["no_response"] >= 2)
         assert len(relay.received) <= 2
         relay.own_default = willing
         relay.reset()

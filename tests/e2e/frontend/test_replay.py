@@ -73,7 +73,7 @@ def test_replay_from_another_source_is_not_forwarded(start, targets, workers):
     with daemon.tcp_client() as other:
         assert other.exchange_now(request) is None
     assert len(one.received) == 1
-    daemon.wait_log("warning: client .*same octets as before")
+    daemon.wait_log("warning: client .*possible replay")
 
 
 def test_replay_cache_survives_a_worker_crash(start, targets):

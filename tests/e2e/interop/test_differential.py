@@ -205,7 +205,7 @@ def test_mac_verification_agrees_with_other_libraries(world):
             continue
         seen[verdict.cause] += 1
     assert seen.keys() > {ACCEPTED, "bad_sig", "bad_time", "bad_trunc",
-                          "bad_form", "bad_zone", "out_of_zone"}, seen
+                          "malformed", "unknown_zone", "out_of_zone"}, seen
 
 
 def same_records(copy, data):

@@ -347,7 +347,7 @@ def test_secrets_are_not_in_the_log(stack):
         client.exchange_now(sign(golden(), time=1700000000))
         one.reset(fake.custom_reply(mac=lambda m: bytes(32)))
         client.send(update())
-        daemon.wait_log("wrong MAC in the answer")
+        daemon.wait_log("response ignored .MAC verification failed")
     daemon.stop()
     text = "\n".join(daemon.log.lines)
     for secret in (wire.GOLDEN_KEY.secret, one.key.secret):

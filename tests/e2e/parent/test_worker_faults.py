@@ -152,8 +152,7 @@ def test_source_that_crashes_workers_is_blocked(start, targets, shim, tmp_path):
                             "udp again: that host is ignored for 90 s",
                             start=mark)
             assert serve_some(daemon.udp, 60) >= 30
-            daemon.wait_log("workers crashed at messages of this host: "
-                            "dropped for a while", start=mark)
+            daemon.wait_log("dropped .source temporarily blocked", start=mark)
             # One for each worker, and what it had heard by then.
             assert crashes(daemon, mark) <= 4
             shim.mono_s += 91
@@ -164,8 +163,8 @@ def test_source_that_crashes_workers_is_blocked(start, targets, shim, tmp_path):
     daemon.stop()
     # No key is to blame for what was dropped, whoever was heard before.
     counters = stats.read().plain(key=KEY)
-    assert stats.get("drop_penalty_total") > 0
-    assert counters["key_accepted"] > 0 and "key_refused" not in counters
+    assert stats.get("dropped_total", reason="blocked") > 0
+    assert counters["noerror"] > 0 and "rejected" not in counters
 
 
 def test_unrelated_crash_blocks_no_client(start, targets, shim):
@@ -287,4 +286,4 @@ def test_resumed_worker_discards_stale_updates(start, targets,
     assert 0 < answered < SOURCES
     assert len(one.received) == answered + SOURCES
     wait_for_counters(
-        daemon, lambda c: c["drop_stale"] == SOURCES - answered)
+        daemon, lambda c: c["stale_request"] == SOURCES - answered)

@@ -171,4 +171,4 @@ def test_forged_icmp_error_only_triggers_a_probe(start, targets):
     assert "good" in daemon.ctl("probe", "one", wire.ZONE)
     first, second, *_ = [r.body for r in one.own if not r.is_poll]
     assert first == second
-    daemon.wait_log("target one .*refused or unreachable")
+    daemon.wait_log("target one .*target unreachable")

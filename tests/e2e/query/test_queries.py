@@ -68,7 +68,7 @@ def test_query_fails_if_no_target_is_left(start, targets, all_say, want):
         check(client.exchange(request), request,
               BARE(want, opt=want != REFUSED))
     if want == SERVFAIL:
-        daemon.wait_log("a question that no target answers: SERVFAIL")
+        daemon.wait_log("SERVFAIL .no valid response to the query")
 
 
 def test_stale_target_is_not_queried(synced, pair):
@@ -113,7 +113,7 @@ def test_queries_cannot_starve_updates(start, targets):
         gate.open(GOOD)
         for _ in range(SLOTS):
             assert client.receive()[3] == NXDOMAIN
-        daemon.wait_log("too many questions at the same time")
+        daemon.wait_log("too many concurrent queries")
 
 
 def test_unsigned_queries_cannot_starve_signed_ones(start, targets):
@@ -125,7 +125,7 @@ def test_unsigned_queries_cannot_starve_signed_ones(start, targets):
         for _ in range(SLOTS):
             stranger.send(asked())
         gate.wait(IN_FLIGHT // 2)
-        daemon.wait_log("too many questions at the same time")
+        daemon.wait_log("too many concurrent queries")
         one.own_default = GOOD
         request = sign(asked())
         check(client.exchange(request), request, SIGNED(NXDOMAIN))
@@ -193,7 +193,7 @@ def test_queries_are_rate_limited_per_source(start, targets):
             while client.receive()[:2] != request[:2]:
                 pass
         check(other.exchange(request := asked()), request, BARE(NXDOMAIN))
-        daemon.wait_log("more datagrams without a valid TSIG")
+        daemon.wait_log("rate_limit exceeded")
 
 
 @pytest.mark.parametrize("setting,near,far", [

@@ -270,6 +270,6 @@ def test_one_key_cannot_exhaust_slots(start, stack):
         exchange(GOLDEN_KEY)
     half = CARRIERS // 2
     wait_for_counters(
-        daemon, lambda c: c["transfers"] == c["drop_transfer"] == half)
+        daemon, lambda c: c["transfers"] == c["transfer_limit"] == half)
     exchange(other)
     wait_for_counters(daemon, lambda c: c["transfers"] == half + 1)

@@ -48,15 +48,18 @@ def samples(daemon):
 
 
 def value(found, name):
-    """Of all series of that name together."""
+    """Sum of the series that have this family name or label value."""
     return sum(float(v) for series, v in found.items()
-               if series.startswith(f"ddns_mux_{name}{{"))
+               if series.startswith(f"ddns_mux_{name}{{")
+               or f'="{name}"' in series)
 
 
-def counted(daemon, **least):
-    """The samples, once workers have told so much."""
+def counted(daemon, max_up=float("inf"), **least):
+    """Waits for these minimum values, with at most max_up targets up."""
     def look():
         found = samples(daemon)
+        if value(found, "target_up") > max_up:
+            return None
         return found if all(value(found, name) >= n
                             for name, n in least.items()) else None
     return wait_for(look, f"counters: {least}")
@@ -74,7 +77,7 @@ def send(daemon, count, kind="add"):
 
 def late_answers(found):
     """Of targets, by the series that counts those of 0.2 s and less."""
-    name = "ddns_mux_target_answer_duration_seconds"
+    name = "ddns_mux_target_request_duration_seconds"
     return {series: float(found[series.replace("_bucket", "_count").replace(
         ',le="0.2"', "")]) - float(n) for series, n in found.items()
         if series.startswith(f"{name}_bucket") and ',le="0.2"' in series}
@@ -116,10 +119,9 @@ def go_wrong(daemon, made):
         client.send(sign(golden(), STRANGER))
     daemon.file.write_text(daemon.file.read_text() + "nonsense = 1;\n")
     daemon.process.send_signal(signal.SIGHUP)
-    return counted(daemon, unanswered_total=1, diverged_total=11,
-                   drop_busy_total=1, worker_restarts_total=1,
-                   target_workers_down=1, bad_key_total=1,
-                   target_refusing=1, target_badtime_total=1)
+    return counted(daemon, no_response=1, rcode_mismatch=11, inflight_limit=1,
+                   worker_restarts_total=1, bad_key=1, refusing=1, badtime=1,
+                   max_up=len(made) - 1)
 
 
 def steps(before, after_traffic, wrong):
@@ -157,9 +159,9 @@ def evaluate(directory, *tests):
 def test_each_alert_fires(start, targets, tmp_path):
     made = targets("good", *FAULTS)
     daemon = start(groups(made), **SETTINGS)
-    before = samples(daemon)
+    before = counted(daemon, target_up=len(made))
     in_threes(daemon, 30)
-    healthy = counted(daemon, answered_total=90)
+    healthy = counted(daemon, responses_total=90)
     late = late_answers(healthy)
     assert len(late) == len(made)
     healthy, wrong = without(late, healthy), without(
@@ -172,10 +174,10 @@ def test_each_alert_fires(start, targets, tmp_path):
         tmp_path,
         ([*steps(before, healthy, wrong), written],
          [fires(9, ()), fires(15, ()), fires(74, ()),
-          fires(83, ALERTS - {"DdnsMuxSilent", BEHIND, CONFLICT})]),
+          fires(83, ALERTS - {"DdnsMuxDown", BEHIND, CONFLICT})]),
         ([*steps(before, healthy, healthy), left],
-         [fires(80, ()), fires(89, {"DdnsMuxSilent"})]),
-        ([ended], [fires(69, ()), fires(90, {"DdnsMuxSilent"})]))
+         [fires(80, ()), fires(89, {"DdnsMuxDown"})]),
+        ([ended], [fires(69, ()), fires(90, {"DdnsMuxDown"})]))
 
 
 def test_zone_alerts_fire(synced, pair, tmp_path):
@@ -184,7 +186,7 @@ def test_zone_alerts_fire(synced, pair, tmp_path):
     send_update(pair[0].address[1], pair[0].key, ["add a 60 TXT x"],
                 kea_updates.FORWARD)
     daemon.ctl("verify")
-    wrong = counted(daemon, zone_conflicts=2)
+    wrong = counted(daemon, conflict=2)
     evaluate(tmp_path, (steps(healthy, healthy, wrong), [
         fires(74, ()), fires(83, {CONFLICT}), fires(89, {CONFLICT, BEHIND})]))
 
@@ -192,6 +194,21 @@ def test_zone_alerts_fire(synced, pair, tmp_path):
 def test_rules_and_dashboard_use_existing_metrics(synced, pair):
     used = re.findall(r"ddns_mux_\w+", RULES.read_text() + str(DASHBOARD))
     assert set(used) <= {s.partition("{")[0] for s in samples(synced(pair))}
+
+
+def test_disabled_target_raises_no_alert(start, targets, tmp_path):
+    daemon = start(groups(targets("one", "two")), **SETTINGS)
+    before = counted(daemon, target_up=2)
+    daemon.ctl("disable", "two")
+    after_disable = counted(daemon, disabled=1, max_up=1)
+    evaluate(tmp_path, (steps(before, before, after_disable), [fires(89, ())]))
+
+
+def test_guide_lists_every_family(synced, pair):
+    text = synced(pair).ctl("--prometheus", "stats")
+    listed = pathlib.Path(ROOT, "doc", "MONITORING").read_text()
+    for family in re.findall(r"# TYPE ddns_mux_(\w+)", text):
+        assert re.search(rf"^  {family}\b", listed, re.M), family
 
 
 # The dashboard: what its panels ask is tried by test_real_guides.py

@@ -43,7 +43,7 @@ class Stats:
             assert family.documentation and family.type != "unknown"
             assert "(null)" not in family.documentation, family.name
             families[family.name] = family
-        assert "ddns_mux_key_refused" in families, "cut off"
+        assert "ddns_mux_key_requests" in families, "cut off"
         self.values = {
             (s.name.removeprefix("ddns_mux_"), *sorted(s.labels.items())):
             s.value for family in families.values() for s in family.samples}
@@ -53,16 +53,25 @@ class Stats:
         return self.values[name, *sorted(labels.items())]
 
     def plain(self, **labels):
-        """All counters with exactly these labels, but for zeros, and for what
-        is sent to targets: they are asked without a client, too."""
-        wanted = tuple(sorted(labels.items()))
-        return {name.removesuffix("_total"): int(value)
-                for (name, *found), value in self.values.items()
-                if name.endswith("_total") and value
-                and not name.startswith("target_sent_")
-                and tuple(found) == wanted}
+        """Non-zero counters of a key, of a target or (without labels) of the
+        client side, by their names in the log. Omits the requests sent to
+        targets, which include health checks."""
+        counters = {}
+        for (name, *pairs), value in self.values.items():
+            rest = dict(pairs)
+            scope = {k: rest.pop(k) for k in ("key", "target") if k in rest}
+            if (not name.endswith("_total") or not value or scope != labels
+                    or name.startswith(("target_requests", "target_resp"))):
+                continue
+            label = next(iter(rest.values()), name)
+            name = {"requests_total": f"received_{label}",
+                    "tcp_events_total": f"tcp_{label}",
+                    "responses_total": "responses"}.get(
+                        name, "accepted" if label == "update" else label)
+            counters[name] = counters.get(name, 0) + int(value)
+        return counters
 
-    def rcodes(self, name="answers_total", **labels):
+    def rcodes(self, name="responses_total", **labels):
         return {dict(found)["rcode"]: int(value)
                 for (which, *found), value in self.values.items()
                 if which == name and value
@@ -106,17 +115,18 @@ def seen(octets):
     return lambda: octets
 
 
+PENDING = "target_pending_requests"
 UNKNOWN = wire.Key("nokey.example.", b"x" * 32)
 REFUSALS = [
-    ("drop_short", seen(b"short"), None, None),
-    ("drop_response", lambda: golden(flags=0xa800), None, None),
+    ("short_message", seen(b"short"), None, None),
+    ("not_request", lambda: golden(flags=0xa800), None, None),
     ("bad_opcode", lambda: sign(golden(flags=0x1000)), "NOTIMP", GOLDEN_KEY),
-    ("bad_form", lambda: golden()[:-1], "FORMERR", None),
-    ("bad_truncated", lambda: sign(golden(flags=0x2a00)), "FORMERR",
+    ("malformed", lambda: golden()[:-1], "FORMERR", None),
+    ("tc_bit_set", lambda: sign(golden(flags=0x2a00)), "FORMERR",
      GOLDEN_KEY),
     ("bad_edns", lambda: sign(golden(additional=[opt(version=1)])),
      "BADVERS", GOLDEN_KEY),
-    ("bad_source", lambda: sign(golden(), cases.NEAR_KEY), "REFUSED",
+    ("source_denied", lambda: sign(golden(), cases.NEAR_KEY), "REFUSED",
      cases.NEAR_KEY),
     ("no_tsig", golden, "REFUSED", None),
     ("bad_key", lambda: sign(golden(), UNKNOWN), "NOTAUTH", None),
@@ -125,17 +135,17 @@ REFUSALS = [
     ("bad_time", lambda: sign(golden(), time=int(time.time()) - 999),
      "NOTAUTH", GOLDEN_KEY),
     ("bad_trunc", lambda: sign(golden(), length=16), "NOTAUTH", GOLDEN_KEY),
-    ("bad_zone", lambda: sign(golden(zone="nowhere.test")), "NOTAUTH",
+    ("unknown_zone", lambda: sign(golden(zone="nowhere.test")), "NOTAUTH",
      GOLDEN_KEY),
-    ("not_allowed", lambda: sign(golden(), cases.OTHER_KEY), "REFUSED",
+    ("zone_denied", lambda: sign(golden(), cases.OTHER_KEY), "REFUSED",
      cases.OTHER_KEY),
-    ("bad_type", lambda: sign(golden(updates=[wire.rr(wire.ZONE, 65402)])),
+    ("type_denied", lambda: sign(golden(updates=[wire.rr(wire.ZONE, 65402)])),
      "REFUSED", GOLDEN_KEY),
     ("out_of_zone", lambda: sign(golden(updates=[address("h.other.test")])),
      "NOTZONE", GOLDEN_KEY),
 ]
-KEY_CAUSES = {"bad_type": "not_allowed"}
-OF_KEYS = {"bad_source", "bad_sig", "bad_time", "bad_trunc", "not_allowed"}
+KEY_CAUSES = {"type_denied": "acl_denied", "zone_denied": "acl_denied"}
+OF_KEYS = {"source_denied", "bad_sig", "bad_time", "bad_trunc", "acl_denied"}
 
 
 def add(table, name, count):
@@ -156,8 +166,7 @@ def test_rejections_are_counted_by_reason(stats):
             of_key = KEY_CAUSES.get(cause, cause)
             if key:
                 add(by_key.setdefault(key.name, {}),
-                    "key_" + (of_key if of_key in OF_KEYS else "refused"),
-                    count)
+                    of_key if of_key in OF_KEYS else "rejected", count)
         answers = len(one.pending())
         add(total, "bad_opcode", 1)  # the probe in it
         add(by_rcode, "NOTIMP", 1)
@@ -165,12 +174,12 @@ def test_rejections_are_counted_by_reason(stats):
         received = sum(total.values())
         stats.stop(world.mux)
         assert stats.plain() == {**total, "received_udp": received,
-                                 "answered": answers + 1}
+                                 "responses": answers + 1}
         assert stats.rcodes() == by_rcode
         for name, want in by_key.items():
             assert stats.plain(key=name) == want
         assert stats.plain(key=cases.ZONE_KEY.name) == {}
-        assert histogram_is_sound(stats, "answer_duration_seconds") == 0
+        assert histogram_is_sound(stats, "update_duration_seconds") == 0
 
 
 def test_tcp_connections_are_counted(start, targets, stats):
@@ -185,11 +194,11 @@ def test_tcp_connections_are_counted(start, targets, stats):
         assert client.is_closed()
     stats.stop(daemon)
     assert stats.plain() == dict(
-        received_tcp=2, tcp_accepted=1, tcp_refused=1, tcp_bad_frame=1,
-        drop_short=1, accepted=1, answered=1)
-    assert stats.plain(target="one") == dict(
-        target_tcp_connects=1, target_applied=1)
-    assert stats.get("target_sent_tcp_total", target="one") >= 1
+        received_tcp=2, tcp_accepted=1, tcp_limit=1, tcp_bad_length=1,
+        short_message=1, accepted=1, responses=1)
+    assert stats.plain(target="one") == {}
+    assert daemon.log.find("of target one: .* tcp_connects=1 applied=1 NOERR")
+    assert stats.get("target_requests_total", protocol="tcp", target="one") >= 1
 
 
 # Answers
@@ -215,20 +224,20 @@ def test_responses_are_counted_by_rcode(start, targets, stats):
         for _ in range(3):
             assert exchange(client, "nx", IN_USE)
     stats.stop(daemon)
-    assert stats.plain() == dict(received_udp=8, accepted=8, answered=8)
+    assert stats.plain() == dict(received_udp=8, accepted=8, responses=8)
     wanted = dict(NOERROR=3, REFUSED=2, NXDOMAIN=3)
     assert stats.rcodes() == wanted
-    assert histogram_is_sound(stats, "answer_duration_seconds") == 8
+    assert histogram_is_sound(stats, "update_duration_seconds") == 8
     assert stats.plain(key=KEY) == dict(
-        key_accepted=8, key_answer_noerror=3, key_answer_prerequisite=3,
-        key_answer_other=2)
+        noerror=3, prereq_failed=3,
+        other_rcode=2)
     for label in ("one", "two"):
-        assert stats.rcodes("target_answers_total", target=label) == wanted
+        assert stats.rcodes("target_responses_total", target=label) == wanted
         assert histogram_is_sound(
-            stats, "target_answer_duration_seconds", target=label) == 8
-        assert stats.plain(target=label) == dict(
-            target_tcp_connects=1, target_applied=3, target_prerequisite=3,
-            target_refused=2)
+            stats, "target_request_duration_seconds", target=label) == 8
+        assert stats.plain(target=label) == dict(refused=2)
+        assert daemon.log.find(f"of target {label}: .* tcp_connects=1 "
+                               "applied=3 prereq_failed=3 refused=2 ")
 
 
 def test_mismatched_and_missing_responses_are_counted(start, targets, stats):
@@ -244,16 +253,16 @@ def test_mismatched_and_missing_responses_are_counted(start, targets, stats):
         assert exchange(client, "yx", IN_USE)
         client.send(update("odd"))
         client.send(update("lost"))
-        daemon.wait_log("answer=none .*two=no_verdict")
+        daemon.wait_log("answer=none .*two=server_failure")
         daemon.wait_log("answer=none .*two=timeout")
     stats.stop(daemon)
     assert stats.plain() == dict(
-        received_udp=3, accepted=3, answered=1, unanswered=2, diverged=1,
-        missed=2, applied_untold=1)
+        received_udp=3, accepted=3, responses=1, no_response=2,
+        rcode_mismatch=1, partially_applied=2, applied_unconfirmed=1)
     assert stats.rcodes() == dict(YXDOMAIN=1)
     assert stats.plain(key=KEY) == dict(
-        key_accepted=3, key_answer_prerequisite=1, key_unanswered=2)
-    assert stats.get("target_timeout_total", target="two") == 1
+        prereq_failed=1, no_response=2)
+    assert stats.get("target_errors_total", reason="timeout", target="two") == 1
 
 
 def test_replays_are_counted(start, targets, stats):
@@ -275,12 +284,28 @@ def test_replays_are_counted(start, targets, stats):
             assert thief.exchange_now(request) is None
     stats.stop(daemon)
     total = stats.plain()
-    assert (total["replay_ignored"], total["replay_answered"]) == (1, 2)
+    assert (total["duplicate"], total["retransmission"]) == (1, 2)
     assert stats.plain(key=KEY) == dict(
-        key_accepted=1, key_answer_noerror=1, key_repeated=3, key_refused=3)
+        noerror=1, retransmission=3, rejected=3)
 
 
 # Gauges
+
+
+def test_target_up_follows_health(start, targets, stats):
+    one, two = targets("one", "two")
+    two.default = two.own_default = drop
+    daemon = start([one, two.config(timeout_ms=300)], control_socket=True,
+                   **stats.settings)
+    daemon.wait_log("target two: down")
+    stats.wait("target_up", 1, target="one").wait("target_up", 0, target="two")
+    daemon.ctl("reload")
+    two.default = two.own_default = ok
+    stats.wait("target_up", 1, target="two")
+    assert stats.get("target_up", target="one") == 1
+    daemon.ctl("disable", "one")
+    stats.wait("target_state", 1, state="disabled", target="one")
+    assert stats.get("target_up", target="one") == 0
 
 
 def test_inflight_updates_are_reported(start, targets, stats):
@@ -292,17 +317,17 @@ def test_inflight_updates_are_reported(start, targets, stats):
                    **stats.settings)
     with daemon.tcp_client(), daemon.udp_client() as client:
         # Who says nothing does not stay for long.
-        stats.wait("tcp_clients", 1)
+        stats.wait("tcp_connections", 1)
         for owner in "abc":
             client.send(update(owner))
         gate.wait(2)
-        stats.wait("drop_busy_total", 1)
-        stats.wait("updates_in_hand", 2)
-        stats.wait("target_in_flight", 2, target="one")
-        stats.wait("key_refused_total", 1, key=KEY)
+        stats.wait("dropped_total", 1, reason="inflight_limit")
+        stats.wait("inflight_updates", 2)
+        stats.wait(PENDING, 2, state="in_flight", target="one")
+        stats.wait("key_requests_total", 1, result="rejected", key=KEY)
         gate.open()
-        stats.wait("updates_in_hand", 0)
-        stats.wait("target_in_flight", 0, target="one")
+        stats.wait("inflight_updates", 0)
+        stats.wait(PENDING, 0, state="in_flight", target="one")
 
 
 def test_queued_updates_are_reported(start, targets, stats):
@@ -316,12 +341,13 @@ def test_queued_updates_are_reported(start, targets, stats):
         for i in range(67):
             client.send(update(f"h{i}"))
         gate.wait(64)
-        stats.wait("target_in_flight", 64, target="one")
-        wait_for(lambda: stats.read().get("target_queued", target="one") >= 3,
+        stats.wait(PENDING, 64, state="in_flight", target="one")
+        wait_for(lambda: stats.read().get(PENDING, state="queued",
+                                          target="one") >= 3,
                  "they do not wait", LIMIT)
         one.default = ok
         gate.open()
-        stats.wait("target_queued", 0, target="one")
+        stats.wait(PENDING, 0, state="queued", target="one")
 
 
 def test_target_clock_skew_is_reported(start, targets, stats):
@@ -335,7 +361,7 @@ def test_target_clock_skew_is_reported(start, targets, stats):
     with daemon.udp_client() as client:
         check(client.exchange(request), request, SIGNED())
     for label, offset in offsets.items():
-        stats.wait("target_applied_total", 1, target=label)
+        stats.wait("target_responses_total", 1, rcode="NOERROR", target=label)
         late = offset - stats.get("target_clock_offset_seconds", target=label)
         assert -wire.TICK <= late <= wire.LATE
 
@@ -355,25 +381,25 @@ def test_counters_outlive_their_worker(start, targets, stats):
     with daemon.udp_client() as client:
         client.send(update("held"))
         gate.wait()
-        stats.wait("accepted_total", 7)
+        stats.wait("accepted_total", 7, type="update")
         # A probe may be on its way, too.
-        wait_for(lambda: stats.read().get("target_in_flight",
+        wait_for(lambda: stats.read().get(PENDING, state="in_flight",
                                           target="one") >= 1, "none is there")
         assert stats.get("workers") == 2
         assert stats.get("worker_restarts_total") == 0
         for pid in daemon.workers():
             os.kill(pid, signal.SIGKILL)
         stats.wait("worker_restarts_total", 2).wait("workers", 2)
-    assert stats.get("accepted_total") == 7
-    assert stats.get("key_accepted_total", key=KEY) == 7
-    assert stats.get("updates_in_hand") == 0
-    stats.wait("target_in_flight", 0, target="one")
-    assert histogram_is_sound(stats, "answer_duration_seconds") == 6
+    assert stats.get("accepted_total", type="update") == 7
+    assert stats.plain(key=KEY) == dict(noerror=6)
+    assert stats.get("inflight_updates") == 0
+    stats.wait(PENDING, 0, state="in_flight", target="one")
+    assert histogram_is_sound(stats, "update_duration_seconds") == 6
     one.reset()
     request = update("after")
     with daemon.udp_client() as client:
         check(client.exchange(request), request, SIGNED())
-    stats.wait("accepted_total", 8)
+    stats.wait("accepted_total", 8, type="update")
 
 
 def test_final_counts_are_written_at_shutdown(stack, targets, stats):
@@ -386,11 +412,11 @@ def test_final_counts_are_written_at_shutdown(stack, targets, stats):
             request = update(f"h{i}")
             check(client.exchange(request), request, SIGNED())
     stats.stop(daemon)
-    assert stats.plain(key=KEY) == dict(key_accepted=5, key_answer_noerror=5)
+    assert stats.plain(key=KEY) == dict(noerror=5)
     assert stats.get("workers") == 0
     assert begun - 60 < stats.get("start_time_seconds") <= begun
     assert daemon.log.find(r"statistics:.* accepted=5 ")
-    assert daemon.log.find(r"statistics of answers: NOERROR=5$")
+    assert daemon.log.find(r"statistics of responses: NOERROR=5$")
 
 
 # The file
@@ -440,6 +466,6 @@ def test_write_error_is_logged_once(start, targets, tmp_path):
         check(client.exchange(request), request, SIGNED())
     stats.path.parent.mkdir()
     daemon.wait_log("notice: stats_file .*: written again", LIMIT)
-    stats.wait("accepted_total", 1)
+    stats.wait("accepted_total", 1, type="update")
     lines = [line for line in daemon.log.lines if "stats_file" in line]
     assert len(lines) == 2

@@ -70,7 +70,7 @@ def test_clock_jump_causes_badtime_and_is_logged(start, targets, shim, seconds):
         assert (answer.rcode, answer.tsig.error) == (NOTAUTH, BADTIME)
         ours = int.from_bytes(answer.tsig.other, "big")
         assert wire.was_now(ours - seconds)
-        daemon.wait_log("time signed is off: BADTIME; check the clocks")
+        daemon.wait_log("BADTIME .clock skew.; check the clocks")
         for _ in range(5):
             assert rcode_of(client, signed_by(seconds)) == SERVFAIL
         gate = Gate()
@@ -84,7 +84,7 @@ def test_clock_jump_causes_badtime_and_is_logged(start, targets, shim, seconds):
             target.reset(strict)
         assert rcode_of(client, signed_by(0)) == NOERROR
     daemon.stop()
-    warned = lines(daemon, "target says BADTIME, check both clocks")
+    warned = lines(daemon, "target returned BADTIME")
     assert len(warned) == 2, "one for each target"
     warned = [line for line in lines(daemon, SUSPECT) if "warning:" in line]
     assert len(warned) == 1
@@ -102,7 +102,7 @@ def test_clock_skew_of_one_target_is_attributed_to_it(start, targets, shim):
     with daemon.udp_client() as client:
         assert rcode_of(client, signed_by(0)) == NOERROR
     daemon.stop()
-    assert lines(daemon, "BADTIME, check both clocks")
+    assert lines(daemon, "target returned BADTIME")
     assert not lines(daemon, SUSPECT)
 
 
@@ -162,7 +162,7 @@ def test_daemon_survives_a_suspend(start, targets, shim, counts):
         assert client.pending() == []
     assert daemon.workers() == workers
     daemon.stop()
-    assert len(lines(daemon, "no answer in time")) <= 4  # 2 of each worker
+    assert len(lines(daemon, "request timed out")) <= 4  # 2 of each worker
     assert not lines(daemon, "hangs") and not lines(daemon, "killed")
     found = daemon.log.find(r"statistics of target one: .* timeout=(\d+)")
     assert 20 <= int(found[1]) < 30, "polls have none, either"

@@ -168,7 +168,7 @@ def test_response_send_error_is_counted(start, targets, shim, error):
             wait_for(lambda: shim.failed("sendmsg"), "nothing is sent")
         check(client.exchange(request), request, SIGNED())
     daemon.stop()
-    assert daemon.log.find(r"statistics: .*answer_send_failed=1\b")
+    assert daemon.log.find(r"statistics: .*send_failed=1\b")
 
 
 UNREACHABLE = [errno.ENETUNREACH, errno.EHOSTUNREACH, errno.EPERM,

@@ -292,7 +292,7 @@ def test_manual_edit_is_logged_and_left_alone(group, start, tmp_path, before,
     new = {"rare.example.org. 300 A 192.0.2.7"}
     send(mux.tcp[1], CLIENT_KEY,
          ["prereq yxrrset rare.example.org. TXT", *adding(new)])
-    mux.wait_log(f"warning: .*{kind}=NXRRSET.*targets disagree")
+    mux.wait_log(f"warning: .*{kind}=NXRRSET.*RCODE mismatch")
     for name in pair:
         assert group.zones()[name] - before == (
             rare if name == kind else rare | text | new)

@@ -30,7 +30,8 @@ def counters(daemon, target):
 
 # What is no verdict, by the counter that has it.
 NO_VERDICT = {
-    "malformed": {"short": [fake.octets(bytes(n)) for n in (0, 1, 11)],
+    "malformed": {"short_response": [fake.octets(bytes(n))
+                                     for n in (0, 1, 11)],
                   "unknown_id": [fake.octets(b"garbage" * 73)]},
     "mismatched": {"unknown_id": [lambda r: r.reply(ident=r.msg.ident ^ 1)],
                    "not_response": [custom_reply(qr=0)],
@@ -44,9 +45,9 @@ NO_VERDICT = {
                                custom_reply(prior=None),
                                custom_reply(prior=bytes(32)),
                                lambda r: r.reply(mac=lambda _: r.mac)],
-                 "answer_time": [custom_reply(time=int(time.time()) - 1000)]},
+                 "clock_skew": [custom_reply(time=int(time.time()) - 1000)]},
 }
-ENDS = {"answer_time"}  # authentic: nothing better will come
+ENDS = {"clock_skew"}  # authentic: nothing better will come
 
 
 @pytest.mark.parametrize("row", NO_VERDICT)
@@ -75,7 +76,7 @@ def test_log_names_the_likely_cause(start, targets, code):
         request = conditional_update()
         check(client.exchange(request), request,
               SIGNED(NOTAUTH) if code == NOTAUTH else FAILED)
-    name = daemon.wait_log(r"target one \S+: (\w+): unsigned answer: check "
+    name = daemon.wait_log(r"target one \S+: (\w+): unsigned response; check "
                            "key name, secret, clock, ACL and zone")[1]
     assert getattr(wire, name, code) == code
 
@@ -95,11 +96,11 @@ def test_badtime_is_logged_with_both_clocks(start, targets):
             check(client.exchange(request), request, FAILED)
     assert len(one.received) == 20
     theirs, ours = daemon.wait_log(
-        r"target one .*: its clock (\d+), ours (\d+): clocks differ: target "
-        "says BADTIME").groups()
+        r"target one .*: its clock (\d+), ours (\d+): target returned "
+        "BADTIME").groups()
     late = int(ours) - int(theirs) - behind
     assert -wire.TICK <= late <= wire.LATE
-    assert sum("clocks differ" in line for line in daemon.log.lines) == 1
+    assert sum("clock skew" in line for line in daemon.log.lines) == 1
 
 
 def test_each_zone_uses_one_connection(start, targets):

@@ -187,7 +187,7 @@ def test_update_applied_without_a_response_is_logged(worlds):
     """Logged, with the targets that have it."""
     world = worlds.get(2, 2)
     line = expect(world, send(world, "simple-add", ok, fail), None)
-    assert re.search("a=NOERROR/.* b=unsigned/.*not told", line), line
+    assert re.search("a=NOERROR/.* b=unsigned/.*not confirmed", line), line
     line = expect(world, send(world, "simple-add", ok, rcode(REFUSED)), REFUSED)
     assert re.search("a=NOERROR/.* b=REFUSED/.*not applied by every", line)
 

@@ -239,8 +239,9 @@ def test_targets_get_no_change_that_no_client_sent(start, targets):
         two.own_default = fake.willing
         daemon.ctl("wait")
         forward()
-    wait_for_counters(daemon, lambda c: (c["diverged"], c["missed"]) == (2, 4))
-    daemon.wait_log("warning: update .*targets disagree")
+    wait_for_counters(daemon, lambda c: (
+        c["rcode_mismatch"], c["partially_applied"]) == (2, 4))
+    daemon.wait_log("warning: update .*RCODE mismatch")
     daemon.stop()
     for target, expected in (one, sent), (two, sent[:3] + sent[4:]):
         assert len(target.received) == len(expected)

@@ -40,12 +40,12 @@ def test_flood_with_dead_targets_uses_bounded_memory(start, stack):
                 memory.append(resident_kb(worker))
                 wait_for(lambda: count(daemon, "received_udp") > sent,
                          "no statistics")
-                full.append(count(daemon, "drop_busy"))
+                full.append(count(daemon, "inflight_limit"))
     memory.append(resident_kb(worker))
     assert daemon.workers() == [worker]
     assert memory[-1] - memory[1] < 512, f"memory grows: {memory}"
     assert sorted(set(full)) == full and full[-1] > FLOOD / 2, full
-    daemon.wait_log("warning: .*max_inflight_updates are in hand, .*dropped")
+    daemon.wait_log("warning: .*update dropped .too many in flight")
     assert count(daemon, "accepted") == 256
     assert sum("warning" in line for line in daemon.log.lines) < 100
 

@@ -257,7 +257,8 @@ def test_updates_work_over_udp(site_of, kind, sync):
     site.daemon.stop()
     metrics = (site.control.dir / "metrics").read_text()
     udp, tcp = ([int(n) for n in re.findall(
-        rf"sent_{by}_total{{.*}} (\d+)", metrics)] for by in ("udp", "tcp"))
+        rf'target_requests_total{{.*"{by}"}} (\d+)', metrics)]
+        for by in ("udp", "tcp"))
     assert min(udp) > 20 > max(tcp) > 0
 
 

@@ -198,7 +198,7 @@ static struct want
 expect(const struct fixture *f, const struct seal *s, const struct mac *mac)
 {
 	static const struct want bad_key = UNSIG(BAD_KEY, BADKEY);
-	static const struct want bad_form = BARE(BAD_FORM, FORMERR, Z1);
+	static const struct want bad_form = BARE(MALFORMED, FORMERR, Z1);
 	static const struct want bad_sig = UNSIG(BAD_SIG, BADSIG);
 	static const struct want bad_time = SIGNED_ERROR(BAD_TIME, BADTIME);
 	static const struct want bad_trunc = SIGNED_ERROR(BAD_TRUNC, BADTRUNC);

@@ -132,7 +132,7 @@ test_request(void **state)
 	(void)state;
 	is_failing = true;
 	assert_int_equal(verify(&response, &cause), ACTION_DROP);
-	assert_int_equal(cause, STAT_DROP_CRYPTO);
+	assert_int_equal(cause, STAT_CRYPTO_ERROR);
 	assert_int_equal(response.sign, RESPONSE_WITHOUT_TSIG);
 }
 
@@ -159,7 +159,7 @@ test_answer(void **state)
 	is_failing = true;
 	forward_check_response(&e, w.response, w.response_len, &a);
 	assert_int_equal(a.kind, FORWARD_FAILED);
-	assert_int_equal(a.cause, TSTAT_FAIL_CRYPTO);
+	assert_int_equal(a.cause, TSTAT_CRYPTO_ERROR);
 	assert_false(a.is_verified);
 }
 

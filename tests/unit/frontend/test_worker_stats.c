@@ -54,7 +54,7 @@ take_frames(struct world *x, size_t max)
 	size_t n = 0;
 
 	while (n < max && read(x->read_fd, &f, sizeof(f)) == sizeof(f)) {
-		assert_true(totals_take(x->parent, &f));
+		assert_true(totals_store_frame(x->parent, &f));
 		n++;
 	}
 	x->frames += n;
@@ -78,8 +78,8 @@ is_complete(const struct world *x)
 		   KEYS * sizeof(*x->parent->keys)) == 0 &&
 	       memcmp(x->parent->worker.count, worker->count,
 		   sizeof(worker->count)) == 0 &&
-	       memcmp(x->parent->worker.answers, worker->answers,
-		   sizeof(worker->answers)) == 0;
+	       memcmp(x->parent->worker.responses, worker->responses,
+		   sizeof(worker->responses)) == 0;
 }
 
 /* One report, of which the parent reads max frames at a time. */
@@ -115,7 +115,7 @@ test_all_keys(void **state)
 		count(&x, i, KSTAT_ACCEPTED);
 	}
 	x.stats.worker.count[STAT_ACCEPTED] = KEYS;
-	stats_answer(&x.stats.worker, RCODE_NOERROR);
+	stats_count_response(&x.stats.worker, RCODE_NOERROR);
 	send_all(&x, SIZE_MAX);
 	assert_true(is_complete(&x));
 	assert_int_equal(x.frames,
@@ -136,7 +136,7 @@ test_changed_keys(void **state)
 	send_all(&x, SIZE_MAX);
 	assert_int_equal(x.frames, FIXED_FRAMES);
 	for (i = 0; i < NELEM(changed); i++)
-		count(&x, changed[i], KSTAT_UNANSWERED);
+		count(&x, changed[i], KSTAT_NO_RESPONSE);
 	send_all(&x, SIZE_MAX);
 	assert_int_equal(x.frames, 2 * FIXED_FRAMES + 2);
 	assert_true(is_complete(&x));

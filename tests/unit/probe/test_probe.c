@@ -76,14 +76,14 @@ test_names(void **state)
 #define BARE(code, ...) \
 	{ \
 		.is_done = true, .has_response = true, .rcode = RCODE_##code, \
-		.cause = TSTAT_IGN_UNSIGNED, __VA_ARGS__ \
+		.cause = TSTAT_UNSIGNED, __VA_ARGS__ \
 	}
 #define HEARD(why) \
 	{ \
 		.is_done = true, .has_response = true, .cause = TSTAT_##why \
 	}
 #define OFF(seconds) \
-	SIGNED(NOTAUTH, .cause = TSTAT_FAIL_BADTIME, .error = 18, \
+	SIGNED(NOTAUTH, .cause = TSTAT_BADTIME, .error = 18, \
 	    .has_clock = true, .offset_s = (seconds))
 #define SOA SIGNED(NOERROR, .has_records = true)
 
@@ -120,19 +120,19 @@ static const struct row {
     {"a failure", {SOA, SIGNED(SERVFAIL)}, "update answered with SERVFAIL"},
     {"no apex", {SOA, SIGNED(NXDOMAIN)}, "update answered with NXDOMAIN"},
     {"other zone", {SOA, SIGNED(NOTZONE)}, "zone not served"},
-    {"silent about updates", {SOA, FAILED(FAIL_TIMEOUT)},
-	"queries are answered, updates are not: no answer in time"},
-    {"refused port", {FAILED(FAIL_ICMP), {0}}, "unreachable:"},
-    {"refused connection", {FAILED(FAIL_CONNECT), {0}}, "unreachable:"},
-    {"silence", {FAILED(FAIL_TIMEOUT), {0}}, "no answer in time:"},
-    {"closes", {FAILED(FAIL_CLOSED), {0}}, "target closed"},
-    {"too many probes", {FAILED(FAIL_BUSY), {0}}, "too many"},
+    {"silent about updates", {SOA, FAILED(TIMEOUT)},
+	"queries are answered, updates are not: request timed out"},
+    {"refused port", {FAILED(UNREACHABLE), {0}}, "unreachable:"},
+    {"refused connection", {FAILED(CONNECT_FAILED), {0}}, "unreachable:"},
+    {"silence", {FAILED(TIMEOUT), {0}}, "no answer in time:"},
+    {"closes", {FAILED(CLOSED), {0}}, "target closed"},
+    {"too many probes", {FAILED(OVERLOADED), {0}}, "too many"},
     {"bare both", {BARE(REFUSED), BARE(REFUSED)}, "REFUSED, unsigned"},
-    {"bare, then silence", {BARE(REFUSED), FAILED(FAIL_TIMEOUT)},
+    {"bare, then silence", {BARE(REFUSED), FAILED(TIMEOUT)},
 	"REFUSED, unsigned"},
-    {"other MAC", {HEARD(IGN_MAC), HEARD(IGN_MAC)}, "wrong secret:"},
-    {"other key", {HEARD(IGN_KEY), HEARD(IGN_KEY)},
-	"answer signed with another key"},
+    {"other MAC", {HEARD(WRONG_MAC), HEARD(WRONG_MAC)}, "wrong secret:"},
+    {"other key", {HEARD(WRONG_KEY), HEARD(WRONG_KEY)},
+	"response ignored (signed with a different key)"},
 };
 
 static void
@@ -230,7 +230,7 @@ static void
 test_fill(void **state)
 {
 	static const struct outcome in_vain = {
-	    .class = OUTCOME_FAILED, .cause = TSTAT_FAIL_TIMEOUT, .ms = 9};
+	    .class = OUTCOME_FAILED, .cause = TSTAT_TIMEOUT, .ms = 9};
 	static const struct outcome good = {.class = OUTCOME_APPLIED, .ms = 7};
 	struct forward_response received = {.rcode = RCODE_REFUSED,
 	    .error = 17,
@@ -243,7 +243,7 @@ test_fill(void **state)
 	probe_store_result(&s, &in_vain, NULL, 5);
 	check_row("silence", s.is_done && !s.has_response && !s.has_clock &&
 				 s.offset_s == 0 && s.ms == 9 &&
-				 s.cause == TSTAT_FAIL_TIMEOUT);
+				 s.cause == TSTAT_TIMEOUT);
 	check_row("which ends it", probe_is_fatal(&s));
 	probe_store_result(&s, &good, &received, -5);
 	check_row("an answer",

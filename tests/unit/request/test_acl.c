@@ -23,55 +23,55 @@ static const struct row rows[] = {
     {NULL, NULL, HOST, "A", STAT_ACCEPTED},
     {NULL, NULL, HOST, "NS", STAT_ACCEPTED},
     {NULL, NULL, HOST, "ANY", STAT_ACCEPTED},
-    {NULL, NULL, HOST, "LUA", STAT_BAD_TYPE},
-    {NULL, NULL, HOST, "DNAME", STAT_BAD_TYPE},
+    {NULL, NULL, HOST, "LUA", STAT_TYPE_DENIED},
+    {NULL, NULL, HOST, "DNAME", STAT_TYPE_DENIED},
     {NULL, "default DNAME", HOST, "DNAME", STAT_ACCEPTED},
     {NULL, NULL, APEX, "A", STAT_ACCEPTED},
-    {NULL, NULL, APEX, "LUA", STAT_BAD_TYPE},
-    {NULL, NULL, APEX, "NS", STAT_BAD_TYPE},
-    {NULL, NULL, "EXAMPLE.Test", "NS", STAT_BAD_TYPE},
-    {NULL, NULL, APEX, "SOA", STAT_BAD_TYPE},
-    {NULL, NULL, APEX, "DNAME", STAT_BAD_TYPE},
-    {NULL, NULL, APEX, "DNSKEY", STAT_BAD_TYPE},
-    {NULL, NULL, APEX, "NSEC3PARAM", STAT_BAD_TYPE},
-    {NULL, NULL, APEX, "CDS", STAT_BAD_TYPE},
-    {NULL, NULL, APEX, "CDNSKEY", STAT_BAD_TYPE},
-    {NULL, NULL, APEX, "CSYNC", STAT_BAD_TYPE},
-    {NULL, NULL, APEX, "ZONEMD", STAT_BAD_TYPE},
-    {NULL, NULL, APEX, "ANY", STAT_BAD_TYPE},
+    {NULL, NULL, APEX, "LUA", STAT_TYPE_DENIED},
+    {NULL, NULL, APEX, "NS", STAT_TYPE_DENIED},
+    {NULL, NULL, "EXAMPLE.Test", "NS", STAT_TYPE_DENIED},
+    {NULL, NULL, APEX, "SOA", STAT_TYPE_DENIED},
+    {NULL, NULL, APEX, "DNAME", STAT_TYPE_DENIED},
+    {NULL, NULL, APEX, "DNSKEY", STAT_TYPE_DENIED},
+    {NULL, NULL, APEX, "NSEC3PARAM", STAT_TYPE_DENIED},
+    {NULL, NULL, APEX, "CDS", STAT_TYPE_DENIED},
+    {NULL, NULL, APEX, "CDNSKEY", STAT_TYPE_DENIED},
+    {NULL, NULL, APEX, "CSYNC", STAT_TYPE_DENIED},
+    {NULL, NULL, APEX, "ZONEMD", STAT_TYPE_DENIED},
+    {NULL, NULL, APEX, "ANY", STAT_TYPE_DENIED},
     /* Those that are named, and no others. */
     {NULL, "A NS", HOST, "A", STAT_ACCEPTED},
     {NULL, "A NS", APEX, "NS", STAT_ACCEPTED},
-    {NULL, "A NS", HOST, "TXT", STAT_BAD_TYPE},
-    {NULL, "A NS", HOST, "ANY", STAT_BAD_TYPE},
+    {NULL, "A NS", HOST, "TXT", STAT_TYPE_DENIED},
+    {NULL, "A NS", HOST, "ANY", STAT_TYPE_DENIED},
     {NULL, "LUA", HOST, "LUA", STAT_ACCEPTED},
     {NULL, "default LUA", HOST, "LUA", STAT_ACCEPTED},
     {NULL, "default LUA", HOST, "TXT", STAT_ACCEPTED},
-    {NULL, "default LUA", APEX, "NS", STAT_BAD_TYPE},
+    {NULL, "default LUA", APEX, "NS", STAT_TYPE_DENIED},
     /* Names. */
     {HOST, NULL, "H.example.test", "A", STAT_ACCEPTED},
-    {HOST, NULL, "a.h.example.test", "A", STAT_BAD_NAME},
-    {HOST, NULL, APEX, "A", STAT_BAD_NAME},
+    {HOST, NULL, "a.h.example.test", "A", STAT_NAME_DENIED},
+    {HOST, NULL, APEX, "A", STAT_NAME_DENIED},
     {HOST " " APEX, NULL, APEX, "A", STAT_ACCEPTED},
     {"*.example.test", NULL, HOST, "A", STAT_ACCEPTED},
     {"*.example.test", NULL, "a.b.example.test", "A", STAT_ACCEPTED},
-    {"*.example.test", NULL, APEX, "A", STAT_BAD_NAME},
-    {"*.ample.test", NULL, HOST, "A", STAT_BAD_NAME},
+    {"*.example.test", NULL, APEX, "A", STAT_NAME_DENIED},
+    {"*.ample.test", NULL, HOST, "A", STAT_NAME_DENIED},
     {"_acme-challenge.*", NULL, "_ACME-challenge.example.test", "TXT",
 	STAT_ACCEPTED},
     {"_acme-challenge.*", NULL, "_acme-challenge.a.b.example.test", "TXT",
 	STAT_ACCEPTED},
     {"_acme-challenge.*", NULL, "a._acme-challenge.example.test", "TXT",
-	STAT_BAD_NAME},
+	STAT_NAME_DENIED},
     {"_acme-challenge.*", NULL, "_acme-challengE2.example.test", "TXT",
-	STAT_BAD_NAME},
+	STAT_NAME_DENIED},
     {"a.*.example.test", NULL, "a.b.example.test", "A", STAT_ACCEPTED},
     {"a.*.example.test", NULL, "a.b.c.example.test", "A", STAT_ACCEPTED},
-    {"a.*.example.test", NULL, "a.example.test", "A", STAT_BAD_NAME},
-    {"a.*.example.test", NULL, "b.a.example.test", "A", STAT_BAD_NAME},
-    {"a.*.a.example.test", NULL, "a.a.example.test", "A", STAT_BAD_NAME},
+    {"a.*.example.test", NULL, "a.example.test", "A", STAT_NAME_DENIED},
+    {"a.*.example.test", NULL, "b.a.example.test", "A", STAT_NAME_DENIED},
+    {"a.*.a.example.test", NULL, "a.a.example.test", "A", STAT_NAME_DENIED},
     {"*", NULL, APEX, "A", STAT_ACCEPTED},
-    {"*", "A", APEX, "TXT", STAT_BAD_TYPE},
+    {"*", "A", APEX, "TXT", STAT_TYPE_DENIED},
 };
 
 static void
@@ -166,7 +166,7 @@ test_one_among_others(void **state)
 	at = o.len;
 	put_record(&o, HOST, "LUA");
 	put_record(&o, HOST, "A");
-	assert_int_equal(check(&o, &client, &m), STAT_BAD_TYPE);
+	assert_int_equal(check(&o, &client, &m), STAT_TYPE_DENIED);
 	assert_int_equal(m.denied, at);
 }
 
@@ -222,7 +222,7 @@ test_prerequisites(void **state)
 	begin(&o, 0);
 	build_patch(wire, 6, 1);
 	put_record(&o, APEX, "A");
-	assert_int_equal(check(&o, &client, &m), STAT_BAD_NAME);
+	assert_int_equal(check(&o, &client, &m), STAT_NAME_DENIED);
 }
 
 int

@@ -6,7 +6,7 @@
 #define START UINT64_C(7000000)
 
 static struct history day;
-static uint64_t responses[ANSWERS_COUNT];
+static uint64_t responses[RESPONSES_COUNT];
 
 static int
 reset(void **state)
@@ -20,8 +20,8 @@ reset(void **state)
 static void
 add_answers(uint64_t n, uint64_t us)
 {
-	responses[ANSWERS_BUCKET + n % HIST_BUCKETS] += n;
-	responses[ANSWERS_SUM_US] += n * us;
+	responses[RESPONSES_BUCKET + n % HIST_BUCKETS] += n;
+	responses[RESPONSES_SUM_US] += n * us;
 }
 
 static const struct history_point *

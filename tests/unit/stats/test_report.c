@@ -5,11 +5,11 @@
 
 #include "stats_build.h"
 
-static const struct report_facts facts = {.version = "1.2.3",
+static const struct report_info facts = {.version = "1.2.3",
     .start_time_s = 1700000000,
     .generation = 4,
     .reload_time_s = 1700000100,
-    .is_reload_good = 1,
+    .is_reload_ok = 1,
     .workers = 2,
     .restarts = 3};
 
@@ -39,7 +39,7 @@ free_totals(struct totals *t)
 }
 
 typedef void report_function(FILE *out, const struct conf *conf,
-    const struct totals *sum, const struct report_facts *facts);
+    const struct totals *sum, const struct report_info *facts);
 
 /* To be freed. */
 static char *
@@ -197,38 +197,39 @@ test_prometheus(void **state)
 
 	(void)state;
 	sum->targets[1].gauge[TGAUGE_CLOCK_OFFSET_S] = (uint64_t)-7;
-	memset(sum->worker.answers, 0, sizeof(sum->worker.answers));
-	sum->worker.answers[RCODE_BADVERS] = 5;
-	sum->worker.answers[ANSWERS_BUCKET] = 2;
-	sum->worker.answers[ANSWERS_BUCKET + 3] = 1;
-	sum->worker.answers[ANSWERS_BUCKET + HIST_BUCKETS - 1] = 4;
-	sum->worker.answers[ANSWERS_SUM_US] = 61000007;
+	memset(sum->worker.responses, 0, sizeof(sum->worker.responses));
+	sum->worker.responses[RCODE_BADVERS] = 5;
+	sum->worker.responses[RESPONSES_BUCKET] = 2;
+	sum->worker.responses[RESPONSES_BUCKET + 3] = 1;
+	sum->worker.responses[RESPONSES_BUCKET + HIST_BUCKETS - 1] = 4;
+	sum->worker.responses[RESPONSES_SUM_US] = 61000007;
 	text = render(report_prometheus, b, sum);
 	(void)check_prometheus(text);
 	check_has(text, "ddns_mux_build_info{version=\"1.2.3\"} 1\n");
 	check_has(text, "# TYPE ddns_mux_build_info gauge\n");
 	check_has(text, "\nddns_mux_start_time_seconds 1700000000\n");
-	check_has(text, "\nddns_mux_config_generation 4\n");
+	check_lacks(text, "config_generation");
 	check_has(text, "\nddns_mux_config_last_reload_successful 1\n");
 	check_has(text, "\nddns_mux_worker_restarts_total 3\n");
-	check_has(text, "# TYPE ddns_mux_received_udp_total counter\n"
-			"ddns_mux_received_udp_total 1000\n");
-	check_has(text, "ddns_mux_tcp_clients 1001\n");
-	check_has(text, "ddns_mux_answers_total{rcode=\"NOERROR\"} 0\n");
-	check_has(text, "ddns_mux_answers_total{rcode=\"BADVERS\"} 5\n");
-	check_lacks(text, "ddns_mux_answers_total{rcode=\"RCODE11\"}");
+	check_has(text, "# TYPE ddns_mux_requests_total counter\n"
+			"ddns_mux_requests_total{protocol=\"udp\"} 1000\n");
+	check_has(text, "ddns_mux_tcp_connections 1001\n");
+	check_has(text, "ddns_mux_responses_total{rcode=\"NOERROR\"} 0\n");
+	check_has(text, "ddns_mux_responses_total{rcode=\"BADVERS\"} 5\n");
+	check_lacks(text, "ddns_mux_responses_total{rcode=\"RCODE11\"}");
 	check_has(text, "_seconds_bucket{le=\"0.0001\"} 2\n");
 	check_has(text, "_seconds_bucket{le=\"0.001\"} 3\n");
 	check_has(text, "_seconds_bucket{le=\"5\"} 3\n");
 	check_has(text, "_seconds_bucket{le=\"+Inf\"} 7\n"
-			"ddns_mux_answer_duration_seconds_sum 61.000007\n"
-			"ddns_mux_answer_duration_seconds_count 7\n");
+			"ddns_mux_update_duration_seconds_sum 61.000007\n"
+			"ddns_mux_update_duration_seconds_count 7\n");
 	check_has(text,
 	    "ddns_mux_target_clock_offset_seconds{target=\"t0\"} 1002\n"
 	    "ddns_mux_target_clock_offset_seconds{target=\"t1\"} -7\n");
 	check_has(text, "{target=\"t1\",rcode=\"RCODE11\"} 1011\n");
-	check_has(text, "ddns_mux_key_accepted_total{key=\"k00000.\"} 1000\n"
-			"ddns_mux_key_accepted_total{key=\"k00001.\"} 1000\n");
+	check_has(text, "_total{key=\"k00000.\",result=\"noerror\"} 1001\n"
+			"ddns_mux_key_requests_total"
+			"{key=\"k00001.\",result=\"noerror\"} 1001\n");
 	check_lacks(text, "_none_total");
 	free(text);
 	free_totals(sum);
@@ -245,17 +246,17 @@ test_text(void **state)
 
 	(void)state;
 	sum->worker.count[STAT_ACCEPTED] = 12;
-	sum->worker.answers[RCODE_REFUSED] = 4;
-	sum->worker.answers[ANSWERS_BUCKET + 1] = 98;
-	sum->worker.answers[ANSWERS_BUCKET + 5] = 2;
-	sum->worker.answers[ANSWERS_SUM_US] = 1000000;
+	sum->worker.responses[RCODE_REFUSED] = 4;
+	sum->worker.responses[RESPONSES_BUCKET + 1] = 98;
+	sum->worker.responses[RESPONSES_BUCKET + 5] = 2;
+	sum->worker.responses[RESPONSES_SUM_US] = 1000000;
 	sum->targets[1].count[TSTAT_SENT_TCP] = 3;
 	sum->keys[1].count[KSTAT_BAD_SIG] = 7;
 	text = render(report_text, b, sum);
 	check_has(text, "version                                      1.2.3\n");
 	check_has(text, "\naccepted                                     12\n");
-	check_has(text, "\nanswers REFUSED                              4\n");
-	check_has(text, " 100, mean 0.010000, half <= 0.0002, 99% <= 0.005\n");
+	check_has(text, "\nresponses REFUSED                            4\n");
+	check_has(text, " 100, mean 0.010000, p50 <= 0.0002, p99 <= 0.005\n");
 	check_has(text, "\ntarget t1\n    sent_tcp                       ");
 	check_has(text, "\nkey k00001.\n    bad_sig                         ");
 	check_lacks(text, "t0");
@@ -318,11 +319,11 @@ test_many_keys(void **state)
 	size_t samples = check_prometheus(text);
 
 	(void)state;
-	check_has(text, "{key=\"k09999.\"} 13\n");
+	check_has(text, "{key=\"k09999.\",result=\"acl_denied\"} 13\n");
 	free(text);
 	text = render(report_prometheus, one, few);
 	check_row_int("samples", samples - check_prometheus(text),
-	    (KEYS - 1) * KSTAT_COUNT);
+	    (KEYS - 1) * (KSTAT_COUNT - 1));
 	free(text);
 	free_totals(sum);
 	free_totals(few);

@@ -33,10 +33,10 @@ test_names(void **state)
 		check_name(names[i], names, i);
 	}
 	/* What refuses or fails says what to do about it. */
-	for (i = STAT_DROP_SHORT; i < STAT_COUNT; i++)
+	for (i = STAT_TCP_LIMIT; i < STAT_COUNT; i++)
 		check_row(stats_name((enum counter)i),
 		    stats_hint((enum counter)i) != NULL);
-	for (i = TSTAT_IGN_SHORT; i < TSTAT_COUNT; i++)
+	for (i = TSTAT_SHORT_RESPONSE; i < TSTAT_COUNT; i++)
 		check_row(stats_target_name((enum target_counter)i),
 		    stats_target_hint((enum target_counter)i) != NULL);
 	check_row("accepted", stats_hint(STAT_ACCEPTED) == NULL);
@@ -118,19 +118,19 @@ test_answers(void **state)
 	struct stats s = {0}, want = {0};
 
 	(void)state;
-	stats_answer(&s, RCODE_NOERROR);
-	stats_answer(&s, RCODE_BADVERS);
-	stats_answer(&s, RCODE_BADVERS);
-	stats_latency(&s, 100);
-	stats_latency(&s, 101);
-	stats_latency(&s, 6000000);
-	want.count[STAT_ANSWERED] = 3;
-	want.answers[RCODE_NOERROR] = 1;
-	want.answers[RCODE_BADVERS] = 2;
-	want.answers[ANSWERS_BUCKET] = 1;
-	want.answers[ANSWERS_BUCKET + 1] = 1;
-	want.answers[ANSWERS_BUCKET + HIST_BUCKETS - 1] = 1;
-	want.answers[ANSWERS_SUM_US] = 6000201;
+	stats_count_response(&s, RCODE_NOERROR);
+	stats_count_response(&s, RCODE_BADVERS);
+	stats_count_response(&s, RCODE_BADVERS);
+	stats_record_latency(&s, 100);
+	stats_record_latency(&s, 101);
+	stats_record_latency(&s, 6000000);
+	want.count[STAT_RESPONSES] = 3;
+	want.responses[RCODE_NOERROR] = 1;
+	want.responses[RCODE_BADVERS] = 2;
+	want.responses[RESPONSES_BUCKET] = 1;
+	want.responses[RESPONSES_BUCKET + 1] = 1;
+	want.responses[RESPONSES_BUCKET + HIST_BUCKETS - 1] = 1;
+	want.responses[RESPONSES_SUM_US] = 6000201;
 	check_row_octets("answers", &s, sizeof(s), &want, sizeof(want));
 }
 

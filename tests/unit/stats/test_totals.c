@@ -20,17 +20,17 @@ static const struct {
     {"worker, one less", BLOCK_WORKER, 0, BLOCK_WORKER_VALUES - 1, false, 1},
     {"worker, one more", BLOCK_WORKER, 0, BLOCK_WORKER_VALUES + 1, false, 1},
     {"worker, none", BLOCK_WORKER, 0, 0, false, 1},
-    {"answers", BLOCK_ANSWERS, 0, ANSWERS_COUNT, true, 1},
-    {"answers 1", BLOCK_ANSWERS, 1, ANSWERS_COUNT, false, 1},
-    {"answers, one more", BLOCK_ANSWERS, 0, ANSWERS_COUNT + 1, false, 1},
+    {"answers", BLOCK_RESPONSES, 0, RESPONSES_COUNT, true, 1},
+    {"answers 1", BLOCK_RESPONSES, 1, RESPONSES_COUNT, false, 1},
+    {"answers, one more", BLOCK_RESPONSES, 0, RESPONSES_COUNT + 1, false, 1},
     {"target 0", BLOCK_TARGET, 0, BLOCK_TARGET_VALUES, true, 1},
     {"target 1", BLOCK_TARGET, 1, BLOCK_TARGET_VALUES, true, 1},
     {"target 2", BLOCK_TARGET, 2, BLOCK_TARGET_VALUES, false, 1},
     {"target 65535", BLOCK_TARGET, 65535, BLOCK_TARGET_VALUES, false, 1},
     {"target, one less", BLOCK_TARGET, 0, BLOCK_TARGET_VALUES - 1, false, 1},
-    {"its answers", BLOCK_TARGET_ANSWERS, 1, ANSWERS_COUNT, true, 1},
-    {"answers of 2", BLOCK_TARGET_ANSWERS, 2, ANSWERS_COUNT, false, 1},
-    {"its answers, none", BLOCK_TARGET_ANSWERS, 1, 0, false, 1},
+    {"its answers", BLOCK_TARGET_RESPONSES, 1, RESPONSES_COUNT, true, 1},
+    {"answers of 2", BLOCK_TARGET_RESPONSES, 2, RESPONSES_COUNT, false, 1},
+    {"its answers, none", BLOCK_TARGET_RESPONSES, 1, 0, false, 1},
     {"key 0", BLOCK_KEYS, 0, BLOCK_KEY_VALUES, true, 0},
     {"key 2", BLOCK_KEYS, 0, BLOCK_KEY_VALUES, true, 2},
     {"key 3", BLOCK_KEYS, 0, BLOCK_KEY_VALUES, false, 3},
@@ -41,7 +41,7 @@ static const struct {
     {"a second key that is none", BLOCK_KEYS, 0, 2 * BLOCK_KEY_VALUES, false,
 	0},
     {"block 5", 5, 0, 1, false, 1},
-    {"block 65535", 65535, 0, ANSWERS_COUNT, false, 1},
+    {"block 65535", 65535, 0, RESPONSES_COUNT, false, 1},
 };
 
 /* Each is taken whole or not at all. */
@@ -64,11 +64,11 @@ test_take(void **state)
 			f.values[s] = frames[i].first + s;
 		totals_clear(t);
 		check_row_int(
-		    frames[i].name, totals_take(t, &f), frames[i].is_ok);
+		    frames[i].name, totals_store_frame(t, &f), frames[i].is_ok);
 		check_row_int(
 		    frames[i].name, build_same(t, untouched), !frames[i].is_ok);
 		f.type = FRAME_READY;
-		check_row(frames[i].name, !totals_take(t, &f));
+		check_row(frames[i].name, !totals_store_frame(t, &f));
 	}
 	totals_free(untouched);
 	totals_free(t);
@@ -86,9 +86,9 @@ test_too_many_keys(void **state)
 	    .nvalues = BLOCK_KEYS_MAX * BLOCK_KEY_VALUES};
 
 	(void)state;
-	check_row("as many as fit", totals_take(t, &f));
+	check_row("as many as fit", totals_store_frame(t, &f));
 	f.nvalues += BLOCK_KEY_VALUES;
-	check_row("one more", !totals_take(t, &f));
+	check_row("one more", !totals_store_frame(t, &f));
 	totals_free(t);
 	build_free(b);
 }
@@ -122,7 +122,8 @@ test_offsets(void **state)
 
 		f.values[TSTAT_COUNT + TGAUGE_CLOCK_OFFSET_S] =
 		    (uint64_t)rows[i].offset;
-		check_row_int("offset", totals_take(t, &f), rows[i].is_ok);
+		check_row_int(
+		    "offset", totals_store_frame(t, &f), rows[i].is_ok);
 	}
 	totals_free(t);
 	build_free(b);
@@ -152,9 +153,9 @@ test_retire(void **state)
 
 	totals_add(sum, worker);
 	totals_add(sum, other);
-	check_row_int("in hand", sum->worker.gauge[GAUGE_IN_HAND],
-	    worker->worker.gauge[GAUGE_IN_HAND] +
-		other->worker.gauge[GAUGE_IN_HAND]);
+	check_row_int("in hand", sum->worker.gauge[GAUGE_INFLIGHT_UPDATES],
+	    worker->worker.gauge[GAUGE_INFLIGHT_UPDATES] +
+		other->worker.gauge[GAUGE_INFLIGHT_UPDATES]);
 	check_row_int("the larger offset", offset_of(sum), -5);
 
 	totals_retire(base, worker);
@@ -162,15 +163,16 @@ test_retire(void **state)
 	check_row("dead", build_same(worker, sum));
 	totals_add(sum, base);
 	totals_add(sum, other);
-	check_row_int("in hand", sum->worker.gauge[GAUGE_IN_HAND],
-	    other->worker.gauge[GAUGE_IN_HAND]);
+	check_row_int("in hand", sum->worker.gauge[GAUGE_INFLIGHT_UPDATES],
+	    other->worker.gauge[GAUGE_INFLIGHT_UPDATES]);
 	check_row_int("the other's offset", offset_of(sum), 3);
 	/* build_fill gives the n-th value of all kinds first + n. */
 	check_row_int("counter", sum->worker.count[3], 1000 + 7 + 2 * 3);
-	check_row_int("histogram", sum->worker.answers[ANSWERS_SUM_US],
-	    1007 + 2 * ANSWERS_SUM_US);
+	check_row_int("histogram", sum->worker.responses[RESPONSES_SUM_US],
+	    1007 + 2 * RESPONSES_SUM_US);
 	check_row_int("target", sum->targets[0].count[5], 1007 + 2 * 5);
-	check_row_int("its answers", sum->targets[0].answers[4], 1007 + 2 * 4);
+	check_row_int(
+	    "its answers", sum->targets[0].responses[4], 1007 + 2 * 4);
 	check_row_int("key", sum->keys[1].count[2], 1007 + 2 * 2);
 
 	/* Its successor starts anew. */
@@ -207,7 +209,7 @@ test_carry(void **state)
 	for (i = 0; i < 4; i++)
 		from->keys[i].count[KSTAT_ACCEPTED] = 20 + i;
 	to->keys[1].count[KSTAT_ACCEPTED] = 1000;
-	totals_carry(to, &after->conf, from, &before->conf);
+	totals_merge(to, &after->conf, from, &before->conf);
 	check_row_octets("worker", &to->worker, sizeof(to->worker),
 	    &from->worker, sizeof(from->worker));
 	check_row_int("two", to->targets[0].count[1], 12);

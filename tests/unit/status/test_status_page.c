@@ -22,15 +22,15 @@ struct site {
 static void
 live(struct site *site, struct history *day, unsigned phase, uint8_t state)
 {
-	uint64_t answers[ANSWERS_COUNT] = {0}, at;
+	uint64_t answers[RESPONSES_COUNT] = {0}, at;
 	unsigned i, n, some = phase;
 
 	for (i = 0; i <= 1440; i++) {
 		at = site->now_s - (1440 - i) * 60;
 		some = some * 1103515245 + 12345;
 		n = 3 + i * (1440 - i) / 40000 + (some >> 16) % 8;
-		answers[ANSWERS_BUCKET + 3] += n;
-		answers[ANSWERS_SUM_US] +=
+		answers[RESPONSES_BUCKET + 3] += n;
+		answers[RESPONSES_SUM_US] +=
 		    (uint64_t)n * (900 + 300 * phase + (some >> 20) % 900);
 		history_sample(day, at, state, answers);
 	}
@@ -172,7 +172,7 @@ test_rebooting(void **state)
 	set_state(site, 1, TARGET_DOWN, 42);
 	t->responses = 0xf8;
 	t->last.steps[PROBE_QUERY] =
-	    (struct probe_step){.is_done = true, .cause = TSTAT_FAIL_TIMEOUT};
+	    (struct probe_step){.is_done = true, .cause = TSTAT_TIMEOUT};
 	set_zone(site, SYNC_UNVERIFIED, "");
 	text = render(site, "rebooting", STATE_DEGRADED);
 	check_has(text, "down for 4");
@@ -240,7 +240,7 @@ test_down(void **state)
 		site->health.targets[i].responses = 0;
 		site->health.targets[i].last.steps[PROBE_QUERY] =
 		    (struct probe_step){
-			.is_done = true, .cause = TSTAT_FAIL_ICMP};
+			.is_done = true, .cause = TSTAT_UNREACHABLE};
 	}
 	text = render(site, "down", STATE_DOWN);
 	check_has(text, "<title>down: ddns-mux</title>");

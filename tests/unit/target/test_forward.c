@@ -246,7 +246,7 @@ struct row {
 #define IGN(n, m, c, ...) ROW(n, m, IGNORED, IGN_##c, __VA_ARGS__)
 /* Behind a good MAC, and yet it does not count. */
 #define LIE(n, m, ...) \
-	ROW(n, m, IGNORED, IGN_ERROR, .is_verified = true, __VA_ARGS__)
+	ROW(n, m, IGNORED, INVALID_TSIG_ERROR, .is_verified = true, __VA_ARGS__)
 #define FAIL(n, m, c, ...) \
 	ROW(n, m, FAILED, FAIL_##c, .is_verified = true, __VA_ARGS__)
 
@@ -321,9 +321,8 @@ static const struct row answers[] = {
     ROW("O21", ANSWER("aa00"), TRUNCATED, NO_CAUSE, .is_verified = true),
     ROW("O21 RCODE", ANSWER("aa06"), TRUNCATED, NO_CAUSE, .is_verified = true,
 	.rcode = 6),
-    ROW("O22 unsigned", ANSWER("aa00"), TRUNCATED, IGN_UNSIGNED, UNSIGNED),
-    ROW("O22 cut in the TSIG", ANSWER("aa00"), TRUNCATED, IGN_MALFORMED,
-	.cut = 10),
+    ROW("O22 unsigned", ANSWER("aa00"), TRUNCATED, UNSIGNED, UNSIGNED),
+    ROW("O22 cut in the TSIG", ANSWER("aa00"), TRUNCATED, MALFORMED, .cut = 10),
     IGN("O22 flipped", ANSWER("aa00"), MAC, .seal = {.is_mac_flipped = true}),
 
     IGN("cut", ANSWER("a800"), MALFORMED, .cut = 1),
@@ -470,16 +469,16 @@ test_unsigned(void **state)
 	    {"REFUSED", ANSWER("a805"), FORWARD_VALID, TSTAT_NO_CAUSE, 5},
 	    {"TC", ANSWER("aa00"), FORWARD_TRUNCATED, TSTAT_NO_CAUSE, 0},
 	    {"no question", "1234a800 0000000000000000", FORWARD_IGNORED,
-		TSTAT_IGN_ZONE, 0},
+		TSTAT_WRONG_ZONE, 0},
 	    {"another question",
 		HEAD("a800") "056f7468657204746573740000060001",
-		FORWARD_IGNORED, TSTAT_IGN_ZONE, 0},
+		FORWARD_IGNORED, TSTAT_WRONG_ZONE, 0},
 	    {"a question's answer", ANSWER("8000"), FORWARD_IGNORED,
-		TSTAT_IGN_OPCODE, 0},
-	    {"no answer", ANSWER("2800"), FORWARD_IGNORED,
-		TSTAT_IGN_NOT_RESPONSE, 0},
+		TSTAT_WRONG_OPCODE, 0},
+	    {"no answer", ANSWER("2800"), FORWARD_IGNORED, TSTAT_NOT_RESPONSE,
+		0},
 	    {"an octet behind", ANSWER("a800") "00", FORWARD_IGNORED,
-		TSTAT_IGN_MALFORMED, 0},
+		TSTAT_MALFORMED, 0},
 	};
 	static uint8_t got[DNS_MSG_MAX];
 	uint8_t wire[1024];

@@ -160,10 +160,10 @@ test_turns(void **state)
 	parent = totals_new(&x.conf);
 	assert_non_null(parent);
 	while (read(x.stats_fd, &f, sizeof(f)) == sizeof(f))
-		assert_true(totals_take(parent, &f));
+		assert_true(totals_store_frame(parent, &f));
 	assert_int_equal(parent->worker.count[STAT_RECEIVED_UDP], 2);
 	assert_int_equal(parent->worker.count[STAT_NO_TSIG], 1);
-	assert_int_equal(parent->worker.count[STAT_ANSWERED], 2);
+	assert_int_equal(parent->worker.count[STAT_RESPONSES], 2);
 	assert_int_equal(parent->keys[0].count[KSTAT_SERVFAIL], 1);
 	totals_free(parent);
 	clean_up(&x);
