@@ -241,10 +241,12 @@ TYPES = {"String": "a string", "Strings": "a string or a list of strings",
          **dict.fromkeys(["Number", "Milliseconds", "Seconds", "Octets",
                           "Bits"], "an integer")}
 UNITS = {"_ms": "Milliseconds", "_s": "Seconds", "_bits": "Bits",
-         "_cache_size": "Number", "_size": "Octets"}
+         "_size": "Octets"}
 
 
 def unit_of(name):
+    if name.endswith("_cache_size"):  # a number of entries
+        return None
     return next((unit for end, unit in UNITS.items() if name.endswith(end)),
                 None)
 
