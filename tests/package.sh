@@ -210,7 +210,7 @@ check_init()
 	[ "$before" != "$(pid)" ] || say "restart: it is the same daemon"
 	before=$(pid)
 	init restart 0 "as it should be"
-	says "listeners taken over: 1"
+	says "listeners inherited: 1"
 	[ "$before" != "$(pid)" ] || say "restart: it is the same daemon"
 	before=$(pid)
 	init try-restart 0 "as it should be"

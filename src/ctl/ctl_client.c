@@ -33,7 +33,7 @@ ctl_client_run(const char *path, const char request[CONTROL_REQUEST_SIZE])
 		fprintf(stderr, "ddns-muxctl: %s: %s%s\n", path,
 		    strerror(errno),
 		    errno == ENOENT || errno == ECONNREFUSED
-			? ": is ddns-mux running?"
+			? "; check that ddns-mux is running"
 			: "");
 		return EXIT_CTL_ERROR;
 	}
@@ -41,7 +41,7 @@ ctl_client_run(const char *path, const char request[CONTROL_REQUEST_SIZE])
 	if (fgets(line, sizeof(line), daemon) == NULL || line[0] < '0' ||
 	    line[0] > '9' || line[1] != '\n') {
 		(void)fclose(daemon);
-		return ctl_client_fail(path, "no answer from the daemon");
+		return ctl_client_fail(path, "no response from the daemon");
 	}
 	status = line[0] - '0';
 	while (fgets(line, sizeof(line), daemon) != NULL) {

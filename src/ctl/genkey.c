@@ -107,14 +107,14 @@ print_key(struct key *key)
 	base64_encode(key->secret, key->alg->size, key->base64);
 	sbuf_init(&out, key->text, sizeof(key->text));
 	sbuf_addf(&out,
-	    "# The TSIG key %s. This file is a key_file of ddns-mux, can be\n"
-	    "# included by named.conf, and is for nsupdate -k.\n"
+	    "# The TSIG key %s. Use this file as a ddns-mux key_file,\n"
+	    "# include it in named.conf, or pass it to nsupdate -k.\n"
 	    "key \"%s\" {\n"
 	    "\talgorithm %s;\n"
 	    "\tsecret \"%s\";\n"
 	    "};\n"
 	    "\n"
-	    "/* The same key in other words, to be copied from here.\n"
+	    "/* The same key in other formats:\n"
 	    "\n# ddns-mux.conf, the key of a client:\n",
 	    key->name, key->name, key->alg->text, key->base64);
 	add_setting(&out, key, "incoming_tsig");
@@ -167,7 +167,7 @@ genkey_print(const char *name, const char *algorithm)
 
 	if (!take_name(name, key.name)) {
 		fprintf(stderr,
-		    "ddns-muxctl: bad key name \"%s\": it must be a domain "
+		    "ddns-muxctl: invalid key name \"%s\": it must be a domain "
 		    "name of letters, digits, \".\", \"_\" and \"-\"\n",
 		    name);
 		return false;
@@ -175,7 +175,7 @@ genkey_print(const char *name, const char *algorithm)
 	key.alg = algorithm != NULL ? find_algorithm(algorithm) : algorithms;
 	if (key.alg == NULL) {
 		fprintf(stderr,
-		    "ddns-muxctl: no keys are made for \"%s\": take "
+		    "ddns-muxctl: unsupported algorithm \"%s\"; use "
 		    "hmac-sha256, hmac-sha384, hmac-sha512 or hmac-sha224\n",
 		    algorithm);
 		return false;

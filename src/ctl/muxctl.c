@@ -36,6 +36,42 @@ struct options {
 	struct resolve_options sync;
 };
 
+static const char help[] =
+    "\n"
+    "Commands:\n"
+    "  status     show the state of the daemon and its targets (default)\n"
+    "  stats      show the counters\n"
+    "  probe      test a target's reachability, key and permissions\n"
+    "  disable    stop forwarding to a target\n"
+    "  enable     resume forwarding to a target\n"
+    "  log-level  set the log level: error, warning, notice, info, debug\n"
+    "  reload     reload the configuration\n"
+    "  watch      print a line for each update until interrupted\n"
+    "  wait       wait until the targets are up and in sync\n"
+    "  verify     make the daemon compare all synced zones now\n"
+    "  compare    print the records that differ between targets\n"
+    "  sync       copy a zone from one target to the others\n"
+    "  genkey     generate a TSIG key\n"
+    "  help       print this help\n"
+    "\n"
+    "Options:\n"
+    "  -f file            compare, sync: read this configuration file\n"
+    "  -s socket          connect to this control socket\n"
+    "  -v                 status: add a legend and list all synced zones\n"
+    "  --json             status, probe, compare: print JSON\n"
+    "  --prometheus       stats: print Prometheus metrics\n"
+    "  --timeout seconds  wait: fail after this time\n"
+    "  --from target      sync: copy from this target\n"
+    "  --name name        sync: change only this fully qualified name\n"
+    "  --dry-run          sync: print the changes without applying them\n"
+    "  --yes              sync: do not ask for confirmation\n"
+    "  -h, --help         print this help\n"
+    "  -V, --version      print the version\n"
+    "\n"
+    "Default configuration: " DEFAULT_FILE "\n"
+    "Default socket: " DEFAULT_SOCKET "\n"
+    "See ddns-muxctl(8).\n";
+
 static void
 print_usage(FILE *out)
 {
@@ -53,7 +89,7 @@ print_usage(FILE *out)
 	    "       ddns-muxctl [-f file] sync zone --from target "
 	    "[--name name] [--dry-run | --yes]\n"
 	    "       ddns-muxctl genkey name [algorithm]\n"
-	    "       ddns-muxctl -V\n");
+	    "       ddns-muxctl help | -V\n");
 }
 
 static int
@@ -148,7 +184,7 @@ static void
 give_up(int signo)
 {
 	static const char text[] =
-	    "ddns-muxctl: no answer from the daemon in time\n";
+	    "ddns-muxctl: no response from the daemon (timeout)\n";
 
 	(void)signo;
 	if (write(STDERR_FILENO, text, sizeof(text) - 1) == -1)
@@ -260,15 +296,16 @@ main(int argc, char **argv)
 
 	if (!parse_options(argc, argv, &o))
 		return usage();
-	if (o.has_help) {
+	command = optind < argc ? argv[optind] : "status";
+	if (o.has_help || strcmp(command, "help") == 0) {
 		print_usage(stdout);
+		fputs(help, stdout);
 		return 0;
 	}
 	if (o.has_version) {
 		printf("ddns-muxctl %s\n", PACKAGE_VERSION);
 		return 0;
 	}
-	command = optind < argc ? argv[optind] : "status";
 	if (strcmp(command, "genkey") == 0)
 		return run_genkey(argc, argv, &o);
 	if (strcmp(command, "compare") == 0 || strcmp(command, "sync") == 0)

@@ -78,8 +78,8 @@ child_fork(struct child *c, struct worker_setup *setup)
 		signals_unblock();
 	}
 	if (pid == -1)
-		log_error("worker %zu can't be started: %s", c->index,
-		    strerror(errno));
+		log_error(
+		    "worker %zu: cannot start: %s", c->index, strerror(errno));
 	close_one(&setup->stats_fd);
 	close_one(&setup->log_fd);
 	close_one(&setup->msg_fd);
@@ -152,7 +152,7 @@ child_schedule_restart(struct child *c)
 		delay = BACKOFF_MAX_US;
 	c->failures++;
 	c->restart_us = now + delay;
-	log_notice("worker %zu is started again in %llu ms", c->index,
+	log_notice("worker %zu: restarting in %llu ms", c->index,
 	    (unsigned long long)(delay / 1000));
 }
 
@@ -161,7 +161,8 @@ child_schedule_restart(struct child *c)
 static void
 kill_sender(struct child *c, int *fd)
 {
-	log_error("worker %zu sends rubbish: killed", c->index);
+	log_error(
+	    "worker %zu: killed after sending an invalid message", c->index);
 	child_kill(c);
 	close_one(fd);
 }
@@ -177,7 +178,7 @@ may_log(struct child *c, unsigned kind)
 		return log_is_enabled((enum log_level)kind);
 	if (now >= c->lines_until_us) {
 		if (c->nlines > LINES_MAX)
-			log_warn("worker %zu: %u more lines were left out",
+			log_warn("worker %zu: %u log messages suppressed",
 			    c->index, c->nlines - LINES_MAX);
 		c->nlines = c->nrecords = 0;
 		c->lines_until_us = now + LINES_INTERVAL_US;

@@ -127,10 +127,11 @@ reason(int error)
 {
 	switch (error) {
 	case EPIPE:
-		return "can't be read: is an included file a directory, or is "
-		       "memory short?";
+		return "cannot be read (parser exited); check for an included "
+		       "directory or low memory";
 	case ETIMEDOUT:
-		return "can't be read in 5 s: is an included file a FIFO?";
+		return "cannot be read (timeout after 5 s); check for an "
+		       "included FIFO";
 	default:
 		return strerror(error);
 	}
@@ -182,7 +183,8 @@ conf_reader_load(const char *file, const struct conf_sink *sink, bool is_check)
 		close(fds[1]);
 	if (pid == -1) {
 		snprintf(message, sizeof(message),
-		    "can't be read: no child for it: %s", strerror(errno));
+		    "cannot be read: cannot start the parser process: %s",
+		    strerror(errno));
 		sink->report(sink->arg, CONF_ERROR, file, 0, message);
 	} else {
 		is_good = receive_conf(fds[0], conf, file, sink);
@@ -198,8 +200,7 @@ conf_reader_load(const char *file, const struct conf_sink *sink, bool is_check)
 		return conf;
 	if (is_good)
 		sink->report(sink->arg, CONF_ERROR, conf->file, 0,
-		    "its keys are masked, as -nv prints them: put the real "
-		    "ones in");
+		    "keys are masked (output of -nv); insert the real secrets");
 	conf_free(conf);
 	return NULL;
 }

@@ -112,7 +112,7 @@ generation_new(
 	}
 	g = calloc(1, sizeof(*g));
 	if (g == NULL) {
-		log_error("no memory");
+		log_error("out of memory");
 		conf_free(conf);
 		return NULL;
 	}
@@ -129,7 +129,7 @@ generation_new(
 		has_memory &= g->children[i].totals != NULL;
 	}
 	if (!has_memory)
-		log_error("no memory");
+		log_error("out of memory");
 	else if ((g->shared = shared_generation_new(conf)) != NULL &&
 		 relay_open(&g->relays, conf->workers) &&
 		 listen_open(conf, old, &g->listen))
@@ -339,8 +339,8 @@ tick_worker(struct generation *g, struct child *c, uint64_t now)
 	if (now >= c->last_seen_us + SILENT_US)
 		child_read(c);
 	if (now >= c->last_seen_us + SILENT_US) {
-		log_error("worker %zu, pid %ld, hangs: killed", c->index,
-		    (long)c->pid);
+		log_error("worker %zu, pid %ld, is unresponsive: killed",
+		    c->index, (long)c->pid);
 		child_kill(c);
 		c->last_seen_us = now;
 	}
@@ -364,11 +364,11 @@ generation_tick(struct generation *g)
 			const struct child *c = &g->children[i];
 
 			if (c->pid != 0)
-				log_error("worker %zu, pid %ld, takes too long "
-					  "to %s: killed",
+				log_error("worker %zu, pid %ld, did not %s in "
+					  "time: killed",
 				    c->index, (long)c->pid,
 				    g->state == GENERATION_STARTING ? "start"
-								    : "end");
+								    : "exit");
 			child_kill(&g->children[i]);
 		}
 		g->until_us = now + STOP_US;

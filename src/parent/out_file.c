@@ -69,9 +69,9 @@ out_file_end(
 		return;
 	f->error = error;
 	if (error == 0)
-		log_notice("%s \"%s\": written again", setting, path);
+		log_notice("%s \"%s\": writable again", setting, path);
 	else
-		log_warn("%s \"%s\": %s; may the daemon's user write into its "
-			 "folder?",
+		log_warn("%s \"%s\": %s; check that the service user can write "
+			 "to the directory",
 		    setting, path, strerror(error));
 }

@@ -23,7 +23,7 @@ map(size_t size, int fd)
 
 	if (mem != MAP_FAILED)
 		return mem;
-	log_error("memory shared with workers: %s", strerror(errno));
+	log_error("cannot map shared memory: %s", strerror(errno));
 	return NULL;
 }
 
@@ -41,8 +41,7 @@ shared_open(struct shared *shared, const struct conf *conf)
 	/* In a file, so that nobody can repeat after a restart what was carried
 	 * out before. */
 	if (conf->state_dir[0] != '\0')
-		fd = state_file_open(
-		    conf, "replays", size, "updates that were accepted");
+		fd = state_file_open(conf, "replays", size, "replay cache");
 	shared->replay_table = map(size, fd);
 	shared->lock_fd = fd;
 	shared->sync_cache = map(sizeof(*shared->sync_cache), -1);

@@ -36,7 +36,7 @@ grow(int fd, off_t from, off_t to)
 		error = n > 0 ? 0 : errno;
 	}
 	if (error != 0 && ftruncate(fd, from) == -1)
-		log_warn("a file in state_dir stays larger than it has to be");
+		log_warn("state_dir: cannot truncate a partly allocated file");
 	return error;
 }
 
@@ -58,8 +58,7 @@ state_file_open(
 		error = grow(fd, st.st_size, (off_t)size);
 	if (error == 0)
 		return fd;
-	log_warn("%s: %s: %s are remembered only while this daemon lives", path,
-	    strerror(error), what);
+	log_warn("%s: %s; %s is not persisted", path, strerror(error), what);
 	if (fd != -1)
 		close(fd);
 	return -1;

@@ -76,7 +76,8 @@ end_reload(struct supervisor *s, bool is_good)
 	s->reload.ended = s->reload.started;
 	if (is_good)
 		return;
-	say(s, LEVEL_ERROR, "not reloaded: the former configuration stays");
+	say(s, LEVEL_ERROR,
+	    "reload failed: keeping the previous configuration");
 	sd_notify_send("READY=1\nSTATUS=the last reload failed");
 }
 
@@ -121,10 +122,10 @@ reload(struct supervisor *s)
 	if (g == NULL || !generation_start(g, &s->live_settings)) {
 		if (is_read)
 			say(s, LEVEL_ERROR,
-			    "the file is good, but no worker can start with "
-			    "it: the log says why; if it takes root, restart "
-			    "the service, or run \"ddns-mux -t\" as root if "
-			    "root has started it");
+			    "reload: cannot start workers (see the log); if "
+			    "the change requires root, restart the service, or "
+			    "run \"ddns-mux -t\" as root if root started the "
+			    "daemon");
 		end_reload(s, false);
 		return;
 	}
@@ -250,18 +251,19 @@ worker_ended(
 		    c->index, (long)c->pid, WTERMSIG(status),
 		    sandbox_hint(WTERMSIG(status)));
 	else if (g->state != GENERATION_DRAINING || WEXITSTATUS(status) != 0)
-		log_error("worker %zu, pid %ld, ended with status %d", c->index,
-		    (long)c->pid, WEXITSTATUS(status));
+		log_error("worker %zu, pid %ld, exited with status %d",
+		    c->index, (long)c->pid, WEXITSTATUS(status));
 	/* Whoever sends what kills workers is not heard for a while. Once is no
 	 * proof: it may have been the one whose messages come all the time. */
 	if (is_crash(status) &&
 	    last_peer_read(&g->shared->last_peers[c->index], &peer, &is_tcp)) {
 		is_banned = worker_msg_record_crash(
 		    &s->live_settings, &peer, mono_us());
-		log_error("worker %zu crashed at a message of %s/%s%s; please "
-			  "report this",
+		log_error(
+		    "worker %zu crashed on a message from %s/%s%s; please "
+		    "report this",
 		    c->index, addr_text(&peer, text), is_tcp ? "tcp" : "udp",
-		    is_banned ? " again: that host is ignored for 90 s" : "");
+		    is_banned ? " again: source blocked for 90 s" : "");
 		if (is_banned)
 			supervisor_send_settings(s);
 	}
@@ -367,8 +369,8 @@ supervisor_tick(struct supervisor *s)
 		if (mono_us() >= s->current->until_us &&
 		    !shared_lock(&s->env.shared) &&
 		    s->state == SUPERVISOR_RUNNING) {
-			log_error("state_dir %s: another ddns-mux uses it: "
-				  "each needs one of its own",
+			log_error("state_dir %s: in use by another ddns-mux; "
+				  "use one directory per instance",
 			    s->current->conf->state_dir);
 			supervisor_stop(s, SUPERVISOR_FAILED);
 		}

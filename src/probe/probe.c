@@ -134,7 +134,7 @@ clock_text(const struct probe_step *s, char buf[PROBE_TEXT_MAX])
 	int64_t n = s->offset_s;
 
 	snprintf(buf, PROBE_TEXT_MAX,
-	    "clock off by %" PRId64 " s: the target's clock is %s ours",
+	    "clock skew of %" PRId64 " s: the target's clock is %s ours",
 	    n < 0 ? -n : n, n < 0 ? "behind" : "ahead of");
 	return buf;
 }
@@ -145,7 +145,7 @@ cause_text(const struct probe_step *s)
 {
 	const char *hint = stats_target_hint((enum target_counter)s->cause);
 
-	return hint != NULL ? hint : "no answer that counts";
+	return hint != NULL ? hint : "no valid response";
 }
 
 /* Nothing came at all. */
@@ -155,10 +155,9 @@ silence_text(const struct probe_step *s)
 	switch (s->cause) {
 	case TSTAT_UNREACHABLE:
 	case TSTAT_CONNECT_FAILED:
-		return "unreachable: nothing takes messages at its address";
+		return "unreachable: connection refused or no route";
 	case TSTAT_TIMEOUT:
-		return "no answer in time: is it running, is it slow, does a "
-		       "firewall drop what we send?";
+		return "timeout: check the server and any firewall";
 	default:
 		return cause_text(s);
 	}
@@ -171,19 +170,19 @@ update_text(
 {
 	if (!u->has_response)
 		snprintf(buf, PROBE_TEXT_MAX,
-		    "queries are answered, updates are not: %s",
+		    "responds to queries but not to updates: %s",
 		    silence_text(u));
 	else if (!is_served || says(u, RCODE_NOTZONE) ||
 		 (says(u, RCODE_NOTAUTH) && is_vote(u)))
-		return "zone not served there: or not as its primary";
+		return "zone not served, or the target is not its primary";
 	else if (says(u, RCODE_REFUSED) || says(u, RCODE_NOTAUTH))
-		return "updates refused: check whether it takes updates of "
-		       "this zone, by this key, and from this address";
+		return "updates refused: check the target's update policy for "
+		       "this zone, key and source address";
 	else if (says(u, RCODE_NOTIMP))
-		return "updates refused: it does not implement them (NOTIMP)";
+		return "updates refused: not implemented (NOTIMP)";
 	else
 		snprintf(buf, PROBE_TEXT_MAX,
-		    "update answered with %s: see the target's log",
+		    "update failed with %s: see the target's log",
 		    rcode_text(u->rcode));
 	return buf;
 }
@@ -203,14 +202,14 @@ unproven_text(const struct probe_step *q, const struct probe_step *u,
 		return "unknown key: the target has no key of this name and "
 		       "algorithm, or (Knot) no ACL that names it";
 	if (error == TSIG_ERROR_BADSIG || s->cause == TSTAT_WRONG_MAC)
-		return "wrong secret: the target has another one under this "
-		       "name";
+		return "wrong secret: the target has a different secret for "
+		       "this key name";
 	if (s->cause != TSTAT_UNSIGNED)
 		return cause_text(s);
 	if (says(u, RCODE_NOTAUTH))
-		return "zone not served there (unsigned)";
+		return "zone not served (unsigned)";
 	if (says(q, RCODE_NOTAUTH) && says(u, RCODE_REFUSED))
-		return "unknown key, wrong secret, or clock off: PowerDNS "
+		return "unknown key, wrong secret, or clock skew: PowerDNS "
 		       "does not say which";
 	snprintf(buf, PROBE_TEXT_MAX,
 	    "%s, unsigned: check key name, secret, clock, ACL and zone",
@@ -233,9 +232,9 @@ probe_text(const struct probe_result *r, char buf[PROBE_TEXT_MAX])
 	const struct probe_step *u = &r->steps[PROBE_UPDATE];
 
 	if (!q->is_done)
-		return "no zone is known yet: name one";
+		return "no zone is known yet; specify one";
 	if (probe_is_ok(r))
-		return "good: updates are accepted";
+		return "OK: updates are accepted";
 	if (is_clock(u))
 		return clock_text(u, buf);
 	if (is_clock(q))

@@ -13,7 +13,7 @@
 
 static const char *const zone_states[] = {
     "unverified", "in sync", "conflict", "behind", "failed"};
-static const char *const daemon_states[] = {"good", "degraded", "down"};
+static const char *const daemon_states[] = {"OK", "degraded", "down"};
 
 /* Over the last 10 to 20 seconds. */
 static double
@@ -74,7 +74,7 @@ status_read(struct status *v, const struct supervisor *s,
 static const char *
 in_words(const char *quantile)
 {
-	return strcmp(quantile, "+Inf") == 0 ? "more than 5" : quantile;
+	return strcmp(quantile, "+Inf") == 0 ? "> 5" : quantile;
 }
 
 void
@@ -95,10 +95,10 @@ status_describe_daemon(FILE *out, const struct status *v,
 	    s->current->conf->workers, (unsigned long long)s->restarts);
 	line(out, "workers", text);
 	if (s->reload.started > 0) {
-		snprintf(text, sizeof(text), "the last one %s%s ago",
-		    s->reload.is_ok ? "was taken, "
-				    : "FAILED: see the log; the "
-				      "configuration is of ",
+		snprintf(text, sizeof(text), "%s%s ago",
+		    s->reload.is_ok
+			? "succeeded "
+			: "FAILED (see the log); configuration loaded ",
 		    age_since(s->current->serving_since_s, age));
 		line(out, "reload", text);
 	}
@@ -109,18 +109,18 @@ status_describe_daemon(FILE *out, const struct status *v,
 		line(out, "compared", text);
 	}
 	snprintf(text, sizeof(text),
-	    "%llu received, %.1f/s; %llu answered, %.1f/s", v->received,
+	    "%llu received, %.1f/s; %llu responses, %.1f/s", v->received,
 	    v->received_per_s, v->responded, v->responded_per_s);
 	line(out, "messages", text);
 	snprintf(text, sizeof(text),
-	    "%llu accepted, %llu in hand, %llu without an answer", v->accepted,
-	    v->inflight, v->no_response);
+	    "%llu accepted, %llu in flight, %llu without a response",
+	    v->accepted, v->inflight, v->no_response);
 	line(out, "updates", text);
 	if (v->p50_s == NULL)
 		return;
-	snprintf(text, sizeof(text), "half in %s s, 99 %% in %s s",
-	    in_words(v->p50_s), in_words(v->p99_s));
-	line(out, "answers", text);
+	snprintf(text, sizeof(text), "p50 %s s, p99 %s s", in_words(v->p50_s),
+	    in_words(v->p99_s));
+	line(out, "latency", text);
 }
 
 /* Prints a label, and then text from column indent on, wrapped at spaces. */
@@ -192,7 +192,7 @@ status_print_targets(
 	char text[HEALTH_TEXT_MAX], age[AGE_TEXT_MAX];
 	size_t i;
 
-	fprintf(out, "  %-18s %-22s answers   state\n", "target", "address");
+	fprintf(out, "  %-18s %-22s polls     state\n", "target", "address");
 	for (i = 0; i < g->conf->ntargets; i++) {
 		const struct conf_target *conf = &g->conf->targets[i];
 		const struct target_health *t = &h->targets[i];
@@ -241,11 +241,13 @@ print_json(FILE *out, const struct status *v, const struct supervisor *s,
 	fprintf(out,
 	    "{\"version\": \"%s\", \"generation\": %u, \"uptime_s\": %llu, "
 	    "\"state\": \"%s\", \"workers\": %zu, \"workers_wanted\": %u, "
-	    "\"restarts\": %llu, \"reload_good\": %s, "
+	    "\"restarts\": %llu, \"reload_ok\": %s, "
 	    "\"received\": %llu, \"received_per_s\": %.1f, "
-	    "\"answered\": %llu, \"answered_per_s\": %.1f, "
-	    "\"accepted\": %llu, \"in_hand\": %llu, \"unanswered\": %llu, "
-	    "\"diverged\": %llu, \"missed\": %llu, \"p50_s\": %s, "
+	    "\"responses\": %llu, \"responses_per_s\": %.1f, "
+	    "\"accepted\": %llu, \"inflight_updates\": %llu, \"no_response\": "
+	    "%llu, "
+	    "\"rcode_mismatch\": %llu, \"partially_applied\": %llu, \"p50_s\": "
+	    "%s, "
 	    "\"p99_s\": %s, \"targets\": [",
 	    PACKAGE_VERSION, s->current->number, v->uptime_s,
 	    daemon_states[v->state], v->workers, conf->workers,
@@ -258,8 +260,8 @@ print_json(FILE *out, const struct status *v, const struct supervisor *s,
 
 		fprintf(out,
 		    "%s{\"name\": \"%s\", \"address\": \"%s\", "
-		    "\"state\": \"%s\", \"since_s\": %llu, "
-		    "\"answers\": \"%s\"",
+		    "\"state\": \"%s\", \"changed_at\": %llu, "
+		    "\"polls\": \"%s\"",
 		    i > 0 ? ", " : "", conf->targets[i].name,
 		    addr_text(&conf->targets[i].addr, address),
 		    health_state_name(t->state), (unsigned long long)t->since_s,
@@ -275,7 +277,7 @@ print_json(FILE *out, const struct status *v, const struct supervisor *s,
 		    name_text(z->name, text));
 		fprintf(out,
 		    ", \"target\": \"%s\", \"state\": \"%s\", \"pending\": %u, "
-		    "\"conflicts\": %u, \"verified_s\": %llu",
+		    "\"conflicts\": %u, \"verified_at\": %llu",
 		    conf->targets[z->target].name, zone_states[z->state],
 		    (unsigned)z->pending, (unsigned)z->conflicts,
 		    (unsigned long long)z->verified_s);

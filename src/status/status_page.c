@@ -107,8 +107,8 @@ put_mark(FILE *out, enum target_state state)
 static void
 put_day(FILE *out, const struct history *d)
 {
-	svg_line_chart(out, d, "Updates a minute", svg_updates);
-	svg_line_chart(out, d, "Milliseconds until the answer", svg_latency);
+	svg_line_chart(out, d, "Updates per minute", svg_updates);
+	svg_line_chart(out, d, "Latency (ms)", svg_latency);
 	fputs("<p class='axis'><span>24 h</span><span>18 h</span>"
 	      "<span>12 h</span><span>6 h</span><span>now</span></p>\n",
 	    out);
@@ -138,10 +138,10 @@ put_header(FILE *out, enum daemon_state state, bool is_last,
 		const char *title, *text;
 		enum target_state mark;
 	} said[] = {
-	    [STATE_OK] = {"good", "All targets are up", TARGET_UP},
-	    [STATE_DEGRADED] = {"degraded",
-		"Clients are served, but not all is well", TARGET_REFUSING},
-	    [STATE_DOWN] = {"down", "Clients are not served", TARGET_DOWN},
+	    [STATE_OK] = {"OK", "All targets are up", TARGET_UP},
+	    [STATE_DEGRADED] = {"degraded", "Service is degraded",
+		TARGET_REFUSING},
+	    [STATE_DOWN] = {"down", "Service is down", TARGET_DOWN},
 	    [STATE_DOWN + 1] = {"stopped", "ddns-mux was stopped",
 		TARGET_DISABLED},
 	};
@@ -200,7 +200,8 @@ status_page_print(FILE *out, const struct status_page *p,
 		status_describe_target(
 		    out, s->current, h, i, false, put_paragraph);
 		fprintf(out,
-		    "<p class='soft'>%s, last answers <code>%s</code></p>\n",
+		    "<p class='soft'>%s, recent polls <code>%s</code> (+ "
+		    "response, . none)</p>\n",
 		    addr_text(&conf->targets[i].addr, address),
 		    status_recent_polls(t, answers));
 		svg_state_timeline(out, &t->history);

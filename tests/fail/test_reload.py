@@ -31,9 +31,9 @@ OF_CONTROL = ["memory", "accept", "fcntl", "recv", "send", "write"]
 NOTHING = Call(PARENT, "fork", 2**31, 0)
 TIMEOUT_S = 30
 N_MAX, LEAP = 400, 19
-REFUSED = "not reloaded: the former configuration stays"
+REFUSED = "reload failed: keeping the previous configuration"
 READY = "notice: ready"
-UNHEARD = "no memory|no answer|try again|Broken pipe|Connection reset"
+UNHEARD = "out of memory|no response|try again|Broken pipe|Connection reset"
 
 
 @pytest.fixture(scope="module", name="targets")

@@ -26,7 +26,7 @@ USER = "nobody" if os.geteuid() == 0 else ""
 # served.
 EXCUSED = "getpwnam"
 # Not the reason why: there has to be another line.
-SYMPTOM = r"worker \d+, pid \d+, ended with status"
+SYMPTOM = r"worker \d+, pid \d+, exited with status"
 
 
 @pytest.fixture(scope="module", name="target")

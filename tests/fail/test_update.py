@@ -56,7 +56,7 @@ class World:
     def check_log(self):
         text = "\n".join(self.mux.log.lines)
         assert not any(r in text for r in REPORTS), text[-4000:]
-        assert "ended with status" not in text, text[-4000:]
+        assert "exited with status" not in text, text[-4000:]
         assert self.control.bad_closes == 0, "closes what is not its own"
 
     def server(self):

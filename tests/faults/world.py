@@ -257,7 +257,7 @@ class Daemon:
         if self.now.process.poll() is not None:
             yield "ddns-mux has exited"
         for line in self.log():
-            if re.search(r"was killed by signal (?!9$)|ended with status",
+            if re.search(r"was killed by signal (?!9$)|exited with status",
                          line):
                 yield line
 

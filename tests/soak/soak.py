@@ -59,7 +59,7 @@ DROPS = ("no_response", "duplicate", "replay_detected", "short_message",
          "not_request", "invalid_source", "inflight_limit", "blocked",
          "stale_request", "targets_disabled", "crypto_error")
 PROVOKED = [r"was killed by signal 9$", r"ddns-mux\.conf:",
-            r"not reloaded: "]
+            r"reload failed: "]
 
 
 class Chaos:

@@ -50,11 +50,11 @@ def test_status_reports_a_healthy_daemon(controlled):
         return json.loads(daemon.ctl("status", "--json"))["accepted"] == 1
     wait_for(is_counted, "the update is not counted")
     text = daemon.ctl()
-    assert "state      good" in text
+    assert "state      OK" in text
     assert "workers    2 of 2, 0 restarts" in text
     assert re.search(r"(?m)^\+ one .* \++ +up for \d+ seconds?$", text)
     found = json.loads(daemon.ctl("--json", "status"))
-    assert found["state"] == "good" and found["accepted"] == 1
+    assert found["state"] == "OK" and found["accepted"] == 1
     assert [t["state"] for t in found["targets"]] == ["up", "up"]
     explained = daemon.ctl("-v")
     assert len(explained.splitlines()) > len(text.splitlines())
@@ -155,16 +155,16 @@ def test_missed_update_shows_and_survives_a_reload(synced, pair):
     pair[1].start()
     daemon.ctl("wait")
     pair[1].stop()
-    verified_s = zones(daemon)["mem-2"]["verified_s"]
+    verified_s = zones(daemon)["mem-2"]["verified_at"]
     daemon.rewrite(pair[::-1], **daemon.settings)
     daemon.ctl("reload")
-    assert zones(daemon)["mem-2"]["verified_s"] >= verified_s > 0
+    assert zones(daemon)["mem-2"]["verified_at"] >= verified_s > 0
     assert re.search(r'zone_repaired_total{target="mem-2".*} 1\n',
                      daemon.ctl("stats", "--prometheus"))
     daemon.rewrite([pair[0], {**pair[1].config(), "address": "127.0.0.1:1"}],
                    **daemon.settings)
     daemon.ctl("reload")
-    assert zones(daemon)["mem-2"]["verified_s"] == 0
+    assert zones(daemon)["mem-2"]["verified_at"] == 0
 
 
 def test_each_idle_shard_detects_an_outage(start):
@@ -190,11 +190,11 @@ def test_reload_reports_its_result(controlled):
     daemon.rewrite([one], control_socket=True)
     assert daemon.ctl("reload") == "reload: target two: removed\n"
     assert daemon.ctl("reload") == "reload: no setting has changed\n"
-    assert "was taken" in daemon.ctl("status")
+    assert "succeeded" in daemon.ctl("status")
     daemon.file.write_text("workers = 3;\nfoo = 1;\n")
     text = daemon.ctl("reload", status=1)
     assert f"{daemon.file}:2: unknown setting" in text
-    assert text.endswith("not reloaded: the former configuration stays\n")
+    assert text.endswith("reload failed: keeping the previous configuration\n")
     assert "FAILED" in daemon.ctl("status", status=1)
     assert_responds(daemon.udp)
 
@@ -203,7 +203,7 @@ def test_disabled_target_is_skipped_until_enabled(controlled):
     """Not sent to, not waited for, not counted; reloads keep it so."""
     daemon, one, two = controlled()
     two.reset(fake.drop)
-    assert "gets no updates" in daemon.ctl("disable", "TWO")
+    assert "no updates are forwarded" in daemon.ctl("disable", "TWO")
     daemon.wait_log("target two: disabled")
     assert_responds(daemon.udp)
     daemon.ctl("reload")
@@ -223,7 +223,7 @@ def test_disabled_target_is_skipped_until_enabled(controlled):
         assert_responds(daemon.udp)
         return two.received
     wait_for(is_given, "it gets nothing")
-    wait_for(lambda: states() == ["good", "up", "up"], "it is not up again")
+    wait_for(lambda: states() == ["OK", "up", "up"], "it is not up again")
     daemon.ctl("status")
 
 
@@ -278,7 +278,7 @@ def test_log_level_can_be_changed(controlled):
         assert_responds(daemon.udp)
         return daemon.log.find("update id=", mark)
     wait_for(is_logged, "no line for an update")
-    assert "levels: " in daemon.ctl("log-level", "loud", status=3)
+    assert "invalid log level" in daemon.ctl("log-level", "loud", status=3)
 
 
 def test_invalid_commands_are_rejected(controlled):
@@ -286,7 +286,7 @@ def test_invalid_commands_are_rejected(controlled):
     for words in (["frobnicate"], ["status", "x"], ["disable"],
                   ["disable", "one", "two"], ["--prometheus", "status"],
                   ["--json", "reload"]):
-        assert "no such command" in daemon.ctl(*words, status=3)
+        assert "unknown command" in daemon.ctl(*words, status=3)
     assert "no such target" in daemon.ctl("disable", "three", status=3)
 
 
@@ -309,7 +309,7 @@ def test_missing_daemon_is_reported(tmp_path):
     done = subprocess.run([mux.CTL, "-s", str(tmp_path / "none"), "status"],
                           capture_output=True, text=True, check=False)
     assert done.returncode == 3
-    assert "is ddns-mux running?" in done.stderr
+    assert "check that ddns-mux is running" in done.stderr
 
 
 # Who may
@@ -386,7 +386,7 @@ def test_read_only_users_cannot_lock_out_admins(controlled):
         wait_for(lambda: sum(w.poll() is not None for w in watching) == 4,
                  "all of them watch")
         assert {w.stderr.read() for w in watching if w.poll() is not None} \
-            == {"too many others look\n"}
+            == {"too many read-only control connections\n"}
         daemon.ctl("log-level", "info")
 
 
@@ -434,7 +434,7 @@ def test_malformed_command_is_harmless(controlled, junk):
             peer.sendall(junk)
             peer.sendall(b"x" * 100000)
         assert answer_of(peer)[:2] in (b"3\n", b"0\n", b"")
-    assert "good" in daemon.ctl("status")
+    assert "OK" in daemon.ctl("status")
 
 
 def test_control_connections_are_limited(controlled):
@@ -529,6 +529,6 @@ def test_unresponsive_daemon_is_reported(start, targets):
     daemon = start(targets("one"), control_socket=True)
     os.kill(daemon.pid, signal.SIGSTOP)
     try:
-        assert "no answer" in daemon.ctl("status", status=3)
+        assert "no response" in daemon.ctl("status", status=3)
     finally:
         os.kill(daemon.pid, signal.SIGCONT)

@@ -88,8 +88,8 @@ def test_new_daemon_replaces_the_old_one(stack, began, targets, before, after):
     daemon.rewrite([one], **fixed(daemon, workers=after))
     heir = succeed(stack, daemon, [one])
     assert not any(map(is_running, old))
-    assert daemon.log.find("a new daemon has taken over")
-    assert heir.log.find("listeners taken over: 2")
+    assert daemon.log.find("graceful restart: replaced by the new daemon")
+    assert heir.log.find("listeners inherited: 2")
     assert not heir.listeners("udp") and not heir.listeners("tcp")
     is_alive(heir)
     assert len(heir.workers()) == after
@@ -174,7 +174,7 @@ def test_failed_restart_changes_nothing(stack, began, targets):
         daemon.rewrite([one], **{**address, "listen_udp": [
             address["listen_udp"], other]})
         assert f"cannot listen on udp {other}" in fails(daemon)
-    daemon.wait_log("the new daemon has not started")
+    daemon.wait_log("the new daemon failed to start")
     daemon.rewrite([one], **address, nonsense=1)
     assert f"{daemon.file}:" in fails(daemon)
     daemon.rewrite([one], **address)
@@ -209,7 +209,7 @@ def test_sockets_from_an_untrusted_user_are_rejected(targets, tmp_path):
         stranger.stdout.readline()
         done = mux.run("-d", "-t", "-f", str(conf))
         assert done.returncode == NOBODY
-        assert "neither root nor our own user listens there" in done.stderr
+        assert "peer is neither root nor the current user" in done.stderr
         assert stranger.stdout.read() == b"0\n", "it was asked"
 
 
@@ -245,8 +245,8 @@ def test_concurrent_restart_is_rejected(stack, began, targets):
         assert said == b"LLCA" and len(found) == 4
         for descriptor in found:
             os.close(descriptor)
-        assert "another daemon is taking over" in fails(daemon, status=NOBODY)
-    daemon.wait_log("the new daemon has not started")
+        assert "graceful restart already in progress" in fails(daemon, status=NOBODY)
+    daemon.wait_log("the new daemon failed to start")
     is_alive(succeed(stack, daemon, [one]))
 
 
@@ -297,7 +297,7 @@ def begin_taking(daemon, group):
         stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL,
         stderr=subprocess.PIPE, start_new_session=True)
     heir.log = mux.Log(heir.process.stderr)
-    heir.log.wait("listeners taken over")
+    heir.log.wait("listeners inherited")
     return heir
 
 
@@ -315,7 +315,7 @@ def test_restart_survives_shutdown_of_the_old_daemon(began, targets):
                           capture_output=True, text=True, check=False)
     heir.process.terminate()
     heir.process.wait(TIMEOUT_S)
-    assert "state      good" in done.stdout, done
+    assert "state      OK" in done.stdout, done
 
 
 class Keeper:
@@ -441,5 +441,5 @@ def test_sockets_passed_to_another_pid_are_ignored(stack, start, targets,
     daemon.rewrite([one])
     daemon.stop()
     heir = stack.enter_context(given(keeper, daemon, [one], others=1))
-    assert not heir.log.find("taken over")
+    assert not heir.log.find("inherited")
     assert_responds(heir.udp)

@@ -148,12 +148,12 @@ def test_key_name_is_lower_cased():
     LONGEST + ".w", "x" * 100000])
 def test_invalid_name_is_rejected(name):
     text = genkey(name, status=3)
-    assert text.startswith("ddns-muxctl: bad key name ")
+    assert text.startswith("ddns-muxctl: invalid key name ")
 
 
 def test_option_like_name_is_rejected():
     assert "usage:" in genkey("-a", status=3)
-    assert "bad key name" in genkey("--", "-a", status=3)
+    assert "invalid key name" in genkey("--", "-a", status=3)
 
 
 @pytest.mark.parametrize("algorithm", [
@@ -162,7 +162,7 @@ def test_option_like_name_is_rejected():
     "hmac-sha256 "])
 def test_invalid_algorithm_is_rejected(algorithm):
     text = genkey("a", algorithm, status=3)
-    assert text.startswith(f'ddns-muxctl: no keys are made for "{algorithm}"')
+    assert text.startswith(f'ddns-muxctl: unsupported algorithm "{algorithm}"')
     assert all(name in text for name in OCTETS)
 
 

@@ -240,7 +240,7 @@ def test_daemon_verifies_at_once(make_site):
         if name == "pdns":
             site.expect("differs")
     assert site.sync("pdns").stdout == VERIFIED
-    wait_until(lambda: site.status()["state"] == "good", TIMEOUT_S, "in sync")
+    wait_until(lambda: site.status()["state"] == "OK", TIMEOUT_S, "in sync")
 
 
 def test_nothing_is_written_without_confirmation(make_site):

@@ -151,7 +151,7 @@ def test_killed_worker_restarts_with_backoff(start, targets):
         wait_for(lambda: daemon.workers() not in ([], [worker]),
                  "no new worker")
         assert time.monotonic() - begun > 0.9 * delay / 1000
-        daemon.wait_log(f"worker 0 is started again in {delay} ms")
+        daemon.wait_log(f"worker 0: restarting in {delay} ms")
 
 
 def test_datagrams_wait_for_the_next_worker(start, targets):
@@ -203,7 +203,7 @@ def test_worker_sending_invalid_messages_is_replaced(start, targets, octets):
     wait_for(lambda: len(set(daemon.workers()) - {bad}) == 2,
              "no new worker")
     assert good in daemon.workers()
-    daemon.wait_log(r"worker 0 sends rubbish: killed")
+    daemon.wait_log(r"worker 0: killed after sending an invalid message")
     assert_responds(daemon.udp)
 
 

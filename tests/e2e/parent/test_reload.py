@@ -38,7 +38,7 @@ def refused(daemon, text, reason):
     daemon.file.write_text(text)
     daemon.process.send_signal(signal.SIGHUP)
     daemon.wait_log(reason, start=mark)
-    daemon.wait_log("not reloaded: the former configuration stays",
+    daemon.wait_log("reload failed: keeping the previous configuration",
                     start=mark)
     assert set(workers) <= set(daemon.workers())
     assert_responds(daemon.udp)
@@ -172,7 +172,7 @@ def test_missing_file_changes_nothing(start, targets):
     daemon.file.unlink()
     daemon.process.send_signal(signal.SIGHUP)
     daemon.wait_log("ddns-mux.conf: No such file", start=mark)
-    daemon.wait_log("not reloaded", start=mark)
+    daemon.wait_log("reload failed", start=mark)
     assert_responds(daemon.udp)
 
 
@@ -183,9 +183,9 @@ def test_include_of_a_special_file_is_rejected(start, targets, name):
     daemon = start([one])
     os.mkfifo(daemon.directory / "fifo")
     refused(daemon, mux.config_text([one]) + f'@include "{name}"\n',
-            "ddns-mux.conf: can't be read")
+            "ddns-mux.conf: cannot be read")
     done = mux.run("-n", "-f", str(daemon.file))
-    assert done.returncode == 1 and "can't be read" in done.stderr
+    assert done.returncode == 1 and "cannot be read" in done.stderr
 
 
 def test_address_in_use_is_rejected(start, targets):
@@ -398,4 +398,4 @@ def test_reload_storm_loses_no_update(start, targets, period_s):
     updates = sum(asker.count for asker in askers)
     print(f"{count_reloads()} reloads, {updates} updates")
     assert not [line for line in daemon.log.lines
-                if "killed" in line or "ended with" in line]
+                if "killed" in line or "exited with" in line]

@@ -61,7 +61,7 @@ def test_invalid_arguments_print_usage(args):
 def test_check_summarises_the_configuration(file):
     done = run("-n", "-f", file())
     assert (done.returncode, done.stderr) == (0, "")
-    assert re.fullmatch(r"good: 1 target, 1 client key, listening on "
+    assert re.fullmatch(r"OK: 1 target, 1 client key, listening on "
                         r"127\.0\.0\.1:\d+/udp, \S+/tcp\n", done.stdout)
 
 
@@ -70,7 +70,7 @@ def test_check_reads_as_the_service_user(file):
     """As a reload will."""
     done = run("-n", "-f", file(user="nobody"))
     assert done.returncode == 1 and not done.stdout
-    assert "user nobody can't: set group and mode" in done.stderr
+    assert "user nobody cannot read the configuration" in done.stderr
 
 
 @pytest.mark.parametrize("program", [mux.BINARY, mux.CTL],
@@ -81,6 +81,21 @@ def test_long_help_and_version_options_work(program):
         done = subprocess.run([program, option], capture_output=True,
                               text=True, check=True)
         assert done.stdout.startswith(text)
+
+
+@pytest.mark.parametrize("command", [
+    (mux.BINARY, "--help"), (mux.CTL, "--help"), (mux.CTL, "help")],
+    ids=["ddns-mux", "ddns-muxctl", "ddns-muxctl help"])
+def test_help_describes_each_option_and_command(command):
+    text = subprocess.check_output(command, text=True)
+    usage, _, details = text.partition("\n\n")
+    words = set()
+    for word in re.findall(r"[\w-]+", usage):
+        is_short = re.fullmatch(r"-\w+", word)
+        words |= {f"-{c}" for c in word[1:]} if is_short else {word}
+    words -= {"usage", "ddns-mux", "ddns-muxctl", "algorithm", "file", "level",
+              "name", "pidfile", "seconds", "socket", "target", "zone"}
+    assert words <= set(re.findall(r"(?m)^  ([\w-]+).*  \w", details))
 
 
 def test_operand_is_the_configuration_file(file):
@@ -139,14 +154,14 @@ def test_state_dir_in_use_is_an_error(file, start, targets, tmp_path):
     start(targets("one"), state_dir=directory)
     done = run("-f", file(state_dir=directory), "-p", str(tmp_path / "pid"))
     assert done.returncode == 1
-    assert f"state_dir {directory}: another ddns-mux uses it" in done.stderr
+    assert f"state_dir {directory}: in use by another ddns-mux" in done.stderr
 
 
 def test_closed_standard_descriptors_are_not_reused(file, tmp_path):
     """Nothing else gets the places of standard input and output."""
     done = subprocess.run(["sh", "-c", f"{mux.BINARY} -n -f {file()} <&- >&-"],
                           capture_output=True, text=True, check=False)
-    assert "can't be read" not in done.stderr
+    assert "cannot be read" not in done.stderr
     # "good" can't be said, but all else goes well.
     assert "output" in done.stderr or done.returncode == 0
 

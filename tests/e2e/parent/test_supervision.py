@@ -28,7 +28,7 @@ def test_hung_worker_is_replaced(start, targets):
     daemon = start(targets("one"), workers=2)
     hung, other = daemon.workers()
     os.kill(hung, signal.SIGSTOP)
-    daemon.wait_log(rf"worker 0, pid {hung}, hangs: killed", 60)
+    daemon.wait_log(rf"worker 0, pid {hung}, is unresponsive: killed", 60)
     wait_for(lambda: len(set(daemon.workers()) - {hung}) == 2, "no new one")
     assert other in daemon.workers()
     for _ in range(20):

@@ -50,7 +50,7 @@ def test_retry_succeeds_after_a_worker_is_killed(start, targets, stack,
     killed = daemon.workers()[number]
     os.kill(killed, signal.SIGKILL)
     daemon.wait_log(rf"worker {number}, pid {killed}, was killed by signal 9")
-    daemon.wait_log(f"worker {number} is started again in 100 ms")
+    daemon.wait_log(f"worker {number}: restarting in 100 ms")
     again = [(client, conditional_update()) for client, _ in asked]
     for client, request in again:
         client.send(request)
@@ -91,7 +91,7 @@ def test_requests_queue_while_all_workers_restart(start, targets, stack):
             check(client.receive(), request, SIGNED())
         for number in range(2):
             daemon.wait_log(
-                f"worker {number} is started again in {delay} ms", start=mark)
+                f"worker {number}: restarting in {delay} ms", start=mark)
 
 
 class Attacker(threading.Thread):
@@ -148,18 +148,18 @@ def test_source_that_crashes_workers_is_blocked(start, targets, shim, tmp_path):
     with Attacker(daemon.udp, request, "127.0.0.66"):
         for _ in range(2):
             mark = daemon.mark()
-            daemon.wait_log(r"worker \d crashed at a message of 127.0.0.66:\d+/"
-                            "udp again: that host is ignored for 90 s",
+            daemon.wait_log(r"worker \d crashed on a message from 127.0.0.66:\d+/"
+                            "udp again: source blocked for 90 s",
                             start=mark)
             assert serve_some(daemon.udp, 60) >= 30
             daemon.wait_log("dropped .source temporarily blocked", start=mark)
             # One for each worker, and what it had heard by then.
             assert crashes(daemon, mark) <= 4
             shim.mono_s += 91
-    for delay in re.findall(r"started again in (\d+) ms",
+    for delay in re.findall(r"restarting in (\d+) ms",
                             "\n".join(daemon.log.lines)):
         assert int(delay) >= 100
-    assert not daemon.log.find("hangs")
+    assert not daemon.log.find("unresponsive")
     daemon.stop()
     # No key is to blame for what was dropped, whoever was heard before.
     counters = stats.read().plain(key=KEY)
@@ -174,7 +174,7 @@ def test_unrelated_crash_blocks_no_client(start, targets, shim):
     with daemon.udp_client() as client:
         client.send(sign(golden(
             updates=[rr("deadly.host.example.test", 1)])))
-        daemon.wait_log(r"worker 0 crashed at a message of \S+/udp; please")
+        daemon.wait_log(r"worker 0 crashed on a message from \S+/udp; please")
         request = update()
         check(client.exchange(request), request, SIGNED())
 
@@ -234,7 +234,7 @@ def test_worker_sending_invalid_log_lines_is_replaced(start, targets, shim):
     for octets in RUBBISH:
         mark = daemon.mark()
         shim.send_line(octets)
-        index = daemon.wait_log(r"worker (\d) sends rubbish: killed",
+        index = daemon.wait_log(r"worker (\d): killed after sending an invalid message",
                                 start=mark)[1]
         daemon.wait_log(rf"worker {index}, pid \d+, was killed by signal 9",
                         start=mark)
@@ -262,7 +262,7 @@ def test_health_check_is_retried_after_a_worker_dies(start, targets):
     worker, = daemon.workers()
     os.kill(worker, signal.SIGKILL)
     one.own_default = willing
-    assert "state      good" in daemon.ctl("status")
+    assert "state      OK" in daemon.ctl("status")
 
 
 def test_resumed_worker_discards_stale_updates(start, targets,

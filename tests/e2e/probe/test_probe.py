@@ -44,23 +44,23 @@ def clock(offset):
 
 
 VERDICTS = {
-    "good": (soa, ok, "good: updates are accepted"),
+    "good": (soa, ok, "OK: updates are accepted"),
     "key": (unsigned(NOTAUTH, wire.BADKEY),) * 2 + ("unknown key:",),
     "secret": (unsigned(NOTAUTH, wire.BADSIG),) * 2 + ("wrong secret:",),
     "clock-ahead": (clock(4000),) * 2 + (
-        "clock off by (4000|3999) s: the target's clock is ahead of ours",),
+        "clock skew of (4000|3999) s: the target's clock is ahead of ours",),
     "clock-behind": (clock(-4000),) * 2 + (
-        "clock off by (4000|4001) s: the target's clock is behind ours",),
+        "clock skew of (4000|4001) s: the target's clock is behind ours",),
     "zone": (custom_reply(rcode=REFUSED), custom_reply(rcode=NOTAUTH),
              "zone not served"),
     "refused": (soa, custom_reply(rcode=REFUSED), "updates refused:"),
     "PowerDNS": (unsigned(NOTAUTH), unsigned(REFUSED),
-                 "unknown key, wrong secret, or clock off"),
-    "silence": (drop, drop, "no answer in time:"),
-    "no-updates": (soa, drop, "queries are answered, updates are not:"),
+                 "unknown key, wrong secret, or clock skew"),
+    "silence": (drop, drop, "timeout:"),
+    "no-updates": (soa, drop, "responds to queries but not to updates:"),
     "truncated": (by_transport(custom_reply(tc=1), soa),
                   by_transport(custom_reply(tc=1), ok),
-                  "good:"),
+                  "OK:"),
 }
 
 
@@ -75,7 +75,7 @@ def test_probe_diagnoses_the_target(start, targets, row, way):
     daemon = start([one.config(transport=way, timeout_ms=1000)],
                    control_socket=True)
     said = daemon.ctl("probe", "one", wire.ZONE,
-                      status=0 if words.startswith("good") else 1)
+                      status=0 if words.startswith("OK") else 1)
     assert re.match(words, said)
     # Who is silent is polled, too.
     queries = [r for r in one.received if r.msg.opcode == 0]
@@ -87,11 +87,11 @@ def test_probe_prints_json(start, targets):
     one, = targets("one", default=by_opcode(soa, ok), apart=False)
     daemon = start([one], control_socket=True)
     assert json.loads(daemon.ctl("--json", "probe", "one", "a.example")) == {
-        "good": True, "verdict": "good: updates are accepted"}
+        "ok": True, "result": "OK: updates are accepted"}
     one.default = unsigned(REFUSED)
     found = json.loads(daemon.ctl("--json", "probe", "one", "a.example",
                                   status=1))
-    assert not found["good"] and "unsigned" in found["verdict"]
+    assert not found["ok"] and "unsigned" in found["result"]
 
 
 def test_probe_defaults_to_a_zone_of_the_target(start, targets):
@@ -123,7 +123,7 @@ def test_probe_warns_of_high_latency_in_a_synced_zone(synced, pair):
     daemon = synced(pair, sync_zones=[kea_updates.FORWARD])
     answer = pair[0].server.answer
     pair[0].server.answer = lambda *args: time.sleep(0.2) or answer(*args)
-    assert re.match(r"good: .* dns-server-timeout to \d{4}$",
+    assert re.match(r"OK: .* dns-server-timeout to \d{4}$",
                     daemon.ctl("probe", "mem-1", kea_updates.FORWARD))
     assert "timeout" not in daemon.ctl("probe", "mem-1", kea_updates.REVERSE)
     daemon.ctl("disable", "mem-2")
@@ -144,7 +144,7 @@ def test_concurrent_probes_get_their_own_results(start, targets):
         return all(p.poll() is not None for p in asked)
     wait_for(are_answered, "they hang")
     assert [p.communicate(timeout=TIMEOUT_S)[0] for p in asked] == [
-        b"good: updates are accepted\n"] * 3
+        b"OK: updates are accepted\n"] * 3
 
 
 @needs_root
@@ -168,7 +168,7 @@ def test_forged_icmp_error_only_triggers_a_probe(start, targets):
     one, = targets("one")
     one.own_default = forge
     daemon = start([one.config(transport="udp")], control_socket=True)
-    assert "good" in daemon.ctl("probe", "one", wire.ZONE)
+    assert "OK" in daemon.ctl("probe", "one", wire.ZONE)
     first, second, *_ = [r.body for r in one.own if not r.is_poll]
     assert first == second
     daemon.wait_log("target one .*target unreachable")

@@ -16,13 +16,13 @@ SERVERS = {"bind": Bind, "knot": Knot, "pdns": PowerDNS}
 CLIENT_KEY = random_key("client.")
 LIBRARY = "/usr/lib/*/faketime/libfaketime.so.1"
 
-GOOD = "good: updates are accepted"
+GOOD = "OK: updates are accepted"
 KEY = "unknown key: "
 SECRET = "wrong secret: "
-ANY_OF_THREE = "unknown key, wrong secret, or clock off: PowerDNS"
-NOT_SERVED = "zone not served there"
+ANY_OF_THREE = "unknown key, wrong secret, or clock skew: PowerDNS"
+NOT_SERVED = "zone not served"
 REFUSED = "updates refused: "
-CLOCK = r"clock off by (\d+) s: the target's clock is {} ours"
+CLOCK = r"clock skew of (\d+) s: the target's clock is {} ours"
 # What is wrong: what is said of BIND, Knot and PowerDNS.
 VERDICTS = {
     "nothing": (GOOD,) * 3,
@@ -89,7 +89,7 @@ def test_probe_diagnoses_the_server(group, start, kind, what):
     said = exchange(group, start, kind, what, 0 if words == GOOD else 1)
     found = re.match(words, said)
     assert found, said
-    if "clock off by" in said and found.groups():
+    if "clock skew of" in said and found.groups():
         assert 995 <= int(found[1]) <= 1005
     assert group[kind].server.axfr() == before
 
@@ -98,7 +98,7 @@ def test_probe_diagnoses_the_server(group, start, kind, what):
 def test_probe_distinguishes_timeout_from_unreachable(group, start, kind):
     server = group[kind].server
     server.freeze()
-    assert "no answer in time: " in exchange(group, start, kind, "nothing", 1)
+    assert "timeout: " in exchange(group, start, kind, "nothing", 1)
     server.thaw()
     server.stop()
     for what in ("nothing", "by-tcp"):
@@ -144,4 +144,4 @@ def test_revoked_permission_is_named(stack, start, tmp_path, kind, part, old,
     with server.stopped():
         setattr(server, part, getattr(server, part).replace(old, new))
     assert words in json.loads(
-        daemon.ctl("--json", "probe", kind, FORWARD, status=1))["verdict"]
+        daemon.ctl("--json", "probe", kind, FORWARD, status=1))["result"]

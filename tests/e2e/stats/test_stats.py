@@ -465,7 +465,7 @@ def test_write_error_is_logged_once(start, targets, tmp_path):
     with daemon.udp_client() as client:
         check(client.exchange(request), request, SIGNED())
     stats.path.parent.mkdir()
-    daemon.wait_log("notice: stats_file .*: written again", LIMIT)
+    daemon.wait_log("notice: stats_file .*: writable again", LIMIT)
     stats.wait("accepted_total", 1, type="update")
     lines = [line for line in daemon.log.lines if "stats_file" in line]
     assert len(lines) == 2

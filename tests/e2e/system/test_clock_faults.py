@@ -163,7 +163,7 @@ def test_daemon_survives_a_suspend(start, targets, shim, counts):
     assert daemon.workers() == workers
     daemon.stop()
     assert len(lines(daemon, "request timed out")) <= 4  # 2 of each worker
-    assert not lines(daemon, "hangs") and not lines(daemon, "killed")
+    assert not lines(daemon, "unresponsive") and not lines(daemon, "killed")
     found = daemon.log.find(r"statistics of target one: .* timeout=(\d+)")
     assert 20 <= int(found[1]) < 30, "polls have none, either"
 

@@ -107,7 +107,7 @@ def test_bind_works_without_a_key(start, stack, tmp_path):
 
     def has(host):
         return f"{host}.{FORWARD} 300 A 192.0.2.1" in unsigned.axfr()
-    assert "good: updates are accepted" in daemon.ctl(
+    assert "OK: updates are accepted" in daemon.ctl(
         "probe", "unsigned", FORWARD)
     add("one")
     wait_until(lambda: has("one"), 20, "the update is there")

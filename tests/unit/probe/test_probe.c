@@ -93,9 +93,9 @@ static const struct row {
 	struct probe_step steps[PROBE_STEPS];
 	const char *verdict; /* begins so */
 } verdicts[] = {
-    {"no zone", {{0}}, "no zone is known yet: name one"},
-    {"all", {SOA, SIGNED(NOERROR)}, "good: updates are accepted"},
-    {"all, queries refused", {SIGNED(REFUSED), SIGNED(NOERROR)}, "good:"},
+    {"no zone", {{0}}, "no zone is known yet; specify one"},
+    {"all", {SOA, SIGNED(NOERROR)}, "OK: updates are accepted"},
+    {"all, queries refused", {SIGNED(REFUSED), SIGNED(NOERROR)}, "OK:"},
     {"BIND key", {BARE(NOTAUTH, .error = 17), BARE(NOTAUTH, .error = 17)},
 	"unknown key:"},
     {"BIND secret", {BARE(NOTAUTH, .error = 16), BARE(NOTAUTH, .error = 16)},
@@ -106,25 +106,25 @@ static const struct row {
     {"BIND zone", {SIGNED(REFUSED), SIGNED(NOTAUTH)}, "zone not served"},
     {"BIND below", {SIGNED(NXDOMAIN), SIGNED(NOTAUTH)}, "zone not served"},
     {"BIND clock", {OFF(1000), OFF(1000)},
-	"clock off by 1000 s: the target's clock is ahead of ours"},
+	"clock skew of 1000 s: the target's clock is ahead of ours"},
     {"clock behind", {OFF(-7), OFF(-7)},
-	"clock off by 7 s: the target's clock is behind ours"},
-    {"clock of the update", {SOA, OFF(400)}, "clock off by 400 s"},
+	"clock skew of 7 s: the target's clock is behind ours"},
+    {"clock of the update", {SOA, OFF(400)}, "clock skew of 400 s"},
     {"Knot ACL", {SOA, BARE(NOTAUTH, .error = 17)}, "updates refused:"},
     {"Knot zone", {BARE(REFUSED), BARE(NOTAUTH)}, "zone not served"},
     {"Knot below", {SIGNED(NXDOMAIN), BARE(NOTAUTH)}, "zone not served"},
     {"PowerDNS key", {BARE(NOTAUTH), BARE(REFUSED)},
-	"unknown key, wrong secret, or clock off"},
+	"unknown key, wrong secret, or clock skew"},
     {"PowerDNS address", {SOA, BARE(REFUSED)}, "updates refused:"},
     {"no updates", {SOA, SIGNED(NOTIMP)}, "updates refused:"},
-    {"a failure", {SOA, SIGNED(SERVFAIL)}, "update answered with SERVFAIL"},
-    {"no apex", {SOA, SIGNED(NXDOMAIN)}, "update answered with NXDOMAIN"},
+    {"a failure", {SOA, SIGNED(SERVFAIL)}, "update failed with SERVFAIL"},
+    {"no apex", {SOA, SIGNED(NXDOMAIN)}, "update failed with NXDOMAIN"},
     {"other zone", {SOA, SIGNED(NOTZONE)}, "zone not served"},
     {"silent about updates", {SOA, FAILED(TIMEOUT)},
-	"queries are answered, updates are not: request timed out"},
+	"responds to queries but not to updates: request timed out"},
     {"refused port", {FAILED(UNREACHABLE), {0}}, "unreachable:"},
     {"refused connection", {FAILED(CONNECT_FAILED), {0}}, "unreachable:"},
-    {"silence", {FAILED(TIMEOUT), {0}}, "no answer in time:"},
+    {"silence", {FAILED(TIMEOUT), {0}}, "timeout:"},
     {"closes", {FAILED(CLOSED), {0}}, "target closed"},
     {"too many probes", {FAILED(OVERLOADED), {0}}, "too many"},
     {"bare both", {BARE(REFUSED), BARE(REFUSED)}, "REFUSED, unsigned"},
@@ -152,7 +152,7 @@ test_verdicts(void **state)
 		if (strncmp(got, row->verdict, strlen(row->verdict)) != 0)
 			fail_msg("row \"%s\": %s", row->name, got);
 		check_row_int(
-		    row->name, probe_is_ok(&r), strncmp(got, "good", 4) == 0);
+		    row->name, probe_is_ok(&r), strncmp(got, "OK", 2) == 0);
 		check_row(row->name, strpbrk(got, "\"\\\n") == NULL);
 	}
 }

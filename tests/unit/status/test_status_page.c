@@ -150,7 +150,7 @@ test_good(void **state)
 	/* It was away for two minutes this morning. */
 	site->health.targets[1].history.points[20].state = TARGET_DOWN;
 	text = render(site, "good", STATE_OK);
-	check_has(text, "<title>good: ddns-mux</title>");
+	check_has(text, "<title>OK: ddns-mux</title>");
 	check_has(text, "up for 5 days");
 	assert_null(strstr(text, "equal"));
 	free(text);
