@@ -188,8 +188,7 @@ put(enum log_level level, const char *role, const char *text)
 	unsigned lost = atomic_exchange(&sink.lost, 0);
 	char note[64];
 
-	snprintf(note, sizeof(note),
-	    "%u lines are missing here: nobody took them", lost);
+	snprintf(note, sizeof(note), "%u log messages dropped", lost);
 	if (lost > 0 && is_taken(LEVEL_WARNING, sink.role, note))
 		lost = 0;
 	if (lost > 0 || !is_taken(level, role, text))

@@ -84,8 +84,8 @@ check_key(struct conf_ctx *ctx, size_t nth)
 		    memcmp(key->secret, other->secret, key->secret_len) != 0)
 			continue;
 		conf_diag_error(ctx, place_of(ctx, "targets", nth, "tsig"),
-		    "clients have the key \"%s\", too: make another one for "
-		    "this target",
+		    "key \"%s\" is also a client key: generate a separate key "
+		    "for this target",
 		    name_text(&key->name, buf));
 	}
 }
@@ -131,14 +131,16 @@ check_target(struct conf_ctx *ctx, size_t nth)
 	    t->source_address.sa.sa_family != t->addr.sa.sa_family)
 		conf_diag_error(ctx,
 		    place_of(ctx, "targets", nth, "source_address"),
-		    "\"source_address\" and \"address\" are not of one family");
+		    "\"source_address\" and \"address\" have different address "
+		    "families");
 	own = find_listener(&t->addr, conf->listen_udp, conf->nlisten_udp);
 	if (own == NULL)
 		own = find_listener(
 		    &t->addr, conf->listen_tcp, conf->nlisten_tcp);
 	if (own != NULL)
 		conf_diag_error(ctx, place_of(ctx, "targets", nth, "address"),
-		    "the target %s is our own listener %s",
+		    "forwarding loop: target address %s matches listen address "
+		    "%s",
 		    addr_text(&t->addr, theirs), addr_text(own, ours));
 }
 
@@ -179,7 +181,8 @@ check_quorum_of(
 	if (n >= q->targets)
 		return;
 	conf_diag_error(ctx, q->at,
-	    "%u targets have to confirm, but updates of %s%s go to %u",
+	    "require_confirmation is %u, but the number of targets for %s%s is "
+	    "%u",
 	    q->targets, zone != NULL ? "" : "any other zone",
 	    zone != NULL ? name_text(zone, buf) : "", n);
 }
@@ -206,8 +209,9 @@ check_quorum(struct conf_ctx *ctx, const struct quorum *q)
 
 	if (q->targets > conf->ntargets) {
 		conf_diag_error(ctx, q->at,
-		    "%u targets have to confirm, but there are %zu", q->targets,
-		    conf->ntargets);
+		    "require_confirmation is %u, but the number of targets is "
+		    "%zu",
+		    q->targets, conf->ntargets);
 		return;
 	}
 	/* Names that can't be read are in the sets, too. */

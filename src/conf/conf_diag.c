@@ -77,11 +77,11 @@ conf_diag_check_mode(
 	ctx->is_mode_reported = true;
 	if ((ctx->mode & (S_IWGRP | S_IWOTH)) != 0)
 		conf_diag_error(
-		    ctx, at, "others can change this file: chmod 640");
+		    ctx, at, "file is group- or world-writable: run chmod 640");
 	else if (is_key && (ctx->mode & S_IROTH) != 0)
 		conf_diag_error(ctx, at,
-		    "there is a key in this file, and others can read it: "
-		    "chmod 640");
+		    "file contains a secret and is world-readable: run chmod "
+		    "640");
 	else
 		ctx->is_mode_reported = false;
 }

@@ -57,11 +57,12 @@ compare_group(struct diff *d, const char *where, const struct conf_table *table,
 		a = text_of(row, old);
 		b = text_of(row, new);
 		if (a == NULL || b == NULL)
-			say(d, "%s%s: not compared: no memory", where,
+			say(d, "%s%s: cannot compare (out of memory)", where,
 			    row->name);
 		else if (strcmp(a, b) != 0)
 			say(d, "%s%s: %s -> %s%s", where, row->name, a, b,
-			    row->requires_restart ? " (takes a restart)" : "");
+			    row->requires_restart ? " (requires a restart)"
+						  : "");
 		free(a);
 		free(b);
 	}

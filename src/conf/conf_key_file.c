@@ -96,8 +96,8 @@ parse_clause(struct search *s)
 			return lexer_fail(lex, lex->line,
 			    "\"algorithm\", \"secret\" or \"}\" expected");
 		if (value->text != NULL)
-			return lexer_fail(
-			    lex, lex->line, "given twice in this key");
+			return lexer_fail(lex, lex->line,
+			    "duplicate statement in key clause");
 		if (!expect_value(lex, value) ||
 		    !expect_mark(lex, ';', "\";\" is missing"))
 			return false;
@@ -117,7 +117,7 @@ parse_bind(struct search *s)
 			continue;
 		if (!is_word(&tok, "key"))
 			return lexer_fail(
-			    &s->lex, s->lex.line, "no key clause");
+			    &s->lex, s->lex.line, "key clause expected");
 		if (!parse_clause(s))
 			return false;
 	}
@@ -192,9 +192,9 @@ read_text(const char *path, char text[CONF_KEY_FILE_MAX + 1])
 	else if (!S_ISREG(st.st_mode))
 		wrong = "not a regular file";
 	else if ((st.st_mode & (S_IROTH | S_IWOTH | S_IWGRP)) != 0)
-		wrong = "others can read or change it: chmod 640";
+		wrong = "permissions are too open: run chmod 640";
 	else if (st.st_size > CONF_KEY_FILE_MAX)
-		wrong = "too big for a key";
+		wrong = "file too large";
 	while (wrong == NULL && n != 0) {
 		n = read(fd, text + len, CONF_KEY_FILE_MAX - len);
 		if (n > 0)
@@ -208,7 +208,7 @@ read_text(const char *path, char text[CONF_KEY_FILE_MAX + 1])
 		return wrong;
 	text[len] = '\0';
 	if (strlen(text) != len)
-		return "a NUL octet in it";
+		return "file contains a NUL byte";
 	return text[strspn(text, BLANK)] == '\0' ? "empty" : NULL;
 }
 

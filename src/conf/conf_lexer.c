@@ -42,7 +42,7 @@ skip(struct lexer *lex)
 			skip_until(lex, "*/");
 			if (*lex->at == '\0')
 				return lexer_fail(
-				    lex, start, "a comment without an end");
+				    lex, start, "unterminated comment");
 			lex->at += 2;
 		} else {
 			return true;
@@ -67,7 +67,7 @@ lexer_next(struct lexer *lex)
 		while (*end != '"' && *end != '\n' && *end != '\0')
 			end += end[0] == '\\' && end[1] == '"' ? 2 : 1;
 		if (*end != '"') {
-			lexer_fail(lex, lex->line, "a string without an end");
+			lexer_fail(lex, lex->line, "unterminated string");
 			return tok;
 		}
 		tok.kind = TOKEN_STRING;

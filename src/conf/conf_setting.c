@@ -278,8 +278,7 @@ conf_setting_alloc(
 
 	if (start > conf->block_size || n > (conf->block_size - start) / size) {
 		conf_diag_error(ctx, at,
-		    "the configuration is too large: it would take more than "
-		    "%zu MB",
+		    "configuration too large (memory limit %zu MB)",
 		    conf->block_size >> 20);
 		return NULL;
 	}

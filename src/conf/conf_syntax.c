@@ -114,12 +114,12 @@ describe(const struct syntax *s, const struct token *t, struct sbuf *out)
 		 (t->kind == TOKEN_WORD && strspn(t->text, LETTERS) == t->len))
 		sbuf_addf(out, " at \"%.*s\"", (int)t->len, t->text);
 	if (t->kind == TOKEN_WORD && s->state == BEHIND_VALUE)
-		sbuf_add(out, ": a string has to stand in quotes");
+		sbuf_add(out, ": strings must be quoted");
 	else if (s->depth > 0)
-		sbuf_addf(out, ": the \"%c\" of line %u is still open",
+		sbuf_addf(out, ": unclosed \"%c\" from line %u",
 		    s->open[s->depth - 1].mark, s->open[s->depth - 1].line);
 	else if (t->kind == TOKEN_PUNCT && *t->text == '[')
-		sbuf_add(out, ": is this TOML? See doc/MIGRATION");
+		sbuf_add(out, ": TOML is not supported; see doc/MIGRATION");
 }
 
 /* The whole file, with a NUL behind it; NULL if that is not possible. */

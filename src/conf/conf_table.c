@@ -27,17 +27,17 @@ complain_address(
 
 	if (*text == '*')
 		conf_diag_error(ctx, value,
-		    "bad address \"%s\": all of this machine are \"0.0.0.0%s\" "
-		    "and \"[::]%s\"",
+		    "invalid address \"%s\": the wildcard addresses are "
+		    "\"0.0.0.0%s\" and \"[::]%s\"",
 		    text, text + 1, text + 1);
 	else if (is_host_name(text))
 		conf_diag_error(ctx, value,
-		    "bad address \"%s\": names are not looked up, it must be "
-		    "like %s",
+		    "invalid address \"%s\": host names are not resolved; use "
+		    "an IP address, e.g. %s",
 		    text, examples);
 	else
 		conf_diag_error(ctx, value,
-		    "bad address \"%s\", it must be like %s", text, examples);
+		    "invalid address \"%s\": expected e.g. %s", text, examples);
 }
 
 static void
@@ -66,10 +66,11 @@ read_target_address(
 	}
 	addr_unmap(&a);
 	if (addr_port(&a) == 0)
-		conf_diag_error(ctx, value, "a target has no port 0");
+		conf_diag_error(ctx, value, "invalid target port 0");
 	else if (addr_is_wildcard(&a))
-		conf_diag_error(
-		    ctx, value, "\"%s\" is no address of a target", text);
+		conf_diag_error(ctx, value,
+		    "invalid target address \"%s\": wildcard not allowed",
+		    text);
 	else
 		*out = a;
 }
@@ -92,9 +93,8 @@ read_target_source(
 	if (strchr(text, '/') != NULL || !prefix_parse(text, &p) ||
 	    addr_is_wildcard(&p.addr))
 		conf_diag_error(ctx, value,
-		    "bad source_address \"%s\", it must be like \"192.0.2.10\" "
-		    "or "
-		    "\"2001:db8::10\"",
+		    "invalid source_address \"%s\": expected e.g. "
+		    "\"192.0.2.10\" or \"2001:db8::10\"",
 		    text);
 	else
 		memcpy(field, &p.addr, sizeof(p.addr));
@@ -121,7 +121,7 @@ read_target_name(
 
 	if (len == 0 || len >= CONF_NAME_MAX || text[strspn(text, NAME_CHARS)])
 		conf_diag_error(ctx, value,
-		    "bad target name \"%s\", it must be 1 to %d letters, "
+		    "invalid target name \"%s\": expected 1 to %d letters, "
 		    "digits or characters of \"._-:[]%%\"",
 		    text, CONF_NAME_MAX - 1);
 	else
@@ -143,7 +143,7 @@ read_zone(struct conf_ctx *ctx, const config_setting_t *value, void *field)
 	if (name_from_text(text, field))
 		name_lower(field);
 	else
-		conf_diag_error(ctx, value, "bad domain name \"%s\"", text);
+		conf_diag_error(ctx, value, "invalid domain name \"%s\"", text);
 }
 
 static const char *
@@ -177,8 +177,8 @@ read_type(struct conf_ctx *ctx, const config_setting_t *value, void *field)
 		*(uint16_t *)field = CONF_TYPES_DEFAULT;
 	else if (!type_from_text(text, field))
 		conf_diag_error(ctx, value,
-		    "unknown record type \"%s\", it must be \"default\", or "
-		    "like \"A\" or \"TYPE65280\"",
+		    "unknown record type \"%s\": expected \"default\" or e.g. "
+		    "\"A\" or \"TYPE65280\"",
 		    text);
 }
 
@@ -198,7 +198,7 @@ read_source(struct conf_ctx *ctx, const config_setting_t *value, void *field)
 
 	if (!prefix_parse(text, out)) {
 		conf_diag_error(ctx, value,
-		    "bad prefix \"%s\", it must be like \"192.0.2.0/24\" or "
+		    "invalid prefix \"%s\": expected e.g. \"192.0.2.0/24\" or "
 		    "\"2001:db8::1\"",
 		    text);
 		return;
@@ -288,16 +288,16 @@ end_target(struct conf_ctx *ctx, const config_setting_t *group, void *base)
 	/* Nothing proves an answer without a TSIG but the connection that it
 	 * came by: by UDP anybody could send one. */
 	if (tsig != NULL)
-		conf_diag_error(
-		    ctx, at, "\"tsig\" and \"unsigned\" exclude each other");
+		conf_diag_error(ctx, at,
+		    "\"tsig\" and \"unsigned\" are mutually exclusive");
 	else if (target->transport == TRANSPORT_UDP)
 		conf_diag_error(ctx, conf_setting_member(group, "transport"),
-		    "an unsigned target takes TCP: by UDP anybody could answer "
-		    "in its place");
+		    "an unsigned target requires TCP: UDP responses can be "
+		    "spoofed");
 	else
 		conf_diag_report(ctx, CONF_WARNING, at,
-		    "target %s is unsigned: whoever is on the way to it can "
-		    "change what it gets, and what it says",
+		    "target %s is unsigned: an on-path attacker can modify its "
+		    "requests and responses",
 		    target->name);
 	target->transport = TRANSPORT_TCP;
 }

@@ -30,8 +30,8 @@ find_algorithm(
 			return alg;
 		sbuf_addf(&known, "%s%s", known.len > 0 ? ", " : "", alg->text);
 	}
-	conf_diag_error(ctx, at, "unknown algorithm \"%s\", there are %s", text,
-	    known.text);
+	conf_diag_error(ctx, at, "unknown algorithm \"%s\": expected one of %s",
+	    text, known.text);
 	return NULL;
 }
 
@@ -74,18 +74,18 @@ read_secret(struct conf_ctx *ctx, const config_setting_t *at, const char *what,
 		ctx->conf->is_masked = true;
 	else if (out->secret_len < SECRET_OCTETS_MIN)
 		conf_diag_error(ctx, at,
-		    "%s: the secret has %zu octets, and needs %d at least: "
-		    "make one with \"ddns-muxctl genkey\"",
+		    "%s: secret too short (%zu bytes, minimum %d): generate "
+		    "one with \"ddns-muxctl genkey\"",
 		    what, out->secret_len, SECRET_OCTETS_MIN);
 	else if (memcmp(out->secret, EXAMPLE_SECRET, SECRET_OCTETS_MIN) == 0)
 		conf_diag_error(ctx, at,
-		    "%s: everybody knows this secret of the example: make one "
-		    "with \"ddns-muxctl genkey\"",
+		    "%s: the example secret is public: generate a new one with "
+		    "\"ddns-muxctl genkey\"",
 		    what);
 	else if (out->alg != NULL && out->secret_len < out->alg->mac_len)
 		conf_diag_report(ctx, CONF_WARNING, at,
-		    "%s: the secret has %zu of the %u octets that %s asks for",
-		    what, out->secret_len, (unsigned)out->alg->mac_len,
+		    "%s: short secret (%zu bytes; %u recommended for %s)", what,
+		    out->secret_len, (unsigned)out->alg->mac_len,
 		    out->alg->text);
 }
 
@@ -140,7 +140,7 @@ conf_tsig_read(struct conf_ctx *ctx, const config_setting_t *group, void *tsig)
 	if (name != NULL &&
 	    (!name_from_text(name, &out->name) || name_is_root(&out->name))) {
 		conf_diag_error(ctx, config_setting_get_member(group, "name"),
-		    "bad key name \"%s\", it must be a domain name", name);
+		    "invalid key name \"%s\": expected a domain name", name);
 		out->name.len = 0;
 	}
 	name_lower(&out->name);
@@ -153,8 +153,8 @@ conf_tsig_read(struct conf_ctx *ctx, const config_setting_t *group, void *tsig)
 		conf_diag_error(ctx, group,
 		    "\"key\" or \"key_file\" is missing in this group");
 	else if (key != NULL && file != NULL)
-		conf_diag_error(
-		    ctx, file, "\"key\" and \"key_file\" exclude each other");
+		conf_diag_error(ctx, file,
+		    "\"key\" and \"key_file\" are mutually exclusive");
 	else if (file != NULL && path != NULL)
 		read_key_file(ctx, file, path, out);
 	else if (key != NULL && secret != NULL) {
@@ -168,12 +168,13 @@ conf_tsig_read(struct conf_ctx *ctx, const config_setting_t *group, void *tsig)
 	/* Whoever has such a key without having chosen it is to know. */
 	if (algorithm == NULL)
 		conf_diag_error(ctx, file,
-		    "key_file \"%s\": %s is weak: make a new key, or say "
-		    "algorithm = \"%s\" here",
+		    "key_file \"%s\": %s is weak: generate a new key, or set "
+		    "algorithm = \"%s\" explicitly",
 		    path, out->alg->text, out->alg->text);
 	else
 		conf_diag_report(ctx, CONF_WARNING,
 		    config_setting_get_member(group, "algorithm"),
-		    "%s is weak: choose another if the other side has one",
+		    "%s is weak: use a stronger algorithm if the peer supports "
+		    "one",
 		    out->alg->text);
 }

@@ -108,7 +108,7 @@ def test_changed_settings_are_logged(start, targets):
     daemon.wait_log(
         'reload: unconfirmed: "silent" -> "servfail"$', start=mark)
     daemon.wait_log(r"reload: replay_cache_size: 65536 -> 2048 "
-                    r"\(takes a restart\)", start=mark)
+                    r"\(requires a restart\)", start=mark)
 
 
 @pytest.mark.parametrize("before, after", [(1, 3), (3, 1), (4, 2), (2, 5)])

@@ -324,7 +324,7 @@ def test_logging_resumes_after_a_syslog_restart(targets, tmp_path):
             while second.has_line():
                 pass
             os.kill(daemon.pid, signal.SIGUSR1)
-            second.wait("lines are missing here")
+            second.wait("log messages dropped")
             second.close()
             assert_responds(daemon.server)
     namespace.run_unshared(namespace.MOUNTS, body)
@@ -350,7 +350,7 @@ def test_blocked_log_does_not_block_updates(targets, tmp_path, kind):
     def says_what_is_lost():
         """With the next line that is taken."""
         assert_responds(server)
-        return has_said(b"lines are missing here")
+        return has_said(b"log messages dropped")
     with subprocess.Popen([mux.BINARY, "-dv", "-f", str(conf)],
                           stderr=writer) as process:
         try:

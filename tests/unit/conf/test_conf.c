@@ -303,9 +303,8 @@ load_wanting(const char *name, const char *wanted)
 #define IN_PLACE "key = \"" KEY "\""
 #define MASKED_KEY "key = \"" MASKED "\""
 #define IN_FILE "key_file = \"k.key\""
-#define READABLE \
-	"there is a key in this file, and others can read it: chmod 640\n"
-#define WRITABLE "others can change this file: chmod 640\n"
+#define READABLE "file contains a secret and is world-readable: run chmod 640\n"
+#define WRITABLE "file is group- or world-writable: run chmod 640\n"
 
 static void
 modes_of_the_file(void **state)
@@ -380,11 +379,10 @@ modes_of_a_key_file(void **state)
 	write_file("c", 0644, LISTEN CLIENT(IN_FILE) TARGET(MASKED_KEY));
 	for (i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
 		write_file("k.key", rows[i].mode, KEY "\n");
-		conf = load_wanting("c",
-		    rows[i].is_ok
-			? ""
-			: "c:2: key_file \"k.key\": others can read or change "
-			  "it: chmod 640\n");
+		conf = load_wanting(
+		    "c", rows[i].is_ok ? ""
+				       : "c:2: key_file \"k.key\": permissions "
+					 "are too open: run chmod 640\n");
 		assert_int_equal(conf != NULL, rows[i].is_ok);
 		conf_free(conf);
 	}
@@ -538,7 +536,7 @@ example(void **state)
 	copy_file(TEST_DIR "/../conf/ddns-mux.conf.example", in_dir("c"));
 	assert_null(load(in_dir("c"), &complaints));
 	for (at = complaints; *at != '\0'; at = strchr(at, '\n') + 1, n++)
-		assert_non_null(strstr(at, "everybody knows this secret"));
+		assert_non_null(strstr(at, "the example secret is public"));
 	assert_int_equal(n, 3);
 	free(complaints);
 }
@@ -735,13 +733,12 @@ differences(void **state)
 	    "\"sub.example.org.\" ]\n");
 	assert_diff(LISTEN CLIENT(IN_PLACE) TARGET(IN_PLACE),
 	    LISTEN CLIENT_MORE TARGET_MORE "workers = 3; user = \"x\";\n",
-	    "user: \"" CONF_USER_DEFAULT "\" -> \"x\" (takes a restart)\n"
-	    "workers: 1 -> 3\n"
-	    "key kea.: zones: [ \".\" ] -> [ \"example.org.\" ]\n"
-	    "target A: name: \"a\" -> \"A\"\n"
-	    "target A: address: \"192.0.2.1:53\" -> \"192.0.2.2:53\"\n"
-	    "target A: timeout_ms: 5000 -> 70\n"
-	    "target A: tsig name: \"t.\" -> \"u.\"\n");
+	    "user: \"" CONF_USER_DEFAULT
+	    "\" -> \"x\" (requires a restart)\nworkers: 1 -> 3\nkey kea.: "
+	    "zones: [ \".\" ] -> [ \"example.org.\" ]\ntarget A: name: \"a\" "
+	    "-> \"A\"\ntarget A: address: \"192.0.2.1:53\" -> "
+	    "\"192.0.2.2:53\"\ntarget A: timeout_ms: 5000 -> 70\ntarget A: "
+	    "tsig name: \"t.\" -> \"u.\"\n");
 }
 
 #define IN_DIR(test) cmocka_unit_test_setup_teardown(test, make_dir, drop_dir)
