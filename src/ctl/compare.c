@@ -9,7 +9,7 @@ struct compare {
 	uint32_t targets;
 	bool is_json;
 	size_t nzones; /* compared so far */
-	enum comparison_status status; /* the worst */
+	enum comparison_status status; /* worst result so far */
 };
 
 static void

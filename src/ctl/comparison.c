@@ -21,7 +21,7 @@ find_labels(const struct diff_name *n, const uint8_t *labels[LABELS_MAX])
 	return count;
 }
 
-/* RFC 4034 6.1. */
+/* Compares names in canonical order (RFC 4034 6.1). */
 static int
 order_names(const void *a, const void *b)
 {

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * One comparison of a zone for an operator, and its output. The records that
- * differ are those of persistent names that some target lacks; _ddns-mux is not
- * among them.
- * Threads: one. Errors: those of the session.
+ * Compares a zone across targets and prints the result. A record is reported if
+ * a target is missing it and its name differs in two consecutive transfers.
+ * Metadata at and below _ddns-mux is excluded.
+ * Threads: one. Errors: stored in the session.
  */
 #ifndef CTL_COMPARISON_H
 #define CTL_COMPARISON_H
@@ -30,7 +30,7 @@ void comparison_print(
 /* Prints a JSON object, also for a comparison that failed. */
 void comparison_print_json(const struct session *s, const struct diff *d,
     enum comparison_status status);
-/* Returns the word for a status. */
+/* Returns the name of a status as a static string. */
 const char *comparison_status_text(enum comparison_status status);
 
 #endif

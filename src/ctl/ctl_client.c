@@ -12,9 +12,9 @@
 #include "net/sock.h"
 
 int
-ctl_client_fail(const char *what, const char *why)
+ctl_client_fail(const char *subject, const char *reason)
 {
-	fprintf(stderr, "ddns-muxctl: %s: %s\n", what, why);
+	fprintf(stderr, "ddns-muxctl: %s: %s\n", subject, reason);
 	return EXIT_CTL_ERROR;
 }
 
@@ -25,7 +25,7 @@ ctl_client_run(const char *path, const char request[CONTROL_REQUEST_SIZE])
 	char line[8192];
 	FILE *daemon;
 
-	/* EPIPE: a daemon that reads no request has said why, and closed. */
+	/* After EPIPE, the daemon's error response can still be read. */
 	if (fd == -1 ||
 	    (send(fd, request, CONTROL_REQUEST_SIZE, MSG_NOSIGNAL) == -1 &&
 		errno != EPIPE) ||
@@ -37,7 +37,7 @@ ctl_client_run(const char *path, const char request[CONTROL_REQUEST_SIZE])
 			: "");
 		return EXIT_CTL_ERROR;
 	}
-	/* The status line, then text until the end. */
+	/* Read the status line, then text until EOF. */
 	if (fgets(line, sizeof(line), daemon) == NULL || line[0] < '0' ||
 	    line[0] > '9' || line[1] != '\n') {
 		(void)fclose(daemon);
@@ -57,16 +57,16 @@ ctl_client_run(const char *path, const char request[CONTROL_REQUEST_SIZE])
 void
 ctl_client_notify(const char *path, const char request[CONTROL_REQUEST_SIZE])
 {
-	const struct timeval patience = {.tv_sec = 15};
+	const struct timeval timeout = {.tv_sec = 15};
 	int fd = sock_connect_unix(path, SOCK_STREAM);
-	char octet;
+	char byte;
 
 	if (fd == -1)
 		return;
-	if (setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &patience,
-		sizeof(patience)) == 0 &&
+	if (setsockopt(
+		fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof(timeout)) == 0 &&
 	    send(fd, request, CONTROL_REQUEST_SIZE, MSG_NOSIGNAL) ==
 		CONTROL_REQUEST_SIZE)
-		(void)recv(fd, &octet, sizeof(octet), 0);
+		(void)recv(fd, &byte, sizeof(byte), 0);
 	close(fd);
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * One request to the daemon's control socket, and its answer.
- * Threads: one. Errors: said on standard error, and EXIT_CTL_ERROR.
+ * Client for the daemon's control socket (control/control.h).
+ * Threads: one. Errors: printed to standard error; returns EXIT_CTL_ERROR.
  */
 #ifndef CTL_CTL_CLIENT_H
 #define CTL_CTL_CLIENT_H
@@ -11,15 +11,14 @@
 
 #include "control/control.h"
 
-#define EXIT_CTL_ERROR 3 /* 0, 1, 2 are the daemon's to say */
+#define EXIT_CTL_ERROR 3 /* 0 to 2 are command results */
 
 /* Prints an error, and returns EXIT_CTL_ERROR. */
-int ctl_client_fail(const char *what, const char *why);
+int ctl_client_fail(const char *subject, const char *reason);
 /* Sends a request, and copies the response to the output as it arrives.
  * Returns the exit status. */
 int ctl_client_run(const char *path, const char request[CONTROL_REQUEST_SIZE]);
-/* Sends a request whose answer does not matter, nor whether anybody is there.
- */
+/* Sends a request and waits up to 15 s. Ignores the response and any error. */
 void ctl_client_notify(
     const char *path, const char request[CONTROL_REQUEST_SIZE]);
 

@@ -10,17 +10,17 @@
 #include "base/sbuf.h"
 #include "dns/name.h"
 
-#define SECRET_MAX 64 /* octets */
-#define TEXT_MAX 8192 /* octets that ddns-mux takes in a key_file */
+#define SECRET_MAX 64 /* bytes */
+#define TEXT_MAX 8192 /* maximum size of a key_file in bytes */
 #define NAME_CHARACTERS \
 	"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._-"
 
-/* Neither MD5 nor SHA-1, and none of the truncated ones, for which BIND and
- * PowerDNS have no names. */
+/* Omits MD5 and SHA-1, and the truncated variants, for which BIND and PowerDNS
+ * have no names. */
 static const struct algorithm {
 	const char *text;
 	const char *kea;
-	size_t size; /* of the hash, and so of the secret */
+	size_t size; /* digest and secret size in bytes */
 } algorithms[] = {
     {"hmac-sha256", "HMAC-SHA256", 32},
     {"hmac-sha384", "HMAC-SHA384", 48},
@@ -28,7 +28,7 @@ static const struct algorithm {
     {"hmac-sha224", "HMAC-SHA224", 28},
 };
 
-/* All that is to be wiped. */
+/* Holds all secret data, so that it can be wiped at once. */
 struct key {
 	char name[NAME_TEXT_MAX]; /* in lower case, without the final dot */
 	const struct algorithm *alg;
@@ -49,10 +49,10 @@ find_algorithm(const char *text)
 	return NULL;
 }
 
-/* What stands for itself in every program's syntax and in a shell. Names
- * have no case, but PowerDNS finds those in lower case only. */
+/* Accepts only names that need no quoting in any output format or shell.
+ * Converts to lower case, which PowerDNS requires. */
 static bool
-take_name(const char *text, char out[NAME_TEXT_MAX])
+parse_key_name(const char *text, char out[NAME_TEXT_MAX])
 {
 	struct name name;
 
@@ -77,7 +77,7 @@ add_setting(struct sbuf *out, const struct key *key, const char *setting)
 	    setting, key->name, key->alg->text, key->base64);
 }
 
-/* Past stdio, whose buffers nobody wipes. */
+/* Bypasses stdio, whose buffers would retain the secret. */
 static bool
 write_text(const struct sbuf *text)
 {
@@ -96,8 +96,8 @@ write_text(const struct sbuf *text)
 	return true;
 }
 
-/* A whole file for ddns-mux, BIND and nsupdate, to whom all behind the clause
- * is a comment: nothing in it may end that one. */
+/* Generates a key file for ddns-mux, BIND and nsupdate. The other formats
+ * follow inside a C-style comment and must not contain its terminator. */
 static bool
 print_key(struct key *key)
 {
@@ -163,9 +163,9 @@ bool
 genkey_print(const char *name, const char *algorithm)
 {
 	struct key key;
-	bool is_good;
+	bool is_ok;
 
-	if (!take_name(name, key.name)) {
+	if (!parse_key_name(name, key.name)) {
 		fprintf(stderr,
 		    "ddns-muxctl: invalid key name \"%s\": it must be a domain "
 		    "name of letters, digits, \".\", \"_\" and \"-\"\n",
@@ -180,7 +180,7 @@ genkey_print(const char *name, const char *algorithm)
 		    algorithm);
 		return false;
 	}
-	is_good = print_key(&key);
+	is_ok = print_key(&key);
 	explicit_bzero(&key, sizeof(key));
-	return is_good;
+	return is_ok;
 }

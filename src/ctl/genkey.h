@@ -1,15 +1,12 @@
 /* SPDX-License-Identifier: ISC */
-/*
- * A new TSIG key on standard output, in the words of each program that may
- * need it. Needs no daemon and no file.
- * Threads: one. Errors: told on standard error; false.
- */
+/* "ddns-muxctl genkey": generates a TSIG key. Threads: one. */
 #ifndef CTL_GENKEY_H
 #define CTL_GENKEY_H
 
 #include <stdbool.h>
 
-/* algorithm: NULL for the default. */
+/* Prints a new key in the syntax of each supported program. A NULL algorithm
+ * selects hmac-sha256. Prints an error and returns false on failure. */
 bool genkey_print(const char *name, const char *algorithm);
 
 #endif

@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: ISC */
-/*
- * ddns-muxctl: most commands are one request to the daemon's control socket,
- * see control/control.h, and its answer on standard output. Keys are made and
- * zones compared and synced here.
- */
+/* ddns-muxctl: sends a command to the control socket (control/control.h) and
+ * prints the response. genkey, compare and sync run locally. */
 #include <errno.h>
 #include <getopt.h>
 #include <signal.h>
@@ -30,7 +27,7 @@ struct options {
 	const char *socket; /* NULL: the default */
 	bool has_help;
 	bool has_version;
-	const char *form; /* of the answer: a word that the daemon knows */
+	const char *format; /* output option to pass to the daemon */
 	const char *file; /* NULL: the default */
 	const char *timeout; /* seconds, for "wait" */
 	struct resolve_options sync;
@@ -102,7 +99,7 @@ usage(void)
 static bool
 parse_options(int argc, char **argv, struct options *o)
 {
-	static const struct option longer[] = {
+	static const struct option long_options[] = {
 	    {"dry-run", no_argument, NULL, 'n'},
 	    {"from", required_argument, NULL, 'F'},
 	    {"help", no_argument, NULL, 'h'},
@@ -116,7 +113,8 @@ parse_options(int argc, char **argv, struct options *o)
 	};
 	int c;
 
-	while ((c = getopt_long(argc, argv, "f:hs:Vv", longer, NULL)) != -1) {
+	while ((c = getopt_long(argc, argv, "f:hs:Vv", long_options, NULL)) !=
+	       -1) {
 		switch (c) {
 		case 'f':
 			o->file = optarg;
@@ -131,7 +129,7 @@ parse_options(int argc, char **argv, struct options *o)
 			o->has_version = true;
 			break;
 		case 'v':
-			o->form = "-v";
+			o->format = "-v";
 			break;
 		case 'F':
 			o->sync.source = optarg;
@@ -143,7 +141,7 @@ parse_options(int argc, char **argv, struct options *o)
 			o->sync.name = optarg;
 			break;
 		case 'j':
-			o->form = "--json";
+			o->format = "--json";
 			break;
 		case 'n':
 			o->sync.is_dry_run = true;
@@ -152,7 +150,7 @@ parse_options(int argc, char **argv, struct options *o)
 			o->sync.is_confirmed = true;
 			break;
 		case 'P':
-			o->form = "--prometheus";
+			o->format = "--prometheus";
 			break;
 		default:
 			return false;
@@ -179,9 +177,9 @@ has_sync_options(const struct options *o)
 	       o->sync.is_dry_run || o->sync.is_confirmed;
 }
 
-/* The daemon stands still. */
+/* SIGALRM handler: exits if the daemon does not respond. */
 static void
-give_up(int signo)
+handle_timeout(int signo)
 {
 	static const char text[] =
 	    "ddns-muxctl: no response from the daemon (timeout)\n";
@@ -192,10 +190,9 @@ give_up(int signo)
 	_exit(EXIT_CTL_ERROR);
 }
 
-/* Longer than the daemon takes for any answer; 0: it takes as long as it likes.
- */
+/* Returns a timeout above the daemon's own for the command, or 0 for none. */
 static unsigned
-patience_s(const char *command)
+command_timeout_s(const char *command)
 {
 	if (strcmp(command, "watch") == 0 || strcmp(command, "wait") == 0)
 		return 0;
@@ -204,8 +201,7 @@ patience_s(const char *command)
 		   : 15;
 }
 
-/* The request is the command and its operands, then options: they may have
- * stood anywhere. */
+/* Sends the command, its operands and its options, in that order. */
 static int
 run_request(const char *command, int argc, char **argv, const struct options *o)
 {
@@ -222,10 +218,10 @@ run_request(const char *command, int argc, char **argv, const struct options *o)
 	if (o->timeout != NULL &&
 	    (!add_word(request, "--timeout") || !add_word(request, o->timeout)))
 		return usage();
-	if (o->form != NULL && !add_word(request, o->form))
+	if (o->format != NULL && !add_word(request, o->format))
 		return usage();
-	(void)signal(SIGALRM, give_up);
-	(void)alarm(patience_s(command));
+	(void)signal(SIGALRM, handle_timeout);
+	(void)alarm(command_timeout_s(command));
 	return ctl_client_run(
 	    o->socket != NULL ? o->socket : DEFAULT_SOCKET, request);
 }
@@ -235,10 +231,10 @@ run_genkey(int argc, char **argv, const struct options *o)
 {
 	int nwords = argc - optind - 1;
 
-	if (o->socket != NULL || o->form != NULL || o->timeout != NULL ||
+	if (o->socket != NULL || o->format != NULL || o->timeout != NULL ||
 	    o->file != NULL || has_sync_options(o) || nwords < 1 || nwords > 2)
 		return usage();
-	/* NULL stands behind the last word. */
+	/* argv[argc] is NULL, which selects the default algorithm. */
 	return genkey_print(argv[optind + 1], argv[optind + 2])
 		   ? 0
 		   : EXIT_CTL_ERROR;
@@ -248,14 +244,14 @@ run_genkey(int argc, char **argv, const struct options *o)
 static int
 run_session(char **words, const struct options *o)
 {
-	bool is_json = o->form != NULL && strcmp(o->form, "--json") == 0;
+	bool is_json = o->format != NULL && strcmp(o->format, "--json") == 0;
 	bool is_sync = strcmp(words[0], "sync") == 0;
 	struct session *s = NULL;
 	struct conf *conf;
 	int status;
 
 	if (o->socket != NULL || o->timeout != NULL ||
-	    (o->form != NULL && (is_sync || !is_json)) ||
+	    (o->format != NULL && (is_sync || !is_json)) ||
 	    has_sync_options(o) != is_sync)
 		return usage();
 	if (is_sync &&
@@ -271,7 +267,7 @@ run_session(char **words, const struct options *o)
 	    &conf_diag_stderr_errors, false);
 	if (conf == NULL)
 		return ZONE_FAILED;
-	/* Root does not parse what targets send. */
+	/* Drop privileges before parsing responses from targets. */
 	if (geteuid() == 0 && !privs_drop(conf->user))
 		status = EXIT_CTL_ERROR;
 	else if ((s = session_new(conf)) == NULL)

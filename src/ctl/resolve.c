@@ -12,7 +12,7 @@
 #include "sync/repair.h"
 
 #define ATTEMPTS 3 /* concurrent updates make guards fail */
-#define SETTLE_US 1000000 /* at most, where writes are guarded */
+#define SETTLE_US 1000000 /* maximum delay between transfers, if synced */
 
 struct resolve {
 	const struct resolve_options *options;
@@ -27,8 +27,8 @@ struct resolve {
 	/* Results of one comparison. */
 	struct diff diff;
 	struct marker marker; /* the valid one, or none */
-	uint32_t wrong_markers; /* targets that get it */
-	size_t nnames; /* that differ, or have invalid metadata */
+	uint32_t wrong_markers; /* targets whose marker must be replaced */
+	size_t nnames; /* names that differ or have invalid metadata */
 	size_t nreverted; /* RRsets with a higher version than the source's */
 	bool is_refused;
 };
@@ -241,7 +241,7 @@ write_plan(struct resolve *r)
 		    &r->marker);
 }
 
-/* Prints the plan, and returns whether to carry it out. */
+/* Prints the plan, and returns whether to apply it. */
 static bool
 confirm(const struct resolve *r)
 {

@@ -18,12 +18,12 @@
 #define BACKOFF_US 100000
 #define BACKOFF_MAX_US 30000000
 #define HEALTHY_US 60000000
-/* Lines, and frames, taken at once from one worker, so that none can starve the
- * others. A pipe holds fewer, so what a worker says at its end is heard. */
-#define TAKE_AT_ONCE 256
-/* In the log of each worker, of those that nobody has asked for. */
+/* Maximum lines or frames per read from one worker, for fairness. It exceeds
+ * the pipe's capacity, so one call drains the output of an exited worker. */
+#define READ_BATCH_MAX 256
+/* Log rate limit for each worker, at level notice and above. */
 #define LINES_MAX 1000
-#define RECORD_LINES_MAX 1000000 /* of records that sync has removed */
+#define RECORD_LINES_MAX 1000000 /* for records removed by sync */
 #define LINES_INTERVAL_US 60000000
 
 void
@@ -37,7 +37,7 @@ child_init(struct child *c, size_t index, const struct child_sink *sink)
 }
 
 static void
-close_one(int *fd)
+close_fd(int *fd)
 {
 	if (*fd != -1)
 		close(*fd);
@@ -80,9 +80,9 @@ child_fork(struct child *c, struct worker_setup *setup)
 	if (pid == -1)
 		log_error(
 		    "worker %zu: cannot start: %s", c->index, strerror(errno));
-	close_one(&setup->stats_fd);
-	close_one(&setup->log_fd);
-	close_one(&setup->msg_fd);
+	close_fd(&setup->stats_fd);
+	close_fd(&setup->log_fd);
+	close_fd(&setup->msg_fd);
 	if (pid == -1) {
 		child_close(c);
 		return -1;
@@ -120,7 +120,7 @@ child_run(const struct worker_setup *setup)
 void
 child_drain(struct child *c)
 {
-	close_one(&c->msg_fd);
+	close_fd(&c->msg_fd);
 }
 
 void
@@ -134,9 +134,9 @@ void
 child_close(struct child *c)
 {
 	c->pid = 0;
-	close_one(&c->stats_fd);
-	close_one(&c->log_fd);
-	close_one(&c->msg_fd);
+	close_fd(&c->stats_fd);
+	close_fd(&c->log_fd);
+	close_fd(&c->msg_fd);
 }
 
 void
@@ -156,19 +156,18 @@ child_schedule_restart(struct child *c)
 	    (unsigned long long)(delay / 1000));
 }
 
-/* Only a worker that was taken over, or is broken, sends what it should not
- * by this pipe. */
+/* Kills a worker that sent an invalid message: it is faulty or compromised. */
 static void
 kill_sender(struct child *c, int *fd)
 {
 	log_error(
 	    "worker %zu: killed after sending an invalid message", c->index);
 	child_kill(c);
-	close_one(fd);
+	close_fd(fd);
 }
 
-/* A worker that was taken over is not to fill the disk. Lines of updates, at
- * level info, are as many as there are updates: the operator wants them. */
+/* Limits the log rate, so that a compromised worker cannot fill the disk. The
+ * info and debug levels are exempt, because they log every update. */
 static bool
 may_log(struct child *c, unsigned kind)
 {
@@ -190,7 +189,7 @@ may_log(struct child *c, unsigned kind)
 void
 child_read(struct child *c)
 {
-	int frames = TAKE_AT_ONCE, lines = TAKE_AT_ONCE;
+	int frames = READ_BATCH_MAX, lines = READ_BATCH_MAX;
 	struct log_packet packet;
 	struct probe_result probe;
 	struct stats_frame f;
@@ -199,7 +198,7 @@ child_read(struct child *c)
 
 	while (c->stats_fd != -1 && frames-- > 0 &&
 	       (n = read(c->stats_fd, &f, sizeof(f))) > 0) {
-		/* Frames are written whole. */
+		/* Frame writes are atomic, so a short read is an error. */
 		if ((size_t)n != sizeof(f) ||
 		    (f.type != FRAME_READY &&
 			!totals_store_frame(c->totals, &f) &&
@@ -239,9 +238,9 @@ child_handle_events(struct child *c, const struct pollfd pfd[CHILD_PFDS])
 {
 	if (((pfd[0].revents | pfd[1].revents) & POLLIN) != 0)
 		child_read(c);
-	/* A pipe at its end would wake poll until SIGCHLD has come. */
+	/* Close pipes at EOF, or poll() would spin until SIGCHLD arrives. */
 	if ((pfd[0].revents & (POLLIN | POLLHUP)) == POLLHUP)
-		close_one(&c->stats_fd);
+		close_fd(&c->stats_fd);
 	if ((pfd[1].revents & (POLLIN | POLLHUP)) == POLLHUP)
-		close_one(&c->log_fd);
+		close_fd(&c->log_fd);
 }

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * One worker process as the parent sees it: its pipes, its last counters,
- * when it was heard, and when it is started again.
- * Owner: its generation. Threads: the parent has only one.
- * Errors: what a worker sends is hostile input; one that sends anything
- *   but frames and lines is killed.
+ * The parent's state for one worker process: pipes, latest counters, liveness
+ * and restart backoff.
+ * Owner: its generation. Threads: the parent's only thread.
+ * Errors: worker output is untrusted; an invalid message kills the worker.
  */
 #ifndef PARENT_CHILD_H
 #define PARENT_CHILD_H
@@ -20,10 +19,10 @@
 #include "worker/worker.h"
 #include "worker/worker_msg.h"
 
-/* What a child is polled for. */
+/* Number of pollfd entries for each child. */
 #define CHILD_PFDS 2
 
-/* Who is told of lines for "watch", and of probes that are done. */
+/* Callbacks for "watch" lines and probe results. */
 struct child_sink {
 	void (*watch)(void *arg, const char *text);
 	void (*probe_done)(void *arg, const struct probe_result *result);
@@ -33,40 +32,44 @@ struct child_sink {
 struct child {
 	pid_t pid; /* 0: not running */
 	size_t index;
-	int stats_fd; /* brings its counters */
-	int log_fd; /* brings its log */
-	int msg_fd; /* to it; closing it means: finish and end */
+	int stats_fd; /* frames from the worker */
+	int log_fd; /* log lines from the worker */
+	int msg_fd; /* commands to the worker; EOF makes it drain and exit */
 	bool is_ready;
-	bool has_settings; /* the live settings have reached it */
-	unsigned failures; /* in a row */
+	bool has_settings; /* the current live settings were sent */
+	unsigned failures; /* consecutive failures, for backoff */
 	uint64_t started_us;
 	uint64_t last_seen_us;
 	uint64_t restart_us;
-	unsigned nlines; /* of its log, in the interval that ends then: */
+	unsigned nlines; /* log lines in the rate limit interval */
 	uint64_t lines_until_us;
-	unsigned nrecords; /* LOG_RECORD lines in that interval */
-	struct totals *totals; /* its generation's to free */
+	unsigned nrecords; /* LOG_RECORD lines in the interval */
+	struct totals *totals; /* owned by the generation */
 	const struct child_sink *sink;
 };
 
+/* Initialises c as not running. sink must outlive it. */
 void child_init(struct child *c, size_t index, const struct child_sink *sink);
-/* As fork(2), with pipes between the two; -1 after a line in the log. The new
- * process has its ends of them in *setup, and calls child_run. */
+/* Creates the pipes and forks. Returns as fork(2) does, and logs a failure. In
+ * the new process, *setup receives the worker's ends of the pipes. */
 pid_t child_fork(struct child *c, struct worker_setup *setup);
+/* Closes unrelated descriptors and runs the worker, in the new process. */
 _Noreturn void child_run(const struct worker_setup *setup);
 
-/* The worker is to finish what it has, and end. */
+/* Makes the worker finish its in-flight requests and exit. */
 void child_drain(struct child *c);
+/* Sends SIGKILL to the worker, if it is running. */
 void child_kill(struct child *c);
-/* Called once the process is gone. */
+/* Closes the pipes after the process has been reaped. */
 void child_close(struct child *c);
-/* After a failure: sets restart_us, later with each one in a row. */
+/* Sets restart_us with exponential backoff, from 100 ms to 30 s. */
 void child_schedule_restart(struct child *c);
 
+/* Fills pfd with the worker's output pipes. */
 void child_prepare_poll(const struct child *c, struct pollfd pfd[CHILD_PFDS]);
-/* Reads what poll has found. */
+/* Reads the pipes that poll() reported, and closes them at EOF. */
 void child_handle_events(struct child *c, const struct pollfd pfd[CHILD_PFDS]);
-/* Reads whatever the worker has sent. */
+/* Reads pending frames and log lines without blocking. */
 void child_read(struct child *c);
 
 #endif

@@ -19,22 +19,21 @@
 #include "os/detach.h"
 #include "os/signals.h"
 
-#define PATIENCE_US 5000000
+#define TIMEOUT_US 5000000
 
-/* What goes through the pipe; a configuration follows a READER_CONF. */
+/* A message from the child. The configuration follows READER_CONF. */
 struct reader_msg {
-	enum { READER_COMPLAINT, READER_CONF, READER_NO_CONF } kind;
+	enum { READER_DIAG, READER_CONF, READER_NO_CONF } kind;
 	enum conf_severity severity;
 	unsigned line;
 	char file[PATH_MAX];
 	char message[LOG_LINE_MAX];
 };
 
-/* The child's side: it needs no clock, since the parent ends a child that takes
- * too long. */
+/* Runs in the child and may block: the parent enforces the timeout. */
 
 static bool
-send_octets(int fd, const void *data, size_t len)
+write_all(int fd, const void *data, size_t len)
 {
 	const char *at = data;
 	ssize_t n;
@@ -52,48 +51,47 @@ send_octets(int fd, const void *data, size_t len)
 }
 
 static void
-send_complaint(void *arg, enum conf_severity severity, const char *file,
+send_diag(void *arg, enum conf_severity severity, const char *file,
     unsigned line, const char *message)
 {
-	struct reader_msg msg = {READER_COMPLAINT, severity, line, "", ""};
+	struct reader_msg msg = {READER_DIAG, severity, line, "", ""};
 	const int *fd = arg;
 
 	strlcpy(msg.file, file, sizeof(msg.file));
 	strlcpy(msg.message, message, sizeof(msg.message));
-	if (!send_octets(*fd, &msg, sizeof(msg)))
+	if (!write_all(*fd, &msg, sizeof(msg)))
 		_exit(1);
 }
 
 static _Noreturn void
 run_child(int fd, struct conf *conf, const char *file)
 {
-	const struct conf_sink sink = {send_complaint, &fd};
+	const struct conf_sink sink = {send_diag, &fd};
 	struct reader_msg msg = {.kind = READER_NO_CONF};
 
-	/* Nobody else would end it, nor free the sockets that it has. */
+	/* An orphaned child could keep inherited sockets open indefinitely. */
 	(void)compat_set_pdeathsig(SIGKILL);
-	/* libconfig's last words name no file. */
+	/* Discard libconfig's fatal messages, which do not name the file. */
 	detach_redirect_stdio();
 	if (conf_load(conf, file, &sink))
 		msg.kind = READER_CONF;
-	if (!send_octets(fd, &msg, sizeof(msg)) ||
-	    (msg.kind == READER_CONF &&
-		!send_octets(fd, conf, conf->used_size)))
+	if (!write_all(fd, &msg, sizeof(msg)) ||
+	    (msg.kind == READER_CONF && !write_all(fd, conf, conf->used_size)))
 		_exit(1);
 	conf_free(conf);
 	_exit(0);
 }
 
-/* The parent's side */
+/* Parent process */
 
 struct receiver {
 	int fd;
 	uint64_t until_us;
-	int error; /* why it has failed; EPIPE: the child has ended */
+	int error; /* errno value; EPIPE: the child has exited */
 };
 
 static bool
-receive_octets(struct receiver *r, void *data, size_t len)
+read_all(struct receiver *r, void *data, size_t len)
 {
 	struct pollfd pfd = {.fd = r->fd, .events = POLLIN};
 	char *at = data;
@@ -123,7 +121,7 @@ receive_octets(struct receiver *r, void *data, size_t len)
 }
 
 static const char *
-reason(int error)
+error_text(int error)
 {
 	switch (error) {
 	case EPIPE:
@@ -137,28 +135,26 @@ reason(int error)
 	}
 }
 
-/* conf has the address that it has in the child, so what points into it holds.
- */
+/* conf has the same address in the child, so its pointers remain valid. */
 static bool
 receive_conf(
     int fd, struct conf *conf, const char *file, const struct conf_sink *sink)
 {
-	struct receiver r = {.fd = fd, .until_us = mono_us() + PATIENCE_US};
+	struct receiver r = {.fd = fd, .until_us = mono_us() + TIMEOUT_US};
 	struct reader_msg msg;
 
-	while (receive_octets(&r, &msg, sizeof(msg)) &&
-	       msg.kind == READER_COMPLAINT)
+	while (read_all(&r, &msg, sizeof(msg)) && msg.kind == READER_DIAG)
 		sink->report(
 		    sink->arg, msg.severity, msg.file, msg.line, msg.message);
 	if (r.error == 0 && msg.kind == READER_NO_CONF)
 		return false;
-	/* The struct comes first, and says how much follows. */
-	if (receive_octets(&r, conf, sizeof(*conf)) &&
-	    receive_octets(&r, conf + 1, conf->used_size - sizeof(*conf))) {
+	/* The struct comes first and contains the total size. */
+	if (read_all(&r, conf, sizeof(*conf)) &&
+	    read_all(&r, conf + 1, conf->used_size - sizeof(*conf))) {
 		conf_shrink(conf);
 		return true;
 	}
-	sink->report(sink->arg, CONF_ERROR, file, 0, reason(r.error));
+	sink->report(sink->arg, CONF_ERROR, file, 0, error_text(r.error));
 	return false;
 }
 
@@ -166,7 +162,7 @@ struct conf *
 conf_reader_load(const char *file, const struct conf_sink *sink, bool is_check)
 {
 	struct conf *conf = conf_new();
-	bool is_good = false;
+	bool is_ok = false;
 	char message[200];
 	pid_t pid = -1;
 	int fds[2] = {-1, -1};
@@ -175,7 +171,7 @@ conf_reader_load(const char *file, const struct conf_sink *sink, bool is_check)
 	if (conf != NULL && pipe(fds) != -1)
 		pid = fork();
 	if (pid == 0) {
-		/* So that a write fails if the parent has ended. */
+		/* Make writes fail if the parent exits. */
 		close(fds[0]);
 		run_child(fds[1], conf, file);
 	}
@@ -187,8 +183,8 @@ conf_reader_load(const char *file, const struct conf_sink *sink, bool is_check)
 		    strerror(errno));
 		sink->report(sink->arg, CONF_ERROR, file, 0, message);
 	} else {
-		is_good = receive_conf(fds[0], conf, file, sink);
-		/* It has nothing more to say. */
+		is_ok = receive_conf(fds[0], conf, file, sink);
+		/* The child has finished or timed out. */
 		(void)kill(pid, SIGKILL);
 		while (waitpid(pid, NULL, 0) == -1 && errno == EINTR)
 			;
@@ -196,9 +192,9 @@ conf_reader_load(const char *file, const struct conf_sink *sink, bool is_check)
 	if (fds[0] != -1)
 		close(fds[0]);
 	signals_unblock();
-	if (is_good && (is_check || !conf->is_masked))
+	if (is_ok && (is_check || !conf->is_masked))
 		return conf;
-	if (is_good)
+	if (is_ok)
 		sink->report(sink->arg, CONF_ERROR, conf->file, 0,
 		    "keys are masked (output of -nv); insert the real secrets");
 	conf_free(conf);

@@ -8,14 +8,14 @@
 #include "os/privs.h"
 #include "request/route.h"
 
-/* A worker drains for up to 5.5 seconds, and reports for up to one. Others
- * wait for its end; but on a busy machine it may get little time. */
-#define STOP_US 8000000
-#define START_US 10000000
+/* Allows 5.5 s for draining, 1 s for the final counters, and a margin for a
+ * busy host. */
+#define STOP_TIMEOUT_US 8000000
+#define START_TIMEOUT_US 10000000
 /* Workers send a frame each second. */
-#define SILENT_US 10000000
-/* A tick that comes so late: the parent slept, or the machine did. */
-#define SLEPT_US 2000000
+#define WATCHDOG_US 10000000
+/* A tick this late means that the parent or the host was suspended. */
+#define SUSPENDED_US 2000000
 #define RETRY_US 100000
 
 bool
@@ -62,7 +62,7 @@ generation_read_zones(struct generation *g)
 		const struct sync_status *s =
 		    zone_status(g, z->name, z->target);
 
-		z->pass_us = s->pass_us; /* first: a pass writes it last */
+		z->pass_us = s->pass_us; /* read first: a pass writes it last */
 		z->state = sync_status_state(s);
 		z->pending = s->pending;
 		z->conflicts = s->conflicts;
@@ -178,7 +178,7 @@ start_worker(struct generation *g, struct child *c)
 	listen_restore(&g->listen, c->index, g->conf->workers);
 	pid = child_fork(c, &setup);
 	if (pid == 0) {
-		/* The secrets of other generations are none of its business. */
+		/* Wipe the secrets of other generations in the new worker. */
 		TAILQ_FOREACH (other, &g->env->list, link) {
 			if (other != g)
 				conf_free(other->conf);
@@ -196,7 +196,7 @@ generation_start(struct generation *g, const struct live_settings *live)
 	generation_send_settings(g, live);
 	g->state = GENERATION_STARTING;
 	g->due_us = UINT64_MAX;
-	g->until_us = mono_us() + START_US;
+	g->until_us = mono_us() + START_TIMEOUT_US;
 	for (i = 0; i < g->conf->workers; i++) {
 		if (!start_worker(g, &g->children[i])) {
 			generation_drain(g);
@@ -224,7 +224,7 @@ generation_drain(struct generation *g)
 	if (g->state == GENERATION_DRAINING)
 		return;
 	g->state = GENERATION_DRAINING;
-	g->until_us = mono_us() + STOP_US;
+	g->until_us = mono_us() + STOP_TIMEOUT_US;
 	for (i = 0; i < g->conf->workers; i++)
 		child_drain(&g->children[i]);
 }
@@ -253,9 +253,9 @@ generation_is_quiescent(const struct generation *g)
 	return g->state == GENERATION_DRAINING;
 }
 
-/* A full pipe takes nothing: then the worker is told at the next tick. */
+/* If the pipe is full, the next tick retries. */
 static void
-tell(const struct generation *g, struct child *c)
+send_settings(const struct generation *g, struct child *c)
 {
 	struct worker_msg msg = {
 	    .type = WORKER_MSG_SETTINGS, .live_settings = g->live_settings};
@@ -274,7 +274,7 @@ generation_send_settings(struct generation *g, const struct live_settings *live)
 	g->live_settings.disabled = disabled;
 	g->live_settings.may_serve = g->state == GENERATION_SERVING;
 	for (i = 0; i < g->conf->workers; i++)
-		tell(g, &g->children[i]);
+		send_settings(g, &g->children[i]);
 }
 
 uint64_t
@@ -290,7 +290,7 @@ generation_gauge(
 }
 
 static bool
-ask_worker(const struct child *c, const struct worker_msg *msg)
+send_to_worker(const struct child *c, const struct worker_msg *msg)
 {
 	return c->is_ready && c->msg_fd != -1 &&
 	       worker_msg_write(c->msg_fd, msg);
@@ -301,7 +301,7 @@ generation_probe(struct generation *g, const struct probe_request *probe)
 {
 	struct worker_msg msg = {.type = WORKER_MSG_PROBE, .probe = *probe};
 	size_t workers = g->conf->workers, i;
-	bool is_asked[CONF_WORKERS_MAX] = {false};
+	bool is_sent[CONF_WORKERS_MAX] = {false};
 	const struct report_zone *z;
 
 	/* A worker that suspects the target knows which zone to probe. */
@@ -312,18 +312,19 @@ generation_probe(struct generation *g, const struct probe_request *probe)
 		    c->totals->targets[probe->target].gauge;
 
 		if ((i >= workers || gauges[TGAUGE_WORKERS_SUSPECT] > 0) &&
-		    ask_worker(c, &msg)) {
-			is_asked[c->index] = true;
+		    send_to_worker(c, &msg)) {
+			is_sent[c->index] = true;
 			break;
 		}
 	}
 	msg.probe.id = 0;
 	msg.probe.last = PROBE_QUERY;
 	for (z = g->zones; probe->is_poll && z < g->zones + g->nzones; z++) {
-		size_t owner = route_shard(z->name, workers);
+		size_t shard = route_shard(z->name, workers);
 
-		if (z->target == probe->target && !is_asked[owner])
-			is_asked[owner] = ask_worker(&g->children[owner], &msg);
+		if (z->target == probe->target && !is_sent[shard])
+			is_sent[shard] =
+			    send_to_worker(&g->children[shard], &msg);
 	}
 	return i < 2 * workers;
 }
@@ -335,25 +336,25 @@ tick_worker(struct generation *g, struct child *c, uint64_t now)
 		child_schedule_restart(c);
 	if (c->pid == 0)
 		return c->restart_us;
-	/* The parent may be late itself: what has come meanwhile counts. */
-	if (now >= c->last_seen_us + SILENT_US)
+	/* Read pending frames first, in case the parent itself was delayed. */
+	if (now >= c->last_seen_us + WATCHDOG_US)
 		child_read(c);
-	if (now >= c->last_seen_us + SILENT_US) {
+	if (now >= c->last_seen_us + WATCHDOG_US) {
 		log_error("worker %zu, pid %ld, is unresponsive: killed",
 		    c->index, (long)c->pid);
 		child_kill(c);
 		c->last_seen_us = now;
 	}
 	if (!c->has_settings)
-		tell(g, c);
-	return c->has_settings ? c->last_seen_us + SILENT_US : now + RETRY_US;
+		send_settings(g, c);
+	return c->has_settings ? c->last_seen_us + WATCHDOG_US : now + RETRY_US;
 }
 
 uint64_t
 generation_tick(struct generation *g)
 {
 	uint64_t now = mono_us(), due = UINT64_MAX, next;
-	bool has_slept = now > g->due_us && now - g->due_us >= SLEPT_US;
+	bool was_suspended = now > g->due_us && now - g->due_us >= SUSPENDED_US;
 	size_t i;
 
 	if (g->state == GENERATION_STARTING ||
@@ -371,14 +372,14 @@ generation_tick(struct generation *g)
 								    : "exit");
 			child_kill(&g->children[i]);
 		}
-		g->until_us = now + STOP_US;
+		g->until_us = now + STOP_TIMEOUT_US;
 		return g->until_us;
 	}
 	for (i = 0; i < g->conf->workers; i++) {
 		struct child *c = &g->children[i];
 
-		/* While nobody ran, no worker was silent. */
-		if (has_slept)
+		/* Time spent suspended does not count as a hang. */
+		if (was_suspended)
 			c->last_seen_us = now;
 		next = tick_worker(g, c, now);
 		if (next < due)

@@ -12,11 +12,11 @@
 
 #include "base/log.h"
 
-/* The name that it has until it is whole. */
+/* Builds the temporary file name. Sets errno and returns false if too long. */
 static bool
-name_new(const char *path, char new[PATH_MAX])
+temp_path(const char *path, char temp[PATH_MAX])
 {
-	int n = snprintf(new, PATH_MAX, "%s.new", path);
+	int n = snprintf(temp, PATH_MAX, "%s.new", path);
 
 	if (n > 0 && n < PATH_MAX)
 		return true;
@@ -27,18 +27,18 @@ name_new(const char *path, char new[PATH_MAX])
 FILE *
 out_file_begin(const char *path)
 {
-	char new[PATH_MAX];
+	char temp[PATH_MAX];
 	FILE *out = NULL;
 	int fd;
 
-	/* Whatever has this name is not written into. */
-	if (!name_new(path, new) || (unlink(new) == -1 && errno != ENOENT))
+	/* Never write to an existing file: it could be a link. */
+	if (!temp_path(path, temp) || (unlink(temp) == -1 && errno != ENOENT))
 		return NULL;
 	fd = open(
-	    new, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0644);
+	    temp, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0644);
 	if (fd == -1)
 		return NULL;
-	/* Readable by all, whatever the umask is. */
+	/* Make the file world-readable regardless of the umask. */
 	if (fchmod(fd, 0644) == 0)
 		out = fdopen(fd, "w");
 	if (out == NULL)
@@ -50,19 +50,19 @@ void
 out_file_end(
     struct out_file *f, const char *setting, const char *path, FILE *out)
 {
-	char new[PATH_MAX];
-	bool is_whole;
+	char temp[PATH_MAX];
+	bool is_complete;
 	int error = 0;
 
-	if (out == NULL || !name_new(path, new)) {
+	if (out == NULL || !temp_path(path, temp)) {
 		error = errno;
 	} else {
-		is_whole = !ferror(out);
-		/* Some file systems say only now that they are full. */
-		is_whole &= fclose(out) == 0;
-		if (!is_whole || rename(new, path) == -1) {
+		is_complete = !ferror(out);
+		/* Some file systems report ENOSPC only on close. */
+		is_complete &= fclose(out) == 0;
+		if (!is_complete || rename(temp, path) == -1) {
 			error = errno;
-			(void)unlink(new);
+			(void)unlink(temp);
 		}
 	}
 	if (error == f->error)

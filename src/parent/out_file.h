@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * A file that others read, and that is written again and again. A new file
- * replaces the old one, so whoever reads it finds a whole one.
- * Owner: the parent. Threads: its only one.
- * Errors: the file stays as it was; one line in the log for each new error.
+ * Replaces a periodically written file atomically, using rename(2).
+ * Owner: the parent. Threads: one.
+ * Errors: the previous file is kept; a repeated error is logged only once.
  */
 #ifndef PARENT_OUT_FILE_H
 #define PARENT_OUT_FILE_H
@@ -11,16 +10,16 @@
 #include <stdint.h>
 #include <stdio.h>
 
-/* Zeroed before its first use. */
+/* Must be zero-initialised. */
 struct out_file {
-	uint64_t due_us; /* when its owner is to write it next */
-	int error; /* logged last; 0: all is well */
+	uint64_t due_us; /* time of the next write; set by the caller */
+	int error; /* last logged errno value, or 0 */
 };
 
-/* Where to write what is to be in the file; NULL: errno says why. */
+/* Opens a temporary file next to path. Sets errno and returns NULL on error. */
 FILE *out_file_begin(const char *path);
-/* Replaces the file. setting: what the log calls it; out: of out_file_begin,
- * called before with the same path. */
+/* Closes out, the result of out_file_begin(path), and renames it to path. If
+ * out is NULL, logs errno. setting names the file in log messages. */
 void out_file_end(
     struct out_file *f, const char *setting, const char *path, FILE *out);
 

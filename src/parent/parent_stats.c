@@ -3,8 +3,8 @@
 
 #include "base/mono.h"
 
-#define SAMPLE_US 10000000 /* between two samples, for rates */
-#define FILE_US 5000000 /* between two writings of stats_file */
+#define SAMPLE_INTERVAL_US 10000000 /* for message rates */
+#define WRITE_INTERVAL_US 5000000 /* for stats_file */
 
 struct totals *
 parent_stats_collect(const struct supervisor *s)
@@ -22,7 +22,7 @@ parent_stats_collect(const struct supervisor *s)
 struct report_info
 parent_stats_facts(const struct supervisor *s)
 {
-	struct report_info facts = {.version = PACKAGE_VERSION,
+	struct report_info info = {.version = PACKAGE_VERSION,
 	    .start_time_s = s->start_time_s,
 	    .generation = s->current->number,
 	    .reload_time_s = s->current->serving_since_s,
@@ -36,8 +36,8 @@ parent_stats_facts(const struct supervisor *s)
 
 	generation_read_zones(s->current);
 	for (i = 0; i < s->current->conf->workers; i++)
-		facts.workers += s->current->children[i].pid != 0;
-	return facts;
+		info.workers += s->current->children[i].pid != 0;
+	return info;
 }
 
 void
@@ -59,7 +59,7 @@ parent_stats_log(const struct supervisor *s)
 	totals_free(sum);
 }
 
-/* Once another daemon has taken over, the file is written by that one. */
+/* After a graceful restart, only the new daemon writes stats_file. */
 static bool
 has_file(const struct supervisor *s)
 {
@@ -70,18 +70,18 @@ has_file(const struct supervisor *s)
 void
 parent_stats_write_file(struct supervisor *s)
 {
-	struct report_info facts;
+	struct report_info info;
 	const struct conf *conf;
 	struct totals *sum;
 	FILE *out;
 
 	if (!has_file(s) || (sum = parent_stats_collect(s)) == NULL)
 		return;
-	facts = parent_stats_facts(s);
+	info = parent_stats_facts(s);
 	conf = s->current->conf;
 	out = out_file_begin(conf->stats_file);
 	if (out != NULL)
-		report_prometheus(out, conf, sum, &facts);
+		report_prometheus(out, conf, sum, &info);
 	out_file_end(&s->stats_file, "stats_file", conf->stats_file, out);
 	totals_free(sum);
 }
@@ -93,7 +93,7 @@ parent_stats_tick(struct supervisor *s)
 	uint64_t now = mono_us(), due;
 	struct totals *sum;
 
-	if (now >= sample->at_us + SAMPLE_US) {
+	if (now >= sample->at_us + SAMPLE_INTERVAL_US) {
 		s->rate_samples[1] = *sample;
 		sample->at_us = now;
 		sum = parent_stats_collect(s);
@@ -105,11 +105,11 @@ parent_stats_tick(struct supervisor *s)
 		}
 		totals_free(sum);
 	}
-	due = sample->at_us + SAMPLE_US;
+	due = sample->at_us + SAMPLE_INTERVAL_US;
 	if (!has_file(s))
 		return due;
 	if (now >= s->stats_file.due_us) {
-		s->stats_file.due_us = now + FILE_US;
+		s->stats_file.due_us = now + WRITE_INTERVAL_US;
 		parent_stats_write_file(s);
 	}
 	return s->stats_file.due_us < due ? s->stats_file.due_us : due;

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * What all workers of all generations have counted, those that are gone
- * included, by the names of the current configuration.
- * Owner: the parent. Threads: one. Errors: NULL without memory, which loses
- *   nothing that was counted.
+ * Aggregates the counters of all past and present workers. Targets and keys are
+ * matched by name against the current configuration.
+ * Owner: the parent. Threads: one.
  */
 #ifndef PARENT_PARENT_STATS_H
 #define PARENT_PARENT_STATS_H
@@ -11,20 +10,21 @@
 #include "parent/supervisor.h"
 #include "stats/report.h"
 
-/* For totals_free. NULL without memory, and while nothing serves. */
+/* Returns the totals, which the caller frees with totals_free(). Returns NULL
+ * if out of memory or if there is no current generation. */
 struct totals *parent_stats_collect(const struct supervisor *s);
-/* Only while there is a current generation. */
+/* Returns daemon and zone state for reports. Requires a current generation. */
 struct report_info parent_stats_facts(const struct supervisor *s);
 
-/* Called before g becomes the current generation: it gets what the present one
- * has counted of workers that have ended. */
+/* Moves the counters of exited workers from the current generation to its
+ * successor g. */
 void parent_stats_inherit(struct supervisor *s, const struct generation *g);
 
+/* Logs the totals. */
 void parent_stats_log(const struct supervisor *s);
-/* Writes stats_file, if there is to be one. */
+/* Writes stats_file, if configured. */
 void parent_stats_write_file(struct supervisor *s);
-/* Takes samples and writes stats_file when they are due; returns when to call
- * it again. */
+/* Samples rates and writes stats_file. Returns the next deadline (mono_us). */
 uint64_t parent_stats_tick(struct supervisor *s);
 
 #endif

@@ -14,9 +14,9 @@
 #include "base/mono.h"
 #include "parent/state_file.h"
 
-/* fd: of a file, or -1. */
+/* Maps the file fd, or anonymous memory if fd is -1. */
 static void *
-map(size_t size, int fd)
+map_shared(size_t size, int fd)
 {
 	void *mem = mmap(NULL, size, PROT_READ | PROT_WRITE,
 	    MAP_SHARED | (fd == -1 ? MAP_ANON : 0), fd, 0);
@@ -38,13 +38,12 @@ shared_open(struct shared *shared, const struct conf *conf)
 	while (shared->replay_sets * REPLAY_WAYS < conf->replay_cache_size)
 		shared->replay_sets *= 2;
 	size = replay_shared_size(shared->replay_sets);
-	/* In a file, so that nobody can repeat after a restart what was carried
-	 * out before. */
+	/* Persist the cache, so that a restart does not allow replays. */
 	if (conf->state_dir[0] != '\0')
 		fd = state_file_open(conf, "replays", size, "replay cache");
-	shared->replay_table = map(size, fd);
+	shared->replay_table = map_shared(size, fd);
 	shared->lock_fd = fd;
-	shared->sync_cache = map(sizeof(*shared->sync_cache), -1);
+	shared->sync_cache = map_shared(sizeof(*shared->sync_cache), -1);
 	if (shared->replay_table == NULL || shared->sync_cache == NULL)
 		return false;
 	arc4random_buf(
@@ -73,7 +72,7 @@ generation_size(const struct conf *conf)
 struct shared_generation *
 shared_generation_new(const struct conf *conf)
 {
-	return map(generation_size(conf), -1);
+	return map_shared(generation_size(conf), -1);
 }
 
 void

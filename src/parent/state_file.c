@@ -14,17 +14,17 @@
 #include "base/compat.h"
 #include "base/log.h"
 
-/* All of it on the disk now, so that a full one is found, and then given back.
- * 0, or an error. */
+/* Allocates disk space now, to detect a full disk early. Returns 0, or an errno
+ * value after restoring the original size. */
 static int
-grow(int fd, off_t from, off_t to)
+preallocate(int fd, off_t from, off_t to)
 {
 	static const char zeros[65536];
 	int error = compat_fallocate(fd, from, to - from);
 	off_t at = from;
 	ssize_t n = 1;
 
-	/* ZFS does not do it, and says so in either way. */
+	/* ZFS cannot preallocate and returns either error; write zeros. */
 	if (error == EINVAL || error == EOPNOTSUPP) {
 		while (at < to && n > 0) {
 			n = pwrite(fd, zeros,
@@ -55,7 +55,7 @@ state_file_open(
 	else if (!S_ISREG(st.st_mode))
 		error = EINVAL;
 	if (error == 0 && (uint64_t)st.st_size < size)
-		error = grow(fd, st.st_size, (off_t)size);
+		error = preallocate(fd, st.st_size, (off_t)size);
 	if (error == 0)
 		return fd;
 	log_warn("%s: %s; %s is not persisted", path, strerror(error), what);

@@ -10,8 +10,8 @@
 
 #include "conf/conf.h"
 
-/* Opens or makes a file with room for so many octets. -1 after a line in the
- * log, which says what is remembered only while this daemon lives. */
+/* Opens or creates the file name with at least size bytes, and returns its
+ * descriptor. On failure, warns that "what" is not persisted and returns -1. */
 int state_file_open(
     const struct conf *conf, const char *name, size_t size, const char *what);
 

@@ -16,9 +16,9 @@
 #include "parent/conf_reader.h"
 #include "parent/parent_stats.h"
 
-#define ALONE_US 5000 /* between two looks at the lock */
-/* Longer than the workers of a daemon that has ended can take. */
-#define ALONE_MAX_US 10000000
+#define LOCK_RETRY_US 5000 /* for the state_dir lock */
+/* Upper bound on the time the previous daemon's workers need to exit. */
+#define LOCK_TIMEOUT_US 10000000
 
 void
 supervisor_init(struct supervisor *s, enum log_level level)
@@ -33,12 +33,12 @@ supervisor_init(struct supervisor *s, enum log_level level)
 
 /* Reloads */
 
-static void say(struct supervisor *s, enum log_level level, const char *fmt,
-    ...) PRINTF_LIKE(3, 4);
+static void log_reload(struct supervisor *s, enum log_level level,
+    const char *fmt, ...) PRINTF_LIKE(3, 4);
 
-/* To the log, and to who asked for the reload. */
+/* Logs a line and appends it to the response to "reload". */
 static void
-say(struct supervisor *s, enum log_level level, const char *fmt, ...)
+log_reload(struct supervisor *s, enum log_level level, const char *fmt, ...)
 {
 	char text[LOG_LINE_MAX];
 	va_list ap;
@@ -51,39 +51,39 @@ say(struct supervisor *s, enum log_level level, const char *fmt, ...)
 }
 
 static void
-complain(void *arg, enum conf_severity severity, const char *file,
+log_diag(void *arg, enum conf_severity severity, const char *file,
     unsigned line, const char *message)
 {
 	enum log_level level =
 	    severity == CONF_WARNING ? LEVEL_WARNING : LEVEL_ERROR;
 
 	if (line != 0)
-		say(arg, level, "%s:%u: %s", file, line, message);
+		log_reload(arg, level, "%s:%u: %s", file, line, message);
 	else
-		say(arg, level, "%s: %s", file, message);
+		log_reload(arg, level, "%s: %s", file, message);
 }
 
 static void
-say_change(void *arg, const char *line)
+log_change(void *arg, const char *line)
 {
-	say(arg, LEVEL_NOTICE, "reload: %s", line);
+	log_reload(arg, LEVEL_NOTICE, "reload: %s", line);
 }
 
 static void
-end_reload(struct supervisor *s, bool is_good)
+end_reload(struct supervisor *s, bool is_ok)
 {
-	s->reload.is_ok = is_good;
+	s->reload.is_ok = is_ok;
 	s->reload.ended = s->reload.started;
-	if (is_good)
+	if (is_ok)
 		return;
-	say(s, LEVEL_ERROR,
+	log_reload(s, LEVEL_ERROR,
 	    "reload failed: keeping the previous configuration");
 	sd_notify_send("READY=1\nSTATUS=the last reload failed");
 }
 
-/* A target keeps its name, but perhaps not its place. */
+/* Matches targets by name, because a reload may change their indexes. */
 static void
-keep_disabled(struct generation *g, const struct generation *previous)
+inherit_disabled(struct generation *g, const struct generation *previous)
 {
 	const struct conf_target *targets = previous->conf->targets, *same;
 	size_t i;
@@ -97,17 +97,17 @@ keep_disabled(struct generation *g, const struct generation *previous)
 	}
 }
 
-/* Reads the file again, and starts workers for what it says. If anything
- * fails, the generation that serves stays as it is. */
+/* Rereads the configuration and starts a new generation. A failure does not
+ * affect the current generation. */
 static void
 reload(struct supervisor *s)
 {
-	const struct conf_sink sink = {complain, s};
+	const struct conf_sink sink = {log_diag, s};
 	struct reload *r = &s->reload;
 	struct generation *g = NULL;
 	struct conf *conf;
 	bool is_read;
-	size_t said;
+	size_t previous_len;
 
 	r->is_requested = false;
 	r->started++;
@@ -118,10 +118,10 @@ reload(struct supervisor *s)
 	if (is_read)
 		g = generation_new(&s->env, conf, &s->current->listen);
 	if (g != NULL)
-		keep_disabled(g, s->current);
+		inherit_disabled(g, s->current);
 	if (g == NULL || !generation_start(g, &s->live_settings)) {
 		if (is_read)
-			say(s, LEVEL_ERROR,
+			log_reload(s, LEVEL_ERROR,
 			    "reload: cannot start workers (see the log); if "
 			    "the change requires root, restart the service, or "
 			    "run \"ddns-mux -t\" as root if root started the "
@@ -129,13 +129,13 @@ reload(struct supervisor *s)
 		end_reload(s, false);
 		return;
 	}
-	said = r->text.len;
-	conf_diff(s->current->conf, g->conf, say_change, s);
-	if (r->text.len == said && !r->text.truncated)
-		say(s, LEVEL_NOTICE, "reload: no setting has changed");
+	previous_len = r->text.len;
+	conf_diff(s->current->conf, g->conf, log_change, s);
+	if (r->text.len == previous_len && !r->text.truncated)
+		log_reload(s, LEVEL_NOTICE, "reload: no setting has changed");
 }
 
-/* One at a time; what is asked for meanwhile is done once, afterwards. */
+/* Reloads are serialised; requests that arrive during one are coalesced. */
 static bool
 may_reload(const struct supervisor *s)
 {
@@ -170,7 +170,7 @@ supervisor_replace(struct supervisor *s, struct generation *g)
 	struct generation *previous = s->current;
 
 	g->state = GENERATION_WAITING;
-	g->until_us = mono_us() + ALONE_MAX_US;
+	g->until_us = mono_us() + LOCK_TIMEOUT_US;
 	if (previous != NULL) {
 		parent_stats_inherit(s, g);
 		generation_inherit_zones(g, previous);
@@ -179,8 +179,8 @@ supervisor_replace(struct supervisor *s, struct generation *g)
 	s->current = g;
 }
 
-/* Two workers that send updates of one zone at the same time would leave the
- * targets different. */
+/* Generations must not overlap: two workers forwarding updates for the same
+ * zone could make the targets diverge. */
 bool
 supervisor_can_serve(struct supervisor *s)
 {
@@ -206,7 +206,7 @@ supervisor_serve(struct supervisor *s)
 	g->state = GENERATION_SERVING;
 	g->serving_since_s = wall_s();
 	generation_send_settings(g, &s->live_settings);
-	/* For the next program, if the service manager starts one. */
+	/* Store the listeners with the service manager for the next restart. */
 	sd_notify_remove_fds();
 	for (i = 0; i < g->listen.count; i++)
 		sd_notify_store_fds(
@@ -219,10 +219,10 @@ supervisor_serve(struct supervisor *s)
 		end_reload(s, true);
 }
 
-/* Workers that end */
+/* Worker exits */
 
-/* What a process dies of by itself; the others are sent by somebody, and SIGBUS
- * by a file system that has no room for the replay cache. */
+/* Returns whether a program fault killed the process. SIGBUS is excluded: it
+ * indicates a full file system under the replay cache. */
 static bool
 is_crash(int status)
 {
@@ -238,12 +238,12 @@ is_crash(int status)
 }
 
 static void
-worker_ended(
+handle_worker_exit(
     struct supervisor *s, struct generation *g, struct child *c, int status)
 {
 	char text[ADDR_TEXT_MAX];
 	struct addr peer;
-	bool is_tcp, is_banned;
+	bool is_tcp, is_blocked;
 
 	child_read(c);
 	if (WIFSIGNALED(status))
@@ -253,25 +253,25 @@ worker_ended(
 	else if (g->state != GENERATION_DRAINING || WEXITSTATUS(status) != 0)
 		log_error("worker %zu, pid %ld, exited with status %d",
 		    c->index, (long)c->pid, WEXITSTATUS(status));
-	/* Whoever sends what kills workers is not heard for a while. Once is no
-	 * proof: it may have been the one whose messages come all the time. */
+	/* Temporarily block a source that repeatedly crashes workers. A single
+	 * crash could coincide with a message from a busy, innocent client. */
 	if (is_crash(status) &&
 	    last_peer_read(&g->shared->last_peers[c->index], &peer, &is_tcp)) {
-		is_banned = worker_msg_record_crash(
+		is_blocked = worker_msg_record_crash(
 		    &s->live_settings, &peer, mono_us());
 		log_error(
 		    "worker %zu crashed on a message from %s/%s%s; please "
 		    "report this",
 		    c->index, addr_text(&peer, text), is_tcp ? "tcp" : "udp",
-		    is_banned ? " again: source blocked for 90 s" : "");
-		if (is_banned)
+		    is_blocked ? " again: source blocked for 90 s" : "");
+		if (is_blocked)
 			supervisor_send_settings(s);
 	}
 	child_close(c);
 	totals_retire(g->base, c->totals);
 	switch (g->state) {
 	case GENERATION_STARTING:
-		/* Its successor would fare no better. */
+		/* Do not retry: a start-up failure would recur. */
 		if (s->current != NULL)
 			end_reload(s, false);
 		else
@@ -304,7 +304,8 @@ supervisor_reap(struct supervisor *s)
 			    i < g->conf->workers && g->children[i].pid != pid)
 				i++;
 			if (i < g->conf->workers)
-				worker_ended(s, g, &g->children[i], status);
+				handle_worker_exit(
+				    s, g, &g->children[i], status);
 		}
 	}
 }
@@ -322,10 +323,10 @@ supervisor_stop(struct supervisor *s, enum supervisor_state why)
 		generation_drain(g);
 }
 
-/* Frees the generations whose workers have all ended. The current one goes
- * last, since it holds what all others have counted. */
+/* Frees generations whose workers have all exited. The current one is freed
+ * last, because it accumulates the counters of the others. */
 static void
-free_ended(struct supervisor *s)
+free_exited(struct supervisor *s)
 {
 	struct generation *g, *next, *current = s->current;
 
@@ -353,19 +354,18 @@ supervisor_tick(struct supervisor *s)
 	struct generation *g;
 	uint64_t due, next;
 
-	free_ended(s);
+	free_exited(s);
 	due = parent_stats_tick(s);
 	if (s->reload.is_requested && may_reload(s)) {
 		reload(s);
-		/* Who waits for it is answered before another one begins. */
+		/* Respond to waiting clients before the next reload starts. */
 		due = 0;
 	}
 	if (s->current != NULL && s->current->state == GENERATION_WAITING) {
-		/* Nobody tells when the last worker of a former daemon has
-		 * ended. */
-		if (mono_us() + ALONE_US < due)
-			due = mono_us() + ALONE_US;
-		/* With the lock it is our own workers that take so long. */
+		/* Poll the lock: its release generates no event. */
+		if (mono_us() + LOCK_RETRY_US < due)
+			due = mono_us() + LOCK_RETRY_US;
+		/* If we hold the lock, our own workers cause the delay. */
 		if (mono_us() >= s->current->until_us &&
 		    !shared_lock(&s->env.shared) &&
 		    s->state == SUPERVISOR_RUNNING) {
@@ -383,7 +383,7 @@ supervisor_tick(struct supervisor *s)
 	return due;
 }
 
-/* In the same order before poll and after it. */
+/* supervisor_handle_events() must iterate in the same order. */
 
 size_t
 supervisor_prepare_poll(struct supervisor *s, struct pollfd *pfd)
@@ -410,7 +410,7 @@ supervisor_handle_events(struct supervisor *s, const struct pollfd *pfd)
 	}
 }
 
-/* Settings of the moment */
+/* Live settings */
 
 void
 supervisor_send_settings(struct supervisor *s)

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * The workers of all generations, as the parent keeps them: started, started
- * again, replaced by a reload, ended.
- * Owner: the parent. Threads: one, for ever.
+ * Supervises all generations of workers: start, restart, reload and shutdown.
+ * The state changes once, from RUNNING to STOPPING, HANDED_OVER or FAILED.
+ * Owner: the parent. Threads: one.
  */
 #ifndef PARENT_SUPERVISOR_H
 #define PARENT_SUPERVISOR_H
@@ -15,32 +15,31 @@
 	((size_t)GENERATIONS_MAX * CONF_WORKERS_MAX * CHILD_PFDS)
 #define RELOAD_TEXT_SIZE 16384
 
-/* Does it run, or why does it end? The first reason stays. */
 enum supervisor_state {
 	SUPERVISOR_RUNNING,
-	SUPERVISOR_STOPPING, /* it was asked to */
-	SUPERVISOR_HANDED_OVER, /* a new daemon serves, and writes the files */
-	SUPERVISOR_FAILED /* it could not start */
+	SUPERVISOR_STOPPING, /* received SIGTERM or SIGINT */
+	SUPERVISOR_HANDED_OVER, /* replaced in a graceful restart */
+	SUPERVISOR_FAILED /* start-up failed */
 };
 
 struct reload {
 	bool is_requested;
-	uint64_t started; /* how many; the last one may be under way */
+	uint64_t started; /* reloads started, including one in progress */
 	uint64_t ended;
-	bool is_ok; /* was the last one that ended taken? */
-	struct sbuf text; /* what the log says of the last one */
+	bool is_ok; /* the last completed reload succeeded */
+	struct sbuf text; /* log lines of the last reload */
 	char data[RELOAD_TEXT_SIZE];
 };
 
-/* What ddns-muxctl has found when it compared all zones. */
+/* Result of "ddns-muxctl compare" for all zones. */
 enum compared { COMPARED_EQUAL, COMPARED_DIFFERENT, COMPARED_FAILED };
 
 struct comparison_result {
-	uint64_t at_s; /* Unix time of the last one; 0: there was none */
+	uint64_t at_s; /* Unix time; 0: never compared */
 	enum compared result;
 };
 
-/* What the counters were a while ago, for rates. */
+/* A snapshot of the counters, for computing rates. */
 struct rate_sample {
 	uint64_t at_us;
 	uint64_t received;
@@ -50,47 +49,46 @@ struct rate_sample {
 struct supervisor {
 	enum supervisor_state state;
 	struct generation_env env;
-	struct generation *current; /* serves; NULL before it is ready */
-	struct live_settings live_settings; /* but for what is disabled */
+	struct generation *current; /* NULL until the first one is ready */
+	struct live_settings live_settings; /* its disabled field is unused */
 	struct reload reload;
 	uint64_t start_us;
 	uint64_t start_time_s; /* Unix time */
-	uint64_t restarts; /* of workers */
+	uint64_t restarts; /* number of worker restarts */
 	struct comparison_result compared;
-	/* parent_stats.c: */
+	/* Maintained by parent_stats.c. */
 	struct out_file stats_file;
-	struct rate_sample
-	    rate_samples[2]; /* a new one each 10 s, and the one before */
+	struct rate_sample rate_samples[2]; /* 10 s apart, newest first */
 };
 
-/* Zeroed before. */
+/* Initialises s, which must be zeroed. */
 void supervisor_init(struct supervisor *s, enum log_level level);
 
-/* A generation whose workers are all ready, for supervisor_replace; or NULL. */
+/* Returns the starting generation if all its workers are ready, or NULL. */
 struct generation *supervisor_find_ready(const struct supervisor *s);
-/* g becomes the current one, and the one before it finishes what it has. */
+/* Makes g the current generation and drains the previous one. */
 void supervisor_replace(struct supervisor *s, struct generation *g);
-/* Is it time for the current generation to serve, since all workers before it
- * have ended, those of a former daemon included? */
+/* Returns whether the current generation is waiting and all earlier workers,
+ * including a previous daemon's, have stopped. Acquires the state_dir lock. */
 bool supervisor_can_serve(struct supervisor *s);
+/* Lets the current generation serve, and notifies the service manager. */
 void supervisor_serve(struct supervisor *s);
-/* Reloads, starts workers again and frees generations that have ended, as it is
- * due; returns when to call it again. */
+/* Runs a requested reload, restarts workers and frees exited generations.
+ * Returns the next deadline (mono_us). */
 uint64_t supervisor_tick(struct supervisor *s);
-/* Looks after workers that have ended. */
+/* Reaps exited workers and schedules their restart. Call on SIGCHLD. */
 void supervisor_reap(struct supervisor *s);
-/* All workers finish what they have, and end. */
+/* Enters the final state why and drains all workers. Ignores later calls. */
 void supervisor_stop(struct supervisor *s, enum supervisor_state why);
 
-/* Fills up to SUPERVISOR_PFDS_MAX entries; how many. */
+/* Fills up to SUPERVISOR_PFDS_MAX entries and returns their number. */
 size_t supervisor_prepare_poll(struct supervisor *s, struct pollfd *pfd);
-/* Reads what poll has found. */
+/* Reads worker output after poll() on the entries prepared above. */
 void supervisor_handle_events(struct supervisor *s, const struct pollfd *pfd);
 
-/* Tells live_settings to every worker: called when they have changed. */
+/* Sends s->live_settings to all workers. Call after changing them. */
 void supervisor_send_settings(struct supervisor *s);
-/* Gives a target no more updates, or gives it updates again. It stays so when
- * the configuration is reloaded. */
+/* Disables or enables forwarding to a target. The state survives reloads. */
 void supervisor_set_disabled(
     struct supervisor *s, const char *target, bool is_disabled);
 

@@ -37,7 +37,7 @@ probe_build(struct probe *p, enum probe_kind kind, const struct name *zone)
 	p->req.data = p->data;
 	p->req.len = w.pos;
 	(void)msg_parse(p->data, w.pos, &p->req.msg);
-	/* Of a query, too: NXDOMAIN is an answer to it. */
+	/* Also set for a query, so that NXDOMAIN is a valid response. */
 	p->req.forms.prereqs = PREREQ_NAME_IN_USE;
 }
 
@@ -76,7 +76,7 @@ probe_is_tsig_error(const struct probe_step *step)
 
 _Static_assert(
     sizeof(struct probe_result) <= sizeof(((struct stats_frame *)NULL)->values),
-    "fits no frame");
+    "probe result exceeds a frame");
 
 void
 probe_encode(const struct probe_result *r, struct stats_frame *f)
@@ -109,21 +109,21 @@ probe_decode(
 	return f->type == FRAME_PROBE && r->target < ntargets;
 }
 
-/* An authentic answer without a TSIG error. */
+/* Returns whether the response is TSIG-verified and has no TSIG error. */
 static bool
-is_vote(const struct probe_step *s)
+is_valid_response(const struct probe_step *s)
 {
 	return s->is_verified && s->cause == TSTAT_NO_CAUSE;
 }
 
 static bool
-says(const struct probe_step *s, unsigned rcode)
+has_rcode(const struct probe_step *s, unsigned rcode)
 {
 	return s->has_response && s->rcode == rcode;
 }
 
 static bool
-is_clock(const struct probe_step *s)
+is_clock_skew(const struct probe_step *s)
 {
 	return s->cause == TSTAT_BADTIME || s->cause == TSTAT_CLOCK_SKEW;
 }
@@ -139,7 +139,7 @@ clock_text(const struct probe_step *s, char buf[PROBE_TEXT_MAX])
 	return buf;
 }
 
-/* A worker may send any, those that are no failures, too. */
+/* The cause is untrusted input and may name a counter that has no hint. */
 static const char *
 cause_text(const struct probe_step *s)
 {
@@ -148,9 +148,9 @@ cause_text(const struct probe_step *s)
 	return hint != NULL ? hint : "no valid response";
 }
 
-/* Nothing came at all. */
+/* Explains why a step received no response. */
 static const char *
-silence_text(const struct probe_step *s)
+no_response_text(const struct probe_step *s)
 {
 	switch (s->cause) {
 	case TSTAT_UNREACHABLE:
@@ -163,7 +163,7 @@ silence_text(const struct probe_step *s)
 	}
 }
 
-/* Its key is good, but the update was answered so, or not at all. */
+/* Explains a failed update when the TSIG key is known to work. */
 static const char *
 update_text(
     const struct probe_step *u, bool is_served, char buf[PROBE_TEXT_MAX])
@@ -171,14 +171,14 @@ update_text(
 	if (!u->has_response)
 		snprintf(buf, PROBE_TEXT_MAX,
 		    "responds to queries but not to updates: %s",
-		    silence_text(u));
-	else if (!is_served || says(u, RCODE_NOTZONE) ||
-		 (says(u, RCODE_NOTAUTH) && is_vote(u)))
+		    no_response_text(u));
+	else if (!is_served || has_rcode(u, RCODE_NOTZONE) ||
+		 (has_rcode(u, RCODE_NOTAUTH) && is_valid_response(u)))
 		return "zone not served, or the target is not its primary";
-	else if (says(u, RCODE_REFUSED) || says(u, RCODE_NOTAUTH))
+	else if (has_rcode(u, RCODE_REFUSED) || has_rcode(u, RCODE_NOTAUTH))
 		return "updates refused: check the target's update policy for "
 		       "this zone, key and source address";
-	else if (says(u, RCODE_NOTIMP))
+	else if (has_rcode(u, RCODE_NOTIMP))
 		return "updates refused: not implemented (NOTIMP)";
 	else
 		snprintf(buf, PROBE_TEXT_MAX,
@@ -187,12 +187,11 @@ update_text(
 	return buf;
 }
 
-/* Nothing that came is authentic: these are hints. The servers differ:
- * Knot refuses a query of a zone that it does not serve, and says NOTAUTH
- * to an update; so does PowerDNS to a query whose TSIG it does not take,
- * and refuses the update. */
+/* Infers a likely cause from unverified responses. For an unknown zone, Knot
+ * returns REFUSED to the query and NOTAUTH to the update. For a TSIG failure,
+ * PowerDNS returns NOTAUTH to the query and REFUSED to the update. */
 static const char *
-unproven_text(const struct probe_step *q, const struct probe_step *u,
+unverified_text(const struct probe_step *q, const struct probe_step *u,
     char buf[PROBE_TEXT_MAX])
 {
 	const struct probe_step *s = q->has_response ? q : u;
@@ -206,9 +205,9 @@ unproven_text(const struct probe_step *q, const struct probe_step *u,
 		       "this key name";
 	if (s->cause != TSTAT_UNSIGNED)
 		return cause_text(s);
-	if (says(u, RCODE_NOTAUTH))
+	if (has_rcode(u, RCODE_NOTAUTH))
 		return "zone not served (unsigned)";
-	if (says(q, RCODE_NOTAUTH) && says(u, RCODE_REFUSED))
+	if (has_rcode(q, RCODE_NOTAUTH) && has_rcode(u, RCODE_REFUSED))
 		return "unknown key, wrong secret, or clock skew: PowerDNS "
 		       "does not say which";
 	snprintf(buf, PROBE_TEXT_MAX,
@@ -222,7 +221,7 @@ probe_is_ok(const struct probe_result *r)
 {
 	const struct probe_step *u = &r->steps[PROBE_UPDATE];
 
-	return is_vote(u) && u->rcode == RCODE_NOERROR;
+	return is_valid_response(u) && u->rcode == RCODE_NOERROR;
 }
 
 const char *
@@ -235,17 +234,18 @@ probe_text(const struct probe_result *r, char buf[PROBE_TEXT_MAX])
 		return "no zone is known yet; specify one";
 	if (probe_is_ok(r))
 		return "OK: updates are accepted";
-	if (is_clock(u))
+	if (is_clock_skew(u))
 		return clock_text(u, buf);
-	if (is_clock(q))
+	if (is_clock_skew(q))
 		return clock_text(q, buf);
 	if (!q->has_response && !u->has_response)
-		return silence_text(u->is_done ? u : q);
-	if (r->is_synced && is_vote(q) && q->has_records &&
-	    (says(u, RCODE_REFUSED) || says(u, RCODE_NOTAUTH)))
+		return no_response_text(u->is_done ? u : q);
+	if (r->is_synced && is_valid_response(q) && q->has_records &&
+	    (has_rcode(u, RCODE_REFUSED) || has_rcode(u, RCODE_NOTAUTH)))
 		return "updates refused: allow our key to update this zone, "
 		       "including TXT and CNAME at and below _ddns-mux";
-	if (is_vote(q) || is_vote(u))
-		return update_text(u, q->has_records || is_vote(u), buf);
-	return unproven_text(q, u, buf);
+	if (is_valid_response(q) || is_valid_response(u))
+		return update_text(
+		    u, q->has_records || is_valid_response(u), buf);
+	return unverified_text(q, u, buf);
 }

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * Probes: messages that change nothing at a target, and what their answers
- * mean, in words for operators.
- * Owner: values; a struct probe is lent to a pending copy, and does not move
- *   while it is. Threads: any.
- * RFC 1035 4.1, RFC 2136 2.4.4.
+ * Probes: builds requests that test a target without changing it, and turns the
+ * responses into a diagnosis (RFC 1035 4.1, RFC 2136 2.4.4).
+ * Owner: the caller; a struct probe must not move while in flight.
+ * Threads: any.
  */
 #ifndef PROBE_PROBE_H
 #define PROBE_PROBE_H
@@ -20,74 +19,75 @@
 
 enum probe_kind {
 	PROBE_QUERY, /* the zone's SOA */
-	PROBE_UPDATE, /* "the zone's apex is in use", and no update */
+	PROBE_UPDATE, /* only a prerequisite: the apex is in use */
 	PROBE_STEPS
 };
 
-/* The longest: a zone, and two short records without RDATA. */
+/* Maximum probe length: the zone section and two short RRs without RDATA. */
 #define PROBE_LEN_MAX (DNS_HEADER_LEN + NAME_LEN_MAX + 4 + 64)
 
 struct probe {
-	struct request req; /* points into octets */
+	struct request req; /* points into data */
 	uint8_t data[PROBE_LEN_MAX];
 };
 
-/* It changes nothing. */
+/* Builds an unsigned probe for zone in p->req. */
 void probe_build(
     struct probe *p, enum probe_kind kind, const struct name *zone);
 
-/* What the parent has a worker do. */
+/* A probe that the parent requests from a worker. */
 struct probe_request {
 	uint32_t id;
 	uint32_t target;
-	struct name zone; /* len 0: one that the target is known for */
-	enum probe_kind last; /* PROBE_QUERY alone, or both */
-	/* Nobody asked for it: without a zone, is anybody there at all? */
+	struct name zone; /* len 0: the worker chooses a zone */
+	enum probe_kind last; /* last step to run */
+	/* Periodic health check; queries the root if no zone is known. */
 	bool is_poll;
 };
 
-/* What became of one message. Flags are a bit each, so that whatever a hostile
- * worker sends is true or false. */
+/* The result of one exchange. Flags are bit-fields, so that any bytes from a
+ * compromised worker are valid booleans. */
 struct probe_step {
-	bool is_done : 1; /* it was tried */
-	bool has_response : 1; /* something came; rcode and error are set */
+	bool is_done : 1; /* the step was attempted */
+	bool has_response : 1; /* rcode and error are valid */
 	bool is_verified : 1;
 	bool has_records : 1; /* in the answer section */
-	bool has_clock : 1; /* authentic; offset_s is set */
+	bool has_clock : 1; /* offset_s is valid */
 	uint8_t rcode;
-	uint16_t error; /* of its TSIG */
-	uint16_t cause; /* enum target_counter, of a failure; 0: none */
+	uint16_t error; /* TSIG error */
+	uint16_t cause; /* failure cause (enum target_counter), or 0 */
 	uint32_t ms;
-	int64_t offset_s; /* what the target's clock is ahead of ours */
+	int64_t offset_s; /* the target's clock minus the local clock */
 };
 
 struct probe_result {
 	uint32_t id;
 	uint32_t target;
-	struct name zone; /* that it was asked for; len 0: none */
-	bool
-	    is_synced : 1; /* the update is the permission check of zone sync */
+	struct name zone; /* probed zone; len 0: none */
+	bool is_synced : 1; /* the update checks sync permissions */
 	struct probe_step steps[PROBE_STEPS];
 };
 
-/* A probe is over; heard is the last that came, or NULL. */
+/* Fills step from a finished exchange. received is the last response or
+ * NULL. */
 void probe_store_result(struct probe_step *step, const struct outcome *outcome,
     const struct forward_response *received, int64_t offset_s);
 /* Returns whether the response shows that the target rejects our TSIG. */
 bool probe_is_tsig_error(const struct probe_step *step);
-/* Is it of no use to go on? */
+/* Returns whether the step failed without a response, which ends the probe. */
 bool probe_is_fatal(const struct probe_step *step);
 
-/* Into the frame that takes it to the parent, and out of it; false if it can't
- * be the result of a probe. */
+/* Encodes a result as a frame for the parent. */
 void probe_encode(const struct probe_result *r, struct stats_frame *f);
+/* Decodes a frame from a worker. Returns false if it is invalid. */
 bool probe_decode(
     const struct stats_frame *f, size_t ntargets, struct probe_result *r);
 
 #define PROBE_TEXT_MAX 200
 
+/* Returns whether the update received a verified NOERROR response. */
 bool probe_is_ok(const struct probe_result *r);
-/* In words; buf is for those that have numbers in them. */
+/* Returns the diagnosis for operators, either in buf or as a static string. */
 const char *probe_text(const struct probe_result *r, char buf[PROBE_TEXT_MAX]);
 
 #endif

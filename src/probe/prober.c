@@ -93,8 +93,7 @@ prober_handle_result(struct prober *p, const struct target_result *r,
 	probe_store_result(step, &r->outcome,
 	    r->received.kind != FORWARD_NO_RESPONSE ? &r->received : NULL,
 	    (int64_t)r->received.target_time - (int64_t)wall_s());
-	/* A wrong key shows even if no zone is known, or no client is active.
-	 */
+	/* Detect a wrong key even without a known zone or client traffic. */
 	if (j->request.is_poll && probe_is_tsig_error(step))
 		j->request.last = PROBE_UPDATE;
 	if (j->step < j->request.last && !probe_is_fatal(step)) {

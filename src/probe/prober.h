@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * Probes of targets (probe/probe.h): those that the parent requests, and the
- * SOA queries that show when a target is up again. Owner: the worker. Threads:
- * its main thread.
+ * Runs probes (probe/probe.h): those that the parent requests, and recovery
+ * probes, SOA queries that detect when a target is up again.
+ * Owner: the worker. Threads: its main thread.
  */
 #ifndef PROBE_PROBER_H
 #define PROBE_PROBER_H
@@ -10,8 +10,7 @@
 #include "probe/probe.h"
 #include "target/target.h"
 
-/* Concurrent probes: per target our own and the parent's; a few of operators.
- */
+/* Concurrent probes: recovery and poll for each target, four for operators. */
 #define PROBER_MAX (2 * CONF_TARGETS_MAX + 4)
 
 /* The caller sets the first three fields and zeroes the rest. */
@@ -21,9 +20,9 @@ struct prober {
 	uint32_t first_slot; /* jobs use PROBER_MAX slots from this one on */
 	uint32_t suspect; /* targets that failed an update that was valid */
 	uint32_t lost; /* targets to probe because a connection was lost */
-	uint64_t due_us[CONF_TARGETS_MAX]; /* earliest next probe of our own */
+	uint64_t due_us[CONF_TARGETS_MAX]; /* earliest next recovery probe */
 	struct name zones[CONF_TARGETS_MAX]; /* known to exist; len 0: none */
-	struct prober_job { /* the first ones are our own, by target */
+	struct prober_job { /* recovery probes first, indexed by target */
 		bool is_busy;
 		enum probe_kind step;
 		struct probe probe;

@@ -3,10 +3,10 @@
 
 #include <string.h>
 
-/* What has been counted since then; counters begin anew with a target that was
- * taken out of the configuration and has come back. */
+/* Returns the increase of a counter, or 0 if it was reset because its target
+ * was removed from the configuration and added again. */
 static uint64_t
-more(uint64_t now, uint64_t before)
+counter_delta(uint64_t now, uint64_t before)
 {
 	return now > before ? now - before : 0;
 }
@@ -22,7 +22,7 @@ history_sample(struct history *d, uint64_t now_s, uint8_t state,
 	for (i = 0; i < HIST_BUCKETS; i++)
 		count += responses[RESPONSES_BUCKET + i];
 	if (number != d->newest) {
-		/* Nothing was noted meanwhile. */
+		/* Clear the new interval and any skipped ones. */
 		if (number - d->newest > HISTORY_POINTS)
 			d->newest = number - HISTORY_POINTS;
 		while (d->newest != number)
@@ -34,8 +34,8 @@ history_sample(struct history *d, uint64_t now_s, uint8_t state,
 	}
 	if (state > p->state)
 		p->state = state;
-	count = more(count, d->responses);
-	sum_us = more(responses[RESPONSES_SUM_US], d->sum_us);
+	count = counter_delta(count, d->responses);
+	sum_us = counter_delta(responses[RESPONSES_SUM_US], d->sum_us);
 	p->responses = (uint32_t)count;
 	p->seconds = (uint32_t)(now_s - d->started_s);
 	p->mean_us = count == 0 ? 0 : (uint32_t)(sum_us / count);
@@ -44,6 +44,6 @@ history_sample(struct history *d, uint64_t now_s, uint8_t state,
 const struct history_point *
 history_point(const struct history *d, unsigned i)
 {
-	/* The one behind the newest is the oldest. */
+	/* In the ring, the oldest point follows the newest. */
 	return &d->points[(d->newest + 1 + i) % HISTORY_POINTS];
 }

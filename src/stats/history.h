@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * The last 24 hours of a target, or of all clients: a point for each ten
- * minutes, in fixed memory. Pure.
- * Owner: the parent.
+ * A ring of ten-minute data points that covers the last 24 hours of a target,
+ * or of all clients. Performs no I/O or allocation.
+ * Owner: the parent. Threads: one.
  */
 #ifndef STATS_HISTORY_H
 #define STATS_HISTORY_H
@@ -15,25 +15,26 @@
 #define HISTORY_INTERVAL_S 600
 
 struct history_point {
-	uint8_t state; /* the highest that was noted; 0: nothing was */
-	uint32_t responses; /* to updates */
-	uint32_t seconds; /* in which they came */
-	uint32_t mean_us; /* that an answer took */
+	uint8_t state; /* highest state sampled; 0: no sample */
+	uint32_t responses; /* number of responses to updates */
+	uint32_t seconds; /* time covered by the samples */
+	uint32_t mean_us; /* mean latency */
 };
 
-/* Zeroed before its first use. */
+/* Must be zero-initialised. */
 struct history {
-	uint64_t newest; /* points since the clock began */
-	uint64_t started_s; /* when the newest one began, */
-	uint64_t responses, sum_us; /* and what had been counted then */
+	uint64_t newest; /* number of the current interval */
+	uint64_t started_s; /* time of its first sample */
+	uint64_t responses, sum_us; /* counter values at started_s */
 	struct history_point
-	    points[HISTORY_POINTS]; /* point n is at n % HISTORY_POINTS */
+	    points[HISTORY_POINTS]; /* ring, by interval number */
 };
 
-/* now_s: of a clock that never goes back. answers: as in struct stats. */
+/* Adds a sample. now_s is monotonic; responses is the cumulative latency
+ * histogram of struct stats. */
 void history_sample(struct history *d, uint64_t now_s, uint8_t state,
     const uint64_t responses[RESPONSES_COUNT]);
-/* 0 is the oldest one, HISTORY_POINTS - 1 the newest. */
+/* Returns point i, from 0 (oldest) to HISTORY_POINTS - 1 (newest). */
 const struct history_point *history_point(const struct history *d, unsigned i);
 
 #endif

@@ -30,6 +30,6 @@ age_since(uint64_t then_s, char text[AGE_TEXT_MAX])
 {
 	uint64_t now_s = wall_s();
 
-	/* Somebody may have set the clock. */
+	/* The wall clock may have been set back. */
 	return age_text(now_s > then_s ? now_s - then_s : 0, text);
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-/* Times as people say them. Threads: any. */
+/* Human-readable durations. Threads: any. */
 #ifndef STATUS_AGE_H
 #define STATUS_AGE_H
 
@@ -7,9 +7,9 @@
 
 #define AGE_TEXT_MAX 32
 
-/* "1 second", "2 minutes", "3 days": the largest unit alone. */
+/* Formats a duration in its largest unit, such as "3 days". Returns text. */
 const char *age_text(uint64_t seconds, char text[AGE_TEXT_MAX]);
-/* Of what has been so since then, in Unix time. */
+/* Formats the time elapsed since the Unix time then_s. Returns text. */
 const char *age_since(uint64_t then_s, char text[AGE_TEXT_MAX]);
 
 #endif

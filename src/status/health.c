@@ -10,15 +10,15 @@
 #include "dns/text.h"
 #include "status/age.h"
 
-#define LOOK_US 1000000
+#define TICK_US 1000000
 #define FIRST_PASS_US 2000000
-#define POLL_US 2000000 /* while all is well; else at each look */
-/* No number of an operator's probe has this bit. */
+#define POLL_US 2000000 /* for healthy targets; otherwise TICK_US */
+/* Distinguishes the IDs of polls from those of operators' probes. */
 #define POLL_BIT (UINT32_C(1) << 31)
 
-/* A target keeps what is known of it, but perhaps not its place. */
+/* Carries health over a reload by name, because target indexes may change. */
 static void
-follow_reload(struct health *h, const struct generation *g)
+remap_targets(struct health *h, const struct generation *g)
 {
 	struct target_health old[CONF_TARGETS_MAX];
 	size_t i, k;
@@ -61,15 +61,16 @@ health_poll_now(struct health *h)
 	h->due_us = 0;
 }
 
-/* Does it take updates, as far as anybody has asked? */
+/* Returns false only if the last poll included an update that failed. */
 static bool
-is_taking(const struct target_health *t)
+accepts_updates(const struct target_health *t)
 {
 	return !t->last.steps[PROBE_UPDATE].is_done || probe_is_ok(&t->last);
 }
 
 static enum target_state
-judge(const struct generation *g, const struct target_health *t, size_t i)
+derive_state(
+    const struct generation *g, const struct target_health *t, size_t i)
 {
 	if ((g->live_settings.disabled >> i & 1) != 0)
 		return TARGET_DISABLED;
@@ -79,12 +80,12 @@ judge(const struct generation *g, const struct target_health *t, size_t i)
 		return TARGET_UNKNOWN;
 	if ((t->responses & 1) == 0)
 		return TARGET_DOWN;
-	if (!is_taking(t))
+	if (!accepts_updates(t))
 		return TARGET_REFUSING;
 	return t->synced_us == 0 ? TARGET_OUT_OF_SYNC : TARGET_UP;
 }
 
-/* Asks the target, if that is due. */
+/* Sends a poll to target i if one is due. */
 static void
 poll_target(struct health *h, struct generation *g, size_t i, uint64_t now_us)
 {
@@ -92,21 +93,21 @@ poll_target(struct health *h, struct generation *g, size_t i, uint64_t now_us)
 	enum target_state state = t->is_known ? t->state : TARGET_UNKNOWN;
 	uint64_t step_ms =
 	    g->conf->client_deadline_ms + g->conf->targets[i].timeout_ms;
-	/* Some servers log each update, even one that changes nothing. */
+	/* Only query healthy targets: some servers log even no-op updates. */
 	struct probe_request request = {.target = (uint32_t)i,
 	    .last = health_is_serving(state) ? PROBE_QUERY : PROBE_UPDATE,
 	    .is_poll = true};
 
 	if (state == TARGET_DISABLED ||
 	    now_us <
-		t->polled_us + (health_is_serving(state) ? POLL_US : LOOK_US))
+		t->polled_us + (health_is_serving(state) ? POLL_US : TICK_US))
 		return;
-	/* The last poll is waited for, unless its worker may have died: each
-	 * message of it waits as long as a client would, and then for its
-	 * answer. One that is down is asked again once it has answered the
-	 * workers: what it was asked before that has no answer. */
+	/* Wait for an outstanding poll until every step could have been queued
+	 * and timed out; after that, its worker may have died. Do not wait if
+	 * the workers see a down target recover, since the earlier poll was
+	 * probably lost. */
 	if (t->poll != 0 &&
-	    now_us < t->polled_us + LOOK_US + PROBE_STEPS * step_ms * 1000 &&
+	    now_us < t->polled_us + TICK_US + PROBE_STEPS * step_ms * 1000 &&
 	    (state != TARGET_DOWN ||
 		generation_gauge(g, i, TGAUGE_WORKERS_DOWN) > 0))
 		return;
@@ -118,18 +119,18 @@ poll_target(struct health *h, struct generation *g, size_t i, uint64_t now_us)
 const char *
 health_reason(const struct target_health *t, char text[HEALTH_TEXT_MAX])
 {
-	char why[PROBE_TEXT_MAX], zone[NAME_TEXT_MAX];
+	char diagnosis[PROBE_TEXT_MAX], zone[NAME_TEXT_MAX];
 	const struct probe_result *r = &t->last;
 	const struct probe_step *query = &r->steps[PROBE_QUERY];
 
 	if (t->state == TARGET_DOWN && query->is_done && !query->has_response)
 		return probe_text(r, text);
-	if (t->state != TARGET_REFUSING || is_taking(t))
+	if (t->state != TARGET_REFUSING || accepts_updates(t))
 		return "";
 	if (r->zone.len <= 1)
 		return probe_text(r, text);
 	snprintf(text, HEALTH_TEXT_MAX, "%s: %s", name_text(&r->zone, zone),
-	    probe_text(r, why));
+	    probe_text(r, diagnosis));
 	return text;
 }
 
@@ -196,15 +197,15 @@ health_tick(struct health *h, struct supervisor *s)
 	if (g == NULL || g->state != GENERATION_SERVING)
 		return;
 	if (h->generation != g->number)
-		follow_reload(h, g);
+		remap_targets(h, g);
 	if (now_us < h->due_us)
 		return;
-	h->due_us = now_us + LOOK_US;
+	h->due_us = now_us + TICK_US;
 	read_zones(h, g);
 	for (i = 0; i < g->conf->ntargets; i++) {
 		struct target_health *t = &h->targets[i];
 
-		state = judge(g, t, i);
+		state = derive_state(g, t, i);
 		t->is_known = state != TARGET_UNKNOWN;
 		if (t->is_known && state != t->state) {
 			set_state(t, state);

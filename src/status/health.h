@@ -1,9 +1,16 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * The state of each target, as an operator sees it. Workers tell what goes
- * wrong with updates; so that it is known of an idle target, too, each is
- * polled every few seconds: one question, and while it takes no updates, an
- * update that changes nothing.
+ * Target health, derived from worker gauges and periodic polls. A poll is an
+ * SOA query, plus a no-op update unless the target is known to accept updates.
+ * Each tick selects the first state that applies:
+ *
+ *   DISABLED     disabled by the operator
+ *   DOWN         a worker reports it down, or the last poll had no response
+ *   UNKNOWN      no poll has completed
+ *   REFUSING     the last poll's update failed
+ *   OUT_OF_SYNC  a synced zone is not in sync
+ *   UP           otherwise
+ *
  * Owner: the parent. Threads: one.
  */
 #ifndef STATUS_HEALTH_H
@@ -18,49 +25,49 @@
 #define HEALTH_RECENT_POLLS 8
 
 enum target_state {
-	TARGET_UNKNOWN, /* not heard of yet: for a second at the most */
-	TARGET_UP, /* and its synced zones, if any, are in sync */
-	TARGET_OUT_OF_SYNC, /* up, but some synced zone is not in sync */
-	TARGET_REFUSING, /* updates of some zone */
+	TARGET_UNKNOWN,
+	TARGET_UP,
+	TARGET_OUT_OF_SYNC,
+	TARGET_REFUSING,
 	TARGET_DOWN,
 	TARGET_DISABLED
 };
 
 struct target_health {
-	uint64_t since_s; /* it has this state: Unix time */
+	uint64_t since_s; /* Unix time of the last state change */
 	enum target_state state;
-	bool is_known; /* the state is that of this moment */
-	uint8_t responses; /* bit 0 is the newest, 1: it came */
-	uint8_t nresponses; /* so many bits count */
-	uint64_t synced_us; /* start of the oldest of the passes that found its
-			       zones in sync; 0: one is not in sync */
-	uint64_t outage_s; /* since when it has accepted no updates, or 0 */
-	uint64_t polled_us; /* when the last poll was sent, */
-	uint64_t last_ok_us; /* and the last one that was answered */
+	bool is_known; /* state is up to date */
+	uint8_t responses; /* a bit per poll, newest in bit 0; 1: responded */
+	uint8_t nresponses; /* valid bits in responses */
+	/* Start of the oldest pass that verified a zone; 0: not all in sync. */
+	uint64_t synced_us;
+	uint64_t outage_s; /* Unix time when the outage began, or 0 */
+	uint64_t polled_us; /* send time of the last poll */
+	uint64_t last_ok_us; /* send time of the last poll with a response */
 	struct probe_result last;
-	struct history history; /* status_page.c's */
-	uint32_t poll; /* whose result is awaited; 0: none */
+	struct history history; /* maintained by status_page.c */
+	uint32_t poll; /* ID of the outstanding poll, or 0 */
 	char name[CONF_NAME_MAX];
 };
 
 struct health {
-	unsigned generation; /* whose targets these are */
+	unsigned generation; /* generation that targets[] refers to */
 	uint32_t polls;
-	uint32_t changes; /* of any target's state */
+	uint32_t changes; /* number of target state changes */
 	uint64_t due_us;
-	uint64_t first_pass_us; /* until then "status" waits for it */
+	uint64_t first_pass_us; /* "status" awaits the first pass until then */
 	struct target_health targets[CONF_TARGETS_MAX];
 };
 
-/* Polls and looks, once a second. Workers report as often, which wakes us. */
+/* Updates states and sends polls. Worker frames trigger a call each second. */
 void health_tick(struct health *h, struct supervisor *s);
-/* False: that was no poll, but an operator's probe. */
+/* Records a poll result. Returns false if r belongs to an operator's probe. */
 bool health_handle_result(struct health *h, const struct probe_result *r);
-/* What was known of the target counts no more: it has been disabled. */
+/* Discards a target's poll results, after a reload, "disable" or "enable". */
 void health_reset(struct health *h, size_t target);
-/* Asks all targets at the next tick. */
+/* Schedules a poll of all targets for the next tick. */
 void health_poll_now(struct health *h);
-/* Is the state of every target known? */
+/* Returns whether all target states are known. Requires s->current. */
 bool health_is_known(const struct health *h, const struct supervisor *s);
 /* Returns whether the target was found up and in sync after since_us. */
 bool health_is_ok(const struct target_health *t, uint64_t since_us);
@@ -72,6 +79,7 @@ health_is_serving(enum target_state state)
 	return state == TARGET_UP || state == TARGET_OUT_OF_SYNC;
 }
 
+/* Returns the name of a state as a static string. */
 const char *health_state_name(enum target_state state);
 
 #define HEALTH_TEXT_MAX 1400

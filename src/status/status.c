@@ -15,7 +15,7 @@ static const char *const zone_states[] = {
     "unverified", "in sync", "conflict", "behind", "failed"};
 static const char *const daemon_states[] = {"OK", "degraded", "down"};
 
-/* Over the last 10 to 20 seconds. */
+/* Returns the mean rate since a sample, which is 10 to 20 seconds old. */
 static double
 per_second(const struct rate_sample *since, uint64_t count, uint64_t before)
 {
@@ -42,8 +42,8 @@ status_read(struct status *v, const struct supervisor *s,
 	    .accepted = w->count[STAT_ACCEPTED],
 	    .inflight = w->gauge[GAUGE_INFLIGHT_UPDATES],
 	    .no_response = w->count[STAT_NO_RESPONSE],
-	    .diverged = w->count[STAT_RCODE_MISMATCH],
-	    .missed = w->count[STAT_PARTIALLY_APPLIED],
+	    .rcode_mismatch = w->count[STAT_RCODE_MISMATCH],
+	    .partially_applied = w->count[STAT_PARTIALLY_APPLIED],
 	    .p50_s = hist_quantile(w->responses + RESPONSES_BUCKET, 50),
 	    .p99_s = hist_quantile(w->responses + RESPONSES_BUCKET, 99)};
 	v->received_per_s = per_second(since, v->received, since->received);
@@ -69,10 +69,10 @@ status_read(struct status *v, const struct supervisor *s,
 		v->state = STATE_OK;
 }
 
-/* For people */
+/* Text output */
 
 static const char *
-in_words(const char *quantile)
+quantile_text(const char *quantile)
 {
 	return strcmp(quantile, "+Inf") == 0 ? "> 5" : quantile;
 }
@@ -118,8 +118,8 @@ status_describe_daemon(FILE *out, const struct status *v,
 	line(out, "updates", text);
 	if (v->p50_s == NULL)
 		return;
-	snprintf(text, sizeof(text), "p50 %s s, p99 %s s", in_words(v->p50_s),
-	    in_words(v->p99_s));
+	snprintf(text, sizeof(text), "p50 %s s, p99 %s s",
+	    quantile_text(v->p50_s), quantile_text(v->p99_s));
 	line(out, "latency", text);
 }
 
@@ -188,7 +188,7 @@ status_print_targets(
     FILE *out, const struct generation *g, const struct health *h, bool is_full)
 {
 	static const char *const marks[] = {"?", "+", "~", "!", "x", "-"};
-	char address[ADDR_TEXT_MAX], answers[HEALTH_RECENT_POLLS + 1];
+	char address[ADDR_TEXT_MAX], polls[HEALTH_RECENT_POLLS + 1];
 	char text[HEALTH_TEXT_MAX], age[AGE_TEXT_MAX];
 	size_t i;
 
@@ -199,8 +199,8 @@ status_print_targets(
 
 		snprintf(text, sizeof(text), "%-18s %-22s %-8s  %s for %s",
 		    conf->name, addr_text(&conf->addr, address),
-		    status_recent_polls(t, answers),
-		    health_state_name(t->state), age_since(t->since_s, age));
+		    status_recent_polls(t, polls), health_state_name(t->state),
+		    age_since(t->since_s, age));
 		print_wrapped(out, marks[t->state], 2, text);
 		status_describe_target(out, g, h, i, is_full, print_detail);
 	}
@@ -220,10 +220,10 @@ status_recent_polls(
 	return text;
 }
 
-/* JSON: names are letters, digits, and what needs no escape. */
+/* JSON output. Target names contain no characters that need escaping. */
 
 static const char *
-or_null(const char *quantile)
+quantile_json(const char *quantile)
 {
 	return quantile != NULL && strcmp(quantile, "+Inf") != 0 ? quantile
 								 : "null";
@@ -233,7 +233,7 @@ static void
 print_json(FILE *out, const struct status *v, const struct supervisor *s,
     const struct health *h)
 {
-	char address[ADDR_TEXT_MAX], answers[HEALTH_RECENT_POLLS + 1];
+	char address[ADDR_TEXT_MAX], polls[HEALTH_RECENT_POLLS + 1];
 	const struct conf *conf = s->current->conf;
 	char text[HEALTH_TEXT_MAX];
 	size_t i;
@@ -253,8 +253,9 @@ print_json(FILE *out, const struct status *v, const struct supervisor *s,
 	    daemon_states[v->state], v->workers, conf->workers,
 	    (unsigned long long)s->restarts, s->reload.is_ok ? "true" : "false",
 	    v->received, v->received_per_s, v->responded, v->responded_per_s,
-	    v->accepted, v->inflight, v->no_response, v->diverged, v->missed,
-	    or_null(v->p50_s), or_null(v->p99_s));
+	    v->accepted, v->inflight, v->no_response, v->rcode_mismatch,
+	    v->partially_applied, quantile_json(v->p50_s),
+	    quantile_json(v->p99_s));
 	for (i = 0; i < conf->ntargets; i++) {
 		const struct target_health *t = &h->targets[i];
 
@@ -265,7 +266,7 @@ print_json(FILE *out, const struct status *v, const struct supervisor *s,
 		    i > 0 ? ", " : "", conf->targets[i].name,
 		    addr_text(&conf->targets[i].addr, address),
 		    health_state_name(t->state), (unsigned long long)t->since_s,
-		    status_recent_polls(t, answers));
+		    status_recent_polls(t, polls));
 		json_print(out, ", \"reason\": ", health_reason(t, text));
 		fputc('}', out);
 	}

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * The state of the daemon on one screen, for people and as JSON. There has to
- * be a generation that serves, and the sum is that of parent_stats_collect.
- * Threads: the parent's only one.
+ * Formats the daemon's status as text or JSON. Requires a current generation;
+ * sum is the result of parent_stats_collect().
+ * Threads: the parent's only thread.
  */
 #ifndef STATUS_STATUS_H
 #define STATUS_STATUS_H
@@ -12,34 +12,36 @@
 
 #include "status/health.h"
 
-/* In the order of how bad they are, and as exit statuses. */
+/* Ordered by severity. Also the exit status of "ddns-muxctl status". */
 enum daemon_state {
 	STATE_OK = 0, /* all targets are up, all synced zones in sync */
-	STATE_DEGRADED = 1, /* an operator should look at something */
-	STATE_DOWN = 2 /* clients are not served */
+	STATE_DEGRADED = 1, /* serving, but needs attention */
+	STATE_DOWN = 2 /* no workers, or too few targets to confirm updates */
 };
 
 enum status_format {
 	STATUS_TEXT,
-	STATUS_EXPLAINED, /* its columns, too */
+	STATUS_EXPLAINED, /* text with a legend and all zones */
 	STATUS_JSON
 };
 
-/* A quantile is the upper bound of a bucket of the histogram, "0.01" or "+Inf",
- * and NULL before there is an answer. */
+/* A status snapshot. Each quantile is the upper bound of a histogram bucket,
+ * such as "0.01" or "+Inf", or NULL before the first response. */
 struct status {
 	enum daemon_state state;
 	unsigned long long uptime_s;
-	size_t workers; /* that are ready */
+	size_t workers; /* number of ready workers */
 	unsigned long long received, responded;
 	double received_per_s, responded_per_s;
-	unsigned long long accepted, inflight, no_response, diverged, missed;
+	unsigned long long accepted, inflight, no_response, rcode_mismatch,
+	    partially_applied;
 	const char *p50_s, *p99_s;
 };
 
+/* Fills v with the current counters and the overall state. */
 void status_read(struct status *v, const struct supervisor *s,
     const struct totals *sum, const struct health *h);
-/* What there is to say of the daemon itself, line by line. */
+/* Calls line() for each labelled line of the daemon's summary. */
 void status_describe_daemon(FILE *out, const struct status *v,
     const struct supervisor *s,
     void (*line)(FILE *out, const char *label, const char *text));
@@ -51,11 +53,11 @@ void status_describe_target(FILE *out, const struct generation *g,
 /* Prints the table of targets and their zones, in 80 columns. */
 void status_print_targets(FILE *out, const struct generation *g,
     const struct health *h, bool is_full);
-/* "+++..+++": did the last polls of the target have an answer? The newest is on
- * the right. */
+/* Formats recent polls, newest last: '+' response, '.' none. Returns text. */
 const char *status_recent_polls(
     const struct target_health *t, char text[HEALTH_RECENT_POLLS + 1]);
 
+/* Prints the complete status and returns the overall state. */
 enum daemon_state status_print(FILE *out, const struct supervisor *s,
     const struct totals *sum, const struct health *h,
     enum status_format format);

@@ -9,9 +9,9 @@
 #include "status/age.h"
 #include "status/svg.h"
 
-#define WRITE_S 10
+#define REFRESH_S 10
 
-/* No script could run even if one got in. */
+/* The Content-Security-Policy blocks scripts, even if one were injected. */
 static const char head[] =
     "<meta charset='utf-8'/>\n"
     "<meta name='viewport' content='width=device-width, initial-scale=1'/>\n"
@@ -74,9 +74,9 @@ static const char head[] =
     "  align-items: baseline }\n"
     "</style>\n";
 
-/* Whatever the text is, a browser shows it, and does nothing else with it. */
+/* Prints text with HTML metacharacters escaped. */
 static void
-put_text(FILE *out, const char *text)
+put_escaped(FILE *out, const char *text)
 {
 	for (; *text != '\0'; text++) {
 		if (strchr("<>&'\"", *text) != NULL)
@@ -86,7 +86,7 @@ put_text(FILE *out, const char *text)
 	}
 }
 
-/* Each state has a shape of its own: not everybody can tell colours apart. */
+/* Prints a state icon. Shapes differ for the benefit of colour-blind users. */
 static void
 put_mark(FILE *out, enum target_state state)
 {
@@ -105,7 +105,7 @@ put_mark(FILE *out, enum target_state state)
 }
 
 static void
-put_day(FILE *out, const struct history *d)
+put_history(FILE *out, const struct history *d)
 {
 	svg_line_chart(out, d, "Updates per minute", svg_updates);
 	svg_line_chart(out, d, "Latency (ms)", svg_latency);
@@ -118,7 +118,7 @@ static void
 put_line(FILE *out, const char *label, const char *text)
 {
 	fprintf(out, "<dt>%s</dt><dd>", label);
-	put_text(out, text);
+	put_escaped(out, text);
 	fputs("</dd>\n", out);
 }
 
@@ -126,7 +126,7 @@ static void
 put_paragraph(FILE *out, const char *text)
 {
 	fputs("<p>", out);
-	put_text(out, text);
+	put_escaped(out, text);
 	fputs("</p>\n", out);
 }
 
@@ -137,7 +137,7 @@ put_header(FILE *out, enum daemon_state state, bool is_last,
 	static const struct {
 		const char *title, *text;
 		enum target_state mark;
-	} said[] = {
+	} headings[] = {
 	    [STATE_OK] = {"OK", "All targets are up", TARGET_UP},
 	    [STATE_DEGRADED] = {"degraded", "Service is degraded",
 		TARGET_REFUSING},
@@ -145,9 +145,9 @@ put_header(FILE *out, enum daemon_state state, bool is_last,
 	    [STATE_DOWN + 1] = {"stopped", "ddns-mux was stopped",
 		TARGET_DISABLED},
 	};
-	unsigned what = is_last ? STATE_DOWN + 1 : state;
+	unsigned kind = is_last ? STATE_DOWN + 1 : state;
 	time_t now = (time_t)wall_s();
-	const char *before = "<p>";
+	const char *separator = "<p>";
 	char date[64];
 	struct tm tm;
 	size_t i;
@@ -157,21 +157,21 @@ put_header(FILE *out, enum daemon_state state, bool is_last,
 	    "<title>%s: ddns-mux</title>\n"
 	    "<meta http-equiv='refresh' content='%d'/>\n%s</head><body>\n"
 	    "<header class='%s'><h1>",
-	    said[what].title, WRITE_S, head, said[what].title);
-	put_mark(out, said[what].mark);
-	fprintf(out, "%s</h1>\n", said[what].text);
-	/* Of targets only those in trouble: there may be many others. */
+	    headings[kind].title, REFRESH_S, head, headings[kind].title);
+	put_mark(out, headings[kind].mark);
+	fprintf(out, "%s</h1>\n", headings[kind].text);
+	/* List only the targets that are not up. */
 	for (i = 0; i < conf->ntargets; i++) {
 		if (h->targets[i].state == TARGET_UP)
 			continue;
-		fputs(before, out);
-		put_text(out, conf->targets[i].name);
+		fputs(separator, out);
+		put_escaped(out, conf->targets[i].name);
 		fprintf(out, " is %s", health_state_name(h->targets[i].state));
-		before = ", ";
+		separator = ", ";
 	}
-	if (before[0] == ',')
+	if (separator[0] == ',')
 		fputs("</p>\n", out);
-	/* A page that is old looks like a new one. */
+	/* The timestamp lets readers recognise a stale page. */
 	gmtime_r(&now, &tm);
 	strftime(date, sizeof(date), "%e %B %Y, %H:%M:%S UTC", &tm);
 	fprintf(out, "<p class='soft'>ddns-mux, %s</p>\n", date);
@@ -185,7 +185,7 @@ status_page_print(FILE *out, const struct status_page *p,
 {
 	const struct conf *conf = s->current->conf;
 	char age[AGE_TEXT_MAX], address[ADDR_TEXT_MAX];
-	char answers[HEALTH_RECENT_POLLS + 1];
+	char polls[HEALTH_RECENT_POLLS + 1];
 	size_t i;
 
 	put_header(out, v->state, p->is_last, conf, h);
@@ -194,7 +194,7 @@ status_page_print(FILE *out, const struct status_page *p,
 
 		fputs("<section><h2>", out);
 		put_mark(out, t->state);
-		put_text(out, conf->targets[i].name);
+		put_escaped(out, conf->targets[i].name);
 		fprintf(out, "</h2>\n<p>%s for %s</p>\n",
 		    health_state_name(t->state), age_since(t->since_s, age));
 		status_describe_target(
@@ -203,13 +203,13 @@ status_page_print(FILE *out, const struct status_page *p,
 		    "<p class='soft'>%s, recent polls <code>%s</code> (+ "
 		    "response, . none)</p>\n",
 		    addr_text(&conf->targets[i].addr, address),
-		    status_recent_polls(t, answers));
+		    status_recent_polls(t, polls));
 		svg_state_timeline(out, &t->history);
-		put_day(out, &t->history);
+		put_history(out, &t->history);
 		fputs("</section>\n", out);
 	}
 	fputs("<section><h2>Clients</h2>\n", out);
-	put_day(out, &p->clients);
+	put_history(out, &p->clients);
 	fputs("</section>\n<section><dl>\n", out);
 	status_describe_daemon(out, v, s, put_line);
 	fputs("</dl></section>\n</body></html>\n", out);
@@ -227,14 +227,14 @@ status_page_tick(
 	FILE *out;
 	size_t i;
 
-	/* Once another daemon has taken over, the page is written by that. */
+	/* After a graceful restart, only the new daemon writes the page. */
 	if (s->current == NULL || s->current->conf->status_page[0] == '\0' ||
 	    s->state == SUPERVISOR_HANDED_OVER || p->is_last ||
 	    !health_is_known(h, s))
 		return;
 	if (now_us < p->file.due_us && h->changes == p->changes && !is_last)
 		return;
-	p->file.due_us = now_us + WRITE_S * UINT64_C(1000000);
+	p->file.due_us = now_us + REFRESH_S * UINT64_C(1000000);
 	p->changes = h->changes;
 	p->is_last = is_last;
 	sum = parent_stats_collect(s);

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * The state as a page for a browser, in a file that a web server may have:
- * status_page. It holds all that it needs, and no script.
+ * Writes status_page, a self-contained HTML file without scripts.
  * Owner: the parent. Threads: one.
- * Errors: as parent/out_file.h.
+ * Errors: see parent/out_file.h.
  */
 #ifndef STATUS_STATUS_PAGE_H
 #define STATUS_STATUS_PAGE_H
@@ -11,19 +10,19 @@
 #include "parent/out_file.h"
 #include "status/status.h"
 
-/* Zeroed before its first use. */
+/* Must be zero-initialised. */
 struct status_page {
 	struct out_file file;
-	uint32_t changes; /* of struct health, when it was written */
-	bool is_last; /* it says that the daemon was stopped */
+	uint32_t changes; /* health.changes at the last write */
+	bool is_last; /* the final page, written at shutdown */
 	struct history clients;
 };
 
-/* Writes the page now and then, and when the state of a target has changed. It
- * is called once a second at least. */
+/* Samples the history and writes the page every 10 s, on a target state change
+ * and at shutdown. Call at least once a second. */
 void status_page_tick(
     struct status_page *p, const struct supervisor *s, struct health *h);
-/* The page itself, of what has been noted. */
+/* Prints the HTML document. Requires a current generation. */
 void status_page_print(FILE *out, const struct status_page *p,
     const struct status *v, const struct supervisor *s, const struct health *h);
 

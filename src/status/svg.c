@@ -61,7 +61,7 @@ svg_state_timeline(FILE *out, const struct history *d)
 double
 svg_updates(const struct history_point *p)
 {
-	/* So short a time tells nothing of a minute. */
+	/* Less than a minute of data gives no reliable rate. */
 	return p->seconds < 60 ? -1 : p->responses * 60.0 / p->seconds;
 }
 
@@ -71,7 +71,7 @@ svg_latency(const struct history_point *p)
 	return p->responses == 0 ? -1 : p->mean_us / 1000.0;
 }
 
-/* 1, 2, 3, 5, 10 ...: the first that is not below the highest point. */
+/* Returns the smallest of 1, 2, 3, 5, 10, ... that covers all points. */
 static double
 find_scale(const struct history *d, svg_value *value)
 {
@@ -100,7 +100,7 @@ svg_line_chart(
 	    name, scale, HISTORY_POINTS, CURVE_HEIGHT);
 	for (i = 0; i < HISTORY_POINTS; i++) {
 		v = value(history_point(d, i));
-		/* One that stands alone is a line of no length: a dot. */
+		/* A zero-length segment draws an isolated point as a dot. */
 		if (v >= 0)
 			fprintf(out, "%s%u.5 %.1f", is_drawn ? "L" : "M", i,
 			    CURVE_HEIGHT * (1 - v / scale));

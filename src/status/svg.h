@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * The last 24 hours as pictures for the status page. Each is as wide as its
- * place, so that a moment is at the same place in all of them.
+ * SVG charts of the last 24 hours for the status page. Each fills the width of
+ * its container, so that the time axes align.
  * Threads: any.
  */
 #ifndef STATUS_SVG_H
@@ -11,16 +11,17 @@
 
 #include "stats/history.h"
 
-/* What a point of a curve is; below 0: there is none. */
+/* Returns the value to plot for a point, or a negative value for no data. */
 typedef double svg_value(const struct history_point *p);
 
-svg_value svg_updates; /* a minute */
-svg_value svg_latency; /* milliseconds */
+svg_value svg_updates; /* updates per minute */
+svg_value svg_latency; /* mean latency in milliseconds */
 
-/* States: the worse, the higher. */
+/* Prints a timeline of target states; taller bars are more severe. */
 void svg_state_timeline(FILE *out, const struct history *d);
+/* Prints the legend of the timeline. */
 void svg_legend(FILE *out);
-/* With its name, and a scale that fits what it shows. */
+/* Prints an automatically scaled chart. The caption, name, is not escaped. */
 void svg_line_chart(
     FILE *out, const struct history *d, const char *name, svg_value *value);
 
