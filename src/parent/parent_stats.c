@@ -20,7 +20,7 @@ parent_stats_collect(const struct supervisor *s)
 }
 
 struct report_info
-parent_stats_facts(const struct supervisor *s)
+parent_stats_info(const struct supervisor *s)
 {
 	struct report_info info = {.version = PACKAGE_VERSION,
 	    .start_time_s = s->start_time_s,
@@ -77,7 +77,7 @@ parent_stats_write_file(struct supervisor *s)
 
 	if (!has_file(s) || (sum = parent_stats_collect(s)) == NULL)
 		return;
-	info = parent_stats_facts(s);
+	info = parent_stats_info(s);
 	conf = s->current->conf;
 	out = out_file_begin(conf->stats_file);
 	if (out != NULL)
