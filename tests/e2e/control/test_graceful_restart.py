@@ -245,7 +245,8 @@ def test_concurrent_restart_is_rejected(stack, began, targets):
         assert said == b"LLCA" and len(found) == 4
         for descriptor in found:
             os.close(descriptor)
-        assert "graceful restart already in progress" in fails(daemon, status=NOBODY)
+        error = fails(daemon, status=NOBODY)
+        assert "graceful restart already in progress" in error
     daemon.wait_log("the new daemon failed to start")
     is_alive(succeed(stack, daemon, [one]))
 

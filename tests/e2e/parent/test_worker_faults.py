@@ -148,7 +148,8 @@ def test_source_that_crashes_workers_is_blocked(start, targets, shim, tmp_path):
     with Attacker(daemon.udp, request, "127.0.0.66"):
         for _ in range(2):
             mark = daemon.mark()
-            daemon.wait_log(r"worker \d crashed on a message from 127.0.0.66:\d+/"
+            daemon.wait_log(r"worker \d crashed on a message from "
+                            r"127.0.0.66:\d+/"
                             "udp again: source blocked for 90 s",
                             start=mark)
             assert serve_some(daemon.udp, 60) >= 30
@@ -234,8 +235,9 @@ def test_worker_sending_invalid_log_lines_is_replaced(start, targets, shim):
     for octets in RUBBISH:
         mark = daemon.mark()
         shim.send_line(octets)
-        index = daemon.wait_log(r"worker (\d): killed after sending an invalid message",
-                                start=mark)[1]
+        index = daemon.wait_log(
+            r"worker (\d): killed after sending an invalid message",
+            start=mark)[1]
         daemon.wait_log(rf"worker {index}, pid \d+, was killed by signal 9",
                         start=mark)
         assert_responds(daemon.udp)
