@@ -225,10 +225,11 @@ def defaults(directory):
 
 # The manual's side
 
-HEADS = {"Every site": ["top"], "Larger sites": ["top"], "Protection": ["top"],
-         "Settings of a key": ["client", "tsig"],
-         "More settings of a client's key": ["client"],
-         "Settings of a target": ["target"]}
+HEADS = {"General settings": ["top"], "Capacity": ["top"],
+         "Limits for unauthenticated clients": ["top"],
+         "Key settings": ["client", "tsig"],
+         "Client key settings": ["client"],
+         "Target settings": ["target"]}
 FIRST = re.compile(
     r"(?P<type>One of .*?|true or false|[A-Z][a-z]+)"
     r"(?P<number>, or a number of targets)?"
