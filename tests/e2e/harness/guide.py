@@ -21,7 +21,7 @@ NAMES = ("README", "KEA", "POWERDNS", "BIND", "KNOT", "MIGRATION", "KEYS",
 PROMPT = re.compile(r"([a-z][\w-]*)# (.*)")
 HEADING = re.compile(r"(\d+)\. \S")
 FILE = re.compile(r"\b[Oo]n ([\w-]+)(?: and ([\w-]+))?, (in )?(/\S+):$")
-SECRET = re.compile(r"SECRET== stands the secret in (\S+\.key)")
+SECRET = re.compile(r"SECRET== with the secret in (\S+\.key)")
 KINDS = ("figure", "log", "commands", "whole", "part")
 FIGURE, LOG, COMMANDS, WHOLE, PART = KINDS
 
