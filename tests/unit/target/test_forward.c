@@ -238,17 +238,18 @@ struct row {
 #define UNSIGNED .seal = BUILD_NO_SEAL
 #define ROW(n, m, k, c, ...) \
 	{ \
-		.name = n, .msg = m, .kind = FORWARD_##k, .cause = TSTAT_##c, \
+		.name = n, .msg = m, .kind = FORWARD_##k, .cause = c, \
 		__VA_ARGS__ \
 	}
 #define VALID(n, m, ...) \
-	ROW(n, m, VALID, NO_CAUSE, .is_verified = true, __VA_ARGS__)
-#define IGN(n, m, c, ...) ROW(n, m, IGNORED, IGN_##c, __VA_ARGS__)
+	ROW(n, m, VALID, TSTAT_NO_CAUSE, .is_verified = true, __VA_ARGS__)
+#define IGN(n, m, c, ...) ROW(n, m, IGNORED, TSTAT_##c, __VA_ARGS__)
 /* Behind a good MAC, and yet it does not count. */
 #define LIE(n, m, ...) \
-	ROW(n, m, IGNORED, INVALID_TSIG_ERROR, .is_verified = true, __VA_ARGS__)
+	ROW(n, m, IGNORED, TSTAT_INVALID_TSIG_ERROR, .is_verified = true, \
+	    __VA_ARGS__)
 #define FAIL(n, m, c, ...) \
-	ROW(n, m, FAILED, FAIL_##c, .is_verified = true, __VA_ARGS__)
+	ROW(n, m, FAILED, TSTAT_##c, .is_verified = true, __VA_ARGS__)
 
 static const struct row answers[] = {
     VALID("O19 NOERROR", ANSWER("a800")),
@@ -265,18 +266,20 @@ static const struct row answers[] = {
     VALID("O14 policy 16", ANSWER("a800"), .seal = {.mac_len = 16},
 	.mac_min = 16),
 
-    IGN("short", "1234a8000000000000000000", SHORT, UNSIGNED, .cut = 1),
-    IGN("empty", "", SHORT, UNSIGNED),
+    IGN("short", "1234a8000000000000000000", SHORT_RESPONSE, UNSIGNED,
+	.cut = 1),
+    IGN("empty", "", SHORT_RESPONSE, UNSIGNED),
     IGN("O8 QR=0", ANSWER("2800"), NOT_RESPONSE),
-    IGN("O8 opcode 0", ANSWER("8000"), OPCODE),
-    IGN("O8 opcode 4", ANSWER("a000"), OPCODE, UNSIGNED),
-    IGN("O9 other zone", HEAD("a800") "056f7468657204746573740000060001", ZONE),
-    IGN("O9 parent zone", HEAD("a800") "04746573740000060001", ZONE),
+    IGN("O8 opcode 0", ANSWER("8000"), WRONG_OPCODE),
+    IGN("O8 opcode 4", ANSWER("a000"), WRONG_OPCODE, UNSIGNED),
+    IGN("O9 other zone", HEAD("a800") "056f7468657204746573740000060001",
+	WRONG_ZONE),
+    IGN("O9 parent zone", HEAD("a800") "04746573740000060001", WRONG_ZONE),
     IGN("O9 other type", HEAD("a800") "076578616d706c65047465737400 00010001",
-	ZONE),
+	WRONG_ZONE),
     IGN("O9 other class", HEAD("a800") "076578616d706c65047465737400 00060003",
-	ZONE),
-    IGN("O9 two", "1234a800 0002000000000000" ZONE ZONE, ZONE),
+	WRONG_ZONE),
+    IGN("O9 two", "1234a800 0002000000000000" ZONE ZONE, WRONG_ZONE),
 
     IGN("O10", ANSWER("a800"), UNSIGNED, UNSIGNED),
     IGN("O11 REFUSED", ANSWER("a805"), UNSIGNED, UNSIGNED, .rcode = 5),
@@ -288,21 +291,25 @@ static const struct row answers[] = {
 	.seal = {.mac_len = -1, .error = 16}),
     IGN("O11 NOERROR, empty MAC", ANSWER("a800"), UNSIGNED,
 	.seal = {.mac_len = -1}),
-    IGN("O12 flipped", ANSWER("a800"), MAC, .seal = {.is_mac_flipped = true}),
-    IGN("O12 other request's MAC", ANSWER("a800"), MAC, .request = OTHER_MAC),
-    IGN("O12 no request MAC", ANSWER("a800"), MAC, .request = NO_MAC),
-    IGN("O12 other secret", ANSWER("a800"), MAC,
+    IGN("O12 flipped", ANSWER("a800"), WRONG_MAC,
+	.seal = {.is_mac_flipped = true}),
+    IGN("O12 other request's MAC", ANSWER("a800"), WRONG_MAC,
+	.request = OTHER_MAC),
+    IGN("O12 no request MAC", ANSWER("a800"), WRONG_MAC, .request = NO_MAC),
+    IGN("O12 other secret", ANSWER("a800"), WRONG_MAC,
 	.seal = {.other_secret = true}),
-    IGN("O13 other key", ANSWER("a800"), KEY, .seal = {.key = "key.example"}),
-    IGN("O13 other algorithm", ANSWER("a800"), KEY,
+    IGN("O13 other key", ANSWER("a800"), WRONG_KEY,
+	.seal = {.key = "key.example"}),
+    IGN("O13 other algorithm", ANSWER("a800"), WRONG_KEY,
 	.seal = {.alg = "hmac-sha512"}),
-    IGN("O14 16", ANSWER("a800"), MAC, .seal = {.mac_len = 16}),
-    IGN("O14 9", ANSWER("a800"), MAC, .seal = {.mac_len = 9}, .mac_min = 16),
-    IGN("O14 15, policy 16", ANSWER("a800"), MAC, .seal = {.mac_len = 15},
+    IGN("O14 16", ANSWER("a800"), WRONG_MAC, .seal = {.mac_len = 16}),
+    IGN("O14 9", ANSWER("a800"), WRONG_MAC, .seal = {.mac_len = 9},
 	.mac_min = 16),
-    IGN("O14 33", ANSWER("a800"), MAC, .seal = {.mac_len = 33}),
-    FAIL("O15 late", ANSWER("a800"), TIME, .seal = {.time_off = -1000}),
-    FAIL("O15 early", ANSWER("a800"), TIME, .seal = {.time_off = 301}),
+    IGN("O14 15, policy 16", ANSWER("a800"), WRONG_MAC, .seal = {.mac_len = 15},
+	.mac_min = 16),
+    IGN("O14 33", ANSWER("a800"), WRONG_MAC, .seal = {.mac_len = 33}),
+    FAIL("O15 late", ANSWER("a800"), CLOCK_SKEW, .seal = {.time_off = -1000}),
+    FAIL("O15 early", ANSWER("a800"), CLOCK_SKEW, .seal = {.time_off = 301}),
     FAIL("O16", ANSWER("a809"), BADTIME, .rcode = 9, .target_off = 4096,
 	.seal = {.error = 18, .other = "000065540100"}),
     LIE("O17 other of 3", ANSWER("a809"), .rcode = 9,
@@ -318,12 +325,14 @@ static const struct row answers[] = {
     LIE("BADKEY, signed", ANSWER("a809"), .rcode = 9, .seal = {.error = 17}),
     LIE("error 1, signed", ANSWER("a800"), .seal = {.error = 1}),
 
-    ROW("O21", ANSWER("aa00"), TRUNCATED, NO_CAUSE, .is_verified = true),
-    ROW("O21 RCODE", ANSWER("aa06"), TRUNCATED, NO_CAUSE, .is_verified = true,
-	.rcode = 6),
-    ROW("O22 unsigned", ANSWER("aa00"), TRUNCATED, UNSIGNED, UNSIGNED),
-    ROW("O22 cut in the TSIG", ANSWER("aa00"), TRUNCATED, MALFORMED, .cut = 10),
-    IGN("O22 flipped", ANSWER("aa00"), MAC, .seal = {.is_mac_flipped = true}),
+    ROW("O21", ANSWER("aa00"), TRUNCATED, TSTAT_NO_CAUSE, .is_verified = true),
+    ROW("O21 RCODE", ANSWER("aa06"), TRUNCATED, TSTAT_NO_CAUSE,
+	.is_verified = true, .rcode = 6),
+    ROW("O22 unsigned", ANSWER("aa00"), TRUNCATED, TSTAT_UNSIGNED, UNSIGNED),
+    ROW("O22 cut in the TSIG", ANSWER("aa00"), TRUNCATED, TSTAT_MALFORMED,
+	.cut = 10),
+    IGN("O22 flipped", ANSWER("aa00"), WRONG_MAC,
+	.seal = {.is_mac_flipped = true}),
 
     IGN("cut", ANSWER("a800"), MALFORMED, .cut = 1),
     IGN("an octet behind", ANSWER("a800"), MALFORMED, .after = "00"),
