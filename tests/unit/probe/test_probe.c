@@ -121,7 +121,7 @@ static const struct row {
     {"no apex", {SOA, SIGNED(NXDOMAIN)}, "update failed with NXDOMAIN"},
     {"other zone", {SOA, SIGNED(NOTZONE)}, "zone not served"},
     {"silent about updates", {SOA, FAILED(TIMEOUT)},
-	"responds to queries but not to updates: request timed out"},
+	"responds to queries but not to updates: timeout"},
     {"refused port", {FAILED(UNREACHABLE), {0}}, "unreachable:"},
     {"refused connection", {FAILED(CONNECT_FAILED), {0}}, "unreachable:"},
     {"silence", {FAILED(TIMEOUT), {0}}, "timeout:"},
