@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: ISC
-"""Fixtures of all end-to-end tests; logs of whoever lives when one fails."""
+"""Fixtures of all end-to-end tests. A failure report includes the logs of the
+running daemons and scripted targets."""
 import contextlib
 import os
 import sys
@@ -34,14 +35,14 @@ def pytest_runtest_makereport(item, call):
 
 @pytest.fixture
 def stack():
-    """Enter what the test needs; all of it is left in reverse order."""
+    """An ExitStack that is closed after the test."""
     with contextlib.ExitStack() as entered:
         yield entered
 
 
 @pytest.fixture
 def targets(stack):
-    """Makes scripted targets: targets("a", "b")."""
+    """Starts scripted targets: targets("a", "b")."""
     def make(*labels, **how):
         return [stack.enter_context(fake.FakeTarget(label, **how))
                 for label in labels]

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: ISC
-"""The control socket, by ddns-muxctl and by hand."""
+"""The control socket, through ddns-muxctl and through raw connections."""
 import base64
 import contextlib
 import json
@@ -39,7 +39,7 @@ def controlled(start, targets):
     return enter
 
 
-# Looking
+# Read-only commands
 
 
 def test_status_reports_a_healthy_daemon(controlled):
@@ -61,7 +61,7 @@ def test_status_reports_a_healthy_daemon(controlled):
 
 
 def test_status_shows_health_without_traffic(start, targets):
-    """Who is there is known from the start, and who is not."""
+    """The health of each target is known from start-up."""
     one, two = targets("one", "two")
     daemon = start([one, two, fake.closed("three")], control_socket=True,
                    require_confirmation="available")
@@ -95,13 +95,14 @@ def test_watch_streams_updates(controlled):
     assert re.match(r"update id=\S+ .* name=h1\.example\.test\. .*"
                     r"answer=NOERROR one=NOERROR/\d+ms two=NOERROR/\d+ms$",
                     line)
-    # Nobody watches any more: workers are told.
+    # The daemon keeps working after the last watcher has disconnected.
     daemon.ctl("status")
     assert_responds(daemon.udp)
 
 
 def line_for(daemon, watcher):
-    """The workers hear of watchers a moment after these are let in."""
+    """Sends updates until the watcher prints a line, and returns it. Workers
+    learn of a new watcher with a short delay."""
     os.set_blocking(watcher.stdout.fileno(), False)
 
     def seen():
@@ -182,7 +183,7 @@ def test_client_error_leaves_targets_up(synced, pair):
     assert not daemon.log.find("refusing")
 
 
-# Changing
+# Administrative commands
 
 
 def test_reload_reports_its_result(controlled):
@@ -200,7 +201,8 @@ def test_reload_reports_its_result(controlled):
 
 
 def test_disabled_target_is_skipped_until_enabled(controlled):
-    """Not sent to, not waited for, not counted; reloads keep it so."""
+    """A disabled target gets no updates and is not required to confirm them. It
+    stays disabled across a reload."""
     daemon, one, two = controlled()
     two.reset(fake.drop)
     assert "no updates are forwarded" in daemon.ctl("disable", "TWO")
@@ -228,8 +230,7 @@ def test_disabled_target_is_skipped_until_enabled(controlled):
 
 
 def test_wait_blocks_until_targets_are_in_sync(start, targets):
-    """Until who was away is back and has all: what it has said before that
-    does not count."""
+    """Responses received before the wait command do not satisfy it."""
     one, = targets("one")
     port = fake.free_port()
     daemon = start([one, dict(fake.closed("two").config(),
@@ -312,7 +313,7 @@ def test_missing_daemon_is_reported(tmp_path):
     assert "check that ddns-mux is running" in done.stderr
 
 
-# Who may
+# Access control
 
 
 @needs_root
@@ -326,7 +327,7 @@ def test_control_group_has_read_only_access(controlled):
     daemon.ctl("log-level", "info")
     daemon.ctl("log-level", "info", user=NOBODY, group=NOBODY,
                extra_groups=[])
-    # Whom the group lets in may look.
+    # Members of control_group have read-only access.
     member = dict(user=4242, group=1, extra_groups=[])
     daemon.ctl("status", **member)
     for words in (["reload"], ["disable", "one"], ["log-level", "debug"]):
@@ -355,7 +356,7 @@ def test_stale_socket_is_replaced(start, targets, tmp_path):
 
 
 def test_socket_path_in_use_is_not_replaced(controlled, tmp_path):
-    """Another daemon's socket, and what is no socket."""
+    """Neither another daemon's socket nor a regular file is removed."""
     daemon, one, _ = controlled()
     other = mux.write_secret(tmp_path / "other.conf", mux.config_text(
         [one], control_socket=str(daemon.socket)))
@@ -373,7 +374,7 @@ def test_socket_path_in_use_is_not_replaced(controlled, tmp_path):
 
 @needs_root
 def test_read_only_users_cannot_lock_out_admins(controlled):
-    """Nor do they hold more than their share of the places."""
+    """Read-only users get at most four control connections."""
     daemon, *_ = controlled(user="nobody", control_group="daemon")
     daemon.directory.chmod(0o755)
     member = dict(user=4242, group=1, extra_groups=[])
@@ -390,7 +391,7 @@ def test_read_only_users_cannot_lock_out_admins(controlled):
         daemon.ctl("log-level", "info")
 
 
-# By hand
+# Raw connections
 
 
 def connect(daemon):
@@ -401,7 +402,7 @@ def connect(daemon):
 
 
 def answer_of(peer):
-    """All of it, until the end."""
+    """Reads until the daemon closes the connection."""
     found = b""
     with contextlib.suppress(ConnectionResetError):
         while data := peer.recv(65536):
@@ -438,7 +439,7 @@ def test_malformed_command_is_harmless(controlled, junk):
 
 
 def test_control_connections_are_limited(controlled):
-    """Those that say nothing give way after a while; nothing blocks."""
+    """Excess connections wait for a free slot and do not block updates."""
     daemon, *_ = controlled()
     peers = [connect(daemon) for _ in range(14)]
     assert_responds(daemon.udp)
@@ -453,7 +454,7 @@ def test_control_connections_are_limited(controlled):
 
 
 def test_abandoned_command_is_not_executed(controlled):
-    """The daemon was busy, and its caller waited for no answer."""
+    """The client disconnects before the daemon reads the command."""
     daemon, *_ = controlled()
     daemon.process.send_signal(signal.SIGSTOP)
     with connect(daemon) as peer:
@@ -514,7 +515,6 @@ def test_bash_completes_commands_and_targets(controlled):
 
 
 def test_watchers_cannot_block_a_reload(start, targets, stack):
-    """However many watch, another one can reload."""
     daemon = start(targets("one"), control_socket=True)
     for _ in range(8):
         watcher = stack.enter_context(subprocess.Popen(
@@ -525,7 +525,6 @@ def test_watchers_cannot_block_a_reload(start, targets, stack):
 
 
 def test_unresponsive_daemon_is_reported(start, targets):
-    """Whoever asks for its state hears of that."""
     daemon = start(targets("one"), control_socket=True)
     os.kill(daemon.pid, signal.SIGSTOP)
     try:

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: ISC
-"""A new program in the place of one that runs: nothing that is sent
-meanwhile is lost, by way of the control socket or of the service manager."""
+"""Graceful restart: a new daemon inherits the listeners, through the control
+socket or from the service manager, and no request is lost."""
 import array
 import os
 import pathlib
@@ -24,7 +24,7 @@ NOBODY = 2
 
 
 class Heir(mux.Mux):
-    """One that takes over from another, with the same file."""
+    """A daemon that replaces a running one and uses its configuration file."""
 
     def __init__(self, former, targets, **how):
         super().__init__(targets, options=(
@@ -35,7 +35,7 @@ class Heir(mux.Mux):
 
 @pytest.fixture
 def began(stack):
-    """Starts one with a pid file and a control socket."""
+    """Starts a daemon with a PID file and a control socket."""
     def enter(targets, **settings):
         made = mux.Mux(targets, control_socket=True, **settings)
         made.options = ("-v", "-p", str(made.directory / "pid"))
@@ -44,7 +44,7 @@ def began(stack):
 
 
 def fixed(daemon, **more):
-    """The addresses that the kernel has chosen, and the control socket."""
+    """Returns settings with the daemon's bound ports and a control socket."""
     return dict(control_socket=True, listen_udp="%s:%d" % daemon.udp,
                 listen_tcp="%s:%d" % daemon.tcp, **more)
 
@@ -54,13 +54,13 @@ def pid_in(daemon):
 
 
 def is_alive(daemon):
-    """It answers on both sockets, and its pid file names it."""
+    """Checks the daemon's PID file and control socket."""
     assert pid_in(daemon) == daemon.pid
     daemon.ctl("status")
 
 
 def succeed(stack, daemon, targets, **how):
-    """A new daemon in its place, once the former has ended."""
+    """Starts a new daemon, and returns it once the old one has exited."""
     heir = stack.enter_context(Heir(daemon, targets, **how))
     assert daemon.process.wait(mux.STOP_LIMIT) == 0
     daemon.log.end()
@@ -68,7 +68,8 @@ def succeed(stack, daemon, targets, **how):
 
 
 def fails(daemon, *, status=1, **how):
-    """One that does not get to be ready; the former stays as it is."""
+    """Checks that a restart fails and the old daemon keeps serving. Returns the
+    new daemon's standard error."""
     done = mux.run("-d", "-t", "-f", str(daemon.file), "-p",
                    str(daemon.directory / "pid"), **how)
     assert done.returncode == status, done
@@ -77,7 +78,7 @@ def fails(daemon, *, status=1, **how):
     return done.stderr
 
 
-# From the one that runs
+# Listeners inherited from the running daemon
 
 
 @pytest.mark.parametrize("before, after", [(1, 1), (3, 3), (1, 3), (3, 1)])
@@ -93,7 +94,7 @@ def test_new_daemon_replaces_the_old_one(stack, began, targets, before, after):
     assert not heir.listeners("udp") and not heir.listeners("tcp")
     is_alive(heir)
     assert len(heir.workers()) == after
-    # Each socket has a reader, whatever the numbers.
+    # Every socket is read, even if the number of workers has changed.
     for _ in range(20):
         assert_responds(daemon.udp)
     assert_responds(daemon.tcp, Tcp)
@@ -103,7 +104,7 @@ def test_new_daemon_replaces_the_old_one(stack, began, targets, before, after):
 
 @needs_root
 def test_nothing_is_lost_under_load(stack, began, targets):
-    """Each update is sent once, and answered once."""
+    """Every update gets a response without a retransmission."""
     one, = targets("one")
     daemon = began([one], workers=2)
     udp, tcp = daemon.udp, daemon.tcp
@@ -127,8 +128,7 @@ def test_nothing_is_lost_under_load(stack, began, targets):
 
 
 def test_old_daemon_completes_inflight_updates(stack, began, targets):
-    """An update of before is answered by the former, one of after by the
-    new one, while the first still waits."""
+    """The new daemon serves while the old one still has an update in flight."""
     gate = fake.Gate()
     one, = targets("one", default=gate)
     daemon = began([one])
@@ -149,7 +149,7 @@ def test_old_daemon_completes_inflight_updates(stack, began, targets):
 
 
 def test_listeners_can_change(stack, began, targets):
-    """What both have stays; the rest is bound, or closed."""
+    """Common listeners are inherited; the others are bound or closed."""
     one, = targets("one")
     daemon = began([one], listen_udp=["127.0.0.1:0", "127.0.0.2:0"])
     kept, gone = daemon.listeners("udp")
@@ -163,8 +163,8 @@ def test_listeners_can_change(stack, began, targets):
 
 
 def test_failed_restart_changes_nothing(stack, began, targets):
-    """A mistake in the file, a port that another has, no user: and then it
-    works all the same."""
+    """A port in use and an invalid file each make the restart fail. A later
+    attempt succeeds."""
     one, = targets("one")
     daemon = began([one])
     address = fixed(daemon)
@@ -192,7 +192,7 @@ def test_restart_needs_a_running_daemon(began, targets, tmp_path):
 
 @needs_root
 def test_sockets_from_an_untrusted_user_are_rejected(targets, tmp_path):
-    """Whose sockets a daemon took, would get its clients' updates."""
+    """The user who supplies the sockets could read the clients' updates."""
     script = ("import socket, sys, time\ns = socket.socket(socket.AF_UNIX)\n"
               "s.bind(sys.argv[1])\ns.listen()\nprint(flush=True)\n"
               "c = s.accept()[0]\nprint(len(c.recv(512)), flush=True)")
@@ -222,7 +222,7 @@ def request_to(daemon):
 
 
 def receive_all(sock):
-    """What is said, octet by octet, and the descriptors with it."""
+    """Returns the bytes and the descriptors of a handover."""
     said, found = b"", []
     while not said.endswith(b"A"):
         octet, control, *_ = sock.recvmsg(1, socket.CMSG_SPACE(64 * 4))
@@ -253,7 +253,7 @@ def test_concurrent_restart_is_rejected(stack, began, targets):
 
 @needs_root
 def test_unprivileged_users_get_no_sockets(began, targets):
-    """Not even one who may look: control_group."""
+    """This includes the members of control_group."""
     one, = targets("one")
     daemon = began([one], control_group="daemon")
     os.chmod(daemon.directory, 0o755)
@@ -271,7 +271,7 @@ def test_unprivileged_users_get_no_sockets(began, targets):
 
 @needs_root
 def test_new_daemon_drops_privileges_and_keeps_its_files(stack, began, targets):
-    """As on a system: root starts it, and folders are root's."""
+    """As in production, root starts the daemon and owns the directory."""
     one, = targets("one")
     daemon = began([one], user="nobody")
     os.chmod(daemon.directory, 0o755)
@@ -286,11 +286,11 @@ def test_new_daemon_drops_privileges_and_keeps_its_files(stack, began, targets):
     is_alive(again)
 
 
-# From the service manager
+# Listeners inherited from the service manager
 
 
 def begin_taking(daemon, group):
-    """A new daemon that has the sockets, and is not ready yet."""
+    """Starts a new daemon, and returns it as soon as it has the listeners."""
     daemon.rewrite(group, **fixed(daemon))
     heir = Heir(daemon, group)
     heir.process = subprocess.Popen(
@@ -303,7 +303,7 @@ def begin_taking(daemon, group):
 
 
 def test_restart_survives_shutdown_of_the_old_daemon(began, targets):
-    """The new one goes on with its control socket and its pid file."""
+    """The new daemon keeps the control socket."""
     group = targets("one")
     daemon = began(group)
     heir = begin_taking(daemon, group)
@@ -320,7 +320,7 @@ def test_restart_survives_shutdown_of_the_old_daemon(began, targets):
 
 
 class Keeper:
-    """The other end of NOTIFY_SOCKET, that keeps what it is given."""
+    """A service manager's NOTIFY_SOCKET with a file descriptor store."""
 
     def __init__(self, path):
         self.sock = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
@@ -333,7 +333,8 @@ class Keeper:
             os.close(self.kept.pop())
 
     def take(self, until):
-        """What is said until then; descriptors are kept as asked."""
+        """Returns the lines received up to `until`, and stores or removes
+        descriptors as requested."""
         said = []
         while until not in said:
             text, control, *_ = self.sock.recvmsg(
@@ -362,7 +363,7 @@ def keeper(tmp_path):
     made.sock.close()
 
 
-# As the manager does it: from 3 on, and for this process.
+# Passes descriptors as sd_listen_fds(3) expects: from 3 up, with LISTEN_PID.
 GIVES = """
 import os, sys
 fds = [os.dup2(int(fd), 100 + i) for i, fd in enumerate(sys.argv[1].split())]
@@ -376,8 +377,8 @@ os.execv(sys.argv[3], sys.argv[3:])
 
 
 def given(keeper, daemon, targets, others=0):
-    """One that is started with what was kept. others: not 0, then it is for
-    another process."""
+    """Returns a daemon that will start with the stored descriptors. A non-zero
+    pid_offset makes LISTEN_PID name another process."""
     made = mux.Mux(targets, popen=dict(
         pass_fds=keeper.kept, env=dict(os.environ, NOTIFY_SOCKET=keeper.path)))
     shutil.rmtree(made.directory)
@@ -395,7 +396,7 @@ def managed(start, keeper, targets, **settings):
 
 
 def test_fd_store_preserves_queued_requests(stack, start, targets, keeper):
-    """What is sent between one program and the next is answered."""
+    """Requests sent while no daemon runs get responses from the next one."""
     one, = targets("one")
     daemon = managed(start, keeper, [one], workers=2)
     assert len(keeper.kept) == 3
