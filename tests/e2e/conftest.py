@@ -36,15 +36,15 @@ def pytest_runtest_makereport(item, call):
 @pytest.fixture
 def stack():
     """An ExitStack that is closed after the test."""
-    with contextlib.ExitStack() as entered:
-        yield entered
+    with contextlib.ExitStack() as exit_stack:
+        yield exit_stack
 
 
 @pytest.fixture
 def targets(stack):
     """Starts scripted targets: targets("a", "b")."""
-    def make(*labels, **how):
-        return [stack.enter_context(fake.FakeTarget(label, **how))
+    def make(*labels, **kwargs):
+        return [stack.enter_context(fake.FakeTarget(label, **kwargs))
                 for label in labels]
     return make
 

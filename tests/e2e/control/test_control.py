@@ -25,7 +25,7 @@ from mux import run
 from servers import send_update
 from target.test_health import fixture_pair, fixture_synced  # noqa: F401
 
-REQUEST_OCTETS = 512
+REQUEST_SIZE = 512
 NOBODY = 65534
 
 
@@ -89,7 +89,7 @@ def test_watch_streams_updates(controlled):
     with subprocess.Popen([mux.CTL, "-s", str(daemon.socket), "watch"],
                           stdout=subprocess.PIPE, text=True) as watcher:
         try:
-            line = line_for(daemon, watcher)
+            line = wait_watch_line(daemon, watcher)
         finally:
             watcher.kill()
     assert re.match(r"update id=\S+ .* name=h1\.example\.test\. .*"
@@ -100,7 +100,7 @@ def test_watch_streams_updates(controlled):
     assert_responds(daemon.udp)
 
 
-def line_for(daemon, watcher):
+def wait_watch_line(daemon, watcher):
     """Sends updates until the watcher prints a line, and returns it. Workers
     learn of a new watcher with a short delay."""
     os.set_blocking(watcher.stdout.fileno(), False)
@@ -221,10 +221,10 @@ def test_disabled_target_is_skipped_until_enabled(controlled):
     two.reset()
     daemon.ctl("enable", "two")
 
-    def is_given():
+    def is_forwarded():
         assert_responds(daemon.udp)
         return two.received
-    wait_for(is_given, "it gets nothing")
+    wait_for(is_forwarded, "it gets nothing")
     wait_for(lambda: states() == ["OK", "up", "up"], "it is not up again")
     daemon.ctl("status")
 
@@ -401,7 +401,7 @@ def connect(daemon):
     return peer
 
 
-def answer_of(peer):
+def read_response(peer):
     """Reads until the daemon closes the connection."""
     found = b""
     with contextlib.suppress(ConnectionResetError):
@@ -411,7 +411,7 @@ def answer_of(peer):
 
 
 def request(text):
-    return text.encode().ljust(REQUEST_OCTETS, b"\0")
+    return text.encode().ljust(REQUEST_SIZE, b"\0")
 
 
 def test_fragmented_command_is_reassembled(controlled):
@@ -419,11 +419,11 @@ def test_fragmented_command_is_reassembled(controlled):
     with connect(daemon) as peer:
         for octet in request("status"):
             peer.send(bytes([octet]))
-        assert answer_of(peer).startswith(b"0\nddns-mux")
+        assert read_response(peer).startswith(b"0\nddns-mux")
 
 
 @pytest.mark.parametrize("junk", [
-    b"\xff" * REQUEST_OCTETS, b"status " * 100, b" " * 511 + b"\0",
+    b"\xff" * REQUEST_SIZE, b"status " * 100, b" " * 511 + b"\0",
     request("status\n"), request("disable " + "x" * 400), bytes(512),
     request("status --json --json"), request("a b c d e f")],
     ids=["binary", "unterminated", "spaces", "newline", "long-argument",
@@ -434,7 +434,7 @@ def test_malformed_command_is_harmless(controlled, junk):
         with contextlib.suppress(BrokenPipeError, ConnectionResetError):
             peer.sendall(junk)
             peer.sendall(b"x" * 100000)
-        assert answer_of(peer)[:2] in (b"3\n", b"0\n", b"")
+        assert read_response(peer)[:2] in (b"3\n", b"0\n", b"")
     assert "OK" in daemon.ctl("status")
 
 
@@ -447,7 +447,7 @@ def test_control_connections_are_limited(controlled):
         peer.close()
     with peers[8], peers[9]:
         peers[9].sendall(request("status"))
-        assert answer_of(peers[9]).startswith(b"0\n")
+        assert read_response(peers[9]).startswith(b"0\n")
     for peer in peers:
         peer.close()
     daemon.ctl("status")
@@ -467,22 +467,22 @@ def test_abandoned_command_is_not_executed(controlled):
 def test_idle_connection_is_closed(controlled):
     daemon, *_ = controlled()
     with connect(daemon) as peer:
-        assert answer_of(peer) == b""
+        assert read_response(peer) == b""
 
 
 def test_output_contains_no_secret(controlled):
     daemon, one, two = controlled()
     assert_responds(daemon.udp)
-    said = daemon.ctl("status") + daemon.ctl("stats")
-    said += daemon.ctl("status", "--json")
-    said += daemon.ctl("stats", "--prometheus")
+    output = daemon.ctl("status") + daemon.ctl("stats")
+    output += daemon.ctl("status", "--json")
+    output += daemon.ctl("stats", "--prometheus")
     daemon.rewrite([one, two], [wire.Key(wire.GOLDEN_KEY.name, b"n" * 32)],
                    control_socket=True)
-    said += daemon.ctl("reload")
-    assert "secret changed" in said
+    output += daemon.ctl("reload")
+    assert "secret changed" in output
     for secret in (wire.GOLDEN_KEY.secret, one.key.secret, b"n" * 32):
-        assert base64.b64encode(secret).decode()[:20] not in said
-        assert secret.hex()[:32] not in said
+        assert base64.b64encode(secret).decode()[:20] not in output
+        assert secret.hex()[:32] not in output
 
 
 # Completion

@@ -23,57 +23,57 @@ from parent.test_reload import (LoadClient, exchange_tcp, exchange_udp,
 NOBODY = 2
 
 
-class Heir(mux.Mux):
+class NewDaemon(mux.Mux):
     """A daemon that replaces a running one and uses its configuration file."""
 
-    def __init__(self, former, targets, **how):
+    def __init__(self, previous, targets, **kwargs):
         super().__init__(targets, options=(
-            "-t", "-v", "-p", str(former.directory / "pid")), **how)
+            "-t", "-v", "-p", str(previous.directory / "pid")), **kwargs)
         shutil.rmtree(self.directory)
-        self.directory, self.file = former.directory, former.file
+        self.directory, self.file = previous.directory, previous.file
 
 
 @pytest.fixture
-def began(stack):
+def launch(stack):
     """Starts a daemon with a PID file and a control socket."""
     def enter(targets, **settings):
-        made = mux.Mux(targets, control_socket=True, **settings)
-        made.options = ("-v", "-p", str(made.directory / "pid"))
-        return stack.enter_context(made)
+        created = mux.Mux(targets, control_socket=True, **settings)
+        created.options = ("-v", "-p", str(created.directory / "pid"))
+        return stack.enter_context(created)
     return enter
 
 
-def fixed(daemon, **more):
+def same_ports(daemon, **more):
     """Returns settings with the daemon's bound ports and a control socket."""
     return dict(control_socket=True, listen_udp="%s:%d" % daemon.udp,
                 listen_tcp="%s:%d" % daemon.tcp, **more)
 
 
-def pid_in(daemon):
+def read_pid(daemon):
     return int((daemon.directory / "pid").read_text())
 
 
-def is_alive(daemon):
+def assert_alive(daemon):
     """Checks the daemon's PID file and control socket."""
-    assert pid_in(daemon) == daemon.pid
+    assert read_pid(daemon) == daemon.pid
     daemon.ctl("status")
 
 
-def succeed(stack, daemon, targets, **how):
+def restart(stack, daemon, targets, **kwargs):
     """Starts a new daemon, and returns it once the old one has exited."""
-    heir = stack.enter_context(Heir(daemon, targets, **how))
+    new = stack.enter_context(NewDaemon(daemon, targets, **kwargs))
     assert daemon.process.wait(mux.STOP_LIMIT) == 0
     daemon.log.end()
-    return heir
+    return new
 
 
-def fails(daemon, *, status=1, **how):
+def failed_restart(daemon, *, status=1, **kwargs):
     """Checks that a restart fails and the old daemon keeps serving. Returns the
     new daemon's standard error."""
     done = mux.run("-d", "-t", "-f", str(daemon.file), "-p",
-                   str(daemon.directory / "pid"), **how)
+                   str(daemon.directory / "pid"), **kwargs)
     assert done.returncode == status, done
-    is_alive(daemon)
+    assert_alive(daemon)
     assert_responds(daemon.udp)
     return done.stderr
 
@@ -82,112 +82,112 @@ def fails(daemon, *, status=1, **how):
 
 
 @pytest.mark.parametrize("before, after", [(1, 1), (3, 3), (1, 3), (3, 1)])
-def test_new_daemon_replaces_the_old_one(stack, began, targets, before, after):
+def test_new_daemon_replaces_the_old_one(stack, launch, targets, before, after):
     one, = targets("one")
-    daemon = began([one], workers=before)
+    daemon = launch([one], workers=before)
     old = daemon.workers()
-    daemon.rewrite([one], **fixed(daemon, workers=after))
-    heir = succeed(stack, daemon, [one])
+    daemon.rewrite([one], **same_ports(daemon, workers=after))
+    new = restart(stack, daemon, [one])
     assert not any(map(is_running, old))
     assert daemon.log.find("graceful restart: replaced by the new daemon")
-    assert heir.log.find("listeners inherited: 2")
-    assert not heir.listeners("udp") and not heir.listeners("tcp")
-    is_alive(heir)
-    assert len(heir.workers()) == after
+    assert new.log.find("listeners inherited: 2")
+    assert not new.listeners("udp") and not new.listeners("tcp")
+    assert_alive(new)
+    assert len(new.workers()) == after
     # Every socket is read, even if the number of workers has changed.
     for _ in range(20):
         assert_responds(daemon.udp)
     assert_responds(daemon.tcp, Tcp)
-    heir.stop()
-    assert not heir.socket.exists() and not (heir.directory / "pid").exists()
+    new.stop()
+    assert not new.socket.exists() and not (new.directory / "pid").exists()
 
 
 @needs_root
-def test_nothing_is_lost_under_load(stack, began, targets):
+def test_nothing_is_lost_under_load(stack, launch, targets):
     """Every update gets a response without a retransmission."""
     one, = targets("one")
-    daemon = began([one], workers=2)
+    daemon = launch([one], workers=2)
     udp, tcp = daemon.udp, daemon.tcp
-    daemon.rewrite([one], **fixed(daemon, workers=2))
-    askers = [LoadClient(udp, exchange_udp), LoadClient(udp, exchange_udp),
-              LoadClient(tcp, exchange_tcp)]
-    for asker in askers:
-        asker.start()
+    daemon.rewrite([one], **same_ports(daemon, workers=2))
+    senders = [LoadClient(udp, exchange_udp), LoadClient(udp, exchange_udp),
+               LoadClient(tcp, exchange_tcp)]
+    for sender in senders:
+        sender.start()
     for n in range(5):
-        before = sum(asker.count for asker in askers)
-        daemon = succeed(stack, daemon, [one])
-        wait_for(lambda: sum(asker.count for asker in askers) > before + 20,
+        before = sum(sender.count for sender in senders)
+        daemon = restart(stack, daemon, [one])
+        wait_for(lambda: sum(sender.count for sender in senders) > before + 20,
                  "no updates")
         if n == 0:
             left = descriptors(daemon.pid)
-    for asker in askers:
-        asker.end()
-    is_alive(daemon)
+    for sender in senders:
+        sender.end()
+    assert_alive(daemon)
     wait_for(lambda: descriptors(daemon.pid) == left, "descriptors are left")
     assert not daemon.log.find("error|killed")
 
 
-def test_old_daemon_completes_inflight_updates(stack, began, targets):
+def test_old_daemon_completes_inflight_updates(stack, launch, targets):
     """The new daemon serves while the old one still has an update in flight."""
     gate = fake.Gate()
     one, = targets("one", default=gate)
-    daemon = began([one])
+    daemon = launch([one])
     udp = daemon.udp
     request = update("before")
     with Udp(udp) as early:
         early.send(request)
         gate.wait()
         one.reset()
-        daemon.rewrite([one], **fixed(daemon))
-        heir = stack.enter_context(Heir(daemon, [one]))
+        daemon.rewrite([one], **same_ports(daemon))
+        new = stack.enter_context(NewDaemon(daemon, [one]))
         assert_responds(udp)
         assert is_running(daemon.pid)
         gate.open()
         check(early.receive(), request, SIGNED())
     assert daemon.process.wait(TIMEOUT_S) == 0
-    is_alive(heir)
+    assert_alive(new)
 
 
-def test_listeners_can_change(stack, began, targets):
+def test_listeners_can_change(stack, launch, targets):
     """Common listeners are inherited; the others are bound or closed."""
     one, = targets("one")
-    daemon = began([one], listen_udp=["127.0.0.1:0", "127.0.0.2:0"])
+    daemon = launch([one], listen_udp=["127.0.0.1:0", "127.0.0.2:0"])
     kept, gone = daemon.listeners("udp")
     daemon.rewrite([one], control_socket=True,
                    listen_udp=["%s:%d" % kept, "127.0.0.3:0"])
-    heir = succeed(stack, daemon, [one])
+    new = restart(stack, daemon, [one])
     assert_responds(kept)
-    assert_responds(heir.udp)
+    assert_responds(new.udp)
     with socket.socket(type=socket.SOCK_DGRAM) as free:
         free.bind(gone)
 
 
-def test_failed_restart_changes_nothing(stack, began, targets):
+def test_failed_restart_changes_nothing(stack, launch, targets):
     """A port in use and an invalid file each make the restart fail. A later
     attempt succeeds."""
     one, = targets("one")
-    daemon = began([one])
-    address = fixed(daemon)
+    daemon = launch([one])
+    address = same_ports(daemon)
     with socket.socket(type=socket.SOCK_DGRAM) as taken:
         taken.bind(("127.0.0.1", 0))
         other = "%s:%d" % taken.getsockname()
         daemon.rewrite([one], **{**address, "listen_udp": [
             address["listen_udp"], other]})
-        assert f"cannot listen on udp {other}" in fails(daemon)
+        assert f"cannot listen on udp {other}" in failed_restart(daemon)
     daemon.wait_log("the new daemon failed to start")
     daemon.rewrite([one], **address, nonsense=1)
-    assert f"{daemon.file}:" in fails(daemon)
+    assert f"{daemon.file}:" in failed_restart(daemon)
     daemon.rewrite([one], **address)
-    is_alive(succeed(stack, daemon, [one]))
+    assert_alive(restart(stack, daemon, [one]))
 
 
-def test_restart_needs_a_running_daemon(began, targets, tmp_path):
+def test_restart_needs_a_running_daemon(launch, targets, tmp_path):
     one, = targets("one")
-    daemon = began([one])
+    daemon = launch([one])
     daemon.rewrite([one], control_socket=str(tmp_path / "other.sock"))
-    assert "other.sock" in fails(daemon, status=NOBODY)
+    assert "other.sock" in failed_restart(daemon, status=NOBODY)
     daemon.rewrite([one], control_socket="")
-    assert "control_socket" in fails(daemon, status=NOBODY)
+    assert "control_socket" in failed_restart(daemon, status=NOBODY)
 
 
 @needs_root
@@ -205,15 +205,15 @@ def test_sockets_from_an_untrusted_user_are_rejected(targets, tmp_path):
     conf = mux.write_secret(tmp_path / "conf", mux.config_text(
         targets("one"), control_socket=str(path)))
     with subprocess.Popen(["/usr/bin/python3", "-c", script, str(path)],
-                          user="nobody", stdout=subprocess.PIPE) as stranger:
-        stranger.stdout.readline()
+                          user="nobody", stdout=subprocess.PIPE) as outsider:
+        outsider.stdout.readline()
         done = mux.run("-d", "-t", "-f", str(conf))
         assert done.returncode == NOBODY
         assert "peer is neither root nor the current user" in done.stderr
-        assert stranger.stdout.read() == b"0\n", "it was asked"
+        assert outsider.stdout.read() == b"0\n", "it was asked"
 
 
-def request_to(daemon):
+def request_handover(daemon):
     sock = socket.socket(socket.AF_UNIX)
     sock.settimeout(TIMEOUT_S)
     sock.connect(str(daemon.socket))
@@ -223,39 +223,39 @@ def request_to(daemon):
 
 def receive_all(sock):
     """Returns the bytes and the descriptors of a handover."""
-    said, found = b"", []
-    while not said.endswith(b"A"):
+    received, found = b"", []
+    while not received.endswith(b"A"):
         octet, control, *_ = sock.recvmsg(1, socket.CMSG_SPACE(64 * 4))
         if not octet:
             break
-        said += octet
+        received += octet
         for *_, data in control:
             fds = array.array("i")
             fds.frombytes(data)
             found += fds
-    return said, found
+    return received, found
 
 
-def test_concurrent_restart_is_rejected(stack, began, targets):
+def test_concurrent_restart_is_rejected(stack, launch, targets):
     one, = targets("one")
-    daemon = began([one], workers=2)
-    daemon.rewrite([one], **fixed(daemon))
-    with request_to(daemon) as sock:
-        said, found = receive_all(sock)
-        assert said == b"LLCA" and len(found) == 4
+    daemon = launch([one], workers=2)
+    daemon.rewrite([one], **same_ports(daemon))
+    with request_handover(daemon) as sock:
+        received, found = receive_all(sock)
+        assert received == b"LLCA" and len(found) == 4
         for descriptor in found:
             os.close(descriptor)
-        error = fails(daemon, status=NOBODY)
+        error = failed_restart(daemon, status=NOBODY)
         assert "graceful restart already in progress" in error
     daemon.wait_log("the new daemon failed to start")
-    is_alive(succeed(stack, daemon, [one]))
+    assert_alive(restart(stack, daemon, [one]))
 
 
 @needs_root
-def test_unprivileged_users_get_no_sockets(began, targets):
+def test_unprivileged_users_get_no_sockets(launch, targets):
     """This includes the members of control_group."""
     one, = targets("one")
-    daemon = began([one], control_group="daemon")
+    daemon = launch([one], control_group="daemon")
     os.chmod(daemon.directory, 0o755)
     user = 1
     script = ("import socket, sys\ns = socket.socket(socket.AF_UNIX)\n"
@@ -270,56 +270,57 @@ def test_unprivileged_users_get_no_sockets(began, targets):
 
 
 @needs_root
-def test_new_daemon_drops_privileges_and_keeps_its_files(stack, began, targets):
+def test_new_daemon_drops_privileges_and_keeps_its_files(stack, launch,
+                                                         targets):
     """As in production, root starts the daemon and owns the directory."""
     one, = targets("one")
-    daemon = began([one], user="nobody")
+    daemon = launch([one], user="nobody")
     os.chmod(daemon.directory, 0o755)
     shutil.chown(daemon.file, "nobody")
-    daemon.rewrite([one], **fixed(daemon, user="nobody"))
+    daemon.rewrite([one], **same_ports(daemon, user="nobody"))
     shutil.chown(daemon.file, "nobody")
-    heir = succeed(stack, daemon, [one])
-    text = pathlib.Path(f"/proc/{heir.pid}/status").read_text()
+    new = restart(stack, daemon, [one])
+    text = pathlib.Path(f"/proc/{new.pid}/status").read_text()
     assert "Uid:\t65534\t65534" in text
-    is_alive(heir)
-    again = succeed(stack, heir, [one])
-    is_alive(again)
+    assert_alive(new)
+    again = restart(stack, new, [one])
+    assert_alive(again)
 
 
 # Listeners inherited from the service manager
 
 
-def begin_taking(daemon, group):
+def begin_restart(daemon, group):
     """Starts a new daemon, and returns it as soon as it has the listeners."""
-    daemon.rewrite(group, **fixed(daemon))
-    heir = Heir(daemon, group)
-    heir.process = subprocess.Popen(
-        [mux.BINARY, "-d", *heir.options, "-f", str(heir.file)],
+    daemon.rewrite(group, **same_ports(daemon))
+    new = NewDaemon(daemon, group)
+    new.process = subprocess.Popen(
+        [mux.BINARY, "-d", *new.options, "-f", str(new.file)],
         stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL,
         stderr=subprocess.PIPE, start_new_session=True)
-    heir.log = mux.Log(heir.process.stderr)
-    heir.log.wait("listeners inherited")
-    return heir
+    new.log = mux.Log(new.process.stderr)
+    new.log.wait("listeners inherited")
+    return new
 
 
-def test_restart_survives_shutdown_of_the_old_daemon(began, targets):
+def test_restart_survives_shutdown_of_the_old_daemon(launch, targets):
     """The new daemon keeps the control socket."""
     group = targets("one")
-    daemon = began(group)
-    heir = begin_taking(daemon, group)
-    heir.process.send_signal(signal.SIGSTOP)
+    daemon = launch(group)
+    new = begin_restart(daemon, group)
+    new.process.send_signal(signal.SIGSTOP)
     daemon.process.send_signal(signal.SIGTERM)
     daemon.process.wait(TIMEOUT_S)
-    heir.process.send_signal(signal.SIGCONT)
-    heir.log.wait("notice: ready")
-    done = subprocess.run([mux.CTL, "-s", str(heir.socket), "status"],
+    new.process.send_signal(signal.SIGCONT)
+    new.log.wait("notice: ready")
+    done = subprocess.run([mux.CTL, "-s", str(new.socket), "status"],
                           capture_output=True, text=True, check=False)
-    heir.process.terminate()
-    heir.process.wait(TIMEOUT_S)
+    new.process.terminate()
+    new.process.wait(TIMEOUT_S)
     assert "state      OK" in done.stdout, done
 
 
-class Keeper:
+class FdStore:
     """A service manager's NOTIFY_SOCKET with a file descriptor store."""
 
     def __init__(self, path):
@@ -328,22 +329,22 @@ class Keeper:
         self.sock.settimeout(TIMEOUT_S)
         self.path, self.kept = str(path), []
 
-    def forget(self):
+    def clear(self):
         while self.kept:
             os.close(self.kept.pop())
 
-    def take(self, until):
+    def receive_until(self, until):
         """Returns the lines received up to `until`, and stores or removes
         descriptors as requested."""
-        said = []
-        while until not in said:
+        received = []
+        while until not in received:
             text, control, *_ = self.sock.recvmsg(
                 4096, socket.CMSG_SPACE(64 * 4))
             lines = text.decode().split("\n")
-            said += lines
+            received += lines
             if "FDSTOREREMOVE=1" in lines:
                 assert "FDNAME=listener" in lines
-                self.forget()
+                self.clear()
             for *_, data in control:
                 fds = array.array("i")
                 fds.frombytes(data)
@@ -352,19 +353,19 @@ class Keeper:
                     continue
                 assert {"FDSTORE=1", "FDNAME=listener"} <= set(lines)
                 self.kept += fds
-        return said
+        return received
 
 
 @pytest.fixture
-def keeper(tmp_path):
-    made = Keeper(tmp_path / "notify")
-    yield made
-    made.forget()
-    made.sock.close()
+def store(tmp_path):
+    created = FdStore(tmp_path / "notify")
+    yield created
+    created.clear()
+    created.sock.close()
 
 
 # Passes descriptors as sd_listen_fds(3) expects: from 3 up, with LISTEN_PID.
-GIVES = """
+PASS_FDS = """
 import os, sys
 fds = [os.dup2(int(fd), 100 + i) for i, fd in enumerate(sys.argv[1].split())]
 for place, fd in enumerate(fds, 3):
@@ -376,32 +377,32 @@ os.execv(sys.argv[3], sys.argv[3:])
 """
 
 
-def given(keeper, daemon, targets, others=0):
+def with_fds(store, daemon, targets, pid_offset=0):
     """Returns a daemon that will start with the stored descriptors. A non-zero
     pid_offset makes LISTEN_PID name another process."""
-    made = mux.Mux(targets, popen=dict(
-        pass_fds=keeper.kept, env=dict(os.environ, NOTIFY_SOCKET=keeper.path)))
-    shutil.rmtree(made.directory)
-    made.directory, made.file = daemon.directory, daemon.file
-    made.before = ["/usr/bin/python3", "-c", GIVES,
-                   " ".join(map(str, keeper.kept)), str(others)]
-    return made
+    created = mux.Mux(targets, popen=dict(
+        pass_fds=store.kept, env=dict(os.environ, NOTIFY_SOCKET=store.path)))
+    shutil.rmtree(created.directory)
+    created.directory, created.file = daemon.directory, daemon.file
+    created.before = ["/usr/bin/python3", "-c", PASS_FDS,
+                      " ".join(map(str, store.kept)), str(pid_offset)]
+    return created
 
 
-def managed(start, keeper, targets, **settings):
+def managed(start, store, targets, **settings):
     daemon = start(targets, popen=dict(
-        env=dict(os.environ, NOTIFY_SOCKET=keeper.path)), **settings)
-    keeper.take("READY=1")
+        env=dict(os.environ, NOTIFY_SOCKET=store.path)), **settings)
+    store.receive_until("READY=1")
     return daemon
 
 
-def test_fd_store_preserves_queued_requests(stack, start, targets, keeper):
+def test_fd_store_preserves_queued_requests(stack, start, targets, store):
     """Requests sent while no daemon runs get responses from the next one."""
     one, = targets("one")
-    daemon = managed(start, keeper, [one], workers=2)
-    assert len(keeper.kept) == 3
+    daemon = managed(start, store, [one], workers=2)
+    assert len(store.kept) == 3
     udp, tcp = daemon.udp, daemon.tcp
-    daemon.rewrite([one], **fixed(daemon, workers=2))
+    daemon.rewrite([one], **same_ports(daemon, workers=2))
     daemon.stop()
     requests = [update(f"h{i}") for i in range(20)]
     clients = [stack.enter_context(Udp(udp)) for _ in requests]
@@ -409,39 +410,39 @@ def test_fd_store_preserves_queued_requests(stack, start, targets, keeper):
         client.send(request)
     with Tcp(tcp) as by_tcp:
         by_tcp.send(update("tcp"))
-        stack.enter_context(given(keeper, daemon, [one]))
+        stack.enter_context(with_fds(store, daemon, [one]))
         for client, request in zip(clients, requests):
             check(client.receive(), request, SIGNED())
         assert by_tcp.receive()
 
 
-def test_unused_sockets_leave_the_fd_store(stack, start, targets, keeper):
+def test_unused_sockets_leave_the_fd_store(stack, start, targets, store):
     one, = targets("one")
-    daemon = managed(start, keeper, [one],
+    daemon = managed(start, store, [one],
                      listen_udp=["127.0.0.1:0", "127.0.0.2:0"])
     kept, gone = daemon.listeners("udp")
-    assert len(keeper.kept) == 3
+    assert len(store.kept) == 3
     daemon.rewrite([one], listen_udp="127.0.0.1:0", listen_tcp=[])
     daemon.process.send_signal(signal.SIGHUP)
-    keeper.take("READY=1")
-    assert len(keeper.kept) == 1
+    store.receive_until("READY=1")
+    assert len(store.kept) == 1
     daemon.rewrite([one], listen_udp="%s:%d" % gone, listen_tcp=[])
     daemon.stop()
-    heir = stack.enter_context(given(keeper, daemon, [one]))
-    keeper.take("READY=1")
-    assert len(keeper.kept) == 1
-    assert heir.udp == gone
+    new = stack.enter_context(with_fds(store, daemon, [one]))
+    store.receive_until("READY=1")
+    assert len(store.kept) == 1
+    assert new.udp == gone
     assert_responds(gone)
     with socket.socket(type=socket.SOCK_DGRAM) as free:
         free.bind(kept)
 
 
 def test_sockets_passed_to_another_pid_are_ignored(stack, start, targets,
-                                                   keeper):
+                                                   store):
     one, = targets("one")
-    daemon = managed(start, keeper, [one])
+    daemon = managed(start, store, [one])
     daemon.rewrite([one])
     daemon.stop()
-    heir = stack.enter_context(given(keeper, daemon, [one], others=1))
-    assert not heir.log.find("inherited")
-    assert_responds(heir.udp)
+    new = stack.enter_context(with_fds(store, daemon, [one], pid_offset=1))
+    assert not new.log.find("inherited")
+    assert_responds(new.udp)
