@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: ISC
-"""ddns-muxctl compare and sync, with servers that do what they should not.
+"""ddns-muxctl compare and sync against scripted, often faulty, servers.
 
-These take no updates; see test_real_compare.py and test_real_resolve.py.
-"""
+These servers accept no updates. For real servers, see test_real_compare.py and
+test_real_resolve.py."""
 import functools
 import json
 import os
@@ -33,8 +33,9 @@ def muxctl(file, *words, status=0, **how):
 
 @pytest.fixture(name="compare")
 def fixture_compare(stack, tmp_path):
-    """compare(target, ..., setting=value) gives ddns-muxctl, with that
-    configuration. Primaries are started, and called t1, t2 ..."""
+    """compare(target, ..., setting=value) returns a function that runs
+    ddns-muxctl with that configuration. Each Primary is started, and named t1,
+    t2 and so on."""
     def make(*targets, keys=(GOLDEN_KEY,), **settings):
         entered = [t if isinstance(t, dict) else
                    stack.enter_context(t).as_target(f"t{number}")
@@ -45,11 +46,11 @@ def fixture_compare(stack, tmp_path):
     return make
 
 
-# What differs
+# Differences
 
 
 def test_equal_zones_print_nothing(compare):
-    """In any order and any case, in one answer or in many: no output."""
+    """Record order, case and message boundaries are ignored."""
     def one_by_one(stream):
         for record in zone(host(2), rr(f"H1.{ZONE}", PTR,
                                        rdata=wire.name("A.Example"))):
@@ -94,15 +95,16 @@ def test_result_is_printed_as_json(compare):
 
 
 def changing(*states):
-    """A zone's records in each look; the last ones stay."""
+    """Returns a server that sends the next list of records in each transfer,
+    and then repeats the last."""
     def send(stream):
         stream.send(zone(*states[min(stream.number, len(states) - 1)]))
     return Primary(behave=send)
 
 
 def test_concurrent_updates_are_not_differences(compare):
-    """Read before an update here, behind it there; then both have it. And
-    so again with the next update."""
+    """An update arrives between the transfers from two targets. Only a
+    difference that persists in the second pair of transfers is reported."""
     old, new, newer = host(1), host(1, last=2), host(1, last=3)
     run = compare(changing([old], [new]), changing([new], [new]))
     assert run("compare", ZONE).stdout == ""
@@ -113,17 +115,17 @@ def test_concurrent_updates_are_not_differences(compare):
 
 
 def test_second_transfer_waits_for_inflight_updates(compare):
-    """For as long as an update may take."""
+    """The delay is at least the target's timeout."""
     begun = time.monotonic()
     compare(Primary(host(1)), Primary())("compare", ZONE, status=1)
     assert time.monotonic() - begun > TIMEOUT_MS / 1000
 
 
-# Which zones
+# Zone selection
 
 
 def test_configured_zones_are_compared_by_default(compare):
-    """Each once, where two of the targets have it."""
+    """Each zone that at least two targets serve is compared once."""
     one, two, three = Primary(host(1)), Primary(), Primary()
     with one, two, three:
         run = compare(one.as_target("one", zones=[ZONE, "only-here.test"]),
@@ -147,7 +149,7 @@ def test_invalid_arguments_are_reported(compare):
     assert f"{file}:1: " in run("compare", ZONE, status=2).stderr
 
 
-# What targets may do
+# Faulty targets
 
 
 def wrong_secret(stream):
@@ -203,7 +205,7 @@ BEHAVIOURS = {
 
 @pytest.mark.parametrize("name", BEHAVIOURS)
 def test_failed_transfer_names_its_target(compare, name):
-    """It is said of the one that it is true of, and nothing is compared."""
+    """Only the faulty target is reported, and nothing is compared."""
     behave, error = BEHAVIOURS[name]
     timeout_ms = 50 if "silent" in name else LONG_MS
     done = compare(Primary(host(1), timeout_ms=LONG_MS),
@@ -222,7 +224,7 @@ def test_unreachable_target_is_reported(compare):
 
 
 def test_endless_transfer_times_out(compare, shim):
-    """Something comes all the time, but an hour is over."""
+    """The total time is limited even if data keeps arriving."""
     def drip(stream):
         stream.send([SOA_RR])
         while True:
@@ -235,7 +237,6 @@ def test_endless_transfer_times_out(compare, shim):
 
 
 def test_endless_transfer_hits_the_memory_limit(compare, tmp_path):
-    """More names than there is memory for."""
     def flood(stream):
         pid = int((tmp_path / "pid").read_text())
         with open(f"/proc/{pid}/statm", encoding="ascii") as statm:
@@ -255,7 +256,7 @@ def test_endless_transfer_hits_the_memory_limit(compare, tmp_path):
 
 @needs_root
 def test_transfers_are_parsed_without_privileges(compare):
-    """What targets send is read as the daemon's user."""
+    """ddns-muxctl switches to the daemon's user before it connects."""
     seen = []
 
     def look(stream):
@@ -270,11 +271,11 @@ def test_transfers_are_parsed_without_privileges(compare):
     assert seen == [65534]
 
 
-# What the daemon is told
+# Reporting the result to the daemon
 
 
 def test_result_of_a_full_comparison_is_recorded(stack, start):
-    """Of all zones on all targets; anything less says nothing of the rest."""
+    """Only a comparison of all zones on all targets is recorded."""
     pair = [stack.enter_context(Primary(*records)).as_target(name)
             for name, records in (("t1", [host(1)]), ("t2", []))]
     daemon = start([{**t, "zones": ZONE} for t in pair], control_socket=True)

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: ISC
-"""Keys that ddns-muxctl makes: each form in which one is printed is taken
-by the program that it is for."""
+"""ddns-muxctl genkey: each output format is accepted by the program that it is
+intended for."""
 import base64
 import json
 import re
@@ -20,7 +20,7 @@ OCTETS = {"hmac-sha256": 32, "hmac-sha384": 48, "hmac-sha512": 64,
 LONGEST = ".".join(["x" * 63, "y" * 63, "z" * 63, "w" * 61])
 
 
-# Each program, given its part
+# One check per output format
 
 
 def check_ddns_mux(printed):
@@ -30,7 +30,7 @@ def check_ddns_mux(printed):
                f'key_file = "{printed.file}"; }};')
     targets = ", ".join([target % (1, 1, printed.part("a group of targets")),
                          target % (2, 2, by_file)])
-    directory = printed.directory / "client"  # which has a key of its own
+    directory = printed.directory / "client"  # needs a separate key
     directory.mkdir()
     client = GeneratedKey(directory, printed.name, printed.algorithm)
     path = printed.write("ddns-mux.conf", settings +
@@ -65,7 +65,7 @@ def check_kea(printed):
 
 
 def check_powerdns(printed):
-    """The commands as they stand there, in a shell."""
+    """Runs the printed commands verbatim in a shell."""
     database = printed.directory / "pdns.sqlite3"
     with sqlite3.connect(database) as db:
         db.executescript(Path(POWERDNS_SCHEMA).read_text())
@@ -109,8 +109,7 @@ def test_each_format_is_accepted_by_its_program(tmp_path, words):
 
 
 def test_generated_keys_authenticate_an_update(tmp_path, start):
-    """nsupdate -k, ddns-mux with the same file, and a target that has the
-    secret of another one."""
+    """nsupdate and ddns-mux share a key file; the target has a second key."""
     client = GeneratedKey(tmp_path, "kea-ddns-key")
     other = GeneratedKey(tmp_path, "ddns-mux-pdns1", "hmac-sha512")
     with fake.FakeTarget("pdns-1", key=other.key) as target:
@@ -167,7 +166,6 @@ def test_invalid_algorithm_is_rejected(algorithm):
 
 
 def test_needs_no_environment_and_creates_no_file(tmp_path):
-    """No environment; and it leaves no file."""
     assert 'key "a"' in subprocess.run(
         [mux.CTL, "genkey", "a"], cwd=tmp_path, env={}, check=True,
         capture_output=True, text=True).stdout
@@ -175,7 +173,7 @@ def test_needs_no_environment_and_creates_no_file(tmp_path):
 
 
 def test_write_error_is_a_failure():
-    """A key that was printed in part is none."""
+    """A partly printed key is unusable."""
     with open("/dev/full", "w", encoding="ascii") as full:
         done = subprocess.run([mux.CTL, "genkey", "a"], stdout=full,
                               stderr=subprocess.PIPE, text=True, check=False)

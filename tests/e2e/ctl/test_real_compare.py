@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: ISC
-"""ddns-muxctl compare with PowerDNS, BIND and Knot, each of which signs the
-zone with keys of its own, and lets our key transfer it, and nobody else."""
+"""ddns-muxctl compare with PowerDNS, BIND and Knot. Each server signs the zone
+with its own DNSSEC keys and allows transfers with the test's TSIG key."""
 import contextlib
 import functools
 import itertools
@@ -60,7 +60,7 @@ def is_signed(server):
 
 
 def exchange(server, host, rtype):
-    """The data of that host's records of this type."""
+    """Returns the RDATA of the host's RRset of this type, as text."""
     query = dns.message.make_query(f"{host}.{FORWARD}", rtype)
     answer = dns.query.tcp(query, HOST, port=server.port, timeout=5)
     return [str(data) for records in answer.answer for data in records]
@@ -86,7 +86,7 @@ def as_targets(servers, timeout_ms=500):
 
 @pytest.fixture(name="compare")
 def fixture_compare(servers, tmp_path):
-    """With a configuration that names the zone."""
+    """Runs ddns-muxctl compare with a configuration that names the zone."""
     file = mux.write_secret(tmp_path / "ddns-mux.conf",
                             mux.config_text(as_targets(servers)))
     return functools.partial(muxctl, file, "compare")
@@ -95,15 +95,15 @@ def fixture_compare(servers, tmp_path):
 @pytest.fixture(name="update")
 def fixture_update(servers, tmp_path):
     def send(name, *lines):
-        """To that server alone."""
+        """Sends an update directly to the named server."""
         assert NSUPDATE.send(servers[name].port, KEY, lines,
                              tmp_path) == "NOERROR"
     return send
 
 
 def test_dry_run_output_resolves_all_differences(compare, update):
-    """What each has that the others lack; and what "sync --dry-run" prints
-    makes all of them equal, whatever the type."""
+    """compare lists differences of many types, and applying the output of "sync
+    --dry-run" removes them all."""
     for name in SERVERS:
         update(name, "update add same.example.org 300 A 192.0.2.1",
                "update add alias.example.org 300 CNAME same.example.org")
@@ -154,8 +154,8 @@ def test_signed_zones_are_synced(servers, tmp_path):
 
 
 def test_concurrent_updates_are_not_differences(servers, start, tmp_path):
-    """One after the other all the time, by way of ddns-mux: not one is taken
-    for a difference. Knot takes more than a second now and then."""
+    """Updates pass through ddns-mux throughout the comparison. The timeout is
+    long because Knot occasionally needs more than a second."""
     daemon = start(as_targets(servers, 3000), [CLIENT_KEY], client_deadline_ms=3000)
     is_over = threading.Event()
     sent = []
@@ -183,7 +183,7 @@ def test_concurrent_updates_are_not_differences(servers, start, tmp_path):
 
 @pytest.mark.parametrize("name", SERVERS)
 def test_refused_transfer_is_explained(servers, tmp_path, name):
-    """Each server says it in its way; we say what to do."""
+    """The message gives the same remedy for every server."""
     targets = as_targets(servers)
     other = random_key("other.")
     for target in targets:

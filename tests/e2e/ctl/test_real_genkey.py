@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: ISC
-"""An update of Kea's on its way to PowerDNS, BIND and Knot, all of which
-have their keys as ddns-muxctl has printed them."""
+"""Kea updates PowerDNS, BIND and Knot through ddns-mux, with all keys
+configured exactly as ddns-muxctl genkey prints them."""
 import json
 
 from genkey_util import GeneratedKey, run_pdnsutil

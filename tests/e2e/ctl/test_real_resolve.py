@@ -76,7 +76,8 @@ class Site:
                       *words, **how)
 
     def resolve(self, source):
-        """All end with the source's data, and the daemon agrees."""
+        """Syncs from source. Checks that all servers then have its data, and
+        that the daemon reports them in sync."""
         wanted = self.data(source)
         output = self.sync(source, "--yes").stdout
         assert output.endswith(VERIFIED)
