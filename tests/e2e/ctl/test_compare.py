@@ -23,10 +23,10 @@ from xfr_server import (LONG_MS, SOA_RR, TARGET_KEY, TIMEOUT_MS, Primary, host,
                         zone)
 
 
-def muxctl(file, *words, status=0, **how):
+def muxctl(file, *words, status=0, **kwargs):
     done = subprocess.run(
         [mux.CTL, "-f", file, *words], capture_output=True, text=True,
-        timeout=60, check=False, **{"stdin": subprocess.DEVNULL, **how})
+        timeout=60, check=False, **{"stdin": subprocess.DEVNULL, **kwargs})
     assert status in (None, done.returncode), done
     return done
 
@@ -37,12 +37,12 @@ def fixture_compare(stack, tmp_path):
     ddns-muxctl with that configuration. Each Primary is started, and named t1,
     t2 and so on."""
     def make(*targets, keys=(GOLDEN_KEY,), **settings):
-        entered = [t if isinstance(t, dict) else
-                   stack.enter_context(t).as_target(f"t{number}")
-                   for number, t in enumerate(targets, 1)]
+        groups = [t if isinstance(t, dict) else
+                  stack.enter_context(t).as_target(f"t{number}")
+                  for number, t in enumerate(targets, 1)]
         return functools.partial(muxctl, mux.write_secret(
             tmp_path / "compare.conf",
-            mux.config_text(entered, keys, **settings)))
+            mux.config_text(groups, keys, **settings)))
     return make
 
 
@@ -79,8 +79,8 @@ h3.{ZONE}. 300 IN A 192.0.2.1
 
 
 def test_result_is_printed_as_json(compare):
-    odd = rr(b"\3a\"\\" + wire.name(ZONE), TXT, rdata=b"\4\"\\\n\xff")
-    run = compare(Primary(host(1), odd), Primary(host(1)))
+    unusual = rr(b"\3a\"\\" + wire.name(ZONE), TXT, rdata=b"\4\"\\\n\xff")
+    run = compare(Primary(host(1), unusual), Primary(host(1)))
     found = json.loads(run("--json", "compare", ZONE, status=1).stdout)
     assert found == {"zones": [{
         "zone": f"{ZONE}.", "result": "different",
@@ -116,9 +116,9 @@ def test_concurrent_updates_are_not_differences(compare):
 
 def test_second_transfer_waits_for_inflight_updates(compare):
     """The delay is at least the target's timeout."""
-    begun = time.monotonic()
+    started = time.monotonic()
     compare(Primary(host(1)), Primary())("compare", ZONE, status=1)
-    assert time.monotonic() - begun > TIMEOUT_MS / 1000
+    assert time.monotonic() - started > TIMEOUT_MS / 1000
 
 
 # Zone selection
@@ -157,11 +157,11 @@ def wrong_secret(stream):
     stream.send_all()
 
 
-def in_parts(*parts, **how):
+def in_parts(*parts, **kwargs):
     def send(stream):
         for part in parts[:-1]:
             stream.send(part)
-        stream.send(parts[-1], **how)
+        stream.send(parts[-1], **kwargs)
         stream.wait()
     return send
 
@@ -259,7 +259,7 @@ def test_transfers_are_parsed_without_privileges(compare):
     """ddns-muxctl switches to the daemon's user before it connects."""
     seen = []
 
-    def look(stream):
+    def record_uid(stream):
         ends = [stream.conn.getpeername()[1], stream.conn.getsockname()[1]]
         for line in open("/proc/net/tcp", encoding="ascii"):
             fields = line.split()
@@ -267,7 +267,8 @@ def test_transfers_are_parsed_without_privileges(compare):
                     for f in fields[1:3]] == ends:
                 seen.append(int(fields[7]))
         stream.send_all()
-    compare(Primary(), Primary(behave=look), user="nobody")("compare", ZONE)
+    compare(Primary(), Primary(behave=record_uid), user="nobody")("compare",
+                                                                  ZONE)
     assert seen == [65534]
 
 

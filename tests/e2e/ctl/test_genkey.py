@@ -15,8 +15,8 @@ import mux
 from genkey_util import GeneratedKey, genkey, run, run_pdnsutil
 from servers import POWERDNS_SCHEMA, find_program, unconfined
 
-OCTETS = {"hmac-sha256": 32, "hmac-sha384": 48, "hmac-sha512": 64,
-          "hmac-sha224": 28}
+SECRET_SIZES = {"hmac-sha256": 32, "hmac-sha384": 48, "hmac-sha512": 64,
+                "hmac-sha224": 28}
 LONGEST = ".".join(["x" * 63, "y" * 63, "z" * 63, "w" * 61])
 
 
@@ -100,7 +100,7 @@ def test_each_format_is_accepted_by_its_program(tmp_path, words):
     printed = GeneratedKey(tmp_path, *words)
     assert printed.name == words[0].rstrip(".")
     assert printed.algorithm == (*words, "hmac-sha256")[1].lower()
-    assert len(printed.key.secret) == OCTETS[printed.algorithm]
+    assert len(printed.key.secret) == SECRET_SIZES[printed.algorithm]
     assert len(printed.parts) == 7
     assert printed.text.count(printed.base64) == 6
     for check in (check_ddns_mux, check_bind, check_kea, check_powerdns,
@@ -129,8 +129,8 @@ def test_generated_keys_authenticate_an_update(tmp_path, start):
 def test_keys_differ():
     found = [re.search(r'secret "(.*)"', genkey("a"))[1] for _ in range(20)]
     assert len(set(found)) == 20
-    octets = b"".join(map(base64.b64decode, found))
-    assert len(set(octets)) > 200, "640 octets of chance have 235 values"
+    raw = b"".join(map(base64.b64decode, found))
+    assert len(set(raw)) > 200, "640 octets of chance have 235 values"
 
 
 def test_key_name_is_lower_cased():
@@ -162,7 +162,7 @@ def test_option_like_name_is_rejected():
 def test_invalid_algorithm_is_rejected(algorithm):
     text = genkey("a", algorithm, status=3)
     assert text.startswith(f'ddns-muxctl: unsupported algorithm "{algorithm}"')
-    assert all(name in text for name in OCTETS)
+    assert all(name in text for name in SECRET_SIZES)
 
 
 def test_needs_no_environment_and_creates_no_file(tmp_path):

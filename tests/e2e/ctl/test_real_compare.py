@@ -55,22 +55,22 @@ SERVERS = {"pdns": OurPowerDNS, "bind": OurBind, "knot": OurKnot}
 
 def is_signed(server):
     query = dns.message.make_query(FORWARD, "SOA", want_dnssec=True)
-    answer = dns.query.tcp(query, HOST, port=server.port, timeout=5)
-    return len(answer.answer) == 2
+    response = dns.query.tcp(query, HOST, port=server.port, timeout=5)
+    return len(response.answer) == 2
 
 
-def exchange(server, host, rtype):
+def lookup(server, host, rtype):
     """Returns the RDATA of the host's RRset of this type, as text."""
     query = dns.message.make_query(f"{host}.{FORWARD}", rtype)
-    answer = dns.query.tcp(query, HOST, port=server.port, timeout=5)
-    return [str(data) for records in answer.answer for data in records]
+    response = dns.query.tcp(query, HOST, port=server.port, timeout=5)
+    return [str(data) for records in response.answer for data in records]
 
 
 @pytest.fixture(scope="module", name="servers")
 def fixture_servers(tmp_path_factory):
     directory = tmp_path_factory.mktemp("compare")
-    with contextlib.ExitStack() as entered:
-        found = {name: entered.enter_context(server(
+    with contextlib.ExitStack() as exit_stack:
+        found = {name: exit_stack.enter_context(server(
             directory / name, [KEY], zones=[FORWARD]))
             for name, server in SERVERS.items()}
         for server in found.values():
@@ -150,18 +150,19 @@ def test_signed_zones_are_synced(servers, tmp_path):
         servers[name].edit("add c1 60 CNAME old", "add c2 60 TXT old")
     muxctl(file, "sync", FORWARD, "--from", "pdns", "--yes")
     for server, host in itertools.product(servers.values(), ("c1", "c2")):
-        assert exchange(server, host, "CNAME") == [f"new.{FORWARD}"]
+        assert lookup(server, host, "CNAME") == [f"new.{FORWARD}"]
 
 
 def test_concurrent_updates_are_not_differences(servers, start, tmp_path):
     """Updates pass through ddns-mux throughout the comparison. The timeout is
     long because Knot occasionally needs more than a second."""
-    daemon = start(as_targets(servers, 3000), [CLIENT_KEY], client_deadline_ms=3000)
-    is_over = threading.Event()
+    daemon = start(as_targets(servers, 3000), [CLIENT_KEY],
+                   client_deadline_ms=3000)
+    stopping = threading.Event()
     sent = []
 
     def send():
-        while not is_over.is_set():
+        while not stopping.is_set():
             number = len(sent)
             name = f"busy-{number % 3}.example.org"
             assert NSUPDATE.send(daemon.tcp[1], CLIENT_KEY, [
@@ -172,12 +173,12 @@ def test_concurrent_updates_are_not_differences(servers, start, tmp_path):
     thread = threading.Thread(target=send)
     thread.start()
     try:
-        for turn in itertools.count(1):
+        for iteration in itertools.count(1):
             muxctl(daemon.file, "compare")
-            if turn >= 8 and len(sent) > 8:
+            if iteration >= 8 and len(sent) > 8:
                 break
     finally:
-        is_over.set()
+        stopping.set()
         thread.join()
 
 

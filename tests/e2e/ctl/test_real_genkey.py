@@ -35,8 +35,8 @@ class KnotAsPrinted(Knot):
 
 
 class KeaAsPrinted(KeaD2):
-    def __init__(self, directory, printed, *args, **how):
-        super().__init__(directory, printed.key, *args, **how)
+    def __init__(self, directory, printed, *args, **kwargs):
+        super().__init__(directory, printed.key, *args, **kwargs)
         self.entry = json.loads(printed.part("tsig-keys"))
 
     def configure(self):

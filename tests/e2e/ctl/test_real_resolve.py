@@ -71,9 +71,9 @@ class Site:
         wait_until(lambda: any(reason in zone["reason"] for zone in
                                self.status()["zones"]), TIMEOUT_S, reason)
 
-    def sync(self, source, *words, **how):
+    def sync(self, source, *words, **kwargs):
         return muxctl(self.daemon.file, "sync", self.zone, "--from", source,
-                      *words, **how)
+                      *words, **kwargs)
 
     def resolve(self, source):
         """Syncs from source. Checks that all servers then have its data, and
@@ -111,8 +111,9 @@ class Site:
 def fixture_farm(tmp_path_factory):
     directory = tmp_path_factory.mktemp("resolve")
     zones = [f"z{number}.example." for number in range(40)]
-    with contextlib.ExitStack() as entered:
-        yield {name: entered.enter_context(kind(directory / name, [KEY], zones))
+    with contextlib.ExitStack() as exit_stack:
+        yield {name: exit_stack.enter_context(kind(directory / name, [KEY],
+                                                   zones))
                for name, kind in KINDS.items()}, iter(zones)
 
 
