@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: ISC
-"""The manuals: two programs render them alike, they call the programs as
-these say themselves, and they know the same settings as the parser, the
-example file and README.
+"""The manual pages: groff and mandoc render the same text, each synopsis
+matches the usage message, and the settings match the parser, the example file
+and README.
 
-What the parser knows is asked of ddns-mux -n: -v prints each setting with
-its default, and complaints tell types, ranges and words."""
+The parser's settings are obtained from ddns-mux -nv, which prints each one with
+its default. Its error messages reveal types, ranges and keywords."""
 import collections
 import dataclasses
 import functools
@@ -27,12 +27,12 @@ def run(*command):
                           timeout=30, check=False)
 
 
-# How they look
+# Rendering
 
 
 @functools.cache
 def rendered(manual):
-    """Lines without their breaks, as one string, without header and footer."""
+    """Returns the manual as unwrapped text, without header and footer."""
     done = run(find_program("mandoc"), "-Tutf8", "-Owidth=1000",
                str(DOC / manual))
     assert done.returncode == 0, done
@@ -44,14 +44,14 @@ def body(text):
 
 
 def section(manual, title):
-    """Of the rendered text, its lines."""
+    """Returns the non-empty lines of a section of the rendered manual."""
     found = re.search(rf"^{title}\n((?: .*\n|\n)*)", rendered(manual) + "\n",
                       re.MULTILINE)
     return [line for line in found[1].splitlines() if line]
 
 
 def words(text):
-    """What there is to read: hyphens, dashes and quotes look different."""
+    """Counts the words, after normalising hyphens, dashes and quotes."""
     plain = str.maketrans("‐−–—’‘", "----''")
     return collections.Counter(text.translate(plain).split())
 
@@ -66,13 +66,13 @@ def test_groff_and_mandoc_render_the_same_text(manual):
 
 @each_manual
 def test_groff_prints_no_warnings(manual):
-    """At the usual width."""
+    """Uses the default line length."""
     done = run(find_program("groff"), "-mandoc", "-Tutf8", "-ww",
                str(DOC / manual))
     assert (done.returncode, done.stderr) == (0, "")
 
 
-# How programs are called
+# Command lines
 
 
 @pytest.mark.parametrize("binary, manual", [
@@ -95,9 +95,9 @@ def test_synopsis_matches_usage(binary, manual):
 
 @dataclasses.dataclass
 class Setting:
-    type: str = None  # as the parser says it
-    range: tuple = None  # of a number
-    most: str = None  # values of a list
+    type: str = None  # in the parser's wording
+    range: tuple = None  # minimum and maximum of an integer
+    most: str = None  # maximum length of a list
     words: frozenset = frozenset()
     is_required: bool = False
     default: str = None
@@ -113,8 +113,8 @@ LISTS = ["listen_udp", "listen_tcp", "incoming_tsig", "targets"]
 
 
 def by_group(text):
-    """{(group, setting): its value} of a file that is laid out as -nv
-    prints it; of a group the brace."""
+    """Parses text in the layout of -nv into {(group, setting): value}. The
+    value of a group is its opening bracket."""
     found, groups = {}, ["top"]
     for line in text.splitlines():
         setting = re.fullmatch(r"\t*(\w+) = (.*?);?(?: #.*)?", line)
@@ -153,7 +153,7 @@ class Asked:
             self.lines.append(";")
 
     def say(self, pattern):
-        """{(group, setting): match} of what is said at its line."""
+        """Returns {(group, setting): match} for the matching diagnostics."""
         return {self.places[line]: found for line, text in self.complaints
                 if line and (found := re.search(pattern, text))}
 
@@ -163,7 +163,7 @@ GROUPS = {("top", "incoming_tsig"): "{", ("top", "targets"): "{",
 
 
 def least(key, value, listen):
-    """The smallest configuration."""
+    """Returns a minimal valid configuration."""
     return GROUPS | {
         ("top", listen): '"127.0.0.1:5320"',
         ("client", "name"): '"a"', ("client", key): f'"{value}"',
@@ -173,7 +173,7 @@ def least(key, value, listen):
 
 @pytest.fixture(scope="module", name="parser")
 def ask_parser(tmp_path_factory):
-    """{(group, setting): Setting} as the parser has them."""
+    """Returns {(group, setting): Setting} for all settings of the parser."""
     directory = tmp_path_factory.mktemp("asked")
     mux.write_secret(directory / "a.key", SECRET)
     found = defaults(directory)
@@ -211,7 +211,8 @@ def ask_parser(tmp_path_factory):
 
 
 def defaults(directory):
-    """Both keys, since one that is not there is not printed."""
+    """Returns the settings with their defaults. Needs two runs, because -nv
+    prints only one of key and key_file."""
     found = collections.defaultdict(Setting)
     for values in (least("key", SECRET, "listen_udp"),
                    least("key_file", "a.key", "listen_tcp")):
@@ -223,7 +224,7 @@ def defaults(directory):
     return dict(found)
 
 
-# The manual's side
+# Settings as documented
 
 HEADS = {"General settings": ["top"], "Capacity": ["top"],
          "Limits for unauthenticated clients": ["top"],
@@ -269,7 +270,7 @@ class Item:
         one_of = re.findall('"(.*?)"', kind)
         said = TYPES["String" if one_of else kind]
         if default == "the address":
-            default = '"192.0.2.1"'  # as in least()
+            default = '"192.0.2.1"'  # as in minimal_config()
         if kind == "Strings" and default:
             default = "[ ]" if default == "none" else f"[ {default} ]"
         return Setting(
@@ -281,7 +282,7 @@ class Item:
 
 @pytest.fixture(scope="module", name="items")
 def read_items():
-    """Those of ddns-mux.conf(5) in their order."""
+    """Returns the settings of ddns-mux.conf(5) in document order."""
     found, groups = [], []
     for line in section("ddns-mux.conf.5", "DESCRIPTION"):
         if re.match(r" {3}\S", line):
@@ -296,7 +297,7 @@ def read_items():
 
 
 def test_documented_settings_match_the_parser(parser, items):
-    """Names, types, ranges, words, what is required, and defaults."""
+    """Compares names, types, ranges, keywords, required flags and defaults."""
     said = {(group, item.name): item.setting()
             for item in items for group in item.groups}
     assert len(said) == sum(len(item.groups) for item in items), "twice"
@@ -306,7 +307,7 @@ def test_documented_settings_match_the_parser(parser, items):
 
 
 def test_parser_reports_every_setting_type(parser):
-    """That the parser could not answer with less than it knows."""
+    """Checks that the parser fixture has extracted complete information."""
     assert len(parser) > 40
     assert {s.type for s in parser.values()} == {
         *TYPES.values(), "a string or an integer"}
@@ -330,7 +331,7 @@ def test_all_algorithms_are_documented(tmp_path, items):
 
 
 def test_manual_examples_are_valid(tmp_path, items, parser):
-    """Each is taken, and none says what holds anyhow."""
+    """Each example is accepted and differs from the default."""
     for name in ("pdns1.key", "pdns2.key", "kea.key", "kea-ddns-key.key"):
         mux.write_secret(tmp_path / name, SECRET)
     for item in items:
@@ -361,11 +362,11 @@ def assert_taken(directory, text, parser):
     assert set(given) <= unusual
 
 
-# The files beside it
+# The example file and README
 
 
 def test_example_file_lists_all_settings_and_defaults(tmp_path, parser):
-    """It has all settings, and what is commented out is the default."""
+    """Each commented-out setting shows its default."""
     file = mux.ROOT / "conf" / "ddns-mux.conf.example"
     as_it_is = re.sub(r'"ZXhhbXBsZSBv[^"]+"', '"c2VjcmV0IG5vdCBzaG93bg=="',
                       file.read_text(encoding="ascii"))
@@ -381,7 +382,6 @@ def test_example_file_lists_all_settings_and_defaults(tmp_path, parser):
 
 
 def test_readme_names_only_existing_settings(parser):
-    """There are the settings that it names."""
     text = (mux.ROOT / "README").read_text(encoding="ascii")
     listed = text.partition("\nSettings\n---")[2].partition("\n\n\n")[0]
     names = re.findall(r"^ {4}(\w+(?:, \w+)*)  ", listed, re.MULTILINE)

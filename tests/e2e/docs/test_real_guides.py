@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: ISC
-"""The guides in doc/, followed to the letter: each command, each file and
-each line of a log in them, on hosts with the addresses that they use."""
+"""Follows the guides in doc/ verbatim, on hosts with the documented addresses,
+and checks every command, file and log line in them."""
 import contextlib
 import json
 import pathlib
@@ -26,7 +26,7 @@ pytestmark = one_site
 
 @follows(*BASE, "KEA 6")
 def test_base_setup_works(site):
-    """The fixture has done its sections."""
+    """The site fixture has already executed the sections in BASE."""
     for section in BASE:
         for block in guide.section(section):
             site.take(block)
@@ -45,7 +45,8 @@ def test_every_section_is_followed():
 
 @follows(*(f"README {step}" for step in range(6)))
 def test_quick_start_works(empty_site):
-    """A real client's lease is in both servers, and leaves them with it."""
+    """A real client's lease adds its name to both servers, and the release
+    removes it."""
     site = empty_site
     for step in range(5):
         site.follow(f"README {step}")
@@ -63,11 +64,12 @@ def test_quick_start_works(empty_site):
             site.host(n), "laptop.example.org"), LIMIT, "the name is gone")
 
 
-# FreeBSD, and OPNsense in front
+# FreeBSD, with OPNsense as the DHCP server
 
 
 def opnsense(form):
-    """What it writes for D2, of the fields of a subnet."""
+    """Returns the D2 configuration that OPNsense generates from a subnet
+    form."""
     server = {"ip-address": form["DNS server address"],
               "port": int(form["DNS server port"])}
 
@@ -88,8 +90,8 @@ def opnsense(form):
 
 @follows(*(f"FREEBSD {step}" for step in range(1, 8)))
 def test_freebsd_guide_works(empty_site):
-    """Its folders lead to ours. What only FreeBSD has can't be done here:
-    tests/bsd.sh looks at the rc.d script."""
+    """A symbolic link provides the FreeBSD paths. Steps that need FreeBSD are
+    skipped; tests/bsd.sh checks the rc.d script."""
     site = empty_site
     site.kea.run("mount -t tmpfs none /usr/local/etc; "
                  "ln -s /etc/ddns-mux /usr/local/etc; "
@@ -122,7 +124,7 @@ def test_freebsd_guide_works(empty_site):
 
 @follows("KEA 3")
 def test_dhcp_server_configuration_is_valid(site):
-    """It takes the file, and starts with it."""
+    """kea-dhcp4 starts with the documented file."""
     site.follow("KEA 3")
     site.kea.stop("kea-dhcp4-server")
 
@@ -172,7 +174,7 @@ def test_kea_default_timeout_is_as_documented(site):
         begun = time.monotonic()
         assert site.lease() == "ADD_FAILED"
         return time.monotonic() - begun < 1
-    # On a busy machine the first one may not be.
+    # Retry, because an attempt can be slow on a loaded host.
     assert any(is_quick() for _ in range(5)) == is_old
 
 
@@ -186,7 +188,8 @@ def one_more_target(old, part):
 
 
 def add_and_remove(site, host):
-    """Kea may have its answer first: nobody waits for a slow target."""
+    """Adds and removes a lease, and polls the host for each change, since Kea
+    may get its response before a slow target has applied the update."""
     one = dict(name=f"{host.name}.example.org.", address="192.0.2.90")
 
     def wait_for(*wanted):
@@ -206,7 +209,7 @@ def compare(site):
 
 
 def with_grants(old, part):
-    """What one key may, another may, too."""
+    """Edits named.conf so that the new key has the old key's permissions."""
     if part.startswith("include"):
         return part + re.sub(r"(grant|key) ddns-mux-bind([^;]*);",
                              r"\g<0> \1 bind-2027\2;", old)
@@ -260,11 +263,11 @@ def test_knot_guide_works(site):
     knot.stop("knot")
 
 
-# From TOML
+# Migration from a TOML configuration
 
 
 def with_secrets(site, text):
-    """In place of each SECRET==, in the order of the example."""
+    """Replaces each SECRET== with a secret, in the order of the example."""
     for name in ("kea-ddns-key", "ddns-mux-pdns1", "ddns-mux-pdns2"):
         text = text.replace("SECRET==", site.secret(f"{name}.key"), 1)
     assert "SECRET==" not in text
@@ -272,7 +275,7 @@ def with_secrets(site, text):
 
 
 def in_ddns_mux(toml):
-    """What MIGRATION 2 and 3 make of the example."""
+    """Yields the settings that MIGRATION 2 and 3 derive from the example."""
     found = tomllib.loads(toml)
     server = found["server"]
     yield f'listen_udp = [ "{server["listen"]}" ];'
@@ -311,7 +314,7 @@ def test_migration_guide_works(site):
 
 
 class Leases:
-    """One after the other all the time; none of them may fail."""
+    """Sends leases continuously, and checks on exit that all have succeeded."""
 
     PACE = 0.02
 
@@ -371,7 +374,7 @@ def fixture_own_site():
 
 
 def with_part(old, part):
-    """The setting that the part is, in place of the former one."""
+    """Replaces the setting that `part` defines, or else appends `part`."""
     if part.startswith("incoming_tsig"):
         return re.sub(r"(?s)incoming_tsig.*?(?=targets)", lambda _: part, old)
     if part.startswith("tsig"):
@@ -385,14 +388,14 @@ def with_part(old, part):
 
 
 def are_counted(site):
-    """Workers tell of their counters once a second."""
+    """Returns whether the statistics list both keys. Workers report their
+    counters once per second."""
     found = site.kea.run("ddns-muxctl stats")
     return "key kea-ddns-key." in found and "key kea-2027." in found
 
 
 @follows("KEYS 1", "KEYS 2", "KEYS 5")
 def test_key_rotation_loses_no_update(own_site):
-    """While leases come, of which none fails."""
     site = own_site
     with Leases(site) as stream:
         site.wait_log("... update ... key=kea-ddns-key. ...")
@@ -403,7 +406,7 @@ def test_key_rotation_loses_no_update(own_site):
                 site.wait_log("DCTL_CONFIG_COMPLETE")
                 wait_until(lambda: are_counted(site), LIMIT, "both keys")
         for block in guide.section("KEYS 2"):
-            # With SQLite an update at the same moment would be refused.
+            # SQLite's lock would make a concurrent update fail.
             is_writing = "pdnsutil" in block.text
             with stream.paused() if is_writing else contextlib.nullcontext():
                 site.do(block, with_part)
@@ -416,7 +419,7 @@ def test_key_rotation_loses_no_update(own_site):
 
 @follows("MAINTENANCE 1")
 def test_rolling_maintenance_loses_no_update(site):
-    """While leases come, of which none fails; both servers have them all."""
+    """No lease fails, and both servers are in sync afterwards."""
     with Leases(site):
         site.follow("MAINTENANCE 1")
     compare(site)
@@ -480,13 +483,13 @@ def ask_prometheus(site, path, **words):
 
 
 def query(site, expression):
-    """The labels of each series that it has."""
+    """Returns the labels of each series that the expression yields."""
     found = ask_prometheus(site, "query", query=expression)["result"]
     return [series["metric"] for series in found]
 
 
 def panels():
-    """Each expression of the dashboard as Grafana would ask it."""
+    """Yields the dashboard's expressions with Grafana's variables expanded."""
     dashboard = json.loads(pathlib.Path(ROOT, "conf/grafana.json").read_text())
     for panel in dashboard["panels"]:
         for target in panel["targets"]:
@@ -495,8 +498,8 @@ def panels():
 
 
 def assert_rules(site):
-    """All are loaded and told of, and none has anything to say, at the latest
-    when updates have been quick for a while."""
+    """Checks that all alerts are loaded and documented, and that none matches
+    once updates have been fast for a while."""
     groups = ask_prometheus(site, "rules")["groups"]
     rules = {r["name"]: r["query"] for g in groups for r in g["rules"]}
     assert set(rules) == set(re.findall(r"- alert: (\w+)", RULES))
@@ -508,7 +511,7 @@ def assert_rules(site):
 
 
 def assert_panels(site):
-    """Each has series; a condition hides those where nothing happens."""
+    """Checks that each panel has data, ignoring any "> 0" filter."""
     for expression in panels():
         wait_until(lambda e=expression: query(site, e.removesuffix(" > 0")),
                    LIMIT, expression)
@@ -516,7 +519,7 @@ def assert_panels(site):
 
 @follows("MONITORING 1", "MONITORING 2", "MONITORING 3", "MONITORING 5")
 def test_metrics_reach_prometheus(site):
-    """From the daemon's file to Prometheus, by way of the node exporter."""
+    """Prometheus scrapes stats_file through the node exporter."""
     site.kea.run(f"mkdir -p {SHARED}")
     site.kea.write(f"{SHARED}/ddns-mux.rules.yml", RULES)
     site.kea.start("prometheus-node-exporter")

@@ -14,21 +14,21 @@ pytestmark = one_site
 
 
 def find(section, word):
-    """The block of that section that has the word."""
+    """Returns the section's only block that contains the word."""
     found, = (b for b in guide.section(f"TROUBLESHOOTING {section}")
               if word in b.text)
     return found
 
 
 def another(name):
-    """Another secret in place of this one."""
+    """Returns an edit that gives the named key a random secret."""
     secret = base64.b64encode(secrets.token_bytes(32)).decode()
     return lambda old: old.replace(f'key_file = "{name}.key"',
                                    f'key = "{secret}"')
 
 
 def key_setting(text):
-    """One more setting of the client's key."""
+    """Returns an edit that adds a setting to the client's key."""
     return lambda old: old.replace('"kea-ddns-key.key";',
                                    f'"kea-ddns-key.key"; {text};')
 
@@ -66,7 +66,7 @@ def test_log_shows_a_corrupt_response(site):
 
 
 def target_setting(old, text):
-    """One more setting of each target."""
+    """Adds a setting to each target."""
     return re.sub(r'name = "pdns-\d";', rf"\g<0> {text};", old)
 
 
@@ -146,7 +146,7 @@ def test_log_shows_a_down_target(site):
 @follows("TROUBLESHOOTING 7")
 def test_log_shows_an_unknown_key(site):
     site.change(MUX_CONF, another("ddns-mux-pdns2"))
-    site.change(MUX_CONF, lambda old: target_setting(  # probe waits so long
+    site.change(MUX_CONF, lambda old: target_setting(  # shortens the probe
         old, "timeout_ms = 1000"))
     site.marks = {}  # the first error is logged at start-up
     assert site.lease() == "ADD_SUCCEEDED"
@@ -205,7 +205,7 @@ LONG = ".".join(["x" * 60] * 3) + "." + "y" * 57 + ".example.org."
 
 
 def long_messages(old):
-    """The longest of MACs, and the longest of reverse names."""
+    """Configures D2 for the longest MAC and for IPv6 reverse names."""
     return old.replace("SHA256", "SHA512").replace(
         "2.0.192.in-addr.arpa.", "8.b.d.0.1.0.0.2.ip6.arpa.")
 
