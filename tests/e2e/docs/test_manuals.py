@@ -127,34 +127,34 @@ def by_group(text):
     return found
 
 
-class Asked:
+class ParserRun:
     """One run of ddns-mux -nv on values {(group, setting): text}."""
 
     def __init__(self, directory, values):
-        self.places, self.lines = {}, []
+        self.by_line, self.lines = {}, []
         self.add("top", values)
         path = mux.write_secret(directory / "asked.conf",
                                 "\n".join(self.lines) + "\n")
         done = run(mux.BINARY, "-nv", "-f", str(path))
         self.printed = by_group(done.stdout)
-        self.complaints = re.findall(r"^.*?(?::(\d+))?: (.*)$", done.stderr,
-                                     re.MULTILINE)
-        self.is_good = done.returncode == 0 and not done.stderr
+        self.diagnostics = re.findall(r"^.*?(?::(\d+))?: (.*)$", done.stderr,
+                                      re.MULTILINE)
+        self.is_valid = done.returncode == 0 and not done.stderr
 
     def add(self, group, values):
         for (inside, name), text in values.items():
             if inside != group:
                 continue
             self.lines.append(f"{name} = {text}")
-            self.places[str(len(self.lines))] = (group, name)
+            self.by_line[str(len(self.lines))] = (group, name)
             if text == "{":
                 self.add(INSIDE[name], values)
                 self.lines.append("}")
             self.lines.append(";")
 
-    def say(self, pattern):
+    def matching(self, pattern):
         """Returns {(group, setting): match} for the matching diagnostics."""
-        return {self.places[line]: found for line, text in self.complaints
+        return {self.by_line[line]: found for line, text in self.diagnostics
                 if line and (found := re.search(pattern, text))}
 
 
@@ -162,7 +162,7 @@ GROUPS = {("top", "incoming_tsig"): "{", ("top", "targets"): "{",
           ("target", "tsig"): "{"}
 
 
-def least(key, value, listen):
+def minimal_config(key, value, listen):
     """Returns a minimal valid configuration."""
     return GROUPS | {
         ("top", listen): '"127.0.0.1:5320"',
@@ -172,38 +172,38 @@ def least(key, value, listen):
 
 
 @pytest.fixture(scope="module", name="parser")
-def ask_parser(tmp_path_factory):
+def fixture_parser(tmp_path_factory):
     """Returns {(group, setting): Setting} for all settings of the parser."""
     directory = tmp_path_factory.mktemp("asked")
     mux.write_secret(directory / "a.key", SECRET)
     found = defaults(directory)
     same = functools.partial(dict.fromkeys, found)
 
-    def exchange(values, pattern):
-        for at, match in Asked(directory, values).say(pattern).items():
+    def diagnose(values, pattern):
+        for at, match in ParserRun(directory, values).matching(pattern).items():
             yield at, found[at], match
     wrong_type = '"(.*)" must be (.*)'
     for values in (same("{ }") | GROUPS,
                    same("{ }") | {("top", "incoming_tsig"): "true",
                                   ("top", "targets"): "true"},
                    same("{ }") | GROUPS | {("target", "tsig"): "true"}):
-        for at, setting, match in exchange(values, wrong_type):
+        for at, setting, match in diagnose(values, wrong_type):
             found[at] = setting.of(type=match[2])
-    for at, setting, match in exchange(same("4294967295L") | GROUPS,
+    for at, setting, match in diagnose(same("4294967295L") | GROUPS,
                                        r"must be (\d+) to (\d+), not"):
         found[at] = setting.of(range=match.groups())
-    for at, setting, match in exchange(same('"?"') | GROUPS,
+    for at, setting, match in diagnose(same('"?"') | GROUPS,
                                        r'must be (".*), not "\?"'):
         found[at] = setting.of(words=frozenset(
             re.findall('"(.*?)"', match[1])))
     many = {("top", name): "(" + ", ".join(["{ }"] * 100) + ")"
             for name in LISTS}
-    for at, setting, match in exchange(same("1") | many, r"more than (\d+)$"):
+    for at, setting, match in diagnose(same("1") | many, r"more than (\d+)$"):
         found[at] = setting.of(most=match[1])
     missing = re.compile(r'"(\w+)" is missing in (.*)')
     for values in ({}, {("top", "incoming_tsig"): "{",
                         ("top", "targets"): "{"}, GROUPS):
-        for _, text in Asked(directory, values).complaints:
+        for _, text in ParserRun(directory, values).diagnostics:
             if match := missing.fullmatch(text):
                 at = TITLES[match[2]], match[1]
                 found[at] = found[at].of(is_required=True)
@@ -214,11 +214,11 @@ def defaults(directory):
     """Returns the settings with their defaults. Needs two runs, because -nv
     prints only one of key and key_file."""
     found = collections.defaultdict(Setting)
-    for values in (least("key", SECRET, "listen_udp"),
-                   least("key_file", "a.key", "listen_tcp")):
-        asked = Asked(directory, values)
-        assert asked.is_good, asked.complaints
-        for at, value in asked.printed.items():
+    for values in (minimal_config("key", SECRET, "listen_udp"),
+                   minimal_config("key_file", "a.key", "listen_tcp")):
+        result = ParserRun(directory, values)
+        assert result.is_valid, result.diagnostics
+        for at, value in result.printed.items():
             given = at in values
             found[at] = found[at] if given else Setting(default=value)
     return dict(found)
@@ -268,13 +268,13 @@ class Item:
         if kind in UNITS.values() or unit_of(self.name):
             assert kind == unit_of(self.name), self.name
         one_of = re.findall('"(.*?)"', kind)
-        said = TYPES["String" if one_of else kind]
+        documented = TYPES["String" if one_of else kind]
         if default == "the address":
             default = '"192.0.2.1"'  # as in minimal_config()
         if kind == "Strings" and default:
             default = "[ ]" if default == "none" else f"[ {default} ]"
         return Setting(
-            type=said + " or an integer" * bool(match["number"]),
+            type=documented + " or an integer" * bool(match["number"]),
             range=(match["min"], match["max"]) if match["min"] else None,
             most=match["most"], words=frozenset(one_of), default=default,
             is_required=bool(match["required"]))
@@ -298,12 +298,12 @@ def read_items():
 
 def test_documented_settings_match_the_parser(parser, items):
     """Compares names, types, ranges, keywords, required flags and defaults."""
-    said = {(group, item.name): item.setting()
-            for item in items for group in item.groups}
-    assert len(said) == sum(len(item.groups) for item in items), "twice"
-    assert sorted(said) == sorted(parser)
+    documented = {(group, item.name): item.setting()
+                  for item in items for group in item.groups}
+    assert len(documented) == sum(len(item.groups) for item in items), "twice"
+    assert sorted(documented) == sorted(parser)
     for at, setting in parser.items():
-        assert said[at] == setting, at
+        assert documented[at] == setting, at
 
 
 def test_parser_reports_every_setting_type(parser):
@@ -322,9 +322,9 @@ def test_parser_reports_every_setting_type(parser):
 
 
 def test_all_algorithms_are_documented(tmp_path, items):
-    values = least("key", SECRET, "listen_udp")
+    values = minimal_config("key", SECRET, "listen_udp")
     values["client", "algorithm"] = '"?"'
-    [[_, text]] = Asked(tmp_path, values).complaints
+    [[_, text]] = ParserRun(tmp_path, values).diagnostics
     [item] = [item for item in items if item.name == "algorithm"]
     known = text.partition("there are ")[2].split(", ")
     assert set(known) == set(re.findall(r"hmac-[\w-]+\w", item.text[0]))
@@ -338,21 +338,21 @@ def test_manual_examples_are_valid(tmp_path, items, parser):
         assert item.example[0].startswith(f"{item.name} = "), item.name
     top = "\n".join(line for item in items if item.groups == ["top"]
                     for line in item.example)
-    assert_taken(tmp_path, top, parser)
+    assert_accepted(tmp_path, top, parser)
     for left_out in (("key", "unsigned"), ("key_file", "tsig")):
         groups = {group: "\n".join(
             line for item in items if group in item.groups
             and item.name not in left_out for line in item.example)
             for group in ("client", "target")}
-        assert_taken(
+        assert_accepted(
             tmp_path, 'listen_udp = "127.0.0.1:5320";\n'
             f"incoming_tsig = {{ {groups['client']} }};\n"
             f"targets = {{ {groups['target']} }};\n", parser)
-    assert_taken(tmp_path, "\n".join(
+    assert_accepted(tmp_path, "\n".join(
         section("ddns-mux.conf.5", "EXAMPLES")[1:]), parser)
 
 
-def assert_taken(directory, text, parser):
+def assert_accepted(directory, text, parser):
     path = mux.write_secret(directory / "example.conf", text)
     done = run(mux.BINARY, "-nv", "-f", str(path))
     assert done.returncode == 0, done.stderr + text
@@ -368,13 +368,13 @@ def assert_taken(directory, text, parser):
 def test_example_file_lists_all_settings_and_defaults(tmp_path, parser):
     """Each commented-out setting shows its default."""
     file = mux.ROOT / "conf" / "ddns-mux.conf.example"
-    as_it_is = re.sub(r'"ZXhhbXBsZSBv[^"]+"', '"c2VjcmV0IG5vdCBzaG93bg=="',
+    original = re.sub(r'"ZXhhbXBsZSBv[^"]+"', '"c2VjcmV0IG5vdCBzaG93bg=="',
                       file.read_text(encoding="ascii"))
-    whole = re.sub(r"^(\t*)#(\w+ = .*;)$", r"\1\2", as_it_is,
+    whole = re.sub(r"^(\t*)#(\w+ = .*;)$", r"\1\2", original,
                    flags=re.MULTILINE)
     assert set(parser) - set(by_group(whole)) == {("tsig", "key_file")}
     both = []
-    for text in (as_it_is, re.sub(r"\n\t*key_file = .*", "", whole)):
+    for text in (original, re.sub(r"\n\t*key_file = .*", "", whole)):
         path = mux.write_secret(tmp_path / "example.conf", text)
         both.append(run(mux.BINARY, "-nv", "-f", str(path)))
         assert (both[-1].returncode, both[-1].stderr) == (0, "")

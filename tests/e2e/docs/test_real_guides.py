@@ -51,12 +51,12 @@ def test_quick_start_works(empty_site):
     for step in range(5):
         site.follow(f"README {step}")
     block, *_ = map(site.take, guide.section("README 5"))
-    dhclient, *looks = block.commands
+    dhclient, *checks = block.commands
     site.command(dhclient, block.section)
     try:
         site.wait_log("DHCP_DDNS_ADD_SUCCEEDED")
-        for look in looks:
-            site.command(look, block.section)
+        for check in checks:
+            site.command(check, block.section)
     finally:
         site.host("laptop").run("dhclient -r eth0")
     for name in ("pdns-1", "pdns-2"):
@@ -151,9 +151,9 @@ def test_kea_works_with_several_daemons(site):
     second.restart("ddns-mux")
     site.change(D2_CONF, lambda old: both_servers(old, part.text))
     site.kea.stop("ddns-mux")
-    begun = time.monotonic()
+    started = time.monotonic()
     assert site.lease() == "ADD_SUCCEEDED"
-    assert time.monotonic() - begun > 2.8
+    assert time.monotonic() - started > 2.8
     errors = [line for line in site.kea.log(D2).lines if "IO_ERROR" in line]
     assert len(errors) == 6 and "127.0.0.1" in errors[0]
     second.stop("ddns-mux")
@@ -171,9 +171,9 @@ def test_kea_default_timeout_is_as_documented(site):
     site.kea.stop("ddns-mux")
 
     def is_quick():
-        begun = time.monotonic()
+        started = time.monotonic()
         assert site.lease() == "ADD_FAILED"
-        return time.monotonic() - begun < 1
+        return time.monotonic() - started < 1
     # Retry, because an attempt can be slow on a loaded host.
     assert any(is_quick() for _ in range(5)) == is_old
 
@@ -274,7 +274,7 @@ def with_secrets(site, text):
     return text
 
 
-def in_ddns_mux(toml):
+def migrated_settings(toml):
     """Yields the settings that MIGRATION 2 and 3 derive from the example."""
     found = tomllib.loads(toml)
     server = found["server"]
@@ -297,7 +297,7 @@ def test_migration_guide_works(site):
     toml, ours = map(site.take, guide.section("MIGRATION 1"))
     site.kea.write(MUX_CONF, with_secrets(site, ours.text))
     printed = site.kea.run("ddns-mux -nv")
-    for line in in_ddns_mux(toml.text):
+    for line in migrated_settings(toml.text):
         assert line in printed
     site.kea.write(MUX_CONF, with_secrets(
         site, ours.text.replace("5320", "5454")))
@@ -316,18 +316,18 @@ def test_migration_guide_works(site):
 class Leases:
     """Sends leases continuously, and checks on exit that all have succeeded."""
 
-    PACE = 0.02
+    INTERVAL_S = 0.02
 
     def __init__(self, site):
         self.site, self.sent = site, 0
         self.log = site.kea.log(D2)
         self.start = len(self.log.lines)
-        self.is_over, self.turn = threading.Event(), threading.Lock()
+        self.stopping, self.lock = threading.Event(), threading.Lock()
         self.thread = threading.Thread(target=self.send)
 
     def send(self):
-        while not self.is_over.wait(self.PACE):
-            with self.turn:
+        while not self.stopping.wait(self.INTERVAL_S):
+            with self.lock:
                 name = f"key-{self.start}-{self.sent}.example.org."
                 self.site.send("add", name, name,
                                f"192.0.2.{self.sent % 100}")
@@ -344,7 +344,7 @@ class Leases:
 
     @contextlib.contextmanager
     def paused(self):
-        with self.turn:
+        with self.lock:
             self.settle()
             yield
 
@@ -353,7 +353,7 @@ class Leases:
         return self
 
     def __exit__(self, *failure):
-        self.is_over.set()
+        self.stopping.set()
         self.thread.join()
         if failure[0] is None:
             self.settle()
@@ -363,8 +363,8 @@ class Leases:
 
 @pytest.fixture(name="empty_site")
 def fixture_empty_site():
-    with contextlib.ExitStack() as entered:
-        yield Site(entered)
+    with contextlib.ExitStack() as exit_stack:
+        yield Site(exit_stack)
 
 
 @pytest.fixture(name="own_site")
@@ -472,19 +472,19 @@ RULES = pathlib.Path(ROOT, "conf", "ddns-mux.rules.yml").read_text()
 SHARED = "/usr/local/share/doc/ddns-mux"
 
 
-def ask_prometheus(site, path, **words):
+def prometheus_api(site, path, **words):
     done = site.kea.run(" ".join(
         ["curl -s -G", f"http://127.0.0.1:9090/api/v1/{path}"]
         + [f"--data-urlencode {shlex.quote(f'{name}={value}')}"
            for name, value in words.items()]))
-    answer = json.loads(done)
-    assert answer["status"] == "success", (words, answer)
-    return answer["data"]
+    response = json.loads(done)
+    assert response["status"] == "success", (words, response)
+    return response["data"]
 
 
 def query(site, expression):
     """Returns the labels of each series that the expression yields."""
-    found = ask_prometheus(site, "query", query=expression)["result"]
+    found = prometheus_api(site, "query", query=expression)["result"]
     return [series["metric"] for series in found]
 
 
@@ -500,11 +500,11 @@ def panels():
 def assert_rules(site):
     """Checks that all alerts are loaded and documented, and that none matches
     once updates have been fast for a while."""
-    groups = ask_prometheus(site, "rules")["groups"]
+    groups = prometheus_api(site, "rules")["groups"]
     rules = {r["name"]: r["query"] for g in groups for r in g["rules"]}
     assert set(rules) == set(re.findall(r"- alert: (\w+)", RULES))
-    told = guide.path("MONITORING").read_text()
-    assert set(rules) == set(re.findall(r"^  (DdnsMux\w+)", told, re.M))
+    documented = guide.path("MONITORING").read_text()
+    assert set(rules) == set(re.findall(r"^  (DdnsMux\w+)", documented, re.M))
     for name, expression in rules.items():
         wait_until(lambda e=expression: not query(site, e) or not site.lease(),
                    LIMIT, f"{name} is silent")

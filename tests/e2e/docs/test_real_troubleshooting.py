@@ -20,7 +20,7 @@ def find(section, word):
     return found
 
 
-def another(name):
+def wrong_secret(name):
     """Returns an edit that gives the named key a random secret."""
     secret = base64.b64encode(secrets.token_bytes(32)).decode()
     return lambda old: old.replace(f'key_file = "{name}.key"',
@@ -48,7 +48,7 @@ def other_name(old):
 
 
 CORRUPT = [
-    (MUX_CONF, another("kea-ddns-key"), "BADSIG"),
+    (MUX_CONF, wrong_secret("kea-ddns-key"), "BADSIG"),
     (D2_CONF, other_name, "BADKEY"),
     (D2_CONF, lambda old: old.replace("SHA256", "SHA512"), "BADKEY"),
     (MUX_CONF, key_setting('sources = "192.0.2.0/24"'), "source"),
@@ -145,7 +145,7 @@ def test_log_shows_a_down_target(site):
 
 @follows("TROUBLESHOOTING 7")
 def test_log_shows_an_unknown_key(site):
-    site.change(MUX_CONF, another("ddns-mux-pdns2"))
+    site.change(MUX_CONF, wrong_secret("ddns-mux-pdns2"))
     site.change(MUX_CONF, lambda old: target_setting(  # shortens the probe
         old, "timeout_ms = 1000"))
     site.marks = {}  # the first error is logged at start-up
@@ -196,9 +196,9 @@ def test_log_shows_a_startup_failure(site):
     assert done.returncode == 1
     for command in others:
         site.command(command, "TROUBLESHOOTING 11")
-    said = site.kea.shell("ddns-mux -d")
-    assert said.returncode == 1
-    assert re.search(guide.pattern(log.text.strip()), said.stdout)
+    result = site.kea.shell("ddns-mux -d")
+    assert result.returncode == 1
+    assert re.search(guide.pattern(log.text.strip()), result.stdout)
 
 
 LONG = ".".join(["x" * 60] * 3) + "." + "y" * 57 + ".example.org."
