@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: ISC
-"""What a client sees by TCP: section 8 of the conformance matrix."""
+"""Client connections over TCP (RFC 7766)."""
 import contextlib
 import random
 import struct
@@ -19,13 +19,14 @@ from wire import (BADKEY, BADSIG, BADTIME, FORMERR, NOTAUTH, SERVFAIL,
                   address, golden, message, rr, sign)
 
 PER_SOURCE, TOTAL, IN_FLIGHT = 10, 100, 16
-MESSAGE_S = 5  # tcp_message_s
+MESSAGE_S = 5  # time limit for receiving one message
 SLOW_ZONE = "slow.test"
 
 
 @pytest.fixture(scope="module", name="world")
 def fixture_world():
-    """Two targets for two zones; the key of the second has a long name."""
+    """A daemon and two targets with different zones. The second target's key
+    has a long name."""
     long_key = wire.Key("a-longer-name-of-a-key.example.", b"k" * 32)
     with contextlib.ExitStack() as stack:
         one, slow = (stack.enter_context(t) for t in (
@@ -40,7 +41,7 @@ def fixture_world():
 
 @pytest.fixture(autouse=True)
 def fixture_willing_targets(world):
-    """Whatever the test before has made of them."""
+    """Resets the targets' behaviour before each test."""
     world.one.reset()
     world.slow.reset()
 
@@ -60,8 +61,8 @@ def slow_update():
 
 
 def assert_serving(world):
-    """UDP and a new TCP connection are answered, and not only when the time
-    of those who hold others up is over."""
+    """Checks that UDP and a new TCP connection are served before any stalled
+    connection can have timed out."""
     for client in (world.mux.udp_client(),
                    world.mux.tcp_client(source="127.0.0.99")):
         with client:
@@ -72,7 +73,7 @@ def assert_serving(world):
 
 @pytest.mark.parametrize("count", [3, 40, 1000])
 def test_pipelined_requests_get_their_own_responses(client, count):
-    """Each answer verifies with the MAC of its own request only."""
+    """Each response verifies only with the MAC of its own request."""
     idents = random.sample(range(0x10000), count)
     requests = {i: update(f"h{i}-{count}", ident=i) for i in idents}
     answers = client.pipeline(list(requests.values()))
@@ -116,7 +117,7 @@ def test_duplicate_ids_in_flight_both_get_responses(world, client):
 
 @pytest.mark.parametrize("step", [7, 50])
 def test_fragmented_request_is_reassembled(client, step):
-    """In fewer pieces than would be too many: see test_floods.py."""
+    """The number of fragments is below the limit tested in test_floods.py."""
     request = update()
     framed = struct.pack(">H", len(request)) + request
     for at in range(0, len(framed), step):
@@ -184,7 +185,7 @@ def test_client_disconnect_affects_no_other_client(world, client, end):
 
 
 def test_client_that_never_reads_is_disconnected(world):
-    """Answers pile up to a bound; then the connection ends."""
+    """The connection is closed when too many responses are unsent."""
     big = message(zone=cases.LONG_ZONE)  # unsigned: REFUSED, zone echoed
     framed = (struct.pack(">H", len(big)) + big) * 200
     with world.mux.tcp_client(receive_buffer=2048,
@@ -196,7 +197,7 @@ def test_client_that_never_reads_is_disconnected(world):
 
 
 def write_for_ever(sock, octets, on_stall, limit=TIMEOUT_S):
-    """As fast as the peer takes it, until it closes."""
+    """Writes repeatedly until the peer closes; calls on_stall when blocked."""
     deadline, out = time.monotonic() + limit, b""
     while time.monotonic() < deadline:
         out = out or octets
@@ -207,14 +208,14 @@ def write_for_ever(sock, octets, on_stall, limit=TIMEOUT_S):
 
 
 def opened(world, stack, count, source):
-    """One after the other, when they are asked for."""
+    """Yields count connections, opening each on demand."""
     for _ in range(count):
         yield stack.enter_context(world.mux.tcp_client(source=source))
 
 
 def alive(clients):
-    """Which of the connections still answer? Each is asked before the next one
-    is opened, and nobody waits: none may be idle for long."""
+    """Returns the connections that still respond. Sends on each before the next
+    is opened, and reads only afterwards, so that none is idle for long."""
     asked, living = [], []
     for client in clients:
         with contextlib.suppress(Closed):
@@ -274,8 +275,7 @@ def test_total_connections_are_limited(world):
 
 
 def test_inflight_updates_per_connection_are_limited(start, targets):
-    """No more than so many of one connection are with the targets: a later
-    update by UDP passes."""
+    """A connection at its limit does not delay an update over UDP."""
     one, = targets("one")
     gate = Gate()
     daemon = start([one], client_deadline_ms=5000)
@@ -296,7 +296,8 @@ def test_inflight_updates_per_connection_are_limited(start, targets):
 
 
 def test_largest_message_is_forwarded(world, client):
-    """65535 octets with a target key of a name as long as the client's."""
+    """65535 bytes fit if the target's key name is no longer than the
+    client's."""
     request = of_size(65535, wire.ZONE, cases.ZONE_KEY)
     check(client.exchange(request), request, SIGNED(), cases.ZONE_KEY)
     copy, = world.one.wait()
@@ -356,13 +357,13 @@ def test_keepalive_is_ignored(client):
 
 
 def test_long_zone_name_is_echoed(client):
-    """H10's limit is one of UDP."""
+    """The size limit for responses applies only to UDP."""
     request = message(zone=cases.LONG_ZONE)
     check(client.exchange(request), request, BARE(wire.REFUSED))
 
 
 def test_slow_update_does_not_block_its_connection(world, client):
-    """One held update does not hold the next of the same zone."""
+    """A pending update does not delay the next one for the same zone."""
     gate = Gate()
     world.one.reset(by_owner({"held": gate}))
     held, quick = update("held"), update("quick")
@@ -374,8 +375,8 @@ def test_slow_update_does_not_block_its_connection(world, client):
 
 
 def test_unauthenticated_clients_cannot_hold_slots(start, targets, stack):
-    """Who is in no key's sources is let go at once; who may be a client, and
-    has brought nothing signed, gives way to who comes next."""
+    """A source that no key allows is disconnected at once. A connection that
+    has sent no signed request is evicted in favour of a new one."""
     key = wire.GOLDEN_KEY.config(sources=["127.0.0.0/28", "::1"])
     daemon = start(targets("one"), [key], max_tcp_clients=4,
                    listen_tcp=["127.0.0.1:0", "[::1]:0"])
@@ -385,7 +386,7 @@ def test_unauthenticated_clients_cannot_hold_slots(start, targets, stack):
     known = stack.enter_context(daemon.tcp_client())
     request = sign(golden())
     check(known.exchange(request), request, SIGNED())
-    known.raw(b"\0")  # it is not idle, and neither are those:
+    known.raw(b"\0")  # an incomplete request: the connection is not idle
     for last in range(2, 9):
         other = daemon.tcp_client(source=f"127.0.0.{last}")
         stack.enter_context(other).raw(b"\0")

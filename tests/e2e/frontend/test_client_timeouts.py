@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: ISC
-"""How long a TCP client may take: row S7 of the conformance matrix."""
+"""Timeouts of client TCP connections."""
 import contextlib
 import select
 import struct
@@ -8,11 +8,11 @@ import time
 from client import TIMEOUT_S, remaining
 from wire import golden, sign
 
-# The slow rows run side by side: each is a connection and its own clock.
+# The cases are slow, so they run concurrently, one connection each.
 
 
 class Timed:
-    """A connection, what it sends each second, and when it was closed."""
+    """A connection that sends `drip` each second and records its lifetime."""
 
     def __init__(self, connect, first=b"", drip=b""):
         self.begun, self.life = time.monotonic(), None
@@ -36,8 +36,8 @@ class Timed:
 
 
 def test_slow_and_idle_connections_time_out(start, targets):
-    """First message 5 s, a whole message 5 s, idle 10 s: octets that drip
-    in do not prolong any of them."""
+    """The limits are 5 s for the first message, 5 s to complete a message, and
+    10 s when idle. Trickled bytes extend none of them."""
     daemon, request = start(targets("one")), sign(golden())
     framed = struct.pack(">H", len(request)) + request
     with contextlib.ExitStack() as stack:

@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: ISC
-"""What a client sees by UDP: TSIG and EDNS, sections 6 and 7 of the
-conformance matrix, and the algorithms of section 13."""
+"""TSIG (RFC 8945) and EDNS (RFC 6891) in client requests over UDP."""
 import os
 import pathlib
 import struct
@@ -31,18 +30,19 @@ def signed(key=GOLDEN_KEY, updates=None, **odd):
                         key, **odd)
 
 
-# It may take a while until a message is looked at; the unit tests know the
-# fudge to the second.
+# Seconds allowed for processing delay. The unit tests check the exact limits of
+# the fudge.
 MARGIN = 30
 
 
 def shifted(seconds, **odd):
-    """Signed so many seconds from now."""
+    """Returns a factory of requests with Time Signed offset from now."""
     return lambda: sign(golden(), time=int(time.time()) + seconds, **odd)
 
 
 def flipped(offset, **odd):
-    """A bit of the signed message, from its end where negative."""
+    """Returns a factory of requests with a bit flipped after signing. A
+    negative offset counts from the end."""
     return lambda: wire.flip(sign(golden(), **odd), offset)
 
 
@@ -59,11 +59,11 @@ def two_tsigs():
 
 
 def tsig_in(section):
-    """The TSIG as last record of another section."""
+    """Returns a request with the TSIG as last record of the given section."""
     whole = sign(golden())
     if section == "update":
         numbers = [1, 0, 2, 0]
-    else:  # all that follows the zone
+    else:  # both records become prerequisites
         numbers = [1, 2, 0, 0]
     return wire.patch(whole, 4, struct.pack(">4H", *numbers))
 
@@ -83,7 +83,7 @@ def compressed_owner():
 
 
 def compressed_algorithm():
-    """The algorithm's name stands in an earlier record, to point at."""
+    """Returns a request whose algorithm name points into an earlier record."""
     host = rr("h1." + wire.ZONE, wire.PTR, IN, 60,
               wire.name("hmac-sha256"))
     data = message(updates=[host])
@@ -186,7 +186,7 @@ FULL = cases.table(
 
 
 def unknown_algorithm(text):
-    """Signed right but for the name of the algorithm on the wire."""
+    """Returns a request that is valid except for its algorithm name."""
     return sign(golden(), algorithm=wire.name(text))
 
 
@@ -198,7 +198,7 @@ def test_tsig_is_verified(world, row):
 @pytest.mark.parametrize("text", ["hmac-foo", "gss-tsig", "hmac-sha257"],
                          ids=["unknown", "tkey-gss-tsig", "unknown-near"])
 def test_unknown_algorithm_gets_badkey(world, text):
-    """BADKEY, and the algorithm comes back as it was sent."""
+    """The response echoes the algorithm name."""
     request = unknown_algorithm(text)
     world.target.reset()
     with world.mux.udp_client() as client:
@@ -211,8 +211,8 @@ def test_unknown_algorithm_gets_badkey(world, text):
 
 
 def test_every_flipped_bit_is_detected(world):
-    """Each bit of the signed message but those that are allowed to differ:
-    header ID (T32), case of letters in the TSIG's names (T28)."""
+    """Exempt are the header ID and the case of the names in the TSIG record,
+    which the MAC does not cover."""
     base = sign(golden(ident=0xbeef))
     names = wire.name("key.example") + wire.name("hmac-sha256")
     start = base.index(wire.name("key.example") + b"\0\xfa")
@@ -267,7 +267,6 @@ def resident_kb(pid):
 
 
 def test_bad_mac_flood_grows_neither_log_nor_memory(world):
-    """Rate-limited log, flat memory."""
     worker = world.mux.workers()[0]
     bad = sign(golden(), mac=bad_mac)
     start, memory = world.mux.mark(), resident_kb(worker)
@@ -341,12 +340,11 @@ EDNS = cases.table(
 
 @pytest.mark.parametrize("row", EDNS, ids=cases.idents(EDNS))
 def test_edns_is_validated_and_not_forwarded(world, row):
-    """E10 is in every row: a copy holds its TSIG and nothing else."""
+    """A forwarded update has no additional record except its TSIG."""
     cases.run(world, row)
 
 
 def test_response_has_opt_when_all_targets_are_down(start, stack):
-    """Who is known to be down is waited for until the deadline."""
     target = stack.enter_context(cases.fake.closed("one"))
     daemon = start([target], unconfirmed="servfail", client_deadline_ms=400)
     request = with_opt()()

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: ISC
-"""What a client sees by UDP: header, structure and RFC 2136's own rules.
-The rows are those of sections 3 to 5 of the conformance matrix."""
+"""Validation of client requests over UDP: header, message structure and the
+rules of RFC 2136."""
 import re
 import socket
 import struct
@@ -38,7 +38,7 @@ def opcode(number, **more):
 
 
 def padded(size, key=wire.GOLDEN_KEY):
-    """A signed update of so many octets."""
+    """Returns a signed update of exactly size bytes."""
     empty = len(sign(message(updates=[rr(H1, OPAQUE)]), key))
     return sign(message(updates=[
         rr(H1, OPAQUE, rdata=bytes(size - empty))]), key)
@@ -49,7 +49,7 @@ def with_flags(bits):
 
 
 def labels(octets):
-    """So many octets of labels, without the root."""
+    """Returns labels of the given total length, without the root label."""
     return wire.name(wire.long_name(octets + 1, ""))[:-1]
 
 
@@ -96,14 +96,14 @@ def owner(octets, **more):
 
 
 def pointer_cycle():
-    """The first owner points into the second record and back again."""
+    """Returns an update whose two owner names point at each other."""
     second = 12 + 18 + 2 + 10 + 2
     return add(rr(struct.pack(">H", 0xc000 | second), OPAQUE, rdata=b"xx"),
                rr(struct.pack(">H", 0xc000 | 30), OPAQUE))
 
 
 def pointer_behind():
-    """The owner is a pointer to where the TSIG's owner stands."""
+    """Returns an update whose owner name points forward into the TSIG."""
     offset = 12 + 18 + 2 + 10 + 4
     return owner(struct.pack(">H", 0xc000 | offset))()
 
@@ -249,8 +249,8 @@ def test_request_is_validated(world, row):
 @pytest.mark.parametrize("size,want", [
     (300, SIGNED()), (12000, BARE(FORMERR))], ids=["some", "too-many"])
 def test_compression_pointer_chains_are_bounded(world, size, want):
-    """Each owner one label longer than the one before: it ends where names
-    have more labels for their octets than any honest ones."""
+    """Each owner name adds a label to the previous one. A message with too many
+    labels for its size is rejected."""
     updates, previous, depth, at = [], 12, 0, 30
     while at < size:
         if depth == 120 or previous > 0x3fff:
@@ -265,7 +265,7 @@ def test_compression_pointer_chains_are_bounded(world, size, want):
 
 
 def raw_datagram(source, destination, payload):
-    """A UDP datagram whose source is as we say; loopback checks nothing."""
+    """Sends a UDP datagram with a spoofed source over loopback."""
     udp = struct.pack(">4H", source[1], destination[1], 8 + len(payload), 0)
     head = struct.pack(">BBHHHBBH4s4s", 0x45, 0, 0, 0, 0, 64, 17, 0,
                        socket.inet_aton(source[0]),
@@ -286,7 +286,7 @@ ZONES = {
 
 @pytest.mark.parametrize("zone", ZONES, ids=ascii)
 def test_key_is_restricted_to_its_zones(world, zone):
-    """As written, on label boundaries, by UDP and by TCP."""
+    """Zones match on label boundaries, over UDP and TCP."""
     world.target.reset()
     for make in (world.mux.udp_client, world.mux.tcp_client):
         request = sign(message(zone=zone), cases.OTHER_KEY)
@@ -296,14 +296,14 @@ def test_key_is_restricted_to_its_zones(world, zone):
 
 
 def unescaped(text):
-    """The octets of a label in the log."""
+    """Decodes an escaped label from the log."""
     return re.sub(rb"\\(\d{3}|.)", lambda m: bytes([int(m[1])])
                   if m[1].isdigit() else m[1], text.encode("ascii"))
 
 
 @pytest.mark.parametrize("first", range(0, 256, 32))
 def test_names_are_escaped_in_the_log(start, targets, first):
-    """As zone and as key, in lines of updates and of refusals."""
+    """Covers zone names in update lines and key names in rejection lines."""
     octets = bytes(range(first, first + 32))
     odd = bytes([32]) + octets + b"\0"
     daemon = start(targets("one"))
@@ -335,14 +335,13 @@ def test_impossible_source_is_dropped(world, row):
 
 
 def test_disallowed_source_is_refused_unsigned(world):
-    """No HMAC is computed for it, so its answer bears none."""
+    """No HMAC is computed for such a request."""
     row = cases.Case("source", lambda: sign(golden(), cases.NEAR_KEY),
                      BARE(REFUSED, zone=False), cases.NEAR_KEY)
     cases.run(world, row)
 
 
 def test_source_allowed_by_no_key_is_not_parsed(start, targets):
-    """A stranger's message is not even looked into."""
     one, = targets("one")
     daemon = start([one], [wire.GOLDEN_KEY.config(sources=["127.0.0.9"])])
     with daemon.udp_client() as client:
@@ -358,6 +357,6 @@ def test_allowed_source_is_accepted(world):
 
 
 def test_largest_datagram_is_forwarded(world):
-    """65507 octets is all that UDP can carry."""
+    """65507 bytes is the maximum UDP payload over IPv4."""
     row = cases.Case("size-65507", lambda: padded(65507), SIGNED())
     cases.run(world, row)

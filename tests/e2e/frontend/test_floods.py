@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: ISC
-"""Hostile and clumsy clients. What they send is bounded in time and memory,
-counted, and no reason to leave others unserved; how fast that is, is not
-said here. FLOOD=N in the environment sends N times as much."""
+"""Hostile and faulty clients. Their traffic is counted, uses bounded time and
+memory, and does not deny service to others. Speed is not measured here. The
+environment variable FLOOD=N multiplies the traffic by N."""
 import base64
 import contextlib
 import os
@@ -26,15 +26,15 @@ from memserver import MemServer, make_key
 from wire import (ANY, BADSIG, NOERROR, REFUSED, address, golden, message, rr,
                   sign)
 
-CLOSING_S = 30  # until it must be closed, at the latest
+CLOSING_S = 30  # upper bound for closing a stalled connection
 TIMES = int(os.environ.get("FLOOD", "1"))
 BURST = 100  # datagrams that fit any listener's buffer
 FLOODER, INNOCENT = "127.0.0.66", "127.0.0.1"
-# What is set aside at the start is touched by and by, and libraries have
-# their own: a leak of one octet for each message would be more than this.
+# Tolerated growth of resident memory: preallocated pages are touched gradually,
+# and libraries allocate their own.
 SLACK_KB = 2048
-TRY_S = 0.5  # until a client asks again
-# Of the counters, those that say what became of one message.
+TRY_S = 0.5  # client retry interval
+# Each received message increments exactly one of these counters.
 FATES = ("accepted short_message not_request invalid_source "
          "inflight_limit stale_request crypto_error bad_opcode "
          "malformed tc_bit_set bad_edns source_denied no_tsig bad_key "
@@ -46,7 +46,7 @@ FATES = ("accepted short_message not_request invalid_source "
 
 
 def memory_kb(daemon):
-    """What all workers have touched so far."""
+    """Returns the total resident memory of the workers."""
     texts = [pathlib.Path(f"/proc/{pid}/status").read_text()
              for pid in daemon.workers()]
     return sum(int(re.search(r"VmRSS:\s+(\d+)", t)[1]) for t in texts)
@@ -54,7 +54,8 @@ def memory_kb(daemon):
 
 @contextlib.contextmanager
 def flat_memory(daemon, more_kb=0):
-    """No more than so much of it is touched inside."""
+    """Checks that the block grows resident memory by at most more_kb +
+    SLACK_KB."""
     before = memory_kb(daemon)
     yield
     after = memory_kb(daemon)
@@ -63,8 +64,8 @@ def flat_memory(daemon, more_kb=0):
 
 
 def ask_until(client, make=update, key=wire.GOLDEN_KEY):
-    """As a client does it: signed anew until there is an answer, which has
-    to be the right one. How often it asked."""
+    """Sends newly signed requests until one gets a response, and checks it.
+    Returns the number of attempts."""
     for attempt in range(1, int(TIMEOUT_S / TRY_S)):
         request = make()
         client.send(request)
@@ -76,13 +77,13 @@ def ask_until(client, make=update, key=wire.GOLDEN_KEY):
 
 
 def is_balanced(found):
-    """Each message that was received has met one fate."""
+    """Returns whether each received message was counted under one outcome."""
     received = found["received_udp"] + found["received_tcp"]
     return received == sum(found[name] for name in FATES)
 
 
 def junk():
-    """Kinds of it, by the counter that it raises."""
+    """Returns (counter, invalid message) pairs."""
     unknown = wire.Key("unknown.example.", b"u" * 32)
     zone = wire.long_name(225, "x.test")
     by_pointer = sign(message(zone=zone, additional=[wire.opt(4096)]),
@@ -102,13 +103,13 @@ def junk():
 
 
 class Reflected:
-    """What a flooder got back for what it sent."""
+    """Counts the responses to a flood, and checks that none amplifies."""
 
     def __init__(self, client):
         self.client, self.sent, self.answers = client, {}, 0
 
     def send(self, data):
-        """With an ID of its own, where it has one."""
+        """Sends data, with a unique ID if it has a complete header."""
         ident = struct.pack(">H", len(self.sent) & 0xffff)
         if len(data) >= 12:
             data = ident + data[2:]
@@ -122,7 +123,7 @@ class Reflected:
 
 
 def test_garbage_flood_is_rate_limited(start, targets):
-    """Refusals are short and few, and signed clients are served."""
+    """Error responses are short and few, and signed clients are served."""
     daemon = start(targets("one"), rate_limit=100)
     kinds_of_junk = junk()
     with daemon.udp_client(source=FLOODER) as flooder, \
@@ -146,15 +147,15 @@ def test_garbage_flood_is_rate_limited(start, targets):
 
 
 def assert_few_lines(daemon, seconds):
-    """Of each cause one, and one every ten seconds."""
+    """Checks the log rate limit: one line per cause every ten seconds."""
     lines = [line for line in daemon.log.lines
              if f"client {FLOODER}" in line and "warning" in line]
     assert len(lines) <= len(FATES) * (1 + seconds // 10)
 
 
 def test_bad_mac_flood_does_not_lock_out_its_source(start, targets):
-    """Each is verified: with a limit by source, whoever is named as the
-    source of such ones would be shut out. Only answers are limited."""
+    """Every request is verified, and only responses are rate-limited. Otherwise
+    an attacker could lock a client out by spoofing its address."""
     one, = targets("one")
     daemon = start([one], rate_limit=100)
     with daemon.udp_client(source=FLOODER) as flooder, \
@@ -184,7 +185,7 @@ def test_bad_mac_flood_does_not_lock_out_its_source(start, targets):
 
 
 def drip(client, octets):
-    """One octet at a time, until the peer closes; how many it took."""
+    """Sends single bytes until the peer closes; returns the number sent."""
     for count, octet in enumerate(octets):
         try:
             client.raw(bytes([octet]))
@@ -202,8 +203,8 @@ def assert_served(daemon):
 
 
 def test_excessive_fragmentation_closes_the_connection(start, targets):
-    """A message in many small reads ends the connection before its time is
-    over; one in fewer, or in many large ones, is a message."""
+    """Many small fragments close the connection before the timeout. Few small
+    ones, or many large ones, are accepted."""
     daemon = start(targets("one"))
     with daemon.tcp_client() as client:
         assert drip(client, b"\xff\xff" + bytes(20000)) < 20000
@@ -220,13 +221,13 @@ def test_excessive_fragmentation_closes_the_connection(start, targets):
                                         rdata=bytes(60000))]))
         framed = struct.pack(">H", len(large)) + large
         for at in range(0, len(framed), 600):
-            assert client.receive(0.002) is None  # each is read by itself
+            assert client.receive(0.002) is None  # forces separate reads
             client.raw(framed[at:at + 600])
         check(client.receive(), large, SIGNED())
 
 
 def test_slow_senders_time_out(start, targets):
-    """Nothing, a length, and half a message: each has 5 seconds."""
+    """No data, only a length, and half a message each time out after 5 s."""
     daemon = start(targets("one"))
     with contextlib.ExitStack() as stack:
         slow = []
@@ -250,7 +251,6 @@ def flood_of_connections(daemon, stack, sources, each, first=b""):
 
 
 def test_connection_flood_evicts_idle_connections(start, targets):
-    """More of them than anybody may have: idle ones give way."""
     daemon = start(targets("one"), max_tcp_clients=20, max_tcp_clients_per_source=5)
     with contextlib.ExitStack() as stack, flat_memory(daemon, 20 * 100):
         for _ in range(TIMES):
@@ -265,7 +265,7 @@ def test_connection_flood_evicts_idle_connections(start, targets):
 
 
 def test_busy_connections_do_not_block_signed_clients(start, targets):
-    """They hold their places for 5 seconds, and keep out nobody who signs."""
+    """Incomplete requests occupy all slots for 5 s, but can be evicted."""
     daemon = start(targets("one"), max_tcp_clients=20, max_tcp_clients_per_source=5)
     with contextlib.ExitStack() as stack:
         flood_of_connections(daemon, stack, 10, 5, b"\0\x80half a message")
@@ -277,7 +277,7 @@ def test_busy_connections_do_not_block_signed_clients(start, targets):
 
 
 def write_until_closed(client, octets, limit=2 * TIMEOUT_S):
-    """As fast as the peer takes it, without ever reading."""
+    """Writes repeatedly, without reading, until the peer closes."""
     deadline, out = time.monotonic() + limit, b""
     client.sock.settimeout(0.2)
     while remaining(deadline):
@@ -292,7 +292,7 @@ def write_until_closed(client, octets, limit=2 * TIMEOUT_S):
 
 
 def test_unread_responses_are_bounded(start, targets):
-    """What is unsent is bounded, and so is the time that it is kept."""
+    """Unsent responses are limited in size and in age."""
     daemon = start(targets("one"))
     big = message(zone=cases.LONG_ZONE)  # unsigned: REFUSED, zone echoed
     framed = (struct.pack(">H", len(big)) + big) * 200
@@ -306,7 +306,7 @@ def test_unread_responses_are_bounded(start, targets):
 
 
 def test_deep_pipeline_uses_constant_memory(start, targets):
-    """10,000 on one connection are all answered, in constant memory."""
+    """All 10,000 requests on one connection get a response."""
     daemon = start(targets("one"))
     query = message(flags=0x1000)
     framed = (struct.pack(">H", len(query)) + query) * 10000
@@ -318,7 +318,7 @@ def test_deep_pipeline_uses_constant_memory(start, targets):
 
 
 def test_pipelined_connections_are_served_fairly(start, targets):
-    """Nobody waits until one connection has had its fill."""
+    """A busy connection does not starve other clients."""
     daemon = start(targets("one"))
     query = message(flags=0x1000)
     framed = (struct.pack(">H", len(query)) + query) * 1000
@@ -349,7 +349,7 @@ def exchange(client, framed, count):
 
 
 def of_records(count):
-    """The smallest there are: the zone's name, no data."""
+    """Returns an update with count minimal records: apex owner, no RDATA."""
     return sign(message(updates=[rr(b"\xc0\x0c", 65280, ANY, 0)] * count))
 
 
@@ -365,8 +365,7 @@ def test_record_count_is_limited_only_by_message_size(start, targets, by):
 @pytest.mark.parametrize("row", ["state-dir", "no-state-dir"])
 def test_replay_cache_persists_only_with_state_dir(start, targets, tmp_path,
                                                    row):
-    """As the manual says: what was accepted before is remembered in
-    state_dir, and without one it is not."""
+    """A replay after a restart is detected only if state_dir is set."""
     one, = targets("one")
     request, is_kept = update(), row == "state-dir"
     for was_there in (False, is_kept):
@@ -384,7 +383,7 @@ def test_replay_cache_persists_only_with_state_dir(start, targets, tmp_path,
 
 @pytest.fixture(name="servers")
 def fixture_servers(stack):
-    """Two targets that keep a zone, and their groups."""
+    """Two in-memory servers and their target settings."""
     keys = [wire.Key(f"mem-{i}.example.", bytes([i]) * 32) for i in (1, 2)]
     made = [stack.enter_context(MemServer(
         ("127.0.0.1", 0), [kea_updates.FORWARD], out=None, key=make_key(
@@ -397,7 +396,8 @@ def fixture_servers(stack):
 
 
 def held(servers):
-    """What all of them hold but for SOA and NS, once they are equal."""
+    """Waits until the servers agree; returns their records except SOA and
+    NS."""
     def look():
         return [[line for line in server.content()
                  if " SOA " not in line and " NS " not in line]
@@ -408,9 +408,9 @@ def held(servers):
 
 
 def test_retry_storm_is_absorbed(start, servers):
-    """As after an outage: all at once, and again what was not answered.
-    What is too much is dropped or left to the next attempt; in the end
-    every target has all of it."""
+    """As after an outage, clients send all updates at once and retry those
+    without a response. The excess is dropped, but eventually every target has
+    every name."""
     made, groups = servers
     daemon = start(groups, max_inflight_updates=32, workers=2, replay_cache_size=1024)
     names = {f"h{i}.{wire.ZONE}." for i in range(150 * TIMES)}
@@ -425,7 +425,8 @@ def test_retry_storm_is_absorbed(start, servers):
 
 
 def storm(daemon, names):
-    """Send all, and again all that are left; how often."""
+    """Retries updates until all names are added; returns the number of
+    rounds."""
     sent, rounds, deadline = {}, 0, time.monotonic() + 4 * TIMEOUT_S * TIMES
     with contextlib.ExitStack() as stack:
         clients = [stack.enter_context(daemon.udp_client(
@@ -444,7 +445,7 @@ def storm(daemon, names):
 
 
 def answered(clients, sent, quiet=0.5):
-    """The names that were confirmed, until nothing comes any more."""
+    """Reads responses until a quiet period; returns the confirmed names."""
     done, by_socket = set(), {client.sock: client for client in clients}
     while ready := select.select(list(by_socket), [], [], quiet)[0]:
         for client in map(by_socket.get, ready):
@@ -456,7 +457,7 @@ def answered(clients, sent, quiet=0.5):
 
 
 def change(number):
-    """Of one name: add and delete in turn, each with an address."""
+    """Returns an update that adds (even number) or deletes (odd) one name."""
     host = f"h1.{wire.ZONE}"
     if number % 2:
         return sign(golden(updates=[rr(host, ANY, ANY, 0)]))
@@ -464,8 +465,8 @@ def change(number):
 
 
 def test_alternating_updates_of_a_name_keep_their_order(start, servers):
-    """Two clients, each of which waits for the other's answer: with "all",
-    every target has the last word, whichever workers they meet."""
+    """Two clients take turns. With "all", every target ends with the last
+    update, whichever workers receive the requests."""
     made, groups = servers
     daemon = start(groups, workers=4)
     for number in range(60 * TIMES + 1):
@@ -476,14 +477,14 @@ def test_alternating_updates_of_a_name_keep_their_order(start, servers):
 
 
 def ask_until_given(client, make):
-    """Patient: a second copy of an update would be a second update."""
+    """Sends one update and checks the response. A retry would be applied as a
+    second update."""
     request = make()
     check(client.exchange(request), request, SIGNED())
 
 
 def test_concurrent_updates_of_a_name_are_serialised(start, servers):
-    """Each waits for the one before it: both targets apply all of them in
-    the same order."""
+    """Both targets apply all updates in the same order."""
     made, groups = servers
     daemon = start(groups, workers=4)
 
@@ -507,8 +508,8 @@ def test_concurrent_updates_of_a_name_are_serialised(start, servers):
 
 
 def test_forwarding_loop_terminates(start, targets, stack):
-    """Two ddns-mux that are each other's target: what goes in circles meets
-    itself, and waits until its time is over."""
+    """Two daemons are each other's target. The looped update queues behind the
+    original, which has the same name, and times out."""
     back = wire.Key("back.example.", b"b" * 32)
     relay, = targets("relay")
     how = dict(timeout_ms=1000, transport="udp")
@@ -519,7 +520,7 @@ def test_forwarding_loop_terminates(start, targets, stack):
                    [relay.key], client_deadline_ms=2000)
     out = stack.enter_context(socket.socket(socket.AF_INET,
                                             socket.SOCK_DGRAM))
-    # Its probes are answered; a question would go round, too.
+    # Respond to UPDATE probes only; a query would loop, too.
     relay.own_default = lambda r: r.msg.opcode and willing(r)
     relay.reset(lambda r: out.sendto(r.data, second.udp))
     with first.udp_client() as client:

@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: ISC
-"""What the settings of a client's key are worth to that client: what it may
-change, what it is told, and how it signs."""
+"""Per-key settings: ACLs, confirmation policy and MAC truncation."""
 import dataclasses
 
 import pytest
@@ -21,7 +20,7 @@ CERTBOT = wire.Key("certbot.example.", b"C" * 32)
 ], ids=["lua-record", "apex-ns", "other-name"])
 def test_one_denied_record_refuses_the_whole_update(start, targets, row, denied,
                                                     setting):
-    """No target hears of it, and the log says what to change where."""
+    """Nothing is forwarded, and the log names the setting to change."""
     one, = targets("one")
     key = CERTBOT.config()
     if setting == "names":
@@ -40,7 +39,7 @@ def test_one_denied_record_refuses_the_whole_update(start, targets, row, denied,
 
 
 def test_prerequisite_on_a_denied_name_is_refused(start, targets):
-    """It would keep their updates waiting."""
+    """Otherwise a key could delay updates of names outside its ACL."""
     one, = targets("one")
     daemon = start([one], [CERTBOT.config(names=["_acme-challenge.*"])])
     request = sign(golden(
@@ -52,7 +51,7 @@ def test_prerequisite_on_a_denied_name_is_refused(start, targets):
 
 
 def test_unconfirmed_is_set_per_key(start, targets):
-    """D2 asks again if nobody answers, certbot waits for 21 seconds."""
+    """Without a response, D2 retries, whereas certbot waits for 21 seconds."""
     one, = targets("one")
     one.reset(drop)
     daemon = start([one], [wire.GOLDEN_KEY,
@@ -67,7 +66,7 @@ def test_unconfirmed_is_set_per_key(start, targets):
 
 
 def test_require_confirmation_is_set_per_key(start, targets):
-    """One key is content with any target, the other wants both."""
+    """One key requires any target, and the other requires both."""
     one, two = targets("one", "two")
     two.reset(drop)
     daemon = start([one, two], [CERTBOT.config(require_confirmation=2,
@@ -82,8 +81,9 @@ def test_require_confirmation_is_set_per_key(start, targets):
 
 @pytest.mark.parametrize("name", ["hmac-sha256-128", "hmac-sha512-256"])
 def test_truncated_algorithm_is_accepted_in_both_forms(start, targets, name):
-    """As an algorithm of its own, and as half of a MAC, as BIND takes it.
-    The target gets the whole MAC of the plain one, as every server does."""
+    """A client may use the truncated algorithm's name or, like BIND, the base
+    name with half a MAC. The target gets the base algorithm with a full MAC,
+    which every server accepts."""
     plain = name.rpartition("-")[0]
     one, = targets("one", key=wire.Key("t.example.", b"t" * 64, plain))
     group = one.config()

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: ISC
-"""The same octets again: section 9 of the conformance matrix."""
+"""Retransmissions and replays of a signed request."""
 import os
 import signal
 import struct
@@ -14,7 +14,7 @@ from fake import Gate, drop, ok
 from target_util import wait_up
 from wire import NOTAUTH, golden, parse, sign
 
-# Enough sources that each of a few workers is asked by some of them.
+# Enough source addresses that every worker receives a request.
 SOURCES = 24
 
 
@@ -61,7 +61,7 @@ def test_retransmission_gets_the_cached_response(start, targets, by):
 
 @pytest.mark.parametrize("workers", [1, 4])
 def test_replay_from_another_source_is_not_forwarded(start, targets, workers):
-    """Whichever worker the copy reaches."""
+    """The replay is detected by every worker."""
     one, = targets("one")
     daemon = start([one], workers=workers)
     request = update()
@@ -106,8 +106,8 @@ def test_replay_after_the_window_gets_badtime(start, targets):
 
 
 def test_replay_with_a_truncated_mac_is_detected(start, targets):
-    """Where a key takes MACs that are cut, whoever has seen an update can cut
-    its MAC, and sends other octets with the same meaning."""
+    """If a key allows truncation, an eavesdropper can shorten the MAC to get a
+    different but equivalent message."""
     one, = targets("one")
     secret = bytes(range(64))
     daemon = start([one], [wire.Key("cut.", secret, "hmac-sha256-128")])
@@ -139,7 +139,7 @@ def test_reused_id_is_not_a_replay(start, targets, by):
 
 
 def test_retransmission_after_no_response_is_forwarded(start, targets):
-    """What its own sender repeats, as nsupdate does, since we were silent."""
+    """The original sender may retransmit, as nsupdate does."""
     one, = targets("one")
     one.reset(drop)
     daemon = start([one.config(timeout_ms=1000)])
@@ -156,7 +156,7 @@ def test_retransmission_after_no_response_is_forwarded(start, targets):
 
 
 def test_forged_request_is_not_cached(start, targets):
-    """A forged copy must not shut the true one out."""
+    """A forgery with the same MAC must not block the genuine request."""
     one, = targets("one")
     daemon = start([one])
     request = update()
