@@ -23,8 +23,8 @@ MESSAGE_S = 5  # time limit for receiving one message
 SLOW_ZONE = "slow.test"
 
 
-@pytest.fixture(scope="module", name="world")
-def fixture_world():
+@pytest.fixture(scope="module", name="env")
+def fixture_env():
     """A daemon and two targets with different zones. The second target's key
     has a long name."""
     long_key = wire.Key("a-longer-name-of-a-key.example.", b"k" * 32)
@@ -40,15 +40,15 @@ def fixture_world():
 
 
 @pytest.fixture(autouse=True)
-def fixture_willing_targets(world):
+def fixture_reset_targets(env):
     """Resets the targets' behaviour before each test."""
-    world.one.reset()
-    world.slow.reset()
+    env.one.reset()
+    env.slow.reset()
 
 
 @pytest.fixture(name="client")
-def fixture_client(world):
-    with world.mux.tcp_client() as client:
+def fixture_client(env):
+    with env.mux.tcp_client() as client:
         yield client
 
 
@@ -60,15 +60,15 @@ def slow_update():
     return sign(message(zone=SLOW_ZONE))
 
 
-def assert_serving(world):
+def assert_serving(env):
     """Checks that UDP and a new TCP connection are served before any stalled
     connection can have timed out."""
-    for client in (world.mux.udp_client(),
-                   world.mux.tcp_client(source="127.0.0.99")):
+    for client in (env.mux.udp_client(),
+                   env.mux.tcp_client(source="127.0.0.99")):
         with client:
-            begun, request = time.monotonic(), update("serving")
+            started, request = time.monotonic(), update("serving")
             check(client.exchange(request), request, SIGNED())
-            assert time.monotonic() - begun < MESSAGE_S
+            assert time.monotonic() - started < MESSAGE_S
 
 
 @pytest.mark.parametrize("count", [3, 40, 1000])
@@ -76,18 +76,18 @@ def test_pipelined_requests_get_their_own_responses(client, count):
     """Each response verifies only with the MAC of its own request."""
     idents = random.sample(range(0x10000), count)
     requests = {i: update(f"h{i}-{count}", ident=i) for i in idents}
-    answers = client.pipeline(list(requests.values()))
+    responses = client.pipeline(list(requests.values()))
     seen = {}
-    for answer in answers:
-        seen[struct.unpack_from(">H", answer)[0]] = answer
+    for response in responses:
+        seen[struct.unpack_from(">H", response)[0]] = response
     assert seen.keys() == requests.keys()
     for ident, request in requests.items():
         check(seen[ident], request, SIGNED())
 
 
-def test_responses_may_be_out_of_order(world, client):
+def test_responses_may_be_out_of_order(env, client):
     gate = Gate()
-    world.slow.reset(gate)
+    env.slow.reset(gate)
     first, second = slow_update(), update()
     client.send(first)
     gate.wait()
@@ -96,21 +96,21 @@ def test_responses_may_be_out_of_order(world, client):
     check(client.receive(), first, SIGNED())
 
 
-def test_duplicate_ids_in_flight_both_get_responses(world, client):
+def test_duplicate_ids_in_flight_both_get_responses(env, client):
     gate = Gate()
-    world.one.reset(gate)
+    env.one.reset(gate)
     requests = [update(owner, ident=7) for owner in ("a", "b")]
     for request in requests:
         client.send(request)
     gate.wait(2)
     gate.open()
     macs = set()
-    for answer in (client.receive(), client.receive()):
-        msg = wire.parse(answer)
+    for response in (client.receive(), client.receive()):
+        msg = wire.parse(response)
         fits = [r for r in requests if wire.expected_mac(
-            answer, wire.GOLDEN_KEY, wire.request_mac(r)) == msg.tsig.mac]
+            response, wire.GOLDEN_KEY, wire.request_mac(r)) == msg.tsig.mac]
         assert len(fits) == 1
-        check(answer, fits[0], SIGNED())
+        check(response, fits[0], SIGNED())
         macs.add(fits[0])
     assert len(macs) == 2
 
@@ -153,9 +153,9 @@ def test_response_is_skipped(client):
     check(client.exchange(request), request, SIGNED())
 
 
-def test_half_closed_client_gets_its_response(world, client):
+def test_half_closed_client_gets_its_response(env, client):
     gate = Gate()
-    world.one.reset(gate)
+    env.one.reset(gate)
     request = update()
     client.send(request)
     client.half_close()
@@ -166,67 +166,67 @@ def test_half_closed_client_gets_its_response(world, client):
 
 
 @pytest.mark.parametrize("end", ["close", "reset"])
-def test_client_disconnect_affects_no_other_client(world, client, end):
+def test_client_disconnect_affects_no_other_client(env, client, end):
     gate = Gate()
-    world.one.reset(gate)
+    env.one.reset(gate)
     client.send(update())
     gate.wait()
-    worker = world.mux.workers()
+    worker = env.mux.workers()
     getattr(client, end)()
-    with world.mux.tcp_client() as other:  # may get the old descriptor
+    with env.mux.tcp_client() as other:  # may get the old descriptor
         request = sign(message(flags=0x1000))
         check(other.exchange(request), request, SIGNED(4, zone=False))
         gate.open()
-        world.one.reset()
+        env.one.reset()
         request = update("next")
         check(other.exchange(request), request, SIGNED())
         assert other.receive(0) is None
-    assert world.mux.workers() == worker
+    assert env.mux.workers() == worker
 
 
-def test_client_that_never_reads_is_disconnected(world):
+def test_client_that_never_reads_is_disconnected(env):
     """The connection is closed when too many responses are unsent."""
     big = message(zone=cases.LONG_ZONE)  # unsigned: REFUSED, zone echoed
     framed = (struct.pack(">H", len(big)) + big) * 200
-    with world.mux.tcp_client(receive_buffer=2048,
-                              source="127.0.0.7") as client:
+    with env.mux.tcp_client(receive_buffer=2048,
+                            source="127.0.0.7") as client:
         client.sock.settimeout(0.2)
         with pytest.raises(ConnectionError):
-            write_for_ever(client.sock, framed, lambda: assert_serving(world))
-    assert_serving(world)
+            write_until_closed(client.sock, framed, lambda: assert_serving(env))
+    assert_serving(env)
 
 
-def write_for_ever(sock, octets, on_stall, limit=TIMEOUT_S):
+def write_until_closed(sock, payload, on_stall, limit=TIMEOUT_S):
     """Writes repeatedly until the peer closes; calls on_stall when blocked."""
     deadline, out = time.monotonic() + limit, b""
     while time.monotonic() < deadline:
-        out = out or octets
+        out = out or payload
         try:
             out = out[sock.send(out):]
         except TimeoutError:
             on_stall()
 
 
-def opened(world, stack, count, source):
+def opened(env, stack, count, source):
     """Yields count connections, opening each on demand."""
     for _ in range(count):
-        yield stack.enter_context(world.mux.tcp_client(source=source))
+        yield stack.enter_context(env.mux.tcp_client(source=source))
 
 
 def alive(clients):
     """Returns the connections that still respond. Sends on each before the next
     is opened, and reads only afterwards, so that none is idle for long."""
-    asked, living = [], []
+    sent, responsive = [], []
     for client in clients:
         with contextlib.suppress(Closed):
             request = update()
             client.send(request)
-            asked.append((client, request))
-    for client, request in asked:
+            sent.append((client, request))
+    for client, request in sent:
         with contextlib.suppress(Closed):
             check(client.receive(), request, SIGNED())
-            living.append(client)
-    return living
+            responsive.append(client)
+    return responsive
 
 
 def test_connections_per_source_are_limited(start, targets, stack):
@@ -261,15 +261,15 @@ def test_connections_queue_while_all_are_busy(start, targets, stack):
         check(client.receive(), request, SIGNED())
 
 
-def test_total_connections_are_limited(world):
+def test_total_connections_are_limited(env):
     with contextlib.ExitStack() as stack:
         clients = alive(
             client for last in range(10, 10 + TOTAL // PER_SOURCE)
-            for client in opened(world, stack, PER_SOURCE, f"127.0.0.{last}"))
+            for client in opened(env, stack, PER_SOURCE, f"127.0.0.{last}"))
         assert len(clients) == TOTAL
-        clients += opened(world, stack, 1, "127.0.0.60")
+        clients += opened(env, stack, 1, "127.0.0.60")
         assert len(alive(clients)) == TOTAL
-        with world.mux.udp_client() as client:
+        with env.mux.udp_client() as client:
             request = update()
             check(client.exchange(request), request, SIGNED())
 
@@ -295,43 +295,43 @@ def test_inflight_updates_per_connection_are_limited(start, targets):
     assert len(found) == len(requests)
 
 
-def test_largest_message_is_forwarded(world, client):
+def test_largest_message_is_forwarded(env, client):
     """65535 bytes fit if the target's key name is no longer than the
     client's."""
     request = of_size(65535, wire.ZONE, cases.ZONE_KEY)
     check(client.exchange(request), request, SIGNED(), cases.ZONE_KEY)
-    copy, = world.one.wait()
+    copy, = env.one.wait()
     cases.same_update(copy, request)
 
 
-def test_update_too_large_to_sign_gets_servfail(world, client):
+def test_update_too_large_to_sign_gets_servfail(env, client):
     request = of_size(65535, SLOW_ZONE, cases.ZONE_KEY)
     check(client.exchange(request), request, SIGNED(SERVFAIL), cases.ZONE_KEY)
-    assert not world.slow.received
+    assert not env.slow.received
 
 
 def of_size(size, zone, key):
-    def make(octets):
+    def make(payload):
         return sign(message(zone=zone, updates=[
-            rr(f"h.{zone}", 65280, rdata=bytes(octets))]), key)
+            rr(f"h.{zone}", 65280, rdata=bytes(payload))]), key)
     return make(size - len(make(0)))
 
 
-def test_tcp_update_is_forwarded_over_tcp(world, client):
+def test_tcp_update_is_forwarded_over_tcp(env, client):
     client.exchange(update())
-    assert [r.transport for r in world.one.wait()] == ["tcp"]
+    assert [r.transport for r in env.one.wait()] == ["tcp"]
 
 
-def test_incomplete_requests_do_not_block_service(world):
+def test_incomplete_requests_do_not_block_service(env):
     with contextlib.ExitStack() as stack:
         for last in range(70, 79):
-            for client in opened(world, stack, PER_SOURCE,
+            for client in opened(env, stack, PER_SOURCE,
                                  f"127.0.0.{last}"):
                 client.raw(b"\0\x80half a message")
-        assert_serving(world)
+        assert_serving(env)
 
 
-S18 = cases.table(
+TSIG_ERRORS = cases.table(
     ("unknown-key", lambda: sign(golden(), cases.OTHER_KEY), TSIG_ERROR(BADKEY),
      cases.OTHER_KEY),
     ("tampered", lambda: sign(golden(), mac=lambda m: bytes(32)),
@@ -341,13 +341,13 @@ S18 = cases.table(
 )
 
 
-@pytest.mark.parametrize("row", S18, ids=cases.idents(S18))
-def test_tsig_error_keeps_the_connection(world, client, row):
-    request = row.make()
-    check(client.exchange(request), request, row.want, row.key)
+@pytest.mark.parametrize("case", TSIG_ERRORS, ids=cases.idents(TSIG_ERRORS))
+def test_tsig_error_keeps_the_connection(env, client, case):
+    request = case.make()
+    check(client.exchange(request), request, case.want, case.key)
     request = update()
     check(client.exchange(request), request, SIGNED())
-    assert len(world.one.received) == 1
+    assert len(env.one.received) == 1
 
 
 def test_keepalive_is_ignored(client):
@@ -362,10 +362,10 @@ def test_long_zone_name_is_echoed(client):
     check(client.exchange(request), request, BARE(wire.REFUSED))
 
 
-def test_slow_update_does_not_block_its_connection(world, client):
+def test_slow_update_does_not_block_its_connection(env, client):
     """A pending update does not delay the next one for the same zone."""
     gate = Gate()
-    world.one.reset(by_owner({"held": gate}))
+    env.one.reset(by_owner({"held": gate}))
     held, quick = update("held"), update("quick")
     client.send(held)
     gate.wait()
@@ -380,8 +380,8 @@ def test_unauthenticated_clients_cannot_hold_slots(start, targets, stack):
     key = wire.GOLDEN_KEY.config(sources=["127.0.0.0/28", "::1"])
     daemon = start(targets("one"), [key], max_tcp_clients=4,
                    listen_tcp=["127.0.0.1:0", "[::1]:0"])
-    stranger = stack.enter_context(daemon.tcp_client(source="127.0.0.99"))
-    assert stranger.is_closed()
+    outsider = stack.enter_context(daemon.tcp_client(source="127.0.0.99"))
+    assert outsider.is_closed()
     daemon.wait_log(r'warning: client 127.0.0.99\S*/tcp: .*"sources"')
     known = stack.enter_context(daemon.tcp_client())
     request = sign(golden())

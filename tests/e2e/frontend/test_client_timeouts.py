@@ -15,12 +15,12 @@ class Timed:
     """A connection that sends `drip` each second and records its lifetime."""
 
     def __init__(self, connect, first=b"", drip=b""):
-        self.begun, self.life = time.monotonic(), None
+        self.started, self.lifetime_s = time.monotonic(), None
         self.client, self.drip = connect(), drip
         self.client.raw(first)
         self.client.sock.setblocking(False)
 
-    def look(self):
+    def poll(self):
         try:
             data = self.client.sock.recv(4096)
         except BlockingIOError:
@@ -28,7 +28,7 @@ class Timed:
         except ConnectionResetError:
             data = b""
         if not data:
-            self.life = time.monotonic() - self.begun
+            self.lifetime_s = time.monotonic() - self.started
 
     def send(self):
         with contextlib.suppress(OSError):
@@ -53,23 +53,23 @@ def test_slow_and_idle_connections_time_out(start, targets):
         }
         watch([timed for timed, _ in cases.values()], TIMEOUT_S)
         for name, (timed, limit) in cases.items():
-            assert timed.life is not None, f"{name}: never closed"
-            assert limit - 0.1 < timed.life < limit + 4, (
-                f"{name}: closed after {timed.life:.1f} s")
+            assert timed.lifetime_s is not None, f"{name}: never closed"
+            assert limit - 0.1 < timed.lifetime_s < limit + 4, (
+                f"{name}: closed after {timed.lifetime_s:.1f} s")
 
 
 def watch(cases, limit):
     end, next_drip = time.monotonic() + limit, time.monotonic()
     while time.monotonic() < end:
-        living = [c for c in cases if c.life is None]
-        if not living:
+        still_open = [c for c in cases if c.lifetime_s is None]
+        if not still_open:
             return
         if time.monotonic() >= next_drip:
             next_drip += 1.0
-            for case in living:
+            for case in still_open:
                 case.send()
-        select.select([c.client.sock for c in living], [], [],
+        select.select([c.client.sock for c in still_open], [], [],
                       remaining(next_drip))
-        for case in living:
-            case.look()
+        for case in still_open:
+            case.poll()
 

@@ -19,15 +19,15 @@ LATE = SIGNED(NOTAUTH, BADTIME)
 BAD = TSIG_ERROR(BADSIG)
 
 
-@pytest.fixture(scope="module", name="world")
-def fixture_world():
-    with cases.serve() as world:
-        yield world
+@pytest.fixture(scope="module", name="env")
+def fixture_env():
+    with cases.serve() as env:
+        yield env
 
 
-def signed(key=GOLDEN_KEY, updates=None, **odd):
+def signed(key=GOLDEN_KEY, updates=None, **overrides):
     return lambda: sign(golden(**({"updates": updates} if updates else {})),
-                        key, **odd)
+                        key, **overrides)
 
 
 # Seconds allowed for processing delay. The unit tests check the exact limits of
@@ -35,23 +35,23 @@ def signed(key=GOLDEN_KEY, updates=None, **odd):
 MARGIN = 30
 
 
-def shifted(seconds, **odd):
+def shifted(seconds, **overrides):
     """Returns a factory of requests with Time Signed offset from now."""
-    return lambda: sign(golden(), time=int(time.time()) + seconds, **odd)
+    return lambda: sign(golden(), time=int(time.time()) + seconds, **overrides)
 
 
-def flipped(offset, **odd):
+def flipped(offset, **overrides):
     """Returns a factory of requests with a bit flipped after signing. A
     negative offset counts from the end."""
-    return lambda: wire.flip(sign(golden(), **odd), offset)
+    return lambda: wire.flip(sign(golden(), **overrides), offset)
 
 
 def bad_mac(mac):
     return b"\xff" + mac[1:] if mac[0] != 0xff else b"\0" + mac[1:]
 
 
-def cut(octets, key=GOLDEN_KEY, **odd):
-    return signed(key, length=octets, **odd)
+def cut(octets, key=GOLDEN_KEY, **overrides):
+    return signed(key, length=octets, **overrides)
 
 
 def two_tsigs():
@@ -96,7 +96,7 @@ def other_ids(covered):
                         digest_id=covered)
 
 
-FULL = cases.table(
+TSIG_CASES = cases.table(
     ("unsigned", lambda: golden(), BARE(REFUSED)),
     ("unknown-key", signed(wire.Key("nokey.example.", b"x" * 32)),
      TSIG_ERROR(BADKEY),
@@ -190,27 +190,27 @@ def unknown_algorithm(text):
     return sign(golden(), algorithm=wire.name(text))
 
 
-@pytest.mark.parametrize("row", FULL, ids=cases.idents(FULL))
-def test_tsig_is_verified(world, row):
-    cases.run(world, row)
+@pytest.mark.parametrize("case", TSIG_CASES, ids=cases.idents(TSIG_CASES))
+def test_tsig_is_verified(env, case):
+    cases.run(env, case)
 
 
 @pytest.mark.parametrize("text", ["hmac-foo", "gss-tsig", "hmac-sha257"],
                          ids=["unknown", "tkey-gss-tsig", "unknown-near"])
-def test_unknown_algorithm_gets_badkey(world, text):
+def test_unknown_algorithm_gets_badkey(env, text):
     """The response echoes the algorithm name."""
     request = unknown_algorithm(text)
-    world.target.reset()
-    with world.mux.udp_client() as client:
-        answer = wire.parse(client.exchange_now(request))
-    assert answer.rcode == NOTAUTH and answer.counts == (1, 0, 0, 1)
-    assert answer.tsig.error == BADKEY and answer.tsig.mac == b""
-    assert answer.tsig.owner == wire.name("key.example.")
-    assert answer.tsig.algorithm == wire.name(text)
-    assert not world.target.received
+    env.target.reset()
+    with env.mux.udp_client() as client:
+        response = wire.parse(client.exchange_now(request))
+    assert response.rcode == NOTAUTH and response.counts == (1, 0, 0, 1)
+    assert response.tsig.error == BADKEY and response.tsig.mac == b""
+    assert response.tsig.owner == wire.name("key.example.")
+    assert response.tsig.algorithm == wire.name(text)
+    assert not env.target.received
 
 
-def test_every_flipped_bit_is_detected(world):
+def test_every_flipped_bit_is_detected(env):
     """Exempt are the header ID and the case of the names in the TSIG record,
     which the MAC does not cover."""
     base = sign(golden(ident=0xbeef))
@@ -221,42 +221,42 @@ def test_every_flipped_bit_is_detected(world):
                            *range(algorithm, algorithm + 13)]
                if chr(base[p]).isalpha()}
     assert len(letters) > len(names) / 2
-    world.target.reset()
-    with world.mux.udp_client() as client:
+    env.target.reset()
+    with env.mux.udp_client() as client:
         for offset in range(2, len(base)):
             for bit in range(8):
                 if bit == 5 and offset in letters:
                     continue
                 request = wire.flip(base, offset, bit)
-                answer = client.exchange_now(request)
+                response = client.exchange_now(request)
                 where = f"octet {offset} bit {bit}"
-                if answer is None:
+                if response is None:
                     assert (offset, bit) == (2, 7), where
                     continue
-                rcode = answer[3] & 15
+                rcode = response[3] & 15
                 assert rcode in (FORMERR, NOTAUTH, REFUSED, NOTIMP), where
-                tsig = wire.parse(answer).tsig
+                tsig = wire.parse(response).tsig
                 assert tsig is None or tsig.mac == b"", where
-    assert not world.target.received
+    assert not env.target.received
 
 
-def test_clock_skew_logging_is_rate_limited(world):
-    start = world.mux.mark()
-    with world.mux.udp_client() as client:
+def test_clock_skew_logging_is_rate_limited(env):
+    start = env.mux.mark()
+    with env.mux.udp_client() as client:
         for _ in range(200):
             client.exchange_now(shifted(-5000)())
-    lines = [line for line in world.mux.log.lines[start:]
+    lines = [line for line in env.mux.log.lines[start:]
              if "BADTIME" in line or "skew" in line or "clock" in line]
     assert len(lines) <= 20
-    world.mux.wait_log(r"signed=\d+ now=\d+: .*BADTIME")
+    env.mux.wait_log(r"signed=\d+ now=\d+: .*BADTIME")
 
 
-def test_response_is_signed_with_the_request_key(world):
-    with world.mux.udp_client() as client:
+def test_response_is_signed_with_the_request_key(env):
+    with env.mux.udp_client() as client:
         for key in (GOLDEN_KEY, cases.ZONE_KEY, cases.HALF_KEY):
             client.send(sign(golden(), key))
-        answers = [wire.parse(client.receive()) for _ in range(3)]
-    owners = {msg.tsig.owner for msg in answers}
+        responses = [wire.parse(client.receive()) for _ in range(3)]
+    owners = {msg.tsig.owner for msg in responses}
     assert owners == {wire.name(k.name) for k in
                       (GOLDEN_KEY, cases.ZONE_KEY, cases.HALF_KEY)}
 
@@ -266,17 +266,17 @@ def resident_kb(pid):
     return int(text.split("VmRSS:")[1].split()[0])
 
 
-def test_bad_mac_flood_grows_neither_log_nor_memory(world):
-    worker = world.mux.workers()[0]
+def test_bad_mac_flood_grows_neither_log_nor_memory(env):
+    worker = env.mux.workers()[0]
     bad = sign(golden(), mac=bad_mac)
-    start, memory = world.mux.mark(), resident_kb(worker)
-    with world.mux.udp_client() as client:
+    start, memory = env.mux.mark(), resident_kb(worker)
+    with env.mux.udp_client() as client:
         for _ in range(400):
             for _ in range(50):
                 client.send(bad)
             assert len(client.pending()) == 50
     assert resident_kb(worker) - memory < 2048
-    assert len(world.mux.log.lines) - start < 100
+    assert len(env.mux.log.lines) - start < 100
 
 
 def test_short_secret_is_a_warning(start, targets):
@@ -291,9 +291,10 @@ def test_short_secret_is_a_warning(start, targets):
 # EDNS
 
 
-def with_opt(*options, make=sign, **how):
+def with_opt(*options, make=sign, **kwargs):
     return lambda: make(golden(additional=[
-        opt(**how) if not options else opt(options=b"".join(options), **how)]))
+        opt(**kwargs) if not options else opt(options=b"".join(options),
+                                              **kwargs)]))
 
 
 def option(code, octets=b""):
@@ -338,10 +339,10 @@ EDNS = cases.table(
 )
 
 
-@pytest.mark.parametrize("row", EDNS, ids=cases.idents(EDNS))
-def test_edns_is_validated_and_not_forwarded(world, row):
+@pytest.mark.parametrize("case", EDNS, ids=cases.idents(EDNS))
+def test_edns_is_validated_and_not_forwarded(env, case):
     """A forwarded update has no additional record except its TSIG."""
-    cases.run(world, row)
+    cases.run(env, case)
 
 
 def test_response_has_opt_when_all_targets_are_down(start, stack):

@@ -19,10 +19,10 @@ OPAQUE = 65280
 TO_ZONE = b"\xc0\x0c"  # a pointer to the first octet after the header
 
 
-@pytest.fixture(scope="module", name="world")
-def fixture_world():
-    with cases.serve() as world:
-        yield world
+@pytest.fixture(scope="module", name="env")
+def fixture_env():
+    with cases.serve() as env:
+        yield env
 
 
 def add(*updates, **more):
@@ -237,18 +237,18 @@ RULES = cases.table(
 ALL = HEADER + STRUCTURE + RULES
 
 
-@pytest.mark.parametrize("row", ALL, ids=cases.idents(ALL))
-def test_request_is_validated(world, row):
-    answer, forwarded = cases.run(world, row)
+@pytest.mark.parametrize("case", ALL, ids=cases.idents(ALL))
+def test_request_is_validated(env, case):
+    response, forwarded = cases.run(env, case)
     for copy in forwarded:
         assert copy.transport == "tcp", "too large for UDP"
-    if row.ident.startswith("long-names"):
-        assert len(answer) <= 512 or row.ident == "long-names-opt"
+    if case.ident.startswith("long-names"):
+        assert len(response) <= 512 or case.ident == "long-names-opt"
 
 
 @pytest.mark.parametrize("size,want", [
     (300, SIGNED()), (12000, BARE(FORMERR))], ids=["some", "too-many"])
-def test_compression_pointer_chains_are_bounded(world, size, want):
+def test_compression_pointer_chains_are_bounded(env, size, want):
     """Each owner name adds a label to the previous one. A message with too many
     labels for its size is rejected."""
     updates, previous, depth, at = [], 12, 0, 30
@@ -259,8 +259,8 @@ def test_compression_pointer_chains_are_bounded(world, size, want):
         updates.append(record)
         previous, depth, at = at, depth + 1, at + len(record)
     request = sign(message(updates=updates))
-    world.target.reset()
-    with world.mux.udp_client() as client:
+    env.target.reset()
+    with env.mux.udp_client() as client:
         check(client.exchange(request), request, want)
 
 
@@ -285,10 +285,10 @@ ZONES = {
 
 
 @pytest.mark.parametrize("zone", ZONES, ids=ascii)
-def test_key_is_restricted_to_its_zones(world, zone):
+def test_key_is_restricted_to_its_zones(env, zone):
     """Zones match on label boundaries, over UDP and TCP."""
-    world.target.reset()
-    for make in (world.mux.udp_client, world.mux.tcp_client):
+    env.target.reset()
+    for make in (env.mux.udp_client, env.mux.tcp_client):
         request = sign(message(zone=zone), cases.OTHER_KEY)
         with make() as client:
             check(client.exchange(request), request, ZONES[zone],
@@ -305,40 +305,40 @@ def unescaped(text):
 def test_names_are_escaped_in_the_log(start, targets, first):
     """Covers zone names in update lines and key names in rejection lines."""
     octets = bytes(range(first, first + 32))
-    odd = bytes([32]) + octets + b"\0"
+    name = bytes([32]) + octets + b"\0"
     daemon = start(targets("one"))
     with daemon.udp_client() as client:
-        request = sign(message(zone=[odd + struct.pack(">HH", SOA, IN)]))
+        request = sign(message(zone=[name + struct.pack(">HH", SOA, IN)]))
         check(client.exchange(request), request, SIGNED())
         shown = daemon.wait_log(r" zone=(\S+)\. .*answer=NOERROR")[1]
         assert unescaped(shown) == octets
-        client.exchange_now(sign(golden(), owner=odd))
+        client.exchange_now(sign(golden(), owner=name))
         shown = daemon.wait_log(r" key=(\S+)\.: .*BADKEY")[1]
         assert unescaped(shown).lower() == octets.lower()
     assert all(line.isascii() and line.isprintable()
                for line in daemon.log.lines)
 
 
-@pytest.mark.parametrize("row", ["from-port-0", "from-own-address"])
-def test_impossible_source_is_dropped(world, row):
-    world.target.reset()
-    server = world.mux.udp
-    source = ("127.0.0.1", 0) if row == "from-port-0" else server
+@pytest.mark.parametrize("case", ["from-port-0", "from-own-address"])
+def test_impossible_source_is_dropped(env, case):
+    env.target.reset()
+    server = env.mux.udp
+    source = ("127.0.0.1", 0) if case == "from-port-0" else server
     try:
         raw_datagram(source, server, sign(golden()))
     except PermissionError:
         pytest.skip("no right to raw sockets")
     request = sign(golden(updates=[address("probe." + wire.ZONE)]))
-    with world.mux.udp_client() as client:
+    with env.mux.udp_client() as client:
         check(client.exchange(request), request, SIGNED())
-    assert [r.owner for r in cases.forwarded_to(world.target)] == ["probe"]
+    assert [r.owner for r in cases.forwarded_to(env.target)] == ["probe"]
 
 
-def test_disallowed_source_is_refused_unsigned(world):
+def test_disallowed_source_is_refused_unsigned(env):
     """No HMAC is computed for such a request."""
-    row = cases.Case("source", lambda: sign(golden(), cases.NEAR_KEY),
-                     BARE(REFUSED, zone=False), cases.NEAR_KEY)
-    cases.run(world, row)
+    case = cases.Case("source", lambda: sign(golden(), cases.NEAR_KEY),
+                      BARE(REFUSED, zone=False), cases.NEAR_KEY)
+    cases.run(env, case)
 
 
 def test_source_allowed_by_no_key_is_not_parsed(start, targets):
@@ -350,13 +350,14 @@ def test_source_allowed_by_no_key_is_not_parsed(start, targets):
     assert not one.received
 
 
-def test_allowed_source_is_accepted(world):
-    row = cases.Case("source", lambda: sign(golden(), cases.NEAR_KEY), SIGNED(),
-                     cases.NEAR_KEY)
-    cases.run(world, row, source="127.0.0.9")
+def test_allowed_source_is_accepted(env):
+    case = cases.Case("source", lambda: sign(golden(), cases.NEAR_KEY),
+                      SIGNED(),
+                      cases.NEAR_KEY)
+    cases.run(env, case, source="127.0.0.9")
 
 
-def test_largest_datagram_is_forwarded(world):
+def test_largest_datagram_is_forwarded(env):
     """65507 bytes is the maximum UDP payload over IPv4."""
-    row = cases.Case("size-65507", lambda: padded(65507), SIGNED())
-    cases.run(world, row)
+    case = cases.Case("size-65507", lambda: padded(65507), SIGNED())
+    cases.run(env, case)

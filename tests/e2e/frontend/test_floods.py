@@ -33,16 +33,16 @@ FLOODER, INNOCENT = "127.0.0.66", "127.0.0.1"
 # Tolerated growth of resident memory: preallocated pages are touched gradually,
 # and libraries allocate their own.
 SLACK_KB = 2048
-TRY_S = 0.5  # client retry interval
+RETRY_S = 0.5  # client retry interval
 # Each received message increments exactly one of these counters.
-FATES = ("accepted short_message not_request invalid_source "
-         "inflight_limit stale_request crypto_error bad_opcode "
-         "malformed tc_bit_set bad_edns source_denied no_tsig bad_key "
-         "bad_sig bad_time bad_trunc unknown_zone zone_denied "
-         "name_denied type_denied outside_replay_window "
-         "soa_prerequisite retransmission duplicate replay_detected "
-         "out_of_zone queries not_served query_failed query_limit "
-         "bad_qtype").split()
+OUTCOMES = ("accepted short_message not_request invalid_source "
+            "inflight_limit stale_request crypto_error bad_opcode "
+            "malformed tc_bit_set bad_edns source_denied no_tsig bad_key "
+            "bad_sig bad_time bad_trunc unknown_zone zone_denied "
+            "name_denied type_denied outside_replay_window "
+            "soa_prerequisite retransmission duplicate replay_detected "
+            "out_of_zone queries not_served query_failed query_limit "
+            "bad_qtype").split()
 
 
 def memory_kb(daemon):
@@ -63,15 +63,15 @@ def flat_memory(daemon, more_kb=0):
     assert after <= before + more_kb + SLACK_KB
 
 
-def ask_until(client, make=update, key=wire.GOLDEN_KEY):
+def send_with_retry(client, make=update, key=wire.GOLDEN_KEY):
     """Sends newly signed requests until one gets a response, and checks it.
     Returns the number of attempts."""
-    for attempt in range(1, int(TIMEOUT_S / TRY_S)):
+    for attempt in range(1, int(TIMEOUT_S / RETRY_S)):
         request = make()
         client.send(request)
-        answer = client.receive_id(*struct.unpack(">H", request[:2]), TRY_S)
-        if answer is not None:
-            check(answer, request, SIGNED(), key)
+        response = client.receive_id(*struct.unpack(">H", request[:2]), RETRY_S)
+        if response is not None:
+            check(response, request, SIGNED(), key)
             return attempt
     raise AssertionError("a signed client is not served")
 
@@ -79,7 +79,7 @@ def ask_until(client, make=update, key=wire.GOLDEN_KEY):
 def is_balanced(found):
     """Returns whether each received message was counted under one outcome."""
     received = found["received_udp"] + found["received_tcp"]
-    return received == sum(found[name] for name in FATES)
+    return received == sum(found[name] for name in OUTCOMES)
 
 
 def junk():
@@ -106,7 +106,7 @@ class Reflected:
     """Counts the responses to a flood, and checks that none amplifies."""
 
     def __init__(self, client):
-        self.client, self.sent, self.answers = client, {}, 0
+        self.client, self.sent, self.responses = client, {}, 0
 
     def send(self, data):
         """Sends data, with a unique ID if it has a complete header."""
@@ -117,9 +117,9 @@ class Reflected:
         self.client.send(data)
 
     def collect(self):
-        while (answer := self.client.receive(0)) is not None:
-            self.answers += 1
-            assert len(answer) <= self.sent[answer[:2]], "an amplifier"
+        while (response := self.client.receive(0)) is not None:
+            self.responses += 1
+            assert len(response) <= self.sent[response[:2]], "an amplifier"
 
 
 def test_garbage_flood_is_rate_limited(start, targets):
@@ -128,16 +128,16 @@ def test_garbage_flood_is_rate_limited(start, targets):
     kinds_of_junk = junk()
     with daemon.udp_client(source=FLOODER) as flooder, \
             daemon.udp_client(source=INNOCENT) as client:
-        ask_until(client)
-        reflected, begun = Reflected(flooder), time.monotonic()
+        send_with_retry(client)
+        reflected, started = Reflected(flooder), time.monotonic()
         with flat_memory(daemon):
             for _ in range(40 * TIMES):
                 for i in range(BURST):
                     reflected.send(kinds_of_junk[i % len(kinds_of_junk)][1])
-                ask_until(client)
+                send_with_retry(client)
                 reflected.collect()
-        seconds = int(time.monotonic() - begun) + 2
-    assert 0 < reflected.answers <= 100 * seconds
+        seconds = int(time.monotonic() - started) + 2
+    assert 0 < reflected.responses <= 100 * seconds
     found = wait_for_counters(daemon, lambda c: c["accepted"] > 40
                               and is_balanced(c))
     assert all(found[name] for name, _ in kinds_of_junk)
@@ -150,7 +150,7 @@ def assert_few_lines(daemon, seconds):
     """Checks the log rate limit: one line per cause every ten seconds."""
     lines = [line for line in daemon.log.lines
              if f"client {FLOODER}" in line and "warning" in line]
-    assert len(lines) <= len(FATES) * (1 + seconds // 10)
+    assert len(lines) <= len(OUTCOMES) * (1 + seconds // 10)
 
 
 def test_bad_mac_flood_does_not_lock_out_its_source(start, targets):
@@ -159,20 +159,20 @@ def test_bad_mac_flood_does_not_lock_out_its_source(start, targets):
     one, = targets("one")
     daemon = start([one], rate_limit=100)
     with daemon.udp_client(source=FLOODER) as flooder, \
-            daemon.udp_client(source=FLOODER) as named, \
+            daemon.udp_client(source=FLOODER) as victim, \
             daemon.udp_client(source=INNOCENT) as client:
         first = sign(golden(), mac=lambda m: bytes(32))
         check(flooder.exchange(first), first, TSIG_ERROR(BADSIG))
-        reflected, begun = Reflected(flooder), time.monotonic()
+        reflected, started = Reflected(flooder), time.monotonic()
         with flat_memory(daemon):
             for _ in range(30 * TIMES):
                 for _ in range(BURST):
                     reflected.send(first)
-                ask_until(named)
-                ask_until(client)
+                send_with_retry(victim)
+                send_with_retry(client)
                 reflected.collect()
-        seconds = int(time.monotonic() - begun) + 2
-    assert reflected.answers <= 100 * seconds
+        seconds = int(time.monotonic() - started) + 2
+    assert reflected.responses <= 100 * seconds
     found = wait_for_counters(daemon, lambda c: c["accepted"] >= 60
                               and is_balanced(c))
     assert found["bad_sig"] > BURST
@@ -184,22 +184,22 @@ def test_bad_mac_flood_does_not_lock_out_its_source(start, targets):
 # TCP
 
 
-def drip(client, octets):
+def drip(client, payload):
     """Sends single bytes until the peer closes; returns the number sent."""
-    for count, octet in enumerate(octets):
+    for count, octet in enumerate(payload):
         try:
             client.raw(bytes([octet]))
             if client.is_closed(0.001):
                 return count
         except Closed:
             return count
-    return len(octets)
+    return len(payload)
 
 
 def assert_served(daemon):
-    for how in (daemon.udp_client, daemon.tcp_client):
-        with how(source="127.0.0.99") as client:
-            ask_until(client)
+    for connect in (daemon.udp_client, daemon.tcp_client):
+        with connect(source="127.0.0.99") as client:
+            send_with_retry(client)
 
 
 def test_excessive_fragmentation_closes_the_connection(start, targets):
@@ -251,7 +251,8 @@ def flood_of_connections(daemon, stack, sources, each, first=b""):
 
 
 def test_connection_flood_evicts_idle_connections(start, targets):
-    daemon = start(targets("one"), max_tcp_clients=20, max_tcp_clients_per_source=5)
+    daemon = start(targets("one"), max_tcp_clients=20,
+                   max_tcp_clients_per_source=5)
     with contextlib.ExitStack() as stack, flat_memory(daemon, 20 * 100):
         for _ in range(TIMES):
             flood_of_connections(daemon, stack, 10, 30)
@@ -266,22 +267,23 @@ def test_connection_flood_evicts_idle_connections(start, targets):
 
 def test_busy_connections_do_not_block_signed_clients(start, targets):
     """Incomplete requests occupy all slots for 5 s, but can be evicted."""
-    daemon = start(targets("one"), max_tcp_clients=20, max_tcp_clients_per_source=5)
+    daemon = start(targets("one"), max_tcp_clients=20,
+                   max_tcp_clients_per_source=5)
     with contextlib.ExitStack() as stack:
         flood_of_connections(daemon, stack, 10, 5, b"\0\x80half a message")
         with daemon.udp_client() as client:
-            ask_until(client)
+            send_with_retry(client)
         with daemon.tcp_client(source="127.0.0.99") as client:
-            ask_until(client)
+            send_with_retry(client)
         wait_for_counters(daemon, lambda c: c["tcp_read_timeout"] >= 19)
 
 
-def write_until_closed(client, octets, limit=2 * TIMEOUT_S):
+def write_until_closed(client, payload, limit=2 * TIMEOUT_S):
     """Writes repeatedly, without reading, until the peer closes."""
     deadline, out = time.monotonic() + limit, b""
     client.sock.settimeout(0.2)
     while remaining(deadline):
-        out = out or octets
+        out = out or payload
         try:
             out = out[client.sock.send(out):]
         except TimeoutError:
@@ -353,21 +355,22 @@ def of_records(count):
     return sign(message(updates=[rr(b"\xc0\x0c", 65280, ANY, 0)] * count))
 
 
-@pytest.mark.parametrize("by", ["udp", "tcp"])
-def test_record_count_is_limited_only_by_message_size(start, targets, by):
+@pytest.mark.parametrize("transport", ["udp", "tcp"])
+def test_record_count_is_limited_only_by_message_size(start, targets,
+                                                      transport):
     """Only the size of a message limits the number of its records."""
     daemon = start(targets("one"))
-    with getattr(daemon, by + "_client")() as client:
+    with getattr(daemon, transport + "_client")() as client:
         request = of_records(5000)
         check(client.exchange(request), request, SIGNED(NOERROR))
 
 
-@pytest.mark.parametrize("row", ["state-dir", "no-state-dir"])
+@pytest.mark.parametrize("case", ["state-dir", "no-state-dir"])
 def test_replay_cache_persists_only_with_state_dir(start, targets, tmp_path,
-                                                   row):
+                                                   case):
     """A replay after a restart is detected only if state_dir is set."""
     one, = targets("one")
-    request, is_kept = update(), row == "state-dir"
+    request, is_kept = update(), case == "state-dir"
     for was_there in (False, is_kept):
         daemon = start([one], state_dir=str(tmp_path) if is_kept else "")
         with daemon.udp_client() as client:
@@ -385,39 +388,40 @@ def test_replay_cache_persists_only_with_state_dir(start, targets, tmp_path,
 def fixture_servers(stack):
     """Two in-memory servers and their target settings."""
     keys = [wire.Key(f"mem-{i}.example.", bytes([i]) * 32) for i in (1, 2)]
-    made = [stack.enter_context(MemServer(
+    backends = [stack.enter_context(MemServer(
         ("127.0.0.1", 0), [kea_updates.FORWARD], out=None, key=make_key(
             f"{k.name}:{k.algorithm}:{base64.b64encode(k.secret).decode()}")))
         for k in keys]
     groups = [dict(name=f"mem-{i}", tsig=key.config(), timeout_ms=60000,
                    address="{}:{}".format(*server.address))
-              for i, (key, server) in enumerate(zip(keys, made))]
-    return made, groups
+              for i, (key, server) in enumerate(zip(keys, backends))]
+    return backends, groups
 
 
-def held(servers):
+def common_records(servers):
     """Waits until the servers agree; returns their records except SOA and
     NS."""
-    def look():
+    def snapshot():
         return [[line for line in server.content()
                  if " SOA " not in line and " NS " not in line]
                 for server in servers]
-    wait_for(lambda: all(other == look()[0] for other in look()),
+    wait_for(lambda: all(other == snapshot()[0] for other in snapshot()),
              "they differ")
-    return look()[0]
+    return snapshot()[0]
 
 
 def test_retry_storm_is_absorbed(start, servers):
     """As after an outage, clients send all updates at once and retry those
     without a response. The excess is dropped, but eventually every target has
     every name."""
-    made, groups = servers
-    daemon = start(groups, max_inflight_updates=32, workers=2, replay_cache_size=1024)
+    backends, groups = servers
+    daemon = start(groups, max_inflight_updates=32, workers=2,
+                   replay_cache_size=1024)
     names = {f"h{i}.{wire.ZONE}." for i in range(150 * TIMES)}
     with flat_memory(daemon, 2 * 33 * 6):
         rounds = storm(daemon, set(names))
     assert rounds > 1, "the limits did not hold"
-    assert {line.split()[0] for line in held(made)} == names
+    assert {line.split()[0] for line in common_records(backends)} == names
     found = wait_for_counters(daemon, lambda c: is_balanced(c) and c[
         "accepted"] == c["responses"] + c["no_response"] and c[
             "responses"] >= len(names))
@@ -439,19 +443,19 @@ def storm(daemon, names):
                 request = sign(golden(updates=[address(name)]))
                 sent[client, request[:2]] = name, request
                 client.send(request)
-            for name in answered(clients, sent):
+            for name in confirmed_names(clients, sent):
                 names.discard(name)
     return rounds
 
 
-def answered(clients, sent, quiet=0.5):
+def confirmed_names(clients, sent, quiet=0.5):
     """Reads responses until a quiet period; returns the confirmed names."""
     done, by_socket = set(), {client.sock: client for client in clients}
     while ready := select.select(list(by_socket), [], [], quiet)[0]:
         for client in map(by_socket.get, ready):
-            answer = client.receive()
-            name, request = sent[client, answer[:2]]
-            check(answer, request, SIGNED())
+            response = client.receive()
+            name, request = sent[client, response[:2]]
+            check(response, request, SIGNED())
             done.add(name)
     return done
 
@@ -467,16 +471,16 @@ def change(number):
 def test_alternating_updates_of_a_name_keep_their_order(start, servers):
     """Two clients take turns. With "all", every target ends with the last
     update, whichever workers receive the requests."""
-    made, groups = servers
+    backends, groups = servers
     daemon = start(groups, workers=4)
     for number in range(60 * TIMES + 1):
         source = f"127.0.0.{number % 2 + 1}"
         with daemon.udp_client(source=source) as client:
-            ask_until_given(client, lambda n=number: change(n))
-    assert len(held(made)) == 1
+            send_once(client, lambda n=number: change(n))
+    assert len(common_records(backends)) == 1
 
 
-def ask_until_given(client, make):
+def send_once(client, make):
     """Sends one update and checks the response. A retry would be applied as a
     second update."""
     request = make()
@@ -485,14 +489,14 @@ def ask_until_given(client, make):
 
 def test_concurrent_updates_of_a_name_are_serialised(start, servers):
     """Both targets apply all updates in the same order."""
-    made, groups = servers
+    backends, groups = servers
     daemon = start(groups, workers=4)
 
     def hammer(source, failures):
         try:
             for number in range(40 * TIMES):
                 with daemon.udp_client(source=source) as client:
-                    ask_until_given(client, lambda n=number: change(n))
+                    send_once(client, lambda n=number: change(n))
         except AssertionError as cause:
             failures.append(cause)
     failures = []
@@ -503,8 +507,8 @@ def test_concurrent_updates_of_a_name_are_serialised(start, servers):
     for thread in threads:
         thread.join()
     assert not failures, failures[0]
-    assert all(server.applied >= 80 * TIMES for server in made)
-    held(made)
+    assert all(server.applied >= 80 * TIMES for server in backends)
+    common_records(backends)
 
 
 def test_forwarding_loop_terminates(start, targets, stack):
@@ -512,10 +516,10 @@ def test_forwarding_loop_terminates(start, targets, stack):
     original, which has the same name, and times out."""
     back = wire.Key("back.example.", b"b" * 32)
     relay, = targets("relay")
-    how = dict(timeout_ms=1000, transport="udp")
-    first = start([relay.config(**how)], [wire.GOLDEN_KEY, back],
+    connect = dict(timeout_ms=1000, transport="udp")
+    first = start([relay.config(**connect)], [wire.GOLDEN_KEY, back],
                   client_deadline_ms=2000)
-    second = start([dict(name="first", tsig=back.config(), **how,
+    second = start([dict(name="first", tsig=back.config(), **connect,
                          address="{}:{}".format(*first.udp))],
                    [relay.key], client_deadline_ms=2000)
     out = stack.enter_context(socket.socket(socket.AF_INET,
@@ -529,4 +533,4 @@ def test_forwarding_loop_terminates(start, targets, stack):
         assert len(relay.received) <= 2
         relay.own_default = willing
         relay.reset()
-        ask_until(client)
+        send_with_retry(client)

@@ -13,12 +13,13 @@ LUA, NS, TXT = 65402, 2, 16
 CERTBOT = wire.Key("certbot.example.", b"C" * 32)
 
 
-@pytest.mark.parametrize("row, denied, setting", [
+@pytest.mark.parametrize("case, denied, setting", [
     ("lua", rr("l." + ZONE, LUA, rdata=b"\0\1\1;"), "types"),
     ("apex", rr(ZONE, NS, rdata=wire.name("evil.test")), "types"),
     ("name", rr("h1." + ZONE, TXT, ANY, 0), "names"),
 ], ids=["lua-record", "apex-ns", "other-name"])
-def test_one_denied_record_refuses_the_whole_update(start, targets, row, denied,
+def test_one_denied_record_refuses_the_whole_update(start, targets, case,
+                                                    denied,
                                                     setting):
     """Nothing is forwarded, and the log names the setting to change."""
     one, = targets("one")
@@ -35,7 +36,7 @@ def test_one_denied_record_refuses_the_whole_update(start, targets, row, denied,
                         rf'REFUSED; check its "{setting}"')
         request = sign(golden(updates=[good]), CERTBOT)
         check(client.exchange(request), request, SIGNED(), CERTBOT)
-    assert len(one.received) == 1, row
+    assert len(one.received) == 1, case
 
 
 def test_prerequisite_on_a_denied_name_is_refused(start, targets):

@@ -18,22 +18,22 @@ from wire import NOTAUTH, golden, parse, sign
 SOURCES = 24
 
 
-@pytest.fixture(scope="module", params=["udp", "tcp"], name="by")
-def fixture_by(request):
+@pytest.fixture(scope="module", params=["udp", "tcp"], name="transport")
+def fixture_transport(request):
     return request.param
 
 
-def client_of(daemon, by, **how):
-    return getattr(daemon, by + "_client")(**how)
+def client_of(daemon, transport, **kwargs):
+    return getattr(daemon, transport + "_client")(**kwargs)
 
 
-def test_retransmission_in_flight_is_not_forwarded(start, targets, by):
+def test_retransmission_in_flight_is_not_forwarded(start, targets, transport):
     one, = targets("one")
     gate = Gate()
     one.reset(gate)
     daemon = start([one])
     request = update()
-    with client_of(daemon, by) as client:
+    with client_of(daemon, transport) as client:
         client.send(request)
         gate.wait(1)
         client.send(request)
@@ -45,15 +45,15 @@ def test_retransmission_in_flight_is_not_forwarded(start, targets, by):
     assert len(one.received) == 1
 
 
-def test_retransmission_gets_the_cached_response(start, targets, by):
+def test_retransmission_gets_the_cached_response(start, targets, transport):
     one, = targets("one")
     daemon = start([one])
     request = update()
-    with client_of(daemon, by) as client:
+    with client_of(daemon, transport) as client:
         first = client.exchange(request)
         check(first, request, SIGNED())
-        begun = time.time()
-        wait_for(lambda: int(time.time()) > int(begun) + 1, "time stands")
+        started = time.time()
+        wait_for(lambda: int(time.time()) > int(started) + 1, "time stands")
         assert client.exchange(request) == first, "not the same octets"
         assert client.exchange(request) == first
     assert len(one.received) == 1
@@ -100,8 +100,8 @@ def test_replay_after_the_window_gets_badtime(start, targets):
         check(client.exchange(request), request, SIGNED())
         signed = time.time()
         wait_for(lambda: time.time() > signed + 3, "time stands")
-        answer = client.exchange(request)
-    assert answer[3] & 15 == NOTAUTH
+        response = client.exchange(request)
+    assert response[3] & 15 == NOTAUTH
     assert len(one.received) == 1
 
 
@@ -116,20 +116,20 @@ def test_replay_with_a_truncated_mac_is_detected(start, targets):
         assert parse(client.exchange(full)).rcode == 0
     tsig = parse(full).additional[-1]
     at = tsig.rdata.index(struct.pack(">H", 32), 21)
-    with daemon.udp_client(source="127.0.0.9") as thief:
+    with daemon.udp_client(source="127.0.0.9") as attacker:
         for size in range(31, 15, -1):
             rdata = (tsig.rdata[:at] + struct.pack(">H", size) +
                      tsig.rdata[at + 2:at + 2 + size] + tsig.rdata[at + 34:])
-            thief.send(full[:tsig.start] +
-                       wire.rr("cut.", wire.TSIG, wire.ANY, 0, rdata))
-        assert thief.pending() == []
+            attacker.send(full[:tsig.start] +
+                          wire.rr("cut.", wire.TSIG, wire.ANY, 0, rdata))
+        assert attacker.pending() == []
     assert len(one.received) == 1
 
 
-def test_reused_id_is_not_a_replay(start, targets, by):
+def test_reused_id_is_not_a_replay(start, targets, transport):
     one, = targets("one")
     daemon = start([one])
-    with client_of(daemon, by) as client:
+    with client_of(daemon, transport) as client:
         for owner in ("h1", "h2"):
             request = sign(golden(
                 ident=0x1234,
