@@ -1,11 +1,10 @@
 # SPDX-License-Identifier: ISC
-"""The same messages to ddns-mux, dnspython and ldns: which does each accept
-as an authentic update? The messages are made by chance from a fixed seed,
-and judged at a fixed time; tests/unit/frontend/judge.c asks ddns-mux.
+"""Differential test: which messages do ddns-mux, dnspython and ldns accept as
+TSIG-verified updates. The messages are random with a fixed seed, and are
+verified at a fixed time. tests/unit/frontend/judge.c runs the ddns-mux code.
 
-Where they differ, a line of DIFFERENCES has to say why ddns-mux is right;
-a line that nothing needs is wrong, too.
-"""
+Every disagreement needs an entry in DIFFERENCES that justifies it, and every
+entry must be used."""
 import collections
 import dataclasses
 import pathlib
@@ -40,12 +39,12 @@ TARGET_KEYS = [wire.Key("one.example.", b"1" * 64, "hmac-sha512"),
                wire.Key("two.example.", b"2" * 32)]
 
 
-# What each of them says
+# The three implementations
 
 
 @dataclasses.dataclass
 class Verdict:
-    """Of ddns-mux: what it counts the message as, the answer, the copies."""
+    """The result of ddns-mux: counter name, response and forwarded updates."""
     cause: str
     answer: bytes
     forwarded: list
@@ -83,7 +82,7 @@ def ask_mux(directory, messages):
 def ask_dnspython(data):
     try:
         msg = oracle.read(data, *KEYS)
-    except Exception as cause:  # whatever it is, it is a refusal
+    except Exception as cause:  # any exception is a rejection
         return type(cause).__name__
     if not isinstance(msg, dns.update.UpdateMessage) or msg.flags & 0x8000:
         return "no update"
@@ -91,7 +90,7 @@ def ask_dnspython(data):
 
 
 def ask_ldns(data):
-    """It leaves key, algorithm and Original ID to its callers."""
+    """ldns leaves key lookup, algorithm and Original ID to its caller."""
     try:
         signer = oracle.ldns_signer(data)
         if signer is None:
@@ -117,16 +116,17 @@ def example(*updates, key=wire.GOLDEN_KEY, time=NOW, **odd):
 
 
 def examples():
-    """What chance brings seldom."""
+    """Yields cases that the generator rarely produces."""
     yield example(rr(H1, 4))  # MD without a name
-    yield example(rr(H1, 40, rdata=b"abc"))  # SINK without all of it
+    yield example(rr(H1, 40, rdata=b"abc"))  # incomplete SINK
     yield example(rr(H1, A, rdata=bytes(4), rdlength=64))
     yield example(rr(H1, 4, rdata=b"\1"))
-    yield example(rr(H1, 35, rdata=bytes(4)))  # NAPTR, begun
+    yield example(rr(H1, 35, rdata=bytes(4)))  # incomplete NAPTR
     yield example(rr(H1, 55, rdata=b"\xc0\x04"))  # HIP
     yield example(rr(b"\xc0\x2e", A, rdata=bytes(4)))  # into the TSIG
     yield example(rr(b"\1a\xc0\x04", A, rdata=bytes(4)))
-    # Into the 1 before it, as a label with this owner's own first octet.
+    # The pointer targets the preceding octet, 1, which then reads as a label
+    # that contains the first octet of this owner name.
     yield example(rr(b"\1\0\xc0\x1d", A, rdata=bytes(4)))
     yield example(fudge=65535, time=NOW - MAX_FUDGE - 1)
     yield example(key=HALF_KEY, length=16)
@@ -135,7 +135,7 @@ def examples():
 
 @pytest.fixture(scope="module", name="world")
 def fixture_world(tmp_path_factory):
-    """[(message, verdict of ddns-mux), ...]"""
+    """A list of (message, result of ddns-mux)."""
     messages = [*examples(), *generator.messages(
         random.Random(8945), COUNT,
         [wire.GOLDEN_KEY] * 5 + [HALF_KEY] * 4 + [STRANGER])]
@@ -151,7 +151,8 @@ def fixture_clock(monkeypatch):
 
 @pytest.mark.parametrize("judge", JUDGES)
 def test_all_parser_differences_are_documented(world, judge):
-    """Each is listed, and each line is the only one for some message."""
+    """Each difference is listed, and each entry is the only explanation for at
+    least one message."""
     needed, agreed, unlisted = set(), collections.Counter(), []
     for data, verdict in world:
         theirs = JUDGES[judge](data)
@@ -171,7 +172,7 @@ def test_all_parser_differences_are_documented(world, judge):
 
 
 def test_documented_rejections_are_enforced(world):
-    """Nothing is accepted that a line says is refused."""
+    """No message is accepted that DIFFERENCES lists as rejected."""
     for data, verdict in world:
         if verdict.cause == ACCEPTED:
             msg = known_differences.parse(data)
@@ -185,14 +186,15 @@ def signer(data):
 
 
 def test_mac_verification_agrees_with_other_libraries(world):
-    """I3: who is accepted or gets a signed answer has signed; who is told
-    BADSIG has not. Each signed answer verifies over the request's MAC."""
+    """A request that is accepted or gets a signed response has a valid MAC, and
+    one that gets BADSIG does not. Each signed response verifies with the
+    request's MAC."""
     seen = collections.Counter()
     for data, verdict in world:
         answer = wire.parse(verdict.answer).tsig if verdict.answer else None
         if verdict.cause == "bad_sig":
             if wire.parse(data).tsig.error > 4095:
-                continue  # dnspython can't hold it
+                continue  # out of range for dnspython
             assert not oracle.dnspython_verifies(data, signer(data)), (
                 data.hex())
             assert answer.mac == b"" and answer.error == wire.BADSIG
@@ -209,7 +211,8 @@ def test_mac_verification_agrees_with_other_libraries(world):
 
 
 def same_records(copy, data):
-    """How many judges can tell: the client's RDATA may be beyond them."""
+    """Checks that both messages have the same records. Returns the number of
+    libraries that could parse the client's RDATA."""
     known = 0
     for records in oracle.RECORDS:
         try:
@@ -222,7 +225,7 @@ def same_records(copy, data):
 
 
 def test_forwarded_updates_verify_and_keep_their_records(world):
-    """I2, I4: authentic under each target's key, with the same records."""
+    """Each forwarded update verifies with its target's key."""
     known = collections.Counter()
     for data, verdict in world:
         if verdict.cause != ACCEPTED:
@@ -233,7 +236,7 @@ def test_forwarded_updates_verify_and_keep_their_records(world):
             assert copy[4:10] == data[4:10] and copy[12:].startswith(
                 data[12:msg.additional_start])
             assert oracle.dnspython_verifies(copy, key), data.hex()
-            if ask_ldns(data) == ACCEPTED:  # else a listed difference
+            if ask_ldns(data) == ACCEPTED:  # else in DIFFERENCES
                 oracle.check_mac(copy, key)
             known[same_records(copy, data)] += 1
     assert known[2] > COUNT / 10 and known[2] > 10 * known[0], known

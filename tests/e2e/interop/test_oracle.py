@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: ISC
-"""Odd but legal updates to nine targets, a key of each algorithm apart: each
-copy and each answer is put to dnspython and to ldns (invariant I4). The
-rows of the conformance matrix are put to them where they are tested."""
+"""Unusual but valid updates are sent to nine targets, one per TSIG algorithm.
+dnspython and ldns verify every forwarded update and every response."""
 import contextlib
 import pathlib
 import sys
@@ -24,7 +23,7 @@ import seeds  # noqa: E402
 H1 = "h1." + wire.ZONE
 OPAQUE = 65280
 TO_ZONE = b"\xc0\x0c"
-# Names of targets' keys that are not "<algorithm>.mux.example."
+# Target key names other than "<algorithm>.mux.example."
 ODD_NAMES = {"hmac-md5": "Mixed-Case.EXAMPLE.", "hmac-sha1": "k.",
              "hmac-sha256": wire.long_name(255, "target.test")}
 TARGET_KEYS = {
@@ -54,7 +53,7 @@ def fixture_world():
 
 
 def run(world, transport, request, key, want=SIGNED()):
-    """One copy to each target, one answer, all of them found right."""
+    """Sends the request; checks the response and each target's one update."""
     for target in world.targets:
         target.reset()
     with getattr(world.mux, f"{transport}_client")() as client:
@@ -68,7 +67,7 @@ def run(world, transport, request, key, want=SIGNED()):
 
 
 def vectors():
-    """Updates among the vectors, without their TSIG."""
+    """Yields (body without TSIG, name) for each UPDATE test vector."""
     for name, data in seeds.vectors():
         with contextlib.suppress(AssertionError, IndexError):
             msg = wire.parse(data)
@@ -83,14 +82,14 @@ def update(*updates, **more):
 
 
 def many(count):
-    """Owners that point into each other."""
+    """Returns count records whose owner names point at the first one."""
     owners = [b"\1a" + TO_ZONE] + [b"\1b\xc0\x1e"] * (count - 1)
     return [rr(owner, A, rdata=bytes([192, 0, 2, i & 255]))
             for i, owner in enumerate(owners)]
 
 
 def border(*updates):
-    """The longest of the copies is of 65535 octets."""
+    """Pads an update so that its longest forwarded form has 65535 bytes."""
     longest = max(len(sign(golden(), key)) for key in TARGET_KEYS.values())
     room = 65535 - (longest - len(golden())) - len(
         update(*updates, rr(H1, OPAQUE)))
@@ -99,7 +98,7 @@ def border(*updates):
 
 BODIES = {
     **seeds.UPDATES, **seeds.nsupdate(),
-    # One of each: vectors differ in their TSIG only.
+    # Deduplicated, since some vectors differ only in their TSIG.
     **{name: body for body, name in dict(vectors()).items()},
     "empty": update(),
     "only-prerequisites": update(prereqs=[rr(H1, ANY, ANY, 0)]),
@@ -136,7 +135,7 @@ def test_vectors_are_loaded():
 @pytest.mark.parametrize("transport", ["udp", "tcp"])
 @pytest.mark.parametrize("name", BODIES)
 def test_forwarded_update_keeps_its_records(world, name, transport):
-    """Each with another of the clients' keys."""
+    """The cases rotate through the client keys."""
     keys = list(KEYS.values())
     key = keys[(list(BODIES).index(name) + 5 * (transport == "tcp"))
                % len(keys)]
@@ -147,8 +146,8 @@ def test_forwarded_update_keeps_its_records(world, name, transport):
 
 @pytest.mark.parametrize("name", BORDERS)
 def test_update_at_the_size_limit_is_forwarded(name):
-    """Targets of its own: who takes too long for it counts as away, and gets
-    more than the copy then."""
+    """Uses separate targets, because a target that is slow with this update may
+    be marked down and receive extra messages."""
     request = sign(BORDERS[name], cases.ZONE_KEY)
     with nine_targets() as world, world.mux.tcp_client() as client:
         check(client.exchange(request), request, SIGNED(), cases.ZONE_KEY)
@@ -158,7 +157,7 @@ def test_update_at_the_size_limit_is_forwarded(name):
     assert max(len(copy.data) for copy in forwarded) == 65535
 
 
-# Ways to sign
+# TSIG variants
 
 
 def signed(key, **odd):
@@ -166,7 +165,7 @@ def signed(key, **odd):
 
 
 def compressed(key):
-    """The key's name stands in the body, and the TSIG points at it."""
+    """Returns a request whose TSIG owner name points into the body."""
     body = update(rr(key.name, A, rdata=bytes(4)), zone=".")
     offset = body.index(wire.name(key.name))
     return sign(body, key, owner=(0xc000 | offset).to_bytes(2, "big"))
@@ -195,7 +194,7 @@ def test_tsig_variant_verifies(world, key, way):
     run(world, "udp", WAYS[way](key), key)
 
 
-# Answers that are refusals
+# Error responses
 
 
 REFUSALS = {
@@ -213,7 +212,7 @@ REFUSALS = {
 
 
 def can_be_cut(key):
-    """Those that have a cut MAC by their name can't be cut further."""
+    """Algorithms such as hmac-sha256-128 cannot be truncated further."""
     return key.algorithm.count("-") == 1
 
 
@@ -228,13 +227,13 @@ def test_error_response_verifies(world, key, refusal):
         check(client.exchange_now(request), request, want, key)
 
 
-# The judges themselves
+# Self-tests of the oracles
 
 
 @pytest.mark.parametrize("prior", [b"", bytes(range(20))], ids=len)
 @pytest.mark.parametrize("key", KEYS.values(), ids=KEYS)
 def test_oracles_reject_invalid_macs(key, prior):
-    """With and without the MAC of a request."""
+    """Runs with and without a request MAC."""
     good = sign(golden(), key, prior=prior or None)
     assert len(oracle.check_mac(good, key, prior)) == 1 + (
         key.wire_algorithm in oracle.LDNS_ALGORITHMS)

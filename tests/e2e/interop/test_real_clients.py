@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: ISC
-"""The programs that people update DNS with, as doc/CLIENTS has them: two real
-PowerDNS are behind ddns-mux, and then one."""
+"""Real UPDATE clients, configured as in doc/CLIENTS. ddns-mux forwards to two
+PowerDNS servers; tests run with both up and with one down."""
 import contextlib
 import json
 import os
@@ -38,13 +38,14 @@ ZONE = FORWARD.rstrip(".")
 
 
 class World:
-    """ddns-mux on one port, by UDP and TCP, and what is behind it."""
+    """ddns-mux on one UDP and TCP port, and its targets."""
 
     def __init__(self, daemon, port, servers):
         self.daemon, self.port, self.servers = daemon, port, servers
 
     def here(self, text, *changes):
-        """What the guide says, for this address, port and secret."""
+        """Substitutes the test's address, port and secret in the guide's
+        text."""
         for old, new in (*changes, ("SECRET==", key_text(KEY)["secret"]),
                          ("192.0.2.10:53", f"{HOST}:{self.port}"),
                          ("port = 53", f"port = {self.port}"),
@@ -54,7 +55,7 @@ class World:
         return text
 
     def follow(self, section, directory, *changes, **env):
-        """Its only command: all that it says."""
+        """Runs the section's only command, and returns its output."""
         command, = (c for block in GUIDE if block.section == section
                     for c in block.commands)
         script = self.here(re.sub("(?m)^ +", "", command.script), *changes)
@@ -67,7 +68,7 @@ class World:
         return done.stdout
 
     def holds(self, name, kind, content):
-        """Do all that are up, once they have all?"""
+        """Waits until every running server has the record."""
         def held(server):
             return any(row[:3] == (name, kind, content)
                        for row in server.rows())
@@ -100,7 +101,7 @@ def fixture_world(request, servers, start, port):
                    require_confirmation="available",
                    sync_zones=list(servers[0].zones))
     daemon.ctl("wait")
-    # The first one: it is the one that is asked when all is well.
+    # Stop the first target, which normally receives the queries.
     if request.param == "one-down":
         servers[0].stop()
     yield World(daemon, port, servers)
@@ -109,7 +110,8 @@ def fixture_world(request, servers, start, port):
 
 
 def test_documented_configuration_is_valid(tmp_path):
-    """The guide's, with the targets of README and one without a key."""
+    """Combines the guide's settings, README's targets and an unsigned
+    target."""
     part, = (b for b in GUIDE if b.path == "/etc/ddns-mux/ddns-mux.conf")
     for name in ("acme", "kea-ddns-key", "ddns-mux-pdns1", "ddns-mux-pdns2"):
         write_secret(tmp_path / f"{name}.key", subprocess.run(
@@ -127,7 +129,7 @@ def test_documented_configuration_is_valid(tmp_path):
 
 @pytest.mark.parametrize("option", ["", " -v"], ids=["udp", "tcp"])
 def test_nsupdate_discovers_the_zone(world, tmp_path, option):
-    """Without "zone": it asks for the SOA of the name."""
+    """Without a "zone" command, nsupdate queries the name's SOA."""
     write_secret(tmp_path / "acme.key", Bind.KEY.format(**key_text(KEY)))
     name = f"nsupdate{len(option)}.{ZONE}"
     world.follow("CLIENTS 2", tmp_path, ("nsupdate", "nsupdate" + option),
@@ -138,7 +140,8 @@ def test_nsupdate_discovers_the_zone(world, tmp_path, option):
 @needs_root
 @pytest.mark.parametrize("port", [53])
 def test_nsupdate_discovers_the_server(world, tmp_path):
-    """It asks its resolver who has the zone: that name leads to us."""
+    """Without a "server" command, nsupdate resolves the SOA's MNAME, which
+    points to ddns-mux."""
     updater = Updater("nsupdate")
     assert updater.send(world.port, KEY, [
         f"update add {NAME_SERVER} 300 A {HOST}"], tmp_path,
@@ -183,14 +186,14 @@ ip link set eth0 up
 echo
 exec cat
 """
-# What dhclient has its script do is for a whole machine.
+# Replaces dhclient's default script, which would reconfigure the whole host.
 ADDRESS = """#!/bin/sh
 [ "$reason" != BOUND ] || ip addr add "$new_ip_address/24" dev eth0
 """
 
 
 class Dhcpd(Server):
-    """With the guide's zones, for one client."""
+    """ISC dhcpd with the guide's zones and a pool of one address."""
 
     CONF = """\
 authoritative;
@@ -220,7 +223,6 @@ subnet 192.0.2.0 netmask 255.255.255.0 { range 192.0.2.77; }
 @needs_root
 @pytest.mark.parametrize("port", [53])
 def test_dhcpd_adds_and_removes_a_lease(world, tmp_path, stack):
-    """A client gets an address, and gives it back."""
     laptop = stack.enter_context(Namespace(["-n"], LAPTOP))
     stack.callback(sh, "ip link del dhcp0")
     sh("ip addr add 192.0.2.1/24 dev dhcp0; ip link set dhcp0 up")
@@ -254,8 +256,7 @@ def test_dhcpd_adds_and_removes_a_lease(world, tmp_path, stack):
 
 
 class Pebble(Server):
-    """A certificate authority, which looks for the answers to its challenges
-    where the clients have put them: in the zone, through ddns-mux."""
+    """An ACME CA that validates DNS challenges by querying ddns-mux."""
 
     def __init__(self, directory, resolver):
         super().__init__(directory)
@@ -308,7 +309,7 @@ def test_certbot_obtains_a_certificate(world, authority, tmp_path):
 
 
 def test_lego_obtains_a_certificate(world, authority, tmp_path):
-    """It can't look up the zone's name servers here, to ask these, too."""
+    """The propagation check is off: the zone's NS names do not resolve here."""
     said = world.follow(
         "CLIENTS 5", tmp_path,
         ("--accept-tos", f"--accept-tos --server {authority.url} "
@@ -318,7 +319,7 @@ def test_lego_obtains_a_certificate(world, authority, tmp_path):
 
 
 class Traefik(Server):
-    """It gets a certificate for the site that it is to serve."""
+    """Traefik with one site; counts as ready once it has the certificate."""
 
     def __init__(self, directory, authority, resolver, variables):
         super().__init__(directory)
@@ -353,7 +354,7 @@ class Traefik(Server):
 
 @needs_traefik
 def test_traefik_obtains_a_certificate(world, authority, tmp_path, stack):
-    """It has the variables of lego."""
+    """Traefik uses the same environment variables as lego."""
     lego, = (c.script for b in GUIDE if b.section == "CLIENTS 5"
              for c in b.commands)
     stack.enter_context(Traefik(
@@ -365,7 +366,7 @@ def test_traefik_obtains_a_certificate(world, authority, tmp_path, stack):
 
 
 def names_of(port):
-    """By a signed AXFR from the address that they update."""
+    """Returns the zone's names, obtained by a signed AXFR."""
     zone = dns.zone.Zone(FORWARD)
     dns.query.inbound_xfr(
         HOST, zone, signed(dns.message.make_query(FORWARD, "AXFR")), port=port,
@@ -382,7 +383,7 @@ def test_external_dns_and_octodns_requests_work(world, tmp_path):
 
 @pytest.mark.parametrize("kind", test_real_compare.SERVERS)
 def test_large_zone_is_transferred(tmp_path, start, kind):
-    """It does not fit into one message."""
+    """The zone needs several messages."""
     key = test_real_compare.KEY
     server = test_real_compare.SERVERS[kind](tmp_path / kind, [key],
                                              zones=[FORWARD])
@@ -394,16 +395,16 @@ def test_large_zone_is_transferred(tmp_path, start, kind):
             assert updater.send(server.port, key, [
                 f"update add {name}.{FORWARD} 300 TXT {letter * 50}"
                 for name in hosts], tmp_path) == "NOERROR"
-        # BIND signs what it sends a moment later.
+        # BIND's inline signing lags behind the update.
         wait_until(lambda: hosts <= names_of(daemon.tcp[1]), 20,
                    "all of the zone")
 
 
-# Others
+# Other clients
 
 
 def test_dnsdist_health_check_passes(world, tmp_path, stack):
-    """Its own health check, a.root-servers.net A, finds us up."""
+    """The default health check queries a.root-servers.net A."""
     class Dnsdist(Server):
         def configure(self):
             self.dir.joinpath("dnsdist.conf").write_text(
@@ -434,14 +435,14 @@ def signed(message):
 
 
 def text_of(word):
-    """What the guide has for the program that knows this word."""
+    """Returns the block of CLIENTS 6 that contains the word."""
     text, = (b.text for b in GUIDE if b.section == "CLIENTS 6"
              and word in b.text)
     return text
 
 
 def test_ansible_manages_a_record(world, tmp_path):
-    """Its module makes a record, finds it there, and takes it away."""
+    """The nsupdate module adds a record, finds it unchanged, and deletes it."""
     task = world.here(text_of("nsupdate:"),
                       ("{ server", f"{{ port: {world.port}, server"))
     playbook = tmp_path / "playbook.yml"
@@ -480,7 +481,7 @@ resource "dns_a_record_set" "www" {
 
 @needs_tofu
 def test_terraform_reads_back_its_records(world, tmp_path):
-    """OpenTofu, with Terraform's provider, finds what it has written."""
+    """Uses OpenTofu with Terraform's DNS provider."""
     (tmp_path / "main.tf").write_text(RECORD + world.here(
         text_of('provider "dns"'), ("server =", f"port = {world.port}\nserver =")))
     tofu = Path(find_program("tofu"))

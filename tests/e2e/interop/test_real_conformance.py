@@ -1,11 +1,9 @@
 # SPDX-License-Identifier: ISC
-"""What BIND, Knot and PowerDNS answer to one and the same message.
+"""How BIND, Knot and PowerDNS respond to the same requests.
 
-The packaged servers, without a ddns-mux before them: what it relies on is
-measured here, so that a server that changes is seen. X1 to X63 are the rows
-of the conformance matrix' section 2 in their order, X64 and X65 two more.
-response_text.py says how an answer is written.
-"""
+The packaged servers are tested without ddns-mux, to detect changes in the
+behaviour that it relies on. harness/response_text.py defines the notation for
+responses."""
 import contextlib
 import dataclasses
 import struct
@@ -28,12 +26,13 @@ OTHER_SECRET = dataclasses.replace(GOLDEN_KEY, secret=b"x" * 64)
 OTHER_ALGORITHM = dataclasses.replace(GOLDEN_KEY, algorithm="hmac-sha512")
 BARRED_KEY = wire.Key("barred.example.", b"B" * 32)
 HALF_KEY = wire.Key("half.example.", b"H" * 32)
-# How BIND's configuration says that 16 octets of MAC are enough.
+# BIND's notation for a key that accepts a MAC of 16 octets.
 HALF_OF_BIND = dataclasses.replace(HALF_KEY, algorithm="hmac-sha256-128")
 
 
 class PlainPowerDNS(PowerDNS):
-    """One thread that answers in the order of arrival, as silence() needs."""
+    """Single-threaded, so that responses keep the order of the requests. The
+    detection of dropped requests relies on this."""
 
     TEMPLATE = (PowerDNS.TEMPLATE +
                 "receiver-threads=1\ndistributor-threads=1\n")
@@ -52,19 +51,19 @@ def fixture_servers(tmp_path_factory):
             directory / kind, keys[kind], zones=[wire.ZONE + "."],
             known_keys=[BARRED_KEY])) for kind, server in SERVERS.items()}
         for server in made.values():
-            # h1 has an address: BIND wants one for what an MX names.
+            # Give h1 an address, which BIND requires of an MX target.
             with Udp((HOST, server.port)) as client:
                 assert wire.parse(client.exchange(sign(golden()))).rcode == 0
         yield made
 
 
-# The table
+# Test cases
 
 
 @dataclasses.dataclass(frozen=True)
 class Case:
     ident: str
-    make: object  # a function, or octets; one message or a list
+    make: object  # bytes or a factory; one message or a list
     bind: str
     knot: str
     pdns: str
@@ -73,7 +72,7 @@ class Case:
 
 
 def each(ident, makes, *wanted, **more):
-    """A row for each of the makes, which are named."""
+    """Returns a Case for each named request factory."""
     return [Case(f"{ident}-{name}", make, *wanted, **more)
             for name, make in makes.items()]
 
@@ -87,7 +86,7 @@ def add(owner, rtype, rdata):
 
 
 def padded(octets):
-    """As udp.padded(), of a type that PowerDNS knows."""
+    """Like udp.padded(), but with a type that PowerDNS supports."""
     empty = len(sign(message(updates=[rr(udp.H1, wire.TXT)])))
     rdata, room = b"", octets - empty
     while len(rdata) < room:
@@ -97,12 +96,12 @@ def padded(octets):
 
 
 def when_unused(owner):
-    """An update that can be carried out once."""
+    """Returns an update whose prerequisite holds only the first time."""
     return sign(message([address(owner)], [rr(owner, ANY, NONE, 0)]))
 
 
 def compressed(rtype, fixed=b""):
-    """A record whose RDATA ends in h1 and a pointer to the zone's name."""
+    """Returns a Case whose RDATA ends in h1 and a pointer to the zone name."""
     kind = {wire.PTR: "PTR", wire.SRV: "SRV", MX: "MX", DNAME: "DNAME"}[rtype]
     owner = f"{kind}.x57.{wire.ZONE}"
     make = add(owner, rtype, fixed + b"\2h1" + udp.TO_ZONE)
@@ -121,7 +120,7 @@ OK, OK_AA = "NOERROR signed", "NOERROR signed AA"
 BADKEY, BADSIG = "NOTAUTH unsigned(BADKEY)", "NOTAUTH unsigned(BADSIG)"
 BADTIME = "NOTAUTH signed(BADTIME) its-time other=now"
 BROKEN, NO_ZONE = "FORMERR bare", "FORMERR bare zoneless"
-PDNS_NO = "REFUSED bare AA"  # to whatever is wrong with a TSIG
+PDNS_NO = "REFUSED bare AA"  # the response to any TSIG error
 NAMES = {"label-01": b"\x41" + bytes(80), "label-10": b"\x81" + bytes(80),
          "out": b"\xff\xff"}
 X44 = "x44." + wire.ZONE
@@ -194,7 +193,7 @@ TABLE = [
     *each("other-data", {"3": tsig.signed(other=bytes(3)),
                          "6": tsig.signed(other=bytes(6))}, OK, OK, PDNS_NO),
 
-    # Who may change what
+    # Authorisation
     Case("unsigned", lambda: golden(), "REFUSED bare", "NOTAUTH bare", PDNS_NO),
     Case("unserved-zone", lambda: sign(message([address("h1.nope.test")],
                                                zone="nope.test")),
@@ -204,7 +203,7 @@ TABLE = [
     Case("out-of-zone", lambda: udp.add(address(udp.OUTSIDE)), "NOTZONE signed",
          "NOTZONE signed", "NOTZONE signed AA"),
 
-    # RFC 2136's own rules
+    # Rules of RFC 2136
     Case("no-zone", lambda: sign(golden(zone=[])), "FORMERR signed zoneless",
          NO_ZONE, "-"),
     Case("two-zones", lambda: sign(golden(zone=[question(wire.ZONE)] * 2)),
@@ -299,7 +298,7 @@ TABLE = [
     compressed(wire.PTR), compressed(wire.SRV, bytes(6)),
     compressed(MX, bytes(2)), compressed(DNAME),
 
-    # Once more, and earlier
+    # Replay, and an earlier Time Signed
     Case("replay", lambda: [when_unused("x58." + wire.ZONE)] * 2,
          OK + "; YXDOMAIN signed", OK + "; YXDOMAIN signed",
          OK_AA + "; YXDOMAIN signed AA"),
@@ -322,7 +321,7 @@ TABLE = [
     Case("tcp-half-close", lambda: sign(golden()), OK, OK, OK_AA,
          talk=by_tcp(send_and_close)),
 
-    # Not in that section
+    # Miscellaneous
     Case("zone-class-ANY", with_zone(question(wire.ZONE, SOA, ANY)), NO_ZONE,
          "FORMERR signed", "NOTAUTH signed AA"),
     Case("failed-prerequisite",

@@ -45,14 +45,14 @@ id _ddns-mux || useradd --system --home-dir /nonexistent _ddns-mux
 install -d -g _ddns-mux -m 750 /etc/ddns-mux
 install -g _ddns-mux -m 640 /dev/null /etc/ddns-mux/ddns-mux.conf
 """
-# The packaged script would also set the name of the machine.
+# The packaged script would also set the host name.
 DHCLIENT_SCRIPT = """#!/bin/sh
 [ -z "$new_ip_address" ] || ip addr replace "$new_ip_address/24" dev eth0
 """
 
 
 def mux_settings():
-    """The deadline, like D2's timeout, allows for a loaded machine."""
+    """The deadline, like D2's timeout, allows for a loaded host."""
     return dict(
         listen_udp=["127.0.0.1:5320"], client_deadline_ms=1800,
         require_confirmation="available", sync_zones=ZONES,
@@ -168,7 +168,7 @@ class Node(Host):
         return self.shell("ddns-muxctl status")
 
     def records(self):
-        """Its PowerDNS' zones, without SOA and the records of ddns-mux."""
+        """Returns this host's records, without SOA and sync metadata."""
         lines = self.run("dig @127.0.0.1 +noall +answer " +
                          " ".join(f"{zone} AXFR" for zone in ZONES))
         return {f"{name} {rtype} {rdata}" for name, _, _, rtype, rdata in
@@ -189,12 +189,12 @@ class Client(Host):
         return self
 
     def dhclient(self, option, node, results):
-        """Runs it, and waits for these results of the node's D2."""
+        """Runs dhclient, and waits for these results from the node's D2."""
         log = node.log(D2)
         start = len(log.lines)
         output = self.run("dhclient -v -sf /root/script -lf /root/leases "
                           f"-pf /root/pid {option} eth0")
-        if option == "-1":  # it has become a daemon
+        if option == "-1":  # dhclient has daemonised
             self.run("until [ -s pid ]; do sleep 0.01; done\n"
                      "kill $(cat pid); rm pid")
         for result in results:

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: ISC
-"""The main job with the real programs: kea-dhcp-ddns sends its updates to
-ddns-mux, and two PowerDNS behind it hold the zones."""
+"""The main use case with real programs: kea-dhcp-ddns (D2) updates two PowerDNS
+servers through ddns-mux."""
 
 import base64
 import re
@@ -19,11 +19,11 @@ EMPTY = set().union(*map(zone_at_start, ZONES))
 FINISHED = re.compile(r"update id=\S+ client=\S+ key=\S+ zone=(\S+)"
                       r".* answer=(\S+) (.*)")
 HINT = r"pdns-2.*check key name, secret, clock, ACL"
-# The mux ends only when a hopeless target has timed out.
+# Speeds up shutdown, which waits for an unresponsive target to time out.
 HASTY = {"timeout_ms": 1000}
-# D2 waits for as long as it takes, but where it is to give up.
+# For tests in which D2 must time out. Its timeout is otherwise very long.
 GIVES_UP = {"timeout_ms": 500}
-BURST = 90  # more at once, and D2's socket loses some
+BURST = 90  # a larger burst overflows D2's socket buffer
 
 LAPTOP = ("client-1", "laptop.example.org.", "192.0.2.10")
 LAPTOP_MOVED = ("client-1", "laptop.example.org.", "192.0.2.11")
@@ -31,7 +31,7 @@ LAPTOP_V6 = ("client-1", "laptop.example.org.", "2001:db8::10")
 THIEF = ("client-2", "laptop.example.org.", "192.0.2.12")
 
 
-# What the zones should hold
+# Expected zone contents
 
 
 def dhcid_record(owner, client, fqdn):
@@ -40,7 +40,7 @@ def dhcid_record(owner, client, fqdn):
 
 
 def forward(client, fqdn, *addresses):
-    """Records at the name of a lease."""
+    """Returns the forward records of a lease."""
     lines = {dhcid_record(fqdn, client, fqdn)}
     for address in addresses:
         kind = "AAAA" if ":" in address else "A"
@@ -49,7 +49,7 @@ def forward(client, fqdn, *addresses):
 
 
 def reverse(client, fqdn, *addresses):
-    """Records at the address of a lease."""
+    """Returns the reverse records of a lease."""
     lines = set()
     for address in addresses:
         owner = dns.reversename.from_address(address).to_text()
@@ -63,7 +63,7 @@ def lease(client, fqdn, *addresses):
             | reverse(client, fqdn, *addresses))
 
 
-# The whole chain
+# Fixtures
 
 
 class Site:
@@ -79,15 +79,15 @@ class Site:
         return self.d2.remove(*lease)
 
     def wait_until_all_hold(self, expected):
-        """expected: what is there beside the apexes. A target that was slow
-        gets it when D2 has its answer already."""
+        """Waits until every server has exactly these records below the apexes.
+        A slow target may apply an update after D2 has its response."""
         for server in self.servers:
             wait_until(lambda s=server: without_metadata(s.contents())
                        == EMPTY | expected, 60, f"{server} holds {expected}")
 
     def outcomes(self, count):
-        """[(zone, answer, outcomes), ...] of all updates so far, as ddns-mux
-        logs them: in any order, since it has two workers."""
+        """Waits for count update log lines; returns [(zone, RCODE, target
+        results)]. The order is arbitrary, since there are two workers."""
         def found():
             matches = map(FINISHED.search, self.mux.log.lines)
             return [match.groups() for match in matches if match]
@@ -95,14 +95,14 @@ class Site:
         return found()
 
     def assert_responds(self, *expected):
-        """These (zone, RCODE), and no others."""
+        """Checks that exactly these (zone, RCODE) pairs were logged."""
         found = self.outcomes(len(expected))
         assert sorted(o[:2] for o in found) == sorted(expected)
 
 
 @pytest.fixture
 def pair(stack, tmp_path):
-    """Two PowerDNS that know nothing of each other."""
+    """Two independent PowerDNS servers."""
     return [stack.enter_context(PowerDNS(
         tmp_path / f"pdns-{number}", [random_key(f"ddns-mux-pdns{number}.")]))
             for number in (1, 2)]
@@ -125,7 +125,7 @@ def site(stack, start, tmp_path, pair):
     return make
 
 
-# Everybody is up
+# All targets are up
 
 ADDED = (FORWARD, "NOERROR"), (REVERSE4, "NOERROR")
 
@@ -150,15 +150,15 @@ def test_dual_stack_name_is_added_and_removed(site):
     for one in (LAPTOP, LAPTOP_V6):
         assert s.add(one).result == "ADD_SUCCEEDED"
     s.wait_until_all_hold(lease(*LAPTOP, LAPTOP_V6[2]))
-    # The name has another address still.  Told that as the targets say it,
-    # Kea 2.2 would leave the PTR record behind.
+    # At the first removal the name still has another address. If it got the
+    # targets' RCODE for that, Kea 2.2 would leave the PTR record behind.
     for one, left in ((LAPTOP, lease(*LAPTOP_V6)), (LAPTOP_V6, set())):
         assert s.remove(one).result == "REMOVE_SUCCEEDED"
         s.wait_until_all_hold(left)
 
 
 def test_owner_replaces_its_address(site):
-    """D2's Add is answered YXDOMAIN; its Replace proves the ownership."""
+    """D2's Add gets YXDOMAIN; its Replace then proves ownership."""
     s = site()
     assert s.add(LAPTOP).result == "ADD_SUCCEEDED"
     assert s.add(LAPTOP_MOVED).result == "ADD_SUCCEEDED"
@@ -175,7 +175,7 @@ def test_lease_moves_to_a_new_address(site):
 
 
 def test_name_of_another_client_is_not_replaced(site):
-    """Another client's name stays what it was, and D2 is told why."""
+    """The records are unchanged, and D2 receives NXRRSET."""
     s = site()
     assert s.add(LAPTOP).result == "ADD_SUCCEEDED"
     done = s.add(THIEF)
@@ -226,7 +226,7 @@ def test_d2_connects_over_ipv6(site):
 
 @pytest.mark.parametrize("transport", ["auto", "tcp"])
 def test_burst_of_leases_is_applied(site, transport):
-    """As many leases at once as D2 takes without loss."""
+    """Sends the largest burst that D2 accepts without loss."""
     s = site(first={"transport": transport}, second={"transport": transport})
     leases = [(f"client-{n}", f"host-{n}.example.org.", f"192.0.2.{n}")
               for n in range(1, BURST + 1)]
@@ -241,7 +241,7 @@ def test_burst_of_leases_is_applied(site, transport):
     s.wait_until_all_hold(set().union(*(lease(*one) for one in leases)))
 
 
-# A target is away: clients notice nothing, and it gets what it has missed
+# A target is down: clients are unaffected, and it is repaired afterwards
 
 
 def stop(server):
@@ -306,7 +306,7 @@ def test_update_fails_with_too_few_targets(site, strategy):
     s.wait_until_all_hold(lease(*PHONE))
 
 
-# A target does not know our key
+# A target rejects the key
 
 
 @pytest.mark.parametrize("strategy", STRATEGIES)
@@ -336,7 +336,6 @@ def slow_site(site, stack, pair, strategy, delay_s, **settings):
 @pytest.mark.parametrize("strategy", STRATEGIES)
 @pytest.mark.parametrize("delay_s", [0.1, 0.7, 3])
 def test_slow_target_does_not_delay_d2(site, stack, pair, strategy, delay_s):
-    """Nobody waits for it for longer than it takes to notice."""
     s = slow_site(site, stack, pair, strategy, delay_s, client_deadline_ms=400)
     assert s.add(LAPTOP).result == "ADD_SUCCEEDED"
     s.wait_until_all_hold(lease(*LAPTOP))
