@@ -34,7 +34,7 @@ COUNT = 6000
 ACCEPTED = "accepted"
 H1 = "h1." + wire.ZONE
 KEYS = [wire.GOLDEN_KEY, HALF_KEY]
-STRANGER = wire.Key("stranger.example.", b"S" * 32)
+UNKNOWN_KEY = wire.Key("stranger.example.", b"S" * 32)
 TARGET_KEYS = [wire.Key("one.example.", b"1" * 64, "hmac-sha512"),
                wire.Key("two.example.", b"2" * 32)]
 
@@ -43,10 +43,10 @@ TARGET_KEYS = [wire.Key("one.example.", b"1" * 64, "hmac-sha512"),
 
 
 @dataclasses.dataclass
-class Verdict:
+class Result:
     """The result of ddns-mux: counter name, response and forwarded updates."""
     cause: str
-    answer: bytes
+    response: bytes
     forwarded: list
 
 
@@ -67,19 +67,19 @@ def configuration():
         listen_udp="127.0.0.1:5353", listen_tcp=[])
 
 
-def ask_mux(directory, messages):
+def run_mux(directory, messages):
     file = mux.write_secret(directory / "judge.conf", configuration())
     done = subprocess.run(
         [judge_program(), file, str(NOW)], check=True, timeout=120,
         input=b"".join(struct.pack(">H", len(m)) + m for m in messages),
         stdout=subprocess.PIPE)
     for line in done.stdout.decode().splitlines():
-        cause, answer, *forwarded = line.split(" ")
-        yield Verdict(cause, bytes.fromhex(answer.strip("-")),
-                      [bytes.fromhex(copy) for copy in forwarded])
+        cause, response, *forwarded = line.split(" ")
+        yield Result(cause, bytes.fromhex(response.strip("-")),
+                     [bytes.fromhex(copy) for copy in forwarded])
 
 
-def ask_dnspython(data):
+def run_dnspython(data):
     try:
         msg = oracle.read(data, *KEYS)
     except Exception as cause:  # any exception is a rejection
@@ -89,7 +89,7 @@ def ask_dnspython(data):
     return ACCEPTED if msg.had_tsig else "unsigned"
 
 
-def ask_ldns(data):
+def run_ldns(data):
     """ldns leaves key lookup, algorithm and Original ID to its caller."""
     try:
         signer = oracle.ldns_signer(data)
@@ -107,12 +107,12 @@ def ask_ldns(data):
         return "malformed"
 
 
-JUDGES = {"dnspython": ask_dnspython, "ldns": ask_ldns}
+LIBRARIES = {"dnspython": run_dnspython, "ldns": run_ldns}
 
 
-def example(*updates, key=wire.GOLDEN_KEY, time=NOW, **odd):
+def example(*updates, key=wire.GOLDEN_KEY, time=NOW, **overrides):
     body = wire.message(updates=updates, ident=0xbeef)
-    return wire.sign(body, key, time=time, **odd)
+    return wire.sign(body, key, time=time, **overrides)
 
 
 def examples():
@@ -133,14 +133,14 @@ def examples():
     yield example(length=16)
 
 
-@pytest.fixture(scope="module", name="world")
-def fixture_world(tmp_path_factory):
+@pytest.fixture(scope="module", name="corpus")
+def fixture_corpus(tmp_path_factory):
     """A list of (message, result of ddns-mux)."""
     messages = [*examples(), *generator.messages(
         random.Random(8945), COUNT,
-        [wire.GOLDEN_KEY] * 5 + [HALF_KEY] * 4 + [STRANGER])]
-    verdicts = list(ask_mux(tmp_path_factory.mktemp("judge"), messages))
-    return list(zip(messages, verdicts, strict=True))
+        [wire.GOLDEN_KEY] * 5 + [HALF_KEY] * 4 + [UNKNOWN_KEY])]
+    results = list(run_mux(tmp_path_factory.mktemp("judge"), messages))
+    return list(zip(messages, results, strict=True))
 
 
 @pytest.fixture(autouse=True)
@@ -149,32 +149,32 @@ def fixture_clock(monkeypatch):
     monkeypatch.setattr(dns.message, "time", clock)
 
 
-@pytest.mark.parametrize("judge", JUDGES)
-def test_all_parser_differences_are_documented(world, judge):
+@pytest.mark.parametrize("library", LIBRARIES)
+def test_all_parser_differences_are_documented(corpus, library):
     """Each difference is listed, and each entry is the only explanation for at
     least one message."""
     needed, agreed, unlisted = set(), collections.Counter(), []
-    for data, verdict in world:
-        theirs = JUDGES[judge](data)
-        if (theirs == ACCEPTED) == (verdict.cause == ACCEPTED):
+    for data, result in corpus:
+        theirs = LIBRARIES[library](data)
+        if (theirs == ACCEPTED) == (result.cause == ACCEPTED):
             agreed[theirs == ACCEPTED] += 1
             continue
-        found = known_differences.explain(judge, verdict.cause, data)
+        found = known_differences.explain(library, result.cause, data)
         if len(found) == 1:
             needed.update(found)
         if not found:
-            unlisted.append(f"ddns-mux says {verdict.cause}, {judge} says "
+            unlisted.append(f"ddns-mux says {result.cause}, {library} says "
                             f"{theirs}: {data.hex()}")
     assert not unlisted, "\n".join(unlisted)
-    listed = {d.what for d in DIFFERENCES if judge in d.judges}
+    listed = {d.what for d in DIFFERENCES if library in d.judges}
     assert listed == needed, f"listed for nothing: {listed - needed}"
     assert min(agreed.values()) > COUNT / 10, agreed
 
 
-def test_documented_rejections_are_enforced(world):
+def test_documented_rejections_are_enforced(corpus):
     """No message is accepted that DIFFERENCES lists as rejected."""
-    for data, verdict in world:
-        if verdict.cause == ACCEPTED:
+    for data, result in corpus:
+        if result.cause == ACCEPTED:
             msg = known_differences.parse(data)
             found = [d.what for d in DIFFERENCES if d.is_refusal_of(msg)]
             assert not found, f"{found}: {data.hex()}"
@@ -185,27 +185,27 @@ def signer(data):
     return {wire.name(key.name): key for key in KEYS}[owner]
 
 
-def test_mac_verification_agrees_with_other_libraries(world):
+def test_mac_verification_agrees_with_other_libraries(corpus):
     """A request that is accepted or gets a signed response has a valid MAC, and
     one that gets BADSIG does not. Each signed response verifies with the
     request's MAC."""
     seen = collections.Counter()
-    for data, verdict in world:
-        answer = wire.parse(verdict.answer).tsig if verdict.answer else None
-        if verdict.cause == "bad_sig":
+    for data, result in corpus:
+        response = wire.parse(result.response).tsig if result.response else None
+        if result.cause == "bad_sig":
             if wire.parse(data).tsig.error > 4095:
                 continue  # out of range for dnspython
             assert not oracle.dnspython_verifies(data, signer(data)), (
                 data.hex())
-            assert answer.mac == b"" and answer.error == wire.BADSIG
-        elif answer and answer.mac:
+            assert response.mac == b"" and response.error == wire.BADSIG
+        elif response and response.mac:
             key = signer(data)
             assert oracle.dnspython_verifies(data, key), data.hex()
-            oracle.check_mac(verdict.answer, key, wire.request_mac(data))
+            oracle.check_mac(result.response, key, wire.request_mac(data))
         else:
-            assert verdict.cause != ACCEPTED
+            assert result.cause != ACCEPTED
             continue
-        seen[verdict.cause] += 1
+        seen[result.cause] += 1
     assert seen.keys() > {ACCEPTED, "bad_sig", "bad_time", "bad_trunc",
                           "malformed", "unknown_zone", "out_of_zone"}, seen
 
@@ -224,19 +224,19 @@ def same_records(copy, data):
     return known
 
 
-def test_forwarded_updates_verify_and_keep_their_records(world):
+def test_forwarded_updates_verify_and_keep_their_records(corpus):
     """Each forwarded update verifies with its target's key."""
     known = collections.Counter()
-    for data, verdict in world:
-        if verdict.cause != ACCEPTED:
-            assert not verdict.forwarded
+    for data, result in corpus:
+        if result.cause != ACCEPTED:
+            assert not result.forwarded
             continue
         msg = wire.parse(data)
-        for copy, key in zip(verdict.forwarded, TARGET_KEYS, strict=True):
+        for copy, key in zip(result.forwarded, TARGET_KEYS, strict=True):
             assert copy[4:10] == data[4:10] and copy[12:].startswith(
                 data[12:msg.additional_start])
             assert oracle.dnspython_verifies(copy, key), data.hex()
-            if ask_ldns(data) == ACCEPTED:  # else in DIFFERENCES
+            if run_ldns(data) == ACCEPTED:  # else in DIFFERENCES
                 oracle.check_mac(copy, key)
             known[same_records(copy, data)] += 1
     assert known[2] > COUNT / 10 and known[2] > 10 * known[0], known

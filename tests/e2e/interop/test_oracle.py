@@ -24,10 +24,10 @@ H1 = "h1." + wire.ZONE
 OPAQUE = 65280
 TO_ZONE = b"\xc0\x0c"
 # Target key names other than "<algorithm>.mux.example."
-ODD_NAMES = {"hmac-md5": "Mixed-Case.EXAMPLE.", "hmac-sha1": "k.",
-             "hmac-sha256": wire.long_name(255, "target.test")}
+UNUSUAL_NAMES = {"hmac-md5": "Mixed-Case.EXAMPLE.", "hmac-sha1": "k.",
+                 "hmac-sha256": wire.long_name(255, "target.test")}
 TARGET_KEYS = {
-    name: wire.Key(ODD_NAMES.get(name, f"{name}.mux.example."),
+    name: wire.Key(UNUSUAL_NAMES.get(name, f"{name}.mux.example."),
                    name.encode() * 6, name) for name in cases.algorithm_keys()}
 KEYS = {**cases.algorithm_keys(), "long": cases.LONG_KEY,
         "zone": cases.ZONE_KEY,
@@ -46,19 +46,19 @@ def nine_targets():
         yield types.SimpleNamespace(mux=daemon, targets=targets)
 
 
-@pytest.fixture(scope="module", name="world")
-def fixture_world():
-    with nine_targets() as world:
-        yield world
+@pytest.fixture(scope="module", name="env")
+def fixture_env():
+    with nine_targets() as env:
+        yield env
 
 
-def run(world, transport, request, key, want=SIGNED()):
+def run(env, transport, request, key, want=SIGNED()):
     """Sends the request; checks the response and each target's one update."""
-    for target in world.targets:
+    for target in env.targets:
         target.reset()
-    with getattr(world.mux, f"{transport}_client")() as client:
+    with getattr(env.mux, f"{transport}_client")() as client:
         check(client.exchange(request), request, want, key)
-    for target in world.targets:
+    for target in env.targets:
         copy, = cases.forwarded_to(target)
         cases.same_update(copy, request)
 
@@ -88,12 +88,12 @@ def many(count):
             for i, owner in enumerate(owners)]
 
 
-def border(*updates):
+def max_size(*updates):
     """Pads an update so that its longest forwarded form has 65535 bytes."""
     longest = max(len(sign(golden(), key)) for key in TARGET_KEYS.values())
-    room = 65535 - (longest - len(golden())) - len(
+    space = 65535 - (longest - len(golden())) - len(
         update(*updates, rr(H1, OPAQUE)))
-    return update(*updates, rr(H1, OPAQUE, rdata=bytes(room)))
+    return update(*updates, rr(H1, OPAQUE, rdata=bytes(space)))
 
 
 BODIES = {
@@ -124,7 +124,7 @@ BODIES = {
         wire.opt(), address("ns." + wire.ZONE)]),
     "large": update(rr(H1, TXT, rdata=b"\xff".ljust(256, b"x") * 40)),
 }
-BORDERS = {"border": border(), "border-many": border(*many(300))}
+MAX_SIZE_BODIES = {"border": max_size(), "border-many": max_size(*many(300))}
 
 
 def test_vectors_are_loaded():
@@ -134,24 +134,24 @@ def test_vectors_are_loaded():
 
 @pytest.mark.parametrize("transport", ["udp", "tcp"])
 @pytest.mark.parametrize("name", BODIES)
-def test_forwarded_update_keeps_its_records(world, name, transport):
+def test_forwarded_update_keeps_its_records(env, name, transport):
     """The cases rotate through the client keys."""
     keys = list(KEYS.values())
     key = keys[(list(BODIES).index(name) + 5 * (transport == "tcp"))
                % len(keys)]
     request = sign(BODIES[name], key)
-    run(world, transport, request, key,
+    run(env, transport, request, key,
         SIGNED(opt=wire.parse(request).opt is not None))
 
 
-@pytest.mark.parametrize("name", BORDERS)
+@pytest.mark.parametrize("name", MAX_SIZE_BODIES)
 def test_update_at_the_size_limit_is_forwarded(name):
     """Uses separate targets, because a target that is slow with this update may
     be marked down and receive extra messages."""
-    request = sign(BORDERS[name], cases.ZONE_KEY)
-    with nine_targets() as world, world.mux.tcp_client() as client:
+    request = sign(MAX_SIZE_BODIES[name], cases.ZONE_KEY)
+    with nine_targets() as env, env.mux.tcp_client() as client:
         check(client.exchange(request), request, SIGNED(), cases.ZONE_KEY)
-        forwarded = [target.wait()[0] for target in world.targets]
+        forwarded = [target.wait()[0] for target in env.targets]
     for copy in forwarded:
         cases.same_update(copy, request)
     assert max(len(copy.data) for copy in forwarded) == 65535
@@ -160,8 +160,8 @@ def test_update_at_the_size_limit_is_forwarded(name):
 # TSIG variants
 
 
-def signed(key, **odd):
-    return sign(golden(), key, **odd)
+def signed(key, **overrides):
+    return sign(golden(), key, **overrides)
 
 
 def compressed(key):
@@ -171,7 +171,7 @@ def compressed(key):
     return sign(body, key, owner=(0xc000 | offset).to_bytes(2, "big"))
 
 
-WAYS = {
+VARIANTS = {
     "plain": signed,
     "ids": lambda key: signed(key, original_id=0x2222),
     "upper": lambda key: signed(
@@ -188,10 +188,10 @@ def seconds_ago(seconds):
     return int(time.time()) - seconds
 
 
-@pytest.mark.parametrize("way", WAYS)
+@pytest.mark.parametrize("variant", VARIANTS)
 @pytest.mark.parametrize("key", KEYS.values(), ids=KEYS)
-def test_tsig_variant_verifies(world, key, way):
-    run(world, "udp", WAYS[way](key), key)
+def test_tsig_variant_verifies(env, key, variant):
+    run(env, "udp", VARIANTS[variant](key), key)
 
 
 # Error responses
@@ -211,19 +211,19 @@ REFUSALS = {
 }
 
 
-def can_be_cut(key):
+def can_truncate(key):
     """Algorithms such as hmac-sha256-128 cannot be truncated further."""
     return key.algorithm.count("-") == 1
 
 
 @pytest.mark.parametrize("key,refusal", [
     (name, refusal) for name, key in KEYS.items() for refusal in REFUSALS
-    if refusal != "badtrunc" or can_be_cut(key)])
-def test_error_response_verifies(world, key, refusal):
+    if refusal != "badtrunc" or can_truncate(key)])
+def test_error_response_verifies(env, key, refusal):
     make, want = REFUSALS[refusal]
     key = KEYS[key]
     request = make(key)
-    with world.mux.udp_client() as client:
+    with env.mux.udp_client() as client:
         check(client.exchange_now(request), request, want, key)
 
 
@@ -238,13 +238,14 @@ def test_oracles_reject_invalid_macs(key, prior):
     assert len(oracle.check_mac(good, key, prior)) == 1 + (
         key.wire_algorithm in oracle.LDNS_ALGORITHMS)
     bad = [(good, prior + b"x"),
-           *[(sign(golden(), key, prior=prior or None, **odd), prior)
-             for odd in (dict(digest_arcount=1), dict(digest_id=1),
-                         dict(hashed_ttl=1), dict(mac=lambda m: m[::-1]))],
+           *[(sign(golden(), key, prior=prior or None, **overrides), prior)
+             for overrides in (dict(digest_arcount=1), dict(digest_id=1),
+                               dict(hashed_ttl=1),
+                               dict(mac=lambda m: m[::-1]))],
            (wire.flip(good, 13), prior)]
     for i, (data, over) in enumerate(bad):
-        for judge in oracle.verifiers_for(data, key):
-            assert not judge(data, key, over), (i, judge.__name__)
+        for verifier in oracle.verifiers_for(data, key):
+            assert not verifier(data, key, over), (i, verifier.__name__)
 
 
 def test_oracles_detect_different_records():

@@ -37,13 +37,13 @@ GUIDE = guide.read("CLIENTS")
 ZONE = FORWARD.rstrip(".")
 
 
-class World:
+class Env:
     """ddns-mux on one UDP and TCP port, and its targets."""
 
     def __init__(self, daemon, port, servers):
         self.daemon, self.port, self.servers = daemon, port, servers
 
-    def here(self, text, *changes):
+    def adapt(self, text, *changes):
         """Substitutes the test's address, port and secret in the guide's
         text."""
         for old, new in (*changes, ("SECRET==", key_text(KEY)["secret"]),
@@ -58,7 +58,7 @@ class World:
         """Runs the section's only command, and returns its output."""
         command, = (c for block in GUIDE if block.section == section
                     for c in block.commands)
-        script = self.here(re.sub("(?m)^ +", "", command.script), *changes)
+        script = self.adapt(re.sub("(?m)^ +", "", command.script), *changes)
         done = subprocess.run(
             ["sh", "-c", script], env={**os.environ, **env}, cwd=directory,
             text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
@@ -67,22 +67,22 @@ class World:
         assert done.returncode == 0, done.stdout
         return done.stdout
 
-    def holds(self, name, kind, content):
+    def wait_record(self, name, kind, content):
         """Waits until every running server has the record."""
-        def held(server):
+        def has_record(server):
             return any(row[:3] == (name, kind, content)
                        for row in server.rows())
         for server in self.servers:
             if not server.ended():
-                wait_until(lambda s=server: held(s), 20,
+                wait_until(lambda s=server: has_record(s), 20,
                            f"{server} has {name} {kind}")
 
 
 @pytest.fixture(scope="module", name="servers")
 def fixture_servers(tmp_path_factory):
     directory = tmp_path_factory.mktemp("clients")
-    with contextlib.ExitStack() as entered:
-        yield [entered.enter_context(test_real_compare.OurPowerDNS(
+    with contextlib.ExitStack() as exit_stack:
+        yield [exit_stack.enter_context(test_real_compare.OurPowerDNS(
             directory / name, [random_key(f"mux-{name}.")],
             zones=[FORWARD, REVERSE4, "example.net."]))
             for name in ("pdns-1", "pdns-2")]
@@ -93,8 +93,8 @@ def fixture_port():
     return free_port()
 
 
-@pytest.fixture(name="world", params=["both", "one-down"])
-def fixture_world(request, servers, start, port):
+@pytest.fixture(name="env", params=["both", "one-down"])
+def fixture_env(request, servers, start, port):
     daemon = start([s.as_target(s.dir.name) for s in servers], [KEY],
                    listen_udp=f"{HOST}:{port}", listen_tcp=f"{HOST}:{port}",
                    client_deadline_ms=400, workers=2, control_socket=True,
@@ -104,7 +104,7 @@ def fixture_world(request, servers, start, port):
     # Stop the first target, which normally receives the queries.
     if request.param == "one-down":
         servers[0].stop()
-    yield World(daemon, port, servers)
+    yield Env(daemon, port, servers)
     if servers[0].ended():
         servers[0].start()
 
@@ -128,22 +128,22 @@ def test_documented_configuration_is_valid(tmp_path):
 
 
 @pytest.mark.parametrize("option", ["", " -v"], ids=["udp", "tcp"])
-def test_nsupdate_discovers_the_zone(world, tmp_path, option):
+def test_nsupdate_discovers_the_zone(env, tmp_path, option):
     """Without a "zone" command, nsupdate queries the name's SOA."""
     write_secret(tmp_path / "acme.key", Bind.KEY.format(**key_text(KEY)))
     name = f"nsupdate{len(option)}.{ZONE}"
-    world.follow("CLIENTS 2", tmp_path, ("nsupdate", "nsupdate" + option),
-                 ("test.example.org", name))
-    world.holds(name, "A", "192.0.2.99")
+    env.follow("CLIENTS 2", tmp_path, ("nsupdate", "nsupdate" + option),
+               ("test.example.org", name))
+    env.wait_record(name, "A", "192.0.2.99")
 
 
 @needs_root
 @pytest.mark.parametrize("port", [53])
-def test_nsupdate_discovers_the_server(world, tmp_path):
+def test_nsupdate_discovers_the_server(env, tmp_path):
     """Without a "server" command, nsupdate resolves the SOA's MNAME, which
     points to ddns-mux."""
     updater = Updater("nsupdate")
-    assert updater.send(world.port, KEY, [
+    assert updater.send(env.port, KEY, [
         f"update add {NAME_SERVER} 300 A {HOST}"], tmp_path,
         zone="example.net.") == "NOERROR"
     (tmp_path / "resolv.conf").write_text(f"nameserver {HOST}\n")
@@ -154,28 +154,28 @@ def test_nsupdate_discovers_the_server(world, tmp_path):
          "mount --bind resolv.conf /etc/resolv.conf; "
          f"{find_program('nsupdate')} -k nsupdate.key script"],
         cwd=tmp_path, timeout=60, check=True)
-    world.holds(f"mname.{ZONE}", "A", "192.0.2.3")
+    env.wait_record(f"mname.{ZONE}", "A", "192.0.2.3")
 
 
-def test_knsupdate_updates_the_zone(world, tmp_path):
-    said = Updater("knsupdate").send(world.port, KEY, [
+def test_knsupdate_updates_the_zone(env, tmp_path):
+    output = Updater("knsupdate").send(env.port, KEY, [
         f"update add knsupdate.{FORWARD} 300 A 192.0.2.2"], tmp_path)
-    assert said == "NOERROR"
-    world.holds(f"knsupdate.{ZONE}", "A", "192.0.2.2")
+    assert output == "NOERROR"
+    env.wait_record(f"knsupdate.{ZONE}", "A", "192.0.2.2")
 
 
-def test_ddclient_updates_its_address(world, tmp_path):
+def test_ddclient_updates_its_address(env, tmp_path):
     write_secret(tmp_path / "acme.key", Bind.KEY.format(**key_text(KEY)))
     text, = (b.text for b in GUIDE if "protocol=nsupdate" in b.text)
-    write_secret(tmp_path / "conf", world.here(
+    write_secret(tmp_path / "conf", env.adapt(
         text, ("/etc/acme.key", "acme.key"),
-        ("server=192.0.2.10", f"server={HOST}:{world.port}")))
+        ("server=192.0.2.10", f"server={HOST}:{env.port}")))
     done = subprocess.run(
         [find_program("ddclient"), "-daemon=0", "-force", "-use=ip",
          "-ip=192.0.2.7", "-file=conf", f"-cache={tmp_path}/cache"],
         cwd=tmp_path, capture_output=True, text=True, timeout=60, check=False)
     assert "SUCCESS" in done.stdout + done.stderr, done
-    world.holds(f"router.{ZONE}", "A", "192.0.2.7")
+    env.wait_record(f"router.{ZONE}", "A", "192.0.2.7")
 
 
 # DHCP
@@ -222,12 +222,12 @@ subnet 192.0.2.0 netmask 255.255.255.0 { range 192.0.2.77; }
 
 @needs_root
 @pytest.mark.parametrize("port", [53])
-def test_dhcpd_adds_and_removes_a_lease(world, tmp_path, stack):
+def test_dhcpd_adds_and_removes_a_lease(env, tmp_path, stack):
     laptop = stack.enter_context(Namespace(["-n"], LAPTOP))
     stack.callback(sh, "ip link del dhcp0")
     sh("ip addr add 192.0.2.1/24 dev dhcp0; ip link set dhcp0 up")
     text, = (b.text for b in GUIDE if b.section == "CLIENTS 7")
-    stack.enter_context(Dhcpd(tmp_path / "dhcpd", world.here(text)))
+    stack.enter_context(Dhcpd(tmp_path / "dhcpd", env.adapt(text)))
     program = unconfined(find_program("dhclient"), tmp_path)
     script = tmp_path / "script"
     script.write_text(ADDRESS)
@@ -243,12 +243,12 @@ def test_dhcpd_adds_and_removes_a_lease(world, tmp_path, stack):
             capture_output=True)
     dhclient("-1")
     try:
-        world.holds(f"laptop.{ZONE}", "A", "192.0.2.77")
-        world.holds("77.2.0.192.in-addr.arpa", "PTR", f"laptop.{ZONE}")
+        env.wait_record(f"laptop.{ZONE}", "A", "192.0.2.77")
+        env.wait_record("77.2.0.192.in-addr.arpa", "PTR", f"laptop.{ZONE}")
     finally:
         dhclient("-r")
     wait_until(lambda: not any("laptop" in row[0] + row[2]
-                               for s in world.servers for row in s.rows()),
+                               for s in env.servers for row in s.rows()),
                20, "both names are gone")
 
 
@@ -291,31 +291,31 @@ class Pebble(Server):
 
 
 @pytest.fixture(name="authority")
-def fixture_authority(world, tmp_path, stack):
+def fixture_authority(env, tmp_path, stack):
     return stack.enter_context(
-        Pebble(tmp_path / "pebble", f"{HOST}:{world.port}"))
+        Pebble(tmp_path / "pebble", f"{HOST}:{env.port}"))
 
 
-def test_certbot_obtains_a_certificate(world, authority, tmp_path):
+def test_certbot_obtains_a_certificate(env, authority, tmp_path):
     file, = (b for b in GUIDE if b.path == "/etc/rfc2136.ini")
-    write_secret(tmp_path / "rfc2136.ini", world.here(file.text))
-    said = world.follow(
+    write_secret(tmp_path / "rfc2136.ini", env.adapt(file.text))
+    output = env.follow(
         "CLIENTS 4", tmp_path, ("/etc/rfc2136.ini", "rfc2136.ini"),
         ("certonly", "certonly --non-interactive --agree-tos "
          "--register-unsafely-without-email --no-verify-ssl "
          f"--server {authority.url} --config-dir etc --work-dir work "
          "--logs-dir log --dns-rfc2136-propagation-seconds 1 -d '*.example.org'"))
-    assert "Successfully received certificate" in said
+    assert "Successfully received certificate" in output
 
 
-def test_lego_obtains_a_certificate(world, authority, tmp_path):
+def test_lego_obtains_a_certificate(env, authority, tmp_path):
     """The propagation check is off: the zone's NS names do not resolve here."""
-    said = world.follow(
+    output = env.follow(
         "CLIENTS 5", tmp_path,
         ("--accept-tos", f"--accept-tos --server {authority.url} "
          "--path lego --dns.disable-cp"),
         LEGO_CA_CERTIFICATES=str(authority.dir / "cert.pem"))
-    assert "Server responded with a certificate" in said
+    assert "Server responded with a certificate" in output
 
 
 class Traefik(Server):
@@ -353,13 +353,13 @@ class Traefik(Server):
 
 
 @needs_traefik
-def test_traefik_obtains_a_certificate(world, authority, tmp_path, stack):
+def test_traefik_obtains_a_certificate(env, authority, tmp_path, stack):
     """Traefik uses the same environment variables as lego."""
     lego, = (c.script for b in GUIDE if b.section == "CLIENTS 5"
              for c in b.commands)
     stack.enter_context(Traefik(
-        tmp_path / "traefik", authority, f"{HOST}:{world.port}",
-        dict(re.findall(r"(RFC2136_\w+)=(\S+)", world.here(lego)))))
+        tmp_path / "traefik", authority, f"{HOST}:{env.port}",
+        dict(re.findall(r"(RFC2136_\w+)=(\S+)", env.adapt(lego)))))
 
 
 # Zones
@@ -374,11 +374,11 @@ def names_of(port):
     return {str(name) for name in zone}
 
 
-def test_external_dns_and_octodns_requests_work(world, tmp_path):
-    assert Updater("nsupdate", "tcp").send(world.port, KEY, [
+def test_external_dns_and_octodns_requests_work(env, tmp_path):
+    assert Updater("nsupdate", "tcp").send(env.port, KEY, [
         f"update add octodns.{FORWARD} 300 A 192.0.2.8"],
         tmp_path) == "NOERROR"
-    assert "octodns" in names_of(world.port)
+    assert "octodns" in names_of(env.port)
 
 
 @pytest.mark.parametrize("kind", test_real_compare.SERVERS)
@@ -403,15 +403,15 @@ def test_large_zone_is_transferred(tmp_path, start, kind):
 # Other clients
 
 
-def test_dnsdist_health_check_passes(world, tmp_path, stack):
+def test_dnsdist_health_check_passes(env, tmp_path, stack):
     """The default health check queries a.root-servers.net A."""
     class Dnsdist(Server):
         def configure(self):
             self.dir.joinpath("dnsdist.conf").write_text(
                 f'setLocal("{HOST}:{self.port}")\n'
-                + world.here(*(b.text for b in GUIDE
-                               if b.section == "CLIENTS 8")).replace(
-                    HOST, f"{HOST}:{world.port}"))
+                + env.adapt(*(b.text for b in GUIDE
+                              if b.section == "CLIENTS 8")).replace(
+                   HOST, f"{HOST}:{env.port}"))
 
         def command(self):
             return [find_program("dnsdist"), "--supervised", "--disable-syslog",
@@ -422,9 +422,9 @@ def test_dnsdist_health_check_passes(world, tmp_path, stack):
 
     front = stack.enter_context(Dnsdist(tmp_path / "dnsdist"))
     assert front.answers()[1] == "up"
-    answer = dns.query.udp(dns.message.make_query(FORWARD, "SOA"), HOST,
-                           port=front.port, timeout=20)
-    assert answer.rcode() == dns.rcode.NOERROR and answer.answer
+    response = dns.query.udp(dns.message.make_query(FORWARD, "SOA"), HOST,
+                             port=front.port, timeout=20)
+    assert response.rcode() == dns.rcode.NOERROR and response.answer
 
 
 def signed(message):
@@ -441,10 +441,10 @@ def text_of(word):
     return text
 
 
-def test_ansible_manages_a_record(world, tmp_path):
+def test_ansible_manages_a_record(env, tmp_path):
     """The nsupdate module adds a record, finds it unchanged, and deletes it."""
-    task = world.here(text_of("nsupdate:"),
-                      ("{ server", f"{{ port: {world.port}, server"))
+    task = env.adapt(text_of("nsupdate:"),
+                     ("{ server", f"{{ port: {env.port}, server"))
     playbook = tmp_path / "playbook.yml"
 
     def play(task):
@@ -460,7 +460,7 @@ def test_ansible_manages_a_record(world, tmp_path):
         print(done.stdout)
         return re.search(r"changed=(\d) .* failed=(\d)", done.stdout).groups()
     assert play(task) == ("1", "0")
-    world.holds(f"ansible.{ZONE}", "A", "192.0.2.99")
+    env.wait_record(f"ansible.{ZONE}", "A", "192.0.2.99")
     assert play(task) == ("0", "0")
     assert play(task.replace("value:", "state: absent, value:")) == ("1", "0")
 
@@ -480,10 +480,11 @@ resource "dns_a_record_set" "www" {
 
 
 @needs_tofu
-def test_terraform_reads_back_its_records(world, tmp_path):
+def test_terraform_reads_back_its_records(env, tmp_path):
     """Uses OpenTofu with Terraform's DNS provider."""
-    (tmp_path / "main.tf").write_text(RECORD + world.here(
-        text_of('provider "dns"'), ("server =", f"port = {world.port}\nserver =")))
+    (tmp_path / "main.tf").write_text(RECORD + env.adapt(
+        text_of('provider "dns"'),
+        ("server =", f"port = {env.port}\nserver =")))
     tofu = Path(find_program("tofu"))
 
     def run_tofu(*command):
@@ -495,6 +496,6 @@ def test_terraform_reads_back_its_records(world, tmp_path):
         assert done.returncode == 0, done.stdout
     run_tofu("init", f"-plugin-dir={tofu.parent.parent / 'plugins'}")
     run_tofu("apply", "-auto-approve")
-    world.holds(f"terraform.{ZONE}", "A", "192.0.2.6")
+    env.wait_record(f"terraform.{ZONE}", "A", "192.0.2.6")
     run_tofu("plan", "-detailed-exitcode")
     run_tofu("destroy", "-auto-approve")

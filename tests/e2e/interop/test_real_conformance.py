@@ -46,15 +46,15 @@ def fixture_servers(tmp_path_factory):
     directory = tmp_path_factory.mktemp("rows")
     keys = {kind: [GOLDEN_KEY, cases.ZONE_KEY] for kind in SERVERS}
     keys["bind"].append(HALF_OF_BIND)
-    with contextlib.ExitStack() as entered:
-        made = {kind: entered.enter_context(server(
+    with contextlib.ExitStack() as exit_stack:
+        created = {kind: exit_stack.enter_context(server(
             directory / kind, keys[kind], zones=[wire.ZONE + "."],
             known_keys=[BARRED_KEY])) for kind, server in SERVERS.items()}
-        for server in made.values():
+        for server in created.values():
             # Give h1 an address, which BIND requires of an MX target.
             with Udp((HOST, server.port)) as client:
                 assert wire.parse(client.exchange(sign(golden()))).rcode == 0
-        yield made
+        yield created
 
 
 # Test cases
@@ -88,9 +88,9 @@ def add(owner, rtype, rdata):
 def padded(octets):
     """Like udp.padded(), but with a type that PowerDNS supports."""
     empty = len(sign(message(updates=[rr(udp.H1, wire.TXT)])))
-    rdata, room = b"", octets - empty
-    while len(rdata) < room:
-        size = min(room - len(rdata), 200) - 1
+    rdata, space = b"", octets - empty
+    while len(rdata) < space:
+        size = min(space - len(rdata), 200) - 1
         rdata += bytes([size]) + bytes(size)
     return add(udp.H1, wire.TXT, rdata)
 
@@ -105,15 +105,15 @@ def compressed(rtype, fixed=b""):
     kind = {wire.PTR: "PTR", wire.SRV: "SRV", MX: "MX", DNAME: "DNAME"}[rtype]
     owner = f"{kind}.x57.{wire.ZONE}"
     make = add(owner, rtype, fixed + b"\2h1" + udp.TO_ZONE)
-    held = " ".join(["=", *["0"] * (len(fixed) // 2), udp.H1 + "."])
+    stored = " ".join(["=", *["0"] * (len(fixed) // 2), udp.H1 + "."])
     return Case(f"compressed-rdata-{kind}", make,
-                *[f"{answer}; {held}" for answer in
+                *[f"{response}; {stored}" for response in
                   (OK, OK, OK_AA)],
                 talk=and_query(owner, kind))
 
 
-def times(count, answer):
-    return "; ".join([answer] * count)
+def times(count, response):
+    return "; ".join([response] * count)
 
 
 OK, OK_AA = "NOERROR signed", "NOERROR signed AA"
@@ -123,7 +123,7 @@ BROKEN, NO_ZONE = "FORMERR bare", "FORMERR bare zoneless"
 PDNS_NO = "REFUSED bare AA"  # the response to any TSIG error
 NAMES = {"label-01": b"\x41" + bytes(80), "label-10": b"\x81" + bytes(80),
          "out": b"\xff\xff"}
-X44 = "x44." + wire.ZONE
+RCODE_OWNER = "x44." + wire.ZONE
 
 TABLE = [
     # TSIG
@@ -256,10 +256,10 @@ TABLE = [
     *each("response", {"signed": udp.with_flags(0x8000),
                        "bare": lambda: golden(flags=0xa800)}, "-", "-", "-"),
     Case("flag-TC", udp.with_flags(TC), OK, OK, "-"),
-    Case("rcode-set", lambda: sign(message([address(X44)],
+    Case("rcode-set", lambda: sign(message([address(RCODE_OWNER)],
                                            flags=wire.UPDATE_FLAGS | 5)),
          OK + "; = 192.0.2.1", "REFUSED signed; = 192.0.2.1",
-         OK_AA + "; = 192.0.2.1", talk=and_query(X44, "A")),
+         OK_AA + "; = 192.0.2.1", talk=and_query(RCODE_OWNER, "A")),
     *each("flag", {bit: udp.with_flags(BITS[bit])
                    for bit in ("AA", "RA", "Z", "AD")}, OK, OK, OK_AA),
     Case("flag-RD", udp.with_flags(BITS["RD"]), OK, OK + " RD", OK_AA + " RD"),
@@ -328,12 +328,12 @@ TABLE = [
          lambda: sign(golden(prereqs=[rr(wire.ZONE, ANY, NONE, 0)])),
          "YXDOMAIN signed", "YXDOMAIN signed", "YXDOMAIN signed AA"),
 ]
-CASES = [(row, kind) for row in TABLE for kind in SERVERS
-         if getattr(row, kind) is not None]
+CASES = [(case, kind) for case in TABLE for kind in SERVERS
+         if getattr(case, kind) is not None]
 
 
-@pytest.mark.parametrize("row, kind", CASES,
-                         ids=[f"{row.ident}-{kind}" for row, kind in CASES])
-def test_server_responds_as_recorded(servers, row, kind):
-    wanted = getattr(row, kind).split("; ")
-    assert row.talk(servers[kind], requests_of(row), wanted) == wanted
+@pytest.mark.parametrize("case, kind", CASES,
+                         ids=[f"{case.ident}-{kind}" for case, kind in CASES])
+def test_server_responds_as_recorded(servers, case, kind):
+    wanted = getattr(case, kind).split("; ")
+    assert case.talk(servers[kind], requests_of(case), wanted) == wanted

@@ -20,15 +20,15 @@ FINISHED = re.compile(r"update id=\S+ client=\S+ key=\S+ zone=(\S+)"
                       r".* answer=(\S+) (.*)")
 HINT = r"pdns-2.*check key name, secret, clock, ACL"
 # Speeds up shutdown, which waits for an unresponsive target to time out.
-HASTY = {"timeout_ms": 1000}
+SHORT_TIMEOUT = {"timeout_ms": 1000}
 # For tests in which D2 must time out. Its timeout is otherwise very long.
-GIVES_UP = {"timeout_ms": 500}
+D2_TIMEOUT = {"timeout_ms": 500}
 BURST = 90  # a larger burst overflows D2's socket buffer
 
 LAPTOP = ("client-1", "laptop.example.org.", "192.0.2.10")
 LAPTOP_MOVED = ("client-1", "laptop.example.org.", "192.0.2.11")
 LAPTOP_V6 = ("client-1", "laptop.example.org.", "2001:db8::10")
-THIEF = ("client-2", "laptop.example.org.", "192.0.2.12")
+RIVAL = ("client-2", "laptop.example.org.", "192.0.2.12")
 
 
 # Expected zone contents
@@ -78,7 +78,7 @@ class Site:
     def remove(self, lease):
         return self.d2.remove(*lease)
 
-    def wait_until_all_hold(self, expected):
+    def wait_for_records(self, expected):
         """Waits until every server has exactly these records below the apexes.
         A slow target may apply an update after D2 has its response."""
         for server in self.servers:
@@ -134,7 +134,7 @@ def test_ipv4_lease_is_added(site):
     s = site()
     done = s.add(LAPTOP)
     assert done.result == "ADD_SUCCEEDED"
-    s.wait_until_all_hold(lease(*LAPTOP))
+    s.wait_for_records(lease(*LAPTOP))
     s.assert_responds(*ADDED)
     assert s.servers[0].rows() == s.servers[1].rows()
 
@@ -142,19 +142,19 @@ def test_ipv4_lease_is_added(site):
 def test_ipv6_lease_is_added(site):
     s = site()
     assert s.add(LAPTOP_V6).result == "ADD_SUCCEEDED"
-    s.wait_until_all_hold(lease(*LAPTOP_V6))
+    s.wait_for_records(lease(*LAPTOP_V6))
 
 
 def test_dual_stack_name_is_added_and_removed(site):
     s = site()
     for one in (LAPTOP, LAPTOP_V6):
         assert s.add(one).result == "ADD_SUCCEEDED"
-    s.wait_until_all_hold(lease(*LAPTOP, LAPTOP_V6[2]))
+    s.wait_for_records(lease(*LAPTOP, LAPTOP_V6[2]))
     # At the first removal the name still has another address. If it got the
     # targets' RCODE for that, Kea 2.2 would leave the PTR record behind.
     for one, left in ((LAPTOP, lease(*LAPTOP_V6)), (LAPTOP_V6, set())):
         assert s.remove(one).result == "REMOVE_SUCCEEDED"
-        s.wait_until_all_hold(left)
+        s.wait_for_records(left)
 
 
 def test_owner_replaces_its_address(site):
@@ -162,7 +162,7 @@ def test_owner_replaces_its_address(site):
     s = site()
     assert s.add(LAPTOP).result == "ADD_SUCCEEDED"
     assert s.add(LAPTOP_MOVED).result == "ADD_SUCCEEDED"
-    s.wait_until_all_hold(lease(*LAPTOP_MOVED) | reverse(*LAPTOP))
+    s.wait_for_records(lease(*LAPTOP_MOVED) | reverse(*LAPTOP))
     s.assert_responds(*ADDED, (FORWARD, "YXDOMAIN"), *ADDED)
 
 
@@ -171,18 +171,18 @@ def test_lease_moves_to_a_new_address(site):
     assert s.add(LAPTOP).result == "ADD_SUCCEEDED"
     assert s.remove(LAPTOP).result == "REMOVE_SUCCEEDED"
     assert s.add(LAPTOP_MOVED).result == "ADD_SUCCEEDED"
-    s.wait_until_all_hold(lease(*LAPTOP_MOVED))
+    s.wait_for_records(lease(*LAPTOP_MOVED))
 
 
 def test_name_of_another_client_is_not_replaced(site):
     """The records are unchanged, and D2 receives NXRRSET."""
     s = site()
     assert s.add(LAPTOP).result == "ADD_SUCCEEDED"
-    done = s.add(THIEF)
+    done = s.add(RIVAL)
     assert done.result == "ADD_FAILED"
     assert "DHCP_DDNS_FORWARD_REPLACE_REJECTED" in done.log
     assert re.search(r"laptop\.example\.org\., with an RCODE: 8\b", done.log)
-    s.wait_until_all_hold(lease(*LAPTOP))
+    s.wait_for_records(lease(*LAPTOP))
     s.assert_responds(*ADDED, (FORWARD, "YXDOMAIN"), (FORWARD, "NXRRSET"))
 
 
@@ -192,14 +192,14 @@ def test_lease_is_removed(site):
     done = s.remove(LAPTOP)
     assert done.result == "REMOVE_SUCCEEDED"
     assert "ERROR" not in done.log
-    s.wait_until_all_hold(set())
+    s.wait_for_records(set())
 
 
 def test_name_of_another_client_is_not_removed(site):
     s = site()
     assert s.add(LAPTOP).result == "ADD_SUCCEEDED"
-    s.remove(THIEF)
-    s.wait_until_all_hold(lease(*LAPTOP))
+    s.remove(RIVAL)
+    s.wait_for_records(lease(*LAPTOP))
 
 
 @pytest.mark.parametrize("algorithm", [
@@ -208,20 +208,20 @@ def test_each_d2_algorithm_is_accepted(site, algorithm):
     s = site(key=random_key("kea-ddns-key.", algorithm))
     assert s.add(LAPTOP).result == "ADD_SUCCEEDED"
     assert s.remove(LAPTOP).result == "REMOVE_SUCCEEDED"
-    s.wait_until_all_hold(set())
+    s.wait_for_records(set())
 
 
 def test_truncated_d2_mac_is_accepted(site):
     s = site(incoming={"algorithm": "hmac-sha256-128"},
              d2={"digest_bits": 128})
     assert s.add(LAPTOP).result == "ADD_SUCCEEDED"
-    s.wait_until_all_hold(lease(*LAPTOP))
+    s.wait_for_records(lease(*LAPTOP))
 
 
 def test_d2_connects_over_ipv6(site):
     s = site(listen_udp="[::1]:0", listen_tcp="[::1]:0")
     assert s.add(LAPTOP).result == "ADD_SUCCEEDED"
-    s.wait_until_all_hold(lease(*LAPTOP))
+    s.wait_for_records(lease(*LAPTOP))
 
 
 @pytest.mark.parametrize("transport", ["auto", "tcp"])
@@ -230,15 +230,15 @@ def test_burst_of_leases_is_applied(site, transport):
     s = site(first={"transport": transport}, second={"transport": transport})
     leases = [(f"client-{n}", f"host-{n}.example.org.", f"192.0.2.{n}")
               for n in range(1, BURST + 1)]
-    begun = time.monotonic()
+    started = time.monotonic()
     for one in leases:
         s.d2.send(name_change("add", *one))
     results = wait_until(
         lambda: len(s.d2.results()) == BURST and s.d2.results(), 90,
         "all of the burst")
-    print(f"{BURST} leases in {time.monotonic() - begun:.2f} s")
+    print(f"{BURST} leases in {time.monotonic() - started:.2f} s")
     assert set(map(tuple, results.values())) == {("ADD_SUCCEEDED",)}
-    s.wait_until_all_hold(set().union(*(lease(*one) for one in leases)))
+    s.wait_for_records(set().union(*(lease(*one) for one in leases)))
 
 
 # A target is down: clients are unaffected, and it is repaired afterwards
@@ -252,7 +252,7 @@ def freeze(server):
     server.freeze()
 
 
-def come_back(server):
+def resume(server):
     if not server.ended():
         server.thaw()
     else:
@@ -262,12 +262,12 @@ def come_back(server):
 STRATEGIES = ["available", "any"]
 PHONE = ("client-3", "phone.example.org.", "192.0.2.13")
 TABLET = ("client-4", "tablet.example.org.", "192.0.2.14")
-ACCEPTED = ("client-5", "phone.example.org.", "192.0.2.15")
+NEW_PHONE = ("client-5", "phone.example.org.", "192.0.2.15")
 
 
 @pytest.mark.parametrize("strategy", STRATEGIES)
-@pytest.mark.parametrize("leave", [stop, freeze])
-def test_rolling_reboot_loses_no_lease(site, strategy, leave):
+@pytest.mark.parametrize("take_down", [stop, freeze])
+def test_rolling_reboot_loses_no_lease(site, strategy, take_down):
     s = site(strategy, sync_zones=list(ZONES), control_socket=True,
              client_deadline_ms=400)
     s.mux.ctl("wait")
@@ -275,35 +275,36 @@ def test_rolling_reboot_loses_no_lease(site, strategy, leave):
     assert s.add(LAPTOP).result == "ADD_SUCCEEDED"
     assert s.add(PHONE).result == "ADD_SUCCEEDED"
 
-    leave(first)
+    take_down(first)
     assert s.add(TABLET).result == "ADD_SUCCEEDED"
     assert s.add(LAPTOP_MOVED).result == "ADD_SUCCEEDED"
-    assert s.add(THIEF).result == "ADD_FAILED"
+    assert s.add(RIVAL).result == "ADD_FAILED"
     assert s.remove(PHONE).result == "REMOVE_SUCCEEDED"
-    assert s.add(ACCEPTED).result == "ADD_SUCCEEDED"
-    come_back(first)
+    assert s.add(NEW_PHONE).result == "ADD_SUCCEEDED"
+    resume(first)
     now = (lease(*LAPTOP_MOVED) | reverse(*LAPTOP) | lease(*TABLET)
-           | lease(*ACCEPTED))
-    s.wait_until_all_hold(now)
+           | lease(*NEW_PHONE))
+    s.wait_for_records(now)
 
-    leave(second)
+    take_down(second)
     assert s.remove(TABLET).result == "REMOVE_SUCCEEDED"
     assert s.add(PHONE).result == "ADD_FAILED"
-    come_back(second)
-    s.wait_until_all_hold(now - lease(*TABLET))
+    resume(second)
+    s.wait_for_records(now - lease(*TABLET))
 
 
 @pytest.mark.parametrize("strategy", ["all", 2])
 def test_update_fails_with_too_few_targets(site, strategy):
     """D2 gives up, and the target that is up has applied nothing."""
-    s = site(strategy, d2=GIVES_UP, sync_zones=list(ZONES), control_socket=True)
+    s = site(strategy, d2=D2_TIMEOUT, sync_zones=list(ZONES),
+             control_socket=True)
     s.mux.ctl("wait")
     s.servers[1].stop()
     assert s.add(LAPTOP).result == "ADD_FAILED"
     s.servers[1].start()
     s.mux.ctl("wait")
     assert s.add(PHONE).result == "ADD_SUCCEEDED"
-    s.wait_until_all_hold(lease(*PHONE))
+    s.wait_for_records(lease(*PHONE))
 
 
 # A target rejects the key
@@ -316,7 +317,7 @@ def test_wrong_key_on_one_target_is_tolerated(site, pair, strategy, wrong):
     key = {"name": random_key("other-name."),
            "algorithm": random_key(right.name, "hmac-sha512"),
            "secret": random_key(right.name)}[wrong]
-    s = site(strategy, second={"key": key, **HASTY})
+    s = site(strategy, second={"key": key, **SHORT_TIMEOUT})
     assert s.add(LAPTOP).result == "ADD_SUCCEEDED"
     s.mux.wait_log(HINT)
     assert s.servers[0].contents() == EMPTY | lease(*LAPTOP)
@@ -338,4 +339,4 @@ def slow_site(site, stack, pair, strategy, delay_s, **settings):
 def test_slow_target_does_not_delay_d2(site, stack, pair, strategy, delay_s):
     s = slow_site(site, stack, pair, strategy, delay_s, client_deadline_ms=400)
     assert s.add(LAPTOP).result == "ADD_SUCCEEDED"
-    s.wait_until_all_hold(lease(*LAPTOP))
+    s.wait_for_records(lease(*LAPTOP))
