@@ -28,7 +28,7 @@ from namespace import free_port
 from wire import golden, sign
 
 
-DRAIN_S = 5  # that a worker has for what it has in hand
+DRAIN_S = 5  # time limit for a worker to complete in-flight updates
 
 # Signals
 
@@ -53,8 +53,7 @@ def test_shutdown_completes_inflight_updates(start, targets, how):
 
 
 def test_shutdown_time_is_bounded(start, targets):
-    """A target that never answers does not keep the daemon for as long as an
-    answer is waited for."""
+    """Shutdown does not wait for the timeout of an unresponsive target."""
     one, = targets("one", default=fake.drop)
     daemon = start([one.config(timeout_ms=60000)])
     with daemon.udp_client() as client:
@@ -67,7 +66,7 @@ def test_shutdown_time_is_bounded(start, targets):
 
 def test_idle_shutdown_is_quick(start, targets):
     daemon = start(targets("one"), workers=2)
-    with daemon.tcp_client():  # an idle client does not hold it
+    with daemon.tcp_client():  # an idle client must not delay shutdown
         begun = time.monotonic()
         daemon.stop()
     assert time.monotonic() - begun < DRAIN_S
@@ -86,8 +85,7 @@ def body_of(function, text):
 
 
 def test_signal_handlers_are_async_signal_safe():
-    """Nothing else sets a handler, and those there are call nothing that a
-    handler may not."""
+    """Only signals.c installs handlers, and they call only safe functions."""
     setters = r"\b(signal|sigaction|sigset|sigvec|bsd_signal)\s*\("
     files = {path: path.read_text() for path in ROOT.glob("src/*/*.[ch]")}
     assert len(files) > 50
@@ -104,13 +102,13 @@ def test_signal_handlers_are_async_signal_safe():
 
 
 def test_signal_storm_is_survived(start, targets):
-    """None is lost, and none makes a process end that should not."""
+    """No process exits, and a later SIGCHLD is still handled."""
     daemon = start(targets("one"), workers=2)
     workers = daemon.workers()
     storm = [signal.SIGUSR1, signal.SIGHUP, signal.SIGCHLD, signal.SIGPIPE]
     for i in range(25000):
         for signo in storm:
-            if signo != signal.SIGHUP:  # it replaces workers: test_reload
+            if signo != signal.SIGHUP:  # would reload; see test_reload.py
                 os.kill(daemon.pid, signo)
         for worker in workers:
             os.kill(worker, storm[i % len(storm)])
@@ -134,14 +132,14 @@ def test_killed_worker_is_replaced(start, targets):
     wait_for(lambda: len(set(daemon.workers()) - {old[0]}) == 2,
              "no new worker")
     daemon.wait_log("worker 0.* killed by signal 9")
-    for _ in range(30):  # both workers get some
+    for _ in range(30):  # enough to reach both workers
         assert_responds(daemon.udp)
     assert_responds(daemon.tcp, Tcp)
     assert old[1] in daemon.workers(), "the other one was not disturbed"
 
 
 def test_killed_worker_restarts_with_backoff(start, targets):
-    """Each restart waits longer, and none is forgotten."""
+    """The delay doubles with each restart."""
     daemon = start(targets("one"))
     for delay in (100, 200, 400, 800):
         worker, = wait_for(daemon.workers, "no worker")
@@ -155,7 +153,7 @@ def test_killed_worker_restarts_with_backoff(start, targets):
 
 
 def test_datagrams_wait_for_the_next_worker(start, targets):
-    """The parent keeps the sockets: the queue is the successor's."""
+    """The parent keeps the sockets open, so queued datagrams survive."""
     daemon = start(targets("one"))
     worker, = daemon.workers()
     os.kill(worker, signal.SIGSTOP)
@@ -167,7 +165,8 @@ def test_datagrams_wait_for_the_next_worker(start, targets):
 
 
 def ends_of(pid, flag):
-    """Its descriptors of pipes that are open so: {inode: path}."""
+    """Returns {pipe name: /proc path} of the pipes open with this access
+    mode."""
     found = {}
     for entry in pathlib.Path(f"/proc/{pid}/fd").iterdir():
         info = pathlib.Path(f"/proc/{pid}/fdinfo/{entry.name}").read_text()
@@ -179,7 +178,7 @@ def ends_of(pid, flag):
 
 
 def say_for(daemon, worker, octets):
-    """Into the pipe by which this worker speaks to its parent."""
+    """Writes to the worker's pipe to the parent."""
     heard = ends_of(daemon.pid, os.O_RDONLY)
     path, = (path for link, path in ends_of(worker, os.O_WRONLY).items()
              if link in heard)
@@ -196,7 +195,7 @@ def say_for(daemon, worker, octets):
     b"x", b"%s%n" * 128, bytes(512), b"\xff" * 512,
 ], ids=["random", "much", "short", "format", "zero", "ones"])
 def test_worker_sending_invalid_messages_is_replaced(start, targets, octets):
-    """It is killed and replaced; the parent and the others live on."""
+    """The parent and the other worker are unaffected."""
     daemon = start(targets("one"), workers=2)
     bad, good = daemon.workers()
     say_for(daemon, bad, octets)
@@ -208,11 +207,11 @@ def test_worker_sending_invalid_messages_is_replaced(start, targets, octets):
 
 
 def sockets_of(pid):
-    """Its own, as it can use them: pidfd_open and pidfd_getfd."""
+    """Yields duplicates of a process's sockets (pidfd_open, pidfd_getfd)."""
     libc = ctypes.CDLL(None, use_errno=True)
     process = libc.syscall(434, pid, 0)
     for entry in pathlib.Path(f"/proc/{pid}/fd").iterdir():
-        # Some may be closed meanwhile.
+        # A descriptor may be closed concurrently.
         with contextlib.suppress(OSError, ValueError):
             if os.readlink(entry).startswith("socket:"):
                 fd = libc.syscall(438, process, int(entry.name), 0)
@@ -234,7 +233,7 @@ def shut_tcp_down(sock):
 @needs_root
 @pytest.mark.parametrize("spoil", [connect_udp, shut_tcp_down])
 def test_listeners_damaged_by_a_worker_are_restored(start, targets, spoil):
-    """The next one can use them."""
+    """The replacement worker can use the listeners."""
     server = "127.0.0.1", free_port()
     where = "{}:{}".format(*server)
     daemon = start(targets("one"), listen_udp=where, listen_tcp=where)
@@ -263,19 +262,19 @@ def libraries(command, pattern):
 
 
 def test_only_expected_libraries_are_linked():
-    """What is linked, and what that brings along: a library more is a way
-    in more."""
+    """Every direct or indirect dependency adds attack surface."""
     direct = libraries(["readelf", "-d"], r"NEEDED.*\[(.*?)\]")
     if direct & SANITIZERS:
         pytest.skip("built with a sanitizer")
-    assert direct - {"libseccomp"} == DIRECT  # where there is one
+    assert direct - {"libseccomp"} == DIRECT  # libseccomp is optional
     loaded = libraries(["ldd"], r"^\s*(\S+)")
     assert {pathlib.Path(name).name for name in loaded} <= ALL_LOADED
 
 
 @needs_root
 def test_workers_inherit_no_extra_descriptors(start, targets):
-    """A worker has no sibling's pipe, and no file of the configuration."""
+    """A worker has neither another worker's pipes nor the configuration
+    open."""
     daemon = start(targets("one"), workers=2)
     pipes = [open_pipes(pid) for pid in daemon.workers()]
     assert not (pipes[0] & pipes[1]) - open_pipes_of_stderr(daemon)
@@ -301,8 +300,8 @@ def identity(pid):
 
 @needs_root
 def test_privileges_are_dropped(start, targets):
-    """Real, effective, saved and file-system ids of every process, and
-    the groups of whoever started it."""
+    """Checks the real, effective, saved and file-system IDs and the
+    supplementary groups of every process."""
     daemon = start(targets("one"), user="nobody", workers=2,
                    popen=dict(extra_groups=[0, 1]))
     nobody = pwd.getpwnam("nobody")
@@ -314,7 +313,7 @@ def test_privileges_are_dropped(start, targets):
         assert int(who["CapEff"][0], 16) == 0
     assert_responds(daemon.udp)
     worker = daemon.workers()[0]
-    os.kill(worker, signal.SIGKILL)  # a new one can be made without root
+    os.kill(worker, signal.SIGKILL)  # a restart must not need root
     wait_for(lambda: len(set(daemon.workers()) - {worker}) == 2, "no worker")
     assert_responds(daemon.udp)
 
@@ -336,7 +335,7 @@ def forms(secret):
 
 
 def test_secrets_are_not_in_the_log(stack):
-    """At the highest level, after good and bad messages."""
+    """Uses the debug level, with valid and invalid messages."""
     one = stack.enter_context(FakeTarget("one"))
     daemon = stack.enter_context(Mux([one.config(timeout_ms=1000)],
                                      options=("-vv",)))

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: ISC
-"""Reload by generation: a new set of workers beside the old one."""
+"""Reload: a new generation of workers replaces the old one."""
 import os
 import pathlib
 import signal
@@ -19,12 +19,13 @@ from fake import Gate
 from wire import Key, address, golden, sign
 
 OTHER_KEY = Key("other.example.", b"o" * 32)
-# How long the storm blows; the test command asks for a minute.
+# Duration of the reload storm; tests/check.sh can select a longer one.
 STORM_S = float(os.environ.get("DDNS_MUX_STORM_S", "4"))
 
 
 def reload(daemon, targets, keys=(wire.GOLDEN_KEY,), **settings):
-    """With another configuration; returns once it serves."""
+    """Reloads with a new configuration and waits until it is active. Returns
+    the log position before the reload."""
     mark = daemon.mark()
     daemon.rewrite(targets, keys, **settings)
     daemon.process.send_signal(signal.SIGHUP)
@@ -33,7 +34,8 @@ def reload(daemon, targets, keys=(wire.GOLDEN_KEY,), **settings):
 
 
 def refused(daemon, text, reason):
-    """A configuration that is not taken, for this reason."""
+    """Checks that a reload of text fails for this reason and changes
+    nothing."""
     mark, workers = daemon.mark(), daemon.workers()
     daemon.file.write_text(text)
     daemon.process.send_signal(signal.SIGHUP)
@@ -49,7 +51,7 @@ def ended(daemon, workers):
              "old workers live on")
 
 
-# What changes, and what is said of it
+# Applying and logging changes
 
 
 def test_target_is_added(start, targets):
@@ -76,7 +78,8 @@ def test_targets_are_removed_and_changed(start, targets):
 
 
 def test_keys_are_replaced(start, targets):
-    """A key is known from its generation on, and not before."""
+    """A new key is valid only after the reload, and a removed one only
+    before."""
     one, = targets("one")
     daemon = start([one])
     by_other = sign(golden(), key=OTHER_KEY)
@@ -113,7 +116,7 @@ def test_changed_settings_are_logged(start, targets):
 
 @pytest.mark.parametrize("before, after", [(1, 3), (3, 1), (4, 2), (2, 5)])
 def test_number_of_workers_changes(start, targets, before, after):
-    """Each socket that was bound is read by somebody ever after."""
+    """Every bound socket still has a reader after the reload."""
     one, = targets("one")
     daemon = start([one], workers=before)
     old = daemon.workers()
@@ -152,7 +155,7 @@ def is_refused(server):
             return True
 
 
-# What is not taken
+# Rejected configurations
 
 
 def test_invalid_file_changes_nothing(start, targets):
@@ -178,7 +181,7 @@ def test_missing_file_changes_nothing(start, targets):
 
 @pytest.mark.parametrize("name", [".", "..", "", "/", "fifo"])
 def test_include_of_a_special_file_is_rejected(start, targets, name):
-    """libconfig ends the process on a directory, and waits on a FIFO."""
+    """libconfig would exit on a directory, and block on a FIFO."""
     one, = targets("one")
     daemon = start([one])
     os.mkfifo(daemon.directory / "fifo")
@@ -218,12 +221,12 @@ def test_privileged_port_requires_a_restart(start, targets):
         "a privileged port takes a start as root")
 
 
-# What is in flight
+# Updates in flight
 
 
 def test_inflight_update_is_completed(start, targets):
-    """By the old generation, with its targets; UDP and TCP. The new one
-    waits for that."""
+    """The old generation completes UDP and TCP updates with its own targets,
+    while the new one waits."""
     one, two = targets("one", "two")
     gate = Gate()
     one.reset(gate)
@@ -247,8 +250,6 @@ def test_inflight_update_is_completed(start, targets):
 
 
 def test_reload_with_a_dead_target_does_not_wait(start, targets):
-    """For longer than half a second: what that target has done is found out
-    later."""
     one, = targets("one", default=fake.drop)
     two, = targets("two")
     daemon = start([one])
@@ -275,7 +276,7 @@ def test_shutdown_stops_every_generation(start, targets):
 
 
 def test_shutdown_during_a_reload_is_quick(start, targets):
-    """New workers with much memory are the last to end."""
+    """Large limits make the new workers slow to start, and the last to exit."""
     daemon = start(targets("one"), max_inflight_updates=30000, max_tcp_clients=4000)
     mark = daemon.mark()
     daemon.process.send_signal(signal.SIGHUP)
@@ -300,11 +301,11 @@ def test_counters_survive_a_reload(start, targets):
     assert daemon.log.find(r"statistics of target two: .* applied=1\b")
 
 
-# A storm
+# Reloads under load
 
 
 class LoadClient(threading.Thread):
-    """Asks one update after another; each has to be answered NOERROR."""
+    """Sends updates sequentially, and requires NOERROR for each."""
 
     def __init__(self, server, how):
         super().__init__(daemon=True)
@@ -334,8 +335,8 @@ def exchange_udp(asker):
 
 
 def exchange_tcp(asker):
-    """A server may close a connection that owes nothing (RFC 7766 6.2.4):
-    what it has not answered by then was not taken."""
+    """Sends one update. Retries if the server closes the connection before
+    accepting the request (RFC 7766 6.2.4)."""
     request = sign(golden(updates=[address("t." + wire.ZONE)]))
     for _ in range(20):
         try:
@@ -356,9 +357,9 @@ def descriptors(pid):
     pytest.param(0.01, id="brief"),
     pytest.param(0.05, id="under-load")])
 def test_reload_storm_loses_no_update(start, targets, period_s):
-    """SIGHUP under load, with other targets, keys and numbers of workers, or
-    a mistake, each time: no datagram is lost, no client without its answer;
-    no descriptor and no zombie is left."""
+    """Repeats SIGHUP under load, varying targets, keys and workers, or with an
+    invalid file. Every request gets a response, and no descriptor or zombie is
+    leaked."""
     one, two = targets("one", "two")
     variants = [dict(targets=[one], workers=2),
                 dict(targets=[one, two], workers=1),

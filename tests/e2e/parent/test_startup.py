@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: ISC
-"""The program as a daemon: options, configuration, listeners, start."""
+"""Start-up: options, configuration, listeners and daemonisation."""
 import base64
 import fcntl
 import os
@@ -26,7 +26,7 @@ from wire import address, message, sign
 
 @pytest.fixture(name="file")
 def fixture_file(tmp_path):
-    """Writes a configuration; its path."""
+    """A function that writes a configuration file and returns its path."""
     def write(targets=None, **settings):
         group = dict(name="one", address="127.0.0.1:9",
                      tsig=wire.Key("t.example.", b"t" * 32).config())
@@ -42,7 +42,7 @@ def test_version_number_is_printed():
 
 
 def test_output_write_error_is_a_failure(file):
-    """Half a configuration must not look like one."""
+    """A truncated configuration must not pass for a complete one."""
     for args in (["-V"], ["-nv", "-f", file()]):
         with open("/dev/full", "w", encoding="ascii") as full:
             done = subprocess.run([mux.BINARY, *args], stdout=full,
@@ -67,7 +67,7 @@ def test_check_summarises_the_configuration(file):
 
 @needs_root
 def test_check_reads_as_the_service_user(file):
-    """As a reload will."""
+    """A reload reads the files as that user, too."""
     done = run("-n", "-f", file(user="nobody"))
     assert done.returncode == 1 and not done.stdout
     assert "user nobody cannot read the configuration" in done.stderr
@@ -115,7 +115,7 @@ def test_printed_configuration_is_valid_and_masks_secrets(file, tmp_path):
 
 
 def test_errors_name_file_and_line(file):
-    """All complaints in one run, and nothing is started."""
+    """All errors are reported in one run, and nothing is started."""
     path = file(client_deadline_ms="soon", colour="red")
     lines = pathlib.Path(path).read_text().splitlines()
     done = run("-d", "-f", path)
@@ -149,7 +149,7 @@ def test_address_in_use_is_an_error(file, start, targets):
 
 @needs_root
 def test_state_dir_in_use_is_an_error(file, start, targets, tmp_path):
-    """Two daemons with the same records would spoil them."""
+    """Two daemons would corrupt each other's state."""
     directory = str(tmp_path / "state")
     start(targets("one"), state_dir=directory)
     done = run("-f", file(state_dir=directory), "-p", str(tmp_path / "pid"))
@@ -158,16 +158,15 @@ def test_state_dir_in_use_is_an_error(file, start, targets, tmp_path):
 
 
 def test_closed_standard_descriptors_are_not_reused(file, tmp_path):
-    """Nothing else gets the places of standard input and output."""
+    """No file is opened as descriptor 0 or 1."""
     done = subprocess.run(["sh", "-c", f"{mux.BINARY} -n -f {file()} <&- >&-"],
                           capture_output=True, text=True, check=False)
     assert "cannot be read" not in done.stderr
-    # "good" can't be said, but all else goes well.
+    # Only printing the summary may fail.
     assert "output" in done.stderr or done.returncode == 0
 
 
 def test_relative_pid_file_is_resolved_before_chdir(file, tmp_path):
-    """It is where its name says, though the daemon leaves that folder."""
     done = subprocess.run([mux.BINARY, "-f", file(), "-p", "run.pid"],
                           cwd=tmp_path, capture_output=True, check=False)
     assert done.returncode == 0
@@ -212,7 +211,7 @@ def test_every_listener_responds(start, targets):
 
 @pytest.mark.parametrize("asked", ["127.0.0.1", "127.0.0.2", "127.3.2.1"])
 def test_wildcard_responds_from_the_destination_address(start, targets, asked):
-    """A connected client would not see an answer from elsewhere."""
+    """A connected client would discard a response from another address."""
     daemon = start(targets("one"), listen_udp="0.0.0.0:0",
                    listen_tcp="0.0.0.0:0")
     assert_responds((asked, daemon.udp[1]))
@@ -226,7 +225,7 @@ def test_ipv6_wildcard_listener_responds(start, targets):
 
 
 def test_two_workers_share_the_load(start, targets):
-    """Each has zones of its own."""
+    """Zones are sharded across the workers."""
     daemon = start(targets("one"), workers=2)
     assert len(daemon.workers()) == 2
     daemon.wait_log("ready, 2 workers")
@@ -244,11 +243,11 @@ def logging_roles(daemon):
     return {match[1] for match in found if match}
 
 
-# Becoming a daemon
+# Daemonisation
 
 
 class Detached:
-    """A ddns-mux in the background, with an address known beforehand."""
+    """A ddns-mux in the background, on a port chosen in advance."""
 
     def __init__(self, directory, target, **settings):
         self.server = "127.0.0.1", free_port()
@@ -284,7 +283,7 @@ def fixture_detached(stack, tmp_path, targets):
 
 
 def test_exit_0_means_ready(detached):
-    """The very first datagram after the start is answered."""
+    """The first request after start-up gets a response."""
     assert_responds(detached.server)
     assert_responds(detached.server, Tcp)
 
@@ -298,7 +297,8 @@ def test_pid_file_contains_the_pid(detached):
 
 @needs_root
 def test_daemon_detaches_from_its_session(detached):
-    """Own session, no terminal, / as folder, standard files elsewhere."""
+    """Checks the session, the working directory and the standard
+    descriptors."""
     assert os.getsid(detached.pid) != os.getsid(0)
     assert os.readlink(f"/proc/{detached.pid}/cwd") == "/"
     for number in range(3):
@@ -315,7 +315,7 @@ def test_second_instance_is_refused(detached):
 
 
 def refused_pid_file(tmp_path, target, make):
-    """A start with what make has put in the place of the pid file."""
+    """Checks that start-up fails after make() has created the PID file path."""
     victim = tmp_path / "victim"
     victim.write_text("precious\n")
     daemon = Detached(tmp_path, target)
@@ -337,7 +337,7 @@ def test_pid_file_must_be_a_regular_file(tmp_path, targets, make):
 
 
 def test_read_lock_on_pid_file_does_not_block_startup(tmp_path, targets):
-    """Who may only read it can't keep the daemon from starting."""
+    """A user with read access must not be able to prevent start-up."""
     target, = targets("one")
     daemon = Detached(tmp_path, target)
     daemon.pid_file.write_text("1\n")
@@ -364,5 +364,5 @@ def test_daemon_can_be_stopped_through_its_pid_file(tmp_path, targets):
                  "does not stop")
         assert not daemon.pid_file.exists() or (
             daemon.start().returncode == 0)
-        if daemon.pid_file.exists():  # an old file is no obstacle
+        if daemon.pid_file.exists():  # restarted despite a stale PID file
             daemon.pid = int(daemon.pid_file.read_text())

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: ISC
-"""The parent looks after its workers, and tells a service manager; rows R
-of the fault matrix that test_processes.py and test_reload.py do not have."""
+"""Supervision of workers by the parent, and notification of the service
+manager. See also test_processes.py and test_reload.py."""
 import os
 import pathlib
 import re
@@ -19,12 +19,12 @@ from daemon_util import (assert_responds, is_running, needs_root, update,
                          wait_for)
 from mux import run
 
-# Two seconds are enough for what is told "at once".
+# Time limit for events that should be immediate.
 AT_ONCE = 2.0
 
 
 def test_hung_worker_is_replaced(start, targets):
-    """Nothing is heard of it for 10 s; the other one serves on."""
+    """A worker that is silent for 10 s is killed; the other keeps running."""
     daemon = start(targets("one"), workers=2)
     hung, other = daemon.workers()
     os.kill(hung, signal.SIGSTOP)
@@ -36,19 +36,19 @@ def test_hung_worker_is_replaced(start, targets):
 
 
 def test_resumed_parent_kills_no_worker(start, targets):
-    """What workers sent meanwhile is read first."""
+    """The parent reads queued heartbeats before it checks for timeouts."""
     daemon = start(targets("one"), workers=2)
     workers = daemon.workers()
     os.kill(daemon.pid, signal.SIGSTOP)
-    time.sleep(11)  # longer than a worker may be silent
+    time.sleep(11)  # longer than the heartbeat timeout
     os.kill(daemon.pid, signal.SIGCONT)
     assert_responds(daemon.udp)
-    time.sleep(0.3)  # long enough for a hasty parent
+    time.sleep(0.3)  # time for a faulty parent to kill a worker
     assert daemon.workers() == workers
 
 
 def test_killed_parent_leaves_no_worker_or_socket(start, targets):
-    """Workers end, and all is free for the next start."""
+    """The workers exit, and a new daemon can bind the same addresses."""
     one, = targets("one")
     first = start([one], workers=2, control_socket=True)
     workers, (host, port) = first.workers(), first.udp
@@ -64,7 +64,7 @@ def test_killed_parent_leaves_no_worker_or_socket(start, targets):
 
 @needs_root
 def test_hung_worker_exits_with_its_parent(start, targets):
-    """One that is stopped can't see the end of its pipe."""
+    """A stopped worker cannot see end-of-file on its pipe."""
     daemon = start(targets("one"))
     worker, = daemon.workers()
     os.kill(worker, signal.SIGSTOP)
@@ -75,7 +75,7 @@ def test_hung_worker_exits_with_its_parent(start, targets):
 
 
 def test_repeated_starts_leak_nothing(targets, tmp_path):
-    """No lock, no socket, no shared memory, no process."""
+    """No lock, socket, shared memory or process is left behind."""
     one, = targets("one")
     file = mux.write_secret(tmp_path / "ddns-mux.conf", mux.config_text(
         [one], control_socket=str(tmp_path / "control.sock")))
@@ -91,7 +91,6 @@ def test_repeated_starts_leak_nothing(targets, tmp_path):
 
 
 def test_update_ids_are_unique_across_reloads(start, targets):
-    """An id is one update's for as long as the daemon runs."""
     daemon = start(targets("one"), workers=1)
     for _ in range(2):
         assert_responds(daemon.udp)
@@ -105,7 +104,7 @@ def test_update_ids_are_unique_across_reloads(start, targets):
 
 
 def test_log_lines_of_an_update_share_its_id(start, targets):
-    """What a target is blamed for names the update."""
+    """A target's error line includes the ID of the update."""
     one, = targets("one", default=fake.rcode(wire.REFUSED))
     daemon = start([one], workers=1)
     with daemon.udp_client() as client:
@@ -116,11 +115,11 @@ def test_log_lines_of_an_update_share_its_id(start, targets):
     assert blame[1] == line[1] == "1.0.1"
 
 
-# What a service manager hears
+# Service manager notifications
 
 
 class Manager:
-    """The other end of NOTIFY_SOCKET."""
+    """The service manager's end of NOTIFY_SOCKET."""
 
     def __init__(self, path):
         self.path = str(path)
@@ -129,7 +128,8 @@ class Manager:
         self.sock.settimeout(TIMEOUT_S)
 
     def next(self):
-        """What is said of its state: test_graceful_restart.py has the rest."""
+        """Returns the next state notification. Skips those for the descriptor
+        store, which test_graceful_restart.py covers."""
         while True:
             lines = self.sock.recv(4096).decode().split("\n")
             said = dict(line.split("=", 1) for line in lines)
@@ -137,7 +137,8 @@ class Manager:
                 return said
 
     def wait(self, variable, value="1"):
-        """Until it is said; what was said before."""
+        """Waits for variable=value; returns that notification and the earlier
+        ones."""
         before = []
         while (said := self.next()).get(variable) != value:
             before.append(said)
@@ -180,7 +181,6 @@ def test_service_manager_is_notified(start, targets, manager):
 
 
 def test_notify_ready_after_all_workers(start, targets, manager):
-    """Who hears READY can send to every worker."""
     daemon = start(targets("one"), workers=4, popen=environment(manager))
     manager.wait("READY")
     assert len(daemon.workers()) == 4
@@ -202,7 +202,6 @@ def test_watchdog_is_notified(start, targets, manager):
 
 
 def test_workers_do_not_inherit_the_notify_socket(start, targets, manager):
-    """Nothing of it is in the environment of workers, or open there."""
     daemon = start(targets("one"), popen=environment(manager))
     if os.geteuid() != 0:
         pytest.skip("needs root")
@@ -211,7 +210,7 @@ def test_workers_do_not_inherit_the_notify_socket(start, targets, manager):
             f"/proc/{pid}/net/unix").read_text().splitlines()[1:]}
         links = [os.readlink(e)
                  for e in pathlib.Path(f"/proc/{pid}/fd").iterdir()]
-        # The channel for lines, and that for other workers' updates.
+        # One socket for log lines, and one for updates from other workers.
         assert len([link for link in links
                     if link[8:-1] in local]) == 2
 
@@ -223,7 +222,7 @@ def test_invalid_notify_socket_is_ignored(start, targets):
     assert_responds(daemon.udp)
 
 
-# How lines look
+# Log format
 
 
 def test_log_lines_have_timestamps(start, targets):

@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: ISC
-"""The fault matrix, rows R: what becomes of our own processes. Those that
-other files show are in faults.txt."""
+"""Workers that crash, stall or misbehave."""
 import os
 import re
 import resource
@@ -22,11 +21,12 @@ from stats.test_stats import KEY, Stats
 from target_util import conditional_update
 from wire import NOERROR, YXDOMAIN, golden, parse, rr, sign
 
-SOURCES = 16  # of which each of two workers hears some
+SOURCES = 16  # enough clients to reach both workers
 
 
 def updates_in_hand(stack, daemon, gate, count):
-    """[(client, request), ...], all of them with the target."""
+    """Sends count updates and waits until the gate holds them all. Returns
+    [(client, request)]."""
     found = [(stack.enter_context(daemon.udp_client()), conditional_update())
              for _ in range(count)]
     for client, request in found:
@@ -38,9 +38,9 @@ def updates_in_hand(stack, daemon, gate, count):
 @pytest.mark.parametrize("number", [0, 1])
 def test_retry_succeeds_after_a_worker_is_killed(start, targets, stack,
                                                  number):
-    """Its clients hear nothing, and are answered when they ask again. If it
-    owns the zone, that is true for the other worker's clients, too. What one
-    of them has asked is never answered with another one's verdict."""
+    """The killed worker's clients get no response until they retry. If it was
+    the zone's shard, the same holds for the other worker's clients. No request
+    ever gets the result of another."""
     one, = targets("one")
     gate = Gate()
     one.reset(gate)
@@ -65,12 +65,12 @@ def test_retry_succeeds_after_a_worker_is_killed(start, targets, stack,
             answer = client.receive()
         check(answer, request, SIGNED(YXDOMAIN))
     assert answered < SOURCES
-    assert (answered > 0) == (number == 1)  # worker 0 owns the zone
+    assert (answered > 0) == (number == 1)  # the zone's shard is worker 0
 
 
 def test_requests_queue_while_all_workers_restart(start, targets, stack):
-    """The sockets stay: what comes meanwhile is for the next workers. The
-    wait gets longer each time."""
+    """The sockets stay open, so the new workers receive the queued requests.
+    The restart delay doubles each time."""
     one, = targets("one")
     daemon = start([one.config(timeout_ms=60000)], workers=2)
     for delay in (100, 200, 400):
@@ -95,7 +95,7 @@ def test_requests_queue_while_all_workers_restart(start, targets, stack):
 
 
 class Attacker(threading.Thread):
-    """Sends one and the same message, for ever."""
+    """Sends the same message repeatedly."""
 
     def __init__(self, server, octets, source):
         super().__init__(daemon=True)
@@ -117,7 +117,7 @@ class Attacker(threading.Thread):
 
 
 def serve_some(server, count):
-    """How many of so many updates are answered."""
+    """Sends count updates; returns the number that got a response."""
     answered = 0
     for _ in range(count):
         request = update()
@@ -135,8 +135,8 @@ def crashes(daemon, mark):
 
 
 def test_source_that_crashes_workers_is_blocked(start, targets, shim, tmp_path):
-    """The second time its host is not heard for 90 s, all others are; so is
-    that host when they are over."""
+    """After the second crash the source is blocked for 90 s. Other clients are
+    still served."""
     deadly = b"\x06deadly\x04host"
     shim.crash_on(deadly)
     stats = Stats(tmp_path)
@@ -154,7 +154,7 @@ def test_source_that_crashes_workers_is_blocked(start, targets, shim, tmp_path):
                             start=mark)
             assert serve_some(daemon.udp, 60) >= 30
             daemon.wait_log("dropped .source temporarily blocked", start=mark)
-            # One for each worker, and what it had heard by then.
+            # Each worker may crash again on a message it had already read.
             assert crashes(daemon, mark) <= 4
             shim.mono_s += 91
     for delay in re.findall(r"restarting in (\d+) ms",
@@ -162,14 +162,14 @@ def test_source_that_crashes_workers_is_blocked(start, targets, shim, tmp_path):
         assert int(delay) >= 100
     assert not daemon.log.find("unresponsive")
     daemon.stop()
-    # No key is to blame for what was dropped, whoever was heard before.
+    # Dropped messages are not counted against the previous request's key.
     counters = stats.read().plain(key=KEY)
     assert stats.get("dropped_total", reason="blocked") > 0
     assert counters["noerror"] > 0 and "rejected" not in counters
 
 
 def test_unrelated_crash_blocks_no_client(start, targets, shim):
-    """Whoever was being served then, mostly D2, is served on."""
+    """A single crash does not block the client that was being served."""
     shim.crash_on(b"\x06deadly\x04host")
     daemon = start(targets("one"), popen=shim.popen)
     with daemon.udp_client() as client:
@@ -181,8 +181,8 @@ def test_unrelated_crash_blocks_no_client(start, targets, shim):
 
 
 def test_shutdown_under_load_completes_forwarded_updates(start, targets, stack):
-    """What a target was given is answered, within the half second that there
-    is for it."""
+    """Every forwarded update gets its response, provided that shutdown took
+    less than half a second."""
     one, = targets("one", default=after(0.05, ok))
     daemon = start([one], workers=2)
     clients = [stack.enter_context(daemon.udp_client()) for _ in range(10)]
@@ -209,12 +209,12 @@ def no_limit():
 
 
 def test_abort_leaves_no_core(start, targets, tmp_path):
-    """Though whoever started it would have them."""
+    """Core dumps stay disabled even if the inherited limit allows them."""
     os.chmod(tmp_path, 0o777)
     how = dict(cwd=tmp_path, preexec_fn=no_limit)
     subprocess.run([sys.executable, "-c", "import os; os.abort()"],
                    check=False, **how)
-    left = set(os.listdir(tmp_path))  # this one's, if the system makes any
+    left = set(os.listdir(tmp_path))  # Python's core file, if any
     daemon = start(targets("one"), popen=how)
     worker, = daemon.workers()
     os.kill(worker, signal.SIGABRT)
@@ -226,11 +226,11 @@ def test_abort_leaves_no_core(start, targets, tmp_path):
     assert set(os.listdir(tmp_path)) == left
 
 
-RUBBISH = [b"\0", b"\x2ahello", bytes(3000)]  # short, unknown kind, long
+RUBBISH = [b"\0", b"\x2ahello", bytes(3000)]  # short, bad kind, long
 
 
 def test_worker_sending_invalid_log_lines_is_replaced(start, targets, shim):
-    """Whoever sends them is killed and replaced; nobody else is."""
+    """Only the offending worker is killed."""
     daemon = start(targets("one"), workers=4, popen=shim.popen)
     for octets in RUBBISH:
         mark = daemon.mark()
@@ -247,7 +247,7 @@ def test_worker_sending_invalid_log_lines_is_replaced(start, targets, shim):
 
 
 def test_worker_log_lines_are_sanitised(start, targets, shim):
-    """What would be more to a terminal is not."""
+    """Control characters and non-ASCII bytes are replaced."""
     daemon = start(targets("one"), popen=shim.popen)
     shim.send_line(b"\0red \x1b[31m\nddns-mux: parent: \xff")
     daemon.wait_log(r"error: red \?\[31m\?ddns-mux: parent: \?$")
@@ -255,7 +255,7 @@ def test_worker_log_lines_are_sanitised(start, targets, shim):
 
 
 def test_health_check_is_retried_after_a_worker_dies(start, targets):
-    """What it has asked a target has no answer: it is asked again."""
+    """The worker dies while its health check is in flight."""
     one, = targets("one")
     one.own_default = gate = Gate()
     daemon = start([one.config(timeout_ms=100)], control_socket=True,
@@ -269,8 +269,8 @@ def test_health_check_is_retried_after_a_worker_dies(start, targets):
 
 def test_resumed_worker_discards_stale_updates(start, targets,
                                                stack):
-    """Its clients have sent their updates again since, to the other worker,
-    and somebody may have changed what those did."""
+    """Clients may have retried through the other worker meanwhile, so a stale
+    update could undo later changes."""
     one, = targets("one")
     daemon = start([one], workers=2, client_deadline_ms=400)
     stopped = daemon.workers()[1]
@@ -279,7 +279,7 @@ def test_resumed_worker_discards_stale_updates(start, targets,
                for _ in range(SOURCES)]
     for client in clients:
         client.send(conditional_update())
-    # Half a second for each that has no answer: longer than it waits for one.
+    # Each missing response takes 0.5 s, which exceeds client_deadline_ms.
     answered = sum(client.receive(0.5) is not None for client in clients)
     os.kill(stopped, signal.SIGCONT)
     for client in clients:
