@@ -33,8 +33,8 @@ DRAIN_S = 5  # time limit for a worker to complete in-flight updates
 # Signals
 
 
-@pytest.mark.parametrize("how", [signal.SIGTERM, signal.SIGINT])
-def test_shutdown_completes_inflight_updates(start, targets, how):
+@pytest.mark.parametrize("signo", [signal.SIGTERM, signal.SIGINT])
+def test_shutdown_completes_inflight_updates(start, targets, signo):
     one, = targets("one")
     gate = Gate()
     one.reset(gate)
@@ -44,7 +44,7 @@ def test_shutdown_completes_inflight_updates(start, targets, how):
         udp.send(by_udp)
         tcp.send(by_tcp)
         gate.wait(2)
-        daemon.process.send_signal(how)
+        daemon.process.send_signal(signo)
         daemon.wait_log("(?i)stop|drain|terminat|shut|signal")
         gate.open()
         check(udp.receive(), by_udp, SIGNED())
@@ -59,17 +59,17 @@ def test_shutdown_time_is_bounded(start, targets):
     with daemon.udp_client() as client:
         client.send(update())
         one.wait()
-        begun = time.monotonic()
+        started = time.monotonic()
         daemon.stop()
-        assert time.monotonic() - begun < 30
+        assert time.monotonic() - started < 30
 
 
 def test_idle_shutdown_is_quick(start, targets):
     daemon = start(targets("one"), workers=2)
     with daemon.tcp_client():  # an idle client must not delay shutdown
-        begun = time.monotonic()
+        started = time.monotonic()
         daemon.stop()
-    assert time.monotonic() - begun < DRAIN_S
+    assert time.monotonic() - started < DRAIN_S
 
 
 def test_sigusr1_logs_counters(start, targets):
@@ -144,11 +144,11 @@ def test_killed_worker_restarts_with_backoff(start, targets):
     for delay in (100, 200, 400, 800):
         worker, = wait_for(daemon.workers, "no worker")
         assert_responds(daemon.udp)
-        begun = time.monotonic()
+        started = time.monotonic()
         os.kill(worker, signal.SIGKILL)
         wait_for(lambda: daemon.workers() not in ([], [worker]),
                  "no new worker")
-        assert time.monotonic() - begun > 0.9 * delay / 1000
+        assert time.monotonic() - started > 0.9 * delay / 1000
         daemon.wait_log(f"worker 0: restarting in {delay} ms")
 
 
@@ -164,7 +164,7 @@ def test_datagrams_wait_for_the_next_worker(start, targets):
         check(client.receive(), request, SIGNED())
 
 
-def ends_of(pid, flag):
+def pipe_ends(pid, flag):
     """Returns {pipe name: /proc path} of the pipes open with this access
     mode."""
     found = {}
@@ -177,28 +177,28 @@ def ends_of(pid, flag):
     return found
 
 
-def say_for(daemon, worker, octets):
+def write_as_worker(daemon, worker, payload):
     """Writes to the worker's pipe to the parent."""
-    heard = ends_of(daemon.pid, os.O_RDONLY)
-    path, = (path for link, path in ends_of(worker, os.O_WRONLY).items()
-             if link in heard)
+    read_ends = pipe_ends(daemon.pid, os.O_RDONLY)
+    path, = (path for link, path in pipe_ends(worker, os.O_WRONLY).items()
+             if link in read_ends)
     pipe = os.open(path, os.O_WRONLY | os.O_NONBLOCK)
     try:
-        os.write(pipe, octets)
+        os.write(pipe, payload)
     finally:
         os.close(pipe)
 
 
 @needs_root
-@pytest.mark.parametrize("octets", [
+@pytest.mark.parametrize("payload", [
     random.Random(1).randbytes(512), random.Random(2).randbytes(1 << 14),
     b"x", b"%s%n" * 128, bytes(512), b"\xff" * 512,
 ], ids=["random", "much", "short", "format", "zero", "ones"])
-def test_worker_sending_invalid_messages_is_replaced(start, targets, octets):
+def test_worker_sending_invalid_messages_is_replaced(start, targets, payload):
     """The parent and the other worker are unaffected."""
     daemon = start(targets("one"), workers=2)
     bad, good = daemon.workers()
-    say_for(daemon, bad, octets)
+    write_as_worker(daemon, bad, payload)
     wait_for(lambda: len(set(daemon.workers()) - {bad}) == 2,
              "no new worker")
     assert good in daemon.workers()
@@ -231,8 +231,8 @@ def shut_tcp_down(sock):
 
 
 @needs_root
-@pytest.mark.parametrize("spoil", [connect_udp, shut_tcp_down])
-def test_listeners_damaged_by_a_worker_are_restored(start, targets, spoil):
+@pytest.mark.parametrize("damage", [connect_udp, shut_tcp_down])
+def test_listeners_damaged_by_a_worker_are_restored(start, targets, damage):
     """The replacement worker can use the listeners."""
     server = "127.0.0.1", free_port()
     where = "{}:{}".format(*server)
@@ -241,7 +241,7 @@ def test_listeners_damaged_by_a_worker_are_restored(start, targets, spoil):
                 lambda pid: daemon.process.send_signal(signal.SIGHUP)):
         bad, = daemon.workers()
         for sock in sockets_of(bad):
-            spoil(sock)
+            damage(sock)
         end(bad)
         wait_for(lambda: bad not in (daemon.workers() or [bad]), "no other")
         assert_responds(server)

@@ -33,7 +33,7 @@ def reload(daemon, targets, keys=(wire.GOLDEN_KEY,), **settings):
     return mark
 
 
-def refused(daemon, text, reason):
+def reload_fails(daemon, text, reason):
     """Checks that a reload of text fails for this reason and changes
     nothing."""
     mark, workers = daemon.mark(), daemon.workers()
@@ -46,7 +46,7 @@ def refused(daemon, text, reason):
     assert_responds(daemon.udp)
 
 
-def ended(daemon, workers):
+def wait_exited(daemon, workers):
     wait_for(lambda: not any(map(is_running, workers)),
              "old workers live on")
 
@@ -60,7 +60,7 @@ def test_target_is_added(start, targets):
     old = daemon.workers()
     mark = reload(daemon, [one, two], workers=2)
     daemon.wait_log("reload: target two: added", start=mark)
-    ended(daemon, old)
+    wait_exited(daemon, old)
     assert len(daemon.workers()) == 2
     assert_responds(daemon.udp)
     assert len(two.received) == 1
@@ -121,7 +121,7 @@ def test_number_of_workers_changes(start, targets, before, after):
     daemon = start([one], workers=before)
     old = daemon.workers()
     reload(daemon, [one], workers=after)
-    ended(daemon, old)
+    wait_exited(daemon, old)
     wait_for(lambda: len(daemon.workers()) == after, "workers that stay")
     for _ in range(40):
         assert_responds(daemon.udp)
@@ -134,14 +134,14 @@ def test_listeners_change(start, targets):
     first = daemon.udp
     old = daemon.workers()
     mark = reload(daemon, [one], listen_udp=["127.0.0.1:0", "127.0.0.2:0"])
-    ended(daemon, old)
+    wait_exited(daemon, old)
     _, second = daemon.listeners("udp")
     assert_responds(first)
     assert_responds(second)
     assert not daemon.log.find("listening on tcp", mark), "bound again"
     old = daemon.workers()
     reload(daemon, [one], listen_udp="127.0.0.2:0")
-    ended(daemon, old)
+    wait_exited(daemon, old)
     assert_responds(second)
     wait_for(lambda: is_refused(first), "it is still listened there")
 
@@ -162,10 +162,10 @@ def test_invalid_file_changes_nothing(start, targets):
     one, = targets("one")
     daemon = start([one])
     text = mux.config_text([one])
-    refused(daemon, text.replace("workers", "wrokers"),
-            r"ddns-mux.conf:3: unknown setting")
-    refused(daemon, text + "workers = [", r"ddns-mux.conf:\d+: ")
-    refused(daemon, "", "missing")
+    reload_fails(daemon, text.replace("workers", "wrokers"),
+                 r"ddns-mux.conf:3: unknown setting")
+    reload_fails(daemon, text + "workers = [", r"ddns-mux.conf:\d+: ")
+    reload_fails(daemon, "", "missing")
 
 
 def test_missing_file_changes_nothing(start, targets):
@@ -185,8 +185,8 @@ def test_include_of_a_special_file_is_rejected(start, targets, name):
     one, = targets("one")
     daemon = start([one])
     os.mkfifo(daemon.directory / "fifo")
-    refused(daemon, mux.config_text([one]) + f'@include "{name}"\n',
-            "ddns-mux.conf: cannot be read")
+    reload_fails(daemon, mux.config_text([one]) + f'@include "{name}"\n',
+                 "ddns-mux.conf: cannot be read")
     done = mux.run("-n", "-f", str(daemon.file))
     assert done.returncode == 1 and "cannot be read" in done.stderr
 
@@ -195,7 +195,7 @@ def test_address_in_use_is_rejected(start, targets):
     one, = targets("one")
     daemon, other = start([one]), start([one])
     host, port = other.udp
-    refused(daemon, mux.config_text([one], listen_udp=[
+    reload_fails(daemon, mux.config_text([one], listen_udp=[
         "127.0.0.1:0", "127.0.0.2:0", f"{host}:{port}"]),
         f"cannot listen on udp {host}:{port}: Address already in use")
 
@@ -215,7 +215,7 @@ def test_privileged_port_requires_a_restart(start, targets):
     daemon = start([one], user="nobody")
     os.chmod(daemon.directory, 0o755)
     os.chown(daemon.file, 65534, 65534)
-    refused(daemon, mux.config_text([one], user="nobody", listen_udp=[
+    reload_fails(daemon, mux.config_text([one], user="nobody", listen_udp=[
         "127.0.0.1:0", "127.0.0.1:53"]),
         "cannot listen on udp 127.0.0.1:53: Permission denied: "
         "a privileged port takes a start as root")
@@ -246,7 +246,7 @@ def test_inflight_update_is_completed(start, targets):
         assert tcp.is_closed(), "its generation has ended"
         assert_responds(daemon.udp)
     assert len(two.received) == 1
-    ended(daemon, old)
+    wait_exited(daemon, old)
 
 
 def test_reload_with_a_dead_target_does_not_wait(start, targets):
@@ -272,18 +272,19 @@ def test_shutdown_stops_every_generation(start, targets):
     workers = wait_for(lambda: len(daemon.workers()) == 2
                        and daemon.workers(), "the old one does not wait")
     daemon.stop()
-    ended(daemon, workers)
+    wait_exited(daemon, workers)
 
 
 def test_shutdown_during_a_reload_is_quick(start, targets):
     """Large limits make the new workers slow to start, and the last to exit."""
-    daemon = start(targets("one"), max_inflight_updates=30000, max_tcp_clients=4000)
+    daemon = start(targets("one"), max_inflight_updates=30000,
+                   max_tcp_clients=4000)
     mark = daemon.mark()
     daemon.process.send_signal(signal.SIGHUP)
     daemon.wait_log("no setting has changed", start=mark)
-    begun = time.monotonic()
+    started = time.monotonic()
     daemon.stop()
-    assert time.monotonic() - begun < 5
+    assert time.monotonic() - started < 5
 
 
 def test_counters_survive_a_reload(start, targets):
@@ -292,7 +293,7 @@ def test_counters_survive_a_reload(start, targets):
     assert_responds(daemon.udp)
     old = daemon.workers()
     reload(daemon, [two, one])
-    ended(daemon, old)
+    wait_exited(daemon, old)
     assert_responds(daemon.udp)
     daemon.stop()
     line = daemon.log.find("statistics: .*").string
@@ -307,40 +308,40 @@ def test_counters_survive_a_reload(start, targets):
 class LoadClient(threading.Thread):
     """Sends updates sequentially, and requires NOERROR for each."""
 
-    def __init__(self, server, how):
+    def __init__(self, server, send_one):
         super().__init__(daemon=True)
-        self.server, self.how = server, how
-        self.is_over = threading.Event()
+        self.server, self.send_one = server, send_one
+        self.stopping = threading.Event()
         self.count, self.problem = 0, None
 
     def run(self):
         try:
-            while not self.is_over.is_set():
-                self.how(self)
+            while not self.stopping.is_set():
+                self.send_one(self)
                 self.count += 1
         except BaseException as cause:
             self.problem = cause
 
     def end(self):
-        self.is_over.set()
+        self.stopping.set()
         self.join(2 * TIMEOUT_S)
         assert not self.is_alive(), "hangs"
         assert self.problem is None, repr(self.problem)
 
 
-def exchange_udp(asker):
+def exchange_udp(sender):
     request = sign(golden(updates=[address("u." + wire.ZONE)]))
-    with Udp(asker.server) as client:
+    with Udp(sender.server) as client:
         check(client.exchange(request), request, SIGNED())
 
 
-def exchange_tcp(asker):
+def exchange_tcp(sender):
     """Sends one update. Retries if the server closes the connection before
     accepting the request (RFC 7766 6.2.4)."""
     request = sign(golden(updates=[address("t." + wire.ZONE)]))
     for _ in range(20):
         try:
-            with Tcp(asker.server) as client:
+            with Tcp(sender.server) as client:
                 check(client.exchange(request), request, SIGNED())
                 return
         except Closed:
@@ -368,18 +369,18 @@ def test_reload_storm_loses_no_update(start, targets, period_s):
                 dict(targets=[one], nonsense=1)]
     daemon = start([one], workers=2)
     before = descriptors(daemon.pid)
-    askers = [LoadClient(daemon.udp, exchange_udp),
-              LoadClient(daemon.udp, exchange_udp),
-              LoadClient(daemon.tcp, exchange_tcp)]
-    for asker in askers:
-        asker.start()
+    senders = [LoadClient(daemon.udp, exchange_udp),
+               LoadClient(daemon.udp, exchange_udp),
+               LoadClient(daemon.tcp, exchange_tcp)]
+    for sender in senders:
+        sender.start()
 
     def count_reloads():
         return sum("notice: ready" in line for line in daemon.log.lines)
 
     def is_enough():
         return (count_reloads() > 3 and daemon.log.find("unknown setting")
-                and all(asker.count > 10 or asker.problem for asker in askers))
+                and all(sender.count > 10 or sender.problem for sender in senders))
     until, n = time.monotonic() + STORM_S, 0
     while time.monotonic() < until or not is_enough():
         assert time.monotonic() < until + 2 * TIMEOUT_S, "it stands still"
@@ -388,15 +389,15 @@ def test_reload_storm_loses_no_update(start, targets, period_s):
         daemon.process.send_signal(signal.SIGHUP)
         time.sleep(period_s)
         n += 1
-    for asker in askers:
-        asker.end()
+    for sender in senders:
+        sender.end()
     daemon.rewrite([one], workers=2)
     daemon.process.send_signal(signal.SIGHUP)
     wait_for(lambda: len(mux.children(daemon.pid)) == 2
              and descriptors(daemon.pid) == before,
              "workers, zombies or descriptors are left")
     assert before < 40
-    updates = sum(asker.count for asker in askers)
+    updates = sum(sender.count for sender in senders)
     print(f"{count_reloads()} reloads, {updates} updates")
     assert not [line for line in daemon.log.lines
                 if "killed" in line or "exited with" in line]

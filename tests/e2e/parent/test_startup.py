@@ -141,9 +141,9 @@ def test_world_readable_secret_file_is_an_error(file):
 
 def test_address_in_use_is_an_error(file, start, targets):
     daemon = start(targets("one"))
-    taken = f"127.0.0.1:{daemon.udp[1]}"
-    done = run("-d", "-f", file(listen_udp=taken, listen_tcp=[]))
-    assert done.returncode == 1 and taken in done.stderr
+    in_use = f"127.0.0.1:{daemon.udp[1]}"
+    done = run("-d", "-f", file(listen_udp=in_use, listen_tcp=[]))
+    assert done.returncode == 1 and in_use in done.stderr
     assert_responds(daemon.udp)
 
 
@@ -209,13 +209,13 @@ def test_every_listener_responds(start, targets):
         assert_responds(server, Tcp)
 
 
-@pytest.mark.parametrize("asked", ["127.0.0.1", "127.0.0.2", "127.3.2.1"])
-def test_wildcard_responds_from_the_destination_address(start, targets, asked):
+@pytest.mark.parametrize("host", ["127.0.0.1", "127.0.0.2", "127.3.2.1"])
+def test_wildcard_responds_from_the_destination_address(start, targets, host):
     """A connected client would discard a response from another address."""
     daemon = start(targets("one"), listen_udp="0.0.0.0:0",
                    listen_tcp="0.0.0.0:0")
-    assert_responds((asked, daemon.udp[1]))
-    assert_responds((asked, daemon.tcp[1]), Tcp)
+    assert_responds((host, daemon.udp[1]))
+    assert_responds((host, daemon.tcp[1]), Tcp)
 
 
 @needs_ipv6

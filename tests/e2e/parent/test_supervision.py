@@ -20,7 +20,7 @@ from daemon_util import (assert_responds, is_running, needs_root, update,
 from mux import run
 
 # Time limit for events that should be immediate.
-AT_ONCE = 2.0
+PROMPT_S = 2.0
 
 
 def test_hung_worker_is_replaced(start, targets):
@@ -54,9 +54,9 @@ def test_killed_parent_leaves_no_worker_or_socket(start, targets):
     workers, (host, port) = first.workers(), first.udp
     first.process.kill()
     first.process.wait(TIMEOUT_S)
-    begun = time.monotonic()
+    started = time.monotonic()
     wait_for(lambda: not any(map(is_running, workers)), "they live on")
-    assert time.monotonic() - begun < AT_ONCE
+    assert time.monotonic() - started < PROMPT_S
     second = start([one], workers=2, listen_udp=f"{host}:{port}",
                    control_socket=str(first.socket))
     assert_responds(second.udp)
@@ -110,9 +110,9 @@ def test_log_lines_of_an_update_share_its_id(start, targets):
     with daemon.udp_client() as client:
         client.exchange(update())
     line = daemon.wait_log(r"update id=(\S+) client=")
-    blame = daemon.wait_log(r"target one .*answers REFUSED.*"
+    error = daemon.wait_log(r"target one .*answers REFUSED.*"
                             r"\(update id=(\S+) zone=")
-    assert blame[1] == line[1] == "1.0.1"
+    assert error[1] == line[1] == "1.0.1"
 
 
 # Service manager notifications
@@ -132,26 +132,26 @@ class Manager:
         store, which test_graceful_restart.py covers."""
         while True:
             lines = self.sock.recv(4096).decode().split("\n")
-            said = dict(line.split("=", 1) for line in lines)
-            if not said.keys() & {"FDSTORE", "FDSTOREREMOVE"}:
-                return said
+            state = dict(line.split("=", 1) for line in lines)
+            if not state.keys() & {"FDSTORE", "FDSTOREREMOVE"}:
+                return state
 
     def wait(self, variable, value="1"):
         """Waits for variable=value; returns that notification and the earlier
         ones."""
         before = []
-        while (said := self.next()).get(variable) != value:
-            before.append(said)
-        return said, before
+        while (state := self.next()).get(variable) != value:
+            before.append(state)
+        return state, before
 
 
 @pytest.fixture(params=["path", "abstract"])
 def manager(request, tmp_path):
     name = ("@ddns-mux-test-%d" % os.getpid() if request.param == "abstract"
             else tmp_path / "notify")
-    made = Manager(name)
-    yield made
-    made.sock.close()
+    created = Manager(name)
+    yield created
+    created.sock.close()
 
 
 def environment(manager, **more):
@@ -160,22 +160,22 @@ def environment(manager, **more):
 
 def test_service_manager_is_notified(start, targets, manager):
     daemon = start(targets("one"), workers=2, popen=environment(manager))
-    said = manager.next()
-    assert said["READY"] == "1"
-    assert said["STATUS"] == "serving, generation 1, 2 workers"
+    state = manager.next()
+    assert state["READY"] == "1"
+    assert state["STATUS"] == "serving, generation 1, 2 workers"
     assert_responds(daemon.udp)
     daemon.process.send_signal(signal.SIGHUP)
-    said = manager.next()
-    assert said["RELOADING"] == "1"
+    state = manager.next()
+    assert state["RELOADING"] == "1"
     assert 0 <= time.monotonic() - int(
-        said["MONOTONIC_USEC"]) / 1e6 < TIMEOUT_S
-    said = manager.next()
-    assert said["READY"] == "1" and "generation 2" in said["STATUS"]
+        state["MONOTONIC_USEC"]) / 1e6 < TIMEOUT_S
+    state = manager.next()
+    assert state["READY"] == "1" and "generation 2" in state["STATUS"]
     daemon.file.write_text("nonsense = 1;")
     daemon.process.send_signal(signal.SIGHUP)
     assert manager.next()["RELOADING"] == "1"
-    said = manager.next()
-    assert said["READY"] == "1" and "failed" in said["STATUS"]
+    state = manager.next()
+    assert state["READY"] == "1" and "failed" in state["STATUS"]
     daemon.stop()
     assert manager.next() == {"STOPPING": "1"}
 

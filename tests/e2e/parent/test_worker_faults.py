@@ -24,7 +24,7 @@ from wire import NOERROR, YXDOMAIN, golden, parse, rr, sign
 SOURCES = 16  # enough clients to reach both workers
 
 
-def updates_in_hand(stack, daemon, gate, count):
+def hold_updates(stack, daemon, gate, count):
     """Sends count updates and waits until the gate holds them all. Returns
     [(client, request)]."""
     found = [(stack.enter_context(daemon.udp_client()), conditional_update())
@@ -45,27 +45,27 @@ def test_retry_succeeds_after_a_worker_is_killed(start, targets, stack,
     gate = Gate()
     one.reset(gate)
     daemon = start([one.config(timeout_ms=60000)], workers=2)
-    asked = updates_in_hand(stack, daemon, gate, SOURCES)
-    former = {r.owner for r in gate.held}
+    sent = hold_updates(stack, daemon, gate, SOURCES)
+    previous = {r.owner for r in gate.held}
     killed = daemon.workers()[number]
     os.kill(killed, signal.SIGKILL)
     daemon.wait_log(rf"worker {number}, pid {killed}, was killed by signal 9")
     daemon.wait_log(f"worker {number}: restarting in 100 ms")
-    again = [(client, conditional_update()) for client, _ in asked]
-    for client, request in again:
+    retries = [(client, conditional_update()) for client, _ in sent]
+    for client, request in retries:
         client.send(request)
     one.wait(2 * SOURCES)
-    gate.open(lambda r: r.reply(NOERROR if r.owner in former else YXDOMAIN))
-    answered = 0
-    for (client, request), (_, first) in zip(again, asked):
-        answer = client.receive()
-        if answer[:2] == first[:2]:
-            check(answer, first, SIGNED())
-            answered += 1
-            answer = client.receive()
-        check(answer, request, SIGNED(YXDOMAIN))
-    assert answered < SOURCES
-    assert (answered > 0) == (number == 1)  # the zone's shard is worker 0
+    gate.open(lambda r: r.reply(NOERROR if r.owner in previous else YXDOMAIN))
+    responded = 0
+    for (client, request), (_, first) in zip(retries, sent):
+        response = client.receive()
+        if response[:2] == first[:2]:
+            check(response, first, SIGNED())
+            responded += 1
+            response = client.receive()
+        check(response, request, SIGNED(YXDOMAIN))
+    assert responded < SOURCES
+    assert (responded > 0) == (number == 1)  # the zone's shard is worker 0
 
 
 def test_requests_queue_while_all_workers_restart(start, targets, stack):
@@ -76,18 +76,18 @@ def test_requests_queue_while_all_workers_restart(start, targets, stack):
     for delay in (100, 200, 400):
         gate, mark = Gate(), daemon.mark()
         one.reset(gate)
-        updates_in_hand(stack, daemon, gate, 8)
+        hold_updates(stack, daemon, gate, 8)
         workers = wait_for(lambda: len(daemon.workers()) == 2
                            and daemon.workers(), "not two workers")
         for worker in workers:
             os.kill(worker, signal.SIGKILL)
-        asked = [(stack.enter_context(daemon.udp_client()),
-                  conditional_update())
-                 for _ in range(8)]
+        sent = [(stack.enter_context(daemon.udp_client()),
+                 conditional_update())
+                for _ in range(8)]
         one.default = ok
-        for client, request in asked:
+        for client, request in sent:
             client.send(request)
-        for client, request in asked:
+        for client, request in sent:
             check(client.receive(), request, SIGNED())
         for number in range(2):
             daemon.wait_log(
@@ -97,36 +97,36 @@ def test_requests_queue_while_all_workers_restart(start, targets, stack):
 class Attacker(threading.Thread):
     """Sends the same message repeatedly."""
 
-    def __init__(self, server, octets, source):
+    def __init__(self, server, payload, source):
         super().__init__(daemon=True)
-        self.server, self.octets, self.source = server, octets, source
-        self.is_over = threading.Event()
+        self.server, self.payload, self.source = server, payload, source
+        self.stopping = threading.Event()
 
     def run(self):
         with Udp(self.server, source=self.source) as client:
-            while not self.is_over.wait(0.005):
-                client.send(self.octets)
+            while not self.stopping.wait(0.005):
+                client.send(self.payload)
 
     def __enter__(self):
         self.start()
         return self
 
     def __exit__(self, *exc):
-        self.is_over.set()
+        self.stopping.set()
         self.join(TIMEOUT_S)
 
 
-def serve_some(server, count):
+def count_responses(server, count):
     """Sends count updates; returns the number that got a response."""
-    answered = 0
+    responded = 0
     for _ in range(count):
         request = update()
         with Udp(server) as client:
-            answer = client.exchange(request, 2)
-        if answer is not None:
-            check(answer, request, SIGNED())
-            answered += 1
-    return answered
+            response = client.exchange(request, 2)
+        if response is not None:
+            check(response, request, SIGNED())
+            responded += 1
+    return responded
 
 
 def crashes(daemon, mark):
@@ -152,7 +152,7 @@ def test_source_that_crashes_workers_is_blocked(start, targets, shim, tmp_path):
                             r"127.0.0.66:\d+/"
                             "udp again: source blocked for 90 s",
                             start=mark)
-            assert serve_some(daemon.udp, 60) >= 30
+            assert count_responses(daemon.udp, 60) >= 30
             daemon.wait_log("dropped .source temporarily blocked", start=mark)
             # Each worker may crash again on a message it had already read.
             assert crashes(daemon, mark) <= 4
@@ -186,22 +186,22 @@ def test_shutdown_under_load_completes_forwarded_updates(start, targets, stack):
     one, = targets("one", default=after(0.05, ok))
     daemon = start([one], workers=2)
     clients = [stack.enter_context(daemon.udp_client()) for _ in range(10)]
-    asked = {}
+    sent = {}
     for number in range(200):
         request = update(f"n{number}")
-        asked[request[:2]] = f"n{number}"
+        sent[request[:2]] = f"n{number}"
         clients[number % 10].send(request)
     one.wait(40)
-    began = time.monotonic()
+    started = time.monotonic()
     daemon.stop()
-    has_had_time = time.monotonic() - began < 0.5
-    answered = set()
+    has_had_time = time.monotonic() - started < 0.5
+    responded = set()
     for client in clients:
         while (data := client.receive(0)) is not None:
             assert parse(data).rcode == 0
-            answered.add(asked[data[:2]])
-    given = {r.owner for r in one.received}
-    assert len(given) >= 40 and (given <= answered or not has_had_time)
+            responded.add(sent[data[:2]])
+    forwarded = {r.owner for r in one.received}
+    assert len(forwarded) >= 40 and (forwarded <= responded or not has_had_time)
 
 
 def no_limit():
@@ -211,11 +211,11 @@ def no_limit():
 def test_abort_leaves_no_core(start, targets, tmp_path):
     """Core dumps stay disabled even if the inherited limit allows them."""
     os.chmod(tmp_path, 0o777)
-    how = dict(cwd=tmp_path, preexec_fn=no_limit)
+    kwargs = dict(cwd=tmp_path, preexec_fn=no_limit)
     subprocess.run([sys.executable, "-c", "import os; os.abort()"],
-                   check=False, **how)
+                   check=False, **kwargs)
     left = set(os.listdir(tmp_path))  # Python's core file, if any
-    daemon = start(targets("one"), popen=how)
+    daemon = start(targets("one"), popen=kwargs)
     worker, = daemon.workers()
     os.kill(worker, signal.SIGABRT)
     daemon.wait_log(f"pid {worker}, was killed by signal 6")
@@ -226,15 +226,15 @@ def test_abort_leaves_no_core(start, targets, tmp_path):
     assert set(os.listdir(tmp_path)) == left
 
 
-RUBBISH = [b"\0", b"\x2ahello", bytes(3000)]  # short, bad kind, long
+INVALID_LINES = [b"\0", b"\x2ahello", bytes(3000)]  # short, bad kind, long
 
 
 def test_worker_sending_invalid_log_lines_is_replaced(start, targets, shim):
     """Only the offending worker is killed."""
     daemon = start(targets("one"), workers=4, popen=shim.popen)
-    for octets in RUBBISH:
+    for payload in INVALID_LINES:
         mark = daemon.mark()
-        shim.send_line(octets)
+        shim.send_line(payload)
         index = daemon.wait_log(
             r"worker (\d): killed after sending an invalid message",
             start=mark)[1]
@@ -243,7 +243,7 @@ def test_worker_sending_invalid_log_lines_is_replaced(start, targets, shim):
         assert_responds(daemon.udp)
     wait_for(lambda: len(daemon.workers()) == 4, "not four workers")
     killed = sum("was killed by" in line for line in daemon.log.lines)
-    assert killed == len(RUBBISH)
+    assert killed == len(INVALID_LINES)
 
 
 def test_worker_log_lines_are_sanitised(start, targets, shim):
@@ -280,12 +280,12 @@ def test_resumed_worker_discards_stale_updates(start, targets,
     for client in clients:
         client.send(conditional_update())
     # Each missing response takes 0.5 s, which exceeds client_deadline_ms.
-    answered = sum(client.receive(0.5) is not None for client in clients)
+    responded = sum(client.receive(0.5) is not None for client in clients)
     os.kill(stopped, signal.SIGCONT)
     for client in clients:
         request = conditional_update()
         check(client.exchange(request), request, SIGNED())
-    assert 0 < answered < SOURCES
-    assert len(one.received) == answered + SOURCES
+    assert 0 < responded < SOURCES
+    assert len(one.received) == responded + SOURCES
     wait_for_counters(
-        daemon, lambda c: c["stale_request"] == SOURCES - answered)
+        daemon, lambda c: c["stale_request"] == SOURCES - responded)
