@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: ISC
-"""An operator's probe of scripted targets: what is sent, what is said, and
-what it does to what is thought of the target. Real servers are in
-test_real_probe.py."""
+"""ddns-muxctl probe against scripted targets: its requests, its output and its
+effect on target health. For real servers, see test_real_probe.py."""
 import json
 import re
 import socket
@@ -28,7 +27,7 @@ def by_opcode(query, other):
 
 
 def soa(r):
-    """With a record in its answer section."""
+    """Responds with an SOA record in the answer section."""
     data = r.data[:2] + b"\x84\0\0\1\0\1\0\0\0\0"
     data += r.data[12:r.msg.zone[0].end]
     data += b"\xc0\x0c\0\6\0\1" + struct.pack(">IH", 60, 22)
@@ -67,7 +66,7 @@ VERDICTS = {
 @pytest.mark.parametrize("way", ["udp", "tcp"])
 @pytest.mark.parametrize("row", VERDICTS)
 def test_probe_diagnoses_the_target(start, targets, row, way):
-    """Each message is sent once by TCP, and a few times by UDP."""
+    """Each request is sent once over TCP, but may be retransmitted over UDP."""
     query, update, words = VERDICTS[row]
     if row == "truncated" and way == "tcp":
         query, update = soa, ok
@@ -77,7 +76,7 @@ def test_probe_diagnoses_the_target(start, targets, row, way):
     said = daemon.ctl("probe", "one", wire.ZONE,
                       status=0 if words.startswith("OK") else 1)
     assert re.match(words, said)
-    # Who is silent is polled, too.
+    # An unresponsive target also receives health checks.
     queries = [r for r in one.received if r.msg.opcode == 0]
     assert len(queries) == 1 or way == "udp" or drop in (query, update)
     assert not any(r.msg.updates for r in one.received)
@@ -95,7 +94,7 @@ def test_probe_prints_json(start, targets):
 
 
 def test_probe_defaults_to_a_zone_of_the_target(start, targets):
-    """Of the zone that the target is known for, if none is named."""
+    """The default is a configured zone, or else one that has been updated."""
     one, two = targets("one", "two", apart=False)
     daemon = start([one.config(zones=["example.test"]), two.config()],
                    control_socket=True)
@@ -131,7 +130,6 @@ def test_probe_warns_of_high_latency_in_a_synced_zone(synced, pair):
 
 
 def test_concurrent_probes_get_their_own_results(start, targets):
-    """One after the other, each with its own answer."""
     gate = fake.Gate()
     one, = targets("one", default=gate, apart=False)
     daemon = start([one.config(timeout_ms=60000)], control_socket=True)
@@ -149,7 +147,7 @@ def test_concurrent_probes_get_their_own_results(start, targets):
 
 @needs_root
 def test_forged_icmp_error_only_triggers_a_probe(start, targets):
-    """Sent blind, it only has the target asked once more."""
+    """An off-path attacker can cause only a retransmission."""
     def forge(r):
         if r.is_poll:
             willing(r)

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: ISC
-"""What "probe" says of BIND, Knot and PowerDNS, and of what is wrong there:
-each server answers each fault in its own way."""
+"""ddns-muxctl probe against BIND, Knot and PowerDNS, which respond differently
+to the same fault."""
 import contextlib
 import glob
 import json
@@ -23,7 +23,7 @@ ANY_OF_THREE = "unknown key, wrong secret, or clock skew: PowerDNS"
 NOT_SERVED = "zone not served"
 REFUSED = "updates refused: "
 CLOCK = r"clock skew of (\d+) s: the target's clock is {} ours"
-# What is wrong: what is said of BIND, Knot and PowerDNS.
+# Fault: expected diagnosis for BIND, Knot and PowerDNS.
 VERDICTS = {
     "nothing": (GOOD,) * 3,
     "by-tcp": (GOOD,) * 3,
@@ -34,7 +34,7 @@ VERDICTS = {
     "clock-behind": (CLOCK.format("ahead of"),) * 2 + (ANY_OF_THREE,),
     "zone": (NOT_SERVED,) * 3,
     "no-zone-below": (NOT_SERVED,) * 3,
-    # Knot does not know a key that none of the zone's ACLs has.
+    # Knot treats a key that is in none of the zone's ACLs as unknown.
     "policy": (REFUSED, KEY, REFUSED),
 }
 
@@ -61,11 +61,11 @@ def key_of(one, what):
 
 
 def clock(what):
-    """Our own clock, as the whole of ddns-mux reads it."""
+    """Returns Popen arguments that skew the clock of ddns-mux, or None."""
     offset = {"clock-ahead": "+1000s", "clock-behind": "-1000s"}.get(what)
     if offset is None:
         return None
-    library, = glob.glob(LIBRARY)  # none: sh tests/install.sh test
+    library, = glob.glob(LIBRARY)  # installed by: sh tests/install.sh test
     return {"env": {**os.environ, "LD_PRELOAD": library, "FAKETIME": offset,
                     "FAKETIME_DONT_FAKE_MONOTONIC": "1"}}
 
