@@ -42,7 +42,7 @@ def clock(offset):
                              .to_bytes(6, "big"))
 
 
-VERDICTS = {
+DIAGNOSES = {
     "good": (soa, ok, "OK: updates are accepted"),
     "key": (unsigned(NOTAUTH, wire.BADKEY),) * 2 + ("unknown key:",),
     "secret": (unsigned(NOTAUTH, wire.BADSIG),) * 2 + ("wrong secret:",),
@@ -63,22 +63,22 @@ VERDICTS = {
 }
 
 
-@pytest.mark.parametrize("way", ["udp", "tcp"])
-@pytest.mark.parametrize("row", VERDICTS)
-def test_probe_diagnoses_the_target(start, targets, row, way):
+@pytest.mark.parametrize("transport", ["udp", "tcp"])
+@pytest.mark.parametrize("case", DIAGNOSES)
+def test_probe_diagnoses_the_target(start, targets, case, transport):
     """Each request is sent once over TCP, but may be retransmitted over UDP."""
-    query, update, words = VERDICTS[row]
-    if row == "truncated" and way == "tcp":
+    query, update, expected = DIAGNOSES[case]
+    if case == "truncated" and transport == "tcp":
         query, update = soa, ok
     one, = targets("one", default=by_opcode(query, update), apart=False)
-    daemon = start([one.config(transport=way, timeout_ms=1000)],
+    daemon = start([one.config(transport=transport, timeout_ms=1000)],
                    control_socket=True)
-    said = daemon.ctl("probe", "one", wire.ZONE,
-                      status=0 if words.startswith("OK") else 1)
-    assert re.match(words, said)
+    output = daemon.ctl("probe", "one", wire.ZONE,
+                        status=0 if expected.startswith("OK") else 1)
+    assert re.match(expected, output)
     # An unresponsive target also receives health checks.
     queries = [r for r in one.received if r.msg.opcode == 0]
-    assert len(queries) == 1 or way == "udp" or drop in (query, update)
+    assert len(queries) == 1 or transport == "udp" or drop in (query, update)
     assert not any(r.msg.updates for r in one.received)
 
 
@@ -106,9 +106,9 @@ def test_probe_defaults_to_a_zone_of_the_target(start, targets):
         send(daemon, client, "add")
     daemon.ctl("probe", "two")
     assert wire.name(kea_updates.FORWARD) in two.received[-1].data
-    for words in (["probe"], ["probe", "nobody"], ["probe", "one", "a..b"],
-                  ["probe", "one", "a", "b"]):
-        daemon.ctl(*words, status=3)
+    for expected in (["probe"], ["probe", "nobody"], ["probe", "one", "a..b"],
+                     ["probe", "one", "a", "b"]):
+        daemon.ctl(*expected, status=3)
 
 
 def test_failed_probe_leaves_the_target_up(start, targets):
@@ -120,8 +120,8 @@ def test_failed_probe_leaves_the_target_up(start, targets):
 
 def test_probe_warns_of_high_latency_in_a_synced_zone(synced, pair):
     daemon = synced(pair, sync_zones=[kea_updates.FORWARD])
-    answer = pair[0].server.answer
-    pair[0].server.answer = lambda *args: time.sleep(0.2) or answer(*args)
+    respond = pair[0].server.answer
+    pair[0].server.answer = lambda *args: time.sleep(0.2) or respond(*args)
     assert re.match(r"OK: .* dns-server-timeout to \d{4}$",
                     daemon.ctl("probe", "mem-1", kea_updates.FORWARD))
     assert "timeout" not in daemon.ctl("probe", "mem-1", kea_updates.REVERSE)
@@ -133,15 +133,15 @@ def test_concurrent_probes_get_their_own_results(start, targets):
     gate = fake.Gate()
     one, = targets("one", default=gate, apart=False)
     daemon = start([one.config(timeout_ms=60000)], control_socket=True)
-    asked = [subprocess.Popen([mux.CTL, "-s", str(daemon.socket), "probe",
-                               "one", f"z{i}.example"],
-                              stdout=subprocess.PIPE) for i in range(3)]
+    probes = [subprocess.Popen([mux.CTL, "-s", str(daemon.socket), "probe",
+                                "one", f"z{i}.example"],
+                               stdout=subprocess.PIPE) for i in range(3)]
 
-    def are_answered():
+    def have_exited():
         gate.open(by_opcode(soa, ok))
-        return all(p.poll() is not None for p in asked)
-    wait_for(are_answered, "they hang")
-    assert [p.communicate(timeout=TIMEOUT_S)[0] for p in asked] == [
+        return all(p.poll() is not None for p in probes)
+    wait_for(have_exited, "they hang")
+    assert [p.communicate(timeout=TIMEOUT_S)[0] for p in probes] == [
         b"OK: updates are accepted\n"] * 3
 
 

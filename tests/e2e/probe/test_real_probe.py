@@ -24,7 +24,7 @@ NOT_SERVED = "zone not served"
 REFUSED = "updates refused: "
 CLOCK = r"clock skew of (\d+) s: the target's clock is {} ours"
 # Fault: expected diagnosis for BIND, Knot and PowerDNS.
-VERDICTS = {
+DIAGNOSES = {
     "nothing": (GOOD,) * 3,
     "by-tcp": (GOOD,) * 3,
     "name": (KEY, KEY, ANY_OF_THREE),
@@ -42,27 +42,27 @@ VERDICTS = {
 @pytest.fixture(scope="module", name="group")
 def fixture_group(tmp_path_factory):
     directory = tmp_path_factory.mktemp("probe")
-    with contextlib.ExitStack() as entered:
-        made = {}
+    with contextlib.ExitStack() as exit_stack:
+        created = {}
         for kind, server in SERVERS.items():
             key, barred = random_key(f"mux-{kind}."), random_key("barred.")
-            made[kind] = types.SimpleNamespace(
-                key=key, barred=barred, server=entered.enter_context(server(
+            created[kind] = types.SimpleNamespace(
+                key=key, barred=barred, server=exit_stack.enter_context(server(
                     directory / kind, [key], zones=[FORWARD],
                     known_keys=[barred])))
-        yield made
+        yield created
 
 
-def key_of(one, what):
+def key_of(one, fault):
     return {"name": random_key("stranger."),
             "secret": random_key(one.key.name),
             "algorithm": random_key(one.key.name, "hmac-sha512"),
-            "policy": one.barred}.get(what, one.key)
+            "policy": one.barred}.get(fault, one.key)
 
 
-def clock(what):
+def clock(fault):
     """Returns Popen arguments that skew the clock of ddns-mux, or None."""
-    offset = {"clock-ahead": "+1000s", "clock-behind": "-1000s"}.get(what)
+    offset = {"clock-ahead": "+1000s", "clock-behind": "-1000s"}.get(fault)
     if offset is None:
         return None
     library, = glob.glob(LIBRARY)  # installed by: sh tests/install.sh test
@@ -70,26 +70,26 @@ def clock(what):
                     "FAKETIME_DONT_FAKE_MONOTONIC": "1"}}
 
 
-def exchange(group, start, kind, what, status):
+def run_probe(group, start, kind, fault, status):
     one = group[kind]
     target = one.server.as_target(
-        kind, key=key_of(one, what), timeout_ms=1500,
-        transport="tcp" if what == "by-tcp" else "auto")
+        kind, key=key_of(one, fault), timeout_ms=1500,
+        transport="tcp" if fault == "by-tcp" else "auto")
     daemon = start([target], [CLIENT_KEY], control_socket=True,
-                   popen=clock(what))
+                   popen=clock(fault))
     zone = {"zone": "example.net", "no-zone-below": "sub." + FORWARD}
-    return daemon.ctl("probe", kind, zone.get(what, FORWARD), status=status)
+    return daemon.ctl("probe", kind, zone.get(fault, FORWARD), status=status)
 
 
 @pytest.mark.parametrize("kind", SERVERS)
-@pytest.mark.parametrize("what", VERDICTS)
-def test_probe_diagnoses_the_server(group, start, kind, what):
-    words = VERDICTS[what][list(SERVERS).index(kind)]
+@pytest.mark.parametrize("fault", DIAGNOSES)
+def test_probe_diagnoses_the_server(group, start, kind, fault):
+    expected = DIAGNOSES[fault][list(SERVERS).index(kind)]
     before = group[kind].server.axfr()
-    said = exchange(group, start, kind, what, 0 if words == GOOD else 1)
-    found = re.match(words, said)
-    assert found, said
-    if "clock skew of" in said and found.groups():
+    output = run_probe(group, start, kind, fault, 0 if expected == GOOD else 1)
+    found = re.match(expected, output)
+    assert found, output
+    if "clock skew of" in output and found.groups():
         assert 995 <= int(found[1]) <= 1005
     assert group[kind].server.axfr() == before
 
@@ -98,30 +98,30 @@ def test_probe_diagnoses_the_server(group, start, kind, what):
 def test_probe_distinguishes_timeout_from_unreachable(group, start, kind):
     server = group[kind].server
     server.freeze()
-    assert "timeout: " in exchange(group, start, kind, "nothing", 1)
+    assert "timeout: " in run_probe(group, start, kind, "nothing", 1)
     server.thaw()
     server.stop()
-    for what in ("nothing", "by-tcp"):
-        assert "unreachable: " in exchange(group, start, kind, what, 1)
+    for fault in ("nothing", "by-tcp"):
+        assert "unreachable: " in run_probe(group, start, kind, fault, 1)
     server.start()
-    assert GOOD in exchange(group, start, kind, "nothing", 0)
+    assert GOOD in run_probe(group, start, kind, "nothing", 0)
 
 
 @pytest.mark.parametrize("kind", SERVERS)
-@pytest.mark.parametrize("what", ["nothing", "name", "secret"])
-def test_status_shows_a_wrong_key_without_clients(group, start, kind, what):
+@pytest.mark.parametrize("fault", ["nothing", "name", "secret"])
+def test_status_shows_a_wrong_key_without_clients(group, start, kind, fault):
     """Knot checks a key only for a zone that it serves."""
     one = group[kind]
     zones = {"zones": FORWARD} if kind == "knot" else {}
-    daemon = start([one.server.as_target(kind, key_of(one, what), **zones)],
+    daemon = start([one.server.as_target(kind, key_of(one, fault), **zones)],
                    [CLIENT_KEY], control_socket=True)
     [target] = json.loads(daemon.ctl("--json", status=None))["targets"]
-    assert target["state"] == ("up" if what == "nothing" else "refusing")
-    assert what == "nothing" or VERDICTS[what][
+    assert target["state"] == ("up" if fault == "nothing" else "refusing")
+    assert fault == "nothing" or DIAGNOSES[fault][
         list(SERVERS).index(kind)] in target["reason"]
 
 
-@pytest.mark.parametrize("kind, part, old, new, words", [
+@pytest.mark.parametrize("kind, part, old, new, expected", [
     ("bind", "TEMPLATE", "transfer {{ {host}", "transfer {{ none",
      "AXFR refused"),
     ("bind", "ZONE", "allow-update {{ {keys} }}",
@@ -134,7 +134,7 @@ def test_status_shows_a_wrong_key_without_clients(group, start, kind, what):
     ("pdns", "TEMPLATE", "daemon=no", "disable-axfr=yes", "AXFR refused")],
     ids=["bind-axfr", "bind-stamps", "knot-axfr", "knot-stamps", "pdns-axfr"])
 def test_revoked_permission_is_named(stack, start, tmp_path, kind, part, old,
-                                     new, words):
+                                     new, expected):
     server = stack.enter_context(
         SERVERS[kind](tmp_path, [random_key("mux.")], [FORWARD]))
     daemon = start([server.as_target(kind)], [CLIENT_KEY], control_socket=True,
@@ -143,5 +143,5 @@ def test_revoked_permission_is_named(stack, start, tmp_path, kind, part, old,
     assert GOOD in daemon.ctl("probe", kind)
     with server.stopped():
         setattr(server, part, getattr(server, part).replace(old, new))
-    assert words in json.loads(
+    assert expected in json.loads(
         daemon.ctl("--json", "probe", kind, FORWARD, status=1))["result"]
