@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: ISC
-"""Questions of clients: which target answers, and what the client gets."""
+"""The query proxy: target selection, responses and limits."""
 
 import pytest
 
@@ -21,8 +21,8 @@ def asked(name=NAME, rtype=TXT, **more):
 
 
 def own(target):
-    """The questions that it has got, as they went out; not those for the root,
-    which ask whether it is there."""
+    """Returns the queries that the target received, except the health checks
+    for the root."""
     return [r for r in target.own if r.msg.opcode == 0 and r.data[12] != 0]
 
 
@@ -36,7 +36,6 @@ def own(target):
          "wrong-mac", "other-question"])
 @pytest.mark.parametrize("transport", ["udp", "tcp"])
 def test_query_fails_over_to_the_next_target(start, targets, first, transport):
-    """What one says is of no use: the next one is asked."""
     one, two = targets("one", "two")
     one.own_default, two.own_default = first, GOOD
     daemon = start([one, two])
@@ -45,7 +44,7 @@ def test_query_fails_over_to_the_next_target(start, targets, first, transport):
         check(client.exchange(request), request, SIGNED(NXDOMAIN))
         request = asked()
         check(client.exchange(request), request, BARE(NXDOMAIN))
-    # Who hangs up at the first poll is known to be down, and not asked.
+    # A target that fails the first health check is down and gets no query.
     assert own(one) or first is disconnect
     assert len(own(two)) == 2
 
@@ -59,7 +58,7 @@ def test_query_fails_if_no_target_is_left(start, targets, all_say, want):
     for target in group:
         target.own_default = all_say
     daemon = start([t.config(timeout_ms=500) for t in group],
-                   # One for each answer that is unsigned, or a target's.
+                   # Unsigned and proxied responses count towards the limit.
                    rate_limit=1 + (want == REFUSED))
     with daemon.udp_client() as client:
         request = sign(asked())
@@ -84,7 +83,7 @@ def test_stale_target_is_not_queried(synced, pair):
 
 
 def test_query_is_not_retransmitted(start, targets):
-    """Where targets are each other's, three times as many would go round."""
+    """Retransmissions would multiply in a forwarding loop."""
     one, = targets("one")
     one.own_default = drop
     daemon = start([one.config(transport="udp", timeout_ms=1000)])
@@ -95,8 +94,7 @@ def test_query_is_not_retransmitted(start, targets):
 
 
 def test_queries_cannot_starve_updates(start, targets):
-    """As many questions as there may be, and more, while a target answers
-    none: updates are carried out."""
+    """Updates succeed while pending queries occupy all query slots."""
     one, = targets("one")
     one.own_default = gate = Gate()
     daemon = start([one])
@@ -117,7 +115,6 @@ def test_queries_cannot_starve_updates(start, targets):
 
 
 def test_unsigned_queries_cannot_starve_signed_ones(start, targets):
-    """Whoever has a key is still answered."""
     one, = targets("one")
     one.own_default = gate = Gate()
     daemon = start([one])
@@ -134,7 +131,7 @@ def test_unsigned_queries_cannot_starve_signed_ones(start, targets):
 @pytest.mark.parametrize("wrap", [sign, lambda msg: msg],
                          ids=["signed", "unsigned"])
 def test_unresponsive_target_cannot_exhaust_slots(start, targets, wrap):
-    """Questions for its zone take no places from those for others."""
+    """Queries for other targets' zones still find a slot."""
     bad, good = targets("bad", "good")
     bad.own_default, good.own_default = drop, GOOD
     daemon = start([bad.config(zones=["bad.test"]),
@@ -152,8 +149,8 @@ def test_unresponsive_target_cannot_exhaust_slots(start, targets, wrap):
 
 
 def test_replayed_signed_queries_cannot_amplify(start, targets):
-    """Whoever has seen a signed question can send it from any address: beyond
-    the limit it brings no long answers there."""
+    """An eavesdropper can replay a signed query with a spoofed source. Above
+    the rate limit it gets no large responses."""
     one, = targets("one")
     one.own_default = lambda r: r.reply(additional=[
         wire.rr("x", TXT, rdata=b"\xff" + b"x" * 255)] * 3)
@@ -165,7 +162,7 @@ def test_replayed_signed_queries_cannot_amplify(start, targets):
 
 
 def test_response_too_large_to_sign_is_truncated(start, targets):
-    """There is no room for our signature: TC, and no silence."""
+    """If the TSIG does not fit, the client gets a response with TC set."""
     one, = targets("one")
 
     def longest(r):
@@ -179,7 +176,7 @@ def test_response_too_large_to_sign_is_truncated(start, targets):
 
 
 def test_queries_are_rate_limited_per_source(start, targets):
-    """No better reflector than who limits its answers."""
+    """This limits reflection attacks."""
     one, = targets("one")
     one.own_default = GOOD
     daemon = start([one], rate_limit=3)
@@ -187,7 +184,7 @@ def test_queries_are_rate_limited_per_source(start, targets):
             daemon.udp_client(source="127.0.0.7") as other:
         for _ in range(10):
             client.send(asked())
-        for _ in range(4):  # nobody else is limited, nor who has a key
+        for _ in range(4):  # signed queries and other sources are exempt
             request = sign(asked())
             client.send(request)
             while client.receive()[:2] != request[:2]:

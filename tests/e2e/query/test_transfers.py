@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: ISC
-"""Zones from targets to clients."""
+"""The zone transfer proxy."""
 import contextlib
 import itertools
 import socket
@@ -26,13 +26,14 @@ from wire import (FORMERR, GOLDEN_KEY, REFUSED, SERVFAIL, SOA, ZONE, message,
 from xfr_server import Primary, host, zone
 
 IXFR, AXFR = 251, 252
-CARRIERS = 4  # of src/query/xfr_proxy.h
+CARRIERS = 4  # see src/query/xfr_proxy.h
 BIG = [rr(f"t{i}.{ZONE}", wire.TXT, rdata=b"\xff" + bytes(255))
        for i in range(230)]
 
 
 def transfer(daemon, rtype="AXFR", serial=0, key=GOLDEN_KEY):
-    """The zone's names as dnspython has them, which checks the signatures."""
+    """Transfers the zone with dnspython, which verifies TSIG; returns its
+    names."""
     text = key_text(key)
     ring = dns.tsigkeyring.from_text({text["name"]: (text["algorithm"],
                                                      text["secret"])})
@@ -59,8 +60,7 @@ def one_by_one(*records):
 
 @pytest.mark.parametrize("rtype,serial", [("AXFR", None), ("IXFR", 0xffffffff)])
 def test_whole_zone_is_transferred(start, stack, rtype, serial):
-    """In one message or in many; a client that knows a serial gets the whole
-    zone, too."""
+    """The zone arrives in one message or in many. IXFR falls back to AXFR."""
     whole = stack.enter_context(Primary(host(1), host(2)))
     parts = stack.enter_context(one_by_one(*BIG, host(1)))
     assert transfer(start([whole.as_target("one")]), rtype, serial) == {
@@ -70,7 +70,6 @@ def test_whole_zone_is_transferred(start, stack, rtype, serial):
 
 
 def test_transfer_requires_tcp_and_an_authorised_key(start, stack):
-    """With a key, by TCP, and only what the key is for."""
     one = stack.enter_context(Primary())
     other = wire.Key("other.example.", b"O" * 32)
     daemon = start([one.as_target("one")],
@@ -100,7 +99,8 @@ def forged(stream):
 
 
 def first_unsigned_later(stream):
-    """It would have our signature before its own."""
+    """Leaves the second message unsigned. The proxy would have to sign it
+    before it could verify it."""
     stream.send(zone(host(9))[:1])
     stream.send(zone(host(9))[1:2], signed=False)
     stream.send(zone(host(9))[2:])
@@ -118,7 +118,7 @@ def cut(stream):
     refused, unsigned, forged, first_unsigned_later, outside, cut],
     ids=lambda f: f.__name__)
 def test_transfer_fails_over_to_the_next_target(start, stack, behave):
-    """While nothing has been sent, the next target is as good."""
+    """Failover is possible until the first message is sent to the client."""
     one = stack.enter_context(Primary(behave=behave))
     two = stack.enter_context(Primary(host(1)))
     daemon = start([one.as_target("one"), two.as_target("two")])
@@ -138,7 +138,7 @@ def test_transfer_fails_if_no_target_is_left(start, stack, behave, want):
 
 
 def test_refusal_echoes_the_original_question(start, stack):
-    """The answer repeats the question, and nothing of what came since."""
+    """A later request from another client must not leak into the response."""
     is_asked, may_answer = threading.Event(), threading.Event()
 
     def behave(stream):
@@ -158,7 +158,7 @@ def test_refusal_echoes_the_original_question(start, stack):
 
 
 def test_interrupted_transfer_is_aborted(start, stack):
-    """What has begun and can't go on ends before its end."""
+    """There is no failover once the client has received data."""
     def behave(stream):
         for record in zone(*BIG, *BIG)[:-1]:
             stream.send([record])
@@ -171,7 +171,7 @@ def test_interrupted_transfer_is_aborted(start, stack):
 
 
 def test_client_disconnect_cancels_failover(start, stack):
-    """Before the first message: no other target is asked for the next one."""
+    """The client disconnects before the first message."""
     is_asked, has_gone = threading.Event(), threading.Event()
 
     def behave(stream):
@@ -194,7 +194,7 @@ def test_client_disconnect_cancels_failover(start, stack):
 
 
 def test_client_that_never_reads_times_out(start, stack):
-    """Takes one of a few places, and not for long; updates go on."""
+    """Such a client occupies a transfer slot only until the timeout."""
     def endless(stream):
         stream.send(zone()[:1])
         for record in itertools.cycle(BIG):
@@ -219,7 +219,7 @@ def test_client_that_never_reads_times_out(start, stack):
 
 
 def test_one_target_cannot_exhaust_slots(start, stack):
-    """However slowly it sends, though its clients have gone."""
+    """The target trickles data after the clients have disconnected."""
     def trickle(stream):
         stream.conn.sendall(b"\xff\xff")
         while not is_over.wait(0.2):
@@ -238,7 +238,7 @@ def test_one_target_cannot_exhaust_slots(start, stack):
                                      flags=0)))
     wait_for_counters(daemon, lambda c: c["transfers"] > 0)
     assert transfer(daemon) == {"@", "h1"}
-    # 1.2 s without a whole message are enough, whatever comes.
+    # A message must be complete within 1.2 s, even if bytes keep arriving.
     daemon.wait_log("bad.test.: no transfer .* nothing comes from it")
 
 
@@ -253,7 +253,7 @@ def test_refusal_logging_is_rate_limited(start, stack):
 
 
 def test_one_key_cannot_exhaust_slots(start, stack):
-    """However slowly its clients read."""
+    """A key gets at most half of the transfer slots."""
     def slow(stream):
         stream.send(zone()[:1])
         is_over.wait(TIMEOUT_S)
