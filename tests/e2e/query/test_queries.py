@@ -16,11 +16,11 @@ GOOD = rcode(NXDOMAIN)
 SLOTS, IN_FLIGHT = 256, 16  # SLOT_QUERIES_MAX, QUERY_PROXY_INFLIGHT_MAX
 
 
-def asked(name=NAME, rtype=TXT, **more):
+def query(name=NAME, rtype=TXT, **more):
     return message(zone=[question(name, rtype)], flags=0, **more)
 
 
-def own(target):
+def queries_to(target):
     """Returns the queries that the target received, except the health checks
     for the root."""
     return [r for r in target.own if r.msg.opcode == 0 and r.data[12] != 0]
@@ -40,30 +40,30 @@ def test_query_fails_over_to_the_next_target(start, targets, first, transport):
     one.own_default, two.own_default = first, GOOD
     daemon = start([one, two])
     with getattr(daemon, transport + "_client")() as client:
-        request = sign(asked())
+        request = sign(query())
         check(client.exchange(request), request, SIGNED(NXDOMAIN))
-        request = asked()
+        request = query()
         check(client.exchange(request), request, BARE(NXDOMAIN))
     # A target that fails the first health check is down and gets no query.
-    assert own(one) or first is disconnect
-    assert len(own(two)) == 2
+    assert queries_to(one) or first is disconnect
+    assert len(queries_to(two)) == 2
 
 
-@pytest.mark.parametrize("all_say,want", [
+@pytest.mark.parametrize("behaviour,want", [
     (drop, SERVFAIL), (custom_reply(signed=False), SERVFAIL),
     (rcode(REFUSED), REFUSED)],
     ids=["silent", "unsigned", "refused"])
-def test_query_fails_if_no_target_is_left(start, targets, all_say, want):
+def test_query_fails_if_no_target_is_left(start, targets, behaviour, want):
     group = targets("one", "two")
     for target in group:
-        target.own_default = all_say
+        target.own_default = behaviour
     daemon = start([t.config(timeout_ms=500) for t in group],
                    # Unsigned and proxied responses count towards the limit.
                    rate_limit=1 + (want == REFUSED))
     with daemon.udp_client() as client:
-        request = sign(asked())
+        request = sign(query())
         check(client.exchange(request), request, SIGNED(want))
-        request = asked(additional=[wire.opt()])
+        request = query(additional=[wire.opt()])
         check(client.exchange(request), request,
               BARE(want, opt=want != REFUSED))
     if want == SERVFAIL:
@@ -78,7 +78,7 @@ def test_stale_target_is_not_queried(synced, pair):
         for i in range(10):
             request = update(f"h{i}")
             check(client.exchange(request), request, SIGNED(NOERROR))
-            response = client.exchange(sign(asked(f"h{i}.{wire.ZONE}", wire.A)))
+            response = client.exchange(sign(query(f"h{i}.{wire.ZONE}", wire.A)))
             assert wire.parse(response).counts[1] == 1
 
 
@@ -88,9 +88,9 @@ def test_query_is_not_retransmitted(start, targets):
     one.own_default = drop
     daemon = start([one.config(transport="udp", timeout_ms=1000)])
     with daemon.udp_client() as client:
-        request = asked()
+        request = query()
         check(client.exchange(request), request, BARE(SERVFAIL))
-    assert len(own(one)) == 1
+    assert len(queries_to(one)) == 1
 
 
 def test_queries_cannot_starve_updates(start, targets):
@@ -100,12 +100,12 @@ def test_queries_cannot_starve_updates(start, targets):
     daemon = start([one])
     with daemon.udp_client() as client, daemon.tcp_client() as other:
         for _ in range(SLOTS + 5):
-            client.send(sign(asked()))
+            client.send(sign(query()))
         gate.wait(IN_FLIGHT)
         for _ in range(20):
             request = update()
             check(client.exchange(request), request, SIGNED(NOERROR))
-        request = sign(asked())
+        request = sign(query())
         check(other.exchange(request), request, SIGNED(SERVFAIL))
         one.own_default = GOOD
         gate.open(GOOD)
@@ -118,13 +118,13 @@ def test_unsigned_queries_cannot_starve_signed_ones(start, targets):
     one, = targets("one")
     one.own_default = gate = Gate()
     daemon = start([one])
-    with daemon.udp_client() as stranger, daemon.udp_client() as client:
+    with daemon.udp_client() as outsider, daemon.udp_client() as client:
         for _ in range(SLOTS):
-            stranger.send(asked())
+            outsider.send(query())
         gate.wait(IN_FLIGHT // 2)
         daemon.wait_log("too many concurrent queries")
         one.own_default = GOOD
-        request = sign(asked())
+        request = sign(query())
         check(client.exchange(request), request, SIGNED(NXDOMAIN))
 
 
@@ -137,13 +137,13 @@ def test_unresponsive_target_cannot_exhaust_slots(start, targets, wrap):
     daemon = start([bad.config(zones=["bad.test"]),
                     good.config(zones=[wire.ZONE])])
 
-    def flood(stranger):
+    def flood(outsider):
         for _ in range(5):
-            stranger.send(wrap(asked("bad.test")))
-    with daemon.udp_client() as stranger, daemon.udp_client() as client:
+            outsider.send(wrap(query("bad.test")))
+    with daemon.udp_client() as outsider, daemon.udp_client() as client:
         for _ in range(5):
-            flood(stranger)
-            request = wrap(asked())
+            flood(outsider)
+            request = wrap(query())
             check(client.exchange(request, 2), request,
                   SIGNED(NXDOMAIN) if wrap is sign else BARE(NXDOMAIN))
 
@@ -155,7 +155,7 @@ def test_replayed_signed_queries_cannot_amplify(start, targets):
     one.own_default = lambda r: r.reply(additional=[
         wire.rr("x", TXT, rdata=b"\xff" + b"x" * 255)] * 3)
     daemon = start([one], rate_limit=3)
-    request = sign(asked(additional=[wire.opt()]))
+    request = sign(query(additional=[wire.opt()]))
     with daemon.udp_client() as client:
         sizes = [len(client.exchange(request)) for _ in range(50)]
     assert max(sizes) > 700 and sum(sizes) < 50 * 1.5 * len(request)
@@ -166,13 +166,13 @@ def test_response_too_large_to_sign_is_truncated(start, targets):
     one, = targets("one")
 
     def longest(r):
-        room = 65535 - len(r.build())
-        r.reply(additional=[wire.rr(".", 65280, rdata=b"x" * (room - 11))])
+        space = 65535 - len(r.build())
+        r.reply(additional=[wire.rr(".", 65280, rdata=b"x" * (space - 11))])
     one.own_default = lambda r: longest(r) if r.data[12] else r.reply()
     key = wire.Key("a" * 60 + "." + "b" * 60 + ".example.", bytes(64))
     with start([one], [key]).tcp_client() as client:
-        answer = client.exchange(sign(asked(), key), 5)
-    assert wire.parse(answer).flags & 0x200
+        response = client.exchange(sign(query(), key), 5)
+    assert wire.parse(response).flags & 0x200
 
 
 def test_queries_are_rate_limited_per_source(start, targets):
@@ -183,13 +183,13 @@ def test_queries_are_rate_limited_per_source(start, targets):
     with daemon.udp_client() as client, \
             daemon.udp_client(source="127.0.0.7") as other:
         for _ in range(10):
-            client.send(asked())
+            client.send(query())
         for _ in range(4):  # signed queries and other sources are exempt
-            request = sign(asked())
+            request = sign(query())
             client.send(request)
             while client.receive()[:2] != request[:2]:
                 pass
-        check(other.exchange(request := asked()), request, BARE(NXDOMAIN))
+        check(other.exchange(request := query()), request, BARE(NXDOMAIN))
         daemon.wait_log("rate_limit exceeded")
 
 
@@ -204,6 +204,6 @@ def test_unsigned_queries_follow_the_setting(start, targets, setting, near,
                    allow_unsigned_queries=setting)
     for source, want in (("127.0.0.9", near), ("127.0.0.8", far)):
         with daemon.udp_client(source=source) as client:
-            request = asked(rtype=SOA)
+            request = query(rtype=SOA)
             is_known = source == "127.0.0.9" or setting == "any"
             check(client.exchange(request), request, BARE(want, zone=is_known))

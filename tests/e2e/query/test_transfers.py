@@ -26,7 +26,7 @@ from wire import (FORMERR, GOLDEN_KEY, REFUSED, SERVFAIL, SOA, ZONE, message,
 from xfr_server import Primary, host, zone
 
 IXFR, AXFR = 251, 252
-CARRIERS = 4  # see src/query/xfr_proxy.h
+XFR_THREADS = 4  # see src/query/xfr_proxy.h
 BIG = [rr(f"t{i}.{ZONE}", wire.TXT, rdata=b"\xff" + bytes(255))
        for i in range(230)]
 
@@ -46,7 +46,7 @@ def transfer(daemon, rtype="AXFR", serial=0, key=GOLDEN_KEY):
     return {str(name) for name in got}
 
 
-def asked(rtype=AXFR):
+def xfr_query(rtype=AXFR):
     soa = [rr(ZONE, SOA, ttl=3600, rdata=bytes(22))] if rtype == IXFR else []
     return message(zone=[question(ZONE, rtype)], flags=0, updates=soa)
 
@@ -76,12 +76,12 @@ def test_transfer_requires_tcp_and_an_authorised_key(start, stack):
                    [GOLDEN_KEY, other.config(zones=["other.test"])])
     for rtype in (AXFR, IXFR):
         with daemon.udp_client() as client:
-            request = sign(asked(rtype))
+            request = sign(xfr_query(rtype))
             check(client.exchange(request), request, SIGNED(FORMERR))
         with daemon.tcp_client() as client:
-            request = asked(rtype)
+            request = xfr_query(rtype)
             check(client.exchange(request), request, BARE(REFUSED))
-            request = sign(asked(rtype), other)
+            request = sign(xfr_query(rtype), other)
             check(client.exchange(request), request, SIGNED(REFUSED), other)
     assert one.queries == 0
 
@@ -131,7 +131,7 @@ def test_transfer_fails_over_to_the_next_target(start, stack, behave):
 def test_transfer_fails_if_no_target_is_left(start, stack, behave, want):
     one = stack.enter_context(Primary(behave=behave))
     with start([one.as_target("one")]).tcp_client() as client:
-        request = sign(asked())
+        request = sign(xfr_query())
         check(client.exchange(request), request, SIGNED(want))
         with pytest.raises(Closed):
             client.receive()
@@ -139,21 +139,21 @@ def test_transfer_fails_if_no_target_is_left(start, stack, behave, want):
 
 def test_refusal_echoes_the_original_question(start, stack):
     """A later request from another client must not leak into the response."""
-    is_asked, may_answer = threading.Event(), threading.Event()
+    queried, may_respond = threading.Event(), threading.Event()
 
     def behave(stream):
-        is_asked.set()
-        assert may_answer.wait(TIMEOUT_S)
+        queried.set()
+        assert may_respond.wait(TIMEOUT_S)
         refused(stream)
     one = stack.enter_context(Primary(behave=behave))
     daemon = start([one.as_target("one")])
     with daemon.tcp_client() as client, daemon.udp_client() as other:
-        request = sign(asked())
+        request = sign(xfr_query())
         client.send(request)
-        assert is_asked.wait(TIMEOUT_S)
+        assert queried.wait(TIMEOUT_S)
         later = message(zone="of.somebody.else")
         check(other.exchange(later), later, BARE(REFUSED))
-        may_answer.set()
+        may_respond.set()
         check(client.receive(), request, SIGNED(REFUSED))
 
 
@@ -172,22 +172,22 @@ def test_interrupted_transfer_is_aborted(start, stack):
 
 def test_client_disconnect_cancels_failover(start, stack):
     """The client disconnects before the first message."""
-    is_asked, has_gone = threading.Event(), threading.Event()
+    queried, disconnected = threading.Event(), threading.Event()
 
     def behave(stream):
-        is_asked.set()
-        assert has_gone.wait(TIMEOUT_S)
+        queried.set()
+        assert disconnected.wait(TIMEOUT_S)
         for record in zone(*BIG, *BIG):
             stream.send([record])
     primaries = [stack.enter_context(Primary(behave=behave)) for _ in range(2)]
     daemon = start([p.as_target(f"t{i}") for i, p in enumerate(primaries)])
     with socket.create_connection(daemon.tcp) as client:
-        request = sign(asked())
+        request = sign(xfr_query())
         client.sendall(struct.pack("!H", len(request)) + request)
-        assert is_asked.wait(TIMEOUT_S)
+        assert queried.wait(TIMEOUT_S)
         client.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER,
                           struct.pack("ii", 1, 0))
-    has_gone.set()
+    disconnected.set()
     daemon.wait_log("the client does not read")
     assert transfer(daemon) == {"@", *(f"t{i}" for i in range(len(BIG)))}
     assert sum(p.queries for p in primaries) == 2
@@ -200,39 +200,39 @@ def test_client_that_never_reads_times_out(start, stack):
         for record in itertools.cycle(BIG):
             stream.send([record] * 200)
     primaries = [stack.enter_context(Primary(behave=endless, timeout_ms=5000))
-                 for _ in range(CARRIERS)]
+                 for _ in range(XFR_THREADS)]
     daemon = start([p.as_target(f"t{i}", zones=[ZONE])
                     for i, p in enumerate(primaries)])
     with contextlib.ExitStack() as clients:
-        for _ in range(CARRIERS):
+        for _ in range(XFR_THREADS):
             client = clients.enter_context(
                 daemon.tcp_client(receive_buffer=4096))
-            client.send(sign(asked()))
-        wait_for_counters(daemon, lambda c: c["transfers"] == CARRIERS)
+            client.send(sign(xfr_query()))
+        wait_for_counters(daemon, lambda c: c["transfers"] == XFR_THREADS)
         with daemon.tcp_client() as client:
-            request = sign(asked())
+            request = sign(xfr_query())
             check(client.exchange(request), request, SIGNED(SERVFAIL))
-        begun = time.monotonic()
-        for _ in range(CARRIERS):
+        started = time.monotonic()
+        for _ in range(XFR_THREADS):
             daemon.wait_log("the client does not read")
-        assert time.monotonic() - begun < TIMEOUT_S
+        assert time.monotonic() - started < TIMEOUT_S
 
 
 def test_one_target_cannot_exhaust_slots(start, stack):
     """The target trickles data after the clients have disconnected."""
     def trickle(stream):
         stream.conn.sendall(b"\xff\xff")
-        while not is_over.wait(0.2):
+        while not stopping.wait(0.2):
             stream.conn.sendall(b"x")
-    is_over = threading.Event()
+    stopping = threading.Event()
     bad = [stack.enter_context(Primary(behave=trickle, timeout_ms=100))
-           for _ in range(CARRIERS)]
+           for _ in range(XFR_THREADS)]
     good = stack.enter_context(Primary(host(1)))
-    stack.callback(is_over.set)
+    stack.callback(stopping.set)
     daemon = start([*(p.as_target(f"t{i}", zones=["bad.test"])
                       for i, p in enumerate(bad)),
                     good.as_target("good", zones=[ZONE])])
-    for _ in range(CARRIERS):
+    for _ in range(XFR_THREADS):
         with daemon.tcp_client() as client:
             client.send(sign(message(zone=[question("bad.test", AXFR)],
                                      flags=0)))
@@ -248,7 +248,7 @@ def test_refusal_logging_is_rate_limited(start, stack):
     daemon = start([one.as_target("one")])
     for _ in range(50):
         with daemon.tcp_client() as client:
-            client.exchange(sign(asked()))
+            client.exchange(sign(xfr_query()))
     assert sum("no transfer" in line for line in daemon.log.lines) < 10
 
 
@@ -256,19 +256,19 @@ def test_one_key_cannot_exhaust_slots(start, stack):
     """A key gets at most half of the transfer slots."""
     def slow(stream):
         stream.send(zone()[:1])
-        is_over.wait(TIMEOUT_S)
-    is_over = threading.Event()
+        stopping.wait(TIMEOUT_S)
+    stopping = threading.Event()
     one = stack.enter_context(Primary(behave=slow, timeout_ms=5000))
-    stack.callback(is_over.set)
+    stack.callback(stopping.set)
     other = wire.Key("other.example.", b"O" * 32)
     daemon = start([one.as_target("one")], [GOLDEN_KEY, other])
 
     def exchange(key):
         client = stack.enter_context(daemon.tcp_client())
-        client.send(sign(asked(), key))
-    for _ in range(CARRIERS):
+        client.send(sign(xfr_query(), key))
+    for _ in range(XFR_THREADS):
         exchange(GOLDEN_KEY)
-    half = CARRIERS // 2
+    half = XFR_THREADS // 2
     wait_for_counters(
         daemon, lambda c: c["transfers"] == c["transfer_limit"] == half)
     exchange(other)
