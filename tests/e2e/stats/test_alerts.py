@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: ISC
-"""Alerts of Prometheus, evaluated by promtool on what a real ddns-mux prints
-of its statistics: before, and after everything has gone wrong."""
+"""Prometheus alerts, evaluated by promtool on the metrics of a real daemon
+before and after faults are injected."""
 import json
 import os
 import pathlib
@@ -22,7 +22,7 @@ ALERTS = set(re.findall(r"- alert: (\w+)", RULES.read_text()))
 MTIME = ('node_textfile_mtime_seconds{file="/var/lib/prometheus/'
          'node-exporter/ddns-mux.prom",instance="kea:9100"}')
 SAMPLE = re.compile(r"(\w+)(?:\{(.*)\})? (\S+)")
-BEHIND = "DdnsMuxZoneNotInSync"  # for longer than all others
+BEHIND = "DdnsMuxZoneNotInSync"  # has the longest "for" duration
 CONFLICT = "DdnsMuxZoneConflict"
 STRANGER = Key("stranger.", bytes(32))
 
@@ -39,7 +39,7 @@ FAULTS = {"refuses": rcode(REFUSED), "distrusted": unsigned,
 
 
 def samples(daemon):
-    """{series: value} of what it prints for Prometheus."""
+    """Returns the daemon's metrics as {series: value}."""
     text = daemon.ctl("--prometheus", "stats")
     found = (SAMPLE.fullmatch(line) for line in text.splitlines()
              if not line.startswith("#"))
@@ -76,7 +76,8 @@ def send(daemon, count, kind="add"):
 
 
 def late_answers(found):
-    """Of targets, by the series that counts those of 0.2 s and less."""
+    """Returns the number of target responses slower than 0.2 s, keyed by the
+    series of the 0.2 s bucket."""
     name = "ddns_mux_target_request_duration_seconds"
     return {series: float(found[series.replace("_bucket", "_count").replace(
         ',le="0.2"', "")]) - float(n) for series, n in found.items()
@@ -84,13 +85,14 @@ def late_answers(found):
 
 
 def without(late, found):
-    """As they would be, had this machine been quick while all went well."""
+    """Counts the late responses as fast, to cancel the effect of a loaded
+    host."""
     return {series: str(float(n) + late.get(series, 0))
             for series, n in found.items()}
 
 
 def in_threes(daemon, count, kind="add"):
-    """So that no target is busy."""
+    """Sends count batches of three updates, so that no target is overloaded."""
     for _ in range(count):
         mark = daemon.mark()
         send(daemon, 3, kind)
@@ -114,7 +116,7 @@ def go_wrong(daemon, made):
     in_threes(daemon, 5)
     for target in made:
         target.reset(drop)
-    send(daemon, 250)  # more than it, or a target, can have in hand
+    send(daemon, 250)  # exceeds the in-flight limits
     with daemon.udp_client() as client:
         client.send(sign(golden(), STRANGER))
     daemon.file.write_text(daemon.file.read_text() + "nonsense = 1;\n")
@@ -125,8 +127,8 @@ def go_wrong(daemon, made):
 
 
 def steps(before, after_traffic, wrong):
-    """The series of 90 minutes, a sample each: traffic from the tenth on,
-    trouble from the 75th on."""
+    """Yields series of 90 minutes with one sample per minute. Traffic starts at
+    minute 10, and faults at minute 75."""
     for series, first in before.items():
         yield {"series": series, "values": " ".join(
             f"{value}+0x{count - 1}" for value, count in (
@@ -135,7 +137,7 @@ def steps(before, after_traffic, wrong):
 
 
 def fires(minute, alerts, among=".*"):
-    """All that fire at that time, and no other."""
+    """Returns a promtool test that exactly these alerts fire at this minute."""
     return {"expr": "group by (alertname) (ALERTS{alertstate=\"firing\", "
                     f"alertname=~\"{among}\"}})",
             "eval_time": f"{minute}m", "exp_samples": [
@@ -144,7 +146,7 @@ def fires(minute, alerts, among=".*"):
 
 
 def evaluate(directory, *tests):
-    """Each is (series, expectations)."""
+    """Runs promtool on tests of the form (series, expectations)."""
     directory.joinpath("tests.yml").write_text(json.dumps({
         "rule_files": [str(RULES)], "evaluation_interval": "1m",
         "tests": [{"interval": "1m", "input_series": list(series),
@@ -211,7 +213,7 @@ def test_guide_lists_every_family(synced, pair):
         assert re.search(rf"^  {family}\b", listed, re.M), family
 
 
-# The dashboard: what its panels ask is tried by test_real_guides.py
+# The dashboard; test_real_guides.py runs its queries
 
 
 DASHBOARD = json.loads(
@@ -220,7 +222,7 @@ COLUMNS = 24
 
 
 def cells(panel):
-    """Places of the grid that it covers."""
+    """Returns the grid cells that the panel covers."""
     at = panel["gridPos"]
     assert 0 <= at["x"] and at["x"] + at["w"] <= COLUMNS
     return {(x, y) for x in range(at["x"], at["x"] + at["w"])

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: ISC
-"""Statistics: what was sent is what stats_file says, to the last count."""
+"""Statistics: the counts in stats_file match the traffic exactly."""
 import os
 import pathlib
 import signal
@@ -20,13 +20,12 @@ from wire import (ANY, GOLDEN_KEY, NXDOMAIN, REFUSED, SERVFAIL, YXDOMAIN,
                   address, golden, message, opt, rr, sign)
 
 KEY = GOLDEN_KEY.name
-LIMIT = 60  # seconds until a file says what has happened
+LIMIT = 60  # seconds to wait for the file to be updated
 
 
 class Stats:
-    """The file; every look at it is a check of it. While the daemon runs,
-    its workers' numbers are up to two seconds old: where they need not be
-    watched, it is stopped first."""
+    """Reads and validates stats_file. A running daemon's values are up to two
+    seconds old, so tests stop it first where they can."""
 
     def __init__(self, directory):
         self.path = pathlib.Path(directory) / "ddns-mux.prom"
@@ -95,7 +94,7 @@ def fixture_stats(tmp_path):
 
 
 def histogram_is_sound(stats, name, **labels):
-    """Its count; buckets only grow, to that."""
+    """Checks that the buckets are cumulative; returns the total count."""
     buckets = [(float(dict(found)["le"]), value)
                for (which, *found), value in stats.values.items()
                if which == name + "_bucket"
@@ -108,7 +107,7 @@ def histogram_is_sound(stats, name, **labels):
     return int(counts[-1])
 
 
-# Refusals: (counter, how it is caused, RCODE of the answer, key it is of)
+# Rejections: (counter, request factory, RCODE, key that is counted)
 
 
 def seen(octets):
@@ -153,7 +152,7 @@ def add(table, name, count):
 
 
 def test_rejections_are_counted_by_reason(stats):
-    """Each as often as no other of its neighbours."""
+    """Adjacent reasons get different counts, to expose mixed-up counters."""
     total, by_rcode, by_key = {}, {}, {}
     with cases.serve(**stats.settings) as world, world.mux.udp_client() as one:
         for i, (cause, make, answer, key) in enumerate(REFUSALS):
@@ -168,7 +167,7 @@ def test_rejections_are_counted_by_reason(stats):
                 add(by_key.setdefault(key.name, {}),
                     of_key if of_key in OF_KEYS else "rejected", count)
         answers = len(one.pending())
-        add(total, "bad_opcode", 1)  # the probe in it
+        add(total, "bad_opcode", 1)  # the request sent by pending()
         add(by_rcode, "NOTIMP", 1)
         assert answers + 1 == sum(by_rcode.values())
         received = sum(total.values())
@@ -201,7 +200,7 @@ def test_tcp_connections_are_counted(start, targets, stats):
     assert stats.get("target_requests_total", protocol="tcp", target="one") >= 1
 
 
-# Answers
+# Responses
 
 
 IN_USE = [rr("h1.example.test", ANY, ANY, 0)]
@@ -241,8 +240,7 @@ def test_responses_are_counted_by_rcode(start, targets, stats):
 
 
 def test_mismatched_and_missing_responses_are_counted(start, targets, stats):
-    """Both targets have to confirm. What they hold differently is healed, so
-    that they are asked more than clients ask."""
+    """Both targets have to confirm."""
     one, two = targets("one", "two")
     one.reset(by_owner({"odd": rcode(SERVFAIL)}))
     two.reset(by_owner({"odd": rcode(SERVFAIL), "yx": rcode(YXDOMAIN),
@@ -309,14 +307,14 @@ def test_target_up_follows_health(start, targets, stats):
 
 
 def test_inflight_updates_are_reported(start, targets, stats):
-    """Two slots, and a third update that finds none."""
+    """There are two slots, so the third update is dropped."""
     one, = targets("one")
     gate = Gate()
     one.reset(gate)
     daemon = start([one.config(timeout_ms=30000)], max_inflight_updates=2,
                    **stats.settings)
     with daemon.tcp_client(), daemon.udp_client() as client:
-        # Who says nothing does not stay for long.
+        # Check this first, before the idle connection times out.
         stats.wait("tcp_connections", 1)
         for owner in "abc":
             client.send(update(owner))
@@ -331,8 +329,8 @@ def test_inflight_updates_are_reported(start, targets, stats):
 
 
 def test_queued_updates_are_reported(start, targets, stats):
-    """What is more than 64 updates, and perhaps the question whether it is
-    still there."""
+    """Updates beyond the window of 64 are queued. A health check may be,
+    too."""
     one, = targets("one")
     gate = Gate()
     one.reset(gate)
@@ -366,7 +364,7 @@ def test_target_clock_skew_is_reported(start, targets, stats):
         assert -wire.TICK <= late <= wire.LATE
 
 
-# Workers that end
+# Worker exits
 
 
 def test_counters_outlive_their_worker(start, targets, stats):
@@ -382,7 +380,7 @@ def test_counters_outlive_their_worker(start, targets, stats):
         client.send(update("held"))
         gate.wait()
         stats.wait("accepted_total", 7, type="update")
-        # A probe may be on its way, too.
+        # A probe may be in flight, too.
         wait_for(lambda: stats.read().get(PENDING, state="in_flight",
                                           target="one") >= 1, "none is there")
         assert stats.get("workers") == 2
@@ -403,7 +401,7 @@ def test_counters_outlive_their_worker(start, targets, stats):
 
 
 def test_final_counts_are_written_at_shutdown(stack, targets, stats):
-    """What was counted in the last second is there when it has ended."""
+    """The file includes the events of the last second."""
     daemon = stack.enter_context(
         Mux(targets("one"), stats_file=str(stats.path)))
     begun = int(time.time())
@@ -435,7 +433,7 @@ def test_promtool_accepts_the_metrics(start, targets, stats):
 
 
 def test_file_is_replaced_atomically(start, targets, stats):
-    """As a whole, readable by all, through no link that lies there."""
+    """The file is world-readable, and symbolic links are not followed."""
     victim = stats.path.with_name("victim")
     victim.write_text("untouched")
     stats.path.symlink_to(victim)
@@ -457,7 +455,7 @@ def test_file_is_replaced_atomically(start, targets, stats):
 
 
 def test_write_error_is_logged_once(start, targets, tmp_path):
-    """One line for that, and one when it can be again."""
+    """One line reports the error, and one the recovery."""
     stats = Stats(tmp_path / "later")
     daemon = start(targets("one"), **stats.settings)
     daemon.wait_log("warning: stats_file .*No such file or directory")

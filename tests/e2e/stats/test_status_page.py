@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: ISC
-"""The status page: a file that any browser shows, whatever clients send."""
+"""The status page renders correctly, even with hostile names in a zone."""
 import html
 import os
 import pathlib
@@ -19,8 +19,8 @@ LIMIT = 30
 SCRIPT = "<script>document.title='run'</script>"
 HOSTILE = f"{SCRIPT}.&lt<b>.{'x' * 63}"
 
-# A telephone, a desk, and one in the dark: what each shows of the page, and
-# what sticks out.
+# Loads the page in phone, desktop and dark-mode frames, and reports the
+# properties and overflowing elements of each in the document title.
 LOOK = """<!DOCTYPE html><title>-</title><script>
 const said = [];
 function look(frame) {
@@ -58,8 +58,7 @@ def fixture_page(start, pair, tmp_path):
 
 
 def test_page_is_well_formed_and_escaped(page):
-    """Well-formed, without anything that acts; names are text. Who reads it
-    sees when the daemon was stopped."""
+    """The page has no active content, and shows when the daemon has stopped."""
     daemon, path = page
     text = path.read_text("ascii")
     tree = xml.etree.ElementTree.fromstring(text)
@@ -77,8 +76,8 @@ def test_page_is_well_formed_and_escaped(page):
 
 
 def test_page_fits_a_narrow_browser(page, tmp_path):
-    """All is in view on a telephone, too, and nothing runs. The picture is
-    for whoever wants to look: DDNS_MUX_PICTURES names a folder for it."""
+    """Nothing overflows and no script runs. To keep a screenshot, set
+    DDNS_MUX_PICTURES to a directory."""
     look = tmp_path / "look.html"
     look.write_text(LOOK + "".join(
         FRAME.format(*frame, page[1]) for frame in LOOKS))
