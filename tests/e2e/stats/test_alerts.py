@@ -24,7 +24,7 @@ MTIME = ('node_textfile_mtime_seconds{file="/var/lib/prometheus/'
 SAMPLE = re.compile(r"(\w+)(?:\{(.*)\})? (\S+)")
 BEHIND = "DdnsMuxZoneNotInSync"  # has the longest "for" duration
 CONFLICT = "DdnsMuxZoneConflict"
-STRANGER = Key("stranger.", bytes(32))
+UNKNOWN_KEY = Key("stranger.", bytes(32))
 
 
 def unsigned(r):
@@ -56,17 +56,17 @@ def value(found, name):
 
 def counted(daemon, max_up=float("inf"), **least):
     """Waits for these minimum values, with at most max_up targets up."""
-    def look():
+    def poll():
         found = samples(daemon)
         if value(found, "target_up") > max_up:
             return None
         return found if all(value(found, name) >= n
                             for name, n in least.items()) else None
-    return wait_for(look, f"counters: {least}")
+    return wait_for(poll, f"counters: {least}")
 
 
-def groups(made, **more):
-    return [t.config(**more, zones=kea_updates.FORWARD) for t in made]
+def groups(fakes, **more):
+    return [t.config(**more, zones=kea_updates.FORWARD) for t in fakes]
 
 
 def send(daemon, count, kind="add"):
@@ -75,7 +75,7 @@ def send(daemon, count, kind="add"):
             client.send(kea_updates.fresh(kind))
 
 
-def late_answers(found):
+def late_responses(found):
     """Returns the number of target responses slower than 0.2 s, keyed by the
     series of the 0.2 s bucket."""
     name = "ddns_mux_target_request_duration_seconds"
@@ -91,7 +91,7 @@ def without(late, found):
             for series, n in found.items()}
 
 
-def in_threes(daemon, count, kind="add"):
+def send_batches(daemon, count, kind="add"):
     """Sends count batches of three updates, so that no target is overloaded."""
     for _ in range(count):
         mark = daemon.mark()
@@ -100,40 +100,40 @@ def in_threes(daemon, count, kind="add"):
                                      daemon.log.lines[at:]) == 3, "they end")
 
 
-def go_wrong(daemon, made):
+def inject_faults(daemon, fakes):
     os.kill(daemon.workers()[0], signal.SIGKILL)
     counted(daemon, worker_restarts_total=1, workers=1)
-    by_label = {target.label: target for target in made}
+    by_label = {target.label: target for target in fakes}
     for label, fault in FAULTS.items():
         by_label[label].reset(fault)
     by_label["refuses"].own_default = rcode(REFUSED)
     mark = daemon.mark()
-    daemon.rewrite(groups(made, timeout_ms=600), client_deadline_ms=250,
+    daemon.rewrite(groups(fakes, timeout_ms=600), client_deadline_ms=250,
                    **{**SETTINGS, "max_inflight_updates": 100})
     daemon.process.send_signal(signal.SIGHUP)
     daemon.wait_log("notice: ready", start=mark)
     daemon.ctl("compared", "different")
-    in_threes(daemon, 5)
-    for target in made:
+    send_batches(daemon, 5)
+    for target in fakes:
         target.reset(drop)
     send(daemon, 250)  # exceeds the in-flight limits
     with daemon.udp_client() as client:
-        client.send(sign(golden(), STRANGER))
+        client.send(sign(golden(), UNKNOWN_KEY))
     daemon.file.write_text(daemon.file.read_text() + "nonsense = 1;\n")
     daemon.process.send_signal(signal.SIGHUP)
     return counted(daemon, no_response=1, rcode_mismatch=11, inflight_limit=1,
                    worker_restarts_total=1, bad_key=1, refusing=1, badtime=1,
-                   max_up=len(made) - 1)
+                   max_up=len(fakes) - 1)
 
 
-def steps(before, after_traffic, wrong):
+def steps(before, after_traffic, faulty):
     """Yields series of 90 minutes with one sample per minute. Traffic starts at
     minute 10, and faults at minute 75."""
     for series, first in before.items():
         yield {"series": series, "values": " ".join(
             f"{value}+0x{count - 1}" for value, count in (
                 (first, 10), (after_traffic[series], 65),
-                (wrong[series], 15)))}
+                (faulty[series], 15)))}
 
 
 def fires(minute, alerts, among=".*"):
@@ -159,22 +159,22 @@ def evaluate(directory, *tests):
 
 @needs_root
 def test_each_alert_fires(start, targets, tmp_path):
-    made = targets("good", *FAULTS)
-    daemon = start(groups(made), **SETTINGS)
-    before = counted(daemon, target_up=len(made))
-    in_threes(daemon, 30)
+    fakes = targets("good", *FAULTS)
+    daemon = start(groups(fakes), **SETTINGS)
+    before = counted(daemon, target_up=len(fakes))
+    send_batches(daemon, 30)
     healthy = counted(daemon, responses_total=90)
-    late = late_answers(healthy)
-    assert len(late) == len(made)
-    healthy, wrong = without(late, healthy), without(
-        late, go_wrong(daemon, made))
+    late = late_responses(healthy)
+    assert len(late) == len(fakes)
+    healthy, faulty = without(late, healthy), without(
+        late, inject_faults(daemon, fakes))
     written = {"series": MTIME, "values": "0+60x89"}
     left = {"series": MTIME, "values": "0+60x80 4800+0x9"}
     ended = {"series": next(s for s in before if "start_time" in s),
              "values": "1+0x69 _x30"}
     evaluate(
         tmp_path,
-        ([*steps(before, healthy, wrong), written],
+        ([*steps(before, healthy, faulty), written],
          [fires(9, ()), fires(15, ()), fires(74, ()),
           fires(83, ALERTS - {"DdnsMuxDown", BEHIND, CONFLICT})]),
         ([*steps(before, healthy, healthy), left],
@@ -188,8 +188,8 @@ def test_zone_alerts_fire(synced, pair, tmp_path):
     send_update(pair[0].address[1], pair[0].key, ["add a 60 TXT x"],
                 kea_updates.FORWARD)
     daemon.ctl("verify")
-    wrong = counted(daemon, conflict=2)
-    evaluate(tmp_path, (steps(healthy, healthy, wrong), [
+    faulty = counted(daemon, conflict=2)
+    evaluate(tmp_path, (steps(healthy, healthy, faulty), [
         fires(74, ()), fires(83, {CONFLICT}), fires(89, {CONFLICT, BEHIND})]))
 
 
@@ -237,14 +237,14 @@ def test_dashboard_follows_the_grafana_schema():
     assert set(variables) == {"datasource", "instance"}
     assert variables["datasource"]["type"] == "datasource"
     assert variables["datasource"]["query"] == "prometheus"
-    taken, source = set(), {"type": "prometheus", "uid": "${datasource}"}
+    occupied, source = set(), {"type": "prometheus", "uid": "${datasource}"}
     assert variables["instance"]["datasource"] == source
     for number, panel in enumerate(DASHBOARD["panels"], 1):
         assert panel["id"] == number and panel["title"]
         assert panel["type"] in ("stat", "timeseries")
         assert panel["datasource"] == source
-        assert not taken & cells(panel), panel["title"]
-        taken |= cells(panel)
+        assert not occupied & cells(panel), panel["title"]
+        occupied |= cells(panel)
         names = [target["refId"] for target in panel["targets"]]
         assert names and len(set(names)) == len(names)
         for target in panel["targets"]:

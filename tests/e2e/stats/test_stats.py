@@ -81,10 +81,10 @@ class Stats:
         return self.read()
 
     def wait(self, name, value, **labels):
-        def is_there():
+        def has_value():
             return self.path.exists() and (
                 self.read().get(name, **labels) == value)
-        wait_for(is_there, f"{name} {labels} is not {value}", LIMIT)
+        wait_for(has_value, f"{name} {labels} is not {value}", LIMIT)
         return self
 
 
@@ -93,7 +93,7 @@ def fixture_stats(tmp_path):
     return Stats(tmp_path)
 
 
-def histogram_is_sound(stats, name, **labels):
+def check_histogram(stats, name, **labels):
     """Checks that the buckets are cumulative; returns the total count."""
     buckets = [(float(dict(found)["le"]), value)
                for (which, *found), value in stats.values.items()
@@ -110,14 +110,14 @@ def histogram_is_sound(stats, name, **labels):
 # Rejections: (counter, request factory, RCODE, key that is counted)
 
 
-def seen(octets):
-    return lambda: octets
+def constant(payload):
+    return lambda: payload
 
 
 PENDING = "target_pending_requests"
 UNKNOWN = wire.Key("nokey.example.", b"x" * 32)
 REFUSALS = [
-    ("short_message", seen(b"short"), None, None),
+    ("short_message", constant(b"short"), None, None),
     ("not_request", lambda: golden(flags=0xa800), None, None),
     ("bad_opcode", lambda: sign(golden(flags=0x1000)), "NOTIMP", GOLDEN_KEY),
     ("malformed", lambda: golden()[:-1], "FORMERR", None),
@@ -154,35 +154,36 @@ def add(table, name, count):
 def test_rejections_are_counted_by_reason(stats):
     """Adjacent reasons get different counts, to expose mixed-up counters."""
     total, by_rcode, by_key = {}, {}, {}
-    with cases.serve(**stats.settings) as world, world.mux.udp_client() as one:
-        for i, (cause, make, answer, key) in enumerate(REFUSALS):
+    with cases.serve(**stats.settings) as env, env.mux.udp_client() as one:
+        for i, (cause, make, response, key) in enumerate(REFUSALS):
             count = i % 4 + 1
             for _ in range(count):
                 one.send(make())
             add(total, cause, count)
-            if answer:
-                add(by_rcode, answer, count)
+            if response:
+                add(by_rcode, response, count)
             of_key = KEY_CAUSES.get(cause, cause)
             if key:
                 add(by_key.setdefault(key.name, {}),
                     of_key if of_key in OF_KEYS else "rejected", count)
-        answers = len(one.pending())
+        responses = len(one.pending())
         add(total, "bad_opcode", 1)  # the request sent by pending()
         add(by_rcode, "NOTIMP", 1)
-        assert answers + 1 == sum(by_rcode.values())
+        assert responses + 1 == sum(by_rcode.values())
         received = sum(total.values())
-        stats.stop(world.mux)
+        stats.stop(env.mux)
         assert stats.plain() == {**total, "received_udp": received,
-                                 "responses": answers + 1}
+                                 "responses": responses + 1}
         assert stats.rcodes() == by_rcode
         for name, want in by_key.items():
             assert stats.plain(key=name) == want
         assert stats.plain(key=cases.ZONE_KEY.name) == {}
-        assert histogram_is_sound(stats, "update_duration_seconds") == 0
+        assert check_histogram(stats, "update_duration_seconds") == 0
 
 
 def test_tcp_connections_are_counted(start, targets, stats):
-    daemon = start(targets("one"), max_tcp_clients=1, max_tcp_clients_per_source=1,
+    daemon = start(targets("one"), max_tcp_clients=1,
+                   max_tcp_clients_per_source=1,
                    **stats.settings)
     with daemon.tcp_client() as client:
         with daemon.tcp_client() as another:
@@ -226,13 +227,13 @@ def test_responses_are_counted_by_rcode(start, targets, stats):
     assert stats.plain() == dict(received_udp=8, accepted=8, responses=8)
     wanted = dict(NOERROR=3, REFUSED=2, NXDOMAIN=3)
     assert stats.rcodes() == wanted
-    assert histogram_is_sound(stats, "update_duration_seconds") == 8
+    assert check_histogram(stats, "update_duration_seconds") == 8
     assert stats.plain(key=KEY) == dict(
         noerror=3, prereq_failed=3,
         other_rcode=2)
     for label in ("one", "two"):
         assert stats.rcodes("target_responses_total", target=label) == wanted
-        assert histogram_is_sound(
+        assert check_histogram(
             stats, "target_request_duration_seconds", target=label) == 8
         assert stats.plain(target=label) == dict(refused=2)
         assert daemon.log.find(f"of target {label}: .* tcp_connects=1 "
@@ -269,17 +270,17 @@ def test_replays_are_counted(start, targets, stats):
     one.reset(gate)
     daemon = start([one], **stats.settings)
     request = update()
-    with daemon.udp_client() as client, daemon.udp_client() as thief:
+    with daemon.udp_client() as client, daemon.udp_client() as attacker:
         client.send(request)
         gate.wait()
         client.send(request)
         assert client.pending() == []
         gate.open()
-        answer = client.receive()
+        response = client.receive()
         for _ in range(2):
-            assert client.exchange(request) == answer
+            assert client.exchange(request) == response
         for _ in range(3):
-            assert thief.exchange_now(request) is None
+            assert attacker.exchange_now(request) is None
     stats.stop(daemon)
     total = stats.plain()
     assert (total["duplicate"], total["retransmission"]) == (1, 2)
@@ -392,7 +393,7 @@ def test_counters_outlive_their_worker(start, targets, stats):
     assert stats.plain(key=KEY) == dict(noerror=6)
     assert stats.get("inflight_updates") == 0
     stats.wait(PENDING, 0, state="in_flight", target="one")
-    assert histogram_is_sound(stats, "update_duration_seconds") == 6
+    assert check_histogram(stats, "update_duration_seconds") == 6
     one.reset()
     request = update("after")
     with daemon.udp_client() as client:
@@ -404,7 +405,7 @@ def test_final_counts_are_written_at_shutdown(stack, targets, stats):
     """The file includes the events of the last second."""
     daemon = stack.enter_context(
         Mux(targets("one"), stats_file=str(stats.path)))
-    begun = int(time.time())
+    started = int(time.time())
     with daemon.udp_client() as client:
         for i in range(5):
             request = update(f"h{i}")
@@ -412,7 +413,7 @@ def test_final_counts_are_written_at_shutdown(stack, targets, stats):
     stats.stop(daemon)
     assert stats.plain(key=KEY) == dict(noerror=5)
     assert stats.get("workers") == 0
-    assert begun - 60 < stats.get("start_time_seconds") <= begun
+    assert started - 60 < stats.get("start_time_seconds") <= started
     assert daemon.log.find(r"statistics:.* accepted=5 ")
     assert daemon.log.find(r"statistics of responses: NOERROR=5$")
 
@@ -439,11 +440,11 @@ def test_file_is_replaced_atomically(start, targets, stats):
     stats.path.symlink_to(victim)
     new = pathlib.Path(f"{stats.path}.new")
     new.symlink_to(victim)
-    former = os.umask(0o077)
+    previous = os.umask(0o077)
     try:
         start(targets("one"), **stats.settings)
     finally:
-        os.umask(former)
+        os.umask(previous)
     wait_for(lambda: not stats.path.is_symlink(), "it is not written", LIMIT)
     found = stats.path.lstat()
     assert stat.S_ISREG(found.st_mode) and found.st_mode & 0o777 == 0o644

@@ -21,7 +21,7 @@ HOSTILE = f"{SCRIPT}.&lt<b>.{'x' * 63}"
 
 # Loads the page in phone, desktop and dark-mode frames, and reports the
 # properties and overflowing elements of each in the document title.
-LOOK = """<!DOCTYPE html><title>-</title><script>
+VIEWER = """<!DOCTYPE html><title>-</title><script>
 const said = [];
 function look(frame) {
   const page = frame.contentDocument, wide = page.documentElement.clientWidth;
@@ -38,9 +38,9 @@ function look(frame) {
 """
 FRAME = """<iframe width={} height=1480 frameborder=0 onload="look(this)"
 style="color-scheme: {}" src="{}"></iframe>"""
-LOOKS = {(1000, "dark"): "rgb(20, 24, 28)",
-         (1000, "light"): "rgb(255, 255, 255)",
-         (360, "light"): "rgb(255, 255, 255)"}
+BACKGROUNDS = {(1000, "dark"): "rgb(20, 24, 28)",
+               (1000, "light"): "rgb(255, 255, 255)",
+               (360, "light"): "rgb(255, 255, 255)"}
 
 
 @pytest.fixture(name="page")
@@ -78,19 +78,19 @@ def test_page_is_well_formed_and_escaped(page):
 def test_page_fits_a_narrow_browser(page, tmp_path):
     """Nothing overflows and no script runs. To keep a screenshot, set
     DDNS_MUX_PICTURES to a directory."""
-    look = tmp_path / "look.html"
-    look.write_text(LOOK + "".join(
-        FRAME.format(*frame, page[1]) for frame in LOOKS))
-    picture = pathlib.Path(os.environ.get("DDNS_MUX_PICTURES", tmp_path),
-                           "status_page.png")
+    viewer = tmp_path / "look.html"
+    viewer.write_text(VIEWER + "".join(
+        FRAME.format(*frame, page[1]) for frame in BACKGROUNDS))
+    screenshot = pathlib.Path(os.environ.get("DDNS_MUX_PICTURES", tmp_path),
+                              "status_page.png")
     done = subprocess.run(
         ["chromium-headless-shell", "--no-sandbox", "--disable-gpu",
          "--allow-file-access-from-files", f"--user-data-dir={tmp_path}/user",
          "--hide-scrollbars", "--window-size=2400,1500",
-         f"--screenshot={picture}", "--dump-dom", f"file://{look}"],
+         f"--screenshot={screenshot}", "--dump-dom", f"file://{viewer}"],
         capture_output=True, text=True, timeout=120, check=True)
     title = re.search("(?s)<title>(.*?)</title>", done.stdout)[1]
     assert html.unescape(title).split("|") == [
         f"width={width} out= scripts=0 high=true on={colour}"
-        for (width, _), colour in LOOKS.items()]
-    assert picture.stat().st_size > 10000
+        for (width, _), colour in BACKGROUNDS.items()]
+    assert screenshot.stat().st_size > 10000
