@@ -74,7 +74,7 @@ def test_every_kind_of_missed_change_is_repaired(rig, holder, stale):
 @pytest.mark.parametrize("kinds", [SIGNED, ("inline-bind",) * 2],
                          ids=["signed", "inline-signed"])
 def test_rapid_updates_of_one_name_get_the_right_rcodes(rig, kinds):
-    """Each reads the stamp of its predecessor, past caches and signers."""
+    """Each update reads its predecessor's stamp, despite caches and signers."""
     daemon, *_ = rig.start(*kinds, require_confirmation="all")
     updates = [claim("desk", "one"), renew("desk", "one"),
                release("desk", "one")] * 10
@@ -212,7 +212,7 @@ def test_owner_renews_after_a_target_is_restored(rig, kind):
 
 
 def test_database_restored_under_a_running_powerdns(rig):
-    """No connection is lost, and its caches still have the newer stamps."""
+    """No connection is lost, and PowerDNS still has the newer stamps cached."""
     daemon, restored, _ = rig.start("pdns", "pdns")
     daemon.update(*claim("desk", "previous"))
     with contextlib.closing(sqlite3.connect(restored.database)) as database, \
@@ -233,7 +233,7 @@ def test_target_wiped_again_during_its_fill_destroys_nothing(rig):
     link, wipes = daemon.links[wiped], []
 
     def wipe_if_partly_filled():
-        """By an update, so that no connection is lost."""
+        """Wipes with an UPDATE, so that no connection is lost."""
         if not wipes and len(data(wiped)) > 1:
             wipes.append({line.split()[0] for line in wiped.axfr()})
             wiped.edit(*(f"delete {name}" for name in wipes[0] - {FORWARD}))
@@ -241,7 +241,7 @@ def test_target_wiped_again_during_its_fill_destroys_nothing(rig):
     wiped.wipe()
     rig.verify(daemon)
     assert wipes
-    assert link.updates < 1500  # not a failed one for each name
+    assert link.updates < 1500  # fewer than one failed update per name
 
 
 # Several daemons

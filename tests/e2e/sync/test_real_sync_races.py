@@ -10,7 +10,7 @@ assert fixture_rig
 
 
 def test_loser_of_a_race_is_not_acknowledged(rig):
-    """Its NXDOMAIN from the second target hides a failed guard."""
+    """The loser's NXDOMAIN from the second target hides a failed guard."""
     loser, first, second = rig.start("pdns", "pdns")
     loser.update("add pc 60 A 192.0.2.1")
     winner = rig.daemon()

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: ISC
-"""Zone sync does no harm to real servers: what it cannot decide by versions,
-it reports and leaves alone."""
+"""Zone sync destroys no data on real servers: a difference that versions cannot
+resolve is reported and left unchanged."""
 import dns.rcode
 import pytest
 
@@ -203,7 +203,7 @@ def test_mass_deletion_without_stamps_needs_the_operator(rig, kept, deleted,
     rig.verify(daemon)
 
 
-# The records of ddns-mux
+# Sync metadata
 
 
 def test_clients_cannot_write_read_or_transfer_the_reserved_names(rig):
@@ -233,7 +233,7 @@ FORGED = {
 
 @pytest.mark.parametrize("case", FORGED)
 def test_invalid_version_is_reported_and_not_believed(rig, case):
-    """If it were believed, www would be deleted or given to a stranger."""
+    """Trusting the version would delete www or give it to another client."""
     record, reason = FORGED[case]
     daemon, good, bad = rig.start(
         "pdns", "bind", records=STATIC + marker(HOUR_S, 2 * HOUR_S))
