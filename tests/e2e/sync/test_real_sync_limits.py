@@ -107,10 +107,10 @@ def test_300_names_with_two_records_fit_one_update(rig):
     """From the second time on, the prerequisites carry the old stamps."""
     daemon, *_ = rig.start(*KINDS, require_confirmation="all")
     names = [f"workstation-{n}" for n in range(300)]
-    for turn in "12":
+    for iteration in "12":
         before = [link.updates for link in daemon.links.values()]
         daemon.update(*(line for name in names for line in (
-            f"add {name} 60 A 192.0.2.{turn}",
+            f"add {name} 60 A 192.0.2.{iteration}",
             f"add {name} 60 {dhcid(name)}")))
         assert [link.updates - 1 for link in daemon.links.values()] == before
     rig.verify(daemon)
