@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: ISC
-"""The fault matrix, rows C: clocks that jump under a running daemon."""
+"""Clock jumps under a running daemon."""
 import base64
 import re
 import subprocess
@@ -19,12 +19,12 @@ from target_util import conditional_update
 from wire import BADTIME, NOERROR, NOTAUTH, SERVFAIL, parse
 
 JUMPS = [3600, -3600]
-DEADLINE = dict(client_deadline_ms=2000)  # for those that hold it to it
+DEADLINE = dict(client_deadline_ms=2000)  # for tests that reach the deadline
 SUSPECT = "all targets disagree with our clock: is it wrong"
 
 
 def strict(r):
-    """As real servers judge the time, and say it (RFC 8945 5.2.3)."""
+    """Checks Time Signed and responds like a real server (RFC 8945 5.2.3)."""
     asked, now = r.msg.tsig, int(time.time())
     if abs(now - asked.time) <= asked.fudge:
         r.reply()
@@ -48,7 +48,7 @@ def rcode_of(client, request):
 
 
 def signed_by(seconds):
-    """Whose clock is so much ahead."""
+    """Returns an update from a client whose clock is this far ahead."""
     return conditional_update(time=int(time.time()) + seconds)
 
 
@@ -58,8 +58,8 @@ def lines(daemon, text):
 
 @pytest.mark.parametrize("seconds", JUMPS)
 def test_clock_jump_causes_badtime_and_is_logged(start, targets, shim, seconds):
-    """Clients are told BADTIME with our time, targets' BADTIME is
-    understood, our own clock is named, and deadlines hold."""
+    """Clients get BADTIME with the daemon's time, BADTIME from targets is
+    recognised, the log blames the local clock, and deadlines still work."""
     both = targets("one", "two", default=strict)
     daemon = start(both, unconfirmed="servfail", popen=shim.popen, **DEADLINE)
     with daemon.udp_client() as client:
@@ -91,8 +91,7 @@ def test_clock_jump_causes_badtime_and_is_logged(start, targets, shim, seconds):
 
 
 def test_clock_skew_of_one_target_is_attributed_to_it(start, targets, shim):
-    """Then it is not our clock that is the suspect, and the other one serves
-    the client."""
+    """The local clock is not blamed, and the other target serves the client."""
     one, two = targets("one", "two")
     two.default = lambda r: r.reply(
         NOTAUTH, error=BADTIME, time=r.msg.tsig.time,
@@ -110,7 +109,8 @@ def test_clock_skew_of_one_target_is_attributed_to_it(start, targets, shim):
 @pytest.mark.parametrize("transport", ["udp", "tcp"])
 def test_inflight_update_survives_a_clock_jump(start, targets, shim, seconds,
                                                transport):
-    """The answer is one to what we sent, when we sent it."""
+    """The response is checked against the time at which the request was
+    sent."""
     one, = targets("one")
     gate = Gate()
     one.reset(gate)
@@ -139,9 +139,9 @@ def suspended(shim, targets, wall, mono):
 @pytest.mark.parametrize("counts", [True, False],
                          ids=["counts", "stands still"])
 def test_daemon_survives_a_suspend(start, targets, shim, counts):
-    """Whether or not the system's steady clock counts the time asleep: no
-    worker is taken for hung, what was in flight ends once, with one line in
-    the log, and all goes on."""
+    """Whether or not the monotonic clock advances during the suspend, no worker
+    is considered hung, each in-flight update fails once, and service
+    resumes."""
     one, = targets("one", default=drop)
     daemon = start([one.config(timeout_ms=3000)], workers=2,
                    unconfirmed="servfail", popen=shim.popen)
@@ -162,7 +162,7 @@ def test_daemon_survives_a_suspend(start, targets, shim, counts):
         assert client.pending() == []
     assert daemon.workers() == workers
     daemon.stop()
-    assert len(lines(daemon, "request timed out")) <= 4  # 2 of each worker
+    assert len(lines(daemon, "request timed out")) <= 4  # two per worker
     assert not lines(daemon, "unresponsive") and not lines(daemon, "killed")
     found = daemon.log.find(r"statistics of target one: .* timeout=(\d+)")
     assert 20 <= int(found[1]) < 30, "polls have none, either"
@@ -170,7 +170,7 @@ def test_daemon_survives_a_suspend(start, targets, shim, counts):
 
 def test_target_is_repaired_after_days_of_downtime(synced, pair, shim,
                                                    monkeypatch):
-    """Far longer than a signature is valid, or a stamp is normally kept."""
+    """The outage outlasts the TSIG fudge and the normal lifetime of a stamp."""
     daemon = synced(pair, popen=shim.popen)
     pair[1].stop()
     miss(daemon)
@@ -184,7 +184,7 @@ def test_target_is_repaired_after_days_of_downtime(synced, pair, shim,
 
 
 def test_dig_verifies_a_badtime_response(start, targets, shim):
-    """It verifies there, and says that the clocks differ."""
+    """dig accepts the MAC and reports the clock skew."""
     shim.wall_s = 1000
     daemon = start(targets("one"), popen=shim.popen)
     secret = base64.b64encode(wire.GOLDEN_KEY.secret).decode()

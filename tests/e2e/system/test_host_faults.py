@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: ISC
-"""The fault matrix, rows H: what the host may lack, take away or refuse."""
+"""Host faults: resource shortages, and disk, network and logging failures."""
 import contextlib
 import ctypes
 import errno
@@ -37,7 +37,8 @@ def descriptors(pid):
 
 @contextlib.contextmanager
 def no_more_files(pid):
-    """What it has open stays so; there is no next one."""
+    """Prevents the process from opening further descriptors within the
+    block."""
     soft, hard = resource.prlimit(pid, FILES)
     used = descriptors(pid)
     free = next(fd for fd in range(len(used) + 1) if fd not in used)
@@ -61,16 +62,16 @@ def status_kib(pid, field):
 
 @needs_root
 def test_accept_pauses_without_descriptors(start, targets, stack):
-    """It pauses, and goes on serving UDP; who waits is served later."""
+    """UDP is still served, and queued connections are accepted later."""
     daemon = start(targets("one"))
-    assert_responds(daemon.udp)  # its socket for the target is open
+    assert_responds(daemon.udp)  # opens the socket to the target
     worker, = daemon.workers()
     with no_more_files(worker):
         clients = [stack.enter_context(daemon.tcp_client())
                    for _ in range(5)]
         before, request = cpu_s(worker), update()
         clients[0].send(request)
-        assert clients[0].receive(1.5) is None  # the time that is measured
+        assert clients[0].receive(1.5) is None  # measurement interval
         assert cpu_s(worker) - before < 0.3, "a busy loop"
         for _ in range(10):
             assert_responds(daemon.udp)
@@ -84,11 +85,10 @@ def test_accept_pauses_without_descriptors(start, targets, stack):
 @pytest.mark.parametrize("transport", ["auto", "tcp"])
 def test_descriptor_shortage_fails_only_one_update(start, targets, shim,
                                                    transport):
-    """Its update fails, and the next one does not."""
     one, = targets("one")
     daemon = start([one.config(transport=transport)], unconfirmed="servfail",
                    popen=shim.popen)
-    one.wait_until(lambda: one.own)  # a poll has opened a connection
+    one.wait_until(lambda: one.own)  # a health check has connected
     with daemon.udp_client() as client:
         # The lost connection is replaced at once, unless that fails.
         with shim.failing("socket", error=errno.EMFILE):
@@ -104,7 +104,7 @@ def test_descriptor_shortage_fails_only_one_update(start, targets, shim,
 
 @needs_root
 def test_descriptors_are_reserved(start, targets):
-    """Whatever limit the starter had, there will be enough for all."""
+    """The daemon raises an inherited soft limit that is too low."""
     def few():
         resource.setrlimit(FILES, (12, 4096))
     daemon = start(targets("one", "two"), max_tcp_clients=200,
@@ -117,7 +117,7 @@ def test_descriptors_are_reserved(start, targets):
                          ids=["ENOSPC", "EIO"])
 def test_service_continues_after_a_disk_error(start, targets, shim, tmp_path,
                                               error):
-    """Clients are served, and the log says what that means."""
+    """The log explains that the replay cache is not persisted."""
     with shim.failing("fallocate", error=error):
         daemon = start(targets("one"), popen=shim.popen,
                        state_dir=str(tmp_path))
@@ -129,7 +129,7 @@ def test_service_continues_after_a_disk_error(start, targets, shim, tmp_path,
     ("missing/folder", "No such file"), ("file", "Not a directory")])
 def test_service_continues_with_an_invalid_state_dir(start, targets, tmp_path,
                                                      name, why):
-    """Clients are served, and the log says what that means."""
+    """The log explains that the replay cache is not persisted."""
     (tmp_path / "file").write_text("")
     daemon = start(targets("one"), state_dir=str(tmp_path / name))
     assert daemon.log.find(f"{name}/replays: {why}.* only while this daemon")
@@ -143,7 +143,7 @@ SHORTAGES = [errno.ENOBUFS, errno.ENOMEM, errno.EAGAIN]
 
 @pytest.mark.parametrize("error", SHORTAGES, ids=errno.errorcode.get)
 def test_forwarding_waits_for_buffer_space(start, targets, shim, error):
-    """It is not given up, and the wait is no busy loop."""
+    """The send is retried, without a busy loop."""
     one, = targets("one")
     daemon = start([one.config(timeout_ms=60000, transport="udp")],
                    popen=shim.popen)
@@ -159,7 +159,7 @@ def test_forwarding_waits_for_buffer_space(start, targets, shim, error):
 
 @pytest.mark.parametrize("error", SHORTAGES, ids=errno.errorcode.get)
 def test_response_send_error_is_counted(start, targets, shim, error):
-    """Counted, and no more: the client asks again."""
+    """The response is dropped, and the client's retransmission succeeds."""
     daemon = start(targets("one"), popen=shim.popen)
     with daemon.udp_client() as client:
         request = update()
@@ -178,7 +178,7 @@ UNREACHABLE = [errno.ENETUNREACH, errno.EHOSTUNREACH, errno.EPERM,
 @pytest.mark.parametrize("transport", ["udp", "tcp"])
 def test_unreachable_target_fails_fast_and_recovers(start, targets, shim,
                                                     transport):
-    """Failed at once, with few words; well as soon as it is reached."""
+    """Each kind of failure is logged only once."""
     one, = targets("one")
     daemon = start([one.config(transport=transport)], popen=shim.popen,
                    unconfirmed="servfail")
@@ -190,7 +190,7 @@ def test_unreachable_target_fails_fast_and_recovers(start, targets, shim,
             wait_up(client)
             request = conditional_update()
             check(client.exchange(request), request, SIGNED())
-            conns = list(one.connections)  # a poll may open another one
+            conns = list(one.connections)  # a health check may add one
             for conn in conns:
                 one.post(lambda conn=conn: one.drop_connection(conn))
             one.wait_until(lambda: not any(c.is_open for c in conns))
@@ -201,8 +201,8 @@ def test_unreachable_target_fails_fast_and_recovers(start, targets, shim,
 
 
 def test_allocation_failure_is_survived(start, targets, shim):
-    """We need none while we serve. Where a library does, the message is
-    dropped. Each call, one after the other: tests/fail."""
+    """Only libraries allocate while requests are served; if that fails, the
+    message is dropped. tests/fail injects a failure into each call in turn."""
     one, = targets("one")
     daemon = start([one], workers=2, popen=shim.popen)
     workers = daemon.workers()
@@ -221,7 +221,7 @@ def test_allocation_failure_is_survived(start, targets, shim):
 
 
 def test_flood_needs_no_additional_memory(start, targets, stack):
-    """A flood of all kinds in what the workers have mapped by then."""
+    """The workers survive a mixed flood with their address space capped."""
     daemon = start(targets("one"), workers=2, options=())
     assert_responds(daemon.udp)
     workers = daemon.workers()
@@ -249,7 +249,7 @@ def is_served(daemon):
 
 @needs_root
 def test_service_resumes_after_an_interface_flap(start, targets):
-    """And another address on it takes a reload."""
+    """A new address on the interface requires a reload."""
     namespace.run_unshared(namespace.NETWORK, lambda: without_interface(
         start, targets))
 
@@ -278,7 +278,7 @@ def without_interface(start, targets):
 
 
 class Syslog:
-    """/dev/log, where this thread sees it."""
+    """A listener on /dev/log in this thread's mount namespace."""
 
     def __init__(self):
         self.sock = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
@@ -299,7 +299,7 @@ class Syslog:
 
 @needs_root
 def test_logging_resumes_after_a_syslog_restart(targets, tmp_path):
-    """Lines go to the new one, and nobody waits for any of them."""
+    """A missing or stalled syslogd blocks no process."""
     one, = targets("one")
     dev = tmp_path / "dev"
     dev.mkdir()
@@ -310,11 +310,11 @@ def test_logging_resumes_after_a_syslog_restart(targets, tmp_path):
         with Detached(tmp_path, one) as daemon:
             wait_for(lambda: hears(daemon, first), "nothing is logged")
             first.close()
-            os.kill(daemon.pid, signal.SIGUSR1)  # lost
+            os.kill(daemon.pid, signal.SIGUSR1)  # this output is lost
             assert_responds(daemon.server)
             second = Syslog()
             wait_for(lambda: hears(daemon, second), "nothing is logged")
-            for _ in range(40):  # nobody reads: its queue is soon full
+            for _ in range(40):  # fills the unread socket's queue
                 os.kill(daemon.pid, signal.SIGUSR1)
                 assert_responds(daemon.server)
             killed, *_ = mux.children(daemon.pid)
@@ -332,7 +332,7 @@ def test_logging_resumes_after_a_syslog_restart(targets, tmp_path):
 
 @pytest.mark.parametrize("kind", ["pipe", "journal", "terminal"])
 def test_blocked_log_does_not_block_updates(targets, tmp_path, kind):
-    """Each update has its line, and they are served without it."""
+    """Log lines that cannot be written are dropped."""
     ends = {"pipe": os.pipe, "terminal": os.openpty,
             "journal": lambda: [s.detach() for s in socket.socketpair()]}
     reader, writer = ends[kind]()
@@ -348,7 +348,7 @@ def test_blocked_log_does_not_block_updates(targets, tmp_path, kind):
         return wanted in found
 
     def says_what_is_lost():
-        """With the next line that is taken."""
+        """The loss is reported with the next line that can be written."""
         assert_responds(server)
         return has_said(b"log messages dropped")
     with subprocess.Popen([mux.BINARY, "-dv", "-f", str(conf)],
@@ -377,10 +377,10 @@ GETRANDOM = {"x86_64": 318, "aarch64": 278}
 
 
 def without_entropy():
-    """As a filter of system calls that is wrong would have it."""
+    """Installs a seccomp filter that makes getrandom() fail."""
     number = GETRANDOM[platform.machine()]
     code = b"".join(struct.pack("=HBBI", *line) for line in [
-        (0x20, 0, 0, 0),  # the number of the call
+        (0x20, 0, 0, 0),  # load the system call number
         (0x15, 0, 1, number),
         (0x06, 0, 0, 0x00050000 | errno.EPERM),
         (0x06, 0, 0, 0x7fff0000)])
@@ -394,7 +394,7 @@ def without_entropy():
 @pytest.mark.skipif(platform.machine() not in GETRANDOM,
                     reason="no number of getrandom")
 def test_startup_fails_without_entropy(targets, tmp_path):
-    """It does not start, and says so: no ID is ever weak."""
+    """The daemon must never use predictable message IDs."""
     one, = targets("one")
     file = mux.write_secret(tmp_path / "conf", mux.config_text([one]))
     done = subprocess.run(
@@ -407,8 +407,8 @@ def test_startup_fails_without_entropy(targets, tmp_path):
 
 @needs_root
 def test_spurious_wakeups_are_harmless(start, targets):
-    """A datagram whose checksum is found wrong when it is read, and clients
-    that are gone before they are accepted."""
+    """Causes: a datagram whose bad checksum is detected only when it is read,
+    and connections that are reset before accept()."""
     daemon = start(targets("one"), unconfirmed="servfail")
     worker, = daemon.workers()
     for _ in range(3):
@@ -423,7 +423,8 @@ def test_spurious_wakeups_are_harmless(start, targets):
 
 
 def wrong_checksum(server):
-    """Longer than what is checked before anybody is woken."""
+    """Sends a datagram with a bad checksum, long enough that the kernel defers
+    the check until it is read."""
     payload = sign(golden()) + bytes(400)
     data = struct.pack(">4H", 5353, server[1], 8 + len(payload), 0xbad)
     with socket.socket(socket.AF_INET, socket.SOCK_RAW,

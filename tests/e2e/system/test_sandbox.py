@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: ISC
-"""What the processes of a running ddns-mux can reach: identity, limits,
-descriptors, and where their secrets are. tests/unit/os/test_sandbox.c tries
-to get out."""
+"""Confinement of the running processes: credentials, limits, descriptors and
+secrets in memory. tests/unit/os/test_sandbox.c attempts to escape the
+sandbox."""
 import base64
 import collections
 import os
@@ -22,9 +22,9 @@ from expect import SIGNED, check
 from fake import Gate
 from mux import Mux
 
-pytestmark = needs_root  # the processes hide from everybody else
+pytestmark = needs_root  # only root can inspect the processes
 
-CARRIERS = 4  # threads of src/query/xfr_proxy.h
+CARRIERS = 4  # see src/query/xfr_proxy.h
 FEATURES = subprocess.run([mux.BINARY, "-V"], capture_output=True, text=True,
                           check=True).stdout
 has_sandbox = pytest.mark.skipif("landlock" not in FEATURES,
@@ -50,7 +50,7 @@ def test_every_process_is_confined(start, targets, user):
     daemon = start(targets("one", "two", "three"), user=user, workers=2)
     workers = daemon.workers()
     daemon.wait_log("notice: sandbox: ")
-    os.kill(workers[0], signal.SIGKILL)  # its successor is no different
+    os.kill(workers[0], signal.SIGKILL)  # also check a restarted worker
     wait_for(lambda: len(set(daemon.workers()) - {workers[0]}) == 2,
              "no new worker")
     assert_responds(daemon.udp)
@@ -60,7 +60,8 @@ def test_every_process_is_confined(start, targets, user):
 
 
 def is_confined(pid, daemon):
-    """What a new worker does one after the other."""
+    """Returns whether the process has started its threads and enabled
+    seccomp."""
     status = status_of(pid)
     threads = 1 if pid == daemon.pid else (
         1 + len(daemon.targets) + CARRIERS)
@@ -76,7 +77,7 @@ def check_identity(pid, user):
     for kind in ("CapInh", "CapPrm", "CapEff", "CapBnd", "CapAmb"):
         assert int(status[kind][0], 16) == 0, kind
     assert status["NoNewPrivs"] == ["1"]
-    # Root's, whoever it runs as, if it can't be dumped and traced.
+    # The /proc files of a non-dumpable process belong to root.
     assert os.stat(f"/proc/{pid}/maps").st_uid == 0
 
 
@@ -93,7 +94,7 @@ def test_workers_have_resource_limits(start, targets):
 
 
 def test_sandboxed_worker_can_log_to_a_file(targets, tmp_path):
-    """A worker may write to no file but that one."""
+    """Standard error is redirected to a regular file."""
     text = mux.config_text(targets("one"))
     conf = mux.write_secret(tmp_path / "ddns-mux.conf", text)
     log = tmp_path / "log"
@@ -110,11 +111,11 @@ def test_sandboxed_worker_can_log_to_a_file(targets, tmp_path):
         assert process.wait(TIMEOUT_S) == 0
 
 
-# Ends
+# Process termination
 
 
 def test_killed_parent_lets_workers_finish(start, targets):
-    """What is in hand is answered; then they end."""
+    """The workers respond to in-flight updates, and then exit."""
     one, = targets("one")
     gate = Gate()
     one.reset(gate)
@@ -133,7 +134,7 @@ def test_killed_parent_lets_workers_finish(start, targets):
 
 @has_sandbox
 def test_seccomp_kill_is_logged(start, targets):
-    """As if it had called what it must not."""
+    """SIGSYS simulates a forbidden system call."""
     daemon = start(targets("one"))
     worker, = daemon.workers()
     os.kill(worker, signal.SIGSYS)
@@ -146,7 +147,7 @@ def test_seccomp_kill_is_logged(start, targets):
 
 
 def sockets(pid):
-    """By inode: transport, and the two ports."""
+    """Returns {socket name: (transport, local port, remote port)}."""
     found = {}
     for name in ("udp", "tcp", "udp6", "tcp6"):
         text = pathlib.Path(f"/proc/{pid}/net/{name}").read_text()
@@ -159,14 +160,14 @@ def sockets(pid):
 
 
 def packet_sockets(pid):
-    """Links of those of AF_UNIX that carry packets: workers' lines."""
+    """Returns the /proc link names of the AF_UNIX SOCK_SEQPACKET sockets."""
     text = pathlib.Path(f"/proc/{pid}/net/unix").read_text()
     return {f"socket:[{words[6]}]" for words in
             map(str.split, text.splitlines()[1:]) if words[4] == "0005"}
 
 
 def kinds_of_descriptors(daemon, pid):
-    """Counts by kind; what is none of them stands for itself."""
+    """Counts descriptors by kind, and unknown ones by their link name."""
     directory = pathlib.Path(f"/proc/{pid}/fd")
     links = {int(entry.name): os.readlink(entry)
              for entry in directory.iterdir()}
@@ -194,7 +195,6 @@ def kinds_of_descriptors(daemon, pid):
 
 
 def test_only_expected_descriptors_are_open(start, targets, tmp_path):
-    """Every one is known, and there are as many as there should be."""
     lock = str(tmp_path / "pid")
     daemon = start(targets("one", "two"), workers=2, user="nobody",
                    options=("-v", "-p", lock))
@@ -203,10 +203,10 @@ def test_only_expected_descriptors_are_open(start, targets, tmp_path):
     base = {"null": 2, "log": 1, "tcp listener": 1}
     assert kinds_of_descriptors(daemon, daemon.pid) == {
         **base, "lock file": 1, "bell": 2, "udp listener": 2, "pipe": 4,
-        "packets": 2 + 4}  # lines, and from worker to worker
+        "packets": 2 + 4}  # log channels, and channels between workers
     for worker in daemon.workers():
         found = kinds_of_descriptors(daemon, worker)
-        assert found.pop("tcp target", 0) in (0, 2)  # the zone's owner has it
+        assert found.pop("tcp target", 0) in (0, 2)  # 2 in the zone's shard
         assert found == {**base, "udp listener": 1, "pipe": 2,
                          "bell": 6 + 2 * CARRIERS,
                          "packets": 1 + 2}
@@ -243,7 +243,8 @@ class Secrets:
                 self.key_file("clause", clause), self.key("last")]
 
     def pieces(self):
-        """Of each: octets, and base64, that nothing else holds."""
+        """Yields (key, encoding, fragment) for unique fragments of each
+        secret."""
         for name, secret in self.all.items():
             text = base64.b64encode(secret)
             for where in (slice(0, 16), slice(-16, None)):
@@ -253,7 +254,7 @@ class Secrets:
 
 
 def include_keys(daemon):
-    """Moves the clients' keys into a file of their own."""
+    """Moves the client keys into an included file."""
     text = daemon.file.read_text()
     line = next(l for l in text.splitlines() if "incoming_tsig" in l)
     mux.write_secret(daemon.directory / "keys.inc", line + "\n")
@@ -274,8 +275,8 @@ def writable_memory(pid):
 
 @has_sandbox  # a sanitizer's allocator keeps what was freed
 def test_memory_has_no_stray_secrets(stack, targets, tmp_path):
-    """One copy of each, in the configuration; a worker has another one
-    where it computes with it. None of what was read is left."""
+    """Each secret occurs once in the parsed configuration, and at most once
+    more in a worker's HMAC state. No base64 text remains."""
     secrets = Secrets(tmp_path)
     one, = targets("one")
     two = dict(name="two", address="127.0.0.1:9", tsig=secrets.key("target"))

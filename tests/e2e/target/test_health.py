@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: ISC
-"""Targets that are down, or refuse updates: what that costs clients, and
-what a target gets when it is back. Rows T of the fault matrix."""
+"""Targets that are down or refuse updates: the effect on clients, and the
+repair after recovery."""
 import base64
 import copy
 import os
@@ -36,7 +36,8 @@ def count(daemon, pattern, label):
 
 
 def send(daemon, client, kind="add", code=NOERROR):
-    """One update, answered so: its line, once all targets are done."""
+    """Sends an update and checks its RCODE. Returns its log line, which is
+    written once all targets have finished."""
     start = daemon.mark()
     request = kea_updates.fresh(kind)
     check(client.exchange(request), request, SIGNED(code))
@@ -50,7 +51,7 @@ def unsigned(code, error=None):
 
 
 def always(target, behaviour):
-    """To what ddns-mux asks for itself, too."""
+    """Sets the behaviour for forwarded updates and for probes."""
     target.reset(behaviour)
     target.own_default = behaviour
 
@@ -74,8 +75,7 @@ SILENCE = {
 @pytest.mark.parametrize("need", ["available", "any", 2])
 @pytest.mark.parametrize("row", SILENCE)
 def test_down_target_is_logged_once_and_skipped(start, targets, row, need):
-    """It is logged once. The first update may have waited for it;
-    from then on there is no copy for it, and no wait."""
+    """Only the first update may wait for the target; later ones skip it."""
     behaviour = SILENCE[row]
     one, two, three = targets("one", "two", "three")
     daemon = start([one, two.config(timeout_ms=1000), three],
@@ -125,12 +125,10 @@ def test_udp_is_used_if_a_firewall_drops_tcp(start, stack, deadline_ms):
 
 
 def test_tcp_is_used_once_it_becomes_available(start, targets, shim):
-    """A target that took no connections at first gets its updates by TCP as
-    soon as it does."""
     one, = targets("one", tcp=False)
     daemon = start([one], popen=shim.popen)
     with daemon.udp_client() as client:
-        # The first one may have no answer: a connection was tried for it.
+        # The first update may fail, because TCP is tried for it.
         assert any(client.exchange(sign(message(updates=[address()])), 1)
                    for _ in range(10))
         assert one.received[-1].transport == "udp"
@@ -142,7 +140,7 @@ def test_tcp_is_used_once_it_becomes_available(start, targets, shim):
 
 
 def test_down_target_is_probed(start, targets):
-    """With SOA queries for a zone that it should serve, at a limited rate."""
+    """Probes are rate-limited SOA queries for one of the target's zones."""
     one, two = targets("one", "two")
     daemon = start([one, two], **AVAILABLE)
     with daemon.udp_client() as client:
@@ -167,7 +165,7 @@ def test_flapping_target_is_retried(start, targets):
     target is tried again each time."""
     one, two = targets("one", "two")
     daemon = start([one, two.config(timeout_ms=500)], **AVAILABLE)
-    two.reset(fake.after(0, lambda r: None))  # own messages are answered
+    two.reset(fake.after(0, lambda r: None))  # probes still succeed
     with daemon.udp_client() as client:
         for _ in range(3):
             wait_for(lambda: "two=timeout" in send(daemon, client),
@@ -176,7 +174,7 @@ def test_flapping_target_is_retried(start, targets):
 
 @pytest.mark.parametrize("way", ["auto", "tcp", "udp"])
 def test_restarted_target_is_probed_before_use(start, targets, way):
-    """On its old port; it is asked before it gets anything."""
+    """The target restarts on the same port."""
     one, = targets("one")
     two = FakeTarget("two")
     daemon = start([one, two.config(transport=way, timeout_ms=1000)],
@@ -238,7 +236,6 @@ def test_rejecting_target_still_receives_updates(start, targets, row):
 @pytest.mark.parametrize("need", ["available", "any"])
 def test_refusal_by_the_only_live_target_is_returned(start, targets, stack,
                                                      need):
-    """It reaches the client each time."""
     one, = targets("one")
     always(one, rcode(REFUSED))
     daemon = start([one, stack.enter_context(fake.closed("two"))],
@@ -250,7 +247,7 @@ def test_refusal_by_the_only_live_target_is_returned(start, targets, stack,
 
 
 def test_unserved_zone_does_not_affect_other_zones(start, targets):
-    """Knot does not sign that; the other zone must not suffer."""
+    """Knot returns an unsigned NOTAUTH for a zone that it does not serve."""
     def knot(r):
         (unsigned(NOTAUTH) if b"\7in-addr" in r.data else ok)(r)
     one, two = targets("one", "two")
@@ -263,13 +260,13 @@ def test_unserved_zone_does_not_affect_other_zones(start, targets):
 
 
 def test_updates_of_a_name_keep_their_order(start, targets):
-    """What waits for the name goes first when the name is free."""
+    """When a name is unlocked, queued updates go before new ones."""
     one, = targets("one", default=fake.after(0.002, ok))
     daemon = start([one], client_deadline_ms=5000)
     with daemon.tcp_client() as client:
         for i in range(100):
             client.send(sign(message(updates=[address(name("one"), i)])))
-            time.sleep(0.0005)  # so that answers come in between
+            time.sleep(0.0005)  # interleaves requests and responses
         one.wait(100)
     came = [r.data[r.msg.updates[0].end - 1] for r in one.received]
     assert came == [*range(100)]
@@ -305,8 +302,8 @@ def test_frozen_zone_does_not_keep_the_target_down(start, targets):
 
 
 def test_updates_of_an_unserved_zone_cannot_exhaust_slots(start, targets):
-    """From the first message on. Such updates neither end the others' service
-    nor take their places, however many there are."""
+    """Such updates fail at once, starting with the first, so that other zones
+    are still served."""
     def knot(r):
         (unsigned(NOTAUTH) if b"\7in-addr" in r.data else ok)(r)
     one, = targets("one")
@@ -323,7 +320,7 @@ def test_updates_of_an_unserved_zone_cannot_exhaust_slots(start, targets):
 
 
 def test_one_key_cannot_exhaust_slots(start, targets):
-    """A target is silent to all that one key's clients send."""
+    """The target responds to none of the updates signed with one key."""
     other = wire.Key("other.example.", b"o" * 32)
     one, = targets("one")
     always(one, lambda r: None if b"\4slow" in r.data else r.reply(aa=1))
@@ -340,7 +337,7 @@ def test_one_key_cannot_exhaust_slots(start, targets):
 
 
 def test_servfail_is_not_a_definitive_result(start, targets):
-    """Neither of the update nor of the zone."""
+    """SERVFAIL neither decides the update nor marks the target down."""
     one, two = targets("one", "two")
     daemon = start([one, two], **AVAILABLE)
     two.set_script(rcode(SERVFAIL))
@@ -354,7 +351,7 @@ def test_servfail_is_not_a_definitive_result(start, targets):
 
 
 class Server:
-    """A name server in memory that can go away, and keeps what it holds."""
+    """An in-memory name server that keeps its zones across stop and start."""
 
     def __init__(self, number):
         self.label = f"mem-{number}"
@@ -382,7 +379,7 @@ class Server:
                     address="{}:{}".format(*self.address))
 
     def content(self):
-        """Without SOA records and sync metadata."""
+        """Returns the records, without SOA and sync metadata."""
         return [line for line in self.server.content()
                 if " SOA " not in line and "_ddns-mux" not in line]
 
@@ -423,7 +420,7 @@ def name(label):
 
 
 def miss(daemon):
-    """Updates that one target does not get."""
+    """Sends the updates whose result assert_repaired() expects."""
     tell(daemon, rr(name("kept"), A, ANY, 0), address(name("kept"), 2))
     tell(daemon, rr(name("gone"), ANY, ANY, 0))
     for i in range(50):
@@ -431,7 +428,7 @@ def miss(daemon):
 
 
 def assert_equal(pair):
-    """Once it has all again."""
+    """Waits until both servers have the result of send_changes()."""
     first, second = pair
     wait_for(lambda: first.content() == second.content(), "they differ")
     text = "\n".join(second.content())
@@ -477,8 +474,8 @@ def test_restored_target_is_repaired(synced, pair):
 
 
 def test_update_fails_while_only_stale_targets_are_up(synced, pair):
-    """Before the other target is back. Updates of the name fail until the
-    holder returns, instead of being applied to stale data."""
+    """Updates of a name fail until the target with its current version is up,
+    instead of being applied to stale data."""
     first, second = pair
     daemon = synced(pair, unconfirmed="servfail")
     tell(daemon, address(name("both")))
@@ -498,8 +495,7 @@ def test_update_fails_while_only_stale_targets_are_up(synced, pair):
 
 
 def test_outage_is_logged_at_its_start_and_end(synced, pair):
-    """At the default level: a line when it begins, one when it is over, and
-    none per update."""
+    """At the default level, an outage causes no log line per update."""
     daemon = synced(pair, options=(), workers=2)
     pair[1].stop()
     down = daemon.log.after(daemon.wait_log(DOWN.format("mem-2")))
@@ -526,7 +522,7 @@ def test_updates_missed_while_disabled_are_repaired(synced, pair):
 
 
 def test_interleaved_zones_are_repaired_in_batches(synced, pair):
-    """As Kea's updates come: a host's name, then that of its address."""
+    """Forward and reverse updates alternate, as they do with Kea."""
     daemon, hosts = synced(pair), 150
     daemon.ctl("disable", pair[1].label)
     for i in range(hosts):
@@ -542,12 +538,12 @@ def test_interleaved_zones_are_repaired_in_batches(synced, pair):
     daemon.ctl("enable", pair[1].label)
     daemon.ctl("wait")
     assert pair[0].content() == pair[1].content()
-    # The first messages are short; so are those after a pause of the machine.
+    # Batches are small at first, and after the host has stalled.
     assert sum(n for n in records if n >= 32) >= hosts, records
 
 
 def test_updates_missed_before_a_crash_are_repaired(synced, pair):
-    """Of the daemon, which needs no state of its own."""
+    """The daemon crashes; repair needs no local state."""
     first = synced(pair)
     tell(first, address(name("kept")), address(name("gone")))
     pair[1].stop()
@@ -559,8 +555,9 @@ def test_updates_missed_before_a_crash_are_repaired(synced, pair):
 
 
 def cut(server, last, times=2):
-    """The connection ends that brings an update with 192.0.2.last, which is
-    kept. Twice by default, since ddns-mux retries on a new connection."""
+    """Makes the server close the connection instead of applying an update with
+    192.0.2.last: twice by default, since ddns-mux retries on a new connection.
+    Returns a function that applies the update late."""
     answer, kept = server.server.answer, []
 
     def end(data, transport):
@@ -578,7 +575,7 @@ NO_A, TOKEN = rr(HOST, A, ANY, 0), rr(HOST, TXT, IN, 60, b"\5token")
 
 
 def addresses(server):
-    """The last octets of HOST's addresses."""
+    """Returns the last octet of each of HOST's addresses."""
     return [int(line.rpartition(".")[2]) for line in server.content()
             if line.startswith(f"{HOST}. 60 IN A ")]
 
@@ -590,8 +587,8 @@ def addresses(server):
      ([], [TOKEN]))], ids=["rejects what follows", "another type follows"])
 def test_delayed_update_cannot_undo_an_acknowledged_one(synced, pair, late,
                                                         told, then):
-    """From a connection that is gone, to the only target that is up. What a
-    client was told holds, whatever the next one wants."""
+    """An update from a closed connection arrives late at the only target that
+    is up. The acknowledged change survives, whichever update follows."""
     first, second = pair
     daemon = synced(pair)
     arrive = cut(first, 5)
@@ -662,7 +659,7 @@ def test_update_is_kept_when_its_response_is_lost(synced, pair):
 
 
 def test_delayed_update_before_a_lost_one_changes_nothing(synced, pair):
-    """Which can't have changed anything, by what clients were told."""
+    """Given the acknowledged updates, the lost one's prerequisite must fail."""
     first, second = pair
     daemon = synced(pair)
     arrive = cut(first, 5)
@@ -683,11 +680,11 @@ def test_delayed_update_before_a_lost_one_changes_nothing(synced, pair):
 
 
 def test_name_with_ten_types_is_repaired(synced, pair, third):
-    """From targets of which one has begun to refuse updates."""
+    """One of the source targets has begun to refuse updates."""
     daemon = synced([*pair, third])
     third.stop()
     tell(daemon, NO_A, address(HOST, 5))
-    tell(daemon, *(rr(HOST, t, IN, 60, b"\5token")  # HINFO to OPENPGPKEY
+    tell(daemon, *(rr(HOST, t, IN, 60, b"\5token")  # ten types in total
                    for t in (TXT, 44, 49, 52, 53, 61, 99)),
          rr(HOST, 13, IN, 60, b"\1a\1b"), rr(HOST, 108, IN, 60, b"EUI-48"))
     pair[0].server._try_update = lambda *_: REFUSED
@@ -698,7 +695,7 @@ def test_name_with_ten_types_is_repaired(synced, pair, third):
 
 @pytest.mark.parametrize("settings", [{}, SYNCED], ids=["plain", "synced"])
 def test_only_one_of_two_clients_gets_a_name(start, pair, settings):
-    """In the same instant: one has it, on both."""
+    """Of two simultaneous claims, the same one wins on both targets."""
     daemon = start(pair, **settings)
     with daemon.udp_client() as client:
         for i in range(20):

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: ISC
-"""PowerDNS, BIND and Knot behind ddns-mux, nsupdate and knsupdate before
-it: what all of them hold afterwards is compared by zone transfer."""
+"""nsupdate and knsupdate update PowerDNS, BIND and Knot through ddns-mux. The
+resulting zones are compared by AXFR."""
 
 import contextlib
 import itertools
@@ -27,8 +27,8 @@ each_server = pytest.mark.parametrize("kind", SERVERS)
 
 
 class Group:
-    """All three servers, each with a key of its own for each algorithm,
-    and one that its policy lets update nothing."""
+    """The three servers. Each has its own key per algorithm, and one known key
+    without update permission."""
 
     def __init__(self, entered, directory):
         self.keys, self.barred, self.servers = {}, {}, {}
@@ -52,7 +52,7 @@ class Group:
                 for kind, server in self.servers.items()}
 
     def zone(self):
-        """What all of them hold: one that was slow gets it a little later."""
+        """Waits until all servers have the same zone, and returns it."""
         def same():
             zones = self.zones()
             return (zones["pdns"] == zones["bind"] == zones["knot"]
@@ -68,7 +68,7 @@ def group(tmp_path_factory):
 
 @pytest.fixture
 def exchange(group, start, tmp_path):
-    """ask(updater, lines) sends one update to all three through a
+    """exchange(updater, lines) sends one update to all three servers through
     ddns-mux, and returns the RCODE."""
     mux = start(group.targets(), [CLIENT_KEY])
 
@@ -82,13 +82,13 @@ def exchange(group, start, tmp_path):
 
 @pytest.fixture
 def before(group):
-    """The zone as the test finds it, and as it has to leave it."""
+    """The initial zone contents, which the test must restore."""
     zone = group.zone()
     yield zone
     assert group.zone() == zone
 
 
-# All three together
+# All three servers
 
 ADDED = {
     "host.example.org. 300 A 192.0.2.1",
@@ -102,7 +102,7 @@ ADDED = {
     "host.example.org. 300 DHCID AAEBQ8nrGISrBdfAefKvfw/vJdMeuCj04AhAYkXC"
     "1VdNPzk=",
 }
-# What is deleted, and what goes away by it.
+# Operands of "update delete", and the records that they remove.
 DELETED = [
     (["host.example.org. A 192.0.2.1"],
      {line for line in ADDED if line.endswith(" A 192.0.2.1")}),
@@ -136,7 +136,7 @@ def test_records_are_added_and_deleted(group, exchange, before, updater):
 
 PRESENT = {"there.example.org. 300 A 192.0.2.1",
            "there.example.org. 300 A 192.0.2.2"}
-# Prerequisites, and the answer of every server to them.
+# Prerequisites, and the RCODE that every server returns for them.
 PREREQUISITES = [
     (["nxdomain there.example.org."], "YXDOMAIN"),
     (["yxdomain absent.example.org."], "NXDOMAIN"),
@@ -176,8 +176,8 @@ knsupdate_udp = Updater("knsupdate", "udp")
                          ids=lambda u: f"{u.program}-{u.transport}")
 def test_oversized_update_is_forwarded_over_tcp(group, exchange, before,
                                                 updater):
-    """PowerDNS never sees a datagram of more than 1232 octets; knsupdate
-    sends one of about 4800."""
+    """PowerDNS drops datagrams of more than 1232 bytes; knsupdate sends one of
+    about 4800."""
     by_tcp = group.servers["pdns"].counter("tcp-queries")
     assert exchange(updater, adding(MANY)) == "NOERROR"
     assert group.zone() == before | MANY
@@ -186,7 +186,7 @@ def test_oversized_update_is_forwarded_over_tcp(group, exchange, before,
 
 
 def padded_update(octets, target_key):
-    """An update that has that size when it is signed with the key."""
+    """Returns an update that has the given size once signed with target_key."""
     def made(rdata):
         record = wire.rr("padded." + FORWARD, wire.TXT, rdata=rdata)
         return wire.message([record], zone=FORWARD)
@@ -200,7 +200,7 @@ def padded_update(octets, target_key):
 @pytest.mark.parametrize("octets, by_tcp", [
     (POWERDNS_UDP_LIMIT, 0), (POWERDNS_UDP_LIMIT + 1, 1)])
 def test_signed_size_selects_the_transport(group, start, octets, by_tcp):
-    """The copy's own size with its own TSIG decides, to the octet."""
+    """The exact size of the forwarded update, including its TSIG, decides."""
     pdns, key = group.servers["pdns"], group.keys["pdns"]["hmac-sha256"]
     with start([group.target("pdns", transport="udp")],
                [CLIENT_KEY]).udp_client() as client:
@@ -214,13 +214,13 @@ def test_signed_size_selects_the_transport(group, start, octets, by_tcp):
         check(client.exchange(clean), clean, SIGNED(), CLIENT_KEY)
 
 
-# Each one alone
+# One server at a time
 
 
 @each_server
 @pytest.mark.parametrize("algorithm", ALGORITHMS)
 def test_each_algorithm_is_accepted(group, start, tmp_path, kind, algorithm):
-    """One target, one algorithm on both sides, both ways to it."""
+    """Client and target use the same algorithm, over UDP and TCP."""
     server, client_key = group.servers[kind], CLIENT_KEYS[algorithm]
     zone, updater = server.axfr(), knsupdate_udp
     new = {"algorithm.example.org. 60 A 192.0.2.1"}
@@ -236,7 +236,7 @@ def test_each_algorithm_is_accepted(group, start, tmp_path, kind, algorithm):
 
 @each_server
 def test_restarted_target_is_reconnected(group, start, tmp_path, kind):
-    """The connection that was kept is gone with the old process."""
+    """The restart closes the persistent connection."""
     server, client = group.servers[kind], Updater("knsupdate", "tcp")
     mux = start([group.target(kind, transport="tcp")], [CLIENT_KEY],
                 control_socket=True)
@@ -253,8 +253,7 @@ def test_restarted_target_is_reconnected(group, start, tmp_path, kind):
 
 @each_server
 def test_missed_delegation_is_repaired(group, start, tmp_path, before, kind):
-    """A server answers questions at a delegation, and below it, with a
-    referral: what it holds there can be copied nevertheless."""
+    """Repair works although queries at and below a delegation get referrals."""
     client = Updater("nsupdate", "tcp")
     mux = start(group.targets(), [CLIENT_KEY], control_socket=True,
                 sync_zones=[FORWARD])
@@ -276,8 +275,8 @@ def test_missed_delegation_is_repaired(group, start, tmp_path, before, kind):
 @pytest.mark.parametrize("kind", ["bind", "knot"])
 def test_manual_edit_is_logged_and_left_alone(group, start, tmp_path, before,
                                               kind):
-    """The disagreement is logged, and nothing is copied or deleted. PowerDNS
-    takes no CDS."""
+    """The mismatch is logged, and nothing is copied or deleted. PowerDNS is
+    omitted because it does not accept CDS."""
     client = Updater("nsupdate", "tcp")
     pair = ["bind", "knot"]
     mux = start([group.target(name) for name in pair], [CLIENT_KEY])
@@ -301,7 +300,7 @@ def test_manual_edit_is_logged_and_left_alone(group, start, tmp_path, before,
 
 
 def test_truncated_nsupdate_mac_is_accepted(group, start, tmp_path):
-    """It writes hmac-sha256 with half of the MAC."""
+    """nsupdate sends the name hmac-sha256 with half of the MAC."""
     cut = random_key("cut.", "hmac-sha256-128")
     mux = start([group.target("bind")], [cut])
     assert Updater("nsupdate").send(
@@ -309,9 +308,8 @@ def test_truncated_nsupdate_mac_is_accepted(group, start, tmp_path):
         tmp_path) == "NOERROR"
 
 
-# What the log says of a target that refuses: its kind, what is wrong, the
-# words in the log.  All of these refusals are unsigned, except REFUSED for a
-# right key that may not update the zone.
+# Refusals: (server, fault, expected log pattern). All are unsigned, except
+# REFUSED for a valid key that may not update the zone.
 UNSIGNED = r"unsigned.*check key name, secret, clock, ACL"
 REFUSALS = [
     ("pdns", "name", UNSIGNED),

@@ -1,7 +1,5 @@
 # SPDX-License-Identifier: ISC
-"""The fault matrix, rows T: what becomes of targets, as far as it is not a
-case of the conformance matrix. Those that other files show are in
-faults.txt."""
+"""Errors from targets: how they are counted, logged and aggregated."""
 import contextlib
 import re
 import time
@@ -21,14 +19,14 @@ from wire import (BADTIME, NOERROR, NOTAUTH, NOTZONE, NXDOMAIN, NXRRSET,
 
 
 def counters(daemon, target):
-    """Ends it, and returns what it has counted of the target."""
+    """Stops the daemon, and returns its counters for the target."""
     daemon.stop()
     line = daemon.log.find(f"statistics of target {target}: (.*)")[1]
     return {name: int(value)
             for name, value in re.findall(r"(\w+)=(\d+)", line)}
 
 
-# What is no verdict, by the counter that has it.
+# Invalid responses, by test case and counter.
 NO_VERDICT = {
     "malformed": {"short_response": [fake.octets(bytes(n))
                                      for n in (0, 1, 11)],
@@ -47,12 +45,12 @@ NO_VERDICT = {
                                lambda r: r.reply(mac=lambda _: r.mac)],
                  "clock_skew": [custom_reply(time=int(time.time()) - 1000)]},
 }
-ENDS = {"clock_skew"}  # authentic: nothing better will come
+ENDS = {"clock_skew"}  # TSIG-verified, so it ends the request
 
 
 @pytest.mark.parametrize("row", NO_VERDICT)
 def test_invalid_responses_are_counted_by_reason(start, targets, row):
-    """And none of them is taken for what the target has decided."""
+    """No invalid response is used as the target's result."""
     one, = targets("one")
     daemon = start([one.config(transport="udp")], unconfirmed="servfail")
     with daemon.udp_client() as client:
@@ -82,7 +80,7 @@ def test_log_names_the_likely_cause(start, targets, code):
 
 
 def test_badtime_is_logged_with_both_clocks(start, targets):
-    """Failed, with both clocks in one line; no storm of repetitions."""
+    """The updates fail without retries, and one line is logged."""
     behind = 5000
 
     def bad_time(r):
@@ -104,8 +102,8 @@ def test_badtime_is_logged_with_both_clocks(start, targets):
 
 
 def test_each_zone_uses_one_connection(start, targets):
-    """However much is in flight, whichever worker it has reached. (Another
-    worker may ask whether the target is there.)"""
+    """This holds for any number of updates and receiving workers. Other workers
+    may open connections for health checks."""
     gate = Gate()
     one, = targets("one", default=gate)
     daemon = start([one.config(timeout_ms=60000)], workers=4)
@@ -122,7 +120,7 @@ def test_each_zone_uses_one_connection(start, targets):
 
 
 STRATEGIES = {"all": "all", "available": "available", "any": "any", "two": 2}
-# Of the update; of the targets; of the answer under each strategy.
+# Test case: (RCODE of each target, client's RCODE under each strategy).
 N, V = NOERROR, SERVFAIL
 VOTES = {
     "servfail-one": ([V, N, N], [V, N, N, N]),
@@ -140,7 +138,7 @@ VOTES = {
 
 @pytest.fixture(scope="module", name="worlds")
 def fixture_worlds():
-    """Three targets each, of which a strategy needs so many."""
+    """A daemon with three targets for each confirmation strategy."""
     with contextlib.ExitStack() as stack:
         def make(strategy):
             targets = [stack.enter_context(FakeTarget(label))
@@ -153,8 +151,8 @@ def fixture_worlds():
 
 @pytest.mark.parametrize("row", VOTES)
 def test_error_rcodes_are_aggregated(worlds, row):
-    """What all say is said to the client; a refusal by some is not, if as
-    many as are needed confirm."""
+    """A unanimous RCODE is returned. A refusal by some targets is ignored if
+    enough others confirm."""
     votes, wanted = VOTES[row]
     for (targets, daemon), want in zip(worlds.values(), wanted):
         gates = []
@@ -166,7 +164,7 @@ def test_error_rcodes_are_aggregated(worlds, row):
             client.send(request)
             for gate in gates:
                 gate.wait()
-            # The odd ones first: nothing is decided by who is quickest.
+            # Errors first, to show that the fastest target does not decide.
             for gate, vote in sorted(zip(gates, votes),
                                      key=lambda pair: pair[1] == NOERROR):
                 gate.open(rcode(vote))
@@ -174,7 +172,7 @@ def test_error_rcodes_are_aggregated(worlds, row):
 
 
 def test_host_name_is_rejected_as_an_address(targets, tmp_path):
-    """Nothing is resolved, so nothing changes but by a reload."""
+    """Names are never resolved, so only a reload can change an address."""
     one, = targets("one")
     file = mux.write_secret(tmp_path / "conf", mux.config_text(
         [one.config(address="localhost:53")]))

@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: ISC
-"""ddns-mux as the client of its targets, by UDP: truncation, loss,
-silence and storms. Section 10 of the conformance matrix."""
+"""Forwarding over UDP: truncation, loss, timeouts and overload."""
 import collections
 import struct
 import time
@@ -20,8 +19,7 @@ from target_util import (FAILED, exchange, conditional_update, two_worlds,
 from wire import NOERROR, REFUSED
 
 
-# Long enough for what has to come within it, or within the half after which an
-# update is sent again.
+# Target timeout in seconds; long enough for every expected response.
 TIMEOUT = 2.0
 
 
@@ -31,7 +29,7 @@ def fixture_world():
         yield world
 
 
-# Truncated answers
+# Truncated responses
 
 
 def assert_asked_again_by_tcp(received):
@@ -75,7 +73,7 @@ def test_truncation_is_retried_only_once(world, signed, over_tcp):
 
 
 def test_incomplete_truncated_response_is_retried(world):
-    """Its last octet is missing: a hint, as unsigned ones are."""
+    """A malformed response with TC causes a TCP retry, like an unsigned one."""
     received = exchange(world, conditional_update(), fake.by_transport(
         lambda r: r.send(r.build(tc=1)[:-1]), ok), SIGNED())
     assert [r.transport for r in received] == ["udp", "tcp"]
@@ -88,11 +86,11 @@ def test_many_truncated_responses_cause_one_retry(world):
     assert [r.transport for r in received] == ["udp", "tcp"]
 
 
-# What each fault costs
+# Number of attempts per fault
 
 
 def faults():
-    """All that a target can do wrong, by UDP and by TCP after a TC."""
+    """Returns all faulty behaviours: over UDP, and over TCP after TC."""
     by_tcp = {f"tcp-{name}": fake.by_transport(custom_reply(tc=1), behaviour)
               for name, behaviour in UNACCEPTABLE.items()}
     return {**IGNORED, **by_tcp, "drop": drop,
@@ -101,7 +99,7 @@ def faults():
 
 
 def test_update_is_sent_at_most_twice(start, targets):
-    """Two at the most, however many faults come at a time."""
+    """All faults are injected concurrently, one per update."""
     one, = targets("one")
     daemon = start([one.config(timeout_ms=1500, transport="udp")],
                    unconfirmed="servfail", max_inflight_updates=1024)
@@ -125,12 +123,12 @@ def test_update_is_sent_at_most_twice(start, targets):
         assert forwarded[owner] <= 2, f"{name}: {forwarded[owner]} copies"
 
 
-# Loss and silence
+# Loss and timeouts
 
 
 @pytest.mark.parametrize("request_of", [update, conditional_update])
 def test_lost_update_is_not_retransmitted(world, request_of):
-    """It may have been applied."""
+    """The target may have applied the update."""
     exchange(world.hasty, request_of(), drop, FAILED)
     world.one.default = ok
     wait_up(world.hasty.client)
@@ -150,7 +148,7 @@ def test_response_after_the_timeout_is_ignored(world):
 
 
 def test_replayed_response_is_ignored(world):
-    """What was right for the last copy is nothing for the next."""
+    """A valid response to the previous update does not match the next."""
     world.one.reset()
     gate = Gate()
     world.one.set_script(gate)
@@ -164,8 +162,7 @@ def test_replayed_response_is_ignored(world):
 
 
 def test_icmp_error_is_not_a_result(start, stack):
-    """An ICMP error, which anybody can send, is no verdict: the client has
-    its answer when its time is over."""
+    """ICMP errors can be forged, so the update fails only at its timeout."""
     target = stack.enter_context(fake.closed("one"))
     daemon = start([target.config(timeout_ms=1000, transport="udp")],
                    unconfirmed="servfail", client_deadline_ms=1000)
@@ -175,7 +172,7 @@ def test_icmp_error_is_not_a_result(start, stack):
 
 
 class Slow:
-    """Answers one after the other, and knows how many wait."""
+    """A behaviour that responds serially and records its longest queue."""
 
     def __init__(self, seconds):
         self.seconds, self.free_at, self.now, self.most = seconds, 0, 0, 0
@@ -193,7 +190,8 @@ class Slow:
 
 
 def test_slow_target_gets_a_smaller_window(start, targets):
-    """The first 64 tell that it is slow; then the others wait in the mux."""
+    """After the first 64 updates have shown the latency, the rest are queued in
+    ddns-mux."""
     slow = Slow(0.02)
     one, = targets("one", default=slow)
     daemon = start([one.config()], client_deadline_ms=8000)
@@ -210,9 +208,9 @@ def test_slow_target_gets_a_smaller_window(start, targets):
 
 
 def test_lost_updates_do_not_fill_the_window(start, targets):
-    """They are waited for much longer than a client waits."""
+    """The target timeout is much longer than the client deadline."""
     one, = targets("one", default=drop)
-    one.own_default = ok  # a poll has a place for a moment
+    one.own_default = ok  # health checks must not occupy the window
     daemon = start([one.config(timeout_ms=6000)], client_deadline_ms=1500)
     with daemon.udp_client() as client:
         for _ in range(64):
@@ -226,9 +224,9 @@ def test_lost_updates_do_not_fill_the_window(start, targets):
 
 
 def test_expired_update_wakes_the_queue(start, targets):
-    """When its time is over, and not when something else happens."""
+    """The expiry alone releases the next update, without any other event."""
     one, = targets("one", default=drop)
-    one.own_default = ok  # a poll has a place for a moment
+    one.own_default = ok  # health checks must not occupy the window
     daemon = start([one.config(timeout_ms=6000)], client_deadline_ms=3000)
     with daemon.udp_client() as client:
         for _ in range(64):
@@ -241,7 +239,7 @@ def test_expired_update_wakes_the_queue(start, targets):
 
 
 def test_reordered_responses_match_their_requests(start, targets):
-    """Answers in reverse order, each to its own request."""
+    """The target responds in reverse order."""
     one, = targets("one")
     gate = Gate()
     daemon = start([one])
@@ -260,7 +258,7 @@ def test_reordered_responses_match_their_requests(start, targets):
 
 @pytest.mark.parametrize("transport", ["auto", "tcp"])
 def test_restarted_target_is_used_again(start, stack, transport):
-    """On its old port."""
+    """The target restarts on the same port."""
     first = FakeTarget("one")
     daemon = start([first.config(transport=transport)],
                    unconfirmed="servfail", client_deadline_ms=4000)
@@ -278,7 +276,7 @@ def test_restarted_target_is_used_again(start, stack, transport):
 
 
 def test_source_port_is_rotated(start, targets):
-    """And nothing is lost when it is."""
+    """No update is lost during the rotation."""
     one, = targets("one")
     daemon = start([one.config(transport="udp")])
 
@@ -291,8 +289,8 @@ def test_source_port_is_rotated(start, targets):
 
 
 def test_excess_updates_are_dropped_when_slots_run_out(start, targets):
-    """A storm while the target is silent: what is too much is dropped,
-    other things are answered, and all is well when the target is."""
+    """During a flood with an unresponsive target, other requests still get
+    responses. Service recovers when the target does."""
     one, = targets("one", default=drop)
     daemon = start([one.config(timeout_ms=4000)], unconfirmed="servfail",
                    client_deadline_ms=3000)
@@ -300,7 +298,7 @@ def test_excess_updates_are_dropped_when_slots_run_out(start, targets):
     with daemon.udp_client() as client:
         for _ in range(600):
             client.send(conditional_update())
-        assert len(client.pending()) < 600  # the probe in it is answered
+        assert len(client.pending()) < 600  # pending() itself is served
         one.wait()
         one.default = ok
         deadline = time.monotonic() + TIMEOUT_S

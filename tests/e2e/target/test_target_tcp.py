@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: ISC
-"""ddns-mux as the client of its targets, by TCP: section 10 of the
-conformance matrix. Failures must show at once, so no timeout ends before a
-test gives up."""
+"""Forwarding over TCP. Failures must be detected at once, so the target timeout
+is normally longer than the test's own."""
 import contextlib
 import os
 import random
@@ -28,18 +27,19 @@ from wire import NOTAUTH, REFUSED, message, rr, sign
 
 @pytest.fixture(name="world")
 def fixture_world(stack):
-    """A mux for each test: connections are state."""
+    """A new daemon for each test, because connections persist."""
     one = stack.enter_context(FakeTarget("one"))
     daemon = stack.enter_context(Mux(
         [one.config(transport="tcp", timeout_ms=ENDLESS_MS)],
         unconfirmed="servfail"))
     client = stack.enter_context(daemon.udp_client())
-    one.wait_until(lambda: one.own)  # the first poll; the next is far away
+    one.wait_until(lambda: one.own)  # the initial health check
     return types.SimpleNamespace(mux=daemon, one=one, client=client)
 
 
 def exchange(world, want, *script, default=ok, request=None):
-    """The answer; the next requests get the script."""
+    """Scripts the target, sends an update and checks the response. Returns the
+    requests that the target received."""
     world.one.reset(default)
     world.one.set_script(*script)
     request = request or update()
@@ -52,12 +52,12 @@ def framed(data):
 
 
 def part(octets):
-    """So many octets of the framed answer, then the end."""
+    """Returns a behaviour that sends a prefix of the response, then closes."""
     return lambda r: (r.raw(framed(r.build())[:octets]), r.close())
 
 
 def reset(r):
-    """The connection ends with RST."""
+    """Closes the connection with RST."""
     r.conn.sock.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER,
                            struct.pack("ii", 1, 0))
     r.close()
@@ -67,7 +67,7 @@ def conns(received):
     return {id(r.conn) for r in received}
 
 
-# An unsigned answer is not acceptable; by TCP it fails the target at once.
+# Over TCP, each of these fails the update at once.
 
 UNACCEPTABLE = {
     "unsigned": custom_reply(signed=False),
@@ -127,8 +127,7 @@ def test_pending_updates_fail_with_the_connection(world):
     pytest.param(stream(struct.pack(">H", 65535) + b"few"),
                  id="partial-response")])
 def test_stalled_connection_times_out(start, targets, silence):
-    """Or with less than it promises: it is waited for no longer than for any
-    other answer; the next update has another connection."""
+    """The normal timeout applies, and the next update uses a new connection."""
     one, = targets("one")
     daemon = start([one.config(transport="tcp", timeout_ms=1500)],
                    unconfirmed="servfail")
@@ -142,8 +141,7 @@ def test_stalled_connection_times_out(start, targets, silence):
 
 
 def test_trickled_response_does_not_extend_the_timeout(start, targets):
-    """An octet now and then does not prolong the wait (T13): all of them take
-    longer than this test."""
+    """The complete response would take longer than the test waits."""
     def drip(r):
         for i, octet in enumerate(framed(r.build())):
             fake.after(0.4 * i, stream(bytes([octet])))(r)
@@ -165,7 +163,7 @@ def test_refused_connection_fails_the_update(start, stack):
 
 
 def test_stalled_connect_counts_as_a_timeout(start, stack):
-    """That is the target's silence, and no "busy" of ours."""
+    """The failure is attributed to the target, not to local overload."""
     one = full_backlog(stack, "one")
     daemon = start([one.config(transport="tcp", timeout_ms=200)],
                    unconfirmed="servfail", client_deadline_ms=1000)
@@ -187,14 +185,13 @@ def test_refused_tcp_retry_fails_the_update(start, stack, signed):
 
 
 def test_close_after_each_response_causes_a_reconnect(world):
-    """The target ends the idle connection; the next update uses a new one."""
     received = [exchange(world, SIGNED(), both(ok, disconnect))[0]
                 for _ in range(3)]
     assert len(conns(received)) == 3
 
 
 def test_update_is_retried_if_a_reused_connection_closes(world):
-    """It was idle when the request went out: once more on a new one."""
+    """The connection was idle before the update; the retry uses a new one."""
     exchange(world, SIGNED())
     first, second = exchange(world, SIGNED(), disconnect)
     assert first.conn is not second.conn
@@ -202,7 +199,7 @@ def test_update_is_retried_if_a_reused_connection_closes(world):
 
 
 def test_all_pipelined_updates_are_retried(world):
-    """Not only the first of those that went out behind each other."""
+    """The connection closes with three updates in flight."""
     exchange(world, SIGNED())
     gate = Gate()
     world.one.reset(gate)
@@ -226,7 +223,7 @@ def test_update_is_retried_only_once(world):
 
 
 def test_idle_close_causes_a_reconnect(world):
-    """The connection ends while nothing is in flight."""
+    """The connection closes while nothing is in flight."""
     exchange(world, SIGNED())
     conn = world.one.received[0].conn
     world.one.post(lambda: world.one.drop_connection(conn))
@@ -235,7 +232,6 @@ def test_idle_close_causes_a_reconnect(world):
 
 
 def test_connection_is_reused_with_unique_ids(world):
-    """Updates for ever on one connection, many at a time."""
     world.one.reset()
     with world.mux.tcp_client() as client:
         client.pipeline([update(ident=i) for i in range(500)])
@@ -305,7 +301,7 @@ def test_body_is_forwarded_verbatim(world):
 
 
 def test_tcp_clients_share_target_connections(start, targets):
-    """S16 with two workers: each has its own few connections."""
+    """Each of the two workers opens only a few connections."""
     one, = targets("one")
     daemon = start([one], workers=2)
     with contextlib.ExitStack() as stack:
@@ -319,8 +315,7 @@ def test_tcp_clients_share_target_connections(start, targets):
 
 
 def test_backlog_larger_than_the_buffer_is_sent(world):
-    """What is in hand goes out in one turn, though it does not fit at once:
-    no answer has to come before the rest."""
+    """All queued updates are written without waiting for a response."""
     gate = Gate()
     world.one.reset(gate)
     worker, = world.mux.workers()

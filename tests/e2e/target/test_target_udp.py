@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: ISC
-"""ddns-mux as the client of its targets, by UDP: what is an answer, and
-what goes out. Section 10 of the conformance matrix; what only TCP shows is
-in test_target_tcp.py."""
+"""Forwarding over UDP: the requests sent, and the validation of responses. For
+behaviour specific to TCP, see test_target_tcp.py."""
 import hmac
 import os
 import random
@@ -48,14 +47,14 @@ def wrong_id(r):
 
 
 class Misnamed(wire.Key):
-    """Another algorithm's name over the right one's MAC."""
+    """A key that computes HMAC-SHA256 under another algorithm's name."""
 
     def mac(self, data):
         return hmac.digest(self.secret, data, "sha256")
 
 
 ONE = "mux-one.example.", b"one" * 8 + bytes(32), "hmac-sha512"
-# Each of these is no answer: the wait goes on.
+# Invalid responses: ddns-mux ignores them and keeps waiting.
 IGNORED = {
     "wrong-id": wrong_id,
     "wrong-port": fake.from_another_port,
@@ -106,7 +105,7 @@ def test_valid_response_is_accepted_after_an_invalid_one(world, row):
 
 @pytest.mark.parametrize("row", IGNORED)
 def test_invalid_response_alone_causes_servfail(world, row):
-    """The client is told SERVFAIL, with Error 0."""
+    """The client gets SERVFAIL with TSIG Error 0 after the timeout."""
     begun = time.monotonic()
     received = exchange(world.hasty, conditional_update(), IGNORED[row], FAILED)
     assert time.monotonic() - begun > TIMEOUT * 0.9, "did not wait"
@@ -130,7 +129,7 @@ def test_response_with_the_client_id_is_ignored(world):
 
 
 def test_response_from_another_target_is_ignored(start, targets):
-    """One target sends what would be right from the other one."""
+    """One target sends a response that would be valid from the other."""
     one, two = targets("one", "two")
     first, second = fake.Gate(), fake.Gate()
     one.reset(first)
@@ -174,11 +173,11 @@ def test_each_target_gets_its_own_id(start, targets):
     assert len(set(a + b)) > 8
 
 
-ALL_FLAGS = wire.UPDATE_FLAGS | 0x5f0  # but QR and TC
+ALL_FLAGS = wire.UPDATE_FLAGS | 0x5f0  # all except QR and TC
 
 
 def test_header_and_tsig_are_regenerated(world):
-    """Whatever the client has set."""
+    """The client's flags and TSIG fields are not forwarded."""
     request = sign(golden(flags=ALL_FLAGS | REFUSED), original_id=1,
                    digest_id=1, fudge=200, other=b"abc")
     copy, = exchange(world, request, ok, SIGNED())
@@ -212,7 +211,7 @@ def test_response_outside_the_time_window_is_rejected(world):
 
 
 def test_response_may_echo_the_request_time(world):
-    """As PowerDNS does."""
+    """PowerDNS does this."""
     exchange(world, conditional_update(),
              lambda r: r.reply(time=r.msg.tsig.time), SIGNED())
 
@@ -223,7 +222,7 @@ def bad_time(r):
 
 
 def logged_failure(world, behaviour):
-    """The line of an update that fails by it."""
+    """Checks that the behaviour fails an update; returns its log line."""
     world.one.reset(behaviour)
     request = conditional_update()
     with world.mux.udp_client() as client:
@@ -258,7 +257,7 @@ SIZES = [UDP_SIZE, UDP_SIZE + 1]
 
 
 def sized_for(target, size):
-    """A request whose copy for this target has so many octets."""
+    """Returns a request that has size bytes when forwarded to the target."""
     own = len(sign(golden(), target.key)) - len(golden())
     plain = message(updates=[rr(H1, 65280)])
     return sign(message(updates=[
@@ -266,7 +265,7 @@ def sized_for(target, size):
 
 
 def test_signed_size_selects_the_transport(start, targets):
-    """Each copy is measured with its target's own TSIG."""
+    """The size includes the TSIG of the individual target."""
     small, = targets("small")
     big, = targets("big", key=wire.Key("a-long-name.for.a.key", b"k" * 64,
                                        "hmac-sha512"))
@@ -295,11 +294,11 @@ def test_tcp_is_used_unless_udp_is_configured(start, targets, transport):
 
 
 def test_udp_is_used_if_tcp_is_refused(start, targets):
-    """What changes nothing finds that out, so no copy is sent both ways."""
+    """A probe detects this, so no update is sent over both transports."""
     one, = targets("one", tcp=False)
     daemon = start([one], unconfirmed="servfail")
     with daemon.udp_client() as client:
-        # Until that is known, updates fail.
+        # Updates fail until the probe has completed.
         wait_for(lambda: client.exchange(update())[3] & 15 == NOERROR,
                  "not found")
         for _ in range(3):
@@ -327,8 +326,7 @@ def test_key_name_is_sent_in_lower_case(start, targets):
 
 
 def test_batched_updates_are_each_forwarded_once(start, targets):
-    """Many of all lengths at once, from three clients: each goes to each
-    target once, and each is answered."""
+    """Three clients send a burst of updates of different lengths."""
     both_targets = targets("one", "two")
     daemon = start(both_targets)
     worker, = daemon.workers()
@@ -355,7 +353,6 @@ def test_batched_updates_are_each_forwarded_once(start, targets):
 
 @pytest.mark.parametrize("transport", ["tcp", "udp"])
 def test_source_address_is_configurable(start, targets, transport):
-    """The address that a target sees is ours to choose."""
     one, = targets("one")
     daemon = start([one.config(source_address="127.0.0.5", transport=transport)])
     with daemon.udp_client() as client:

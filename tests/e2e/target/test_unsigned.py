@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: ISC
-"""Targets without a key, as Windows DNS is one: what goes there and what comes
-from there has no TSIG."""
+"""Targets without a key, such as Windows DNS: neither requests nor responses
+have a TSIG."""
 import signal
 
 import dns.message
@@ -23,7 +23,7 @@ KEY = random_key("client.")
 
 
 def test_update_is_forwarded_unsigned(start, targets):
-    """The client's octets, and its verdict; with one warning at the start."""
+    """Body and RCODE pass unchanged, and start-up logs one warning."""
     one, = targets("one", key=NO_KEY)
     one.reset(rcode(YXDOMAIN))
     daemon = start([one])
@@ -44,7 +44,7 @@ def test_update_is_forwarded_unsigned(start, targets):
     ids=["other-id", "other-opcode", "question", "truncated", "no-zone",
          "other-zone", "disconnects"])
 def test_mismatched_response_is_ignored(start, targets, said):
-    """Nothing but our ID and our question makes an answer of it."""
+    """The response must match the request's ID, opcode and zone section."""
     one, = targets("one", key=NO_KEY)
     one.reset(said)
     daemon = start([one.config(timeout_ms=500)], unconfirmed="servfail")
@@ -54,7 +54,6 @@ def test_mismatched_response_is_ignored(start, targets, said):
 
 
 def test_reload_removes_the_key(start):
-    """From a key to none."""
     one = closed("one")
     daemon = start([one])
     group = one.config(unsigned=True)
@@ -67,7 +66,6 @@ def test_reload_removes_the_key(start):
 
 
 def test_query_response_is_signed_for_the_client(start, targets):
-    """The client's answer is signed, whoever knows it."""
     one, = targets("one", key=NO_KEY)
     one.own_default = rcode(NXDOMAIN)
     daemon = start([one])
@@ -78,7 +76,7 @@ def test_query_response_is_signed_for_the_client(start, targets):
 
 
 class OpenBind(Bind):
-    """Whoever has the right address may change its zones."""
+    """BIND with updates authorised by source address."""
 
     ZONE = Bind.ZONE.replace("{keys}", HOST + ";")
 
@@ -89,8 +87,8 @@ class OpenBind(Bind):
 
 
 def test_bind_works_without_a_key(start, stack, tmp_path):
-    """Beside one with a key: updates, what it has missed, what ddns-muxctl
-    asks it, and all that it is asked for clients."""
+    """Covers updates, repair, probe, compare and proxied transfers, alongside a
+    target with a key."""
     signed = stack.enter_context(Bind(
         tmp_path / "signed", [random_key("mux.")], zones=[FORWARD]))
     unsigned = stack.enter_context(OpenBind(
@@ -122,7 +120,8 @@ def test_bind_works_without_a_key(start, stack, tmp_path):
 
 
 def transferred(daemon):
-    """The names that a client gets, whose key signs all of it."""
+    """Returns the zone's names, obtained by a signed AXFR through the
+    daemon."""
     key, zone = key_text(KEY), dns.zone.Zone(FORWARD)
     query = dns.message.make_query(FORWARD, "AXFR")
     query.use_tsig(dns.tsigkeyring.from_text(
