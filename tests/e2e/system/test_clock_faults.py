@@ -13,7 +13,7 @@ import wire
 from daemon_util import wait_for
 from fake import Gate, drop
 from shim import fixture_library, fixture_shim  # noqa: F401
-from target.test_health import assert_equal, miss
+from target.test_health import assert_repaired, send_changes
 from target.test_health import fixture_pair, fixture_synced  # noqa: F401
 from target_util import conditional_update
 from wire import BADTIME, NOERROR, NOTAUTH, SERVFAIL, parse
@@ -25,11 +25,11 @@ SUSPECT = "all targets disagree with our clock: is it wrong"
 
 def strict(r):
     """Checks Time Signed and responds like a real server (RFC 8945 5.2.3)."""
-    asked, now = r.msg.tsig, int(time.time())
-    if abs(now - asked.time) <= asked.fudge:
+    sent, now = r.msg.tsig, int(time.time())
+    if abs(now - sent.time) <= sent.fudge:
         r.reply()
     else:
-        r.reply(NOTAUTH, error=BADTIME, time=asked.time,
+        r.reply(NOTAUTH, error=BADTIME, time=sent.time,
                 other=now.to_bytes(6, "big"))
 
 
@@ -41,10 +41,10 @@ def jump(shim, seconds, *targets):
 
 
 def rcode_of(client, request):
-    answer = client.exchange(request)
-    assert answer is not None, "no answer"
-    wire.verify(answer, wire.GOLDEN_KEY, wire.request_mac(request))
-    return parse(answer).rcode
+    response = client.exchange(request)
+    assert response is not None, "no answer"
+    wire.verify(response, wire.GOLDEN_KEY, wire.request_mac(request))
+    return parse(response).rcode
 
 
 def signed_by(seconds):
@@ -66,9 +66,9 @@ def test_clock_jump_causes_badtime_and_is_logged(start, targets, shim, seconds):
         assert rcode_of(client, signed_by(0)) == NOERROR
         jump(shim, seconds, *both)
         request = signed_by(0)
-        answer = parse(client.exchange(request))
-        assert (answer.rcode, answer.tsig.error) == (NOTAUTH, BADTIME)
-        ours = int.from_bytes(answer.tsig.other, "big")
+        response = parse(client.exchange(request))
+        assert (response.rcode, response.tsig.error) == (NOTAUTH, BADTIME)
+        ours = int.from_bytes(response.tsig.other, "big")
         assert wire.was_now(ours - seconds)
         daemon.wait_log("BADTIME .clock skew.; check the clocks")
         for _ in range(5):
@@ -125,9 +125,9 @@ def test_inflight_update_survives_a_clock_jump(start, targets, shim, seconds,
         assert parse(client.receive()).rcode == NOERROR
         jump(shim, seconds, one)
         one.reset(gate)
-        begun = time.monotonic()
+        started = time.monotonic()
         assert rcode_of(client, signed_by(seconds)) == SERVFAIL
-        assert time.monotonic() - begun > 0.3, "did not wait"
+        assert time.monotonic() - started > 0.3, "did not wait"
         gate.open()
 
 
@@ -147,12 +147,12 @@ def test_daemon_survives_a_suspend(start, targets, shim, counts):
                    unconfirmed="servfail", popen=shim.popen)
     workers, asleep = daemon.workers(), 3600
     with daemon.udp_client() as client:
-        asked = [conditional_update() for _ in range(20)]
-        for request in asked:
+        sent = [conditional_update() for _ in range(20)]
+        for request in sent:
             client.send(request)
         one.wait(20)
         suspended(shim, [one], asleep, asleep if counts else 0)
-        for _ in asked:
+        for _ in sent:
             assert parse(client.receive()).rcode == SERVFAIL
         one.reset(lambda r: r.reply(time=r.msg.tsig.time))
         wait_for(lambda: rcode_of(client, signed_by(asleep)) == NOERROR,
@@ -173,13 +173,13 @@ def test_target_is_repaired_after_days_of_downtime(synced, pair, shim,
     """The outage outlasts the TSIG fudge and the normal lifetime of a stamp."""
     daemon = synced(pair, popen=shim.popen)
     pair[1].stop()
-    miss(daemon)
+    send_changes(daemon)
     days_s, clock = 3 * 86400, time.time
     monkeypatch.setattr(dns.message, "time", types.SimpleNamespace(
         time=lambda: clock() + days_s))
     shim.wall_s = shim.mono_s = days_s
     pair[1].start()
-    assert_equal(pair)
+    assert_repaired(pair)
     daemon.ctl("wait")
 
 

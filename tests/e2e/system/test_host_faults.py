@@ -210,9 +210,9 @@ def test_allocation_failure_is_survived(start, targets, shim):
         with shim.failing("malloc", error=errno.ENOMEM):
             for client in (udp, tcp) * 20:
                 client.send(update())
-                answers = client.pending()
-                assert all(parse(a).rcode == 0 for a in answers)
-                assert len(answers) <= len(one.received), "false NOERROR"
+                responses = client.pending()
+                assert all(parse(a).rcode == 0 for a in responses)
+                assert len(responses) <= len(one.received), "false NOERROR"
         for client in (udp, tcp):
             request = update()
             client.send(request)
@@ -243,8 +243,8 @@ def test_flood_needs_no_additional_memory(start, targets, stack):
 def is_served(daemon):
     request = update()
     with daemon.udp_client() as client:
-        answer = client.exchange(request, 1)
-    return answer is not None and check(answer, request, SIGNED())
+        response = client.exchange(request, 1)
+    return response is not None and check(response, request, SIGNED())
 
 
 @needs_root
@@ -259,19 +259,19 @@ def without_interface(start, targets):
            "ip addr add {}/24 dev v0; ip link set v0 up")
     namespace.sh("ip link set lo up; " + add.format("192.0.2.1"))
     one, = targets("one")
-    how = dict(listen_tcp="127.0.0.1:0")
-    daemon = start([one], listen_udp=["192.0.2.1:0", "127.0.0.1:0"], **how)
-    there, here = daemon.listeners("udp")
-    assert_responds(there)
+    kwargs = dict(listen_tcp="127.0.0.1:0")
+    daemon = start([one], listen_udp=["192.0.2.1:0", "127.0.0.1:0"], **kwargs)
+    on_veth, on_loopback = daemon.listeners("udp")
+    assert_responds(on_veth)
     namespace.sh("ip link del v0")
-    assert_responds(here)
-    with pytest.raises(OSError), Udp(there) as client:
+    assert_responds(on_loopback)
+    with pytest.raises(OSError), Udp(on_veth) as client:
         client.send(update())
     namespace.sh(add.format("192.0.2.1"))
-    assert_responds(there)
+    assert_responds(on_veth)
     namespace.sh("ip link del v0; " + add.format("192.0.2.2"))
     mark = daemon.mark()
-    daemon.rewrite([one], listen_udp="192.0.2.2:0", **how)
+    daemon.rewrite([one], listen_udp="192.0.2.2:0", **kwargs)
     daemon.process.send_signal(signal.SIGHUP)
     daemon.wait_log("notice: ready", start=mark)
     assert_responds(daemon.listeners("udp")[-1])
@@ -308,12 +308,12 @@ def test_logging_resumes_after_a_syslog_restart(targets, tmp_path):
         namespace.private_dev(dev)
         first = Syslog()
         with Detached(tmp_path, one) as daemon:
-            wait_for(lambda: hears(daemon, first), "nothing is logged")
+            wait_for(lambda: logs_to(daemon, first), "nothing is logged")
             first.close()
             os.kill(daemon.pid, signal.SIGUSR1)  # this output is lost
             assert_responds(daemon.server)
             second = Syslog()
-            wait_for(lambda: hears(daemon, second), "nothing is logged")
+            wait_for(lambda: logs_to(daemon, second), "nothing is logged")
             for _ in range(40):  # fills the unread socket's queue
                 os.kill(daemon.pid, signal.SIGUSR1)
                 assert_responds(daemon.server)
@@ -342,29 +342,29 @@ def test_blocked_log_does_not_block_updates(targets, tmp_path, kind):
 
     found = bytearray()
 
-    def has_said(wanted):
+    def has_logged(wanted):
         while select.select([reader], [], [], 0)[0]:
             found.extend(os.read(reader, 1 << 16))
         return wanted in found
 
-    def says_what_is_lost():
+    def reports_loss():
         """The loss is reported with the next line that can be written."""
         assert_responds(server)
-        return has_said(b"log messages dropped")
+        return has_logged(b"log messages dropped")
     with subprocess.Popen([mux.BINARY, "-dv", "-f", str(conf)],
                           stderr=writer) as process:
         try:
-            wait_for(lambda: has_said(b"notice: ready"), "it is not ready")
+            wait_for(lambda: has_logged(b"notice: ready"), "it is not ready")
             for _ in range(600):
                 assert_responds(server)
-            wait_for(says_what_is_lost, "nobody hears what is lost")
+            wait_for(reports_loss, "nobody hears what is lost")
         finally:
             process.kill()
     os.close(reader)
     os.close(writer)
 
 
-def hears(daemon, log):
+def logs_to(daemon, log):
     os.kill(daemon.pid, signal.SIGUSR1)
     log.sock.settimeout(0.2)
     with contextlib.suppress(TimeoutError):

@@ -24,7 +24,7 @@ from mux import Mux
 
 pytestmark = needs_root  # only root can inspect the processes
 
-CARRIERS = 4  # see src/query/xfr_proxy.h
+XFR_THREADS = 4  # see src/query/xfr_proxy.h
 FEATURES = subprocess.run([mux.BINARY, "-V"], capture_output=True, text=True,
                           check=True).stdout
 has_sandbox = pytest.mark.skipif("landlock" not in FEATURES,
@@ -64,7 +64,7 @@ def is_confined(pid, daemon):
     seccomp."""
     status = status_of(pid)
     threads = 1 if pid == daemon.pid else (
-        1 + len(daemon.targets) + CARRIERS)
+        1 + len(daemon.targets) + XFR_THREADS)
     filters = "2" if "seccomp" in FEATURES else "0"
     return (status["Seccomp"], status["Threads"]) == ([filters],
                                                       [str(threads)])
@@ -153,9 +153,9 @@ def sockets(pid):
         text = pathlib.Path(f"/proc/{pid}/net/{name}").read_text()
         for line in text.splitlines()[1:]:
             words = line.split()
-            here, there = (int(words[i].rpartition(":")[2], 16)
-                           for i in (1, 2))
-            found[f"socket:[{words[9]}]"] = (name[:3], here, there)
+            local, remote = (int(words[i].rpartition(":")[2], 16)
+                             for i in (1, 2))
+            found[f"socket:[{words[9]}]"] = (name[:3], local, remote)
     return found
 
 
@@ -187,10 +187,10 @@ def kinds_of_descriptors(daemon, pid):
         if link.startswith("pipe:"):
             both = list(links.values()).count(link) == 2
             return "bell" if both else "pipe"
-        transport, here, there = known_sockets.get(link, ("", 0, 0))
-        if (transport, here) in ours:
-            return f"{transport} client" if there else f"{transport} listener"
-        return f"{transport} target" if there in theirs else link
+        transport, local, remote = known_sockets.get(link, ("", 0, 0))
+        if (transport, local) in ours:
+            return f"{transport} client" if remote else f"{transport} listener"
+        return f"{transport} target" if remote in theirs else link
     return collections.Counter(map(kind, links.values()))
 
 
@@ -208,7 +208,7 @@ def test_only_expected_descriptors_are_open(start, targets, tmp_path):
         found = kinds_of_descriptors(daemon, worker)
         assert found.pop("tcp target", 0) in (0, 2)  # 2 in the zone's shard
         assert found == {**base, "udp listener": 1, "pipe": 2,
-                         "bell": 6 + 2 * CARRIERS,
+                         "bell": 6 + 2 * XFR_THREADS,
                          "packets": 1 + 2}
 
 
@@ -287,7 +287,7 @@ def test_memory_has_no_stray_secrets(stack, targets, tmp_path):
     for pid in processes(daemon):
         memory = list(writable_memory(pid))
         for name, form, piece in secrets.pieces():
-            forwarded = sum(area.count(piece) for area in memory)
-            most = 0 if form == "base64" else 1 + (pid != daemon.pid)
-            assert forwarded <= most, f"{forwarded} of {name}, {form}, in {pid}"
-            assert forwarded or form == "base64", f"where is {name}?"
+            copies = sum(area.count(piece) for area in memory)
+            limit = 0 if form == "base64" else 1 + (pid != daemon.pid)
+            assert copies <= limit, f"{copies} of {name}, {form}, in {pid}"
+            assert copies or form == "base64", f"where is {name}?"

@@ -65,7 +65,7 @@ def wait_forwarded(daemon, client, label):
 # A target that is down gets no updates, and no client waits for it
 
 
-SILENCE = {
+UNRESPONSIVE = {
     "silence": drop,
     "closed": fake.disconnect,
     "slow": fake.stream(b"\0"),
@@ -73,10 +73,10 @@ SILENCE = {
 
 
 @pytest.mark.parametrize("need", ["available", "any", 2])
-@pytest.mark.parametrize("row", SILENCE)
-def test_down_target_is_logged_once_and_skipped(start, targets, row, need):
+@pytest.mark.parametrize("case", UNRESPONSIVE)
+def test_down_target_is_logged_once_and_skipped(start, targets, case, need):
     """Only the first update may wait for the target; later ones skip it."""
-    behaviour = SILENCE[row]
+    behaviour = UNRESPONSIVE[case]
     one, two, three = targets("one", "two", "three")
     daemon = start([one, two.config(timeout_ms=1000), three],
                    require_confirmation=need)
@@ -92,11 +92,12 @@ def test_down_target_is_logged_once_and_skipped(start, targets, row, need):
     assert count(daemon, DOWN, "one") == count(daemon, DOWN, "three") == 0
 
 
-@pytest.mark.parametrize("way", ["auto", "tcp", "udp"])
-def test_refused_connection_marks_the_target_down(start, targets, stack, way):
+@pytest.mark.parametrize("transport", ["auto", "tcp", "udp"])
+def test_refused_connection_marks_the_target_down(start, targets, stack,
+                                                  transport):
     one, = targets("one")
     two = stack.enter_context(fake.closed("two"))
-    daemon = start([one, two.config(transport=way, timeout_ms=1000)],
+    daemon = start([one, two.config(transport=transport, timeout_ms=1000)],
                    **AVAILABLE)
     with daemon.udp_client() as client:
         send(daemon, client)
@@ -172,12 +173,12 @@ def test_flapping_target_is_retried(start, targets):
                      "it is not tried again")
 
 
-@pytest.mark.parametrize("way", ["auto", "tcp", "udp"])
-def test_restarted_target_is_probed_before_use(start, targets, way):
+@pytest.mark.parametrize("transport", ["auto", "tcp", "udp"])
+def test_restarted_target_is_probed_before_use(start, targets, transport):
     """The target restarts on the same port."""
     one, = targets("one")
     two = FakeTarget("two")
-    daemon = start([one, two.config(transport=way, timeout_ms=1000)],
+    daemon = start([one, two.config(transport=transport, timeout_ms=1000)],
                    **AVAILABLE)
     with daemon.udp_client() as client:
         with two:
@@ -215,13 +216,13 @@ REFUSALS = {
 }
 
 
-@pytest.mark.parametrize("row", REFUSALS)
-def test_rejecting_target_still_receives_updates(start, targets, row):
+@pytest.mark.parametrize("case", REFUSALS)
+def test_rejecting_target_still_receives_updates(start, targets, case):
     """The other target serves the client. Each update is forwarded anyway, so
     the first one after the fault is applied."""
     one, two = targets("one", "two")
     daemon = start([one, two], **AVAILABLE)
-    always(two, REFUSALS[row])
+    always(two, REFUSALS[case])
     with daemon.udp_client() as client:
         for _ in range(3):
             assert "not applied by every target" in send(daemon, client)
@@ -268,8 +269,8 @@ def test_updates_of_a_name_keep_their_order(start, targets):
             client.send(sign(message(updates=[address(name("one"), i)])))
             time.sleep(0.0005)  # interleaves requests and responses
         one.wait(100)
-    came = [r.data[r.msg.updates[0].end - 1] for r in one.received]
-    assert came == [*range(100)]
+    order = [r.data[r.msg.updates[0].end - 1] for r in one.received]
+    assert order == [*range(100)]
 
 
 def test_frozen_zone_does_not_delay_clients(start, targets):
@@ -409,7 +410,7 @@ def fixture_synced(start):
     return enter
 
 
-def tell(daemon, *updates, zone=kea_updates.FORWARD):
+def apply(daemon, *updates, zone=kea_updates.FORWARD):
     request = sign(message(updates=updates, zone=zone))
     with daemon.udp_client() as client:
         check(client.exchange(request), request, SIGNED())
@@ -419,15 +420,15 @@ def name(label):
     return f"{label}.{kea_updates.FORWARD}"
 
 
-def miss(daemon):
+def send_changes(daemon):
     """Sends the updates whose result assert_repaired() expects."""
-    tell(daemon, rr(name("kept"), A, ANY, 0), address(name("kept"), 2))
-    tell(daemon, rr(name("gone"), ANY, ANY, 0))
+    apply(daemon, rr(name("kept"), A, ANY, 0), address(name("kept"), 2))
+    apply(daemon, rr(name("gone"), ANY, ANY, 0))
     for i in range(50):
-        tell(daemon, address(name(f"new{i}")))
+        apply(daemon, address(name(f"new{i}")))
 
 
-def assert_equal(pair):
+def assert_repaired(pair):
     """Waits until both servers have the result of send_changes()."""
     first, second = pair
     wait_for(lambda: first.content() == second.content(), "they differ")
@@ -439,37 +440,37 @@ def assert_equal(pair):
 @pytest.mark.parametrize("transport", ["auto", "udp"])
 def test_missed_updates_are_repaired(synced, pair, transport):
     daemon = synced([dict(s.config(), transport=transport) for s in pair])
-    tell(daemon, address(name("kept")), address(name("gone")))
+    apply(daemon, address(name("kept")), address(name("gone")))
     pair[1].stop()
-    miss(daemon)
+    send_changes(daemon)
     pair[1].start()
-    assert_equal(pair)
+    assert_repaired(pair)
     daemon.ctl("wait")
 
 
 def test_wiped_target_is_filled(synced, pair):
     daemon = synced(pair)
-    miss(daemon)
+    send_changes(daemon)
     pair[1].stop()
     daemon.wait_log(DOWN.format("mem-2"))
     pair[1].zones = None
     pair[1].start()
-    assert_equal(pair)
+    assert_repaired(pair)
     daemon.ctl("wait")
 
 
 def test_restored_target_is_repaired(synced, pair):
     """A deleted name does not return, and its removal is logged."""
     daemon = synced(pair)
-    tell(daemon, address(name("kept")), address(name("gone")))
+    apply(daemon, address(name("kept")), address(name("gone")))
     with pair[1].server.lock:
         backup = copy.deepcopy(pair[1].zones)
-    miss(daemon)
+    send_changes(daemon)
     pair[1].stop()
     daemon.wait_log(DOWN.format("mem-2"))
     pair[1].zones = backup
     pair[1].start()
-    assert_equal(pair)
+    assert_repaired(pair)
     daemon.wait_log(r"target mem-2: removed: gone\S+ 60 IN A 192\.0\.2\.1$")
 
 
@@ -478,9 +479,9 @@ def test_update_fails_while_only_stale_targets_are_up(synced, pair):
     instead of being applied to stale data."""
     first, second = pair
     daemon = synced(pair, unconfirmed="servfail")
-    tell(daemon, address(name("both")))
+    apply(daemon, address(name("both")))
     second.stop()
-    tell(daemon, address(HOST, 7))
+    apply(daemon, address(HOST, 7))
     daemon.wait_log(DOWN.format(second.label))
     first.stop()
     second.start()
@@ -499,25 +500,25 @@ def test_outage_is_logged_at_its_start_and_end(synced, pair):
     daemon = synced(pair, options=(), workers=2)
     pair[1].stop()
     down = daemon.log.after(daemon.wait_log(DOWN.format("mem-2")))
-    miss(daemon)
+    send_changes(daemon)
     pair[1].start()
     daemon.wait_log(UP.format("mem-2"), start=down)
     daemon.wait_log(f"zone {kea_updates.FORWARD}.: target mem-2: in sync",
                     start=down)
-    assert_equal(pair)
+    assert_repaired(pair)
     assert count(daemon, DOWN, "mem-2") == 1
     assert len(daemon.log.lines) - down < 10, daemon.log.tail()
 
 
 def test_updates_missed_while_disabled_are_repaired(synced, pair):
     daemon = synced(pair)
-    tell(daemon, address(name("kept")), address(name("gone")))
+    apply(daemon, address(name("kept")), address(name("gone")))
     daemon.ctl("disable", pair[1].label)
-    miss(daemon)
+    send_changes(daemon)
     assert "new0" not in "\n".join(pair[1].content())
     daemon.ctl("status", status=1)
     daemon.ctl("enable", pair[1].label)
-    assert_equal(pair)
+    assert_repaired(pair)
     daemon.ctl("wait")
 
 
@@ -527,13 +528,13 @@ def test_interleaved_zones_are_repaired_in_batches(synced, pair):
     daemon.ctl("disable", pair[1].label)
     for i in range(hosts):
         for zone in kea_updates.FORWARD, kea_updates.REVERSE:
-            tell(daemon, rr(f"{i}.{zone}", A, ANY, 0), address(f"{i}.{zone}"),
-                 zone=zone)
-    answer, records = pair[1].server.answer, []
+            apply(daemon, rr(f"{i}.{zone}", A, ANY, 0), address(f"{i}.{zone}"),
+                  zone=zone)
+    respond, records = pair[1].server.answer, []
 
     def count_records(data, transport):
         records.append(int.from_bytes(data[8:10], "big"))
-        return answer(data, transport)
+        return respond(data, transport)
     pair[1].server.answer = count_records
     daemon.ctl("enable", pair[1].label)
     daemon.ctl("wait")
@@ -545,28 +546,28 @@ def test_interleaved_zones_are_repaired_in_batches(synced, pair):
 def test_updates_missed_before_a_crash_are_repaired(synced, pair):
     """The daemon crashes; repair needs no local state."""
     first = synced(pair)
-    tell(first, address(name("kept")), address(name("gone")))
+    apply(first, address(name("kept")), address(name("gone")))
     pair[1].stop()
-    miss(first)
+    send_changes(first)
     first.kill()
     pair[1].start()
     synced(pair)
-    assert_equal(pair)
+    assert_repaired(pair)
 
 
-def cut(server, last, times=2):
+def delay_update(server, last, times=2):
     """Makes the server close the connection instead of applying an update with
     192.0.2.last: twice by default, since ddns-mux retries on a new connection.
     Returns a function that applies the update late."""
-    answer, kept = server.server.answer, []
+    respond, kept = server.server.answer, []
 
     def end(data, transport):
         if len(kept) == times or bytes([192, 0, 2, last]) not in data:
-            return answer(data, transport)
+            return respond(data, transport)
         kept.append(data)
         return None
     server.server.answer = end
-    return lambda: answer(kept[0], "tcp")
+    return lambda: respond(kept[0], "tcp")
 
 
 HOST = name("late")
@@ -580,20 +581,20 @@ def addresses(server):
             if line.startswith(f"{HOST}. 60 IN A ")]
 
 
-@pytest.mark.parametrize("late,told,then", [
+@pytest.mark.parametrize("late,acked,then", [
     (([UNUSED], [address(HOST, 5)]), ([], [rr(HOST, ANY, ANY, 0)]),
      ([UNUSED], [address(HOST, 6)])),
     (([], [NO_A, address(HOST, 5)]), ([], [NO_A, address(HOST, 6)]),
      ([], [TOKEN]))], ids=["rejects what follows", "another type follows"])
 def test_delayed_update_cannot_undo_an_acknowledged_one(synced, pair, late,
-                                                        told, then):
+                                                        acked, then):
     """An update from a closed connection arrives late at the only target that
     is up. The acknowledged change survives, whichever update follows."""
     first, second = pair
     daemon = synced(pair)
-    arrive = cut(first, 5)
+    arrive = delay_update(first, 5)
     with daemon.udp_client() as client:
-        for prereqs, updates in late, told, then:
+        for prereqs, updates in late, acked, then:
             if updates is then[1]:
                 second.stop()
                 arrive()
@@ -610,22 +611,22 @@ def test_delayed_update_cannot_make_a_lost_one_fail(synced, pair):
     """The old update fails its guard, so it cannot make the new one fail."""
     first, second = pair
     daemon = synced(pair)
-    arrive = cut(first, 5)
-    tell(daemon, address(HOST, 5))
-    tell(daemon, rr(HOST, ANY, ANY, 0))
+    arrive = delay_update(first, 5)
+    apply(daemon, address(HOST, 5))
+    apply(daemon, rr(HOST, ANY, ANY, 0))
     daemon.ctl("wait")
-    answers = first.server.answer, second.server.answer
+    handlers = first.server.answer, second.server.answer
 
     def overtaken(data, transport):
         if bytes([192, 0, 2, 6]) in data:
             arrive()
-        return answers[0](data, transport)
+        return handlers[0](data, transport)
     first.server.answer = overtaken
-    cut(second, 6, times=9)
+    delay_update(second, 6, times=9)
     request = sign(message(prereqs=[UNUSED], updates=[address(HOST, 6)]))
     with daemon.udp_client() as client:
         assert client.exchange(request)[3] & 15 == NOERROR
-    second.server.answer = answers[1]
+    second.server.answer = handlers[1]
     wait_for(lambda: first.content() == second.content(), "they differ")
     assert addresses(first) == [6]
 
@@ -635,15 +636,15 @@ def test_update_is_kept_when_its_response_is_lost(synced, pair):
     first attempt did is kept."""
     first, second = pair
     daemon = synced(pair)
-    cut(first, 5)
-    tell(daemon, address(HOST, 5))
-    tell(daemon, rr(HOST, ANY, ANY, 0))
+    delay_update(first, 5)
+    apply(daemon, address(HOST, 5))
+    apply(daemon, rr(HOST, ANY, ANY, 0))
     daemon.ctl("wait")
     second.stop()
-    answer, lost = first.server.answer, []
+    respond, lost = first.server.answer, []
 
     def lose(data, transport):
-        reply = answer(data, transport)
+        reply = respond(data, transport)
         if bytes([192, 0, 2, 6]) not in data or lost:
             return reply
         lost.append(reply)
@@ -662,13 +663,13 @@ def test_delayed_update_before_a_lost_one_changes_nothing(synced, pair):
     """Given the acknowledged updates, the lost one's prerequisite must fail."""
     first, second = pair
     daemon = synced(pair)
-    arrive = cut(first, 5)
-    tell(daemon, NO_A, address(HOST, 5))
+    arrive = delay_update(first, 5)
+    apply(daemon, NO_A, address(HOST, 5))
     wait_for(lambda: first.content() == second.content(), "they differ")
-    tell(daemon, NO_A, address(HOST, 6))
+    apply(daemon, NO_A, address(HOST, 6))
     second.stop()
     arrive()
-    cut(first, 7, times=9)
+    delay_update(first, 7, times=9)
     with daemon.udp_client() as client:
         client.send(sign(message(prereqs=[rr(HOST, A, NONE, 0)],
                                  updates=[address(HOST, 7)])))
@@ -683,10 +684,10 @@ def test_name_with_ten_types_is_repaired(synced, pair, third):
     """One of the source targets has begun to refuse updates."""
     daemon = synced([*pair, third])
     third.stop()
-    tell(daemon, NO_A, address(HOST, 5))
-    tell(daemon, *(rr(HOST, t, IN, 60, b"\5token")  # ten types in total
-                   for t in (TXT, 44, 49, 52, 53, 61, 99)),
-         rr(HOST, 13, IN, 60, b"\1a\1b"), rr(HOST, 108, IN, 60, b"EUI-48"))
+    apply(daemon, NO_A, address(HOST, 5))
+    apply(daemon, *(rr(HOST, t, IN, 60, b"\5token")  # ten types in total
+                    for t in (TXT, 44, 49, 52, 53, 61, 99)),
+          rr(HOST, 13, IN, 60, b"\1a\1b"), rr(HOST, 108, IN, 60, b"EUI-48"))
     pair[0].server._try_update = lambda *_: REFUSED
     third.start()
     wait_for(lambda: third.content() == pair[1].content(), "they differ")
@@ -719,14 +720,14 @@ def test_delayed_update_at_the_repair_source_converges(synced, pair, third):
     from."""
     first, second = pair
     daemon = synced([*pair, third])
-    arrive = cut(first, 5)
-    tell(daemon, NO_A, address(HOST, 5))
+    arrive = delay_update(first, 5)
+    apply(daemon, NO_A, address(HOST, 5))
     wait_for(lambda: first.content() == second.content(), "they differ")
-    tell(daemon, NO_A, rr(HOST, TXT, ANY, 0), address(HOST, 6), *LONG)
+    apply(daemon, NO_A, rr(HOST, TXT, ANY, 0), address(HOST, 6), *LONG)
     wait_for(lambda: first.content() == second.content() == third.content(),
              "they differ")
     second.stop()
-    tell(daemon, TOKEN)
+    apply(daemon, TOKEN)
     third.stop()
     arrive()
     second.start()
@@ -740,18 +741,18 @@ def test_delayed_update_at_the_repair_source_converges(synced, pair, third):
 def test_down_target_is_removed_from_the_zone(synced, pair, third):
     first, second = pair
     daemon = synced([*pair, third])
-    tell(daemon, NO_A, address(HOST, 5))
+    apply(daemon, NO_A, address(HOST, 5))
     second.stop()
-    tell(daemon, NO_A, address(HOST, 6))
+    apply(daemon, NO_A, address(HOST, 6))
     third.stop()
-    tell(daemon, NO_A, address(HOST, 7))
+    apply(daemon, NO_A, address(HOST, 7))
     daemon.rewrite([first, dict(second.config(), zones=["example.net"]),
                     third], **SYNCED)
     daemon.ctl("reload")
     third.start()
     daemon.ctl("wait", third.label)
     assert addresses(first) == addresses(third) == [7]
-    tell(daemon, NO_A, address(HOST, 8))
+    apply(daemon, NO_A, address(HOST, 8))
 
 
 def test_target_returns_during_a_reload(synced, pair):
@@ -759,7 +760,7 @@ def test_target_returns_during_a_reload(synced, pair):
     first, second = pair
     daemon = synced(pair)
     second.stop()
-    tell(daemon, NO_A, address(HOST, 5))
+    apply(daemon, NO_A, address(HOST, 5))
     worker, = daemon.workers()
     os.kill(worker, signal.SIGSTOP)
     daemon.rewrite([second, first], **SYNCED)

@@ -18,7 +18,7 @@ ALGORITHMS = ["hmac-md5", "hmac-sha1", "hmac-sha224", "hmac-sha256",
 CLIENT_KEYS = {a: random_key(f"client-{a}.", a) for a in ALGORITHMS}
 CLIENT_KEY = CLIENT_KEYS["hmac-sha256"]
 
-UPDATERS = [Updater(*row) for row in itertools.product(
+UPDATERS = [Updater(*args) for args in itertools.product(
     ["nsupdate", "knsupdate"], ["udp", "tcp"])]
 POWERDNS_UDP_LIMIT = 1232
 each_updater = pytest.mark.parametrize(
@@ -30,13 +30,13 @@ class Group:
     """The three servers. Each has its own key per algorithm, and one known key
     without update permission."""
 
-    def __init__(self, entered, directory):
+    def __init__(self, exit_stack, directory):
         self.keys, self.barred, self.servers = {}, {}, {}
         for kind, server in SERVERS.items():
             self.keys[kind] = {a: random_key(f"mux-{kind}-{a}.", a)
                                for a in ALGORITHMS}
             self.barred[kind] = random_key(f"barred-{kind}.")
-            self.servers[kind] = entered.enter_context(server(
+            self.servers[kind] = exit_stack.enter_context(server(
                 directory / kind, self.keys[kind].values(),
                 zones=[FORWARD], known_keys=[self.barred[kind]]))
 
@@ -62,8 +62,8 @@ class Group:
 
 @pytest.fixture(scope="module")
 def group(tmp_path_factory):
-    with contextlib.ExitStack() as entered:
-        yield Group(entered, tmp_path_factory.mktemp("targets"))
+    with contextlib.ExitStack() as exit_stack:
+        yield Group(exit_stack, tmp_path_factory.mktemp("targets"))
 
 
 @pytest.fixture
@@ -185,27 +185,27 @@ def test_oversized_update_is_forwarded_over_tcp(group, exchange, before,
     assert group.servers["pdns"].counter("tcp-queries") >= by_tcp + 2
 
 
-def padded_update(octets, target_key):
+def padded_update(length, target_key):
     """Returns an update that has the given size once signed with target_key."""
-    def made(rdata):
+    def build(rdata):
         record = wire.rr("padded." + FORWARD, wire.TXT, rdata=rdata)
         return wire.message([record], zone=FORWARD)
-    rdata, room = b"", octets - len(wire.sign(made(b""), target_key))
-    while len(rdata) < room:
-        size = min(room - len(rdata), 200) - 1
+    rdata, space = b"", length - len(wire.sign(build(b""), target_key))
+    while len(rdata) < space:
+        size = min(space - len(rdata), 200) - 1
         rdata += bytes([size]) + b"x" * size
-    return made(rdata)
+    return build(rdata)
 
 
-@pytest.mark.parametrize("octets, by_tcp", [
+@pytest.mark.parametrize("length, by_tcp", [
     (POWERDNS_UDP_LIMIT, 0), (POWERDNS_UDP_LIMIT + 1, 1)])
-def test_signed_size_selects_the_transport(group, start, octets, by_tcp):
+def test_signed_size_selects_the_transport(group, start, length, by_tcp):
     """The exact size of the forwarded update, including its TSIG, decides."""
     pdns, key = group.servers["pdns"], group.keys["pdns"]["hmac-sha256"]
     with start([group.target("pdns", transport="udp")],
                [CLIENT_KEY]).udp_client() as client:
         count = pdns.counter("tcp-queries")
-        request = wire.sign(padded_update(octets, key), CLIENT_KEY)
+        request = wire.sign(padded_update(length, key), CLIENT_KEY)
         check(client.exchange(request), request, SIGNED(), CLIENT_KEY)
         assert pdns.counter("tcp-queries") == count + by_tcp
         clean = wire.sign(wire.message(
@@ -324,24 +324,24 @@ REFUSALS = [
 ]
 
 
-def wrong_key(group, kind, what):
+def wrong_key(group, kind, fault):
     right = group.keys[kind]["hmac-sha256"]
     return {"name": random_key("stranger."),
             "secret": random_key(right.name),
             "algorithm": random_key(right.name, "hmac-sha384"),
-            "policy": group.barred[kind]}[what]
+            "policy": group.barred[kind]}[fault]
 
 
-@pytest.mark.parametrize("kind, what, words", REFUSALS,
-                         ids=[f"{kind}-{what}" for kind, what, _ in REFUSALS])
-def test_refusal_is_explained(group, start, tmp_path, kind, what, words):
-    target = group.target(kind, key=wrong_key(group, kind, what),
+@pytest.mark.parametrize("kind, fault, pattern", REFUSALS,
+                         ids=[f"{kind}-{fault}" for kind, fault, _ in REFUSALS])
+def test_refusal_is_explained(group, start, tmp_path, kind, fault, pattern):
+    target = group.target(kind, key=wrong_key(group, kind, fault),
                           timeout_ms=2000)
     mux = start([target], [CLIENT_KEY], unconfirmed="servfail")
     zone = group.servers[kind].axfr()
     rcode = knsupdate_udp.send(mux.udp[1], CLIENT_KEY, adding(PRESENT),
                                tmp_path)
-    assert rcode == ("REFUSED" if "REFUSED" in words else "SERVFAIL")
-    mux.wait_log(words)
+    assert rcode == ("REFUSED" if "REFUSED" in pattern else "SERVFAIL")
+    mux.wait_log(pattern)
     assert group.servers[kind].axfr() == zone
     assert target["tsig"]["key"] not in "\n".join(mux.log.lines)

@@ -27,7 +27,7 @@ def counters(daemon, target):
 
 
 # Invalid responses, by test case and counter.
-NO_VERDICT = {
+INVALID = {
     "malformed": {"short_response": [fake.octets(bytes(n))
                                      for n in (0, 1, 11)],
                   "unknown_id": [fake.octets(b"garbage" * 73)]},
@@ -45,24 +45,24 @@ NO_VERDICT = {
                                lambda r: r.reply(mac=lambda _: r.mac)],
                  "clock_skew": [custom_reply(time=int(time.time()) - 1000)]},
 }
-ENDS = {"clock_skew"}  # TSIG-verified, so it ends the request
+FINAL = {"clock_skew"}  # TSIG-verified, so it ends the request
 
 
-@pytest.mark.parametrize("row", NO_VERDICT)
-def test_invalid_responses_are_counted_by_reason(start, targets, row):
+@pytest.mark.parametrize("case", INVALID)
+def test_invalid_responses_are_counted_by_reason(start, targets, case):
     """No invalid response is used as the target's result."""
     one, = targets("one")
     daemon = start([one.config(transport="udp")], unconfirmed="servfail")
     with daemon.udp_client() as client:
-        for kind, behaviours in NO_VERDICT[row].items():
+        for kind, behaviours in INVALID[case].items():
             for behaviour in behaviours:
-                one.reset(behaviour if kind in ENDS else
+                one.reset(behaviour if kind in FINAL else
                           both(behaviour, ok))
                 request = conditional_update()
                 check(client.exchange(request), request,
-                      FAILED if kind in ENDS else SIGNED())
+                      FAILED if kind in FINAL else SIGNED())
     counted = counters(daemon, "one")
-    for kind, behaviours in NO_VERDICT[row].items():
+    for kind, behaviours in INVALID[case].items():
         assert counted[kind] == len(behaviours), kind
 
 
@@ -136,8 +136,8 @@ VOTES = {
 }
 
 
-@pytest.fixture(scope="module", name="worlds")
-def fixture_worlds():
+@pytest.fixture(scope="module", name="envs")
+def fixture_envs():
     """A daemon with three targets for each confirmation strategy."""
     with contextlib.ExitStack() as stack:
         def make(strategy):
@@ -149,12 +149,12 @@ def fixture_worlds():
         yield {name: make(value) for name, value in STRATEGIES.items()}
 
 
-@pytest.mark.parametrize("row", VOTES)
-def test_error_rcodes_are_aggregated(worlds, row):
+@pytest.mark.parametrize("case", VOTES)
+def test_error_rcodes_are_aggregated(envs, case):
     """A unanimous RCODE is returned. A refusal by some targets is ignored if
     enough others confirm."""
-    votes, wanted = VOTES[row]
-    for (targets, daemon), want in zip(worlds.values(), wanted):
+    votes, wanted = VOTES[case]
+    for (targets, daemon), want in zip(envs.values(), wanted):
         gates = []
         for target, vote in zip(targets, votes):
             gates.append(Gate())

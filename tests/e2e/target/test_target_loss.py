@@ -23,16 +23,16 @@ from wire import NOERROR, REFUSED
 TIMEOUT = 2.0
 
 
-@pytest.fixture(scope="module", name="world")
-def fixture_world():
-    with two_worlds(TIMEOUT) as world:
-        yield world
+@pytest.fixture(scope="module", name="env")
+def fixture_env():
+    with two_worlds(TIMEOUT) as env:
+        yield env
 
 
 # Truncated responses
 
 
-def assert_asked_again_by_tcp(received):
+def assert_tcp_retry(received):
     first, second = received
     assert (first.transport, second.transport) == ("udp", "tcp")
     assert second.mac != first.mac
@@ -41,47 +41,47 @@ def assert_asked_again_by_tcp(received):
 
 
 @pytest.mark.parametrize("signed", [True, False])
-def test_truncated_response_is_retried_over_tcp(world, signed):
+def test_truncated_response_is_retried_over_tcp(env, signed):
     behaviour = by_transport(custom_reply(tc=1, signed=signed), ok)
-    received = exchange(world, conditional_update(), behaviour, SIGNED())
-    assert_asked_again_by_tcp(received)
+    received = exchange(env, conditional_update(), behaviour, SIGNED())
+    assert_tcp_retry(received)
 
 
-def test_rcode_of_a_truncated_response_is_ignored(world):
+def test_rcode_of_a_truncated_response_is_ignored(env):
     behaviour = by_transport(custom_reply(tc=1, rcode=REFUSED), fake.rcode(7))
-    exchange(world, conditional_update(), behaviour, SIGNED(7))
+    exchange(env, conditional_update(), behaviour, SIGNED(7))
 
 
-def test_tcp_retry_uses_a_new_id(world):
+def test_tcp_retry_uses_a_new_id(env):
     different = 0
     for _ in range(3):
-        received = exchange(world, conditional_update(),
+        received = exchange(env, conditional_update(),
                             by_transport(custom_reply(tc=1), ok),
                             SIGNED())
-        first, second = assert_asked_again_by_tcp(received)
+        first, second = assert_tcp_retry(received)
         different += first.msg.ident != second.msg.ident
     assert different >= 2
 
 
 @pytest.mark.parametrize("signed", [True, False])
 @pytest.mark.parametrize("over_tcp", [True, False])
-def test_truncation_is_retried_only_once(world, signed, over_tcp):
-    received = exchange(world.hasty, conditional_update(), by_transport(
+def test_truncation_is_retried_only_once(env, signed, over_tcp):
+    received = exchange(env.hasty, conditional_update(), by_transport(
         custom_reply(tc=1, signed=signed), custom_reply(tc=1, signed=over_tcp)),
                         FAILED, 2)
     assert len(received) == 2, "one by UDP and one by TCP"
 
 
-def test_incomplete_truncated_response_is_retried(world):
+def test_incomplete_truncated_response_is_retried(env):
     """A malformed response with TC causes a TCP retry, like an unsigned one."""
-    received = exchange(world, conditional_update(), fake.by_transport(
+    received = exchange(env, conditional_update(), fake.by_transport(
         lambda r: r.send(r.build(tc=1)[:-1]), ok), SIGNED())
     assert [r.transport for r in received] == ["udp", "tcp"]
 
 
-def test_many_truncated_responses_cause_one_retry(world):
+def test_many_truncated_responses_cause_one_retry(env):
     hint = custom_reply(tc=1, signed=False)
-    received = exchange(world, conditional_update(), by_transport(
+    received = exchange(env, conditional_update(), by_transport(
         both(hint, hint, hint), ok), SIGNED())
     assert [r.transport for r in received] == ["udp", "tcp"]
 
@@ -109,17 +109,17 @@ def test_update_is_sent_at_most_twice(start, targets):
         table[owner] = behaviour
         requests[owner] = name, update(owner)
     one.reset(fake.by_owner(table))
-    answers = {}
+    responses = {}
     with daemon.udp_client() as client:
         for _, request in requests.values():
             client.send(request)
         for _ in requests:
-            answer = client.receive()
-            answers[answer[:2]] = answer
+            response = client.receive()
+            responses[response[:2]] = response
     forwarded = collections.Counter(r.owner for r in one.received)
     assert len(forwarded) > len(requests) / 2
     for owner, (name, request) in requests.items():
-        check(answers[request[:2]], request, FAILED)
+        check(responses[request[:2]], request, FAILED)
         assert forwarded[owner] <= 2, f"{name}: {forwarded[owner]} copies"
 
 
@@ -127,37 +127,37 @@ def test_update_is_sent_at_most_twice(start, targets):
 
 
 @pytest.mark.parametrize("request_of", [update, conditional_update])
-def test_lost_update_is_not_retransmitted(world, request_of):
+def test_lost_update_is_not_retransmitted(env, request_of):
     """The target may have applied the update."""
-    exchange(world.hasty, request_of(), drop, FAILED)
-    world.one.default = ok
-    wait_up(world.hasty.client)
-    assert len(world.one.received) == 1
+    exchange(env.hasty, request_of(), drop, FAILED)
+    env.one.default = ok
+    wait_up(env.hasty.client)
+    assert len(env.one.received) == 1
 
 
-def test_duplicate_response_is_ignored(world):
-    exchange(world, conditional_update(), both(ok, ok, fake.rcode(REFUSED)),
+def test_duplicate_response_is_ignored(env):
+    exchange(env, conditional_update(), both(ok, ok, fake.rcode(REFUSED)),
              SIGNED())
-    exchange(world, conditional_update(), ok, SIGNED())
+    exchange(env, conditional_update(), ok, SIGNED())
 
 
-def test_response_after_the_timeout_is_ignored(world):
-    exchange(world.hasty, conditional_update(), after(TIMEOUT + 0.1, ok),
+def test_response_after_the_timeout_is_ignored(env):
+    exchange(env.hasty, conditional_update(), after(TIMEOUT + 0.1, ok),
              FAILED)
-    exchange(world.hasty, conditional_update(), after(0.2, ok), SIGNED())
+    exchange(env.hasty, conditional_update(), after(0.2, ok), SIGNED())
 
 
-def test_replayed_response_is_ignored(world):
+def test_replayed_response_is_ignored(env):
     """A valid response to the previous update does not match the next."""
-    world.one.reset()
+    env.one.reset()
     gate = Gate()
-    world.one.set_script(gate)
-    request, client = conditional_update(), world.hasty.client
+    env.one.set_script(gate)
+    request, client = conditional_update(), env.hasty.client
     wait_up(client)
     client.send(request)
     old, = gate.wait()
     check(client.receive(), request, FAILED)
-    exchange(world.hasty, conditional_update(),
+    exchange(env.hasty, conditional_update(),
              both(lambda r: old.reply(), fake.rcode(REFUSED)), SIGNED(REFUSED))
 
 
@@ -200,8 +200,8 @@ def test_slow_target_gets_a_smaller_window(start, targets):
         for request in requests.values():
             client.send(request)
         for n in range(len(requests)):
-            answer = client.receive()
-            check(answer, requests[answer[1]], SIGNED())
+            response = client.receive()
+            check(response, requests[response[1]], SIGNED())
             if n == 64:
                 slow.most = 0
     assert 4 <= slow.most <= 30
@@ -252,8 +252,8 @@ def test_reordered_responses_match_their_requests(start, targets):
         assert len({r.msg.ident for r in held}) == 40
         gate.open(reverse=True)
         for _ in requests:
-            answer = client.receive()
-            check(answer, requests[answer[1]], SIGNED())
+            response = client.receive()
+            check(response, requests[response[1]], SIGNED())
 
 
 @pytest.mark.parametrize("transport", ["auto", "tcp"])
@@ -264,15 +264,15 @@ def test_restarted_target_is_used_again(start, stack, transport):
                    unconfirmed="servfail", client_deadline_ms=4000)
     client = stack.enter_context(daemon.udp_client())
 
-    def tell(want):
+    def expect(want):
         request = update()
         check(client.exchange(request), request, want)
     with first:
-        tell(SIGNED())
-    tell(FAILED)
+        expect(SIGNED())
+    expect(FAILED)
     with FakeTarget("one", port=first.port):
         wait_up(client)
-        tell(SIGNED())
+        expect(SIGNED())
 
 
 def test_source_port_is_rotated(start, targets):
@@ -305,9 +305,9 @@ def test_excess_updates_are_dropped_when_slots_run_out(start, targets):
         while True:
             request = update()
             client.send(request)
-            answer = client.receive_id(struct.unpack(">H", request[:2])[0], 1)
-            if answer is not None and answer[3] & 15 == NOERROR:
+            response = client.receive_id(struct.unpack(">H", request[:2])[0], 1)
+            if response is not None and response[3] & 15 == NOERROR:
                 break
             assert time.monotonic() < deadline, "it does not recover"
-        check(answer, request, SIGNED())
+        check(response, request, SIGNED())
     assert daemon.workers() == worker

@@ -25,8 +25,8 @@ from target_util import (ENDLESS_MS, FAILED, conditional_update, full_backlog,
                          wait_up)
 from wire import NOTAUTH, REFUSED, message, rr, sign
 
-@pytest.fixture(name="world")
-def fixture_world(stack):
+@pytest.fixture(name="env")
+def fixture_env(stack):
     """A new daemon for each test, because connections persist."""
     one = stack.enter_context(FakeTarget("one"))
     daemon = stack.enter_context(Mux(
@@ -37,23 +37,23 @@ def fixture_world(stack):
     return types.SimpleNamespace(mux=daemon, one=one, client=client)
 
 
-def exchange(world, want, *script, default=ok, request=None):
+def exchange(env, want, *script, default=ok, request=None):
     """Scripts the target, sends an update and checks the response. Returns the
     requests that the target received."""
-    world.one.reset(default)
-    world.one.set_script(*script)
+    env.one.reset(default)
+    env.one.set_script(*script)
     request = request or update()
-    check(world.client.exchange(request), request, want)
-    return list(world.one.received)
+    check(env.client.exchange(request), request, want)
+    return list(env.one.received)
 
 
 def framed(data):
     return struct.pack(">H", len(data)) + data
 
 
-def part(octets):
+def part(length):
     """Returns a behaviour that sends a prefix of the response, then closes."""
-    return lambda r: (r.raw(framed(r.build())[:octets]), r.close())
+    return lambda r: (r.raw(framed(r.build())[:length]), r.close())
 
 
 def reset(r):
@@ -93,33 +93,33 @@ UNACCEPTABLE = {
 }
 
 
-@pytest.mark.parametrize("row", UNACCEPTABLE)
-def test_invalid_response_fails_only_its_update(world, row):
-    exchange(world, FAILED, default=UNACCEPTABLE[row],
+@pytest.mark.parametrize("case", UNACCEPTABLE)
+def test_invalid_response_fails_only_its_update(env, case):
+    exchange(env, FAILED, default=UNACCEPTABLE[case],
              request=conditional_update())
-    exchange(world, SIGNED())
+    exchange(env, SIGNED())
 
 
-def test_unsigned_notauth_is_a_refusal(world):
+def test_unsigned_notauth_is_a_refusal(env):
     """Knot's response for a zone that it does not serve."""
-    exchange(world, SIGNED(NOTAUTH), custom_reply(rcode=NOTAUTH, signed=False))
-    exchange(world, SIGNED())
+    exchange(env, SIGNED(NOTAUTH), custom_reply(rcode=NOTAUTH, signed=False))
+    exchange(env, SIGNED())
 
 
-def test_pending_updates_fail_with_the_connection(world):
-    exchange(world, SIGNED())
+def test_pending_updates_fail_with_the_connection(env):
+    exchange(env, SIGNED())
     gate = Gate()
-    world.one.reset(gate)
+    env.one.reset(gate)
     count = 5
     requests = {i: conditional_update(i) for i in range(count)}
     for request in requests.values():
-        world.client.send(request)
+        env.client.send(request)
     held = gate.wait(count)
     assert len(conns(held)) == 1
     held[0].target.post(lambda: held[0].raw(framed(b"\0")))
     for _ in requests:
-        answer = world.client.receive()
-        check(answer, requests[answer[1]], FAILED)
+        response = env.client.receive()
+        check(response, requests[response[1]], FAILED)
 
 
 @pytest.mark.parametrize("silence", [
@@ -184,119 +184,119 @@ def test_refused_tcp_retry_fails_the_update(start, stack, signed):
     assert [r.transport for r in target.received] == ["udp"]
 
 
-def test_close_after_each_response_causes_a_reconnect(world):
-    received = [exchange(world, SIGNED(), both(ok, disconnect))[0]
+def test_close_after_each_response_causes_a_reconnect(env):
+    received = [exchange(env, SIGNED(), both(ok, disconnect))[0]
                 for _ in range(3)]
     assert len(conns(received)) == 3
 
 
-def test_update_is_retried_if_a_reused_connection_closes(world):
+def test_update_is_retried_if_a_reused_connection_closes(env):
     """The connection was idle before the update; the retry uses a new one."""
-    exchange(world, SIGNED())
-    first, second = exchange(world, SIGNED(), disconnect)
+    exchange(env, SIGNED())
+    first, second = exchange(env, SIGNED(), disconnect)
     assert first.conn is not second.conn
     assert second.body == first.body
 
 
-def test_all_pipelined_updates_are_retried(world):
+def test_all_pipelined_updates_are_retried(env):
     """The connection closes with three updates in flight."""
-    exchange(world, SIGNED())
+    exchange(env, SIGNED())
     gate = Gate()
-    world.one.reset(gate)
+    env.one.reset(gate)
     requests = {i: conditional_update(i) for i in range(3)}
     for request in requests.values():
-        world.client.send(request)
+        env.client.send(request)
     held = gate.wait(3)
     assert len(conns(held)) == 1
     held[0].target.post(held[0].close)
-    for again in gate.wait(6)[3:]:
-        again.target.post(lambda r=again: ok(r))
+    for retry in gate.wait(6)[3:]:
+        retry.target.post(lambda r=retry: ok(r))
     for _ in requests:
-        answer = world.client.receive()
-        check(answer, requests[answer[1]], SIGNED())
+        response = env.client.receive()
+        check(response, requests[response[1]], SIGNED())
 
 
-def test_update_is_retried_only_once(world):
-    exchange(world, SIGNED())
-    received = exchange(world, FAILED, default=disconnect)
+def test_update_is_retried_only_once(env):
+    exchange(env, SIGNED())
+    received = exchange(env, FAILED, default=disconnect)
     assert len(received) == 2
 
 
-def test_idle_close_causes_a_reconnect(world):
+def test_idle_close_causes_a_reconnect(env):
     """The connection closes while nothing is in flight."""
-    exchange(world, SIGNED())
-    conn = world.one.received[0].conn
-    world.one.post(lambda: world.one.drop_connection(conn))
-    world.one.wait_until(lambda: not conn.is_open)
-    exchange(world, SIGNED())
+    exchange(env, SIGNED())
+    conn = env.one.received[0].conn
+    env.one.post(lambda: env.one.drop_connection(conn))
+    env.one.wait_until(lambda: not conn.is_open)
+    exchange(env, SIGNED())
 
 
-def test_connection_is_reused_with_unique_ids(world):
-    world.one.reset()
-    with world.mux.tcp_client() as client:
+def test_connection_is_reused_with_unique_ids(env):
+    env.one.reset()
+    with env.mux.tcp_client() as client:
         client.pipeline([update(ident=i) for i in range(500)])
-    assert world.one.accepted <= 2
+    assert env.one.accepted <= 2
     gate = Gate()
-    world.one.reset(gate)
+    env.one.reset(gate)
     requests = {i: update(ident=0x800 + i) for i in range(50)}
     for request in requests.values():
-        world.client.send(request)
+        env.client.send(request)
     held = gate.wait(50)
     for conn in conns(held):
         idents = [r.msg.ident for r in held if id(r.conn) == conn]
         assert len(set(idents)) == len(idents)
     gate.open(reverse=True)
     for _ in requests:
-        answer = world.client.receive()
-        check(answer, requests[answer[1]], SIGNED())
+        response = env.client.receive()
+        check(response, requests[response[1]], SIGNED())
 
 
-def test_response_in_single_bytes_is_reassembled(world):
-    exchange(world, SIGNED(), byte_by_byte)
+def test_response_in_single_bytes_is_reassembled(env):
+    exchange(env, SIGNED(), byte_by_byte)
 
 
-def test_two_responses_in_one_segment_are_read(world):
+def test_two_responses_in_one_segment_are_read(env):
     gate = Gate()
-    world.one.reset(gate)
+    env.one.reset(gate)
     requests = {i: update(ident=i) for i in range(2)}
     for request in requests.values():
-        world.client.send(request)
+        env.client.send(request)
     a, b = gate.wait(2)
-    world.one.post(lambda: a.raw(framed(a.build()) + framed(b.build())))
+    env.one.post(lambda: a.raw(framed(a.build()) + framed(b.build())))
     for _ in requests:
-        answer = world.client.receive()
-        check(answer, requests[answer[1]], SIGNED())
+        response = env.client.receive()
+        check(response, requests[response[1]], SIGNED())
 
 
-def test_response_with_an_unknown_id_is_skipped(world):
-    exchange(world, SIGNED(), both(
+def test_response_with_an_unknown_id_is_skipped(env):
+    exchange(env, SIGNED(), both(
         lambda r: r.reply(ident=r.msg.ident ^ 1), ok))
 
 
-def test_duplicate_response_is_ignored(world):
-    exchange(world, SIGNED(), both(ok, fake.rcode(REFUSED)))
-    exchange(world, SIGNED())
-    assert world.client.pending() == []
+def test_duplicate_response_is_ignored(env):
+    exchange(env, SIGNED(), both(ok, fake.rcode(REFUSED)))
+    exchange(env, SIGNED())
+    assert env.client.pending() == []
 
 
-def test_largest_response_is_accepted(world):
+def test_largest_response_is_accepted(env):
     def huge(r):
         size = 65535 - len(r.build(additional=[rr("", 65280)]))
         r.reply(additional=[rr("", 65280, rdata=bytes(size))])
-    exchange(world, SIGNED(), huge)
+    exchange(env, SIGNED(), huge)
 
 
-def test_no_rcode_closes_the_connection(world):
+def test_no_rcode_closes_the_connection(env):
     for code in range(16):
         want = SIGNED(code) if code <= 10 else FAILED
-        exchange(world, want, fake.rcode(code), request=conditional_update())
-    assert world.one.accepted == 1
+        exchange(env, want, fake.rcode(code), request=conditional_update())
+    assert env.one.accepted == 1
 
 
-def test_body_is_forwarded_verbatim(world):
+def test_body_is_forwarded_verbatim(env):
     request = sign(message(
         updates=[rr(b"\3aBc\xc0\x0c", 65280, rdata=b"\xc0\x0c")]))
-    copy, = exchange(world, SIGNED(), request=request)
+    copy, = exchange(env, SIGNED(), request=request)
     cases.same_update(copy, request)
 
 
@@ -314,20 +314,20 @@ def test_tcp_clients_share_target_connections(start, targets):
     assert one.accepted <= 4
 
 
-def test_backlog_larger_than_the_buffer_is_sent(world):
+def test_backlog_larger_than_the_buffer_is_sent(env):
     """All queued updates are written without waiting for a response."""
     gate = Gate()
-    world.one.reset(gate)
-    worker, = world.mux.workers()
+    env.one.reset(gate)
+    worker, = env.mux.workers()
     requests = {i: sign(wire.golden(ident=i, updates=[
         rr(f"h{i}.{wire.ZONE}", 65280, rdata=bytes(40000))]))
         for i in range(8)}
     os.kill(worker, signal.SIGSTOP)
     for request in requests.values():
-        world.client.send(request)
+        env.client.send(request)
     os.kill(worker, signal.SIGCONT)
     gate.wait(len(requests))
     gate.open()
     for _ in requests:
-        answer = world.client.receive()
-        check(answer, requests[answer[1]], SIGNED())
+        response = env.client.receive()
+        check(response, requests[response[1]], SIGNED())

@@ -27,10 +27,10 @@ from wire import (FORMERR, GOLDEN_KEY, NOERROR, NOTAUTH, NOTIMP, REFUSED,
 TIMEOUT = 0.3
 
 
-@pytest.fixture(scope="module", name="world")
-def fixture_world():
-    with two_worlds(TIMEOUT) as world:
-        yield world
+@pytest.fixture(scope="module", name="env")
+def fixture_env():
+    with two_worlds(TIMEOUT) as env:
+        yield env
 
 
 def bad_mac(mac):
@@ -98,33 +98,33 @@ IGNORED = {
 }
 
 
-@pytest.mark.parametrize("row", IGNORED)
-def test_valid_response_is_accepted_after_an_invalid_one(world, row):
-    exchange(world, conditional_update(), both(IGNORED[row], ok), SIGNED())
+@pytest.mark.parametrize("case", IGNORED)
+def test_valid_response_is_accepted_after_an_invalid_one(env, case):
+    exchange(env, conditional_update(), both(IGNORED[case], ok), SIGNED())
 
 
-@pytest.mark.parametrize("row", IGNORED)
-def test_invalid_response_alone_causes_servfail(world, row):
+@pytest.mark.parametrize("case", IGNORED)
+def test_invalid_response_alone_causes_servfail(env, case):
     """The client gets SERVFAIL with TSIG Error 0 after the timeout."""
-    begun = time.monotonic()
-    received = exchange(world.hasty, conditional_update(), IGNORED[row], FAILED)
-    assert time.monotonic() - begun > TIMEOUT * 0.9, "did not wait"
+    started = time.monotonic()
+    received = exchange(env.hasty, conditional_update(), IGNORED[case], FAILED)
+    assert time.monotonic() - started > TIMEOUT * 0.9, "did not wait"
     assert len(received) == 1, "re-sent although it has prerequisites"
 
 
-def test_unsigned_notauth_is_confirmed_over_tcp(world):
+def test_unsigned_notauth_is_confirmed_over_tcp(env):
     """Knot's response for a zone that it does not serve, or a forgery."""
     notauth = custom_reply(rcode=NOTAUTH, signed=False)
-    exchange(world, conditional_update(), fake.by_transport(notauth, ok),
+    exchange(env, conditional_update(), fake.by_transport(notauth, ok),
              SIGNED())
-    exchange(world, conditional_update(), notauth, SIGNED(NOTAUTH))
+    exchange(env, conditional_update(), notauth, SIGNED(NOTAUTH))
 
 
-def test_response_with_the_client_id_is_ignored(world):
+def test_response_with_the_client_id_is_ignored(env):
     def refuse_by_it(r):
         if r.msg.ident != 0x1234:  # 1 in 65536 by chance
             r.reply(REFUSED, ident=0x1234)
-    exchange(world, conditional_update(ident=0x1234), both(refuse_by_it, ok),
+    exchange(env, conditional_update(ident=0x1234), both(refuse_by_it, ok),
              SIGNED())
 
 
@@ -152,11 +152,11 @@ def test_response_from_another_target_is_ignored(start, targets):
         assert "one=REFUSED/" in daemon.wait_update(client)
 
 
-def test_ids_are_random(world):
-    world.one.reset()
+def test_ids_are_random(env):
+    env.one.reset()
     for _ in range(400):
-        world.client.exchange(update())
-    idents = [r.msg.ident for r in cases.forwarded_to(world.one)]
+        env.client.exchange(update())
+    idents = [r.msg.ident for r in cases.forwarded_to(env.one)]
     assert len(set(idents)) > 380
     for bit in range(16):
         ones = sum(ident >> bit & 1 for ident in idents)
@@ -176,12 +176,12 @@ def test_each_target_gets_its_own_id(start, targets):
 ALL_FLAGS = wire.UPDATE_FLAGS | 0x5f0  # all except QR and TC
 
 
-def test_header_and_tsig_are_regenerated(world):
+def test_header_and_tsig_are_regenerated(env):
     """The client's flags and TSIG fields are not forwarded."""
     request = sign(golden(flags=ALL_FLAGS | REFUSED), original_id=1,
                    digest_id=1, fudge=200, other=b"abc")
-    copy, = exchange(world, request, ok, SIGNED())
-    key, tsig = world.one.key, wire.verify(copy.data, world.one.key)
+    copy, = exchange(env, request, ok, SIGNED())
+    key, tsig = env.one.key, wire.verify(copy.data, env.one.key)
     assert copy.msg.flags == wire.UPDATE_FLAGS, "flags"
     assert tsig.original_id == copy.msg.ident, "Original ID"
     assert wire.was_now(tsig.time) and tsig.fudge == 300
@@ -190,29 +190,29 @@ def test_header_and_tsig_are_regenerated(world):
     assert tsig.algorithm == wire.name(key.wire_algorithm)
 
 
-def test_body_is_forwarded_verbatim(world):
+def test_body_is_forwarded_verbatim(env):
     request = conditional_update()
-    copy, = exchange(world, request, ok, SIGNED())
+    copy, = exchange(env, request, ok, SIGNED())
     cases.same_update(copy, request)
 
 
-def test_empty_zone_section_is_accepted(world):
-    exchange(world, conditional_update(), custom_reply(zone=[]), SIGNED())
+def test_empty_zone_section_is_accepted(env):
+    exchange(env, conditional_update(), custom_reply(zone=[]), SIGNED())
 
 
-def test_zone_name_is_matched_case_insensitively(world):
-    exchange(world, conditional_update(),
+def test_zone_name_is_matched_case_insensitively(env):
+    exchange(env, conditional_update(),
              custom_reply(zone=[question("EXAMPLE.Test")]), SIGNED())
 
 
-def test_response_outside_the_time_window_is_rejected(world):
-    exchange(world, conditional_update(),
+def test_response_outside_the_time_window_is_rejected(env):
+    exchange(env, conditional_update(),
              custom_reply(time=int(time.time()) - 1000), FAILED)
 
 
-def test_response_may_echo_the_request_time(world):
+def test_response_may_echo_the_request_time(env):
     """PowerDNS does this."""
-    exchange(world, conditional_update(),
+    exchange(env, conditional_update(),
              lambda r: r.reply(time=r.msg.tsig.time), SIGNED())
 
 
@@ -221,35 +221,35 @@ def bad_time(r):
             other=(int(time.time()) + 5000).to_bytes(6, "big"))
 
 
-def logged_failure(world, behaviour):
+def logged_failure(env, behaviour):
     """Checks that the behaviour fails an update; returns its log line."""
-    world.one.reset(behaviour)
+    env.one.reset(behaviour)
     request = conditional_update()
-    with world.mux.udp_client() as client:
+    with env.mux.udp_client() as client:
         check(client.exchange(request), request, FAILED)
-        return world.mux.wait_update(client)
+        return env.mux.wait_update(client)
 
 
-def test_signed_badtime_is_a_failure(world):
-    assert "one=badtime/" in logged_failure(world, bad_time)
-    assert len(world.one.received) == 1
+def test_signed_badtime_is_a_failure(env):
+    assert "one=badtime/" in logged_failure(env, bad_time)
+    assert len(env.one.received) == 1
 
 
-def test_signed_badtrunc_is_a_failure(world):
+def test_signed_badtrunc_is_a_failure(env):
     assert "one=badtrunc/" in logged_failure(
-        world, custom_reply(rcode=NOTAUTH, error=wire.BADTRUNC))
+        env, custom_reply(rcode=NOTAUTH, error=wire.BADTRUNC))
 
 
 @pytest.mark.parametrize("code", range(16))
-def test_rcode_is_returned_with_prerequisites(world, code):
+def test_rcode_is_returned_with_prerequisites(env, code):
     want = SIGNED(code) if code <= 10 else FAILED
-    exchange(world, conditional_update(), fake.rcode(code), want)
+    exchange(env, conditional_update(), fake.rcode(code), want)
 
 
 @pytest.mark.parametrize("code", range(16))
-def test_rcode_is_returned_without_prerequisites(world, code):
+def test_rcode_is_returned_without_prerequisites(env, code):
     want = SIGNED(code) if code <= 10 else FAILED
-    exchange(world, update(), fake.rcode(code), want)
+    exchange(env, update(), fake.rcode(code), want)
 
 
 UDP_SIZE = 1232
@@ -342,10 +342,10 @@ def test_batched_updates_are_each_forwarded_once(start, targets):
         for i, client in enumerate((a, b, c)):
             left = set(range(i, len(requests), 3))
             while left:
-                answer = client.receive()
-                assert answer is not None, f"no answer to {left}"
-                ident, = struct.unpack_from(">H", answer)
-                check(answer, requests[ident], SIGNED())
+                response = client.receive()
+                assert response is not None, f"no answer to {left}"
+                ident, = struct.unpack_from(">H", response)
+                check(response, requests[ident], SIGNED())
                 left.remove(ident)
     for target in both_targets:
         assert sorted(r.owner for r in target.received) == sorted(owners)
@@ -354,7 +354,8 @@ def test_batched_updates_are_each_forwarded_once(start, targets):
 @pytest.mark.parametrize("transport", ["tcp", "udp"])
 def test_source_address_is_configurable(start, targets, transport):
     one, = targets("one")
-    daemon = start([one.config(source_address="127.0.0.5", transport=transport)])
+    daemon = start([one.config(source_address="127.0.0.5",
+                               transport=transport)])
     with daemon.udp_client() as client:
         request = update()
         check(client.exchange(request), request, SIGNED())

@@ -37,16 +37,16 @@ def test_update_is_forwarded_unsigned(start, targets):
     assert sum("one is unsigned" in line for line in daemon.log.lines) == 1
 
 
-@pytest.mark.parametrize("said", [
+@pytest.mark.parametrize("behaviour", [
     custom_reply(ident=1), custom_reply(opcode=0), custom_reply(qr=0),
     custom_reply(tc=1), custom_reply(zone=[]),
     custom_reply(zone=[question("other.test")]), disconnect],
     ids=["other-id", "other-opcode", "question", "truncated", "no-zone",
          "other-zone", "disconnects"])
-def test_mismatched_response_is_ignored(start, targets, said):
+def test_mismatched_response_is_ignored(start, targets, behaviour):
     """The response must match the request's ID, opcode and zone section."""
     one, = targets("one", key=NO_KEY)
-    one.reset(said)
+    one.reset(behaviour)
     daemon = start([one.config(timeout_ms=500)], unconfirmed="servfail")
     with daemon.udp_client() as client:
         request = update()
