@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: ISC
-"""One answer from many: section 11 of the conformance matrix."""
+"""Aggregation of the targets' results into one response."""
 import contextlib
 import itertools
 import re
@@ -28,7 +28,7 @@ def need(strategy, count):
 
 
 class Worlds:
-    """A mux with its targets for each set of settings, made when asked."""
+    """Caches a daemon and its targets for each combination of settings."""
 
     def __init__(self, stack):
         self.stack, self.made = stack, {}
@@ -60,8 +60,8 @@ def fixture_worlds():
 
 
 def send(world, kind, *behaviours):
-    """Sends a message of the kind to targets that do so; the request. It has
-    a client of its own, by which the log tells it from others."""
+    """Sets the targets' behaviours, sends an update and returns it. A new
+    client socket identifies the update in the log."""
     for target, behaviour in zip(world.targets, behaviours):
         target.reset(behaviour)
     request = kea_updates.fresh(kind)
@@ -71,7 +71,7 @@ def send(world, kind, *behaviours):
     return request
 
 
-# An unsigned refusal is no verdict, and by TCP there will be no other one.
+# An unsigned refusal is invalid, and over TCP it fails the request at once.
 fail = fake.custom_reply(rcode=REFUSED, signed=False)
 
 
@@ -80,7 +80,8 @@ def behaviour_of(outcome):
 
 
 def expect(world, request, code):
-    """The answer with this RCODE, or silence until all is over."""
+    """Checks for one response with this RCODE, or for none if code is None.
+    Returns the update's log line."""
     if code is not None:
         check(world.client.receive(), request, SIGNED(code))
     line = world.mux.wait_update(world.client, start=world.start)
@@ -103,14 +104,14 @@ def row_id(value):
 
 
 def mixes(codes, sizes=(1, 2, 3)):
-    """Unordered mixes for three targets, ordered for fewer."""
+    """Yields result tuples: all orders for up to two targets, one for three."""
     for size in sizes:
         pick = (itertools.product(codes, repeat=size) if size < 3 else
                 itertools.combinations_with_replacement(codes, size))
         yield from pick
 
 
-# A1, A2, A4, A5, A6: what each strategy makes of each mix
+# The RCODE for each strategy and combination of results
 
 
 @pytest.mark.parametrize("outcomes,strategy", [
@@ -151,7 +152,7 @@ def verdict_rows():
             yield kind, outcomes
 
 
-# Where all of them are needed, all of them are heard.
+# All targets are required, so every result is considered.
 
 
 @pytest.mark.parametrize("kind,outcomes", verdict_rows(), ids=row_id)
@@ -172,7 +173,7 @@ def test_prerequisite_rcode_needs_confirmation(worlds, outcomes, strategy):
 @pytest.mark.parametrize("outcomes", itertools.product(
     [NOERROR, YXRRSET, NXDOMAIN, NXRRSET], repeat=2), ids=row_id)
 def test_other_updates_get_the_first_prerequisite_error(worlds, outcomes):
-    """The verdict of the first target, in configuration order, with one."""
+    """Here, "first" refers to the order of the targets in the configuration."""
     run(worlds, "other", outcomes, 2)
 
 
@@ -184,7 +185,7 @@ def test_rcode_mismatch_is_logged_with_target_names(worlds):
 
 
 def test_update_applied_without_a_response_is_logged(worlds):
-    """Logged, with the targets that have it."""
+    """The line shows which targets applied the update."""
     world = worlds.get(2, 2)
     line = expect(world, send(world, "simple-add", ok, fail), None)
     assert re.search("a=NOERROR/.* b=unsigned/.*not confirmed", line), line
@@ -193,7 +194,7 @@ def test_update_applied_without_a_response_is_logged(worlds):
 
 
 def test_completed_update_is_logged(worlds):
-    """The client has not waited for who is silent."""
+    """The line includes the timeout that the client did not wait for."""
     world = worlds.get(2, "available", timeout_ms=1500, deadline_ms=400)
     request = send(world, "simple-add", ok, drop)
     line = expect(world, request, NOERROR)
@@ -210,11 +211,11 @@ def test_update_log_line_names_rcodes(worlds):
                      line)
 
 
-# A7: when the answer leaves. Nobody waits for a target that is not needed.
+# Response timing: the client does not wait for targets that are not required
 
 
 AT_ONCE = [
-    # kind, strategy, what the targets do (None: nothing yet), the answer
+    # kind, strategy, target results (None: pending), client's RCODE
     ("simple-add", "any", (NOERROR, None), NOERROR),
     ("simple-add", "any", (None, None, NOERROR), NOERROR),
     ("simple-add", "any", (REFUSED, NOERROR, None), NOERROR),
@@ -232,7 +233,7 @@ AT_ONCE = [
 @pytest.mark.parametrize("kind,strategy,outcomes,code", AT_ONCE, ids=row_id)
 def test_response_is_sent_once_confirmed(worlds, kind, strategy, outcomes,
                                          code):
-    """The answer, while the last targets are still thinking."""
+    """The remaining targets have not responded yet."""
     gate = Gate()
     world = worlds.get(len(outcomes), strategy)
     request = send(world, kind, *[
@@ -243,7 +244,7 @@ def test_response_is_sent_once_confirmed(worlds, kind, strategy, outcomes,
 
 
 WAITING = [
-    # kind, strategy, at first, what comes last, the answer
+    # kind, strategy, early results, last result, client's RCODE
     ("simple-add", "any", (REFUSED, None), NOERROR, NOERROR),
     ("simple-add", "available", (REFUSED, None), NOERROR, NOERROR),
     ("simple-add", "available", (REFUSED, None), REFUSED, REFUSED),
@@ -265,7 +266,6 @@ WAITING = [
                          ids=row_id)
 def test_response_waits_for_required_targets(worlds, kind, strategy, first,
                                              last, code):
-    """The held target is needed, so there is no answer."""
     world = worlds.get(len(first), strategy)
     gate = Gate()
     request = send(world, kind, *[
@@ -278,9 +278,8 @@ def test_response_waits_for_required_targets(worlds, kind, strategy, first,
 
 
 def settle(world, count):
-    """Another update takes the same way through all the targets' threads
-    and is answered: so what came before it was dealt with. The held target
-    answers the second one only when it is no Gate's."""
+    """Passes a second update through all target threads, bypassing the gate.
+    Its response proves that the earlier results have been processed."""
     for target in world.targets[:count]:
         target.wait()
         target.set_script(ok)
@@ -298,7 +297,8 @@ def test_late_result_reaches_the_client(worlds, unconfirmed):
 
 
 def test_early_response_works_across_workers(start, targets):
-    """Also where the zone is another worker's than the client's."""
+    """Includes zones whose shard is not the worker that received the
+    request."""
     one, = targets("one", default=drop)
     daemon = start([one.config(timeout_ms=500)], workers=2,
                    unconfirmed="servfail", client_deadline_ms=200)
@@ -318,7 +318,7 @@ def test_deadline_is_honoured_when_all_are_slow(worlds):
 
 
 def test_zone_decides_which_targets_count(start, targets):
-    """The strategy counts the targets that the zone goes to."""
+    """The strategy counts only the targets that serve the zone."""
     both, forward = targets("both", "forward")
     daemon = start([both, forward.config(zones=[kea_updates.FORWARD])])
     with daemon.udp_client() as client:

@@ -219,8 +219,8 @@ def test_tcp_response_to_each_queued_update(start, targets):
 
 
 def test_targets_get_no_change_that_no_client_sent(start, targets):
-    """After disagreement, a refusal, a lost response and an outage. Apart from
-    the clients' updates, they see only probes."""
+    """The targets go through an RCODE mismatch, a refusal, a lost response and
+    an outage. Apart from the clients' updates, they receive only probes."""
     one, two = targets("one", "two")
     daemon = start([one, two.config(timeout_ms=1000)], control_socket=True,
                    require_confirmation="available")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: ISC
-"""What dead targets cost: neither memory nor the others' time."""
+"""Unresponsive targets neither grow memory nor delay other targets."""
 import re
 import signal
 import socket
@@ -17,8 +17,8 @@ BATCH = 100
 
 
 def test_flood_with_dead_targets_uses_bounded_memory(start, stack):
-    """Nobody reads what the targets get. So many updates wait for them, what
-    is more is counted, and memory does not grow."""
+    """The targets never read. Updates beyond the in-flight limit are dropped
+    and counted."""
     dead = []
     for label in "ab":
         sock = stack.enter_context(
@@ -51,8 +51,8 @@ def test_flood_with_dead_targets_uses_bounded_memory(start, stack):
 
 
 def count(daemon, name):
-    """A counter as the parent knows it now; without a line it is 0. The
-    second "statistics:" says that all of the first are there."""
+    """Returns the parent's current value of a counter, or 0 if it is not
+    logged. A second statistics dump marks the end of the first."""
     at = [daemon.mark()]
     for _ in range(2):
         daemon.process.send_signal(signal.SIGUSR1)
@@ -64,8 +64,8 @@ def count(daemon, name):
 
 
 def test_dead_target_delays_no_client(start, targets):
-    """What waits for it alone keeps half of the places at most: three times as
-    many updates as there are places are answered at once."""
+    """Updates that wait only for the dead target use at most half of the slots,
+    so three times as many updates as slots complete without delay."""
     dead, *others = targets("dead", "b", "c", default=drop)
     for other in others:
         other.default = ok

@@ -37,7 +37,7 @@ KEYS = [KEY, random_key("other-client.")]
 # The harness overrides these two.
 DEFAULTS = {"client_deadline_ms": 400, "rate_limit": 100}
 # For updates that cost PowerDNS a second or two of CPU time, which can take far
-# longer than the default timeout on a loaded machine.
+# longer than the default timeout on a loaded host.
 SLOW_MS = 60000
 
 each_transport = pytest.mark.parametrize("by", ["udp", "tcp"])
@@ -107,7 +107,8 @@ class Site:
         return self
 
     def assert_like_control(self):
-        """Same data, and no target was ever taken for down."""
+        """Checks that the targets match the control and were never marked
+        down."""
         for server in self.targets:
             assert records(server) == records(self.control)
         self.daemon.ctl("wait")
@@ -312,7 +313,7 @@ def test_commands_accept_an_address_as_a_name(site_of):
 
 
 class BindWithViews(Bind):
-    """A view for each key; the last one also takes unsigned queries."""
+    """A view for each key; the last one also accepts unsigned queries."""
 
     def configure(self):
         text = self.TEMPLATE.format(dir=self.dir, host=HOST, port=self.port)
@@ -470,8 +471,8 @@ def test_parallel_opentofu_run_succeeds(site_of, tmp_path, parallelism, sync):
 @pytest.mark.parametrize("connections, depth", [(100, 1), (30, 16)])
 @pytest.mark.parametrize("what", ["update", "query", "unsigned-query"])
 def test_burst_of_connections_is_served(site_of, what, connections, depth):
-    """All are open before the first one sends, and all send before a server
-    responds."""
+    """All connections are open before the first one sends, and all send before
+    a server responds."""
     make = {"update": add, "query": lambda _: query(),
             "unsigned-query": lambda _: dns.message.make_query(FORWARD, "SOA")}
     site = site_of(Knot).start()
@@ -529,7 +530,7 @@ def test_ten_concurrent_transfers_succeed(site_of):
             client.close()
 
 
-# Mistakes of clients
+# Client errors
 
 
 @each_transport

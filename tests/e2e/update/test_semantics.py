@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: ISC
-"""Whole ways: real clients, ddns-mux, and targets with the semantics of
-RFC 2136 in memory. What counts is what both zones hold afterwards."""
+"""Update semantics, checked on the contents of two in-memory RFC 2136 servers
+behind ddns-mux."""
 import base64
 import shutil
 import subprocess
@@ -45,7 +45,8 @@ def tell(world, kind, code):
 
 
 def held(world):
-    """What both hold but for SOA and NS; they must be equal."""
+    """Checks that both servers agree; returns their records except SOA and
+    NS."""
     first, second = (s.content() for s in world.servers)
     assert first == second
     return [line for line in first if " SOA " not in line
@@ -62,7 +63,7 @@ def test_d2_adds_and_removes_records(world):
     tell(world, "reverse-replace", NOERROR)
     assert owners(world) == {kea_updates.HOST + ".", kea_updates.POINTER + "."}
     assert len(held(world)) == 4
-    tell(world, "remove-2", NXRRSET)  # it has an address still
+    tell(world, "remove-2", NXRRSET)  # an address remains
     tell(world, "remove-1", NOERROR)
     tell(world, "remove-2", NOERROR)
     tell(world, "reverse-remove", NOERROR)
@@ -82,8 +83,8 @@ def test_d2_replaces_only_its_own_records(world):
 
 
 def test_targets_that_disagree_converge(world):
-    """One has lost the name: Add is YXDOMAIN on the other and says so, and
-    the one that lost it has it again."""
+    """One server has lost the name. Add restores it there, and the client gets
+    the other server's YXDOMAIN."""
     tell(world, "simple-add", NOERROR)
     alone = world.servers[1].zones
     zone = next(z for name, z in alone.items()
@@ -95,7 +96,7 @@ def test_targets_that_disagree_converge(world):
 
 
 def test_unusual_records_are_preserved(world):
-    """Unknown types, odd octets and compression arrive as they were."""
+    """Unknown types, binary labels and compressed names arrive unchanged."""
     odd = b"\x04\x00.\xffX\xc0\x0c"
     request = sign(message(updates=[
         rr(odd, 65280, rdata=b"\1\2\xc0\x0c"),
@@ -115,7 +116,7 @@ EXISTS = rr(T, 255, wire.ANY, 0)
 CNAME = rr(T, 5, rdata=b"\1c\xc0\x0c")
 OPAQUE = [rr(T, 65280, rdata=bytes([n]) * n) for n in range(4)]
 GLUE = wire.address("glue." + wire.ZONE)
-# Odd, or what becomes of it depends on the order: updates, and more.
+# Unusual or order-dependent updates: (records, other arguments of message()).
 ODD = [
     ([ONE, MINUS_ONE], {}), ([MINUS_ONE, ONE], {}), ([ONE, MINUS_SET], {}),
     ([MINUS_SET, TWO], {}), ([ONE, MINUS_NAME, TWO], {}),
@@ -136,8 +137,8 @@ ODD = [
 
 
 def test_result_matches_a_direct_update(world, stack):
-    """Each update is for the targets what it is for a server that gets it
-    without us, and so is its RCODE; what is no message changes nothing."""
+    """Each update has the same effect and RCODE as on a server that receives it
+    directly. A malformed message changes nothing."""
     secret = base64.b64encode(DIRECT.secret).decode()
     server = stack.enter_context(MemServer(
         ("127.0.0.1", 0), [kea_updates.FORWARD, kea_updates.REVERSE],
