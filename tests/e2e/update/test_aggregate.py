@@ -27,7 +27,7 @@ def need(strategy, count):
     return {"all": count, "available": 1, "any": 1}.get(strategy, strategy)
 
 
-class Worlds:
+class EnvCache:
     """Caches a daemon and its targets for each combination of settings."""
 
     def __init__(self, stack):
@@ -38,36 +38,36 @@ class Worlds:
         settings = (count, strategy, unconfirmed, timeout_ms, deadline_ms)
         if settings not in self.made:
             self.made[settings] = self._make(*settings)
-        world = self.made[settings]
-        for target in world.targets:
+        env = self.made[settings]
+        for target in env.targets:
             target.reset()
-        return world
+        return env
 
     def _make(self, count, strategy, unconfirmed, timeout_ms, deadline_ms):
         enter = self.stack.enter_context
-        made = [enter(FakeTarget(label)) for label in LABELS[:count]]
+        created = [enter(FakeTarget(label)) for label in LABELS[:count]]
         daemon = enter(Mux(
-            [t.config(timeout_ms=timeout_ms) for t in made],
+            [t.config(timeout_ms=timeout_ms) for t in created],
             require_confirmation=strategy, unconfirmed=unconfirmed,
             client_deadline_ms=deadline_ms))
-        return types.SimpleNamespace(mux=daemon, targets=made, client=None)
+        return types.SimpleNamespace(mux=daemon, targets=created, client=None)
 
 
-@pytest.fixture(scope="module", name="worlds")
-def fixture_worlds():
+@pytest.fixture(scope="module", name="envs")
+def fixture_envs():
     with contextlib.ExitStack() as stack:
-        yield Worlds(stack)
+        yield EnvCache(stack)
 
 
-def send(world, kind, *behaviours):
+def send(env, kind, *behaviours):
     """Sets the targets' behaviours, sends an update and returns it. A new
     client socket identifies the update in the log."""
-    for target, behaviour in zip(world.targets, behaviours):
+    for target, behaviour in zip(env.targets, behaviours):
         target.reset(behaviour)
     request = kea_updates.fresh(kind)
-    world.start = world.mux.mark()
-    world.client = world.mux.udp_client()
-    world.client.send(request)
+    env.start = env.mux.mark()
+    env.client = env.mux.udp_client()
+    env.client.send(request)
     return request
 
 
@@ -79,31 +79,31 @@ def behaviour_of(outcome):
     return fail if outcome == FAILED else rcode(outcome)
 
 
-def expect(world, request, code):
+def expect(env, request, code):
     """Checks for one response with this RCODE, or for none if code is None.
     Returns the update's log line."""
     if code is not None:
-        check(world.client.receive(), request, SIGNED(code))
-    line = world.mux.wait_update(world.client, start=world.start)
-    assert world.client.pending() == [], "more than one answer"
-    said = re.search(r"answer=(\S+)", line)[1]
-    assert (said == "none") == (code is None), line
+        check(env.client.receive(), request, SIGNED(code))
+    line = env.mux.wait_update(env.client, start=env.start)
+    assert env.client.pending() == [], "more than one answer"
+    logged = re.search(r"answer=(\S+)", line)[1]
+    assert (logged == "none") == (code is None), line
     return line
 
 
-def run(worlds, kind, outcomes, strategy, unconfirmed="silent"):
-    world = worlds.get(len(outcomes), strategy, unconfirmed)
-    request = send(world, kind, *map(behaviour_of, outcomes))
+def run(envs, kind, outcomes, strategy, unconfirmed="silent"):
+    env = envs.get(len(outcomes), strategy, unconfirmed)
+    request = send(env, kind, *map(behaviour_of, outcomes))
     code = fold(kind, outcomes, need(strategy, len(outcomes)), unconfirmed)
-    return expect(world, request, code)
+    return expect(env, request, code)
 
 
-def row_id(value):
+def case_id(value):
     return "-".join(str(v) for v in value) if isinstance(
         value, tuple) else str(value)
 
 
-def mixes(codes, sizes=(1, 2, 3)):
+def combinations(codes, sizes=(1, 2, 3)):
     """Yields result tuples: all orders for up to two targets, one for three."""
     for size in sizes:
         pick = (itertools.product(codes, repeat=size) if size < 3 else
@@ -116,48 +116,48 @@ def mixes(codes, sizes=(1, 2, 3)):
 
 @pytest.mark.parametrize("outcomes,strategy", [
     (outcomes, strategy)
-    for outcomes in mixes([NOERROR, REFUSED, FAILED])
+    for outcomes in combinations([NOERROR, REFUSED, FAILED])
     for strategy in STRATEGIES
-    if need(strategy, len(outcomes)) <= len(outcomes)], ids=row_id)
-def test_rcode_follows_the_confirmation_policy(worlds, outcomes, strategy):
-    run(worlds, "simple-add", outcomes, strategy)
+    if need(strategy, len(outcomes)) <= len(outcomes)], ids=case_id)
+def test_rcode_follows_the_confirmation_policy(envs, outcomes, strategy):
+    run(envs, "simple-add", outcomes, strategy)
 
 
 @pytest.mark.parametrize("outcomes", [
     (FAILED,), (FAILED, FAILED), (NOERROR, FAILED), (FAILED, REFUSED),
-    (NOERROR, NOERROR, FAILED), (FAILED, FAILED, FAILED)], ids=row_id)
-def test_unconfirmed_update_gets_servfail(worlds, outcomes):
-    run(worlds, "simple-add", outcomes, "all", "servfail")
+    (NOERROR, NOERROR, FAILED), (FAILED, FAILED, FAILED)], ids=case_id)
+def test_unconfirmed_update_gets_servfail(envs, outcomes):
+    run(envs, "simple-add", outcomes, "all", "servfail")
 
 
 @pytest.mark.parametrize("strategy", STRATEGIES, ids=str)
 @pytest.mark.parametrize("code", range(16))
-def test_unanimous_rcode_is_returned(worlds, code, strategy):
-    run(worlds, "simple-add", (code, code), strategy)
+def test_unanimous_rcode_is_returned(envs, code, strategy):
+    run(envs, "simple-add", (code, code), strategy)
 
 
 @pytest.mark.parametrize("outcomes", [
     (REFUSED, FORMERR), (NOERROR, FORMERR), (10, 9), (SERVFAIL, NOERROR),
     (12, REFUSED), (12, NOERROR), (REFUSED, REFUSED, FORMERR),
     (NOERROR, REFUSED, FORMERR), (NOERROR, NOERROR, FORMERR),
-    (YXDOMAIN, NOERROR), (YXDOMAIN, FAILED)], ids=row_id)
+    (YXDOMAIN, NOERROR), (YXDOMAIN, FAILED)], ids=case_id)
 @pytest.mark.parametrize("strategy", STRATEGIES, ids=str)
-def test_error_rcodes_are_aggregated(worlds, outcomes, strategy):
-    run(worlds, "simple-add", outcomes, strategy)
+def test_error_rcodes_are_aggregated(envs, outcomes, strategy):
+    run(envs, "simple-add", outcomes, strategy)
 
 
-def verdict_rows():
+def precedence_cases():
     for kind, order in kea_updates.PRECEDENCE.items():
-        for outcomes in mixes(sorted(order), sizes=(2, 3)):
+        for outcomes in combinations(sorted(order), sizes=(2, 3)):
             yield kind, outcomes
 
 
 # All targets are required, so every result is considered.
 
 
-@pytest.mark.parametrize("kind,outcomes", verdict_rows(), ids=row_id)
-def test_prerequisite_rcodes_follow_precedence(worlds, kind, outcomes):
-    run(worlds, kind, outcomes, len(outcomes))
+@pytest.mark.parametrize("kind,outcomes", precedence_cases(), ids=case_id)
+def test_prerequisite_rcodes_follow_precedence(envs, kind, outcomes):
+    run(envs, kind, outcomes, len(outcomes))
 
 
 @pytest.mark.parametrize("outcomes,strategy", [
@@ -165,48 +165,48 @@ def test_prerequisite_rcodes_follow_precedence(worlds, kind, outcomes):
     ((NOERROR, FAILED), "any"), ((YXDOMAIN, REFUSED), "all"),
     ((YXDOMAIN, REFUSED), 2), ((NOERROR, YXDOMAIN, FAILED), 2),
     ((YXDOMAIN, FAILED), "available"), ((YXDOMAIN, REFUSED), "available"),
-    ((YXDOMAIN, REFUSED, FAILED), "any")], ids=row_id)
-def test_prerequisite_rcode_needs_confirmation(worlds, outcomes, strategy):
-    run(worlds, "add", outcomes, strategy)
+    ((YXDOMAIN, REFUSED, FAILED), "any")], ids=case_id)
+def test_prerequisite_rcode_needs_confirmation(envs, outcomes, strategy):
+    run(envs, "add", outcomes, strategy)
 
 
 @pytest.mark.parametrize("outcomes", itertools.product(
-    [NOERROR, YXRRSET, NXDOMAIN, NXRRSET], repeat=2), ids=row_id)
-def test_other_updates_get_the_first_prerequisite_error(worlds, outcomes):
+    [NOERROR, YXRRSET, NXDOMAIN, NXRRSET], repeat=2), ids=case_id)
+def test_other_updates_get_the_first_prerequisite_error(envs, outcomes):
     """Here, "first" refers to the order of the targets in the configuration."""
-    run(worlds, "other", outcomes, 2)
+    run(envs, "other", outcomes, 2)
 
 
-def test_rcode_mismatch_is_logged_with_target_names(worlds):
-    world = worlds.get(2, 2)
-    request = send(world, "add", ok, rcode(YXDOMAIN))
-    line = expect(world, request, YXDOMAIN)
+def test_rcode_mismatch_is_logged_with_target_names(envs):
+    env = envs.get(2, 2)
+    request = send(env, "add", ok, rcode(YXDOMAIN))
+    line = expect(env, request, YXDOMAIN)
     assert re.search("a=NOERROR/.* b=YXDOMAIN/.*(disagree|diverge)", line)
 
 
-def test_update_applied_without_a_response_is_logged(worlds):
+def test_update_applied_without_a_response_is_logged(envs):
     """The line shows which targets applied the update."""
-    world = worlds.get(2, 2)
-    line = expect(world, send(world, "simple-add", ok, fail), None)
+    env = envs.get(2, 2)
+    line = expect(env, send(env, "simple-add", ok, fail), None)
     assert re.search("a=NOERROR/.* b=unsigned/.*not confirmed", line), line
-    line = expect(world, send(world, "simple-add", ok, rcode(REFUSED)), REFUSED)
+    line = expect(env, send(env, "simple-add", ok, rcode(REFUSED)), REFUSED)
     assert re.search("a=NOERROR/.* b=REFUSED/.*not applied by every", line)
 
 
-def test_completed_update_is_logged(worlds):
+def test_completed_update_is_logged(envs):
     """The line includes the timeout that the client did not wait for."""
-    world = worlds.get(2, "available", timeout_ms=1500, deadline_ms=400)
-    request = send(world, "simple-add", ok, drop)
-    line = expect(world, request, NOERROR)
+    env = envs.get(2, "available", timeout_ms=1500, deadline_ms=400)
+    request = send(env, "simple-add", ok, drop)
+    line = expect(env, request, NOERROR)
     assert re.search(r"key=key\.example\. zone=example\.test\. name=\S+ "
                      r"records=\d+ strategy=available answer=NOERROR "
                      r"a=NOERROR/\d+ms b=timeout/\d+ms", line), line
 
 
-def test_update_log_line_names_rcodes(worlds):
-    world = worlds.get(2)
-    request = send(world, "add", rcode(YXDOMAIN), rcode(YXDOMAIN))
-    line = expect(world, request, YXDOMAIN)
+def test_update_log_line_names_rcodes(envs):
+    env = envs.get(2)
+    request = send(env, "add", rcode(YXDOMAIN), rcode(YXDOMAIN))
+    line = expect(env, request, YXDOMAIN)
     assert re.search(r"answer=YXDOMAIN a=YXDOMAIN/\d+ms b=YXDOMAIN/\d+ms",
                      line)
 
@@ -214,7 +214,7 @@ def test_update_log_line_names_rcodes(worlds):
 # Response timing: the client does not wait for targets that are not required
 
 
-AT_ONCE = [
+IMMEDIATE = [
     # kind, strategy, target results (None: pending), client's RCODE
     ("simple-add", "any", (NOERROR, None), NOERROR),
     ("simple-add", "any", (None, None, NOERROR), NOERROR),
@@ -230,15 +230,15 @@ AT_ONCE = [
 ]
 
 
-@pytest.mark.parametrize("kind,strategy,outcomes,code", AT_ONCE, ids=row_id)
-def test_response_is_sent_once_confirmed(worlds, kind, strategy, outcomes,
+@pytest.mark.parametrize("kind,strategy,outcomes,code", IMMEDIATE, ids=case_id)
+def test_response_is_sent_once_confirmed(envs, kind, strategy, outcomes,
                                          code):
     """The remaining targets have not responded yet."""
     gate = Gate()
-    world = worlds.get(len(outcomes), strategy)
-    request = send(world, kind, *[
+    env = envs.get(len(outcomes), strategy)
+    request = send(env, kind, *[
         gate if o is None else rcode(o) for o in outcomes])
-    check(world.client.receive(), request, SIGNED(code))
+    check(env.client.receive(), request, SIGNED(code))
     gate.wait()
     gate.open()
 
@@ -263,37 +263,37 @@ WAITING = [
 
 
 @pytest.mark.parametrize("kind,strategy,first,last,code", WAITING,
-                         ids=row_id)
-def test_response_waits_for_required_targets(worlds, kind, strategy, first,
+                         ids=case_id)
+def test_response_waits_for_required_targets(envs, kind, strategy, first,
                                              last, code):
-    world = worlds.get(len(first), strategy)
+    env = envs.get(len(first), strategy)
     gate = Gate()
-    request = send(world, kind, *[
+    request = send(env, kind, *[
         gate if o is None else rcode(o) for o in first])
     gate.wait()
-    settle(world, len(first))
-    assert world.client.pending() == [], "an early answer"
+    settle(env, len(first))
+    assert env.client.pending() == [], "an early answer"
     gate.open(rcode(last))
-    check(world.client.receive(), request, SIGNED(code))
+    check(env.client.receive(), request, SIGNED(code))
 
 
-def settle(world, count):
+def settle(env, count):
     """Passes a second update through all target threads, bypassing the gate.
     Its response proves that the earlier results have been processed."""
-    for target in world.targets[:count]:
+    for target in env.targets[:count]:
         target.wait()
         target.set_script(ok)
-    with world.mux.udp_client() as other:
+    with env.mux.udp_client() as other:
         request = kea_updates.fresh("simple-remove")
         check(other.exchange(request), request, SIGNED())
 
 
 @pytest.mark.parametrize("unconfirmed", ["silent", "servfail"])
-def test_late_result_reaches_the_client(worlds, unconfirmed):
+def test_late_result_reaches_the_client(envs, unconfirmed):
     """A result that arrives after the deadline still reaches the client."""
-    world = worlds.get(2, 2, unconfirmed, deadline_ms=100)
-    request = send(world, "add", ok, after(0.5, rcode(YXDOMAIN)))
-    assert "b=YXDOMAIN/" in expect(world, request, YXDOMAIN)
+    env = envs.get(2, 2, unconfirmed, deadline_ms=100)
+    request = send(env, "add", ok, after(0.5, rcode(YXDOMAIN)))
+    assert "b=YXDOMAIN/" in expect(env, request, YXDOMAIN)
 
 
 def test_early_response_works_across_workers(start, targets):
@@ -309,11 +309,11 @@ def test_early_response_works_across_workers(start, targets):
             check(client.exchange(request), request, SIGNED(SERVFAIL))
 
 
-def test_deadline_is_honoured_when_all_are_slow(worlds):
-    world = worlds.get(3, 2, deadline_ms=2000)
+def test_deadline_is_honoured_when_all_are_slow(envs):
+    env = envs.get(3, 2, deadline_ms=2000)
     slow, gate = after(0.5, ok), Gate()
-    request = send(world, "add", slow, slow, gate)
-    check(world.client.receive(), request, SIGNED())
+    request = send(env, "add", slow, slow, gate)
+    check(env.client.receive(), request, SIGNED())
     gate.open()
 
 

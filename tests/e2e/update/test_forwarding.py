@@ -19,7 +19,7 @@ from wire import NOERROR, REFUSED, SERVFAIL, YXDOMAIN, address, message, sign
 STRATEGIES = ["all", "available", "any", 2]
 
 
-def patient(targets):
+def no_timeout(targets):
     return [target.config(timeout_ms=ENDLESS_MS) for target in targets]
 
 
@@ -61,7 +61,7 @@ def test_forwarded_only_if_enough_targets_are_up(start, targets, strategy, up,
                                                  code):
     running = targets(*"abc"[:up])
     closed = targets(*"abc"[up:], udp=False, tcp=False)
-    daemon = start(patient(running + closed), require_confirmation=strategy)
+    daemon = start(no_timeout(running + closed), require_confirmation=strategy)
     for target in closed:
         daemon.wait_log(DOWN.format(target.label))
     with daemon.tcp_client() as client:
@@ -94,12 +94,12 @@ def test_all_ignores_a_down_target_of_another_zone(start, targets, stack):
 def test_available_waits_for_a_straggler_until_the_deadline(start, targets):
     gate = Gate()
     both = targets("quick") + targets("slow", default=gate)
-    daemon = start(patient(both), require_confirmation="available",
+    daemon = start(no_timeout(both), require_confirmation="available",
                    client_deadline_ms=300)
     with daemon.udp_client() as client:
-        begun = time.monotonic()
+        started = time.monotonic()
         expect_all(client, [kea_updates.fresh("add")], SIGNED())
-        assert time.monotonic() - begun >= 0.3
+        assert time.monotonic() - started >= 0.3
         gate.wait()
         gate.open(rcode(YXDOMAIN))
         assert "slow=YXDOMAIN" in daemon.wait_update(client)
@@ -114,7 +114,7 @@ def test_available_waits_for_a_straggler_until_the_deadline(start, targets):
 def test_result_after_the_deadline_reaches_the_client(start, targets, strategy,
                                                       transport):
     both = targets("a", "b", default=after(1.2, ok))
-    daemon = start(patient(both), require_confirmation=strategy, workers=2,
+    daemon = start(no_timeout(both), require_confirmation=strategy, workers=2,
                    client_deadline_ms=500)
     with getattr(daemon, transport + "_client")() as client:
         expect_all(client, in_several_zones(), SIGNED())
@@ -126,7 +126,7 @@ def test_deadline_limits_queueing_only_over_udp(start, targets):
     gate = Gate()
     one, = targets("one")
     one.set_script(gate)
-    daemon = start(patient([one]), unconfirmed="servfail",
+    daemon = start(no_timeout([one]), unconfirmed="servfail",
                    client_deadline_ms=200)
     with daemon.tcp_client() as tcp, daemon.udp_client() as udp:
         tcp.send(numbered(1, "h"))
@@ -165,7 +165,7 @@ def test_update_of_two_names_is_not_overtaken(start, targets):
     """While it waits for one name, it keeps its position for the other."""
     gate = Gate()
     one, = targets("one", default=gate)
-    daemon = start(patient([one]))
+    daemon = start(no_timeout([one]))
     with daemon.udp_client() as client:
         for number, labels in enumerate(["a", "ab", "b", "c"], 1):
             client.send(numbered(number, *labels))

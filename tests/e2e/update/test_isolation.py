@@ -72,12 +72,13 @@ def test_dead_target_delays_no_client(start, targets):
     daemon = start([dead.config(timeout_ms=60000)] + others,
                    require_confirmation=2, max_inflight_updates=128)
     with daemon.udp_client() as client:
-        for turn in range(20):
-            requests = {i: update(f"h{turn}-{i}", ident=i) for i in range(20)}
+        for iteration in range(20):
+            requests = {i: update(f"h{iteration}-{i}",
+                                  ident=i) for i in range(20)}
             for request in requests.values():
                 client.send(request)
             for _ in requests:
-                answer = client.receive()
-                check(answer, requests[answer[1]], SIGNED())
-            if turn == 3:
+                response = client.receive()
+                check(response, requests[response[1]], SIGNED())
+            if iteration == 3:
                 daemon.wait_log("dead=timeout")

@@ -187,9 +187,9 @@ def test_client_gets_a_result_that_takes_a_second(site_of, confirm, slow,
 def test_available_does_not_wait_for_a_straggler(site_of, sync):
     site = site_of(PowerDNS).start(sync, require_confirmation="available")
     with frozen(site.targets[:1]):
-        begun = time.monotonic()
+        started = time.monotonic()
         assert send(site.port, add("host")) == "NOERROR"
-        assert time.monotonic() - begun < 4
+        assert time.monotonic() - started < 4
     wait_for(lambda: records(site.targets[0]) == records(site.targets[1]),
              "the straggler lacks the update")
 
@@ -197,9 +197,9 @@ def test_available_does_not_wait_for_a_straggler(site_of, sync):
 def test_target_times_out_after_five_seconds(site_of):
     site = site_of(PowerDNS).start()
     with frozen(site.targets[:1]):
-        begun = time.monotonic()
+        started = time.monotonic()
         assert send(site.port, add("host")) == "SERVFAIL"
-        assert 4.9 < time.monotonic() - begun < 9
+        assert 4.9 < time.monotonic() - started < 9
 
 
 def test_slow_update_survives_a_reload(site_of):
@@ -545,7 +545,7 @@ def test_unknown_zone_leaves_targets_up(site_of, kind, by):
     site.assert_like_control()
 
 
-def mistakes():
+def invalid_updates():
     for record in (("mail", 300, "MX", "10 nowhere"),
                    ("bad_name", 300, "A", "192.0.2.1"),
                    ("host", 300, "CNAME", "elsewhere"),
@@ -565,7 +565,7 @@ def mistakes():
 @pytest.mark.parametrize("kind", [PowerDNS, Bind, Knot])
 def test_rejected_update_does_not_affect_the_next(site_of, kind, sync):
     site = site_of(kind).start(sync)
-    for i, message in enumerate(mistakes()):
+    for i, message in enumerate(invalid_updates()):
         results = []
         for port in site.ports:
             assert send(port, add("host", f"h{i}")) == "NOERROR"

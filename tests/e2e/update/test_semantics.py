@@ -21,8 +21,8 @@ KEYS = [wire.Key("mem-1.example.", b"1" * 32),
         wire.Key("mem-2.example.", b"2" * 64, "hmac-sha512")]
 
 
-@pytest.fixture(name="world")
-def fixture_world(stack):
+@pytest.fixture(name="env")
+def fixture_env(stack):
     servers, groups = [], []
     for number, key in enumerate(KEYS, 1):
         secret = base64.b64encode(key.secret).decode()
@@ -39,70 +39,70 @@ def fixture_world(stack):
     return types.SimpleNamespace(mux=daemon, servers=servers, client=client)
 
 
-def tell(world, kind, code):
+def send(env, kind, code):
     request = kea_updates.request(kind)
-    check(world.client.exchange(request), request, SIGNED(code))
+    check(env.client.exchange(request), request, SIGNED(code))
 
 
-def held(world):
+def records(env):
     """Checks that both servers agree; returns their records except SOA and
     NS."""
-    first, second = (s.content() for s in world.servers)
+    first, second = (s.content() for s in env.servers)
     assert first == second
     return [line for line in first if " SOA " not in line
             and " NS " not in line]
 
 
-def owners(world):
-    return {line.split()[0] for line in held(world)}
+def owners(env):
+    return {line.split()[0] for line in records(env)}
 
 
-def test_d2_adds_and_removes_records(world):
+def test_d2_adds_and_removes_records(env):
     """The messages of kea-dhcp-ddns, forward and reverse."""
-    tell(world, "add", NOERROR)
-    tell(world, "reverse-replace", NOERROR)
-    assert owners(world) == {kea_updates.HOST + ".", kea_updates.POINTER + "."}
-    assert len(held(world)) == 4
-    tell(world, "remove-2", NXRRSET)  # an address remains
-    tell(world, "remove-1", NOERROR)
-    tell(world, "remove-2", NOERROR)
-    tell(world, "reverse-remove", NOERROR)
-    assert held(world) == []
-    tell(world, "remove-1", NXRRSET)
+    send(env, "add", NOERROR)
+    send(env, "reverse-replace", NOERROR)
+    assert owners(env) == {kea_updates.HOST + ".", kea_updates.POINTER + "."}
+    assert len(records(env)) == 4
+    send(env, "remove-2", NXRRSET)  # an address remains
+    send(env, "remove-1", NOERROR)
+    send(env, "remove-2", NOERROR)
+    send(env, "reverse-remove", NOERROR)
+    assert records(env) == []
+    send(env, "remove-1", NXRRSET)
 
 
-def test_d2_replaces_only_its_own_records(world):
-    tell(world, "replace", NXDOMAIN)
-    tell(world, "add", NOERROR)
-    tell(world, "add", YXDOMAIN)
-    tell(world, "replace", NOERROR)
-    assert len(held(world)) == 2
+def test_d2_replaces_only_its_own_records(env):
+    send(env, "replace", NXDOMAIN)
+    send(env, "add", NOERROR)
+    send(env, "add", YXDOMAIN)
+    send(env, "replace", NOERROR)
+    assert len(records(env)) == 2
     for kind in ("simple-remove", "simple-add", "simple-add"):
-        tell(world, kind, NOERROR)
-    assert len(held(world)) == 2
+        send(env, kind, NOERROR)
+    assert len(records(env)) == 2
 
 
-def test_targets_that_disagree_converge(world):
+def test_targets_that_disagree_converge(env):
     """One server has lost the name. Add restores it there, and the client gets
     the other server's YXDOMAIN."""
-    tell(world, "simple-add", NOERROR)
-    alone = world.servers[1].zones
+    send(env, "simple-add", NOERROR)
+    alone = env.servers[1].zones
     zone = next(z for name, z in alone.items()
                 if str(name) == kea_updates.FORWARD + ".")
     zone.nodes = {n: t for n, t in zone.nodes.items() if n == zone.origin}
-    tell(world, "add", YXDOMAIN)
+    send(env, "add", YXDOMAIN)
     assert len({tuple(line for line in s.content() if " SOA " not in line)
-                for s in world.servers}) == 1
+                for s in env.servers}) == 1
 
 
-def test_unusual_records_are_preserved(world):
+def test_unusual_records_are_preserved(env):
     """Unknown types, binary labels and compressed names arrive unchanged."""
-    odd = b"\x04\x00.\xffX\xc0\x0c"
+    owner = b"\x04\x00.\xffX\xc0\x0c"
     request = sign(message(updates=[
-        rr(odd, 65280, rdata=b"\1\2\xc0\x0c"),
+        rr(owner, 65280, rdata=b"\1\2\xc0\x0c"),
         rr("p." + wire.ZONE, wire.PTR, rdata=b"\1q\xc0\x0c")]))
-    check(world.client.exchange(request), request, SIGNED())
-    lines = held(world)
+    check(env.client.exchange(request), request, SIGNED())
+    lines = records(env)
     assert any(r"TYPE65280 \# 4 0102c00c" in line for line in lines)
     assert any("PTR q.example.test." in line for line in lines)
 
@@ -117,7 +117,7 @@ CNAME = rr(T, 5, rdata=b"\1c\xc0\x0c")
 OPAQUE = [rr(T, 65280, rdata=bytes([n]) * n) for n in range(4)]
 GLUE = wire.address("glue." + wire.ZONE)
 # Unusual or order-dependent updates: (records, other arguments of message()).
-ODD = [
+UNUSUAL = [
     ([ONE, MINUS_ONE], {}), ([MINUS_ONE, ONE], {}), ([ONE, MINUS_SET], {}),
     ([MINUS_SET, TWO], {}), ([ONE, MINUS_NAME, TWO], {}),
     ([TWO, TWO, ONE, MINUS_ONE, TWO], {}), ([MINUS_NAME, CNAME], {}),
@@ -136,7 +136,7 @@ ODD = [
 ]
 
 
-def test_result_matches_a_direct_update(world, stack):
+def test_result_matches_a_direct_update(env, stack):
     """Each update has the same effect and RCODE as on a server that receives it
     directly. A malformed message changes nothing."""
     secret = base64.b64encode(DIRECT.secret).decode()
@@ -144,22 +144,22 @@ def test_result_matches_a_direct_update(world, stack):
         ("127.0.0.1", 0), [kea_updates.FORWARD, kea_updates.REVERSE],
         make_key(f"{DIRECT.name}:{DIRECT.algorithm}:{secret}"), out=None))
     direct = stack.enter_context(Udp(server.address))
-    tcp = stack.enter_context(world.mux.tcp_client())
+    tcp = stack.enter_context(env.mux.tcp_client())
     seen = set()
-    for updates, more in ODD:
+    for updates, more in UNUSUAL:
         body = message(updates=updates, **more)
-        told = direct.exchange(sign(body, DIRECT))[3] & 15
-        for client in (world.client, tcp):
+        rcode = direct.exchange(sign(body, DIRECT))[3] & 15
+        for client in (env.client, tcp):
             bad = sign(message(updates=updates, **more)) + ONE
             check(client.exchange(bad), bad, BARE(FORMERR, opt=(
                 "additional" in more)))
         request = sign(body)
-        answer = world.client.exchange(request)
-        assert answer[3] & 15 == told, f"{updates} {more}"
-        assert told != NOERROR or server.content() == (
-            world.servers[0].content())
-        assert held(world) == [line for line in server.content()
-                               if " SOA " not in line and " NS " not in line]
+        response = env.client.exchange(request)
+        assert response[3] & 15 == rcode, f"{updates} {more}"
+        assert rcode != NOERROR or server.content() == (
+            env.servers[0].content())
+        assert records(env) == [line for line in server.content()
+                                if " SOA " not in line and " NS " not in line]
         seen.add(tuple(server.content()))
     assert len(seen) > 10, "hardly anything has changed"
 
@@ -173,11 +173,11 @@ def script(server, host):
 
 @pytest.mark.parametrize("program", ["nsupdate", "knsupdate"])
 @pytest.mark.parametrize("tcp", [False, True])
-def test_real_clients_get_the_right_rcodes(world, program, tcp):
+def test_real_clients_get_the_right_rcodes(env, program, tcp):
     if not shutil.which(program):
         pytest.skip(f"no {program}")
     secret = base64.b64encode(GOLDEN_KEY.secret).decode()
-    server = world.mux.tcp if tcp else world.mux.udp
+    server = env.mux.tcp if tcp else env.mux.udp
     host = f"{program}.{wire.ZONE}"
     command = [program, *(["-v"] if tcp else []), "-y",
                f"hmac-sha256:{GOLDEN_KEY.name}:{secret}"]
@@ -186,4 +186,4 @@ def test_real_clients_get_the_right_rcodes(world, program, tcp):
                               capture_output=True, timeout=60, check=False)
         assert (done.returncode == 0) == (expected == NOERROR), done.stderr
     assert "YXDOMAIN" in done.stderr + done.stdout
-    assert len(held(world)) == 2
+    assert len(records(env)) == 2
