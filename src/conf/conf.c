@@ -5,18 +5,18 @@
 
 #include "conf/conf_internal.h"
 
-#define BLOCK_OCTETS ((size_t)64 << 20) /* more than 100,000 keys */
+#define ARENA_SIZE ((size_t)64 << 20) /* enough for over 100,000 keys */
 
 struct conf *
 conf_new(void)
 {
-	struct conf *conf = mmap(NULL, BLOCK_OCTETS, PROT_READ | PROT_WRITE,
+	struct conf *conf = mmap(NULL, ARENA_SIZE, PROT_READ | PROT_WRITE,
 	    MAP_PRIVATE | MAP_ANON, -1, 0);
 
 	if (conf == MAP_FAILED)
 		return NULL;
 	conf->used_size = sizeof(*conf);
-	conf->block_size = BLOCK_OCTETS;
+	conf->block_size = ARENA_SIZE;
 	return conf;
 }
 
@@ -81,7 +81,7 @@ zone_set_find(const struct zone_set *set, const struct name *name)
 	if (set->count == 0)
 		return NULL;
 	name_lower(&lower);
-	/* The last name of the set is the longest. */
+	/* Skip suffixes longer than the set's longest (last) name. */
 	while (lower.len - at > set->names[set->count - 1].len)
 		at += (size_t)lower.data[at] + 1;
 	for (;;) {
@@ -153,7 +153,7 @@ prefix_set_sort(struct prefix_set *set)
 		return;
 	qsort(set->prefixes, set->count, sizeof(*set->prefixes),
 	    compare_prefixes);
-	/* What holds a prefix comes before it. */
+	/* A prefix sorts before the prefixes that it contains. */
 	for (i = 1; i < set->count; i++) {
 		if (!prefix_contains(
 			&set->prefixes[kept], &set->prefixes[i].addr))

@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * One configuration as an immutable value, from a libconfig file. It is one
- * block of memory: struct conf, and behind it all that it points at. So a child
- * can fill a block that was made before the fork, and send its octets back:
- * every address in them holds in the parent, too.
- * Owner: the caller of conf_new; conf_free wipes and frees all of it. Nothing
- *   changes once it is loaded, so any thread may read it.
- * Errors: complaints, all of them in one run, through the callback.
+ * The configuration, loaded from a libconfig file. One memory block contains
+ * struct conf and everything that it points to. A child process can therefore
+ * fill a block mapped before fork() and send it to its parent, where the
+ * pointers remain valid.
+ *
+ * Owner: the caller of conf_new().
+ * Threads: any; immutable once loaded.
+ * Errors: one pass reports all diagnostics to a struct conf_sink.
  */
 #ifndef CONF_CONF_H
 #define CONF_CONF_H
@@ -24,17 +25,16 @@
 #define CONF_TARGETS_MAX 32
 #define CONF_WORKERS_MAX 64
 #define CONF_LISTEN_MAX 64
-#define CONF_NAME_MAX 64 /* a target's name, with the NUL */
+#define CONF_NAME_MAX 64 /* size of a target's name, including the NUL */
 
-/* A set of targets has a bit for each. */
+/* Returns the bit of target i in a set of targets, which is a bit mask. */
 static inline uint32_t
 target_bit(size_t i)
 {
 	return UINT32_C(1) << i;
 }
 
-/* Are there any from number i on? A shift by all 32 bits would not be
- * defined. */
+/* Returns whether the set has a target with an index of i (0..32) or more. */
 static inline bool
 targets_any_from(uint32_t set, size_t i)
 {
@@ -64,6 +64,7 @@ targets_next(uint32_t set, size_t i)
 	for ((t) = 0; ((t) = targets_next((set), (t))) < CONF_TARGETS_MAX; \
 	     (t)++)
 
+/* Returns the number of targets in the set. */
 static inline unsigned
 targets_count(uint32_t set)
 {
@@ -74,39 +75,44 @@ targets_count(uint32_t set)
 	return n;
 }
 
-/* Names in lower case, sorted by name_cmp. */
+/* Lowercase domain names, sorted by name_cmp(). */
 struct zone_set {
 	struct name *names;
 	size_t count;
 };
 
-#define CONF_TYPES_DEFAULT 0 /* no record has that type */
+#define CONF_TYPES_DEFAULT 0 /* "default" in a type_set; not a valid RR type \
+			      */
 
+/* RR types, unsorted. */
 struct type_set {
 	uint16_t *types;
 	size_t count;
 };
 
-/* None inside of another, sorted. */
+/* Address prefixes, sorted and non-overlapping. */
 struct prefix_set {
 	struct prefix *prefixes;
 	size_t count;
 };
 
+/* A TSIG key (RFC 8945). */
 struct conf_tsig {
-	bool is_unsigned; /* a target without a key: the rest is not set */
+	bool is_unsigned; /* target without a key; other fields are unset */
 	struct name name; /* in lower case */
 	const struct hmac_alg *alg;
-	/* The same with a length in its name, if it was given so, or NULL. */
+	/* The truncated variant (e.g. hmac-sha256-128), if configured. */
 	const struct hmac_alg *short_alg;
 	uint8_t *secret;
 	size_t secret_len;
 	uint8_t mac_min; /* octets; shorter MACs are BADTRUNC */
-	char *key_file; /* absolute; NULL if the secret stood in place */
+	char *key_file; /* absolute path; NULL if the secret is inline */
 };
 
-/* The key as one thread uses it: NULL if there is none. false: libcrypto does
- * not have its algorithm, or no memory. */
+/*
+ * Sets *hmac to a new context for the key, or to NULL if is_unsigned. The
+ * caller frees it. Returns false if hmac_new() fails.
+ */
 static inline bool
 conf_tsig_hmac(const struct conf_tsig *tsig, struct hmac **hmac)
 {
@@ -119,10 +125,9 @@ conf_tsig_hmac(const struct conf_tsig *tsig, struct hmac **hmac)
 /* require_confirmation is a number of targets (1 is "any"), or one of these. */
 #define CONFIRM_ALL 0 /* every target that is not disabled */
 #define CONFIRM_AVAILABLE (UINT_MAX - 1) /* those that are up; at least one */
-#define CONFIRM_DEFAULT UINT_MAX /* of a key: as for all */
+#define CONFIRM_DEFAULT UINT_MAX /* per key: use the global setting */
 
-/* Returns the confirmations that a strategy needs of so many enabled targets.
- */
+/* Returns how many of the enabled targets must confirm under a strategy. */
 static inline unsigned
 conf_confirmations(unsigned strategy, unsigned enabled)
 {
@@ -134,20 +139,21 @@ conf_confirmations(unsigned strategy, unsigned enabled)
 /* The label, in wire format, below which a synced zone holds its metadata. */
 #define CONF_SYNC_LABEL "\011_ddns-mux"
 #define CONF_SYNC_LABEL_LEN (sizeof(CONF_SYNC_LABEL) - 1)
-/* The longest zone name that leaves space for it and a stamp's label. */
+/* The longest zone name that leaves space for that label and a stamp's. */
 #define CONF_SYNC_ZONE_LEN_MAX (NAME_LEN_MAX - CONF_SYNC_LABEL_LEN - 25)
 
+/* The response to a UDP update that too few targets have confirmed. */
 enum conf_unconfirmed {
 	UNCONFIRMED_SILENT,
 	UNCONFIRMED_SERVFAIL,
-	UNCONFIRMED_DEFAULT /* of a key: as for all */
+	UNCONFIRMED_DEFAULT /* per key: use the global setting */
 };
 
+/* A client key (incoming_tsig) and its ACL; see request/acl.h. */
 struct conf_client {
 	struct conf_tsig tsig;
 	struct zone_set zones; /* empty: every zone */
-	/* What it may change or require there: request/acl.h. Patterns, in
-	 * which one label may be "*"; empty: every name. */
+	/* Owner name patterns, with at most one "*" label; empty: any. */
 	struct zone_set names;
 	struct type_set types; /* empty: CONF_TYPES_DEFAULT alone */
 	struct prefix_set sources; /* empty: every address */
@@ -157,6 +163,7 @@ struct conf_client {
 
 enum conf_transport { TRANSPORT_AUTO, TRANSPORT_TCP, TRANSPORT_UDP };
 
+/* A name server to which updates are forwarded. */
 struct conf_target {
 	char name[CONF_NAME_MAX];
 	struct addr addr;
@@ -167,7 +174,7 @@ struct conf_target {
 	struct zone_set zones; /* empty: every zone */
 };
 
-/* Whose questions are answered without a TSIG. */
+/* The sources from which queries without a TSIG are accepted. */
 enum conf_unsigned_queries {
 	UNSIGNED_QUERIES_CLIENTS,
 	UNSIGNED_QUERIES_ANY,
@@ -175,10 +182,11 @@ enum conf_unsigned_queries {
 };
 
 #define CONF_CONTROL_SOCKET_DEFAULT RUNSTATEDIR "/ddns-mux/control.sock"
-#define CONF_USER_DEFAULT SERVICE_USER /* by configure */
+#define CONF_USER_DEFAULT SERVICE_USER /* set by configure */
 
+/* The settings are described in ddns-mux.conf(5). */
 struct conf {
-	size_t used_size; /* of the block, in use from its start on */
+	size_t used_size; /* bytes allocated from the start of the block */
 	size_t block_size;
 	char *file;
 	struct addr listen_udp[CONF_LISTEN_MAX];
@@ -191,61 +199,66 @@ struct conf {
 	enum conf_unconfirmed unconfirmed;
 	enum conf_unsigned_queries allow_unsigned_queries;
 	unsigned replay_cache_size; /* entries */
-	/* Of each worker: */
+	/* Limits per worker: */
 	unsigned max_inflight_updates;
-	unsigned rate_limit; /* unsigned, by UDP, in a second */
+	unsigned rate_limit; /* unsigned UDP responses per source and second */
 	unsigned max_tcp_clients;
 	unsigned max_tcp_clients_per_source;
 	unsigned workers;
-	char *user; /* "" : do not change the identity */
+	char *user; /* "": do not switch user */
 	char *control_socket; /* an absolute path; "": none */
 	char *control_group; /* "": the group of user */
 	char *state_dir; /* an absolute path; "": none */
 	char *stats_file; /* an absolute path; "": none */
 	char *status_page; /* an absolute path; "": none */
-	struct conf_client *clients; /* sorted by the name of their key */
+	struct conf_client *clients; /* sorted by key name */
 	size_t nclients;
-	struct prefix_set sources; /* of all of them */
+	struct prefix_set sources; /* union of the clients' sources */
 	struct conf_target targets[CONF_TARGETS_MAX];
 	size_t ntargets;
-	bool is_masked; /* a secret is the one that conf_print shows */
+	bool is_masked; /* some secret is conf_print()'s placeholder */
 };
 
 enum conf_severity { CONF_WARNING, CONF_ERROR };
 
-/* line is 0 where no line can be named. message has no newline. */
+/* Receives diagnostics. line is 0 if unknown; message has no newline. */
 struct conf_sink {
 	void (*report)(void *arg, enum conf_severity severity, const char *file,
 	    unsigned line, const char *message);
 	void *arg;
 };
 
-struct conf *conf_new(void); /* NULL without memory */
-/* false after at least one CONF_ERROR: conf is then of no use. */
+/* Allocates an empty configuration. Returns NULL if out of memory. */
+struct conf *conf_new(void);
+/*
+ * Parses and validates a file into an empty conf. Returns false if an error was
+ * reported; conf can then only be freed.
+ */
 bool conf_load(
     struct conf *conf, const char *file, const struct conf_sink *sink);
-/* Gives back the part of the block that is not used. */
+/* Unmaps the unused part of the memory block. */
 void conf_shrink(struct conf *conf);
+/* Erases the secrets and frees conf, which may be NULL. */
 void conf_free(struct conf *conf);
-/* As unique as names of targets are: without case. NULL: there is none. */
+/* Returns the target with this name, ignoring case, or NULL. */
 const struct conf_target *conf_find_target(
     const struct conf *conf, const char *name);
 
-/* Does any target have to see a certain address of ours? */
+/* Returns whether any target has a source_address. */
 bool conf_has_source_address(const struct conf *conf);
 
-/* The canonical form: every setting, secrets masked; parses again and
- * then prints the same. */
+/* Prints all settings in canonical, loadable form, with secrets masked. */
 void conf_print(const struct conf *conf, FILE *out);
 
 #define CONF_SUMMARY_MAX 400
 
-/* "2 targets, 1 client key, listening on ..." */
+/* Formats "2 targets, 1 client key, listening on ...". Returns text. */
 const char *conf_summary(const struct conf *conf, char text[CONF_SUMMARY_MAX]);
-
-/* What is different in new, a line for each setting, key and target; no
- * secret is in any line. A longer line is cut. */
 #define CONF_DIFF_LINE_MAX 1000
+/*
+ * Calls line() for each setting, key and target that differs. Lines contain no
+ * secrets and are truncated to CONF_DIFF_LINE_MAX bytes.
+ */
 void conf_diff(const struct conf *old, const struct conf *new,
     void (*line)(void *arg, const char *line), void *arg);
 
@@ -259,8 +272,9 @@ bool conf_is_sync_metadata(const struct conf *conf, const struct name *name);
 /* Returns the innermost zone of the set that contains name, or NULL. */
 const struct name *zone_set_find(
     const struct zone_set *set, const struct name *name);
-/* Does the set hold name, or a zone above it? An empty set holds all. */
+/* Returns whether the set is empty or contains name or an ancestor of it. */
 bool zone_set_covers(const struct zone_set *set, const struct name *name);
+/* Returns whether the set is empty or one of its prefixes contains addr. */
 bool prefix_set_covers(const struct prefix_set *set, const struct addr *addr);
 
 #endif

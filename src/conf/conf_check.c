@@ -5,9 +5,10 @@
 
 static const struct name root = {.len = 1};
 
-/* What a complaint about a setting of one of several groups points at. */
+/* Returns the location, for diagnostics, of a member of a list's nth group. */
 static const config_setting_t *
-place_of(struct conf_ctx *ctx, const char *list, size_t nth, const char *name)
+locate_setting(
+    struct conf_ctx *ctx, const char *list, size_t nth, const char *name)
 {
 	return conf_setting_member(
 	    conf_setting_item(config_lookup(&ctx->tree, list), nth), name);
@@ -21,7 +22,7 @@ check_listeners(struct conf_ctx *ctx, const char *name,
 	size_t i, j;
 
 	for (i = 1; i < count; i++) {
-		/* Bad ones are there, too. */
+		/* Skip addresses that failed to parse. */
 		if (addrs[i].sa.sa_family == AF_UNSPEC)
 			continue;
 		for (j = 0; j < i && !addr_eq(&addrs[j], &addrs[i]); j++)
@@ -35,7 +36,7 @@ check_listeners(struct conf_ctx *ctx, const char *name,
 	}
 }
 
-/* Only an address of this machine can be bound. */
+/* Tests whether an address belongs to this host by binding to it. */
 static bool
 is_local(const struct addr *host)
 {
@@ -51,7 +52,7 @@ is_local(const struct addr *host)
 	return is_bound;
 }
 
-/* The listener that is sent what goes to this address, or NULL. */
+/* Returns the listener that would receive traffic sent to target, or NULL. */
 static const struct addr *
 find_listener(const struct addr *target, const struct addr *addrs, size_t count)
 {
@@ -67,9 +68,9 @@ find_listener(const struct addr *target, const struct addr *addrs, size_t count)
 	return NULL;
 }
 
-/* Whoever sees a copy of ours could send it to us as a client's update. */
+/* With a shared key, a forwarded update could be replayed as a client's. */
 static void
-check_key(struct conf_ctx *ctx, size_t nth)
+check_key_reuse(struct conf_ctx *ctx, size_t nth)
 {
 	const struct conf_tsig *key = &ctx->conf->targets[nth].tsig;
 	char buf[NAME_TEXT_MAX];
@@ -83,7 +84,8 @@ check_key(struct conf_ctx *ctx, size_t nth)
 		    key->secret_len == 0 || ctx->conf->is_masked ||
 		    memcmp(key->secret, other->secret, key->secret_len) != 0)
 			continue;
-		conf_diag_error(ctx, place_of(ctx, "targets", nth, "tsig"),
+		conf_diag_error(ctx,
+		    locate_setting(ctx, "targets", nth, "tsig"),
 		    "key \"%s\" is also a client key: generate a separate key "
 		    "for this target",
 		    name_text(&key->name, buf));
@@ -104,44 +106,48 @@ check_target(struct conf_ctx *ctx, size_t nth)
 {
 	const struct conf *conf = ctx->conf;
 	const struct conf_target *t = &conf->targets[nth];
-	const struct addr *own;
+	const struct addr *listener;
 	bool has_name = false, has_address = false;
-	char theirs[ADDR_TEXT_MAX], ours[ADDR_TEXT_MAX];
+	char target_text[ADDR_TEXT_MAX], listener_text[ADDR_TEXT_MAX];
 	size_t i;
 
 	for (i = 0; i < nth; i++) {
 		has_name |= strcasecmp(conf->targets[i].name, t->name) == 0;
 		has_address |= is_same_view(&conf->targets[i], t);
 	}
-	/* The log tells targets apart by their names. */
+	/* Names identify targets in the log. */
 	if (has_name && t->name[0] != '\0')
-		conf_diag_error(ctx, place_of(ctx, "targets", nth, "name"),
+		conf_diag_error(ctx,
+		    locate_setting(ctx, "targets", nth, "name"),
 		    "duplicate target name \"%s\": set a unique \"name\"",
 		    t->name);
-	check_key(ctx, nth);
+	check_key_reuse(ctx, nth);
 	if (t->addr.sa.sa_family == AF_UNSPEC)
 		return;
 	/* One server's confirmation would count twice. */
 	if (has_address)
-		conf_diag_error(ctx, place_of(ctx, "targets", nth, "address"),
+		conf_diag_error(ctx,
+		    locate_setting(ctx, "targets", nth, "address"),
 		    "another target has the same address %s, key and "
 		    "source_address",
-		    addr_text(&t->addr, theirs));
+		    addr_text(&t->addr, target_text));
 	if (t->source_address.sa.sa_family != AF_UNSPEC &&
 	    t->source_address.sa.sa_family != t->addr.sa.sa_family)
 		conf_diag_error(ctx,
-		    place_of(ctx, "targets", nth, "source_address"),
+		    locate_setting(ctx, "targets", nth, "source_address"),
 		    "\"source_address\" and \"address\" have different address "
 		    "families");
-	own = find_listener(&t->addr, conf->listen_udp, conf->nlisten_udp);
-	if (own == NULL)
-		own = find_listener(
+	listener = find_listener(&t->addr, conf->listen_udp, conf->nlisten_udp);
+	if (listener == NULL)
+		listener = find_listener(
 		    &t->addr, conf->listen_tcp, conf->nlisten_tcp);
-	if (own != NULL)
-		conf_diag_error(ctx, place_of(ctx, "targets", nth, "address"),
+	if (listener != NULL)
+		conf_diag_error(ctx,
+		    locate_setting(ctx, "targets", nth, "address"),
 		    "forwarding loop: target address %s matches listen address "
 		    "%s",
-		    addr_text(&t->addr, theirs), addr_text(own, ours));
+		    addr_text(&t->addr, target_text),
+		    addr_text(listener, listener_text));
 }
 
 static int
@@ -163,16 +169,15 @@ count_targets(const struct conf *conf, const struct name *zone)
 	return n;
 }
 
-/* What a setting of require_confirmation asks for. */
+/* The value and location of a require_confirmation setting. */
 struct quorum {
 	unsigned targets;
 	const config_setting_t *at;
 };
 
-/* Do enough targets take updates of this zone? NULL: of one that no target
- * names. */
+/* Checks that enough targets serve a zone; NULL means any unlisted zone. */
 static void
-check_quorum_of(
+check_zone_quorum(
     struct conf_ctx *ctx, const struct quorum *q, const struct name *zone)
 {
 	unsigned n = count_targets(ctx->conf, zone != NULL ? zone : &root);
@@ -204,7 +209,7 @@ check_quorum(struct conf_ctx *ctx, const struct quorum *q)
 {
 	const struct conf *conf = ctx->conf;
 	const struct zone_set *set;
-	bool is_open = false;
+	bool has_catch_all = false;
 	size_t i, j;
 
 	if (q->targets > conf->ntargets) {
@@ -214,19 +219,19 @@ check_quorum(struct conf_ctx *ctx, const struct quorum *q)
 		    q->targets, conf->ntargets);
 		return;
 	}
-	/* Names that can't be read are in the sets, too. */
+	/* After an error, the sets may contain invalid names. */
 	if (ctx->has_error)
 		return;
 	for (i = 0; i < conf->ntargets; i++) {
 		set = &conf->targets[i].zones;
-		is_open |= set->count == 0;
+		has_catch_all |= set->count == 0;
 		for (j = 0; j < set->count; j++) {
 			if (!was_checked(conf, i, &set->names[j]))
-				check_quorum_of(ctx, q, &set->names[j]);
+				check_zone_quorum(ctx, q, &set->names[j]);
 		}
 	}
-	if (is_open)
-		check_quorum_of(ctx, q, NULL);
+	if (has_catch_all)
+		check_zone_quorum(ctx, q, NULL);
 }
 
 static void
@@ -307,10 +312,9 @@ check_unsynced(struct conf_ctx *ctx)
 	}
 }
 
-/* What comes from nowhere in them is refused before anything else is looked
- * at. */
+/* Builds conf->sources, which is used to reject unknown sources early. */
 static void
-join_sources(struct conf_ctx *ctx)
+merge_sources(struct conf_ctx *ctx)
 {
 	const struct conf *conf = ctx->conf;
 	struct prefix_set all = {.count = 0};
@@ -341,9 +345,9 @@ conf_check(struct conf_ctx *ctx)
 {
 	struct conf *conf = ctx->conf;
 	struct conf_client *clients = conf->clients;
-	struct quorum for_all = {conf->require_confirmation,
+	struct quorum global = {conf->require_confirmation,
 	    config_lookup(&ctx->tree, "require_confirmation")};
-	struct quorum of_keys = {.targets = 0}; /* the most that one asks for */
+	struct quorum per_key = {.targets = 0}; /* the largest of any key */
 	char buf[NAME_TEXT_MAX];
 	size_t i;
 
@@ -360,14 +364,16 @@ conf_check(struct conf_ctx *ctx)
 	for (i = 0; i < conf->nclients; i++) {
 		unsigned targets = clients[i].require_confirmation;
 
-		if (targets > CONF_TARGETS_MAX || targets <= of_keys.targets)
+		if (targets > CONF_TARGETS_MAX || targets <= per_key.targets)
 			continue;
-		of_keys.targets = targets;
-		of_keys.at =
-		    place_of(ctx, "incoming_tsig", i, "require_confirmation");
+		per_key.targets = targets;
+		per_key.at = locate_setting(
+		    ctx, "incoming_tsig", i, "require_confirmation");
 	}
-	/* Not in the order of the file any more: workers find a key by its
-	 * name, and of two with one name they would find either. */
+	/*
+	 * Workers use binary search, so key names must be sorted and unique.
+	 * From here on, indexes no longer match the order in the file.
+	 */
 	if (conf->nclients > 0)
 		qsort(
 		    clients, conf->nclients, sizeof(*clients), compare_clients);
@@ -379,13 +385,13 @@ conf_check(struct conf_ctx *ctx)
 			    config_lookup(&ctx->tree, "incoming_tsig"),
 			    "duplicate key name \"%s\"", name_text(name, buf));
 	}
-	join_sources(ctx);
+	merge_sources(ctx);
 
 	for (i = 0; i < conf->ntargets; i++)
 		check_target(ctx, i);
-	if (for_all.targets != CONFIRM_AVAILABLE)
-		check_quorum(ctx, &for_all);
-	check_quorum(ctx, &of_keys);
+	if (global.targets != CONFIRM_AVAILABLE)
+		check_quorum(ctx, &global);
+	check_quorum(ctx, &per_key);
 	check_sync_zones(ctx);
 	check_unsynced(ctx);
 }

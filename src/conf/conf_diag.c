@@ -7,7 +7,7 @@
 
 #include "conf/conf_diag.h"
 
-/* libconfig 1.5 leaves out the include directory that it opened with. */
+/* libconfig 1.5 omits the include directory from file names. */
 const char *
 conf_diag_path(
     const struct conf_ctx *ctx, const char *source, char buf[PATH_MAX])
@@ -37,7 +37,7 @@ conf_diag_report(struct conf_ctx *ctx, enum conf_severity severity,
 	va_start(ap, fmt);
 	vsnprintf(message, sizeof(message), fmt, ap);
 	va_end(ap);
-	/* It quotes the file, and is on its way to a terminal. */
+	/* The message may quote the file: mask control characters. */
 	for (c = message; *c != '\0'; c++) {
 		if ((unsigned char)*c < 0x20 || *c == 0x7f)
 			*c = '?';
@@ -55,8 +55,10 @@ conf_diag_error_at_line(
 	ctx->sink->report(ctx->sink->arg, CONF_ERROR, file, line, message);
 }
 
-/* Who writes in a configuration decides who the daemon runs as, and which files
- * it reads. One complaint for each file is enough. */
+/*
+ * Write access to the configuration controls the daemon's user and the files
+ * that it reads. Consecutive settings of one file cause only one error.
+ */
 void
 conf_diag_check_mode(
     struct conf_ctx *ctx, const config_setting_t *at, bool is_key)
@@ -87,7 +89,7 @@ conf_diag_check_mode(
 }
 
 static void
-complain(void *arg, enum conf_severity severity, const char *file,
+print_diagnostic(void *arg, enum conf_severity severity, const char *file,
     unsigned line, const char *message)
 {
 	(void)arg;
@@ -100,12 +102,12 @@ complain(void *arg, enum conf_severity severity, const char *file,
 }
 
 static void
-complain_of_errors(void *arg, enum conf_severity severity, const char *file,
+print_if_error(void *arg, enum conf_severity severity, const char *file,
     unsigned line, const char *message)
 {
 	if (severity == CONF_ERROR)
-		complain(arg, severity, file, line, message);
+		print_diagnostic(arg, severity, file, line, message);
 }
 
-const struct conf_sink conf_diag_stderr = {complain, NULL};
-const struct conf_sink conf_diag_stderr_errors = {complain_of_errors, NULL};
+const struct conf_sink conf_diag_stderr = {print_diagnostic, NULL};
+const struct conf_sink conf_diag_stderr_errors = {print_if_error, NULL};

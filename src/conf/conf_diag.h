@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: ISC */
-/* Complaints about a configuration, on standard error. Threads: one. */
+/* Sinks that print configuration diagnostics to stderr. Threads: one. */
 #ifndef CONF_CONF_DIAG_H
 #define CONF_CONF_DIAG_H
 
 #include "conf/conf.h"
 
+/* Prints errors and warnings. */
 extern const struct conf_sink conf_diag_stderr;
-/* Where somebody else gives the warnings. */
+/* Prints errors only. */
 extern const struct conf_sink conf_diag_stderr_errors;
 
 #endif

@@ -6,27 +6,27 @@
 #define FILL_HINT "fill zones outside sync_zones with \"ddns-muxctl sync\""
 
 struct diff {
-	void (*say)(void *arg, const char *line);
+	void (*emit)(void *arg, const char *line);
 	void *arg;
 	char line[CONF_DIFF_LINE_MAX];
 };
 
-static void say(struct diff *d, const char *fmt, ...) PRINTF_LIKE(2, 3);
+static void emit(struct diff *d, const char *fmt, ...) PRINTF_LIKE(2, 3);
 
 static void
-say(struct diff *d, const char *fmt, ...)
+emit(struct diff *d, const char *fmt, ...)
 {
 	va_list ap;
 
 	va_start(ap, fmt);
 	vsnprintf(d->line, sizeof(d->line), fmt, ap);
 	va_end(ap);
-	d->say(d->arg, d->line);
+	d->emit(d->arg, d->line);
 }
 
-/* The canonical text of a setting, to be freed; NULL without memory. */
+/* Returns a value's canonical text (caller frees), or NULL if out of memory. */
 static char *
-text_of(const struct conf_setting *row, const void *base)
+format_value(const struct conf_setting *def, const void *base)
 {
 	char *text = NULL;
 	size_t len;
@@ -34,48 +34,48 @@ text_of(const struct conf_setting *row, const void *base)
 
 	if (out == NULL)
 		return NULL;
-	conf_print_value(out, row, base, 0);
+	conf_print_value(out, def, base, 0);
 	if (fclose(out) == 0)
 		return text;
 	free(text);
 	return NULL;
 }
 
-/* where: "" or "target pdns-1: ". */
+/* Reports changed settings. prefix is "" or e.g. "target pdns-1: ". */
 static void
-compare_group(struct diff *d, const char *where, const struct conf_table *table,
-    const void *old, const void *new)
+compare_group(struct diff *d, const char *prefix,
+    const struct conf_table *table, const void *old, const void *new)
 {
-	const struct conf_setting *row;
+	const struct conf_setting *def;
 	char *a, *b;
 	size_t i;
 
 	for (i = 0; i < table->nsettings; i++) {
-		row = &table->settings[i];
-		if (row->type == CONF_GROUP || row->type == CONF_GROUPS)
+		def = &table->settings[i];
+		if (def->type == CONF_GROUP || def->type == CONF_GROUPS)
 			continue;
-		a = text_of(row, old);
-		b = text_of(row, new);
+		a = format_value(def, old);
+		b = format_value(def, new);
 		if (a == NULL || b == NULL)
-			say(d, "%s%s: cannot compare (out of memory)", where,
-			    row->name);
+			emit(d, "%s%s: cannot compare (out of memory)", prefix,
+			    def->name);
 		else if (strcmp(a, b) != 0)
-			say(d, "%s%s: %s -> %s%s", where, row->name, a, b,
-			    row->requires_restart ? " (requires a restart)"
+			emit(d, "%s%s: %s -> %s%s", prefix, def->name, a, b,
+			    def->requires_restart ? " (requires a restart)"
 						  : "");
 		free(a);
 		free(b);
 	}
 }
 
-/* Texts never show a secret, so it is compared by itself. */
+/* Secrets are masked in the canonical text, so compare them separately. */
 static void
-compare_secret(struct diff *d, const char *where, const struct conf_tsig *old,
+compare_secret(struct diff *d, const char *prefix, const struct conf_tsig *old,
     const struct conf_tsig *new)
 {
 	if (old->secret_len != new->secret_len ||
 	    memcmp(old->secret, new->secret, old->secret_len) != 0)
-		say(d, "%ssecret changed", where);
+		emit(d, "%ssecret changed", prefix);
 }
 
 static int
@@ -100,50 +100,50 @@ has_new_zones(const struct zone_set *old, const struct zone_set *new)
 		if (!zone_set_covers(old, &new->names[i]))
 			return true;
 	}
-	return new->count == 0 && old->count > 0; /* that is every zone */
+	return new->count == 0 && old->count > 0; /* empty: every zone */
 }
 
 static void
 compare_targets(struct diff *d, const struct conf *old, const struct conf *new)
 {
-	char where[CONF_NAME_MAX + 32];
+	char prefix[CONF_NAME_MAX + 32];
 	size_t i;
 
 	for (i = 0; i < old->ntargets; i++) {
 		if (conf_find_target(new, old->targets[i].name) == NULL)
-			say(d, "target %s: removed", old->targets[i].name);
+			emit(d, "target %s: removed", old->targets[i].name);
 	}
 	for (i = 0; i < new->ntargets; i++) {
 		const struct conf_target *b = &new->targets[i];
 		const struct conf_target *a = conf_find_target(old, b->name);
 
 		if (a == NULL) {
-			say(d, "target %s: added: " FILL_HINT, b->name);
+			emit(d, "target %s: added: " FILL_HINT, b->name);
 			continue;
 		}
-		snprintf(where, sizeof(where), "target %s: ", b->name);
-		compare_group(d, where, &conf_table_target, a, b);
+		snprintf(prefix, sizeof(prefix), "target %s: ", b->name);
+		compare_group(d, prefix, &conf_table_target, a, b);
 		if (has_new_zones(&a->zones, &b->zones))
-			say(d, "%snew zones: " FILL_HINT, where);
+			emit(d, "%snew zones: " FILL_HINT, prefix);
 		if (a->tsig.is_unsigned || b->tsig.is_unsigned)
 			continue;
-		strlcat(where, "tsig ", sizeof(where));
-		compare_group(d, where, &conf_table_tsig, &a->tsig, &b->tsig);
-		compare_secret(d, where, &a->tsig, &b->tsig);
+		strlcat(prefix, "tsig ", sizeof(prefix));
+		compare_group(d, prefix, &conf_table_tsig, &a->tsig, &b->tsig);
+		compare_secret(d, prefix, &a->tsig, &b->tsig);
 	}
 }
 
 static void
 compare_clients(struct diff *d, const struct conf *old, const struct conf *new)
 {
-	char name[NAME_TEXT_MAX], where[NAME_TEXT_MAX + 16];
+	char name[NAME_TEXT_MAX], prefix[NAME_TEXT_MAX + 16];
 	size_t i;
 
 	for (i = 0; i < old->nclients; i++) {
 		const struct name *n = &old->clients[i].tsig.name;
 
 		if (find_client(new, n) == NULL)
-			say(d, "key %s: removed", name_text(n, name));
+			emit(d, "key %s: removed", name_text(n, name));
 	}
 	for (i = 0; i < new->nclients; i++) {
 		const struct conf_client *b = &new->clients[i];
@@ -151,12 +151,12 @@ compare_clients(struct diff *d, const struct conf *old, const struct conf *new)
 
 		name_text(&b->tsig.name, name);
 		if (a == NULL) {
-			say(d, "key %s: added", name);
+			emit(d, "key %s: added", name);
 			continue;
 		}
-		snprintf(where, sizeof(where), "key %s: ", name);
-		compare_group(d, where, &conf_table_client, a, b);
-		compare_secret(d, where, &a->tsig, &b->tsig);
+		snprintf(prefix, sizeof(prefix), "key %s: ", name);
+		compare_group(d, prefix, &conf_table_client, a, b);
+		compare_secret(d, prefix, &a->tsig, &b->tsig);
 	}
 }
 
@@ -164,7 +164,7 @@ void
 conf_diff(const struct conf *old, const struct conf *new,
     void (*line)(void *arg, const char *line), void *arg)
 {
-	struct diff d = {.say = line, .arg = arg};
+	struct diff d = {.emit = line, .arg = arg};
 
 	compare_group(&d, "", &conf_table_top, old, new);
 	compare_clients(&d, old, new);

@@ -40,11 +40,11 @@ add_key(struct search *s, const char *name, const char *algorithm,
 }
 
 static bool
-expect_mark(struct lexer *lex, char mark, const char *message)
+expect_punct(struct lexer *lex, char punct, const char *message)
 {
 	struct token tok = lexer_next(lex);
 
-	if (tok.kind == TOKEN_PUNCT && *tok.text == mark)
+	if (tok.kind == TOKEN_PUNCT && *tok.text == punct)
 		return true;
 	return lexer_fail(lex, lex->line, message);
 }
@@ -73,7 +73,7 @@ terminate(struct token *tok)
 	return tok->text;
 }
 
-/* NAME { algorithm WORD; secret WORD; } */
+/* Parses: NAME { algorithm WORD; secret WORD; } */
 static bool
 parse_clause(struct search *s)
 {
@@ -82,7 +82,7 @@ parse_clause(struct search *s)
 	struct token algorithm = {.text = NULL}, secret = {.text = NULL};
 
 	if (!expect_value(lex, &name) ||
-	    !expect_mark(lex, '{', "\"{\" is missing"))
+	    !expect_punct(lex, '{', "\"{\" is missing"))
 		return false;
 	for (;;) {
 		tok = lexer_next(lex);
@@ -99,14 +99,14 @@ parse_clause(struct search *s)
 			return lexer_fail(lex, lex->line,
 			    "duplicate statement in key clause");
 		if (!expect_value(lex, value) ||
-		    !expect_mark(lex, ';', "\";\" is missing"))
+		    !expect_punct(lex, ';', "\";\" is missing"))
 			return false;
 	}
 	return add_key(
 	    s, terminate(&name), terminate(&algorithm), terminate(&secret));
 }
 
-/* Key clauses. BIND ends each with a semicolon; dhcpd needs none. */
+/* Parses key clauses. BIND ends each with a semicolon; dhcpd does not. */
 static bool
 parse_bind(struct search *s)
 {
@@ -135,9 +135,11 @@ trim(char *text, const char *set)
 	return text + strspn(text, set);
 }
 
-/* Key sections of knot.conf, as "keymgr -t" prints them, and the lines
- * ALGORITHM:NAME:SECRET of knsupdate. The lexer is of no use here: it would
- * take a secret that begins with two slashes for a comment. */
+/*
+ * Parses knot.conf key sections ("keymgr -t") and knsupdate's
+ * ALGORITHM:NAME:SECRET lines. Avoids lexer_next(), which would treat a secret
+ * that begins with two slashes as a comment.
+ */
 static bool
 parse_knot(struct search *s)
 {
@@ -177,35 +179,35 @@ parse_knot(struct search *s)
 	       (name == NULL || add_key(s, name, algorithm, secret));
 }
 
-/* All of the file, with a NUL behind it; what is wrong with it, or NULL. */
+/* Reads a file as a string. Returns an error message, or NULL on success. */
 static const char *
 read_text(const char *path, char text[CONF_KEY_FILE_MAX + 1])
 {
 	int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC | O_NOCTTY);
-	const char *wrong = NULL;
+	const char *error = NULL;
 	struct stat st;
 	size_t len = 0;
 	ssize_t n = -1;
 
 	if (fd == -1 || fstat(fd, &st) == -1)
-		wrong = strerror(errno);
+		error = strerror(errno);
 	else if (!S_ISREG(st.st_mode))
-		wrong = "not a regular file";
+		error = "not a regular file";
 	else if ((st.st_mode & (S_IROTH | S_IWOTH | S_IWGRP)) != 0)
-		wrong = "permissions are too open: run chmod 640";
+		error = "permissions are too open: run chmod 640";
 	else if (st.st_size > CONF_KEY_FILE_MAX)
-		wrong = "file too large";
-	while (wrong == NULL && n != 0) {
+		error = "file too large";
+	while (error == NULL && n != 0) {
 		n = read(fd, text + len, CONF_KEY_FILE_MAX - len);
 		if (n > 0)
 			len += (size_t)n;
 		else if (n == -1 && errno != EINTR)
-			wrong = strerror(errno);
+			error = strerror(errno);
 	}
 	if (fd != -1)
 		close(fd);
-	if (wrong != NULL)
-		return wrong;
+	if (error != NULL)
+		return error;
 	text[len] = '\0';
 	if (strlen(text) != len)
 		return "file contains a NUL byte";
@@ -221,13 +223,13 @@ conf_key_file_read(struct conf_ctx *ctx, const config_setting_t *at,
 	    .wanted = name,
 	    .other = "none",
 	    .out = out};
-	const char *wrong = read_text(path, out->text);
+	const char *error = read_text(path, out->text);
 	char buf[NAME_TEXT_MAX];
 
 	out->algorithm = out->secret = NULL;
-	if (wrong != NULL) {
+	if (error != NULL) {
 		conf_diag_error(ctx, at, "key_file \"%s\": %s",
-		    config_setting_get_string(at), wrong);
+		    config_setting_get_string(at), error);
 		return false;
 	}
 	if (strpbrk(out->text, "{:") == NULL) {

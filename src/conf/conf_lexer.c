@@ -24,9 +24,9 @@ skip_until(struct lexer *lex, const char *end)
 	}
 }
 
-/* Skips blanks and comments; false if a comment has no end. */
+/* Skips white space and comments. Returns false on an unterminated comment. */
 static bool
-skip(struct lexer *lex)
+skip_space(struct lexer *lex)
 {
 	unsigned start;
 
@@ -56,7 +56,7 @@ lexer_next(struct lexer *lex)
 	struct token tok = {TOKEN_INVALID, NULL, 0};
 	char *end;
 
-	if (!skip(lex))
+	if (!skip_space(lex))
 		return tok;
 	tok.text = lex->at;
 	tok.len = 1;

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * Words, strings and marks of a text with comments, as key files and the
- * configuration are written. Tokens point into the text.
- * Threads: one per lexer. Errors: the first one stays, with its line.
+ * Tokeniser for key files and the configuration. Tokens point into the caller's
+ * text. Threads: one per lexer. Errors: the first one is kept.
  */
 #ifndef CONF_CONF_LEXER_H
 #define CONF_CONF_LEXER_H
@@ -12,9 +11,9 @@
 
 struct lexer {
 	char *at;
-	const char *punctuation; /* characters that are tokens of their own */
+	const char *punctuation; /* single-character tokens */
 	unsigned line;
-	const char *error; /* what was wrong first; NULL: nothing */
+	const char *error; /* the first error, or NULL */
 	unsigned error_line;
 };
 
@@ -28,13 +27,13 @@ enum token_kind {
 
 struct token {
 	enum token_kind kind;
-	char *text; /* of a string: what is between the quotes */
+	char *text; /* not NUL-terminated; excludes a string's quotes */
 	size_t len;
 };
 
-/* TOKEN_INVALID: see the lexer's error. */
+/* Returns the next token, skipping comments. TOKEN_INVALID sets lex->error. */
 struct token lexer_next(struct lexer *lex);
-/* Always false. */
+/* Records an error unless there is one already. Always returns false. */
 bool lexer_fail(struct lexer *lex, unsigned line, const char *message);
 
 #endif

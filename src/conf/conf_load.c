@@ -29,7 +29,7 @@ open_file(struct conf_ctx *ctx)
 	return in;
 }
 
-/* Sets the directories, and conf->file. */
+/* Sets ctx->file_dir, ctx->dir, the include directory and conf->file. */
 static bool
 find_directory(struct conf_ctx *ctx)
 {
@@ -51,9 +51,9 @@ find_directory(struct conf_ctx *ctx)
 	return ctx->conf->file != NULL;
 }
 
-/* libconfig frees its strings as they are. */
+/* libconfig does not erase strings, which may be secrets, when freeing them. */
 static void
-wipe(config_setting_t *setting)
+erase_strings(config_setting_t *setting)
 {
 	int i, n = config_setting_length(setting);
 	const char *text;
@@ -64,7 +64,7 @@ wipe(config_setting_t *setting)
 			explicit_bzero((char *)(uintptr_t)text, strlen(text));
 	}
 	for (i = 0; i < n; i++)
-		wipe(config_setting_get_elem(setting, (unsigned)i));
+		erase_strings(config_setting_get_elem(setting, (unsigned)i));
 }
 
 bool
@@ -76,7 +76,7 @@ conf_load(struct conf *conf, const char *file, const struct conf_sink *sink)
 
 	if (in == NULL)
 		return false;
-	/* A buffer that can be wiped: it sees the secrets. */
+	/* Supply the stdio buffer, so that secrets can be erased from it. */
 	setvbuf(in, buf, _IOFBF, sizeof(buf));
 	config_init(&ctx.tree);
 	if (find_directory(&ctx)) {
@@ -90,7 +90,7 @@ conf_load(struct conf *conf, const char *file, const struct conf_sink *sink)
 	}
 	fclose(in);
 	explicit_bzero(buf, sizeof(buf));
-	wipe(config_root_setting(&ctx.tree));
+	erase_strings(config_root_setting(&ctx.tree));
 	config_destroy(&ctx.tree);
 	return !ctx.has_error;
 }

@@ -11,7 +11,7 @@ indent(FILE *out, unsigned depth)
 }
 
 static void
-print_text(FILE *out, const char *text)
+print_quoted(FILE *out, const char *text)
 {
 	const char *c;
 
@@ -27,12 +27,12 @@ print_text(FILE *out, const char *text)
 	fputc('"', out);
 }
 
-/* NULL: the setting is not to be printed. */
+/* Returns the text of a field, or NULL if the setting is to be omitted. */
 static const char *
-text_of(
-    const struct conf_setting *row, const void *field, char buf[CONF_TEXT_MAX])
+format_field(
+    const struct conf_setting *def, const void *field, char buf[CONF_TEXT_MAX])
 {
-	return row->text != NULL ? row->text(field, buf)
+	return def->text != NULL ? def->text(field, buf)
 				 : *(char *const *)field;
 }
 
@@ -41,15 +41,15 @@ static void print_group(FILE *out, const struct conf_table *table,
 
 void
 conf_print_value(
-    FILE *out, const struct conf_setting *row, const void *base, unsigned depth)
+    FILE *out, const struct conf_setting *def, const void *base, unsigned depth)
 {
-	const void *field = (const char *)base + row->offset;
-	const struct conf_keyword *w = row->keywords;
+	const void *field = (const char *)base + def->offset;
+	const struct conf_keyword *w = def->keywords;
 	char buf[CONF_TEXT_MAX];
 	const char *text, *items;
 	size_t i, n;
 
-	switch (row->type) {
+	switch (def->type) {
 	case CONF_UINT:
 	case CONF_KEYWORD:
 	case CONF_KEYWORD_OR_UINT:
@@ -57,7 +57,7 @@ conf_print_value(
 		       w->value != *(const unsigned *)field)
 			w++;
 		if (w != NULL && w->text != NULL)
-			print_text(out, w->text);
+			print_quoted(out, w->text);
 		else
 			fprintf(out, "%u", *(const unsigned *)field);
 		break;
@@ -65,31 +65,31 @@ conf_print_value(
 		fputs(*(const bool *)field ? "true" : "false", out);
 		break;
 	case CONF_STRING:
-		text = text_of(row, field, buf);
+		text = format_field(def, field, buf);
 		if (text != NULL)
-			print_text(out, text);
+			print_quoted(out, text);
 		break;
 	case CONF_GROUP:
-		print_group(out, row->table, field, depth);
+		print_group(out, def->table, field, depth);
 		break;
 	case CONF_STRINGS:
-		items = conf_setting_items(row, base, &n);
+		items = conf_setting_items(def, base, &n);
 		fputc('[', out);
 		for (i = 0; i < n; i++) {
 			fputs(i > 0 ? ", " : " ", out);
-			print_text(
-			    out, row->text(items + i * row->item_size, buf));
+			print_quoted(
+			    out, def->text(items + i * def->item_size, buf));
 		}
-		if (n == 0 && row->def_text != NULL)
-			fprintf(out, " %s", row->def_text);
+		if (n == 0 && def->def_text != NULL)
+			fprintf(out, " %s", def->def_text);
 		fputs(" ]", out);
 		break;
 	case CONF_GROUPS:
-		items = conf_setting_items(row, base, &n);
+		items = conf_setting_items(def, base, &n);
 		fputs("(\n", out);
 		for (i = 0; i < n; i++) {
 			indent(out, depth + 1);
-			print_group(out, row->table, items + i * row->item_size,
+			print_group(out, def->table, items + i * def->item_size,
 			    depth + 1);
 			fputs(i + 1 < n ? ",\n" : "\n", out);
 		}
@@ -106,14 +106,15 @@ print_settings(
 	size_t i;
 
 	for (i = 0; i < table->nsettings; i++) {
-		const struct conf_setting *row = &table->settings[i];
+		const struct conf_setting *def = &table->settings[i];
 
-		if ((row->type == CONF_STRING || row->type == CONF_GROUP) &&
-		    text_of(row, (const char *)base + row->offset, buf) == NULL)
+		if ((def->type == CONF_STRING || def->type == CONF_GROUP) &&
+		    format_field(def, (const char *)base + def->offset, buf) ==
+			NULL)
 			continue;
 		indent(out, depth);
-		fprintf(out, "%s = ", row->name);
-		conf_print_value(out, row, base, depth);
+		fprintf(out, "%s = ", def->name);
+		conf_print_value(out, def, base, depth);
 		fputs(";\n", out);
 	}
 }

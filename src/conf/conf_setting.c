@@ -11,41 +11,41 @@ is_list(const config_setting_t *s)
 	return config_setting_is_list(s) || config_setting_is_array(s);
 }
 
-/* One of the row's words. */
+/* Parses one of def->keywords. */
 static void
-read_word(struct conf_ctx *ctx, const struct conf_setting *row,
+read_keyword(struct conf_ctx *ctx, const struct conf_setting *def,
     const config_setting_t *value, unsigned *field)
 {
 	const char *text = config_setting_get_string(value);
-	bool has_number = row->type == CONF_KEYWORD_OR_UINT;
+	bool has_number = def->type == CONF_KEYWORD_OR_UINT;
 	const struct conf_keyword *w;
 	char buf[128];
 	struct sbuf words;
 
 	sbuf_init(&words, buf, sizeof(buf));
-	for (w = row->keywords; w->text != NULL; w++) {
+	for (w = def->keywords; w->text != NULL; w++) {
 		if (strcmp(w->text, text) == 0) {
 			*field = w->value;
 			return;
 		}
-		if (w > row->keywords)
+		if (w > def->keywords)
 			sbuf_add(&words,
 			    w[1].text != NULL || has_number ? ", " : " or ");
 		sbuf_addf(&words, "\"%s\"", w->text);
 	}
 	conf_diag_error(ctx, value, "\"%s\" must be %s%s, not \"%s\"",
-	    row->name, buf, has_number ? " or a number" : "", text);
+	    def->name, buf, has_number ? " or a number" : "", text);
 }
 
-/* A value that is no list, or one of a list. */
+/* Parses a single value or one element of a list. */
 static void
-read_value(struct conf_ctx *ctx, const struct conf_setting *row,
+read_value(struct conf_ctx *ctx, const struct conf_setting *def,
     const config_setting_t *value, void *field)
 {
 	static const struct {
 		int type;
 		const char *text;
-	} wanted[] = {
+	} expected[] = {
 	    [CONF_UINT] = {CONFIG_TYPE_INT, "an integer"},
 	    [CONF_BOOL] = {CONFIG_TYPE_BOOL, "true or false"},
 	    [CONF_KEYWORD] = {CONFIG_TYPE_STRING, "a string"},
@@ -62,27 +62,27 @@ read_value(struct conf_ctx *ctx, const struct conf_setting *row,
 
 	if (type == CONFIG_TYPE_INT64)
 		type = CONFIG_TYPE_INT;
-	if (type != wanted[row->type].type &&
-	    (type != CONFIG_TYPE_INT || row->type != CONF_KEYWORD_OR_UINT)) {
-		conf_diag_error(ctx, value, "\"%s\" must be %s", row->name,
-		    wanted[row->type].text);
+	if (type != expected[def->type].type &&
+	    (type != CONFIG_TYPE_INT || def->type != CONF_KEYWORD_OR_UINT)) {
+		conf_diag_error(ctx, value, "\"%s\" must be %s", def->name,
+		    expected[def->type].text);
 	} else if (type == CONFIG_TYPE_INT) {
 		n = config_setting_get_int64(value);
-		if (n >= row->min && n <= row->max)
+		if (n >= def->min && n <= def->max)
 			*(unsigned *)field = (unsigned)n;
 		else
 			conf_diag_error(ctx, value,
-			    "\"%s\" must be %u to %u, not %lld", row->name,
-			    row->min, row->max, n);
-	} else if (row->keywords != NULL) {
-		read_word(ctx, row, value, field);
-	} else if (row->type == CONF_BOOL) {
+			    "\"%s\" must be %u to %u, not %lld", def->name,
+			    def->min, def->max, n);
+	} else if (def->keywords != NULL) {
+		read_keyword(ctx, def, value, field);
+	} else if (def->type == CONF_BOOL) {
 		*(bool *)field = config_setting_get_bool(value);
-	} else if (row->table != NULL) {
-		conf_setting_read(ctx, value, row->table, field);
-	} else if (row->read != NULL) {
-		row->read(ctx, value, field);
-	} else if (!row->is_checked_only) {
+	} else if (def->table != NULL) {
+		conf_setting_read(ctx, value, def->table, field);
+	} else if (def->read != NULL) {
+		def->read(ctx, value, field);
+	} else if (!def->is_checked_only) {
 		*(char **)field = conf_setting_strdup(
 		    ctx, value, config_setting_get_string(value));
 	}
@@ -106,62 +106,62 @@ conf_setting_member(const config_setting_t *group, const char *name)
 
 const void *
 conf_setting_items(
-    const struct conf_setting *row, const void *base, size_t *count)
+    const struct conf_setting *def, const void *base, size_t *count)
 {
-	const char *field = (const char *)base + row->offset;
+	const char *field = (const char *)base + def->offset;
 	const void *items = field;
 
-	memcpy(count, (const char *)base + row->count_offset, sizeof(*count));
-	if (!row->is_inline)
+	memcpy(count, (const char *)base + def->count_offset, sizeof(*count));
+	if (!def->is_inline)
 		memcpy(&items, field, sizeof(items));
 	return items;
 }
 
 static void
-read_list(struct conf_ctx *ctx, const struct conf_setting *row,
+read_list(struct conf_ctx *ctx, const struct conf_setting *def,
     const config_setting_t *value, void *base)
 {
 	size_t i, n = is_list(value) ? (size_t)config_setting_length(value) : 1;
-	char *items = (char *)base + row->offset;
+	char *items = (char *)base + def->offset;
 
-	if (n < row->min)
-		conf_diag_error(ctx, value, "\"%s\" is empty", row->name);
-	if (n > row->max)
+	if (n < def->min)
+		conf_diag_error(ctx, value, "\"%s\" is empty", def->name);
+	if (n > def->max)
 		conf_diag_error(ctx, value,
-		    "\"%s\" has %zu values, more than %u", row->name, n,
-		    row->max);
-	if (n == 0 || n > row->max)
+		    "\"%s\" has %zu values, more than %u", def->name, n,
+		    def->max);
+	if (n == 0 || n > def->max)
 		return;
-	if (!row->is_inline) {
-		char *room = conf_setting_alloc(ctx, value, n, row->item_size);
+	if (!def->is_inline) {
+		char *array = conf_setting_alloc(ctx, value, n, def->item_size);
 
-		if (room == NULL)
+		if (array == NULL)
 			return;
-		memcpy(items, &room, sizeof(room));
-		items = room;
+		memcpy(items, &array, sizeof(array));
+		items = array;
 	}
-	memcpy((char *)base + row->count_offset, &n, sizeof(n));
+	memcpy((char *)base + def->count_offset, &n, sizeof(n));
 	for (i = 0; i < n; i++)
-		read_value(ctx, row, conf_setting_item(value, i),
-		    items + i * row->item_size);
+		read_value(ctx, def, conf_setting_item(value, i),
+		    items + i * def->item_size);
 }
 
 static void
-set_default(struct conf_ctx *ctx, const struct conf_setting *row, void *field)
+set_default(struct conf_ctx *ctx, const struct conf_setting *def, void *field)
 {
-	switch (row->type) {
+	switch (def->type) {
 	case CONF_UINT:
 	case CONF_KEYWORD:
 	case CONF_KEYWORD_OR_UINT:
-		*(unsigned *)field = row->def;
+		*(unsigned *)field = def->def;
 		break;
 	case CONF_BOOL:
-		*(bool *)field = row->def != 0;
+		*(bool *)field = def->def != 0;
 		break;
 	case CONF_STRING:
-		if (row->def_text != NULL)
+		if (def->def_text != NULL)
 			*(char **)field =
-			    conf_setting_strdup(ctx, NULL, row->def_text);
+			    conf_setting_strdup(ctx, NULL, def->def_text);
 		break;
 	case CONF_GROUP:
 	case CONF_STRINGS:
@@ -171,7 +171,7 @@ set_default(struct conf_ctx *ctx, const struct conf_setting *row, void *field)
 }
 
 static const struct conf_setting *
-find_row(const struct conf_table *table, const char *name)
+find_definition(const struct conf_table *table, const char *name)
 {
 	size_t i;
 
@@ -213,7 +213,7 @@ find_new_name(const struct conf_table *table, const char *name)
 
 	for (i = 0; i < sizeof(renamed) / sizeof(renamed[0]); i++) {
 		if (strcmp(renamed[i].old, name) == 0 &&
-		    find_row(table, renamed[i].new) != NULL)
+		    find_definition(table, renamed[i].new) != NULL)
 			return renamed[i].new;
 	}
 	return NULL;
@@ -239,30 +239,30 @@ conf_setting_read(struct conf_ctx *ctx, const config_setting_t *group,
     const struct conf_table *table, void *base)
 {
 	unsigned i, n = (unsigned)config_setting_length(group);
-	const struct conf_setting *row;
+	const struct conf_setting *def;
 
 	for (i = 0; i < table->nsettings; i++) {
-		row = &table->settings[i];
-		if (config_setting_get_member(group, row->name) != NULL)
+		def = &table->settings[i];
+		if (config_setting_get_member(group, def->name) != NULL)
 			continue;
-		if (row->is_required)
+		if (def->is_required)
 			conf_diag_error(ctx, group, "\"%s\" is missing in %s",
-			    row->name, table->title);
-		set_default(ctx, row, (char *)base + row->offset);
+			    def->name, table->title);
+		set_default(ctx, def, (char *)base + def->offset);
 	}
-	/* In the order of the file, so that the complaints come in it, too. */
+	/* Iterate in file order, so that diagnostics are sorted by line. */
 	for (i = 0; i < n; i++) {
 		const config_setting_t *value =
 		    config_setting_get_elem(group, i);
 
 		conf_diag_check_mode(ctx, value, false);
-		row = find_row(table, config_setting_name(value));
-		if (row == NULL)
+		def = find_definition(table, config_setting_name(value));
+		if (def == NULL)
 			report_unknown(ctx, table, value);
-		else if (row->type == CONF_STRINGS || row->type == CONF_GROUPS)
-			read_list(ctx, row, value, base);
+		else if (def->type == CONF_STRINGS || def->type == CONF_GROUPS)
+			read_list(ctx, def, value, base);
 		else
-			read_value(ctx, row, value, (char *)base + row->offset);
+			read_value(ctx, def, value, (char *)base + def->offset);
 	}
 	if (table->end != NULL)
 		table->end(ctx, group, base);

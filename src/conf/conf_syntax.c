@@ -1,6 +1,15 @@
 /* SPDX-License-Identifier: ISC */
-/* libconfig names the line of a syntax error alone: what stands there, and what
- * is still open? */
+/*
+ * libconfig reports only the line of a syntax error. This file parses the text
+ * again to find the offending token and any unclosed bracket.
+ *
+ *   AT_NAME      word -> AT_EQUALS
+ *   AT_EQUALS    "=", ":" -> AT_VALUE
+ *   AT_VALUE     scalar -> AFTER_VALUE; "{" -> AT_NAME; "(", "[" -> AT_VALUE
+ *   AFTER_VALUE  separator -> AT_NAME (in a list: AT_VALUE); word -> AT_EQUALS
+ *
+ * A matching closing bracket leads to AFTER_VALUE.
+ */
 #include "conf/conf_internal.h"
 
 #include <sys/stat.h>
@@ -13,9 +22,9 @@
 
 struct syntax {
 	struct lexer lex;
-	enum { AT_NAME, AT_EQUALS, AT_VALUE, BEHIND_VALUE } state;
+	enum { AT_NAME, AT_EQUALS, AT_VALUE, AFTER_VALUE } state;
 	struct {
-		char mark;
+		char punct;
 		unsigned line;
 	} open[DEPTH_MAX];
 	size_t depth;
@@ -24,7 +33,7 @@ struct syntax {
 static bool
 is_in_list(const struct syntax *s)
 {
-	return s->depth > 0 && s->open[s->depth - 1].mark != '{';
+	return s->depth > 0 && s->open[s->depth - 1].punct != '{';
 }
 
 static bool
@@ -37,11 +46,11 @@ is_scalar(const struct token *t)
 		       (t->len == 5 && strncasecmp(t->text, "false", 5) == 0)));
 }
 
-/* What closes that which the mark opens; NUL if it opens nothing. */
+/* Returns the match of an opening bracket, or NUL for other characters. */
 static char
-closing(char mark)
+closing_bracket(char punct)
 {
-	switch (mark) {
+	switch (punct) {
 	case '{':
 		return '}';
 	case '(':
@@ -53,48 +62,48 @@ closing(char mark)
 	}
 }
 
-/* May it stand there? */
+/* Advances the state machine. Returns false if the token is unexpected. */
 static bool
-take(struct syntax *s, const struct token *t)
+accept_token(struct syntax *s, const struct token *t)
 {
-	char mark = ' ';
+	char punct = ' ';
 
 	if (t->kind == TOKEN_PUNCT)
-		mark = *t->text;
-	if (strchr("})]", mark) != NULL) {
+		punct = *t->text;
+	if (strchr("})]", punct) != NULL) {
 		if (s->depth == 0 || s->state == AT_EQUALS ||
 		    (s->state == AT_VALUE && !is_in_list(s)) ||
-		    closing(s->open[s->depth - 1].mark) != mark)
+		    closing_bracket(s->open[s->depth - 1].punct) != punct)
 			return false;
 		s->depth--;
-		s->state = BEHIND_VALUE;
+		s->state = AFTER_VALUE;
 		return true;
 	}
 	switch (s->state) {
 	case AT_VALUE:
-		if (closing(mark) != '\0') {
+		if (closing_bracket(punct) != '\0') {
 			if (s->depth == DEPTH_MAX)
 				return false;
-			s->open[s->depth].mark = mark;
+			s->open[s->depth].punct = punct;
 			s->open[s->depth++].line = s->lex.line;
-			s->state = mark == '{' ? AT_NAME : AT_VALUE;
+			s->state = punct == '{' ? AT_NAME : AT_VALUE;
 			return true;
 		}
-		s->state = BEHIND_VALUE;
+		s->state = AFTER_VALUE;
 		return is_scalar(t);
 	case AT_EQUALS:
 		s->state = AT_VALUE;
-		return mark == '=' || mark == ':';
-	case BEHIND_VALUE:
-		/* Strings in a row are one. */
+		return punct == '=' || punct == ':';
+	case AFTER_VALUE:
+		/* Adjacent strings are concatenated. */
 		if (t->kind == TOKEN_STRING)
 			return true;
 		if (is_in_list(s)) {
 			s->state = AT_VALUE;
-			return mark == ',';
+			return punct == ',';
 		}
 		s->state = AT_NAME;
-		if (mark == ';' || mark == ',')
+		if (punct == ';' || punct == ',')
 			return true;
 		break;
 	case AT_NAME:
@@ -104,27 +113,27 @@ take(struct syntax *s, const struct token *t)
 	return t->kind == TOKEN_WORD;
 }
 
-/* A word may be a secret that lacks its quotes. */
+/* Quotes only lowercase words: any other word may be an unquoted secret. */
 static void
-describe(const struct syntax *s, const struct token *t, struct sbuf *out)
+describe_error(const struct syntax *s, const struct token *t, struct sbuf *out)
 {
 	if (t->kind == TOKEN_END)
 		sbuf_add(out, " at the end of the file");
 	else if (t->kind == TOKEN_PUNCT ||
 		 (t->kind == TOKEN_WORD && strspn(t->text, LETTERS) == t->len))
 		sbuf_addf(out, " at \"%.*s\"", (int)t->len, t->text);
-	if (t->kind == TOKEN_WORD && s->state == BEHIND_VALUE)
+	if (t->kind == TOKEN_WORD && s->state == AFTER_VALUE)
 		sbuf_add(out, ": strings must be quoted");
 	else if (s->depth > 0)
 		sbuf_addf(out, ": unclosed \"%c\" from line %u",
-		    s->open[s->depth - 1].mark, s->open[s->depth - 1].line);
+		    s->open[s->depth - 1].punct, s->open[s->depth - 1].line);
 	else if (t->kind == TOKEN_PUNCT && *t->text == '[')
 		sbuf_add(out, ": TOML is not supported; see doc/MIGRATION");
 }
 
-/* The whole file, with a NUL behind it; NULL if that is not possible. */
+/* Reads a file as a string into the configuration's block, or returns NULL. */
 static char *
-read_again(struct conf_ctx *ctx, const char *path)
+read_file(struct conf_ctx *ctx, const char *path)
 {
 	FILE *in = fopen(path, "r");
 	char *text = NULL;
@@ -155,19 +164,19 @@ conf_syntax_report(struct conf_ctx *ctx)
 	struct sbuf out;
 
 	if (strcmp(error, "syntax error") == 0)
-		s.lex.at = read_again(ctx, path);
+		s.lex.at = read_file(ctx, path);
 	if (s.lex.at == NULL) {
 		conf_diag_error_at_line(ctx, path, line, error);
 		return;
 	}
-	/* Up to what may not stand where it does. */
+	/* Find the first unexpected token. */
 	for (;;) {
 		t = lexer_next(&s.lex);
-		/* "@include" and the name of the file are no setting. */
+		/* Skip "@include" and its file name. */
 		if (t.kind == TOKEN_WORD && *t.text == '@')
 			(void)lexer_next(&s.lex);
 		else if (t.kind == TOKEN_END || t.kind == TOKEN_INVALID ||
-			 !take(&s, &t))
+			 !accept_token(&s, &t))
 			break;
 	}
 	if (s.lex.error != NULL && s.lex.error_line <= line) {
@@ -177,8 +186,8 @@ conf_syntax_report(struct conf_ctx *ctx)
 	}
 	sbuf_init(&out, buf, sizeof(buf));
 	sbuf_add(&out, error);
-	/* Elsewhere only libconfig sees what is wrong. */
+	/* Add details only if both parsers stopped on the same line. */
 	if (s.lex.line == line)
-		describe(&s, &t, &out);
+		describe_error(&s, &t, &out);
 	conf_diag_error_at_line(ctx, path, line, buf);
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-/* Every setting: its type, range and default, and how its text is read. */
+/* The definitions of all settings: type, range, default, parser, formatter. */
 #include "conf/conf_internal.h"
 
 #include "dns/text.h"
@@ -20,7 +20,7 @@ is_host_name(const char *text)
 }
 
 static void
-complain_address(
+report_invalid_address(
     struct conf_ctx *ctx, const config_setting_t *value, const char *examples)
 {
 	const char *text = config_setting_get_string(value);
@@ -46,7 +46,7 @@ read_listener(struct conf_ctx *ctx, const config_setting_t *value, void *field)
 	const char *text = config_setting_get_string(value);
 
 	if (!addr_parse(text, 0, field))
-		complain_address(
+		report_invalid_address(
 		    ctx, value, "\"192.0.2.1:53\" or \"[2001:db8::1]:53\"");
 	else
 		addr_unmap(field);
@@ -60,7 +60,7 @@ read_target_address(
 	struct addr *out = field, a;
 
 	if (!addr_parse(text, DNS_PORT, &a)) {
-		complain_address(
+		report_invalid_address(
 		    ctx, value, "\"192.0.2.1\" or \"[2001:db8::1]:53\"");
 		return;
 	}
@@ -203,8 +203,7 @@ read_source(struct conf_ctx *ctx, const config_setting_t *value, void *field)
 		    text);
 		return;
 	}
-	/* An IPv4 client's address is never in the form ::ffff:a.b.c.d, so
-	 * that a prefix may not be either. */
+	/* Client addresses are unmapped, so unmap ::ffff:a.b.c.d here too. */
 	if (out->bits >= 96 && out->addr.sa.sa_family == AF_INET6) {
 		addr_unmap(&out->addr);
 		if (out->addr.sa.sa_family == AF_INET)
@@ -248,7 +247,7 @@ key_text(const void *field, char buf[CONF_TEXT_MAX])
 }
 
 static void
-end_client(struct conf_ctx *ctx, const config_setting_t *group, void *base)
+finish_client(struct conf_ctx *ctx, const config_setting_t *group, void *base)
 {
 	struct conf_client *client = base;
 
@@ -267,7 +266,7 @@ target_key_text(const void *field, char buf[CONF_TEXT_MAX])
 }
 
 static void
-end_target(struct conf_ctx *ctx, const config_setting_t *group, void *base)
+finish_target(struct conf_ctx *ctx, const config_setting_t *group, void *base)
 {
 	const config_setting_t *tsig = config_setting_get_member(group, "tsig");
 	const config_setting_t *at = conf_setting_member(group, "unsigned");
@@ -285,8 +284,7 @@ end_target(struct conf_ctx *ctx, const config_setting_t *group, void *base)
 			    "target");
 		return;
 	}
-	/* Nothing proves an answer without a TSIG but the connection that it
-	 * came by: by UDP anybody could send one. */
+	/* Without TSIG, only TCP protects against off-path spoofing. */
 	if (tsig != NULL)
 		conf_diag_error(ctx, at,
 		    "\"tsig\" and \"unsigned\" are mutually exclusive");
@@ -315,7 +313,7 @@ static const struct conf_keyword unconfirmed_words[] = {
     {NULL, 0},
 };
 
-/* Those of a key. */
+/* The per-key settings also accept "default". */
 static const struct conf_keyword key_confirmations[] = {
     {"default", CONFIRM_DEFAULT},
     {"all", CONFIRM_ALL},
@@ -331,7 +329,7 @@ static const struct conf_keyword key_unconfirmed_words[] = {
     {NULL, 0},
 };
 
-static const struct conf_keyword questions_words[] = {
+static const struct conf_keyword unsigned_queries_words[] = {
     {"clients", UNSIGNED_QUERIES_CLIENTS},
     {"any", UNSIGNED_QUERIES_ANY},
     {"none", UNSIGNED_QUERIES_NONE},
@@ -350,23 +348,23 @@ _Static_assert(sizeof(enum conf_unconfirmed) == sizeof(unsigned) &&
 		   sizeof(enum conf_transport) == sizeof(unsigned),
     "words are stored as unsigned");
 
-/* Parts of a row: where its value goes in the struct that has its group. */
+/* Initialisers that locate a setting's field in the struct of its group. */
 #define FIELD(group, field) .offset = offsetof(struct group, field)
 #define ITEMS(group, array, count) \
 	FIELD(group, array), \
 	    .count_offset = offsetof(struct group, count), \
 	    .item_size = sizeof(((struct group *)NULL)->array[0])
-/* Most settings are a number or a string, in the field of the same name. */
-#define NUMBER(group, field, lowest, highest, standard) \
+/* Initialisers for a number or string stored in a field of the same name. */
+#define NUMBER(group, field, lowest, highest, default_value) \
 	.name = #field, .type = CONF_UINT, FIELD(group, field), \
-	.min = (lowest), .max = (highest), .def = (standard)
+	.min = (lowest), .max = (highest), .def = (default_value)
 
-#define TEXT(group, field, standard) \
+#define TEXT(group, field, default_value) \
 	.name = #field, .type = CONF_STRING, FIELD(group, field), \
-	.def_text = standard
+	.def_text = default_value
 
 static const struct conf_setting top[] = {
-    /* Every site */
+    /* General */
     {.name = "listen_udp",
 	.type = CONF_STRINGS,
 	ITEMS(conf, listen_udp, nlisten_udp),
@@ -408,21 +406,21 @@ static const struct conf_setting top[] = {
     {TEXT(conf, control_group, ""), .requires_restart = true},
     {TEXT(conf, stats_file, ""), .read = read_path},
     {TEXT(conf, status_page, ""), .read = read_path},
-    /* Larger sites */
+    /* Capacity */
     {NUMBER(conf, workers, 1, CONF_WORKERS_MAX, 1)},
     {NUMBER(conf, max_inflight_updates, 2, 65536, 256)},
     {NUMBER(conf, max_tcp_clients, 1, 10000, 100)},
     {NUMBER(conf, replay_cache_size, 1024, 4194304, 65536),
 	.requires_restart = true},
-    /* Protection */
+    /* Abuse protection */
     {.name = "allow_unsigned_queries",
 	.type = CONF_KEYWORD,
 	FIELD(conf, allow_unsigned_queries),
 	.def = UNSIGNED_QUERIES_CLIENTS,
-	.keywords = questions_words},
+	.keywords = unsigned_queries_words},
     {NUMBER(conf, rate_limit, 1, 1000000, 100)},
     {NUMBER(conf, max_tcp_clients_per_source, 1, 10000, 10)},
-    /* Every site, too: last, since their groups are long */
+    /* Keys and targets: printed last, because they are long */
     {.name = "incoming_tsig",
 	.type = CONF_GROUPS,
 	ITEMS(conf, clients, nclients),
@@ -448,7 +446,7 @@ static const struct conf_setting top[] = {
 		.text = domain_text \
 	}
 
-/* at: where in its struct the group has its struct conf_tsig. */
+/* The settings of a key; at is the offset of its struct conf_tsig. */
 #define TSIG_SETTINGS(at) \
 	{.name = "name", \
 	    .type = CONF_STRING, \
@@ -549,12 +547,13 @@ static const struct conf_setting target[] = {
 
 static const struct conf_setting tsig[] = {TSIG_SETTINGS(0)};
 
-#define ROWS(settings) settings, sizeof(settings) / sizeof((settings)[0])
+#define SETTINGS(settings) settings, sizeof(settings) / sizeof((settings)[0])
 
-const struct conf_table conf_table_top = {"the configuration", ROWS(top), NULL};
+const struct conf_table conf_table_top = {
+    "the configuration", SETTINGS(top), NULL};
 const struct conf_table conf_table_client = {
-    "this group of incoming_tsig", ROWS(client), end_client};
+    "this group of incoming_tsig", SETTINGS(client), finish_client};
 const struct conf_table conf_table_target = {
-    "this target", ROWS(target), end_target};
+    "this target", SETTINGS(target), finish_target};
 const struct conf_table conf_table_tsig = {
-    "this tsig group", ROWS(tsig), conf_tsig_read};
+    "this tsig group", SETTINGS(tsig), conf_tsig_read};

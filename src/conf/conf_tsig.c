@@ -5,12 +5,14 @@
 #include "base/sbuf.h"
 
 #define DEFAULT_ALGORITHM "hmac-sha256"
-#define SECRET_OCTETS_MIN 16 /* 128 bits: fewer can be guessed */
-/* How the secrets of conf/ddns-mux.conf.example begin. */
+#define SECRET_LEN_MIN 16 /* bytes; resists brute force */
+/* The common prefix of the secrets in conf/ddns-mux.conf.example. */
 #define EXAMPLE_SECRET "example only, do not use this "
 
-/* By our name for it, or by the one in a TSIG record, as BIND writes hmac-md5.
- * NULL after a complaint. */
+/*
+ * Looks up an algorithm by its short name or its wire name, which BIND uses for
+ * hmac-md5. Returns NULL after reporting an error.
+ */
 static const struct hmac_alg *
 find_algorithm(
     struct conf_ctx *ctx, const config_setting_t *at, const char *text)
@@ -35,9 +37,11 @@ find_algorithm(
 	return NULL;
 }
 
-/* A length, as in hmac-sha256-128, is a part of the algorithm's name to
- * RFC 8945 6; to BIND and Kea it is the least that they take of a MAC of
- * hmac-sha256. Such a key takes both, and signs as the latter. */
+/*
+ * In RFC 8945 6, hmac-sha256-128 is a separate algorithm name; in BIND and Kea
+ * it means hmac-sha256 with a minimum MAC length. Such a key accepts both
+ * names, and signs as hmac-sha256.
+ */
 static void
 set_algorithm(struct conf_tsig *out, const struct hmac_alg *alg)
 {
@@ -54,38 +58,39 @@ set_algorithm(struct conf_tsig *out, const struct hmac_alg *alg)
 	}
 }
 
-/* what: the setting that the secret comes from, as complaints name it. */
+/* Decodes and checks a secret. origin names its setting in diagnostics. */
 static void
-read_secret(struct conf_ctx *ctx, const config_setting_t *at, const char *what,
-    const char *base64, struct conf_tsig *out)
+read_secret(struct conf_ctx *ctx, const config_setting_t *at,
+    const char *origin, const char *base64, struct conf_tsig *out)
 {
 	size_t len = strlen(base64);
 
 	if (len == 0) {
-		conf_diag_error(ctx, at, "%s: the secret is empty", what);
+		conf_diag_error(ctx, at, "%s: the secret is empty", origin);
 		return;
 	}
 	out->secret = conf_setting_alloc(ctx, at, len, 1);
 	if (out->secret == NULL)
 		return;
 	if (!base64_decode(base64, len, out->secret, len, &out->secret_len))
-		conf_diag_error(ctx, at, "%s: the secret is not base64", what);
+		conf_diag_error(
+		    ctx, at, "%s: the secret is not base64", origin);
 	else if (strcmp(base64, CONF_PLACEHOLDER) == 0)
 		ctx->conf->is_masked = true;
-	else if (out->secret_len < SECRET_OCTETS_MIN)
+	else if (out->secret_len < SECRET_LEN_MIN)
 		conf_diag_error(ctx, at,
 		    "%s: secret too short (%zu bytes, minimum %d): generate "
 		    "one with \"ddns-muxctl genkey\"",
-		    what, out->secret_len, SECRET_OCTETS_MIN);
-	else if (memcmp(out->secret, EXAMPLE_SECRET, SECRET_OCTETS_MIN) == 0)
+		    origin, out->secret_len, SECRET_LEN_MIN);
+	else if (memcmp(out->secret, EXAMPLE_SECRET, SECRET_LEN_MIN) == 0)
 		conf_diag_error(ctx, at,
 		    "%s: the example secret is public: generate a new one with "
 		    "\"ddns-muxctl genkey\"",
-		    what);
+		    origin);
 	else if (out->alg != NULL && out->secret_len < out->alg->mac_len)
 		conf_diag_report(ctx, CONF_WARNING, at,
-		    "%s: short secret (%zu bytes; %u recommended for %s)", what,
-		    out->secret_len, (unsigned)out->alg->mac_len,
+		    "%s: short secret (%zu bytes; %u recommended for %s)",
+		    origin, out->secret_len, (unsigned)out->alg->mac_len,
 		    out->alg->text);
 }
 
@@ -102,7 +107,7 @@ read_key_file(struct conf_ctx *ctx, const config_setting_t *at,
 {
 	const config_setting_t *group = config_setting_parent(at);
 	const struct hmac_alg *set = conf_tsig_algorithm(out), *alg = NULL;
-	char what[PATH_MAX];
+	char origin[PATH_MAX];
 	struct conf_key_file file;
 
 	out->key_file = conf_setting_path(ctx, at, text);
@@ -118,8 +123,8 @@ read_key_file(struct conf_ctx *ctx, const config_setting_t *at,
 		conf_diag_error(ctx, at,
 		    "key_file \"%s\": the key is for %s, not %s", text,
 		    alg->text, set->text);
-	snprintf(what, sizeof(what), "key_file \"%s\"", text);
-	read_secret(ctx, at, what, file.secret, out);
+	snprintf(origin, sizeof(origin), "key_file \"%s\"", text);
+	read_secret(ctx, at, origin, file.secret, out);
 out:
 	explicit_bzero(&file, sizeof(file));
 }
@@ -165,7 +170,7 @@ conf_tsig_read(struct conf_ctx *ctx, const config_setting_t *group, void *tsig)
 
 	if (out->alg == NULL || !out->alg->is_weak)
 		return;
-	/* Whoever has such a key without having chosen it is to know. */
+	/* A weak algorithm must be chosen explicitly, not by a key file. */
 	if (algorithm == NULL)
 		conf_diag_error(ctx, file,
 		    "key_file \"%s\": %s is weak: generate a new key, or set "

@@ -1,11 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * The golden cases of tests/conf: NN-what.conf gives exactly the
- * complaints in .err (none without the file), and prints as .ok, or
- * without one does not load. @DIR@ stands for the folder.
- * ST16: 22-payloads is what must not break out of a string that is
- * printed; SH6: 75 is about secrets that can be guessed; ST17: 09, 16, 61 and
- * 62 are about weak keys; SN4: 74 has one key on both sides.
+ * Configuration tests. Each tests/conf/NAME.conf must produce exactly the
+ * diagnostics in NAME.err (none if absent) and print as NAME.ok (fail to load
+ * if absent). @DIR@ stands for the test's directory.
  */
 #include <sys/stat.h>
 
@@ -29,11 +26,11 @@
 #define MASKED "c2VjcmV0IG5vdCBzaG93bg=="
 #define CASES_MAX 200
 
-/* A fresh folder for each test, with the files of tests/conf in it. */
+/* The current test's temporary directory. */
 static char dir[PATH_MAX / 2];
 
 static char *
-slurp(const char *path)
+read_file(const char *path)
 {
 	FILE *in = fopen(path, "r"), *out;
 	char *text = NULL;
@@ -82,7 +79,7 @@ write_file(const char *name, mode_t mode, const char *text)
 {
 	FILE *out;
 
-	/* The one before may be read-only. */
+	/* An existing file may be read-only. */
 	unlink(in_dir(name));
 	out = fopen(in_dir(name), "w");
 	assert_non_null(out);
@@ -115,7 +112,7 @@ copy_in(const char *path, const char *name)
 }
 
 static void
-drop(const char *path, const char *name)
+remove_entry(const char *path, const char *name)
 {
 	(void)path;
 	if (unlink(in_dir(name)) == -1)
@@ -141,7 +138,7 @@ make_dir(void **state)
 }
 
 static int
-make_filled_dir(void **state)
+make_fixture_dir(void **state)
 {
 	make_dir(state);
 	each_file(TEST_DIR "/conf", copy_in);
@@ -149,16 +146,16 @@ make_filled_dir(void **state)
 }
 
 static int
-drop_dir(void **state)
+remove_dir(void **state)
 {
 	(void)state;
-	each_file(dir, drop);
+	each_file(dir, remove_entry);
 	return rmdir(dir);
 }
 
 static void
-note(void *arg, enum conf_severity severity, const char *file, unsigned line,
-    const char *message)
+print_diagnostic(void *arg, enum conf_severity severity, const char *file,
+    unsigned line, const char *message)
 {
 	const char *slash = strrchr(file, '/');
 	FILE *out = arg;
@@ -171,21 +168,21 @@ note(void *arg, enum conf_severity severity, const char *file, unsigned line,
 	    message);
 }
 
-/* Loads, and gives the complaints as one text to be freed. */
+/* Loads a file, or returns NULL. The caller frees *diagnostics. */
 static struct conf *
-load(const char *path, char **complaints)
+load(const char *path, char **diagnostics)
 {
-	struct conf_sink sink = {note, NULL};
+	struct conf_sink sink = {print_diagnostic, NULL};
 	struct conf *conf = conf_new();
-	bool is_good;
+	bool is_valid;
 	size_t len;
 
 	assert_non_null(conf);
-	sink.arg = open_memstream(complaints, &len);
+	sink.arg = open_memstream(diagnostics, &len);
 	assert_non_null(sink.arg);
-	is_good = conf_load(conf, path, &sink);
+	is_valid = conf_load(conf, path, &sink);
 	fclose(sink.arg);
-	if (is_good)
+	if (is_valid)
 		return conf;
 	assert_int_not_equal(len, 0);
 	conf_free(conf);
@@ -205,7 +202,7 @@ print(const struct conf *conf)
 	return text;
 }
 
-/* Frees text; the result is the caller's. */
+/* Replaces all occurrences of what. Frees text; the caller frees the result. */
 static char *
 replace(char *text, const char *what, const char *by)
 {
@@ -228,49 +225,48 @@ replace(char *text, const char *what, const char *by)
 static void
 assert_golden(const char *name, const char *suffix, const char *text)
 {
-	char path[PATH_MAX], *wanted;
+	char path[PATH_MAX], *expected;
 
 	snprintf(path, sizeof(path), "%s/conf/%.*s.%s", TEST_DIR,
 	    (int)strlen(name) - (int)strlen(".conf"), name, suffix);
-	wanted = slurp(path);
-	assert_string_equal(text, wanted != NULL ? wanted : "");
-	free(wanted);
+	expected = read_file(path);
+	assert_string_equal(text, expected != NULL ? expected : "");
+	free(expected);
 }
 
-/* What was printed loads, readable by all as it is if it holds no other
- * secret, and prints the same. */
+/* Asserts that printed output loads, even if world-readable, unchanged. */
 static void
-assert_prints_again(const char *text)
+assert_round_trip(const char *text)
 {
-	char *complaints, *again;
+	char *diagnostics, *reprinted;
 	struct conf *conf;
 
 	write_file("printed.conf", 0644, text);
-	conf = load(in_dir("printed.conf"), &complaints);
+	conf = load(in_dir("printed.conf"), &diagnostics);
 	if (conf == NULL)
-		print_message("%s", complaints);
+		print_message("%s", diagnostics);
 	assert_non_null(conf);
 	assert_int_equal(conf->is_masked, strstr(text, "\tkey = ") != NULL);
-	again = print(conf);
-	assert_string_equal(again, text);
-	free(again);
-	free(complaints);
+	reprinted = print(conf);
+	assert_string_equal(reprinted, text);
+	free(reprinted);
+	free(diagnostics);
 	conf_free(conf);
 }
 
 static void
-golden(void **state)
+matches_golden_files(void **state)
 {
 	const char *name = *state;
-	char *complaints, *text = NULL;
-	struct conf *conf = load(in_dir(name), &complaints);
+	char *diagnostics, *text = NULL;
+	struct conf *conf = load(in_dir(name), &diagnostics);
 
-	assert_golden(name, "err", complaints);
+	assert_golden(name, "err", diagnostics);
 	if (conf != NULL) {
 		text = print(conf);
-		assert_prints_again(text);
+		assert_round_trip(text);
 		text = replace(text, dir, "@DIR@");
-		/* Which differ from build to build. */
+		/* Normalise defaults that depend on configure. */
 		text = replace(text, CONF_CONTROL_SOCKET_DEFAULT,
 		    "/run/ddns-mux/control.sock");
 		text = replace(text, STATE_DIR, "/var/lib/ddns-mux");
@@ -279,19 +275,19 @@ golden(void **state)
 	}
 	assert_golden(name, "ok", text != NULL ? text : "");
 	free(text);
-	free(complaints);
+	free(diagnostics);
 	conf_free(conf);
 }
 
-/* Loads name out of the folder, and wants these complaints. */
+/* Loads a file from the temporary directory and checks its diagnostics. */
 static struct conf *
-load_wanting(const char *name, const char *wanted)
+load_expecting(const char *name, const char *expected)
 {
-	char *complaints;
-	struct conf *conf = load(in_dir(name), &complaints);
+	char *diagnostics;
+	struct conf *conf = load(in_dir(name), &diagnostics);
 
-	assert_string_equal(complaints, wanted);
-	free(complaints);
+	assert_string_equal(diagnostics, expected);
+	free(diagnostics);
 	return conf;
 }
 
@@ -300,27 +296,27 @@ load_wanting(const char *name, const char *wanted)
 #define TARGET(key) \
 	"targets = { name = \"a\"; address = \"192.0.2.1\";\n" \
 	" tsig = { name = \"t.\"; " key "; }; };\n"
-#define IN_PLACE "key = \"" KEY "\""
+#define INLINE "key = \"" KEY "\""
 #define MASKED_KEY "key = \"" MASKED "\""
 #define IN_FILE "key_file = \"k.key\""
 #define READABLE "file contains a secret and is world-readable: run chmod 640\n"
 #define WRITABLE "file is group- or world-writable: run chmod 640\n"
 
 static void
-modes_of_the_file(void **state)
+checks_file_permissions(void **state)
 {
 	static const struct {
 		mode_t mode;
 		const char *text;
-		const char *wanted;
+		const char *expected;
 	} rows[] = {
-	    {0600, CLIENT(IN_PLACE) TARGET(IN_PLACE), ""},
-	    {0640, CLIENT(IN_PLACE) TARGET(IN_PLACE), ""},
-	    {0440, CLIENT(IN_PLACE) TARGET(IN_PLACE), ""},
-	    {0644, CLIENT(IN_PLACE) TARGET(IN_PLACE), "c:2: " READABLE},
-	    {0642, CLIENT(IN_PLACE) TARGET(IN_PLACE), "c:1: " WRITABLE},
-	    {0660, CLIENT(IN_PLACE) TARGET(IN_PLACE), "c:1: " WRITABLE},
-	    {0644, CLIENT(MASKED_KEY) TARGET(IN_PLACE), "c:4: " READABLE},
+	    {0600, CLIENT(INLINE) TARGET(INLINE), ""},
+	    {0640, CLIENT(INLINE) TARGET(INLINE), ""},
+	    {0440, CLIENT(INLINE) TARGET(INLINE), ""},
+	    {0644, CLIENT(INLINE) TARGET(INLINE), "c:2: " READABLE},
+	    {0642, CLIENT(INLINE) TARGET(INLINE), "c:1: " WRITABLE},
+	    {0660, CLIENT(INLINE) TARGET(INLINE), "c:1: " WRITABLE},
+	    {0644, CLIENT(MASKED_KEY) TARGET(INLINE), "c:4: " READABLE},
 	    {0644, CLIENT(MASKED_KEY) TARGET(MASKED_KEY), ""},
 	    {0644, CLIENT(IN_FILE) TARGET(IN_FILE), ""},
 	    {0664, CLIENT(IN_FILE) TARGET(IN_FILE), "c:1: " WRITABLE},
@@ -335,31 +331,31 @@ modes_of_the_file(void **state)
 	for (i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
 		snprintf(text, sizeof(text), LISTEN "%s", rows[i].text);
 		write_file("c", rows[i].mode, text);
-		conf = load_wanting("c", rows[i].wanted);
-		assert_int_equal(conf == NULL, rows[i].wanted[0] != '\0');
+		conf = load_expecting("c", rows[i].expected);
+		assert_int_equal(conf == NULL, rows[i].expected[0] != '\0');
 		conf_free(conf);
 	}
 }
 
 static void
-modes_of_an_included_file(void **state)
+checks_include_permissions(void **state)
 {
 	struct conf *conf;
 
 	(void)state;
-	write_file("c", 0600, LISTEN "@include \"i\"\n" TARGET(IN_PLACE));
-	write_file("i", 0644, "workers = 3;\n" CLIENT(IN_PLACE));
-	assert_null(load_wanting("c", "i:2: " READABLE));
+	write_file("c", 0600, LISTEN "@include \"i\"\n" TARGET(INLINE));
+	write_file("i", 0644, "workers = 3;\n" CLIENT(INLINE));
+	assert_null(load_expecting("c", "i:2: " READABLE));
 	write_file("i", 0664, "workers = 3;\n" CLIENT(MASKED_KEY));
-	assert_null(load_wanting("c", "i:1: " WRITABLE));
-	write_file("i", 0640, CLIENT(IN_PLACE));
-	conf = load_wanting("c", "");
+	assert_null(load_expecting("c", "i:1: " WRITABLE));
+	write_file("i", 0640, CLIENT(INLINE));
+	conf = load_expecting("c", "");
 	assert_non_null(conf);
 	conf_free(conf);
 }
 
 static void
-modes_of_a_key_file(void **state)
+checks_key_file_permissions(void **state)
 {
 	static const struct {
 		mode_t mode;
@@ -379,7 +375,7 @@ modes_of_a_key_file(void **state)
 	write_file("c", 0644, LISTEN CLIENT(IN_FILE) TARGET(MASKED_KEY));
 	for (i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
 		write_file("k.key", rows[i].mode, KEY "\n");
-		conf = load_wanting(
+		conf = load_expecting(
 		    "c", rows[i].is_ok ? ""
 				       : "c:2: key_file \"k.key\": permissions "
 					 "are too open: run chmod 640\n");
@@ -389,40 +385,40 @@ modes_of_a_key_file(void **state)
 }
 
 static void
-kinds_of_key_files(void **state)
+key_file_must_be_regular(void **state)
 {
 	struct conf *conf;
 
 	(void)state;
 	write_file("c", 0644, LISTEN CLIENT(IN_FILE) TARGET(MASKED_KEY));
 	assert_int_equal(mkfifo(in_dir("k.key"), 0600), 0);
-	assert_null(
-	    load_wanting("c", "c:2: key_file \"k.key\": not a regular file\n"));
+	assert_null(load_expecting(
+	    "c", "c:2: key_file \"k.key\": not a regular file\n"));
 	assert_int_equal(unlink(in_dir("k.key")), 0);
 	assert_int_equal(symlink("l", in_dir("k.key")), 0);
-	assert_null(load_wanting(
+	assert_null(load_expecting(
 	    "c", "c:2: key_file \"k.key\": No such file or directory\n"));
 	write_file("l", 0600, KEY);
-	conf = load_wanting("c", "");
+	conf = load_expecting("c", "");
 	assert_non_null(conf);
 	conf_free(conf);
 }
 
 static void
-kinds_of_files(void **state)
+conf_file_must_be_regular(void **state)
 {
 	(void)state;
-	assert_null(load_wanting("c", "c: No such file or directory\n"));
-	assert_null(load_wanting("/", ": not a regular file\n"));
+	assert_null(load_expecting("c", "c: No such file or directory\n"));
+	assert_null(load_expecting("/", ": not a regular file\n"));
 	assert_int_equal(mkfifo(in_dir("c"), 0600), 0);
-	assert_null(load_wanting("c", "c: not a regular file\n"));
+	assert_null(load_expecting("c", "c: not a regular file\n"));
 }
 
-/* Given without a folder, and with an absolute key file. */
+/* The file name has no directory part; one key_file is absolute. */
 static void
-relative_file(void **state)
+resolves_relative_paths(void **state)
 {
-	char text[PATH_MAX + 1000], *complaints, old[PATH_MAX];
+	char text[PATH_MAX + 1000], *diagnostics, old[PATH_MAX];
 	struct conf *conf;
 
 	(void)state;
@@ -435,53 +431,53 @@ relative_file(void **state)
 	write_file("k.key", 0600, KEY);
 	assert_non_null(getcwd(old, sizeof(old)));
 	assert_int_equal(chdir(dir), 0);
-	conf = load("c", &complaints);
+	conf = load("c", &diagnostics);
 	assert_int_equal(chdir(old), 0);
-	assert_string_equal(complaints, "");
+	assert_string_equal(diagnostics, "");
 	assert_non_null(conf);
 	assert_string_equal(conf->file, in_dir("c"));
 	assert_string_equal(conf->targets[0].tsig.key_file, in_dir("k.key"));
 	assert_string_equal(conf->clients[0].tsig.key_file, in_dir("k.key"));
-	free(complaints);
+	free(diagnostics);
 	conf_free(conf);
 }
 
 static void
-note_path(void *arg, enum conf_severity severity, const char *file,
-    unsigned line, const char *message)
+print_diagnostic_with_path(void *arg, enum conf_severity severity,
+    const char *file, unsigned line, const char *message)
 {
 	(void)severity;
 	fprintf(arg, "%s:%u %s\n", file, line, message);
 }
 
-/* Named as it would be opened, from where the main file was named. */
+/* The path in a diagnostic includes the directory of the main file. */
 static void
-path_of_an_included_file(void **state)
+reports_path_of_included_file(void **state)
 {
-	char *complaints, wanted[PATH_MAX + 100];
-	struct conf_sink sink = {note_path, NULL};
+	char *diagnostics, expected[PATH_MAX + 100];
+	struct conf_sink sink = {print_diagnostic_with_path, NULL};
 	struct conf *conf = conf_new();
 	size_t len;
 
 	(void)state;
-	write_file("c", 0600,
-	    LISTEN "@include \"i\"\n" CLIENT(IN_PLACE) TARGET(IN_PLACE));
+	write_file(
+	    "c", 0600, LISTEN "@include \"i\"\n" CLIENT(INLINE) TARGET(INLINE));
 	write_file("i", 0600, "\nusr = 1;\n");
-	sink.arg = open_memstream(&complaints, &len);
+	sink.arg = open_memstream(&diagnostics, &len);
 	assert_non_null(conf);
 	assert_false(conf_load(conf, in_dir("c"), &sink));
 	conf_free(conf);
 	fclose(sink.arg);
-	snprintf(wanted, sizeof(wanted),
+	snprintf(expected, sizeof(expected),
 	    "%s:2 unknown setting \"usr\" in the configuration\n", in_dir("i"));
-	assert_string_equal(complaints, wanted);
-	free(complaints);
+	assert_string_equal(diagnostics, expected);
+	free(diagnostics);
 }
 
 static void
-values(void **state)
+stores_parsed_values(void **state)
 {
-	struct conf *conf = load_wanting("02-full.conf", "");
+	struct conf *conf = load_expecting("02-full.conf", "");
 	const struct conf_client *c;
 	struct name name;
 
@@ -511,9 +507,9 @@ values(void **state)
 }
 
 static void
-secret_of_a_clause(void **state)
+reads_secret_from_key_clause(void **state)
 {
-	struct conf *conf = load_wanting("07-key-clause.conf", "");
+	struct conf *conf = load_expecting("07-key-clause.conf", "");
 
 	(void)state;
 	assert_non_null(conf);
@@ -525,30 +521,30 @@ secret_of_a_clause(void **state)
 	conf_free(conf);
 }
 
-/* Nothing is wrong with it but its secrets. */
+/* The example has three secrets, each of which must be rejected. */
 static void
-example(void **state)
+example_is_valid_except_for_secrets(void **state)
 {
-	char *complaints, *at;
+	char *diagnostics, *at;
 	size_t n = 0;
 
 	(void)state;
 	copy_file(TEST_DIR "/../conf/ddns-mux.conf.example", in_dir("c"));
-	assert_null(load(in_dir("c"), &complaints));
-	for (at = complaints; *at != '\0'; at = strchr(at, '\n') + 1, n++)
+	assert_null(load(in_dir("c"), &diagnostics));
+	for (at = diagnostics; *at != '\0'; at = strchr(at, '\n') + 1, n++)
 		assert_non_null(strstr(at, "the example secret is public"));
 	assert_int_equal(n, 3);
-	free(complaints);
+	free(diagnostics);
 }
 
-/* SU4 */
+/* Matching ignores case and respects label boundaries. */
 static void
-zones_cover(void **state)
+zone_set_covers_subdomains(void **state)
 {
 	static const struct {
 		const char *zones[4];
 		const char *name;
-		bool wanted;
+		bool expected;
 	} rows[] = {
 	    {{NULL}, "example.org", true},
 	    {{NULL}, ".", true},
@@ -582,18 +578,18 @@ zones_cover(void **state)
 			    rows[i].zones[j], &names[set.count++]));
 		zone_set_sort(&set);
 		assert_true(name_from_text(rows[i].name, &name));
-		if (zone_set_covers(&set, &name) != rows[i].wanted)
+		if (zone_set_covers(&set, &name) != rows[i].expected)
 			fail_msg("row %zu: %s", i, rows[i].name);
 	}
 }
 
 static void
-prefixes_cover(void **state)
+prefix_set_covers_addresses(void **state)
 {
 	static const struct {
 		const char *prefixes[2];
 		const char *addr;
-		bool wanted;
+		bool expected;
 	} rows[] = {
 	    {{NULL}, "192.0.2.1:1", true},
 	    {{"192.0.2.0/24"}, "192.0.2.255:1", true},
@@ -621,7 +617,7 @@ prefixes_cover(void **state)
 			    rows[i].prefixes[j], &prefixes[set.count++]));
 		prefix_set_sort(&set);
 		assert_true(addr_parse(rows[i].addr, 0, &addr));
-		if (prefix_set_covers(&set, &addr) != rows[i].wanted)
+		if (prefix_set_covers(&set, &addr) != rows[i].expected)
 			fail_msg("row %zu: %s", i, rows[i].addr);
 	}
 }
@@ -638,30 +634,30 @@ count_errors(void *arg, enum conf_severity severity, const char *file,
 	assert_non_null(strstr(message, "too large"));
 }
 
-/* Whatever there is no room for, nothing is written behind the block. */
+/* Allocations stay within the block, whichever of them fails. */
 static void
-block_is_full(void **state)
+reports_memory_limit(void **state)
 {
-	size_t errors, room = 0, whole;
+	size_t errors, capacity = 0, whole;
 	struct conf_sink sink = {count_errors, &errors};
 	struct conf *conf;
-	bool is_good;
+	bool is_valid;
 
 	(void)state;
 	do {
 		conf = conf_new();
 		assert_non_null(conf);
 		whole = conf->block_size;
-		conf->block_size = conf->used_size + room;
+		conf->block_size = conf->used_size + capacity;
 		errors = 0;
-		is_good = conf_load(conf, in_dir("02-full.conf"), &sink);
-		assert_int_equal(is_good, errors == 0);
+		is_valid = conf_load(conf, in_dir("02-full.conf"), &sink);
+		assert_int_equal(is_valid, errors == 0);
 		assert_true(conf->used_size <= conf->block_size);
 		conf->block_size = whole;
 		conf_free(conf);
-		room += 100;
-	} while (!is_good);
-	assert_true(room > 1000);
+		capacity += 100;
+	} while (!is_valid);
+	assert_true(capacity > 1000);
 }
 
 static void
@@ -671,67 +667,67 @@ append_line(void *arg, const char *line)
 	strlcat(arg, "\n", CONF_DIFF_LINE_MAX);
 }
 
-/* The second configuration against the first. */
+/* Checks the output of conf_diff() for two configuration texts. */
 static void
-assert_diff(const char *old, const char *new, const char *wanted)
+assert_diff(const char *old, const char *new, const char *expected)
 {
 	char lines[CONF_DIFF_LINE_MAX] = "";
 	struct conf *a, *b;
 
 	write_file("old", 0600, old);
 	write_file("new", 0600, new);
-	a = load_wanting("old", "");
-	b = load_wanting("new", "");
+	a = load_expecting("old", "");
+	b = load_expecting("new", "");
 	assert_non_null(a);
 	assert_non_null(b);
 	conf_diff(a, b, append_line, lines);
-	assert_string_equal(lines, wanted);
+	assert_string_equal(lines, expected);
 	conf_free(a);
 	conf_free(b);
 }
 
 #define KEY2 "MDEyMzQ1Njc4OWFiY2RlZjAxMjM0NTY3ODlhYmNkZWc="
-#define IN_PLACE2 "key = \"" KEY2 "\""
+#define INLINE2 "key = \"" KEY2 "\""
 #define TARGET_B \
 	"targets = { name = \"b\"; address = \"192.0.2.2\";\n" \
-	" tsig = { name = \"t.\"; " IN_PLACE "; }; };\n"
+	" tsig = { name = \"t.\"; " INLINE "; }; };\n"
 #define TARGET_MORE \
 	"targets = { name = \"A\"; address = \"192.0.2.2\";\n" \
-	" tsig = { name = \"u.\"; " IN_PLACE "; }; timeout_ms = 70; };\n"
+	" tsig = { name = \"u.\"; " INLINE "; }; timeout_ms = 70; };\n"
 #define TARGET_ZONES(zone) \
 	"targets = { name = \"a\"; address = \"192.0.2.2\";\n" \
-	" tsig = { name = \"t.\"; " IN_PLACE "; }; zones = \"" zone "\"; };\n"
-#define CLIENT_B "incoming_tsig = { name = \"b.\"; " IN_PLACE "; };\n"
+	" tsig = { name = \"t.\"; " INLINE "; }; zones = \"" zone "\"; };\n"
+#define CLIENT_B "incoming_tsig = { name = \"b.\"; " INLINE "; };\n"
 #define CLIENT_MORE \
-	"incoming_tsig = { name = \"kea.\"; " IN_PLACE ";\n" \
+	"incoming_tsig = { name = \"kea.\"; " INLINE ";\n" \
 	" zones = \"example.org\"; };\n"
 
-/* No secret is in any line, and not the placeholder of one either. */
+/* The output contains neither secrets nor their placeholder. */
 static void
-differences(void **state)
+diff_lists_changes(void **state)
 {
 	(void)state;
-	assert_diff(LISTEN CLIENT(IN_PLACE) TARGET(IN_PLACE),
-	    LISTEN CLIENT(IN_PLACE) TARGET(IN_PLACE), "");
-	assert_diff(LISTEN CLIENT(IN_PLACE) TARGET(IN_PLACE),
-	    LISTEN CLIENT(IN_PLACE2) TARGET(IN_PLACE2),
+	assert_diff(LISTEN CLIENT(INLINE) TARGET(INLINE),
+	    LISTEN CLIENT(INLINE) TARGET(INLINE), "");
+	assert_diff(LISTEN CLIENT(INLINE) TARGET(INLINE),
+	    LISTEN CLIENT(INLINE2) TARGET(INLINE2),
 	    "key kea.: secret changed\ntarget a: tsig secret changed\n");
-	assert_diff(LISTEN CLIENT(IN_PLACE) TARGET(IN_PLACE),
+	assert_diff(LISTEN CLIENT(INLINE) TARGET(INLINE),
 	    LISTEN CLIENT_B TARGET_B,
 	    "key kea.: removed\nkey b.: added\n"
 	    "target a: removed\ntarget b: added: "
 	    "fill zones outside sync_zones with \"ddns-muxctl sync\"\n");
-	assert_diff(LISTEN CLIENT(IN_PLACE) TARGET_ZONES("sub.example.org"),
-	    LISTEN CLIENT(IN_PLACE) TARGET_ZONES("example.org"),
+	assert_diff(LISTEN CLIENT(INLINE) TARGET_ZONES("sub.example.org"),
+	    LISTEN CLIENT(INLINE) TARGET_ZONES("example.org"),
 	    "target a: zones: [ \"sub.example.org.\" ] -> [ "
 	    "\"example.org.\" ]\n"
 	    "target a: new zones: "
 	    "fill zones outside sync_zones with \"ddns-muxctl sync\"\n");
-	assert_diff(LISTEN CLIENT(IN_PLACE) TARGET_ZONES("example.org"),
-	    LISTEN CLIENT(IN_PLACE) TARGET_ZONES("sub.example.org"),
+	assert_diff(LISTEN CLIENT(INLINE) TARGET_ZONES("example.org"),
+	    LISTEN CLIENT(INLINE) TARGET_ZONES("sub.example.org"),
 	    "target a: zones: [ \"example.org.\" ] -> [ "
 	    "\"sub.example.org.\" ]\n");
-	assert_diff(LISTEN CLIENT(IN_PLACE) TARGET(IN_PLACE),
+	assert_diff(LISTEN CLIENT(INLINE) TARGET(INLINE),
 	    LISTEN CLIENT_MORE TARGET_MORE "workers = 3; user = \"x\";\n",
 	    "user: \"" CONF_USER_DEFAULT
 	    "\" -> \"x\" (requires a restart)\nworkers: 1 -> 3\nkey kea.: "
@@ -741,9 +737,9 @@ differences(void **state)
 	    "tsig name: \"t.\" -> \"u.\"\n");
 }
 
-#define IN_DIR(test) cmocka_unit_test_setup_teardown(test, make_dir, drop_dir)
-#define FILLED(test) \
-	cmocka_unit_test_setup_teardown(test, make_filled_dir, drop_dir)
+#define IN_DIR(test) cmocka_unit_test_setup_teardown(test, make_dir, remove_dir)
+#define WITH_FIXTURES(test) \
+	cmocka_unit_test_setup_teardown(test, make_fixture_dir, remove_dir)
 
 static struct CMUnitTest cases[CASES_MAX];
 static size_t ncases;
@@ -751,7 +747,7 @@ static size_t ncases;
 static void
 add_case(const char *path, const char *name)
 {
-	struct CMUnitTest test = FILLED(golden);
+	struct CMUnitTest test = WITH_FIXTURES(matches_golden_files);
 	size_t len = strlen(name);
 
 	(void)path;
@@ -775,20 +771,20 @@ int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
-	    IN_DIR(modes_of_the_file),
-	    IN_DIR(modes_of_an_included_file),
-	    IN_DIR(modes_of_a_key_file),
-	    IN_DIR(kinds_of_key_files),
-	    IN_DIR(kinds_of_files),
-	    IN_DIR(relative_file),
-	    IN_DIR(path_of_an_included_file),
-	    IN_DIR(example),
-	    IN_DIR(differences),
-	    FILLED(values),
-	    FILLED(block_is_full),
-	    FILLED(secret_of_a_clause),
-	    cmocka_unit_test(zones_cover),
-	    cmocka_unit_test(prefixes_cover),
+	    IN_DIR(checks_file_permissions),
+	    IN_DIR(checks_include_permissions),
+	    IN_DIR(checks_key_file_permissions),
+	    IN_DIR(key_file_must_be_regular),
+	    IN_DIR(conf_file_must_be_regular),
+	    IN_DIR(resolves_relative_paths),
+	    IN_DIR(reports_path_of_included_file),
+	    IN_DIR(example_is_valid_except_for_secrets),
+	    IN_DIR(diff_lists_changes),
+	    WITH_FIXTURES(stores_parsed_values),
+	    WITH_FIXTURES(reports_memory_limit),
+	    WITH_FIXTURES(reads_secret_from_key_clause),
+	    cmocka_unit_test(zone_set_covers_subdomains),
+	    cmocka_unit_test(prefix_set_covers_addresses),
 	};
 	int failed;
 
