@@ -2,7 +2,7 @@
 #include "base/addr.h"
 
 #include <arpa/inet.h>
-#include <net/if.h> /* the system's, for if_nametoindex */
+#include <net/if.h> /* if_nametoindex() */
 
 #include <limits.h>
 #include <stdio.h>
@@ -11,7 +11,7 @@
 
 #include "base/compat.h"
 
-/* Digits only: strtonum takes blanks and signs, too. */
+/* Accepts digits only; strtonum() alone also accepts spaces and signs. */
 static bool
 parse_number(const char *text, unsigned max, unsigned *out)
 {
@@ -23,7 +23,7 @@ parse_number(const char *text, unsigned max, unsigned *out)
 	return errstr == NULL;
 }
 
-/* An address alone, an IPv6 one perhaps with %scope. */
+/* Parses an address without a port. IPv6 may have a %scope suffix. */
 static bool
 parse_host(const char *text, size_t len, struct addr *out)
 {
@@ -47,7 +47,7 @@ parse_host(const char *text, size_t len, struct addr *out)
 	out->in6.sin6_family = AF_INET6;
 	if (scope == NULL)
 		return true;
-	/* The name of an interface, or its number as addr_text writes it. */
+	/* The scope is an interface name or index (RFC 4007 11). */
 	id = if_nametoindex(scope);
 	if (id == 0 && !parse_number(scope, INT_MAX, &id))
 		return false;
@@ -125,7 +125,7 @@ addr_set_port(struct addr *a, uint16_t port)
 }
 
 static const uint8_t *
-host_octets(const struct addr *a, size_t *len)
+host_bytes(const struct addr *a, size_t *len)
 {
 	if (a->sa.sa_family == AF_INET) {
 		*len = 4;
@@ -141,8 +141,8 @@ addr_cmp(const struct addr *a, const struct addr *b)
 	const uint8_t *x, *y;
 	size_t xlen, ylen;
 
-	x = host_octets(a, &xlen);
-	y = host_octets(b, &ylen);
+	x = host_bytes(a, &xlen);
+	y = host_bytes(b, &ylen);
 	return xlen != ylen ? (int)xlen - (int)ylen : memcmp(x, y, xlen);
 }
 
@@ -208,8 +208,8 @@ prefix_contains(const struct prefix *p, const struct addr *a)
 
 	if (p->addr.sa.sa_family != a->sa.sa_family)
 		return false;
-	x = host_octets(&p->addr, &xlen);
-	y = host_octets(a, &ylen);
+	x = host_bytes(&p->addr, &xlen);
+	y = host_bytes(a, &ylen);
 	if (memcmp(x, y, whole) != 0)
 		return false;
 	return rest == 0 || (x[whole] ^ y[whole]) >> (8 - rest) == 0;
@@ -223,7 +223,7 @@ host_text(const struct addr *a, char buf[INET6_ADDRSTRLEN])
 	if (a->sa.sa_family != AF_INET && a->sa.sa_family != AF_INET6)
 		return "unknown";
 	return inet_ntop(
-	    a->sa.sa_family, host_octets(a, &len), buf, INET6_ADDRSTRLEN);
+	    a->sa.sa_family, host_bytes(a, &len), buf, INET6_ADDRSTRLEN);
 }
 
 const char *

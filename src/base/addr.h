@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * IPv4 and IPv6 socket addresses and prefixes as values.
- * Threads: any. Errors: false, nothing written.
+ * IPv4 and IPv6 socket addresses and prefixes. Threads: any.
+ * Errors: parsers return false and leave *out unchanged.
  */
 #ifndef BASE_ADDR_H
 #define BASE_ADDR_H
@@ -29,29 +29,38 @@ struct prefix {
 	unsigned bits;
 };
 
-/* "192.0.2.1:53", "[2001:db8::1]:53"; without a port only if
- * default_port is not 0. */
+/*
+ * Parses "192.0.2.1:53" or "[2001:db8::1]:53". The port is optional unless
+ * default_port is 0.
+ */
 bool addr_parse(const char *text, uint16_t default_port, struct addr *out);
-/* "192.0.2.0/24", "2001:db8::/32", "::1" (a single address). What is set behind
- * the prefix is cleared. */
+/* Parses "192.0.2.0/24" or a single address, and clears the host bits. */
 bool prefix_parse(const char *text, struct prefix *out);
 
+/* Returns the size of the sockaddr, for socket calls. */
 socklen_t addr_len(const struct addr *a);
-uint16_t addr_port(const struct addr *a); /* host order */
+/* Returns the port in host byte order. */
+uint16_t addr_port(const struct addr *a);
+/* Sets the port, given in host byte order. */
 void addr_set_port(struct addr *a, uint16_t port);
-bool addr_eq(const struct addr *a, const struct addr *b); /* with port */
+/* Returns whether address, scope and port are equal. */
+bool addr_eq(const struct addr *a, const struct addr *b);
+/* Returns whether address and scope are equal. */
 bool addr_same_host(const struct addr *a, const struct addr *b);
-/* The same IPv4 address, or IPv6 /64: one client can have all of these. */
+/* Returns whether both have the same IPv4 address or the same IPv6 /64. */
 bool addr_same_source(const struct addr *a, const struct addr *b);
-/* An order of hosts, IPv4 first. */
+/* Compares like memcmp(), IPv4 first, ignoring port and scope. */
 int addr_cmp(const struct addr *a, const struct addr *b);
+/* Returns whether the address is 0.0.0.0 or ::. */
 bool addr_is_wildcard(const struct addr *a);
-/* ::ffff:a.b.c.d becomes AF_INET, so that one rule matches both. */
+/* Converts an IPv4-mapped address (RFC 4291 2.5.5.2) to AF_INET. */
 void addr_unmap(struct addr *a);
+/* Returns whether a has the family of p and is within p. */
 bool prefix_contains(const struct prefix *p, const struct addr *a);
 
-/* Written as addr_parse reads it; returns buf. */
+/* Formats an address in the syntax of addr_parse(). Returns buf. */
 const char *addr_text(const struct addr *a, char buf[ADDR_TEXT_MAX]);
+/* Formats a prefix as ADDRESS/LENGTH. Returns buf. */
 const char *prefix_text(const struct prefix *p, char buf[ADDR_TEXT_MAX]);
 
 #endif

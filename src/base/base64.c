@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: ISC */
 #include "base/base64.h"
 
-/* 0..63, or 64 for a character outside the alphabet. */
+/* Returns 0..63, or 64 for a character outside the alphabet. */
 static unsigned
-digit(char c)
+digit_value(char c)
 {
 	if (c >= 'A' && c <= 'Z')
 		return (unsigned)(c - 'A');
@@ -28,7 +28,7 @@ base64_decode(const char *text, size_t text_len, uint8_t *out, size_t cap,
 	if (text_len / 4 * 3 - pad > cap)
 		return false;
 	for (i = 0; i < text_len - pad; i++) {
-		unsigned d = digit(text[i]);
+		unsigned d = digit_value(text[i]);
 
 		if (d == 64)
 			return false;
@@ -36,7 +36,7 @@ base64_decode(const char *text, size_t text_len, uint8_t *out, size_t cap,
 		if (i % 4 != 0)
 			out[n++] = (uint8_t)(bits >> (6 - i % 4 * 2));
 	}
-	/* Bits behind the last whole octet have to be zero. */
+	/* Pad bits must be zero (RFC 4648 3.5). */
 	if ((pad == 1 && (bits & 3) != 0) || (pad == 2 && (bits & 15) != 0))
 		return false;
 	*out_len = n;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * Base64 (RFC 4648 4), strict: no white space, no missing or excess
- * padding, no stray bits. Threads: any.
+ * Base64 (RFC 4648 4). Unlike OpenSSL's decoder, this one rejects white space,
+ * incorrect padding and non-zero pad bits. Threads: any.
  */
 #ifndef BASE_BASE64_H
 #define BASE_BASE64_H
@@ -10,13 +10,16 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* text_len characters into at most cap octets; false, and nothing to be
- * used in out, if it is not base64 or does not fit. */
+/*
+ * Decodes text into out (cap bytes) and sets *out_len. Returns false, leaving
+ * out undefined, if the text is invalid or the result does not fit.
+ */
 bool base64_decode(const char *text, size_t text_len, uint8_t *out, size_t cap,
     size_t *out_len);
 
-/* The text of len octets with its NUL, BASE64_TEXT_MAX(len) characters. */
+/* The size of the encoding of len bytes, including the NUL. */
 #define BASE64_TEXT_MAX(len) (((len) + 2) / 3 * 4 + 1)
+/* Encodes data as a string into out (BASE64_TEXT_MAX(len) bytes). */
 void base64_encode(const uint8_t *data, size_t len, char *out);
 
 #endif

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * What differs between systems, and the only header with platform #if.
- * Whole-file alternatives are chosen by configure instead.
+ * Portability macros; the only file with platform conditionals. For larger
+ * differences, configure selects between source files.
  */
 #ifndef BASE_COMPAT_H
 #define BASE_COMPAT_H
@@ -24,10 +24,12 @@
 #define PRINTF_LIKE(fmt, args)
 #endif
 
-/* The option that spreads datagrams over several sockets of one address;
- * without it all workers share one socket. */
+/*
+ * The socket option that balances datagrams across sockets bound to one
+ * address. If it is 0, all workers share one socket.
+ */
 #if defined(SO_LOAD_BALANCE)
-/* configure was asked for none. */
+/* Disabled by configure. */
 #elif defined(__linux__)
 #define SO_LOAD_BALANCE SO_REUSEPORT
 #elif defined(SO_REUSEPORT_LB)
@@ -36,8 +38,7 @@
 #define SO_LOAD_BALANCE 0
 #endif
 
-/* Where the C library packs their arguments into memory (socketcall), no
- * filter of system calls can see them: there they are called directly. */
+/* Bypass socketcall(2), whose arguments a seccomp filter cannot inspect. */
 #if defined(__linux__)
 #include <sys/syscall.h>
 #endif
@@ -51,7 +52,7 @@
 #define compat_getsockopt getsockopt
 #endif
 
-/* Other processes of the same user can't read this one's memory. */
+/* Linux: blocks core dumps and same-user ptrace. Returns false on failure. */
 #if defined(__linux__)
 #include <sys/prctl.h>
 #define compat_disable_dump() (prctl(PR_SET_DUMPABLE, 0, 0, 0, 0) == 0)
@@ -59,7 +60,7 @@
 #define compat_disable_dump() true
 #endif
 
-/* The signal for this process when its parent ends. */
+/* Requests a signal on parent exit, if supported. Returns false on failure. */
 #if defined(__linux__)
 #define compat_set_pdeathsig(signo) \
 	(prctl(PR_SET_PDEATHSIG, (signo), 0, 0, 0) == 0)
@@ -71,8 +72,10 @@
 #define compat_set_pdeathsig(signo) ((void)(signo), true)
 #endif
 
-/* A line for syslogd, wherever that is by now; false if it does not take it at
- * once. sock: a local one, of datagrams. */
+/*
+ * Sends a line to syslogd without blocking. sock is an unconnected AF_UNIX
+ * datagram socket, so it survives syslogd restarts. Returns false on failure.
+ */
 #if defined(__OpenBSD__)
 #include <syslog.h>
 #define compat_send_to_syslog(sock, line, len) \
@@ -87,7 +90,7 @@
 	     sizeof(struct sockaddr_un)) != -1)
 #endif
 
-/* All of a file on the disk; EOPNOTSUPP where the system has no such call. */
+/* Preallocates disk space. Returns 0 or an error number, e.g. EOPNOTSUPP. */
 #if defined(__OpenBSD__)
 #define compat_fallocate(fd, at, len) ((void)(at), EOPNOTSUPP)
 #else

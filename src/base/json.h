@@ -5,7 +5,7 @@
 
 #include <stdio.h>
 
-/* Prints prefix as it is, and then text, printable ASCII, as a string. */
+/* Prints prefix verbatim, then text (printable ASCII) as a JSON string. */
 static inline void
 json_print(FILE *out, const char *prefix, const char *text)
 {

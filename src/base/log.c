@@ -21,7 +21,7 @@ enum sink_kind { SINK_STDERR, SINK_SYSLOG, SINK_CHANNEL };
 
 static struct {
 	_Atomic uint32_t max; /* changed while threads run */
-	_Atomic unsigned lost; /* lines, since the last one that was taken */
+	_Atomic unsigned dropped; /* lines since the last successful write */
 	enum sink_kind kind;
 	bool has_timestamps;
 	int fd;
@@ -47,10 +47,12 @@ log_init(enum log_level max, bool has_timestamps)
 
 	log_set_level(max);
 	sink.has_timestamps = has_timestamps;
-	/* The time zone must not be looked for later, in a sandbox. */
+	/* Load the time zone now; the sandbox prevents it later. */
 	tzset();
-	/* A terminal takes a part of a line, and waits with the rest. It does
-	 * not if it is opened anew, which changes nothing for the shell. */
+	/*
+	 * A terminal can block in the middle of a line. Reopen it, so that
+	 * O_NONBLOCK does not affect the shell's file description.
+	 */
 	if (terminal != NULL)
 		fd = open(
 		    terminal, O_WRONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
@@ -108,10 +110,10 @@ log_is_enabled(enum log_level level)
 	return level <= atomic_load_explicit(&sink.max, memory_order_relaxed);
 }
 
-/* These say whether the line was taken, and wait for nobody. */
+/* The write functions never block; they return false if the line is dropped. */
 
 static bool
-to_stderr(enum log_level level, const char *role, const char *text)
+write_stderr(enum log_level level, const char *role, const char *text)
 {
 	struct pollfd pfd = {.fd = sink.fd, .events = POLLOUT};
 	char buf[LOG_LINE_MAX + 176], when[32];
@@ -128,17 +130,17 @@ to_stderr(enum log_level level, const char *role, const char *text)
 	}
 	sbuf_addf(
 	    &line, "ddns-mux: %s%s: %s\n", role, levels[level].name, text);
-	buf[line.len - 1] = '\n'; /* of one that was cut, too */
-	/* A pipe or a socket that is writable has room for all of it. */
+	buf[line.len - 1] = '\n'; /* even if truncated */
+	/* A writable pipe or socket has space for a whole line. */
 	while (poll(&pfd, 1, 0) == -1 && errno == EINTR)
 		continue;
 	return (pfd.revents & POLLOUT) != 0 &&
 	       write(sink.fd, buf, line.len) != -1;
 }
 
-/* syslog(3) waits for a syslogd that stands still. */
+/* Avoids syslog(3), which blocks if syslogd stalls. */
 static bool
-to_syslog(enum log_level level, const char *role, const char *text)
+write_syslog(enum log_level level, const char *role, const char *text)
 {
 	char buf[LOG_LINE_MAX + 176], when[32];
 	time_t now = (time_t)wall_s();
@@ -155,7 +157,7 @@ to_syslog(enum log_level level, const char *role, const char *text)
 }
 
 static bool
-to_channel(int fd, unsigned kind, const char *text)
+write_channel(int fd, unsigned kind, const char *text)
 {
 	struct log_packet packet = {.kind = (uint8_t)kind};
 	size_t len = strlcpy(packet.text, text, sizeof(packet.text));
@@ -167,32 +169,32 @@ to_channel(int fd, unsigned kind, const char *text)
 }
 
 static bool
-is_taken(enum log_level level, const char *role, const char *text)
+write_to_sink(enum log_level level, const char *role, const char *text)
 {
 	switch (sink.kind) {
 	case SINK_STDERR:
-		return to_stderr(level, role, text);
+		return write_stderr(level, role, text);
 	case SINK_SYSLOG:
-		return to_syslog(level, role, text);
+		return write_syslog(level, role, text);
 	case SINK_CHANNEL:
-		return to_channel(sink.fd, level, text);
+		return write_channel(sink.fd, level, text);
 	}
 	return false;
 }
 
-/* What is lost is said with the next line that is taken. */
+/* Writes a line, preceded by the number of dropped lines, if any. */
 static void
-put(enum log_level level, const char *role, const char *text)
+emit_line(enum log_level level, const char *role, const char *text)
 {
 	int saved = errno;
-	unsigned lost = atomic_exchange(&sink.lost, 0);
+	unsigned dropped = atomic_exchange(&sink.dropped, 0);
 	char note[64];
 
-	snprintf(note, sizeof(note), "%u log messages dropped", lost);
-	if (lost > 0 && is_taken(LEVEL_WARNING, sink.role, note))
-		lost = 0;
-	if (lost > 0 || !is_taken(level, role, text))
-		atomic_fetch_add(&sink.lost, lost + 1);
+	snprintf(note, sizeof(note), "%u log messages dropped", dropped);
+	if (dropped > 0 && write_to_sink(LEVEL_WARNING, sink.role, note))
+		dropped = 0;
+	if (dropped > 0 || !write_to_sink(level, role, text))
+		atomic_fetch_add(&sink.dropped, dropped + 1);
 	errno = saved;
 }
 
@@ -207,19 +209,19 @@ log_line(enum log_level level, const char *fmt, ...)
 	va_start(ap, fmt);
 	vsnprintf(text, sizeof(text), fmt, ap);
 	va_end(ap);
-	put(level, sink.role, text);
+	emit_line(level, sink.role, text);
 }
 
 void
 log_watch(int fd, const char *text)
 {
-	(void)to_channel(fd, LOG_WATCH, text);
+	(void)write_channel(fd, LOG_WATCH, text);
 }
 
 bool
 log_record(const char *text)
 {
-	return to_channel(sink.fd, LOG_RECORD, text);
+	return write_channel(sink.fd, LOG_RECORD, text);
 }
 
 bool
@@ -249,7 +251,7 @@ log_relay(enum log_level level, const char *text, size_t index)
 	char role[32];
 
 	snprintf(role, sizeof(role), "worker %zu: ", index);
-	put(level, role, text);
+	emit_line(level, role, text);
 }
 
 bool

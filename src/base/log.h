@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * Log lines to standard error, to syslog, or to the parent process; one
- * write each.
- * Owner: one process-wide sink, set up before threads start.
- * Threads: any. No call waits for who reads the log.
- * Errors: a line that finds no room is lost, and counted in the log; errno is
- *   kept.
+ * Non-blocking logging to stderr, syslog or the parent process, with one write
+ * per line.
+ *
+ * Owner: one process-wide sink, set up before threads start. Threads: any.
+ * Errors: lines that cannot be written are dropped, and their number is logged
+ * later. errno is preserved.
  */
 #ifndef BASE_LOG_H
 #define BASE_LOG_H
@@ -24,52 +24,61 @@ enum log_level {
 	LEVEL_DEBUG
 };
 
-/* At most one line per interval and cause; zeroed before its first use.
- * One thread each. */
+/* Rate limiter for one kind of message. Initially zeroed; not thread-safe. */
 struct log_rate {
 	uint64_t next_us;
 	unsigned suppressed;
 };
 
-#define LOG_LINE_MAX 1024 /* octets of a text */
+#define LOG_LINE_MAX 1024 /* bytes, including the NUL */
 
-/* A worker's line on its way to the parent, as one packet. */
+/* A log message from a worker to the parent. The NUL is not sent. */
 struct log_packet {
-	uint8_t kind; /* enum log_level, or LOG_WATCH */
+	uint8_t kind; /* enum log_level, LOG_WATCH or LOG_RECORD */
 	char text[LOG_LINE_MAX];
 };
 
-#define LOG_WATCH 0x80 /* not for the log: for who watches updates */
+#define LOG_WATCH 0x80 /* for "ddns-muxctl watch"; not logged */
 #define LOG_RECORD 0x81 /* a notice from log_record() */
 
-/* Its text, with what is no printable ASCII as "?"; false if the packet
- * is none of ours. */
+/*
+ * Copies the text of a packet of len bytes, replacing anything but printable
+ * ASCII with "?". Returns false if the packet is invalid.
+ */
 bool log_packet_text(
     const struct log_packet *packet, size_t len, char text[LOG_LINE_MAX]);
 
-/* Without stamps: whoever reads standard error has clocks of its own. */
+/* Starts logging to stderr, for levels up to max. */
 void log_init(enum log_level max, bool has_timestamps);
+/* Sets the most verbose level that is logged. */
 void log_set_level(enum log_level max);
-/* "error", "warning", "notice", "info", "debug". */
+/* Parses a level name, such as "warning". Returns false if it is unknown. */
 bool log_level_parse(const char *text, enum log_level *level);
+/* Redirects the log to syslog, facility LOG_DAEMON. */
 void log_to_syslog(void);
-/* To the parent, which passes it on: a sandboxed process has no way to a
- * syslogd that was started anew, and none to fill a disk. */
+/*
+ * Redirects the log to the parent through socket fd. A sandboxed worker cannot
+ * reach a restarted syslogd, and must not be able to fill the disk.
+ */
 void log_to_channel(int fd);
-/* For who watches, through the same channel. */
+/* Sends a LOG_WATCH packet to the parent through socket fd. */
 void log_watch(int fd, const char *text);
 /* In a worker: logs a record that sync has removed. Such lines have a higher
  * rate limit. Returns false if the channel is full; the caller may retry. */
 bool log_record(const char *text);
-/* In the parent: a line of worker index. */
+/* In the parent: logs a line received from the worker with this index. */
 void log_relay(enum log_level level, const char *text, size_t index);
-/* Names the process in each line: "parent", "worker 0". */
+/* Sets the prefix of each line, e.g. "parent". The string is copied. */
 void log_set_role(const char *role);
+/* Returns whether messages of this level are logged. */
 bool log_is_enabled(enum log_level level);
+/* Logs a message, given without a newline and truncated to LOG_LINE_MAX. */
 void log_line(enum log_level level, const char *fmt, ...) PRINTF_LIKE(2, 3);
 
-/* Is this line due? Then *suppressed says how many were left out since
- * the last one. */
+/*
+ * Returns true at most once in 10 seconds, and then sets *suppressed to the
+ * number of calls denied since the last success.
+ */
 bool log_rate_allow(
     struct log_rate *rate, uint64_t now_us, unsigned *suppressed);
 

@@ -19,13 +19,13 @@ void
 sbuf_addf(struct sbuf *s, const char *fmt, ...)
 {
 	va_list ap;
-	size_t room = s->cap - s->len;
+	size_t available = s->cap - s->len;
 	int n;
 
 	va_start(ap, fmt);
-	n = vsnprintf(s->text + s->len, room, fmt, ap);
+	n = vsnprintf(s->text + s->len, available, fmt, ap);
 	va_end(ap);
-	if (n < 0 || (size_t)n >= room) {
+	if (n < 0 || (size_t)n >= available) {
 		s->truncated = true;
 		s->len = s->cap - 1;
 		s->text[s->len] = '\0';

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * Text into a fixed buffer: appends, never overruns, always terminated.
- * Owner: the caller owns the buffer. Threads: any, one per buffer.
- * Errors: text that does not fit is cut and truncated stays set.
+ * String builder over a caller-owned, fixed-size buffer, always NUL-terminated.
+ * Threads: one per buffer. Errors: overflow sets the sticky flag "truncated".
  */
 #ifndef BASE_SBUF_H
 #define BASE_SBUF_H
@@ -15,12 +14,15 @@
 struct sbuf {
 	char *text;
 	size_t len; /* without the terminating NUL */
-	size_t cap; /* with it; at least 1 */
+	size_t cap; /* buffer size in bytes; at least 1 */
 	bool truncated;
 };
 
+/* Starts an empty string in buf (cap bytes). */
 void sbuf_init(struct sbuf *s, char *buf, size_t cap);
+/* Appends formatted text. */
 void sbuf_addf(struct sbuf *s, const char *fmt, ...) PRINTF_LIKE(2, 3);
+/* Appends a string. */
 void sbuf_add(struct sbuf *s, const char *text);
 
 #endif

@@ -8,7 +8,7 @@ rotate(uint64_t x, unsigned bits)
 }
 
 static inline void
-mix(uint64_t v[4])
+sip_round(uint64_t v[4])
 {
 	v[0] += v[1];
 	v[2] += v[3];
@@ -21,9 +21,9 @@ mix(uint64_t v[4])
 	v[2] = rotate(v[2], 32);
 }
 
-/* Spelled out, so that compilers make one load of it. */
+/* Unrolled, so that compilers emit a single load. */
 static uint64_t
-little_endian(const uint8_t o[8])
+load_le64(const uint8_t o[8])
 {
 	return (uint64_t)o[0] | (uint64_t)o[1] << 8 | (uint64_t)o[2] << 16 |
 	       (uint64_t)o[3] << 24 | (uint64_t)o[4] << 32 |
@@ -35,8 +35,8 @@ static inline void
 absorb(uint64_t v[4], uint64_t word)
 {
 	v[3] ^= word;
-	mix(v);
-	mix(v);
+	sip_round(v);
+	sip_round(v);
 	v[0] ^= word;
 }
 
@@ -50,12 +50,12 @@ siphash(const uint64_t key[2], const uint8_t *data, size_t len)
 	size_t i;
 
 	for (i = 0; i + 8 <= len; i += 8)
-		absorb(v, little_endian(data + i));
+		absorb(v, load_le64(data + i));
 	for (; i < len; i++)
 		last |= (uint64_t)data[i] << i % 8 * 8;
 	absorb(v, last);
 	v[2] ^= 0xff;
 	for (i = 0; i < 4; i++)
-		mix(v);
+		sip_round(v);
 	return v[0] ^ v[1] ^ v[2] ^ v[3];
 }

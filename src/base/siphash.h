@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * SipHash-2-4: a hash under a secret key, so that nobody can choose octets
- * that collide. PURE. Threads: any.
+ * SipHash-2-4, a keyed hash that resists hash flooding. Pure. Threads: any.
  * Aumasson and Bernstein, https://www.aumasson.jp/siphash/siphash.pdf
  */
 #ifndef BASE_SIPHASH_H
@@ -10,6 +9,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+/* Returns the hash of len bytes under a secret 128-bit key. */
 uint64_t siphash(const uint64_t key[2], const uint8_t *data, size_t len);
 
 #endif

@@ -7,7 +7,7 @@
 #define STACK_SIZE (256 * 1024)
 
 static void *
-enter(void *arg)
+thread_main(void *arg)
 {
 	struct thread *t = arg;
 
@@ -29,7 +29,7 @@ thread_start(struct thread *t, void (*run)(void *arg), void *arg)
 		sigfillset(&all);
 		(void)pthread_sigmask(SIG_SETMASK, &all, &old);
 		if (error == 0)
-			error = pthread_create(&t->id, &attr, enter, t);
+			error = pthread_create(&t->id, &attr, thread_main, t);
 		(void)pthread_sigmask(SIG_SETMASK, &old, NULL);
 		(void)pthread_attr_destroy(&attr);
 	}

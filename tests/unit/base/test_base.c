@@ -17,9 +17,9 @@
 #define COUNT(rows) (sizeof(rows) / sizeof((rows)[0]))
 
 static void
-addresses(void **state)
+parses_and_formats_addresses(void **state)
 {
-	/* text NULL: not an address. */
+	/* text is NULL for invalid input. */
 	static const struct {
 		const char *in;
 		uint16_t port;
@@ -94,7 +94,7 @@ failed_address_writes_nothing(void **state)
 }
 
 static void
-unknown_address_has_a_text(void **state)
+formats_unknown_family(void **state)
 {
 	struct addr a;
 	char buf[ADDR_TEXT_MAX];
@@ -105,7 +105,7 @@ unknown_address_has_a_text(void **state)
 }
 
 static void
-compared(void **state)
+compares_addresses(void **state)
 {
 	static const struct {
 		const char *a, *b;
@@ -134,11 +134,11 @@ compared(void **state)
 }
 
 static void
-wildcards(void **state)
+detects_wildcard_addresses(void **state)
 {
 	static const struct {
 		const char *text;
-		bool wanted;
+		bool expected;
 	} rows[] = {
 	    {"0.0.0.0:1", true},
 	    {"0.0.0.1:1", false},
@@ -152,12 +152,12 @@ wildcards(void **state)
 	(void)state;
 	for (i = 0; i < COUNT(rows); i++) {
 		assert_true(addr_parse(rows[i].text, 0, &a));
-		assert_int_equal(addr_is_wildcard(&a), rows[i].wanted);
+		assert_int_equal(addr_is_wildcard(&a), rows[i].expected);
 	}
 }
 
 static void
-unmapped(void **state)
+unmaps_ipv4_mapped_addresses(void **state)
 {
 	static const struct {
 		const char *in, *out;
@@ -187,7 +187,7 @@ unmapped(void **state)
 }
 
 static void
-prefixes(void **state)
+parses_and_formats_prefixes(void **state)
 {
 	static const struct {
 		const char *in, *text;
@@ -226,11 +226,11 @@ prefixes(void **state)
 }
 
 static void
-prefixes_hold(void **state)
+matches_prefixes(void **state)
 {
 	static const struct {
 		const char *prefix, *addr;
-		bool wanted;
+		bool expected;
 	} rows[] = {
 	    {"192.0.2.0/24", "192.0.2.0:1", true},
 	    {"192.0.2.0/24", "192.0.2.255:1", true},
@@ -258,15 +258,15 @@ prefixes_hold(void **state)
 	for (i = 0; i < COUNT(rows); i++) {
 		assert_true(prefix_parse(rows[i].prefix, &p));
 		assert_true(addr_parse(rows[i].addr, 0, &a));
-		if (prefix_contains(&p, &a) != rows[i].wanted)
+		if (prefix_contains(&p, &a) != rows[i].expected)
 			fail_msg("%s in %s", rows[i].addr, rows[i].prefix);
 	}
 }
 
 static void
-base64(void **state)
+base64_is_strict_and_round_trips(void **state)
 {
-	/* RFC 4648 10, and what it leaves open; out NULL: refused. */
+	/* RFC 4648 10 and edge cases; out is NULL for invalid input. */
 	static const struct {
 		const char *in, *out;
 		size_t len;
@@ -321,7 +321,7 @@ base64(void **state)
 }
 
 static void
-base64_keeps_to_its_room(void **state)
+base64_respects_capacity(void **state)
 {
 	static const char *const texts[] = {"Zm9v", "Zm9vYg==", "Zm9vYmE="};
 	uint8_t out[8];
@@ -343,7 +343,7 @@ base64_keeps_to_its_room(void **state)
 }
 
 static void
-text_buffer(void **state)
+sbuf_appends_until_full(void **state)
 {
 	char buf[8];
 	struct sbuf s;
@@ -371,7 +371,7 @@ text_buffer(void **state)
 }
 
 static void
-text_that_is_cut(void **state)
+sbuf_truncates(void **state)
 {
 	char buf[4];
 	struct sbuf s;
@@ -388,7 +388,7 @@ text_that_is_cut(void **state)
 }
 
 static void
-rate_of_lines(void **state)
+log_rate_counts_suppressed_lines(void **state)
 {
 	struct log_rate rate = {0};
 	unsigned suppressed = 99;
@@ -407,9 +407,9 @@ rate_of_lines(void **state)
 	assert_int_equal(suppressed, 0);
 }
 
-/* A TSIG has 48 bits of seconds. */
+/* TSIG's Time Signed has 48 bits. */
 static void
-seconds_after_2038(void **state)
+time_t_has_64_bits(void **state)
 {
 	(void)state;
 	assert_true(sizeof(time_t) >= sizeof(int64_t));
@@ -419,20 +419,20 @@ int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
-	    cmocka_unit_test(addresses),
+	    cmocka_unit_test(parses_and_formats_addresses),
 	    cmocka_unit_test(failed_address_writes_nothing),
-	    cmocka_unit_test(unknown_address_has_a_text),
-	    cmocka_unit_test(compared),
-	    cmocka_unit_test(wildcards),
-	    cmocka_unit_test(unmapped),
-	    cmocka_unit_test(prefixes),
-	    cmocka_unit_test(prefixes_hold),
-	    cmocka_unit_test(base64),
-	    cmocka_unit_test(base64_keeps_to_its_room),
-	    cmocka_unit_test(text_buffer),
-	    cmocka_unit_test(text_that_is_cut),
-	    cmocka_unit_test(rate_of_lines),
-	    cmocka_unit_test(seconds_after_2038),
+	    cmocka_unit_test(formats_unknown_family),
+	    cmocka_unit_test(compares_addresses),
+	    cmocka_unit_test(detects_wildcard_addresses),
+	    cmocka_unit_test(unmaps_ipv4_mapped_addresses),
+	    cmocka_unit_test(parses_and_formats_prefixes),
+	    cmocka_unit_test(matches_prefixes),
+	    cmocka_unit_test(base64_is_strict_and_round_trips),
+	    cmocka_unit_test(base64_respects_capacity),
+	    cmocka_unit_test(sbuf_appends_until_full),
+	    cmocka_unit_test(sbuf_truncates),
+	    cmocka_unit_test(log_rate_counts_suppressed_lines),
+	    cmocka_unit_test(time_t_has_64_bits),
 	};
 
 	return cmocka_run_group_tests_name("base", tests, NULL, NULL);
