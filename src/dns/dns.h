@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: ISC */
-/* Numbers of the DNS protocol that more than one file needs. */
+/* DNS protocol constants. */
 #ifndef DNS_DNS_H
 #define DNS_DNS_H
 
 #define DNS_HEADER_LEN 12
 #define DNS_MSG_MAX 65535
-#define DNS_UDP_SIZE_MIN 512 /* every receiver takes these; RFC 1035 */
-#define DNS_UDP_SIZE 1232 /* in our OPT records: never fragmented */
-#define DNS_OPT_LEN 11 /* without options */
+#define DNS_UDP_SIZE_MIN 512 /* limit without EDNS (RFC 1035 2.3.4) */
+#define DNS_UDP_SIZE 1232 /* advertised EDNS size; avoids fragmentation */
+#define DNS_OPT_LEN 11 /* an OPT record without options */
 
-/* The second 16 bits of the header. */
+/* The flags field of the header (RFC 1035 4.1.1). */
 #define DNS_FLAG_QR 0x8000u
 #define DNS_FLAG_AA 0x0400u
 #define DNS_FLAG_TC 0x0200u
@@ -35,7 +35,7 @@ enum rcode {
 	RCODE_NXRRSET = 8,
 	RCODE_NOTAUTH = 9,
 	RCODE_NOTZONE = 10,
-	RCODE_BADVERS = 16 /* split over header and OPT; RFC 6891 6.1.3 */
+	RCODE_BADVERS = 16 /* extended RCODE (RFC 6891 6.1.3) */
 };
 
 #define TYPE_A 1
@@ -63,7 +63,7 @@ enum rcode {
 #define TYPE_IXFR 251
 #define TYPE_AXFR 252
 #define TYPE_ANY 255
-#define TYPE_LUA 65402 /* of PowerDNS: a program that it runs */
+#define TYPE_LUA 65402 /* PowerDNS: a script that the server executes */
 
 #define CLASS_IN 1
 #define CLASS_NONE 254

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * The HMACs of TSIG (RFC 8945 6) behind one small interface. Two
- * back ends, chosen by configure: hmac_evp_mac.c, hmac_ctx.c.
- * Owner: whoever called hmac_new calls hmac_free. Contexts are keyed
- *   once and reset per message; OpenSSL 3.0 calls malloc for that, we do not.
- * Threads: one context per thread.
- * Errors: false, and the MAC must not be used.
+ * The HMAC algorithms of TSIG (RFC 8945 6). configure selects the back end:
+ * hmac_evp_mac.c or hmac_ctx.c. A context is keyed once and reset for each
+ * message; OpenSSL 3.0 allocates memory on reset.
+ *
+ * Threads: one per context.
+ * Errors: functions return false, and the MAC must not be used.
  */
 #ifndef DNS_HMAC_H
 #define DNS_HMAC_H
@@ -27,13 +27,13 @@ enum hmac_hash {
 	HASH_SHA512
 };
 
-/* An algorithm name as it stands in a TSIG record, with what it means. */
+/* A TSIG algorithm. */
 struct hmac_alg {
-	const char *text; /* as the configuration names it */
-	struct name wire; /* as the record names it, in lower case */
+	const char *text; /* name in the configuration */
+	struct name wire; /* name in TSIG records, in lower case */
 	enum hmac_hash hash;
-	uint8_t mac_len; /* octets of an untruncated MAC by this name */
-	uint8_t mac_min; /* the least octets a truncated one may have */
+	uint8_t mac_len; /* full MAC length in octets */
+	uint8_t mac_min; /* minimum truncated length in octets */
 	bool is_weak;
 };
 
@@ -42,21 +42,28 @@ struct hmac_part {
 	size_t len;
 };
 
-/* In any case; NULL if there is no such algorithm. hmac_alg_next lists them
- * all: NULL gives the first, the last one gives NULL. */
+/* Returns the algorithm with this name, ignoring case, or NULL. */
 const struct hmac_alg *hmac_alg_by_text(const char *text);
+/* Returns the algorithm after alg (NULL: the first), or NULL at the end. */
 const struct hmac_alg *hmac_alg_next(const struct hmac_alg *alg);
 
 struct hmac;
 
+/*
+ * Returns a context with a copy of the key, which the caller frees, or NULL if
+ * out of memory or libcrypto does not support the hash.
+ */
 struct hmac *hmac_new(enum hmac_hash hash, const uint8_t *key, size_t key_len);
+/* Frees a context, which may be NULL. */
 void hmac_free(struct hmac *h);
-/* Of the parts in a row; the whole hash into mac. */
+/* Computes the untruncated MAC of the concatenated parts. */
 bool hmac_compute(struct hmac *h, const struct hmac_part *parts, size_t nparts,
     uint8_t mac[HMAC_MAC_MAX]);
-/* The same in steps, for octets that do not stay until the MAC is due. */
+/* Starts an incremental computation, discarding any previous one. */
 bool hmac_begin(struct hmac *h);
+/* Adds len bytes to the input. */
 bool hmac_add(struct hmac *h, const void *data, size_t len);
+/* Finishes the computation and stores the untruncated MAC. */
 bool hmac_end(struct hmac *h, uint8_t mac[HMAC_MAC_MAX]);
 
 #define HMAC_SHA256_LEN 32
@@ -64,7 +71,7 @@ bool hmac_end(struct hmac *h, uint8_t mac[HMAC_MAC_MAX]);
 bool hmac_plain_sha256(
     const void *data, size_t len, uint8_t digest[HMAC_SHA256_LEN]);
 
-/* In a time that depends on len only. */
+/* Returns whether two MACs are equal, in constant time. */
 bool hmac_is_equal(const uint8_t *a, const uint8_t *b, size_t len);
 
 #endif

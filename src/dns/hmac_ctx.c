@@ -2,7 +2,7 @@
 /* The back end for LibreSSL and OpenSSL 1.1: HMAC_CTX. */
 #include "dns/hmac.h"
 
-/* Deprecated by OpenSSL 3, where this file is only built to be tested. */
+/* OpenSSL 3 deprecates HMAC_CTX; there this file is built for tests only. */
 #define OPENSSL_SUPPRESS_DEPRECATED
 #include <openssl/crypto.h>
 #include <openssl/evp.h>
@@ -48,7 +48,7 @@ hmac_free(struct hmac *h)
 	OPENSSL_free(h);
 }
 
-/* No key: back to the state right behind the key (reset). */
+/* A NULL key resets the context and keeps the current key. */
 bool
 hmac_begin(struct hmac *h)
 {
@@ -73,10 +73,10 @@ bool
 hmac_compute(struct hmac *h, const struct hmac_part *parts, size_t nparts,
     uint8_t mac[HMAC_MAC_MAX])
 {
-	bool is_good = hmac_begin(h);
+	bool ok = hmac_begin(h);
 	size_t i;
 
 	for (i = 0; i < nparts; i++)
-		is_good = is_good && hmac_add(h, parts[i].data, parts[i].len);
-	return is_good && hmac_end(h, mac);
+		ok = ok && hmac_add(h, parts[i].data, parts[i].len);
+	return ok && hmac_end(h, mac);
 }

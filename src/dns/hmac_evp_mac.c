@@ -34,7 +34,7 @@ hmac_new(enum hmac_hash hash, const uint8_t *key, size_t key_len)
 
 	if (h == NULL)
 		return NULL;
-	/* Without its default context OpenSSL 3.0 would crash. */
+	/* OpenSSL 3.0 crashes if its default context failed to initialise. */
 	if (OSSL_LIB_CTX_get0_global_default() != NULL)
 		mac = EVP_MAC_fetch(NULL, "HMAC", NULL);
 	if (mac != NULL)
@@ -56,7 +56,7 @@ hmac_free(struct hmac *h)
 	OPENSSL_free(h);
 }
 
-/* No key: back to the state right behind the key (reset). */
+/* A NULL key resets the context and keeps the current key. */
 bool
 hmac_begin(struct hmac *h)
 {
@@ -81,10 +81,10 @@ bool
 hmac_compute(struct hmac *h, const struct hmac_part *parts, size_t nparts,
     uint8_t mac[HMAC_MAC_MAX])
 {
-	bool is_good = hmac_begin(h);
+	bool ok = hmac_begin(h);
 	size_t i;
 
 	for (i = 0; i < nparts; i++)
-		is_good = is_good && hmac_add(h, parts[i].data, parts[i].len);
-	return is_good && hmac_end(h, mac);
+		ok = ok && hmac_add(h, parts[i].data, parts[i].len);
+	return ok && hmac_end(h, mac);
 }

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#define OPT_DO 0x8000u /* in the TTL */
+#define OPT_DO 0x8000u /* DNSSEC OK bit in the TTL field */
 
 void
 rr_read(struct rd *r, struct rr *rr)
@@ -43,7 +43,7 @@ parse_opt(const struct rr *rr, struct msg_opt *opt)
 	opt->is_present = true;
 }
 
-/* TSIG stands at the end of the additional section or nowhere. */
+/* A TSIG record must be last in the additional section (RFC 8945 5.2). */
 static void
 parse_records(struct rd *r, enum msg_section section, struct msg *m)
 {

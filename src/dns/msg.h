@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * The structure of one DNS message: walked once, whole, record by record.
- * Owner: the caller; a struct msg holds offsets into the caller's octets.
- * Threads: any.
- * Errors: MSG_FORMERR says that the TSIG could not be located, so that
- *   no answer to this message can be signed.
- * RFC 1035 4.1, 2136 2, 6891 6.1, 8945 5.1.
+ * DNS message parser (RFC 1035 4.1, RFC 2136 2, RFC 6891 6.1, RFC 8945 5.1).
+ *
+ * Owner: struct msg contains offsets into the caller's buffer. Threads: any.
+ * Errors: after MSG_FORMERR the TSIG record cannot be located, so the response
+ * cannot be signed.
  */
 #ifndef DNS_MSG_H
 #define DNS_MSG_H
@@ -18,6 +17,7 @@
 #include "dns/name.h"
 #include "dns/wire.h"
 
+/* In a query, these are question, answer, authority and additional. */
 enum msg_section { MSG_ZONE, MSG_PREREQ, MSG_UPDATE, MSG_ADDITIONAL };
 
 struct rr {
@@ -25,15 +25,16 @@ struct rr {
 	uint16_t type;
 	uint16_t class;
 	uint32_t ttl;
-	struct rd rdata; /* exactly the RDATA; can follow pointers */
+	struct rd rdata; /* bounded to the RDATA; points into the message */
 };
 
+/* The EDNS OPT record. */
 struct msg_opt {
 	uint16_t udp_size;
 	uint8_t version;
 	bool dnssec_ok; /* DO: RFC 3225 */
 	bool is_present;
-	bool is_malformed; /* two of them, owner not the root, broken options */
+	bool is_malformed; /* duplicate, non-root owner or invalid options */
 };
 
 struct msg {
@@ -46,7 +47,7 @@ struct msg {
 	struct name zone;
 	uint16_t zone_type;
 	uint16_t zone_class;
-	size_t zone_end; /* offset behind that entry */
+	size_t zone_end; /* offset of the end of that entry */
 
 	size_t prereq_start;
 	size_t update_start;
@@ -58,20 +59,22 @@ struct msg {
 
 enum msg_result { MSG_OK, MSG_SHORT, MSG_FORMERR };
 
-/* After MSG_SHORT (no header) nothing in m is set; after MSG_FORMERR the
- * header is, and the zone if has_zone. */
+/*
+ * Parses a message. MSG_SHORT (invalid length) leaves *m unset; MSG_FORMERR
+ * sets the header fields, and the zone if has_zone.
+ */
 enum msg_result msg_parse(const uint8_t *wire, size_t len, struct msg *m);
-/* One that we have written: its names may cost more than a stranger's. */
+/* Parses a locally built message, without the NAME_STEPS_PER_OCTET limit. */
 enum msg_result msg_parse_trusted(
     const uint8_t *wire, size_t len, struct msg *m);
 
 /* Appends an OPT record without options: RFC 6891 6.1.2. */
 void msg_write_opt(struct wr *w, enum rcode rcode, bool dnssec_ok);
 
-/* Reads one record; fails the cursor if it is broken. */
+/* Reads one record. Fails the cursor if the record is malformed. */
 void rr_read(struct rd *r, struct rr *rr);
 
-/* Can the zone section be echoed as it stands: one entry, readable? */
+/* Returns whether the zone section has exactly one, well-formed entry. */
 bool msg_zone_is_single(const struct msg *m);
 
 enum msg_answer { MSG_ANSWER_FOUND, MSG_ANSWER_NONE, MSG_ANSWER_FAILED };

@@ -4,23 +4,22 @@
 #include <stdio.h>
 #include <string.h>
 
-#define LABEL_OCTETS_MAX 63
-#define HEADER_OCTETS 12
+#define LABEL_LEN_MAX 63
+#define HEADER_LEN 12
 #define POINTER_BITS 0xc0
 
-/*
- * A name of 255 octets has at most 127 labels, so no sender needs more
- * pointers; the limit bounds the work of a chain that only points on.
- */
+/* Bounds compression pointer chains. A name has at most 127 labels. */
 #define POINTERS_MAX 127
 
 static bool
 read_labels(struct rd *r, struct name *out)
 {
 	struct rd at = *r;
-	/* Where the part of the name begins that is being read. What a pointer
-	 * leads to must lie wholly before, so that no name can reach octets
-	 * behind its own record. */
+	/*
+	 * limit is the start of the current run of labels. A pointer's target
+	 * must lie entirely before it, so that a name cannot loop or include
+	 * data after its own record.
+	 */
 	size_t limit = r->pos, len = 0, target;
 	unsigned pointers = 0, octet;
 	const uint8_t *label;
@@ -35,7 +34,7 @@ read_labels(struct rd *r, struct name *out)
 		if ((octet & POINTER_BITS) == POINTER_BITS) {
 			target = (size_t)(octet & 0x3f) << 8 | rd_u8(&at);
 			if (!rd_ok(&at) || ++pointers > POINTERS_MAX ||
-			    target >= limit || target < HEADER_OCTETS)
+			    target >= limit || target < HEADER_LEN)
 				return false;
 			if (pointers == 1)
 				r->pos = at.pos;
@@ -44,7 +43,7 @@ read_labels(struct rd *r, struct name *out)
 			continue;
 		}
 		label = rd_bytes(&at, octet);
-		if (label == NULL || octet > LABEL_OCTETS_MAX ||
+		if (label == NULL || octet > LABEL_LEN_MAX ||
 		    len + octet + 1 > NAME_LEN_MAX)
 			return false;
 		out->data[len++] = (uint8_t)octet;
@@ -86,14 +85,13 @@ lower(uint8_t c)
 	return is_upper(c) ? (uint8_t)(c + ('a' - 'A')) : c;
 }
 
-/* Label lengths are at most 63 and so below 'A': one pass serves all. */
+/* Length octets are at most 63, below 'A', and so are not affected. */
 void
 name_lower(struct name *n)
 {
 	size_t i, len = n->len;
 
-	/* Most names are in lower case, and to read one is slow right after its
-	 * octets were stored one by one. */
+	/* Avoid needless byte stores: they stall later, wider loads. */
 	for (i = 0; i < len; i++) {
 		if (is_upper(n->data[i]))
 			n->data[i] = lower(n->data[i]);
@@ -107,7 +105,7 @@ name_is_root(const struct name *n)
 }
 
 static bool
-same_octets(const uint8_t *a, const uint8_t *b, size_t len)
+equal_ignoring_case(const uint8_t *a, const uint8_t *b, size_t len)
 {
 	size_t i;
 
@@ -123,7 +121,8 @@ same_octets(const uint8_t *a, const uint8_t *b, size_t len)
 bool
 name_eq(const struct name *a, const struct name *b)
 {
-	return a->len == b->len && same_octets(a->data, b->data, a->len);
+	return a->len == b->len &&
+	       equal_ignoring_case(a->data, b->data, a->len);
 }
 
 bool
@@ -134,7 +133,7 @@ name_is_subdomain(const struct name *n, const struct name *zone)
 	while ((size_t)n->len - skip > zone->len)
 		skip += (size_t)n->data[skip] + 1;
 	return (size_t)n->len - skip == zone->len &&
-	       same_octets(n->data + skip, zone->data, zone->len);
+	       equal_ignoring_case(n->data + skip, zone->data, zone->len);
 }
 
 int
@@ -145,7 +144,7 @@ name_cmp(const struct name *a, const struct name *b)
 	return memcmp(a->data, b->data, a->len);
 }
 
-/* One character of a text, escapes resolved; -1 for a bad escape. */
+/* Returns the next character, unescaped, or -1 for an invalid escape. */
 static int
 next_char(const char **text, bool *escaped)
 {
@@ -185,7 +184,7 @@ name_from_text(const char *text, struct name *out)
 		if (c < 0 || len >= NAME_LEN_MAX)
 			return false;
 		if (c != '.' || escaped) {
-			if (len - label > LABEL_OCTETS_MAX)
+			if (len - label > LABEL_LEN_MAX)
 				return false;
 			out->data[len++] = (uint8_t)c;
 			continue;
@@ -218,7 +217,7 @@ name_text(const struct name *n, char buf[NAME_TEXT_MAX])
 		for (i++; i < end; i++) {
 			uint8_t c = n->data[i];
 
-			/* They mean something in zone files and nsupdate. */
+			/* Special characters in zone files and nsupdate. */
 			if (c != '\0' && strchr(".\\;()@$", c) != NULL)
 				buf[at++] = '\\';
 			if (c > 0x20 && c < 0x7f && c != '"' && c != '=')

@@ -1,10 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-/*
- * Domain names as values, in wire form and never compressed.
- * Owner: the caller. Threads: any.
- * Errors: a name that can't be read fails its cursor; texts give false.
- * RFC 1035 3.1, 4.1.4; 4343 for case.
- */
+/* Domain names in uncompressed wire format (RFC 1035 3.1). Threads: any. */
 #ifndef DNS_NAME_H
 #define DNS_NAME_H
 
@@ -16,10 +11,9 @@
 
 #define NAME_LEN_MAX 255
 /*
- * Labels and pointers that all names of a message may have, for each of its
- * octets. A pointer of two octets can stand for 127 of each, and whoever sends
- * it needs no key. Honest messages have three at the most: records of 12 octets
- * in a zone of ip6.arpa.
+ * Limits decompression work: the labels and pointers read per octet of a
+ * message. An unauthenticated sender could otherwise cause 127 of each with two
+ * octets. Legitimate messages need at most 3 (12-octet records in ip6.arpa).
  */
 #define NAME_STEPS_PER_OCTET 4
 #define NAME_TEXT_MAX 1025 /* each octet as \DDD, and the NUL */
@@ -29,24 +23,32 @@ struct name {
 	uint8_t data[NAME_LEN_MAX];
 };
 
-/* Reads and expands; case is kept. Pointers have to aim strictly
- * backwards and behind the header. Takes its steps off r->steps_left. */
+/*
+ * Reads and decompresses a name, preserving case (RFC 1035 4.1.4). Pointers
+ * must point backwards, and not into the header. Each label and pointer
+ * decrements *r->steps_left. On error, fails r and sets *out to the root.
+ */
 void name_read(struct rd *r, struct name *out);
+/* Writes a name without compression. */
 void name_write(struct wr *w, const struct name *n);
 
+/* Converts ASCII letters to lower case. */
 void name_lower(struct name *n);
+/* Returns whether n is the root name. */
 bool name_is_root(const struct name *n);
-/* Without case. */
+/* Returns whether two names are equal, ignoring case (RFC 4343). */
 bool name_eq(const struct name *a, const struct name *b);
-/* Is n the zone's apex or below it, on label boundaries? */
+/* Returns whether n is at or below zone, ignoring case. */
 bool name_is_subdomain(const struct name *n, const struct name *zone);
-/* A total order of names in lower case, for tables. */
+/* Compares lowercase names by length, then bytewise (not DNSSEC order). */
 int name_cmp(const struct name *a, const struct name *b);
 
-/* "example.org" or "example.org."; \. and \DDD escapes. */
+/*
+ * Parses presentation format (RFC 1035 5.1); the final dot is optional. Returns
+ * false if the name is invalid.
+ */
 bool name_from_text(const char *text, struct name *out);
-/* With the final dot; anything but printable ASCII becomes \DDD, so the
- * result is safe in a log line. Returns buf. */
+/* Formats a name with the final dot, escaped for safe logging. Returns buf. */
 const char *name_text(const struct name *n, char buf[NAME_TEXT_MAX]);
 
 #endif

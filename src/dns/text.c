@@ -100,7 +100,7 @@ add_string(struct sbuf *out, struct rd *rdata)
 	sbuf_addf(out, "\"%s\"", text);
 }
 
-/* RFC 3597 5; but DHCIDs are known by their base64 (RFC 4701 3.1). */
+/* Uses the generic format (RFC 3597 5), or base64 for DHCID (RFC 4701 3.2). */
 static void
 add_opaque(struct sbuf *out, uint16_t type, struct rd *rdata)
 {

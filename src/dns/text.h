@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-/* Protocol numbers and records as the words operators know. Threads: any. */
+/* Presentation format of RCODEs, types and records. Threads: any. */
 #ifndef DNS_TEXT_H
 #define DNS_TEXT_H
 
@@ -10,20 +10,24 @@
 #include "dns/msg.h"
 
 #define TYPE_TEXT_MAX 10 /* "TYPE65535" */
-/* Each octet as \DDD, and what stands around them. */
+/* Worst case: every octet as \DDD, plus quotes and separators. */
 #define RDATA_TEXT_MAX (4 * 65535 + 1024)
 
-/* "NOERROR" ...; "RCODE11" and the like for those without a name. */
+/* Returns a static mnemonic, e.g. "NOERROR", or "RCODE11" if there is none. */
 const char *rcode_text(unsigned rcode);
 
-/* "A", "TYPE65280"; buf is for those without a name. */
+/* Returns a type's mnemonic or, in buf, a generic name such as "TYPE65280". */
 const char *type_text(uint16_t type, char buf[TYPE_TEXT_MAX]);
-/* The same back, in any case; and "LUA", which nsupdate knows by its number
- * alone. */
+/*
+ * Parses a type, ignoring case. Returns false if it is unknown. Accepts "LUA",
+ * which type_text() avoids because nsupdate does not support it.
+ */
 bool type_from_text(const char *text, uint16_t *type);
 
-/* Well-formed RDATA without compression, as zone files and nsupdate take it;
- * for opaque types in the form of RFC 3597 5. */
+/*
+ * Appends well-formed, uncompressed RDATA in zone file format; opaque types use
+ * the generic format (RFC 3597 5).
+ */
 void rdata_add_text(struct sbuf *out, uint16_t type, struct rd rdata);
 
 #define RR_TEXT_MAX (NAME_TEXT_MAX + 32 + RDATA_TEXT_MAX)

@@ -6,10 +6,10 @@
 #include "dns/dns.h"
 #include "dns/msg.h"
 
-/* Time Signed to Other Len behind the names: RFC 8945 4.2. */
-#define FIXED_OCTETS 16u
-#define RR_FIXED_OCTETS 10u
-/* Names, class, TTL and the fixed fields, as hashed (4.3.3). */
+/* The fixed-size fields, Time Signed to Other Len (RFC 8945 4.2). */
+#define RDATA_FIXED_LEN 16u
+#define RR_FIXED_LEN 10u
+/* Maximum size of the TSIG variables. */
 #define VARIABLES_MAX (2 * NAME_LEN_MAX + 6 + 12 + TSIG_OTHER_TIME_LEN)
 
 bool
@@ -38,7 +38,7 @@ tsig_parse(const uint8_t *wire, size_t len, size_t start, struct tsig *t)
 	       rr.class == CLASS_ANY && rr.ttl == 0;
 }
 
-/* The variables up to Other Len; Other Data itself is hashed in place. */
+/* The TSIG variables (RFC 8945 4.3.3). */
 struct variables {
 	const struct name *key;
 	const struct name *alg;
@@ -50,12 +50,12 @@ struct variables {
 };
 
 /*
- * RFC 8945 4.3: request MAC with its length, the message with the
- * Original ID and without the TSIG record, the variables. header is a
- * copy of the first 12 octets, so that the message is not touched.
+ * Computes the MAC over the request MAC, the message without its TSIG record,
+ * and the variables (RFC 8945 4.3). header replaces the first 12 octets of
+ * wire, so that the message need not be modified.
  */
 static bool
-digest(struct hmac *hmac, const struct mac *request, const uint8_t *wire,
+compute_mac(struct hmac *hmac, const struct mac *request, const uint8_t *wire,
     size_t len, const uint8_t header[DNS_HEADER_LEN], const struct variables *v,
     uint8_t mac[HMAC_MAC_MAX])
 {
@@ -109,22 +109,22 @@ tsig_verify(const uint8_t *wire, size_t start, const struct tsig *t,
 	const struct variables v = {&t->key, &t->alg, t->time_signed,
 	    t->fudge_s, t->error, t->other_len, t->other};
 	uint64_t now = policy->now_s, then = t->time_signed;
-	uint64_t off = now > then ? now - then : then - now;
+	uint64_t skew_s = now > then ? now - then : then - now;
 	uint8_t header[DNS_HEADER_LEN], mac[HMAC_MAC_MAX];
 
-	/* An empty MAC belongs to answers that are unsigned. */
+	/* Only unsigned error responses have an empty MAC. */
 	if (t->mac_len == 0)
 		return TSIG_BADSIG;
 	if (t->mac_len > policy->alg->mac_len ||
 	    t->mac_len < policy->alg->mac_min)
 		return TSIG_FORMERR;
 	tsig_signed_header(wire, t, header);
-	if (!digest(
+	if (!compute_mac(
 		policy->hmac, policy->request, wire, start, header, &v, mac))
 		return TSIG_FAILED;
 	if (!hmac_is_equal(mac, t->mac, t->mac_len))
 		return TSIG_BADSIG;
-	if (off > t->fudge_s || off > policy->max_fudge_s)
+	if (skew_s > t->fudge_s || skew_s > policy->max_fudge_s)
 		return TSIG_BADTIME;
 	if (t->mac_len < policy->mac_min)
 		return TSIG_BADTRUNC;
@@ -140,7 +140,7 @@ other_len(const struct tsig_params *p)
 size_t
 tsig_len(const struct tsig_params *p)
 {
-	return p->key->len + RR_FIXED_OCTETS + p->alg->len + FIXED_OCTETS +
+	return p->key->len + RR_FIXED_LEN + p->alg->len + RDATA_FIXED_LEN +
 	       (p->hmac != NULL ? p->mac_len : 0u) + other_len(p);
 }
 
@@ -155,7 +155,7 @@ tsig_write_record(
 	wr_u16(w, TYPE_TSIG);
 	wr_u16(w, CLASS_ANY);
 	wr_u32(w, 0);
-	wr_u16(w, p->alg->len + FIXED_OCTETS + mac->len + other);
+	wr_u16(w, p->alg->len + RDATA_FIXED_LEN + mac->len + other);
 	name_write(w, p->alg);
 	wr_u48(w, p->time_signed);
 	wr_u16(w, p->fudge_s);
@@ -182,7 +182,7 @@ tsig_write(struct wr *w, const struct tsig_params *p, struct mac *mac)
 	wr_u48(&ow, p->other_time);
 	if (!wr_ok(w) || !wr_ok(&ow) || w->pos < DNS_HEADER_LEN ||
 	    mac->len > HMAC_MAC_MAX ||
-	    (mac->len > 0 && !digest(p->hmac, p->request, w->base, w->pos,
+	    (mac->len > 0 && !compute_mac(p->hmac, p->request, w->base, w->pos,
 				 w->base, &v, mac->data))) {
 		w->failed = true;
 		return;

@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * Transaction signatures: read, verify, write. The clock is an argument.
- * Owner: the caller; struct tsig points into the message's octets.
+ * TSIG parsing, verification and signing (RFC 8945). Pure.
+ *
+ * Owner: struct tsig points into the caller's message.
  * Threads: any, with a struct hmac per thread.
- * Errors: enum tsig_result; anything but TSIG_OK means not authentic,
- *   except BADTIME and BADTRUNC, which are found behind a good MAC.
- * RFC 8945.
+ * Errors: the MAC is valid only with TSIG_OK, TSIG_BADTIME and TSIG_BADTRUNC.
  */
 #ifndef DNS_TSIG_H
 #define DNS_TSIG_H
@@ -19,8 +18,7 @@
 #include "dns/name.h"
 #include "dns/wire.h"
 
-/* Of what we send, and the most that a client's clock may differ: RFC 8945 10
- */
+/* The Fudge sent, and the maximum clock skew of a client (RFC 8945 10). */
 #define TSIG_FUDGE_S 300
 #define TSIG_OTHER_TIME_LEN 6 /* octets of Other Data with BADTIME */
 
@@ -38,9 +36,9 @@ struct mac {
 	uint8_t data[HMAC_MAC_MAX];
 };
 
-/* The record as it stands in a message. */
+/* A parsed TSIG record (RFC 8945 4.2). */
 struct tsig {
-	struct name key; /* both in lower case */
+	struct name key; /* key and alg are in lower case */
 	struct name alg;
 	uint64_t time_signed; /* seconds of Unix time, 48 bits */
 	uint16_t fudge_s;
@@ -52,60 +50,65 @@ struct tsig {
 	uint16_t other_len;
 };
 
-/* What a verifier knows of a key and of the moment. */
+/* The key, limits and current Unix time for verification. */
 struct tsig_policy {
 	struct hmac *hmac;
 	const struct hmac_alg *alg;
 	uint8_t mac_min; /* octets; shorter MACs are BADTRUNC */
-	uint16_t max_fudge_s; /* caps the sender's */
-	const struct mac *request; /* MAC of the request answered, or NULL */
+	uint16_t max_fudge_s; /* upper bound on the sender's Fudge */
+	const struct mac *request; /* request MAC for a response, else NULL */
 	uint64_t now_s;
 };
 
 enum tsig_result {
 	TSIG_OK,
-	TSIG_FORMERR, /* a MAC length that is never legal */
+	TSIG_FORMERR, /* invalid MAC length (RFC 8945 5.2.2.1) */
 	TSIG_BADSIG,
 	TSIG_BADTIME,
 	TSIG_BADTRUNC,
-	TSIG_FAILED /* the crypto library did */
+	TSIG_FAILED /* libcrypto error */
 };
 
-/* Reads the TSIG record at offset start of a message that msg_parse took;
- * false if it is malformed. */
+/*
+ * Parses the TSIG record at offset start of a message that msg_parse()
+ * accepted. Returns false if the record is malformed.
+ */
 bool tsig_parse(const uint8_t *wire, size_t len, size_t start, struct tsig *t);
 
-/* Checks MAC, time and truncation, in this order (RFC 8945 5.2). start is
- * the record's offset; the caller has found key and algorithm. */
+/*
+ * Checks MAC, time and truncation, in this order (RFC 8945 5.2). start is the
+ * record's offset. The caller has already matched key name and algorithm.
+ */
 enum tsig_result tsig_verify(const uint8_t *wire, size_t start,
     const struct tsig *t, const struct tsig_policy *policy);
 
-/* The header as it was when the message was signed: with the Original ID,
- * and without the TSIG record, which is the last one. */
+/* Reconstructs the header as signed: Original ID, ARCOUNT without the TSIG. */
 void tsig_signed_header(const uint8_t wire[DNS_HEADER_LEN],
     const struct tsig *t, uint8_t header[DNS_HEADER_LEN]);
 
-/* What goes into a record that we write. */
+/* Parameters for signing a message. */
 struct tsig_params {
 	const struct name *key;
 	const struct name *alg;
 	struct hmac *hmac; /* NULL: an empty MAC (BADKEY, BADSIG) */
 	uint8_t mac_len; /* octets to send */
-	const struct mac *request; /* MAC of the request answered, or NULL */
+	const struct mac *request; /* request MAC for a response, else NULL */
 	uint64_t time_signed;
 	uint16_t fudge_s;
 	enum tsig_error error;
 	uint64_t other_time; /* the server's clock, sent with BADTIME only */
 };
 
-/* Octets of that record on the wire. */
+/* Returns the length in octets of the record that tsig_write() appends. */
 size_t tsig_len(const struct tsig_params *p);
 
-/* Appends the record to the message that fills w from its start, counts
- * it in ARCOUNT, and gives the MAC that was sent. The message's ID is the
- * Original ID. Fails the writer if there is no room, or crypto fails. */
+/*
+ * Signs the message in w: appends the TSIG record, increments ARCOUNT and sets
+ * *mac. The message ID becomes the Original ID. Fails w on overflow or a
+ * libcrypto error.
+ */
 void tsig_write(struct wr *w, const struct tsig_params *p, struct mac *mac);
-/* The same with a MAC that is there already. */
+/* Like tsig_write(), but with a precomputed MAC. */
 void tsig_write_record(
     struct wr *w, const struct tsig_params *p, const struct mac *mac);
 

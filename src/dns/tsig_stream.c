@@ -3,10 +3,10 @@
 
 #include <string.h>
 
-#define TIMERS_OCTETS 8 /* Time Signed, Fudge */
+#define TIMERS_LEN 8 /* Time Signed, Fudge */
 
 static void
-remember(struct tsig_stream *s, const struct tsig *t)
+save_prior_mac(struct tsig_stream *s, const struct tsig *t)
 {
 	s->prior.len = (uint8_t)t->mac_len;
 	memcpy(s->prior.data, t->mac, t->mac_len);
@@ -18,7 +18,7 @@ tsig_stream_init_verify(
     struct tsig_stream *s, struct hmac *hmac, const struct tsig *first)
 {
 	s->hmac = hmac;
-	remember(s, first);
+	save_prior_mac(s, first);
 }
 
 void
@@ -28,9 +28,9 @@ tsig_stream_init_sign(
 	*s = (struct tsig_stream){.hmac = hmac, .prior = *first};
 }
 
-/* What the next MAC covers begins with the one before, and its length. */
+/* Starts the next MAC with the prior MAC, unless it is already started. */
 static bool
-begin(struct tsig_stream *s)
+begin_mac(struct tsig_stream *s)
 {
 	const uint8_t len[2] = {0, s->prior.len};
 
@@ -44,25 +44,25 @@ tsig_stream_add_unsigned(struct tsig_stream *s, const uint8_t *wire, size_t len)
 {
 	if (s->nunsigned == TSIG_UNSIGNED_MAX)
 		return TSIG_BADSIG;
-	if (!begin(s) || !hmac_add(s->hmac, wire, len))
+	if (!begin_mac(s) || !hmac_add(s->hmac, wire, len))
 		return TSIG_FAILED;
 	s->nunsigned++;
 	return TSIG_OK;
 }
 
-/* header: the first 12 octets as they are signed. */
+/* Finishes the MAC. header replaces the first 12 octets of wire. */
 static bool
-digest(struct tsig_stream *s, const uint8_t header[DNS_HEADER_LEN],
+compute_mac(struct tsig_stream *s, const uint8_t header[DNS_HEADER_LEN],
     const uint8_t *wire, size_t len, uint64_t time_signed, uint16_t fudge_s,
     uint8_t mac[HMAC_MAC_MAX])
 {
-	uint8_t timers[TIMERS_OCTETS];
+	uint8_t timers[TIMERS_LEN];
 	struct wr w;
 
 	wr_init(&w, timers, sizeof(timers));
 	wr_u48(&w, time_signed);
 	wr_u16(&w, fudge_s);
-	return begin(s) && hmac_add(s->hmac, header, DNS_HEADER_LEN) &&
+	return begin_mac(s) && hmac_add(s->hmac, header, DNS_HEADER_LEN) &&
 	       hmac_add(s->hmac, wire + DNS_HEADER_LEN, len - DNS_HEADER_LEN) &&
 	       hmac_add(s->hmac, timers, sizeof(timers)) &&
 	       hmac_end(s->hmac, mac);
@@ -73,8 +73,8 @@ tsig_stream_write(
     struct tsig_stream *s, struct wr *w, const struct tsig_params *p)
 {
 	if (!wr_ok(w) || w->pos < DNS_HEADER_LEN ||
-	    !digest(s, w->base, w->base, w->pos, p->time_signed, p->fudge_s,
-		s->prior.data)) {
+	    !compute_mac(s, w->base, w->base, w->pos, p->time_signed,
+		p->fudge_s, s->prior.data)) {
 		w->failed = true;
 		return;
 	}
@@ -90,10 +90,11 @@ tsig_stream_verify(struct tsig_stream *s, const uint8_t *wire, size_t start,
 	if (t->mac_len != s->prior.len)
 		return TSIG_BADSIG;
 	tsig_signed_header(wire, t, header);
-	if (!digest(s, header, wire, start, t->time_signed, t->fudge_s, mac))
+	if (!compute_mac(
+		s, header, wire, start, t->time_signed, t->fudge_s, mac))
 		return TSIG_FAILED;
 	if (!hmac_is_equal(mac, t->mac, t->mac_len))
 		return TSIG_BADSIG;
-	remember(s, t);
+	save_prior_mac(s, t);
 	return TSIG_OK;
 }

@@ -23,12 +23,14 @@ prereq_form(const struct rr *rr)
 	return PREREQ_OTHER;
 }
 
-/* RFC 2136 3.2.1 to 3.2.3 for prerequisites, 3.4.1.2 and 3.4.1.3 for updates:
- * the zone and the TTL are checked in the order that they have there. */
+/*
+ * Checks a prerequisite (RFC 2136 3.2.1 to 3.2.3) or an update (3.4.1.2,
+ * 3.4.1.3). Zone and TTL are checked in the order that the RFC specifies.
+ */
 static enum rcode
 check_record(const struct rr *rr, const struct name *zone, bool is_prereq)
 {
-	/* Or does it only name an RRset? */
+	/* Other records only identify an RRset, and have no RDATA. */
 	bool has_value =
 	    rr->class == CLASS_IN || (rr->class == CLASS_NONE && !is_prereq);
 

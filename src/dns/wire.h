@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * Bounded cursors over wire data, to read (rd) and to write (wr).
- * Owner: values on the caller's stack; the octets are borrowed.
- * Threads: any.
- * Inline, since they are most of what reading a message costs.
- * Errors: sticky. After a failure reads give 0 or NULL and do not move,
- *   writes do nothing. Ask rd_ok/wr_ok once per logical unit, and before
- *   a value that was read decides anything.
+ * Bounds-checked read (rd) and write (wr) cursors over a caller-owned buffer.
+ * Integers are in network byte order. Inline, as they dominate parsing time.
+ *
+ * Threads: one per cursor.
+ * Errors: sticky. After a failure, reads return 0 or NULL and writes do
+ * nothing. Check rd_ok() or wr_ok() before relying on a result.
  */
 #ifndef DNS_WIRE_H
 #define DNS_WIRE_H
@@ -17,20 +16,21 @@
 #include <string.h>
 
 struct rd {
-	const uint8_t *base; /* of the whole message, for pointers */
-	size_t pos; /* from base */
-	size_t end; /* from base; pos never passes it */
-	unsigned *steps_left; /* for names; shared by copies; NULL: any */
+	const uint8_t *base; /* start of the message, for decompression */
+	size_t pos; /* offset from base */
+	size_t end; /* offset from base; pos <= end */
+	unsigned *steps_left; /* shared name_read() budget; NULL: unlimited */
 	bool failed;
 };
 
 struct wr {
 	uint8_t *base;
 	size_t pos;
-	size_t end; /* lowered to keep room for what must follow */
+	size_t end; /* may be lowered to reserve space */
 	bool failed;
 };
 
+/* Starts reading len bytes at buf. */
 static inline void
 rd_init(struct rd *r, const uint8_t *buf, size_t len)
 {
@@ -41,25 +41,28 @@ rd_init(struct rd *r, const uint8_t *buf, size_t len)
 	r->failed = false;
 }
 
+/* Returns whether all reads have succeeded. */
 static inline bool
 rd_ok(const struct rd *r)
 {
 	return !r->failed;
 }
 
+/* Returns whether all input was consumed without error. */
 static inline bool
 rd_at_end(const struct rd *r)
 {
 	return !r->failed && r->pos == r->end;
 }
 
+/* Marks the cursor as failed. */
 static inline void
 rd_fail(struct rd *r)
 {
 	r->failed = true;
 }
 
-/* The next len octets, or NULL. */
+/* Consumes len octets and returns a pointer to them, or NULL. */
 static inline const uint8_t *
 rd_bytes(struct rd *r, size_t len)
 {
@@ -74,6 +77,7 @@ rd_bytes(struct rd *r, size_t len)
 	return data;
 }
 
+/* Reads an unsigned integer of len (at most 8) octets. */
 static inline uint64_t
 rd_uint(struct rd *r, size_t len)
 {
@@ -88,31 +92,35 @@ rd_uint(struct rd *r, size_t len)
 	return v;
 }
 
+/* Reads an 8-bit integer. */
 static inline uint8_t
 rd_u8(struct rd *r)
 {
 	return (uint8_t)rd_uint(r, 1);
 }
 
+/* Reads a 16-bit integer. */
 static inline uint16_t
 rd_u16(struct rd *r)
 {
 	return (uint16_t)rd_uint(r, 2);
 }
 
+/* Reads a 32-bit integer. */
 static inline uint32_t
 rd_u32(struct rd *r)
 {
 	return (uint32_t)rd_uint(r, 4);
 }
 
+/* Reads a 48-bit integer. */
 static inline uint64_t
 rd_u48(struct rd *r)
 {
 	return rd_uint(r, 6);
 }
 
-/* Carves the next len octets out as child, and passes them. */
+/* Consumes len octets and sets *child to a cursor over them. */
 static inline void
 rd_sub(struct rd *r, size_t len, struct rd *child)
 {
@@ -122,6 +130,7 @@ rd_sub(struct rd *r, size_t len, struct rd *child)
 	*child = (struct rd){r->base, start, r->pos, r->steps_left, r->failed};
 }
 
+/* Starts writing into buf (cap bytes). */
 static inline void
 wr_init(struct wr *w, uint8_t *buf, size_t cap)
 {
@@ -131,12 +140,14 @@ wr_init(struct wr *w, uint8_t *buf, size_t cap)
 	w->failed = false;
 }
 
+/* Returns whether all writes have succeeded. */
 static inline bool
 wr_ok(const struct wr *w)
 {
 	return !w->failed;
 }
 
+/* Appends len octets. */
 static inline void
 wr_bytes(struct wr *w, const void *data, size_t len)
 {
@@ -149,6 +160,7 @@ wr_bytes(struct wr *w, const void *data, size_t len)
 	w->pos += len;
 }
 
+/* Appends v as len (at most 8) octets. Fails if v is out of range. */
 static inline void
 wr_uint(struct wr *w, uint64_t v, size_t len)
 {
@@ -165,33 +177,35 @@ wr_uint(struct wr *w, uint64_t v, size_t len)
 		data[--len] = (uint8_t)v;
 }
 
+/* Appends an 8-bit integer. */
 static inline void
 wr_u8(struct wr *w, unsigned v)
 {
 	wr_uint(w, v, 1);
 }
 
-/* Fails above 65535. */
+/* Appends a 16-bit integer. */
 static inline void
 wr_u16(struct wr *w, unsigned v)
 {
 	wr_uint(w, v, 2);
 }
 
+/* Appends a 32-bit integer. */
 static inline void
 wr_u32(struct wr *w, uint32_t v)
 {
 	wr_uint(w, v, 4);
 }
 
-/* Fails at 2^48. */
+/* Appends a 48-bit integer. */
 static inline void
 wr_u48(struct wr *w, uint64_t v)
 {
 	wr_uint(w, v, 6);
 }
 
-/* Overwrites the 16 bits at offset pos, already written. */
+/* Overwrites a 16-bit integer previously written at offset pos. */
 static inline void
 wr_patch_u16(struct wr *w, size_t pos, unsigned v)
 {
