@@ -81,8 +81,7 @@ struct zone_set {
 	size_t count;
 };
 
-#define CONF_TYPES_DEFAULT 0 /* "default" in a type_set; not a valid RR type \
-			      */
+#define CONF_TYPES_DEFAULT 0 /* "default"; not a valid RR type */
 
 /* RR types, unsorted. */
 struct type_set {
