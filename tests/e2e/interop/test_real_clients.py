@@ -304,7 +304,8 @@ def test_certbot_obtains_a_certificate(env, authority, tmp_path):
         ("certonly", "certonly --non-interactive --agree-tos "
          "--register-unsafely-without-email --no-verify-ssl "
          f"--server {authority.url} --config-dir etc --work-dir work "
-         "--logs-dir log --dns-rfc2136-propagation-seconds 1 -d '*.example.org'"))
+         "--logs-dir log --dns-rfc2136-propagation-seconds 1 "
+         "-d '*.example.org'"))
     assert "Successfully received certificate" in output
 
 

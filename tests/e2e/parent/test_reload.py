@@ -380,7 +380,8 @@ def test_reload_storm_loses_no_update(start, targets, period_s):
 
     def is_enough():
         return (count_reloads() > 3 and daemon.log.find("unknown setting")
-                and all(sender.count > 10 or sender.problem for sender in senders))
+                and all(sender.count > 10 or sender.problem
+                        for sender in senders))
     until, n = time.monotonic() + STORM_S, 0
     while time.monotonic() < until or not is_enough():
         assert time.monotonic() < until + 2 * TIMEOUT_S, "it stands still"
