@@ -326,7 +326,7 @@ def test_all_algorithms_are_documented(tmp_path, items):
     values["client", "algorithm"] = '"?"'
     [[_, text]] = ParserRun(tmp_path, values).diagnostics
     [item] = [item for item in items if item.name == "algorithm"]
-    known = text.partition("there are ")[2].split(", ")
+    known = text.partition("expected one of ")[2].split(", ")
     assert set(known) == set(re.findall(r"hmac-[\w-]+\w", item.text[0]))
 
 
