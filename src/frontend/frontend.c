@@ -21,7 +21,8 @@ make_hmacs(struct frontend *fe)
 		fe->hmacs[i] =
 		    hmac_new(key->alg->hash, key->secret, key->secret_len);
 		if (fe->hmacs[i] == NULL) {
-			log_error("no %s from libcrypto", key->alg->text);
+			log_error(
+			    "libcrypto cannot provide %s", key->alg->text);
 			errno = ENOTSUP;
 			return false;
 		}

@@ -28,10 +28,10 @@ static const char *
 advice(int error)
 {
 	if (error == EADDRINUSE)
-		return ": is another daemon running? From one address to all "
-		       "of them, or back, takes a stop and a start";
+		return "; check for another daemon (changing to or from a "
+		       "wildcard address requires a restart)";
 	/* Root was given up after the first listeners were bound. */
-	return error == EACCES ? ": a privileged port takes a start as root"
+	return error == EACCES ? ": a privileged port requires starting as root"
 			       : "";
 }
 
@@ -230,8 +230,8 @@ listen_restore(const struct listen_set *set, size_t index, size_t workers)
 	listen_all_worker_fds(set, index, workers, &own);
 	for (i = 0; i < own.count; i++) {
 		if (!sock_restore_listener(own.fds[i].fd, own.fds[i].is_tcp))
-			log_error("somebody has broken into a worker, and "
-				  "shut a listener down: restart ddns-mux");
+			log_error("listener shut down unexpectedly (a worker "
+				  "may be compromised); restart ddns-mux");
 	}
 }
 

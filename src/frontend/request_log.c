@@ -83,7 +83,7 @@ describe(struct sbuf *line, const struct frontend *fe, const struct slot *s)
 		sbuf_add(line, " strategy=available");
 	else
 		sbuf_addf(line, " strategy=%u", f->strategy);
-	sbuf_addf(line, " answer=%s",
+	sbuf_addf(line, " rcode=%s",
 	    s->update.is_silent ? "none" : rcode_text(s->update.rcode));
 	for (i = 0; targets_any_from(req->targets, i); i++) {
 		const struct outcome *o = &f->outcomes[i];
@@ -92,7 +92,7 @@ describe(struct sbuf *line, const struct frontend *fe, const struct slot *s)
 			continue;
 		sbuf_addf(line, " %s=", fe->conf->targets[i].name);
 		if ((f->sent >> i & 1) == 0)
-			sbuf_add(line, "not-asked");
+			sbuf_add(line, "not-sent");
 		else if (o->class == OUTCOME_PENDING)
 			sbuf_add(line, "abandoned");
 		else
@@ -178,7 +178,7 @@ request_log_update(struct frontend *fe, const struct slot *s, int watch_fd)
 	}
 	if (is_our_clock_suspect(&s->update.fanout)) {
 		sbuf_add(&line,
-		    ": all targets disagree with our clock: is it wrong?");
+		    ": clock skew with all targets; check the local clock");
 		if (log_rate_allow(&st->clock_rate, fe->now_us, &suppressed))
 			level = LEVEL_WARNING;
 	}

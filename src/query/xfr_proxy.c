@@ -101,7 +101,7 @@ pass_on(struct carrier *c, const uint8_t *wire, size_t len)
 		return c->xfr.error;
 	/* What is not verified yet can't get our signature. */
 	if (!c->xfr.is_verified)
-		return "it does not sign each message";
+		return "target does not sign every message";
 	while (xfr_in_next_rr(&c->xfr, &rr)) {
 		if (conf_is_sync_metadata(c->conf, &rr.owner))
 			continue;
@@ -109,12 +109,12 @@ pass_on(struct carrier *c, const uint8_t *wire, size_t len)
 		if (xfr_out_add(&c->xfr_out, &rr))
 			continue;
 		if (!end_message(c))
-			return "the client does not read";
+			return "cannot send to the client";
 		if (!xfr_out_add(&c->xfr_out, &rr))
-			return "a record is too long";
+			return "record too long";
 	}
 	if (c->xfr.state == XFR_ENDED && !end_message(c))
-		return "the client does not read";
+		return "cannot send to the client";
 	return c->xfr.error;
 }
 
@@ -136,15 +136,15 @@ fetch(struct carrier *c, const struct conf_target *t, struct hmac *hmac)
 	len = xfr_in_start(&c->xfr, &c->job.query.msg.zone, &t->tsig, hmac,
 	    (uint16_t)arc4random(), wall_s(), request);
 	if (len == 0)
-		return "no signature can be computed here";
+		return "HMAC computation failed";
 	fd = sock_connect_tcp(&t->addr, &t->source_address);
 	if (fd == -1)
-		return "no connection";
+		return "connection failed";
 	c->in.start = c->in.end = 0;
 	(void)stream_put(&out, request, len);
 	if (!wait_for(c, fd, POLLOUT, CONNECT_US) || sock_error(fd) != 0 ||
 	    stream_flush(&out, fd) != STREAM_OK)
-		error = "no connection";
+		error = "connection failed";
 	until_us = mono_us() + silence_us;
 	while (error == NULL && c->xfr.state != XFR_ENDED) {
 		/* An octet now and then is no answer. */
@@ -156,11 +156,11 @@ fetch(struct carrier *c, const struct conf_target *t, struct hmac *hmac)
 			error = pass_on(c, message, len);
 		} else if (mono_us() >= until_us ||
 			   !wait_for(c, fd, POLLIN, until_us - mono_us())) {
-			error = "nothing comes from it";
+			error = "read timeout";
 		} else {
 			io = stream_fill(&c->in, fd);
 			if (io == STREAM_CLOSED || io == STREAM_ERROR)
-				error = "it closed the connection";
+				error = "connection closed by the target";
 		}
 	}
 	sock_abort(fd);
@@ -180,10 +180,10 @@ log_failure(struct carrier *c, const char *target, const char *zone,
 		return;
 	sbuf_init(&line, buf, sizeof(buf));
 	sbuf_addf(&line,
-	    "zone %.200s: no transfer from target %s to client %s: %s", zone,
-	    target, from, error);
+	    "zone %.200s: transfer failed from target %s to client %s: %s",
+	    zone, target, from, error);
 	if (c->xfr.rcode != RCODE_NOERROR)
-		sbuf_add(&line, ": let us transfer the zone there");
+		sbuf_add(&line, "; allow AXFR on the target");
 	if (suppressed > 0)
 		sbuf_addf(&line, " (%u more suppressed)", suppressed);
 	log_warn("%s", line.text);
@@ -195,7 +195,7 @@ carry_from(struct carrier *c, size_t target)
 	const struct conf_target *t = &c->conf->targets[target];
 	struct hmac *hmac;
 	char zone[NAME_TEXT_MAX], from[ADDR_TEXT_MAX];
-	const char *error = "no memory";
+	const char *error = "out of memory";
 
 	c->nrecords = 0;
 	xfr_out_init(&c->xfr_out, &c->job.query, c->hmac);
@@ -205,7 +205,8 @@ carry_from(struct carrier *c, size_t target)
 	name_text(&c->job.query.msg.zone, zone);
 	addr_text(&c->job.from, from);
 	if (error == NULL)
-		log_info("zone %.200s: %llu records from target %s to client "
+		log_info("zone %.200s: transferred %llu records from target %s "
+			 "to client "
 			 "%s",
 		    zone, (unsigned long long)c->nrecords, t->name, from);
 	else

@@ -202,8 +202,7 @@ expire(struct target *t)
 	       t->now_us >= p->sent_us + t->timeout_us) {
 		if (p->proto == PROTO_TCP && (t->tcp.received_us < p->sent_us ||
 						 stream_has_data(&t->tcp.in))) {
-			target_tcp_abort(
-			    t, TSTAT_TIMEOUT, "nothing comes from it");
+			target_tcp_abort(t, TSTAT_TIMEOUT, "read timeout");
 			continue;
 		}
 		target_warn(t, p, TSTAT_TIMEOUT, "%s", "");
@@ -426,8 +425,8 @@ target_tcp_handle_events(struct target *t, short revents)
 	while ((msg = stream_next(&tcp->in, &len)) != NULL) {
 		tcp->was_idle = false;
 		if (!target_request_handle_response(t, PROTO_TCP, msg, len)) {
-			target_tcp_abort(t, TSTAT_CLOSED,
-			    "no DNS message on the connection");
+			target_tcp_abort(
+			    t, TSTAT_CLOSED, "malformed DNS message");
 			return;
 		}
 		tcp->has_responded = true;

@@ -173,7 +173,7 @@ target_request_handle_response(
 		break;
 	case FORWARD_FAILED:
 		target_warn(t, p, p->received.cause,
-		    "its clock %llu, ours %llu",
+		    "remote time %llu, local %llu",
 		    (unsigned long long)p->received.target_time,
 		    (unsigned long long)e.now_s);
 		target_request_fail(t, p, p->received.cause);
@@ -206,7 +206,7 @@ vote(struct target *t, struct pending *p, size_t response_len)
 	if (DNS_OPCODE(p->req->msg.flags) == OPCODE_QUERY)
 		counter = TSTAT_QUERIES;
 	else if (class == OUTCOME_REFUSED || class == OUTCOME_FAILED)
-		target_warn(t, p, counter, "answers %s", rcode_text(rcode));
+		target_warn(t, p, counter, "RCODE %s", rcode_text(rcode));
 	/* What clients ask is counted, not what we ask for ourselves. */
 	if (p->req->targets != 0) {
 		target_count(t, counter);
@@ -265,8 +265,7 @@ static void
 ask_by_tcp(struct target *t, struct pending *p)
 {
 	target_warn(t, p, TSTAT_TRUNCATED, "%s",
-	    p->received.is_verified ? "it may have been applied already"
-				    : "unsigned");
+	    p->received.is_verified ? "possibly already applied" : "unsigned");
 	if (p->proto == PROTO_TCP) {
 		target_request_fail(t, p, TSTAT_TRUNCATED_TCP);
 		return;

@@ -60,7 +60,7 @@ verify(struct xfr_in *x, const uint8_t *wire, size_t len, const struct msg *m,
 		return true;
 	if (x->is_verified && (!name_eq(&t->key, &x->tsig->name) ||
 				  !name_eq(&t->alg, &x->tsig->alg->wire)))
-		return fail(x, "an answer is signed with another key");
+		return fail(x, "response is signed with the wrong key");
 	if (x->state == XFR_REQUESTED && x->is_verified) {
 		/* As of any answer to a signed question. */
 		result = tsig_verify(wire, m->tsig_start, t, &policy);
@@ -77,12 +77,12 @@ verify(struct xfr_in *x, const uint8_t *wire, size_t len, const struct msg *m,
 	case TSIG_OK:
 		return true;
 	case TSIG_BADTIME:
-		return fail(x, "its clock is off by more than five minutes");
+		return fail(x, "clock skew exceeds five minutes");
 	case TSIG_FAILED:
-		return fail(x, "no signature can be computed here");
+		return fail(x, "HMAC computation failed");
 	default:
-		return fail(x, x->is_verified ? "an answer's signature is wrong"
-					      : "an answer is not signed");
+		return fail(x, x->is_verified ? "TSIG verification failed"
+					      : "response is not signed");
 	}
 }
 
@@ -109,14 +109,14 @@ xfr_in_handle_response(
 	struct msg m;
 
 	if (len > x->bytes_left)
-		return fail(x, "the transfer does not end");
+		return fail(x, "transfer exceeds the size limit");
 	x->bytes_left -= len;
 	parsed = msg_parse(wire, len, &m);
 	if (parsed == MSG_SHORT || !is_to_our_question(x, &m))
-		return fail(x, "what came is no answer to our question");
+		return fail(x, "response does not match the query");
 	if (parsed != MSG_OK ||
 	    (m.tsig_start != 0 && !tsig_parse(wire, len, m.tsig_start, &t)))
-		return fail(x, "an answer is malformed");
+		return fail(x, "malformed response");
 	x->rcode = DNS_RCODE(m.flags);
 	if (x->rcode != RCODE_NOERROR)
 		return fail(x, "refused");
@@ -124,7 +124,7 @@ xfr_in_handle_response(
 		return false;
 	x->nrecords = m.counts[MSG_PREREQ]; /* the answer section, of a query */
 	if (x->nrecords == 0)
-		return fail(x, "an answer has no records");
+		return fail(x, "response has no records");
 	x->steps_left = (unsigned)len * NAME_STEPS_PER_OCTET;
 	rd_init(&x->records, wire, len);
 	x->records.pos = m.prereq_start;
@@ -141,19 +141,19 @@ xfr_in_next_rr(struct xfr_in *x, struct rr *rr)
 	rr_read(&x->records, rr);
 	if (!rd_ok(&x->records) || rr->class != CLASS_IN ||
 	    rdata_is_meta_type(rr->type))
-		return fail(x, "a record is malformed");
+		return fail(x, "malformed record");
 	if (!name_is_subdomain(&rr->owner, x->zone))
-		return fail(x, "a record of another zone has come");
+		return fail(x, "out-of-zone record");
 	if (x->state == XFR_ENDED)
-		return fail(x, "records have come behind the end");
+		return fail(x, "data after the final SOA");
 	if (rr->type != TYPE_SOA)
 		return x->state == XFR_STARTED ||
 		       fail(x, "the transfer does not begin with SOA");
 	/* The zone's SOA record comes first, and once more at the end. */
 	if (!name_eq(&rr->owner, x->zone))
-		return fail(x, "a record of another zone has come");
+		return fail(x, "out-of-zone record");
 	if (x->state == XFR_STARTED && !x->is_verified)
-		return fail(x, "the last answer is not signed");
+		return fail(x, "last response is not signed");
 	x->state = x->state == XFR_REQUESTED ? XFR_STARTED : XFR_ENDED;
 	return true;
 }
@@ -197,5 +197,5 @@ xfr_in_next_canonical(struct xfr_in *x, struct record *record)
 	wr_u32(&w, rr.ttl);
 	rdata_write_canonical(&w, rr.type, rr.rdata);
 	*record = (struct record){x->record, w.pos, rr.rdata};
-	return wr_ok(&w) || fail(x, "a record is malformed");
+	return wr_ok(&w) || fail(x, "malformed record");
 }

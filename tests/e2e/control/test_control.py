@@ -93,7 +93,7 @@ def test_watch_streams_updates(controlled):
         finally:
             watcher.kill()
     assert re.match(r"update id=\S+ .* name=h1\.example\.test\. .*"
-                    r"answer=NOERROR one=NOERROR/\d+ms two=NOERROR/\d+ms$",
+                    r"rcode=NOERROR one=NOERROR/\d+ms two=NOERROR/\d+ms$",
                     line)
     # The daemon keeps working after the last watcher has disconnected.
     daemon.ctl("status")

@@ -310,7 +310,7 @@ def test_names_are_escaped_in_the_log(start, targets, first):
     with daemon.udp_client() as client:
         request = sign(message(zone=[name + struct.pack(">HH", SOA, IN)]))
         check(client.exchange(request), request, SIGNED())
-        shown = daemon.wait_log(r" zone=(\S+)\. .*answer=NOERROR")[1]
+        shown = daemon.wait_log(r" zone=(\S+)\. .*rcode=NOERROR")[1]
         assert unescaped(shown) == octets
         client.exchange_now(sign(golden(), owner=name))
         shown = daemon.wait_log(r" key=(\S+)\.: .*BADKEY")[1]

@@ -218,7 +218,7 @@ def test_privileged_port_requires_a_restart(start, targets):
     reload_fails(daemon, mux.config_text([one], user="nobody", listen_udp=[
         "127.0.0.1:0", "127.0.0.1:53"]),
         "cannot listen on udp 127.0.0.1:53: Permission denied: "
-        "a privileged port takes a start as root")
+        "a privileged port requires starting as root")
 
 
 # Updates in flight

@@ -124,7 +124,7 @@ def test_transfer_fails_over_to_the_next_target(start, stack, behave):
     daemon = start([one.as_target("one"), two.as_target("two")])
     assert transfer(daemon) == {"@", "h1"}
     assert one.queries == 1
-    daemon.wait_log("no transfer from target one to client")
+    daemon.wait_log("transfer failed from target one to client")
 
 
 @pytest.mark.parametrize("behave,want", [(refused, REFUSED), (cut, SERVFAIL)])
@@ -188,7 +188,7 @@ def test_client_disconnect_cancels_failover(start, stack):
         client.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER,
                           struct.pack("ii", 1, 0))
     disconnected.set()
-    daemon.wait_log("the client does not read")
+    daemon.wait_log("cannot send to the client")
     assert transfer(daemon) == {"@", *(f"t{i}" for i in range(len(BIG)))}
     assert sum(p.queries for p in primaries) == 2
 
@@ -214,7 +214,7 @@ def test_client_that_never_reads_times_out(start, stack):
             check(client.exchange(request), request, SIGNED(SERVFAIL))
         started = time.monotonic()
         for _ in range(XFR_THREADS):
-            daemon.wait_log("the client does not read")
+            daemon.wait_log("cannot send to the client")
         assert time.monotonic() - started < TIMEOUT_S
 
 
@@ -239,7 +239,7 @@ def test_one_target_cannot_exhaust_slots(start, stack):
     wait_for_counters(daemon, lambda c: c["transfers"] > 0)
     assert transfer(daemon) == {"@", "h1"}
     # A message must be complete within 1.2 s, even if bytes keep arriving.
-    daemon.wait_log("bad.test.: no transfer .* nothing comes from it")
+    daemon.wait_log("bad.test.: transfer failed .* read timeout")
 
 
 def test_refusal_logging_is_rate_limited(start, stack):
@@ -249,7 +249,7 @@ def test_refusal_logging_is_rate_limited(start, stack):
     for _ in range(50):
         with daemon.tcp_client() as client:
             client.exchange(sign(xfr_query()))
-    assert sum("no transfer" in line for line in daemon.log.lines) < 10
+    assert sum("transfer failed" in line for line in daemon.log.lines) < 10
 
 
 def test_one_key_cannot_exhaust_slots(start, stack):

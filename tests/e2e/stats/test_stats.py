@@ -252,8 +252,8 @@ def test_mismatched_and_missing_responses_are_counted(start, targets, stats):
         assert exchange(client, "yx", IN_USE)
         client.send(update("odd"))
         client.send(update("lost"))
-        daemon.wait_log("answer=none .*two=server_failure")
-        daemon.wait_log("answer=none .*two=timeout")
+        daemon.wait_log("rcode=none .*two=server_failure")
+        daemon.wait_log("rcode=none .*two=timeout")
     stats.stop(daemon)
     assert stats.plain() == dict(
         received_udp=3, accepted=3, responses=1, no_response=2,

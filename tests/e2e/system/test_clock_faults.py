@@ -20,7 +20,7 @@ from wire import BADTIME, NOERROR, NOTAUTH, SERVFAIL, parse
 
 JUMPS = [3600, -3600]
 DEADLINE = dict(client_deadline_ms=2000)  # for tests that reach the deadline
-SUSPECT = "all targets disagree with our clock: is it wrong"
+SUSPECT = "clock skew with all targets; check the local clock"
 
 
 def strict(r):

@@ -86,7 +86,7 @@ def test_down_target_is_logged_once_and_skipped(start, targets, case, need):
         daemon.wait_log(DOWN.format("two"))
         two.reset(behaviour)
         for kind in kea_updates.SHAPES:
-            assert "two=not-asked" in send(daemon, client, kind)
+            assert "two=not-sent" in send(daemon, client, kind)
     assert two.received == []
     assert count(daemon, DOWN, "two") == 1
     assert count(daemon, DOWN, "one") == count(daemon, DOWN, "three") == 0
@@ -102,7 +102,7 @@ def test_refused_connection_marks_the_target_down(start, targets, stack,
     with daemon.udp_client() as client:
         send(daemon, client)
         assert "unreachable" in daemon.wait_log(DOWN.format("two"))[1]
-        assert "two=not-asked" in send(daemon, client)
+        assert "two=not-sent" in send(daemon, client)
 
 
 def test_connect_timeout_marks_the_target_down(start, targets, stack):
@@ -112,7 +112,7 @@ def test_connect_timeout_marks_the_target_down(start, targets, stack):
     with daemon.udp_client() as client:
         send(daemon, client)
         daemon.wait_log(DOWN.format("two"))
-        assert "two=not-asked" in send(daemon, client)
+        assert "two=not-sent" in send(daemon, client)
 
 
 @pytest.mark.parametrize("deadline_ms", [400, 60000])
@@ -673,7 +673,7 @@ def test_delayed_update_before_a_lost_one_changes_nothing(synced, pair):
     with daemon.udp_client() as client:
         client.send(sign(message(prereqs=[rr(HOST, A, NONE, 0)],
                                  updates=[address(HOST, 7)])))
-        daemon.wait_log("answer=none")
+        daemon.wait_log("rcode=none")
     second.start()
     daemon.ctl("wait")
     assert first.content() == second.content()

@@ -94,7 +94,7 @@ def test_badtime_is_logged_with_both_clocks(start, targets):
             check(client.exchange(request), request, FAILED)
     assert len(one.received) == 20
     theirs, ours = daemon.wait_log(
-        r"target one .*: its clock (\d+), ours (\d+): target returned "
+        r"target one .*: remote time (\d+), local (\d+): target returned "
         "BADTIME").groups()
     late = int(ours) - int(theirs) - behind
     assert -wire.TICK <= late <= wire.LATE

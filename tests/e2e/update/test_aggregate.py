@@ -86,7 +86,7 @@ def expect(env, request, code):
         check(env.client.receive(), request, SIGNED(code))
     line = env.mux.wait_update(env.client, start=env.start)
     assert env.client.pending() == [], "more than one answer"
-    logged = re.search(r"answer=(\S+)", line)[1]
+    logged = re.search(r"rcode=(\S+)", line)[1]
     assert (logged == "none") == (code is None), line
     return line
 
@@ -199,7 +199,7 @@ def test_completed_update_is_logged(envs):
     request = send(env, "simple-add", ok, drop)
     line = expect(env, request, NOERROR)
     assert re.search(r"key=key\.example\. zone=example\.test\. name=\S+ "
-                     r"records=\d+ strategy=available answer=NOERROR "
+                     r"records=\d+ strategy=available rcode=NOERROR "
                      r"a=NOERROR/\d+ms b=timeout/\d+ms", line), line
 
 
@@ -207,7 +207,7 @@ def test_update_log_line_names_rcodes(envs):
     env = envs.get(2)
     request = send(env, "add", rcode(YXDOMAIN), rcode(YXDOMAIN))
     line = expect(env, request, YXDOMAIN)
-    assert re.search(r"answer=YXDOMAIN a=YXDOMAIN/\d+ms b=YXDOMAIN/\d+ms",
+    assert re.search(r"rcode=YXDOMAIN a=YXDOMAIN/\d+ms b=YXDOMAIN/\d+ms",
                      line)
 
 

@@ -51,28 +51,28 @@ static const struct row {
 	"x.example.org. 300 DS \\# 1 00\n", XFR_ENDED, NULL},
 
     {"the first one unsigned", {"-2 " SOA SOA}, "", XFR_FAILED,
-	"an answer is not signed"},
+	"response is not signed"},
     {"the last one unsigned", {"2 " SOA H1, "-1 " SOA}, H1_TEXT, XFR_FAILED,
-	"the last answer is not signed"},
+	"last response is not signed"},
     {"no SOA", {"2 " H1 SOA}, "", XFR_FAILED,
 	"the transfer does not begin with SOA"},
     {"the SOA of a zone below", {"2 0178" AT_ZONE SOA_OF SOA}, "", XFR_FAILED,
-	"a record of another zone has come"},
+	"out-of-zone record"},
     {"out of the zone", {"2 " SOA "0178 00 0001 0001 0000012c 0004 c0000201"},
-	"", XFR_FAILED, "a record of another zone has come"},
+	"", XFR_FAILED, "out-of-zone record"},
     {"behind the end", {"3 " SOA SOA H1}, "", XFR_FAILED,
-	"records have come behind the end"},
+	"data after the final SOA"},
     {"a third SOA", {"3 " SOA SOA SOA}, "", XFR_FAILED,
-	"records have come behind the end"},
+	"data after the final SOA"},
     {"another class", {"2 " SOA AT_ZONE "0001 0003 0000012c 0004 c0000201"}, "",
-	XFR_FAILED, "a record is malformed"},
+	XFR_FAILED, "malformed record"},
     {"no data", {"2 " SOA AT_ZONE "00ff 0001 0000012c 0000"}, "", XFR_FAILED,
-	"a record is malformed"},
+	"malformed record"},
     {"bad RDATA", {"2 " SOA AT_ZONE "0001 0001 0000012c 0003 c00002"}, "",
-	XFR_FAILED, "a record is malformed"},
+	XFR_FAILED, "malformed record"},
     {"fewer records than it says", {"3 " SOA H1}, "", XFR_FAILED,
-	"an answer is malformed"},
-    {"no records", {"0 "}, "", XFR_FAILED, "an answer has no records"},
+	"malformed response"},
+    {"no records", {"0 "}, "", XFR_FAILED, "response has no records"},
 };
 
 static struct conf_tsig tsig;
@@ -221,16 +221,13 @@ test_first(void **state)
 		const char *hex;
 		const char *error;
 	} cases[] = {
-	    {"another ID", 0, "abce", "what came is no answer to our question"},
-	    {"a question", 2, "0400", "what came is no answer to our question"},
-	    {"of an update", 2, "ac00",
-		"what came is no answer to our question"},
+	    {"another ID", 0, "abce", "response does not match the query"},
+	    {"a question", 2, "0400", "response does not match the query"},
+	    {"of an update", 2, "ac00", "response does not match the query"},
 	    {"of another zone", 13, "58", NULL}, /* names have no case */
-	    {"of another zone", 13, "59",
-		"what came is no answer to our question"},
-	    {"of another type", 26, "fb",
-		"what came is no answer to our question"},
-	    {"cut off", 11, "02", "an answer is malformed"},
+	    {"of another zone", 13, "59", "response does not match the query"},
+	    {"of another type", 26, "fb", "response does not match the query"},
+	    {"cut off", 11, "02", "malformed response"},
 	    {"NOTAUTH", 3, "09", "refused"},
 	};
 	uint8_t wire[1024];
@@ -261,8 +258,7 @@ test_time(void **state)
 
 	(void)state;
 	assert_false(xfr_in_handle_response(x, wire, len, NOW + 301));
-	assert_string_equal(
-	    x->error, "its clock is off by more than five minutes");
+	assert_string_equal(x->error, "clock skew exceeds five minutes");
 }
 
 /* One that has the same secret. */
@@ -280,7 +276,7 @@ test_other_key(void **state)
 	len = write_answer("2 " SOA SOA, wire);
 	server.tsig = &tsig;
 	assert_false(xfr_in_handle_response(x, wire, len, NOW));
-	assert_string_equal(x->error, "an answer is signed with another key");
+	assert_string_equal(x->error, "response is signed with the wrong key");
 }
 
 /* A target without a key. Its first answer has to repeat the question. */
@@ -310,7 +306,7 @@ test_unsigned(void **state)
 	(void)xfr_in_start(x, zone, &none, NULL, 0xabcd, NOW, wire);
 	len = hex_octets("abcd 8400 0000 0000 0000 0000", wire, 1024);
 	assert_false(xfr_in_handle_response(x, wire, len, NOW));
-	assert_string_equal(x->error, "what came is no answer to our question");
+	assert_string_equal(x->error, "response does not match the query");
 }
 
 /* Whatever is changed on the way, no other zone comes out. */
@@ -363,7 +359,7 @@ test_endless(void **state)
 	take(x, wire, write_answer("2 " SOA H1, wire), &out);
 	for (; x->state == XFR_STARTED; n++)
 		take(x, wire, write_answer("1 " H2, wire), &out);
-	assert_string_equal(x->error, "the transfer does not end");
+	assert_string_equal(x->error, "transfer exceeds the size limit");
 	assert_in_range(n, 50, 120);
 }
 
