@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * Datagrams, as many at a time as the system takes with one call:
- * batch_linux.c BATCH_MAX, batch_one.c one.
- * Owner: the caller; the structs are large, and their memory is touched only
- * as far as it is used.
+ * Batched UDP I/O: up to BATCH_MAX datagrams per system call (batch_linux.c),
+ * or one (batch_one.c).
+ * Owner: the caller. The structs are large, but unused pages are not touched.
  * Threads: any, one per struct.
  * Errors: -1 with errno.
  */
@@ -18,46 +17,46 @@
 
 #define BATCH_MAX 32
 #define BATCH_ITEM_SIZE 65535
-/* Room for BATCH_MAX of the usual size, or for one of any. */
+/* Bytes for BATCH_MAX typical datagrams, or at least one of maximum size. */
 #define BATCH_OUT_SIZE (2 * BATCH_ITEM_SIZE)
 
-/* On a socket that is not connected. */
+/* The addresses of a datagram on an unconnected socket. */
 struct batch_peer {
 	struct addr remote;
-	struct addr local; /* on a wildcard; AF_UNSPEC elsewhere */
-	uint64_t waited_us; /* in the socket's buffer, where several share an
-			     * address; else 0 */
+	struct addr local; /* AF_UNSPEC unless bound to a wildcard address */
+	uint64_t waited_us; /* time in the receive buffer; 0 if unknown */
 };
 
+/* Received datagrams: data[i] has lens[i] bytes. */
 struct batch_in {
 	size_t lens[BATCH_MAX];
 	uint8_t data[BATCH_MAX][BATCH_ITEM_SIZE + 1];
 };
 
-/* Those to be sent follow each other in octets. */
+/* Datagrams to send, stored contiguously in data. */
 struct batch_out {
 	size_t count;
-	size_t used; /* octets */
+	size_t used; /* bytes */
 	size_t lens[BATCH_MAX];
-	bool is_gso_disabled; /* by the system, once */
+	bool is_gso_disabled; /* the kernel has rejected UDP_SEGMENT */
 	uint8_t data[BATCH_OUT_SIZE];
 };
 
-/* How many this system takes at once: BATCH_MAX or 1. */
+/* Datagrams per system call on this platform: BATCH_MAX or 1. */
 extern const size_t batch_max;
 
-/* Takes in what there is, never waiting; returns how many, at least one.
- * Fewer than batch_max: there is no more. peers: NULL, or BATCH_MAX. */
+/* Receives without blocking and returns the number of datagrams; fewer than
+ * batch_max means the socket is drained. peers: NULL, or BATCH_MAX entries. */
 int batch_receive(int fd, struct batch_in *b, struct batch_peer *peers);
 
-/* Where the next one goes, of BATCH_ITEM_SIZE at the most; NULL: send
- * first. */
+/* Returns BATCH_ITEM_SIZE bytes for the next datagram; NULL if b is full. */
 uint8_t *batch_reserve(struct batch_out *b);
-/* It has been written there. */
+/* Appends the datagram of len bytes that was written to batch_reserve(b). */
 void batch_add(struct batch_out *b, size_t len);
+/* Empties the batch. */
 void batch_clear(struct batch_out *b);
-/* Sends those from the given one on; returns how many were taken, at least
- * one. -1: the given one was not. peers: NULL, or one for each. */
+/* Sends datagrams starting at index from. Returns the number sent, or -1 if the
+ * first one failed. peers: NULL if connected, else one per datagram. */
 int batch_send(
     int fd, struct batch_out *b, size_t from, const struct batch_peer *peers);
 

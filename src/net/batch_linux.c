@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * recvmmsg and sendmmsg; and on a connected socket neighbours of one length
- * go through the network stack as one packet until they leave (UDP_SEGMENT).
+ * Batches with recvmmsg() and sendmmsg(). On a connected socket, consecutive
+ * datagrams of equal length use segmentation offload (GSO, UDP_SEGMENT).
  */
 #include <errno.h>
 #include <netinet/in.h>
@@ -10,7 +10,7 @@
 #include "net/batch_peer.h"
 #include "net/cmsg.h"
 
-/* They can't be fragmented: this fits into any packet (RFC 8200 5). */
+/* Segments cannot be fragmented: stay below the minimum MTU (RFC 8200 5). */
 #define SEGMENT_OCTETS_MAX 1200
 
 const size_t batch_max = BATCH_MAX;
@@ -39,7 +39,7 @@ batch_receive(int fd, struct batch_in *b, struct batch_peer *peers)
 	return n;
 }
 
-/* How many from this one on have one length; a shorter one can be the last. */
+/* Counts the equally long datagrams at from; the last may be shorter. */
 static size_t
 count_segments(const struct batch_out *b, size_t from)
 {
@@ -61,7 +61,7 @@ batch_send(
 	union batch_control controls[BATCH_MAX];
 	struct mmsghdr hdrs[BATCH_MAX];
 	struct iovec iov[BATCH_MAX];
-	size_t counts[BATCH_MAX] = {0}; /* datagrams of each packet */
+	size_t counts[BATCH_MAX] = {0}; /* datagrams per message */
 	uint8_t *data = b->data;
 	int n, sent, taken = 0;
 	uint16_t segment;
@@ -89,7 +89,7 @@ batch_send(
 		data += iov[n].iov_len;
 	}
 	sent = sendmmsg(fd, hdrs, (unsigned)n, MSG_NOSIGNAL);
-	/* A kernel that knows no segments, or a device that can't do them. */
+	/* Retry without GSO if the kernel or the device lacks support. */
 	if (sent == -1 && counts[0] > 1 &&
 	    (errno == EINVAL || errno == EIO || errno == EMSGSIZE)) {
 		b->is_gso_disabled = true;

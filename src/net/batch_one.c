@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-/* Where no call takes more than one datagram. */
+/* Portable fallback: one datagram per system call. */
 #include "net/batch_peer.h"
 
 const size_t batch_max = 1;
@@ -29,7 +29,7 @@ batch_send(
 	struct iovec iov = {b->data, b->lens[0]};
 	struct msghdr msg = {.msg_iov = &iov, .msg_iovlen = 1};
 
-	/* There is no other: from is 0. */
+	/* A batch has only one datagram, so from is 0. */
 	(void)from;
 	batch_peer_set(&msg, peers, &control);
 	return sendmsg(fd, &msg, MSG_NOSIGNAL) == -1 ? -1 : 1;

@@ -5,7 +5,7 @@
 
 #include "base/mono.h"
 
-/* By the wall clock, which somebody may have set since. */
+/* Returns the time since arrival; 0 if unknown or the clock stepped back. */
 static uint64_t
 waited_us(struct msghdr *msg)
 {
@@ -55,7 +55,7 @@ batch_peer_set(struct msghdr *msg, const struct batch_peer *peer,
 {
 	if (peer == NULL)
 		return;
-	/* struct msghdr is not const, but only read. */
+	/* sendmsg() does not modify msg_name. */
 	msg->msg_name = (void *)(uintptr_t)&peer->remote;
 	msg->msg_namelen = addr_len(&peer->remote);
 	if (peer->local.sa.sa_family != AF_UNSPEC)

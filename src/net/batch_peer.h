@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * What all of burst_*.c need: whom a datagram is from, and to.
+ * Converts between struct batch_peer and struct msghdr, for batch_*.c. The
+ * functions do nothing if peer is NULL.
  * Threads: any.
  */
 #ifndef NET_BATCH_PEER_H
@@ -12,16 +13,18 @@
 #include "net/batch.h"
 #include "net/pktinfo.h"
 
+/* Aligned buffer for the control messages of one datagram. */
 union batch_control {
 	struct cmsghdr align;
 	uint8_t data[PKTINFO_CONTROL_MAX + CMSG_SPACE(sizeof(struct timeval))];
 };
 
-/* Before msg receives, and when it has. peer may be NULL. */
+/* Prepares msg to receive the source address and control messages. */
 void batch_peer_prepare(
     struct msghdr *msg, struct batch_peer *peer, union batch_control *control);
+/* Sets peer->local and peer->waited_us from the received msg. */
 void batch_peer_get(struct msghdr *msg, struct batch_peer *peer);
-/* Before msg is sent. It and peer stay where they are until then. */
+/* Sets the addresses of msg. peer and control must stay valid until sent. */
 void batch_peer_set(struct msghdr *msg, const struct batch_peer *peer,
     union batch_control *control);
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * Ancillary data of a message that is sent.
+ * Control messages (ancillary data) for sendmsg().
  * Threads: any.
  */
 #ifndef NET_CMSG_H
@@ -10,9 +10,8 @@
 
 #include <stddef.h>
 
-/* The only one of msg: len octets of data into control, which has room for
- * CMSG_SPACE(len), is aligned as struct cmsghdr, and stays until msg is sent.
- */
+/* Makes len bytes of data the only control message of msg. control must have
+ * CMSG_SPACE(len) bytes, be aligned for cmsghdr, and stay valid until sent. */
 void cmsg_put(struct msghdr *msg, void *control, int level, int type,
     const void *data, size_t len);
 

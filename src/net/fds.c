@@ -19,7 +19,7 @@ bool
 fds_send(int sock, const void *data, size_t len, const int *fds, size_t nfds)
 {
 	union control control;
-	/* struct iovec is not const, but only read here. */
+	/* sendmsg() does not modify iov_base. */
 	struct iovec iov = {(void *)(uintptr_t)data, len};
 	struct msghdr msg = {.msg_iov = &iov, .msg_iovlen = 1};
 
@@ -45,7 +45,7 @@ fds_receive(int sock, void *data, size_t cap, int fds[FDS_MAX], size_t *nfds)
 	*nfds = 0;
 	if (n == -1)
 		return -1;
-	/* There is room for one such header only. */
+	/* At most one control message is expected. */
 	head = CMSG_FIRSTHDR(&msg);
 	if (head == NULL || head->cmsg_level != SOL_SOCKET ||
 	    head->cmsg_type != SCM_RIGHTS)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * Descriptors that go from one process to another over a local socket.
+ * File descriptor passing over UNIX domain sockets (SCM_RIGHTS).
  * Threads: any, one per socket.
  */
 #ifndef NET_FDS_H
@@ -11,12 +11,14 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#define FDS_MAX 64 /* in one message: as many as a listener has */
+#define FDS_MAX 64 /* per message; enough for all sockets of a listener */
 
-/* All of it, or false with errno. */
+/* Sends len bytes and nfds <= FDS_MAX descriptors, which stay open. Returns
+ * false on a short write, or with errno on failure. */
 bool fds_send(
     int sock, const void *data, size_t len, const int *fds, size_t nfds);
-/* As recv; what came along is close-on-exec, and the caller's to close. */
+/* Like recv(); also stores *nfds close-on-exec descriptors, which the caller
+ * must close. */
 ssize_t fds_receive(
     int sock, void *data, size_t cap, int fds[FDS_MAX], size_t *nfds);
 

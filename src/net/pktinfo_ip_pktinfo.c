@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-/* Linux: IP_PKTINFO both ways. */
+/* Linux: IP_PKTINFO for both receiving and sending. */
 #include "net/pktinfo.h"
 
 #include <netinet/in.h>

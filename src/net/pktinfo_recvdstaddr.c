@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-/* OpenBSD and FreeBSD: IP_RECVDSTADDR in, IP_SENDSRCADDR out. */
+/* OpenBSD and FreeBSD: IP_RECVDSTADDR to receive, IP_SENDSRCADDR to send. */
 #include "net/pktinfo.h"
 
 #include <netinet/in.h>

@@ -38,7 +38,7 @@ queue_push(struct queue *q, const void *item)
 	if (tail - head > q->mask)
 		return false;
 	memcpy(q->items + (tail & q->mask) * q->item_len, item, q->item_len);
-	/* In one order with is_sleeping: see wakeup_begin_wait. */
+	/* Must be sequentially consistent: see wakeup_begin_wait(). */
 	atomic_store(&q->tail, tail + 1);
 	return true;
 }
@@ -87,8 +87,8 @@ wakeup_free(struct wakeup *b)
 void
 wakeup_signal(struct wakeup *b)
 {
-	/* If it fails, the next ring shall try again. A full pipe has been
-	 * rung already. */
+	/* If the write fails, restore the flag so that the next call retries. A
+	 * full pipe is already readable. */
 	if (atomic_exchange(&b->is_sleeping, false) &&
 	    sock_write(b->fds[1], "", 1) == -1)
 		atomic_store(&b->is_sleeping, true);
@@ -98,15 +98,13 @@ void
 wakeup_stop(struct wakeup *b)
 {
 	atomic_store(&b->is_stopping, true);
-	/* A full pipe wakes it, too. */
+	/* EAGAIN is harmless: a full pipe is already readable. */
 	(void)sock_write(b->fds[1], "", 1);
 }
 
-/*
- * Either the producer's put comes before this store, and the consumer's
- * look at the queue sees the item; or it comes behind, and the producer
- * sees is_sleeping. All four accesses are sequentially consistent.
- */
+/* No wakeup is lost: either queue_push() precedes this store and the consumer's
+ * queue_is_empty() sees the item, or it follows and the producer sees
+ * is_sleeping. All four accesses are sequentially consistent. */
 void
 wakeup_begin_wait(struct wakeup *b)
 {

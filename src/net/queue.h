@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * How threads meet: a ring with one producer and one consumer, and a bell
- * that wakes a consumer only if it is asleep.
- * Owner: whoever made it, when both threads have ended.
- * Errors: false when full, empty, or without memory at start-up.
+ * Inter-thread communication: a lock-free single-producer, single-consumer ring
+ * buffer, and a wakeup pipe that is written only if the consumer sleeps.
+ * Owner: the creator, which frees them after both threads have exited.
  */
 #ifndef NET_QUEUE_H
 #define NET_QUEUE_H
@@ -14,36 +13,42 @@
 #include <stdint.h>
 
 struct queue {
-	_Atomic size_t head; /* next to take; moved by the consumer */
-	_Atomic size_t tail; /* next to put; moved by the producer */
+	_Atomic size_t head; /* next item to pop; written by the consumer */
+	_Atomic size_t tail; /* next item to push; written by the producer */
 	size_t mask;
 	size_t item_len;
 	uint8_t *items;
 };
 
-/* Room for at least capacity items of item_len octets. */
+/* Allocates at least capacity items of item_len bytes; false on failure. */
 bool queue_init(struct queue *q, size_t capacity, size_t item_len);
+/* Frees the buffer. Idempotent. */
 void queue_free(struct queue *q);
-bool queue_push(struct queue *q, const void *item); /* the producer */
-bool queue_pop(struct queue *q, void *item); /* the consumer */
-bool queue_is_empty(struct queue *q); /* either; exact for the consumer */
+/* Appends a copy of item; false if the queue is full. Producer only. */
+bool queue_push(struct queue *q, const void *item);
+/* Moves the oldest item to *item; false if there is none. Consumer only. */
+bool queue_pop(struct queue *q, void *item);
+/* Returns whether the queue is empty. Exact only in the consumer's thread. */
+bool queue_is_empty(struct queue *q);
 
 struct wakeup {
 	atomic_bool is_sleeping;
-	atomic_bool is_stopping; /* the consumer's thread shall end */
+	atomic_bool is_stopping; /* the consumer thread must exit */
 	int fds[2]; /* the consumer polls fds[0] */
 };
 
+/* Creates the pipe. Returns false with errno on failure. */
 bool wakeup_init(struct wakeup *b);
+/* Closes the pipe. Idempotent. */
 void wakeup_free(struct wakeup *b);
-/* After queue_push, once for any number of items; any thread. */
+/* Wakes the consumer after one or more queue_push() calls. Thread-safe. */
 void wakeup_signal(struct wakeup *b);
-/* Ends the consumer's thread, even if it is just about to fall asleep. */
+/* Sets is_stopping and wakes the consumer, even if it is not yet asleep. */
 void wakeup_stop(struct wakeup *b);
-/* The consumer: wakeup_begin_wait, then look at its queues once more, then poll
- * (without waiting if one is not empty), then wakeup_end_wait with what poll
- * found: a ring can reach the pipe later than it is noticed. */
+/* Marks the consumer as sleeping. It must then recheck its queues, and poll
+ * with a zero timeout if any is non-empty. */
 void wakeup_begin_wait(struct wakeup *b);
+/* Marks the consumer as awake; drains the pipe if poll() found it readable. */
 void wakeup_end_wait(struct wakeup *b, bool is_readable);
 
 #endif

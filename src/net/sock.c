@@ -15,8 +15,8 @@
 #include "base/mono.h"
 #include "net/pktinfo.h"
 
-/* Room for a burst of small updates, or of answers, while nobody reads:
- * some 10000 on Linux, which at our best are read within 0.3 s. */
+/* Absorbs a burst of small messages: about 10000 on Linux, or 0.3 s of work at
+ * peak throughput. */
 #define RECV_BUFFER_OCTETS (4 * 1024 * 1024)
 #define RECV_BUFFER_OCTETS_MIN (64 * 1024)
 #define TCP_BACKLOG 128
@@ -60,7 +60,7 @@ sock_packet_pair(int fds[2])
 
 	if (socketpair(AF_UNIX, SOCK_SEQPACKET, 0, fds) == -1)
 		return -1;
-	/* As much of it as the system grants. */
+	/* Best effort: the kernel may limit the size. */
 	(void)setsockopt(fds[1], SOL_SOCKET, SO_SNDBUF, &size, sizeof(size));
 	if (sock_set_flags(fds[0]) == -1)
 		return close_failed(fds[1]);
@@ -77,8 +77,8 @@ open_socket(const struct addr *a, int type)
 	return fd == -1 ? -1 : sock_set_flags(fd);
 }
 
-/* As much of it as the system grants: some cut what is too much, others
- * refuse. */
+/* Requests a large receive buffer. Some kernels clamp an excessive size, others
+ * reject it. */
 static void
 ask_for_room(int fd)
 {
@@ -90,8 +90,8 @@ ask_for_room(int fd)
 		size /= 2;
 }
 
-/* One listener per family, so that addresses stay what they are. A socket
- * that is connected needs no such option, and pledge allows none. */
+/* Binds with IPV6_V6ONLY, to avoid IPv4-mapped addresses. For listeners only: a
+ * worker's pledge() forbids the option. */
 static int
 bind_to(int fd, const struct addr *local)
 {
@@ -112,8 +112,8 @@ sock_listen_udp(const struct addr *local, bool is_shared)
 	if (fd == -1)
 		return -1;
 	ask_for_room(fd);
-	/* What waits for one process may be too old when that looks: see
-	 * waited_us in net/batch.h. */
+	/* Timestamps let a worker detect requests that were queued too long:
+	 * see waited_us in net/batch.h. */
 	if (is_shared && (setsockopt(fd, SOL_SOCKET, SO_LOAD_BALANCE, &on,
 			      sizeof(on)) == -1 ||
 			     setsockopt(fd, SOL_SOCKET, SO_TIMESTAMP, &on,
@@ -180,7 +180,7 @@ sock_restore_listener(int fd, bool is_tcp)
 		(void)connect(fd, &nobody, sizeof(nobody));
 	if (sock_local_addr(fd, &to) == -1)
 		return false;
-	/* Only who sends learns of a shutdown. Port 9 is that of "discard". */
+	/* Only sending detects a shutdown(); use the discard port. */
 	addr_set_port(&to, 9);
 	return sendto(fd, "", 0, MSG_NOSIGNAL, &to.sa, addr_len(&to)) != -1 ||
 	       errno != EPIPE;
@@ -212,7 +212,7 @@ send_at_once(int fd)
 {
 	int on = 1;
 
-	/* Without it a small answer waits for the peer's delayed ACK. */
+	/* Nagle's algorithm would stall small messages on a delayed ACK. */
 	(void)compat_setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
 }
 

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * Sockets: non-blocking if nothing else is said, and always close-on-exec.
+ * Socket helpers. Descriptors are close-on-exec and, unless noted,
+ * non-blocking. The caller closes those that are returned.
  * Threads: any, one per descriptor.
- * Errors: -1 with errno; nothing is left open then.
+ * Errors: -1 with errno; no descriptor is leaked.
  */
 #ifndef NET_SOCK_H
 #define NET_SOCK_H
@@ -16,62 +17,69 @@
 
 #include "base/addr.h"
 
-/* A UDP listener. is_shared: SO_LOAD_BALANCE, for one socket per worker. */
+/* Opens a UDP listener. is_shared: one socket per worker (SO_LOAD_BALANCE). */
 int sock_listen_udp(const struct addr *local, bool is_shared);
+/* Opens a TCP listener. */
 int sock_listen_tcp(const struct addr *local);
-/* The address that a socket is bound to, the kernel's choices filled in. */
+/* Stores the local address and port of fd in *out. */
 int sock_local_addr(int fd, struct addr *out);
-/* Connected, with a source port of the kernel's choice, and such an address if
- * that is NULL or AF_UNSPEC. */
+/* Opens a connected UDP socket on an ephemeral port. If source is NULL or
+ * AF_UNSPEC, the kernel selects the source address. */
 int sock_connect_udp(const struct addr *remote, const struct addr *source);
-/* Connecting: writable when done, then sock_error says how it went. */
+/* Starts a TCP connection. Once it is writable, check sock_error(). */
 int sock_connect_tcp(const struct addr *remote, const struct addr *source);
-/* A bound UDP socket, or a listening one of TCP? */
+/* Returns whether fd is a bound UDP socket or a listening TCP socket. */
 bool sock_is_listener(int fd, bool *is_tcp);
-/* Undoes what others who have the same listener can do to it: connect it, or
- * shut it down. False: a new one is needed. */
+/* Reverts a connect() or shutdown() by another process that shares the
+ * listener. Returns false if the socket must be replaced. */
 bool sock_restore_listener(int fd, bool is_tcp);
-/* On a connection, as recv and send; no signal if it has ended. */
+/* Calls recv() on a connected socket. */
 ssize_t sock_receive(int fd, void *data, size_t cap);
+/* Calls send() on a connected socket, without raising SIGPIPE. */
 ssize_t sock_send(int fd, const void *data, size_t len);
-/* Blocking, of this type, to a local socket: a path, or "@name" in Linux's
- * abstract namespace. */
+/* Opens a blocking connection of the given SOCK_* type to a UNIX domain socket:
+ * a path, or "@name" in the Linux abstract namespace. */
 int sock_connect_unix(const char *path, int type);
-int sock_error(int fd); /* and clears it; 0 if there is none */
+/* Returns and clears the pending error (SO_ERROR); 0 if there is none. */
+int sock_error(int fd);
+/* Accepts a TCP connection, sets TCP_NODELAY and returns the descriptor. */
 int sock_accept(int fd, struct addr *from);
+/* Closes fd, ignoring errors. */
 void sock_close(int fd);
-/* Of a TCP connection: what the peer has not read yet, it never will. */
+/* Closes a TCP connection with a reset, discarding undelivered data. */
 void sock_abort(int fd);
-/* Has the peer's next octets confirmed at once: a peer that waits for that
- * before it sends its next small answer would wait for 40 ms. */
+/* Suspends delayed ACKs where supported; they stall a peer that uses Nagle's
+ * algorithm for 40 ms. */
 void sock_quickack(int fd);
-int sock_set_flags(int fd); /* non-blocking, close-on-exec; -1 and closed */
-/* Both ends non-blocking and close-on-exec. */
+/* Makes fd non-blocking and close-on-exec. Returns fd; closes it on error. */
+int sock_set_flags(int fd);
+/* Creates a pipe. */
 int sock_pipe(int fds[2]);
-/* The same, of packets: fds[1] is meant to send, fds[0] to receive. */
+/* Creates a SOCK_SEQPACKET pair: fds[1] sends, fds[0] receives. */
 int sock_packet_pair(int fds[2]);
 
-/* poll, until this time of mono_us at the latest; with an error nothing is
- * ready. */
+/* Polls until mono_us() reaches until_us. Clears all revents on error. */
 void sock_poll(struct pollfd *pfd, size_t n, uint64_t until_us);
 
-/* The peer reads an end of file; what it sends can still be received. */
+/* Half-closes a connection: the peer reads EOF, but can still send. */
 int sock_shutdown_write(int fd);
-/* A packet of several parts, whole or not at all. */
+/* One of at most two buffers that make up a packet. */
 struct sock_part {
 	void *data;
 	size_t len;
 };
+/* Sends n parts atomically as one packet. Returns false on failure. */
 bool sock_send_packet(int fd, const struct sock_part *parts, size_t n);
-/* false: none is there. *len: octets in all. */
+/* Receives one packet of *len bytes; false if there is none or it is too
+ * big. */
 bool sock_receive_packet(
     int fd, const struct sock_part *parts, size_t n, size_t *len);
-/* To or from a pipe: at most _POSIX_PIPE_BUF octets are written whole, or not
- * at all. */
+/* Writes to a pipe; atomic up to _POSIX_PIPE_BUF bytes. */
 ssize_t sock_write(int fd, const void *data, size_t len);
+/* Reads up to len bytes from a pipe. */
 ssize_t sock_read(int fd, void *data, size_t len);
 
-/* EAGAIN, EINTR and the like: nothing is wrong, poll again. */
+/* Returns whether an errno value (such as EAGAIN) calls for a retry. */
 bool sock_is_transient(int error);
 
 #endif

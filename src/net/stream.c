@@ -6,7 +6,7 @@
 
 #include "net/sock.h"
 
-/* Moves what is left to the front, where there is room behind it. */
+/* Moves the unconsumed data to the start of the buffer. */
 static void
 compact(uint8_t *buf, size_t *start, size_t *end)
 {

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * DNS messages on a TCP stream: two octets of length, then the message
- * (RFC 1035 4.2.2). Bytes only, in buffers of a fixed size.
- * Owner: the caller gives and keeps the memory. Threads: one per stream.
+ * DNS over TCP framing in fixed-size buffers: a two-octet length precedes each
+ * message (RFC 1035 4.2.2).
+ * Owner: the caller provides the buffers. Threads: one per stream.
  * Errors: enum stream_io.
  */
 #ifndef NET_STREAM_H
@@ -16,14 +16,13 @@
 #define STREAM_FRAME_MAX (STREAM_PREFIX_LEN + 65535)
 
 enum stream_io {
-	STREAM_OK, /* something moved, or there was nothing to do */
-	STREAM_AGAIN, /* poll first */
+	STREAM_OK, /* data was transferred, or there was nothing to do */
+	STREAM_AGAIN, /* would block */
 	STREAM_CLOSED, /* end of file from the peer */
-	STREAM_ERROR /* errno says which */
+	STREAM_ERROR /* see errno */
 };
 
-/* Received octets that no message has been made of yet are
- * buf[start, end). cap is at least STREAM_FRAME_MAX. */
+/* Input: buf[start, end) is unconsumed. cap is at least STREAM_FRAME_MAX. */
 struct stream_in {
 	uint8_t *buf;
 	size_t cap;
@@ -31,29 +30,29 @@ struct stream_in {
 	size_t end;
 };
 
-/* Octets still to be sent are buf[start, end). */
+/* Output: buf[start, end) is unsent. */
 struct stream_out {
 	uint8_t *buf;
 	size_t cap;
 	size_t start;
 	size_t end;
-	uint64_t sent; /* octets since the stream began */
+	uint64_t sent; /* total bytes */
 };
 
-/* Reads once. What stream_next gave before is overwritten. */
+/* Reads from fd once. Invalidates pointers returned by stream_next(). */
 enum stream_io stream_fill(struct stream_in *in, int fd);
-/* The next whole message, or NULL. */
+/* Consumes and returns the next complete message (*len bytes), or NULL. */
 const uint8_t *stream_next(struct stream_in *in, size_t *len);
-/* Is there one? */
+/* Returns whether a complete message is buffered. */
 bool stream_has_message(const struct stream_in *in);
-/* Is there anything, be it a part of one? */
+/* Returns whether any input is buffered, including a partial message. */
 bool stream_has_data(const struct stream_in *in);
 
-/* Room for a message of len octets, behind what is queued? */
+/* Returns whether a message of len bytes can be queued. */
 bool stream_has_space(const struct stream_out *out, size_t len);
-/* Queues it; false: there is no room. */
+/* Queues a copy of msg with its length prefix; false if it does not fit. */
 bool stream_put(struct stream_out *out, const uint8_t *msg, size_t len);
-/* STREAM_OK once all is sent. */
+/* Sends queued data. Returns STREAM_OK when none is left. */
 enum stream_io stream_flush(struct stream_out *out, int fd);
 
 #endif

@@ -34,7 +34,7 @@ pid_file_lock(struct pid_file *f)
 
 	if (f->path == NULL)
 		return true;
-	/* By fcntl: who may only read the file can't lock it against us. */
+	/* Unlike flock(), fcntl() requires write access for a write lock. */
 	if (fcntl(f->fd, F_SETLK, &whole) == -1) {
 		if (errno != EACCES && errno != EAGAIN)
 			log_error("%s: %s", f->path, strerror(errno));
@@ -45,12 +45,11 @@ pid_file_lock(struct pid_file *f)
 			log_error("%s: already running", f->path);
 		return false;
 	}
-	/* Another name could be that of a file which is not ours to write into;
-	 * one without a name has just been removed by its daemon. */
+	/* A hard link could make us overwrite an unrelated file. No links means
+	 * that the previous daemon has just removed the file. */
 	if (fstat(f->fd, &st) == -1 || !S_ISREG(st.st_mode) ||
 	    st.st_nlink != 1) {
-		log_error(
-		    "%s: no plain file, or it has several names: remove it",
+		log_error("%s: not a regular file, or hard-linked; remove it",
 		    f->path);
 		return false;
 	}

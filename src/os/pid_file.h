@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * The file that says which process is the daemon, locked while it runs.
- * Owner: the parent. Errors: false after a log line.
+ * The PID file, which is locked while the daemon runs.
+ * Owner: the parent. Errors: false, after logging the cause.
  */
 #ifndef OS_PID_FILE_H
 #define OS_PID_FILE_H
@@ -9,19 +9,19 @@
 #include <stdbool.h>
 
 struct pid_file {
-	const char *path; /* NULL: there is none */
-	int fd; /* its lock ends when this is closed */
-	bool is_locked; /* locked */
+	const char *path; /* NULL if no PID file is used */
+	int fd; /* closing it releases the lock */
+	bool is_locked;
 };
 
-/* Makes the file if need be; path as in struct pid_file. */
+/* Opens or creates the file. path may be NULL, and must outlive f. */
 bool pid_file_open(struct pid_file *f, const char *path);
-/* Locks it, unless another daemon has it, and writes our process's number. */
+/* Locks the file and writes the PID. Fails if another daemon has the lock. */
 bool pid_file_lock(struct pid_file *f);
-/* Lets another daemon lock it. */
+/* Closes the file, which releases the lock. */
 void pid_file_unlock(struct pid_file *f);
-/* If it is ours, removes it, or empties it in a directory that is not ours any
- * more. */
+/* Closes the file. If it is locked by this process, first unlinks it or, if
+ * that is not permitted, truncates it. */
 void pid_file_remove(struct pid_file *f);
 
 #endif
