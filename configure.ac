@@ -126,14 +126,14 @@ AC_CHECK_DECL([IP_RECVDSTADDR], [pktinfo=recvdstaddr], [pktinfo=ip_pktinfo],
 AM_CONDITIONAL([PKTINFO_RECVDSTADDR], [test "x$pktinfo" = xrecvdstaddr])
 
 # Datagrams to and from targets: many with one call, or one by one.
-AC_ARG_ENABLE([bursts], [AS_HELP_STRING([--disable-bursts],
+AC_ARG_ENABLE([batching], [AS_HELP_STRING([--disable-batching],
     [send and receive datagrams one by one])])
-bursts=one
-AS_IF([test "x$enable_bursts" != xno], [
-	AC_CHECK_DECL([UDP_SEGMENT], [bursts=linux], [],
+batching=one
+AS_IF([test "x$enable_batching" != xno], [
+	AC_CHECK_DECL([UDP_SEGMENT], [batching=linux], [],
 	    [[#include <netinet/udp.h>]])
 ])
-AM_CONDITIONAL([BURST_LINUX], [test "x$bursts" = xlinux])
+AM_CONDITIONAL([BATCH_LINUX], [test "x$batching" = xlinux])
 
 PKG_CHECK_MODULES([CRYPTO], [libcrypto >= 1.1.1])
 PKG_CHECK_MODULES([CONFIG], [libconfig >= 1.5])

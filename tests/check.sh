@@ -120,7 +120,7 @@ portable_build()
 	# Words are meant to be split.
 	# shellcheck disable=SC2086
 	configured build-portable clang $options --with-hmac=hmac_ctx \
-	    --disable-reuseport --disable-bursts --without-libseccomp
+	    --disable-reuseport --disable-batching --without-libseccomp
 }
 
 # Did it get what it asked for?

@@ -11,7 +11,7 @@
 #include "net/cmsg.h"
 
 /* Segments cannot be fragmented: stay below the minimum MTU (RFC 8200 5). */
-#define SEGMENT_OCTETS_MAX 1200
+#define SEGMENT_LEN_MAX 1200
 
 const size_t batch_max = BATCH_MAX;
 
@@ -45,7 +45,7 @@ count_segments(const struct batch_out *b, size_t from)
 {
 	size_t i = from + 1, len = b->lens[from];
 
-	if (b->is_gso_disabled || len == 0 || len > SEGMENT_OCTETS_MAX)
+	if (b->is_gso_disabled || len == 0 || len > SEGMENT_LEN_MAX)
 		return 1;
 	while (i < b->count && b->lens[i] == len)
 		i++;
@@ -63,7 +63,7 @@ batch_send(
 	struct iovec iov[BATCH_MAX];
 	size_t counts[BATCH_MAX] = {0}; /* datagrams per message */
 	uint8_t *data = b->data;
-	int n, sent, taken = 0;
+	int n, sent, ndatagrams = 0;
 	uint16_t segment;
 	size_t i, end;
 
@@ -96,6 +96,6 @@ batch_send(
 		return batch_send(fd, b, from, peers);
 	}
 	for (n = 0; n < sent; n++)
-		taken += (int)counts[n];
-	return sent == -1 ? -1 : taken;
+		ndatagrams += (int)counts[n];
+	return sent == -1 ? -1 : ndatagrams;
 }

@@ -11,7 +11,7 @@ waited_us(struct msghdr *msg)
 {
 	struct cmsghdr *cmsg = CMSG_FIRSTHDR(msg);
 	struct timespec now;
-	struct timeval came;
+	struct timeval arrival;
 	int64_t us;
 
 	while (cmsg != NULL && (cmsg->cmsg_level != SOL_SOCKET ||
@@ -19,10 +19,10 @@ waited_us(struct msghdr *msg)
 		cmsg = CMSG_NXTHDR(msg, cmsg);
 	if (cmsg == NULL)
 		return 0;
-	memcpy(&came, CMSG_DATA(cmsg), sizeof(came));
+	memcpy(&arrival, CMSG_DATA(cmsg), sizeof(arrival));
 	wall_timespec(&now);
-	us = (int64_t)(now.tv_sec - came.tv_sec) * 1000000 +
-	     now.tv_nsec / 1000 - came.tv_usec;
+	us = (int64_t)(now.tv_sec - arrival.tv_sec) * 1000000 +
+	     now.tv_nsec / 1000 - arrival.tv_usec;
 	return us > 0 ? (uint64_t)us : 0;
 }
 

@@ -38,17 +38,17 @@ struct wakeup {
 };
 
 /* Creates the pipe. Returns false with errno on failure. */
-bool wakeup_init(struct wakeup *b);
+bool wakeup_init(struct wakeup *w);
 /* Closes the pipe. Idempotent. */
-void wakeup_free(struct wakeup *b);
+void wakeup_free(struct wakeup *w);
 /* Wakes the consumer after one or more queue_push() calls. Thread-safe. */
-void wakeup_signal(struct wakeup *b);
+void wakeup_signal(struct wakeup *w);
 /* Sets is_stopping and wakes the consumer, even if it is not yet asleep. */
-void wakeup_stop(struct wakeup *b);
+void wakeup_stop(struct wakeup *w);
 /* Marks the consumer as sleeping. It must then recheck its queues, and poll
  * with a zero timeout if any is non-empty. */
-void wakeup_begin_wait(struct wakeup *b);
+void wakeup_begin_wait(struct wakeup *w);
 /* Marks the consumer as awake; drains the pipe if poll() found it readable. */
-void wakeup_end_wait(struct wakeup *b, bool is_readable);
+void wakeup_end_wait(struct wakeup *w, bool is_readable);
 
 #endif

@@ -17,13 +17,13 @@
 
 /* Absorbs a burst of small messages: about 10000 on Linux, or 0.3 s of work at
  * peak throughput. */
-#define RECV_BUFFER_OCTETS (4 * 1024 * 1024)
-#define RECV_BUFFER_OCTETS_MIN (64 * 1024)
+#define RECV_BUFFER_SIZE (4 * 1024 * 1024)
+#define RECV_BUFFER_SIZE_MIN (64 * 1024)
 #define TCP_BACKLOG 128
-#define PACKETS_OCTETS (256 * 1024)
+#define PACKET_BUFFER_SIZE (256 * 1024)
 
 static int
-close_failed(int fd)
+close_and_fail(int fd)
 {
 	int saved = errno;
 
@@ -37,7 +37,7 @@ sock_set_flags(int fd)
 {
 	if (fcntl(fd, F_SETFD, FD_CLOEXEC) == -1 ||
 	    fcntl(fd, F_SETFL, O_NONBLOCK) == -1)
-		return close_failed(fd);
+		return close_and_fail(fd);
 	return fd;
 }
 
@@ -47,25 +47,25 @@ sock_pipe(int fds[2])
 	if (pipe(fds) == -1)
 		return -1;
 	if (sock_set_flags(fds[0]) == -1)
-		return close_failed(fds[1]);
+		return close_and_fail(fds[1]);
 	if (sock_set_flags(fds[1]) == -1)
-		return close_failed(fds[0]);
+		return close_and_fail(fds[0]);
 	return 0;
 }
 
 int
 sock_packet_pair(int fds[2])
 {
-	int size = PACKETS_OCTETS;
+	int size = PACKET_BUFFER_SIZE;
 
 	if (socketpair(AF_UNIX, SOCK_SEQPACKET, 0, fds) == -1)
 		return -1;
 	/* Best effort: the kernel may limit the size. */
 	(void)setsockopt(fds[1], SOL_SOCKET, SO_SNDBUF, &size, sizeof(size));
 	if (sock_set_flags(fds[0]) == -1)
-		return close_failed(fds[1]);
+		return close_and_fail(fds[1]);
 	if (sock_set_flags(fds[1]) == -1)
-		return close_failed(fds[0]);
+		return close_and_fail(fds[0]);
 	return 0;
 }
 
@@ -80,11 +80,11 @@ open_socket(const struct addr *a, int type)
 /* Requests a large receive buffer. Some kernels clamp an excessive size, others
  * reject it. */
 static void
-ask_for_room(int fd)
+grow_recv_buffer(int fd)
 {
-	int size = RECV_BUFFER_OCTETS;
+	int size = RECV_BUFFER_SIZE;
 
-	while (size >= RECV_BUFFER_OCTETS_MIN &&
+	while (size >= RECV_BUFFER_SIZE_MIN &&
 	       compat_setsockopt(
 		   fd, SOL_SOCKET, SO_RCVBUF, &size, sizeof(size)) == -1)
 		size /= 2;
@@ -93,7 +93,7 @@ ask_for_room(int fd)
 /* Binds with IPV6_V6ONLY, to avoid IPv4-mapped addresses. For listeners only: a
  * worker's pledge() forbids the option. */
 static int
-bind_to(int fd, const struct addr *local)
+bind_listener(int fd, const struct addr *local)
 {
 	int on = 1;
 
@@ -111,18 +111,18 @@ sock_listen_udp(const struct addr *local, bool is_shared)
 	fd = open_socket(local, SOCK_DGRAM);
 	if (fd == -1)
 		return -1;
-	ask_for_room(fd);
+	grow_recv_buffer(fd);
 	/* Timestamps let a worker detect requests that were queued too long:
 	 * see waited_us in net/batch.h. */
 	if (is_shared && (setsockopt(fd, SOL_SOCKET, SO_LOAD_BALANCE, &on,
 			      sizeof(on)) == -1 ||
 			     setsockopt(fd, SOL_SOCKET, SO_TIMESTAMP, &on,
 				 sizeof(on)) == -1))
-		return close_failed(fd);
+		return close_and_fail(fd);
 	if (addr_is_wildcard(local) && !pktinfo_enable(fd, local->sa.sa_family))
-		return close_failed(fd);
-	if (bind_to(fd, local) == -1)
-		return close_failed(fd);
+		return close_and_fail(fd);
+	if (bind_listener(fd, local) == -1)
+		return close_and_fail(fd);
 	return fd;
 }
 
@@ -134,8 +134,8 @@ sock_listen_tcp(const struct addr *local)
 	if (fd == -1)
 		return -1;
 	if (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on)) == -1 ||
-	    bind_to(fd, local) == -1 || listen(fd, TCP_BACKLOG) == -1)
-		return close_failed(fd);
+	    bind_listener(fd, local) == -1 || listen(fd, TCP_BACKLOG) == -1)
+		return close_and_fail(fd);
 	return fd;
 }
 
@@ -170,14 +170,14 @@ sock_is_listener(int fd, bool *is_tcp)
 bool
 sock_restore_listener(int fd, bool is_tcp)
 {
-	const struct sockaddr nobody = {.sa_family = AF_UNSPEC};
+	const struct sockaddr unspec = {.sa_family = AF_UNSPEC};
 	struct addr to;
 	socklen_t len = sizeof(to);
 
 	if (is_tcp)
 		return listen(fd, TCP_BACKLOG) == 0;
 	if (getpeername(fd, &to.sa, &len) == 0)
-		(void)connect(fd, &nobody, sizeof(nobody));
+		(void)connect(fd, &unspec, sizeof(unspec));
 	if (sock_local_addr(fd, &to) == -1)
 		return false;
 	/* Only sending detects a shutdown(); use the discard port. */
@@ -187,7 +187,7 @@ sock_restore_listener(int fd, bool is_tcp)
 }
 
 static bool
-is_bound(int fd, const struct addr *source)
+bind_source(int fd, const struct addr *source)
 {
 	return source == NULL || source->sa.sa_family == AF_UNSPEC ||
 	       bind(fd, &source->sa, addr_len(source)) == 0;
@@ -200,15 +200,15 @@ sock_connect_udp(const struct addr *remote, const struct addr *source)
 
 	if (fd == -1)
 		return -1;
-	ask_for_room(fd);
-	if (!is_bound(fd, source) ||
+	grow_recv_buffer(fd);
+	if (!bind_source(fd, source) ||
 	    connect(fd, &remote->sa, addr_len(remote)) == -1)
-		return close_failed(fd);
+		return close_and_fail(fd);
 	return fd;
 }
 
 static void
-send_at_once(int fd)
+set_nodelay(int fd)
 {
 	int on = 1;
 
@@ -223,11 +223,11 @@ sock_connect_tcp(const struct addr *remote, const struct addr *source)
 
 	if (fd == -1)
 		return -1;
-	send_at_once(fd);
-	if (!is_bound(fd, source) ||
+	set_nodelay(fd);
+	if (!bind_source(fd, source) ||
 	    (connect(fd, &remote->sa, addr_len(remote)) == -1 &&
 		errno != EINPROGRESS))
-		return close_failed(fd);
+		return close_and_fail(fd);
 	return fd;
 }
 
@@ -292,7 +292,7 @@ sock_accept(int fd, struct addr *from)
 	conn = accept(fd, &from->sa, &len);
 	if (conn == -1 || sock_set_flags(conn) == -1)
 		return -1;
-	send_at_once(conn);
+	set_nodelay(conn);
 	return conn;
 }
 
@@ -316,7 +316,8 @@ sock_shutdown_write(int fd)
 #define PARTS_MAX 2
 
 static struct msghdr
-packet_of(struct iovec iov[PARTS_MAX], const struct sock_part *parts, size_t n)
+make_msghdr(
+    struct iovec iov[PARTS_MAX], const struct sock_part *parts, size_t n)
 {
 	struct msghdr msg = {.msg_iov = iov};
 	size_t i;
@@ -331,7 +332,7 @@ bool
 sock_send_packet(int fd, const struct sock_part *parts, size_t n)
 {
 	struct iovec iov[PARTS_MAX];
-	struct msghdr msg = packet_of(iov, parts, n);
+	struct msghdr msg = make_msghdr(iov, parts, n);
 
 	return sendmsg(fd, &msg, MSG_NOSIGNAL) != -1;
 }
@@ -341,7 +342,7 @@ sock_receive_packet(
     int fd, const struct sock_part *parts, size_t n, size_t *len)
 {
 	struct iovec iov[PARTS_MAX];
-	struct msghdr msg = packet_of(iov, parts, n);
+	struct msghdr msg = make_msghdr(iov, parts, n);
 	ssize_t got = recvmsg(fd, &msg, 0);
 
 	*len = got > 0 ? (size_t)got : 0;
@@ -381,7 +382,7 @@ sock_connect_unix(const char *path, int type)
 		return -1;
 	if (fcntl(fd, F_SETFD, FD_CLOEXEC) == -1 ||
 	    connect(fd, (const struct sockaddr *)&sun, sun_len) == -1)
-		return close_failed(fd);
+		return close_and_fail(fd);
 	return fd;
 }
 
