@@ -138,7 +138,7 @@ def test_seccomp_kill_is_logged(start, targets):
     daemon = start(targets("one"))
     worker, = daemon.workers()
     os.kill(worker, signal.SIGSYS)
-    daemon.wait_log("killed by signal 31: by the sandbox; please report")
+    daemon.wait_log("killed by signal 31: sandbox violation; please report")
     wait_for(lambda: daemon.workers() not in ([], [worker]), "no new one")
     assert_responds(daemon.udp)
 
