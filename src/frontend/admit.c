@@ -14,14 +14,14 @@ admit_update(
 	    [REPLAY_WRONG_SOURCE] = STAT_REPLAY_DETECTED,
 	    [REPLAY_TOO_OLD] = STAT_OUTSIDE_REPLAY_WINDOW,
 	};
-	struct response repeated = {.sign = RESPONSE_SIGNED, .has_zone = true};
+	struct response cached = {.sign = RESPONSE_SIGNED, .has_zone = true};
 	struct request *req = &s->msg;
 	uint32_t key = (uint32_t)(req->client - fe->conf->clients);
 	const struct replay_entry *first;
 	enum counter cause;
 
-	/* These two come before replay_check, which remembers the update: the
-	 * client has to be able to repeat it. */
+	/* Check these before replay_check() records the update, so that the
+	 * client can retry it. */
 	if (is_closed || !slot_is_available(&fe->slots, fe->conf, key))
 		cause = STAT_INFLIGHT_LIMIT;
 	else if ((req->targets & ~disabled) == 0)
@@ -30,10 +30,10 @@ admit_update(
 		cause = causes[replay_check(
 		    &fe->replay, req, &s->origin.from, fe->now_s, &first)];
 	if (cause == STAT_RETRANSMISSION) {
-		/* The same octets, signed at the same time, are the same
-		 * answer. */
-		repeated.rcode = (enum rcode)first->rcode;
-		respond_finish(fe, s, cause, &repeated, first->ended_s);
+		/* Signing with the original time reproduces the original
+		 * response. */
+		cached.rcode = (enum rcode)first->rcode;
+		respond_finish(fe, s, cause, &cached, first->ended_s);
 		return false;
 	}
 	if (cause == STAT_DUPLICATE) {

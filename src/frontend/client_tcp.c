@@ -1,4 +1,11 @@
 /* SPDX-License-Identifier: ISC */
+/*
+ * Connection states:
+ *   CLOSED -> OPEN       accepted
+ *   OPEN -> PEER_DONE    end of file, or no more input while draining
+ *   PEER_DONE -> CLOSED  all responses sent
+ *   any -> CLOSED        error, timeout, eviction, or detached for a transfer
+ */
 #include "frontend/client_tcp.h"
 
 #include <errno.h>
@@ -7,45 +14,39 @@
 #include "net/sock.h"
 #include "net/stream.h"
 
-/* Connections may come without end: after these, others have their turn. */
-#define ACCEPT_AT_ONCE 16
+/* Connections accepted per listener and loop iteration. */
+#define ACCEPT_BUDGET 16
 #define ACCEPT_PAUSE_US 100000 /* after running out of descriptors */
-/* Messages of one connection, before all others have their turn. */
-#define TAKE_AT_ONCE 16
-/* A segment has 536 octets or more (RFC 9293 3.7.1): a client that sends less
- * at a time, and does so all the time, wants to keep us busy. */
-#define SMALL_READ_OCTETS 512
+/* Requests processed per connection and loop iteration. */
+#define REQUEST_BUDGET 16
+/* The default MSS is 536 octets (RFC 9293 3.7.1). Many smaller reads for one
+ * message indicate an attempt to waste CPU time. */
+#define SMALL_READ_LEN 512
 
 /* Limits of one connection. */
-#define PIPELINED_MAX 16 /* in hand at the same time; the rest is not read */
+#define PIPELINED_MAX 16 /* in-flight requests; then reading pauses */
 #define SMALL_READS_MAX 50 /* for one message */
-#define MESSAGE_S 5 /* from the first octet of a message to its last */
-#define IDLE_S 10 /* between messages */
-#define UNREAD_S 2 /* without taking any of its answers */
+#define READ_TIMEOUT_S 5 /* from the first octet of a message to its last */
+#define IDLE_TIMEOUT_S 10 /* between messages */
+#define WRITE_TIMEOUT_S 2 /* without progress in sending */
 
-#define ANSWER_ROOM (RESPONSE_LEN_MAX + STREAM_PREFIX_LEN)
-/* Ours, and one of a target. */
-#define OUT_OCTETS (2 * PIPELINED_MAX * ANSWER_ROOM + STREAM_FRAME_MAX)
+#define RESPONSE_SPACE (RESPONSE_LEN_MAX + STREAM_PREFIX_LEN)
+/* Space for locally built responses, plus one proxied response. */
+#define OUT_SIZE (2 * PIPELINED_MAX * RESPONSE_SPACE + STREAM_FRAME_MAX)
 
-enum conn_state {
-	CONN_CLOSED,
-	CONN_OPEN,
-	/* The client has sent its last message. The connection is closed when
-	 * all messages are answered. */
-	CONN_PEER_DONE
-};
+enum conn_state { CONN_CLOSED, CONN_OPEN, CONN_PEER_DONE };
 
 struct tcp_client {
 	enum conn_state state;
 	int fd;
-	uint64_t serial; /* another one for each connection of this place */
+	uint64_t serial; /* incremented on close, to detect stale references */
 	struct addr from;
-	size_t inflight; /* messages that are neither answered nor dropped */
-	bool is_known; /* has brought a message with a good MAC */
+	size_t inflight; /* requests awaiting client_tcp_request_done() */
+	bool is_authenticated; /* has sent a valid MAC */
 	unsigned small_reads; /* since the last message */
-	/* It is closed if nothing has come by then, */
+	/* Deadline of the read or idle timeout. */
 	uint64_t receive_by_us;
-	/* or none of its answers could be sent. 0: none has had to wait. */
+	/* Deadline of the write timeout; 0 unless sending has blocked. */
 	uint64_t send_by_us;
 	struct stream_in in;
 	struct stream_out out;
@@ -55,19 +56,19 @@ struct tcp_server {
 	const struct conf *conf;
 	struct worker_stats *stats;
 	const uint64_t *now_us;
-	struct tcp_client *clients; /* conf->max_tcp_clients of them */
-	uint8_t *data; /* the buffers of all */
-	size_t count; /* of those that are not closed */
-	size_t inflight; /* messages of all connections */
+	struct tcp_client *clients; /* conf->max_tcp_clients entries */
+	uint8_t *data; /* storage for all stream buffers */
+	size_t count; /* open connections */
+	size_t inflight; /* total over all connections */
 	size_t *polled; /* index of the client of each poll entry */
 	size_t npolled;
-	size_t next; /* index of the client whose messages are taken, */
-	size_t taken; /* and how many of its messages were in this turn */
+	size_t next; /* index at which client_tcp_next() continues */
+	size_t used; /* part of that client's REQUEST_BUDGET already spent */
 	uint64_t accept_after_us;
 };
 
-/* What is counted and logged of a connection as such. */
-static const struct request no_message = {.is_tcp = true};
+/* Placeholder for logging connection events that involve no request. */
+static const struct request no_request = {.is_tcp = true};
 
 struct tcp_server *
 client_tcp_new(
@@ -84,8 +85,8 @@ client_tcp_new(
 	t->now_us = now_us;
 	t->clients = calloc(max, sizeof(*t->clients));
 	t->polled = calloc(max, sizeof(*t->polled));
-	/* Memory that no connection has touched costs nothing. */
-	t->data = wire = calloc(max, STREAM_FRAME_MAX + OUT_OCTETS);
+	/* Untouched pages use no memory. */
+	t->data = wire = calloc(max, STREAM_FRAME_MAX + OUT_SIZE);
 	if (t->clients == NULL || t->polled == NULL || t->data == NULL) {
 		client_tcp_free(t);
 		return NULL;
@@ -96,8 +97,8 @@ client_tcp_new(
 		c->in.buf = wire;
 		c->in.cap = STREAM_FRAME_MAX;
 		c->out.buf = wire + STREAM_FRAME_MAX;
-		c->out.cap = OUT_OCTETS;
-		wire += STREAM_FRAME_MAX + OUT_OCTETS;
+		c->out.cap = OUT_SIZE;
+		wire += STREAM_FRAME_MAX + OUT_SIZE;
 	}
 	return t;
 }
@@ -151,11 +152,11 @@ set_state(struct tcp_server *t, struct tcp_client *c, enum conn_state state)
 	}
 }
 
-/* Closes a connection, and counts why. */
+/* Closes a connection and counts the cause. */
 static void
-drop(struct tcp_server *t, struct tcp_client *c, enum counter cause)
+close_and_count(struct tcp_server *t, struct tcp_client *c, enum counter cause)
 {
-	worker_stats_count(t->stats, cause, &c->from, &no_message);
+	worker_stats_count(t->stats, cause, &c->from, &no_request);
 	set_state(t, c, CONN_CLOSED);
 }
 
@@ -166,7 +167,7 @@ has_unsent(const struct tcp_client *c)
 }
 
 static bool
-has_all_answers(const struct tcp_client *c)
+is_drained(const struct tcp_client *c)
 {
 	return c->inflight == 0 && !has_unsent(c);
 }
@@ -177,9 +178,9 @@ enum rank { RANK_UNAUTHENTICATED, RANK_IDLE, RANK_RECEIVING, RANK_NEVER };
 static enum rank
 rank_of(const struct tcp_client *c)
 {
-	if (!c->is_known)
+	if (!c->is_authenticated)
 		return RANK_UNAUTHENTICATED;
-	if (!has_all_answers(c) || stream_has_message(&c->in))
+	if (!is_drained(c) || stream_has_message(&c->in))
 		return RANK_NEVER;
 	return stream_has_data(&c->in) ? RANK_RECEIVING : RANK_IDLE;
 }
@@ -188,7 +189,7 @@ rank_of(const struct tcp_client *c)
  * only when the table is full: until its first message arrives, a client with a
  * key cannot be told from an attacker. */
 static struct tcp_client *
-find_place(struct tcp_server *t, const struct addr *from)
+allocate_client(struct tcp_server *t, const struct addr *from)
 {
 	struct tcp_client *victim = t->clients;
 	size_t i, same = 0;
@@ -198,7 +199,8 @@ find_place(struct tcp_server *t, const struct addr *from)
 
 		if (c->state == CONN_CLOSED)
 			return c;
-		same += !c->is_known && addr_same_source(&c->from, from);
+		same +=
+		    !c->is_authenticated && addr_same_source(&c->from, from);
 		if (rank_of(c) < rank_of(victim) ||
 		    (rank_of(c) == rank_of(victim) &&
 			c->receive_by_us < victim->receive_by_us))
@@ -207,7 +209,7 @@ find_place(struct tcp_server *t, const struct addr *from)
 	if (same >= t->conf->max_tcp_clients_per_source ||
 	    rank_of(victim) == RANK_NEVER)
 		return NULL;
-	drop(t, victim, STAT_TCP_EVICTED);
+	close_and_count(t, victim, STAT_TCP_EVICTED);
 	return victim;
 }
 
@@ -217,7 +219,8 @@ client_tcp_may_accept(const struct tcp_server *t)
 	size_t i, busy = 0, max = t->conf->max_tcp_clients;
 
 	for (i = 0; t->count == max && i < max; i++)
-		busy += t->clients[i].is_known && t->clients[i].inflight > 0;
+		busy += t->clients[i].is_authenticated &&
+			t->clients[i].inflight > 0;
 	return busy <= max / 2 && *t->now_us >= t->accept_after_us;
 }
 
@@ -226,21 +229,22 @@ client_tcp_accept(struct tcp_server *t, int listen_fd)
 {
 	struct tcp_client *c;
 	struct addr from;
-	bool is_source;
+	bool is_allowed;
 	int i, fd;
 
-	for (i = 0; i < ACCEPT_AT_ONCE; i++) {
+	for (i = 0; i < ACCEPT_BUDGET; i++) {
 		if (!client_tcp_may_accept(t))
 			return;
 		fd = sock_accept(listen_fd, &from);
 		if (fd == -1)
 			break;
-		is_source = prefix_set_covers(&t->conf->sources, &from);
-		c = is_source ? find_place(t, &from) : NULL;
+		is_allowed = prefix_set_covers(&t->conf->sources, &from);
+		c = is_allowed ? allocate_client(t, &from) : NULL;
 		if (c == NULL) {
 			worker_stats_count(t->stats,
-			    is_source ? STAT_TCP_LIMIT : STAT_TCP_SOURCE_DENIED,
-			    &from, &no_message);
+			    is_allowed ? STAT_TCP_LIMIT
+				       : STAT_TCP_SOURCE_DENIED,
+			    &from, &no_request);
 			sock_close(fd);
 			continue;
 		}
@@ -248,49 +252,48 @@ client_tcp_accept(struct tcp_server *t, int listen_fd)
 		*c = (struct tcp_client){.fd = fd,
 		    .serial = c->serial,
 		    .from = from,
-		    .receive_by_us = after_us(t, MESSAGE_S),
+		    .receive_by_us = after_us(t, READ_TIMEOUT_S),
 		    .in = {.buf = c->in.buf, .cap = c->in.cap},
 		    .out = {.buf = c->out.buf, .cap = c->out.cap}};
 		set_state(t, c, CONN_OPEN);
 	}
-	/* The connection still waits: poll would return at once, for ever. */
-	if (i < ACCEPT_AT_ONCE && (errno == EMFILE || errno == ENFILE ||
-				      errno == ENOMEM || errno == ENOBUFS))
+	/* The connection is still queued; pause to avoid a busy loop. */
+	if (i < ACCEPT_BUDGET && (errno == EMFILE || errno == ENFILE ||
+				     errno == ENOMEM || errno == ENOBUFS))
 		t->accept_after_us = *t->now_us + ACCEPT_PAUSE_US;
 }
 
-/* May another message be read? Its response needs buffer space. Pipelining
- * pauses well before the worker runs out of slots and has to fail requests. */
+/* Returns whether another request may be started: its response needs buffer
+ * space, and pipelining pauses well before the worker runs out of slots. */
 static bool
-may_take_more(const struct tcp_server *t, const struct tcp_client *c)
+has_capacity(const struct tcp_server *t, const struct tcp_client *c)
 {
 	if (c->inflight > 0 && t->inflight >= t->conf->max_inflight_updates / 4)
 		return false;
 	return c->inflight < PIPELINED_MAX &&
-	       stream_has_space(&c->out, (c->inflight + 1) * ANSWER_ROOM);
+	       stream_has_space(&c->out, (c->inflight + 1) * RESPONSE_SPACE);
 }
 
-/* A whole message is taken from the buffer before more is read. */
+/* Returns whether to read the socket. Buffered requests are processed first. */
 static bool
 may_read(const struct tcp_server *t, const struct tcp_client *c)
 {
-	return c->state == CONN_OPEN && may_take_more(t, c) &&
+	return c->state == CONN_OPEN && has_capacity(t, c) &&
 	       !stream_has_message(&c->in);
 }
 
-/* Was TAKE_AT_ONCE not enough? */
+/* Returns whether a buffered request can be processed now. */
 static bool
-has_more(const struct tcp_server *t, const struct tcp_client *c)
+has_ready_request(const struct tcp_server *t, const struct tcp_client *c)
 {
-	return stream_has_message(&c->in) && may_take_more(t, c);
+	return stream_has_message(&c->in) && has_capacity(t, c);
 }
 
-/* When the client has to have done something; UINT64_MAX while it waits for us.
- */
+/* Returns when c times out; UINT64_MAX while it waits for the server. */
 static uint64_t
 deadline_us(const struct tcp_server *t, const struct tcp_client *c)
 {
-	if (has_more(t, c))
+	if (has_ready_request(t, c))
 		return UINT64_MAX;
 	if (has_unsent(c))
 		return c->send_by_us;
@@ -310,7 +313,7 @@ client_tcp_prepare_poll(
 
 		if (c->state == CONN_CLOSED)
 			continue;
-		due = has_more(t, c) ? *t->now_us : deadline_us(t, c);
+		due = has_ready_request(t, c) ? *t->now_us : deadline_us(t, c);
 		if (due < *due_us)
 			*due_us = due;
 		pfd[t->npolled] = (struct pollfd){.fd = c->fd,
@@ -321,20 +324,19 @@ client_tcp_prepare_poll(
 	return t->npolled;
 }
 
-/* The time for a message starts with its first octet, and the time to be idle
- * with the last answer or message. */
+/* Starts the read timeout if input is buffered, else the idle timeout. */
 static void
-restart_clock(struct tcp_server *t, struct tcp_client *c)
+reset_read_timer(struct tcp_server *t, struct tcp_client *c)
 {
-	c->receive_by_us =
-	    after_us(t, stream_has_data(&c->in) ? MESSAGE_S : IDLE_S);
+	c->receive_by_us = after_us(
+	    t, stream_has_data(&c->in) ? READ_TIMEOUT_S : IDLE_TIMEOUT_S);
 }
 
-/* Reads once: if there is more, poll says so again. */
+/* Reads once; poll reports any remaining data. */
 static void
 receive(struct tcp_server *t, struct tcp_client *c)
 {
-	size_t had = c->in.end - c->in.start;
+	size_t old_len = c->in.end - c->in.start;
 
 	switch (stream_fill(&c->in, c->fd)) {
 	case STREAM_OK:
@@ -350,11 +352,11 @@ receive(struct tcp_server *t, struct tcp_client *c)
 	}
 	if (stream_has_message(&c->in))
 		return;
-	if (had == 0)
-		restart_clock(t, c);
-	if (c->in.end - c->in.start - had < SMALL_READ_OCTETS &&
+	if (old_len == 0)
+		reset_read_timer(t, c);
+	if (c->in.end - c->in.start - old_len < SMALL_READ_LEN &&
 	    ++c->small_reads >= SMALL_READS_MAX)
-		drop(t, c, STAT_TCP_READ_LIMIT);
+		close_and_count(t, c, STAT_TCP_READ_LIMIT);
 }
 
 static void
@@ -368,7 +370,7 @@ flush(struct tcp_server *t, struct tcp_client *c)
 		break;
 	case STREAM_AGAIN:
 		if (c->send_by_us == 0 || c->out.sent != before)
-			c->send_by_us = after_us(t, UNREAD_S);
+			c->send_by_us = after_us(t, WRITE_TIMEOUT_S);
 		break;
 	case STREAM_CLOSED:
 	case STREAM_ERROR:
@@ -405,16 +407,16 @@ client_tcp_next(struct tcp_server *t, struct slot *s)
 		const uint8_t *wire = NULL;
 		size_t len;
 
-		if (c->state != CONN_CLOSED && t->taken < TAKE_AT_ONCE &&
-		    may_take_more(t, c))
+		if (c->state != CONN_CLOSED && t->used < REQUEST_BUDGET &&
+		    has_capacity(t, c))
 			wire = stream_next(&c->in, &len);
 		if (wire != NULL) {
 			t->stats->worker.count[STAT_RECEIVED_TCP]++;
-			t->taken++;
+			t->used++;
 			c->inflight++;
 			t->inflight++;
 			c->small_reads = 0;
-			restart_clock(t, c);
+			reset_read_timer(t, c);
 			s->origin = (struct request_origin){.fd = -1,
 			    .from = c->from,
 			    .client = c,
@@ -422,9 +424,9 @@ client_tcp_next(struct tcp_server *t, struct slot *s)
 			slot_store(s, wire, len);
 			return true;
 		}
-		t->taken = 0;
+		t->used = 0;
 	}
-	t->next = t->taken = 0;
+	t->next = t->used = 0;
 	return false;
 }
 
@@ -438,35 +440,34 @@ client_tcp_tick(struct tcp_server *t, bool is_draining)
 		if (c->state == CONN_CLOSED)
 			continue;
 		left--;
-		/* What has come by now is still answered, and so is a message
-		 * whose first octets are here. */
+		/* While draining, still serve requests that have arrived in
+		 * whole or in part. */
 		if (is_draining && c->state == CONN_OPEN && may_read(t, c)) {
 			receive(t, c);
 			if (c->state == CONN_OPEN && !stream_has_data(&c->in))
 				set_state(t, c, CONN_PEER_DONE);
 		}
-		/* If the system has not taken all of them, poll says when to go
-		 * on. */
+		/* After a write has blocked, wait for POLLOUT instead. */
 		if (c->state != CONN_CLOSED && has_unsent(c) &&
 		    c->send_by_us == 0)
 			flush(t, c);
-		if (c->state == CONN_PEER_DONE && has_all_answers(c) &&
-		    !has_more(t, c))
+		if (c->state == CONN_PEER_DONE && is_drained(c) &&
+		    !has_ready_request(t, c))
 			set_state(t, c, CONN_CLOSED);
 		if (c->state == CONN_CLOSED || *t->now_us < deadline_us(t, c))
 			continue;
 		if (has_unsent(c))
-			drop(t, c, STAT_TCP_WRITE_TIMEOUT);
+			close_and_count(t, c, STAT_TCP_WRITE_TIMEOUT);
 		else if (stream_has_data(&c->in))
-			drop(t, c, STAT_TCP_READ_TIMEOUT);
+			close_and_count(t, c, STAT_TCP_READ_TIMEOUT);
 		else
-			drop(t, c, STAT_TCP_IDLE_TIMEOUT);
+			close_and_count(t, c, STAT_TCP_IDLE_TIMEOUT);
 	}
 }
 
-/* NULL if the connection is closed; another one may have its place. */
+/* Returns a request's connection, or NULL if it has been closed since. */
 static struct tcp_client *
-find(const struct request_origin *to)
+find_client(const struct request_origin *to)
 {
 	return to->client->serial == to->client_serial ? to->client : NULL;
 }
@@ -474,47 +475,47 @@ find(const struct request_origin *to)
 void
 client_tcp_set_authenticated(const struct request_origin *to)
 {
-	struct tcp_client *c = find(to);
+	struct tcp_client *c = find_client(to);
 
 	if (c != NULL)
-		c->is_known = true;
+		c->is_authenticated = true;
 }
 
 void
 client_tcp_request_done(struct tcp_server *t, const struct request_origin *to)
 {
-	struct tcp_client *c = find(to);
+	struct tcp_client *c = find_client(to);
 
 	if (c == NULL)
 		return;
 	c->inflight--;
 	t->inflight--;
-	/* The time that we took is not the client's. */
+	/* Processing time does not count towards the client's timeout. */
 	if (c->inflight == 0)
-		restart_clock(t, c);
+		reset_read_timer(t, c);
 }
 
 size_t
 client_tcp_response_limit(struct tcp_server *t, const struct request_origin *to)
 {
 	struct tcp_client *c;
-	size_t taken;
+	size_t used;
 
 	client_tcp_flush(t, to);
-	c = find(to);
+	c = find_client(to);
 	if (c == NULL)
 		return 0;
-	taken = c->out.end - c->out.start + c->inflight * ANSWER_ROOM;
-	if (taken + DNS_MSG_MAX <= c->out.cap)
+	used = c->out.end - c->out.start + c->inflight * RESPONSE_SPACE;
+	if (used + DNS_MSG_MAX <= c->out.cap)
 		return DNS_MSG_MAX;
-	return taken < c->out.cap ? c->out.cap - taken : 0;
+	return used < c->out.cap ? c->out.cap - used : 0;
 }
 
 void
 client_tcp_respond(
     const struct request_origin *to, const uint8_t *wire, size_t len)
 {
-	struct tcp_client *c = find(to);
+	struct tcp_client *c = find_client(to);
 
 	if (c != NULL)
 		(void)stream_put(&c->out, wire, len);
@@ -523,7 +524,7 @@ client_tcp_respond(
 void
 client_tcp_flush(struct tcp_server *t, const struct request_origin *to)
 {
-	struct tcp_client *c = find(to);
+	struct tcp_client *c = find_client(to);
 
 	if (c != NULL && has_unsent(c) && c->send_by_us == 0)
 		flush(t, c);
@@ -536,7 +537,7 @@ client_tcp_detach(struct tcp_server *t, const struct request_origin *to)
 	int fd;
 
 	client_tcp_flush(t, to);
-	c = find(to);
+	c = find_client(to);
 	if (c == NULL || c->inflight > 1 || has_unsent(c))
 		return -1;
 	fd = c->fd;
@@ -548,7 +549,7 @@ client_tcp_detach(struct tcp_server *t, const struct request_origin *to)
 void
 client_tcp_reject(struct tcp_server *t, const struct request_origin *to)
 {
-	struct tcp_client *c = find(to);
+	struct tcp_client *c = find_client(to);
 
 	if (c != NULL)
 		set_state(t, c, CONN_CLOSED);

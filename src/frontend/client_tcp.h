@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * Clients by TCP: a fixed number of connections, each with a bounded number of
- * updates in hand, and of answers that its client has not read yet.
- * Owner: the worker. Threads: its main thread.
- * RFC 7766 6.2, 9210 4.2.
+ * The TCP server for clients (RFC 7766 6.2, RFC 9210 4.2). The number of
+ * connections, and each one's in-flight requests and unsent responses, are
+ * bounded.
+ * Owner: the frontend. Threads: the worker's main thread.
  */
 #ifndef FRONTEND_CLIENT_TCP_H
 #define FRONTEND_CLIENT_TCP_H
@@ -15,49 +15,53 @@
 
 struct tcp_server;
 
-/* NULL without memory. */
+/* Creates a server; the arguments must outlive it. NULL if out of memory. */
 struct tcp_server *client_tcp_new(const struct conf *conf,
     struct worker_stats *stats, const uint64_t *now_us);
+/* Closes all connections and frees t, which may be NULL. */
 void client_tcp_free(struct tcp_server *t);
+/* Returns the number of open connections. */
 size_t client_tcp_count(const struct tcp_server *t);
 
 /* Returns false while new connections should wait in the listen queue: briefly
  * after descriptors ran out, and while the table is full and mostly busy with
  * authenticated requests. */
 bool client_tcp_may_accept(const struct tcp_server *t);
-/* Some of the connections that wait on this listening socket. */
+/* Accepts a bounded number of connections from a listening socket. */
 void client_tcp_accept(struct tcp_server *t, int listen_fd);
 
-/* Fills an entry for each connection, conf->max_tcp_clients at the most, and
- * returns how many; lowers *due_us to when client_tcp_tick has to be called. */
+/* Fills one poll entry per connection (at most conf->max_tcp_clients) and
+ * returns their number. Lowers *due_us to the earliest connection timeout. */
 size_t client_tcp_prepare_poll(
     struct tcp_server *t, struct pollfd *pfd, uint64_t *due_us);
-/* Receives and sends as poll has found it. Before any other call that can close
- * a connection: the entries are still those of client_tcp_prepare_poll. */
+/* Reads and writes as the poll results allow. No connection may be closed
+ * between client_tcp_prepare_poll() and this call. */
 void client_tcp_handle_events(struct tcp_server *t, const struct pollfd *pfd);
-/* Puts the next message into a slot: some of each connection in turn. false:
- * that was the last one of this turn. */
+/* Copies the next buffered request into s. Returns false when every connection
+ * is empty or has used its budget for this loop iteration. */
 bool client_tcp_next(struct tcp_server *t, struct slot *s);
-/* Sends answers, and closes connections whose time is over. is_draining:
- * nothing new is read, and each is closed once it has all its answers. */
+/* Sends queued responses and closes timed-out connections. With is_draining,
+ * also closes each connection once it has no outstanding requests. */
 void client_tcp_tick(struct tcp_server *t, bool is_draining);
 
-/* To the connection that a message came from; nothing if it is closed. */
+/* The functions below act on the connection that a request arrived on. They
+ * have no effect if it has been closed since. */
 
-/* The message is authentic: so the client is one of ours. */
+/* Marks the connection as having sent a TSIG-verified request. */
 void client_tcp_set_authenticated(const struct request_origin *to);
-/* How long a target's answer may be: what other messages need for their answers
- * is kept for them. */
+/* Returns the maximum length of a proxied response, leaving buffer space for
+ * the connection's other in-flight requests; 0 if it is closed. */
 size_t client_tcp_response_limit(
     struct tcp_server *t, const struct request_origin *to);
-/* Sent by client_tcp_flush, or by client_tcp_tick at the latest. */
+/* Queues a copy of a response for client_tcp_flush() or client_tcp_tick(). */
 void client_tcp_respond(
     const struct request_origin *to, const uint8_t *wire, size_t len);
+/* Sends the connection's queued responses, without blocking. */
 void client_tcp_flush(struct tcp_server *t, const struct request_origin *to);
-/* Gives the connection away with all that the client still sends on it: its
- * descriptor, or -1 if other messages of it have no answer yet. */
+/* Removes the connection from the server and returns its descriptor, which the
+ * caller must close. Returns -1 if it is closed or other responses are due. */
 int client_tcp_detach(struct tcp_server *t, const struct request_origin *to);
-/* Once for each message: it is answered, or will get no answer. */
+/* Ends a request. Call once per request, with or without a response. */
 void client_tcp_request_done(
     struct tcp_server *t, const struct request_origin *to);
 /* Closes the connection, because no response can be built for the message. */

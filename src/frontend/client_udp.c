@@ -10,10 +10,10 @@ struct udp_server {
 	struct worker_stats *stats;
 	uint64_t stale_us;
 	int in_fd;
-	size_t received, taken;
+	size_t received, consumed;
 	struct batch_in in;
 	struct batch_peer in_from[BATCH_MAX];
-	int out_fd; /* of all answers in out */
+	int out_fd; /* socket for the responses in out */
 	struct batch_out out;
 	struct batch_peer out_to[BATCH_MAX];
 };
@@ -42,9 +42,9 @@ client_udp_receive(struct udp_server *u, int fd)
 	int n = batch_receive(fd, &u->in, u->in_from);
 
 	u->in_fd = fd;
-	/* -1: there is none, or the error belongs to a former answer. */
+	/* -1: no datagram, or an ICMP error for an earlier response. */
 	u->received = n == -1 ? 0 : (size_t)n;
-	u->taken = 0;
+	u->consumed = 0;
 	return u->received;
 }
 
@@ -53,14 +53,13 @@ client_udp_next(struct udp_server *u, struct slot *s)
 {
 	size_t i;
 
-	while (u->taken < u->received) {
-		const struct batch_peer *from = &u->in_from[u->taken];
+	while (u->consumed < u->received) {
+		const struct batch_peer *from = &u->in_from[u->consumed];
 
-		i = u->taken++;
+		i = u->consumed++;
 		u->stats->worker.count[STAT_RECEIVED_UDP]++;
-		/* A client that has given up has sent its update again, maybe
-		 * to another socket, and somebody may have changed what that
-		 * did. */
+		/* The client has timed out and may have retried elsewhere.
+		 * Applying the update now could undo a later change. */
 		if (from->waited_us >= u->stale_us) {
 			u->stats->worker.count[STAT_STALE_REQUEST]++;
 			continue;
@@ -94,8 +93,7 @@ client_udp_flush(struct udp_server *u)
 	while (i < u->out.count) {
 		int n = batch_send(u->out_fd, &u->out, i, u->out_to);
 
-		/* What can't be sent at once is lost: nothing waits for a
-		 * client. */
+		/* Never block on a client: drop the response. */
 		if (n == -1)
 			u->stats->worker.count[STAT_SEND_FAILED]++;
 		i += n == -1 ? 1 : (size_t)n;

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * Clients by UDP: datagrams come and go in bursts.
- * Owner: the worker. Threads: its main thread.
- * Errors: a client without an answer asks again, so errors are only counted.
+ * The UDP server for clients: receives and sends datagrams in batches.
+ * Owner: the frontend. Threads: the worker's main thread.
+ * Errors: send errors are only counted, because clients retry.
  */
 #ifndef FRONTEND_CLIENT_UDP_H
 #define FRONTEND_CLIENT_UDP_H
@@ -12,20 +12,23 @@
 
 struct udp_server;
 
-/* stale_us: so long clients wait for an answer. NULL without memory. */
+/* Creates a server that drops datagrams queued in the kernel for stale_us or
+ * longer. stats must outlive it. Returns NULL if out of memory. */
 struct udp_server *client_udp_new(
     struct worker_stats *stats, uint64_t stale_us);
+/* Frees u, which may be NULL. */
 void client_udp_free(struct udp_server *u);
 
-/* Receives a burst from a listening socket: how many datagrams that are, less
- * than batch_max if there are no more. */
+/* Receives a batch from a listening socket. Returns the number of datagrams,
+ * which is below batch_max if the socket is now empty. */
 size_t client_udp_receive(struct udp_server *u, int fd);
-/* Puts the next one of them into the slot; false: there is none. */
+/* Copies the batch's next datagram into s. Returns false if none is left. */
 bool client_udp_next(struct udp_server *u, struct slot *s);
 
-/* client_udp_flush sends it at the latest. */
+/* Queues a copy of a response for client_udp_flush(). */
 void client_udp_respond(struct udp_server *u, const struct request_origin *to,
     const uint8_t *wire, size_t len);
+/* Sends the queued responses, dropping any that would block. */
 void client_udp_flush(struct udp_server *u);
 
 #endif

@@ -8,7 +8,7 @@
 #include "base/log.h"
 
 static bool
-make_hmacs(struct frontend *fe)
+create_hmacs(struct frontend *fe)
 {
 	size_t i;
 
@@ -35,18 +35,18 @@ bool
 frontend_init(struct frontend *fe, const struct conf *conf, size_t replay_sets,
     struct replay_shared *shared)
 {
-	struct replay_entry *seen;
+	struct replay_entry *entries;
 
 	fe->conf = conf;
 	arc4random_buf(fe->rate_limit.secret, sizeof(fe->rate_limit.secret));
 	fe->udp = client_udp_new(
 	    &fe->stats, (uint64_t)conf->client_deadline_ms * 1000);
 	fe->tcp = client_tcp_new(conf, &fe->stats, &fe->now_us);
-	/* Memory that is not touched costs nothing, and this fills slowly. */
-	seen = calloc(replay_sets * REPLAY_WAYS, sizeof(*seen));
-	replay_init(&fe->replay, replay_sets, seen, shared);
-	return fe->udp != NULL && fe->tcp != NULL && seen != NULL &&
-	       slot_init(&fe->slots, conf) && make_hmacs(fe);
+	/* Untouched pages use no memory, and this table fills slowly. */
+	entries = calloc(replay_sets * REPLAY_WAYS, sizeof(*entries));
+	replay_init(&fe->replay, replay_sets, entries, shared);
+	return fe->udp != NULL && fe->tcp != NULL && entries != NULL &&
+	       slot_init(&fe->slots, conf) && create_hmacs(fe);
 }
 
 void

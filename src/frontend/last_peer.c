@@ -2,25 +2,25 @@
 #include "frontend/last_peer.h"
 
 void
-last_peer_set(struct last_peer *n, const struct addr *peer, bool is_tcp)
+last_peer_set(struct last_peer *last, const struct addr *peer, bool is_tcp)
 {
-	n->peer = *peer;
-	n->is_tcp = is_tcp;
-	atomic_store_explicit(&n->is_set, true, memory_order_release);
+	last->peer = *peer;
+	last->is_tcp = is_tcp;
+	atomic_store_explicit(&last->is_set, true, memory_order_release);
 }
 
 void
-last_peer_clear(struct last_peer *n)
+last_peer_clear(struct last_peer *last)
 {
-	atomic_store_explicit(&n->is_set, false, memory_order_release);
+	atomic_store_explicit(&last->is_set, false, memory_order_release);
 }
 
 bool
-last_peer_read(const struct last_peer *n, struct addr *peer, bool *is_tcp)
+last_peer_read(const struct last_peer *last, struct addr *peer, bool *is_tcp)
 {
-	if (!atomic_load_explicit(&n->is_set, memory_order_acquire))
+	if (!atomic_load_explicit(&last->is_set, memory_order_acquire))
 		return false;
-	*peer = n->peer;
-	*is_tcp = n->is_tcp;
+	*peer = last->peer;
+	*is_tcp = last->is_tcp;
 	return peer->sa.sa_family == AF_INET || peer->sa.sa_family == AF_INET6;
 }

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * Whose message a worker is at, in memory that outlives it: should it die
- * of that message, the parent can name the sender.
- * Owner: the parent, which shares the memory.
- * Threads: the worker's main thread writes; the parent reads when the
- *   worker is gone, and takes what it finds as hostile.
+ * The sender of the message that a worker is processing, kept in shared memory
+ * so that the parent can identify it after a crash.
+ * Owner: the parent. Threads: the worker's main thread writes; the parent reads
+ * after the worker has exited, and treats the contents as untrusted.
  */
 #ifndef FRONTEND_LAST_PEER_H
 #define FRONTEND_LAST_PEER_H
@@ -20,9 +19,13 @@ struct last_peer {
 	struct addr peer;
 };
 
-void last_peer_set(struct last_peer *n, const struct addr *peer, bool is_tcp);
-void last_peer_clear(struct last_peer *n);
-/* Was it at somebody's message? */
-bool last_peer_read(const struct last_peer *n, struct addr *peer, bool *is_tcp);
+/* Records the sender before its message is processed. */
+void last_peer_set(
+    struct last_peer *last, const struct addr *peer, bool is_tcp);
+/* Clears the sender after its message has been processed. */
+void last_peer_clear(struct last_peer *last);
+/* Copies out the recorded sender. Returns false if it is unset or invalid. */
+bool last_peer_read(
+    const struct last_peer *last, struct addr *peer, bool *is_tcp);
 
 #endif

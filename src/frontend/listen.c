@@ -8,13 +8,11 @@
 #include "base/log.h"
 #include "net/sock.h"
 
-/*
- * A socket that may share its address is bound beside any other daemon's
- * that may, and takes half of its traffic: so one that may not is bound
- * first, and tells the port where the kernel chooses it.
- */
+/* Tests the address with an exclusive bind, which also resolves port 0. A
+ * load-balancing bind would succeed next to another daemon's socket and
+ * silently share its traffic. */
 static bool
-probe(struct listener *l)
+is_address_free(struct listener *l)
 {
 	int fd = sock_listen_udp(&l->addr, false);
 	bool is_free = fd != -1 && sock_local_addr(fd, &l->addr) == 0;
@@ -25,18 +23,18 @@ probe(struct listener *l)
 }
 
 static const char *
-advice(int error)
+bind_error_hint(int error)
 {
 	if (error == EADDRINUSE)
 		return "; check for another daemon (changing to or from a "
 		       "wildcard address requires a restart)";
-	/* Root was given up after the first listeners were bound. */
+	/* Privileges are dropped once the initial listeners are bound. */
 	return error == EACCES ? ": a privileged port requires starting as root"
 			       : "";
 }
 
 static bool
-open_one(
+open_listener(
     struct listener *l, const struct addr *addr, bool is_tcp, size_t workers)
 {
 	bool is_shared = !is_tcp && SO_LOAD_BALANCE != 0 && workers > 1;
@@ -47,7 +45,7 @@ open_one(
 
 	*l = (struct listener){
 	    .configured = *addr, .addr = *addr, .is_tcp = is_tcp};
-	if (is_shared && !probe(l))
+	if (is_shared && !is_address_free(l))
 		goto fail;
 	while (l->nfds < n) {
 		fd = is_tcp ? sock_listen_tcp(&l->addr)
@@ -62,15 +60,16 @@ open_one(
 	return true;
 fail:
 	log_error("cannot listen on %s %s: %s%s", proto, addr_text(addr, text),
-	    strerror(errno), advice(errno));
+	    strerror(errno), bind_error_hint(errno));
 	while (l->nfds > 0)
 		sock_close(l->fds[--l->nfds]);
 	return false;
 }
 
-/* The index of a listener, or set->count. */
+/* Returns the index of a listener, or set->count if it is not found. */
 static size_t
-find(const struct listen_set *set, const struct addr *wanted, bool is_tcp)
+find_listener(
+    const struct listen_set *set, const struct addr *wanted, bool is_tcp)
 {
 	size_t i;
 
@@ -96,10 +95,10 @@ listen_open(const struct conf *conf, const struct listen_set *old,
 			   : &conf->listen_udp[i];
 
 		set->count = i;
-		same = find(old, addr, is_tcp);
+		same = find_listener(old, addr, is_tcp);
 		if (same < old->count) {
 			set->listeners[i] = old->listeners[same];
-		} else if (!open_one(&set->listeners[i], addr, is_tcp,
+		} else if (!open_listener(&set->listeners[i], addr, is_tcp,
 			       conf->workers)) {
 			listen_close(set, old);
 			return false;
@@ -122,7 +121,7 @@ listen_adopt(struct listen_set *set, int fd)
 	if (!sock_is_listener(fd, &is_tcp) ||
 	    !sock_restore_listener(fd, is_tcp) ||
 	    sock_local_addr(fd, &addr) == -1 ||
-	    (i = find(set, &addr, is_tcp)) == LISTENERS_MAX) {
+	    (i = find_listener(set, &addr, is_tcp)) == LISTENERS_MAX) {
 		sock_close(fd);
 		return;
 	}
@@ -142,7 +141,7 @@ bool
 listen_close_unconfigured(struct listen_set *set, const struct conf *conf)
 {
 	size_t i, n = 0, left;
-	bool is_any;
+	bool has_closed;
 
 	for (i = 0; i < set->count; i++) {
 		struct listener *l = &set->listeners[i];
@@ -157,9 +156,9 @@ listen_close_unconfigured(struct listen_set *set, const struct conf *conf)
 		while (left == 0 && l->nfds > 0)
 			sock_close(l->fds[--l->nfds]);
 	}
-	is_any = n < set->count;
+	has_closed = n < set->count;
 	set->count = n;
-	return is_any;
+	return has_closed;
 }
 
 static bool

@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * The listening sockets, bound by the parent, inherited by workers and
- * their successors.
- * Owner: the parent. Threads: any in a worker, whose set never changes.
- * Errors: false after a line in the log.
+ * The listening sockets, bound by the parent and inherited by the workers.
+ * Owner: the parent. Threads: any in a worker, where the set is read-only.
  */
 #ifndef FRONTEND_LISTEN_H
 #define FRONTEND_LISTEN_H
@@ -17,9 +15,9 @@
 
 struct listener {
 	struct addr configured; /* as configured */
-	struct addr addr; /* with the port that the kernel chose for 0 */
+	struct addr addr; /* as bound: port 0 is replaced by the actual port */
 	bool is_tcp;
-	size_t nfds; /* one per worker when it was bound, or one for all */
+	size_t nfds; /* the worker count at bind time, or 1 if shared */
 	int fds[CONF_WORKERS_MAX];
 };
 
@@ -37,30 +35,30 @@ struct listen_fds {
 	} fds[LISTENERS_MAX * CONF_WORKERS_MAX];
 };
 
-/* Binds what the configuration asks for. Sockets that old has already are
- * taken from there, with the datagrams that wait in them. If it fails, no new
- * socket stays open. */
+/* Fills set with the configured listeners. Reuses matching sockets of old, so
+ * that their queued datagrams survive. On failure, logs the cause, closes the
+ * new sockets and returns false. */
 bool listen_open(const struct conf *conf, const struct listen_set *old,
     struct listen_set *set);
-/* Adds a socket of a former program; closes it if it is no listener. */
+/* Adds an inherited socket to set, or closes it if it is no usable listener. */
 void listen_adopt(struct listen_set *set, int fd);
-/* Closes those that conf does not name: one of 127.0.0.1 would be in the way of
- * one of 0.0.0.0, and the other way round. False: there was none. */
+/* Closes the listeners that are not in conf: a wildcard and a specific address
+ * would conflict on one port. Returns whether any was closed. */
 bool listen_close_unconfigured(struct listen_set *set, const struct conf *conf);
-/* Closes the sockets of set, except those that keep (or NULL) shares. */
+/* Closes the sockets of set that are not also in keep, which may be NULL. */
 void listen_close(struct listen_set *set, const struct listen_set *keep);
-/* Which sockets of l the worker with this index reads, and how many. Each
- * socket has a reader, whatever the number of workers was when it was bound. */
+/* Stores the sockets of l that worker index reads, and returns their number.
+ * Every socket has a reader, even if the worker count has changed. */
 size_t listen_worker_fds(const struct listener *l, size_t index, size_t workers,
     int fds[CONF_WORKERS_MAX]);
-/* All of them that this worker reads. */
+/* Stores in own the sockets of all listeners that worker index reads. */
 void listen_all_worker_fds(const struct listen_set *set, size_t index,
     size_t workers, struct listen_fds *own);
-/* In the parent, before this worker starts: the one before it may have been
- * taken over, and have left them so that nobody can use them. */
+/* Resets a worker's sockets before it is forked, in case a compromised
+ * predecessor made them unusable. Logs any failure. */
 void listen_restore(const struct listen_set *set, size_t index, size_t workers);
-/* Did a datagram come from one of our own listeners? to: where it arrived,
- * since a wildcard listener sends from there. */
+/* Returns whether from is the address of a UDP listener in set. For wildcard
+ * listeners it is compared with to, the datagram's destination. */
 bool listen_is_own_address(const struct listen_set *set,
     const struct addr *from, const struct addr *to);
 

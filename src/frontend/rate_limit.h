@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * How many unsigned answers a source gets in a second. A source may be forged,
- * and is then flooded with our answers. The table has RATE_LIMIT_BUCKETS
- * places: two sources with the same place share one quota, so none ever has to
- * give way. Owner: a worker. Threads: its main thread.
+ * Response rate limiting per source, against reflection attacks. Sources that
+ * hash to the same bucket share its limit, so entries are never evicted.
+ * Owner: the frontend. Threads: the worker's main thread.
  */
 #ifndef FRONTEND_RATE_LIMIT_H
 #define FRONTEND_RATE_LIMIT_H
@@ -17,18 +16,18 @@
 
 struct rate_limit_bucket {
 	uint64_t since_us;
-	unsigned used; /* since then */
+	unsigned used; /* responses in the second that began at since_us */
 };
 
-/* Zeroed before its first use, but for the secret. */
+/* To initialize, zero the buckets and fill secret with random bytes. */
 struct rate_limit {
-	uint64_t secret[2]; /* so that nobody can choose a place */
+	uint64_t secret[2]; /* SipHash key; prevents chosen collisions */
 	struct rate_limit_bucket buckets[RATE_LIMIT_BUCKETS];
 };
 
-/* Takes one of the quota of this second; false: it is used up. A source is an
- * IPv4 address, or an IPv6 /64. */
-bool rate_limit_allow(struct rate_limit *q, unsigned per_second,
+/* Counts a response to source (an IPv4 address or an IPv6 /64). Returns false
+ * if it would exceed per_second. */
+bool rate_limit_allow(struct rate_limit *rl, unsigned per_second,
     const struct addr *source, uint64_t now_us);
 
 #endif

@@ -10,9 +10,9 @@
 #include "frontend/respond.h"
 #include "net/sock.h"
 
-#define VERDICT_US 200000 /* for the way back from the owner */
-/* Packets of other workers, before clients and targets have their turn. */
-#define AT_ONCE 4
+#define RESULT_MARGIN_US 200000 /* for the result to reach the origin */
+/* Packets received per loop iteration. */
+#define RECEIVE_BUDGET 4
 
 void
 relay_init(struct relay_fds *r)
@@ -53,7 +53,7 @@ relay_close(struct relay_fds *r)
 struct relay *
 relay_new(const struct relay_fds *fds, size_t self)
 {
-	/* Memory that is not touched costs nothing. */
+	/* Untouched pages use no memory. */
 	struct relay *r =
 	    calloc(1, sizeof(*r) + fds->count * sizeof(r->out[0]));
 
@@ -99,12 +99,12 @@ relay_send(struct relay *r, size_t to, const struct relay_msg *msg,
 bool
 relay_flush(struct relay *r)
 {
-	bool is_all = true;
+	bool is_flushed = true;
 	size_t i;
 
 	for (i = 0; i < r->fds->count; i++)
-		is_all &= flush(r, i);
-	return is_all;
+		is_flushed &= flush(r, i);
+	return is_flushed;
 }
 
 bool
@@ -117,8 +117,7 @@ relay_receive(struct relay *r)
 	    r->fds->fds[r->self][0], &part, 1, &r->in.end);
 }
 
-/* What another worker sends may be anything, should somebody have broken into
- * it. */
+/* The packet is untrusted: the sending worker may be compromised. */
 bool
 relay_next(struct relay *r, struct relay_msg *msg, const uint8_t **wire)
 {
@@ -136,9 +135,10 @@ relay_next(struct relay *r, struct relay_msg *msg, const uint8_t **wire)
 	return true;
 }
 
-/* It was relayed, and has its verdict, or gets none. */
+/* Responds to the client of a relayed update and frees its slot. */
 static void
-settle(struct relay *r, struct slot *s, bool is_silent, enum rcode rcode)
+finish_relayed(
+    struct relay *r, struct slot *s, bool is_silent, enum rcode rcode)
 {
 	respond_to_update(r->frontend, s, is_silent, rcode);
 	slot_set_state(&r->frontend->slots, s, SLOT_UNUSED);
@@ -162,19 +162,19 @@ relay_forward_update(
 
 	if (relay_send(r, shard, &msg, s->msg.data)) {
 		s->deadline_us =
-		    deadline_us + updater_limit_us(fe->conf) + VERDICT_US;
+		    deadline_us + updater_limit_us(fe->conf) + RESULT_MARGIN_US;
 		slot_set_state(&fe->slots, s, SLOT_RELAYED);
 		return;
 	}
 	fe->stats.worker.count[STAT_RELAY_FAILED]++;
-	settle(r, s, true, RCODE_SERVFAIL);
+	finish_relayed(r, s, true, RCODE_SERVFAIL);
 }
 
 static bool
-send_verdict(struct relay *r, const struct relay_origin *origin, bool is_silent,
+queue_result(struct relay *r, const struct relay_origin *origin, bool is_silent,
     enum rcode rcode)
 {
-	struct relay_msg verdict = {.kind = RELAY_RESULT,
+	struct relay_msg result = {.kind = RELAY_RESULT,
 	    .from = origin->worker,
 	    .start_us = origin->start_us,
 	    .slot = origin->slot,
@@ -182,12 +182,13 @@ send_verdict(struct relay *r, const struct relay_origin *origin, bool is_silent,
 	    .is_silent = is_silent,
 	    .rcode = rcode};
 
-	return relay_send(r, verdict.from, &verdict, NULL);
+	return relay_send(r, result.from, &result, NULL);
 }
 
-/* Another worker has verified an update of a zone that is ours. */
+/* Submits an update that another worker has verified and relayed. */
 static void
-take_update(struct relay *r, const struct relay_msg *msg, const uint8_t *wire)
+accept_relayed(
+    struct relay *r, const struct relay_msg *msg, const uint8_t *wire)
 {
 	struct frontend *fe = r->frontend;
 	struct slot *s = fe->slots.spare;
@@ -199,7 +200,7 @@ take_update(struct relay *r, const struct relay_msg *msg, const uint8_t *wire)
 	if (msg->key >= fe->conf->nclients ||
 	    !slot_is_available(&fe->slots, fe->conf, msg->key)) {
 		fe->stats.worker.count[STAT_RELAY_FAILED]++;
-		(void)send_verdict(r, &origin, true, RCODE_SERVFAIL);
+		(void)queue_result(r, &origin, true, RCODE_SERVFAIL);
 		return;
 	}
 	s->origin = (struct request_origin){
@@ -219,7 +220,7 @@ void
 relay_process(struct relay *r, bool is_readable)
 {
 	struct frontend *fe = r->frontend;
-	int left = AT_ONCE;
+	int left = RECEIVE_BUDGET;
 	struct relay_msg msg;
 	const uint8_t *wire;
 	struct slot *s;
@@ -227,17 +228,17 @@ relay_process(struct relay *r, bool is_readable)
 	while (is_readable && left-- > 0 && relay_receive(r)) {
 		while (relay_next(r, &msg, &wire)) {
 			if (msg.kind == RELAY_UPDATE)
-				take_update(r, &msg, wire);
+				accept_relayed(r, &msg, wire);
 			if (msg.kind == RELAY_DONE)
 				r->npeers_done++;
 			if (msg.kind != RELAY_RESULT)
 				continue;
 			s = &fe->slots.all[msg.slot % fe->slots.count];
-			/* The slot may have another update by now, or the
-			 * worker that asked may have died. */
+			/* Ignore results for a slot that has been reused, or
+			 * for this worker's predecessor. */
 			if (msg.start_us == r->start_us &&
 			    s->msg.id == msg.id && s->state == SLOT_RELAYED)
-				settle(r, s, msg.is_silent, msg.rcode);
+				finish_relayed(r, s, msg.is_silent, msg.rcode);
 		}
 	}
 	relay_expire(r, fe->now_us);
@@ -251,13 +252,13 @@ relay_expire(struct relay *r, uint64_t until_us)
 	while (
 	    (s = TAILQ_FIRST(&r->frontend->slots.list[SLOT_RELAYED])) != NULL &&
 	    s->deadline_us <= until_us)
-		settle(r, s, true, RCODE_SERVFAIL);
+		finish_relayed(r, s, true, RCODE_SERVFAIL);
 }
 
 void
 relay_send_result(struct relay *r, struct slot *s)
 {
-	if (!send_verdict(
+	if (!queue_result(
 		r, &s->origin.relay, s->update.is_silent, s->update.rcode))
 		r->frontend->stats.worker.count[STAT_RELAY_FAILED]++;
 }

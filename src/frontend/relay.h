@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * An update that reaches a worker which does not own its zone is passed to the
- * one that does, and the verdict comes back: the worker that verified the
- * message signs the answer.
- * Owner: the parent makes a pair of sockets for each worker before the first
- * fork, so that what waits for a worker that died waits for its successor.
- * Threads: the worker's main thread.
- * Errors: what can't be passed on is dropped; the client asks again.
+ * Forwarding between workers. An update is relayed to the worker that owns its
+ * zone (the shard). The result returns to the origin worker, which verified the
+ * request and signs the response.
+ * Owner: the parent creates a socket pair per worker before forking, so queued
+ * messages survive a worker's restart. Threads: the worker's main thread.
+ * Errors: an update that cannot be relayed fails; the client retries.
  */
 #ifndef FRONTEND_RELAY_H
 #define FRONTEND_RELAY_H
@@ -21,7 +20,7 @@
 #include "frontend/frontend.h"
 #include "update/updater.h"
 
-/* fds[i]: 0 is read by worker i, 1 is written by all others. */
+/* Worker i reads fds[i][0]; the other workers write to fds[i][1]. */
 struct relay_fds {
 	int fds[CONF_WORKERS_MAX][2];
 	size_t count;
@@ -30,17 +29,17 @@ struct relay_fds {
 enum relay_kind {
 	RELAY_UPDATE,
 	RELAY_RESULT,
-	RELAY_DONE /* no update will come any more from this worker */
+	RELAY_DONE /* the sender will relay no more updates */
 };
 
 struct relay_msg {
 	enum relay_kind kind;
-	uint32_t from; /* the worker that asks */
-	uint64_t start_us; /* when that worker started */
-	uint32_t slot; /* of its message */
-	uint64_t id; /* of its update */
-	uint32_t len; /* of the octets behind it */
-	/* RELAY_UPDATE, with the octets of the message */
+	uint32_t from; /* index of the origin worker */
+	uint64_t start_us; /* start time of the origin worker */
+	uint32_t slot; /* slot index in the origin worker */
+	uint64_t id; /* update ID in the origin worker */
+	uint32_t len; /* payload bytes that follow this header */
+	/* RELAY_UPDATE; the payload is the DNS message */
 	uint64_t deadline_us;
 	struct addr client;
 	bool is_tcp;
@@ -50,21 +49,23 @@ struct relay_msg {
 	enum rcode rcode;
 };
 
-/* -1 in all that is not open. */
+/* Initializes r with no open sockets. */
 void relay_init(struct relay_fds *r);
+/* Creates a socket pair per worker. Logs and returns false on failure. */
 bool relay_open(struct relay_fds *r, size_t workers);
+/* Closes all socket pairs. */
 void relay_close(struct relay_fds *r);
 
-/* Room for the longest message, or for some hundred short ones. */
+/* Holds one maximum-size message, or a few hundred short ones. */
 #define RELAY_PACKET_SIZE (DNS_MSG_MAX + 8192)
 
-/* Messages that go, or have come, with one call. */
+/* A batch of messages, sent or received with one system call. */
 struct relay_packet {
-	size_t start, end; /* of those that are not taken yet */
+	size_t start, end; /* offsets of the unconsumed data */
 	uint8_t data[RELAY_PACKET_SIZE];
 };
 
-/* A worker's. */
+/* One worker's relay endpoint. */
 struct relay {
 	/* Set by the owner before any update is sent or received. */
 	struct frontend *frontend;
@@ -72,30 +73,32 @@ struct relay {
 
 	const struct relay_fds *fds;
 	size_t self;
-	uint64_t
-	    start_us; /* tells this worker from a former one of its number */
-	uint64_t retry_us; /* when to send what found no room */
-	size_t npeers_done; /* workers that pass nothing on any more */
+	uint64_t start_us; /* distinguishes this worker from its predecessors */
+	uint64_t retry_us; /* when to retry a blocked relay_flush() */
+	size_t npeers_done; /* RELAY_DONE messages received */
 	struct relay_packet in;
 	struct relay_packet out[]; /* by worker */
 };
 
-struct relay *relay_new(const struct relay_fds *fds, size_t self); /* or NULL */
-/* It goes with relay_flush; false: that worker has too much to read. */
+/* Allocates worker self's endpoint; free() it. NULL if out of memory. */
+struct relay *relay_new(const struct relay_fds *fds, size_t self);
+/* Queues msg and msg->len bytes of wire for a worker. Returns false if the
+ * buffer and that worker's socket are full. */
 bool relay_send(struct relay *r, size_t to, const struct relay_msg *msg,
     const uint8_t *wire);
-/* false: some have to be sent later. */
+/* Sends the queued messages. Returns false if some remain queued. */
 bool relay_flush(struct relay *r);
-/* Receives some messages, */
+/* Receives a packet for relay_next(). Returns false if there is none. */
 bool relay_receive(struct relay *r);
-/* and gives the next of them; octets: of msg->len. */
+/* Reads the packet's next message; *wire points to its payload until the next
+ * relay_receive(). Returns false at the end or on an invalid header. */
 bool relay_next(struct relay *r, struct relay_msg *msg, const uint8_t **wire);
 
-/* An accepted update goes to the worker that owns its zone. */
+/* Relays an accepted update to worker shard, or fails it and frees s. */
 void relay_forward_update(
     struct relay *r, struct slot *s, size_t shard, uint64_t deadline_us);
-/* Takes what other workers have passed on, and their verdicts, if there is
- * any; gives up those that had none in time. */
+/* Handles incoming updates and results if is_readable, then fails the relayed
+ * updates that have timed out. */
 void relay_process(struct relay *r, bool is_readable);
 /* Sends the result of an update to the worker that received it. */
 void relay_send_result(struct relay *r, struct slot *s);

@@ -5,16 +5,16 @@
 
 #include "base/siphash.h"
 
-/* A shared word: 28 bits of the MAC's hash, 12 of that of the key's name, and
- * when it expires, modulo 2^24 s. Words of different updates can be equal, so a
- * match is confirmed with the full tag, which is stored after the word. */
+/* A shared word holds 28 bits of the MAC's hash, 12 bits of the key name's
+ * hash, and the expiry time modulo 2^24 s. Words can collide, so a match is
+ * confirmed with the full tag, which is written after the word. */
 #define TAG_SHIFT 36
 #define KEY_SHIFT 24
 #define EXPIRY_MASK (((uint64_t)1 << KEY_SHIFT) - 1)
-/* Time Signed may be ahead by the fudge. What expires later than this was
- * written by a clock that has been set back since. */
+/* Time Signed may be ahead by the fudge. A longer remaining lifetime means that
+ * the clock has been set back. */
 #define WINDOW_MAX_S (2 * UINT16_MAX)
-#define MAC_OCTETS_MIN 16 /* the shortest that any key takes */
+#define MAC_LEN_MIN 16 /* shortest MAC that any key accepts */
 
 size_t
 replay_shared_size(size_t nsets)
@@ -30,7 +30,7 @@ replay_shared_init(struct replay_shared *s, size_t nsets,
 	bool is_used = s->nsets != 0;
 	size_t i;
 
-	/* Both clocks are read one after the other. */
+	/* boot_s is derived from two clocks, so allow 1 s of jitter. */
 	if (s->nsets == nsets && s->boot_s + 1 >= boot_s &&
 	    s->boot_s <= boot_s + 1)
 		return;
@@ -43,23 +43,23 @@ replay_shared_init(struct replay_shared *s, size_t nsets,
 }
 
 void
-replay_init(struct replay *r, size_t nsets, struct replay_entry *own,
+replay_init(struct replay *r, size_t nsets, struct replay_entry *local,
     struct replay_shared *shared)
 {
 	r->nsets = nsets;
-	r->local = own;
+	r->local = local;
 	r->shared = shared;
 }
 
-/* Where a key takes MACs that are cut, anybody can cut the one that he has
- * seen: only what all of them have tells updates apart. */
+/* Hashes only the first MAC_LEN_MIN octets of the MAC, so that truncating a
+ * captured MAC does not make an update look new. */
 static uint64_t
 tag_of(const struct replay *r, const struct request *req)
 {
 	size_t len = req->request_mac.len;
 
 	return siphash(r->shared->secret, req->request_mac.data,
-	    len < MAC_OCTETS_MIN ? len : MAC_OCTETS_MIN);
+	    len < MAC_LEN_MIN ? len : MAC_LEN_MIN);
 }
 
 static size_t
@@ -69,7 +69,7 @@ set_of(const struct replay *r, uint64_t tag)
 }
 
 static struct replay_entry *
-find_own(struct replay *r, uint64_t tag)
+find_local(struct replay *r, uint64_t tag)
 {
 	struct replay_entry *e = r->local + set_of(r, tag);
 	size_t i;
@@ -87,9 +87,9 @@ key_of(uint64_t word)
 	return word >> KEY_SHIFT & (REPLAY_WATERMARKS - 1);
 }
 
-/* Seconds until the word expires, 0 if it has, or is empty. */
+/* Returns the seconds until the word expires; 0 if it is expired or empty. */
 static uint32_t
-remaining(uint64_t word, uint64_t now_s)
+remaining_s(uint64_t word, uint64_t now_s)
 {
 	uint64_t left = (word - now_s) & EXPIRY_MASK;
 
@@ -102,127 +102,127 @@ full_tag(const struct replay *r, _Atomic uint64_t *word)
 	return word + r->nsets * REPLAY_WAYS;
 }
 
-/* Is the update in its set, at an index other than skip? */
+/* Returns whether the update is in its set, at an index other than skip. */
 static bool
-has_update(const struct replay *r, uint64_t mine, uint64_t tag, size_t skip)
+has_update(const struct replay *r, uint64_t new_word, uint64_t tag, size_t skip)
 {
 	_Atomic uint64_t *set = r->shared->words + set_of(r, tag);
 	size_t i;
 
 	for (i = 0; i < REPLAY_WAYS; i++) {
-		if (i != skip && atomic_load(&set[i]) == mine &&
+		if (i != skip && atomic_load(&set[i]) == new_word &&
 		    atomic_load(full_tag(r, &set[i])) == tag)
 			return true;
 	}
 	return false;
 }
 
-/* Does the mark say that what expires then may have been forgotten? */
+/* Returns whether an update with this expiry time may have been evicted. */
 static bool
-has_mark(uint32_t mark, uint32_t expires_s)
+watermark_covers(uint32_t mark, uint32_t expires_s)
 {
 	return mark != 0 && mark - expires_s <= WINDOW_MAX_S;
 }
 
 static void
-raise_mark(struct replay *r, uint64_t word, uint64_t now_s)
+raise_watermark(struct replay *r, uint64_t word, uint64_t now_s)
 {
 	_Atomic uint32_t *mark = &r->shared->watermarks[key_of(word)];
-	uint32_t expires_s = (uint32_t)now_s + remaining(word, now_s) - 1;
-	uint32_t was = atomic_load(mark);
+	uint32_t expires_s = (uint32_t)now_s + remaining_s(word, now_s) - 1;
+	uint32_t old = atomic_load(mark);
 
-	while (!has_mark(was, expires_s) &&
-	       !atomic_compare_exchange_weak(mark, &was, expires_s))
+	while (!watermark_covers(old, expires_s) &&
+	       !atomic_compare_exchange_weak(mark, &old, expires_s))
 		continue;
 }
 
-/* Whether the word at i should give way before the one at place: of the key
- * that has more of them in the set, mine included, the one that expires
- * first. */
+/* Returns whether to evict words[i] rather than words[victim]. Prefers the key
+ * with more entries in the set (counting new_word), then the earlier expiry. */
 static bool
-gives_way(const uint64_t words[REPLAY_WAYS], uint64_t mine, uint64_t now_s,
-    size_t i, size_t place)
+is_better_victim(const uint64_t words[REPLAY_WAYS], uint64_t new_word,
+    uint64_t now_s, size_t i, size_t victim)
 {
-	int more = (key_of(words[i]) == key_of(mine)) -
-		   (key_of(words[place]) == key_of(mine));
+	int excess = (key_of(words[i]) == key_of(new_word)) -
+		     (key_of(words[victim]) == key_of(new_word));
 	size_t k;
 
 	for (k = 0; k < REPLAY_WAYS; k++)
-		more += (key_of(words[k]) == key_of(words[i])) -
-			(key_of(words[k]) == key_of(words[place]));
-	return more > 0 || (more == 0 && remaining(words[i], now_s) <
-					     remaining(words[place], now_s));
+		excess += (key_of(words[k]) == key_of(words[i])) -
+			  (key_of(words[k]) == key_of(words[victim]));
+	return excess > 0 ||
+	       (excess == 0 && remaining_s(words[i], now_s) <
+				   remaining_s(words[victim], now_s));
 }
 
-/* Puts the word in the place of one that has expired, or else has to give way.
- * false: another process has changed the set meanwhile, look again. */
+/* Stores new_word over an expired or evicted one. Returns false if another
+ * process changed the set concurrently; the caller retries. */
 static bool
-put_word(struct replay *r, uint64_t mine, uint64_t tag, uint64_t now_s,
+insert_word(struct replay *r, uint64_t new_word, uint64_t tag, uint64_t now_s,
     size_t *index)
 {
 	_Atomic uint64_t *set = r->shared->words + set_of(r, tag);
 	uint64_t words[REPLAY_WAYS];
-	size_t i, place = 0;
+	size_t i, victim = 0;
 
 	for (i = 0; i < REPLAY_WAYS; i++) {
 		words[i] = atomic_load(&set[i]);
-		if (remaining(words[i], now_s) == 0)
-			place = i;
+		if (remaining_s(words[i], now_s) == 0)
+			victim = i;
 	}
 	/* Another process may have added the update in the meantime. */
-	if (has_update(r, mine, tag, REPLAY_WAYS))
+	if (has_update(r, new_word, tag, REPLAY_WAYS))
 		return false;
-	if (remaining(words[place], now_s) > 0) {
+	if (remaining_s(words[victim], now_s) > 0) {
 		for (i = 0; i < REPLAY_WAYS; i++) {
-			/* An equal word stays: its tag may be on the way. */
-			if (words[place] == mine ||
-			    (words[i] != mine &&
-				gives_way(words, mine, now_s, i, place)))
-				place = i;
+			/* Keep an equal word: its tag may not be stored yet. */
+			if (words[victim] == new_word ||
+			    (words[i] != new_word &&
+				is_better_victim(
+				    words, new_word, now_s, i, victim)))
+				victim = i;
 		}
-		/* Whoever does not find the word has to find the mark. */
-		raise_mark(r, words[place], now_s);
+		/* Raise the watermark before the word disappears. */
+		raise_watermark(r, words[victim], now_s);
 	}
-	*index = place;
-	if (!atomic_compare_exchange_strong(&set[place], &words[place], mine))
+	*index = victim;
+	if (!atomic_compare_exchange_strong(
+		&set[victim], &words[victim], new_word))
 		return false;
-	atomic_store(full_tag(r, &set[place]), tag);
+	atomic_store(full_tag(r, &set[victim]), tag);
 	return true;
 }
 
-/*
- * REPLAY_NEW for one process at most. Each looks for the word once more after
- * it has put its own: of two processes that did so at the same time both may
- * lose, but never do both win. If both lose, the word is removed, and the
- * update is taken on when its client asks again.
- */
+/* Adds the update to the shared table. At most one process gets REPLAY_NEW,
+ * because each checks for a duplicate after inserting. If two racing processes
+ * both lose, they remove their words, and a retransmission is accepted. */
 static enum replay_result
 claim(struct replay *r, const struct request *req, uint64_t tag, uint64_t now_s)
 {
 	_Atomic uint64_t *set = r->shared->words + set_of(r, tag);
 	const struct name *name = &req->tsig.key;
 	uint64_t key = siphash(r->shared->secret, name->data, name->len);
-	/* The key's own fudge does not count: so what was signed later expires
-	 * later, and a mark is a time of signing. */
+	/* Use a fixed fudge, so that expiry times and watermarks are ordered
+	 * like signing times. */
 	uint32_t expires_s = (uint32_t)(req->tsig.time_signed + TSIG_FUDGE_S);
-	uint64_t mine = tag >> TAG_SHIFT << TAG_SHIFT |
-			key % REPLAY_WATERMARKS << KEY_SHIFT |
-			(expires_s & EXPIRY_MASK);
-	/* What a clock that is ahead has signed is no fresher for that. */
+	uint64_t new_word = tag >> TAG_SHIFT << TAG_SHIFT |
+			    key % REPLAY_WATERMARKS << KEY_SHIFT |
+			    (expires_s & EXPIRY_MASK);
+	/* A signing time far in the future does not count as fresh. */
 	bool is_fresh = req->tsig.time_signed + REPLAY_FRESH_S >= now_s &&
 			req->tsig.time_signed <= now_s + REPLAY_FRESH_S;
 	size_t index = 0;
 
 	do {
-		if (has_update(r, mine, tag, REPLAY_WAYS))
+		if (has_update(r, new_word, tag, REPLAY_WAYS))
 			return REPLAY_WRONG_SOURCE;
 		if (!is_fresh &&
-		    has_mark(r->shared->watermarks[key_of(mine)], expires_s))
+		    watermark_covers(
+			r->shared->watermarks[key_of(new_word)], expires_s))
 			return REPLAY_TOO_OLD;
-	} while (!put_word(r, mine, tag, now_s, &index));
-	if (!has_update(r, mine, tag, index))
+	} while (!insert_word(r, new_word, tag, now_s, &index));
+	if (!has_update(r, new_word, tag, index))
 		return REPLAY_NEW;
-	(void)atomic_compare_exchange_strong(&set[index], &mine, 0);
+	(void)atomic_compare_exchange_strong(&set[index], &new_word, 0);
 	return REPLAY_WRONG_SOURCE;
 }
 
@@ -232,7 +232,7 @@ replay_check(struct replay *r, const struct request *req,
     const struct replay_entry **entry)
 {
 	uint64_t tag = tag_of(r, req);
-	struct replay_entry *e = find_own(r, tag), *set;
+	struct replay_entry *e = find_local(r, tag), *set;
 	enum replay_result result;
 	size_t i;
 
@@ -252,7 +252,7 @@ replay_check(struct replay *r, const struct request *req,
 	result = claim(r, req, tag, now_s);
 	if (result != REPLAY_NEW)
 		return result;
-	/* In the place of the one that expires first: an unused one at 0. */
+	/* Replace the entry that expires first; unused ones have time 0. */
 	set = r->local + set_of(r, tag);
 	for (e = set, i = 1; i < REPLAY_WAYS; i++) {
 		if (set[i].expires_s < e->expires_s)
@@ -270,7 +270,7 @@ void
 replay_store_response(struct replay *r, const struct request *req,
     enum rcode rcode, uint64_t now_s)
 {
-	struct replay_entry *e = find_own(r, tag_of(r, req));
+	struct replay_entry *e = find_local(r, tag_of(r, req));
 
 	if (e == NULL)
 		return;
@@ -283,7 +283,7 @@ void
 replay_store_no_response(
     struct replay *r, const struct request *req, uint64_t now_s)
 {
-	struct replay_entry *e = find_own(r, tag_of(r, req));
+	struct replay_entry *e = find_local(r, tag_of(r, req));
 
 	if (e == NULL)
 		return;

@@ -7,15 +7,16 @@
 #include "base/sbuf.h"
 #include "dns/text.h"
 
-/* Escaped names can be long; a line holds at most this much of one. */
-#define NAME_SHOWN 200
+/* Escaped names are truncated to this many characters. */
+#define LOGGED_NAME_MAX 200
 
 static void
 add_name(struct sbuf *line, const char *label, const struct name *name)
 {
 	char text[NAME_TEXT_MAX];
 
-	sbuf_addf(line, " %s=%.*s", label, NAME_SHOWN, name_text(name, text));
+	sbuf_addf(
+	    line, " %s=%.*s", label, LOGGED_NAME_MAX, name_text(name, text));
 }
 
 void
@@ -61,7 +62,8 @@ request_log_cause(struct worker_stats *st, enum counter cause,
 }
 
 static void
-describe(struct sbuf *line, const struct frontend *fe, const struct slot *s)
+format_update(
+    struct sbuf *line, const struct frontend *fe, const struct slot *s)
 {
 	const struct request *req = &s->msg;
 	const struct fanout *f = &s->update.fanout;
@@ -105,9 +107,9 @@ describe(struct sbuf *line, const struct frontend *fe, const struct slot *s)
 	}
 }
 
-/* Do several targets say so, and none anything else? */
+/* Returns whether all targets, and at least two, failed with clock skew. */
 static bool
-is_our_clock_suspect(const struct fanout *f)
+is_local_clock_suspect(const struct fanout *f)
 {
 	size_t i, n = 0;
 
@@ -146,7 +148,7 @@ request_log_is_needed(const struct slot *s)
 
 	return log_is_enabled(LEVEL_INFO) ||
 	       find_anomalies(&s->update, found) > 0 ||
-	       is_our_clock_suspect(&s->update.fanout);
+	       is_local_clock_suspect(&s->update.fanout);
 }
 
 void
@@ -162,7 +164,7 @@ request_log_update(struct frontend *fe, const struct slot *s, int watch_fd)
 	size_t i;
 
 	sbuf_init(&line, buf, sizeof(buf));
-	describe(&line, fe, s);
+	format_update(&line, fe, s);
 	for (i = 0; i < nfound; i++) {
 		enum counter c = found[i];
 
@@ -176,7 +178,7 @@ request_log_update(struct frontend *fe, const struct slot *s, int watch_fd)
 		if (suppressed > 0)
 			sbuf_addf(&line, " (%u more suppressed)", suppressed);
 	}
-	if (is_our_clock_suspect(&s->update.fanout)) {
+	if (is_local_clock_suspect(&s->update.fanout)) {
 		sbuf_add(&line,
 		    ": clock skew with all targets; check the local clock");
 		if (log_rate_allow(&st->clock_rate, fe->now_us, &suppressed))

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * What the log says of messages and updates. Names from the wire are
- * escaped; no line has a secret.
+ * Log lines about client requests. Names from the wire are escaped, and secrets
+ * are never logged.
  * Threads: the worker's main thread.
  */
 #ifndef FRONTEND_REQUEST_LOG_H
@@ -9,16 +9,16 @@
 
 #include "frontend/frontend.h"
 
-/* Why a message was refused, or a TCP connection closed: one line of each cause
- * in a while. */
+/* Logs why a request was rejected or a TCP connection closed. Rate-limited per
+ * cause. */
 void request_log_cause(struct worker_stats *st, enum counter cause,
     const struct addr *from, const struct request *req);
 
-/* Returns true if this update has to be logged even if nobody watches. */
+/* Returns whether the log level or an anomaly requires request_log_update(). */
 bool request_log_is_needed(const struct slot *s);
-/* An update that is done: a line at level info, or a warning if targets may
- * differ. Flaws are counted here, so request_log_is_needed is true for each.
- * The line also goes to watch_fd, unless that is -1. */
+/* Logs a finished update at level info, or as a warning if targets may now
+ * differ, and counts its anomalies. Also sends the line to watch_fd (for
+ * "ddns-muxctl watch") unless that is -1. */
 void request_log_update(
     struct frontend *fe, const struct slot *s, int watch_fd);
 

@@ -17,7 +17,7 @@ respond_finish(struct frontend *fe, const struct slot *s, enum counter cause,
 	uint8_t wire[RESPONSE_LEN_MAX];
 	size_t len = 0;
 
-	/* A question that targets were asked has taken its share before. */
+	/* A proxied query was charged to the rate limit on arrival. */
 	if (response != NULL && response->sign != RESPONSE_SIGNED &&
 	    s->state != SLOT_QUERY && !respond_allow_unsigned(fe, s)) {
 		worker_stats_count(

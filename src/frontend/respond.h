@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * Where a client's message ends: with an answer of ours, or without one, and
- * counted once.
+ * Completes a client's request, with a locally built response or none, and
+ * counts it exactly once. The caller releases the slot.
  * Threads: the worker's main thread.
  */
 #ifndef FRONTEND_RESPOND_H
@@ -9,23 +9,23 @@
 
 #include "frontend/frontend.h"
 
-/* The client gets this answer, signed at that time, or none (NULL). cause:
- * STAT_ACCEPTED, or why the message was not accepted. */
+/* Completes a request. Sends response, unless NULL or rate-limited, with Time
+ * Signed signed_s. cause is STAT_ACCEPTED or the reason for rejection. */
 void respond_finish(struct frontend *fe, const struct slot *s,
     enum counter cause, const struct response *response, uint64_t signed_s);
-/* Without an answer. */
+/* Completes a request without a response. */
 void respond_drop(
     struct frontend *fe, const struct slot *s, enum counter cause);
 /* Fails a verified request. A UDP client gets no response and will retry; a TCP
  * client gets SERVFAIL. */
 void respond_fail(
     struct frontend *fe, const struct slot *s, enum counter cause);
-/* An accepted update is settled for its client, who is answered once, or not at
- * all. */
+/* Responds to an accepted update with rcode, or as respond_fail() does if
+ * is_silent, and stores the result in the replay cache. */
 void respond_to_update(
     struct frontend *fe, struct slot *s, bool is_silent, enum rcode rcode);
-/* The source of an unsigned datagram may be forged: whoever has that address
- * would be flooded with our answers. */
+/* Charges an unsigned response to the source's rate limit, and returns whether
+ * it may be sent. TCP is exempt, because its source cannot be spoofed. */
 bool respond_allow_unsigned(struct frontend *fe, const struct slot *s);
 
 #endif

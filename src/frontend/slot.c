@@ -12,7 +12,6 @@ is_update(enum slot_state state)
 	return state >= SLOT_WAITING;
 }
 
-/* The only place where a state changes. */
 void
 slot_set_state(struct slots *slots, struct slot *s, enum slot_state to)
 {
@@ -22,7 +21,7 @@ slot_set_state(struct slots *slots, struct slot *s, enum slot_state to)
 	s->state = to;
 	slots->inflight_by_key[s->key] += is_update(to);
 	slots->count_by_state[to]++;
-	/* The last one released comes first: its memory is in the cache. */
+	/* Reuse the last released slot first: it is still in the CPU cache. */
 	if (to == SLOT_UNUSED)
 		TAILQ_INSERT_HEAD(&slots->list[to], s, link);
 	else
@@ -30,7 +29,7 @@ slot_set_state(struct slots *slots, struct slot *s, enum slot_state to)
 }
 
 static void
-take_spare(struct slots *slots)
+replace_spare(struct slots *slots)
 {
 	slots->spare = TAILQ_FIRST(&slots->list[SLOT_UNUSED]);
 	slot_set_state(slots, slots->spare, SLOT_SPARE);
@@ -44,7 +43,7 @@ slot_init(struct slots *slots, const struct conf *conf)
 	for (i = 0; i < SLOT_STATES; i++)
 		TAILQ_INIT(&slots->list[i]);
 	slots->all = calloc(n, sizeof(*slots->all));
-	/* Memory that is not touched costs nothing: most updates are short. */
+	/* Untouched pages use no memory, and most updates are short. */
 	slots->data = malloc(n * (DNS_MSG_MAX + 1));
 	slots->inflight_by_key =
 	    calloc(conf->nclients, sizeof(*slots->inflight_by_key));
@@ -60,7 +59,7 @@ slot_init(struct slots *slots, const struct conf *conf)
 		TAILQ_INSERT_TAIL(&slots->list[SLOT_UNUSED], s, link);
 	}
 	slots->count_by_state[SLOT_UNUSED] = n;
-	take_spare(slots);
+	replace_spare(slots);
 	return true;
 }
 
@@ -91,7 +90,7 @@ slot_store(struct slot *s, const uint8_t *wire, size_t len)
 	s->msg.data = s->data;
 	s->msg.len = len;
 	s->msg.is_tcp = s->origin.client != NULL;
-	/* A message that is dropped unread has no key in the log. */
+	/* Do not log the previous key if this message is dropped unparsed. */
 	s->msg.has_tsig = false;
 	s->msg.id = 0;
 	s->msg.client = NULL;
@@ -102,7 +101,7 @@ slot_claim_spare(struct slots *slots, enum slot_state state, uint32_t key)
 {
 	slots->spare->key = key;
 	slot_set_state(slots, slots->spare, state);
-	take_spare(slots);
+	replace_spare(slots);
 }
 
 size_t

@@ -1,10 +1,14 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * The messages that a worker holds: a fixed number of slots. One is always
- * spare: each message is received there, and refused from there, however many
- * accepted updates are in hand.
- * Owner: the worker. Threads: its main thread. Targets read the message of an
- *   accepted update, until each has given its outcome.
+ * Preallocated storage for client requests. Each request is received into the
+ * spare slot, so it can be rejected even when all other slots are in use.
+ *
+ *   UNUSED -> SPARE -> QUERY -> UNUSED                 query or transfer
+ *             SPARE -> WAITING -> RESPONDED -> UNUSED  update
+ *                      WAITING -> RELAYED -> UNUSED    another worker's zone
+ *
+ * Owner: the frontend. Threads: the worker's main thread. Target threads read
+ * an accepted request until they have returned its result.
  */
 #ifndef FRONTEND_SLOT_H
 #define FRONTEND_SLOT_H
@@ -21,14 +25,13 @@
 
 struct tcp_client;
 
-/* What has become of a question so far. */
+/* Progress of a proxied query. */
 struct query_state {
-	size_t target; /* that has it, */
-	bool is_sent; /* unless it still waits for capacity */
-	bool is_refused; /* by the last target */
-	uint32_t untried; /* targets that can still be asked */
-	size_t
-	    response_len; /* of the last authentic answer; 0: there is none */
+	size_t target; /* index of the current target */
+	bool is_sent; /* false while waiting for capacity */
+	bool is_refused; /* the last target returned REFUSED */
+	uint32_t untried; /* set of targets not yet tried */
+	size_t response_len; /* of the last verified response, or 0 */
 };
 
 /* Identifies a relayed update in the worker that received it. */
@@ -39,44 +42,42 @@ struct relay_origin {
 	uint64_t id;
 };
 
-/* Where an answer goes: to a client, or to the worker that it asked. */
+/* Where a request came from, and so where its response goes. */
 struct request_origin {
-	int fd; /* of UDP: the listening socket */
+	int fd; /* UDP: the listening socket */
 	struct addr from; /* the client */
-	struct addr to; /* the local address, on a wildcard */
-	struct tcp_client *client; /* of TCP */
-	uint64_t client_serial; /* which may be another connection by now */
-	bool is_relayed; /* by another worker, which answers */
-	struct relay_origin relay; /* its request */
+	struct addr to; /* local address, for wildcard listeners */
+	struct tcp_client *client; /* TCP: the connection */
+	uint64_t client_serial; /* detects reuse of *client */
+	bool is_relayed; /* received by another worker, which responds */
+	struct relay_origin relay; /* valid if is_relayed */
 };
 
-/* So many questions at the same time, beside the updates. */
+/* Slots for queries, in addition to those for updates. */
 #define SLOT_QUERIES_MAX 256
 
 enum slot_state {
 	SLOT_UNUSED,
-	SLOT_SPARE, /* the next message comes to it */
-	SLOT_QUERY, /* a query, or a zone transfer that waits */
-	SLOT_WAITING, /* an update whose client has no answer yet, nor its
-		       * silence */
-	SLOT_RELAYED, /* the same, and another worker owns its zone */
-	SLOT_RESPONDED, /* some target has not given its outcome */
+	SLOT_SPARE, /* receives the next request */
+	SLOT_QUERY, /* a query, or a zone transfer not yet started */
+	SLOT_WAITING, /* an update whose response is not yet decided */
+	SLOT_RELAYED, /* an update awaiting another worker's result */
+	SLOT_RESPONDED, /* response decided; target results outstanding */
 	SLOT_STATES
 };
 
 struct slot {
 	TAILQ_ENTRY(slot) link; /* in the list of its state */
 	enum slot_state state;
-	uint32_t index; /* in all */
-	uint32_t key; /* of its client, in conf->clients */
+	uint32_t index; /* into slots.all */
+	uint32_t key; /* index into conf->clients */
 	struct request_origin origin;
 	struct request msg;
 	uint64_t start_us; /* when it was accepted */
 	struct update update; /* if this worker owns its zone */
-	uint64_t deadline_us; /* when its state is over at the latest */
-	struct query_state query; /* if it is one */
-	uint8_t *data; /* DNS_MSG_MAX of them: the message; of a
-			* question also the answer that takes its place */
+	uint64_t deadline_us; /* timeout in SLOT_QUERY and SLOT_RELAYED */
+	struct query_state query; /* valid in SLOT_QUERY */
+	uint8_t *data; /* DNS_MSG_MAX bytes; a response overwrites its query */
 };
 
 TAILQ_HEAD(slot_list, slot);
@@ -84,32 +85,33 @@ TAILQ_HEAD(slot_list, slot);
 struct slots {
 	struct slot *all;
 	size_t count;
-	uint8_t *data; /* of all */
+	uint8_t *data; /* storage for all message buffers */
 	struct slot *spare;
-	struct slot_list list[SLOT_STATES]; /* the first one first */
+	struct slot_list list[SLOT_STATES]; /* FIFO; SLOT_UNUSED is LIFO */
 	size_t count_by_state[SLOT_STATES];
-	size_t *inflight_by_key; /* by key: updates in hand of its clients */
+	size_t *inflight_by_key; /* in-flight updates per client key */
 };
 
-/* So many updates as max_inflight_updates says, the questions, and the spare
- * slot; false without memory. */
+/* Allocates the update, query and spare slots in a zeroed structure. Returns
+ * false if out of memory. Call slot_free() in either case. */
 bool slot_init(struct slots *slots, const struct conf *conf);
+/* Frees what slot_init() allocated. */
 void slot_free(struct slots *slots);
 
-/* Where targets are slow, one key's clients would take all slots: half of them
- * are for the others. */
+/* Returns whether another update signed with this key can be accepted. If there
+ * are several keys, each may use at most half of the update slots. */
 bool slot_is_available(
     const struct slots *slots, const struct conf *conf, uint32_t key);
-/* A message has come to the slot; origin is set. */
+/* Copies a received message into s. s->origin must already be set. */
 void slot_store(struct slot *s, const uint8_t *wire, size_t len);
-/* The spare slot's message is accepted, and has this state: an unused slot,
- * which there has to be, becomes the spare one. key: of an update's client. */
+/* Moves the spare slot to state, and makes an unused slot, which must exist,
+ * the new spare. key is the client key of an update. */
 void slot_claim_spare(struct slots *slots, enum slot_state state, uint32_t key);
-/* Moves the slot to the list of that state. SLOT_UNUSED: it is free again. */
+/* Moves s to the list of another state. SLOT_UNUSED releases it. */
 void slot_set_state(struct slots *slots, struct slot *s, enum slot_state to);
-/* Updates whose client has no answer yet, */
+/* Returns the number of updates whose response is not yet decided. */
 size_t slot_count_waiting(const struct slots *slots);
-/* and all that are accepted and not done. */
+/* Returns the number of updates that occupy a slot. */
 size_t slot_count_inflight(const struct slots *slots);
 
 #endif

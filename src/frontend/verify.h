@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * The first decision on a client's message: drop it, answer it now, accept it
- * as an authentic, allowed and well-formed UPDATE, or ask a target what it
- * asks.
+ * Validates and authorizes a client's message. Checks follow the order of
+ * RFC 8945 5.2: syntax, key, MAC, time, truncation. The remaining checks come
+ * after these, so that their error responses are signed.
  * Threads: the worker's main thread.
- * RFC 8945 5.2 sets the order: structure, key, MAC, time, truncation. All
- * other checks come after these, so that their answers are signed.
  */
 #ifndef FRONTEND_VERIFY_H
 #define FRONTEND_VERIFY_H
@@ -22,16 +20,17 @@ struct verifier {
 	uint64_t now_s;
 };
 
-/* The caller has set octets, len and is_tcp of m. *reply is what to answer with
- * ACTION_RESPOND, *cause what to count and to log. */
+/* Parses and checks req, whose data, len and is_tcp the caller has set, and
+ * returns what to do with it. Sets *cause to STAT_ACCEPTED or the reason for
+ * rejection and, for ACTION_RESPOND, *response to the error response. */
 enum action verify_message(const struct verifier *v, const struct addr *from,
     struct request *req, struct response *response, enum counter *cause);
 
-/* Reads an update once more that another worker has verified: octets, len and
- * client are set. False if it is none. */
+/* Parses an update that another worker has verified; data, len and client of
+ * req must be set. Returns false if it is malformed or has no target. */
 bool verify_relayed(const struct conf *conf, struct request *req);
 
-/* The context that signs for this client; NULL if client is NULL. */
+/* Returns the HMAC context of a client's key, or NULL if client is NULL. */
 struct hmac *verify_hmac(
     const struct verifier *v, const struct conf_client *client);
 

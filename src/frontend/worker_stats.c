@@ -8,8 +8,8 @@
 #include "net/sock.h"
 
 #define INTERVAL_US 1000000
-#define AGAIN_US 50000 /* after the pipe was full */
-#define PAUSE_US 1000000
+#define RETRY_US 50000 /* after the pipe was full */
+#define DOWN_GRACE_US 1000000
 
 static void
 add_block(struct worker_stats *st, enum frame_block type, size_t index)
@@ -111,7 +111,7 @@ worker_stats_send_probe(
 	(void)worker_stats_write(st, &f);
 }
 
-/* The keys that have changed, as many as fit a frame; then the next ones. */
+/* Sends the counters of changed keys. Returns false if the pipe is full. */
 static bool
 send_keys(struct worker_stats *st)
 {
@@ -142,9 +142,9 @@ read_target(
 
 	memset(v->gauge, 0, sizeof(v->gauge));
 	target_read_values(st->targets[target], v);
-	/* A target that the next probes find up again is not reported. */
+	/* Do not report an outage shorter than DOWN_GRACE_US. */
 	v->gauge[TGAUGE_WORKERS_DOWN] =
-	    down_us != 0 && *st->now_us >= down_us + PAUSE_US;
+	    down_us != 0 && *st->now_us >= down_us + DOWN_GRACE_US;
 	v->gauge[TGAUGE_WORKERS_SUSPECT] =
 	    targets_contain(st->prober->suspect, target);
 }
@@ -187,7 +187,7 @@ worker_stats_report(struct worker_stats *st)
 {
 	while (st->next_block < st->nblocks) {
 		if (!send_block(st, &st->blocks[st->next_block])) {
-			st->due_us = *st->now_us + AGAIN_US;
+			st->due_us = *st->now_us + RETRY_US;
 			return false;
 		}
 		st->next_block++;

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * A worker's counters, and the reports with which its parent learns of them:
- * cumulative values, block by block; of the keys only those that have changed.
- * Where the pipe to the parent is full, the report goes on a little later.
+ * A worker's counters and their periodic report to the parent. A report is a
+ * series of blocks of cumulative values, omitting unchanged keys. If the pipe
+ * fills up, the report is resumed later.
  * Owner: the worker. Threads: its main thread.
  */
 #ifndef FRONTEND_WORKER_STATS_H
@@ -23,7 +23,7 @@
 /* A part of a report. */
 struct report_block {
 	enum frame_block type;
-	size_t index; /* of the target */
+	size_t index; /* target index, or part of BLOCK_WORKER */
 };
 
 struct worker_stats {
@@ -35,47 +35,46 @@ struct worker_stats {
 
 	struct stats worker;
 	struct key_stats *keys; /* by index into conf->clients */
-	struct log_rate rates[STAT_COUNT]; /* a line's, by its cause */
-	struct log_rate clock_rate; /* all targets disagree with our clock */
+	struct log_rate rates[STAT_COUNT]; /* log rate limit per cause */
+	struct log_rate clock_rate; /* for the local clock warning */
 
 	struct report_block blocks[4 + 2 * CONF_TARGETS_MAX];
 	size_t nblocks;
-	size_t next_block; /* to be sent, */
-	size_t next_key; /* and of BLOCK_KEYS the next one to look at */
-	bool *is_key_changed; /* since it was reported */
-	uint64_t due_us; /* when to go on with the report, or to begin one */
+	size_t next_block; /* next block to send */
+	size_t next_key; /* next key to examine in BLOCK_KEYS */
+	bool *is_key_changed; /* per key, since its last report */
+	uint64_t due_us; /* when to start or resume a report */
 };
 
-/* false without memory. */
+/* Initializes a zeroed st; the arguments must outlive it. Returns false if out
+ * of memory. */
 bool worker_stats_init(struct worker_stats *st, const struct conf *conf,
     struct target *const *targets, const struct prober *prober,
     const uint64_t *now_us, int fd);
+/* Frees what worker_stats_init() allocated. */
 void worker_stats_free(struct worker_stats *st);
 
-/* Counts a cause. If it has a hint for operators, the log gets a line, too, but
- * not many of one cause. */
+/* Increments a counter, and logs a rate-limited line if it has a hint. */
 void worker_stats_count(struct worker_stats *st, enum counter cause,
     const struct addr *from, const struct request *req);
-/* Counts for the key that m names, if we know it. */
+/* Increments counter k of the request's key, if the key is known. */
 void worker_stats_count_key(
     struct worker_stats *st, const struct request *req, enum key_counter k);
-/*
- * A client's message has come to its end: counts that for the worker, for the
- * key, and in the log. cause: STAT_ACCEPTED, or why it was not accepted.
- * sent: the answer; NULL if the client gets none.
- */
+/* Counts a completed request for the worker and its key, and logs a rejection.
+ * cause is STAT_ACCEPTED or the reason for rejection; sent is the response, or
+ * NULL if there was none. */
 void worker_stats_request_done(struct worker_stats *st, const struct slot *s,
     enum counter cause, const struct response *sent);
 
-/* To the parent; false if the pipe has no room. */
+/* Sends a frame to the parent. Returns false if the pipe is full or closed. */
 bool worker_stats_write(
     const struct worker_stats *st, const struct stats_frame *f);
-/* If the pipe is full, the result is lost: whoever waits for it knows that. */
+/* Sends a probe result to the parent, or drops it if the pipe is full. */
 void worker_stats_send_probe(
     const struct worker_stats *st, const struct probe_result *result);
-/* As much of the report as the pipe takes; true if that was the rest of it. */
+/* Sends as much of the report as fits. Returns true if it is complete. */
 bool worker_stats_report(struct worker_stats *st);
-/* The next call begins a new report. */
+/* Makes the next worker_stats_report() start from the first block. */
 void worker_stats_restart(struct worker_stats *st);
 
 #endif

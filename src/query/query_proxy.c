@@ -7,18 +7,18 @@
 #include "frontend/respond.h"
 #include "request/query.h"
 
-/* Clients wait for two seconds and more, health checks for one. */
-#define SLOW_US 300000 /* for a target, while there is another one to ask */
-#define SILENT_US 5000000
-/* While there is no capacity for a request: */
+/* Timeout if another target is available. Clients' health checks wait 1 s. */
+#define FAILOVER_US 300000
+#define BACKOFF_US 5000000
+/* Retry interval and time limit while waiting for capacity. */
 #define RETRY_US 10000
 #define WAIT_MAX_US 4000000
 
-static void advance(struct query_proxy *proxy, struct slot *s);
-static void end(struct query_proxy *proxy, struct slot *s);
+static void try_next_target(struct query_proxy *proxy, struct slot *s);
+static void finish_query(struct query_proxy *proxy, struct slot *s);
 
-/* Questions have slots of their own, so that updates always find one; and half
- * of these are for who has a key. */
+/* Queries have their own slots, so they cannot starve updates. Half of these
+ * are reserved for signed queries. */
 void
 query_proxy_submit(struct query_proxy *proxy, struct slot *s)
 {
@@ -38,12 +38,12 @@ query_proxy_submit(struct query_proxy *proxy, struct slot *s)
 	s->start_us = fe->now_us;
 	/* Queries start in query_proxy_tick(), in order of arrival. */
 	if (query_is_transfer(&s->msg))
-		advance(proxy, s);
+		try_next_target(proxy, s);
 }
 
 /* Returns the best of these targets: up, then in sync, then responsive. */
 static uint32_t
-choose(
+best_targets(
     const struct query_proxy *proxy, uint32_t targets, const struct name *name)
 {
 	uint32_t responsive = 0;
@@ -62,7 +62,7 @@ choose(
 
 /* Hands a zone transfer and its connection to a thread, if one is free. */
 static bool
-carry(struct query_proxy *proxy, struct slot *s)
+start_transfer(struct query_proxy *proxy, struct slot *s)
 {
 	struct frontend *fe = proxy->frontend;
 	struct xfr_proxy_job job = {.query = s->msg,
@@ -76,7 +76,8 @@ carry(struct query_proxy *proxy, struct slot *s)
 	if (job.fd == -1)
 		return false;
 	if (job.targets != 0)
-		job.preferred = choose(proxy, job.targets, &s->msg.msg.zone);
+		job.preferred =
+		    best_targets(proxy, job.targets, &s->msg.msg.zone);
 	xfr_proxy_submit(proxy->xfr_proxy, &job);
 	respond_drop(fe, s, STAT_TRANSFERS);
 	slot_set_state(&fe->slots, s, SLOT_UNUSED);
@@ -85,7 +86,7 @@ carry(struct query_proxy *proxy, struct slot *s)
 
 /* Sends a query to the best remaining target, if that has capacity. */
 static bool
-ask_next(struct query_proxy *proxy, struct slot *s)
+send_query(struct query_proxy *proxy, struct slot *s)
 {
 	struct frontend *fe = proxy->frontend;
 	struct target_job job = {.req = &s->msg,
@@ -97,37 +98,37 @@ ask_next(struct query_proxy *proxy, struct slot *s)
 	struct query_state *q = &s->query;
 	uint32_t best;
 
-	q->target = targets_next(choose(proxy, q->untried, name), 0);
+	q->target = targets_next(best_targets(proxy, q->untried, name), 0);
 	if (proxy->inflight[q->target] >= max)
 		return false;
 	proxy->inflight[q->target]++;
 	q->is_sent = true;
 	target_submit(proxy->targets[q->target], &job);
-	/* A slow target is not abandoned for one that is down or out of sync.
-	 */
+	/* Do not fail over to a target that is down or out of sync. */
 	best = sync_status_best(
 	    proxy->sync_status, fe->conf, name, q->untried & proxy->usable);
 	q->untried &= ~target_bit(q->target);
 	s->deadline_us =
-	    (q->untried & best) != 0 ? fe->now_us + SLOW_US : UINT64_MAX;
+	    (q->untried & best) != 0 ? fe->now_us + FAILOVER_US : UINT64_MAX;
 	return true;
 }
 
-/* Starts a request that no target has, lets it wait, or ends it. */
+/* Sends the request, schedules a retry, or finishes it if no target is left. */
 static void
-advance(struct query_proxy *proxy, struct slot *s)
+try_next_target(struct query_proxy *proxy, struct slot *s)
 {
 	struct query_state *q = &s->query;
 
 	q->untried &= ~proxy->disabled;
 	if (q->untried != 0 &&
-	    (query_is_transfer(&s->msg) ? carry(proxy, s) : ask_next(proxy, s)))
+	    (query_is_transfer(&s->msg) ? start_transfer(proxy, s)
+					: send_query(proxy, s)))
 		return;
 	if ((q->untried & proxy->usable) != 0 &&
 	    proxy->frontend->now_us < s->start_us + WAIT_MAX_US)
 		s->deadline_us = proxy->frontend->now_us + RETRY_US;
 	else
-		end(proxy, s);
+		finish_query(proxy, s);
 }
 
 void
@@ -141,20 +142,20 @@ query_proxy_handle_result(
 	q->is_refused = r->outcome.rcode == RCODE_REFUSED;
 	if (r->received.kind == FORWARD_NO_RESPONSE)
 		proxy->backoff_until_us[q->target] =
-		    proxy->frontend->now_us + SILENT_US;
+		    proxy->frontend->now_us + BACKOFF_US;
 	if (r->response_len > 0)
 		q->response_len = r->response_len;
-	/* A refusal or a SERVFAIL may be this target's alone. */
+	/* After REFUSED or SERVFAIL, another target may still succeed. */
 	if (r->outcome.class == OUTCOME_APPLIED ||
 	    r->outcome.class == OUTCOME_PREREQUISITE)
-		end(proxy, s);
+		finish_query(proxy, s);
 	else
-		advance(proxy, s);
+		try_next_target(proxy, s);
 }
 
-/* The last target's answer stands in the slot, if there is any. */
+/* Sends the last verified response, or else an error, and frees the slot. */
 static void
-end(struct query_proxy *proxy, struct slot *s)
+finish_query(struct query_proxy *proxy, struct slot *s)
 {
 	struct frontend *fe = proxy->frontend;
 	const struct request *req = &s->msg;
@@ -208,9 +209,9 @@ query_proxy_tick(struct query_proxy *proxy)
 	for (; s != NULL; s = next) {
 		next = TAILQ_NEXT(s, link);
 		if (!s->query.is_sent) {
-			advance(proxy, s);
+			try_next_target(proxy, s);
 		} else if (proxy->frontend->now_us >= s->deadline_us) {
-			/* Its result arrives at once. */
+			/* The cancellation's result triggers the failover. */
 			target_cancel(
 			    proxy->targets[s->query.target], s->index);
 			s->deadline_us = UINT64_MAX;

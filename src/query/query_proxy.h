@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * Asks targets what clients ask: one that is up and in sync,
- * and the next one if that says nothing of use. A zone transfer
- * leaves with its connection (xfr_proxy.h).
+ * Proxies a query to one target at a time, preferring those that are up and in
+ * sync. A query waits for capacity, is sent, and then either completes or, on
+ * an error or timeout, waits for the next target. Zone transfers are passed to
+ * xfr_proxy.h with their connection.
  * Owner: the worker. Threads: its main thread.
  */
 #ifndef QUERY_QUERY_PROXY_H
@@ -29,17 +30,20 @@ struct query_proxy {
 
 	/* Private. */
 	unsigned inflight[CONF_TARGETS_MAX];
-	/* A target that has left a question unanswered is asked last until
-	 * then. */
+	/* After a query without a response, the target is avoided until this
+	 * time. */
 	uint64_t backoff_until_us[CONF_TARGETS_MAX];
 };
 
-/* The message in the spare slot is a question that may be asked. */
+/* Accepts the verified query in the spare slot s, or rejects it if a limit is
+ * exceeded. */
 void query_proxy_submit(struct query_proxy *proxy, struct slot *s);
+/* Handles a target's result for s: responds, or tries the next target. */
 void query_proxy_handle_result(
     struct query_proxy *proxy, struct slot *s, const struct target_result *r);
-/* Starts requests that wait, and fails over from targets that are too slow. */
+/* Starts waiting queries, and fails over from targets that are too slow. */
 void query_proxy_tick(struct query_proxy *proxy);
+/* Returns when query_proxy_tick() is next due, or UINT64_MAX. */
 uint64_t query_proxy_due_us(const struct slots *slots);
 
 #endif

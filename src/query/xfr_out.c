@@ -14,9 +14,9 @@ tsig_params(const struct xfr_out *x, uint64_t now_s)
 	return response_tsig(x->query, &response, x->hmac, now_s);
 }
 
-/* Each message repeats the question, so that owners can point to the zone. */
+/* Each message repeats the question, as a target for name compression. */
 static void
-begin(struct xfr_out *x)
+begin_message(struct xfr_out *x)
 {
 	const struct msg *m = &x->query->msg;
 	const struct tsig_params tsig = tsig_params(x, 0);
@@ -49,7 +49,7 @@ xfr_out_add(struct xfr_out *x, const struct rr *rr)
 	size_t start, rdata;
 
 	if (x->w.pos == 0)
-		begin(x);
+		begin_message(x);
 	start = x->w.pos;
 	if (name_is_subdomain(&rr->owner, zone)) {
 		wr_bytes(&x->w, rr->owner.data, rr->owner.len - zone->len);

@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * A zone transfer as our client gets it: records in, signed messages out.
- * Owner: the caller; a message stays until the next record is added.
- * Threads: one per transfer, with a hmac of its own.
- * Errors: false, or length 0; the transfer can't go on.
- * RFC 5936, 8945 5.3.1. An IXFR gets the whole zone (RFC 1995 4): each target
- * has serials of its own, so that no difference between two of them is known.
+ * Packs records into the signed messages of an outgoing zone transfer
+ * (RFC 5936, RFC 8945 5.3.1). IXFR gets the full zone (RFC 1995 4), because the
+ * targets' serials are unrelated.
+ * Owner: the caller. Threads: one per transfer, with its own HMAC context.
  */
 #ifndef QUERY_XFR_OUT_H
 #define QUERY_XFR_OUT_H
@@ -15,19 +13,21 @@
 
 struct xfr_out {
 	const struct request *query;
-	struct hmac *hmac; /* of its key */
-	bool is_first; /* message */
-	struct tsig_stream stream; /* of those behind the first */
-	unsigned nrecords; /* of the message in hand */
+	struct hmac *hmac; /* for the client's key */
+	bool is_first; /* the first message is not yet finished */
+	struct tsig_stream stream; /* signs the subsequent messages */
+	unsigned nrecords; /* in the current message */
 	struct wr w;
 	uint8_t data[DNS_MSG_MAX];
 };
 
+/* Starts a transfer. query and hmac must outlive it. */
 void xfr_out_init(
     struct xfr_out *x, const struct request *query, struct hmac *hmac);
-/* false: there is no room for it, and the message has to be ended first. */
+/* Appends a record. Returns false if it does not fit the current message. */
 bool xfr_out_add(struct xfr_out *x, const struct rr *rr);
-/* Signs the message, which stands in octets; its length. */
+/* Finishes and signs the message in x->data, which stays valid until the next
+ * xfr_out_add(). Returns its length, or 0 if signing fails. */
 size_t xfr_out_end(struct xfr_out *x, uint64_t now_s);
 
 #endif

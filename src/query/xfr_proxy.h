@@ -1,13 +1,11 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * Carries zones from targets to clients: a thread for each transfer, a few of
- * them, so that neither a large zone nor a slow client keeps an update waiting.
- * Each message of a target is verified before its records go into a message of
- * our own. However large the zone, the memory stays the same.
- * Owner: the worker; xfr_proxy_stop before xfr_proxy_free.
- * Threads: the worker's main thread calls what is declared here.
- * Errors: a transfer that fails before its first message gets an RCODE, after
- *   that the end of the connection; the log says why.
+ * Proxies zone transfers in a small thread pool, so that large zones and slow
+ * clients do not delay updates. Each message from the target is verified before
+ * its records are re-signed. Memory use is independent of the zone's size.
+ * Owner: the worker. Threads: its main thread calls these functions.
+ * Errors: logged. The client gets an error RCODE or, once the transfer has
+ * begun, its connection is closed.
  */
 #ifndef QUERY_XFR_PROXY_H
 #define QUERY_XFR_PROXY_H
@@ -15,30 +13,33 @@
 #include "conf/conf.h"
 #include "request/request.h"
 
-#define XFR_PROXY_THREADS 4 /* of each worker */
+#define XFR_PROXY_THREADS 4 /* per worker */
 
 struct xfr_proxy;
 
-/* A signed question of type AXFR or IXFR. */
+/* A signed AXFR or IXFR request. */
 struct xfr_proxy_job {
-	struct request query; /* its octets are not needed any more */
+	struct request query; /* only the parsed fields are used */
 	struct addr from;
-	int fd; /* the client's connection: the carrier closes it */
-	uint32_t targets; /* that may be asked, */
-	uint32_t preferred; /* and those of them that come first */
+	int fd; /* client connection; the proxy closes it */
+	uint32_t targets; /* set of eligible targets */
+	uint32_t preferred; /* subset to try first */
 };
 
-struct xfr_proxy *xfr_proxy_new(const struct conf *conf); /* NULL: errno */
+/* Creates a proxy; conf must outlive it. Returns NULL with errno on failure. */
+struct xfr_proxy *xfr_proxy_new(const struct conf *conf);
+/* Starts the threads. Returns false and sets errno on failure. */
 bool xfr_proxy_start(struct xfr_proxy *proxy);
-/* Returns when the threads have ended; transfers are cut off. */
+/* Aborts running transfers and joins the threads. */
 void xfr_proxy_stop(struct xfr_proxy *proxy);
+/* Frees a stopped proxy, which may be NULL. */
 void xfr_proxy_free(struct xfr_proxy *proxy);
 
-/* May a client with this key have one, for a zone of these targets? Half of
- * them are for other keys, and half for zones of other targets. */
+/* Returns whether a transfer can start. One of several keys, or a proper subset
+ * of the targets, may occupy at most half of the threads. */
 bool xfr_proxy_has_capacity(
     struct xfr_proxy *proxy, const struct conf_client *key, uint32_t targets);
-/* One of them has to be idle, or the connection is closed. */
+/* Copies job to an idle thread, or closes job->fd if there is none. */
 void xfr_proxy_submit(struct xfr_proxy *proxy, const struct xfr_proxy_job *job);
 
 #endif

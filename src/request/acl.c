@@ -3,12 +3,12 @@
 
 #include <string.h>
 
-/* Not by default: PowerDNS may run the one as a program, and Knot 3.2 ends
- * where a name gets a second one of the other. */
-static const uint16_t never[] = {TYPE_LUA, TYPE_DNAME};
+/* Denied by default: PowerDNS may execute LUA records, and Knot 3.2 crashes
+ * when a name gets a second DNAME. */
+static const uint16_t unsafe[] = {TYPE_LUA, TYPE_DNAME};
 
-/* Nor there: who serves the zone, how it is signed, and all of it. */
-static const uint16_t never_at_apex[] = {TYPE_NS, TYPE_SOA, TYPE_DNSKEY,
+/* Denied by default at the apex: NS, SOA, DNSSEC, and deleting all RRsets. */
+static const uint16_t unsafe_at_apex[] = {TYPE_NS, TYPE_SOA, TYPE_DNSKEY,
     TYPE_NSEC3PARAM, TYPE_CDS, TYPE_CDNSKEY, TYPE_CSYNC, TYPE_ZONEMD, TYPE_ANY};
 
 static bool
@@ -27,18 +27,18 @@ acl_allows_type(
 
 	if (has_type(set->types, set->count, type))
 		return true;
-	if (has_type(never, sizeof(never) / sizeof(never[0]), type) ||
+	if (has_type(unsafe, sizeof(unsafe) / sizeof(unsafe[0]), type) ||
 	    (set->count > 0 &&
 		!has_type(set->types, set->count, CONF_TYPES_DEFAULT)))
 		return false;
-	return !has_type(never_at_apex,
-		   sizeof(never_at_apex) / sizeof(never_at_apex[0]), type) ||
+	return !has_type(unsafe_at_apex,
+		   sizeof(unsafe_at_apex) / sizeof(unsafe_at_apex[0]), type) ||
 	       !name_eq(owner, &req->msg.zone);
 }
 
-/* The label "*" of a pattern stands for one label or more. */
+/* Matches a name against a pattern, where "*" stands for one or more labels. */
 static bool
-is_like(const struct name *name, const struct name *pattern)
+matches_pattern(const struct name *name, const struct name *pattern)
 {
 	struct name head = *pattern, tail;
 	size_t star = 0;
@@ -71,10 +71,10 @@ acl_check(const struct conf *conf, struct request *req)
 		rr_read(&r, &rr);
 		if (conf_is_sync_metadata(conf, &rr.owner))
 			return STAT_SYNC_RESERVED;
-		/* Of prerequisites, too: they keep other updates of the name
-		 * waiting. */
+		/* Check prerequisite names too: they are locked, and so delay
+		 * other updates. */
 		for (i = 0; i < names->count; i++) {
-			if (is_like(&rr.owner, &names->names[i]))
+			if (matches_pattern(&rr.owner, &names->names[i]))
 				break;
 		}
 		if (i == names->count && names->count > 0)

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * What a client's key may change in the zones that it may update: its "names"
- * and "types". Whoever can't change one of the records changes none.
- * Threads: any.
+ * Access control within a zone: the "names" and "types" settings of a client's
+ * key. One denied record rejects the whole update. Pure.
  */
 #ifndef REQUEST_ACL_H
 #define REQUEST_ACL_H
@@ -10,11 +9,11 @@
 #include "request/request.h"
 #include "stats/stats.h"
 
-/* For a well-formed update of m->client: STAT_ACCEPTED, or why it is refused,
- * and m->denied. */
+/* Checks a well-formed update against req->client. Returns STAT_ACCEPTED, or
+ * the reason for denial with the record's offset in req->denied. */
 enum counter acl_check(const struct conf *conf, struct request *req);
-/* Returns whether the key of update m may change this type at owner. TYPE_ANY
- * stands for deleting the name. */
+/* Returns whether the key of req may change this type at owner. TYPE_ANY stands
+ * for deleting the name. */
 bool acl_allows_type(
     const struct request *req, const struct name *owner, uint16_t type);
 

@@ -39,9 +39,9 @@ query_rewrite_response(const struct request *req, struct hmac *hmac,
 	struct response response = {
 	    .sign = req->has_tsig ? RESPONSE_SIGNED : RESPONSE_WITHOUT_TSIG};
 	struct tsig_params tsig = response_tsig(req, &response, hmac, now_s);
-	size_t tsig_octets = req->has_tsig ? tsig_len(&tsig) : 0, end = len;
-	size_t opt_octets = req->msg.opt.is_present ? DNS_OPT_LEN : 0;
-	bool is_whole, is_enough;
+	size_t tsig_size = req->has_tsig ? tsig_len(&tsig) : 0, end = len;
+	size_t opt_size = req->msg.opt.is_present ? DNS_OPT_LEN : 0;
+	bool fits, fits_minimal;
 	struct msg parsed;
 	unsigned flags;
 	struct mac mac;
@@ -49,27 +49,27 @@ query_rewrite_response(const struct request *req, struct hmac *hmac,
 
 	if (msg_parse(wire, len, &parsed) != MSG_OK)
 		return 0;
-	/* The signature for us; an unsigned target has made none. */
+	/* Strip the target's TSIG, if any. */
 	if (parsed.tsig_start != 0) {
 		end = parsed.tsig_start;
 		parsed.counts[MSG_ADDITIONAL]--;
 	}
-	/* What the target says of the name, and what the client has asked. */
+	/* RD and CD come from the query; AA, AD and RCODE from the target. */
 	flags = DNS_FLAG_QR | (req->msg.flags & (DNS_FLAG_RD | DNS_FLAG_CD)) |
 		(parsed.flags & (DNS_FLAG_AA | DNS_FLAG_AD)) |
 		DNS_RCODE(parsed.flags);
-	is_whole = end + tsig_octets <= limit;
-	/* Additional records can be left out (RFC 2181 9), but for those of a
-	 * referral (RFC 9471). */
-	is_enough = (flags & DNS_FLAG_AA) != 0 &&
-		    parsed.additional_start + opt_octets + tsig_octets <= limit;
+	fits = end + tsig_size <= limit;
+	/* Additional records may be omitted (RFC 2181 9), except in a referral
+	 * (RFC 9471). */
+	fits_minimal = (flags & DNS_FLAG_AA) != 0 &&
+		       parsed.additional_start + opt_size + tsig_size <= limit;
 	wr_init(&w, wire, DNS_MSG_MAX);
 	wr_u16(&w, req->msg.id);
-	if (is_whole) {
+	if (fits) {
 		wr_u16(&w, flags);
 		w.pos = end;
 		wr_patch_u16(&w, 10, parsed.counts[MSG_ADDITIONAL]);
-	} else if (is_enough) {
+	} else if (fits_minimal) {
 		wr_u16(&w, flags);
 		w.pos = parsed.additional_start;
 		wr_patch_u16(&w, 10, req->msg.opt.is_present);

@@ -1,32 +1,29 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * A client's question: what is sent to a target, and what the client gets
- * of its response. Whether it may be asked is said by frontend/verify.h.
- * Threads: the worker's main thread; query_write any.
- * RFC 1035 4.1, 2181 9, 6891 6.1, 8945 5.3.
+ * Builds the query sent to a target, and rewrites its response for the client
+ * (RFC 1035 4.1, RFC 2181 9, RFC 6891 6.1, RFC 8945 5.3). Pure.
  */
 #ifndef REQUEST_QUERY_H
 #define REQUEST_QUERY_H
 
 #include "request/request.h"
 
-/* AXFR, IXFR */
+/* Returns whether the QTYPE is AXFR or IXFR. */
 bool query_is_transfer(const struct request *req);
 
-/* The question section, and an OPT record if the client sent one: its version
- * and DO are meant for whoever answers. */
+/* Writes the question section of m and, if m uses EDNS, an OPT record with the
+ * same DO bit. */
 void query_write(struct wr *w, const struct msg *m);
 
-/* How large an answer this client takes by UDP. The source of an unsigned
- * datagram may be forged, and ANY has the longest answers: that is for TCP. */
+/* Returns the maximum length of a UDP response. For an unsigned ANY query it is
+ * 0, which forces TCP and prevents amplification. */
 size_t query_response_limit(const struct request *req);
 
 /*
- * Makes of a target's answer, in place, the one that the client gets: with its
- * ID, and signed with its key (hmac) if the question was. Sections, RCODE and
- * AA are the target's. Above the limit the client gets TC, and asks by TCP.
- * Returns its length; 0 if crypto fails. octets: DNS_MSG_MAX of them,
- * of which len are an answer that forward_check_response has found authentic.
+ * Rewrites a target's verified response in place: restores the client's ID, and
+ * signs with hmac if the query was signed. If it exceeds limit, omits the
+ * additional section or sets TC. wire holds DNS_MSG_MAX bytes, len of them
+ * used. Returns the new length, or 0 if parsing or signing fails.
  */
 size_t query_rewrite_response(const struct request *req, struct hmac *hmac,
     uint64_t now_s, size_t limit, uint8_t *wire, size_t len);

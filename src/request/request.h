@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * One message of a client, from its arrival to its answer.
- * Owner: a worker's slot, which holds the octets, too. An accepted update does
- *   not change any more: its targets read it until each has given its
- *   outcome.
+ * A parsed DNS request.
+ * Owner: for a client's request, the slot that also holds its data. An accepted
+ * update is immutable, because target threads read it concurrently.
  */
 #ifndef REQUEST_REQUEST_H
 #define REQUEST_REQUEST_H
@@ -24,13 +23,14 @@ struct request {
 	bool is_tcp;
 	struct msg msg;
 	bool has_tsig;
-	struct tsig tsig; /* if has_tsig; points into octets */
+	struct tsig tsig; /* if has_tsig; points into data */
 	const struct conf_client *client; /* NULL while the key is unknown */
 	struct mac request_mac; /* as received */
 	size_t denied; /* offset of a record that the key may not change */
 	struct update_forms forms; /* of an accepted update */
-	uint32_t targets; /* that serve its zone: bit i is target i; 0: the
-			   * message is our own */
+	/* The targets that serve the zone, as a bit mask. 0 marks an internal
+	 * request, such as a probe. */
+	uint32_t targets;
 };
 
 #endif

@@ -17,8 +17,8 @@ response_limit(const struct request *req, const struct response *r)
 	return limit;
 }
 
-/* The MAC is no shorter than the request's (RFC 8945 5.3). BADTIME repeats the
- * request's time, and tells ours in Other Data (5.3.2). */
+/* The MAC is no shorter than the request's (RFC 8945 5.3). BADTIME echoes the
+ * request's time, with the local time in Other Data (5.3.2). */
 struct tsig_params
 response_tsig(const struct request *req, const struct response *r,
     struct hmac *hmac, uint64_t now_s)
@@ -79,7 +79,7 @@ response_write(const struct request *req, const struct response *r,
 	wr_u16(&w, 0);
 	wr_u16(&w, 0);
 	wr_u16(&w, has_opt);
-	/* The octets of a question may be another message's by now. */
+	/* Use the parsed name: a response may have overwritten req->data. */
 	if (has_zone) {
 		name_write(&w, &req->msg.zone);
 		wr_u16(&w, req->msg.zone_type);

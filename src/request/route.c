@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "request/route.h"
 
-_Static_assert(CONF_TARGETS_MAX <= 32, "a target is a bit of 32");
+_Static_assert(CONF_TARGETS_MAX <= 32, "target sets are 32-bit masks");
 
 uint32_t
 route_targets(const struct conf *conf, const struct name *zone)
@@ -33,12 +33,12 @@ route_shard(const struct name *zone, size_t workers)
 
 #define DELETES (UPDATE_DELETE_RR | UPDATE_DELETE_RRSET | UPDATE_DELETE_NAME)
 
-/* An update is of this kind if it has exactly these prerequisites, at least one
- * update of `has`, and none that is neither in `has` nor in `may`. */
+/* A row matches an update with exactly these prerequisites, at least one of the
+ * required update forms, and otherwise only optional ones. */
 static const struct {
 	unsigned prereqs;
-	unsigned has;
-	unsigned may;
+	unsigned required;
+	unsigned optional;
 	enum update_kind kind;
 } kinds[] = {
     {PREREQ_NAME_NOT_IN_USE, UPDATE_ADD, 0, KIND_ADD},
@@ -49,7 +49,7 @@ static const struct {
     {PREREQ_DHCID_EXISTS, UPDATE_DELETE_RR, 0, KIND_REMOVE_ADDRESS},
     {PREREQ_PTR_EQUALS, DELETES, 0, KIND_REMOVE_ADDRESS},
     {PREREQ_DHCID_EQUALS | PREREQ_NO_ADDRESS, DELETES, 0, KIND_REMOVE_NAME},
-    /* ISC dhcpd deletes a single record there, and wants to hear YXRRSET. */
+    /* Excludes ISC dhcpd, which deletes one RR and expects YXRRSET. */
     {PREREQ_NO_ADDRESS, UPDATE_DELETE_RRSET, 0, KIND_REMOVE_NAME},
 };
 
@@ -62,8 +62,9 @@ route_classify(const struct update_forms *forms)
 		return KIND_PLAIN;
 	for (i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
 		if (forms->prereqs == kinds[i].prereqs &&
-		    (forms->updates & kinds[i].has) != 0 &&
-		    (forms->updates & ~(kinds[i].has | kinds[i].may)) == 0)
+		    (forms->updates & kinds[i].required) != 0 &&
+		    (forms->updates &
+			~(kinds[i].required | kinds[i].optional)) == 0)
 			return kinds[i].kind;
 	}
 	return KIND_OTHER;

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-/*
- * To which targets an update goes, and what kind of update it is. Threads: any.
- */
+/* Selects an update's targets and worker, and classifies the update. Pure. */
 #ifndef REQUEST_ROUTE_H
 #define REQUEST_ROUTE_H
 
@@ -11,30 +9,29 @@
 #include "conf/conf.h"
 #include "dns/update.h"
 
-/*
- * The messages of RFC 4703 as kea-dhcp-ddns sends them. What a client does
- * next depends on them, and so does the precedence among answers.
- */
+/* The steps of RFC 4703 as kea-dhcp-ddns sends them. The kind determines which
+ * RCODE takes precedence when targets disagree. */
 enum update_kind {
 	KIND_PLAIN, /* no prerequisites */
 	KIND_ADD, /* "name not in use" */
-	KIND_REPLACE, /* "name in use, DHCID is ours", or "DHCID exists" */
+	KIND_REPLACE, /* "name in use and DHCID matches", or "DHCID exists" */
 	KIND_REMOVE_ADDRESS, /* removes an address, or a PTR record */
 	KIND_REMOVE_NAME, /* removes the name once no address is left */
 	KIND_OTHER
 };
 
-/* Bit i is set if conf->targets[i] serves the zone; 0: nobody does. */
+/* Returns the targets that serve the zone: bit i is conf->targets[i]. */
 uint32_t route_targets(const struct conf *conf, const struct name *zone);
 
-/* Which worker owns the zone, and sends all of its updates. */
+/* Returns the index of the worker that forwards all updates of the zone. */
 size_t route_shard(const struct name *zone, size_t workers);
 
+/* Returns the kind of an update with these prerequisite and update forms. */
 enum update_kind route_classify(const struct update_forms *forms);
 
-/* What the client is told of the targets' verdict. A name that has another
- * address still is not removed: YXRRSET. Kea up to 3.3.0 takes that for a
- * failure, and leaves the PTR record behind; after NXRRSET it goes on. */
+/* Maps the aggregated RCODE to the client's. Removing a name that still has an
+ * address yields YXRRSET, on which Kea up to 3.3.0 aborts and leaves the PTR
+ * record behind. It gets NXRRSET instead, and continues. */
 enum rcode route_client_rcode(enum update_kind kind, enum rcode rcode);
 
 #endif

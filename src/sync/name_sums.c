@@ -5,11 +5,11 @@
 
 #include "conf/conf.h"
 
-#define ROOM_MIN 1024
-#define FEW 64
+#define CAPACITY_MIN 1024
+#define INSERTION_SORT_MAX 64
 
 static void
-sort_few(struct name_sum *sums, size_t n)
+insertion_sort(struct name_sum *sums, size_t n)
 {
 	size_t i, at;
 
@@ -22,10 +22,10 @@ sort_few(struct name_sum *sums, size_t n)
 	}
 }
 
-/* In place, where qsort would take as much memory again: by the octet at this
- * bit, then each of the 256 parts by the next one. Hashes fill all alike. */
+/* In-place MSD radix sort, starting with the byte at this bit offset. qsort()
+ * may allocate a second array, which would double the peak memory use. */
 static void
-sort(struct name_sum *sums, size_t n, unsigned bit)
+radix_sort(struct name_sum *sums, size_t n, unsigned bit)
 {
 	size_t next[257] = {0}, end[256], i, at, start;
 	struct name_sum moved, other;
@@ -46,10 +46,10 @@ sort(struct name_sum *sums, size_t n, unsigned bit)
 		}
 	}
 	for (i = 0, start = 0; i < 256; start = end[i++]) {
-		if (end[i] - start > FEW && bit > 0)
-			sort(sums + start, end[i] - start, bit - 8);
+		if (end[i] - start > INSERTION_SORT_MAX && bit > 0)
+			radix_sort(sums + start, end[i] - start, bit - 8);
 		else
-			sort_few(sums + start, end[i] - start);
+			insertion_sort(sums + start, end[i] - start);
 	}
 }
 
@@ -60,7 +60,7 @@ name_sums_finish(struct name_sums *s)
 
 	if (s->count == 0)
 		return;
-	sort(s->sums, s->count, 56);
+	radix_sort(s->sums, s->count, 56);
 	for (i = 1; i < s->count; i++) {
 		if (s->sums[i].name == s->sums[kept].name)
 			s->sums[kept].sum += s->sums[i].sum;
@@ -70,23 +70,23 @@ name_sums_finish(struct name_sums *s)
 	s->count = kept + 1;
 }
 
-/* Grows only if names, not scattered records, have filled the table. */
+/* Merges duplicate names, then grows the table if it is at least half full. */
 static bool
-make_room(struct name_sums *s)
+compact_or_grow(struct name_sums *s)
 {
-	size_t room = s->capacity > 0 ? 2 * s->capacity : ROOM_MIN;
+	size_t capacity = s->capacity > 0 ? 2 * s->capacity : CAPACITY_MIN;
 	struct name_sum *sums;
 
 	name_sums_finish(s);
 	if (s->count < s->capacity / 2)
 		return true;
-	if (room > NAME_SUMS_MAX)
+	if (capacity > NAME_SUMS_MAX)
 		return false;
-	sums = realloc(s->sums, room * sizeof(*sums));
+	sums = realloc(s->sums, capacity * sizeof(*sums));
 	if (sums == NULL)
 		return false;
 	s->sums = sums;
-	s->capacity = room;
+	s->capacity = capacity;
 	return true;
 }
 
@@ -97,7 +97,7 @@ name_sums_add(struct name_sums *s, uint64_t name, uint64_t record)
 		s->sums[s->count - 1].sum += record;
 		return true;
 	}
-	if (s->count == s->capacity && !make_room(s))
+	if (s->count == s->capacity && !compact_or_grow(s))
 		return false;
 	s->sums[s->count++] = (struct name_sum){name, record};
 	return true;
@@ -122,23 +122,23 @@ name_sums_get(const struct name_sums *s, uint64_t name)
 	return found != NULL ? found->sum : 0;
 }
 
-/* The least name that any table has from its place on; false at the end. */
+/* Finds the smallest name at the cursors in at. Returns false at the end. */
 static bool
 next_name(
     const struct name_sums *tables, const size_t *at, size_t n, uint64_t *name)
 {
-	bool is_any = false;
+	bool is_found = false;
 	size_t i;
 
 	*name = UINT64_MAX;
 	for (i = 0; i < n; i++) {
 		if (at[i] == tables[i].count)
 			continue;
-		is_any = true;
+		is_found = true;
 		if (tables[i].sums[at[i]].name < *name)
 			*name = tables[i].sums[at[i]].name;
 	}
-	return is_any;
+	return is_found;
 }
 
 static bool

@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * What one target holds of a zone, in 16 octets a name: a hash of the name,
- * and the sum of its records' hashes, which is the same in whatever order
- * they came. Where two targets have equal sums they have equal records.
- * Owner: the caller; zeroed before its first use. Grows with the names.
- * Threads: any, one per table.
- * Errors: false without memory, or with more names than any zone has.
+ * A digest of one target's zone, in 16 bytes per name: the name's hash, and the
+ * order-independent sum of its records' hashes. Equal sums are taken to mean
+ * equal records.
+ * Owner: the caller, who zeroes it before use. Threads: one per table.
  */
 #ifndef SYNC_NAME_SUMS_H
 #define SYNC_NAME_SUMS_H
@@ -27,17 +25,18 @@ struct name_sums {
 	size_t capacity;
 };
 
-/* Adds a record. Those of one name may come in any order, and cost least in
- * a row. */
+/* Adds a record's hash to a name's sum, in any order. Returns false if out of
+ * memory, or if the table would exceed NAME_SUMS_MAX entries. */
 bool name_sums_add(struct name_sums *s, uint64_t name, uint64_t record);
-/* Once all are added, before what follows: each name has one sum, and they
- * are sorted. */
+/* Sorts the table and merges each name's entries. Call before any lookup or
+ * comparison. */
 void name_sums_finish(struct name_sums *s);
-/* 0 if the name has no records. */
+/* Returns the sum for a name's hash, or 0 if the name is absent. */
 uint64_t name_sums_get(const struct name_sums *s, uint64_t name);
-/* Leaves in each of n tables only the names that are not the same in all of
- * them; how many names that are. */
+/* Removes the names whose sums are equal in all n tables (at most
+ * CONF_TARGETS_MAX). Returns the number of distinct names that remain. */
 size_t name_sums_keep_different(struct name_sums *tables, size_t n);
+/* Frees the entries and leaves s empty. */
 void name_sums_free(struct name_sums *s);
 
 #endif

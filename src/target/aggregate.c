@@ -2,23 +2,23 @@
 #include "target/aggregate.h"
 
 /*
- * The first RCODE of its list that any target gave is the answer. If one
- * target says YXDOMAIN to an Add, kea-dhcp-ddns hears YXDOMAIN, and sends the
- * Replace that all of them accept. REST stands for the answers to
- * prerequisites that a list does not name.
+ * RCODE precedence per kind: the first entry that any target returned wins. For
+ * example, if one target returns YXDOMAIN to an Add, kea-dhcp-ddns receives it
+ * and sends a Replace, which all targets accept. UNLISTED matches any RCODE
+ * that is not in the list.
  */
-#define REST 0xfe
+#define UNLISTED 0xfe
 #define LIST_END 0xff
 
 static const uint8_t precedence[][5] = {
     [KIND_PLAIN] = {RCODE_NOERROR, LIST_END},
-    [KIND_ADD] = {RCODE_YXDOMAIN, REST, RCODE_NOERROR, LIST_END},
-    [KIND_REPLACE] = {RCODE_NXRRSET, RCODE_NXDOMAIN, REST, RCODE_NOERROR,
+    [KIND_ADD] = {RCODE_YXDOMAIN, UNLISTED, RCODE_NOERROR, LIST_END},
+    [KIND_REPLACE] = {RCODE_NXRRSET, RCODE_NXDOMAIN, UNLISTED, RCODE_NOERROR,
 	LIST_END},
-    [KIND_REMOVE_ADDRESS] = {RCODE_NOERROR, RCODE_NXRRSET, REST, LIST_END},
-    [KIND_REMOVE_NAME] = {RCODE_NOERROR, RCODE_NXRRSET, RCODE_YXRRSET, REST,
+    [KIND_REMOVE_ADDRESS] = {RCODE_NOERROR, RCODE_NXRRSET, UNLISTED, LIST_END},
+    [KIND_REMOVE_NAME] = {RCODE_NOERROR, RCODE_NXRRSET, RCODE_YXRRSET, UNLISTED,
 	LIST_END},
-    [KIND_OTHER] = {REST, RCODE_NOERROR, LIST_END},
+    [KIND_OTHER] = {UNLISTED, RCODE_NOERROR, LIST_END},
 };
 
 enum outcome_class
@@ -31,7 +31,7 @@ aggregate_classify(unsigned rcode, enum update_kind kind)
 	case RCODE_YXRRSET:
 	case RCODE_NXDOMAIN:
 	case RCODE_NXRRSET:
-		/* Without a prerequisite there is nothing to answer so. */
+		/* These are unexpected if there are no prerequisites. */
 		return kind == KIND_PLAIN ? OUTCOME_REFUSED
 					  : OUTCOME_PREREQUISITE;
 	case RCODE_FORMERR:
@@ -41,9 +41,8 @@ aggregate_classify(unsigned rcode, enum update_kind kind)
 	case RCODE_NOTZONE:
 		return OUTCOME_REFUSED;
 	default:
-		/* Knot fails a whole bulk of updates with SERVFAIL, PowerDNS a
-		 * transaction that met another, BIND after a reload: the next
-		 * try may well succeed. */
+		/* SERVFAIL is often transient: a failed batch in Knot, a
+		 * transaction conflict in PowerDNS, a reload in BIND. */
 		return OUTCOME_FAILED;
 	}
 }
@@ -68,8 +67,8 @@ aggregate_rcode(enum update_kind kind,
 			uint8_t rcode = outcomes[i].rcode;
 
 			if ((set >> i & 1) != 0 &&
-			    (*entry == REST ? !is_listed(list, rcode)
-					    : *entry == rcode))
+			    (*entry == UNLISTED ? !is_listed(list, rcode)
+						: *entry == rcode))
 				return (enum rcode)rcode;
 		}
 	}

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * What an answer of a target means, and which of several answers the client
- * is told. The order in which they came makes no difference.
- * Threads: any.
+ * Classifies the targets' RCODEs and selects the one for the client, regardless
+ * of their order of arrival. Pure.
  */
 #ifndef TARGET_AGGREGATE_H
 #define TARGET_AGGREGATE_H
@@ -16,26 +15,27 @@
 #include "request/route.h"
 
 enum outcome_class {
-	OUTCOME_PENDING, /* nothing yet */
+	OUTCOME_PENDING, /* no result yet */
 	OUTCOME_APPLIED, /* verified NOERROR */
-	OUTCOME_PREREQUISITE, /* verified answer to the prerequisites */
-	OUTCOME_REFUSED, /* any other verified RCODE that is a verdict */
-	OUTCOME_FAILED /* no verdict: no answer, an unsigned one, SERVFAIL */
+	OUTCOME_PREREQUISITE, /* verified prerequisite failure */
+	OUTCOME_REFUSED, /* definite rejection, such as REFUSED or NOTAUTH */
+	OUTCOME_FAILED /* no valid response, or SERVFAIL; may be transient */
 };
 
-/* What became of one target's copy. */
+/* The result of a request at one target. */
 struct outcome {
 	uint8_t class; /* enum outcome_class */
 	uint8_t rcode; /* with APPLIED, PREREQUISITE, REFUSED */
 	uint16_t cause; /* enum target_counter */
-	uint32_t ms; /* since the target was handed the update */
+	uint32_t ms; /* time from submission to result */
 };
 
+/* Returns the class of a verified RCODE for this kind of update. */
 enum outcome_class aggregate_classify(unsigned rcode, enum update_kind kind);
 
-/* Of the outcomes in the set (bit i: outcomes[i]), which all have an RCODE:
- * the one after which every client of RFC 4703 does what makes the targets
- * equal. */
+/* Selects an RCODE among the outcomes in set (bit i is outcomes[i]), which must
+ * all have one. Prefers the RCODE that makes an RFC 4703 client's next step
+ * bring the targets into sync. Returns SERVFAIL if none qualifies. */
 enum rcode aggregate_rcode(enum update_kind kind,
     const struct outcome outcomes[CONF_TARGETS_MAX], uint32_t set);
 

@@ -25,7 +25,7 @@ forward_sign(struct wr *w, const struct conf_tsig *tsig, struct hmac *hmac,
 }
 
 static bool
-is_question(const struct request *req)
+is_query(const struct request *req)
 {
 	return DNS_OPCODE(req->msg.flags) == OPCODE_QUERY;
 }
@@ -33,7 +33,7 @@ is_question(const struct request *req)
 static bool
 has_opt(const struct request *req)
 {
-	return is_question(req) && req->msg.opt.is_present;
+	return is_query(req) && req->msg.opt.is_present;
 }
 
 size_t
@@ -43,7 +43,7 @@ forward_len(const struct request *req, const struct conf_tsig *tsig)
 
 	if (has_opt(req))
 		len += DNS_OPT_LEN;
-	/* 10 octets of record and 16 of RDATA, the names, and the MAC. */
+	/* Fixed RR fields (10 octets), fixed RDATA (16), names and MAC. */
 	if (!tsig->is_unsigned)
 		len += 26u + tsig->name.len + tsig->alg->wire.len +
 		       tsig->alg->mac_len;
@@ -51,11 +51,10 @@ forward_len(const struct request *req, const struct conf_tsig *tsig)
 }
 
 /*
- * Header, then zone, prerequisites and updates verbatim: nothing moves,
- * so that compression pointers keep their meaning, even those we can't
- * see in unknown types. The additional section stays behind: an OPT is
- * hop-by-hop (RFC 6891 6.1.1), glue is optional (RFC 2136 2.6).
- * A question is written anew: a former target's answer may have its place.
+ * The zone, prerequisite and update sections keep their offsets, so compression
+ * pointers stay valid even in unknown types. The additional section is dropped:
+ * OPT is hop-by-hop (RFC 6891 6.1.1), and glue is optional (RFC 2136 2.6). A
+ * query is rebuilt, because an earlier response may have overwritten req->data.
  */
 size_t
 forward_write(const struct request *req, const struct conf_tsig *tsig,
@@ -71,7 +70,7 @@ forward_write(const struct request *req, const struct conf_tsig *tsig,
 	wr_u16(&w, m->counts[MSG_PREREQ]);
 	wr_u16(&w, m->counts[MSG_UPDATE]);
 	wr_u16(&w, has_opt(req));
-	if (is_question(req))
+	if (is_query(req))
 		query_write(&w, m);
 	else
 		wr_bytes(&w, req->data + DNS_HEADER_LEN,
@@ -81,146 +80,146 @@ forward_write(const struct request *req, const struct conf_tsig *tsig,
 }
 
 static void
-ignore(struct forward_response *a, enum target_counter cause)
+set_ignored(struct forward_response *resp, enum target_counter cause)
 {
-	a->kind = FORWARD_IGNORED;
-	a->cause = cause;
+	resp->kind = FORWARD_IGNORED;
+	resp->cause = cause;
 }
 
 static void
-fail(struct forward_response *a, enum target_counter cause)
+set_failed(struct forward_response *resp, enum target_counter cause)
 {
-	a->kind = FORWARD_FAILED;
-	a->cause = cause;
+	resp->kind = FORWARD_FAILED;
+	resp->cause = cause;
 }
 
-/* RFC 5452 9.1: the zone that we sent, or none if a TSIG ties the answer to our
- * message. */
+/* Returns whether the response echoes the request's zone (RFC 5452 9.1). The
+ * section may be empty if TSIG binds the response to the request. */
 static bool
-is_our_zone(const struct forward_context *e, const struct msg *m)
+zone_matches(const struct forward_context *ctx, const struct msg *m)
 {
-	const struct msg *sent = &e->req->msg;
+	const struct msg *sent = &ctx->req->msg;
 
 	if (m->counts[MSG_ZONE] == 0)
-		return !e->tsig->is_unsigned;
+		return !ctx->tsig->is_unsigned;
 	return m->counts[MSG_ZONE] == 1 && name_eq(&m->zone, &sent->zone) &&
 	       m->zone_type == sent->zone_type &&
 	       m->zone_class == sent->zone_class;
 }
 
 static void
-judge_authentic(
-    const struct msg *m, const struct tsig *t, struct forward_response *a)
+classify_verified(
+    const struct msg *m, const struct tsig *t, struct forward_response *resp)
 {
 	struct rd other;
 
-	a->is_verified = true;
-	a->target_time = t->time_signed;
+	resp->is_verified = true;
+	resp->target_time = t->time_signed;
 	if (t->error == TSIG_ERROR_NONE) {
-		a->kind = (m->flags & DNS_FLAG_TC) != 0 ? FORWARD_TRUNCATED
-							: FORWARD_VALID;
+		resp->kind = (m->flags & DNS_FLAG_TC) != 0 ? FORWARD_TRUNCATED
+							   : FORWARD_VALID;
 		return;
 	}
 	if (t->error == TSIG_ERROR_BADTRUNC) {
-		fail(a, TSTAT_BADTRUNC);
+		set_failed(resp, TSTAT_BADTRUNC);
 		return;
 	}
-	ignore(a, TSTAT_INVALID_TSIG_ERROR);
-	if (t->error != TSIG_ERROR_BADTIME || a->rcode != RCODE_NOTAUTH)
+	set_ignored(resp, TSTAT_INVALID_TSIG_ERROR);
+	if (t->error != TSIG_ERROR_BADTIME || resp->rcode != RCODE_NOTAUTH)
 		return;
-	/* RFC 8945 5.4.3: other data is the target's clock. */
+	/* Other Data holds the target's time (RFC 8945 5.4.3). */
 	rd_init(&other, t->other, t->other_len);
-	a->target_time = rd_u48(&other);
+	resp->target_time = rd_u48(&other);
 	if (rd_at_end(&other))
-		fail(a, TSTAT_BADTIME);
+		set_failed(resp, TSTAT_BADTIME);
 }
 
-/* An answer that proves nothing: a hint for the log, and TC for a try by
- * TCP, which does no harm if it was forged. */
+/* Ignores an unsigned response except for TC, which only causes a retry over
+ * TCP if it is spoofed. */
 static void
-judge_unsigned(const struct msg *m, struct forward_response *a)
+classify_unsigned(const struct msg *m, struct forward_response *resp)
 {
-	ignore(a, TSTAT_UNSIGNED);
+	set_ignored(resp, TSTAT_UNSIGNED);
 	if ((m->flags & DNS_FLAG_TC) != 0)
-		a->kind = FORWARD_TRUNCATED;
+		resp->kind = FORWARD_TRUNCATED;
 }
 
 static void
-judge_signed(const struct forward_context *e, const uint8_t *wire,
-    const struct msg *m, struct forward_response *a, const struct tsig *t)
+classify_signed(const struct forward_context *ctx, const uint8_t *wire,
+    const struct msg *m, struct forward_response *resp, const struct tsig *t)
 {
-	struct tsig_policy policy = {.hmac = e->hmac,
-	    .alg = e->tsig->alg,
-	    .mac_min = e->tsig->mac_min,
+	struct tsig_policy policy = {.hmac = ctx->hmac,
+	    .alg = ctx->tsig->alg,
+	    .mac_min = ctx->tsig->mac_min,
 	    .max_fudge_s = UINT16_MAX,
-	    .request = &e->forward->mac,
-	    .now_s = e->now_s};
+	    .request = &ctx->forward->mac,
+	    .now_s = ctx->now_s};
 
-	a->error = t->error;
+	resp->error = t->error;
 	/* BADKEY and BADSIG come with an empty MAC: unsigned. */
 	if (t->mac_len == 0) {
-		judge_unsigned(m, a);
+		classify_unsigned(m, resp);
 		return;
 	}
-	if (!name_eq(&t->key, &e->tsig->name) ||
-	    !name_eq(&t->alg, &e->tsig->alg->wire)) {
-		ignore(a, TSTAT_WRONG_KEY);
+	if (!name_eq(&t->key, &ctx->tsig->name) ||
+	    !name_eq(&t->alg, &ctx->tsig->alg->wire)) {
+		set_ignored(resp, TSTAT_WRONG_KEY);
 		return;
 	}
 	switch (tsig_verify(wire, m->tsig_start, t, &policy)) {
 	case TSIG_OK:
-		judge_authentic(m, t, a);
+		classify_verified(m, t, resp);
 		return;
 	case TSIG_BADTIME:
-		a->is_verified = true;
-		a->target_time = t->time_signed;
-		fail(a, TSTAT_CLOCK_SKEW);
+		resp->is_verified = true;
+		resp->target_time = t->time_signed;
+		set_failed(resp, TSTAT_CLOCK_SKEW);
 		return;
 	case TSIG_FAILED:
-		fail(a, TSTAT_CRYPTO_ERROR);
+		set_failed(resp, TSTAT_CRYPTO_ERROR);
 		return;
 	case TSIG_FORMERR:
 	case TSIG_BADSIG:
 	case TSIG_BADTRUNC:
 		break;
 	}
-	ignore(a, TSTAT_WRONG_MAC);
+	set_ignored(resp, TSTAT_WRONG_MAC);
 }
 
 void
-forward_check_response(const struct forward_context *e, const uint8_t *wire,
-    size_t len, struct forward_response *a)
+forward_check_response(const struct forward_context *ctx, const uint8_t *wire,
+    size_t len, struct forward_response *resp)
 {
 	static const struct tsig no_tsig = {.error = TSIG_ERROR_NONE};
 	enum msg_result parsed;
 	struct tsig t;
 	struct msg m;
 
-	memset(a, 0, sizeof(*a));
+	memset(resp, 0, sizeof(*resp));
 	parsed = msg_parse(wire, len, &m);
 	if (parsed == MSG_SHORT) {
-		ignore(a, TSTAT_SHORT_RESPONSE);
+		set_ignored(resp, TSTAT_SHORT_RESPONSE);
 		return;
 	}
-	a->rcode = DNS_RCODE(m.flags);
-	a->has_records = m.counts[MSG_PREREQ] > 0;
+	resp->rcode = DNS_RCODE(m.flags);
+	resp->has_records = m.counts[MSG_PREREQ] > 0;
 	if ((m.flags & DNS_FLAG_QR) == 0) {
-		ignore(a, TSTAT_NOT_RESPONSE);
-	} else if (DNS_OPCODE(m.flags) != DNS_OPCODE(e->req->msg.flags)) {
-		ignore(a, TSTAT_WRONG_OPCODE);
+		set_ignored(resp, TSTAT_NOT_RESPONSE);
+	} else if (DNS_OPCODE(m.flags) != DNS_OPCODE(ctx->req->msg.flags)) {
+		set_ignored(resp, TSTAT_WRONG_OPCODE);
 	} else if (parsed == MSG_FORMERR ||
 		   (m.tsig_start != 0 &&
 		       !tsig_parse(wire, len, m.tsig_start, &t))) {
-		/* A truncated answer may be cut anywhere. */
-		judge_unsigned(&m, a);
-		a->cause = TSTAT_MALFORMED;
-	} else if (!is_our_zone(e, &m)) {
-		ignore(a, TSTAT_WRONG_ZONE);
-	} else if (e->tsig->is_unsigned) {
-		judge_authentic(&m, &no_tsig, a);
+		/* A truncated response may end in the middle of a record. */
+		classify_unsigned(&m, resp);
+		resp->cause = TSTAT_MALFORMED;
+	} else if (!zone_matches(ctx, &m)) {
+		set_ignored(resp, TSTAT_WRONG_ZONE);
+	} else if (ctx->tsig->is_unsigned) {
+		classify_verified(&m, &no_tsig, resp);
 	} else if (m.tsig_start == 0) {
-		judge_unsigned(&m, a);
+		classify_unsigned(&m, resp);
 	} else {
-		judge_signed(e, wire, &m, a, &t);
+		classify_signed(ctx, wire, &m, resp, &t);
 	}
 }

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * One target's copy of an update, and what counts as its answer.
- * Threads: the target's own, with its own struct hmac.
- * RFC 2136 6, 8945 5.3 and 5.4, 5452 9.1.
+ * Builds the message forwarded to a target, and validates its response
+ * (RFC 2136 6, RFC 8945 5.3 and 5.4, RFC 5452 9.1).
+ * Threads: any; each needs its own HMAC context.
  */
 #ifndef TARGET_FORWARD_H
 #define TARGET_FORWARD_H
@@ -15,44 +15,43 @@
 #include "request/request.h"
 #include "stats/stats.h"
 
-/* What a copy was sent with, and its answer is matched against. */
+/* The values of a forwarded request that its response is checked against. */
 struct forward_state {
 	uint16_t id;
 	uint64_t time_signed; /* seconds of Unix time */
 	struct mac mac; /* set by forward_write */
 };
 
-/* Appends the TSIG of a target's key, as tsig_write does; nothing, and an empty
- * MAC, if the target has none. */
+/* Appends a TSIG record with the target's key, and stores its MAC in *mac. For
+ * an unsigned target, appends nothing and stores an empty MAC. */
 void forward_sign(struct wr *w, const struct conf_tsig *tsig, struct hmac *hmac,
     uint64_t time_signed, struct mac *mac);
 
-/* Octets of the signed copy. */
+/* Returns the length of the forwarded message, including its TSIG. */
 size_t forward_len(const struct request *req, const struct conf_tsig *tsig);
 
-/* Writes the copy with the ID and the time given; the same ones give the
- * same octets again. Returns its length; 0 if it is longer than a message
- * can be, or crypto fails. */
+/* Writes req with the ID and time in *forward, signs it, and sets forward->mac.
+ * Returns the length, or 0 if the message is too long or signing fails. */
 size_t forward_write(const struct request *req, const struct conf_tsig *tsig,
     struct hmac *hmac, struct forward_state *forward,
     uint8_t wire[DNS_MSG_MAX]);
 
 enum forward_status {
-	FORWARD_NO_RESPONSE, /* nothing has come */
-	FORWARD_IGNORED, /* as if it had not come; cause says why */
-	FORWARD_VALID, /* authentic, with rcode */
-	FORWARD_FAILED, /* authentic, but this target has failed: cause */
-	FORWARD_TRUNCATED, /* ask by TCP */
+	FORWARD_NO_RESPONSE, /* nothing received */
+	FORWARD_IGNORED, /* invalid or unverified; see cause */
+	FORWARD_VALID, /* verified; see rcode */
+	FORWARD_FAILED, /* TSIG error, clock skew or HMAC failure; see cause */
+	FORWARD_TRUNCATED, /* retry over TCP */
 };
 
 struct forward_response {
 	enum forward_status kind;
 	enum target_counter cause;
-	unsigned rcode; /* of the header, authentic or not */
-	unsigned error; /* of the TSIG, authentic or not */
-	bool has_records; /* in the answer section, of a query */
+	unsigned rcode; /* from the header, even if unverified */
+	unsigned error; /* TSIG error, even if unverified */
+	bool has_records; /* the answer section is not empty */
 	bool is_verified;
-	uint64_t target_time; /* its clock, if authentic and not ignored */
+	uint64_t target_time; /* Unix time; valid if verified, not ignored */
 };
 
 struct forward_context {
@@ -63,9 +62,10 @@ struct forward_context {
 	uint64_t now_s;
 };
 
-/* octets came on our socket, with the copy's ID. Of an unsigned target they
- * count if they answer our question, too: there is nothing else to go by. */
-void forward_check_response(const struct forward_context *e,
+/* Validates a response whose source and ID the caller has matched, and fills
+ * *response. For an unsigned target, a matching zone or question section counts
+ * as verification. */
+void forward_check_response(const struct forward_context *ctx,
     const uint8_t *wire, size_t len, struct forward_response *response);
 
 #endif

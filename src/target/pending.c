@@ -29,8 +29,8 @@ has_id(enum pending_state state)
 	return state == PENDING_SENT || state == PENDING_OVERDUE;
 }
 
-/* The only place where a state changes. New ones go to the tail of their
- * list; what waits again and what is free again go first. */
+/* Moves p to the list of another state: requeued and released entries to the
+ * head, others to the tail. */
 static void
 set_state(struct pending_table *t, struct pending *p, enum pending_state to)
 {

@@ -1,9 +1,14 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * The copies that one target has to answer: who waits to be sent, who was
- * sent with which ID, and since when. Bookkeeping in memory given once.
- * Owner and thread: who does the target's work.
- * Errors: NULL or false where the fixed number is used up.
+ * One target's outstanding requests, indexed by state and by message ID.
+ *
+ *   UNUSED -> WAITING         pending_add()
+ *   WAITING -> SENT           pending_mark_sent()
+ *   SENT -> OVERDUE           pending_mark_overdue()
+ *   SENT, OVERDUE -> WAITING  pending_requeue()
+ *   any -> UNUSED             pending_remove()
+ *
+ * Owner: the target. Threads: the target's thread.
  */
 #ifndef TARGET_PENDING_H
 #define TARGET_PENDING_H
@@ -21,8 +26,8 @@ enum proto { PROTO_UDP, PROTO_TCP };
 enum pending_state {
 	PENDING_UNUSED,
 	PENDING_WAITING, /* to be sent */
-	PENDING_SENT, /* an answer may come any moment */
-	PENDING_OVERDUE, /* may be lost, and keeps no other from being sent */
+	PENDING_SENT, /* awaiting a response; counts against the window */
+	PENDING_OVERDUE, /* possibly lost; not counted in the window */
 	PENDING_STATES
 };
 
@@ -30,18 +35,17 @@ struct pending {
 	TAILQ_ENTRY(pending) link; /* in the list of its state */
 	LIST_ENTRY(pending) hash_link; /* while it is sent or overdue */
 	enum pending_state state;
-	const struct request *req; /* lent by the worker */
+	const struct request *req; /* borrowed from the worker */
 	uint32_t slot;
-	uint64_t start_us; /* when the worker gave it */
+	uint64_t start_us; /* time of submission */
 	uint64_t sent_us;
 	struct forward_state forward;
-	enum proto proto; /* how it is sent */
+	enum proto proto;
 	uint8_t times_sent;
 	bool is_cancelled; /* by the worker */
-	uint64_t stream_end; /* octets of the connection up to the copy's end */
-	struct forward_response
-	    received; /* the last answer that came, counted or not */
-	uint8_t *response; /* room for the octets of the answer, or NULL */
+	uint64_t stream_end; /* TCP stream offset of the request's end */
+	struct forward_response received; /* last response, even if invalid */
+	uint8_t *response; /* DNS_MSG_MAX bytes for the response, or NULL */
 };
 
 TAILQ_HEAD(pending_list, pending);
@@ -50,28 +54,29 @@ LIST_HEAD(pending_bucket, pending);
 struct pending_table {
 	struct pending_list list[PENDING_STATES]; /* the oldest first */
 	size_t count[PENDING_STATES];
-	size_t awaited[2]; /* copies sent and not answered, by enum proto */
+	size_t awaited[2]; /* sent and overdue requests, by enum proto */
 	struct pending_bucket *buckets; /* by ID */
 	size_t nbuckets; /* a power of two */
 };
 
-/* max copies and nbuckets, a power of two, of the caller's memory. */
+/* Initializes t with caller-owned arrays. nbuckets must be a power of two. */
 void pending_init(struct pending_table *t, struct pending *entries, size_t max,
     struct pending_bucket *buckets, size_t nbuckets);
-/* One that waits to be sent; NULL if max are in use. */
+/* Allocates an entry at the end of the send queue; NULL if all are in use. */
 struct pending *pending_add(struct pending_table *t);
-/* It is about to be sent with this ID; false if the ID is taken. */
+/* Assigns a message ID and marks p as sent. Returns false if id is in use. */
 bool pending_mark_sent(struct pending_table *t, struct pending *p, uint16_t id);
-/* The one sent by this protocol with this ID, or NULL. */
+/* Returns the sent or overdue request with this protocol and ID, or NULL. */
 struct pending *pending_find(
     const struct pending_table *t, enum proto proto, uint16_t id);
-/* To the head of those that wait: it is sent once more. */
+/* Releases the ID of p and moves it to the front of the send queue. */
 void pending_requeue(struct pending_table *t, struct pending *p);
-/* It is sent, and keeps no other from being sent any more. */
+/* Marks a sent request as overdue. Its response is still accepted. */
 void pending_mark_overdue(struct pending_table *t, struct pending *p);
+/* Releases an entry and its ID. */
 void pending_remove(struct pending_table *t, struct pending *p);
 
-/* The one that was sent first of all that are not answered, or NULL. */
+/* Returns the oldest request that awaits a response, or NULL. */
 struct pending *pending_oldest_sent(const struct pending_table *t);
 
 #endif

@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * One target as a worker sees it: signs and sends what it is given, and brings
- * back one result for each.  To one target everything goes over one connection,
- * so that what is given later is carried out later.
- * Owner: the worker; target_stop before target_free.
- * Threads: the worker's main thread calls these functions. The target's own
- *   thread does all signing, verification and I/O.
+ * The worker's interface to one target: signs and sends requests, and returns
+ * one result for each. TCP requests are pipelined in order on one connection.
+ * Owner: the worker. Threads: its main thread calls these functions. The
+ * target's own thread does all signing, verification and I/O.
  */
 #ifndef TARGET_TARGET_H
 #define TARGET_TARGET_H
@@ -24,55 +22,59 @@
 
 struct target;
 
-/* in and answer are lent until the result for the same slot has come back. */
+/* A request to send. req and response must stay valid until
+ * target_next_result() has returned the result with the same slot number. */
 struct target_job {
-	const struct request *req; /* NULL: give up the job of this slot */
+	const struct request *req; /* NULL cancels the job of this slot */
 	uint32_t slot;
 	uint64_t start_us;
-	uint8_t *response; /* DNS_MSG_MAX octets for the answer, or NULL */
+	uint8_t *response; /* DNS_MSG_MAX bytes for the response, or NULL */
 };
 
 struct target_result {
 	uint32_t slot;
 	struct outcome outcome;
-	struct forward_response
-	    received; /* the last answer that came, counted or not */
-	size_t response_len; /* octets in answer, of an authentic one */
-	bool is_unreachable; /* no connection, or a timeout with no response at
-				all */
+	struct forward_response received; /* last response, even if invalid */
+	size_t response_len; /* length of the verified response, or 0 */
+	bool is_unreachable; /* cannot connect, or responds to nothing */
 };
 
 struct target_setup {
 	const struct conf *conf;
-	size_t index; /* of conf->targets */
-	size_t max_inflight; /* jobs not returned, at the most */
+	size_t index; /* into conf->targets */
+	size_t max_inflight; /* maximum number of outstanding jobs */
 	struct wakeup *worker_wakeup;
-	const char *id_prefix; /* of IDs of updates, for the log */
+	const char *id_prefix; /* prefix of update IDs in the log */
 };
 
-/* NULL if memory, descriptors or the HMAC can't be had. */
+/* Creates a target; what setup points to must outlive it. Returns NULL if
+ * memory, descriptors or the HMAC algorithm are unavailable. */
 struct target *target_new(const struct target_setup *setup);
+/* Starts the target's thread. Returns false and sets errno on failure. */
 bool target_start(struct target *t);
-/* Returns when the thread has ended; what it still held is lost. */
+/* Stops and joins the thread. Outstanding jobs get no result. */
 void target_stop(struct target *t);
+/* Closes the sockets of a stopped target and frees it. t may be NULL. */
 void target_free(struct target *t);
 
 /* Queues a job for the target's thread. At most max_inflight jobs may be
  * outstanding. */
 void target_submit(struct target *t, const struct target_job *job);
-/* The slot is needed: its job ends as if its time was over. */
+/* Makes the job of this slot time out early. It still returns a result. */
 void target_cancel(struct target *t, uint32_t slot);
+/* Dequeues a result into *result. Returns false if there is none. */
 bool target_next_result(struct target *t, struct target_result *result);
+/* Returns whether a result or a lost connection is waiting to be handled. */
 bool target_has_result(struct target *t);
 
-/* One more, from any thread. */
+/* Increments counter s. Thread-safe. */
 void target_count(struct target *t, enum target_counter s);
-/* What it has counted so far. */
+/* Copies the target's counters and gauges into v. */
 void target_read_values(struct target *t, struct target_values *v);
 
 /* Wakes the target's thread if jobs are queued. */
 void target_flush(struct target *t);
-/* Returns since when the results show the target as down (mono_us), or 0. */
+/* Returns when the target went down (mono_us), or 0 if it is up. */
 uint64_t target_down_since_us(const struct target *t);
 /* Returns whether a connection was lost since the last call. The server may
  * have been restarted with other data. */

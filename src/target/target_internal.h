@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * The inside of a target: target*.c only.
- * Threads: the target's own, but for the queues, the bell and
- *   stats.
+ * Declarations private to target*.c.
+ * Threads: the target's thread, except as noted in struct target.
  */
 #ifndef TARGET_TARGET_INTERNAL_H
 #define TARGET_TARGET_INTERNAL_H
@@ -24,22 +23,22 @@ enum tcp_state { TCP_CLOSED, TCP_CONNECTING, TCP_OPEN };
 struct target_tcp {
 	int fd; /* -1: none */
 	enum tcp_state state;
-	bool has_connected; /* the target has taken a connection once */
-	bool has_responded; /* since it was opened */
-	bool was_idle; /* until it was used for what is awaited now */
-	uint64_t used_us; /* the last time that anything was sent or received */
+	bool has_connected; /* a connection has succeeded at least once */
+	bool has_responded; /* on the current connection */
+	bool was_idle; /* reused after being idle, with no response since */
+	uint64_t used_us; /* time of the last send or receive */
 	uint64_t received_us;
 	struct stream_in in;
 	struct stream_out out;
 };
 
-/* A connected socket, so that the kernel drops what others send. */
+/* The socket is connected, so the kernel drops datagrams from other sources. */
 struct target_udp {
 	int fd; /* -1: none */
 	uint64_t opened_us;
-	uint64_t blocked_until_us; /* the system had no room */
-	struct batch_out out; /* not sent yet, */
-	struct pending *out_pending[BATCH_MAX]; /* of these copies */
+	uint64_t blocked_until_us; /* back-off after a full send buffer */
+	struct batch_out out; /* unsent datagrams */
+	struct pending *out_pending[BATCH_MAX]; /* the request of each */
 	struct batch_in in;
 };
 
@@ -48,25 +47,25 @@ struct target {
 	const struct conf *conf;
 	const struct conf_target *target;
 	size_t max_inflight;
-	uint64_t timeout_us; /* for an answer */
-	uint64_t client_timeout_us; /* of clients */
+	uint64_t timeout_us; /* the target's timeout_ms */
+	uint64_t client_timeout_us; /* client_deadline_ms */
 	struct wakeup *worker_wakeup;
 	const char *id_prefix;
 
-	/* Shared. */
+	/* Shared between both threads. */
 	struct queue jobs;
 	struct queue results;
 	struct wakeup wakeup;
 	atomic_bool has_lost_connection;
 	struct target_stats stats;
 
-	/* The worker's. */
+	/* Used only by the worker's main thread. */
 	size_t inflight;
 	uint64_t down_since_us;
 	struct thread thread;
 
-	/* The thread's. */
-	uint64_t last_seen_us; /* last response, authentic or not */
+	/* Used only by the target's thread. */
+	uint64_t last_seen_us; /* time of the last response, even if invalid */
 	uint64_t now_us;
 	struct hmac *hmac;
 	struct window window;
@@ -75,44 +74,46 @@ struct target {
 	struct pending_bucket *buckets;
 	struct target_tcp tcp;
 	struct target_udp udp;
-	uint64_t
-	    udp_only_until_us; /* answers by UDP, and takes no connection */
-	uint64_t reconnect_us; /* when to see whether it takes one now */
+	uint64_t udp_only_until_us; /* end of the fallback to UDP */
+	uint64_t reconnect_us; /* next TCP attempt during that fallback */
 	uint16_t ids[TARGET_ID_POOL_SIZE];
 	size_t ids_left;
 	struct log_rate rates[TSTAT_COUNT];
 	uint8_t send_buf[DNS_MSG_MAX];
 };
 
-/* target_io.c */
-/* What to wait for, returning until when at the most. */
+/* Fills the UDP and TCP poll entries. Returns the next deadline (mono_us). */
 uint64_t target_io_prepare_poll(
     struct target *t, struct pollfd pfd[TARGET_PFDS]);
-/* All that is to be done; pfd: what poll has found. */
+/* Handles poll events, new jobs and timeouts, and sends queued requests. */
 void target_io_process(
     struct target *t, const struct pollfd pfd[TARGET_PFDS], uint64_t now_us);
+/* Closes the UDP socket, if open. */
 void target_udp_close(struct target *t);
+/* Resets the TCP connection, if open, and discards its buffered data. */
 void target_tcp_close(struct target *t);
 
-/* target_request.c: a copy from its ID to its outcome. */
+/* Refills the pool of random message IDs. */
 void target_request_refill_ids(struct target *t);
-/* Signs it with a fresh random ID; 0 after having ended it. */
+/* Marks p as sent with a new random ID, and writes the signed message. Returns
+ * its length, or 0 after completing p with an error. */
 size_t target_request_sign(
     struct target *t, struct pending *p, uint8_t wire[DNS_MSG_MAX]);
-/* Octets that came by this protocol; false: no name server sends such. */
+/* Matches a response to its request and handles it. Returns false if the
+ * message is malformed. */
 bool target_request_handle_response(
     struct target *t, enum proto proto, const uint8_t *wire, size_t len);
-/* Ends it without a verdict, and counts why. */
+/* Completes p with OUTCOME_FAILED and counts the cause. */
 void target_request_fail(
     struct target *t, struct pending *p, enum target_counter cause);
-/* A client's answer, with that RCODE after so long. */
+/* Records the RCODE and latency of a response to a client's request. */
 void target_count_response(struct target *t, unsigned rcode, uint64_t us);
-/* A line in the log, as often as the cause's rate allows. p: of which
- * update, or NULL. */
+/* Logs a failure, rate-limited per cause. p identifies the update, or is
+ * NULL. */
 void target_warn(struct target *t, const struct pending *p,
     enum target_counter cause, const char *fmt, ...) PRINTF_LIKE(4, 5);
 
-/* It changes nothing, whatever becomes of it. */
+/* Returns whether req has no update records, and so is safe to retransmit. */
 static inline bool
 target_is_read_only(const struct request *req)
 {

@@ -1,5 +1,12 @@
 /* SPDX-License-Identifier: ISC */
-/* A target thread's I/O: scheduling, one pipelined TCP connection, and UDP. */
+/*
+ * A target thread's I/O: scheduling, one pipelined TCP connection, and UDP.
+ *
+ *   CLOSED -> CONNECTING  a request needs TCP, or a retry during UDP fallback
+ *   CONNECTING -> OPEN    connected
+ *   CONNECTING -> CLOSED  error, timeout, or no longer needed
+ *   OPEN -> CLOSED        error, end of file, read timeout, or idle
+ */
 #include "target/target_internal.h"
 
 #include <errno.h>
@@ -11,53 +18,52 @@
 #include "dns/dns.h"
 #include "net/sock.h"
 
-/* What changes nothing is sent once more by UDP after so long. */
-#define UDP_AGAIN_US 100000
+/* After this time a UDP request is retransmitted or becomes overdue. */
+#define UDP_RETRANSMIT_US 100000
 
-/* PowerDNS closes after 5 s, Knot after 10, BIND after 30: be first, so
- * that no copy meets a connection that is just being closed. */
-#define IDLE_US 4000000
-/* The system asks ever more seldom: a target that is back would wait for the
- * next time. */
-#define CONNECT_US 2000000
-/* So often a target that takes copies by UDP only is asked for a connection. */
-#define CONNECT_AGAIN_US 30000000
+/* Close idle connections before the server does (PowerDNS 5 s, Knot 10 s, BIND
+ * 30 s), so that requests do not race with its close. */
+#define IDLE_TIMEOUT_US 4000000
+/* Bounds the kernel's SYN back-off, so that recovery is noticed quickly. */
+#define CONNECT_TIMEOUT_US 2000000
+/* Interval between TCP attempts during the fallback to UDP. */
+#define RECONNECT_US 30000000
 
-/* What protects an answer is the TSIG that is chained to ours, and a random
- * ID; the port is still changed now and then, when nothing is awaited. */
+/* An idle UDP socket of this age is reopened to change its source port. The
+ * main protection against spoofing is TSIG and the random ID. */
 #define PORT_AGE_US 10000000
-/* Poll calls a socket writable whose interface has no buffers. */
+/* Back-off after a blocked send; poll does not reflect ENOBUFS. */
 #define RETRY_US 10000
-#define RECEIVE_AT_ONCE 64
-#define TRIES 3 /* of what changes nothing */
-/* So long a target that takes no connections gets its copies by UDP, once it
- * has answered there. */
+#define RECEIVE_BUDGET 64
+#define UDP_ATTEMPTS 3 /* for read-only requests */
+/* Duration of the fallback after a UDP response from a target that has never
+ * accepted a connection. */
 #define UDP_ONLY_US 60000000
 
-static void take_jobs(struct target *t);
+static void dequeue_jobs(struct target *t);
 static void send_waiting(struct target *t);
-static void expire(struct target *t);
+static void handle_timeouts(struct target *t);
 
-/* The copy leaves with target_udp_flush at the latest. */
+/* Signs p and queues it for target_udp_flush(). */
 static void target_udp_send(struct target *t, struct pending *p);
 static void target_udp_flush(struct target *t);
-/* Sends once more what changes nothing. false: that was often enough. */
+/* Requeues a read-only request. Returns false after UDP_ATTEMPTS. */
 static bool target_udp_retransmit(struct target *t, struct pending *p);
 static void target_udp_receive(struct target *t);
 static void target_tcp_connect(struct target *t);
-/* true: p, which waits for a connection, goes by UDP, and its time begins anew.
- * Not if p changes anything, or a connection was ever made. */
+/* Switches p to UDP and restarts its timeout. Returns false unless p is
+ * read-only, the transport is "auto", and TCP has never connected. */
 static bool target_tcp_try_udp(const struct target *t, struct pending *p);
-/* Is there a connection that has room for this copy? */
+/* Returns whether the connection is open and has buffer space for p. */
 static bool target_tcp_has_space(struct target *t, const struct pending *p);
 static void target_tcp_send(struct target *t, struct pending *p);
 static void target_tcp_flush(struct target *t);
 static void target_tcp_handle_events(struct target *t, short revents);
-/* Closes it. What was never sent waits for the next connection; what may
- * have been read ends with this cause. */
+/* Closes the connection. Unsent requests are requeued; those that the target
+ * may have read fail with cause. */
 static void target_tcp_abort(
-    struct target *t, enum target_counter cause, const char *why);
-/* Closes it when nobody has used it for a while. */
+    struct target *t, enum target_counter cause, const char *detail);
+/* Handles the idle, connect and reconnect timers. */
 static void target_tcp_tick(struct target *t);
 
 void
@@ -69,8 +75,8 @@ target_io_process(
 		target_udp_receive(t);
 	if (pfd[PFD_TCP].revents != 0)
 		target_tcp_handle_events(t, pfd[PFD_TCP].revents);
-	take_jobs(t);
-	expire(t);
+	dequeue_jobs(t);
+	handle_timeouts(t);
 	send_waiting(t);
 	target_tcp_tick(t);
 	atomic_store_explicit(&t->stats.gauge[TGAUGE_IN_FLIGHT],
@@ -78,11 +84,8 @@ target_io_process(
 	    memory_order_relaxed);
 }
 
-/*
- * One connection keeps the order of what is sent, and ends with an answer or
- * an error for each copy. By UDP a copy may come late, or twice: only where it
- * is asked for, or where nobody takes connections.
- */
+/* Selects the protocol. UDP may delay or duplicate an update, so it is used
+ * only if configured, or if the target does not accept TCP. */
 static enum proto
 proto_for(const struct target *t, const struct request *req)
 {
@@ -100,7 +103,7 @@ proto_for(const struct target *t, const struct request *req)
 }
 
 static void
-give_up(struct target *t, uint32_t slot)
+cancel_job(struct target *t, uint32_t slot)
 {
 	struct pending *p;
 	size_t state;
@@ -117,18 +120,18 @@ give_up(struct target *t, uint32_t slot)
 }
 
 static void
-take_jobs(struct target *t)
+dequeue_jobs(struct target *t)
 {
 	struct pending *p;
 	struct target_job job;
 
 	while (queue_pop(&t->jobs, &job)) {
 		if (job.req == NULL) {
-			give_up(t, job.slot);
+			cancel_job(t, job.slot);
 			continue;
 		}
 		p = pending_add(&t->table);
-		/* There are as many as there can be jobs. */
+		/* Cannot happen: the table has max_inflight entries. */
 		if (p == NULL)
 			abort();
 		p->req = job.req;
@@ -141,7 +144,7 @@ take_jobs(struct target *t)
 }
 
 static bool
-wants_connection(const struct target *t)
+needs_connection(const struct target *t)
 {
 	const struct pending *p;
 
@@ -152,13 +155,13 @@ wants_connection(const struct target *t)
 	return false;
 }
 
-/* In the order in which they were given. */
+/* Sends queued requests in order, as far as the window allows. */
 static void
 send_waiting(struct target *t)
 {
 	struct pending *p, *next;
 
-	if (wants_connection(t))
+	if (needs_connection(t))
 		target_tcp_connect(t);
 	window_adjust(&t->window, t->now_us);
 	p = TAILQ_FIRST(&t->table.list[PENDING_WAITING]);
@@ -175,19 +178,19 @@ send_waiting(struct target *t)
 	target_tcp_flush(t);
 }
 
-/* When a copy is no longer expected to be answered. */
+/* Returns when a sent request stops counting against the window. */
 static uint64_t
 overdue_us(const struct target *t, const struct pending *p)
 {
-	return p->sent_us +
-	       (p->proto == PROTO_UDP ? UDP_AGAIN_US : t->client_timeout_us);
+	return p->sent_us + (p->proto == PROTO_UDP ? UDP_RETRANSMIT_US
+						   : t->client_timeout_us);
 }
 
-/* What waits to be sent does so for timeout_ms at most. What is sent
- * has its time, and ends alone if the connection has brought other answers
- * meanwhile. */
+/* Applies timeout_ms separately to queueing and to awaiting the response. A
+ * timeout aborts the TCP connection only if the whole connection has
+ * stalled. */
 static void
-expire(struct target *t)
+handle_timeouts(struct target *t)
 {
 	struct pending *p;
 
@@ -210,9 +213,8 @@ expire(struct target *t)
 	}
 	while ((p = TAILQ_FIRST(&t->table.list[PENDING_SENT])) != NULL &&
 	       t->now_us >= overdue_us(t, p)) {
-		/* We ask again for ourselves only. A client repeats its
-		 * question itself; and if targets ask each other in a circle,
-		 * questions must not multiply there. */
+		/* Retransmit only internal requests. Clients retry their own,
+		 * and a forwarding loop must not multiply them. */
 		if (p->proto != PROTO_UDP || p->req->targets != 0 ||
 		    !target_is_read_only(p->req) ||
 		    !target_udp_retransmit(t, p))
@@ -223,7 +225,7 @@ expire(struct target *t)
 uint64_t
 target_io_prepare_poll(struct target *t, struct pollfd pfd[TARGET_PFDS])
 {
-	const struct pending *waits =
+	const struct pending *waiting =
 	    TAILQ_FIRST(&t->table.list[PENDING_WAITING]);
 	const struct pending *sent = TAILQ_FIRST(&t->table.list[PENDING_SENT]);
 	const struct pending *oldest = pending_oldest_sent(&t->table);
@@ -236,10 +238,10 @@ target_io_prepare_poll(struct target *t, struct pollfd pfd[TARGET_PFDS])
 		pfd[PFD_TCP].events = POLLOUT;
 	else if (tcp->out.start < tcp->out.end)
 		pfd[PFD_TCP].events |= POLLOUT;
-	if (waits != NULL) {
-		if (wants_connection(t))
+	if (waiting != NULL) {
+		if (needs_connection(t))
 			return 0;
-		due = mono_min(due, waits->start_us + t->timeout_us);
+		due = mono_min(due, waiting->start_us + t->timeout_us);
 		if (t->udp.blocked_until_us > t->now_us)
 			due = mono_min(due, t->udp.blocked_until_us);
 	}
@@ -247,16 +249,14 @@ target_io_prepare_poll(struct target *t, struct pollfd pfd[TARGET_PFDS])
 		due = mono_min(due, oldest->sent_us + t->timeout_us);
 	if (sent != NULL)
 		due = mono_min(due, overdue_us(t, sent));
-	/* An idle connection is closed within a second of its time. */
+	/* Check the connection's timers at least once per second. */
 	if (tcp->state != TCP_CLOSED)
 		due = mono_min(due, t->now_us + 1000000);
 	return due;
 }
 
-/*
- * Copies that the target has not read are gone with a reset; after an
- * ordinary close it would still carry them out.
- */
+/* A reset discards the requests that the target has not read. After an orderly
+ * close it would still apply them. */
 void
 target_tcp_close(struct target *t)
 {
@@ -272,28 +272,26 @@ target_tcp_close(struct target *t)
 	tcp->out.sent = 0;
 }
 
-/*
- * The target may have closed a connection that nobody had used for a while,
- * just when copies came: they go once more. Backwards, so that those who wait
- * again keep their order.
- */
+/* Handles the requests of a lost connection. Those already written fail, except
+ * for one retry if they raced with the server's idle close. Iterates backwards,
+ * so that requeued requests keep their order. */
 static void
-lose_copies(
+requeue_or_fail(
     struct target *t, enum pending_state state, enum target_counter cause)
 {
 	struct pending *p = TAILQ_LAST(&t->table.list[state], pending_list);
 	struct pending *previous;
-	bool met_the_end = cause == TSTAT_CLOSED && t->tcp.was_idle;
+	bool is_idle_close = cause == TSTAT_CLOSED && t->tcp.was_idle;
 
 	for (; p != NULL; p = previous) {
-		bool has_left =
+		bool was_written =
 		    p->stream_end - forward_len(p->req, &t->target->tsig) <=
 		    t->tcp.out.sent;
 
 		previous = TAILQ_PREV(p, pending_list, link);
 		if (p->proto != PROTO_TCP)
 			continue;
-		if (has_left && !(met_the_end && p->times_sent < 2)) {
+		if (was_written && !(is_idle_close && p->times_sent < 2)) {
 			target_request_fail(t, p, cause);
 			continue;
 		}
@@ -302,17 +300,18 @@ lose_copies(
 }
 
 static void
-target_tcp_abort(struct target *t, enum target_counter cause, const char *why)
+target_tcp_abort(
+    struct target *t, enum target_counter cause, const char *detail)
 {
 	if (t->table.awaited[PROTO_TCP] > 0)
-		target_warn(t, NULL, cause, "%s", why);
+		target_warn(t, NULL, cause, "%s", detail);
 	t->has_lost_connection = true;
-	lose_copies(t, PENDING_SENT, cause);
-	lose_copies(t, PENDING_OVERDUE, cause);
+	requeue_or_fail(t, PENDING_SENT, cause);
+	requeue_or_fail(t, PENDING_OVERDUE, cause);
 	target_tcp_close(t);
 }
 
-/* If UDP is answered, all copies go by UDP for UDP_ONLY_US. */
+/* A UDP response then starts the fallback for all requests: see UDP_ONLY_US. */
 static bool
 target_tcp_try_udp(const struct target *t, struct pending *p)
 {
@@ -326,7 +325,7 @@ target_tcp_try_udp(const struct target *t, struct pending *p)
 }
 
 static void
-not_connected(struct target *t, int error)
+handle_connect_error(struct target *t, int error)
 {
 	struct pending *p = TAILQ_FIRST(&t->table.list[PENDING_WAITING]), *next;
 
@@ -345,13 +344,13 @@ target_tcp_connect(struct target *t)
 	t->tcp.fd =
 	    sock_connect_tcp(&t->target->addr, &t->target->source_address);
 	if (t->tcp.fd == -1) {
-		not_connected(t, errno);
+		handle_connect_error(t, errno);
 		return;
 	}
 	target_count(t, TSTAT_TCP_CONNECTS);
 	t->tcp.state = TCP_CONNECTING;
 	t->tcp.used_us = t->now_us;
-	t->reconnect_us = t->now_us + CONNECT_AGAIN_US;
+	t->reconnect_us = t->now_us + RECONNECT_US;
 }
 
 static bool
@@ -361,7 +360,7 @@ target_tcp_has_space(struct target *t, const struct pending *p)
 
 	if (t->tcp.state != TCP_OPEN)
 		return false;
-	/* What is too long for any message is found when it is prepared. */
+	/* target_request_sign() rejects an oversized request. */
 	if (len > DNS_MSG_MAX)
 		return true;
 	if (!stream_has_space(&t->tcp.out, len))
@@ -406,7 +405,7 @@ target_tcp_handle_events(struct target *t, short revents)
 	if (tcp->state == TCP_CONNECTING) {
 		error = sock_error(tcp->fd);
 		if (error != 0) {
-			not_connected(t, error);
+			handle_connect_error(t, error);
 			return;
 		}
 		tcp->state = TCP_OPEN;
@@ -431,8 +430,8 @@ target_tcp_handle_events(struct target *t, short revents)
 		}
 		tcp->has_responded = true;
 	}
-	/* Some servers send the next small answer only when the last one is
-	 * confirmed. Else the next copy confirms it, too. */
+	/* Acknowledge at once: servers that use Nagle's algorithm hold back the
+	 * next response until then. */
 	if (t->table.awaited[PROTO_TCP] > 0)
 		sock_quickack(tcp->fd);
 	if (io == STREAM_CLOSED)
@@ -447,21 +446,21 @@ target_tcp_tick(struct target *t)
 	const struct target_tcp *tcp = &t->tcp;
 	bool is_udp_only = t->target->transport == TRANSPORT_AUTO &&
 			   t->now_us < t->udp_only_until_us;
-	bool is_wanted = is_udp_only || t->table.awaited[PROTO_TCP] > 0 ||
+	bool is_needed = is_udp_only || t->table.awaited[PROTO_TCP] > 0 ||
 			 tcp->out.start < tcp->out.end ||
 			 t->table.count[PENDING_WAITING] > 0;
 
-	/* No copy waits for this one. */
+	/* During the fallback to UDP, test whether TCP has become available. */
 	if (is_udp_only && tcp->state == TCP_CLOSED &&
 	    t->now_us >= t->reconnect_us)
 		target_tcp_connect(t);
-	if (tcp->state != TCP_CLOSED && !is_wanted &&
+	if (tcp->state != TCP_CLOSED && !is_needed &&
 	    (tcp->state == TCP_CONNECTING ||
-		t->now_us - tcp->used_us >= IDLE_US))
+		t->now_us - tcp->used_us >= IDLE_TIMEOUT_US))
 		target_tcp_close(t);
 	if (tcp->state == TCP_CONNECTING &&
-	    t->now_us - tcp->used_us >= CONNECT_US)
-		not_connected(t, ETIMEDOUT);
+	    t->now_us - tcp->used_us >= CONNECT_TIMEOUT_US)
+		handle_connect_error(t, ETIMEDOUT);
 }
 
 void
@@ -475,14 +474,14 @@ target_udp_close(struct target *t)
 static bool
 target_udp_retransmit(struct target *t, struct pending *p)
 {
-	if (p->times_sent == TRIES)
+	if (p->times_sent == UDP_ATTEMPTS)
 		return false;
 	pending_requeue(&t->table, p);
 	return true;
 }
 
-/* An ICMP error, which anybody can send: a copy goes on waiting for its answer,
- * and whoever only asks whether somebody is there asks again. */
+/* ICMP errors can be spoofed, so updates keep waiting for their response.
+ * Read-only requests are retried, and fail after UDP_ATTEMPTS. */
 static void
 handle_icmp_error(struct target *t, int error)
 {
@@ -537,8 +536,8 @@ target_udp_flush(struct target *t)
 
 	while (i < udp->out.count) {
 		n = batch_send(udp->fd, &udp->out, i, NULL);
-		/* An error may stand for an earlier datagram: then this one
-		 * has not been sent, and is worth a second try. */
+		/* The error may belong to an earlier datagram, so retry
+		 * once. */
 		if (n == -1 && !sock_is_transient(errno))
 			n = batch_send(udp->fd, &udp->out, i, NULL);
 		if (n == -1 && sock_is_transient(errno)) {
@@ -554,7 +553,7 @@ target_udp_flush(struct target *t)
 		for (; n > 0; n--, i++)
 			target_count(t, TSTAT_SENT_UDP);
 	}
-	/* Those that the system did not take wait, in the same order. */
+	/* Requeue the unsent requests in their original order. */
 	for (left = udp->out.count; left > i; left--)
 		pending_requeue(&t->table, udp->out_pending[left - 1]);
 	batch_clear(&udp->out);
@@ -564,7 +563,7 @@ static void
 target_udp_receive(struct target *t)
 {
 	struct target_udp *udp = &t->udp;
-	int n, i, taken = 0;
+	int n, i, total = 0;
 
 	do {
 		n = batch_receive(udp->fd, &udp->in, NULL);
@@ -575,6 +574,6 @@ target_udp_receive(struct target *t)
 			    t, PROTO_UDP, udp->in.data[i], udp->in.lens[i]);
 		if (n > 0 && !t->tcp.has_connected)
 			t->udp_only_until_us = t->now_us + UDP_ONLY_US;
-		taken += n;
-	} while (n == (int)batch_max && taken < RECEIVE_AT_ONCE);
+		total += n;
+	} while (n == (int)batch_max && total < RECEIVE_BUDGET);
 }

@@ -12,13 +12,14 @@
 #include "dns/dns.h"
 #include "dns/text.h"
 
-#define NAME_SHOWN 200 /* octets of one in the log */
+#define LOGGED_NAME_MAX 200 /* characters */
 
-#define ID_TRIES 64 /* of 65536 at most some hundred are taken */
+#define ID_TRIES 64 /* at most a few hundred of 65536 IDs are in use */
 
-static void vote(struct target *t, struct pending *p, size_t response_len);
-static void ignore(struct target *t, struct pending *p);
-static void ask_by_tcp(struct target *t, struct pending *p);
+static void handle_verified(
+    struct target *t, struct pending *p, size_t response_len);
+static void handle_invalid(struct target *t, struct pending *p);
+static void retry_over_tcp(struct target *t, struct pending *p);
 static void finish(
     struct target *t, struct pending *p, struct outcome o, size_t response_len);
 
@@ -31,17 +32,18 @@ target_count(struct target *t, enum target_counter s)
 void
 target_count_response(struct target *t, unsigned rcode, uint64_t us)
 {
-	_Atomic uint64_t *answers = t->stats.responses;
+	_Atomic uint64_t *responses = t->stats.responses;
 
-	atomic_fetch_add_explicit(&answers[rcode], 1, memory_order_relaxed);
-	atomic_fetch_add_explicit(&answers[RESPONSES_BUCKET + hist_bucket(us)],
-	    1, memory_order_relaxed);
+	atomic_fetch_add_explicit(&responses[rcode], 1, memory_order_relaxed);
 	atomic_fetch_add_explicit(
-	    &answers[RESPONSES_SUM_US], us, memory_order_relaxed);
+	    &responses[RESPONSES_BUCKET + hist_bucket(us)], 1,
+	    memory_order_relaxed);
+	atomic_fetch_add_explicit(
+	    &responses[RESPONSES_SUM_US], us, memory_order_relaxed);
 }
 
-/* The parent says when a target is down, and when it is back: what each update
- * meets there meanwhile is for who looks closer. */
+/* Connectivity failures are logged at level info, because the parent already
+ * reports when a target goes down or up. */
 static enum log_level
 level_of(enum target_counter cause)
 {
@@ -53,7 +55,7 @@ level_of(enum target_counter cause)
 
 static void
 log_failure(const struct target *t, const struct request *req,
-    enum target_counter cause, const char *what, unsigned suppressed)
+    enum target_counter cause, const char *detail, unsigned suppressed)
 {
 	char addr[ADDR_TEXT_MAX], name_buf[NAME_TEXT_MAX], buf[LOG_LINE_MAX];
 	struct sbuf line;
@@ -61,15 +63,15 @@ log_failure(const struct target *t, const struct request *req,
 
 	sbuf_init(&line, buf, sizeof(buf));
 	sbuf_addf(&line, "target %s %s: %s%s%s", t->target->name,
-	    addr_text(&t->target->addr, addr), what,
-	    what[0] != '\0' ? ": " : "", stats_target_hint(cause));
-	/* Which update it is about, for who looks for it in a zone. */
+	    addr_text(&t->target->addr, addr), detail,
+	    detail[0] != '\0' ? ": " : "", stats_target_hint(cause));
+	/* Identify the update, so that an operator can check the zone. */
 	if (req != NULL && req->id != 0) {
 		sbuf_addf(&line, " (update id=%s%llu zone=%.*s", t->id_prefix,
-		    (unsigned long long)req->id, NAME_SHOWN,
+		    (unsigned long long)req->id, LOGGED_NAME_MAX,
 		    name_text(&req->msg.zone, name_buf));
 		if (update_first_name(req->data, req->len, &req->msg, &name))
-			sbuf_addf(&line, " name=%.*s", NAME_SHOWN,
+			sbuf_addf(&line, " name=%.*s", LOGGED_NAME_MAX,
 			    name_text(&name, name_buf));
 		sbuf_add(&line, ")");
 	}
@@ -83,16 +85,16 @@ target_warn(struct target *t, const struct pending *p,
     enum target_counter cause, const char *fmt, ...)
 {
 	unsigned suppressed;
-	char what[256];
+	char detail[256];
 	va_list ap;
 
 	if (!log_is_enabled(level_of(cause)) ||
 	    !log_rate_allow(&t->rates[cause], t->now_us, &suppressed))
 		return;
 	va_start(ap, fmt);
-	vsnprintf(what, sizeof(what), fmt, ap);
+	vsnprintf(detail, sizeof(detail), fmt, ap);
 	va_end(ap);
-	log_failure(t, p != NULL ? p->req : NULL, cause, what, suppressed);
+	log_failure(t, p != NULL ? p->req : NULL, cause, detail, suppressed);
 }
 
 void
@@ -141,7 +143,8 @@ bool
 target_request_handle_response(
     struct target *t, enum proto proto, const uint8_t *wire, size_t len)
 {
-	struct forward_context e = {.tsig = &t->target->tsig, .hmac = t->hmac};
+	struct forward_context ctx = {
+	    .tsig = &t->target->tsig, .hmac = t->hmac};
 	struct pending *p;
 
 	if (len < DNS_HEADER_LEN) {
@@ -154,32 +157,32 @@ target_request_handle_response(
 		target_count(t, TSTAT_UNKNOWN_ID);
 		return true;
 	}
-	e.req = p->req;
-	e.forward = &p->forward;
-	/* By the clock it was signed by, should that have been set since. */
-	e.now_s = p->forward.time_signed + (t->now_us - p->sent_us) / 1000000;
-	forward_check_response(&e, wire, len, &p->received);
+	ctx.req = p->req;
+	ctx.forward = &p->forward;
+	/* Derive the time from Time Signed, in case the clock was stepped. */
+	ctx.now_s = p->forward.time_signed + (t->now_us - p->sent_us) / 1000000;
+	forward_check_response(&ctx, wire, len, &p->received);
 	if (p->received.target_time != 0 && p->received.kind != FORWARD_IGNORED)
 		atomic_store_explicit(&t->stats.gauge[TGAUGE_CLOCK_OFFSET_S],
-		    p->received.target_time - e.now_s, memory_order_relaxed);
+		    p->received.target_time - ctx.now_s, memory_order_relaxed);
 	switch (p->received.kind) {
 	case FORWARD_VALID:
 		if (p->response != NULL)
 			memcpy(p->response, wire, len);
-		vote(t, p, len);
+		handle_verified(t, p, len);
 		break;
 	case FORWARD_TRUNCATED:
-		ask_by_tcp(t, p);
+		retry_over_tcp(t, p);
 		break;
 	case FORWARD_FAILED:
 		target_warn(t, p, p->received.cause,
 		    "remote time %llu, local %llu",
 		    (unsigned long long)p->received.target_time,
-		    (unsigned long long)e.now_s);
+		    (unsigned long long)ctx.now_s);
 		target_request_fail(t, p, p->received.cause);
 		break;
 	case FORWARD_IGNORED:
-		ignore(t, p);
+		handle_invalid(t, p);
 		return p->received.cause != TSTAT_MALFORMED;
 	case FORWARD_NO_RESPONSE:
 		break;
@@ -187,9 +190,9 @@ target_request_handle_response(
 	return true;
 }
 
-/* An authentic answer: what does its RCODE say of the update? */
+/* Completes p with the RCODE of its verified response. */
 static void
-vote(struct target *t, struct pending *p, size_t response_len)
+handle_verified(struct target *t, struct pending *p, size_t response_len)
 {
 	static const enum target_counter counters[] = {
 	    [OUTCOME_APPLIED] = TSTAT_APPLIED,
@@ -202,12 +205,12 @@ vote(struct target *t, struct pending *p, size_t response_len)
 	    aggregate_classify(rcode, route_classify(&p->req->forms));
 	enum target_counter counter = counters[class];
 
-	/* What is wrong with a question is the client's business. */
+	/* An error RCODE for a query is not counted as a target failure. */
 	if (DNS_OPCODE(p->req->msg.flags) == OPCODE_QUERY)
 		counter = TSTAT_QUERIES;
 	else if (class == OUTCOME_REFUSED || class == OUTCOME_FAILED)
 		target_warn(t, p, counter, "RCODE %s", rcode_text(rcode));
-	/* What clients ask is counted, not what we ask for ourselves. */
+	/* Internal requests are not counted. */
 	if (p->req->targets != 0) {
 		target_count(t, counter);
 		target_count_response(t, rcode, t->now_us - p->start_us);
@@ -219,29 +222,29 @@ vote(struct target *t, struct pending *p, size_t response_len)
 	    response_len);
 }
 
-/* By UDP anybody may have sent it, so the copy goes on waiting. By TCP only
- * the target can have, and it will say nothing better. */
+/* Handles an invalid response. Over UDP it may be spoofed, so the request keeps
+ * waiting. Over TCP no other response will follow, so the request fails. */
 static void
-ignore(struct target *t, struct pending *p)
+handle_invalid(struct target *t, struct pending *p)
 {
-	const struct forward_response *a = &p->received;
+	const struct forward_response *resp = &p->received;
 	unsigned not_served = DNS_OPCODE(p->req->msg.flags) == OPCODE_QUERY
 				  ? RCODE_REFUSED
 				  : RCODE_NOTAUTH;
 
-	/* We ask for the root to see whether anybody is there: what is said of
-	 * it is no trouble. */
+	/* A liveness probe queries the root. Any response will do, so do not
+	 * log or count an error. */
 	if (p->req->targets == 0 && name_is_root(&p->req->msg.zone)) {
 		target_request_fail(t, p, TSTAT_NO_CAUSE);
 		return;
 	}
-	target_warn(t, p, a->cause, "%s", rcode_text(a->rcode));
+	target_warn(t, p, resp->cause, "%s", rcode_text(resp->rcode));
 	/* Knot does not sign its response for a zone that it does not serve. A
 	 * datagram could be forged, so it is confirmed over TCP. */
-	if (p->req->targets != 0 && a->cause == TSTAT_UNSIGNED &&
-	    a->rcode == not_served && a->error == TSIG_ERROR_NONE &&
+	if (p->req->targets != 0 && resp->cause == TSTAT_UNSIGNED &&
+	    resp->rcode == not_served && resp->error == TSIG_ERROR_NONE &&
 	    (p->proto == PROTO_TCP || t->target->transport == TRANSPORT_UDP)) {
-		target_count(t, a->cause);
+		target_count(t, resp->cause);
 		if (p->proto == PROTO_UDP) {
 			pending_requeue(&t->table, p);
 			p->proto = PROTO_TCP;
@@ -254,15 +257,15 @@ ignore(struct target *t, struct pending *p)
 		    0);
 		return;
 	}
-	if (p->proto == PROTO_TCP && a->cause != TSTAT_MALFORMED)
-		target_request_fail(t, p, a->cause);
+	if (p->proto == PROTO_TCP && resp->cause != TSTAT_MALFORMED)
+		target_request_fail(t, p, resp->cause);
 	else
-		target_count(t, a->cause);
+		target_count(t, resp->cause);
 }
 
-/* Its answer by UDP was truncated. */
+/* Handles a truncated response: retries over TCP, or fails if TCP was used. */
 static void
-ask_by_tcp(struct target *t, struct pending *p)
+retry_over_tcp(struct target *t, struct pending *p)
 {
 	target_warn(t, p, TSTAT_TRUNCATED, "%s",
 	    p->received.is_verified ? "possibly already applied" : "unsigned");
@@ -281,7 +284,7 @@ target_request_fail(
 {
 	struct outcome o = {.class = OUTCOME_FAILED, .cause = (uint16_t)cause};
 
-	/* An answer that did not count says more than that none came. */
+	/* An invalid response is a more specific cause than a timeout. */
 	if (p->received.kind == FORWARD_IGNORED)
 		o.cause = (uint16_t)p->received.cause;
 	if (cause != TSTAT_NO_CAUSE)
@@ -289,7 +292,7 @@ target_request_fail(
 	finish(t, p, o, 0);
 }
 
-/* The worker gets the outcome, and the loan ends. */
+/* Queues the result and releases p. The worker may then reuse the request. */
 static void
 finish(
     struct target *t, struct pending *p, struct outcome o, size_t response_len)
@@ -308,6 +311,6 @@ finish(
 		window_add_sample(&t->window, t->now_us - p->sent_us);
 	r.outcome.ms = (uint32_t)((t->now_us - p->start_us) / 1000);
 	pending_remove(&t->table, p);
-	/* There is room for every job that can be out. */
+	/* Cannot fail: the queue holds max_inflight results. */
 	(void)queue_push(&t->results, &r);
 }

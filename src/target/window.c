@@ -2,35 +2,35 @@
 #include "target/window.h"
 
 void
-window_init(struct window *p, unsigned max)
+window_init(struct window *w, unsigned max)
 {
-	*p = (struct window){.max = max, .limit = max};
+	*w = (struct window){.max = max, .limit = max};
 }
 
 void
-window_add_sample(struct window *p, uint64_t rtt_us)
+window_add_sample(struct window *w, uint64_t rtt_us)
 {
-	p->responded[0]++;
-	if (p->min_rtt_us == 0 || rtt_us < p->min_rtt_us)
-		p->min_rtt_us = rtt_us;
-	p->is_late |= rtt_us >= p->min_rtt_us + WINDOW_LATE_US;
+	w->responded[0]++;
+	if (w->min_rtt_us == 0 || rtt_us < w->min_rtt_us)
+		w->min_rtt_us = rtt_us;
+	w->is_late |= rtt_us >= w->min_rtt_us + WINDOW_LATE_US;
 }
 
-/* As many as it answers before they are late. Few answers in time say nothing:
- * maybe it was asked for few. */
+/* The limit follows the number of responses per WINDOW_LATE_US. It shrinks only
+ * after a late response, because a low count may just mean low load. */
 void
-window_adjust(struct window *p, uint64_t now_us)
+window_adjust(struct window *w, uint64_t now_us)
 {
-	unsigned answered = p->responded[0] + p->responded[1];
+	unsigned responses = w->responded[0] + w->responded[1];
 
-	if (now_us < p->since_us + WINDOW_LATE_US / 2)
+	if (now_us < w->since_us + WINDOW_LATE_US / 2)
 		return;
-	if (p->is_late || answered > p->limit)
-		p->limit = answered > WINDOW_MIN ? answered : WINDOW_MIN;
-	if (p->limit > p->max)
-		p->limit = p->max;
-	p->since_us = now_us;
-	p->responded[1] = p->responded[0];
-	p->responded[0] = 0;
-	p->is_late = false;
+	if (w->is_late || responses > w->limit)
+		w->limit = responses > WINDOW_MIN ? responses : WINDOW_MIN;
+	if (w->limit > w->max)
+		w->limit = w->max;
+	w->since_us = now_us;
+	w->responded[1] = w->responded[0];
+	w->responded[0] = 0;
+	w->is_late = false;
 }

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * How many copies a target may have to answer at the same time. The target sets
- * that itself: what it would answer late waits here, where it can still be left
- * out when its client has given up. Time is an argument.
- * Owner and thread: who does the target's work.
+ * An adaptive limit on the requests in flight at one target. Excess requests
+ * stay queued locally, where they can still be cancelled or time out. Pure.
+ * Owner: the target. Threads: the target's thread.
  */
 #ifndef TARGET_WINDOW_H
 #define TARGET_WINDOW_H
@@ -11,25 +10,26 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* No server is quicker with more, and BIND drops what is beyond 100. */
+/* A larger window makes no server faster, and BIND drops updates beyond 100. */
 #define WINDOW_MAX 64
 #define WINDOW_MIN 4
-/* An answer that took so much longer than the quickest one is late: where the
- * distance is to blame, it would not help to ask for less. */
+/* A response is late if its RTT exceeds the minimum RTT by this much. Network
+ * latency alone therefore does not shrink the window. */
 #define WINDOW_LATE_US 200000
 
 struct window {
 	unsigned max, limit;
 	uint64_t since_us; /* when this interval of WINDOW_LATE_US / 2 began */
-	unsigned responded[2]; /* in this interval, and in the one before */
-	uint64_t min_rtt_us; /* that an answer took; 0: none has come */
-	bool is_late; /* one of the answers in this interval */
+	unsigned responded[2]; /* responses in this and the previous interval */
+	uint64_t min_rtt_us; /* 0 before the first response */
+	bool is_late; /* a response in this interval was late */
 };
 
-void window_init(struct window *p, unsigned max);
-/* An answer has come, so long after its copy was sent. */
-void window_add_sample(struct window *p, uint64_t rtt_us);
-/* Sets the limit anew, if it is time to. */
-void window_adjust(struct window *p, uint64_t now_us);
+/* Initializes the window at its maximum size, in requests. */
+void window_init(struct window *w, unsigned max);
+/* Records the round-trip time of a response. */
+void window_add_sample(struct window *w, uint64_t rtt_us);
+/* Recomputes w->limit if the current interval has ended. */
+void window_adjust(struct window *w, uint64_t now_us);
 
 #endif

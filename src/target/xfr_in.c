@@ -62,7 +62,7 @@ verify(struct xfr_in *x, const uint8_t *wire, size_t len, const struct msg *m,
 				  !name_eq(&t->alg, &x->tsig->alg->wire)))
 		return fail(x, "response is signed with the wrong key");
 	if (x->state == XFR_REQUESTED && x->is_verified) {
-		/* As of any answer to a signed question. */
+		/* The first message is verified like any signed response. */
 		result = tsig_verify(wire, m->tsig_start, t, &policy);
 		if (result == TSIG_OK)
 			tsig_stream_init_verify(&x->stream, x->hmac, t);
@@ -86,10 +86,10 @@ verify(struct xfr_in *x, const uint8_t *wire, size_t len, const struct msg *m,
 	}
 }
 
-/* The first answer repeats the question, others may. Without a signature it is
- * asked for: nothing else shows what was answered. */
+/* Returns whether m responds to the query. The question section may be omitted,
+ * except in the first response of an unsigned transfer. */
 static bool
-is_to_our_question(const struct xfr_in *x, const struct msg *m)
+matches_query(const struct xfr_in *x, const struct msg *m)
 {
 	if (m->id != x->id || (m->flags & DNS_FLAG_QR) == 0 ||
 	    DNS_OPCODE(m->flags) != OPCODE_QUERY)
@@ -112,7 +112,7 @@ xfr_in_handle_response(
 		return fail(x, "transfer exceeds the size limit");
 	x->bytes_left -= len;
 	parsed = msg_parse(wire, len, &m);
-	if (parsed == MSG_SHORT || !is_to_our_question(x, &m))
+	if (parsed == MSG_SHORT || !matches_query(x, &m))
 		return fail(x, "response does not match the query");
 	if (parsed != MSG_OK ||
 	    (m.tsig_start != 0 && !tsig_parse(wire, len, m.tsig_start, &t)))
@@ -122,7 +122,7 @@ xfr_in_handle_response(
 		return fail(x, "refused");
 	if (!verify(x, wire, len, &m, &t, now_s))
 		return false;
-	x->nrecords = m.counts[MSG_PREREQ]; /* the answer section, of a query */
+	x->nrecords = m.counts[MSG_PREREQ]; /* ANCOUNT */
 	if (x->nrecords == 0)
 		return fail(x, "response has no records");
 	x->steps_left = (unsigned)len * NAME_STEPS_PER_OCTET;
@@ -149,7 +149,7 @@ xfr_in_next_rr(struct xfr_in *x, struct rr *rr)
 	if (rr->type != TYPE_SOA)
 		return x->state == XFR_STARTED ||
 		       fail(x, "the transfer does not begin with SOA");
-	/* The zone's SOA record comes first, and once more at the end. */
+	/* The apex SOA starts and ends the transfer (RFC 5936 2.2). */
 	if (!name_eq(&rr->owner, x->zone))
 		return fail(x, "out-of-zone record");
 	if (x->state == XFR_STARTED && !x->is_verified)
@@ -158,10 +158,10 @@ xfr_in_next_rr(struct xfr_in *x, struct rr *rr)
 	return true;
 }
 
-/* What a server makes of the rest of the zone, with keys and a serial of its
- * own. TYPE65534 is BIND's note of what it has signed. */
+/* Returns whether each server generates this type from its own keys and serial.
+ * TYPE65534 holds BIND's signing state. */
 static bool
-is_made_by_servers(uint16_t type)
+is_server_generated(uint16_t type)
 {
 	switch (type) {
 	case TYPE_SOA:
@@ -189,7 +189,7 @@ xfr_in_next_canonical(struct xfr_in *x, struct record *record)
 	do {
 		if (!xfr_in_next_rr(x, &rr))
 			return false;
-	} while (is_made_by_servers(rr.type));
+	} while (is_server_generated(rr.type));
 	name_lower(&rr.owner);
 	wr_init(&w, x->record, sizeof(x->record));
 	name_write(&w, &rr.owner);

@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * A zone transfer as its client sees it: the question, then answer by answer
- * the zone's records, in the form in which they are compared. PURE.
- * What a target sends is hostile until a MAC covers it. An answer without one
- * is covered by a later answer: so what records say counts only at the end.
- * Owner: the caller, of the octets of each answer while its records are read.
- * Threads: one per transfer, with a hmac of its own.
- * Errors: the state is XFR_FAILED then, for good, and error says why.
- * RFC 5936, 8945 5.3.1.
+ * The client side of AXFR: builds the query, verifies the responses and
+ * iterates over their records (RFC 5936, RFC 8945 5.3.1). Pure. An unsigned
+ * message is covered only by a later MAC; until then its records are untrusted.
+ *
+ * States: REQUESTED -> STARTED (first SOA) -> ENDED (final SOA). Any error
+ * leads to FAILED, which is final, and sets the error field.
+ * Owner: the caller. Threads: one per transfer, with its own HMAC context.
  */
 #ifndef TARGET_XFR_IN_H
 #define TARGET_XFR_IN_H
@@ -22,30 +21,25 @@
 #include "dns/tsig_stream.h"
 
 #define XFR_REQUEST_SIZE 1024
-/* Octets of answers; 200 million records are more than any zone has. */
+/* Maximum size of a transfer in bytes: about 200 million records. */
 #define XFR_SIZE_MAX ((uint64_t)8 << 30)
-/* Owner, type, TTL, and RDATA whose two names were compressed. */
+/* Owner, type, TTL, and RDATA with up to two decompressed names. */
 #define RECORD_LEN_MAX (DNS_MSG_MAX + 3 * NAME_LEN_MAX)
 
-/* Owner, type, TTL and RDATA in a row; names are in lower case and not
- * compressed, so that equal records have equal octets. */
+/* A record in canonical form, comparable with memcmp(): owner, type, TTL and
+ * RDATA, with uncompressed lower-case names. */
 struct record {
 	const uint8_t *data;
 	size_t len;
 	struct rd rdata; /* as received; optional */
 };
 
-enum xfr_in_state {
-	XFR_REQUESTED,
-	XFR_STARTED, /* its first SOA record has come */
-	XFR_ENDED, /* the second one, too */
-	XFR_FAILED
-};
+enum xfr_in_state { XFR_REQUESTED, XFR_STARTED, XFR_ENDED, XFR_FAILED };
 
 struct xfr_in {
 	enum xfr_in_state state;
 	const char *error;
-	unsigned rcode; /* of the last answer */
+	unsigned rcode; /* of the last response */
 	uint64_t bytes_left;
 
 	const struct name *zone;
@@ -55,26 +49,27 @@ struct xfr_in {
 	struct mac request;
 	struct tsig_stream stream;
 
-	/* Of the answer in hand. */
-	bool is_verified; /* signed, or its target signs nothing */
+	/* State of the current response. */
+	bool is_verified; /* has a valid TSIG, or the target has no key */
 	struct rd records;
 	unsigned nrecords; /* still to be read */
-	unsigned steps_left; /* of their names */
+	unsigned steps_left; /* work limit for name decompression */
 	uint8_t record[RECORD_LEN_MAX];
 };
 
-/* Writes the signed question; its length, or 0 if crypto fails. What it is
- * given stays with the transfer. */
+/* Starts a transfer and writes its signed query. Returns the length, or 0 if
+ * signing fails. zone, tsig and hmac must outlive the transfer. */
 size_t xfr_in_start(struct xfr_in *x, const struct name *zone,
     const struct conf_tsig *tsig, struct hmac *hmac, uint16_t id,
     uint64_t now_s, uint8_t wire[XFR_REQUEST_SIZE]);
-/* Takes an answer. Before the next one its records are to be read. */
+/* Verifies the next response; returns false on error. Read all of its records
+ * before releasing wire or passing another response. */
 bool xfr_in_handle_response(
     struct xfr_in *x, const uint8_t *wire, size_t len, uint64_t now_s);
-/* The answer's next record as it came; false if there is none. */
+/* Reads the response's next record. Returns false at its end or on error. */
 bool xfr_in_next_rr(struct xfr_in *x, struct rr *rr);
-/* The same for a comparison. Those that servers make themselves are left out:
- * the SOA record, and all of DNSSEC but DS. */
+/* Like xfr_in_next_rr(), but in canonical form, and skipping server-generated
+ * records (SOA, and DNSSEC except DS). *record is valid until the next call. */
 bool xfr_in_next_canonical(struct xfr_in *x, struct record *record);
 
 #endif

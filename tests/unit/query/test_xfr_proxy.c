@@ -11,7 +11,7 @@
 static void
 test_late_ring(void **state)
 {
-	static struct carrier c;
+	static struct xfr_thread c;
 	uint64_t began_us;
 	int fds[2];
 
