@@ -18,8 +18,8 @@
 #include "request/request.h"
 
 #define BUILD_NOW 1700000000
-#define BUILD_SECRET_OCTETS 64
-#define BUILD_OCTETS_MAX 66000
+#define BUILD_SECRET_LEN 64
+#define BUILD_LEN_MAX 66000
 
 /* Pieces of messages. The golden one adds h1.example.test. A. */
 #define ZONE \
@@ -32,11 +32,11 @@
 
 /* Which secret: the golden one, the octets 00 .. 3f, or another. */
 static inline void
-build_secret(bool is_other, uint8_t secret[BUILD_SECRET_OCTETS])
+build_secret(bool is_other, uint8_t secret[BUILD_SECRET_LEN])
 {
 	size_t i;
 
-	for (i = 0; i < BUILD_SECRET_OCTETS; i++)
+	for (i = 0; i < BUILD_SECRET_LEN; i++)
 		secret[i] = (uint8_t)(is_other ? 0xff - i : i);
 }
 
@@ -82,7 +82,7 @@ build_tsig(
 static inline struct hmac *
 build_hmac(const struct conf_tsig *t, bool is_other)
 {
-	uint8_t secret[BUILD_SECRET_OCTETS];
+	uint8_t secret[BUILD_SECRET_LEN];
 	struct hmac *h;
 
 	build_secret(is_other, secret);
@@ -130,7 +130,7 @@ build_alg(const char *name)
 }
 
 /* A TSIG record: all zero is what the golden message has. */
-struct seal {
+struct tsig_spec {
 	bool is_missing;
 	bool other_secret;
 	const char *key; /* key.example */
@@ -153,7 +153,7 @@ struct seal {
 	int rdlen_off, mac_len_off, other_len_off; /* lies */
 };
 
-#define BUILD_NO_SEAL \
+#define BUILD_NO_TSIG \
 	{ \
 		.is_missing = true \
 	}
@@ -208,7 +208,7 @@ build_large(struct build_out *o, size_t len)
 }
 
 static inline void
-build_seal_names(const struct seal *s, struct name *key, struct name *alg)
+build_tsig_names(const struct tsig_spec *s, struct name *key, struct name *alg)
 {
 	build_name(s->key != NULL ? s->key : "key.example", key);
 	if (s->key_name != NULL)
@@ -223,7 +223,7 @@ build_seal_names(const struct seal *s, struct name *key, struct name *alg)
 /* The octets that RFC 8945 4.3 has hashed for this record. */
 static inline void
 build_digest_input(struct build_out *d, const struct build_out *msg,
-    const struct seal *s, const struct mac *request)
+    const struct tsig_spec *s, const struct mac *request)
 {
 	unsigned id = build_u16_at(msg->data, 0);
 	struct name key, alg;
@@ -239,7 +239,7 @@ build_digest_input(struct build_out *d, const struct build_out *msg,
 	build_uint(
 	    d, build_u16_at(msg->data, 10) + (unsigned)s->arcount_off, 2);
 	build_put(d, msg->data + 12, msg->len - 12);
-	build_seal_names(s, &key, &alg);
+	build_tsig_names(s, &key, &alg);
 	name_lower(&key);
 	name_lower(&alg);
 	build_put(d, key.data, key.len);
@@ -254,13 +254,13 @@ build_digest_input(struct build_out *d, const struct build_out *msg,
 }
 
 static inline void
-build_mac(const struct build_out *msg, const struct seal *s,
+build_mac(const struct build_out *msg, const struct tsig_spec *s,
     const struct mac *request, struct mac *mac)
 {
 	const struct build_alg *alg =
 	    build_alg(s->alg != NULL ? s->alg : "hmac-sha256");
-	uint8_t secret[BUILD_SECRET_OCTETS];
-	static uint8_t input[BUILD_OCTETS_MAX + 2048];
+	uint8_t secret[BUILD_SECRET_LEN];
+	static uint8_t input[BUILD_LEN_MAX + 2048];
 	struct build_out d = {input, 0};
 
 	memset(mac, 0, sizeof(*mac));
@@ -276,7 +276,7 @@ build_mac(const struct build_out *msg, const struct seal *s,
 }
 
 static inline void
-build_seal_rdata(struct build_out *o, const struct seal *s,
+build_tsig_rdata(struct build_out *o, const struct tsig_spec *s,
     const struct name *alg, const struct mac *mac)
 {
 	size_t other_len = s->other != NULL ? strlen(s->other) / 2 : 0;
@@ -297,8 +297,8 @@ build_seal_rdata(struct build_out *o, const struct seal *s,
 
 /* Appends the TSIG record and counts it; mac is what was sent. */
 static inline void
-build_seal(struct build_out *o, const struct seal *s, const struct mac *request,
-    struct mac *mac)
+build_sign(struct build_out *o, const struct tsig_spec *s,
+    const struct mac *request, struct mac *mac)
 {
 	struct name key, alg;
 	size_t rdlen_at;
@@ -307,7 +307,7 @@ build_seal(struct build_out *o, const struct seal *s, const struct mac *request,
 	if (s->is_missing)
 		return;
 	build_mac(o, s, request, mac);
-	build_seal_names(s, &key, &alg);
+	build_tsig_names(s, &key, &alg);
 	if (s->key_hex != NULL)
 		build_hex(o, s->key_hex);
 	else
@@ -317,7 +317,7 @@ build_seal(struct build_out *o, const struct seal *s, const struct mac *request,
 	build_uint(o, s->ttl, 4);
 	rdlen_at = o->len;
 	o->len += 2;
-	build_seal_rdata(o, s, &alg, mac);
+	build_tsig_rdata(o, s, &alg, mac);
 	build_patch(o->data, rdlen_at,
 	    (unsigned)((int)(o->len - rdlen_at - 2) + s->rdlen_off));
 	build_patch(o->data, 10, build_u16_at(o->data, 10) + 1);
@@ -349,7 +349,7 @@ build_is_harmless(const struct build_out *o, size_t tsig_start, size_t bit)
 
 /* What verify_message leaves behind for an accepted message. */
 static inline void
-build_inbound(struct request *req, const uint8_t *data, size_t len)
+build_request(struct request *req, const uint8_t *data, size_t len)
 {
 	memset(req, 0, sizeof(*req));
 	req->data = data;

@@ -14,7 +14,7 @@
 
 #include "conf/conf.h"
 
-static char folder[] = "/tmp/ddns-mux-open.XXXXXX";
+static char directory[] = "/tmp/ddns-mux-open.XXXXXX";
 static char file[64], path[64];
 
 /* In the place of the C library's. */
@@ -29,7 +29,7 @@ bind(int fd, const struct sockaddr *sa, socklen_t len)
 }
 
 static void
-test_link(void **state)
+test_symlink_is_not_followed(void **state)
 {
 	char none[] = "";
 	struct conf conf = {
@@ -38,9 +38,9 @@ test_link(void **state)
 	struct stat st;
 
 	(void)state;
-	assert_non_null(mkdtemp(folder));
-	snprintf(file, sizeof(file), "%s/file", folder);
-	snprintf(path, sizeof(path), "%s/socket", folder);
+	assert_non_null(mkdtemp(directory));
+	snprintf(file, sizeof(file), "%s/file", directory);
+	snprintf(path, sizeof(path), "%s/socket", directory);
 	assert_int_not_equal(open(file, O_CREAT | O_WRONLY, 0600), -1);
 	assert_true(control_open(&control, &conf, false));
 	assert_int_not_equal(control.fd, -1);
@@ -48,14 +48,14 @@ test_link(void **state)
 	assert_int_equal(st.st_mode & 0777, 0600);
 	control_close(&control);
 	assert_int_equal(unlink(file), 0);
-	assert_int_equal(rmdir(folder), 0);
+	assert_int_equal(rmdir(directory), 0);
 }
 
 int
 main(void)
 {
 	static const struct CMUnitTest tests[] = {
-	    cmocka_unit_test(test_link),
+	    cmocka_unit_test(test_symlink_is_not_followed),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

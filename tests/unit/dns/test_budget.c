@@ -31,7 +31,7 @@ counted_u32(struct rd *r)
 }
 
 static const uint8_t *
-counted_octets(struct rd *r, size_t len)
+counted_bytes(struct rd *r, size_t len)
 {
 	work++;
 	return rd_bytes(r, len);
@@ -40,7 +40,7 @@ counted_octets(struct rd *r, size_t len)
 #define rd_u8 counted_u8
 #define rd_u16 counted_u16
 #define rd_u32 counted_u32
-#define rd_bytes counted_octets
+#define rd_bytes counted_bytes
 #include "dns/msg.c"
 #include "dns/name.c"
 #include "dns/rdata.c"
@@ -106,19 +106,19 @@ put_count(unsigned section, size_t n)
 /* The work on the message in w, and whether it is taken. */
 static void
 check_work(const char *row, const struct wr *w, unsigned section, size_t count,
-    bool is_taken)
+    bool is_accepted)
 {
 	struct update_forms forms;
-	bool was_taken;
+	bool was_accepted;
 	struct msg m;
 
 	assert_true(wr_ok(w));
 	put_count(section, count);
 	work = 0;
-	was_taken = msg_parse(buf, w->pos, &m) == MSG_OK;
-	if (was_taken && section != MSG_ADDITIONAL)
-		was_taken = update_check(buf, &m, &forms) == RCODE_NOERROR;
-	check_row_int(row, was_taken, is_taken);
+	was_accepted = msg_parse(buf, w->pos, &m) == MSG_OK;
+	if (was_accepted && section != MSG_ADDITIONAL)
+		was_accepted = update_check(buf, &m, &forms) == RCODE_NOERROR;
+	check_row_int(row, was_accepted, is_accepted);
 	check_row(row, work >= count);
 	check_row(row, work <= UNITS_PER_OCTET * w->pos);
 }
@@ -128,14 +128,14 @@ struct kind {
 	unsigned type;
 	size_t size; /* of RDATA before its names */
 	size_t names;
-	size_t behind;
+	size_t trailing;
 };
 
 /* Records up to so many octets, all their names the pointer. */
 static size_t
 put_records(struct wr *w, const struct kind *k, unsigned pointer, size_t end)
 {
-	size_t rdlen = k->size + 2 * k->names + k->behind, n, count = 0;
+	size_t rdlen = k->size + 2 * k->names + k->trailing, n, count = 0;
 
 	while (end - w->pos >= 12 + rdlen) {
 		wr_u16(w, pointer);
@@ -144,7 +144,7 @@ put_records(struct wr *w, const struct kind *k, unsigned pointer, size_t end)
 			wr_u8(w, 0);
 		for (n = 0; n < k->names; n++)
 			wr_u16(w, pointer);
-		for (n = 0; n < k->behind; n++)
+		for (n = 0; n < k->trailing; n++)
 			wr_u8(w, 0);
 		count++;
 	}
@@ -157,7 +157,7 @@ static const struct kind kinds[] = {{"owners", 0xff00, 0, 0, 0},
 
 /* Names of 120 labels by as many pointers: no message may be full of them. */
 static void
-test_names(void **state)
+test_long_pointer_chains_are_rejected(void **state)
 {
 	static const size_t sizes[] = {1232, 3000, 65535};
 	size_t i, j;
@@ -177,7 +177,7 @@ test_names(void **state)
 /* What an honest sender of reverse zones may come to: PTR records of the
  * least length there, 34 labels each, in 65535 octets. */
 static void
-test_reverse_zone(void **state)
+test_large_reverse_update_is_accepted(void **state)
 {
 	struct wr w = begin();
 	size_t i, count = 0, tail = 30 + 12;
@@ -201,7 +201,7 @@ test_reverse_zone(void **state)
 
 /* The smallest records there are, and strings of no octets. */
 static void
-test_tiny(void **state)
+test_minimal_records_are_within_budget(void **state)
 {
 	struct wr w = begin();
 	size_t count = 0;
@@ -225,7 +225,7 @@ test_tiny(void **state)
 
 /* Options of no octets, and as many OPT records as fit. */
 static void
-test_options(void **state)
+test_edns_options_are_within_budget(void **state)
 {
 	struct wr w = begin();
 	size_t count = 0;
@@ -249,10 +249,10 @@ int
 main(void)
 {
 	static const struct CMUnitTest tests[] = {
-	    cmocka_unit_test(test_names),
-	    cmocka_unit_test(test_reverse_zone),
-	    cmocka_unit_test(test_tiny),
-	    cmocka_unit_test(test_options),
+	    cmocka_unit_test(test_long_pointer_chains_are_rejected),
+	    cmocka_unit_test(test_large_reverse_update_is_accepted),
+	    cmocka_unit_test(test_minimal_records_are_within_budget),
+	    cmocka_unit_test(test_edns_options_are_within_budget),
 	};
 
 	return cmocka_run_group_tests_name("work", tests, NULL, NULL);

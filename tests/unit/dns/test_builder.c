@@ -11,7 +11,7 @@
 static uint8_t buf[DNS_MSG_MAX];
 
 static void
-test_compression(void **state)
+test_names_are_compressed(void **state)
 {
 	static const struct {
 		const char *name, *owner;
@@ -80,7 +80,7 @@ fill_message(const char *prefix)
 }
 
 static void
-test_full_message(void **state)
+test_full_message_leaves_space_for_tsig(void **state)
 {
 	(void)state;
 	fill_message("");
@@ -95,7 +95,7 @@ test_full_message(void **state)
 #define CNAME "0005" IN_60 "0003 017900"
 
 static void
-test_find_answer(void **state)
+test_find_answer_classifies_responses(void **state)
 {
 	static const struct {
 		const char *name, *response;
@@ -138,9 +138,9 @@ int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
-	    cmocka_unit_test(test_compression),
-	    cmocka_unit_test(test_full_message),
-	    cmocka_unit_test(test_find_answer),
+	    cmocka_unit_test(test_names_are_compressed),
+	    cmocka_unit_test(test_full_message_leaves_space_for_tsig),
+	    cmocka_unit_test(test_find_answer_classifies_responses),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -205,7 +205,7 @@ check_mac(size_t i, struct hmac *h, const struct hmac_part *parts, size_t n)
 }
 
 static void
-test_cases(void **state)
+test_rfc_vectors_match(void **state)
 {
 	uint8_t data[DATA_MAX];
 	size_t i;
@@ -224,7 +224,7 @@ test_cases(void **state)
 
 /* The same MAC wherever the message is cut into parts. */
 static void
-test_parts(void **state)
+test_mac_is_independent_of_splitting(void **state)
 {
 	uint8_t data[DATA_MAX];
 	size_t i, cut;
@@ -277,7 +277,7 @@ test_context_is_reset(void **state)
 
 /* All contexts at once: none knows of the others. */
 static void
-test_contexts_are_apart(void **state)
+test_contexts_are_independent(void **state)
 {
 	struct hmac *h[NELEM(cases)];
 	uint8_t data[DATA_MAX];
@@ -317,7 +317,7 @@ static const struct {
 };
 
 static void
-test_algorithms(void **state)
+test_algorithms_match_rfc8945(void **state)
 {
 	struct name wire;
 	size_t i;
@@ -341,7 +341,7 @@ test_algorithms(void **state)
 
 /* Each algorithm once, and none besides. */
 static void
-test_algorithm_list(void **state)
+test_each_algorithm_is_listed_once(void **state)
 {
 	const struct hmac_alg *alg = NULL;
 	unsigned seen = 0;
@@ -362,7 +362,7 @@ test_algorithm_list(void **state)
 }
 
 static void
-test_unknown_algorithms(void **state)
+test_unknown_algorithms_are_rejected(void **state)
 {
 	static const char *const texts[] = {"", "hmac", "hmac-sha", "sha256",
 	    "hmac-foo", "gss-tsig", "hmac-sha2560", "hmac-sha256.",
@@ -377,7 +377,7 @@ test_unknown_algorithms(void **state)
 
 /* T7: every single bit, at every length; octets behind it do not count. */
 static void
-test_is_equal(void **state)
+test_comparison_detects_every_bit(void **state)
 {
 	uint8_t a[HMAC_MAC_MAX + 1], b[HMAC_MAC_MAX + 1];
 	size_t len, bit;
@@ -400,7 +400,7 @@ test_is_equal(void **state)
 #if OPENSSL_VERSION_NUMBER >= 0x30000000L
 /* Where the library refuses the algorithm, there is no context. */
 static void
-test_refused(void **state)
+test_unavailable_algorithm_fails(void **state)
 {
 	static const uint8_t key[32];
 	struct hmac *h;
@@ -421,16 +421,16 @@ int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_cases),
-		cmocka_unit_test(test_parts),
+		cmocka_unit_test(test_rfc_vectors_match),
+		cmocka_unit_test(test_mac_is_independent_of_splitting),
 		cmocka_unit_test(test_context_is_reset),
-		cmocka_unit_test(test_contexts_are_apart),
-		cmocka_unit_test(test_algorithms),
-		cmocka_unit_test(test_algorithm_list),
-		cmocka_unit_test(test_unknown_algorithms),
-		cmocka_unit_test(test_is_equal),
+		cmocka_unit_test(test_contexts_are_independent),
+		cmocka_unit_test(test_algorithms_match_rfc8945),
+		cmocka_unit_test(test_each_algorithm_is_listed_once),
+		cmocka_unit_test(test_unknown_algorithms_are_rejected),
+		cmocka_unit_test(test_comparison_detects_every_bit),
 #if OPENSSL_VERSION_NUMBER >= 0x30000000L
-		cmocka_unit_test(test_refused),
+		cmocka_unit_test(test_unavailable_algorithm_fails),
 #endif
 	};
 

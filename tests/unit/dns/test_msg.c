@@ -34,8 +34,8 @@ enum {
 #define OK_PLAIN MSG_OK, ZONE_ECHO
 #define OK_TSIG MSG_OK, ZONE_ECHO | TSIG_FOUND
 #define OK_OPT MSG_OK, ZONE_ECHO | OPT_FOUND
-#define FORMERR_Z1 MSG_FORMERR, ZONE_ECHO
-#define FORMERR_Z0 MSG_FORMERR, 0
+#define FORMERR_ZONE MSG_FORMERR, ZONE_ECHO
+#define FORMERR_NO_ZONE MSG_FORMERR, 0
 
 /* hex starts behind the flags: counts and sections */
 static const struct {
@@ -47,58 +47,58 @@ static const struct {
     {"golden, signed", "0001 0000 0001 0001" ZONE ADD TSIG, OK_TSIG},
     {"all four sections", "0001 0001 0001 0002" ZONE PREREQ ADD OPT TSIG,
 	OK_TSIG | OPT_FOUND},
-    {"M1 no zone", "0000 0000 0001 0001" ADD TSIG, FORMERR_Z0},
+    {"M1 no zone", "0000 0000 0001 0001" ADD TSIG, FORMERR_NO_ZONE},
     {"M1 no zone, readable", "0000 0000 0000 0001" TSIG, MSG_OK, TSIG_FOUND},
     {"M1 two zones", "0002 0000 0000 0001" ZONE ZONE TSIG, MSG_OK, TSIG_FOUND},
     {"M1 second zone is cut", "0002 0000 0000 0000" ZONE "0161 00 0006 00",
-	FORMERR_Z0},
+	FORMERR_NO_ZONE},
     {"M2 ZTYPE A", "0001 0000 0000 0000 0161 00 0001 0001", OK_PLAIN},
     {"M4 ZCLASS CH", "0001 0000 0000 0000 0161 00 0006 0003", OK_PLAIN},
-    {"M5 PRCOUNT + 1", "0001 0001 0001 0000" ZONE ADD, FORMERR_Z1},
-    {"M5 UPCOUNT + 1", "0001 0000 0002 0000" ZONE ADD, FORMERR_Z1},
-    {"M5 ADCOUNT + 1", "0001 0000 0001 0001" ZONE ADD, FORMERR_Z1},
-    {"M5 ZOCOUNT 65535", "ffff 0000 0001 0000" ZONE ADD, FORMERR_Z0},
-    {"M5 all counts 65535", "ffff ffff ffff ffff" ZONE ADD, FORMERR_Z0},
+    {"M5 PRCOUNT + 1", "0001 0001 0001 0000" ZONE ADD, FORMERR_ZONE},
+    {"M5 UPCOUNT + 1", "0001 0000 0002 0000" ZONE ADD, FORMERR_ZONE},
+    {"M5 ADCOUNT + 1", "0001 0000 0001 0001" ZONE ADD, FORMERR_ZONE},
+    {"M5 ZOCOUNT 65535", "ffff 0000 0001 0000" ZONE ADD, FORMERR_NO_ZONE},
+    {"M5 all counts 65535", "ffff ffff ffff ffff" ZONE ADD, FORMERR_NO_ZONE},
     {"M6 RDLENGTH beyond the end",
 	"0001 0000 0001 0000" ZONE
 	"026831 c00c 0001 0001 0000003c 0190 c0000201",
-	FORMERR_Z1},
+	FORMERR_ZONE},
     {"M6 RDLENGTH one beyond",
 	"0001 0000 0001 0000" ZONE
 	"026831 c00c 0001 0001 0000003c 0005 c0000201",
-	FORMERR_Z1},
-    {"M7 one octet behind", "0001 0000 0001 0000" ZONE ADD "00", FORMERR_Z1},
-    {"M7 a record behind", "0001 0000 0001 0000" ZONE ADD ADD, FORMERR_Z1},
+	FORMERR_ZONE},
+    {"M7 one octet behind", "0001 0000 0001 0000" ZONE ADD "00", FORMERR_ZONE},
+    {"M7 a record behind", "0001 0000 0001 0000" ZONE ADD ADD, FORMERR_ZONE},
     {"M7 one octet behind the TSIG", "0001 0000 0001 0001" ZONE ADD TSIG "00",
-	FORMERR_Z1 | TSIG_FOUND},
+	FORMERR_ZONE | TSIG_FOUND},
     {"M8 zone points to itself", "0001 0000 0000 0000 c00c 0006 0001",
-	FORMERR_Z0},
+	FORMERR_NO_ZONE},
     {"M8 zone points forward", "0001 0000 0000 0000 c012 0006 0001 00",
-	FORMERR_Z0},
+	FORMERR_NO_ZONE},
     {"M8 zone points past the end", "0001 0000 0000 0000 ffff 0006 0001",
-	FORMERR_Z0},
+	FORMERR_NO_ZONE},
     {"M8 zone points into the header", "0001 0000 0000 0000 c004 0006 0001",
-	FORMERR_Z0},
+	FORMERR_NO_ZONE},
     {"M9 owner points to itself",
 	"0001 0000 0001 0000" ZONE "c01e 0001 0001 0000003c 0004 c0000201",
-	FORMERR_Z1},
+	FORMERR_ZONE},
     {"M9 cycle of two",
 	"0001 0000 0001 0000" ZONE
 	"0161 c02c 0001 0001 0000003c 0004 c01e c01e",
-	FORMERR_Z1},
+	FORMERR_ZONE},
     {"M9 owner points into the TSIG",
 	"0001 0000 0001 0001" ZONE "c02e 0001 0001 0000003c 0004 c0000201" TSIG,
-	FORMERR_Z1},
+	FORMERR_ZONE},
     {"M11 zone has label type 01", "0001 0000 0000 0000 41 00 0006 0001",
-	FORMERR_Z0},
+	FORMERR_NO_ZONE},
     {"M11 zone has label type 10", "0001 0000 0000 0000 81 00 0006 0001",
-	FORMERR_Z0},
+	FORMERR_NO_ZONE},
     {"M11 owner has label type 01",
 	"0001 0000 0001 0000" ZONE "41 61 00 0001 0001 0000003c 0000",
-	FORMERR_Z1},
+	FORMERR_ZONE},
     {"M11 owner has label type 10",
 	"0001 0000 0001 0000" ZONE "81 61 00 0001 0001 0000003c 0000",
-	FORMERR_Z1},
+	FORMERR_ZONE},
     {"M13 8-bit owner",
 	"0001 0000 0001 0000" ZONE "04002eff41 c00c 0001 0001 0000003c 0000",
 	OK_PLAIN},
@@ -110,17 +110,17 @@ static const struct {
     {"nothing at all", "0000 0000 0000 0000", MSG_OK, 0},
 
     {"T23 OPT behind the TSIG", "0001 0000 0001 0002" ZONE ADD TSIG OPT,
-	FORMERR_Z1},
+	FORMERR_ZONE},
     {"T23 A behind the TSIG", "0001 0000 0001 0002" ZONE ADD TSIG A_RR,
-	FORMERR_Z1},
+	FORMERR_ZONE},
     {"T23 TSIG first of three", "0001 0000 0000 0003" ZONE TSIG OPT A_RR,
-	FORMERR_Z1},
-    {"T24 two TSIGs", "0001 0000 0001 0002" ZONE ADD TSIG TSIG, FORMERR_Z1},
+	FORMERR_ZONE},
+    {"T24 two TSIGs", "0001 0000 0001 0002" ZONE ADD TSIG TSIG, FORMERR_ZONE},
     {"T25 TSIG as prerequisite", "0001 0001 0001 0000" ZONE TSIG ADD,
-	FORMERR_Z1},
-    {"T25 TSIG as update", "0001 0000 0002 0000" ZONE ADD TSIG, FORMERR_Z1},
+	FORMERR_ZONE},
+    {"T25 TSIG as update", "0001 0000 0002 0000" ZONE ADD TSIG, FORMERR_ZONE},
     {"T25 TSIG as update and at the end", "0001 0000 0001 0001" ZONE TSIG TSIG,
-	FORMERR_Z1},
+	FORMERR_ZONE},
     {"U13 additional data", "0001 0000 0000 0001" ZONE A_RR, OK_PLAIN},
 
     {"E1 OPT before the TSIG", "0001 0000 0001 0002" ZONE ADD OPT TSIG,
@@ -195,14 +195,14 @@ parse(const uint8_t *wire, size_t len, struct msg *m)
 }
 
 static size_t
-row_octets(size_t row, uint8_t *buf)
+build_row(size_t row, uint8_t *buf)
 {
 	hex_octets("beef 2800", buf, 4);
 	return 4 + hex_octets(rows[row].hex, buf + 4, MSG_MAX - 4);
 }
 
 static void
-test_rows(void **state)
+test_structure_is_validated(void **state)
 {
 	uint8_t buf[MSG_MAX];
 	struct msg m;
@@ -210,7 +210,7 @@ test_rows(void **state)
 
 	(void)state;
 	for (i = 0; i < NELEM(rows); i++) {
-		size_t len = row_octets(i, buf);
+		size_t len = build_row(i, buf);
 
 		check_row_int(rows[i].name, parse(buf, len, &m), rows[i].want);
 		check_row_int(rows[i].name, m.id, 0xbeef);
@@ -222,7 +222,7 @@ test_rows(void **state)
 /* A message that is whole is no longer so without its last octets, nor
  * with more of them: M5, M7, M14. */
 static void
-test_rows_cut_and_longer(void **state)
+test_wrong_length_is_rejected(void **state)
 {
 	uint8_t buf[MSG_MAX + 20] = {0};
 	size_t i, len, cut;
@@ -232,7 +232,7 @@ test_rows_cut_and_longer(void **state)
 	for (i = 0; i < NELEM(rows); i++) {
 		if (rows[i].want != MSG_OK)
 			continue;
-		len = row_octets(i, buf);
+		len = build_row(i, buf);
 		memset(buf + len, 0, 20);
 		for (cut = 0; cut < len + 20; cut++) {
 			enum msg_result want =
@@ -253,7 +253,7 @@ test_rows_cut_and_longer(void **state)
 	"43abbb40a89d14beef00000000"
 
 static void
-test_golden_fields(void **state)
+test_fields_are_parsed(void **state)
 {
 	uint8_t buf[MSG_MAX];
 	size_t len = hex_octets(GOLDEN, buf, sizeof(buf));
@@ -284,7 +284,7 @@ test_golden_fields(void **state)
 
 /* Each count of the golden message with one more and one less: M5. */
 static void
-test_golden_counts(void **state)
+test_wrong_counts_are_rejected(void **state)
 {
 	static const char *const names[] = {
 	    "ZOCOUNT", "PRCOUNT", "UPCOUNT", "ADCOUNT"};
@@ -306,7 +306,7 @@ test_golden_counts(void **state)
 }
 
 static void
-test_section_offsets(void **state)
+test_sections_are_located(void **state)
 {
 	uint8_t buf[MSG_MAX];
 	struct msg m;
@@ -348,7 +348,7 @@ static const struct {
 };
 
 static void
-test_opt_fields(void **state)
+test_opt_fields_are_parsed(void **state)
 {
 	uint8_t buf[MSG_MAX];
 	size_t i, len;
@@ -369,7 +369,7 @@ test_opt_fields(void **state)
 }
 
 static void
-test_length_limits(void **state)
+test_length_limits_are_enforced(void **state)
 {
 	uint8_t *big = calloc(1, DNS_MSG_MAX + 1);
 	struct msg m, before;
@@ -430,7 +430,7 @@ chained_message(uint8_t *buf, size_t cap, size_t hops)
 }
 
 static void
-test_work_bound(void **state)
+test_pointer_chains_are_bounded(void **state)
 {
 	static const struct {
 		const char *name;
@@ -462,7 +462,7 @@ test_work_bound(void **state)
 
 /* Counts of 65535 over records that are not there end at once. */
 static void
-test_empty_but_for_counts(void **state)
+test_counts_without_records_are_rejected(void **state)
 {
 	uint8_t buf[12];
 	struct msg m;
@@ -491,7 +491,7 @@ static const struct {
 };
 
 static void
-test_rr_read(void **state)
+test_rr_read_needs_a_complete_record(void **state)
 {
 	uint8_t buf[64] = {0};
 	struct rr rr;
@@ -521,7 +521,7 @@ test_rr_read(void **state)
 }
 
 static void
-test_rcode_text(void **state)
+test_every_rcode_has_a_name(void **state)
 {
 	static const char *const want[] = {"NOERROR", "FORMERR", "SERVFAIL",
 	    "NXDOMAIN", "NOTIMP", "REFUSED", "YXDOMAIN", "YXRRSET", "NXRRSET",
@@ -541,17 +541,17 @@ int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
-	    cmocka_unit_test(test_rows),
-	    cmocka_unit_test(test_rows_cut_and_longer),
-	    cmocka_unit_test(test_golden_fields),
-	    cmocka_unit_test(test_golden_counts),
-	    cmocka_unit_test(test_section_offsets),
-	    cmocka_unit_test(test_opt_fields),
-	    cmocka_unit_test(test_length_limits),
-	    cmocka_unit_test(test_work_bound),
-	    cmocka_unit_test(test_empty_but_for_counts),
-	    cmocka_unit_test(test_rr_read),
-	    cmocka_unit_test(test_rcode_text),
+	    cmocka_unit_test(test_structure_is_validated),
+	    cmocka_unit_test(test_wrong_length_is_rejected),
+	    cmocka_unit_test(test_fields_are_parsed),
+	    cmocka_unit_test(test_wrong_counts_are_rejected),
+	    cmocka_unit_test(test_sections_are_located),
+	    cmocka_unit_test(test_opt_fields_are_parsed),
+	    cmocka_unit_test(test_length_limits_are_enforced),
+	    cmocka_unit_test(test_pointer_chains_are_bounded),
+	    cmocka_unit_test(test_counts_without_records_are_rejected),
+	    cmocka_unit_test(test_rr_read_needs_a_complete_record),
+	    cmocka_unit_test(test_every_rcode_has_a_name),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -88,7 +88,7 @@ message(const char *hex, uint8_t *buf, size_t cap)
 }
 
 static void
-test_read(void **state)
+test_read_validates_wire_format(void **state)
 {
 	uint8_t buf[600];
 	struct name got;
@@ -118,7 +118,7 @@ test_read(void **state)
 
 /* No name can be read whose last octets are missing, and none reads them. */
 static void
-test_read_truncated(void **state)
+test_read_rejects_truncated_names(void **state)
 {
 	uint8_t buf[600];
 	struct name got;
@@ -144,7 +144,7 @@ test_read_truncated(void **state)
 }
 
 static void
-test_read_follows_failure(void **state)
+test_read_keeps_earlier_failure(void **state)
 {
 	static const uint8_t buf[] = {1, 'a', 0};
 	struct name got;
@@ -161,7 +161,7 @@ test_read_follows_failure(void **state)
 
 /* In RDATA: pointers lead out of it, its own octets end with it. */
 static void
-test_read_in_sub(void **state)
+test_read_stays_within_rdata(void **state)
 {
 	uint8_t buf[64];
 	size_t len = message("0161 00 0162 c00c 00", buf, sizeof(buf));
@@ -197,7 +197,7 @@ put_labels(uint8_t *buf, size_t n)
 }
 
 static void
-test_read_label_count(void **state)
+test_read_limits_labels(void **state)
 {
 	uint8_t buf[300];
 	struct name got;
@@ -218,7 +218,7 @@ test_read_label_count(void **state)
 
 /* A root, then pointers that each aim at the one before: M10. */
 static void
-test_read_pointer_count(void **state)
+test_read_limits_pointers(void **state)
 {
 	uint8_t buf[13 + 2 * 200] = {0};
 	struct name got;
@@ -241,7 +241,7 @@ test_read_pointer_count(void **state)
 
 /* Each label of a name of 127 labels compressed on its own. */
 static void
-test_read_pointer_per_label(void **state)
+test_read_accepts_pointer_per_label(void **state)
 {
 	uint8_t buf[600] = {0}, want[NAME_LEN_MAX];
 	size_t want_len = put_labels(want, 127), i, at = 13, target = 12;
@@ -265,7 +265,7 @@ test_read_pointer_per_label(void **state)
 }
 
 static void
-test_write(void **state)
+test_write_respects_capacity(void **state)
 {
 	uint8_t buf[8];
 	struct name n;
@@ -341,7 +341,7 @@ static const struct {
 };
 
 static void
-test_text(void **state)
+test_text_is_parsed_and_formatted(void **state)
 {
 	char buf[NAME_TEXT_MAX];
 	struct name got;
@@ -380,7 +380,7 @@ is_safe_in_a_log(const char *text)
 
 /* SU9 */
 static void
-test_text_every_octet(void **state)
+test_text_escapes_unsafe_octets(void **state)
 {
 	struct name n = {4, {2, 0, 'b', 0}}, back;
 	char buf[NAME_TEXT_MAX], row[16], text[16];
@@ -402,7 +402,7 @@ test_text_every_octet(void **state)
 
 /* The longest text there is: every octet escaped. */
 static void
-test_text_longest(void **state)
+test_longest_text_fits(void **state)
 {
 	struct name n, back;
 	char *buf = malloc(NAME_TEXT_MAX);
@@ -422,7 +422,7 @@ test_text_longest(void **state)
 
 /* Names of every length from 3 to 255, in text and back. */
 static void
-test_text_every_length(void **state)
+test_every_length_round_trips(void **state)
 {
 	char text[LONG_TEXT], back[NAME_TEXT_MAX];
 	struct name n;
@@ -446,7 +446,7 @@ test_text_every_length(void **state)
 static const struct {
 	const char *name, *below, *zone;
 	bool want;
-} unders[] = {
+} subdomains[] = {
     {"apex", "example.org", "example.org", true},
     {"one below", "a.example.org", "example.org", true},
     {"two below", "b.a.example.org", "example.org", true},
@@ -470,25 +470,25 @@ static const struct {
 };
 
 static void
-test_under(void **state)
+test_subdomain_respects_labels(void **state)
 {
 	struct name n, zone;
 	size_t i;
 
 	(void)state;
-	for (i = 0; i < NELEM(unders); i++) {
-		const char *name = unders[i].name;
+	for (i = 0; i < NELEM(subdomains); i++) {
+		const char *name = subdomains[i].name;
 
-		check_row(name, name_from_text(unders[i].below, &n));
-		check_row(name, name_from_text(unders[i].zone, &zone));
+		check_row(name, name_from_text(subdomains[i].below, &n));
+		check_row(name, name_from_text(subdomains[i].zone, &zone));
 		check_row_int(
-		    name, name_is_subdomain(&n, &zone), unders[i].want);
+		    name, name_is_subdomain(&n, &zone), subdomains[i].want);
 	}
 }
 
 /* Every name is under each of its own ends and under nothing longer. */
 static void
-test_under_every_end(void **state)
+test_subdomain_of_every_suffix(void **state)
 {
 	struct name n, zone;
 	size_t skip;
@@ -514,7 +514,7 @@ ascii_lower(unsigned c)
 }
 
 static void
-test_eq_and_lower(void **state)
+test_only_ascii_case_is_folded(void **state)
 {
 	struct name a = {3, {1, 0, 0}}, b = a;
 	unsigned x, y;
@@ -547,7 +547,7 @@ static const struct {
 };
 
 static void
-test_eq(void **state)
+test_eq_compares_whole_labels(void **state)
 {
 	struct name a, b;
 	size_t i;
@@ -603,22 +603,22 @@ int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
-	    cmocka_unit_test(test_read),
-	    cmocka_unit_test(test_read_truncated),
-	    cmocka_unit_test(test_read_follows_failure),
-	    cmocka_unit_test(test_read_in_sub),
-	    cmocka_unit_test(test_read_label_count),
-	    cmocka_unit_test(test_read_pointer_count),
-	    cmocka_unit_test(test_read_pointer_per_label),
-	    cmocka_unit_test(test_write),
-	    cmocka_unit_test(test_text),
-	    cmocka_unit_test(test_text_every_octet),
-	    cmocka_unit_test(test_text_longest),
-	    cmocka_unit_test(test_text_every_length),
-	    cmocka_unit_test(test_under),
-	    cmocka_unit_test(test_under_every_end),
-	    cmocka_unit_test(test_eq_and_lower),
-	    cmocka_unit_test(test_eq),
+	    cmocka_unit_test(test_read_validates_wire_format),
+	    cmocka_unit_test(test_read_rejects_truncated_names),
+	    cmocka_unit_test(test_read_keeps_earlier_failure),
+	    cmocka_unit_test(test_read_stays_within_rdata),
+	    cmocka_unit_test(test_read_limits_labels),
+	    cmocka_unit_test(test_read_limits_pointers),
+	    cmocka_unit_test(test_read_accepts_pointer_per_label),
+	    cmocka_unit_test(test_write_respects_capacity),
+	    cmocka_unit_test(test_text_is_parsed_and_formatted),
+	    cmocka_unit_test(test_text_escapes_unsafe_octets),
+	    cmocka_unit_test(test_longest_text_fits),
+	    cmocka_unit_test(test_every_length_round_trips),
+	    cmocka_unit_test(test_subdomain_respects_labels),
+	    cmocka_unit_test(test_subdomain_of_every_suffix),
+	    cmocka_unit_test(test_only_ascii_case_is_folded),
+	    cmocka_unit_test(test_eq_compares_whole_labels),
 	    cmocka_unit_test(test_cmp_is_a_total_order),
 	};
 

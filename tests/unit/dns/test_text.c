@@ -50,7 +50,7 @@ static const struct {
 };
 
 static void
-test_rdata(void **state)
+test_rdata_is_canonicalised_and_formatted(void **state)
 {
 	uint8_t wire[256], canonical[256], *copy;
 	char text[1024];
@@ -90,7 +90,7 @@ test_rdata(void **state)
 
 /* Names that are read from a message may have used up its steps. */
 static void
-test_no_steps_left(void **state)
+test_exhausted_budget_fails(void **state)
 {
 	uint8_t wire[64], canonical[64];
 	unsigned steps = 2;
@@ -106,7 +106,7 @@ test_no_steps_left(void **state)
 }
 
 static void
-test_longest(void **state)
+test_longest_rdata_text_fits(void **state)
 {
 	static uint8_t wire[65535];
 	static char text[RDATA_TEXT_MAX];
@@ -127,7 +127,7 @@ test_longest(void **state)
 }
 
 static void
-test_types(void **state)
+test_types_are_formatted(void **state)
 {
 	char buf[TYPE_TEXT_MAX];
 
@@ -142,10 +142,10 @@ int
 main(void)
 {
 	static const struct CMUnitTest tests[] = {
-	    cmocka_unit_test(test_rdata),
-	    cmocka_unit_test(test_no_steps_left),
-	    cmocka_unit_test(test_longest),
-	    cmocka_unit_test(test_types),
+	    cmocka_unit_test(test_rdata_is_canonicalised_and_formatted),
+	    cmocka_unit_test(test_exhausted_budget_fails),
+	    cmocka_unit_test(test_longest_rdata_text_fits),
+	    cmocka_unit_test(test_types_are_formatted),
 	};
 
 	return cmocka_run_group_tests_name("text", tests, NULL, NULL);

@@ -12,13 +12,13 @@
 #define GOLDEN_TIME 1700000000
 
 /* Behind the results of tsig_verify, what stops a message earlier. */
-enum { MALFORMED = TSIG_FAILED + 1, STRUCTURE, UNSIGNED, NVERDICTS };
+enum { MALFORMED = TSIG_FAILED + 1, STRUCTURE, UNSIGNED, NRESULTS };
 
-static const char *const verdicts[NVERDICTS] = {"ok", "formerr", "badsig",
+static const char *const result_names[NRESULTS] = {"ok", "formerr", "badsig",
     "badtime", "badtrunc", "failed", "malformed", "structure", "unsigned"};
 
 static int
-judge_here(const uint8_t *wire, size_t len, const struct tsig_policy *p)
+verify_in_place(const uint8_t *wire, size_t len, const struct tsig_policy *p)
 {
 	struct msg m;
 	struct tsig t;
@@ -34,21 +34,21 @@ judge_here(const uint8_t *wire, size_t len, const struct tsig_policy *p)
 
 /* On a heap block of exactly that length. */
 static int
-judge(const uint8_t *wire, size_t len, const struct tsig_policy *p)
+verify(const uint8_t *wire, size_t len, const struct tsig_policy *p)
 {
 	uint8_t *copy = octets_dup(wire, len);
-	int verdict = judge_here(copy, len, p);
+	int result = verify_in_place(copy, len, p);
 
 	free(copy);
-	return verdict;
+	return result;
 }
 
 static void
-check_verdict(const char *row, int got, int want)
+check_result(const char *row, int got, int want)
 {
 	if (got != want)
-		fail_msg("row \"%s\": %s, not %s", row, verdicts[got],
-		    verdicts[want]);
+		fail_msg("row \"%s\": %s, not %s", row, result_names[got],
+		    result_names[want]);
 }
 
 static void
@@ -105,8 +105,8 @@ set_field(struct vector *v, const char *word, const char *value)
 	else if (strcmp(word, "write") == 0)
 		v->is_written = strcmp(value, "yes") == 0;
 	else if (strcmp(word, "verdict") == 0) {
-		for (i = 0; strcmp(verdicts[i], value) != 0; i++)
-			check_row(v->title, i + 1 < NVERDICTS);
+		for (i = 0; strcmp(result_names[i], value) != 0; i++)
+			check_row(v->title, i + 1 < NRESULTS);
 		v->want = i;
 	} else
 		fail_msg("%s: what is %s?", v->title, word);
@@ -196,13 +196,13 @@ for_all_vectors(vector_test *test)
 static void
 verify_vector(const struct vector *v)
 {
-	check_verdict(v->title, judge(v->message, v->len, &v->policy), v->want);
+	check_result(v->title, verify(v->message, v->len, &v->policy), v->want);
 	/* once more: the context is as it was */
-	check_verdict(v->title, judge(v->message, v->len, &v->policy), v->want);
+	check_result(v->title, verify(v->message, v->len, &v->policy), v->want);
 }
 
 static void
-test_vectors(void **state)
+test_vectors_verify(void **state)
 {
 	(void)state;
 	for_all_vectors(verify_vector);
@@ -251,7 +251,7 @@ write_vector(const struct vector *v)
 }
 
 static void
-test_vectors_written(void **state)
+test_vectors_are_reproduced(void **state)
 {
 	(void)state;
 	for_all_vectors(write_vector);
@@ -259,9 +259,9 @@ test_vectors_written(void **state)
 
 /* --- mutations --------------------------------------------------------- */
 
-#define SET(verdict) (1u << (verdict))
+#define SET(result) (1u << (result))
 /* Anything that says "not authentic". */
-#define NEVER_AUTHENTIC \
+#define NOT_VERIFIED \
 	(SET(TSIG_BADSIG) | SET(TSIG_FORMERR) | SET(MALFORMED) | \
 	    SET(STRUCTURE) | SET(UNSIGNED))
 
@@ -273,19 +273,19 @@ test_vectors_written(void **state)
  */
 static const struct region {
 	const char *name;
-	unsigned may_give;
+	unsigned allowed;
 	bool is_name;
 } regions[] = {
     {"header ID", SET(TSIG_OK), false},
     {"header flags", SET(TSIG_BADSIG), false},
-    {"header counts", NEVER_AUTHENTIC, false},
+    {"header counts", NOT_VERIFIED, false},
     {"sections", SET(TSIG_BADSIG) | SET(STRUCTURE), false},
-    {"TSIG owner", NEVER_AUTHENTIC, true},
+    {"TSIG owner", NOT_VERIFIED, true},
     {"TSIG type", SET(UNSIGNED), false},
     {"TSIG class", SET(MALFORMED), false},
     {"TSIG TTL", SET(MALFORMED), false},
     {"TSIG RDLENGTH", SET(STRUCTURE), false},
-    {"algorithm", NEVER_AUTHENTIC, true},
+    {"algorithm", NOT_VERIFIED, true},
     {"Time Signed", SET(TSIG_BADSIG), false},
     {"Fudge", SET(TSIG_BADSIG), false},
     {"MAC Size", SET(MALFORMED), false},
@@ -310,16 +310,16 @@ flip_octet(const struct vector *v, size_t at, const struct region *region)
 	unsigned bit;
 
 	for (bit = 0; bit < 8; bit++) {
-		unsigned want = region->may_give;
+		unsigned want = region->allowed;
 		int got;
 
 		if (region->is_name && bit == 5 && is_letter(v->message[at]))
 			want = SET(TSIG_OK);
 		memcpy(wire, v->message, v->len);
 		wire[at] ^= (uint8_t)(1u << bit);
-		got = judge(wire, v->len, &v->policy);
+		got = verify(wire, v->len, &v->policy);
 		snprintf(row, sizeof(row), "%s: bit %u of octet %zu (%s): %s",
-		    v->title, bit, at, region->name, verdicts[got]);
+		    v->title, bit, at, region->name, result_names[got]);
 		check_row(row, (want & SET(got)) != 0);
 	}
 }
@@ -350,7 +350,7 @@ flip_vector(const struct vector *v)
 }
 
 static void
-test_every_bit_flipped(void **state)
+test_bit_flips_are_detected(void **state)
 {
 	(void)state;
 	for_all_vectors(flip_vector);
@@ -358,7 +358,7 @@ test_every_bit_flipped(void **state)
 
 /* Cut anywhere, or with octets behind it, it is no message any more. */
 static void
-cut_vector(const struct vector *v)
+truncate_vector(const struct vector *v)
 {
 	uint8_t longer[MSG_MAX] = {0};
 	struct tsig t;
@@ -371,7 +371,7 @@ cut_vector(const struct vector *v)
 	memcpy(longer, v->message, v->len);
 	for (len = 0; len < v->len + 20; len++) {
 		if (len != v->len)
-			check_verdict(v->title, judge(longer, len, &v->policy),
+			check_result(v->title, verify(longer, len, &v->policy),
 			    STRUCTURE);
 	}
 	/* nor does its record by itself */
@@ -385,10 +385,10 @@ cut_vector(const struct vector *v)
 }
 
 static void
-test_every_truncation(void **state)
+test_wrong_length_is_rejected(void **state)
 {
 	(void)state;
-	for_all_vectors(cut_vector);
+	for_all_vectors(truncate_vector);
 }
 
 /* --- forged messages --------------------------------------------------- */
@@ -412,7 +412,7 @@ struct forge {
 	const char *base; /* hex, unsigned */
 	const char *alg;
 	const char *key_name, *alg_name; /* as hashed */
-	const char *key_octets, *alg_octets; /* hex, as in the record */
+	const char *key_hex, *alg_hex; /* hex, as in the record */
 	uint64_t time, now;
 	unsigned fudge_plus, max_fudge_minus;
 	unsigned mac_len, flip_mac, policy_min; /* flip_mac: 1 is the first */
@@ -424,15 +424,15 @@ struct forge {
 	unsigned class, hashed_class; /* xor */
 	uint32_t ttl, hashed_ttl;
 	unsigned rdlength, mac_size, other_len; /* plus */
-	const char *behind; /* hex, behind the record */
+	const char *trailing; /* hex, behind the record */
 	const char *request, *known_request; /* hex; hashed, in policy */
 	bool no_request_known;
 };
 
 static uint64_t
-time_or(uint64_t time, uint64_t usual)
+time_or(uint64_t time, uint64_t fallback)
 {
-	return time == ZERO ? 0 : time == 0 ? usual : time;
+	return time == ZERO ? 0 : time == 0 ? fallback : time;
 }
 
 static const struct hmac_alg *
@@ -470,12 +470,12 @@ put_hex(struct wr *w, const char *hex)
 
 /* The text's name, or the algorithm's, or the golden key's. */
 static void
-put_name(struct wr *w, const char *text, const struct name *usual)
+put_name(struct wr *w, const char *text, const struct name *fallback)
 {
 	struct name n;
 
-	if (text == NULL && usual != NULL) {
-		name_write(w, usual);
+	if (text == NULL && fallback != NULL) {
+		name_write(w, fallback);
 		return;
 	}
 	name_of(text != NULL ? text : "key.example", &n);
@@ -527,8 +527,8 @@ forge_rdata(const struct forge *f, struct wr *w)
 	forge_mac(f, mac);
 	if (f->flip_mac > 0)
 		mac[f->flip_mac - 1] ^= 0x10;
-	if (f->alg_octets != NULL)
-		put_hex(w, f->alg_octets);
+	if (f->alg_hex != NULL)
+		put_hex(w, f->alg_hex);
 	else
 		put_name(w, f->alg_name, &forge_alg(f)->wire);
 	wr_u48(w, time_or(f->time, GOLDEN_TIME));
@@ -554,8 +554,8 @@ forge_message(const struct forge *f, uint8_t buf[MSG_MAX])
 	w.pos = forge_base(f, buf);
 	wr_patch_u16(&w, 0, 0xbeef ^ f->header_id);
 	wr_patch_u16(&w, 10, buf[11] + 1u);
-	if (f->key_octets != NULL)
-		put_hex(&w, f->key_octets);
+	if (f->key_hex != NULL)
+		put_hex(&w, f->key_hex);
 	else
 		put_name(&w, f->key_name, NULL);
 	wr_u16(&w, TYPE_TSIG);
@@ -566,13 +566,13 @@ forge_message(const struct forge *f, uint8_t buf[MSG_MAX])
 	forge_rdata(f, &w);
 	wr_patch_u16(&w, len_at,
 	    ((unsigned)(w.pos - len_at - 2) + f->rdlength) & 0xffff);
-	put_hex(&w, f->behind);
+	put_hex(&w, f->trailing);
 	assert_true(wr_ok(&w));
 	return w.pos;
 }
 
 static int
-judge_forge(const struct forge *f)
+verify_forge(const struct forge *f)
 {
 	const struct hmac_alg *alg = forge_alg(f);
 	const char *request =
@@ -586,15 +586,15 @@ judge_forge(const struct forge *f)
 	    .now_s = time_or(f->now, GOLDEN_TIME)};
 	uint8_t buf[MSG_MAX];
 	size_t len = forge_message(f, buf);
-	int verdict;
+	int result;
 
 	if (request != NULL && !f->no_request_known) {
 		mac.len = (uint8_t)hex_octets(request, mac.data, 64);
 		p.request = &mac;
 	}
-	verdict = judge(buf, len, &p);
+	result = verify(buf, len, &p);
 	hmac_free(p.hmac);
-	return verdict;
+	return result;
 }
 
 #define MAC_HEX "000102030405060708090a0b0c0d0e0f"
@@ -705,25 +705,25 @@ static const struct forge forges[] = {
     {"T27 TTL 5, hashed as 5", MALFORMED, .ttl = 5, .hashed_ttl = 5},
     {"T27 TTL hashed as 5", TSIG_BADSIG, .hashed_ttl = 5},
     {"T28 key in upper case", TSIG_OK,
-	.key_octets = "034b4559 074558414d504c45 00"},
+	.key_hex = "034b4559 074558414d504c45 00"},
     {"T28 algorithm in upper case", TSIG_OK,
-	.alg_octets = "0b484d41432d534841323536 00"},
+	.alg_hex = "0b484d41432d534841323536 00"},
     {"T29 zone in upper case", TSIG_OK,
 	.base = "beef 2800 0001 0000 0000"
 		"0000 074558414d504c45 0454657374 00 0006 0001"},
-    {"T30 compressed owner", TSIG_OK, .key_octets = "c00c",
+    {"T30 compressed owner", TSIG_OK, .key_hex = "c00c",
 	.key_name = "example.test"},
-    {"T30 partly compressed owner", TSIG_OK, .key_octets = "036b6579 c00c",
+    {"T30 partly compressed owner", TSIG_OK, .key_hex = "036b6579 c00c",
 	.key_name = "key.example.test"},
-    {"T30 MAC over another name", TSIG_BADSIG, .key_octets = "c00c"},
-    {"T30 owner points to itself", STRUCTURE, .key_octets = "c03d"},
-    {"T31 compressed algorithm, expanded", TSIG_OK, .alg_octets = "c00c",
+    {"T30 MAC over another name", TSIG_BADSIG, .key_hex = "c00c"},
+    {"T30 owner points to itself", STRUCTURE, .key_hex = "c03d"},
+    {"T31 compressed algorithm, expanded", TSIG_OK, .alg_hex = "c00c",
 	.base = "beef 2800 0001 0000 0000 0000"
 		"0b686d61632d736861323536 00 0006 0001"},
-    {"T31 algorithm points to the owner", TSIG_OK, .alg_octets = "c03d",
+    {"T31 algorithm points to the owner", TSIG_OK, .alg_hex = "c03d",
 	.key_name = "hmac-sha256"},
-    {"T31 algorithm points forward", MALFORMED, .alg_octets = "c0ff"},
-    {"T31 algorithm points to itself", MALFORMED, .alg_octets = "c054"},
+    {"T31 algorithm points forward", MALFORMED, .alg_hex = "c0ff"},
+    {"T31 algorithm points to itself", MALFORMED, .alg_hex = "c054"},
     {"both names of 255 octets", TSIG_OK, .key_name = NAME_255,
 	.alg_name = NAME_255},
     {"both names of 255 octets, Other Data", TSIG_OK, .key_name = NAME_255,
@@ -752,11 +752,11 @@ static const struct forge forges[] = {
     {"T37 Other Len one less", MALFORMED, .other_len = 0u - 1, .other = "0102"},
     {"T37 Other Len 65535", MALFORMED, .other_len = 65535},
     {"T37 RDLENGTH one more, an octet there", MALFORMED, .rdlength = 1,
-	.behind = "00"},
+	.trailing = "00"},
     {"T37 RDLENGTH one more", STRUCTURE, .rdlength = 1},
     {"T37 RDLENGTH one less", STRUCTURE, .rdlength = 0u - 1},
     {"T37 RDLENGTH 0", STRUCTURE, .rdlength = 0u - 61},
-    {"M7 an octet behind", STRUCTURE, .behind = "00"},
+    {"M7 an octet behind", STRUCTURE, .trailing = "00"},
     {"E1 OPT before it", TSIG_OK,
 	.base =
 	    "beef 2800 0001 0000 0000 0001" ZONE "00 0029 04d0 00000000 0000"},
@@ -764,14 +764,14 @@ static const struct forge forges[] = {
 };
 
 static void
-test_forges(void **state)
+test_verification_follows_rfc8945(void **state)
 {
 	size_t i;
 
 	(void)state;
 	for (i = 0; i < NELEM(forges); i++)
-		check_verdict(
-		    forges[i].name, judge_forge(&forges[i]), forges[i].want);
+		check_result(
+		    forges[i].name, verify_forge(&forges[i]), forges[i].want);
 }
 
 /* --- MAC lengths ------------------------------------------------------- */
@@ -808,18 +808,18 @@ check_mac_len(const char *alg, unsigned mac_len, char letter)
 	char row[64];
 
 	snprintf(row, sizeof(row), "%s, MAC of %u", alg, mac_len);
-	check_verdict(row, judge_forge(&f), want);
+	check_result(row, verify_forge(&f), want);
 	f.flip_mac = mac_len > 0 ? mac_len : 1;
-	check_verdict(row, judge_forge(&f),
+	check_result(row, verify_forge(&f),
 	    want == TSIG_FORMERR ? TSIG_FORMERR : TSIG_BADSIG);
 	f.flip_mac = 0;
 	f.policy_min = 1; /* a policy that takes all the RFC does */
-	check_verdict(
-	    row, judge_forge(&f), want == TSIG_BADTRUNC ? TSIG_OK : want);
+	check_result(
+	    row, verify_forge(&f), want == TSIG_BADTRUNC ? TSIG_OK : want);
 }
 
 static void
-test_mac_lengths(void **state)
+test_mac_length_is_checked(void **state)
 {
 	size_t i, n;
 
@@ -834,13 +834,13 @@ test_mac_lengths(void **state)
 }
 
 static void
-test_parsed_fields(void **state)
+test_fields_are_parsed(void **state)
 {
 	static const struct forge f = {.original_id = 0xffff,
 	    .error = 18,
 	    .other = "010203",
 	    .header_id = 1,
-	    .key_octets = "034b4579 076578616d706c45 00"};
+	    .key_hex = "034b4579 076578616d706c45 00"};
 	uint8_t buf[MSG_MAX], mac[HMAC_MAC_MAX];
 	size_t len = forge_message(&f, buf);
 	struct tsig t;
@@ -866,7 +866,7 @@ test_parsed_fields(void **state)
 
 /* A message that claims not to hold the record it was found in. */
 static void
-test_arcount_zero(void **state)
+test_arcount_zero_is_rejected(void **state)
 {
 	struct forge f = {0};
 	struct tsig_policy p = {.alg = forge_alg(&f),
@@ -958,7 +958,7 @@ check_written(const struct write_case *c, size_t i, const uint8_t *wire,
 	memcpy(want, c->base, c->base_len);
 	want[11]++; /* ARCOUNT */
 	check_row_octets(c->row, wire, c->base_len, want, c->base_len);
-	check_verdict(c->row, judge(wire, c->want_len, &c->policy),
+	check_result(c->row, verify(wire, c->want_len, &c->policy),
 	    writes[i].is_signed ? TSIG_OK : TSIG_BADSIG);
 	check_row(c->row, tsig_parse(wire, c->want_len, c->base_len, &t));
 	check_row(c->row, name_eq(&t.key, &c->key));
@@ -976,7 +976,7 @@ check_written(const struct write_case *c, size_t i, const uint8_t *wire,
 
 /* In a block of just that capacity, for the sanitizer. */
 static void
-write_in(const struct write_case *c, size_t i, size_t cap)
+check_write(const struct write_case *c, size_t i, size_t cap)
 {
 	uint8_t *buf = malloc(cap);
 	struct mac mac;
@@ -1000,7 +1000,7 @@ write_in(const struct write_case *c, size_t i, size_t cap)
 
 /* SU6 */
 static void
-test_write_every_capacity(void **state)
+test_write_respects_capacity(void **state)
 {
 	const struct hmac_alg *alg = NULL;
 	struct write_case c;
@@ -1013,7 +1013,7 @@ test_write_every_capacity(void **state)
 			check_row_int(c.row, tsig_len(&c.params),
 			    c.want_len - c.base_len);
 			for (cap = c.base_len; cap < c.want_len + 3; cap++)
-				write_in(&c, i, cap);
+				check_write(&c, i, cap);
 			hmac_free(c.policy.hmac);
 		}
 	}
@@ -1021,7 +1021,7 @@ test_write_every_capacity(void **state)
 
 /* Every legal length of a truncated MAC is written as asked for. */
 static void
-test_write_truncated(void **state)
+test_write_truncates_mac(void **state)
 {
 	const struct hmac_alg *alg = NULL;
 	struct write_case c;
@@ -1034,8 +1034,8 @@ test_write_truncated(void **state)
 			setup_write(&c, 1, alg);
 			c.params.mac_len = c.policy.mac_min = (uint8_t)len;
 			c.want_len -= alg->mac_len - len;
-			write_in(&c, 1, c.want_len - 1);
-			write_in(&c, 1, c.want_len);
+			check_write(&c, 1, c.want_len - 1);
+			check_write(&c, 1, c.want_len);
 			hmac_free(c.policy.hmac);
 		}
 	}
@@ -1054,7 +1054,7 @@ static const struct {
 };
 
 static void
-test_write_counts_itself(void **state)
+test_write_increments_arcount(void **state)
 {
 	struct write_case c;
 	uint8_t buf[MSG_MAX];
@@ -1079,7 +1079,7 @@ test_write_counts_itself(void **state)
 		    name, buf[10] << 8 | buf[11], arcounts[i].arcount + 1);
 		/* the digest has the count without it */
 		check_row(name, tsig_parse(buf, w.pos, c.base_len, &t));
-		check_verdict(name,
+		check_result(name,
 		    (int)tsig_verify(buf, c.base_len, &t, &c.policy), TSIG_OK);
 	}
 	hmac_free(c.policy.hmac);
@@ -1091,13 +1091,13 @@ static const struct {
 	uint64_t time_signed, other_time;
 	unsigned mac_len;
 	enum tsig_error error;
-	bool is_dead, is_unsigned, ok;
-} refusals[] = {
+	bool has_failed, is_unsigned, ok;
+} bad_params[] = {
     {"nothing wrong", 61, 1, 1, 32, TSIG_ERROR_BADTIME, .ok = true},
     {"header only", 12, 1, 1, 32, TSIG_ERROR_NONE, .ok = true},
     {"latest times", 61, TIME_MAX, TIME_MAX, 32, TSIG_ERROR_BADTIME,
 	.ok = true},
-    {"failed before", 61, 1, 1, 32, TSIG_ERROR_NONE, .is_dead = true},
+    {"failed before", 61, 1, 1, 32, TSIG_ERROR_NONE, .has_failed = true},
     {"no header", 0, 1, 1, 32, TSIG_ERROR_NONE, .ok = false},
     {"half a header", 11, 1, 1, 32, TSIG_ERROR_NONE, .ok = false},
     {"Time Signed of 49 bits", 61, TIME_MAX + 1, 1, 32, TSIG_ERROR_NONE,
@@ -1110,7 +1110,7 @@ static const struct {
 };
 
 static void
-test_write_refuses(void **state)
+test_write_rejects_invalid_params(void **state)
 {
 	struct write_case c;
 	uint8_t buf[MSG_MAX];
@@ -1119,30 +1119,31 @@ test_write_refuses(void **state)
 	size_t i;
 
 	(void)state;
-	for (i = 0; i < NELEM(refusals); i++) {
+	for (i = 0; i < NELEM(bad_params); i++) {
 		setup_write(&c, 0, hmac_alg_by_text("hmac-sha256"));
-		c.params.time_signed = refusals[i].time_signed;
-		c.params.other_time = refusals[i].other_time;
-		c.params.mac_len = (uint8_t)refusals[i].mac_len;
-		c.params.error = refusals[i].error;
-		if (refusals[i].is_unsigned)
+		c.params.time_signed = bad_params[i].time_signed;
+		c.params.other_time = bad_params[i].other_time;
+		c.params.mac_len = (uint8_t)bad_params[i].mac_len;
+		c.params.error = bad_params[i].error;
+		if (bad_params[i].is_unsigned)
 			c.params.hmac = NULL;
 		wr_init(&w, buf, sizeof(buf));
-		wr_bytes(&w, c.base, refusals[i].base_len);
-		if (refusals[i].is_dead)
+		wr_bytes(&w, c.base, bad_params[i].base_len);
+		if (bad_params[i].has_failed)
 			wr_u8(&w, 256);
 		tsig_write(&w, &c.params, &mac);
-		check_row_int(refusals[i].name, wr_ok(&w), refusals[i].ok);
-		if (!refusals[i].ok)
-			check_row_octets(refusals[i].name, buf,
-			    refusals[i].base_len, c.base, refusals[i].base_len);
+		check_row_int(bad_params[i].name, wr_ok(&w), bad_params[i].ok);
+		if (!bad_params[i].ok)
+			check_row_octets(bad_params[i].name, buf,
+			    bad_params[i].base_len, c.base,
+			    bad_params[i].base_len);
 		hmac_free(c.policy.hmac);
 	}
 }
 
 /* A request, its answer under the request's MAC, and every wrong MAC. */
 static void
-test_answer_is_chained(void **state)
+test_response_covers_request_mac(void **state)
 {
 	struct write_case c;
 	uint8_t buf[MSG_MAX];
@@ -1161,18 +1162,18 @@ test_answer_is_chained(void **state)
 	wr_patch_u16(&w, 2, 0xa800);
 	tsig_write(&w, &c.params, &mac);
 	assert_true(wr_ok(&w));
-	check_verdict("chained", judge(buf, w.pos, &c.policy), TSIG_OK);
+	check_result("chained", verify(buf, w.pos, &c.policy), TSIG_OK);
 	for (bit = 0; bit < 8 * 20; bit++) {
 		request.data[bit / 8] ^= (uint8_t)(1u << bit % 8);
-		check_verdict(
-		    "one bit", judge(buf, w.pos, &c.policy), TSIG_BADSIG);
+		check_result(
+		    "one bit", verify(buf, w.pos, &c.policy), TSIG_BADSIG);
 		request.data[bit / 8] ^= (uint8_t)(1u << bit % 8);
 	}
 	for (request.len = 0; request.len < 20; request.len++)
-		check_verdict(
-		    "shorter", judge(buf, w.pos, &c.policy), TSIG_BADSIG);
+		check_result(
+		    "shorter", verify(buf, w.pos, &c.policy), TSIG_BADSIG);
 	c.policy.request = NULL;
-	check_verdict("none", judge(buf, w.pos, &c.policy), TSIG_BADSIG);
+	check_result("none", verify(buf, w.pos, &c.policy), TSIG_BADSIG);
 	hmac_free(c.policy.hmac);
 }
 
@@ -1180,19 +1181,19 @@ int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
-	    cmocka_unit_test(test_vectors),
-	    cmocka_unit_test(test_vectors_written),
-	    cmocka_unit_test(test_every_bit_flipped),
-	    cmocka_unit_test(test_every_truncation),
-	    cmocka_unit_test(test_forges),
-	    cmocka_unit_test(test_mac_lengths),
-	    cmocka_unit_test(test_parsed_fields),
-	    cmocka_unit_test(test_arcount_zero),
-	    cmocka_unit_test(test_write_every_capacity),
-	    cmocka_unit_test(test_write_truncated),
-	    cmocka_unit_test(test_write_counts_itself),
-	    cmocka_unit_test(test_write_refuses),
-	    cmocka_unit_test(test_answer_is_chained),
+	    cmocka_unit_test(test_vectors_verify),
+	    cmocka_unit_test(test_vectors_are_reproduced),
+	    cmocka_unit_test(test_bit_flips_are_detected),
+	    cmocka_unit_test(test_wrong_length_is_rejected),
+	    cmocka_unit_test(test_verification_follows_rfc8945),
+	    cmocka_unit_test(test_mac_length_is_checked),
+	    cmocka_unit_test(test_fields_are_parsed),
+	    cmocka_unit_test(test_arcount_zero_is_rejected),
+	    cmocka_unit_test(test_write_respects_capacity),
+	    cmocka_unit_test(test_write_truncates_mac),
+	    cmocka_unit_test(test_write_increments_arcount),
+	    cmocka_unit_test(test_write_rejects_invalid_params),
+	    cmocka_unit_test(test_response_covers_request_mac),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

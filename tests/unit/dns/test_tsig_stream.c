@@ -8,12 +8,12 @@
 #include "dns/tsig_stream.h"
 
 #define MESSAGES_MAX 128
-#define BODY_OCTETS 40
-#define MAC_OCTETS 32
+#define BODY_LEN 40
+#define MAC_LEN 32
 #define TIME 1700000000
 
 struct message {
-	uint8_t data[BODY_OCTETS];
+	uint8_t data[BODY_LEN];
 	uint8_t mac[HMAC_MAC_MAX];
 	struct tsig tsig; /* mac NULL: unsigned */
 };
@@ -74,16 +74,16 @@ make_stream(size_t n, bool (*is_signed)(size_t i))
 		part.len = w.pos;
 		assert_true(wr_ok(&w) && hmac_compute(hmac, &part, 1, m->mac));
 		m->tsig.mac = m->mac;
-		m->tsig.mac_len = MAC_OCTETS;
+		m->tsig.mac_len = MAC_LEN;
 		wr_init(&w, covered, sizeof(covered));
-		wr_u16(&w, MAC_OCTETS);
-		wr_bytes(&w, m->mac, MAC_OCTETS);
+		wr_u16(&w, MAC_LEN);
+		wr_bytes(&w, m->mac, MAC_LEN);
 	}
 }
 
 /* The number of the first one that is refused, or n; left_out is not there. */
 static size_t
-first_refused(size_t n, size_t left_out)
+first_rejected(size_t n, size_t omitted)
 {
 	struct tsig_stream s;
 	size_t i;
@@ -93,13 +93,12 @@ first_refused(size_t n, size_t left_out)
 		const struct message *m = &messages[i];
 		enum tsig_result r;
 
-		if (i == left_out)
+		if (i == omitted)
 			continue;
 		if (m->tsig.mac == NULL)
-			r = tsig_stream_add_unsigned(&s, m->data, BODY_OCTETS);
+			r = tsig_stream_add_unsigned(&s, m->data, BODY_LEN);
 		else
-			r = tsig_stream_verify(
-			    &s, m->data, BODY_OCTETS, &m->tsig);
+			r = tsig_stream_verify(&s, m->data, BODY_LEN, &m->tsig);
 		if (r == TSIG_BADSIG)
 			return i;
 		assert_int_equal(r, TSIG_OK);
@@ -127,85 +126,86 @@ is_hundredth(size_t i)
 }
 
 static bool
-is_later(size_t i)
+is_101st(size_t i)
 {
 	return i == 101;
 }
 
 static void
-test_good(void **state)
+test_valid_streams_verify(void **state)
 {
 	(void)state;
 	make_stream(MESSAGES_MAX, is_every);
-	assert_int_equal(first_refused(MESSAGES_MAX, 0), MESSAGES_MAX);
+	assert_int_equal(first_rejected(MESSAGES_MAX, 0), MESSAGES_MAX);
 	make_stream(MESSAGES_MAX, is_third);
-	assert_int_equal(first_refused(MESSAGES_MAX, 0), MESSAGES_MAX);
+	assert_int_equal(first_rejected(MESSAGES_MAX, 0), MESSAGES_MAX);
 }
 
 /* 99 unsigned ones in a row have to be taken, and no more are. */
 static void
-test_unsigned(void **state)
+test_at_most_99_unsigned_messages(void **state)
 {
 	(void)state;
 	make_stream(102, is_hundredth);
-	assert_int_equal(first_refused(102, 0), 102);
-	make_stream(102, is_later);
-	assert_int_equal(first_refused(102, 0), 100);
+	assert_int_equal(first_rejected(102, 0), 102);
+	make_stream(102, is_101st);
+	assert_int_equal(first_rejected(102, 0), 100);
 }
 
 /* Each change is found at the next message that is signed. */
 static void
-test_changes(void **state)
+test_modified_messages_are_detected(void **state)
 {
 	size_t i, at;
 
 	(void)state;
 	for (i = 1; i < 9; i++) {
 		make_stream(10, is_third);
-		assert_int_equal(first_refused(10, i), (i + 3) / 3 * 3);
-		for (at = 0; at < BODY_OCTETS; at++) {
+		assert_int_equal(first_rejected(10, i), (i + 3) / 3 * 3);
+		for (at = 0; at < BODY_LEN; at++) {
 			/* A signed one's header ID is nobody's business. */
 			if (at < 2 && is_third(i))
 				continue;
 			messages[i].data[at] ^= 1;
-			assert_int_equal(first_refused(10, 0), (i + 2) / 3 * 3);
+			assert_int_equal(
+			    first_rejected(10, 0), (i + 2) / 3 * 3);
 			messages[i].data[at] ^= 1;
 		}
 	}
 }
 
 static void
-test_record(void **state)
+test_modified_tsig_fields_are_detected(void **state)
 {
 	struct tsig *t = &messages[3].tsig;
 
 	(void)state;
 	make_stream(10, is_third);
 	t->time_signed++;
-	assert_int_equal(first_refused(10, 0), 3);
+	assert_int_equal(first_rejected(10, 0), 3);
 	t->time_signed--;
 	t->fudge_s++;
-	assert_int_equal(first_refused(10, 0), 3);
+	assert_int_equal(first_rejected(10, 0), 3);
 	t->fudge_s--;
 	t->original_id++;
-	assert_int_equal(first_refused(10, 0), 3);
+	assert_int_equal(first_rejected(10, 0), 3);
 	t->original_id--;
 	t->mac_len = 0;
-	assert_int_equal(first_refused(10, 0), 3);
+	assert_int_equal(first_rejected(10, 0), 3);
 	t->mac_len = 16;
-	assert_int_equal(first_refused(10, 0), 3);
-	t->mac_len = MAC_OCTETS;
-	assert_int_equal(first_refused(10, 0), 10);
+	assert_int_equal(first_rejected(10, 0), 3);
+	t->mac_len = MAC_LEN;
+	assert_int_equal(first_rejected(10, 0), 10);
 }
 
 int
 main(void)
 {
 	static const struct CMUnitTest tests[] = {
-	    cmocka_unit_test(test_good),
-	    cmocka_unit_test(test_unsigned),
-	    cmocka_unit_test(test_changes),
-	    cmocka_unit_test(test_record),
+	    cmocka_unit_test(test_valid_streams_verify),
+	    cmocka_unit_test(test_at_most_99_unsigned_messages),
+	    cmocka_unit_test(test_modified_messages_are_detected),
+	    cmocka_unit_test(test_modified_tsig_fields_are_detected),
 	};
 
 	return cmocka_run_group_tests_name(

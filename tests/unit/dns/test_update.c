@@ -151,7 +151,7 @@ static const struct {
 };
 
 static void
-test_rows(void **state)
+test_records_are_validated(void **state)
 {
 	struct update_forms forms;
 	uint8_t buf[MSG_MAX];
@@ -275,7 +275,7 @@ check_cell(const struct cell *class, const struct cell *type, unsigned bits)
 }
 
 static void
-test_matrix(void **state)
+test_rcodes_match_rfc2136_model(void **state)
 {
 	size_t c, t;
 	unsigned bits;
@@ -291,7 +291,7 @@ test_matrix(void **state)
 
 /* A TSIG record in these sections is no structure at all: M16, T25. */
 static void
-test_tsig_as_data(void **state)
+test_misplaced_tsig_is_formerr(void **state)
 {
 	uint8_t buf[MSG_MAX];
 	struct msg m;
@@ -312,7 +312,7 @@ test_tsig_as_data(void **state)
 static const struct {
 	const char *name, *counts, *prereqs, *updates;
 	unsigned want_prereqs, want_updates;
-} shapes[] = {
+} form_rows[] = {
     {"check-with-dhcid: add", "0001 0002", NAME_NOT_IN_USE, ADD_A ADD_DHCID,
 	PREREQ_NAME_NOT_IN_USE, UPDATE_ADD},
     {"check-with-dhcid: replace", "0002 0002", NAME_IN_USE DHCID_EQUALS,
@@ -364,28 +364,28 @@ static const struct {
 };
 
 static void
-test_shapes(void **state)
+test_update_forms_are_detected(void **state)
 {
 	uint8_t buf[MSG_MAX];
 	size_t i, len;
 
 	(void)state;
-	for (i = 0; i < NELEM(shapes); i++) {
-		const char *name = shapes[i].name;
+	for (i = 0; i < NELEM(form_rows); i++) {
+		const char *name = form_rows[i].name;
 		struct update_forms forms = {0xa5a5, 0xa5a5};
 
-		len = message(shapes[i].counts, shapes[i].prereqs,
-		    shapes[i].updates, buf);
+		len = message(form_rows[i].counts, form_rows[i].prereqs,
+		    form_rows[i].updates, buf);
 		check_row_int(
 		    name, check(name, buf, len, &forms), RCODE_NOERROR);
-		check_row_int(name, forms.prereqs, shapes[i].want_prereqs);
-		check_row_int(name, forms.updates, shapes[i].want_updates);
+		check_row_int(name, forms.prereqs, form_rows[i].want_prereqs);
+		check_row_int(name, forms.updates, form_rows[i].want_updates);
 	}
 }
 
 /* As kea-dhcp-ddns 2.2.0 sent it: additional data is not looked at. */
 static void
-test_captured_add(void **state)
+test_captured_kea_add_is_accepted(void **state)
 {
 	static const char hex[] =
 	    "6de328000001000100020001076578616d706c65047465737400000600010a"
@@ -409,7 +409,7 @@ static const struct {
 	const char *name;
 	uint16_t type;
 	const char *hex;
-} good[] = {
+} valid[] = {
     {"A", 1, "c0000201"},
     {"NS", 2, "036e7331 c00c"},
     {"MD", 3, "c00c"},
@@ -461,21 +461,21 @@ is_well_formed(const char *row, uint16_t type, const char *hex, int more)
 /* SU7: every RDLENGTH but the right one is wrong; with a smaller one, names
  * cross the end of the RDATA. */
 static void
-test_rdata_good(void **state)
+test_rdata_needs_exact_length(void **state)
 {
 	uint8_t buf[MSG_MAX];
 	int more, len;
 	size_t i;
 
 	(void)state;
-	for (i = 0; i < NELEM(good); i++) {
-		const char *name = good[i].name;
+	for (i = 0; i < NELEM(valid); i++) {
+		const char *name = valid[i].name;
 
-		len = (int)hex_octets(good[i].hex, buf, sizeof(buf));
+		len = (int)hex_octets(valid[i].hex, buf, sizeof(buf));
 		for (more = -len; more <= 40; more++)
 			check_row_int(name,
 			    is_well_formed(
-				name, good[i].type, good[i].hex, more),
+				name, valid[i].type, valid[i].hex, more),
 			    more == 0);
 	}
 }
@@ -485,7 +485,7 @@ static const struct {
 	uint16_t type;
 	const char *hex;
 	bool want;
-} others[] = {
+} edge_cases[] = {
     {"PTR to itself", 12, "c01e", false},
     {"PTR forward", 12, "c020", false},
     {"PTR into the header", 12, "c002", false},
@@ -511,25 +511,25 @@ static const struct {
 };
 
 static void
-test_rdata_others(void **state)
+test_rdata_edge_cases_are_validated(void **state)
 {
-	struct rd dead;
+	struct rd failed;
 	size_t i;
 
 	(void)state;
-	for (i = 0; i < NELEM(others); i++)
-		check_row_int(others[i].name,
-		    is_well_formed(
-			others[i].name, others[i].type, others[i].hex, 0),
-		    others[i].want);
-	rd_init(&dead, (const uint8_t *)"", 0);
-	rd_fail(&dead);
-	assert_false(rdata_is_well_formed(TYPE_A, dead));
-	assert_false(rdata_is_well_formed(65280, dead));
+	for (i = 0; i < NELEM(edge_cases); i++)
+		check_row_int(edge_cases[i].name,
+		    is_well_formed(edge_cases[i].name, edge_cases[i].type,
+			edge_cases[i].hex, 0),
+		    edge_cases[i].want);
+	rd_init(&failed, (const uint8_t *)"", 0);
+	rd_fail(&failed);
+	assert_false(rdata_is_well_formed(TYPE_A, failed));
+	assert_false(rdata_is_well_formed(65280, failed));
 }
 
 static void
-test_meta_types(void **state)
+test_meta_types_are_recognised(void **state)
 {
 	unsigned type;
 
@@ -544,7 +544,7 @@ test_meta_types(void **state)
 
 /* Octets that are not those that were parsed end the walk all the same. */
 static void
-test_other_octets(void **state)
+test_change_after_parsing_is_formerr(void **state)
 {
 	static const char *const counts[] = {"0001 0000", "0000 0001"};
 	struct update_forms forms;
@@ -566,15 +566,15 @@ int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
-	    cmocka_unit_test(test_rows),
-	    cmocka_unit_test(test_matrix),
-	    cmocka_unit_test(test_tsig_as_data),
-	    cmocka_unit_test(test_shapes),
-	    cmocka_unit_test(test_captured_add),
-	    cmocka_unit_test(test_rdata_good),
-	    cmocka_unit_test(test_rdata_others),
-	    cmocka_unit_test(test_meta_types),
-	    cmocka_unit_test(test_other_octets),
+	    cmocka_unit_test(test_records_are_validated),
+	    cmocka_unit_test(test_rcodes_match_rfc2136_model),
+	    cmocka_unit_test(test_misplaced_tsig_is_formerr),
+	    cmocka_unit_test(test_update_forms_are_detected),
+	    cmocka_unit_test(test_captured_kea_add_is_accepted),
+	    cmocka_unit_test(test_rdata_needs_exact_length),
+	    cmocka_unit_test(test_rdata_edge_cases_are_validated),
+	    cmocka_unit_test(test_meta_types_are_recognised),
+	    cmocka_unit_test(test_change_after_parsing_is_formerr),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -53,7 +53,7 @@ static const struct {
 };
 
 static void
-test_read_every_length(void **state)
+test_read_integers_checks_bounds(void **state)
 {
 	size_t i, len;
 	struct rd r;
@@ -80,7 +80,7 @@ test_read_every_length(void **state)
 }
 
 static void
-check_dead_reader(const char *row, struct rd *r, size_t pos)
+check_failed_reader(const char *row, struct rd *r, size_t pos)
 {
 	struct rd child;
 	size_t i;
@@ -106,26 +106,26 @@ test_read_failure_sticks(void **state)
 	rd_init(&r, data, sizeof(data));
 	rd_u16(&r);
 	assert_null(rd_bytes(&r, sizeof(data) - 1));
-	check_dead_reader("one octet too many", &r, 2);
+	check_failed_reader("one octet too many", &r, 2);
 
 	rd_init(&r, data, sizeof(data));
 	rd_u8(&r);
 	assert_null(rd_bytes(&r, SIZE_MAX));
-	check_dead_reader("all octets there can be", &r, 1);
+	check_failed_reader("all octets there can be", &r, 1);
 
 	rd_init(&r, data, sizeof(data));
 	rd_fail(&r);
-	check_dead_reader("rd_fail", &r, 0);
+	check_failed_reader("rd_fail", &r, 0);
 
 	rd_init(&r, data, sizeof(data));
 	rd_bytes(&r, sizeof(data));
 	assert_true(rd_at_end(&r));
 	rd_fail(&r);
-	check_dead_reader("rd_fail at the end", &r, sizeof(data));
+	check_failed_reader("rd_fail at the end", &r, sizeof(data));
 }
 
 static void
-test_read_octets(void **state)
+test_read_bytes_checks_bounds(void **state)
 {
 	size_t at, len;
 	struct rd r;
@@ -147,7 +147,7 @@ test_read_octets(void **state)
 
 static const struct {
 	const char *name;
-	size_t skip, len, take; /* in the parent, of the child, in the child */
+	size_t skip, len, nread; /* in the parent, of the child, in the child */
 	bool parent_ok, child_ok, child_at_end;
 } subs[] = {
     {"whole", 0, 10, 10, true, true, true},
@@ -162,7 +162,7 @@ static const struct {
 };
 
 static void
-test_sub(void **state)
+test_sub_reader_is_bounded(void **state)
 {
 	size_t i;
 
@@ -178,7 +178,7 @@ test_sub(void **state)
 		check_row_int(name, rd_ok(&r), subs[i].parent_ok);
 		check_row_int(name, r.pos,
 		    subs[i].skip + (subs[i].parent_ok ? subs[i].len : 0));
-		got = rd_bytes(&child, subs[i].take);
+		got = rd_bytes(&child, subs[i].nread);
 		check_row_int(name, rd_ok(&child), subs[i].child_ok);
 		check_row_int(name, rd_at_end(&child), subs[i].child_at_end);
 		check_row_int(name, rd_ok(&r), subs[i].parent_ok);
@@ -189,7 +189,7 @@ test_sub(void **state)
 }
 
 static void
-test_sub_of_sub(void **state)
+test_sub_readers_nest(void **state)
 {
 	struct rd r, child, grandchild;
 
@@ -241,7 +241,7 @@ sequence_stop(size_t cap)
 
 /* SU6 */
 static void
-test_write_every_capacity(void **state)
+test_write_respects_capacity(void **state)
 {
 	uint8_t want[SEQUENCE_LEN], buf[SEQUENCE_LEN + 2];
 	size_t cap, i;
@@ -320,7 +320,7 @@ static const struct {
 };
 
 static void
-test_write_values(void **state)
+test_write_checks_value_range(void **state)
 {
 	uint8_t buf[8];
 	size_t i;
@@ -339,7 +339,7 @@ test_write_values(void **state)
 }
 
 static void
-test_lowered_end(void **state)
+test_lowered_end_reserves_space(void **state)
 {
 	uint8_t buf[8] = {0};
 	struct wr w;
@@ -385,7 +385,7 @@ static const struct {
 };
 
 static void
-test_patch(void **state)
+test_patch_stays_within_written_data(void **state)
 {
 	uint8_t buf[4];
 	size_t i;
@@ -410,16 +410,16 @@ int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
-	    cmocka_unit_test(test_read_every_length),
+	    cmocka_unit_test(test_read_integers_checks_bounds),
 	    cmocka_unit_test(test_read_failure_sticks),
-	    cmocka_unit_test(test_read_octets),
-	    cmocka_unit_test(test_sub),
-	    cmocka_unit_test(test_sub_of_sub),
-	    cmocka_unit_test(test_write_every_capacity),
+	    cmocka_unit_test(test_read_bytes_checks_bounds),
+	    cmocka_unit_test(test_sub_reader_is_bounded),
+	    cmocka_unit_test(test_sub_readers_nest),
+	    cmocka_unit_test(test_write_respects_capacity),
 	    cmocka_unit_test(test_write_failure_sticks),
-	    cmocka_unit_test(test_write_values),
-	    cmocka_unit_test(test_lowered_end),
-	    cmocka_unit_test(test_patch),
+	    cmocka_unit_test(test_write_checks_value_range),
+	    cmocka_unit_test(test_lowered_end_reserves_space),
+	    cmocka_unit_test(test_patch_stays_within_written_data),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

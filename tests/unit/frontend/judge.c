@@ -22,7 +22,7 @@ static struct hmac *client_hmacs[64];
 static struct hmac *target_hmacs[CONF_TARGETS_MAX];
 
 static void
-complain(void *arg, enum conf_severity severity, const char *file,
+print_diagnostic(void *arg, enum conf_severity severity, const char *file,
     unsigned line, const char *message)
 {
 	(void)arg;
@@ -44,7 +44,7 @@ make_hmac(const struct conf_tsig *tsig)
 static struct conf *
 load(const char *file)
 {
-	struct conf_sink sink = {.report = complain};
+	struct conf_sink sink = {.report = print_diagnostic};
 	struct conf *conf = conf_new();
 	size_t i;
 
@@ -83,24 +83,24 @@ put_hex(const uint8_t *wire, size_t len)
 }
 
 static void
-put_copies(const struct verifier *v, const struct request *req)
+put_forwarded(const struct verifier *v, const struct request *req)
 {
 	static uint8_t wire[DNS_MSG_MAX];
 	size_t i;
 
 	for (i = 0; i < v->conf->ntargets; i++) {
-		struct forward_state copy = {
+		struct forward_state forward = {
 		    .id = (uint16_t)~req->msg.id, .time_signed = v->now_s};
 
 		if ((req->targets >> i & 1) != 0)
 			put_hex(
 			    wire, forward_write(req, &v->conf->targets[i].tsig,
-				      target_hmacs[i], &copy, wire));
+				      target_hmacs[i], &forward, wire));
 	}
 }
 
 static void
-judge(const struct verifier *v, const uint8_t *message, size_t len)
+process_message(const struct verifier *v, const uint8_t *message, size_t len)
 {
 	struct request req = {.data = message, .len = len};
 	uint8_t wire[RESPONSE_LEN_MAX];
@@ -121,7 +121,7 @@ judge(const struct verifier *v, const uint8_t *message, size_t len)
 	fputs(stats_name(cause), stdout);
 	put_hex(wire, n);
 	if (action == ACTION_UPDATE)
-		put_copies(v, &req);
+		put_forwarded(v, &req);
 	putchar('\n');
 }
 
@@ -145,7 +145,7 @@ main(int argc, char **argv)
 		if (message == NULL || fread(buf, 1, len, stdin) != len)
 			abort();
 		memcpy(message, buf, len);
-		judge(&v, message, len);
+		process_message(&v, message, len);
 		free(message);
 	}
 	unload(conf);

@@ -3,7 +3,7 @@
 #include "target/forward.h"
 #include "verify_build.h"
 
-struct decided {
+struct decision {
 	enum action action;
 	struct response response;
 	struct request req;
@@ -14,7 +14,7 @@ struct decided {
 /* On the heap, in a block that ends where the message does. */
 static void
 decide(const struct verifier *v, const uint8_t *wire, size_t len,
-    struct decided *d)
+    struct decision *d)
 {
 	uint8_t *exact = octets_dup(wire, len);
 	enum counter cause;
@@ -46,7 +46,7 @@ decide(const struct verifier *v, const uint8_t *wire, size_t len,
  * true one makes us sign; and no answer serves as a request.
  */
 static size_t
-old_request(uint8_t *wire, size_t n, const struct mac *captured)
+expired_request(uint8_t *wire, size_t n, const struct mac *captured)
 {
 	struct build_out o = {wire, 0};
 	size_t left;
@@ -69,12 +69,12 @@ old_request(uint8_t *wire, size_t n, const struct mac *captured)
 }
 
 static void
-check_old_request(
+check_expired_request(
     const struct verifier *v, size_t n, const struct mac *captured)
 {
-	static uint8_t wire[BUILD_OCTETS_MAX];
-	size_t len = old_request(wire, n, captured);
-	struct decided d, again;
+	static uint8_t wire[BUILD_LEN_MAX];
+	size_t len = expired_request(wire, n, captured);
+	struct decision d, reflected;
 	char row[40];
 
 	snprintf(row, sizeof(row), "ST1 MAC of %zu", n);
@@ -85,26 +85,26 @@ check_old_request(
 	check_row_int(
 	    row, d.response.error == TSIG_ERROR_BADTIME, captured != NULL);
 	d.response_wire[2] &= 0x7f;
-	decide(v, d.response_wire, d.len, &again);
-	check_row_int(row, again.action, ACTION_RESPOND);
-	check_row(row, again.response.sign != RESPONSE_SIGNED);
+	decide(v, d.response_wire, d.len, &reflected);
+	check_row_int(row, reflected.action, ACTION_RESPOND);
+	check_row(row, reflected.response.sign != RESPONSE_SIGNED);
 }
 
 static void
-test_known_answer(void **state)
+test_errors_are_not_a_signing_oracle(void **state)
 {
 	struct verifier v = verifier_of(*state, 0);
 	static uint8_t wire[512];
 	struct build_out o = {wire, 0};
-	struct seal old = {.time_off = -100000};
+	struct tsig_spec old = {.time_off = -100000};
 	struct mac mac;
 	size_t n;
 
 	for (n = 0; n <= 65535; n++)
-		check_old_request(&v, n, NULL);
+		check_expired_request(&v, n, NULL);
 	build_hex(&o, GOLDEN);
 	build_mac(&o, &old, NULL, &mac);
-	check_old_request(&v, 32, &mac);
+	check_expired_request(&v, 32, &mac);
 }
 
 /* ST6: random fields; many are signed as they should be. */
@@ -121,60 +121,62 @@ static const char *const pairs[][2] = {{"key.example", "hmac-sha256"},
     {"md5.example", "hmac-md5.sig-alg.reg.int"},
     {"n128.example", "hmac-sha256-128"}, {"second.Example", "hmac-sha256"}};
 
-struct random_seal {
-	struct seal s;
+struct random_tsig {
+	struct tsig_spec s;
 	char alg[80];
 	char other[41];
 };
 
 static void
-random_names(struct random_seal *r)
+random_names(struct random_tsig *r)
 {
-	const char *const *pair = pairs[below(NELEM(pairs))];
+	const char *const *pair = pairs[random_below(NELEM(pairs))];
 	const char *alg = pair[1];
 	size_t i, n;
 
 	r->s.key = pair[0];
 	r->s.alg = r->alg;
-	if (below(8) == 0)
-		r->s.key = fuzzed_keys[below(NELEM(fuzzed_keys))];
-	if (below(8) == 0)
-		alg = fuzzed_algs[below(NELEM(fuzzed_algs))];
+	if (random_below(8) == 0)
+		r->s.key = fuzzed_keys[random_below(NELEM(fuzzed_keys))];
+	if (random_below(8) == 0)
+		alg = fuzzed_algs[random_below(NELEM(fuzzed_algs))];
 	snprintf(r->alg, sizeof(r->alg), "%s", alg);
-	if (below(8) != 0)
+	if (random_below(8) != 0)
 		return;
 	memset(r->alg, 0, sizeof(r->alg));
-	for (i = 0, n = 1 + below(60); i < n; i++)
-		r->alg[i] = "abcdefghijklmnopqrstuvwxyz-0123456789H"[below(38)];
+	for (i = 0, n = 1 + random_below(60); i < n; i++)
+		r->alg[i] =
+		    "abcdefghijklmnopqrstuvwxyz-0123456789H"[random_below(38)];
 }
 
 static void
-random_seal(struct random_seal *r)
+random_tsig(struct random_tsig *r)
 {
 	size_t i, n;
 
 	memset(r, 0, sizeof(*r));
 	random_names(r);
 	r->s.other_secret =
-	    (strcmp(r->s.key, "second.Example") == 0) != (below(8) == 0);
-	r->s.mac_len = below(2) == 0 ? 0 : (int)below(66) - 1;
-	r->s.is_mac_flipped = r->s.mac_len >= 0 && below(4) == 0;
-	r->s.time_off = (long long)below(700) - 350;
-	if (below(4) == 0)
-		r->s.time_off = (long long)below(1u << 31) *
-				    (1 + (long long)below(1u << 16)) -
+	    (strcmp(r->s.key, "second.Example") == 0) != (random_below(8) == 0);
+	r->s.mac_len = random_below(2) == 0 ? 0 : (int)random_below(66) - 1;
+	r->s.is_mac_flipped = r->s.mac_len >= 0 && random_below(4) == 0;
+	r->s.time_off = (long long)random_below(700) - 350;
+	if (random_below(4) == 0)
+		r->s.time_off = (long long)random_below(1u << 31) *
+				    (1 + (long long)random_below(1u << 16)) -
 				BUILD_NOW;
-	r->s.fudge_off =
-	    (below(2) == 0 ? (int)below(65536) : (int)below(400)) - 300;
-	r->s.error = below(2) == 0 ? 0 : below(65536);
-	for (i = 0, n = 2 * below(21); i < n; i++)
-		r->other[i] = "0123456789abcdef"[below(16)];
+	r->s.fudge_off = (random_below(2) == 0 ? (int)random_below(65536)
+					       : (int)random_below(400)) -
+			 300;
+	r->s.error = random_below(2) == 0 ? 0 : random_below(65536);
+	for (i = 0, n = 2 * random_below(21); i < n; i++)
+		r->other[i] = "0123456789abcdef"[random_below(16)];
 	r->s.other = r->other;
-	r->s.id_off = (int)below(3);
+	r->s.id_off = (int)random_below(3);
 }
 
 static const struct hmac_alg *
-alg_of_key(const struct fixture *f, const struct seal *s,
+alg_of_key(const struct fixture *f, const struct tsig_spec *s,
     const struct conf_client **client)
 {
 	struct name key, alg;
@@ -195,11 +197,13 @@ alg_of_key(const struct fixture *f, const struct seal *s,
 
 /* RFC 8945 5.2, in its order. */
 static struct want
-expect(const struct fixture *f, const struct seal *s, const struct mac *mac)
+expect(
+    const struct fixture *f, const struct tsig_spec *s, const struct mac *mac)
 {
-	static const struct want bad_key = UNSIG(BAD_KEY, BADKEY);
-	static const struct want bad_form = BARE(MALFORMED, FORMERR, Z1);
-	static const struct want bad_sig = UNSIG(BAD_SIG, BADSIG);
+	static const struct want bad_key = UNSIGNED_ERROR(BAD_KEY, BADKEY);
+	static const struct want bad_form =
+	    PLAIN(MALFORMED, FORMERR, ECHO_ZONE);
+	static const struct want bad_sig = UNSIGNED_ERROR(BAD_SIG, BADSIG);
 	static const struct want bad_time = SIGNED_ERROR(BAD_TIME, BADTIME);
 	static const struct want bad_trunc = SIGNED_ERROR(BAD_TRUNC, BADTRUNC);
 	static const struct want good = ACCEPT;
@@ -222,7 +226,7 @@ expect(const struct fixture *f, const struct seal *s, const struct mac *mac)
 }
 
 static void
-test_random_fields(void **state)
+test_random_tsig_fields_match_model(void **state)
 {
 	struct fixture *f = *state;
 	struct verifier v = verifier_of(f, 0);
@@ -231,15 +235,15 @@ test_random_fields(void **state)
 
 	for (i = 0; i < 30000; i++) {
 		struct build_out o = {wire, 0};
-		struct random_seal r;
-		struct decided d;
+		struct random_tsig r;
+		struct decision d;
 		struct want want;
 		struct mac mac;
 		char row[200];
 
-		random_seal(&r);
+		random_tsig(&r);
 		build_hex(&o, GOLDEN);
-		build_seal(&o, &r.s, NULL, &mac);
+		build_sign(&o, &r.s, NULL, &mac);
 		want = expect(f, &r.s, &mac);
 		snprintf(row, sizeof(row), "ST6 %u: key %s alg %s MAC %u", i,
 		    r.s.key, r.s.alg, mac.len);
@@ -258,19 +262,19 @@ static void
 check_time(struct fixture *f, uint64_t now, uint64_t then, unsigned fudge)
 {
 	struct verifier v = verifier_of(f, 0);
-	struct seal s = {.time_off = (long long)then - BUILD_NOW,
+	struct tsig_spec s = {.time_off = (long long)then - BUILD_NOW,
 	    .fudge_off = (int)fudge - 300};
 	long long limit = fudge < TSIG_FUDGE_S ? fudge : TSIG_FUDGE_S;
 	long long off = (long long)then - (long long)now;
 	uint8_t wire[512];
 	struct build_out o = {wire, 0};
-	struct decided d;
+	struct decision d;
 	struct mac mac;
 	char row[120];
 
 	v.now_s = now;
 	build_hex(&o, GOLDEN);
-	build_seal(&o, &s, NULL, &mac);
+	build_sign(&o, &s, NULL, &mac);
 	snprintf(row, sizeof(row), "ST8 %llu at %llu fudge %u",
 	    (unsigned long long)then, (unsigned long long)now, fudge);
 	decide(&v, o.data, o.len, &d);
@@ -279,14 +283,14 @@ check_time(struct fixture *f, uint64_t now, uint64_t then, unsigned fudge)
 	check_row_int(row, d.response.sign, RESPONSE_SIGNED);
 }
 
-#define LAST 0xffffffffffffull
+#define TIME_MAX 0xffffffffffffull
 
 static void
-test_times(void **state)
+test_time_check_does_not_wrap(void **state)
 {
 	static const uint64_t times[] = {0, 1, 299, 300, 301, 65535, 65536,
-	    BUILD_NOW, 0xffffffff, 0x100000000, 0x100000001, LAST - 300,
-	    LAST - 1, LAST};
+	    BUILD_NOW, 0xffffffff, 0x100000000, 0x100000001, TIME_MAX - 300,
+	    TIME_MAX - 1, TIME_MAX};
 	static const unsigned fudges[] = {0, 1, 300, 65535};
 	size_t n, t, g, m;
 
@@ -302,7 +306,7 @@ test_times(void **state)
 				if (times[n] >= at)
 					check_time(*state, times[n],
 					    times[n] - at, fudge);
-				if (times[n] + at <= LAST)
+				if (times[n] + at <= TIME_MAX)
 					check_time(*state, times[n],
 					    times[n] + at, fudge);
 			}
@@ -315,7 +319,7 @@ struct side {
 	struct conf_client client;
 	struct hmac *hmac;
 	const char *alg;
-	size_t own; /* octets of its TSIG record */
+	size_t record_len; /* octets of its TSIG record */
 };
 
 static void
@@ -326,29 +330,30 @@ make_side(struct side *s, size_t name_len, const char *alg)
 	build_long_name(name_len, &s->client.tsig.name);
 	s->alg = alg;
 	s->hmac = build_hmac(&s->client.tsig, false);
-	s->own = name_len + 10 + s->client.tsig.alg->wire.len + 16 +
-		 s->client.tsig.alg->mac_len;
+	s->record_len = name_len + 10 + s->client.tsig.alg->wire.len + 16 +
+			s->client.tsig.alg->mac_len;
 }
 
 static void
-check_copy(const char *row, const struct request *req, const struct side *to)
+check_forwarded(
+    const char *row, const struct request *req, const struct side *to)
 {
-	static uint8_t got[DNS_MSG_MAX], expected[BUILD_OCTETS_MAX];
-	struct forward_state copy = {.id = 0xbeef, .time_signed = BUILD_NOW};
+	static uint8_t got[DNS_MSG_MAX], expected[BUILD_LEN_MAX];
+	struct forward_state forward = {.id = 0xbeef, .time_signed = BUILD_NOW};
 	const struct conf_tsig *key = &to->client.tsig;
-	struct seal s = {.key_name = &key->name, .alg = to->alg};
+	struct tsig_spec s = {.key_name = &key->name, .alg = to->alg};
 	struct build_out want = {expected, 0};
 	size_t body = req->msg.additional_start, len;
 	struct mac mac;
 
-	check_row_int(row, forward_len(req, key), body + to->own);
-	len = forward_write(req, key, to->hmac, &copy, got);
-	if (body + to->own > 65535) {
+	check_row_int(row, forward_len(req, key), body + to->record_len);
+	len = forward_write(req, key, to->hmac, &forward, got);
+	if (body + to->record_len > 65535) {
 		check_row_int(row, len, 0);
 		return;
 	}
 	build_large(&want, body);
-	build_seal(&want, &s, NULL, &mac);
+	build_sign(&want, &s, NULL, &mac);
 	check_row_octets(row, got, len, want.data, want.len);
 }
 
@@ -357,32 +362,32 @@ static void
 check_large(
     const struct side *from, const struct side *to, size_t nto, size_t len)
 {
-	static uint8_t wire[BUILD_OCTETS_MAX];
+	static uint8_t wire[BUILD_LEN_MAX];
 	struct build_out o = {wire, 0};
 	struct conf conf = {.nclients = 1, .ntargets = 1};
 	struct conf_client client = from->client;
 	struct verifier v = {&conf, &from->hmac, BUILD_NOW};
-	struct seal s = {.key_name = &client.tsig.name, .alg = from->alg};
-	struct decided d;
+	struct tsig_spec s = {.key_name = &client.tsig.name, .alg = from->alg};
+	struct decision d;
 	struct mac mac;
 	char row[60];
 	size_t i;
 
 	conf.clients = &client;
 	snprintf(row, sizeof(row), "ST10 %s %zu octets", from->alg, len);
-	build_large(&o, len - from->own);
-	build_seal(&o, &s, NULL, &mac);
+	build_large(&o, len - from->record_len);
+	build_sign(&o, &s, NULL, &mac);
 	check_row_int(row, o.len, len);
 	decide(&v, o.data, o.len, &d);
 	check_row_int(row, d.action, ACTION_UPDATE);
 	check_row(row, d.len <= 512);
 	d.req.data = o.data;
 	for (i = 0; i < nto; i++)
-		check_copy(row, &d.req, &to[i]);
+		check_forwarded(row, &d.req, &to[i]);
 }
 
 static void
-test_large(void **state)
+test_largest_messages_do_not_overflow(void **state)
 {
 	struct side sides[2];
 	size_t n, i;
@@ -402,10 +407,10 @@ int
 main(void)
 {
 	static const struct CMUnitTest tests[] = {
-	    cmocka_unit_test(test_known_answer),
-	    cmocka_unit_test(test_random_fields),
-	    cmocka_unit_test(test_times),
-	    cmocka_unit_test(test_large),
+	    cmocka_unit_test(test_errors_are_not_a_signing_oracle),
+	    cmocka_unit_test(test_random_tsig_fields_match_model),
+	    cmocka_unit_test(test_time_check_does_not_wrap),
+	    cmocka_unit_test(test_largest_messages_do_not_overflow),
 	};
 
 	return cmocka_run_group_tests_name("attacks", tests, set_up, tear_down);

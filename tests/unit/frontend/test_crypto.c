@@ -81,7 +81,7 @@ make_request(void)
 
 /* The copy with QR set: its MAC is as good as any here. */
 static void
-make_answer(void)
+make_response(void)
 {
 	w.forward =
 	    (struct forward_state){.id = 0x1234, .time_signed = BUILD_NOW};
@@ -111,7 +111,7 @@ set_up(void **state)
 	assert_true(addr_parse("192.0.2.1:53", 0, &w.from));
 	make_request();
 	assert_int_equal(verify(&response, &cause), ACTION_UPDATE);
-	make_answer();
+	make_response();
 	return 0;
 }
 
@@ -124,7 +124,7 @@ tear_down(void **state)
 }
 
 static void
-test_request(void **state)
+test_request_is_dropped(void **state)
 {
 	struct response response;
 	enum counter cause;
@@ -137,7 +137,7 @@ test_request(void **state)
 }
 
 static void
-test_copy(void **state)
+test_update_is_not_forwarded(void **state)
 {
 	(void)state;
 	is_failing = true;
@@ -147,7 +147,7 @@ test_copy(void **state)
 }
 
 static void
-test_answer(void **state)
+test_target_response_fails(void **state)
 {
 	struct forward_context e = {
 	    &w.req, &w.client.tsig, w.hmac, &w.forward, BUILD_NOW};
@@ -164,7 +164,7 @@ test_answer(void **state)
 }
 
 static void
-test_reply(void **state)
+test_signed_response_is_not_sent(void **state)
 {
 	struct response response = {.sign = RESPONSE_SIGNED, .has_zone = true};
 	uint8_t wire[RESPONSE_LEN_MAX];
@@ -185,10 +185,14 @@ int
 main(void)
 {
 	static const struct CMUnitTest tests[] = {
-	    cmocka_unit_test_setup_teardown(test_request, set_up, tear_down),
-	    cmocka_unit_test_setup_teardown(test_copy, set_up, tear_down),
-	    cmocka_unit_test_setup_teardown(test_answer, set_up, tear_down),
-	    cmocka_unit_test_setup_teardown(test_reply, set_up, tear_down),
+	    cmocka_unit_test_setup_teardown(
+		test_request_is_dropped, set_up, tear_down),
+	    cmocka_unit_test_setup_teardown(
+		test_update_is_not_forwarded, set_up, tear_down),
+	    cmocka_unit_test_setup_teardown(
+		test_target_response_fails, set_up, tear_down),
+	    cmocka_unit_test_setup_teardown(
+		test_signed_response_is_not_sent, set_up, tear_down),
 	};
 
 	return cmocka_run_group_tests_name("crypto", tests, NULL, NULL);

@@ -4,7 +4,7 @@
 
 /* The signer of these tests agrees with the golden message of dnspython. */
 static void
-test_golden(void **state)
+test_signer_matches_dnspython(void **state)
 {
 	static const struct row row = {.name = "golden", .msg = GOLDEN};
 	uint8_t wire[512];
@@ -30,7 +30,7 @@ static const char kea_add[] =
     "b97978544a42cfcf23d7b1bf2a0c2480cbbc00000000";
 
 static const char *const mutated[] = {
-    GOLDEN, WITH_MORE(1) PLAIN_OPT,
+    GOLDEN, ADDITIONAL(1) PLAIN_OPT,
     HEAD("2800", "0001000200020000") ZONE OWNER
     "00ff00ff 00000000 0000" OWNER "003100fe 00000000 0000" OWNER
     "000100ff 00000000 0000" OWNER "00010001 0000003c" A_RDATA,
@@ -101,7 +101,7 @@ check_flips(size_t i, const struct build_out *o, const struct verifier *v)
 }
 
 static void
-check_cuts(size_t i, const struct build_out *o, const struct verifier *v)
+check_truncations(size_t i, const struct build_out *o, const struct verifier *v)
 {
 	struct response response;
 	char row[60];
@@ -123,7 +123,7 @@ check_cuts(size_t i, const struct build_out *o, const struct verifier *v)
 }
 
 static void
-test_mutations(void **state)
+test_mutated_requests_are_rejected(void **state)
 {
 	uint8_t wire[512];
 	size_t i;
@@ -138,7 +138,7 @@ test_mutations(void **state)
 		check_row_int("unchanged", verify(&v, o.data, o.len, &response),
 		    ACTION_UPDATE);
 		check_flips(i, &o, &v);
-		check_cuts(i, &o, &v);
+		check_truncations(i, &o, &v);
 		if (mutated[i] == NULL)
 			hmac_free(f.hmacs[0]);
 	}
@@ -148,8 +148,8 @@ int
 main(void)
 {
 	static const struct CMUnitTest tests[] = {
-	    cmocka_unit_test(test_golden),
-	    cmocka_unit_test(test_mutations),
+	    cmocka_unit_test(test_signer_matches_dnspython),
+	    cmocka_unit_test(test_mutated_requests_are_rejected),
 	};
 
 	return cmocka_run_group_tests_name("mutate", tests, set_up, tear_down);

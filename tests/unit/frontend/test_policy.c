@@ -3,18 +3,18 @@
  * checklists. */
 #include "verify_build.h"
 
-struct found {
+struct result {
 	enum action action;
 	enum rcode rcode;
 	enum counter cause;
 };
 
 /* By both transports: they have to agree. */
-static struct found
-judge(struct fixture *f, const char *row, const struct build_out *o)
+static struct result
+verify(struct fixture *f, const char *row, const struct build_out *o)
 {
 	struct verifier v = verifier_of(f, 0);
-	struct found found[2];
+	struct result result[2];
 	unsigned tcp;
 
 	for (tcp = 0; tcp < 2; tcp++) {
@@ -25,21 +25,21 @@ judge(struct fixture *f, const char *row, const struct build_out *o)
 		struct addr from;
 
 		parse_from(NULL, &from);
-		found[tcp].action = verify_message(
-		    &v, &from, &req, &response, &found[tcp].cause);
-		found[tcp].rcode = response.rcode;
-		if (found[tcp].action == ACTION_RESPOND)
+		result[tcp].action = verify_message(
+		    &v, &from, &req, &response, &result[tcp].cause);
+		result[tcp].rcode = response.rcode;
+		if (result[tcp].action == ACTION_RESPOND)
 			check_row_int(row, response.sign, RESPONSE_SIGNED);
 		free(exact);
 	}
-	check_row_int(row, found[1].action, found[0].action);
-	check_row_int(row, found[1].rcode, found[0].rcode);
-	check_row_int(row, found[1].cause, found[0].cause);
-	return found[0];
+	check_row_int(row, result[1].action, result[0].action);
+	check_row_int(row, result[1].rcode, result[0].rcode);
+	check_row_int(row, result[1].cause, result[0].cause);
+	return result[0];
 }
 
 static void
-check_found(const char *row, struct found got, enum rcode rcode)
+check_result(const char *row, struct result got, enum rcode rcode)
 {
 	check_row_int(row, got.action,
 	    rcode == RCODE_NOERROR ? ACTION_UPDATE : ACTION_RESPOND);
@@ -49,7 +49,7 @@ check_found(const char *row, struct found got, enum rcode rcode)
 /* SU2: the zone section, number by class by type. The sections behind it
  * are in test_update. */
 static void
-test_zone_section(void **state)
+test_zone_section_is_validated(void **state)
 {
 	static const unsigned classes[] = {1, 255, 254, 3, 4, 0, 2, 256, 65535};
 	static const unsigned types[] = {6, 1, 0, 5, 41, 250, 252, 255, 65535};
@@ -59,7 +59,7 @@ test_zone_section(void **state)
 		for (i = 0; i < NELEM(classes) * NELEM(types); i++) {
 			uint8_t wire[512];
 			struct build_out o = {wire, 0};
-			struct seal s = {.error = 0};
+			struct tsig_spec s = {.error = 0};
 			enum rcode want = RCODE_NOERROR;
 			struct mac mac;
 			char row[60];
@@ -77,12 +77,12 @@ test_zone_section(void **state)
 				build_uint(&o, t, 2);
 				build_uint(&o, c, 2);
 			}
-			build_seal(&o, &s, NULL, &mac);
+			build_sign(&o, &s, NULL, &mac);
 			if (count != 1 || t != TYPE_SOA)
 				want = RCODE_FORMERR;
 			else if (c != CLASS_IN)
 				want = RCODE_NOTAUTH;
-			check_found(row, judge(*state, row, &o), want);
+			check_result(row, verify(*state, row, &o), want);
 		}
 	}
 }
@@ -129,7 +129,8 @@ put_padded(struct build_out *o, size_t bad)
 
 	build_hex(o, "beef2800 0001000000000000" ZONE);
 	for (section = 0; section < 2; section++) {
-		unsigned n = below(30), at = below(n + 1), has_bad = 0;
+		unsigned n = random_below(30), at = random_below(n + 1),
+			 has_bad = 0;
 
 		for (i = 0; i <= n; i++) {
 			if (i == at && bad < NELEM(forbidden) &&
@@ -138,26 +139,26 @@ put_padded(struct build_out *o, size_t bad)
 				has_bad = 1;
 			}
 			if (i < n)
-				build_hex(o, padding[section][below(5)]);
+				build_hex(o, padding[section][random_below(5)]);
 		}
 		build_patch(o->data, 6 + 2 * section, n + has_bad);
 	}
-	for (i = 0; i < NELEM(more) && below(2) == 0; i++) {
+	for (i = 0; i < NELEM(more) && random_below(2) == 0; i++) {
 		build_hex(o, more[i]);
 		build_patch(o->data, 10, i + 1);
 	}
 }
 
 static void
-test_padding(void **state)
+test_forbidden_record_cannot_be_hidden(void **state)
 {
 	static uint8_t wire[8192];
 	unsigned i;
 
 	for (i = 0; i < 20000; i++) {
 		struct build_out o = {wire, 0};
-		struct seal s = {.error = 0};
-		size_t bad = below(NELEM(forbidden) + 2);
+		struct tsig_spec s = {.error = 0};
+		size_t bad = random_below(NELEM(forbidden) + 2);
 		enum rcode want = bad < NELEM(forbidden) ? forbidden[bad].rcode
 							 : RCODE_NOERROR;
 		struct mac mac;
@@ -165,8 +166,8 @@ test_padding(void **state)
 
 		snprintf(row, sizeof(row), "SU3 %u record %zu", i, bad);
 		put_padded(&o, bad);
-		build_seal(&o, &s, NULL, &mac);
-		check_found(row, judge(*state, row, &o), want);
+		build_sign(&o, &s, NULL, &mac);
+		check_result(row, verify(*state, row, &o), want);
 	}
 }
 
@@ -202,18 +203,18 @@ check_zone(struct fixture *f, const char *row, const struct name *zone,
 {
 	uint8_t wire[1024];
 	struct build_out o = {wire, 0};
-	struct seal s = {.key = "inside.example"};
+	struct tsig_spec s = {.key = "inside.example"};
 	struct mac mac;
 
 	build_hex(&o, "beef2800 0001000000000000");
 	build_put(&o, zone->data, zone->len);
 	build_hex(&o, "0006 0001");
-	build_seal(&o, &s, NULL, &mac);
-	check_found(row, judge(f, row, &o), want);
+	build_sign(&o, &s, NULL, &mac);
+	check_result(row, verify(f, row, &o), want);
 }
 
 static void
-test_zones(void **state)
+test_zone_acl_respects_labels(void **state)
 {
 	struct name zone, tail;
 	char row[60];
@@ -242,9 +243,9 @@ int
 main(void)
 {
 	static const struct CMUnitTest tests[] = {
-	    cmocka_unit_test(test_zone_section),
-	    cmocka_unit_test(test_padding),
-	    cmocka_unit_test(test_zones),
+	    cmocka_unit_test(test_zone_section_is_validated),
+	    cmocka_unit_test(test_forbidden_record_cannot_be_hidden),
+	    cmocka_unit_test(test_zone_acl_respects_labels),
 	};
 
 	return cmocka_run_group_tests_name("policy", tests, set_up, tear_down);

@@ -7,7 +7,7 @@
 #define SECOND_US 1000000
 #define START_US 5000000000
 
-static struct rate_limit quota;
+static struct rate_limit limiter;
 
 static struct addr
 source_of(const char *text)
@@ -20,26 +20,27 @@ source_of(const char *text)
 
 /* How many of count are allowed. */
 static unsigned
-taken(const char *source, unsigned per_second, unsigned count, uint64_t now_us)
+count_allowed(
+    const char *source, unsigned per_second, unsigned count, uint64_t now_us)
 {
 	struct addr a = source_of(source);
 	unsigned n = 0;
 
 	while (count-- > 0)
-		n += rate_limit_allow(&quota, per_second, &a, now_us);
+		n += rate_limit_allow(&limiter, per_second, &a, now_us);
 	return n;
 }
 
 static int
-forget(void **state)
+reset(void **state)
 {
 	(void)state;
-	memset(&quota, 0, sizeof(quota));
+	memset(&limiter, 0, sizeof(limiter));
 	return 0;
 }
 
 static void
-test_seconds(void **state)
+test_limit_resets_each_second(void **state)
 {
 	static const struct {
 		const char *name;
@@ -57,20 +58,21 @@ test_seconds(void **state)
 	(void)state;
 	for (i = 0; i < NELEM(rows); i++)
 		check_row_int(rows[i].name,
-		    taken("192.0.2.1", 10, 1000, rows[i].at_us), rows[i].want);
+		    count_allowed("192.0.2.1", 10, 1000, rows[i].at_us),
+		    rows[i].want);
 }
 
 /* The clock may have started just now. */
 static void
-test_at_zero(void **state)
+test_limit_applies_at_time_zero(void **state)
 {
 	(void)state;
-	assert_int_equal(taken("192.0.2.1", 10, 100, 0), 10);
-	assert_int_equal(taken("192.0.2.1", 10, 100, SECOND_US), 10);
+	assert_int_equal(count_allowed("192.0.2.1", 10, 100, 0), 10);
+	assert_int_equal(count_allowed("192.0.2.1", 10, 100, SECOND_US), 10);
 }
 
 static void
-test_sources(void **state)
+test_limit_is_per_source(void **state)
 {
 	static const struct {
 		const char *source;
@@ -88,13 +90,14 @@ test_sources(void **state)
 	(void)state;
 	for (i = 0; i < NELEM(rows); i++)
 		check_row_int(rows[i].source,
-		    taken(rows[i].source, 5, 20, START_US), rows[i].want);
+		    count_allowed(rows[i].source, 5, 20, START_US),
+		    rows[i].want);
 }
 
 /* Neighbours are spread: most of as many sources as there are places have
  * one for themselves. */
 static void
-test_spread(void **state)
+test_sources_spread_over_buckets(void **state)
 {
 	char text[32];
 	unsigned i, served = 0;
@@ -102,7 +105,7 @@ test_spread(void **state)
 	(void)state;
 	for (i = 0; i < RATE_LIMIT_BUCKETS; i++) {
 		snprintf(text, sizeof(text), "192.0.%u.%u", i / 256, i % 256);
-		served += taken(text, 1, 2, START_US);
+		served += count_allowed(text, 1, 2, START_US);
 	}
 	assert_in_range(served, RATE_LIMIT_BUCKETS / 2, RATE_LIMIT_BUCKETS);
 }
@@ -110,7 +113,7 @@ test_spread(void **state)
 /* Nobody can find a source that uses up what another one has: they share a
  * place by chance, and in the next worker they don't. */
 static void
-test_secret(void **state)
+test_collisions_depend_on_secret(void **state)
 {
 	char text[32];
 	unsigned i = 0;
@@ -118,26 +121,26 @@ test_secret(void **state)
 	(void)state;
 	do {
 		assert_true(i < 65536);
-		forget(state);
+		reset(state);
 		snprintf(text, sizeof(text), "198.51.%u.%u", i / 256, i % 256);
-		assert_int_equal(taken("192.0.2.1", 1, 1, START_US), 1);
+		assert_int_equal(count_allowed("192.0.2.1", 1, 1, START_US), 1);
 		i++;
-	} while (taken(text, 1, 1, START_US) == 1);
-	forget(state);
-	quota.secret[0] = 1;
-	assert_int_equal(taken("192.0.2.1", 1, 1, START_US), 1);
-	assert_int_equal(taken(text, 1, 1, START_US), 1);
+	} while (count_allowed(text, 1, 1, START_US) == 1);
+	reset(state);
+	limiter.secret[0] = 1;
+	assert_int_equal(count_allowed("192.0.2.1", 1, 1, START_US), 1);
+	assert_int_equal(count_allowed(text, 1, 1, START_US), 1);
 }
 
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
-	    cmocka_unit_test_setup(test_seconds, forget),
-	    cmocka_unit_test_setup(test_at_zero, forget),
-	    cmocka_unit_test_setup(test_sources, forget),
-	    cmocka_unit_test_setup(test_spread, forget),
-	    cmocka_unit_test(test_secret),
+	    cmocka_unit_test_setup(test_limit_resets_each_second, reset),
+	    cmocka_unit_test_setup(test_limit_applies_at_time_zero, reset),
+	    cmocka_unit_test_setup(test_limit_is_per_source, reset),
+	    cmocka_unit_test_setup(test_sources_spread_over_buckets, reset),
+	    cmocka_unit_test(test_collisions_depend_on_secret),
 	};
 
 	return cmocka_run_group_tests_name("quota", tests, NULL, NULL);

@@ -34,7 +34,7 @@ set_up(struct cache *c)
 }
 
 static void
-forget_all(void)
+reset_shared(void)
 {
 	if (shared == NULL)
 		shared = malloc(replay_shared_size(SETS));
@@ -57,10 +57,10 @@ message(uint64_t n, uint64_t time_signed)
 {
 	struct request req = {
 	    .tsig = {.time_signed = time_signed, .fudge_s = 300}};
-	uint64_t size[4] = {mix(n + 1), mix(n + 2), mix(n + 3), mix(n + 4)};
+	uint64_t mac[4] = {mix(n + 1), mix(n + 2), mix(n + 3), mix(n + 4)};
 
-	req.request_mac.len = sizeof(size);
-	memcpy(req.request_mac.data, size, sizeof(size));
+	req.request_mac.len = sizeof(mac);
+	memcpy(req.request_mac.data, mac, sizeof(mac));
 	return req;
 }
 
@@ -103,39 +103,39 @@ check(struct cache *c, const struct request *req, const char *from,
 	return replay_check(&c->replay, req, &a, now_s, &e);
 }
 
-#define HERE "192.0.2.1:1024"
+#define CLIENT "192.0.2.1:1024"
 
 /* R1, R2, R3, and what a silent end means. */
 static void
-test_one_worker(void **state)
+test_retransmission_differs_from_replay(void **state)
 {
 	static struct cache c;
 	struct request req = message(1, NOW), tcp = req;
 	const struct replay_entry *e;
-	struct addr here = source(HERE);
+	struct addr client = source(CLIENT);
 
 	(void)state;
-	forget_all();
+	reset_shared();
 	set_up(&c);
 	tcp.is_tcp = true;
-	assert_int_equal(check(&c, &req, HERE, NOW), REPLAY_NEW);
-	assert_int_equal(check(&c, &req, HERE, NOW), REPLAY_IGNORE);
+	assert_int_equal(check(&c, &req, CLIENT, NOW), REPLAY_NEW);
+	assert_int_equal(check(&c, &req, CLIENT, NOW), REPLAY_IGNORE);
 	assert_int_equal(
 	    check(&c, &req, "192.0.2.1:1025", NOW), REPLAY_WRONG_SOURCE);
 	assert_int_equal(
 	    check(&c, &req, "192.0.2.2:1024", NOW), REPLAY_WRONG_SOURCE);
-	assert_int_equal(check(&c, &tcp, HERE, NOW), REPLAY_WRONG_SOURCE);
+	assert_int_equal(check(&c, &tcp, CLIENT, NOW), REPLAY_WRONG_SOURCE);
 	replay_store_no_response(&c.replay, &req, NOW);
 	assert_int_equal(
 	    check(&c, &req, "192.0.2.2:1024", NOW), REPLAY_WRONG_SOURCE);
 	/* Later it may be anybody who has seen it. */
-	assert_int_equal(check(&c, &req, HERE, NOW + REPLAY_RETRY_S + 1),
+	assert_int_equal(check(&c, &req, CLIENT, NOW + REPLAY_RETRY_S + 1),
 	    REPLAY_WRONG_SOURCE);
 	assert_int_equal(
-	    check(&c, &req, HERE, NOW + REPLAY_RETRY_S), REPLAY_NEW);
+	    check(&c, &req, CLIENT, NOW + REPLAY_RETRY_S), REPLAY_NEW);
 	replay_store_response(&c.replay, &req, RCODE_YXDOMAIN, NOW + 2);
-	assert_int_equal(
-	    replay_check(&c.replay, &req, &here, NOW + 300, &e), REPLAY_RESEND);
+	assert_int_equal(replay_check(&c.replay, &req, &client, NOW + 300, &e),
+	    REPLAY_RESEND);
 	assert_int_equal(e->rcode, RCODE_YXDOMAIN);
 	assert_int_equal(e->ended_s, NOW + 2);
 	assert_int_equal(
@@ -144,27 +144,28 @@ test_one_worker(void **state)
 
 /* R3 for another worker, and for the successor of a dead one. */
 static void
-test_two_workers(void **state)
+test_replay_is_detected_across_workers(void **state)
 {
 	static struct cache a, b;
 	struct request req = message(1, NOW);
 
 	(void)state;
-	forget_all();
+	reset_shared();
 	set_up(&a);
 	set_up(&b);
-	assert_int_equal(check(&a, &req, HERE, NOW), REPLAY_NEW);
-	assert_int_equal(check(&b, &req, HERE, NOW), REPLAY_WRONG_SOURCE);
+	assert_int_equal(check(&a, &req, CLIENT, NOW), REPLAY_NEW);
+	assert_int_equal(check(&b, &req, CLIENT, NOW), REPLAY_WRONG_SOURCE);
 	set_up(&a);
-	assert_int_equal(check(&a, &req, HERE, NOW + 300), REPLAY_WRONG_SOURCE);
+	assert_int_equal(
+	    check(&a, &req, CLIENT, NOW + 300), REPLAY_WRONG_SOURCE);
 	/* A message of the same set is another one. */
 	req = message(2, NOW);
-	assert_int_equal(check(&b, &req, HERE, NOW), REPLAY_NEW);
+	assert_int_equal(check(&b, &req, CLIENT, NOW), REPLAY_NEW);
 }
 
 /* Two updates whose shared words are equal, found by a birthday search. */
 static void
-test_collision_is_no_replay(void **state)
+test_collision_is_not_a_replay(void **state)
 {
 	static struct cache a, b;
 	struct request req[] = {message(57247, NOW), message(110836, NOW)};
@@ -174,19 +175,19 @@ test_collision_is_no_replay(void **state)
 	assert_int_equal(set_of(&req[0]), set_of(&req[1]));
 	assert_int_equal(siphash(secret, req[0].request_mac.data, 16) >> 36,
 	    siphash(secret, req[1].request_mac.data, 16) >> 36);
-	forget_all();
+	reset_shared();
 	set_up(&a);
 	set_up(&b);
 	for (i = 0; i < NELEM(req); i++)
-		assert_int_equal(check(&a, &req[i], HERE, NOW), REPLAY_NEW);
+		assert_int_equal(check(&a, &req[i], CLIENT, NOW), REPLAY_NEW);
 	for (i = 0; i < NELEM(req); i++)
 		assert_int_equal(
-		    check(&b, &req[i], HERE, NOW), REPLAY_WRONG_SOURCE);
+		    check(&b, &req[i], CLIENT, NOW), REPLAY_WRONG_SOURCE);
 }
 
 /* What had to give way is not brought back by its end. */
 static void
-test_settled_when_forgotten(void **state)
+test_result_after_eviction_is_ignored(void **state)
 {
 	static struct cache c;
 	uint64_t n = 0;
@@ -194,13 +195,13 @@ test_settled_when_forgotten(void **state)
 	size_t i;
 
 	(void)state;
-	forget_all();
+	reset_shared();
 	set_up(&c);
 	req = message_of(5, &n, 'a', NOW);
-	assert_int_equal(check(&c, &req, HERE, NOW), REPLAY_NEW);
+	assert_int_equal(check(&c, &req, CLIENT, NOW), REPLAY_NEW);
 	for (i = 0; i < REPLAY_WAYS; i++) {
 		other = message_of(5, &n, 'a', NOW + 1);
-		assert_int_equal(check(&c, &other, HERE, NOW), REPLAY_NEW);
+		assert_int_equal(check(&c, &other, CLIENT, NOW), REPLAY_NEW);
 	}
 	replay_store_response(&c.replay, &req, RCODE_NOERROR, NOW);
 	replay_store_no_response(&c.replay, &req, NOW);
@@ -214,43 +215,44 @@ test_settled_when_forgotten(void **state)
 /* R5, SN4: what a full set forgets is not taken a second time, and nothing that
  * its key has signed before. What is signed later is, and what others sign. */
 static void
-test_overflow(void **state)
+test_evicted_request_is_rejected(void **state)
 {
 	static struct cache c, other;
-	struct request req[REPLAY_WAYS + 1], late, of_other;
+	struct request req[REPLAY_WAYS + 1], late, other_key;
 	uint64_t n = 0;
 	size_t i;
 
 	(void)state;
-	forget_all();
+	reset_shared();
 	set_up(&c);
 	set_up(&other);
 	for (i = 0; i <= REPLAY_WAYS; i++) {
 		req[i] = message_of(5, &n, 'a', OLD + i);
-		assert_int_equal(check(&c, &req[i], HERE, NOW), REPLAY_NEW);
+		assert_int_equal(check(&c, &req[i], CLIENT, NOW), REPLAY_NEW);
 	}
 	for (i = 1; i <= REPLAY_WAYS; i++) {
-		assert_int_equal(check(&c, &req[i], HERE, NOW), REPLAY_IGNORE);
 		assert_int_equal(
-		    check(&other, &req[i], HERE, NOW), REPLAY_WRONG_SOURCE);
+		    check(&c, &req[i], CLIENT, NOW), REPLAY_IGNORE);
+		assert_int_equal(
+		    check(&other, &req[i], CLIENT, NOW), REPLAY_WRONG_SOURCE);
 	}
-	assert_int_equal(check(&other, &req[0], HERE, NOW), REPLAY_TOO_OLD);
+	assert_int_equal(check(&other, &req[0], CLIENT, NOW), REPLAY_TOO_OLD);
 	late = message_of(6, &n, 'a', OLD);
-	assert_int_equal(check(&c, &late, HERE, NOW), REPLAY_TOO_OLD);
+	assert_int_equal(check(&c, &late, CLIENT, NOW), REPLAY_TOO_OLD);
 	late = message_of(6, &n, 'a', OLD + 1);
-	assert_int_equal(check(&c, &late, HERE, NOW), REPLAY_NEW);
+	assert_int_equal(check(&c, &late, CLIENT, NOW), REPLAY_NEW);
 	/* Many updates in one second do not end their own key's service. */
 	for (i = 0; i <= REPLAY_WAYS; i++) {
 		late = message_of(6, &n, 'a', NOW);
-		assert_int_equal(check(&c, &late, HERE, NOW), REPLAY_NEW);
+		assert_int_equal(check(&c, &late, CLIENT, NOW), REPLAY_NEW);
 	}
-	of_other = message_of(6, &n, 'b', NOW - 300);
-	assert_int_equal(check(&c, &of_other, HERE, NOW), REPLAY_NEW);
+	other_key = message_of(6, &n, 'b', NOW - 300);
+	assert_int_equal(check(&c, &other_key, CLIENT, NOW), REPLAY_NEW);
 }
 
 /* SN4: nor if the clock of the key's owner is ahead. */
 static void
-test_overflow_ahead(void **state)
+test_evicted_future_request_is_rejected(void **state)
 {
 	static struct cache c, other;
 	struct request req, first;
@@ -258,22 +260,22 @@ test_overflow_ahead(void **state)
 	size_t i;
 
 	(void)state;
-	forget_all();
+	reset_shared();
 	set_up(&c);
 	set_up(&other);
 	first = message_of(5, &n, 'a', NOW + 100);
-	assert_int_equal(check(&c, &first, HERE, NOW), REPLAY_NEW);
+	assert_int_equal(check(&c, &first, CLIENT, NOW), REPLAY_NEW);
 	for (i = 0; i < REPLAY_WAYS; i++) {
 		req = message_of(5, &n, 'a', NOW + 101);
-		assert_int_equal(check(&c, &req, HERE, NOW), REPLAY_NEW);
+		assert_int_equal(check(&c, &req, CLIENT, NOW), REPLAY_NEW);
 	}
-	assert_int_equal(check(&other, &first, HERE, NOW), REPLAY_TOO_OLD);
+	assert_int_equal(check(&other, &first, CLIENT, NOW), REPLAY_TOO_OLD);
 }
 
 /* SN4: one key signs as much as it likes, with times of its choice. Another
  * one's update stays, before and behind that. */
 static void
-test_flood_of_one_key(void **state)
+test_flood_spares_other_keys(void **state)
 {
 	static const int offsets[] = {-300, 0, 300};
 	static struct cache c, other;
@@ -284,27 +286,27 @@ test_flood_of_one_key(void **state)
 	for (o = 0; o < NELEM(offsets); o++) {
 		uint64_t n = 0, signed_s = NOW + (uint64_t)(int64_t)offsets[o];
 
-		forget_all();
+		reset_shared();
 		set_up(&c);
 		set_up(&other);
 		first = message_of(5, &n, 'v', NOW);
-		assert_int_equal(check(&c, &first, HERE, NOW), REPLAY_NEW);
+		assert_int_equal(check(&c, &first, CLIENT, NOW), REPLAY_NEW);
 		for (i = 0; i < 5 * (size_t)REPLAY_WAYS; i++) {
 			flood = message_of(5, &n, 'f', signed_s + i / 10);
-			(void)check(&c, &flood, HERE, NOW);
+			(void)check(&c, &flood, CLIENT, NOW);
 		}
 		later = message_of(5, &n, 'v', NOW);
-		assert_int_equal(check(&c, &later, HERE, NOW), REPLAY_NEW);
+		assert_int_equal(check(&c, &later, CLIENT, NOW), REPLAY_NEW);
 		assert_int_equal(
-		    check(&other, &first, HERE, NOW), REPLAY_WRONG_SOURCE);
+		    check(&other, &first, CLIENT, NOW), REPLAY_WRONG_SOURCE);
 		assert_int_equal(
-		    check(&other, &later, HERE, NOW), REPLAY_WRONG_SOURCE);
+		    check(&other, &later, CLIENT, NOW), REPLAY_WRONG_SOURCE);
 	}
 }
 
 /* SN4: a table that outlives its program, and one that does not. */
 static void
-test_restart(void **state)
+test_replay_is_rejected_after_restart(void **state)
 {
 	static const struct {
 		size_t nsets;
@@ -322,23 +324,24 @@ test_restart(void **state)
 
 	(void)state;
 	for (i = 0; i < NELEM(rows); i++) {
-		forget_all();
+		reset_shared();
 		shared->boot_s = 1000;
 		set_up(&c);
-		assert_int_equal(check(&c, &req, HERE, NOW), REPLAY_NEW);
+		assert_int_equal(check(&c, &req, CLIENT, NOW), REPLAY_NEW);
 		replay_shared_init(
 		    shared, rows[i].nsets, other, rows[i].boot_s, NOW + 5);
 		set_up(&c);
 		c.replay.nsets = rows[i].nsets;
 		assert_int_equal(
-		    check(&c, &req, HERE, NOW + 5), rows[i].before);
-		assert_int_equal(check(&c, &fresh, HERE, NOW + 5), rows[i].now);
+		    check(&c, &req, CLIENT, NOW + 5), rows[i].before);
+		assert_int_equal(
+		    check(&c, &fresh, CLIENT, NOW + 5), rows[i].now);
 	}
 }
 
 /* Expired ones give way first, also where the seconds wrap at 2^24. */
 static void
-test_expiry(void **state)
+test_expired_entries_are_reused(void **state)
 {
 	static const uint64_t starts[] = {
 	    NOW, 0xffffff - 100, 0x1000000 - 300, ((uint64_t)1 << 48) - 100000};
@@ -349,15 +352,15 @@ test_expiry(void **state)
 	for (s = 0; s < NELEM(starts); s++) {
 		uint64_t now = starts[s];
 
-		forget_all();
+		reset_shared();
 		set_up(&c);
 		set_up(&other);
 		for (i = 0; i < 20 * ENTRIES; i++) {
 			struct request req = message(i, now += 7);
 
 			assert_int_equal(
-			    check(&c, &req, HERE, now), REPLAY_NEW);
-			assert_int_equal(check(&other, &req, HERE, now),
+			    check(&c, &req, CLIENT, now), REPLAY_NEW);
+			assert_int_equal(check(&other, &req, CLIENT, now),
 			    REPLAY_WRONG_SOURCE);
 		}
 	}
@@ -365,7 +368,7 @@ test_expiry(void **state)
 
 /* What was seen while the clock was ahead takes no place when that is over. */
 static void
-test_clock_set_back(void **state)
+test_future_entries_are_reused(void **state)
 {
 	static struct cache c, other;
 	struct request req[REPLAY_WAYS];
@@ -373,25 +376,25 @@ test_clock_set_back(void **state)
 	size_t i;
 
 	(void)state;
-	forget_all();
+	reset_shared();
 	set_up(&c);
 	set_up(&other);
 	for (i = 0; i < REPLAY_WAYS; i++) {
 		req[i] = message_of(5, &n, 'a', ahead);
-		assert_int_equal(check(&c, &req[i], HERE, ahead), REPLAY_NEW);
+		assert_int_equal(check(&c, &req[i], CLIENT, ahead), REPLAY_NEW);
 	}
 	for (i = 0; i < REPLAY_WAYS; i++) {
 		req[i] = message_of(5, &n, 'a', NOW);
-		assert_int_equal(check(&c, &req[i], HERE, NOW), REPLAY_NEW);
+		assert_int_equal(check(&c, &req[i], CLIENT, NOW), REPLAY_NEW);
 	}
 	for (i = 0; i < REPLAY_WAYS; i++)
 		assert_int_equal(
-		    check(&other, &req[i], HERE, NOW), REPLAY_WRONG_SOURCE);
+		    check(&other, &req[i], CLIENT, NOW), REPLAY_WRONG_SOURCE);
 }
 
 /* The program is linked with libcounted.a, whose functions call these: a
  * place where another process may come in between. */
-static void (*come_between)(void);
+static void (*preempt)(void);
 
 void __cyg_profile_func_enter(void *function, void *site);
 void __cyg_profile_func_exit(void *function, void *site);
@@ -401,8 +404,8 @@ __cyg_profile_func_enter(void *function, void *site)
 {
 	(void)function;
 	(void)site;
-	if (come_between != NULL)
-		come_between();
+	if (preempt != NULL)
+		preempt();
 }
 
 void
@@ -410,8 +413,8 @@ __cyg_profile_func_exit(void *function, void *site)
 {
 	(void)function;
 	(void)site;
-	if (come_between != NULL)
-		come_between();
+	if (preempt != NULL)
+		preempt();
 }
 
 static struct {
@@ -424,14 +427,14 @@ static struct {
 
 /* At one of the calls of the first worker, all that the second does. */
 static void
-second_comes(void)
+run_second_worker(void)
 {
 	if (inter.calls++ != inter.when)
 		return;
-	come_between = NULL;
+	preempt = NULL;
 	inter.second_wins =
-	    check(&inter.second, &inter.req, HERE, NOW) == REPLAY_NEW;
-	come_between = second_comes;
+	    check(&inter.second, &inter.req, CLIENT, NOW) == REPLAY_NEW;
+	preempt = run_second_worker;
 }
 
 /* false once the first has no call left to come behind. */
@@ -444,16 +447,16 @@ interleave(size_t when)
 	set_up(&inter.second);
 	inter.calls = 0;
 	inter.when = when;
-	come_between = second_comes;
+	preempt = run_second_worker;
 	first_wins =
-	    check(&inter.first, &inter.req, HERE, inter.now_s) == REPLAY_NEW;
-	come_between = NULL;
+	    check(&inter.first, &inter.req, CLIENT, inter.now_s) == REPLAY_NEW;
+	preempt = NULL;
 	if (inter.calls <= when)
 		return false;
 	/* One of them had nobody in its way. */
 	assert_true(first_wins != inter.second_wins);
 	assert_int_equal(
-	    check(&inter.first, &inter.req, HERE, NOW) == REPLAY_WRONG_SOURCE,
+	    check(&inter.first, &inter.req, CLIENT, NOW) == REPLAY_WRONG_SOURCE,
 	    !first_wins);
 	return true;
 }
@@ -465,7 +468,7 @@ fill(size_t n, uint64_t expires_s)
 {
 	size_t set = set_of(&inter.req) * (size_t)REPLAY_WAYS, i;
 
-	forget_all();
+	reset_shared();
 	for (i = 0; i < n; i++)
 		atomic_store(&shared->words[set + i],
 		    (i + 1) << 24 |
@@ -485,7 +488,7 @@ count_words(void)
 }
 
 static void
-test_interleaved(void **state)
+test_interleaved_workers_accept_once(void **state)
 {
 	size_t n, when;
 
@@ -520,7 +523,7 @@ race(void *arg)
 		struct request req = message(n, NOW);
 
 		pthread_barrier_wait(&barrier);
-		if (check(c, &req, HERE, NOW) == REPLAY_NEW)
+		if (check(c, &req, CLIENT, NOW) == REPLAY_NEW)
 			atomic_fetch_add(&wins[n], 1);
 	}
 	return NULL;
@@ -528,14 +531,14 @@ race(void *arg)
 
 /* Never two winners; perhaps none, if they undid each other. */
 static void
-test_race(void **state)
+test_racing_threads_accept_at_most_once(void **state)
 {
 	static struct cache caches[RACERS];
 	pthread_t threads[RACERS];
 	size_t i, n;
 
 	(void)state;
-	forget_all();
+	reset_shared();
 	assert_int_equal(pthread_barrier_init(&barrier, NULL, RACERS), 0);
 	for (i = 0; i < RACERS; i++) {
 		set_up(&caches[i]);
@@ -553,18 +556,18 @@ int
 main(void)
 {
 	static const struct CMUnitTest tests[] = {
-	    cmocka_unit_test(test_one_worker),
-	    cmocka_unit_test(test_two_workers),
-	    cmocka_unit_test(test_collision_is_no_replay),
-	    cmocka_unit_test(test_settled_when_forgotten),
-	    cmocka_unit_test(test_overflow),
-	    cmocka_unit_test(test_overflow_ahead),
-	    cmocka_unit_test(test_flood_of_one_key),
-	    cmocka_unit_test(test_restart),
-	    cmocka_unit_test(test_expiry),
-	    cmocka_unit_test(test_clock_set_back),
-	    cmocka_unit_test(test_interleaved),
-	    cmocka_unit_test(test_race),
+	    cmocka_unit_test(test_retransmission_differs_from_replay),
+	    cmocka_unit_test(test_replay_is_detected_across_workers),
+	    cmocka_unit_test(test_collision_is_not_a_replay),
+	    cmocka_unit_test(test_result_after_eviction_is_ignored),
+	    cmocka_unit_test(test_evicted_request_is_rejected),
+	    cmocka_unit_test(test_evicted_future_request_is_rejected),
+	    cmocka_unit_test(test_flood_spares_other_keys),
+	    cmocka_unit_test(test_replay_is_rejected_after_restart),
+	    cmocka_unit_test(test_expired_entries_are_reused),
+	    cmocka_unit_test(test_future_entries_are_reused),
+	    cmocka_unit_test(test_interleaved_workers_accept_once),
+	    cmocka_unit_test(test_racing_threads_accept_at_most_once),
 	};
 
 	return cmocka_run_group_tests_name("replay", tests, NULL, NULL);

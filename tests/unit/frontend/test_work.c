@@ -11,7 +11,7 @@
 #define HALF (LONG / 2)
 #define FIXED 10000
 #define PER_OCTET 100
-#define PER_OCTET_UNSEEN 50
+#define PER_OCTET_UNVERIFIED 50
 
 /* In example.test, with one update of an unknown type so far. */
 static void
@@ -109,7 +109,7 @@ static const struct {
 static uint64_t
 work_of(size_t kind, size_t max)
 {
-	static uint8_t wire[BUILD_OCTETS_MAX];
+	static uint8_t wire[BUILD_LEN_MAX];
 	struct build_out o = {wire, 0};
 	struct update_forms forms;
 	uint64_t began;
@@ -129,7 +129,7 @@ work_of(size_t kind, size_t max)
 }
 
 static void
-test_linear(void **state)
+test_cost_is_linear(void **state)
 {
 	uint64_t half, whole;
 	char row[80];
@@ -148,9 +148,9 @@ test_linear(void **state)
 
 /* SN7: what anybody may send, whatever its length. */
 static void
-test_before_the_mac(void **state)
+test_unauthenticated_cost_is_bounded(void **state)
 {
-	static uint8_t wire[BUILD_OCTETS_MAX];
+	static uint8_t wire[BUILD_LEN_MAX];
 	static const size_t sizes[] = {1232, 6000, LONG};
 	struct build_out o = {wire, 0};
 	uint64_t began;
@@ -167,17 +167,17 @@ test_before_the_mac(void **state)
 		snprintf(row, sizeof(row), "%zu octets: %llu", o.len,
 		    (unsigned long long)(work - began));
 		print_message("%s\n", row);
-		check_row(row, work - began <= PER_OCTET_UNSEEN * o.len);
+		check_row(row, work - began <= PER_OCTET_UNVERIFIED * o.len);
 	}
 }
 
 /* SN7: nor is the zone of a question looked for at its own length. */
 static void
-test_long_question(void **state)
+test_routing_cost_is_bounded(void **state)
 {
 	static struct conf conf = {.ntargets = CONF_TARGETS_MAX};
 	static struct name zones[1000];
-	struct name asked = {.len = NAME_LEN_MAX};
+	struct name qname = {.len = NAME_LEN_MAX};
 	char text[32];
 	uint64_t began;
 	size_t i;
@@ -190,10 +190,10 @@ test_long_question(void **state)
 	for (i = 0; i < CONF_TARGETS_MAX; i++)
 		conf.targets[i].zones = (struct zone_set){zones, NELEM(zones)};
 	for (i = 0; i + 1 < NAME_LEN_MAX; i += 2)
-		memcpy(asked.data + i, "\1a", 2);
-	asked.data[i] = 0;
+		memcpy(qname.data + i, "\1a", 2);
+	qname.data[i] = 0;
 	began = work;
-	assert_int_equal(route_targets(&conf, &asked), 0);
+	assert_int_equal(route_targets(&conf, &qname), 0);
 	check_row("a question of 271 octets", work - began <= PER_OCTET * 271);
 }
 
@@ -201,9 +201,9 @@ int
 main(void)
 {
 	static const struct CMUnitTest tests[] = {
-	    cmocka_unit_test(test_linear),
-	    cmocka_unit_test(test_before_the_mac),
-	    cmocka_unit_test(test_long_question),
+	    cmocka_unit_test(test_cost_is_linear),
+	    cmocka_unit_test(test_unauthenticated_cost_is_bounded),
+	    cmocka_unit_test(test_routing_cost_is_bounded),
 	};
 
 	return cmocka_run_group_tests_name("work", tests, NULL, NULL);

@@ -12,7 +12,7 @@
 #define ROUNDS_MAX 10000
 #define FIXED_FRAMES 3 /* of each report */
 
-struct world {
+struct fixture {
 	struct build *b;
 	struct worker_stats stats;
 	uint64_t now_us;
@@ -22,7 +22,7 @@ struct world {
 };
 
 static void
-set_up(struct world *x)
+set_up(struct fixture *x)
 {
 	int fds[2];
 
@@ -37,7 +37,7 @@ set_up(struct world *x)
 }
 
 static void
-clean_up(struct world *x)
+clean_up(struct fixture *x)
 {
 	worker_stats_free(&x->stats);
 	totals_free(x->parent);
@@ -48,7 +48,7 @@ clean_up(struct world *x)
 
 /* As the parent does it; at most max frames. */
 static size_t
-take_frames(struct world *x, size_t max)
+read_frames(struct fixture *x, size_t max)
 {
 	struct stats_frame f;
 	size_t n = 0;
@@ -62,7 +62,7 @@ take_frames(struct world *x, size_t max)
 }
 
 static void
-count(struct world *x, size_t key, enum key_counter k)
+count(struct fixture *x, size_t key, enum key_counter k)
 {
 	struct request m = {.client = &x->b->clients[key]};
 
@@ -70,7 +70,7 @@ count(struct world *x, size_t key, enum key_counter k)
 }
 
 static bool
-is_complete(const struct world *x)
+is_complete(const struct fixture *x)
 {
 	const struct stats *worker = &x->stats.worker;
 
@@ -84,7 +84,7 @@ is_complete(const struct world *x)
 
 /* One report, of which the parent reads max frames at a time. */
 static void
-send_all(struct world *x, size_t max)
+send_all(struct fixture *x, size_t max)
 {
 	int rounds = 0;
 	bool is_complete;
@@ -94,18 +94,18 @@ send_all(struct world *x, size_t max)
 		is_complete = worker_stats_report(&x->stats);
 		assert_int_equal(
 		    x->stats.due_us - x->now_us, is_complete ? 1000000 : 50000);
-		(void)take_frames(x, max);
+		(void)read_frames(x, max);
 		assert_true(++rounds < ROUNDS_MAX);
 	} while (!is_complete);
-	while (take_frames(x, max) > 0)
+	while (read_frames(x, max) > 0)
 		continue;
 }
 
 /* All keys at once are far more than the pipe takes. */
 static void
-test_all_keys(void **state)
+test_report_larger_than_pipe_arrives(void **state)
 {
-	struct world x;
+	struct fixture x;
 	size_t i;
 
 	(void)state;
@@ -125,10 +125,10 @@ test_all_keys(void **state)
 
 /* Then only those that have changed. */
 static void
-test_changed_keys(void **state)
+test_only_changed_keys_are_sent(void **state)
 {
 	static const size_t changed[] = {KEYS - 1, 0, 7, 5000, 5001};
-	struct world x;
+	struct fixture x;
 	size_t i;
 
 	(void)state;
@@ -148,9 +148,9 @@ test_changed_keys(void **state)
 /* A parent that reads one frame each time, while some keys change all the
  * time: the others have their turn. */
 static void
-test_slow_parent(void **state)
+test_slow_parent_starves_no_key(void **state)
 {
-	struct world x;
+	struct fixture x;
 	size_t i, round;
 
 	(void)state;
@@ -162,7 +162,7 @@ test_slow_parent(void **state)
 		for (i = 0; i < 100; i++)
 			count(&x, i, KSTAT_BAD_SIG);
 		(void)worker_stats_report(&x.stats);
-		(void)take_frames(&x, 1);
+		(void)read_frames(&x, 1);
 	}
 	for (i = 0; i < KEYS; i++)
 		assert_int_equal(x.parent->keys[i].count[KSTAT_ACCEPTED], 1);
@@ -176,9 +176,9 @@ test_slow_parent(void **state)
 
 /* The last report has everything, wherever the one before it had stopped. */
 static void
-test_restart(void **state)
+test_restarted_report_is_complete(void **state)
 {
-	struct world x;
+	struct fixture x;
 	size_t i;
 
 	(void)state;
@@ -198,10 +198,10 @@ int
 main(void)
 {
 	static const struct CMUnitTest tests[] = {
-	    cmocka_unit_test(test_all_keys),
-	    cmocka_unit_test(test_changed_keys),
-	    cmocka_unit_test(test_slow_parent),
-	    cmocka_unit_test(test_restart),
+	    cmocka_unit_test(test_report_larger_than_pipe_arrives),
+	    cmocka_unit_test(test_only_changed_keys_are_sent),
+	    cmocka_unit_test(test_slow_parent_starves_no_key),
+	    cmocka_unit_test(test_restarted_report_is_complete),
 	};
 
 	return cmocka_run_group_tests_name("worker_stats", tests, NULL, NULL);

@@ -9,8 +9,8 @@
 #include "frontend/verify.h"
 #include "mux_build.h"
 
-#define Z1 true
-#define Z0 false
+#define ECHO_ZONE true
+#define NO_ZONE false
 
 struct want {
 	enum action action;
@@ -27,13 +27,15 @@ struct want {
 		    TSIG_ERROR_##error, zone \
 	}
 #define SIGNED(cause, rcode, zone) WANT(cause, rcode, SIGNED, NONE, zone)
-#define BARE(cause, rcode, zone) WANT(cause, rcode, WITHOUT_TSIG, NONE, zone)
-#define UNSIG(cause, error) WANT(cause, NOTAUTH, UNSIGNED, error, Z1)
-#define SIGNED_ERROR(cause, error) WANT(cause, NOTAUTH, SIGNED, error, Z1)
+#define PLAIN(cause, rcode, zone) WANT(cause, rcode, WITHOUT_TSIG, NONE, zone)
+#define UNSIGNED_ERROR(cause, error) \
+	WANT(cause, NOTAUTH, UNSIGNED, error, ECHO_ZONE)
+#define SIGNED_ERROR(cause, error) \
+	WANT(cause, NOTAUTH, SIGNED, error, ECHO_ZONE)
 #define ACCEPT \
 	{ \
 		ACTION_UPDATE, STAT_ACCEPTED, RCODE_NOERROR, RESPONSE_SIGNED, \
-		    TSIG_ERROR_NONE, Z1 \
+		    TSIG_ERROR_NONE, ECHO_ZONE \
 	}
 #define DROP(why) \
 	{ \
@@ -44,32 +46,32 @@ struct row {
 	const char *name;
 	const char *msg; /* hex, without its TSIG record */
 	struct want want;
-	struct seal seal;
+	struct tsig_spec tsig;
 	const char *after; /* hex behind the TSIG record */
 	unsigned more; /* added to ARCOUNT for that */
 	size_t cut; /* octets off the end */
 	long long now_off; /* of the verifier, from BUILD_NOW */
 	const char *from;
 	bool has_opt; /* in the answer */
-	int answer_mac; /* octets; 0: whole */
+	int response_mac_len; /* octets; 0: whole */
 };
 
 #define ROW(n, m, w, ...) \
 	{ \
 		.name = n, .msg = m, .want = w, __VA_ARGS__ \
 	}
-#define UNSIGNED_ROW .seal = BUILD_NO_SEAL
+#define UNSIGNED_ROW .tsig = BUILD_NO_TSIG
 
 /* ID and flags, counts of the four sections. */
 #define HEAD(flags, counts) "beef" flags counts
 #define UPDATES(n) HEAD("2800", "00010000000" #n "0000") ZONE
 #define PREREQS(n) HEAD("2800", "0001000" #n "00000000") ZONE
-#define WITH_MORE(n) HEAD("2800", "000100000001000" #n) ZONE ADD_A
+#define ADDITIONAL(n) HEAD("2800", "000100000001000" #n) ZONE ADD_A
 #define FLAGS(flags) HEAD(flags, "0001000000010000") ZONE ADD_A
 #define ZONE_ONLY(flags, zone) HEAD(flags, "0001000000000000") zone
 #define OWNER "026831c00c"
-#define IN_ZONE(tail) UPDATES(1) OWNER tail
-#define IF_ZONE(tail) PREREQS(1) OWNER tail
+#define ONE_UPDATE(tail) UPDATES(1) OWNER tail
+#define ONE_PREREQ(tail) PREREQS(1) OWNER tail
 #define OPT(size, ttl, rdata) "000029" size ttl rdata
 #define PLAIN_OPT OPT("04d0", "00000000", "0000")
 #define SIG_0 "00 0018 00ff 00000000 0004 00000000"
@@ -193,17 +195,17 @@ put_zone(struct build_out *o, const struct build_out *msg)
 }
 
 static inline void
-put_answer_seal(
+sign_response(
     const struct row *row, struct build_out *o, const struct mac *request)
 {
 	bool is_badtime = row->want.error == TSIG_ERROR_BADTIME;
-	struct seal s = {.key = row->seal.key,
-	    .key_name = row->seal.key_name,
-	    .alg = row->seal.alg,
-	    .other_secret = row->seal.other_secret,
+	struct tsig_spec s = {.key = row->tsig.key,
+	    .key_name = row->tsig.key_name,
+	    .alg = row->tsig.alg,
+	    .other_secret = row->tsig.other_secret,
 	    .is_lower = true,
 	    .error = row->want.error,
-	    .mac_len = row->answer_mac,
+	    .mac_len = row->response_mac_len,
 	    .time_off = row->now_off};
 	struct mac mac;
 	char other[16];
@@ -211,18 +213,18 @@ put_answer_seal(
 	if (row->want.sign == RESPONSE_UNSIGNED)
 		s.mac_len = -1;
 	if (is_badtime) {
-		s.time_off = row->seal.time_off;
-		s.fudge_off = row->seal.fudge_off;
+		s.time_off = row->tsig.time_off;
+		s.fudge_off = row->tsig.fudge_off;
 		snprintf(
 		    other, sizeof(other), "%012llx", BUILD_NOW + row->now_off);
 		s.other = other;
 	}
-	build_seal(o, &s, request, &mac);
+	build_sign(o, &s, request, &mac);
 }
 
 /* The whole answer that the row asks for. */
 static inline void
-expect_answer(const struct row *row, const struct build_out *msg,
+expect_response(const struct row *row, const struct build_out *msg,
     const struct mac *request, struct build_out *o)
 {
 	const struct want *w = &row->want;
@@ -242,7 +244,7 @@ expect_answer(const struct row *row, const struct build_out *msg,
 		build_hex(o, "00 0000 0000");
 	}
 	if (w->sign != RESPONSE_WITHOUT_TSIG)
-		put_answer_seal(row, o, request);
+		sign_response(row, o, request);
 }
 
 static inline void
@@ -250,7 +252,7 @@ build_row(const struct row *row, struct build_out *o, struct mac *mac)
 {
 	o->len = 0;
 	build_hex(o, row->msg);
-	build_seal(o, &row->seal, NULL, mac);
+	build_sign(o, &row->tsig, NULL, mac);
 	if (row->after != NULL)
 		build_hex(o, row->after);
 	if (row->more > 0)
@@ -285,7 +287,7 @@ check_reflection(const char *row, const struct verifier *v, const uint8_t *got,
 }
 
 static inline void
-check_answer(const struct row *row, const struct verifier *v,
+check_response(const struct row *row, const struct verifier *v,
     const struct request *req, const struct response *response,
     const struct build_out *want)
 {
@@ -337,8 +339,8 @@ run_message(struct fixture *f, const struct row *row,
 		    .sign = RESPONSE_SIGNED, .has_zone = true};
 	}
 	check_row_int(row->name, response.sign, row->want.sign);
-	expect_answer(row, msg, mac, &want);
-	check_answer(row, &v, &req, &response, &want);
+	expect_response(row, msg, mac, &want);
+	check_response(row, &v, &req, &response, &want);
 }
 
 /* On the heap, in a block that ends where the message does. */
@@ -361,7 +363,7 @@ run_row(struct fixture *f, const struct row *row)
 
 /* The same numbers in each run. */
 static inline unsigned
-below(unsigned n)
+random_below(unsigned n)
 {
 	static uint64_t seed = 0x5eed;
 

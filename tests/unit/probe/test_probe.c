@@ -18,7 +18,7 @@ static const struct {
 };
 
 static void
-test_messages(void **state)
+test_messages_are_well_formed(void **state)
 {
 	struct update_forms forms;
 	uint8_t want[64];
@@ -45,7 +45,7 @@ test_messages(void **state)
 
 /* The longest name, and the root. */
 static void
-test_names(void **state)
+test_shortest_and_longest_zones_fit(void **state)
 {
 	struct name zone = {.len = 1};
 	struct probe p;
@@ -73,16 +73,16 @@ test_names(void **state)
 		.is_done = true, .has_response = true, .is_verified = true, \
 		.rcode = RCODE_##code, __VA_ARGS__ \
 	}
-#define BARE(code, ...) \
+#define UNSIGNED(code, ...) \
 	{ \
 		.is_done = true, .has_response = true, .rcode = RCODE_##code, \
 		.cause = TSTAT_UNSIGNED, __VA_ARGS__ \
 	}
-#define HEARD(why) \
+#define IGNORED(why) \
 	{ \
 		.is_done = true, .has_response = true, .cause = TSTAT_##why \
 	}
-#define OFF(seconds) \
+#define SKEW(seconds) \
 	SIGNED(NOTAUTH, .cause = TSTAT_BADTIME, .error = 18, \
 	    .has_clock = true, .offset_s = (seconds))
 #define SOA SIGNED(NOERROR, .has_records = true)
@@ -91,31 +91,33 @@ test_names(void **state)
 static const struct row {
 	const char *name;
 	struct probe_step steps[PROBE_STEPS];
-	const char *verdict; /* begins so */
-} verdicts[] = {
+	const char *diagnosis; /* begins so */
+} diagnoses[] = {
     {"no zone", {{0}}, "no zone is known yet; specify one"},
     {"all", {SOA, SIGNED(NOERROR)}, "OK: updates are accepted"},
     {"all, queries refused", {SIGNED(REFUSED), SIGNED(NOERROR)}, "OK:"},
-    {"BIND key", {BARE(NOTAUTH, .error = 17), BARE(NOTAUTH, .error = 17)},
+    {"BIND key",
+	{UNSIGNED(NOTAUTH, .error = 17), UNSIGNED(NOTAUTH, .error = 17)},
 	"unknown key:"},
-    {"BIND secret", {BARE(NOTAUTH, .error = 16), BARE(NOTAUTH, .error = 16)},
+    {"BIND secret",
+	{UNSIGNED(NOTAUTH, .error = 16), UNSIGNED(NOTAUTH, .error = 16)},
 	"wrong secret:"},
-    {"secret, query lost", {BARE(REFUSED), BARE(NOTAUTH, .error = 16)},
+    {"secret, query lost", {UNSIGNED(REFUSED), UNSIGNED(NOTAUTH, .error = 16)},
 	"wrong secret:"},
     {"BIND ACL", {SOA, SIGNED(REFUSED)}, "updates refused:"},
     {"BIND zone", {SIGNED(REFUSED), SIGNED(NOTAUTH)}, "zone not served"},
     {"BIND below", {SIGNED(NXDOMAIN), SIGNED(NOTAUTH)}, "zone not served"},
-    {"BIND clock", {OFF(1000), OFF(1000)},
+    {"BIND clock", {SKEW(1000), SKEW(1000)},
 	"clock skew of 1000 s: the target's clock is ahead of ours"},
-    {"clock behind", {OFF(-7), OFF(-7)},
+    {"clock behind", {SKEW(-7), SKEW(-7)},
 	"clock skew of 7 s: the target's clock is behind ours"},
-    {"clock of the update", {SOA, OFF(400)}, "clock skew of 400 s"},
-    {"Knot ACL", {SOA, BARE(NOTAUTH, .error = 17)}, "updates refused:"},
-    {"Knot zone", {BARE(REFUSED), BARE(NOTAUTH)}, "zone not served"},
-    {"Knot below", {SIGNED(NXDOMAIN), BARE(NOTAUTH)}, "zone not served"},
-    {"PowerDNS key", {BARE(NOTAUTH), BARE(REFUSED)},
+    {"clock of the update", {SOA, SKEW(400)}, "clock skew of 400 s"},
+    {"Knot ACL", {SOA, UNSIGNED(NOTAUTH, .error = 17)}, "updates refused:"},
+    {"Knot zone", {UNSIGNED(REFUSED), UNSIGNED(NOTAUTH)}, "zone not served"},
+    {"Knot below", {SIGNED(NXDOMAIN), UNSIGNED(NOTAUTH)}, "zone not served"},
+    {"PowerDNS key", {UNSIGNED(NOTAUTH), UNSIGNED(REFUSED)},
 	"unknown key, wrong secret, or clock skew"},
-    {"PowerDNS address", {SOA, BARE(REFUSED)}, "updates refused:"},
+    {"PowerDNS address", {SOA, UNSIGNED(REFUSED)}, "updates refused:"},
     {"no updates", {SOA, SIGNED(NOTIMP)}, "updates refused:"},
     {"a failure", {SOA, SIGNED(SERVFAIL)}, "update failed with SERVFAIL"},
     {"no apex", {SOA, SIGNED(NXDOMAIN)}, "update failed with NXDOMAIN"},
@@ -127,29 +129,29 @@ static const struct row {
     {"silence", {FAILED(TIMEOUT), {0}}, "timeout:"},
     {"closes", {FAILED(CLOSED), {0}}, "target closed"},
     {"too many probes", {FAILED(OVERLOADED), {0}}, "too many"},
-    {"bare both", {BARE(REFUSED), BARE(REFUSED)}, "REFUSED, unsigned"},
-    {"bare, then silence", {BARE(REFUSED), FAILED(TIMEOUT)},
+    {"bare both", {UNSIGNED(REFUSED), UNSIGNED(REFUSED)}, "REFUSED, unsigned"},
+    {"bare, then silence", {UNSIGNED(REFUSED), FAILED(TIMEOUT)},
 	"REFUSED, unsigned"},
-    {"other MAC", {HEARD(WRONG_MAC), HEARD(WRONG_MAC)}, "wrong secret:"},
-    {"other key", {HEARD(WRONG_KEY), HEARD(WRONG_KEY)},
+    {"other MAC", {IGNORED(WRONG_MAC), IGNORED(WRONG_MAC)}, "wrong secret:"},
+    {"other key", {IGNORED(WRONG_KEY), IGNORED(WRONG_KEY)},
 	"response ignored (signed with a different key)"},
 };
 
 static void
-test_verdicts(void **state)
+test_results_are_diagnosed(void **state)
 {
 	char buf[PROBE_TEXT_MAX];
 	size_t i;
 
 	(void)state;
-	for (i = 0; i < NELEM(verdicts); i++) {
-		const struct row *row = &verdicts[i];
+	for (i = 0; i < NELEM(diagnoses); i++) {
+		const struct row *row = &diagnoses[i];
 		struct probe_result r = {.id = 1};
 		const char *got;
 
 		memcpy(r.steps, row->steps, sizeof(r.steps));
 		got = probe_text(&r, buf);
-		if (strncmp(got, row->verdict, strlen(row->verdict)) != 0)
+		if (strncmp(got, row->diagnosis, strlen(row->diagnosis)) != 0)
 			fail_msg("row \"%s\": %s", row->name, got);
 		check_row_int(
 		    row->name, probe_is_ok(&r), strncmp(got, "OK", 2) == 0);
@@ -159,7 +161,7 @@ test_verdicts(void **state)
 
 /* Whatever a worker sends gives words. */
 static void
-test_every_cause(void **state)
+test_every_cause_has_a_diagnosis(void **state)
 {
 	char buf[PROBE_TEXT_MAX];
 	unsigned cause, flags;
@@ -187,7 +189,7 @@ test_every_cause(void **state)
 
 /* What comes out of a frame is what went in, or can't be a result. */
 static void
-test_frames(void **state)
+test_frames_are_validated(void **state)
 {
 	static const struct {
 		const char *name;
@@ -227,9 +229,9 @@ test_frames(void **state)
 }
 
 static void
-test_fill(void **state)
+test_results_are_stored(void **state)
 {
-	static const struct outcome in_vain = {
+	static const struct outcome timed_out = {
 	    .class = OUTCOME_FAILED, .cause = TSTAT_TIMEOUT, .ms = 9};
 	static const struct outcome good = {.class = OUTCOME_APPLIED, .ms = 7};
 	struct forward_response received = {.rcode = RCODE_REFUSED,
@@ -240,7 +242,7 @@ test_fill(void **state)
 	struct probe_step s;
 
 	(void)state;
-	probe_store_result(&s, &in_vain, NULL, 5);
+	probe_store_result(&s, &timed_out, NULL, 5);
 	check_row("silence", s.is_done && !s.has_response && !s.has_clock &&
 				 s.offset_s == 0 && s.ms == 9 &&
 				 s.cause == TSTAT_TIMEOUT);
@@ -252,7 +254,7 @@ test_fill(void **state)
 		s.cause == TSTAT_NO_CAUSE);
 	check_row("which does not", !probe_is_fatal(&s));
 	received.is_verified = false;
-	probe_store_result(&s, &in_vain, &received, -5);
+	probe_store_result(&s, &timed_out, &received, -5);
 	check_row("an unsigned one", s.has_response && !s.has_clock &&
 					 s.offset_s == 0 &&
 					 !probe_is_fatal(&s));
@@ -262,12 +264,12 @@ int
 main(void)
 {
 	static const struct CMUnitTest tests[] = {
-	    cmocka_unit_test(test_messages),
-	    cmocka_unit_test(test_names),
-	    cmocka_unit_test(test_verdicts),
-	    cmocka_unit_test(test_every_cause),
-	    cmocka_unit_test(test_frames),
-	    cmocka_unit_test(test_fill),
+	    cmocka_unit_test(test_messages_are_well_formed),
+	    cmocka_unit_test(test_shortest_and_longest_zones_fit),
+	    cmocka_unit_test(test_results_are_diagnosed),
+	    cmocka_unit_test(test_every_cause_has_a_diagnosis),
+	    cmocka_unit_test(test_frames_are_validated),
+	    cmocka_unit_test(test_results_are_stored),
 	};
 
 	return cmocka_run_group_tests_name("probe", tests, NULL, NULL);

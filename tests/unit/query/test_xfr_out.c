@@ -8,10 +8,10 @@
 
 #define APEX "076578616d706c65047465737400"
 #define SOA "00 00 00000007 00000000 00000000 00000000 00000000"
-#define TEXT_OCTETS 250
+#define TEXT_LEN 250
 
 static struct conf_client client;
-static struct hmac *ours, *theirs;
+static struct hmac *server_hmac, *client_hmac;
 static struct xfr_out out;
 static struct xfr_in xfr;
 
@@ -20,8 +20,8 @@ set_up(void **state)
 {
 	(void)state;
 	build_tsig(&client.tsig, "key.example", "hmac-sha256", 0);
-	ours = build_hmac(&client.tsig, false);
-	theirs = build_hmac(&client.tsig, false);
+	server_hmac = build_hmac(&client.tsig, false);
+	client_hmac = build_hmac(&client.tsig, false);
 	return 0;
 }
 
@@ -29,8 +29,8 @@ static int
 tear_down(void **state)
 {
 	(void)state;
-	hmac_free(ours);
-	hmac_free(theirs);
+	hmac_free(server_hmac);
+	hmac_free(client_hmac);
 	return 0;
 }
 
@@ -50,7 +50,7 @@ make_rr(const char *owner, uint16_t type, const char *hex, size_t len)
 
 /* Takes what is in the message; how many records that are. */
 static unsigned
-take(struct xfr_in *x, bool is_first)
+deliver(struct xfr_in *x, bool is_first)
 {
 	size_t len = xfr_out_end(&out, BUILD_NOW);
 	unsigned n = 0;
@@ -70,12 +70,12 @@ take(struct xfr_in *x, bool is_first)
 }
 
 static void
-test_zone(void **state)
+test_zone_round_trips(void **state)
 {
 	const struct rr text =
-	    make_rr("a.b.example.test", 0xff00, "", TEXT_OCTETS);
+	    make_rr("a.b.example.test", 0xff00, "", TEXT_LEN);
 	const unsigned want = 1000;
-	uint8_t asked[XFR_REQUEST_SIZE];
+	uint8_t query_wire[XFR_REQUEST_SIZE];
 	struct request query;
 	unsigned i, n = 0, messages = 0;
 	struct rr soa;
@@ -84,35 +84,35 @@ test_zone(void **state)
 
 	(void)state;
 	build_name("example.test", &zone);
-	len = xfr_in_start(
-	    &xfr, &zone, &client.tsig, theirs, 0xbeef, BUILD_NOW, asked);
-	build_inbound(&query, asked, len);
+	len = xfr_in_start(&xfr, &zone, &client.tsig, client_hmac, 0xbeef,
+	    BUILD_NOW, query_wire);
+	build_request(&query, query_wire, len);
 	query.client = &client;
 	query.msg.opt.is_present = true;
-	xfr_out_init(&out, &query, ours);
+	xfr_out_init(&out, &query, server_hmac);
 	soa = make_rr("example.test", TYPE_SOA, SOA, 0);
 	assert_true(xfr_out_add(&out, &soa));
 	for (i = 0; i < want; i++) {
 		if (xfr_out_add(&out, &text))
 			continue;
-		n += take(&xfr, messages++ == 0);
+		n += deliver(&xfr, messages++ == 0);
 		assert_true(xfr_out_add(&out, &text));
 	}
 	soa = make_rr("example.test", TYPE_SOA, SOA, 0);
 	assert_true(xfr_out_add(&out, &soa));
-	n += take(&xfr, false);
+	n += deliver(&xfr, false);
 	assert_int_equal(xfr.state, XFR_ENDED);
 	assert_int_equal(n, want + 2);
-	assert_int_equal(messages, want * (TEXT_OCTETS + 16) / 65000);
+	assert_int_equal(messages, want * (TEXT_LEN + 16) / 65000);
 }
 
 /* The largest record that has room, and one octet more. */
 static void
-test_largest(void **state)
+test_largest_record_fits_exactly(void **state)
 {
-	const struct seal seal = {0};
-	uint8_t asked[512];
-	struct build_out o = {asked, 0};
+	const struct tsig_spec spec = {0};
+	uint8_t query_wire[512];
+	struct build_out o = {query_wire, 0};
 	struct request query;
 	struct mac mac;
 	struct rr rr;
@@ -120,17 +120,17 @@ test_largest(void **state)
 
 	(void)state;
 	build_hex(&o, "beef0000 0001000000000000" APEX "00fc0001");
-	build_seal(&o, &seal, NULL, &mac);
-	build_inbound(&query, asked, o.len);
+	build_sign(&o, &spec, NULL, &mac);
+	build_request(&query, query_wire, o.len);
 	query.client = &client;
 	do {
-		xfr_out_init(&out, &query, ours);
+		xfr_out_init(&out, &query, server_hmac);
 		rr = make_rr("example.test", 0xff00, "", len++);
 	} while (xfr_out_add(&out, &rr));
 	/* Header, question, what stands before the RDATA, OPT and TSIG. */
 	assert_int_equal(len - 2,
 	    DNS_MSG_MAX - 12 - 18 - 12 - 11 - (13 + 10 + 13 + 16 + 32));
-	xfr_out_init(&out, &query, ours);
+	xfr_out_init(&out, &query, server_hmac);
 	rr = make_rr("example.test", 0xff00, "", len - 2);
 	assert_true(xfr_out_add(&out, &rr));
 	assert_int_equal(xfr_out_end(&out, BUILD_NOW), DNS_MSG_MAX - 11);
@@ -140,8 +140,8 @@ int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
-	    cmocka_unit_test(test_zone),
-	    cmocka_unit_test(test_largest),
+	    cmocka_unit_test(test_zone_round_trips),
+	    cmocka_unit_test(test_largest_record_fits_exactly),
 	};
 
 	return cmocka_run_group_tests_name("xfr_out", tests, set_up, tear_down);

@@ -9,7 +9,7 @@
 /* It may be awake already when the bell rings for its job: that ring is not the
  * end of the worker, nor is it the target's silence. */
 static void
-test_late_ring(void **state)
+test_late_wakeup_is_ignored(void **state)
 {
 	static struct xfr_thread c;
 	uint64_t began_us;
@@ -36,7 +36,7 @@ int
 main(void)
 {
 	static const struct CMUnitTest tests[] = {
-	    cmocka_unit_test(test_late_ring),
+	    cmocka_unit_test(test_late_wakeup_is_ignored),
 	};
 
 	return cmocka_run_group_tests_name("carrier", tests, NULL, NULL);

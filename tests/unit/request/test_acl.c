@@ -125,13 +125,13 @@ static enum counter
 check(const struct build_out *o, const struct conf_client *client,
     struct request *m)
 {
-	build_inbound(m, o->data, o->len);
+	build_request(m, o->data, o->len);
 	m->client = client;
 	return acl_check(&conf, m);
 }
 
 static void
-test_rows(void **state)
+test_names_and_types_are_enforced(void **state)
 {
 	uint8_t wire[1024];
 	struct build_out o = {wire, 0};
@@ -152,7 +152,7 @@ test_rows(void **state)
 }
 
 static void
-test_one_among_others(void **state)
+test_one_denied_record_denies_update(void **state)
 {
 	struct conf_client client = {.names.count = 0};
 	uint8_t wire[1024];
@@ -205,7 +205,7 @@ test_sync_metadata_is_reserved(void **state)
 
 /* Of its names alone, but whatever their type. */
 static void
-test_prerequisites(void **state)
+test_prerequisites_are_checked_by_name(void **state)
 {
 	static const struct row row = {.names = HOST, .types = "A"};
 	struct conf_client client;
@@ -229,10 +229,10 @@ int
 main(void)
 {
 	static const struct CMUnitTest tests[] = {
-	    cmocka_unit_test(test_rows),
-	    cmocka_unit_test(test_one_among_others),
+	    cmocka_unit_test(test_names_and_types_are_enforced),
+	    cmocka_unit_test(test_one_denied_record_denies_update),
 	    cmocka_unit_test(test_sync_metadata_is_reserved),
-	    cmocka_unit_test(test_prerequisites),
+	    cmocka_unit_test(test_prerequisites_are_checked_by_name),
 	};
 
 	return cmocka_run_group_tests_name("permit", tests, NULL, NULL);

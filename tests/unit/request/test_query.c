@@ -8,7 +8,7 @@
 
 #define ID "1234"
 #define NAME "0568656c6c6f 076578616d706c65047465737400"
-#define ASKED NAME "00010001"
+#define QUESTION NAME "00010001"
 #define ANSWER "c00c 00010001 0000003c" A_RDATA
 #define OPT(size, ttl) "000029" size ttl "0000"
 
@@ -34,89 +34,94 @@ tear_down(void **state)
 
 static const struct {
 	const char *name;
-	const char *question;
+	const char *query;
 	const char *target; /* what it answers, without its TSIG record */
 	const char *client; /* what the client gets, likewise */
 	size_t limit;
-} answers[] = {
+} responses[] = {
     {"Q7 AA and NXDOMAIN are the target's, RD and CD the client's",
-	"beef0110 0001000000000000" ASKED,
-	ID "84a3 0001000000010000" ASKED ANSWER,
-	"beef8533 0001000000010000" ASKED ANSWER, 512},
+	"beef0110 0001000000000000" QUESTION,
+	ID "84a3 0001000000010000" QUESTION ANSWER,
+	"beef8533 0001000000010000" QUESTION ANSWER, 512},
     {"Q7 OPT of the target",
-	"beef0000 0001000000000001" ASKED OPT("1000", "00008000"),
-	ID "8400 0001000100000001" ASKED ANSWER OPT("0200", "00008000"),
-	"beef8400 0001000100000001" ASKED ANSWER OPT("0200", "00008000"), 512},
+	"beef0000 0001000000000001" QUESTION OPT("1000", "00008000"),
+	ID "8400 0001000100000001" QUESTION ANSWER OPT("0200", "00008000"),
+	"beef8400 0001000100000001" QUESTION ANSWER OPT("0200", "00008000"),
+	512},
     {"Q8 without additional records",
-	"beef0000 0001000000000001" ASKED OPT("1000", "00008000"),
-	ID "8400 0001000100000002" ASKED ANSWER ANSWER OPT("0200", "00008000"),
-	"beef8400 0001000100000001" ASKED ANSWER OPT("04d0", "00008000"), 150},
-    {"Q8 not without those of a referral", "beef0000 0001000000000000" ASKED,
-	ID "8000 0001000000010001" ASKED ANSWER ANSWER,
-	"beef8200 0001000000000000" ASKED, 140},
-    {"Q8 too long", "beef0000 0001000000000000" ASKED,
-	ID "8400 0001000100000000" ASKED ANSWER,
-	"beef8600 0001000000000000" ASKED, 135},
+	"beef0000 0001000000000001" QUESTION OPT("1000", "00008000"),
+	ID
+	"8400 0001000100000002" QUESTION ANSWER ANSWER OPT("0200", "00008000"),
+	"beef8400 0001000100000001" QUESTION ANSWER OPT("04d0", "00008000"),
+	150},
+    {"Q8 not without those of a referral", "beef0000 0001000000000000" QUESTION,
+	ID "8000 0001000000010001" QUESTION ANSWER ANSWER,
+	"beef8200 0001000000000000" QUESTION, 140},
+    {"Q8 too long", "beef0000 0001000000000000" QUESTION,
+	ID "8400 0001000100000000" QUESTION ANSWER,
+	"beef8600 0001000000000000" QUESTION, 135},
     {"Q8 too long, with EDNS",
-	"beef0000 0001000000000001" ASKED OPT("1000", "00008000"),
-	ID "8400 0001000100000000" ASKED ANSWER,
-	"beef8600 0001000000000001" ASKED OPT("04d0", "00008000"), 0},
+	"beef0000 0001000000000001" QUESTION OPT("1000", "00008000"),
+	ID "8400 0001000100000000" QUESTION ANSWER,
+	"beef8600 0001000000000001" QUESTION OPT("04d0", "00008000"), 0},
 };
 
 static void
-test_answers(void **state)
+test_responses_are_rewritten(void **state)
 {
-	const struct seal none = BUILD_NO_SEAL, golden = {0};
-	const struct seal target = {.key = "target.example"};
+	const struct tsig_spec none = BUILD_NO_TSIG, golden = {0};
+	const struct tsig_spec target = {.key = "target.example"};
 	static uint8_t wire[DNS_MSG_MAX];
-	uint8_t asked[1024], want[1024];
+	uint8_t query_wire[1024], want[1024];
 	struct mac request, mac;
 	size_t i, len;
 
 	(void)state;
-	for (i = 0; i < 4 * NELEM(answers); i++) {
-		const struct seal *seal = i % 2 == 0 ? &golden : &none;
-		const struct seal *of_target = i / 2 % 2 == 0 ? &target : &none;
-		const char *name = answers[i / 4].name;
-		struct build_out q = {asked, 0}, a = {wire, 0}, w = {want, 0};
+	for (i = 0; i < 4 * NELEM(responses); i++) {
+		const struct tsig_spec *spec = i % 2 == 0 ? &golden : &none;
+		const struct tsig_spec *target_spec =
+		    i / 2 % 2 == 0 ? &target : &none;
+		const char *name = responses[i / 4].name;
+		struct build_out q = {query_wire, 0}, a = {wire, 0},
+				 w = {want, 0};
 		struct request req;
 
-		build_hex(&q, answers[i / 4].question);
-		build_seal(&q, seal, NULL, &request);
-		build_inbound(&req, asked, q.len);
+		build_hex(&q, responses[i / 4].query);
+		build_sign(&q, spec, NULL, &request);
+		build_request(&req, query_wire, q.len);
 		req.client = req.has_tsig ? &client : NULL;
-		build_hex(&a, answers[i / 4].target);
-		build_seal(&a, of_target, &request, &mac);
-		build_hex(&w, answers[i / 4].client);
-		build_seal(&w, seal, &request, &mac);
+		build_hex(&a, responses[i / 4].target);
+		build_sign(&a, target_spec, &request, &mac);
+		build_hex(&w, responses[i / 4].client);
+		build_sign(&w, spec, &request, &mac);
 		/* An unsigned answer has more room. */
-		if (answers[i / 4].limit % 512 != 0 && !req.has_tsig)
+		if (responses[i / 4].limit % 512 != 0 && !req.has_tsig)
 			continue;
 		len = query_rewrite_response(&req, req.has_tsig ? hmac : NULL,
-		    BUILD_NOW, answers[i / 4].limit, wire, a.len);
+		    BUILD_NOW, responses[i / 4].limit, wire, a.len);
 		check_row_octets(name, wire, len, want, w.len);
 	}
 }
 
 static void
-test_limits(void **state)
+test_response_size_is_limited(void **state)
 {
 	static const struct {
 		const char *name;
-		const char *question;
+		const char *query;
 		bool is_signed;
 		size_t limit;
 	} rows[] = {
-	    {"Q8 plain", "beef0000 0001000000000000" ASKED, false, 512},
+	    {"Q8 plain", "beef0000 0001000000000000" QUESTION, false, 512},
 	    {"Q8 small",
-		"beef0000 0001000000000001" ASKED OPT("0010", "00000000"),
+		"beef0000 0001000000000001" QUESTION OPT("0010", "00000000"),
 		false, 512},
 	    {"Q8 768",
-		"beef0000 0001000000000001" ASKED OPT("0300", "00000000"),
+		"beef0000 0001000000000001" QUESTION OPT("0300", "00000000"),
 		false, 768},
 	    {"Q8 4096",
-		"beef0000 0001000000000001" ASKED OPT("1000", "00000000"), true,
-		1232},
+		"beef0000 0001000000000001" QUESTION OPT("1000", "00000000"),
+		true, 1232},
 	    {"Q8 ANY", "beef0000 0001000000000000" NAME "00ff0001", false, 0},
 	    {"Q8 ANY, signed", "beef0000 0001000000000000" NAME "00ff0001",
 		true, 512},
@@ -125,15 +130,15 @@ test_limits(void **state)
 
 	(void)state;
 	for (i = 0; i < NELEM(rows); i++) {
-		const struct seal none = BUILD_NO_SEAL, golden = {0};
+		const struct tsig_spec none = BUILD_NO_TSIG, golden = {0};
 		uint8_t wire[1024];
 		struct build_out o = {wire, 0};
 		struct request req;
 		struct mac mac;
 
-		build_hex(&o, rows[i].question);
-		build_seal(&o, rows[i].is_signed ? &golden : &none, NULL, &mac);
-		build_inbound(&req, wire, o.len);
+		build_hex(&o, rows[i].query);
+		build_sign(&o, rows[i].is_signed ? &golden : &none, NULL, &mac);
+		build_request(&req, wire, o.len);
 		check_row_int(
 		    rows[i].name, query_response_limit(&req), rows[i].limit);
 	}
@@ -142,24 +147,25 @@ test_limits(void **state)
 /* Each target gets the same, even after one has answered; EDNS as the client
  * has it, its RD never. */
 static void
-test_copy(void **state)
+test_forwarded_query_is_rebuilt(void **state)
 {
 	uint8_t wire[1024], want[1024], got[DNS_MSG_MAX];
 	struct build_out o = {wire, 0}, w = {want, 0};
-	struct forward_state copy = {.id = 0x1234, .time_signed = BUILD_NOW};
+	struct forward_state forward = {.id = 0x1234, .time_signed = BUILD_NOW};
 	struct request req;
-	struct seal seal = {0};
+	struct tsig_spec spec = {0};
 	struct mac mac;
 	size_t len;
 
 	(void)state;
 	build_hex(
-	    &o, "beef0100 0001000000000001" ASKED OPT("1000", "00008000"));
-	build_inbound(&req, wire, o.len);
+	    &o, "beef0100 0001000000000001" QUESTION OPT("1000", "00008000"));
+	build_request(&req, wire, o.len);
 	memset(wire, 0xff, sizeof(wire));
-	build_hex(&w, ID "0000 0001000000000001" ASKED OPT("04d0", "00008000"));
-	build_seal(&w, &seal, NULL, &mac);
-	len = forward_write(&req, &client.tsig, hmac, &copy, got);
+	build_hex(
+	    &w, ID "0000 0001000000000001" QUESTION OPT("04d0", "00008000"));
+	build_sign(&w, &spec, NULL, &mac);
+	len = forward_write(&req, &client.tsig, hmac, &forward, got);
 	check_row_octets("Q7 copy", got, len, want, w.len);
 	check_row_int("Q7 length", forward_len(&req, &client.tsig), len);
 }
@@ -168,9 +174,9 @@ int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
-	    cmocka_unit_test(test_answers),
-	    cmocka_unit_test(test_limits),
-	    cmocka_unit_test(test_copy),
+	    cmocka_unit_test(test_responses_are_rewritten),
+	    cmocka_unit_test(test_response_size_is_limited),
+	    cmocka_unit_test(test_forwarded_query_is_rebuilt),
 	};
 
 	return cmocka_run_group_tests_name(

@@ -4,12 +4,12 @@
 
 #include "mux_build.h"
 
-#define OPT_OCTETS 11
+#define OPT_LEN 11
 #define PLAIN_OPT "00 0029 04d0 00000000 0000"
 #define GOLDEN_OPT "beef2800 0001000000010001" ZONE ADD_A PLAIN_OPT
 
 /* A request as it came, and the client it is from. */
-struct asked {
+struct fixture {
 	struct conf_client client;
 	struct hmac *hmac;
 	uint8_t data[2048];
@@ -18,17 +18,17 @@ struct asked {
 };
 
 static void
-ask_with(struct asked *a, const struct build_out *msg, const struct seal *s,
-    uint8_t mac_min)
+load_request(struct fixture *a, const struct build_out *msg,
+    const struct tsig_spec *s, uint8_t mac_min)
 {
 	const char *alg = s->alg != NULL ? s->alg : "hmac-sha256";
 	struct build_out o = {a->data, 0};
 	struct mac mac;
 
 	build_put(&o, msg->data, msg->len);
-	build_seal(&o, s, NULL, &mac);
+	build_sign(&o, s, NULL, &mac);
 	a->len = o.len;
-	build_inbound(&a->req, a->data, a->len);
+	build_request(&a->req, a->data, a->len);
 	if (strncmp(alg, "hmac-md5", 8) == 0)
 		alg = "hmac-md5";
 	build_tsig(&a->client.tsig, s->key != NULL ? s->key : "key.example",
@@ -40,13 +40,14 @@ ask_with(struct asked *a, const struct build_out *msg, const struct seal *s,
 }
 
 static void
-ask(struct asked *a, const char *hex, const struct seal *s, uint8_t mac_min)
+load_hex(struct fixture *a, const char *hex, const struct tsig_spec *s,
+    uint8_t mac_min)
 {
 	uint8_t wire[1024];
 	struct build_out o = {wire, 0};
 
 	build_hex(&o, hex);
-	ask_with(a, &o, s, mac_min);
+	load_request(a, &o, s, mac_min);
 }
 
 static void
@@ -118,7 +119,7 @@ static const struct {
 };
 
 static void
-test_vectors(void **state)
+test_macs_match_vectors(void **state)
 {
 	static const struct response good = {
 	    .sign = RESPONSE_SIGNED, .has_zone = true};
@@ -127,15 +128,16 @@ test_vectors(void **state)
 	    .error = TSIG_ERROR_BADTIME,
 	    .has_zone = true};
 	uint8_t wire[RESPONSE_LEN_MAX];
-	struct asked a = {.len = 0};
+	struct fixture a = {.len = 0};
 	size_t i, len;
 
 	(void)state;
 	for (i = 0; i < NELEM(vectors); i++) {
 		const char *row = vectors[i].alg;
-		struct seal s = {.alg = row, .mac_len = vectors[i].mac_len};
+		struct tsig_spec s = {
+		    .alg = row, .mac_len = vectors[i].mac_len};
 
-		ask(&a, GOLDEN, &s, (uint8_t)vectors[i].mac_len);
+		load_hex(&a, GOLDEN, &s, (uint8_t)vectors[i].mac_len);
 		check_mac(row, a.data, a.len, vectors[i].request);
 		len = response_write(
 		    &a.req, &good, a.hmac, BUILD_NOW + 1, 512, wire);
@@ -153,7 +155,7 @@ static const struct {
 	const char *alg;
 	uint8_t mac_min;
 	int request_mac;
-	size_t answer_mac;
+	size_t response_mac_len;
 } mac_lens[] = {
     {"full key, full MAC", "hmac-sha256", 32, 32, 32},
     {"full key, 16", "hmac-sha256", 32, 16, 32},
@@ -167,26 +169,26 @@ static const struct {
 };
 
 static void
-test_mac_len(void **state)
+test_mac_length_follows_request_and_key(void **state)
 {
 	static const struct response r = {
 	    .sign = RESPONSE_SIGNED, .has_zone = true};
 	uint8_t got[RESPONSE_LEN_MAX], expected[1024];
-	struct asked a = {.len = 0};
+	struct fixture a = {.len = 0};
 	size_t i, len;
 
 	(void)state;
 	for (i = 0; i < NELEM(mac_lens); i++) {
-		struct seal s = {
+		struct tsig_spec s = {
 		    .alg = mac_lens[i].alg, .mac_len = mac_lens[i].request_mac};
 		struct build_out want = {expected, 0};
 		struct mac mac;
 
-		ask(&a, GOLDEN, &s, mac_lens[i].mac_min);
+		load_hex(&a, GOLDEN, &s, mac_lens[i].mac_min);
 		len = response_write(&a.req, &r, a.hmac, BUILD_NOW, 512, got);
 		build_hex(&want, "beefa800 0001000000000000" ZONE);
-		s.mac_len = (int)mac_lens[i].answer_mac;
-		build_seal(&want, &s, &a.req.request_mac, &mac);
+		s.mac_len = (int)mac_lens[i].response_mac_len;
+		build_sign(&want, &s, &a.req.request_mac, &mac);
 		check_row_octets(
 		    mac_lens[i].name, got, len, want.data, want.len);
 		hmac_free(a.hmac);
@@ -195,11 +197,11 @@ test_mac_len(void **state)
 
 /* Every RCODE by every way of signing, with and without OPT and zone. */
 static void
-check_form(struct asked *a, const struct response *r, bool has_opt)
+check_form(struct fixture *a, const struct response *r, bool has_opt)
 {
 	uint8_t got[RESPONSE_LEN_MAX], expected[1024];
 	struct build_out want = {expected, 0};
-	struct seal s = {.error = r->error};
+	struct tsig_spec s = {.error = r->error};
 	struct mac mac;
 	char row[80];
 	size_t len;
@@ -222,23 +224,23 @@ check_form(struct asked *a, const struct response *r, bool has_opt)
 	s.mac_len = r->sign == RESPONSE_UNSIGNED ? -1 : 0;
 	s.time_off = r->error == TSIG_ERROR_BADTIME ? 0 : 5;
 	s.other = r->error == TSIG_ERROR_BADTIME ? "00006553f105" : NULL;
-	build_seal(&want, &s, &a->req.request_mac, &mac);
+	build_sign(&want, &s, &a->req.request_mac, &mac);
 	check_row_octets(row, got, len, want.data, want.len);
 }
 
 static void
-test_forms(void **state)
+test_every_rcode_and_tsig_form_is_encoded(void **state)
 {
 	static const enum tsig_error errors[] = {TSIG_ERROR_NONE,
 	    TSIG_ERROR_BADSIG, TSIG_ERROR_BADKEY, TSIG_ERROR_BADTIME,
 	    TSIG_ERROR_BADTRUNC};
-	static const struct seal plain = {.is_missing = false};
-	struct asked a = {.len = 0};
+	static const struct tsig_spec plain = {.is_missing = false};
+	struct fixture a = {.len = 0};
 	unsigned i, bits;
 
 	(void)state;
 	for (bits = 0; bits < 4; bits++) {
-		ask(&a, (bits & 1) != 0 ? GOLDEN_OPT : GOLDEN, &plain, 0);
+		load_hex(&a, (bits & 1) != 0 ? GOLDEN_OPT : GOLDEN, &plain, 0);
 		for (i = 0; i < 17 * 3 * NELEM(errors); i++) {
 			struct response r = {.rcode = (enum rcode)(i % 17),
 			    .sign = (enum response_sign)(i / 17 % 3),
@@ -253,14 +255,14 @@ test_forms(void **state)
 
 /* H11: what goes and what stays, at every limit. */
 static void
-check_limit(struct asked *a, const struct response *r, size_t limit)
+check_limit(struct fixture *a, const struct response *r, size_t limit)
 {
-	size_t opt = a->req.msg.opt.is_present ? OPT_OCTETS : 0;
+	size_t opt = a->req.msg.opt.is_present ? OPT_LEN : 0;
 	size_t tsig = r->sign == RESPONSE_WITHOUT_TSIG ? 0
 		      : r->sign == RESPONSE_SIGNED     ? 13 + 10 + 13 + 16 + 32
 						       : 13 + 10 + 13 + 16;
 	size_t len;
-	bool has_zone, is_cut;
+	bool has_zone, is_truncated;
 	uint8_t got[RESPONSE_LEN_MAX];
 	struct msg m;
 	char row[60];
@@ -272,8 +274,8 @@ check_limit(struct asked *a, const struct response *r, size_t limit)
 		tsig = 0;
 	len = 12 + opt + tsig;
 	has_zone = r->has_zone && len + 18 <= limit;
-	is_cut = len > limit;
-	len = is_cut ? 12 + tsig : len + (has_zone ? 18 : 0);
+	is_truncated = len > limit;
+	len = is_truncated ? 12 + tsig : len + (has_zone ? 18 : 0);
 	check_row_int(row,
 	    response_write(&a->req, r,
 		r->sign == RESPONSE_SIGNED ? a->hmac : NULL, BUILD_NOW, limit,
@@ -281,24 +283,24 @@ check_limit(struct asked *a, const struct response *r, size_t limit)
 	    len);
 	check_row_int(row, msg_parse(got, len, &m), MSG_OK);
 	check_row_int(
-	    row, m.flags, is_cut ? 0xaa00 : 0xa800 | (r->rcode & 0xf));
+	    row, m.flags, is_truncated ? 0xaa00 : 0xa800 | (r->rcode & 0xf));
 	check_row_int(row, m.has_zone, has_zone);
-	check_row_int(row, m.opt.is_present, opt != 0 && !is_cut);
+	check_row_int(row, m.opt.is_present, opt != 0 && !is_truncated);
 	check_row_int(row, m.tsig_start != 0, tsig != 0);
 }
 
 /* SU6 */
 static void
-test_limits(void **state)
+test_response_shrinks_to_fit(void **state)
 {
-	static const struct seal plain = {.is_missing = false};
-	struct asked a = {.len = 0};
+	static const struct tsig_spec plain = {.is_missing = false};
+	struct fixture a = {.len = 0};
 	unsigned bits, sign;
 	size_t limit;
 
 	(void)state;
 	for (bits = 0; bits < 4; bits++) {
-		ask(&a, (bits & 1) != 0 ? GOLDEN_OPT : GOLDEN, &plain, 0);
+		load_hex(&a, (bits & 1) != 0 ? GOLDEN_OPT : GOLDEN, &plain, 0);
 		for (sign = 0; sign < 3; sign++) {
 			struct response r = {.rcode = RCODE_REFUSED,
 			    .sign = (enum response_sign)sign,
@@ -314,7 +316,7 @@ test_limits(void **state)
 /* H10: the client's size; flood_A01: who has proven nothing gets no more
  * octets than it sent. */
 static void
-test_client_limit(void **state)
+test_limit_prevents_amplification(void **state)
 {
 	static const struct {
 		const char *name;
@@ -354,11 +356,12 @@ test_client_limit(void **state)
 
 /* A zone and a key name of 255 octets each. */
 static void
-ask_long(struct asked *a, const char *alg, bool has_opt, const char *alg_hex)
+load_long_names(
+    struct fixture *a, const char *alg, bool has_opt, const char *alg_hex)
 {
 	uint8_t wire[1024];
 	struct build_out o = {wire, 0};
-	struct seal s = {.alg = alg, .alg_hex = alg_hex};
+	struct tsig_spec s = {.alg = alg, .alg_hex = alg_hex};
 	struct name name;
 
 	build_long_name(NAME_LEN_MAX, &name);
@@ -368,7 +371,7 @@ ask_long(struct asked *a, const char *alg, bool has_opt, const char *alg_hex)
 	build_hex(&o, "00060001");
 	build_hex(&o, has_opt ? PLAIN_OPT : "");
 	s.key_name = &name;
-	ask_with(a, &o, &s, 0);
+	load_request(a, &o, &s, 0);
 }
 
 static const struct {
@@ -385,12 +388,12 @@ static const struct {
 };
 
 static void
-test_long_names(void **state)
+test_long_zone_is_omitted_to_fit(void **state)
 {
 	static const struct response r = {
 	    .sign = RESPONSE_SIGNED, .has_zone = true};
 	uint8_t got[RESPONSE_LEN_MAX];
-	struct asked a = {.len = 0};
+	struct fixture a = {.len = 0};
 	struct msg m;
 	size_t i;
 
@@ -399,7 +402,7 @@ test_long_names(void **state)
 		const char *row = long_rows[i].name;
 		size_t limit, len;
 
-		ask_long(&a, "hmac-sha512", long_rows[i].has_opt, NULL);
+		load_long_names(&a, "hmac-sha512", long_rows[i].has_opt, NULL);
 		a.req.is_tcp = long_rows[i].is_tcp;
 		limit = response_limit(&a.req, &r);
 		len = response_write(&a.req, &r, a.hmac, BUILD_NOW, limit, got);
@@ -417,7 +420,7 @@ test_long_names(void **state)
  */
 static void
 check_long_algorithm(
-    const char *row, struct asked *a, size_t want, bool has_zone)
+    const char *row, struct fixture *a, size_t want, bool has_zone)
 {
 	static const struct response r = {.rcode = RCODE_NOTAUTH,
 	    .sign = RESPONSE_UNSIGNED,
@@ -443,7 +446,7 @@ check_long_algorithm(
 }
 
 static void
-test_long_algorithm(void **state)
+test_badkey_echoes_long_algorithm(void **state)
 {
 	enum { tsig = 255 + 10 + 255 + 16 };
 	static const struct {
@@ -458,13 +461,13 @@ test_long_algorithm(void **state)
 	    {"TCP", true, false, 12 + 259 + tsig},
 	    {"TCP and OPT", true, true, 12 + 259 + 11 + tsig},
 	};
-	struct asked a = {.len = 0};
+	struct fixture a = {.len = 0};
 	size_t i;
 
 	(void)state;
 	for (i = 0; i < NELEM(rows); i++) {
 		/* A pointer to the zone's name. */
-		ask_long(&a, "hmac-sha256", rows[i].has_opt, "c00c");
+		load_long_names(&a, "hmac-sha256", rows[i].has_opt, "c00c");
 		check_row_int(rows[i].name, a.req.tsig.alg.len, NAME_LEN_MAX);
 		a.req.client = NULL;
 		a.req.is_tcp = rows[i].is_tcp;
@@ -476,15 +479,15 @@ test_long_algorithm(void **state)
 
 /* Nothing is sent unsigned that was to be signed. */
 static void
-test_no_key(void **state)
+test_signing_failure_sends_nothing(void **state)
 {
 	static const struct response r = {.sign = RESPONSE_SIGNED};
-	static const struct seal plain = {.is_missing = false};
+	static const struct tsig_spec plain = {.is_missing = false};
 	uint8_t got[RESPONSE_LEN_MAX];
-	struct asked a = {.len = 0};
+	struct fixture a = {.len = 0};
 
 	(void)state;
-	ask(&a, GOLDEN, &plain, 0);
+	load_hex(&a, GOLDEN, &plain, 0);
 	check_row_int("no context",
 	    response_write(&a.req, &r, NULL, BUILD_NOW, 512, got), 0);
 	check_row_int("time beyond 48 bits",
@@ -496,14 +499,14 @@ int
 main(void)
 {
 	static const struct CMUnitTest tests[] = {
-	    cmocka_unit_test(test_vectors),
-	    cmocka_unit_test(test_mac_len),
-	    cmocka_unit_test(test_forms),
-	    cmocka_unit_test(test_limits),
-	    cmocka_unit_test(test_client_limit),
-	    cmocka_unit_test(test_long_names),
-	    cmocka_unit_test(test_long_algorithm),
-	    cmocka_unit_test(test_no_key),
+	    cmocka_unit_test(test_macs_match_vectors),
+	    cmocka_unit_test(test_mac_length_follows_request_and_key),
+	    cmocka_unit_test(test_every_rcode_and_tsig_form_is_encoded),
+	    cmocka_unit_test(test_response_shrinks_to_fit),
+	    cmocka_unit_test(test_limit_prevents_amplification),
+	    cmocka_unit_test(test_long_zone_is_omitted_to_fit),
+	    cmocka_unit_test(test_badkey_echoes_long_algorithm),
+	    cmocka_unit_test(test_signing_failure_sends_nothing),
 	};
 
 	return cmocka_run_group_tests_name("reply", tests, NULL, NULL);

@@ -100,7 +100,7 @@ static const struct {
 };
 
 static void
-test_kinds(void **state)
+test_updates_are_classified(void **state)
 {
 	uint8_t wire[512];
 	size_t i;
@@ -140,7 +140,7 @@ is_listed(const struct update_forms *forms)
 
 /* Prerequisites that none of the messages has make no kind of theirs. */
 static void
-test_foreign_shapes(void **state)
+test_unknown_forms_are_kind_other(void **state)
 {
 	struct update_forms s;
 	char row[40];
@@ -200,7 +200,7 @@ static const struct {
 };
 
 static void
-test_targets(void **state)
+test_zones_select_targets(void **state)
 {
 	static struct conf conf;
 	struct name zone;
@@ -222,7 +222,7 @@ test_targets(void **state)
 
 /* All 32 bits, and no target at all. */
 static void
-test_target_counts(void **state)
+test_routing_handles_0_and_32_targets(void **state)
 {
 	static struct conf conf;
 	struct name zone;
@@ -238,10 +238,10 @@ int
 main(void)
 {
 	static const struct CMUnitTest tests[] = {
-	    cmocka_unit_test(test_kinds),
-	    cmocka_unit_test(test_foreign_shapes),
-	    cmocka_unit_test(test_targets),
-	    cmocka_unit_test(test_target_counts),
+	    cmocka_unit_test(test_updates_are_classified),
+	    cmocka_unit_test(test_unknown_forms_are_kind_other),
+	    cmocka_unit_test(test_zones_select_targets),
+	    cmocka_unit_test(test_routing_handles_0_and_32_targets),
 	};
 
 	return cmocka_run_group_tests_name("plan", tests, NULL, NULL);

@@ -5,7 +5,7 @@
 
 #include "stats_build.h"
 
-static const struct report_info facts = {.version = "1.2.3",
+static const struct report_info info = {.version = "1.2.3",
     .start_time_s = 1700000000,
     .generation = 4,
     .reload_time_s = 1700000100,
@@ -39,7 +39,7 @@ free_totals(struct totals *t)
 }
 
 typedef void report_function(FILE *out, const struct conf *conf,
-    const struct totals *sum, const struct report_info *facts);
+    const struct totals *sum, const struct report_info *info);
 
 /* To be freed. */
 static char *
@@ -50,21 +50,21 @@ render(report_function *report, const struct build *b, const struct totals *sum)
 	FILE *out = open_memstream(&text, &len);
 
 	assert_non_null(out);
-	report(out, &b->conf, sum, &facts);
+	report(out, &b->conf, sum, &info);
 	assert_int_equal(fclose(out), 0);
 	assert_int_equal(strlen(text), len);
 	return text;
 }
 
 static void
-check_has(const char *text, const char *line)
+check_contains(const char *text, const char *line)
 {
 	if (strstr(text, line) == NULL)
 		fail_msg("not there: %s\n%s", line, text);
 }
 
 static void
-check_lacks(const char *text, const char *line)
+check_omits(const char *text, const char *line)
 {
 	if (strstr(text, line) != NULL)
 		fail_msg("there: %s\n%s", line, text);
@@ -189,7 +189,7 @@ check_prometheus(const char *text)
 }
 
 static void
-test_prometheus(void **state)
+test_prometheus_output_is_well_formed(void **state)
 {
 	struct build *b = build_new(2, 3);
 	struct totals *sum = make_totals(b, 1000);
@@ -205,32 +205,33 @@ test_prometheus(void **state)
 	sum->worker.responses[RESPONSES_SUM_US] = 61000007;
 	text = render(report_prometheus, b, sum);
 	(void)check_prometheus(text);
-	check_has(text, "ddns_mux_build_info{version=\"1.2.3\"} 1\n");
-	check_has(text, "# TYPE ddns_mux_build_info gauge\n");
-	check_has(text, "\nddns_mux_start_time_seconds 1700000000\n");
-	check_lacks(text, "config_generation");
-	check_has(text, "\nddns_mux_config_last_reload_successful 1\n");
-	check_has(text, "\nddns_mux_worker_restarts_total 3\n");
-	check_has(text, "# TYPE ddns_mux_requests_total counter\n"
-			"ddns_mux_requests_total{protocol=\"udp\"} 1000\n");
-	check_has(text, "ddns_mux_tcp_connections 1001\n");
-	check_has(text, "ddns_mux_responses_total{rcode=\"NOERROR\"} 0\n");
-	check_has(text, "ddns_mux_responses_total{rcode=\"BADVERS\"} 5\n");
-	check_lacks(text, "ddns_mux_responses_total{rcode=\"RCODE11\"}");
-	check_has(text, "_seconds_bucket{le=\"0.0001\"} 2\n");
-	check_has(text, "_seconds_bucket{le=\"0.001\"} 3\n");
-	check_has(text, "_seconds_bucket{le=\"5\"} 3\n");
-	check_has(text, "_seconds_bucket{le=\"+Inf\"} 7\n"
-			"ddns_mux_update_duration_seconds_sum 61.000007\n"
-			"ddns_mux_update_duration_seconds_count 7\n");
-	check_has(text,
+	check_contains(text, "ddns_mux_build_info{version=\"1.2.3\"} 1\n");
+	check_contains(text, "# TYPE ddns_mux_build_info gauge\n");
+	check_contains(text, "\nddns_mux_start_time_seconds 1700000000\n");
+	check_omits(text, "config_generation");
+	check_contains(text, "\nddns_mux_config_last_reload_successful 1\n");
+	check_contains(text, "\nddns_mux_worker_restarts_total 3\n");
+	check_contains(text,
+	    "# TYPE ddns_mux_requests_total counter\n"
+	    "ddns_mux_requests_total{protocol=\"udp\"} 1000\n");
+	check_contains(text, "ddns_mux_tcp_connections 1001\n");
+	check_contains(text, "ddns_mux_responses_total{rcode=\"NOERROR\"} 0\n");
+	check_contains(text, "ddns_mux_responses_total{rcode=\"BADVERS\"} 5\n");
+	check_omits(text, "ddns_mux_responses_total{rcode=\"RCODE11\"}");
+	check_contains(text, "_seconds_bucket{le=\"0.0001\"} 2\n");
+	check_contains(text, "_seconds_bucket{le=\"0.001\"} 3\n");
+	check_contains(text, "_seconds_bucket{le=\"5\"} 3\n");
+	check_contains(text, "_seconds_bucket{le=\"+Inf\"} 7\n"
+			     "ddns_mux_update_duration_seconds_sum 61.000007\n"
+			     "ddns_mux_update_duration_seconds_count 7\n");
+	check_contains(text,
 	    "ddns_mux_target_clock_offset_seconds{target=\"t0\"} 1002\n"
 	    "ddns_mux_target_clock_offset_seconds{target=\"t1\"} -7\n");
-	check_has(text, "{target=\"t1\",rcode=\"RCODE11\"} 1011\n");
-	check_has(text, "_total{key=\"k00000.\",result=\"noerror\"} 1001\n"
-			"ddns_mux_key_requests_total"
-			"{key=\"k00001.\",result=\"noerror\"} 1001\n");
-	check_lacks(text, "_none_total");
+	check_contains(text, "{target=\"t1\",rcode=\"RCODE11\"} 1011\n");
+	check_contains(text, "_total{key=\"k00000.\",result=\"noerror\"} 1001\n"
+			     "ddns_mux_key_requests_total"
+			     "{key=\"k00001.\",result=\"noerror\"} 1001\n");
+	check_omits(text, "_none_total");
 	free(text);
 	free_totals(sum);
 	build_free(b);
@@ -238,7 +239,7 @@ test_prometheus(void **state)
 
 /* What nobody has used is not there. */
 static void
-test_text(void **state)
+test_text_omits_zero_counters(void **state)
 {
 	struct build *b = build_new(2, 3);
 	struct totals *sum = make_totals(b, 0);
@@ -253,16 +254,22 @@ test_text(void **state)
 	sum->targets[1].count[TSTAT_SENT_TCP] = 3;
 	sum->keys[1].count[KSTAT_BAD_SIG] = 7;
 	text = render(report_text, b, sum);
-	check_has(text, "version                                      1.2.3\n");
-	check_has(text, "\naccepted                                     12\n");
-	check_has(text, "\nresponses REFUSED                            4\n");
-	check_has(text, " 100, mean 0.010000, p50 <= 0.0002, p99 <= 0.005\n");
-	check_has(text, "\ntarget t1\n    sent_tcp                       ");
-	check_has(text, "\nkey k00001.\n    bad_sig                         ");
-	check_lacks(text, "t0");
-	check_lacks(text, "k00000.");
-	check_lacks(text, "k00002.");
-	check_lacks(text, "received_udp");
+	check_contains(
+	    text, "version                                      1.2.3\n");
+	check_contains(
+	    text, "\naccepted                                     12\n");
+	check_contains(
+	    text, "\nresponses REFUSED                            4\n");
+	check_contains(
+	    text, " 100, mean 0.010000, p50 <= 0.0002, p99 <= 0.005\n");
+	check_contains(
+	    text, "\ntarget t1\n    sent_tcp                       ");
+	check_contains(
+	    text, "\nkey k00001.\n    bad_sig                         ");
+	check_omits(text, "t0");
+	check_omits(text, "k00000.");
+	check_omits(text, "k00002.");
+	check_omits(text, "received_udp");
 	free(text);
 	free_totals(sum);
 	build_free(b);
@@ -270,9 +277,9 @@ test_text(void **state)
 
 /* The longest names and numbers, of octets that want to be escaped. */
 static void
-test_worst(void **state)
+test_extreme_input_is_escaped(void **state)
 {
-	static const char odd[] = "\"\\{}=\n\r\t\x7f\x80\xff ";
+	static const char special[] = "\"\\{}=\n\r\t\x7f\x80\xff ";
 	struct build *b = build_new(CONF_TARGETS_MAX, 2);
 	struct name *name = &b->clients[0].tsig.name;
 	struct totals *sum;
@@ -282,8 +289,8 @@ test_worst(void **state)
 	(void)state;
 	memset(name, 0, sizeof(*name));
 	for (i = 0; i < 254; i++)
-		name->data[i] =
-		    i % 64 == 0 ? (i < 192 ? 63 : 61) : (uint8_t)odd[i % 13];
+		name->data[i] = i % 64 == 0 ? (i < 192 ? 63 : 61)
+					    : (uint8_t)special[i % 13];
 	name->len = 255;
 	for (i = 0; i < CONF_TARGETS_MAX; i++)
 		memset(b->conf.targets[i].name, 'n', CONF_NAME_MAX - 1);
@@ -301,7 +308,7 @@ test_worst(void **state)
 				(text[i] >= 0x20 && text[i] < 0x7f));
 		if (f == 1) {
 			(void)check_prometheus(text);
-			check_has(text, "\\\\034\\\\\\\\{}");
+			check_contains(text, "\\\\034\\\\\\\\{}");
 		}
 		free(text);
 	}
@@ -310,7 +317,7 @@ test_worst(void **state)
 }
 
 static void
-test_many_keys(void **state)
+test_every_key_is_exported(void **state)
 {
 	enum { KEYS = 10000 };
 	struct build *b = build_new(1, KEYS), *one = build_new(1, 1);
@@ -319,7 +326,7 @@ test_many_keys(void **state)
 	size_t samples = check_prometheus(text);
 
 	(void)state;
-	check_has(text, "{key=\"k09999.\",result=\"acl_denied\"} 13\n");
+	check_contains(text, "{key=\"k09999.\",result=\"acl_denied\"} 13\n");
 	free(text);
 	text = render(report_prometheus, one, few);
 	check_row_int("samples", samples - check_prometheus(text),
@@ -335,10 +342,10 @@ int
 main(void)
 {
 	static const struct CMUnitTest tests[] = {
-	    cmocka_unit_test(test_prometheus),
-	    cmocka_unit_test(test_text),
-	    cmocka_unit_test(test_worst),
-	    cmocka_unit_test(test_many_keys),
+	    cmocka_unit_test(test_prometheus_output_is_well_formed),
+	    cmocka_unit_test(test_text_omits_zero_counters),
+	    cmocka_unit_test(test_extreme_input_is_escaped),
+	    cmocka_unit_test(test_every_key_is_exported),
 	};
 
 	return cmocka_run_group_tests_name("report", tests, NULL, NULL);

@@ -18,7 +18,7 @@ check_name(const char *name, const char *const *names, size_t before)
 
 /* Names are there, are words, and are all different. */
 static void
-test_names(void **state)
+test_names_are_valid_and_unique(void **state)
 {
 	const char *names[STAT_COUNT + TSTAT_COUNT];
 	unsigned i;
@@ -45,7 +45,7 @@ test_names(void **state)
 
 /* As many keys as fit, each with its number, and no more. */
 static void
-test_keys(void **state)
+test_keys_fill_a_frame(void **state)
 {
 	struct stats_frame f = {.type = FRAME_STATS, .block = BLOCK_KEYS};
 	struct key_stats key;
@@ -69,7 +69,7 @@ test_keys(void **state)
 
 /* Each bound belongs to its bucket, what is above it to the next. */
 static void
-test_buckets(void **state)
+test_bucket_bounds_are_inclusive(void **state)
 {
 	unsigned i;
 
@@ -90,7 +90,7 @@ test_buckets(void **state)
 }
 
 static void
-test_quantile(void **state)
+test_quantile_is_a_bucket_bound(void **state)
 {
 	uint64_t buckets[HIST_BUCKETS] = {0}, huge = UINT64_MAX / 100 + 1;
 
@@ -113,7 +113,7 @@ test_quantile(void **state)
 }
 
 static void
-test_answers(void **state)
+test_responses_are_counted(void **state)
 {
 	struct stats s = {0}, want = {0};
 
@@ -138,11 +138,11 @@ int
 main(void)
 {
 	static const struct CMUnitTest tests[] = {
-	    cmocka_unit_test(test_names),
-	    cmocka_unit_test(test_keys),
-	    cmocka_unit_test(test_buckets),
-	    cmocka_unit_test(test_quantile),
-	    cmocka_unit_test(test_answers),
+	    cmocka_unit_test(test_names_are_valid_and_unique),
+	    cmocka_unit_test(test_keys_fill_a_frame),
+	    cmocka_unit_test(test_bucket_bounds_are_inclusive),
+	    cmocka_unit_test(test_quantile_is_a_bucket_bound),
+	    cmocka_unit_test(test_responses_are_counted),
 	};
 
 	return cmocka_run_group_tests_name("stats", tests, NULL, NULL);

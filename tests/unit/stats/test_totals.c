@@ -46,7 +46,7 @@ static const struct {
 
 /* Each is taken whole or not at all. */
 static void
-test_take(void **state)
+test_invalid_frames_change_nothing(void **state)
 {
 	struct build *b = build_new(2, 3);
 	struct totals *t = totals_new(&b->conf), *untouched;
@@ -77,7 +77,7 @@ test_take(void **state)
 
 /* A frame can say that it has more keys than it has room for. */
 static void
-test_too_many_keys(void **state)
+test_too_many_keys_are_rejected(void **state)
 {
 	struct build *b = build_new(1, 1);
 	struct totals *t = totals_new(&b->conf);
@@ -95,7 +95,7 @@ test_too_many_keys(void **state)
 
 /* A clock that no TSIG could tell of. */
 static void
-test_offsets(void **state)
+test_clock_offset_is_range_checked(void **state)
 {
 	static const struct {
 		int64_t offset;
@@ -137,7 +137,7 @@ offset_of(const struct totals *t)
 
 /* Counters live on, gauges die with their worker. */
 static void
-test_retire(void **state)
+test_counters_outlive_their_worker(void **state)
 {
 	struct build *b = build_new(1, 2);
 	struct totals *base = totals_new(&b->conf), *sum, *worker, *other;
@@ -190,7 +190,7 @@ test_retire(void **state)
 
 /* By name: what is gone is left out, what is new begins at 0. */
 static void
-test_carry(void **state)
+test_merge_matches_by_name(void **state)
 {
 	static const char *const before_targets[] = {"one", "gone", "two"};
 	static const char *const after_targets[] = {"TWO", "new", "one"};
@@ -229,11 +229,11 @@ int
 main(void)
 {
 	static const struct CMUnitTest tests[] = {
-	    cmocka_unit_test(test_take),
-	    cmocka_unit_test(test_too_many_keys),
-	    cmocka_unit_test(test_offsets),
-	    cmocka_unit_test(test_retire),
-	    cmocka_unit_test(test_carry),
+	    cmocka_unit_test(test_invalid_frames_change_nothing),
+	    cmocka_unit_test(test_too_many_keys_are_rejected),
+	    cmocka_unit_test(test_clock_offset_is_range_checked),
+	    cmocka_unit_test(test_counters_outlive_their_worker),
+	    cmocka_unit_test(test_merge_matches_by_name),
 	};
 
 	return cmocka_run_group_tests_name("totals", tests, NULL, NULL);

@@ -4,7 +4,7 @@
 #include "hex.h"
 
 static void
-test_units(void **state)
+test_largest_unit_is_used(void **state)
 {
 	static const struct {
 		uint64_t seconds;
@@ -31,7 +31,7 @@ int
 main(void)
 {
 	static const struct CMUnitTest tests[] = {
-	    cmocka_unit_test(test_units),
+	    cmocka_unit_test(test_largest_unit_is_used),
 	};
 
 	return cmocka_run_group_tests_name("age", tests, NULL, NULL);

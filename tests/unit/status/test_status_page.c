@@ -20,19 +20,20 @@ struct site {
 
 /* A day of updates: more by day than by night. */
 static void
-live(struct site *site, struct history *day, unsigned phase, uint8_t state)
+fill_history(
+    struct site *site, struct history *history, unsigned phase, uint8_t state)
 {
-	uint64_t answers[RESPONSES_COUNT] = {0}, at;
-	unsigned i, n, some = phase;
+	uint64_t responses[RESPONSES_COUNT] = {0}, at;
+	unsigned i, n, seed = phase;
 
 	for (i = 0; i <= 1440; i++) {
 		at = site->now_s - (1440 - i) * 60;
-		some = some * 1103515245 + 12345;
-		n = 3 + i * (1440 - i) / 40000 + (some >> 16) % 8;
-		answers[RESPONSES_BUCKET + 3] += n;
-		answers[RESPONSES_SUM_US] +=
-		    (uint64_t)n * (900 + 300 * phase + (some >> 20) % 900);
-		history_sample(day, at, state, answers);
+		seed = seed * 1103515245 + 12345;
+		n = 3 + i * (1440 - i) / 40000 + (seed >> 16) % 8;
+		responses[RESPONSES_BUCKET + 3] += n;
+		responses[RESPONSES_SUM_US] +=
+		    (uint64_t)n * (900 + 300 * phase + (seed >> 20) % 900);
+		history_sample(history, at, state, responses);
 	}
 }
 
@@ -94,10 +95,10 @@ site_new(void)
 		t->responses = 0xff;
 		t->nresponses = 8;
 		t->is_known = true;
-		live(site, &t->history, (unsigned)i + 1, TARGET_UP);
+		fill_history(site, &t->history, (unsigned)i + 1, TARGET_UP);
 		set_state(site, i, TARGET_UP, 500000);
 	}
-	live(site, &site->page.clients, 3, 0);
+	fill_history(site, &site->page.clients, 3, 0);
 	return site;
 }
 
@@ -115,7 +116,7 @@ render(struct site *site, const char *name, enum daemon_state state)
 	    .accepted = 81230,
 	    .p50_s = "0.002",
 	    .p99_s = "0.005"};
-	const char *folder = getenv("DDNS_MUX_PAGES");
+	const char *directory = getenv("DDNS_MUX_PAGES");
 	char *text = NULL, path[PATH_MAX];
 	size_t len;
 	FILE *out = open_memstream(&text, &len);
@@ -124,8 +125,8 @@ render(struct site *site, const char *name, enum daemon_state state)
 	status_page_print(
 	    out, &site->page, &v, &site->supervisor, &site->health);
 	assert_int_equal(fclose(out), 0);
-	if (folder != NULL) {
-		snprintf(path, sizeof(path), "%s/%s.html", folder, name);
+	if (directory != NULL) {
+		snprintf(path, sizeof(path), "%s/%s.html", directory, name);
 		out = fopen(path, "w");
 		assert_non_null(out);
 		assert_true(fputs(text, out) >= 0 && fclose(out) == 0);
@@ -134,14 +135,14 @@ render(struct site *site, const char *name, enum daemon_state state)
 }
 
 static void
-check_has(const char *text, const char *part)
+check_contains(const char *text, const char *part)
 {
 	if (strstr(text, part) == NULL)
 		fail_msg("not there: %s\n%s", part, text);
 }
 
 static void
-test_good(void **state)
+test_shows_ok_and_stopped(void **state)
 {
 	struct site *site = site_new();
 	char *text;
@@ -150,19 +151,19 @@ test_good(void **state)
 	/* It was away for two minutes this morning. */
 	site->health.targets[1].history.points[20].state = TARGET_DOWN;
 	text = render(site, "good", STATE_OK);
-	check_has(text, "<title>OK: ddns-mux</title>");
-	check_has(text, "up for 5 days");
+	check_contains(text, "<title>OK: ddns-mux</title>");
+	check_contains(text, "up for 5 days");
 	assert_null(strstr(text, "equal"));
 	free(text);
 	site->page.is_last = true;
 	text = render(site, "stopped", STATE_DOWN);
-	check_has(text, "<title>stopped: ddns-mux</title>");
+	check_contains(text, "<title>stopped: ddns-mux</title>");
 	free(text);
 	free(site);
 }
 
 static void
-test_rebooting(void **state)
+test_shows_one_target_down(void **state)
 {
 	struct site *site = site_new();
 	struct target_health *t = &site->health.targets[1];
@@ -175,14 +176,15 @@ test_rebooting(void **state)
 	    (struct probe_step){.is_done = true, .cause = TSTAT_TIMEOUT};
 	set_zone(site, SYNC_UNVERIFIED, "");
 	text = render(site, "rebooting", STATE_DEGRADED);
-	check_has(text, "down for 4");
-	check_has(text, "example.org.: unverified, last verified 1 hour ago");
+	check_contains(text, "down for 4");
+	check_contains(
+	    text, "example.org.: unverified, last verified 1 hour ago");
 	free(text);
 	free(site);
 }
 
 static void
-test_behind(void **state)
+test_shows_pending_repairs(void **state)
 {
 	struct site *site = site_new();
 	char *text;
@@ -193,15 +195,15 @@ test_behind(void **state)
 	set_zone(site, SYNC_BEHIND, "");
 	site->zone.pending = 412;
 	text = render(site, "behind", STATE_DEGRADED);
-	check_has(text, "pdns-2 is not in sync");
-	check_has(text, "behind, 412 to repair");
+	check_contains(text, "pdns-2 is not in sync");
+	check_contains(text, "behind, 412 to repair");
 	free(text);
 	free(site);
 }
 
 /* Nothing that others have chosen is more than text. */
 static void
-test_refusing(void **state)
+test_untrusted_text_is_escaped(void **state)
 {
 	struct site *site = site_new();
 	struct target_health *t = &site->health.targets[1];
@@ -218,7 +220,7 @@ test_refusing(void **state)
 	assert_true(name_from_text(HOSTILE, &t->last.zone));
 	set_zone(site, SYNC_FAILED, HOSTILE);
 	text = render(site, "refusing", STATE_DEGRADED);
-	check_has(text,
+	check_contains(text,
 	    "&#60;script&#62;alert\\(&#39;x&#39;\\)&#60;/script&#62;"
 	    "&#38;amp\\;");
 	assert_null(strstr(text, "<script"));
@@ -228,7 +230,7 @@ test_refusing(void **state)
 }
 
 static void
-test_down(void **state)
+test_shows_all_targets_down(void **state)
 {
 	struct site *site = site_new();
 	char *text;
@@ -243,7 +245,7 @@ test_down(void **state)
 			.is_done = true, .cause = TSTAT_UNREACHABLE};
 	}
 	text = render(site, "down", STATE_DOWN);
-	check_has(text, "<title>down: ddns-mux</title>");
+	check_contains(text, "<title>down: ddns-mux</title>");
 	free(text);
 	free(site);
 }
@@ -274,11 +276,11 @@ int
 main(void)
 {
 	static const struct CMUnitTest tests[] = {
-	    cmocka_unit_test(test_good),
-	    cmocka_unit_test(test_rebooting),
-	    cmocka_unit_test(test_behind),
-	    cmocka_unit_test(test_refusing),
-	    cmocka_unit_test(test_down),
+	    cmocka_unit_test(test_shows_ok_and_stopped),
+	    cmocka_unit_test(test_shows_one_target_down),
+	    cmocka_unit_test(test_shows_pending_repairs),
+	    cmocka_unit_test(test_untrusted_text_is_escaped),
+	    cmocka_unit_test(test_shows_all_targets_down),
 	    cmocka_unit_test(test_shared_memory_is_sanitised),
 	};
 

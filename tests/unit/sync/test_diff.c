@@ -6,7 +6,7 @@
 #include "sync_build.h"
 
 static void
-test_differences(void **state)
+test_persistent_differences_are_found(void **state)
 {
 	static const struct {
 		const char *name, *first[2], *second[2];
@@ -53,7 +53,7 @@ test_differences(void **state)
 }
 
 static void
-test_special_names(void **state)
+test_apex_ns_and_metadata_are_special(void **state)
 {
 	static const struct {
 		const char *owner;
@@ -170,8 +170,8 @@ int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
-	    cmocka_unit_test(test_differences),
-	    cmocka_unit_test(test_special_names),
+	    cmocka_unit_test(test_persistent_differences_are_found),
+	    cmocka_unit_test(test_apex_ns_and_metadata_are_special),
 	    cmocka_unit_test(test_changed_and_duplicate_markers),
 	    cmocka_unit_test(test_expired_stamps_are_listed),
 	    cmocka_unit_test(test_two_stamps_are_invalid),

@@ -15,7 +15,7 @@
 
 /* Of the paper's appendix, and of the authors' vectors.h. */
 static void
-test_siphash(void **state)
+test_siphash_matches_vectors(void **state)
 {
 	static const struct {
 		size_t len;
@@ -73,39 +73,39 @@ add(struct name_sums *s, size_t i, uint64_t record)
 
 /* Whatever the order of records, and wherever those of a name stand. */
 static void
-test_order(void **state)
+test_sums_ignore_record_order(void **state)
 {
-	struct name_sums in_a_row = {.sums = NULL}, scattered = in_a_row;
+	struct name_sums grouped = {.sums = NULL}, scattered = grouped;
 	size_t i, round;
 
 	(void)state;
 	for (i = 0; i < NAMES; i++) {
 		for (round = 1; round < 5; round++)
-			add(&in_a_row, i, round * (i + 1));
+			add(&grouped, i, round * (i + 1));
 	}
 	for (round = 4; round > 0; round--) {
 		for (i = NAMES; i-- > 0;)
 			add(&scattered, i, round * (i + 1));
 	}
-	name_sums_finish(&in_a_row);
+	name_sums_finish(&grouped);
 	name_sums_finish(&scattered);
-	assert_int_equal(in_a_row.count, NAMES);
-	check_row_octets("sums", in_a_row.sums, NAMES * sizeof(*in_a_row.sums),
+	assert_int_equal(grouped.count, NAMES);
+	check_row_octets("sums", grouped.sums, NAMES * sizeof(*grouped.sums),
 	    scattered.sums, scattered.count * sizeof(*scattered.sums));
 	for (i = 0; i < NAMES; i++)
-		assert_true(name_sums_get(&in_a_row, names[i]) == 10 * (i + 1));
-	assert_true(name_sums_get(&in_a_row, names[5] + 1) == 0);
+		assert_true(name_sums_get(&grouped, names[i]) == 10 * (i + 1));
+	assert_true(name_sums_get(&grouped, names[5] + 1) == 0);
 	/* Memory goes by the name. */
 	assert_true(scattered.capacity <= 4 * NAMES);
-	name_sums_free(&in_a_row);
+	name_sums_free(&grouped);
 	name_sums_free(&scattered);
-	name_sums_finish(&in_a_row);
-	assert_true(name_sums_get(&in_a_row, 0) == 0);
+	name_sums_finish(&grouped);
+	assert_true(name_sums_get(&grouped, 0) == 0);
 }
 
 /* Which of the tables have name i, and which have something else there? */
 static void
-test_different(void **state)
+test_only_differing_names_are_kept(void **state)
 {
 	struct name_sums tables[NTABLES] = {{.sums = NULL}};
 	size_t i, t, nwanted = 0, n;
@@ -140,7 +140,7 @@ test_different(void **state)
 }
 
 static void
-test_too_many(void **state)
+test_name_count_is_limited(void **state)
 {
 	struct name_sums s = {.sums = NULL};
 	size_t n = 0;
@@ -156,10 +156,10 @@ int
 main(void)
 {
 	static const struct CMUnitTest tests[] = {
-	    cmocka_unit_test(test_siphash),
-	    cmocka_unit_test(test_order),
-	    cmocka_unit_test(test_different),
-	    cmocka_unit_test(test_too_many),
+	    cmocka_unit_test(test_siphash_matches_vectors),
+	    cmocka_unit_test(test_sums_ignore_record_order),
+	    cmocka_unit_test(test_only_differing_names_are_kept),
+	    cmocka_unit_test(test_name_count_is_limited),
 	};
 
 	return cmocka_run_group_tests_name("name_sums", tests, set_up, NULL);

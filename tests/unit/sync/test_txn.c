@@ -81,7 +81,7 @@ read_target(size_t target, const struct marker *m, const char *stamp)
 
 /* The previous attempt had version 60. */
 static void
-test_holders(void **state)
+test_holders_are_identified(void **state)
 {
 	static const struct {
 		const char *name;
@@ -312,7 +312,7 @@ int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
-	    cmocka_unit_test(test_holders),
+	    cmocka_unit_test(test_holders_are_identified),
 	    cmocka_unit_test(test_second_read_shows_changes),
 	    cmocka_unit_test(test_types_that_get_the_version),
 	    cmocka_unit_test(test_version_exceeds_all_seen),

@@ -21,7 +21,7 @@ test_next_is_above_clock_and_seen(void **state)
 }
 
 static void
-test_raise(void **state)
+test_raise_keeps_stamps_canonical(void **state)
 {
 	static const struct {
 		const char *name, *before, *entry, *after; /* NULL: no room */
@@ -128,7 +128,7 @@ test_join_markers(void **state)
 
 /* The comparison begins at KEEP(10). */
 static void
-test_checkpoint(void **state)
+test_checkpoint_advances_markers(void **state)
 {
 	static const struct {
 		const char *name;
@@ -178,12 +178,12 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(test_next_is_above_clock_and_seen),
-	    cmocka_unit_test(test_raise),
+	    cmocka_unit_test(test_raise_keeps_stamps_canonical),
 	    cmocka_unit_test(test_equality_covers_all_fields),
 	    cmocka_unit_test(test_marker_counts_up_to_the_floor),
 	    cmocka_unit_test(test_join_stamps),
 	    cmocka_unit_test(test_join_markers),
-	    cmocka_unit_test(test_checkpoint),
+	    cmocka_unit_test(test_checkpoint_advances_markers),
 	    cmocka_unit_test(test_unset_clock_does_not_advance_markers),
 	};
 

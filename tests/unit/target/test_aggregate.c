@@ -29,7 +29,7 @@ static const struct {
 };
 
 static void
-test_classes(void **state)
+test_rcodes_are_classified(void **state)
 {
 	size_t i;
 	unsigned kind;
@@ -61,7 +61,7 @@ static const struct {
 };
 
 static void
-test_orders(void **state)
+test_highest_ranked_rcode_wins(void **state)
 {
 	struct outcome o[CONF_TARGETS_MAX] = {{0}};
 	const char *a, *b;
@@ -91,8 +91,8 @@ int
 main(void)
 {
 	static const struct CMUnitTest tests[] = {
-	    cmocka_unit_test(test_classes),
-	    cmocka_unit_test(test_orders),
+	    cmocka_unit_test(test_rcodes_are_classified),
+	    cmocka_unit_test(test_highest_ranked_rcode_wins),
 	};
 
 	return cmocka_run_group_tests_name("fold", tests, NULL, NULL);

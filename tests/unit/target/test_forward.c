@@ -34,7 +34,7 @@ static const struct {
 	const char *msg;
 	const char *additional;
 	const char *header; /* of the copy, with the counts but the last */
-} entries[] = {
+} updates[] = {
     {"golden", GOLDEN, "", "12342800 000100000001"},
     {"H7 all flags", "beef2ff0 0001000000010000" ZONE ADD_A, "",
 	"12342800 000100000001"},
@@ -63,51 +63,51 @@ static const struct {
 };
 
 static void
-test_copies(void **state)
+test_update_is_stripped_and_signed(void **state)
 {
 	static uint8_t got[DNS_MSG_MAX];
 	uint8_t wire[1024], expected[1024];
 	size_t i, len;
 
 	(void)state;
-	for (i = 0; i < NELEM(entries); i++) {
+	for (i = 0; i < NELEM(updates); i++) {
 		struct build_out o = {wire, 0}, want = {expected, 0};
 		struct forward_state forward = {
 		    .id = ID, .time_signed = BUILD_NOW + 7};
-		struct seal s = {.key = TARGET_KEY, .time_off = 7};
-		struct seal plain = {.other = "010203"};
+		struct tsig_spec s = {.key = TARGET_KEY, .time_off = 7};
+		struct tsig_spec plain = {.other = "010203"};
 		struct request req;
 		struct mac mac;
 
-		build_hex(&o, entries[i].msg);
+		build_hex(&o, updates[i].msg);
 		build_put(&want, wire, o.len);
 		want.len = 0;
-		build_hex(&want, entries[i].header);
+		build_hex(&want, updates[i].header);
 		build_uint(&want, 0, 2);
 		want.len = o.len;
-		build_hex(&o, entries[i].additional);
-		build_seal(&o, &plain, NULL, &mac);
-		build_inbound(&req, wire, o.len);
+		build_hex(&o, updates[i].additional);
+		build_sign(&o, &plain, NULL, &mac);
+		build_request(&req, wire, o.len);
 		len = forward_write(&req, &tsig, hmac, &forward, got);
-		build_seal(&want, &s, NULL, &mac);
+		build_sign(&want, &s, NULL, &mac);
 		check_row_octets(
-		    entries[i].name, got, len, want.data, want.len);
-		check_row_octets(entries[i].name, forward.mac.data,
+		    updates[i].name, got, len, want.data, want.len);
+		check_row_octets(updates[i].name, forward.mac.data,
 		    forward.mac.len, mac.data, mac.len);
-		check_row_int(entries[i].name, forward_len(&req, &tsig), len);
+		check_row_int(updates[i].name, forward_len(&req, &tsig), len);
 	}
 }
 
 static void
 golden(struct request *req, uint8_t wire[1024])
 {
-	static const struct seal plain = {.is_missing = false};
+	static const struct tsig_spec plain = {.is_missing = false};
 	struct build_out o = {wire, 0};
 	struct mac mac;
 
 	build_hex(&o, GOLDEN);
-	build_seal(&o, &plain, NULL, &mac);
-	build_inbound(req, o.data, o.len);
+	build_sign(&o, &plain, NULL, &mac);
+	build_request(req, o.data, o.len);
 }
 
 /* A key name of len octets, as far as there are any. */
@@ -124,7 +124,7 @@ key_of_len(struct name *n, size_t len)
 }
 
 static void
-test_len(void **state)
+test_forward_len_matches_output(void **state)
 {
 	static uint8_t got[DNS_MSG_MAX];
 	const struct hmac_alg *alg = NULL;
@@ -161,11 +161,11 @@ test_len(void **state)
 
 /* O23: sent again, it is the same. */
 static void
-test_again(void **state)
+test_retransmission_is_identical(void **state)
 {
 	static uint8_t one[DNS_MSG_MAX], two[DNS_MSG_MAX];
 	struct forward_state forward = {.id = ID, .time_signed = BUILD_NOW},
-			     again;
+			     retry;
 	uint8_t wire[1024];
 	struct request req;
 	size_t len;
@@ -173,44 +173,44 @@ test_again(void **state)
 	(void)state;
 	golden(&req, wire);
 	len = forward_write(&req, &tsig, hmac, &forward, one);
-	again = forward;
+	retry = forward;
 	check_row_octets("again", two,
-	    forward_write(&req, &tsig, hmac, &again, two), one, len);
-	check_row_octets("again, the MAC", again.mac.data, again.mac.len,
+	    forward_write(&req, &tsig, hmac, &retry, two), one, len);
+	check_row_octets("again, the MAC", retry.mac.data, retry.mac.len,
 	    forward.mac.data, forward.mac.len);
 }
 
 /* S15: a copy is never longer than a message can be. */
 static void
-test_large(void **state)
+test_oversized_update_is_not_forwarded(void **state)
 {
 	static uint8_t wire[DNS_MSG_MAX];
-	static uint8_t got[DNS_MSG_MAX], expected[BUILD_OCTETS_MAX];
-	size_t len, own = 16 + 13 + 26 + 32;
-	struct seal s = {.key = TARGET_KEY};
+	static uint8_t got[DNS_MSG_MAX], expected[BUILD_LEN_MAX];
+	size_t len, record_len = 16 + 13 + 26 + 32;
+	struct tsig_spec s = {.key = TARGET_KEY};
 	struct request req;
 	struct mac mac;
 	char row[40];
 
 	(void)state;
-	for (len = 65535 - own - 3; len <= 65535; len++) {
+	for (len = 65535 - record_len - 3; len <= 65535; len++) {
 		struct build_out o = {wire, 0}, want = {expected, 0};
 		struct forward_state forward = {
 		    .id = ID, .time_signed = BUILD_NOW};
 		size_t got_len;
 
 		build_large(&o, len);
-		build_inbound(&req, o.data, o.len);
+		build_request(&req, o.data, o.len);
 		snprintf(row, sizeof(row), "%zu octets", len);
-		check_row_int(row, forward_len(&req, &tsig), len + own);
+		check_row_int(row, forward_len(&req, &tsig), len + record_len);
 		got_len = forward_write(&req, &tsig, hmac, &forward, got);
-		if (len + own > 65535) {
+		if (len + record_len > 65535) {
 			check_row_int(row, got_len, 0);
 			continue;
 		}
 		build_large(&want, len);
 		build_patch(expected, 0, ID);
-		build_seal(&want, &s, NULL, &mac);
+		build_sign(&want, &s, NULL, &mac);
 		check_row_octets(row, got, got_len, want.data, want.len);
 	}
 }
@@ -222,7 +222,7 @@ struct row {
 	const char *msg; /* hex, without its TSIG record */
 	enum forward_status kind;
 	enum target_counter cause;
-	struct seal seal; /* under the target's key if no key is named */
+	struct tsig_spec tsig; /* under the target's key if no key is named */
 	enum request_mac request;
 	uint8_t mac_min;
 	size_t cut;
@@ -234,8 +234,8 @@ struct row {
 };
 
 #define HEAD(flags) "1234" flags "0001000000000000"
-#define ANSWER(flags) HEAD(flags) ZONE
-#define UNSIGNED .seal = BUILD_NO_SEAL
+#define RESPONSE(flags) HEAD(flags) ZONE
+#define UNSIGNED .tsig = BUILD_NO_TSIG
 #define ROW(n, m, k, c, ...) \
 	{ \
 		.name = n, .msg = m, .kind = FORWARD_##k, .cause = c, \
@@ -245,33 +245,33 @@ struct row {
 	ROW(n, m, VALID, TSTAT_NO_CAUSE, .is_verified = true, __VA_ARGS__)
 #define IGN(n, m, c, ...) ROW(n, m, IGNORED, TSTAT_##c, __VA_ARGS__)
 /* Behind a good MAC, and yet it does not count. */
-#define LIE(n, m, ...) \
+#define BAD_ERROR(n, m, ...) \
 	ROW(n, m, IGNORED, TSTAT_INVALID_TSIG_ERROR, .is_verified = true, \
 	    __VA_ARGS__)
 #define FAIL(n, m, c, ...) \
 	ROW(n, m, FAILED, TSTAT_##c, .is_verified = true, __VA_ARGS__)
 
-static const struct row answers[] = {
-    VALID("O19 NOERROR", ANSWER("a800")),
-    VALID("other flags", ANSWER("adb0")),
+static const struct row responses[] = {
+    VALID("O19 NOERROR", RESPONSE("a800")),
+    VALID("other flags", RESPONSE("adb0")),
     VALID("O9 without a zone", "1234a800 0000000000000000"),
     VALID(
 	"O9 other case", HEAD("a800") "074558414d504c45045465737400 00060001"),
     VALID("with OPT", "1234a800 0001000000000001" ZONE OPT),
-    VALID("Original ID differs", ANSWER("a800"), .seal = {.id_off = 1}),
-    VALID("Other Data", ANSWER("a800"), .seal = {.other = "010203"}),
-    VALID("O15 within its fudge", ANSWER("a800"), .seal = {.time_off = -300}),
-    VALID("O15 fudge 65535", ANSWER("a800"),
-	.seal = {.time_off = 60000, .fudge_off = 65235}),
-    VALID("O14 policy 16", ANSWER("a800"), .seal = {.mac_len = 16},
+    VALID("Original ID differs", RESPONSE("a800"), .tsig = {.id_off = 1}),
+    VALID("Other Data", RESPONSE("a800"), .tsig = {.other = "010203"}),
+    VALID("O15 within its fudge", RESPONSE("a800"), .tsig = {.time_off = -300}),
+    VALID("O15 fudge 65535", RESPONSE("a800"),
+	.tsig = {.time_off = 60000, .fudge_off = 65235}),
+    VALID("O14 policy 16", RESPONSE("a800"), .tsig = {.mac_len = 16},
 	.mac_min = 16),
 
     IGN("short", "1234a8000000000000000000", SHORT_RESPONSE, UNSIGNED,
 	.cut = 1),
     IGN("empty", "", SHORT_RESPONSE, UNSIGNED),
-    IGN("O8 QR=0", ANSWER("2800"), NOT_RESPONSE),
-    IGN("O8 opcode 0", ANSWER("8000"), WRONG_OPCODE),
-    IGN("O8 opcode 4", ANSWER("a000"), WRONG_OPCODE, UNSIGNED),
+    IGN("O8 QR=0", RESPONSE("2800"), NOT_RESPONSE),
+    IGN("O8 opcode 0", RESPONSE("8000"), WRONG_OPCODE),
+    IGN("O8 opcode 4", RESPONSE("a000"), WRONG_OPCODE, UNSIGNED),
     IGN("O9 other zone", HEAD("a800") "056f7468657204746573740000060001",
 	WRONG_ZONE),
     IGN("O9 parent zone", HEAD("a800") "04746573740000060001", WRONG_ZONE),
@@ -281,69 +281,73 @@ static const struct row answers[] = {
 	WRONG_ZONE),
     IGN("O9 two", "1234a800 0002000000000000" ZONE ZONE, WRONG_ZONE),
 
-    IGN("O10", ANSWER("a800"), UNSIGNED, UNSIGNED),
-    IGN("O11 REFUSED", ANSWER("a805"), UNSIGNED, UNSIGNED, .rcode = 5),
+    IGN("O10", RESPONSE("a800"), UNSIGNED, UNSIGNED),
+    IGN("O11 REFUSED", RESPONSE("a805"), UNSIGNED, UNSIGNED, .rcode = 5),
     IGN("O11 header only", "1234a805 0000000000000000", UNSIGNED, UNSIGNED,
 	.rcode = 5),
-    IGN("O11 BADKEY", ANSWER("a809"), UNSIGNED, .rcode = 9,
-	.seal = {.mac_len = -1, .error = 17}),
-    IGN("O11 BADSIG", ANSWER("a809"), UNSIGNED, .rcode = 9,
-	.seal = {.mac_len = -1, .error = 16}),
-    IGN("O11 NOERROR, empty MAC", ANSWER("a800"), UNSIGNED,
-	.seal = {.mac_len = -1}),
-    IGN("O12 flipped", ANSWER("a800"), WRONG_MAC,
-	.seal = {.is_mac_flipped = true}),
-    IGN("O12 other request's MAC", ANSWER("a800"), WRONG_MAC,
+    IGN("O11 BADKEY", RESPONSE("a809"), UNSIGNED, .rcode = 9,
+	.tsig = {.mac_len = -1, .error = 17}),
+    IGN("O11 BADSIG", RESPONSE("a809"), UNSIGNED, .rcode = 9,
+	.tsig = {.mac_len = -1, .error = 16}),
+    IGN("O11 NOERROR, empty MAC", RESPONSE("a800"), UNSIGNED,
+	.tsig = {.mac_len = -1}),
+    IGN("O12 flipped", RESPONSE("a800"), WRONG_MAC,
+	.tsig = {.is_mac_flipped = true}),
+    IGN("O12 other request's MAC", RESPONSE("a800"), WRONG_MAC,
 	.request = OTHER_MAC),
-    IGN("O12 no request MAC", ANSWER("a800"), WRONG_MAC, .request = NO_MAC),
-    IGN("O12 other secret", ANSWER("a800"), WRONG_MAC,
-	.seal = {.other_secret = true}),
-    IGN("O13 other key", ANSWER("a800"), WRONG_KEY,
-	.seal = {.key = "key.example"}),
-    IGN("O13 other algorithm", ANSWER("a800"), WRONG_KEY,
-	.seal = {.alg = "hmac-sha512"}),
-    IGN("O14 16", ANSWER("a800"), WRONG_MAC, .seal = {.mac_len = 16}),
-    IGN("O14 9", ANSWER("a800"), WRONG_MAC, .seal = {.mac_len = 9},
+    IGN("O12 no request MAC", RESPONSE("a800"), WRONG_MAC, .request = NO_MAC),
+    IGN("O12 other secret", RESPONSE("a800"), WRONG_MAC,
+	.tsig = {.other_secret = true}),
+    IGN("O13 other key", RESPONSE("a800"), WRONG_KEY,
+	.tsig = {.key = "key.example"}),
+    IGN("O13 other algorithm", RESPONSE("a800"), WRONG_KEY,
+	.tsig = {.alg = "hmac-sha512"}),
+    IGN("O14 16", RESPONSE("a800"), WRONG_MAC, .tsig = {.mac_len = 16}),
+    IGN("O14 9", RESPONSE("a800"), WRONG_MAC, .tsig = {.mac_len = 9},
 	.mac_min = 16),
-    IGN("O14 15, policy 16", ANSWER("a800"), WRONG_MAC, .seal = {.mac_len = 15},
-	.mac_min = 16),
-    IGN("O14 33", ANSWER("a800"), WRONG_MAC, .seal = {.mac_len = 33}),
-    FAIL("O15 late", ANSWER("a800"), CLOCK_SKEW, .seal = {.time_off = -1000}),
-    FAIL("O15 early", ANSWER("a800"), CLOCK_SKEW, .seal = {.time_off = 301}),
-    FAIL("O16", ANSWER("a809"), BADTIME, .rcode = 9, .target_off = 4096,
-	.seal = {.error = 18, .other = "000065540100"}),
-    LIE("O17 other of 3", ANSWER("a809"), .rcode = 9,
-	.seal = {.error = 18, .other = "655401"}),
-    LIE("O17 other of 0", ANSWER("a809"), .rcode = 9, .seal = {.error = 18}),
-    LIE("O17 other of 7", ANSWER("a809"), .rcode = 9,
-	.seal = {.error = 18, .other = "00006554010000"}),
-    LIE("O17 NOERROR", ANSWER("a800"),
-	.seal = {.error = 18, .other = "000065540100"}),
-    IGN("O17 unsigned", ANSWER("a809"), UNSIGNED, .rcode = 9,
-	.seal = {.error = 18, .other = "000065540100", .mac_len = -1}),
-    FAIL("O18", ANSWER("a809"), BADTRUNC, .rcode = 9, .seal = {.error = 22}),
-    LIE("BADKEY, signed", ANSWER("a809"), .rcode = 9, .seal = {.error = 17}),
-    LIE("error 1, signed", ANSWER("a800"), .seal = {.error = 1}),
+    IGN("O14 15, policy 16", RESPONSE("a800"), WRONG_MAC,
+	.tsig = {.mac_len = 15}, .mac_min = 16),
+    IGN("O14 33", RESPONSE("a800"), WRONG_MAC, .tsig = {.mac_len = 33}),
+    FAIL("O15 late", RESPONSE("a800"), CLOCK_SKEW, .tsig = {.time_off = -1000}),
+    FAIL("O15 early", RESPONSE("a800"), CLOCK_SKEW, .tsig = {.time_off = 301}),
+    FAIL("O16", RESPONSE("a809"), BADTIME, .rcode = 9, .target_off = 4096,
+	.tsig = {.error = 18, .other = "000065540100"}),
+    BAD_ERROR("O17 other of 3", RESPONSE("a809"), .rcode = 9,
+	.tsig = {.error = 18, .other = "655401"}),
+    BAD_ERROR(
+	"O17 other of 0", RESPONSE("a809"), .rcode = 9, .tsig = {.error = 18}),
+    BAD_ERROR("O17 other of 7", RESPONSE("a809"), .rcode = 9,
+	.tsig = {.error = 18, .other = "00006554010000"}),
+    BAD_ERROR("O17 NOERROR", RESPONSE("a800"),
+	.tsig = {.error = 18, .other = "000065540100"}),
+    IGN("O17 unsigned", RESPONSE("a809"), UNSIGNED, .rcode = 9,
+	.tsig = {.error = 18, .other = "000065540100", .mac_len = -1}),
+    FAIL("O18", RESPONSE("a809"), BADTRUNC, .rcode = 9, .tsig = {.error = 22}),
+    BAD_ERROR(
+	"BADKEY, signed", RESPONSE("a809"), .rcode = 9, .tsig = {.error = 17}),
+    BAD_ERROR("error 1, signed", RESPONSE("a800"), .tsig = {.error = 1}),
 
-    ROW("O21", ANSWER("aa00"), TRUNCATED, TSTAT_NO_CAUSE, .is_verified = true),
-    ROW("O21 RCODE", ANSWER("aa06"), TRUNCATED, TSTAT_NO_CAUSE,
+    ROW("O21", RESPONSE("aa00"), TRUNCATED, TSTAT_NO_CAUSE,
+	.is_verified = true),
+    ROW("O21 RCODE", RESPONSE("aa06"), TRUNCATED, TSTAT_NO_CAUSE,
 	.is_verified = true, .rcode = 6),
-    ROW("O22 unsigned", ANSWER("aa00"), TRUNCATED, TSTAT_UNSIGNED, UNSIGNED),
-    ROW("O22 cut in the TSIG", ANSWER("aa00"), TRUNCATED, TSTAT_MALFORMED,
+    ROW("O22 unsigned", RESPONSE("aa00"), TRUNCATED, TSTAT_UNSIGNED, UNSIGNED),
+    ROW("O22 cut in the TSIG", RESPONSE("aa00"), TRUNCATED, TSTAT_MALFORMED,
 	.cut = 10),
-    IGN("O22 flipped", ANSWER("aa00"), WRONG_MAC,
-	.seal = {.is_mac_flipped = true}),
+    IGN("O22 flipped", RESPONSE("aa00"), WRONG_MAC,
+	.tsig = {.is_mac_flipped = true}),
 
-    IGN("cut", ANSWER("a800"), MALFORMED, .cut = 1),
-    IGN("an octet behind", ANSWER("a800"), MALFORMED, .after = "00"),
-    IGN("OPT behind", ANSWER("a800"), MALFORMED, .after = OPT, .more = 1),
-    IGN("TSIG class IN", ANSWER("a800"), MALFORMED,
-	.seal = {.is_class_in = true}),
-    IGN("TSIG TTL 5", ANSWER("a800"), MALFORMED,
-	.seal = {.ttl = 5, .ttl_hashed = 5}),
-    IGN("TSIG RDLENGTH", ANSWER("a800"), MALFORMED, .seal = {.rdlen_off = -1}),
-    IGN("TSIG MAC Size", ANSWER("a800"), MALFORMED,
-	.seal = {.mac_len_off = 300}),
+    IGN("cut", RESPONSE("a800"), MALFORMED, .cut = 1),
+    IGN("an octet behind", RESPONSE("a800"), MALFORMED, .after = "00"),
+    IGN("OPT behind", RESPONSE("a800"), MALFORMED, .after = OPT, .more = 1),
+    IGN("TSIG class IN", RESPONSE("a800"), MALFORMED,
+	.tsig = {.is_class_in = true}),
+    IGN("TSIG TTL 5", RESPONSE("a800"), MALFORMED,
+	.tsig = {.ttl = 5, .ttl_hashed = 5}),
+    IGN("TSIG RDLENGTH", RESPONSE("a800"), MALFORMED,
+	.tsig = {.rdlen_off = -1}),
+    IGN("TSIG MAC Size", RESPONSE("a800"), MALFORMED,
+	.tsig = {.mac_len_off = 300}),
 };
 
 /* The golden update as sent with ID, and what its answer is held against. */
@@ -373,11 +377,11 @@ send_golden(struct sent *s)
 }
 
 static void
-build_answer(
+build_response(
     const struct row *row, const struct sent *sent, struct build_out *o)
 {
 	struct mac request = sent->forward.mac, mac;
-	struct seal s = row->seal;
+	struct tsig_spec s = row->tsig;
 
 	if (row->request == OTHER_MAC)
 		request.data[0] ^= 1;
@@ -385,7 +389,7 @@ build_answer(
 		s.key = TARGET_KEY;
 	o->len = 0;
 	build_hex(o, row->msg);
-	build_seal(o, &s, row->request == NO_MAC ? NULL : &request, &mac);
+	build_sign(o, &s, row->request == NO_MAC ? NULL : &request, &mac);
 	build_hex(o, row->after != NULL ? row->after : "");
 	if (row->more > 0)
 		build_patch(o->data, 10, build_u16_at(o->data, 10) + row->more);
@@ -407,22 +411,22 @@ check_exact(const struct forward_context *e, const uint8_t *wire, size_t len,
 }
 
 static void
-test_answers(void **state)
+test_responses_are_verified(void **state)
 {
 	uint8_t wire[1024];
 	struct sent sent;
 	size_t i;
 
 	(void)state;
-	for (i = 0; i < NELEM(answers); i++) {
-		const struct row *row = &answers[i];
+	for (i = 0; i < NELEM(responses); i++) {
+		const struct row *row = &responses[i];
 		struct build_out o = {wire, 0};
 		struct forward_response a;
 
 		send_golden(&sent);
 		if (row->mac_min != 0)
 			sent.key.mac_min = row->mac_min;
-		build_answer(row, &sent, &o);
+		build_response(row, &sent, &o);
 		check_exact(&sent.e, o.data, o.len, &a);
 		check_row_int(row->name, a.kind, row->kind);
 		check_row_int(row->name, a.cause, row->cause);
@@ -432,12 +436,12 @@ test_answers(void **state)
 			check_row_int(row->name, a.target_time,
 			    BUILD_NOW + (row->target_off != 0
 						? row->target_off
-						: row->seal.time_off));
+						: row->tsig.time_off));
 	}
 }
 
 static void
-test_rcodes(void **state)
+test_every_rcode_is_accepted(void **state)
 {
 	struct row row = {.name = "O19"};
 	uint8_t wire[1024];
@@ -455,7 +459,7 @@ test_rcodes(void **state)
 		snprintf(text, sizeof(text), "1234a80%x 0001000000000000 %s",
 		    rcode, ZONE);
 		snprintf(name, sizeof(name), "O19 RCODE %u", rcode);
-		build_answer(&row, &sent, &o);
+		build_response(&row, &sent, &o);
 		check_exact(&sent.e, o.data, o.len, &a);
 		check_row_int(name, a.kind, FORWARD_VALID);
 		check_row_int(name, a.rcode, rcode);
@@ -465,7 +469,7 @@ test_rcodes(void **state)
 /* A target without a key: the copy ends where its last section does, and an
  * answer counts if it repeats the question. */
 static void
-test_unsigned(void **state)
+test_unsigned_target_must_echo_zone(void **state)
 {
 	static const struct {
 		const char *name;
@@ -474,19 +478,19 @@ test_unsigned(void **state)
 		enum target_counter cause;
 		unsigned rcode;
 	} rows[] = {
-	    {"NOERROR", ANSWER("a800"), FORWARD_VALID, TSTAT_NO_CAUSE, 0},
-	    {"REFUSED", ANSWER("a805"), FORWARD_VALID, TSTAT_NO_CAUSE, 5},
-	    {"TC", ANSWER("aa00"), FORWARD_TRUNCATED, TSTAT_NO_CAUSE, 0},
+	    {"NOERROR", RESPONSE("a800"), FORWARD_VALID, TSTAT_NO_CAUSE, 0},
+	    {"REFUSED", RESPONSE("a805"), FORWARD_VALID, TSTAT_NO_CAUSE, 5},
+	    {"TC", RESPONSE("aa00"), FORWARD_TRUNCATED, TSTAT_NO_CAUSE, 0},
 	    {"no question", "1234a800 0000000000000000", FORWARD_IGNORED,
 		TSTAT_WRONG_ZONE, 0},
 	    {"another question",
 		HEAD("a800") "056f7468657204746573740000060001",
 		FORWARD_IGNORED, TSTAT_WRONG_ZONE, 0},
-	    {"a question's answer", ANSWER("8000"), FORWARD_IGNORED,
+	    {"a question's answer", RESPONSE("8000"), FORWARD_IGNORED,
 		TSTAT_WRONG_OPCODE, 0},
-	    {"no answer", ANSWER("2800"), FORWARD_IGNORED, TSTAT_NOT_RESPONSE,
+	    {"no answer", RESPONSE("2800"), FORWARD_IGNORED, TSTAT_NOT_RESPONSE,
 		0},
-	    {"an octet behind", ANSWER("a800") "00", FORWARD_IGNORED,
+	    {"an octet behind", RESPONSE("a800") "00", FORWARD_IGNORED,
 		TSTAT_MALFORMED, 0},
 	};
 	static uint8_t got[DNS_MSG_MAX];
@@ -542,10 +546,10 @@ check_flips(const struct sent *sent, struct build_out *o)
 
 /* SU8: with a bit flipped, or of any other length, it is no answer. */
 static void
-test_mutations(void **state)
+test_mutated_responses_are_ignored(void **state)
 {
 	static const struct row rows[] = {
-	    VALID("plain", ANSWER("a800")),
+	    VALID("plain", RESPONSE("a800")),
 	    VALID("with OPT", "1234a806 0001000000000001" ZONE OPT),
 	    VALID("without a zone", "1234a800 0000000000000000"),
 	};
@@ -559,7 +563,7 @@ test_mutations(void **state)
 	for (i = 0; i < NELEM(rows); i++) {
 		struct build_out o = {wire, 0};
 
-		build_answer(&rows[i], &sent, &o);
+		build_response(&rows[i], &sent, &o);
 		check_flips(&sent, &o);
 		for (len = 0; len < o.len; len++) {
 			check_exact(&sent.e, o.data, len, &a);
@@ -571,22 +575,22 @@ test_mutations(void **state)
 
 /* O31: as long as an answer can be. */
 static void
-test_longest(void **state)
+test_longest_response_is_accepted(void **state)
 {
-	static uint8_t wire[BUILD_OCTETS_MAX];
+	static uint8_t wire[BUILD_LEN_MAX];
 	struct build_out o = {wire, 0};
-	struct seal s = {.key = TARGET_KEY};
-	size_t own = 16 + 13 + 26 + 32;
+	struct tsig_spec s = {.key = TARGET_KEY};
+	size_t record_len = 16 + 13 + 26 + 32;
 	struct sent sent;
 	struct forward_response a;
 	struct mac mac;
 
 	(void)state;
 	send_golden(&sent);
-	build_large(&o, 65535 - own);
+	build_large(&o, 65535 - record_len);
 	build_patch(wire, 0, ID);
 	build_patch(wire, 2, 0xa806);
-	build_seal(&o, &s, &sent.forward.mac, &mac);
+	build_sign(&o, &s, &sent.forward.mac, &mac);
 	check_row_int("O31", o.len, 65535);
 	check_exact(&sent.e, o.data, o.len, &a);
 	check_row_int("O31", a.kind, FORWARD_VALID);
@@ -597,15 +601,15 @@ int
 main(void)
 {
 	static const struct CMUnitTest tests[] = {
-	    cmocka_unit_test(test_copies),
-	    cmocka_unit_test(test_len),
-	    cmocka_unit_test(test_again),
-	    cmocka_unit_test(test_large),
-	    cmocka_unit_test(test_answers),
-	    cmocka_unit_test(test_rcodes),
-	    cmocka_unit_test(test_unsigned),
-	    cmocka_unit_test(test_mutations),
-	    cmocka_unit_test(test_longest),
+	    cmocka_unit_test(test_update_is_stripped_and_signed),
+	    cmocka_unit_test(test_forward_len_matches_output),
+	    cmocka_unit_test(test_retransmission_is_identical),
+	    cmocka_unit_test(test_oversized_update_is_not_forwarded),
+	    cmocka_unit_test(test_responses_are_verified),
+	    cmocka_unit_test(test_every_rcode_is_accepted),
+	    cmocka_unit_test(test_unsigned_target_must_echo_zone),
+	    cmocka_unit_test(test_mutated_responses_are_ignored),
+	    cmocka_unit_test(test_longest_response_is_accepted),
 	};
 
 	return cmocka_run_group_tests_name("forward", tests, set_up, tear_down);

@@ -23,10 +23,10 @@ static struct model model[MAX];
 static unsigned long long seed = 1;
 
 static unsigned
-any(unsigned below)
+random_below(unsigned limit)
 {
 	seed = seed * 6364136223846793005u + 1442695040888963407u;
-	return (unsigned)(seed >> 33) % below;
+	return (unsigned)(seed >> 33) % limit;
 }
 
 static struct pending *
@@ -45,7 +45,7 @@ first(enum pending_state state)
 }
 
 static bool
-is_id_taken(uint16_t id)
+is_id_in_use(uint16_t id)
 {
 	size_t i;
 
@@ -68,10 +68,10 @@ move(struct pending *p, enum pending_state state, long order)
 static void
 add(long step)
 {
-	bool has_room = first(PENDING_UNUSED) != NULL;
+	bool has_space = first(PENDING_UNUSED) != NULL;
 	struct pending *p = pending_add(&table);
 
-	assert_int_equal(p != NULL, has_room);
+	assert_int_equal(p != NULL, has_space);
 	if (p != NULL)
 		move(p, PENDING_WAITING, step);
 }
@@ -80,14 +80,14 @@ static void
 send_first(long step)
 {
 	struct pending *p = first(PENDING_WAITING);
-	uint16_t id = (uint16_t)any(IDS);
+	uint16_t id = (uint16_t)random_below(IDS);
 
 	assert_ptr_equal(TAILQ_FIRST(&table.list[PENDING_WAITING]), p);
 	if (p == NULL)
 		return;
-	p->proto = any(2) == 0 ? PROTO_UDP : PROTO_TCP;
-	assert_int_equal(pending_mark_sent(&table, p, id), !is_id_taken(id));
-	if (is_id_taken(id))
+	p->proto = random_below(2) == 0 ? PROTO_UDP : PROTO_TCP;
+	assert_int_equal(pending_mark_sent(&table, p, id), !is_id_in_use(id));
+	if (is_id_in_use(id))
 		return;
 	model[p - entries].id = id;
 	move(p, PENDING_SENT, step);
@@ -96,17 +96,17 @@ send_first(long step)
 }
 
 static void
-end_any(long step)
+finish_random(long step)
 {
-	struct pending *p = &entries[any(MAX)];
+	struct pending *p = &entries[random_below(MAX)];
 	enum pending_state state = model[p - entries].state;
 
 	if (state == PENDING_UNUSED)
 		return;
-	if (state == PENDING_SENT && any(3) == 0) {
+	if (state == PENDING_SENT && random_below(3) == 0) {
 		pending_mark_overdue(&table, p);
 		move(p, PENDING_OVERDUE, step);
-	} else if (state != PENDING_WAITING && any(3) == 0) {
+	} else if (state != PENDING_WAITING && random_below(3) == 0) {
 		pending_requeue(&table, p);
 		move(p, PENDING_WAITING, -step);
 	} else {
@@ -116,7 +116,7 @@ end_any(long step)
 }
 
 static void
-test_random(void **state)
+test_random_operations_match_model(void **state)
 {
 	size_t in_use, i;
 	long step;
@@ -124,12 +124,12 @@ test_random(void **state)
 	(void)state;
 	pending_init(&table, entries, MAX, buckets, NBUCKETS);
 	for (step = 1; step < STEPS; step++) {
-		if (any(2) == 0)
+		if (random_below(2) == 0)
 			add(step);
-		else if (any(2) == 0)
+		else if (random_below(2) == 0)
 			send_first(step);
 		else
-			end_any(step);
+			finish_random(step);
 		assert_ptr_equal(pending_oldest_sent(&table),
 		    first(PENDING_OVERDUE) != NULL ? first(PENDING_OVERDUE)
 						   : first(PENDING_SENT));
@@ -143,7 +143,7 @@ int
 main(void)
 {
 	static const struct CMUnitTest tests[] = {
-	    cmocka_unit_test(test_random),
+	    cmocka_unit_test(test_random_operations_match_model),
 	};
 
 	return cmocka_run_group_tests_name("pending", tests, NULL, NULL);

@@ -7,14 +7,14 @@
 
 #define TICK_US 1000
 #define SECONDS 60
-#define PLACES (2 * WINDOW_MAX)
+#define RING_SIZE (2 * WINDOW_MAX)
 
 /* Every batch_us it carries out up to so many at once, the oldest first. */
 static const struct {
 	const char *name;
 	unsigned max, batch_us, batch;
 	unsigned limit, limit_max; /* at the end */
-	unsigned late_max_us;
+	unsigned rtt_max_us;
 } rows[] = {
     {"quick", 64, 1000, 50, 64, 64, 5000},
     {"commits all every 10 ms", 64, 10000, 1000, 64, 64, 11000},
@@ -28,7 +28,7 @@ static const struct {
 static void
 check_target(size_t row)
 {
-	uint64_t now_us = 1, sent_us[PLACES], rtt_us = 0;
+	uint64_t now_us = 1, sent_us[RING_SIZE], rtt_us = 0;
 	unsigned first = 0, next = 0, n;
 	struct window p;
 
@@ -36,20 +36,20 @@ check_target(size_t row)
 	for (; now_us < SECONDS * 1000000; now_us += TICK_US) {
 		n = now_us % rows[row].batch_us == 1 ? rows[row].batch : 0;
 		for (; n > 0 && first != next; n--) {
-			rtt_us = now_us - sent_us[first++ % PLACES];
+			rtt_us = now_us - sent_us[first++ % RING_SIZE];
 			window_add_sample(&p, rtt_us);
 		}
 		window_adjust(&p, now_us);
 		while (next - first < p.limit)
-			sent_us[next++ % PLACES] = now_us;
+			sent_us[next++ % RING_SIZE] = now_us;
 	}
 	check_row(rows[row].name, p.limit >= rows[row].limit);
 	check_row(rows[row].name, p.limit <= rows[row].limit_max);
-	check_row(rows[row].name, rtt_us <= rows[row].late_max_us);
+	check_row(rows[row].name, rtt_us <= rows[row].rtt_max_us);
 }
 
 static void
-test_targets(void **state)
+test_window_converges_under_overload(void **state)
 {
 	size_t i;
 
@@ -61,9 +61,9 @@ test_targets(void **state)
 /* A target far away: each answer takes long, however few there are. None of 100
  * copies a second has to wait for others. */
 static void
-test_distance(void **state)
+test_high_rtt_does_not_throttle(void **state)
 {
-	uint64_t now_us, sent_us[PLACES], rtt_us = 230000;
+	uint64_t now_us, sent_us[RING_SIZE], rtt_us = 230000;
 	unsigned first = 0, next = 0, waiting = 0;
 	struct window p;
 
@@ -71,21 +71,21 @@ test_distance(void **state)
 	window_init(&p, WINDOW_MAX);
 	for (now_us = 1; now_us < SECONDS * 1000000; now_us += TICK_US) {
 		while (first != next &&
-		       now_us >= sent_us[first % PLACES] + rtt_us) {
+		       now_us >= sent_us[first % RING_SIZE] + rtt_us) {
 			first++;
 			window_add_sample(&p, rtt_us);
 		}
 		window_adjust(&p, now_us);
 		waiting += now_us % 10000 == 1;
 		for (; waiting > 0 && next - first < p.limit; waiting--)
-			sent_us[next++ % PLACES] = now_us;
+			sent_us[next++ % RING_SIZE] = now_us;
 		assert_in_range(waiting, 0, 1);
 	}
 }
 
 /* It was slow, and is quick again; then it has little to do. */
 static void
-test_recovery(void **state)
+test_window_recovers(void **state)
 {
 	uint64_t now_us;
 	struct window p;
@@ -115,9 +115,9 @@ int
 main(void)
 {
 	static const struct CMUnitTest tests[] = {
-	    cmocka_unit_test(test_targets),
-	    cmocka_unit_test(test_distance),
-	    cmocka_unit_test(test_recovery),
+	    cmocka_unit_test(test_window_converges_under_overload),
+	    cmocka_unit_test(test_high_rtt_does_not_throttle),
+	    cmocka_unit_test(test_window_recovers),
 	};
 
 	return cmocka_run_group_tests_name("pace", tests, NULL, NULL);

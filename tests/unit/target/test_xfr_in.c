@@ -7,7 +7,7 @@
 #include "xfr_sign.h"
 
 #define NOW 1700000000
-#define ANSWERS_MAX 4
+#define MESSAGES_MAX 4
 #define TEXT_MAX 2048
 
 /* Records of example.org, which stands at offset 12. */
@@ -18,7 +18,7 @@
 #define NS AT_ZONE "0002 0001 00000e10 0005 026e73" AT_ZONE
 #define H1 "024831" AT_ZONE "0001 0001 0000012c 0004 c0000201"
 #define H2 "026832" AT_ZONE "0010 0001 0000012c 0002 0178"
-#define OF_SERVERS(type) "0178" AT_ZONE type "0001 0000012c 0001 00"
+#define RR_OF_TYPE(type) "0178" AT_ZONE type "0001 0000012c 0001 00"
 
 #define NS_TEXT "example.org. 3600 NS ns.example.org.\n"
 #define H1_TEXT "h1.example.org. 300 A 192.0.2.1\n"
@@ -28,7 +28,7 @@
  * records. */
 static const struct row {
 	const char *name;
-	const char *answers[ANSWERS_MAX];
+	const char *responses[MESSAGES_MAX];
 	const char *records;
 	enum xfr_in_state state;
 	const char *error;
@@ -42,12 +42,12 @@ static const struct row {
 	H1_TEXT H2_TEXT, XFR_ENDED, NULL},
     {"it goes on", {"1 " SOA, "1 " H1}, H1_TEXT, XFR_STARTED, NULL},
     {"what servers make",
-	{"6 " SOA OF_SERVERS("002e") OF_SERVERS("002f") OF_SERVERS("0030")
-		OF_SERVERS("0032") OF_SERVERS("0033"),
-	    "5 " OF_SERVERS("003b") OF_SERVERS("003c") OF_SERVERS("003f")
-		OF_SERVERS("fffe") SOA},
+	{"6 " SOA RR_OF_TYPE("002e") RR_OF_TYPE("002f") RR_OF_TYPE("0030")
+		RR_OF_TYPE("0032") RR_OF_TYPE("0033"),
+	    "5 " RR_OF_TYPE("003b") RR_OF_TYPE("003c") RR_OF_TYPE("003f")
+		RR_OF_TYPE("fffe") SOA},
 	"", XFR_ENDED, NULL},
-    {"DS is the operator's", {"3 " SOA OF_SERVERS("002b") SOA},
+    {"DS is the operator's", {"3 " SOA RR_OF_TYPE("002b") SOA},
 	"x.example.org. 300 DS \\# 1 00\n", XFR_ENDED, NULL},
 
     {"the first one unsigned", {"-2 " SOA SOA}, "", XFR_FAILED,
@@ -103,7 +103,7 @@ tear_down(void **state)
 }
 
 static size_t
-write_answer(const char *response, uint8_t wire[1024])
+write_response(const char *response, uint8_t wire[1024])
 {
 	bool is_signed = response[0] != '-';
 	char *hex;
@@ -142,7 +142,7 @@ add_text(struct sbuf *out, const struct record *record)
 }
 
 static struct xfr_in *
-ask(void)
+start_transfer(void)
 {
 	static struct name zone;
 	static struct xfr_in x;
@@ -162,16 +162,16 @@ ask(void)
 
 /* Octets in a block of exactly that length. */
 static void
-take(struct xfr_in *x, const uint8_t *wire, size_t len, struct sbuf *out)
+deliver(struct xfr_in *x, const uint8_t *wire, size_t len, struct sbuf *out)
 {
-	uint8_t *forward = octets_dup(wire, len);
+	uint8_t *copy = octets_dup(wire, len);
 	struct record record;
 
-	if (xfr_in_handle_response(x, forward, len, NOW)) {
+	if (xfr_in_handle_response(x, copy, len, NOW)) {
 		while (xfr_in_next_canonical(x, &record))
 			add_text(out, &record);
 	}
-	free(forward);
+	free(copy);
 }
 
 static void
@@ -180,16 +180,16 @@ run(const struct row *row, struct xfr_in *x, struct sbuf *out)
 	uint8_t wire[1024];
 	size_t i;
 
-	for (i = 0; i < ANSWERS_MAX && row->answers[i] != NULL; i++) {
-		size_t len = write_answer(row->answers[i], wire);
+	for (i = 0; i < MESSAGES_MAX && row->responses[i] != NULL; i++) {
+		size_t len = write_response(row->responses[i], wire);
 
 		if (x->state != XFR_FAILED)
-			take(x, wire, len, out);
+			deliver(x, wire, len, out);
 	}
 }
 
 static void
-test_rows(void **state)
+test_transfers_are_validated(void **state)
 {
 	char text[TEXT_MAX];
 	struct sbuf out;
@@ -200,7 +200,7 @@ test_rows(void **state)
 	for (i = 0; i < NELEM(rows); i++) {
 		const struct row *row = &rows[i];
 
-		x = ask();
+		x = start_transfer();
 		sbuf_init(&out, text, sizeof(text));
 		run(row, x, &out);
 		check_row_int(row->name, x->state, row->state);
@@ -213,7 +213,7 @@ test_rows(void **state)
 
 /* What is wrong with the first answer, octet by octet from its start. */
 static void
-test_first(void **state)
+test_first_response_must_match_query(void **state)
 {
 	static const struct {
 		const char *name;
@@ -237,8 +237,8 @@ test_first(void **state)
 
 	(void)state;
 	for (i = 0; i < NELEM(cases); i++) {
-		x = ask();
-		len = write_answer("3 " SOA H1 SOA, wire);
+		x = start_transfer();
+		len = write_response("3 " SOA H1 SOA, wire);
 		(void)hex_octets(cases[i].hex, wire + cases[i].at, 8);
 		check_row(
 		    cases[i].name, !xfr_in_handle_response(x, wire, len, NOW));
@@ -250,11 +250,11 @@ test_first(void **state)
 }
 
 static void
-test_time(void **state)
+test_clock_skew_is_rejected(void **state)
 {
-	struct xfr_in *x = ask();
+	struct xfr_in *x = start_transfer();
 	uint8_t wire[1024];
-	size_t len = write_answer("2 " SOA SOA, wire);
+	size_t len = write_response("2 " SOA SOA, wire);
 
 	(void)state;
 	assert_false(xfr_in_handle_response(x, wire, len, NOW + 301));
@@ -263,17 +263,17 @@ test_time(void **state)
 
 /* One that has the same secret. */
 static void
-test_other_key(void **state)
+test_other_key_is_rejected(void **state)
 {
 	struct conf_tsig other = tsig;
-	struct xfr_in *x = ask();
+	struct xfr_in *x = start_transfer();
 	uint8_t wire[1024];
 	size_t len;
 
 	(void)state;
 	assert_true(name_from_text("kez", &other.name));
 	server.tsig = &other;
-	len = write_answer("2 " SOA SOA, wire);
+	len = write_response("2 " SOA SOA, wire);
 	server.tsig = &tsig;
 	assert_false(xfr_in_handle_response(x, wire, len, NOW));
 	assert_string_equal(x->error, "response is signed with the wrong key");
@@ -281,11 +281,11 @@ test_other_key(void **state)
 
 /* A target without a key. Its first answer has to repeat the question. */
 static void
-test_unsigned(void **state)
+test_unsigned_target_is_supported(void **state)
 {
 	static const struct conf_tsig none = {.is_unsigned = true};
 	uint8_t wire[XFR_REQUEST_SIZE];
-	struct xfr_in *x = ask();
+	struct xfr_in *x = start_transfer();
 	const struct name *zone = x->zone;
 	char text[TEXT_MAX];
 	struct sbuf out;
@@ -297,9 +297,9 @@ test_unsigned(void **state)
 	len = xfr_in_start(x, zone, &none, NULL, 0xabcd, NOW, wire);
 	assert_int_equal(msg_parse(wire, len, &m), MSG_OK);
 	assert_int_equal(m.tsig_start, 0);
-	take(x, wire, write_answer("-2 " SOA H1, wire), &out);
+	deliver(x, wire, write_response("-2 " SOA H1, wire), &out);
 	assert_true(x->is_verified);
-	take(x, wire, write_answer("-1 " SOA, wire), &out);
+	deliver(x, wire, write_response("-1 " SOA, wire), &out);
 	assert_int_equal(x->state, XFR_ENDED);
 	assert_string_equal(text, H1_TEXT);
 
@@ -311,25 +311,26 @@ test_unsigned(void **state)
 
 /* Whatever is changed on the way, no other zone comes out. */
 static void
-test_changes(void **state)
+test_bit_flips_cannot_alter_zone(void **state)
 {
-	static const char *const answers[] = {"2 " SOA H1, "-1 " H2, "1 " SOA};
+	static const char *const responses[] = {
+	    "2 " SOA H1, "-1 " H2, "1 " SOA};
 	static uint8_t wire[3][1024];
 	char text[TEXT_MAX];
 	size_t len[3], i, at, j;
 	struct sbuf out;
-	struct xfr_in *x = ask(), asked = *x;
+	struct xfr_in *x = start_transfer(), initial = *x;
 
 	(void)state;
 	for (i = 0; i < 3; i++)
-		len[i] = write_answer(answers[i], wire[i]);
+		len[i] = write_response(responses[i], wire[i]);
 	for (i = 0; i < 3; i++) {
 		for (at = 0; at < 8 * len[i]; at++) {
-			*x = asked;
+			*x = initial;
 			wire[i][at / 8] ^= (uint8_t)(1 << at % 8);
 			sbuf_init(&out, text, sizeof(text));
 			for (j = 0; j < 3 && x->state != XFR_FAILED; j++)
-				take(x, wire[j], len[j], &out);
+				deliver(x, wire[j], len[j], &out);
 			wire[i][at / 8] ^= (uint8_t)(1 << at % 8);
 			if (x->state == XFR_ENDED)
 				assert_string_equal(text, H1_TEXT H2_TEXT);
@@ -337,17 +338,17 @@ test_changes(void **state)
 				assert_int_equal(x->state, XFR_FAILED);
 		}
 	}
-	*x = asked;
+	*x = initial;
 	sbuf_init(&out, text, sizeof(text));
 	for (j = 0; j < 3; j++)
-		take(x, wire[j], len[j], &out);
+		deliver(x, wire[j], len[j], &out);
 	assert_int_equal(x->state, XFR_ENDED);
 }
 
 static void
-test_endless(void **state)
+test_endless_transfer_is_aborted(void **state)
 {
-	struct xfr_in *x = ask();
+	struct xfr_in *x = start_transfer();
 	uint8_t wire[1024];
 	char text[TEXT_MAX];
 	struct sbuf out;
@@ -356,9 +357,9 @@ test_endless(void **state)
 	(void)state;
 	sbuf_init(&out, text, sizeof(text));
 	x->bytes_left = 10000;
-	take(x, wire, write_answer("2 " SOA H1, wire), &out);
+	deliver(x, wire, write_response("2 " SOA H1, wire), &out);
 	for (; x->state == XFR_STARTED; n++)
-		take(x, wire, write_answer("1 " H2, wire), &out);
+		deliver(x, wire, write_response("1 " H2, wire), &out);
 	assert_string_equal(x->error, "transfer exceeds the size limit");
 	assert_in_range(n, 50, 120);
 }
@@ -367,13 +368,13 @@ int
 main(void)
 {
 	static const struct CMUnitTest tests[] = {
-	    cmocka_unit_test(test_rows),
-	    cmocka_unit_test(test_first),
-	    cmocka_unit_test(test_time),
-	    cmocka_unit_test(test_other_key),
-	    cmocka_unit_test(test_unsigned),
-	    cmocka_unit_test(test_changes),
-	    cmocka_unit_test(test_endless),
+	    cmocka_unit_test(test_transfers_are_validated),
+	    cmocka_unit_test(test_first_response_must_match_query),
+	    cmocka_unit_test(test_clock_skew_is_rejected),
+	    cmocka_unit_test(test_other_key_is_rejected),
+	    cmocka_unit_test(test_unsigned_target_is_supported),
+	    cmocka_unit_test(test_bit_flips_cannot_alter_zone),
+	    cmocka_unit_test(test_endless_transfer_is_aborted),
 	};
 
 	return cmocka_run_group_tests_name("xfr", tests, set_up, tear_down);

@@ -35,7 +35,7 @@ fanout_of(unsigned strategy, const char *results)
 }
 
 static void
-test_strategies(void **state)
+test_strategy_decides_rcode_and_time(void **state)
 {
 	static const struct {
 		unsigned strategy;
@@ -122,7 +122,7 @@ int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
-	    cmocka_unit_test(test_strategies),
+	    cmocka_unit_test(test_strategy_decides_rcode_and_time),
 	    cmocka_unit_test(test_new_attempt_clears_results),
 	    cmocka_unit_test(test_key_overrides_global_settings),
 	};

@@ -12,15 +12,15 @@
 #include "stats/totals.h"
 #include "target/target_internal.h"
 
-#define TURNS_MAX 1000
-#define HELD 20
+#define ITERATIONS_MAX 1000
+#define QUEUED 20
 
-struct world {
+struct fixture {
 	struct last_peer last_peer;
 	struct conf conf;
 	struct conf_client client;
 	struct listen_set listen;
-	struct replay_shared *seen;
+	struct replay_shared *replay_table;
 	struct relay_fds relays;
 	struct worker_setup setup;
 	struct worker *w;
@@ -30,7 +30,7 @@ struct world {
 };
 
 static void
-set_up(struct world *x, size_t workers, size_t targets)
+set_up(struct fixture *x, size_t workers, size_t targets)
 {
 	static const struct worker_msg serve = {
 	    .type = WORKER_MSG_SETTINGS, .live_settings = {.may_serve = true}};
@@ -41,13 +41,13 @@ set_up(struct world *x, size_t workers, size_t targets)
 	assert_true(addr_parse("127.0.0.1:0", 0, &x->conf.listen_udp[0]));
 	x->conf.nlisten_udp = x->conf.workers = 1;
 	x->conf.rate_limit = 100;
-	x->conf.max_inflight_updates = HELD + 2;
+	x->conf.max_inflight_updates = QUEUED + 2;
 	x->conf.max_tcp_clients = 2;
 	x->conf.client_deadline_ms = 1;
 	x->conf.unconfirmed = UNCONFIRMED_SERVFAIL;
 	build_tsig(&x->client.tsig, "key.example", "hmac-sha256", 0);
-	x->client.tsig.secret = malloc(BUILD_SECRET_OCTETS);
-	x->client.tsig.secret_len = BUILD_SECRET_OCTETS;
+	x->client.tsig.secret = malloc(BUILD_SECRET_LEN);
+	x->client.tsig.secret_len = BUILD_SECRET_LEN;
 	assert_non_null(x->client.tsig.secret);
 	build_secret(false, x->client.tsig.secret);
 	x->client.require_confirmation = CONFIRM_DEFAULT;
@@ -64,11 +64,11 @@ set_up(struct world *x, size_t workers, size_t targets)
 	assert_int_equal(sock_pipe(msgs), 0);
 	x->stats_fd = stats[0];
 	x->msg_fd = msgs[1];
-	x->seen = calloc(1, replay_shared_size(1));
-	assert_non_null(x->seen);
+	x->replay_table = calloc(1, replay_shared_size(1));
+	assert_non_null(x->replay_table);
 	x->setup = (struct worker_setup){.conf = &x->conf,
 	    .listen = &x->listen,
-	    .replay_table = x->seen,
+	    .replay_table = x->replay_table,
 	    .replay_sets = 1,
 	    .last_peer = &x->last_peer,
 	    .relays = &x->relays,
@@ -84,13 +84,13 @@ set_up(struct world *x, size_t workers, size_t targets)
 }
 
 static void
-clean_up(struct world *x)
+clean_up(struct fixture *x)
 {
 	worker_free(x->w);
 	listen_close(&x->listen, NULL);
 	relay_close(&x->relays);
 	free(x->client.tsig.secret);
-	free(x->seen);
+	free(x->replay_table);
 	close(x->client_fd);
 	close(x->stats_fd);
 	close(x->setup.stats_fd);
@@ -99,7 +99,7 @@ clean_up(struct world *x)
 
 /* Waits as worker_run does; false: the worker's work is over. */
 static bool
-turn(struct world *x)
+run_once(struct fixture *x)
 {
 	uint64_t due_us = worker_prepare_poll(x->w), now_us = mono_us();
 
@@ -109,54 +109,56 @@ turn(struct world *x)
 }
 
 static void
-send_message(const struct world *x, const char *hex, const struct seal *seal)
+send_message(
+    const struct fixture *x, const char *hex, const struct tsig_spec *spec)
 {
-	static uint8_t data[BUILD_OCTETS_MAX];
+	static uint8_t data[BUILD_LEN_MAX];
 	struct build_out o = {data, 0};
 	struct mac mac;
 
 	build_hex(&o, hex);
-	build_seal(&o, seal, NULL, &mac);
+	build_sign(&o, spec, NULL, &mac);
 	assert_int_equal(write(x->client_fd, data, o.len), o.len);
 }
 
 /* The RCODE that the client gets. */
 static unsigned
-ask(struct world *x, const struct seal *seal)
+exchange(struct fixture *x, const struct tsig_spec *spec)
 {
-	uint8_t data[BUILD_OCTETS_MAX];
+	uint8_t data[BUILD_LEN_MAX];
 	int i;
 
-	send_message(x, GOLDEN, seal);
+	send_message(x, GOLDEN, spec);
 	for (i = 0; read(x->client_fd, data, sizeof(data)) == -1; i++) {
-		assert_true(i < TURNS_MAX);
-		assert_true(turn(x));
+		assert_true(i < ITERATIONS_MAX);
+		assert_true(run_once(x));
 	}
 	return data[3] & 15u;
 }
 
 static void
-test_turns(void **state)
+test_worker_responds_reports_and_exits(void **state)
 {
 	struct stats_frame f;
 	struct totals *parent;
-	struct world x;
+	struct fixture x;
 	int i;
 
 	(void)state;
 	set_up(&x, 1, 1);
-	assert_int_equal(ask(&x, &(struct seal)BUILD_NO_SEAL), RCODE_REFUSED);
+	assert_int_equal(
+	    exchange(&x, &(struct tsig_spec)BUILD_NO_TSIG), RCODE_REFUSED);
 	/* Nobody takes the target's copy: the deadline answers. */
 	assert_int_equal(
-	    ask(&x,
-		&(struct seal){.time_off = (long long)wall_s() - BUILD_NOW}),
+	    exchange(&x, &(struct tsig_spec){.time_off = (long long)wall_s() -
+							 BUILD_NOW}),
 	    RCODE_SERVFAIL);
 	assert_int_equal(slot_count_inflight(&x.w->frontend.slots), 1);
 
 	/* The parent's end of file is the end. */
 	close(x.msg_fd);
-	for (i = 0; turn(&x); i++)
-		assert_true(i < TURNS_MAX);
+	for (i = 0; run_once(&x); i++)
+		assert_true(i < ITERATIONS_MAX);
 	parent = totals_new(&x.conf);
 	assert_non_null(parent);
 	while (read(x.stats_fd, &f, sizeof(f)) == sizeof(f))
@@ -182,42 +184,43 @@ other_worker(const struct relay_fds *fds, size_t self)
 /* The worker that owns the zone says its verdict when the client's time is
  * over: the slot is free by then, or another message's. */
 static void
-test_late_verdict(void **state)
+test_late_relay_result_is_ignored(void **state)
 {
-	const struct seal seal = {.time_off = (long long)wall_s() - BUILD_NOW};
+	const struct tsig_spec spec = {
+	    .time_off = (long long)wall_s() - BUILD_NOW};
 	const uint8_t *data;
-	struct relay *owner;
+	struct relay *shard;
 	struct relay_msg msg;
-	struct world x;
+	struct fixture x;
 	int i;
 
 	(void)state;
 	set_up(&x, 3, 1);
-	owner = other_worker(&x.relays, 2);
-	send_message(&x, GOLDEN, &seal);
-	for (i = 0; !relay_receive(owner); i++) {
-		assert_true(i < TURNS_MAX);
-		assert_true(turn(&x));
+	shard = other_worker(&x.relays, 2);
+	send_message(&x, GOLDEN, &spec);
+	for (i = 0; !relay_receive(shard); i++) {
+		assert_true(i < ITERATIONS_MAX);
+		assert_true(run_once(&x));
 	}
-	assert_true(relay_next(owner, &msg, &data));
+	assert_true(relay_next(shard, &msg, &data));
 	for (i = 0; slot_count_inflight(&x.w->frontend.slots) > 0; i++) {
-		assert_true(i < TURNS_MAX);
-		assert_true(turn(&x));
+		assert_true(i < ITERATIONS_MAX);
+		assert_true(run_once(&x));
 	}
 	msg.kind = RELAY_RESULT;
 	msg.len = 0;
-	assert_true(relay_send(owner, 0, &msg, NULL) && relay_flush(owner));
-	assert_true(turn(&x));
+	assert_true(relay_send(shard, 0, &msg, NULL) && relay_flush(shard));
+	assert_true(run_once(&x));
 	assert_int_equal(slot_count_inflight(&x.w->frontend.slots), 0);
 	assert_int_equal(slot_count_waiting(&x.w->frontend.slots), 0);
-	free(owner);
+	free(shard);
 	clean_up(&x);
 }
 
 /* A verdict goes to the worker that the message names; and what a worker says
  * of its length may be wrong. */
 static void
-test_relay_from_nobody(void **state)
+test_invalid_relay_header_is_rejected(void **state)
 {
 	static const struct {
 		uint32_t from, len;
@@ -261,16 +264,16 @@ fill(struct relay *from, size_t to)
 /* Other workers may pass on more than this one can do: its targets' results
  * have their turn all the same. */
 static void
-test_many_relayed(void **state)
+test_relay_reads_are_bounded(void **state)
 {
 	struct relay *other;
-	struct world x;
+	struct fixture x;
 
 	(void)state;
 	set_up(&x, 2, 1);
 	other = other_worker(&x.relays, 1);
 	fill(other, 0);
-	assert_true(turn(&x));
+	assert_true(run_once(&x));
 	assert_true(relay_receive(x.w->relay));
 	free(other);
 	clean_up(&x);
@@ -278,20 +281,20 @@ test_many_relayed(void **state)
 
 /* As a target's thread: the next copy that it has to send. */
 static struct target_job
-next_job(struct world *x, size_t target)
+next_job(struct fixture *x, size_t target)
 {
 	struct target_job job;
 	int i;
 
 	for (i = 0; !queue_pop(&x->w->targets[target]->jobs, &job); i++) {
-		assert_true(i < TURNS_MAX);
-		assert_true(turn(x));
+		assert_true(i < ITERATIONS_MAX);
+		assert_true(run_once(x));
 	}
 	return job;
 }
 
 static void
-say(struct world *x, size_t target, const struct target_job *job,
+push_result(struct fixture *x, size_t target, const struct target_job *job,
     enum rcode rcode)
 {
 	const struct target_result r = {.slot = job->slot,
@@ -300,50 +303,48 @@ say(struct world *x, size_t target, const struct target_job *job,
 	    .received = {.kind = FORWARD_VALID}};
 
 	assert_true(queue_push(&x->w->targets[target]->results, &r));
-	assert_true(turn(x));
+	assert_true(run_once(x));
 }
 
 static void
-say_noerror(struct world *x, size_t target, const struct target_job *job)
+push_noerror(struct fixture *x, size_t target, const struct target_job *job)
 {
-	say(x, target, job, RCODE_NOERROR);
+	push_result(x, target, job, RCODE_NOERROR);
 }
 
 /* The worker that asked gets the verdict once it has read what waits for it. */
 static void
-test_verdict_to_busy_worker(void **state)
+test_result_to_busy_worker_is_retried(void **state)
 {
-	static uint8_t data[BUILD_OCTETS_MAX];
+	static uint8_t data[BUILD_LEN_MAX];
 	struct relay_msg got, msg = {.kind = RELAY_UPDATE, .from = 1, .id = 7};
 	struct build_out o = {data, 0};
 	const uint8_t *none;
-	struct relay *query_proxy;
-	struct world x;
+	struct relay *origin;
+	struct fixture x;
 	struct target_job job;
 
 	(void)state;
 	set_up(&x, 2, 1);
-	query_proxy = other_worker(&x.relays, 1);
+	origin = other_worker(&x.relays, 1);
 	build_hex(&o, GOLDEN);
 	msg.client = x.listen.listeners[0].addr;
 	msg.deadline_us = mono_us() + 10000000;
 	msg.len = (uint32_t)o.len;
-	assert_true(
-	    relay_send(query_proxy, 0, &msg, data) && relay_flush(query_proxy));
+	assert_true(relay_send(origin, 0, &msg, data) && relay_flush(origin));
 	job = next_job(&x, 0);
-	fill(query_proxy, 1);
-	say_noerror(&x, 0, &job);
-	while (relay_receive(query_proxy)) {
-		while (relay_next(query_proxy, &got, &none))
+	fill(origin, 1);
+	push_noerror(&x, 0, &job);
+	while (relay_receive(origin)) {
+		while (relay_next(origin, &got, &none))
 			assert_int_equal(got.id, 0);
 	}
-	assert_true(turn(&x));
-	assert_true(
-	    relay_receive(query_proxy) && relay_next(query_proxy, &got, &none));
+	assert_true(run_once(&x));
+	assert_true(relay_receive(origin) && relay_next(origin, &got, &none));
 	assert_int_equal(got.id, 7);
 	assert_int_equal(slot_count_inflight(&x.w->frontend.slots), 0);
 	assert_int_equal(slot_count_waiting(&x.w->frontend.slots), 0);
-	free(query_proxy);
+	free(origin);
 	clean_up(&x);
 }
 
@@ -373,29 +374,31 @@ build_many_names(struct build_out *o, unsigned names)
 }
 
 static void
-send_names(const struct world *x, unsigned names)
+send_names(const struct fixture *x, unsigned names)
 {
-	const struct seal seal = {.time_off = (long long)wall_s() - BUILD_NOW};
-	static uint8_t data[BUILD_OCTETS_MAX];
+	const struct tsig_spec spec = {
+	    .time_off = (long long)wall_s() - BUILD_NOW};
+	static uint8_t data[BUILD_LEN_MAX];
 	struct build_out o = {data, 0};
 	struct mac mac;
 
 	build_many_names(&o, names);
-	build_seal(&o, &seal, NULL, &mac);
+	build_sign(&o, &spec, NULL, &mac);
 	assert_int_equal(write(x->client_fd, data, o.len), o.len);
 }
 
 /* A compromised worker relays a malformed update and unsolicited results. */
 static void
-test_hostile_worker(void **state)
+test_forged_relay_messages_are_ignored(void **state)
 {
-	const struct seal seal = {.time_off = (long long)wall_s() - BUILD_NOW};
-	static uint8_t data[BUILD_OCTETS_MAX];
+	const struct tsig_spec spec = {
+	    .time_off = (long long)wall_s() - BUILD_NOW};
+	static uint8_t data[BUILD_LEN_MAX];
 	struct relay_msg update = {.kind = RELAY_UPDATE, .from = 1};
-	struct relay_msg verdict = {.kind = RELAY_RESULT, .from = 1};
+	struct relay_msg result = {.kind = RELAY_RESULT, .from = 1};
 	struct build_out o = {data, 0};
 	struct relay *other;
-	struct world x;
+	struct fixture x;
 
 	(void)state;
 	set_up(&x, 2, 1);
@@ -407,17 +410,17 @@ test_hostile_worker(void **state)
 	update.deadline_us = mono_us() + 10000000;
 	update.len = (uint32_t)o.len;
 	assert_true(relay_send(other, 0, &update, data) && relay_flush(other));
-	assert_true(turn(&x));
+	assert_true(run_once(&x));
 	assert_int_equal(slot_count_inflight(&x.w->frontend.slots), 0);
 
-	send_message(&x, GOLDEN, &seal);
+	send_message(&x, GOLDEN, &spec);
 	(void)next_job(&x, 0);
-	verdict.slot =
+	result.slot =
 	    TAILQ_FIRST(&x.w->frontend.slots.list[SLOT_WAITING])->index;
-	verdict.start_us = x.w->relay->start_us;
-	verdict.id = x.w->frontend.last_id;
-	assert_true(relay_send(other, 0, &verdict, NULL) && relay_flush(other));
-	assert_true(turn(&x));
+	result.start_us = x.w->relay->start_us;
+	result.id = x.w->frontend.last_id;
+	assert_true(relay_send(other, 0, &result, NULL) && relay_flush(other));
+	assert_true(run_once(&x));
 	assert_int_equal(slot_count_inflight(&x.w->frontend.slots), 1);
 	free(other);
 	clean_up(&x);
@@ -426,11 +429,12 @@ test_hostile_worker(void **state)
 /* A slot is released when the last target responds, after the client's
  * response. */
 static void
-test_late_answer(void **state)
+test_last_response_releases_slot(void **state)
 {
-	const struct seal seal = {.time_off = (long long)wall_s() - BUILD_NOW};
+	const struct tsig_spec spec = {
+	    .time_off = (long long)wall_s() - BUILD_NOW};
 	struct target_job late[2], job;
-	struct world x;
+	struct fixture x;
 
 	(void)state;
 	set_up(&x, 1, 2);
@@ -439,19 +443,19 @@ test_late_answer(void **state)
 	send_message(&x,
 	    "beef2800 0001000100010000" ZONE
 	    "026832c00c 00ff00fe 00000000 0000" ADD_A,
-	    &seal);
+	    &spec);
 	job = next_job(&x, 0);
 	late[0] = next_job(&x, 1);
-	say_noerror(&x, 0, &job);
+	push_noerror(&x, 0, &job);
 	send_message(&x,
 	    "beef2800 0001000000010000" ZONE
 	    "026833c00c 00010001 0000003c" A_RDATA,
-	    &seal);
+	    &spec);
 	job = next_job(&x, 0);
 	late[1] = next_job(&x, 1);
-	say_noerror(&x, 0, &job);
-	say_noerror(&x, 1, &late[0]);
-	say_noerror(&x, 1, &late[1]);
+	push_noerror(&x, 0, &job);
+	push_noerror(&x, 1, &late[0]);
+	push_noerror(&x, 1, &late[1]);
 	assert_int_equal(slot_count_inflight(&x.w->frontend.slots), 0);
 	clean_up(&x);
 }
@@ -461,7 +465,7 @@ static uint64_t
 work_of_names(unsigned names, enum rcode rcode)
 {
 	struct target_job job;
-	struct world x;
+	struct fixture x;
 	uint64_t began;
 
 	set_up(&x, 1, 2);
@@ -470,7 +474,7 @@ work_of_names(unsigned names, enum rcode rcode)
 	send_names(&x, names);
 	job = next_job(&x, 0);
 	began = work;
-	say(&x, 0, &job, rcode);
+	push_result(&x, 0, &job, rcode);
 	began = work - began;
 	assert_int_equal(slot_count_waiting(&x.w->frontend.slots), 0);
 	clean_up(&x);
@@ -479,7 +483,7 @@ work_of_names(unsigned names, enum rcode rcode)
 
 /* SU5: of many names, no more than of a few for each. */
 static void
-test_many_names(void **state)
+test_cost_is_linear_in_names(void **state)
 {
 	const enum rcode rcodes[] = {RCODE_NOERROR, RCODE_YXDOMAIN};
 	size_t i;
@@ -497,11 +501,12 @@ test_many_names(void **state)
 
 /* Nor are all names of an update that has to wait looked at each time. */
 static void
-test_many_held(void **state)
+test_queued_updates_are_not_rescanned(void **state)
 {
-	const struct seal seal = {.time_off = (long long)wall_s() - BUILD_NOW};
+	const struct tsig_spec spec = {
+	    .time_off = (long long)wall_s() - BUILD_NOW};
 	struct target_job first, other;
-	struct world x;
+	struct fixture x;
 	uint64_t began;
 	unsigned i;
 
@@ -510,16 +515,16 @@ test_many_held(void **state)
 	x.conf.client_deadline_ms = 10000;
 	send_names(&x, 1);
 	first = next_job(&x, 0);
-	for (i = 0; i < HELD; i++)
+	for (i = 0; i < QUEUED; i++)
 		send_names(&x, 48);
-	send_message(&x, GOLDEN, &seal);
+	send_message(&x, GOLDEN, &spec);
 	other = next_job(&x, 0);
-	assert_int_equal(slot_count_inflight(&x.w->frontend.slots), HELD + 2);
+	assert_int_equal(slot_count_inflight(&x.w->frontend.slots), QUEUED + 2);
 	began = work;
-	say_noerror(&x, 0, &other);
+	push_noerror(&x, 0, &other);
 	print_message("others: %llu\n", (unsigned long long)(work - began));
-	assert_true(work - began < HELD * 300);
-	say_noerror(&x, 0, &first);
+	assert_true(work - began < QUEUED * 300);
+	push_noerror(&x, 0, &first);
 	(void)next_job(&x, 0);
 	clean_up(&x);
 }
@@ -528,15 +533,15 @@ int
 main(void)
 {
 	static const struct CMUnitTest tests[] = {
-	    cmocka_unit_test(test_turns),
-	    cmocka_unit_test(test_late_verdict),
-	    cmocka_unit_test(test_relay_from_nobody),
-	    cmocka_unit_test(test_many_relayed),
-	    cmocka_unit_test(test_verdict_to_busy_worker),
-	    cmocka_unit_test(test_hostile_worker),
-	    cmocka_unit_test(test_late_answer),
-	    cmocka_unit_test(test_many_names),
-	    cmocka_unit_test(test_many_held),
+	    cmocka_unit_test(test_worker_responds_reports_and_exits),
+	    cmocka_unit_test(test_late_relay_result_is_ignored),
+	    cmocka_unit_test(test_invalid_relay_header_is_rejected),
+	    cmocka_unit_test(test_relay_reads_are_bounded),
+	    cmocka_unit_test(test_result_to_busy_worker_is_retried),
+	    cmocka_unit_test(test_forged_relay_messages_are_ignored),
+	    cmocka_unit_test(test_last_response_releases_slot),
+	    cmocka_unit_test(test_cost_is_linear_in_names),
+	    cmocka_unit_test(test_queued_updates_are_not_rescanned),
 	};
 
 	return cmocka_run_group_tests_name("worker", tests, NULL, NULL);
