@@ -48,7 +48,7 @@ def captured():
     """What kea-dhcp-ddns was seen to send, without its TSIG."""
     text = (TESTS / "vectors/kea-d2.vec").read_text()
     for case in text.split("\ncase ")[1:]:
-        if not case.endswith("verdict ok\n"):
+        if not case.endswith("result ok\n"):
             continue
         name, lines = re.match(
             r"(.*)(?:\n\w.*)*?\nmessage\n((?:\t.*\n?)+)", case).groups()

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * For the unit tests: hex text to octets, comparisons that name the
- * table row and show the octets that differ. Includes cmocka.
+ * Unit test helpers: hex decoding, and assertions that name the failing table
+ * row and show the differing octets. Includes cmocka.
  */
 #ifndef UNIT_HEX_H
 #define UNIT_HEX_H
@@ -27,7 +27,7 @@
 			fail_msg("row \"%s\": not true: %s", row, #cond); \
 	} while (0)
 
-/* The same for two integers that should be equal. */
+/* Fails the test, with the row's name, unless two integers are equal. */
 #define check_row_int(row, got, want) \
 	do { \
 		long long got_ = (long long)(got); \
@@ -49,8 +49,10 @@ hex_digit(char c)
 	return -1;
 }
 
-/* Hex digits with any white space between the octets; gives how many
- * octets. Text that is not hex, or too long, fails the test. */
+/*
+ * Decodes hex, ignoring white space between octets, and returns the length.
+ * Fails the test if the text is invalid or exceeds cap octets.
+ */
 static inline size_t
 hex_octets(const char *hex, uint8_t *out, size_t cap)
 {
@@ -72,8 +74,10 @@ hex_octets(const char *hex, uint8_t *out, size_t cap)
 	}
 }
 
-/* A copy on the heap of exactly len octets, so that the address sanitizer
- * sees every read behind it. To be freed. */
+/*
+ * Returns a heap copy of exactly len bytes, so that ASan detects overreads. The
+ * caller frees it.
+ */
 static inline uint8_t *
 octets_dup(const void *data, size_t len)
 {
@@ -86,7 +90,7 @@ octets_dup(const void *data, size_t len)
 	return copy;
 }
 
-/* One line of the diff: up to 16 octets, the differing ones in []. */
+/* Prints up to 16 octets, with those that differ in brackets. */
 static inline void
 hex_diff_line(const char *sign, size_t at, const uint8_t *data, size_t len,
     const uint8_t *other, size_t other_len)
@@ -104,7 +108,7 @@ hex_diff_line(const char *sign, size_t at, const uint8_t *data, size_t len,
 	print_error("%s %04zx %s\n", sign, at, line);
 }
 
-/* Same octets? If not, fails the test and prints where they differ. */
+/* Fails the test and prints the differences, unless the buffers are equal. */
 static inline void
 check_row_octets(const char *row, const void *got, size_t got_len,
     const void *want, size_t want_len)
@@ -130,7 +134,7 @@ check_row_octets(const char *row, const void *got, size_t got_len,
 	    got_len, want_len);
 }
 
-/* The same with the wanted octets as hex text of up to 1024 octets. */
+/* Like check_row_octets(), with up to 1024 expected octets given in hex. */
 static inline void
 check_row_hex(
     const char *row, const void *got, size_t got_len, const char *want_hex)

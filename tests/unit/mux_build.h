@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * For the unit tests of libpure: keys and messages. Messages are signed
- * by code of its own, so that dns/tsig.c is not tested against itself.
+ * Builds keys and messages for unit tests. It has its own TSIG signer, so that
+ * dns/tsig.c is not tested against itself.
  */
 #ifndef UNIT_MUX_BUILD_H
 #define UNIT_MUX_BUILD_H
@@ -21,7 +21,7 @@
 #define BUILD_SECRET_LEN 64
 #define BUILD_LEN_MAX 66000
 
-/* Pieces of messages. The golden one adds h1.example.test. A. */
+/* Message fragments. GOLDEN, the reference update, adds h1.example.test. A. */
 #define ZONE \
 	"076578616d706c65047465737400" \
 	"00060001"
@@ -30,7 +30,9 @@
 #define ADD_A H1 "00010001 0000003c" A_RDATA
 #define GOLDEN "beef2800 0001000000010000" ZONE ADD_A
 
-/* Which secret: the golden one, the octets 00 .. 3f, or another. */
+/*
+ * Writes the default secret (octets 00 to 3f) or, if is_other, a different one.
+ */
 static inline void
 build_secret(bool is_other, uint8_t secret[BUILD_SECRET_LEN])
 {
@@ -47,7 +49,7 @@ build_name(const char *text, struct name *n)
 		fail_msg("bad name in a test: %s", text);
 }
 
-/* A name of len octets below "test.": labels of 63, then what is left. */
+/* Builds a subdomain of "test." that is len octets long. */
 static inline void
 build_long_name(size_t len, struct name *n)
 {
@@ -67,7 +69,7 @@ build_long_name(size_t len, struct name *n)
 	n->len = (uint8_t)len;
 }
 
-/* mac_min 0: the whole MAC. */
+/* Initialises a key. A mac_min of 0 requires the full MAC. */
 static inline void
 build_tsig(
     struct conf_tsig *t, const char *name, const char *alg, uint8_t mac_min)
@@ -129,28 +131,28 @@ build_alg(const char *name)
 	return &algs[3];
 }
 
-/* A TSIG record: all zero is what the golden message has. */
+/* Describes a TSIG record to build. All zeros gives a valid record. */
 struct tsig_spec {
 	bool is_missing;
 	bool other_secret;
-	const char *key; /* key.example */
-	const char *alg; /* hmac-sha256 */
-	const struct name *key_name; /* instead of key */
-	bool is_lower; /* both written so */
-	const char *key_hex; /* written so, hashed as key */
-	const char *alg_hex; /* likewise */
-	long long time_off; /* from BUILD_NOW */
-	int fudge_off; /* from 300 */
+	const char *key; /* default: key.example */
+	const char *alg; /* default: hmac-sha256 */
+	const struct name *key_name; /* overrides key */
+	bool is_lower; /* write both names in lower case */
+	const char *key_hex; /* written in place of key; not hashed */
+	const char *alg_hex; /* written in place of alg; not hashed */
+	long long time_off; /* added to BUILD_NOW */
+	int fudge_off; /* added to 300 */
 	int id_off; /* Original ID minus header ID */
 	bool is_header_id_hashed;
-	int arcount_off; /* as hashed */
-	int mac_len; /* 0: whole; -1: empty */
+	int arcount_off; /* added to the hashed ARCOUNT */
+	int mac_len; /* 0: full; -1: empty */
 	bool is_mac_flipped;
 	unsigned error;
 	const char *other; /* Other Data in hex */
 	bool is_class_in, is_class_in_hashed;
 	unsigned ttl, ttl_hashed;
-	int rdlen_off, mac_len_off, other_len_off; /* lies */
+	int rdlen_off, mac_len_off, other_len_off; /* added to the field */
 };
 
 #define BUILD_NO_TSIG \
@@ -196,7 +198,7 @@ build_hex(struct build_out *o, const char *hex)
 	o->len += hex_octets(hex, o->data + o->len, 1024);
 }
 
-/* An update with one opaque record, len octets before its additional. */
+/* Builds an unsigned update of len octets with one opaque record. */
 static inline void
 build_large(struct build_out *o, size_t len)
 {
@@ -220,7 +222,7 @@ build_tsig_names(const struct tsig_spec *s, struct name *key, struct name *alg)
 	name_lower(alg);
 }
 
-/* The octets that RFC 8945 4.3 has hashed for this record. */
+/* Builds the digest input (RFC 8945 4.3). */
 static inline void
 build_digest_input(struct build_out *d, const struct build_out *msg,
     const struct tsig_spec *s, const struct mac *request)
@@ -295,7 +297,7 @@ build_tsig_rdata(struct build_out *o, const struct tsig_spec *s,
 	build_hex(o, s->other != NULL ? s->other : "");
 }
 
-/* Appends the TSIG record and counts it; mac is what was sent. */
+/* Appends the TSIG record, increments ARCOUNT and stores the MAC in mac. */
 static inline void
 build_sign(struct build_out *o, const struct tsig_spec *s,
     const struct mac *request, struct mac *mac)
@@ -323,8 +325,10 @@ build_sign(struct build_out *o, const struct tsig_spec *s,
 	build_patch(o->data, 10, build_u16_at(o->data, 10) + 1);
 }
 
-/* May this bit be flipped? Case in the names of the TSIG record is no
- * difference, the header ID is no part of what is signed (T28, T32). */
+/*
+ * Returns true if the MAC does not cover this bit: it is in the header ID, or
+ * is the case bit of a letter in a TSIG name.
+ */
 static inline bool
 build_is_harmless(const struct build_out *o, size_t tsig_start, size_t bit)
 {
@@ -347,7 +351,7 @@ build_is_harmless(const struct build_out *o, size_t tsig_start, size_t bit)
 	return false;
 }
 
-/* What verify_message leaves behind for an accepted message. */
+/* Fills req as verify_message() does for an accepted request. */
 static inline void
 build_request(struct request *req, const uint8_t *data, size_t len)
 {

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * Work counted, not timed: every loop over octets calls a function for
- * each of them, so the calls in libdns and libpure are the work. For
- * programs that are linked with libcounted.a, a build of these layers with
- * -finstrument-functions.
+ * Measures cost as a count of function calls, which is deterministic. Every
+ * loop over a message calls a function per iteration. Link with libcounted.a,
+ * which is built with -finstrument-functions.
  */
 #ifndef UNIT_WORK_H
 #define UNIT_WORK_H

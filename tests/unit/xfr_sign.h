@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * A server's signatures of a transfer's answers, for tests: all that a MAC
- * covers is put in a row and hashed at once (RFC 8945 5.3.1).
+ * Signs zone transfer responses for tests, by concatenating the digest input of
+ * RFC 8945 5.3.1 and hashing it in one call.
  */
 #ifndef UNIT_XFR_SIGN_H
 #define UNIT_XFR_SIGN_H
@@ -17,9 +17,9 @@ struct xfr_signer {
 	const struct conf_tsig *tsig;
 	struct hmac *hmac;
 	uint64_t now_s;
-	const struct mac *request; /* NULL once the first answer is signed */
+	const struct mac *request; /* NULL after the first response */
 	struct mac prior;
-	uint8_t covered[XFR_SIGN_MAX]; /* by the next MAC, up to now */
+	uint8_t covered[XFR_SIGN_MAX]; /* digest input of the next MAC */
 	size_t covered_len;
 };
 
@@ -33,7 +33,7 @@ xfr_sign_cover(struct xfr_signer *s, const void *data, size_t len)
 	return true;
 }
 
-/* MAC and timers of an answer that is not the first. */
+/* Computes the MAC of a response other than the first. */
 static inline bool
 xfr_sign_mac(struct xfr_signer *s, const struct wr *response,
     const struct tsig_params *params, uint8_t mac[HMAC_MAC_MAX])
@@ -52,7 +52,7 @@ xfr_sign_mac(struct xfr_signer *s, const struct wr *response,
 	return hmac_compute(s->hmac, &part, 1, mac);
 }
 
-/* Appends the TSIG record; false if there is no room. */
+/* Appends the TSIG record. Returns false if it does not fit. */
 static inline bool
 xfr_sign(struct xfr_signer *s, struct wr *w)
 {
@@ -71,7 +71,7 @@ xfr_sign(struct xfr_signer *s, struct wr *w)
 	if (!wr_ok(w))
 		return false;
 	if (s->request == NULL) {
-		/* Behind the MAC come Original ID, Error and Other Len. */
+		/* Original ID, Error and Other Len follow the MAC. */
 		memcpy(w->base + w->pos - 6 - s->prior.len, mac, s->prior.len);
 		memcpy(s->prior.data, mac, s->prior.len);
 	}

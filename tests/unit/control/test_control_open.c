@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: ISC */
-/* SH2: who may write in the socket's folder is faster than the daemon: as soon
- * as the socket is there, its name is a link. */
+/*
+ * Tests control_open() against a symlink race: an attacker with write access to
+ * the directory replaces the socket with a link just after bind().
+ */
 #include "control/control.h"
 #include "hex.h"
 
@@ -17,7 +19,7 @@
 static char directory[] = "/tmp/ddns-mux-open.XXXXXX";
 static char file[64], path[64];
 
-/* In the place of the C library's. */
+/* Overrides the C library's bind(), so that the attacker wins the race. */
 int
 bind(int fd, const struct sockaddr *sa, socklen_t len)
 {

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * SU5: no message makes us work more than its length allows. Work is
- * counted, not timed: each read of the walk over a message, and of the
- * rules behind it, is a unit.
+ * Tests that the cost of parsing and checking a message is linear in its
+ * length. The cost is counted, not timed: each rd_*() call is one unit.
  */
 #include "dns/wire.h"
 #include "hex.h"
@@ -51,8 +50,10 @@ counted_bytes(struct rd *r, size_t len)
 #undef rd_bytes
 
 #define ZONE "076578616d706c65047465737400 00060001"
-/* Two reads are a label or a pointer, a few more a record, one a string;
- * and there are two passes. */
+/*
+ * A label or pointer costs two reads, a record a few more, and a string one.
+ * There are two passes.
+ */
 #define UNITS_PER_OCTET (2 * (2 * NAME_STEPS_PER_OCTET + 2))
 
 static uint8_t buf[DNS_MSG_MAX];
@@ -76,9 +77,11 @@ put_head(struct wr *w, unsigned type, size_t rdlen)
 	wr_u16(w, (unsigned)rdlen);
 }
 
-/* At offset 30: an opaque record with names of one-octet labels that each
- * end in a pointer to the one before: the last has 120 labels below the
- * zone, by as many pointers. Gives the offset of the last. */
+/*
+ * Writes, at offset 30, an opaque record with a chain of 120 names. Each is a
+ * one-octet label and a pointer to the previous name. Returns the offset of the
+ * last name.
+ */
 static size_t
 put_chain(struct wr *w)
 {
@@ -103,7 +106,7 @@ put_count(unsigned section, size_t n)
 	buf[5 + 2 * section] = (uint8_t)n;
 }
 
-/* The work on the message in w, and whether it is taken. */
+/* Checks the cost of the message in w, and whether it is accepted. */
 static void
 check_work(const char *row, const struct wr *w, unsigned section, size_t count,
     bool is_accepted)
@@ -126,12 +129,15 @@ check_work(const char *row, const struct wr *w, unsigned section, size_t count,
 struct kind {
 	const char *name;
 	unsigned type;
-	size_t size; /* of RDATA before its names */
+	size_t size; /* RDATA octets before the names */
 	size_t names;
 	size_t trailing;
 };
 
-/* Records up to so many octets, all their names the pointer. */
+/*
+ * Appends records up to offset end, using pointer for every name. Returns their
+ * number.
+ */
 static size_t
 put_records(struct wr *w, const struct kind *k, unsigned pointer, size_t end)
 {
@@ -155,7 +161,7 @@ static const struct kind kinds[] = {{"owners", 0xff00, 0, 0, 0},
     {"PTR", 12, 0, 1, 0}, {"MINFO", 14, 0, 2, 0}, {"SOA", 6, 0, 2, 20},
     {"SRV", 33, 6, 1, 0}, {"PX", 26, 2, 2, 0}};
 
-/* Names of 120 labels by as many pointers: no message may be full of them. */
+/* The messages are filled with names of 120 labels and 120 pointers. */
 static void
 test_long_pointer_chains_are_rejected(void **state)
 {
@@ -174,8 +180,10 @@ test_long_pointer_chains_are_rejected(void **state)
 	}
 }
 
-/* What an honest sender of reverse zones may come to: PTR records of the
- * least length there, 34 labels each, in 65535 octets. */
+/*
+ * The legitimate worst case: 65535 octets of minimal PTR records whose owners
+ * have 34 labels below the zone.
+ */
 static void
 test_large_reverse_update_is_accepted(void **state)
 {
@@ -199,7 +207,6 @@ test_large_reverse_update_is_accepted(void **state)
 	check_work("reverse zone", &w, MSG_UPDATE, count, true);
 }
 
-/* The smallest records there are, and strings of no octets. */
 static void
 test_minimal_records_are_within_budget(void **state)
 {
@@ -223,7 +230,6 @@ test_minimal_records_are_within_budget(void **state)
 	check_work("empty strings", &w, MSG_UPDATE, 1, true);
 }
 
-/* Options of no octets, and as many OPT records as fit. */
 static void
 test_edns_options_are_within_budget(void **state)
 {

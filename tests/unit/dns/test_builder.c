@@ -111,7 +111,7 @@ test_find_answer_classifies_responses(void **state)
 	    {"NXDOMAIN", RESPONSE("8403", "00000000"), MSG_ANSWER_NONE},
 	    {"authority section", RESPONSE("8400", "00000001") "c00c" TXT,
 		MSG_ANSWER_NONE},
-	    {"behind a CNAME",
+	    {"at a CNAME's target",
 		RESPONSE("8400", "00020000") "c00c" CNAME "017900" TXT,
 		MSG_ANSWER_NONE},
 	    {"CNAME target refused", RESPONSE("8405", "00010000") "c00c" CNAME,

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: ISC */
-/* dns/hmac: RFC 2202, RFC 4231, the algorithms of RFC 8945 6, and what
- * a context and the comparison have to keep. */
+/*
+ * Tests dns/hmac: the vectors of RFC 2202 and RFC 4231, the algorithms of
+ * RFC 8945 6, context reuse and MAC comparison.
+ */
 #include "hex.h"
 
 #include <openssl/evp.h>
@@ -30,7 +32,7 @@ static const struct {
 	const char *key; /* hex; one octet is repeated */
 	size_t key_len;
 	const char *data;
-	size_t repeat; /* of the data's one octet; 0: text */
+	size_t repeat; /* count of data[0]; 0 if data is text */
 	const char *mac;
 } cases[] = {
     {"RFC 2202 MD5 case 1", HASH_MD5, "0b", 16, HI, 0,
@@ -172,7 +174,7 @@ case_hmac(size_t i)
 		memset(key, key[0], cases[i].key_len);
 	copy = octets_dup(key, cases[i].key_len);
 	h = hmac_new(cases[i].hash, copy, cases[i].key_len);
-	/* the context has to have a copy of its own */
+	/* The context must have its own copy of the key. */
 	memset(copy, 0, cases[i].key_len);
 	free(copy);
 	check_row(cases[i].name, h != NULL);
@@ -217,12 +219,11 @@ test_rfc_vectors_match(void **state)
 		struct hmac *h = case_hmac(i);
 
 		check_mac(i, h, &part, 1);
-		check_mac(i, h, &part, 1); /* the context is as new again */
+		check_mac(i, h, &part, 1); /* the context is reusable */
 		hmac_free(h);
 	}
 }
 
-/* The same MAC wherever the message is cut into parts. */
 static void
 test_mac_is_independent_of_splitting(void **state)
 {
@@ -244,7 +245,7 @@ test_mac_is_independent_of_splitting(void **state)
 	}
 }
 
-/* Messages of several lengths through one context, and none at all. */
+/* Passes messages of various lengths, including 0, through one context. */
 static void
 test_context_is_reset(void **state)
 {
@@ -275,7 +276,6 @@ test_context_is_reset(void **state)
 	}
 }
 
-/* All contexts at once: none knows of the others. */
 static void
 test_contexts_are_independent(void **state)
 {
@@ -339,7 +339,6 @@ test_algorithms_match_rfc8945(void **state)
 	}
 }
 
-/* Each algorithm once, and none besides. */
 static void
 test_each_algorithm_is_listed_once(void **state)
 {
@@ -375,7 +374,7 @@ test_unknown_algorithms_are_rejected(void **state)
 		check_row(texts[i], hmac_alg_by_text(texts[i]) == NULL);
 }
 
-/* T7: every single bit, at every length; octets behind it do not count. */
+/* Flips every bit at every length. Octets past the length are ignored. */
 static void
 test_comparison_detects_every_bit(void **state)
 {
@@ -398,7 +397,7 @@ test_comparison_detects_every_bit(void **state)
 }
 
 #if OPENSSL_VERSION_NUMBER >= 0x30000000L
-/* Where the library refuses the algorithm, there is no context. */
+/* hmac_new() fails if OpenSSL does not provide the algorithm. */
 static void
 test_unavailable_algorithm_fails(void **state)
 {

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: ISC */
-/* dns/msg: the structure of a message. Matrix rows M, E4, E5, E9, T23 to
- * T25. TSIG records are only located here: their MACs are blank. */
+/*
+ * Tests dns/msg: message structure (RFC 1035 4.1, RFC 6891 6.1). The parser
+ * only locates TSIG records, so their MACs are dummies.
+ */
 #include "hex.h"
 
 #include "dns/dns.h"
@@ -22,7 +24,7 @@
 	"016b00 00fa 00ff 00000000 001c 09686d61632d7368613100 00006553f100" \
 	"012c 0001 aa beef 0000 0000"
 
-/* What is expected of the message as a whole. */
+/* Expected properties of a parsed message. */
 enum {
 	ZONE_ECHO = 1, /* the zone section can be echoed */
 	TSIG_FOUND = 2,
@@ -37,7 +39,7 @@ enum {
 #define FORMERR_ZONE MSG_FORMERR, ZONE_ECHO
 #define FORMERR_NO_ZONE MSG_FORMERR, 0
 
-/* hex starts behind the flags: counts and sections */
+/* hex is the message after its flags: the counts and the sections. */
 static const struct {
 	const char *name, *hex;
 	enum msg_result want;
@@ -47,128 +49,126 @@ static const struct {
     {"golden, signed", "0001 0000 0001 0001" ZONE ADD TSIG, OK_TSIG},
     {"all four sections", "0001 0001 0001 0002" ZONE PREREQ ADD OPT TSIG,
 	OK_TSIG | OPT_FOUND},
-    {"M1 no zone", "0000 0000 0001 0001" ADD TSIG, FORMERR_NO_ZONE},
-    {"M1 no zone, readable", "0000 0000 0000 0001" TSIG, MSG_OK, TSIG_FOUND},
-    {"M1 two zones", "0002 0000 0000 0001" ZONE ZONE TSIG, MSG_OK, TSIG_FOUND},
-    {"M1 second zone is cut", "0002 0000 0000 0000" ZONE "0161 00 0006 00",
+    {"no zone", "0000 0000 0001 0001" ADD TSIG, FORMERR_NO_ZONE},
+    {"no zone, readable", "0000 0000 0000 0001" TSIG, MSG_OK, TSIG_FOUND},
+    {"two zones", "0002 0000 0000 0001" ZONE ZONE TSIG, MSG_OK, TSIG_FOUND},
+    {"second zone is truncated", "0002 0000 0000 0000" ZONE "0161 00 0006 00",
 	FORMERR_NO_ZONE},
-    {"M2 ZTYPE A", "0001 0000 0000 0000 0161 00 0001 0001", OK_PLAIN},
-    {"M4 ZCLASS CH", "0001 0000 0000 0000 0161 00 0006 0003", OK_PLAIN},
-    {"M5 PRCOUNT + 1", "0001 0001 0001 0000" ZONE ADD, FORMERR_ZONE},
-    {"M5 UPCOUNT + 1", "0001 0000 0002 0000" ZONE ADD, FORMERR_ZONE},
-    {"M5 ADCOUNT + 1", "0001 0000 0001 0001" ZONE ADD, FORMERR_ZONE},
-    {"M5 ZOCOUNT 65535", "ffff 0000 0001 0000" ZONE ADD, FORMERR_NO_ZONE},
-    {"M5 all counts 65535", "ffff ffff ffff ffff" ZONE ADD, FORMERR_NO_ZONE},
-    {"M6 RDLENGTH beyond the end",
+    {"ZTYPE A", "0001 0000 0000 0000 0161 00 0001 0001", OK_PLAIN},
+    {"ZCLASS CH", "0001 0000 0000 0000 0161 00 0006 0003", OK_PLAIN},
+    {"PRCOUNT + 1", "0001 0001 0001 0000" ZONE ADD, FORMERR_ZONE},
+    {"UPCOUNT + 1", "0001 0000 0002 0000" ZONE ADD, FORMERR_ZONE},
+    {"ADCOUNT + 1", "0001 0000 0001 0001" ZONE ADD, FORMERR_ZONE},
+    {"ZOCOUNT 65535", "ffff 0000 0001 0000" ZONE ADD, FORMERR_NO_ZONE},
+    {"all counts 65535", "ffff ffff ffff ffff" ZONE ADD, FORMERR_NO_ZONE},
+    {"RDLENGTH beyond the end",
 	"0001 0000 0001 0000" ZONE
 	"026831 c00c 0001 0001 0000003c 0190 c0000201",
 	FORMERR_ZONE},
-    {"M6 RDLENGTH one beyond",
+    {"RDLENGTH one beyond",
 	"0001 0000 0001 0000" ZONE
 	"026831 c00c 0001 0001 0000003c 0005 c0000201",
 	FORMERR_ZONE},
-    {"M7 one octet behind", "0001 0000 0001 0000" ZONE ADD "00", FORMERR_ZONE},
-    {"M7 a record behind", "0001 0000 0001 0000" ZONE ADD ADD, FORMERR_ZONE},
-    {"M7 one octet behind the TSIG", "0001 0000 0001 0001" ZONE ADD TSIG "00",
+    {"trailing octet", "0001 0000 0001 0000" ZONE ADD "00", FORMERR_ZONE},
+    {"trailing record", "0001 0000 0001 0000" ZONE ADD ADD, FORMERR_ZONE},
+    {"one octet after the TSIG", "0001 0000 0001 0001" ZONE ADD TSIG "00",
 	FORMERR_ZONE | TSIG_FOUND},
-    {"M8 zone points to itself", "0001 0000 0000 0000 c00c 0006 0001",
+    {"zone points to itself", "0001 0000 0000 0000 c00c 0006 0001",
 	FORMERR_NO_ZONE},
-    {"M8 zone points forward", "0001 0000 0000 0000 c012 0006 0001 00",
+    {"zone points forward", "0001 0000 0000 0000 c012 0006 0001 00",
 	FORMERR_NO_ZONE},
-    {"M8 zone points past the end", "0001 0000 0000 0000 ffff 0006 0001",
+    {"zone points past the end", "0001 0000 0000 0000 ffff 0006 0001",
 	FORMERR_NO_ZONE},
-    {"M8 zone points into the header", "0001 0000 0000 0000 c004 0006 0001",
+    {"zone points into the header", "0001 0000 0000 0000 c004 0006 0001",
 	FORMERR_NO_ZONE},
-    {"M9 owner points to itself",
+    {"owner points to itself",
 	"0001 0000 0001 0000" ZONE "c01e 0001 0001 0000003c 0004 c0000201",
 	FORMERR_ZONE},
-    {"M9 cycle of two",
+    {"cycle of two",
 	"0001 0000 0001 0000" ZONE
 	"0161 c02c 0001 0001 0000003c 0004 c01e c01e",
 	FORMERR_ZONE},
-    {"M9 owner points into the TSIG",
+    {"owner points into the TSIG",
 	"0001 0000 0001 0001" ZONE "c02e 0001 0001 0000003c 0004 c0000201" TSIG,
 	FORMERR_ZONE},
-    {"M11 zone has label type 01", "0001 0000 0000 0000 41 00 0006 0001",
+    {"zone has label type 01", "0001 0000 0000 0000 41 00 0006 0001",
 	FORMERR_NO_ZONE},
-    {"M11 zone has label type 10", "0001 0000 0000 0000 81 00 0006 0001",
+    {"zone has label type 10", "0001 0000 0000 0000 81 00 0006 0001",
 	FORMERR_NO_ZONE},
-    {"M11 owner has label type 01",
+    {"owner has label type 01",
 	"0001 0000 0001 0000" ZONE "41 61 00 0001 0001 0000003c 0000",
 	FORMERR_ZONE},
-    {"M11 owner has label type 10",
+    {"owner has label type 10",
 	"0001 0000 0001 0000" ZONE "81 61 00 0001 0001 0000003c 0000",
 	FORMERR_ZONE},
-    {"M13 8-bit owner",
+    {"8-bit owner",
 	"0001 0000 0001 0000" ZONE "04002eff41 c00c 0001 0001 0000003c 0000",
 	OK_PLAIN},
-    {"M15 unknown type",
+    {"unknown type",
 	"0001 0000 0001 0000" ZONE "0161 c00c ff00 0001 0000003c 0004 1234c00c",
 	OK_PLAIN},
-    {"M17 empty update", "0001 0000 0000 0000" ZONE, OK_PLAIN},
-    {"M17 empty update, signed", "0001 0000 0000 0001" ZONE TSIG, OK_TSIG},
-    {"nothing at all", "0000 0000 0000 0000", MSG_OK, 0},
+    {"empty update", "0001 0000 0000 0000" ZONE, OK_PLAIN},
+    {"empty update, signed", "0001 0000 0000 0001" ZONE TSIG, OK_TSIG},
+    {"header only", "0000 0000 0000 0000", MSG_OK, 0},
 
-    {"T23 OPT behind the TSIG", "0001 0000 0001 0002" ZONE ADD TSIG OPT,
+    {"OPT after the TSIG", "0001 0000 0001 0002" ZONE ADD TSIG OPT,
 	FORMERR_ZONE},
-    {"T23 A behind the TSIG", "0001 0000 0001 0002" ZONE ADD TSIG A_RR,
+    {"A after the TSIG", "0001 0000 0001 0002" ZONE ADD TSIG A_RR,
 	FORMERR_ZONE},
-    {"T23 TSIG first of three", "0001 0000 0000 0003" ZONE TSIG OPT A_RR,
+    {"TSIG first of three", "0001 0000 0000 0003" ZONE TSIG OPT A_RR,
 	FORMERR_ZONE},
-    {"T24 two TSIGs", "0001 0000 0001 0002" ZONE ADD TSIG TSIG, FORMERR_ZONE},
-    {"T25 TSIG as prerequisite", "0001 0001 0001 0000" ZONE TSIG ADD,
+    {"two TSIGs", "0001 0000 0001 0002" ZONE ADD TSIG TSIG, FORMERR_ZONE},
+    {"TSIG as prerequisite", "0001 0001 0001 0000" ZONE TSIG ADD, FORMERR_ZONE},
+    {"TSIG as update", "0001 0000 0002 0000" ZONE ADD TSIG, FORMERR_ZONE},
+    {"TSIG as update and at the end", "0001 0000 0001 0001" ZONE TSIG TSIG,
 	FORMERR_ZONE},
-    {"T25 TSIG as update", "0001 0000 0002 0000" ZONE ADD TSIG, FORMERR_ZONE},
-    {"T25 TSIG as update and at the end", "0001 0000 0001 0001" ZONE TSIG TSIG,
-	FORMERR_ZONE},
-    {"U13 additional data", "0001 0000 0000 0001" ZONE A_RR, OK_PLAIN},
+    {"additional data", "0001 0000 0000 0001" ZONE A_RR, OK_PLAIN},
 
-    {"E1 OPT before the TSIG", "0001 0000 0001 0002" ZONE ADD OPT TSIG,
+    {"OPT before the TSIG", "0001 0000 0001 0002" ZONE ADD OPT TSIG,
 	OK_TSIG | OPT_FOUND},
-    {"E1 OPT alone", "0001 0000 0000 0001" ZONE OPT, OK_OPT},
-    {"E4 two OPTs", "0001 0000 0000 0003" ZONE OPT OPT TSIG,
+    {"OPT alone", "0001 0000 0000 0001" ZONE OPT, OK_OPT},
+    {"two OPTs", "0001 0000 0000 0003" ZONE OPT OPT TSIG,
 	OK_TSIG | OPT_FOUND | OPT_BAD},
-    {"E4 two OPTs, apart", "0001 0000 0000 0003" ZONE OPT A_RR OPT,
+    {"two OPTs, apart", "0001 0000 0000 0003" ZONE OPT A_RR OPT,
 	OK_OPT | OPT_BAD},
-    {"E5 owner is not the root",
+    {"owner is not the root",
 	"0001 0000 0000 0001" ZONE "0161 00 0029 04d0 00000000 0000",
 	OK_OPT | OPT_BAD},
-    {"E5 owner is the zone",
+    {"owner is the zone",
 	"0001 0000 0000 0001" ZONE "c00c 0029 04d0 00000000 0000",
 	OK_OPT | OPT_BAD},
     {"OPT owner points to a root",
 	"0001 0000 0000 0001" ZONE "c019 0029 04d0 00000000 0000", OK_OPT},
-    {"E6 version 1", "0001 0000 0000 0001" ZONE OPT_V1, OK_OPT},
-    {"E8 unknown option",
+    {"version 1", "0001 0000 0000 0001" ZONE OPT_V1, OK_OPT},
+    {"unknown option",
 	"0001 0000 0000 0001" ZONE OPT_OPTIONS("0006", "fde9 0002 1234"),
 	OK_OPT},
-    {"E8 empty option",
+    {"empty option",
 	"0001 0000 0000 0001" ZONE OPT_OPTIONS("0004", "0003 0000"), OK_OPT},
-    {"E8 three options",
+    {"three options",
 	"0001 0000 0000 0001" ZONE OPT_OPTIONS(
 	    "000f", "0003 0000 000a 0003 313233 000c 0000"),
 	OK_OPT},
-    {"E9 option longer than the RDATA",
+    {"option longer than the RDATA",
 	"0001 0000 0000 0001" ZONE OPT_OPTIONS("0004", "000a 00ff"),
 	OK_OPT | OPT_BAD},
-    {"E9 option one octet longer",
+    {"option one octet longer",
 	"0001 0000 0000 0001" ZONE OPT_OPTIONS("0006", "000a 0003 1234"),
 	OK_OPT | OPT_BAD},
-    {"E9 option runs into the TSIG",
+    {"option runs into the TSIG",
 	"0001 0000 0000 0002" ZONE OPT_OPTIONS("0004", "000a 0008") TSIG,
 	OK_TSIG | OPT_FOUND | OPT_BAD},
-    {"E9 half an option header",
+    {"half an option header",
 	"0001 0000 0000 0001" ZONE OPT_OPTIONS("0003", "000a 00"),
 	OK_OPT | OPT_BAD},
-    {"E9 an octet behind the options",
+    {"an octet after the options",
 	"0001 0000 0000 0001" ZONE OPT_OPTIONS("0005", "0003 0000 00"),
 	OK_OPT | OPT_BAD},
-    {"M16 OPT as update is not the message's", "0001 0000 0001 0000" ZONE OPT,
-	OK_PLAIN},
+    {"OPT as update is not EDNS", "0001 0000 0001 0000" ZONE OPT, OK_PLAIN},
     {"OPT as prerequisite", "0001 0001 0000 0000" ZONE OPT, OK_PLAIN},
 
-    {"T40 SIG(0) alone", "0001 0000 0000 0001" ZONE SIG, OK_PLAIN | SIG_FOUND},
-    {"T41 SIG(0) before the TSIG", "0001 0000 0001 0002" ZONE ADD SIG TSIG,
+    {"SIG(0) alone", "0001 0000 0000 0001" ZONE SIG, OK_PLAIN | SIG_FOUND},
+    {"SIG(0) before the TSIG", "0001 0000 0001 0002" ZONE ADD SIG TSIG,
 	OK_TSIG | SIG_FOUND},
     {"SIG as update", "0001 0000 0001 0000" ZONE SIG, OK_PLAIN},
 };
@@ -183,7 +183,7 @@ found(const struct msg *m)
 	       (m->has_sig ? SIG_FOUND : 0u);
 }
 
-/* On a heap block of exactly that length. */
+/* Parses an exact-size heap copy, so that ASan detects overreads. */
 static enum msg_result
 parse(const uint8_t *wire, size_t len, struct msg *m)
 {
@@ -219,8 +219,7 @@ test_structure_is_validated(void **state)
 	}
 }
 
-/* A message that is whole is no longer so without its last octets, nor
- * with more of them: M5, M7, M14. */
+/* A valid message becomes invalid if it is truncated or extended. */
 static void
 test_wrong_length_is_rejected(void **state)
 {
@@ -282,7 +281,7 @@ test_fields_are_parsed(void **state)
 	assert_false(m.opt.is_present || m.opt.is_malformed || m.has_sig);
 }
 
-/* Each count of the golden message with one more and one less: M5. */
+/* Increments and decrements each section count of the golden message. */
 static void
 test_wrong_counts_are_rejected(void **state)
 {
@@ -338,12 +337,12 @@ static const struct {
 	unsigned udp_size, version;
 } opts[] = {
     {"size and version", "00 0029 04d0 00000000 0000", 1232, 0},
-    {"E7 size 0", "00 0029 0000 00000000 0000", 0, 0},
+    {"size 0", "00 0029 0000 00000000 0000", 0, 0},
     {"largest size", "00 0029 ffff 00000000 0000", 65535, 0},
     {"version only", "00 0029 0200 ff01ffff 0000", 512, 1},
     {"version 255", "00 0029 0200 00ff0000 0000", 512, 255},
-    {"E11 DO and Z are no version", "00 0029 0200 0000ffff 0000", 512, 0},
-    {"extended RCODE is no version", "00 0029 0200 ff000000 0000", 512, 0},
+    {"DO and Z set", "00 0029 0200 0000ffff 0000", 512, 0},
+    {"extended RCODE set", "00 0029 0200 ff000000 0000", 512, 0},
     {"the first of two", OPT_V1 OPT, 512, 1},
 };
 
@@ -396,8 +395,8 @@ test_length_limits_are_enforced(void **state)
 }
 
 /*
- * M10: a message of cap octets whose every owner follows a chain of hops
- * pointers. The chain stands in the RDATA of the first record.
+ * Builds a message of up to cap octets in which each owner follows a chain of
+ * hops pointers, stored in the first record's RDATA. Returns its length.
  */
 static size_t
 chained_message(uint8_t *buf, size_t cap, size_t hops)
@@ -460,7 +459,6 @@ test_pointer_chains_are_bounded(void **state)
 	free(buf);
 }
 
-/* Counts of 65535 over records that are not there end at once. */
 static void
 test_counts_without_records_are_rejected(void **state)
 {
@@ -479,14 +477,14 @@ test_counts_without_records_are_rejected(void **state)
 }
 
 static const struct {
-	const char *name, *hex; /* a record behind an empty header */
+	const char *name, *hex; /* a record, placed after an empty header */
 	bool ok;
 } records[] = {
     {"no RDATA", "00 0001 0002 03040506 0000", true},
     {"RDATA", "00 0001 0002 03040506 0003 010203", true},
-    {"RDATA is cut", "00 0001 0002 03040506 0003 0102", false},
+    {"RDATA is truncated", "00 0001 0002 03040506 0003 0102", false},
     {"no RDLENGTH", "00 0001 0002 03040506 00", false},
-    {"owner can't be read", "c00c 0001 0002 03040506 0000", false},
+    {"invalid owner", "c00c 0001 0002 03040506 0000", false},
     {"nothing", "", false},
 };
 

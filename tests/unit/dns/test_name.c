@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: ISC */
-/* dns/name: reading, text, comparison. Matrix rows M8 to M13. */
+/*
+ * Tests dns/name: wire format and compression (RFC 1035 3.1, 4.1.4),
+ * presentation format, and comparison.
+ */
 #include "hex.h"
 
 #include "dns/name.h"
@@ -16,18 +19,18 @@
 
 static const struct {
 	const char *name;
-	const char *hex; /* what follows the header; the name comes last */
+	const char *hex; /* data after the header, ending in the name */
 	size_t at; /* offset of the name to read */
-	const char *want; /* NULL: it can't be read */
+	const char *want; /* NULL if invalid */
 } reads[] = {
     {"root", "00", 12, "00"},
     {"one label", "0161 00", 12, "016100"},
     {"case is kept", "024162 0343644500", 12, "024162 0343644500"},
-    {"M13 labels are 8 bit", "0400 2e ff 41 00", 12, "04002eff4100"},
+    {"labels are 8 bit", "0400 2e ff 41 00", 12, "04002eff4100"},
     {"label of 63 octets", "3f" L63 "00", 12, "3f" L63 "00"},
-    {"M12 255 octets", NAME_255, 12, NAME_255},
+    {"255 octets", NAME_255, 12, NAME_255},
     {"pointer to a name before", "0161 00 0162 c00c", 15, "0162016100"},
-    {"nothing but a pointer", "0161 00 c00c", 15, "016100"},
+    {"pointer only", "0161 00 c00c", 15, "016100"},
     {"pointer to a part of it", "0161 0162 00 0163 c00e", 17, "0163016200"},
     {"pointer to a root", "00 0162 c00c", 13, "016200"},
     {"two pointers", "0161 00 0162 c00c 0163 c00f", 19, "01630162016100"},
@@ -37,27 +40,27 @@ static const struct {
 	    HEADER HEADER HEADER HEADER HEADER HEADER HEADER HEADER HEADER
 		HEADER HEADER "016100 c108",
 	267, "016100"},
-    {"M12 255 octets through a pointer",
+    {"255 octets through a pointer",
 	"3f" L63 "3f" L63 "3f" L63 "00 3d" L61 "c00c", 205,
 	"3d" L61 "3f" L63 "3f" L63 "3f" L63 "00"},
 
     {"empty", "", 12, NULL},
-    {"M12 256 octets", NAME_256, 12, NULL},
-    {"M12 256 octets through a pointer",
+    {"256 octets", NAME_256, 12, NULL},
+    {"256 octets through a pointer",
 	"3f" L63 "3f" L63 "3f" L63 "00 3e" L61 "61 c00c", 205, NULL},
-    {"M11 label of 64 octets (type 01)", "40" L63 "6100", 12, NULL},
-    {"M11 label type 01", "41 6100", 12, NULL},
-    {"M11 label type 01, all bits", "7f" L63 L63 "6100", 12, NULL},
-    {"M11 label type 10", "81 6100", 12, NULL},
-    {"M11 label type 10, all bits", "bf" L63 L63 L63 "6100", 12, NULL},
-    {"M11 label type 01 behind a pointer", "4100 c00c", 14, NULL},
-    {"M8 pointer to itself", "c00c", 12, NULL},
-    {"M8 pointer forward", "c00e 00", 12, NULL},
-    {"M8 pointer past the end", "ffff", 12, NULL},
-    {"M8 pointer into the header", "00 c00b", 13, NULL},
-    {"M8 pointer to the ID", "00 c000", 13, NULL},
-    {"M9 cycle of two, from the first", "c00e c00c", 12, NULL},
-    {"M9 cycle of two, from the second", "c00e c00c", 14, NULL},
+    {"label of 64 octets (type 01)", "40" L63 "6100", 12, NULL},
+    {"label type 01", "41 6100", 12, NULL},
+    {"label type 01, all bits", "7f" L63 L63 "6100", 12, NULL},
+    {"label type 10", "81 6100", 12, NULL},
+    {"label type 10, all bits", "bf" L63 L63 L63 "6100", 12, NULL},
+    {"label type 01 after a pointer", "4100 c00c", 14, NULL},
+    {"pointer to itself", "c00c", 12, NULL},
+    {"pointer forward", "c00e 00", 12, NULL},
+    {"pointer past the end", "ffff", 12, NULL},
+    {"pointer into the header", "00 c00b", 13, NULL},
+    {"pointer to the ID", "00 c000", 13, NULL},
+    {"cycle of two, from the first", "c00e c00c", 12, NULL},
+    {"cycle of two, from the second", "c00e c00c", 14, NULL},
     {"pointer to its own first label", "0161 c00c", 12, NULL},
     {"pointer to its own second label", "0161 0162 c00e", 12, NULL},
     {"pointer into its own label", "0201 61 c00d", 12, NULL},
@@ -79,7 +82,7 @@ static const struct {
     {"no root at the end", "0161", 12, NULL},
 };
 
-/* The row's octets behind a header. */
+/* Writes an empty header followed by hex, and returns the length. */
 static size_t
 message(const char *hex, uint8_t *buf, size_t cap)
 {
@@ -116,7 +119,7 @@ test_read_validates_wire_format(void **state)
 	}
 }
 
-/* No name can be read whose last octets are missing, and none reads them. */
+/* A truncated name is rejected without reading past the end. */
 static void
 test_read_rejects_truncated_names(void **state)
 {
@@ -159,7 +162,7 @@ test_read_keeps_earlier_failure(void **state)
 	assert_true(name_is_root(&got));
 }
 
-/* In RDATA: pointers lead out of it, its own octets end with it. */
+/* A name in RDATA may point outside the RDATA, but must end within it. */
 static void
 test_read_stays_within_rdata(void **state)
 {
@@ -182,7 +185,7 @@ test_read_stays_within_rdata(void **state)
 	assert_true(rd_at_end(&rdata));
 }
 
-/* n labels of one octet and the root. */
+/* Writes a name of n one-octet labels, and returns its length. */
 static size_t
 put_labels(uint8_t *buf, size_t n)
 {
@@ -216,7 +219,7 @@ test_read_limits_labels(void **state)
 	}
 }
 
-/* A root, then pointers that each aim at the one before: M10. */
+/* The message is a root label and a chain of pointers that leads to it. */
 static void
 test_read_limits_pointers(void **state)
 {
@@ -239,7 +242,7 @@ test_read_limits_pointers(void **state)
 	}
 }
 
-/* Each label of a name of 127 labels compressed on its own. */
+/* Reads a name of 127 labels with a pointer after each label. */
 static void
 test_read_accepts_pointer_per_label(void **state)
 {
@@ -289,8 +292,8 @@ test_write_respects_capacity(void **state)
 static const struct {
 	const char *name;
 	const char *text;
-	const char *hex; /* NULL: no name */
-	const char *back; /* NULL: the text itself */
+	const char *hex; /* NULL if invalid */
+	const char *back; /* expected output; NULL if equal to text */
 } texts[] = {
     {"root", ".", "00", NULL},
     {"final dot", "example.org.", "076578616d706c65036f726700", NULL},
@@ -306,7 +309,7 @@ static const struct {
     {"number of a dot", "a\\046b.", "03612e6200", "a\\.b."},
     {"number 0", "\\000.", "010000", NULL},
     {"number 255", "\\255.", "01ff00", NULL},
-    {"a digit behind a number", "\\0000.", "02003000", NULL},
+    {"a digit after a number", "\\0000.", "02003000", NULL},
     {"space", "a b.", "0361206200", "a\\032b."},
     {"quote", "\".", "012200", "\\034."},
     {"equal sign", "=.", "013d00", "\\061."},
@@ -351,7 +354,7 @@ test_text_is_parsed_and_formatted(void **state)
 	for (i = 0; i < NELEM(texts); i++) {
 		const char *name = texts[i].name;
 		const char *back = texts[i].back;
-		/* exactly as long as the text, for the sanitizer */
+		/* An exact-size copy lets ASan detect overreads. */
 		char *copy = (char *)octets_dup(
 		    texts[i].text, strlen(texts[i].text) + 1);
 		bool ok = name_from_text(copy, &got);
@@ -378,7 +381,7 @@ is_safe_in_a_log(const char *text)
 	return true;
 }
 
-/* SU9 */
+/* Every octet value is safe to log and survives a round trip. */
 static void
 test_text_escapes_unsafe_octets(void **state)
 {
@@ -400,7 +403,7 @@ test_text_escapes_unsafe_octets(void **state)
 	}
 }
 
-/* The longest text there is: every octet escaped. */
+/* The text is longest when every octet is escaped. */
 static void
 test_longest_text_fits(void **state)
 {
@@ -420,7 +423,7 @@ test_longest_text_fits(void **state)
 	free(buf);
 }
 
-/* Names of every length from 3 to 255, in text and back. */
+/* Converts names of 3 to 255 octets from text and back. */
 static void
 test_every_length_round_trips(void **state)
 {
@@ -455,7 +458,7 @@ static const struct {
     {"root in the root zone", ".", ".", true},
     {"above", "org", "example.org", false},
     {"root", ".", "example.org", false},
-    {"beside", "example.com", "example.org", false},
+    {"unrelated", "example.com", "example.org", false},
     {"same end, no boundary", "badexample.org", "example.org", false},
     {"same end, no boundary, deeper", "a.badexample.org", "example.org", false},
     {"dot inside a label", "a\\.example.org", "example.org", false},
@@ -486,7 +489,7 @@ test_subdomain_respects_labels(void **state)
 	}
 }
 
-/* Every name is under each of its own ends and under nothing longer. */
+/* A name is a subdomain of each of its suffixes, but not the reverse. */
 static void
 test_subdomain_of_every_suffix(void **state)
 {
@@ -498,12 +501,13 @@ test_subdomain_of_every_suffix(void **state)
 	for (skip = 0; skip < n.len; skip += n.data[skip] + 1u) {
 		zone.len = (uint8_t)(n.len - skip);
 		memcpy(zone.data, n.data + skip, zone.len);
-		check_row("end", name_is_subdomain(&n, &zone));
-		check_row_int("end", name_is_subdomain(&zone, &n), skip == 0);
+		check_row("suffix", name_is_subdomain(&n, &zone));
+		check_row_int(
+		    "suffix", name_is_subdomain(&zone, &n), skip == 0);
 		if (zone.len == 1)
 			break;
-		zone.data[zone.len - 2] ^= 1; /* its last letter */
-		check_row("end", !name_is_subdomain(&n, &zone));
+		zone.data[zone.len - 2] ^= 1; /* the last character */
+		check_row("suffix", !name_is_subdomain(&n, &zone));
 	}
 }
 
@@ -539,7 +543,7 @@ static const struct {
     {"same", "example.org", "example.org", true},
     {"case", "eXaMpLe.ORG", "ExAmPlE.org", true},
     {"root", ".", ".", true},
-    {"root and not", ".", "a", false},
+    {"root and non-root", ".", "a", false},
     {"one shorter", "example.org", "a.example.org", false},
     {"start of the other", "example", "example.org", false},
     {"same octets, other boundary", "ab.c", "a.bc", false},

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: ISC */
-/* dns/text and the canonical form of dns/rdata: what is compared and shown of
- * a record. */
+/*
+ * Tests the presentation format (dns/text) and the canonical form (dns/rdata)
+ * of RDATA.
+ */
 #include "hex.h"
 
 #include "dns/dns.h"
@@ -12,8 +14,11 @@
 #define NAME "01 78 07 6578616d706c65 03 6f7267 00" /* x.example.org. */
 #define START 27
 
-/* RDATA as it comes, where c00c is the name above; in canonical form; as
- * text. NULL: the same octets; malformed. */
+/*
+ * RDATA in wire, canonical and presentation format; c00c points to NAME.
+ * canonical is NULL if it equals hex, and text is NULL if the RDATA is
+ * malformed.
+ */
 static const struct {
 	const char *name;
 	uint16_t type;
@@ -27,7 +32,7 @@ static const struct {
     {"AAAA", 28, "20010db8000000000000000000000001", NULL, "2001:db8::1"},
     {"NS", 2, "c00c", NAME, "x.example.org."},
     {"PTR, not compressed", 12, "0141 0142 00", "0161 0162 00", "a.b."},
-    {"PTR, octets behind it", 12, "c00c 00", NULL, NULL},
+    {"PTR, octets after it", 12, "c00c 00", NULL, NULL},
     {"CNAME of odd characters", 5, "07 3b28406120245c 00", NULL,
 	"\\;\\(\\@a\\032\\$\\\\."},
     {"MX", 15, "000a c00c", "000a" NAME, "10 x.example.org."},
@@ -88,7 +93,7 @@ test_rdata_is_canonicalised_and_formatted(void **state)
 	}
 }
 
-/* Names that are read from a message may have used up its steps. */
+/* Canonicalisation fails once the message's decompression budget is spent. */
 static void
 test_exhausted_budget_fails(void **state)
 {

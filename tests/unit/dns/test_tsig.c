@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-/* dns/tsig: the vectors of tests/vectors, matrix rows T, RFC 8945. */
+/* Tests dns/tsig against RFC 8945 and the vectors in tests/vectors. */
 #include "hex.h"
 
 #include "base/base64.h"
@@ -11,7 +11,7 @@
 #define TIME_MAX 0xffffffffffff
 #define GOLDEN_TIME 1700000000
 
-/* Behind the results of tsig_verify, what stops a message earlier. */
+/* Extends enum tsig_result with the failures that precede verification. */
 enum { MALFORMED = TSIG_FAILED + 1, STRUCTURE, UNSIGNED, NRESULTS };
 
 static const char *const result_names[NRESULTS] = {"ok", "formerr", "badsig",
@@ -32,7 +32,7 @@ verify_in_place(const uint8_t *wire, size_t len, const struct tsig_policy *p)
 	return (int)tsig_verify(wire, m.tsig_start, &t, p);
 }
 
-/* On a heap block of exactly that length. */
+/* Verifies an exact-size heap copy, so that ASan detects overreads. */
 static int
 verify(const uint8_t *wire, size_t len, const struct tsig_policy *p)
 {
@@ -104,12 +104,12 @@ set_field(struct vector *v, const char *word, const char *value)
 		v->len = hex_octets(value, v->message, sizeof(v->message));
 	else if (strcmp(word, "write") == 0)
 		v->is_written = strcmp(value, "yes") == 0;
-	else if (strcmp(word, "verdict") == 0) {
+	else if (strcmp(word, "result") == 0) {
 		for (i = 0; strcmp(result_names[i], value) != 0; i++)
 			check_row(v->title, i + 1 < NRESULTS);
 		v->want = i;
 	} else
-		fail_msg("%s: what is %s?", v->title, word);
+		fail_msg("%s: unknown field %s", v->title, word);
 }
 
 static void
@@ -127,7 +127,10 @@ run_vector(struct vector *v, vector_test *test)
 	hmac_free(v->policy.hmac);
 }
 
-/* A line "word value", with more of the value on indented lines. */
+/*
+ * Reads a "word value" line and its indented continuation lines. Returns false
+ * at end of file.
+ */
 static bool
 next_field(FILE *f, char line[256], char *word, char *value)
 {
@@ -197,7 +200,7 @@ static void
 verify_vector(const struct vector *v)
 {
 	check_result(v->title, verify(v->message, v->len, &v->policy), v->want);
-	/* once more: the context is as it was */
+	/* The HMAC context must be reusable. */
 	check_result(v->title, verify(v->message, v->len, &v->policy), v->want);
 }
 
@@ -217,7 +220,7 @@ other_time(const struct tsig *t)
 	return t->other_len == 6 ? rd_u48(&r) : 0;
 }
 
-/* What was signed by others comes out of tsig_write octet for octet. */
+/* Checks that tsig_write() reproduces another implementation's output. */
 static void
 write_vector(const struct vector *v)
 {
@@ -260,16 +263,15 @@ test_vectors_are_reproduced(void **state)
 /* --- mutations --------------------------------------------------------- */
 
 #define SET(result) (1u << (result))
-/* Anything that says "not authentic". */
+/* The results that mean that the MAC did not verify. */
 #define NOT_VERIFIED \
 	(SET(TSIG_BADSIG) | SET(TSIG_FORMERR) | SET(MALFORMED) | \
 	    SET(STRUCTURE) | SET(UNSIGNED))
 
 /*
- * The parts of a signed message and what a flipped bit there may give.
- * Two kinds of flips are harmless: in the header's ID, which is not
- * hashed (the Original ID is), and in the case of a letter of the TSIG's
- * names, which are hashed in lower case.
+ * The regions of a signed message, and the allowed results of a bit flip in
+ * each. Two kinds of flip are harmless: in the header ID (the Original ID is
+ * hashed instead), and in the case of the TSIG names (hashed in lower case).
  */
 static const struct region {
 	const char *name;
@@ -356,7 +358,7 @@ test_bit_flips_are_detected(void **state)
 	for_all_vectors(flip_vector);
 }
 
-/* Cut anywhere, or with octets behind it, it is no message any more. */
+/* Checks that the message is rejected if it is truncated or extended. */
 static void
 truncate_vector(const struct vector *v)
 {
@@ -374,7 +376,7 @@ truncate_vector(const struct vector *v)
 			check_result(v->title, verify(longer, len, &v->policy),
 			    STRUCTURE);
 	}
-	/* nor does its record by itself */
+	/* tsig_parse() also checks the length. */
 	for (len = m.tsig_start; len < v->len + 20; len++) {
 		uint8_t *copy = octets_dup(longer, len);
 
@@ -399,13 +401,13 @@ test_wrong_length_is_rejected(void **state)
 	"026831 076578616d706c65 0474657374 00 0001 0001 0000003c 0004" \
 	"c0000201"
 
-#define ZERO UINT64_MAX /* where 0 stands for the usual value */
+#define ZERO UINT64_MAX /* time 0, since 0 selects the default */
 
 #define D63 "abcdefghipabcdefghipabcdefghipabcdefghipabcdefghipabcdefghipqrs"
 #define D61 "abcdefghipabcdefghipabcdefghipabcdefghipabcdefghipabcdefghipq"
 #define NAME_255 D63 "." D63 "." D63 "." D61
 
-/* A message signed by ourselves, right but for what is set here. */
+/* Describes a signed message. Non-zero fields override the valid defaults. */
 struct forge {
 	const char *name;
 	int want;
@@ -415,17 +417,17 @@ struct forge {
 	const char *key_hex, *alg_hex; /* hex, as in the record */
 	uint64_t time, now;
 	unsigned fudge_plus, max_fudge_minus;
-	unsigned mac_len, flip_mac, policy_min; /* flip_mac: 1 is the first */
+	unsigned mac_len, flip_mac, policy_min; /* flip_mac counts from 1 */
 	bool no_mac, other_secret;
 	unsigned error;
 	const char *other; /* hex */
-	unsigned header_id, original_id, hashed_id; /* xor */
-	unsigned hashed_arcount; /* plus */
-	unsigned class, hashed_class; /* xor */
+	unsigned header_id, original_id, hashed_id; /* XOR masks */
+	unsigned hashed_arcount; /* added to the field */
+	unsigned class, hashed_class; /* XOR masks */
 	uint32_t ttl, hashed_ttl;
-	unsigned rdlength, mac_size, other_len; /* plus */
-	const char *trailing; /* hex, behind the record */
-	const char *request, *known_request; /* hex; hashed, in policy */
+	unsigned rdlength, mac_size, other_len; /* added to the field */
+	const char *trailing; /* hex, appended after the record */
+	const char *request, *known_request; /* hex: signer's, verifier's */
 	bool no_request_known;
 };
 
@@ -468,7 +470,7 @@ put_hex(struct wr *w, const char *hex)
 		wr_bytes(w, wire, hex_octets(hex, wire, MSG_MAX));
 }
 
-/* The text's name, or the algorithm's, or the golden key's. */
+/* Writes the name text. If that is NULL, writes fallback or "key.example". */
 static void
 put_name(struct wr *w, const char *text, const struct name *fallback)
 {
@@ -602,165 +604,163 @@ verify_forge(const struct forge *f)
 static const struct forge forges[] = {
     {.name = "golden", .want = TSIG_OK},
 
-    {"T6 first octet of the MAC", TSIG_BADSIG, .flip_mac = 1},
-    {"T6 last octet of the MAC", TSIG_BADSIG, .flip_mac = 32},
-    {"T6 other secret", TSIG_BADSIG, .other_secret = true},
-    {"T6 ID and Original ID", TSIG_BADSIG, .header_id = 1, .original_id = 1},
-    {"T8 33 octets", TSIG_FORMERR, .mac_len = 33},
-    {"T9 15 octets", TSIG_FORMERR, .mac_len = 15},
-    {"T9 15 octets, policy would take them", TSIG_FORMERR, .mac_len = 15,
-	.policy_min = 1},
-    {"T9 before the MAC", TSIG_FORMERR, .mac_len = 15, .flip_mac = 1},
-    {"T9 before the time", TSIG_FORMERR, .mac_len = 15, .now = 1},
-    {"T10 no MAC", TSIG_BADSIG, .no_mac = true},
-    {"T10 no MAC, Error 16", TSIG_BADSIG, .no_mac = true, .error = 16},
-    {"T10 no MAC, wrong time", TSIG_BADSIG, .no_mac = true, .now = 1},
-    {"T10 no MAC, policy would take it", TSIG_BADSIG, .no_mac = true,
-	.policy_min = 1},
-    {"T11 16 octets, wrong", TSIG_BADSIG, .mac_len = 16, .flip_mac = 16,
-	.policy_min = 16},
-    {"T11 16 octets, wrong, full demanded", TSIG_BADSIG, .mac_len = 16,
+    {"bad signature: first octet of the MAC", TSIG_BADSIG, .flip_mac = 1},
+    {"bad signature: last octet of the MAC", TSIG_BADSIG, .flip_mac = 32},
+    {"bad signature: other secret", TSIG_BADSIG, .other_secret = true},
+    {"bad signature: ID and Original ID", TSIG_BADSIG, .header_id = 1,
+	.original_id = 1},
+    {"MAC too long: 33 octets", TSIG_FORMERR, .mac_len = 33},
+    {"minimum MAC size: 15 octets", TSIG_FORMERR, .mac_len = 15},
+    {"minimum MAC size: 15 octets, policy allows it", TSIG_FORMERR,
+	.mac_len = 15, .policy_min = 1},
+    {"minimum MAC size: before the MAC", TSIG_FORMERR, .mac_len = 15,
 	.flip_mac = 1},
-    {"T11 wrong behind what was sent", TSIG_OK, .mac_len = 16, .flip_mac = 17,
-	.policy_min = 16},
-    {"T12 16 octets, full demanded", TSIG_BADTRUNC, .mac_len = 16},
-    {"T12 one too few", TSIG_BADTRUNC, .mac_len = 23, .policy_min = 24},
-    {"T13 16 octets", TSIG_OK, .mac_len = 16, .policy_min = 16},
-    {"T13 24 octets", TSIG_OK, .mac_len = 24, .policy_min = 16},
-    {"T13 32 octets", TSIG_OK, .policy_min = 16},
+    {"minimum MAC size: before the time", TSIG_FORMERR, .mac_len = 15,
+	.now = 1},
+    {"no MAC", TSIG_BADSIG, .no_mac = true},
+    {"no MAC, Error 16", TSIG_BADSIG, .no_mac = true, .error = 16},
+    {"no MAC, wrong time", TSIG_BADSIG, .no_mac = true, .now = 1},
+    {"no MAC, policy allows it", TSIG_BADSIG, .no_mac = true, .policy_min = 1},
+    {"bad truncated MAC: 16 octets, wrong", TSIG_BADSIG, .mac_len = 16,
+	.flip_mac = 16, .policy_min = 16},
+    {"bad truncated MAC: 16 octets, wrong, full required", TSIG_BADSIG,
+	.mac_len = 16, .flip_mac = 1},
+    {"bad truncated MAC: wrong in the omitted part", TSIG_OK, .mac_len = 16,
+	.flip_mac = 17, .policy_min = 16},
+    {"MAC below policy: 16 octets, full required", TSIG_BADTRUNC,
+	.mac_len = 16},
+    {"MAC below policy: one too few", TSIG_BADTRUNC, .mac_len = 23,
+	.policy_min = 24},
+    {"allowed truncation: 16 octets", TSIG_OK, .mac_len = 16, .policy_min = 16},
+    {"allowed truncation: 24 octets", TSIG_OK, .mac_len = 24, .policy_min = 16},
+    {"allowed truncation: 32 octets", TSIG_OK, .policy_min = 16},
 
-    {"T14 request MAC of 16 octets", TSIG_OK, .request = MAC_HEX},
-    {"T14 another one", TSIG_BADSIG, .request = MAC_HEX,
+    {"request MAC of 16 octets", TSIG_OK, .request = MAC_HEX},
+    {"wrong request MAC", TSIG_BADSIG, .request = MAC_HEX,
 	.known_request = "ff0102030405060708090a0b0c0d0e0f"},
-    {"T14 longer than hashed", TSIG_BADSIG, .request = MAC_HEX,
+    {"request MAC longer than hashed", TSIG_BADSIG, .request = MAC_HEX,
 	.known_request = MAC_HEX "10"},
-    {"T14 shorter than hashed", TSIG_BADSIG, .request = MAC_HEX,
+    {"request MAC shorter than hashed", TSIG_BADSIG, .request = MAC_HEX,
 	.known_request = "0001020304050607"},
-    {"T14 none known", TSIG_BADSIG, .request = MAC_HEX,
+    {"request MAC not known", TSIG_BADSIG, .request = MAC_HEX,
 	.no_request_known = true},
-    {"T14 none hashed", TSIG_BADSIG, .known_request = MAC_HEX},
-    {"T14 request MAC of 64 octets", TSIG_OK,
+    {"request MAC not hashed", TSIG_BADSIG, .known_request = MAC_HEX},
+    {"request MAC of 64 octets", TSIG_OK,
 	.request = MAC_HEX MAC_HEX MAC_HEX MAC_HEX},
 
-    {"T15 301 s behind", TSIG_BADTIME, .now = GOLDEN_TIME + 301},
-    {"T15 301 s ahead", TSIG_BADTIME, .now = GOLDEN_TIME - 301},
-    {"T16 300 s behind", TSIG_OK, .now = GOLDEN_TIME + 300},
-    {"T16 300 s ahead", TSIG_OK, .now = GOLDEN_TIME - 300},
-    {"T17 fudge 0", TSIG_OK, .fudge_plus = 0u - 300},
-    {"T17 fudge 0, 1 s behind", TSIG_BADTIME, .fudge_plus = 0u - 300,
+    {"outside fudge: 301 s behind", TSIG_BADTIME, .now = GOLDEN_TIME + 301},
+    {"outside fudge: 301 s ahead", TSIG_BADTIME, .now = GOLDEN_TIME - 301},
+    {"within fudge: 300 s behind", TSIG_OK, .now = GOLDEN_TIME + 300},
+    {"within fudge: 300 s ahead", TSIG_OK, .now = GOLDEN_TIME - 300},
+    {"fudge 0", TSIG_OK, .fudge_plus = 0u - 300},
+    {"fudge 0, 1 s behind", TSIG_BADTIME, .fudge_plus = 0u - 300,
 	.now = GOLDEN_TIME + 1},
-    {"T17 fudge 0, 1 s ahead", TSIG_BADTIME, .fudge_plus = 0u - 300,
+    {"fudge 0, 1 s ahead", TSIG_BADTIME, .fudge_plus = 0u - 300,
 	.now = GOLDEN_TIME - 1},
-    {"T17 fudge 65535", TSIG_OK, .fudge_plus = 65235,
-	.now = GOLDEN_TIME + 60000},
-    {"T17 fudge 65535, border", TSIG_OK, .fudge_plus = 65235,
+    {"fudge 65535", TSIG_OK, .fudge_plus = 65235, .now = GOLDEN_TIME + 60000},
+    {"fudge 65535, at the limit", TSIG_OK, .fudge_plus = 65235,
 	.now = GOLDEN_TIME + 65535},
-    {"T17 fudge 65535, passed", TSIG_BADTIME, .fudge_plus = 65235,
+    {"fudge 65535, exceeded", TSIG_BADTIME, .fudge_plus = 65235,
 	.now = GOLDEN_TIME + 65536},
-    {"T17 capped to 3600", TSIG_BADTIME, .fudge_plus = 65235,
+    {"capped to 3600", TSIG_BADTIME, .fudge_plus = 65235,
 	.max_fudge_minus = 65535 - 3600, .now = GOLDEN_TIME + 60000},
-    {"T17 capped to 3600, border", TSIG_OK, .fudge_plus = 65235,
+    {"capped to 3600, at the limit", TSIG_OK, .fudge_plus = 65235,
 	.max_fudge_minus = 65535 - 3600, .now = GOLDEN_TIME + 3600},
-    {"T17 capped to 3600, passed", TSIG_BADTIME, .fudge_plus = 65235,
+    {"capped to 3600, exceeded", TSIG_BADTIME, .fudge_plus = 65235,
 	.max_fudge_minus = 65535 - 3600, .now = GOLDEN_TIME + 3601},
-    {"T17 capped to 3600, ahead", TSIG_BADTIME, .fudge_plus = 65235,
+    {"capped to 3600, ahead", TSIG_BADTIME, .fudge_plus = 65235,
 	.max_fudge_minus = 65535 - 3600, .now = GOLDEN_TIME - 3601},
-    {"T17 the cap does not widen", TSIG_BADTIME,
-	.max_fudge_minus = 65535 - 3600, .now = GOLDEN_TIME + 301},
-    {"T17 capped to 0", TSIG_OK, .max_fudge_minus = 65535},
-    {"T17 capped to 0, passed", TSIG_BADTIME, .max_fudge_minus = 65535,
+    {"the cap does not widen", TSIG_BADTIME, .max_fudge_minus = 65535 - 3600,
+	.now = GOLDEN_TIME + 301},
+    {"capped to 0", TSIG_OK, .max_fudge_minus = 65535},
+    {"capped to 0, exceeded", TSIG_BADTIME, .max_fudge_minus = 65535,
 	.now = GOLDEN_TIME + 1},
-    {"T18 time 0, fudge 65535", TSIG_BADTIME, .time = ZERO,
+    {"time 0, fudge 65535", TSIG_BADTIME, .time = ZERO, .fudge_plus = 65235},
+    {"time 2^48 - 1", TSIG_BADTIME, .time = TIME_MAX},
+    {"time 2^48 - 1, fudge 65535", TSIG_BADTIME, .time = TIME_MAX,
 	.fudge_plus = 65235},
-    {"T18 time 2^48 - 1", TSIG_BADTIME, .time = TIME_MAX},
-    {"T18 time 2^48 - 1, fudge 65535", TSIG_BADTIME, .time = TIME_MAX,
+    {"time 2^48 - 1, clock 0", TSIG_BADTIME, .time = TIME_MAX, .now = ZERO,
 	.fudge_plus = 65235},
-    {"T18 time 2^48 - 1, clock 0", TSIG_BADTIME, .time = TIME_MAX, .now = ZERO,
+    {"time 0, clock 2^48 - 1", TSIG_BADTIME, .time = ZERO, .now = TIME_MAX,
 	.fudge_plus = 65235},
-    {"T18 time 0, clock 2^48 - 1", TSIG_BADTIME, .time = ZERO, .now = TIME_MAX,
-	.fudge_plus = 65235},
-    {"T18 both 2^48 - 1", TSIG_OK, .time = TIME_MAX, .now = TIME_MAX},
-    {"T18 both 0", TSIG_OK, .time = ZERO, .now = ZERO},
-    {"T18 clock below the fudge", TSIG_OK, .time = 400, .now = 100},
-    {"T18 clock below the fudge, passed", TSIG_BADTIME, .time = 401,
-	.now = 100},
-    {"T18 time below the fudge, passed", TSIG_BADTIME, .time = 100, .now = 401},
-    {"T18 more than 32 bits", TSIG_OK, .time = 0x100000000 + GOLDEN_TIME,
+    {"both 2^48 - 1", TSIG_OK, .time = TIME_MAX, .now = TIME_MAX},
+    {"both 0", TSIG_OK, .time = ZERO, .now = ZERO},
+    {"clock below the fudge", TSIG_OK, .time = 400, .now = 100},
+    {"clock below the fudge, exceeded", TSIG_BADTIME, .time = 401, .now = 100},
+    {"time below the fudge, exceeded", TSIG_BADTIME, .time = 100, .now = 401},
+    {"more than 32 bits", TSIG_OK, .time = 0x100000000 + GOLDEN_TIME,
 	.now = 0x100000000 + GOLDEN_TIME},
-    {"T18 low 32 bits agree", TSIG_BADTIME, .time = 0x100000000 + GOLDEN_TIME},
-    {"T18 low 48 bits agree", TSIG_BADTIME,
-	.now = 0x1000000000000 + GOLDEN_TIME},
-    {"T19 MAC before time", TSIG_BADSIG, .now = GOLDEN_TIME + 1000,
-	.flip_mac = 1},
-    {"T19 MAC before time and truncation", TSIG_BADSIG, .mac_len = 16,
+    {"low 32 bits agree", TSIG_BADTIME, .time = 0x100000000 + GOLDEN_TIME},
+    {"low 48 bits agree", TSIG_BADTIME, .now = 0x1000000000000 + GOLDEN_TIME},
+    {"MAC before time", TSIG_BADSIG, .now = GOLDEN_TIME + 1000, .flip_mac = 1},
+    {"MAC before time and truncation", TSIG_BADSIG, .mac_len = 16,
 	.now = GOLDEN_TIME + 1000, .flip_mac = 1},
-    {"T20 time before truncation", TSIG_BADTIME, .mac_len = 16,
+    {"time before truncation", TSIG_BADTIME, .mac_len = 16,
 	.now = GOLDEN_TIME + 1000},
 
-    {"T26 class IN, hashed as ANY", MALFORMED, .class = 255 ^ 1},
-    {"T26 class IN, hashed as IN", MALFORMED, .class = 255 ^ 1,
+    {"class IN, hashed as ANY", MALFORMED, .class = 255 ^ 1},
+    {"class IN, hashed as IN", MALFORMED, .class = 255 ^ 1,
 	.hashed_class = 255 ^ 1},
-    {"T26 class hashed as IN", TSIG_BADSIG, .hashed_class = 255 ^ 1},
-    {"T27 TTL 5, hashed as 0", MALFORMED, .ttl = 5},
-    {"T27 TTL 5, hashed as 5", MALFORMED, .ttl = 5, .hashed_ttl = 5},
-    {"T27 TTL hashed as 5", TSIG_BADSIG, .hashed_ttl = 5},
-    {"T28 key in upper case", TSIG_OK,
-	.key_hex = "034b4559 074558414d504c45 00"},
-    {"T28 algorithm in upper case", TSIG_OK,
+    {"class hashed as IN", TSIG_BADSIG, .hashed_class = 255 ^ 1},
+    {"TTL 5, hashed as 0", MALFORMED, .ttl = 5},
+    {"TTL 5, hashed as 5", MALFORMED, .ttl = 5, .hashed_ttl = 5},
+    {"TTL hashed as 5", TSIG_BADSIG, .hashed_ttl = 5},
+    {"key in upper case", TSIG_OK, .key_hex = "034b4559 074558414d504c45 00"},
+    {"algorithm in upper case", TSIG_OK,
 	.alg_hex = "0b484d41432d534841323536 00"},
-    {"T29 zone in upper case", TSIG_OK,
+    {"zone in upper case", TSIG_OK,
 	.base = "beef 2800 0001 0000 0000"
 		"0000 074558414d504c45 0454657374 00 0006 0001"},
-    {"T30 compressed owner", TSIG_OK, .key_hex = "c00c",
+    {"compressed owner", TSIG_OK, .key_hex = "c00c",
 	.key_name = "example.test"},
-    {"T30 partly compressed owner", TSIG_OK, .key_hex = "036b6579 c00c",
+    {"partly compressed owner", TSIG_OK, .key_hex = "036b6579 c00c",
 	.key_name = "key.example.test"},
-    {"T30 MAC over another name", TSIG_BADSIG, .key_hex = "c00c"},
-    {"T30 owner points to itself", STRUCTURE, .key_hex = "c03d"},
-    {"T31 compressed algorithm, expanded", TSIG_OK, .alg_hex = "c00c",
+    {"MAC over another name", TSIG_BADSIG, .key_hex = "c00c"},
+    {"owner points to itself", STRUCTURE, .key_hex = "c03d"},
+    {"compressed algorithm, expanded", TSIG_OK, .alg_hex = "c00c",
 	.base = "beef 2800 0001 0000 0000 0000"
 		"0b686d61632d736861323536 00 0006 0001"},
-    {"T31 algorithm points to the owner", TSIG_OK, .alg_hex = "c03d",
+    {"algorithm points to the owner", TSIG_OK, .alg_hex = "c03d",
 	.key_name = "hmac-sha256"},
-    {"T31 algorithm points forward", MALFORMED, .alg_hex = "c0ff"},
-    {"T31 algorithm points to itself", MALFORMED, .alg_hex = "c054"},
+    {"algorithm points forward", MALFORMED, .alg_hex = "c0ff"},
+    {"algorithm points to itself", MALFORMED, .alg_hex = "c054"},
     {"both names of 255 octets", TSIG_OK, .key_name = NAME_255,
 	.alg_name = NAME_255},
     {"both names of 255 octets, Other Data", TSIG_OK, .key_name = NAME_255,
 	.alg_name = NAME_255, .other = MAC_HEX MAC_HEX},
     {"both names the root", TSIG_OK, .key_name = ".", .alg_name = "."},
-    {"T32 header 1111, Original ID 2222", TSIG_OK, .header_id = 0xbeef ^ 0x1111,
+    {"header 1111, Original ID 2222", TSIG_OK, .header_id = 0xbeef ^ 0x1111,
 	.original_id = 0xbeef ^ 0x2222, .hashed_id = 0xbeef ^ 0x2222},
-    {"T33 the converse", TSIG_BADSIG, .header_id = 0xbeef ^ 0x1111,
+    {"header ID hashed", TSIG_BADSIG, .header_id = 0xbeef ^ 0x1111,
 	.original_id = 0xbeef ^ 0x2222, .hashed_id = 0xbeef ^ 0x1111},
-    {"T34 ARCOUNT hashed with the TSIG", TSIG_BADSIG, .hashed_arcount = 1},
-    {"T35 Error 18", TSIG_OK, .error = 18},
-    {"T35 Error 16", TSIG_OK, .error = 16},
-    {"T35 Error 65535", TSIG_OK, .error = 65535},
-    {"T36 Other Data of 3 octets", TSIG_OK, .other = "010203"},
-    {"T36 Other Data of 6 octets", TSIG_OK, .other = "00006553f4e8"},
-    {"T36 Other Data of 512 octets", TSIG_OK,
+    {"ARCOUNT hashed with the TSIG", TSIG_BADSIG, .hashed_arcount = 1},
+    {"Error 18", TSIG_OK, .error = 18},
+    {"Error 16", TSIG_OK, .error = 16},
+    {"Error 65535", TSIG_OK, .error = 65535},
+    {"Other Data of 3 octets", TSIG_OK, .other = "010203"},
+    {"Other Data of 6 octets", TSIG_OK, .other = "00006553f4e8"},
+    {"Other Data of 512 octets", TSIG_OK,
 	.other = MAC_HEX MAC_HEX MAC_HEX MAC_HEX MAC_HEX MAC_HEX MAC_HEX MAC_HEX
 	    MAC_HEX MAC_HEX MAC_HEX MAC_HEX MAC_HEX MAC_HEX MAC_HEX MAC_HEX
 		MAC_HEX MAC_HEX MAC_HEX MAC_HEX MAC_HEX MAC_HEX MAC_HEX MAC_HEX
 		    MAC_HEX MAC_HEX MAC_HEX MAC_HEX MAC_HEX MAC_HEX MAC_HEX
 			MAC_HEX},
-    {"T37 MAC Size one more", MALFORMED, .mac_size = 1},
-    {"T37 MAC Size one less", MALFORMED, .mac_size = 0u - 1},
-    {"T37 MAC Size far beyond", MALFORMED, .mac_size = 0xff00},
-    {"T37 Other Len one more", MALFORMED, .other_len = 1},
-    {"T37 Other Len one less", MALFORMED, .other_len = 0u - 1, .other = "0102"},
-    {"T37 Other Len 65535", MALFORMED, .other_len = 65535},
-    {"T37 RDLENGTH one more, an octet there", MALFORMED, .rdlength = 1,
+    {"MAC Size one more", MALFORMED, .mac_size = 1},
+    {"MAC Size one less", MALFORMED, .mac_size = 0u - 1},
+    {"MAC Size far beyond", MALFORMED, .mac_size = 0xff00},
+    {"Other Len one more", MALFORMED, .other_len = 1},
+    {"Other Len one less", MALFORMED, .other_len = 0u - 1, .other = "0102"},
+    {"Other Len 65535", MALFORMED, .other_len = 65535},
+    {"RDLENGTH one more, an octet there", MALFORMED, .rdlength = 1,
 	.trailing = "00"},
-    {"T37 RDLENGTH one more", STRUCTURE, .rdlength = 1},
-    {"T37 RDLENGTH one less", STRUCTURE, .rdlength = 0u - 1},
-    {"T37 RDLENGTH 0", STRUCTURE, .rdlength = 0u - 61},
-    {"M7 an octet behind", STRUCTURE, .trailing = "00"},
-    {"E1 OPT before it", TSIG_OK,
+    {"RDLENGTH one more", STRUCTURE, .rdlength = 1},
+    {"RDLENGTH one less", STRUCTURE, .rdlength = 0u - 1},
+    {"RDLENGTH 0", STRUCTURE, .rdlength = 0u - 61},
+    {"trailing octet", STRUCTURE, .trailing = "00"},
+    {"OPT before the TSIG", TSIG_OK,
 	.base =
 	    "beef 2800 0001 0000 0000 0001" ZONE "00 0029 04d0 00000000 0000"},
-    {"M1 no zone", TSIG_OK, .base = "beef 2800 0000 0000 0000 0000"},
+    {"no zone", TSIG_OK, .base = "beef 2800 0000 0000 0000 0000"},
 };
 
 static void
@@ -779,14 +779,13 @@ test_verification_follows_rfc8945(void **state)
 static const unsigned mac_lens[] = {
     0, 1, 9, 10, 13, 14, 15, 16, 20, 24, 28, 31, 32, 33, 48, 64};
 
-/* ST2, ST3: one letter for each of these lengths with a policy that wants it
- * all, the right octets and wrong ones:
- * S BADSIG, F FORMERR, T BADTRUNC, O OK. */
+/*
+ * The expected result for each of mac_lens when the policy requires a full MAC:
+ * S is BADSIG, F FORMERR, T BADTRUNC and O OK (RFC 8945 5.2.2.1).
+ */
 static const struct {
 	const char *alg, *want;
 } mac_rows[] = {
-    /*                    00001111 12222333 46 */
-    /*                    01903456 04812384     */
     {"hmac-md5", "SFFTTTTOFFFFFFFF"},
     {"hmac-sha1", "SFFTTTTTOFFFFFFF"},
     {"hmac-sha224", "SFFFFTTTTTOFFFFF"},
@@ -813,7 +812,7 @@ check_mac_len(const char *alg, unsigned mac_len, char letter)
 	check_result(row, verify_forge(&f),
 	    want == TSIG_FORMERR ? TSIG_FORMERR : TSIG_BADSIG);
 	f.flip_mac = 0;
-	f.policy_min = 1; /* a policy that takes all the RFC does */
+	f.policy_min = 1; /* accept any truncation that the RFC allows */
 	check_result(
 	    row, verify_forge(&f), want == TSIG_BADTRUNC ? TSIG_OK : want);
 }
@@ -858,13 +857,12 @@ test_fields_are_parsed(void **state)
 	assert_int_equal(t.original_id, 0x4110);
 	assert_int_equal(t.error, 18);
 	check_row_hex("Other Data", t.other, t.other_len, "010203");
-	/* a record of another type is none */
+	/* A record of another type is rejected. */
 	buf[61 + 13 + 1]++;
 	assert_false(tsig_parse(buf, len, 61, &t));
 	assert_false(tsig_parse(buf, 61, 30, &t));
 }
 
-/* A message that claims not to hold the record it was found in. */
 static void
 test_arcount_zero_is_rejected(void **state)
 {
@@ -896,7 +894,7 @@ static const struct {
 	size_t other_len;
 } writes[] = {
     {"request", TSIG_ERROR_NONE, true, false, "key.example", 0},
-    {"answer", TSIG_ERROR_NONE, true, true, "key.example", 0},
+    {"response", TSIG_ERROR_NONE, true, true, "key.example", 0},
     {"BADSIG", TSIG_ERROR_BADSIG, false, true, "key.example", 0},
     {"BADKEY", TSIG_ERROR_BADKEY, false, false, "key.example", 0},
     {"BADTIME", TSIG_ERROR_BADTIME, true, true, "key.example", 6},
@@ -974,7 +972,7 @@ check_written(const struct write_case *c, size_t i, const uint8_t *wire,
 		check_row_int(c->row, other_time(&t), GOLDEN_TIME + 1000);
 }
 
-/* In a block of just that capacity, for the sanitizer. */
+/* Signs into a heap block of cap bytes, so that ASan detects overflows. */
 static void
 check_write(const struct write_case *c, size_t i, size_t cap)
 {
@@ -998,7 +996,6 @@ check_write(const struct write_case *c, size_t i, size_t cap)
 	free(buf);
 }
 
-/* SU6 */
 static void
 test_write_respects_capacity(void **state)
 {
@@ -1019,7 +1016,6 @@ test_write_respects_capacity(void **state)
 	}
 }
 
-/* Every legal length of a truncated MAC is written as asked for. */
 static void
 test_write_truncates_mac(void **state)
 {
@@ -1050,7 +1046,7 @@ static const struct {
     {"an OPT", 1, true},
     {"into the high octet", 255, true},
     {"last that fits", 65534, true},
-    {"no more can be counted", 65535, false},
+    {"overflow", 65535, false},
 };
 
 static void
@@ -1077,7 +1073,7 @@ test_write_increments_arcount(void **state)
 			continue;
 		check_row_int(
 		    name, buf[10] << 8 | buf[11], arcounts[i].arcount + 1);
-		/* the digest has the count without it */
+		/* The digest uses the ARCOUNT without the TSIG record. */
 		check_row(name, tsig_parse(buf, w.pos, c.base_len, &t));
 		check_result(name,
 		    (int)tsig_verify(buf, c.base_len, &t, &c.policy), TSIG_OK);
@@ -1093,7 +1089,7 @@ static const struct {
 	enum tsig_error error;
 	bool has_failed, is_unsigned, ok;
 } bad_params[] = {
-    {"nothing wrong", 61, 1, 1, 32, TSIG_ERROR_BADTIME, .ok = true},
+    {"valid", 61, 1, 1, 32, TSIG_ERROR_BADTIME, .ok = true},
     {"header only", 12, 1, 1, 32, TSIG_ERROR_NONE, .ok = true},
     {"latest times", 61, TIME_MAX, TIME_MAX, 32, TSIG_ERROR_BADTIME,
 	.ok = true},
@@ -1141,7 +1137,7 @@ test_write_rejects_invalid_params(void **state)
 	}
 }
 
-/* A request, its answer under the request's MAC, and every wrong MAC. */
+/* A response verifies only with the exact request MAC (RFC 8945 4.3.1). */
 static void
 test_response_covers_request_mac(void **state)
 {

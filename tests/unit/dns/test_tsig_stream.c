@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * dns/tsig_stream: a transfer's answers, signed here as RFC 8945 5.3.1 has
- * it: all that a MAC covers is put in a row and hashed at once.
+ * Tests dns/tsig_stream. The test signs the messages independently, by
+ * concatenating the digest input of RFC 8945 5.3.1 and hashing it in one call.
  */
 #include "hex.h"
 
@@ -15,7 +15,7 @@
 struct message {
 	uint8_t data[BODY_LEN];
 	uint8_t mac[HMAC_MAC_MAX];
-	struct tsig tsig; /* mac NULL: unsigned */
+	struct tsig tsig; /* tsig.mac is NULL if unsigned */
 };
 
 static struct message messages[MESSAGES_MAX];
@@ -37,7 +37,7 @@ tear_down(void **state)
 	return 0;
 }
 
-/* As it was before the TSIG record: the Original ID, one record less. */
+/* Appends m as it is hashed: with the Original ID, and ARCOUNT minus 1. */
 static void
 add_as_signed(struct wr *w, const struct message *m)
 {
@@ -47,7 +47,7 @@ add_as_signed(struct wr *w, const struct message *m)
 	wr_bytes(w, m->data + 12, sizeof(m->data) - 12);
 }
 
-/* Messages 0 to n - 1; is_signed says which, and the first one is. */
+/* Builds n messages, and signs the first and those that is_signed selects. */
 static void
 make_stream(size_t n, bool (*is_signed)(size_t i))
 {
@@ -81,7 +81,10 @@ make_stream(size_t n, bool (*is_signed)(size_t i))
 	}
 }
 
-/* The number of the first one that is refused, or n; left_out is not there. */
+/*
+ * Verifies n messages, skipping number omitted. Returns the index of the first
+ * that is rejected, or n.
+ */
 static size_t
 first_rejected(size_t n, size_t omitted)
 {
@@ -141,7 +144,6 @@ test_valid_streams_verify(void **state)
 	assert_int_equal(first_rejected(MESSAGES_MAX, 0), MESSAGES_MAX);
 }
 
-/* 99 unsigned ones in a row have to be taken, and no more are. */
 static void
 test_at_most_99_unsigned_messages(void **state)
 {
@@ -152,7 +154,7 @@ test_at_most_99_unsigned_messages(void **state)
 	assert_int_equal(first_rejected(102, 0), 100);
 }
 
-/* Each change is found at the next message that is signed. */
+/* A change is detected at the next signed message. */
 static void
 test_modified_messages_are_detected(void **state)
 {
@@ -163,7 +165,7 @@ test_modified_messages_are_detected(void **state)
 		make_stream(10, is_third);
 		assert_int_equal(first_rejected(10, i), (i + 3) / 3 * 3);
 		for (at = 0; at < BODY_LEN; at++) {
-			/* A signed one's header ID is nobody's business. */
+			/* A signed message's header ID is not hashed. */
 			if (at < 2 && is_third(i))
 				continue;
 			messages[i].data[at] ^= 1;

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: ISC */
-/* dns/update and dns/rdata: RFC 2136 3.2 and 3.4.1. Matrix rows U, M16,
- * and the messages of kea-dhcp-ddns. */
+/*
+ * Tests dns/update and dns/rdata against RFC 2136 3.2 and 3.4.1, and with the
+ * messages of kea-dhcp-ddns.
+ */
 #include "hex.h"
 
 #include "dns/rdata.h"
@@ -12,7 +14,7 @@
 #define H1 "026831 c00c "
 #define OUTSIDE "0161 056f74686572 c014 " /* a.other.test */
 
-/* Records behind their owner: type, class, TTL, RDLENGTH, RDATA. */
+/* Records: owner, type, class, TTL, RDLENGTH, RDATA. */
 #define ADD_A H1 "0001 0001 0000003c 0004 c0000201"
 #define ADD_AAAA H1 "001c 0001 0000003c 0010 20010db8000000000000000000000001"
 #define ADD_DHCID H1 "0031 0001 0000003c 0004 00010203"
@@ -31,7 +33,9 @@
 #define NO_AAAA H1 "001c 00fe 00000000 0000"
 #define PTR_EQUALS H1 "000c 0001 00000000 0002 c00c"
 
-/* A message of class IN; hex starts with PRCOUNT and UPCOUNT. */
+/*
+ * Builds an UPDATE from hex; counts is PRCOUNT and UPCOUNT. Returns its length.
+ */
 static size_t
 message(
     const char *counts, const char *prereqs, const char *updates, uint8_t *buf)
@@ -44,7 +48,7 @@ message(
 	return len + hex_octets(updates, buf + len, MSG_MAX - len);
 }
 
-/* On a heap block of exactly that length. */
+/* Checks an exact-size heap copy, so that ASan detects overreads. */
 static enum rcode
 check(const char *row, const uint8_t *wire, size_t len,
     struct update_forms *forms)
@@ -64,57 +68,59 @@ static const struct {
 	enum rcode want;
 } rows[] = {
     {"golden", "0000 0001", "", ADD_A, RCODE_NOERROR},
-    {"M17 empty", "0000 0000", "", "", RCODE_NOERROR},
-    {"U1 TTL, class ANY", "0001 0000", H1 "00ff 00ff 00000005 0000", "",
-	RCODE_FORMERR},
-    {"U1 TTL, class NONE", "0001 0000", H1 "00ff 00fe 00000005 0000", "",
-	RCODE_FORMERR},
-    {"U1 TTL, class IN", "0001 0000", H1 "0001 0001 00000005 0004 c0000201", "",
-	RCODE_FORMERR},
-    {"U1 TTL, highest bit", "0001 0000", H1 "00ff 00ff 80000000 0000", "",
-	RCODE_FORMERR},
-    {"U2 RDATA, class ANY", "0001 0000", H1 "0001 00ff 00000000 0004 c0000201",
-	"", RCODE_FORMERR},
-    {"U2 RDATA, class NONE", "0001 0000", H1 "0001 00fe 00000000 0004 c0000201",
-	"", RCODE_FORMERR},
-    {"U3 class CH", "0001 0000", H1 "0001 0003 00000000 0004 c0000201", "",
-	RCODE_FORMERR},
-    {"U4 class CH", "0000 0001", "", H1 "0001 0003 00000000 0004 c0000201",
-	RCODE_FORMERR},
-    {"U5 TTL, class ANY", "0000 0001", "", H1 "00ff 00ff 00000005 0000",
-	RCODE_FORMERR},
-    {"U5 TTL, class NONE", "0000 0001", "",
+    {"empty", "0000 0000", "", "", RCODE_NOERROR},
+    {"prerequisite TTL: TTL, class ANY", "0001 0000",
+	H1 "00ff 00ff 00000005 0000", "", RCODE_FORMERR},
+    {"prerequisite TTL: TTL, class NONE", "0001 0000",
+	H1 "00ff 00fe 00000005 0000", "", RCODE_FORMERR},
+    {"prerequisite TTL: TTL, class IN", "0001 0000",
+	H1 "0001 0001 00000005 0004 c0000201", "", RCODE_FORMERR},
+    {"prerequisite TTL: TTL, highest bit", "0001 0000",
+	H1 "00ff 00ff 80000000 0000", "", RCODE_FORMERR},
+    {"prerequisite RDATA: RDATA, class ANY", "0001 0000",
+	H1 "0001 00ff 00000000 0004 c0000201", "", RCODE_FORMERR},
+    {"prerequisite RDATA: RDATA, class NONE", "0001 0000",
+	H1 "0001 00fe 00000000 0004 c0000201", "", RCODE_FORMERR},
+    {"prerequisite class: class CH", "0001 0000",
+	H1 "0001 0003 00000000 0004 c0000201", "", RCODE_FORMERR},
+    {"update class: class CH", "0000 0001", "",
+	H1 "0001 0003 00000000 0004 c0000201", RCODE_FORMERR},
+    {"deletion TTL: TTL, class ANY", "0000 0001", "",
+	H1 "00ff 00ff 00000005 0000", RCODE_FORMERR},
+    {"deletion TTL: TTL, class NONE", "0000 0001", "",
 	H1 "0001 00fe 00000005 0004 c0000201", RCODE_FORMERR},
-    {"U6 RDATA, class ANY", "0000 0001", "",
+    {"deletion RDATA: RDATA, class ANY", "0000 0001", "",
 	H1 "0001 00ff 00000000 0004 c0000201", RCODE_FORMERR},
-    {"U7 type ANY, class IN", "0000 0001", "", H1 "00ff 0001 0000003c 0000",
+    {"type ANY, class IN", "0000 0001", "", H1 "00ff 0001 0000003c 0000",
 	RCODE_FORMERR},
-    {"U7 type ANY, class NONE", "0000 0001", "", H1 "00ff 00fe 00000000 0000",
+    {"type ANY, class NONE", "0000 0001", "", H1 "00ff 00fe 00000000 0000",
 	RCODE_FORMERR},
-    {"U7 AXFR, class IN", "0000 0001", "", H1 "00fc 0001 0000003c 0000",
+    {"AXFR, class IN", "0000 0001", "", H1 "00fc 0001 0000003c 0000",
 	RCODE_FORMERR},
-    {"U7 MAILB, class NONE", "0000 0001", "", H1 "00fd 00fe 00000000 0000",
+    {"MAILB, class NONE", "0000 0001", "", H1 "00fd 00fe 00000000 0000",
 	RCODE_FORMERR},
-    {"U7 MAILA, class IN", "0000 0001", "", H1 "00fe 0001 0000003c 0000",
+    {"MAILA, class IN", "0000 0001", "", H1 "00fe 0001 0000003c 0000",
 	RCODE_FORMERR},
-    {"M16 OPT", "0000 0001", "", H1 "0029 0001 00000000 0000", RCODE_FORMERR},
-    {"M16 TKEY", "0000 0001", "", H1 "00f9 0001 00000000 0000", RCODE_FORMERR},
-    {"U8 prerequisite outside", "0001 0000", OUTSIDE "00ff 00ff 00000000 0000",
-	"", RCODE_NOTZONE},
-    {"U8 update outside", "0000 0001", "",
+    {"meta-type: OPT", "0000 0001", "", H1 "0029 0001 00000000 0000",
+	RCODE_FORMERR},
+    {"meta-type: TKEY", "0000 0001", "", H1 "00f9 0001 00000000 0000",
+	RCODE_FORMERR},
+    {"prerequisite outside", "0001 0000", OUTSIDE "00ff 00ff 00000000 0000", "",
+	RCODE_NOTZONE},
+    {"update outside", "0000 0001", "",
 	OUTSIDE "0001 0001 0000003c 0004 c0000201", RCODE_NOTZONE},
-    {"U8 above the zone", "0000 0001", "",
-	"c014 0001 0001 0000003c 0004 c0000201", RCODE_NOTZONE},
-    {"U8 ends alike, no label boundary", "0000 0001", "",
+    {"above the zone", "0000 0001", "", "c014 0001 0001 0000003c 0004 c0000201",
+	RCODE_NOTZONE},
+    {"same suffix, no label boundary", "0000 0001", "",
 	"08786578616d706c65 c014 0001 0001 0000003c 0004 c0000201",
 	RCODE_NOTZONE},
-    {"the zone itself", "0000 0001", "",
-	"c00c 0001 0001 0000003c 0004 c0000201", RCODE_NOERROR},
-    {"T29 other case", "0000 0001", "",
+    {"apex", "0000 0001", "", "c00c 0001 0001 0000003c 0004 c0000201",
+	RCODE_NOERROR},
+    {"other case", "0000 0001", "",
 	"0161 074558414d504c45 0454455354 00 0001 0001 0000003c 0004"
 	"c0000201",
 	RCODE_NOERROR},
-    {"U8 prerequisites first", "0001 0001", OUTSIDE "00ff 00ff 00000000 0000",
+    {"prerequisites first", "0001 0001", OUTSIDE "00ff 00ff 00000000 0000",
 	H1 "0001 0003 00000000 0004 c0000201", RCODE_NOTZONE},
     {"prerequisites first, the other way", "0001 0001",
 	H1 "00ff 00ff 00000005 0000",
@@ -131,20 +137,20 @@ static const struct {
     {"last bad prerequisite", "0003 0001",
 	NAME_IN_USE DHCID_EQUALS OUTSIDE "0001 00fe 00000000 0000", ADD_A,
 	RCODE_NOTZONE},
-    {"U11 A of 3 octets", "0000 0001", "", H1 "0001 0001 0000003c 0003 c00002",
+    {"A of 3 octets", "0000 0001", "", H1 "0001 0001 0000003c 0003 c00002",
 	RCODE_FORMERR},
-    {"U11 A of 3 octets, class NONE", "0000 0001", "",
+    {"A of 3 octets, class NONE", "0000 0001", "",
 	H1 "0001 00fe 00000000 0003 c00002", RCODE_FORMERR},
-    {"U11 A of 5 octets as prerequisite", "0001 0000",
+    {"A of 5 octets as prerequisite", "0001 0000",
 	H1 "0001 0001 00000000 0005 c000020100", "", RCODE_FORMERR},
-    {"U11 PTR to past the end", "0000 0001", "",
-	H1 "000c 0001 0000003c 0002 ffff", RCODE_FORMERR},
-    {"U12 PTR to the zone", "0000 0001", "", ADD_PTR, RCODE_NOERROR},
-    {"U12 SRV to the zone", "0000 0001", "",
+    {"PTR to past the end", "0000 0001", "", H1 "000c 0001 0000003c 0002 ffff",
+	RCODE_FORMERR},
+    {"PTR to the zone", "0000 0001", "", ADD_PTR, RCODE_NOERROR},
+    {"SRV to the zone", "0000 0001", "",
 	H1 "0021 0001 0000003c 0008 000100020003 c00c", RCODE_NOERROR},
-    {"M15 unknown type", "0000 0001", "", H1 "ff00 0001 0000003c 0004 ffffffff",
+    {"unknown type", "0000 0001", "", H1 "ff00 0001 0000003c 0004 ffffffff",
 	RCODE_NOERROR},
-    {"M15 unknown type, empty", "0000 0001", "", H1 "ff00 0001 0000003c 0000",
+    {"unknown type, empty", "0000 0001", "", H1 "ff00 0001 0000003c 0000",
 	RCODE_NOERROR},
     {"highest TTL", "0000 0001", "", H1 "0001 0001 ffffffff 0004 c0000201",
 	RCODE_NOERROR},
@@ -168,16 +174,16 @@ test_records_are_validated(void **state)
 }
 
 /*
- * SU2, the matrix: each row of the tables below is one sentence of the RFC,
- * in the order of its pseudocode; the first that fits gives the code.
+ * A model of RFC 2136: each rule below is one condition of its pseudocode, in
+ * the same order. The first rule that matches gives the RCODE.
  */
 enum { IN = 1, ANY = 2, NONE = 4, OTHER = 8, EVERY_CLASS = 15 };
 enum {
 	DATA = 1, /* opaque */
 	ADDRESS = 2, /* A: 4 octets */
-	WITH_NAME = 4, /* neither 0 nor our 4 octets are well-formed */
+	WITH_NAME = 4, /* both test RDATAs are malformed */
 	TYPE_IS_ANY = 8,
-	META = 16, /* no data, and no ANY */
+	META = 16, /* meta-types other than ANY */
 	EVERY_TYPE = 31
 };
 enum { NO = 1, YES = 2, EITHER = 3 };
@@ -187,7 +193,7 @@ struct rule {
 	enum rcode want;
 };
 
-/* RFC 2136 3.2; the last but one is 2.4: no type of an RRset. */
+/* RFC 2136 3.2. The last rule follows from 2.4: no RRset has a meta-type. */
 static const struct rule prereq_rules[] = {
     {EVERY_CLASS, EVERY_TYPE, YES, EITHER, EITHER, RCODE_FORMERR},
     {EVERY_CLASS, EVERY_TYPE, NO, EITHER, YES, RCODE_NOTZONE},
@@ -248,7 +254,10 @@ find_rule(const struct rule *rules, size_t n, const struct rule *cell)
 	return NULL;
 }
 
-/* bits: 1 a TTL, 2 RDATA, 4 outside the zone, 8 an update. */
+/*
+ * Checks one record against the model. bits: 1 non-zero TTL, 2 has RDATA, 4
+ * outside the zone, 8 in the update section.
+ */
 static void
 check_cell(const struct cell *class, const struct cell *type, unsigned bits)
 {
@@ -289,7 +298,7 @@ test_rcodes_match_rfc2136_model(void **state)
 	}
 }
 
-/* A TSIG record in these sections is no structure at all: M16, T25. */
+/* A TSIG record in the prerequisite or update section is a parse error. */
 static void
 test_misplaced_tsig_is_formerr(void **state)
 {
@@ -383,7 +392,7 @@ test_update_forms_are_detected(void **state)
 	}
 }
 
-/* As kea-dhcp-ddns 2.2.0 sent it: additional data is not looked at. */
+/* Captured from kea-dhcp-ddns 2.2.0. The additional section is not checked. */
 static void
 test_captured_kea_add_is_accepted(void **state)
 {
@@ -439,7 +448,10 @@ static const struct {
     {"DNAME", 39, "c00c"},
 };
 
-/* The RDATA behind header and zone; 40 octets follow it. */
+/*
+ * Checks RDATA that follows the zone section and precedes 40 zero octets. more
+ * is added to RDLENGTH.
+ */
 static bool
 is_well_formed(const char *row, uint16_t type, const char *hex, int more)
 {
@@ -458,8 +470,7 @@ is_well_formed(const char *row, uint16_t type, const char *hex, int more)
 	return ok;
 }
 
-/* SU7: every RDLENGTH but the right one is wrong; with a smaller one, names
- * cross the end of the RDATA. */
+/* Only the exact RDLENGTH is valid; names must not extend past it. */
 static void
 test_rdata_needs_exact_length(void **state)
 {
@@ -542,7 +553,7 @@ test_meta_types_are_recognised(void **state)
 	}
 }
 
-/* Octets that are not those that were parsed end the walk all the same. */
+/* update_check() fails safely if the message changed after msg_parse(). */
 static void
 test_change_after_parsing_is_formerr(void **state)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-/* dns/wire: the cursor contract, for readers and writers. */
+/* Tests dns/wire: bounds checks and sticky errors of readers and writers. */
 #include "hex.h"
 
 #include "dns/wire.h"
@@ -44,7 +44,7 @@ write_width(struct wr *w, size_t width, uint64_t v)
 static const struct {
 	const char *name;
 	size_t width;
-	uint64_t value; /* of the first octets above */
+	uint64_t value; /* read from the start of data[] */
 } widths[] = {
     {"u8", 1, 0x01},
     {"u16", 2, 0x0123},
@@ -111,7 +111,7 @@ test_read_failure_sticks(void **state)
 	rd_init(&r, data, sizeof(data));
 	rd_u8(&r);
 	assert_null(rd_bytes(&r, SIZE_MAX));
-	check_failed_reader("all octets there can be", &r, 1);
+	check_failed_reader("SIZE_MAX octets", &r, 1);
 
 	rd_init(&r, data, sizeof(data));
 	rd_fail(&r);
@@ -147,7 +147,7 @@ test_read_bytes_checks_bounds(void **state)
 
 static const struct {
 	const char *name;
-	size_t skip, len, nread; /* in the parent, of the child, in the child */
+	size_t skip, len, nread; /* the child's offset, length, bytes read */
 	bool parent_ok, child_ok, child_at_end;
 } subs[] = {
     {"whole", 0, 10, 10, true, true, true},
@@ -158,7 +158,7 @@ static const struct {
     {"empty, at the end", 10, 0, 0, true, true, true},
     {"empty, read", 3, 0, 1, true, false, false},
     {"longer than the rest", 3, 8, 1, false, false, false},
-    {"longer than anything", 3, SIZE_MAX, 1, false, false, false},
+    {"length SIZE_MAX", 3, SIZE_MAX, 1, false, false, false},
 };
 
 static void
@@ -211,7 +211,7 @@ test_sub_readers_nest(void **state)
 	assert_true(rd_ok(&r));
 }
 
-/* 1 + 2 + 4 + 6 + 3 octets: any failing step stops those behind it. */
+/* Writes of 1, 2, 4, 6 and 3 octets. After one fails, the rest do nothing. */
 #define SEQUENCE_HEX "01 0203 04050607 08090a0b0c0d 161718"
 #define SEQUENCE_LEN 16
 
@@ -225,7 +225,7 @@ write_sequence(struct wr *w)
 	wr_bytes(w, "\x16\x17\x18", 3);
 }
 
-/* Where the sequence stops that has room for cap octets. */
+/* Returns how many octets write_sequence() writes into cap bytes. */
 static size_t
 sequence_stop(size_t cap)
 {
@@ -239,7 +239,6 @@ sequence_stop(size_t cap)
 	return 0;
 }
 
-/* SU6 */
 static void
 test_write_respects_capacity(void **state)
 {
@@ -261,8 +260,7 @@ test_write_respects_capacity(void **state)
 		for (i = stop; i < sizeof(buf); i++)
 			check_row_int("untouched", buf[i], 0xa5);
 		assert_non_null(exact);
-		wr_init(
-		    &w, exact + 1, cap); /* ends where the heap block does */
+		wr_init(&w, exact + 1, cap); /* ends at the block's end */
 		write_sequence(&w);
 		check_row_octets("capacity", exact + 1, w.pos, want, stop);
 		free(exact);
@@ -290,7 +288,8 @@ test_write_failure_sticks(void **state)
 	wr_patch_u16(&w, 0, 0);
 	assert_false(wr_ok(&w));
 	assert_int_equal(w.pos, 4);
-	check_row_octets("dead", buf, sizeof(buf), blank, sizeof(blank));
+	check_row_octets(
+	    "after a failure", buf, sizeof(buf), blank, sizeof(blank));
 
 	wr_init(&w, buf, sizeof(buf));
 	wr_bytes(&w, blank, SIZE_MAX);
@@ -302,19 +301,19 @@ static const struct {
 	const char *name;
 	size_t width;
 	uint64_t value;
-	const char *hex; /* NULL: refused */
+	const char *hex; /* NULL if rejected */
 } values[] = {
-    {"u8 least", 1, 0, "00"},
-    {"u8 most", 1, 0xff, "ff"},
+    {"u8 min", 1, 0, "00"},
+    {"u8 max", 1, 0xff, "ff"},
     {"u8 one more", 1, 0x100, NULL},
     {"u8 all bits", 1, UINT_MAX, NULL},
-    {"u16 least", 2, 0, "0000"},
-    {"u16 most", 2, 0xffff, "ffff"},
+    {"u16 min", 2, 0, "0000"},
+    {"u16 max", 2, 0xffff, "ffff"},
     {"u16 one more", 2, 0x10000, NULL},
     {"u16 low bits fit", 2, 0x80000001, NULL},
-    {"u32 most", 4, UINT32_MAX, "ffffffff"},
-    {"u48 least", 6, 0, "000000000000"},
-    {"u48 most", 6, 0xffffffffffff, "ffffffffffff"},
+    {"u32 max", 4, UINT32_MAX, "ffffffff"},
+    {"u48 min", 6, 0, "000000000000"},
+    {"u48 max", 6, 0xffffffffffff, "ffffffffffff"},
     {"u48 one more", 6, 0x1000000000000, NULL},
     {"u48 all bits", 6, UINT64_MAX, NULL},
 };
@@ -350,7 +349,7 @@ test_lowered_end_reserves_space(void **state)
 	wr_u32(&w, 1);
 	wr_u8(&w, 2);
 	assert_true(wr_ok(&w));
-	w.end += 3; /* what was kept free can be had again */
+	w.end += 3; /* release the reserved space */
 	wr_u16(&w, 3);
 	assert_true(wr_ok(&w));
 	w.end = w.pos;
@@ -365,7 +364,7 @@ static const struct {
 	const char *name;
 	size_t written, pos;
 	unsigned value;
-	const char *hex; /* of the 4 octets afterwards; NULL: refused */
+	const char *hex; /* the resulting buffer; NULL if rejected */
 } patches[] = {
     {"first", 4, 0, 0x1234, "1234a5a5"},
     {"odd offset", 4, 1, 0x1234, "a51234a5"},
@@ -374,8 +373,8 @@ static const struct {
     {"just two octets written", 2, 0, 0x1234, "1234a5a5"},
     {"second half not written", 4, 3, 1, NULL},
     {"at the position", 4, 4, 1, NULL},
-    {"far away", 4, SIZE_MAX, 1, NULL},
-    {"far away by two", 4, SIZE_MAX - 1, 1, NULL},
+    {"offset SIZE_MAX", 4, SIZE_MAX, 1, NULL},
+    {"offset SIZE_MAX - 1", 4, SIZE_MAX - 1, 1, NULL},
     {"nothing written", 0, 0, 1, NULL},
     {"nothing written, offset that wraps", 0, SIZE_MAX - 1, 1, NULL},
     {"one octet written", 1, 0, 1, NULL},

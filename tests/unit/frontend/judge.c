@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * What ddns-mux makes of messages, without sockets and with a clock of its
- * own, so that others can be asked about the same octets:
+ * Verifies requests without sockets and at a fixed time, for differential tests
+ * against other implementations.
  *
- *	judge FILE NOW
+ * Usage: judge FILE NOW
  *
- * FILE is a configuration, NOW seconds of Unix time. Standard input holds
- * messages, two octets of length before each. Each gives a line: what it is
- * counted as, the answer in hex ("-" for none), then the targets' copies.
+ * FILE is a configuration and NOW a Unix time in seconds. Standard input
+ * contains messages, each with a two-octet length prefix. For each, one line is
+ * printed: the counter's name, the response in hex ("-" for none), and the
+ * update forwarded to each target.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -139,7 +140,7 @@ main(int argc, char **argv)
 	v.now_s = strtoumax(argv[2], NULL, 10);
 	while (fread(size, 1, 2, stdin) == 2) {
 		size_t len = (size_t)size[0] << 8 | size[1];
-		/* Of its own size, for sanitizers. */
+		/* An exact-size block lets ASan detect overreads. */
 		uint8_t *message = malloc(len > 0 ? len : 1);
 
 		if (message == NULL || fread(buf, 1, len, stdin) != len)

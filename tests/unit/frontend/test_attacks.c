@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-/* What broke TSIG elsewhere: section 1.1 of the checklists. */
+/* Tests for the kinds of TSIG vulnerability found in other DNS software. */
 #include "target/forward.h"
 #include "verify_build.h"
 
@@ -8,10 +8,10 @@ struct decision {
 	struct response response;
 	struct request req;
 	uint8_t response_wire[RESPONSE_LEN_MAX];
-	size_t len; /* of the answer */
+	size_t len; /* of response_wire */
 };
 
-/* On the heap, in a block that ends where the message does. */
+/* Verifies an exact-size heap copy of a request, and builds the response. */
 static void
 decide(const struct verifier *v, const uint8_t *wire, size_t len,
     struct decision *d)
@@ -42,8 +42,9 @@ decide(const struct verifier *v, const uint8_t *wire, size_t len,
 }
 
 /*
- * ST1: a request with a MAC of n octets, too old: whatever its MAC, only a
- * true one makes us sign; and no answer serves as a request.
+ * Builds an expired request with a MAC of n octets. To avoid a signing oracle,
+ * the response must be signed only if the MAC is valid, and must not itself be
+ * a valid request.
  */
 static size_t
 expired_request(uint8_t *wire, size_t n, const struct mac *captured)
@@ -77,7 +78,7 @@ check_expired_request(
 	struct decision d, reflected;
 	char row[40];
 
-	snprintf(row, sizeof(row), "ST1 MAC of %zu", n);
+	snprintf(row, sizeof(row), "MAC of %zu", n);
 	decide(v, wire, len, &d);
 	check_row_int(row, d.action, ACTION_RESPOND);
 	check_row_int(
@@ -107,7 +108,7 @@ test_errors_are_not_a_signing_oracle(void **state)
 	check_expired_request(&v, 32, &mac);
 }
 
-/* ST6: random fields; many are signed as they should be. */
+/* Values for randomised TSIG records, many of which are validly signed. */
 static const char *const fuzzed_algs[] = {"hmac-sha256", "HMAC-SHA256",
     "hmac-sha1", "hmac-sha512", "hmac-md5.sig-alg.reg.int", "hmac-sha256-128",
     "hmac-sha384", "hmac-md5", "hmac-sha257", "hmac-sha2567", "hmac-sha25",
@@ -195,7 +196,7 @@ alg_of_key(const struct fixture *f, const struct tsig_spec *s,
 	return NULL;
 }
 
-/* RFC 8945 5.2, in its order. */
+/* Returns the expected result, with checks in the order of RFC 8945 5.2. */
 static struct want
 expect(
     const struct fixture *f, const struct tsig_spec *s, const struct mac *mac)
@@ -245,7 +246,7 @@ test_random_tsig_fields_match_model(void **state)
 		build_hex(&o, GOLDEN);
 		build_sign(&o, &r.s, NULL, &mac);
 		want = expect(f, &r.s, &mac);
-		snprintf(row, sizeof(row), "ST6 %u: key %s alg %s MAC %u", i,
+		snprintf(row, sizeof(row), "%u: key %s alg %s MAC %u", i,
 		    r.s.key, r.s.alg, mac.len);
 		decide(&v, o.data, o.len, &d);
 		check_row_int(row, d.action, want.action);
@@ -257,7 +258,7 @@ test_random_tsig_fields_match_model(void **state)
 	assert_true(seen[0] > 500 && seen[1] > 500 && seen[2] > 500);
 }
 
-/* ST8: no corner of 48 bits lets an old message in. */
+/* Checks the time window, which must not wrap at the 48-bit boundaries. */
 static void
 check_time(struct fixture *f, uint64_t now, uint64_t then, unsigned fudge)
 {
@@ -275,7 +276,7 @@ check_time(struct fixture *f, uint64_t now, uint64_t then, unsigned fudge)
 	v.now_s = now;
 	build_hex(&o, GOLDEN);
 	build_sign(&o, &s, NULL, &mac);
-	snprintf(row, sizeof(row), "ST8 %llu at %llu fudge %u",
+	snprintf(row, sizeof(row), "%llu at %llu fudge %u",
 	    (unsigned long long)then, (unsigned long long)now, fudge);
 	decide(&v, o.data, o.len, &d);
 	check_row_int(
@@ -314,12 +315,12 @@ test_time_check_does_not_wrap(void **state)
 	}
 }
 
-/* ST10: messages of nearly 65535 octets, long names, the longest MAC. */
+/* The key of a client or target, for messages of nearly 65535 octets. */
 struct side {
 	struct conf_client client;
 	struct hmac *hmac;
 	const char *alg;
-	size_t record_len; /* octets of its TSIG record */
+	size_t record_len; /* length of the TSIG record */
 };
 
 static void
@@ -357,7 +358,9 @@ check_forwarded(
 	check_row_octets(row, got, len, want.data, want.len);
 }
 
-/* From a client with this key, to targets with those. */
+/*
+ * Checks a request of len octets signed by from, and forwarded to each of to.
+ */
 static void
 check_large(
     const struct side *from, const struct side *to, size_t nto, size_t len)
@@ -374,7 +377,7 @@ check_large(
 	size_t i;
 
 	conf.clients = &client;
-	snprintf(row, sizeof(row), "ST10 %s %zu octets", from->alg, len);
+	snprintf(row, sizeof(row), "%s %zu octets", from->alg, len);
 	build_large(&o, len - from->record_len);
 	build_sign(&o, &s, NULL, &mac);
 	check_row_int(row, o.len, len);

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: ISC */
-/* What happens while the library's HMAC fails: nothing is accepted, sent
- * or counted as an answer. The HMAC is the one below. */
+/*
+ * Tests that nothing is accepted or signed while HMAC computation fails. The
+ * stubs below replace the real HMAC.
+ */
 #include "dns/hmac.h"
 
 #include "target/forward.h"
@@ -41,7 +43,7 @@ hmac_compute(struct hmac *h, const struct hmac_part *parts, size_t nparts,
 	return !is_failing;
 }
 
-/* A client, a target, a request, the copy of it and the answer to that. */
+/* A client, a target, a request, the forwarded update and its response. */
 static struct {
 	struct conf conf;
 	struct conf_client client;
@@ -79,7 +81,9 @@ make_request(void)
 	w.req = (struct request){.data = w.data, .len = wr.pos};
 }
 
-/* The copy with QR set: its MAC is as good as any here. */
+/*
+ * Sets QR in the forwarded update. The stub's MAC is constant, so it verifies.
+ */
 static void
 make_response(void)
 {
@@ -175,7 +179,7 @@ test_signed_response_is_not_sent(void **state)
 	is_failing = true;
 	assert_int_equal(
 	    response_write(&w.req, &response, w.hmac, BUILD_NOW, 512, wire), 0);
-	/* The other kinds need none. */
+	/* A response without TSIG needs no HMAC. */
 	response.sign = RESPONSE_WITHOUT_TSIG;
 	assert_true(
 	    response_write(&w.req, &response, NULL, BUILD_NOW, 512, wire) > 0);

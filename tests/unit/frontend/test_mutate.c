@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: ISC */
-/* No signed message is accepted with a bit flipped, or cut (SU8). */
+/* Tests that a signed request is rejected after a bit flip or truncation. */
 #include "verify_build.h"
 
-/* The signer of these tests agrees with the golden message of dnspython. */
 static void
 test_signer_matches_dnspython(void **state)
 {
@@ -21,7 +20,10 @@ test_signer_matches_dnspython(void **state)
 	    "2205ca8b0b6b6ac74443abbb40a89d14beef00000000");
 }
 
-/* CONFORMANCE 14.5: header ID and Original ID differ; names compressed. */
+/*
+ * Captured from Kea: the header ID and Original ID differ, and names are
+ * compressed.
+ */
 static const char kea_add[] =
     "6de328000001000100020001076578616d706c65047465737400000600010a686f737473"
     "696c656e74c00c00ff00fe000000000000c01e00010001000005140004c000024dc01e00"
@@ -34,12 +36,12 @@ static const char *const mutated[] = {
     HEAD("2800", "0001000200020000") ZONE OWNER
     "00ff00ff 00000000 0000" OWNER "003100fe 00000000 0000" OWNER
     "000100ff 00000000 0000" OWNER "00010001 0000003c" A_RDATA,
-    NULL, /* Kea's */
+    NULL, /* kea_add */
 };
 
 static const char kea_secret[] = "0123456789abcdef0123456789abcdef";
 
-/* Message i, with the verifier that takes it. */
+/* Builds message i and a verifier that accepts it. */
 static void
 build_mutated(
     size_t i, struct build_out *o, struct fixture *f, struct verifier *v)
@@ -112,7 +114,8 @@ check_truncations(size_t i, const struct build_out *o, const struct verifier *v)
 
 		assert_non_null(exact);
 		memcpy(exact, o->data, len);
-		snprintf(row, sizeof(row), "message %zu cut to %zu", i, len);
+		snprintf(
+		    row, sizeof(row), "message %zu truncated to %zu", i, len);
 		check_row_int(row, verify(v, exact, len, &response),
 		    len < 12 ? ACTION_DROP : ACTION_RESPOND);
 		if (len >= 12)

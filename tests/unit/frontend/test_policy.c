@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-/* What let updates pass elsewhere that no rule allowed: section 1.2 of the
- * checklists. */
+/* Tests for the kinds of update policy bypass found in other DNS software. */
 #include "verify_build.h"
 
 struct result {
@@ -9,7 +8,7 @@ struct result {
 	enum counter cause;
 };
 
-/* By both transports: they have to agree. */
+/* Verifies a request as UDP and as TCP, and checks that the results agree. */
 static struct result
 verify(struct fixture *f, const char *row, const struct build_out *o)
 {
@@ -46,8 +45,10 @@ check_result(const char *row, struct result got, enum rcode rcode)
 	check_row_int(row, got.rcode, rcode);
 }
 
-/* SU2: the zone section, number by class by type. The sections behind it
- * are in test_update. */
+/*
+ * Tries combinations of ZOCOUNT, ZCLASS and ZTYPE (RFC 2136 3.1.1).
+ * dns/test_update.c covers the other sections.
+ */
 static void
 test_zone_section_is_validated(void **state)
 {
@@ -68,7 +69,7 @@ test_zone_section_is_validated(void **state)
 			c = classes[i % NELEM(classes)];
 			t = types[i / NELEM(classes)];
 			snprintf(row, sizeof(row),
-			    "SU2 %zu zones class %zu type %zu", count, c, t);
+			    "%zu zones class %zu type %zu", count, c, t);
 			build_hex(&o, "beef2800");
 			build_uint(&o, count, 2);
 			build_uint(&o, 0, 6);
@@ -87,8 +88,7 @@ test_zone_section_is_validated(void **state)
 	}
 }
 
-/* SU3: one record that may not pass, behind and before any number of those
- * that may, in every section. */
+/* Valid records, among which a forbidden one is hidden. */
 static const char *const padding[2][5] = {
     /* prerequisites */
     {"c00c 00ff 00ff 00000000 0000", "c00c 0001 00fe 00000000 0000",
@@ -118,8 +118,10 @@ static const struct {
     {1, "c00c 0001 0001 0000003c 0005 c000020100", RCODE_FORMERR},
 };
 
-/* Random padding with the forbidden record bad, if there is one, among
- * that of its section; glue and OPT in the additional section. */
+/*
+ * Builds an update of random valid records, plus forbidden[bad] if that index
+ * exists. The additional section may contain glue and OPT.
+ */
 static void
 put_padded(struct build_out *o, size_t bad)
 {
@@ -164,15 +166,17 @@ test_forbidden_record_cannot_be_hidden(void **state)
 		struct mac mac;
 		char row[40];
 
-		snprintf(row, sizeof(row), "SU3 %u record %zu", i, bad);
+		snprintf(row, sizeof(row), "%u record %zu", i, bad);
 		put_padded(&o, bad);
 		build_sign(&o, &s, NULL, &mac);
 		check_result(row, verify(*state, row, &o), want);
 	}
 }
 
-/* SU4: inside.example may change example.test and what is below; a target
- * has test. */
+/*
+ * The key inside.example may update example.test and its subdomains. The target
+ * serves "test".
+ */
 static const struct {
 	const char *zone;
 	enum rcode rcode;
@@ -221,14 +225,14 @@ test_zone_acl_respects_labels(void **state)
 	size_t i, len;
 
 	for (i = 0; i < NELEM(permitted); i++) {
-		snprintf(row, sizeof(row), "SU4 %s", permitted[i].zone);
+		snprintf(row, sizeof(row), "%s", permitted[i].zone);
 		build_name(permitted[i].zone, &zone);
 		check_zone(*state, row, &zone, permitted[i].rcode);
 	}
 	/* Names of every length that end in test., then in example.test. */
 	build_name("example.test", &tail);
 	for (len = 8; len <= NAME_LEN_MAX; len++) {
-		snprintf(row, sizeof(row), "SU4 %zu octets", len);
+		snprintf(row, sizeof(row), "%zu octets", len);
 		build_long_name(len, &zone);
 		check_zone(*state, row, &zone, RCODE_REFUSED);
 		if (len + 8 > NAME_LEN_MAX)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-/* How much each source gets in a second: flood_A01, flood_A02. */
+/* Tests the per-source rate limit. */
 #include "frontend/rate_limit.h"
 
 #include "hex.h"
@@ -18,7 +18,7 @@ source_of(const char *text)
 	return a;
 }
 
-/* How many of count are allowed. */
+/* Makes count requests, and returns how many are allowed. */
 static unsigned
 count_allowed(
     const char *source, unsigned per_second, unsigned count, uint64_t now_us)
@@ -50,7 +50,7 @@ test_limit_resets_each_second(void **state)
 	    {"first", START_US, 10},
 	    {"in the same second", START_US + SECOND_US - 1, 0},
 	    {"next", START_US + SECOND_US, 10},
-	    {"used up, too", START_US + SECOND_US + 1, 0},
+	    {"exhausted again", START_US + SECOND_US + 1, 0},
 	    {"long after", START_US + 1000 * (uint64_t)SECOND_US, 10},
 	};
 	size_t i;
@@ -62,7 +62,7 @@ test_limit_resets_each_second(void **state)
 		    rows[i].want);
 }
 
-/* The clock may have started just now. */
+/* The monotonic clock may start at 0. */
 static void
 test_limit_applies_at_time_zero(void **state)
 {
@@ -80,9 +80,9 @@ test_limit_is_per_source(void **state)
 	} rows[] = {
 	    {"192.0.2.1", 5},
 	    {"192.0.2.2", 5},
-	    {"192.0.2.1:1", 0}, /* another port is no other source */
+	    {"192.0.2.1:1", 0}, /* the port is ignored */
 	    {"[2001:db8::1]", 5},
-	    {"[2001:db8::ffff:1]", 0}, /* of the same /64 */
+	    {"[2001:db8::ffff:1]", 0}, /* same /64 */
 	    {"[2001:db8:0:1::1]", 5},
 	};
 	size_t i;
@@ -94,8 +94,7 @@ test_limit_is_per_source(void **state)
 		    rows[i].want);
 }
 
-/* Neighbours are spread: most of as many sources as there are places have
- * one for themselves. */
+/* Consecutive addresses, one per bucket, must use at least half the buckets. */
 static void
 test_sources_spread_over_buckets(void **state)
 {
@@ -110,8 +109,10 @@ test_sources_spread_over_buckets(void **state)
 	assert_in_range(served, RATE_LIMIT_BUCKETS / 2, RATE_LIMIT_BUCKETS);
 }
 
-/* Nobody can find a source that uses up what another one has: they share a
- * place by chance, and in the next worker they don't. */
+/*
+ * Sources that collide under one hash secret do not under another, so an
+ * attacker cannot choose an address that shares a victim's bucket.
+ */
 static void
 test_collisions_depend_on_secret(void **state)
 {
@@ -143,5 +144,5 @@ main(void)
 	    cmocka_unit_test(test_collisions_depend_on_secret),
 	};
 
-	return cmocka_run_group_tests_name("quota", tests, NULL, NULL);
+	return cmocka_run_group_tests_name("rate_limit", tests, NULL, NULL);
 }

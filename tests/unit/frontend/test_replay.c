@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: ISC */
-/* The replay cache: who is new, who repeats, and what is forgotten. */
+/*
+ * Tests the replay cache: retransmissions, replays, eviction and concurrency.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -51,7 +53,7 @@ mix(uint64_t n)
 	return n ^ n >> 31;
 }
 
-/* The nth message; its MAC is all that matters of it. */
+/* Returns request number n, which has only a MAC and TSIG timers. */
 static struct request
 message(uint64_t n, uint64_t time_signed)
 {
@@ -70,8 +72,10 @@ set_of(const struct request *req)
 	return siphash(secret, req->request_mac.data, 16) % SETS;
 }
 
-/* The next one from *n on that belongs to this set, with another key for each
- * octet. */
+/*
+ * Returns the next request, from number *n, that hashes to set. key is the
+ * one-character name of its TSIG key.
+ */
 static struct request
 message_of(size_t set, uint64_t *n, uint8_t key, uint64_t time_signed)
 {
@@ -105,7 +109,9 @@ check(struct cache *c, const struct request *req, const char *from,
 
 #define CLIENT "192.0.2.1:1024"
 
-/* R1, R2, R3, and what a silent end means. */
+/*
+ * Covers duplicates while in flight, after no response, and after a response.
+ */
 static void
 test_retransmission_differs_from_replay(void **state)
 {
@@ -128,7 +134,7 @@ test_retransmission_differs_from_replay(void **state)
 	replay_store_no_response(&c.replay, &req, NOW);
 	assert_int_equal(
 	    check(&c, &req, "192.0.2.2:1024", NOW), REPLAY_WRONG_SOURCE);
-	/* Later it may be anybody who has seen it. */
+	/* After the retry interval, a duplicate counts as a replay. */
 	assert_int_equal(check(&c, &req, CLIENT, NOW + REPLAY_RETRY_S + 1),
 	    REPLAY_WRONG_SOURCE);
 	assert_int_equal(
@@ -142,7 +148,7 @@ test_retransmission_differs_from_replay(void **state)
 	    check(&c, &req, "192.0.2.2:1024", NOW), REPLAY_WRONG_SOURCE);
 }
 
-/* R3 for another worker, and for the successor of a dead one. */
+/* A replay is detected by another worker, and by a restarted one. */
 static void
 test_replay_is_detected_across_workers(void **state)
 {
@@ -158,7 +164,7 @@ test_replay_is_detected_across_workers(void **state)
 	set_up(&a);
 	assert_int_equal(
 	    check(&a, &req, CLIENT, NOW + 300), REPLAY_WRONG_SOURCE);
-	/* A message of the same set is another one. */
+	/* A different request is still accepted. */
 	req = message(2, NOW);
 	assert_int_equal(check(&b, &req, CLIENT, NOW), REPLAY_NEW);
 }
@@ -185,7 +191,7 @@ test_collision_is_not_a_replay(void **state)
 		    check(&b, &req[i], CLIENT, NOW), REPLAY_WRONG_SOURCE);
 }
 
-/* What had to give way is not brought back by its end. */
+/* Storing the result of an evicted request does not recreate its entry. */
 static void
 test_result_after_eviction_is_ignored(void **state)
 {
@@ -212,8 +218,10 @@ test_result_after_eviction_is_ignored(void **state)
 
 #define OLD (NOW - 20)
 
-/* R5, SN4: what a full set forgets is not taken a second time, and nothing that
- * its key has signed before. What is signed later is, and what others sign. */
+/*
+ * After an eviction, the key's requests are rejected up to the evicted Time
+ * Signed. Later requests and other keys are unaffected.
+ */
 static void
 test_evicted_request_is_rejected(void **state)
 {
@@ -241,7 +249,7 @@ test_evicted_request_is_rejected(void **state)
 	assert_int_equal(check(&c, &late, CLIENT, NOW), REPLAY_TOO_OLD);
 	late = message_of(6, &n, 'a', OLD + 1);
 	assert_int_equal(check(&c, &late, CLIENT, NOW), REPLAY_NEW);
-	/* Many updates in one second do not end their own key's service. */
+	/* A burst within the current second does not lock the key out. */
 	for (i = 0; i <= REPLAY_WAYS; i++) {
 		late = message_of(6, &n, 'a', NOW);
 		assert_int_equal(check(&c, &late, CLIENT, NOW), REPLAY_NEW);
@@ -250,7 +258,7 @@ test_evicted_request_is_rejected(void **state)
 	assert_int_equal(check(&c, &other_key, CLIENT, NOW), REPLAY_NEW);
 }
 
-/* SN4: nor if the clock of the key's owner is ahead. */
+/* An evicted request is also rejected if the client's clock is ahead. */
 static void
 test_evicted_future_request_is_rejected(void **state)
 {
@@ -272,8 +280,10 @@ test_evicted_future_request_is_rejected(void **state)
 	assert_int_equal(check(&other, &first, CLIENT, NOW), REPLAY_TOO_OLD);
 }
 
-/* SN4: one key signs as much as it likes, with times of its choice. Another
- * one's update stays, before and behind that. */
+/*
+ * A flood from one key, whatever its Time Signed, neither evicts nor blocks
+ * another key's requests.
+ */
 static void
 test_flood_spares_other_keys(void **state)
 {
@@ -304,7 +314,7 @@ test_flood_spares_other_keys(void **state)
 	}
 }
 
-/* SN4: a table that outlives its program, and one that does not. */
+/* Replays are rejected after a restart, whether the table is kept or reset. */
 static void
 test_replay_is_rejected_after_restart(void **state)
 {
@@ -339,7 +349,7 @@ test_replay_is_rejected_after_restart(void **state)
 	}
 }
 
-/* Expired ones give way first, also where the seconds wrap at 2^24. */
+/* Expired entries are replaced first, even when the 24-bit time wraps. */
 static void
 test_expired_entries_are_reused(void **state)
 {
@@ -366,7 +376,7 @@ test_expired_entries_are_reused(void **state)
 	}
 }
 
-/* What was seen while the clock was ahead takes no place when that is over. */
+/* Entries made while the clock was ahead are reusable once it is corrected. */
 static void
 test_future_entries_are_reused(void **state)
 {
@@ -392,8 +402,10 @@ test_future_entries_are_reused(void **state)
 		    check(&other, &req[i], CLIENT, NOW), REPLAY_WRONG_SOURCE);
 }
 
-/* The program is linked with libcounted.a, whose functions call these: a
- * place where another process may come in between. */
+/*
+ * The functions in libcounted.a call these hooks on entry and exit. The test
+ * uses them to simulate preemption by another worker.
+ */
 static void (*preempt)(void);
 
 void __cyg_profile_func_enter(void *function, void *site);
@@ -425,7 +437,7 @@ static struct {
 	bool second_wins;
 } inter;
 
-/* At one of the calls of the first worker, all that the second does. */
+/* Runs the second worker's check at preemption point inter.when. */
 static void
 run_second_worker(void)
 {
@@ -437,7 +449,10 @@ run_second_worker(void)
 	preempt = run_second_worker;
 }
 
-/* false once the first has no call left to come behind. */
+/*
+ * Preempts the first worker at point when. Returns false if there is no such
+ * point.
+ */
 static bool
 interleave(size_t when)
 {
@@ -453,7 +468,7 @@ interleave(size_t when)
 	preempt = NULL;
 	if (inter.calls <= when)
 		return false;
-	/* One of them had nobody in its way. */
+	/* Exactly one worker accepts the request. */
 	assert_true(first_wins != inter.second_wins);
 	assert_int_equal(
 	    check(&inter.first, &inter.req, CLIENT, NOW) == REPLAY_WRONG_SOURCE,
@@ -461,8 +476,10 @@ interleave(size_t when)
 	return true;
 }
 
-/* A set of others: none, some, and one that is over for the first worker
- * only, whose clock is ahead. */
+/*
+ * Puts n other entries into the request's set. The first expires at expires_s,
+ * so it may have expired only for the worker whose clock is ahead.
+ */
 static void
 fill(size_t n, uint64_t expires_s)
 {
@@ -475,7 +492,7 @@ fill(size_t n, uint64_t expires_s)
 			((i == 0 ? expires_s : NOW + 200 + i) & 0xffffff));
 }
 
-/* How many words the message has in its set. */
+/* Returns the number of shared entries that match the request. */
 static size_t
 count_words(void)
 {
@@ -529,7 +546,7 @@ race(void *arg)
 	return NULL;
 }
 
-/* Never two winners; perhaps none, if they undid each other. */
+/* At most one thread accepts each request; in a race, all may reject it. */
 static void
 test_racing_threads_accept_at_most_once(void **state)
 {

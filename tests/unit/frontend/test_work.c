@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-/* SU5: the most laborious messages there are: the work grows with their
- * length, and no faster. */
+/* Tests that the cost of worst-case messages is linear in their length. */
 #include "work.h"
 
 #include "dns/update.h"
@@ -13,7 +12,7 @@
 #define PER_OCTET 100
 #define PER_OCTET_UNVERIFIED 50
 
-/* In example.test, with one update of an unknown type so far. */
+/* Starts an update of example.test with one record of an unknown type. */
 static void
 begin(struct build_out *o)
 {
@@ -22,9 +21,10 @@ begin(struct build_out *o)
 	build_hex(o, "c00c ff00 0001 0000003c 0000");
 }
 
-/* As RDATA of that update, since it is taken as it is: a name of as many
- * labels as possible, each behind a pointer to the one before. Gives where
- * it begins. */
+/*
+ * Fills the first record's opaque RDATA with the longest possible chain of
+ * labels and pointers. Returns the offset of the longest name.
+ */
 static unsigned
 put_chain(struct build_out *o)
 {
@@ -56,7 +56,7 @@ put_names(struct build_out *o, size_t max)
 	}
 }
 
-/* Nothing but a pointer to the zone. */
+/* Appends minimal records, whose owner is a pointer to the zone name. */
 static void
 put_tiny(struct build_out *o, size_t max)
 {
@@ -65,7 +65,7 @@ put_tiny(struct build_out *o, size_t max)
 		build_hex(o, "c00c 0001 00ff 00000000 0000");
 }
 
-/* One TXT of empty strings. */
+/* Appends one TXT record full of empty strings. */
 static void
 put_strings(struct build_out *o, size_t max)
 {
@@ -76,7 +76,7 @@ put_strings(struct build_out *o, size_t max)
 	build_patch(o->data, 8, 2);
 }
 
-/* One OPT of empty options. */
+/* Appends one OPT record full of empty options. */
 static void
 put_options(struct build_out *o, size_t max)
 {
@@ -87,7 +87,7 @@ put_options(struct build_out *o, size_t max)
 	build_patch(o->data, 10, 1);
 }
 
-/* Counts that promise more than there is. */
+/* Appends minimal records, and sets the section counts too high. */
 static void
 put_counts(struct build_out *o, size_t max)
 {
@@ -103,7 +103,7 @@ static const struct {
     {"tiny records", put_tiny},
     {"strings", put_strings},
     {"options", put_options},
-    {"T11 counts", put_counts},
+    {"counts", put_counts},
 };
 
 static uint64_t
@@ -121,7 +121,7 @@ work_of(size_t kind, size_t max)
 	began = work;
 	if (msg_parse(wire, o.len, &m) == MSG_OK)
 		assert_int_equal(update_check(wire, &m, &forms), RCODE_NOERROR);
-	else /* names have too many labels: given up there */
+	else /* wrong counts, or the decompression budget is spent */
 		assert_true(kinds[kind].put == put_counts ||
 			    kinds[kind].put == put_names);
 	assert_true(work - began <= FIXED + PER_OCTET * o.len);
@@ -146,7 +146,7 @@ test_cost_is_linear(void **state)
 	}
 }
 
-/* SN7: what anybody may send, whatever its length. */
+/* Parsing precedes TSIG verification, so it has a tighter bound. */
 static void
 test_unauthenticated_cost_is_bounded(void **state)
 {
@@ -171,7 +171,7 @@ test_unauthenticated_cost_is_bounded(void **state)
 	}
 }
 
-/* SN7: nor is the zone of a question looked for at its own length. */
+/* Routing a QNAME of 127 labels is cheap, even with many zones and targets. */
 static void
 test_routing_cost_is_bounded(void **state)
 {
@@ -194,7 +194,7 @@ test_routing_cost_is_bounded(void **state)
 	qname.data[i] = 0;
 	began = work;
 	assert_int_equal(route_targets(&conf, &qname), 0);
-	check_row("a question of 271 octets", work - began <= PER_OCTET * 271);
+	check_row("query of 271 octets", work - began <= PER_OCTET * 271);
 }
 
 int

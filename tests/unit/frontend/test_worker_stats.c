@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-/* What a worker sends of its counters when the pipe holds less than that. */
+/* Tests a worker's statistics reports when they exceed the pipe's capacity. */
 #include <fcntl.h>
 #include <unistd.h>
 
@@ -10,7 +10,7 @@
 
 #define KEYS 10000
 #define ROUNDS_MAX 10000
-#define FIXED_FRAMES 3 /* of each report */
+#define FIXED_FRAMES 3 /* sent in every report */
 
 struct fixture {
 	struct build *b;
@@ -18,7 +18,7 @@ struct fixture {
 	uint64_t now_us;
 	int read_fd;
 	struct totals *parent;
-	size_t frames; /* that came */
+	size_t frames; /* received so far */
 };
 
 static void
@@ -46,7 +46,7 @@ clean_up(struct fixture *x)
 	build_free(x->b);
 }
 
-/* As the parent does it; at most max frames. */
+/* Reads up to max frames as the parent does, and returns their number. */
 static size_t
 read_frames(struct fixture *x, size_t max)
 {
@@ -82,7 +82,7 @@ is_complete(const struct fixture *x)
 		   sizeof(worker->responses)) == 0;
 }
 
-/* One report, of which the parent reads max frames at a time. */
+/* Sends one full report, while the parent reads max frames at a time. */
 static void
 send_all(struct fixture *x, size_t max)
 {
@@ -101,7 +101,6 @@ send_all(struct fixture *x, size_t max)
 		continue;
 }
 
-/* All keys at once are far more than the pipe takes. */
 static void
 test_report_larger_than_pipe_arrives(void **state)
 {
@@ -123,7 +122,6 @@ test_report_larger_than_pipe_arrives(void **state)
 	clean_up(&x);
 }
 
-/* Then only those that have changed. */
 static void
 test_only_changed_keys_are_sent(void **state)
 {
@@ -145,8 +143,10 @@ test_only_changed_keys_are_sent(void **state)
 	clean_up(&x);
 }
 
-/* A parent that reads one frame each time, while some keys change all the
- * time: the others have their turn. */
+/*
+ * The parent reads one frame per round while 100 keys change constantly. The
+ * other keys must still be reported.
+ */
 static void
 test_slow_parent_starves_no_key(void **state)
 {
@@ -167,14 +167,14 @@ test_slow_parent_starves_no_key(void **state)
 	for (i = 0; i < KEYS; i++)
 		assert_int_equal(x.parent->keys[i].count[KSTAT_ACCEPTED], 1);
 	assert_true(x.parent->worker.count[STAT_ACCEPTED] > 0);
-	/* The rest of one report, then one from its beginning. */
+	/* Finish the current report, then send a full one. */
 	send_all(&x, SIZE_MAX);
 	send_all(&x, SIZE_MAX);
 	assert_true(is_complete(&x));
 	clean_up(&x);
 }
 
-/* The last report has everything, wherever the one before it had stopped. */
+/* The final report is complete even if the previous one was interrupted. */
 static void
 test_restarted_report_is_complete(void **state)
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * For all that asks verify_message: rows that say what is decided about a
- * message, and every octet of the answer.
+ * Fixture for tests of verify_message(). A table row gives a request and the
+ * expected decision, from which the exact response is derived.
  */
 #ifndef UNIT_VERIFY_BUILD_H
 #define UNIT_VERIFY_BUILD_H
@@ -47,13 +47,13 @@ struct row {
 	const char *msg; /* hex, without its TSIG record */
 	struct want want;
 	struct tsig_spec tsig;
-	const char *after; /* hex behind the TSIG record */
-	unsigned more; /* added to ARCOUNT for that */
-	size_t cut; /* octets off the end */
-	long long now_off; /* of the verifier, from BUILD_NOW */
+	const char *after; /* hex, appended after the TSIG record */
+	unsigned more; /* added to ARCOUNT */
+	size_t cut; /* octets removed from the end */
+	long long now_off; /* verifier's clock minus BUILD_NOW */
 	const char *from;
-	bool has_opt; /* in the answer */
-	int response_mac_len; /* octets; 0: whole */
+	bool has_opt; /* in the response */
+	int response_mac_len; /* octets; 0 for a full MAC */
 };
 
 #define ROW(n, m, w, ...) \
@@ -62,7 +62,7 @@ struct row {
 	}
 #define UNSIGNED_ROW .tsig = BUILD_NO_TSIG
 
-/* ID and flags, counts of the four sections. */
+/* A header: ID, flags and the four section counts. */
 #define HEAD(flags, counts) "beef" flags counts
 #define UPDATES(n) HEAD("2800", "00010000000" #n "0000") ZONE
 #define PREREQS(n) HEAD("2800", "0001000" #n "00000000") ZONE
@@ -122,7 +122,7 @@ has_other_secret(const struct conf_client *c)
 	return name_eq(&c->tsig.name, &second);
 }
 
-/* One target has "test" and what is below. */
+/* Configures the keys, and one target for "test" and its subdomains. */
 static inline int
 set_up(void **state)
 {
@@ -222,7 +222,7 @@ sign_response(
 	build_sign(o, &s, request, &mac);
 }
 
-/* The whole answer that the row asks for. */
+/* Builds the response that the row expects. */
 static inline void
 expect_response(const struct row *row, const struct build_out *msg,
     const struct mac *request, struct build_out *o)
@@ -260,8 +260,10 @@ build_row(const struct row *row, struct build_out *o, struct mac *mac)
 	o->len -= row->cut;
 }
 
-/* The answer sent back to us as a request, and with another Other Len if
- * it has a TSIG record: never taken, never answered signed. */
+/*
+ * Reflects a response as a request, overwriting Other Len unless other_len is
+ * -1. It must be rejected, and the rejection must not be signed.
+ */
 static inline void
 check_reflection(const char *row, const struct verifier *v, const uint8_t *got,
     size_t len, int other_len)
@@ -332,7 +334,7 @@ run_message(struct fixture *f, const struct row *row,
 	check_row_int(row->name, response.rcode, row->want.rcode);
 	check_row_int(row->name, response.error, row->want.error);
 	check_row_int(row->name, response.has_zone, row->want.has_zone);
-	/* The worker's answer once the targets are done. */
+	/* Simulate the response sent after the targets have confirmed. */
 	if (row->want.action == ACTION_UPDATE) {
 		check_row_int(row->name, req.targets, 1);
 		response = (struct response){
@@ -343,7 +345,7 @@ run_message(struct fixture *f, const struct row *row,
 	check_response(row, &v, &req, &response, &want);
 }
 
-/* On the heap, in a block that ends where the message does. */
+/* Runs a row on an exact-size heap block, so that ASan detects overreads. */
 static inline void
 run_row(struct fixture *f, const struct row *row)
 {
@@ -361,7 +363,7 @@ run_row(struct fixture *f, const struct row *row)
 	free(exact);
 }
 
-/* The same numbers in each run. */
+/* Returns a pseudo-random number below n. The seed is fixed. */
 static inline unsigned
 random_below(unsigned n)
 {

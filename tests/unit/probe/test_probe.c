@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: ISC */
-/* Probes: their octets, what comes of their answers, frames from a hostile
- * worker, and the words. */
+/*
+ * Tests probes: their messages, results and diagnoses, and result frames from a
+ * compromised worker.
+ */
 #include "probe/probe.h"
 
 #include "mux_build.h"
@@ -37,13 +39,12 @@ test_messages_are_well_formed(void **state)
 		    messages[i].name, p.req.msg.additional_start, len);
 		check_row(messages[i].name, p.req.forms.prereqs != 0);
 	}
-	check_row_int("by the rules", update_check(p.data, &p.req.msg, &forms),
+	check_row_int("valid update", update_check(p.data, &p.req.msg, &forms),
 	    RCODE_NOERROR);
 	check_row_int("prerequisites", forms.prereqs, PREREQ_NAME_IN_USE);
 	check_row_int("updates", forms.updates, 0);
 }
 
-/* The longest name, and the root. */
 static void
 test_shortest_and_longest_zones_fit(void **state)
 {
@@ -87,15 +88,15 @@ test_shortest_and_longest_zones_fit(void **state)
 	    .has_clock = true, .offset_s = (seconds))
 #define SOA SIGNED(NOERROR, .has_records = true)
 
-/* As the servers answer, and what else can be. */
+/* The responses of BIND, Knot and PowerDNS, and other possible results. */
 static const struct row {
 	const char *name;
 	struct probe_step steps[PROBE_STEPS];
-	const char *diagnosis; /* begins so */
+	const char *diagnosis; /* expected prefix */
 } diagnoses[] = {
     {"no zone", {{0}}, "no zone is known yet; specify one"},
-    {"all", {SOA, SIGNED(NOERROR)}, "OK: updates are accepted"},
-    {"all, queries refused", {SIGNED(REFUSED), SIGNED(NOERROR)}, "OK:"},
+    {"success", {SOA, SIGNED(NOERROR)}, "OK: updates are accepted"},
+    {"success, queries refused", {SIGNED(REFUSED), SIGNED(NOERROR)}, "OK:"},
     {"BIND key",
 	{UNSIGNED(NOTAUTH, .error = 17), UNSIGNED(NOTAUTH, .error = 17)},
 	"unknown key:"},
@@ -122,15 +123,16 @@ static const struct row {
     {"a failure", {SOA, SIGNED(SERVFAIL)}, "update failed with SERVFAIL"},
     {"no apex", {SOA, SIGNED(NXDOMAIN)}, "update failed with NXDOMAIN"},
     {"other zone", {SOA, SIGNED(NOTZONE)}, "zone not served"},
-    {"silent about updates", {SOA, FAILED(TIMEOUT)},
+    {"update times out", {SOA, FAILED(TIMEOUT)},
 	"responds to queries but not to updates: timeout"},
     {"refused port", {FAILED(UNREACHABLE), {0}}, "unreachable:"},
     {"refused connection", {FAILED(CONNECT_FAILED), {0}}, "unreachable:"},
-    {"silence", {FAILED(TIMEOUT), {0}}, "timeout:"},
+    {"no response", {FAILED(TIMEOUT), {0}}, "timeout:"},
     {"closes", {FAILED(CLOSED), {0}}, "target closed"},
     {"too many probes", {FAILED(OVERLOADED), {0}}, "too many"},
-    {"bare both", {UNSIGNED(REFUSED), UNSIGNED(REFUSED)}, "REFUSED, unsigned"},
-    {"bare, then silence", {UNSIGNED(REFUSED), FAILED(TIMEOUT)},
+    {"both unsigned", {UNSIGNED(REFUSED), UNSIGNED(REFUSED)},
+	"REFUSED, unsigned"},
+    {"unsigned, then timeout", {UNSIGNED(REFUSED), FAILED(TIMEOUT)},
 	"REFUSED, unsigned"},
     {"other MAC", {IGNORED(WRONG_MAC), IGNORED(WRONG_MAC)}, "wrong secret:"},
     {"other key", {IGNORED(WRONG_KEY), IGNORED(WRONG_KEY)},
@@ -159,7 +161,7 @@ test_results_are_diagnosed(void **state)
 	}
 }
 
-/* Whatever a worker sends gives words. */
+/* Any result from a worker gives a non-empty, JSON-safe diagnosis. */
 static void
 test_every_cause_has_a_diagnosis(void **state)
 {
@@ -181,13 +183,13 @@ test_every_cause_has_a_diagnosis(void **state)
 			r.steps[PROBE_UPDATE].cause =
 			    (flags & 32) != 0 ? (uint16_t)cause : 0;
 			got = probe_text(&r, buf);
-			check_row("words", got != NULL && got[0] != '\0');
-			check_row("of JSON", strpbrk(got, "\"\\\n") == NULL);
+			check_row("non-empty", got != NULL && got[0] != '\0');
+			check_row("JSON-safe", strpbrk(got, "\"\\\n") == NULL);
 		}
 	}
 }
 
-/* What comes out of a frame is what went in, or can't be a result. */
+/* A result survives encoding and decoding; out-of-range values are rejected. */
 static void
 test_frames_are_validated(void **state)
 {
@@ -197,7 +199,7 @@ test_frames_are_validated(void **state)
 		bool is_ok;
 	} rows[] = {
 	    {"last cause", {.cause = TSTAT_COUNT - 1}, true},
-	    {"no cause", {.cause = TSTAT_COUNT}, false},
+	    {"invalid cause", {.cause = TSTAT_COUNT}, false},
 	    {"ahead", {.offset_s = STATS_OFFSET_MAX_S}, true},
 	    {"far ahead", {.offset_s = STATS_OFFSET_MAX_S + 1}, false},
 	    {"behind", {.offset_s = -STATS_OFFSET_MAX_S}, true},
@@ -222,10 +224,10 @@ test_frames_are_validated(void **state)
 	memset(&r, 0, sizeof(r));
 	r.target = 3;
 	probe_encode(&r, &f);
-	check_row("a target", probe_decode(&f, 4, &got));
-	check_row("no target", !probe_decode(&f, 3, &got));
+	check_row("valid target", probe_decode(&f, 4, &got));
+	check_row("invalid target", !probe_decode(&f, 3, &got));
 	f.type = FRAME_STATS;
-	check_row("no probe", !probe_decode(&f, 4, &got));
+	check_row("wrong frame type", !probe_decode(&f, 4, &got));
 }
 
 static void
@@ -243,21 +245,21 @@ test_results_are_stored(void **state)
 
 	(void)state;
 	probe_store_result(&s, &timed_out, NULL, 5);
-	check_row("silence", s.is_done && !s.has_response && !s.has_clock &&
-				 s.offset_s == 0 && s.ms == 9 &&
-				 s.cause == TSTAT_TIMEOUT);
-	check_row("which ends it", probe_is_fatal(&s));
+	check_row("no response", s.is_done && !s.has_response && !s.has_clock &&
+				     s.offset_s == 0 && s.ms == 9 &&
+				     s.cause == TSTAT_TIMEOUT);
+	check_row("timeout is fatal", probe_is_fatal(&s));
 	probe_store_result(&s, &good, &received, -5);
-	check_row("an answer",
+	check_row("signed response",
 	    s.has_response && s.is_verified && s.has_records && s.has_clock &&
 		s.offset_s == -5 && s.rcode == RCODE_REFUSED && s.error == 17 &&
 		s.cause == TSTAT_NO_CAUSE);
-	check_row("which does not", !probe_is_fatal(&s));
+	check_row("response is not fatal", !probe_is_fatal(&s));
 	received.is_verified = false;
 	probe_store_result(&s, &timed_out, &received, -5);
-	check_row("an unsigned one", s.has_response && !s.has_clock &&
-					 s.offset_s == 0 &&
-					 !probe_is_fatal(&s));
+	check_row("unsigned response", s.has_response && !s.has_clock &&
+					   s.offset_s == 0 &&
+					   !probe_is_fatal(&s));
 }
 
 int

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-/* query/xfr_out: what its messages say is what target/xfr_in takes for a
- * transfer. */
+/* Tests query/xfr_out by reading its messages with target/xfr_in. */
 #include "query/xfr_out.h"
 
 #include "target/xfr_in.h"
@@ -34,7 +33,7 @@ tear_down(void **state)
 	return 0;
 }
 
-/* A record whose RDATA are len octets, and those of hex before. */
+/* Returns a record whose RDATA is hex followed by len filler octets. */
 static struct rr
 make_rr(const char *owner, uint16_t type, const char *hex, size_t len)
 {
@@ -48,7 +47,9 @@ make_rr(const char *owner, uint16_t type, const char *hex, size_t len)
 	return rr;
 }
 
-/* Takes what is in the message; how many records that are. */
+/*
+ * Finishes the current message, passes it to x, and returns its record count.
+ */
 static unsigned
 deliver(struct xfr_in *x, bool is_first)
 {
@@ -62,7 +63,7 @@ deliver(struct xfr_in *x, bool is_first)
 	assert_int_equal(m.opt.is_present, is_first);
 	assert_int_equal(m.flags, 0x8400);
 	if (!xfr_in_handle_response(x, out.data, len, BUILD_NOW))
-		fail_msg("not taken: %s", x->error);
+		fail_msg("rejected: %s", x->error);
 	assert_true(x->is_verified);
 	while (xfr_in_next_rr(x, &rr))
 		n++;
@@ -106,7 +107,6 @@ test_zone_round_trips(void **state)
 	assert_int_equal(messages, want * (TEXT_LEN + 16) / 65000);
 }
 
-/* The largest record that has room, and one octet more. */
 static void
 test_largest_record_fits_exactly(void **state)
 {
@@ -127,7 +127,7 @@ test_largest_record_fits_exactly(void **state)
 		xfr_out_init(&out, &query, server_hmac);
 		rr = make_rr("example.test", 0xff00, "", len++);
 	} while (xfr_out_add(&out, &rr));
-	/* Header, question, what stands before the RDATA, OPT and TSIG. */
+	/* Overhead: header, question, RR header, OPT and TSIG. */
 	assert_int_equal(len - 2,
 	    DNS_MSG_MAX - 12 - 18 - 12 - 11 - (13 + 10 + 13 + 16 + 32));
 	xfr_out_init(&out, &query, server_hmac);

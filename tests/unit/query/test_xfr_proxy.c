@@ -1,13 +1,15 @@
 /* SPDX-License-Identifier: ISC */
-/* How a carrier's thread waits. */
+/* Tests how a transfer thread waits for its socket. */
 #include "query/xfr_proxy.c"
 
 #include "hex.h"
 
 #define WAIT_US 20000
 
-/* It may be awake already when the bell rings for its job: that ring is not the
- * end of the worker, nor is it the target's silence. */
+/*
+ * A job's wakeup may arrive when the thread is already running. It must not be
+ * mistaken for shutdown or for a timeout.
+ */
 static void
 test_late_wakeup_is_ignored(void **state)
 {
@@ -39,5 +41,5 @@ main(void)
 	    cmocka_unit_test(test_late_wakeup_is_ignored),
 	};
 
-	return cmocka_run_group_tests_name("carrier", tests, NULL, NULL);
+	return cmocka_run_group_tests_name("xfr_proxy", tests, NULL, NULL);
 }

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-/* SN2: what a key may change, by its "names" and "types"; where one record is
- * refused, all are. */
+/* Tests a key's "names" and "types" ACLs. */
 #include "request/acl.h"
 
 #include "dns/text.h"
@@ -9,7 +8,7 @@
 #define APEX "example.test"
 #define HOST "h.example.test"
 
-/* A space between several; NULL: the setting is not there. */
+/* names and types are space-separated lists, or NULL if not set. */
 struct row {
 	const char *names;
 	const char *types;
@@ -19,7 +18,7 @@ struct row {
 };
 
 static const struct row rows[] = {
-    /* By default: what runs on a server, and who serves and signs a zone. */
+    /* The default denies LUA, DNAME and infrastructure at the apex. */
     {NULL, NULL, HOST, "A", STAT_ACCEPTED},
     {NULL, NULL, HOST, "NS", STAT_ACCEPTED},
     {NULL, NULL, HOST, "ANY", STAT_ACCEPTED},
@@ -39,7 +38,7 @@ static const struct row rows[] = {
     {NULL, NULL, APEX, "CSYNC", STAT_TYPE_DENIED},
     {NULL, NULL, APEX, "ZONEMD", STAT_TYPE_DENIED},
     {NULL, NULL, APEX, "ANY", STAT_TYPE_DENIED},
-    /* Those that are named, and no others. */
+    /* An explicit list allows only its types. */
     {NULL, "A NS", HOST, "A", STAT_ACCEPTED},
     {NULL, "A NS", APEX, "NS", STAT_ACCEPTED},
     {NULL, "A NS", HOST, "TXT", STAT_TYPE_DENIED},
@@ -96,7 +95,7 @@ read_settings(const struct row *row, struct conf_client *client)
 	}
 }
 
-/* A deletion of the RRset; of the name, for ANY. */
+/* Appends a record that deletes an RRset or, for type ANY, the name. */
 static void
 put_record(struct build_out *o, const char *owner, const char *type_name)
 {
@@ -203,7 +202,7 @@ test_sync_metadata_is_reserved(void **state)
 	}
 }
 
-/* Of its names alone, but whatever their type. */
+/* Prerequisites are subject to "names", but not to "types". */
 static void
 test_prerequisites_are_checked_by_name(void **state)
 {
@@ -235,5 +234,5 @@ main(void)
 	    cmocka_unit_test(test_prerequisites_are_checked_by_name),
 	};
 
-	return cmocka_run_group_tests_name("permit", tests, NULL, NULL);
+	return cmocka_run_group_tests_name("acl", tests, NULL, NULL);
 }

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-/* A question on its way to a target, and the target's answer on its way back.
- */
+/* Tests the rewriting of proxied queries and their responses. */
 #include "request/query.h"
 
 #include "target/forward.h"
@@ -35,32 +34,32 @@ tear_down(void **state)
 static const struct {
 	const char *name;
 	const char *query;
-	const char *target; /* what it answers, without its TSIG record */
-	const char *client; /* what the client gets, likewise */
+	const char *target; /* the target's response, without TSIG */
+	const char *client; /* the rewritten response, without TSIG */
 	size_t limit;
 } responses[] = {
-    {"Q7 AA and NXDOMAIN are the target's, RD and CD the client's",
+    {"AA and NXDOMAIN are the target's, RD and CD the client's",
 	"beef0110 0001000000000000" QUESTION,
 	ID "84a3 0001000000010000" QUESTION ANSWER,
 	"beef8533 0001000000010000" QUESTION ANSWER, 512},
-    {"Q7 OPT of the target",
+    {"OPT of the target",
 	"beef0000 0001000000000001" QUESTION OPT("1000", "00008000"),
 	ID "8400 0001000100000001" QUESTION ANSWER OPT("0200", "00008000"),
 	"beef8400 0001000100000001" QUESTION ANSWER OPT("0200", "00008000"),
 	512},
-    {"Q8 without additional records",
+    {"without additional records",
 	"beef0000 0001000000000001" QUESTION OPT("1000", "00008000"),
 	ID
 	"8400 0001000100000002" QUESTION ANSWER ANSWER OPT("0200", "00008000"),
 	"beef8400 0001000100000001" QUESTION ANSWER OPT("04d0", "00008000"),
 	150},
-    {"Q8 not without those of a referral", "beef0000 0001000000000000" QUESTION,
+    {"referral needs its glue", "beef0000 0001000000000000" QUESTION,
 	ID "8000 0001000000010001" QUESTION ANSWER ANSWER,
 	"beef8200 0001000000000000" QUESTION, 140},
-    {"Q8 too long", "beef0000 0001000000000000" QUESTION,
+    {"too long", "beef0000 0001000000000000" QUESTION,
 	ID "8400 0001000100000000" QUESTION ANSWER,
 	"beef8600 0001000000000000" QUESTION, 135},
-    {"Q8 too long, with EDNS",
+    {"too long, with EDNS",
 	"beef0000 0001000000000001" QUESTION OPT("1000", "00008000"),
 	ID "8400 0001000100000000" QUESTION ANSWER,
 	"beef8600 0001000000000001" QUESTION OPT("04d0", "00008000"), 0},
@@ -94,7 +93,7 @@ test_responses_are_rewritten(void **state)
 		build_sign(&a, target_spec, &request, &mac);
 		build_hex(&w, responses[i / 4].client);
 		build_sign(&w, spec, &request, &mac);
-		/* An unsigned answer has more room. */
+		/* These limits assume a signed response. */
 		if (responses[i / 4].limit % 512 != 0 && !req.has_tsig)
 			continue;
 		len = query_rewrite_response(&req, req.has_tsig ? hmac : NULL,
@@ -112,19 +111,19 @@ test_response_size_is_limited(void **state)
 		bool is_signed;
 		size_t limit;
 	} rows[] = {
-	    {"Q8 plain", "beef0000 0001000000000000" QUESTION, false, 512},
-	    {"Q8 small",
+	    {"plain", "beef0000 0001000000000000" QUESTION, false, 512},
+	    {"small",
 		"beef0000 0001000000000001" QUESTION OPT("0010", "00000000"),
 		false, 512},
-	    {"Q8 768",
+	    {"768",
 		"beef0000 0001000000000001" QUESTION OPT("0300", "00000000"),
 		false, 768},
-	    {"Q8 4096",
+	    {"4096",
 		"beef0000 0001000000000001" QUESTION OPT("1000", "00000000"),
 		true, 1232},
-	    {"Q8 ANY", "beef0000 0001000000000000" NAME "00ff0001", false, 0},
-	    {"Q8 ANY, signed", "beef0000 0001000000000000" NAME "00ff0001",
-		true, 512},
+	    {"ANY", "beef0000 0001000000000000" NAME "00ff0001", false, 0},
+	    {"ANY, signed", "beef0000 0001000000000000" NAME "00ff0001", true,
+		512},
 	};
 	size_t i;
 
@@ -144,8 +143,10 @@ test_response_size_is_limited(void **state)
 	}
 }
 
-/* Each target gets the same, even after one has answered; EDNS as the client
- * has it, its RD never. */
+/*
+ * The forwarded query does not depend on the request buffer, which a response
+ * may have overwritten. It keeps the client's DO bit and clears RD.
+ */
 static void
 test_forwarded_query_is_rebuilt(void **state)
 {
@@ -166,8 +167,8 @@ test_forwarded_query_is_rebuilt(void **state)
 	    &w, ID "0000 0001000000000001" QUESTION OPT("04d0", "00008000"));
 	build_sign(&w, &spec, NULL, &mac);
 	len = forward_write(&req, &client.tsig, hmac, &forward, got);
-	check_row_octets("Q7 copy", got, len, want, w.len);
-	check_row_int("Q7 length", forward_len(&req, &client.tsig), len);
+	check_row_octets("forwarded query", got, len, want, w.len);
+	check_row_int("length", forward_len(&req, &client.tsig), len);
 }
 
 int
@@ -179,6 +180,5 @@ main(void)
 	    cmocka_unit_test(test_forwarded_query_is_rebuilt),
 	};
 
-	return cmocka_run_group_tests_name(
-	    "question", tests, set_up, tear_down);
+	return cmocka_run_group_tests_name("query", tests, set_up, tear_down);
 }

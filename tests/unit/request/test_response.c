@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-/* The answer's octets: sizes, EDNS, the forms of its TSIG record. */
+/* Tests the wire format of responses: size limits, EDNS and TSIG. */
 #include "request/response.h"
 
 #include "mux_build.h"
@@ -8,7 +8,7 @@
 #define PLAIN_OPT "00 0029 04d0 00000000 0000"
 #define GOLDEN_OPT "beef2800 0001000000010001" ZONE ADD_A PLAIN_OPT
 
-/* A request as it came, and the client it is from. */
+/* A received request and its client. */
 struct fixture {
 	struct conf_client client;
 	struct hmac *hmac;
@@ -61,7 +61,7 @@ check_mac(const char *row, const uint8_t *wire, size_t len, const char *hex)
 	check_row_hex(row, t.mac, t.mac_len, hex);
 }
 
-/* CONFORMANCE 14.4, cross-checked with dnspython. */
+/* MACs of the golden update and its responses, cross-checked with dnspython. */
 static const struct {
 	const char *alg;
 	int mac_len;
@@ -149,7 +149,10 @@ test_macs_match_vectors(void **state)
 	}
 }
 
-/* T12 to T14: no shorter than the request's MAC, nor than the policy. */
+/*
+ * The response MAC is as long as the request MAC or the key's minimum,
+ * whichever is longer (RFC 8945 5.2.2.1).
+ */
 static const struct {
 	const char *name;
 	const char *alg;
@@ -195,7 +198,7 @@ test_mac_length_follows_request_and_key(void **state)
 	}
 }
 
-/* Every RCODE by every way of signing, with and without OPT and zone. */
+/* Compares the response for r with an independently built one. */
 static void
 check_form(struct fixture *a, const struct response *r, bool has_opt)
 {
@@ -253,7 +256,7 @@ test_every_rcode_and_tsig_form_is_encoded(void **state)
 	}
 }
 
-/* H11: what goes and what stays, at every limit. */
+/* Checks which parts of the response are omitted to fit limit. */
 static void
 check_limit(struct fixture *a, const struct response *r, size_t limit)
 {
@@ -269,7 +272,7 @@ check_limit(struct fixture *a, const struct response *r, size_t limit)
 
 	snprintf(row, sizeof(row), "limit %zu sign %u opt %zu zone %d", limit,
 	    r->sign, opt, r->has_zone);
-	/* One that proves nothing goes first. */
+	/* An unsigned TSIG record is omitted if it does not fit. */
 	if (r->sign == RESPONSE_UNSIGNED && 12 + tsig > limit)
 		tsig = 0;
 	len = 12 + opt + tsig;
@@ -289,7 +292,6 @@ check_limit(struct fixture *a, const struct response *r, size_t limit)
 	check_row_int(row, m.tsig_start != 0, tsig != 0);
 }
 
-/* SU6 */
 static void
 test_response_shrinks_to_fit(void **state)
 {
@@ -313,8 +315,10 @@ test_response_shrinks_to_fit(void **state)
 	}
 }
 
-/* H10: the client's size; flood_A01: who has proven nothing gets no more
- * octets than it sent. */
+/*
+ * The limit is the client's UDP payload size. To prevent amplification, an
+ * unsigned UDP response is also no longer than the request.
+ */
 static void
 test_limit_prevents_amplification(void **state)
 {
@@ -336,7 +340,7 @@ test_limit_prevents_amplification(void **state)
 	    {"unsigned", 0, false, RESPONSE_UNSIGNED, 100, 100},
 	    {"unsigned, OPT 1232", 1232, false, RESPONSE_UNSIGNED, 600, 600},
 	    {"unsigned, long", 0, false, RESPONSE_UNSIGNED, 600, 512},
-	    {"bare", 1232, false, RESPONSE_WITHOUT_TSIG, 12, 12},
+	    {"no TSIG", 1232, false, RESPONSE_WITHOUT_TSIG, 12, 12},
 	    {"unsigned, TCP", 0, true, RESPONSE_UNSIGNED, 100, 65535},
 	};
 	size_t i;
@@ -354,7 +358,7 @@ test_limit_prevents_amplification(void **state)
 	}
 }
 
-/* A zone and a key name of 255 octets each. */
+/* Builds a request whose zone and key names are 255 octets each. */
 static void
 load_long_names(
     struct fixture *a, const char *alg, bool has_opt, const char *alg_hex)
@@ -378,13 +382,12 @@ static const struct {
 	const char *name;
 	bool is_tcp;
 	bool has_opt;
-	bool has_zone; /* in the answer */
+	bool has_zone; /* in the response */
 	size_t len;
 } long_rows[] = {
-    {"H10 UDP", false, false, false, 12 + 255 + 10 + 13 + 16 + 64},
-    {"H10 OPT 1232", false, true, true,
-	12 + 259 + 11 + 255 + 10 + 13 + 16 + 64},
-    {"H10 TCP", true, false, true, 12 + 259 + 255 + 10 + 13 + 16 + 64},
+    {"UDP", false, false, false, 12 + 255 + 10 + 13 + 16 + 64},
+    {"OPT 1232", false, true, true, 12 + 259 + 11 + 255 + 10 + 13 + 16 + 64},
+    {"TCP", true, false, true, 12 + 259 + 255 + 10 + 13 + 16 + 64},
 };
 
 static void
@@ -415,8 +418,8 @@ test_long_zone_is_omitted_to_fit(void **state)
 }
 
 /*
- * BADKEY repeats whatever algorithm the client named, 255 octets of it
- * too. If that is more than it takes, it gets the RCODE alone.
+ * BADKEY echoes the client's algorithm name, even one of 255 octets. The TSIG
+ * record is omitted if it exceeds the size limit.
  */
 static void
 check_long_algorithm(
@@ -456,7 +459,7 @@ test_badkey_echoes_long_algorithm(void **state)
 		size_t len;
 	} rows[] = {
 	    {"UDP", false, false, 12 + 259},
-	    /* With the zone it would be longer than what it answers. */
+	    /* With the zone section it would be longer than the request. */
 	    {"OPT 1232", false, true, 12 + 11 + tsig},
 	    {"TCP", true, false, 12 + 259 + tsig},
 	    {"TCP and OPT", true, true, 12 + 259 + 11 + tsig},
@@ -466,7 +469,7 @@ test_badkey_echoes_long_algorithm(void **state)
 
 	(void)state;
 	for (i = 0; i < NELEM(rows); i++) {
-		/* A pointer to the zone's name. */
+		/* The algorithm name is a pointer to the zone name. */
 		load_long_names(&a, "hmac-sha256", rows[i].has_opt, "c00c");
 		check_row_int(rows[i].name, a.req.tsig.alg.len, NAME_LEN_MAX);
 		a.req.client = NULL;
@@ -477,7 +480,7 @@ test_badkey_echoes_long_algorithm(void **state)
 	}
 }
 
-/* Nothing is sent unsigned that was to be signed. */
+/* A response that cannot be signed is not sent unsigned instead. */
 static void
 test_signing_failure_sends_nothing(void **state)
 {
@@ -509,5 +512,5 @@ main(void)
 	    cmocka_unit_test(test_signing_failure_sends_nothing),
 	};
 
-	return cmocka_run_group_tests_name("reply", tests, NULL, NULL);
+	return cmocka_run_group_tests_name("response", tests, NULL, NULL);
 }

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: ISC */
-/* Which kind each message of kea-dhcp-ddns is, and where zones go. */
+/* Tests the classification of kea-dhcp-ddns updates, and routing by zone. */
 #include "request/route.h"
 
 #include "mux_build.h"
 
-/* Owners: h1 below the zone at offset 12, the zone itself for others. */
+/* The label h1 and a pointer to the zone name at offset 12. */
 #define OWNER "026831c00c"
 #define HEAD(prereqs, updates) "beef2800 0001" prereqs updates "0000" ZONE
 #define NAME_FREE OWNER "00ff00fe 00000000 0000"
@@ -138,7 +138,7 @@ is_listed(const struct update_forms *forms)
 	return false;
 }
 
-/* Prerequisites that none of the messages has make no kind of theirs. */
+/* Any combination of prerequisites not in messages[] is KIND_OTHER. */
 static void
 test_unknown_forms_are_kind_other(void **state)
 {
@@ -220,7 +220,6 @@ test_zones_select_targets(void **state)
 	free(conf.targets[3].zones.names);
 }
 
-/* All 32 bits, and no target at all. */
 static void
 test_routing_handles_0_and_32_targets(void **state)
 {
@@ -244,5 +243,5 @@ main(void)
 	    cmocka_unit_test(test_routing_handles_0_and_32_targets),
 	};
 
-	return cmocka_run_group_tests_name("plan", tests, NULL, NULL);
+	return cmocka_run_group_tests_name("route", tests, NULL, NULL);
 }

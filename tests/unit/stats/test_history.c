@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: ISC */
-/* 24 hours of points, of which each is as bad as its worst moment. */
+/*
+ * Tests the 24-hour history. Each point keeps the worst state of its interval.
+ */
 #include "stats/history.h"
 #include "hex.h"
 
@@ -36,7 +38,7 @@ test_point_aggregates_samples(void **state)
 	uint64_t at = START - START % HISTORY_INTERVAL_S + 100;
 
 	(void)state;
-	add_responses(1000, 7); /* before anybody looked */
+	add_responses(1000, 7); /* before the first sample */
 	history_sample(&history, at, 1, responses);
 	assert_int_equal(newest()->responses, 0);
 	add_responses(30, 1000);
@@ -47,7 +49,7 @@ test_point_aggregates_samples(void **state)
 	assert_int_equal(newest()->responses, 40);
 	assert_int_equal(newest()->seconds, 20);
 	assert_int_equal(newest()->mean_us, 2000);
-	/* A target that has come back counts from 0. */
+	/* The counters of a re-added target restart at 0. */
 	memset(responses, 0, sizeof(responses));
 	history_sample(&history, at + 30, 1, responses);
 	assert_int_equal(newest()->responses, 0);
@@ -65,7 +67,7 @@ test_ring_wraps_and_clears_gaps(void **state)
 		    (uint8_t)(i / HISTORY_POINTS + 1), responses);
 	for (i = 0; i < HISTORY_POINTS; i++)
 		assert_int_equal(history_point(&history, i)->state, 3);
-	/* The machine slept. */
+	/* A suspended host leaves a gap. */
 	history_sample(&history,
 	    START + (3 * HISTORY_POINTS + 1) * HISTORY_INTERVAL_S, 1,
 	    responses);
@@ -87,5 +89,5 @@ main(void)
 	    cmocka_unit_test_setup(test_ring_wraps_and_clears_gaps, reset),
 	};
 
-	return cmocka_run_group_tests_name("day", tests, NULL, NULL);
+	return cmocka_run_group_tests_name("history", tests, NULL, NULL);
 }

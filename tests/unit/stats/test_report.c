@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: ISC */
-/* Statistics as text: well formed and complete, whatever the names and the
- * numbers are. */
+/*
+ * Tests that text and Prometheus reports are well-formed and complete for any
+ * names and values.
+ */
 #include "stats/report.h"
 
 #include "stats_build.h"
@@ -13,7 +15,7 @@ static const struct report_info info = {.version = "1.2.3",
     .workers = 2,
     .restarts = 3};
 
-/* As totals_new makes them, full of numbers unless first is 0. */
+/* Allocates totals like totals_new(), and fills them unless first is 0. */
 static struct totals *
 make_totals(const struct build *b, uint64_t first)
 {
@@ -41,7 +43,7 @@ free_totals(struct totals *t)
 typedef void report_function(FILE *out, const struct conf *conf,
     const struct totals *sum, const struct report_info *info);
 
-/* To be freed. */
+/* Returns the report. The caller frees it. */
 static char *
 render(report_function *report, const struct build *b, const struct totals *sum)
 {
@@ -60,18 +62,20 @@ static void
 check_contains(const char *text, const char *line)
 {
 	if (strstr(text, line) == NULL)
-		fail_msg("not there: %s\n%s", line, text);
+		fail_msg("missing: %s\n%s", line, text);
 }
 
 static void
 check_omits(const char *text, const char *line)
 {
 	if (strstr(text, line) != NULL)
-		fail_msg("there: %s\n%s", line, text);
+		fail_msg("unexpected: %s\n%s", line, text);
 }
 
-/* A reader of Prometheus' text format: each metric once, with HELP and TYPE
- * before its samples. */
+/*
+ * A validator for the Prometheus text format: each family must appear once,
+ * with HELP and TYPE before its samples.
+ */
 
 static const char *
 read_string(const char *p)
@@ -237,7 +241,6 @@ test_prometheus_output_is_well_formed(void **state)
 	build_free(b);
 }
 
-/* What nobody has used is not there. */
 static void
 test_text_omits_zero_counters(void **state)
 {
@@ -275,7 +278,7 @@ test_text_omits_zero_counters(void **state)
 	build_free(b);
 }
 
-/* The longest names and numbers, of octets that want to be escaped. */
+/* Uses the largest values, and the longest names with characters to escape. */
 static void
 test_extreme_input_is_escaped(void **state)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-/* Counters: their names, keys in a frame, the histogram. */
+/* Tests counter names, per-key frames and the latency histogram. */
 #include "stats/stats.h"
 
 #include "hex.h"
@@ -16,7 +16,6 @@ check_name(const char *name, const char *const *names, size_t before)
 		check_row(name, strcmp(name, names[i]) != 0);
 }
 
-/* Names are there, are words, and are all different. */
 static void
 test_names_are_valid_and_unique(void **state)
 {
@@ -32,7 +31,7 @@ test_names_are_valid_and_unique(void **state)
 		names[i] = stats_target_name((enum target_counter)i);
 		check_name(names[i], names, i);
 	}
-	/* What refuses or fails says what to do about it. */
+	/* Every error counter has a hint for the log. */
 	for (i = STAT_TCP_LIMIT; i < STAT_COUNT; i++)
 		check_row(stats_name((enum counter)i),
 		    stats_hint((enum counter)i) != NULL);
@@ -43,7 +42,7 @@ test_names_are_valid_and_unique(void **state)
 	check_row("none", stats_target_hint(TSTAT_NO_CAUSE) == NULL);
 }
 
-/* As many keys as fit, each with its number, and no more. */
+/* A frame holds BLOCK_KEYS_MAX keys, each preceded by its index. */
 static void
 test_keys_fill_a_frame(void **state)
 {
@@ -67,7 +66,6 @@ test_keys_fill_a_frame(void **state)
 	}
 }
 
-/* Each bound belongs to its bucket, what is above it to the next. */
 static void
 test_bucket_bounds_are_inclusive(void **state)
 {
@@ -86,7 +84,7 @@ test_bucket_bounds_are_inclusive(void **state)
 	check_row_int("first", strcmp(hist_bound(0), "0.0001"), 0);
 	check_row_int("last but one", strcmp(hist_bound(i - 1), "5"), 0);
 	check_row_int("last", strcmp(hist_bound(i), "+Inf"), 0);
-	check_row_int("for ever", hist_bucket(UINT64_MAX), i);
+	check_row_int("UINT64_MAX", hist_bucket(UINT64_MAX), i);
 }
 
 static void
@@ -103,8 +101,7 @@ test_quantile_is_a_bucket_bound(void **state)
 	assert_string_equal(hist_quantile(buckets, 51), hist_bound(4));
 	assert_string_equal(hist_quantile(buckets, 99), hist_bound(4));
 	assert_string_equal(hist_quantile(buckets, 100), hist_bound(5));
-	/* SH7: a worker that was taken over may say anything: a multiple wraps.
-	 */
+	/* Counts from a compromised worker may overflow when multiplied. */
 	memset(buckets, 0, sizeof(buckets));
 	buckets[HIST_BUCKETS - 1] = huge;
 	assert_string_equal(hist_quantile(buckets, 99), "+Inf");
@@ -131,7 +128,7 @@ test_responses_are_counted(void **state)
 	want.responses[RESPONSES_BUCKET + 1] = 1;
 	want.responses[RESPONSES_BUCKET + HIST_BUCKETS - 1] = 1;
 	want.responses[RESPONSES_SUM_US] = 6000201;
-	check_row_octets("answers", &s, sizeof(s), &want, sizeof(want));
+	check_row_octets("responses", &s, sizeof(s), &want, sizeof(want));
 }
 
 int

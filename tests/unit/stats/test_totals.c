@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-/* What the parent makes of workers' frames, whatever they hold. */
+/* Tests how the parent validates and sums the workers' statistics frames. */
 #include "stats/totals.h"
 
 #include "hex.h"
@@ -12,7 +12,7 @@ static const struct {
 	unsigned index;
 	unsigned nvalues;
 	bool is_ok;
-	uint64_t first; /* of the values */
+	uint64_t first; /* the first value */
 } frames[] = {
     {"worker", BLOCK_WORKER, 0, BLOCK_WORKER_VALUES, true, 1},
     {"worker 1", BLOCK_WORKER, 1, BLOCK_WORKER_VALUES, true, 1},
@@ -20,17 +20,18 @@ static const struct {
     {"worker, one less", BLOCK_WORKER, 0, BLOCK_WORKER_VALUES - 1, false, 1},
     {"worker, one more", BLOCK_WORKER, 0, BLOCK_WORKER_VALUES + 1, false, 1},
     {"worker, none", BLOCK_WORKER, 0, 0, false, 1},
-    {"answers", BLOCK_RESPONSES, 0, RESPONSES_COUNT, true, 1},
-    {"answers 1", BLOCK_RESPONSES, 1, RESPONSES_COUNT, false, 1},
-    {"answers, one more", BLOCK_RESPONSES, 0, RESPONSES_COUNT + 1, false, 1},
+    {"responses", BLOCK_RESPONSES, 0, RESPONSES_COUNT, true, 1},
+    {"responses 1", BLOCK_RESPONSES, 1, RESPONSES_COUNT, false, 1},
+    {"responses, one more", BLOCK_RESPONSES, 0, RESPONSES_COUNT + 1, false, 1},
     {"target 0", BLOCK_TARGET, 0, BLOCK_TARGET_VALUES, true, 1},
     {"target 1", BLOCK_TARGET, 1, BLOCK_TARGET_VALUES, true, 1},
     {"target 2", BLOCK_TARGET, 2, BLOCK_TARGET_VALUES, false, 1},
     {"target 65535", BLOCK_TARGET, 65535, BLOCK_TARGET_VALUES, false, 1},
     {"target, one less", BLOCK_TARGET, 0, BLOCK_TARGET_VALUES - 1, false, 1},
-    {"its answers", BLOCK_TARGET_RESPONSES, 1, RESPONSES_COUNT, true, 1},
-    {"answers of 2", BLOCK_TARGET_RESPONSES, 2, RESPONSES_COUNT, false, 1},
-    {"its answers, none", BLOCK_TARGET_RESPONSES, 1, 0, false, 1},
+    {"target responses", BLOCK_TARGET_RESPONSES, 1, RESPONSES_COUNT, true, 1},
+    {"responses of target 2", BLOCK_TARGET_RESPONSES, 2, RESPONSES_COUNT, false,
+	1},
+    {"target responses, none", BLOCK_TARGET_RESPONSES, 1, 0, false, 1},
     {"key 0", BLOCK_KEYS, 0, BLOCK_KEY_VALUES, true, 0},
     {"key 2", BLOCK_KEYS, 0, BLOCK_KEY_VALUES, true, 2},
     {"key 3", BLOCK_KEYS, 0, BLOCK_KEY_VALUES, false, 3},
@@ -38,13 +39,11 @@ static const struct {
     {"half a key", BLOCK_KEYS, 0, BLOCK_KEY_VALUES / 2, false, 0},
     {"no key", BLOCK_KEYS, 0, 0, false, 0},
     {"keys 1", BLOCK_KEYS, 1, BLOCK_KEY_VALUES, false, 0},
-    {"a second key that is none", BLOCK_KEYS, 0, 2 * BLOCK_KEY_VALUES, false,
-	0},
+    {"invalid second key", BLOCK_KEYS, 0, 2 * BLOCK_KEY_VALUES, false, 0},
     {"block 5", 5, 0, 1, false, 1},
     {"block 65535", 65535, 0, RESPONSES_COUNT, false, 1},
 };
 
-/* Each is taken whole or not at all. */
 static void
 test_invalid_frames_change_nothing(void **state)
 {
@@ -75,7 +74,7 @@ test_invalid_frames_change_nothing(void **state)
 	build_free(b);
 }
 
-/* A frame can say that it has more keys than it has room for. */
+/* nvalues may claim more keys than a frame can hold. */
 static void
 test_too_many_keys_are_rejected(void **state)
 {
@@ -93,7 +92,7 @@ test_too_many_keys_are_rejected(void **state)
 	build_free(b);
 }
 
-/* A clock that no TSIG could tell of. */
+/* A clock offset beyond the range of TSIG times is invalid. */
 static void
 test_clock_offset_is_range_checked(void **state)
 {
@@ -135,7 +134,7 @@ offset_of(const struct totals *t)
 	return (int64_t)t->targets[0].gauge[TGAUGE_CLOCK_OFFSET_S];
 }
 
-/* Counters live on, gauges die with their worker. */
+/* When a worker exits, its counters are kept and its gauges are discarded. */
 static void
 test_counters_outlive_their_worker(void **state)
 {
@@ -153,29 +152,29 @@ test_counters_outlive_their_worker(void **state)
 
 	totals_add(sum, worker);
 	totals_add(sum, other);
-	check_row_int("in hand", sum->worker.gauge[GAUGE_INFLIGHT_UPDATES],
+	check_row_int("in flight", sum->worker.gauge[GAUGE_INFLIGHT_UPDATES],
 	    worker->worker.gauge[GAUGE_INFLIGHT_UPDATES] +
 		other->worker.gauge[GAUGE_INFLIGHT_UPDATES]);
 	check_row_int("the larger offset", offset_of(sum), -5);
 
 	totals_retire(base, worker);
 	totals_clear(sum);
-	check_row("dead", build_same(worker, sum));
+	check_row("retired", build_same(worker, sum));
 	totals_add(sum, base);
 	totals_add(sum, other);
-	check_row_int("in hand", sum->worker.gauge[GAUGE_INFLIGHT_UPDATES],
+	check_row_int("in flight", sum->worker.gauge[GAUGE_INFLIGHT_UPDATES],
 	    other->worker.gauge[GAUGE_INFLIGHT_UPDATES]);
 	check_row_int("the other's offset", offset_of(sum), 3);
-	/* build_fill gives the n-th value of all kinds first + n. */
+	/* build_fill() sets element n of each array to first + n. */
 	check_row_int("counter", sum->worker.count[3], 1000 + 7 + 2 * 3);
 	check_row_int("histogram", sum->worker.responses[RESPONSES_SUM_US],
 	    1007 + 2 * RESPONSES_SUM_US);
 	check_row_int("target", sum->targets[0].count[5], 1007 + 2 * 5);
 	check_row_int(
-	    "its answers", sum->targets[0].responses[4], 1007 + 2 * 4);
+	    "target responses", sum->targets[0].responses[4], 1007 + 2 * 4);
 	check_row_int("key", sum->keys[1].count[2], 1007 + 2 * 2);
 
-	/* Its successor starts anew. */
+	/* The replacement worker counts from 0. */
 	build_fill(worker, 1);
 	totals_clear(sum);
 	totals_add(sum, base);
@@ -188,7 +187,7 @@ test_counters_outlive_their_worker(void **state)
 	build_free(b);
 }
 
-/* By name: what is gone is left out, what is new begins at 0. */
+/* Removed targets and keys are dropped, and new ones start at 0. */
 static void
 test_merge_matches_by_name(void **state)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-/* Times in words. */
+/* Tests the formatting of durations. */
 #include "status/age.h"
 #include "hex.h"
 

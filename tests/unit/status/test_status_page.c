@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: ISC */
-/* The page in each situation. DDNS_MUX_PAGES, if set, names a folder that gets
- * the pages: to be looked at. */
+/*
+ * Tests the status page in each state. If DDNS_MUX_PAGES names a directory, the
+ * pages are saved there for inspection.
+ */
 #include "status/status_page.h"
 #include "base/mono.h"
 #include "hex.h"
@@ -18,7 +20,7 @@ struct site {
 	uint64_t now_s;
 };
 
-/* A day of updates: more by day than by night. */
+/* Simulates 24 hours of updates, with a peak in the middle. */
 static void
 fill_history(
     struct site *site, struct history *history, unsigned phase, uint8_t state)
@@ -102,7 +104,7 @@ site_new(void)
 	return site;
 }
 
-/* To be freed. */
+/* Returns the page. The caller frees it. */
 static char *
 render(struct site *site, const char *name, enum daemon_state state)
 {
@@ -138,7 +140,7 @@ static void
 check_contains(const char *text, const char *part)
 {
 	if (strstr(text, part) == NULL)
-		fail_msg("not there: %s\n%s", part, text);
+		fail_msg("missing: %s\n%s", part, text);
 }
 
 static void
@@ -148,7 +150,7 @@ test_shows_ok_and_stopped(void **state)
 	char *text;
 
 	(void)state;
-	/* It was away for two minutes this morning. */
+	/* A short outage earlier in the day. */
 	site->health.targets[1].history.points[20].state = TARGET_DOWN;
 	text = render(site, "good", STATE_OK);
 	check_contains(text, "<title>OK: ddns-mux</title>");
@@ -201,7 +203,6 @@ test_shows_pending_repairs(void **state)
 	free(site);
 }
 
-/* Nothing that others have chosen is more than text. */
 static void
 test_untrusted_text_is_escaped(void **state)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-/* What two transfers of each target show. */
+/* Tests the comparison of zones from two transfers per target. */
 #include "sync/diff.h"
 
 #include "hex.h"

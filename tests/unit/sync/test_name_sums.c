@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: ISC */
-/* base/siphash and sync/name_sums: a zone's names as numbers. */
+/* Tests base/siphash and sync/name_sums, the per-name checksums of a zone. */
 #include "hex.h"
 
 #include "sync/name_sums.h"
 #include "base/siphash.h"
 
-/* Here 16384 names are more than any zone has. */
+/* Lower the limit, so that the test can reach it. */
 #undef NAME_SUMS_MAX
 #define NAME_SUMS_MAX 16384
 #include "sync/name_sums.c"
@@ -13,7 +13,9 @@
 #define NAMES 5000
 #define NTABLES 3
 
-/* Of the paper's appendix, and of the authors' vectors.h. */
+/*
+ * The vectors are from the SipHash paper's appendix and its authors' vectors.h.
+ */
 static void
 test_siphash_matches_vectors(void **state)
 {
@@ -71,7 +73,6 @@ add(struct name_sums *s, size_t i, uint64_t record)
 	assert_true(name_sums_add(s, names[i], record));
 }
 
-/* Whatever the order of records, and wherever those of a name stand. */
 static void
 test_sums_ignore_record_order(void **state)
 {
@@ -95,7 +96,7 @@ test_sums_ignore_record_order(void **state)
 	for (i = 0; i < NAMES; i++)
 		assert_true(name_sums_get(&grouped, names[i]) == 10 * (i + 1));
 	assert_true(name_sums_get(&grouped, names[5] + 1) == 0);
-	/* Memory goes by the name. */
+	/* Memory use depends on the number of names, not of records. */
 	assert_true(scattered.capacity <= 4 * NAMES);
 	name_sums_free(&grouped);
 	name_sums_free(&scattered);
@@ -103,7 +104,9 @@ test_sums_ignore_record_order(void **state)
 	assert_true(name_sums_get(&grouped, 0) == 0);
 }
 
-/* Which of the tables have name i, and which have something else there? */
+/*
+ * Tries each combination of a name being absent, equal or different per table.
+ */
 static void
 test_only_differing_names_are_kept(void **state)
 {

@@ -24,7 +24,7 @@ static void
 test_raise_keeps_stamps_canonical(void **state)
 {
 	static const struct {
-		const char *name, *before, *entry, *after; /* NULL: no room */
+		const char *name, *before, *entry, *after; /* NULL: full */
 	} rows[] = {
 	    {"first", "", "a5", "a5"},
 	    {"zero", "", "*0", ""},
@@ -160,7 +160,7 @@ test_checkpoint_advances_markers(void **state)
 	}
 }
 
-/* A machine without a real-time clock starts in 1970. */
+/* A host without a real-time clock starts in 1970. */
 static void
 test_unset_clock_does_not_advance_markers(void **state)
 {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
-/* Which answer counts as what (A1, O19), and which of several ones the client
- * is told, in whatever order they came (A9). */
+/*
+ * Tests how the targets' RCODEs are classified, and which one the client gets.
+ */
 #include "target/aggregate.h"
 
 #include "hex.h"
@@ -10,7 +11,7 @@
 
 static const struct {
 	unsigned rcode;
-	unsigned kinds; /* of update */
+	unsigned kinds; /* bit mask of enum update_kind */
 	enum outcome_class class;
 } classes[] = {
     {RCODE_NOERROR, ALL_KINDS, OUTCOME_APPLIED},
@@ -46,8 +47,10 @@ test_rcodes_are_classified(void **state)
 	}
 }
 
-/* For each kind of update the RCODEs that confirm it, the one that is told
- * first. Equal digits: whoever stands first in the configuration. */
+/*
+ * The confirming RCODEs for each kind of update, highest precedence first.
+ * Within a rank, the first target in the configuration wins.
+ */
 static const struct {
 	enum update_kind kind;
 	const char *order; /* RCODEs, "/" between ranks */
@@ -95,5 +98,5 @@ main(void)
 	    cmocka_unit_test(test_highest_ranked_rcode_wins),
 	};
 
-	return cmocka_run_group_tests_name("fold", tests, NULL, NULL);
+	return cmocka_run_group_tests_name("aggregate", tests, NULL, NULL);
 }

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: ISC */
-/* What goes to a target, and what is taken as its answer. */
+/*
+ * Tests how updates are forwarded to a target and its responses are verified.
+ */
 #include "target/forward.h"
 
 #include "mux_build.h"
@@ -28,34 +30,33 @@ tear_down(void **state)
 	return 0;
 }
 
-/* Octets before the additional section, and that section. */
+/* Client updates: msg is everything before the additional section. */
 static const struct {
 	const char *name;
 	const char *msg;
 	const char *additional;
-	const char *header; /* of the copy, with the counts but the last */
+	const char *header; /* as forwarded, without ARCOUNT */
 } updates[] = {
     {"golden", GOLDEN, "", "12342800 000100000001"},
-    {"H7 all flags", "beef2ff0 0001000000010000" ZONE ADD_A, "",
+    {"all flags", "beef2ff0 0001000000010000" ZONE ADD_A, "",
 	"12342800 000100000001"},
-    {"H8 RCODE 5", "beef2805 0001000000010000" ZONE ADD_A, "",
+    {"RCODE 5", "beef2805 0001000000010000" ZONE ADD_A, "",
 	"12342800 000100000001"},
-    {"E10 OPT", "beef2800 0001000000010001" ZONE ADD_A, OPT,
+    {"OPT", "beef2800 0001000000010001" ZONE ADD_A, OPT,
 	"12342800 000100000001"},
-    {"U13 glue", "beef2800 0001000000010002" ZONE ADD_A,
+    {"glue", "beef2800 0001000000010002" ZONE ADD_A,
 	"0161c00c 00010001 0000003c" A_RDATA OPT, "12342800 000100000001"},
-    {"T41 SIG", "beef2800 0001000000010001" ZONE ADD_A,
+    {"SIG", "beef2800 0001000000010001" ZONE ADD_A,
 	"000018 00ff 00000000 0004 00000000", "12342800 000100000001"},
-    {"M13 case and 8 bits",
+    {"case and 8 bits",
 	"beef2800 0001000000010000 074558616d706c65047445737400 00060001"
 	"06002eff41617ac00c 00010001 0000003c" A_RDATA,
 	"", "12342800 000100000001"},
-    {"M15 unknown type ending like a pointer",
+    {"unknown type ending like a pointer",
 	"beef2800 0001000000010000" ZONE
 	"0161c00c ff000001 0000003c 00040001c00c",
 	"", "12342800 000100000001"},
-    {"M17 empty", "beef2800 0001000000000000" ZONE, "",
-	"12342800 000100000000"},
+    {"empty", "beef2800 0001000000000000" ZONE, "", "12342800 000100000000"},
     {"prerequisites",
 	"beef2800 0001000200010000" ZONE "0161c00c 00ff00ff 00000000 0000"
 	"0161c00c 003100fe 00000000 0000 0161c00c 000100ff 00000000 0000",
@@ -110,7 +111,7 @@ golden(struct request *req, uint8_t wire[1024])
 	build_request(req, o.data, o.len);
 }
 
-/* A key name of len octets, as far as there are any. */
+/* Builds a key name of len octets. Returns false for unsupported lengths. */
 static bool
 key_of_len(struct name *n, size_t len)
 {
@@ -159,7 +160,6 @@ test_forward_len_matches_output(void **state)
 	}
 }
 
-/* O23: sent again, it is the same. */
 static void
 test_retransmission_is_identical(void **state)
 {
@@ -174,13 +174,13 @@ test_retransmission_is_identical(void **state)
 	golden(&req, wire);
 	len = forward_write(&req, &tsig, hmac, &forward, one);
 	retry = forward;
-	check_row_octets("again", two,
+	check_row_octets("retransmission", two,
 	    forward_write(&req, &tsig, hmac, &retry, two), one, len);
-	check_row_octets("again, the MAC", retry.mac.data, retry.mac.len,
+	check_row_octets("retransmitted MAC", retry.mac.data, retry.mac.len,
 	    forward.mac.data, forward.mac.len);
 }
 
-/* S15: a copy is never longer than a message can be. */
+/* An update is not forwarded if signing would make it exceed 65535 octets. */
 static void
 test_oversized_update_is_not_forwarded(void **state)
 {
@@ -222,7 +222,7 @@ struct row {
 	const char *msg; /* hex, without its TSIG record */
 	enum forward_status kind;
 	enum target_counter cause;
-	struct tsig_spec tsig; /* under the target's key if no key is named */
+	struct tsig_spec tsig; /* the key defaults to TARGET_KEY */
 	enum request_mac request;
 	uint8_t mac_min;
 	size_t cut;
@@ -230,7 +230,7 @@ struct row {
 	const char *after;
 	bool is_verified;
 	unsigned rcode;
-	long long target_off; /* of its clock, where it isn't time_off */
+	long long target_off; /* clock skew, if not time_off */
 };
 
 #define HEAD(flags) "1234" flags "0001000000000000"
@@ -244,7 +244,7 @@ struct row {
 #define VALID(n, m, ...) \
 	ROW(n, m, VALID, TSTAT_NO_CAUSE, .is_verified = true, __VA_ARGS__)
 #define IGN(n, m, c, ...) ROW(n, m, IGNORED, TSTAT_##c, __VA_ARGS__)
-/* Behind a good MAC, and yet it does not count. */
+/* A response with a valid MAC that is ignored for its TSIG Error field. */
 #define BAD_ERROR(n, m, ...) \
 	ROW(n, m, IGNORED, TSTAT_INVALID_TSIG_ERROR, .is_verified = true, \
 	    __VA_ARGS__)
@@ -252,94 +252,101 @@ struct row {
 	ROW(n, m, FAILED, TSTAT_##c, .is_verified = true, __VA_ARGS__)
 
 static const struct row responses[] = {
-    VALID("O19 NOERROR", RESPONSE("a800")),
+    VALID("NOERROR", RESPONSE("a800")),
     VALID("other flags", RESPONSE("adb0")),
-    VALID("O9 without a zone", "1234a800 0000000000000000"),
-    VALID(
-	"O9 other case", HEAD("a800") "074558414d504c45045465737400 00060001"),
+    VALID("zone section: without a zone", "1234a800 0000000000000000"),
+    VALID("zone section: other case",
+	HEAD("a800") "074558414d504c45045465737400 00060001"),
     VALID("with OPT", "1234a800 0001000000000001" ZONE OPT),
     VALID("Original ID differs", RESPONSE("a800"), .tsig = {.id_off = 1}),
     VALID("Other Data", RESPONSE("a800"), .tsig = {.other = "010203"}),
-    VALID("O15 within its fudge", RESPONSE("a800"), .tsig = {.time_off = -300}),
-    VALID("O15 fudge 65535", RESPONSE("a800"),
+    VALID(
+	"time: within its fudge", RESPONSE("a800"), .tsig = {.time_off = -300}),
+    VALID("time: fudge 65535", RESPONSE("a800"),
 	.tsig = {.time_off = 60000, .fudge_off = 65235}),
-    VALID("O14 policy 16", RESPONSE("a800"), .tsig = {.mac_len = 16},
+    VALID("MAC size: policy 16", RESPONSE("a800"), .tsig = {.mac_len = 16},
 	.mac_min = 16),
 
     IGN("short", "1234a8000000000000000000", SHORT_RESPONSE, UNSIGNED,
 	.cut = 1),
     IGN("empty", "", SHORT_RESPONSE, UNSIGNED),
-    IGN("O8 QR=0", RESPONSE("2800"), NOT_RESPONSE),
-    IGN("O8 opcode 0", RESPONSE("8000"), WRONG_OPCODE),
-    IGN("O8 opcode 4", RESPONSE("a000"), WRONG_OPCODE, UNSIGNED),
-    IGN("O9 other zone", HEAD("a800") "056f7468657204746573740000060001",
+    IGN("QR=0", RESPONSE("2800"), NOT_RESPONSE),
+    IGN("opcode 0", RESPONSE("8000"), WRONG_OPCODE),
+    IGN("opcode 4", RESPONSE("a000"), WRONG_OPCODE, UNSIGNED),
+    IGN("zone section: other zone",
+	HEAD("a800") "056f7468657204746573740000060001", WRONG_ZONE),
+    IGN("zone section: parent zone", HEAD("a800") "04746573740000060001",
 	WRONG_ZONE),
-    IGN("O9 parent zone", HEAD("a800") "04746573740000060001", WRONG_ZONE),
-    IGN("O9 other type", HEAD("a800") "076578616d706c65047465737400 00010001",
-	WRONG_ZONE),
-    IGN("O9 other class", HEAD("a800") "076578616d706c65047465737400 00060003",
-	WRONG_ZONE),
-    IGN("O9 two", "1234a800 0002000000000000" ZONE ZONE, WRONG_ZONE),
+    IGN("zone section: other type",
+	HEAD("a800") "076578616d706c65047465737400 00010001", WRONG_ZONE),
+    IGN("zone section: other class",
+	HEAD("a800") "076578616d706c65047465737400 00060003", WRONG_ZONE),
+    IGN("zone section: two", "1234a800 0002000000000000" ZONE ZONE, WRONG_ZONE),
 
-    IGN("O10", RESPONSE("a800"), UNSIGNED, UNSIGNED),
-    IGN("O11 REFUSED", RESPONSE("a805"), UNSIGNED, UNSIGNED, .rcode = 5),
-    IGN("O11 header only", "1234a805 0000000000000000", UNSIGNED, UNSIGNED,
-	.rcode = 5),
-    IGN("O11 BADKEY", RESPONSE("a809"), UNSIGNED, .rcode = 9,
+    IGN("unsigned NOERROR", RESPONSE("a800"), UNSIGNED, UNSIGNED),
+    IGN("unsigned: REFUSED", RESPONSE("a805"), UNSIGNED, UNSIGNED, .rcode = 5),
+    IGN("unsigned: header only", "1234a805 0000000000000000", UNSIGNED,
+	UNSIGNED, .rcode = 5),
+    IGN("unsigned: BADKEY", RESPONSE("a809"), UNSIGNED, .rcode = 9,
 	.tsig = {.mac_len = -1, .error = 17}),
-    IGN("O11 BADSIG", RESPONSE("a809"), UNSIGNED, .rcode = 9,
+    IGN("unsigned: BADSIG", RESPONSE("a809"), UNSIGNED, .rcode = 9,
 	.tsig = {.mac_len = -1, .error = 16}),
-    IGN("O11 NOERROR, empty MAC", RESPONSE("a800"), UNSIGNED,
+    IGN("unsigned: NOERROR, empty MAC", RESPONSE("a800"), UNSIGNED,
 	.tsig = {.mac_len = -1}),
-    IGN("O12 flipped", RESPONSE("a800"), WRONG_MAC,
+    IGN("bad MAC: flipped", RESPONSE("a800"), WRONG_MAC,
 	.tsig = {.is_mac_flipped = true}),
-    IGN("O12 other request's MAC", RESPONSE("a800"), WRONG_MAC,
+    IGN("bad MAC: other request's MAC", RESPONSE("a800"), WRONG_MAC,
 	.request = OTHER_MAC),
-    IGN("O12 no request MAC", RESPONSE("a800"), WRONG_MAC, .request = NO_MAC),
-    IGN("O12 other secret", RESPONSE("a800"), WRONG_MAC,
+    IGN("bad MAC: no request MAC", RESPONSE("a800"), WRONG_MAC,
+	.request = NO_MAC),
+    IGN("bad MAC: other secret", RESPONSE("a800"), WRONG_MAC,
 	.tsig = {.other_secret = true}),
-    IGN("O13 other key", RESPONSE("a800"), WRONG_KEY,
+    IGN("other key", RESPONSE("a800"), WRONG_KEY,
 	.tsig = {.key = "key.example"}),
-    IGN("O13 other algorithm", RESPONSE("a800"), WRONG_KEY,
+    IGN("other algorithm", RESPONSE("a800"), WRONG_KEY,
 	.tsig = {.alg = "hmac-sha512"}),
-    IGN("O14 16", RESPONSE("a800"), WRONG_MAC, .tsig = {.mac_len = 16}),
-    IGN("O14 9", RESPONSE("a800"), WRONG_MAC, .tsig = {.mac_len = 9},
+    IGN("MAC size: 16", RESPONSE("a800"), WRONG_MAC, .tsig = {.mac_len = 16}),
+    IGN("MAC size: 9", RESPONSE("a800"), WRONG_MAC, .tsig = {.mac_len = 9},
 	.mac_min = 16),
-    IGN("O14 15, policy 16", RESPONSE("a800"), WRONG_MAC,
+    IGN("MAC size: 15, policy 16", RESPONSE("a800"), WRONG_MAC,
 	.tsig = {.mac_len = 15}, .mac_min = 16),
-    IGN("O14 33", RESPONSE("a800"), WRONG_MAC, .tsig = {.mac_len = 33}),
-    FAIL("O15 late", RESPONSE("a800"), CLOCK_SKEW, .tsig = {.time_off = -1000}),
-    FAIL("O15 early", RESPONSE("a800"), CLOCK_SKEW, .tsig = {.time_off = 301}),
-    FAIL("O16", RESPONSE("a809"), BADTIME, .rcode = 9, .target_off = 4096,
+    IGN("MAC size: 33", RESPONSE("a800"), WRONG_MAC, .tsig = {.mac_len = 33}),
+    FAIL("time: late", RESPONSE("a800"), CLOCK_SKEW,
+	.tsig = {.time_off = -1000}),
+    FAIL(
+	"time: early", RESPONSE("a800"), CLOCK_SKEW, .tsig = {.time_off = 301}),
+    FAIL("BADTIME", RESPONSE("a809"), BADTIME, .rcode = 9, .target_off = 4096,
 	.tsig = {.error = 18, .other = "000065540100"}),
-    BAD_ERROR("O17 other of 3", RESPONSE("a809"), .rcode = 9,
+    BAD_ERROR("invalid BADTIME: other of 3", RESPONSE("a809"), .rcode = 9,
 	.tsig = {.error = 18, .other = "655401"}),
-    BAD_ERROR(
-	"O17 other of 0", RESPONSE("a809"), .rcode = 9, .tsig = {.error = 18}),
-    BAD_ERROR("O17 other of 7", RESPONSE("a809"), .rcode = 9,
+    BAD_ERROR("invalid BADTIME: other of 0", RESPONSE("a809"), .rcode = 9,
+	.tsig = {.error = 18}),
+    BAD_ERROR("invalid BADTIME: other of 7", RESPONSE("a809"), .rcode = 9,
 	.tsig = {.error = 18, .other = "00006554010000"}),
-    BAD_ERROR("O17 NOERROR", RESPONSE("a800"),
+    BAD_ERROR("invalid BADTIME: NOERROR", RESPONSE("a800"),
 	.tsig = {.error = 18, .other = "000065540100"}),
-    IGN("O17 unsigned", RESPONSE("a809"), UNSIGNED, .rcode = 9,
+    IGN("invalid BADTIME: unsigned", RESPONSE("a809"), UNSIGNED, .rcode = 9,
 	.tsig = {.error = 18, .other = "000065540100", .mac_len = -1}),
-    FAIL("O18", RESPONSE("a809"), BADTRUNC, .rcode = 9, .tsig = {.error = 22}),
+    FAIL("BADTRUNC", RESPONSE("a809"), BADTRUNC, .rcode = 9,
+	.tsig = {.error = 22}),
     BAD_ERROR(
 	"BADKEY, signed", RESPONSE("a809"), .rcode = 9, .tsig = {.error = 17}),
     BAD_ERROR("error 1, signed", RESPONSE("a800"), .tsig = {.error = 1}),
 
-    ROW("O21", RESPONSE("aa00"), TRUNCATED, TSTAT_NO_CAUSE,
+    ROW("signed TC", RESPONSE("aa00"), TRUNCATED, TSTAT_NO_CAUSE,
 	.is_verified = true),
-    ROW("O21 RCODE", RESPONSE("aa06"), TRUNCATED, TSTAT_NO_CAUSE,
+    ROW("signed TC: RCODE", RESPONSE("aa06"), TRUNCATED, TSTAT_NO_CAUSE,
 	.is_verified = true, .rcode = 6),
-    ROW("O22 unsigned", RESPONSE("aa00"), TRUNCATED, TSTAT_UNSIGNED, UNSIGNED),
-    ROW("O22 cut in the TSIG", RESPONSE("aa00"), TRUNCATED, TSTAT_MALFORMED,
-	.cut = 10),
-    IGN("O22 flipped", RESPONSE("aa00"), WRONG_MAC,
+    ROW("TC: unsigned", RESPONSE("aa00"), TRUNCATED, TSTAT_UNSIGNED, UNSIGNED),
+    ROW("TC: truncated in the TSIG", RESPONSE("aa00"), TRUNCATED,
+	TSTAT_MALFORMED, .cut = 10),
+    IGN("TC: flipped", RESPONSE("aa00"), WRONG_MAC,
 	.tsig = {.is_mac_flipped = true}),
 
-    IGN("cut", RESPONSE("a800"), MALFORMED, .cut = 1),
-    IGN("an octet behind", RESPONSE("a800"), MALFORMED, .after = "00"),
-    IGN("OPT behind", RESPONSE("a800"), MALFORMED, .after = OPT, .more = 1),
+    IGN("truncated", RESPONSE("a800"), MALFORMED, .cut = 1),
+    IGN("trailing octet", RESPONSE("a800"), MALFORMED, .after = "00"),
+    IGN("OPT after the TSIG", RESPONSE("a800"), MALFORMED, .after = OPT,
+	.more = 1),
     IGN("TSIG class IN", RESPONSE("a800"), MALFORMED,
 	.tsig = {.is_class_in = true}),
     IGN("TSIG TTL 5", RESPONSE("a800"), MALFORMED,
@@ -350,7 +357,7 @@ static const struct row responses[] = {
 	.tsig = {.mac_len_off = 300}),
 };
 
-/* The golden update as sent with ID, and what its answer is held against. */
+/* The forwarded golden update, and the context for verifying its response. */
 struct sent {
 	uint8_t data[1024];
 	struct request req;
@@ -396,7 +403,7 @@ build_response(
 	o->len -= row->cut;
 }
 
-/* In a block that ends where the answer does. */
+/* Checks an exact-size heap copy, so that ASan detects overreads. */
 static void
 check_exact(const struct forward_context *e, const uint8_t *wire, size_t len,
     struct forward_response *a)
@@ -443,7 +450,7 @@ test_responses_are_verified(void **state)
 static void
 test_every_rcode_is_accepted(void **state)
 {
-	struct row row = {.name = "O19"};
+	struct row row = {.name = "RCODE"};
 	uint8_t wire[1024];
 	char text[120], name[20];
 	struct sent sent;
@@ -458,7 +465,7 @@ test_every_rcode_is_accepted(void **state)
 
 		snprintf(text, sizeof(text), "1234a80%x 0001000000000000 %s",
 		    rcode, ZONE);
-		snprintf(name, sizeof(name), "O19 RCODE %u", rcode);
+		snprintf(name, sizeof(name), "RCODE %u", rcode);
 		build_response(&row, &sent, &o);
 		check_exact(&sent.e, o.data, o.len, &a);
 		check_row_int(name, a.kind, FORWARD_VALID);
@@ -466,8 +473,10 @@ test_every_rcode_is_accepted(void **state)
 	}
 }
 
-/* A target without a key: the copy ends where its last section does, and an
- * answer counts if it repeats the question. */
+/*
+ * For a target without a key, the update has no TSIG record, and a response is
+ * valid only if it echoes the zone section.
+ */
 static void
 test_unsigned_target_must_echo_zone(void **state)
 {
@@ -481,16 +490,14 @@ test_unsigned_target_must_echo_zone(void **state)
 	    {"NOERROR", RESPONSE("a800"), FORWARD_VALID, TSTAT_NO_CAUSE, 0},
 	    {"REFUSED", RESPONSE("a805"), FORWARD_VALID, TSTAT_NO_CAUSE, 5},
 	    {"TC", RESPONSE("aa00"), FORWARD_TRUNCATED, TSTAT_NO_CAUSE, 0},
-	    {"no question", "1234a800 0000000000000000", FORWARD_IGNORED,
+	    {"no zone section", "1234a800 0000000000000000", FORWARD_IGNORED,
 		TSTAT_WRONG_ZONE, 0},
-	    {"another question",
-		HEAD("a800") "056f7468657204746573740000060001",
+	    {"other zone", HEAD("a800") "056f7468657204746573740000060001",
 		FORWARD_IGNORED, TSTAT_WRONG_ZONE, 0},
-	    {"a question's answer", RESPONSE("8000"), FORWARD_IGNORED,
+	    {"opcode QUERY", RESPONSE("8000"), FORWARD_IGNORED,
 		TSTAT_WRONG_OPCODE, 0},
-	    {"no answer", RESPONSE("2800"), FORWARD_IGNORED, TSTAT_NOT_RESPONSE,
-		0},
-	    {"an octet behind", RESPONSE("a800") "00", FORWARD_IGNORED,
+	    {"QR=0", RESPONSE("2800"), FORWARD_IGNORED, TSTAT_NOT_RESPONSE, 0},
+	    {"trailing octet", RESPONSE("a800") "00", FORWARD_IGNORED,
 		TSTAT_MALFORMED, 0},
 	};
 	static uint8_t got[DNS_MSG_MAX];
@@ -544,7 +551,7 @@ check_flips(const struct sent *sent, struct build_out *o)
 	}
 }
 
-/* SU8: with a bit flipped, or of any other length, it is no answer. */
+/* A response is ignored after a bit flip or truncation. */
 static void
 test_mutated_responses_are_ignored(void **state)
 {
@@ -573,7 +580,6 @@ test_mutated_responses_are_ignored(void **state)
 	}
 }
 
-/* O31: as long as an answer can be. */
 static void
 test_longest_response_is_accepted(void **state)
 {
@@ -591,10 +597,10 @@ test_longest_response_is_accepted(void **state)
 	build_patch(wire, 0, ID);
 	build_patch(wire, 2, 0xa806);
 	build_sign(&o, &s, &sent.forward.mac, &mac);
-	check_row_int("O31", o.len, 65535);
+	check_row_int("longest response", o.len, 65535);
 	check_exact(&sent.e, o.data, o.len, &a);
-	check_row_int("O31", a.kind, FORWARD_VALID);
-	check_row_int("O31", a.rcode, RCODE_YXDOMAIN);
+	check_row_int("longest response", a.kind, FORWARD_VALID);
+	check_row_int("longest response", a.rcode, RCODE_YXDOMAIN);
 }
 
 int

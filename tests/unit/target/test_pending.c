@@ -1,19 +1,21 @@
 /* SPDX-License-Identifier: ISC */
-/* Random operations on a table of copies, beside a model: a number and an ID
- * for each. */
+/*
+ * Tests the table of pending requests by applying random operations to it and
+ * to a simple model.
+ */
 #include "target/pending.h"
 
 #include "hex.h"
 
 #define MAX 24
 #define NBUCKETS 8
-#define IDS 64 /* so few that they collide */
+#define IDS 64 /* few, to force collisions */
 #define STEPS 100000
 
 struct model {
 	enum pending_state state;
 	uint16_t id;
-	long order; /* among those of its state */
+	long order; /* position in its state's list */
 };
 
 static struct pending_table table;

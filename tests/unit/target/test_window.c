@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: ISC */
-/* Targets of all kinds, with more to do than they can: how much each has at the
- * same time, and how long its copies wait there. */
+/*
+ * Tests the send window with simulated targets: the size that it converges to
+ * under overload, and the resulting latency.
+ */
 #include "target/window.h"
 
 #include "hex.h"
@@ -9,14 +11,14 @@
 #define SECONDS 60
 #define RING_SIZE (2 * WINDOW_MAX)
 
-/* Every batch_us it carries out up to so many at once, the oldest first. */
+/* Each target completes up to batch requests every batch_us, oldest first. */
 static const struct {
 	const char *name;
 	unsigned max, batch_us, batch;
-	unsigned limit, limit_max; /* at the end */
+	unsigned limit, limit_max; /* range of the final window */
 	unsigned rtt_max_us;
 } rows[] = {
-    {"quick", 64, 1000, 50, 64, 64, 5000},
+    {"fast", 64, 1000, 50, 64, 64, 5000},
     {"commits all every 10 ms", 64, 10000, 1000, 64, 64, 11000},
     {"commits all every 150 ms", 64, 150000, 1000, 64, 64, 151000},
     {"200 a second", 64, 5000, 1, 38, 42, 215000},
@@ -58,8 +60,10 @@ test_window_converges_under_overload(void **state)
 		check_target(i);
 }
 
-/* A target far away: each answer takes long, however few there are. None of 100
- * copies a second has to wait for others. */
+/*
+ * A distant target has a high RTT at any load. At 100 requests per second, none
+ * may have to wait for the window.
+ */
 static void
 test_high_rtt_does_not_throttle(void **state)
 {
@@ -83,7 +87,7 @@ test_high_rtt_does_not_throttle(void **state)
 	}
 }
 
-/* It was slow, and is quick again; then it has little to do. */
+/* The window grows when a slow target recovers, and stays open at low load. */
 static void
 test_window_recovers(void **state)
 {
@@ -120,5 +124,5 @@ main(void)
 	    cmocka_unit_test(test_window_recovers),
 	};
 
-	return cmocka_run_group_tests_name("pace", tests, NULL, NULL);
+	return cmocka_run_group_tests_name("window", tests, NULL, NULL);
 }

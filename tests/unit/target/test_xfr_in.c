@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: ISC */
-/* target/xfr_in: which answers make a transfer, and what is left of them. */
+/*
+ * Tests target/xfr_in: validation of AXFR responses (RFC 5936 2.2), and which
+ * records are returned.
+ */
 #include "hex.h"
 
 #include "target/xfr_in.h"
@@ -10,7 +13,7 @@
 #define MESSAGES_MAX 4
 #define TEXT_MAX 2048
 
-/* Records of example.org, which stands at offset 12. */
+/* Records of example.org, whose name is at offset 12. */
 #define AT_ZONE "c00c"
 #define SOA AT_ZONE SOA_OF
 #define SOA_OF "0006 0001 00000e10 0018 c00c c00c 00000007" TIMES
@@ -24,8 +27,9 @@
 #define H1_TEXT "h1.example.org. 300 A 192.0.2.1\n"
 #define H2_TEXT "h2.example.org. 300 TXT \"x\"\n"
 
-/* An answer: how many records, with a "-" if it is not signed, and the
- * records. */
+/*
+ * Each response is written as "-" if unsigned, ANCOUNT, and the records in hex.
+ */
 static const struct row {
 	const char *name;
 	const char *responses[MESSAGES_MAX];
@@ -33,21 +37,21 @@ static const struct row {
 	enum xfr_in_state state;
 	const char *error;
 } rows[] = {
-    {"one answer", {"5 " SOA NS H1 H2 SOA}, NS_TEXT H1_TEXT H2_TEXT, XFR_ENDED,
+    {"one message", {"5 " SOA NS H1 H2 SOA}, NS_TEXT H1_TEXT H2_TEXT, XFR_ENDED,
 	NULL},
     {"an empty zone", {"2 " SOA SOA}, "", XFR_ENDED, NULL},
-    {"an answer each", {"1 " SOA, "1 " H1, "1 " H2, "1 " SOA}, H1_TEXT H2_TEXT,
-	XFR_ENDED, NULL},
+    {"one record per message", {"1 " SOA, "1 " H1, "1 " H2, "1 " SOA},
+	H1_TEXT H2_TEXT, XFR_ENDED, NULL},
     {"unsigned ones in between", {"1 " SOA, "-1 " H1, "-1 " H2, "1 " SOA},
 	H1_TEXT H2_TEXT, XFR_ENDED, NULL},
-    {"it goes on", {"1 " SOA, "1 " H1}, H1_TEXT, XFR_STARTED, NULL},
-    {"what servers make",
+    {"incomplete", {"1 " SOA, "1 " H1}, H1_TEXT, XFR_STARTED, NULL},
+    {"server-generated types are skipped",
 	{"6 " SOA RR_OF_TYPE("002e") RR_OF_TYPE("002f") RR_OF_TYPE("0030")
 		RR_OF_TYPE("0032") RR_OF_TYPE("0033"),
 	    "5 " RR_OF_TYPE("003b") RR_OF_TYPE("003c") RR_OF_TYPE("003f")
 		RR_OF_TYPE("fffe") SOA},
 	"", XFR_ENDED, NULL},
-    {"DS is the operator's", {"3 " SOA RR_OF_TYPE("002b") SOA},
+    {"DS is kept", {"3 " SOA RR_OF_TYPE("002b") SOA},
 	"x.example.org. 300 DS \\# 1 00\n", XFR_ENDED, NULL},
 
     {"the first one unsigned", {"-2 " SOA SOA}, "", XFR_FAILED,
@@ -60,18 +64,17 @@ static const struct row {
 	"out-of-zone record"},
     {"out of the zone", {"2 " SOA "0178 00 0001 0001 0000012c 0004 c0000201"},
 	"", XFR_FAILED, "out-of-zone record"},
-    {"behind the end", {"3 " SOA SOA H1}, "", XFR_FAILED,
+    {"record after the final SOA", {"3 " SOA SOA H1}, "", XFR_FAILED,
 	"data after the final SOA"},
     {"a third SOA", {"3 " SOA SOA SOA}, "", XFR_FAILED,
 	"data after the final SOA"},
     {"another class", {"2 " SOA AT_ZONE "0001 0003 0000012c 0004 c0000201"}, "",
 	XFR_FAILED, "malformed record"},
-    {"no data", {"2 " SOA AT_ZONE "00ff 0001 0000012c 0000"}, "", XFR_FAILED,
+    {"meta-type", {"2 " SOA AT_ZONE "00ff 0001 0000012c 0000"}, "", XFR_FAILED,
 	"malformed record"},
     {"bad RDATA", {"2 " SOA AT_ZONE "0001 0001 0000012c 0003 c00002"}, "",
 	XFR_FAILED, "malformed record"},
-    {"fewer records than it says", {"3 " SOA H1}, "", XFR_FAILED,
-	"malformed response"},
+    {"ANCOUNT too high", {"3 " SOA H1}, "", XFR_FAILED, "malformed response"},
     {"no records", {"0 "}, "", XFR_FAILED, "response has no records"},
 };
 
@@ -122,7 +125,7 @@ write_response(const char *response, uint8_t wire[1024])
 	return w.pos;
 }
 
-/* The client */
+/* Appends a record to out in presentation format. */
 
 static void
 add_text(struct sbuf *out, const struct record *record)
@@ -160,7 +163,7 @@ start_transfer(void)
 	return &x;
 }
 
-/* Octets in a block of exactly that length. */
+/* Passes an exact-size heap copy of a response to x, and prints its records. */
 static void
 deliver(struct xfr_in *x, const uint8_t *wire, size_t len, struct sbuf *out)
 {
@@ -211,7 +214,7 @@ test_transfers_are_validated(void **state)
 	}
 }
 
-/* What is wrong with the first answer, octet by octet from its start. */
+/* Each case overwrites part of the first response. */
 static void
 test_first_response_must_match_query(void **state)
 {
@@ -222,12 +225,12 @@ test_first_response_must_match_query(void **state)
 		const char *error;
 	} cases[] = {
 	    {"another ID", 0, "abce", "response does not match the query"},
-	    {"a question", 2, "0400", "response does not match the query"},
-	    {"of an update", 2, "ac00", "response does not match the query"},
-	    {"of another zone", 13, "58", NULL}, /* names have no case */
+	    {"QR=0", 2, "0400", "response does not match the query"},
+	    {"opcode UPDATE", 2, "ac00", "response does not match the query"},
+	    {"of another zone", 13, "58", NULL}, /* fails only the MAC */
 	    {"of another zone", 13, "59", "response does not match the query"},
 	    {"of another type", 26, "fb", "response does not match the query"},
-	    {"cut off", 11, "02", "malformed response"},
+	    {"ARCOUNT too high", 11, "02", "malformed response"},
 	    {"NOTAUTH", 3, "09", "refused"},
 	};
 	uint8_t wire[1024];
@@ -261,7 +264,7 @@ test_clock_skew_is_rejected(void **state)
 	assert_string_equal(x->error, "clock skew exceeds five minutes");
 }
 
-/* One that has the same secret. */
+/* The other key has the same secret and a different name. */
 static void
 test_other_key_is_rejected(void **state)
 {
@@ -279,7 +282,7 @@ test_other_key_is_rejected(void **state)
 	assert_string_equal(x->error, "response is signed with the wrong key");
 }
 
-/* A target without a key. Its first answer has to repeat the question. */
+/* For a target without a key, the first response must echo the question. */
 static void
 test_unsigned_target_is_supported(void **state)
 {
@@ -309,7 +312,7 @@ test_unsigned_target_is_supported(void **state)
 	assert_string_equal(x->error, "response does not match the query");
 }
 
-/* Whatever is changed on the way, no other zone comes out. */
+/* A bit flip either fails the transfer or leaves its records unchanged. */
 static void
 test_bit_flips_cannot_alter_zone(void **state)
 {
@@ -377,5 +380,5 @@ main(void)
 	    cmocka_unit_test(test_endless_transfer_is_aborted),
 	};
 
-	return cmocka_run_group_tests_name("xfr", tests, set_up, tear_down);
+	return cmocka_run_group_tests_name("xfr_in", tests, set_up, tear_down);
 }

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: ISC */
-/* A worker's turns, called one by one: without its threads and its sandbox. */
+/*
+ * Tests a worker by running its loop one iteration at a time, without threads
+ * or sandbox.
+ */
 #include "worker/worker.h"
 
 #include "work.h"
@@ -57,7 +60,7 @@ set_up(struct fixture *x, size_t workers, size_t targets)
 	while (x->conf.ntargets < targets)
 		x->conf.targets[x->conf.ntargets++].tsig = x->client.tsig;
 	assert_true(listen_open(&x->conf, &none, &x->listen));
-	/* The listener is the first worker's. */
+	/* Only worker 0 has a listener. */
 	x->conf.workers = workers;
 	assert_true(relay_open(&x->relays, workers));
 	assert_int_equal(sock_pipe(stats), 0);
@@ -75,7 +78,7 @@ set_up(struct fixture *x, size_t workers, size_t targets)
 	    .stats_fd = stats[1],
 	    .log_fd = -1,
 	    .msg_fd = msgs[0]};
-	/* Nobody serves any more. */
+	/* Allow the worker to serve, as the parent would. */
 	assert_true(worker_msg_write(msgs[1], &serve));
 	x->w = worker_new(&x->setup);
 	assert_non_null(x->w);
@@ -97,7 +100,9 @@ clean_up(struct fixture *x)
 	close(x->setup.msg_fd);
 }
 
-/* Waits as worker_run does; false: the worker's work is over. */
+/*
+ * Runs one iteration of worker_run(). Returns false if the worker has finished.
+ */
 static bool
 run_once(struct fixture *x)
 {
@@ -121,7 +126,7 @@ send_message(
 	assert_int_equal(write(x->client_fd, data, o.len), o.len);
 }
 
-/* The RCODE that the client gets. */
+/* Sends the golden update, and returns the RCODE of the response. */
 static unsigned
 exchange(struct fixture *x, const struct tsig_spec *spec)
 {
@@ -148,14 +153,14 @@ test_worker_responds_reports_and_exits(void **state)
 	set_up(&x, 1, 1);
 	assert_int_equal(
 	    exchange(&x, &(struct tsig_spec)BUILD_NO_TSIG), RCODE_REFUSED);
-	/* Nobody takes the target's copy: the deadline answers. */
+	/* No target thread runs, so the client deadline expires. */
 	assert_int_equal(
 	    exchange(&x, &(struct tsig_spec){.time_off = (long long)wall_s() -
 							 BUILD_NOW}),
 	    RCODE_SERVFAIL);
 	assert_int_equal(slot_count_inflight(&x.w->frontend.slots), 1);
 
-	/* The parent's end of file is the end. */
+	/* End of file on the parent's pipe stops the worker. */
 	close(x.msg_fd);
 	for (i = 0; run_once(&x); i++)
 		assert_true(i < ITERATIONS_MAX);
@@ -171,7 +176,7 @@ test_worker_responds_reports_and_exits(void **state)
 	clean_up(&x);
 }
 
-/* As another worker. */
+/* Returns the relay endpoint of worker number self. The caller frees it. */
 static struct relay *
 other_worker(const struct relay_fds *fds, size_t self)
 {
@@ -181,8 +186,10 @@ other_worker(const struct relay_fds *fds, size_t self)
 	return r;
 }
 
-/* The worker that owns the zone says its verdict when the client's time is
- * over: the slot is free by then, or another message's. */
+/*
+ * The zone's shard sends its result after the client deadline, when the slot is
+ * already free or reused.
+ */
 static void
 test_late_relay_result_is_ignored(void **state)
 {
@@ -217,8 +224,7 @@ test_late_relay_result_is_ignored(void **state)
 	clean_up(&x);
 }
 
-/* A verdict goes to the worker that the message names; and what a worker says
- * of its length may be wrong. */
+/* The sender index and length in a relay message are untrusted. */
 static void
 test_invalid_relay_header_is_rejected(void **state)
 {
@@ -250,7 +256,7 @@ test_invalid_relay_header_is_rejected(void **state)
 	relay_close(&relays);
 }
 
-/* As much as the worker's socket takes. */
+/* Sends relay messages until the receiver's socket is full. */
 static void
 fill(struct relay *from, size_t to)
 {
@@ -261,8 +267,10 @@ fill(struct relay *from, size_t to)
 	while (relay_flush(from));
 }
 
-/* Other workers may pass on more than this one can do: its targets' results
- * have their turn all the same. */
+/*
+ * One iteration reads a limited number of relay messages, so that they cannot
+ * starve the targets' results.
+ */
 static void
 test_relay_reads_are_bounded(void **state)
 {
@@ -279,7 +287,7 @@ test_relay_reads_are_bounded(void **state)
 	clean_up(&x);
 }
 
-/* As a target's thread: the next copy that it has to send. */
+/* Acts as a target's thread: waits for its next job and returns it. */
 static struct target_job
 next_job(struct fixture *x, size_t target)
 {
@@ -312,7 +320,7 @@ push_noerror(struct fixture *x, size_t target, const struct target_job *job)
 	push_result(x, target, job, RCODE_NOERROR);
 }
 
-/* The worker that asked gets the verdict once it has read what waits for it. */
+/* A result is retried until the relaying worker's socket has space. */
 static void
 test_result_to_busy_worker_is_retried(void **state)
 {
@@ -358,8 +366,10 @@ build_names(struct build_out *o, unsigned names, const char *rest)
 	}
 }
 
-/* An update of so many names, none of which must be in use; the last one is in
- * each of them. */
+/*
+ * Builds an update that adds names, each with a "name is not in use"
+ * prerequisite. All such updates share their last name.
+ */
 static void
 build_many_names(struct build_out *o, unsigned names)
 {
@@ -460,7 +470,10 @@ test_last_response_releases_slot(void **state)
 	clean_up(&x);
 }
 
-/* Until the client can be told though one target has not answered. */
+/*
+ * Returns the cost of responding to the client after one of two targets has
+ * returned rcode.
+ */
 static uint64_t
 work_of_names(unsigned names, enum rcode rcode)
 {
@@ -481,7 +494,6 @@ work_of_names(unsigned names, enum rcode rcode)
 	return began;
 }
 
-/* SU5: of many names, no more than of a few for each. */
 static void
 test_cost_is_linear_in_names(void **state)
 {
@@ -499,7 +511,7 @@ test_cost_is_linear_in_names(void **state)
 	}
 }
 
-/* Nor are all names of an update that has to wait looked at each time. */
+/* Completing an update does not rescan the names of all queued updates. */
 static void
 test_queued_updates_are_not_rescanned(void **state)
 {
