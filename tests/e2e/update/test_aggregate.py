@@ -181,7 +181,7 @@ def test_rcode_mismatch_is_logged_with_target_names(envs):
     env = envs.get(2, 2)
     request = send(env, "add", ok, rcode(YXDOMAIN))
     line = expect(env, request, YXDOMAIN)
-    assert re.search("a=NOERROR/.* b=YXDOMAIN/.*(disagree|diverge)", line)
+    assert re.search("a=NOERROR/.* b=YXDOMAIN/.*RCODE mismatch", line)
 
 
 def test_update_applied_without_a_response_is_logged(envs):
