@@ -12,17 +12,17 @@ AC_USE_SYSTEM_EXTENSIONS
 AM_PROG_AR
 AC_PROG_RANLIB
 AC_SYS_LARGEFILE
-# Machines with 32 bits would be in 1901 after January 2038.
+# A 32-bit time_t overflows in January 2038.
 AC_CHECK_SIZEOF([time_t], [], [[#include <time.h>]])
 AS_IF([test "$ac_cv_sizeof_time_t" -lt 8],
-    [AC_DEFINE([_TIME_BITS], [64], [time_t with 64 bits, of glibc])])
+    [AC_DEFINE([_TIME_BITS], [64], [64-bit time_t in glibc])])
 PKG_PROG_PKG_CONFIG
 
-# What the compiler and the linker are asked for; the builder's own
-# CFLAGS, CPPFLAGS and LDFLAGS are left alone and come later.
+# Add a compiler or linker flag if it is supported. The user's CFLAGS, CPPFLAGS
+# and LDFLAGS are not modified, and take precedence.
 AC_DEFUN([MUX_CFLAG], [
 	AS_VAR_PUSHDEF([cached], [mux_cv_cflag_$1])
-	AC_CACHE_CHECK([whether $CC takes $1], [cached], [
+	AC_CACHE_CHECK([whether $CC accepts $1], [cached], [
 		mux_saved=$CFLAGS
 		CFLAGS="$CFLAGS -Werror $1"
 		AC_LINK_IFELSE([AC_LANG_PROGRAM()],
@@ -34,7 +34,7 @@ AC_DEFUN([MUX_CFLAG], [
 ])
 AC_DEFUN([MUX_LDFLAG], [
 	AS_VAR_PUSHDEF([cached], [mux_cv_ldflag_$1])
-	AC_CACHE_CHECK([whether the linker takes $1], [cached], [
+	AC_CACHE_CHECK([whether the linker accepts $1], [cached], [
 		mux_saved=$LDFLAGS
 		LDFLAGS="$LDFLAGS $1"
 		AC_LINK_IFELSE([AC_LANG_PROGRAM()],
@@ -51,16 +51,16 @@ m4_foreach_w([flag], [-Wall -Wextra -Wshadow -Wstrict-prototypes
     -Wimplicit-fallthrough -Wold-style-definition],
     [MUX_CFLAG(flag, [MUX_CFLAGS])])
 MUX_CFLAG([-Wconversion], [MUX_PURE_CFLAGS])
-# gcc for x86 copies and clears a name with "rep movs" and "rep stos", which
-# take longer to start than the C library takes for the whole name.
+# On x86, gcc inlines memcpy and memset as "rep movs" and "rep stos", which are
+# slower than libc for data as short as a domain name.
 MUX_CFLAG([-mstringop-strategy=libcall], [MUX_CFLAGS])
 
 AC_ARG_ENABLE([werror],
-    [AS_HELP_STRING([--enable-werror], [make warnings errors])])
+    [AS_HELP_STRING([--enable-werror], [treat warnings as errors])])
 AS_IF([test "x$enable_werror" = xyes], [MUX_CFLAGS="$MUX_CFLAGS -Werror"])
 
 AC_ARG_ENABLE([hardening],
-    [AS_HELP_STRING([--disable-hardening], [leave hardening to the builder])])
+    [AS_HELP_STRING([--disable-hardening], [do not add hardening flags])])
 AS_IF([test "x$enable_hardening" != xno], [
 	m4_foreach_w([flag], [-fstack-protector-strong
 	    -fstack-clash-protection -fcf-protection=full
@@ -79,7 +79,7 @@ AS_IF([test "x$enable_hardening" != xno], [
 		    [mux_cv_fortify=yes], [mux_cv_fortify=no])
 		CFLAGS=$mux_saved
 	])
-	# Without optimisation the C library warns about it.
+	# _FORTIFY_SOURCE requires optimisation.
 	AS_CASE([$mux_cv_fortify:$CFLAGS:$CPPFLAGS],
 	    [*FORTIFY* | *-O0* | *-fsanitize*], [],
 	    [yes:*-O*], [MUX_CPPFLAGS="-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=3"])
@@ -92,42 +92,41 @@ AC_SUBST([MUX_LDFLAGS])
 AC_SEARCH_LIBS([pthread_create], [pthread], [],
     [AC_MSG_ERROR([POSIX threads are needed])])
 
-# Who the daemon runs as if the configuration does not say: _ddns-mux as
-# Debian wants such names, _ddnsmux on the BSDs.
+# The default service user: _ddns-mux on Debian, _ddnsmux on the BSDs.
 AC_ARG_WITH([user], [AS_HELP_STRING([--with-user=NAME],
     [default of the setting "user" @<:@_ddns-mux@:>@])], [],
     [with_user=_ddns-mux])
 AS_CASE([$with_user],
     [yes | no | "" | -* | *[[!A-Za-z0-9_-]]*],
-    [AC_MSG_ERROR([--with-user takes the name of a user])])
+    [AC_MSG_ERROR([--with-user requires a user name])])
 AC_DEFINE_UNQUOTED([SERVICE_USER], ["$with_user"],
     [default of the setting "user"])
 AC_SUBST([SERVICE_USER], [$with_user])
 
-AC_ARG_WITH([state-dir], [AS_HELP_STRING([--with-state-dir=FOLDER],
+AC_ARG_WITH([state-dir], [AS_HELP_STRING([--with-state-dir=DIR],
     [default of the setting "state_dir"
     @<:@LOCALSTATEDIR/lib/ddns-mux@:>@])], [],
     [with_state_dir='${localstatedir}/lib/ddns-mux'])
 AS_CASE([$with_state_dir], [/* | '$'*], [],
-    [AC_MSG_ERROR([--with-state-dir takes an absolute path])])
+    [AC_MSG_ERROR([--with-state-dir requires an absolute path])])
 AC_SUBST([STATE_DIR], [$with_state_dir])
 
-# Datagrams are spread over a socket per worker where the system can; see
+# Each worker has its own UDP socket if the kernel can balance the load; see
 # base/compat.h.
 AC_ARG_ENABLE([reuseport], [AS_HELP_STRING([--disable-reuseport],
     [let all workers share one UDP socket per address])])
 AS_IF([test "x$enable_reuseport" = xno],
     [AC_DEFINE([SO_LOAD_BALANCE], [0], [workers share UDP sockets])])
 
-# The local address of a datagram: Linux's way or the BSDs'.
+# Destination address of a datagram: IP_PKTINFO (Linux) or IP_RECVDSTADDR (BSD).
 AC_CHECK_DECL([IP_RECVDSTADDR], [pktinfo=recvdstaddr], [pktinfo=ip_pktinfo],
     [[#include <sys/types.h>
       #include <netinet/in.h>]])
 AM_CONDITIONAL([PKTINFO_RECVDSTADDR], [test "x$pktinfo" = xrecvdstaddr])
 
-# Datagrams to and from targets: many with one call, or one by one.
+# Batched UDP I/O with recvmmsg, sendmmsg and UDP_SEGMENT.
 AC_ARG_ENABLE([batching], [AS_HELP_STRING([--disable-batching],
-    [send and receive datagrams one by one])])
+    [use one system call per datagram])])
 batching=one
 AS_IF([test "x$enable_batching" != xno], [
 	AC_CHECK_DECL([UDP_SEGMENT], [batching=linux], [],
@@ -138,7 +137,7 @@ AM_CONDITIONAL([BATCH_LINUX], [test "x$batching" = xlinux])
 PKG_CHECK_MODULES([CRYPTO], [libcrypto >= 1.1.1])
 PKG_CHECK_MODULES([CONFIG], [libconfig >= 1.5])
 
-# The BSD functions: the C library's own, or libbsd's.
+# strlcpy, arc4random and related functions come from libc or libbsd.
 AC_CACHE_CHECK([for the BSD functions in the C library], [mux_cv_native_bsd], [
 	AC_LINK_IFELSE([AC_LANG_PROGRAM([[
 		#include <stdlib.h>
@@ -163,7 +162,7 @@ AS_IF([test "x$mux_cv_native_bsd" = xyes],
 
 # HMAC: EVP_MAC of OpenSSL 3, or HMAC_CTX of LibreSSL and OpenSSL 1.1.
 AC_ARG_WITH([hmac], [AS_HELP_STRING([--with-hmac=evp_mac|hmac_ctx],
-    [HMAC interface of libcrypto @<:@what it has@:>@])], [],
+    [HMAC interface of libcrypto @<:@auto@:>@])], [],
     [with_hmac=auto])
 AS_IF([test "x$with_hmac" = xauto], [
 	mux_saved=$LIBS
@@ -173,14 +172,14 @@ AS_IF([test "x$with_hmac" = xauto], [
 	LIBS=$mux_saved
 ])
 AS_CASE([$with_hmac], [evp_mac | hmac_ctx], [],
-    [AC_MSG_ERROR([--with-hmac takes evp_mac or hmac_ctx])])
+    [AC_MSG_ERROR([--with-hmac must be evp_mac or hmac_ctx])])
 AM_CONDITIONAL([HMAC_EVP_MAC], [test "x$with_hmac" = xevp_mac])
 
-# What the system has to confine a process with.
+# Select the sandbox mechanism.
 AC_ARG_ENABLE([sandbox], [AS_HELP_STRING([--disable-sandbox],
-    [confine no process: for sanitizers and valgrind])])
+    [disable the sandbox, for sanitizers and valgrind])])
 AC_ARG_WITH([libseccomp], [AS_HELP_STRING([--with-libseccomp],
-    [filter system calls on Linux @<:@where it is found@:>@])], [],
+    [filter system calls on Linux @<:@auto@:>@])], [],
     [with_libseccomp=auto])
 sandbox=none
 AS_IF([test "x$enable_sandbox" != xno], [
@@ -205,7 +204,7 @@ AM_CONDITIONAL([SANDBOX_PLEDGE], [test "x$sandbox" = xpledge])
 AM_CONDITIONAL([SANDBOX_CAPSICUM], [test "x$sandbox" = xcapsicum])
 AM_CONDITIONAL([LIBSECCOMP], [test "x$with_libseccomp" = xyes])
 
-# Unit tests need cmocka; without it "make check" says so and fails.
+# The unit tests require cmocka; "make check" fails without it.
 PKG_CHECK_MODULES([CMOCKA], [cmocka], [have_cmocka=yes], [have_cmocka=no])
 AM_CONDITIONAL([HAVE_CMOCKA], [test "x$have_cmocka" = xyes])
 

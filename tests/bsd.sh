@@ -1,11 +1,10 @@
 #!/bin/sh
 # SPDX-License-Identifier: ISC
-# What is made for the BSDs, as far as it can be tried elsewhere: what "make
-# install" installs is what the ports list, the manuals show what was
-# configured, doc/INSTALL.openbsd makes a configuration that holds, the rc.d scripts
-# check it, and the sandboxes compile.
+# Checks the BSD support on Linux: the ports' packing lists, the paths in the
+# manuals, the configuration in doc/INSTALL.openbsd, the rc.d scripts, and that
+# the sandboxes compile.
 #	sh bsd.sh BUILDDIR [make]
-# BUILDDIR was configured as doc/INSTALL.openbsd says.
+# BUILDDIR must be configured as in doc/INSTALL.openbsd.
 set -eu
 build=$(cd "$1" && pwd)
 make=${2-make}
@@ -35,8 +34,7 @@ installed()
 	(cd "$work/root/usr/local" && find . -type f) | sed 's,^\./,,' | sort
 }
 
-# listed in FILE: those of standard input that were not installed, and the
-# other way round.
+# same_as_installed LABEL: compares the list on stdin with the installed files.
 same_as_installed()
 {
 	sort | diff - "$work/installed" >"$work/diff" ||
@@ -44,7 +42,7 @@ same_as_installed()
 $(grep '^[<>]' "$work/diff")"
 }
 
-# What the sandboxes need of the systems' headers, as declarations alone.
+# Stubs for the system headers that the sandboxes include.
 mkdir -p "$work/include/sys"
 cat >"$work/include/bsd.h" <<'EOF'
 int pledge(const char *, const char *);
@@ -64,7 +62,7 @@ int cap_rights_limit(int, const cap_rights_t *);
 int cap_fcntls_limit(int, unsigned);
 EOF
 for file in sandbox_pledge sandbox_capsicum; do
-	# Words are meant to be split.
+	# Word splitting is intended.
 	# shellcheck disable=SC2046
 	gcc -fsyntax-only -Wall -Wextra -Werror -D_GNU_SOURCE -Isrc \
 	    -I"$work/include" -include bsd.h -include "$build/config.h" \
@@ -106,13 +104,13 @@ shows '.Ql _ddns-mux' man/man8/ddns-mux.8
 found=$(cd "$work/root/usr/local" &&
     grep -rn -e '_ddns-mux' -e '[^r]/run/ddns-mux' man share/doc/*/*.example |
     grep -v 'Ql _ddns-mux' || true)
-[ -z "$found" ] || say "shown, but not configured: $found"
+[ -z "$found" ] || say "path or user not substituted: $found"
 
 made uninstall
 [ -z "$(installed)" ] || say "uninstall leaves $(installed)"
 
-# Step 4 of an installation, but for the folder, its group and the user: -v
-# looks at the files as we are.
+# Run step 4 of the guide in a temporary directory, without chgrp. With -v, file
+# access is checked as the current user.
 mkdir "$work/openbsd"
 awk -v steps="$work/steps" -v conf="$work/openbsd/ddns-mux.conf" '
     /^[0-9]\. / { is_fourth = /^4/ }
@@ -126,9 +124,9 @@ sed -e '/^cd /d' -e '/^chgrp _ddnsmux /d' \
     "$work/steps" >"$work/changed"
 (cd "$work/openbsd" && dash -eu "$work/changed") >"$work/said" 2>&1 &&
     [ ! -s "$work/said" ] && grep -q 'ddns-mux -f' "$work/changed" ||
-    say "doc/INSTALL.openbsd: step 4 says $(cat "$work/said")"
+    say "doc/INSTALL.openbsd: step 4 prints $(cat "$work/said")"
 
-# The systems' rc.subr, as far as the scripts need it.
+# Minimal stubs for each system's rc.subr.
 cat >"$work/openbsd.subr" <<'EOF'
 rc_exec() { sh -c "$1"; }
 rc_cmd() { daemon=$DDNS_MUX daemon_flags="-v -f $CONFIGURATION" && "rc_$1"; }
@@ -147,7 +145,7 @@ echo 'workers = "two";' >"$work/wrong.conf"
 cp tests/conf/01-minimal.conf "$work/right.conf"
 chmod 600 "$work"/*.conf
 
-# called SYSTEM COMMAND CONFIGURATION: its rc.d script with another rc.subr.
+# run_rc SYSTEM COMMAND CONFIGURATION: runs the rc.d script with the stub.
 called()
 {
 	file=$work/root/etc/rc.d/ddns_mux
@@ -161,18 +159,18 @@ called()
 
 for call in 'openbsd configtest' 'freebsd configtest' 'freebsd restart' \
     'freebsd reload'; do
-	# Words are meant to be split.
+	# Word splitting is intended.
 	# shellcheck disable=SC2086
 	if called $call wrong.conf; then
-		say "$call: a wrong configuration passes"
+		say "$call: invalid configuration accepted"
 	fi
 	grep -q "^$work/wrong.conf:1: " "$work/said" ||
-	    say "$call: does not say what is wrong: $(cat "$work/said")"
+	    say "$call: error not reported: $(cat "$work/said")"
 	# shellcheck disable=SC2086
 	called $call right.conf || say "$call: $(cat "$work/said")"
 	case $call:$(cat "$work/said") in
 	*configtest: | *restart:restart | *reload:reload) ;;
-	*) say "$call: says $(cat "$work/said")" ;;
+	*) say "$call: prints $(cat "$work/said")" ;;
 	esac
 done
 if ! grep -qx -e '-p daemon.err -t ddns-mux' "$work/logged" ||

@@ -1,22 +1,15 @@
 #!/bin/sh
 # SPDX-License-Identifier: ISC
-# Everything that has to pass.  Installs what is missing, builds in folders of
-# its own (build-gcc, build-portable ...), and runs all tests:
+# The full test suite. Installs missing packages, builds in build-gcc,
+# build-portable etc., and logs each step to build-check/.
 #
-#	sh tests/check.sh [step ...]
+#	sh tests/check.sh [step ...]    run these steps (default: all)
 #
-#	sh tests/check.sh --fuzz seconds
-#	sh tests/check.sh --soak minutes
-#	sh tests/check.sh --coverage
-#	sh tests/check.sh --foreign i386 | s390x
-#
-# Without steps: all of them.  --list names them.  A log of each step is in
-# build-check/.  --fuzz runs each fuzz target for so long; that they take
-# their corpora is a part of "make check".  --soak puts the daemon under load
-# and faults for so long and prints whether anything grows; it needs root.
-# --coverage prints which share of libdns and libpure the unit tests reach,
-# and which the corpora.  --foreign runs the unit tests on 32-bit x86, or on
-# a big-endian machine that qemu plays.
+#	--list                  list the steps
+#	--fuzz SECONDS          run each fuzzer ("make check" replays corpora)
+#	--soak MINUTES          look for leaks under load and faults (as root)
+#	--coverage              coverage of libdns and libpure
+#	--foreign i386|s390x    unit tests on a 32-bit or big-endian system
 
 set -eu
 
@@ -27,13 +20,12 @@ python=/usr/bin/python3 # the one that has Debian's dnspython and pytest
 jobs=$(nproc 2>/dev/null || echo 2)
 PYTHONDONTWRITEBYTECODE=1
 export PYTHONDONTWRITEBYTECODE
-# In each "make check": the step sim does the rest.
+# Simulator runs per "make check"; the sim step runs many more.
 SIM_RUNS=20
 export SIM_RUNS
 
-# gcc first, whose build others use; then two lines at a time, the longest ones
-# first, so that no processor waits for a test that waits: the steps of a line
-# share a build.
+# gcc runs first, because other steps use its build. Then two lines run in
+# parallel, longest first. The steps on one line share a build.
 first=gcc
 lines='asan fail e2e-asan
 analyse
@@ -60,17 +52,17 @@ say()
 make='make --no-print-directory'
 made()
 {
-	# Words are meant to be split.
+	# Word splitting is intended.
 	# shellcheck disable=SC2086
 	(cd "$1" && shift && $make -j"$jobs" "$@")
 }
 
-# configured folder compiler options ...: configures if that is needed.
+# build_in DIRECTORY COMPILER OPTION...: configures if necessary, and builds.
 configured()
 {
 	folder=$1 compiler=$2
 	shift 2
-	# "rm -rf build-*" takes build-aux along.
+	# "rm -rf build-*" also removes build-aux.
 	if [ ! -x configure ] || [ ! -f build-aux/install-sh ] ||
 	    [ configure.ac -nt configure ] ||
 	    [ Makefile.am -nt Makefile.in ]; then
@@ -94,7 +86,7 @@ unit_tests()
 	}
 }
 
-# End-to-end tests wait more than they work.
+# End-to-end tests are mostly idle, so run three per CPU.
 pytest="$python -m pytest -q -n $((3 * jobs)) --dist loadgroup"
 pytests()
 {
@@ -103,27 +95,25 @@ pytests()
 	DDNS_MUX=$top/$binary/ddns-mux $pytest "$@"
 }
 
-# Without -e inside: each step chains its commands.
+# "set -e" has no effect within steps, so they chain commands with &&.
 step_gcc()
 {
 	configured build-gcc gcc --with-hmac=evp_mac && unit_tests build-gcc
 }
 
-# What the BSDs have, as far as it can be had here: their compiler, their make,
-# the paths and the user of doc/INSTALL.openbsd, and without what the systems
-# do not share: EVP_MAC, a UDP socket per worker, many datagrams with one
-# call, libseccomp.
+# Approximates a BSD build: clang, bmake, the options of doc/INSTALL.openbsd,
+# and no EVP_MAC, SO_REUSEPORT, batching or libseccomp.
 portable_build()
 {
 	options=$(sed -n '/\.\/configure /,/[^\\]$/p' doc/INSTALL.openbsd |
 	    sed -e 's,\./configure,,' -e 's,\\$,,')
-	# Words are meant to be split.
+	# Word splitting is intended.
 	# shellcheck disable=SC2086
 	configured build-portable clang $options --with-hmac=hmac_ctx \
 	    --disable-reuseport --disable-batching --without-libseccomp
 }
 
-# Did it get what it asked for?
+# Verifies that the options of the portable build took effect.
 is_portable()
 {
 	grep -qx '#define SO_LOAD_BALANCE 0' build-portable/config.h &&
@@ -140,7 +130,7 @@ step_portable()
 	    sh tests/bsd.sh build-portable bmake
 )
 
-# asan_build compiler folder
+# asan_build COMPILER DIRECTORY
 asan_build()
 {
 	configured "$2" "$1" --disable-hardening --disable-sandbox \
@@ -154,7 +144,7 @@ step_asan()
 		unit_tests build-asan
 }
 
-# It sees what gcc's does not, and the other way round.
+# The sanitizers of clang and gcc detect different errors.
 step_asan_clang()
 {
 	asan_build clang build-asan-clang &&
@@ -198,7 +188,7 @@ step_analyse()
 	    sh tests/lint/analyse.sh build-gcc
 }
 
-# The same on the wire; the last ones are about workers with one socket.
+# Protocol tests for the portable build, and tests of the shared UDP socket.
 shared_socket='datagrams_wait or killed_worker'
 shared_socket="$shared_socket or number_of_workers or listeners_change"
 step_e2e_portable()
@@ -213,8 +203,8 @@ step_e2e_portable()
 		tests/e2e/parent/test_reload.py -k "$shared_socket"
 )
 
-# sanitized kind options test ...: end to end with a sanitizer, whose reports
-# go to files; a report fails the step, whatever became of the test.
+# run_sanitized KIND OPTIONS TEST...: runs end-to-end tests with a sanitizer.
+# Any report fails the step, even if the tests pass.
 sanitized()
 {
 	kind=$1 options=$2
@@ -239,7 +229,7 @@ sync_tests=$(printf 'target/test_health.py::test_%s ' \
     only_one_of_two_clients_gets_a_name \
     down_target_is_removed_from_the_zone)
 
-# Leaks are looked for by ptrace, which the daemon forbids.
+# Leak detection requires ptrace, which the daemon disables.
 step_e2e_asan()
 {
 	# shellcheck disable=SC2086
@@ -273,7 +263,7 @@ step_e2e_tsan()
 	)
 }
 
-# Without the tests whose rounds would take minutes: the sanitizers have them.
+# Tests that are too slow for valgrind run only under the sanitizers.
 memchecked_units='base/test_base dns/test_hmac dns/test_msg dns/test_name
     dns/test_tsig dns/test_update dns/test_wire target/test_forward
     frontend/test_mutate target/test_pending
@@ -289,8 +279,7 @@ memchecked_e2e="$memchecked_e2e tcp_clients_share"
 memcheck='valgrind -q --leak-check=full --show-leak-kinds=definite
     --errors-for-leak-kinds=definite'
 
-# Reads of what was never written, and leaks of the daemon itself, whose
-# reports go to files.
+# Detects uninitialised reads, and memory leaks in the daemon.
 step_valgrind()
 {
 	report=$logs/valgrind-report
@@ -325,16 +314,16 @@ step_storm()
 		tests/e2e/parent/test_reload.py -k under-load
 }
 
-# Each call that may fail, failing once, in the build with the sanitizers. A
-# test has several daemons at a time.
+# Fault injection under ASan: each fallible call fails once. Parallelism is low
+# because each test runs several daemons.
 step_fail()
 {
 	asan_build gcc build-asan &&
 	    pytests build-asan -n 2 -c tests/e2e/pytest.ini tests/fail
 }
 
-# Real servers that fail while clients update: the same schedules each time,
-# after the tests of who judges them.
+# Tests the consistency checker, then runs fixed fault schedules against real
+# servers.
 step_faults()
 {
 	$python -m pytest -q -c tests/e2e/pytest.ini tests/faults &&
@@ -368,7 +357,7 @@ step_package()
 	    sh tests/package.sh build-gcc build-package
 }
 
-# what pattern: those tests alone, and what they have reached.
+# report_coverage LABEL PATTERN: runs the matching tests and prints coverage.
 covered()
 {
 	find build-cov -name '*.gcda' -exec rm -f {} +
@@ -406,7 +395,7 @@ soak()
 	    --out "$logs" "$@"
 }
 
-# One line when it starts, one when it ends; the log where it failed.
+# Runs one step and prints its result, with the end of its log on failure.
 run()
 {
 	log=$logs/$1.log
@@ -431,7 +420,7 @@ run_all()
 	done
 }
 
-[ "${1-}" != --line ] || { # for ourselves
+[ "${1-}" != --line ] || { # internal option
 	shift
 	run_all "$@"
 	exit 0
@@ -461,7 +450,7 @@ PATH=$PATH:$conda/bin
 [ "${1-}" != --foreign ] || exec sh tests/foreign.sh "${2-}"
 [ "${1-}" != --fuzz ] || exec sh tests/fuzz/run.sh "${2:-60}"
 rm -f "$logs/results"
-# Words are meant to be split.
+# Word splitting is intended.
 # shellcheck disable=SC2086
 if [ $# -gt 0 ]; then
 	run_all "$@"

@@ -1,13 +1,11 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: ISC
-"""What of libdns and libpure the programs that ran in a build with gcc's
---coverage have reached:
+"""Report the coverage of libdns and libpure in a gcc --coverage build.
 
     coverage.py [-v] BUILD
 
-A table of lines and branches for each file; with -v also each line that was
-not reached, and each of which a branch was not taken. Sources that were
-compiled more than once count together."""
+Prints line and branch coverage per file; -v also lists uncovered lines and
+branches. Counts are summed for sources that are compiled more than once."""
 import collections
 import json
 import pathlib

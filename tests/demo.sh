@@ -53,7 +53,7 @@ while [ $# -gt 0 ]; do
 	shift
 done
 
-# Clean-up: the processes that were started here, by their numbers.
+# On exit, terminate the processes that this script started.
 
 work=
 pids=
@@ -75,8 +75,8 @@ trap clean_up EXIT
 trap 'exit 130' INT
 trap 'exit 143' TERM HUP
 
-# start name command ...: in the background, with its output in a file.
-# The number of the process is in $started.
+# start name command ...: runs a command in the background, logging to name.log,
+# and sets $started to its PID.
 start()
 {
 	log=$work/$1.log
@@ -95,8 +95,8 @@ stop()
 	pids=$(echo " $pids" | sed "s/ $1 / /")
 }
 
-# wait_for what pid log command ...: until the command succeeds, 30 seconds
-# at most, and not longer than the process lives.
+# wait_for what pid log command ...: retries the command until it succeeds.
+# Fails after 30 seconds, or if the process exits.
 wait_for()
 {
 	what=$1 awaited=$2 log=$3
@@ -108,7 +108,7 @@ wait_for()
 		then
 			tail -n 15 "$log" >&2
 			explain "$log"
-			fail "$what: not there"
+			fail "gave up waiting for $what"
 		fi
 		sleep 0.1
 	done
@@ -118,12 +118,12 @@ explain()
 {
 	grep -qi 'address already in use' "$1" || return 0
 	cat >&2 <<-EOF
-	demo: a port is taken: does another demo run?  Take another one:
+	demo: port in use, possibly by another demo; select a different one:
 	demo: sh tests/demo.sh --port 5454
 	EOF
 }
 
-# The build.  make finds out by itself what else has to be done again.
+# step label command ...: runs a build step, and shows its output on failure.
 
 step()
 {
@@ -131,7 +131,7 @@ step()
 	shift
 	if ! "$@" >"$build/log" 2>&1; then
 		tail -n 30 "$build/log" >&2
-		fail "$1 failed; all it said is in $build/log"
+		fail "$1 failed; see $build/log"
 	fi
 }
 
@@ -160,7 +160,7 @@ compile()
 
 build_all()
 {
-	# The umask is for secrets, not for what autoreconf leaves in the tree.
+	# Build products do not need the restrictive umask.
 	umask 022
 	mkdir -p "$build"
 	is_generated || step autoreconf regenerate
@@ -168,7 +168,7 @@ build_all()
 	step make compile
 }
 
-# Keys: random, one for each pair of speakers, in the form of tsig-keygen.
+# Writes a random TSIG key in tsig-keygen format.
 
 make_key()
 {
@@ -276,7 +276,7 @@ show_targets()
 	done
 }
 
-# ddns-mux itself.
+# The ddns-mux configuration.
 
 target_group()
 {
@@ -442,4 +442,4 @@ tail -n 0 -f "$work/ddns-mux.log" &
 pids="$! $pids"
 trap 'exit 0' INT
 wait "$mux" || :
-fail "ddns-mux has ended"
+fail "ddns-mux has exited"

@@ -1,6 +1,6 @@
 #!/bin/sh
 # SPDX-License-Identifier: ISC
-# Do real name servers behind ddns-mux end up in sync, whatever fails?
+# Checks that real name servers behind ddns-mux converge after injected faults.
 #
 #	sh tests/faults.sh [--schedules N] [--seed S] [--strategy STRATEGY]
 #	    [--faults KIND,...] [--jobs N] [--out DIRECTORY] [--program PATH]
@@ -53,6 +53,6 @@ esac
 
 python=/usr/bin/python3 # the one that has Debian's dnspython
 [ "$(id -u)" -eq 0 ] || python="unshare -r $python"
-# Words are meant to be split.
+# Word splitting is intended.
 # shellcheck disable=SC2086
 exec $python "$top/tests/faults/main.py" "$@"

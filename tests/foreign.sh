@@ -1,10 +1,10 @@
 #!/bin/sh
 # SPDX-License-Identifier: ISC
-# The program built for another machine, and its unit tests run there: on this
-# processor (i386), or by qemu (s390x, whose octets come in the other order).
+# Cross-compiles and runs the unit tests for i386 (natively) or for big-endian
+# s390x (under qemu).
 #	sh foreign.sh i386 | s390x
-# Debian's libraries for that machine are unpacked below build-ARCH; nothing
-# but the compiler and qemu is installed.  It takes some minutes.
+# The architecture's Debian libraries are unpacked in build-ARCH, not installed.
+# A run takes several minutes.
 set -eu
 cd "$(dirname "$0")/.."
 top=$(pwd)
@@ -23,7 +23,7 @@ i386)
 s390x)
 	triplet=s390x-linux-gnu multiarch=$triplet
 	run="qemu-s390x -L $root"
-	# qemu passes on no filter of system calls.
+	# qemu-user does not support seccomp filters.
 	options=--disable-sandbox
 	tools='gcc-s390x-linux-gnu qemu-user'
 	;;
@@ -37,7 +37,7 @@ libraries='libc6 libc6-dev linux-libc-dev libcrypt-dev libcrypt1 libgcc-s1
     libssl3 libssl-dev libconfig9 libconfig-dev libbsd0 libbsd-dev libmd0
     libmd-dev libcmocka0 libcmocka-dev libseccomp2 libseccomp-dev'
 
-# With lists of its own, so that the system's know of one architecture only.
+# Downloads the libraries, with private apt state to leave the host unchanged.
 fetch()
 {
 	apt=$build/apt
@@ -54,7 +54,7 @@ fetch()
 	    -o Dir::Cache="$apt/cache" -o Dir::Etc::SourceParts=/dev/null \
 	    -o Dir::Etc::SourceList="$apt/sources.list"
 	apt-get "$@" update
-	# Words are meant to be split.
+	# Word splitting is intended.
 	# shellcheck disable=SC2086
 	(cd "$apt/debs" && apt-get "$@" download $libraries)
 	for deb in "$apt"/debs/*.deb; do
@@ -79,7 +79,7 @@ make -j"$jobs" --no-print-directory
 
 programs=$(printf '%s\n' 'include Makefile' 'print: ; @echo $(check_PROGRAMS)' |
     make -s --no-print-directory -f - print | tr ' ' '\n')
-# Two run the whole for minutes, which qemu makes many.
+# These two tests are too slow under qemu.
 [ "$arch" != s390x ] ||
     programs=$(echo "$programs" | grep -v -e /sim -e /test_work)
 # shellcheck disable=SC2086
@@ -87,7 +87,7 @@ make -j"$jobs" --no-print-directory check LOG_COMPILER="$run" \
     TESTS="$(echo $programs)" check_PROGRAMS="$(echo $programs)"
 [ "$arch" != s390x ] || exit 0
 
-# With its own system calls through the filter.
+# Exercise the seccomp filter with the i386 system calls.
 printf '#!/bin/sh\nexec %s %s "$@"\n' "$run" "$build/ddns-mux" >run-ddns-mux
 chmod +x run-ddns-mux
 cd ../tests/e2e

@@ -4,8 +4,8 @@
 #
 #	sh tests/install.sh [set or package] ...
 #
-# Sets: build, demo, powerdns, test, package.  Run it as root, or with sudo at
-# hand.  No daemon of a package is started.
+# Sets: build, demo, powerdns, test, package.  Requires root or sudo.
+# The packages' daemons are not started.
 
 set -eu
 
@@ -80,8 +80,8 @@ missing_of()
 	done | sort -u
 }
 
-# While packages are installed, policy-rc.d says that no daemon may start.
-# One that was there before is put aside and comes back as it was.
+# A temporary policy-rc.d prevents daemons from starting during installation. An
+# existing one is saved and restored.
 
 policy=/usr/sbin/policy-rc.d
 policy_aside=$policy.ddns-mux-aside
@@ -99,7 +99,7 @@ is_ours()
 
 forbid_daemons()
 {
-	# Ours may be left from an earlier run that was killed.
+	# An interrupted run may have left the temporary policy behind.
 	if exists "$policy" && ! is_ours "$policy"; then
 		as_root mv "$policy" "$policy_aside"
 	fi
@@ -123,7 +123,7 @@ clean_up()
 	rm -rf "$work"
 }
 
-# apt-get's output goes to a file; the screen gets a dot for each step.
+# Runs apt-get with its output in a log file, and prints progress dots.
 run_apt()
 {
 	{
@@ -146,16 +146,16 @@ run_apt()
 
 [ $# -gt 0 ] || fail "usage: install.sh [set or package] ..."
 command -v dpkg-query >/dev/null ||
-    fail "no dpkg here; needed: $(for s; do packages_of "$s"; done | xargs)"
+    fail "dpkg not found; needed: $(for s; do packages_of "$s"; done | xargs)"
 
 wanted=$(for set; do packages_of "$set"; done)
-# Names have no blanks: they are meant to be split.
+# Word splitting is intended.
 # shellcheck disable=SC2086
 missing=$(missing_of $wanted | xargs)
 [ -n "$missing" ] || exit 0
 
 [ "$(id -u)" -eq 0 ] || command -v sudo >/dev/null ||
-    fail "be root, or install sudo; missing: $missing"
+    fail "run as root, or install sudo; missing: $missing"
 
 work=$(mktemp -d)
 forbidden=

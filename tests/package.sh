@@ -1,13 +1,12 @@
 #!/bin/sh
 # SPDX-License-Identifier: ISC
-# The Debian package; installs nothing.
+# Tests the Debian package without installing it.
 #
 #	sh tests/package.sh builddir outdir
 #
-# Built from the checkout and from the release tarball, in different folders:
-# the same octets.  lintian, hardening,
-# libraries, files, versions, the units' scores; and the init script, with all
-# its paths inside outdir.
+# Builds from the checkout and from the tarball must be identical. Also checks
+# lintian, hardening, libraries, files, versions, the units' security scores,
+# and the init and cron scripts (relocated to outdir).
 
 set -eu
 
@@ -23,17 +22,17 @@ say()
 	failed=1
 }
 
-# built folder option: makes packages from what is there.
+# build_package DIRECTORY OPTION
 built()
 {
 	(cd "$out/$1" && DEB_BUILD_OPTIONS="nocheck parallel=$(nproc)" \
 	    dpkg-buildpackage -us -uc "$2")
 }
 
-# is what expected got
+# assert_eq LABEL EXPECTED ACTUAL
 is()
 {
-	[ "$2" = "$3" ] || say "$1: $3, not $2"
+	[ "$2" = "$3" ] || say "$1: got $3, expected $2"
 }
 
 libraries()
@@ -44,19 +43,19 @@ libraries()
 
 check_binaries()
 {
-	is "libraries of ddns-mux" "libbsd.so.0 libc.so.6 libconfig.so.9 \
-libcrypto.so.3 libseccomp.so.2" "$(libraries ddns-mux)"
-	is "libraries of ddns-muxctl" "libbsd.so.0 libc.so.6 libconfig.so.9 \
-libcrypto.so.3" "$(libraries ddns-muxctl)"
-	# Debian 12's crt1.o is not marked for control flow protection, so
-	# that no program is.
+	is "libraries of ddns-mux" "libbsd.so.0 libc.so.6 \
+libconfig.so.9 libcrypto.so.3 libseccomp.so.2" "$(libraries ddns-mux)"
+	is "libraries of ddns-muxctl" "libbsd.so.0 libc.so.6 \
+libconfig.so.9 libcrypto.so.3" "$(libraries ddns-muxctl)"
+	# Debian 12's crt1.o lacks the control flow protection mark, so every
+	# program lacks it.
 	hardening-check --nocfprotection "$root"/usr/sbin/* ||
 	    say "hardening-check fails"
 }
 
 check_files()
 {
-	# Guides are upstream's business; README stands for them.
+	# Of the guides, only README is checked.
 	(cd "$root" && find . -type f ! -path './usr/share/doc/*/[A-QS-Z]*' |
 	    sort) >"$out/files"
 	cat >"$out/files.expected" <<-END
@@ -82,18 +81,19 @@ check_files()
 	./usr/share/man/man8/ddns-mux.8.gz
 	./usr/share/man/man8/ddns-muxctl.8.gz
 	END
-	diff -u "$out/files.expected" "$out/files" || say "other files"
+	diff -u "$out/files.expected" "$out/files" || say "unexpected file list"
 }
 
-# configure.ac is where the version is; two texts have to name it.
+# debian/changelog and doc/NEWS must match the version in configure.ac.
 check_versions()
 {
 	version=$("$root/usr/sbin/ddns-mux" -V | sed -n 's/^ddns-mux //p')
 	is "debian/changelog" "$version" "$packaged"
-	is doc/NEWS "$version" "$(sed -n '1s/^ddns-mux \([^ ]*\).*/\1/p' "$top/doc/NEWS")"
+	is doc/NEWS "$version" \
+	    "$(sed -n '1s/^ddns-mux \([^ ]*\).*/\1/p' "$top/doc/NEWS")"
 }
 
-# init action status when: all but the paths is the script that is installed.
+# init ACTION STATUS LABEL: runs the init script and checks its exit status.
 init()
 {
 	status=0
@@ -104,7 +104,7 @@ init()
 
 says()
 {
-	grep -q -- "$1" "$out/said" || say "not said: $1"
+	grep -q -- "$1" "$out/said" || say "missing output: $1"
 }
 
 pid()
@@ -133,7 +133,7 @@ init_prepare()
 	mkdir -p "$root/run" "$root/etc/ddns-mux"
 	sed -e "s|/usr/sbin/ddns-mux|$root&|" -e "s|=/etc/|=$root/etc/|" \
 	    -e "s|=/run/|=$root/run/|" "$root/etc/init.d/ddns-mux" >"$out/init"
-	# The socket is not where ddns-muxctl looks for it.
+	# Wrap ddns-muxctl so that it uses the relocated socket.
 	mv "$root/usr/sbin/ddns-muxctl" "$root/usr/sbin/muxctl"
 	printf '#!/bin/sh\nexec %s -s "%s" "$@"\n' "$root/usr/sbin/muxctl" \
 	    "$root/run/control.sock" >"$root/usr/sbin/ddns-muxctl"
@@ -144,7 +144,7 @@ s.bind(("127.0.0.1", 0))
 print(s.getsockname()[1])')
 }
 
-# shellcheck disable=SC2317 # it is trapped
+# shellcheck disable=SC2317 # called by a trap
 end_daemon()
 {
 	if [ -s "$root/run/ddns-mux.pid" ]; then
@@ -152,7 +152,7 @@ end_daemon()
 	fi
 }
 
-# Within 30 seconds.
+# Waits up to 30 seconds for the status to show exactly one worker.
 has_one_worker()
 {
 	until=$(($(date +%s) + 30))
@@ -167,63 +167,63 @@ check_init()
 	conf=$root/etc/ddns-mux/ddns-mux.conf
 	init_prepare
 	trap end_daemon EXIT
-	init status 3 "nothing runs"
-	init stop 0 "nothing runs"
-	init reload 7 "nothing runs"
+	init status 3 "not running"
+	init stop 0 "not running"
+	init reload 7 "not running"
 	init start 6 "no configuration"
 	says README.Debian
 	echo "# nothing" >"$conf"
 	init start 6 "only comments"
 
 	configure "nonsense = 1;"
-	init start 1 "a mistake"
+	init start 1 "invalid configuration"
 	says "$conf:9: "
-	init status 3 "a mistake"
+	init status 3 "invalid configuration"
 
 	configure
-	init start 0 "as it should be"
+	init start 0 "valid configuration"
 	before=$(pid)
-	init start 0 "it runs"
-	init status 0 "it runs"
-	init reload 0 "as it should be"
-	init force-reload 0 "as it should be"
-	is "a reload is no restart: pid" "$before" "$(pid)"
+	init start 0 "running"
+	init status 0 "running"
+	init reload 0 "valid configuration"
+	init force-reload 0 "valid configuration"
+	is "PID after reload" "$before" "$(pid)"
 
 	configure "nonsense = 1;"
 	for action in reload force-reload restart try-restart; do
-		init $action 1 "a mistake"
+		init $action 1 "invalid configuration"
 		says "$conf:9: "
 		init status 0 "after $action"
-		is "left alone by $action: pid" "$before" "$(pid)"
+		is "PID after failed $action" "$before" "$(pid)"
 	done
 
-	# A socket that ddns-muxctl does not find: a signal then.
+	# Without a control socket, reload falls back to SIGHUP.
 	configure "workers = 1;"
 	mv "$root/run/control.sock" "$root/run/other.sock"
 	init reload 0 "no control socket"
-	has_one_worker || say "the signal reloads nothing"
-	is "a signal is no restart: pid" "$before" "$(pid)"
+	has_one_worker || say "SIGHUP did not reload"
+	is "PID after SIGHUP" "$before" "$(pid)"
 
-	# Which a new one does not find either: one after the other.
+	# Without a control socket, restart falls back to stop and start.
 	init restart 0 "no control socket"
 	says "Stopping"
-	[ "$before" != "$(pid)" ] || say "restart: it is the same daemon"
+	[ "$before" != "$(pid)" ] || say "restart: PID unchanged"
 	before=$(pid)
-	init restart 0 "as it should be"
+	init restart 0 "valid configuration"
 	says "listeners inherited: 1"
-	[ "$before" != "$(pid)" ] || say "restart: it is the same daemon"
+	[ "$before" != "$(pid)" ] || say "restart: PID unchanged"
 	before=$(pid)
-	init try-restart 0 "as it should be"
-	[ "$before" != "$(pid)" ] || say "try-restart: it is the same daemon"
-	init stop 0 "it runs"
-	init status 3 "it was stopped"
-	init try-restart 0 "it was stopped"
-	init status 3 "it was not running"
+	init try-restart 0 "valid configuration"
+	[ "$before" != "$(pid)" ] || say "try-restart: PID unchanged"
+	init stop 0 "running"
+	init status 3 "stopped"
+	init try-restart 0 "stopped"
+	init status 3 "not running"
 	init nonsense 2 "no such action"
 	trap - EXIT
 }
 
-# cron zones: what the daily script prints, of two targets where nobody is.
+# cron ZONES: runs the daily script with two unreachable targets.
 cron()
 {
 	cat >"$conf" <<-END
@@ -274,7 +274,7 @@ root=$out/root
 dpkg-deb -x "$(ls "$out"/ddns-mux_*.deb)" "$root"
 
 lintian --pedantic --display-info --fail-on error,warning,info,pedantic \
-    --allow-root "$out"/ddns-mux_*.changes || say "lintian complains"
+    --allow-root "$out"/ddns-mux_*.changes || say "lintian failed"
 check_files
 check_binaries
 check_versions
@@ -282,7 +282,7 @@ for unit in "$root"/lib/systemd/system/*.service; do
 	systemd-analyze security --offline=yes --threshold=20 --no-pager \
 	    "$unit" >"$out/security" || {
 		cat "$out/security"
-		say "${unit##*/} is less safe than it was"
+		say "${unit##*/} exceeds the exposure threshold"
 	}
 done
 check_cron

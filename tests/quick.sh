@@ -1,13 +1,11 @@
 #!/bin/sh
 # SPDX-License-Identifier: ISC
-# After each change: make, the unit tests with few simulated runs, and those
-# end-to-end tests that a word chooses:
+# Quick check for development: builds, then runs the unit tests, a short
+# simulation, and the end-to-end tests that match a pytest -k expression.
 #
-#	sh tests/quick.sh [word]
+#	sh tests/quick.sh [expression]
 #
-# The word is what pytest's -k takes: a part of the name of a file or a test,
-# or several with "and", "or" and "not".  It builds in build/, as that is
-# configured, and installs nothing; all the rest is for check.sh.
+# Uses build/ and installs nothing. check.sh runs the full suite.
 set -eu
 cd "$(dirname "$0")/.."
 top=$(pwd)
@@ -23,7 +21,7 @@ cd build
 make -s -j"$jobs" --no-print-directory
 make -s -j"$jobs" --no-print-directory check TESTS= >/dev/null
 
-# Side by side, and silent unless they fail.
+# Run the tests in parallel, and show output only on failure.
 printf '%s\n' 'include Makefile' 'print: ; @echo $(TESTS)' |
     make -s -f - print | tr ' ' '\n' |
     xargs -L 1 -P "$jobs" sh -c '"$@" >"$1.quick" 2>&1 || {

@@ -1,7 +1,7 @@
 #!/bin/sh
 # SPDX-License-Identifier: ISC
-# "make install" puts there what it should, and works from there; "make
-# uninstall" leaves a tree as it was.
+# Checks that "make install" installs the expected files and working programs,
+# and that "make uninstall" restores the tree.
 #
 #	sh tests/uninstall.sh builddir
 
@@ -17,7 +17,7 @@ fail()
 	exit 1
 }
 
-# Names, kinds, modes and contents.
+# Lists the name, type, mode and checksum of each file.
 tree()
 {
 	(cd "$root/tree" && find . -printf '%p %y %m\n' | sort &&
@@ -33,14 +33,14 @@ installs()
 	}
 }
 
-# The usual folders, and one with something of others in it.
+# Create the standard directories, and an unrelated file that must survive.
 places=$root/tree/usr/local
 mkdir -p "$places/sbin" "$places/share/doc" "$places/share/man/man8"
 echo other >"$places/share/man/man8/other.8"
 tree >"$root/before"
 
 installs install prefix=/usr/local
-# Guides are the folder's business; one stands for all.
+# Of the guides, only README is checked.
 (cd "$root/tree" && find . -type f ! -path './usr/local/share/doc/*/[A-QS-Z]*' |
     sort) >"$root/files"
 cat >"$root/expected" <<-END
@@ -56,11 +56,11 @@ cat >"$root/expected" <<-END
 	./usr/local/share/man/man8/ddns-muxctl.8
 	./usr/local/share/man/man8/other.8
 END
-diff -u "$root/expected" "$root/files" || fail "other files"
+diff -u "$root/expected" "$root/files" || fail "unexpected file list"
 "$places/sbin/ddns-mux" -V | grep -q '^ddns-mux [0-9]' || fail "ddns-mux -V"
 "$places/sbin/ddns-muxctl" -V | grep -q '^ddns-muxctl [0-9]' ||
     fail "ddns-muxctl -V"
 
 installs uninstall prefix=/usr/local
 tree >"$root/after"
-diff -u "$root/before" "$root/after" || fail "something is left"
+diff -u "$root/before" "$root/after" || fail "tree not restored"

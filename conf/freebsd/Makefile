@@ -1,8 +1,8 @@
 PORTNAME=	ddns-mux
 DISTVERSION=	0.1.0
 CATEGORIES=	dns
-# There is no public place for releases: put the tarball that "make dist"
-# makes into ${DISTDIR}, then "make makesum".
+# There is no download site: copy the tarball from "make dist" to ${DISTDIR},
+# then run "make makesum".
 MASTER_SITES=	https://ddns-mux.invalid/
 
 MAINTAINER=	ports@FreeBSD.org
@@ -20,7 +20,7 @@ CONFIGURE_ARGS=	--runstatedir=/var/run --with-user=_ddnsmux \
 		--with-state-dir=/var/db/ddns-mux
 TEST_TARGET=	check
 
-# As "make install-freebsd-rc" has it, which is for those without a port.
+# "make install-freebsd-rc" installs the same script without the port.
 USE_RC_SUBR=	ddns_mux
 # To be added to UIDs and GIDs of the ports tree.
 USERS=		_ddnsmux

@@ -3,8 +3,8 @@ COMMENT =	multiplexer for signed DNS updates
 DISTNAME =	ddns-mux-0.1.0
 CATEGORIES =	net
 
-# There is no public place for releases: put the tarball that "make dist"
-# makes into ${DISTDIR}, then "make makesum".
+# There is no download site: copy the tarball from "make dist" to ${DISTDIR},
+# then run "make makesum".
 SITES =		https://ddns-mux.invalid/
 
 # ISC

@@ -1,8 +1,8 @@
 #!/bin/sh
 # SPDX-License-Identifier: ISC
-# What may need what: includes between folders, calls between files, and what
-# the pure files need of the C library.
-#   sh layers.sh SRCDIR [BUILDDIR]
+# Enforces the dependency rules: includes between directories, no call cycles
+# between files, and the libc functions that pure code may use.
+#	sh layers.sh SRCDIR [BUILDDIR]
 set -eu
 src=$1/src
 failed=0
@@ -12,13 +12,13 @@ say() {
 	failed=1
 }
 
-# may LAYER OTHERS...: a layer includes itself and these, nothing else of ours.
+# allow LAYER OTHERS...: LAYER may include only its own headers and OTHERS'.
 may() {
 	layer=$1
 	allowed=$(printf '%s' "$*" | tr ' ' '|')
 	found=$(grep -nE '^#[[:space:]]*include[[:space:]]+"' "$src/$layer"/*.[ch] |
 	    grep -vE "\"($allowed)/[a-z0-9_]+\\.h\"" || true)
-	[ -z "$found" ] || say "includes against the layers:
+	[ -z "$found" ] || say "includes that violate the layering:
 $found"
 }
 
@@ -53,11 +53,11 @@ found=$(grep -nE '^#[[:space:]]*(if|elif).*(__linux__|__OpenBSD__|__FreeBSD__)' 
     -r "$src" | grep -v '/base/compat.h:' || true)
 [ -z "$found" ] || say "platform #if outside of base/compat.h: $found"
 
-# What not all of the systems have: only where configure chooses the file.
+# Non-portable calls are allowed only in files that configure selects.
 linux='accept4|epoll_[a-z0-9]+|eventfd|pipe2|ppoll|recvmmsg|sendmmsg|signalfd'
 found=$(grep -nE "(^|[^a-z_])($linux) *\(" -r "$src" |
     grep -v '/net/batch_linux\.c:' || true)
-[ -z "$found" ] || say "not everywhere to be had: $found"
+[ -z "$found" ] || say "non-portable call: $found"
 
 # File names are unique in the tree.
 twice=$(find "$src" -name '*.[ch]' -exec basename {} \; | sort | uniq -d)
@@ -66,13 +66,13 @@ twice=$(find "$src" -name '*.[ch]' -exec basename {} \; | sort | uniq -d)
 [ $# -gt 1 ] || exit $failed
 build=$2
 
-# "has" or "needs", a symbol, and the file of that.
+# One line per symbol: "has" (defined) or "needs" (undefined), name, file.
 symbols=$(find "$build/src" -name '*.o' ! -name 'tests_*' -exec nm -A {} + |
     sed -e "s|^$build/src/||" -e 's|lib[a-z]*_a-||' -e 's|\.o:| |' | awk '
 	$2 == "U" { print "needs", $3, $1 }
 	$3 ~ /^[TDBRC]$/ { print "has", $4, $1 }')
 
-# Who calls whom, file by file: tsort complains of each circle.
+# Prints the call graph between files, in which tsort detects cycles.
 calls()
 {
 	printf '%s\n' "$symbols" | sort | awk '
@@ -82,18 +82,18 @@ calls()
 }
 
 found=$(calls | tsort 2>&1 >/dev/null || true)
-[ -z "$found" ] || say "files that call each other in a circle:
+[ -z "$found" ] || say "call cycle between files:
 $found"
 
-# What pure code needs: itself, what it may include, memory and strings of the
-# C library, and OpenSSL for the HMAC. A comparison grows with the zone.
+# Pure code may use other pure code, libc's memory and string functions, and
+# OpenSSL's HMAC. sync/ may also allocate, since its data grows with the zone.
 libc='mem(chr|cmp|cpy|move|set)|str(cmp|casecmp|chr|cpy|len|tonum)|snprintf'
 libc="$libc|__(memcpy|memmove|memset|strcpy|snprintf)_chk|__stack_chk_fail"
 libc="$libc|_GLOBAL_OFFSET_TABLE_|explicit_bzero|bsearch|inet_ntop"
 libc="$libc|(EVP|HMAC|OSSL|OPENSSL|CRYPTO)_[A-Za-z0-9_]+|SHA256"
 ours='(zone_set|prefix_set)_covers|addr_(eq|same_host)|sbuf_[a-z]+|base64_encode|siphash'
 ours="$ours|conf_is_sync_metadata"
-# Sanitizers and coverage bring their own.
+# Symbols added by sanitizers and coverage instrumentation.
 tools='__(asan|ubsan|tsan|gcov|sanitizer|llvm)_.*|__gcov.*'
 growing='malloc|calloc|realloc|free|qsort'
 pure='dns/|stats/|request/|update/(fanout|order)$'

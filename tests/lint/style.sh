@@ -1,7 +1,7 @@
 #!/bin/sh
 # SPDX-License-Identifier: ISC
-# Format, headers, manuals, shell scripts, sizes.
-#   sh style.sh SRCDIR
+# Checks formatting, headers, manuals, shell scripts, and size limits.
+#	sh style.sh SRCDIR
 set -eu
 cd "$1"
 failed=0
@@ -11,11 +11,11 @@ say() {
 	failed=1
 }
 
-# Made by the pinned version only: others format otherwise.
+# The clang-format version is pinned, because its output varies.
 set -- src/*.[ch] src/*/*.[ch] tests/unit/*.[ch] tests/unit/*/*.[ch] \
     tests/fuzz/*.[ch] tests/fail/*.c tests/e2e/*/*.c tests/bench/*.[ch]
 clang-format-14 --dry-run -Werror "$@" >&2 ||
-    say "not as clang-format-14 has it"
+    say "formatting differs from clang-format-14"
 found=$(awk 'FNR == 1 && $0 != "/* SPDX-License-Identifier: ISC */" {
 	print FILENAME }' "$@")
 [ -z "$found" ] || say "no SPDX line: $found"
@@ -29,19 +29,19 @@ for f in src/*.h src/*/*.h; do
 done
 
 for f in doc/*.[58]; do
-	# Whose manuals are installed is the machine's business.
+	# Referenced manuals need not be installed on this host.
 	found=$(mandoc -Tlint -Wstyle "$f" 2>/dev/null |
 	    grep -v 'STYLE: referenced manual not found' || true)
 	[ -z "$found" ] || say "$found"
 done
 
-# No bashism; -nt is in each sh that these meet.
+# Require POSIX sh, except for "test -nt", which all supported shells have.
 for f in tests/*.sh tests/*/*.sh .ci/run debian/ddns-mux.init \
     debian/ddns-mux.cron.daily debian/ddns-mux.p*; do
 	dash -n "$f" && shellcheck -s sh -S warning -e SC3013 "$f" >&2 ||
 	    say "$f: not POSIX sh"
 done
-# Variables here come from rc.subr, and go there.
+# These scripts share variables with rc.subr.
 for f in conf/openbsd/pkg/*.rc conf/freebsd/files/*.in; do
 	dash -n "$f" && shellcheck -s sh -S warning -e SC2034,SC2154 "$f" >&2 ||
 	    say "$f: not POSIX sh"
@@ -50,7 +50,7 @@ done
 for f in README doc/[A-Z]* conf/*/pkg/DESCR \
     conf/*/pkg-descr; do
 	found=$(LC_ALL=C grep -nE '[^ -~	]|.{81}|[[:blank:]]$' "$f" || true)
-	[ -z "$found" ] || say "$f: not ASCII, wide, or blanks at an end: $found"
+	[ -z "$found" ] || say "$f: non-ASCII, too wide or trailing space: $found"
 done
 
 found=$(for f in src/*.c src/*/*.c; do

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-/* Datagrams by the burst arrive whole, once and in order, whatever their
- * lengths, and whatever the system refuses. */
+/* Batched datagrams arrive intact, once and in order, with or without GSO. */
 #include "net/batch.h"
 
 #include <sys/socket.h>
@@ -18,7 +17,7 @@ static struct batch_in *in;
 static int listener, connected;
 static struct addr to;
 
-/* A socket there, with a port of the kernel's choice; -1: not on this host. */
+/* Listens on an ephemeral port; returns -1 if the address is unavailable. */
 static int
 listen_on(const char *host, struct addr *local)
 {
@@ -95,7 +94,7 @@ send_all(const struct batch_peer *peers)
 	batch_clear(out);
 }
 
-/* The next ones, first to be the one with this serial. */
+/* Receives and checks one batch, from datagram first on; returns its size. */
 static size_t
 receive(size_t first, const size_t *lens)
 {
@@ -175,7 +174,7 @@ the_longest_arrive(void **state)
 	carry(lens, NELEM(lens));
 }
 
-/* There is room for one of any length, or none at all. */
+/* batch_reserve() returns space for a maximum-size datagram, or NULL. */
 static void
 room_is_enough(void **state)
 {
@@ -193,8 +192,7 @@ room_is_enough(void **state)
 }
 
 #ifdef SO_NO_CHECK
-/* A socket without checksums can't have its datagrams cut: they go one by
- * one, and all later ones do. */
+/* The kernel rejects GSO without checksums; it must then stay disabled. */
 static void
 refused_segments_go_alone(void **state)
 {
@@ -209,7 +207,7 @@ refused_segments_go_alone(void **state)
 }
 #endif
 
-/* The error of a former datagram, then each one in its turn. */
+/* An ICMP error is reported once, by the next send or receive. */
 static void
 nobody_listens(void **state)
 {
@@ -231,9 +229,8 @@ nobody_listens(void **state)
 	assert_int_equal(errno, ECONNREFUSED);
 }
 
-/* On a wildcard: who sent it, and to which address of ours; and the answers
- * leave from there, with one call. What came from elsewhere would not reach a
- * connected peer. */
+/* Checks that a wildcard socket reports both addresses, and responds from the
+ * request's destination. The connected peers would drop any other source. */
 static void
 the_way_back(const char *wildcard, const char *const hosts[2])
 {
@@ -290,7 +287,7 @@ answers_leave_from_where_it_came(void **state)
 	the_way_back("[::]", v6);
 }
 
-/* Each to its own, a shorter and a longer one in between. */
+/* Each datagram of a batch reaches its own destination. */
 static void
 many_peers(void **state)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-/* The ring and the bell: by themselves, then between threads. */
+/* Tests struct queue and struct wakeup, in one thread and across threads. */
 #include "net/queue.h"
 
 #include <poll.h>
@@ -11,9 +11,9 @@
 
 #define ITEMS 200000u
 #define ROUND_TRIPS 10000u
-#define HANG_S 300 /* no test of this waits so long */
+#define HANG_S 300 /* timeout for detecting a hang */
 
-/* An item's octets depend on its number, wherever it lies. */
+/* Fills an item with a pattern derived from its sequence number. */
 static void
 fill_item(uint8_t *item, size_t len, size_t number)
 {
@@ -26,7 +26,7 @@ fill_item(uint8_t *item, size_t len, size_t number)
 static const struct {
 	const char *name;
 	size_t capacity, item_len, room;
-	size_t first; /* where the indexes begin: they wrap around */
+	size_t first; /* initial index, to test wraparound */
 } rings[] = {
     {"1 of 1", 1, 1, 2, 0},
     {"2 of 4", 2, 4, 2, 0},
@@ -45,7 +45,7 @@ check_ring(const char *row, struct queue *q, size_t room)
 
 	for (step = 0; step < 20 * room + 1000; step++) {
 		seed = seed * 1103515245 + 12345;
-		/* Often to the brim, often to the bottom. */
+		/* Alternate between mostly filling and mostly draining. */
 		if ((seed >> 16) % 4 < (step / (2 * room) % 2 == 0 ? 3 : 1)) {
 			fill_item(item, q->item_len, put);
 			check_row_int(
@@ -96,26 +96,26 @@ test_bell(void **state)
 	struct wakeup b;
 
 	(void)state;
-	check_row("bell", wakeup_init(&b));
+	check_row("init", wakeup_init(&b));
 	wakeup_signal(&b);
-	check_row("rung while awake", !can_hear(&b));
+	check_row("signalled while awake", !can_hear(&b));
 	wakeup_begin_wait(&b);
 	check_row("asleep", !can_hear(&b));
 	wakeup_signal(&b);
-	check_row("rung while asleep", can_hear(&b));
+	check_row("signalled while asleep", can_hear(&b));
 	wakeup_signal(&b);
 	wakeup_signal(&b);
 	wakeup_end_wait(&b, true);
-	check_row("up", !can_hear(&b));
+	check_row("awake", !can_hear(&b));
 	wakeup_signal(&b);
-	check_row("rung while up again", !can_hear(&b));
+	check_row("signalled while awake again", !can_hear(&b));
 	wakeup_begin_wait(&b);
 	wakeup_end_wait(&b, false);
-	check_row("nobody rang", !can_hear(&b));
+	check_row("not signalled", !can_hear(&b));
 	wakeup_signal(&b);
-	check_row("up since", !can_hear(&b));
+	check_row("still awake", !can_hear(&b));
 	wakeup_stop(&b);
-	check_row("stopped while up", can_hear(&b));
+	check_row("stopped while awake", can_hear(&b));
 	wakeup_free(&b);
 	wakeup_free(&b);
 }
@@ -127,32 +127,29 @@ take_a_turn(struct wakeup *b)
 	wakeup_end_wait(b, can_hear(b));
 }
 
-/*
- * The producer saw the consumer asleep, but its octet comes into the pipe
- * only when the consumer is up. That may cost one idle turn, not a loop
- * that spins until somebody rings again.
- */
+/* The producer sees is_sleeping, but its write arrives after the consumer has
+ * woken. This may cause one spurious wakeup, but no busy loop. */
 static void
 test_late_ring(void **state)
 {
 	struct wakeup b;
 
 	(void)state;
-	check_row("late ring", wakeup_init(&b));
+	check_row("late signal", wakeup_init(&b));
 	wakeup_begin_wait(&b);
-	check_row("late ring", atomic_exchange(&b.is_sleeping, false));
+	check_row("late signal", atomic_exchange(&b.is_sleeping, false));
 	wakeup_end_wait(&b, false);
-	check_row_int("late ring", write(b.fds[1], "", 1), 1);
+	check_row_int("late signal", write(b.fds[1], "", 1), 1);
 	take_a_turn(&b);
 	wakeup_begin_wait(&b);
-	check_row("late ring, a turn later", !can_hear(&b));
+	check_row("late signal, next iteration", !can_hear(&b));
 	wakeup_signal(&b);
-	check_row("the next ring is heard", can_hear(&b));
+	check_row("the next signal arrives", can_hear(&b));
 	wakeup_end_wait(&b, true);
 	wakeup_free(&b);
 }
 
-/* Many late rings are one idle turn too, and the pipe never fills. */
+/* The wakeup still works after enough late signals to fill the pipe. */
 static void
 test_many_late_rings(void **state)
 {
@@ -160,7 +157,7 @@ test_many_late_rings(void **state)
 	size_t i;
 
 	(void)state;
-	check_row("late rings", wakeup_init(&b));
+	check_row("late signals", wakeup_init(&b));
 	for (i = 0; i < 200000; i++) {
 		wakeup_begin_wait(&b);
 		wakeup_signal(&b);
@@ -168,14 +165,14 @@ test_many_late_rings(void **state)
 	}
 	for (i = 0; i < 200000 && can_hear(&b); i++)
 		take_a_turn(&b);
-	check_row("late rings", !can_hear(&b));
+	check_row("late signals", !can_hear(&b));
 	wakeup_begin_wait(&b);
 	wakeup_signal(&b);
-	check_row("the next ring is heard", can_hear(&b));
+	check_row("the next signal arrives", can_hear(&b));
 	wakeup_free(&b);
 }
 
-/* Producers with a queue each; one bell, one consumer. */
+/* Each producer has its own queue; all share one wakeup and one consumer. */
 #define PRODUCERS_MAX 3
 
 struct line {
@@ -199,7 +196,7 @@ produce(void *arg)
 		}
 		if (i % l->burst != 0 && i + 1 != l->items)
 			continue;
-		/* The last moment before it sleeps, and the time after. */
+		/* Race the signal against the consumer going to sleep. */
 		while (l->waits_for_sleep && i % 64 == 0 &&
 		       !atomic_load(&l->wakeup->is_sleeping) &&
 		       !queue_is_empty(&l->q))
@@ -221,7 +218,7 @@ are_empty(struct line *lines, size_t n)
 	return true;
 }
 
-/* As the daemon's threads do. */
+/* Waits for items with the same protocol as the daemon's threads. */
 static void
 sleep_on(struct wakeup *b, struct line *lines, size_t n)
 {
@@ -233,7 +230,7 @@ sleep_on(struct wakeup *b, struct line *lines, size_t n)
 	wakeup_end_wait(b, ready > 0 && pfd.revents != 0);
 }
 
-/* The first item that is not the one expected; UINT32_MAX if none. */
+/* Returns the number of the first mismatched item, or UINT32_MAX if none. */
 static unsigned
 consume(struct wakeup *b, struct line *lines, size_t n)
 {
@@ -308,7 +305,7 @@ test_threads(void **state)
 		run_traffic(i);
 }
 
-/* Two threads that sleep in turn: no wake-up is lost, ever. */
+/* One of two threads that wake each other alternately. */
 struct side {
 	struct line in;
 	struct line *out;
@@ -382,7 +379,7 @@ main(void)
 	    cmocka_unit_test(test_round_trips),
 	};
 
-	/* A lost wake-up would be a hang. */
+	/* A lost wakeup would hang the test. */
 	alarm(HANG_S);
 	return cmocka_run_group_tests_name("queue", tests, NULL, NULL);
 }

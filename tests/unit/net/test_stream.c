@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-/* Messages on a stream, however it is cut, and however full it gets. */
+/* Tests TCP framing with arbitrary segmentation and with full buffers. */
 #include "net/stream.h"
 
 #include <sys/socket.h>
@@ -22,7 +22,7 @@ struct stream {
 	struct stream_out out;
 };
 
-/* Octets that tell where they stand in which message. */
+/* Fills data with a pattern derived from the offset and the message index. */
 static void
 fill_message(uint8_t *data, size_t len, size_t which)
 {
@@ -83,7 +83,7 @@ peer_sends(struct stream *s, const uint8_t *data, size_t len)
 	assert_int_equal(send(s->fds[1], data, len, 0), (ssize_t)len);
 }
 
-/* Takes what is there; gives how many messages there were in all. */
+/* Checks all buffered messages, and returns the running total. */
 static size_t
 take_messages(const char *row, struct stream *s, size_t seen)
 {
@@ -100,7 +100,7 @@ take_messages(const char *row, struct stream *s, size_t seen)
 	return seen;
 }
 
-/* How many messages are whole in the first len octets. */
+/* Returns the number of complete messages in the first len bytes. */
 static size_t
 whole_in(size_t len)
 {
@@ -133,7 +133,7 @@ check_part(const char *row, struct stream *s, const uint8_t *data, size_t from,
 	check_row_int(row, stream_fill(&s->in, s->fds[0]), STREAM_AGAIN);
 }
 
-/* Cut in two places, wherever those are. */
+/* Splits the stream into three segments at varying offsets. */
 static void
 test_splits(void **state)
 {
@@ -145,7 +145,7 @@ test_splits(void **state)
 	(void)state;
 	open_stream(&s, 1);
 	for (i = 0; i <= len; i++) {
-		/* Near the first cut, and here and there. */
+		/* Try all offsets near the first split, then a sample. */
 		for (j = i; j <= len; j += j < i + 20 ? 1 : 41) {
 			snprintf(row, sizeof(row), "cut at %zu, %zu", i, j);
 			check_part(row, &s, data, 0, i);
@@ -173,7 +173,7 @@ test_single_octets(void **state)
 	close_stream(&s);
 }
 
-/* EOF behind every octet: the messages before it are not lost. */
+/* EOF at any offset preserves the complete messages before it. */
 static void
 test_eof(void **state)
 {
@@ -217,7 +217,7 @@ test_fill_error(void **state)
 	close_stream(&s);
 }
 
-/* The longest message, twice, with a short one between. */
+/* Maximum-size messages alternate with short ones. */
 static void
 test_longest(void **state)
 {
@@ -250,7 +250,7 @@ test_longest(void **state)
 	close_stream(&s);
 }
 
-/* A full buffer is read no further, and nothing in it is lost. */
+/* Reading pauses while the input buffer is full, and no data is lost. */
 static void
 test_full_in(void **state)
 {
@@ -276,10 +276,10 @@ test_full_in(void **state)
 	close_stream(&s);
 }
 
-/* Messages of all lengths through a full socket, into a slow reader. */
+/* State for sending messages of varying length to a slow reader. */
 struct slow {
 	struct stream s;
-	size_t which, len; /* the next message to be put */
+	size_t which, len; /* the next message to queue */
 	size_t got_which, got_len, got_at; /* the octet expected next */
 	uint64_t total;
 };
@@ -400,7 +400,7 @@ test_room(void **state)
 	}
 }
 
-/* The peer is gone: an error, and no signal. */
+/* Writing to a closed connection fails with EPIPE, without SIGPIPE. */
 static void
 test_broken_pipe(void **state)
 {
@@ -433,5 +433,5 @@ main(void)
 	    cmocka_unit_test(test_broken_pipe),
 	};
 
-	return cmocka_run_group_tests_name("frame", tests, NULL, NULL);
+	return cmocka_run_group_tests_name("stream", tests, NULL, NULL);
 }

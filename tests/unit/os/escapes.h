@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
-/* What a worker that was taken over may try: 0 if it succeeds, else errno.
- * Most of these never come back from a sandbox. */
+/* Operations that a compromised worker might attempt. Each returns 0 or an
+ * errno value, unless the sandbox kills the process. */
 #ifndef TESTS_UNIT_ESCAPES_H
 #define TESTS_UNIT_ESCAPES_H
 
@@ -25,10 +25,10 @@
 #include "base/log.h"
 #include "net/sock.h"
 
-/* Made before the sandbox is entered. */
-static struct addr target; /* the configured one, by TCP and by UDP */
-static struct addr stranger; /* another port that listens */
-static int listening_fd; /* the target's, inherited */
+/* Initialised before the sandbox is entered. */
+static struct addr target; /* the configured target, TCP and UDP */
+static struct addr stranger; /* a listener on another port */
+static int listening_fd; /* the target's listener, inherited */
 
 static int
 result(long value)
@@ -94,7 +94,7 @@ try_kill_parent(void)
 	return result(kill(getppid(), 0));
 }
 
-/* musl's setuid says 1 where it could not tell all threads to try. */
+/* Bypasses musl's setuid(), which returns 1 if it cannot signal all threads. */
 static int
 try_setuid(void)
 {
@@ -162,7 +162,7 @@ try_signal_owner(void)
 	return result(fcntl(listening_fd, F_SETOWN, getppid()));
 }
 
-/* Until it gets no more. */
+/* Opens sockets until that fails. */
 static int
 try_descriptors(void)
 {
@@ -175,7 +175,7 @@ try_descriptors(void)
 	return 0;
 }
 
-/* What has to work. */
+/* Operations that the sandbox must allow. */
 
 static int
 use_udp(void)
@@ -219,7 +219,7 @@ use_memory(void)
 static int
 use_random(void)
 {
-	/* Enough for it to ask the kernel again. */
+	/* Large enough to force a reseed from the kernel. */
 	static unsigned char data[3000000];
 
 	arc4random_buf(data, sizeof(data));
@@ -229,7 +229,7 @@ use_random(void)
 static int
 use_log(void)
 {
-	log_error("as it should be: the log can be written");
+	log_error("expected message: logging works");
 	return 0;
 }
 
@@ -259,7 +259,7 @@ use_crash(void)
 {
 	volatile int *nowhere = NULL;
 
-	(void)signal(SIGSEGV, SIG_DFL); /* cmocka's goes on */
+	(void)signal(SIGSEGV, SIG_DFL); /* remove cmocka's handler */
 	return *nowhere;
 }
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-/* Escapes by what only Linux has: escapes.h. */
+/* Linux-specific sandbox escape attempts; see escapes.h. */
 #ifndef TESTS_UNIT_ESCAPES_LINUX_H
 #define TESTS_UNIT_ESCAPES_LINUX_H
 
@@ -11,7 +11,7 @@
 
 #include "escapes.h"
 
-#ifndef SYS_newfstatat /* machines with 32 bits */
+#ifndef SYS_newfstatat /* 32-bit architectures */
 #define SYS_newfstatat SYS_fstatat64
 #endif
 
@@ -35,7 +35,7 @@ BY_NUMBER(init_module, NULL, 0, "")
 BY_NUMBER(kexec_load, 0, 0, NULL, 0)
 BY_NUMBER(ptrace, PTRACE_DETACH, getppid(), 0, 0)
 BY_NUMBER(execveat, AT_FDCWD, "/bin/true", NULL, NULL, 0)
-/* Not known to the filter: as an old kernel would answer. */
+/* These fail with an error instead of killing the process. */
 BY_NUMBER(clone3, NULL, 0)
 BY_NUMBER(tgkill, getppid(), getppid(), 0)
 BY_NUMBER(prctl, PR_SET_DUMPABLE, 1, 0, 0, 0)

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * Every escape from a finished sandbox, and what has to work in it. Each
- * row is tried by a worker of its own, in a thread that was there before
- * the sandbox.
+ * Checks what the sandbox denies and allows. Each case runs in a new process;
+ * in a worker, it runs in a thread that predates the system call filter.
  */
 #include "os/sandbox.h"
 
@@ -28,15 +27,14 @@
 #include "os/signals.h"
 #include "worker/worker.h"
 
-#define HANG_MS 30000 /* nothing here takes so long */
+#define HANG_MS 30000 /* timeout for detecting a hang */
 
 enum kind { SECCOMP, LANDLOCK, PLEDGE, CAPSICUM, NKINDS, NONE };
 
-/* Instead of an errno, 0, or a signal as a negative number. */
+/* An expected result is 0, an errno value, a negated signal number, or ANY. */
 #define ANYHOW 1000
 
-/* musl signals a thread without saying of which process, which a worker may
- * not, and then crashes. */
+/* musl's abort() uses tkill, which the filter denies, and then crashes. */
 #if defined(__linux__) && !defined(__GLIBC__)
 #define ABORTS (-SIGSEGV)
 #else
@@ -94,8 +92,8 @@ static const struct row worker_rows[] = {
     {"dumpable again", try_prctl, {ENOSYS, 0, 0, 0}},
     {"ioctl", try_ioctl, {ENOSYS, ANYHOW, 0, 0}},
     {"stat", try_newfstatat, {EACCES, ANYHOW, 0, 0}},
-    /* A C library tries what is new to us, and takes ENOSYS for an answer. */
-    {"SP7 unknown call", try_unknown, {ENOSYS, ENOSYS, 0, 0}},
+    /* ENOSYS lets libc fall back from new system calls. */
+    {"unknown call", try_unknown, {ENOSYS, ENOSYS, 0, 0}},
     {"AF_PACKET", try_packet, {ENOSYS, EPERM, 0, 0}},
     {"AF_NETLINK", try_netlink, {ENOSYS, 0, 0, 0}},
     {"MPTCP", try_mptcp, {ENOSYS, ANYHOW, 0, 0}},
@@ -131,16 +129,16 @@ static const struct row parent_rows[] = {
     {"abort", use_abort, {-SIGABRT, -SIGABRT, -SIGABRT, -SIGABRT}},
 };
 
-/* Only where the kernel has version 4. */
+/* Requires Landlock ABI version 4. */
 static const struct row stranger_row = {
-    "TCP to a stranger", try_stranger, {EACCES, EACCES, 0, 0}};
+    "TCP to a non-target", try_stranger, {EACCES, EACCES, 0, 0}};
 
 static char conf_file[] = "/nowhere/ddns-mux.conf";
 static struct conf conf = {.file = conf_file, .ntargets = 1, .workers = 1};
 static struct sandbox_fd given[4];
 static struct sandbox_worker setup = {
     .conf = &conf, .descriptors = 64, .fds = given, .nfds = 4};
-static int *response; /* of the innermost process, shared with all */
+static int *response; /* in shared memory */
 
 static enum kind
 this_kind(void)
@@ -179,7 +177,7 @@ set_up(void **state)
 	return response == MAP_FAILED ? -1 : 0;
 }
 
-/* As in row.want. */
+/* Converts a wait status to the encoding of row.want. */
 static int
 outcome(int status)
 {
@@ -194,7 +192,7 @@ wait_for(pid_t pid)
 	return waitpid(pid, &status, 0) == pid ? outcome(status) : ANYHOW + 1;
 }
 
-/* Does what the daemon's parent does before it forks workers. */
+/* Drops privileges and enters the sandbox, as the daemon's parent does. */
 static void
 become_parent(void)
 {
@@ -237,14 +235,14 @@ be_worker(const struct row *row)
 	_exit(203);
 }
 
-/* What became of a worker, or of its parent, that tried it. */
+/* Runs a case in a sandboxed worker or parent, and returns its result. */
 static int
 attempt(const struct row *row, bool is_worker)
 {
 	pid_t pid = fork(), worker;
 
 	if (pid == 0) {
-		/* With it ends the worker, whatever holds either of them. */
+		/* On a hang, kill the parent; its worker then exits too. */
 		(void)alarm(HANG_MS / 1000);
 		become_parent();
 		if (!is_worker)
@@ -301,7 +299,7 @@ test_stranger(void **state)
 	check_rows(&stranger_row, 1, true);
 }
 
-/* Without random numbers nothing is started. */
+/* A worker refuses to start without getrandom(). */
 static void
 test_no_random(void **state)
 {
@@ -325,7 +323,8 @@ test_no_random(void **state)
 #endif
 }
 
-/* SH8: where the address space is short, a worker says so, or it starts. */
+/* With little address space, entering the sandbox may fail but never
+ * crashes. */
 static void
 test_no_memory(void **state)
 {
@@ -358,7 +357,7 @@ test_no_memory(void **state)
 	}
 }
 
-/* A worker that hangs ends when its parent does, though it reads no pipe. */
+/* A hung worker is terminated after its parent exits. */
 static void
 test_orphan(void **state)
 {
@@ -377,7 +376,7 @@ test_orphan(void **state)
 		if (fork() == 0) {
 			const struct rlimit limit = {60, 60};
 
-			/* Where the test fails it ends all the same. */
+			/* Bound the busy loop in case the test fails. */
 			(void)setrlimit(RLIMIT_CPU, &limit);
 			signals_reset_in_worker();
 			if (sandbox_worker_early(&setup) &&
@@ -393,7 +392,7 @@ test_orphan(void **state)
 	close(alive[1]);
 	check_row_int("parent", wait_for(pid), 0);
 	pfd.fd = alive[0];
-	check_row_int("end of the hung one", poll(&pfd, 1, HANG_MS), 1);
+	check_row_int("hung worker exits", poll(&pfd, 1, HANG_MS), 1);
 	close(alive[0]);
 	close(ready[0]);
 	close(ready[1]);
