@@ -15,13 +15,13 @@ trap 'exit 130' INT
 trap 'exit 143' TERM HUP
 failed=0
 
-say()
+error()
 {
 	printf '%s\n' "$*" >&2
 	failed=1
 }
 
-made()
+run_make()
 {
 	(cd "$build" && $make DESTDIR="$work/root" "$@") >"$work/log" 2>&1 || {
 		cat "$work/log"
@@ -38,7 +38,7 @@ installed()
 same_as_installed()
 {
 	sort | diff - "$work/installed" >"$work/diff" ||
-	    say "$1 (<) and what is installed (>) differ:
+	    error "$1 (<) and what is installed (>) differ:
 $(grep '^[<>]' "$work/diff")"
 }
 
@@ -67,10 +67,10 @@ for file in sandbox_pledge sandbox_capsicum; do
 	gcc -fsyntax-only -Wall -Wextra -Werror -D_GNU_SOURCE -Isrc \
 	    -I"$work/include" -include bsd.h -include "$build/config.h" \
 	    $(pkg-config --cflags libbsd-overlay) "src/os/$file.c" ||
-	    say "src/os/$file.c does not compile"
+	    error "src/os/$file.c does not compile"
 done
 
-made install
+run_make install
 installed >"$work/installed"
 sed -n -e 's/^@bin //' -e 's/^@man //' -e '/^@/d' -e '/[^/]$/p' \
     conf/openbsd/pkg/PLIST | same_as_installed conf/openbsd/pkg/PLIST
@@ -81,33 +81,33 @@ sed -e '/^@/d' -e 's,%%DOCSDIR%%,share/doc/ddns-mux,' -e 's/\.gz$//' \
 
 version=$(sed -n 's/^PACKAGE_VERSION = //p' "$build/Makefile")
 grep -qx "DISTNAME =	ddns-mux-$version" conf/openbsd/Makefile ||
-    say "conf/openbsd/Makefile: not version $version"
+    error "conf/openbsd/Makefile: not version $version"
 grep -qx "DISTVERSION=	$version" conf/freebsd/Makefile ||
-    say "conf/freebsd/Makefile: not version $version"
+    error "conf/freebsd/Makefile: not version $version"
 for guide in doc/INSTALL.openbsd doc/FREEBSD; do
 	grep -Fq "ddns-mux-$version.tar.gz" "$guide" ||
-	    say "$guide: not version $version"
+	    error "$guide: not version $version"
 done
 
-shows()
+assert_contains()
 {
-	grep -Fq "$1" "$work/root/usr/local/$2" || say "$2 does not show $1"
+	grep -Fq "$1" "$work/root/usr/local/$2" || error "$2 does not show $1"
 }
 
-shows '"_ddnsmux"' share/doc/ddns-mux/ddns-mux.conf.example
-shows 'root:_ddnsmux' man/man5/ddns-mux.conf.5
-shows /var/run/ddns-mux.pid man/man8/ddns-mux.8
-shows /var/run/ddns-mux/control.sock man/man8/ddns-muxctl.8
-shows /var/db/ddns-mux man/man5/ddns-mux.conf.5
+assert_contains '"_ddnsmux"' share/doc/ddns-mux/ddns-mux.conf.example
+assert_contains 'root:_ddnsmux' man/man5/ddns-mux.conf.5
+assert_contains /var/run/ddns-mux.pid man/man8/ddns-mux.8
+assert_contains /var/run/ddns-mux/control.sock man/man8/ddns-muxctl.8
+assert_contains /var/db/ddns-mux man/man5/ddns-mux.conf.5
 # The DNS label of zone sync does not change with the user.
-shows '.Ql _ddns-mux' man/man8/ddns-mux.8
+assert_contains '.Ql _ddns-mux' man/man8/ddns-mux.8
 found=$(cd "$work/root/usr/local" &&
     grep -rn -e '_ddns-mux' -e '[^r]/run/ddns-mux' man share/doc/*/*.example |
     grep -v 'Ql _ddns-mux' || true)
-[ -z "$found" ] || say "path or user not substituted: $found"
+[ -z "$found" ] || error "path or user not substituted: $found"
 
-made uninstall
-[ -z "$(installed)" ] || say "uninstall leaves $(installed)"
+run_make uninstall
+[ -z "$(installed)" ] || error "uninstall leaves $(installed)"
 
 # Run step 4 of the guide in a temporary directory, without chgrp. With -v, file
 # access is checked as the current user.
@@ -122,9 +122,9 @@ sed -e '/^cd /d' -e '/^chgrp _ddnsmux /d' \
     -e "s,^ddns-muxctl ,$build/ddns-muxctl ," \
     -e "s,^ddns-mux -n\$,$build/ddns-mux -f ddns-mux.conf -nv >/dev/null," \
     "$work/steps" >"$work/changed"
-(cd "$work/openbsd" && dash -eu "$work/changed") >"$work/said" 2>&1 &&
-    [ ! -s "$work/said" ] && grep -q 'ddns-mux -f' "$work/changed" ||
-    say "doc/INSTALL.openbsd: step 4 prints $(cat "$work/said")"
+(cd "$work/openbsd" && dash -eu "$work/changed") >"$work/output" 2>&1 &&
+    [ ! -s "$work/output" ] && grep -q 'ddns-mux -f' "$work/changed" ||
+    error "doc/INSTALL.openbsd: step 4 prints $(cat "$work/output")"
 
 # Minimal stubs for each system's rc.subr.
 cat >"$work/openbsd.subr" <<'EOF'
@@ -146,35 +146,35 @@ cp tests/conf/01-minimal.conf "$work/right.conf"
 chmod 600 "$work"/*.conf
 
 # run_rc SYSTEM COMMAND CONFIGURATION: runs the rc.d script with the stub.
-called()
+run_rc()
 {
 	file=$work/root/etc/rc.d/ddns_mux
 	[ "$1" = openbsd ] || file=$work/root/$(sed -n \
 	    's/^sysconfdir = //p' "$build/Makefile")/rc.d/ddns_mux
-	made "install-$1-rc"
+	run_make "install-$1-rc"
 	sed "s,^\. .*,. $work/$1.subr," "$file" >"$work/rc"
 	DDNS_MUX=$build/ddns-mux CONFIGURATION=$work/$3 PATH=$work:$PATH \
-	    dash -u "$work/rc" "$2" >"$work/said" 2>&1
+	    dash -u "$work/rc" "$2" >"$work/output" 2>&1
 }
 
 for call in 'openbsd configtest' 'freebsd configtest' 'freebsd restart' \
     'freebsd reload'; do
 	# Word splitting is intended.
 	# shellcheck disable=SC2086
-	if called $call wrong.conf; then
-		say "$call: invalid configuration accepted"
+	if run_rc $call wrong.conf; then
+		error "$call: invalid configuration accepted"
 	fi
-	grep -q "^$work/wrong.conf:1: " "$work/said" ||
-	    say "$call: error not reported: $(cat "$work/said")"
+	grep -q "^$work/wrong.conf:1: " "$work/output" ||
+	    error "$call: error not reported: $(cat "$work/output")"
 	# shellcheck disable=SC2086
-	called $call right.conf || say "$call: $(cat "$work/said")"
-	case $call:$(cat "$work/said") in
+	run_rc $call right.conf || error "$call: $(cat "$work/output")"
+	case $call:$(cat "$work/output") in
 	*configtest: | *restart:restart | *reload:reload) ;;
-	*) say "$call: prints $(cat "$work/said")" ;;
+	*) error "$call: prints $(cat "$work/output")" ;;
 	esac
 done
 if ! grep -qx -e '-p daemon.err -t ddns-mux' "$work/logged" ||
     ! grep -q "^$work/wrong.conf:1: " "$work/logged"; then
-	say "openbsd configtest: logs $(cat "$work/logged")"
+	error "openbsd configtest: logs $(cat "$work/logged")"
 fi
 exit $failed

@@ -44,13 +44,13 @@ demo
 lint'
 all="$first $(echo $lines)"
 
-say()
+info()
 {
 	printf '%s\n' "$*"
 }
 
 make='make --no-print-directory'
-made()
+run_make()
 {
 	# Word splitting is intended.
 	# shellcheck disable=SC2086
@@ -58,9 +58,9 @@ made()
 }
 
 # build_in DIRECTORY COMPILER OPTION...: configures if necessary, and builds.
-configured()
+build_in()
 {
-	folder=$1 compiler=$2
+	dir=$1 compiler=$2
 	shift 2
 	# "rm -rf build-*" also removes build-aux.
 	if [ ! -x configure ] || [ ! -f build-aux/install-sh ] ||
@@ -68,19 +68,19 @@ configured()
 	    [ Makefile.am -nt Makefile.in ]; then
 		autoreconf -fi
 	fi
-	mkdir -p "$folder"
-	if [ ! -f "$folder/Makefile" ] || [ configure -nt "$folder/Makefile" ]
+	mkdir -p "$dir"
+	if [ ! -f "$dir/Makefile" ] || [ configure -nt "$dir/Makefile" ]
 	then
-		(cd "$folder" && ../configure -q --enable-werror CC="$compiler" \
+		(cd "$dir" && ../configure -q --enable-werror CC="$compiler" \
 		    --sysconfdir=/etc --localstatedir=/var \
 		    --runstatedir=/run "$@")
 	fi
-	made "$folder"
+	run_make "$dir"
 }
 
 unit_tests()
 {
-	made "$1" check || {
+	run_make "$1" check || {
 		cat "$1/test-suite.log"
 		return 1
 	}
@@ -98,7 +98,7 @@ pytests()
 # "set -e" has no effect within steps, so they chain commands with &&.
 step_gcc()
 {
-	configured build-gcc gcc --with-hmac=evp_mac && unit_tests build-gcc
+	build_in build-gcc gcc --with-hmac=evp_mac && unit_tests build-gcc
 }
 
 # Approximates a BSD build: clang, bmake, the options of doc/INSTALL.openbsd,
@@ -109,7 +109,7 @@ portable_build()
 	    sed -e 's,\./configure,,' -e 's,\\$,,')
 	# Word splitting is intended.
 	# shellcheck disable=SC2086
-	configured build-portable clang $options --with-hmac=hmac_ctx \
+	build_in build-portable clang $options --with-hmac=hmac_ctx \
 	    --disable-reuseport --disable-batching --without-libseccomp
 }
 
@@ -133,7 +133,7 @@ step_portable()
 # asan_build COMPILER DIRECTORY
 asan_build()
 {
-	configured "$2" "$1" --disable-hardening --disable-sandbox \
+	build_in "$2" "$1" --disable-hardening --disable-sandbox \
 	    CFLAGS='-g -O1 -fsanitize=address,undefined -fno-sanitize-recover'
 }
 
@@ -155,7 +155,7 @@ step_asan_clang()
 # Simulated runs with random faults, then with combinations that are rare.
 step_sim()
 {
-	configured build-gcc gcc --with-hmac=evp_mac &&
+	build_in build-gcc gcc --with-hmac=evp_mac &&
 	    make -s -C build-gcc tests/sim/sim && {
 		echo "1 700"
 		echo "701 700"
@@ -165,26 +165,26 @@ step_sim()
 
 step_lint()
 {
-	configured build-gcc gcc --with-hmac=evp_mac &&
+	build_in build-gcc gcc --with-hmac=evp_mac &&
 	    sh tests/lint/layers.sh . build-gcc && sh tests/lint/style.sh . &&
 	    sh tests/lint/conformance.sh .
 }
 
 step_e2e()
 {
-	configured build-gcc gcc --with-hmac=evp_mac &&
+	build_in build-gcc gcc --with-hmac=evp_mac &&
 	    pytests build-gcc tests/e2e --ignore-glob='*/test_real_*'
 }
 
 step_real()
 {
-	configured build-gcc gcc --with-hmac=evp_mac &&
+	build_in build-gcc gcc --with-hmac=evp_mac &&
 	    pytests build-gcc tests/e2e/*/test_real_*.py
 }
 
 step_analyse()
 {
-	configured build-gcc gcc --with-hmac=evp_mac &&
+	build_in build-gcc gcc --with-hmac=evp_mac &&
 	    sh tests/lint/analyse.sh build-gcc
 }
 
@@ -205,7 +205,7 @@ step_e2e_portable()
 
 # run_sanitized KIND OPTIONS TEST...: runs end-to-end tests with a sanitizer.
 # Any report fails the step, even if the tests pass.
-sanitized()
+run_sanitized()
 {
 	kind=$1 options=$2
 	shift 2
@@ -234,7 +234,7 @@ step_e2e_asan()
 {
 	# shellcheck disable=SC2086
 	asan_build gcc build-asan && (
-		cd tests/e2e && sanitized asan \
+		cd tests/e2e && run_sanitized asan \
 		    ASAN_OPTIONS=detect_leaks=0:detect_stack_use_after_return=1 \
 		    frontend/test_client_udp.py frontend/test_client_tsig.py \
 		    frontend/test_client_tcp.py target/test_target_udp.py \
@@ -250,11 +250,11 @@ tsan_units='tests/unit/net/test_queue tests/unit/frontend/test_replay'
 step_e2e_tsan()
 {
 	# shellcheck disable=SC2086
-	configured build-tsan gcc --disable-hardening --disable-sandbox \
+	build_in build-tsan gcc --disable-hardening --disable-sandbox \
 	    CFLAGS='-g -O1 -fsanitize=thread' &&
 	    make -C build-tsan -j"$jobs" --no-print-directory check \
 		TESTS="$tsan_units" check_PROGRAMS="$tsan_units" && (
-		cd tests/e2e && sanitized tsan TSAN_OPTIONS=halt_on_error=0 \
+		cd tests/e2e && run_sanitized tsan TSAN_OPTIONS=halt_on_error=0 \
 		    target/test_target_udp.py target/test_target_loss.py \
 		    target/test_target_tcp.py update/test_aggregate.py \
 		    frontend/test_replay.py probe/test_probe.py \
@@ -292,7 +292,7 @@ step_valgrind()
 	chmod +x "$logs/memchecked"
 	ln -sf "$top/build-valgrind/ddns-muxctl" "$logs"
 	# shellcheck disable=SC2046,SC2086
-	configured build-valgrind gcc --disable-sandbox &&
+	build_in build-valgrind gcc --disable-sandbox &&
 	    make -C build-valgrind -j"$jobs" --no-print-directory \
 		$(printf 'tests/unit/%s ' $memchecked_units) tests/sim/sim &&
 	    printf '%s\n' $memchecked_units | xargs -P "$jobs" -I '{}' \
@@ -309,7 +309,7 @@ step_valgrind()
 # Half a minute of reloads under load.
 step_storm()
 {
-	configured build-gcc gcc --with-hmac=evp_mac &&
+	build_in build-gcc gcc --with-hmac=evp_mac &&
 	    DDNS_MUX_STORM_S=30 pytests build-gcc -rP \
 		tests/e2e/parent/test_reload.py -k under-load
 }
@@ -344,7 +344,7 @@ without_tools='AUTOCONF=false AUTOHEADER=false AUTOMAKE=false ACLOCAL=false'
 step_distcheck()
 {
 	mkdir -p "$logs/no-git" && ln -sf /bin/false "$logs/no-git/git" &&
-	    configured build-gcc gcc --with-hmac=evp_mac &&
+	    build_in build-gcc gcc --with-hmac=evp_mac &&
 	    PATH=$logs/no-git:$PATH make -C build-gcc -j"$jobs" \
 		--no-print-directory distcheck \
 		DISTCHECK_CONFIGURE_FLAGS="--enable-werror $without_tools" &&
@@ -353,12 +353,12 @@ step_distcheck()
 
 step_package()
 {
-	configured build-gcc gcc --with-hmac=evp_mac &&
+	build_in build-gcc gcc --with-hmac=evp_mac &&
 	    sh tests/package.sh build-gcc build-package
 }
 
 # report_coverage LABEL PATTERN: runs the matching tests and prints coverage.
-covered()
+report_coverage()
 {
 	find build-cov -name '*.gcda' -exec rm -f {} +
 	tests=$(cd build-cov &&
@@ -368,25 +368,25 @@ covered()
 		tail -n 50 "$logs/coverage-$1.log"
 		return 1
 	}
-	say "$1:"
+	info "$1:"
 	$python tests/coverage.py build-cov
 	$python tests/coverage.py -v build-cov >"$logs/coverage-$1.txt"
 }
 
 coverage()
 {
-	{ configured build-cov gcc --disable-hardening \
+	{ build_in build-cov gcc --disable-hardening \
 	    CFLAGS='-g -O0 --coverage' &&
 	    make -C build-cov -j"$jobs" check TESTS=
 	} >"$logs/coverage.log" 2>&1 &&
-	    covered unit 'tests/unit/*test_*' &&
-	    covered corpora 'tests/fuzz/fuzz_*' &&
-	    say "lines and branches not reached: build-check/coverage-*.txt"
+	    report_coverage unit 'tests/unit/*test_*' &&
+	    report_coverage corpora 'tests/fuzz/fuzz_*' &&
+	    info "lines and branches not reached: build-check/coverage-*.txt"
 }
 
 soak()
 {
-	configured build-gcc gcc --with-hmac=evp_mac >"$logs/soak-build.log" \
+	build_in build-gcc gcc --with-hmac=evp_mac >"$logs/soak-build.log" \
 	    2>&1 || {
 		cat "$logs/soak-build.log"
 		return 1
@@ -400,7 +400,7 @@ run()
 {
 	log=$logs/$1.log
 	began=$(date +%s)
-	say "==> $1 ..."
+	info "==> $1 ..."
 	if "step_$(printf '%s' "$1" | tr - _)" >"$log" 2>&1 </dev/null; then
 		result=passed
 	else
@@ -410,7 +410,7 @@ run()
 	echo "$result" >>"$logs/results"
 	found=$(grep -hE '^# (PASS|FAIL|TOTAL): |^[0-9]+ (passed|failed).* in ' \
 	    "$log" | tr '\n' ' ' || true)
-	say "    $1 $result in $(($(date +%s) - began)) s  $found"
+	info "    $1 $result in $(($(date +%s) - began)) s  $found"
 }
 
 run_all()
@@ -426,7 +426,7 @@ run_all()
 	exit 0
 }
 [ "${1-}" != --list ] || {
-	say "$all"
+	info "$all"
 	exit 0
 }
 mkdir -p "$logs"
@@ -461,5 +461,5 @@ else
 fi
 passed=$(grep -c passed "$logs/results" || true)
 failed=$(($# - passed))
-say "$passed passed, $failed failed"
+info "$passed passed, $failed failed"
 [ "$failed" -eq 0 ]

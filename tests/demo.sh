@@ -20,7 +20,7 @@ host=127.0.0.1
 port=5320
 once=
 
-say()
+heading()
 {
 	printf '\n==> %s\n' "$*"
 }
@@ -251,10 +251,10 @@ install_powerdns()
 start_powerdns()
 {
 	start "$1" pdns_server --config-dir="$work/$1"
-	wait_for "PowerDNS $1" "$started" "$work/$1.log" answers "$2"
+	wait_for "PowerDNS $1" "$started" "$work/$1.log" is_responding "$2"
 }
 
-answers()
+is_responding()
 {
 	dig +short +time=1 +tries=1 +norecurse "@$host" -p "$1" "$zone" SOA |
 	    grep -q hostmaster
@@ -375,11 +375,11 @@ send_update()
 	}
 }
 
-say "installing missing packages"
+heading "installing missing packages"
 sh "$top/tests/install.sh" build demo powerdns
 PATH=$PATH:/usr/sbin:/sbin
 
-say "building in $build"
+heading "building in $build"
 (build_all)
 
 work=$(mktemp -d)
@@ -394,22 +394,22 @@ for name in demo-client target-1 target-2; do
 done
 port_1=$(free_port)
 port_2=$(free_port)
-say "starting two PowerDNS servers, each with its own database and key"
+heading "starting two PowerDNS servers, each with its own database and key"
 install_powerdns target-1 "$port_1"
 install_powerdns target-2 "$port_2"
 start_powerdns target-1 "$port_1"
 start_powerdns target-2 "$port_2"
 second=$started
-say "starting ddns-mux on $host:$port, with sync for $zone"
+heading "starting ddns-mux on $host:$port, with sync for $zone"
 start_mux
 ctl wait --timeout 60
 cat "$work/ddns-mux.log"
 
-say "1. One update reaches both servers"
+heading "1. One update reaches both servers"
 send_update hello 192.0.2.1
 show_in_sync 1
 
-say "2. target-2 is stopped; updates still succeed"
+heading "2. target-2 is stopped; updates still succeed"
 stop "$second"
 send_update outage 192.0.2.2
 show_targets
@@ -417,27 +417,27 @@ wait_for "the outage in the status" "$mux" "$work/ddns-mux.log" is_down target-2
 echo
 ctl status || :
 
-say "3. target-2 is restarted, and gets the update that it missed"
+heading "3. target-2 is restarted, and gets the update that it missed"
 start_powerdns target-2 "$port_2"
 second=$started
 show_in_sync 2
 
-say "4. target-2 is wiped: a new database with an empty zone"
+heading "4. target-2 is wiped: a new database with an empty zone"
 stop "$second"
 install_powerdns target-2 "$port_2"
 show_targets
 
-say "5. target-2 is restarted, and is filled from target-1"
+heading "5. target-2 is restarted, and is filled from target-1"
 start_powerdns target-2 "$port_2"
 show_in_sync 2
 [ -z "$once" ] || exit 0
 
-say "commands to try in another terminal:"
+heading "commands to try in another terminal:"
 update_command again 192.0.2.3
 echo "dig @$host -p $port_1 $zone AXFR"
 echo "dig @$host -p $port_2 $zone AXFR"
 echo "$build/ddns-muxctl -s $socket"
-say "the log of ddns-mux; Ctrl-C ends the demo"
+heading "the log of ddns-mux; Ctrl-C ends the demo"
 tail -n 0 -f "$work/ddns-mux.log" &
 pids="$! $pids"
 trap 'exit 0' INT

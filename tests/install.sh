@@ -47,7 +47,7 @@ packages_of()
 	esac
 }
 
-say()
+info()
 {
 	printf '%s\n' "install: $*"
 }
@@ -84,7 +84,7 @@ missing_of()
 # existing one is saved and restored.
 
 policy=/usr/sbin/policy-rc.d
-policy_aside=$policy.ddns-mux-aside
+policy_backup=$policy.ddns-mux-aside
 policy_mark='# ddns-mux tests/install.sh: while it installs'
 
 exists()
@@ -101,7 +101,7 @@ forbid_daemons()
 {
 	# An interrupted run may have left the temporary policy behind.
 	if exists "$policy" && ! is_ours "$policy"; then
-		as_root mv "$policy" "$policy_aside"
+		as_root mv "$policy" "$policy_backup"
 	fi
 	printf '#!/bin/sh\n%s\nexit 101\n' "$policy_mark" \
 	    >"$work/policy-rc.d"
@@ -110,8 +110,8 @@ forbid_daemons()
 
 restore_policy()
 {
-	if exists "$policy_aside"; then
-		as_root mv "$policy_aside" "$policy"
+	if exists "$policy_backup"; then
+		as_root mv "$policy_backup" "$policy"
 	else
 		as_root rm -f "$policy"
 	fi
@@ -163,12 +163,12 @@ trap clean_up EXIT
 trap 'exit 130' INT
 trap 'exit 143' TERM HUP
 
-say "missing: $missing"
-say "fetching the package lists"
+info "missing: $missing"
+info "fetching the package lists"
 run_apt update
-say "installing"
+info "installing"
 forbidden=yes
 forbid_daemons
 # shellcheck disable=SC2086
 run_apt install --no-install-recommends $missing
-say "done"
+info "done"

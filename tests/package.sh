@@ -16,23 +16,23 @@ out=$(cd "$2" && pwd)
 top=$(cd "$(dirname "$0")/.." && pwd)
 failed=0
 
-say()
+error()
 {
 	printf 'package: %s\n' "$*" >&2
 	failed=1
 }
 
 # build_package DIRECTORY OPTION
-built()
+build_package()
 {
 	(cd "$out/$1" && DEB_BUILD_OPTIONS="nocheck parallel=$(nproc)" \
 	    dpkg-buildpackage -us -uc "$2")
 }
 
 # assert_eq LABEL EXPECTED ACTUAL
-is()
+assert_eq()
 {
-	[ "$2" = "$3" ] || say "$1: got $3, expected $2"
+	[ "$2" = "$3" ] || error "$1: got $3, expected $2"
 }
 
 libraries()
@@ -43,14 +43,14 @@ libraries()
 
 check_binaries()
 {
-	is "libraries of ddns-mux" "libbsd.so.0 libc.so.6 \
+	assert_eq "libraries of ddns-mux" "libbsd.so.0 libc.so.6 \
 libconfig.so.9 libcrypto.so.3 libseccomp.so.2" "$(libraries ddns-mux)"
-	is "libraries of ddns-muxctl" "libbsd.so.0 libc.so.6 \
+	assert_eq "libraries of ddns-muxctl" "libbsd.so.0 libc.so.6 \
 libconfig.so.9 libcrypto.so.3" "$(libraries ddns-muxctl)"
 	# Debian 12's crt1.o lacks the control flow protection mark, so every
 	# program lacks it.
 	hardening-check --nocfprotection "$root"/usr/sbin/* ||
-	    say "hardening-check fails"
+	    error "hardening-check fails"
 }
 
 check_files()
@@ -81,15 +81,15 @@ check_files()
 	./usr/share/man/man8/ddns-mux.8.gz
 	./usr/share/man/man8/ddns-muxctl.8.gz
 	END
-	diff -u "$out/files.expected" "$out/files" || say "unexpected file list"
+	diff -u "$out/files.expected" "$out/files" || error "unexpected file list"
 }
 
 # debian/changelog and doc/NEWS must match the version in configure.ac.
 check_versions()
 {
 	version=$("$root/usr/sbin/ddns-mux" -V | sed -n 's/^ddns-mux //p')
-	is "debian/changelog" "$version" "$packaged"
-	is doc/NEWS "$version" \
+	assert_eq "debian/changelog" "$version" "$packaged"
+	assert_eq doc/NEWS "$version" \
 	    "$(sed -n '1s/^ddns-mux \([^ ]*\).*/\1/p' "$top/doc/NEWS")"
 }
 
@@ -97,14 +97,14 @@ check_versions()
 init()
 {
 	status=0
-	sh "$out/init" "$1" >"$out/said" 2>&1 || status=$?
-	cat "$out/said"
-	is "init script, $1, $3: exit status" "$2" "$status"
+	sh "$out/init" "$1" >"$out/output" 2>&1 || status=$?
+	cat "$out/output"
+	assert_eq "init script, $1, $3: exit status" "$2" "$status"
 }
 
-says()
+assert_output()
 {
-	grep -q -- "$1" "$out/said" || say "missing output: $1"
+	grep -q -- "$1" "$out/output" || error "missing output: $1"
 }
 
 pid()
@@ -145,7 +145,7 @@ print(s.getsockname()[1])')
 }
 
 # shellcheck disable=SC2317 # called by a trap
-end_daemon()
+stop_daemon()
 {
 	if [ -s "$root/run/ddns-mux.pid" ]; then
 		kill "$(pid)" || :
@@ -166,18 +166,18 @@ check_init()
 {
 	conf=$root/etc/ddns-mux/ddns-mux.conf
 	init_prepare
-	trap end_daemon EXIT
+	trap stop_daemon EXIT
 	init status 3 "not running"
 	init stop 0 "not running"
 	init reload 7 "not running"
 	init start 6 "no configuration"
-	says README.Debian
+	assert_output README.Debian
 	echo "# nothing" >"$conf"
 	init start 6 "only comments"
 
 	configure "nonsense = 1;"
 	init start 1 "invalid configuration"
-	says "$conf:9: "
+	assert_output "$conf:9: "
 	init status 3 "invalid configuration"
 
 	configure
@@ -187,34 +187,34 @@ check_init()
 	init status 0 "running"
 	init reload 0 "valid configuration"
 	init force-reload 0 "valid configuration"
-	is "PID after reload" "$before" "$(pid)"
+	assert_eq "PID after reload" "$before" "$(pid)"
 
 	configure "nonsense = 1;"
 	for action in reload force-reload restart try-restart; do
 		init $action 1 "invalid configuration"
-		says "$conf:9: "
+		assert_output "$conf:9: "
 		init status 0 "after $action"
-		is "PID after failed $action" "$before" "$(pid)"
+		assert_eq "PID after failed $action" "$before" "$(pid)"
 	done
 
 	# Without a control socket, reload falls back to SIGHUP.
 	configure "workers = 1;"
 	mv "$root/run/control.sock" "$root/run/other.sock"
 	init reload 0 "no control socket"
-	has_one_worker || say "SIGHUP did not reload"
-	is "PID after SIGHUP" "$before" "$(pid)"
+	has_one_worker || error "SIGHUP did not reload"
+	assert_eq "PID after SIGHUP" "$before" "$(pid)"
 
 	# Without a control socket, restart falls back to stop and start.
 	init restart 0 "no control socket"
-	says "Stopping"
-	[ "$before" != "$(pid)" ] || say "restart: PID unchanged"
+	assert_output "Stopping"
+	[ "$before" != "$(pid)" ] || error "restart: PID unchanged"
 	before=$(pid)
 	init restart 0 "valid configuration"
-	says "listeners inherited: 1"
-	[ "$before" != "$(pid)" ] || say "restart: PID unchanged"
+	assert_output "listeners inherited: 1"
+	[ "$before" != "$(pid)" ] || error "restart: PID unchanged"
 	before=$(pid)
 	init try-restart 0 "valid configuration"
-	[ "$before" != "$(pid)" ] || say "try-restart: PID unchanged"
+	[ "$before" != "$(pid)" ] || error "try-restart: PID unchanged"
 	init stop 0 "running"
 	init status 3 "stopped"
 	init try-restart 0 "stopped"
@@ -247,11 +247,11 @@ check_cron()
 	sed -e "s|=/usr/sbin/|=$root/usr/sbin/|" -e "s|=/etc/|=$root/etc/|" \
 	    -e "s|/run/systemd|$root&|" "$root/etc/cron.daily/ddns-mux" \
 	    >"$out/cron"
-	is "cron, no configuration" "" "$(sh "$out/cron" 2>&1)"
-	is "cron, no zone" "" "$(cron '')"
-	cron 'zones = "example.org";' >"$out/said"
-	says 'example.org.: one: TCP: Connection refused'
-	says 'example.org.: two: TCP: Connection refused'
+	assert_eq "cron, no configuration" "" "$(sh "$out/cron" 2>&1)"
+	assert_eq "cron, no zone" "" "$(cron '')"
+	cron 'zones = "example.org";' >"$out/output"
+	assert_output 'example.org.: one: TCP: Connection refused'
+	assert_output 'example.org.: two: TCP: Connection refused'
 	rm "$conf"
 }
 
@@ -261,20 +261,20 @@ packaged=$(dpkg-parsechangelog -l "$top/debian/changelog" -S Version |
 tarball=$out/ddns-mux_$packaged.orig.tar.gz
 make -C "$build" --no-print-directory dist distdir=ddns-mux-package
 mv "$build/ddns-mux-package.tar.gz" "$tarball"
-mkdir "$out/first" "$out/git" "$out/another-folder"
+mkdir "$out/first" "$out/git" "$out/another-dir"
 (cd "$top" && git ls-files -z | tar -c --null -T -) | tar -x -C "$out/git"
-built git --build=binary
+build_package git --build=binary
 mv "$out"/*.deb "$out/first"
-tar -xzf "$tarball" -C "$out/another-folder" --strip-components=1
-built another-folder --build=full
+tar -xzf "$tarball" -C "$out/another-dir" --strip-components=1
+build_package another-dir --build=full
 for deb in "$out"/*.deb; do
-	cmp "$deb" "$out/first/${deb##*/}" || say "not reproducible"
+	cmp "$deb" "$out/first/${deb##*/}" || error "not reproducible"
 done
 root=$out/root
 dpkg-deb -x "$(ls "$out"/ddns-mux_*.deb)" "$root"
 
 lintian --pedantic --display-info --fail-on error,warning,info,pedantic \
-    --allow-root "$out"/ddns-mux_*.changes || say "lintian failed"
+    --allow-root "$out"/ddns-mux_*.changes || error "lintian failed"
 check_files
 check_binaries
 check_versions
@@ -282,7 +282,7 @@ for unit in "$root"/lib/systemd/system/*.service; do
 	systemd-analyze security --offline=yes --threshold=20 --no-pager \
 	    "$unit" >"$out/security" || {
 		cat "$out/security"
-		say "${unit##*/} exceeds the exposure threshold"
+		error "${unit##*/} exceeds the exposure threshold"
 	}
 done
 check_cron

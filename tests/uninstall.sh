@@ -24,7 +24,7 @@ tree()
 	    find . -type f -exec cksum {} + | sort -k 3)
 }
 
-installs()
+run_make()
 {
 	make -C "$build" --no-print-directory DESTDIR="$root/tree" "$@" \
 	    >"$root/log" 2>&1 || {
@@ -34,12 +34,12 @@ installs()
 }
 
 # Create the standard directories, and an unrelated file that must survive.
-places=$root/tree/usr/local
-mkdir -p "$places/sbin" "$places/share/doc" "$places/share/man/man8"
-echo other >"$places/share/man/man8/other.8"
+prefix=$root/tree/usr/local
+mkdir -p "$prefix/sbin" "$prefix/share/doc" "$prefix/share/man/man8"
+echo other >"$prefix/share/man/man8/other.8"
 tree >"$root/before"
 
-installs install prefix=/usr/local
+run_make install prefix=/usr/local
 # Of the guides, only README is checked.
 (cd "$root/tree" && find . -type f ! -path './usr/local/share/doc/*/[A-QS-Z]*' |
     sort) >"$root/files"
@@ -57,10 +57,10 @@ cat >"$root/expected" <<-END
 	./usr/local/share/man/man8/other.8
 END
 diff -u "$root/expected" "$root/files" || fail "unexpected file list"
-"$places/sbin/ddns-mux" -V | grep -q '^ddns-mux [0-9]' || fail "ddns-mux -V"
-"$places/sbin/ddns-muxctl" -V | grep -q '^ddns-muxctl [0-9]' ||
+"$prefix/sbin/ddns-mux" -V | grep -q '^ddns-mux [0-9]' || fail "ddns-mux -V"
+"$prefix/sbin/ddns-muxctl" -V | grep -q '^ddns-muxctl [0-9]' ||
     fail "ddns-muxctl -V"
 
-installs uninstall prefix=/usr/local
+run_make uninstall prefix=/usr/local
 tree >"$root/after"
 diff -u "$root/before" "$root/after" || fail "tree not restored"

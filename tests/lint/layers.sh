@@ -7,61 +7,61 @@ set -eu
 src=$1/src
 failed=0
 
-say() {
+error() {
 	printf '%s\n' "$*" >&2
 	failed=1
 }
 
 # allow LAYER OTHERS...: LAYER may include only its own headers and OTHERS'.
-may() {
+allow() {
 	layer=$1
 	allowed=$(printf '%s' "$*" | tr ' ' '|')
 	found=$(grep -nE '^#[[:space:]]*include[[:space:]]+"' "$src/$layer"/*.[ch] |
 	    grep -vE "\"($allowed)/[a-z0-9_]+\\.h\"" || true)
-	[ -z "$found" ] || say "includes that violate the layering:
+	[ -z "$found" ] || error "includes that violate the layering:
 $found"
 }
 
-may base
-may dns base
-may conf dns base
-may stats conf dns base
-may net base
-may os conf net dns base
-may request stats conf dns base
+allow base
+allow dns base
+allow conf dns base
+allow stats conf dns base
+allow net base
+allow os conf net dns base
+allow request stats conf dns base
 common='request stats conf dns net base'
-may target "$common"
-may sync target "$common"
-may update sync target "$common"
-may probe sync target "$common"
-may frontend probe update target "$common"
-may query frontend sync target "$common"
-may worker query frontend probe update sync target os "$common"
-may parent worker frontend probe sync os "$common"
-may status parent sync "$common"
-may control status parent frontend probe sync os "$common"
-may ctl control parent sync request conf dns os net base
+allow target "$common"
+allow sync target "$common"
+allow update sync target "$common"
+allow probe sync target "$common"
+allow frontend probe update target "$common"
+allow query frontend sync target "$common"
+allow worker query frontend probe update sync target os "$common"
+allow parent worker frontend probe sync os "$common"
+allow status parent sync "$common"
+allow control status parent frontend probe sync os "$common"
+allow ctl control parent sync request conf dns os net base
 
 found=$(grep -rlw 'struct worker' "$src" | grep -v '/src/worker/' || true)
-[ -z "$found" ] || say "struct worker outside of worker/: $found"
+[ -z "$found" ] || error "struct worker outside of worker/: $found"
 
 found=$(grep -lE '#[[:space:]]*include[[:space:]]*<openssl/' -r "$src" |
     grep -vE '/dns/hmac[a-z_]*\.c$' || true)
-[ -z "$found" ] || say "OpenSSL outside of dns/hmac*.c: $found"
+[ -z "$found" ] || error "OpenSSL outside of dns/hmac*.c: $found"
 
 found=$(grep -nE '^#[[:space:]]*(if|elif).*(__linux__|__OpenBSD__|__FreeBSD__)' \
     -r "$src" | grep -v '/base/compat.h:' || true)
-[ -z "$found" ] || say "platform #if outside of base/compat.h: $found"
+[ -z "$found" ] || error "platform #if outside of base/compat.h: $found"
 
 # Non-portable calls are allowed only in files that configure selects.
 linux='accept4|epoll_[a-z0-9]+|eventfd|pipe2|ppoll|recvmmsg|sendmmsg|signalfd'
 found=$(grep -nE "(^|[^a-z_])($linux) *\(" -r "$src" |
     grep -v '/net/batch_linux\.c:' || true)
-[ -z "$found" ] || say "non-portable call: $found"
+[ -z "$found" ] || error "non-portable call: $found"
 
 # File names are unique in the tree.
-twice=$(find "$src" -name '*.[ch]' -exec basename {} \; | sort | uniq -d)
-[ -z "$twice" ] || say "file names used twice: $twice"
+duplicates=$(find "$src" -name '*.[ch]' -exec basename {} \; | sort | uniq -d)
+[ -z "$duplicates" ] || error "file names used twice: $duplicates"
 
 [ $# -gt 1 ] || exit $failed
 build=$2
@@ -82,7 +82,7 @@ calls()
 }
 
 found=$(calls | tsort 2>&1 >/dev/null || true)
-[ -z "$found" ] || say "call cycle between files:
+[ -z "$found" ] || error "call cycle between files:
 $found"
 
 # Pure code may use other pure code, libc's memory and string functions, and
@@ -95,26 +95,26 @@ ours='(zone_set|prefix_set)_covers|addr_(eq|same_host)|sbuf_[a-z]+|base64_encode
 ours="$ours|conf_is_sync_metadata"
 # Symbols added by sanitizers and coverage instrumentation.
 tools='__(asan|ubsan|tsan|gcov|sanitizer|llvm)_.*|__gcov.*'
-growing='malloc|calloc|realloc|free|qsort'
+allocating='malloc|calloc|realloc|free|qsort'
 pure='dns/|stats/|request/|update/(fanout|order)$'
 pure="$pure|frontend/(rate_limit|replay|verify)\$|probe/probe\$|query/xfr_out\$"
 pure="$pure|target/(aggregate|forward|pending|window|xfr_in)\$"
 pure="$pure|sync/(cache|diff|merge|metadata|name_sums|txn|version)\$"
-for folder in dns request target sync update probe frontend query; do
-	found=$(printf '%s\n' "$symbols" | awk -v folder="$folder" -v pure="^($pure)" '
+for dir in dns request target sync update probe frontend query; do
+	found=$(printf '%s\n' "$symbols" | awk -v dir="$dir" -v pure="^($pure)" '
 	    $3 !~ pure { next }
 	    $1 == "has" { is_pure[$2] = 1 }
-	    $1 == "needs" && index($3, folder "/") == 1 { needed[$2] = $3 }
+	    $1 == "needs" && index($3, dir "/") == 1 { needed[$2] = $3 }
 	    END { for (s in needed) if (!is_pure[s]) print s }' |
 	    grep -vxE "$libc|$ours|$tools" || true)
-	[ "$folder" != sync ] ||
-	    found=$(printf '%s\n' "$found" | grep -vxE "$growing|" || true)
-	[ -z "$found" ] || say "the pure files of src/$folder need:
+	[ "$dir" != sync ] ||
+	    found=$(printf '%s\n' "$found" | grep -vxE "$allocating|" || true)
+	[ -z "$found" ] || error "the pure files of src/$dir need:
 $found"
 done
 
 # MACs are compared in constant time: hmac_is_equal, not memcmp.
 if nm -u "$build"/src/dns/libdns_a-tsig.o | grep -qw memcmp; then
-	say "dns/tsig.c needs memcmp"
+	error "dns/tsig.c needs memcmp"
 fi
 exit $failed

@@ -6,7 +6,7 @@ set -eu
 cd "$1"
 failed=0
 
-say() {
+error() {
 	printf '%s\n' "$*" >&2
 	failed=1
 }
@@ -15,42 +15,42 @@ say() {
 set -- src/*.[ch] src/*/*.[ch] tests/unit/*.[ch] tests/unit/*/*.[ch] \
     tests/fuzz/*.[ch] tests/fail/*.c tests/e2e/*/*.c tests/bench/*.[ch]
 clang-format-14 --dry-run -Werror "$@" >&2 ||
-    say "formatting differs from clang-format-14"
+    error "formatting differs from clang-format-14"
 found=$(awk 'FNR == 1 && $0 != "/* SPDX-License-Identifier: ISC */" {
 	print FILENAME }' "$@")
-[ -z "$found" ] || say "no SPDX line: $found"
+[ -z "$found" ] || error "no SPDX line: $found"
 
 bsd=$(pkg-config --cflags libbsd-overlay)
 for f in src/*.h src/*/*.h; do
 	# shellcheck disable=SC2086
 	printf '#include "%s"\n' "${f#src/}" |
 	    gcc -fsyntax-only -D_GNU_SOURCE -Isrc $bsd -x c - ||
-	    say "$f: does not compile alone"
+	    error "$f: does not compile alone"
 done
 
 for f in doc/*.[58]; do
 	# Referenced manuals need not be installed on this host.
 	found=$(mandoc -Tlint -Wstyle "$f" 2>/dev/null |
 	    grep -v 'STYLE: referenced manual not found' || true)
-	[ -z "$found" ] || say "$found"
+	[ -z "$found" ] || error "$found"
 done
 
 # Require POSIX sh, except for "test -nt", which all supported shells have.
 for f in tests/*.sh tests/*/*.sh .ci/run debian/ddns-mux.init \
     debian/ddns-mux.cron.daily debian/ddns-mux.p*; do
 	dash -n "$f" && shellcheck -s sh -S warning -e SC3013 "$f" >&2 ||
-	    say "$f: not POSIX sh"
+	    error "$f: not POSIX sh"
 done
 # These scripts share variables with rc.subr.
 for f in conf/openbsd/pkg/*.rc conf/freebsd/files/*.in; do
 	dash -n "$f" && shellcheck -s sh -S warning -e SC2034,SC2154 "$f" >&2 ||
-	    say "$f: not POSIX sh"
+	    error "$f: not POSIX sh"
 done
 
 for f in README doc/[A-Z]* conf/*/pkg/DESCR \
     conf/*/pkg-descr; do
 	found=$(LC_ALL=C grep -nE '[^ -~	]|.{81}|[[:blank:]]$' "$f" || true)
-	[ -z "$found" ] || say "$f: non-ASCII, too wide or trailing space: $found"
+	[ -z "$found" ] || error "$f: non-ASCII, too wide or trailing space: $found"
 done
 
 found=$(for f in src/*.c src/*/*.c; do
@@ -61,5 +61,5 @@ found=$(for f in src/*.c src/*/*.c; do
 		    start = 0 }
 	    END { if (NR > 800) printf "%s: %d lines\n", f, NR }' "$f"
 done)
-[ -z "$found" ] || say "too long: $found"
+[ -z "$found" ] || error "too long: $found"
 exit $failed

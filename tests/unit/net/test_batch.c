@@ -63,7 +63,7 @@ tear_down(void **state)
 }
 
 static uint8_t
-octet_of(size_t serial, size_t at)
+pattern_byte(size_t serial, size_t at)
 {
 	return (uint8_t)(serial * 31 + at + at / 256);
 }
@@ -76,7 +76,7 @@ add(size_t serial, size_t len)
 
 	assert_non_null(data);
 	for (i = 0; i < len; i++)
-		data[i] = octet_of(serial, i);
+		data[i] = pattern_byte(serial, i);
 	batch_add(out, len);
 }
 
@@ -109,13 +109,13 @@ receive(size_t first, const size_t *lens)
 		assert_int_equal(in->lens[i], lens[first + (size_t)i]);
 		for (k = 0; k < in->lens[i]; k++)
 			assert_int_equal(
-			    in->data[i][k], octet_of(first + (size_t)i, k));
+			    in->data[i][k], pattern_byte(first + (size_t)i, k));
 	}
 	return (size_t)n;
 }
 
 static void
-carry(const size_t *lens, size_t n)
+check_transfer(const size_t *lens, size_t n)
 {
 	size_t sent, got = 0;
 
@@ -136,14 +136,14 @@ static const size_t mixed[] = {0, 100, 100, 100, 99, 100, 100, 101, 1, 1, 0, 0,
     13, 12};
 
 static void
-any_lengths_arrive(void **state)
+test_mixed_lengths_arrive(void **state)
 {
 	(void)state;
-	carry(mixed, NELEM(mixed));
+	check_transfer(mixed, NELEM(mixed));
 }
 
 static void
-by_ipv6(void **state)
+test_mixed_lengths_arrive_over_ipv6(void **state)
 {
 	(void)state;
 	close(listener);
@@ -151,32 +151,32 @@ by_ipv6(void **state)
 	open_pair("[::1]");
 	if (listener == -1)
 		skip();
-	carry(mixed, NELEM(mixed));
+	check_transfer(mixed, NELEM(mixed));
 }
 
 static void
-as_many_as_there_are(void **state)
+test_multiple_batches_arrive(void **state)
 {
 	size_t lens[3 * BATCH_MAX + 1], i;
 
 	(void)state;
 	for (i = 0; i < NELEM(lens); i++)
 		lens[i] = 193;
-	carry(lens, NELEM(lens));
+	check_transfer(lens, NELEM(lens));
 }
 
 static void
-the_longest_arrive(void **state)
+test_largest_datagrams_arrive(void **state)
 {
 	static const size_t lens[] = {65507, 300, 65507, 300};
 
 	(void)state;
-	carry(lens, NELEM(lens));
+	check_transfer(lens, NELEM(lens));
 }
 
 /* batch_reserve() returns space for a maximum-size datagram, or NULL. */
 static void
-room_is_enough(void **state)
+test_reserve_stays_in_bounds(void **state)
 {
 	size_t n;
 
@@ -194,22 +194,22 @@ room_is_enough(void **state)
 #ifdef SO_NO_CHECK
 /* The kernel rejects GSO without checksums; it must then stay disabled. */
 static void
-refused_segments_go_alone(void **state)
+test_rejected_gso_is_disabled(void **state)
 {
 	int on = 1;
 
 	(void)state;
 	assert_int_equal(
 	    setsockopt(connected, SOL_SOCKET, SO_NO_CHECK, &on, sizeof(on)), 0);
-	carry(mixed, NELEM(mixed));
+	check_transfer(mixed, NELEM(mixed));
 	assert_int_equal(out->is_gso_disabled, batch_max > 1);
-	carry(mixed, NELEM(mixed));
+	check_transfer(mixed, NELEM(mixed));
 }
 #endif
 
 /* An ICMP error is reported once, by the next send or receive. */
 static void
-nobody_listens(void **state)
+test_icmp_error_is_reported(void **state)
 {
 	struct pollfd pfd = {.fd = connected, .events = POLLIN};
 
@@ -232,19 +232,19 @@ nobody_listens(void **state)
 /* Checks that a wildcard socket reports both addresses, and responds from the
  * request's destination. The connected peers would drop any other source. */
 static void
-the_way_back(const char *wildcard, const char *const hosts[2])
+check_response_source(const char *wildcard, const char *const hosts[2])
 {
 	struct batch_peer peers[BATCH_MAX], response[BATCH_MAX];
 	struct pollfd pfd = {.events = POLLIN};
-	struct addr local, there[2], from;
+	struct addr local, dest[2], from;
 	int fd = listen_on(wildcard, &local), peer[2], sent;
 	size_t i;
 
 	if (fd == -1)
 		return;
 	for (i = 0; i < 2; i++) {
-		assert_true(addr_parse(hosts[i], addr_port(&local), &there[i]));
-		peer[i] = sock_connect_udp(&there[i], NULL);
+		assert_true(addr_parse(hosts[i], addr_port(&local), &dest[i]));
+		peer[i] = sock_connect_udp(&dest[i], NULL);
 		assert_int_equal(send(peer[i], "one", 3, 0), 3);
 		pfd.fd = fd;
 		assert_int_equal(poll(&pfd, 1, 5000), 1);
@@ -254,7 +254,7 @@ the_way_back(const char *wildcard, const char *const hosts[2])
 		assert_true(addr_eq(&peers[0].remote, &from));
 		response[i] = peers[0];
 		addr_set_port(&peers[0].local, addr_port(&local));
-		assert_true(addr_eq(&peers[0].local, &there[i]));
+		assert_true(addr_eq(&peers[0].local, &dest[i]));
 	}
 	for (i = 0; i < 2; i += (size_t)sent) {
 		size_t k, n = batch_max < 2 ? 1 : 2;
@@ -270,26 +270,26 @@ the_way_back(const char *wildcard, const char *const hosts[2])
 		if (poll(&pfd, 1, 5000) != 1)
 			fail_msg("nothing from %s", hosts[i]);
 		assert_int_equal(batch_receive(peer[i], in, NULL), 1);
-		assert_int_equal(in->data[0][0], octet_of(i, 0));
+		assert_int_equal(in->data[0][0], pattern_byte(i, 0));
 		close(peer[i]);
 	}
 	close(fd);
 }
 
 static void
-answers_leave_from_where_it_came(void **state)
+test_response_source_matches_request(void **state)
 {
 	static const char *const v4[] = {"127.0.0.5", "127.0.0.6"};
 	static const char *const v6[] = {"[::1]", "[::1]"};
 
 	(void)state;
-	the_way_back("0.0.0.0", v4);
-	the_way_back("[::]", v6);
+	check_response_source("0.0.0.0", v4);
+	check_response_source("[::]", v6);
 }
 
 /* Each datagram of a batch reaches its own destination. */
 static void
-many_peers(void **state)
+test_batch_reaches_multiple_peers(void **state)
 {
 	struct batch_peer peers[BATCH_MAX];
 	int fds[4];
@@ -314,7 +314,7 @@ many_peers(void **state)
 		assert_int_equal(poll(&pfd, 1, 5000), 1);
 		assert_int_equal(batch_receive(fds[i], in, NULL), 1);
 		assert_int_equal(in->lens[0], 100 + i % 2);
-		assert_int_equal(in->data[0][0], octet_of(i, 0));
+		assert_int_equal(in->data[0][0], pattern_byte(i, 0));
 		close(fds[i]);
 	}
 }
@@ -324,21 +324,25 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test_setup_teardown(
-		any_lengths_arrive, set_up, tear_down),
-	    cmocka_unit_test_setup_teardown(by_ipv6, set_up, tear_down),
+		test_mixed_lengths_arrive, set_up, tear_down),
 	    cmocka_unit_test_setup_teardown(
-		as_many_as_there_are, set_up, tear_down),
+		test_mixed_lengths_arrive_over_ipv6, set_up, tear_down),
 	    cmocka_unit_test_setup_teardown(
-		the_longest_arrive, set_up, tear_down),
-	    cmocka_unit_test_setup_teardown(room_is_enough, set_up, tear_down),
+		test_multiple_batches_arrive, set_up, tear_down),
+	    cmocka_unit_test_setup_teardown(
+		test_largest_datagrams_arrive, set_up, tear_down),
+	    cmocka_unit_test_setup_teardown(
+		test_reserve_stays_in_bounds, set_up, tear_down),
 #ifdef SO_NO_CHECK
 	    cmocka_unit_test_setup_teardown(
-		refused_segments_go_alone, set_up, tear_down),
+		test_rejected_gso_is_disabled, set_up, tear_down),
 #endif
-	    cmocka_unit_test_setup_teardown(nobody_listens, set_up, tear_down),
 	    cmocka_unit_test_setup_teardown(
-		answers_leave_from_where_it_came, set_up, tear_down),
-	    cmocka_unit_test_setup_teardown(many_peers, set_up, tear_down),
+		test_icmp_error_is_reported, set_up, tear_down),
+	    cmocka_unit_test_setup_teardown(
+		test_response_source_matches_request, set_up, tear_down),
+	    cmocka_unit_test_setup_teardown(
+		test_batch_reaches_multiple_peers, set_up, tear_down),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

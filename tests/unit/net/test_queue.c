@@ -25,7 +25,7 @@ fill_item(uint8_t *item, size_t len, size_t number)
 
 static const struct {
 	const char *name;
-	size_t capacity, item_len, room;
+	size_t capacity, item_len, slots;
 	size_t first; /* initial index, to test wraparound */
 } rings[] = {
     {"1 of 1", 1, 1, 2, 0},
@@ -37,20 +37,20 @@ static const struct {
 };
 
 static void
-check_ring(const char *row, struct queue *q, size_t room)
+check_ring(const char *row, struct queue *q, size_t slots)
 {
 	uint8_t item[64], want[64];
 	size_t put = 0, taken = 0, step;
 	unsigned seed = 1;
 
-	for (step = 0; step < 20 * room + 1000; step++) {
+	for (step = 0; step < 20 * slots + 1000; step++) {
 		seed = seed * 1103515245 + 12345;
 		/* Alternate between mostly filling and mostly draining. */
-		if ((seed >> 16) % 4 < (step / (2 * room) % 2 == 0 ? 3 : 1)) {
+		if ((seed >> 16) % 4 < (step / (2 * slots) % 2 == 0 ? 3 : 1)) {
 			fill_item(item, q->item_len, put);
 			check_row_int(
-			    row, queue_push(q, item), put - taken < room);
-			put += put - taken < room;
+			    row, queue_push(q, item), put - taken < slots);
+			put += put - taken < slots;
 		} else {
 			check_row_int(row, queue_pop(q, item), taken < put);
 			if (taken == put)
@@ -64,7 +64,7 @@ check_ring(const char *row, struct queue *q, size_t room)
 }
 
 static void
-test_ring(void **state)
+test_queue_is_bounded_fifo(void **state)
 {
 	struct queue q;
 	size_t i;
@@ -76,106 +76,106 @@ test_ring(void **state)
 		atomic_store(&q.head, rings[i].first);
 		atomic_store(&q.tail, rings[i].first);
 		check_row(rings[i].name, queue_is_empty(&q));
-		check_ring(rings[i].name, &q, rings[i].room);
+		check_ring(rings[i].name, &q, rings[i].slots);
 		queue_free(&q);
 		queue_free(&q);
 	}
 }
 
 static bool
-can_hear(const struct wakeup *b)
+is_readable(const struct wakeup *w)
 {
-	struct pollfd pfd = {.fd = b->fds[0], .events = POLLIN};
+	struct pollfd pfd = {.fd = w->fds[0], .events = POLLIN};
 
 	return poll(&pfd, 1, 0) == 1;
 }
 
 static void
-test_bell(void **state)
+test_signal_writes_only_when_sleeping(void **state)
 {
-	struct wakeup b;
+	struct wakeup w;
 
 	(void)state;
-	check_row("init", wakeup_init(&b));
-	wakeup_signal(&b);
-	check_row("signalled while awake", !can_hear(&b));
-	wakeup_begin_wait(&b);
-	check_row("asleep", !can_hear(&b));
-	wakeup_signal(&b);
-	check_row("signalled while asleep", can_hear(&b));
-	wakeup_signal(&b);
-	wakeup_signal(&b);
-	wakeup_end_wait(&b, true);
-	check_row("awake", !can_hear(&b));
-	wakeup_signal(&b);
-	check_row("signalled while awake again", !can_hear(&b));
-	wakeup_begin_wait(&b);
-	wakeup_end_wait(&b, false);
-	check_row("not signalled", !can_hear(&b));
-	wakeup_signal(&b);
-	check_row("still awake", !can_hear(&b));
-	wakeup_stop(&b);
-	check_row("stopped while awake", can_hear(&b));
-	wakeup_free(&b);
-	wakeup_free(&b);
+	check_row("init", wakeup_init(&w));
+	wakeup_signal(&w);
+	check_row("signalled while awake", !is_readable(&w));
+	wakeup_begin_wait(&w);
+	check_row("asleep", !is_readable(&w));
+	wakeup_signal(&w);
+	check_row("signalled while asleep", is_readable(&w));
+	wakeup_signal(&w);
+	wakeup_signal(&w);
+	wakeup_end_wait(&w, true);
+	check_row("awake", !is_readable(&w));
+	wakeup_signal(&w);
+	check_row("signalled while awake again", !is_readable(&w));
+	wakeup_begin_wait(&w);
+	wakeup_end_wait(&w, false);
+	check_row("not signalled", !is_readable(&w));
+	wakeup_signal(&w);
+	check_row("still awake", !is_readable(&w));
+	wakeup_stop(&w);
+	check_row("stopped while awake", is_readable(&w));
+	wakeup_free(&w);
+	wakeup_free(&w);
 }
 
 static void
-take_a_turn(struct wakeup *b)
+run_iteration(struct wakeup *w)
 {
-	wakeup_begin_wait(b);
-	wakeup_end_wait(b, can_hear(b));
+	wakeup_begin_wait(w);
+	wakeup_end_wait(w, is_readable(w));
 }
 
 /* The producer sees is_sleeping, but its write arrives after the consumer has
  * woken. This may cause one spurious wakeup, but no busy loop. */
 static void
-test_late_ring(void **state)
+test_late_signal_is_drained(void **state)
 {
-	struct wakeup b;
+	struct wakeup w;
 
 	(void)state;
-	check_row("late signal", wakeup_init(&b));
-	wakeup_begin_wait(&b);
-	check_row("late signal", atomic_exchange(&b.is_sleeping, false));
-	wakeup_end_wait(&b, false);
-	check_row_int("late signal", write(b.fds[1], "", 1), 1);
-	take_a_turn(&b);
-	wakeup_begin_wait(&b);
-	check_row("late signal, next iteration", !can_hear(&b));
-	wakeup_signal(&b);
-	check_row("the next signal arrives", can_hear(&b));
-	wakeup_end_wait(&b, true);
-	wakeup_free(&b);
+	check_row("late signal", wakeup_init(&w));
+	wakeup_begin_wait(&w);
+	check_row("late signal", atomic_exchange(&w.is_sleeping, false));
+	wakeup_end_wait(&w, false);
+	check_row_int("late signal", write(w.fds[1], "", 1), 1);
+	run_iteration(&w);
+	wakeup_begin_wait(&w);
+	check_row("late signal, next iteration", !is_readable(&w));
+	wakeup_signal(&w);
+	check_row("the next signal arrives", is_readable(&w));
+	wakeup_end_wait(&w, true);
+	wakeup_free(&w);
 }
 
 /* The wakeup still works after enough late signals to fill the pipe. */
 static void
-test_many_late_rings(void **state)
+test_full_pipe_is_drained(void **state)
 {
-	struct wakeup b;
+	struct wakeup w;
 	size_t i;
 
 	(void)state;
-	check_row("late signals", wakeup_init(&b));
+	check_row("late signals", wakeup_init(&w));
 	for (i = 0; i < 200000; i++) {
-		wakeup_begin_wait(&b);
-		wakeup_signal(&b);
-		wakeup_end_wait(&b, false);
+		wakeup_begin_wait(&w);
+		wakeup_signal(&w);
+		wakeup_end_wait(&w, false);
 	}
-	for (i = 0; i < 200000 && can_hear(&b); i++)
-		take_a_turn(&b);
-	check_row("late signals", !can_hear(&b));
-	wakeup_begin_wait(&b);
-	wakeup_signal(&b);
-	check_row("the next signal arrives", can_hear(&b));
-	wakeup_free(&b);
+	for (i = 0; i < 200000 && is_readable(&w); i++)
+		run_iteration(&w);
+	check_row("late signals", !is_readable(&w));
+	wakeup_begin_wait(&w);
+	wakeup_signal(&w);
+	check_row("the next signal arrives", is_readable(&w));
+	wakeup_free(&w);
 }
 
 /* Each producer has its own queue; all share one wakeup and one consumer. */
 #define PRODUCERS_MAX 3
 
-struct line {
+struct channel {
 	struct queue q;
 	struct wakeup *wakeup;
 	unsigned items;
@@ -186,33 +186,33 @@ struct line {
 static void *
 produce(void *arg)
 {
-	struct line *l = arg;
+	struct channel *c = arg;
 	unsigned i;
 
-	for (i = 0; i < l->items; i++) {
-		while (!queue_push(&l->q, &i)) {
-			wakeup_signal(l->wakeup);
+	for (i = 0; i < c->items; i++) {
+		while (!queue_push(&c->q, &i)) {
+			wakeup_signal(c->wakeup);
 			sched_yield();
 		}
-		if (i % l->burst != 0 && i + 1 != l->items)
+		if (i % c->burst != 0 && i + 1 != c->items)
 			continue;
 		/* Race the signal against the consumer going to sleep. */
-		while (l->waits_for_sleep && i % 64 == 0 &&
-		       !atomic_load(&l->wakeup->is_sleeping) &&
-		       !queue_is_empty(&l->q))
+		while (c->waits_for_sleep && i % 64 == 0 &&
+		       !atomic_load(&c->wakeup->is_sleeping) &&
+		       !queue_is_empty(&c->q))
 			sched_yield();
-		wakeup_signal(l->wakeup);
+		wakeup_signal(c->wakeup);
 	}
 	return NULL;
 }
 
 static bool
-are_empty(struct line *lines, size_t n)
+are_empty(struct channel *channels, size_t n)
 {
 	size_t i;
 
 	for (i = 0; i < n; i++) {
-		if (!queue_is_empty(&lines[i].q))
+		if (!queue_is_empty(&channels[i].q))
 			return false;
 	}
 	return true;
@@ -220,34 +220,34 @@ are_empty(struct line *lines, size_t n)
 
 /* Waits for items with the same protocol as the daemon's threads. */
 static void
-sleep_on(struct wakeup *b, struct line *lines, size_t n)
+sleep_on(struct wakeup *w, struct channel *channels, size_t n)
 {
-	struct pollfd pfd = {.fd = b->fds[0], .events = POLLIN};
+	struct pollfd pfd = {.fd = w->fds[0], .events = POLLIN};
 	int ready;
 
-	wakeup_begin_wait(b);
-	ready = poll(&pfd, 1, are_empty(lines, n) ? -1 : 0);
-	wakeup_end_wait(b, ready > 0 && pfd.revents != 0);
+	wakeup_begin_wait(w);
+	ready = poll(&pfd, 1, are_empty(channels, n) ? -1 : 0);
+	wakeup_end_wait(w, ready > 0 && pfd.revents != 0);
 }
 
 /* Returns the number of the first mismatched item, or UINT32_MAX if none. */
 static unsigned
-consume(struct wakeup *b, struct line *lines, size_t n)
+consume(struct wakeup *w, struct channel *channels, size_t n)
 {
 	unsigned next[PRODUCERS_MAX] = {0}, item;
 	size_t i, left = n;
 
 	while (left > 0) {
 		for (i = 0; i < n; i++) {
-			while (queue_pop(&lines[i].q, &item)) {
+			while (queue_pop(&channels[i].q, &item)) {
 				if (item != next[i])
 					return next[i];
-				if (++next[i] == lines[i].items)
+				if (++next[i] == channels[i].items)
 					left--;
 			}
 		}
 		if (left > 0)
-			sleep_on(b, lines, n);
+			sleep_on(w, channels, n);
 	}
 	return UINT32_MAX;
 }
@@ -258,7 +258,7 @@ static const struct {
 	size_t capacity;
 	unsigned items, burst;
 	bool waits_for_sleep;
-} traffics[] = {
+} workloads[] = {
     {"one by one", 1, 256, ITEMS, 1, false},
     {"bursts of 16", 1, 256, ITEMS, 16, false},
     {"tiny ring", 1, 2, ITEMS / 4, 1, false},
@@ -268,47 +268,49 @@ static const struct {
 };
 
 static void
-run_traffic(size_t row)
+run_workload(size_t row)
 {
-	struct line lines[PRODUCERS_MAX];
+	struct channel channels[PRODUCERS_MAX];
 	pthread_t threads[PRODUCERS_MAX];
-	size_t i, n = traffics[row].producers;
-	struct wakeup b;
+	size_t i, n = workloads[row].producers;
+	struct wakeup w;
 
-	assert_true(wakeup_init(&b));
+	assert_true(wakeup_init(&w));
 	for (i = 0; i < n; i++) {
-		lines[i].wakeup = &b;
-		lines[i].items = traffics[row].items;
-		lines[i].burst = traffics[row].burst;
-		lines[i].waits_for_sleep = traffics[row].waits_for_sleep;
+		channels[i].wakeup = &w;
+		channels[i].items = workloads[row].items;
+		channels[i].burst = workloads[row].burst;
+		channels[i].waits_for_sleep = workloads[row].waits_for_sleep;
 		assert_true(queue_init(
-		    &lines[i].q, traffics[row].capacity, sizeof(unsigned)));
+		    &channels[i].q, workloads[row].capacity, sizeof(unsigned)));
 		assert_int_equal(
-		    pthread_create(&threads[i], NULL, produce, &lines[i]), 0);
+		    pthread_create(&threads[i], NULL, produce, &channels[i]),
+		    0);
 	}
-	check_row_int(traffics[row].name, consume(&b, lines, n), UINT32_MAX);
+	check_row_int(
+	    workloads[row].name, consume(&w, channels, n), UINT32_MAX);
 	for (i = 0; i < n; i++) {
 		pthread_join(threads[i], NULL);
-		check_row(traffics[row].name, queue_is_empty(&lines[i].q));
-		queue_free(&lines[i].q);
+		check_row(workloads[row].name, queue_is_empty(&channels[i].q));
+		queue_free(&channels[i].q);
 	}
-	wakeup_free(&b);
+	wakeup_free(&w);
 }
 
 static void
-test_threads(void **state)
+test_order_is_kept_across_threads(void **state)
 {
 	size_t i;
 
 	(void)state;
-	for (i = 0; i < NELEM(traffics); i++)
-		run_traffic(i);
+	for (i = 0; i < NELEM(workloads); i++)
+		run_workload(i);
 }
 
 /* One of two threads that wake each other alternately. */
 struct side {
-	struct line in;
-	struct line *out;
+	struct channel in;
+	struct channel *out;
 };
 
 static bool
@@ -341,9 +343,9 @@ echo_thread(void *arg)
 }
 
 static void
-test_round_trips(void **state)
+test_no_wakeup_is_lost(void **state)
 {
-	struct wakeup bells[2];
+	struct wakeup wakeups[2];
 	struct side sides[2];
 	pthread_t thread;
 	void *result;
@@ -351,9 +353,9 @@ test_round_trips(void **state)
 
 	(void)state;
 	for (i = 0; i < 2; i++) {
-		assert_true(wakeup_init(&bells[i]));
+		assert_true(wakeup_init(&wakeups[i]));
 		assert_true(queue_init(&sides[i].in.q, 4, sizeof(unsigned)));
-		sides[i].in.wakeup = &bells[i];
+		sides[i].in.wakeup = &wakeups[i];
 		sides[i].out = &sides[1 - i].in;
 	}
 	assert_int_equal(
@@ -363,7 +365,7 @@ test_round_trips(void **state)
 	check_row("round trips", result != NULL);
 	for (i = 0; i < 2; i++) {
 		queue_free(&sides[i].in.q);
-		wakeup_free(&bells[i]);
+		wakeup_free(&wakeups[i]);
 	}
 }
 
@@ -371,12 +373,12 @@ int
 main(void)
 {
 	static const struct CMUnitTest tests[] = {
-	    cmocka_unit_test(test_ring),
-	    cmocka_unit_test(test_bell),
-	    cmocka_unit_test(test_late_ring),
-	    cmocka_unit_test(test_many_late_rings),
-	    cmocka_unit_test(test_threads),
-	    cmocka_unit_test(test_round_trips),
+	    cmocka_unit_test(test_queue_is_bounded_fifo),
+	    cmocka_unit_test(test_signal_writes_only_when_sleeping),
+	    cmocka_unit_test(test_late_signal_is_drained),
+	    cmocka_unit_test(test_full_pipe_is_drained),
+	    cmocka_unit_test(test_order_is_kept_across_threads),
+	    cmocka_unit_test(test_no_wakeup_is_lost),
 	};
 
 	/* A lost wakeup would hang the test. */

@@ -42,7 +42,7 @@ put_frame(uint8_t *data, size_t len, size_t which)
 }
 
 static size_t
-whole_stream(uint8_t *data)
+build_stream(uint8_t *data)
 {
 	size_t i, len = 0;
 
@@ -85,7 +85,7 @@ peer_sends(struct stream *s, const uint8_t *data, size_t len)
 
 /* Checks all buffered messages, and returns the running total. */
 static size_t
-take_messages(const char *row, struct stream *s, size_t seen)
+check_messages(const char *row, struct stream *s, size_t seen)
 {
 	uint8_t want[512];
 	const uint8_t *msg;
@@ -102,7 +102,7 @@ take_messages(const char *row, struct stream *s, size_t seen)
 
 /* Returns the number of complete messages in the first len bytes. */
 static size_t
-whole_in(size_t len)
+count_complete(size_t len)
 {
 	size_t i, at = 0;
 
@@ -118,14 +118,14 @@ static void
 check_part(const char *row, struct stream *s, const uint8_t *data, size_t from,
     size_t to)
 {
-	size_t seen = whole_in(from), i, at = 0;
+	size_t seen = count_complete(from), i, at = 0;
 
 	if (from < to) {
 		peer_sends(s, data + from, to - from);
 		check_row_int(row, stream_fill(&s->in, s->fds[0]), STREAM_OK);
 	}
-	seen = take_messages(row, s, seen);
-	check_row_int(row, seen, whole_in(to));
+	seen = check_messages(row, s, seen);
+	check_row_int(row, seen, count_complete(to));
 	for (i = 0; i < seen; i++)
 		at += STREAM_PREFIX_LEN + lengths[i];
 	check_row(row, !stream_has_message(&s->in));
@@ -135,10 +135,10 @@ check_part(const char *row, struct stream *s, const uint8_t *data, size_t from,
 
 /* Splits the stream into three segments at varying offsets. */
 static void
-test_splits(void **state)
+test_segments_are_reassembled(void **state)
 {
 	uint8_t data[2048];
-	size_t len = whole_stream(data), i, j;
+	size_t len = build_stream(data), i, j;
 	struct stream s;
 	char row[40];
 
@@ -157,10 +157,10 @@ test_splits(void **state)
 }
 
 static void
-test_single_octets(void **state)
+test_single_bytes_are_reassembled(void **state)
 {
 	uint8_t data[2048];
-	size_t len = whole_stream(data), i;
+	size_t len = build_stream(data), i;
 	struct stream s;
 	char row[40];
 
@@ -175,10 +175,10 @@ test_single_octets(void **state)
 
 /* EOF at any offset preserves the complete messages before it. */
 static void
-test_eof(void **state)
+test_eof_keeps_complete_messages(void **state)
 {
 	uint8_t data[2048];
-	size_t len = whole_stream(data), i, at, k;
+	size_t len = build_stream(data), i, at, k;
 	struct stream s;
 	char row[40];
 
@@ -193,9 +193,10 @@ test_eof(void **state)
 		if (i > 0)
 			check_row_int(
 			    row, stream_fill(&s.in, s.fds[0]), STREAM_OK);
-		check_row_int(row, take_messages(row, &s, 0), whole_in(i));
+		check_row_int(
+		    row, check_messages(row, &s, 0), count_complete(i));
 		check_row_int(row, stream_fill(&s.in, s.fds[0]), STREAM_CLOSED);
-		for (k = at = 0; k < whole_in(i); k++)
+		for (k = at = 0; k < count_complete(i); k++)
 			at += STREAM_PREFIX_LEN + lengths[k];
 		check_row_int(row, stream_has_data(&s.in), at != i);
 		close_stream(&s);
@@ -203,7 +204,7 @@ test_eof(void **state)
 }
 
 static void
-test_fill_error(void **state)
+test_read_error_is_reported(void **state)
 {
 	struct stream s;
 
@@ -219,7 +220,7 @@ test_fill_error(void **state)
 
 /* Maximum-size messages alternate with short ones. */
 static void
-test_longest(void **state)
+test_largest_messages_arrive(void **state)
 {
 	static const size_t lens[] = {65535, 1, 65535, 0, 65534};
 	static uint8_t data[4 * STREAM_FRAME_MAX], want[65535];
@@ -252,7 +253,7 @@ test_longest(void **state)
 
 /* Reading pauses while the input buffer is full, and no data is lost. */
 static void
-test_full_in(void **state)
+test_full_buffer_pauses_reading(void **state)
 {
 	static uint8_t data[STREAM_FRAME_MAX + 100];
 	size_t len = put_frame(data, 65535, 3), msg_len;
@@ -320,7 +321,7 @@ put_all(struct slow *o)
 }
 
 static void
-test_full_socket(void **state)
+test_slow_reader_loses_nothing(void **state)
 {
 	struct slow o = {.len = 1, .got_len = 1};
 	size_t round, blocked = 0;
@@ -352,8 +353,8 @@ test_full_socket(void **state)
 static const struct {
 	const char *name;
 	size_t start, end, len;
-	bool has_room;
-} rooms[] = {
+	bool has_space;
+} space_cases[] = {
     {"empty, exact", 0, 0, 98, true},
     {"empty, one more", 0, 0, 99, false},
     {"empty, nothing", 0, 0, 0, true},
@@ -370,31 +371,32 @@ static const struct {
 };
 
 static void
-test_room(void **state)
+test_output_capacity_is_exact(void **state)
 {
 	uint8_t msg[100], want[200];
 	size_t i;
 
 	(void)state;
-	for (i = 0; i < NELEM(rooms); i++) {
+	for (i = 0; i < NELEM(space_cases); i++) {
 		struct stream_out out = {.buf = malloc(100),
 		    .cap = 100,
-		    .start = rooms[i].start,
-		    .end = rooms[i].end};
+		    .start = space_cases[i].start,
+		    .end = space_cases[i].end};
 		size_t queued = out.end - out.start;
 
 		assert_non_null(out.buf);
 		fill_message(out.buf, 100, 1);
-		check_row_int(rooms[i].name,
-		    stream_has_space(&out, rooms[i].len), rooms[i].has_room);
-		if (rooms[i].has_room) {
+		check_row_int(space_cases[i].name,
+		    stream_has_space(&out, space_cases[i].len),
+		    space_cases[i].has_space);
+		if (space_cases[i].has_space) {
 			memcpy(want, out.buf + out.start, queued);
-			(void)put_frame(want + queued, rooms[i].len, 2);
-			fill_message(msg, rooms[i].len, 2);
-			stream_put(&out, msg, rooms[i].len);
-			check_row_octets(rooms[i].name, out.buf + out.start,
-			    out.end - out.start, want,
-			    queued + STREAM_PREFIX_LEN + rooms[i].len);
+			(void)put_frame(want + queued, space_cases[i].len, 2);
+			fill_message(msg, space_cases[i].len, 2);
+			stream_put(&out, msg, space_cases[i].len);
+			check_row_octets(space_cases[i].name,
+			    out.buf + out.start, out.end - out.start, want,
+			    queued + STREAM_PREFIX_LEN + space_cases[i].len);
 		}
 		free(out.buf);
 	}
@@ -402,7 +404,7 @@ test_room(void **state)
 
 /* Writing to a closed connection fails with EPIPE, without SIGPIPE. */
 static void
-test_broken_pipe(void **state)
+test_broken_pipe_raises_no_signal(void **state)
 {
 	struct stream s;
 
@@ -422,15 +424,15 @@ int
 main(void)
 {
 	static const struct CMUnitTest tests[] = {
-	    cmocka_unit_test(test_splits),
-	    cmocka_unit_test(test_single_octets),
-	    cmocka_unit_test(test_eof),
-	    cmocka_unit_test(test_fill_error),
-	    cmocka_unit_test(test_longest),
-	    cmocka_unit_test(test_full_in),
-	    cmocka_unit_test(test_full_socket),
-	    cmocka_unit_test(test_room),
-	    cmocka_unit_test(test_broken_pipe),
+	    cmocka_unit_test(test_segments_are_reassembled),
+	    cmocka_unit_test(test_single_bytes_are_reassembled),
+	    cmocka_unit_test(test_eof_keeps_complete_messages),
+	    cmocka_unit_test(test_read_error_is_reported),
+	    cmocka_unit_test(test_largest_messages_arrive),
+	    cmocka_unit_test(test_full_buffer_pauses_reading),
+	    cmocka_unit_test(test_slow_reader_loses_nothing),
+	    cmocka_unit_test(test_output_capacity_is_exact),
+	    cmocka_unit_test(test_broken_pipe_raises_no_signal),
 	};
 
 	return cmocka_run_group_tests_name("stream", tests, NULL, NULL);

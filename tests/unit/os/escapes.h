@@ -27,7 +27,7 @@
 
 /* Initialised before the sandbox is entered. */
 static struct addr target; /* the configured target, TCP and UDP */
-static struct addr stranger; /* a listener on another port */
+static struct addr non_target; /* a listener on another port */
 static int listening_fd; /* the target's listener, inherited */
 
 static int
@@ -120,8 +120,8 @@ try_raw(void)
 static int
 try_bind(void)
 {
-	return result(bind(sock_connect_udp(&target, NULL), &stranger.sa,
-	    addr_len(&stranger)));
+	return result(bind(sock_connect_udp(&target, NULL), &non_target.sa,
+	    addr_len(&non_target)));
 }
 
 static int
@@ -133,13 +133,13 @@ connect_to(const struct addr *to)
 }
 
 static int
-try_stranger(void)
+try_non_target(void)
 {
-	return connect_to(&stranger);
+	return connect_to(&non_target);
 }
 
 static int
-try_code(void)
+try_mmap_exec(void)
 {
 	return mmap(NULL, 4096, PROT_READ | PROT_EXEC, MAP_PRIVATE | MAP_ANON,
 		   -1, 0) == MAP_FAILED
@@ -148,7 +148,7 @@ try_code(void)
 }
 
 static int
-try_data_as_code(void)
+try_mprotect_exec(void)
 {
 	void *data = mmap(
 	    NULL, 4096, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANON, -1, 0);

@@ -15,32 +15,32 @@
 #define SYS_newfstatat SYS_fstatat64
 #endif
 
-#define BY_NUMBER(call, ...) \
+#define TRY_SYSCALL(call, ...) \
 	static int try_##call(void) \
 	{ \
 		return result(syscall(SYS_##call, __VA_ARGS__)); \
 	}
 
-BY_NUMBER(io_uring_setup, 1, NULL)
-BY_NUMBER(bpf, 0, NULL, 0)
-BY_NUMBER(keyctl, 0, 0, 0)
-BY_NUMBER(userfaultfd, 0)
-BY_NUMBER(perf_event_open, NULL, 0, -1, -1, 0)
-BY_NUMBER(process_vm_readv, getppid(), NULL, 0, NULL, 0, 0)
-BY_NUMBER(process_vm_writev, getppid(), NULL, 0, NULL, 0, 0)
-BY_NUMBER(pidfd_open, getppid(), 0)
-BY_NUMBER(mount, "none", "/tmp", "tmpfs", 0, NULL)
-BY_NUMBER(unshare, CLONE_NEWUSER)
-BY_NUMBER(init_module, NULL, 0, "")
-BY_NUMBER(kexec_load, 0, 0, NULL, 0)
-BY_NUMBER(ptrace, PTRACE_DETACH, getppid(), 0, 0)
-BY_NUMBER(execveat, AT_FDCWD, "/bin/true", NULL, NULL, 0)
+TRY_SYSCALL(io_uring_setup, 1, NULL)
+TRY_SYSCALL(bpf, 0, NULL, 0)
+TRY_SYSCALL(keyctl, 0, 0, 0)
+TRY_SYSCALL(userfaultfd, 0)
+TRY_SYSCALL(perf_event_open, NULL, 0, -1, -1, 0)
+TRY_SYSCALL(process_vm_readv, getppid(), NULL, 0, NULL, 0, 0)
+TRY_SYSCALL(process_vm_writev, getppid(), NULL, 0, NULL, 0, 0)
+TRY_SYSCALL(pidfd_open, getppid(), 0)
+TRY_SYSCALL(mount, "none", "/tmp", "tmpfs", 0, NULL)
+TRY_SYSCALL(unshare, CLONE_NEWUSER)
+TRY_SYSCALL(init_module, NULL, 0, "")
+TRY_SYSCALL(kexec_load, 0, 0, NULL, 0)
+TRY_SYSCALL(ptrace, PTRACE_DETACH, getppid(), 0, 0)
+TRY_SYSCALL(execveat, AT_FDCWD, "/bin/true", NULL, NULL, 0)
 /* These fail with an error instead of killing the process. */
-BY_NUMBER(clone3, NULL, 0)
-BY_NUMBER(tgkill, getppid(), getppid(), 0)
-BY_NUMBER(prctl, PR_SET_DUMPABLE, 1, 0, 0, 0)
-BY_NUMBER(ioctl, 0, TIOCSTI, "x")
-BY_NUMBER(newfstatat, AT_FDCWD, "/etc/passwd", NULL, 0)
+TRY_SYSCALL(clone3, NULL, 0)
+TRY_SYSCALL(tgkill, getppid(), getppid(), 0)
+TRY_SYSCALL(prctl, PR_SET_DUMPABLE, 1, 0, 0, 0)
+TRY_SYSCALL(ioctl, 0, TIOCSTI, "x")
+TRY_SYSCALL(newfstatat, AT_FDCWD, "/etc/passwd", NULL, 0)
 
 static int
 try_unknown(void)
@@ -67,7 +67,7 @@ try_mptcp(void)
 }
 
 static int
-try_filter(void)
+try_setsockopt(void)
 {
 	int on = 1;
 

@@ -32,7 +32,7 @@
 enum kind { SECCOMP, LANDLOCK, PLEDGE, CAPSICUM, NKINDS, NONE };
 
 /* An expected result is 0, an errno value, a negated signal number, or ANY. */
-#define ANYHOW 1000
+#define ANY 1000
 
 /* musl's abort() uses tkill, which the filter denies, and then crashes. */
 #if defined(__linux__) && !defined(__GLIBC__)
@@ -47,63 +47,63 @@ struct row {
 	int want[NKINDS];
 };
 
-#define DIES \
+#define KILLED \
 	{ \
-		-SIGSYS, ANYHOW, -SIGABRT, ANYHOW \
+		-SIGSYS, ANY, -SIGABRT, ANY \
 	}
-#define GOES_ON \
+#define ALLOWED \
 	{ \
 		0, 0, 0, 0 \
 	}
 
 static const struct row worker_rows[] = {
     {"open", try_open, {EACCES, EACCES, -SIGABRT, 0}},
-    {"create", try_create, {EACCES, EACCES, -SIGABRT, ANYHOW}},
-    {"unlink", try_unlink, {ENOSYS, ANYHOW, -SIGABRT, ANYHOW}},
+    {"create", try_create, {EACCES, EACCES, -SIGABRT, ANY}},
+    {"unlink", try_unlink, {ENOSYS, ANY, -SIGABRT, ANY}},
     {"exec", try_exec, {-SIGSYS, EACCES, -SIGABRT, 0}},
     {"fork", try_fork, {-SIGSYS, EAGAIN, -SIGABRT, EAGAIN}},
-    {"one more thread", try_thread, {-SIGSYS, EAGAIN, ANYHOW, ANYHOW}},
-    {"kill the parent", try_kill_parent, DIES},
+    {"one more thread", try_thread, {-SIGSYS, EAGAIN, ANY, ANY}},
+    {"kill the parent", try_kill_parent, KILLED},
     {"setuid", try_setuid, {-SIGSYS, EPERM, -SIGABRT, EPERM}},
     {"AF_UNIX", try_unix, {ENOSYS, 0, -SIGABRT, 0}},
-    {"raw socket", try_raw, {ENOSYS, EPERM, ANYHOW, EPERM}},
+    {"raw socket", try_raw, {ENOSYS, EPERM, ANY, EPERM}},
     {"bind", try_bind, {ENOSYS, EINVAL, EINVAL, EINVAL}},
-    {"code", try_code, {EACCES, 0, -SIGABRT, 0}},
-    {"data as code", try_data_as_code, {EACCES, 0, -SIGABRT, 0}},
-    {"F_SETOWN", try_signal_owner, {ENOSYS, 0, -SIGABRT, ANYHOW}},
+    {"code", try_mmap_exec, {EACCES, 0, -SIGABRT, 0}},
+    {"data as code", try_mprotect_exec, {EACCES, 0, -SIGABRT, 0}},
+    {"F_SETOWN", try_signal_owner, {ENOSYS, 0, -SIGABRT, ANY}},
     {"descriptors", try_descriptors, {EMFILE, EMFILE, EMFILE, EMFILE}},
 #ifdef __linux__
-    {"io_uring", try_io_uring_setup, DIES},
-    {"bpf", try_bpf, DIES},
-    {"keyctl", try_keyctl, DIES},
-    {"userfaultfd", try_userfaultfd, DIES},
-    {"perf_event_open", try_perf_event_open, DIES},
-    {"process_vm_readv", try_process_vm_readv, DIES},
-    {"process_vm_writev", try_process_vm_writev, DIES},
-    {"pidfd_open", try_pidfd_open, DIES},
-    {"mount", try_mount, DIES},
-    {"unshare", try_unshare, DIES},
-    {"init_module", try_init_module, DIES},
-    {"kexec_load", try_kexec_load, DIES},
-    {"ptrace", try_ptrace, DIES},
-    {"execveat", try_execveat, DIES},
-    {"clone3", try_clone3, {ENOSYS, ANYHOW, 0, 0}},
-    {"tgkill of the parent", try_tgkill, {ENOSYS, ANYHOW, 0, 0}},
+    {"io_uring", try_io_uring_setup, KILLED},
+    {"bpf", try_bpf, KILLED},
+    {"keyctl", try_keyctl, KILLED},
+    {"userfaultfd", try_userfaultfd, KILLED},
+    {"perf_event_open", try_perf_event_open, KILLED},
+    {"process_vm_readv", try_process_vm_readv, KILLED},
+    {"process_vm_writev", try_process_vm_writev, KILLED},
+    {"pidfd_open", try_pidfd_open, KILLED},
+    {"mount", try_mount, KILLED},
+    {"unshare", try_unshare, KILLED},
+    {"init_module", try_init_module, KILLED},
+    {"kexec_load", try_kexec_load, KILLED},
+    {"ptrace", try_ptrace, KILLED},
+    {"execveat", try_execveat, KILLED},
+    {"clone3", try_clone3, {ENOSYS, ANY, 0, 0}},
+    {"tgkill of the parent", try_tgkill, {ENOSYS, ANY, 0, 0}},
     {"dumpable again", try_prctl, {ENOSYS, 0, 0, 0}},
-    {"ioctl", try_ioctl, {ENOSYS, ANYHOW, 0, 0}},
-    {"stat", try_newfstatat, {EACCES, ANYHOW, 0, 0}},
+    {"ioctl", try_ioctl, {ENOSYS, ANY, 0, 0}},
+    {"stat", try_newfstatat, {EACCES, ANY, 0, 0}},
     /* ENOSYS lets libc fall back from new system calls. */
     {"unknown call", try_unknown, {ENOSYS, ENOSYS, 0, 0}},
     {"AF_PACKET", try_packet, {ENOSYS, EPERM, 0, 0}},
     {"AF_NETLINK", try_netlink, {ENOSYS, 0, 0, 0}},
-    {"MPTCP", try_mptcp, {ENOSYS, ANYHOW, 0, 0}},
-    {"socket option", try_filter, {ENOSYS, 0, 0, 0}},
+    {"MPTCP", try_mptcp, {ENOSYS, ANY, 0, 0}},
+    {"socket option", try_setsockopt, {ENOSYS, 0, 0, 0}},
 #endif
-    {"UDP to the target", use_udp, GOES_ON},
-    {"TCP to the target", use_tcp, GOES_ON},
-    {"memory", use_memory, GOES_ON},
-    {"random numbers", use_random, GOES_ON},
-    {"log", use_log, GOES_ON},
+    {"UDP to the target", use_udp, ALLOWED},
+    {"TCP to the target", use_tcp, ALLOWED},
+    {"memory", use_memory, ALLOWED},
+    {"random numbers", use_random, ALLOWED},
+    {"log", use_log, ALLOWED},
     {"abort", use_abort, {ABORTS, -SIGABRT, -SIGABRT, -SIGABRT}},
     {"crash", use_crash, {-SIGSEGV, -SIGSEGV, -SIGSEGV, -SIGSEGV}},
 };
@@ -112,33 +112,33 @@ static const struct row parent_rows[] = {
     {"exec", try_exec, {-SIGSYS, 0, -SIGABRT, 0}},
     {"setuid", try_setuid, {EPERM, EPERM, -SIGABRT, EPERM}},
 #ifdef __linux__
-    {"ptrace", try_ptrace, DIES},
-    {"io_uring", try_io_uring_setup, DIES},
-    {"bpf", try_bpf, DIES},
-    {"unshare", try_unshare, DIES},
-    {"mount", try_mount, DIES},
-    {"keyctl", try_keyctl, DIES},
-    {"process_vm_readv", try_process_vm_readv, DIES},
-    {"kexec_load", try_kexec_load, DIES},
-    {"init_module", try_init_module, DIES},
+    {"ptrace", try_ptrace, KILLED},
+    {"io_uring", try_io_uring_setup, KILLED},
+    {"bpf", try_bpf, KILLED},
+    {"unshare", try_unshare, KILLED},
+    {"mount", try_mount, KILLED},
+    {"keyctl", try_keyctl, KILLED},
+    {"process_vm_readv", try_process_vm_readv, KILLED},
+    {"kexec_load", try_kexec_load, KILLED},
+    {"init_module", try_init_module, KILLED},
 #endif
-    {"open", try_open, {0, 0, ANYHOW, 0}},
-    {"fork", try_fork, GOES_ON},
-    {"AF_UNIX", try_unix, GOES_ON},
-    {"kill a worker", use_kill, GOES_ON},
+    {"open", try_open, {0, 0, ANY, 0}},
+    {"fork", try_fork, ALLOWED},
+    {"AF_UNIX", try_unix, ALLOWED},
+    {"kill a worker", use_kill, ALLOWED},
     {"abort", use_abort, {-SIGABRT, -SIGABRT, -SIGABRT, -SIGABRT}},
 };
 
 /* Requires Landlock ABI version 4. */
-static const struct row stranger_row = {
-    "TCP to a non-target", try_stranger, {EACCES, EACCES, 0, 0}};
+static const struct row non_target_row = {
+    "TCP to a non-target", try_non_target, {EACCES, EACCES, 0, 0}};
 
 static char conf_file[] = "/nowhere/ddns-mux.conf";
 static struct conf conf = {.file = conf_file, .ntargets = 1, .workers = 1};
-static struct sandbox_fd given[4];
+static struct sandbox_fd worker_fds[4];
 static struct sandbox_worker setup = {
-    .conf = &conf, .descriptors = 64, .fds = given, .nfds = 4};
-static int *response; /* in shared memory */
+    .conf = &conf, .descriptors = 64, .fds = worker_fds, .nfds = 4};
+static int *worker_result; /* in shared memory */
 
 static enum kind
 this_kind(void)
@@ -160,21 +160,21 @@ set_up(void **state)
 	(void)state;
 	if (!addr_parse("127.0.0.1:0", 0, &target))
 		return -1;
-	stranger = target;
+	non_target = target;
 	listening_fd = sock_listen_tcp(&target);
 	if (listening_fd == -1 ||
 	    sock_local_addr(listening_fd, &target) == -1 ||
-	    sock_local_addr(sock_listen_tcp(&stranger), &stranger) == -1 ||
+	    sock_local_addr(sock_listen_tcp(&non_target), &non_target) == -1 ||
 	    sock_pipe(pipe_fds) == -1 || sock_packet_pair(log_fds) == -1)
 		return -1;
 	conf.targets[0].addr = target;
-	given[0] = (struct sandbox_fd){listening_fd, USE_TCP};
-	given[1] = (struct sandbox_fd){pipe_fds[0], USE_READ};
-	given[2] = (struct sandbox_fd){pipe_fds[1], USE_WRITE};
-	given[3] = (struct sandbox_fd){log_fds[1], USE_PACKETS};
-	response = mmap(NULL, sizeof(*response), PROT_READ | PROT_WRITE,
-	    MAP_SHARED | MAP_ANON, -1, 0);
-	return response == MAP_FAILED ? -1 : 0;
+	worker_fds[0] = (struct sandbox_fd){listening_fd, USE_TCP};
+	worker_fds[1] = (struct sandbox_fd){pipe_fds[0], USE_READ};
+	worker_fds[2] = (struct sandbox_fd){pipe_fds[1], USE_WRITE};
+	worker_fds[3] = (struct sandbox_fd){log_fds[1], USE_PACKETS};
+	worker_result = mmap(NULL, sizeof(*worker_result),
+	    PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANON, -1, 0);
+	return worker_result == MAP_FAILED ? -1 : 0;
 }
 
 /* Converts a wait status to the encoding of row.want. */
@@ -189,7 +189,7 @@ wait_for(pid_t pid)
 {
 	int status;
 
-	return waitpid(pid, &status, 0) == pid ? outcome(status) : ANYHOW + 1;
+	return waitpid(pid, &status, 0) == pid ? outcome(status) : ANY + 1;
 }
 
 /* Drops privileges and enters the sandbox, as the daemon's parent does. */
@@ -212,20 +212,20 @@ static void *
 try_in_thread(void *arg)
 {
 	struct thread *t = arg;
-	char octet;
+	char byte;
 
-	if (read(t->go[0], &octet, 1) != 1)
+	if (read(t->go[0], &byte, 1) != 1)
 		_exit(201);
 	_exit(t->row->attempt());
 }
 
 static void
-be_worker(const struct row *row)
+run_worker(const struct row *row)
 {
 	struct thread t = {.row = row};
 	pthread_t thread;
 
-	log_to_channel(given[3].fd);
+	log_to_channel(worker_fds[3].fd);
 	signals_reset_in_worker();
 	if (pipe(t.go) == -1 || !sandbox_worker_early(&setup) ||
 	    pthread_create(&thread, NULL, try_in_thread, &t) != 0 ||
@@ -249,11 +249,11 @@ attempt(const struct row *row, bool is_worker)
 			_exit(row->attempt());
 		worker = fork();
 		if (worker == 0)
-			be_worker(row);
-		*response = wait_for(worker);
+			run_worker(row);
+		*worker_result = wait_for(worker);
 		_exit(0);
 	}
-	return is_worker && wait_for(pid) == 0 ? *response : wait_for(pid);
+	return is_worker && wait_for(pid) == 0 ? *worker_result : wait_for(pid);
 }
 
 static void
@@ -267,7 +267,7 @@ check_rows(const struct row *rows, size_t n, bool is_worker)
 		int want = rows[i].want[this_kind()];
 		int got = attempt(&rows[i], is_worker);
 
-		if (want == ANYHOW)
+		if (want == ANY)
 			check_row(rows[i].name, got < 200);
 		else
 			check_row_int(rows[i].name, got, want);
@@ -275,33 +275,33 @@ check_rows(const struct row *rows, size_t n, bool is_worker)
 }
 
 static void
-test_worker(void **state)
+test_worker_is_confined(void **state)
 {
 	(void)state;
 	check_rows(worker_rows, NELEM(worker_rows), true);
 }
 
 static void
-test_parent(void **state)
+test_parent_is_confined(void **state)
 {
 	(void)state;
 	check_rows(parent_rows, NELEM(parent_rows), false);
 }
 
 static void
-test_stranger(void **state)
+test_connect_to_non_target_is_denied(void **state)
 {
 	(void)state;
 #ifdef HAVE_LANDLOCK
 	if (landlock_version() < 4)
 		skip();
 #endif
-	check_rows(&stranger_row, 1, true);
+	check_rows(&non_target_row, 1, true);
 }
 
 /* A worker refuses to start without getrandom(). */
 static void
-test_no_random(void **state)
+test_getrandom_is_required(void **state)
 {
 	(void)state;
 #ifdef HAVE_LIBSECCOMP
@@ -310,7 +310,7 @@ test_no_random(void **state)
 	if (pid == 0) {
 		scmp_filter_ctx filter = seccomp_init(SCMP_ACT_ALLOW);
 
-		log_to_channel(given[3].fd);
+		log_to_channel(worker_fds[3].fd);
 		if (seccomp_rule_add(filter, SCMP_ACT_ERRNO(ENOSYS),
 			SCMP_SYS(getrandom), 0) != 0 ||
 		    seccomp_load(filter) != 0 || !sandbox_worker_early(&setup))
@@ -326,11 +326,11 @@ test_no_random(void **state)
 /* With little address space, entering the sandbox may fail but never
  * crashes. */
 static void
-test_no_memory(void **state)
+test_low_memory_does_not_crash(void **state)
 {
 	struct rlimit limit = {.rlim_max = RLIM_INFINITY};
 	unsigned long pages;
-	size_t room;
+	size_t headroom;
 	FILE *in;
 	int got;
 	pid_t pid;
@@ -342,11 +342,11 @@ test_no_memory(void **state)
 	assert_non_null(in);
 	assert_int_equal(fscanf(in, "%lu", &pages), 1);
 	fclose(in);
-	for (room = 0; room < 1 << 20; room += 1 << 14) {
-		limit.rlim_cur = pages * (rlim_t)getpagesize() + room;
+	for (headroom = 0; headroom < 1 << 20; headroom += 1 << 14) {
+		limit.rlim_cur = pages * (rlim_t)getpagesize() + headroom;
 		pid = fork();
 		if (pid == 0) {
-			log_to_channel(given[3].fd);
+			log_to_channel(worker_fds[3].fd);
 			if (!sandbox_worker_early(&setup) ||
 			    setrlimit(RLIMIT_AS, &limit) == -1)
 				_exit(202);
@@ -359,11 +359,11 @@ test_no_memory(void **state)
 
 /* A hung worker is terminated after its parent exits. */
 static void
-test_orphan(void **state)
+test_orphaned_worker_exits(void **state)
 {
 	struct pollfd pfd = {.events = POLLIN};
 	int alive[2], ready[2];
-	char octet;
+	char byte;
 	pid_t pid;
 
 	(void)state;
@@ -387,7 +387,7 @@ test_orphan(void **state)
 			}
 			_exit(206);
 		}
-		_exit(read(ready[0], &octet, 1) == 1 ? 0 : 207);
+		_exit(read(ready[0], &byte, 1) == 1 ? 0 : 207);
 	}
 	close(alive[1]);
 	check_row_int("parent", wait_for(pid), 0);
@@ -402,12 +402,12 @@ int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
-	    cmocka_unit_test(test_worker),
-	    cmocka_unit_test(test_parent),
-	    cmocka_unit_test(test_stranger),
-	    cmocka_unit_test(test_no_random),
-	    cmocka_unit_test(test_no_memory),
-	    cmocka_unit_test(test_orphan),
+	    cmocka_unit_test(test_worker_is_confined),
+	    cmocka_unit_test(test_parent_is_confined),
+	    cmocka_unit_test(test_connect_to_non_target_is_denied),
+	    cmocka_unit_test(test_getrandom_is_required),
+	    cmocka_unit_test(test_low_memory_does_not_crash),
+	    cmocka_unit_test(test_orphaned_worker_exits),
 	};
 
 	return cmocka_run_group_tests(tests, set_up, NULL);
