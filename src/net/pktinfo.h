@@ -25,7 +25,7 @@ void pktinfo_put(struct msghdr *msg, void *control, const struct addr *from);
 
 /* The IPv6 cases of the three functions above (RFC 3542 6.1, 6.2). */
 bool pktinfo_enable_v6(int fd);
-void pktinfo_get_v6(const struct cmsghdr *cmsg, struct addr *to);
+void pktinfo_get_v6(struct cmsghdr *cmsg, struct addr *to);
 void pktinfo_put_v6(struct msghdr *msg, void *control, const struct addr *from);
 
 #endif

@@ -17,7 +17,7 @@ pktinfo_enable_v6(int fd)
 }
 
 void
-pktinfo_get_v6(const struct cmsghdr *cmsg, struct addr *to)
+pktinfo_get_v6(struct cmsghdr *cmsg, struct addr *to)
 {
 	struct in6_pktinfo info;
 
