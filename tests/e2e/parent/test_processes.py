@@ -87,7 +87,8 @@ def body_of(function, text):
 def test_signal_handlers_are_async_signal_safe():
     """Only signals.c installs handlers, and they call only safe functions."""
     setters = r"\b(signal|sigaction|sigset|sigvec|bsd_signal)\s*\("
-    files = {path: path.read_text() for path in ROOT.glob("src/*/*.[ch]")}
+    files = {path: path.read_text() for path in ROOT.glob("src/*/*.[ch]")
+             if path.parent.name != "ctl"}  # not part of the daemon
     assert len(files) > 50
     ctl = files.pop(ROOT / "src/ctl/muxctl.c")  # not part of the daemon
     assert re.findall(r"\bsignal\(\w+, (\w+)\)", ctl) == [
@@ -99,11 +100,12 @@ def test_signal_handlers_are_async_signal_safe():
     text = files[who[0]]
     handlers = set(re.findall(r"set_handler\([^,()]*(?:\[.\])?, (\w+), ",
                               text))
-    assert handlers - {"handler"} == {"set_flag", "orphaned", "SIG_IGN"}
-    for handler, allowed in (("set_flag", {"write"}), ("orphaned", {"alarm"})):
+    assert handlers - {"handler"} == {"set_flag", "on_parent_exit", "SIG_IGN"}
+    for handler, allowed in (("set_flag", {"write"}),
+                             ("on_parent_exit", {"alarm"})):
         called = set(re.findall(r"(\w+)\s*\(", body_of(handler, text)))
         assert called - {"for", "if", "void"} == allowed
-    assert re.search(r"static volatile sig_atomic_t has_come", text)
+    assert re.search(r"static volatile sig_atomic_t is_pending", text)
 
 
 def test_signal_storm_is_survived(start, targets):
