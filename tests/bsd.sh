@@ -34,10 +34,10 @@ installed()
 	(cd "$work/root/usr/local" && find . -type f) | sed 's,^\./,,' | sort
 }
 
-# same_as_installed LABEL: compares the list on stdin with the installed files.
+# same_as_installed LABEL: compares $work/listed with the installed files.
 same_as_installed()
 {
-	sort | diff - "$work/installed" >"$work/diff" ||
+	sort "$work/listed" | diff - "$work/installed" >"$work/diff" ||
 	    error "$1 (<) and what is installed (>) differ:
 $(grep '^[<>]' "$work/diff")"
 }
@@ -73,11 +73,13 @@ done
 run_make install
 installed >"$work/installed"
 sed -n -e 's/^@bin //' -e 's/^@man //' -e '/^@/d' -e '/[^/]$/p' \
-    conf/openbsd/pkg/PLIST | same_as_installed conf/openbsd/pkg/PLIST
+    conf/openbsd/pkg/PLIST >"$work/listed"
+same_as_installed conf/openbsd/pkg/PLIST
 sed 's,^man/,share/man/,' "$work/installed" | sort >"$work/moved"
 mv "$work/moved" "$work/installed"
 sed -e '/^@/d' -e 's,%%DOCSDIR%%,share/doc/ddns-mux,' -e 's/\.gz$//' \
-    conf/freebsd/pkg-plist | same_as_installed conf/freebsd/pkg-plist
+    conf/freebsd/pkg-plist >"$work/listed"
+same_as_installed conf/freebsd/pkg-plist
 
 version=$(sed -n 's/^PACKAGE_VERSION = //p' "$build/Makefile")
 grep -qx "DISTNAME =	ddns-mux-$version" conf/openbsd/Makefile ||
