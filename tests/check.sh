@@ -254,7 +254,8 @@ step_e2e_tsan()
 	    CFLAGS='-g -O1 -fsanitize=thread' &&
 	    make -C build-tsan -j"$jobs" --no-print-directory check \
 		TESTS="$tsan_units" check_PROGRAMS="$tsan_units" && (
-		cd tests/e2e && run_sanitized tsan TSAN_OPTIONS=halt_on_error=0 \
+		cd tests/e2e && run_sanitized tsan \
+		    TSAN_OPTIONS=halt_on_error=0 \
 		    target/test_target_udp.py target/test_target_loss.py \
 		    target/test_target_tcp.py update/test_aggregate.py \
 		    frontend/test_replay.py probe/test_probe.py \

@@ -81,7 +81,8 @@ check_files()
 	./usr/share/man/man8/ddns-mux.8.gz
 	./usr/share/man/man8/ddns-muxctl.8.gz
 	END
-	diff -u "$out/files.expected" "$out/files" || error "unexpected file list"
+	diff -u "$out/files.expected" "$out/files" ||
+	    error "unexpected file list"
 }
 
 # debian/changelog and doc/NEWS must match the version in configure.ac.

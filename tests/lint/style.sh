@@ -50,7 +50,8 @@ done
 for f in README doc/[A-Z]* conf/*/pkg/DESCR \
     conf/*/pkg-descr; do
 	found=$(LC_ALL=C grep -nE '[^ -~	]|.{81}|[[:blank:]]$' "$f" || true)
-	[ -z "$found" ] || error "$f: non-ASCII, too wide or trailing space: $found"
+	[ -z "$found" ] ||
+	    error "$f: non-ASCII, too wide or trailing space: $found"
 done
 
 found=$(for f in src/*.c src/*/*.c; do
