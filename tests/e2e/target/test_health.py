@@ -221,7 +221,8 @@ def test_rejecting_target_still_receives_updates(start, targets, case):
     """The other target serves the client. Each update is forwarded anyway, so
     the first one after the fault is applied."""
     one, two = targets("one", "two")
-    daemon = start([one, two], **AVAILABLE)
+    daemon = start([one, two], control_socket=True, **AVAILABLE)
+    daemon.ctl("wait")  # for the first poll, which knows no zone yet
     always(two, REFUSALS[case])
     with daemon.udp_client() as client:
         for _ in range(3):
