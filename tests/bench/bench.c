@@ -16,7 +16,7 @@
 #include "dns/dns.h"
 #include "net/sock.h"
 
-/* Not a power of two: else the same lines of the cache would serve all. */
+/* Not a power of two, so that the buffers map to different cache sets. */
 #define BATCH_STRIDE (DNS_MSG_MAX + 1 + 832)
 
 uint64_t
@@ -54,7 +54,7 @@ bench_addr(const char *text)
 	struct addr a;
 
 	if (!addr_parse(text, 0, &a))
-		errx(2, "no address: %s", text);
+		errx(2, "invalid address: %s", text);
 	return a;
 }
 
@@ -98,8 +98,10 @@ bits_set(struct bits *b, uint32_t serial)
 	return was_set;
 }
 
-/* The first HIST_STEPS buckets are exact; from there on each power of two
- * has as many. */
+/*
+ * Returns the bucket for a duration. The first HIST_STEPS buckets are exact;
+ * each further power of two has HIST_STEPS buckets.
+ */
 static size_t
 bucket_of(uint64_t ns)
 {
@@ -174,7 +176,7 @@ batch_init(struct batch *b)
 	memset(b, 0, sizeof(*b));
 	b->data = calloc(BATCH, BATCH_STRIDE);
 	if (b->data == NULL)
-		err(1, "no memory");
+		err(1, "out of memory");
 	for (i = 0; i < BATCH; i++) {
 		b->iov[i].iov_base = batch_at(b, i);
 		b->hdrs[i].msg_hdr.msg_iov = &b->iov[i];
@@ -233,7 +235,7 @@ batch_send(struct batch *b, int fd, size_t n)
 		int done = sendmmsg(fd, b->hdrs + sent + failed,
 		    (unsigned)(n - sent - failed), MSG_NOSIGNAL);
 
-		/* Its first one was refused, or is an earlier one's error. */
+		/* Skip the datagram that reported the error. */
 		if (done <= 0)
 			failed++;
 		else

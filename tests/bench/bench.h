@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * What the programs of the benchmark share: the clock, who has got which
- * update, percentiles, and datagrams by the batch.
- * Errors: the programs end.
+ * Utilities for the benchmark programs: clock, bitmaps of updates, latency
+ * histograms and batched UDP I/O. Errors are fatal.
  */
 #ifndef BENCH_BENCH_H
 #define BENCH_BENCH_H
@@ -18,29 +17,31 @@
 #define NS_PER_S 1000000000u
 
 uint64_t bench_ns(void);
-/* Timeouts end when they are over, not when it suits the system. */
+/* Minimises timer slack, so that timeouts expire on time. */
 void bench_punctual(void);
-/* A number of an option's argument; what it is for the complaint. */
+/* Parses a number from 0 to max. "what" names it in the error message. */
 uint64_t bench_number(const char *text, uint64_t max, const char *what);
 struct addr bench_addr(const char *text);
-/* 0 to 1, from a generator of our own, so that runs are alike. */
+/* Returns a reproducible pseudo-random number in [0, 1). */
 double bench_random(uint64_t *state);
 
-/* Updates have serial numbers, and a bit for each stands in a file, which
- * the runner compares. */
+/*
+ * A file-backed bitmap indexed by the serial number of an update. measure.py
+ * compares the client's bitmap with those of the targets.
+ */
 #define SERIALS_MAX (1u << 26)
 
 struct bits {
 	uint8_t *data;
 };
 
-/* path: NULL for none that anybody reads. */
+/* Maps the file at path, or anonymous memory if path is NULL. */
 void bits_open(struct bits *b, const char *path);
-/* Was it set before? */
+/* Sets a bit and returns its previous value. */
 bool bits_set(struct bits *b, uint32_t serial);
 
-/* Nanoseconds, each known to within 1.6 %. */
-#define HIST_STEPS 64 /* to each power of two */
+/* A histogram of nanoseconds with a resolution of 1.6 %. */
+#define HIST_STEPS 64 /* buckets per power of two */
 #define HIST_BUCKETS (HIST_STEPS * 40)
 
 struct bench_hist {
@@ -51,12 +52,12 @@ struct bench_hist {
 };
 
 void bench_hist_add(struct bench_hist *h, uint64_t ns);
-/* share: 0.99 for the 99th percentile. In microseconds. */
+/* Returns a quantile in microseconds; share is 0.99 for p99. */
 double bench_hist_us(const struct bench_hist *h, double share);
 
-/* Of messages as load_msg.c makes them: nothing is parsed. */
-#define BENCH_HEAD_OCTETS 64 /* header and zone section, at the most */
-/* Behind the zone section; 0 if it is not as we know it. */
+/* The following helpers assume the message layout of load_msg.c. */
+#define BENCH_HEAD_OCTETS 64 /* limit for header plus zone section */
+/* Returns the offset after the zone section, or 0 if it is malformed. */
 size_t bench_zone_end(const uint8_t *data, size_t len);
 /* Writes a response without a TSIG, and returns its length. */
 size_t bench_answer(
@@ -64,7 +65,7 @@ size_t bench_answer(
 
 #define BATCH 32
 
-/* Of datagrams, each with the address it came from or goes to. */
+/* A batch of datagrams, each with its source or destination address. */
 struct batch {
 	struct mmsghdr hdrs[BATCH];
 	struct iovec iov[BATCH];
@@ -75,11 +76,11 @@ struct batch {
 void batch_init(struct batch *b);
 uint8_t *batch_at(struct batch *b, size_t i);
 size_t batch_len(const struct batch *b, size_t i); /* as received */
-/* How many came; 0 if none did, or the socket reports an error. */
+/* Returns the number of datagrams received; 0 on a socket error. */
 size_t batch_receive(struct batch *b, int fd, size_t max, int flags);
-/* Message i is len octets; to: NULL on a connected socket. */
+/* Sets the length and destination (NULL if connected) of datagram i. */
 void batch_put(struct batch *b, size_t i, size_t len, const struct addr *to);
-/* How many of them were sent. */
+/* Sends the first n datagrams. Returns the number sent. */
 size_t batch_send(struct batch *b, int fd, size_t n);
 
 #endif

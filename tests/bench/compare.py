@@ -1,10 +1,9 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: ISC
-"""What "ddns-muxctl compare" takes for a zone on two servers: its time as a
-ratio to that of two transfers at once, in turn, and its memory. The transfers
-are those of a client that only counts what comes, and those of kdig, which
-reads and verifies it, but prints nothing. Also the memory that a worker needs
-to compare the same zone for sync.
+"""Measures the time and memory of "ddns-muxctl compare" for a zone on two
+servers. The time is relative to two parallel transfers, by a client that only
+counts records and by kdig, which parses and verifies them. Also measures the
+memory that a worker needs to compare the same zone for sync.
 
     sh tests/bench/run.sh --compare [--names N,N] [--rounds N] [--other FILE]
         [KIND ...]
@@ -21,7 +20,7 @@ from real import mux, parse_args, ratio, servers, synced_mux
 from zones import KINDS, transfer
 
 KEYS = [servers.random_key("t0."), servers.random_key("t1.")]
-FEW = 10  # names, for what the program takes without any
+FEW = 10  # zone size for measuring the baseline memory
 
 
 def start(binary, file):
@@ -31,7 +30,7 @@ def start(binary, file):
 
 
 def compare(binary, file):
-    """Seconds."""
+    """Returns the duration of one comparison in seconds."""
     begun = time.perf_counter()
     assert start(binary, file).wait() == 0, "the zones differ"
     return time.perf_counter() - begun
@@ -66,7 +65,7 @@ def kdig(server):
 
 
 def plain(client, pair):
-    """Seconds until the zone has come from both."""
+    """Returns the seconds needed to transfer the zone from both servers."""
     begun = time.perf_counter()
     with concurrent.futures.ThreadPoolExecutor(2) as pool:
         list(pool.map(client, pair))
@@ -74,8 +73,8 @@ def plain(client, pair):
 
 
 def measure(kind, names, rounds, binaries):
-    """For each round the seconds of count, of kdig and of each comparison; the
-    octets of each comparison."""
+    """Returns the durations per round (count, kdig, each binary) in seconds,
+    and the peak memory per binary in bytes."""
     with tempfile.TemporaryDirectory() as name:
         directory = pathlib.Path(name)
         one, two = (KINDS[kind](directory / key.name, [key], names=names,

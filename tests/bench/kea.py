@@ -1,8 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: ISC
-"""Hosts per second of the real kea-dhcp-ddns: straight to the name servers,
-each of which then has its own kea-dhcp-ddns; through a plain ddns-mux; and
-through one that syncs the zones.
+"""Measures hosts per second with kea-dhcp-ddns: directly (one instance per
+name server), through ddns-mux, and through ddns-mux with sync.
 
     sh tests/bench/run.sh --kea [--names N,N] [--targets N,N] [--rounds N]
         [--other FILE] [KIND ...]
@@ -17,12 +16,12 @@ from statistics import median
 from real import (KINDS, cpu_s, parse_args, plain_mux, ratio, servers,
                   synced_mux)
 
-AT_ONCE = 96  # of more, kea-dhcp-ddns loses some
+AT_ONCE = 96  # kea-dhcp-ddns drops requests above this
 TIMEOUT_S = 60.0
 
 
 class Kea:
-    """kea-dhcp-ddns, told of new hosts."""
+    """A kea-dhcp-ddns instance that is sent name change requests."""
 
     def __init__(self, stack, directory, key, port, **settings):
         self.hosts = self.failed = 0
@@ -31,7 +30,7 @@ class Kea:
         self.log = stack.enter_context(open(self.d2.log_path))
 
     def add(self, count, at_once):
-        """Seconds until so many have a name and a PTR record."""
+        """Adds count hosts with PTR records. Returns the seconds taken."""
         requests = []
         for _ in range(count):
             self.hosts += 1
@@ -56,7 +55,7 @@ class Kea:
 
 
 class Site:
-    """Name servers, and this ddns-mux in front of them, or none."""
+    """Name servers, optionally behind ddns-mux."""
 
     def __init__(self, stack, directory, kind, count, make_mux, binary):
         directory.mkdir()
@@ -83,8 +82,8 @@ class Site:
 
 
 def rounds_of(sites, names, rounds):
-    """For each site [(hosts a second, CPU of ddns-mux for one), ...],
-    the sites in turn."""
+    """Runs the sites alternately. Returns, for each site, a list of (hosts per
+    second, CPU seconds of ddns-mux per host)."""
     found = [[] for _ in sites]
     for site in sites:
         site.add(2 * AT_ONCE, AT_ONCE)
@@ -98,7 +97,7 @@ def rounds_of(sites, names, rounds):
 
 
 def measure(kind, count, names, args):
-    ways = {"straight": (None, None)}
+    ways = {"direct": (None, None)}
     for label, binary in args.programs.items():
         ways[label] = plain_mux, binary
         ways[f"{label}-sync"] = synced_mux, binary
@@ -119,7 +118,7 @@ def measure(kind, count, names, args):
 def main():
     args = parse_args(__doc__, 5, names=[2000], targets=[2])
     print(" hosts                          hosts/s"
-          "   to straight          CPU us  failed")
+          "   to direct            CPU us  failed")
     for names in args.names:
         for kind in args.kinds:
             for count in args.targets:

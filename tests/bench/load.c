@@ -1,22 +1,25 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * Sends signed updates, each with a name, an ID and a signature of its own,
- * and verifies what is answered:
+ * Load generator: sends distinct signed updates and verifies the responses.
  *
- *	load -a address:port [-t] [-f flows] [-q outstanding | -r rate]
- *	    [-d milliseconds] [-u milliseconds] [-w milliseconds] [-k keys]
- *	    [-z zones] [-x octets] [-m] [-p] [-s first] [-b file]
+ *   load -a address:port [-t] [-f flows] [-q outstanding | -r rate]
+ *       [-d milliseconds] [-u milliseconds] [-w milliseconds] [-k keys]
+ *       [-z zones] [-x octets] [-m] [-p] [-s first] [-b file]
  *
- * -t  by TCP; otherwise UDP. -f: from so many sockets or connections
- * -q  a closed loop: so many are outstanding
- * -r  an open one: so many are sent each second, whatever becomes of them,
- *     and latency counts from when an update should have been sent
- * -d  for so long; -u: a closed loop takes so long to reach its number;
- *     -w: what is not answered in this time is lost
- * -k  -z  with so many keys, in so many zones, in turn
- * -x  updates of about so many octets; -m: with names of up to 15 octets
- *     more; -p: without a prerequisite
- * -s  the first serial; -b: where the bits are set of those answered NOERROR
+ * -t  use TCP instead of UDP
+ * -f  number of sockets or connections
+ * -q  closed loop: number of outstanding updates
+ * -r  open loop: updates per second; latency counts from the scheduled time
+ * -d  duration
+ * -u  ramp-up time of a closed loop
+ * -w  response timeout
+ * -k  number of keys, used round-robin
+ * -z  number of zones, used round-robin
+ * -x  approximate message size
+ * -m  lengthen names by up to 15 octets
+ * -p  omit the prerequisite
+ * -s  first serial number
+ * -b  bitmap file that records the updates acknowledged with NOERROR
  *
  * Prints one line of JSON.
  */
@@ -47,7 +50,7 @@ make_keys(struct load *l)
 
 	l->keys = calloc(l->nkeys, sizeof(*l->keys));
 	if (l->keys == NULL)
-		err(1, "no memory");
+		err(1, "out of memory");
 	for (i = 0; i < l->nkeys; i++) {
 		snprintf(name, sizeof(name), "k%05zu.", i);
 		signer_init(&l->keys[i], name);
@@ -106,7 +109,7 @@ set_option(struct load *l, int option, const char *value)
 		l->has_prereq = false;
 	else
 		set_number(
-		    l, option, bench_number(value, UINT32_MAX, "an option"));
+		    l, option, bench_number(value, UINT32_MAX, "option value"));
 }
 
 static void
@@ -116,7 +119,7 @@ parse_options(struct load *l, int argc, char **argv)
 
 	while ((c = getopt(argc, argv, "a:b:d:f:k:mpq:r:s:tu:w:x:z:")) != -1) {
 		if (c == '?')
-			errx(2, "see the beginning of load.c");
+			errx(2, "invalid arguments; see load.c for usage");
 		set_option(l, c, optarg);
 	}
 	if (l->nflows > l->outstanding && l->period_ns == 0)
@@ -126,7 +129,7 @@ parse_options(struct load *l, int argc, char **argv)
 	    l->outstanding > OUTSTANDING_MAX || l->nkeys == 0 ||
 	    l->nkeys > 100000 || l->nzones == 0 || l->nzones > 10000 ||
 	    l->first >= SERIALS_MAX)
-		errx(2, "see the beginning of load.c");
+		errx(2, "invalid arguments; see load.c for usage");
 	if (l->answered.data == NULL)
 		bits_open(&l->answered, NULL);
 }
@@ -137,7 +140,7 @@ earlier(uint64_t a, uint64_t b)
 	return a < b ? a : b;
 }
 
-/* Until something is due: an update, or the end of waiting for one. */
+/* Polls until the next update is due, for at most 10 ms. */
 static void
 wait_for_events(const struct load *l, struct pollfd *pfd, uint64_t now_ns)
 {

@@ -11,11 +11,10 @@
 #include "net/sock.h"
 
 #define BUFFER_OCTETS (4 * 1024 * 1024)
-/* So that one that waits for its answer stops no others that are sent and
- * answered meanwhile. */
+/* Large enough that one delayed response does not block later updates. */
 #define SLOTS_MIN 8192
 #define SLOTS_MAX 65536
-#define CONNECTION_MESSAGES 1000 /* more ddns-mux does not take of one */
+#define CONNECTION_MESSAGES 1000 /* ddns-mux's limit per connection */
 
 struct tally tally;
 
@@ -60,7 +59,7 @@ flow_init(struct flow *f, const struct load *l, size_t index)
 	f->next_due = index;
 	f->nslots = slots_for(l, f->quota);
 	f->slots = calloc(f->nslots, sizeof(*f->slots));
-	/* IDs of the flows differ, too. */
+	/* Start each flow at a different message ID. */
 	f->next = f->oldest = arc4random();
 	if (l->is_tcp) {
 		f->in.cap = STREAM_FRAME_MAX;
@@ -70,7 +69,7 @@ flow_init(struct flow *f, const struct load *l, size_t index)
 	}
 	if (f->slots == NULL ||
 	    (l->is_tcp && (f->in.buf == NULL || f->out.buf == NULL)))
-		err(1, "no memory");
+		err(1, "out of memory");
 	open_flow(f, l);
 }
 
@@ -108,7 +107,7 @@ flow_due_ns(const struct flow *f, const struct load *l)
 	return l->start_ns + f->next_due * l->period_ns;
 }
 
-/* All at once would be more than any socket's buffer holds. */
+/* Returns the window, which ramps up so that socket buffers do not overflow. */
 static size_t
 quota_now(const struct flow *f, const struct load *l, uint64_t now_ns)
 {
@@ -134,7 +133,7 @@ may_begin(const struct flow *f, const struct load *l, uint64_t now_ns)
 	return f->busy < quota_now(f, l, now_ns);
 }
 
-/* Of the next update; its length. */
+/* Writes and signs the next update. Returns its length. */
 static size_t
 begin(struct flow *f, struct load *l, uint64_t now_ns, uint8_t *data)
 {
@@ -245,7 +244,7 @@ take_datagrams(struct flow *f, const struct load *l)
 	} while (n == BATCH);
 }
 
-/* What was on its way is lost. */
+/* Reopens the connection and counts outstanding updates as lost. */
 static void
 reconnect(struct flow *f, const struct load *l)
 {

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * Updates as kea-dhcp-ddns sends them to add a host: the name must not be in
- * use, its address and its DHCID are added. Serial, zone, address and ID are
- * written into a pattern.
+ * Builds updates like those with which kea-dhcp-ddns adds a host: if the name
+ * is not in use, add its address and DHCID. The serial number, zone, address
+ * and ID are patched into a template.
  */
 #include "load.h"
 
@@ -19,7 +19,7 @@
 #define TYPE_PRIVATE 65280
 #define LABEL "h00000000"
 #define MIXED_LENGTHS 16
-#define PADDING_MIN 12 /* octets of a record with nothing in it */
+#define PADDING_MIN 12 /* length of an RR with empty RDATA */
 #define POINTER 0xc000u
 
 static uint8_t pattern[DNS_MSG_MAX];
@@ -63,8 +63,10 @@ write_updates(struct wr *w, const struct load *l)
 	}
 }
 
-/* Spells the owner of all records, which others point to: it must not be in
- * use, or else loses the address it may have. */
+/*
+ * Writes the first RR, to whose owner the others point: the prerequisite "name
+ * is not in use", or else a deletion of the A RRset.
+ */
 static void
 write_first(struct wr *w, const struct load *l)
 {
@@ -85,7 +87,7 @@ load_msg_init(const struct load *l)
 	struct wr w;
 
 	if (!name_from_text("z0000.bench.", &zone))
-		errx(1, "no zone");
+		errx(1, "invalid zone name");
 	wr_init(
 	    &w, pattern, sizeof(pattern) - SIGNER_RECORD_MAX - MIXED_LENGTHS);
 	wr_u16(&w, 0);
@@ -100,7 +102,7 @@ load_msg_init(const struct load *l)
 	write_first(&w, l);
 	write_updates(&w, l);
 	if (!wr_ok(&w))
-		errx(2, "no update has %zu octets", l->size);
+		errx(2, "update size %zu is too large", l->size);
 	pattern_len = w.pos;
 }
 
@@ -113,7 +115,7 @@ put_digits(uint8_t *at, unsigned n, int count, unsigned base)
 	}
 }
 
-/* Its first label becomes longer, and what follows moves. */
+/* Extends the owner's first label. Returns the number of octets added. */
 static size_t
 lengthen(uint8_t *data, uint32_t serial)
 {

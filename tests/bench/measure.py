@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: ISC
-"""One trial of one program, and what became of each update."""
+"""Runs one trial of one program and accounts for every update."""
 import contextlib
 import dataclasses
 import pathlib
@@ -11,31 +11,31 @@ import programs
 from programs import Dnsdist, Mux, Sink, client_key, load
 
 WARM_UP_MS = 200
-LOG_LINES = 3 # of a program's log, where something is not in order
+LOG_LINES = 3 # log lines to show when a trial fails
 PROGRAMS = {"ddns-mux": Mux, "other": Mux, "dnsdist": Dnsdist}
 
 
 @dataclasses.dataclass
 class Case:
-    """What a trial is made with; the rest is defaults."""
+    """The parameters of a trial."""
     targets: int = 3
     load: tuple = ("-q", 64) # options of load.c
     keys: int = 1
     zones: int = 1
     tcp: bool = False
     settings: dict = dataclasses.field(default_factory=dict)
-    options: dict = dataclasses.field(default_factory=dict) # of each target
-    last: dict = dataclasses.field(default_factory=dict) # of the last one
-    yields: bool = False # to all else, with a CPU for each worker
+    options: dict = dataclasses.field(default_factory=dict) # for all targets
+    last: dict = dataclasses.field(default_factory=dict) # for the last target
+    yields: bool = False # idle priority, one CPU per worker
     warm_ms: int = WARM_UP_MS
-    is_last_sick: bool = False # then it may miss some
-    may_lose: bool = False # a target does not answer all
+    is_last_sick: bool = False # the last target may miss updates
+    may_lose: bool = False # missing responses are tolerated
 
 
 @dataclasses.dataclass
 class Result:
-    """Of one trial. lost: sent and not answered; missing: answered, and a
-    target has not got it."""
+    """The result of a trial. lost: updates without a response; missing:
+    acknowledged updates that a target did not receive."""
     cpu_us: float
     rate: float
     p50: float
@@ -56,14 +56,14 @@ def targets_of(case, kind):
 
 
 def missing(answered, bits):
-    """Set in answered, and not in bits."""
+    """Counts the acknowledged updates that are not set in bits."""
     wanted = int.from_bytes(answered.read_bytes(), "little")
     got = int.from_bytes(bits.read_bytes(), "little")
     return bin(wanted & ~got).count("1")
 
 
 class Bench:
-    """Where the programs are, and how long a trial takes."""
+    """Runs trials and collects their failures."""
 
     def __init__(self, build, other, milliseconds):
         self.build, self.other = build, other
@@ -72,7 +72,7 @@ class Bench:
 
     @contextlib.contextmanager
     def running(self, kind, case):
-        """The sink and the program in front of it, in a folder of theirs."""
+        """Starts the sink and the program in a temporary directory."""
         directory = pathlib.Path(tempfile.mkdtemp(prefix="ddns-mux-bench."))
         with contextlib.ExitStack() as stack:
             stack.callback(shutil.rmtree, directory, ignore_errors=True)
@@ -127,7 +127,7 @@ class Bench:
         return max(missing(directory / "answered", path) for path in bits)
 
     def judge(self, kind, case, got, result, counts, log):
-        """Remembers what should not be; dnsdist promises nothing."""
+        """Records lost or failed updates, except for dnsdist."""
         bad = sum(count["bad"] for count in counts)
         what = dict(missing=result.missing, bad=got["bad"] + bad,
                     unsent=got["failed"],
@@ -152,6 +152,6 @@ def median(results, field):
 
 
 def ratios(results, base, field="cpu_us"):
-    """Of each trial to the base's of the same round."""
+    """Returns each result relative to the baseline of the same round."""
     return [getattr(r, field) / getattr(f, field)
             for r, f in zip(results, base)]

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: ISC
-"""The programs of the benchmark: sink, load generator, and those compared."""
+"""Wrappers for the sink, the load generator and the programs under test."""
 import base64
 import contextlib
 import hashlib
@@ -20,8 +20,8 @@ SETTINGS = dict(listen_udp="127.0.0.1:0", listen_tcp="127.0.0.1:0",
 
 
 def cpus():
-    """Where the program under test runs, and where all else does; None where
-    that is left to the system."""
+    """Returns the CPU sets for the program under test and for all other
+    processes, or (None, None) if pinning is not possible."""
     try:
         usable = sorted(os.sched_getaffinity(0))
     except AttributeError:
@@ -37,7 +37,7 @@ LIVE = set() # programs that have been started
 
 
 def secret(key):
-    """As signer.c makes it."""
+    """Derives a key's secret in the same way as signer.c."""
     return base64.b64encode(hashlib.sha256(key.encode()).digest()).decode()
 
 
@@ -49,13 +49,13 @@ def wait_for(what, ready):
     end = time.monotonic() + TIMEOUT_S
     while not (found := ready()):
         if time.monotonic() > end:
-            raise RuntimeError(f"{what} does not start")
+            raise RuntimeError(f"{what} did not start")
         time.sleep(0.002)
     return found
 
 
 class Program:
-    """Runs in folder, with its output in files there."""
+    """A child process whose output goes to files in a directory."""
     name = ""
 
     def __init__(self, directory, command, where):
@@ -81,7 +81,7 @@ class Program:
 
     def check(self):
         if (status := self.process.poll()) is not None:
-            raise RuntimeError(f"{self.name} has ended, {status}: "
+            raise RuntimeError(f"{self.name} exited with status {status}: "
                                f"{self.out.read_text()}"
                                f"{self.log.read_text()}")
 
@@ -102,11 +102,11 @@ class Program:
         return [self.process.pid]
 
     def workers(self):
-        """Those that memory and descriptors are told of."""
+        """Returns the PIDs whose memory and descriptors are reported."""
         return self.pids()
 
     def cpu_s(self):
-        """Of all its threads, to the nanosecond."""
+        """Returns the total CPU time of all threads."""
         total = 0
         for pid in self.pids():
             for task in pathlib.Path(f"/proc/{pid}/task").iterdir():
@@ -131,14 +131,14 @@ class Program:
             self.process.wait(TIMEOUT_S)
         except subprocess.TimeoutExpired:
             self.process.kill()
-            # What hangs in the kernel does not end; nobody waits for it.
+            # A process in uninterruptible sleep may never exit.
             with contextlib.suppress(subprocess.TimeoutExpired):
                 self.process.wait(TIMEOUT_S)
         LIVE.discard(self)
 
 
 class Sink(Program):
-    """Targets; each a dict of options for sink.c, with its key's name."""
+    """Simulated targets, each a dict of a key name and sink.c options."""
     name = "sink"
 
     def __init__(self, directory, build, targets):
@@ -161,7 +161,7 @@ class Sink(Program):
 
 
 def free_port():
-    """By UDP and by TCP, until somebody else takes it."""
+    """Returns a port that is currently free for both UDP and TCP."""
     while True:
         with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as udp, \
              socket.socket(socket.AF_INET, socket.SOCK_STREAM) as tcp:
@@ -172,12 +172,12 @@ def free_port():
 
 
 def is_bound(port):
-    """To try would take it away from who is about to."""
+    """Checks /proc, because a trial bind would race with the server."""
     return f":{port:04X} " in pathlib.Path("/proc/net/udp").read_text()
 
 
 def literal(value):
-    """In libconfig's notation."""
+    """Formats a value in libconfig syntax."""
     if isinstance(value, bool):
         return str(value).lower()
     if isinstance(value, int):
@@ -227,7 +227,7 @@ class Mux(Program):
             self.pin(NEAR)
 
     def give_way(self):
-        """Each worker to one CPU, where it has what all else leaves."""
+        """Pins each worker to one CPU, at idle priority."""
         workers, where = self.workers(), sorted(CPUS)
         for pid, task in self.tasks():
             if pid in workers:
@@ -245,8 +245,8 @@ class Mux(Program):
 
 
 class Spinner(Program):
-    """Takes what all else leaves of a CPU, so that a worker that does the
-    same on another one is not given the quieter of the two."""
+    """A busy loop at idle priority on a CPU without a worker, so that the
+    scheduler spreads other processes evenly over the CPUs."""
     name = "spinner"
 
     def __init__(self, directory, cpu):
@@ -257,8 +257,8 @@ class Spinner(Program):
 
 
 class Dnsdist(Program):
-    """Sends copies to all but the first target, and answers with its answer;
-    it neither verifies nor signs. All have to have the client's key."""
+    """Proxies to the first target and duplicates requests to the others. It
+    neither verifies nor signs, so all targets need the client's key."""
     name = "dnsdist"
 
     def __init__(self, directory, build, sink, **_):
@@ -272,14 +272,14 @@ class Dnsdist(Program):
         file.write_text("\n".join(lines) + "\n")
         super().__init__(directory, [shutil.which("dnsdist"), "--supervised",
                                      "--disable-syslog", "-C", file], None)
-        # What it says stays in its buffer.
+        # dnsdist buffers its output, so wait for the port instead.
         wait_for(self.name, lambda: is_bound(self.port))
         if NEAR:
             self.pin(NEAR)
 
 
 def load(build, where, port, *words):
-    """What load.c prints, which runs on the CPUs where."""
+    """Runs the load generator on a CPU set and returns its JSON result."""
     command = [build / "tests/bench/load", "-a", f"127.0.0.1:{port}", *words]
     done = subprocess.run(
         [str(word) for word in command], capture_output=True, text=True,

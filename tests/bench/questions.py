@@ -1,9 +1,8 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: ISC
-"""What a question costs that is passed on to a name server: the CPU that
-ddns-mux and dnsdist take for it, in turn. ddns-mux verifies and signs four
-times for each and asks by TCP, unless the target has transport = "udp";
-dnsdist passes the octets on by UDP.
+"""Measures the CPU time per proxied query of ddns-mux and dnsdist. ddns-mux
+performs four TSIG operations per query and uses TCP, unless the target has
+transport = "udp"; dnsdist forwards the message over UDP.
 
     sh tests/bench/run.sh --questions [--rounds N] [--other FILE] [KIND ...]
 """
@@ -24,7 +23,7 @@ SERVER_KEY, CLIENT_KEY = map(servers.random_key, ("mux.", "client."))
 
 @contextlib.contextmanager
 def dnsdist(directory, server_port):
-    """Its process and its port."""
+    """Starts dnsdist and yields ([PID], port)."""
     port, file = free_port(), directory / "dnsdist.conf"
     file.write_text(f'setLocal("127.0.0.1:{port}")\n'
                     'setSecurityPollSuffix("")\n'
@@ -40,7 +39,7 @@ def dnsdist(directory, server_port):
 
 
 def exchange(port, key, file):
-    """How many answers dnsperf has got."""
+    """Runs dnsperf and returns the number of completed queries."""
     text = servers.key_text(key)
     done = subprocess.run(
         ["dnsperf", "-s", "127.0.0.1", "-p", str(port), "-d", file, "-l",
@@ -84,7 +83,7 @@ def measure(kind, args):
 
 def main():
     args = parse_args(__doc__, 7, kinds=["knot"])
-    print("                      CPU us   to dnsdist           questions/s")
+    print("                      CPU us   to dnsdist             queries/s")
     for kind in args.kinds:
         measure(kind, args)
 

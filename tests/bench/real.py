@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: ISC
-"""What the benchmarks with real name servers have in common."""
+"""Utilities for the benchmarks that use real name servers."""
 import argparse
 import contextlib
 import pathlib
@@ -20,12 +20,12 @@ def numbers(text):
 
 
 def parse_args(description, rounds, kinds=tuple(KINDS), **sizes):
-    """sizes: options that take a list of numbers, with their defaults. The
-    result has programs, {label: file}: our ddns-mux, and that of --other."""
+    """Parses the options. sizes gives the defaults of those that take a list
+    of numbers. The result's programs maps labels to ddns-mux binaries."""
     parser = argparse.ArgumentParser(description=description)
     parser.add_argument("--rounds", type=int, default=rounds)
     parser.add_argument("--other", help="another ddns-mux to compare with, "
-                        "whose ddns-muxctl is in the same folder")
+                        "whose ddns-muxctl is in the same directory")
     for name, default in sizes.items():
         parser.add_argument(f"--{name}", type=numbers, default=default)
     parser.add_argument("kinds", nargs="*", default=kinds)
@@ -63,14 +63,14 @@ def wait_in_sync(daemon):
 
 
 def cpu_s(pids):
-    """Of all their threads."""
+    """Returns the total CPU time of all threads of the processes."""
     return sum(int((task / "schedstat").read_text().split()[0])
                for pid in pids
                for task in pathlib.Path(f"/proc/{pid}/task").iterdir()) / 1e9
 
 
 def ratio(values, bases):
-    """Round by round, as text: the median, the least and the greatest."""
+    """Formats the median, minimum and maximum of the per-round ratios."""
     seen = sorted(value / base for value, base in zip(values, bases))
     return (f"{statistics.median(seen):5.2f} "
             f"({seen[0]:.2f} to {seen[-1]:.2f})").ljust(22)

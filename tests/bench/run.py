@@ -25,16 +25,16 @@ def parse_args():
     parser = argparse.ArgumentParser(description=__doc__)
     add = parser.add_argument
     add("--build", type=pathlib.Path, required=True,
-        help="where the programs are; run.sh says it")
+        help="build directory (set by run.sh)")
     add("--quick", action="store_true", help="about 20 seconds")
     add("--scale", action="store_true",
         help="cost by workers, targets, outstanding, size, keys, zones")
     add("--trouble", action="store_true",
-        help="with a target dead, slow, or losing")
+        help="with a target that is down, slow or lossy")
     add("--other", type=pathlib.Path,
         help="another ddns-mux to compare with")
-    add("--rounds", type=int, help="how often each is run, in turn")
-    add("--milliseconds", type=int, help="for how long each time")
+    add("--rounds", type=int, help="number of trials per case")
+    add("--milliseconds", type=int, help="duration of each trial")
     args = parser.parse_args()
     args.rounds = args.rounds or (3 if args.quick else 7)
     args.milliseconds = args.milliseconds or (700 if args.quick else 3000)
@@ -60,19 +60,19 @@ def cpu_model():
 
 
 def say_machine():
-    pinned = "programs under test on one CPU, all else on the others"
+    pinned = "programs under test on one CPU, the rest on the others"
     if not programs.NEAR:
         pinned = "nothing pinned"
     print(f"{datetime.datetime.now():%Y-%m-%d %H:%M}  {cpu_model()}, "
           f"{os.cpu_count()} CPUs, {platform.system()} {platform.release()}")
     commit = output_of("git", "rev-parse", "--short", "HEAD")
     print(f"{output_of('openssl', 'version')}; "
-          f"ddns-mux {commit or 'of no commit'}; {pinned}")
+          f"ddns-mux {commit or '(unknown commit)'}; {pinned}")
     print(f"load average before: {tables.load_average()}")
 
 
 def interleaved(bench, kinds, case, rounds):
-    """{kind: [result, ...]}, the kinds in turn in each round."""
+    """Runs the programs alternately. Returns {kind: [result, ...]}."""
     found = {kind: [] for kind in kinds}
     for _ in range(rounds):
         for kind in kinds:
@@ -100,11 +100,11 @@ def main():
         tables.trouble(bench, args)
     print(f"\nload average after: {tables.load_average()}")
     if bench.faults:
-        print("\nNOT IN ORDER:")
+        print("\nFAILED:")
         for fault in bench.faults:
             print(f"    {fault}")
         return 1
-    print("Nothing was lost: each target has each update that was answered.")
+    print("No updates lost: every target received every acknowledged update.")
     return 0
 
 

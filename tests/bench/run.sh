@@ -1,16 +1,16 @@
 #!/bin/sh
 # SPDX-License-Identifier: ISC
 # The benchmark: builds in ./build-bench, and runs tests/bench/run.py with the
-# options given, see there:
+# given options (see --help):
 #
 #	sh tests/bench/run.sh [--quick] [--scale] [--trouble] [option ...]
 #
-# or one of those with real servers, each a file of its own beside this one:
+# Each benchmark with real servers has its own script in this directory:
 #
 #	sh tests/bench/run.sh --kea | --repair | --fill | --compare |
 #	    --transfer | --questions
 #
-# It belongs to no test. doc/PERFORMANCE says what its figures mean.
+# Not part of the test suite. doc/PERFORMANCE explains the results.
 
 set -eu
 cd "$(dirname "$0")/../.."
@@ -19,7 +19,7 @@ mkdir -p "$build"
 
 build_all()
 {
-	# "rm -rf build-*" takes build-aux along.
+	# "rm -rf build-*" also removes build-aux.
 	if [ ! -x configure ] || [ ! -f build-aux/install-sh ]; then
 		autoreconf -fi || return
 	fi

@@ -10,11 +10,11 @@
 
 #define BLOCK_OCTETS 64
 
-/* From the end of the record. */
+/* Offsets from the end of the TSIG record. */
 #define TIME_BACK 48
 #define MAC_BACK 38
 #define ID_BACK 6
-/* From the end of the variables. */
+/* Offset from the end of the TSIG variables. */
 #define VARS_TIME_BACK 12
 
 static void
@@ -50,7 +50,10 @@ key_state(SHA256_CTX *c, const uint8_t *secret, size_t len, uint8_t pad)
 	SHA256_Update(c, block, sizeof(block));
 }
 
-/* header: the first octets, with the Original ID and without the record. */
+/*
+ * Computes the MAC. header has the Original ID, and an ARCOUNT that excludes
+ * the TSIG record.
+ */
 static void
 compute(const struct signer *s, const uint8_t header[DNS_HEADER_LEN],
     const uint8_t *data, size_t len, uint64_t time_s, const uint8_t *request,
@@ -113,7 +116,7 @@ signer_verify(const struct signer *s, const uint8_t *data, size_t len,
 	       time_s + TSIG_FUDGE_S >= now_s && now_s + TSIG_FUDGE_S >= time_s;
 }
 
-/* What libdns.a makes of an empty message is the pattern for all. */
+/* Builds the templates from an empty message signed by libdns.a. */
 static void
 take_patterns(struct signer *s, const struct tsig_params *p)
 {
@@ -127,7 +130,7 @@ take_patterns(struct signer *s, const struct tsig_params *p)
 	w.pos = DNS_HEADER_LEN;
 	tsig_write(&w, p, &mac);
 	if (!wr_ok(&w))
-		errx(1, "no TSIG for this key");
+		errx(1, "cannot sign with this key");
 	s->record_len = w.pos - DNS_HEADER_LEN;
 	memcpy(s->record, data + DNS_HEADER_LEN, s->record_len);
 	wr_init(&w, s->vars, sizeof(s->vars));
@@ -145,7 +148,7 @@ take_patterns(struct signer *s, const struct tsig_params *p)
 	    memcmp(again, data, sizeof(data)) != 0 ||
 	    !signer_verify(s, data, s->record_len + 12, p->time_signed,
 		p->request->data, NULL))
-		errx(1, "not the same TSIG as that of libdns.a");
+		errx(1, "TSIG differs from that of libdns.a");
 }
 
 void
@@ -163,13 +166,13 @@ signer_init(struct signer *s, const char *key)
 	    .fudge_s = TSIG_FUDGE_S};
 
 	if (!name_from_text(key, &name) || name.len > SIGNER_NAME_MAX)
-		errx(2, "no name of a key: %s", key);
+		errx(2, "invalid key name: %s", key);
 	SHA256((const uint8_t *)key, strlen(key), secret);
 	key_state(&s->inner, secret, sizeof(secret), 0x36);
 	key_state(&s->outer, secret, sizeof(secret), 0x5c);
 	p.hmac = hmac_new(alg->hash, secret, sizeof(secret));
 	if (p.hmac == NULL)
-		errx(1, "no HMAC from libcrypto");
+		errx(1, "hmac_new failed");
 	take_patterns(s, &p);
 	hmac_free(p.hmac);
 }

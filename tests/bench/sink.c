@@ -1,15 +1,14 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * Targets that take every update, as fast as can be or as slowly as asked:
+ * Simulated targets that accept every update, with optional delay and loss.
  *
- *	sink key[,bits=FILE][,delay_us=N][,exp_us=N][,mute=1][,loss_ppm=N]
- *	    [,rcode=N,rcode_ppm=N] ...
+ *   sink key[,bits=FILE][,delay_us=N][,exp_us=N][,mute=1][,loss_ppm=N]
+ *       [,rcode=N,rcode_ppm=N] ...
  *
- * Each listens on a port of its own, UDP and TCP, and these are printed.
- * Answers are held back by delay_us, or by an exponential time with mean
- * exp_us; of a million, loss_ppm are not sent (as if the update had never
- * come), and rcode_ppm have that RCODE. With SIGTERM it prints what each has
- * had, and ends.
+ * Each target listens on its own UDP and TCP port; the ports are printed.
+ * Responses are delayed by delay_us, or by an exponentially distributed time
+ * with mean exp_us. Per million updates, loss_ppm are dropped and rcode_ppm get
+ * the given RCODE. On SIGTERM, prints the counters and exits.
  */
 #include "sink.h"
 
@@ -69,13 +68,13 @@ accept_conn(struct sink_target *t)
 		c->in.buf = malloc(c->in.cap);
 		c->out.buf = malloc(c->out.cap);
 		if (c->in.buf == NULL || c->out.buf == NULL)
-			err(1, "no memory");
+			err(1, "out of memory");
 	}
 	c->fd = fd;
 	c->target = t;
 }
 
-/* A client that does not read has to ask again. */
+/* Queues a response, or drops it if the output buffer is full. */
 static void
 put_frame(struct sink_conn *c, const uint8_t *data, size_t len)
 {
@@ -224,7 +223,7 @@ serve(const sigset_t *mask)
 	}
 }
 
-/* The same port for both. */
+/* Binds UDP and TCP to the same free port, and prints it. */
 static void
 listen_both(struct sink_target *t)
 {
@@ -235,13 +234,13 @@ listen_both(struct sink_target *t)
 		addr_set_port(&here, 0);
 		t->udp = sock_listen_udp(&here, false);
 		if (t->udp == -1 || sock_local_addr(t->udp, &here) == -1)
-			err(1, "no UDP listener");
+			err(1, "cannot listen on UDP");
 		t->tcp = sock_listen_tcp(&here);
 		if (t->tcp != -1)
 			break;
 		close(t->udp);
 		if (--tries == 0)
-			err(1, "no TCP listener");
+			err(1, "cannot listen on TCP");
 	}
 	(void)setsockopt(t->udp, SOL_SOCKET, SO_RCVBUF, &size, sizeof(size));
 	printf(
@@ -258,7 +257,7 @@ main(int argc, char **argv)
 	ntargets = (size_t)argc - 1;
 	if (ntargets == 0 || ntargets > SINK_TARGETS_MAX)
 		errx(2, "usage: sink key[,option=value ...] ...");
-	/* Only while it polls. */
+	/* Deliver SIGTERM only during ppoll(). */
 	sigemptyset(&term);
 	sigaddset(&term, SIGTERM);
 	if (sigprocmask(SIG_BLOCK, &term, &before) == -1 ||

@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-/*
- * The inside of the sink: targets, TCP connections to them, and answers
- * that wait for their time.
- */
+/* Internal interface of the sink: targets, connections, delayed responses. */
 #ifndef BENCH_SINK_H
 #define BENCH_SINK_H
 
@@ -18,13 +15,12 @@ struct sink_target {
 	int udp;
 	int tcp;
 	uint64_t delay_ns;
-	bool is_exp; /* the delay: its mean then */
-	bool is_mute; /* takes everything, answers nothing */
+	bool is_exp; /* exponential delay with mean delay_ns */
+	bool is_mute; /* never responds to updates */
 	double loss;
-	double rcode_share; /* of answers with that one */
+	double rcode_share; /* fraction of responses with rcode */
 	uint8_t rcode;
-	/* What came: for the first time, once more, not authentic; and
-	 * what was not answered on purpose. */
+	/* Counters of new, duplicate, invalid and dropped updates. */
 	uint64_t fresh;
 	uint64_t again;
 	uint64_t bad;
@@ -35,7 +31,7 @@ struct sink_target {
 
 struct sink_conn {
 	int fd; /* -1: none */
-	unsigned generation; /* of what has had this place */
+	unsigned generation; /* incremented on close */
 	struct sink_target *target;
 	struct stream_in in;
 	struct stream_out out;
@@ -43,7 +39,7 @@ struct sink_conn {
 
 #define SINK_CONNS_MAX 256
 
-/* Where an answer goes. */
+/* The destination of a response. */
 struct sink_way {
 	struct sink_target *target;
 	struct sink_conn *conn; /* NULL: by UDP, to peer */
@@ -58,14 +54,16 @@ struct sink_answer {
 	uint8_t data[ANSWER_MAX];
 };
 
-/* sink_wait.c: a heap of answers by their time. */
+/* Adds a response to the heap of delayed responses. */
 void sink_wait_put(const struct sink_answer *a);
-/* The next one if it is due, until the following call. */
+/* Removes a due response, valid until the next call. NULL if none is due. */
 const struct sink_answer *sink_wait_take(uint64_t now_ns);
-uint64_t sink_wait_due_ns(void); /* UINT64_MAX if none waits */
+uint64_t sink_wait_due_ns(void); /* UINT64_MAX if the heap is empty */
 
-/* sink_target.c: the answer to a message, and when it is due. Its length,
- * or 0 if there is none. */
+/*
+ * Writes the response to a request and sets the time at which it is due.
+ * Returns its length, or 0 for no response.
+ */
 size_t sink_judge(struct sink_target *t, const uint8_t *data, size_t len,
     uint8_t answer[ANSWER_MAX], uint64_t *due_ns);
 void sink_target_init(struct sink_target *t, char *text);

@@ -54,7 +54,7 @@ sink_judge(struct sink_target *t, const uint8_t *data, size_t len,
 	uint32_t serial;
 	size_t zone;
 
-	/* ddns-mux asks each second whether somebody is there. */
+	/* Respond to the health probes of ddns-mux. */
 	if (len > t->signer.record_len && (data[2] & OPCODE_BITS) == 0 &&
 	    signer_verify(&t->signer, data, len, now_s, NULL, request))
 		return signer_sign(&t->signer, answer,
@@ -100,7 +100,7 @@ set_option(struct sink_target *t, const char *name, const char *value)
 		t->rcode_share =
 		    (double)bench_number(value, 1000000, name) / 1e6;
 	} else {
-		errx(2, "%s: unknown", name);
+		errx(2, "%s: unknown option", name);
 	}
 }
 

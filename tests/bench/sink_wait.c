@@ -4,7 +4,7 @@
 #include <err.h>
 #include <stdlib.h>
 
-/* Places in slots, the one that is due first at heap[0]. */
+/* A min-heap of indexes into slots, ordered by due time. */
 static struct sink_answer *slots;
 static uint32_t *heap;
 static size_t waiting, room;
@@ -32,7 +32,7 @@ grow(void)
 	slots = reallocarray(slots, more, sizeof(*slots));
 	heap = reallocarray(heap, more, sizeof(*heap));
 	if (slots == NULL || heap == NULL)
-		err(1, "no memory");
+		err(1, "out of memory");
 	for (; room < more; room++)
 		heap[room] = (uint32_t)room;
 }

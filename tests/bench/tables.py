@@ -1,14 +1,14 @@
 # SPDX-License-Identifier: ISC
-"""What is tried in the longer runs, and how it is printed."""
+"""The scaling and fault benchmarks, and table output."""
 import os
 import statistics
 
 from measure import Case, median, ratios
 
 SLOW = {"delay_us": 20000}
-KNOWN_MS = 1000 # until a silent target counts as away
+KNOWN_MS = 1000 # time until a silent target is marked down
 LOSING = {"exp_us": 2000, "loss_ppm": 10000}
-# What comes at once after a pause of a busy machine is not refused.
+# Absorbs the burst that follows a scheduling delay on a busy host.
 BURST = {"max_inflight_updates": 4096}
 STREAMS = {"max_tcp_clients": 100, "max_tcp_clients_per_source": 100}
 
@@ -18,7 +18,7 @@ def load_average():
 
 
 def print_rows(rows):
-    """The first column to the left, the others to the right."""
+    """Prints a table: first column left-aligned, the others right-aligned."""
     widths = [max(len(row[i]) for row in rows) for i in range(len(rows[0]))]
     for row in rows:
         cells = [row[0].ljust(widths[0])]
@@ -47,8 +47,8 @@ def main_table(found):
 
 
 def sweep(bench, title, cases, rounds, base=False):
-    """One line a case, the cases in turn. base: ratios of
-    what a client sees to the first case."""
+    """Runs the cases alternately and prints a line for each. If base is set,
+    adds the rate and p99 relative to the first case."""
     found = [[] for _ in cases]
     for _ in range(rounds):
         for (_, case), results in zip(cases, found):
@@ -78,7 +78,7 @@ def line_of(label, mux):
 
 
 def many(outstanding, *words, **more):
-    """Nothing in ddns-mux limits them; they begin one after the other."""
+    """Returns a case that ramps up to many updates, with raised limits."""
     return Case(load=("-q", outstanding, "-f", 8, "-u", 500, "-w", 4500,
                       *words),
                 settings={"all": {"max_inflight_updates": 65536,
@@ -90,9 +90,9 @@ def streams(**more):
 
 
 def workers(bench, args):
-    """With many zones, so that each worker owns its share."""
+    """Varies the worker count, with enough zones to load all shards."""
     sweep(bench, "Workers, 3 targets, 64 zones, 256 outstanding; each on one "
-          "CPU, where all else\ncomes first",
+          "CPU, at idle priority",
           [(f"{w} workers", Case(load=("-q", 256, "-f", 64), yields=True,
                                  zones=64,
                                  settings={"all": {"workers": w, **BURST}}))
@@ -113,13 +113,13 @@ def scale(bench, args):
           [(str(q), many(q, "-p", options=LOSING, may_lose=True))
            for q in outstanding], args.rounds)
     sizes = (193, 512, 1200, 4096, 16384)
-    sweep(bench, "Octets, 3 targets, UDP, 64 outstanding",
+    sweep(bench, "Message size, 3 targets, UDP, 64 outstanding",
           [(str(x), Case(load=("-q", 64, "-x", x))) for x in sizes[:3]],
           args.rounds)
-    sweep(bench, "Octets, 3 targets, TCP on both sides, 64 outstanding",
+    sweep(bench, "Message size, 3 targets, TCP on both sides, 64 outstanding",
           [(str(x), streams(load=("-q", 64, "-x", x))) for x in sizes],
           args.rounds)
-    sweep(bench, "Clients' keys, 3 targets, 64 outstanding",
+    sweep(bench, "Client keys, 3 targets, 64 outstanding",
           [(f"{k} keys", Case(keys=k)) for k in (1, 100, 10000)],
           args.rounds)
     sweep(bench, "Zones of the key and of each target, 3 targets",
@@ -128,18 +128,18 @@ def scale(bench, args):
 
 
 def trouble(bench, args):
-    """Two of three have to confirm, so that clients are answered."""
+    """Makes one of three targets faulty; two confirmations are required."""
     settings = {"all": {"require_confirmation": 2, **BURST}}
-    sick = (("all well", {}), ("one refuses (no socket)", {"dead": True}),
+    sick = (("no fault", {}), ("one refuses (no socket)", {"dead": True}),
             ("one is silent", {"mute": 1}),
-            ("... and known to be", {"mute": 1}),
+            ("... and known to be down", {"mute": 1}),
             ("one takes 20 ms", {"delay_us": 20000}),
             ("one takes 1 s", {"delay_us": 1000000}),
             ("one loses 1 %", {"loss_ppm": 10000}))
     for title, load in (("64 outstanding", ("-q", 64)),
                         ("5000 updates/s", ("-r", 5000))):
-        sweep(bench, f"Trouble: 3 targets, 2 have to confirm, {title}; rate "
-              "and p99 as ratios to all well",
+        sweep(bench, f"Faults: 3 targets, 2 confirmations, {title}; rate "
+              "and p99 relative to no fault",
               [(label, Case(load=load, settings=settings, last=last,
                             warm_ms=KNOWN_MS if "known" in label else 200,
                             is_last_sick=bool(last), may_lose=bool(last)))

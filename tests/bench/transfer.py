@@ -1,8 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: ISC
-"""What a zone transfer through ddns-mux takes: its time as a ratio to that of
-the same one from the server itself, in turn, and a worker's memory. With the
-servers and the ddns-mux of the end-to-end tests.
+"""Measures a zone transfer through ddns-mux: its duration relative to a direct
+transfer, and the worker's memory. Uses the end-to-end test harness.
 
     sh tests/bench/run.sh --transfer
 """
@@ -25,8 +24,8 @@ def memory_mb(daemon, field):
 
 
 def main():
-    print(f"{NAMES} names, {ROUNDS} rounds: medians, least and greatest ratio")
-    print("  source      direct s  through s  ratio            MB before  most")
+    print(f"{NAMES} names, {ROUNDS} rounds: medians, minimum and maximum ratio")
+    print("  source      direct s  proxied s  ratio            MB before  peak")
     for name, kind in KINDS.items():
         with tempfile.TemporaryDirectory() as directory, kind(
                 directory, [KEY], zones=[servers.FORWARD],

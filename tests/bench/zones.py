@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: ISC
-"""Real name servers whose zone has many names before they start, and the
-quickest client that can read it."""
+"""Name servers preloaded with a large zone, and a minimal AXFR client."""
 import socket
 import struct
 import time
@@ -12,13 +11,13 @@ from real import servers
 
 
 def hosts(count):
-    """(name, address) of each."""
+    """Yields (name, address) for count hosts."""
     return ((f"host-{i:07}", f"10.{i >> 16}.{i >> 8 & 255}.{i & 255}")
             for i in range(count))
 
 
 class FromFile:
-    """names: how many."""
+    """Mixin that adds the given number of names to the zone file."""
 
     def __init__(self, *args, names, **kwargs):
         super().__init__(*args, **kwargs)
@@ -62,8 +61,8 @@ KINDS = {"bind": Bind, "knot": Knot, "pdns": PowerDNS}
 
 
 def transfer(port, key, names):
-    """Seconds. Nothing is looked at but how many records come: the client is
-    to be quicker than all others."""
+    """Returns the duration of an AXFR in seconds. Only counts the records, so
+    that the client is not the bottleneck."""
     text = servers.key_text(key)
     query = dns.message.make_query(servers.FORWARD, "AXFR")
     query.use_tsig(dns.tsigkeyring.from_text(

@@ -11,7 +11,7 @@
 void
 fuzz_fail(const char *file, int line, const char *condition)
 {
-	fprintf(stderr, "%s:%d: does not hold: %s\n", file, line, condition);
+	fprintf(stderr, "%s:%d: check failed: %s\n", file, line, condition);
 	abort();
 }
 

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * What the fuzz targets share: keys, a configuration, TSIG records made
- * to order, and a second opinion on names, messages and MACs. The second
- * opinion (ref_*) uses nothing of src/dns.
- * One source serves libFuzzer, AFL++ and replay.c.
+ * Utilities for the fuzz targets: keys, a configuration, a TSIG generator, and
+ * a reference implementation (ref_*) of names, messages and MACs that is
+ * independent of src/dns. Targets work with libFuzzer, AFL++ and replay.c.
  */
 #ifndef FUZZ_FUZZ_H
 #define FUZZ_FUZZ_H
@@ -24,20 +23,22 @@
 			fuzz_fail(__FILE__, __LINE__, #condition); \
 	} while (0)
 
-extern const char fuzz_what[]; /* its corpus is the folder fuzz_what.in */
+extern const char fuzz_what[]; /* the corpus is in NAME.in */
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 void fuzz_fail(const char *file, int line, const char *condition)
     __attribute__((noreturn));
-/* In memory of exactly that size, to be freed. */
+/* Returns an exactly sized copy, to expose overruns. The caller frees it. */
 uint8_t *fuzz_copy(const void *data, size_t len);
 bool fuzz_contains(
     const uint8_t *data, size_t len, const void *what, size_t what_len);
 
-/* I6: the work for a message is bounded by its length. It is the number of
- * calls in libdns and libpure, since each loop over octets there calls a
- * function for each of them; nothing is counted unless these were built with
- * -finstrument-functions. A name is at most 255 octets and 127 pointers. */
+/*
+ * Checks that the work per message is linear in its length. Work is the number
+ * of function calls in libdns and libpure, whose loops make a call per octet.
+ * Counting requires -finstrument-functions. A name has at most 255 octets and
+ * 127 pointers.
+ */
 #define FUZZ_WORK_NAME 2000
 #define FUZZ_WORK_FIXED 10000
 #define FUZZ_WORK_PER_OCTET 150
@@ -46,18 +47,18 @@ void fuzz_work_begin(void);
 void fuzz_work_end(size_t most);
 #define FUZZ_WORK(len) (FUZZ_WORK_FIXED + FUZZ_WORK_PER_OCTET * (size_t)(len))
 
-/* Keys. The last one is in no configuration. */
+/* Test keys. The last one is not configured. */
 #define FUZZ_KEYS 8
 #define FUZZ_KEY_UNKNOWN (FUZZ_KEYS - 1)
 
 struct fuzz_key {
-	const char *name; /* wire form, but for the NUL at its end */
-	const char *alg; /* likewise */
+	const char *name; /* wire format; the NUL is the root label */
+	const char *alg; /* wire format */
 	const char *alg_text;
 	const char *md;
 	size_t mac_len;
 	size_t alg_min; /* RFC 8945 5.2.2.1 */
-	size_t mac_min; /* of the configuration */
+	size_t mac_min; /* configured minimum MAC length */
 };
 
 extern const struct fuzz_key fuzz_keys[FUZZ_KEYS];
@@ -67,9 +68,11 @@ void fuzz_secret(
 void fuzz_tsig(const struct fuzz_key *key, struct conf_tsig *tsig);
 struct hmac *fuzz_hmac(const struct fuzz_key *key);
 
-/* Clients for all keys but the unknown one, two targets. Client
- * FUZZ_KEY_ZONE may change example.test only; FUZZ_KEY_NEAR has to come
- * from 127/8. */
+/*
+ * A configuration with two targets and a client for each known key.
+ * FUZZ_KEY_ZONE is restricted to example.test, and FUZZ_KEY_NEAR to sources in
+ * 127/8.
+ */
 #define FUZZ_KEY_ZONE 5
 #define FUZZ_KEY_NEAR 6
 #define FUZZ_TARGETS 2
@@ -77,14 +80,14 @@ struct hmac *fuzz_hmac(const struct fuzz_key *key);
 struct fuzz_world {
 	struct conf conf;
 	struct conf_client clients[FUZZ_KEYS - 1];
-	struct hmac *hmacs[FUZZ_KEYS - 1]; /* of the clients */
+	struct hmac *hmacs[FUZZ_KEYS - 1]; /* one per client */
 	const struct fuzz_key *target_keys[FUZZ_TARGETS];
 	struct hmac *target_hmacs[FUZZ_TARGETS];
 };
 
 struct fuzz_world *fuzz_world(void);
 
-/* A TSIG record to order, and what else the first octets decide. */
+/* TSIG and transport options, decoded from the first bytes of the input. */
 #define FUZZ_SEAL_OCTETS 3
 
 struct fuzz_seal {
@@ -99,19 +102,21 @@ struct fuzz_seal {
 	uint64_t time_signed;
 	unsigned fudge;
 	unsigned error;
-	unsigned id_xor; /* Original ID from header ID */
+	unsigned id_xor; /* Original ID XOR header ID */
 	size_t mac_len;
 	size_t other_len;
 };
 
 void fuzz_seal_read(const uint8_t data[FUZZ_SEAL_OCTETS], struct fuzz_seal *s);
-/* The body, with that record behind it if it is to be signed and can be;
- * to be freed. request is the MAC answered. */
+/*
+ * Returns a copy of body, signed if s requests it and the length allows.
+ * request is the request MAC, or NULL. The caller frees the result.
+ */
 uint8_t *fuzz_sign(const uint8_t *body, size_t body_len,
     const struct fuzz_seal *s, const uint8_t *request, size_t request_len,
     size_t *len);
 
-/* The second opinion. */
+/* The reference implementation. */
 struct ref_name {
 	size_t len;
 	size_t steps; /* labels and pointers */
@@ -129,9 +134,9 @@ struct ref_rr {
 };
 
 struct ref_msg {
-	size_t start[5]; /* of the four sections, and the end */
+	size_t start[5]; /* offsets of the four sections and the end */
 	size_t tsig; /* 0: none */
-	size_t steps; /* of all names but those in RDATA */
+	size_t steps; /* total for all names outside RDATA */
 };
 
 struct ref_tsig {
@@ -145,22 +150,22 @@ struct ref_tsig {
 	unsigned original_id;
 	unsigned error;
 	const uint8_t *other; /* Error, Other Len, Other Data */
-	size_t other_len; /* of the data alone */
+	size_t other_len; /* length of Other Data */
 };
 
 unsigned ref_u16(const uint8_t *data, size_t at);
 void ref_lower(struct ref_name *n);
 bool ref_same_octets(const struct ref_name *a, const struct name *b);
-/* Each gives the offset behind what was read, or 0. */
+/* The name and RR readers return the next offset, or 0 on error. */
 size_t ref_read_name(
     const uint8_t *data, size_t pos, size_t end, struct ref_name *out);
 size_t ref_read_rr(
     const uint8_t *data, size_t pos, size_t end, struct ref_rr *rr);
 bool ref_read_msg(const uint8_t *data, size_t len, struct ref_msg *m);
-/* The record at start, which ends the message. */
+/* Parses the TSIG record at start, which must end the message. */
 bool ref_read_tsig(
     const uint8_t *data, size_t len, size_t start, struct ref_tsig *t);
-/* The key whose MAC ends this message, or NULL; the time may be wrong. */
+/* Returns the key that signed the message, or NULL. Ignores the time. */
 const struct fuzz_key *ref_signer(const uint8_t *data, size_t len,
     const uint8_t *request, size_t request_len, struct ref_tsig *t);
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * F4: three octets of orders (fuzz_seal_read), then a target's answer to
- * one fixed copy, signed here if they say so; and what a client gets of it.
- * The same once more from a target without a key.
+ * Fuzzes the validation and relaying of a target's response to a fixed update,
+ * with and without a target key.
+ * Input: signing options (fuzz_seal_read), then the response.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -21,7 +21,7 @@ static const uint8_t sent[] = "\xbe\xef\x28\0\0\1\0\0\0\1\0\0" ZONE
 static struct request in;
 static struct forward_state copy = {.id = 0x1234, .time_signed = FUZZ_NOW};
 
-/* The target's key takes MACs of half the length. */
+/* Forwards the fixed update. The target's key allows half-length MACs. */
 static struct forward_context
 send_copy(void)
 {
@@ -42,7 +42,7 @@ send_copy(void)
 	return e;
 }
 
-/* No zone section, or the very one that was sent. */
+/* Returns true if the zone section is empty or matches the request. */
 static bool
 is_our_zone(const uint8_t *data, size_t len)
 {
@@ -93,7 +93,7 @@ check(const uint8_t *data, size_t len, const struct forward_response *a)
 			   a->cause <= TSTAT_INVALID_TSIG_ERROR);
 }
 
-/* Were it the answer to a question, a client would get it, whole or cut. */
+/* Checks that the response can be relayed, both truncated and in full. */
 static void
 pass_on(const uint8_t *answer, size_t len)
 {
@@ -112,7 +112,7 @@ pass_on(const uint8_t *answer, size_t len)
 	}
 }
 
-/* Here it takes the question that was sent, and whoever has signed. */
+/* Checks a target without a key: the question must match; TSIG is ignored. */
 static void
 check_unsigned(struct forward_context *e, const uint8_t *data, size_t len)
 {

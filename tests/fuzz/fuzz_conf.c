@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * F10: a configuration; behind a line of "%%" the content of the file
- * "key", which stands in the same folder.
+ * Fuzzes the configuration parser. Input: a configuration, optionally followed
+ * by a line "%%" and the content of the file "key".
  */
 #include <sys/stat.h>
 
@@ -22,8 +22,7 @@ const char fuzz_what[] = "conf";
 
 #define KEY_MARK "\n%%\n"
 
-/* libconfig 1.5 forgets a string that does not end, and one before a syntax
- * error. */
+/* libconfig 1.5 leaks unterminated strings and those before a syntax error. */
 const char *__lsan_default_suppressions(void);
 
 const char *
@@ -70,16 +69,18 @@ put_file(const char *name, const void *data, size_t len)
 	close(fd);
 }
 
-/* "", "." or ".." of a text that ends with a NUL. */
+/* Returns true if the text starts with "", "." or "..", including quotes. */
 static bool
 is_directory(const char *quoted)
 {
 	return *quoted == '"' && quoted[1 + strspn(quoted + 1, ".")] == '"';
 }
 
-/* libconfig opens what @include names: nothing outside of the folder. A
- * directory ends the process there, which is why the daemon has a child read
- * the file (parent/conf_reader.h). */
+/*
+ * Returns true if an @include names a directory or a file outside the test
+ * directory. libconfig exits on a directory, which is why the daemon parses in
+ * a child process (parent/conf_reader.h).
+ */
 static bool
 leaves_folder(const char *text, size_t len)
 {
@@ -105,7 +106,7 @@ complain(void *arg, enum conf_severity severity, const char *file,
 	FUZZ_CHECK(message[0] != '\0' && strchr(message, '\n') == NULL);
 }
 
-/* Loads a file; its canonical form, or NULL. */
+/* Loads a file. Returns its canonical form, or NULL if it is invalid. */
 static char *
 print_of(const char *file)
 {
@@ -133,7 +134,7 @@ print_of(const char *file)
 	return text;
 }
 
-/* I2 for configurations: what is printed loads, and prints the same. */
+/* Checks that the canonical form loads and prints identically. */
 static void
 try_conf(const char *text, size_t len)
 {
@@ -153,8 +154,7 @@ try_conf(const char *text, size_t len)
 	free(second);
 }
 
-/* What decodes encodes to the same text, and whatever OpenSSL encoded
- * decodes. */
+/* Checks base64_decode() against OpenSSL's encoder, in both directions. */
 static void
 try_base64(const char *text, size_t len)
 {

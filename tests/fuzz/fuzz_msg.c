@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-/* F2: a message as it comes. */
+/* Fuzzes the message parser. Input: a DNS message. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -37,7 +37,7 @@ check_rr(const uint8_t *data, const struct rr *rr, const struct ref_rr *ref)
 	FUZZ_CHECK(rr->rdata.pos == ref->rdata && rr->rdata.end == ref->end);
 }
 
-/* Every record again, without compression; gives what was written. */
+/* Re-encodes a message without owner compression. Returns the length or 0. */
 static size_t
 render(const uint8_t *data, size_t len, const struct msg *m, uint8_t *out)
 {
@@ -70,7 +70,7 @@ render(const uint8_t *data, size_t len, const struct msg *m, uint8_t *out)
 	return wr_ok(&w) ? w.pos : 0;
 }
 
-/* I2: parse(render(parse(x))) == parse(x). */
+/* Checks that parse(render(parse(x))) == parse(x). */
 static void
 check_render(const uint8_t *data, size_t len, const struct msg *m)
 {
@@ -116,7 +116,7 @@ is_below(const struct ref_name *n, const struct name *zone)
 	}
 }
 
-/* What NOERROR says about each record: RFC 2136 3.2, 3.4.1. */
+/* Checks the RRs of an accepted update against RFC 2136 3.2 and 3.4.1. */
 static void
 check_update(const uint8_t *data, size_t len, const struct msg *m)
 {

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * For libFuzzer and the targets that take a message: mutates one field of
- * one record, and mends the lengths and counts; every other time the TSIG
- * record is made anew. What is no message is mutated as octets.
+ * A libFuzzer mutator for DNS messages: changes one field of one RR, fixes the
+ * lengths and counts, and re-signs half of the time. Malformed input goes to
+ * the default mutator.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -27,7 +27,7 @@ struct record {
 
 struct doc {
 	uint8_t head[HEADER];
-	const uint8_t *zone; /* the section, as it is */
+	const uint8_t *zone; /* raw zone section */
 	size_t zone_len;
 	struct ref_name apex;
 	struct record records[RECORDS_MAX];
@@ -74,7 +74,7 @@ read_doc(const uint8_t *data, size_t len, struct doc *d)
 	return d->count > 0;
 }
 
-/* In full, or with a pointer to the zone. */
+/* Writes an owner name, in full or compressed against the zone name. */
 static size_t
 put_owner(uint8_t *out, const struct ref_name *n, const struct ref_name *apex)
 {
@@ -98,8 +98,7 @@ put_u16(uint8_t *out, size_t v)
 	out[1] = (uint8_t)v;
 }
 
-/* Sound, whatever has been changed: as many records as it says, and
- * nothing else. */
+/* Checks that the RR counts match the content, without trailing data. */
 static void
 check_sound(const struct doc *d, const uint8_t *data, size_t len)
 {
@@ -115,7 +114,7 @@ check_sound(const struct doc *d, const uint8_t *data, size_t len)
 						 ref_u16(data, 10));
 }
 
-/* Gives the length; 0 if there is no room. */
+/* Encodes the message. Returns its length, or 0 if it exceeds max. */
 static size_t
 write_doc(const struct doc *d, uint8_t *out, size_t max)
 {
@@ -256,7 +255,7 @@ change(struct doc *d)
 	}
 }
 
-/* Without its TSIG record, and with one of the right MAC. */
+/* Encodes the message with a new, valid TSIG record. */
 static size_t
 sign_anew(struct doc *d, uint8_t *out, size_t max)
 {
@@ -278,8 +277,10 @@ sign_anew(struct doc *d, uint8_t *out, size_t max)
 	return len <= max ? len : 0;
 }
 
-/* Where orders come first, they are what signs: good ones every other
- * time. */
+/*
+ * Mutates an input. Leading signing options are reset to valid ones half of the
+ * time.
+ */
 size_t
 LLVMFuzzerCustomMutator(uint8_t *data, size_t size, size_t max, unsigned seed)
 {

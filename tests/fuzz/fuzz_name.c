@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: ISC */
-/* F1: two octets of offset, then a message that holds a name there; the
- * same octets as the text of a name. */
+/*
+ * Fuzzes the name parsers. Input: a 16-bit offset, then a message with a name
+ * at that offset. The message is also parsed as presentation format.
+ */
 #include <stdlib.h>
 #include <string.h>
 
@@ -26,7 +28,7 @@ check_text(const struct name *n)
 	FUZZ_CHECK(memcmp(again.data, n->data, n->len) == 0);
 }
 
-/* Under itself, and under each of its tails. */
+/* Checks that a name is a subdomain of itself and of each ancestor. */
 static void
 check_tails(const struct name *n)
 {

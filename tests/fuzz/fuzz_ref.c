@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-/* The second opinion, and the TSIG records made to order. */
+/* The reference implementation and the TSIG generator. */
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
 
@@ -12,8 +12,8 @@
 #define TYPE_TSIG 250
 #define CLASS_ANY 255
 #define POINTERS 127
-#define STEPS_PER_OCTET 4 /* of all names */
-/* A key name, an algorithm name and all the rest of a record. */
+#define STEPS_PER_OCTET 4 /* decompression budget per message */
+/* Upper bound on the length of a TSIG record. */
 #define RECORD_MAX 1024
 
 unsigned
@@ -39,8 +39,10 @@ ref_same_octets(const struct ref_name *a, const struct name *b)
 	return a->len == b->len && memcmp(a->data, b->data, a->len) == 0;
 }
 
-/* The part of a name that begins at start; what a pointer in it leads to
- * ends where that part begins. */
+/*
+ * Reads the labels at start and follows a final pointer, whose target must lie
+ * entirely before start.
+ */
 static size_t
 read_part(const uint8_t *data, size_t start, size_t end, unsigned pointers,
     struct ref_name *out)
@@ -179,7 +181,7 @@ ref_read_tsig(const uint8_t *data, size_t len, size_t start, struct ref_tsig *t)
 	return len - pos - 6 == t->other_len;
 }
 
-/* Octets to be hashed, and to be sent. */
+/* An output buffer for a message or for digest input. */
 struct out {
 	uint8_t *data;
 	size_t len;

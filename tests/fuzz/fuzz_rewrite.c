@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * F5: the body of an update, signed here as it should be. If it is
- * accepted: its copies for two targets, and an answer to each of them.
+ * Fuzzes forwarding. Input: an update, which is given a valid signature. If
+ * accepted, it is forwarded to two targets and their responses are checked.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -14,7 +14,7 @@
 
 const char fuzz_what[] = "rewrite";
 
-/* Owner, type, class, TTL and RDATA of each record; case included. */
+/* Checks that forwarding preserves each RR, including the owner's case. */
 static void
 check_records(const uint8_t *sent, size_t sent_len, const struct request *req)
 {
@@ -33,7 +33,7 @@ check_records(const uint8_t *sent, size_t sent_len, const struct request *req)
 	}
 }
 
-/* I4: verifies independently, and is what came in. */
+/* Checks that the forwarded update verifies and matches the request. */
 static void
 check_copy(const uint8_t *sent, size_t len, const struct request *req,
     const struct fuzz_key *key, const struct forward_state *copy)
@@ -58,7 +58,7 @@ check_copy(const uint8_t *sent, size_t len, const struct request *req,
 	check_records(sent, len, req);
 }
 
-/* A target that echoes the zone and says YXDOMAIN has voted. */
+/* Checks that a signed YXDOMAIN is accepted, and ignored once corrupted. */
 static void
 check_answer(const struct forward_context *e, const struct fuzz_key *key)
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * F7: eight octets say how the stream is split; then the stream, as runs:
- * 0x80 + n repeats the next octet 512 n times, n copies n octets.
+ * Fuzzes TCP framing. Input: eight chunk sizes, then the run-length encoded
+ * stream: 0x80 + n repeats the next byte 512 * n times; n copies n bytes.
  */
 #include <sys/socket.h>
 
@@ -21,7 +21,7 @@ const char fuzz_what[] = "stream";
 struct stream {
 	uint8_t data[STREAM_MAX];
 	size_t len;
-	size_t taken; /* what stream_next has given, with the lengths */
+	size_t taken; /* bytes consumed, including length prefixes */
 };
 
 static struct stream stream;
@@ -51,7 +51,7 @@ expand(const uint8_t *data, size_t size)
 	}
 }
 
-/* The next message of the stream, if it has come whole by now. */
+/* Returns true if the next message has been received completely. */
 static bool
 next_is_whole(size_t received)
 {
@@ -99,7 +99,7 @@ split_of(const uint8_t splits[SPLITS], size_t i)
 	return v > 0 && v < stream.len / 32 ? stream.len / 32 : v;
 }
 
-/* Sends the stream piece by piece, and takes out what has come. */
+/* Sends the stream in chunks and checks the reassembled messages. */
 static void
 try_in(const uint8_t splits[SPLITS])
 {
@@ -114,7 +114,7 @@ try_in(const uint8_t splits[SPLITS])
 	for (i = 0; sent < stream.len; i++) {
 		size_t piece = split_of(splits, i);
 
-		/* Eight empty pieces would never end. */
+		/* Ensure progress if all chunk sizes are zero. */
 		if (piece == 0 && i % SPLITS == 0)
 			piece = 1 + stream.len / 32;
 		if (piece > stream.len - sent)
@@ -136,7 +136,7 @@ try_in(const uint8_t splits[SPLITS])
 	free(buf);
 }
 
-/* Reads what was flushed; it has to be what the stream has there. */
+/* Reads flushed data and checks it against the stream. */
 static size_t
 read_back(int fd, size_t at, size_t most)
 {
@@ -149,7 +149,7 @@ read_back(int fd, size_t at, size_t most)
 	return (size_t)n;
 }
 
-/* Queues what drain() saw, as much as there is room for at a time. */
+/* Sends the messages that drain() found through a stream_out. */
 static void
 try_out(const uint8_t splits[SPLITS])
 {

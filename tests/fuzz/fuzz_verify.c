@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * F3: three octets of orders (fuzz_seal_read), then a client's message,
- * signed here if they say so.
+ * Fuzzes request verification.
+ * Input: signing options (fuzz_seal_read), then a client's message.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -12,14 +12,14 @@
 
 const char fuzz_what[] = "verify";
 
-/* Everything there is to know about one message. */
+/* The state for one input. */
 struct trial {
 	struct fuzz_seal seal;
 	uint8_t *data;
 	size_t len;
 	struct ref_tsig tsig; /* if there is a signer */
 	const struct fuzz_key *signer;
-	bool may_sign; /* signer known, from where it may be */
+	bool may_sign; /* known key and allowed source address */
 	struct request req;
 	struct response response;
 	struct verifier verifier;
@@ -34,7 +34,7 @@ is_timely(const struct ref_tsig *t)
 	       t->time_signed <= FUZZ_NOW + fudge;
 }
 
-/* I3: an independent HMAC over an independent digest agrees. */
+/* Checks the result against the reference TSIG implementation. */
 static void
 check_verdict(const struct trial *t, enum action action, enum counter cause)
 {
@@ -64,7 +64,7 @@ check_verdict(const struct trial *t, enum action action, enum counter cause)
 	FUZZ_CHECK(t->req.targets != 0 && msg_zone_is_single(&t->req.msg));
 }
 
-/* I5: no output contains key octets that the input does not. */
+/* Checks that the output contains no key material absent from the input. */
 static void
 check_secrets(const struct trial *t, const uint8_t *out, size_t len)
 {

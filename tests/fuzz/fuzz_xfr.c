@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * F11: the answers of a transfer, one behind the other: an octet of orders,
- * two of length, then the message, which is signed here if the orders say so.
- * What comes out goes where a comparison puts it.
+ * Fuzzes incoming zone transfers and feeds the RRs to the zone diff. Input: a
+ * sequence of responses, each a flags byte, a 16-bit length and the message,
+ * which is signed according to the flags.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -44,7 +44,7 @@ ask(void)
 	diff = (struct diff){.zone = &zone};
 }
 
-/* In lower case, without compression, of the zone, and not of a server's. */
+/* Checks that an RR is canonical, in the zone and not server-generated. */
 static void
 check_record(const struct record *record)
 {
@@ -73,8 +73,7 @@ take_record(const struct record *record, size_t target)
 	FUZZ_CHECK(diff_add(&diff, target, record));
 }
 
-/* Octets in memory of exactly that size; is_good: nothing is wrong with the
- * signature, or there is none. */
+/* Processes one response. is_good is false if its MAC was corrupted. */
 static void
 take(const uint8_t *data, size_t len, bool is_good)
 {
@@ -94,7 +93,7 @@ take(const uint8_t *data, size_t len, bool is_good)
 	free(copy);
 }
 
-/* Sends what the input has next; how much of it that was. */
+/* Delivers the next response of the input. Returns the bytes consumed. */
 static size_t
 send_answer(const uint8_t *data, size_t size)
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * Runs a fuzz target over files: those that are named, or all of its
- * corpus. For "make check", for debuggers, and for AFL++ (with @@).
+ * Runs a fuzz target on the given files, or on its whole corpus. Used by "make
+ * check", for debugging, and by AFL++ (with @@).
  */
 #include <sys/stat.h>
 
@@ -54,7 +54,7 @@ replay_corpus(const char *dir)
 		int len = snprintf(
 		    path, sizeof(path), "%s/%s", dir, entries[i]->d_name);
 
-		/* Found again in the log, if it is the one that aborts. */
+		/* Log the path first, in case this input aborts. */
 		printf("%s\n", path);
 		fflush(stdout);
 		ok = len < (int)sizeof(path) && replay(path) && ok;

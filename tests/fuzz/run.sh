@@ -9,9 +9,9 @@
 # Each target runs for SECONDS, with clang's libFuzzer, or with AFL++ in
 # persistent mode (apt-get install afl++).  Builds in build-fuzz or build-afl;
 # new inputs stay in TARGET.out there, logs and crashes beside them.  Exit
-# status 1 if anything was found.  With "merge", those of libFuzzer's new
-# inputs that reach code which the corpora in the tree do not reach go there;
-# look at them before a commit.
+# status 1 if anything was found.  With "merge", libFuzzer's new
+# inputs that increase coverage are added to the corpora in the source tree;
+# review them before committing.
 
 set -eu
 
@@ -22,7 +22,7 @@ build=$top/build-fuzz
 cc=clang
 sanitize=address,undefined
 flags="-g -O1 -fno-omit-frame-pointer -fno-sanitize-recover=all"
-# For the libraries alone: the calls in them are the work (fuzz.h).
+# Only the libraries are instrumented to count calls (see fuzz.h).
 library_flags="$flags -fsanitize=$sanitize -finstrument-functions"
 libraries='libsync.a libpure.a libnet.a libstats.a libconf.a libdns.a libbase.a'
 packages='libcrypto libconfig libbsd-overlay'
@@ -33,7 +33,7 @@ usage()
 	exit 2
 }
 
-# The harness itself is not searched for edges.
+# Collects coverage for the libraries only, not for the harness.
 use_libfuzzer()
 {
 	library_flags="$library_flags -fsanitize=fuzzer-no-link"
@@ -62,7 +62,7 @@ configure_once()
 		CFLAGS="$library_flags")
 }
 
-# AFL++ mutates by itself; the others take octets.
+# Prints the custom mutator of a target, if it has one (libFuzzer only).
 mutator_of()
 {
 	case $engine-$1 in
@@ -71,7 +71,7 @@ mutator_of()
 	esac
 }
 
-# Without make: two commands for each.
+# Compiles and links each target without make.
 build_targets()
 {
 	# Words are meant to be split here and below.
@@ -93,7 +93,7 @@ build_targets()
 	done
 }
 
-# One line of the table, once the run has ended.
+# Writes the table row for a finished run.
 row()
 {
 	log=$build/$1.log
@@ -125,8 +125,8 @@ dictionary_of()
 fuzz_libfuzzer()
 {
 	target=$1 leaks=1
-	# libconfig leaks where it finds errors, and each look at that takes
-	# long; the replay with a sanitizer looks once.
+	# libconfig leaks on syntax errors, and leak checks are slow. The
+	# corpus replay under a sanitizer checks once.
 	[ "$target" != conf ] || leaks=0
 	mkdir -p "$build/$target.out"
 	: >"$build/$target.began"
@@ -142,7 +142,7 @@ fuzz_libfuzzer()
 	row "$target" "$status"
 }
 
-# Goes on where an earlier run has ended.
+# Runs AFL++, resuming any previous run.
 fuzz_afl()
 {
 	target=$1 status=0
@@ -170,7 +170,7 @@ fuzz()
 	esac
 }
 
-# By edges alone, so that corpora stay small.
+# Merges by edge coverage only, to keep the corpora small.
 merge()
 {
 	for target in $targets; do

@@ -4,10 +4,9 @@
 
     python3 tests/fuzz/seeds.py
 
-They are the messages that kea-dhcp-ddns and nsupdate send, those captured in
-each of its states and those that later versions have, the vectors, and the
-configurations of tests/conf. What fuzzing has found lies beside them,
-under other names (hashes), and is left alone."""
+The seeds are updates from kea-dhcp-ddns and nsupdate, the test vectors, and
+the configurations in tests/conf. Inputs found by fuzzing are named by their
+hash and are preserved."""
 import pathlib
 import re
 import struct
@@ -45,7 +44,7 @@ def vectors():
 
 
 def captured():
-    """What kea-dhcp-ddns was seen to send, without its TSIG."""
+    """Yields captured kea-dhcp-ddns updates without their TSIG records."""
     text = (TESTS / "vectors/kea-d2.vec").read_text()
     for case in text.split("\ncase ")[1:]:
         if not case.endswith("result ok\n"):
@@ -58,12 +57,12 @@ def captured():
 
 
 def ipv6(records):
-    """The same for an address of the other family."""
+    """Yields the records with A replaced by AAAA."""
     head = wire.name(kea_updates.HOST) + struct.pack(">H", wire.A)
     for record in records:
         if record.startswith(head):
             rest = record[len(head):]
-            size = 16 if rest[7] else 0  # of the RDATA
+            size = 16 if rest[7] else 0  # RDLENGTH
             record = (head[:-1] + bytes([wire.AAAA]) + rest[:7]
                       + bytes([size]) + bytes(range(size)))
         yield record
@@ -79,7 +78,7 @@ def updates():
 
 
 def nsupdate():
-    """Compressed and with more types than kea-dhcp-ddns has."""
+    """Returns compressed updates with types that Kea does not use."""
     one = dns.update.UpdateMessage("example.test.", id=0xbeef)
     one.present("h1")
     one.absent("h2", "A")
@@ -102,7 +101,7 @@ def nsupdate():
 
 
 def odd():
-    """Refused behind a good MAC, or with an additional section."""
+    """Yields invalid updates, and updates with an additional section."""
     golden = wire.golden
     yield "opt", golden(ident=1, additional=[wire.opt()])
     yield "opt-512", golden(ident=1, additional=[wire.opt(size=512)])
@@ -137,8 +136,8 @@ def odd():
 
 
 def laborious():
-    """As many pointers as a name can have, and as many such names as fit."""
-    at = len(wire.golden(ident=1, updates=[])) + 12  # RDATA of the first
+    """Returns an update full of names with maximal pointer chains."""
+    at = len(wire.golden(ident=1, updates=[])) + 12  # first RR's RDATA
     chain, target = b"", 12
     for i in range((255 - len(wire.name(wire.ZONE))) // 2):
         chain += b"\1a" + struct.pack(">H", 0xc000 | target)
@@ -209,7 +208,7 @@ def answers():
         time=NOW)
 
 
-# Orders of fuzz_seal_read: three octets each, and whom they make.
+# Signing options for fuzz_seal_read(), three bytes each.
 RAW, GOOD, NEAR = b"\0\0\0", b"\1\0\0", b"\x35\0\0"
 SEALS = {
     "tcp": b"\3\0\0", "trunc": b"\x09\x18\0", "short": b"\x09\x20\0",
@@ -263,7 +262,7 @@ def msg_seeds():
 
 def stream_seeds():
     def frames(*sizes):
-        """Messages of that many octets, as runs."""
+        """Yields run-length encoded messages of the given sizes."""
         for size in sizes:
             yield bytes([2]) + struct.pack(">H", size)
             yield bytes([0x80 + size // 512, size % 251]) if size > 511 \
@@ -287,7 +286,7 @@ def stream_seeds():
 
 
 def stats_seeds():
-    """Frames in the form that they have in the memory of most machines."""
+    """Writes frames in the layout of a 64-bit little-endian host."""
     text = (TESTS.parent / "src/stats/stats.h").read_text()
 
     def length(name):

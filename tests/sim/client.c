@@ -293,7 +293,7 @@ write_msg(struct op *op, uint8_t data[MSG_OCTETS])
 	return w.pos;
 }
 
-/* The RCODE of an answer, which has to be authentic. */
+/* Verifies the TSIG of a response and returns its RCODE. */
 static enum rcode
 read_answer(unsigned op, const uint8_t *data, size_t len)
 {

@@ -133,7 +133,7 @@ host_close(int fd)
 	q->is_open = false;
 }
 
-/* Nobody reads what workers report. */
+/* The workers' reports are discarded. */
 ssize_t
 sock_write(int fd, const void *data, size_t len)
 {

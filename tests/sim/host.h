@@ -20,7 +20,7 @@ void host_arrive(int fd, unsigned op, const uint8_t *data, size_t len);
 void host_close(int fd);
 /* Closes the pipes that a process has opened. */
 void host_abandon(const struct process *p);
-/* What nobody has read is gone. */
+/* Unread data is discarded. */
 void host_drain(int fd);
 
 int host_receive(int fd, struct batch_in *b, struct batch_peer *peers);

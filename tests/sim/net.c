@@ -367,7 +367,7 @@ leave(struct conn *c, enum flow_end how)
 		return;
 	}
 	c->is_open = false;
-	/* With a reset the system throws away what it still has to send. */
+	/* On a reset, the kernel discards unsent data. */
 	if (how == FLOW_RESET &&
 	    server_link(c->server, c->process->host, false) == LINK_SILENT)
 		c->up.cut_at = c->up.arrived;
@@ -495,7 +495,7 @@ net_close(struct conn *c, enum flow_end how)
 	if (c->is_gone)
 		return;
 	c->is_gone = true;
-	/* A reset overtakes the answers that are under way. */
+	/* A reset overtakes the responses in flight. */
 	if (how == FLOW_RESET)
 		c->down.last_us = 0;
 	move(c, &c->down, END_AT(how));

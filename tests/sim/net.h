@@ -29,7 +29,7 @@ void clock_at(uint64_t at_us, void (*act)(void *who, uint64_t arg), void *who,
  * left to do. */
 bool clock_step(uint64_t until_us);
 
-/* Octets one way of a TCP connection. */
+/* One direction of a TCP connection. */
 #define FLOW_OCTETS 16384 /* unread, before the product has to wait */
 #define WRITES 16
 
@@ -41,7 +41,7 @@ struct flow {
 	uint32_t read; /* of those */
 	uint32_t cut_at; /* nothing arrives behind this octet */
 	uint64_t last_us; /* when the last one arrives */
-	/* When octets were written, up to where: the last few times. */
+	/* Times and end offsets of the most recent writes. */
 	unsigned nwrites;
 	struct {
 		uint32_t end;
@@ -72,7 +72,7 @@ struct conn {
 	bool is_stalled; /* a silent link has dropped segments */
 	bool is_served; /* the server is at a message */
 	bool is_gone; /* on the server's side */
-	int error; /* to be told */
+	int error; /* pending socket error */
 	struct process *process;
 	struct coroutine *waiter;
 	struct server *server;

@@ -104,7 +104,7 @@ enum rcode zone_check(const struct zone *z, const struct zone_update *u);
 enum rcode zone_apply(struct zone *z, enum zone_flavour flavour,
     const uint8_t *data, const struct msg *m, struct zone_update *u);
 
-/* These append records behind a question in the zone, and return how many. */
+/* These append records after a question in the zone, and return how many. */
 unsigned zone_write_soa(struct wr *w, const struct zone *z, unsigned zone);
 unsigned zone_write_name(
     struct wr *w, const struct zone *z, unsigned zone, unsigned name);
