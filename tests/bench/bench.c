@@ -30,7 +30,7 @@ bench_ns(void)
 }
 
 void
-bench_punctual(void)
+bench_set_timer_slack(void)
 {
 #ifdef PR_SET_TIMERSLACK
 	(void)prctl(PR_SET_TIMERSLACK, 1, 0, 0, 0);
@@ -154,17 +154,17 @@ bench_zone_end(const uint8_t *data, size_t len)
 
 	while (at < len && data[at] != 0)
 		at += (size_t)data[at] + 1;
-	return at + 5 < len && at + 5 <= BENCH_HEAD_OCTETS ? at + 5 : 0;
+	return at + 5 < len && at + 5 <= BENCH_HEAD_MAX ? at + 5 : 0;
 }
 
 size_t
-bench_answer(
-    const uint8_t *request, size_t zone_end, unsigned rcode, uint8_t *answer)
+bench_write_response(
+    const uint8_t *request, size_t zone_end, unsigned rcode, uint8_t *response)
 {
-	memcpy(answer, request, zone_end);
-	answer[2] |= 0x80;
-	answer[3] = (uint8_t)rcode;
-	memset(answer + 6, 0, 6);
+	memcpy(response, request, zone_end);
+	response[2] |= 0x80;
+	response[3] = (uint8_t)rcode;
+	memset(response + 6, 0, 6);
 	return zone_end;
 }
 

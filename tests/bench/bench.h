@@ -18,7 +18,7 @@
 
 uint64_t bench_ns(void);
 /* Minimises timer slack, so that timeouts expire on time. */
-void bench_punctual(void);
+void bench_set_timer_slack(void);
 /* Parses a number from 0 to max. "what" names it in the error message. */
 uint64_t bench_number(const char *text, uint64_t max, const char *what);
 struct addr bench_addr(const char *text);
@@ -56,12 +56,12 @@ void bench_hist_add(struct bench_hist *h, uint64_t ns);
 double bench_hist_us(const struct bench_hist *h, double share);
 
 /* The following helpers assume the message layout of load_msg.c. */
-#define BENCH_HEAD_OCTETS 64 /* limit for header plus zone section */
+#define BENCH_HEAD_MAX 64 /* limit for header plus zone section */
 /* Returns the offset after the zone section, or 0 if it is malformed. */
 size_t bench_zone_end(const uint8_t *data, size_t len);
 /* Writes a response without a TSIG, and returns its length. */
-size_t bench_answer(
-    const uint8_t *request, size_t zone_end, unsigned rcode, uint8_t *answer);
+size_t bench_write_response(
+    const uint8_t *request, size_t zone_end, unsigned rcode, uint8_t *response);
 
 #define BATCH 32
 

@@ -20,7 +20,7 @@ from real import mux, parse_args, ratio, servers, synced_mux
 from zones import KINDS, transfer
 
 KEYS = [servers.random_key("t0."), servers.random_key("t1.")]
-FEW = 10  # zone size for measuring the baseline memory
+BASE_NAMES = 10  # zone size for measuring the baseline memory
 
 
 def start(binary, file):
@@ -31,9 +31,9 @@ def start(binary, file):
 
 def compare(binary, file):
     """Returns the duration of one comparison in seconds."""
-    begun = time.perf_counter()
+    start_s = time.perf_counter()
     assert start(binary, file).wait() == 0, "the zones differ"
-    return time.perf_counter() - begun
+    return time.perf_counter() - start_s
 
 
 def peak_bytes(pid):
@@ -66,10 +66,10 @@ def kdig(server):
 
 def plain(client, pair):
     """Returns the seconds needed to transfer the zone from both servers."""
-    begun = time.perf_counter()
+    start_s = time.perf_counter()
     with concurrent.futures.ThreadPoolExecutor(2) as pool:
         list(pool.map(client, pair))
-    return time.perf_counter() - begun
+    return time.perf_counter() - start_s
 
 
 def measure(kind, names, rounds, binaries):
@@ -96,16 +96,16 @@ def main():
     print("        names            seconds   to counting           to kdig"
           "              bytes per name: compare, sync")
     for kind in args.kinds:
-        _, empty = measure(kind, FEW, 0, binaries)
+        _, empty = measure(kind, BASE_NAMES, 0, binaries)
         for names in args.names:
-            rounds, octets = measure(kind, names, args.rounds, binaries)
-            counted, dug, *compared = zip(*rounds)
+            rounds, peaks = measure(kind, names, args.rounds, binaries)
+            counted, kdig_s, *compared = zip(*rounds)
             for i, label in enumerate(args.programs):
                 print(f"{kind:4}  {names:7}  {label:8}  "
                       f"{median(compared[i]):7.3f}  "
-                      f"{ratio(compared[i], counted)}{ratio(compared[i], dug)}"
+                      f"{ratio(compared[i], counted)}{ratio(compared[i], kdig_s)}"
                       + "".join(f"{(full - base) / names:8.1f}" for full, base
-                                in zip(octets[i], empty[i])), flush=True)
+                                in zip(peaks[i], empty[i])), flush=True)
 
 
 if __name__ == "__main__":

@@ -16,7 +16,7 @@ from statistics import median
 from real import (KINDS, cpu_s, parse_args, plain_mux, ratio, servers,
                   synced_mux)
 
-AT_ONCE = 96  # kea-dhcp-ddns drops requests above this
+MAX_INFLIGHT = 96  # kea-dhcp-ddns drops requests above this
 TIMEOUT_S = 60.0
 
 
@@ -29,7 +29,7 @@ class Kea:
             servers.KeaD2(directory, key, port, **settings))
         self.log = stack.enter_context(open(self.d2.log_path))
 
-    def add(self, count, at_once):
+    def add(self, count, inflight):
         """Adds count hosts with PTR records. Returns the seconds taken."""
         requests = []
         for _ in range(count):
@@ -39,9 +39,9 @@ class Kea:
                 f"host-{self.hosts}.{servers.FORWARD}",
                 f"2001:db8::{self.hosts >> 16:x}:{self.hosts & 65535:x}"))
         self.log.seek(0, 2)
-        text, sent, done, begun = "", 0, 0, time.perf_counter()
+        text, sent, done, start_s = "", 0, 0, time.perf_counter()
         while done < count:
-            for request in requests[sent:done + at_once]:
+            for request in requests[sent:done + inflight]:
                 self.d2.send(request)
                 sent += 1
             time.sleep(0.002)
@@ -50,8 +50,8 @@ class Kea:
             results = self.d2.RESULT.findall(lines + newline)
             self.failed += sum(end != "ADD_SUCCEEDED" for end, _ in results)
             done += len(results)
-            assert time.perf_counter() < begun + TIMEOUT_S + count / 20
-        return time.perf_counter() - begun
+            assert time.perf_counter() < start_s + TIMEOUT_S + count / 20
+        return time.perf_counter() - start_s
 
 
 class Site:
@@ -73,8 +73,8 @@ class Site:
         self.pool = stack.enter_context(
             concurrent.futures.ThreadPoolExecutor(count))
 
-    def add(self, count, at_once):
-        return max(self.pool.map(lambda kea: kea.add(count, at_once),
+    def add(self, count, inflight):
+        return max(self.pool.map(lambda kea: kea.add(count, inflight),
                                  self.keas))
 
     def mux_cpu_s(self):
@@ -86,29 +86,29 @@ def rounds_of(sites, names, rounds):
     second, CPU seconds of ddns-mux per host)."""
     found = [[] for _ in sites]
     for site in sites:
-        site.add(2 * AT_ONCE, AT_ONCE)
+        site.add(2 * MAX_INFLIGHT, MAX_INFLIGHT)
     for _ in range(rounds):
         for site, results in zip(sites, found):
             before = site.mux_cpu_s()
-            rate = names / site.add(names, AT_ONCE)
+            rate = names / site.add(names, MAX_INFLIGHT)
             cpu = (site.mux_cpu_s() - before) / names
             results.append((rate, cpu))
     return found
 
 
 def measure(kind, count, names, args):
-    ways = {"direct": (None, None)}
+    setups = {"direct": (None, None)}
     for label, binary in args.programs.items():
-        ways[label] = plain_mux, binary
-        ways[f"{label}-sync"] = synced_mux, binary
+        setups[label] = plain_mux, binary
+        setups[f"{label}-sync"] = synced_mux, binary
     with contextlib.ExitStack() as stack:
         directory = pathlib.Path(stack.enter_context(
             tempfile.TemporaryDirectory()))
-        sites = [Site(stack, directory / label, kind, count, *way)
-                 for label, way in ways.items()]
+        sites = [Site(stack, directory / label, kind, count, *setup)
+                 for label, setup in setups.items()]
         found = rounds_of(sites, names, args.rounds)
     base_rate, _ = zip(*found[0])
-    for label, site, results in zip(ways, sites, found):
+    for label, site, results in zip(setups, sites, found):
         rate, cpu = zip(*results)
         print(f"{names:6}  {count} {kind:4}  {label:14}  {median(rate):7.0f}  "
               f"{ratio(rate, base_rate)}{1e6 * median(cpu):6.0f}"

@@ -100,7 +100,7 @@ set_option(struct load *l, int option, const char *value)
 	if (option == 'a')
 		l->server = bench_addr(value);
 	else if (option == 'b')
-		bits_open(&l->answered, value);
+		bits_open(&l->responses, value);
 	else if (option == 't')
 		l->is_tcp = true;
 	else if (option == 'm')
@@ -130,8 +130,8 @@ parse_options(struct load *l, int argc, char **argv)
 	    l->nkeys > 100000 || l->nzones == 0 || l->nzones > 10000 ||
 	    l->first >= SERIALS_MAX)
 		errx(2, "invalid arguments; see load.c for usage");
-	if (l->answered.data == NULL)
-		bits_open(&l->answered, NULL);
+	if (l->responses.data == NULL)
+		bits_open(&l->responses, NULL);
 }
 
 static uint64_t
@@ -213,23 +213,26 @@ print(const struct load *l)
 	int i;
 
 	getrusage(RUSAGE_SELF, &u);
-	printf("{\"sent\": %llu, \"answered\": %llu, \"failed\": %llu, "
+	printf("{\"sent\": %llu, \"responses\": %llu, \"failed\": %llu, "
 	       "\"lost\": %llu, \"bad\": %llu, \"stray\": %llu, "
 	       "\"in_time\": %llu, \"seconds\": %.6f, \"cpu_s\": %.6f, "
 	       "\"rcodes\": {",
-	    (unsigned long long)tally.sent, (unsigned long long)tally.answered,
-	    (unsigned long long)tally.failed, (unsigned long long)tally.lost,
-	    (unsigned long long)tally.bad, (unsigned long long)tally.stray,
-	    (unsigned long long)tally.in_time,
+	    (unsigned long long)load_stats.sent,
+	    (unsigned long long)load_stats.responses,
+	    (unsigned long long)load_stats.failed,
+	    (unsigned long long)load_stats.lost,
+	    (unsigned long long)load_stats.bad,
+	    (unsigned long long)load_stats.stray,
+	    (unsigned long long)load_stats.in_time,
 	    (double)(bench_ns() - l->start_ns) / NS_PER_S,
 	    (double)(u.ru_utime.tv_sec + u.ru_stime.tv_sec) +
 		(double)(u.ru_utime.tv_usec + u.ru_stime.tv_usec) / 1e6);
 	for (i = 0; i < 16; i++)
 		printf("%s\"%d\": %llu", i > 0 ? ", " : "", i,
-		    (unsigned long long)tally.rcodes[i]);
+		    (unsigned long long)load_stats.rcodes[i]);
 	printf("}");
-	print_latency(&tally.latency, "us");
-	print_latency(&tally.lateness, "late_us");
+	print_latency(&load_stats.latency, "us");
+	print_latency(&load_stats.lateness, "late_us");
 	printf("}\n");
 }
 
@@ -245,7 +248,7 @@ main(int argc, char **argv)
 	    .has_prereq = true};
 
 	parse_options(&l, argc, argv);
-	bench_punctual();
+	bench_set_timer_slack();
 	make_keys(&l);
 	load_msg_init(&l);
 	run(&l);

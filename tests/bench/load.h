@@ -25,7 +25,7 @@ struct load {
 	bool has_prereq;
 	bool is_mixed; /* names of different lengths */
 	uint32_t first; /* first serial number */
-	struct bits answered;
+	struct bits responses;
 
 	struct signer *keys;
 	uint64_t start_ns;
@@ -33,9 +33,9 @@ struct load {
 	uint64_t next; /* number of updates started */
 };
 
-struct tally {
+struct load_stats {
 	uint64_t sent;
-	uint64_t answered;
+	uint64_t responses;
 	uint64_t failed; /* send errors */
 	uint64_t lost; /* timeouts */
 	uint64_t bad; /* responses that fail TSIG verification */
@@ -46,7 +46,7 @@ struct tally {
 	struct bench_hist lateness; /* send delay in an open loop */
 };
 
-extern struct tally tally;
+extern struct load_stats load_stats;
 
 /* load_msg.c: keys are k00000. and so on, zones z0000.bench. */
 void load_msg_init(const struct load *l);
@@ -59,7 +59,7 @@ struct slot {
 	uint32_t serial;
 	uint16_t id;
 	bool is_busy;
-	uint8_t mac[SIGNER_MAC_OCTETS];
+	uint8_t mac[SIGNER_MAC_LEN];
 };
 
 /*
@@ -71,7 +71,7 @@ struct flow {
 	bool is_connecting;
 	unsigned sent; /* on this connection */
 	size_t busy;
-	size_t quota;
+	size_t window;
 	uint64_t next_due; /* index into the send schedule */
 	uint64_t oldest;
 	uint64_t next;

@@ -10,24 +10,24 @@
 #include "dns/dns.h"
 #include "net/sock.h"
 
-#define BUFFER_OCTETS (4 * 1024 * 1024)
+#define BUFFER_SIZE (4 * 1024 * 1024)
 /* Large enough that one delayed response does not block later updates. */
 #define SLOTS_MIN 8192
 #define SLOTS_MAX 65536
 #define CONNECTION_MESSAGES 1000 /* ddns-mux's limit per connection */
 
-struct tally tally;
+struct load_stats load_stats;
 
 static struct batch batch;
 
 static size_t
-slots_for(const struct load *l, size_t quota)
+slots_for(const struct load *l, size_t window)
 {
 	size_t n = SLOTS_MIN;
 
 	if (l->period_ns != 0)
 		return SLOTS_MAX;
-	while (n < 4 * quota && n < SLOTS_MAX)
+	while (n < 4 * window && n < SLOTS_MAX)
 		n *= 2;
 	return n;
 }
@@ -35,7 +35,7 @@ slots_for(const struct load *l, size_t quota)
 static void
 open_flow(struct flow *f, const struct load *l)
 {
-	int size = BUFFER_OCTETS;
+	int size = BUFFER_SIZE;
 
 	f->fd = l->is_tcp ? sock_connect_tcp(&l->server, NULL)
 			  : sock_connect_udp(&l->server, NULL);
@@ -54,10 +54,10 @@ flow_init(struct flow *f, const struct load *l, size_t index)
 {
 	if (batch.data == NULL)
 		batch_init(&batch);
-	f->quota =
+	f->window =
 	    l->outstanding / l->nflows + (index < l->outstanding % l->nflows);
 	f->next_due = index;
-	f->nslots = slots_for(l, f->quota);
+	f->nslots = slots_for(l, f->window);
 	f->slots = calloc(f->nslots, sizeof(*f->slots));
 	/* Start each flow at a different message ID. */
 	f->next = f->oldest = arc4random();
@@ -97,7 +97,7 @@ flow_expire(struct flow *f, const struct load *l, uint64_t now_ns)
 		if (s->due_ns + l->timeout_ns > now_ns)
 			return;
 		release(f, s);
-		tally.lost++;
+		load_stats.lost++;
 	}
 }
 
@@ -109,13 +109,13 @@ flow_due_ns(const struct flow *f, const struct load *l)
 
 /* Returns the window, which ramps up so that socket buffers do not overflow. */
 static size_t
-quota_now(const struct flow *f, const struct load *l, uint64_t now_ns)
+current_window(const struct flow *f, const struct load *l, uint64_t now_ns)
 {
 	uint64_t since = now_ns - l->start_ns;
 
 	return since >= l->ramp_ns
-		   ? f->quota
-		   : 1 + (size_t)(f->quota * since / l->ramp_ns);
+		   ? f->window
+		   : 1 + (size_t)(f->window * since / l->ramp_ns);
 }
 
 static bool
@@ -130,7 +130,7 @@ may_begin(const struct flow *f, const struct load *l, uint64_t now_ns)
 	if (l->period_ns != 0)
 		return flow_due_ns(f, l) <= now_ns &&
 		       flow_due_ns(f, l) < l->end_ns;
-	return f->busy < quota_now(f, l, now_ns);
+	return f->busy < current_window(f, l, now_ns);
 }
 
 /* Writes and signs the next update. Returns its length. */
@@ -149,12 +149,12 @@ begin(struct flow *f, struct load *l, uint64_t now_ns, uint8_t *data)
 	f->sent++;
 	if (l->period_ns != 0) {
 		s->due_ns = flow_due_ns(f, l);
-		bench_hist_add(&tally.lateness, now_ns - s->due_ns);
+		bench_hist_add(&load_stats.lateness, now_ns - s->due_ns);
 		f->next_due += l->nflows;
 	}
 	key = &l->keys[s->serial % l->nkeys];
 	len = load_msg_write(l, data, s->id, s->serial);
-	tally.sent++;
+	load_stats.sent++;
 	return signer_sign(key, data, len, wall_s(), NULL, s->mac);
 }
 
@@ -168,7 +168,7 @@ fill_datagrams(struct flow *f, struct load *l, uint64_t now_ns)
 		    &batch, n, begin(f, l, now_ns, batch_at(&batch, n)), NULL);
 		n++;
 	}
-	tally.failed += n - batch_send(&batch, f->fd, n);
+	load_stats.failed += n - batch_send(&batch, f->fd, n);
 	return n;
 }
 
@@ -201,7 +201,7 @@ flow_fill(struct flow *f, struct load *l, uint64_t now_ns)
 }
 
 static void
-take_answer(struct flow *f, const struct load *l, const uint8_t *data,
+handle_response(struct flow *f, const struct load *l, const uint8_t *data,
     size_t len, uint64_t now_ns)
 {
 	uint16_t id =
@@ -209,27 +209,27 @@ take_answer(struct flow *f, const struct load *l, const uint8_t *data,
 	struct slot *s = slot_of(f, id);
 
 	if (len < DNS_HEADER_LEN || !s->is_busy || s->id != id) {
-		tally.stray++;
+		load_stats.stray++;
 		return;
 	}
 	if ((data[2] & 0x80) == 0 ||
 	    !signer_verify(&l->keys[s->serial % l->nkeys], data, len, wall_s(),
 		s->mac, NULL)) {
-		tally.bad++;
+		load_stats.bad++;
 		return;
 	}
 	release(f, s);
-	tally.answered++;
-	tally.rcodes[data[3] & 0xf]++;
-	tally.in_time += now_ns <= l->end_ns;
-	bench_hist_add(&tally.latency, now_ns - s->due_ns);
+	load_stats.responses++;
+	load_stats.rcodes[data[3] & 0xf]++;
+	load_stats.in_time += now_ns <= l->end_ns;
+	bench_hist_add(&load_stats.latency, now_ns - s->due_ns);
 	if ((data[3] & 0xf) == RCODE_NOERROR)
 		(void)bits_set(
-		    (struct bits *)(uintptr_t)&l->answered, s->serial);
+		    (struct bits *)(uintptr_t)&l->responses, s->serial);
 }
 
 static void
-take_datagrams(struct flow *f, const struct load *l)
+receive_datagrams(struct flow *f, const struct load *l)
 {
 	size_t n, i;
 
@@ -239,7 +239,7 @@ take_datagrams(struct flow *f, const struct load *l)
 		n = batch_receive(&batch, f->fd, BATCH, 0);
 		now = bench_ns();
 		for (i = 0; i < n; i++)
-			take_answer(f, l, batch_at(&batch, i),
+			handle_response(f, l, batch_at(&batch, i),
 			    batch_len(&batch, i), now);
 	} while (n == BATCH);
 }
@@ -252,14 +252,14 @@ reconnect(struct flow *f, const struct load *l)
 		if (!slot_of(f, f->oldest)->is_busy)
 			continue;
 		release(f, slot_of(f, f->oldest));
-		tally.lost++;
+		load_stats.lost++;
 	}
 	close(f->fd);
 	open_flow(f, l);
 }
 
 static void
-take_frames(struct flow *f, const struct load *l)
+receive_frames(struct flow *f, const struct load *l)
 {
 	enum stream_io io = stream_fill(&f->in, f->fd);
 	uint64_t now = bench_ns();
@@ -267,7 +267,7 @@ take_frames(struct flow *f, const struct load *l)
 	size_t len;
 
 	while ((data = stream_next(&f->in, &len)) != NULL)
-		take_answer(f, l, data, len, now);
+		handle_response(f, l, data, len, now);
 	if (io == STREAM_CLOSED || io == STREAM_ERROR ||
 	    (f->sent == CONNECTION_MESSAGES && f->busy == 0))
 		reconnect(f, l);
@@ -288,9 +288,9 @@ flow_ready(struct flow *f, const struct load *l, short revents)
 	if ((revents & ~POLLOUT) == 0)
 		return;
 	if (l->is_tcp)
-		take_frames(f, l);
+		receive_frames(f, l);
 	else
-		take_datagrams(f, l);
+		receive_datagrams(f, l);
 }
 
 short

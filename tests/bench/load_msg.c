@@ -14,7 +14,7 @@
 #include "dns/dns.h"
 #include "dns/wire.h"
 
-#define DHCID_OCTETS 35
+#define DHCID_LEN 35
 #define TTL 300
 #define TYPE_PRIVATE 65280
 #define LABEL "h00000000"
@@ -48,7 +48,7 @@ write_padding(struct wr *w, size_t size)
 static void
 write_updates(struct wr *w, const struct load *l)
 {
-	static const uint8_t dhcid[DHCID_OCTETS] = {0, 2, 1, 'b', 'e', 'n'};
+	static const uint8_t dhcid[DHCID_LEN] = {0, 2, 1, 'b', 'e', 'n'};
 	size_t whole;
 
 	write_record(w, TYPE_A, CLASS_IN, 4);

@@ -28,7 +28,7 @@ class Case:
     last: dict = dataclasses.field(default_factory=dict) # for the last target
     yields: bool = False # idle priority, one CPU per worker
     warm_ms: int = WARM_UP_MS
-    is_last_sick: bool = False # the last target may miss updates
+    is_last_faulty: bool = False # the last target may miss updates
     may_lose: bool = False # missing responses are tolerated
 
 
@@ -55,9 +55,9 @@ def targets_of(case, kind):
     return made
 
 
-def missing(answered, bits):
+def missing(responses, bits):
     """Counts the acknowledged updates that are not set in bits."""
-    wanted = int.from_bytes(answered.read_bytes(), "little")
+    wanted = int.from_bytes(responses.read_bytes(), "little")
     got = int.from_bytes(bits.read_bytes(), "little")
     return bin(wanted & ~got).count("1")
 
@@ -82,7 +82,7 @@ class Bench:
                        zones=case.zones)
             if kind == "other":
                 how["binary"] = self.other
-            where = programs.FAR
+            where = programs.LOAD_CPUS
             if case.yields and programs.CPUS:
                 where = programs.CPUS
                 how["yields"] = True
@@ -96,7 +96,7 @@ class Bench:
     def trial(self, kind, case):
         with self.running(kind, case) as (directory, sink, program, where):
             words = [*case.load, "-k", case.keys, "-z", case.zones,
-                     "-b", directory / "answered"]
+                     "-b", directory / "responses"]
             port = program.port
             if case.tcp:
                 words.append("-t")
@@ -112,34 +112,34 @@ class Bench:
             counts = sink.counts()
             log = [line for line in program.log.read_text().splitlines()
                    if "statistics: " in line or ": warning: " in line]
-            return self.judge(kind, case, got, Result(
-                cpu_us=cpu * 1e6 / max(got["answered"], 1),
+            return self.check(kind, case, got, Result(
+                cpu_us=cpu * 1e6 / max(got["responses"], 1),
                 rate=got["in_time"] * 1e3 / self.milliseconds,
                 p50=got["us"]["p50"], p99=got["us"]["p99"],
                 rss_mb=rss, descriptors=descriptors,
-                lost=warm["sent"] - warm["answered"] + got["sent"] -
-                got["answered"],
+                lost=warm["sent"] - warm["responses"] + got["sent"] -
+                got["responses"],
                 missing=self.missing(case, directory, sink)),
                 counts, log[-LOG_LINES:])
 
     def missing(self, case, directory, sink):
-        bits = sink.bits[:-1] if case.is_last_sick else sink.bits
-        return max(missing(directory / "answered", path) for path in bits)
+        bits = sink.bits[:-1] if case.is_last_faulty else sink.bits
+        return max(missing(directory / "responses", path) for path in bits)
 
-    def judge(self, kind, case, got, result, counts, log):
+    def check(self, kind, case, got, result, counts, log):
         """Records lost or failed updates, except for dnsdist."""
         bad = sum(count["bad"] for count in counts)
         what = dict(missing=result.missing, bad=got["bad"] + bad,
                     unsent=got["failed"],
-                    refused=got["answered"] - got["rcodes"]["0"])
+                    refused=got["responses"] - got["rcodes"]["0"])
         if not case.may_lose:
-            at_work = got["sent"] - got["answered"]
-            what["lost"] = at_work
-            what["lost while warming up"] = result.lost - at_work
-        if got["answered"] == 0:
-            what["answers"] = 0
+            lost = got["sent"] - got["responses"]
+            what["lost"] = lost
+            what["lost while warming up"] = result.lost - lost
+        if got["responses"] == 0:
+            what["responses"] = 0
         found = ", ".join(f"{k} {v}" for k, v in what.items()
-                          if v or k == "answers")
+                          if v or k == "responses")
         if found and kind != "dnsdist":
             self.faults.append(f"{kind}, {case.targets} targets, "
                                f"{' '.join(map(str, case.load))}: {found}")

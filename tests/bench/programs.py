@@ -31,8 +31,8 @@ def cpus():
     return {usable[0]}, set(usable[1:])
 
 
-NEAR, FAR = cpus()
-CPUS = NEAR | FAR if NEAR else None
+TEST_CPUS, LOAD_CPUS = cpus()
+CPUS = TEST_CPUS | LOAD_CPUS if TEST_CPUS else None
 LIVE = set() # programs that have been started
 
 
@@ -148,7 +148,7 @@ class Sink(Program):
             options = "".join(f",{k}={v}" for k, v in target.items()
                               if k not in ("key", "dead"))
             words.append(f"{target['key']},bits={bits}{options}")
-        super().__init__(directory, [build / "tests/bench/sink", *words], FAR)
+        super().__init__(directory, [build / "tests/bench/sink", *words], LOAD_CPUS)
         self.ports = [int(word) for word in self.first_line()]
         self.keys = [target["key"] for target in targets]
         for i, target in enumerate(targets):
@@ -222,11 +222,11 @@ class Mux(Program):
         self.tcp_port = int(self.log_match(
             r"listening on tcp 127\.0\.0\.1:(\d+)")[1])
         if yields:
-            self.give_way()
-        elif NEAR and self.workers_wanted == 1:
-            self.pin(NEAR)
+            self.set_idle_priority()
+        elif TEST_CPUS and self.workers_wanted == 1:
+            self.pin(TEST_CPUS)
 
-    def give_way(self):
+    def set_idle_priority(self):
         """Pins each worker to one CPU, at idle priority."""
         workers, where = self.workers(), sorted(CPUS)
         for pid, task in self.tasks():
@@ -274,8 +274,8 @@ class Dnsdist(Program):
                                      "--disable-syslog", "-C", file], None)
         # dnsdist buffers its output, so wait for the port instead.
         wait_for(self.name, lambda: is_bound(self.port))
-        if NEAR:
-            self.pin(NEAR)
+        if TEST_CPUS:
+            self.pin(TEST_CPUS)
 
 
 def load(build, where, port, *words):

@@ -51,7 +51,7 @@ def measure(kind, names, binary):
         wait_in_sync(daemon)
         repair_s = time.monotonic() - begin
         replay = add_hosts(control.port, 0, 1, REPLAY_MS)
-        return repair_s, missed * replay["seconds"] / replay["answered"]
+        return repair_s, missed * replay["seconds"] / replay["responses"]
 
 
 def main():

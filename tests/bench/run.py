@@ -3,7 +3,7 @@
 """Runs ddns-mux and dnsdist alternately, and prints the CPU time per update.
 Exit status 1 if ddns-mux lost an update. See doc/PERFORMANCE.
 
-    sh tests/bench/run.sh [--quick] [--scale] [--trouble] [option ...]
+    sh tests/bench/run.sh [--quick] [--scale] [--faults] [option ...]
 """
 import argparse
 import datetime
@@ -29,7 +29,7 @@ def parse_args():
     add("--quick", action="store_true", help="about 20 seconds")
     add("--scale", action="store_true",
         help="cost by workers, targets, outstanding, size, keys, zones")
-    add("--trouble", action="store_true",
+    add("--faults", action="store_true",
         help="with a target that is down, slow or lossy")
     add("--other", type=pathlib.Path,
         help="another ddns-mux to compare with")
@@ -59,9 +59,9 @@ def cpu_model():
     return platform.processor()
 
 
-def say_machine():
+def print_host_info():
     pinned = "programs under test on one CPU, the rest on the others"
-    if not programs.NEAR:
+    if not programs.TEST_CPUS:
         pinned = "nothing pinned"
     print(f"{datetime.datetime.now():%Y-%m-%d %H:%M}  {cpu_model()}, "
           f"{os.cpu_count()} CPUs, {platform.system()} {platform.release()}")
@@ -90,14 +90,14 @@ def main_table(bench, args):
 def main():
     args = parse_args()
     bench = Bench(args.build, args.other, args.milliseconds)
-    say_machine()
-    if not (args.scale or args.trouble):
+    print_host_info()
+    if not (args.scale or args.faults):
         main_table(bench, args)
     if args.scale:
         tables.workers(bench, args)
         tables.scale(bench, args)
-    if args.trouble:
-        tables.trouble(bench, args)
+    if args.faults:
+        tables.faults(bench, args)
     print(f"\nload average after: {tables.load_average()}")
     if bench.faults:
         print("\nFAILED:")

@@ -3,12 +3,12 @@
 # The benchmark: builds in ./build-bench, and runs tests/bench/run.py with the
 # given options (see --help):
 #
-#	sh tests/bench/run.sh [--quick] [--scale] [--trouble] [option ...]
+#	sh tests/bench/run.sh [--quick] [--scale] [--faults] [option ...]
 #
 # Each benchmark with real servers has its own script in this directory:
 #
 #	sh tests/bench/run.sh --kea | --repair | --fill | --compare |
-#	    --transfer | --questions
+#	    --transfer | --queries
 #
 # Not part of the test suite. doc/PERFORMANCE explains the results.
 
@@ -36,7 +36,7 @@ build_all >"$build/bench.log" 2>&1 || {
 PYTHONDONTWRITEBYTECODE=1
 export PYTHONDONTWRITEBYTECODE
 case ${1-} in
---kea | --repair | --fill | --compare | --transfer | --questions)
+--kea | --repair | --fill | --compare | --transfer | --queries)
 	file=${1#--}.py
 	;;
 *) exec python3 tests/bench/run.py --build "$build" "$@" ;;

@@ -8,7 +8,7 @@
 #include "dns/hmac.h"
 #include "dns/tsig.h"
 
-#define BLOCK_OCTETS 64
+#define HASH_BLOCK_LEN 64
 
 /* Offsets from the end of the TSIG record. */
 #define TIME_BACK 48
@@ -40,7 +40,7 @@ get_u48(const uint8_t *at)
 static void
 key_state(SHA256_CTX *c, const uint8_t *secret, size_t len, uint8_t pad)
 {
-	uint8_t block[BLOCK_OCTETS];
+	uint8_t block[HASH_BLOCK_LEN];
 	size_t i;
 
 	memset(block, pad, sizeof(block));
@@ -57,9 +57,9 @@ key_state(SHA256_CTX *c, const uint8_t *secret, size_t len, uint8_t pad)
 static void
 compute(const struct signer *s, const uint8_t header[DNS_HEADER_LEN],
     const uint8_t *data, size_t len, uint64_t time_s, const uint8_t *request,
-    uint8_t mac[SIGNER_MAC_OCTETS])
+    uint8_t mac[SIGNER_MAC_LEN])
 {
-	static const uint8_t request_len[2] = {0, SIGNER_MAC_OCTETS};
+	static const uint8_t request_len[2] = {0, SIGNER_MAC_LEN};
 	uint8_t vars[SIGNER_RECORD_MAX];
 	SHA256_CTX c = s->inner;
 
@@ -67,27 +67,27 @@ compute(const struct signer *s, const uint8_t header[DNS_HEADER_LEN],
 	put_u48(vars + s->vars_len - VARS_TIME_BACK, time_s);
 	if (request != NULL) {
 		SHA256_Update(&c, request_len, sizeof(request_len));
-		SHA256_Update(&c, request, SIGNER_MAC_OCTETS);
+		SHA256_Update(&c, request, SIGNER_MAC_LEN);
 	}
 	SHA256_Update(&c, header, DNS_HEADER_LEN);
 	SHA256_Update(&c, data + DNS_HEADER_LEN, len - DNS_HEADER_LEN);
 	SHA256_Update(&c, vars, s->vars_len);
 	SHA256_Final(mac, &c);
 	c = s->outer;
-	SHA256_Update(&c, mac, SIGNER_MAC_OCTETS);
+	SHA256_Update(&c, mac, SIGNER_MAC_LEN);
 	SHA256_Final(mac, &c);
 }
 
 size_t
 signer_sign(const struct signer *s, uint8_t *data, size_t len, uint64_t now_s,
-    const uint8_t *request, uint8_t mac[SIGNER_MAC_OCTETS])
+    const uint8_t *request, uint8_t mac[SIGNER_MAC_LEN])
 {
 	uint8_t *end = data + len + s->record_len;
 
 	compute(s, data, data, len, now_s, request, mac);
 	memcpy(data + len, s->record, s->record_len);
 	put_u48(end - TIME_BACK, now_s);
-	memcpy(end - MAC_BACK, mac, SIGNER_MAC_OCTETS);
+	memcpy(end - MAC_BACK, mac, SIGNER_MAC_LEN);
 	memcpy(end - ID_BACK, data, 2);
 	data[11]++;
 	return len + s->record_len;
@@ -97,7 +97,7 @@ bool
 signer_verify(const struct signer *s, const uint8_t *data, size_t len,
     uint64_t now_s, const uint8_t *request, uint8_t *mac)
 {
-	uint8_t header[DNS_HEADER_LEN], wanted[SIGNER_MAC_OCTETS];
+	uint8_t header[DNS_HEADER_LEN], wanted[SIGNER_MAC_LEN];
 	const uint8_t *end = data + len, *record = end - s->record_len;
 	uint64_t time_s;
 
@@ -118,10 +118,10 @@ signer_verify(const struct signer *s, const uint8_t *data, size_t len,
 
 /* Builds the templates from an empty message signed by libdns.a. */
 static void
-take_patterns(struct signer *s, const struct tsig_params *p)
+init_templates(struct signer *s, const struct tsig_params *p)
 {
 	uint8_t data[DNS_HEADER_LEN + SIGNER_RECORD_MAX] = {0};
-	uint8_t again[sizeof(data)] = {0}, ours[SIGNER_MAC_OCTETS];
+	uint8_t again[sizeof(data)] = {0}, ours[SIGNER_MAC_LEN];
 	size_t names = (size_t)p->key->len + p->alg->len;
 	struct mac mac;
 	struct wr w;
@@ -155,8 +155,8 @@ void
 signer_init(struct signer *s, const char *key)
 {
 	const struct hmac_alg *alg = hmac_alg_by_text("hmac-sha256");
-	uint8_t secret[SIGNER_MAC_OCTETS];
-	struct mac request = {.len = SIGNER_MAC_OCTETS, .data = "a request"};
+	uint8_t secret[SIGNER_MAC_LEN];
+	struct mac request = {.len = SIGNER_MAC_LEN, .data = "a request"};
 	struct name name;
 	struct tsig_params p = {.key = &name,
 	    .alg = &alg->wire,
@@ -173,6 +173,6 @@ signer_init(struct signer *s, const char *key)
 	p.hmac = hmac_new(alg->hash, secret, sizeof(secret));
 	if (p.hmac == NULL)
 		errx(1, "hmac_new failed");
-	take_patterns(s, &p);
+	init_templates(s, &p);
 	hmac_free(p.hmac);
 }

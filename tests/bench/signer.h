@@ -15,9 +15,9 @@
 
 #include "dns/name.h"
 
-#define SIGNER_MAC_OCTETS 32
+#define SIGNER_MAC_LEN 32
 #define SIGNER_NAME_MAX 64 /* maximum length of a key name */
-#define SIGNER_RECORD_MAX (SIGNER_NAME_MAX + 10 + 13 + 16 + SIGNER_MAC_OCTETS)
+#define SIGNER_RECORD_MAX (SIGNER_NAME_MAX + 10 + 13 + 16 + SIGNER_MAC_LEN)
 
 struct signer {
 	SHA256_CTX inner; /* state after hashing the padded key */
@@ -36,7 +36,7 @@ void signer_init(struct signer *s, const char *key);
  * request is the request MAC when signing a response, otherwise NULL.
  */
 size_t signer_sign(const struct signer *s, uint8_t *data, size_t len,
-    uint64_t now_s, const uint8_t *request, uint8_t mac[SIGNER_MAC_OCTETS]);
+    uint64_t now_s, const uint8_t *request, uint8_t mac[SIGNER_MAC_LEN]);
 
 /* Verifies a message. Stores the computed MAC in mac unless that is NULL. */
 bool signer_verify(const struct signer *s, const uint8_t *data, size_t len,

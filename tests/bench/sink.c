@@ -22,7 +22,7 @@
 #include "base/compat.h"
 #include "net/sock.h"
 
-#define BUFFER_OCTETS (4 * 1024 * 1024)
+#define BUFFER_SIZE (4 * 1024 * 1024)
 #define PORT_TRIES 100
 
 static struct sink_target targets[SINK_TARGETS_MAX];
@@ -30,13 +30,13 @@ static size_t ntargets;
 static struct sink_conn conns[SINK_CONNS_MAX];
 static size_t nconns;
 static struct batch in, out;
-static volatile sig_atomic_t is_over;
+static volatile sig_atomic_t should_exit;
 
 static void
 on_signal(int signo)
 {
 	(void)signo;
-	is_over = 1;
+	should_exit = 1;
 }
 
 static void
@@ -83,10 +83,10 @@ put_frame(struct sink_conn *c, const uint8_t *data, size_t len)
 }
 
 static void
-wait_with(const struct sink_way *proto, uint64_t due_ns, const uint8_t *data,
-    size_t len)
+delay_response(const struct sink_dest *dest, uint64_t due_ns,
+    const uint8_t *data, size_t len)
 {
-	struct sink_answer a = {.due_ns = due_ns, .proto = *proto, .len = len};
+	struct sink_response a = {.due_ns = due_ns, .dest = *dest, .len = len};
 
 	memcpy(a.data, data, len);
 	sink_wait_put(&a);
@@ -102,17 +102,17 @@ serve_udp(struct sink_target *t)
 
 		n = batch_receive(&in, t->udp, BATCH, 0);
 		for (i = 0; i < n; i++) {
-			struct sink_way proto = {
+			struct sink_dest dest = {
 			    .target = t, .peer = in.peers[i]};
-			uint8_t *answer = batch_at(&out, ready);
+			uint8_t *response = batch_at(&out, ready);
 			uint64_t due = 0;
-			size_t len = sink_judge(t, batch_at(&in, i),
-			    batch_len(&in, i), answer, &due);
+			size_t len = sink_handle_request(t, batch_at(&in, i),
+			    batch_len(&in, i), response, &due);
 
 			if (len > 0 && due == 0)
-				batch_put(&out, ready++, len, &proto.peer);
+				batch_put(&out, ready++, len, &dest.peer);
 			else if (len > 0)
-				wait_with(&proto, due, answer, len);
+				delay_response(&dest, due, response, len);
 		}
 		(void)batch_send(&out, t->udp, ready);
 	} while (n == BATCH);
@@ -121,21 +121,21 @@ serve_udp(struct sink_target *t)
 static void
 serve_conn(struct sink_conn *c)
 {
-	struct sink_way proto = {
+	struct sink_dest dest = {
 	    .target = c->target, .conn = c, .generation = c->generation};
 	enum stream_io io = stream_fill(&c->in, c->fd);
-	uint8_t answer[ANSWER_MAX];
+	uint8_t response[SINK_RESPONSE_MAX];
 	const uint8_t *data;
 	size_t len;
 
 	while ((data = stream_next(&c->in, &len)) != NULL) {
 		uint64_t due = 0;
 
-		len = sink_judge(c->target, data, len, answer, &due);
+		len = sink_handle_request(c->target, data, len, response, &due);
 		if (len > 0 && due == 0)
-			put_frame(c, answer, len);
+			put_frame(c, response, len);
 		else if (len > 0)
-			wait_with(&proto, due, answer, len);
+			delay_response(&dest, due, response, len);
 	}
 	if (io == STREAM_CLOSED || io == STREAM_ERROR ||
 	    stream_flush(&c->out, c->fd) == STREAM_ERROR)
@@ -146,16 +146,16 @@ static void
 send_due(void)
 {
 	uint64_t now = bench_ns();
-	const struct sink_answer *a;
+	const struct sink_response *a;
 
-	while ((a = sink_wait_take(now)) != NULL) {
-		struct sink_conn *c = a->proto.conn;
+	while ((a = sink_wait_pop(now)) != NULL) {
+		struct sink_conn *c = a->dest.conn;
 
 		if (c == NULL) {
-			(void)sendto(a->proto.target->udp, a->data, a->len,
-			    MSG_NOSIGNAL, &a->proto.peer.sa,
-			    addr_len(&a->proto.peer));
-		} else if (c->generation == a->proto.generation) {
+			(void)sendto(a->dest.target->udp, a->data, a->len,
+			    MSG_NOSIGNAL, &a->dest.peer.sa,
+			    addr_len(&a->dest.peer));
+		} else if (c->generation == a->dest.generation) {
 			put_frame(c, a->data, a->len);
 			if (stream_flush(&c->out, c->fd) == STREAM_ERROR)
 				close_conn(c);
@@ -206,7 +206,7 @@ serve(const sigset_t *mask)
 	struct pollfd pfd[2 * SINK_TARGETS_MAX + SINK_CONNS_MAX];
 	size_t i, n;
 
-	while (!is_over) {
+	while (!should_exit) {
 		n = list(pfd);
 		wait_for_events(pfd, n, mask);
 		for (i = 2 * ntargets; i < n; i++) {
@@ -227,7 +227,7 @@ serve(const sigset_t *mask)
 static void
 listen_both(struct sink_target *t)
 {
-	int tries = PORT_TRIES, size = BUFFER_OCTETS;
+	int tries = PORT_TRIES, size = BUFFER_SIZE;
 	struct addr here = bench_addr("127.0.0.1:1");
 
 	for (;;) {
@@ -263,7 +263,7 @@ main(int argc, char **argv)
 	if (sigprocmask(SIG_BLOCK, &term, &before) == -1 ||
 	    sigaction(SIGTERM, &act, NULL) == -1)
 		err(1, "SIGTERM");
-	bench_punctual();
+	bench_set_timer_slack();
 	batch_init(&in);
 	batch_init(&out);
 	for (i = 0; i < ntargets; i++) {

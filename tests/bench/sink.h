@@ -7,7 +7,7 @@
 #include "net/stream.h"
 #include "signer.h"
 
-#define ANSWER_MAX 256
+#define SINK_RESPONSE_MAX 256
 
 struct sink_target {
 	struct signer signer;
@@ -22,7 +22,7 @@ struct sink_target {
 	uint8_t rcode;
 	/* Counters of new, duplicate, invalid and dropped updates. */
 	uint64_t fresh;
-	uint64_t again;
+	uint64_t duplicates;
 	uint64_t bad;
 	uint64_t lost;
 };
@@ -40,32 +40,32 @@ struct sink_conn {
 #define SINK_CONNS_MAX 256
 
 /* The destination of a response. */
-struct sink_way {
+struct sink_dest {
 	struct sink_target *target;
 	struct sink_conn *conn; /* NULL: by UDP, to peer */
 	unsigned generation;
 	struct addr peer;
 };
 
-struct sink_answer {
+struct sink_response {
 	uint64_t due_ns;
-	struct sink_way proto;
+	struct sink_dest dest;
 	size_t len;
-	uint8_t data[ANSWER_MAX];
+	uint8_t data[SINK_RESPONSE_MAX];
 };
 
 /* Adds a response to the heap of delayed responses. */
-void sink_wait_put(const struct sink_answer *a);
+void sink_wait_put(const struct sink_response *a);
 /* Removes a due response, valid until the next call. NULL if none is due. */
-const struct sink_answer *sink_wait_take(uint64_t now_ns);
+const struct sink_response *sink_wait_pop(uint64_t now_ns);
 uint64_t sink_wait_due_ns(void); /* UINT64_MAX if the heap is empty */
 
 /*
  * Writes the response to a request and sets the time at which it is due.
  * Returns its length, or 0 for no response.
  */
-size_t sink_judge(struct sink_target *t, const uint8_t *data, size_t len,
-    uint8_t answer[ANSWER_MAX], uint64_t *due_ns);
+size_t sink_handle_request(struct sink_target *t, const uint8_t *data,
+    size_t len, uint8_t response[SINK_RESPONSE_MAX], uint64_t *due_ns);
 void sink_target_init(struct sink_target *t, char *text);
 void sink_target_print(const struct sink_target *t, bool is_last);
 

@@ -45,10 +45,10 @@ due_ns(const struct sink_target *t)
 }
 
 size_t
-sink_judge(struct sink_target *t, const uint8_t *data, size_t len,
-    uint8_t answer[ANSWER_MAX], uint64_t *due)
+sink_handle_request(struct sink_target *t, const uint8_t *data, size_t len,
+    uint8_t response[SINK_RESPONSE_MAX], uint64_t *due)
 {
-	uint8_t request[SIGNER_MAC_OCTETS], mac[SIGNER_MAC_OCTETS];
+	uint8_t request[SIGNER_MAC_LEN], mac[SIGNER_MAC_LEN];
 	uint64_t now_s = wall_s();
 	unsigned rcode = 0;
 	uint32_t serial;
@@ -57,8 +57,9 @@ sink_judge(struct sink_target *t, const uint8_t *data, size_t len,
 	/* Respond to the health probes of ddns-mux. */
 	if (len > t->signer.record_len && (data[2] & OPCODE_BITS) == 0 &&
 	    signer_verify(&t->signer, data, len, now_s, NULL, request))
-		return signer_sign(&t->signer, answer,
-		    bench_answer(data, len - t->signer.record_len, 0, answer),
+		return signer_sign(&t->signer, response,
+		    bench_write_response(
+			data, len - t->signer.record_len, 0, response),
 		    now_s, request, mac);
 	zone = bench_zone_end(data, len);
 	if (zone == 0 || !serial_of(data, len, zone, &serial) ||
@@ -71,14 +72,15 @@ sink_judge(struct sink_target *t, const uint8_t *data, size_t len,
 		return 0;
 	}
 	if (bits_set(&t->got, serial))
-		t->again++;
+		t->duplicates++;
 	else
 		t->fresh++;
 	if (t->rcode_share > 0 && bench_random(&seed) < t->rcode_share)
 		rcode = t->rcode;
 	*due = due_ns(t);
-	return signer_sign(&t->signer, answer,
-	    bench_answer(data, zone, rcode, answer), now_s, request, mac);
+	return signer_sign(&t->signer, response,
+	    bench_write_response(data, zone, rcode, response), now_s, request,
+	    mac);
 }
 
 static void
@@ -126,9 +128,9 @@ sink_target_init(struct sink_target *t, char *text)
 void
 sink_target_print(const struct sink_target *t, bool is_last)
 {
-	printf("{\"fresh\": %llu, \"again\": %llu, \"bad\": %llu, "
+	printf("{\"fresh\": %llu, \"duplicates\": %llu, \"bad\": %llu, "
 	       "\"lost\": %llu}%s",
-	    (unsigned long long)t->fresh, (unsigned long long)t->again,
+	    (unsigned long long)t->fresh, (unsigned long long)t->duplicates,
 	    (unsigned long long)t->bad, (unsigned long long)t->lost,
 	    is_last ? "]\n" : ", ");
 }

@@ -5,9 +5,9 @@
 #include <stdlib.h>
 
 /* A min-heap of indexes into slots, ordered by due time. */
-static struct sink_answer *slots;
+static struct sink_response *slots;
 static uint32_t *heap;
-static size_t waiting, room;
+static size_t waiting, capacity;
 
 static uint64_t
 due(size_t i)
@@ -27,22 +27,22 @@ swap(size_t a, size_t b)
 static void
 grow(void)
 {
-	size_t more = room == 0 ? 1024 : 2 * room;
+	size_t more = capacity == 0 ? 1024 : 2 * capacity;
 
 	slots = reallocarray(slots, more, sizeof(*slots));
 	heap = reallocarray(heap, more, sizeof(*heap));
 	if (slots == NULL || heap == NULL)
 		err(1, "out of memory");
-	for (; room < more; room++)
-		heap[room] = (uint32_t)room;
+	for (; capacity < more; capacity++)
+		heap[capacity] = (uint32_t)capacity;
 }
 
 void
-sink_wait_put(const struct sink_answer *a)
+sink_wait_put(const struct sink_response *a)
 {
 	size_t i;
 
-	if (waiting == room)
+	if (waiting == capacity)
 		grow();
 	i = waiting++;
 	slots[heap[i]] = *a;
@@ -50,8 +50,8 @@ sink_wait_put(const struct sink_answer *a)
 		swap(i, (i - 1) / 2);
 }
 
-const struct sink_answer *
-sink_wait_take(uint64_t now_ns)
+const struct sink_response *
+sink_wait_pop(uint64_t now_ns)
 {
 	size_t i = 0, child;
 

@@ -6,8 +6,8 @@ import statistics
 from measure import Case, median, ratios
 
 SLOW = {"delay_us": 20000}
-KNOWN_MS = 1000 # time until a silent target is marked down
-LOSING = {"exp_us": 2000, "loss_ppm": 10000}
+DOWN_MS = 1000 # time until a silent target is marked down
+LOSSY = {"exp_us": 2000, "loss_ppm": 10000}
 # Absorbs the burst that follows a scheduling delay on a busy host.
 BURST = {"max_inflight_updates": 4096}
 STREAMS = {"max_tcp_clients": 100, "max_tcp_clients_per_source": 100}
@@ -110,7 +110,7 @@ def scale(bench, args):
            for q in outstanding], args.rounds)
     sweep(bench, "Outstanding, 3 targets that take exp(2 ms) and lose 1 %, "
           "no prerequisites",
-          [(str(q), many(q, "-p", options=LOSING, may_lose=True))
+          [(str(q), many(q, "-p", options=LOSSY, may_lose=True))
            for q in outstanding], args.rounds)
     sizes = (193, 512, 1200, 4096, 16384)
     sweep(bench, "Message size, 3 targets, UDP, 64 outstanding",
@@ -127,10 +127,10 @@ def scale(bench, args):
           args.rounds)
 
 
-def trouble(bench, args):
+def faults(bench, args):
     """Makes one of three targets faulty; two confirmations are required."""
     settings = {"all": {"require_confirmation": 2, **BURST}}
-    sick = (("no fault", {}), ("one refuses (no socket)", {"dead": True}),
+    kinds = (("no fault", {}), ("one refuses (no socket)", {"dead": True}),
             ("one is silent", {"mute": 1}),
             ("... and known to be down", {"mute": 1}),
             ("one takes 20 ms", {"delay_us": 20000}),
@@ -141,7 +141,7 @@ def trouble(bench, args):
         sweep(bench, f"Faults: 3 targets, 2 confirmations, {title}; rate "
               "and p99 relative to no fault",
               [(label, Case(load=load, settings=settings, last=last,
-                            warm_ms=KNOWN_MS if "known" in label else 200,
-                            is_last_sick=bool(last), may_lose=bool(last)))
-               for label, last in sick],
+                            warm_ms=DOWN_MS if "known" in label else 200,
+                            is_last_faulty=bool(last), may_lose=bool(last)))
+               for label, last in kinds],
               args.rounds, base=True)

@@ -68,7 +68,7 @@ def transfer(port, key, names):
     query.use_tsig(dns.tsigkeyring.from_text(
         {text["name"]: (text["algorithm"], text["secret"])}))
     wire, left = query.to_wire(), names + 3  # NS, and SOA at both ends
-    begun = time.perf_counter()
+    start_s = time.perf_counter()
     with socket.create_connection((servers.HOST, port), 60) as sock:
         sock.sendall(struct.pack(">H", len(wire)) + wire)
         with sock.makefile("rb", 1 << 20) as stream:
@@ -77,4 +77,4 @@ def transfer(port, key, names):
                 assert message[3] & 15 == 0, "refused"
                 left -= struct.unpack_from(">H", message, 6)[0]
     assert left == 0
-    return time.perf_counter() - begun
+    return time.perf_counter() - start_s

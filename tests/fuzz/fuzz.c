@@ -50,9 +50,9 @@ fuzz_work_begin(void)
 }
 
 void
-fuzz_work_end(size_t most)
+fuzz_work_end(size_t limit)
 {
-	FUZZ_CHECK(work - work_began <= most);
+	FUZZ_CHECK(work - work_began <= limit);
 }
 
 #define SHA256 "\013hmac-sha256", "hmac-sha256", "SHA256", 32, 16
@@ -72,11 +72,11 @@ const struct fuzz_key fuzz_keys[FUZZ_KEYS] = {
 };
 
 void
-fuzz_secret(const struct fuzz_key *key, uint8_t secret[FUZZ_SECRET_OCTETS])
+fuzz_secret(const struct fuzz_key *key, uint8_t secret[FUZZ_SECRET_LEN])
 {
 	size_t which = (size_t)(key - fuzz_keys), i;
 
-	for (i = 0; i < FUZZ_SECRET_OCTETS; i++)
+	for (i = 0; i < FUZZ_SECRET_LEN; i++)
 		secret[i] = (uint8_t)(i + 37 * which);
 }
 
@@ -100,7 +100,7 @@ fuzz_tsig(const struct fuzz_key *key, struct conf_tsig *tsig)
 struct hmac *
 fuzz_hmac(const struct fuzz_key *key)
 {
-	uint8_t secret[FUZZ_SECRET_OCTETS];
+	uint8_t secret[FUZZ_SECRET_LEN];
 	const struct hmac_alg *alg = hmac_alg_by_text(key->alg_text);
 	struct hmac *h;
 
@@ -129,7 +129,7 @@ key_of(const struct conf_tsig *tsig)
 }
 
 static void
-make_clients(struct fuzz_world *w)
+make_clients(struct fuzz_env *w)
 {
 	static struct name zone;
 	static struct prefix near;
@@ -140,7 +140,7 @@ make_clients(struct fuzz_world *w)
 	for (i = 0; i < FUZZ_KEY_UNKNOWN; i++)
 		fuzz_tsig(&fuzz_keys[i], &w->clients[i].tsig);
 	w->clients[FUZZ_KEY_ZONE].zones = (struct zone_set){&zone, 1};
-	w->clients[FUZZ_KEY_NEAR].sources = (struct prefix_set){&near, 1};
+	w->clients[FUZZ_KEY_LOOPBACK].sources = (struct prefix_set){&near, 1};
 	qsort(w->clients, FUZZ_KEY_UNKNOWN, sizeof(w->clients[0]),
 	    compare_clients);
 	for (i = 0; i < FUZZ_KEY_UNKNOWN; i++)
@@ -150,7 +150,7 @@ make_clients(struct fuzz_world *w)
 }
 
 static void
-make_targets(struct fuzz_world *w)
+make_targets(struct fuzz_env *w)
 {
 	static struct name zones[2], zone;
 	size_t i;
@@ -169,14 +169,14 @@ make_targets(struct fuzz_world *w)
 	w->conf.ntargets = FUZZ_TARGETS;
 }
 
-struct fuzz_world *
-fuzz_world(void)
+struct fuzz_env *
+fuzz_env(void)
 {
-	static struct fuzz_world world;
+	static struct fuzz_env env;
 
-	if (world.conf.nclients == 0) {
-		make_clients(&world);
-		make_targets(&world);
+	if (env.conf.nclients == 0) {
+		make_clients(&env);
+		make_targets(&env);
 	}
-	return &world;
+	return &env;
 }

@@ -14,8 +14,8 @@
 #include "conf/conf.h"
 
 #define FUZZ_NOW 1700000000
-#define FUZZ_SECRET_OCTETS 64
-#define FUZZ_OCTETS_MAX 65535
+#define FUZZ_SECRET_LEN 64
+#define FUZZ_MSG_MAX 65535
 
 #define FUZZ_CHECK(condition) \
 	do { \
@@ -23,7 +23,7 @@
 			fuzz_fail(__FILE__, __LINE__, #condition); \
 	} while (0)
 
-extern const char fuzz_what[]; /* the corpus is in NAME.in */
+extern const char fuzz_target_name[]; /* the corpus is in NAME.in */
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 void fuzz_fail(const char *file, int line, const char *condition)
@@ -44,7 +44,7 @@ bool fuzz_contains(
 #define FUZZ_WORK_PER_OCTET 150
 
 void fuzz_work_begin(void);
-void fuzz_work_end(size_t most);
+void fuzz_work_end(size_t limit);
 #define FUZZ_WORK(len) (FUZZ_WORK_FIXED + FUZZ_WORK_PER_OCTET * (size_t)(len))
 
 /* Test keys. The last one is not configured. */
@@ -63,21 +63,20 @@ struct fuzz_key {
 
 extern const struct fuzz_key fuzz_keys[FUZZ_KEYS];
 
-void fuzz_secret(
-    const struct fuzz_key *key, uint8_t secret[FUZZ_SECRET_OCTETS]);
+void fuzz_secret(const struct fuzz_key *key, uint8_t secret[FUZZ_SECRET_LEN]);
 void fuzz_tsig(const struct fuzz_key *key, struct conf_tsig *tsig);
 struct hmac *fuzz_hmac(const struct fuzz_key *key);
 
 /*
  * A configuration with two targets and a client for each known key.
- * FUZZ_KEY_ZONE is restricted to example.test, and FUZZ_KEY_NEAR to sources in
- * 127/8.
+ * FUZZ_KEY_ZONE is restricted to example.test, and FUZZ_KEY_LOOPBACK to sources
+ * in 127/8.
  */
 #define FUZZ_KEY_ZONE 5
-#define FUZZ_KEY_NEAR 6
+#define FUZZ_KEY_LOOPBACK 6
 #define FUZZ_TARGETS 2
 
-struct fuzz_world {
+struct fuzz_env {
 	struct conf conf;
 	struct conf_client clients[FUZZ_KEYS - 1];
 	struct hmac *hmacs[FUZZ_KEYS - 1]; /* one per client */
@@ -85,15 +84,15 @@ struct fuzz_world {
 	struct hmac *target_hmacs[FUZZ_TARGETS];
 };
 
-struct fuzz_world *fuzz_world(void);
+struct fuzz_env *fuzz_env(void);
 
 /* TSIG and transport options, decoded from the first bytes of the input. */
-#define FUZZ_SEAL_OCTETS 3
+#define FUZZ_OPTIONS_LEN 3
 
-struct fuzz_seal {
+struct fuzz_options {
 	bool is_signed;
 	bool is_tcp;
-	bool is_near;
+	bool is_loopback;
 	bool is_upper;
 	bool is_corrupt;
 	bool is_other_secret;
@@ -107,13 +106,14 @@ struct fuzz_seal {
 	size_t other_len;
 };
 
-void fuzz_seal_read(const uint8_t data[FUZZ_SEAL_OCTETS], struct fuzz_seal *s);
+void fuzz_options_read(
+    const uint8_t data[FUZZ_OPTIONS_LEN], struct fuzz_options *s);
 /*
  * Returns a copy of body, signed if s requests it and the length allows.
  * request is the request MAC, or NULL. The caller frees the result.
  */
 uint8_t *fuzz_sign(const uint8_t *body, size_t body_len,
-    const struct fuzz_seal *s, const uint8_t *request, size_t request_len,
+    const struct fuzz_options *s, const uint8_t *request, size_t request_len,
     size_t *len);
 
 /* The reference implementation. */
@@ -155,7 +155,7 @@ struct ref_tsig {
 
 unsigned ref_u16(const uint8_t *data, size_t at);
 void ref_lower(struct ref_name *n);
-bool ref_same_octets(const struct ref_name *a, const struct name *b);
+bool ref_name_equal(const struct ref_name *a, const struct name *b);
 /* The name and RR readers return the next offset, or 0 on error. */
 size_t ref_read_name(
     const uint8_t *data, size_t pos, size_t end, struct ref_name *out);

@@ -4,7 +4,7 @@
 #include "../unit/sync_build.h"
 #include "fuzz.h"
 
-const char fuzz_what[] = "builder";
+const char fuzz_target_name[] = "builder";
 
 /* Writes the next record without compression, and returns its length. */
 static size_t
@@ -14,7 +14,7 @@ expand(struct rd *r, uint8_t *buf)
 	struct wr w;
 
 	rr_read(r, &rr);
-	wr_init(&w, buf, 2 * FUZZ_OCTETS_MAX);
+	wr_init(&w, buf, 2 * FUZZ_MSG_MAX);
 	name_write(&w, &rr.owner);
 	wr_u16(&w, rr.type);
 	wr_u16(&w, rr.class);
@@ -28,7 +28,7 @@ expand(struct rd *r, uint8_t *buf)
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	static uint8_t buf[DNS_MSG_MAX], records[2][2 * FUZZ_OCTETS_MAX];
+	static uint8_t buf[DNS_MSG_MAX], records[2][2 * FUZZ_MSG_MAX];
 	struct update_forms forms;
 	struct msg in, out;
 	struct builder b;
@@ -36,7 +36,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct rr rr;
 	size_t len;
 
-	if (size > FUZZ_OCTETS_MAX || msg_parse(data, size, &in) != MSG_OK ||
+	if (size > FUZZ_MSG_MAX || msg_parse(data, size, &in) != MSG_OK ||
 	    !in.has_zone || update_check(data, &in, &forms) != RCODE_NOERROR)
 		return 0;
 	builder_init(&b, buf, OPCODE_UPDATE, &in.zone, TYPE_SOA);

@@ -18,7 +18,7 @@
 #include "conf/conf.h"
 #include "fuzz.h"
 
-const char fuzz_what[] = "conf";
+const char fuzz_target_name[] = "conf";
 
 #define KEY_MARK "\n%%\n"
 
@@ -82,7 +82,7 @@ is_directory(const char *quoted)
  * a child process (parent/conf_reader.h).
  */
 static bool
-leaves_folder(const char *text, size_t len)
+has_unsafe_include(const char *text, size_t len)
 {
 	const char *end = text + len, *at = text;
 
@@ -96,7 +96,7 @@ leaves_folder(const char *text, size_t len)
 }
 
 static void
-complain(void *arg, enum conf_severity severity, const char *file,
+on_diagnostic(void *arg, enum conf_severity severity, const char *file,
     unsigned line, const char *message)
 {
 	(void)arg;
@@ -108,20 +108,20 @@ complain(void *arg, enum conf_severity severity, const char *file,
 
 /* Loads a file. Returns its canonical form, or NULL if it is invalid. */
 static char *
-print_of(const char *file)
+canonical_form(const char *file)
 {
-	const struct conf_sink sink = {complain, NULL};
+	const struct conf_sink sink = {on_diagnostic, NULL};
 	struct conf *conf = conf_new();
 	char *text = NULL;
 	size_t len = 0;
-	bool is_good;
+	bool is_valid;
 	FILE *out;
 
 	FUZZ_CHECK(conf != NULL);
 	errors = 0;
-	is_good = conf_load(conf, file, &sink);
-	FUZZ_CHECK(is_good == (errors == 0));
-	if (!is_good) {
+	is_valid = conf_load(conf, file, &sink);
+	FUZZ_CHECK(is_valid == (errors == 0));
+	if (!is_valid) {
 		conf_free(conf);
 		return NULL;
 	}
@@ -140,14 +140,14 @@ try_conf(const char *text, size_t len)
 {
 	char *first, *second;
 
-	if (leaves_folder(text, len))
+	if (has_unsafe_include(text, len))
 		return;
 	put_file("conf", text, len);
-	first = print_of("conf");
+	first = canonical_form("conf");
 	if (first == NULL)
 		return;
 	put_file("printed", first, strlen(first));
-	second = print_of("printed");
+	second = canonical_form("printed");
 	FUZZ_CHECK(second != NULL);
 	FUZZ_CHECK(strcmp(first, second) == 0);
 	free(first);

@@ -10,7 +10,7 @@
 #include "fuzz.h"
 #include "sync/merge.h"
 
-const char fuzz_what[] = "merge";
+const char fuzz_target_name[] = "merge";
 
 #define TARGETS 3
 #define ALL 7

@@ -8,7 +8,7 @@
 #include "fuzz.h"
 #include "sync/txn.h"
 
-const char fuzz_what[] = "metadata";
+const char fuzz_target_name[] = "metadata";
 
 static void
 check_stamp(const struct stamp *s, struct rd rdata)
@@ -48,7 +48,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct txn x = {.names = &n};
 	struct rr rr;
 
-	if (size > FUZZ_OCTETS_MAX)
+	if (size > FUZZ_MSG_MAX)
 		return 0;
 	txn_store_response(&x, &n, 0, data, size, SYNC_NOW_MS);
 	txn_store_response(&x, NULL, 0, data, size, SYNC_NOW_MS);

@@ -9,7 +9,7 @@
 #include "dns/update.h"
 #include "fuzz.h"
 
-const char fuzz_what[] = "msg";
+const char fuzz_target_name[] = "msg";
 
 static void
 check_offsets(const struct msg *m, const struct ref_msg *ref, size_t len)
@@ -31,7 +31,7 @@ static void
 check_rr(const uint8_t *data, const struct rr *rr, const struct ref_rr *ref)
 {
 	(void)data;
-	FUZZ_CHECK(ref_same_octets(&ref->owner, &rr->owner));
+	FUZZ_CHECK(ref_name_equal(&ref->owner, &rr->owner));
 	FUZZ_CHECK(rr->type == ref->type && rr->class == ref->class);
 	FUZZ_CHECK(rr->ttl == ref->ttl);
 	FUZZ_CHECK(rr->rdata.pos == ref->rdata && rr->rdata.end == ref->end);
@@ -156,13 +156,13 @@ check_tsig(const uint8_t *data, size_t len, size_t start)
 {
 	struct ref_tsig ref;
 	struct tsig t;
-	bool is_good = ref_read_tsig(data, len, start, &ref);
+	bool is_valid = ref_read_tsig(data, len, start, &ref);
 
-	FUZZ_CHECK(tsig_parse(data, len, start, &t) == is_good);
-	if (!is_good)
+	FUZZ_CHECK(tsig_parse(data, len, start, &t) == is_valid);
+	if (!is_valid)
 		return;
-	FUZZ_CHECK(ref_same_octets(&ref.key, &t.key));
-	FUZZ_CHECK(ref_same_octets(&ref.alg, &t.alg));
+	FUZZ_CHECK(ref_name_equal(&ref.key, &t.key));
+	FUZZ_CHECK(ref_name_equal(&ref.alg, &t.alg));
 	FUZZ_CHECK(t.time_signed == ref.time_signed && t.fudge_s == ref.fudge);
 	FUZZ_CHECK(t.mac == ref.mac && t.mac_len == ref.mac_len);
 	FUZZ_CHECK(t.original_id == ref.original_id && t.error == ref.error);
@@ -173,14 +173,14 @@ static void
 try(const uint8_t *data, size_t len)
 {
 	struct ref_msg ref;
-	bool is_good = ref_read_msg(data, len, &ref);
+	bool is_valid = ref_read_msg(data, len, &ref);
 	struct msg m;
 	enum msg_result result;
 
 	fuzz_work_begin();
 	result = msg_parse(data, len, &m);
 	fuzz_work_end(FUZZ_WORK(len));
-	FUZZ_CHECK((result == MSG_OK) == is_good);
+	FUZZ_CHECK((result == MSG_OK) == is_valid);
 	FUZZ_CHECK((result == MSG_SHORT) ==
 		   (len < DNS_HEADER_LEN || len > DNS_MSG_MAX));
 	if (result == MSG_SHORT)

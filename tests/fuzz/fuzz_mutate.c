@@ -25,7 +25,7 @@ struct record {
 	size_t len;
 };
 
-struct doc {
+struct message {
 	uint8_t head[HEADER];
 	const uint8_t *zone; /* raw zone section */
 	size_t zone_len;
@@ -37,14 +37,14 @@ struct doc {
 static uint64_t state;
 
 static unsigned
-below(unsigned n)
+random_below(unsigned n)
 {
 	state = state * 6364136223846793005u + 1442695040888963407u;
 	return (unsigned)((state >> 33) % n);
 }
 
 static bool
-read_doc(const uint8_t *data, size_t len, struct doc *d)
+read_message(const uint8_t *data, size_t len, struct message *d)
 {
 	struct ref_msg m;
 	unsigned section = 1;
@@ -82,7 +82,7 @@ put_owner(uint8_t *out, const struct ref_name *n, const struct ref_name *apex)
 
 	if (apex->len < 2 || n->len < apex->len ||
 	    memcmp(n->data + head, apex->data, apex->len) != 0 ||
-	    below(4) == 0) {
+	    random_below(4) == 0) {
 		memcpy(out, n->data, n->len);
 		return n->len;
 	}
@@ -100,7 +100,7 @@ put_u16(uint8_t *out, size_t v)
 
 /* Checks that the RR counts match the content, without trailing data. */
 static void
-check_sound(const struct doc *d, const uint8_t *data, size_t len)
+check_well_formed(const struct message *d, const uint8_t *data, size_t len)
 {
 	size_t pos = HEADER + d->zone_len, i;
 	struct ref_rr rr;
@@ -116,7 +116,7 @@ check_sound(const struct doc *d, const uint8_t *data, size_t len)
 
 /* Encodes the message. Returns its length, or 0 if it exceeds max. */
 static size_t
-write_doc(const struct doc *d, uint8_t *out, size_t max)
+write_message(const struct message *d, uint8_t *out, size_t max)
 {
 	size_t at = HEADER + d->zone_len, i, counts[4] = {0};
 	unsigned section;
@@ -145,18 +145,18 @@ write_doc(const struct doc *d, uint8_t *out, size_t max)
 		}
 		put_u16(out + 4 + 2 * section, counts[section]);
 	}
-	check_sound(d, out, at);
+	check_well_formed(d, out, at);
 	return at;
 }
 
 static void
-change_owner(struct doc *d, struct record *r)
+change_owner(struct message *d, struct record *r)
 {
 	struct ref_name *n = &r->rr.owner;
 
-	switch (below(4)) {
+	switch (random_below(4)) {
 	case 0:
-		*n = d->records[below((unsigned)d->count)].rr.owner;
+		*n = d->records[random_below((unsigned)d->count)].rr.owner;
 		break;
 	case 1:
 		if (d->apex.len > 0)
@@ -165,7 +165,8 @@ change_owner(struct doc *d, struct record *r)
 	case 2:
 		/* An octet of the first label. */
 		if (n->data[0] != 0)
-			n->data[1 + below(n->data[0])] = (uint8_t)below(256);
+			n->data[1 + random_below(n->data[0])] =
+			    (uint8_t)random_below(256);
 		break;
 	default:
 		if (n->len + 2u > sizeof(n->data))
@@ -177,12 +178,13 @@ change_owner(struct doc *d, struct record *r)
 }
 
 static void
-change_rdata(struct doc *d, struct record *r)
+change_rdata(struct message *d, struct record *r)
 {
 	static uint8_t scratch[RDATA_MAX];
-	const struct record *other = &d->records[below((unsigned)d->count)];
+	const struct record *other =
+	    &d->records[random_below((unsigned)d->count)];
 
-	switch (below(4)) {
+	switch (random_below(4)) {
 	case 0:
 		r->len = 0;
 		break;
@@ -200,18 +202,18 @@ change_rdata(struct doc *d, struct record *r)
 }
 
 static void
-change_order(struct doc *d, size_t i)
+change_order(struct message *d, size_t i)
 {
 	struct record was = d->records[i];
-	size_t j = below((unsigned)d->count);
+	size_t j = random_below((unsigned)d->count);
 
-	switch (below(4)) {
+	switch (random_below(4)) {
 	case 0:
 		d->records[i] = d->records[j];
 		d->records[j] = was;
 		break;
 	case 1:
-		d->records[i].section = 1 + below(3);
+		d->records[i].section = 1 + random_below(3);
 		break;
 	case 2:
 		d->records[i] = d->records[--d->count];
@@ -223,23 +225,24 @@ change_order(struct doc *d, size_t i)
 }
 
 static void
-change(struct doc *d)
+change(struct message *d)
 {
 	static const unsigned types[] = {0, 1, 2, 5, 6, 12, 14, 15, 16, 24, 28,
 	    33, 35, 39, 41, 49, 249, 250, 251, 252, 255, 65280};
 	static const unsigned classes[] = {1, 1, 254, 254, 255, 255, 3, 0};
-	size_t i = below((unsigned)d->count);
+	size_t i = random_below((unsigned)d->count);
 	struct record *r = &d->records[i];
 
-	switch (below(7)) {
+	switch (random_below(7)) {
 	case 0:
-		r->rr.type = types[below(sizeof(types) / sizeof(types[0]))];
+		r->rr.type =
+		    types[random_below(sizeof(types) / sizeof(types[0]))];
 		break;
 	case 1:
-		r->rr.class = classes[below(8)];
+		r->rr.class = classes[random_below(8)];
 		break;
 	case 2:
-		r->rr.ttl = below(2) ? 0 : below(0x7fffffff);
+		r->rr.ttl = random_below(2) ? 0 : random_below(0x7fffffff);
 		break;
 	case 3:
 		change_owner(d, r);
@@ -251,26 +254,26 @@ change(struct doc *d)
 		change_order(d, i);
 		break;
 	default:
-		d->head[below(4)] ^= (uint8_t)(1u << below(8));
+		d->head[random_below(4)] ^= (uint8_t)(1u << random_below(8));
 	}
 }
 
 /* Encodes the message with a new, valid TSIG record. */
 static size_t
-sign_anew(struct doc *d, uint8_t *out, size_t max)
+write_signed(struct message *d, uint8_t *out, size_t max)
 {
-	static const uint8_t good[FUZZ_SEAL_OCTETS] = {1};
-	struct fuzz_seal seal;
+	static const uint8_t good[FUZZ_OPTIONS_LEN] = {1};
+	struct fuzz_options opts;
 	uint8_t *data;
 	size_t len;
 
 	while (d->count > 0 && d->records[d->count - 1].rr.type == TYPE_TSIG)
 		d->count--;
-	len = write_doc(d, out, max);
+	len = write_message(d, out, max);
 	if (len == 0)
 		return 0;
-	fuzz_seal_read(good, &seal);
-	data = fuzz_sign(out, len, &seal, NULL, 0, &len);
+	fuzz_options_read(good, &opts);
+	data = fuzz_sign(out, len, &opts, NULL, 0, &len);
 	if (len <= max)
 		memcpy(out, data, len);
 	free(data);
@@ -284,24 +287,25 @@ sign_anew(struct doc *d, uint8_t *out, size_t max)
 size_t
 LLVMFuzzerCustomMutator(uint8_t *data, size_t size, size_t max, unsigned seed)
 {
-	static uint8_t out[FUZZ_OCTETS_MAX];
-	size_t skip = strcmp(fuzz_what, "verify") == 0 ? FUZZ_SEAL_OCTETS : 0;
-	bool is_msg = strcmp(fuzz_what, "msg") == 0;
-	static struct doc d;
+	static uint8_t out[FUZZ_MSG_MAX];
+	size_t skip =
+	    strcmp(fuzz_target_name, "verify") == 0 ? FUZZ_OPTIONS_LEN : 0;
+	bool is_msg = strcmp(fuzz_target_name, "msg") == 0;
+	static struct message d;
 	size_t len;
 
 	state = seed;
-	if (size < skip || max > sizeof(out) || below(4) == 0 ||
-	    !read_doc(data + skip, size - skip, &d))
+	if (size < skip || max > sizeof(out) || random_below(4) == 0 ||
+	    !read_message(data + skip, size - skip, &d))
 		return LLVMFuzzerMutate(data, size, max);
 	change(&d);
-	if (is_msg && below(2) == 0)
-		len = sign_anew(&d, out, max);
+	if (is_msg && random_below(2) == 0)
+		len = write_signed(&d, out, max);
 	else
-		len = write_doc(&d, out, max - skip);
+		len = write_message(&d, out, max - skip);
 	if (len == 0)
 		return LLVMFuzzerMutate(data, size, max);
-	if (skip > 0 && below(2) == 0)
+	if (skip > 0 && random_below(2) == 0)
 		memcpy(data, "\1\0\0", skip);
 	memcpy(data + skip, out, len);
 	return skip + len;

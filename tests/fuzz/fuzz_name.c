@@ -9,7 +9,7 @@
 #include "dns/name.h"
 #include "fuzz.h"
 
-const char fuzz_what[] = "name";
+const char fuzz_target_name[] = "name";
 
 static void
 check_text(const struct name *n)
@@ -30,7 +30,7 @@ check_text(const struct name *n)
 
 /* Checks that a name is a subdomain of itself and of each ancestor. */
 static void
-check_tails(const struct name *n)
+check_ancestors(const struct name *n)
 {
 	struct name tail;
 	size_t skip = 0;
@@ -69,7 +69,7 @@ check_name(const struct name *n)
 	FUZZ_CHECK(rd_at_end(&r) && again.len == n->len);
 	FUZZ_CHECK(memcmp(again.data, n->data, n->len) == 0);
 	check_text(n);
-	check_tails(n);
+	check_ancestors(n);
 }
 
 static void
@@ -92,7 +92,7 @@ try_wire(const uint8_t *data, size_t len, size_t at)
 		return;
 	}
 	FUZZ_CHECK(r.pos == end);
-	FUZZ_CHECK(ref_same_octets(&expected, &got));
+	FUZZ_CHECK(ref_name_equal(&expected, &got));
 	check_name(&got);
 }
 
@@ -109,7 +109,7 @@ try_text(const uint8_t *data, size_t len)
 	text[len] = '\0';
 	if (name_from_text(text, &n)) {
 		FUZZ_CHECK(ref_read_name(n.data, 0, n.len, &whole) == n.len);
-		FUZZ_CHECK(ref_same_octets(&whole, &n));
+		FUZZ_CHECK(ref_name_equal(&whole, &n));
 		check_name(&n);
 	}
 	free(text);

@@ -34,7 +34,7 @@ ref_lower(struct ref_name *n)
 }
 
 bool
-ref_same_octets(const struct ref_name *a, const struct name *b)
+ref_name_equal(const struct ref_name *a, const struct name *b)
 {
 	return a->len == b->len && memcmp(a->data, b->data, a->len) == 0;
 }
@@ -130,7 +130,7 @@ ref_read_msg(const uint8_t *data, size_t len, struct ref_msg *m)
 	size_t pos = 12;
 
 	m->tsig = m->steps = 0;
-	if (len < 12 || len > FUZZ_OCTETS_MAX)
+	if (len < 12 || len > FUZZ_MSG_MAX)
 		return false;
 	for (section = 0; section < 4 && pos != 0; section++) {
 		m->start[section] = pos;
@@ -207,7 +207,7 @@ static struct out
 begin_digest(const uint8_t *data, size_t len, unsigned id, unsigned arcount,
     const uint8_t *request, size_t request_len)
 {
-	static uint8_t buf[2 * FUZZ_OCTETS_MAX + 4 * RECORD_MAX];
+	static uint8_t buf[2 * FUZZ_MSG_MAX + 4 * RECORD_MAX];
 	struct out o = {buf, 0};
 
 	if (request_len > 0) {
@@ -225,7 +225,7 @@ static void
 finish(const struct out *o, const struct fuzz_key *key, bool is_other,
     uint8_t mac[EVP_MAX_MD_SIZE])
 {
-	uint8_t secret[FUZZ_SECRET_OCTETS];
+	uint8_t secret[FUZZ_SECRET_LEN];
 
 	fuzz_secret(key, secret);
 	secret[0] ^= is_other;
@@ -280,7 +280,7 @@ ref_signer(const uint8_t *data, size_t len, const uint8_t *request,
 }
 
 void
-fuzz_seal_read(const uint8_t data[FUZZ_SEAL_OCTETS], struct fuzz_seal *s)
+fuzz_options_read(const uint8_t data[FUZZ_OPTIONS_LEN], struct fuzz_options *s)
 {
 	static const int64_t shifts[] = {
 	    0, 1, -300, 300, -301, 601, 3600, -FUZZ_NOW};
@@ -292,7 +292,7 @@ fuzz_seal_read(const uint8_t data[FUZZ_SEAL_OCTETS], struct fuzz_seal *s)
 
 	s->is_signed = a & 1;
 	s->is_tcp = a & 2;
-	s->is_near = a & 4;
+	s->is_loopback = a & 4;
 	s->key = &fuzz_keys[a >> 3 & 7];
 	s->is_upper = a & 64;
 	s->is_corrupt = a & 128;
@@ -309,7 +309,7 @@ fuzz_seal_read(const uint8_t data[FUZZ_SEAL_OCTETS], struct fuzz_seal *s)
 }
 
 static void
-put_variables(struct out *o, const struct fuzz_seal *s, bool is_record)
+put_variables(struct out *o, const struct fuzz_options *s, bool is_record)
 {
 	size_t i, at = o->len;
 
@@ -330,7 +330,7 @@ put_variables(struct out *o, const struct fuzz_seal *s, bool is_record)
 }
 
 static void
-put_error(struct out *o, const struct fuzz_seal *s)
+put_error(struct out *o, const struct fuzz_options *s)
 {
 	put_uint(o, s->error, 2);
 	put_uint(o, s->other_len, 2);
@@ -338,17 +338,17 @@ put_error(struct out *o, const struct fuzz_seal *s)
 }
 
 uint8_t *
-fuzz_sign(const uint8_t *body, size_t body_len, const struct fuzz_seal *s,
+fuzz_sign(const uint8_t *body, size_t body_len, const struct fuzz_options *s,
     const uint8_t *request, size_t request_len, size_t *len)
 {
-	static uint8_t buf[FUZZ_OCTETS_MAX + RECORD_MAX];
+	static uint8_t buf[FUZZ_MSG_MAX + RECORD_MAX];
 	uint8_t mac[EVP_MAX_MD_SIZE + 1] = {0};
 	struct out o = {buf, 0}, d;
 	unsigned id, arcount;
 
 	*len = body_len;
 	if (!s->is_signed || body_len < 12 ||
-	    body_len > FUZZ_OCTETS_MAX - RECORD_MAX)
+	    body_len > FUZZ_MSG_MAX - RECORD_MAX)
 		return fuzz_copy(body, body_len);
 	id = ref_u16(body, 0) ^ s->id_xor;
 	arcount = ref_u16(body, 10);

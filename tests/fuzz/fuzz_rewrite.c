@@ -12,7 +12,7 @@
 #include "request/route.h"
 #include "frontend/verify.h"
 
-const char fuzz_what[] = "rewrite";
+const char fuzz_target_name[] = "rewrite";
 
 /* Checks that forwarding preserves each RR, including the owner's case. */
 static void
@@ -35,7 +35,7 @@ check_records(const uint8_t *sent, size_t sent_len, const struct request *req)
 
 /* Checks that the forwarded update verifies and matches the request. */
 static void
-check_copy(const uint8_t *sent, size_t len, const struct request *req,
+check_forwarded(const uint8_t *sent, size_t len, const struct request *req,
     const struct fuzz_key *key, const struct forward_state *copy)
 {
 	size_t additional = req->msg.additional_start;
@@ -60,10 +60,10 @@ check_copy(const uint8_t *sent, size_t len, const struct request *req,
 
 /* Checks that a signed YXDOMAIN is accepted, and ignored once corrupted. */
 static void
-check_answer(const struct forward_context *e, const struct fuzz_key *key)
+check_response(const struct forward_context *e, const struct fuzz_key *key)
 {
 	const struct msg *m = &e->req->msg;
-	struct fuzz_seal s = {.is_signed = true,
+	struct fuzz_options s = {.is_signed = true,
 	    .key = key,
 	    .time_signed = FUZZ_NOW,
 	    .fudge = 300,
@@ -85,7 +85,7 @@ check_answer(const struct forward_context *e, const struct fuzz_key *key)
 }
 
 static void
-check_target(const struct fuzz_world *w, const struct request *req, size_t i)
+check_target(const struct fuzz_env *w, const struct request *req, size_t i)
 {
 	static uint8_t first[DNS_MSG_MAX], second[DNS_MSG_MAX];
 	const struct conf_tsig *tsig = &w->conf.targets[i].tsig;
@@ -106,12 +106,12 @@ check_target(const struct fuzz_world *w, const struct request *req, size_t i)
 	FUZZ_CHECK(forward_write(
 		       req, tsig, w->target_hmacs[i], &again, second) == len);
 	FUZZ_CHECK(memcmp(first, second, len) == 0);
-	check_copy(first, len, req, w->target_keys[i], &copy);
-	check_answer(&e, w->target_keys[i]);
+	check_forwarded(first, len, req, w->target_keys[i], &copy);
+	check_response(&e, w->target_keys[i]);
 }
 
 static void
-check_accepted(const struct fuzz_world *w, const struct request *req)
+check_accepted(const struct fuzz_env *w, const struct request *req)
 {
 	enum update_kind kind = route_classify(&req->forms);
 	size_t i;
@@ -125,9 +125,9 @@ check_accepted(const struct fuzz_world *w, const struct request *req)
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	struct fuzz_world *w = fuzz_world();
+	struct fuzz_env *w = fuzz_env();
 	struct verifier v = {&w->conf, w->hmacs, FUZZ_NOW};
-	struct fuzz_seal s = {.is_signed = true,
+	struct fuzz_options s = {.is_signed = true,
 	    .key = &fuzz_keys[0],
 	    .time_signed = FUZZ_NOW,
 	    .fudge = 300,

@@ -13,7 +13,7 @@
 #include "fuzz.h"
 #include "net/stream.h"
 
-const char fuzz_what[] = "stream";
+const char fuzz_target_name[] = "stream";
 
 #define SPLITS 8
 #define STREAM_MAX 140000
@@ -21,7 +21,7 @@ const char fuzz_what[] = "stream";
 struct stream {
 	uint8_t data[STREAM_MAX];
 	size_t len;
-	size_t taken; /* bytes consumed, including length prefixes */
+	size_t consumed; /* bytes consumed, including length prefixes */
 };
 
 static struct stream stream;
@@ -31,7 +31,7 @@ expand(const uint8_t *data, size_t size)
 {
 	size_t i = 0, n;
 
-	stream.len = stream.taken = 0;
+	stream.len = stream.consumed = 0;
 	while (i + 1 < size) {
 		bool is_run = (data[i] & 0x80) != 0;
 
@@ -55,9 +55,9 @@ expand(const uint8_t *data, size_t size)
 static bool
 next_is_whole(size_t received)
 {
-	size_t have = received - stream.taken;
+	size_t have = received - stream.consumed;
 
-	return have >= 2 && have - 2 >= ref_u16(stream.data, stream.taken);
+	return have >= 2 && have - 2 >= ref_u16(stream.data, stream.consumed);
 }
 
 static void
@@ -68,17 +68,17 @@ drain(struct stream_in *in, size_t received)
 
 	while ((msg = stream_next(in, &len)) != NULL) {
 		FUZZ_CHECK(next_is_whole(received));
-		FUZZ_CHECK(len == ref_u16(stream.data, stream.taken));
+		FUZZ_CHECK(len == ref_u16(stream.data, stream.consumed));
 		FUZZ_CHECK(msg >= in->buf && msg + len <= in->buf + in->end);
 		FUZZ_CHECK(
 		    len == 0 ||
-		    memcmp(msg, stream.data + stream.taken + 2, len) == 0);
-		stream.taken += 2 + len;
+		    memcmp(msg, stream.data + stream.consumed + 2, len) == 0);
+		stream.consumed += 2 + len;
 	}
 	FUZZ_CHECK(!next_is_whole(received));
 	FUZZ_CHECK(in->start <= in->end && in->end <= in->cap);
-	FUZZ_CHECK(in->end - in->start == received - stream.taken);
-	FUZZ_CHECK(stream_has_data(in) == (received != stream.taken));
+	FUZZ_CHECK(in->end - in->start == received - stream.consumed);
+	FUZZ_CHECK(stream_has_data(in) == (received != stream.consumed));
 }
 
 static void
@@ -138,10 +138,10 @@ try_in(const uint8_t splits[SPLITS])
 
 /* Reads flushed data and checks it against the stream. */
 static size_t
-read_back(int fd, size_t at, size_t most)
+read_back(int fd, size_t at, size_t limit)
 {
 	static uint8_t buf[65536];
-	ssize_t n = recv(fd, buf, most < sizeof(buf) ? most : sizeof(buf), 0);
+	ssize_t n = recv(fd, buf, limit < sizeof(buf) ? limit : sizeof(buf), 0);
 
 	if (n <= 0)
 		return 0;
@@ -160,8 +160,8 @@ try_out(const uint8_t splits[SPLITS])
 
 	make_pair(fds);
 	setsockopt(fds[1], SOL_SOCKET, SO_SNDBUF, &small, sizeof(small));
-	for (i = 0; back < stream.taken; i++) {
-		while (queued < stream.taken) {
+	for (i = 0; back < stream.consumed; i++) {
+		while (queued < stream.consumed) {
 			len = ref_u16(stream.data, queued);
 			if (!stream_has_space(&out, len))
 				break;
@@ -173,7 +173,7 @@ try_out(const uint8_t splits[SPLITS])
 			   (out.start < out.end ? STREAM_AGAIN : STREAM_OK));
 		FUZZ_CHECK(out.sent + (out.end - out.start) == queued);
 		back += read_back(fds[0], back,
-		    1 + split_of(splits, i) * 16 + stream.taken / 32);
+		    1 + split_of(splits, i) * 16 + stream.consumed / 32);
 		FUZZ_CHECK(back <= out.sent);
 	}
 	close(fds[0]);

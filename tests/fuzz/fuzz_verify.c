@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * Fuzzes request verification.
- * Input: signing options (fuzz_seal_read), then a client's message.
+ * Input: signing options (fuzz_options_read), then a client's message.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -10,11 +10,11 @@
 #include "fuzz.h"
 #include "frontend/verify.h"
 
-const char fuzz_what[] = "verify";
+const char fuzz_target_name[] = "verify";
 
 /* The state for one input. */
 struct trial {
-	struct fuzz_seal seal;
+	struct fuzz_options opts;
 	uint8_t *data;
 	size_t len;
 	struct ref_tsig tsig; /* if there is a signer */
@@ -36,13 +36,12 @@ is_timely(const struct ref_tsig *t)
 
 /* Checks the result against the reference TSIG implementation. */
 static void
-check_verdict(const struct trial *t, enum action action, enum counter cause)
+check_action(const struct trial *t, enum action action, enum counter cause)
 {
 	const struct ref_tsig *tsig = &t->tsig;
 
 	if (action == ACTION_DROP) {
-		FUZZ_CHECK(t->len < DNS_HEADER_LEN ||
-			   t->len > FUZZ_OCTETS_MAX ||
+		FUZZ_CHECK(t->len < DNS_HEADER_LEN || t->len > FUZZ_MSG_MAX ||
 			   (t->data[2] & 0x80) != 0);
 		return;
 	}
@@ -52,7 +51,7 @@ check_verdict(const struct trial *t, enum action action, enum counter cause)
 		FUZZ_CHECK(action == ACTION_RESPOND);
 		return;
 	}
-	FUZZ_CHECK(ref_same_octets(&tsig->key, &t->req.client->tsig.name));
+	FUZZ_CHECK(ref_name_equal(&tsig->key, &t->req.client->tsig.name));
 	FUZZ_CHECK((cause == STAT_BAD_TIME) == !is_timely(tsig));
 	if (is_timely(tsig))
 		FUZZ_CHECK((cause == STAT_BAD_TRUNC) ==
@@ -68,7 +67,7 @@ check_verdict(const struct trial *t, enum action action, enum counter cause)
 static void
 check_secrets(const struct trial *t, const uint8_t *out, size_t len)
 {
-	uint8_t secret[FUZZ_SECRET_OCTETS];
+	uint8_t secret[FUZZ_SECRET_LEN];
 	size_t i;
 
 	for (i = 0; i < FUZZ_KEYS; i++) {
@@ -96,7 +95,7 @@ check_signed(const struct trial *t, const uint8_t *out, size_t len)
 }
 
 static void
-check_reply(const struct trial *t, const uint8_t *out, size_t len)
+check_response(const struct trial *t, const uint8_t *out, size_t len)
 {
 	struct ref_tsig tsig;
 	struct ref_msg m;
@@ -117,7 +116,7 @@ check_reply(const struct trial *t, const uint8_t *out, size_t len)
 }
 
 static void
-write_reply(const struct trial *t)
+write_response(const struct trial *t)
 {
 	uint8_t *out = malloc(RESPONSE_LEN_MAX);
 	struct hmac *hmac = verify_hmac(&t->verifier, t->req.client);
@@ -129,52 +128,52 @@ write_reply(const struct trial *t)
 	    response_limit(&t->req, &t->response), out);
 	fuzz_work_end(FUZZ_WORK_FIXED);
 	FUZZ_CHECK(len >= DNS_HEADER_LEN);
-	check_reply(t, out, len);
+	check_response(t, out, len);
 	free(out);
 }
 
 static void
-look(struct trial *t)
+find_signer(struct trial *t)
 {
-	const struct fuzz_key *near = &fuzz_keys[FUZZ_KEY_NEAR];
+	const struct fuzz_key *near = &fuzz_keys[FUZZ_KEY_LOOPBACK];
 
 	t->signer = ref_signer(t->data, t->len, NULL, 0, &t->tsig);
 	t->may_sign = t->signer != NULL &&
 		      t->signer != &fuzz_keys[FUZZ_KEY_UNKNOWN] &&
-		      (t->signer != near || t->seal.is_near);
+		      (t->signer != near || t->opts.is_loopback);
 }
 
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	struct fuzz_world *w = fuzz_world();
+	struct fuzz_env *w = fuzz_env();
 	struct trial t = {.verifier = {&w->conf, w->hmacs, FUZZ_NOW}};
 	enum action action;
 	enum counter cause;
 	struct addr from;
 	uint8_t *before;
 
-	if (size < FUZZ_SEAL_OCTETS)
+	if (size < FUZZ_OPTIONS_LEN)
 		return 0;
-	fuzz_seal_read(data, &t.seal);
-	t.data = fuzz_sign(data + FUZZ_SEAL_OCTETS, size - FUZZ_SEAL_OCTETS,
-	    &t.seal, NULL, 0, &t.len);
+	fuzz_options_read(data, &t.opts);
+	t.data = fuzz_sign(data + FUZZ_OPTIONS_LEN, size - FUZZ_OPTIONS_LEN,
+	    &t.opts, NULL, 0, &t.len);
 	before = fuzz_copy(t.data, t.len);
-	look(&t);
+	find_signer(&t);
 	addr_parse(
-	    t.seal.is_near ? "127.0.0.1:5353" : "192.0.2.7:5353", 0, &from);
+	    t.opts.is_loopback ? "127.0.0.1:5353" : "192.0.2.7:5353", 0, &from);
 	t.req.data = t.data;
 	t.req.len = t.len;
-	t.req.is_tcp = t.seal.is_tcp;
+	t.req.is_tcp = t.opts.is_tcp;
 	fuzz_work_begin();
 	action =
 	    verify_message(&t.verifier, &from, &t.req, &t.response, &cause);
 	fuzz_work_end(FUZZ_WORK(t.len));
 	FUZZ_CHECK(t.len == 0 || memcmp(before, t.data, t.len) == 0);
 	free(before);
-	check_verdict(&t, action, cause);
+	check_action(&t, action, cause);
 	if (action != ACTION_DROP)
-		write_reply(&t);
+		write_response(&t);
 	free(t.data);
 	return 0;
 }

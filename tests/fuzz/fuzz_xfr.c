@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * Fuzzes incoming zone transfers and feeds the RRs to the zone diff. Input: a
- * sequence of responses, each a flags byte, a 16-bit length and the message,
- * which is signed according to the flags.
+ * sequence of responses, each a mode byte, a 16-bit length and the message,
+ * which is signed according to the mode.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -11,23 +11,23 @@
 #include "fuzz.h"
 #include "sync/diff.h"
 
-const char fuzz_what[] = "xfr";
+const char fuzz_target_name[] = "xfr";
 
-#define HEAD_OCTETS 3
+#define PREFIX_LEN 3
 #define ID 0xbeef
 
-enum { ORDER_UNSIGNED = 1, ORDER_CORRUPT = 2, ORDER_RAW = 4 };
+enum { MODE_UNSIGNED = 1, MODE_CORRUPT = 2, MODE_RAW = 4 };
 
 static struct xfr_in x;
 static struct xfr_signer server;
 static struct diff diff;
 
 static void
-ask(void)
+start_transfer(void)
 {
 	static struct name zone;
 	static struct hmac *hmac;
-	struct fuzz_world *w = fuzz_world();
+	struct fuzz_env *w = fuzz_env();
 	uint8_t data[XFR_REQUEST_SIZE];
 
 	if (hmac == NULL) {
@@ -67,26 +67,26 @@ check_record(const struct record *record)
 }
 
 static void
-take_record(const struct record *record, size_t target)
+add_record(const struct record *record, size_t target)
 {
 	check_record(record);
 	FUZZ_CHECK(diff_add(&diff, target, record));
 }
 
-/* Processes one response. is_good is false if its MAC was corrupted. */
+/* Processes one response. is_valid is false if its MAC was corrupted. */
 static void
-take(const uint8_t *data, size_t len, bool is_good)
+process(const uint8_t *data, size_t len, bool is_valid)
 {
 	uint8_t *copy = fuzz_copy(data, len);
 	struct record record;
 	size_t n = 0;
-	bool is_taken;
+	bool is_accepted;
 
 	fuzz_work_begin();
-	is_taken = xfr_in_handle_response(&x, copy, len, FUZZ_NOW);
-	FUZZ_CHECK(is_good || !is_taken);
-	while (is_taken && xfr_in_next_canonical(&x, &record))
-		take_record(&record, n++ % 2);
+	is_accepted = xfr_in_handle_response(&x, copy, len, FUZZ_NOW);
+	FUZZ_CHECK(is_valid || !is_accepted);
+	while (is_accepted && xfr_in_next_canonical(&x, &record))
+		add_record(&record, n++ % 2);
 	fuzz_work_end(FUZZ_WORK(2 * len));
 	FUZZ_CHECK(x.state != XFR_REQUESTED);
 	FUZZ_CHECK((x.state == XFR_FAILED) == (x.error != NULL));
@@ -95,37 +95,37 @@ take(const uint8_t *data, size_t len, bool is_good)
 
 /* Delivers the next response of the input. Returns the bytes consumed. */
 static size_t
-send_answer(const uint8_t *data, size_t size)
+send_response(const uint8_t *data, size_t size)
 {
 	static uint8_t bytes[DNS_MSG_MAX];
-	unsigned orders = data[0];
+	unsigned mode = data[0];
 	size_t len = ref_u16(data, 1);
 	bool is_signed;
 	struct wr w;
 
-	if (len > size - HEAD_OCTETS)
-		len = size - HEAD_OCTETS;
+	if (len > size - PREFIX_LEN)
+		len = size - PREFIX_LEN;
 	wr_init(&w, bytes, sizeof(bytes));
-	wr_bytes(&w, data + HEAD_OCTETS, len);
-	if (len >= DNS_HEADER_LEN && (orders & ORDER_RAW) == 0)
+	wr_bytes(&w, data + PREFIX_LEN, len);
+	if (len >= DNS_HEADER_LEN && (mode & MODE_RAW) == 0)
 		memcpy(bytes, "\xbe\xef\x84\0", 4);
-	is_signed = (orders & ORDER_UNSIGNED) == 0 && len >= DNS_HEADER_LEN &&
+	is_signed = (mode & MODE_UNSIGNED) == 0 && len >= DNS_HEADER_LEN &&
 		    xfr_sign(&server, &w);
-	if (is_signed && (orders & ORDER_CORRUPT) != 0)
+	if (is_signed && (mode & MODE_CORRUPT) != 0)
 		bytes[w.pos - 7] ^= 1;
 	if (!is_signed && !xfr_sign_cover(&server, bytes, len))
 		return size;
-	take(bytes, is_signed ? w.pos : len,
-	    !is_signed || (orders & ORDER_CORRUPT) == 0);
-	return HEAD_OCTETS + len;
+	process(bytes, is_signed ? w.pos : len,
+	    !is_signed || (mode & MODE_CORRUPT) == 0);
+	return PREFIX_LEN + len;
 }
 
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	ask();
-	while (size > HEAD_OCTETS && x.state < XFR_ENDED) {
-		size_t n = send_answer(data, size);
+	start_transfer();
+	while (size > PREFIX_LEN && x.state < XFR_ENDED) {
+		size_t n = send_response(data, size);
 
 		data += n;
 		size -= n;

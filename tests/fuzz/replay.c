@@ -74,7 +74,7 @@ main(int argc, char **argv)
 	bool ok = true;
 	int i;
 
-	snprintf(dir, sizeof(dir), "%s/fuzz/%s.in", TEST_DIR, fuzz_what);
+	snprintf(dir, sizeof(dir), "%s/fuzz/%s.in", TEST_DIR, fuzz_target_name);
 	if (argc < 2)
 		ok = replay_corpus(dir);
 	for (i = 1; i < argc; i++)

@@ -100,7 +100,7 @@ def nsupdate():
             "nsupdate-3": three.to_wire()}
 
 
-def odd():
+def unusual():
     """Yields invalid updates, and updates with an additional section."""
     golden = wire.golden
     yield "opt", golden(ident=1, additional=[wire.opt()])
@@ -135,7 +135,7 @@ def odd():
     yield "header", golden(ident=1, zone=[], updates=[])
 
 
-def laborious():
+def expensive():
     """Returns an update full of names with maximal pointer chains."""
     at = len(wire.golden(ident=1, updates=[])) + 12  # first RR's RDATA
     chain, target = b"", 12
@@ -149,11 +149,11 @@ def laborious():
 
 
 def bodies():
-    yield "laborious", laborious()
+    yield "expensive", expensive()
     yield from updates()
     yield from captured()
     yield from nsupdate().items()
-    yield from odd()
+    yield from unusual()
 
 
 def name_seeds():
@@ -189,7 +189,7 @@ def name_seeds():
         put_at(f"text-{i}", 0, text.encode())
 
 
-def answers():
+def responses():
     zone = wire.question(wire.ZONE)
     for rcode in (0, 1, 2, 5, 6, 8, 9, 15):
         yield f"rcode-{rcode}", wire.message(
@@ -208,9 +208,9 @@ def answers():
         time=NOW)
 
 
-# Signing options for fuzz_seal_read(), three bytes each.
+# Signing options for fuzz_options_read(), three bytes each.
 RAW, GOOD, NEAR = b"\0\0\0", b"\1\0\0", b"\x35\0\0"
-SEALS = {
+OPTIONS = {
     "tcp": b"\3\0\0", "trunc": b"\x09\x18\0", "short": b"\x09\x20\0",
     "sha512": b"\x11\0\0", "md5": b"\x19\0\0", "n128": b"\x21\0\0",
     "zone": b"\x29\0\0", "far": b"\x31\0\0", "near": NEAR,
@@ -227,18 +227,18 @@ def signed_seeds():
     for name, data in bodies():
         put("rewrite", name, data)
         put("verify", name, GOOD + data)
-    for name, seal in SEALS.items():
-        put("verify", f"seal-{name}", seal + UPDATES["add"])
+    for name, opts in OPTIONS.items():
+        put("verify", f"opts-{name}", opts + UPDATES["add"])
     put("verify", "raw", RAW + wire.sign(UPDATES["add"], time=NOW))
     put("verify", "none", RAW + UPDATES["add"])
     good = b"\x09\0\0"
-    for name, data in answers():
-        put("answer", name, good + data)
+    for name, data in responses():
+        put("response", name, good + data)
         if name in ("rcode-0", "tc-cut", "unsigned"):
-            put("answer", f"raw-{name}", RAW + data)
-    plain = dict(answers())["rcode-0"]
-    for name, seal in SEALS.items():
-        put("answer", f"seal-{name}", bytes([seal[0] & 0xc7 | 8]) + seal[1:]
+            put("response", f"raw-{name}", RAW + data)
+    plain = dict(responses())["rcode-0"]
+    for name, opts in OPTIONS.items():
+        put("response", f"opts-{name}", bytes([opts[0] & 0xc7 | 8]) + opts[1:]
             + (plain if name != "badtime" else plain[:3] + b"\x09" + plain[4:]))
 
 
@@ -246,7 +246,7 @@ def msg_seeds():
     for i, (name, data) in enumerate(vectors()):
         if i % 4 == 0 or name.startswith(("kea-d2", "bind")):
             put("msg", name, data)
-    put("msg", "out-of-zone", dict(odd())["out-of-zone"])
+    put("msg", "out-of-zone", dict(unusual())["out-of-zone"])
     golden = wire.golden(ident=1)
     put("msg", "trailing", golden + b"\0")
     put("msg", "cut", golden[:-1])
@@ -256,7 +256,7 @@ def msg_seeds():
         wire.sign(golden, time=NOW)[len(golden):]]))
     for name, data in bodies():
         if name in UPDATES or name.endswith("-v6") or name in ("opt", "two-opt", "two-zones", "sig",
-                                       "laborious", "long-zone") or "nsupdate" in name:
+                                       "expensive", "long-zone") or "nsupdate" in name:
             put("msg", name, wire.sign(data, time=NOW))
 
 
@@ -306,13 +306,13 @@ def stats_seeds():
 
     own = length("STATS_LIST") + length("GAUGE_LIST")
     target = 1 + length("TARGET_STATS_LIST") + length("TARGET_GAUGE_LIST")
-    answers, per_key = 17 + 16 + 1, length("KEY_STATS_LIST")
+    responses, per_key = 17 + 16 + 1, length("KEY_STATS_LIST")
     good = frame(2, 0, 0, some(own))
     put("stats", "ready", b"\2\3" + frame(1, 0, 0, []))
     put("stats", "own", b"\2\3" + good)
-    put("stats", "answers", b"\2\3" + good + frame(2, 1, 0, some(answers)))
+    put("stats", "responses", b"\2\3" + good + frame(2, 1, 0, some(responses)))
     put("stats", "target", b"\2\3" + good + frame(2, 2, 1, some(target)))
-    put("stats", "target-answers", b"\2\3" + frame(2, 3, 1, some(answers)))
+    put("stats", "target-responses", b"\2\3" + frame(2, 3, 1, some(responses)))
     put("stats", "no-target", b"\2\3" + frame(2, 2, 2, some(target)))
     put("stats", "clock", b"\2\3" + frame(2, 2, 0, [2**62] * target))
     put("stats", "keys", b"\2\4" + keys(0, 3, 1) + keys(2))
@@ -325,7 +325,7 @@ def stats_seeds():
     step = struct.pack("<BBHHxxIxxxxq", 0b11111, 9, 17, 1, 250, -30)
     put("stats", "probe", b"\2\3" + frame(3, 0, 0, [])[:8]
         + (struct.pack("<II", 7, 1) + step + step).ljust(504, b"\0"))
-    put("stats", "block", b"\2\3" + frame(2, 5, 0, some(answers)))
+    put("stats", "block", b"\2\3" + frame(2, 5, 0, some(responses)))
     put("stats", "short", b"\2\3\1")
 
 
@@ -337,23 +337,23 @@ def xfr_seeds():
     ptr = wire.rr(b"\3Ptr\xc0\x0c", wire.PTR, rdata=b"\2H1\xc0\x0c")
     srv = wire.rr(b"\4_sip\xc0\x0c", wire.SRV, rdata=bytes(6) + b"\xc0\x0c")
     rrsig = wire.rr(b"\2h1\xc0\x0c", 46, rdata=bytes(20))
-    away = wire.rr("h1.example.org", wire.A, rdata=bytes(4))
+    outside = wire.rr("h1.example.org", wire.A, rdata=bytes(4))
 
-    def answer(*records, orders=0, flags=0x8400):
+    def response(*records, mode=0, flags=0x8400):
         data = wire.message(prereqs=records, ident=0xbeef, flags=flags,
                             zone=[wire.question(wire.ZONE, 252)])
-        return struct.pack(">BH", orders, len(data)) + data
+        return struct.pack(">BH", mode, len(data)) + data
 
-    put("xfr", "one", answer(soa, h1, h2, ptr, srv, rrsig, soa))
-    put("xfr", "twice", answer(soa, h1, h1, h1, h2, soa))
-    put("xfr", "each", b"".join(map(answer, (soa, h1, h2, ptr, soa))))
-    put("xfr", "unsigned", answer(soa) + answer(h1, orders=unsigned)
-        + answer(h2, orders=unsigned) + answer(soa))
-    put("xfr", "unsigned-end", answer(soa) + answer(soa, orders=unsigned))
-    put("xfr", "corrupt", answer(soa, h1) + answer(soa, orders=corrupt))
-    put("xfr", "refused", answer(orders=raw | unsigned, flags=0x8409))
-    put("xfr", "away", answer(soa, away, soa))
-    put("xfr", "behind", answer(soa, soa, h1))
+    put("xfr", "one", response(soa, h1, h2, ptr, srv, rrsig, soa))
+    put("xfr", "twice", response(soa, h1, h1, h1, h2, soa))
+    put("xfr", "each", b"".join(map(response, (soa, h1, h2, ptr, soa))))
+    put("xfr", "unsigned", response(soa) + response(h1, mode=unsigned)
+        + response(h2, mode=unsigned) + response(soa))
+    put("xfr", "unsigned-end", response(soa) + response(soa, mode=unsigned))
+    put("xfr", "corrupt", response(soa, h1) + response(soa, mode=corrupt))
+    put("xfr", "refused", response(mode=raw | unsigned, flags=0x8409))
+    put("xfr", "outside", response(soa, outside, soa))
+    put("xfr", "behind", response(soa, soa, h1))
 
 
 def builder_seeds():

@@ -415,7 +415,7 @@ next_step(const struct client *c, enum rcode rcode)
 }
 
 static void
-heard(void *who, uint64_t arg)
+on_response(void *who, uint64_t arg)
 {
 	unsigned n = (unsigned)(arg >> 8);
 	struct op *op = clients.ops[n];
@@ -442,7 +442,7 @@ client_hear(unsigned op, const uint8_t *data, size_t len)
 
 	trace("op %u: rcode %d", op, (int)rcode);
 	judge_response(op, rcode);
-	clock_at(travel_us(), heard, NULL, (uint64_t)op << 8 | rcode);
+	clock_at(travel_us(), on_response, NULL, (uint64_t)op << 8 | rcode);
 }
 
 static void

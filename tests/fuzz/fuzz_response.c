@@ -2,7 +2,7 @@
 /*
  * Fuzzes the validation and relaying of a target's response to a fixed update,
  * with and without a target key.
- * Input: signing options (fuzz_seal_read), then the response.
+ * Input: signing options (fuzz_options_read), then the response.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -12,7 +12,7 @@
 #include "target/forward.h"
 #include "request/query.h"
 
-const char fuzz_what[] = "answer";
+const char fuzz_target_name[] = "response";
 
 #define ZONE "\007example\004test\0\0\006\0\001"
 static const uint8_t sent[] = "\xbe\xef\x28\0\0\1\0\0\0\1\0\0" ZONE
@@ -23,10 +23,10 @@ static struct forward_state copy = {.id = 0x1234, .time_signed = FUZZ_NOW};
 
 /* Forwards the fixed update. The target's key allows half-length MACs. */
 static struct forward_context
-send_copy(void)
+forward_update(void)
 {
 	static uint8_t out[DNS_MSG_MAX];
-	struct fuzz_world *w = fuzz_world();
+	struct fuzz_env *w = fuzz_env();
 	struct forward_context e = {.req = &in,
 	    .tsig = &w->conf.targets[0].tsig,
 	    .hmac = w->target_hmacs[0],
@@ -69,25 +69,25 @@ is_timely(const struct ref_tsig *t)
 static void
 check(const uint8_t *data, size_t len, const struct forward_response *a)
 {
-	const struct fuzz_key *key = fuzz_world()->target_keys[0];
+	const struct fuzz_key *key = fuzz_env()->target_keys[0];
 	struct ref_tsig t;
 	bool is_ours =
 	    ref_signer(data, len, copy.mac.data, copy.mac.len, &t) == key &&
 	    (data[2] & 0xf8) == 0xa8 && is_our_zone(data, len);
-	bool is_good = is_ours && t.mac_len >= key->mac_min && is_timely(&t);
+	bool is_valid = is_ours && t.mac_len >= key->mac_min && is_timely(&t);
 	bool has_tc = len > 2 && (data[2] & 2) != 0;
 
 	FUZZ_CHECK(len < 12 || a->rcode == (data[3] & 15u));
 	FUZZ_CHECK(!a->is_verified || is_ours);
-	FUZZ_CHECK(
-	    (a->kind == FORWARD_VALID) == (is_good && !has_tc && t.error == 0));
+	FUZZ_CHECK((a->kind == FORWARD_VALID) ==
+		   (is_valid && !has_tc && t.error == 0));
 	FUZZ_CHECK(a->kind != FORWARD_FAILED || is_ours);
 	FUZZ_CHECK(a->kind != FORWARD_TRUNCATED || has_tc);
 	if (is_ours && !is_timely(&t))
 		FUZZ_CHECK(
 		    a->kind == FORWARD_FAILED && a->cause == TSTAT_CLOCK_SKEW);
 	if (a->cause == TSTAT_BADTIME)
-		FUZZ_CHECK(is_good && t.error == 18 && t.other_len == 6);
+		FUZZ_CHECK(is_valid && t.error == 18 && t.other_len == 6);
 	if (a->kind == FORWARD_IGNORED)
 		FUZZ_CHECK(a->cause >= TSTAT_SHORT_RESPONSE &&
 			   a->cause <= TSTAT_INVALID_TSIG_ERROR);
@@ -95,7 +95,7 @@ check(const uint8_t *data, size_t len, const struct forward_response *a)
 
 /* Checks that the response can be relayed, both truncated and in full. */
 static void
-pass_on(const uint8_t *answer, size_t len)
+check_relay(const uint8_t *response, size_t len)
 {
 	static const size_t limits[] = {0, DNS_MSG_MAX};
 	static uint8_t data[DNS_MSG_MAX];
@@ -103,7 +103,7 @@ pass_on(const uint8_t *answer, size_t len)
 	size_t i, n;
 
 	for (i = 0; i < 2; i++) {
-		memcpy(data, answer, len);
+		memcpy(data, response, len);
 		n = query_rewrite_response(
 		    &in, NULL, FUZZ_NOW, limits[i], data, len);
 		FUZZ_CHECK(n != 0 && msg_parse(data, n, &m) == MSG_OK);
@@ -127,29 +127,29 @@ check_unsigned(struct forward_context *e, const uint8_t *data, size_t len)
 		return;
 	FUZZ_CHECK((data[2] & 0xfa) == 0xa8 && ref_u16(data, 4) == 1 &&
 		   is_our_zone(data, len));
-	pass_on(data, len);
+	check_relay(data, len);
 }
 
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	struct forward_context e = send_copy();
-	struct fuzz_seal seal;
+	struct forward_context e = forward_update();
+	struct fuzz_options opts;
 	struct forward_response a;
 	uint8_t *bytes;
 	size_t len;
 
-	if (size < FUZZ_SEAL_OCTETS)
+	if (size < FUZZ_OPTIONS_LEN)
 		return 0;
-	fuzz_seal_read(data, &seal);
-	bytes = fuzz_sign(data + FUZZ_SEAL_OCTETS, size - FUZZ_SEAL_OCTETS,
-	    &seal, copy.mac.data, copy.mac.len, &len);
+	fuzz_options_read(data, &opts);
+	bytes = fuzz_sign(data + FUZZ_OPTIONS_LEN, size - FUZZ_OPTIONS_LEN,
+	    &opts, copy.mac.data, copy.mac.len, &len);
 	fuzz_work_begin();
 	forward_check_response(&e, bytes, len, &a);
 	fuzz_work_end(FUZZ_WORK(len));
 	check(bytes, len, &a);
 	if (a.kind == FORWARD_VALID)
-		pass_on(bytes, len);
+		check_relay(bytes, len);
 	check_unsigned(&e, bytes, len);
 	free(bytes);
 	return 0;

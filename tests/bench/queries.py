@@ -4,7 +4,7 @@
 performs four TSIG operations per query and uses TCP, unless the target has
 transport = "udp"; dnsdist forwards the message over UDP.
 
-    sh tests/bench/run.sh --questions [--rounds N] [--other FILE] [KIND ...]
+    sh tests/bench/run.sh --queries [--rounds N] [--other FILE] [KIND ...]
 """
 import contextlib
 import pathlib
@@ -54,22 +54,22 @@ def measure(kind, args):
     with contextlib.ExitStack() as stack:
         directory = pathlib.Path(stack.enter_context(
             tempfile.TemporaryDirectory()))
-        file = directory / "questions"
+        file = directory / "queries"
         file.write_text(f"{servers.FORWARD} SOA\n")
         server = stack.enter_context(KINDS[kind](directory / kind,
                                                  [SERVER_KEY]))
         pids, port = stack.enter_context(dnsdist(directory, server.port))
-        ways = {"dnsdist": (pids, port, SERVER_KEY)}
+        setups = {"dnsdist": (pids, port, SERVER_KEY)}
         for label, binary in args.programs.items():
             for transport in ("auto", "udp"):
                 daemon = stack.enter_context(mux.Mux(
                     [server.as_target("one", transport=transport)],
                     [CLIENT_KEY], options=(), binary=binary))
-                ways[f"{label}, {transport}"] = (
+                setups[f"{label}, {transport}"] = (
                     [daemon.pid, *daemon.workers()], daemon.udp[1], CLIENT_KEY)
-        found = {name: [] for name in ways}
+        found = {name: [] for name in setups}
         for _ in range(args.rounds):
-            for name, (pids, port, key) in ways.items():
+            for name, (pids, port, key) in setups.items():
                 before = cpu_s(pids)
                 count = exchange(port, key, file)
                 found[name].append((1e6 * (cpu_s(pids) - before) / count,
