@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-/*
- * Random numbers from the seed, failures that name it, and what is to be
- * printed when one run is repeated.
- */
+/* Seeded random numbers, failure reports and tracing. */
 #ifndef SIM_CHANCE_H
 #define SIM_CHANCE_H
 
@@ -20,7 +17,7 @@ struct chance {
 
 extern struct chance chance;
 
-/* The simulator itself is broken, or the product leaves its own rules. */
+/* Aborts on a simulator bug, or if the product violates an API contract. */
 _Noreturn void die(const char *file, int line, const char *what);
 
 #define must(cond) \
@@ -69,7 +66,7 @@ percent(unsigned n)
 	return below(100) < n;
 }
 
-/* From a tenth of it up to ten times as much: most are short, a few long. */
+/* Returns a random duration from us / 10 to 10 * us; most are short. */
 static inline uint64_t
 about(uint64_t us)
 {

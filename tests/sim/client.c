@@ -40,7 +40,7 @@ struct client {
 	enum client_key key;
 	unsigned tries;
 	unsigned turns;
-	unsigned op; /* that it waits for */
+	unsigned op; /* the outstanding request */
 	struct zone_update plain;
 };
 
@@ -295,7 +295,7 @@ write_msg(struct op *op, uint8_t data[MSG_OCTETS])
 
 /* Verifies the TSIG of a response and returns its RCODE. */
 static enum rcode
-read_answer(unsigned op, const uint8_t *data, size_t len)
+read_response(unsigned op, const uint8_t *data, size_t len)
 {
 	const struct conf_tsig *key =
 	    &world.conf.clients[clients.ops[op]->key].tsig;
@@ -315,7 +315,7 @@ read_answer(unsigned op, const uint8_t *data, size_t len)
 	return (enum rcode)DNS_RCODE(data[3]);
 }
 
-/* ---- one step after another */
+/* ---- state machine */
 
 static void try_now(struct client *c);
 
@@ -334,7 +334,7 @@ deliver(void *who, uint64_t op)
 	(void)who;
 	daemon_receive(
 	    &daemons[clients.ops[op]->daemon], (unsigned)op, data, len);
-	if (percent(net.doubled))
+	if (percent(net.duplicated))
 		daemon_receive(
 		    &daemons[clients.ops[op]->daemon], (unsigned)op, data, len);
 }
@@ -436,9 +436,9 @@ on_response(void *who, uint64_t arg)
 }
 
 void
-client_hear(unsigned op, const uint8_t *data, size_t len)
+client_receive(unsigned op, const uint8_t *data, size_t len)
 {
-	enum rcode rcode = read_answer(op, data, len);
+	enum rcode rcode = read_response(op, data, len);
 
 	trace("op %u: rcode %d", op, (int)rcode);
 	judge_response(op, rcode);

@@ -38,6 +38,6 @@ void client_start(uint64_t at_us);
 /* Starts an update of this name now. */
 void client_touch(unsigned zone, unsigned name);
 /* Delivers the response to a request. */
-void client_hear(unsigned op, const uint8_t *data, size_t len);
+void client_receive(unsigned op, const uint8_t *data, size_t len);
 
 #endif

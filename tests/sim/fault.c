@@ -37,7 +37,7 @@ fault_is_steady(unsigned daemon, unsigned server, uint64_t since_us)
 {
 	return troubled_until_us[daemon][server] <= since_us &&
 	       daemon_has_target(&daemons[daemon], server) &&
-	       !world_has(FAULT_NETWORK) && servers[server].takes_tcp &&
+	       !world_has(FAULT_NETWORK) && servers[server].accepts_tcp &&
 	       !(world_has(FAULT_LATE) && server == 0);
 }
 

@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-/*
- * A back end of dns/hmac.h that costs next to nothing: who is to be kept out
- * here has no cleverness.
- */
+/* A fast, insecure implementation of dns/hmac.h for the simulation. */
 #include "dns/hmac.h"
 
 #include <stdlib.h>

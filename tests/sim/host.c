@@ -10,10 +10,10 @@
 #include "net/sock.h"
 
 #define QUEUES (HOST_FDS / 2)
-/* Of sockets for clients: more than ever wait there. */
+/* Base of the clients' source ports. */
 #define CLIENT_PORT 10000
 
-/* Its reading end is twice its number, and the writing end one more. */
+/* Queue n is read through descriptor 2 * n and written through 2 * n + 1. */
 struct queue_ends {
 	bool is_open;
 	bool has_ended; /* nothing more is written */
@@ -54,7 +54,7 @@ put(struct queue_ends *q, struct datagram *d)
 	process_wake(q->reader);
 }
 
-/* The next one; NULL with errno: there is none. */
+/* Dequeues a datagram. Returns NULL and sets errno if there is none. */
 static struct datagram *
 take(struct queue_ends *q)
 {
@@ -236,13 +236,14 @@ host_send(
 
 	for (i = 0; i < b->count; data += b->lens[i], i++) {
 		if (i >= from)
-			client_hear(addr_port(&peers[i].remote) - CLIENT_PORT,
-			    data, b->lens[i]);
+			client_receive(
+			    addr_port(&peers[i].remote) - CLIENT_PORT, data,
+			    b->lens[i]);
 	}
 	return (int)(b->count - from);
 }
 
-/* ---- what no worker does here */
+/* ---- stubs that must not be called */
 
 #define NEVER(result, name, ...) \
 	result name(__VA_ARGS__) \

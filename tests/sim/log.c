@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * What the product logs, between the lines of a trace. Each line is made, seen
- * or not, so that a run is the same with and without a trace.
+ * Writes the product's log to the trace. Messages are always formatted, so that
+ * tracing does not change a run.
  */
 #include "base/log.h"
 

@@ -35,7 +35,7 @@ static struct conn *conns[CONNS];
 void
 clock_reset(void)
 {
-	/* Nothing of the product's may take 0 for a time. */
+	/* Start above 0, which the product uses for "unset". */
 	clock_now = (struct clock){.now_us = 1000000};
 }
 
@@ -145,7 +145,7 @@ connected(void *who, uint64_t arg)
 		return;
 	switch (server_link(c->server, c->process->host, true)) {
 	case LINK_SILENT:
-		/* The system tries again and again. */
+		/* The kernel retransmits the SYN. */
 		clock_at(clock_now.now_us + 1000000, connected, c, 0);
 		return;
 	case LINK_REJECTING:
@@ -186,7 +186,7 @@ sock_connect_udp(const struct addr *remote, const struct addr *source)
 	return FIRST_FD + (int)net.nconns - 1;
 }
 
-/* What was written arrives, up to and with this octet; or the end does. */
+/* Event argument for the end of a stream, as opposed to a data offset. */
 #define END_AT(end) (UINT64_C(1) << 40 | (end))
 
 static void
@@ -208,7 +208,7 @@ arrive_up(void *who, uint64_t arg)
 	struct conn *c = who;
 
 	arrive(c, &c->up, arg);
-	/* Of what it had not read, some servers still find a part. */
+	/* Some servers still read part of the data after a reset. */
 	if (c->up.end == FLOW_RESET && percent(70))
 		c->up.read = c->up.arrived;
 	if (!c->is_gone)
@@ -259,8 +259,8 @@ put(struct conn *c, struct flow *f, const uint8_t *data, size_t len)
 {
 	size_t unread = f->written - f->read, i;
 
-	if (f == &c->up && len > FLOW_OCTETS - unread)
-		len = FLOW_OCTETS - unread;
+	if (f == &c->up && len > FLOW_CAPACITY - unread)
+		len = FLOW_CAPACITY - unread;
 	while (unread + len > f->size)
 		grow(f);
 	for (i = 0; i < len; i++)
@@ -305,7 +305,7 @@ net_ready(int fd, short events)
 		ready |= POLLERR | POLLIN | POLLOUT;
 	if (c->down.arrived != c->down.read || c->down.end != FLOW_OPEN)
 		ready |= POLLIN;
-	if (c->up.written - c->up.read < FLOW_OCTETS)
+	if (c->up.written - c->up.read < FLOW_CAPACITY)
 		ready |= POLLOUT;
 	return (short)(ready & (events | POLLERR));
 }
@@ -330,7 +330,7 @@ sock_send(int fd, const void *data, size_t len)
 		errno = c->error != 0 ? c->error : EPIPE;
 		return -1;
 	}
-	/* Sometimes the system takes less. */
+	/* Simulate a short write. */
 	if (len > 1 && percent(2))
 		len = 1 + below((unsigned)len - 1);
 	n = put(c, &c->up, data, len);
@@ -358,7 +358,7 @@ sock_receive(int fd, void *data, size_t cap)
 	return -1;
 }
 
-/* The product's side ends. */
+/* Closes the product's side of a connection. */
 static void
 leave(struct conn *c, enum flow_end how)
 {
@@ -405,8 +405,7 @@ net_abandon(const struct process *p, bool has_power)
 	}
 }
 
-/* What the system tries again arrives when it tries, which it does ever more
- * seldom. */
+/* Stalled data arrives with the next retransmission, after a backoff. */
 void
 net_resume(struct server *s, uint64_t was_down_us)
 {
@@ -457,7 +456,7 @@ net_has_message(const struct conn *c)
 }
 
 size_t
-net_take(struct conn *c, uint8_t *data, size_t cap)
+net_read_message(struct conn *c, uint8_t *data, size_t cap)
 {
 	size_t len;
 	unsigned i;
@@ -466,7 +465,7 @@ net_take(struct conn *c, uint8_t *data, size_t cap)
 		return 0;
 	len = next_len(&c->up);
 	must(len <= cap);
-	if (c->up.written - c->up.read == FLOW_OCTETS)
+	if (c->up.written - c->up.read == FLOW_CAPACITY)
 		wake(c);
 	c->up.read += 2;
 	(void)get(&c->up, data, len);
@@ -511,8 +510,7 @@ arrive_after_all(void *who, uint64_t arg)
 	arrive_up(c, c->up.written);
 }
 
-/* The product hears of the end. What it has written comes later: a busy server
- * reads what came before. */
+/* Signals the close to the product before a busy server has read its data. */
 static void
 cut_early(struct conn *c)
 {
@@ -594,7 +592,7 @@ static void
 transmit(struct conn *c, const uint8_t *data, size_t len,
     void (*arrives)(void *, uint64_t))
 {
-	unsigned copies = percent(net.lost) ? 0 : 1u + percent(net.doubled);
+	unsigned copies = percent(net.lost) ? 0 : 1u + percent(net.duplicated);
 
 	while (copies-- > 0) {
 		uint64_t at_us = clock_now.now_us + delay();
@@ -668,7 +666,7 @@ batch_send(
 	return (int)(b->count - from);
 }
 
-/* ---- what is left of sock.h */
+/* ---- remaining functions of sock.h */
 
 void
 sock_quickack(int fd)

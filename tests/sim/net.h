@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * The clock, what happens when, and the network between ddns-mux and its
- * targets: the other side of src/net/sock.h and src/net/batch.h.
+ * The simulated clock, event queue, and network between ddns-mux and its
+ * targets. Implements src/net/sock.h and src/net/batch.h.
  */
 #ifndef SIM_NET_H
 #define SIM_NET_H
@@ -16,31 +16,33 @@
 struct clock {
 	uint64_t now_us;
 	uint64_t order;
-	size_t count; /* of events to come */
+	size_t count; /* number of scheduled events */
 };
 
 extern struct clock clock_now;
 
 void clock_reset(void);
-/* At that time, act is called with who and arg. */
+/* Schedules the call act(who, arg). */
 void clock_at(uint64_t at_us, void (*act)(void *who, uint64_t arg), void *who,
     uint64_t arg);
-/* The next event up to that time; false: the clock is there, with nothing
- * left to do. */
+/*
+ * Runs the next event due by until_us. If there is none, advances the clock to
+ * until_us and returns false.
+ */
 bool clock_step(uint64_t until_us);
 
 /* One direction of a TCP connection. */
-#define FLOW_OCTETS 16384 /* unread, before the product has to wait */
+#define FLOW_CAPACITY 16384 /* unread bytes at which writes block */
 #define WRITES 16
 
 enum flow_end { FLOW_OPEN, FLOW_CLOSED, FLOW_RESET };
 
 struct flow {
 	uint32_t written;
-	uint32_t arrived; /* of those */
-	uint32_t read; /* of those */
-	uint32_t cut_at; /* nothing arrives behind this octet */
-	uint64_t last_us; /* when the last one arrives */
+	uint32_t arrived; /* bytes delivered */
+	uint32_t read; /* bytes read */
+	uint32_t cut_at; /* data after this offset is lost */
+	uint64_t last_us; /* arrival time of the last segment */
 	/* Times and end offsets of the most recent writes. */
 	unsigned nwrites;
 	struct {
@@ -55,8 +57,8 @@ struct flow {
 
 struct datagram {
 	struct datagram *next;
-	struct conn *conn; /* to a target, or from one; else */
-	unsigned op; /* the client's message that it is */
+	struct conn *conn; /* set for traffic to or from a target */
+	unsigned op; /* otherwise, the client's request */
 	uint64_t sent_us;
 	size_t len;
 	uint8_t data[];
@@ -64,20 +66,20 @@ struct datagram {
 
 struct server;
 
-/* A socket of the product's, and what it is connected to. */
+/* A socket of the product and its connection to a server. */
 struct conn {
 	bool is_udp;
 	bool is_open; /* on the product's side */
 	bool is_connected;
 	bool is_stalled; /* a silent link has dropped segments */
-	bool is_served; /* the server is at a message */
+	bool is_served; /* the server is processing a message */
 	bool is_gone; /* on the server's side */
 	int error; /* pending socket error */
 	struct process *process;
 	struct coroutine *waiter;
 	struct server *server;
 	uint64_t used_us; /* by the server */
-	uint64_t sent_us; /* when what it reads was written */
+	uint64_t sent_us; /* send time of the message being read */
 	struct flow up, down;
 	struct datagram *received; /* by UDP, the oldest first */
 };
@@ -85,8 +87,8 @@ struct conn {
 enum link { LINK_GOOD, LINK_SILENT, LINK_REJECTING };
 
 struct net {
-	uint64_t delay_us; /* one way, at the least */
-	unsigned lost, doubled, late; /* of datagrams, percent */
+	uint64_t delay_us; /* minimum one-way delay */
+	unsigned lost, duplicated, late; /* of datagrams, percent */
 	unsigned nconns;
 };
 
@@ -96,24 +98,26 @@ extern struct net net;
 
 struct conn *net_conn(unsigned i);
 void net_reset(void);
-/* For poll: the running thread waits for it from now on. */
+/* Returns the ready events and registers the running thread for wakeup. */
 short net_ready(int fd, short events);
-/* The process that has them ends: what it has written may still arrive.
- * Without power the other side hears nothing of it. */
+/*
+ * Closes the sockets of an exiting process; sent data may still arrive. After a
+ * power loss the peers are not notified.
+ */
 void net_abandon(const struct process *p, bool has_power);
-/* The server's link is good again: what was held up arrives in time. */
+/* Delivers stalled data after the server's link has recovered. */
 void net_resume(struct server *s, uint64_t was_down_us);
 
-/* For the server: the next whole message; its length, or 0. */
-size_t net_take(struct conn *c, uint8_t *data, size_t cap);
+/* Reads the server's next complete message. Returns its length, or 0. */
+size_t net_read_message(struct conn *c, uint8_t *data, size_t cap);
 bool net_has_message(const struct conn *c);
 void net_answer(struct conn *c, const uint8_t *data, size_t len);
 void net_answer_udp(struct conn *c, const uint8_t *data, size_t len);
-/* The server ends it; how: FLOW_CLOSED or FLOW_RESET. */
+/* Closes the server's side; how is FLOW_CLOSED or FLOW_RESET. */
 void net_close(struct conn *c, enum flow_end how);
-/* Is it a connection to this server that is in use? */
+/* Returns true if c is an active connection to the server. */
 bool net_is_used(const struct conn *c, const struct server *s);
-/* In the middle of what is under way, for both. */
+/* Breaks a connection in mid-stream, for both sides. */
 void net_cut(struct conn *c);
 /* Returns a copy that lasts until the end of the run. */
 struct datagram *net_datagram(const void *data, size_t len);

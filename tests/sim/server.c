@@ -26,7 +26,7 @@ server_link(const struct server *s, unsigned daemon, bool is_tcp)
 	if (s->links[daemon] == LINK_SILENT)
 		return LINK_SILENT;
 	if (s->links[daemon] == LINK_REJECTING || !s->is_running ||
-	    (is_tcp && !s->takes_tcp))
+	    (is_tcp && !s->accepts_tcp))
 		return LINK_REJECTING;
 	return LINK_GOOD;
 }
@@ -243,8 +243,10 @@ service(const struct server *s)
 	return clock_now.now_us + mean_us / 2 + draw() % mean_us;
 }
 
-/* What is left on a connection whose other end is gone may take its time: it
- * is sent again ever more seldom, or its thread sleeps. */
+/*
+ * Returns the extra delay for data on a connection that the peer has closed.
+ * Models retransmission backoff or a sleeping server thread.
+ */
 static uint64_t
 orphan_us(const struct conn *c)
 {
@@ -256,7 +258,7 @@ orphan_us(const struct conn *c)
 static void
 served(void *who, uint64_t arg)
 {
-	static uint8_t data[FLOW_OCTETS];
+	static uint8_t data[FLOW_CAPACITY];
 	struct conn *c = who;
 	size_t len;
 
@@ -264,7 +266,7 @@ served(void *who, uint64_t arg)
 	c->is_served = false;
 	if (c->is_gone || !c->server->is_running || c->server->is_stopped)
 		return;
-	len = net_take(c, data, sizeof(data));
+	len = net_read_message(c, data, sizeof(data));
 	if (len > 0)
 		handle(c, data, len);
 	c->used_us = clock_now.now_us;
@@ -339,7 +341,7 @@ server_receive(struct server *s, struct datagram *d)
 		*last = d;
 }
 
-/* ---- what may happen to it */
+/* ---- faults */
 
 void
 server_kill(struct server *s)

@@ -22,7 +22,7 @@ struct server {
 	unsigned index;
 	struct hmac *hmac;
 	struct zone zones[ZONES];
-	bool takes_tcp;
+	bool accepts_tcp;
 	uint64_t service_us; /* for each message */
 	uint64_t idle_us; /* until it closes a connection */
 	unsigned skew_s;

@@ -66,7 +66,7 @@ fail(const char *fmt, ...)
 	trace("FAILED: %s", failure);
 }
 
-/* ---- the world */
+/* ---- configuration */
 
 static void
 set_key(struct conf_tsig *key, uint8_t letter, uint8_t secret[8])
@@ -142,7 +142,7 @@ choose_world(void)
 	net.delay_us = 50 + below(200);
 	if (world_has(FAULT_NETWORK)) {
 		net.lost = below(3);
-		net.doubled = below(10);
+		net.duplicated = below(10);
 		net.late = below(5);
 	}
 }
@@ -204,8 +204,9 @@ choose_server(unsigned i)
 			names[i][t->zones.count++] = *zone_name(zone, APEX);
 	}
 	/* A synced zone needs AXFR. */
-	s->takes_tcp = t->transport != TRANSPORT_AUTO || t->zones.count != 1 ||
-		       !name_eq(&names[i][0], zone_name(PLAIN_ZONE, APEX));
+	s->accepts_tcp = t->transport != TRANSPORT_AUTO ||
+			 t->zones.count != 1 ||
+			 !name_eq(&names[i][0], zone_name(PLAIN_ZONE, APEX));
 }
 
 /* Static records. A wildcard also answers for stamps and the marker. */
@@ -249,7 +250,7 @@ start_clients(uint64_t from_us, uint64_t window_us)
 	unsigned n;
 
 	for (n = 5 + below(80); n > 0; n--) {
-		/* Some want a name at the same moment. */
+		/* Some clients start simultaneously. */
 		if (at_us == 0 || percent(world_has(FAULT_RACE) ? 20 : 60))
 			at_us = from_us + draw() % window_us;
 		client_start(at_us + below(percent(70) ? 3000 : SECOND));
@@ -303,7 +304,7 @@ run(uint64_t seed)
 	process_reset();
 }
 
-/* ---- many of them */
+/* ---- multiple runs */
 
 static const char fault_letters[] = {
 #define X(letter, name, text) letter,
@@ -339,7 +340,7 @@ print_failure(uint64_t seed)
 int
 main(int argc, char *argv[])
 {
-	/* What the test command has time for, with a sanitizer. */
+	/* The default is small enough for a sanitizer build. */
 	const char *runs = getenv("SIM_RUNS");
 	uint64_t first, count, i, failed = 0;
 	clock_t began = clock();
