@@ -103,7 +103,8 @@ def main():
             for i, label in enumerate(args.programs):
                 print(f"{kind:4}  {names:7}  {label:8}  "
                       f"{median(compared[i]):7.3f}  "
-                      f"{ratio(compared[i], counted)}{ratio(compared[i], kdig_s)}"
+                      f"{ratio(compared[i], counted)}"
+                      f"{ratio(compared[i], kdig_s)}"
                       + "".join(f"{(full - base) / names:8.1f}" for full, base
                                 in zip(peaks[i], empty[i])), flush=True)
 

@@ -148,7 +148,8 @@ class Sink(Program):
             options = "".join(f",{k}={v}" for k, v in target.items()
                               if k not in ("key", "dead"))
             words.append(f"{target['key']},bits={bits}{options}")
-        super().__init__(directory, [build / "tests/bench/sink", *words], LOAD_CPUS)
+        super().__init__(directory, [build / "tests/bench/sink", *words],
+                         LOAD_CPUS)
         self.ports = [int(word) for word in self.first_line()]
         self.keys = [target["key"] for target in targets]
         for i, target in enumerate(targets):

@@ -27,7 +27,8 @@ def dnsdist(directory, server_port):
     port, file = free_port(), directory / "dnsdist.conf"
     file.write_text(f'setLocal("127.0.0.1:{port}")\n'
                     'setSecurityPollSuffix("")\n'
-                    f'newServer({{address="127.0.0.1:{server_port}"}}):setUp()\n')
+                    f'newServer({{address="127.0.0.1:{server_port}"}})'
+                    ':setUp()\n')
     with subprocess.Popen([shutil.which("dnsdist"), "--supervised",
                            "--disable-syslog", "-C", file],
                           stdout=subprocess.DEVNULL) as process:

@@ -16,7 +16,8 @@
 set -eu
 
 top=$(cd "$(dirname "$0")/../.." && pwd)
-all='name msg verify response rewrite stream stats xfr conf builder metadata merge'
+all='name msg verify response rewrite stream stats xfr conf builder
+    metadata merge'
 engine=libfuzzer
 build=$top/build-fuzz
 cc=clang

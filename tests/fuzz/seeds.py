@@ -255,8 +255,9 @@ def msg_seeds():
     put("msg", "tsig-in-update", wire.golden(ident=1, updates=[
         wire.sign(golden, time=NOW)[len(golden):]]))
     for name, data in bodies():
-        if name in UPDATES or name.endswith("-v6") or name in ("opt", "two-opt", "two-zones", "sig",
-                                       "expensive", "long-zone") or "nsupdate" in name:
+        if (name in UPDATES or name.endswith("-v6") or "nsupdate" in name
+                or name in ("opt", "two-opt", "two-zones", "sig", "expensive",
+                            "long-zone")):
             put("msg", name, wire.sign(data, time=NOW))
 
 
