@@ -108,7 +108,7 @@ def wait_watch_line(daemon, watcher):
     def seen():
         assert_responds(daemon.udp)
         return watcher.stdout.readline()
-    return wait_for(seen, "no line")
+    return wait_for(seen, "no log line")
 
 
 def test_plain_zones_are_not_reported_in_sync(controlled):
@@ -216,7 +216,7 @@ def test_disabled_target_is_skipped_until_enabled(controlled):
         found = json.loads(daemon.ctl("status", "--json", status=None))
         return [found["state"], *(t["state"] for t in found["targets"])]
     wait_for(lambda: states() == ["degraded", "up", "disabled"],
-             "it is not shown")
+             "wrong target states")
     daemon.ctl("status", status=1)
     two.reset()
     daemon.ctl("enable", "two")
@@ -224,8 +224,8 @@ def test_disabled_target_is_skipped_until_enabled(controlled):
     def is_forwarded():
         assert_responds(daemon.udp)
         return two.received
-    wait_for(is_forwarded, "it gets nothing")
-    wait_for(lambda: states() == ["OK", "up", "up"], "it is not up again")
+    wait_for(is_forwarded, "target receives nothing")
+    wait_for(lambda: states() == ["OK", "up", "up"], "target did not recover")
     daemon.ctl("status")
 
 
@@ -278,7 +278,7 @@ def test_log_level_can_be_changed(controlled):
     def is_logged():
         assert_responds(daemon.udp)
         return daemon.log.find("update id=", mark)
-    wait_for(is_logged, "no line for an update")
+    wait_for(is_logged, "update not logged")
     assert "invalid log level" in daemon.ctl("log-level", "loud", status=3)
 
 
@@ -345,7 +345,7 @@ def test_socket_directory_is_created(start, targets, stack):
     daemon = start(targets("one"), control_socket=str(path), user="nobody")
     assert path.parent.stat().st_uid == NOBODY
     daemon.stop()
-    assert not path.exists(), "its own directory: it can tidy up"
+    assert not path.exists(), "directory not cleaned up"
 
 
 def test_stale_socket_is_replaced(start, targets, tmp_path):
@@ -385,7 +385,7 @@ def test_read_only_users_cannot_lock_out_admins(controlled):
             **member)) for _ in range(8)]
         watchers.callback(lambda: [watcher.kill() for watcher in watching])
         wait_for(lambda: sum(w.poll() is not None for w in watching) == 4,
-                 "all of them watch")
+                 "watchers not limited")
         assert {w.stderr.read() for w in watching if w.poll() is not None} \
             == {"too many read-only control connections\n"}
         daemon.ctl("log-level", "info")

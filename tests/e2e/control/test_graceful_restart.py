@@ -123,7 +123,7 @@ def test_nothing_is_lost_under_load(stack, launch, targets):
     for sender in senders:
         sender.end()
     assert_alive(daemon)
-    wait_for(lambda: descriptors(daemon.pid) == left, "descriptors are left")
+    wait_for(lambda: descriptors(daemon.pid) == left, "descriptor leak")
     assert not daemon.log.find("error|killed")
 
 
@@ -210,7 +210,7 @@ def test_sockets_from_an_untrusted_user_are_rejected(targets, tmp_path):
         done = mux.run("-d", "-t", "-f", str(conf))
         assert done.returncode == NOBODY
         assert "peer is neither root nor the current user" in done.stderr
-        assert outsider.stdout.read() == b"0\n", "it was asked"
+        assert outsider.stdout.read() == b"0\n", "command was sent"
 
 
 def request_handover(daemon):

@@ -130,7 +130,7 @@ def test_keys_differ():
     found = [re.search(r'secret "(.*)"', genkey("a"))[1] for _ in range(20)]
     assert len(set(found)) == 20
     raw = b"".join(map(base64.b64decode, found))
-    assert len(set(raw)) > 200, "640 octets of chance have 235 values"
+    assert len(set(raw)) > 200, "data is not random"
 
 
 def test_key_name_is_lower_cased():

@@ -300,7 +300,8 @@ def test_documented_settings_match_the_parser(parser, items):
     """Compares names, types, ranges, keywords, required flags and defaults."""
     documented = {(group, item.name): item.setting()
                   for item in items for group in item.groups}
-    assert len(documented) == sum(len(item.groups) for item in items), "twice"
+    assert len(documented) == sum(len(item.groups) for item in items), \
+        "duplicate"
     assert sorted(documented) == sorted(parser)
     for at, setting in parser.items():
         assert documented[at] == setting, at

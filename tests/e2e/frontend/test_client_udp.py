@@ -327,7 +327,7 @@ def test_impossible_source_is_dropped(env, case):
     try:
         raw_datagram(source, server, sign(golden()))
     except PermissionError:
-        pytest.skip("no right to raw sockets")
+        pytest.skip("raw sockets not permitted")
     request = sign(golden(updates=[address("probe." + wire.ZONE)]))
     with env.mux.udp_client() as client:
         check(client.exchange(request), request, SIGNED())

@@ -23,7 +23,7 @@ from daemon_util import update, wait_for, wait_for_counters
 from expect import SIGNED, TSIG_ERROR, check
 from fake import willing
 from memserver import MemServer, make_key
-from wire import (ANY, BADSIG, NOERROR, REFUSED, address, golden, message, rr,
+from wire import (ANY, BADSIG, NOERROR, address, golden, message, rr,
                   sign)
 
 CLOSING_S = 30  # upper bound for closing a stalled connection
@@ -119,7 +119,7 @@ class Reflected:
     def collect(self):
         while (response := self.client.receive(0)) is not None:
             self.responses += 1
-            assert len(response) <= self.sent[response[:2]], "an amplifier"
+            assert len(response) <= self.sent[response[:2]], "amplification"
 
 
 def test_garbage_flood_is_rate_limited(start, targets):
@@ -406,7 +406,7 @@ def common_records(servers):
                  if " SOA " not in line and " NS " not in line]
                 for server in servers]
     wait_for(lambda: all(other == snapshot()[0] for other in snapshot()),
-             "they differ")
+             "not in sync")
     return snapshot()[0]
 
 
@@ -420,7 +420,7 @@ def test_retry_storm_is_absorbed(start, servers):
     names = {f"h{i}.{wire.ZONE}." for i in range(150 * TIMES)}
     with flat_memory(daemon, 2 * 33 * 6):
         rounds = storm(daemon, set(names))
-    assert rounds > 1, "the limits did not hold"
+    assert rounds > 1, "limits not enforced"
     assert {line.split()[0] for line in common_records(backends)} == names
     found = wait_for_counters(daemon, lambda c: is_balanced(c) and c[
         "accepted"] == c["responses"] + c["no_response"] and c[
@@ -436,7 +436,7 @@ def storm(daemon, names):
         clients = [stack.enter_context(daemon.udp_client(
             source=f"127.0.0.{i + 1}")) for i in range(8)]
         while names:
-            assert remaining(deadline), f"{len(names)} are left"
+            assert remaining(deadline), f"{len(names)} pending"
             rounds += 1
             for i, name in enumerate(sorted(names)):
                 client = clients[i % len(clients)]

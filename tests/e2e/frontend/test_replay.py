@@ -38,7 +38,7 @@ def test_retransmission_in_flight_is_not_forwarded(start, targets, transport):
         gate.wait(1)
         client.send(request)
         client.send(request)
-        assert client.pending() == [], "nobody has decided anything yet"
+        assert client.pending() == [], "premature result"
         gate.open()
         check(client.receive(), request, SIGNED())
         assert client.pending() == []
@@ -53,8 +53,8 @@ def test_retransmission_gets_the_cached_response(start, targets, transport):
         first = client.exchange(request)
         check(first, request, SIGNED())
         started = time.time()
-        wait_for(lambda: int(time.time()) > int(started) + 1, "time stands")
-        assert client.exchange(request) == first, "not the same octets"
+        wait_for(lambda: int(time.time()) > int(started) + 1, "clock stuck")
+        assert client.exchange(request) == first, "messages differ"
         assert client.exchange(request) == first
     assert len(one.received) == 1
 
@@ -99,7 +99,7 @@ def test_replay_after_the_window_gets_badtime(start, targets):
     with daemon.udp_client() as client:
         check(client.exchange(request), request, SIGNED())
         signed = time.time()
-        wait_for(lambda: time.time() > signed + 3, "time stands")
+        wait_for(lambda: time.time() > signed + 3, "clock stuck")
         response = client.exchange(request)
     assert response[3] & 15 == NOTAUTH
     assert len(one.received) == 1

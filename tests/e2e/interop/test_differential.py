@@ -167,7 +167,7 @@ def test_all_parser_differences_are_documented(corpus, library):
                             f"{theirs}: {data.hex()}")
     assert not unlisted, "\n".join(unlisted)
     listed = {d.what for d in DIFFERENCES if library in d.judges}
-    assert listed == needed, f"listed for nothing: {listed - needed}"
+    assert listed == needed, f"listed but unused: {listed - needed}"
     assert min(agreed.values()) > COUNT / 10, agreed
 
 

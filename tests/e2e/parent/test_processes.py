@@ -142,7 +142,7 @@ def test_killed_worker_is_replaced(start, targets):
     for _ in range(30):  # enough to reach both workers
         assert_responds(daemon.udp)
     assert_responds(daemon.tcp, Tcp)
-    assert old[1] in daemon.workers(), "the other one was not disturbed"
+    assert old[1] in daemon.workers(), "healthy worker was restarted"
 
 
 def test_killed_worker_restarts_with_backoff(start, targets):
@@ -250,7 +250,7 @@ def test_listeners_damaged_by_a_worker_are_restored(start, targets, damage):
         for sock in sockets_of(bad):
             damage(sock)
         end(bad)
-        wait_for(lambda: bad not in (daemon.workers() or [bad]), "no other")
+        wait_for(lambda: bad not in (daemon.workers() or [bad]), "not replaced")
         assert_responds(server)
         assert_responds(server, Tcp)
 

@@ -48,7 +48,7 @@ def reload_fails(daemon, text, reason):
 
 def wait_exited(daemon, workers):
     wait_for(lambda: not any(map(is_running, workers)),
-             "old workers live on")
+             "old workers remain")
 
 
 # Applying and logging changes
@@ -122,7 +122,7 @@ def test_number_of_workers_changes(start, targets, before, after):
     old = daemon.workers()
     reload(daemon, [one], workers=after)
     wait_exited(daemon, old)
-    wait_for(lambda: len(daemon.workers()) == after, "workers that stay")
+    wait_for(lambda: len(daemon.workers()) == after, "old workers remain")
     for _ in range(40):
         assert_responds(daemon.udp)
     assert_responds(daemon.tcp, Tcp)
@@ -138,12 +138,12 @@ def test_listeners_change(start, targets):
     _, second = daemon.listeners("udp")
     assert_responds(first)
     assert_responds(second)
-    assert not daemon.log.find("listening on tcp", mark), "bound again"
+    assert not daemon.log.find("listening on tcp", mark), "socket rebound"
     old = daemon.workers()
     reload(daemon, [one], listen_udp="127.0.0.2:0")
     wait_exited(daemon, old)
     assert_responds(second)
-    wait_for(lambda: is_refused(first), "it is still listened there")
+    wait_for(lambda: is_refused(first), "old listener still open")
 
 
 def is_refused(server):
@@ -243,7 +243,7 @@ def test_inflight_update_is_completed(start, targets):
         gate.open()
         check(udp.receive(), by_udp, SIGNED())
         check(tcp.receive(), by_tcp, SIGNED())
-        assert tcp.is_closed(), "its generation has ended"
+        assert tcp.is_closed(), "old connection still open"
         assert_responds(daemon.udp)
     assert len(two.received) == 1
     wait_exited(daemon, old)
@@ -270,7 +270,7 @@ def test_shutdown_stops_every_generation(start, targets):
         one.wait()
     daemon.process.send_signal(signal.SIGHUP)
     workers = wait_for(lambda: len(daemon.workers()) == 2
-                       and daemon.workers(), "the old one does not wait")
+                       and daemon.workers(), "old worker is not waiting")
     daemon.stop()
     wait_exited(daemon, workers)
 
@@ -325,7 +325,7 @@ class LoadClient(threading.Thread):
     def end(self):
         self.stopping.set()
         self.join(2 * TIMEOUT_S)
-        assert not self.is_alive(), "hangs"
+        assert not self.is_alive(), "thread did not exit"
         assert self.problem is None, repr(self.problem)
 
 
@@ -346,7 +346,7 @@ def exchange_tcp(sender):
                 return
         except Closed:
             continue
-    raise AssertionError("closed again and again")
+    raise AssertionError("connection closed repeatedly")
 
 
 def descriptors(pid):
@@ -384,7 +384,7 @@ def test_reload_storm_loses_no_update(start, targets, period_s):
                         for sender in senders))
     until, n = time.monotonic() + STORM_S, 0
     while time.monotonic() < until or not is_enough():
-        assert time.monotonic() < until + 2 * TIMEOUT_S, "it stands still"
+        assert time.monotonic() < until + 2 * TIMEOUT_S, "no progress"
         if n % 2:
             daemon.rewrite(**variants[n // 2 % 4])
         daemon.process.send_signal(signal.SIGHUP)
@@ -396,7 +396,7 @@ def test_reload_storm_loses_no_update(start, targets, period_s):
     daemon.process.send_signal(signal.SIGHUP)
     wait_for(lambda: len(mux.children(daemon.pid)) == 2
              and descriptors(daemon.pid) == before,
-             "workers, zombies or descriptors are left")
+             "leaked workers, zombies or descriptors")
     assert before < 40
     updates = sum(sender.count for sender in senders)
     print(f"{count_reloads()} reloads, {updates} updates")

@@ -172,7 +172,7 @@ def test_relative_pid_file_is_resolved_before_chdir(file, tmp_path):
     assert done.returncode == 0
     pid = int((tmp_path / "run.pid").read_text())
     os.kill(pid, signal.SIGTERM)
-    wait_for(lambda: not (tmp_path / "run.pid").exists(), "it stays")
+    wait_for(lambda: not (tmp_path / "run.pid").exists(), "PID file remains")
 
 
 def test_unknown_user_is_an_error(file):
@@ -234,7 +234,7 @@ def test_two_workers_share_the_load(start, targets):
                                updates=[address(f"h.z{i}.test")]))
         with daemon.udp_client() as client:
             check(client.exchange(request), request, SIGNED())
-    wait_for(lambda: len(logging_roles(daemon)) == 2, "one worker idles")
+    wait_for(lambda: len(logging_roles(daemon)) == 2, "a worker is idle")
 
 
 def logging_roles(daemon):
@@ -270,7 +270,7 @@ class Detached:
         if is_running(self.pid):
             os.kill(self.pid, signal.SIGTERM)
         try:
-            wait_for(lambda: not is_running(self.pid), "does not stop")
+            wait_for(lambda: not is_running(self.pid), "did not stop")
         except AssertionError:
             for pid in [*children(self.pid), self.pid]:
                 os.kill(pid, signal.SIGKILL)
@@ -361,7 +361,7 @@ def test_daemon_can_be_stopped_through_its_pid_file(tmp_path, targets):
         assert len(workers) == 2
         os.kill(daemon.pid, signal.SIGTERM)
         wait_for(lambda: not any(map(is_running, [daemon.pid, *workers])),
-                 "does not stop")
+                 "did not stop")
         assert not daemon.pid_file.exists() or (
             daemon.start().returncode == 0)
         if daemon.pid_file.exists():  # restarted despite a stale PID file

@@ -29,7 +29,7 @@ def test_hung_worker_is_replaced(start, targets):
     hung, other = daemon.workers()
     os.kill(hung, signal.SIGSTOP)
     daemon.wait_log(rf"worker 0, pid {hung}, is unresponsive: killed", 60)
-    wait_for(lambda: len(set(daemon.workers()) - {hung}) == 2, "no new one")
+    wait_for(lambda: len(set(daemon.workers()) - {hung}) == 2, "not replaced")
     assert other in daemon.workers()
     for _ in range(20):
         assert_responds(daemon.udp)
@@ -55,7 +55,7 @@ def test_killed_parent_leaves_no_worker_or_socket(start, targets):
     first.process.kill()
     first.process.wait(TIMEOUT_S)
     started = time.monotonic()
-    wait_for(lambda: not any(map(is_running, workers)), "they live on")
+    wait_for(lambda: not any(map(is_running, workers)), "still running")
     assert time.monotonic() - started < PROMPT_S
     second = start([one], workers=2, listen_udp=f"{host}:{port}",
                    control_socket=str(first.socket))
@@ -71,7 +71,7 @@ def test_hung_worker_exits_with_its_parent(start, targets):
     daemon.process.kill()
     daemon.process.wait(TIMEOUT_S)
     os.kill(worker, signal.SIGCONT)
-    wait_for(lambda: not is_running(worker), "it lives on")
+    wait_for(lambda: not is_running(worker), "still running")
 
 
 def test_repeated_starts_leak_nothing(targets, tmp_path):
@@ -85,7 +85,7 @@ def test_repeated_starts_leak_nothing(targets, tmp_path):
         assert run("-f", str(file), "-p", str(pid_file)).returncode == 0
         pid = int(pid_file.read_text())
         os.kill(pid, signal.SIGTERM)
-        wait_for(lambda: not is_running(pid), "it lives on")
+        wait_for(lambda: not is_running(pid), "still running")
     assert sorted(os.listdir(tmp_path)) == ["ddns-mux.conf"]
     assert set(os.listdir("/dev/shm")) == before
 
@@ -100,7 +100,7 @@ def test_update_ids_are_unique_across_reloads(start, targets):
 
     def ids():
         return re.findall(r"update id=(\S+)", "\n".join(daemon.log.lines))
-    wait_for(lambda: ids() == ["1.0.1", "2.0.1"], "they have other numbers")
+    wait_for(lambda: ids() == ["1.0.1", "2.0.1"], "unexpected update IDs")
 
 
 def test_log_lines_of_an_update_share_its_id(start, targets):

@@ -222,7 +222,7 @@ def test_abort_leaves_no_core(start, targets, tmp_path):
     new, = wait_for(daemon.workers, "no new worker")
     daemon.process.send_signal(signal.SIGABRT)
     assert daemon.process.wait(TIMEOUT_S) == -signal.SIGABRT
-    wait_for(lambda: not is_running(new), "it lives on")
+    wait_for(lambda: not is_running(new), "still running")
     assert set(os.listdir(tmp_path)) == left
 
 

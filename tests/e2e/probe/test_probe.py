@@ -140,7 +140,7 @@ def test_concurrent_probes_get_their_own_results(start, targets):
     def have_exited():
         gate.open(by_opcode(soa, ok))
         return all(p.poll() is not None for p in probes)
-    wait_for(have_exited, "they hang")
+    wait_for(have_exited, "probes did not exit")
     assert [p.communicate(timeout=TIMEOUT_S)[0] for p in probes] == [
         b"OK: updates are accepted\n"] * 3
 

@@ -97,7 +97,8 @@ def send_batches(daemon, count, kind="add"):
         mark = daemon.mark()
         send(daemon, 3, kind)
         wait_for(lambda at=mark: sum(": update id=" in line for line in
-                                     daemon.log.lines[at:]) == 3, "they end")
+                                     daemon.log.lines[at:]) == 3,
+                 "updates not logged")
 
 
 def inject_faults(daemon, fakes):

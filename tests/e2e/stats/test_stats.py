@@ -17,7 +17,7 @@ from expect import SIGNED, check
 from fake import Gate, by_owner, drop, ok, rcode
 from mux import Mux
 from wire import (ANY, GOLDEN_KEY, NXDOMAIN, REFUSED, SERVFAIL, YXDOMAIN,
-                  address, golden, message, opt, rr, sign)
+                  address, golden, opt, rr, sign)
 
 KEY = GOLDEN_KEY.name
 LIMIT = 60  # seconds to wait for the file to be updated
@@ -38,11 +38,11 @@ class Stats:
     def read(self):
         families = {}
         for family in text_string_to_metric_families(self.text()):
-            assert family.name not in families, f"{family.name} twice"
+            assert family.name not in families, f"duplicate {family.name}"
             assert family.documentation and family.type != "unknown"
             assert "(null)" not in family.documentation, family.name
             families[family.name] = family
-        assert "ddns_mux_key_requests" in families, "cut off"
+        assert "ddns_mux_key_requests" in families, "truncated output"
         self.values = {
             (s.name.removeprefix("ddns_mux_"), *sorted(s.labels.items())):
             s.value for family in families.values() for s in family.samples}
@@ -343,7 +343,7 @@ def test_queued_updates_are_reported(start, targets, stats):
         stats.wait(PENDING, 64, state="in_flight", target="one")
         wait_for(lambda: stats.read().get(PENDING, state="queued",
                                           target="one") >= 3,
-                 "they do not wait", LIMIT)
+                 "too few pending updates", LIMIT)
         one.default = ok
         gate.open()
         stats.wait(PENDING, 0, state="queued", target="one")
@@ -383,7 +383,8 @@ def test_counters_outlive_their_worker(start, targets, stats):
         stats.wait("accepted_total", 7, type="update")
         # A probe may be in flight, too.
         wait_for(lambda: stats.read().get(PENDING, state="in_flight",
-                                          target="one") >= 1, "none is there")
+                                          target="one") >= 1,
+                 "no update in flight")
         assert stats.get("workers") == 2
         assert stats.get("worker_restarts_total") == 0
         for pid in daemon.workers():
@@ -445,14 +446,14 @@ def test_file_is_replaced_atomically(start, targets, stats):
         start(targets("one"), **stats.settings)
     finally:
         os.umask(previous)
-    wait_for(lambda: not stats.path.is_symlink(), "it is not written", LIMIT)
+    wait_for(lambda: not stats.path.is_symlink(), "file not written", LIMIT)
     found = stats.path.lstat()
     assert stat.S_ISREG(found.st_mode) and found.st_mode & 0o777 == 0o644
     wait_for(lambda: stats.path.lstat().st_ino != found.st_ino,
-             "it is not written again", LIMIT)
+             "file not rewritten", LIMIT)
     assert victim.read_text() == "untouched"
     wait_for(lambda: {p.name for p in stats.path.parent.iterdir()}
-             == {"victim", stats.path.name}, "something is left")
+             == {"victim", stats.path.name}, "stray files remain")
 
 
 def test_write_error_is_logged_once(start, targets, tmp_path):

@@ -42,7 +42,7 @@ def jump(shim, seconds, *targets):
 
 def rcode_of(client, request):
     response = client.exchange(request)
-    assert response is not None, "no answer"
+    assert response is not None, "no response"
     wire.verify(response, wire.GOLDEN_KEY, wire.request_mac(request))
     return parse(response).rcode
 
@@ -85,7 +85,7 @@ def test_clock_jump_causes_badtime_and_is_logged(start, targets, shim, seconds):
         assert rcode_of(client, signed_by(0)) == NOERROR
     daemon.stop()
     warned = lines(daemon, "target returned BADTIME")
-    assert len(warned) == 2, "one for each target"
+    assert len(warned) == 2, "expected one per target"
     warned = [line for line in lines(daemon, SUSPECT) if "warning:" in line]
     assert len(warned) == 1
 
@@ -165,7 +165,7 @@ def test_daemon_survives_a_suspend(start, targets, shim, counts):
     assert len(lines(daemon, "request timed out")) <= 4  # two per worker
     assert not lines(daemon, "unresponsive") and not lines(daemon, "killed")
     found = daemon.log.find(r"statistics of target one: .* timeout=(\d+)")
-    assert 20 <= int(found[1]) < 30, "polls have none, either"
+    assert 20 <= int(found[1]) < 30, "wrong timeout count (includes polls)"
 
 
 def test_target_is_repaired_after_days_of_downtime(synced, pair, shim,

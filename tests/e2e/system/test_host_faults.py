@@ -16,7 +16,6 @@ import subprocess
 
 import pytest
 
-import fake
 import mux
 import namespace
 from client import TIMEOUT_S, Tcp, Udp
@@ -72,7 +71,7 @@ def test_accept_pauses_without_descriptors(start, targets, stack):
         before, request = cpu_s(worker), update()
         clients[0].send(request)
         assert clients[0].receive(1.5) is None  # measurement interval
-        assert cpu_s(worker) - before < 0.3, "a busy loop"
+        assert cpu_s(worker) - before < 0.3, "busy loop"
         for _ in range(10):
             assert_responds(daemon.udp)
     check(clients[0].receive(), request, SIGNED())
@@ -152,7 +151,7 @@ def test_forwarding_waits_for_buffer_space(start, targets, shim, error):
         with shim.failing("send", error=error):
             client.send(request)
             assert client.receive(0.5) is None
-            assert 1 <= shim.failed("send") < 500, "a busy loop"
+            assert 1 <= shim.failed("send") < 500, "busy loop"
         check(client.receive(), request, SIGNED())
     assert len(one.received) == 1
 
@@ -197,7 +196,7 @@ def test_unreachable_target_fails_fast_and_recovers(start, targets, shim,
     daemon.wait_log("target one .*: Network is unreachable: ")
     warned = sum("warning: target one 127" in line
                  for line in daemon.log.lines)
-    assert warned <= 3, "one for each way to fail"
+    assert warned <= 3, "expected one per failure mode"
 
 
 def test_allocation_failure_is_survived(start, targets, shim):
@@ -234,7 +233,7 @@ def test_flood_needs_no_additional_memory(start, targets, stack):
     for _ in range(30):
         client = stack.enter_context(daemon.tcp_client())
         client.raw(struct.pack(">H", 65535) + bytes(60000))
-    wait_for(lambda: is_served(daemon), "is not served any more")
+    wait_for(lambda: is_served(daemon), "no longer served")
     assert daemon.workers() == workers
     for worker in workers:
         assert status_kib(worker, "VmHWM") * 1024 < 64 * MIB
@@ -354,10 +353,10 @@ def test_blocked_log_does_not_block_updates(targets, tmp_path, kind):
     with subprocess.Popen([mux.BINARY, "-dv", "-f", str(conf)],
                           stderr=writer) as process:
         try:
-            wait_for(lambda: has_logged(b"notice: ready"), "it is not ready")
+            wait_for(lambda: has_logged(b"notice: ready"), "not ready")
             for _ in range(600):
                 assert_responds(server)
-            wait_for(reports_loss, "nobody hears what is lost")
+            wait_for(reports_loss, "dropped messages not reported")
         finally:
             process.kill()
     os.close(reader)

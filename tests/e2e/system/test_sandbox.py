@@ -55,7 +55,7 @@ def test_every_process_is_confined(start, targets, user):
              "no new worker")
     assert_responds(daemon.udp)
     for pid in processes(daemon):
-        wait_for(lambda p=pid: is_confined(p, daemon), f"{pid} is at large")
+        wait_for(lambda p=pid: is_confined(p, daemon), f"{pid} is not confined")
         check_identity(pid, pwd.getpwnam(user or "root"))
 
 
@@ -103,9 +103,10 @@ def test_sandboxed_worker_can_log_to_a_file(targets, tmp_path):
             [mux.BINARY, "-dv", "-f", str(conf)], stdin=subprocess.DEVNULL,
             stderr=out) as process:
         try:
-            found = wait_for(lambda: ready.search(log.read_text()), "no start")
+            found = wait_for(lambda: ready.search(log.read_text()),
+                             "did not start")
             assert_responds((found[1], int(found[2])))
-            wait_for(lambda: "info: update" in log.read_text(), "no line")
+            wait_for(lambda: "info: update" in log.read_text(), "no log line")
         finally:
             process.terminate()
         assert process.wait(TIMEOUT_S) == 0
@@ -129,7 +130,7 @@ def test_killed_parent_lets_workers_finish(start, targets):
         daemon.process.wait(TIMEOUT_S)
         gate.open()
         check(client.receive(), request, SIGNED())
-    wait_for(lambda: not any(map(is_running, workers)), "workers live on")
+    wait_for(lambda: not any(map(is_running, workers)), "workers still running")
 
 
 @has_sandbox
@@ -139,7 +140,7 @@ def test_seccomp_kill_is_logged(start, targets):
     worker, = daemon.workers()
     os.kill(worker, signal.SIGSYS)
     daemon.wait_log("killed by signal 31: sandbox violation; please report")
-    wait_for(lambda: daemon.workers() not in ([], [worker]), "no new one")
+    wait_for(lambda: daemon.workers() not in ([], [worker]), "not replaced")
     assert_responds(daemon.udp)
 
 
@@ -290,4 +291,4 @@ def test_memory_has_no_stray_secrets(stack, targets, tmp_path):
             copies = sum(area.count(piece) for area in memory)
             limit = 0 if form == "base64" else 1 + (pid != daemon.pid)
             assert copies <= limit, f"{copies} of {name}, {form}, in {pid}"
-            assert copies or form == "base64", f"where is {name}?"
+            assert copies or form == "base64", f"{name} not found"

@@ -122,7 +122,7 @@ def test_udp_is_used_if_a_firewall_drops_tcp(start, stack, deadline_ms):
     with daemon.udp_client() as client:
         client.send(sign(message(updates=[address()])))
         request = kea_updates.fresh("add")
-        wait_for(lambda: client.exchange(request, 1) is not None, "no answer")
+        wait_for(lambda: client.exchange(request, 1) is not None, "no response")
 
 
 def test_tcp_is_used_once_it_becomes_available(start, targets, shim):
@@ -170,7 +170,7 @@ def test_flapping_target_is_retried(start, targets):
     with daemon.udp_client() as client:
         for _ in range(3):
             wait_for(lambda: "two=timeout" in send(daemon, client),
-                     "it is not tried again")
+                     "no retry")
 
 
 @pytest.mark.parametrize("transport", ["auto", "tcp", "udp"])
@@ -432,7 +432,7 @@ def send_changes(daemon):
 def assert_repaired(pair):
     """Waits until both servers have the result of send_changes()."""
     first, second = pair
-    wait_for(lambda: first.content() == second.content(), "they differ")
+    wait_for(lambda: first.content() == second.content(), "not in sync")
     text = "\n".join(second.content())
     assert f"{name('kept')}. 60 IN A 192.0.2.2" in text
     assert "new49" in text and "gone" not in text
@@ -628,7 +628,7 @@ def test_delayed_update_cannot_make_a_lost_one_fail(synced, pair):
     with daemon.udp_client() as client:
         assert client.exchange(request)[3] & 15 == NOERROR
     second.server.answer = handlers[1]
-    wait_for(lambda: first.content() == second.content(), "they differ")
+    wait_for(lambda: first.content() == second.content(), "not in sync")
     assert addresses(first) == [6]
 
 
@@ -666,7 +666,7 @@ def test_delayed_update_before_a_lost_one_changes_nothing(synced, pair):
     daemon = synced(pair)
     arrive = delay_update(first, 5)
     apply(daemon, NO_A, address(HOST, 5))
-    wait_for(lambda: first.content() == second.content(), "they differ")
+    wait_for(lambda: first.content() == second.content(), "not in sync")
     apply(daemon, NO_A, address(HOST, 6))
     second.stop()
     arrive()
@@ -691,7 +691,7 @@ def test_name_with_ten_types_is_repaired(synced, pair, third):
           rr(HOST, 13, IN, 60, b"\1a\1b"), rr(HOST, 108, IN, 60, b"EUI-48"))
     pair[0].server._try_update = lambda *_: REFUSED
     third.start()
-    wait_for(lambda: third.content() == pair[1].content(), "they differ")
+    wait_for(lambda: third.content() == pair[1].content(), "not in sync")
     assert sum(line.startswith(HOST) for line in pair[1].content()) == 10
 
 
@@ -723,16 +723,16 @@ def test_delayed_update_at_the_repair_source_converges(synced, pair, third):
     daemon = synced([*pair, third])
     arrive = delay_update(first, 5)
     apply(daemon, NO_A, address(HOST, 5))
-    wait_for(lambda: first.content() == second.content(), "they differ")
+    wait_for(lambda: first.content() == second.content(), "not in sync")
     apply(daemon, NO_A, rr(HOST, TXT, ANY, 0), address(HOST, 6), *LONG)
     wait_for(lambda: first.content() == second.content() == third.content(),
-             "they differ")
+             "not in sync")
     second.stop()
     apply(daemon, TOKEN)
     third.stop()
     arrive()
     second.start()
-    wait_for(lambda: first.content() == second.content(), "they differ")
+    wait_for(lambda: first.content() == second.content(), "not in sync")
     third.start()
     daemon.ctl("wait")
     assert first.content() == second.content() == third.content()

@@ -69,7 +69,7 @@ def test_truncation_is_retried_only_once(env, signed, over_tcp):
     received = exchange(env.hasty, conditional_update(), by_transport(
         custom_reply(tc=1, signed=signed), custom_reply(tc=1, signed=over_tcp)),
                         FAILED, 2)
-    assert len(received) == 2, "one by UDP and one by TCP"
+    assert len(received) == 2, "expected one UDP and one TCP"
 
 
 def test_incomplete_truncated_response_is_retried(env):
@@ -120,7 +120,7 @@ def test_update_is_sent_at_most_twice(start, targets):
     assert len(forwarded) > len(requests) / 2
     for owner, (name, request) in requests.items():
         check(responses[request[:2]], request, FAILED)
-        assert forwarded[owner] <= 2, f"{name}: {forwarded[owner]} copies"
+        assert forwarded[owner] <= 2, f"{name}: sent {forwarded[owner]} times"
 
 
 # Loss and timeouts
@@ -308,6 +308,6 @@ def test_excess_updates_are_dropped_when_slots_run_out(start, targets):
             response = client.receive_id(struct.unpack(">H", request[:2])[0], 1)
             if response is not None and response[3] & 15 == NOERROR:
                 break
-            assert time.monotonic() < deadline, "it does not recover"
+            assert time.monotonic() < deadline, "did not recover"
         check(response, request, SIGNED())
     assert daemon.workers() == worker

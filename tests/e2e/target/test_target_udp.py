@@ -300,7 +300,7 @@ def test_udp_is_used_if_tcp_is_refused(start, targets):
     with daemon.udp_client() as client:
         # Updates fail until the probe has completed.
         wait_for(lambda: client.exchange(update())[3] & 15 == NOERROR,
-                 "not found")
+                 "updates still fail")
         for _ in range(3):
             request = update()
             check(client.exchange(request), request, SIGNED())
@@ -343,7 +343,7 @@ def test_batched_updates_are_each_forwarded_once(start, targets):
             left = set(range(i, len(requests), 3))
             while left:
                 response = client.receive()
-                assert response is not None, f"no answer to {left}"
+                assert response is not None, f"no response to {left}"
                 ident, = struct.unpack_from(">H", response)
                 check(response, requests[ident], SIGNED())
                 left.remove(ident)

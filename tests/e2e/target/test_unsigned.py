@@ -114,7 +114,7 @@ def test_bind_works_without_a_key(start, stack, tmp_path):
     unsigned.start()
     wait_until(lambda: has("two"), 60, "what it has missed is there")
     done = muxctl(daemon.file, "compare", FORWARD)
-    assert done.stdout + done.stderr == "", "cron would mail it every day"
+    assert done.stdout + done.stderr == "", "output would trigger cron mail"
     signed.stop()
     assert {"one", "two"} <= transferred(daemon)
 

@@ -3,7 +3,6 @@
 import contextlib
 import itertools
 import re
-import time
 import types
 
 import pytest
@@ -85,7 +84,7 @@ def expect(env, request, code):
     if code is not None:
         check(env.client.receive(), request, SIGNED(code))
     line = env.mux.wait_update(env.client, start=env.start)
-    assert env.client.pending() == [], "more than one answer"
+    assert env.client.pending() == [], "more than one response"
     logged = re.search(r"rcode=(\S+)", line)[1]
     assert (logged == "none") == (code is None), line
     return line
@@ -272,7 +271,7 @@ def test_response_waits_for_required_targets(envs, kind, strategy, first,
         gate if o is None else rcode(o) for o in first])
     gate.wait()
     settle(env, len(first))
-    assert env.client.pending() == [], "an early answer"
+    assert env.client.pending() == [], "premature response"
     gate.open(rcode(last))
     check(env.client.receive(), request, SIGNED(code))
 

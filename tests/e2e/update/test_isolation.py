@@ -35,7 +35,7 @@ def test_flood_with_dead_targets_uses_bounded_memory(start, stack):
             for i in range(BATCH):
                 client.send(sign(golden(ident=(sent + i) & 0xffff, updates=[
                     address(f"h{sent + i}.{wire.ZONE}")])))
-            assert client.pending() == [], "an answer without a target"
+            assert client.pending() == [], "response without a target"
             if sent % (FLOOD // 3) == 0:
                 memory.append(resident_kb(worker))
                 wait_for(lambda: count(daemon, "received_udp") > sent,

@@ -191,7 +191,7 @@ def test_available_does_not_wait_for_a_straggler(site_of, sync):
         assert send(site.port, add("host")) == "NOERROR"
         assert time.monotonic() - started < 4
     wait_for(lambda: records(site.targets[0]) == records(site.targets[1]),
-             "the straggler lacks the update")
+             "slow target missed the update")
 
 
 def test_target_times_out_after_five_seconds(site_of):

@@ -161,7 +161,7 @@ def test_result_matches_a_direct_update(env, stack):
         assert records(env) == [line for line in server.content()
                                 if " SOA " not in line and " NS " not in line]
         seen.add(tuple(server.content()))
-    assert len(seen) > 10, "hardly anything has changed"
+    assert len(seen) > 10, "too few changes"
 
 
 def script(server, host):
