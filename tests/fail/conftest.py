@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: ISC
-"""Fixtures and helpers of the end-to-end tests serve here, too."""
+"""Makes the end-to-end harness available to the failure injection tests."""
 import pathlib
 import sys
 

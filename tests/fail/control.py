@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: ISC
-"""Runs ddns-mux with fail.c preloaded, and says which call shall fail."""
+"""Builds fail.c, which is preloaded into ddns-mux, and selects the call that
+fails."""
 import concurrent.futures
 import contextlib
 import ctypes
@@ -24,8 +25,8 @@ REPORTS = ("Sanitizer", "runtime error", "Assertion")
 SANITIZER = ("verify_asan_link_order=0:detect_leaks=0:"
              "detect_stack_use_after_return=1:allocator_may_return_null=1")
 
-# What a system may say. The first one is tried at start-up, where the code
-# makes no difference between them; all of them while updates are served.
+# Plausible errors of each function. Start-up code treats them alike, so only
+# the first is injected there; all are injected during updates.
 ERRORS = {
     "memory": [e.ENOMEM], "foreign": [e.ENOMEM],
     "accept": [e.EMFILE, e.EINTR, e.ECONNABORTED, e.ENOMEM],
@@ -59,9 +60,9 @@ ERRORS = {
 }
 
 FUNCTIONS = list(ERRORS)  # in the order of fail.c
-# How often these are called depends on who is faster.
+# Functions whose call counts depend on timing.
 VARYING = ("accept", "poll", "read", "recv", "recvmmsg", "recvmsg",
-           "send",  # lines of the log, to the parent
+           "send",  # log lines to the parent
            "write")
 
 
@@ -82,7 +83,7 @@ class Control(ctypes.Structure):
         return [n.value.decode() for n in self.name if n.value]
 
     def counts(self, process):
-        """{function: calls}, of those that were called."""
+        """Returns {function: count} for the functions that were called."""
         row = self.count[process]
         return {n: row[i] for i, n in enumerate(self.names()) if row[i]}
 
@@ -90,7 +91,7 @@ class Control(ctypes.Structure):
         return [pid for pid in self.pid if pid]
 
     def arm(self, call, is_counted_anew=False):
-        """Lets it fail, counted from the start or from now."""
+        """Makes the call fail. With reset_counts, counting starts now."""
         if is_counted_anew:
             self.n = 0
             ctypes.memset(self.count, 0, ctypes.sizeof(self.count))
@@ -104,8 +105,8 @@ class Control(ctypes.Structure):
 
 
 class Call:
-    """Which call fails: the n-th of a function, in a process (0 is the one
-    that was started)."""
+    """The call to fail: the n-th call of a function in one process and thread.
+    Process 0 is the initial process."""
 
     def __init__(self, process, function, n, error, thread=MAIN_THREAD):
         self.process, self.thread = process, thread
@@ -118,7 +119,7 @@ class Call:
 
 @pytest.fixture(scope="session", name="shim")
 def fixture_shim(tmp_path_factory):
-    """fail.c as a library."""
+    """Builds fail.c as a shared library."""
     out = tmp_path_factory.mktemp("shim") / "fail.so"
     subprocess.run(["cc", "-D_GNU_SOURCE", "-g", "-O1", "-Wall", "-Wextra",
                     "-Werror", "-shared", "-fPIC", "-o", out,
@@ -129,7 +130,7 @@ def fixture_shim(tmp_path_factory):
 
 @contextlib.contextmanager
 def shared(shim):
-    """A control, and the environment that hands it to the program."""
+    """Yields a Control, and the environment that preloads the shim."""
     with tempfile.NamedTemporaryFile(prefix="ddns-mux-fail.") as file:
         os.fchmod(file.fileno(), 0o666)
         file.truncate(ctypes.sizeof(Control))
@@ -140,19 +141,20 @@ def shared(shim):
 
 
 def calls_of(control, process, functions=ERRORS, thread=MAIN_THREAD):
-    """Each call that was counted, with its first error."""
+    """Returns every counted call, with its function's first error."""
     return [Call(process, function, n, ERRORS[function][0], thread)
             for function, count in control.counts(process).items()
             if function in functions for n in range(1, count + 1)]
 
 
 def each(attempt, calls, least=1.0):
-    """Tries them, several at once: attempt says whether its call was
-    reached, as least of them have to be. Fails with all that went wrong."""
+    """Runs attempt(call) for all calls in parallel, and reports the failures.
+    attempt returns whether its call was reached; min_reached is the fraction
+    that must be."""
     def one(call):
         try:
             return attempt(call), None
-        except BaseException as cause:  # told below, with its call
+        except BaseException as cause:  # reported below
             return True, f"{call}\n{cause}"
     with concurrent.futures.ThreadPoolExecutor(PARALLEL) as pool:
         results = list(pool.map(one, calls))

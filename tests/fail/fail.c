@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * Preloaded into ddns-mux: lets the n-th call of one function fail, in one
- * process, as the runner says in a file that all of them map (FAIL_CONTROL).
- * Counts all calls there, of one thread at a time: only those have an order.
+ * Preloaded into ddns-mux: fails the n-th call of one function in one process.
+ * The test selects the call in a file that all processes map (FAIL_CONTROL).
+ * Only one thread per process is counted, so that the order is reproducible.
  *
- * System calls count when our own code makes them. Memory counts on two
- * lines: "memory", each request of our own code, if need be by way of the C
- * library; "foreign", one request of another library for each path in our
- * code and each three innermost callers in theirs.
+ * System calls count only if ddns-mux makes them directly. Allocations have
+ * two counters: "memory" for each one by ddns-mux, directly or through libc;
+ * "foreign" for those of other libraries, once per combination of call path in
+ * ddns-mux and three innermost callers in the library.
  */
 #include <sys/mman.h>
 #include <sys/resource.h>
@@ -42,24 +42,24 @@
 #define INNERMOST 2 /* frames of the shim itself */
 #define CALLERS 3
 
-/* control.py knows it, too. */
+/* Must match Control in control.py. */
 struct control {
 	/* Set by the runner; nothing fails while n is 0. */
 	uint32_t process, function, n, error;
 	_Atomic uint32_t has_failed;
 	_Atomic uint32_t nprocesses;
-	_Atomic uint32_t bad_closes; /* of what is not ours to close */
-	_Atomic uint32_t epoch; /* changes when counting begins anew */
-	uint32_t is_lasting; /* from the n-th call on */
-	int32_t tid; /* the thread that counts; 0: each main thread */
+	_Atomic uint32_t bad_closes; /* close() calls with fd <= 2 */
+	_Atomic uint32_t epoch; /* incremented when the counts are reset */
+	uint32_t is_lasting; /* also fail all calls after the n-th */
+	int32_t tid; /* the counted thread; 0: each main thread */
 	int32_t pid[PROCESSES];
-	uint64_t site; /* in our program: the nearest caller */
-	char origin[64]; /* the library that asked for memory */
+	uint64_t site; /* offset of the nearest caller in ddns-mux */
+	char origin[64]; /* the library that allocated */
 	char name[FUNCTIONS][32];
 	_Atomic uint32_t count[PROCESSES][FUNCTIONS];
 };
 
-/* In the order of name[]. The formatter never comes to rest on it. */
+/* In the order of name[]. clang-format does not converge on this macro. */
 /* clang-format off */
 #define LIST(X) \
 	X(memory) X(foreign) X(accept) X(bind) X(chdir) X(connect) \
@@ -80,11 +80,11 @@ static const char *const names[] = {LIST(TEXT)};
 static struct control *control;
 static uintptr_t program_start, program_end;
 static unsigned process;
-static uint64_t seen[STACKS]; /* of this process, hashed */
-static uint32_t seen_in; /* this epoch */
+static uint64_t seen[STACKS]; /* hashes of the call stacks counted */
+static uint32_t seen_in; /* the epoch of seen[] */
 #define LOCAL __thread __attribute__((tls_model("initial-exec")))
 static LOCAL bool is_inside;
-static LOCAL bool is_in_getpwnam; /* not our own request, then */
+static LOCAL bool is_in_getpwnam; /* its allocations count as foreign */
 
 static int
 find_program(struct dl_phdr_info *info, size_t size, void *arg)
@@ -117,7 +117,7 @@ start(void)
 	close(fd);
 	if (mem == MAP_FAILED)
 		abort();
-	(void)backtrace(stack, DEPTH); /* loads what it needs */
+	(void)backtrace(stack, DEPTH); /* loads the unwinder */
 	dl_iterate_phdr(find_program, NULL);
 	control = mem;
 	process = atomic_fetch_add(&control->nprocesses, 1);
@@ -140,8 +140,10 @@ is_counted_thread(void)
 	return gettid() == (control->tid != 0 ? control->tid : getpid());
 }
 
-/* Counts a call; is it the one? Then errno is set. The n-th may come while the
- * runner still says what shall fail: then it is the next one. */
+/*
+ * Counts a call. Returns true and sets errno if it must fail. If the n-th call
+ * happened while the test was still arming the failure, the next one fails.
+ */
 static bool
 counts(int function, const void *site, const char *library)
 {
@@ -185,7 +187,7 @@ is_new(uint64_t hash)
 	return true;
 }
 
-/* Neither our code nor a library that asks for itself. */
+/* True for runtime libraries, which allocate on behalf of their caller. */
 static bool
 is_below(const char *library)
 {
@@ -225,7 +227,7 @@ memory_fails_at(void *const *stack, int depth)
 			library = library_of(stack[i]);
 	}
 	if (i == depth)
-		return false; /* nothing of ours, or deeper than we look */
+		return false; /* no ddns-mux frame within DEPTH */
 	if (is_in_getpwnam)
 		library = "getpwnam";
 	if (library == NULL)
@@ -237,7 +239,7 @@ memory_fails_at(void *const *stack, int depth)
 	return is_new(hash) && counts(F_foreign, stack[i], library);
 }
 
-/* Does it matter who asks? */
+/* True if allocations must be classified, which needs a backtrace. */
 static bool
 is_watching(void)
 {
@@ -287,7 +289,7 @@ MEMORY(void *, calloc, (size_t n, size_t size), (n, size), NULL)
 MEMORY(void *, realloc, (void *p, size_t n), (p, n), NULL)
 MEMORY(
     void *, reallocarray, (void *p, size_t n, size_t size), (p, n, size), NULL)
-/* A sanitizer's own do not call malloc. */
+/* The sanitizers' versions of these do not call malloc(). */
 MEMORY(char *, strdup, (const char *s), (s), NULL)
 MEMORY(char *, strndup, (const char *s, size_t n), (s, n), NULL)
 
@@ -357,7 +359,7 @@ CALL(int, pthread_create,
     (pthread_t * t, const pthread_attr_t *a, void *(*f)(void *), void *arg),
     (t, a, f, arg), errno)
 
-/* These have arguments that may be left out. */
+/* Variadic functions. */
 int
 open(const char *path, int flags, ...)
 {
@@ -430,7 +432,7 @@ close(int fd)
 	return next(fd);
 }
 
-/* Children have the number of their birth. */
+/* Numbers the processes in fork order. */
 pid_t
 fork(void)
 {
@@ -443,7 +445,7 @@ fork(void)
 	if (fails(F_fork, __builtin_return_address(0)))
 		return -1;
 	number = atomic_fetch_add(&control->nprocesses, 1);
-	if (number >= PROCESSES) /* no call of theirs is meant */
+	if (number >= PROCESSES) /* tests never select these */
 		number = PROCESSES - 1;
 	pid = next();
 	if (pid == 0) {

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: ISC
-"""H08: whatever fails while a new daemon takes over, somebody serves: the
-former one as before, or the new one alone."""
+"""Whichever call fails during a graceful restart, exactly one daemon keeps
+serving: the previous one or the new one."""
 import signal
 
 import pytest
@@ -11,7 +11,7 @@ from control import PARENT, calls_of, each
 from daemon_util import assert_responds
 from test_start import NOT_LOG, Run, check_end, explained
 
-# With an update in hand it would take longer to end, and nothing else.
+# Time allowed for the previous daemon to exit.
 STOPPED = 20.0
 
 
@@ -22,15 +22,15 @@ def fixture_target():
 
 
 def former(target):
-    """One that is to be replaced, with addresses that can be had again."""
+    """Returns the daemon that is to be replaced."""
     made = mux.Mux([target], workers=2, control_socket=True)
     made.options = ("-p", str(made.directory / "pid"))
     return made
 
 
 def take_over(shim, target, call=None):
-    """A new daemon in the place of another one. Was the call reached? Without
-    one: all that there are."""
+    """Runs a graceful restart. Returns whether call was reached or, without a
+    call, the list of all calls."""
     with former(target) as old:
         old.rewrite([target], workers=2, control_socket=True,
                     listen_udp="%s:%d" % old.udp,
@@ -55,7 +55,7 @@ def take_over(shim, target, call=None):
 
 
 def check_refusal(run, old):
-    """It has ended, and the former one is as it was."""
+    """Asserts that the new daemon exited and the previous one still serves."""
     run.check_gone()
     assert run.process.returncode in (1, 2) or run.is_excused(), \
         run.process.returncode

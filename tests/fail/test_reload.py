@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: ISC
-"""H08: whatever fails in the parent while it reloads or is asked by the
-control socket, it lives and serves, says what has happened, keeps no
-descriptor and no child, and the next time it works."""
+"""Whichever call fails during a reload or a control command, the parent keeps
+serving, reports the failure, leaks no descriptor or child, and succeeds the
+next time."""
 import errno
 import json
 import os
@@ -18,14 +18,14 @@ from control import ERRORS, PARENT, REPORTS, Call
 from daemon_util import wait_for
 from test_start import SYMPTOM, Run, explained, serve
 
-# Of the processes that a reload makes, in their order.
+# The processes that a reload creates, in fork order.
 NEW_READER, NEW_WORKER = 3, 4
 OF_RELOAD = ["memory", "foreign", "bind", "fcntl", "fork", "getrlimit",
              "getsockname", "mmap", "pipe", "setsockopt", "socket",
              "socketpair", "waitpid"]
 OF_READER = ["memory", "foreign", "fdopen", "fstat", "open", "realpath",
              "write"]
-# Whichever of a worker's calls fails, its end is the same to the parent.
+# A sample is enough: the parent handles all worker failures alike.
 OF_WORKER = ["fcntl", "getsockname", "pthread_create", "setrlimit", "socket"]
 OF_CONTROL = ["memory", "accept", "fcntl", "recv", "send", "write"]
 NOTHING = Call(PARENT, "fork", 2**31, 0)
@@ -43,13 +43,13 @@ def fixture_targets():
 
 
 def replace(run, text):
-    """Another file, whole at any time."""
+    """Replaces the configuration file atomically."""
     new = mux.write_secret(run.directory / "new.conf", text)
     return str(new.rename(run.directory / "ddns-mux.conf"))
 
 
 def write(run, ntargets):
-    """A configuration, with two of everything or one."""
+    """Writes a configuration with ntargets (1 or 2) targets and listeners."""
     listen = ["127.0.0.1:0", "127.0.0.2:0"][:ntargets]
     return replace(run, mux.config_text(
         run.targets[:ntargets], listen_udp=listen,
@@ -57,7 +57,7 @@ def write(run, ntargets):
 
 
 def exchange(run, *words):
-    """An answer, or an end: never a hang."""
+    """Runs ddns-muxctl, which must not hang."""
     return subprocess.run([mux.CTL, "-s", str(run.directory / "control.sock"),
                            *words], capture_output=True, text=True,
                           timeout=TIMEOUT_S, check=False)
@@ -79,14 +79,14 @@ def arm(run, call):
 
 
 def settle(run):
-    """Generations that drain would be in the way of the next one."""
+    """Waits for draining workers, which would disturb the next reload."""
     run.control.arm(NOTHING)
     wait_for(lambda: len(mux.children(run.process.pid)) == 1,
-             "an old worker or a zombie stays", TIMEOUT_S)
+             "an old worker or a zombie remains", TIMEOUT_S)
 
 
 def hang_up(run, call):
-    """A reload: its lines, once it is over."""
+    """Reloads with SIGHUP; returns the lines logged."""
     start = len(run.log.lines)
     arm(run, call)
     run.process.send_signal(signal.SIGHUP)
@@ -105,7 +105,8 @@ def count_updates(run):
 
 
 def is_taken(run, lines, wanted):
-    """Is it as it was said to be, and all counted that was?"""
+    """Returns whether the reload succeeded. Asserts that the status agrees with
+    the log and that the update counter is preserved."""
     taken = READY in "\n".join(lines)
     if taken and wanted != run.ntargets:
         assert "no setting has changed" not in "\n".join(lines)
@@ -117,11 +118,11 @@ def is_taken(run, lines, wanted):
 
 
 def check_recovers(run):
-    """Undisturbed it works again, twice, and nothing is left open."""
+    """Asserts that two normal reloads succeed and no descriptor has leaked."""
     for ntargets in (2, 1):
         write(run, ntargets)
         assert is_taken(run, hang_up(run, NOTHING), ntargets)
-    wait_for(lambda: descriptors(run) == run.base, "descriptors are left")
+    wait_for(lambda: descriptors(run) == run.base, "descriptor leak")
     run.process.send_signal(signal.SIGTERM)
     run.check_gone()
     run.log.thread.join(TIMEOUT_S)
@@ -147,8 +148,8 @@ def fixture_daemon(shim, targets, tmp_path):
 
 
 def n_of(run, call, attempt):
-    """n = 1, 2 ... until none fails; how many did. To compare two settings
-    takes the same requests for memory a hundred times: few of them fail."""
+    """Fails call n = 1, 2, ... until one is not reached; returns the number of
+    failures. The many identical allocations in conf_diff.c are only sampled."""
     tried, is_leaping, may_leap = 0, False, True
     while call.n < N_MAX:
         try:
@@ -167,7 +168,7 @@ def n_of(run, call, attempt):
             call.n += 1
         else:
             return tried
-    raise AssertionError(f"no end of {call}")
+    raise AssertionError(f"too many calls: {call}")
 
 
 def n_tried(run, process, functions, attempt):
@@ -179,7 +180,7 @@ def n_tried(run, process, functions, attempt):
 
 
 def check_reason(lines, call):
-    """Besides that it is not reloaded: why, in the system's words."""
+    """Asserts that the log gives the system error behind a failed reload."""
     reasons = [line for line in lines if "error: " in line
                and not re.search(REFUSED + "|" + SYMPTOM, line)]
     wanted = ("memory" if call.function in ("memory", "foreign")
@@ -192,7 +193,7 @@ def check_reason(lines, call):
     (NEW_READER, OF_READER, 20),
     (NEW_WORKER, OF_WORKER, 5)], ids=["parent", "reader", "worker"])
 def test_sighup_reloads_or_logs_the_failure(daemon, process, functions, least):
-    """More of everything, or less: it is taken, or it is said why not."""
+    """Alternates between a larger and a smaller configuration."""
     def attempt(call):
         wanted = 3 - daemon.ntargets
         write(daemon, wanted)
@@ -213,7 +214,7 @@ def test_invalid_file_is_never_loaded(daemon):
 
 
 def test_poll_failure_does_not_hang_on_a_fifo(daemon):
-    """The child that reads a FIFO is not waited for in vain."""
+    """The parent does not wait for a child that is blocked on a FIFO."""
     os.mkfifo(daemon.directory / "fifo")
     replace(daemon, '@include "fifo"\n')
 
@@ -223,11 +224,11 @@ def test_poll_failure_does_not_hang_on_a_fifo(daemon):
     assert any(is_met(n) for n in range(1, 5)), "the poll is not found"
 
 
-# Questions
+# Control commands
 
 
 def test_reload_command_reports_the_true_result(daemon):
-    """Its answer is what has happened, if there is one."""
+    """The response may be lost, but is never wrong."""
     def attempt(call):
         wanted = 3 - daemon.ntargets
         write(daemon, wanted)
@@ -251,7 +252,7 @@ def test_reload_command_reports_the_true_result(daemon):
     ["status"], ["stats", "--prometheus"], ["disable", "one"],
     ["probe", "one"]], ids=" ".join)
 def test_control_response_is_correct_or_an_error(daemon, words):
-    """The usual one, or none, or that there is no memory for it."""
+    """The response is normal, missing, or an out-of-memory error."""
     usual = exchange(daemon, *words)
 
     def attempt(call):
@@ -270,7 +271,7 @@ def test_control_response_is_correct_or_an_error(daemon, words):
 @pytest.mark.parametrize("error", [errno.EMFILE, errno.ENFILE, errno.ENOMEM,
                                    errno.ENOBUFS], ids=errno.errorcode.get)
 def test_control_accept_backs_off(daemon, error):
-    """Ten tries in a second for one who waits, and then he is heard."""
+    """accept() is retried at most ten times a second, until it succeeds."""
     daemon.control.is_lasting = 1
     began = time.monotonic()
     arm(daemon, Call(PARENT, "accept", 1, error))
@@ -278,7 +279,7 @@ def test_control_accept_backs_off(daemon, error):
             [mux.CTL, "-s", str(daemon.directory / "control.sock"), "status"],
             stdout=subprocess.DEVNULL) as waiting:
         try:
-            wait_for(lambda: daemon.control.has_failed, "nobody is let in")
+            wait_for(lambda: daemon.control.has_failed, "accept() not called")
             for _ in range(20):
                 serve(daemon.log)
             tries = daemon.control.counts(PARENT)["accept"]

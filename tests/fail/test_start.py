@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: ISC
-"""H08: whatever fails while it starts, ddns-mux says so and ends with
-status 1, or it serves as if nothing had been; no process stays behind, and
-nobody holds the pid file."""
+"""Whichever call fails during start-up, ddns-mux either logs the cause and
+exits with status 1, or serves normally. No process or PID file lock is left
+behind."""
 import contextlib
 import fcntl
 import os
@@ -22,10 +22,10 @@ from expect import SIGNED, check
 
 TIMEOUT_S = 60.0
 USER = "nobody" if os.geteuid() == 0 else ""
-# It does not look at what it gets in glibc; it is called before anything is
-# served.
+# glibc does not check its allocations in this function, which is called only
+# before serving begins.
 EXCUSED = "getpwnam"
-# Not the reason why: there has to be another line.
+# This line is only a symptom; another must give the cause.
 SYMPTOM = r"worker \d+, pid \d+, exited with status"
 
 
@@ -63,12 +63,12 @@ class Run:
         self.shared.__exit__(*exc)
 
     def is_ready(self):
-        """Or has it ended?"""
+        """Waits until the daemon is ready (True) or has exited (False)."""
         wanted = r"notice: ready"
         with self.log.grown:
             assert self.log.grown.wait_for(
                 lambda: self.log.find(wanted) or self.log.is_at_end,
-                TIMEOUT_S), "neither ready nor at its end"
+                TIMEOUT_S), "neither ready nor exited"
         return self.log.find(wanted) is not None
 
     def where(self):
@@ -81,29 +81,30 @@ class Run:
     def check_gone(self):
         self.process.wait(TIMEOUT_S)
         wait_for(lambda: not any(map(is_running, self.control.pids())),
-                 "a process stays behind", TIMEOUT_S)
-        assert self.control.bad_closes == 0, "closes what is not its own"
+                 "a process is still running", TIMEOUT_S)
+        assert self.control.bad_closes == 0, "invalid close()"
 
     def is_excused(self):
         return self.control.origin.decode().startswith(EXCUSED)
 
     def check_refusal(self):
-        """Ended with status 1, and a line that says why."""
+        """Asserts exit status 1 and a log line with the cause."""
         self.check_gone()
         self.log.thread.join(TIMEOUT_S)
         text = "\n".join(self.log.lines)
         if self.is_excused():
             return
         assert self.process.returncode == 1, self.process.returncode
-        assert not any(r in text for r in REPORTS), "a report"
+        assert not any(r in text for r in REPORTS), "sanitizer or assert report"
         reasons = [line for line in self.log.lines
                    if not re.search(r": (notice|info): |" + SYMPTOM, line)]
         assert reasons or self.call.function == "write", "no reason"
-        assert not re.search(r"Success|Error 0", text), "no error is told"
+        assert not re.search(r"Success|Error 0", text), "errno 0 was logged"
 
 
 def serve(log):
-    """Updates by both transports; one may be lost to what fails late."""
+    """Checks updates over UDP and TCP. Retries, because a late failure may drop
+    one."""
     for transport, how in (("udp", Udp), ("tcp", Tcp)):
         host, port = log.wait(rf"listening on {transport} (\S+):(\d+)",
                               TIMEOUT_S).groups()
@@ -137,7 +138,7 @@ def configuration(directory, target, **settings):
 
 
 def check_end(run):
-    """It served, was asked to end, and nothing was wrong until then."""
+    """Asserts a clean exit, with no crash in the log."""
     run.check_gone()
     run.log.thread.join(TIMEOUT_S)
     text = "\n".join(run.log.lines)
@@ -146,7 +147,7 @@ def check_end(run):
 
 
 def start(shim, file, call=None, pidfile=None):
-    """In the foreground. Was the call reached?"""
+    """Runs the daemon in the foreground; returns whether call was reached."""
     args = ["-d", "-f", file] + (["-p", str(pidfile)] if pidfile else [])
     with Run(shim, args, call) as run:
         try:
@@ -170,7 +171,7 @@ def counted_calls(shim, args, process, functions=ERRORS):
         return calls_of(run.control, process, functions)
 
 
-# A line of the log that is lost is all that comes of it.
+# In the parent, a failed write() only loses a log line.
 NOT_LOG = [f for f in ERRORS if f != "write"]
 
 
@@ -179,7 +180,7 @@ NOT_LOG = [f for f in ERRORS if f != "write"]
     ids=["parent", "reader", "worker"])
 def test_foreground_start_serves_or_exits_1(shim, target, tmp_path, process,
                                             functions, workers):
-    """The parent of two workers, who reads its file, and a worker alone."""
+    """Covers a parent of two workers, the file reader, and a single worker."""
     file = configuration(tmp_path, target, workers=workers)
     args = ["-d", "-f", file, "-p", str(tmp_path / "pid")]
     calls = counted_calls(shim, args, process, functions)
@@ -190,7 +191,7 @@ def test_foreground_start_serves_or_exits_1(shim, target, tmp_path, process,
     each(attempt, calls)
 
 
-# What the foreground has not: the rest is the same code.
+# Functions used to daemonise; the other code is the same as in the foreground.
 DETACHED = ["chdir", "dup2", "fcntl", "fork", "open", "pipe", "read",
             "setsid"]
 
@@ -216,7 +217,7 @@ def detach(shim, file, pidfile, call=None):
 @pytest.mark.parametrize("process", [0, 2, 3],
                          ids=["launcher", "parent", "worker"])
 def test_background_start_serves_or_exits_1(shim, target, tmp_path, process):
-    """Who starts it, the parent, and a worker."""
+    """Covers the launching process, the parent and a worker."""
     file = configuration(tmp_path, target)
     counted = detach(shim, file, tmp_path / "pid")
     calls = calls_of(counted, process, DETACHED)
@@ -228,7 +229,7 @@ def test_background_start_serves_or_exits_1(shim, target, tmp_path, process):
 
 
 def full_configuration(directory):
-    """One of everything that is read from a file."""
+    """Writes a configuration that uses every kind of input file."""
     secret = wire.Key("a.example.", bytes(32)).config()["key"]
     mux.write_secret(directory / "bare.key", secret)
     mux.write_secret(directory / "clause.key", 'key "b.example." { algorithm '
@@ -249,7 +250,7 @@ def full_configuration(directory):
 
 
 def test_check_prints_everything_or_exits_1(shim, tmp_path):
-    """-nv prints all of the configuration, or ends with status 1."""
+    """-nv prints the whole configuration, or exits with status 1."""
     file = full_configuration(tmp_path)
 
     def check_file(call=None):
@@ -273,12 +274,13 @@ def test_check_prints_everything_or_exits_1(shim, tmp_path):
     each(attempt, calls)
 
 
-# A worker's start is the same code again.
+# Only the parent's calls: the worker's start-up is covered above.
 OF_PARENT = ["fcntl", "fork", "mmap", "pipe", "socketpair"]
 
 
 def restart(shim, target, call, directory):
-    """The only worker dies: there is another one soon, whatever fails."""
+    """Kills the only worker, and checks that it is replaced although call
+    fails."""
     file = configuration(directory, target)
     with Run(shim, ["-d", "-f", file]) as run:
         try:

@@ -73,7 +73,7 @@ class SyncedWorld(World):
         return reached
 
 
-@needs_root  # to see its descriptors
+@needs_root  # to count the worker's descriptors
 def test_pass_repairs_a_restored_target(shim):
     with SyncedWorld(shim, "udp to udp") as world:
         restored = world.servers[1]
@@ -89,7 +89,7 @@ def test_pass_repairs_a_restored_target(shim):
 
         assert world.failures(SYNC_THREAD, restore) >= {
             "memory", "foreign", "socket", "connect", "send", "recv"}
-        assert world.descriptors() <= before + 2, "descriptors are lost"
+        assert world.descriptors() <= before + 2, "descriptor leak"
 
 
 @pytest.mark.parametrize("thread", [MAIN_THREAD, TARGET_THREAD],

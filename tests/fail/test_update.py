@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: ISC
-"""H04 to H08: whatever fails while an update is served, its client gets the
-right answer or none, and the next update is served."""
+"""Whichever call fails during an update, the client gets a correct response or
+none, and the next update succeeds."""
 import contextlib
 import errno
 import os
@@ -57,7 +57,7 @@ class World:
         text = "\n".join(self.mux.log.lines)
         assert not any(r in text for r in REPORTS), text[-4000:]
         assert "exited with status" not in text, text[-4000:]
-        assert self.control.bad_closes == 0, "closes what is not its own"
+        assert self.control.bad_closes == 0, "invalid close()"
 
     def server(self):
         return self.mux.udp if self.how is Udp else self.mux.tcp
@@ -67,7 +67,7 @@ class World:
         return update(f"h{self.serial}")
 
     def disconnect(self):
-        """Each update by TCP meets a connection that was closed."""
+        """Closes the target's connections, so the next update reconnects."""
         done = threading.Event()
 
         def act():
@@ -81,7 +81,7 @@ class World:
         return any(r.owner == owner for r in self.one.received)
 
     def exchange(self, request):
-        """The answer; None if a call has failed and there is none."""
+        """Returns the response, or None if an injected failure lost it."""
         deadline = time.monotonic() + TIMEOUT_S
         with contextlib.suppress(Closed), self.how(self.server()) as client:
             client.send(request)
@@ -90,7 +90,7 @@ class World:
                     return answer
                 if self.control.has_failed:
                     return None
-        assert self.control.has_failed, "no answer, though nothing failed"
+        assert self.control.has_failed, "no response, but no call failed"
         return None
 
     def serve(self):
@@ -108,13 +108,14 @@ class World:
             assert rcode in (None, wire.SERVFAIL), rcode
 
     def is_there(self):
-        """What could not be reached is left out until it has been probed."""
+        """True if updates succeed. A target stays down until it is probed."""
         answer = self.exchange(self.request())
         return wire.parse(answer).rcode == wire.NOERROR
 
     def serve_well(self):
-        """Without a hang-up: a connection that was opened after the failure,
-        and ends before it has brought any answer, is not tried again."""
+        """Checks an update without failures. Does not disconnect first: if a
+        new connection closes before its first response, the mux does not
+        retry."""
         self.control.n = self.control.has_failed = 0
         self.serve_next()
 
@@ -125,12 +126,12 @@ class World:
         self.serve_well()
 
     def descriptors(self):
-        """Those of the worker."""
+        """Returns the number of the worker's open descriptors."""
         return len(os.listdir(f"/proc/{self.control.pid[WORKER]}/fd"))
 
 
 def every_call(world, thread):
-    """All errors of all functions, n = 1 .. all, in one daemon."""
+    """Injects every error into every call; returns the number of failures."""
     reached = 0
     for function, errors in ERRORS.items():
         for error in errors:
@@ -149,7 +150,7 @@ def every_call(world, thread):
     return reached
 
 
-@needs_root  # to see its descriptors
+@needs_root  # to count the worker's descriptors
 @pytest.mark.parametrize("scenario", SCENARIOS)
 @pytest.mark.parametrize("thread", [MAIN_THREAD, TARGET_THREAD],
                          ids=["main-thread", "target-thread"])
@@ -158,16 +159,16 @@ def test_no_failure_causes_a_wrong_response(shim, scenario, thread):
         world.serve_well()
         before = world.descriptors()
         assert every_call(world, thread) > 15
-        # Another socket to the target, and clients that have just gone.
-        assert world.descriptors() <= before + 4, "descriptors are lost"
+        # Allow for another target socket and recently closed clients.
+        assert world.descriptors() <= before + 4, "descriptor leak"
 
 
 @pytest.mark.parametrize("scenario", SCENARIOS)
 @pytest.mark.parametrize("thread", [MAIN_THREAD, TARGET_THREAD],
                          ids=["main-thread", "target-thread"])
 def test_first_update_survives_any_failure(shim, scenario, thread):
-    """What is called once for a target: a daemon each. None hangs up: the
-    parent may just be asking whether the target is there."""
+    """Uses a new daemon per call, to cover one-time initialisation. Does not
+    disconnect, because a health check may be in flight."""
     with World(shim, scenario) as world:
         world.control.arm(Call(WORKER, "memory", 0, 0, thread),
                           is_counted_anew=True)
@@ -181,12 +182,12 @@ def test_first_update_survives_any_failure(shim, scenario, thread):
             has_failed = world.control.has_failed
             world.recover()
             return has_failed
-    # There are more when the parent asks whether the target is there.
+    # The counted calls may include those of a health check.
     each(attempt, calls, least=0.5)
 
 
 def serve_although(world, call):
-    """It fails, but nothing comes of it."""
+    """Asserts that an update succeeds although call fails."""
     request = world.request()
     world.control.arm(call, is_counted_anew=True)
     with world.how(world.server()) as client:
@@ -204,8 +205,8 @@ def test_transient_send_error_is_retried(shim, scenario, function, error):
 
 
 def test_broken_connection_is_retried_immediately(shim):
-    """A connection that is found broken when a copy is sent: the copy goes
-    out by another one at once, and not when something else happens."""
+    """After EPIPE, the update is resent on a new connection without waiting for
+    another event."""
     with World(shim, "udp to tcp") as world:
         serve_although(world,
                        Call(WORKER, "send", 1, errno.EPIPE, TARGET_THREAD))
@@ -214,7 +215,7 @@ def test_broken_connection_is_retried_immediately(shim):
 @pytest.mark.parametrize("error", [errno.EMFILE, errno.ENFILE, errno.ENOMEM,
                                    errno.ENOBUFS], ids=errno.errorcode.get)
 def test_accept_backs_off(shim, error):
-    """Ten tries in a second, and datagrams are served meanwhile."""
+    """accept() is retried at most ten times a second; UDP is still served."""
     with World(shim, "udp to udp") as world:
         world.control.is_lasting = 1
         began = time.monotonic()
@@ -230,14 +231,14 @@ def test_accept_backs_off(shim, error):
 
 
 def n_failing(world, thread):
-    """For n = 1, 2 ... without memory for libcrypto, until none fails."""
+    """Fails libcrypto's allocation n = 1, 2, ... until one is not reached."""
     for n in range(1, N_MAX):
         world.control.arm(Call(WORKER, "foreign", n, errno.ENOMEM, thread),
                           is_counted_anew=True)
         yield n
         if not world.control.has_failed:
             break
-    assert n > 1, "libcrypto asks for no memory"
+    assert n > 1, "libcrypto made no allocation"
 
 
 def test_forged_response_is_never_accepted(shim):

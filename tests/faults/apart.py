@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: ISC
-"""A process with a network, process numbers and files of its own (Linux):
-addresses and ports are free, and whatever it starts ends with it, also if it
-is killed."""
+"""Runs a process in private network, PID and mount namespaces (Linux). All
+ports are free there, and its descendants exit with it, even if it is killed."""
 import contextlib
 import ctypes
 import fcntl
@@ -29,7 +28,7 @@ def mount(kind, place):
 
 
 def begin(directory):
-    """In the first process of the new world."""
+    """Sets up the new namespaces. Runs as their PID 1."""
     call("mount", b"none", b"/", None, PRIVATE_AND_BELOW, None)
     mount(b"proc", "/proc")
     mount(b"tmpfs", directory)
@@ -39,7 +38,7 @@ def begin(directory):
 
 
 def fork(action):
-    """Runs action in a child that does not outlive us; its number."""
+    """Runs action in a child that dies with its parent; returns the PID."""
     pid = os.fork()
     if pid:
         return pid
@@ -55,14 +54,14 @@ def fork(action):
 
 
 def run(directory, action):
-    """Starts action apart from everything, with folder empty there; the
-    number of the process to wait for."""
+    """Starts action in new namespaces, with a tmpfs on directory. Returns the
+    PID to wait for."""
     def inside():
         begin(directory)
         action()
 
     def outside():
-        os.setsid()  # Ctrl-C is for who has started us
+        os.setsid()  # only the caller handles Ctrl-C
         call("unshare", NEW_MOUNTS | NEW_PROCESSES | NEW_NETWORK)
         status = os.waitpid(fork(inside), 0)[1]
         os._exit(os.waitstatus_to_exitcode(status) != 0)

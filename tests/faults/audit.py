@@ -273,8 +273,8 @@ class Audit:
             for name, new in results.items())
 
     def note_limits(self, attempt, write, name):
-        """Was the update decided by a target that lacked a newer RRset, for a
-        reason that the mux could not avoid?"""
+        """Records a limit if the update was decided by a target that was
+        missing a newer RRset, for a reason that the mux could not avoid."""
         replica = self.replicas[write.target]
         # With clock skew, an earlier update wins even if it changed nothing.
         version = newest_version(write) or math.inf
@@ -323,7 +323,7 @@ class Audit:
             for w in self.history.events)
 
     def was_unreachable(self, attempt, target):
-        """Had the target an outage, or was it too slow to be waited for?"""
+        """True if the target had an outage or was too slow to wait for."""
         end = max(m.end for m in attempt.messages)
         limit_s = DEADLINE_S if self.was_sent(attempt, target) else STRAGGLER_S
         return end - attempt.begin >= limit_s or (

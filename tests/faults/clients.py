@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: ISC
-"""Clients that ask as kea-dhcp-ddns (D2) and nsupdate do. Of D2 it is the
-state machine of RFC 4703 with D2's own messages, times and repetitions."""
+"""Clients that emulate nsupdate and kea-dhcp-ddns (D2): the state machine of
+RFC 4703 with D2's messages, timeouts and retries."""
 import asyncio
 import collections
 import contextlib
@@ -19,7 +19,7 @@ from wire import (A, AAAA, DHCID, NOERROR, NXDOMAIN, NXRRSET, PTR, YXDOMAIN,
                   YXRRSET)
 
 D2_TRIES, D2_TIMEOUT_S, D2_TRANSACTIONS = 3, 0.5, 32
-# D2 would go on for ever.
+# The real D2 has no such limit.
 MOST_STEPS = 8
 # nsupdate waits three times as long.
 PLAIN_TRIES, PLAIN_TIMEOUT_S = 3, 1.0
@@ -30,19 +30,19 @@ FORWARD_TTL = 300
 
 @dataclasses.dataclass(eq=False)
 class Message:
-    """An update that was signed once, and what became of it."""
+    """A signed update and its outcome."""
 
     mux: int
     update: Update
     begin: float
-    end: float = 0.0  # answered, or given up
-    rcode: int = None  # None: no answer
-    is_repeated: bool = False  # the same octets were sent again
+    end: float = 0.0  # time of the response or timeout
+    rcode: int = None  # None: no response
+    is_repeated: bool = False  # retransmitted
     mux_clock: float = 0.0  # at begin
 
     @property
     def is_answered(self):
-        """Did the answer say whether it was carried out?"""
+        """True if the response shows whether the update was applied."""
         return self.rcode in (NOERROR, YXDOMAIN, YXRRSET, NXDOMAIN, NXRRSET)
 
 
@@ -75,7 +75,7 @@ MODES = ("check-with-dhcid", "check-exists-with-dhcid", "no-check-with-dhcid")
 
 
 def forward_add(mode, lease):
-    """The first message, and that which follows "name in use"."""
+    """Returns the first update, and the one to send after YXDOMAIN."""
     name, dhcid = lease.fqdn, lease.dhcid
     address = add(name, lease.rtype, lease.rdata, FORWARD_TTL)
     both = address, add(name, DHCID, dhcid, FORWARD_TTL)
@@ -90,7 +90,7 @@ def forward_add(mode, lease):
 
 
 def forward_remove(mode, lease):
-    """One message after the other."""
+    """Returns the updates to send, in order."""
     name = lease.fqdn
     if mode == "no-check-with-dhcid":
         return [made((), [delete(name, lease.rtype), delete(name, DHCID)])]
@@ -124,7 +124,7 @@ def made(prerequisites, records):
     return Update(zone, tuple(prerequisites), tuple(records))
 
 
-# Who sends them
+# Clients
 
 
 class Client:
@@ -146,7 +146,7 @@ class Client:
             begun.end = time.time()
 
     def read(self, data, request):
-        """The RCODE, or None if this is no answer to it."""
+        """Returns the RCODE, or None if the response does not verify."""
         try:
             wire.verify(data, self.key, wire.request_mac(request))
         except (AssertionError, IndexError):
@@ -154,7 +154,7 @@ class Client:
         return data[3] & 15
 
     async def datagram(self, udp, data, timeout):
-        """The answer that has its ID, as it came, or None."""
+        """Sends a datagram; returns the response with its ID, or None."""
         loop = asyncio.get_running_loop()
         await loop.sock_sendto(udp, data, self.server)
         with contextlib.suppress(TimeoutError):
@@ -221,7 +221,7 @@ class Plain(Client):
     """nsupdate, with and without -v."""
 
     async def by_udp(self, update):
-        """The same octets again and again, from the same port."""
+        """Retransmits the same message from the same port."""
         with udp_socket() as udp, self.message(update) as message:
             request = update.signed(self.key, int(message.mux_clock))
             for i in range(PLAIN_TRIES):

@@ -15,7 +15,7 @@ from wire import NOERROR
 
 
 class Part(NamedTuple):
-    """What a message says of one name."""
+    """The part of a message that concerns one name."""
 
     begin: float
     end: float
@@ -24,7 +24,7 @@ class Part(NamedTuple):
     is_certain: bool
 
     def results(self, content):
-        """What the name may hold after it, if this was the answer."""
+        """Returns the resulting contents that are consistent with rcode."""
         is_allowed = self.update.is_allowed(content)
         if self.is_certain and is_allowed != (self.rcode == NOERROR):
             return []
@@ -32,11 +32,11 @@ class Part(NamedTuple):
 
 
 def possible(content, parts):
-    """All contents that a name may have in the end; none if the answers
-    contradict each other.
+    """Returns all possible final contents of a name; none if the responses are
+    contradictory.
 
-    Each pair is a content, and the numbers of those answered updates that
-    have taken effect before their answer came."""
+    Each pair is a content and the indices of the updates that have taken effect
+    but whose response is still to come."""
     pairs, begun = {(content, frozenset())}, {}
     moments = sorted([(part.begin, 0, i) for i, part in enumerate(parts)] +
                      [(part.end, 1, i) for i, part in enumerate(parts)])
@@ -52,7 +52,7 @@ def possible(content, parts):
 
 
 def spread(pairs, begun):
-    """With each order in which updates that have begun may take effect."""
+    """Extends pairs by every order in which in-flight updates may apply."""
     found, new = set(pairs), list(pairs)
     while new:
         content, done = new.pop()

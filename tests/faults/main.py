@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: ISC
-"""Schedules of faults, several at a time: see ../faults.sh."""
+"""Runs fault schedules in parallel; see ../faults.sh."""
 import argparse
 import collections
 import gc
@@ -23,26 +23,26 @@ import plan  # noqa: E402
 import run  # noqa: E402
 import world  # noqa: E402
 
-# Between two starts, so that the schedules are not all busy at the same time.
+# Delay between starts, so that the schedules' load peaks do not coincide.
 STAGGER_S = 1.2 / os.cpu_count()
 
 
 def arguments():
     parser = argparse.ArgumentParser(prog="faults.sh", description=__doc__)
     parser.add_argument("--schedules", type=int, default=50)
-    parser.add_argument("--seed", type=int, default=1, help="of the first")
+    parser.add_argument("--seed", type=int, default=1, help="first seed")
     parser.add_argument("--strategy", choices=plan.STRATEGIES,
-                        help="in place of what each seed says")
+                        help="override the strategy of each seed")
     parser.add_argument("--faults", metavar="KIND,...", default=plan.KINDS,
                         type=lambda text: text.split(","),
-                        help="no others than " + ", ".join(plan.KINDS))
+                        help="inject only these kinds: " + ", ".join(plan.KINDS))
     parser.add_argument("--program", type=os.path.abspath, required=True,
                         help="a ddns-mux built as in faults.sh")
     parser.add_argument("--jobs", type=int, default=8 * os.cpu_count(),
                         help="schedules at a time, %(default)s")
     parser.add_argument("--out", type=pathlib.Path,
                         default=HERE.parents[1] / "build-faults" / "failed",
-                        help="where evidence goes, %(default)s")
+                        help="evidence directory, %(default)s")
     return parser.parse_args()
 
 
@@ -67,7 +67,7 @@ class Job:
         os.close(inside)
 
     def read(self):
-        """False at the end."""
+        """Reads from the result pipe; returns False at EOF."""
         data = os.read(self.pipe, 1 << 20)
         self.data += data
         return bool(data)
@@ -100,7 +100,7 @@ def run_all(args, directory):
 
 
 def report(args, schedule, result):
-    """One line; and a file, if there is anything to explain."""
+    """Prints a summary line, and writes an evidence file on failure."""
     failures = "; ".join(result.failures)
     acknowledged = result.counts.get("updates with NOERROR", 0)
     line = (f"seed {schedule.seed}: {schedule}: {acknowledged} acknowledged: "
@@ -138,7 +138,7 @@ def main():
 
 
 if __name__ == "__main__":
-    # Whatever has been started ends with this process.
+    # All child processes exit with this one.
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
     try:
         sys.exit(main())

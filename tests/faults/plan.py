@@ -13,7 +13,7 @@ SECONDS, PAST_S = 4.0, 0.3
 PHASE_STEPS = 3
 MAX_STEPS, MAX_SKEW_S = 3 * PHASE_STEPS, 5
 CALM = 0.05  # share of schedules without a fault of servers or networks
-CHANGES_S, PLAIN_S = 12, 6  # in a second
+CHANGES_S, PLAIN_S = 12, 6  # per second
 HOSTS, CLIENTS, ADDRESSES = 12, 8, 10
 TTLS = 300, 1200
 DATA_LOSS = "restored", "wiped"
@@ -147,12 +147,12 @@ def sequence(rng, scope, subject, count, kinds):
             yield Fault(begin, now, kind, scope, subject)
 
 
-# What DHCP servers want
+# DHCP workload
 
 
 def dhcp_jobs(rng, leases, seconds):
-    """Leases begin, move, end, and are taken over; now and then two clients
-    want a name in the same instant."""
+    """Yields lease creations, moves, releases and reassignments. Sometimes two
+    clients claim a name simultaneously."""
     now = 0.0
     while (now := now + rng.expovariate(CHANGES_S)) < seconds:
         fqdn = f"h{rng.randrange(HOSTS)}.{servers.FORWARD}"
@@ -161,7 +161,7 @@ def dhcp_jobs(rng, leases, seconds):
         if old is None:
             if rng.random() < 0.2:
                 yield Job(now, "add", draw_lease(rng, fqdn))
-        elif rng.random() < 0.8:  # else without a word about the old one
+        elif rng.random() < 0.8:  # otherwise the old lease is not removed
             yield Job(now, "remove", old)
             if rng.random() < 0.4:
                 del leases[fqdn]
@@ -178,7 +178,7 @@ def draw_lease(rng, fqdn):
                      number), rng.choice(TTLS))
 
 
-# What others want
+# Other clients' workload
 
 
 def plain_jobs(rng, seconds):
@@ -205,7 +205,7 @@ def draw_update(rng):
 
 
 def acme(rng, name):
-    """Two certificates may want one name at the same time."""
+    """Returns an ACME challenge update. Several tokens may share a name."""
     token = b"\7token %d" % rng.randrange(3)
     return made((), [rng.choice([
         add(name, wire.TXT, token, 60), add(name, wire.TXT, token, 60),

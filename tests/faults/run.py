@@ -105,7 +105,7 @@ class Run:
         raise AssertionError("the targets do not converge")
 
     async def purge(self, is_different):
-        """Each mux has to report the truth. Then all stamps expire."""
+        """Checks each mux's status, then that all stamps expire."""
         if is_different and await self.has_conflicts():
             return
         await self.verify()
@@ -185,7 +185,7 @@ class Run:
         return Result(self.failures, counts, "\n".join(self.notes))
 
     def unlogged(self, found):
-        """Removals that are not in the log of a mux that lived to write it."""
+        """Yields removals that were not logged, unless the mux was killed."""
         logged = {(match[1], match[2].lower(), dns.rdata.from_text(
             "IN", match[3], match[4]).to_digestable())
             for daemon in self.world.daemons

@@ -34,7 +34,7 @@ def asks(begin, end, rcode, *records, given=(), **more):
 FREE, ANY_A = [not_in_use(NAME)], delete(NAME, A)
 ADD_ONE = asks(1, 2, NOERROR, address(1))
 ROWS = {
-    "nobody asked": ([], [""], [ONE]),
+    "no update": ([], [""], [ONE]),
     "acknowledged": ([ADD_ONE], [ONE], ["", TWO]),
     "one after the other": (
         [ADD_ONE, asks(3, 4, NOERROR, ANY_A, address(2))], [TWO],
@@ -43,12 +43,12 @@ ROWS = {
         [asks(1, 4, NOERROR, ANY_A, address(1)),
          asks(2, 3, NOERROR, ANY_A, address(2))], [ONE, TWO],
         ["", f"{ONE}+{TWO}"]),
-    "unanswered": ([asks(1, 2, None, address(1))], [ONE, ""], [TWO]),
+    "no response": ([asks(1, 2, None, address(1))], [ONE, ""], [TWO]),
     "unclear": ([asks(1, 2, SERVFAIL, address(1))], [ONE, ""], [TWO]),
-    "given up before": (
+    "timed out earlier": (
         [asks(1, 2, None, address(1)), asks(3, 4, NOERROR, ANY_A)], [""],
         [ONE]),
-    "given up just now": (
+    "timed out concurrently": (
         [asks(1, 3, None, address(1)), asks(2, 4, NOERROR, ANY_A)],
         [ONE, ""], []),
     "refused": (
@@ -57,7 +57,7 @@ ROWS = {
     "refused, so the other one came first": (
         [asks(1, 4, NOERROR, ANY_A, address(1)),
          asks(1, 4, YXDOMAIN, address(2), given=FREE)], [ONE], [TWO]),
-    "sent again, and done again": (
+    "retransmitted and applied twice": (
         [asks(1, 9, NOERROR, ANY_A, is_repeated=True),
          asks(2, 3, NOERROR, address(1)),
          asks(4, 5, NOERROR, address(2), given=FREE)], [TWO, ""], [ONE]),

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: ISC
-"""Records of DNS UPDATE messages, and what they mean for one name (RFC 2136).
-What a name holds is a frozenset of (type, RDATA)."""
+"""UPDATE records and their effect on one name (RFC 2136).
+
+The content of a name is a frozenset of (type, RDATA)."""
 import functools
 import struct
 from typing import NamedTuple
@@ -16,7 +17,7 @@ CNAME, AXFR = 5, 252
 
 
 class Record(NamedTuple):
-    """Of the prerequisite or the update section, as wire.rr() takes it."""
+    """A prerequisite or update record; the arguments of wire.rr()."""
 
     owner: str
     rtype: int
@@ -49,7 +50,7 @@ def equals(owner, rtype, rdata):
 
 
 def is_met(content, record):
-    """No RRset of these tests is asked for with more than one value."""
+    """Evaluates a prerequisite. Supports only single-value RRset tests."""
     if record.rtype == ANY:
         found = bool(content)
     else:
@@ -68,7 +69,7 @@ def add(owner, rtype, rdata, ttl):
 
 
 def delete(owner, rtype=ANY):
-    """An RRset, or all that the name holds."""
+    """Deletes an RRset, or all RRsets of the name."""
     return Record(owner, rtype, ANY)
 
 
@@ -95,7 +96,7 @@ class Update(NamedTuple):
         return {r.owner.lower() for r in self.prerequisites + self.records}
 
     def part(self, name):
-        """What it says of one name."""
+        """Returns the part of the update that concerns name."""
         return self._replace(
             prerequisites=of_name(self.prerequisites, name),
             records=of_name(self.records, name))
@@ -109,7 +110,7 @@ class Update(NamedTuple):
             for section in self[1:]))
 
     def visible(self):
-        """Without marker and stamps."""
+        """Returns the update without marker and stamps."""
         return Update(self.zone, *(
             tuple(r for r in section if not is_internal(r.owner))
             for section in self[1:]))
@@ -143,7 +144,7 @@ def zone_of(name):
     return next(zone for zone in servers.ZONES if name.lower().endswith(zone))
 
 
-# From the wire; dnspython is too slow for this
+# Parsing; dnspython is too slow for this
 
 
 def read_name(data, at, seen):
@@ -182,7 +183,7 @@ def parse(data):
     return Update(zone, tuple(records[:first]), tuple(records[first:]))
 
 
-# For people
+# Formatting
 
 IF = {IN: "equal to", ANY: "there is", NONE: "there is no"}
 THEN = {IN: "add", ANY: "delete all", NONE: "delete"}
@@ -190,7 +191,7 @@ THEN = {IN: "add", ANY: "delete all", NONE: "delete"}
 
 @functools.cache
 def text(rtype, rdata):
-    """As servers.transfer() has it."""
+    """Formats type and RDATA like servers.transfer()."""
     made = dns.rdata.from_wire(IN, rtype, rdata, 0, len(rdata))
     kind, value = dns.rdatatype.to_text(rtype), made.to_text(chunksize=0)
     return f"{kind} {value.lower() if rtype == wire.PTR else value}"

@@ -78,7 +78,7 @@ max-packet-cache-entries=1024
         self.database.write_bytes(self.empty_database)
 
     def configure(self):
-        """What the other servers have in their configuration."""
+        """Stores the current keys and zones in the database."""
         super().configure()
         with contextlib.closing(sqlite3.connect(self.database)) as db, db:
             db.execute("DELETE FROM tsigkeys")
@@ -279,7 +279,7 @@ async def killed(world, target):
 
 @contextlib.asynccontextmanager
 async def stopped(world, target):
-    """It applies what it was sent afterwards, even if the connection has been
+    """On resuming, the server applies queued updates even if the connection was
     closed meanwhile."""
     target.server.freeze()
     yield
@@ -482,7 +482,7 @@ class World:
             daemon.step_clock()
 
     async def contents(self):
-        """Of each target, as of the last event in the history."""
+        """Returns each target's contents as of the last recorded event."""
         async with asyncio.timeout(TIMEOUT_S):
             while True:
                 await until(lambda: not any(p.in_flight or p.delayed

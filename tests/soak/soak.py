@@ -1,22 +1,22 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: ISC
-"""ddns-mux for a long time under load and faults:
+"""Soak test: runs ddns-mux under sustained load and faults.
 
-    soak.py [--rate UPDATES] [--seed N] [--out FOLDER] MINUTES
+    soak.py [--rate UPDATES] [--seed N] [--out DIR] MINUTES
 
-So many updates a second, one in 20 with a fault of a client or a target;
-workers are killed and stopped, the configuration is reloaded, targets die
-and come back. A second zone is synced, and repaired all the time.
+Sends UPDATES per second, one in 20 with a client or target fault. Meanwhile
+it kills and suspends workers, reloads the configuration and takes targets
+down. A second zone is synced and continually needs repair.
 
-In the middle third nothing is reloaded or killed, so that
-workers grow old. It begins and ends with a pause, so that the accounts of what
-is between can be exact; then all targets die, which makes workers touch most
-of the memory that they may, and their growth is looked at a minute later:
-less than 10 minutes are too short for that. Figures are printed each minute;
-exit status 1 if at the end something has grown, was left, or can't be
-accounted for. Needs root, to see into the processes. In FOLDER:
-soak-faults.log has every fault, soak-samples.log what was seen of processes,
-and soak-daemon.log the daemon's lines."""
+The middle third is the calm phase: no reloads or kills, so leaks accumulate.
+The load pauses at both ends of it, to check the counters exactly. After the
+first pause all targets go down, so that the workers touch most of their
+memory; growth is measured from a minute later. This needs a run of at least
+10 minutes.
+
+Prints a report every minute. Exits with status 1 if the final one shows a
+leak, an error or unaccounted messages. Needs root to inspect the processes.
+Writes soak-faults.log, soak-samples.log and soak-daemon.log to DIR."""
 import argparse
 import collections
 import contextlib
@@ -42,19 +42,19 @@ from soak_watch import kernel_drops  # noqa: E402
 
 WORKERS = 2
 THREADS = 6  # besides the targets': main, sync, and four for zone transfers
-# So few that those never used before, when a worker that was stopped finds
-# many at once, are no growth.
+# Small, so that slots first touched by the burst after a SIGSTOP do not look
+# like a leak.
 IN_HAND = 128
 FAULT_SHARE = 0.05
 SAMPLE_S = 5
 TARGET_TIMEOUT_S = 5
-# Longer than a worker keeps its counts to itself.
+# Longer than the interval at which workers report their counters.
 FRAME_S = 2
-# Longer than a worker is stopped, and a target is waited for then.
+# Longer than a SIGSTOP plus a target timeout.
 PAUSE_S = 12
-# A leak would make more of them in half an hour; chance makes fewer.
+# Growth limits: above the noise, below what a leak adds in half an hour.
 KIB_PARENT, KIB_WORKER, DESCRIPTORS = 128, 512, 8
-ENOUGH = 8  # looks at a worker
+ENOUGH = 8  # per worker
 DROPS = ("no_response", "duplicate", "replay_detected", "short_message",
          "not_request", "invalid_source", "inflight_limit", "blocked",
          "stale_request", "targets_disabled", "crypto_error")
@@ -63,7 +63,7 @@ PROVOKED = [r"was killed by signal 9$", r"ddns-mux\.conf:",
 
 
 class Chaos:
-    """Faults of processes, and targets that die: each about so often."""
+    """Injects process faults and target outages at randomised intervals."""
 
     def __init__(self, soak, seed):
         self.soak, self.loop = soak, soak.loop
@@ -99,7 +99,7 @@ class Chaos:
         return True
 
     def _old_worker(self):
-        """One that serves: its start is not what is meant here."""
+        """Returns a random worker that has finished starting, or None."""
         looks = self.soak.watch.workers
         alive = [pid for pid in self.soak.daemon.workers()
                  if len(looks.get(pid, ())) > 1]
@@ -147,11 +147,11 @@ class Chaos:
 
     def _die(self, target):
         target.is_dead = True
-        self.say("target dead for 20 s", target.fake.label)
+        self.say("target down for 20 s", target.fake.label)
 
         def live():
             target.is_dead = False
-            self.say("target lives", target.fake.label)
+            self.say("target up", target.fake.label)
         self.loop.after(20, live)
 
 
@@ -171,7 +171,7 @@ class Soak:
             workers=WORKERS, control_socket=True, max_inflight_updates=IN_HAND,
             client_deadline_ms=int(CLIENT_DEADLINE_S * 1000),
             sync_zones=[ZONE], replay_cache_size=16384, max_tcp_clients_per_source=100)
-        self.accounts = []  # at the beginning and at the end of the calm
+        self.accounts = []  # at the start and end of the calm phase
         self.daemon = mux.Mux(self._groups(), KEYS, options=(),
                               **self.settings)
 
@@ -182,7 +182,7 @@ class Soak:
             for t in self.targets]
 
     def configure(self, rng):
-        """Another good file: targets in another order, and a limit."""
+        """Writes a valid file with shuffled targets and a changed limit."""
         groups = self._groups()
         rng.shuffle(groups)
         self.daemon.rewrite(groups, KEYS, **{
@@ -223,8 +223,8 @@ class Soak:
         self.loop.is_over = True
 
     def _sample(self):
-        """Calm: no fault of processes for longer than clients wait, and no
-        target is dead."""
+        """Samples the processes. A sample is calm if there was no recent
+        process fault and no target is down."""
         is_calm = (self.now() > self.chaos.last_s + SAMPLE_S
                    and not any(t.is_dead for t in self.targets))
         self.watch.sample(self.now(), WORKERS, is_calm)
@@ -235,13 +235,13 @@ class Soak:
         self.loop.after(60, self._each_minute)
 
     def _pause(self):
-        """Long enough for all to be settled, and told to the parent."""
+        """Pauses the load until the counters are stable, and records them."""
         self.load.pause(PAUSE_S)
         self.synced.pause(PAUSE_S)
         self.loop.after(PAUSE_S - 0.5, lambda: self.accounts.append(
             self._missing(self._stats())))
 
-    # Accounts
+    # Accounting
 
     def _stats(self):
         """The client-side counters; those that are not listed are 0."""
@@ -249,12 +249,12 @@ class Soak:
             r"^(\w+) +(\d+)$", self.daemon.ctl("stats"), re.M)})
 
     def _settle(self):
-        """The counts once they have stopped to change."""
+        """Returns the counters once they have stopped changing."""
         before, deadline = None, time.monotonic() + 30
         while (found := self._stats()) != before or found["updates_in_hand"]:
-            assert time.monotonic() < deadline, f"never quiet: {found}"
+            assert time.monotonic() < deadline, f"counters unstable: {found}"
             before = found
-            time.sleep(FRAME_S)  # what happens is that nothing does
+            time.sleep(FRAME_S)  # wait for the workers' next report
         return found
 
     def _unprovoked(self):
@@ -262,19 +262,19 @@ class Soak:
                 and not any(re.search(p, line) for p in PROVOKED)]
 
     def _calm_growth(self, what, most, unit=""):
-        """The row of the oldest workers."""
+        """Returns the report row for worker growth in the calm phase."""
         third = self.seconds / 3
         found = [growth(looks, what) for looks in (
             [one for one in looks if one.is_calm
              and third + 60 <= one.at < 2 * third]
             for looks in self.watch.grown_ups()) if len(looks) >= ENOUGH]
         grown = max(found, default=0.0)
-        return (f"workers: {what} grown in the calm",
-                f"{grown:+.1f}{unit}" if found else "not yet to be said",
+        return (f"workers: {what} growth when calm",
+                f"{grown:+.1f}{unit}" if found else "too few samples",
                 f"< {most}{unit}", grown < most)
 
     def _memory(self):
-        """(what, found, what it must be, is it so), and so do the others."""
+        """Yields report rows: (label, value, expected, passed)."""
         since = max(self.seconds / 10, min(120, self.seconds / 3))
         warm = [one for one in self.watch.quiet if one.at > since]
         grown = growth(warm, "rss")
@@ -289,7 +289,7 @@ class Soak:
         third = self.seconds / 3
         before = self.watch.most_rss(0, third)
         after = self.watch.most_rss(2 * third, 3 * third)
-        yield ("workers: most RSS before, after the calm",
+        yield ("workers: peak RSS before, after calm",
                f"{before} KiB, {after} KiB", "<= 1.25 times",
                after <= 1.25 * before)
         yield self._calm_growth("descriptors", DESCRIPTORS)
@@ -306,44 +306,45 @@ class Soak:
                "{}, {}".format(*wanted), parent <= wanted[0]
                and worker <= wanted[1])
         now = len(mux.children(self.daemon.pid))
-        yield ("workers: now, most, all in all", "{}, {}, {}".format(
+        yield ("workers: current, peak, total", "{}, {}, {}".format(
             now, watch.most_children, len(watch.workers)),
             f"{WORKERS} at the end", now == WORKERS or not is_last)
         yield ("zombies", str(len(watch.zombies)), "0", not watch.zombies)
         found = self._unprovoked()
-        yield "errors not provoked", str(len(found)), "0", not found
+        yield "unexpected errors", str(len(found)), "0", not found
 
     def _missing(self, total):
-        """Messages that came and have no fate; datagrams that never came."""
+        """Returns the numbers of received messages without a counted outcome,
+        and of sent datagrams that are unaccounted for."""
         return (total["received_udp"] + total["received_tcp"]
                 - total["responses"] - sum(total[name] for name in DROPS),
                 self.load.sent_udp - total["received_udp"]
                 - kernel_drops(self.daemon.udp[1]))
 
     def _accounts(self, total, is_last):
-        """What a killed worker had in hand and had counted since its last
-        frame is lost; so are, while all goes on, those of all workers."""
+        """Yields accounting rows. Allows for the in-flight updates and
+        unreported counts of killed workers and, under load, of all workers."""
         killed = self.chaos.killed
         missing, unseen = self._missing(total)
         most = (killed + (not is_last) * 2 * WORKERS) * IN_HAND
-        yield ("received - answered - silent - dropped", str(missing),
+        yield ("received - responses - dropped", str(missing),
                f"0 to {most}", 0 <= missing <= most)
         most = (killed + (not is_last) * WORKERS) * FRAME_S * self.args.rate
-        yield ("datagrams sent - received - without room", str(unseen),
+        yield ("datagrams sent - received - kernel drops", str(unseen),
                f"0 to {most}", 0 <= unseen <= most)
         if len(self.accounts) == 2:
             before, after = self.accounts
-            yield ("both, before and after the calm", f"{before}, {after}",
+            yield ("both, before and after calm phase", f"{before}, {after}",
                    "the same", before == after)
 
     def _clients(self, is_last):
         load, told = self.load, len(self.load.told)
-        yield ("told NOERROR", f"{told} of {load.sent}", "half of them",
+        yield ("NOERROR responses", f"{told} of {load.sent}", ">= 50 %",
                told >= load.sent / 2)
-        yield ("told so wrongly, and other problems",
+        yield ("false NOERROR and other errors",
                str(len(load.problems)), "0", not load.problems)
         bad = sum(t.bad_copies for t in self.targets)
-        yield "copies that were wrong", str(bad), "0", bad == 0
+        yield "invalid forwarded updates", str(bad), "0", bad == 0
         if not is_last:
             return
         synced, found = self.synced, self.synced.differences()
@@ -351,15 +352,16 @@ class Soak:
                f"{synced.acknowledged}, {synced.wipes}, {found}",
                "0 differences", synced.acknowledged > 0 and found == 0)
         most = self._most_copies()
-        yield ("most copies of an update at a target", str(most), "<= 3",
+        yield ("max. sends of one update to a target", str(most), "<= 3",
                most <= 3)
         served = sum("notice: ready" in line
                      for line in self.daemon.log.lines) - 1
         wanted = self.chaos.counts.get("reload", 0)
-        yield "reloads that served", str(served), str(wanted), served == wanted
+        yield "successful reloads", str(served), str(wanted), served == wanted
 
     def _most_copies(self):
-        """Of updates that no client repeats."""
+        """Returns the most times that a target received one update, excluding
+        client replays."""
         return max((t.copies(serial) for t in self.targets
                     for serial in range(self.load.sent)
                     if "replay" not in self.faults.get(serial, ("",))[0]),
@@ -373,7 +375,7 @@ class Soak:
               f"seed {self.args.seed}")
         for what, found, wanted, is_good in rows:
             print(f"  {what:41} {found:20} "
-                  f"{wanted:13} {'' if is_good else 'WRONG'}".rstrip())
+                  f"{wanted:13} {'' if is_good else 'FAILED'}".rstrip())
         if is_last:
             self._print_counts(total)
         for text in self.load.problems[-5:] + self._unprovoked()[-5:]:
@@ -386,8 +388,8 @@ class Soak:
         times = os.times()
         own = times.user + times.system + sum(
             cpu_s(t.process.pid) for t in self.targets)
-        print("  CPU: daemon {:.1f} %, this test {:.1f} %; it was late by "
-              "{:.2f} s at most".format(
+        print("  CPU: daemon {:.1f} %, this test {:.1f} %; maximum lag "
+              "{:.2f} s".format(
                   100 * self.watch.cpu_s() / self.now(),
                   100 * own / self.now(), self.load.worst_lag_s))
 
@@ -398,8 +400,8 @@ class Soak:
                 counts[fault] = counts.get(fault, 0) + 1
         for title, found in (
                 ("faults", sorted(counts.items())),
-                ("counted", total.items()),
-                ("answers by RCODE", sorted(self.load.rcodes.items()))):
+                ("counters", total.items()),
+                ("responses by RCODE", sorted(self.load.rcodes.items()))):
             text = ", ".join(f"{name} {n}" for name, n in found
                              if isinstance(n, int) and n)
             print(textwrap.fill(f"{title}: {text}", 78, break_on_hyphens=False,
@@ -423,12 +425,12 @@ def main():
     parser.add_argument("--rate", type=int, default=200)
     parser.add_argument("--seed", type=int,
                         default=random.randrange(1 << 32))
-    parser.add_argument("--out", default=".", metavar="FOLDER")
+    parser.add_argument("--out", default=".", metavar="DIR")
     args = parser.parse_args()
     if os.geteuid() != 0:
-        sys.exit("soak.py: the processes hide from everybody but root")
+        sys.exit("soak.py: must run as root to inspect the daemon's processes")
     print(f"seed {args.seed}", flush=True)
-    # The daemon does not outlive us.
+    # Stop the daemon on SIGTERM too.
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
     with contextlib.ExitStack() as stack:
         sys.exit(0 if Soak(args, stack).run() else 1)

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: ISC
-"""The load of soak.py: a loop, clients, and targets, with the faults of
-both. Update number N is named uN, and faults are chosen for numbers before
-the start, so that clients and targets, in processes of their own, agree."""
+"""The event loop, clients and targets of soak.py, and their faults. Update N
+has the name uN. Faults are assigned to update numbers in advance, so that the
+client and target processes agree on them."""
 import contextlib
 import heapq
 import itertools
@@ -18,7 +18,7 @@ KEYS = [wire.Key(f"soak-{hash_}.example.", hash_.encode() * 4, f"hmac-{hash_}")
         for hash_ in ("sha256", "sha384", "sha512")]
 CLIENT_DEADLINE_S = 0.4
 LATE_S = 0.7
-APPLIED = 0x80  # in a mark; the rest counts copies
+APPLIED = 0x80  # flag in a mark; the other bits count receptions
 UDP_SOURCES, KEPT_STREAMS = 24, 4
 NOT_IN_USE = [wire.rr("new." + wire.ZONE, wire.ANY, wire.NONE, 0)]
 
@@ -91,9 +91,8 @@ def choose_faults(rng, count, share):
 
 
 class Target:
-    """A scripted target in a process of its own. Shared with it are marks,
-    an octet for each update, and two more: is it dead, and how many copies
-    were not as they must be."""
+    """A scripted target in its own process. The shared array marks has a byte
+    per update, then a "down" flag and a count of invalid requests."""
 
     def __init__(self, index, faults, count):
         self.index, self.faults = index, faults
@@ -115,7 +114,7 @@ class Target:
         self.marks[-1] = min(255, self.marks[-1] + 1)
 
     def _act(self, r):
-        self.fake.received.clear()  # it keeps everything
+        self.fake.received.clear()  # or the list grows without bound
         r.serial = int(r.owner[1:])
         if r.problem:
             self._complain(f"{r.problem}: {r.data.hex()}")
@@ -174,7 +173,7 @@ class Source:
 
 
 class Stream:
-    """A TCP connection, for one answer or until the server closes it."""
+    """A TCP connection, closed after one response unless is_kept is set."""
 
     def __init__(self, load, is_kept=False):
         self.load, self.is_kept = load, is_kept
@@ -211,7 +210,7 @@ class Stream:
 
 
 class Load:
-    """An open loop: so many updates each second, whatever is answered."""
+    """Open-loop load: a fixed update rate, regardless of responses."""
 
     def __init__(self, loop, mux, targets, faults, rng, rate):
         self.loop, self.mux, self.targets = loop, mux, targets
@@ -244,7 +243,7 @@ class Load:
     # Updates
 
     def _make(self, serial, **odd):
-        """Every tenth has prerequisites, every 20th is large."""
+        """Builds an update. One in 10 has prerequisites; one in 20 is large."""
         records = 40 if serial % 20 == 19 else 1
         owner = f"u{serial}.{wire.ZONE}"
         data = wire.message(
@@ -264,7 +263,8 @@ class Load:
             self._way(serial)(self._make(serial))
 
     def _way(self, serial):
-        """Every eighth by TCP, half of those on connections of their own."""
+        """Returns a send function. One update in 8 uses TCP, half of these on a
+        new connection."""
         if serial % 8:
             return self.rng.choice(self._sources).send
         return self._stream(serial % 16 == 0).send
@@ -280,7 +280,7 @@ class Load:
         return self._kept[i]
 
     def _junk(self, serial):
-        """Octets by chance, or an update that is cut short."""
+        """Sends random data or a truncated update."""
         data = self.rng.randbytes(self.rng.randrange(1, 300))
         if serial % 2:
             data = self._make(serial)
@@ -301,13 +301,13 @@ class Load:
         self._replay(serial, True)
 
     def _half_sent(self, serial):
-        """The server has to close it; until then it costs a place."""
+        """Sends half a message; the server must close the connection."""
         stream, data = Stream(self), self._make(serial)
         stream.raw(len(data).to_bytes(2, "big") + data[:len(data) // 2])
 
         def check():
             if stream.is_open:
-                self.problems.append(f"update {serial}: half, never closed")
+                self.problems.append(f"update {serial}: no read timeout")
         self.loop.after(30, check)
 
     def _reset(self, serial):
@@ -321,7 +321,7 @@ class Load:
         gone.send(self._make(serial))
         gone.close()
 
-    # Answers
+    # Responses
 
     def take(self, data):
         rcode = data[3] & 15
@@ -338,7 +338,7 @@ class Load:
         self.told.add(serial)
 
     def finish(self):
-        """No more updates; answers are still taken."""
+        """Stops sending updates; responses are still processed."""
         self.is_over = True
         for stream in self._kept:
             stream.close()

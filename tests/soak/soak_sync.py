@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: ISC
-"""The synced zone of soak.py: two Knot servers, of which one is wiped again and
-again, and a thread that keeps changing a fixed set of names."""
+"""The synced zone of soak.py: two Knot servers, one of which is wiped
+periodically, and a thread that keeps changing a fixed set of names."""
 import contextlib
 import itertools
 import tempfile
@@ -12,7 +12,7 @@ import dns.exception
 import servers
 
 ZONE = servers.FORWARD
-NAMES, UPDATE_S, WIPE_EVERY = 200, 0.1, 100  # the last in updates
+NAMES, UPDATE_S, WIPE_EVERY = 200, 0.1, 100  # WIPE_EVERY counts updates
 
 
 class SyncedZone:

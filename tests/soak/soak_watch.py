@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: ISC
-"""What soak.py sees of processes, and what it makes of it."""
+"""Samples and evaluates the resource usage of processes, for soak.py."""
 import contextlib
 import os
 import pathlib
@@ -27,7 +27,7 @@ def cpu_s(pid, with_reaped=False):
 
 
 class Look:
-    """One process at one time."""
+    """The resource usage of one process at one time."""
 
     def __init__(self, pid, at, is_calm):
         self.at, self.is_calm = at, is_calm
@@ -40,7 +40,7 @@ class Look:
 
 
 def look(pid, at, is_calm):
-    """None if the process is gone, or a zombie."""
+    """Returns a Sample, or None if the process has exited."""
     try:
         return Look(pid, at, is_calm)
     except (FileNotFoundError, ProcessLookupError, KeyError, IndexError):
@@ -48,7 +48,7 @@ def look(pid, at, is_calm):
 
 
 def growth(looks, what):
-    """By least squares, from the first of them to the last."""
+    """Returns the least-squares growth of an attribute over the samples."""
     if len(looks) < 3:
         return 0.0
     line = statistics.linear_regression(
@@ -60,14 +60,14 @@ class Watch:
     def __init__(self, pid):
         self.pid = pid
         self.parent, self.workers = [], {}
-        self.quiet = []  # of the parent, while no worker came or went
+        self.quiet = []  # parent samples with a stable set of workers
         self.zombies, self.most_children = set(), 0
         self._last_zombies, self._last_children = set(), []
 
     def sample(self, at, workers, is_calm):
         children = mux.children(self.pid)
         now = set(filter(is_zombie, children))
-        # A moment before it is reaped everybody is one.
+        # Every child is briefly a zombie; count those seen twice in a row.
         self.zombies |= now & self._last_zombies
         self._last_zombies = now
         self.most_children = max(self.most_children, len(children))
@@ -82,20 +82,20 @@ class Watch:
                 self.workers.setdefault(pid, []).append(one)
 
     def grown_ups(self):
-        """Of each worker all but the first and the last look: it may have
-        been starting then, or ending."""
+        """Returns each worker's samples without the first and the last, which
+        may show start-up or shutdown."""
         return [looks[1:-1] for looks in self.workers.values()
                 if len(looks) > 3]
 
     def lines(self):
-        """Of each process: when, RSS, PSS, descriptors, was it calm."""
+        """Yields "PID time RSS PSS descriptors calm" for each sample."""
         for pid, looks in {self.pid: self.parent, **self.workers}.items():
             for one in looks:
                 yield (f"{pid} {one.at:.1f} {one.rss} {one.pss} "
                        f"{one.descriptors} {one.is_calm}")
 
     def most_rss(self, since, until):
-        """Of the workers that were young then."""
+        """Returns the peak RSS of the workers started in this period."""
         return max((max(one.rss for one in looks)
                     for looks in self.grown_ups()
                     if since <= looks[0].at < until), default=0)
@@ -106,7 +106,7 @@ class Watch:
 
 
 def kernel_drops(port):
-    """Datagrams that had no room in the sockets of this port."""
+    """Returns the number of datagrams dropped by this port's sockets."""
     rows = pathlib.Path("/proc/net/udp").read_text().splitlines()[1:]
     return sum(int(row.split()[-1]) for row in rows
                if row.split()[1].endswith(f":{port:04X}"))

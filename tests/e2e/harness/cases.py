@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: ISC
-"""Rows of the conformance matrix: one request, one answer, so many copies.
+"""Table-driven cases: a request, the expected response, and the expected number
+of forwarded updates.
 
-One ddns-mux with one worker and one willing target serves a whole table:
-with one worker, whatever is answered at once is answered in order, and a
-probe behind a request proves that nothing else is coming.
-"""
+One ddns-mux with one worker and one target serves a whole table. A single
+worker sends immediate responses in order, so a probe after a request proves
+that no further response is coming."""
 import contextlib
 import dataclasses
 import types
@@ -20,14 +20,14 @@ LONG_KEY = wire.Key(wire.long_name(255, "key.test"), b"L" * 64, "hmac-sha512")
 ZONE_KEY = wire.Key("example.test.", b"Z" * 32)  # named like the zone
 OTHER_KEY = wire.Key("other.example.", b"O" * 32)  # only other.test
 NEAR_KEY = wire.Key("near.example.", b"N" * 32)  # only from 127.0.0.9
-HALF_KEY = wire.Key("half.example.", b"H" * 32)  # 16 octets are enough
+HALF_KEY = wire.Key("half.example.", b"H" * 32)  # accepts 16-octet MACs
 TARGET_ZONES = ["example.test", "other.test", "another.test", "long.test"]
 
 
 @dataclasses.dataclass(frozen=True)
 class Case:
     ident: str
-    make: object  # a function without arguments, or the octets
+    make: object  # the request, or a function that returns it
     want: object
     key: wire.Key = wire.GOLDEN_KEY
     forwarded: int = None  # None: one for a signed NOERROR, else none
@@ -42,7 +42,7 @@ class Case:
 
 
 def table(*rows):
-    """(ident, make, want[, key[, copies]]) tuples for parametrize."""
+    """Builds cases from (ident, make, want[, key[, forwarded]]) tuples."""
     return [Case(*row) for row in rows]
 
 
@@ -51,7 +51,7 @@ def idents(rows):
 
 
 def algorithm_keys():
-    """One key for each algorithm, the truncated names too."""
+    """Returns a key for each algorithm, including the truncated ones."""
     names = ["hmac-md5", *wire.ALGORITHMS]
     names.remove(wire.LONG_NAMES["hmac-md5"])
     return {name: wire.Key(f"{name}.keys.example.", bytes(range(64)), name)
@@ -60,7 +60,7 @@ def algorithm_keys():
 
 @contextlib.contextmanager
 def serve(**settings):
-    """A mux and a target for a module."""
+    """Runs a mux and a target for a test module."""
     keys = [wire.GOLDEN_KEY, ZONE_KEY, LONG_KEY,
             OTHER_KEY.config(zones=["other.test"]),
             NEAR_KEY.config(sources=["127.0.0.9"]),
@@ -74,7 +74,7 @@ def serve(**settings):
 
 
 def forwarded_to(target):
-    """Updates that reached the target, re-sent datagrams counted once."""
+    """Returns the updates that the target received, without duplicates."""
     return list({r.data: r for r in target.received
                  if not r.is_probe}.values())
 
@@ -82,12 +82,12 @@ def forwarded_to(target):
 def same_update(copy, request):
     msg = wire.parse(request)
     assert copy.body == request[4:10] + request[12:msg.additional_start], (
-        "the copy is not the client's update")
+        "the forwarded update differs from the request")
     oracle.check_forwarded(copy.data, copy.target.key, request)
 
 
 def run(world, row, source=None):
-    """One request: its answer, and what the target saw of it."""
+    """Runs a case; returns the response and the forwarded updates."""
     world.target.reset()
     request = row.make() if callable(row.make) else row.make
     with world.mux.udp_client(source=source) as client:
@@ -100,7 +100,7 @@ def run(world, row, source=None):
         check(client.exchange(probe), probe, Response(wire.NOERROR, "signed"))
     *forwarded, last = forwarded_to(world.target)
     assert last.owner == "probe"
-    assert len(forwarded) == row.expected_forwarded, "copies to the target"
+    assert len(forwarded) == row.expected_forwarded, "forwarded updates"
     for copy in forwarded:
         same_update(copy, request)
     return answer, forwarded
@@ -108,6 +108,6 @@ def run(world, row, source=None):
 
 def check_or_dropped(answer, request, row):
     if row.want is None:
-        assert answer is None, "an answer where none belongs"
+        assert answer is None, "unexpected response"
     else:
         check(answer, request, row.want, row.key)

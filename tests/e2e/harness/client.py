@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: ISC
-"""DNS clients over UDP and TCP that see every octet."""
+"""UDP and TCP DNS clients that send and receive raw messages."""
 import select
 import socket
 import struct
@@ -7,8 +7,8 @@ import time
 
 import wire
 
-# For what has to come: it costs nothing when it does, and a machine may be
-# busy. What is measured, or must not come, has times of its own.
+# Timeout for expected events; generous, because the host may be busy. Timing
+# checks and checks for silence use their own timeouts.
 TIMEOUT_S = 30.0
 
 
@@ -21,30 +21,30 @@ def family(address):
 
 
 class Client:
-    """What both have, over send and receive."""
+    """Transport-independent operations, built on send() and receive()."""
 
     def pending(self):
-        """What the server has said to everything sent so far that it
-        answers at once: a probe that is answered at once closes it."""
+        """Returns all unread immediate responses. Sends a probe, whose response
+        marks the end of the list."""
         probe = wire.message(zone=[], flags=0x1000)
         self.send(probe)
         found = []
         while True:
             data = self.receive()
-            assert data is not None, "the server does not answer any more"
+            assert data is not None, "the server no longer responds"
             if data[:2] == probe[:2] and data[2] & 0xf8 == 0x90:
                 return found
             found.append(data)
 
     def exchange_now(self, data):
-        """The answer that needs no target, or None: not a moment's wait."""
+        """Returns the response if it needs no target, otherwise None."""
         self.send(data)
         found = self.pending()
-        assert len(found) <= 1, "more than one answer"
+        assert len(found) <= 1, "more than one response"
         return found[0] if found else None
 
     def receive_id(self, ident, timeout=TIMEOUT_S):
-        """The answer with this ID; others before it are lost."""
+        """Returns the response with this ID, discarding earlier ones."""
         deadline = time.monotonic() + timeout
         while True:
             data = self.receive(remaining(deadline))
@@ -53,7 +53,7 @@ class Client:
 
 
 class Udp(Client):
-    """A connected socket: answers from another address never arrive."""
+    """A connected socket, which ignores datagrams from other addresses."""
 
     def __init__(self, server, source=None):
         self.sock = socket.socket(family(server), socket.SOCK_DGRAM)
@@ -96,8 +96,8 @@ class Tcp(Client):
         if receive_buffer:
             self.sock.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF,
                                  receive_buffer)
-            # A sender's buffer has room for some segments: of the loopback's
-            # own size that would be a megabyte.
+            # The peer's send buffer scales with the MSS; with the loopback
+            # default it would be a megabyte.
             self.sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_MAXSEG, 536)
         self.sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         if source:
@@ -116,7 +116,7 @@ class Tcp(Client):
         self.sock.close()
 
     def reset(self):
-        """Close with RST, as a client that died does."""
+        """Closes with RST, like a crashed client."""
         self.sock.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER,
                              struct.pack("ii", 1, 0))
         self.sock.close()
@@ -134,7 +134,7 @@ class Tcp(Client):
         self.sock.shutdown(socket.SHUT_WR)
 
     def _take(self):
-        """A whole message out of the buffer, or None."""
+        """Pops a complete message from the buffer, or returns None."""
         if len(self.buffer) < 2:
             return None
         size = struct.unpack_from(">H", self.buffer)[0]
@@ -153,7 +153,8 @@ class Tcp(Client):
         self.buffer += data
 
     def receive(self, timeout=TIMEOUT_S):
-        """The next message, or None; Closed when there is no more."""
+        """Returns the next message, or None on timeout. Raises Closed at
+        EOF."""
         deadline = time.monotonic() + timeout
         while True:
             data = self._take()
@@ -169,20 +170,19 @@ class Tcp(Client):
         return self.receive(timeout)
 
     def is_closed(self, timeout=TIMEOUT_S):
-        """Has the server closed it without another message?"""
+        """True if the server closes without sending another message."""
         try:
             return self.receive(timeout) is None and False
         except Closed:
             return True
 
     def pipeline(self, requests, timeout=2 * TIMEOUT_S):
-        """All requests pipelined as fast as the server takes them; the
-        answers in the order of arrival."""
+        """Pipelines requests; returns the responses in order of arrival."""
         out = b"".join(struct.pack(">H", len(r)) + r for r in requests)
         answers, deadline = [], time.monotonic() + timeout
         while len(answers) < len(requests):
             left = remaining(deadline)
-            assert left, f"{len(answers)} of {len(requests)} answers"
+            assert left, f"{len(answers)} of {len(requests)} responses"
             readable, writable, _ = select.select(
                 [self.sock], [self.sock] if out else [], [], left)
             if writable:

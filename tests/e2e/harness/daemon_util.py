@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: ISC
-"""What the tests of the daemon and of its processes share."""
+"""Helpers for tests of the daemon and its processes."""
 import collections
 import os
 import re
@@ -15,7 +15,7 @@ from mux import is_running  # noqa: F401
 from wire import address, golden, sign
 
 
-# The processes hide from everybody but root.
+# Only root can inspect the daemon's processes.
 needs_root = pytest.mark.skipif(os.geteuid() != 0, reason="needs root")
 
 
@@ -33,12 +33,12 @@ def wait_for(condition, what, timeout=TIMEOUT_S):
     deadline = time.monotonic() + timeout
     while not (found := condition()):
         assert time.monotonic() < deadline, what
-        time.sleep(0.01)  # a poll with a limit: nothing tells us
+        time.sleep(0.01)  # there is no event to wait for
     return found
 
 
 def counters(daemon):
-    """What its workers have told, some of it up to a second ago."""
+    """Returns the workers' counters, which may lag by up to a second."""
     mark = daemon.mark()
     daemon.process.send_signal(signal.SIGUSR1)
     line = daemon.wait_log("parent: .*statistics:(.*)", start=mark)
@@ -47,8 +47,8 @@ def counters(daemon):
 
 
 def wait_for_counters(daemon, condition):
-    """The counters, once they are as condition wants them."""
+    """Waits until the counters satisfy condition, and returns them."""
     def look():
         found = counters(daemon)
         return found if condition(found) else None
-    return wait_for(look, "the counters are not as they should be")
+    return wait_for(look, "unexpected counter values")

@@ -1,10 +1,9 @@
 # SPDX-License-Identifier: ISC
-"""What an answer of ddns-mux must look like, to the last octet.
+"""Exact checks of the responses of ddns-mux.
 
-The signs of the conformance matrix: SIGNED, UNSIG, BARE; Z1 and Z0 are
-zone=True and zone=False. Everything not said is fixed: header bits, counts,
-owner and algorithm of the TSIG, times, Original ID.
-"""
+SIGNED, TSIG_ERROR (a TSIG without a MAC) and BARE (no TSIG) describe an
+expected response. Header bits, counts, and the TSIG's owner, algorithm, times
+and Original ID are always checked."""
 import dataclasses
 import struct
 
@@ -48,19 +47,19 @@ def zone_octets(request):
 
 
 def check(answer, request, want, key=wire.GOLDEN_KEY):
-    """AssertionError unless answer is what want says. want may be a tuple
-    of equally good answers."""
+    """Asserts that the response matches want: a Response, or a tuple of
+    alternatives."""
     if isinstance(want, tuple):
         return _check_any(answer, request, want, key)
-    assert answer is not None, "no answer"
+    assert answer is not None, "no response"
     msg = wire.parse(answer)
     _check_header(msg, request, want)
     body = zone_octets(request) if want.zone else b""
     assert answer[12:12 + len(body)] == body, "zone section"
-    assert msg.additional_start == 12 + len(body), "more than the zone"
+    assert msg.additional_start == 12 + len(body), "unexpected records"
     _check_opt(msg, want)
     if want.kind == "bare":
-        assert msg.tsig is None, "TSIG where none belongs"
+        assert msg.tsig is None, "unexpected TSIG"
     else:
         _check_tsig(msg, request, want, key)
         _check_with_dnspython(msg, request, want, key)
@@ -72,7 +71,7 @@ def _check_any(answer, request, choices, key):
     for want in choices:
         try:
             if want is DROP:
-                assert answer is None, "an answer"
+                assert answer is None, "unexpected response"
                 return None
             return check(answer, request, want, key)
         except AssertionError as cause:
@@ -114,12 +113,12 @@ def _check_tsig(msg, request, want, key):
         asked = wire.parse(request).tsig
         assert (tsig.time, tsig.fudge) == (asked.time, asked.fudge)
         assert len(tsig.other) == 6, "Other Data"
-        assert wire.was_now(int.from_bytes(tsig.other, "big")), "its time"
+        assert wire.was_now(int.from_bytes(tsig.other, "big")), "server time"
     else:
         assert wire.was_now(tsig.time), "Time Signed"
         assert tsig.fudge == 300 and tsig.other == b""
     if want.kind == "unsig":
-        assert tsig.mac == b"", "MAC in an unsigned answer"
+        assert tsig.mac == b"", "MAC in an unsigned response"
     else:
         prior = wire.request_mac(request)
         wire.verify(msg.data, key, prior, want.mac_min or key.full)
@@ -135,8 +134,9 @@ DNSPYTHON_ERRORS = {
 
 
 def _dnspython_reads(msg, want, key):
-    """It knows no opcode 7, no zones of odd type or class, and no MAC that
-    is cut under the plain algorithm name."""
+    """True if dnspython can parse the message. It rejects unknown opcodes,
+    unusual zone types and classes, and truncated MACs under the plain algorithm
+    name."""
     plain = all(z.rtype == wire.SOA and z.rclass < wire.NONE
                 for z in msg.zone)
     is_cut = want.mac_min and len(msg.tsig.mac) < key.full
@@ -144,7 +144,7 @@ def _dnspython_reads(msg, want, key):
 
 
 def _check_with_dnspython(msg, request, want, key):
-    """What it makes of the whole message, where it reads such ones."""
+    """Cross-checks the response with dnspython, if that can parse it."""
     if not _dnspython_reads(msg, want, key):
         return
     prior = b"" if want.kind == "unsig" else wire.request_mac(request)

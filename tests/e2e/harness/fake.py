@@ -1,10 +1,9 @@
 # SPDX-License-Identifier: ISC
-"""A target that does what the test says: UDP and TCP on one port of
-loopback, a thread each, every received message kept for inspection.
+"""A scripted target. Each instance has a thread, serves UDP and TCP on one
+loopback port, and records every message that it receives.
 
-A behaviour is a function of one Request, run in the target's thread. The
-ones below cover most needs and combine: both(wrong_id, ok), after(0.1, ok).
-"""
+A behaviour is a function that handles one Request in the target's thread.
+Behaviours can be combined, as in both(ok, disconnect) or after(0.1, ok)."""
 import collections
 import heapq
 import itertools
@@ -22,7 +21,7 @@ from namespace import free_port
 
 LIVE = set()
 FOREIGN_KEY = wire.Key("foreign.example.", b"f" * 32)
-NO_KEY = types.SimpleNamespace(whole=None)  # of an unsigned target
+NO_KEY = types.SimpleNamespace(whole=None)  # for an unsigned target
 
 
 class Connection:
@@ -32,7 +31,7 @@ class Connection:
 
 
 class Request:
-    """One message as the target has received it."""
+    """A message received by the target."""
 
     def __init__(self, target, data, peer, conn=None):
         self.target, self.data, self.peer, self.conn = target, data, peer, conn
@@ -43,7 +42,7 @@ class Request:
         self.problem = self._examine()
 
     def _examine(self):
-        """What the mux did wrong, or None (O3, O4, O5)."""
+        """Returns the protocol errors in the request as text, or None."""
         if not self.target.key:
             return "a TSIG" if self.msg.tsig else None
         try:
@@ -54,11 +53,11 @@ class Request:
         wrong = [text for text, bad in [
             ("flags", self.msg.flags not in (wire.UPDATE_FLAGS, 0)),
             ("Original ID", tsig.original_id != self.msg.ident),
-            # Its clock may be set while it asks for itself.
+            # A test may step the mux's clock during a probe.
             ("time", not is_now and not self.is_own),
             ("fudge", tsig.fudge != 300),
             ("Error", tsig.error != 0), ("Other", tsig.other != b""),
-            # A client's EDNS goes along with its question only.
+            # A client's OPT record is forwarded only with queries.
             ("additional", [r.rtype for r in self.msg.additional
                             if r.rtype != wire.OPT or self.msg.opcode != 0]
              != [wire.TSIG]),
@@ -73,7 +72,7 @@ class Request:
 
     @property
     def body(self):
-        """What must be the client's, octet for octet (O6)."""
+        """The part that must be identical to the client's update."""
         return self.data[4:10] + self.data[12:self.msg.additional_start]
 
     @property
@@ -84,12 +83,13 @@ class Request:
 
     @property
     def is_poll(self):
-        """Is anybody there? No client asks for the root."""
+        """True for a health check, which is a query for the root."""
         return self.msg.opcode == 0 and self.data[12] == 0
 
     @property
     def is_probe(self):
-        """Of a zone: a question, or "the apex is in use" and no update."""
+        """True for a zone probe: a query, or an UPDATE with nothing but the
+        prerequisite "the apex is in use"."""
         body = self.data[self.msg.zone[0].end:self.msg.additional_start]
         return self.msg.opcode == 0 or body == bytes.fromhex(
             "c00c00ff00ff000000000000")
@@ -97,7 +97,8 @@ class Request:
     def build(self, rcode=0, *, ident=None, opcode=None, qr=1, tc=0, aa=0,
               zone=None, additional=(), counts=None, signed=True, key=None,
               prior="mine", **tsig):
-        """An answer; the keywords make it odd. zone: list of entries."""
+        """Builds a response. Keywords override fields; zone is a list of
+        encoded entries."""
         if opcode is None:
             opcode = self.msg.opcode
         flags = qr << 15 | opcode << 11 | aa << 10 | tc << 9 | rcode
@@ -121,7 +122,7 @@ class Request:
             self.target.udp.sendto(data, self.peer)
 
     def raw(self, octets):
-        """Octets into the stream, without a length."""
+        """Writes to the TCP stream without a length prefix."""
         if not self.conn.is_open:
             return
         try:
@@ -159,7 +160,7 @@ def octets(data):
 
 
 def stream(data):
-    """Octets into the TCP stream."""
+    """Writes raw data to the TCP stream."""
     return lambda r: r.raw(data)
 
 
@@ -207,15 +208,15 @@ def from_another_address(r):
 
 
 def willing(r):
-    """To what ddns-mux asks for itself: all is as it thinks, and a name that
-    is asked for holds nothing. Who is silent is so to everybody, but not before
-    the first client: no update would ever come to it."""
+    """Default behaviour for the mux's own requests: an empty NOERROR response.
+    A silent target drops these too, but only after the first client request;
+    otherwise it would be marked down before receiving any update."""
     if r.target.default is not drop or not r.target.received:
         r.reply(aa=1)
 
 
 class Gate:
-    """Holds requests until the test lets them go, in its own order."""
+    """Holds requests until the test releases them."""
 
     def __init__(self):
         self.held = []
@@ -233,7 +234,7 @@ class Gate:
             return list(self.held)
 
     def open(self, behaviour=ok, reverse=False):
-        """Let all go that are held."""
+        """Releases all held requests."""
         with self.arrived:
             going, self.held = self.held, []
         for r in reversed(going) if reverse else going:
@@ -243,8 +244,9 @@ class Gate:
 class FakeTarget:
     def __init__(self, label, default=ok, key=None, udp=True, tcp=True,
                  port=0, apart=True):
-        """apart: what ddns-mux asks for itself does not count as received,
-        and is answered by own_default. Polls never count."""
+        """With separate_own, the mux's own requests go to self.own instead of
+        self.received, and own_default handles them. Health checks are always
+        treated that way."""
         self.label, self.default, self.apart = label, default, apart
         key = key or wire.Key(f"mux-{label}.example.",
                               label.encode() * 8 + bytes(32))
@@ -253,7 +255,7 @@ class FakeTarget:
         self.received, self.connections, self.accepted = [], [], 0
         self.own, self.own_default = [], willing
         self.errors = []
-        self.mux_ahead_s = 0  # what the clock of ddns-mux is ahead of ours
+        self.mux_ahead_s = 0  # clock skew of ddns-mux
         self.changed = threading.Condition()
         self._timers, self._order = [], itertools.count()
         self._posted = collections.deque()
@@ -261,8 +263,8 @@ class FakeTarget:
         self._bind(udp, tcp, port)
 
     def _bind(self, udp, tcp, port):
-        """One port for both; without one of them that transport is refused
-        by the kernel."""
+        """Binds UDP and TCP to one port. The kernel refuses traffic on a
+        disabled transport."""
         self.port = port or free_port()
         self.udp = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
         self.udp.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 1 << 22)
@@ -286,11 +288,11 @@ class FakeTarget:
         return {**group, **more}
 
     def open_tcp(self):
-        """It has taken no connections so far."""
+        """Starts to accept connections, on a target with tcp=False."""
         self.listener.listen(128)
         self.post(lambda: self._watch(self.listener, self._on_accept))
 
-    # Life
+    # Life cycle
 
     def __enter__(self):
         self._selector = selectors.DefaultSelector()
@@ -347,7 +349,8 @@ class FakeTarget:
     # Receiving
 
     def _read_what_waits(self):
-        """In the target's thread; a flood has no end, so not for ever."""
+        """Reads pending input, with a limit in case of a flood. Runs in the
+        target's thread."""
         for _ in range(1000):
             waiting = [key for key, _ in self._selector.select(0)
                        if key.fileobj is not self._inside]
@@ -401,7 +404,7 @@ class FakeTarget:
     def _receive(self, data, peer, conn=None):
         try:
             self._act_on(data, peer, conn)
-        except Exception:  # shown by check(), in the thread of the test
+        except Exception:  # reported by check(), in the test's thread
             self.errors.append(data.hex() + "\n" + traceback.format_exc())
 
     def _act_on(self, data, peer, conn):
@@ -417,11 +420,11 @@ class FakeTarget:
             self.changed.notify_all()
         behaviour(request)
 
-    # For the test
+    # Interface for tests
 
     def reset(self, default=ok):
-        """Forget what was received; from now on do this. What has been sent by
-        now is still read as it was to be."""
+        """Clears the recorded requests and sets the default behaviour. Requests
+        already sent still get the previous behaviour."""
         is_done = threading.Event()
 
         def forget():
@@ -438,7 +441,7 @@ class FakeTarget:
         self._check(former)
 
     def set_script(self, *behaviours):
-        """The next requests get these, one each."""
+        """Queues one behaviour for each of the next requests."""
         with self.changed:
             self.script.extend(behaviours)
 
@@ -452,7 +455,7 @@ class FakeTarget:
             return list(self.received)
 
     def check(self):
-        """Every request was made as it must be."""
+        """Asserts that every received request was valid."""
         self._check(self.received + self.own)
 
     def _check(self, received):
@@ -464,12 +467,12 @@ class FakeTarget:
 
     def report(self):
         lines = self.errors + [
-            f"{r.at:.3f} {r.transport} {r.peer[1]} {r.problem or 'good'} "
+            f"{r.at:.3f} {r.transport} {r.peer[1]} {r.problem or 'OK'} "
                  f"{r.data[:80].hex()}" for r in self.received[-40:]]
         return "\n".join(lines)
 
 
 
 def closed(label):
-    """Nobody listens there, by UDP or TCP."""
+    """Returns a target that refuses both UDP and TCP."""
     return FakeTarget(label, udp=False, tcp=False)

@@ -1,10 +1,9 @@
 # SPDX-License-Identifier: ISC
-"""Messages by chance, but with structure: what kea-dhcp-ddns and nsupdate
-send, with a few things odd about each, signed behind that or before it.
+"""Structure-aware random messages: updates from kea-dhcp-ddns and nsupdate,
+mutated before or after signing.
 
-A draft's sections are lists of records in wire form, so that counts, order
-and signature stay right where nothing was done to them on purpose.
-"""
+A draft's sections are lists of wire-format records, so counts, order and
+signature stay valid unless a mutation changes them."""
 import dataclasses
 import pathlib
 import struct
@@ -20,7 +19,7 @@ NOW = 1700000000
 OWNERS = ["h1.example.test", "H2.Example.TEST", "example.test", "test",
           "x.example.test", "notexample.test", wire.long_name(255, "test"),
           b"\1a\xc0\x0c", b"\1a\xc0\x00", b"\xc0\x0c", b"\1a\xc0\xff"]
-# Those of RFC 1035, those that others know more of, the unknown, the meta.
+# RFC 1035 types, later types, unknown types and meta-types.
 TYPES = [*range(0, 60), 99, 109, 249, 250, 251, 252, 253, 254, 255, 256, 257,
          65280, 65535]
 CLASSES = [IN, NONE, ANY, CH, 0, 2, 65535]
@@ -35,12 +34,12 @@ OPTIONS = [b"", b"\0\3\0\0", b"\xfd\xe9\0\3abc", b"\0\3\0\xff", b"\0\3\0",
 
 @dataclasses.dataclass
 class Draft:
-    """zone, prerequisites, updates, additional; how to sign."""
+    """An unsigned message: its four sections, and arguments for sign()."""
     sections: list
     flags: int = wire.UPDATE_FLAGS
     counts: list = dataclasses.field(default_factory=lambda: [0] * 4)
     tsig: dict = dataclasses.field(default_factory=dict)
-    behind: bytes = b""  # behind the last record, the TSIG included
+    behind: bytes = b""  # appended after the TSIG
 
     def body(self):
         counts = [max(0, len(s) + more)
@@ -50,8 +49,8 @@ class Draft:
 
 
 def drafts():
-    """As sections of records; where one is replaced, what others point at
-    may be gone: odd enough."""
+    """Yields the seed messages as sections of records. Replacing a record may
+    invalidate compression pointers, which is a useful mutation too."""
     bodies = [*seeds.UPDATES.values(), *seeds.nsupdate().values(),
               wire.golden(ident=1), wire.golden(ident=1, updates=[])]
     for body in bodies:
@@ -60,7 +59,7 @@ def drafts():
             msg.zone, msg.prereqs, msg.updates, msg.additional)]
 
 
-# What can be odd. Each changes the draft in place.
+# Mutations. Each changes the draft in place.
 
 
 def record(rng):
@@ -69,7 +68,7 @@ def record(rng):
 
 
 def likely_record(rng):
-    """Odd in one way at most."""
+    """Returns a nearly valid record."""
     fields = dict(owner="h1.example.test", rtype=A, rclass=IN, ttl=0,
                   rdata=bytes(4))
     odd = rng.choice([("owner", OWNERS), ("rclass", CLASSES), ("ttl", TTLS),
@@ -105,7 +104,7 @@ def move_record(rng, draft):
 
 
 def damage_record(rng, draft):
-    """An octet of a record, whatever it means."""
+    """Corrupts a record at a random offset."""
     section = rng.choice([s for s in draft.sections if s])
     at = rng.randrange(len(section))
     section[at] = change_octets(rng, section[at])
@@ -150,7 +149,7 @@ def odd_glue(rng, draft):
 
 
 def odd_tsig(rng, draft):
-    """One of the fields, a few of them so that it still is good."""
+    """Changes a TSIG field. Some choices leave the TSIG valid."""
     draft.tsig.update(rng.choice([
         dict(time=NOW + rng.choice([-301, -300, 300, 301, -1000, 2 ** 33])),
         dict(time=0), dict(time=2 ** 48 - 1),
@@ -194,7 +193,7 @@ def change_octets(rng, data):
 
 
 def messages(rng, count, keys):
-    """So many; a key that belongs to nobody may be among the keys."""
+    """Yields count messages. keys may include keys unknown to the mux."""
     bases = list(drafts())
     for _ in range(count):
         draft = Draft([list(s) for s in rng.choice(bases)])

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: ISC
-"""ddns-muxctl genkey, and what it has printed."""
+"""Runs ddns-muxctl genkey and parses its output."""
 import base64
 import re
 import shlex
@@ -13,7 +13,7 @@ COMMENT = re.compile(r"^# (.*):\n", re.MULTILINE)
 
 
 def genkey(*words, status=0, **how):
-    """What it says: on standard output, or else on standard error."""
+    """Runs genkey; returns its stdout, or its stderr on failure."""
     done = subprocess.run([mux.CTL, "genkey", *words], capture_output=True,
                           text=True, check=False, **how)
     assert done.returncode == status, done
@@ -22,7 +22,7 @@ def genkey(*words, status=0, **how):
 
 
 class GeneratedKey:
-    """The parts of one run's output, as an administrator cuts them out."""
+    """The output of one genkey run, split into configuration snippets."""
 
     def __init__(self, directory, *words):
         self.directory = directory
@@ -39,7 +39,7 @@ class GeneratedKey:
         self.parts = dict(zip(pieces[::2], bodies))
 
     def part(self, word):
-        """The one whose comment has this word."""
+        """Returns the snippet whose comment contains word."""
         [found] = [body for comment, body in self.parts.items()
                    if word in comment]
         return found
@@ -49,7 +49,7 @@ class GeneratedKey:
 
 
 def run(*command, **how):
-    """A program that has nothing to complain of."""
+    """Runs a command and asserts that it succeeds."""
     done = subprocess.run(command, capture_output=True, text=True,
                           timeout=30, check=False, **how)
     assert done.returncode == 0, f"{done.args}\n{done.stdout}{done.stderr}"
@@ -57,8 +57,8 @@ def run(*command, **how):
 
 
 def run_pdnsutil(printed, directory, zone):
-    """The printed commands as they stand there, in a shell, for the server
-    that has its configuration in that folder."""
+    """Runs the printed PowerDNS commands in a shell, for the server configured
+    in directory."""
     commands = printed.part("PowerDNS").replace(" ZONE ", f" {zone} ")
     real = shlex.join(["command", find_program("pdnsutil"),
                        f"--config-dir={directory}"])

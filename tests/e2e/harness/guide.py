@@ -1,13 +1,13 @@
 # SPDX-License-Identifier: ISC
-"""Reads the guides in doc/: what is indented by four blanks is a block, and
-the paragraph before it says what it is.
+"""Parses the guides in doc/. Text indented by four spaces is a block; its
+first line or the preceding paragraph determines its kind:
 
-host# command   commands, with what they print below them; a line that is
+host# command   commands, followed by their expected output; a line that is
                 indented further belongs to the command above it
 "On HOST, /file:", "On HOST and HOST, in /file:"
-                a whole file, or something to be put into one
+                a whole file, or a fragment to merge into one
 "... logs:"     lines of a log
-Anything else is a figure.  "..." in what is printed or logged is anything.
+Anything else is a figure. In output and logs, "..." is a wildcard.
 """
 import pathlib
 import re
@@ -38,12 +38,12 @@ class Block(NamedTuple):
     text: str
     hosts: tuple = ()
     path: str = ""
-    secret: str = ""  # the file whose content SECRET== stands for
+    secret: str = ""  # the key file whose secret replaces SECRET==
     commands: tuple = ()
 
 
 def pattern(line):
-    """What a line of a log or of output has to match."""
+    """Converts a documented log or output line to a regex."""
     return ".*".join(map(re.escape, line.split("...")))
 
 
@@ -79,7 +79,7 @@ def path(name):
 
 
 def split(lines):
-    """Commands begin a block of their own."""
+    """Splits lines so that commands start a new block."""
     parts = [[]]
     for line in lines:
         if PROMPT.fullmatch(line) and parts[-1] and not parts[-1][-1]:
@@ -93,7 +93,7 @@ def split(lines):
 
 
 def read(name):
-    """Its blocks, in their order."""
+    """Returns the blocks of a guide, in order."""
     where, paragraph, lines, found = f"{name} 0", [], [], []
     before = ""
     for line in path(name).read_text().split("\n") + ["end"]:
@@ -115,12 +115,12 @@ GUIDES = {name: read(name) for name in NAMES}
 
 
 def section(name):
-    """The blocks of "KEA 2"."""
+    """Returns the blocks of a section, such as "KEA 2"."""
     found = [b for b in GUIDES[name.split()[0]] if b.section == name]
     assert found, f"there is no {name}"
     return found
 
 
 def sections():
-    """Those that have blocks."""
+    """Returns the names of all sections that contain blocks."""
     return {b.section for blocks in GUIDES.values() for b in blocks}

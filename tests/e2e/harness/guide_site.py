@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: ISC
-"""The hosts of the guides, on which their blocks are done to the letter, and
-which sections of them a test does."""
+"""Executes the guides' blocks verbatim on the example hosts, and tracks which
+sections the tests cover."""
 import contextlib
 import functools
 import json
@@ -22,8 +22,8 @@ MUX_CONF = "/etc/ddns-mux/ddns-mux.conf"
 D2_CONF = "/etc/kea/kea-dhcp-ddns.conf"
 D2 = "kea-dhcp-ddns-server"
 
-# What a guide takes for granted: servers with the zones, no updates yet, and
-# what README's installation has made.
+# Prerequisites of the guides: servers that have the zones but allow no updates
+# yet, and the installation described in README.
 BEFORE = {
     "kea": """rm -rf /var/lib/ddns-mux # of a daemon that was tried here
               useradd --system --home-dir /nonexistent _ddns-mux
@@ -49,7 +49,7 @@ EMPTY_ZONE = """@ 3600 SOA ns.example.net. hostmaster 1 3600 600 604800 60
 """
 ZONE_DIR = {"bind": "/var/lib/bind", "knot": "/var/lib/knot"}
 
-# Commands that tell of a failure by their exit status, too.
+# Commands that are expected to exit with a non-zero status.
 FAILURES = {
     ("CONSISTENCY 7", "ddns-muxctl compare example.org"),
     ("CONSISTENCY 7", "ddns-muxctl sync example.org --from pdns-2 --dry-run"),
@@ -59,7 +59,7 @@ FAILURES = {
     ("TROUBLESHOOTING 8", "ddns-muxctl probe pdns-2 example.org"),
 }
 
-# For those who use fixture_base: to make a site takes long.
+# Keeps users of fixture_base in one process, because set-up is slow.
 one_site = pytest.mark.xdist_group("guides")
 
 # Sections of guides, and the tests that follow them.
@@ -67,7 +67,8 @@ FOLLOWED = {}
 
 
 def follows(*sections):
-    """Such a test takes a site, and has done all blocks of the sections."""
+    """Decorates a test that takes a Site and must execute every block of the
+    sections."""
     def decorate(test):
         FOLLOWED.update(dict.fromkeys(sections, test.__name__))
 
@@ -82,8 +83,8 @@ def follows(*sections):
 
 
 def patient(path, text):
-    """Where all servers and a busy machine are one, an update takes longer
-    than the guides have to reckon with. Lines keep their numbers."""
+    """Raises the documented timeouts, because all servers share one busy host.
+    Preserves line numbers."""
     if path == MUX_CONF:
         return "client_deadline_ms = 1800; " + text
     return text.replace('timeout": 500', 'timeout": 2000')
@@ -126,7 +127,7 @@ class Site:
     # Blocks
 
     def take(self, block):
-        """It is the test that does it."""
+        """Marks a block as handled by the test itself, and returns it."""
         self.undone.remove(block)
         return block
 
@@ -135,7 +136,7 @@ class Site:
             self.do(block, edit)
 
     def do(self, block, edit=None):
-        """edit: what becomes of a file with this part put into it."""
+        """Executes a block. edit(old, part) merges a fragment into a file."""
         if block in self.undone:
             self.undone.remove(block)
         if block.kind == guide.COMMANDS:
@@ -159,14 +160,14 @@ class Site:
         return block.text.replace("SECRET==", self.secret(block.secret))
 
     def secret(self, file):
-        """What a reader takes out of a key file."""
+        """Returns the secret in a key file."""
         text = self.kea.run(f"cat /etc/ddns-mux/{file}")
         return re.search(r'secret "(.*)"', text)[1]
 
     def edit(self, path, change, host="kea"):
         old = self.host(host).run(f"cat {path}")
         new = change(old)
-        assert new != old, f"{path} stays as it was"
+        assert new != old, f"{path} is unchanged"
         self.host(host).write(path, new)
 
     def command(self, command, section):
@@ -174,7 +175,7 @@ class Site:
         if words[0] == "cd":
             host.directory = words[1]
             host.run("true")
-        elif words[0] == "service":  # no init: the harness is what starts it
+        elif words[0] == "service":  # no init system
             assert words[2] == "restart"
             host.restart(words[1])
         elif words[0] == "scp":  # no ssh
@@ -186,7 +187,7 @@ class Site:
             assert (done.returncode != 0) == has_failed, done
 
     def copy(self, host, words):
-        """scp -p FILE root@ADDRESS:[FOLDER/]"""
+        """Emulates scp -p FILE root@ADDRESS:[DIRECTORY/]."""
         address, directory = words[3].removeprefix("root@").split(":")
         name, = (n for n, a in ADDRESSES.items() if a == address)
         self.host(name).write(f"{directory or '/root/'}{words[2]}",
@@ -199,7 +200,7 @@ class Site:
                 if n in self.kea.running}
 
     def mark(self):
-        """Lines from here on are looked at."""
+        """Makes wait_log() ignore the lines logged so far."""
         self.marks = {name: len(lines) for name, lines in self.logs().items()}
 
     def wait_log(self, line):
@@ -212,10 +213,10 @@ class Site:
         wait_until(is_there, LIMIT, f"a line like {line!r} in "
                    + "\n".join(self.kea.log(n).tail(20) for n in self.logs()))
 
-    # What Kea's DHCP server tells D2
+    # Name change requests, as sent by Kea's DHCP server to D2
 
     def lease(self, kind="add", client=None, name=None, address=None):
-        """One request, and what D2 makes of it."""
+        """Sends one request; returns the result that D2 logs."""
         self.number += 1
         name = name or f"host-{self.number}.example.org."
         address = address or f"192.0.2.{self.number}"
@@ -234,11 +235,11 @@ class Site:
         self.sender.stdin.write(json.dumps(request) + "\n")
         self.sender.stdin.flush()
 
-    # What a test changes
+    # Configuration changes
 
     def change(self, path, change):
-        """restore() undoes it.  Each daemon begins anew, so that it logs at
-        once what it would not log again so soon."""
+        """Edits a file until restore(). Restarts the daemons, which also resets
+        their log rate limits."""
         self.edit(path, change)
         for service in READERS.values():
             self.kea.restart(service)
@@ -248,7 +249,7 @@ class Site:
         self.kept = {path: self.kea.run(f"cat {path}") for path in READERS}
 
     def restore(self):
-        """As it was when it was kept."""
+        """Restores the state saved by keep()."""
         for path, service in READERS.items():
             is_changed = self.kea.run(f"cat {path}") != self.kept[path]
             if is_changed:
@@ -265,7 +266,7 @@ READERS = {MUX_CONF: "ddns-mux", D2_CONF: D2}
 
 
 def check_output(command, found):
-    """All of it, in order; "..." is any number of lines."""
+    """Matches a command's whole output; "..." matches any number of lines."""
     pattern = ""
     for line in command.printed:
         pattern += r"(.*\n)*?" if line == "..." else guide.pattern(line) + "\n"
@@ -273,7 +274,7 @@ def check_output(command, found):
 
 
 def set_up(site):
-    """What all other sections build upon."""
+    """Executes the sections that all others depend on."""
     for section in BASE:
         site.follow(section)
     site.keep()

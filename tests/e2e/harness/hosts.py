@@ -1,8 +1,7 @@
 # SPDX-License-Identifier: ISC
-"""Hosts that exist for one test: each has a network of its own, with an
-address in a common one, and its own /etc, /root, /run, /usr/local/share and
-/var, which begin as this machine's.  What is written there ends with the
-host."""
+"""Temporary hosts built from Linux namespaces. Each has an address on a shared
+bridge, an empty /run, and overlays on /etc, /root, /usr/local/share and /var,
+which are discarded with the host."""
 import pathlib
 import re
 import subprocess
@@ -42,10 +41,10 @@ ip link set "h$1" master br0 up
 
 
 class Service(NamedTuple):
-    """As the package starts it, but in the foreground."""
+    """A service, started as by its package but in the foreground."""
 
     command: str
-    ready: str  # in its log, or "$ command" that succeeds then
+    ready: str  # log text, or a "$ command" that succeeds when ready
     user: str = ""
     before: str = ""  # what its unit or init script prepares
     environment: dict = {}
@@ -108,7 +107,7 @@ class Network(Namespace):
 
 
 class Host(Namespace):
-    """Commands run there as a shell of root runs them."""
+    """A host that runs commands in a root shell."""
 
     def __init__(self, network, name, address):
         super().__init__(["-m", "-n"], HOST)
@@ -134,7 +133,7 @@ class Host(Namespace):
         return ["nsenter", "-t", self.pid, "-m", "-n", "--", *command]
 
     def shell(self, script):
-        """The finished run of a script, whatever its status."""
+        """Runs a script; returns the CompletedProcess, even on failure."""
         return subprocess.run(
             self.enter("sh", "-c", f"cd {self.directory}\n{script}"),
             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
@@ -147,7 +146,7 @@ class Host(Namespace):
         return done.stdout
 
     def write(self, path, text):
-        """A new file, or a new content of one that keeps its mode."""
+        """Writes a file. An existing file keeps its mode."""
         subprocess.run(self.enter("tee", path), input=text, text=True,
                        stdout=subprocess.DEVNULL, check=True, cwd="/")
 

@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: ISC
-"""The kinds of messages that kea-dhcp-ddns sends, by their prerequisites,
-and the rule that folds the outcomes of the targets into one answer, written
-a second time from sections 11 and 2.1 of the design."""
+"""The kinds of update that kea-dhcp-ddns sends, and an independent
+implementation of the rule that aggregates the targets' RCODEs."""
 import itertools
 
 import wire
@@ -67,7 +66,7 @@ _labels = (f"n{i}".encode() for i in itertools.count())
 
 
 def fresh(kind):
-    """Of names that no update has had before: it waits for none."""
+    """Returns an update of unused names, which waits for no other update."""
     zone, *sections = SHAPES[kind]
     label = next(_labels)
     label = bytes([len(label)]) + label
@@ -88,18 +87,18 @@ def classify(kind, outcome):
 
 
 def best(kind, confirming):
-    """By the kind's precedence; a message of another shape is answered by
-    the first target, in configuration order, that has a verdict."""
+    """Selects an RCODE by the kind's precedence. For other kinds, the first
+    failed prerequisite in configuration order wins."""
     order = PRECEDENCE.get(kind)
     if order is None:
         order = [code for code in confirming if code in VERDICTS] + [NOERROR]
     code = next(code for code in order if code in confirming)
-    # Kea goes on after NXRRSET, whatever its version.
+    # Every Kea version continues after NXRRSET.
     return NXRRSET if (order, code) == (_REMOVE_2, YXRRSET) else code
 
 
 def fold(kind, outcomes, need, unconfirmed):
-    """The RCODE of the answer, or None for silence."""
+    """Returns the expected RCODE, or None for no response."""
     classes = [classify(kind, o) for o in outcomes]
     confirming = [o for o, c in zip(outcomes, classes) if c == "confirming"]
     if len(confirming) >= need:

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: ISC
-"""Where ddns-mux accepts or refuses a message on purpose, and dnspython or
-ldns does not: the reviewed list. ldns leaves much to its callers."""
+"""The reviewed list of messages that ddns-mux deliberately treats differently
+from dnspython or ldns. ldns leaves many checks to its callers."""
 import dataclasses
 import struct
 
@@ -12,26 +12,26 @@ import wire
 from generator import NOW
 from wire import ANY, IN, NONE, NS, RP
 
-# The configuration behind it.
-HALF_KEY = wire.Key("half.example.", b"H" * 32)  # 16 octets are enough
+# The configuration that the list assumes.
+HALF_KEY = wire.Key("half.example.", b"H" * 32)  # accepts 16-octet MACs
 SERVED_ZONES, HALF_ZONES = ["test", "arpa"], ["test"]
 MAX_FUDGE = 300
 META = {0, wire.OPT, *range(wire.TKEY, 256)}
-# Types whose RDATA ddns-mux reads; those of them that dnspython knows by the
-# name of their like only; and others that ldns reads, but dnspython does not:
-# NSAP-PTR, SIG, NXT, SINK, TALINK.
+# OLD: obsolete types, mapped to a type of the same format that dnspython knows.
+# READ: types whose RDATA ddns-mux parses. LDNS_READS: types that only ldns
+# parses (NSAP-PTR, SIG, NXT, SINK, TALINK).
 OLD = {3: NS, 4: NS, 7: NS, 8: NS, 9: NS, 14: RP}
 READ = {*range(1, 10), *range(12, 19), 21, 26, 28, 33, 35, 36, 39}
 LDNS_READS = {23, 24, 30, 40, 58}
-# What no key may change by default: anywhere, and of the zone itself.
+# Types that no key may change by default: at any name, and at the apex.
 NEVER, APEX = (65402, 39), {NS, wire.SOA, 48, 51, 59, 60, 62, 63, ANY}
 
 
-# Conditions on a wire.Message, which may have octets behind its last record
+# Predicates on a wire.Message, which may have trailing data
 
 
 def a_record(condition, *sections):
-    """Does one of these sections have a record that meets it?"""
+    """Returns a predicate: some record in the sections meets condition."""
     return lambda m: any(condition(r) for s in sections
                          for r in getattr(m, s))
 
@@ -57,7 +57,7 @@ def is_any_or_none(r):
 
 
 def names_all(r):
-    """ANY stands for all of a name's types."""
+    """True if the record refers to all RRsets of its name."""
     return r.rtype == ANY and is_any_or_none(r) and not r.rdata
 
 
@@ -66,7 +66,7 @@ def lacks_value(r):
 
 
 def blotted(m):
-    """No name can be read from this header."""
+    """Returns the message with a header that cannot be parsed as a name."""
     return b"\xff" * 12 + m.data[12:]
 
 
@@ -80,7 +80,7 @@ def points_into_header(m):
 
 
 def is_bad_rdata(m, r):
-    """By dnspython, asked for this record alone."""
+    """True if dnspython rejects the record's RDATA."""
     try:
         dns.rdata.from_wire(IN, OLD.get(r.rtype, r.rtype), blotted(m),
                             r.end - len(r.rdata), len(r.rdata))
@@ -112,7 +112,7 @@ def has_outsider(m):
 
 
 def changes_apex(m):
-    """Who serves the zone and how it is signed, or a program of PowerDNS."""
+    """True if the update changes a type that is protected by default."""
     return any(r.rtype in NEVER or r.owner.lower() == m.zone[0].owner.lower()
                and r.rtype in APEX for r in m.updates)
 
@@ -127,7 +127,7 @@ def opts(m):
 
 
 def fills(options):
-    """Do whole options fill the RDATA?"""
+    """True if the RDATA consists of complete EDNS options."""
     while len(options) >= 4:
         size = 4 + struct.unpack_from(">H", options, 2)[0]
         options = options[size:] if size <= len(options) else b"x"
@@ -153,9 +153,9 @@ def age(m):
 @dataclasses.dataclass
 class Difference:
     what: str
-    judges: str  # who sees it otherwise
-    cause: str  # what ddns-mux counts the message as
-    applies: object  # a condition, or a list of what wire.parse objects to
+    judges: str  # the libraries that disagree
+    cause: str  # the counter that ddns-mux increments
+    applies: object  # a predicate, or a list of wire.parse() errors
     why: str
 
     def is_refusal_of(self, msg):
@@ -172,7 +172,7 @@ class Difference:
 
 BOTH = "dnspython, ldns"
 REFUSED = [
-    # what, judges, cause, applies, why
+    # what, libraries, cause, applies, why
     ("pointer forwards", "ldns", "malformed",
      ["pointer is not strictly backwards"],
      "RFC 1035 4.1.4: to a prior occurrence"),
@@ -180,11 +180,11 @@ REFUSED = [
      ["name runs into itself"],
      "RFC 1035 4.1.4: a prior occurrence of the same name ends before it"),
     ("pointer into the header", BOTH, "malformed", points_into_header,
-     "RFC 1035 4.1.4: no name occurs there, and the copy's ID differs"),
+     "RFC 1035 4.1.4: no name occurs there, and forwarding changes the ID"),
     ("RDLENGTH", "ldns", "malformed",
      ["RDATA beyond the message", "label type", "IndexError", "error"],
-     "RFC 1035 3.2.1; ldns goes on where its reading of RDATA ends"),
-    ("octets behind the TSIG", "ldns", "malformed",
+     "RFC 1035 3.2.1; ldns resumes after the RDATA that it parsed"),
+    ("data after the TSIG", "ldns", "malformed",
      lambda m: m.additional[-1].end < len(m.data),
      "outside of the MAC: refused as Knot does"),
     ("zone section", BOTH, "malformed",
@@ -213,18 +213,18 @@ REFUSED = [
             an_update(lambda r: r.rtype in META
                       and not (names_all(r) and r.rclass == ANY))),
      "RFC 2136 3.2.4, 3.4.1.2"),
-    ("value where none belongs", "ldns", "malformed", any_of(
+    ("unexpected RDATA", "ldns", "malformed", any_of(
         a_prereq(lambda r: is_any_or_none(r) and r.rdata),
         an_update(lambda r: r.rclass == ANY and r.rdata)),
      "RFC 2136 3.2.1, 3.2.2, 3.4.1.2"),
-    ("value that is missing", BOTH, "malformed", any_of(
+    ("missing RDATA", BOTH, "malformed", any_of(
         a_prereq(lambda r: r.rclass == IN and lacks_value(r)),
         an_update(lambda r: r.rclass != ANY and lacks_value(r))),
-     "RFC 1035 3.3; ldns takes any, dnspython of the types in OLD"),
+     "RFC 1035 3.3; ldns always accepts it, dnspython for the types in OLD"),
     ("RDATA", BOTH, "malformed", has_bad_rdata,
      "RFC 1035 3.3; ldns reads what it needs, dnspython no type in OLD"),
     ("TC in a request", BOTH, "tc_bit_set", lambda m: m.flags & 0x200,
-     "kea-dhcp-ddns signs what it has cut short"),
+     "kea-dhcp-ddns signs truncated messages"),
     ("EDNS version", BOTH, "bad_edns",
      lambda m: any(r.ttl >> 16 & 255 for r in opts(m)), "RFC 6891 6.1.3"),
     ("bad OPT", "ldns", "bad_edns", has_bad_opt, "RFC 6891 6.1.1, 6.1.2"),
@@ -236,25 +236,25 @@ REFUSED = [
     ("class of the TSIG", "ldns", "malformed",
      lambda m: m.additional[-1].rclass != ANY, "RFC 8945 4.2"),
     ("time", "ldns", "bad_time", lambda m: age(m) > m.tsig.fudge,
-     "RFC 8945 5.2.3; ldns does not look at it"),
+     "RFC 8945 5.2.3; ldns does not check it"),
     ("fudge above the maximum", BOTH, "bad_time",
      lambda m: MAX_FUDGE < age(m) <= m.tsig.fudge,
      "RFC 8945 10"),
 ]
 ACCEPTED = [
     ("TSIG Error", "dnspython", lambda m: m.tsig.error,
-     "means nothing in a request, BIND and Knot take it; dnspython says what "
-     "the peer did not like"),
-    ("cut MAC", BOTH, lambda m: len(m.tsig.mac) < 32,
-     "RFC 8945 5.2.2.1, algorithm: configuration; both want whole ones"),
+     "meaningless in a request, and accepted by BIND and Knot; dnspython "
+     "raises a peer error"),
+    ("truncated MAC", BOTH, lambda m: len(m.tsig.mac) < 32,
+     "RFC 8945 5.2.2.1, algorithm: configuration; both require full MACs"),
     ("RDATA of types that are opaque here", BOTH, has_bad_opaque,
-     "RFC 3597; the targets look into it, and it is copied as it is"),
+     "RFC 3597; forwarded unchanged, for the targets to validate"),
     ("RDATA that ldns reads", "ldns",
      either(lambda r: r.rtype in LDNS_READS), "RFC 3597: the same"),
     ("additional data", BOTH,
      lambda m: len(m.additional) - len(opts(m)) > 1,
-     "RFC 2136 2.6: stays behind, and is not looked into"),
-    ("options", "dnspython", opts, "EDNS stays behind: not looked into"),
+     "RFC 2136 2.6: neither forwarded nor parsed"),
+    ("options", "dnspython", opts, "neither forwarded nor parsed"),
 ]
 DIFFERENCES = [Difference(*line) for line in REFUSED] + [
     Difference(what, judges, "accepted", *more)
@@ -262,7 +262,7 @@ DIFFERENCES = [Difference(*line) for line in REFUSED] + [
 
 
 def parse(data):
-    """A message, or why it can't be read."""
+    """Returns the parsed message, or the parse error as text."""
     try:
         return wire.parse(data, trailing=True)
     except AssertionError as cause:

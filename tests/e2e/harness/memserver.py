@@ -8,7 +8,7 @@ signed AXFR. For tests and demonstrations.
         --key name:hmac-sha256:base64 --name mem-1 [--dump FILE]
 
 It prints one line for each update and, on SIGUSR1, its content. --dump
-keeps the content in a file, written anew after each change.
+keeps the content in a file, rewritten after each change.
 """
 import argparse
 import base64
@@ -80,7 +80,7 @@ class MemServer:
         sock.setblocking(False)
         self.selector.register(sock, selectors.EVENT_READ, on_ready)
 
-    # Life: run() in this thread, or as a context manager in its own
+    # Life cycle: call run(), or use as a context manager to run in a thread
 
     def run(self):
         self.write_dump()
@@ -92,7 +92,7 @@ class MemServer:
                 self.show()
 
     def wish(self, what):
-        """"show" or "stop", from another thread or a signal handler."""
+        """Posts "show" or "stop", from another thread or a signal handler."""
         self.wishes.append(what)
         self._wake_up.send(b"x")
 
@@ -278,7 +278,7 @@ class MemServer:
         return dns.rcode.NOERROR if is_there else dns.rcode.NXDOMAIN
 
     def zone_of(self, name):
-        """The zone with the longest name above this one."""
+        """Returns the closest enclosing zone, or None."""
         name = canonical(name)
         while name not in self.zones:
             if name == dns.name.root:
@@ -313,7 +313,7 @@ class MemServer:
 
 
 def restore_ttls(update, data):
-    """dnspython forgets the TTL of records that have no RDATA."""
+    """Restores the TTLs that dnspython discards in records without RDATA."""
     parser = dns.wire.Parser(data)
     counts = struct.unpack(">4H", data[4:12])
     parser.seek(12)
@@ -327,7 +327,8 @@ def restore_ttls(update, data):
 
 
 def make_key(text):
-    """name:algorithm:base64, the algorithm as configurations spell it."""
+    """Parses name:algorithm:base64, with the configuration's algorithm
+    names."""
     name, algorithm, secret = text.split(":")
     if algorithm == "hmac-md5":
         algorithm = "hmac-md5.sig-alg.reg.int"

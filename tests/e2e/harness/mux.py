@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: ISC
-"""Starts ddns-mux with a configuration of its own and watches its log."""
+"""Runs ddns-mux with a generated configuration and captures its log."""
 import contextlib
 import fcntl
 import os
@@ -44,11 +44,13 @@ def settings_text(settings, end="\n"):
 
 
 def config_text(targets, keys=(wire.GOLDEN_KEY,), **settings):
-    """Targets: groups, or objects that have one; keys: keys or groups.
-    Tests are refused more often in a second than anybody else, and wait for
-    as long as it takes: their targets may be slow on a busy machine. Where all
-    targets are known to be away, a failure is told at the deadline: who waits
-    for one has to live to see it."""
+    """Returns the text of a configuration. targets and keys are dicts, or
+    objects with a config() method.
+
+    By default the rate limit is high, because tests provoke many errors, and
+    the deadline is long, because the host may be busy. With "servfail" it is
+    shorter than the client's timeout: if all targets are down, SERVFAIL is sent
+    only at the deadline."""
     def group(item):
         return item if isinstance(item, dict) else item.config()
     base = dict(listen_udp="127.0.0.1:0", listen_tcp="127.0.0.1:0",
@@ -63,7 +65,7 @@ def config_text(targets, keys=(wire.GOLDEN_KEY,), **settings):
 
 
 def write_secret(path, text):
-    """A file as the program demands it for secrets."""
+    """Writes a file with the permissions required for secrets."""
     descriptor = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600)
     with os.fdopen(descriptor, "w") as out:
         out.write(text)
@@ -82,7 +84,7 @@ def children(pid):
 
 
 def is_running(pid):
-    """And no zombie."""
+    """True if the process exists and is not a zombie."""
     try:
         text = pathlib.Path(f"/proc/{pid}/stat").read_text()
     except (FileNotFoundError, ProcessLookupError):
@@ -91,13 +93,13 @@ def is_running(pid):
 
 
 def run(*args, timeout=START_LIMIT):
-    """One run that ends by itself."""
+    """Runs ddns-mux to completion."""
     return subprocess.run([BINARY, *args], capture_output=True, text=True,
                           timeout=timeout, check=False)
 
 
 class Log:
-    """Lines of a pipe, collected by a thread, so that it never fills."""
+    """Collects lines from a pipe in a thread, so the pipe never fills."""
 
     def __init__(self, pipe):
         self.lines = []
@@ -120,20 +122,20 @@ class Log:
             self.grown.notify_all()
 
     def end(self):
-        """Returns once all lines of a program that has ended are there."""
+        """Waits for the remaining lines of a program that has exited."""
         self.thread.join(TIMEOUT_S)
-        assert self.is_at_end, "somebody else has the log open"
+        assert self.is_at_end, "another process holds the log pipe open"
 
     def find(self, pattern, start=0):
-        """What is there by now. Lines are late: wait() for those that have
-        to come, or let the program end."""
+        """Searches the lines received so far. Logging is asynchronous: use
+        wait() for expected lines, or stop the program first."""
         for line in self.lines[start:]:
             if found := re.search(pattern, line):
                 return found
         return None
 
     def wait(self, pattern, timeout=TIMEOUT_S, start=0):
-        """The match in the first line that has one."""
+        """Waits for a matching line; returns the first match."""
         def is_over():
             return self.find(pattern, start) or self.is_at_end
         with self.grown:
@@ -143,7 +145,7 @@ class Log:
         return found
 
     def after(self, match):
-        """Where the log goes on after the line that was waited for."""
+        """Returns the index of the line after a match from wait()."""
         return next(at for at in range(len(self.lines), 0, -1)
                     if self.lines[at - 1] is match.string)
 
@@ -162,12 +164,12 @@ class Mux:
         self.directory = pathlib.Path(tempfile.mkdtemp(prefix="ddns-mux-e2e."))
         owner = settings.get("user")
         if owner and os.geteuid() == 0:
-            shutil.chown(self.directory, owner)  # who makes the socket there
+            shutil.chown(self.directory, owner)  # for the control socket
         self._name_socket(settings)
         self.file = write_secret(self.directory / "ddns-mux.conf",
                                  config_text(targets, keys, **settings))
         self.process = self.log = None
-        self.before = []  # a command that executes the program
+        self.before = []  # wrapper command
 
     def _name_socket(self, settings):
         if settings.get("control_socket") is True:
@@ -197,7 +199,7 @@ class Mux:
             shutil.rmtree(self.directory, ignore_errors=True)
 
     def rewrite(self, targets, keys=(wire.GOLDEN_KEY,), **settings):
-        """Another configuration in its file, whole at any time."""
+        """Replaces the configuration file atomically."""
         self._name_socket(settings)
         new = write_secret(self.directory / "new.conf",
                            config_text(targets, keys, **settings))
@@ -213,11 +215,12 @@ class Mux:
 
     @property
     def socket(self):
-        """Of ddns-muxctl, if the configuration has control_socket=True."""
+        """Path of the control socket, with control_socket=True."""
         return self.directory / "control.sock"
 
     def ctl(self, *words, status=0, **how):
-        """What ddns-muxctl prints; status None: whatever that is."""
+        """Runs ddns-muxctl and returns its output. status=None accepts any exit
+        status."""
         done = subprocess.run([CTL, "-s", str(self.socket), *words],
                               capture_output=True, text=True,
                               timeout=START_LIMIT, check=False, **how)
@@ -248,21 +251,21 @@ class Mux:
         return Tcp(self.tcp, **how)
 
     def mark(self):
-        """Where the log ends now, for wait_log to begin there: what has
-        happened before may still have its lines behind this one. Where these
-        would do, too, log.after() says what was waited for."""
+        """Returns the current end of the log, for wait_log(start=...). Earlier
+        events may still be logged after it; use log.after() if their lines
+        could match."""
         return len(self.log.lines)
 
     def wait_log(self, pattern, timeout=TIMEOUT_S, start=0):
         return self.log.wait(pattern, timeout, start)
 
     def wait_update(self, client, timeout=TIMEOUT_S, start=0):
-        """The line of the finished update that came from this client."""
+        """Waits for the log line of a completed update from client."""
         line = rf"update id=.* client=\S*:{client.port}/\w+ (.*)$"
         return self.wait_log(line, timeout, start)[1]
 
     def stop(self, how=signal.SIGTERM):
-        """Ends it, and demands that it ends well."""
+        """Stops the daemon and asserts that it exits with status 0."""
         self.process.send_signal(how)
         try:
             status = self.process.wait(STOP_LIMIT)
@@ -273,7 +276,7 @@ class Mux:
         assert status == 0, f"exit status {status}\n" + self.log.tail()
 
     def kill(self):
-        """The last resort: its processes, and no others."""
+        """Sends SIGKILL to the daemon and its workers."""
         for pid in [*self.workers(), self.pid]:
             with contextlib.suppress(ProcessLookupError):
                 os.kill(pid, signal.SIGKILL)

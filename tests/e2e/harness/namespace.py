@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: ISC
-"""Code that runs with a network or with mounts of its own."""
+"""Private network and mount namespaces, and port allocation."""
 import concurrent.futures
 import contextlib
 import ctypes
@@ -13,14 +13,14 @@ MOUNTS, NETWORK = 0x20000, 0x40000000  # CLONE_NEWNS, CLONE_NEWNET
 
 
 def unshare(kinds):
-    """For this thread, and for what it starts from now on."""
+    """Unshares namespaces for this thread and its future children."""
     libc = ctypes.CDLL(None, use_errno=True)
     if libc.unshare(kinds) == -1:
         raise OSError(ctypes.get_errno(), "unshare")
 
 
 def run_unshared(kinds, body):
-    """Runs body in a thread apart: what it starts is there, too."""
+    """Runs body in a new thread with private namespaces."""
     def run():
         unshare(kinds)
         return body()
@@ -28,25 +28,25 @@ def run_unshared(kinds, body):
         return pool.submit(run).result()
 
 
-# Tests give up ports and want them again, and nobody may take these meanwhile:
-# not the tests beside them, nor a socket that the kernel chooses a port for.
+# Tests release ports and bind them again. Neither parallel tests nor ephemeral
+# sockets may take them in between.
 
 
 def private_network():
-    """For all that this process will test. Without the right to make one,
-    chance has to do."""
+    """Enters a private network namespace, if permitted. Otherwise only random
+    port numbers prevent collisions."""
     with contextlib.suppress(PermissionError):
         unshare(NETWORK)
         sh("ip link set lo up")
 
 
-EPHEMERAL_MIN = 32768  # and above
+EPHEMERAL_MIN = 32768  # start of the ephemeral port range
 FIRST = 10000
 _numbers = itertools.count(random.randrange(FIRST))
 
 
 def free_port(host="127.0.0.1"):
-    """One that is free for UDP and for TCP, and not among the kernel's."""
+    """Returns a non-ephemeral port that is free for both UDP and TCP."""
     while True:
         port = FIRST + next(_numbers) % (EPHEMERAL_MIN - FIRST)
         with contextlib.suppress(OSError), socket.socket() as tcp, \
@@ -65,7 +65,7 @@ def sh(script, *args):
 
 
 def private_dev(directory):
-    """/dev becomes this folder, with a few devices and nothing else."""
+    """Replaces /dev with a minimal one, built in directory."""
     sh("""mount --make-rprivate /
           mount -t tmpfs none "$1"
           for n in null zero full random urandom; do

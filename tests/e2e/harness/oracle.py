@@ -1,11 +1,10 @@
 # SPDX-License-Identifier: ISC
-"""What dnspython and ldns say of a message: is its MAC right, and which
-records does it hold? Both were written by others than ddns-mux and wire.py.
+"""Verifies MACs and parses records with dnspython and ldns, which are
+independent of ddns-mux and wire.py.
 
-ldns 1.8 checks a MAC over the header's ID, whole MACs only, by the
-algorithms below (its name for hmac-sha384 is misspelt), and neither the key
-name of the record nor the time; the rest is for dnspython alone.
-"""
+ldns 1.8 computes the MAC over the header's ID, supports only full-length MACs
+and the algorithms below (it misspells hmac-sha384), and checks neither the key
+name nor the time. Only dnspython covers the rest."""
 import base64
 import contextlib
 import ctypes
@@ -32,14 +31,14 @@ def keyring(*keys):
 
 
 def read(data, *keys, prior=b""):
-    """As a receiver with these keys does it; raises what dnspython does."""
+    """Parses and verifies a message; raises dnspython's exceptions."""
     return dns.message.from_wire(data, keyring=keyring(*keys),
                                  request_mac=prior)
 
 
 def dnspython_verifies(data, key, prior=b""):
-    """The MAC, whole or cut, is the one that dnspython puts there: it does
-    so even where it would not read the message."""
+    """True if the MAC, possibly truncated, matches the one that dnspython
+    computes. Also works for messages that dnspython cannot parse."""
     msg = wire.parse(data)
     tsig = msg.tsig
     rdata = dns.rdtypes.ANY.TSIG.TSIG(
@@ -57,7 +56,7 @@ def _without_additional(data):
 
 
 def dnspython_records(data):
-    """Three sections, names in the case that they have on the wire."""
+    """Returns the first three sections, preserving the case of names."""
     msg = dns.message.from_wire(_without_additional(data))
     return [[(rrset.name.labels, rrset.rdclass, rrset.rdtype, rrset.deleting,
               rrset.ttl, [rdata.to_wire() for rdata in rrset])
@@ -69,7 +68,7 @@ def dnspython_records(data):
 
 
 class _Ldns:
-    """libldns, as far as it is needed."""
+    """Minimal ctypes binding for libldns."""
 
     INT16_DATA = 22  # LDNS_RDF_TYPE_INT16_DATA
 
@@ -115,7 +114,7 @@ class _Ldns:
             self.pkt_free(made)
 
     def text(self, made):
-        """A string of ldns as one of Python's."""
+        """Converts a string allocated by ldns, and frees it."""
         try:
             return ctypes.string_at(made).decode("latin-1")
         finally:
@@ -126,7 +125,7 @@ _ldns = _Ldns()
 
 
 def ldns_verifies(data, key, prior=b""):
-    """FormError if ldns can't read it."""
+    """True if ldns verifies the MAC. Raises FormError on a parse error."""
     with _ldns.packet(data) as packet:
         mac = None
         if prior:
@@ -164,7 +163,7 @@ RECORDS = dnspython_records, ldns_records
 
 
 def verifiers_for(data, key):
-    """Those that know this algorithm, and MACs of this length."""
+    """Returns the verifiers that support the algorithm and MAC length."""
     is_whole = len(wire.parse(data).tsig.mac) == key.full
     if key.wire_algorithm in LDNS_ALGORITHMS and is_whole:
         return [dnspython_verifies, ldns_verifies]
@@ -172,8 +171,8 @@ def verifiers_for(data, key):
 
 
 def check_mac(data, key, prior=b""):
-    """AssertionError unless all judges find that this key has signed it,
-    over the MAC of the request if this is an answer; the judges."""
+    """Asserts that all applicable verifiers accept the MAC, and returns them.
+    For a response, prior is the request MAC."""
     judges = verifiers_for(data, key)
     for judge in judges:
         assert judge(data, key, prior), f"MAC: {judge.__name__}"
@@ -181,7 +180,7 @@ def check_mac(data, key, prior=b""):
 
 
 def check_forwarded(copy, key, request):
-    """A target's copy: authentic, with the records of the client's."""
+    """Asserts that a forwarded update verifies and has the client's records."""
     read(copy, key)
     check_mac(copy, key)
     for records in RECORDS:

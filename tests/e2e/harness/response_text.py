@@ -1,23 +1,23 @@
 # SPDX-License-Identifier: ISC
-"""Answers of any DNS server to an update, in words.
+"""Describes any DNS server's response to an update as text.
 
     RCODE               or BADVERS
     bare                no TSIG
     unsigned(ERROR)     a TSIG with this Error and no MAC
     signed(ERROR)       a TSIG that verifies; no brackets where Error is 0
 
-with what is not as it should be behind it:
+followed by any deviations from a plain response:
 
     zoneless            the zone section is missing
     AA RD ...           bits of the header that are set, besides QR
-    OPT                 there is one
-    mac=16              so many octets of MAC, which are not all
+    OPT                 an OPT record is present
+    mac=16              the MAC is truncated to this many octets
     other=now           Other Data is the server's time, in 6 octets
-    its-time its-fudge  of the TSIG: the request's, and not now or 300
-    its-case            of the algorithm's name: the request's upper case
+    its-time its-fudge  Time Signed or Fudge is copied from the request
+    its-case            the algorithm name keeps the request's upper case
 
 "-" is silence, "closed" the end of a connection, "= RDATA" what a query
-finds afterwards; semicolons stand between the answers to several messages.
+finds afterwards; semicolons separate the responses to several messages.
 """
 import dataclasses
 import struct
@@ -47,10 +47,10 @@ TC = 0x200
 class Request:
     octets: bytes
     key: wire.Key
-    made: int  # when, in seconds
+    made: int  # Unix time
 
     def tsig(self):
-        """Time Signed, fudge and MAC, however odd the message is."""
+        """Returns Time Signed, fudge and MAC, even of a malformed message."""
         try:
             last = wire.parse(self.octets).additional[-1]
             _, pos = wire._read_name(self.octets, last.end - len(last.rdata))
@@ -68,7 +68,7 @@ def is_now(seconds, request):
 
 
 def describe_mac(msg, request, mac):
-    """It verifies, or this fails; the digest knows lower case only."""
+    """Verifies and describes the MAC. The digest uses lower-case names."""
     algorithm, octets = msg.tsig.algorithm, msg.tsig.mac
     lower = msg.data.replace(algorithm, algorithm.lower())
     wire.verify(lower, request.key, mac, 1)
@@ -96,19 +96,19 @@ def describe_tsig(msg, request):
         words.append("its-fudge")
     if found.other:
         assert len(found.other) == 6, "Other Data"
-        assert is_now(int.from_bytes(found.other, "big"), request), "its time"
+        assert is_now(int.from_bytes(found.other, "big"), request), "server time"
         words.append("other=now")
     return words
 
 
 def describe(answer, request):
-    assert answer is not None, "no answer"
+    assert answer is not None, "no response"
     msg = wire.parse(answer)
     ident, flags = struct.unpack_from(">HH", request.octets)
     assert msg.ident == ident, "ID"
     assert msg.flags & 0xf800 == 0x8000 | flags & 0x7800, "QR and opcode"
     assert not msg.flags & TC, "TC"
-    assert not msg.prereqs and not msg.updates, "more than the zone"
+    assert not msg.prereqs and not msg.updates, "unexpected records"
     rcode = msg.rcode | (msg.opt.ttl >> 24 << 4 if msg.opt else 0)
     words = [RCODES[rcode], *describe_tsig(msg, request)]
     if not msg.zone:
@@ -128,27 +128,27 @@ def requests_of(row):
             for one in (octets if isinstance(octets, list) else [octets])]
 
 
-# Conversations: what a server answers to the requests, as a list of words
+# Exchanges: each sends requests and returns descriptions of the responses
 
 
 def silence(sock, request):
-    """All that comes before the answers to two probes behind the request:
-    one that is answered where it is read, and one that goes through the
-    queue of the zone's updates, as the request might."""
+    """Describes the responses that arrive before those to two probes: a query,
+    which is handled immediately, and an update, which passes through the zone's
+    update queue as the request might."""
     probes = {p[:2]: p for p in (message(flags=0), sign(golden()))}
     for probe in probes.values():
         sock.send(probe)
     found = []
     while probes:
         answer = sock.receive()
-        assert answer is not None, "the server does not answer any more"
+        assert answer is not None, "the server no longer responds"
         if not probes.pop(answer[:2], None):
             found.append(describe(answer, request))
     return found or ["-"]
 
 
 def by_udp(server, requests, wanted):
-    """Each from a port of its own, when the one before is answered."""
+    """Sends the requests sequentially, each from a new port."""
     found = []
     for request, want in zip(requests, wanted, strict=True):
         with client.Udp((HOST, server.port)) as sock:
@@ -178,7 +178,7 @@ def send_and_close(sock, requests):
 
 
 def by_tcp(send=send_whole):
-    """All at once on one connection; the answers in the same order."""
+    """Pipelines the requests on one connection; expects responses in order."""
     def talk(server, requests, _wanted):
         found = []
         with client.Tcp((HOST, server.port)) as sock:
@@ -193,7 +193,7 @@ def by_tcp(send=send_whole):
 
 
 def and_query(owner, rtype):
-    """By UDP, and what the zone holds then."""
+    """Sends the requests over UDP, then queries the zone."""
     def talk(server, requests, wanted):
         found = by_udp(server, requests, wanted[:-1])
         answer = dns.query.udp(dns.message.make_query(owner, rtype), HOST,

@@ -1,10 +1,9 @@
 # SPDX-License-Identifier: ISC
-"""Real DNS servers and the real kea-dhcp-ddns, from the distribution.
+"""Real DNS servers and kea-dhcp-ddns, from the distribution's packages.
 
-Each runs as a child of the test, in a directory of its own, on loopback
-and on a port of its own.  start() returns when the server answers; stop()
-ends exactly the process that was started.
-"""
+Each runs as a child of the test, with its own directory and loopback port.
+start() returns when the server responds; stop() terminates only the process
+that was started."""
 
 import base64
 import contextlib
@@ -47,7 +46,7 @@ FORWARD = "example.org."
 REVERSE4 = "2.0.192.in-addr.arpa."
 REVERSE6 = "8.b.d.0.1.0.0.2.ip6.arpa."
 ZONES = (FORWARD, REVERSE4, REVERSE6)
-NAME_SERVER = "ns.example.net."  # outside: a zone needs no glue for it
+NAME_SERVER = "ns.example.net."  # out of zone, so it needs no glue
 SOA = f"{NAME_SERVER} hostmaster.example.net. 1 3600 600 604800 60"
 
 START_TIMEOUT = STOP_TIMEOUT = 60
@@ -60,7 +59,7 @@ def random_key(name, algorithm="hmac-sha256", octets=32):
 
 
 def key_text(key):
-    """What a server's configuration wants to know about a key."""
+    """Returns a key's fields for a server configuration."""
     return {"name": key.name.lower().rstrip("."), "algorithm": key.algorithm,
             "secret": base64.b64encode(key.secret).decode()}
 
@@ -94,8 +93,8 @@ def apparmor_enabled():
 
 
 def unconfined(program, directory):
-    """The program, or a copy that no AppArmor profile knows by its path:
-    the packaged profiles do not let daemons use a temporary directory."""
+    """Returns the program's path, or that of a copy that AppArmor does not
+    confine: the packaged profiles deny access to temporary directories."""
     profile = Path("/etc/apparmor.d", program.strip("/").replace("/", "."))
     if not profile.exists() or not apparmor_enabled():
         return program
@@ -129,7 +128,7 @@ def without_metadata(records):
 
 
 def zone_at_start(zone):
-    """What a zone holds before anybody updates it."""
+    """Returns the initial records of a zone."""
     return {f"{zone} 3600 NS {NAME_SERVER}"}
 
 
@@ -176,7 +175,7 @@ class Server:
         self.port = None
         self.process = None
 
-    # What a subclass says about itself.
+    # Implemented by subclasses
 
     def configure(self):
         raise NotImplementedError
@@ -190,7 +189,7 @@ class Server:
     def environment(self):
         return dict(os.environ)
 
-    # Life and death.
+    # Life cycle
 
     def start(self):
         LIVE.add(self)  # a failing test shows its log
@@ -200,7 +199,7 @@ class Server:
         return self
 
     def launch(self):
-        """True once it answers, False when it ended or stayed mute."""
+        """Starts the process. Returns False if it exits or never responds."""
         with open(self.log_path, "ab") as log:
             self.process = subprocess.Popen(
                 self.command(), cwd=self.dir, env=self.environment(),
@@ -208,7 +207,7 @@ class Server:
                 stderr=subprocess.STDOUT)
         try:
             wait_until(lambda: self.ended() or self.answers(), START_TIMEOUT,
-                       f"{self} answers")
+                       f"{self} responds")
         except AssertionError:
             self.stop()
         return not self.ended()
@@ -239,7 +238,7 @@ class Server:
             self.start()
 
     def freeze(self):
-        """Deaf and mute, but its port stays open."""
+        """Suspends the process; its port stays open."""
         self.process.send_signal(signal.SIGSTOP)
 
     def thaw(self):
@@ -255,7 +254,7 @@ class Server:
     def __repr__(self):
         return f"{type(self).__name__}({self.dir.name}, port {self.port})"
 
-    # What it said.
+    # Log access
 
     def log(self, start=0):
         with open(self.log_path, "rb") as log:
@@ -274,11 +273,10 @@ class Server:
 
 
 class DnsServer(Server):
-    """An authoritative server for some zones.
+    """An authoritative server.
 
-    The keys may update each zone; known_keys are keys that it has but
-    that its policy lets update nothing.
-    """
+    keys may update every zone; known_keys are configured but may update
+    nothing."""
 
     DATA = ()  # patterns of the files that hold its zones
 
@@ -305,21 +303,21 @@ class DnsServer(Server):
         return set().union(*map(self.axfr, self.zones))
 
     def as_target(self, name, key=None, port=None, **settings):
-        """The group of ddns-mux's configuration; Knot takes a whole second
-        now and then."""
+        """Returns a target group for the ddns-mux configuration. The timeout is
+        long because Knot sometimes takes a second."""
         return {"name": name, "address": f"{HOST}:{port or self.port}",
                 "timeout_ms": 20000,
                 "tsig": (key or self.keys[0]).config(), **settings}
 
     def write_zone_files(self):
-        """Only the first time: a restart keeps what it had."""
+        """Creates missing zone files; a restart keeps existing data."""
         for zone in self.zones:
             path = self.dir / f"{zone}zone"
             if not path.exists():
                 path.write_text(zone_file(zone))
 
-    # What an operator does. A running server is restarted for a backup, a
-    # restore or a wipe; a stopped one stays stopped.
+    # Operator actions. A running server is restarted for a backup, a restore or
+    # a wipe; a stopped one stays stopped.
 
     def data_files(self):
         return [path for pattern in self.DATA
@@ -338,15 +336,15 @@ class DnsServer(Server):
                 path.write_bytes(content)
 
     def wipe(self):
-        """Reinstalled: the same keys and zones, with only SOA and NS."""
+        """Simulates a reinstallation: zones keep only SOA and NS."""
         self.restore({})
 
     def load(self, records, zone=FORWARD):
-        """Before the first start: lines of a zone file, beside SOA and NS."""
+        """Adds zone file lines to SOA and NS. Call before the first start."""
         self.dir.joinpath(f"{zone}zone").write_text(zone_file(zone) + records)
 
     def edit(self, *lines, zone=FORWARD):
-        """An edit by hand, on this running server only; see make_update()."""
+        """Updates this server directly; see make_update()."""
         rcode = send_update(self.port, self.keys[0], lines, zone)
         assert rcode == "NOERROR", f"{self}: {rcode}: {lines[:5]}"
 
@@ -433,7 +431,7 @@ log-timestamp=yes
         self.pdnsutil("load-zone", zone, self.dir / f"{zone}zone")
 
     def pdnsutil(self, *words):
-        """Edits by hand that, unlike edit(), leave the serial unchanged."""
+        """Runs pdnsutil. Unlike edit(), its edits keep the serial."""
         done = subprocess.run(
             [find_program("pdnsutil"), f"--config-dir={self.dir}", *words],
             capture_output=True, text=True, timeout=60, check=False)
@@ -441,7 +439,7 @@ log-timestamp=yes
         return done.stdout
 
     def counter(self, name):
-        """One of its statistics, for example tcp-queries."""
+        """Returns a statistics counter, for example tcp-queries."""
         done = subprocess.run(
             [find_program("pdns_control"), f"--config-dir={self.dir}",
              f"--socket-dir={self.dir}", "show", name],
@@ -550,7 +548,7 @@ zone:
 
 
 class Outcome(NamedTuple):
-    """What D2 said about one request."""
+    """D2's result for one request."""
 
     result: str  # for example ADD_SUCCEEDED
     log: str     # all of its log since the request was sent
@@ -588,7 +586,7 @@ class KeaD2(Server):
                  dns_host=HOST, digest_bits=0):
         super().__init__(directory)
         self.key = key
-        self.digest_bits = digest_bits  # of the MAC; 0: all of it
+        self.digest_bits = digest_bits  # MAC length; 0: not truncated
         self.dns_server = (dns_host, dns_port)
         self.timeout_ms = timeout_ms
 
@@ -642,19 +640,19 @@ class KeaD2(Server):
                        (HOST, self.port))
 
     def results(self, start=0):
-        """{DHCID: [result, ...]} since a place in the log."""
+        """Returns {DHCID: [result, ...]} from log offset start onwards."""
         found = {}
         for result, ident in self.RESULT.findall(self.log(start)):
             found.setdefault(ident, []).append(result)
         return found
 
     def exchange(self, kind, client, fqdn, address, timeout=90):
-        """Send one request and wait for what D2 says about it."""
+        """Sends one request and waits for D2 to log the result."""
         start = self.log_end()
         ident = dhcid(client, fqdn)
         self.send(name_change(kind, client, fqdn, address))
         found = wait_until(lambda: self.results(start).get(ident), timeout,
-                           f"D2 ends its work on {fqdn}")
+                           f"D2 logs a result for {fqdn}")
         return Outcome(found[0], self.log(start))
 
     def add(self, client, fqdn, address):
@@ -673,7 +671,7 @@ class Updater(NamedTuple):
     FAILURE = re.compile(r"update failed(?: with error)?:? '?([A-Z]+)")
 
     def key_file(self, key, directory):
-        """Each of the two reads another form."""
+        """Writes the key in the format that the program reads."""
         text = key_text(key)
         if self.program == "nsupdate":
             line = Bind.KEY.format(**text)
@@ -682,7 +680,7 @@ class Updater(NamedTuple):
         return write_secret(Path(directory) / f"{self.program}.key", line)
 
     def send(self, port, key, lines, directory, zone=FORWARD, host=HOST):
-        """One message; returns the answer's RCODE as text."""
+        """Sends one update; returns the RCODE as text."""
         script = [f"server {host} {port}", f"zone {zone}", *lines, "send"]
         options = ["-v"] if self.transport == "tcp" else []
         done = subprocess.run(
@@ -697,7 +695,7 @@ class Updater(NamedTuple):
 
 
 class SlowPath:
-    """A UDP relay in front of a server that holds each answer back."""
+    """A UDP relay that delays each response of a server."""
 
     def __init__(self, server_port, delay):
         self.server = (HOST, server_port)

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * Preloaded into ddns-mux, for what no peer and no file can bring about:
- * clocks that jump, a message that a worker dies of, a worker that says
- * what is not ours, calls that fail. shim.py says what in a file that all
- * processes map (SHIM_CONTROL). Only the clocks and posix_fallocate() also
- * affect the parent.
+ * Preloaded into ddns-mux to inject faults that cannot be caused from outside:
+ * clock steps, worker crashes, forged log lines and failing calls. shim.py
+ * controls it through a file that all processes map (SHIM_CONTROL). Only the
+ * clocks and posix_fallocate() also affect the parent.
  */
 #include <sys/mman.h>
 #include <sys/socket.h>
@@ -32,7 +31,7 @@ struct control {
 	_Atomic int64_t wall_s; /* added to the clocks */
 	_Atomic int64_t mono_s;
 	_Atomic uint32_t crash_len;
-	uint8_t deadly[60]; /* who computes a MAC of it, aborts */
+	uint8_t deadly[60]; /* a worker aborts if a MAC covers this */
 	_Atomic uint32_t line_len;
 	uint8_t line[4096]; /* sent once, with a frame */
 	_Atomic uint32_t error[NCALLS];
@@ -41,7 +40,7 @@ struct control {
 
 static struct control *control;
 static pid_t first;
-static int log_fd; /* of a worker, to the parent */
+static int log_fd; /* a worker's log socket to the parent */
 
 static __attribute__((constructor)) void
 start(void)
@@ -99,7 +98,7 @@ clock_gettime(clockid_t id, struct timespec *ts)
 	return result;
 }
 
-/* What a worker dies of */
+/* Worker crashes */
 
 static void
 look_at(const void *data, size_t len)
@@ -122,7 +121,7 @@ look_at(const void *data, size_t len)
 HASH(EVP_MAC_update)
 HASH(HMAC_Update)
 
-/* What a worker says */
+/* Forged log lines */
 
 /* The parent makes one pair for each worker, just before the fork. */
 int
@@ -149,7 +148,7 @@ write(int fd, const void *buf, size_t len)
 	return next(fd, buf, len);
 }
 
-/* What fails */
+/* Failing calls */
 
 ssize_t
 send(int fd, const void *buf, size_t len, int flags)
@@ -158,7 +157,7 @@ send(int fd, const void *buf, size_t len, int flags)
 	return fd != log_fd && fails(F_send) ? -1 : next(fd, buf, len, flags);
 }
 
-/* To a target, or to a client? */
+/* Returns F_send for a message to a target, F_sendmsg for one to a client. */
 static int
 send_call(const struct msghdr *msg)
 {
@@ -179,7 +178,7 @@ sendmmsg(int fd, struct mmsghdr *msgs, unsigned n, int flags)
 	return fails(send_call(&msgs->msg_hdr)) ? -1 : next(fd, msgs, n, flags);
 }
 
-/* The kernel's stamps are by the same clock as ours. */
+/* Applies the clock offset to the kernel's receive timestamps. */
 int
 recvmmsg(int fd, struct mmsghdr *msgs, unsigned n, int flags,
     struct timespec *timeout)
@@ -246,7 +245,7 @@ posix_fallocate(int fd, off_t offset, off_t len)
 MEMORY(malloc, (size_t n), (n))
 MEMORY(realloc, (void *p, size_t n), (p, n))
 
-/* dlsym may call it, before it has found this one's. */
+/* dlsym() may call calloc() while the real calloc() is being resolved. */
 void *
 calloc(size_t n, size_t size)
 {

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: ISC
-"""Runs ddns-mux with shim.c preloaded, and says what it shall do."""
+"""Builds and controls shim.c, which is preloaded into ddns-mux."""
 import contextlib
 import ctypes
 import mmap
@@ -26,22 +26,22 @@ class Control(ctypes.Structure):
     ]
 
     def crash_on(self, octets):
-        """A worker does that hashes them."""
+        """Makes a worker abort when it computes a MAC over these octets."""
         self._deadly[:len(octets)] = octets
         self.crash_len = len(octets)
 
     def send_line(self, octets):
-        """One worker does, with its next frame."""
+        """Makes one worker send a raw log line with its next frame."""
         self._line[:len(octets)] = octets
         self.line_len = len(octets)
 
     def failed(self, call):
-        """So often, up to now."""
+        """Returns how often the call has failed so far."""
         return self._failed[CALLS.index(call)]
 
     @contextlib.contextmanager
     def failing(self, *calls, error):
-        """All of these fail in all workers."""
+        """Makes the calls fail in all workers within the block."""
         for call in calls:
             self._error[CALLS.index(call)] = error
         try:
@@ -66,7 +66,7 @@ def fixture_library(tmp_path_factory):
 
 @pytest.fixture(name="shim")
 def fixture_shim(library):
-    """A control; shim.popen is for who starts the program."""
+    """Yields a Control. Pass shim.popen to Mux to preload the shim."""
     with tempfile.NamedTemporaryFile(prefix="ddns-mux-shim.") as file:
         file.truncate(ctypes.sizeof(Control))
         control = Control.from_buffer(mmap.mmap(file.fileno(), 0))

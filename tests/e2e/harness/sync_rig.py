@@ -66,7 +66,7 @@ CHILD_STATIC = "ns A 192.0.2.153\nbench A 192.0.2.154\n"
 
 
 class PowerDNS(servers.PowerDNS):
-    """With the default caches."""
+    """PowerDNS with its default caches."""
 
     TEMPLATE = (re.sub(r".*cache-ttl=0\n", "", servers.PowerDNS.TEMPLATE) +
                 "gsqlite3-dnssec=yes\ngsqlite3-pragma-synchronous=0\n")
@@ -302,7 +302,7 @@ class Daemon(mux.Mux):
                 for server in self.rig.servers]
 
     def reload(self):
-        """With the servers that the rig has now."""
+        """Reloads with the rig's current servers."""
         self.rewrite(self.target_groups(), self.keys, **self.settings)
         self.ctl("reload")
 
@@ -319,7 +319,7 @@ class Daemon(mux.Mux):
         return send_update(self.tcp[1], key, lines, zone)
 
     def update(self, *lines, zone=FORWARD, key=CLIENT_KEY, rcode="NOERROR"):
-        """Sends it to the control, too. Both must respond with the RCODE."""
+        """Updates the mux and the control; both must return rcode."""
         found = (self.send(*lines, zone=zone, key=key),
                  send_update(self.rig.control.port, KEY, lines, zone))
         assert found == (rcode, rcode), f"(mux, control) = {found}: {lines[:5]}"
@@ -339,7 +339,7 @@ class Daemon(mux.Mux):
         self.ctl("wait", "--timeout", "55")
 
     def request_pass(self):
-        """For zones that are not expected to get in sync."""
+        """Triggers a pass for zones that are not expected to converge."""
         self.ctl("wait", "--timeout", "1", status=1)
 
     def status(self, server):
@@ -352,7 +352,7 @@ class Daemon(mux.Mux):
         eventually(lambda: self.status(server)["state"], state)
 
     def wait_problem(self, server, text):
-        """Until both the log and a failing "status" give this reason."""
+        """Waits until the log and a failing "status" give this reason."""
         self.wait_log(f"target {server.name}: .*{text}")
         eventually(lambda: text in str(self.status(server)["reason"]), True)
         self.ctl("status", status=1)
@@ -421,7 +421,7 @@ class Rig:
         for server in self.servers:
             found = data(server, zone)
             assert found == expected, (
-                f"{server.name} lacks {sorted(expected - found)[:20]} "
+                f"{server.name} is missing {sorted(expected - found)[:20]} "
                 f"and has {sorted(found - expected)[:20]}")
 
     @contextlib.contextmanager

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: ISC
-"""What the tests of ddns-mux as a client of its targets share: one target,
-and failures that are reported."""
+"""Helpers for tests of ddns-mux as a client of a single target, with failures
+reported as SERVFAIL."""
 import contextlib
 import itertools
 import socket
@@ -15,16 +15,15 @@ from wire import ANY, SERVFAIL, address, golden, message, rr, sign
 
 H1 = "h1." + wire.ZONE
 FAILED = SIGNED(SERVFAIL)
-# Longer than any test waits: where nothing else ends before, an answer that
-# comes at all has come at once.
+# Longer than any test waits, so no response can result from this timeout.
 ENDLESS_MS = 60000
 
 
 @contextlib.contextmanager
 def two_worlds(timeout_s):
-    """All of it by UDP. One mux waits for an answer as long as it takes; the
-    one of world.hasty gives the same target up after so many seconds, for
-    tests in which nothing else ends the wait."""
+    """Yields an environment with one UDP target and a mux that never times out.
+    Its member short_timeout has a second mux, which times out after
+    timeout_s."""
     with contextlib.ExitStack() as stack:
         one = stack.enter_context(FakeTarget("one"))
 
@@ -43,14 +42,14 @@ _owners = (f"n{i}" for i in itertools.count())
 
 
 def update(owner=None, prereqs=(), ident=None, **odd):
-    """Of a name of its own, so that it waits for no other update."""
+    """Returns an update, by default of a new name, so it waits for no other."""
     owner = owner or next(_owners)
     return sign(golden(ident=ident, prereqs=prereqs,
                        updates=[address(f"{owner}.{wire.ZONE}")]), **odd)
 
 
 def conditional_update(ident=None, **odd):
-    """With a prerequisite: it may be answered with any RCODE."""
+    """Returns an update with a prerequisite, for which any RCODE is valid."""
     owner = next(_owners)
     return update(owner, [rr(f"{owner}.{wire.ZONE}", ANY, ANY, 0)], ident,
                   **odd)
@@ -67,18 +66,17 @@ def wait_up(client):
 
 
 def exchange(world, request, behaviour, want, forwarded=1):
-    """The answer, and that there is only one; what the target received, at
-    least so many copies."""
+    """Asserts that there is exactly one response, matching want. Waits for the
+    given number of forwarded updates, and returns them."""
     world.one.reset(behaviour)
     wait_up(world.client)
     check(world.client.exchange(request), request, want)
-    assert world.client.pending() == [], "more than one answer"
+    assert world.client.pending() == [], "more than one response"
     return world.one.wait(forwarded)
 
 
 def full_backlog(stack, label):
-    """A target that takes no connection, and does not refuse one: the
-    kernel drops what would open it."""
+    """Returns a target with a full listen backlog, so SYNs are dropped."""
     target = FakeTarget(label, tcp=False)
     stack.callback(target.udp.close)
     stack.enter_context(target.listener).listen(0)

@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: ISC
-"""The tools of the tests, tested: against the vectors of the conformance
-matrix, dnspython, and nsupdate."""
+"""Tests of the harness against fixed vectors, dnspython and nsupdate."""
 import base64
 import shutil
 import subprocess
@@ -31,7 +30,7 @@ SIGNED_TAIL = (
     "360000006553f100012c0020168dc4223b8d0440b9a8281166a368132205ca8b0b6b"
     "6ac74443abbb40a89d14beef00000000")
 NOW = 1700000000
-# Algorithm, MAC of the request, MAC of the answer.
+# Algorithm, request MAC, response MAC.
 MACS = [
     ("hmac-md5", "f4a13f5cbcc6ff5c98fa42ad7311e6ac",
      "0d7ef46a94a2a9208c4a76c19089516c"),
@@ -72,7 +71,7 @@ def test_macs_match_the_vectors(algorithm, request_mac, answer_mac):
     assert wire.request_mac(answer).hex() == answer_mac
 
 
-# The judge of answers
+# expect.check()
 
 
 def answer_to(request, rcode=0, zone=wire.ZONE, additional=(), **odd_tsig):
@@ -210,7 +209,7 @@ def fixture_server(tmp_path):
 
 
 def tell(server, *updates, prereqs=(), how=Udp, zone=wire.ZONE):
-    """The RCODE of the verified answer."""
+    """Sends an update; returns the RCODE of the verified response."""
     request = sign(message(updates, prereqs, zone=zone), KEY)
     with how(server.address) as client:
         answer = client.exchange(request)

@@ -1,9 +1,8 @@
 # SPDX-License-Identifier: ISC
-"""DNS UPDATE messages built, signed and taken apart octet by octet.
+"""Builds, signs and parses DNS UPDATE messages in wire format.
 
-The TSIG here is written from RFC 8945 with nothing but hmac, so that odd
-messages can be made, and so that dnspython is not the only judge.
-"""
+TSIG (RFC 8945) is implemented directly on hmac, to allow malformed messages and
+to be independent of dnspython."""
 import base64
 import dataclasses
 import hashlib
@@ -37,7 +36,7 @@ LONG_NAMES = {"hmac-md5": "hmac-md5.sig-alg.reg.int"}
 
 
 def name(text):
-    """Uncompressed wire form; octets are taken as they are."""
+    """Returns a name in uncompressed wire format; bytes pass unchanged."""
     if isinstance(text, bytes):
         return text
     labels = [part.encode("latin-1") for part in text.split(".") if part]
@@ -45,7 +44,7 @@ def name(text):
 
 
 def long_name(octets, tail):
-    """A name of so many octets that ends in tail, as text."""
+    """Returns a name, as text, of the given wire length that ends in tail."""
     room = octets - len(name(tail))
     labels = []
     while room:
@@ -71,8 +70,8 @@ class Key:
 
     @property
     def whole(self):
-        """What ddns-mux signs with for a target that has this key: a length
-        in the algorithm's name is the least that such a target takes."""
+        """The untruncated key that ddns-mux signs with. For a target, a length
+        in the algorithm name is only the minimum."""
         return dataclasses.replace(
             self, algorithm="-".join(self.algorithm.split("-")[:2]))
 
@@ -81,7 +80,7 @@ class Key:
         return made.digest()[: self.full]
 
     def config(self, **more):
-        """The group of the configuration file."""
+        """Returns the key's group for the configuration file."""
         text = base64.b64encode(self.secret).decode()
         return dict(name=self.name, algorithm=self.algorithm, key=text, **more)
 
@@ -90,7 +89,7 @@ GOLDEN_KEY = Key("key.example.", bytes(range(64)))
 ZONE = "example.test"
 
 
-# Making messages
+# Building messages
 
 
 def rr(owner, rtype, rclass=IN, ttl=60, rdata=b"", rdlength=None):
@@ -107,14 +106,14 @@ def opt(size=1232, options=b"", version=0, flags=0, owner=b"\0", rcode=0):
     return rr(owner, OPT, size, ttl, options)
 
 
-# No two messages of one second are the same octets by chance.
+# Sequential IDs keep messages signed in the same second distinct.
 _idents = itertools.count(random.randrange(0x10000))
 
 
 def message(updates=(), prereqs=(), additional=(), zone=ZONE, ident=None,
             flags=UPDATE_FLAGS, counts=None):
-    """zone: a name, or a list of encoded entries; counts: four numbers that
-    replace the true ones where they are not None."""
+    """Builds a message. zone is a name or a list of encoded entries. Each of
+    the four counts that is not None overrides the real count."""
     entries = zone if isinstance(zone, list) else [question(zone)]
     sections = [entries, prereqs, updates, additional]
     numbers = [len(s) for s in sections]
@@ -131,7 +130,7 @@ def address(owner="h1." + ZONE, last=1, ttl=60):
 
 
 def golden(**changes):
-    """The base message of the conformance matrix, with another ID."""
+    """Returns the reference update, which adds one A record, with a new ID."""
     changes.setdefault("updates", [address()])
     return message(**changes)
 
@@ -146,18 +145,18 @@ def flip(data, offset, bit=0):
 
 # TSIG
 
-# Seconds from an event to the look at it, at most; and what the clock that
-# others read may be behind Python's.
+# In seconds: the longest delay between an event and its check, and how far
+# another process's clock may lag behind Python's.
 LATE, TICK = 60, 1
 
 
 def was_now(seconds):
-    """Is it the time of something that has happened just now?"""
+    """True if the Unix time is recent."""
     return -TICK <= clock.time() - seconds <= LATE
 
 
 def _digest_input(data, key, prior, fields):
-    """fields: what the variables of RFC 8945 4.3.3 are hashed as."""
+    """Returns the MAC input. fields: the TSIG variables (RFC 8945 4.3.3)."""
     parts = [] if prior is None else [struct.pack(">H", len(prior)), prior]
     parts += [data, name(key.name.lower()),
               struct.pack(">HI", fields["rclass"], fields["ttl"]),
@@ -172,9 +171,9 @@ def sign(data, key=GOLDEN_KEY, *, time=None, fudge=300, prior=None,
          digest_arcount=None, rclass=ANY, ttl=0, hashed_class=ANY,
          hashed_ttl=0, owner=None, algorithm=None, mac=None, length=None,
          rdlength=0, mac_size=None, other_len=None):
-    """data with a TSIG behind it. Each keyword makes one thing odd: mac is
-    a function on the right MAC, length cuts it, rdlength is added to the
-    true one, hashed_* go into the digest and not onto the wire."""
+    """Appends a TSIG. Each keyword overrides one field: mac transforms the
+    correct MAC, length truncates it, rdlength is added to the real RDLENGTH,
+    and hashed_* affect only the digest."""
     ident, arcount = data[:2], struct.unpack(">H", data[10:12])[0]
     original = ident if original_id is None else struct.pack(">H", original_id)
     hashed = original if digest_id is None else struct.pack(">H", digest_id)
@@ -197,7 +196,7 @@ def sign(data, key=GOLDEN_KEY, *, time=None, fudge=300, prior=None,
     return patch(data, 10, struct.pack(">H", arcount + 1)) + record
 
 
-# Taking messages apart
+# Parsing messages
 
 
 @dataclasses.dataclass
@@ -254,7 +253,8 @@ class Message:
 
 
 def _read_name(data, pos):
-    """What a pointer leads to ends before the part that holds it begins."""
+    """Returns a name and its end offset. A pointer's target must end before the
+    labels that lead to the pointer begin."""
     labels, end, limit, bound = [], None, pos, len(data)
     while True:
         size = data[pos]
@@ -285,8 +285,8 @@ def _read_record(data, pos, is_question):
 
 
 def parse(data, trailing=False):
-    """The whole message, strictly; AssertionError, IndexError or
-    struct.error if not. trailing: octets behind the last record may be."""
+    """Parses strictly; raises AssertionError, IndexError or struct.error.
+    trailing allows data after the last record."""
     ident, flags, *counts = struct.unpack_from(">6H", data)
     pos, sections, additional_start = 12, [], 12
     for section, count in enumerate(counts):
@@ -296,13 +296,13 @@ def parse(data, trailing=False):
             record = _read_record(data, pos, section == 0)
             sections[-1].append(record)
             pos = record.end
-    assert trailing or pos == len(data), "octets behind the last record"
+    assert trailing or pos == len(data), "data after the last record"
     return Message(data, ident, flags, tuple(counts), *sections,
                    additional_start)
 
 
 def parse_tsig(record):
-    """No compression is allowed inside (RFC 8945 4.2)."""
+    """Parses a TSIG record, whose RDATA is uncompressed (RFC 8945 4.2)."""
     assert record.rclass == ANY and record.ttl == 0
     rdata = record.rdata
     algorithm, pos = _read_name(rdata, 0)
@@ -327,7 +327,7 @@ def request_mac(data):
 
 
 def expected_mac(data, key, prior=None):
-    """The full MAC that the last record of data should hold."""
+    """Computes the full-length MAC for the message's TSIG."""
     msg = parse(data)
     tsig = msg.tsig
     covered = (struct.pack(">H", tsig.original_id) + data[2:10]
@@ -339,7 +339,8 @@ def expected_mac(data, key, prior=None):
 
 
 def verify(data, key, prior=None, minimum=None):
-    """Signed by key over prior, with at least so many octets of MAC?"""
+    """Asserts that the TSIG verifies, and returns it. prior is the request MAC;
+    minimum is the shortest acceptable MAC, in octets."""
     tsig = parse(data).tsig
     assert tsig is not None, "no TSIG"
     assert tsig.owner == name(key.name.lower()), "key name"

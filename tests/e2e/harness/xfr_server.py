@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: ISC
-"""A server that sends a zone to whoever asks for it, in any odd way."""
+"""A scriptable AXFR server."""
 import contextlib
 import socket
 import struct
@@ -28,7 +28,7 @@ def zone(*records):
 
 
 class Primary:
-    """Sends the answers of its zone; behave is called in their place."""
+    """Serves transfers of its records, or calls behave(stream) instead."""
 
     def __init__(self, *records, behave=None, timeout_ms=TIMEOUT_MS):
         self.records, self.key = list(records), TARGET_KEY
@@ -64,7 +64,7 @@ class Primary:
 
 
 class Stream:
-    """One transfer, signed as RFC 8945 5.3.1 has it."""
+    """One transfer, signed according to RFC 8945 5.3.1."""
 
     def __init__(self, primary, conn):
         self.primary, self.conn = primary, conn
@@ -80,7 +80,7 @@ class Stream:
         primary.queries += 1
 
     def _answer_poll(self):
-        """A daemon asks whether this target is well, and it is."""
+        """Responds to a health check, and closes the connection."""
         data = wire.message(ident=self.question.ident,
                             flags=self.question.flags | 0x8000,
                             zone=[self.request[12:self.question.zone[0].end]])
@@ -99,8 +99,8 @@ class Stream:
         return found
 
     def send(self, records, signed=True, change=lambda data: data, **how):
-        """One answer. Its MAC covers the one before, what came unsigned
-        since, and the timers; of the first it is as of any answer."""
+        """Sends one message. The first is signed like any response; later MACs
+        cover the previous MAC, the unsigned messages since, and the timers."""
         data = wire.message(prereqs=records, flags=how.pop("flags", 0x8400),
                             ident=how.pop("ident", self.question.ident),
                             zone=[wire.question(ZONE, AXFR)])
@@ -116,7 +116,7 @@ class Stream:
             data = wire.sign(data, self.primary.key, time=now,
                              mac=lambda _: mac, **how)
         if signed:
-            # Behind the MAC come Original ID, Error and Other Len.
+            # The MAC is followed by Original ID, Error and Other Len.
             self.prior = data[-6 - self.primary.key.full:-6]
             self.covered = b""
             self.is_first = False
@@ -127,6 +127,6 @@ class Stream:
         self.send(zone(*self.primary.records))
 
     def wait(self):
-        """Until the other side has had enough."""
+        """Waits until the peer closes the connection."""
         while self.conn.recv(1000):
             pass

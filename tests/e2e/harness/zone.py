@@ -1,9 +1,8 @@
 # SPDX-License-Identifier: ISC
-"""One zone in memory with the semantics of RFC 2136, sections 3.2 and 3.4.
+"""An in-memory zone with the semantics of RFC 2136 3.2 and 3.4.
 
-A zone is changed by apply(update) only, as a whole or not at all. Records
-are {name: {type: (ttl, {rdata, ...})}}, names in lower case.
-"""
+Only apply() changes a zone, and it is atomic. Records are stored as {name:
+{type: (ttl, {rdata, ...})}}, with lower-case names."""
 import dns.name
 import dns.rcode
 import dns.rdata
@@ -14,14 +13,14 @@ import dns.rdtypes.ANY.SOA
 IN, NONE, ANY = (dns.rdataclass.IN, dns.rdataclass.NONE, dns.rdataclass.ANY)
 ANY_TYPE = dns.rdatatype.ANY
 SOA, NS, CNAME = (dns.rdatatype.SOA, dns.rdatatype.NS, dns.rdatatype.CNAME)
-# What is no data: OPT, the query types, the transaction types.
+# Meta-types and QTYPEs.
 META = {41, 249, 250, 251, 252, 253, 254, 255}
-# What may stand next to a CNAME (RFC 2136 3.4.2.2, RFC 4034).
+# Types that may coexist with a CNAME (RFC 2136 3.4.2.2, RFC 4034).
 BESIDE_CNAME = {dns.rdatatype.RRSIG, dns.rdatatype.NSEC, dns.rdatatype.KEY}
 
 
 class Refused(Exception):
-    """An update that changes nothing; the RCODE says why."""
+    """The update was rejected with this RCODE."""
 
     def __init__(self, rcode):
         super().__init__(dns.rcode.to_text(rcode))
@@ -34,12 +33,12 @@ def require(condition, rcode):
 
 
 def canonical(name):
-    """In lower case: names are compared without it."""
+    """Returns the name in lower case."""
     return dns.name.Name([label.lower() for label in name.labels])
 
 
 def serial_gt(a, b):
-    """RFC 1982."""
+    """Compares serial numbers (RFC 1982)."""
     return a != b and (a - b) % 2 ** 32 < 2 ** 31
 
 
@@ -69,7 +68,7 @@ class Zone:
         return next(iter(self.rrset(self.origin, SOA)[1]))
 
     def lines(self):
-        """owner ttl class type rdata, one line a record, unsorted."""
+        """Yields "owner ttl class type rdata" for each record, unsorted."""
         for name, types in self.nodes.items():
             for rdtype, (ttl, rdatas) in types.items():
                 for rdata in rdatas:
@@ -79,8 +78,8 @@ class Zone:
     # Changing
 
     def apply(self, update):
-        """All of a parsed update, or Refused and nothing of it. Is anything
-        different now?"""
+        """Applies an update atomically, or raises Refused. Returns True if the
+        zone changed."""
         self._check_prerequisites(update.prerequisite)
         self._prescan(update.update)
         names = {canonical(rrset.name) for rrset in update.update}
@@ -146,7 +145,7 @@ class Zone:
                 self._delete_record(name, rdtype, rdata)
 
     def _add(self, name, rdtype, ttl, rdata):
-        """RFC 2136 3.4.2.2: what does not fit is silently left out."""
+        """Adds a record; conflicting ones are ignored (RFC 2136 3.4.2.2)."""
         node = self.nodes.get(name, {})
         if rdtype == CNAME:
             if set(node) - BESIDE_CNAME - {CNAME}:
@@ -162,7 +161,7 @@ class Zone:
         self._put(name, rdtype, ttl, rdata)
 
     def _put(self, name, rdtype, ttl, rdata):
-        """One TTL for a set (RFC 2181 5.2): the newest."""
+        """Stores a record; its TTL applies to the RRset (RFC 2181 5.2)."""
         node = self.nodes.setdefault(name, {})
         _, rdatas = node.get(rdtype, (0, set()))
         node[rdtype] = ttl, {r for r in rdatas if r != rdata} | {rdata}
