@@ -251,7 +251,7 @@ class Soak:
     def _settle(self):
         """Returns the counters once they have stopped changing."""
         before, deadline = None, time.monotonic() + 30
-        while (found := self._stats()) != before or found["updates_in_hand"]:
+        while (found := self._stats()) != before or found["inflight_updates"]:
             assert time.monotonic() < deadline, f"counters unstable: {found}"
             before = found
             time.sleep(FRAME_S)  # wait for the workers' next report
