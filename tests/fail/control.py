@@ -69,10 +69,11 @@ VARYING = ("accept", "poll", "read", "recv", "recvmmsg", "recvmsg",
 class Control(ctypes.Structure):
     """struct control of fail.c."""
     _fields_ = [
-        ("process", ctypes.c_uint32), ("function", ctypes.c_uint32), ("n", ctypes.c_uint32),
+        ("process", ctypes.c_uint32), ("function", ctypes.c_uint32),
+        ("n", ctypes.c_uint32),
         ("error", ctypes.c_uint32), ("has_failed", ctypes.c_uint32),
         ("nprocesses", ctypes.c_uint32), ("bad_closes", ctypes.c_uint32),
-        ("epoch", ctypes.c_uint32), ("is_lasting", ctypes.c_uint32),
+        ("epoch", ctypes.c_uint32), ("is_persistent", ctypes.c_uint32),
         ("tid", ctypes.c_int32),
         ("pid", ctypes.c_int32 * 32), ("site", ctypes.c_uint64),
         ("origin", ctypes.c_char * 64),
@@ -90,9 +91,9 @@ class Control(ctypes.Structure):
     def pids(self):
         return [pid for pid in self.pid if pid]
 
-    def arm(self, call, is_counted_anew=False):
+    def arm(self, call, reset_counts=False):
         """Makes the call fail. With reset_counts, counting starts now."""
-        if is_counted_anew:
+        if reset_counts:
             self.n = 0
             ctypes.memset(self.count, 0, ctypes.sizeof(self.count))
             self.has_failed = 0
@@ -147,7 +148,7 @@ def calls_of(control, process, functions=ERRORS, thread=MAIN_THREAD):
             if function in functions for n in range(1, count + 1)]
 
 
-def each(attempt, calls, least=1.0):
+def each(attempt, calls, min_reached=1.0):
     """Runs attempt(call) for all calls in parallel, and reports the failures.
     attempt returns whether its call was reached; min_reached is the fraction
     that must be."""
@@ -163,5 +164,5 @@ def each(attempt, calls, least=1.0):
                        + "\n\n".join(wrong[:12]))
     missed = [call for call, (is_reached, _) in zip(calls, results)
               if not is_reached and call.function not in VARYING]
-    assert len(missed) <= (1 - least) * len(calls), (
+    assert len(missed) <= (1 - min_reached) * len(calls), (
         "not reached: " + ", ".join(map(str, missed)))

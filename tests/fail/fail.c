@@ -50,7 +50,7 @@ struct control {
 	_Atomic uint32_t nprocesses;
 	_Atomic uint32_t bad_closes; /* close() calls with fd <= 2 */
 	_Atomic uint32_t epoch; /* incremented when the counts are reset */
-	uint32_t is_lasting; /* also fail all calls after the n-th */
+	uint32_t is_persistent; /* also fail all calls after the n-th */
 	int32_t tid; /* the counted thread; 0: each main thread */
 	int32_t pid[PROCESSES];
 	uint64_t site; /* offset of the nearest caller in ddns-mux */
@@ -81,7 +81,7 @@ static struct control *control;
 static uintptr_t program_start, program_end;
 static unsigned process;
 static uint64_t seen[STACKS]; /* hashes of the call stacks counted */
-static uint32_t seen_in; /* the epoch of seen[] */
+static uint32_t seen_epoch; /* the epoch of seen[] */
 #define LOCAL __thread __attribute__((tls_model("initial-exec")))
 static LOCAL bool is_inside;
 static LOCAL bool is_in_getpwnam; /* its allocations count as foreign */
@@ -145,7 +145,7 @@ is_counted_thread(void)
  * happened while the test was still arming the failure, the next one fails.
  */
 static bool
-counts(int function, const void *site, const char *library)
+count_call(int function, const void *site, const char *library)
 {
 	uint32_t n;
 
@@ -155,7 +155,7 @@ counts(int function, const void *site, const char *library)
 	if (control->n == 0 || control->process != process ||
 	    control->function != (uint32_t)function || n < control->n ||
 	    (atomic_load(&control->has_failed) != 0 &&
-		control->is_lasting == 0))
+		control->is_persistent == 0))
 		return false;
 	control->site = (uintptr_t)site - program_start;
 	strncpy(control->origin, library, sizeof(control->origin) - 1);
@@ -168,7 +168,7 @@ static bool
 fails(int function, const void *caller)
 {
 	return control != NULL && is_ours(caller) &&
-	       counts(function, caller, "");
+	       count_call(function, caller, "");
 }
 
 static bool
@@ -176,9 +176,9 @@ is_new(uint64_t hash)
 {
 	size_t i = hash % STACKS;
 
-	if (seen_in != control->epoch)
+	if (seen_epoch != control->epoch)
 		memset(seen, 0, sizeof(seen));
-	seen_in = control->epoch;
+	seen_epoch = control->epoch;
 	for (; seen[i] != 0; i = (i + 1) % STACKS) {
 		if (seen[i] == hash)
 			return false;
@@ -189,14 +189,14 @@ is_new(uint64_t hash)
 
 /* True for runtime libraries, which allocate on behalf of their caller. */
 static bool
-is_below(const char *library)
+is_runtime(const char *library)
 {
-	static const char *const below[] = {
+	static const char *const runtime[] = {
 	    "libc.so", "ld-linux", "libasan", "libubsan", "fail.so"};
 	size_t i;
 
-	for (i = 0; i < sizeof(below) / sizeof(below[0]); i++) {
-		if (strstr(library, below[i]) != NULL)
+	for (i = 0; i < sizeof(runtime) / sizeof(runtime[0]); i++) {
+		if (strstr(library, runtime[i]) != NULL)
 			return true;
 	}
 	return false;
@@ -212,7 +212,7 @@ library_of(void *address)
 		return NULL;
 	name = found.dlfo_link_map->l_name;
 	base = strrchr(name, '/');
-	return is_below(name) ? NULL : base != NULL ? base + 1 : name;
+	return is_runtime(name) ? NULL : base != NULL ? base + 1 : name;
 }
 
 static bool
@@ -231,12 +231,12 @@ memory_fails_at(void *const *stack, int depth)
 	if (is_in_getpwnam)
 		library = "getpwnam";
 	if (library == NULL)
-		return counts(F_memory, stack[i], "");
+		return count_call(F_memory, stack[i], "");
 	for (j = INNERMOST; j < depth; j++) {
 		if (j < INNERMOST + CALLERS || j >= i)
 			hash = (hash ^ (uintptr_t)stack[j]) * 1099511628211u;
 	}
-	return is_new(hash) && counts(F_foreign, stack[i], library);
+	return is_new(hash) && count_call(F_foreign, stack[i], library);
 }
 
 /* True if allocations must be classified, which needs a backtrace. */

@@ -9,10 +9,10 @@ import fake
 import mux
 from control import PARENT, calls_of, each
 from daemon_util import assert_responds
-from test_start import NOT_LOG, Run, check_end, explained
+from test_start import NOT_LOG, Run, check_clean_exit, explained
 
 # Time allowed for the previous daemon to exit.
-STOPPED = 20.0
+EXIT_TIMEOUT_S = 20.0
 
 
 @pytest.fixture(scope="module", name="target")
@@ -21,17 +21,17 @@ def fixture_target():
         yield one
 
 
-def former(target):
+def previous_daemon(target):
     """Returns the daemon that is to be replaced."""
-    made = mux.Mux([target], workers=2, control_socket=True)
-    made.options = ("-p", str(made.directory / "pid"))
-    return made
+    daemon = mux.Mux([target], workers=2, control_socket=True)
+    daemon.options = ("-p", str(daemon.directory / "pid"))
+    return daemon
 
 
-def take_over(shim, target, call=None):
+def restart(shim, target, call=None):
     """Runs a graceful restart. Returns whether call was reached or, without a
     call, the list of all calls."""
-    with former(target) as old:
+    with previous_daemon(target) as old:
         old.rewrite([target], workers=2, control_socket=True,
                     listen_udp="%s:%d" % old.udp,
                     listen_tcp="%s:%d" % old.tcp)
@@ -40,21 +40,21 @@ def take_over(shim, target, call=None):
         with Run(shim, args, call) as run:
             try:
                 if run.is_ready():
-                    assert old.process.wait(STOPPED) == 0
+                    assert old.process.wait(EXIT_TIMEOUT_S) == 0
                     assert_responds(old.udp)
                     calls = calls_of(run.control, PARENT, NOT_LOG)
                     run.process.send_signal(signal.SIGTERM)
-                    check_end(run)
+                    check_clean_exit(run)
                     if call is None:
                         return calls
                 else:
-                    check_refusal(run, old)
+                    check_failed_start(run, old)
                 return bool(run.control.has_failed)
             except BaseException as cause:
                 raise explained(run, cause) from cause
 
 
-def check_refusal(run, old):
+def check_failed_start(run, old):
     """Asserts that the new daemon exited and the previous one still serves."""
     run.check_gone()
     assert run.process.returncode in (1, 2) or run.is_excused(), \
@@ -65,5 +65,5 @@ def check_refusal(run, old):
 
 
 def test_one_daemon_serves_after_any_failure(shim, target):
-    calls = take_over(shim, target)
-    each(lambda call: take_over(shim, target, call), calls)
+    calls = restart(shim, target)
+    each(lambda call: restart(shim, target, call), calls)

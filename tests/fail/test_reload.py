@@ -20,20 +20,20 @@ from test_start import SYMPTOM, Run, explained, serve
 
 # The processes that a reload creates, in fork order.
 NEW_READER, NEW_WORKER = 3, 4
-OF_RELOAD = ["memory", "foreign", "bind", "fcntl", "fork", "getrlimit",
-             "getsockname", "mmap", "pipe", "setsockopt", "socket",
-             "socketpair", "waitpid"]
-OF_READER = ["memory", "foreign", "fdopen", "fstat", "open", "realpath",
-             "write"]
+RELOAD_CALLS = ["memory", "foreign", "bind", "fcntl", "fork", "getrlimit",
+                "getsockname", "mmap", "pipe", "setsockopt", "socket",
+                "socketpair", "waitpid"]
+READER_CALLS = ["memory", "foreign", "fdopen", "fstat", "open", "realpath",
+                "write"]
 # A sample is enough: the parent handles all worker failures alike.
-OF_WORKER = ["fcntl", "getsockname", "pthread_create", "setrlimit", "socket"]
-OF_CONTROL = ["memory", "accept", "fcntl", "recv", "send", "write"]
+WORKER_CALLS = ["fcntl", "getsockname", "pthread_create", "setrlimit", "socket"]
+CONTROL_CALLS = ["memory", "accept", "fcntl", "recv", "send", "write"]
 NOTHING = Call(PARENT, "fork", 2**31, 0)
 TIMEOUT_S = 30
 N_MAX, LEAP = 400, 19
 REFUSED = "reload failed: keeping the previous configuration"
 READY = "notice: ready"
-UNHEARD = "out of memory|no response|try again|Broken pipe|Connection reset"
+CTL_ERRORS = "out of memory|no response|try again|Broken pipe|Connection reset"
 
 
 @pytest.fixture(scope="module", name="targets")
@@ -75,7 +75,7 @@ def descriptors(run):
 
 def arm(run, call):
     run.control.nprocesses = NEW_READER
-    run.control.arm(call, is_counted_anew=True)
+    run.control.arm(call, reset_counts=True)
 
 
 def settle(run):
@@ -85,7 +85,7 @@ def settle(run):
              "an old worker or a zombie remains", TIMEOUT_S)
 
 
-def hang_up(run, call):
+def sighup(run, call):
     """Reloads with SIGHUP; returns the lines logged."""
     start = len(run.log.lines)
     arm(run, call)
@@ -104,24 +104,24 @@ def count_updates(run):
     return json.loads(done.stdout)["accepted"]
 
 
-def is_taken(run, lines, wanted):
+def is_reloaded(run, lines, wanted):
     """Returns whether the reload succeeded. Asserts that the status agrees with
     the log and that the update counter is preserved."""
-    taken = READY in "\n".join(lines)
-    if taken and wanted != run.ntargets:
+    reloaded = READY in "\n".join(lines)
+    if reloaded and wanted != run.ntargets:
         assert "no setting has changed" not in "\n".join(lines)
-    run.ntargets = wanted if taken else run.ntargets
+    run.ntargets = wanted if reloaded else run.ntargets
     assert count_targets(run) == run.ntargets, lines
     before, run.updates = run.updates, count_updates(run)
     assert run.updates >= before, lines
-    return taken
+    return reloaded
 
 
 def check_recovers(run):
     """Asserts that two normal reloads succeed and no descriptor has leaked."""
     for ntargets in (2, 1):
         write(run, ntargets)
-        assert is_taken(run, hang_up(run, NOTHING), ntargets)
+        assert is_reloaded(run, sighup(run, NOTHING), ntargets)
     wait_for(lambda: descriptors(run) == run.base, "descriptor leak")
     run.process.send_signal(signal.SIGTERM)
     run.check_gone()
@@ -147,7 +147,7 @@ def fixture_daemon(shim, targets, tmp_path):
             raise explained(run, cause) from cause
 
 
-def n_of(run, call, attempt):
+def fail_each(run, call, attempt):
     """Fails call n = 1, 2, ... until one is not reached; returns the number of
     failures. The many identical allocations in conf_diff.c are only sampled."""
     tried, is_leaping, may_leap = 0, False, True
@@ -172,8 +172,8 @@ def n_of(run, call, attempt):
 
 
 def n_tried(run, process, functions, attempt):
-    return sum(n_of(run, Call(process, function, 1, ERRORS[function][0]),
-                    attempt) for function in functions)
+    return sum(fail_each(run, Call(process, function, 1, ERRORS[function][0]),
+                         attempt) for function in functions)
 
 
 # Reloads
@@ -188,27 +188,28 @@ def check_reason(lines, call):
     assert any(wanted.lower() in r.lower() for r in reasons), lines
 
 
-@pytest.mark.parametrize("process, functions, least", [
-    (PARENT, OF_RELOAD, 60),
-    (NEW_READER, OF_READER, 20),
-    (NEW_WORKER, OF_WORKER, 5)], ids=["parent", "reader", "worker"])
-def test_sighup_reloads_or_logs_the_failure(daemon, process, functions, least):
+@pytest.mark.parametrize("process, functions, minimum", [
+    (PARENT, RELOAD_CALLS, 60),
+    (NEW_READER, READER_CALLS, 20),
+    (NEW_WORKER, WORKER_CALLS, 5)], ids=["parent", "reader", "worker"])
+def test_sighup_reloads_or_logs_the_failure(daemon, process, functions,
+                                            minimum):
     """Alternates between a larger and a smaller configuration."""
     def attempt(call):
         wanted = 3 - daemon.ntargets
         write(daemon, wanted)
-        lines = hang_up(daemon, call)
-        taken = is_taken(daemon, lines, wanted)
-        if not taken and process != NEW_WORKER:
+        lines = sighup(daemon, call)
+        reloaded = is_reloaded(daemon, lines, wanted)
+        if not reloaded and process != NEW_WORKER:
             check_reason(lines, call)
-        assert taken or daemon.control.has_failed
-    assert n_tried(daemon, process, functions, attempt) >= least
+        assert reloaded or daemon.control.has_failed
+    assert n_tried(daemon, process, functions, attempt) >= minimum
 
 
 def test_invalid_file_is_never_loaded(daemon):
     def attempt(call):
         replace(daemon, "listen_udp = [1];\n")
-        assert not is_taken(daemon, hang_up(daemon, call), 0)
+        assert not is_reloaded(daemon, sighup(daemon, call), 0)
     assert n_tried(daemon, PARENT, ["fork", "pipe", "waitpid"], attempt) > 2
     assert n_tried(daemon, NEW_READER, ["memory", "foreign"], attempt) > 10
 
@@ -219,7 +220,7 @@ def test_poll_failure_does_not_hang_on_a_fifo(daemon):
     replace(daemon, '@include "fifo"\n')
 
     def is_met(n):
-        hang_up(daemon, Call(PARENT, "poll", n, errno.ENOMEM))
+        sighup(daemon, Call(PARENT, "poll", n, errno.ENOMEM))
         return "reader.c" in daemon.where()
     assert any(is_met(n) for n in range(1, 5)), "the poll is not found"
 
@@ -236,14 +237,14 @@ def test_reload_command_reports_the_true_result(daemon):
         arm(daemon, call)
         done = exchange(daemon, "reload")
         lost = done.returncode == 3
-        assert not lost or re.search(UNHEARD, done.stderr), done
+        assert not lost or re.search(CTL_ERRORS, done.stderr), done
         assert not lost or daemon.control.has_failed
         serve(daemon.log)
         settle(daemon)
         lines = daemon.log.lines[start:]
-        taken = is_taken(daemon, lines, wanted)
-        assert lost or taken == (done.returncode == 0), done
-        assert lost or taken or REFUSED in done.stdout, done
+        reloaded = is_reloaded(daemon, lines, wanted)
+        assert lost or reloaded == (done.returncode == 0), done
+        assert lost or reloaded or REFUSED in done.stdout, done
     functions = ["fork", "accept", "recv", "send"]
     assert n_tried(daemon, PARENT, functions, attempt) > 5
 
@@ -262,18 +263,18 @@ def test_control_response_is_correct_or_an_error(daemon, words):
         daemon.control.arm(NOTHING)
         assert (done.returncode == usual.returncode
                 or failed and done.returncode == 3
-                and re.search(UNHEARD, done.stderr)), done
+                and re.search(CTL_ERRORS, done.stderr)), done
         assert exchange(daemon, "enable", "one").returncode == 0
         serve(daemon.log)
-    assert n_tried(daemon, PARENT, OF_CONTROL, attempt) > 2
+    assert n_tried(daemon, PARENT, CONTROL_CALLS, attempt) > 2
 
 
 @pytest.mark.parametrize("error", [errno.EMFILE, errno.ENFILE, errno.ENOMEM,
                                    errno.ENOBUFS], ids=errno.errorcode.get)
 def test_control_accept_backs_off(daemon, error):
     """accept() is retried at most ten times a second, until it succeeds."""
-    daemon.control.is_lasting = 1
-    began = time.monotonic()
+    daemon.control.is_persistent = 1
+    started = time.monotonic()
     arm(daemon, Call(PARENT, "accept", 1, error))
     with subprocess.Popen(
             [mux.CTL, "-s", str(daemon.directory / "control.sock"), "status"],
@@ -283,8 +284,8 @@ def test_control_accept_backs_off(daemon, error):
             for _ in range(20):
                 serve(daemon.log)
             tries = daemon.control.counts(PARENT)["accept"]
-            assert 1 <= tries <= 2 + (time.monotonic() - began) * 10
+            assert 1 <= tries <= 2 + (time.monotonic() - started) * 10
         finally:
-            daemon.control.is_lasting = 0
+            daemon.control.is_persistent = 0
             daemon.control.arm(NOTHING)
         assert waiting.wait(TIMEOUT_S) == 0

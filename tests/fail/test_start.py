@@ -87,7 +87,7 @@ class Run:
     def is_excused(self):
         return self.control.origin.decode().startswith(EXCUSED)
 
-    def check_refusal(self):
+    def check_failed_start(self):
         """Asserts exit status 1 and a log line with the cause."""
         self.check_gone()
         self.log.thread.join(TIMEOUT_S)
@@ -105,17 +105,17 @@ class Run:
 def serve(log):
     """Checks updates over UDP and TCP. Retries, because a late failure may drop
     one."""
-    for transport, how in (("udp", Udp), ("tcp", Tcp)):
+    for transport, connect in (("udp", Udp), ("tcp", Tcp)):
         host, port = log.wait(rf"listening on {transport} (\S+):(\d+)",
                               TIMEOUT_S).groups()
-        answer = None
+        response = None
         for _ in range(5):
             request = update()
             with contextlib.suppress(Closed), \
-                    how((host, int(port))) as client:
-                if answer := client.exchange(request, 2.0):
+                    connect((host, int(port))) as client:
+                if response := client.exchange(request, 2.0):
                     break
-        check(answer, request, SIGNED())
+        check(response, request, SIGNED())
 
 
 def check_pidfile(path):
@@ -137,7 +137,7 @@ def configuration(directory, target, **settings):
                         sync_zones=["synced.test"], **settings)))
 
 
-def check_end(run):
+def check_clean_exit(run):
     """Asserts a clean exit, with no crash in the log."""
     run.check_gone()
     run.log.thread.join(TIMEOUT_S)
@@ -154,9 +154,9 @@ def start(shim, file, call=None, pidfile=None):
             if run.is_ready():
                 serve(run.log)
                 run.process.send_signal(signal.SIGTERM)
-                check_end(run)
+                check_clean_exit(run)
             else:
-                run.check_refusal()
+                run.check_failed_start()
             if pidfile:
                 check_pidfile(pidfile)
             return bool(run.control.has_failed)
@@ -207,7 +207,7 @@ def detach(shim, file, pidfile, call=None):
                 os.kill(pid, signal.SIGTERM)
                 run.check_gone()
             else:
-                run.check_refusal()
+                run.check_failed_start()
             check_pidfile(pidfile)
             return run.control if call is None else run.control.has_failed
         except BaseException as cause:
@@ -258,7 +258,7 @@ def test_check_prints_everything_or_exits_1(shim, tmp_path):
             try:
                 run.out.thread.join(TIMEOUT_S)
                 if run.process.wait(TIMEOUT_S) != 0:
-                    run.check_refusal()
+                    run.check_failed_start()
                 elif call is not None:
                     run.check_gone()
                     assert run.out.lines == whole, "\n".join(run.out.lines)
@@ -275,7 +275,7 @@ def test_check_prints_everything_or_exits_1(shim, tmp_path):
 
 
 # Only the parent's calls: the worker's start-up is covered above.
-OF_PARENT = ["fcntl", "fork", "mmap", "pipe", "socketpair"]
+PARENT_CALLS = ["fcntl", "fork", "mmap", "pipe", "socketpair"]
 
 
 def restart(shim, target, call, directory):
@@ -286,10 +286,10 @@ def restart(shim, target, call, directory):
         try:
             assert run.is_ready()
             run.control.arm(call or Call(PARENT, "fork", 0, 0),
-                            is_counted_anew=True)
+                            reset_counts=True)
             os.kill(run.control.pid[WORKER], signal.SIGKILL)
             serve(run.log)
-            counts = calls_of(run.control, 0, OF_PARENT)
+            counts = calls_of(run.control, 0, PARENT_CALLS)
             run.process.send_signal(signal.SIGTERM)
             run.check_gone()
             assert run.process.returncode == 0

@@ -13,13 +13,13 @@ from control import ERRORS, MAIN_THREAD, TARGET_THREAD, WORKER, Call, shared
 from daemon_util import needs_root
 from memserver import MemServer
 from mux import Mux
-from test_update import World
+from test_update import Rig
 
 SYNC_THREAD = TARGET_THREAD + 2
 KEY = wire.Key("target.example", bytes(range(100, 132)))
 
 
-class SyncedWorld(World):
+class SyncedRig(Rig):
     """One worker, and two targets of a synced zone."""
 
     def __enter__(self):
@@ -55,7 +55,7 @@ class SyncedWorld(World):
         """Runs the action with each of the thread's calls failing in turn.
         Returns the functions that were reached."""
         self.control.arm(Call(WORKER, "memory", 0, 0, thread),
-                         is_counted_anew=True)
+                         reset_counts=True)
         action()
         reached = set()
         for function in self.control.counts(WORKER):
@@ -64,7 +64,7 @@ class SyncedWorld(World):
             for n in itertools.count(1):
                 call = Call(WORKER, function, n, error, thread)
                 print(call)
-                self.control.arm(call, is_counted_anew=True)
+                self.control.arm(call, reset_counts=True)
                 action()
                 if not self.control.has_failed:
                     break
@@ -75,32 +75,32 @@ class SyncedWorld(World):
 
 @needs_root  # to count the worker's descriptors
 def test_pass_repairs_a_restored_target(shim):
-    with SyncedWorld(shim, "udp to udp") as world:
-        restored = world.servers[1]
-        world.serve_well()
+    with SyncedRig(shim, "udp to udp") as rig:
+        restored = rig.servers[1]
+        rig.serve_normally()
         backup = copy.deepcopy(restored.zones)
-        world.serve_well()
-        expected, before = world.converged(), world.descriptors()
+        rig.serve_normally()
+        expected, before = rig.converged(), rig.descriptors()
 
         def restore():
             with restored.lock:
                 restored.zones = copy.deepcopy(backup)
-            assert world.converged() == expected
+            assert rig.converged() == expected
 
-        assert world.failures(SYNC_THREAD, restore) >= {
+        assert rig.failures(SYNC_THREAD, restore) >= {
             "memory", "foreign", "socket", "connect", "send", "recv"}
-        assert world.descriptors() <= before + 2, "descriptor leak"
+        assert rig.descriptors() <= before + 2, "descriptor leak"
 
 
 @pytest.mark.parametrize("thread", [MAIN_THREAD, TARGET_THREAD],
                          ids=["main-thread", "target-thread"])
 def test_acknowledged_update_is_on_both_targets(shim, thread):
-    with SyncedWorld(shim, "udp to udp") as world:
+    with SyncedRig(shim, "udp to udp") as rig:
         def serve():
-            world.serve_next()
-            has_failed = world.control.has_failed
-            world.recover()
-            world.control.has_failed = has_failed
+            rig.serve_next()
+            has_failed = rig.control.has_failed
+            rig.recover()
+            rig.control.has_failed = has_failed
 
-        assert world.failures(thread, serve) >= {"foreign", "poll"}
-        world.converged()
+        assert rig.failures(thread, serve) >= {"foreign", "poll"}
+        rig.converged()

@@ -27,12 +27,12 @@ SCENARIOS = {
 }
 
 
-class World:
+class Rig:
     """One worker, one target, and updates one at a time."""
 
     def __init__(self, shim, scenario, timeout_ms=8000):
         self.timeout_ms = timeout_ms
-        self.how, self.transport = SCENARIOS[scenario]
+        self.connect, self.transport = SCENARIOS[scenario]
         self.shim, self.serial = shim, 0
 
     def __enter__(self):
@@ -60,7 +60,7 @@ class World:
         assert self.control.bad_closes == 0, "invalid close()"
 
     def server(self):
-        return self.mux.udp if self.how is Udp else self.mux.tcp
+        return self.mux.udp if self.connect is Udp else self.mux.tcp
 
     def request(self):
         self.serial += 1
@@ -83,11 +83,11 @@ class World:
     def exchange(self, request):
         """Returns the response, or None if an injected failure lost it."""
         deadline = time.monotonic() + TIMEOUT_S
-        with contextlib.suppress(Closed), self.how(self.server()) as client:
+        with contextlib.suppress(Closed), self.connect(self.server()) as client:
             client.send(request)
             while time.monotonic() < deadline:
-                if answer := client.receive(0.3):
-                    return answer
+                if response := client.receive(0.3):
+                    return response
                 if self.control.has_failed:
                     return None
         assert self.control.has_failed, "no response, but no call failed"
@@ -99,20 +99,20 @@ class World:
 
     def serve_next(self):
         request = self.request()
-        answer = self.exchange(request)
-        rcode = None if answer is None else wire.parse(answer).rcode
+        response = self.exchange(request)
+        rcode = None if response is None else wire.parse(response).rcode
         if rcode == wire.NOERROR or not self.control.has_failed:
-            check(answer, request, SIGNED())
+            check(response, request, SIGNED())
             assert self.has_arrived(f"h{self.serial}"), "false NOERROR"
         else:
             assert rcode in (None, wire.SERVFAIL), rcode
 
-    def is_there(self):
+    def is_up(self):
         """True if updates succeed. A target stays down until it is probed."""
-        answer = self.exchange(self.request())
-        return wire.parse(answer).rcode == wire.NOERROR
+        response = self.exchange(self.request())
+        return wire.parse(response).rcode == wire.NOERROR
 
-    def serve_well(self):
+    def serve_normally(self):
         """Checks an update without failures. Does not disconnect first: if a
         new connection closes before its first response, the mux does not
         retry."""
@@ -122,15 +122,15 @@ class World:
     def recover(self):
         """A failure may have marked the target down until the next probe."""
         self.control.n = self.control.has_failed = 0
-        wait_for(self.is_there, "the target stays down")
-        self.serve_well()
+        wait_for(self.is_up, "the target stays down")
+        self.serve_normally()
 
     def descriptors(self):
         """Returns the number of the worker's open descriptors."""
         return len(os.listdir(f"/proc/{self.control.pid[WORKER]}/fd"))
 
 
-def every_call(world, thread):
+def every_call(rig, thread):
     """Injects every error into every call; returns the number of failures."""
     reached = 0
     for function, errors in ERRORS.items():
@@ -138,15 +138,15 @@ def every_call(world, thread):
             for n in range(1, N_MAX):
                 call = Call(WORKER, function, n, error, thread)
                 try:
-                    world.control.arm(call, is_counted_anew=True)
-                    world.serve()
-                    if not world.control.has_failed:
+                    rig.control.arm(call, reset_counts=True)
+                    rig.serve()
+                    if not rig.control.has_failed:
                         break
                     reached += 1
-                    world.recover()
+                    rig.recover()
                 except BaseException as cause:
                     raise AssertionError(f"{call}\n{cause!r}\n"
-                        + world.mux.log.tail(20)) from cause
+                        + rig.mux.log.tail(20)) from cause
     return reached
 
 
@@ -155,12 +155,12 @@ def every_call(world, thread):
 @pytest.mark.parametrize("thread", [MAIN_THREAD, TARGET_THREAD],
                          ids=["main-thread", "target-thread"])
 def test_no_failure_causes_a_wrong_response(shim, scenario, thread):
-    with World(shim, scenario) as world:
-        world.serve_well()
-        before = world.descriptors()
-        assert every_call(world, thread) > 15
+    with Rig(shim, scenario) as rig:
+        rig.serve_normally()
+        before = rig.descriptors()
+        assert every_call(rig, thread) > 15
         # Allow for another target socket and recently closed clients.
-        assert world.descriptors() <= before + 4, "descriptor leak"
+        assert rig.descriptors() <= before + 4, "descriptor leak"
 
 
 @pytest.mark.parametrize("scenario", SCENARIOS)
@@ -169,30 +169,30 @@ def test_no_failure_causes_a_wrong_response(shim, scenario, thread):
 def test_first_update_survives_any_failure(shim, scenario, thread):
     """Uses a new daemon per call, to cover one-time initialisation. Does not
     disconnect, because a health check may be in flight."""
-    with World(shim, scenario) as world:
-        world.control.arm(Call(WORKER, "memory", 0, 0, thread),
-                          is_counted_anew=True)
-        world.serve_next()
-        calls = calls_of(world.control, WORKER, thread=thread)
+    with Rig(shim, scenario) as rig:
+        rig.control.arm(Call(WORKER, "memory", 0, 0, thread),
+                        reset_counts=True)
+        rig.serve_next()
+        calls = calls_of(rig.control, WORKER, thread=thread)
 
     def attempt(call):
-        with World(shim, scenario) as world:
-            world.control.arm(call, is_counted_anew=True)
-            world.serve_next()
-            has_failed = world.control.has_failed
-            world.recover()
+        with Rig(shim, scenario) as rig:
+            rig.control.arm(call, reset_counts=True)
+            rig.serve_next()
+            has_failed = rig.control.has_failed
+            rig.recover()
             return has_failed
     # The counted calls may include those of a health check.
-    each(attempt, calls, least=0.5)
+    each(attempt, calls, min_reached=0.5)
 
 
-def serve_although(world, call):
+def serve_despite(rig, call):
     """Asserts that an update succeeds although call fails."""
-    request = world.request()
-    world.control.arm(call, is_counted_anew=True)
-    with world.how(world.server()) as client:
+    request = rig.request()
+    rig.control.arm(call, reset_counts=True)
+    with rig.connect(rig.server()) as client:
         check(client.exchange(request), request, SIGNED())
-    assert world.control.has_failed
+    assert rig.control.has_failed
 
 
 @pytest.mark.parametrize("scenario, function", [
@@ -200,67 +200,67 @@ def serve_although(world, call):
 @pytest.mark.parametrize("error", [errno.EAGAIN, errno.EINTR, errno.ENOBUFS,
                                    errno.ENOMEM], ids=errno.errorcode.get)
 def test_transient_send_error_is_retried(shim, scenario, function, error):
-    with World(shim, scenario) as world:
-        serve_although(world, Call(WORKER, function, 1, error, TARGET_THREAD))
+    with Rig(shim, scenario) as rig:
+        serve_despite(rig, Call(WORKER, function, 1, error, TARGET_THREAD))
 
 
 def test_broken_connection_is_retried_immediately(shim):
     """After EPIPE, the update is resent on a new connection without waiting for
     another event."""
-    with World(shim, "udp to tcp") as world:
-        serve_although(world,
-                       Call(WORKER, "send", 1, errno.EPIPE, TARGET_THREAD))
+    with Rig(shim, "udp to tcp") as rig:
+        serve_despite(rig,
+                      Call(WORKER, "send", 1, errno.EPIPE, TARGET_THREAD))
 
 
 @pytest.mark.parametrize("error", [errno.EMFILE, errno.ENFILE, errno.ENOMEM,
                                    errno.ENOBUFS], ids=errno.errorcode.get)
 def test_accept_backs_off(shim, error):
     """accept() is retried at most ten times a second; UDP is still served."""
-    with World(shim, "udp to udp") as world:
-        world.control.is_lasting = 1
-        began = time.monotonic()
-        world.control.arm(Call(WORKER, "accept", 1, error),
-                          is_counted_anew=True)
-        with Tcp(world.mux.tcp) as waiting:
+    with Rig(shim, "udp to udp") as rig:
+        rig.control.is_persistent = 1
+        started = time.monotonic()
+        rig.control.arm(Call(WORKER, "accept", 1, error),
+                        reset_counts=True)
+        with Tcp(rig.mux.tcp) as waiting:
             for _ in range(50):
-                world.serve()
-            tries = world.control.counts(WORKER)["accept"]
-            assert 1 <= tries <= 2 + (time.monotonic() - began) * 10
-            world.control.n = 0
+                rig.serve()
+            tries = rig.control.counts(WORKER)["accept"]
+            assert 1 <= tries <= 2 + (time.monotonic() - started) * 10
+            rig.control.n = 0
             assert waiting.pending() == []
 
 
-def n_failing(world, thread):
+def n_failing(rig, thread):
     """Fails libcrypto's allocation n = 1, 2, ... until one is not reached."""
     for n in range(1, N_MAX):
-        world.control.arm(Call(WORKER, "foreign", n, errno.ENOMEM, thread),
-                          is_counted_anew=True)
+        rig.control.arm(Call(WORKER, "foreign", n, errno.ENOMEM, thread),
+                        reset_counts=True)
         yield n
-        if not world.control.has_failed:
+        if not rig.control.has_failed:
             break
     assert n > 1, "libcrypto made no allocation"
 
 
 def test_forged_response_is_never_accepted(shim):
-    with World(shim, "udp to udp", timeout_ms=400) as world:
-        world.serve_well()
-        world.one.reset(fake.custom_reply(key=fake.FOREIGN_KEY))
-        for _ in n_failing(world, TARGET_THREAD):
-            answer = world.exchange(world.request())
-            assert (answer is None
-                    or wire.parse(answer).rcode == wire.SERVFAIL)
-        world.one.reset()
-        world.recover()
+    with Rig(shim, "udp to udp", timeout_ms=400) as rig:
+        rig.serve_normally()
+        rig.one.reset(fake.custom_reply(key=fake.FOREIGN_KEY))
+        for _ in n_failing(rig, TARGET_THREAD):
+            response = rig.exchange(rig.request())
+            assert (response is None
+                    or wire.parse(response).rcode == wire.SERVFAIL)
+        rig.one.reset()
+        rig.recover()
 
 
 def test_forged_update_is_never_forwarded(shim):
-    with World(shim, "udp to udp") as world:
-        world.serve_well()
-        world.one.reset()
-        for _ in n_failing(world, MAIN_THREAD):
+    with Rig(shim, "udp to udp") as rig:
+        rig.serve_normally()
+        rig.one.reset()
+        for _ in n_failing(rig, MAIN_THREAD):
             forged = wire.sign(wire.golden(), mac=lambda m: bytes(len(m)))
-            answer = world.exchange(forged)
-            assert (answer is None
-                    or wire.parse(answer).rcode == wire.NOTAUTH)
-        assert not world.one.received
-        world.serve_well()
+            response = rig.exchange(forged)
+            assert (response is None
+                    or wire.parse(response).rcode == wire.NOTAUTH)
+        assert not rig.one.received
+        rig.serve_normally()

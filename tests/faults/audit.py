@@ -115,8 +115,8 @@ class Attempt:
         return min(message.begin for message in self.messages)
 
     @property
-    def is_answered(self):
-        return all(message.is_answered for message in self.messages)
+    def has_result(self):
+        return all(message.has_result for message in self.messages)
 
 
 class Audit:
@@ -170,7 +170,7 @@ class Audit:
         version = newest_version(write)
         results = {}
         for r in whole.records:
-            results[r.owner] = updates.carry_out(
+            results[r.owner] = updates.apply_record(
                 results.get(r.owner, replica.get(r.owner)), r)
         is_applied = write.rcode == NOERROR or (
             write.rcode is None and write.after_crash is not None and
@@ -207,7 +207,7 @@ class Audit:
             return None
         attempt = Attempt(update, write, [
             m for m in messages if write.sent <= m.end or m.is_repeated or
-            not m.is_answered] or messages[-1:])
+            not m.has_result] or messages[-1:])
         if version:
             self.attempts[version] = attempt
         return attempt
@@ -295,7 +295,7 @@ class Audit:
             elif rival and rival.applied[0].end > attempt.begin:
                 if self.was_unreachable(rival, write.target):
                     self.limits[name].add(STALE)
-                elif not (attempt.is_answered and rival.is_answered):
+                elif not (attempt.has_result and rival.has_result):
                     self.limits[name].add(LATE)
                 elif not self.is_race_resolved(attempt, rival, name):
                     self.limits[name].add(RACE)

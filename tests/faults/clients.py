@@ -20,7 +20,7 @@ from wire import (A, AAAA, DHCID, NOERROR, NXDOMAIN, NXRRSET, PTR, YXDOMAIN,
 
 D2_TRIES, D2_TIMEOUT_S, D2_TRANSACTIONS = 3, 0.5, 32
 # The real D2 has no such limit.
-MOST_STEPS = 8
+MAX_STEPS = 8
 # nsupdate waits three times as long.
 PLAIN_TRIES, PLAIN_TIMEOUT_S = 3, 1.0
 # Servers disagree on an addition that changes only the TTL, so TTLs vary only
@@ -41,7 +41,7 @@ class Message:
     mux_clock: float = 0.0  # at begin
 
     @property
-    def is_answered(self):
+    def has_result(self):
         """True if the response shows whether the update was applied."""
         return self.rcode in (NOERROR, YXDOMAIN, YXRRSET, NXDOMAIN, NXRRSET)
 
@@ -81,32 +81,33 @@ def forward_add(mode, lease):
     both = address, add(name, DHCID, dhcid, FORWARD_TTL)
     instead = delete(name, lease.rtype), delete(name, DHCID), *both
     if mode == "no-check-with-dhcid":
-        return made((), instead), None
-    first = made([not_in_use(name)], both)
+        return make_update((), instead), None
+    first = make_update([not_in_use(name)], both)
     if mode == "check-exists-with-dhcid":
-        return first, made([exists(name, DHCID)], instead)
-    return first, made([in_use(name), equals(name, DHCID, dhcid)],
-                       [delete(name, lease.rtype), address])
+        return first, make_update([exists(name, DHCID)], instead)
+    return first, make_update([in_use(name), equals(name, DHCID, dhcid)],
+                              [delete(name, lease.rtype), address])
 
 
 def forward_remove(mode, lease):
     """Returns the updates to send, in order."""
     name = lease.fqdn
     if mode == "no-check-with-dhcid":
-        return [made((), [delete(name, lease.rtype), delete(name, DHCID)])]
+        return [make_update((),
+                            [delete(name, lease.rtype), delete(name, DHCID)])]
     address = delete_one(name, lease.rtype, lease.rdata)
     no_address = absent(name, A), absent(name, AAAA)
     if mode == "check-exists-with-dhcid":
-        return [made([exists(name, DHCID)], [address]),
-                made(no_address, [delete(name, DHCID)])]
+        return [make_update([exists(name, DHCID)], [address]),
+                make_update(no_address, [delete(name, DHCID)])]
     ours = equals(name, DHCID, lease.dhcid)
-    return [made([ours], [address]),
-            made([ours, *no_address], [delete(name)])]
+    return [make_update([ours], [address]),
+            make_update([ours, *no_address], [delete(name)])]
 
 
 def reverse_add(lease):
     name = lease.reverse
-    return made((), [
+    return make_update((), [
         delete(name, PTR), delete(name, DHCID),
         add(name, PTR, wire.name(lease.fqdn), lease.ttl),
         add(name, DHCID, lease.dhcid, lease.ttl)])
@@ -115,11 +116,12 @@ def reverse_add(lease):
 def reverse_remove(mode, lease):
     name = lease.reverse
     if mode == "no-check-with-dhcid":
-        return made((), [delete(name, PTR), delete(name, DHCID)])
-    return made([equals(name, PTR, wire.name(lease.fqdn))], [delete(name)])
+        return make_update((), [delete(name, PTR), delete(name, DHCID)])
+    return make_update([equals(name, PTR, wire.name(lease.fqdn))],
+                       [delete(name)])
 
 
-def made(prerequisites, records):
+def make_update(prerequisites, records):
     zone = zone_of((records or prerequisites)[0].owner)
     return Update(zone, tuple(prerequisites), tuple(records))
 
@@ -160,9 +162,9 @@ class Client:
         with contextlib.suppress(TimeoutError):
             async with asyncio.timeout(timeout):
                 while True:
-                    answer, _ = await loop.sock_recvfrom(udp, 65535)
-                    if answer[:2] == data[:2]:
-                        return answer
+                    response, _ = await loop.sock_recvfrom(udp, 65535)
+                    if response[:2] == data[:2]:
+                        return response
         return None
 
 
@@ -176,8 +178,8 @@ class D2(Client):
     def __init__(self, mode, *args):
         super().__init__(*args)
         self.mode = mode
-        self.places = asyncio.Semaphore(D2_TRANSACTIONS)
-        self.turns = collections.defaultdict(asyncio.Lock)
+        self.slots = asyncio.Semaphore(D2_TRANSACTIONS)
+        self.locks = collections.defaultdict(asyncio.Lock)
 
     async def exchange(self, update):
         for _ in range(D2_TRIES):
@@ -185,21 +187,21 @@ class D2(Client):
                 request = update.signed(self.key, int(message.mux_clock))
                 # D2 signs one ID and sends another one.
                 request = os.urandom(2) + request[2:]
-                answer = await self.datagram(udp, request, D2_TIMEOUT_S)
-                if answer:
-                    message.rcode = self.read(answer, request)
+                response = await self.datagram(udp, request, D2_TIMEOUT_S)
+                if response:
+                    message.rcode = self.read(response, request)
                 if message.rcode is not None:
                     return message.rcode
         return None
 
     async def work(self, what, lease):
-        async with self.turns[lease.dhcid], self.places:
+        async with self.locks[lease.dhcid], self.slots:
             await super().work(what, lease)
 
     async def add(self, lease):
         first, replace = forward_add(self.mode, lease)
         step = first
-        for _ in range(MOST_STEPS):
+        for _ in range(MAX_STEPS):
             rcode = await self.exchange(step)
             if rcode == NOERROR:
                 await self.exchange(reverse_add(lease))
@@ -226,9 +228,9 @@ class Plain(Client):
             request = update.signed(self.key, int(message.mux_clock))
             for i in range(PLAIN_TRIES):
                 message.is_repeated = i > 0
-                answer = await self.datagram(udp, request, PLAIN_TIMEOUT_S)
-                if answer:
-                    message.rcode = self.read(answer, request)
+                response = await self.datagram(udp, request, PLAIN_TIMEOUT_S)
+                if response:
+                    message.rcode = self.read(response, request)
                     break
 
     async def by_tcp(self, update):

@@ -77,9 +77,9 @@ def different(contents):
 def parts_of(message, name, writes):
     part = Part(message.begin, message.end, message.update.part(name),
                 message.rcode, True)
-    if message.is_answered:
+    if message.has_result:
         yield part
-    if writes and (message.is_repeated or not message.is_answered):
+    if writes and (message.is_repeated or not message.has_result):
         yield part._replace(end=max(w.end for w in writes), is_certain=False)
 
 

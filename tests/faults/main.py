@@ -17,7 +17,7 @@ sys.dont_write_bytecode = True
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent / "e2e/harness"))
 
-import apart  # noqa: E402
+import isolate  # noqa: E402
 import mux  # noqa: E402
 import plan  # noqa: E402
 import run  # noqa: E402
@@ -35,7 +35,7 @@ def arguments():
                         help="override the strategy of each seed")
     parser.add_argument("--faults", metavar="KIND,...", default=plan.KINDS,
                         type=lambda text: text.split(","),
-                        help="inject only these kinds: " + ", ".join(plan.KINDS))
+                        help="inject only: " + ", ".join(plan.KINDS))
     parser.add_argument("--program", type=os.path.abspath, required=True,
                         help="a ddns-mux built as in faults.sh")
     parser.add_argument("--jobs", type=int, default=8 * os.cpu_count(),
@@ -63,7 +63,7 @@ class Job:
                     result = run.Result([f"{cause!r:.200}"], {},
                                         traceback.format_exc())
                 out.write(pickle.dumps(result))
-        self.pid = apart.run(directory, action)
+        self.pid = isolate.run(directory, action)
         os.close(inside)
 
     def read(self):

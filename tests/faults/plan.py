@@ -5,7 +5,7 @@ from typing import NamedTuple
 
 import servers
 import wire
-from clients import FORWARD_TTL, MODES, Lease, made
+from clients import FORWARD_TTL, MODES, Lease, make_update
 from updates import add, delete, delete_one, exists, in_use
 
 SECONDS, PAST_S = 4.0, 0.3
@@ -192,14 +192,15 @@ def draw_update(rng):
     host = f"{rng.choice('hs')}{rng.randrange(HOSTS // 4)}.{servers.FORWARD}"
     if rng.random() < 0.15:  # changes nothing, like Ansible's --check
         host = rng.choice([host, rng.choice(STATIC[:-1]).owner])
-        return made([rng.choice([in_use(host), exists(host, wire.A)])], ())
+        return make_update([rng.choice([in_use(host), exists(host, wire.A)])],
+                           ())
     if rng.random() < 0.5:
         return acme(rng, f"_acme-challenge.{host}")
     if rng.random() < 0.2:
         host = host.upper()
     address = add(host, wire.A, bytes([192, 0, 2, rng.randrange(200, 250)]),
                   FORWARD_TTL)
-    return made((), rng.choice([
+    return make_update((), rng.choice([
         [address], [delete(host, wire.A), address], [delete(host)],
         [delete(host, wire.A)], [*acme(rng, "s." + host).records, address]]))
 
@@ -207,6 +208,6 @@ def draw_update(rng):
 def acme(rng, name):
     """Returns an ACME challenge update. Several tokens may share a name."""
     token = b"\7token %d" % rng.randrange(3)
-    return made((), [rng.choice([
+    return make_update((), [rng.choice([
         add(name, wire.TXT, token, 60), add(name, wire.TXT, token, 60),
         delete_one(name, wire.TXT, token), delete(name, wire.TXT)])])

@@ -57,7 +57,7 @@ class Proxy:
         for connection in list(self.connections):
             connection.flush()
 
-    def hang_up(self):
+    def disconnect(self):
         for connection in list(self.connections):
             connection.close_front()
 
@@ -72,7 +72,7 @@ class Proxy:
     def _close(self):
         while self.listeners:
             self.discard(self.listeners.pop())
-        self.hang_up()
+        self.disconnect()
 
     # For both transports
 

@@ -12,7 +12,7 @@ sys.path[:0] = [str(HERE), str(HERE.parent / "e2e/harness")]
 import audit  # noqa: E402
 import judge  # noqa: E402
 import wire  # noqa: E402
-from clients import Message, made  # noqa: E402
+from clients import Message, make_update  # noqa: E402
 from history import Disk, History, Write  # noqa: E402
 from updates import (CNAME, Update, absent, add, delete,  # noqa: E402
                      equals, exists, in_use, not_in_use, text)
@@ -26,47 +26,47 @@ def address(last):
     return add(NAME, A, bytes([192, 0, 2, last]), 60)
 
 
-def asks(begin, end, rcode, *records, given=(), **more):
+def sent(begin, end, rcode, *records, given=(), **more):
     return Message(0, Update("example.org.", tuple(given), records),
                    begin, end, rcode, **more)
 
 
 FREE, ANY_A = [not_in_use(NAME)], delete(NAME, A)
-ADD_ONE = asks(1, 2, NOERROR, address(1))
-ROWS = {
+ADD_ONE = sent(1, 2, NOERROR, address(1))
+CASES = {
     "no update": ([], [""], [ONE]),
     "acknowledged": ([ADD_ONE], [ONE], ["", TWO]),
     "one after the other": (
-        [ADD_ONE, asks(3, 4, NOERROR, ANY_A, address(2))], [TWO],
+        [ADD_ONE, sent(3, 4, NOERROR, ANY_A, address(2))], [TWO],
         [ONE, "", f"{ONE}+{TWO}"]),
     "at the same time": (
-        [asks(1, 4, NOERROR, ANY_A, address(1)),
-         asks(2, 3, NOERROR, ANY_A, address(2))], [ONE, TWO],
+        [sent(1, 4, NOERROR, ANY_A, address(1)),
+         sent(2, 3, NOERROR, ANY_A, address(2))], [ONE, TWO],
         ["", f"{ONE}+{TWO}"]),
-    "no response": ([asks(1, 2, None, address(1))], [ONE, ""], [TWO]),
-    "unclear": ([asks(1, 2, SERVFAIL, address(1))], [ONE, ""], [TWO]),
+    "no response": ([sent(1, 2, None, address(1))], [ONE, ""], [TWO]),
+    "unclear": ([sent(1, 2, SERVFAIL, address(1))], [ONE, ""], [TWO]),
     "timed out earlier": (
-        [asks(1, 2, None, address(1)), asks(3, 4, NOERROR, ANY_A)], [""],
+        [sent(1, 2, None, address(1)), sent(3, 4, NOERROR, ANY_A)], [""],
         [ONE]),
     "timed out concurrently": (
-        [asks(1, 3, None, address(1)), asks(2, 4, NOERROR, ANY_A)],
+        [sent(1, 3, None, address(1)), sent(2, 4, NOERROR, ANY_A)],
         [ONE, ""], []),
     "refused": (
-        [ADD_ONE, asks(3, 4, YXDOMAIN, address(2), given=FREE)], [ONE],
+        [ADD_ONE, sent(3, 4, YXDOMAIN, address(2), given=FREE)], [ONE],
         [TWO, f"{ONE}+{TWO}"]),
     "refused, so the other one came first": (
-        [asks(1, 4, NOERROR, ANY_A, address(1)),
-         asks(1, 4, YXDOMAIN, address(2), given=FREE)], [ONE], [TWO]),
+        [sent(1, 4, NOERROR, ANY_A, address(1)),
+         sent(1, 4, YXDOMAIN, address(2), given=FREE)], [ONE], [TWO]),
     "retransmitted and applied twice": (
-        [asks(1, 9, NOERROR, ANY_A, is_repeated=True),
-         asks(2, 3, NOERROR, address(1)),
-         asks(4, 5, NOERROR, address(2), given=FREE)], [TWO, ""], [ONE]),
+        [sent(1, 9, NOERROR, ANY_A, is_repeated=True),
+         sent(2, 3, NOERROR, address(1)),
+         sent(4, 5, NOERROR, address(2), given=FREE)], [TWO, ""], [ONE]),
 }
 
 
-@pytest.mark.parametrize("row", ROWS)
+@pytest.mark.parametrize("row", CASES)
 def test_possible(row):
-    messages, good, bad = ROWS[row]
+    messages, good, bad = CASES[row]
     allowed = {"+".join(sorted(text(*record) for record in content))
                for content in judge.possible(frozenset(), [
                    part for m in messages
@@ -82,7 +82,7 @@ class Site:
 
     def write(self, targets, *records, given=(), mux=0):
         self.now += 1
-        data = made(given, records).signed(wire.GOLDEN_KEY)
+        data = make_update(given, records).signed(wire.GOLDEN_KEY)
         self.history.events += [Write(mux, target, data, *[self.now] * 3,
                                       NOERROR) for target in targets]
 
@@ -90,7 +90,7 @@ class Site:
         stamp = wire.name(f"{version or self.now + 10:016x}-1.invalid")
         self.write(targets, *records,
                    add(audit.stamp_name(NAME), CNAME, stamp, 1), given=given)
-        self.history.messages.append(asks(
+        self.history.messages.append(sent(
             self.now, self.now + 0.1, NOERROR, *records, given=given))
 
     def failures(self):

@@ -77,7 +77,7 @@ def delete_one(owner, rtype, rdata):
     return Record(owner, rtype, NONE, 0, rdata)
 
 
-def carry_out(content, record):
+def apply_record(content, record):
     one = record.rtype, record.rdata
     if record.rclass == IN:
         return frozenset([one]) if record.rtype == CNAME else content | {one}
@@ -117,7 +117,7 @@ class Update(NamedTuple):
 
     def result(self, content):
         for record in self.records:
-            content = carry_out(content, record)
+            content = apply_record(content, record)
         return content
 
     def signed(self, key, time=None):

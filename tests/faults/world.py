@@ -24,7 +24,7 @@ import updates
 import wire
 from audit import DEADLINE_S
 from client import Udp
-from clients import made
+from clients import make_update
 from history import Disk, History, Write
 from plan import MAX_SKEW_S, MAX_STEPS, SECONDS, STATIC
 from proxy import HOST, Proxy
@@ -152,7 +152,7 @@ class Target:
 
     def send(self, records):
         """Updates the server directly. Blocks the proxies meanwhile."""
-        data, now = made((), records).signed(MUX_KEY), time.time()
+        data, now = make_update((), records).signed(MUX_KEY), time.time()
         with Udp((HOST, self.server.port)) as udp:
             rcode = udp.exchange(data, TIMEOUT_S)[3] & 15
         return Write(None, self.number, data, now, now, time.time(), rcode)
@@ -208,7 +208,7 @@ class Daemon:
             self.shim = shim.Control.from_buffer(mmap.mmap(file.fileno(), 0))
         self.shim.wall_s = skew_s - STEP_S * MAX_STEPS // 2
         self.offsets = [(0, self.shim.wall_s)]  # (since, seconds)
-        self.lives, self.starting = [], asyncio.Lock()
+        self.instances, self.starting = [], asyncio.Lock()
         self.kills = []  # times
 
     def clock(self):
@@ -231,10 +231,10 @@ class Daemon:
             os.makedirs(self.path, 0o700, exist_ok=True)
             env = dict(os.environ, LD_PRELOAD=str(self.library),
                        SHIM_CONTROL=f"{self.path}.shim")
-            life = mux.Mux(self.groups(), [CLIENT_KEY], popen=dict(env=env),
-                           options=("-v", *options), **self.settings)
-            await asyncio.to_thread(life.__enter__)
-            self.lives.append(life)
+            instance = mux.Mux(self.groups(), [CLIENT_KEY], popen=dict(env=env),
+                               options=("-v", *options), **self.settings)
+            await asyncio.to_thread(instance.__enter__)
+            self.instances.append(instance)
 
     async def reload(self):
         async with self.starting:
@@ -248,10 +248,11 @@ class Daemon:
 
     @property
     def now(self):
-        return self.lives[-1]
+        return self.instances[-1]
 
     def log(self):
-        return [line for life in self.lives for line in life.log.lines]
+        return [line for instance in self.instances
+                for line in instance.log.lines]
 
     def crashes(self):
         if self.now.process.poll() is not None:
@@ -285,7 +286,7 @@ async def stopped(world, target):
     yield
     for proxy in target.proxies:
         if world.rng.random() < 0.5:
-            proxy.hang_up()
+            proxy.disconnect()
     target.server.thaw()
 
 

@@ -44,7 +44,7 @@ WORKERS = 2
 THREADS = 6  # besides the targets': main, sync, and four for zone transfers
 # Small, so that slots first touched by the burst after a SIGSTOP do not look
 # like a leak.
-IN_HAND = 128
+MAX_INFLIGHT = 128
 FAULT_SHARE = 0.05
 SAMPLE_S = 5
 TARGET_TIMEOUT_S = 5
@@ -54,12 +54,12 @@ FRAME_S = 2
 PAUSE_S = 12
 # Growth limits: above the noise, below what a leak adds in half an hour.
 KIB_PARENT, KIB_WORKER, DESCRIPTORS = 128, 512, 8
-ENOUGH = 8  # per worker
+MIN_SAMPLES = 8  # per worker
 DROPS = ("no_response", "duplicate", "replay_detected", "short_message",
          "not_request", "invalid_source", "inflight_limit", "blocked",
          "stale_request", "targets_disabled", "crypto_error")
-PROVOKED = [r"was killed by signal 9$", r"ddns-mux\.conf:",
-            r"reload failed: "]
+EXPECTED_ERRORS = [r"was killed by signal 9$", r"ddns-mux\.conf:",
+                   r"reload failed: "]
 
 
 class Chaos:
@@ -74,16 +74,16 @@ class Chaos:
         for event, period in ((self.reload, 30), (self.usr1, 45),
                               (self.stop, 75), (self.kill, 120),
                               (self.target_dies, 180)):
-            self._again(event, period, self.rng.uniform(0.2, 0.5))
+            self._schedule(event, period, self.rng.uniform(0.2, 0.5))
 
-    def _again(self, event, period, share):
+    def _schedule(self, event, period, share):
         def run():
-            if not self.soak.load.is_over:
+            if not self.soak.load.stopping:
                 event()
-                self._again(event, period, self.rng.uniform(0.7, 1.3))
+                self._schedule(event, period, self.rng.uniform(0.7, 1.3))
         self.loop.after(period * share, run)
 
-    def say(self, what, more=""):
+    def record(self, what, more=""):
         self.counts[what] = self.counts.get(what, 0) + 1
         now = self.soak.now()
         if what != "SIGUSR1":
@@ -93,16 +93,16 @@ class Chaos:
     def _signal(self, what, pid, number):
         try:
             os.kill(pid, number)
-            self.say(what, str(pid))
+            self.record(what, str(pid))
         except ProcessLookupError:
             return False
         return True
 
     def _old_worker(self):
         """Returns a random worker that has finished starting, or None."""
-        looks = self.soak.watch.workers
+        samples = self.soak.watch.workers
         alive = [pid for pid in self.soak.daemon.workers()
-                 if len(looks.get(pid, ())) > 1]
+                 if len(samples.get(pid, ())) > 1]
         return self.rng.choice(alive) if alive else None
 
     def reload(self):
@@ -112,13 +112,13 @@ class Chaos:
         self.is_file_bad = self.counts.get("reload", 0) >= 3 * bad + 2
         if self.is_file_bad:
             self.soak.daemon.file.write_text("nonsense = 1;\n")
-            self.loop.after(5, self._mend)
+            self.loop.after(5, self._restore_file)
         else:
             self.soak.configure(self.rng)
         self._signal("bad reload" if self.is_file_bad else "reload",
                      self.soak.daemon.pid, signal.SIGHUP)
 
-    def _mend(self):
+    def _restore_file(self):
         self.soak.configure(self.rng)
         self.is_file_bad = False
 
@@ -146,12 +146,12 @@ class Chaos:
             self._die(target)
 
     def _die(self, target):
-        target.is_dead = True
-        self.say("target down for 20 s", target.fake.label)
+        target.is_down = True
+        self.record("target down for 20 s", target.fake.label)
 
         def live():
-            target.is_dead = False
-            self.say("target up", target.fake.label)
+            target.is_down = False
+            self.record("target up", target.fake.label)
         self.loop.after(20, live)
 
 
@@ -168,9 +168,11 @@ class Soak:
         self.synced = SyncedZone(stack)
         self.faults, self.started = faults, time.monotonic()
         self.settings = dict(
-            workers=WORKERS, control_socket=True, max_inflight_updates=IN_HAND,
+            workers=WORKERS, control_socket=True,
+            max_inflight_updates=MAX_INFLIGHT,
             client_deadline_ms=int(CLIENT_DEADLINE_S * 1000),
-            sync_zones=[ZONE], replay_cache_size=16384, max_tcp_clients_per_source=100)
+            sync_zones=[ZONE], replay_cache_size=16384,
+            max_tcp_clients_per_source=100)
         self.accounts = []  # at the start and end of the calm phase
         self.daemon = mux.Mux(self._groups(), KEYS, options=(),
                               **self.settings)
@@ -214,19 +216,19 @@ class Soak:
             self.loop.run()
             self.synced.stop()
             self.daemon.ctl("wait", "knot-1")
-            is_good = self._report(self._settle())
+            passed = self._report(self._settle())
             self._write_logs()
             self.daemon.stop()
-        return is_good
+        return passed
 
     def _end(self):
-        self.loop.is_over = True
+        self.loop.stopping = True
 
     def _sample(self):
         """Samples the processes. A sample is calm if there was no recent
         process fault and no target is down."""
         is_calm = (self.now() > self.chaos.last_s + SAMPLE_S
-                   and not any(t.is_dead for t in self.targets))
+                   and not any(t.is_down for t in self.targets))
         self.watch.sample(self.now(), WORKERS, is_calm)
         self.loop.after(SAMPLE_S, self._sample)
 
@@ -257,17 +259,18 @@ class Soak:
             time.sleep(FRAME_S)  # wait for the workers' next report
         return found
 
-    def _unprovoked(self):
+    def _unexpected(self):
         return [line for line in self.daemon.log.lines if "error:" in line
-                and not any(re.search(p, line) for p in PROVOKED)]
+                and not any(re.search(p, line) for p in EXPECTED_ERRORS)]
 
     def _calm_growth(self, what, most, unit=""):
         """Returns the report row for worker growth in the calm phase."""
         third = self.seconds / 3
-        found = [growth(looks, what) for looks in (
-            [one for one in looks if one.is_calm
+        found = [growth(samples, what) for samples in (
+            [one for one in samples if one.is_calm
              and third + 60 <= one.at < 2 * third]
-            for looks in self.watch.grown_ups()) if len(looks) >= ENOUGH]
+            for samples in self.watch.steady_samples())
+            if len(samples) >= MIN_SAMPLES]
         grown = max(found, default=0.0)
         return (f"workers: {what} growth when calm",
                 f"{grown:+.1f}{unit}" if found else "too few samples",
@@ -287,30 +290,30 @@ class Soak:
                len(found) < 2)
         yield self._calm_growth("rss", KIB_WORKER, " KiB")
         third = self.seconds / 3
-        before = self.watch.most_rss(0, third)
-        after = self.watch.most_rss(2 * third, 3 * third)
+        before = self.watch.peak_rss(0, third)
+        after = self.watch.peak_rss(2 * third, 3 * third)
         yield ("workers: peak RSS before, after calm",
                f"{before} KiB, {after} KiB", "<= 1.25 times",
                after <= 1.25 * before)
         yield self._calm_growth("descriptors", DESCRIPTORS)
 
     def _processes(self, is_last):
-        watch, old = self.watch, sum(self.watch.grown_ups(), [])
+        watch, old = self.watch, sum(self.watch.steady_samples(), [])
         found = sorted({one.descriptors for one in old})
         yield ("workers: descriptors", "{} to {}".format(
             *(found[:1] + found[-1:] or "--")), "", True)
-        parent, worker = ({one.threads for one in looks}
-                          for looks in (watch.parent, old))
+        parent, worker = ({one.threads for one in samples}
+                          for samples in (watch.parent, old))
         wanted = {1}, {THREADS + len(self._groups())}
         yield ("threads: parent, worker", f"{parent}, {worker}",
                "{}, {}".format(*wanted), parent <= wanted[0]
                and worker <= wanted[1])
         now = len(mux.children(self.daemon.pid))
         yield ("workers: current, peak, total", "{}, {}, {}".format(
-            now, watch.most_children, len(watch.workers)),
+            now, watch.peak_children, len(watch.workers)),
             f"{WORKERS} at the end", now == WORKERS or not is_last)
         yield ("zombies", str(len(watch.zombies)), "0", not watch.zombies)
-        found = self._unprovoked()
+        found = self._unexpected()
         yield "unexpected errors", str(len(found)), "0", not found
 
     def _missing(self, total):
@@ -326,7 +329,7 @@ class Soak:
         unreported counts of killed workers and, under load, of all workers."""
         killed = self.chaos.killed
         missing, unseen = self._missing(total)
-        most = (killed + (not is_last) * 2 * WORKERS) * IN_HAND
+        most = (killed + (not is_last) * 2 * WORKERS) * MAX_INFLIGHT
         yield ("received - responses - dropped", str(missing),
                f"0 to {most}", 0 <= missing <= most)
         most = (killed + (not is_last) * WORKERS) * FRAME_S * self.args.rate
@@ -338,9 +341,9 @@ class Soak:
                    "the same", before == after)
 
     def _clients(self, is_last):
-        load, told = self.load, len(self.load.told)
-        yield ("NOERROR responses", f"{told} of {load.sent}", ">= 50 %",
-               told >= load.sent / 2)
+        load, acked = self.load, len(self.load.acked)
+        yield ("NOERROR responses", f"{acked} of {load.sent}", ">= 50 %",
+               acked >= load.sent / 2)
         yield ("false NOERROR and other errors",
                str(len(load.problems)), "0", not load.problems)
         bad = sum(t.bad_copies for t in self.targets)
@@ -373,12 +376,12 @@ class Soak:
         print(f"\n{self.now() / 60:.1f} min" if not is_last else
               f"\n{self.args.minutes:g} min, {self.args.rate} updates/s, "
               f"seed {self.args.seed}")
-        for what, found, wanted, is_good in rows:
+        for what, found, wanted, passed in rows:
             print(f"  {what:41} {found:20} "
-                  f"{wanted:13} {'' if is_good else 'FAILED'}".rstrip())
+                  f"{wanted:13} {'' if passed else 'FAILED'}".rstrip())
         if is_last:
             self._print_counts(total)
-        for text in self.load.problems[-5:] + self._unprovoked()[-5:]:
+        for text in self.load.problems[-5:] + self._unexpected()[-5:]:
             print(f"  {text}")
         self._print_shares()
         sys.stdout.flush()

@@ -29,7 +29,7 @@ class Loop:
     def __init__(self):
         self._selector = selectors.DefaultSelector()
         self._timers, self._order = [], itertools.count()
-        self.is_over = False
+        self.stopping = False
 
     def watch(self, sock, on_ready):
         sock.setblocking(False)
@@ -43,7 +43,7 @@ class Loop:
         heapq.heappush(self._timers, (when, next(self._order), action))
 
     def run(self):
-        while not self.is_over:
+        while not self.stopping:
             wait = remaining(self._timers[0][0]) if self._timers else 1
             for key, _ in self._selector.select(wait):
                 key.data()
@@ -54,14 +54,14 @@ class Loop:
 # Targets
 
 
-def answer(r):
+def respond(r):
     r.target.marks[r.serial] |= APPLIED
     r.reply()
 
 
 def first_lost(r):
     if r.target.marks[r.serial] > 1:
-        answer(r)
+        respond(r)
 
 
 def through_tcp(then):
@@ -71,12 +71,12 @@ def through_tcp(then):
 TARGET_FAULTS = {
     "target-silent": fake.drop,
     "target-first-copy-lost": first_lost,
-    "target-late": fake.after(LATE_S, answer),
+    "target-late": fake.after(LATE_S, respond),
     "target-wrong-mac": fake.custom_reply(mac=lambda m: bytes(len(m))),
     "target-wrong-id": lambda r: r.reply(ident=r.msg.ident ^ 1),
     "target-unsigned": fake.custom_reply(signed=False),
     "target-refuses": fake.rcode(wire.REFUSED),
-    "target-truncates": through_tcp(answer),
+    "target-truncates": through_tcp(respond),
     "target-closes-tcp": through_tcp(fake.disconnect),
 }
 CLIENT_FAULTS = ["junk", "bad-mac", "replay", "stolen-replay", "half-sent",
@@ -107,9 +107,9 @@ class Target:
             while parent.is_alive():
                 parent.join(1)
                 while self.fake.errors:
-                    self._complain(self.fake.errors.pop())
+                    self._report_error(self.fake.errors.pop())
 
-    def _complain(self, text):
+    def _report_error(self, text):
         print(f"{self.fake.label}: {text}", flush=True)
         self.marks[-1] = min(255, self.marks[-1] + 1)
 
@@ -117,21 +117,21 @@ class Target:
         self.fake.received.clear()  # or the list grows without bound
         r.serial = int(r.owner[1:])
         if r.problem:
-            self._complain(f"{r.problem}: {r.data.hex()}")
-        if self.is_dead:
+            self._report_error(f"{r.problem}: {r.data.hex()}")
+        if self.is_down:
             return r.close() if r.conn else None
         if self.copies(r.serial) < 0x7f:
             self.marks[r.serial] += 1
         fault, index = self.faults.get(r.serial, (None, 0))
         behaviour = TARGET_FAULTS.get(fault) if index == self.index else None
-        return (behaviour or answer)(r)
+        return (behaviour or respond)(r)
 
     @property
-    def is_dead(self):
+    def is_down(self):
         return bool(self.marks[-2])
 
-    @is_dead.setter
-    def is_dead(self, value):
+    @is_down.setter
+    def is_down(self, value):
         self.marks[-2] = value
 
     @property
@@ -159,7 +159,7 @@ class Source:
     def _on_ready(self):
         with contextlib.suppress(BlockingIOError, ConnectionRefusedError):
             while True:
-                self.load.take(self.udp.sock.recv(65535))
+                self.load.on_response(self.udp.sock.recv(65535))
 
     def send(self, data):
         if self.is_open:
@@ -189,7 +189,7 @@ class Stream:
             self.close()
             return
         while self.is_open and (data := self.tcp._take()) is not None:
-            self.load.take(data)
+            self.load.on_response(data)
             if not self.is_kept:
                 self.close()
 
@@ -202,11 +202,11 @@ class Stream:
         except (Closed, BlockingIOError):
             self.close()
 
-    def close(self, how=Tcp.close):
+    def close(self, method=Tcp.close):
         if self.is_open:
             self.is_open = False
             self.load.loop.forget(self.tcp.sock)
-            how(self.tcp)
+            method(self.tcp)
 
 
 class Load:
@@ -216,17 +216,17 @@ class Load:
         self.loop, self.mux, self.targets = loop, mux, targets
         self.faults, self.rng, self.rate = faults, rng, rate
         self.sent = self.sent_udp = self.streams = 0
-        self.told, self.rcodes, self.problems = set(), {}, []
+        self.acked, self.rcodes, self.problems = set(), {}, []
         self.worst_lag_s = 0.0
         self._pending = {}
         self._sources = [Source(self) for _ in range(UDP_SOURCES)]
         self._kept = [Stream(self, True) for _ in range(KEPT_STREAMS)]
-        self.is_over = False
+        self.stopping = False
         self._started = time.monotonic()
         self._tick()
 
     def _tick(self):
-        if self.is_over:
+        if self.stopping:
             return
         late = time.monotonic() - self._started - self.sent / self.rate
         self.worst_lag_s = max(self.worst_lag_s, late)
@@ -242,7 +242,7 @@ class Load:
 
     # Updates
 
-    def _make(self, serial, **odd):
+    def _make(self, serial, **overrides):
         """Builds an update. One in 10 has prerequisites; one in 20 is large."""
         records = 40 if serial % 20 == 19 else 1
         owner = f"u{serial}.{wire.ZONE}"
@@ -250,7 +250,7 @@ class Load:
             [wire.address(owner, i + 1) for i in range(records)],
             NOT_IN_USE if serial % 10 == 4 else (), ident=serial & 0xffff)
         key = self.rng.choice(KEYS)
-        signed = wire.sign(data, key, **odd)
+        signed = wire.sign(data, key, **overrides)
         self._pending[serial & 0xffff] = serial, key, signed
         return signed
 
@@ -260,9 +260,9 @@ class Load:
         if fault in CLIENT_FAULTS:
             getattr(self, "_" + fault.replace("-", "_"))(serial)
         else:
-            self._way(serial)(self._make(serial))
+            self._sender(serial)(self._make(serial))
 
-    def _way(self, serial):
+    def _sender(self, serial):
         """Returns a send function. One update in 8 uses TCP, half of these on a
         new connection."""
         if serial % 8:
@@ -288,7 +288,7 @@ class Load:
         self.rng.choice(self._sources).send(data)
 
     def _bad_mac(self, serial):
-        self._way(serial)(self._make(serial, mac=lambda m: bytes(len(m))))
+        self._sender(serial)(self._make(serial, mac=lambda m: bytes(len(m))))
 
     def _replay(self, serial, is_stolen=False):
         data = self._make(serial)
@@ -323,7 +323,7 @@ class Load:
 
     # Responses
 
-    def take(self, data):
+    def on_response(self, data):
         rcode = data[3] & 15
         self.rcodes[rcode] = self.rcodes.get(rcode, 0) + 1
         if rcode != wire.NOERROR:
@@ -335,10 +335,10 @@ class Load:
                 assert target.has_applied(serial), f"not at {target.index}"
         except (AssertionError, IndexError) as cause:
             self.problems.append(f"update {serial}: {cause}")
-        self.told.add(serial)
+        self.acked.add(serial)
 
     def finish(self):
         """Stops sending updates; responses are still processed."""
-        self.is_over = True
+        self.stopping = True
         for stream in self._kept:
             stream.close()

@@ -26,7 +26,7 @@ def cpu_s(pid, with_reaped=False):
     return sum(map(int, fields)) / TICKS
 
 
-class Look:
+class Sample:
     """The resource usage of one process at one time."""
 
     def __init__(self, pid, at, is_calm):
@@ -39,21 +39,21 @@ class Look:
         self.rss, self.pss = sizes["Rss:"], sizes["Pss:"]  # KiB
 
 
-def look(pid, at, is_calm):
+def try_sample(pid, at, is_calm):
     """Returns a Sample, or None if the process has exited."""
     try:
-        return Look(pid, at, is_calm)
+        return Sample(pid, at, is_calm)
     except (FileNotFoundError, ProcessLookupError, KeyError, IndexError):
         return None
 
 
-def growth(looks, what):
+def growth(samples, what):
     """Returns the least-squares growth of an attribute over the samples."""
-    if len(looks) < 3:
+    if len(samples) < 3:
         return 0.0
     line = statistics.linear_regression(
-        [one.at for one in looks], [getattr(one, what) for one in looks])
-    return line.slope * (looks[-1].at - looks[0].at)
+        [one.at for one in samples], [getattr(one, what) for one in samples])
+    return line.slope * (samples[-1].at - samples[0].at)
 
 
 class Watch:
@@ -61,7 +61,7 @@ class Watch:
         self.pid = pid
         self.parent, self.workers = [], {}
         self.quiet = []  # parent samples with a stable set of workers
-        self.zombies, self.most_children = set(), 0
+        self.zombies, self.peak_children = set(), 0
         self._last_zombies, self._last_children = set(), []
 
     def sample(self, at, workers, is_calm):
@@ -70,35 +70,35 @@ class Watch:
         # Every child is briefly a zombie; count those seen twice in a row.
         self.zombies |= now & self._last_zombies
         self._last_zombies = now
-        self.most_children = max(self.most_children, len(children))
-        parent = Look(self.pid, at, is_calm)
+        self.peak_children = max(self.peak_children, len(children))
+        parent = Sample(self.pid, at, is_calm)
         self.parent.append(parent)
         if (is_calm and len(children) == workers
                 and children == self._last_children):
             self.quiet.append(parent)
         self._last_children = children
         for pid in children:
-            if one := look(pid, at, is_calm):
+            if one := try_sample(pid, at, is_calm):
                 self.workers.setdefault(pid, []).append(one)
 
-    def grown_ups(self):
+    def steady_samples(self):
         """Returns each worker's samples without the first and the last, which
         may show start-up or shutdown."""
-        return [looks[1:-1] for looks in self.workers.values()
-                if len(looks) > 3]
+        return [samples[1:-1] for samples in self.workers.values()
+                if len(samples) > 3]
 
     def lines(self):
         """Yields "PID time RSS PSS descriptors calm" for each sample."""
-        for pid, looks in {self.pid: self.parent, **self.workers}.items():
-            for one in looks:
+        for pid, samples in {self.pid: self.parent, **self.workers}.items():
+            for one in samples:
                 yield (f"{pid} {one.at:.1f} {one.rss} {one.pss} "
                        f"{one.descriptors} {one.is_calm}")
 
-    def most_rss(self, since, until):
+    def peak_rss(self, since, until):
         """Returns the peak RSS of the workers started in this period."""
-        return max((max(one.rss for one in looks)
-                    for looks in self.grown_ups()
-                    if since <= looks[0].at < until), default=0)
+        return max((max(one.rss for one in samples)
+                    for samples in self.steady_samples()
+                    if since <= samples[0].at < until), default=0)
 
     def cpu_s(self):
         return cpu_s(self.pid, True) + sum(

@@ -21,7 +21,7 @@ import wire
 from client import TIMEOUT_S, Closed, remaining
 from daemon_util import update, wait_for, wait_for_counters
 from expect import SIGNED, TSIG_ERROR, check
-from fake import willing
+from fake import healthy
 from memserver import MemServer, make_key
 from wire import (ANY, BADSIG, NOERROR, address, golden, message, rr,
                   sign)
@@ -525,12 +525,12 @@ def test_forwarding_loop_terminates(start, targets, stack):
     out = stack.enter_context(socket.socket(socket.AF_INET,
                                             socket.SOCK_DGRAM))
     # Respond to UPDATE probes only; a query would loop, too.
-    relay.own_default = lambda r: r.msg.opcode and willing(r)
+    relay.own_default = lambda r: r.msg.opcode and healthy(r)
     relay.reset(lambda r: out.sendto(r.data, second.udp))
     with first.udp_client() as client:
         client.send(update())
         wait_for_counters(first, lambda c: c["no_response"] >= 2)
         assert len(relay.received) <= 2
-        relay.own_default = willing
+        relay.own_default = healthy
         relay.reset()
         send_with_retry(client)

@@ -41,13 +41,13 @@ class Case:
                    and want.kind == "signed" and want.ext_rcode == 0)
 
 
-def table(*rows):
+def table(*cases):
     """Builds cases from (ident, make, want[, key[, forwarded]]) tuples."""
-    return [Case(*row) for row in rows]
+    return [Case(*case) for case in cases]
 
 
-def idents(rows):
-    return [row.ident for row in rows]
+def idents(cases):
+    return [case.ident for case in cases]
 
 
 def algorithm_keys():
@@ -86,28 +86,29 @@ def same_update(copy, request):
     oracle.check_forwarded(copy.data, copy.target.key, request)
 
 
-def run(world, row, source=None):
+def run(env, case, source=None):
     """Runs a case; returns the response and the forwarded updates."""
-    world.target.reset()
-    request = row.make() if callable(row.make) else row.make
-    with world.mux.udp_client(source=source) as client:
-        if row.expected_forwarded:
-            answer = client.exchange(request)
+    env.target.reset()
+    request = case.make() if callable(case.make) else case.make
+    with env.mux.udp_client(source=source) as client:
+        if case.expected_forwarded:
+            response = client.exchange(request)
         else:
-            answer = client.exchange_now(request)
-        check_or_dropped(answer, request, row)
-        probe = wire.sign(wire.golden(updates=[wire.address("probe.example.test")]))
+            response = client.exchange_now(request)
+        check_or_dropped(response, request, case)
+        probe = wire.sign(
+            wire.golden(updates=[wire.address("probe.example.test")]))
         check(client.exchange(probe), probe, Response(wire.NOERROR, "signed"))
-    *forwarded, last = forwarded_to(world.target)
+    *forwarded, last = forwarded_to(env.target)
     assert last.owner == "probe"
-    assert len(forwarded) == row.expected_forwarded, "forwarded updates"
+    assert len(forwarded) == case.expected_forwarded, "forwarded updates"
     for copy in forwarded:
         same_update(copy, request)
-    return answer, forwarded
+    return response, forwarded
 
 
-def check_or_dropped(answer, request, row):
-    if row.want is None:
-        assert answer is None, "unexpected response"
+def check_or_dropped(response, request, case):
+    if case.want is None:
+        assert response is None, "unexpected response"
     else:
-        check(answer, request, row.want, row.key)
+        check(response, request, case.want, case.key)

@@ -179,10 +179,10 @@ class Tcp(Client):
     def pipeline(self, requests, timeout=2 * TIMEOUT_S):
         """Pipelines requests; returns the responses in order of arrival."""
         out = b"".join(struct.pack(">H", len(r)) + r for r in requests)
-        answers, deadline = [], time.monotonic() + timeout
-        while len(answers) < len(requests):
+        responses, deadline = [], time.monotonic() + timeout
+        while len(responses) < len(requests):
             left = remaining(deadline)
-            assert left, f"{len(answers)} of {len(requests)} responses"
+            assert left, f"{len(responses)} of {len(requests)} responses"
             readable, writable, _ = select.select(
                 [self.sock], [self.sock] if out else [], [], left)
             if writable:
@@ -190,5 +190,5 @@ class Tcp(Client):
             if readable:
                 self._read()
             while (data := self._take()) is not None:
-                answers.append(data)
-        return answers
+                responses.append(data)
+        return responses

@@ -23,9 +23,9 @@ def update(owner="h1"):
     return sign(golden(updates=[address(f"{owner}.{wire.ZONE}")]))
 
 
-def assert_responds(server, how=Udp, **more):
+def assert_responds(server, transport=Udp, **more):
     request = update()
-    with how(server, **more) as client:
+    with transport(server, **more) as client:
         check(client.exchange(request), request, SIGNED())
 
 
@@ -48,7 +48,7 @@ def counters(daemon):
 
 def wait_for_counters(daemon, condition):
     """Waits until the counters satisfy condition, and returns them."""
-    def look():
+    def poll():
         found = counters(daemon)
         return found if condition(found) else None
-    return wait_for(look, "unexpected counter values")
+    return wait_for(poll, "unexpected counter values")

@@ -46,16 +46,16 @@ def zone_octets(request):
     return request[12:end + 4]
 
 
-def check(answer, request, want, key=wire.GOLDEN_KEY):
+def check(response, request, want, key=wire.GOLDEN_KEY):
     """Asserts that the response matches want: a Response, or a tuple of
     alternatives."""
     if isinstance(want, tuple):
-        return _check_any(answer, request, want, key)
-    assert answer is not None, "no response"
-    msg = wire.parse(answer)
+        return _check_any(response, request, want, key)
+    assert response is not None, "no response"
+    msg = wire.parse(response)
     _check_header(msg, request, want)
     body = zone_octets(request) if want.zone else b""
-    assert answer[12:12 + len(body)] == body, "zone section"
+    assert response[12:12 + len(body)] == body, "zone section"
     assert msg.additional_start == 12 + len(body), "unexpected records"
     _check_opt(msg, want)
     if want.kind == "bare":
@@ -66,14 +66,14 @@ def check(answer, request, want, key=wire.GOLDEN_KEY):
     return msg
 
 
-def _check_any(answer, request, choices, key):
+def _check_any(response, request, choices, key):
     causes = []
     for want in choices:
         try:
             if want is DROP:
-                assert answer is None, "unexpected response"
+                assert response is None, "unexpected response"
                 return None
-            return check(answer, request, want, key)
+            return check(response, request, want, key)
         except AssertionError as cause:
             causes.append(f"{want}: {cause}")
     raise AssertionError("; ".join(causes))
@@ -110,8 +110,8 @@ def _check_tsig(msg, request, want, key):
     assert tsig.error == want.error, f"TSIG Error {tsig.error}"
     assert tsig.original_id == msg.ident, "Original ID"
     if want.error == wire.BADTIME:
-        asked = wire.parse(request).tsig
-        assert (tsig.time, tsig.fudge) == (asked.time, asked.fudge)
+        sent = wire.parse(request).tsig
+        assert (tsig.time, tsig.fudge) == (sent.time, sent.fudge)
         assert len(tsig.other) == 6, "Other Data"
         assert wire.was_now(int.from_bytes(tsig.other, "big")), "server time"
     else:
@@ -139,8 +139,8 @@ def _dnspython_reads(msg, want, key):
     name."""
     plain = all(z.rtype == wire.SOA and z.rclass < wire.NONE
                 for z in msg.zone)
-    is_cut = want.mac_min and len(msg.tsig.mac) < key.full
-    return plain and msg.opcode in (0, 1, 2, 4, 5) and not is_cut
+    is_truncated = want.mac_min and len(msg.tsig.mac) < key.full
+    return plain and msg.opcode in (0, 1, 2, 4, 5) and not is_truncated
 
 
 def _check_with_dnspython(msg, request, want, key):

@@ -39,9 +39,9 @@ class Request:
         self.at = time.monotonic()
         self.msg = wire.parse(data)
         self.mac = wire.request_mac(data) if target.key else b""
-        self.problem = self._examine()
+        self.problem = self._validate()
 
-    def _examine(self):
+    def _validate(self):
         """Returns the protocol errors in the request as text, or None."""
         if not self.target.key:
             return "a TSIG" if self.msg.tsig else None
@@ -112,8 +112,8 @@ class Request:
         prior = self.mac if prior == "mine" else prior
         return wire.sign(data, key or self.target.key, prior=prior, **tsig)
 
-    def reply(self, rcode=0, **how):
-        self.send(self.build(rcode, **how))
+    def reply(self, rcode=0, **kwargs):
+        self.send(self.build(rcode, **kwargs))
 
     def send(self, data):
         if self.conn:
@@ -151,8 +151,8 @@ def rcode(code):
     return lambda r: r.reply(code)
 
 
-def custom_reply(**how):
-    return lambda r: r.reply(**how)
+def custom_reply(**kwargs):
+    return lambda r: r.reply(**kwargs)
 
 
 def octets(data):
@@ -207,7 +207,7 @@ def from_another_address(r):
         sock.sendto(r.build(), r.peer)
 
 
-def willing(r):
+def healthy(r):
     """Default behaviour for the mux's own requests: an empty NOERROR response.
     A silent target drops these too, but only after the first client request;
     otherwise it would be marked down before receiving any update."""
@@ -236,24 +236,25 @@ class Gate:
     def open(self, behaviour=ok, reverse=False):
         """Releases all held requests."""
         with self.arrived:
-            going, self.held = self.held, []
-        for r in reversed(going) if reverse else going:
+            released, self.held = self.held, []
+        for r in reversed(released) if reverse else released:
             r.target.post(lambda r=r: behaviour(r))
 
 
 class FakeTarget:
     def __init__(self, label, default=ok, key=None, udp=True, tcp=True,
-                 port=0, apart=True):
+                 port=0, separate_own=True):
         """With separate_own, the mux's own requests go to self.own instead of
         self.received, and own_default handles them. Health checks are always
         treated that way."""
-        self.label, self.default, self.apart = label, default, apart
+        self.label, self.default = label, default
+        self.separate_own = separate_own
         key = key or wire.Key(f"mux-{label}.example.",
                               label.encode() * 8 + bytes(32))
         self.key, self.configured_key = key.whole, key
         self.script = collections.deque()
         self.received, self.connections, self.accepted = [], [], 0
-        self.own, self.own_default = [], willing
+        self.own, self.own_default = [], healthy
         self.errors = []
         self.mux_ahead_s = 0  # clock skew of ddns-mux
         self.changed = threading.Condition()
@@ -348,7 +349,7 @@ class FakeTarget:
 
     # Receiving
 
-    def _read_what_waits(self):
+    def _drain(self):
         """Reads pending input, with a limit in case of a flood. Runs in the
         target's thread."""
         for _ in range(1000):
@@ -403,14 +404,14 @@ class FakeTarget:
 
     def _receive(self, data, peer, conn=None):
         try:
-            self._act_on(data, peer, conn)
+            self._dispatch(data, peer, conn)
         except Exception:  # reported by check(), in the test's thread
             self.errors.append(data.hex() + "\n" + traceback.format_exc())
 
-    def _act_on(self, data, peer, conn):
+    def _dispatch(self, data, peer, conn):
         request = Request(self, data, peer, conn)
         with self.changed:
-            if request.is_poll or self.apart and request.is_own:
+            if request.is_poll or self.separate_own and request.is_own:
                 self.own.append(request)
                 behaviour = self.own_default
             else:
@@ -428,17 +429,17 @@ class FakeTarget:
         is_done = threading.Event()
 
         def forget():
-            self._read_what_waits()
+            self._drain()
             with self.changed:
-                former[:] = self.received + self.own
+                previous[:] = self.received + self.own
                 self.received, self.own = [], []
                 self.script.clear()
                 self.default = default
             is_done.set()
-        former = []
+        previous = []
         self.post(forget)
         assert is_done.wait(TIMEOUT_S), f"{self.label} hangs"
-        self._check(former)
+        self._check(previous)
 
     def set_script(self, *behaviours):
         """Queues one behaviour for each of the next requests."""

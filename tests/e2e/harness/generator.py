@@ -39,7 +39,7 @@ class Draft:
     flags: int = wire.UPDATE_FLAGS
     counts: list = dataclasses.field(default_factory=lambda: [0] * 4)
     tsig: dict = dataclasses.field(default_factory=dict)
-    behind: bytes = b""  # appended after the TSIG
+    trailer: bytes = b""  # appended after the TSIG
 
     def body(self):
         counts = [max(0, len(s) + more)
@@ -71,9 +71,9 @@ def likely_record(rng):
     """Returns a nearly valid record."""
     fields = dict(owner="h1.example.test", rtype=A, rclass=IN, ttl=0,
                   rdata=bytes(4))
-    odd = rng.choice([("owner", OWNERS), ("rclass", CLASSES), ("ttl", TTLS),
-                      ("rdata", RDATA), ("rtype", TYPES)])
-    fields[odd[0]] = rng.choice(odd[1])
+    field = rng.choice([("owner", OWNERS), ("rclass", CLASSES), ("ttl", TTLS),
+                        ("rdata", RDATA), ("rtype", TYPES)])
+    fields[field[0]] = rng.choice(field[1])
     if fields["rtype"] != A and rng.random() < 0.7:
         fields["rdata"] = rng.choice(RDATA)
     if fields["rclass"] == ANY and rng.random() < 0.7:
@@ -81,16 +81,16 @@ def likely_record(rng):
     return rr(**fields)
 
 
-def insert(rng, section, made):
-    section.insert(rng.randint(0, len(section)), made)
+def insert(rng, section, item):
+    section.insert(rng.randint(0, len(section)), item)
 
 
-def odd_record(rng, draft):
+def add_record(rng, draft):
     section = draft.sections[rng.choice([1, 1, 2, 2, 2, 3])]
     insert(rng, section, rng.choice([record, likely_record])(rng))
 
 
-def odd_rdlength(rng, draft):
+def mutate_rdlength(rng, draft):
     owner, octets = "h1.example.test", bytes(rng.choice([0, 4, 16]))
     insert(rng, draft.sections[rng.choice([1, 2])], rr(
         owner, rng.choice([A, AAAA, PTR, 4]), IN, 0, octets,
@@ -115,7 +115,7 @@ def drop_record(rng, draft):
     section.pop(rng.randrange(len(section)))
 
 
-def odd_zone(rng, draft):
+def mutate_zone(rng, draft):
     name = rng.choice(["example.test", "EXAMPLE.Test", "a.example.test",
                        "test", ".", "nowhere.invalid", "other.test",
                        b"\7example\xc0\x04", b"\xc0\x0c"])
@@ -125,15 +125,15 @@ def odd_zone(rng, draft):
     zone[:] = rng.choice([[entry], [entry] * 2, [], [entry]])
 
 
-def odd_flags(rng, draft):
+def mutate_flags(rng, draft):
     draft.flags ^= 1 << rng.randrange(16)
 
 
-def odd_counts(rng, draft):
+def mutate_counts(rng, draft):
     draft.counts[rng.randrange(4)] = rng.choice([-1, 1, 300])
 
 
-def odd_opt(rng, draft):
+def add_opt(rng, draft):
     for _ in range(rng.choice([1, 1, 1, 2])):
         insert(rng, draft.sections[3], wire.opt(
             size=rng.choice([0, 512, 1232, 65535]),
@@ -142,13 +142,13 @@ def odd_opt(rng, draft):
             owner=rng.choice([b"\0", b"\0", b"\0", b"\1a\0"])))
 
 
-def odd_glue(rng, draft):
+def add_glue(rng, draft):
     insert(rng, draft.sections[3], rng.choice([
         wire.address("ns.example.test"), likely_record(rng),
         rr(".", wire.SIG, rng.choice([IN, ANY]), 0, bytes(18) + b"\0x")]))
 
 
-def odd_tsig(rng, draft):
+def mutate_tsig(rng, draft):
     """Changes a TSIG field. Some choices leave the TSIG valid."""
     draft.tsig.update(rng.choice([
         dict(time=NOW + rng.choice([-301, -300, 300, 301, -1000, 2 ** 33])),
@@ -172,15 +172,16 @@ def odd_tsig(rng, draft):
     ]))
 
 
-def odd_end(rng, draft):
-    draft.behind = rng.choice([b"\0", bytes(20), wire.opt(),
-                               wire.address()])
-    draft.counts[3] += len(draft.behind) > 4 and rng.randrange(2)
+def add_trailer(rng, draft):
+    draft.trailer = rng.choice([b"\0", bytes(20), wire.opt(),
+                                wire.address()])
+    draft.counts[3] += len(draft.trailer) > 4 and rng.randrange(2)
 
 
-MUTATIONS = [odd_record, odd_record, odd_record, odd_rdlength, move_record,
-             damage_record, drop_record, odd_zone, odd_flags, odd_counts,
-             odd_opt, odd_glue, odd_tsig, odd_tsig, odd_end]
+MUTATIONS = [add_record, add_record, add_record, mutate_rdlength, move_record,
+             damage_record, drop_record, mutate_zone, mutate_flags,
+             mutate_counts,
+             add_opt, add_glue, mutate_tsig, mutate_tsig, add_trailer]
 
 
 def change_octets(rng, data):
@@ -204,7 +205,7 @@ def messages(rng, count, keys):
         draft.tsig.setdefault("time", NOW)
         key = rng.choice(keys)
         if rng.randrange(2):
-            yield wire.sign(draft.body(), key, **draft.tsig) + draft.behind
+            yield wire.sign(draft.body(), key, **draft.tsig) + draft.trailer
         else:
             yield change_octets(rng, wire.sign(draft.body(), key,
                                                **draft.tsig))

@@ -12,10 +12,10 @@ from servers import find_program
 COMMENT = re.compile(r"^# (.*):\n", re.MULTILINE)
 
 
-def genkey(*words, status=0, **how):
+def genkey(*words, status=0, **kwargs):
     """Runs genkey; returns its stdout, or its stderr on failure."""
     done = subprocess.run([mux.CTL, "genkey", *words], capture_output=True,
-                          text=True, check=False, **how)
+                          text=True, check=False, **kwargs)
     assert done.returncode == status, done
     assert bool(done.stderr) == bool(status) == (not done.stdout)
     return done.stdout or done.stderr
@@ -48,10 +48,10 @@ class GeneratedKey:
         return str(mux.write_secret(self.directory / name, text))
 
 
-def run(*command, **how):
+def run(*command, **kwargs):
     """Runs a command and asserts that it succeeds."""
     done = subprocess.run(command, capture_output=True, text=True,
-                          timeout=30, check=False, **how)
+                          timeout=30, check=False, **kwargs)
     assert done.returncode == 0, f"{done.args}\n{done.stdout}{done.stderr}"
     return done
 

@@ -62,15 +62,15 @@ def commands(lines):
 
 def block(section, paragraph, lines):
     text = "\n".join(lines) + "\n"
-    said = " ".join(paragraph)
+    intro = " ".join(paragraph)
     if PROMPT.fullmatch(lines[0]):
         return Block(COMMANDS, section, text, commands=commands(lines))
-    if match := FILE.search(said):
+    if match := FILE.search(intro):
         hosts = tuple(filter(None, match.group(1, 2)))
-        secret = SECRET.search(said)
+        secret = SECRET.search(intro)
         return Block(PART if match[3] else WHOLE, section, text, hosts,
                      match[4], secret[1] if secret else "")
-    is_log = re.search(r"\blogs\b[^.]*:$", said)
+    is_log = re.search(r"\blogs\b[^.]*:$", intro)
     return Block(LOG if is_log else FIGURE, section, text)
 
 

@@ -82,7 +82,7 @@ def follows(*sections):
     return decorate
 
 
-def patient(path, text):
+def with_long_timeouts(path, text):
     """Raises the documented timeouts, because all servers share one busy host.
     Preserves line numbers."""
     if path == MUX_CONF:
@@ -104,15 +104,15 @@ for line in sys.stdin:
 class Site:
     """The hosts of the guides."""
 
-    def __init__(self, entered):
-        self.entered, self.hosts, self.undone = entered, {}, []
-        self.network = entered.enter_context(Network())
+    def __init__(self, stack):
+        self.stack, self.hosts, self.undone = stack, {}, []
+        self.network = stack.enter_context(Network())
         self.number = 100
         self.marks, self.sender = {}, None
 
     def host(self, name):
         if name not in self.hosts:
-            host = self.entered.enter_context(
+            host = self.stack.enter_context(
                 Host(self.network, name, ADDRESSES[name]))
             host.run(BEFORE[name])
             for zone in ZONES if name in ZONE_DIR else ():
@@ -145,7 +145,7 @@ class Site:
                     self.command(command._replace(host=name), block.section)
         elif block.kind == guide.WHOLE:
             for name in block.hosts:
-                self.host(name).write(block.path, patient(
+                self.host(name).write(block.path, with_long_timeouts(
                     block.path, self.filled(block)))
         elif block.kind == guide.PART:
             self.edit(block.path, lambda old: edit(old, self.filled(block)),
@@ -206,11 +206,11 @@ class Site:
     def wait_log(self, line):
         pattern = re.compile(guide.pattern(line))
 
-        def is_there():
+        def is_logged():
             return any(pattern.search(found) for name, lines in
                        self.logs().items()
                        for found in lines[self.marks.get(name, 0):])
-        wait_until(is_there, LIMIT, f"a line like {line!r} in "
+        wait_until(is_logged, LIMIT, f"a line like {line!r} in "
                    + "\n".join(self.kea.log(n).tail(20) for n in self.logs()))
 
     # Name change requests, as sent by Kea's DHCP server to D2
@@ -229,8 +229,8 @@ class Site:
             self.sender = subprocess.Popen(
                 self.kea.enter("/usr/bin/python3", "-c", SENDER),
                 stdin=subprocess.PIPE, text=True)
-            self.entered.callback(self.sender.wait, LIMIT)
-            self.entered.callback(self.sender.stdin.close)
+            self.stack.callback(self.sender.wait, LIMIT)
+            self.stack.callback(self.sender.stdin.close)
         request = name_change(kind, client, name, address)
         self.sender.stdin.write(json.dumps(request) + "\n")
         self.sender.stdin.flush()
@@ -286,8 +286,8 @@ BASE = ("KEA 1", "POWERDNS 1", "POWERDNS 2", "POWERDNS 3", "KEA 2")
 
 @contextlib.contextmanager
 def running():
-    with contextlib.ExitStack() as entered:
-        yield set_up(Site(entered))
+    with contextlib.ExitStack() as stack:
+        yield set_up(Site(stack))
 
 
 @pytest.fixture(scope="module", name="base")

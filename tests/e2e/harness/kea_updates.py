@@ -52,7 +52,7 @@ PRECEDENCE = {
     "remove-2": _REMOVE_2, "remove-2-exists": _REMOVE_2,
     "reverse-remove": _REMOVE_1,
 }
-VERDICTS = {NXDOMAIN, YXDOMAIN, YXRRSET, NXRRSET}
+PREREQ_RCODES = {NXDOMAIN, YXDOMAIN, YXRRSET, NXRRSET}
 FAILED = "failed"
 
 
@@ -81,7 +81,7 @@ def classify(kind, outcome):
         return "failed"
     if outcome == NOERROR:
         return "confirming"
-    if outcome in VERDICTS and SHAPES[kind][1]:
+    if outcome in PREREQ_RCODES and SHAPES[kind][1]:
         return "confirming"
     return "refused"
 
@@ -91,13 +91,14 @@ def best(kind, confirming):
     failed prerequisite in configuration order wins."""
     order = PRECEDENCE.get(kind)
     if order is None:
-        order = [code for code in confirming if code in VERDICTS] + [NOERROR]
+        order = [code for code in confirming
+                 if code in PREREQ_RCODES] + [NOERROR]
     code = next(code for code in order if code in confirming)
     # Every Kea version continues after NXRRSET.
     return NXRRSET if (order, code) == (_REMOVE_2, YXRRSET) else code
 
 
-def fold(kind, outcomes, need, unconfirmed):
+def aggregate(kind, outcomes, need, unconfirmed):
     """Returns the expected RCODE, or None for no response."""
     classes = [classify(kind, o) for o in outcomes]
     confirming = [o for o, c in zip(outcomes, classes) if c == "confirming"]

@@ -65,7 +65,7 @@ def lacks_value(r):
     return r.rdata == b"" and r.rtype in READ
 
 
-def blotted(m):
+def masked_header(m):
     """Returns the message with a header that cannot be parsed as a name."""
     return b"\xff" * 12 + m.data[12:]
 
@@ -73,7 +73,7 @@ def blotted(m):
 def points_into_header(m):
     try:
         for r in m.zone + m.prereqs + m.updates:
-            dns.name.from_wire(blotted(m), r.start)
+            dns.name.from_wire(masked_header(m), r.start)
     except dns.exception.DNSException:
         return True
     return False
@@ -82,7 +82,7 @@ def points_into_header(m):
 def is_bad_rdata(m, r):
     """True if dnspython rejects the record's RDATA."""
     try:
-        dns.rdata.from_wire(IN, OLD.get(r.rtype, r.rtype), blotted(m),
+        dns.rdata.from_wire(IN, OLD.get(r.rtype, r.rtype), masked_header(m),
                             r.end - len(r.rdata), len(r.rdata))
     except dns.exception.DNSException:
         return True
@@ -106,7 +106,7 @@ def is_under(name, zone):
     return name == zone
 
 
-def has_outsider(m):
+def has_out_of_zone(m):
     return any(not is_under(r.owner, m.zone[0].owner)
                for r in m.prereqs + m.updates)
 
@@ -139,7 +139,7 @@ def has_bad_opt(m):
         r.owner != b"\0" or not fills(r.rdata) for r in opts(m))
 
 
-def is_of_half(m):
+def uses_half_key(m):
     return m.tsig.owner.lower() == wire.name(HALF_KEY.name)
 
 
@@ -153,7 +153,7 @@ def age(m):
 @dataclasses.dataclass
 class Difference:
     what: str
-    judges: str  # the libraries that disagree
+    libraries: str  # the libraries that disagree
     cause: str  # the counter that ddns-mux increments
     applies: object  # a predicate, or a list of wire.parse() errors
     why: str
@@ -162,8 +162,8 @@ class Difference:
         return self.cause != "accepted" and callable(
             self.applies) and self.applies(msg)
 
-    def explains(self, judge, cause, msg):
-        if judge not in self.judges or cause != self.cause:
+    def explains(self, library, cause, msg):
+        if library not in self.libraries or cause != self.cause:
             return False
         if isinstance(msg, str):
             return isinstance(self.applies, list) and msg in self.applies
@@ -194,11 +194,11 @@ REFUSED = [
      lambda m: not is_served(m, SERVED_ZONES),
      "RFC 2136 3.1.1: configuration"),
     ("zone not for this key", BOTH, "zone_denied",
-     lambda m: is_of_half(m) and not is_served(m, HALF_ZONES),
+     lambda m: uses_half_key(m) and not is_served(m, HALF_ZONES),
      "RFC 3007 3: configuration"),
     ("type that no key changes by default", BOTH, "type_denied", changes_apex,
      "configuration"),
-    ("name outside of the zone", BOTH, "out_of_zone", has_outsider,
+    ("name outside of the zone", BOTH, "out_of_zone", has_out_of_zone,
      "RFC 2136 3.2, 3.4.1.3"),
     ("TTL of a prerequisite", BOTH, "malformed", a_prereq(lambda r: r.ttl),
      "RFC 2136 3.2"),
@@ -257,8 +257,8 @@ ACCEPTED = [
     ("options", "dnspython", opts, "neither forwarded nor parsed"),
 ]
 DIFFERENCES = [Difference(*line) for line in REFUSED] + [
-    Difference(what, judges, "accepted", *more)
-    for what, judges, *more in ACCEPTED]
+    Difference(what, libraries, "accepted", *more)
+    for what, libraries, *more in ACCEPTED]
 
 
 def parse(data):
@@ -271,6 +271,6 @@ def parse(data):
         return type(cause).__name__
 
 
-def explain(judge, cause, data):
+def explain(library, cause, data):
     msg = parse(data)
-    return [d.what for d in DIFFERENCES if d.explains(judge, cause, msg)]
+    return [d.what for d in DIFFERENCES if d.explains(library, cause, msg)]

@@ -52,7 +52,7 @@ class MemServer:
         self._bind(listen)
         self._wake_up, self._woken = socket.socketpair()
         self._watch(self._woken, lambda: self._woken.recv(1))
-        self.wishes = []
+        self.commands = []
         self._thread = None
 
     def _bind(self, listen):
@@ -84,16 +84,16 @@ class MemServer:
 
     def run(self):
         self.write_dump()
-        while "stop" not in self.wishes:
+        while "stop" not in self.commands:
             for key, _ in self.selector.select():
                 key.data()
-            while "show" in self.wishes:
-                self.wishes.remove("show")
+            while "show" in self.commands:
+                self.commands.remove("show")
                 self.show()
 
-    def wish(self, what):
+    def post(self, what):
         """Posts "show" or "stop", from another thread or a signal handler."""
-        self.wishes.append(what)
+        self.commands.append(what)
         self._wake_up.send(b"x")
 
     def __enter__(self):
@@ -102,7 +102,7 @@ class MemServer:
         return self
 
     def __exit__(self, *exc):
-        self.wish("stop")
+        self.post("stop")
         self._thread.join(5)
         self.close()
 
@@ -146,12 +146,12 @@ class MemServer:
                 break
             message = bytes(buffer[2:2 + size])
             del buffer[:2 + size]
-            is_open = self._answer_stream(sock, message)
+            is_open = self._respond_stream(sock, message)
         if not is_open:
             self.selector.unregister(sock)
             sock.close()
 
-    def _answer_stream(self, sock, message):
+    def _respond_stream(self, sock, message):
         reply = self.answer(message, "tcp")
         if not reply:
             return False
@@ -237,7 +237,7 @@ class MemServer:
         except Refused as refused:
             rcode = refused.rcode
         spent = (time.monotonic() - started) * 1000
-        self.say(f"update id={request.id} {transport} "
+        self.log(f"update id={request.id} {transport} "
                  f"key={request.keyname or '-'} "
                  f"zone={'-' if zone is None else zone.name} "
                  f"{dns.rcode.to_text(rcode)} {spent:.1f}ms")
@@ -273,9 +273,9 @@ class MemServer:
             reply.authority.append(dns.rrset.from_rdata_list(
                 zone.origin, 60, [zone.soa]))
         labels = canonical(question.name).labels
-        is_there = any(name.labels[-len(labels):] == labels
-                       for name in zone.nodes)
-        return dns.rcode.NOERROR if is_there else dns.rcode.NXDOMAIN
+        exists = any(name.labels[-len(labels):] == labels
+                     for name in zone.nodes)
+        return dns.rcode.NOERROR if exists else dns.rcode.NXDOMAIN
 
     def zone_of(self, name):
         """Returns the closest enclosing zone, or None."""
@@ -302,14 +302,14 @@ class MemServer:
             out.writelines(line + "\n" for line in self.content())
         os.replace(temporary, self.dump_file)
 
-    def say(self, text):
+    def log(self, text):
         if self.out:
             print(f"{self.label}: {text}", file=self.out, flush=True)
 
     def show(self):
         with self.lock:
             for line in self.content():
-                self.say(line)
+                self.log(line)
 
 
 def restore_ttls(update, data):
@@ -349,10 +349,10 @@ def main():
     parser.add_argument("--dump", metavar="FILE")
     args = parser.parse_args()
     server = MemServer(args.listen, args.zone, args.key, args.name, args.dump)
-    signal.signal(signal.SIGUSR1, lambda *_: server.wish("show"))
+    signal.signal(signal.SIGUSR1, lambda *_: server.post("show"))
     for number in (signal.SIGTERM, signal.SIGINT):
-        signal.signal(number, lambda *_: server.wish("stop"))
-    server.say("listening on {}:{}".format(*server.address))
+        signal.signal(number, lambda *_: server.post("stop"))
+    server.log("listening on {}:{}".format(*server.address))
     server.run()
     server.close()
 

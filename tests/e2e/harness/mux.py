@@ -136,10 +136,10 @@ class Log:
 
     def wait(self, pattern, timeout=TIMEOUT_S, start=0):
         """Waits for a matching line; returns the first match."""
-        def is_over():
+        def is_done():
             return self.find(pattern, start) or self.is_at_end
         with self.grown:
-            self.grown.wait_for(is_over, timeout)
+            self.grown.wait_for(is_done, timeout)
             found = self.find(pattern, start)
         assert found, f"no log line matches {pattern!r}:\n" + self.tail()
         return found
@@ -218,12 +218,12 @@ class Mux:
         """Path of the control socket, with control_socket=True."""
         return self.directory / "control.sock"
 
-    def ctl(self, *words, status=0, **how):
+    def ctl(self, *words, status=0, **kwargs):
         """Runs ddns-muxctl and returns its output. status=None accepts any exit
         status."""
         done = subprocess.run([CTL, "-s", str(self.socket), *words],
                               capture_output=True, text=True,
-                              timeout=START_LIMIT, check=False, **how)
+                              timeout=START_LIMIT, check=False, **kwargs)
         assert status in (None, done.returncode), f"{done}\n{self.log.tail()}"
         return done.stdout + done.stderr
 
@@ -244,11 +244,11 @@ class Mux:
     def tcp(self):
         return self.listeners("tcp")[0]
 
-    def udp_client(self, **how):
-        return Udp(self.udp, **how)
+    def udp_client(self, **kwargs):
+        return Udp(self.udp, **kwargs)
 
-    def tcp_client(self, **how):
-        return Tcp(self.tcp, **how)
+    def tcp_client(self, **kwargs):
+        return Tcp(self.tcp, **kwargs)
 
     def mark(self):
         """Returns the current end of the log, for wait_log(start=...). Earlier
@@ -264,9 +264,9 @@ class Mux:
         line = rf"update id=.* client=\S*:{client.port}/\w+ (.*)$"
         return self.wait_log(line, timeout, start)[1]
 
-    def stop(self, how=signal.SIGTERM):
+    def stop(self, signo=signal.SIGTERM):
         """Stops the daemon and asserts that it exits with status 0."""
-        self.process.send_signal(how)
+        self.process.send_signal(signo)
         try:
             status = self.process.wait(STOP_LIMIT)
         except subprocess.TimeoutExpired:

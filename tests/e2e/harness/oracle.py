@@ -47,8 +47,8 @@ def dnspython_verifies(data, key, prior=b""):
     bare = wire.patch(data[:msg.additional[-1].start], 10,
                       struct.pack(">H", msg.counts[3] - 1))
     own, = keyring(key).values()
-    made, _ = dns.tsig.sign(bare, own, rdata, tsig.time, prior)
-    return tsig.mac != b"" and made.mac.startswith(tsig.mac)
+    value, _ = dns.tsig.sign(bare, own, rdata, tsig.time, prior)
+    return tsig.mac != b"" and value.mac.startswith(tsig.mac)
 
 
 def _without_additional(data):
@@ -103,22 +103,22 @@ class _Ldns:
 
     @contextlib.contextmanager
     def packet(self, data):
-        made = ctypes.c_void_p()
-        status = self.wire2pkt(ctypes.byref(made), data, len(data))
+        value = ctypes.c_void_p()
+        status = self.wire2pkt(ctypes.byref(value), data, len(data))
         if status:
             raise dns.exception.FormError(
                 self.get_errorstr_by_id(status).decode())
         try:
-            yield made
+            yield value
         finally:
-            self.pkt_free(made)
+            self.pkt_free(value)
 
-    def text(self, made):
+    def text(self, value):
         """Converts a string allocated by ldns, and frees it."""
         try:
-            return ctypes.string_at(made).decode("latin-1")
+            return ctypes.string_at(value).decode("latin-1")
         finally:
-            self.libc_free(made)
+            self.libc_free(value)
 
 
 _ldns = _Ldns()
@@ -173,10 +173,10 @@ def verifiers_for(data, key):
 def check_mac(data, key, prior=b""):
     """Asserts that all applicable verifiers accept the MAC, and returns them.
     For a response, prior is the request MAC."""
-    judges = verifiers_for(data, key)
-    for judge in judges:
-        assert judge(data, key, prior), f"MAC: {judge.__name__}"
-    return judges
+    verifiers = verifiers_for(data, key)
+    for verifier in verifiers:
+        assert verifier(data, key, prior), f"MAC: {verifier.__name__}"
+    return verifiers
 
 
 def check_forwarded(copy, key, request):

@@ -47,7 +47,7 @@ TC = 0x200
 class Request:
     octets: bytes
     key: wire.Key
-    made: int  # Unix time
+    created: int  # Unix time
 
     def tsig(self):
         """Returns Time Signed, fudge and MAC, even of a malformed message."""
@@ -64,7 +64,7 @@ class Request:
 
 
 def is_now(seconds, request):
-    return request.made - wire.TICK <= seconds <= time.time()
+    return request.created - wire.TICK <= seconds <= time.time()
 
 
 def describe_mac(msg, request, mac):
@@ -72,9 +72,9 @@ def describe_mac(msg, request, mac):
     algorithm, octets = msg.tsig.algorithm, msg.tsig.mac
     lower = msg.data.replace(algorithm, algorithm.lower())
     wire.verify(lower, request.key, mac, 1)
-    is_cut = len(octets) < request.key.full
+    is_truncated = len(octets) < request.key.full
     return (["its-case"] * (lower != msg.data) +
-            [f"mac={len(octets)}"] * is_cut)
+            [f"mac={len(octets)}"] * is_truncated)
 
 
 def describe_tsig(msg, request):
@@ -96,14 +96,15 @@ def describe_tsig(msg, request):
         words.append("its-fudge")
     if found.other:
         assert len(found.other) == 6, "Other Data"
-        assert is_now(int.from_bytes(found.other, "big"), request), "server time"
+        assert is_now(int.from_bytes(found.other, "big"),
+                      request), "server time"
         words.append("other=now")
     return words
 
 
-def describe(answer, request):
-    assert answer is not None, "no response"
-    msg = wire.parse(answer)
+def describe(response, request):
+    assert response is not None, "no response"
+    msg = wire.parse(response)
     ident, flags = struct.unpack_from(">HH", request.octets)
     assert msg.ident == ident, "ID"
     assert msg.flags & 0xf800 == 0x8000 | flags & 0x7800, "QR and opcode"
@@ -114,17 +115,17 @@ def describe(answer, request):
     if not msg.zone:
         words.append("zoneless")
     else:
-        assert (answer[12:msg.additional_start] ==
+        assert (response[12:msg.additional_start] ==
                 zone_octets(request.octets)), "zone section"
     words += [bit for bit, mask in BITS.items() if msg.flags & mask]
     words += ["OPT"] * (msg.opt is not None)
     return " ".join(words)
 
 
-def requests_of(row):
-    made = int(time.time())
-    octets = row.make() if callable(row.make) else row.make
-    return [Request(one, row.key, made)
+def requests_of(case):
+    created = int(time.time())
+    octets = case.make() if callable(case.make) else case.make
+    return [Request(one, case.key, created)
             for one in (octets if isinstance(octets, list) else [octets])]
 
 
@@ -140,10 +141,10 @@ def silence(sock, request):
         sock.send(probe)
     found = []
     while probes:
-        answer = sock.receive()
-        assert answer is not None, "the server no longer responds"
-        if not probes.pop(answer[:2], None):
-            found.append(describe(answer, request))
+        response = sock.receive()
+        assert response is not None, "the server no longer responds"
+        if not probes.pop(response[:2], None):
+            found.append(describe(response, request))
     return found or ["-"]
 
 
@@ -179,7 +180,7 @@ def send_and_close(sock, requests):
 
 def by_tcp(send=send_whole):
     """Pipelines the requests on one connection; expects responses in order."""
-    def talk(server, requests, _wanted):
+    def exchange(server, requests, _wanted):
         found = []
         with client.Tcp((HOST, server.port)) as sock:
             try:
@@ -189,15 +190,15 @@ def by_tcp(send=send_whole):
             except client.Closed:
                 found.append("closed")
         return found
-    return talk
+    return exchange
 
 
 def and_query(owner, rtype):
     """Sends the requests over UDP, then queries the zone."""
-    def talk(server, requests, wanted):
+    def exchange(server, requests, wanted):
         found = by_udp(server, requests, wanted[:-1])
-        answer = dns.query.udp(dns.message.make_query(owner, rtype), HOST,
-                               port=server.port, timeout=client.TIMEOUT_S)
-        return found + [f"= {rdata}" for rrset in answer.answer
+        response = dns.query.udp(dns.message.make_query(owner, rtype), HOST,
+                                 port=server.port, timeout=client.TIMEOUT_S)
+        return found + [f"= {rdata}" for rrset in response.answer
                         for rdata in rrset]
-    return talk
+    return exchange

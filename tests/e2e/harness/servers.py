@@ -206,13 +206,14 @@ class Server:
                 stdin=subprocess.DEVNULL, stdout=log,
                 stderr=subprocess.STDOUT)
         try:
-            wait_until(lambda: self.ended() or self.answers(), START_TIMEOUT,
+            wait_until(lambda: self.has_exited() or self.answers(),
+                       START_TIMEOUT,
                        f"{self} responds")
         except AssertionError:
             self.stop()
-        return not self.ended()
+        return not self.has_exited()
 
-    def ended(self):
+    def has_exited(self):
         return self.process is None or self.process.poll() is not None
 
     def stop(self):
@@ -231,7 +232,7 @@ class Server:
     @contextlib.contextmanager
     def stopped(self):
         """Down within the block; started again if it was running."""
-        was_running = not self.ended()
+        was_running = not self.has_exited()
         self.stop()
         yield
         if was_running:
@@ -290,10 +291,10 @@ class DnsServer(Server):
         query = dns.message.make_query(self.zones[0], "SOA")
         query.flags &= ~dns.flags.RD
         try:
-            answer = dns.query.udp(query, HOST, port=self.port, timeout=0.1)
+            response = dns.query.udp(query, HOST, port=self.port, timeout=0.1)
         except (OSError, dns.exception.DNSException):
             return False
-        return answer.rcode() == dns.rcode.NOERROR and bool(answer.answer)
+        return response.rcode() == dns.rcode.NOERROR and bool(response.answer)
 
     def axfr(self, zone=FORWARD):
         return transfer(self.port, zone)

@@ -19,7 +19,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#define FRAME_OCTETS 512
+#define FRAME_SIZE 512
 
 /* In the order of shim.py. */
 #define CALLS(X) \
@@ -31,7 +31,7 @@ struct control {
 	_Atomic int64_t wall_s; /* added to the clocks */
 	_Atomic int64_t mono_s;
 	_Atomic uint32_t crash_len;
-	uint8_t deadly[60]; /* a worker aborts if a MAC covers this */
+	uint8_t crash_data[60]; /* a worker aborts if a MAC covers this */
 	_Atomic uint32_t line_len;
 	uint8_t line[4096]; /* sent once, with a frame */
 	_Atomic uint32_t error[NCALLS];
@@ -39,7 +39,7 @@ struct control {
 };
 
 static struct control *control;
-static pid_t first;
+static pid_t parent_pid;
 static int log_fd; /* a worker's log socket to the parent */
 
 static __attribute__((constructor)) void
@@ -56,14 +56,14 @@ start(void)
 	close(fd);
 	if (mem == MAP_FAILED)
 		abort();
-	first = getpid();
+	parent_pid = getpid();
 	control = mem;
 }
 
 static bool
 is_worker(void)
 {
-	return control != NULL && getpid() != first;
+	return control != NULL && getpid() != parent_pid;
 }
 
 static bool
@@ -101,11 +101,11 @@ clock_gettime(clockid_t id, struct timespec *ts)
 /* Worker crashes */
 
 static void
-look_at(const void *data, size_t len)
+crash_if_matched(const void *data, size_t len)
 {
 	size_t n = is_worker() ? control->crash_len : 0;
 
-	if (n > 0 && memmem(data, len, control->deadly, n) != NULL)
+	if (n > 0 && memmem(data, len, control->crash_data, n) != NULL)
 		abort();
 }
 
@@ -114,7 +114,7 @@ look_at(const void *data, size_t len)
 	int f(void *ctx, const unsigned char *data, size_t len) \
 	{ \
 		NEXT(f); \
-		look_at(data, len); \
+		crash_if_matched(data, len); \
 		return next(ctx, data, len); \
 	}
 
@@ -141,7 +141,7 @@ write(int fd, const void *buf, size_t len)
 	uint32_t n;
 
 	NEXT(write);
-	if (len == FRAME_OCTETS && is_worker() &&
+	if (len == FRAME_SIZE && is_worker() &&
 	    (n = atomic_exchange(&control->line_len, 0)) != 0 &&
 	    send(log_fd, control->line, n, 0) == -1)
 		abort();
@@ -192,14 +192,14 @@ recvmmsg(int fd, struct mmsghdr *msgs, unsigned n, int flags,
 		struct cmsghdr *c = CMSG_FIRSTHDR(msg);
 
 		for (; c != NULL; c = CMSG_NXTHDR(msg, c)) {
-			struct timeval came;
+			struct timeval stamp;
 
 			if (c->cmsg_level != SOL_SOCKET ||
 			    c->cmsg_type != SCM_TIMESTAMP)
 				continue;
-			memcpy(&came, CMSG_DATA(c), sizeof(came));
-			came.tv_sec += control->wall_s;
-			memcpy(CMSG_DATA(c), &came, sizeof(came));
+			memcpy(&stamp, CMSG_DATA(c), sizeof(stamp));
+			stamp.tv_sec += control->wall_s;
+			memcpy(CMSG_DATA(c), &stamp, sizeof(stamp));
 		}
 	}
 	return result;
@@ -250,10 +250,10 @@ void *
 calloc(size_t n, size_t size)
 {
 	static __typeof__(&calloc) next;
-	static bool is_looking;
+	static bool is_resolving;
 
-	if (next == NULL && !is_looking) {
-		is_looking = true;
+	if (next == NULL && !is_resolving) {
+		is_resolving = true;
 		next =
 		    (__typeof__(&calloc))(uintptr_t)dlsym(RTLD_NEXT, "calloc");
 	}

@@ -19,7 +19,7 @@ class Control(ctypes.Structure):
     """struct control of shim.c."""
     _fields_ = [
         ("wall_s", ctypes.c_int64), ("mono_s", ctypes.c_int64),
-        ("crash_len", ctypes.c_uint32), ("_deadly", ctypes.c_uint8 * 60),
+        ("crash_len", ctypes.c_uint32), ("_crash_data", ctypes.c_uint8 * 60),
         ("line_len", ctypes.c_uint32), ("_line", ctypes.c_uint8 * 4096),
         ("_error", ctypes.c_uint32 * len(CALLS)),
         ("_failed", ctypes.c_uint32 * len(CALLS)),
@@ -27,7 +27,7 @@ class Control(ctypes.Structure):
 
     def crash_on(self, octets):
         """Makes a worker abort when it computes a MAC over these octets."""
-        self._deadly[:len(octets)] = octets
+        self._crash_data[:len(octets)] = octets
         self.crash_len = len(octets)
 
     def send_line(self, octets):

@@ -20,39 +20,40 @@ ENDLESS_MS = 60000
 
 
 @contextlib.contextmanager
-def two_worlds(timeout_s):
+def udp_env(timeout_s):
     """Yields an environment with one UDP target and a mux that never times out.
     Its member short_timeout has a second mux, which times out after
     timeout_s."""
     with contextlib.ExitStack() as stack:
         one = stack.enter_context(FakeTarget("one"))
 
-        def world(timeout_ms):
+        def make_env(timeout_ms):
             daemon = stack.enter_context(Mux(
-                [one.config(timeout_ms=timeout_ms, transport="udp")], unconfirmed="servfail"))
+                [one.config(timeout_ms=timeout_ms, transport="udp")],
+                unconfirmed="servfail"))
             return types.SimpleNamespace(
                 mux=daemon, one=one,
                 client=stack.enter_context(daemon.udp_client()))
-        patient = world(ENDLESS_MS)
-        patient.hasty = world(int(timeout_s * 1000))
-        yield patient
+        env = make_env(ENDLESS_MS)
+        env.short_timeout = make_env(int(timeout_s * 1000))
+        yield env
 
 
 _owners = (f"n{i}" for i in itertools.count())
 
 
-def update(owner=None, prereqs=(), ident=None, **odd):
+def update(owner=None, prereqs=(), ident=None, **overrides):
     """Returns an update, by default of a new name, so it waits for no other."""
     owner = owner or next(_owners)
     return sign(golden(ident=ident, prereqs=prereqs,
-                       updates=[address(f"{owner}.{wire.ZONE}")]), **odd)
+                       updates=[address(f"{owner}.{wire.ZONE}")]), **overrides)
 
 
-def conditional_update(ident=None, **odd):
+def conditional_update(ident=None, **overrides):
     """Returns an update with a prerequisite, for which any RCODE is valid."""
     owner = next(_owners)
     return update(owner, [rr(f"{owner}.{wire.ZONE}", ANY, ANY, 0)], ident,
-                  **odd)
+                  **overrides)
 
 
 def wait_up(client):
@@ -65,14 +66,14 @@ def wait_up(client):
     wait_for(is_forwarded, "the target stays down")
 
 
-def exchange(world, request, behaviour, want, forwarded=1):
+def exchange(env, request, behaviour, want, forwarded=1):
     """Asserts that there is exactly one response, matching want. Waits for the
     given number of forwarded updates, and returns them."""
-    world.one.reset(behaviour)
-    wait_up(world.client)
-    check(world.client.exchange(request), request, want)
-    assert world.client.pending() == [], "more than one response"
-    return world.one.wait(forwarded)
+    env.one.reset(behaviour)
+    wait_up(env.client)
+    check(env.client.exchange(request), request, want)
+    assert env.client.pending() == [], "more than one response"
+    return env.one.wait(forwarded)
 
 
 def full_backlog(stack, label):

@@ -60,35 +60,35 @@ def test_golden_message_matches_its_vector():
     wire.verify(signed, GOLDEN_KEY)
 
 
-@pytest.mark.parametrize("algorithm,request_mac,answer_mac", MACS,
+@pytest.mark.parametrize("algorithm,request_mac,response_mac", MACS,
                          ids=[algorithm for algorithm, *_ in MACS])
-def test_macs_match_the_vectors(algorithm, request_mac, answer_mac):
+def test_macs_match_the_vectors(algorithm, request_mac, response_mac):
     key = wire.Key("key.example.", bytes(range(64)), algorithm)
     signed = sign(golden(ident=0xbeef), key, time=NOW)
     assert wire.request_mac(signed).hex() == request_mac
-    answer = sign(message(ident=0xbeef, flags=0xa800), key, time=NOW + 1,
-                  prior=wire.request_mac(signed))
-    assert wire.request_mac(answer).hex() == answer_mac
+    response = sign(message(ident=0xbeef, flags=0xa800), key, time=NOW + 1,
+                    prior=wire.request_mac(signed))
+    assert wire.request_mac(response).hex() == response_mac
 
 
 # expect.check()
 
 
-def answer_to(request, rcode=0, zone=wire.ZONE, additional=(), **odd_tsig):
+def response_to(request, rcode=0, zone=wire.ZONE, additional=(), **tsig):
     return sign(message(
         zone=zone, ident=wire.parse(request).ident, flags=0xa800 | rcode,
-        additional=additional), prior=wire.request_mac(request), **odd_tsig)
+        additional=additional), prior=wire.request_mac(request), **tsig)
 
 
 UNSIGNED_ERROR = dict(rcode=9, error=16, mac=lambda m: b"")
-JUDGED = {
+VALID = {
     "signed": ({}, SIGNED()),
     "rcode": (dict(rcode=6), SIGNED(6)),
     "no zone": (dict(zone=[]), SIGNED(zone=False)),
     "opt": (dict(additional=[opt()]), SIGNED(opt=True)),
     "badsig": (UNSIGNED_ERROR, TSIG_ERROR(16)),
 }
-CONDEMNED = {
+INVALID = {
     "rcode": (dict(rcode=6), SIGNED()),
     "mac": (dict(mac=lambda m: bytes(32)), SIGNED()),
     "truncated": (dict(length=16), SIGNED()),
@@ -107,19 +107,19 @@ CONDEMNED = {
 }
 
 
-@pytest.mark.parametrize("row", JUDGED)
-def test_check_accepts_valid_responses(row):
-    how, want = JUDGED[row]
+@pytest.mark.parametrize("case", VALID)
+def test_check_accepts_valid_responses(case):
+    kwargs, want = VALID[case]
     request = sign(golden())
-    check(answer_to(request, **how), request, want)
+    check(response_to(request, **kwargs), request, want)
 
 
-@pytest.mark.parametrize("row", CONDEMNED)
-def test_check_rejects_invalid_responses(row):
-    how, want = CONDEMNED[row]
+@pytest.mark.parametrize("case", INVALID)
+def test_check_rejects_invalid_responses(case):
+    kwargs, want = INVALID[case]
     request = sign(golden(ident=99))
     with pytest.raises(AssertionError):
-        check(answer_to(request, **how), request, want)
+        check(response_to(request, **kwargs), request, want)
 
 
 def test_check_validates_badtime_fields():
@@ -127,10 +127,10 @@ def test_check_validates_badtime_fields():
     now = int(time.time()).to_bytes(6, "big")
     late = dict(rcode=9, error=18, time=NOW, other=now)
     want = SIGNED(9, 18)
-    check(answer_to(request, **late), request, want)
+    check(response_to(request, **late), request, want)
     for wrong in (dict(time=NOW + 1), dict(fudge=299), dict(other=bytes(6))):
         with pytest.raises(AssertionError):
-            check(answer_to(request, **{**late, **wrong}), request, want)
+            check(response_to(request, **{**late, **wrong}), request, want)
 
 
 def keyring(key):
@@ -158,13 +158,13 @@ def test_fake_target_follows_its_script():
             assert client.exchange(request, 0.05) is None
             for code in (6, 0):
                 client.send(request) if code else None
-                answer = client.receive()
-                assert answer[3] == code
-                wire.verify(answer, target.key, wire.request_mac(request))
+                response = client.receive()
+                assert response[3] == code
+                wire.verify(response, target.key, wire.request_mac(request))
         with Tcp(("127.0.0.1", target.port)) as client:
             target.set_script(fake.byte_by_byte, fake.disconnect)
-            answer = client.exchange(request)
-            wire.verify(answer, target.key, wire.request_mac(request))
+            response = client.exchange(request)
+            wire.verify(response, target.key, wire.request_mac(request))
             client.send(request)
             assert client.is_closed()
         assert [r.transport for r in target.wait(4)] == [
@@ -208,13 +208,13 @@ def fixture_server(tmp_path):
         yield server
 
 
-def tell(server, *updates, prereqs=(), how=Udp, zone=wire.ZONE):
+def send(server, *updates, prereqs=(), transport=Udp, zone=wire.ZONE):
     """Sends an update; returns the RCODE of the verified response."""
     request = sign(message(updates, prereqs, zone=zone), KEY)
-    with how(server.address) as client:
-        answer = client.exchange(request)
-    wire.verify(answer, KEY, wire.request_mac(request))
-    return wire.parse(answer).rcode
+    with transport(server.address) as client:
+        response = client.exchange(request)
+    wire.verify(response, KEY, wire.request_mac(request))
+    return wire.parse(response).rcode
 
 
 def records(server, rtype="A"):
@@ -222,9 +222,9 @@ def records(server, rtype="A"):
 
 
 def test_memserver_adds_and_deletes(server):
-    assert tell(server, address(HOST)) == 0
+    assert send(server, address(HOST)) == 0
     assert records(server) == [f"{HOST}. 60 IN A 192.0.2.1"]
-    assert tell(server, rr(HOST, A, NONE, 0, FOUR), how=Tcp) == 0
+    assert send(server, rr(HOST, A, NONE, 0, FOUR), transport=Tcp) == 0
     assert records(server) == []
 
 
@@ -241,16 +241,16 @@ PREREQUISITES = [
 @pytest.mark.parametrize("prereq,empty,full", PREREQUISITES,
                          ids=range(len(PREREQUISITES)))
 def test_memserver_checks_prerequisites(server, prereq, empty, full):
-    assert tell(server, prereqs=[prereq]) == empty
-    assert tell(server, address(HOST)) == 0
-    assert tell(server, prereqs=[prereq]) == full
+    assert send(server, prereqs=[prereq]) == empty
+    assert send(server, address(HOST)) == 0
+    assert send(server, prereqs=[prereq]) == full
 
 
 def test_memserver_is_atomic(server):
     before = server.content()
-    assert tell(server, address(HOST), address("other.test")) == 10
-    assert tell(server, address(HOST), rr(HOST, ANY, IN, 0, FOUR)) == 1
-    assert tell(server, address(HOST), prereqs=[IN_USE]) == 3
+    assert send(server, address(HOST), address("other.test")) == 10
+    assert send(server, address(HOST), rr(HOST, ANY, IN, 0, FOUR)) == 1
+    assert send(server, address(HOST), prereqs=[IN_USE]) == 3
     assert server.content() == before
 
 
@@ -258,12 +258,12 @@ def test_memserver_protects_the_apex(server):
     """SOA and the last NS stay, whatever is deleted."""
     apex = wire.ZONE
     name_server = wire.name("ns." + apex)
-    assert tell(server, rr(apex, ANY, ANY, 0), rr(apex, wire.NS, ANY, 0),
+    assert send(server, rr(apex, ANY, ANY, 0), rr(apex, wire.NS, ANY, 0),
                 rr(apex, wire.SOA, ANY, 0),
                 rr(apex, wire.NS, NONE, 0, name_server)) == 0
     assert len([l for l in server.content() if l.startswith(apex)]) == 2
     second = wire.name("b." + apex)
-    assert tell(server, rr(apex, wire.NS, IN, 60, second),
+    assert send(server, rr(apex, wire.NS, IN, 60, second),
                 rr(apex, wire.NS, NONE, 0, name_server)) == 0
     assert [l.split()[-1] for l in records(server, "NS")
             if l.startswith(apex)] == ["b." + apex + "."]
@@ -271,10 +271,10 @@ def test_memserver_protects_the_apex(server):
 
 def test_memserver_cname_and_others_exclude_each_other(server):
     cname = rr(HOST, 5, IN, 60, wire.name("x." + wire.ZONE))
-    assert tell(server, cname) == 0
-    assert tell(server, address(HOST)) == 0
+    assert send(server, cname) == 0
+    assert send(server, address(HOST)) == 0
     assert records(server) == [] and len(records(server, "CNAME")) == 1
-    assert tell(server, address("h2." + wire.ZONE),
+    assert send(server, address("h2." + wire.ZONE),
                 rr("h2." + wire.ZONE, 5, IN, 60, wire.name("x"))) == 0
     assert len(records(server, "CNAME")) == 1
 
@@ -283,38 +283,38 @@ def test_memserver_serial_counts_changes(server):
     def serial():
         return int(records(server, "SOA")[1].split()[6])
     first = serial()
-    tell(server, address(HOST))
+    send(server, address(HOST))
     assert serial() == first + 1
-    tell(server, address(HOST))
+    send(server, address(HOST))
     assert serial() == first + 1, "no change, no new serial"
 
 
 def test_memserver_normalises_case_and_ttl(server):
-    tell(server, address(HOST), address(HOST.upper(), 2, ttl=90))
+    send(server, address(HOST), address(HOST.upper(), 2, ttl=90))
     assert records(server) == [f"{HOST}. 90 IN A 192.0.2.1",
                                f"{HOST}. 90 IN A 192.0.2.2"]
 
 
 def test_memserver_dumps_its_zones(server):
-    tell(server, address(HOST))
+    send(server, address(HOST))
     assert server.dump_file.read_text().splitlines() == server.content()
 
 
 def test_memserver_refuses_unauthorised_updates(server):
     for request in (golden(), sign(golden())):
         with Udp(server.address) as client:
-            answer = wire.parse(client.exchange(request))
-        assert answer.rcode in (5, 9)
-    assert tell(server, zone="nope.test") == 9
+            response = wire.parse(client.exchange(request))
+        assert response.rcode in (5, 9)
+    assert send(server, zone="nope.test") == 9
     assert server.applied == 0
 
 
 def test_memserver_responds_to_queries(server):
-    tell(server, address(HOST))
-    question = dns.message.make_query(HOST, "A")
-    answer = dns.query.udp(question, *server.address[:1],
-                           port=server.address[1], timeout=5)
-    assert answer.answer[0][0].to_text() == "192.0.2.1"
+    send(server, address(HOST))
+    query = dns.message.make_query(HOST, "A")
+    response = dns.query.udp(query, *server.address[:1],
+                             port=server.address[1], timeout=5)
+    assert response.answer[0][0].to_text() == "192.0.2.1"
 
 
 @pytest.mark.parametrize("program", ["nsupdate", "knsupdate"])

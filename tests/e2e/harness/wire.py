@@ -45,12 +45,12 @@ def name(text):
 
 def long_name(octets, tail):
     """Returns a name, as text, of the given wire length that ends in tail."""
-    room = octets - len(name(tail))
+    left = octets - len(name(tail))
     labels = []
-    while room:
-        size = room if room <= 64 else min(64, room - 2)
+    while left:
+        size = left if left <= 64 else min(64, left - 2)
         labels.append("x" * (size - 1))
-        room -= size
+        left -= size
     return ".".join(labels + [tail])
 
 
@@ -76,8 +76,8 @@ class Key:
             self, algorithm="-".join(self.algorithm.split("-")[:2]))
 
     def mac(self, data):
-        made = hmac.new(self.secret, data, ALGORITHMS[self.wire_algorithm][0])
-        return made.digest()[: self.full]
+        digest = hmac.new(self.secret, data, ALGORITHMS[self.wire_algorithm][0])
+        return digest.digest()[: self.full]
 
     def config(self, **more):
         """Returns the key's group for the configuration file."""
@@ -180,15 +180,15 @@ def sign(data, key=GOLDEN_KEY, *, time=None, fudge=300, prior=None,
     inside = arcount if digest_arcount is None else digest_arcount
     time = int(clock.time()) if time is None else time
     covered = hashed + data[2:10] + struct.pack(">H", inside) + data[12:]
-    made = key.mac(_digest_input(covered, key, prior, dict(
+    digest = key.mac(_digest_input(covered, key, prior, dict(
         rclass=hashed_class, ttl=hashed_ttl, time=time, fudge=fudge,
         error=error, other=other)))
-    made = made[:length]
-    made = mac(made) if mac else made
+    digest = digest[:length]
+    digest = mac(digest) if mac else digest
     rdata = b"".join([
         name(key.wire_algorithm) if algorithm is None else algorithm,
         time.to_bytes(6, "big"), struct.pack(">HH", fudge,
-            len(made) if mac_size is None else mac_size), made, original,
+            len(digest) if mac_size is None else mac_size), digest, original,
         struct.pack(">HH", error,
             len(other) if other_len is None else other_len), other])
     record = rr(owner or name(key.name.lower()), TSIG, rclass, ttl, rdata,

@@ -73,13 +73,13 @@ class Stream:
         self.question = wire.parse(self.request)
         wire.verify(self.request, TARGET_KEY)
         if self.question.zone[0].rtype != AXFR:
-            self._answer_poll()
+            self._respond_to_poll()
         self.prior, self.covered = wire.request_mac(self.request), b""
         self.is_first = True
         self.number = primary.queries
         primary.queries += 1
 
-    def _answer_poll(self):
+    def _respond_to_poll(self):
         """Responds to a health check, and closes the connection."""
         data = wire.message(ident=self.question.ident,
                             flags=self.question.flags | 0x8000,
@@ -98,23 +98,23 @@ class Stream:
             found += part
         return found
 
-    def send(self, records, signed=True, change=lambda data: data, **how):
+    def send(self, records, signed=True, change=lambda data: data, **kwargs):
         """Sends one message. The first is signed like any response; later MACs
         cover the previous MAC, the unsigned messages since, and the timers."""
-        data = wire.message(prereqs=records, flags=how.pop("flags", 0x8400),
-                            ident=how.pop("ident", self.question.ident),
+        data = wire.message(prereqs=records, flags=kwargs.pop("flags", 0x8400),
+                            ident=kwargs.pop("ident", self.question.ident),
                             zone=[wire.question(ZONE, AXFR)])
         if not signed:
             self.covered += data
         elif self.is_first:
-            data = wire.sign(data, self.primary.key, prior=self.prior, **how)
+            data = wire.sign(data, self.primary.key, prior=self.prior, **kwargs)
         else:
             now = int(time.time())
             mac = self.primary.key.mac(
                 struct.pack(">H", len(self.prior)) + self.prior + self.covered
                 + data + struct.pack(">HIH", 0, now, 300))
             data = wire.sign(data, self.primary.key, time=now,
-                             mac=lambda _: mac, **how)
+                             mac=lambda _: mac, **kwargs)
         if signed:
             # The MAC is followed by Original ID, Error and Other Len.
             self.prior = data[-6 - self.primary.key.full:-6]

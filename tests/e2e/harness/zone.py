@@ -107,8 +107,8 @@ class Zone:
                 key = canonical(rrset.name), rrset.rdtype
                 wanted.setdefault(key, set()).update(rrset)
         for (name, rdtype), rdatas in wanted.items():
-            there = self.rrset(name, rdtype)
-            require(there and there[1] == rdatas, dns.rcode.NXRRSET)
+            existing = self.rrset(name, rdtype)
+            require(existing and existing[1] == rdatas, dns.rcode.NXRRSET)
 
     def _require_use(self, rrset, is_wanted):
         require(not len(rrset), dns.rcode.FORMERR)
@@ -117,8 +117,8 @@ class Zone:
             require(self.in_use(rrset.name) == is_wanted, bad)
         else:
             bad = dns.rcode.NXRRSET if is_wanted else dns.rcode.YXRRSET
-            there = self.rrset(rrset.name, rrset.rdtype) is not None
-            require(there == is_wanted, bad)
+            existing = self.rrset(rrset.name, rrset.rdtype) is not None
+            require(existing == is_wanted, bad)
 
     def _prescan(self, rrsets):
         for rrset in rrsets:
@@ -175,10 +175,10 @@ class Zone:
         self._forget_empty(name)
 
     def _delete_record(self, name, rdtype, rdata):
-        there = self.rrset(name, rdtype)
-        if not there or rdtype == SOA:
+        existing = self.rrset(name, rdtype)
+        if not existing or rdtype == SOA:
             return
-        ttl, rdatas = there
+        ttl, rdatas = existing
         left = {r for r in rdatas if r.to_digestable() !=
                 rdata.to_digestable()}
         if rdtype == NS and name == self.origin and not left:

@@ -166,7 +166,7 @@ def test_all_parser_differences_are_documented(corpus, library):
             unlisted.append(f"ddns-mux says {result.cause}, {library} says "
                             f"{theirs}: {data.hex()}")
     assert not unlisted, "\n".join(unlisted)
-    listed = {d.what for d in DIFFERENCES if library in d.judges}
+    listed = {d.what for d in DIFFERENCES if library in d.libraries}
     assert listed == needed, f"listed but unused: {listed - needed}"
     assert min(agreed.values()) > COUNT / 10, agreed
 

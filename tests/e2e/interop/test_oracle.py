@@ -39,7 +39,7 @@ KEYS = {**cases.algorithm_keys(), "long": cases.LONG_KEY,
 def nine_targets():
     with contextlib.ExitStack() as stack:
         enter = stack.enter_context
-        targets = [enter(fake.FakeTarget(label, key=key, apart=False))
+        targets = [enter(fake.FakeTarget(label, key=key, separate_own=False))
                    for label, key in TARGET_KEYS.items()]
         keys = [key.config(types=["default", "SOA"]) for key in KEYS.values()]
         daemon = enter(mux.Mux([t.config() for t in targets], keys))

@@ -73,7 +73,7 @@ class Env:
             return any(row[:3] == (name, kind, content)
                        for row in server.rows())
         for server in self.servers:
-            if not server.ended():
+            if not server.has_exited():
                 wait_until(lambda s=server: has_record(s), 20,
                            f"{server} has {name} {kind}")
 
@@ -105,7 +105,7 @@ def fixture_env(request, servers, start, port):
     if request.param == "one-down":
         servers[0].stop()
     yield Env(daemon, port, servers)
-    if servers[0].ended():
+    if servers[0].has_exited():
         servers[0].start()
 
 

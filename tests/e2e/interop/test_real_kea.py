@@ -253,7 +253,7 @@ def freeze(server):
 
 
 def resume(server):
-    if not server.ended():
+    if not server.has_exited():
         server.thaw()
     else:
         server.start()

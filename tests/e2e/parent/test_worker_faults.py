@@ -15,7 +15,7 @@ from client import TIMEOUT_S, Udp
 from daemon_util import (assert_responds, is_running, update, wait_for,
                          wait_for_counters)
 from expect import SIGNED, check
-from fake import Gate, after, ok, willing
+from fake import Gate, after, ok, healthy
 from shim import fixture_library, fixture_shim  # noqa: F401
 from stats.test_stats import KEY, Stats
 from target_util import conditional_update
@@ -263,7 +263,7 @@ def test_health_check_is_retried_after_a_worker_dies(start, targets):
     gate.wait()
     worker, = daemon.workers()
     os.kill(worker, signal.SIGKILL)
-    one.own_default = willing
+    one.own_default = healthy
     assert "state      OK" in daemon.ctl("status")
 
 

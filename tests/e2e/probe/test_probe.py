@@ -16,7 +16,7 @@ import mux
 import wire
 from client import TIMEOUT_S
 from daemon_util import needs_root, wait_for
-from fake import by_transport, drop, custom_reply, ok, willing
+from fake import by_transport, drop, custom_reply, ok, healthy
 from target.test_health import fixture_pair, fixture_synced  # noqa: F401
 from target.test_health import send, unsigned
 from wire import NOTAUTH, REFUSED
@@ -70,7 +70,7 @@ def test_probe_diagnoses_the_target(start, targets, case, transport):
     query, update, expected = DIAGNOSES[case]
     if case == "truncated" and transport == "tcp":
         query, update = soa, ok
-    one, = targets("one", default=by_opcode(query, update), apart=False)
+    one, = targets("one", default=by_opcode(query, update), separate_own=False)
     daemon = start([one.config(transport=transport, timeout_ms=1000)],
                    control_socket=True)
     output = daemon.ctl("probe", "one", wire.ZONE,
@@ -83,7 +83,7 @@ def test_probe_diagnoses_the_target(start, targets, case, transport):
 
 
 def test_probe_prints_json(start, targets):
-    one, = targets("one", default=by_opcode(soa, ok), apart=False)
+    one, = targets("one", default=by_opcode(soa, ok), separate_own=False)
     daemon = start([one], control_socket=True)
     assert json.loads(daemon.ctl("--json", "probe", "one", "a.example")) == {
         "ok": True, "result": "OK: updates are accepted"}
@@ -95,7 +95,7 @@ def test_probe_prints_json(start, targets):
 
 def test_probe_defaults_to_a_zone_of_the_target(start, targets):
     """The default is a configured zone, or else one that has been updated."""
-    one, two = targets("one", "two", apart=False)
+    one, two = targets("one", "two", separate_own=False)
     daemon = start([one.config(zones=["example.test"]), two.config()],
                    control_socket=True)
     assert "no zone is known" in daemon.ctl("probe", "two", status=1)
@@ -112,7 +112,7 @@ def test_probe_defaults_to_a_zone_of_the_target(start, targets):
 
 
 def test_failed_probe_leaves_the_target_up(start, targets):
-    one, = targets("one", default=unsigned(REFUSED), apart=False)
+    one, = targets("one", default=unsigned(REFUSED), separate_own=False)
     daemon = start([one], control_socket=True)
     daemon.ctl("probe", "one", "not.served", status=1)
     daemon.ctl("wait")
@@ -131,7 +131,7 @@ def test_probe_warns_of_high_latency_in_a_synced_zone(synced, pair):
 
 def test_concurrent_probes_get_their_own_results(start, targets):
     gate = fake.Gate()
-    one, = targets("one", default=gate, apart=False)
+    one, = targets("one", default=gate, separate_own=False)
     daemon = start([one.config(timeout_ms=60000)], control_socket=True)
     probes = [subprocess.Popen([mux.CTL, "-s", str(daemon.socket), "probe",
                                 "one", f"z{i}.example"],
@@ -150,9 +150,9 @@ def test_forged_icmp_error_only_triggers_a_probe(start, targets):
     """An off-path attacker can cause only a retransmission."""
     def forge(r):
         if r.is_poll:
-            willing(r)
+            healthy(r)
             return
-        r.target.own_default = willing
+        r.target.own_default = healthy
         udp = struct.pack(">4H", r.peer[1], r.target.port, 8, 0)
         ip = struct.pack(">BBHHHBBH4s4s", 0x45, 0, 28, 0, 0, 64, 17, 0,
                          *[bytes([127, 0, 0, 1])] * 2)

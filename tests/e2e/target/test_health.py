@@ -193,7 +193,7 @@ def test_restarted_target_is_probed_before_use(start, targets, transport):
 
 def test_slow_target_is_used_if_no_other_is_up(start, targets):
     slow, = targets("slow", default=fake.after(0.3, ok))
-    slow.own_default = fake.after(0.3, fake.willing)
+    slow.own_default = fake.after(0.3, fake.healthy)
     quick = FakeTarget("quick")
     daemon = start([slow, quick], client_deadline_ms=100, **AVAILABLE)
     with daemon.udp_client() as client:

@@ -14,7 +14,7 @@ from fake import (FakeTarget, Gate, after, both, by_transport, drop,
                   custom_reply, ok)
 from target.test_target_tcp import UNACCEPTABLE
 from target.test_target_udp import IGNORED
-from target_util import (FAILED, exchange, conditional_update, two_worlds,
+from target_util import (FAILED, exchange, conditional_update, udp_env,
                          update, wait_up)
 from wire import NOERROR, REFUSED
 
@@ -25,7 +25,7 @@ TIMEOUT = 2.0
 
 @pytest.fixture(scope="module", name="env")
 def fixture_env():
-    with two_worlds(TIMEOUT) as env:
+    with udp_env(TIMEOUT) as env:
         yield env
 
 
@@ -66,7 +66,7 @@ def test_tcp_retry_uses_a_new_id(env):
 @pytest.mark.parametrize("signed", [True, False])
 @pytest.mark.parametrize("over_tcp", [True, False])
 def test_truncation_is_retried_only_once(env, signed, over_tcp):
-    received = exchange(env.hasty, conditional_update(), by_transport(
+    received = exchange(env.short_timeout, conditional_update(), by_transport(
         custom_reply(tc=1, signed=signed), custom_reply(tc=1, signed=over_tcp)),
                         FAILED, 2)
     assert len(received) == 2, "expected one UDP and one TCP"
@@ -129,9 +129,9 @@ def test_update_is_sent_at_most_twice(start, targets):
 @pytest.mark.parametrize("request_of", [update, conditional_update])
 def test_lost_update_is_not_retransmitted(env, request_of):
     """The target may have applied the update."""
-    exchange(env.hasty, request_of(), drop, FAILED)
+    exchange(env.short_timeout, request_of(), drop, FAILED)
     env.one.default = ok
-    wait_up(env.hasty.client)
+    wait_up(env.short_timeout.client)
     assert len(env.one.received) == 1
 
 
@@ -142,9 +142,9 @@ def test_duplicate_response_is_ignored(env):
 
 
 def test_response_after_the_timeout_is_ignored(env):
-    exchange(env.hasty, conditional_update(), after(TIMEOUT + 0.1, ok),
+    exchange(env.short_timeout, conditional_update(), after(TIMEOUT + 0.1, ok),
              FAILED)
-    exchange(env.hasty, conditional_update(), after(0.2, ok), SIGNED())
+    exchange(env.short_timeout, conditional_update(), after(0.2, ok), SIGNED())
 
 
 def test_replayed_response_is_ignored(env):
@@ -152,12 +152,12 @@ def test_replayed_response_is_ignored(env):
     env.one.reset()
     gate = Gate()
     env.one.set_script(gate)
-    request, client = conditional_update(), env.hasty.client
+    request, client = conditional_update(), env.short_timeout.client
     wait_up(client)
     client.send(request)
     old, = gate.wait()
     check(client.receive(), request, FAILED)
-    exchange(env.hasty, conditional_update(),
+    exchange(env.short_timeout, conditional_update(),
              both(lambda r: old.reply(), fake.rcode(REFUSED)), SIGNED(REFUSED))
 
 

@@ -18,7 +18,7 @@ from client import TIMEOUT_S
 from daemon_util import wait_for
 from expect import SIGNED, check
 from fake import both, custom_reply, ok
-from target_util import (FAILED, H1, exchange, conditional_update, two_worlds,
+from target_util import (FAILED, H1, exchange, conditional_update, udp_env,
                          update)
 from wire import (FORMERR, GOLDEN_KEY, NOERROR, NOTAUTH, NOTIMP, REFUSED,
                   SERVFAIL, golden, message, question, rr, sign)
@@ -29,7 +29,7 @@ TIMEOUT = 0.3
 
 @pytest.fixture(scope="module", name="env")
 def fixture_env():
-    with two_worlds(TIMEOUT) as env:
+    with udp_env(TIMEOUT) as env:
         yield env
 
 
@@ -107,7 +107,8 @@ def test_valid_response_is_accepted_after_an_invalid_one(env, case):
 def test_invalid_response_alone_causes_servfail(env, case):
     """The client gets SERVFAIL with TSIG Error 0 after the timeout."""
     started = time.monotonic()
-    received = exchange(env.hasty, conditional_update(), IGNORED[case], FAILED)
+    received = exchange(env.short_timeout, conditional_update(), IGNORED[case],
+                        FAILED)
     assert time.monotonic() - started > TIMEOUT * 0.9, "did not wait"
     assert len(received) == 1, "re-sent although it has prerequisites"
 

@@ -11,7 +11,7 @@ import fake
 import kea_updates
 from expect import SIGNED, check
 from fake import FakeTarget, Gate, after, drop, ok, rcode
-from kea_updates import FAILED, fold
+from kea_updates import FAILED, aggregate
 from mux import Mux
 from target_util import ENDLESS_MS
 from wire import (FORMERR, NOERROR, NXDOMAIN, NXRRSET, REFUSED, SERVFAIL,
@@ -93,7 +93,7 @@ def expect(env, request, code):
 def run(envs, kind, outcomes, strategy, unconfirmed="silent"):
     env = envs.get(len(outcomes), strategy, unconfirmed)
     request = send(env, kind, *map(behaviour_of, outcomes))
-    code = fold(kind, outcomes, need(strategy, len(outcomes)), unconfirmed)
+    code = aggregate(kind, outcomes, need(strategy, len(outcomes)), unconfirmed)
     return expect(env, request, code)
 
 

@@ -236,7 +236,7 @@ def test_targets_get_no_change_that_no_client_sent(start, targets):
         forward()
         daemon.wait_log(DOWN.format("two"))
         forward()
-        two.own_default = fake.willing
+        two.own_default = fake.healthy
         daemon.ctl("wait")
         forward()
     wait_for_counters(daemon, lambda c: (

@@ -10,10 +10,10 @@ import socket
 import struct
 import traceback
 
-NEW_MOUNTS, NEW_PROCESSES, NEW_NETWORK = 0x20000, 0x20000000, 0x40000000
-PRIVATE_AND_BELOW = 1 << 18 | 1 << 14
-DIE_WITH_PARENT = 1
-SET_INTERFACE_FLAGS, INTERFACE_UP = 0x8914, 1
+CLONE_NEWNS, CLONE_NEWPID, CLONE_NEWNET = 0x20000, 0x20000000, 0x40000000
+MS_PRIVATE_REC = 1 << 18 | 1 << 14
+PR_SET_PDEATHSIG = 1
+SIOCSIFFLAGS, IFF_UP = 0x8914, 1
 libc = ctypes.CDLL(None, use_errno=True)
 
 
@@ -29,12 +29,12 @@ def mount(kind, place):
 
 def begin(directory):
     """Sets up the new namespaces. Runs as their PID 1."""
-    call("mount", b"none", b"/", None, PRIVATE_AND_BELOW, None)
+    call("mount", b"none", b"/", None, MS_PRIVATE_REC, None)
     mount(b"proc", "/proc")
     mount(b"tmpfs", directory)
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as any_socket:
-        fcntl.ioctl(any_socket, SET_INTERFACE_FLAGS,
-                    struct.pack("16sH14x", b"lo", INTERFACE_UP))
+        fcntl.ioctl(any_socket, SIOCSIFFLAGS,
+                    struct.pack("16sH14x", b"lo", IFF_UP))
 
 
 def fork(action):
@@ -45,7 +45,7 @@ def fork(action):
     status = 1
     with contextlib.suppress(KeyboardInterrupt):
         try:
-            call("prctl", DIE_WITH_PARENT, signal.SIGKILL)
+            call("prctl", PR_SET_PDEATHSIG, signal.SIGKILL)
             action()
             status = 0
         except Exception:
@@ -62,7 +62,7 @@ def run(directory, action):
 
     def outside():
         os.setsid()  # only the caller handles Ctrl-C
-        call("unshare", NEW_MOUNTS | NEW_PROCESSES | NEW_NETWORK)
+        call("unshare", CLONE_NEWNS | CLONE_NEWPID | CLONE_NEWNET)
         status = os.waitpid(fork(inside), 0)[1]
         os._exit(os.waitstatus_to_exitcode(status) != 0)
     return fork(outside)
