@@ -71,7 +71,7 @@ def test_replay_from_another_source_is_not_forwarded(start, targets, workers):
         with daemon.udp_client(source=f"127.0.0.{i + 2}") as other:
             assert other.exchange_now(request) is None
     with daemon.tcp_client() as other:
-        assert other.exchange_now(request) is None
+        check(other.exchange_now(request), request, SIGNED(wire.SERVFAIL))
     assert len(one.received) == 1
     daemon.wait_log("warning: client .*possible replay")
 

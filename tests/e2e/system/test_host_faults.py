@@ -24,7 +24,7 @@ from expect import SIGNED, check
 from parent.test_startup import Detached
 from shim import fixture_library, fixture_shim  # noqa: F401
 from target_util import FAILED, conditional_update, wait_up
-from wire import golden, parse, sign
+from wire import NOERROR, SERVFAIL, golden, parse, sign
 
 FILES = resource.RLIMIT_NOFILE
 MIB = 1 << 20
@@ -201,7 +201,8 @@ def test_unreachable_target_fails_fast_and_recovers(start, targets, shim,
 
 def test_allocation_failure_is_survived(start, targets, shim):
     """Only libraries allocate while requests are served; if that fails, the
-    message is dropped. tests/fail injects a failure into each call in turn."""
+    request is dropped (UDP) or gets SERVFAIL (TCP). tests/fail injects a
+    failure into each call in turn."""
     one, = targets("one")
     daemon = start([one], workers=2, popen=shim.popen)
     workers = daemon.workers()
@@ -209,9 +210,11 @@ def test_allocation_failure_is_survived(start, targets, shim):
         with shim.failing("malloc", error=errno.ENOMEM):
             for client in (udp, tcp) * 20:
                 client.send(update())
-                responses = client.pending()
-                assert all(parse(a).rcode == 0 for a in responses)
-                assert len(responses) <= len(one.received), "false NOERROR"
+                rcodes = [parse(a).rcode for a in client.pending()]
+                assert all(rcode == NOERROR or
+                           (client is tcp and rcode == SERVFAIL)
+                           for rcode in rcodes), rcodes
+                assert rcodes.count(NOERROR) <= len(one.received)
         for client in (udp, tcp):
             request = update()
             client.send(request)
