@@ -87,8 +87,7 @@ def body_of(function, text):
 def test_signal_handlers_are_async_signal_safe():
     """Only signals.c installs handlers, and they call only safe functions."""
     setters = r"\b(signal|sigaction|sigset|sigvec|bsd_signal)\s*\("
-    files = {path: path.read_text() for path in ROOT.glob("src/*/*.[ch]")
-             if path.parent.name != "ctl"}  # not part of the daemon
+    files = {path: path.read_text() for path in ROOT.glob("src/*/*.[ch]")}
     assert len(files) > 50
     ctl = files.pop(ROOT / "src/ctl/muxctl.c")  # not part of the daemon
     assert re.findall(r"\bsignal\(\w+, (\w+)\)", ctl) == [
