@@ -223,8 +223,11 @@ def test_rejecting_target_still_receives_updates(start, targets, case):
     one, two = targets("one", "two")
     daemon = start([one, two], control_socket=True, **AVAILABLE)
     daemon.ctl("wait")  # for the first poll, which knows no zone yet
-    always(two, REFUSALS[case])
     with daemon.udp_client() as client:
+        # From here on, health checks use the zone of this update.
+        two.wait_until(lambda: two.own)
+        send(daemon, client)
+        always(two, REFUSALS[case])
         for _ in range(3):
             assert "not applied by every target" in send(daemon, client)
         daemon.wait_log("warning: target two: refusing.*" + kea_updates.FORWARD)
