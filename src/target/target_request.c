@@ -303,9 +303,12 @@ finish(
 			   o.cause == TSTAT_UNREACHABLE ||
 			   (o.cause == TSTAT_TIMEOUT && !p->is_cancelled &&
 			       t->now_us - t->last_seen_us >= t->timeout_us);
-	/* A proxy without a backend accepts each connection and closes it. */
+	/* A proxy without a backend accepts each connection and closes it.
+	 * Only a probe that was first on the connection shows this: otherwise,
+	 * an earlier request (still awaited) may have caused the close. */
 	r.is_unreachable |= o.cause == TSTAT_CLOSED && p->req->targets == 0 &&
-			    !t->tcp.has_responded;
+			    !t->tcp.has_responded &&
+			    t->table.awaited[PROTO_TCP] <= 1;
 
 	if (p->received.kind != FORWARD_NO_RESPONSE)
 		window_add_sample(&t->window, t->now_us - p->sent_us);
