@@ -252,7 +252,9 @@ relay_expire(struct relay *r, uint64_t until_us)
 	while (
 	    (s = TAILQ_FIRST(&r->frontend->slots.list[SLOT_RELAYED])) != NULL &&
 	    s->deadline_us <= until_us)
-		finish_relayed(r, s, true, RCODE_SERVFAIL);
+		finish_relayed(r, s,
+		    fanout_is_failure_silent(r->frontend->conf, &s->msg),
+		    RCODE_SERVFAIL);
 }
 
 void

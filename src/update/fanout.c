@@ -6,17 +6,23 @@ fanout_init(struct fanout *f, const struct conf *conf,
     const struct request *req, uint64_t deadline_us)
 {
 	const struct conf_client *key = req->client;
-	enum conf_unconfirmed unconfirmed = conf->unconfirmed;
 
 	*f = (struct fanout){.strategy = conf->require_confirmation,
 	    .kind = route_classify(&req->forms),
 	    .deadline_us = deadline_us};
 	if (key->require_confirmation != CONFIRM_DEFAULT)
 		f->strategy = key->require_confirmation;
-	if (key->unconfirmed != UNCONFIRMED_DEFAULT)
-		unconfirmed = key->unconfirmed;
-	f->is_failure_silent =
-	    unconfirmed == UNCONFIRMED_SILENT && !req->is_tcp;
+	f->is_failure_silent = fanout_is_failure_silent(conf, req);
+}
+
+bool
+fanout_is_failure_silent(const struct conf *conf, const struct request *req)
+{
+	enum conf_unconfirmed unconfirmed = req->client->unconfirmed;
+
+	if (unconfirmed == UNCONFIRMED_DEFAULT)
+		unconfirmed = conf->unconfirmed;
+	return unconfirmed == UNCONFIRMED_SILENT && !req->is_tcp;
 }
 
 void

@@ -28,6 +28,9 @@ struct fanout {
 /* Initialises f for a verified update. */
 void fanout_init(struct fanout *f, const struct conf *conf,
     const struct request *req, uint64_t deadline_us);
+/* Returns whether the update gets no response if it is not confirmed. */
+bool fanout_is_failure_silent(
+    const struct conf *conf, const struct request *req);
 /* Sets f->required, given the zone's targets that are not disabled. */
 void fanout_require(struct fanout *f, uint32_t enabled);
 /* Notes that the update goes to these targets, and clears previous results. */
