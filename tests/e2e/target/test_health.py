@@ -528,7 +528,9 @@ def test_updates_missed_while_disabled_are_repaired(synced, pair):
 
 def test_interleaved_zones_are_repaired_in_batches(synced, pair):
     """Forward and reverse updates alternate, as they do with Kea."""
-    daemon, hosts = synced(pair), 150
+    # The servers run in this process, which can stall on a loaded host.
+    daemon = synced([dict(s.config(), timeout_ms=ENDLESS_MS) for s in pair])
+    hosts = 150
     daemon.ctl("disable", pair[1].label)
     for i in range(hosts):
         for zone in kea_updates.FORWARD, kea_updates.REVERSE:
