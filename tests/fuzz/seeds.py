@@ -305,12 +305,13 @@ def stats_seeds():
         return frame(2, 4, 0, [v for n in numbers
                                for v in (n, *[9] * per_key)])
 
-    own = length("STATS_LIST") + length("GAUGE_LIST")
+    half = (length("STATS_LIST") + length("GAUGE_LIST") + 1) // 2
     target = 1 + length("TARGET_STATS_LIST") + length("TARGET_GAUGE_LIST")
     responses, per_key = 17 + 16 + 1, length("KEY_STATS_LIST")
-    good = frame(2, 0, 0, some(own))
+    good = frame(2, 0, 0, some(half))
     put("stats", "ready", b"\2\3" + frame(1, 0, 0, []))
-    put("stats", "own", b"\2\3" + good)
+    put("stats", "own", b"\2\3" + good + frame(2, 0, 1, some(half)))
+    put("stats", "no-half", b"\2\3" + frame(2, 0, 2, some(half)))
     put("stats", "responses", b"\2\3" + good + frame(2, 1, 0, some(responses)))
     put("stats", "target", b"\2\3" + good + frame(2, 2, 1, some(target)))
     put("stats", "target-responses", b"\2\3" + frame(2, 3, 1, some(responses)))
