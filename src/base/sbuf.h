@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * String builder over a caller-owned, fixed-size buffer, always NUL-terminated.
- * Threads: one per buffer. Errors: overflow sets the sticky flag "truncated".
+ * Threads: no locking. Errors: overflow sets the sticky flag "truncated".
  */
 #ifndef BASE_SBUF_H
 #define BASE_SBUF_H

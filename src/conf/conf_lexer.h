@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * Tokeniser for key files and the configuration. Tokens point into the caller's
- * text. Threads: one per lexer. Errors: the first one is kept.
+ * text. Threads: no locking. Errors: the first one is kept.
  */
 #ifndef CONF_CONF_LEXER_H
 #define CONF_CONF_LEXER_H

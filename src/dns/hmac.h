@@ -4,7 +4,7 @@
  * hmac_evp_mac.c or hmac_ctx.c. A context is keyed once and reset for each
  * message; OpenSSL 3.0 allocates memory on reset.
  *
- * Threads: one per context.
+ * Threads: no locking.
  * Errors: functions return false, and the MAC must not be used.
  */
 #ifndef DNS_HMAC_H

@@ -5,7 +5,7 @@
  * uses tsig_verify() or tsig_write() instead.
  *
  * Owner: the caller; the stream needs exclusive use of the HMAC context.
- * Threads: one per stream. Errors: as for tsig_verify(); all are final.
+ * Threads: no locking. Errors: as for tsig_verify(); all are final.
  */
 #ifndef DNS_TSIG_STREAM_H
 #define DNS_TSIG_STREAM_H

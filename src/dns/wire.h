@@ -3,7 +3,7 @@
  * Bounds-checked read (rd) and write (wr) cursors over a caller-owned buffer.
  * Integers are in network byte order. Inline, as they dominate parsing time.
  *
- * Threads: one per cursor.
+ * Threads: no locking.
  * Errors: sticky. After a failure, reads return 0 or NULL and writes do
  * nothing. Check rd_ok() or wr_ok() before relying on a result.
  */

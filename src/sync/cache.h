@@ -21,8 +21,7 @@ struct cache_zone {
 	_Atomic uint64_t id; /* keyed hash of its name; 0: unused */
 	/* Start of the last pass that found no target behind. */
 	_Atomic uint64_t converged_us;
-	struct marker
-	    known; /* the lineage and the floor that passes have seen */
+	struct marker known; /* .lineage and .purged, as seen by passes */
 };
 
 /* Zeroed before use, except for the key. */

@@ -3,7 +3,7 @@
  * The differences between the targets' copies of a zone, found from two
  * transfers of each. The first one reduces every name to a 16-byte digest. The
  * second one collects the records of the names whose digests differ. Pure, but
- * for its allocations.
+ * for its allocations. sync/version.h defines stamps and markers.
  * Owner: the caller, who zeroes it, sets the parameters, and calls diff_free().
  */
 #ifndef SYNC_DIFF_H
@@ -20,8 +20,8 @@
 /* A record, in a list that is sorted by owner, type, RDATA and TTL. */
 struct diff_record {
 	struct diff_record *next;
-	uint32_t targets; /* that have it */
-	uint32_t wanted; /* that should have it; initially the same */
+	uint32_t targets; /* bit i: target i has it */
+	uint32_t wanted; /* bit i: it should; initially equal to targets */
 	uint32_t ttl;
 	uint32_t len; /* of data */
 	uint16_t type;
@@ -30,15 +30,14 @@ struct diff_record {
 
 /* A name whose records or stamps differed in the first transfer. */
 struct diff_name {
-	uint64_t id; /* keyed hash of the hash */
+	uint64_t id; /* keyed hash of hash.label; the sort key */
 	struct name_hash hash;
 	struct diff_record *records; /* all of them, equal ones too */
 	struct diff_record *metadata; /* the records at its stamp's owner */
-	bool
-	    is_persistent; /* updates in flight do not explain the difference */
+	bool is_persistent; /* not explained by updates in flight */
 
 	/* The repair, as sync/merge.h plans it. */
-	uint32_t behind; /* targets that need it */
+	uint32_t behind; /* set of targets that need it */
 	struct stamp stamp; /* their new versions */
 };
 
@@ -58,7 +57,7 @@ struct diff {
 
 	/* Results of the first transfer, by target. */
 	struct marker markers[CONF_TARGETS_MAX];
-	uint32_t bad_markers; /* targets with an invalid marker */
+	uint32_t bad_markers; /* set of targets with an invalid marker */
 	size_t nnames[CONF_TARGETS_MAX];
 	struct diff_expired *expired[CONF_TARGETS_MAX];
 	size_t nexpired[CONF_TARGETS_MAX];
@@ -66,7 +65,7 @@ struct diff {
 	/* Results of the second transfer. */
 	struct diff_name *names;
 	size_t count;
-	uint32_t changed_markers; /* targets whose marker has changed */
+	uint32_t changed_markers; /* set of targets whose marker has changed */
 
 	/* Private. */
 	bool is_second;

@@ -15,10 +15,10 @@
 struct pass {
 	/* Parameters. */
 	struct session *session; /* begun, with the targets that are up */
-	uint32_t targets; /* all that serve the zone */
+	uint32_t targets; /* bit i: target i serves the zone */
 	struct sync_status *status; /* by target */
 	uint64_t start_us;
-	struct marker known; /* lineage and floor; the pass updates them */
+	struct marker known; /* the pass updates .lineage and .purged */
 	uint64_t previous_samples[CONF_TARGETS_MAX];
 
 	/* Results. */

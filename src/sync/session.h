@@ -2,7 +2,7 @@
 /*
  * A blocking DNS client for the sync thread and for ddns-muxctl: signed
  * queries, updates and zone transfers, over one TCP connection per target.
- * Threads: one per session.
+ * Threads: no locking.
  * Errors: sticky per target. A target that fails is removed from s->targets,
  *   and s->errors has the cause, until the next session_begin().
  */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * Zone sync in a worker: a thread that schedules the passes over the synced
- * zones that the worker owns, and what the update path needs to know of them.
+ * Zone sync in a worker: a thread that schedules passes (compare, then repair)
+ * over the zones that the worker owns, and their state for the update path.
  * doc/CONSISTENCY describes the design.
  * Owner: the worker. Threads: its main thread calls these functions; none of
  *   them waits for I/O.
@@ -26,25 +26,25 @@ bool sync_start(struct sync *s);
 void sync_free(struct sync *s);
 
 /* Sets the targets that are up and enabled, and reports those that have closed
- * a connection. One that was interrupted is no longer in sync, and is compared
- * again when it returns. */
+ * a connection. One that becomes unusable, or closes (unless it does so often),
+ * may have restarted: it is unverified until the next pass. */
 void sync_set_targets(struct sync *s, uint32_t usable, uint32_t closed);
 /* Requests a pass over each zone whose last one began before since_us. */
 void sync_request(struct sync *s, uint64_t since_us);
 
 /* Returns the synced zone of this name, or NULL. */
 struct sync_zone *sync_find(struct sync *s, const struct name *zone);
-/* Withdraws "in sync" from targets that may be missing an update of the zone,
+/* Marks targets that may be missing an update of the zone as unverified,
  * and schedules a pass. */
 void sync_missed(struct sync_zone *z, uint32_t targets);
 /* Returns whether all of these targets are in sync, without conflicts. */
 bool sync_is_verified(const struct sync_zone *z, uint32_t targets);
 /* Returns whether a pass has found each of these targets behind, or failed. */
 bool sync_is_behind(const struct sync_zone *z, uint32_t targets);
-/* Returns the lineage and the floor that passes have seen. */
+/* Returns the .lineage and the highest .purged that passes have seen. */
 struct marker sync_known_marker(struct sync_zone *z);
 /* Returns whether the update could overwrite one side of a known conflict: a
- * prerequisite uses such a name, or some target is not a holder. */
+ * prerequisite uses such a name, or some target is not in x->holders. */
 bool sync_touches_conflict(struct sync_zone *z, const struct txn *x);
 
 /* Remembers the version of an acknowledged update that some target is missing.

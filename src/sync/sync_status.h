@@ -27,8 +27,8 @@ enum sync_state {
  * and starts zeroed. Times in microseconds are those of mono_us(). */
 struct sync_status {
 	_Atomic uint32_t state; /* result of the last pass */
-	_Atomic uint32_t pending; /* names to be repaired */
-	_Atomic uint32_t conflicts; /* names */
+	_Atomic uint32_t pending; /* number of names to be repaired */
+	_Atomic uint32_t conflicts; /* number of names */
 	_Atomic uint64_t repaired; /* names, since the table was created */
 	_Atomic uint64_t pass_us; /* start of the last pass that has ended */
 	_Atomic uint64_t missed_us; /* last missed update or lost connection */

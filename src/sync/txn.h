@@ -38,7 +38,7 @@ struct txn {
 	uint32_t changed; /* metadata differs from that of the read before */
 
 	/* Results of txn_find_holders(). */
-	uint32_t valid; /* targets whose metadata is accepted */
+	uint32_t valid; /* set of targets whose metadata is accepted */
 	uint32_t holders;
 	uint32_t applied; /* have our version, which is the highest one */
 	struct marker top;

@@ -32,7 +32,7 @@ struct stamp {
 
 /* The state of a zone on one target. All zero: the zone is unmarked. */
 struct marker {
-	uint64_t lineage; /* random; provisional while purged is 0 */
+	uint64_t lineage; /* ID of related copies; provisional if purged is 0 */
 	uint64_t synced; /* the target has every update up to this version */
 	uint64_t purged; /* stamps up to this version may have been deleted */
 	uint64_t nonce; /* random while a restored target is being repaired */

@@ -35,7 +35,7 @@ struct update {
 	void *arg; /* the submitter's */
 	enum update_state state;
 	struct fanout fanout; /* the last UPDATE that was sent */
-	uint32_t applied; /* targets that are known to have applied it */
+	uint32_t applied; /* set of targets that are known to have applied it */
 	enum rcode rcode;
 	bool is_silent; /* the client gets no response, so that it retries */
 	enum counter cause; /* why we rejected it, or STAT_ACCEPTED */
@@ -46,12 +46,12 @@ struct update {
 	uint64_t round; /* identifies the requests of the current state */
 	uint64_t timer_us; /* ends READING or DELAYED */
 	uint32_t unsent; /* targets with requests still to be submitted */
-	uint32_t busy; /* targets with an UPDATE outstanding */
+	uint32_t busy; /* set of targets with an UPDATE outstanding */
 	bool is_cancelled; /* they are no longer waited for */
 	struct sync_zone *zone; /* NULL: a plain zone */
 	unsigned attempts;
 	unsigned nnames;
-	uint32_t reading, read; /* targets queried, and those done */
+	uint32_t reading, read; /* set of targets queried, and those done */
 	struct {
 		struct txn_name *next; /* to query; NULL: the marker */
 		unsigned nawaited; /* responses */
