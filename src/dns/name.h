@@ -26,7 +26,7 @@ struct name {
 /*
  * Reads and decompresses a name, preserving case (RFC 1035 4.1.4). Pointers
  * must point backwards, and not into the header. Each label and pointer
- * decrements *r->steps_left. On error, fails r and sets *out to the root.
+ * decrements *r->steps_left. On error, sets r->failed, and *out to the root.
  */
 void name_read(struct rd *r, struct name *out);
 /* Writes a name without compression. */

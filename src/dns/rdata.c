@@ -93,7 +93,7 @@ rdata_is_meta_type(uint16_t type)
 	       (type >= TYPE_TKEY && type <= TYPE_ANY);
 }
 
-/* Fails w if the RDATA is malformed. */
+/* Sets w->failed if the RDATA is malformed. */
 static void
 write_fields(struct wr *w, uint16_t type, struct rd rdata, bool is_canonical)
 {

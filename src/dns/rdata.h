@@ -21,7 +21,7 @@ bool rdata_is_well_formed(uint16_t type, struct rd rdata);
  */
 const char *rdata_layout(uint16_t type);
 
-/* Writes RDATA with its names decompressed. Fails w if it is malformed. */
+/* Writes RDATA with names decompressed. Sets w->failed if it is malformed. */
 void rdata_write(struct wr *w, uint16_t type, struct rd rdata);
 /* Like rdata_write(), but with names in lower case (RFC 4034 6.2). */
 void rdata_write_canonical(struct wr *w, uint16_t type, struct rd rdata);

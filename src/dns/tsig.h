@@ -104,7 +104,7 @@ size_t tsig_len(const struct tsig_params *p);
 
 /*
  * Signs the message in w: appends the TSIG record, increments ARCOUNT and sets
- * *mac. The message ID becomes the Original ID. Fails w on overflow or a
+ * *mac. The message ID becomes the Original ID. Sets w->failed on overflow or a
  * libcrypto error.
  */
 void tsig_write(struct wr *w, const struct tsig_params *p, struct mac *mac);

@@ -29,7 +29,7 @@ void tsig_stream_init_verify(
 /* Starts signing a stream, given the MAC of its first message. */
 void tsig_stream_init_sign(
     struct tsig_stream *s, struct hmac *hmac, const struct mac *first);
-/* Signs the next message, which is in w. Fails w on error. */
+/* Signs the next message, which is in w. Sets w->failed on error. */
 void tsig_stream_write(
     struct tsig_stream *s, struct wr *w, const struct tsig_params *p);
 /* Adds an unsigned message; it is untrusted until a later one is verified. */

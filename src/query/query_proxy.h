@@ -35,8 +35,8 @@ struct query_proxy {
 	uint64_t backoff_until_us[CONF_TARGETS_MAX];
 };
 
-/* Accepts the verified query in the spare slot s, or rejects it if a limit is
- * exceeded. */
+/* Accepts the verified query in the spare slot s (frontend/slot.h), or
+ * rejects it at a limit. */
 void query_proxy_submit(struct query_proxy *proxy, struct slot *s);
 /* Handles a target's result for s: responds, or tries the next target. */
 void query_proxy_handle_result(

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * The differences between the targets' copies of a zone, found from two
- * transfers of each. The first one reduces every name to a 16-byte digest. The
- * second one collects the records of the names whose digests differ. Pure, but
- * for its allocations. sync/version.h defines stamps and markers.
+ * transfers of each. The first reduces every name to a 16-byte digest. The
+ * second collects the records of the names whose digests differ. Pure, but
+ * allocates. sync/version.h defines stamps and markers.
  * Owner: the caller, who zeroes it, sets the parameters, and calls diff_free().
  */
 #ifndef SYNC_DIFF_H
@@ -34,7 +34,7 @@ struct diff_name {
 	struct name_hash hash;
 	struct diff_record *records; /* all of them, equal ones too */
 	struct diff_record *metadata; /* the records at its stamp's owner */
-	bool is_persistent; /* not explained by updates in flight */
+	bool is_persistent; /* an unchanged copy differed both times */
 
 	/* The repair, as sync/merge.h plans it. */
 	uint32_t behind; /* set of targets that need it */
@@ -84,7 +84,7 @@ bool diff_end_first(struct diff *d, uint32_t targets);
 /* Ends the second transfer, which these targets completed. The bits of other
  * targets in the records are meaningless. */
 void diff_end_second(struct diff *d, uint32_t targets);
-/* Frees the memory that d points to. */
+/* Frees what d points to. */
 void diff_free(struct diff *d);
 
 /* Decodes a record. rr->rdata points into it. */

@@ -12,7 +12,7 @@
 /* What a merge found, as sets of targets. */
 struct merge_result {
 	uint32_t invalid; /* have an invalid stamp, and were left out */
-	uint32_t conflicts; /* have a difference that versions do not explain */
+	uint32_t conflicts; /* differ, but neither copy is newer */
 	uint32_t deleted; /* lose the whole name, although it has no stamp */
 	bool has_data_conflict; /* a conflict is about more than a TTL */
 	uint64_t oldest_missing; /* of the versions to write; or UINT64_MAX */

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * Markers and stamps as resource records. Pure.
+ * Zone markers and per-name stamps (sync/version.h) as records. Pure.
  *
  *   _ddns-mux.ZONE       TXT    "ddns-mux1 LINEAGE SYNCED PURGED NONCE"
- *   HASH._ddns-mux.ZONE  CNAME  VERSION-TYPE-TYPE.VERSION-TYPE.invalid.
+ *   HASH._ddns-mux.ZONE  CNAME  VERSION-TYPE[-TYPE...][.VERSION-...].invalid.
  *
  * Numbers are hexadecimal. A stamp is a CNAME because adding one replaces the
  * previous one (RFC 2136 3.4.2.2), and deletions are slow in PowerDNS.

@@ -18,7 +18,7 @@
 enum sync_state {
 	SYNC_UNVERIFIED, /* not compared since it may have missed an update */
 	SYNC_IN_SYNC,
-	SYNC_CONFLICT, /* in sync, but for differences that need an operator */
+	SYNC_CONFLICT, /* all remaining differences need an operator */
 	SYNC_BEHIND, /* being repaired */
 	SYNC_FAILED /* cannot be read or repaired; see reason */
 };
