@@ -118,22 +118,6 @@ AC_ARG_ENABLE([reuseport], [AS_HELP_STRING([--disable-reuseport],
 AS_IF([test "x$enable_reuseport" = xno],
     [AC_DEFINE([SO_LOAD_BALANCE], [0], [workers share UDP sockets])])
 
-# Destination address of a datagram: IP_PKTINFO (Linux) or IP_RECVDSTADDR (BSD).
-AC_CHECK_DECL([IP_RECVDSTADDR], [pktinfo=recvdstaddr], [pktinfo=ip_pktinfo],
-    [[#include <sys/types.h>
-      #include <netinet/in.h>]])
-AM_CONDITIONAL([PKTINFO_RECVDSTADDR], [test "x$pktinfo" = xrecvdstaddr])
-
-# Batched UDP I/O with recvmmsg, sendmmsg and UDP_SEGMENT.
-AC_ARG_ENABLE([batching], [AS_HELP_STRING([--disable-batching],
-    [use one system call per datagram])])
-batching=one
-AS_IF([test "x$enable_batching" != xno], [
-	AC_CHECK_DECL([UDP_SEGMENT], [batching=linux], [],
-	    [[#include <netinet/udp.h>]])
-])
-AM_CONDITIONAL([BATCH_LINUX], [test "x$batching" = xlinux])
-
 PKG_CHECK_MODULES([CRYPTO], [libcrypto >= 1.1.1])
 PKG_CHECK_MODULES([CONFIG], [libconfig >= 1.5])
 

@@ -102,7 +102,7 @@ step_gcc()
 }
 
 # Approximates a BSD build: clang, bmake, the options of doc/INSTALL.openbsd,
-# and no EVP_MAC, SO_REUSEPORT, batching or libseccomp.
+# and no EVP_MAC, SO_REUSEPORT or libseccomp.
 portable_build()
 {
 	options=$(sed -n '/\.\/configure /,/[^\\]$/p' doc/INSTALL.openbsd |
@@ -110,7 +110,7 @@ portable_build()
 	# Word splitting is intended.
 	# shellcheck disable=SC2086
 	build_in build-portable clang $options --with-hmac=hmac_ctx \
-	    --disable-reuseport --disable-batching --without-libseccomp
+	    --disable-reuseport --without-libseccomp
 }
 
 # Verifies that the options of the portable build took effect.
@@ -118,7 +118,6 @@ is_portable()
 {
 	grep -qx '#define SO_LOAD_BALANCE 0' build-portable/config.h &&
 	    nm -u build-portable/ddns-mux | grep -q ' HMAC_Init_ex' &&
-	    ! nm -u build-portable/ddns-mux | grep -q 'mmsg' &&
 	    ! build-portable/ddns-mux -V | grep seccomp
 }
 

@@ -6,6 +6,7 @@
 
 #include "base/compat.h"
 #include "base/log.h"
+#include "net/dgram.h"
 
 static bool
 create_hmacs(struct frontend *fe)
@@ -39,13 +40,11 @@ frontend_init(struct frontend *fe, const struct conf *conf, size_t replay_sets,
 
 	fe->conf = conf;
 	arc4random_buf(fe->rate_limit.secret, sizeof(fe->rate_limit.secret));
-	fe->udp = client_udp_new(
-	    &fe->stats, (uint64_t)conf->client_deadline_ms * 1000);
 	fe->tcp = client_tcp_new(conf, &fe->stats, &fe->now_us);
 	/* Untouched pages use no memory, and this table fills slowly. */
 	entries = calloc(replay_sets * REPLAY_WAYS, sizeof(*entries));
 	replay_init(&fe->replay, replay_sets, entries, shared);
-	return fe->udp != NULL && fe->tcp != NULL && entries != NULL &&
+	return fe->tcp != NULL && entries != NULL &&
 	       slot_init(&fe->slots, conf) && create_hmacs(fe);
 }
 
@@ -59,7 +58,6 @@ frontend_free(struct frontend *fe)
 	free(fe->hmacs);
 	free(fe->replay.local);
 	client_tcp_free(fe->tcp);
-	client_udp_free(fe->udp);
 	slot_free(&fe->slots);
 }
 
@@ -68,4 +66,37 @@ frontend_set_time(struct frontend *fe, uint64_t now_us, uint64_t now_s)
 {
 	fe->now_us = now_us;
 	fe->now_s = fe->verifier.now_s = now_s;
+}
+
+int
+frontend_receive_udp(struct frontend *fe, int fd)
+{
+	struct slot *s = fe->slots.spare;
+	struct dgram_peer peer;
+	ssize_t len = dgram_receive(fd, s->data, DNS_MSG_MAX, &peer);
+
+	/* No datagram, or an ICMP error for an earlier response. */
+	if (len == -1)
+		return -1;
+	fe->stats.worker.count[STAT_RECEIVED_UDP]++;
+	/* The client has timed out and may have retried elsewhere. Applying the
+	 * update now could undo a later change. */
+	if (peer.waited_us >= (uint64_t)fe->conf->client_deadline_ms * 1000) {
+		fe->stats.worker.count[STAT_STALE_REQUEST]++;
+		return 0;
+	}
+	s->origin = (struct request_origin){
+	    .fd = fd, .from = peer.remote, .to = peer.local};
+	slot_store(s, s->data, (size_t)len);
+	return 1;
+}
+
+void
+frontend_send_udp(struct frontend *fe, const struct request_origin *to,
+    const uint8_t *wire, size_t len)
+{
+	struct dgram_peer peer = {.remote = to->from, .local = to->to};
+
+	if (!dgram_send(to->fd, wire, len, &peer))
+		fe->stats.worker.count[STAT_SEND_FAILED]++;
 }

@@ -8,7 +8,6 @@
 #define FRONTEND_FRONTEND_H
 
 #include "frontend/client_tcp.h"
-#include "frontend/client_udp.h"
 #include "frontend/rate_limit.h"
 #include "frontend/replay.h"
 #include "frontend/slot.h"
@@ -21,7 +20,6 @@ struct frontend {
 	uint64_t now_s; /* wall_s() at the same moment */
 	struct slots slots;
 	struct worker_stats stats; /* initialized and freed by the owner */
-	struct udp_server *udp;
 	struct tcp_server *tcp;
 	struct hmac **hmacs; /* by index into conf->clients */
 	struct verifier verifier;
@@ -39,5 +37,12 @@ bool frontend_init(struct frontend *fe, const struct conf *conf,
 void frontend_free(struct frontend *fe);
 /* Sets the monotonic and the wall-clock time of this loop iteration. */
 void frontend_set_time(struct frontend *fe, uint64_t now_us, uint64_t now_s);
+
+/* Receives a datagram from a listener into the spare slot. Returns 1 for a
+ * request, 0 if it was stale and has been dropped, or -1 if there is none. */
+int frontend_receive_udp(struct frontend *fe, int fd);
+/* Sends a UDP response. Errors are only counted, because clients retry. */
+void frontend_send_udp(struct frontend *fe, const struct request_origin *to,
+    const uint8_t *wire, size_t len);
 
 #endif

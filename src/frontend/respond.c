@@ -33,7 +33,7 @@ respond_finish(struct frontend *fe, const struct slot *s, enum counter cause,
 		else if (req->is_tcp)
 			client_tcp_respond(&s->origin, wire, len);
 		else
-			client_udp_respond(fe->udp, &s->origin, wire, len);
+			frontend_send_udp(fe, &s->origin, wire, len);
 	}
 	worker_stats_request_done(
 	    &fe->stats, s, cause, len > 0 ? response : NULL);

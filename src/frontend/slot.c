@@ -86,7 +86,7 @@ slot_is_available(
 void
 slot_store(struct slot *s, const uint8_t *wire, size_t len)
 {
-	memcpy(s->data, wire, len);
+	memmove(s->data, wire, len);
 	s->msg.data = s->data;
 	s->msg.len = len;
 	s->msg.is_tcp = s->origin.client != NULL;

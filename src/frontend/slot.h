@@ -102,7 +102,7 @@ void slot_free(struct slots *slots);
  * are several keys, each may use at most half of the update slots. */
 bool slot_is_available(
     const struct slots *slots, const struct conf *conf, uint32_t key);
-/* Copies a received message into s. s->origin must already be set. */
+/* Stores a message in s; wire may be s->data. s->origin must already be set. */
 void slot_store(struct slot *s, const uint8_t *wire, size_t len);
 /* Moves the spare slot to state, and makes an unused slot, which must exist,
  * the new spare. key is the client key of an update. */

@@ -13,7 +13,7 @@
 
 #include "base/compat.h"
 #include "base/mono.h"
-#include "net/pktinfo.h"
+#include "net/dgram.h"
 
 /* Absorbs a burst of small messages: about 10000 on Linux, or 0.3 s of work at
  * peak throughput. */
@@ -113,13 +113,14 @@ sock_listen_udp(const struct addr *local, bool is_shared)
 		return -1;
 	grow_recv_buffer(fd);
 	/* Timestamps let a worker detect requests that were queued too long:
-	 * see waited_us in net/batch.h. */
+	 * see waited_us in net/dgram.h. */
 	if (is_shared && (setsockopt(fd, SOL_SOCKET, SO_LOAD_BALANCE, &on,
 			      sizeof(on)) == -1 ||
 			     setsockopt(fd, SOL_SOCKET, SO_TIMESTAMP, &on,
 				 sizeof(on)) == -1))
 		return close_and_fail(fd);
-	if (addr_is_wildcard(local) && !pktinfo_enable(fd, local->sa.sa_family))
+	if (addr_is_wildcard(local) &&
+	    !dgram_enable_pktinfo(fd, local->sa.sa_family))
 		return close_and_fail(fd);
 	if (bind_listener(fd, local) == -1)
 		return close_and_fail(fd);

@@ -191,7 +191,7 @@ finish_query(struct query_proxy *proxy, struct slot *s)
 	} else if (req->is_tcp) {
 		client_tcp_respond(&s->origin, s->data, len);
 	} else {
-		client_udp_respond(fe->udp, &s->origin, s->data, len);
+		frontend_send_udp(fe, &s->origin, s->data, len);
 	}
 	worker_stats_request_done(
 	    &fe->stats, s, STAT_QUERIES, len != 0 ? &response : NULL);

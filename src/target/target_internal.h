@@ -8,7 +8,6 @@
 
 #include "base/log.h"
 #include "base/thread.h"
-#include "net/batch.h"
 #include "net/stream.h"
 #include "target/pending.h"
 #include "target/target.h"
@@ -37,9 +36,7 @@ struct target_udp {
 	int fd; /* -1: none */
 	uint64_t opened_us;
 	uint64_t blocked_until_us; /* back-off after a full send buffer */
-	struct batch_out out; /* unsent datagrams */
-	struct pending *out_pending[BATCH_MAX]; /* the request of each */
-	struct batch_in in;
+	uint8_t receive_buf[DNS_MSG_MAX];
 };
 
 struct target {

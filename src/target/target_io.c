@@ -16,6 +16,7 @@
 
 #include "base/mono.h"
 #include "dns/dns.h"
+#include "net/dgram.h"
 #include "net/sock.h"
 
 /* After this time a UDP request is retransmitted or becomes overdue. */
@@ -44,9 +45,8 @@ static void dequeue_jobs(struct target *t);
 static void send_waiting(struct target *t);
 static void handle_timeouts(struct target *t);
 
-/* Signs p and queues it for target_udp_flush(). */
+/* Signs and sends p. Requeues it if the send buffer is full. */
 static void target_udp_send(struct target *t, struct pending *p);
-static void target_udp_flush(struct target *t);
 /* Requeues a read-only request. Returns false after UDP_ATTEMPTS. */
 static bool target_udp_retransmit(struct target *t, struct pending *p);
 static void target_udp_receive(struct target *t);
@@ -174,7 +174,6 @@ send_waiting(struct target *t)
 			 t->now_us >= t->udp.blocked_until_us)
 			target_udp_send(t, p);
 	}
-	target_udp_flush(t);
 	target_tcp_flush(t);
 }
 
@@ -500,13 +499,9 @@ static void
 target_udp_send(struct target *t, struct pending *p)
 {
 	struct target_udp *udp = &t->udp;
-	uint8_t *wire = batch_reserve(&udp->out);
+	bool is_sent;
 	size_t len;
 
-	if (wire == NULL) {
-		target_udp_flush(t);
-		wire = batch_reserve(&udp->out);
-	}
 	if (t->table.awaited[PROTO_UDP] == 0 &&
 	    t->now_us - udp->opened_us >= PORT_AGE_US)
 		target_udp_close(t);
@@ -520,60 +515,43 @@ target_udp_send(struct target *t, struct pending *p)
 		target_request_fail(t, p, TSTAT_LOCAL_ERROR);
 		return;
 	}
-	len = target_request_sign(t, p, wire);
+	len = target_request_sign(t, p, t->send_buf);
 	if (len == 0)
 		return;
-	udp->out_pending[udp->out.count] = p;
-	batch_add(&udp->out, len);
-}
-
-static void
-target_udp_flush(struct target *t)
-{
-	struct target_udp *udp = &t->udp;
-	size_t i = 0, left;
-	int n;
-
-	while (i < udp->out.count) {
-		n = batch_send(udp->fd, &udp->out, i, NULL);
-		/* The error may belong to an earlier datagram, so retry
-		 * once. */
-		if (n == -1 && !sock_is_transient(errno))
-			n = batch_send(udp->fd, &udp->out, i, NULL);
-		if (n == -1 && sock_is_transient(errno)) {
-			udp->blocked_until_us = t->now_us + RETRY_US;
-			break;
-		}
-		if (n == -1) {
-			target_warn(t, udp->out_pending[i], TSTAT_UNREACHABLE,
-			    "%s", strerror(errno));
-			target_request_fail(
-			    t, udp->out_pending[i++], TSTAT_UNREACHABLE);
-		}
-		for (; n > 0; n--, i++)
-			target_count(t, TSTAT_SENT_UDP);
+	is_sent = dgram_send(udp->fd, t->send_buf, len, NULL);
+	/* The error may belong to an earlier datagram, so retry once. */
+	if (!is_sent && !sock_is_transient(errno))
+		is_sent = dgram_send(udp->fd, t->send_buf, len, NULL);
+	if (is_sent) {
+		target_count(t, TSTAT_SENT_UDP);
+	} else if (sock_is_transient(errno)) {
+		udp->blocked_until_us = t->now_us + RETRY_US;
+		pending_requeue(&t->table, p);
+	} else {
+		target_warn(t, p, TSTAT_UNREACHABLE, "%s", strerror(errno));
+		target_request_fail(t, p, TSTAT_UNREACHABLE);
 	}
-	/* Requeue the unsent requests in their original order. */
-	for (left = udp->out.count; left > i; left--)
-		pending_requeue(&t->table, udp->out_pending[left - 1]);
-	batch_clear(&udp->out);
 }
 
 static void
 target_udp_receive(struct target *t)
 {
-	struct target_udp *udp = &t->udp;
-	int n, i, total = 0;
+	uint8_t *wire = t->udp.receive_buf;
+	struct dgram_peer peer;
+	size_t i;
 
-	do {
-		n = batch_receive(udp->fd, &udp->in, NULL);
-		if (n == -1 && !sock_is_transient(errno))
-			handle_icmp_error(t, errno);
-		for (i = 0; i < n; i++)
-			(void)target_request_handle_response(
-			    t, PROTO_UDP, udp->in.data[i], udp->in.lens[i]);
-		if (n > 0 && !t->tcp.has_connected)
+	for (i = 0; i < RECEIVE_BUDGET; i++) {
+		ssize_t len =
+		    dgram_receive(t->udp.fd, wire, DNS_MSG_MAX, &peer);
+
+		if (len == -1) {
+			if (!sock_is_transient(errno))
+				handle_icmp_error(t, errno);
+			return;
+		}
+		(void)target_request_handle_response(
+		    t, PROTO_UDP, wire, (size_t)len);
+		if (!t->tcp.has_connected)
 			t->udp_only_until_us = t->now_us + UDP_ONLY_US;
-		total += n;
-	} while (n == (int)batch_max && total < RECEIVE_BUDGET);
+	}
 }

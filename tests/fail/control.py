@@ -43,13 +43,11 @@ ERRORS = {
     "pthread_create": [e.EAGAIN],
     "pwrite": [e.ENOSPC], "read": [e.EINTR, e.EIO], "realpath": [e.ENOENT],
     "recv": [e.EAGAIN, e.EINTR, e.ENOMEM, e.ECONNREFUSED, e.ECONNRESET],
-    "recvmmsg": [e.EAGAIN, e.EINTR, e.ENOMEM, e.ECONNREFUSED],
     "recvmsg": [e.EAGAIN, e.EINTR, e.ENOMEM, e.ECONNREFUSED],
     "send": [e.EAGAIN, e.EINTR, e.ENOBUFS, e.ENOMEM, e.EPERM, e.EPIPE,
              e.ECONNREFUSED],
-    "sendmmsg": [e.EAGAIN, e.EINTR, e.ENOBUFS, e.ENOMEM, e.EPERM,
-                 e.ECONNREFUSED, e.EINVAL, e.EIO],
-    "sendmsg": [e.EAGAIN, e.EINTR, e.ENOBUFS, e.ENOMEM, e.EPERM],
+    "sendmsg": [e.EAGAIN, e.EINTR, e.ENOBUFS, e.ENOMEM, e.EPERM,
+                e.ECONNREFUSED, e.EINVAL, e.EIO],
     "setgroups": [e.EPERM], "setresgid": [e.EPERM], "setresuid": [e.EAGAIN],
     "setrlimit": [e.EPERM], "setsid": [e.EPERM], "setsockopt": [e.ENOBUFS],
     "sigaction": [e.EINVAL],
@@ -61,7 +59,7 @@ ERRORS = {
 
 FUNCTIONS = list(ERRORS)  # in the order of fail.c
 # Functions whose call counts depend on timing.
-VARYING = ("accept", "poll", "read", "recv", "recvmmsg", "recvmsg",
+VARYING = ("accept", "poll", "read", "recv", "recvmsg",
            "send",  # log lines to the parent
            "write")
 

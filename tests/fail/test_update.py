@@ -196,7 +196,7 @@ def serve_despite(rig, call):
 
 
 @pytest.mark.parametrize("scenario, function", [
-    ("udp to udp", "sendmmsg"), ("udp to tcp", "send")])
+    ("udp to udp", "sendmsg"), ("udp to tcp", "send")])
 @pytest.mark.parametrize("error", [errno.EAGAIN, errno.EINTR, errno.ENOBUFS,
                                    errno.ENOMEM], ids=errno.errorcode.get)
 def test_transient_send_error_is_retried(shim, scenario, function, error):

@@ -32,7 +32,7 @@ EOF
 # Skip the files that require BSD headers.
 # shellcheck disable=SC2046
 [ $# -gt 0 ] ||
-    set -- $(find src -name '*.c' ! -name pktinfo_recvdstaddr.c \
+    set -- $(find src -name '*.c' \
 	! -name sandbox_pledge.c ! -name sandbox_capsicum.c | sort)
 for tool in gcc clang-tidy-14 cppcheck; do
 	command -v "$tool" >/dev/null || {

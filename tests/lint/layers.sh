@@ -53,10 +53,9 @@ found=$(grep -nE '^#[[:space:]]*(if|elif).*(__linux__|__OpenBSD__|__FreeBSD__)' 
     -r "$src" | grep -v '/base/compat.h:' || true)
 [ -z "$found" ] || error "platform #if outside of base/compat.h: $found"
 
-# Non-portable calls are allowed only in files that configure selects.
+# Non-portable calls are not allowed.
 linux='accept4|epoll_[a-z0-9]+|eventfd|pipe2|ppoll|recvmmsg|sendmmsg|signalfd'
-found=$(grep -nE "(^|[^a-z_])($linux) *\(" -r "$src" |
-    grep -v '/net/batch_linux\.c:' || true)
+found=$(grep -nE "(^|[^a-z_])($linux) *\(" -r "$src" || true)
 [ -z "$found" ] || error "non-portable call: $found"
 
 # File names are unique in the tree.

@@ -159,7 +159,7 @@ sock_read(int fd, void *data, size_t len)
 bool
 sock_send_packet(int fd, const struct sock_part *parts, size_t n)
 {
-	static uint8_t data[BATCH_OUT_SIZE];
+	static uint8_t data[2 * DNS_MSG_MAX];
 	size_t len = 0, i;
 
 	for (i = 0; i < n; i++) {
@@ -210,37 +210,27 @@ host_arrive(int fd, unsigned op, const uint8_t *data, size_t len)
 	put(queue_of(fd), d);
 }
 
-int
-host_receive(int fd, struct batch_in *b, struct batch_peer *peers)
+ssize_t
+host_receive(int fd, void *data, size_t cap, struct dgram_peer *peer)
 {
-	struct datagram *d;
-	int n = 0;
+	struct datagram *d = take(queue_of(fd));
 
-	while (n < BATCH_MAX && (d = take(queue_of(fd))) != NULL) {
-		must(addr_parse("192.0.2.1", (uint16_t)(CLIENT_PORT + d->op),
-		    &peers[n].remote));
-		peers[n].local = (struct addr){0};
-		peers[n].waited_us = clock_now.now_us - d->sent_us;
-		memcpy(b->data[n], d->data, d->len);
-		b->lens[n++] = d->len;
-	}
-	return n == 0 ? -1 : n;
+	if (d == NULL)
+		return -1;
+	must(addr_parse(
+	    "192.0.2.1", (uint16_t)(CLIENT_PORT + d->op), &peer->remote));
+	peer->local = (struct addr){0};
+	peer->waited_us = clock_now.now_us - d->sent_us;
+	must(d->len <= cap);
+	memcpy(data, d->data, d->len);
+	return (ssize_t)d->len;
 }
 
-int
-host_send(
-    const struct batch_out *b, size_t from, const struct batch_peer *peers)
+bool
+host_send(const void *data, size_t len, const struct dgram_peer *peer)
 {
-	const uint8_t *data = b->data;
-	size_t i;
-
-	for (i = 0; i < b->count; data += b->lens[i], i++) {
-		if (i >= from)
-			client_receive(
-			    addr_port(&peers[i].remote) - CLIENT_PORT, data,
-			    b->lens[i]);
-	}
-	return (int)(b->count - from);
+	client_receive(addr_port(&peer->remote) - CLIENT_PORT, data, len);
+	return true;
 }
 
 /* ---- stubs that must not be called */

@@ -4,7 +4,7 @@
 #define SIM_HOST_H
 
 #include "net.h"
-#include "net/batch.h"
+#include "net/dgram.h"
 
 #define HOST_FDS 1000 /* first descriptor of the connections in net.h */
 
@@ -20,8 +20,7 @@ void host_abandon(const struct process *p);
 /* Discards unread data. */
 void host_drain(int fd);
 
-int host_receive(int fd, struct batch_in *b, struct batch_peer *peers);
-int host_send(
-    const struct batch_out *b, size_t from, const struct batch_peer *peers);
+ssize_t host_receive(int fd, void *data, size_t cap, struct dgram_peer *peer);
+bool host_send(const void *data, size_t len, const struct dgram_peer *peer);
 
 #endif

@@ -9,7 +9,7 @@
 
 #include "chance.h"
 #include "host.h"
-#include "net/batch.h"
+#include "net/dgram.h"
 #include "net/sock.h"
 #include "server.h"
 
@@ -611,59 +611,48 @@ net_answer_udp(struct conn *c, const uint8_t *data, size_t len)
 	transmit(c, data, len, datagram_down);
 }
 
-const size_t batch_max = BATCH_MAX;
-
-int
-batch_receive(int fd, struct batch_in *b, struct batch_peer *peers)
+ssize_t
+dgram_receive(int fd, void *data, size_t cap, struct dgram_peer *peer)
 {
+	struct datagram *d;
 	struct conn *c;
-	int n = 0;
 
 	if (fd < FIRST_FD)
-		return host_receive(fd, b, peers);
+		return host_receive(fd, data, cap, peer);
 	c = conn_of(fd);
 	if (c->error != 0) {
 		errno = sock_error(fd);
 		return -1;
 	}
-	while (c->received != NULL && n < BATCH_MAX) {
-		struct datagram *d = c->received;
-
-		c->received = d->next;
-		memcpy(b->data[n], d->data, d->len);
-		b->lens[n++] = d->len;
-	}
-	if (n == 0)
+	d = c->received;
+	if (d == NULL) {
 		errno = EAGAIN;
-	return n == 0 ? -1 : n;
+		return -1;
+	}
+	c->received = d->next;
+	must(d->len <= cap);
+	memcpy(data, d->data, d->len);
+	return (ssize_t)d->len;
 }
 
-int
-batch_send(
-    int fd, struct batch_out *b, size_t from, const struct batch_peer *peers)
+bool
+dgram_send(int fd, const void *data, size_t len, const struct dgram_peer *peer)
 {
-	const uint8_t *data = b->data;
 	struct conn *c;
-	size_t i;
 
 	if (fd < FIRST_FD)
-		return host_send(b, from, peers);
+		return host_send(data, len, peer);
 	c = conn_of(fd);
 	if (c->error != 0) {
 		errno = sock_error(fd);
-		return -1;
+		return false;
 	}
 	if (percent(1)) {
 		errno = ENOBUFS;
-		return -1;
+		return false;
 	}
-	for (i = 0; i < from; i++)
-		data += b->lens[i];
-	for (; i < b->count; i++) {
-		transmit(c, data, b->lens[i], datagram_up);
-		data += b->lens[i];
-	}
-	return (int)(b->count - from);
+	transmit(c, data, len, datagram_up);
+	return true;
 }
 
 /* ---- remaining functions of sock.h */

@@ -171,38 +171,28 @@ sendmsg(int fd, const struct msghdr *msg, int flags)
 	return fails(send_call(msg)) ? -1 : next(fd, msg, flags);
 }
 
-int
-sendmmsg(int fd, struct mmsghdr *msgs, unsigned n, int flags)
-{
-	NEXT(sendmmsg);
-	return fails(send_call(&msgs->msg_hdr)) ? -1 : next(fd, msgs, n, flags);
-}
-
 /* Applies the clock offset to the kernel's receive timestamps. */
-int
-recvmmsg(int fd, struct mmsghdr *msgs, unsigned n, int flags,
-    struct timespec *timeout)
+ssize_t
+recvmsg(int fd, struct msghdr *msg, int flags)
 {
-	int i, result;
+	struct cmsghdr *c;
+	ssize_t len;
 
-	NEXT(recvmmsg);
-	result = next(fd, msgs, n, flags, timeout);
-	for (i = 0; control != NULL && i < result; i++) {
-		struct msghdr *msg = &msgs[i].msg_hdr;
-		struct cmsghdr *c = CMSG_FIRSTHDR(msg);
+	NEXT(recvmsg);
+	len = next(fd, msg, flags);
+	if (control == NULL || len == -1)
+		return len;
+	for (c = CMSG_FIRSTHDR(msg); c != NULL; c = CMSG_NXTHDR(msg, c)) {
+		struct timeval arrival;
 
-		for (; c != NULL; c = CMSG_NXTHDR(msg, c)) {
-			struct timeval stamp;
-
-			if (c->cmsg_level != SOL_SOCKET ||
-			    c->cmsg_type != SCM_TIMESTAMP)
-				continue;
-			memcpy(&stamp, CMSG_DATA(c), sizeof(stamp));
-			stamp.tv_sec += control->wall_s;
-			memcpy(CMSG_DATA(c), &stamp, sizeof(stamp));
-		}
+		if (c->cmsg_level != SOL_SOCKET ||
+		    c->cmsg_type != SCM_TIMESTAMP)
+			continue;
+		memcpy(&arrival, CMSG_DATA(c), sizeof(arrival));
+		arrival.tv_sec += control->wall_s;
+		memcpy(CMSG_DATA(c), &arrival, sizeof(arrival));
 	}
-	return result;
+	return len;
 }
 
 int

@@ -1,0 +1,133 @@
+/* SPDX-License-Identifier: ISC */
+#include "net/dgram.h"
+
+#include <sys/time.h>
+#include <sys/uio.h>
+
+#include <netinet/in.h>
+
+#include <string.h>
+
+#include "base/mono.h"
+#include "net/cmsg.h"
+
+/* The control message with the local address is standard for IPv6 (RFC 3542 6).
+ * For IPv4, its type and layout differ between the BSDs and Linux. */
+#ifdef IP_RECVDSTADDR
+#define V4_RECEIVE IP_RECVDSTADDR
+#define V4_SEND IP_SENDSRCADDR
+typedef union {
+	struct in_addr ipi_addr, ipi_spec_dst;
+} v4_pktinfo;
+#else
+#define V4_RECEIVE IP_PKTINFO
+#define V4_SEND IP_PKTINFO
+typedef struct in_pktinfo v4_pktinfo;
+#endif
+
+/* Aligned buffer for the control messages of one datagram. */
+union control {
+	struct cmsghdr align;
+	uint8_t data[CMSG_SPACE(sizeof(struct in6_pktinfo)) +
+		     CMSG_SPACE(sizeof(struct timeval))];
+};
+
+bool
+dgram_enable_pktinfo(int fd, sa_family_t family)
+{
+	int level = family == AF_INET6 ? IPPROTO_IPV6 : IPPROTO_IP;
+	int option = family == AF_INET6 ? IPV6_RECVPKTINFO : V4_RECEIVE;
+	int on = 1;
+
+	return setsockopt(fd, level, option, &on, sizeof(on)) == 0;
+}
+
+/* Returns the time since arrival; 0 if unknown or the clock stepped back. */
+static uint64_t
+waited_us(struct msghdr *msg)
+{
+	struct timespec now;
+	struct timeval arrival;
+	int64_t us;
+
+	if (!cmsg_get(
+		msg, SOL_SOCKET, SCM_TIMESTAMP, &arrival, sizeof(arrival)))
+		return 0;
+	wall_timespec(&now);
+	us = (int64_t)(now.tv_sec - arrival.tv_sec) * 1000000 +
+	     now.tv_nsec / 1000 - arrival.tv_usec;
+	return us > 0 ? (uint64_t)us : 0;
+}
+
+/* Stores the destination address of msg in *to, if the kernel reported it. */
+static void
+get_destination(struct msghdr *msg, struct addr *to)
+{
+	struct in6_pktinfo v6;
+	v4_pktinfo v4;
+
+	if (cmsg_get(msg, IPPROTO_IP, V4_RECEIVE, &v4, sizeof(v4))) {
+		to->in.sin_family = AF_INET;
+		to->in.sin_addr = v4.ipi_addr;
+	} else if (cmsg_get(msg, IPPROTO_IPV6, IPV6_PKTINFO, &v6, sizeof(v6))) {
+		to->in6.sin6_family = AF_INET6;
+		to->in6.sin6_addr = v6.ipi6_addr;
+		if (IN6_IS_ADDR_LINKLOCAL(&v6.ipi6_addr))
+			to->in6.sin6_scope_id = (uint32_t)v6.ipi6_ifindex;
+	}
+}
+
+/* Sets the source address of msg, unless from is AF_UNSPEC. */
+static void
+set_source(struct msghdr *msg, union control *control, const struct addr *from)
+{
+	if (from->sa.sa_family == AF_INET) {
+		v4_pktinfo v4 = {.ipi_spec_dst = from->in.sin_addr};
+
+		cmsg_put(msg, control, IPPROTO_IP, V4_SEND, &v4, sizeof(v4));
+	} else if (from->sa.sa_family == AF_INET6) {
+		struct in6_pktinfo v6 = {.ipi6_addr = from->in6.sin6_addr,
+		    .ipi6_ifindex = from->in6.sin6_scope_id};
+
+		cmsg_put(
+		    msg, control, IPPROTO_IPV6, IPV6_PKTINFO, &v6, sizeof(v6));
+	}
+}
+
+ssize_t
+dgram_receive(int fd, void *data, size_t cap, struct dgram_peer *peer)
+{
+	union control control;
+	struct iovec iov = {data, cap};
+	struct msghdr msg = {.msg_name = &peer->remote,
+	    .msg_namelen = sizeof(peer->remote),
+	    .msg_iov = &iov,
+	    .msg_iovlen = 1,
+	    .msg_control = &control,
+	    .msg_controllen = sizeof(control)};
+	ssize_t len;
+
+	memset(peer, 0, sizeof(*peer));
+	len = recvmsg(fd, &msg, MSG_DONTWAIT);
+	if (len == -1)
+		return -1;
+	get_destination(&msg, &peer->local);
+	peer->waited_us = waited_us(&msg);
+	return len;
+}
+
+bool
+dgram_send(int fd, const void *data, size_t len, const struct dgram_peer *peer)
+{
+	union control control;
+	/* sendmsg() modifies neither iov_base nor msg_name. */
+	struct iovec iov = {(void *)(uintptr_t)data, len};
+	struct msghdr msg = {.msg_iov = &iov, .msg_iovlen = 1};
+
+	if (peer != NULL) {
+		msg.msg_name = (void *)(uintptr_t)&peer->remote;
+		msg.msg_namelen = addr_len(&peer->remote);
+		set_source(&msg, &control, &peer->local);
+	}
+	return sendmsg(fd, &msg, MSG_NOSIGNAL) != -1;
+}
