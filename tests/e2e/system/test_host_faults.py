@@ -131,7 +131,7 @@ def test_service_continues_with_an_invalid_state_dir(start, targets, tmp_path,
     """The log explains that the replay cache is not persisted."""
     (tmp_path / "file").write_text("")
     daemon = start(targets("one"), state_dir=str(tmp_path / name))
-    assert daemon.log.find(f"{name}/replays: {why}.* only while this daemon")
+    assert daemon.log.find(f"{name}/replays: {why}.* is not persisted")
     with daemon.udp_client() as client:
         request = update()
         check(client.exchange(request), request, SIGNED())
