@@ -120,7 +120,7 @@ def test_service_continues_after_a_disk_error(start, targets, shim, tmp_path,
     with shim.failing("fallocate", error=error):
         daemon = start(targets("one"), popen=shim.popen,
                        state_dir=str(tmp_path))
-    assert daemon.log.find(f"replays: {os.strerror(error)}.* only while")
+    assert daemon.log.find(f"replays: {os.strerror(error)}.* is not persisted")
     assert_responds(daemon.udp)
 
 
