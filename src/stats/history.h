@@ -15,8 +15,8 @@
 #define HISTORY_INTERVAL_S 600
 
 struct history_point {
-	uint8_t state; /* highest state sampled; 0: no sample */
-	uint32_t responses; /* number of responses to updates */
+	uint8_t state; /* highest enum target_state sampled */
+	uint32_t responses; /* responses to updates */
 	uint32_t seconds; /* time covered by the samples */
 	uint32_t mean_us; /* mean latency */
 };

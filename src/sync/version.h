@@ -35,7 +35,7 @@ struct marker {
 	uint64_t lineage; /* ID of related copies; provisional if purged is 0 */
 	uint64_t synced; /* the target has every update up to this version */
 	uint64_t purged; /* stamps up to this version may have been deleted */
-	uint64_t nonce; /* random while a restored target is being repaired */
+	uint64_t nonce; /* random; detects a restore during a resync */
 };
 
 /* Returns a version for now_ms, or a later one if that is not above seen. */
@@ -53,9 +53,9 @@ bool version_stamps_equal(const struct stamp *a, const struct stamp *b);
 bool version_markers_equal(const struct marker *a, const struct marker *b);
 
 /*
- * Returns the versions that a target holds of a name: its stored stamp, with
- * every type raised to min(marker->synced, floor). floor is the highest
- * "purged" of the zone's targets.
+ * Returns a target's versions of a name. As stamps up to floor (the highest
+ * "purged" of the zone's targets) may be gone, every type is raised to
+ * min(marker->synced, floor).
  */
 struct stamp version_held(
     const struct stamp *stored, const struct marker *marker, uint64_t floor);
