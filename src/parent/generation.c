@@ -48,7 +48,7 @@ zone_status(const struct generation *g, const struct name *zone, size_t target)
 {
 	size_t row = (size_t)(zone - g->conf->sync_zones.names);
 
-	return &g->shared->sync_status[row * g->conf->ntargets + target];
+	return &g->sync_status[row * g->conf->ntargets + target];
 }
 
 void
@@ -130,7 +130,7 @@ generation_new(
 	}
 	if (!has_memory)
 		log_error("out of memory");
-	else if ((g->shared = shared_generation_new(conf)) != NULL &&
+	else if ((g->sync_status = shared_status_new(conf)) != NULL &&
 		 relay_open(&g->relays, conf->workers) &&
 		 listen_open(conf, old, &g->listen))
 		return g;
@@ -149,7 +149,7 @@ generation_free(struct generation *g, const struct listen_set *keep)
 		totals_free(g->children[i].totals);
 	totals_free(g->base);
 	free(g->zones);
-	shared_generation_free(g->shared, g->conf);
+	shared_status_free(g->sync_status, g->conf);
 	relay_close(&g->relays);
 	conf_free(g->conf);
 	free(g);
@@ -164,17 +164,15 @@ start_worker(struct generation *g, struct child *c)
 	    .listen = &g->listen,
 	    .replay_table = g->env->shared.replay_table,
 	    .replay_sets = g->env->shared.replay_sets,
-	    .sync_status = g->shared->sync_status,
+	    .sync_status = g->sync_status,
 	    .sync_cache = g->env->shared.sync_cache,
 	    .lock_fd = g->env->shared.lock_fd,
 	    .relays = &g->relays,
-	    .last_peer = &g->shared->last_peers[c->index],
 	    .live_settings = g->live_settings,
 	    .is_daemon = g->env->is_daemon};
 	struct generation *other;
 	pid_t pid;
 
-	last_peer_clear(setup.last_peer);
 	listen_restore(&g->listen, c->index, g->conf->workers);
 	pid = child_fork(c, &setup);
 	if (pid == 0) {

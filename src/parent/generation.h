@@ -37,7 +37,7 @@ struct generation {
 	struct conf *conf;
 	struct listen_set listen;
 	struct child children[CONF_WORKERS_MAX];
-	struct shared_generation *shared;
+	struct sync_status *sync_status; /* shared with the workers */
 	struct report_zone *zones; /* each synced zone on each of its targets */
 	size_t nzones;
 	struct relay_fds relays; /* between its workers */

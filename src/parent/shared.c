@@ -61,23 +61,23 @@ shared_lock(const struct shared *shared)
 	       flock(shared->lock_fd, LOCK_EX | LOCK_NB) == 0;
 }
 
+/* Includes a spare entry, because mmap() rejects a size of 0. */
 static size_t
-generation_size(const struct conf *conf)
+status_size(const struct conf *conf)
 {
-	return sizeof(struct shared_generation) +
-	       conf->sync_zones.count * conf->ntargets *
-		   sizeof(struct sync_status);
+	return (conf->sync_zones.count * conf->ntargets + 1) *
+	       sizeof(struct sync_status);
 }
 
-struct shared_generation *
-shared_generation_new(const struct conf *conf)
+struct sync_status *
+shared_status_new(const struct conf *conf)
 {
-	return map_shared(generation_size(conf), -1);
+	return map_shared(status_size(conf), -1);
 }
 
 void
-shared_generation_free(struct shared_generation *g, const struct conf *conf)
+shared_status_free(struct sync_status *status, const struct conf *conf)
 {
-	if (g != NULL)
-		(void)munmap(g, generation_size(conf));
+	if (status != NULL)
+		(void)munmap(status, status_size(conf));
 }

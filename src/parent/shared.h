@@ -13,7 +13,6 @@
 #include <stdint.h>
 
 #include "conf/conf.h"
-#include "frontend/last_peer.h"
 #include "frontend/relay.h"
 #include "frontend/replay.h"
 #include "sync/cache.h"
@@ -27,21 +26,14 @@ struct shared {
 	struct cache *sync_cache;
 };
 
-/* Tables of one generation. */
-struct shared_generation {
-	struct last_peer last_peers[CONF_WORKERS_MAX];
-	struct sync_status sync_status[];
-};
-
 /* Maps the tables, reusing the replay cache in state_dir if there is one. */
 bool shared_open(struct shared *shared, const struct conf *conf);
 /* Tries to lock state_dir. All processes of a daemon hold the lock, so a new
  * daemon waits for the last of them. Returns whether we have it. */
 bool shared_lock(const struct shared *shared);
-/* Maps zeroed tables, sized for conf. */
-struct shared_generation *shared_generation_new(const struct conf *conf);
-/* Unmaps g (may be NULL). conf must be the one that it was created with. */
-void shared_generation_free(
-    struct shared_generation *g, const struct conf *conf);
+/* Maps a zeroed array with one entry for each synced zone and target. */
+struct sync_status *shared_status_new(const struct conf *conf);
+/* Unmaps status (may be NULL). conf must be the one it was created with. */
+void shared_status_free(struct sync_status *status, const struct conf *conf);
 
 #endif

@@ -221,30 +221,10 @@ supervisor_serve(struct supervisor *s)
 
 /* Worker exits */
 
-/* Returns whether a program fault killed the process. SIGBUS is excluded: it
- * indicates a full file system under the replay cache. */
-static bool
-is_crash(int status)
-{
-	static const int crashes[] = {
-	    SIGSEGV, SIGILL, SIGFPE, SIGABRT, SIGTRAP, SIGSYS};
-	size_t i;
-
-	for (i = 0; i < sizeof(crashes) / sizeof(crashes[0]); i++) {
-		if (WIFSIGNALED(status) && WTERMSIG(status) == crashes[i])
-			return true;
-	}
-	return false;
-}
-
 static void
 handle_worker_exit(
     struct supervisor *s, struct generation *g, struct child *c, int status)
 {
-	char text[ADDR_TEXT_MAX];
-	struct addr peer;
-	bool is_tcp, is_blocked;
-
 	child_read(c);
 	if (WIFSIGNALED(status))
 		log_error("worker %zu, pid %ld, was killed by signal %d%s",
@@ -253,20 +233,6 @@ handle_worker_exit(
 	else if (g->state != GENERATION_DRAINING || WEXITSTATUS(status) != 0)
 		log_error("worker %zu, pid %ld, exited with status %d",
 		    c->index, (long)c->pid, WEXITSTATUS(status));
-	/* Temporarily block a source that repeatedly crashes workers. A single
-	 * crash could coincide with a message from a busy, innocent client. */
-	if (is_crash(status) &&
-	    last_peer_read(&g->shared->last_peers[c->index], &peer, &is_tcp)) {
-		is_blocked = worker_msg_record_crash(
-		    &s->live_settings, &peer, mono_us());
-		log_error(
-		    "worker %zu crashed on a message from %s/%s%s; please "
-		    "report this",
-		    c->index, addr_text(&peer, text), is_tcp ? "tcp" : "udp",
-		    is_blocked ? " again: source blocked for 90 s" : "");
-		if (is_blocked)
-			supervisor_send_settings(s);
-	}
 	child_close(c);
 	totals_retire(g->base, c->totals);
 	switch (g->state) {

@@ -145,7 +145,6 @@ start_child(struct daemon *d, size_t index)
 	    .index = index,
 	    .replay_table = d->seen,
 	    .replay_sets = REPLAY_SETS,
-	    .last_peer = &d->last_peer,
 	    .sync_status = g->status,
 	    .sync_cache = d->cache,
 	    .relays = &g->relays,

@@ -24,7 +24,6 @@ struct daemon {
 	uint32_t disabled; /* a bit for each server */
 	struct generation *current, *previous;
 	struct listen_set listen;
-	struct last_peer last_peer;
 	struct replay_shared *seen;
 	struct cache *cache;
 };

@@ -56,7 +56,7 @@ PAUSE_S = 12
 KIB_PARENT, KIB_WORKER, DESCRIPTORS = 128, 512, 8
 MIN_SAMPLES = 8  # per worker
 DROPS = ("no_response", "duplicate", "replay_detected", "short_message",
-         "not_request", "invalid_source", "inflight_limit", "blocked",
+         "not_request", "invalid_source", "inflight_limit",
          "stale_request", "targets_disabled", "crypto_error")
 EXPECTED_ERRORS = [r"was killed by signal 9$", r"ddns-mux\.conf:",
                    r"reload failed: "]

@@ -1,23 +1,20 @@
 # SPDX-License-Identifier: ISC
 """Workers that crash, stall or misbehave."""
 import os
-import re
 import resource
 import signal
 import subprocess
 import sys
-import threading
 import time
 
 import pytest
 
-from client import TIMEOUT_S, Udp
+from client import TIMEOUT_S
 from daemon_util import (assert_responds, is_running, update, wait_for,
                          wait_for_counters)
 from expect import SIGNED, check
 from fake import Gate, after, ok, healthy
 from shim import fixture_library, fixture_shim  # noqa: F401
-from stats.test_stats import KEY, Stats
 from target_util import conditional_update
 from wire import NOERROR, YXDOMAIN, golden, parse, rr, sign
 
@@ -94,90 +91,21 @@ def test_requests_queue_while_all_workers_restart(start, targets, stack):
                 f"worker {number}: restarting in {delay} ms", start=mark)
 
 
-class Attacker(threading.Thread):
-    """Sends the same message repeatedly."""
-
-    def __init__(self, server, payload, source):
-        super().__init__(daemon=True)
-        self.server, self.payload, self.source = server, payload, source
-        self.stopping = threading.Event()
-
-    def run(self):
-        with Udp(self.server, source=self.source) as client:
-            while not self.stopping.wait(0.005):
-                client.send(self.payload)
-
-    def __enter__(self):
-        self.start()
-        return self
-
-    def __exit__(self, *exc):
-        self.stopping.set()
-        self.join(TIMEOUT_S)
-
-
-def count_responses(server, count):
-    """Sends count updates; returns the number that got a response."""
-    responded = 0
-    for _ in range(count):
-        request = update()
-        with Udp(server) as client:
-            response = client.exchange(request, 2)
-        if response is not None:
-            check(response, request, SIGNED())
-            responded += 1
-    return responded
-
-
-def crashes(daemon, mark):
-    return sum("was killed by signal 6" in line
-               for line in daemon.log.lines[mark:])
-
-
-def test_source_that_crashes_workers_is_blocked(start, targets, shim, tmp_path):
-    """After the second crash the source is blocked for 90 s. Other clients are
-    still served."""
-    deadly = b"\x06deadly\x04host"
-    shim.crash_on(deadly)
-    stats = Stats(tmp_path)
-    daemon = start(targets("one"), workers=2, popen=shim.popen,
-                   **stats.settings)
-    request = sign(golden(updates=[rr("deadly.host.example.test", 1)]),
-                   mac=lambda mac: bytes(len(mac)))
-    assert deadly in request
-    with Attacker(daemon.udp, request, "127.0.0.66"):
-        for _ in range(2):
-            mark = daemon.mark()
-            daemon.wait_log(r"worker \d crashed on a message from "
-                            r"127.0.0.66:\d+/"
-                            "udp again: source blocked for 90 s",
-                            start=mark)
-            assert count_responses(daemon.udp, 60) >= 30
-            daemon.wait_log("dropped .source temporarily blocked", start=mark)
-            # Each worker may crash again on a message it had already read.
-            assert crashes(daemon, mark) <= 4
-            shim.mono_s += 91
-    for delay in re.findall(r"restarting in (\d+) ms",
-                            "\n".join(daemon.log.lines)):
-        assert int(delay) >= 100
-    assert not daemon.log.find("unresponsive")
-    daemon.stop()
-    # Dropped messages are not counted against the previous request's key.
-    counters = stats.read().plain(key=KEY)
-    assert stats.get("dropped_total", reason="blocked") > 0
-    assert counters["noerror"] > 0 and "rejected" not in counters
-
-
-def test_unrelated_crash_blocks_no_client(start, targets, shim):
-    """A single crash does not block the client that was being served."""
+def test_client_is_served_after_repeated_crashes(start, targets, shim):
+    """A UDP source can be forged, so a crash has no effect on the sender."""
     shim.crash_on(b"\x06deadly\x04host")
     daemon = start(targets("one"), popen=shim.popen)
     with daemon.udp_client() as client:
-        client.send(sign(golden(
-            updates=[rr("deadly.host.example.test", 1)])))
-        daemon.wait_log(r"worker 0 crashed on a message from \S+/udp; please")
-        request = update()
-        check(client.exchange(request), request, SIGNED())
+        for _ in range(2):
+            mark = daemon.mark()
+            client.send(sign(golden(
+                updates=[rr("deadly.host.example.test", 1)])))
+            daemon.wait_log("was killed by signal 6", start=mark)
+            delay = daemon.wait_log(r"restarting in (\d+) ms", start=mark)
+            assert int(delay[1]) >= 100
+            request = update()
+            check(client.exchange(request), request, SIGNED())
+    assert not daemon.log.find("unresponsive")
 
 
 def test_shutdown_under_load_completes_forwarded_updates(start, targets, stack):

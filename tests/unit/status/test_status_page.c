@@ -261,15 +261,15 @@ test_shared_memory_is_sanitised(void **state)
 	(void)state;
 	set_zone(site, SYNC_IN_SYNC, "");
 	site->conf.sync_zones = (struct zone_set){&site->zone_name, 1};
-	g->shared = shared_generation_new(&site->conf);
-	assert_non_null(g->shared);
-	memset(&g->shared->sync_status[1], '\033', sizeof(struct sync_status));
-	g->shared->sync_status[1].reason[1] = '\233';
+	g->sync_status = shared_status_new(&site->conf);
+	assert_non_null(g->sync_status);
+	memset(&g->sync_status[1], '\033', sizeof(struct sync_status));
+	g->sync_status[1].reason[1] = '\233';
 	generation_read_zones(g);
 	assert_int_equal(site->zone.state, SYNC_UNVERIFIED);
 	assert_int_equal(strspn(site->zone.reason, "?"), SYNC_REASON_SIZE - 1);
 	free(render(site, "garbage", STATE_DEGRADED));
-	shared_generation_free(g->shared, &site->conf);
+	shared_status_free(g->sync_status, &site->conf);
 	free(site);
 }
 

@@ -19,7 +19,6 @@
 #define QUEUED 20
 
 struct fixture {
-	struct last_peer last_peer;
 	struct conf conf;
 	struct conf_client client;
 	struct listen_set listen;
@@ -73,7 +72,6 @@ set_up(struct fixture *x, size_t workers, size_t targets)
 	    .listen = &x->listen,
 	    .replay_table = x->replay_table,
 	    .replay_sets = 1,
-	    .last_peer = &x->last_peer,
 	    .relays = &x->relays,
 	    .stats_fd = stats[1],
 	    .log_fd = -1,
