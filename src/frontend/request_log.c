@@ -107,25 +107,6 @@ format_update(
 	}
 }
 
-/* Returns whether all targets, and at least two, failed with clock skew. */
-static bool
-is_local_clock_suspect(const struct fanout *f)
-{
-	size_t i, n = 0;
-
-	for (i = 0; targets_any_from(f->sent, i); i++) {
-		const struct outcome *o = &f->outcomes[i];
-
-		if ((f->sent >> i & 1) == 0)
-			continue;
-		if (o->class != OUTCOME_FAILED ||
-		    (o->cause != TSTAT_BADTIME && o->cause != TSTAT_CLOCK_SKEW))
-			return false;
-		n++;
-	}
-	return n > 1;
-}
-
 /* Returns the number of the update's anomalies, and stores their counters. */
 static size_t
 find_anomalies(const struct update *u, enum counter found[3])
@@ -147,8 +128,7 @@ request_log_is_needed(const struct slot *s)
 	enum counter found[3];
 
 	return log_is_enabled(LEVEL_INFO) ||
-	       find_anomalies(&s->update, found) > 0 ||
-	       is_local_clock_suspect(&s->update.fanout);
+	       find_anomalies(&s->update, found) > 0;
 }
 
 void
@@ -177,12 +157,6 @@ request_log_update(struct frontend *fe, const struct slot *s, int watch_fd)
 			level = LEVEL_WARNING;
 		if (suppressed > 0)
 			sbuf_addf(&line, " (%u more suppressed)", suppressed);
-	}
-	if (is_local_clock_suspect(&s->update.fanout)) {
-		sbuf_add(&line,
-		    ": clock skew with all targets; check the local clock");
-		if (log_rate_allow(&st->clock_rate, fe->now_us, &suppressed))
-			level = LEVEL_WARNING;
 	}
 	log_line(level, "%s", line.text);
 	if (watch_fd != -1)

@@ -36,7 +36,6 @@ struct worker_stats {
 	struct stats worker;
 	struct key_stats *keys; /* by index into conf->clients */
 	struct log_rate rates[STAT_COUNT]; /* log rate limit per cause */
-	struct log_rate clock_rate; /* for the local clock warning */
 
 	struct report_block blocks[4 + 2 * CONF_TARGETS_MAX];
 	size_t nblocks;

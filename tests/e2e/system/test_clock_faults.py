@@ -20,7 +20,6 @@ from wire import BADTIME, NOERROR, NOTAUTH, SERVFAIL, parse
 
 JUMPS = [3600, -3600]
 DEADLINE = dict(client_deadline_ms=2000)  # for tests that reach the deadline
-SUSPECT = "clock skew with all targets; check the local clock"
 
 
 def strict(r):
@@ -59,7 +58,7 @@ def lines(daemon, text):
 @pytest.mark.parametrize("seconds", JUMPS)
 def test_clock_jump_causes_badtime_and_is_logged(start, targets, shim, seconds):
     """Clients get BADTIME with the daemon's time, BADTIME from targets is
-    recognised, the log blames the local clock, and deadlines still work."""
+    recognised and logged, and deadlines still work."""
     both = targets("one", "two", default=strict)
     daemon = start(both, unconfirmed="servfail", popen=shim.popen, **DEADLINE)
     with daemon.udp_client() as client:
@@ -86,12 +85,10 @@ def test_clock_jump_causes_badtime_and_is_logged(start, targets, shim, seconds):
     daemon.stop()
     warned = lines(daemon, "target returned BADTIME")
     assert len(warned) == 2, "expected one per target"
-    warned = [line for line in lines(daemon, SUSPECT) if "warning:" in line]
-    assert len(warned) == 1
 
 
 def test_clock_skew_of_one_target_is_attributed_to_it(start, targets, shim):
-    """The local clock is not blamed, and the other target serves the client."""
+    """The skew is logged, and the other target serves the client."""
     one, two = targets("one", "two")
     two.default = lambda r: r.reply(
         NOTAUTH, error=BADTIME, time=r.msg.tsig.time,
@@ -102,7 +99,6 @@ def test_clock_skew_of_one_target_is_attributed_to_it(start, targets, shim):
         assert rcode_of(client, signed_by(0)) == NOERROR
     daemon.stop()
     assert lines(daemon, "target returned BADTIME")
-    assert not lines(daemon, SUSPECT)
 
 
 @pytest.mark.parametrize("seconds", JUMPS)
