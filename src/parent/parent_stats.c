@@ -3,7 +3,6 @@
 
 #include "base/mono.h"
 
-#define SAMPLE_INTERVAL_US 10000000 /* for message rates */
 #define WRITE_INTERVAL_US 5000000 /* for stats_file */
 
 struct totals *
@@ -89,28 +88,14 @@ parent_stats_write_file(struct supervisor *s)
 uint64_t
 parent_stats_tick(struct supervisor *s)
 {
-	struct rate_sample *sample = &s->rate_samples[0];
-	uint64_t now = mono_us(), due;
-	struct totals *sum;
+	uint64_t now = mono_us();
 
-	if (now >= sample->at_us + SAMPLE_INTERVAL_US) {
-		s->rate_samples[1] = *sample;
-		sample->at_us = now;
-		sum = parent_stats_collect(s);
-		if (sum != NULL) {
-			sample->received =
-			    sum->worker.count[STAT_RECEIVED_UDP] +
-			    sum->worker.count[STAT_RECEIVED_TCP];
-			sample->responded = sum->worker.count[STAT_RESPONSES];
-		}
-		totals_free(sum);
-	}
-	due = sample->at_us + SAMPLE_INTERVAL_US;
+	/* The status page needs a periodic tick even if no worker runs. */
 	if (!has_file(s))
-		return due;
+		return now + WRITE_INTERVAL_US;
 	if (now >= s->stats_file.due_us) {
 		s->stats_file.due_us = now + WRITE_INTERVAL_US;
 		parent_stats_write_file(s);
 	}
-	return s->stats_file.due_us < due ? s->stats_file.due_us : due;
+	return s->stats_file.due_us;
 }

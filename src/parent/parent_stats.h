@@ -24,7 +24,7 @@ void parent_stats_inherit(struct supervisor *s, const struct generation *g);
 void parent_stats_log(const struct supervisor *s);
 /* Writes stats_file, if configured. */
 void parent_stats_write_file(struct supervisor *s);
-/* Samples rates and writes stats_file. Returns the next deadline (mono_us). */
+/* Writes stats_file when it is due. Returns the next deadline (mono_us). */
 uint64_t parent_stats_tick(struct supervisor *s);
 
 #endif

@@ -28,7 +28,6 @@ supervisor_init(struct supervisor *s, enum log_level level)
 	s->reload.is_ok = true;
 	s->start_us = mono_us();
 	s->start_time_s = wall_s();
-	s->rate_samples[0].at_us = s->rate_samples[1].at_us = s->start_us;
 }
 
 /* Reloads */

@@ -39,13 +39,6 @@ struct comparison_result {
 	enum compared result;
 };
 
-/* A snapshot of the counters, for computing rates. */
-struct rate_sample {
-	uint64_t at_us;
-	uint64_t received;
-	uint64_t responded;
-};
-
 struct supervisor {
 	enum supervisor_state state;
 	struct generation_env env;
@@ -58,7 +51,6 @@ struct supervisor {
 	struct comparison_result compared;
 	/* Maintained by parent_stats.c. */
 	struct out_file stats_file;
-	struct rate_sample rate_samples[2]; /* 10 s apart, newest first */
 };
 
 /* Initialises s, which must be zeroed. */

@@ -15,22 +15,10 @@ static const char *const zone_states[] = {
     "unverified", "in sync", "conflict", "behind", "failed"};
 static const char *const daemon_states[] = {"OK", "degraded", "down"};
 
-/* Returns the mean rate since a sample, which is 10 to 20 seconds old. */
-static double
-per_second(const struct rate_sample *since, uint64_t count, uint64_t before)
-{
-	uint64_t us = mono_us() - since->at_us;
-
-	return us == 0 || count < before
-		   ? 0
-		   : (double)(count - before) * 1e6 / (double)us;
-}
-
 void
 status_read(struct status *v, const struct supervisor *s,
     const struct totals *sum, const struct health *h)
 {
-	const struct rate_sample *since = &s->rate_samples[1];
 	const struct stats *w = &sum->worker;
 	const struct conf *conf = s->current->conf;
 	size_t up = 0, serving = 0, need, i;
@@ -46,8 +34,6 @@ status_read(struct status *v, const struct supervisor *s,
 	    .partially_applied = w->count[STAT_PARTIALLY_APPLIED],
 	    .p50_s = hist_quantile(w->responses + RESPONSES_BUCKET, 50),
 	    .p99_s = hist_quantile(w->responses + RESPONSES_BUCKET, 99)};
-	v->received_per_s = per_second(since, v->received, since->received);
-	v->responded_per_s = per_second(since, v->responded, since->responded);
 	for (i = 0; i < conf->workers; i++)
 		v->workers += s->current->children[i].pid != 0 &&
 			      s->current->children[i].is_ready;
@@ -108,9 +94,8 @@ status_describe_daemon(FILE *out, const struct status *v,
 		    results[s->compared.result]);
 		line(out, "compared", text);
 	}
-	snprintf(text, sizeof(text),
-	    "%llu received, %.1f/s; %llu responses, %.1f/s", v->received,
-	    v->received_per_s, v->responded, v->responded_per_s);
+	snprintf(text, sizeof(text), "%llu received, %llu responses",
+	    v->received, v->responded);
 	line(out, "messages", text);
 	snprintf(text, sizeof(text),
 	    "%llu accepted, %llu in flight, %llu without a response",
@@ -242,8 +227,8 @@ print_json(FILE *out, const struct status *v, const struct supervisor *s,
 	    "{\"version\": \"%s\", \"generation\": %u, \"uptime_s\": %llu, "
 	    "\"state\": \"%s\", \"workers\": %zu, \"workers_wanted\": %u, "
 	    "\"restarts\": %llu, \"reload_ok\": %s, "
-	    "\"received\": %llu, \"received_per_s\": %.1f, "
-	    "\"responses\": %llu, \"responses_per_s\": %.1f, "
+	    "\"received\": %llu, "
+	    "\"responses\": %llu, "
 	    "\"accepted\": %llu, \"inflight_updates\": %llu, \"no_response\": "
 	    "%llu, "
 	    "\"rcode_mismatch\": %llu, \"partially_applied\": %llu, \"p50_s\": "
@@ -252,9 +237,8 @@ print_json(FILE *out, const struct status *v, const struct supervisor *s,
 	    PACKAGE_VERSION, s->current->number, v->uptime_s,
 	    daemon_states[v->state], v->workers, conf->workers,
 	    (unsigned long long)s->restarts, s->reload.is_ok ? "true" : "false",
-	    v->received, v->received_per_s, v->responded, v->responded_per_s,
-	    v->accepted, v->inflight, v->no_response, v->rcode_mismatch,
-	    v->partially_applied, quantile_json(v->p50_s),
+	    v->received, v->responded, v->accepted, v->inflight, v->no_response,
+	    v->rcode_mismatch, v->partially_applied, quantile_json(v->p50_s),
 	    quantile_json(v->p99_s));
 	for (i = 0; i < conf->ntargets; i++) {
 		const struct target_health *t = &h->targets[i];

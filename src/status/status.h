@@ -32,7 +32,6 @@ struct status {
 	unsigned long long uptime_s;
 	size_t workers; /* number of ready workers */
 	unsigned long long received, responded;
-	double received_per_s, responded_per_s;
 	unsigned long long accepted, inflight, no_response, rcode_mismatch,
 	    partially_applied;
 	const char *p50_s, *p99_s;

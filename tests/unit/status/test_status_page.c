@@ -113,8 +113,6 @@ render(struct site *site, const char *name, enum daemon_state state)
 	    .workers = 2,
 	    .received = 81236,
 	    .responded = 81236,
-	    .received_per_s = 1.4,
-	    .responded_per_s = 1.4,
 	    .accepted = 81230,
 	    .p50_s = "0.002",
 	    .p99_s = "0.005"};
