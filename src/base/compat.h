@@ -90,13 +90,6 @@
 	     sizeof(struct sockaddr_un)) != -1)
 #endif
 
-/* Preallocates disk space. Returns 0 or an error number, e.g. EOPNOTSUPP. */
-#if defined(__OpenBSD__)
-#define compat_fallocate(fd, at, len) ((void)(at), EOPNOTSUPP)
-#else
-#define compat_fallocate posix_fallocate
-#endif
-
 #ifndef HAVE_SETPROCTITLE
 #define setproctitle(...) ((void)0)
 #endif

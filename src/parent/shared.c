@@ -3,8 +3,12 @@
 
 #include <sys/file.h>
 #include <sys/mman.h>
+#include <sys/stat.h>
 
 #include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -12,7 +16,55 @@
 #include "base/compat.h"
 #include "base/log.h"
 #include "base/mono.h"
-#include "parent/state_file.h"
+
+/* Extends a file with zeros, so that a full disk is detected now and not by
+ * SIGBUS. Returns 0, or an errno value after restoring the original size. */
+static int
+zero_fill(int fd, off_t from, off_t to)
+{
+	static const char zeros[65536];
+	int error = 0;
+	ssize_t n;
+	off_t at;
+
+	for (at = from; at < to && error == 0; at += n) {
+		n = pwrite(fd, zeros,
+		    to - at < (off_t)sizeof(zeros) ? (size_t)(to - at)
+						   : sizeof(zeros),
+		    at);
+		if (n <= 0)
+			error = n == 0 ? ENOSPC : errno;
+	}
+	if (error != 0 && ftruncate(fd, from) == -1)
+		log_warn("state_dir: cannot truncate a partly allocated file");
+	return error;
+}
+
+/* Opens or creates the replay cache's file with at least size bytes. Returns
+ * its descriptor, or -1 after a warning. */
+static int
+open_replay_file(const struct conf *conf, size_t size)
+{
+	char path[PATH_MAX];
+	struct stat st;
+	int fd, error;
+
+	snprintf(path, sizeof(path), "%s/replays", conf->state_dir);
+	fd = open(path, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
+	if (fd == -1 || fstat(fd, &st) == -1)
+		error = errno;
+	else if (!S_ISREG(st.st_mode))
+		error = EINVAL;
+	else
+		error = zero_fill(fd, st.st_size, (off_t)size);
+	if (error == 0)
+		return fd;
+	log_warn(
+	    "%s: %s; replay cache is not persisted", path, strerror(error));
+	if (fd != -1)
+		close(fd);
+	return -1;
+}
 
 /* Maps the file fd, or anonymous memory if fd is -1. */
 static void *
@@ -40,7 +92,7 @@ shared_open(struct shared *shared, const struct conf *conf)
 	size = replay_shared_size(shared->replay_sets);
 	/* Persist the cache, so that a restart does not allow replays. */
 	if (conf->state_dir[0] != '\0')
-		fd = state_file_open(conf, "replays", size, "replay cache");
+		fd = open_replay_file(conf, size);
 	shared->replay_table = map_shared(size, fd);
 	shared->lock_fd = fd;
 	shared->sync_cache = map_shared(sizeof(*shared->sync_cache), -1);

@@ -3,7 +3,7 @@
  * Preloaded into ddns-mux to inject faults that cannot be caused from outside:
  * clock steps, worker crashes, forged log lines and failing calls. shim.py
  * controls it through a file that all processes map (SHIM_CONTROL). Only the
- * clocks and posix_fallocate() also affect the parent.
+ * clocks and pwrite() also affect the parent.
  */
 #include <sys/mman.h>
 #include <sys/socket.h>
@@ -23,7 +23,7 @@
 
 /* In the order of shim.py. */
 #define CALLS(X) \
-	X(accept) X(connect) X(send) X(sendmsg) X(malloc) X(socket) X(fallocate)
+	X(accept) X(connect) X(send) X(sendmsg) X(malloc) X(socket) X(pwrite)
 #define ENUM(f) F_##f,
 enum { CALLS(ENUM) NCALLS };
 
@@ -216,13 +216,16 @@ socket(int domain, int type, int protocol)
 	return fails(F_socket) ? -1 : next(domain, type, protocol);
 }
 
-int
-posix_fallocate(int fd, off_t offset, off_t len)
+ssize_t
+pwrite(int fd, const void *data, size_t len, off_t offset)
 {
-	int error = control != NULL ? (int)control->error[F_fallocate] : 0;
+	int error = control != NULL ? (int)control->error[F_pwrite] : 0;
 
-	NEXT(posix_fallocate);
-	return error != 0 ? error : next(fd, offset, len);
+	NEXT(pwrite);
+	if (error == 0)
+		return next(fd, data, len, offset);
+	errno = error;
+	return -1;
 }
 
 #define MEMORY(f, params, args) \

@@ -12,7 +12,7 @@ import pytest
 
 HERE = pathlib.Path(__file__).resolve().parent
 CALLS = ("accept", "connect", "send", "sendmsg", "malloc", "socket",
-         "fallocate")
+         "pwrite")
 
 
 class Control(ctypes.Structure):

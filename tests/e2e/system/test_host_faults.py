@@ -117,7 +117,7 @@ def test_descriptors_are_reserved(start, targets):
 def test_service_continues_after_a_disk_error(start, targets, shim, tmp_path,
                                               error):
     """The log explains that the replay cache is not persisted."""
-    with shim.failing("fallocate", error=error):
+    with shim.failing("pwrite", error=error):
         daemon = start(targets("one"), popen=shim.popen,
                        state_dir=str(tmp_path))
     assert daemon.log.find(f"replays: {os.strerror(error)}.* is not persisted")
