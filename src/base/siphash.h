@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * SipHash-2-4, a keyed hash that resists hash flooding. Pure. Threads: any.
+ * SipHash-2-4, a keyed hash that resists hash flooding. No I/O. Threads: any.
  * Aumasson and Bernstein, https://www.aumasson.jp/siphash/siphash.pdf
  */
 #ifndef BASE_SIPHASH_H

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * Writes a DNS message record by record, with name compression (RFC 1035
- * 4.1.4). Pure.
+ * 4.1.4). No I/O.
  * Errors: sticky; builder_end() reports them.
  */
 #ifndef DNS_BUILDER_H

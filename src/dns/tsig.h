@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * TSIG parsing, verification and signing (RFC 8945). Pure.
+ * TSIG parsing, verification and signing (RFC 8945). No I/O.
  *
  * Owner: struct tsig points into the caller's message.
  * Threads: any, with a struct hmac per thread.

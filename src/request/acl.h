@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * Access control within a zone: the "names" and "types" settings of a client's
- * key. One denied record rejects the whole update. Pure.
+ * key. One denied record rejects the whole update. No I/O.
  */
 #ifndef REQUEST_ACL_H
 #define REQUEST_ACL_H

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * Builds the query sent to a target, and rewrites its response for the client
- * (RFC 1035 4.1, RFC 2181 9, RFC 6891 6.1, RFC 8945 5.3). Pure.
+ * (RFC 1035 4.1, RFC 2181 9, RFC 6891 6.1, RFC 8945 5.3). No I/O.
  */
 #ifndef REQUEST_QUERY_H
 #define REQUEST_QUERY_H

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * Builds the responses that ddns-mux generates itself: update results and
- * errors (RFC 2136 3.8, RFC 6891 6.1.1, RFC 8945 5.3). Pure.
+ * errors (RFC 2136 3.8, RFC 6891 6.1.1, RFC 8945 5.3). No I/O.
  */
 #ifndef REQUEST_RESPONSE_H
 #define REQUEST_RESPONSE_H

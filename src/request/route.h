@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-/* Selects an update's targets and worker, and classifies the update. Pure. */
+/* Classifies an update, and selects its targets and worker. No I/O. */
 #ifndef REQUEST_ROUTE_H
 #define REQUEST_ROUTE_H
 

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * What a daemon remembers of its synced zones, to recognise a stale target
- * while the others are down. It is in shared memory, so that it survives
- * reloads and worker crashes. It can only prevent a change, never cause one.
- * Pure. Threads: a zone's entries are used by the worker that owns the zone.
+ * Remembers markers and stamps (per-name RRset versions), so that updates fail
+ * if only stale targets are up. Never a source for repairs. Kept in shared
+ * memory to survive reloads and worker crashes. No I/O.
+ * Threads: a zone's entries are used by the worker that owns the zone.
  */
 #ifndef SYNC_CACHE_H
 #define SYNC_CACHE_H

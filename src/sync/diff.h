@@ -2,7 +2,7 @@
 /*
  * The differences between the targets' copies of a zone, found from two
  * transfers of each. The first reduces every name to a 16-byte digest. The
- * second collects the records of the names whose digests differ. Pure, but
+ * second collects the records of the names whose digests differ. No I/O, but
  * allocates. sync/version.h defines stamps and markers.
  * Owner: the caller, who zeroes it, sets the parameters, and calls diff_free().
  */

@@ -2,7 +2,7 @@
 /*
  * Plans the repair of one name. This is the only code that decides to remove or
  * overwrite a record: an RRset is replaced by a higher version of that RRset,
- * and any other difference is a conflict, which is left alone. Pure.
+ * and any other difference is a conflict, which is left alone. No I/O.
  */
 #ifndef SYNC_MERGE_H
 #define SYNC_MERGE_H

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * Zone markers and per-name stamps (sync/version.h) as records. Pure.
+ * Zone markers and per-name stamps (sync/version.h) as records. No I/O.
  *
  *   _ddns-mux.ZONE       TXT    "ddns-mux1 LINEAGE SYNCED PURGED NONCE"
  *   HASH._ddns-mux.ZONE  CNAME  VERSION-TYPE[-TYPE...][.VERSION-...].invalid.

@@ -3,8 +3,7 @@
  * A client's update of a synced zone, as an optimistic transaction: read the
  * marker and the stamps from each target, choose the holders (the targets with
  * the highest version of every name in the message), and send them the update
- * with new stamps, guarded by what was read. Pure; update/updater.c does the
- * I/O.
+ * with new stamps, guarded by what was read. All I/O is in update/updater.c.
  */
 #ifndef SYNC_TXN_H
 #define SYNC_TXN_H

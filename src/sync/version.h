@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * Versions, and the two kinds of metadata that hold them: a stamp for each
- * recently changed name, and a marker for each zone (doc/CONSISTENCY). Pure.
+ * recently changed name, and a marker for each zone (doc/CONSISTENCY). No I/O.
  *
  * A version is Unix time in milliseconds followed by 22 random bits; 0 means
  * none. Of two copies of an RRset, the one with the higher version is right.

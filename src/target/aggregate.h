@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * Classifies the targets' RCODEs and selects one for the client, regardless of
- * arrival order. Pure.
+ * arrival order. No I/O.
  */
 #ifndef TARGET_AGGREGATE_H
 #define TARGET_AGGREGATE_H

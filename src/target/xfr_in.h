@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * The client side of AXFR: builds the query, verifies the responses and
- * iterates over their records (RFC 5936, RFC 8945 5.3.1). Pure. An unsigned
+ * iterates over their records (RFC 5936, RFC 8945 5.3.1). No I/O. An unsigned
  * message is covered only by a later MAC; until then its records are untrusted.
  *
  * States: REQUESTED -> STARTED (first SOA) -> ENDED (final SOA). Any error

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * The confirmation strategies: when the targets' results of an update are
- * enough to respond to the client, and with which RCODE. Pure. Sets of targets
- * are bit masks; times are those of mono_us().
+ * enough to respond to the client, and with which RCODE. No I/O. Sets of
+ * targets are bit masks; times are those of mono_us().
  */
 #ifndef UPDATE_FANOUT_H
 #define UPDATE_FANOUT_H
