@@ -483,6 +483,22 @@ may_catch_up(const struct updater *up, const struct update *u)
 	       !sync_is_behind(u->zone, u->txn.valid & ~u->txn.holders);
 }
 
+/*
+ * Returns whether to send a deletion although there are too few holders. A
+ * target that refuses a record stays behind until that record is deleted. The
+ * client is confirmed only after a pass has repaired enough targets.
+ */
+static bool
+may_unblock(const struct update *u)
+{
+	const struct txn *x = &u->txn;
+
+	return u->attempts == 0 && x->holders != 0 &&
+	       u->req->forms.prereqs == 0 &&
+	       (u->req->forms.updates & UPDATE_ADD) == 0 &&
+	       sync_is_behind(u->zone, x->valid & ~x->holders);
+}
+
 static void
 end_read(struct updater *up, struct update *u)
 {
@@ -501,7 +517,8 @@ end_read(struct updater *up, struct update *u)
 		reject(up, u, STAT_SYNC_CONFLICT, RCODE_REFUSED);
 	else if (!is_enough(u, x->valid) || sync_is_stale(u->zone, x))
 		reject(up, u, STAT_SYNC_STALE, RCODE_SERVFAIL);
-	else if (is_enough(u, x->holders) && !may_catch_up(up, u))
+	else if (is_enough(u, x->holders) ? !may_catch_up(up, u)
+					  : may_unblock(u))
 		start_write(up, u);
 	else
 		set_state(up, u, UPDATE_DELAYED, 0);
@@ -516,7 +533,8 @@ end_write(struct updater *up, struct update *u)
 
 	/* Values are compared last (RFC 2136 3.2.5), so the client's
 	 * prerequisite can hide a guard that another mux's write has broken. */
-	if (guard_failures(f) != 0 || (rejected != 0 && u->applied != 0))
+	if (guard_failures(f) != 0 || !is_enough(u, f->sent) ||
+	    (rejected != 0 && u->applied != 0))
 		start_attempt(up, u);
 	else if (is_enough(u, u->applied))
 		decide(up, u, RCODE_NOERROR);

@@ -188,3 +188,12 @@ def test_lost_connection_withdraws_in_sync(rig):
     daemon.wait_state(server, "unverified")
     link.transfer_gate.set()
     daemon.wait_state(server, "in sync")
+
+
+def test_client_can_delete_a_record_that_one_target_refuses(rig):
+    """BIND refuses an MX whose host has no address; PowerDNS accepts it."""
+    daemon, _, strict = rig.start("pdns", "bind", require_confirmation="all")
+    assert daemon.send(f"add typo 60 MX 10 missing.{FORWARD}") == "REFUSED"
+    daemon.wait_problem(strict, f"typo.{FORWARD} MX refused")
+    daemon.update("delete typo MX")
+    rig.converge(daemon)
