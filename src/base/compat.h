@@ -90,6 +90,21 @@
 	     sizeof(struct sockaddr_un)) != -1)
 #endif
 
+/* The control message with the local address of an IPv4 datagram. */
+#include <netinet/in.h>
+#ifdef IP_RECVDSTADDR
+union compat_pktinfo {
+	struct in_addr ipi_addr, ipi_spec_dst;
+};
+#define COMPAT_PKTINFO union compat_pktinfo
+#define COMPAT_PKTINFO_RECEIVE IP_RECVDSTADDR
+#define COMPAT_PKTINFO_SEND IP_SENDSRCADDR
+#else
+#define COMPAT_PKTINFO struct in_pktinfo
+#define COMPAT_PKTINFO_RECEIVE IP_PKTINFO
+#define COMPAT_PKTINFO_SEND IP_PKTINFO
+#endif
+
 #ifndef HAVE_SETPROCTITLE
 #define setproctitle(...) ((void)0)
 #endif

@@ -8,22 +8,9 @@
 
 #include <string.h>
 
+#include "base/compat.h"
 #include "base/mono.h"
 #include "net/cmsg.h"
-
-/* The control message with the local address is standard for IPv6 (RFC 3542 6).
- * For IPv4, its type and layout differ between the BSDs and Linux. */
-#ifdef IP_RECVDSTADDR
-#define V4_RECEIVE IP_RECVDSTADDR
-#define V4_SEND IP_SENDSRCADDR
-typedef union {
-	struct in_addr ipi_addr, ipi_spec_dst;
-} v4_pktinfo;
-#else
-#define V4_RECEIVE IP_PKTINFO
-#define V4_SEND IP_PKTINFO
-typedef struct in_pktinfo v4_pktinfo;
-#endif
 
 /* Aligned buffer for the control messages of one datagram. */
 union control {
@@ -36,7 +23,8 @@ bool
 dgram_enable_pktinfo(int fd, sa_family_t family)
 {
 	int level = family == AF_INET6 ? IPPROTO_IPV6 : IPPROTO_IP;
-	int option = family == AF_INET6 ? IPV6_RECVPKTINFO : V4_RECEIVE;
+	int option =
+	    family == AF_INET6 ? IPV6_RECVPKTINFO : COMPAT_PKTINFO_RECEIVE;
 	int on = 1;
 
 	return setsockopt(fd, level, option, &on, sizeof(on)) == 0;
@@ -64,9 +52,10 @@ static void
 get_destination(struct msghdr *msg, struct addr *to)
 {
 	struct in6_pktinfo v6;
-	v4_pktinfo v4;
+	COMPAT_PKTINFO v4;
 
-	if (cmsg_get(msg, IPPROTO_IP, V4_RECEIVE, &v4, sizeof(v4))) {
+	if (cmsg_get(
+		msg, IPPROTO_IP, COMPAT_PKTINFO_RECEIVE, &v4, sizeof(v4))) {
 		to->in.sin_family = AF_INET;
 		to->in.sin_addr = v4.ipi_addr;
 	} else if (cmsg_get(msg, IPPROTO_IPV6, IPV6_PKTINFO, &v6, sizeof(v6))) {
@@ -82,9 +71,10 @@ static void
 set_source(struct msghdr *msg, union control *control, const struct addr *from)
 {
 	if (from->sa.sa_family == AF_INET) {
-		v4_pktinfo v4 = {.ipi_spec_dst = from->in.sin_addr};
+		COMPAT_PKTINFO v4 = {.ipi_spec_dst = from->in.sin_addr};
 
-		cmsg_put(msg, control, IPPROTO_IP, V4_SEND, &v4, sizeof(v4));
+		cmsg_put(msg, control, IPPROTO_IP, COMPAT_PKTINFO_SEND, &v4,
+		    sizeof(v4));
 	} else if (from->sa.sa_family == AF_INET6) {
 		struct in6_pktinfo v6 = {.ipi6_addr = from->in6.sin6_addr,
 		    .ipi6_ifindex = from->in6.sin6_scope_id};
