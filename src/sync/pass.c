@@ -451,6 +451,9 @@ pass_run(struct pass *p)
 	} else {
 		p->needs_retry = true;
 	}
+	TARGETS_FOREACH (t, p->targets)
+		p->marker_sum +=
+		    run.diff.markers[t].synced + run.diff.markers[t].purged;
 	diff_free(&run.diff);
 	free(run.text);
 }

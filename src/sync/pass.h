@@ -23,6 +23,7 @@ struct pass {
 
 	/* Results. */
 	uint64_t samples[CONF_TARGETS_MAX]; /* digest of a sent repair, or 0 */
+	uint64_t marker_sum; /* changes when a transferred marker has */
 	bool needs_retry; /* repairs have to be verified, or something failed */
 	bool is_complete; /* all targets were compared */
 	uint64_t transfer_us; /* time spent in zone transfers */

@@ -44,6 +44,7 @@ struct sync_zone {
 	uint64_t backoff_us;
 	unsigned retries; /* consecutive passes that needed another one */
 	uint64_t samples[CONF_TARGETS_MAX]; /* of the last pass */
+	uint64_t marker_sum; /* of the last pass */
 	bool has_new_serial;
 	uint32_t serials[CONF_TARGETS_MAX];
 };
@@ -152,6 +153,10 @@ run_pass(struct sync_zone *z)
 	memcpy(z->samples, p.samples, sizeof(z->samples));
 	store_results(z, &p);
 
+	/* A marker that has advanced is progress, which ends the backoff. */
+	if (p.marker_sum != z->marker_sum)
+		z->retries = 0;
+	z->marker_sum = p.marker_sum;
 	z->retries = p.needs_retry ? z->retries + 1 : 0;
 	/* A single transfer that stalled must not cause a long pause. */
 	z->pause_us =
