@@ -567,6 +567,10 @@ state_due_us(const struct updater *up, struct update *u)
 		if (is_enough(u, u->read & ~u->txn.failed))
 			u->timer_us =
 			    mono_min(u->timer_us, up->now_us + wait_us);
+		/* A straggler of the last write has had its time already. */
+		if (u->timer_us != UINT64_MAX &&
+		    (u->reading & ~u->read & ~u->busy) == 0)
+			return mono_min(u->timer_us, u->fanout.deadline_us);
 		return u->timer_us;
 	case UPDATE_DELAYED:
 		return mono_min(u->timer_us, queue_limit_us(up, u));
