@@ -29,7 +29,7 @@ relay_open(struct relay_fds *r, size_t workers)
 {
 	for (; r->count < workers; r->count++) {
 		if (sock_packet_pair(r->fds[r->count]) == -1) {
-			log_error("cannot create a relay socket: %s",
+			log_error("cannot connect the workers: %s",
 			    strerror(errno));
 			relay_close(r);
 			return false;
