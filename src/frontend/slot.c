@@ -28,13 +28,6 @@ slot_set_state(struct slots *slots, struct slot *s, enum slot_state to)
 		TAILQ_INSERT_TAIL(&slots->list[to], s, link);
 }
 
-static void
-replace_spare(struct slots *slots)
-{
-	slots->spare = TAILQ_FIRST(&slots->list[SLOT_UNUSED]);
-	slot_set_state(slots, slots->spare, SLOT_SPARE);
-}
-
 bool
 slot_init(struct slots *slots, const struct conf *conf)
 {
@@ -59,7 +52,8 @@ slot_init(struct slots *slots, const struct conf *conf)
 		TAILQ_INSERT_TAIL(&slots->list[SLOT_UNUSED], s, link);
 	}
 	slots->count_by_state[SLOT_UNUSED] = n;
-	replace_spare(slots);
+	slots->spare = slots->all;
+	slot_set_state(slots, slots->spare, SLOT_SPARE);
 	return true;
 }
 
@@ -101,7 +95,8 @@ slot_claim_spare(struct slots *slots, enum slot_state state, uint32_t key)
 {
 	slots->spare->key = key;
 	slot_set_state(slots, slots->spare, state);
-	replace_spare(slots);
+	slots->spare = TAILQ_FIRST(&slots->list[SLOT_UNUSED]);
+	slot_set_state(slots, slots->spare, SLOT_SPARE);
 }
 
 size_t
