@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * What has been verified of each synced zone on each target. The table is in
- * memory that the parent shares with all workers, so that a target stops
- * serving queries in every worker at the moment when it misses an update.
+ * memory that the parent shares with all workers, so that they all prefer
+ * other targets for queries as soon as one misses an update.
  * Threads: only the worker that owns a zone writes its entries. Readers in
  * other processes treat them as untrusted.
  */

@@ -10,7 +10,7 @@
 #include "request/request.h"
 #include "target/aggregate.h"
 
-/* How long a quorum above one waits for the other targets' results. */
+/* Once a quorum > 1 is met, await the rest until sent_us plus this. */
 #define FANOUT_QUORUM_WAIT_US 50000
 
 struct fanout {
