@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * Portability macros; the only file with platform conditionals. For larger
+ * Portability macros; most platform conditionals are here. For larger
  * differences, configure selects between source files.
  */
 #ifndef BASE_COMPAT_H

@@ -3,7 +3,7 @@
  * Non-blocking logging to stderr, syslog or the parent process, with one write
  * per line.
  *
- * Owner: one process-wide sink, set up before threads start. Threads: any.
+ * Ownership: one process-wide sink, set up before threads start. Threads: any.
  * Errors: lines that cannot be written are dropped, and their number is logged
  * later. errno is preserved.
  */

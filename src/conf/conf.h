@@ -5,9 +5,9 @@
  * fill a block mapped before fork() and send it to its parent, where the
  * pointers remain valid.
  *
- * Owner: the caller of conf_new().
+ * Ownership: the caller of conf_new().
  * Threads: any; immutable once loaded.
- * Errors: one pass reports all diagnostics to a struct conf_sink.
+ * Errors: conf_load() reports all diagnostics to a struct conf_sink.
  */
 #ifndef CONF_CONF_H
 #define CONF_CONF_H
@@ -121,7 +121,8 @@ conf_tsig_hmac(const struct conf_tsig *tsig, struct hmac **hmac)
 	return tsig->is_unsigned || *hmac != NULL;
 }
 
-/* require_confirmation is a number of targets (1 is "any"), or one of these. */
+/* A target confirms an update by applying it or rejecting its prerequisites.
+ * require_confirmation is a number of targets (1 is "any"), or one of these. */
 #define CONFIRM_ALL 0 /* every target that is not disabled */
 #define CONFIRM_AVAILABLE (UINT_MAX - 1) /* those that are up; at least one */
 #define CONFIRM_DEFAULT UINT_MAX /* per key: use the global setting */
@@ -246,7 +247,7 @@ const struct conf_target *conf_find_target(
 /* Returns whether any target has a source_address. */
 bool conf_has_source_address(const struct conf *conf);
 
-/* Prints all settings in canonical, loadable form, with secrets masked. */
+/* Prints all settings in canonical file syntax, with secrets masked. */
 void conf_print(const struct conf *conf, FILE *out);
 
 #define CONF_SUMMARY_MAX 400

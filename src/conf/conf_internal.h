@@ -3,7 +3,7 @@
  * Internal interface of conf/. The tables in conf_table.c define the settings
  * and drive parsing, printing and comparison.
  *
- * Owner: conf_load() owns the context. Threads: no locking.
+ * Ownership: conf_load() owns the context. Threads: no locking.
  * Errors: reported at the file and line of the parameter "at" (NULL: the whole
  * file). Loading continues, and fails at the end.
  */

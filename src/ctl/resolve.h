@@ -4,7 +4,8 @@
  *
  * In a synced zone this is an ordinary update of each RRset that differs. The
  * source gets the new version first, so a daemon can only complete the work.
- * Markers come last: until then, daemons do not merge unrelated data.
+ * Markers (per-zone version records; doc/CONSISTENCY 4) come last: until then,
+ * daemons do not merge unrelated data.
  * Threads: one.
  */
 #ifndef CTL_RESOLVE_H
@@ -16,7 +17,7 @@ struct resolve_options {
 	const char *source; /* a target's name */
 	const char *name; /* NULL: the whole zone */
 	bool is_dry_run;
-	bool is_confirmed;
+	bool is_confirmed; /* do not prompt the operator */
 };
 
 /* Runs the command, and returns its exit status. */

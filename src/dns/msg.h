@@ -2,7 +2,8 @@
 /*
  * DNS message parser (RFC 1035 4.1, RFC 2136 2, RFC 6891 6.1, RFC 8945 5.1).
  *
- * Owner: struct msg contains offsets into the caller's buffer. Threads: any.
+ * Ownership: struct msg contains offsets into the caller's buffer.
+ * Threads: any.
  * Errors: after MSG_FORMERR the TSIG record cannot be located, so the response
  * cannot be signed.
  */
@@ -80,8 +81,8 @@ bool msg_zone_is_single(const struct msg *m);
 enum msg_answer { MSG_ANSWER_FOUND, MSG_ANSWER_NONE, MSG_ANSWER_FAILED };
 
 /* Finds the first record of the queried name and type in a response; CNAMEs are
- * not followed. MSG_ANSWER_FAILED: the response is malformed, an error, or not
- * authoritative (RFC 1035 4.1.1). */
+ * not followed. MSG_ANSWER_FAILED: the response is malformed, an error other
+ * than NXDOMAIN without answers, or not authoritative (RFC 1035 4.1.1). */
 enum msg_answer msg_find_answer(const uint8_t *wire, size_t len, struct rr *rr);
 
 #endif

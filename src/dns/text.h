@@ -13,7 +13,7 @@
 /* Worst case: every octet as \DDD, plus quotes and separators. */
 #define RDATA_TEXT_MAX (4 * 65535 + 1024)
 
-/* Returns a static mnemonic, e.g. "NOERROR", or "RCODE11" if there is none. */
+/* Returns a static mnemonic, e.g. "NOERROR"; else "RCODE11" to "RCODE>16". */
 const char *rcode_text(unsigned rcode);
 
 /* Returns a type's mnemonic or, in buf, a generic name such as "TYPE65280". */

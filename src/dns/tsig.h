@@ -2,7 +2,7 @@
 /*
  * TSIG parsing, verification and signing (RFC 8945). No I/O.
  *
- * Owner: struct tsig points into the caller's message.
+ * Ownership: struct tsig points into the caller's message.
  * Threads: any, with a struct hmac per thread.
  * Errors: the MAC is valid only with TSIG_OK, TSIG_BADTIME and TSIG_BADTRUNC.
  */

@@ -4,7 +4,7 @@
  * one, so messages cannot be removed, reordered or inserted. The first message
  * uses tsig_verify() or tsig_write() instead.
  *
- * Owner: the caller; the stream needs exclusive use of the HMAC context.
+ * Ownership: the caller; the stream needs exclusive use of the HMAC context.
  * Threads: no locking. Errors: as for tsig_verify(); all are final.
  */
 #ifndef DNS_TSIG_STREAM_H

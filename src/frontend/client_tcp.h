@@ -3,7 +3,7 @@
  * The TCP server for clients (RFC 7766 6.2, RFC 9210 4.2). The number of
  * connections, and each one's in-flight requests and unsent responses, are
  * bounded.
- * Owner: the frontend. Threads: the worker's main thread.
+ * Ownership: the frontend. Threads: the worker's main thread.
  */
 #ifndef FRONTEND_CLIENT_TCP_H
 #define FRONTEND_CLIENT_TCP_H
@@ -30,15 +30,15 @@ bool client_tcp_may_accept(const struct tcp_server *t);
 /* Accepts a bounded number of connections from a listening socket. */
 void client_tcp_accept(struct tcp_server *t, int listen_fd);
 
-/* Fills one poll entry per connection (at most conf->max_tcp_clients) and
+/* Fills one pollfd per connection (at most conf->max_tcp_clients) and
  * returns their number. Lowers *due_us to the earliest connection timeout. */
 size_t client_tcp_prepare_poll(
     struct tcp_server *t, struct pollfd *pfd, uint64_t *due_us);
 /* Reads and writes as the poll results allow. No connection may be closed
  * between client_tcp_prepare_poll() and this call. */
 void client_tcp_handle_events(struct tcp_server *t, const struct pollfd *pfd);
-/* Copies the next buffered request into s. Returns false when every connection
- * is empty or has used its budget for this loop iteration. */
+/* Copies the next buffered request into s (see slot.h). Returns false when
+ * every connection is empty or has used its budget for this loop iteration. */
 bool client_tcp_next(struct tcp_server *t, struct slot *s);
 /* Sends queued responses and closes timed-out connections. With is_draining,
  * also closes each connection once it has no outstanding requests. */

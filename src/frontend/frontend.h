@@ -38,8 +38,9 @@ void frontend_free(struct frontend *fe);
 /* Sets the monotonic and the wall-clock time of this loop iteration. */
 void frontend_set_time(struct frontend *fe, uint64_t now_us, uint64_t now_s);
 
-/* Receives a datagram from a listener into the spare slot. Returns 1 for a
- * request, 0 if it was stale and has been dropped, or -1 if there is none. */
+/* Receives a datagram from a listener into the spare slot (slot.h). Returns 1
+ * for a request, 0 if it was dropped for having waited client_deadline_ms, or
+ * -1 if there is none. */
 int frontend_receive_udp(struct frontend *fe, int fd);
 /* Sends a UDP response. Errors are only counted, because clients retry. */
 void frontend_send_udp(struct frontend *fe, const struct request_origin *to,

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * The listening sockets, bound by the parent and inherited by the workers.
- * Owner: the parent. Threads: any in a worker, where the set is read-only.
+ * Ownership: the parent. Threads: any in a worker, where the set is read-only.
  */
 #ifndef FRONTEND_LISTEN_H
 #define FRONTEND_LISTEN_H

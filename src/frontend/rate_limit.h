@@ -2,7 +2,7 @@
 /*
  * Response rate limiting per source, against reflection attacks. Sources that
  * hash to the same bucket share its limit, so entries are never evicted.
- * Owner: the frontend. Threads: the worker's main thread.
+ * Ownership: the frontend. Threads: the worker's main thread.
  */
 #ifndef FRONTEND_RATE_LIMIT_H
 #define FRONTEND_RATE_LIMIT_H

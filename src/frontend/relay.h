@@ -3,8 +3,9 @@
  * Forwarding between workers. An update is relayed to the worker that owns its
  * zone (the shard). The result returns to the origin worker, which verified the
  * request and signs the response.
- * Owner: the parent creates a socket pair per worker before forking, so queued
- * messages survive a worker's restart. Threads: the worker's main thread.
+ * Ownership: the parent creates a socket pair per worker before forking, so
+ * queued messages survive a worker's restart.
+ * Threads: the worker's main thread.
  * Errors: an update that cannot be relayed fails; the client retries.
  */
 #ifndef FRONTEND_RELAY_H
@@ -36,7 +37,7 @@ struct relay_msg {
 	enum relay_kind kind;
 	uint32_t from; /* index of the origin worker */
 	uint64_t start_us; /* start time of the origin worker */
-	uint32_t slot; /* slot index in the origin worker */
+	uint32_t slot; /* index of the origin worker's request (slot.h) */
 	uint64_t id; /* update ID in the origin worker */
 	uint32_t len; /* payload bytes that follow this header */
 	/* RELAY_UPDATE; the payload is the DNS message */
@@ -75,7 +76,7 @@ struct relay {
 	size_t self;
 	uint64_t start_us; /* distinguishes this worker from its predecessors */
 	uint64_t retry_us; /* when to retry a blocked relay_flush() */
-	size_t npeers_done; /* RELAY_DONE messages received */
+	size_t npeers_done; /* RELAY_DONE messages from other workers */
 	struct relay_packet in;
 	struct relay_packet out[]; /* by worker */
 };
@@ -94,7 +95,7 @@ bool relay_receive(struct relay *r);
  * relay_receive(). Returns false at the end or on an invalid header. */
 bool relay_next(struct relay *r, struct relay_msg *msg, const uint8_t **wire);
 
-/* Relays an accepted update to worker shard, or fails it and frees s. */
+/* Relays an accepted update to worker shard, or fails it and releases s. */
 void relay_forward_update(
     struct relay *r, struct slot *s, size_t shard, uint64_t deadline_us);
 /* Handles incoming updates and results if is_readable, then fails the relayed

@@ -15,8 +15,9 @@
  * unless signed within REPLAY_FRESH_S of now, so that a busy key keeps working.
  * Flooding thus neither enables old replays nor locks out other keys.
  *
- * Owner: the caller allocates both tables. Threads: the worker's main thread;
- * other processes use the shared table concurrently.
+ * Ownership: the caller allocates both tables.
+ * Threads: the worker's main thread; other processes use the shared table
+ * concurrently.
  */
 #ifndef FRONTEND_REPLAY_H
 #define FRONTEND_REPLAY_H
@@ -33,7 +34,7 @@
 #define REPLAY_WAYS 8 /* entries of a set */
 #define REPLAY_WATERMARKS 4096
 #define REPLAY_FRESH_S 2
-/* How long an unconfirmed update may be retransmitted, as nsupdate does. Kept
+/* How long an update that failed silently may be resent, as by nsupdate. Kept
  * short because an eavesdropper could spoof the source. */
 #define REPLAY_RETRY_S 15
 
@@ -41,7 +42,7 @@ enum replay_state {
 	REPLAY_UNUSED,
 	REPLAY_INFLIGHT, /* being processed */
 	REPLAY_RESPONDED, /* rcode was sent at ended_s */
-	REPLAY_NO_RESPONSE /* unconfirmed; may be retransmitted */
+	REPLAY_NO_RESPONSE /* failed silently; may be retransmitted */
 };
 
 struct replay_entry {
@@ -99,7 +100,7 @@ enum replay_result replay_check(struct replay *r, const struct request *req,
 /* Caches the RCODE and signing time of the response to a REPLAY_NEW update. */
 void replay_store_response(struct replay *r, const struct request *req,
     enum rcode rcode, uint64_t now_s);
-/* Records that a REPLAY_NEW update ended unconfirmed, and may be retried. */
+/* Records that a REPLAY_NEW update failed silently, and may be retried. */
 void replay_store_no_response(
     struct replay *r, const struct request *req, uint64_t now_s);
 

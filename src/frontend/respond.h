@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * Completes a client's request, with a locally built response or none, and
- * counts it exactly once. The caller releases the slot.
+ * counts it exactly once. The caller releases the request's slot (slot.h).
  * Threads: the worker's main thread.
  */
 #ifndef FRONTEND_RESPOND_H

@@ -1,14 +1,16 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * Preallocated storage for client requests. Each request is received into the
- * spare slot, so it can be rejected even when all other slots are in use.
+ * A slot is preallocated storage for one client request. Each request is
+ * received into the spare slot, so it can be rejected even when all other slots
+ * are in use.
  *
  *   UNUSED -> SPARE -> QUERY -> UNUSED                 query or transfer
  *             SPARE -> WAITING -> RESPONDED -> UNUSED  update
  *                      WAITING -> RELAYED -> UNUSED    another worker's zone
  *
- * Owner: the frontend. Threads: the worker's main thread. Target threads read
- * an accepted request until they have returned its result.
+ * Ownership: the frontend.
+ * Threads: the worker's main thread. Target threads read an accepted request
+ * until they have returned its result.
  */
 #ifndef FRONTEND_SLOT_H
 #define FRONTEND_SLOT_H
@@ -34,7 +36,7 @@ struct query_state {
 	size_t response_len; /* of the last verified response, or 0 */
 };
 
-/* Identifies a relayed update in the worker that received it. */
+/* Identifies a relayed update (relay.h) in the worker that received it. */
 struct relay_origin {
 	uint32_t worker;
 	uint32_t slot;

@@ -3,7 +3,7 @@
  * A worker's counters and their periodic report to the parent. A report is a
  * series of blocks of cumulative values, omitting unchanged keys. If the pipe
  * fills up, the report is resumed later.
- * Owner: the worker. Threads: its main thread.
+ * Ownership: the worker. Threads: its main thread.
  */
 #ifndef FRONTEND_WORKER_STATS_H
 #define FRONTEND_WORKER_STATS_H

@@ -2,7 +2,7 @@
 /*
  * Inter-thread communication: a lock-free single-producer, single-consumer ring
  * buffer, and a wakeup pipe that is written only if the consumer sleeps.
- * Owner: the creator, which frees them after both threads have exited.
+ * Ownership: the creator, which frees them after both threads have exited.
  */
 #ifndef NET_QUEUE_H
 #define NET_QUEUE_H

@@ -30,7 +30,7 @@ int sock_connect_udp(const struct addr *remote, const struct addr *source);
 int sock_connect_tcp(const struct addr *remote, const struct addr *source);
 /* Returns whether fd is a bound UDP socket or a listening TCP socket. */
 bool sock_is_listener(int fd, bool *is_tcp);
-/* Reverts a connect() or shutdown() by another process that shares the
+/* Reverts a UDP connect() or TCP shutdown() by another process that shares the
  * listener. Returns false if the socket must be replaced. */
 bool sock_restore_listener(int fd, bool is_tcp);
 /* Calls recv() on a connected socket. */
@@ -58,7 +58,7 @@ int sock_pipe(int fds[2]);
 /* Creates a SOCK_SEQPACKET pair: fds[1] sends, fds[0] receives. */
 int sock_packet_pair(int fds[2]);
 
-/* Polls until mono_us() reaches until_us. Clears all revents on error. */
+/* Calls poll() once, with a mono_us() deadline. Clears all revents on error. */
 void sock_poll(struct pollfd *pfd, size_t n, uint64_t until_us);
 
 /* Half-closes a connection: the peer reads EOF, but can still send. */

@@ -2,7 +2,7 @@
 /*
  * DNS over TCP framing in fixed-size buffers: a two-octet length precedes each
  * message (RFC 1035 4.2.2).
- * Owner: the caller provides the buffers. Threads: no locking.
+ * Ownership: the caller provides the buffers. Threads: no locking.
  * Errors: enum stream_io.
  */
 #ifndef NET_STREAM_H

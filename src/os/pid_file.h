@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * The PID file, which is locked while the daemon runs.
- * Owner: the parent. Errors: false, after logging the cause.
+ * Ownership: the parent. Errors: false, after logging the cause.
  */
 #ifndef OS_PID_FILE_H
 #define OS_PID_FILE_H

@@ -2,7 +2,7 @@
 /*
  * The parent's state for one worker process: pipes, latest counters, liveness
  * and restart backoff.
- * Owner: its generation. Threads: the parent's only thread.
+ * Ownership: its generation (generation.h). Threads: the parent's only thread.
  * Errors: worker output is untrusted; an invalid message kills the worker.
  */
 #ifndef PARENT_CHILD_H

@@ -10,9 +10,9 @@
 
 #include "conf/conf.h"
 
-/* Loads file, with a 5 s timeout. Masked keys are accepted only if is_check.
- * Returns a configuration that the caller frees with conf_free(), or NULL after
- * reporting the errors to sink. */
+/* Loads file, with a 5 s timeout. Placeholder secrets from conf_print() are
+ * accepted only if is_check. Returns a configuration that the caller frees with
+ * conf_free(), or NULL after reporting the errors to sink. */
 struct conf *conf_reader_load(
     const char *file, const struct conf_sink *sink, bool is_check);
 

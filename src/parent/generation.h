@@ -4,10 +4,10 @@
  * generation and, once that is ready, drains the previous one.
  *
  *   STARTING -> WAITING   all workers are ready
- *   WAITING  -> SERVING   all previous workers have stopped sending
+ *   WAITING  -> SERVING   all previous workers have stopped forwarding updates
  *   any      -> DRAINING  replaced, failed to start, or shutting down
  *
- * Owner: the supervisor; a generation owns its configuration.
+ * Ownership: the supervisor; a generation owns its configuration.
  * Threads: the parent's only thread.
  */
 #ifndef PARENT_GENERATION_H
@@ -40,7 +40,7 @@ struct generation {
 	struct sync_status *sync_status; /* shared with the workers */
 	struct report_zone *zones; /* each synced zone on each of its targets */
 	size_t nzones;
-	struct relay_fds relays; /* between its workers */
+	struct relay_fds relays; /* carry updates between its workers */
 	struct live_settings live_settings; /* disabled is indexed as in conf */
 	/* Counters of exited workers and, in the current generation, of all
 	 * previous generations. */
@@ -77,11 +77,11 @@ void generation_free(struct generation *g, const struct listen_set *keep);
 bool generation_start(struct generation *g, const struct live_settings *live);
 /* Returns whether all workers have reported that they are ready. */
 bool generation_is_ready(const struct generation *g);
-/* Makes all workers finish their requests and exit within 8 s. Idempotent. */
+/* Tells workers to finish and exit; a tick kills them after 8 s. Idempotent. */
 void generation_drain(struct generation *g);
 /* Returns whether g is draining and all its workers have been reaped. */
 bool generation_has_exited(const struct generation *g);
-/* Returns whether g is draining and all its workers have stopped sending. */
+/* Returns whether g is draining and all its workers stopped forwarding. */
 bool generation_is_quiescent(const struct generation *g);
 
 /* Kills unresponsive workers and restarts exited ones. Returns the next
@@ -100,8 +100,8 @@ void generation_read_zones(struct generation *g);
 void generation_inherit_zones(
     struct generation *g, struct generation *previous);
 /* Sends a probe request to one worker. Returns false if none is available. A
- * poll also goes, with ID 0, to the other workers that handle a synced zone, so
- * that they detect an outage while idle. */
+ * poll (periodic health check) also goes, with ID 0, to the other workers that
+ * handle a synced zone, so that they detect an outage while idle. */
 bool generation_probe(struct generation *g, const struct probe_request *probe);
 /* Adds the counters of g to sum, which is indexed according to conf. */
 void generation_sum(

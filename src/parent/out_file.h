@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * Replaces a periodically written file atomically, using rename(2).
- * Owner: the parent. Threads: one.
+ * Ownership: the parent. Threads: one.
  * Errors: the previous file is kept; a repeated error is logged only once.
  */
 #ifndef PARENT_OUT_FILE_H

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * Aggregates the counters of all past and present workers. Targets and keys are
- * matched by name against the current configuration.
- * Owner: the parent. Threads: one.
+ * matched by name against the configuration of the current generation
+ * (generation.h).
+ * Ownership: the parent. Threads: one.
  */
 #ifndef PARENT_PARENT_STATS_H
 #define PARENT_PARENT_STATS_H

@@ -2,7 +2,7 @@
 /*
  * Memory shared between the parent and its workers. It is mapped before fork(),
  * so its contents survive a worker's exit. The contents are untrusted.
- * Owner: the parent. Threads: any; each table defines its synchronisation.
+ * Ownership: the parent. Threads: any; each table defines its synchronisation.
  * Errors: functions that map memory log the cause and return false or NULL.
  */
 #ifndef PARENT_SHARED_H
@@ -29,7 +29,8 @@ struct shared {
 /* Maps the tables, reusing the replay cache in state_dir if there is one. */
 bool shared_open(struct shared *shared, const struct conf *conf);
 /* Tries to lock state_dir. All processes of a daemon hold the lock, so a new
- * daemon waits for the last of them. Returns whether we have it. */
+ * daemon waits for the last of them. Returns true if we have it, or if lock_fd
+ * is -1. */
 bool shared_lock(const struct shared *shared);
 /* Maps a zeroed array with one entry for each synced zone and target. */
 struct sync_status *shared_status_new(const struct conf *conf);

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * Supervises all generations of workers: start, restart, reload and shutdown.
- * The state changes once, from RUNNING to STOPPING, HANDED_OVER or FAILED.
- * Owner: the parent. Threads: one.
+ * Supervises all generations (the workers of one loaded configuration): start,
+ * restart, reload and shutdown. The state changes once, from RUNNING to
+ * STOPPING, HANDED_OVER or FAILED.
+ * Ownership: the parent. Threads: one.
  */
 #ifndef PARENT_SUPERVISOR_H
 #define PARENT_SUPERVISOR_H

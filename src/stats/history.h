@@ -2,7 +2,7 @@
 /*
  * A ring of ten-minute data points that covers the last 24 hours of a target,
  * or of all clients. Performs no I/O or allocation.
- * Owner: the parent. Threads: one.
+ * Ownership: the parent. Threads: one.
  */
 #ifndef STATS_HISTORY_H
 #define STATS_HISTORY_H

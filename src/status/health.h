@@ -11,7 +11,7 @@
  *   OUT_OF_SYNC  a synced zone is not in sync
  *   UP           otherwise
  *
- * Owner: the parent. Threads: one.
+ * Ownership: the parent. Threads: one.
  */
 #ifndef STATUS_HEALTH_H
 #define STATUS_HEALTH_H
@@ -39,7 +39,8 @@ struct target_health {
 	bool is_known; /* state is up to date */
 	uint8_t responses; /* a bit per poll, newest in bit 0; 1: responded */
 	uint8_t nresponses; /* valid bits in responses */
-	/* Start of the oldest pass that verified a zone; 0: not all in sync. */
+	/* Start of the oldest pass (comparison; sync/pass.h) that verified a
+	 * zone; 0: not all in sync; UINT64_MAX: no synced zones. */
 	uint64_t synced_us;
 	uint64_t outage_s; /* Unix time when the outage began, or 0 */
 	uint64_t polled_us; /* send time of the last poll */
@@ -51,7 +52,7 @@ struct target_health {
 };
 
 struct health {
-	unsigned generation; /* generation that targets[] refers to */
+	unsigned generation; /* of targets[]; see parent/generation.h */
 	uint32_t polls;
 	uint32_t changes; /* number of target state changes */
 	uint64_t due_us;
@@ -67,7 +68,8 @@ bool health_handle_result(struct health *h, const struct probe_result *r);
 void health_reset(struct health *h, size_t target);
 /* Schedules a poll of all targets for the next tick. */
 void health_poll_now(struct health *h);
-/* Returns whether all target states are known. Requires s->current. */
+/* Returns whether all target states are known and the wait for the first pass
+ * is over. Requires s->current. */
 bool health_is_known(const struct health *h, const struct supervisor *s);
 /* Returns whether the target was found up and in sync after since_us. */
 bool health_is_ok(const struct target_health *t, uint64_t since_us);

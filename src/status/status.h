@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * Formats the daemon's status as text or JSON. Requires a current generation;
- * sum is the result of parent_stats_collect().
+ * Formats the daemon's status as text or JSON. Requires a current generation
+ * (parent/generation.h); sum is the result of parent_stats_collect().
  * Threads: the parent's only thread.
  */
 #ifndef STATUS_STATUS_H
@@ -16,7 +16,7 @@
 enum daemon_state {
 	STATE_OK = 0, /* all targets are up, all synced zones in sync */
 	STATE_DEGRADED = 1, /* serving, but needs attention */
-	STATE_DOWN = 2 /* no workers, or too few targets to confirm updates */
+	STATE_DOWN = 2 /* no workers, or require_confirmation cannot be met */
 };
 
 enum status_format {
@@ -52,7 +52,7 @@ void status_describe_target(FILE *out, const struct generation *g,
 /* Prints the table of targets and their zones, in 80 columns. */
 void status_print_targets(FILE *out, const struct generation *g,
     const struct health *h, bool is_full);
-/* Formats recent polls, newest last: '+' response, '.' none. Returns text. */
+/* Formats health checks, newest last: '+' response, '.' none. Returns text. */
 const char *status_recent_polls(
     const struct target_health *t, char text[HEALTH_RECENT_POLLS + 1]);
 

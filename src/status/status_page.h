@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * Writes status_page, a self-contained HTML file without scripts.
- * Owner: the parent. Threads: one.
+ * Ownership: the parent. Threads: one.
  * Errors: see parent/out_file.h.
  */
 #ifndef STATUS_STATUS_PAGE_H
@@ -19,10 +19,11 @@ struct status_page {
 };
 
 /* Samples the history and writes the page every 10 s, on a target state change
- * and at shutdown. Call at least once a second. */
+ * and at shutdown, but only if health_is_known(). Call at least once a
+ * second. */
 void status_page_tick(
     struct status_page *p, const struct supervisor *s, struct health *h);
-/* Prints the HTML document. Requires a current generation. */
+/* Prints the HTML document. Requires s->current. */
 void status_page_print(FILE *out, const struct status_page *p,
     const struct status *v, const struct supervisor *s, const struct health *h);
 
