@@ -2,7 +2,7 @@
 /*
  * Probes: builds requests that test a target without changing it, and turns the
  * responses into a diagnosis (RFC 1035 4.1, RFC 2136 2.4.4).
- * Owner: the caller; a struct probe must not move while in flight.
+ * Ownership: the caller; a struct probe must not move while in flight.
  * Threads: any.
  */
 #ifndef PROBE_PROBE_H
@@ -40,7 +40,7 @@ struct probe_request {
 	uint32_t id;
 	uint32_t target;
 	struct name zone; /* len 0: the worker chooses a zone */
-	enum probe_kind last; /* last step to run */
+	enum probe_kind last; /* last step; is_poll may add the update */
 	/* Periodic health check; queries the root if no zone is known. */
 	bool is_poll;
 };
@@ -72,7 +72,8 @@ struct probe_result {
  * NULL. */
 void probe_store_result(struct probe_step *step, const struct outcome *outcome,
     const struct forward_response *received, int64_t offset_s);
-/* Returns whether the response shows that the target rejects our TSIG. */
+/* Returns whether the response suggests a TSIG problem: it has a wrong MAC, or
+ * the step failed with NOTAUTH. */
 bool probe_is_tsig_error(const struct probe_step *step);
 /* Returns whether the step failed without a response, which ends the probe. */
 bool probe_is_fatal(const struct probe_step *step);

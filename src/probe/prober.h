@@ -2,7 +2,7 @@
 /*
  * Runs probes (probe/probe.h): those that the parent requests, and recovery
  * probes, SOA queries that detect when a target is up again.
- * Owner: the worker. Threads: its main thread.
+ * Ownership: the worker. Threads: its main thread.
  */
 #ifndef PROBE_PROBER_H
 #define PROBE_PROBER_H
@@ -10,15 +10,16 @@
 #include "probe/probe.h"
 #include "target/target.h"
 
-/* Concurrent probes: recovery and poll for each target, four for operators. */
+/* Concurrent probes: one per target for recovery. The parent's periodic health
+ * checks and operators share the rest. */
 #define PROBER_MAX (2 * CONF_TARGETS_MAX + 4)
 
 /* The caller sets the first three fields and zeroes the rest. */
 struct prober {
 	const struct conf *conf;
 	struct target *const *targets;
-	uint32_t first_slot; /* jobs use PROBER_MAX slots from this one on */
-	uint32_t suspect; /* targets that failed an update that was valid */
+	uint32_t first_slot; /* first of PROBER_MAX job IDs (target_job.slot) */
+	uint32_t suspect; /* targets that failed an update of the probed zone */
 	uint32_t lost; /* targets to probe because a connection was lost */
 	uint64_t due_us[CONF_TARGETS_MAX]; /* earliest next recovery probe */
 	struct name zones[CONF_TARGETS_MAX]; /* known to exist; len 0: none */
@@ -38,9 +39,9 @@ bool prober_start(struct prober *p, const struct probe_request *request,
  * probe that the parent requested, with *result. */
 bool prober_handle_result(struct prober *p, const struct target_result *r,
     uint64_t now_us, struct probe_result *result);
-/* Notes which targets confirmed and which failed an update. A zone is used for
- * probes only once a target has confirmed it, so that a client's mistake cannot
- * affect a target's health. */
+/* Notes which targets confirmed an update (applied it or rejected its
+ * prerequisites) and which failed. Its zone is adopted for probes only if one
+ * confirmed, so that a client's wrong zone cannot affect a target's health. */
 void prober_note_update(struct prober *p, const struct name *zone,
     uint32_t confirmed, uint32_t failed);
 /* Probes the targets that are down or have just lost a connection. Returns when

@@ -4,7 +4,7 @@
  * sync. A query waits for capacity, is sent, and then either completes or, on
  * an error or timeout, waits for the next target. Zone transfers are passed to
  * xfr_proxy.h with their connection.
- * Owner: the worker. Threads: its main thread.
+ * Ownership: the worker. Threads: its main thread.
  */
 #ifndef QUERY_QUERY_PROXY_H
 #define QUERY_QUERY_PROXY_H
@@ -30,8 +30,7 @@ struct query_proxy {
 
 	/* Private. */
 	unsigned inflight[CONF_TARGETS_MAX];
-	/* After a query without a response, the target is avoided until this
-	 * time. */
+	/* A target that did not respond is avoided until this time. */
 	uint64_t backoff_until_us[CONF_TARGETS_MAX];
 };
 

@@ -3,7 +3,7 @@
  * Packs records into the signed messages of an outgoing zone transfer
  * (RFC 5936, RFC 8945 5.3.1). IXFR gets the full zone (RFC 1995 4), because the
  * targets' serials are unrelated.
- * Owner: the caller. Threads: no locking; needs its own HMAC context.
+ * Ownership: the caller. Threads: no locking; needs its own HMAC context.
  */
 #ifndef QUERY_XFR_OUT_H
 #define QUERY_XFR_OUT_H

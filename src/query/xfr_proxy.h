@@ -2,8 +2,9 @@
 /*
  * Proxies zone transfers in a small thread pool, so that large zones and slow
  * clients do not delay updates. Each message from the target is verified before
- * its records are re-signed. Memory use is independent of the zone's size.
- * Owner: the worker. Threads: its main thread calls these functions.
+ * its records are re-signed; sync metadata is left out. Memory use is
+ * independent of the zone's size.
+ * Ownership: the worker. Threads: its main thread calls these functions.
  * Errors: logged. The client gets an error RCODE or, once the transfer has
  * begun, its connection is closed.
  */

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * Access control within a zone: the "names" and "types" settings of a client's
- * key. One denied record rejects the whole update. No I/O.
+ * key. One denied record rejects the whole update. Sync metadata
+ * (_ddns-mux.ZONE) is denied to every key. No I/O.
  */
 #ifndef REQUEST_ACL_H
 #define REQUEST_ACL_H

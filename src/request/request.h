@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * A parsed DNS request.
- * Owner: for a client's request, the slot that also holds its data. An accepted
- * update is immutable, because target threads read it concurrently.
+ * Ownership: for a client's request, the slot (frontend/slot.h) that also holds
+ * its data. An accepted update is immutable, because target threads read it
+ * concurrently.
  */
 #ifndef REQUEST_REQUEST_H
 #define REQUEST_REQUEST_H
@@ -26,7 +27,7 @@ struct request {
 	struct tsig tsig; /* if has_tsig; points into data */
 	const struct conf_client *client; /* NULL while the key is unknown */
 	struct mac request_mac; /* as received */
-	size_t denied; /* offset of a record that the key may not change */
+	size_t denied; /* offset of the record, if acl_check() denied one */
 	struct update_forms forms; /* of an accepted update */
 	/* The targets that serve the zone, as a bit mask. 0 marks an internal
 	 * request, such as a probe. */

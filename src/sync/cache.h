@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * Remembers markers and stamps (per-name RRset versions), so that updates fail
- * if only stale targets are up. Never a source for repairs. Kept in shared
+ * Remembers zone markers and per-name stamps (sync/version.h), so that updates
+ * fail if only stale targets are up. Never a source for repairs. Kept in shared
  * memory to survive reloads and worker crashes. No I/O.
  * Threads: a zone's entries are used by the worker that owns the zone.
  */
@@ -19,9 +19,9 @@
 /* Times are those of mono_us(). */
 struct cache_zone {
 	_Atomic uint64_t id; /* keyed hash of its name; 0: unused */
-	/* Start of the last pass that found no target behind. */
+	/* Start of the last complete comparison that needed no retry. */
 	_Atomic uint64_t converged_us;
-	struct marker known; /* .lineage and .purged, as seen by passes */
+	struct marker known; /* .lineage and .purged, as last compared */
 };
 
 /* Zeroed before use, except for the key. */
@@ -43,7 +43,8 @@ struct cache_zone *cache_find_zone(
 void cache_store(struct cache *c, const struct cache_zone *z,
     const struct txn *x, uint64_t now_us);
 /* Returns whether a stored version of one of the update's names is higher than
- * those that txn_find_holders() has found. */
+ * those that txn_find_holders() has found. Ignores entries from before
+ * z->converged_us. */
 bool cache_has_newer(
     struct cache *c, const struct cache_zone *z, const struct txn *x);
 

@@ -4,7 +4,8 @@
  * transfers of each. The first reduces every name to a 16-byte digest. The
  * second collects the records of the names whose digests differ. No I/O, but
  * allocates. sync/version.h defines stamps and markers.
- * Owner: the caller, who zeroes it, sets the parameters, and calls diff_free().
+ * Ownership: the caller, who zeroes it, sets the parameters, and calls
+ * diff_free().
  */
 #ifndef SYNC_DIFF_H
 #define SYNC_DIFF_H
@@ -76,7 +77,8 @@ struct diff {
 	size_t size;
 };
 
-/* Adds a transferred record. Returns false if memory or libcrypto fails. */
+/* Adds a transferred record. Returns false if memory or libcrypto fails, at a
+ * size limit, or if the IDs of two names collide. */
 bool diff_add(struct diff *d, size_t target, const struct record *record);
 /* Ends the first transfer, which these targets completed. A second one is
  * needed unless d->count is 0. Returns false if memory allocation fails. */

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * Plans the repair of one name. This is the only code that decides to remove or
- * overwrite a record: an RRset is replaced by a higher version of that RRset,
- * and any other difference is a conflict, which is left alone. No I/O.
+ * Plans the repair of one name. An RRset is replaced by a higher version of it;
+ * on a CNAME clash or a full stamp, the newest copy replaces the whole name.
+ * Any other difference, or an unsafe overwrite, is a conflict and is left
+ * alone. sync/version.h defines stamps and markers. No I/O.
  */
 #ifndef SYNC_MERGE_H
 #define SYNC_MERGE_H
@@ -12,14 +13,14 @@
 /* What a merge found, as sets of targets. */
 struct merge_result {
 	uint32_t invalid; /* have an invalid stamp, and were left out */
-	uint32_t conflicts; /* differ, but neither copy is newer */
-	uint32_t deleted; /* lose the whole name, although it has no stamp */
+	uint32_t conflicts; /* differ, but no copy may replace the other */
+	uint32_t deleted; /* lose the whole name, with no version above floor */
 	bool has_data_conflict; /* a conflict is about more than a TTL */
 	uint64_t oldest_missing; /* of the versions to write; or UINT64_MAX */
 };
 
 /* Sets n->behind, n->stamp and each record's "wanted" from the versions on
- * these targets. floor is their highest "purged". */
+ * these targets. floor is the highest "purged" of their markers. */
 struct merge_result merge_name(const struct diff *d, struct diff_name *n,
     uint32_t targets, uint64_t floor);
 /* Plans to replace an RRset on these targets with the copy of target source. */

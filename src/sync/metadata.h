@@ -25,7 +25,7 @@ struct name_hash {
 /* Computes the hash of a name. Returns false if libcrypto fails. */
 bool metadata_hash(const struct name *name, struct name_hash *hash);
 /* Extracts the hash from a lower-case name at or below _ddns-mux.ZONE. Returns
- * false if that is not the owner of a stamp. */
+ * false unless it has one more label, of the length of a hash. */
 bool metadata_parse_owner(
     const struct name *owner, const struct name *zone, struct name_hash *hash);
 /* Returns the owner of a stamp, or of the marker if hash is NULL. */

@@ -3,7 +3,7 @@
  * A digest of one target's zone, in 16 bytes per name: the name's hash, and the
  * order-independent sum of its records' hashes. Equal sums are taken to mean
  * equal records.
- * Owner: the caller, who zeroes it before use. Threads: no locking.
+ * Ownership: the caller, who zeroes it before use. Threads: no locking.
  */
 #ifndef SYNC_NAME_SUMS_H
 #define SYNC_NAME_SUMS_H

@@ -2,7 +2,8 @@
 /*
  * One anti-entropy pass over a zone: compare the targets, repair those that are
  * behind, advance the markers, purge old stamps, and publish the result. Any
- * number of muxes may run passes at the same time.
+ * number of muxes may run passes at the same time. sync/version.h defines
+ * markers, stamps and lineage.
  * Threads: the sync thread. A pass blocks.
  */
 #ifndef SYNC_PASS_H
@@ -27,7 +28,7 @@ struct pass {
 	bool needs_retry; /* repairs have to be verified, or something failed */
 	bool is_complete; /* all targets were compared */
 	uint64_t transfer_us; /* time spent in zone transfers */
-	struct name_hash *conflicts; /* names; the caller frees the array */
+	struct name_hash *conflicts; /* not TTL-only ones; the caller frees */
 	size_t nconflicts;
 };
 

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * Writes to one target what a comparison found missing. Each UPDATE is guarded:
- * its prerequisites require the marker and the stamps that were transferred, so
- * a concurrent update or restore makes it fail without effect.
+ * its prerequisites require the marker and the stamps (sync/version.h) that
+ * were transferred, so a concurrent update or restore makes it fail without
+ * effect.
  * Threads: that of the session. The functions block.
  * Errors: those of the session, and the results in struct repair.
  */
@@ -27,7 +28,7 @@ struct repair {
 
 	/* Results, in names. */
 	size_t nwritten;
-	size_t noverlapped; /* differed only because of an update in flight */
+	size_t noverlapped; /* a guard failed, and is_persistent is false */
 	size_t nrefused;
 	char refusal[SESSION_ERROR_SIZE]; /* describes the first one */
 	bool is_obsolete; /* the marker has changed since the transfer */

@@ -55,8 +55,9 @@ void session_sleep(struct session *s, uint64_t duration_us);
 
 /* Starts a request: a SOA query, or an UPDATE to which the caller adds. */
 struct builder *session_request(struct session *s, unsigned opcode);
-/* Sends that request and waits for the target's timeout_ms. Returns the RCODE
- * of the authenticated response, SESSION_FAILED or SESSION_TOO_LARGE. */
+/* Sends that request and waits for the response, subject to timeout_ms. Returns
+ * the RCODE, SESSION_FAILED or SESSION_TOO_LARGE. REFUSED and NOTAUTH are
+ * accepted unsigned (response_len is then 0); others must verify. */
 int session_exchange(struct session *s, size_t target);
 /*
  * Transfers the zone from s->targets in parallel (RFC 5936), as the first or

@@ -2,9 +2,9 @@
 /*
  * Zone sync in a worker: a thread that schedules passes (compare, then repair)
  * over the zones that the worker owns, and their state for the update path.
- * doc/CONSISTENCY describes the design.
- * Owner: the worker. Threads: its main thread calls these functions; none of
- *   them waits for I/O.
+ * doc/CONSISTENCY 4 and 5 define marker, lineage and holder.
+ * Ownership: the worker. Threads: its main thread calls these functions; none
+ * of them waits for I/O.
  */
 #ifndef SYNC_SYNC_H
 #define SYNC_SYNC_H
@@ -43,8 +43,9 @@ bool sync_is_verified(const struct sync_zone *z, uint32_t targets);
 bool sync_is_behind(const struct sync_zone *z, uint32_t targets);
 /* Returns the .lineage and the highest .purged that passes have seen. */
 struct marker sync_known_marker(struct sync_zone *z);
-/* Returns whether the update could overwrite one side of a known conflict: a
- * prerequisite uses such a name, or some target is not in x->holders. */
+/* Returns whether the update could overwrite one side of a known conflict: it
+ * uses such a name, either in a prerequisite or while some target is not in
+ * x->holders. */
 bool sync_touches_conflict(struct sync_zone *z, const struct txn *x);
 
 /* Remembers the version of an acknowledged update that some target is missing.

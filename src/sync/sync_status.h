@@ -26,7 +26,7 @@ enum sync_state {
 /* An entry; the table has conf->ntargets of them for each of conf->sync_zones,
  * and starts zeroed. Times in microseconds are those of mono_us(). */
 struct sync_status {
-	_Atomic uint32_t state; /* result of the last pass */
+	_Atomic uint32_t state; /* set by a pass (compare, then repair) */
 	_Atomic uint32_t pending; /* number of names to be repaired */
 	_Atomic uint32_t conflicts; /* number of names */
 	_Atomic uint64_t repaired; /* names, since the table was created */
@@ -36,7 +36,8 @@ struct sync_status {
 	char reason[SYNC_REASON_SIZE]; /* cause and remedy, or "" */
 };
 
-/* Returns the current state: a miss withdraws the result of the last pass. */
+/* Returns the current state: IN_SYNC and CONFLICT become UNVERIFIED if there
+ * was a miss since the last pass began. */
 enum sync_state sync_status_state(const struct sync_status *s);
 /* Returns those of the targets that are closest to being in sync for the
  * innermost synced zone that contains name; all of them if there is none. */

@@ -3,7 +3,9 @@
  * A client's update of a synced zone, as an optimistic transaction: read the
  * marker and the stamps from each target, choose the holders (the targets with
  * the highest version of every name in the message), and send them the update
- * with new stamps, guarded by what was read. All I/O is in update/updater.c.
+ * with new stamps, guarded by prerequisites that require what was read.
+ * sync/version.h defines stamp, marker, lineage and floor. All I/O is in
+ * update/updater.c.
  */
 #ifndef SYNC_TXN_H
 #define SYNC_TXN_H
@@ -23,7 +25,7 @@ struct txn_name {
 	struct stamp *stored; /* by target, as read; the caller's memory */
 };
 
-/* Zeroed before use, except for in. Sets of targets are bit masks. */
+/* Zeroed before use, except for req. Sets of targets are bit masks. */
 struct txn {
 	const struct request *req;
 	struct txn_name *names;
@@ -34,7 +36,7 @@ struct txn {
 	/* Results of the last read. */
 	uint32_t failed; /* no usable response */
 	uint32_t unparsed; /* a stamp is invalid, or comes from a wildcard */
-	uint32_t changed; /* metadata differs from that of the read before */
+	uint32_t changed; /* a read found new metadata; the caller clears it */
 
 	/* Results of txn_find_holders(). */
 	uint32_t valid; /* set of targets whose metadata is accepted */
@@ -62,8 +64,8 @@ void txn_store_response(struct txn *x, struct txn_name *n, size_t target,
 
 /*
  * Evaluates what was read from these targets, and sets each name's stamp to its
- * highest versions. known has the lineage and the floor of the last pass: they
- * identify a restored target while the others are down.
+ * highest versions. known has the lineage and the floor that comparisons saw:
+ * they identify a restored target while the others are down.
  */
 void txn_find_holders(
     struct txn *x, uint32_t targets, const struct marker *known);

@@ -45,7 +45,7 @@ uint64_t version_of(const struct stamp *s, uint16_t type);
 /* Returns the highest version in the stamp. */
 uint64_t version_newest(const struct stamp *s);
 /* Raises a type to this version, unless it is higher already. Returns false,
- * with s unchanged, if that needs more than STAMP_TYPES_MAX entries. */
+ * with s unchanged, if s is full. There is always room for TYPE_ANY. */
 bool version_raise(struct stamp *s, uint16_t type, uint64_t version);
 /* Returns whether two stamps give every type the same version. */
 bool version_stamps_equal(const struct stamp *a, const struct stamp *b);
@@ -60,7 +60,7 @@ bool version_markers_equal(const struct marker *a, const struct marker *b);
 struct stamp version_held(
     const struct stamp *stored, const struct marker *marker, uint64_t floor);
 /* Sets *best to the highest version of each type among the targets. Returns
- * false if that needs more than STAMP_TYPES_MAX entries. */
+ * false if the types do not fit in one stamp. */
 bool version_join_stamps(
     const struct stamp *stamps, uint32_t targets, struct stamp *best);
 /* Sets *top to the targets' lineage and their highest synced and purged.

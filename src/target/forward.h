@@ -51,7 +51,7 @@ struct forward_response {
 	unsigned error; /* TSIG error, even if unverified */
 	bool has_records; /* the answer section is not empty */
 	bool is_verified;
-	uint64_t target_time; /* Unix time; valid if verified, not ignored */
+	uint64_t target_time; /* Unix time from a verified TSIG, else 0 */
 };
 
 struct forward_context {

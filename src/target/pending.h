@@ -8,7 +8,7 @@
  *   SENT, OVERDUE -> WAITING  pending_requeue()
  *   any -> UNUSED             pending_remove()
  *
- * Owner: the target. Threads: the target's thread.
+ * Ownership: the target. Threads: the target's thread.
  */
 #ifndef TARGET_PENDING_H
 #define TARGET_PENDING_H
@@ -26,7 +26,7 @@ enum proto { PROTO_UDP, PROTO_TCP };
 enum pending_state {
 	PENDING_UNUSED,
 	PENDING_WAITING, /* to be sent */
-	PENDING_SENT, /* awaiting a response; counts against the window */
+	PENDING_SENT, /* awaiting a response; limited by target/window.h */
 	PENDING_OVERDUE, /* possibly lost; not counted in the window */
 	PENDING_STATES
 };
@@ -36,7 +36,7 @@ struct pending {
 	LIST_ENTRY(pending) hash_link; /* while it is sent or overdue */
 	enum pending_state state;
 	const struct request *req; /* borrowed from the worker */
-	uint32_t slot;
+	uint32_t slot; /* the job's ID: target_job.slot */
 	uint64_t start_us; /* time of submission */
 	uint64_t sent_us;
 	struct forward_state forward;
@@ -52,7 +52,7 @@ TAILQ_HEAD(pending_list, pending);
 LIST_HEAD(pending_bucket, pending);
 
 struct pending_table {
-	struct pending_list list[PENDING_STATES]; /* the oldest first */
+	struct pending_list list[PENDING_STATES]; /* FIFO, except as below */
 	size_t count[PENDING_STATES];
 	size_t awaited[2]; /* sent and overdue requests, by enum proto */
 	struct pending_bucket *buckets; /* by ID */
@@ -73,7 +73,7 @@ struct pending *pending_find(
 void pending_requeue(struct pending_table *t, struct pending *p);
 /* Marks a sent request as overdue. Its response is still accepted. */
 void pending_mark_overdue(struct pending_table *t, struct pending *p);
-/* Releases an entry and its ID. */
+/* Releases an entry, which is the next to be reused, and its ID. */
 void pending_remove(struct pending_table *t, struct pending *p);
 
 /* Returns the oldest request that awaits a response, or NULL. */

@@ -2,7 +2,7 @@
 /*
  * The worker's interface to one target: signs and sends requests, and returns
  * one result for each. TCP requests are pipelined in order on one connection.
- * Owner: the worker. Threads: its main thread calls these functions. The
+ * Ownership: the worker. Threads: its main thread calls these functions. The
  * target's own thread does all signing, verification and I/O.
  */
 #ifndef TARGET_TARGET_H
@@ -26,7 +26,7 @@ struct target;
  * target_next_result() has returned the result with the same slot number. */
 struct target_job {
 	const struct request *req; /* NULL cancels the job of this slot */
-	uint32_t slot;
+	uint32_t slot; /* job ID, chosen by the caller */
 	uint64_t start_us;
 	uint8_t *response; /* DNS_MSG_MAX bytes for the response, or NULL */
 };

@@ -97,7 +97,7 @@ void target_request_refill_ids(struct target *t);
 size_t target_request_sign(
     struct target *t, struct pending *p, uint8_t wire[DNS_MSG_MAX]);
 /* Matches a response to its request and handles it. Returns false if the
- * message is malformed. */
+ * message is shorter than a header, or matches a request but is malformed. */
 bool target_request_handle_response(
     struct target *t, enum proto proto, const uint8_t *wire, size_t len);
 /* Completes p with OUTCOME_FAILED and counts the cause. */

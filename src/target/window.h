@@ -2,7 +2,7 @@
 /*
  * An adaptive limit on the requests in flight at one target. Excess requests
  * stay queued locally, where they can still be cancelled or time out. No I/O.
- * Owner: the target. Threads: the target's thread.
+ * Ownership: the target. Threads: the target's thread.
  */
 #ifndef TARGET_WINDOW_H
 #define TARGET_WINDOW_H

@@ -6,7 +6,7 @@
  *
  * States: REQUESTED -> STARTED (first SOA) -> ENDED (final SOA). Any error
  * leads to FAILED, which is final, and sets the error field.
- * Owner: the caller. Threads: no locking; needs its own HMAC context.
+ * Ownership: the caller. Threads: no locking; needs its own HMAC context.
  */
 #ifndef TARGET_XFR_IN_H
 #define TARGET_XFR_IN_H

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * The confirmation strategies: when the targets' results of an update are
- * enough to respond to the client, and with which RCODE. No I/O. Sets of
- * targets are bit masks; times are those of mono_us().
+ * enough to respond to the client, and with which RCODE. A target confirms by
+ * applying the update or rejecting its prerequisites. No I/O. Sets of targets
+ * are bit masks; times are those of mono_us().
  */
 #ifndef UPDATE_FANOUT_H
 #define UPDATE_FANOUT_H
@@ -14,7 +15,7 @@
 #define FANOUT_QUORUM_WAIT_US 50000
 
 struct fanout {
-	unsigned strategy; /* require_confirmation of the client's key */
+	unsigned strategy; /* require_confirmation: the key's, else global */
 	enum update_kind kind;
 	bool is_failure_silent; /* no response in place of SERVFAIL */
 	uint64_t deadline_us; /* arrival plus client_deadline_ms */
@@ -28,7 +29,7 @@ struct fanout {
 /* Initialises f for a verified update. */
 void fanout_init(struct fanout *f, const struct conf *conf,
     const struct request *req, uint64_t deadline_us);
-/* Returns whether the update gets no response if it is not confirmed. */
+/* Returns whether the client gets no response in place of SERVFAIL. */
 bool fanout_is_failure_silent(
     const struct conf *conf, const struct request *req);
 /* Sets f->required, given the zone's targets that are not disabled. */
@@ -42,7 +43,7 @@ uint32_t fanout_in_class(const struct fanout *f, enum outcome_class class);
 /* Returns the targets that applied the update or rejected its prerequisites. */
 uint32_t fanout_confirmed(const struct fanout *f);
 /* Returns when to stop waiting for further results: UINT64_MAX as long as the
- * response depends on them. */
+ * required confirmations are missing but still possible. */
 uint64_t fanout_due_us(const struct fanout *f);
 /* Returns the aggregated RCODE; SERVFAIL if too few targets have confirmed, and
  * a retry might succeed. */

@@ -8,9 +8,10 @@
  *
  * In a synced zone a failed guard leads from CHECKING or WRITING back to
  * READING, and READING alternates with DELAYED while a pass repairs the names.
- * An error leads from any state to DECIDED.
+ * An error leads from any state to DECIDED. doc/CONSISTENCY 4 defines guard,
+ * pass, marker and stamp.
  *
- * Owner: the worker. Threads: its main thread.
+ * Ownership: the worker. Threads: its main thread.
  */
 #ifndef UPDATE_UPDATER_H
 #define UPDATE_UPDATER_H
@@ -24,7 +25,7 @@ enum update_state {
 	UPDATE_QUEUED, /* behind an earlier update of one of its names */
 	UPDATE_READING, /* querying the markers and stamps */
 	UPDATE_DELAYED, /* too few targets hold the current version */
-	UPDATE_CHECKING, /* testing whether the prerequisites hold everywhere */
+	UPDATE_CHECKING, /* sending only the prerequisites, as a dry run */
 	UPDATE_WRITING,
 	UPDATE_DECIDED /* rcode is final; slower targets may still be awaited */
 };
@@ -55,7 +56,7 @@ struct update {
 	struct {
 		struct txn_name *next; /* to query; NULL: the marker */
 		unsigned nawaited; /* responses */
-		uint32_t request; /* ID of the outstanding UPDATE */
+		uint32_t request; /* job ID of the outstanding UPDATE */
 	} targets[CONF_TARGETS_MAX];
 	struct txn txn;
 };
@@ -67,7 +68,7 @@ struct updater_setup {
 	const struct conf *conf;
 	struct target *const *targets;
 	struct sync *sync;
-	/* Jobs use the slots from this one on, updater_requests() of them. */
+	/* The first of updater_requests() job IDs (target_job.slot). */
 	uint32_t first_slot;
 	/* Called once when u->rcode is final. */
 	void (*respond)(void *arg, struct update *u);
