@@ -261,7 +261,7 @@ check_sync_zones(struct conf_ctx *ctx)
 }
 
 /* Warns, and returns true, if a target can miss the key's updates of one of
- * these domains and no zone in that domain is synced. */
+ * these domains and no zone in that domain is in sync_zones. */
 static bool
 warn_unsynced(struct conf_ctx *ctx, const struct conf_client *key,
     const struct zone_set *domains)

@@ -64,7 +64,7 @@ struct probe_result {
 	uint32_t id;
 	uint32_t target;
 	struct name zone; /* probed zone; len 0: none */
-	bool is_synced : 1; /* the update checks sync permissions */
+	bool is_synced : 1; /* the zone is in sync_zones */
 	struct probe_step steps[PROBE_STEPS];
 };
 

@@ -19,7 +19,7 @@ struct repair {
 	struct diff *diff;
 	size_t target;
 	uint64_t floor; /* stamps up to this version are not written */
-	bool is_plain; /* the zone is not synced: no guards, no stamps */
+	bool is_plain; /* not in sync_zones: no guards, no stamps */
 	/* Reports a removed record; is_certain is false if no response came. */
 	void (*removed)(
 	    const struct repair *r, const struct rr *rr, bool is_certain);
