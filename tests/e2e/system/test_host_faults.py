@@ -125,7 +125,7 @@ def test_service_continues_after_a_disk_error(start, targets, shim, tmp_path,
 
 
 @pytest.mark.parametrize("name,why", [
-    ("missing/folder", "No such file"), ("file", "Not a directory")])
+    ("missing/dir", "No such file"), ("file", "Not a directory")])
 def test_service_continues_with_an_invalid_state_dir(start, targets, tmp_path,
                                                      name, why):
     """The log explains that the replay cache is not persisted."""

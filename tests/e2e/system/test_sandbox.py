@@ -187,7 +187,7 @@ def kinds_of_descriptors(daemon, pid):
             return known[link]
         if link.startswith("pipe:"):
             both = list(links.values()).count(link) == 2
-            return "bell" if both else "pipe"
+            return "wake" if both else "pipe"
         transport, local, remote = known_sockets.get(link, ("", 0, 0))
         if (transport, local) in ours:
             return f"{transport} client" if remote else f"{transport} listener"
@@ -203,13 +203,13 @@ def test_only_expected_descriptors_are_open(start, targets, tmp_path):
         assert_responds(daemon.udp)
     base = {"null": 2, "log": 1, "tcp listener": 1}
     assert kinds_of_descriptors(daemon, daemon.pid) == {
-        **base, "lock file": 1, "bell": 2, "udp listener": 2, "pipe": 4,
+        **base, "lock file": 1, "wake": 2, "udp listener": 2, "pipe": 4,
         "packets": 2 + 4}  # log channels, and channels between workers
     for worker in daemon.workers():
         found = kinds_of_descriptors(daemon, worker)
         assert found.pop("tcp target", 0) in (0, 2)  # 2 in the zone's shard
         assert found == {**base, "udp listener": 1, "pipe": 2,
-                         "bell": 6 + 2 * XFR_THREADS,
+                         "wake": 6 + 2 * XFR_THREADS,
                          "packets": 1 + 2}
 
 
