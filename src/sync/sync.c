@@ -288,7 +288,7 @@ sync_free(struct sync *s)
 
 	if (s == NULL)
 		return;
-	if (s->thread.is_running) {
+	if (s->session != NULL && s->thread.is_running) {
 		s->session->usable = 0;
 		wakeup_stop(&s->wakeup);
 		thread_join(&s->thread);
