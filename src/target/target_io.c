@@ -473,7 +473,7 @@ target_udp_close(struct target *t)
 static bool
 target_udp_retransmit(struct target *t, struct pending *p)
 {
-	if (p->times_sent == UDP_ATTEMPTS)
+	if (p->times_sent >= UDP_ATTEMPTS)
 		return false;
 	pending_requeue(&t->table, p);
 	return true;
