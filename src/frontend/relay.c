@@ -29,8 +29,8 @@ relay_open(struct relay_fds *r, size_t workers)
 {
 	for (; r->count < workers; r->count++) {
 		if (sock_packet_pair(r->fds[r->count]) == -1) {
-			log_error("cannot connect the workers: %s",
-			    strerror(errno));
+			log_error(
+			    "cannot connect the workers: %s", strerror(errno));
 			relay_close(r);
 			return false;
 		}
@@ -137,9 +137,11 @@ relay_next(struct relay *r, struct relay_msg *msg, const uint8_t **wire)
 
 /* Responds to the client of a relayed update and frees its slot. */
 static void
-finish_relayed(
-    struct relay *r, struct slot *s, bool is_silent, enum rcode rcode)
+finish_relayed(struct relay *r, struct slot *s, enum rcode rcode)
 {
+	bool is_silent = rcode == RCODE_SERVFAIL &&
+			 fanout_is_failure_silent(r->frontend->conf, &s->msg);
+
 	respond_to_update(r->frontend, s, is_silent, rcode);
 	slot_set_state(&r->frontend->slots, s, SLOT_UNUSED);
 }
@@ -167,19 +169,18 @@ relay_forward_update(
 		return;
 	}
 	fe->stats.worker.count[STAT_RELAY_FAILED]++;
-	finish_relayed(r, s, true, RCODE_SERVFAIL);
+	finish_relayed(r, s, RCODE_SERVFAIL);
 }
 
 static bool
-queue_result(struct relay *r, const struct relay_origin *origin, bool is_silent,
-    enum rcode rcode)
+queue_result(
+    struct relay *r, const struct relay_origin *origin, enum rcode rcode)
 {
 	struct relay_msg result = {.kind = RELAY_RESULT,
 	    .from = origin->worker,
 	    .start_us = origin->start_us,
 	    .slot = origin->slot,
 	    .id = origin->id,
-	    .is_silent = is_silent,
 	    .rcode = rcode};
 
 	return relay_send(r, result.from, &result, NULL);
@@ -200,7 +201,7 @@ accept_relayed(
 	if (msg->key >= fe->conf->nclients ||
 	    !slot_is_available(&fe->slots, fe->conf, msg->key)) {
 		fe->stats.worker.count[STAT_RELAY_FAILED]++;
-		(void)queue_result(r, &origin, true, RCODE_SERVFAIL);
+		(void)queue_result(r, &origin, RCODE_SERVFAIL);
 		return;
 	}
 	s->origin = (struct request_origin){
@@ -238,7 +239,7 @@ relay_process(struct relay *r, bool is_readable)
 			 * for this worker's predecessor. */
 			if (msg.start_us == r->start_us &&
 			    s->msg.id == msg.id && s->state == SLOT_RELAYED)
-				finish_relayed(r, s, msg.is_silent, msg.rcode);
+				finish_relayed(r, s, msg.rcode);
 		}
 	}
 	relay_expire(r, fe->now_us);
@@ -253,14 +254,13 @@ relay_expire(struct relay *r, uint64_t until_us)
 	    (s = TAILQ_FIRST(&r->frontend->slots.list[SLOT_RELAYED])) != NULL &&
 	    s->deadline_us <= until_us)
 		finish_relayed(r, s,
-		    fanout_is_failure_silent(r->frontend->conf, &s->msg),
+
 		    RCODE_SERVFAIL);
 }
 
 void
 relay_send_result(struct relay *r, struct slot *s)
 {
-	if (!queue_result(
-		r, &s->origin.relay, s->update.is_silent, s->update.rcode))
+	if (!queue_result(r, &s->origin.relay, s->update.rcode))
 		r->frontend->stats.worker.count[STAT_RELAY_FAILED]++;
 }

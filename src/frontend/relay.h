@@ -46,7 +46,6 @@ struct relay_msg {
 	bool is_tcp;
 	uint32_t key; /* index of conf->clients */
 	/* RELAY_RESULT */
-	bool is_silent;
 	enum rcode rcode;
 };
 
