@@ -2,10 +2,10 @@
 /*
  * "ddns-muxctl sync": makes a zone on all targets equal to that of a source.
  *
- * In a synced zone this is an ordinary update of each RRset that differs. The
- * source gets the new version first, so a daemon can only complete the work.
- * Markers (per-zone version records; doc/CONSISTENCY 4) come last: until then,
- * daemons do not merge unrelated data.
+ * In a synced zone, each RRset that differs gets a new version, on the source
+ * first, so concurrent repairs copy the same data. Markers (doc/CONSISTENCY 4)
+ * are replaced last, as that lets daemons merge copies that were synced with
+ * other servers.
  * Threads: one.
  */
 #ifndef CTL_RESOLVE_H

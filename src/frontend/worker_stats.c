@@ -111,7 +111,7 @@ worker_stats_send_probe(
 	(void)worker_stats_write(st, &f);
 }
 
-/* Sends the counters of changed keys. Returns false if the pipe is full. */
+/* Sends changed TSIG key counters. Returns false if the pipe is full. */
 static bool
 send_keys(struct worker_stats *st)
 {

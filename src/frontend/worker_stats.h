@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * A worker's counters and their periodic report to the parent. A report is a
- * series of blocks of cumulative values, omitting unchanged keys. If the pipe
+ * series of blocks of cumulative values, omitting idle TSIG keys. If the pipe
  * fills up, the report is resumed later.
  * Ownership: the worker. Threads: its main thread.
  */
@@ -23,7 +23,7 @@
 /* A part of a report. */
 struct report_block {
 	enum frame_block type;
-	size_t index; /* target index, or part of BLOCK_WORKER */
+	size_t index; /* target index, or half of BLOCK_WORKER */
 };
 
 struct worker_stats {
@@ -53,7 +53,7 @@ bool worker_stats_init(struct worker_stats *st, const struct conf *conf,
 /* Frees what worker_stats_init() allocated. */
 void worker_stats_free(struct worker_stats *st);
 
-/* Increments a counter, and logs a rate-limited line if it has a hint. */
+/* Increments a counter, and logs its stats_hint(), if any (rate-limited). */
 void worker_stats_count(struct worker_stats *st, enum counter cause,
     const struct addr *from, const struct request *req);
 /* Increments counter k of the request's key, if the key is known. */

@@ -17,7 +17,7 @@
 
 #include "base/addr.h"
 
-/* Opens a UDP listener. is_shared: one socket per worker (SO_LOAD_BALANCE). */
+/* Opens a UDP listener. is_shared: one per worker (SO_REUSEPORT[_LB]). */
 int sock_listen_udp(const struct addr *local, bool is_shared);
 /* Opens a TCP listener. */
 int sock_listen_tcp(const struct addr *local);
