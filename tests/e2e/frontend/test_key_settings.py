@@ -33,7 +33,7 @@ def test_one_denied_record_refuses_the_whole_update(start, targets, case,
         check(client.exchange_now(request), request, SIGNED(REFUSED), CERTBOT)
         daemon.wait_log(rf"warning: client .* key={CERTBOT.name} "
                         rf"zone={ZONE}\. name=\S*{ZONE}\. type=\w+: .*"
-                        rf'REFUSED; check its "{setting}"')
+                        rf'REFUSED .*; check "{setting}"')
         request = sign(golden(updates=[good]), CERTBOT)
         check(client.exchange(request), request, SIGNED(), CERTBOT)
     assert len(one.received) == 1, case

@@ -110,7 +110,7 @@ def test_log_lines_of_an_update_share_its_id(start, targets):
     with daemon.udp_client() as client:
         client.exchange(update())
     line = daemon.wait_log(r"update id=(\S+) client=")
-    error = daemon.wait_log(r"target one .*answers REFUSED.*"
+    error = daemon.wait_log(r"target one .*RCODE REFUSED.*"
                             r"\(update id=(\S+) zone=")
     assert error[1] == line[1] == "1.0.1"
 

@@ -65,7 +65,6 @@ set_zone(struct site *site, enum sync_state state, const char *reason)
 	    .state = state,
 	    .verified_s = wall_s() - 4000};
 	strlcpy(site->zone.reason, reason, sizeof(site->zone.reason));
-	site->generation.zones = &site->zone;
 	site->generation.nzones = 1;
 }
 
@@ -85,6 +84,7 @@ site_new(void)
 	conf->require_confirmation = CONFIRM_ALL;
 	conf->ntargets = 2;
 	site->generation.conf = conf;
+	site->generation.zones = &site->zone;
 	s->current = &site->generation;
 	s->reload.is_ok = true;
 	for (i = 0; i < conf->ntargets; i++) {
