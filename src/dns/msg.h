@@ -81,8 +81,8 @@ bool msg_zone_is_single(const struct msg *m);
 enum msg_answer { MSG_ANSWER_FOUND, MSG_ANSWER_NONE, MSG_ANSWER_FAILED };
 
 /* Finds the first record of the queried name and type in a response; CNAMEs are
- * not followed. MSG_ANSWER_FAILED: the response is malformed, an error other
- * than NXDOMAIN without answers, or not authoritative (RFC 1035 4.1.1). */
+ * not followed. MSG_ANSWER_FAILED: the response is malformed, lacks AA, or has
+ * no answers and an RCODE other than NOERROR or NXDOMAIN. */
 enum msg_answer msg_find_answer(const uint8_t *wire, size_t len, struct rr *rr);
 
 #endif

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * Writes status_page, a self-contained HTML file without scripts.
+ * Writes status_page: self-contained HTML without scripts.
  * Ownership: the parent. Threads: one.
  * Errors: see parent/out_file.h.
  */
@@ -14,8 +14,8 @@
 struct status_page {
 	struct out_file file;
 	uint32_t changes; /* health.changes at the last write */
-	bool is_last; /* the final page, written at shutdown */
-	struct history clients;
+	bool is_last; /* the page written at shutdown */
+	struct history clients; /* responses to all clients */
 };
 
 /* Samples the history and writes the page every 10 s, on a target state change
@@ -23,7 +23,7 @@ struct status_page {
  * second. */
 void status_page_tick(
     struct status_page *p, const struct supervisor *s, struct health *h);
-/* Prints the HTML document. Requires s->current. */
+/* Prints the page. Requires s->current. */
 void status_page_print(FILE *out, const struct status_page *p,
     const struct status *v, const struct supervisor *s, const struct health *h);
 
