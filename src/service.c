@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-#include "parent.h"
+#include "service.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -41,7 +41,7 @@ struct parent {
  * status on failure. */
 static int
 prepare(
-    struct parent *p, const struct conf *conf, const struct parent_options *o)
+    struct parent *p, const struct conf *conf, const struct service_options *o)
 {
 	int n, i;
 
@@ -55,7 +55,7 @@ prepare(
 	if (o->is_successor && (!generation_raise_fd_limit(conf) ||
 				   !handover_request(&p->handover,
 				       conf->control_socket, &p->inherited)))
-		return PARENT_NO_DAEMON;
+		return SERVICE_NO_DAEMON;
 	if (o->is_daemon && !detach_begin())
 		return 1;
 	if (!signals_open()) {
@@ -214,7 +214,7 @@ run(struct parent *p, struct generation *first)
 }
 
 int
-parent_run(struct conf *conf, const struct parent_options *o)
+service_run(struct conf *conf, const struct service_options *o)
 {
 	struct parent *p = calloc(1, sizeof(*p));
 	struct generation *first;

@@ -4,17 +4,17 @@
  * workers. It never reads DNS messages.
  * Threads: single-threaded.
  */
-#ifndef PARENT_H
-#define PARENT_H
+#ifndef SERVICE_H
+#define SERVICE_H
 
 #include <stdbool.h>
 
 #include "base/log.h"
 #include "conf/conf.h"
 
-#define PARENT_NO_DAEMON 2
+#define SERVICE_NO_DAEMON 2
 
-struct parent_options {
+struct service_options {
 	bool is_daemon; /* detach once ready, log to syslog */
 	bool is_successor; /* replace a running daemon (-t) */
 	const char *pid_file; /* NULL: none */
@@ -22,8 +22,8 @@ struct parent_options {
 };
 
 /* Runs the daemon and takes ownership of conf. conf->file must be absolute, for
- * reloads. Returns the exit status, which is PARENT_NO_DAEMON if a graceful
+ * reloads. Returns the exit status, which is SERVICE_NO_DAEMON if a graceful
  * restart cannot obtain the running daemon's sockets. */
-int parent_run(struct conf *conf, const struct parent_options *options);
+int service_run(struct conf *conf, const struct service_options *options);
 
 #endif
