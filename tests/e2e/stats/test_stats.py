@@ -314,12 +314,13 @@ def test_inflight_updates_are_reported(start, targets, stats):
     one.reset(gate)
     daemon = start([one.config(timeout_ms=30000)], max_inflight_updates=2,
                    **stats.settings)
-    with daemon.tcp_client(), daemon.udp_client() as client:
-        # Check this first, before the idle connection times out.
-        stats.wait("tcp_connections", 1)
-        for owner in "abc":
+    with daemon.tcp_client() as stream, daemon.udp_client() as client:
+        stream.send(update("a"))  # an idle connection would time out
+        gate.wait(1)
+        for owner in "bc":
             client.send(update(owner))
         gate.wait(2)
+        stats.wait("tcp_connections", 1)
         stats.wait("dropped_total", 1, reason="inflight_limit")
         stats.wait("inflight_updates", 2)
         stats.wait(PENDING, 2, state="in_flight", target="one")

@@ -30,12 +30,23 @@ def test_loser_of_a_race_is_not_acknowledged(rig):
 
 def test_deletion_seen_first_on_a_refilled_target_is_repaired(rig):
     daemon, stale, current, wiped = rig.start("knot", "knot", "knot")
+    gate = daemon.links[current].transfer_gate
+
+    def hold_next_pass():
+        """It would give the refilled target the marker of its source."""
+        if data(wiped) != empty:
+            gate.clear()
     daemon.ctl("disable", stale.name)
     with daemon.without(stale):
         daemon.update("delete www")
-        wiped.wipe()
+        with daemon.without(wiped):
+            wiped.wipe()
+            empty = data(wiped)
+            daemon.links[wiped].on_update = hold_next_pass
         eventually(lambda: data(wiped), data(current))
+        daemon.links[wiped].on_update = lambda: None
     with current.stopped():
+        gate.set()
         daemon.ctl("enable", stale.name)
         daemon.wait_log(f"target {stale.name}: conflict")
     rig.converge(daemon)

@@ -68,7 +68,7 @@ def wait_forwarded(daemon, client, label):
 UNRESPONSIVE = {
     "silence": drop,
     "closed": fake.disconnect,
-    "slow": fake.stream(b"\0"),
+    "slow": fake.stream(b"\xff"),  # never a whole message
 }
 
 
@@ -79,7 +79,8 @@ def test_down_target_is_logged_once_and_skipped(start, targets, case, need):
     behaviour = UNRESPONSIVE[case]
     one, two, three = targets("one", "two", "three")
     daemon = start([one, two.config(timeout_ms=1000), three],
-                   require_confirmation=need)
+                   require_confirmation=need, control_socket=True)
+    daemon.ctl("wait")  # so that the update, not the first poll, fails first
     always(two, behaviour)
     with daemon.udp_client() as client:
         send(daemon, client)

@@ -132,7 +132,9 @@ def test_stalled_connection_times_out(start, targets, silence):
     """The normal timeout applies, and the next update uses a new connection."""
     one, = targets("one")
     daemon = start([one.config(transport="tcp", timeout_ms=1500)],
-                   unconfirmed="servfail")
+                   unconfirmed="servfail", control_socket=True)
+    # A late response to the first poll would show that the connection works.
+    daemon.ctl("wait")
     with daemon.udp_client() as client:
         for behaviour, want in ((silence, FAILED), (ok, SIGNED())):
             one.reset(behaviour)
