@@ -159,9 +159,6 @@ struct conf_key_file {
 bool conf_key_file_read(struct conf_ctx *ctx, const config_setting_t *at,
     const char *path, const struct name *name, struct conf_key_file *out);
 
-/* Reports libconfig's parse error, with its cause where that can be found. */
-void conf_syntax_report(struct conf_ctx *ctx);
-
 /* Validates constraints between settings, and sorts the client keys. */
 void conf_check(struct conf_ctx *ctx);
 

@@ -67,6 +67,17 @@ erase_strings(config_setting_t *setting)
 		erase_strings(config_setting_get_elem(setting, (unsigned)i));
 }
 
+static void
+report_parse_error(struct conf_ctx *ctx)
+{
+	char path[PATH_MAX];
+
+	conf_diag_error_at_line(ctx,
+	    conf_diag_path(ctx, config_error_file(&ctx->tree), path),
+	    (unsigned)config_error_line(&ctx->tree),
+	    config_error_text(&ctx->tree));
+}
+
 bool
 conf_load(struct conf *conf, const char *file, const struct conf_sink *sink)
 {
@@ -85,7 +96,7 @@ conf_load(struct conf *conf, const char *file, const struct conf_sink *sink)
 			    &conf_table_top, conf);
 			conf_check(&ctx);
 		} else {
-			conf_syntax_report(&ctx);
+			report_parse_error(&ctx);
 		}
 	}
 	fclose(in);
