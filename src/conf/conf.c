@@ -181,6 +181,19 @@ prefix_set_covers(const struct prefix_set *set, const struct addr *addr)
 		   sizeof(*set->prefixes), compare_to_prefix) != NULL;
 }
 
+static int
+compare_to_client(const void *name, const void *client)
+{
+	return name_cmp(name, &((const struct conf_client *)client)->tsig.name);
+}
+
+const struct conf_client *
+conf_find_client(const struct conf *conf, const struct name *name)
+{
+	return bsearch(name, conf->clients, conf->nclients,
+	    sizeof(*conf->clients), compare_to_client);
+}
+
 const struct conf_target *
 conf_find_target(const struct conf *conf, const char *name)
 {

@@ -240,6 +240,10 @@ bool conf_load(
 void conf_shrink(struct conf *conf);
 /* Erases the secrets and frees conf, which may be NULL. */
 void conf_free(struct conf *conf);
+/* Returns the client key with this lowercase name, or NULL. */
+const struct conf_client *conf_find_client(
+    const struct conf *conf, const struct name *name);
+
 /* Returns the target with this name, ignoring case, or NULL. */
 const struct conf_target *conf_find_target(
     const struct conf *conf, const char *name);

@@ -78,19 +78,6 @@ compare_secret(struct diff *d, const char *prefix, const struct conf_tsig *old,
 		emit(d, "%ssecret changed", prefix);
 }
 
-static int
-compare_names(const void *key, const void *client)
-{
-	return name_cmp(key, &((const struct conf_client *)client)->tsig.name);
-}
-
-static const struct conf_client *
-find_client(const struct conf *conf, const struct name *name)
-{
-	return bsearch(name, conf->clients, conf->nclients,
-	    sizeof(*conf->clients), compare_names);
-}
-
 static bool
 has_new_zones(const struct zone_set *old, const struct zone_set *new)
 {
@@ -142,12 +129,13 @@ compare_clients(struct diff *d, const struct conf *old, const struct conf *new)
 	for (i = 0; i < old->nclients; i++) {
 		const struct name *n = &old->clients[i].tsig.name;
 
-		if (find_client(new, n) == NULL)
+		if (conf_find_client(new, n) == NULL)
 			emit(d, "key %s: removed", name_text(n, name));
 	}
 	for (i = 0; i < new->nclients; i++) {
 		const struct conf_client *b = &new->clients[i];
-		const struct conf_client *a = find_client(old, &b->tsig.name);
+		const struct conf_client *a =
+		    conf_find_client(old, &b->tsig.name);
 
 		name_text(&b->tsig.name, name);
 		if (a == NULL) {

@@ -7,11 +7,11 @@
 #include <fcntl.h>
 
 #define BLANK " \t\r\n"
+#define PUNCTUATION "{};" /* single-character tokens */
 
 /* A tokeniser for key clauses. Tokens point into the text of the file. */
 struct lexer {
 	char *at;
-	const char *punctuation; /* single-character tokens */
 	unsigned line;
 	const char *error; /* the first error, or NULL */
 	unsigned error_line;
@@ -109,12 +109,11 @@ lexer_next(struct lexer *lex)
 		tok.kind = TOKEN_STRING;
 		tok.len = (size_t)(end - tok.text);
 		lex->at = end + 1;
-	} else if (strchr(lex->punctuation, *lex->at++) != NULL) {
+	} else if (strchr(PUNCTUATION, *lex->at++) != NULL) {
 		tok.kind = TOKEN_PUNCT;
 	} else {
 		tok.kind = TOKEN_WORD;
-		while (strchr(BLANK "\"", *lex->at) == NULL &&
-		       strchr(lex->punctuation, *lex->at) == NULL)
+		while (strchr(BLANK PUNCTUATION "\"", *lex->at) == NULL)
 			lex->at++;
 		tok.len = (size_t)(lex->at - tok.text);
 	}
@@ -321,8 +320,7 @@ bool
 conf_key_file_read(struct conf_ctx *ctx, const config_setting_t *at,
     const char *path, const struct name *name, struct conf_key_file *out)
 {
-	struct search s = {
-	    .lex = {.at = out->text, .punctuation = "{};", .line = 1},
+	struct search s = {.lex = {.at = out->text, .line = 1},
 	    .wanted = name,
 	    .other = "none",
 	    .out = out};

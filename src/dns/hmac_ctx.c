@@ -68,15 +68,3 @@ hmac_end(struct hmac *h, uint8_t mac[HMAC_MAC_MAX])
 
 	return HMAC_Final(h->ctx, mac, &len) == 1;
 }
-
-bool
-hmac_compute(struct hmac *h, const struct hmac_part *parts, size_t nparts,
-    uint8_t mac[HMAC_MAC_MAX])
-{
-	bool ok = hmac_begin(h);
-	size_t i;
-
-	for (i = 0; i < nparts; i++)
-		ok = ok && hmac_add(h, parts[i].data, parts[i].len);
-	return ok && hmac_end(h, mac);
-}

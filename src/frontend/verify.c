@@ -37,26 +37,6 @@ verify_hmac(const struct verifier *v, const struct conf_client *client)
 	return client != NULL ? v->hmacs[client - v->conf->clients] : NULL;
 }
 
-/* conf->clients is sorted by name_cmp. */
-static const struct conf_client *
-find_client(const struct conf *conf, const struct name *key)
-{
-	size_t low = 0, high = conf->nclients;
-
-	while (low < high) {
-		size_t mid = low + (high - low) / 2;
-		int order = name_cmp(key, &conf->clients[mid].tsig.name);
-
-		if (order == 0)
-			return &conf->clients[mid];
-		if (order < 0)
-			high = mid;
-		else
-			low = mid + 1;
-	}
-	return NULL;
-}
-
 /* Returns the key's algorithm or truncated variant with this name, or NULL. */
 static const struct hmac_alg *
 find_alg(const struct conf_tsig *key, const struct name *wire)
@@ -102,7 +82,7 @@ check_tsig(
 	if (!tsig_parse(req->data, req->len, req->msg.tsig_start, &req->tsig))
 		return reject(STAT_MALFORMED, RCODE_FORMERR);
 	req->has_tsig = true;
-	client = find_client(v->conf, &req->tsig.key);
+	client = conf_find_client(v->conf, &req->tsig.key);
 	if (client != NULL)
 		policy.alg = find_alg(&client->tsig, &req->tsig.alg);
 	if (policy.alg == NULL)

@@ -34,11 +34,24 @@ hmac_free(struct hmac *h)
 }
 
 bool
-hmac_compute(struct hmac *h, const struct hmac_part *parts, size_t nparts,
-    uint8_t mac[HMAC_MAC_MAX])
+hmac_begin(struct hmac *h)
 {
-	(void)parts;
-	(void)nparts;
+	(void)h;
+	return true;
+}
+
+bool
+hmac_add(struct hmac *h, const void *data, size_t len)
+{
+	(void)h;
+	(void)data;
+	(void)len;
+	return true;
+}
+
+bool
+hmac_end(struct hmac *h, uint8_t mac[HMAC_MAC_MAX])
+{
 	memset(mac, (int)h->hash, HMAC_MAC_MAX);
 	return !is_failing;
 }
