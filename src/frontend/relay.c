@@ -70,9 +70,8 @@ static bool
 flush(struct relay *r, size_t to)
 {
 	struct relay_packet *p = &r->out[to];
-	struct sock_part part = {p->data, p->end};
 
-	if (p->end > 0 && sock_send_packet(r->fds->fds[to][1], &part, 1))
+	if (p->end > 0 && sock_send_packet(r->fds->fds[to][1], p->data, p->end))
 		p->end = 0;
 	return p->end == 0;
 }
@@ -110,11 +109,9 @@ relay_flush(struct relay *r)
 bool
 relay_receive(struct relay *r)
 {
-	struct sock_part part = {r->in.data, sizeof(r->in.data)};
-
 	r->in.start = 0;
-	return sock_receive_packet(
-	    r->fds->fds[r->self][0], &part, 1, &r->in.end);
+	return sock_receive_packet(r->fds->fds[r->self][0], r->in.data,
+	    sizeof(r->in.data), &r->in.end);
 }
 
 /* The packet is untrusted: the sending worker may be compromised. */

@@ -314,40 +314,21 @@ sock_shutdown_write(int fd)
 	return shutdown(fd, SHUT_WR);
 }
 
-#define PARTS_MAX 2
-
-static struct msghdr
-make_msghdr(
-    struct iovec iov[PARTS_MAX], const struct sock_part *parts, size_t n)
+bool
+sock_send_packet(int fd, const void *data, size_t len)
 {
-	struct msghdr msg = {.msg_iov = iov};
-	size_t i;
-
-	for (i = 0; i < n && i < PARTS_MAX; i++)
-		iov[i] = (struct iovec){parts[i].data, parts[i].len};
-	msg.msg_iovlen = i;
-	return msg;
+	return send(fd, data, len, MSG_NOSIGNAL) != -1;
 }
 
 bool
-sock_send_packet(int fd, const struct sock_part *parts, size_t n)
+sock_receive_packet(int fd, void *data, size_t cap, size_t *len)
 {
-	struct iovec iov[PARTS_MAX];
-	struct msghdr msg = make_msghdr(iov, parts, n);
+	struct iovec iov = {data, cap};
+	struct msghdr msg = {.msg_iov = &iov, .msg_iovlen = 1};
+	ssize_t n = recvmsg(fd, &msg, 0);
 
-	return sendmsg(fd, &msg, MSG_NOSIGNAL) != -1;
-}
-
-bool
-sock_receive_packet(
-    int fd, const struct sock_part *parts, size_t n, size_t *len)
-{
-	struct iovec iov[PARTS_MAX];
-	struct msghdr msg = make_msghdr(iov, parts, n);
-	ssize_t got = recvmsg(fd, &msg, 0);
-
-	*len = got > 0 ? (size_t)got : 0;
-	return got > 0 && (msg.msg_flags & MSG_TRUNC) == 0;
+	*len = n > 0 ? (size_t)n : 0;
+	return n > 0 && (msg.msg_flags & MSG_TRUNC) == 0;
 }
 
 ssize_t

@@ -63,17 +63,12 @@ void sock_poll(struct pollfd *pfd, size_t n, uint64_t until_us);
 
 /* Half-closes a connection: the peer reads EOF, but can still send. */
 int sock_shutdown_write(int fd);
-/* One of at most two buffers that make up a packet. */
-struct sock_part {
-	void *data;
-	size_t len;
-};
-/* Sends n parts atomically as one packet. Returns false on failure. */
-bool sock_send_packet(int fd, const struct sock_part *parts, size_t n);
-/* Receives one packet of *len bytes; false if there is none or it is too
- * big. */
-bool sock_receive_packet(
-    int fd, const struct sock_part *parts, size_t n, size_t *len);
+/* Sends len bytes as one packet. Returns false on failure. */
+bool sock_send_packet(int fd, const void *data, size_t len);
+
+/* Receives one packet and sets *len. Returns false if there is none, or if it
+ * exceeds cap bytes. */
+bool sock_receive_packet(int fd, void *data, size_t cap, size_t *len);
 /* Writes to a pipe; atomic up to _POSIX_PIPE_BUF bytes. */
 ssize_t sock_write(int fd, const void *data, size_t len);
 /* Reads up to len bytes from a pipe. */

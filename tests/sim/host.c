@@ -157,39 +157,22 @@ sock_read(int fd, void *data, size_t len)
 }
 
 bool
-sock_send_packet(int fd, const struct sock_part *parts, size_t n)
+sock_send_packet(int fd, const void *data, size_t len)
 {
-	static uint8_t data[2 * DNS_MSG_MAX];
-	size_t len = 0, i;
-
-	for (i = 0; i < n; i++) {
-		must(len + parts[i].len <= sizeof(data));
-		if (parts[i].len > 0)
-			memcpy(data + len, parts[i].data, parts[i].len);
-		len += parts[i].len;
-	}
 	put(queue_of(fd), net_datagram(data, len));
 	return true;
 }
 
 bool
-sock_receive_packet(
-    int fd, const struct sock_part *parts, size_t n, size_t *len)
+sock_receive_packet(int fd, void *data, size_t cap, size_t *len)
 {
 	struct datagram *d = take(queue_of(fd));
-	size_t at = 0, i;
 
 	if (d == NULL)
 		return false;
+	must(d->len <= cap);
 	*len = d->len;
-	for (i = 0; i < n && at < d->len; i++) {
-		size_t part = d->len - at;
-
-		if (part > parts[i].len)
-			part = parts[i].len;
-		memcpy(parts[i].data, d->data + at, part);
-		at += part;
-	}
+	memcpy(data, d->data, d->len);
 	return true;
 }
 

@@ -234,7 +234,6 @@ test_invalid_relay_header_is_rejected(void **state)
 	struct relay_msg msg = {.kind = RELAY_RESULT};
 	const uint8_t *data;
 	struct relay_fds relays;
-	struct sock_part part = {&msg, sizeof(msg)};
 	struct relay *r;
 	size_t i;
 
@@ -245,7 +244,8 @@ test_invalid_relay_header_is_rejected(void **state)
 	for (i = 0; i < NELEM(rows); i++) {
 		msg.from = rows[i].from;
 		msg.len = rows[i].len;
-		assert_true(sock_send_packet(relays.fds[0][1], &part, 1));
+		assert_true(
+		    sock_send_packet(relays.fds[0][1], &msg, sizeof(msg)));
 		assert_true(relay_receive(r));
 		assert_int_equal(relay_next(r, &msg, &data), rows[i].is_ok);
 		assert_false(relay_next(r, &msg, &data));
