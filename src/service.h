@@ -14,6 +14,7 @@
 
 #define SERVICE_NO_DAEMON 2
 
+/* The command-line options that affect a running daemon. */
 struct service_options {
 	bool is_daemon; /* detach once ready, log to syslog */
 	bool is_successor; /* replace a running daemon (-t) */

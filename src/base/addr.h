@@ -24,6 +24,7 @@ struct addr {
 	};
 };
 
+/* A network: the first bits of addr. The remaining ones are zero. */
 struct prefix {
 	struct addr addr;
 	unsigned bits;

@@ -16,6 +16,7 @@
 
 #include "base/compat.h"
 
+/* Severities, from the most severe to the most verbose. */
 enum log_level {
 	LEVEL_ERROR,
 	LEVEL_WARNING,

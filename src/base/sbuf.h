@@ -11,6 +11,7 @@
 
 #include "base/compat.h"
 
+/* A string under construction. */
 struct sbuf {
 	char *text;
 	size_t len; /* without the terminating NUL */

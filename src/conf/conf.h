@@ -161,6 +161,7 @@ struct conf_client {
 	enum conf_unconfirmed unconfirmed;
 };
 
+/* The "transport" setting of a target. */
 enum conf_transport { TRANSPORT_AUTO, TRANSPORT_TCP, TRANSPORT_UDP };
 
 /* A name server to which updates are forwarded. */
@@ -219,6 +220,7 @@ struct conf {
 	bool is_masked; /* some secret is conf_print()'s placeholder */
 };
 
+/* An error makes conf_load() fail; a warning does not. */
 enum conf_severity { CONF_WARNING, CONF_ERROR };
 
 /* Receives diagnostics. line is 0 if unknown; message has no newline. */

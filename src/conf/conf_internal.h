@@ -36,6 +36,7 @@ struct conf_ctx {
 	bool has_error;
 };
 
+/* The syntax of a setting's value. */
 enum conf_type {
 	CONF_UINT,
 	CONF_BOOL,
@@ -47,6 +48,7 @@ enum conf_type {
 	CONF_GROUPS /* a group, or a list of them */
 };
 
+/* A word that a setting accepts, and the number stored for it. */
 struct conf_keyword {
 	const char *text;
 	unsigned value;

@@ -13,6 +13,7 @@
 
 #include "ctl/comparison.h"
 
+/* The command-line options of "ddns-muxctl sync". */
 struct resolve_options {
 	const char *source; /* a target's name */
 	const char *name; /* NULL: the whole zone */

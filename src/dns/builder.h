@@ -11,6 +11,7 @@
 
 #define BUILDER_SLOTS 4096 /* a power of two */
 
+/* A message under construction, and its compression table. */
 struct builder {
 	struct wr w;
 	unsigned counts[4]; /* by enum msg_section */

@@ -23,6 +23,7 @@
 #define OPCODE_QUERY 0
 #define OPCODE_UPDATE 5
 
+/* Response codes (RFC 1035 4.1.1, RFC 2136 2.2). */
 enum rcode {
 	RCODE_NOERROR = 0,
 	RCODE_FORMERR = 1,

@@ -18,6 +18,7 @@
 
 #define HMAC_MAC_MAX 64 /* octets, SHA-512 */
 
+/* The hash function on which an HMAC algorithm is based. */
 enum hmac_hash {
 	HASH_MD5,
 	HASH_SHA1,
@@ -37,6 +38,7 @@ struct hmac_alg {
 	bool is_weak;
 };
 
+/* A piece of the input to hmac_compute(), of len bytes. */
 struct hmac_part {
 	const void *data;
 	size_t len;

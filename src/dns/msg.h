@@ -21,6 +21,7 @@
 /* In a query, these are question, answer, authority and additional. */
 enum msg_section { MSG_ZONE, MSG_PREREQ, MSG_UPDATE, MSG_ADDITIONAL };
 
+/* A resource record (RFC 1035 4.1.3), with its owner decompressed. */
 struct rr {
 	struct name owner;
 	uint16_t type;
@@ -38,6 +39,7 @@ struct msg_opt {
 	bool is_malformed; /* duplicate, non-root owner or invalid options */
 };
 
+/* A parsed message. Offsets are from the start of its header. */
 struct msg {
 	uint16_t id;
 	uint16_t flags;
@@ -58,6 +60,7 @@ struct msg {
 	size_t tsig_start; /* offset of the TSIG record, 0 if there is none */
 };
 
+/* The result of msg_parse(). */
 enum msg_result { MSG_OK, MSG_SHORT, MSG_FORMERR };
 
 /*
@@ -78,6 +81,7 @@ void rr_read(struct rd *r, struct rr *rr);
 /* Returns whether the zone section has exactly one, well-formed entry. */
 bool msg_zone_is_single(const struct msg *m);
 
+/* The result of msg_find_answer(). */
 enum msg_answer { MSG_ANSWER_FOUND, MSG_ANSWER_NONE, MSG_ANSWER_FAILED };
 
 /* Finds the first record of the queried name and type in a response; CNAMEs are

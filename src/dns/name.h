@@ -18,6 +18,7 @@
 #define NAME_STEPS_PER_OCTET 4
 #define NAME_TEXT_MAX 1025 /* each octet as \DDD, and the NUL */
 
+/* A fully qualified name: length-prefixed labels, ending with the root. */
 struct name {
 	uint8_t len; /* 1..255, the root label included */
 	uint8_t data[NAME_LEN_MAX];

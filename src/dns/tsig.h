@@ -22,6 +22,7 @@
 #define TSIG_FUDGE_S 300
 #define TSIG_OTHER_TIME_LEN 6 /* octets of Other Data with BADTIME */
 
+/* Values of the Error field (RFC 8945 3). */
 enum tsig_error {
 	TSIG_ERROR_NONE = 0,
 	TSIG_ERROR_BADSIG = 16,
@@ -60,6 +61,7 @@ struct tsig_policy {
 	uint64_t now_s;
 };
 
+/* The result of verifying a TSIG record (RFC 8945 5.2). */
 enum tsig_result {
 	TSIG_OK,
 	TSIG_FORMERR, /* invalid MAC length (RFC 8945 5.2.2.1) */

@@ -14,6 +14,7 @@
 
 #define TSIG_UNSIGNED_MAX 99 /* consecutive unsigned messages */
 
+/* The MAC chain of one response, for signing or for verification. */
 struct tsig_stream {
 	struct hmac *hmac;
 	struct mac prior; /* MAC of the last signed message */

@@ -15,6 +15,7 @@
 #include <stdint.h>
 #include <string.h>
 
+/* A read cursor. */
 struct rd {
 	const uint8_t *base; /* start of the message, for decompression */
 	size_t pos; /* offset from base */
@@ -23,6 +24,7 @@ struct rd {
 	bool failed;
 };
 
+/* A write cursor. pos and end are offsets from base; pos <= end. */
 struct wr {
 	uint8_t *base;
 	size_t pos;

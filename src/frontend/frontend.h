@@ -14,6 +14,7 @@
 #include "frontend/verify.h"
 #include "frontend/worker_stats.h"
 
+/* The state that all of a worker's client requests share. */
 struct frontend {
 	const struct conf *conf;
 	uint64_t now_us; /* mono_us() at the start of this loop iteration */

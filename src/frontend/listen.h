@@ -13,6 +13,7 @@
 
 #define LISTENERS_MAX (2 * CONF_LISTEN_MAX)
 
+/* The sockets that are bound to one address, for UDP or for TCP. */
 struct listener {
 	struct addr configured; /* as configured */
 	struct addr addr; /* as bound: port 0 is replaced by the actual port */
@@ -21,6 +22,7 @@ struct listener {
 	int fds[CONF_WORKERS_MAX];
 };
 
+/* All listeners of one configuration. */
 struct listen_set {
 	size_t count;
 	struct listener listeners[LISTENERS_MAX];

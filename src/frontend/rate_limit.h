@@ -14,6 +14,7 @@
 
 #define RATE_LIMIT_BUCKETS 4096
 
+/* The count of all sources with the same hash. */
 struct rate_limit_bucket {
 	uint64_t since_us;
 	unsigned used; /* responses in the second that began at since_us */

@@ -27,12 +27,14 @@ struct relay_fds {
 	size_t count;
 };
 
+/* The type of a message between workers. */
 enum relay_kind {
 	RELAY_UPDATE,
 	RELAY_RESULT,
 	RELAY_DONE /* the sender will relay no more updates */
 };
 
+/* The header of a message between workers, in the native memory layout. */
 struct relay_msg {
 	enum relay_kind kind;
 	uint32_t from; /* index of the origin worker */

@@ -38,6 +38,7 @@
  * short because an eavesdropper could spoof the source. */
 #define REPLAY_RETRY_S 15
 
+/* The state of a local entry; see the top of this file. */
 enum replay_state {
 	REPLAY_UNUSED,
 	REPLAY_INFLIGHT, /* being processed */
@@ -45,6 +46,7 @@ enum replay_state {
 	REPLAY_NO_RESPONSE /* failed silently; may be retransmitted */
 };
 
+/* An entry of the local table. Times are Unix time. */
 struct replay_entry {
 	uint64_t tag; /* hash of the MAC */
 	uint64_t expires_s;
@@ -65,12 +67,14 @@ struct replay_shared {
 	_Atomic uint64_t words[];
 };
 
+/* One worker's view of the cache: its local table and the shared one. */
 struct replay {
 	size_t nsets; /* a power of two */
 	struct replay_entry *local;
 	struct replay_shared *shared;
 };
 
+/* How to handle an update, given what the cache contains. */
 enum replay_result {
 	REPLAY_NEW, /* process the update */
 	REPLAY_IGNORE, /* the original is still in flight */

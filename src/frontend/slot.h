@@ -58,6 +58,7 @@ struct request_origin {
 /* Slots for queries, in addition to those for updates. */
 #define SLOT_QUERIES_MAX 256
 
+/* The transitions are listed at the top of this file. */
 enum slot_state {
 	SLOT_UNUSED,
 	SLOT_SPARE, /* receives the next request */
@@ -68,6 +69,7 @@ enum slot_state {
 	SLOT_STATES
 };
 
+/* One client request. Times are those of mono_us(). */
 struct slot {
 	TAILQ_ENTRY(slot) link; /* in the list of its state */
 	enum slot_state state;
@@ -84,6 +86,7 @@ struct slot {
 
 TAILQ_HEAD(slot_list, slot);
 
+/* All slots of a worker, in one list per state. */
 struct slots {
 	struct slot *all;
 	size_t count;

@@ -12,8 +12,10 @@
 #include "request/response.h"
 #include "stats/stats.h"
 
+/* What to do with a client's message. */
 enum action { ACTION_DROP, ACTION_RESPOND, ACTION_UPDATE, ACTION_QUERY };
 
+/* The keys, and the current Unix time, for verifying TSIG records. */
 struct verifier {
 	const struct conf *conf;
 	struct hmac *const *hmacs; /* by index into conf->clients */

@@ -26,6 +26,7 @@ struct report_block {
 	size_t index; /* target index, or half of BLOCK_WORKER */
 };
 
+/* A worker's counters, and the progress of its current report. */
 struct worker_stats {
 	const struct conf *conf;
 	struct target *const *targets;

@@ -12,6 +12,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+/* A ring buffer of fixed-size items, for one producer and one consumer. */
 struct queue {
 	_Atomic size_t head; /* next item to pop; written by the consumer */
 	_Atomic size_t tail; /* next item to push; written by the producer */
@@ -31,6 +32,7 @@ bool queue_pop(struct queue *q, void *item);
 /* Returns whether the queue is empty. Exact only in the consumer's thread. */
 bool queue_is_empty(struct queue *q);
 
+/* A pipe with which other threads interrupt a consumer's poll(). */
 struct wakeup {
 	atomic_bool is_sleeping;
 	atomic_bool is_stopping; /* the consumer thread must exit */

@@ -15,6 +15,7 @@
 #define STREAM_PREFIX_LEN 2
 #define STREAM_FRAME_MAX (STREAM_PREFIX_LEN + 65535)
 
+/* The result of reading from or writing to a connection. */
 enum stream_io {
 	STREAM_OK, /* data was transferred, or there was nothing to do */
 	STREAM_AGAIN, /* would block */

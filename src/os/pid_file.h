@@ -8,6 +8,7 @@
 
 #include <stdbool.h>
 
+/* An open PID file; fd is -1 if there is none. */
 struct pid_file {
 	const char *path; /* NULL if no PID file is used */
 	int fd; /* closing it releases the lock */

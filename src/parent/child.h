@@ -29,6 +29,7 @@ struct child_sink {
 	void *arg;
 };
 
+/* One worker process. Times are those of mono_us(). */
 struct child {
 	pid_t pid; /* 0: not running */
 	size_t index;

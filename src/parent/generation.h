@@ -22,6 +22,7 @@
 
 #define GENERATIONS_MAX 4 /* one serves, one starts, the others drain */
 
+/* The transitions are listed at the top of this file. */
 enum generation_state {
 	GENERATION_STARTING,
 	GENERATION_WAITING,
@@ -29,6 +30,7 @@ enum generation_state {
 	GENERATION_DRAINING
 };
 
+/* One configuration, with its listeners and its workers. */
 struct generation {
 	TAILQ_ENTRY(generation) link;
 	struct generation_env *env;

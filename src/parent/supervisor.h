@@ -16,6 +16,7 @@
 	((size_t)GENERATIONS_MAX * CONF_WORKERS_MAX * CHILD_PFDS)
 #define RELOAD_TEXT_SIZE 16384
 
+/* Whether the daemon is running and, if not, why it is exiting. */
 enum supervisor_state {
 	SUPERVISOR_RUNNING,
 	SUPERVISOR_STOPPING, /* received SIGTERM or SIGINT */
@@ -23,6 +24,7 @@ enum supervisor_state {
 	SUPERVISOR_FAILED /* start-up failed */
 };
 
+/* The progress and the result of configuration reloads. */
 struct reload {
 	bool is_requested;
 	uint64_t started; /* reloads started, including one in progress */
@@ -35,11 +37,13 @@ struct reload {
 /* Result of "ddns-muxctl compare" for all zones. */
 enum compared { COMPARED_EQUAL, COMPARED_DIFFERENT, COMPARED_FAILED };
 
+/* The last such result, and when it was reported. */
 struct comparison_result {
 	uint64_t at_s; /* Unix time; 0: never compared */
 	enum compared result;
 };
 
+/* The parent's state for all generations. */
 struct supervisor {
 	enum supervisor_state state;
 	struct generation_env env;

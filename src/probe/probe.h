@@ -17,6 +17,7 @@
 #include "target/aggregate.h"
 #include "target/forward.h"
 
+/* The steps of a probe, in the order in which they are sent. */
 enum probe_kind {
 	PROBE_QUERY, /* the zone's SOA */
 	PROBE_UPDATE, /* only a prerequisite: the apex is in use */
@@ -26,6 +27,7 @@ enum probe_kind {
 /* Maximum probe length: the zone section and two short RRs without RDATA. */
 #define PROBE_LEN_MAX (DNS_HEADER_LEN + NAME_LEN_MAX + 4 + 64)
 
+/* The message of one step. */
 struct probe {
 	struct request req; /* points into data */
 	uint8_t data[PROBE_LEN_MAX];
@@ -60,6 +62,7 @@ struct probe_step {
 	int64_t offset_s; /* the target's clock minus the local clock */
 };
 
+/* The results of all steps, which a worker sends to the parent. */
 struct probe_result {
 	uint32_t id;
 	uint32_t target;

@@ -1,9 +1,14 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * Proxies a query to one target at a time, preferring those that are up and in
- * sync. A query waits for capacity, is sent, and then either completes or, on
- * an error or timeout, waits for the next target. Zone transfers are passed to
- * xfr_proxy.h with their connection.
+ * sync. Zone transfers are passed to xfr_proxy.h with their connection. A
+ * query's state is query_state.is_sent:
+ *
+ *   waiting -> sent  the best remaining target has capacity
+ *   sent -> waiting  an error RCODE, or a timeout
+ *   sent -> done     a verified NOERROR or NXDOMAIN
+ *   waiting -> done  no target is left, or none had capacity in time
+ *
  * Ownership: the worker. Threads: its main thread.
  */
 #ifndef QUERY_QUERY_PROXY_H
@@ -17,6 +22,7 @@
 /* Queries in flight at one target; more would delay its updates. */
 #define QUERY_PROXY_INFLIGHT_MAX 16
 
+/* The targets available for queries, and their load. */
 struct query_proxy {
 	/* Set once by the owner; all must outlive this structure. */
 	struct frontend *frontend;

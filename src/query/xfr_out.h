@@ -11,6 +11,7 @@
 #include "dns/tsig_stream.h"
 #include "request/request.h"
 
+/* One outgoing zone transfer, and its current message. */
 struct xfr_out {
 	const struct request *query;
 	struct hmac *hmac; /* for the client's key */

@@ -17,6 +17,7 @@
 #include "dns/tsig.h"
 #include "dns/update.h"
 
+/* A message of len bytes at data, and the results of parsing it. */
 struct request {
 	uint64_t id; /* of an accepted update, for the log */
 	const uint8_t *data;

@@ -16,12 +16,14 @@
  * signed TSIG is shorter, because its algorithm name is a known one. */
 #define RESPONSE_LEN_MAX (12 + 259 + 11 + 255 + 10 + 255 + 16)
 
+/* Whether a response has a TSIG record, and a MAC in it (RFC 8945 5.3). */
 enum response_sign {
 	RESPONSE_WITHOUT_TSIG, /* no TSIG record */
 	RESPONSE_UNSIGNED, /* a TSIG record with an empty MAC */
 	RESPONSE_SIGNED /* only if the request had a valid MAC */
 };
 
+/* The contents of a response that ddns-mux generates itself. */
 struct response {
 	enum rcode rcode;
 	enum response_sign sign;

@@ -14,6 +14,7 @@
 #define HISTORY_POINTS 144
 #define HISTORY_INTERVAL_S 600
 
+/* A summary of one interval of HISTORY_INTERVAL_S. */
 struct history_point {
 	uint8_t state; /* highest enum target_state sampled */
 	uint32_t responses; /* responses to updates */

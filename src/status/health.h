@@ -24,6 +24,7 @@
 
 #define HEALTH_RECENT_POLLS 8
 
+/* Ordered by severity; see the top of this file. */
 enum target_state {
 	TARGET_UNKNOWN,
 	TARGET_UP,
@@ -33,6 +34,7 @@ enum target_state {
 	TARGET_DISABLED
 };
 
+/* The state of one target, and the polls from which it is derived. */
 struct target_health {
 	uint64_t since_s; /* Unix time of the last state change */
 	enum target_state state;
@@ -51,6 +53,7 @@ struct target_health {
 	char name[CONF_NAME_MAX];
 };
 
+/* The health of all targets, indexed as in the current configuration. */
 struct health {
 	unsigned generation; /* of targets[]; see parent/generation.h */
 	uint32_t polls;

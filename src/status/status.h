@@ -19,6 +19,7 @@ enum daemon_state {
 	STATE_DOWN = 2 /* no workers, or require_confirmation cannot be met */
 };
 
+/* The output formats of "ddns-muxctl status". */
 enum status_format {
 	STATUS_TEXT,
 	STATUS_EXPLAINED, /* text with a legend and all zones */

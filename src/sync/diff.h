@@ -48,6 +48,7 @@ struct diff_expired {
 	struct stamp stamp;
 };
 
+/* One comparison of a zone across targets. */
 struct diff {
 	/* Parameters. */
 	const struct name *zone;

@@ -14,11 +14,13 @@
 
 #define NAME_SUMS_MAX ((size_t)1 << 24)
 
+/* A name's hash, and the sum of the hashes of its records. */
 struct name_sum {
 	uint64_t name;
 	uint64_t sum;
 };
 
+/* A growing array of sums; capacity is in entries. */
 struct name_sums {
 	struct name_sum *sums;
 	size_t count;

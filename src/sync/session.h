@@ -19,6 +19,7 @@
 #define SESSION_FAILED (-1) /* an update may or may not have been applied */
 #define SESSION_TOO_LARGE (-2) /* the request was not sent */
 
+/* The connections to the targets, and the zone being worked on. */
 struct session {
 	const struct conf *conf;
 	const struct name *zone;

@@ -3,6 +3,14 @@
  * What has been verified of each synced zone on each target. The table is in
  * memory that the parent shares with all workers, so that they all prefer
  * other targets for queries as soon as one misses an update.
+ *
+ *   any -> IN_SYNC     a pass has found no difference
+ *   any -> CONFLICT    it has found only differences that it may not repair
+ *   any -> BEHIND      it has found names to repair, or a new or restored zone
+ *   any -> FAILED      it could not transfer or repair the zone
+ *   any -> UNVERIFIED  it had no verified target to compare with
+ *   IN_SYNC, CONFLICT -> UNVERIFIED  a missed update, or a lost connection
+ *
  * Threads: only the worker that owns a zone writes its entries. Readers in
  * other processes treat them as untrusted.
  */
@@ -15,6 +23,7 @@
 
 #define SYNC_REASON_SIZE 256
 
+/* The transitions are listed at the top of this file. */
 enum sync_state {
 	SYNC_UNVERIFIED, /* not compared since it may have missed an update */
 	SYNC_IN_SYNC,

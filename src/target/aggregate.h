@@ -14,6 +14,7 @@
 #include "dns/dns.h"
 #include "request/route.h"
 
+/* What a target's result means for the confirmation of an update. */
 enum outcome_class {
 	OUTCOME_PENDING, /* no result yet */
 	OUTCOME_APPLIED, /* verified NOERROR */

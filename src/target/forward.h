@@ -36,6 +36,7 @@ size_t forward_write(const struct request *req, const struct conf_tsig *tsig,
     struct hmac *hmac, struct forward_state *forward,
     uint8_t wire[DNS_MSG_MAX]);
 
+/* What the validation of a response has found. */
 enum forward_status {
 	FORWARD_NO_RESPONSE, /* nothing received */
 	FORWARD_IGNORED, /* invalid or unverified; see cause */
@@ -44,6 +45,7 @@ enum forward_status {
 	FORWARD_TRUNCATED, /* retry over TCP */
 };
 
+/* A summary of a target's response. */
 struct forward_response {
 	enum forward_status kind;
 	enum target_counter cause;
@@ -54,6 +56,7 @@ struct forward_response {
 	uint64_t target_time; /* Unix time from a verified TSIG, else 0 */
 };
 
+/* The request and the key against which a response is validated. */
 struct forward_context {
 	const struct request *req;
 	const struct conf_tsig *tsig;

@@ -21,8 +21,10 @@
 
 #include "target/forward.h"
 
+/* The transport protocol of a request to a target. */
 enum proto { PROTO_UDP, PROTO_TCP };
 
+/* The transitions are listed at the top of this file. */
 enum pending_state {
 	PENDING_UNUSED,
 	PENDING_WAITING, /* to be sent */
@@ -31,6 +33,7 @@ enum pending_state {
 	PENDING_STATES
 };
 
+/* One outstanding request. Times are those of mono_us(). */
 struct pending {
 	TAILQ_ENTRY(pending) link; /* in the list of its state */
 	LIST_ENTRY(pending) hash_link; /* while it is sent or overdue */
@@ -51,6 +54,7 @@ struct pending {
 TAILQ_HEAD(pending_list, pending);
 LIST_HEAD(pending_bucket, pending);
 
+/* All requests of one target. */
 struct pending_table {
 	struct pending_list list[PENDING_STATES]; /* FIFO, except as below */
 	size_t count[PENDING_STATES];

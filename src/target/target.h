@@ -31,6 +31,7 @@ struct target_job {
 	uint8_t *response; /* DNS_MSG_MAX bytes for the response, or NULL */
 };
 
+/* The result of a job; slot is that of its struct target_job. */
 struct target_result {
 	uint32_t slot;
 	struct outcome outcome;
@@ -39,6 +40,7 @@ struct target_result {
 	bool is_unreachable; /* cannot connect, or responds to nothing */
 };
 
+/* The parameters of target_new(). */
 struct target_setup {
 	const struct conf *conf;
 	size_t index; /* into conf->targets */

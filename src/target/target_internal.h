@@ -17,8 +17,10 @@
 
 enum { PFD_UDP, PFD_TCP, PFD_WAKEUP, TARGET_PFDS };
 
+/* The transitions are listed at the top of target_io.c. */
 enum tcp_state { TCP_CLOSED, TCP_CONNECTING, TCP_OPEN };
 
+/* The TCP connection to a target. Times are those of mono_us(). */
 struct target_tcp {
 	int fd; /* -1: none */
 	enum tcp_state state;
@@ -39,6 +41,7 @@ struct target_udp {
 	uint8_t receive_buf[DNS_MSG_MAX];
 };
 
+/* One target in one worker. The fields are grouped by thread. */
 struct target {
 	/* Constant once the thread runs. */
 	const struct conf *conf;

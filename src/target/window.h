@@ -17,6 +17,7 @@
  * latency alone therefore does not shrink the window. */
 #define WINDOW_LATE_US 200000
 
+/* The limit, and the samples from which it is computed. */
 struct window {
 	unsigned max, limit;
 	uint64_t since_us; /* when this interval of WINDOW_LATE_US / 2 began */

@@ -34,8 +34,10 @@ struct record {
 	struct rd rdata; /* as received; optional */
 };
 
+/* The transitions are listed at the top of this file. */
 enum xfr_in_state { XFR_REQUESTED, XFR_STARTED, XFR_ENDED, XFR_FAILED };
 
+/* One incoming zone transfer. */
 struct xfr_in {
 	enum xfr_in_state state;
 	const char *error;

@@ -14,6 +14,7 @@
 /* Once a quorum > 1 is met, await the rest until sent_us plus this. */
 #define FANOUT_QUORUM_WAIT_US 50000
 
+/* One update's confirmation strategy, and the results of its targets. */
 struct fanout {
 	unsigned strategy; /* require_confirmation: the key's, else global */
 	enum update_kind kind;

@@ -21,6 +21,7 @@
 #include "update/fanout.h"
 #include "update/order.h"
 
+/* The transitions are listed at the top of this file. */
 enum update_state {
 	UPDATE_QUEUED, /* behind an earlier update of one of its names */
 	UPDATE_READING, /* querying the markers and stamps */
