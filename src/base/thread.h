@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-/* Threads of a worker. They block all signals, which the main thread handles.
- */
+/* A worker's threads. They block all signals; the main thread handles them. */
 #ifndef BASE_THREAD_H
 #define BASE_THREAD_H
 

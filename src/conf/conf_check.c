@@ -128,15 +128,15 @@ check_target(struct conf_ctx *ctx, size_t nth)
 	if (has_address)
 		conf_diag_error(ctx,
 		    locate_setting(ctx, "targets", nth, "address"),
-		    "another target has the same address %s, key and "
-		    "source_address",
+		    "another target has the same address %s, "
+		    "key and source_address",
 		    addr_text(&t->addr, target_text));
 	if (t->source_address.sa.sa_family != AF_UNSPEC &&
 	    t->source_address.sa.sa_family != t->addr.sa.sa_family)
 		conf_diag_error(ctx,
 		    locate_setting(ctx, "targets", nth, "source_address"),
-		    "\"source_address\" and \"address\" have different address "
-		    "families");
+		    "\"source_address\" and \"address\" have "
+		    "different address families");
 	listener = find_listener(&t->addr, conf->listen_udp, conf->nlisten_udp);
 	if (listener == NULL)
 		listener = find_listener(
@@ -144,8 +144,8 @@ check_target(struct conf_ctx *ctx, size_t nth)
 	if (listener != NULL)
 		conf_diag_error(ctx,
 		    locate_setting(ctx, "targets", nth, "address"),
-		    "forwarding loop: target address %s matches listen address "
-		    "%s",
+		    "forwarding loop: target address %s "
+		    "matches listen address %s",
 		    addr_text(&t->addr, target_text),
 		    addr_text(listener, listener_text));
 }
@@ -186,8 +186,8 @@ check_zone_quorum(
 	if (n >= q->targets)
 		return;
 	conf_diag_error(ctx, q->at,
-	    "require_confirmation is %u, but the number of targets for %s%s is "
-	    "%u",
+	    "require_confirmation is %u, "
+	    "but the number of targets for %s%s is %u",
 	    q->targets, zone != NULL ? "" : "any other zone",
 	    zone != NULL ? name_text(zone, buf) : "", n);
 }
@@ -214,8 +214,8 @@ check_quorum(struct conf_ctx *ctx, const struct quorum *q)
 
 	if (q->targets > conf->ntargets) {
 		conf_diag_error(ctx, q->at,
-		    "require_confirmation is %u, but the number of targets is "
-		    "%zu",
+		    "require_confirmation is %u, "
+		    "but the number of targets is %zu",
 		    q->targets, conf->ntargets);
 		return;
 	}
@@ -254,8 +254,8 @@ check_sync_zones(struct conf_ctx *ctx)
 			    (int)CONF_SYNC_ZONE_LEN_MAX);
 		else if (count_targets(ctx->conf, &set->names[i]) == 0)
 			conf_diag_error(ctx, at,
-			    "cannot sync %s: not in the \"zones\" of any "
-			    "target",
+			    "cannot sync %s: "
+			    "not in the \"zones\" of any target",
 			    buf);
 	}
 }

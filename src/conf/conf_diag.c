@@ -82,8 +82,8 @@ conf_diag_check_mode(
 		    ctx, at, "file is group- or world-writable: run chmod 640");
 	else if (is_key && (ctx->mode & S_IROTH) != 0)
 		conf_diag_error(ctx, at,
-		    "file contains a secret and is world-readable: run chmod "
-		    "640");
+		    "file contains a secret and is world-readable: "
+		    "run chmod 640");
 	else
 		ctx->is_mode_reported = false;
 }

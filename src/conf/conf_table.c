@@ -6,8 +6,8 @@
 
 #define DNS_PORT 53
 #define NAME_CHARS \
-	"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._-:[]" \
-	"%"
+	"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz" \
+	"0123456789._-:[]%"
 
 /* An IPv6 address has more than one colon, or brackets. */
 static bool
@@ -280,8 +280,8 @@ finish_target(struct conf_ctx *ctx, const config_setting_t *group, void *base)
 	if (!target->tsig.is_unsigned) {
 		if (tsig == NULL)
 			conf_diag_error(ctx, group,
-			    "\"tsig\" or \"unsigned\" is missing in this "
-			    "target");
+			    "\"tsig\" or \"unsigned\" "
+			    "is missing in this target");
 		return;
 	}
 	/* Without TSIG, only TCP protects against off-path spoofing. */
@@ -290,8 +290,8 @@ finish_target(struct conf_ctx *ctx, const config_setting_t *group, void *base)
 		    "\"tsig\" and \"unsigned\" are mutually exclusive");
 	else if (target->transport == TRANSPORT_UDP)
 		conf_diag_error(ctx, conf_setting_member(group, "transport"),
-		    "an unsigned target requires TCP: UDP responses can be "
-		    "spoofed");
+		    "an unsigned target requires TCP: "
+		    "UDP responses can be spoofed");
 	else
 		conf_diag_report(ctx, CONF_WARNING, at,
 		    "target %s is unsigned: an on-path attacker can modify its "
@@ -346,7 +346,7 @@ static const struct conf_keyword transports[] = {
 _Static_assert(sizeof(enum conf_unconfirmed) == sizeof(unsigned) &&
 		   sizeof(enum conf_unsigned_queries) == sizeof(unsigned) &&
 		   sizeof(enum conf_transport) == sizeof(unsigned),
-    "words are stored as unsigned");
+    "keywords are stored as unsigned");
 
 /* Initialisers that locate a setting's field in the struct of its group. */
 #define FIELD(group, field) .offset = offsetof(struct group, field)

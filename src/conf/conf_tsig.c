@@ -179,7 +179,7 @@ conf_tsig_read(struct conf_ctx *ctx, const config_setting_t *group, void *tsig)
 	else
 		conf_diag_report(ctx, CONF_WARNING,
 		    config_setting_get_member(group, "algorithm"),
-		    "%s is weak: use a stronger algorithm if the peer supports "
-		    "one",
+		    "%s is weak: use a stronger algorithm "
+		    "if the peer supports one",
 		    out->alg->text);
 }

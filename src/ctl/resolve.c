@@ -264,8 +264,8 @@ confirm(const struct resolve *r)
 	printf("; names to change: %zu; %s has %zu\n", r->nnames,
 	    targets[r->source].name, r->diff.nnames[r->source]);
 	if (r->nreverted > 0)
-		printf("; warning: RRsets whose last update would be undone: "
-		       "%zu\n",
+		printf("; warning: "
+		       "RRsets whose last update would be undone: %zu\n",
 		    r->nreverted);
 	if (fflush(stdout) != 0 || r->options->is_dry_run)
 		return false;

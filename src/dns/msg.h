@@ -85,7 +85,7 @@ bool msg_zone_is_single(const struct msg *m);
 enum msg_answer { MSG_ANSWER_FOUND, MSG_ANSWER_NONE, MSG_ANSWER_FAILED };
 
 /* Finds the first record of the queried name and type in a response; CNAMEs are
- * not followed. MSG_ANSWER_FAILED: the response is malformed, lacks AA, or has
+ * not followed. MSG_ANSWER_FAILED: the response is malformed, has no AA, or has
  * no answers and an RCODE other than NOERROR or NXDOMAIN. */
 enum msg_answer msg_find_answer(const uint8_t *wire, size_t len, struct rr *rr);
 

@@ -187,7 +187,7 @@ rank_of(const struct tcp_client *c)
 
 /* Returns an entry for a new connection, or NULL. The limit per source applies
  * only when the table is full: until its first message arrives, a client with a
- * key cannot be told from an attacker. */
+ * key is indistinguishable from an attacker. */
 static struct tcp_client *
 allocate_client(struct tcp_server *t, const struct addr *from)
 {

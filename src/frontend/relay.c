@@ -250,9 +250,7 @@ relay_expire(struct relay *r, uint64_t until_us)
 	while (
 	    (s = TAILQ_FIRST(&r->frontend->slots.list[SLOT_RELAYED])) != NULL &&
 	    s->deadline_us <= until_us)
-		finish_relayed(r, s,
-
-		    RCODE_SERVFAIL);
+		finish_relayed(r, s, RCODE_SERVFAIL);
 }
 
 void

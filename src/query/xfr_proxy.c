@@ -207,9 +207,8 @@ transfer_from(struct xfr_thread *x, size_t target)
 	name_text(&x->job.query.msg.zone, zone);
 	addr_text(&x->job.from, from);
 	if (error == NULL)
-		log_info("zone %.200s: transferred %llu records from target %s "
-			 "to client "
-			 "%s",
+		log_info("zone %.200s: transferred %llu records "
+			 "from target %s to client %s",
 		    zone, (unsigned long long)x->nrecords, t->name, from);
 	else
 		log_failure(x, t->name, zone, from, error);

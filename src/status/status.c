@@ -227,13 +227,10 @@ print_json(FILE *out, const struct status *v, const struct supervisor *s,
 	    "{\"version\": \"%s\", \"generation\": %u, \"uptime_s\": %llu, "
 	    "\"state\": \"%s\", \"workers\": %zu, \"workers_wanted\": %u, "
 	    "\"restarts\": %llu, \"reload_ok\": %s, "
-	    "\"received\": %llu, "
-	    "\"responses\": %llu, "
-	    "\"accepted\": %llu, \"inflight_updates\": %llu, \"no_response\": "
-	    "%llu, "
-	    "\"rcode_mismatch\": %llu, \"partially_applied\": %llu, \"p50_s\": "
-	    "%s, "
-	    "\"p99_s\": %s, \"targets\": [",
+	    "\"received\": %llu, \"responses\": %llu, \"accepted\": %llu, "
+	    "\"inflight_updates\": %llu, \"no_response\": %llu, "
+	    "\"rcode_mismatch\": %llu, \"partially_applied\": %llu, "
+	    "\"p50_s\": %s, \"p99_s\": %s, \"targets\": [",
 	    PACKAGE_VERSION, s->current->number, v->uptime_s,
 	    daemon_states[v->state], v->workers, conf->workers,
 	    (unsigned long long)s->restarts, s->reload.is_ok ? "true" : "false",

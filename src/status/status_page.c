@@ -22,10 +22,10 @@ static const char head[] =
     "<link rel='icon' href='data:,'/>\n"
     "<style>\n"
     ":root { --page: #fff; --ink: #1d2329; --soft: #59636e; --line: #d5dade;\n"
-    "  --good: #1b7f6b; --busy: #a86200; --bad: #c5283d }\n"
+    "  --ok: #1b7f6b; --warn: #a86200; --bad: #c5283d }\n"
     "@media (prefers-color-scheme: dark) { :root { --page: #14181c;\n"
-    "  --ink: #e4e8eb; --soft: #9aa5af; --line: #343c44; --good: #4fb8a0;\n"
-    "  --busy: #e0a03c; --bad: #ff7a80 } }\n"
+    "  --ink: #e4e8eb; --soft: #9aa5af; --line: #343c44; --ok: #4fb8a0;\n"
+    "  --warn: #e0a03c; --bad: #ff7a80 } }\n"
     "body { margin: 0 auto; max-width: 46rem; padding: 2.5rem 1.25rem;\n"
     "  background: var(--page); color: var(--ink);\n"
     "  font: 1rem/1.5 system-ui, sans-serif; overflow-wrap: anywhere }\n"
@@ -41,10 +41,10 @@ static const char head[] =
     ".mark { width: 1.25em; height: 1.25em; flex: none }\n"
     ".mark path { stroke-width: 2 }\n"
     ".s0, .s5 { color: var(--soft); fill: var(--soft) }\n"
-    ".s1 { color: var(--good); fill: var(--good) }\n"
-    ".s2 { color: var(--busy); fill: var(--busy) }\n"
+    ".s1 { color: var(--ok); fill: var(--ok) }\n"
+    ".s2 { color: var(--warn); fill: var(--warn) }\n"
     ".s3, .s4 { color: var(--bad); fill: var(--bad) }\n"
-    ".degraded .s3 { color: var(--busy) }\n"
+    ".degraded .s3 { color: var(--warn) }\n"
     ".legend { display: flex; flex-wrap: wrap; gap: .25rem 1.25rem;\n"
     "  margin-top: 1.5rem }\n"
     ".legend svg { width: 1rem; height: 1rem; margin-right: .4rem;\n"
@@ -200,8 +200,8 @@ status_page_print(FILE *out, const struct status_page *p,
 		status_describe_target(
 		    out, s->current, h, i, false, put_paragraph);
 		fprintf(out,
-		    "<p class='soft'>%s, recent polls <code>%s</code> (+ "
-		    "response, . none)</p>\n",
+		    "<p class='soft'>%s, recent polls <code>%s</code> "
+		    "(+ response, . none)</p>\n",
 		    addr_text(&conf->targets[i].addr, address),
 		    status_recent_polls(t, polls));
 		svg_state_timeline(out, &t->history);

@@ -99,8 +99,7 @@ void diff_record_read_original(const struct diff_record *record, struct rr *rr);
 bool diff_same_data(const struct diff_record *a, const struct diff_record *b);
 /* Returns the first record after the RRset that starts at rrset, or NULL. */
 struct diff_record *diff_next_rrset(const struct diff_record *rrset);
-/* Returns the targets that have any record of the RRset that starts at rrset.
- */
+/* Returns the targets that have any record of the RRset starting at rrset. */
 uint32_t diff_rrset_targets(const struct diff_record *rrset);
 /* Returns the targets on which the repair changes that RRset. */
 uint32_t diff_rrset_changes(const struct diff_record *rrset);

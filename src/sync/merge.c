@@ -68,7 +68,7 @@ may_overwrite(
 	uint64_t highest = version_of(&m->held[source], type);
 	size_t t;
 
-	/* Records that a new target brought along yield only to an update. */
+	/* Only an update replaces the initial records of a new target. */
 	if (version == 0)
 		return highest > m->floor;
 	/* An update that only an empty target accepted had its prerequisites
@@ -154,8 +154,7 @@ add_missing(struct merge *m, uint32_t targets, uint64_t version)
 		m->result.oldest_missing = version;
 }
 
-/* Finds the targets that the plan changes, and the versions they are missing.
- */
+/* Finds the targets that the plan changes, and their missing versions. */
 static void
 find_behind(struct merge *m)
 {

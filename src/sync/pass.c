@@ -333,7 +333,7 @@ unflag_filled(struct run *run)
 	}
 }
 
-/* Advances the markers if no target is missing what they would vouch for. If
+/* Advances the markers if no target is missing a version they would cover. If
  * they are up to date, purges the stamps that they make redundant. */
 static void
 checkpoint(struct run *run, uint64_t start_ms)
@@ -442,7 +442,7 @@ pass_run(struct pass *p)
 			repair_target(&run, t);
 		if (run.is_compared)
 			checkpoint(&run, start_ms);
-		/* A target that is down keeps its last result, withdrawn. */
+		/* A target that is down keeps its last result. */
 		TARGETS_FOREACH (t, p->targets & s->usable) {
 			if (targets_contain(s->targets, t) ||
 			    s->errors[t][0] != '\0')

@@ -13,9 +13,8 @@ fail_permission(struct session *s, size_t target, int rcode)
 {
 	if (rcode == RCODE_REFUSED || rcode == RCODE_NOTAUTH)
 		session_fail(s, target,
-		    "update refused (%s); allow our key to update TXT and "
-		    "CNAME "
-		    "at and below _ddns-mux in this zone",
+		    "update refused (%s); allow our key to update "
+		    "TXT and CNAME at and below _ddns-mux in this zone",
 		    rcode_text((unsigned)rcode));
 	else if (rcode > RCODE_NOERROR)
 		session_fail(s, target,
@@ -104,8 +103,7 @@ is_changed(const struct repair *r, const struct diff_record *rrset)
 	return targets_contain(diff_rrset_changes(rrset), r->target);
 }
 
-/* Returns the first record of the RRset that the target should have, or NULL.
- */
+/* Returns the RRset's first record that the target should have, or NULL. */
 static const struct diff_record *
 first_wanted(const struct repair *r, const struct diff_record *rrset)
 {

@@ -265,10 +265,9 @@ read_transfer(struct session *s, size_t target, struct diff *d)
 	}
 	if (c->xfr.rcode != RCODE_NOERROR)
 		session_fail(s, target,
-		    "AXFR refused (%s); allow it for our key: TSIG-ALLOW-AXFR "
-		    "in "
-		    "PowerDNS, allow-transfer in BIND, \"action: transfer\" in "
-		    "Knot",
+		    "AXFR refused (%s); allow it for our key: "
+		    "TSIG-ALLOW-AXFR in PowerDNS, allow-transfer in BIND, "
+		    "\"action: transfer\" in Knot",
 		    rcode_text(c->xfr.rcode));
 	else if (c->xfr.state == XFR_FAILED)
 		session_fail(s, target, "AXFR failed: %s", c->xfr.error);

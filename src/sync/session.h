@@ -42,8 +42,7 @@ struct session {
 struct session *session_new(const struct conf *conf);
 /* Closes the connections and frees the session. Accepts NULL. */
 void session_free(struct session *s);
-/* Selects the zone and the targets for the next calls, and clears all errors.
- */
+/* Selects the zone and targets for the next calls, and clears all errors. */
 void session_begin(
     struct session *s, const struct name *zone, uint32_t targets);
 /* Closes the connections. They are opened again on demand. */

@@ -13,9 +13,8 @@
 #include "sync/pass.h"
 
 #define POLL_US 5000000 /* between SOA queries */
-#define CLOSING_US \
-	30000000 /* a connection closed again this soon is routine \
-		  */
+/* A target that closes connections this often is not assumed to restart. */
+#define CLOSING_US 30000000
 /* With nothing known to be missing, passes take 1/LOAD_DIVISOR of the time. */
 #define LOAD_DIVISOR 100
 /* Filling a target takes this many passes: flag, repair, checkpoint, verify.

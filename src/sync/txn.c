@@ -27,8 +27,7 @@ txn_add_record(struct txn *x, struct txn_name *n, enum msg_section section,
 						? 1u << RCODE_YXRRSET
 						: 1u << RCODE_NXRRSET;
 		/* An RRset that is required by value, such as a DHCID, gets the
-		 * version too, so that it stays with the records it protects.
-		 */
+		 * version too, so it stays with the records it protects. */
 		if (rr->class != CLASS_IN ||
 		    !acl_allows_type(x->req, &rr->owner, rr->type))
 			return;
@@ -170,8 +169,7 @@ txn_choose_version(struct txn *x, uint64_t now_ms, uint32_t random)
 	return true;
 }
 
-/* The records are encoded again, since the guards shift compression pointers.
- */
+/* Encodes the records again, since the guards shift compression pointers. */
 static void
 copy_section(
     struct builder *b, const struct request *req, enum msg_section section)

@@ -45,7 +45,7 @@ struct txn {
 	struct marker top;
 };
 
-/* Adds an owner name; stored has room for a stamp of each target. Returns false
+/* Adds an owner name; stored has one element for each target. Returns false
  * if libcrypto fails. */
 bool txn_add_name(struct txn *x, struct txn_name *n, const struct name *owner,
     struct stamp *stored);

@@ -45,7 +45,7 @@ uint64_t version_of(const struct stamp *s, uint16_t type);
 /* Returns the highest version in the stamp. */
 uint64_t version_newest(const struct stamp *s);
 /* Raises a type to this version, unless it is higher already. Returns false,
- * with s unchanged, if s is full. There is always room for TYPE_ANY. */
+ * with s unchanged, if s is full. TYPE_ANY always fits. */
 bool version_raise(struct stamp *s, uint16_t type, uint64_t version);
 /* Returns whether two stamps give every type the same version. */
 bool version_stamps_equal(const struct stamp *a, const struct stamp *b);

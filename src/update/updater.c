@@ -5,9 +5,7 @@
 
 #include "base/mono.h"
 
-/* Entries for names, besides a few per update: ten messages of the maximum
- * size.
- */
+/* Name entries besides those per update: enough for ten maximal messages. */
 #define NAMES_EXTRA 49152
 #define NAMES_PER_UPDATE 4
 #define ATTEMPTS_MAX 3 /* guarded writes of one update */
@@ -120,7 +118,7 @@ updater_free(struct updater *up)
 
 /* State changes */
 
-/* Gives up on an UPDATE that has not been submitted to these targets yet. */
+/* Abandons an UPDATE that has not been submitted to these targets yet. */
 static void
 drop_unsent(struct update *u, uint32_t targets)
 {
@@ -172,8 +170,7 @@ set_state(struct updater *up, struct update *u, enum update_state state,
 	}
 }
 
-/* Reports the targets of a synced zone that may differ because of the update.
- */
+/* Reports a synced zone's targets that may differ because of the update. */
 static void
 report_missed(const struct update *u)
 {
@@ -220,8 +217,7 @@ updater_abort(struct updater *up)
 
 /* Queueing */
 
-/* Joins the queues of the update's names. Returns STAT_ACCEPTED or the error.
- */
+/* Joins the queue of each name. Returns STAT_ACCEPTED or the error. */
 static enum counter
 add_names(struct updater *up, struct update *u)
 {
@@ -567,7 +563,7 @@ state_due_us(const struct updater *up, struct update *u)
 		if (is_enough(u, u->read & ~u->txn.failed))
 			u->timer_us =
 			    mono_min(u->timer_us, up->now_us + wait_us);
-		/* A straggler of the last write has had its time already. */
+		/* Do not wait twice for a straggler of the last write. */
 		if (u->timer_us != UINT64_MAX &&
 		    (u->reading & ~u->read & ~u->busy) == 0)
 			return mono_min(u->timer_us, u->fanout.deadline_us);

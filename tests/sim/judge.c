@@ -7,9 +7,7 @@
 
 #define ALL_RRSETS ((1u << RRSETS) - 1)
 #define STAMP_TYPES 9 /* besides ANY */
-#define TIMEOUT_US \
-	(11 * SECOND) /* of an update, in the queue and in flight \
-		       */
+#define TIMEOUT_US (11 * SECOND) /* of an update, queued or in flight */
 #define NOTICE_US (30 * SECOND) /* for a change that only polling finds */
 #define IDLE_TRANSFERS \
 	50 /* of each copy of a zone, for checkpoints and purges */
@@ -165,8 +163,7 @@ is_recovering(const struct server *s, unsigned zone)
 	       s->zones[zone].synced < run.floor[zone];
 }
 
-/* Returns true if a name has ever had a CNAME, or too many types for a stamp.
- */
+/* Returns whether a name ever had a CNAME, or too many types for a stamp. */
 static bool
 may_clash(const struct history *first)
 {

@@ -44,8 +44,7 @@ enum {
 enum zone_flavour {
 	FLAVOUR_BIND, /* as in the RFC */
 	FLAVOUR_POWERDNS, /* deletes first; always increments the serial */
-	FLAVOUR_KNOT, /* signed: drops some CNAMEs, and changes of a TTL alone
-		       */
+	FLAVOUR_KNOT, /* signed: drops some CNAMEs, and TTL-only changes */
 	FLAVOURS
 };
 

@@ -78,8 +78,7 @@ test_only_canonical_stamps_parse(void **state)
 	}
 }
 
-/* One version for all types gives the longest label, one each the longest name.
- */
+/* A shared version gives the longest label, separate ones the longest name. */
 static void
 test_largest_stamps_fit(void **state)
 {
