@@ -222,7 +222,7 @@ service_run(struct conf *conf, const struct service_options *o)
 
 	log_set_role("parent");
 	if (p == NULL) {
-		log_error("out of memory");
+		log_error("cannot start: out of memory");
 		conf_free(conf);
 		return 1;
 	}

@@ -83,8 +83,8 @@ print_usage(FILE *out)
 	    "       ddns-muxctl [-s socket] verify\n"
 	    "       ddns-muxctl [-f file] [--json] compare "
 	    "[zone] [target ...]\n"
-	    "       ddns-muxctl [-f file] sync zone --from target "
-	    "[--name name] [--dry-run | --yes]\n"
+	    "       ddns-muxctl [-f file] sync zone --from target\n"
+	    "                   [--name name] [--dry-run | --yes]\n"
 	    "       ddns-muxctl genkey name [algorithm]\n"
 	    "       ddns-muxctl help | -V\n");
 }

@@ -22,8 +22,9 @@ create_hmacs(struct frontend *fe)
 		fe->hmacs[i] =
 		    hmac_new(key->alg->hash, key->secret, key->secret_len);
 		if (fe->hmacs[i] == NULL) {
-			log_error(
-			    "libcrypto cannot provide %s", key->alg->text);
+			log_error("incoming_tsig: libcrypto cannot provide %s; "
+				  "choose another algorithm",
+			    key->alg->text);
 			errno = ENOTSUP;
 			return false;
 		}

@@ -20,7 +20,8 @@ pid_file_open(struct pid_file *f, const char *path)
 	f->fd = open(
 	    path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK, 0644);
 	if (f->fd == -1)
-		log_error("%s: %s", path, strerror(errno));
+		log_error(
+		    "PID file %s: cannot open: %s", path, strerror(errno));
 	return f->fd != -1;
 }
 
@@ -37,7 +38,8 @@ pid_file_lock(struct pid_file *f)
 	/* Unlike flock(), fcntl() requires write access for a write lock. */
 	if (fcntl(f->fd, F_SETLK, &whole) == -1) {
 		if (errno != EACCES && errno != EAGAIN)
-			log_error("%s: %s", f->path, strerror(errno));
+			log_error("PID file %s: cannot lock: %s", f->path,
+			    strerror(errno));
 		else if (pread(f->fd, pid, sizeof(pid) - 1, 0) > 0)
 			log_error("%s: already running, pid %.*s", f->path,
 			    (int)strcspn(pid, "\n"), pid);
@@ -57,7 +59,8 @@ pid_file_lock(struct pid_file *f)
 	len = snprintf(pid, sizeof(pid), "%ld\n", (long)getpid());
 	if (ftruncate(f->fd, 0) == -1 ||
 	    pwrite(f->fd, pid, (size_t)len, 0) != len) {
-		log_error("%s: %s", f->path, strerror(errno));
+		log_error(
+		    "PID file %s: cannot write: %s", f->path, strerror(errno));
 		return false;
 	}
 	return true;
@@ -76,6 +79,7 @@ void
 pid_file_remove(struct pid_file *f)
 {
 	if (f->is_locked && unlink(f->path) == -1 && ftruncate(f->fd, 0) == -1)
-		log_warn("%s: %s", f->path, strerror(errno));
+		log_warn(
+		    "PID file %s: cannot remove: %s", f->path, strerror(errno));
 	pid_file_unlock(f);
 }

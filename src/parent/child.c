@@ -177,7 +177,8 @@ may_log(struct child *c, unsigned kind)
 		return log_is_enabled((enum log_level)kind);
 	if (now >= c->lines_until_us) {
 		if (c->nlines > LINES_MAX)
-			log_warn("worker %zu: %u log messages suppressed",
+			log_warn("worker %zu: %u log messages suppressed "
+				 "(rate limit)",
 			    c->index, c->nlines - LINES_MAX);
 		c->nlines = c->nrecords = 0;
 		c->lines_until_us = now + LINES_INTERVAL_US;

@@ -112,7 +112,7 @@ generation_new(
 	}
 	g = calloc(1, sizeof(*g));
 	if (g == NULL) {
-		log_error("out of memory");
+		log_error("cannot start the workers: out of memory");
 		conf_free(conf);
 		return NULL;
 	}
@@ -129,7 +129,7 @@ generation_new(
 		has_memory &= g->children[i].totals != NULL;
 	}
 	if (!has_memory)
-		log_error("out of memory");
+		log_error("cannot start the workers: out of memory");
 	else if ((g->sync_status = shared_status_new(conf)) != NULL &&
 		 relay_open(&g->relays, conf->workers) &&
 		 listen_open(conf, old, &g->listen))

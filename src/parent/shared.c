@@ -36,7 +36,9 @@ zero_fill(int fd, off_t from, off_t to)
 			error = n == 0 ? ENOSPC : errno;
 	}
 	if (error != 0 && ftruncate(fd, from) == -1)
-		log_warn("state_dir: cannot truncate a partly allocated file");
+		log_warn(
+		    "state_dir: cannot truncate a partly allocated file: %s",
+		    strerror(errno));
 	return error;
 }
 

@@ -9,8 +9,8 @@
 #define STAMP_TYPES 9 /* besides ANY */
 #define TIMEOUT_US (11 * SECOND) /* of an update, queued or in flight */
 #define NOTICE_US (30 * SECOND) /* for a change that only polling finds */
-#define IDLE_TRANSFERS \
-	50 /* of each copy of a zone, for checkpoints and purges */
+/* Transfers of each copy of a zone, for checkpoints and purges. */
+#define IDLE_TRANSFERS 50
 #define ARRIVAL_US 20000 /* requests further apart arrive in order */
 
 #define SERVERS_FOREACH(s, zone) \

@@ -303,7 +303,7 @@ def test_invalid_option_prints_usage():
         done = subprocess.run([mux.CTL, *words], capture_output=True,
                               text=True, check=False)
         assert done.returncode == 3
-        assert done.stderr.rpartition("usage:")[2].count("\n") == 11
+        assert done.stderr.rpartition("usage:")[2].count("\n") == 12
 
 
 def test_missing_daemon_is_reported(tmp_path):
@@ -362,7 +362,7 @@ def test_socket_path_in_use_is_not_replaced(controlled, tmp_path):
         [one], control_socket=str(daemon.socket)))
     done = run("-d", "-f", str(other))
     assert done.returncode == 1
-    assert f"control_socket {daemon.socket}: Address already in use" \
+    assert f"{daemon.socket}: cannot listen: Address already in use" \
         in done.stderr
     daemon.ctl("status")
     file = tmp_path / "file"

@@ -95,7 +95,7 @@ def test_descriptor_shortage_fails_only_one_update(start, targets, shim,
             wait_for(lambda: shim.failed("socket"), "no new connection")
             request = conditional_update()
             check(client.exchange(request), request, FAILED)
-            daemon.wait_log("target one .*: Too many open files: ")
+            daemon.wait_log("target one .*: Too many open files")
         wait_up(client)
         request = conditional_update()
         check(client.exchange(request), request, SIGNED())
@@ -193,7 +193,7 @@ def test_unreachable_target_fails_fast_and_recovers(start, targets, shim,
             for conn in conns:
                 one.post(lambda conn=conn: one.drop_connection(conn))
             one.wait_until(lambda: not any(c.is_open for c in conns))
-    daemon.wait_log("target one .*: Network is unreachable: ")
+    daemon.wait_log("target one .*: Network is unreachable")
     warned = sum("warning: target one 127" in line
                  for line in daemon.log.lines)
     assert warned <= 3, "expected one per failure mode"

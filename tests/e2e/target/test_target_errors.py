@@ -74,7 +74,7 @@ def test_log_names_the_likely_cause(start, targets, code):
         request = conditional_update()
         check(client.exchange(request), request,
               SIGNED(NOTAUTH) if code == NOTAUTH else FAILED)
-    name = daemon.wait_log(r"target one \S+: (\w+): unsigned response; check "
+    name = daemon.wait_log(r"target one \S+: unsigned response: (\w+); check "
                            "key name, secret, clock, ACL and zone")[1]
     assert getattr(wire, name, code) == code
 
@@ -94,8 +94,8 @@ def test_badtime_is_logged_with_both_clocks(start, targets):
             check(client.exchange(request), request, FAILED)
     assert len(one.received) == 20
     theirs, ours = daemon.wait_log(
-        r"target one .*: remote time (\d+), local (\d+): target returned "
-        "BADTIME").groups()
+        r"target one \S+: target returned BADTIME .*: "
+        r"remote time (\d+), local (\d+)").groups()
     late = int(ours) - int(theirs) - behind
     assert -wire.TICK <= late <= wire.LATE
     assert sum("clock skew" in line for line in daemon.log.lines) == 1
