@@ -25,7 +25,7 @@
 
 #define PFDS_MAX (1 + CONTROL_PFDS_MAX + SUPERVISOR_PFDS_MAX)
 
-struct parent {
+struct service {
 	struct supervisor supervisor;
 	struct control control;
 	struct status_page page;
@@ -40,8 +40,8 @@ struct parent {
 /* Inherits sockets, detaches and opens the PID file. Returns 0, or the exit
  * status on failure. */
 static int
-prepare(
-    struct parent *p, const struct conf *conf, const struct service_options *o)
+prepare(struct service *svc, const struct conf *conf,
+    const struct service_options *o)
 {
 	int n, i;
 
@@ -50,11 +50,11 @@ prepare(
 	sd_notify_open();
 	n = sd_notify_listen_fds(LISTENERS_MAX * CONF_WORKERS_MAX);
 	for (i = 0; i < n; i++)
-		listen_adopt(&p->inherited, SD_NOTIFY_FIRST_FD + i);
-	p->handover.peer_fd = p->handover.control_fd = -1;
+		listen_adopt(&svc->inherited, SD_NOTIFY_FIRST_FD + i);
+	svc->handover.peer_fd = svc->handover.control_fd = -1;
 	if (o->is_successor && (!generation_raise_fd_limit(conf) ||
-				   !handover_request(&p->handover,
-				       conf->control_socket, &p->inherited)))
+				   !handover_request(&svc->handover,
+				       conf->control_socket, &svc->inherited)))
 		return SERVICE_NO_DAEMON;
 	if (o->is_daemon && !detach_begin())
 		return 1;
@@ -63,20 +63,20 @@ prepare(
 		return 1;
 	}
 	/* The previous daemon holds the lock until this one is ready. */
-	if (!pid_file_open(&p->pid_file, o->pid_file) ||
-	    (!o->is_successor && !pid_file_lock(&p->pid_file)))
+	if (!pid_file_open(&svc->pid_file, o->pid_file) ||
+	    (!o->is_successor && !pid_file_lock(&svc->pid_file)))
 		return 1;
 	return 0;
 }
 
 /* Opens privileged resources, drops privileges and forks the workers. */
 static bool
-start(struct parent *p, struct generation *first)
+start(struct service *svc, struct generation *first)
 {
-	struct supervisor *s = &p->supervisor;
+	struct supervisor *s = &svc->supervisor;
 	const struct conf *conf = first->conf;
 
-	if (!control_open(&p->control, conf, p->handover.peer_fd != -1))
+	if (!control_open(&svc->control, conf, svc->handover.peer_fd != -1))
 		return false;
 	if (geteuid() == 0)
 		sandbox_init_privileged();
@@ -84,7 +84,7 @@ start(struct parent *p, struct generation *first)
 		privs_make_state_dir(conf->state_dir, conf->user);
 	/* Drop privileges first, so that the service user owns state files. */
 	if (!privs_drop(conf->user) || !shared_open(&s->env.shared, conf) ||
-	    !sandbox_parent(conf, p->pid_file.path))
+	    !sandbox_parent(conf, svc->pid_file.path))
 		return false;
 	setproctitle("parent");
 	return generation_start(first, &s->live_settings);
@@ -92,10 +92,10 @@ start(struct parent *p, struct generation *first)
 
 /* Makes g the current generation once all its workers are ready. */
 static void
-activate_generation(struct parent *p, struct generation *g)
+activate_generation(struct service *svc, struct generation *g)
 {
-	struct supervisor *s = &p->supervisor;
-	struct handover *h = &p->handover;
+	struct supervisor *s = &svc->supervisor;
+	struct handover *h = &svc->handover;
 
 	/* Without this notification, the previous daemon keeps serving. */
 	if (h->peer_fd != -1 && !handover_notify_ready(h)) {
@@ -104,8 +104,8 @@ activate_generation(struct parent *p, struct generation *g)
 	}
 	/* On timeout, continue without the control socket and PID file. */
 	if (h->peer_fd != -1 && handover_wait(h)) {
-		control_adopt(&p->control, h->control_fd);
-		(void)pid_file_lock(&p->pid_file);
+		control_adopt(&svc->control, h->control_fd);
+		(void)pid_file_lock(&svc->pid_file);
 	}
 	supervisor_replace(s, g);
 }
@@ -151,27 +151,27 @@ handle_signals(struct supervisor *s)
 
 /* Runs pending work. Returns the next deadline (mono_us). */
 static uint64_t
-tick(struct parent *p)
+tick(struct service *svc)
 {
-	struct supervisor *s = &p->supervisor;
+	struct supervisor *s = &svc->supervisor;
 	struct generation *ready = supervisor_find_ready(s);
 	uint64_t due, next;
 
 	if (ready != NULL)
-		activate_generation(p, ready);
+		activate_generation(svc, ready);
 	if (supervisor_can_serve(s))
 		start_serving(s);
-	command_tick(&p->control, s);
-	status_page_tick(&p->page, s, &p->control.health);
-	if (control_has_peer(&p->control, PEER_HANDOVER_READY)) {
+	command_tick(&svc->control, s);
+	status_page_tick(&svc->page, s, &svc->control.health);
+	if (control_has_peer(&svc->control, PEER_HANDOVER_READY)) {
 		log_notice("graceful restart: replaced by the new daemon");
-		pid_file_unlock(&p->pid_file);
+		pid_file_unlock(&svc->pid_file);
 		/* The new daemon is waiting for its connection to close. */
-		control_release(&p->control);
+		control_release(&svc->control);
 		supervisor_stop(s, SUPERVISOR_HANDED_OVER);
 	}
 	due = supervisor_tick(s);
-	next = control_tick(&p->control);
+	next = control_tick(&svc->control);
 	if (next < due)
 		due = next;
 	next = sd_notify_tick(mono_us());
@@ -179,70 +179,71 @@ tick(struct parent *p)
 }
 
 static int
-run(struct parent *p, struct generation *first)
+run(struct service *svc, struct generation *first)
 {
-	struct supervisor *s = &p->supervisor;
-	struct pollfd *signals = p->pfd, *control = signals + 1,
+	struct supervisor *s = &svc->supervisor;
+	struct pollfd *signals = svc->pfd, *control = signals + 1,
 		      *workers = control + CONTROL_PFDS_MAX;
 	uint64_t due;
 	size_t n;
 
-	if (p->inherited.count > 0)
-		log_notice("listeners inherited: %zu", p->inherited.count);
-	listen_close(&p->inherited, &first->listen);
-	if (!start(p, first))
+	if (svc->inherited.count > 0)
+		log_notice("listeners inherited: %zu", svc->inherited.count);
+	listen_close(&svc->inherited, &first->listen);
+	if (!start(svc, first))
 		supervisor_stop(s, SUPERVISOR_FAILED);
-	while (due = tick(p), !TAILQ_EMPTY(&s->env.list)) {
+	while (due = tick(svc), !TAILQ_EMPTY(&s->env.list)) {
 		*signals =
 		    (struct pollfd){.fd = signals_fd(), .events = POLLIN};
-		control_prepare_poll(&p->control, control);
+		control_prepare_poll(&svc->control, control);
 		n = 1 + CONTROL_PFDS_MAX + supervisor_prepare_poll(s, workers);
-		if (poll(p->pfd, n, mono_timeout_ms(due)) == -1)
+		if (poll(svc->pfd, n, mono_timeout_ms(due)) == -1)
 			continue;
 		supervisor_handle_events(s, workers);
-		control_handle_events(&p->control, control);
+		control_handle_events(&svc->control, control);
 		if (signals->revents != 0)
 			handle_signals(s);
 	}
 	/* Leave the PID file and control socket to a starting successor. */
-	if (control_has_peer(&p->control, PEER_HANDOVER_STARTED)) {
-		pid_file_unlock(&p->pid_file);
-		control_release(&p->control);
+	if (control_has_peer(&svc->control, PEER_HANDOVER_STARTED)) {
+		pid_file_unlock(&svc->pid_file);
+		control_release(&svc->control);
 	}
-	control_close(&p->control);
+	control_close(&svc->control);
 	return s->state == SUPERVISOR_FAILED ? 1 : 0;
 }
 
 int
 service_run(struct conf *conf, const struct service_options *o)
 {
-	struct parent *p = calloc(1, sizeof(*p));
+	struct service *svc = calloc(1, sizeof(*svc));
 	struct generation *first;
 	int status;
 
 	log_set_role("parent");
-	if (p == NULL) {
+	if (svc == NULL) {
 		log_error("cannot start: out of memory");
 		conf_free(conf);
 		return 1;
 	}
-	p->control.fd = p->pid_file.fd = -1;
-	supervisor_init(&p->supervisor, o->level);
-	p->supervisor.env.is_daemon = o->is_daemon;
-	p->supervisor.env.sink =
-	    (struct child_sink){command_watch, command_probe_done, &p->control};
-	status = prepare(p, conf, o);
+	svc->control.fd = svc->pid_file.fd = -1;
+	supervisor_init(&svc->supervisor, o->level);
+	svc->supervisor.env.is_daemon = o->is_daemon;
+	svc->supervisor.env.sink = (struct child_sink){
+	    command_watch, command_probe_done, &svc->control};
+	status = prepare(svc, conf, o);
 	if (status == 0) {
 		/* The service manager holds duplicates of the closed
 		 * sockets. */
-		if (listen_close_unconfigured(&p->inherited, conf))
+		if (listen_close_unconfigured(&svc->inherited, conf))
 			sd_notify_remove_fds_sync();
-		first = generation_new(&p->supervisor.env, conf, &p->inherited);
+		first =
+		    generation_new(&svc->supervisor.env, conf, &svc->inherited);
 		conf = NULL; /* consumed by generation_new() */
-		status = first != NULL ? run(p, first) : 1;
+		status = first != NULL ? run(svc, first) : 1;
 	}
 	conf_free(conf);
-	pid_file_remove(&p->pid_file);
-	free(p);
+	pid_file_remove(&svc->pid_file);
+	free(svc);
 	return status;
 }
