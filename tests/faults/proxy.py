@@ -145,13 +145,13 @@ class Proxy:
 
     def _delays(self):
         """The delay of each copy of a datagram."""
-        chance = self.rng.random() if self.faults["bad"] else 1
+        draw = self.rng.random() if self.faults["bad"] else 1
         late = self.delay_s() + self.rng.uniform(0.01, MAX_DELAY_S)
-        if chance < LOST:
+        if draw < LOST:
             return []
-        if chance < LOST + DUPLICATED:
+        if draw < LOST + DUPLICATED:
             return [self.delay_s(), late]
-        return [late if chance < LOST + DUPLICATED + LATE else self.delay_s()]
+        return [late if draw < LOST + DUPLICATED + LATE else self.delay_s()]
 
 
 class Connection:

@@ -15,7 +15,7 @@ import dns.rcode
 import dns.rdata
 
 import audit
-import judge
+import checker
 import updates
 import wire
 import world
@@ -98,7 +98,7 @@ class Run:
         """Waits, without a command to any mux, until only conflicts are left.
         Returns whether the targets still differ."""
         async for _ in polls():
-            names = judge.different(await self.world.contents())
+            names = checker.different(await self.world.contents())
             if not names or (self.plan.may_conflict and
                              names <= self.audit().possible_conflicts()):
                 return bool(names)
@@ -124,7 +124,7 @@ class Run:
         await self.ctl("verify")
         async for _ in polls():
             zones = set(map(updates.zone_of,
-                            judge.different(await self.world.contents())))
+                            checker.different(await self.world.contents())))
             if all({(z["zone"].rstrip(".") + ".", z["state"])
                     for z in json.loads(done.stdout)["zones"]
                     if z["state"] != "in sync"} ==
@@ -167,7 +167,7 @@ class Run:
         contents = await self.world.contents()
         found = self.audit()
         counts = found.counts
-        for name, faults, limits in judge.judge(found, contents):
+        for name, faults, limits in checker.check_names(found, contents):
             counts.update(f"excused: {limit}" for limit in limits)
             if faults:
                 self.failures.append(f"{name} {' and '.join(faults)}")

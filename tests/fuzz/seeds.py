@@ -209,7 +209,7 @@ def responses():
 
 
 # Signing options for fuzz_options_read(), three bytes each.
-RAW, GOOD, NEAR = b"\0\0\0", b"\1\0\0", b"\x35\0\0"
+RAW, VALID, NEAR = b"\0\0\0", b"\1\0\0", b"\x35\0\0"
 OPTIONS = {
     "tcp": b"\3\0\0", "trunc": b"\x09\x18\0", "short": b"\x09\x20\0",
     "sha512": b"\x11\0\0", "md5": b"\x19\0\0", "n128": b"\x21\0\0",
@@ -226,7 +226,7 @@ OPTIONS = {
 def signed_seeds():
     for name, data in bodies():
         put("rewrite", name, data)
-        put("verify", name, GOOD + data)
+        put("verify", name, VALID + data)
     for name, opts in OPTIONS.items():
         put("verify", f"opts-{name}", opts + UPDATES["add"])
     put("verify", "raw", RAW + wire.sign(UPDATES["add"], time=NOW))

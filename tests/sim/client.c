@@ -4,9 +4,9 @@
 #include <string.h>
 
 #include "base/mono.h"
-#include "chance.h"
+#include "support.h"
 #include "daemon.h"
-#include "judge.h"
+#include "oracle.h"
 #include "world.h"
 
 #define TRIES 3
@@ -348,7 +348,7 @@ give_up(void *who, uint64_t op)
 		return;
 	trace("op %u: timeout", (unsigned)op);
 	clients.ops[op]->is_over = true;
-	judge_timeout((unsigned)op);
+	oracle_timeout((unsigned)op);
 	if (percent(30))
 		c->daemon = below(world.ndaemons);
 	if (c->tries < TRIES)
@@ -374,7 +374,7 @@ try_now(struct client *c)
 	identify(&op->update, c->op);
 	trace("op %u: to mux %u: %s", c->op, c->daemon,
 	    zone_text(&op->update, text));
-	judge_sent(c->op);
+	oracle_sent(c->op);
 	clock_at(travel_us(), deliver, NULL, c->op);
 	clock_at(clock_now.now_us + TIMEOUT_US, give_up, c, c->op);
 }
@@ -441,7 +441,7 @@ client_receive(unsigned op, const uint8_t *data, size_t len)
 	enum rcode rcode = read_response(op, data, len);
 
 	trace("op %u: rcode %d", op, (int)rcode);
-	judge_response(op, rcode);
+	oracle_response(op, rcode);
 	clock_at(travel_us(), on_response, NULL, (uint64_t)op << 8 | rcode);
 }
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "daemon.h"
 
-#include "chance.h"
+#include "support.h"
 #include "host.h"
 #include "net/sock.h"
 #include "os/sandbox.h"
@@ -328,7 +328,7 @@ daemon_fail_allocations(
 	disturb(d, until_us);
 }
 
-/* ---- for the judge */
+/* ---- for the oracle */
 
 bool
 daemon_is_steady(const struct daemon *d, uint64_t since_us)

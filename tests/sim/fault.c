@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: ISC */
 #include "fault.h"
 
-#include "chance.h"
+#include "support.h"
 #include "client.h"
 #include "daemon.h"
-#include "judge.h"
+#include "oracle.h"
 #include "server.h"
 
 /* After a fault: two timeouts, and a new connection. */
@@ -101,12 +101,12 @@ restore(void *incident, uint64_t arg)
 
 	(void)arg;
 	for (zone = 0; zone < world.nzones; zone++) {
-		if (!judge_is_redundant(s, zone))
+		if (!oracle_is_redundant(s, zone))
 			continue;
 		trace("target %u: zone %c is replaced", s->index, 'a' + zone);
 		s->zones[zone] =
 		    backup != NULL ? backup[zone] : (struct zone){.serial = 1};
-		judge_restored(s, zone);
+		oracle_restored(s, zone);
 	}
 }
 
@@ -124,7 +124,7 @@ edit(struct server *s)
 		new = (struct zone_rrset){(uint8_t)(1 + below(255)), 9};
 	trace("target %u: a%u %s is set to %02x", s->index, name,
 	    zone_type_text(rrset), new.values);
-	judge_edit(s, name, rrset, new);
+	oracle_edit(s, name, rrset, new);
 	sets[rrset] = new;
 	s->zones[0].serial++;
 }
@@ -143,7 +143,7 @@ add_target(void)
 
 	/* Zones that differ when they are first marked are conflicts. */
 	for (i = 0; i < world.nzones; i++)
-		judge_restored(&servers[world.nservers - 1], i);
+		oracle_restored(&servers[world.nservers - 1], i);
 	world.conf.ntargets = world.nservers;
 	for (i = 0; i < world.ndaemons; i++)
 		clock_at(

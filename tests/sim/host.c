@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "chance.h"
+#include "support.h"
 #include "client.h"
 #include "net/sock.h"
 

@@ -8,8 +8,8 @@
 #include <stdarg.h>
 #include <string.h>
 
-#include "chance.h"
-#include "judge.h"
+#include "support.h"
+#include "oracle.h"
 
 void
 log_line(enum log_level level, const char *fmt, ...)
@@ -18,7 +18,7 @@ log_line(enum log_level level, const char *fmt, ...)
 	va_list ap;
 
 	(void)level;
-	if (!chance.is_loud)
+	if (!simulation.is_verbose)
 		return;
 	va_start(ap, fmt);
 	vsnprintf(text, sizeof(text), fmt, ap);
@@ -30,7 +30,7 @@ bool
 log_record(const char *text)
 {
 	log_notice("%s", text);
-	judge_log(text);
+	oracle_log(text);
 	return true;
 }
 

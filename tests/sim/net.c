@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "chance.h"
+#include "support.h"
 #include "host.h"
 #include "net/dgram.h"
 #include "net/sock.h"

@@ -23,7 +23,7 @@
 
 #include "base/mono.h"
 #include "base/thread.h"
-#include "chance.h"
+#include "support.h"
 #include "host.h"
 #include "net/sock.h"
 #include "world.h"

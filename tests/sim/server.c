@@ -4,9 +4,9 @@
 #include <string.h>
 
 #include "base/mono.h"
-#include "chance.h"
+#include "support.h"
 #include "dns/tsig_stream.h"
-#include "judge.h"
+#include "oracle.h"
 #include "world.h"
 
 #define WAITING_MAX 32 /* datagrams in a socket's buffer */
@@ -105,7 +105,7 @@ transfer(struct server_request *r, unsigned zone)
 	must(!r->conn->is_udp);
 	trace("  target %u: AXFR of %c to mux %u", s->index, 'a' + zone,
 	    r->conn->process->host);
-	judge_transfer(zone);
+	oracle_transfer(zone);
 	for (i = 0; i < UNKNOWN; i++) {
 		count += zone_write_name(
 		    &r->response, z, zone, (first + i) % UNKNOWN);
@@ -146,7 +146,7 @@ update(const struct conn *c, const uint8_t *data, const struct msg *m)
 	/* SERVFAIL does not prove that nothing was applied. */
 	if (rcode == RCODE_NOERROR ||
 	    (rcode == RCODE_SERVFAIL && percent(20))) {
-		judge_write(c, &u, &after);
+		oracle_write(c, &u, &after);
 		s->zones[zone] = after;
 	}
 	if (u.op == NO_OP)
@@ -217,7 +217,7 @@ handle(struct conn *c, const uint8_t *data, size_t len)
 		transfer(&r, zone);
 	} else if (DNS_OPCODE(r.msg.flags) == OPCODE_QUERY) {
 		if (name == WWW)
-			judge_query(c, zone);
+			oracle_query(c, zone);
 		count = zone_write_answer(
 		    &r.response, &s->zones[zone], &r.msg, &rcode);
 		respond(&r, rcode, count);

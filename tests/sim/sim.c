@@ -7,7 +7,7 @@
  *   sim [-f FAULTS] SEED           one run, with a trace
  *   sim [-f FAULTS] FIRST COUNT    many; without arguments the first SIM_RUNS
  *
- * fault.h lists the letters of FAULTS, and judge.h what is checked.
+ * fault.h lists the letters of FAULTS, and oracle.h what is checked.
  */
 #include <stdarg.h>
 #include <stdlib.h>
@@ -17,16 +17,16 @@
 #include <malloc.h>
 #endif
 
-#include "chance.h"
+#include "support.h"
 #include "client.h"
 #include "daemon.h"
 #include "host.h"
-#include "judge.h"
+#include "oracle.h"
 #include "net.h"
 #include "server.h"
 #include "world.h"
 
-struct chance chance;
+struct simulation simulation;
 struct world world;
 
 static unsigned allowed_faults = ~0u;
@@ -36,7 +36,7 @@ void
 die(const char *file, int line, const char *what)
 {
 	fprintf(stderr, "seed %llu: %s:%d: not true: %s\n",
-	    (unsigned long long)chance.seed, file, line, what);
+	    (unsigned long long)simulation.seed, file, line, what);
 	abort();
 }
 
@@ -239,7 +239,7 @@ run_until(uint64_t until_us)
 
 		while (failure[0] == '\0' && clock_step(next_us))
 			continue;
-		judge_status();
+		oracle_status();
 	}
 }
 
@@ -263,7 +263,7 @@ run(uint64_t seed)
 	uint64_t from_us, window_us;
 	unsigned i;
 
-	chance.seed = chance.state = seed;
+	simulation.seed = simulation.state = seed;
 	failure[0] = '\0';
 	clock_reset();
 	net_reset();
@@ -275,7 +275,7 @@ run(uint64_t seed)
 		choose_server(i);
 	for (i = 0; i < ZONES; i++)
 		load_zone(i);
-	judge_reset();
+	oracle_reset();
 	for (i = 0; i < world.ndaemons; i++) {
 		daemon_init(i);
 		daemon_start(&daemons[i]);
@@ -286,14 +286,14 @@ run(uint64_t seed)
 	    percent(50) ? (2 + below(20)) * SECOND : (2 + below(5)) * KEEP_US;
 	from_us = clock_now.now_us + (percent(30) ? 0 : 15 * SECOND);
 	start_clients(from_us, window_us);
-	run_until(fault_plan(from_us, window_us) + JUDGE_REPAIR_US);
-	judge_converged();
+	run_until(fault_plan(from_us, window_us) + ORACLE_REPAIR_US);
+	oracle_converged();
 	if (percent(10)) {
-		run_until(clock_now.now_us + JUDGE_IDLE_US);
-		judge_idle();
+		run_until(clock_now.now_us + ORACLE_IDLE_US);
+		oracle_idle();
 		daemon_compare(daemons);
 		run_until(clock_now.now_us + 15 * SECOND);
-		judge_converged();
+		oracle_converged();
 	}
 
 	for (i = 0; i < world.ndaemons; i++)
@@ -359,7 +359,7 @@ main(int argc, char *argv[])
 	/* Workers touch little of their large blocks: do not clear those. */
 	(void)mallopt(M_MMAP_THRESHOLD, 1 << 17);
 #endif
-	chance.is_loud = argc == 2;
+	simulation.is_verbose = argc == 2;
 	zone_init();
 	make_keys();
 	for (i = first; i < first + count; i++) {
@@ -370,7 +370,7 @@ main(int argc, char *argv[])
 		print_failure(i);
 	}
 	seconds = (double)(clock() - began) / CLOCKS_PER_SEC;
-	judge_print_totals();
+	oracle_print_totals();
 	printf("%llu passed, %llu failed, %.0f runs per second\n",
 	    (unsigned long long)(count - failed), (unsigned long long)failed,
 	    (double)count / seconds);

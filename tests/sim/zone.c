@@ -6,7 +6,7 @@
 
 #include <openssl/evp.h>
 
-#include "chance.h"
+#include "support.h"
 #include "world.h"
 
 #define POINTER 0xc000u

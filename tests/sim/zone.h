@@ -57,7 +57,7 @@ struct zone_node {
 	struct zone_rrset rrsets[RRSETS];
 	struct name stamp; /* RDATA; length 0 if absent */
 	uint64_t stamped[RRSETS + 1]; /* its versions; 0 if not listed */
-	/* For the judge, and never purged: a lower bound on the version of the
+	/* For the oracle, and never purged: a lower bound on the version of the
 	 * update that produced each RRset. */
 	uint64_t origin[RRSETS];
 };

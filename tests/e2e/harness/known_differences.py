@@ -61,7 +61,7 @@ def names_all(r):
     return r.rtype == ANY and is_any_or_none(r) and not r.rdata
 
 
-def lacks_value(r):
+def has_no_value(r):
     return r.rdata == b"" and r.rtype in READ
 
 
@@ -218,8 +218,8 @@ REFUSED = [
         an_update(lambda r: r.rclass == ANY and r.rdata)),
      "RFC 2136 3.2.1, 3.2.2, 3.4.1.2"),
     ("missing RDATA", BOTH, "malformed", any_of(
-        a_prereq(lambda r: r.rclass == IN and lacks_value(r)),
-        an_update(lambda r: r.rclass != ANY and lacks_value(r))),
+        a_prereq(lambda r: r.rclass == IN and has_no_value(r)),
+        an_update(lambda r: r.rclass != ANY and has_no_value(r))),
      "RFC 1035 3.3; ldns always accepts it, dnspython for the types in OLD"),
     ("RDATA", BOTH, "malformed", has_bad_rdata,
      "RFC 1035 3.3; ldns reads what it needs, dnspython no type in OLD"),

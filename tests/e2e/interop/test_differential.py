@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: ISC
 """Differential test: which messages do ddns-mux, dnspython and ldns accept as
 TSIG-verified updates. The messages are random with a fixed seed, and are
-verified at a fixed time. tests/unit/frontend/judge.c runs the ddns-mux code.
+verified at a fixed time. tests/unit/frontend/verify_tool.c runs our code.
 
 Every disagreement needs an entry in DIFFERENCES that justifies it, and every
 entry must be used."""
@@ -34,7 +34,7 @@ COUNT = 6000
 ACCEPTED = "accepted"
 H1 = "h1." + wire.ZONE
 KEYS = [wire.GOLDEN_KEY, HALF_KEY]
-UNKNOWN_KEY = wire.Key("stranger.example.", b"S" * 32)
+UNKNOWN_KEY = wire.Key("unknown.example.", b"S" * 32)
 TARGET_KEYS = [wire.Key("one.example.", b"1" * 64, "hmac-sha512"),
                wire.Key("two.example.", b"2" * 32)]
 
@@ -50,11 +50,12 @@ class Result:
     forwarded: list
 
 
-def judge_program():
+def verify_tool():
     build = pathlib.Path(mux.BINARY).parent
-    subprocess.run(["make", "-s", "-C", build, "tests/unit/frontend/judge"],
+    subprocess.run(["make", "-s", "-C", build,
+                    "tests/unit/frontend/verify_tool"],
                    check=True)
-    return build / "tests/unit/frontend/judge"
+    return build / "tests/unit/frontend/verify_tool"
 
 
 def configuration():
@@ -68,9 +69,9 @@ def configuration():
 
 
 def run_mux(directory, messages):
-    file = mux.write_secret(directory / "judge.conf", configuration())
+    file = mux.write_secret(directory / "verify_tool.conf", configuration())
     done = subprocess.run(
-        [judge_program(), file, str(NOW)], check=True, timeout=120,
+        [verify_tool(), file, str(NOW)], check=True, timeout=120,
         input=b"".join(struct.pack(">H", len(m)) + m for m in messages),
         stdout=subprocess.PIPE)
     for line in done.stdout.decode().splitlines():
@@ -139,7 +140,7 @@ def fixture_corpus(tmp_path_factory):
     messages = [*examples(), *generator.messages(
         random.Random(8945), COUNT,
         [wire.GOLDEN_KEY] * 5 + [HALF_KEY] * 4 + [UNKNOWN_KEY])]
-    results = list(run_mux(tmp_path_factory.mktemp("judge"), messages))
+    results = list(run_mux(tmp_path_factory.mktemp("verify_tool"), messages))
     return list(zip(messages, results, strict=True))
 
 

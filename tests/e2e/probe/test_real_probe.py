@@ -16,7 +16,7 @@ SERVERS = {"bind": Bind, "knot": Knot, "pdns": PowerDNS}
 CLIENT_KEY = random_key("client.")
 LIBRARY = "/usr/lib/*/faketime/libfaketime.so.1"
 
-GOOD = "OK: updates are accepted"
+OK = "OK: updates are accepted"
 KEY = "unknown key: "
 SECRET = "wrong secret: "
 ANY_OF_THREE = "unknown key, wrong secret, or clock skew: PowerDNS"
@@ -25,8 +25,8 @@ REFUSED = "updates refused: "
 CLOCK = r"clock skew of (\d+) s: the target's clock is {} ours"
 # Fault: expected diagnosis for BIND, Knot and PowerDNS.
 DIAGNOSES = {
-    "nothing": (GOOD,) * 3,
-    "by-tcp": (GOOD,) * 3,
+    "nothing": (OK,) * 3,
+    "by-tcp": (OK,) * 3,
     "name": (KEY, KEY, ANY_OF_THREE),
     "secret": (SECRET, SECRET, ANY_OF_THREE),
     "algorithm": (KEY, KEY, ANY_OF_THREE),
@@ -54,7 +54,7 @@ def fixture_group(tmp_path_factory):
 
 
 def key_of(one, fault):
-    return {"name": random_key("stranger."),
+    return {"name": random_key("unknown."),
             "secret": random_key(one.key.name),
             "algorithm": random_key(one.key.name, "hmac-sha512"),
             "policy": one.barred}.get(fault, one.key)
@@ -86,7 +86,7 @@ def run_probe(group, start, kind, fault, status):
 def test_probe_diagnoses_the_server(group, start, kind, fault):
     expected = DIAGNOSES[fault][list(SERVERS).index(kind)]
     before = group[kind].server.axfr()
-    output = run_probe(group, start, kind, fault, 0 if expected == GOOD else 1)
+    output = run_probe(group, start, kind, fault, 0 if expected == OK else 1)
     found = re.match(expected, output)
     assert found, output
     if "clock skew of" in output and found.groups():
@@ -104,7 +104,7 @@ def test_probe_distinguishes_timeout_from_unreachable(group, start, kind):
     for fault in ("nothing", "by-tcp"):
         assert "unreachable: " in run_probe(group, start, kind, fault, 1)
     server.start()
-    assert GOOD in run_probe(group, start, kind, "nothing", 0)
+    assert OK in run_probe(group, start, kind, "nothing", 0)
 
 
 @pytest.mark.parametrize("kind", SERVERS)
@@ -140,7 +140,7 @@ def test_revoked_permission_is_named(stack, start, tmp_path, kind, part, old,
     daemon = start([server.as_target(kind)], [CLIENT_KEY], control_socket=True,
                    sync_zones=[FORWARD])
     daemon.ctl("wait")
-    assert GOOD in daemon.ctl("probe", kind)
+    assert OK in daemon.ctl("probe", kind)
     with server.stopped():
         setattr(server, part, getattr(server, part).replace(old, new))
     assert expected in json.loads(

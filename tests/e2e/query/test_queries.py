@@ -12,7 +12,7 @@ from wire import (GOLDEN_KEY, NOERROR, NXDOMAIN, REFUSED, SERVFAIL, SOA, TXT,
                   message, question, sign)
 
 NAME = "h1." + wire.ZONE
-GOOD = rcode(NXDOMAIN)
+VALID = rcode(NXDOMAIN)
 SLOTS, IN_FLIGHT = 256, 16  # SLOT_QUERIES_MAX, QUERY_PROXY_INFLIGHT_MAX
 
 
@@ -37,7 +37,7 @@ def queries_to(target):
 @pytest.mark.parametrize("transport", ["udp", "tcp"])
 def test_query_fails_over_to_the_next_target(start, targets, first, transport):
     one, two = targets("one", "two")
-    one.own_default, two.own_default = first, GOOD
+    one.own_default, two.own_default = first, VALID
     daemon = start([one, two])
     with getattr(daemon, transport + "_client")() as client:
         request = sign(query())
@@ -107,8 +107,8 @@ def test_queries_cannot_starve_updates(start, targets):
             check(client.exchange(request), request, SIGNED(NOERROR))
         request = sign(query())
         check(other.exchange(request), request, SIGNED(SERVFAIL))
-        one.own_default = GOOD
-        gate.open(GOOD)
+        one.own_default = VALID
+        gate.open(VALID)
         for _ in range(SLOTS):
             assert client.receive()[3] == NXDOMAIN
         daemon.wait_log("too many concurrent queries")
@@ -123,7 +123,7 @@ def test_unsigned_queries_cannot_starve_signed_ones(start, targets):
             outsider.send(query())
         gate.wait(IN_FLIGHT // 2)
         daemon.wait_log("too many concurrent queries")
-        one.own_default = GOOD
+        one.own_default = VALID
         request = sign(query())
         check(client.exchange(request), request, SIGNED(NXDOMAIN))
 
@@ -133,7 +133,7 @@ def test_unsigned_queries_cannot_starve_signed_ones(start, targets):
 def test_unresponsive_target_cannot_exhaust_slots(start, targets, wrap):
     """Queries for other targets' zones still find a slot."""
     bad, good = targets("bad", "good")
-    bad.own_default, good.own_default = drop, GOOD
+    bad.own_default, good.own_default = drop, VALID
     daemon = start([bad.config(zones=["bad.test"]),
                     good.config(zones=[wire.ZONE])])
 
@@ -178,7 +178,7 @@ def test_response_too_large_to_sign_is_truncated(start, targets):
 def test_queries_are_rate_limited_per_source(start, targets):
     """This limits reflection attacks."""
     one, = targets("one")
-    one.own_default = GOOD
+    one.own_default = VALID
     daemon = start([one], rate_limit=3)
     with daemon.udp_client() as client, \
             daemon.udp_client(source="127.0.0.7") as other:
@@ -199,7 +199,7 @@ def test_queries_are_rate_limited_per_source(start, targets):
 def test_unsigned_queries_follow_the_setting(start, targets, setting, near,
                                              far):
     one, = targets("one")
-    one.own_default = GOOD
+    one.own_default = VALID
     daemon = start([one], [GOLDEN_KEY.config(sources=["127.0.0.9"])],
                    allow_unsigned_queries=setting)
     for source, want in (("127.0.0.9", near), ("127.0.0.8", far)):

@@ -151,7 +151,7 @@ def test_refusal_echoes_the_original_question(start, stack):
         request = sign(xfr_query())
         client.send(request)
         assert queried.wait(TIMEOUT_S)
-        later = message(zone="of.somebody.else")
+        later = message(zone="another.zone")
         check(other.exchange(later), later, BARE(REFUSED))
         may_respond.set()
         check(client.receive(), request, SIGNED(REFUSED))

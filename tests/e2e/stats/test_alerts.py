@@ -24,7 +24,7 @@ MTIME = ('node_textfile_mtime_seconds{file="/var/lib/prometheus/'
 SAMPLE = re.compile(r"(\w+)(?:\{(.*)\})? (\S+)")
 BEHIND = "DdnsMuxZoneNotInSync"  # has the longest "for" duration
 CONFLICT = "DdnsMuxZoneConflict"
-UNKNOWN_KEY = Key("stranger.", bytes(32))
+UNKNOWN_KEY = Key("unknown.", bytes(32))
 
 
 def unsigned(r):
@@ -33,7 +33,7 @@ def unsigned(r):
 
 SETTINGS = dict(control_socket=True, max_inflight_updates=8,
                 require_confirmation="available")
-FAULTS = {"refuses": rcode(REFUSED), "distrusted": unsigned,
+FAULTS = {"refuses": rcode(REFUSED), "tsig-failure": unsigned,
           "clock": bad_time, "slow": after(0.22, ok), "down": drop,
           "differs": rcode(YXDOMAIN)}
 

@@ -14,8 +14,8 @@ INTERNAL = 'wiki A 10.0.0.1\nwiki TXT "internal"\n'
 NO_CHANGE = {
     "check": (["yxrrset www A"], "NOERROR"),
     "foreign-release": (["nxrrset www A", "nxrrset www AAAA",
-                         *release("www", "stranger")], "NXRRSET"),
-    "foreign-claim": (claim("www", "stranger"), "YXDOMAIN"),
+                         *release("www", "non-owner")], "NXRRSET"),
+    "foreign-claim": (claim("www", "non-owner"), "YXDOMAIN"),
     "absent-value": (["delete www A 192.0.2.99"], "NOERROR"),
     "present-value": (["add www 3600 A 192.0.2.80"], "NOERROR"),
 }
@@ -46,8 +46,8 @@ def test_prerequisites_alone_write_nothing(rig):
     daemon, *_ = rig.start(*KINDS)
     with rig.unchanged(DnsServer.axfr), rig.unchanged(serial):
         daemon.update("yxrrset mail A 192.0.2.25")
-        daemon.update(*release("www", "stranger"), rcode="NXRRSET")
-        daemon.update(*claim("www", "stranger"), rcode="YXDOMAIN")
+        daemon.update(*release("www", "non-owner"), rcode="NXRRSET")
+        daemon.update(*claim("www", "non-owner"), rcode="YXDOMAIN")
         daemon.wait()
 
 
@@ -241,7 +241,7 @@ def test_invalid_version_is_reported_and_not_believed(rig, case):
         bad.edit("delete www", f"delete {record.split()[0]}", f"add {record}")
     daemon.request_pass()
     daemon.wait_problem(bad, reason)
-    assert daemon.send(*claim("www", "stranger")) != "NOERROR"
+    assert daemon.send(*claim("www", "non-owner")) != "NOERROR"
     assert data(good) == data(rig.control)
     daemon.sync_from(good)
     rig.verify(daemon)
@@ -253,9 +253,9 @@ def test_wiped_target_decides_nothing_while_the_other_is_down(rig):
     with daemon.without(holder):
         wiped.wipe()
         daemon.wait_state(wiped, "behind")
-        assert daemon.send(*claim("www", "stranger")) == "SERVFAIL"
+        assert daemon.send(*claim("www", "non-owner")) == "SERVFAIL"
         daemon.reload()
-        assert daemon.send(*claim("www", "stranger")) == "SERVFAIL"
+        assert daemon.send(*claim("www", "non-owner")) == "SERVFAIL"
     rig.converge(daemon)
 
 

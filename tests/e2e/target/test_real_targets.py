@@ -326,7 +326,7 @@ REFUSALS = [
 
 def wrong_key(group, kind, fault):
     right = group.keys[kind]["hmac-sha256"]
-    return {"name": random_key("stranger."),
+    return {"name": random_key("unknown."),
             "secret": random_key(right.name),
             "algorithm": random_key(right.name, "hmac-sha384"),
             "policy": group.barred[kind]}[fault]

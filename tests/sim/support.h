@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /* Seeded random numbers, failure reports and tracing. */
-#ifndef SIM_CHANCE_H
-#define SIM_CHANCE_H
+#ifndef SIM_SUPPORT_H
+#define SIM_SUPPORT_H
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -9,13 +9,13 @@
 
 #define NELEM(a) (sizeof(a) / sizeof((a)[0]))
 
-struct chance {
+struct simulation {
 	uint64_t seed; /* of this run */
 	uint64_t state;
-	bool is_loud;
+	bool is_verbose;
 };
 
-extern struct chance chance;
+extern struct simulation simulation;
 
 /* Aborts on a simulator bug, or if the product violates an API contract. */
 _Noreturn void die(const char *file, int line, const char *what);
@@ -33,7 +33,7 @@ void trace_line(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 
 #define trace(...) \
 	do { \
-		if (chance.is_loud) \
+		if (simulation.is_verbose) \
 			trace_line(__VA_ARGS__); \
 	} while (0)
 
@@ -47,7 +47,7 @@ larger(uint64_t a, uint64_t b)
 static inline uint64_t
 draw(void)
 {
-	uint64_t z = chance.state += UINT64_C(0x9e3779b97f4a7c15);
+	uint64_t z = simulation.state += UINT64_C(0x9e3779b97f4a7c15);
 
 	z = (z ^ z >> 30) * UINT64_C(0xbf58476d1ce4e5b9);
 	z = (z ^ z >> 27) * UINT64_C(0x94d049bb133111eb);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
-#include "judge.h"
+#include "oracle.h"
 
-#include "chance.h"
+#include "support.h"
 #include "client.h"
 #include "daemon.h"
 
@@ -203,7 +203,7 @@ may_conflict(const struct history *h)
 }
 
 void
-judge_reset(void)
+oracle_reset(void)
 {
 	struct history *h;
 	unsigned zone;
@@ -247,7 +247,7 @@ note_rcodes(const struct zone *z, unsigned zone)
 }
 
 void
-judge_sent(unsigned op)
+oracle_sent(unsigned op)
 {
 	const struct zone_update *u = &clients.ops[op]->update;
 	struct op_state *o = &op_states[op];
@@ -337,7 +337,7 @@ check_unserved(const struct op_state *o, const char *what)
 }
 
 void
-judge_timeout(unsigned op)
+oracle_timeout(unsigned op)
 {
 	totals[TOTAL_TIMEOUTS]++;
 	check_unserved(&op_states[op], "no response");
@@ -430,7 +430,7 @@ requires_conflict(const struct zone_update *u)
 }
 
 void
-judge_response(unsigned op, enum rcode rcode)
+oracle_response(unsigned op, enum rcode rcode)
 {
 	struct op_state *o = &op_states[op];
 	const struct zone_update *u = &o->op->update;
@@ -455,7 +455,7 @@ judge_response(unsigned op, enum rcode rcode)
 }
 
 void
-judge_query(const struct conn *c, unsigned zone)
+oracle_query(const struct conn *c, unsigned zone)
 {
 	unsigned daemon = c->process->host;
 	const struct op_state *o;
@@ -771,7 +771,7 @@ trace_changes(const struct zone *old, const struct zone *new, unsigned zone)
 	char was[ZONE_TEXT], is[ZONE_TEXT];
 	unsigned name;
 
-	for (name = 0; name < NAMES && chance.is_loud; name++) {
+	for (name = 0; name < NAMES && simulation.is_verbose; name++) {
 		if (strcmp(zone_node_text(&old->nodes[name], was),
 			zone_node_text(&new->nodes[name], is)) != 0)
 			trace("    %c%u = %s", 'a' + zone, name, is);
@@ -782,7 +782,7 @@ trace_changes(const struct zone *old, const struct zone *new, unsigned zone)
 }
 
 void
-judge_write(
+oracle_write(
     const struct conn *c, const struct zone_update *u, struct zone *after)
 {
 	const struct zone *before = &c->server->zones[u->zone];
@@ -828,7 +828,7 @@ judge_write(
 }
 
 void
-judge_transfer(unsigned zone)
+oracle_transfer(unsigned zone)
 {
 	totals[TOTAL_TRANSFERS]++;
 	run.ntransfers++;
@@ -837,7 +837,7 @@ judge_transfer(unsigned zone)
 }
 
 void
-judge_log(const char *line)
+oracle_log(const char *line)
 {
 	const char *record = strstr(line, "removed: ");
 	char owner[100], type[20], rdata[2];
@@ -859,7 +859,7 @@ judge_log(const char *line)
 /* ---- changes behind the mux's back */
 
 void
-judge_edit(const struct server *s, unsigned name, unsigned rrset,
+oracle_edit(const struct server *s, unsigned name, unsigned rrset,
     struct zone_rrset data)
 {
 	struct history *h = &histories[0][name * RRSETS + rrset];
@@ -880,7 +880,7 @@ judge_edit(const struct server *s, unsigned name, unsigned rrset,
 }
 
 bool
-judge_is_redundant(const struct server *s, unsigned zone)
+oracle_is_redundant(const struct server *s, unsigned zone)
 {
 	const struct server *other;
 
@@ -893,7 +893,7 @@ judge_is_redundant(const struct server *s, unsigned zone)
 }
 
 void
-judge_restored(const struct server *restored, unsigned zone)
+oracle_restored(const struct server *restored, unsigned zone)
 {
 	const struct server *s;
 	struct revision *r;
@@ -964,7 +964,7 @@ check_in_sync(unsigned daemon, unsigned zone, const struct server *s)
 }
 
 void
-judge_status(void)
+oracle_status(void)
 {
 	const struct server *s;
 	unsigned daemon, zone;
@@ -1043,7 +1043,7 @@ check_final_status(const struct daemon *d, unsigned zone, bool has_conflict)
 }
 
 void
-judge_converged(void)
+oracle_converged(void)
 {
 	const struct history *h;
 	unsigned zone, i;
@@ -1063,7 +1063,7 @@ judge_converged(void)
 }
 
 void
-judge_idle(void)
+oracle_idle(void)
 {
 	const struct history *h;
 	const struct server *s;
@@ -1084,7 +1084,7 @@ judge_idle(void)
 }
 
 void
-judge_print_totals(void)
+oracle_print_totals(void)
 {
 	const char *separator = "";
 

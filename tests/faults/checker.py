@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: ISC
-"""Judges the end of a schedule, name by name.
+"""Checks the end of a schedule, name by name.
 
 The responses and the final content must be those of a single server: an update
 takes effect at one moment between its request and its response. One without a
@@ -83,7 +83,7 @@ def parts_of(message, name, writes):
         yield part._replace(end=max(w.end for w in writes), is_certain=False)
 
 
-def judge(audit, contents):
+def check_names(audit, contents):
     """Yields (name, failed checks, limits that excused others)."""
     messages = collections.defaultdict(list)
     for message in audit.history.messages:

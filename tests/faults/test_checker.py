@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: ISC
-"""Examples that the judge and the audit must accept or reject."""
+"""Examples that the checker and the audit must accept or reject."""
 import pathlib
 import sys
 
@@ -10,7 +10,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 sys.path[:0] = [str(HERE), str(HERE.parent / "e2e/harness")]
 
 import audit  # noqa: E402
-import judge  # noqa: E402
+import checker  # noqa: E402
 import wire  # noqa: E402
 from clients import Message, make_update  # noqa: E402
 from history import Disk, History, Write  # noqa: E402
@@ -68,9 +68,9 @@ CASES = {
 def test_possible(row):
     messages, good, bad = CASES[row]
     allowed = {"+".join(sorted(text(*record) for record in content))
-               for content in judge.possible(frozenset(), [
+               for content in checker.possible(frozenset(), [
                    part for m in messages
-                   for part in judge.parts_of(m, NAME, [m])])}
+                   for part in checker.parts_of(m, NAME, [m])])}
     assert allowed.issuperset(good) and allowed.isdisjoint(bad)
 
 
@@ -98,7 +98,7 @@ class Site:
         contents = [{name: dict.fromkeys(content, 60)
                      for name, content in replica.contents.items() if content}
                     for replica in found.replicas]
-        return [check for _, checks, _ in judge.judge(found, contents)
+        return [check for _, checks, _ in checker.check_names(found, contents)
                 for check in checks]
 
 

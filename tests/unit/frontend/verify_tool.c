@@ -3,7 +3,7 @@
  * Verifies requests without sockets and at a fixed time, for differential tests
  * against other implementations.
  *
- * Usage: judge FILE NOW
+ * Usage: verify_tool FILE NOW
  *
  * FILE is a configuration and NOW a Unix time in seconds. Standard input
  * contains messages, each with a two-octet length prefix. For each, one line is
