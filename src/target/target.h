@@ -69,8 +69,6 @@ bool target_next_result(struct target *t, struct target_result *result);
 /* Returns whether a result or a lost connection is waiting to be handled. */
 bool target_has_result(struct target *t);
 
-/* Increments counter s. Thread-safe. */
-void target_count(struct target *t, enum target_counter s);
 /* Copies the target's counters and gauges into v. */
 void target_read_values(struct target *t, struct target_values *v);
 

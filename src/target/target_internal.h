@@ -89,9 +89,9 @@ uint64_t target_io_prepare_poll(
 void target_io_process(
     struct target *t, const struct pollfd pfd[TARGET_PFDS], uint64_t now_us);
 /* Closes the UDP socket, if open. */
-void target_udp_close(struct target *t);
+void target_io_close_udp(struct target *t);
 /* Resets the TCP connection, if open, and discards its buffered data. */
-void target_tcp_close(struct target *t);
+void target_io_close_tcp(struct target *t);
 
 /* Refills the pool of random message IDs. */
 void target_request_refill_ids(struct target *t);
@@ -106,11 +106,11 @@ bool target_request_handle_response(
 /* Completes p with OUTCOME_FAILED and counts the cause. */
 void target_request_fail(
     struct target *t, struct pending *p, enum target_counter cause);
-/* Records the RCODE and latency of a response to a client's request. */
-void target_count_response(struct target *t, unsigned rcode, uint64_t us);
+/* Increments counter s. */
+void target_request_count(struct target *t, enum target_counter s);
 /* Logs a failure, rate-limited per cause. p identifies the update, or is
  * NULL. */
-void target_warn(struct target *t, const struct pending *p,
+void target_request_warn(struct target *t, const struct pending *p,
     enum target_counter cause, const char *fmt, ...) PRINTF_LIKE(4, 5);
 
 /* Returns whether req has no update records, and so is safe to retransmit. */

@@ -46,25 +46,25 @@ static void send_waiting(struct target *t);
 static void handle_timeouts(struct target *t);
 
 /* Signs and sends p. Requeues it if the send buffer is full. */
-static void target_udp_send(struct target *t, struct pending *p);
+static void udp_send(struct target *t, struct pending *p);
 /* Requeues a read-only request. Returns false after UDP_ATTEMPTS. */
-static bool target_udp_retransmit(struct target *t, struct pending *p);
-static void target_udp_receive(struct target *t);
-static void target_tcp_connect(struct target *t);
+static bool udp_retransmit(struct target *t, struct pending *p);
+static void udp_receive(struct target *t);
+static void tcp_connect(struct target *t);
 /* Switches p to UDP and restarts its timeout. Returns false unless p is
  * read-only, the transport is "auto", and TCP has never connected. */
-static bool target_tcp_try_udp(const struct target *t, struct pending *p);
+static bool tcp_try_udp(const struct target *t, struct pending *p);
 /* Returns whether the connection is open and has buffer space for p. */
-static bool target_tcp_has_space(struct target *t, const struct pending *p);
-static void target_tcp_send(struct target *t, struct pending *p);
-static void target_tcp_flush(struct target *t);
-static void target_tcp_handle_events(struct target *t, short revents);
+static bool tcp_has_space(struct target *t, const struct pending *p);
+static void tcp_send(struct target *t, struct pending *p);
+static void tcp_flush(struct target *t);
+static void tcp_handle_events(struct target *t, short revents);
 /* Closes the connection. Unsent requests are requeued; those that the target
  * may have read fail with cause. */
-static void target_tcp_abort(
+static void tcp_abort(
     struct target *t, enum target_counter cause, const char *detail);
 /* Handles the idle, connect and reconnect timers. */
-static void target_tcp_tick(struct target *t);
+static void tcp_tick(struct target *t);
 
 void
 target_io_process(
@@ -72,13 +72,13 @@ target_io_process(
 {
 	t->now_us = now_us;
 	if (pfd[PFD_UDP].revents != 0)
-		target_udp_receive(t);
+		udp_receive(t);
 	if (pfd[PFD_TCP].revents != 0)
-		target_tcp_handle_events(t, pfd[PFD_TCP].revents);
+		tcp_handle_events(t, pfd[PFD_TCP].revents);
 	dequeue_jobs(t);
 	handle_timeouts(t);
 	send_waiting(t);
-	target_tcp_tick(t);
+	tcp_tick(t);
 	atomic_store_explicit(&t->stats.gauge[TGAUGE_IN_FLIGHT],
 	    t->table.count[PENDING_SENT] + t->table.count[PENDING_OVERDUE],
 	    memory_order_relaxed);
@@ -162,19 +162,19 @@ send_waiting(struct target *t)
 	struct pending *p, *next;
 
 	if (needs_connection(t))
-		target_tcp_connect(t);
+		tcp_connect(t);
 	window_adjust(&t->window, t->now_us);
 	p = TAILQ_FIRST(&t->table.list[PENDING_WAITING]);
 	for (; p != NULL && t->table.count[PENDING_SENT] < t->window.limit;
 	     p = next) {
 		next = TAILQ_NEXT(p, link);
-		if (p->proto == PROTO_TCP && target_tcp_has_space(t, p))
-			target_tcp_send(t, p);
+		if (p->proto == PROTO_TCP && tcp_has_space(t, p))
+			tcp_send(t, p);
 		else if (p->proto == PROTO_UDP &&
 			 t->now_us >= t->udp.blocked_until_us)
-			target_udp_send(t, p);
+			udp_send(t, p);
 	}
-	target_tcp_flush(t);
+	tcp_flush(t);
 }
 
 /* Returns when a sent request stops counting against the window. */
@@ -197,17 +197,17 @@ handle_timeouts(struct target *t)
 	       t->now_us >= p->start_us + t->timeout_us) {
 		if (t->tcp.state != TCP_CONNECTING)
 			target_request_fail(t, p, TSTAT_OVERLOADED);
-		else if (!target_tcp_try_udp(t, p))
+		else if (!tcp_try_udp(t, p))
 			target_request_fail(t, p, TSTAT_TIMEOUT);
 	}
 	while ((p = pending_oldest_sent(&t->table)) != NULL &&
 	       t->now_us >= p->sent_us + t->timeout_us) {
 		if (p->proto == PROTO_TCP && (t->tcp.received_us < p->sent_us ||
 						 stream_has_data(&t->tcp.in))) {
-			target_tcp_abort(t, TSTAT_TIMEOUT, "read timeout");
+			tcp_abort(t, TSTAT_TIMEOUT, "read timeout");
 			continue;
 		}
-		target_warn(t, p, TSTAT_TIMEOUT, "%s", "");
+		target_request_warn(t, p, TSTAT_TIMEOUT, "%s", "");
 		target_request_fail(t, p, TSTAT_TIMEOUT);
 	}
 	while ((p = TAILQ_FIRST(&t->table.list[PENDING_SENT])) != NULL &&
@@ -215,8 +215,7 @@ handle_timeouts(struct target *t)
 		/* Retransmit only internal requests. Clients retry their own,
 		 * and a forwarding loop must not multiply them. */
 		if (p->proto != PROTO_UDP || p->req->targets != 0 ||
-		    !target_is_read_only(p->req) ||
-		    !target_udp_retransmit(t, p))
+		    !target_is_read_only(p->req) || !udp_retransmit(t, p))
 			pending_mark_overdue(&t->table, p);
 	}
 }
@@ -257,7 +256,7 @@ target_io_prepare_poll(struct target *t, struct pollfd pfd[TARGET_PFDS])
 /* A reset discards the requests that the target has not read. After an orderly
  * close it would still apply them. */
 void
-target_tcp_close(struct target *t)
+target_io_close_tcp(struct target *t)
 {
 	struct target_tcp *tcp = &t->tcp;
 
@@ -299,20 +298,19 @@ requeue_or_fail(
 }
 
 static void
-target_tcp_abort(
-    struct target *t, enum target_counter cause, const char *detail)
+tcp_abort(struct target *t, enum target_counter cause, const char *detail)
 {
 	if (t->table.awaited[PROTO_TCP] > 0)
-		target_warn(t, NULL, cause, "%s", detail);
+		target_request_warn(t, NULL, cause, "%s", detail);
 	t->has_lost_connection = true;
 	requeue_or_fail(t, PENDING_SENT, cause);
 	requeue_or_fail(t, PENDING_OVERDUE, cause);
-	target_tcp_close(t);
+	target_io_close_tcp(t);
 }
 
 /* A UDP response then starts the fallback for all requests: see UDP_ONLY_US. */
 static bool
-target_tcp_try_udp(const struct target *t, struct pending *p)
+tcp_try_udp(const struct target *t, struct pending *p)
 {
 	if (p->proto != PROTO_TCP || t->tcp.has_connected ||
 	    t->target->transport != TRANSPORT_AUTO ||
@@ -328,17 +326,18 @@ handle_connect_error(struct target *t, int error)
 {
 	struct pending *p = TAILQ_FIRST(&t->table.list[PENDING_WAITING]), *next;
 
-	target_warn(t, NULL, TSTAT_CONNECT_FAILED, "%s", strerror(error));
-	target_tcp_close(t);
+	target_request_warn(
+	    t, NULL, TSTAT_CONNECT_FAILED, "%s", strerror(error));
+	target_io_close_tcp(t);
 	for (; p != NULL; p = next) {
 		next = TAILQ_NEXT(p, link);
-		if (p->proto == PROTO_TCP && !target_tcp_try_udp(t, p))
+		if (p->proto == PROTO_TCP && !tcp_try_udp(t, p))
 			target_request_fail(t, p, TSTAT_CONNECT_FAILED);
 	}
 }
 
 static void
-target_tcp_connect(struct target *t)
+tcp_connect(struct target *t)
 {
 	t->tcp.fd =
 	    sock_connect_tcp(&t->target->addr, &t->target->source_address);
@@ -346,14 +345,14 @@ target_tcp_connect(struct target *t)
 		handle_connect_error(t, errno);
 		return;
 	}
-	target_count(t, TSTAT_TCP_CONNECTS);
+	target_request_count(t, TSTAT_TCP_CONNECTS);
 	t->tcp.state = TCP_CONNECTING;
 	t->tcp.used_us = t->now_us;
 	t->reconnect_us = t->now_us + RECONNECT_US;
 }
 
 static bool
-target_tcp_has_space(struct target *t, const struct pending *p)
+tcp_has_space(struct target *t, const struct pending *p)
 {
 	size_t len = forward_len(p->req, &t->target->tsig);
 
@@ -363,12 +362,12 @@ target_tcp_has_space(struct target *t, const struct pending *p)
 	if (len > DNS_MSG_MAX)
 		return true;
 	if (!stream_has_space(&t->tcp.out, len))
-		target_tcp_flush(t);
+		tcp_flush(t);
 	return t->tcp.state == TCP_OPEN && stream_has_space(&t->tcp.out, len);
 }
 
 static void
-target_tcp_send(struct target *t, struct pending *p)
+tcp_send(struct target *t, struct pending *p)
 {
 	struct target_tcp *tcp = &t->tcp;
 	size_t len;
@@ -380,20 +379,20 @@ target_tcp_send(struct target *t, struct pending *p)
 		return;
 	(void)stream_put(&tcp->out, t->send_buf, len);
 	p->stream_end = tcp->out.sent + (tcp->out.end - tcp->out.start);
-	target_count(t, TSTAT_SENT_TCP);
+	target_request_count(t, TSTAT_SENT_TCP);
 	tcp->used_us = t->now_us;
 }
 
 static void
-target_tcp_flush(struct target *t)
+tcp_flush(struct target *t)
 {
 	if (t->tcp.state == TCP_OPEN &&
 	    stream_flush(&t->tcp.out, t->tcp.fd) == STREAM_ERROR)
-		target_tcp_abort(t, TSTAT_CLOSED, strerror(errno));
+		tcp_abort(t, TSTAT_CLOSED, strerror(errno));
 }
 
 static void
-target_tcp_handle_events(struct target *t, short revents)
+tcp_handle_events(struct target *t, short revents)
 {
 	struct target_tcp *tcp = &t->tcp;
 	const uint8_t *msg;
@@ -413,7 +412,7 @@ target_tcp_handle_events(struct target *t, short revents)
 		return;
 	}
 	if ((revents & POLLOUT) != 0)
-		target_tcp_flush(t);
+		tcp_flush(t);
 	if (tcp->state != TCP_OPEN ||
 	    (revents & (POLLIN | POLLHUP | POLLERR)) == 0)
 		return;
@@ -423,8 +422,7 @@ target_tcp_handle_events(struct target *t, short revents)
 	while ((msg = stream_next(&tcp->in, &len)) != NULL) {
 		tcp->was_idle = false;
 		if (!target_request_handle_response(t, PROTO_TCP, msg, len)) {
-			target_tcp_abort(
-			    t, TSTAT_CLOSED, "malformed DNS message");
+			tcp_abort(t, TSTAT_CLOSED, "malformed DNS message");
 			return;
 		}
 		tcp->has_responded = true;
@@ -434,13 +432,13 @@ target_tcp_handle_events(struct target *t, short revents)
 	if (t->table.awaited[PROTO_TCP] > 0)
 		sock_quickack(tcp->fd);
 	if (io == STREAM_CLOSED)
-		target_tcp_abort(t, TSTAT_CLOSED, "end of file");
+		tcp_abort(t, TSTAT_CLOSED, "end of file");
 	else if (io == STREAM_ERROR)
-		target_tcp_abort(t, TSTAT_CLOSED, strerror(error));
+		tcp_abort(t, TSTAT_CLOSED, strerror(error));
 }
 
 static void
-target_tcp_tick(struct target *t)
+tcp_tick(struct target *t)
 {
 	const struct target_tcp *tcp = &t->tcp;
 	bool is_udp_only = t->target->transport == TRANSPORT_AUTO &&
@@ -452,18 +450,18 @@ target_tcp_tick(struct target *t)
 	/* During the fallback to UDP, test whether TCP has become available. */
 	if (is_udp_only && tcp->state == TCP_CLOSED &&
 	    t->now_us >= t->reconnect_us)
-		target_tcp_connect(t);
+		tcp_connect(t);
 	if (tcp->state != TCP_CLOSED && !is_needed &&
 	    (tcp->state == TCP_CONNECTING ||
 		t->now_us - tcp->used_us >= IDLE_TIMEOUT_US))
-		target_tcp_close(t);
+		target_io_close_tcp(t);
 	if (tcp->state == TCP_CONNECTING &&
 	    t->now_us - tcp->used_us >= CONNECT_TIMEOUT_US)
 		handle_connect_error(t, ETIMEDOUT);
 }
 
 void
-target_udp_close(struct target *t)
+target_io_close_udp(struct target *t)
 {
 	if (t->udp.fd != -1)
 		sock_close(t->udp.fd);
@@ -471,7 +469,7 @@ target_udp_close(struct target *t)
 }
 
 static bool
-target_udp_retransmit(struct target *t, struct pending *p)
+udp_retransmit(struct target *t, struct pending *p)
 {
 	if (p->times_sent >= UDP_ATTEMPTS)
 		return false;
@@ -486,17 +484,17 @@ handle_icmp_error(struct target *t, int error)
 {
 	struct pending *p = TAILQ_FIRST(&t->table.list[PENDING_SENT]), *next;
 
-	target_warn(t, NULL, TSTAT_UNREACHABLE, "%s", strerror(error));
+	target_request_warn(t, NULL, TSTAT_UNREACHABLE, "%s", strerror(error));
 	for (; p != NULL; p = next) {
 		next = TAILQ_NEXT(p, link);
 		if (p->proto == PROTO_UDP && target_is_read_only(p->req) &&
-		    !target_udp_retransmit(t, p))
+		    !udp_retransmit(t, p))
 			target_request_fail(t, p, TSTAT_UNREACHABLE);
 	}
 }
 
 static void
-target_udp_send(struct target *t, struct pending *p)
+udp_send(struct target *t, struct pending *p)
 {
 	struct target_udp *udp = &t->udp;
 	bool is_sent;
@@ -504,14 +502,15 @@ target_udp_send(struct target *t, struct pending *p)
 
 	if (t->table.awaited[PROTO_UDP] == 0 &&
 	    t->now_us - udp->opened_us >= PORT_AGE_US)
-		target_udp_close(t);
+		target_io_close_udp(t);
 	if (udp->fd == -1) {
 		udp->fd = sock_connect_udp(
 		    &t->target->addr, &t->target->source_address);
 		udp->opened_us = t->now_us;
 	}
 	if (udp->fd == -1) {
-		target_warn(t, p, TSTAT_LOCAL_ERROR, "%s", strerror(errno));
+		target_request_warn(
+		    t, p, TSTAT_LOCAL_ERROR, "%s", strerror(errno));
 		target_request_fail(t, p, TSTAT_LOCAL_ERROR);
 		return;
 	}
@@ -523,18 +522,19 @@ target_udp_send(struct target *t, struct pending *p)
 	if (!is_sent && !sock_is_transient(errno))
 		is_sent = dgram_send(udp->fd, t->send_buf, len, NULL);
 	if (is_sent) {
-		target_count(t, TSTAT_SENT_UDP);
+		target_request_count(t, TSTAT_SENT_UDP);
 	} else if (sock_is_transient(errno)) {
 		udp->blocked_until_us = t->now_us + RETRY_US;
 		pending_requeue(&t->table, p);
 	} else {
-		target_warn(t, p, TSTAT_UNREACHABLE, "%s", strerror(errno));
+		target_request_warn(
+		    t, p, TSTAT_UNREACHABLE, "%s", strerror(errno));
 		target_request_fail(t, p, TSTAT_UNREACHABLE);
 	}
 }
 
 static void
-target_udp_receive(struct target *t)
+udp_receive(struct target *t)
 {
 	uint8_t *wire = t->udp.receive_buf;
 	struct dgram_peer peer;

@@ -24,13 +24,14 @@ static void finish(
     struct target *t, struct pending *p, struct outcome o, size_t response_len);
 
 void
-target_count(struct target *t, enum target_counter s)
+target_request_count(struct target *t, enum target_counter s)
 {
 	atomic_fetch_add_explicit(&t->stats.count[s], 1, memory_order_relaxed);
 }
 
-void
-target_count_response(struct target *t, unsigned rcode, uint64_t us)
+/* Records the RCODE and latency of a response to a client's request. */
+static void
+count_response(struct target *t, unsigned rcode, uint64_t us)
 {
 	_Atomic uint64_t *responses = t->stats.responses;
 
@@ -84,7 +85,7 @@ log_failure(const struct target *t, const struct request *req,
 }
 
 void
-target_warn(struct target *t, const struct pending *p,
+target_request_warn(struct target *t, const struct pending *p,
     enum target_counter cause, const char *fmt, ...)
 {
 	unsigned suppressed;
@@ -115,8 +116,8 @@ target_request_sign(
 	size_t len;
 
 	if (forward_len(p->req, &t->target->tsig) > DNS_MSG_MAX) {
-		target_warn(t, p, TSTAT_TOO_LARGE, "%s", "");
-		target_count(t, TSTAT_TOO_LARGE);
+		target_request_warn(t, p, TSTAT_TOO_LARGE, "%s", "");
+		target_request_count(t, TSTAT_TOO_LARGE);
 		finish(t, p,
 		    (struct outcome){.class = OUTCOME_REFUSED,
 			.rcode = RCODE_SERVFAIL,
@@ -151,13 +152,13 @@ target_request_handle_response(
 	struct pending *p;
 
 	if (len < DNS_HEADER_LEN) {
-		target_count(t, TSTAT_SHORT_RESPONSE);
+		target_request_count(t, TSTAT_SHORT_RESPONSE);
 		return false;
 	}
 	t->last_seen_us = t->now_us;
 	p = pending_find(&t->table, proto, (uint16_t)(wire[0] << 8 | wire[1]));
 	if (p == NULL) {
-		target_count(t, TSTAT_UNKNOWN_ID);
+		target_request_count(t, TSTAT_UNKNOWN_ID);
 		return true;
 	}
 	ctx.req = p->req;
@@ -178,7 +179,7 @@ target_request_handle_response(
 		retry_over_tcp(t, p);
 		break;
 	case FORWARD_FAILED:
-		target_warn(t, p, p->received.cause,
+		target_request_warn(t, p, p->received.cause,
 		    "remote time %llu, local %llu",
 		    (unsigned long long)p->received.target_time,
 		    (unsigned long long)ctx.now_s);
@@ -212,11 +213,12 @@ handle_verified(struct target *t, struct pending *p, size_t response_len)
 	if (DNS_OPCODE(p->req->msg.flags) == OPCODE_QUERY)
 		counter = TSTAT_QUERIES;
 	else if (class == OUTCOME_REFUSED || class == OUTCOME_FAILED)
-		target_warn(t, p, counter, "RCODE %s", rcode_text(rcode));
+		target_request_warn(
+		    t, p, counter, "RCODE %s", rcode_text(rcode));
 	/* Internal requests are not counted. */
 	if (p->req->targets != 0) {
-		target_count(t, counter);
-		target_count_response(t, rcode, t->now_us - p->start_us);
+		target_request_count(t, counter);
+		count_response(t, rcode, t->now_us - p->start_us);
 	}
 	finish(t, p,
 	    (struct outcome){.class = (uint8_t) class,
@@ -241,13 +243,13 @@ handle_invalid(struct target *t, struct pending *p)
 		target_request_fail(t, p, TSTAT_NO_CAUSE);
 		return;
 	}
-	target_warn(t, p, resp->cause, "%s", rcode_text(resp->rcode));
+	target_request_warn(t, p, resp->cause, "%s", rcode_text(resp->rcode));
 	/* Knot does not sign its response for a zone that it does not serve. A
 	 * datagram could be forged, so it is confirmed over TCP. */
 	if (p->req->targets != 0 && resp->cause == TSTAT_UNSIGNED &&
 	    resp->rcode == not_served && resp->error == TSIG_ERROR_NONE &&
 	    (p->proto == PROTO_TCP || t->target->transport == TRANSPORT_UDP)) {
-		target_count(t, resp->cause);
+		target_request_count(t, resp->cause);
 		if (p->proto == PROTO_UDP) {
 			pending_requeue(&t->table, p);
 			p->proto = PROTO_TCP;
@@ -263,20 +265,20 @@ handle_invalid(struct target *t, struct pending *p)
 	if (p->proto == PROTO_TCP && resp->cause != TSTAT_MALFORMED)
 		target_request_fail(t, p, resp->cause);
 	else
-		target_count(t, resp->cause);
+		target_request_count(t, resp->cause);
 }
 
 /* Handles a truncated response: retries over TCP, or fails if TCP was used. */
 static void
 retry_over_tcp(struct target *t, struct pending *p)
 {
-	target_warn(t, p, TSTAT_TRUNCATED, "%s",
+	target_request_warn(t, p, TSTAT_TRUNCATED, "%s",
 	    p->received.is_verified ? "possibly already applied" : "unsigned");
 	if (p->proto == PROTO_TCP) {
 		target_request_fail(t, p, TSTAT_TRUNCATED_TCP);
 		return;
 	}
-	target_count(t, TSTAT_TRUNCATED);
+	target_request_count(t, TSTAT_TRUNCATED);
 	pending_requeue(&t->table, p);
 	p->proto = PROTO_TCP;
 }
@@ -291,7 +293,7 @@ target_request_fail(
 	if (p->received.kind == FORWARD_IGNORED)
 		o.cause = (uint16_t)p->received.cause;
 	if (cause != TSTAT_NO_CAUSE)
-		target_count(t, cause);
+		target_request_count(t, cause);
 	finish(t, p, o, 0);
 }
 
