@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * Inter-thread communication: a lock-free single-producer, single-consumer ring
- * buffer, and a wakeup pipe that is written only if the consumer sleeps.
- * Ownership: the creator, which frees them after both threads have exited.
+ * A lock-free ring buffer between two threads. See also wakeup.h.
+ * Ownership: the creator, which frees it after both threads have exited.
  */
 #ifndef NET_QUEUE_H
 #define NET_QUEUE_H
@@ -31,26 +30,5 @@ bool queue_push(struct queue *q, const void *item);
 bool queue_pop(struct queue *q, void *item);
 /* Returns whether the queue is empty. Exact only in the consumer's thread. */
 bool queue_is_empty(struct queue *q);
-
-/* A pipe with which other threads interrupt a consumer's poll(). */
-struct wakeup {
-	atomic_bool is_sleeping;
-	atomic_bool is_stopping; /* the consumer thread must exit */
-	int fds[2]; /* the consumer polls fds[0] */
-};
-
-/* Creates the pipe. Returns false with errno on failure. */
-bool wakeup_init(struct wakeup *w);
-/* Closes the pipe. Idempotent. */
-void wakeup_free(struct wakeup *w);
-/* Wakes the consumer after one or more queue_push() calls. Thread-safe. */
-void wakeup_signal(struct wakeup *w);
-/* Sets is_stopping and wakes the consumer, even if it is not yet asleep. */
-void wakeup_stop(struct wakeup *w);
-/* Marks the consumer as sleeping. It must then recheck its queues, and poll
- * with a zero timeout if any is non-empty. */
-void wakeup_begin_wait(struct wakeup *w);
-/* Marks the consumer as awake; drains the pipe if poll() found it readable. */
-void wakeup_end_wait(struct wakeup *w, bool is_readable);
 
 #endif

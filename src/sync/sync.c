@@ -7,8 +7,8 @@
 #include "base/mono.h"
 #include "base/thread.h"
 #include "dns/text.h"
-#include "net/queue.h"
 #include "net/sock.h"
+#include "net/wakeup.h"
 #include "request/route.h"
 #include "sync/pass.h"
 

@@ -15,6 +15,7 @@
 
 #include "conf/conf.h"
 #include "net/queue.h"
+#include "net/wakeup.h"
 #include "request/request.h"
 #include "stats/stats.h"
 #include "target/aggregate.h"

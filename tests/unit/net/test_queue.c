@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /* Tests struct queue and struct wakeup, in one thread and across threads. */
 #include "net/queue.h"
+#include "net/wakeup.h"
 
 #include <poll.h>
 #include <pthread.h>
