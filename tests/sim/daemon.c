@@ -86,7 +86,7 @@ send_settings(struct daemon *d)
 }
 
 static void
-disturb(struct daemon *d, uint64_t until_us)
+mark_changed(struct daemon *d, uint64_t until_us)
 {
 	d->changed_us = larger(d->changed_us, until_us);
 }
@@ -122,7 +122,7 @@ child_exited(struct process *p)
 	    p->was_killed ? "is killed" : "has exited");
 	sock_close(c->setup.msg_fd);
 	c->generation->children[c->setup.index] = NULL;
-	disturb(d, clock_now.now_us);
+	mark_changed(d, clock_now.now_us);
 	clock_at(clock_now.now_us + about(SECOND / 5), restart, c, 0);
 	send_settings(d);
 }
@@ -153,7 +153,7 @@ start_child(struct daemon *d, size_t index)
 	    .msg_fd = fds[0]};
 	g->children[index] = c;
 	process_start(&c->process);
-	disturb(d, clock_now.now_us);
+	mark_changed(d, clock_now.now_us);
 	send_settings(d);
 }
 
@@ -314,7 +314,7 @@ daemon_stop_one(struct daemon *d, uint64_t until_us)
 		until_us = clock_now.now_us + 10 * SECOND;
 	if (c != NULL)
 		c->process.stopped_until_us = until_us;
-	disturb(d, until_us);
+	mark_changed(d, until_us);
 }
 
 void
@@ -325,7 +325,7 @@ daemon_fail_allocations(
 
 	CHILDREN_FOREACH (c, d->current)
 		c->process.malloc_failures = share_percent;
-	disturb(d, until_us);
+	mark_changed(d, until_us);
 }
 
 /* ---- for the oracle */

@@ -19,7 +19,7 @@ struct generation;
 struct daemon {
 	unsigned index;
 	bool has_power, is_stopping;
-	uint64_t changed_us; /* until when its workers were last disturbed */
+	uint64_t changed_us; /* until when its workers were last interrupted */
 	uint64_t compare_us; /* when a comparison was last requested */
 	uint32_t disabled; /* a bit for each server */
 	struct generation *current, *previous;

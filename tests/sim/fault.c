@@ -23,7 +23,7 @@ struct incident {
 
 static struct incident incidents[4 * FAULT_COUNT];
 static unsigned nincidents;
-static uint64_t troubled_until_us[DAEMONS][SERVERS];
+static uint64_t faulty_until_us[DAEMONS][SERVERS];
 static uint64_t window_end_us;
 
 static const char *const texts[] = {
@@ -35,7 +35,7 @@ static const char *const texts[] = {
 bool
 fault_is_steady(unsigned daemon, unsigned server, uint64_t since_us)
 {
-	return troubled_until_us[daemon][server] <= since_us &&
+	return faulty_until_us[daemon][server] <= since_us &&
 	       daemon_has_target(&daemons[daemon], server) &&
 	       !world_has(FAULT_NETWORK) && servers[server].accepts_tcp &&
 	       !(world_has(FAULT_LATE) && server == 0);
@@ -54,9 +54,9 @@ fault_is_calm(unsigned daemon, uint64_t since_us)
 }
 
 static void
-trouble(const struct incident *in, unsigned daemon, unsigned server)
+mark_faulty(const struct incident *in, unsigned daemon, unsigned server)
 {
-	uint64_t *until_us = &troubled_until_us[daemon][server];
+	uint64_t *until_us = &faulty_until_us[daemon][server];
 
 	*until_us = larger(*until_us, in->to_us + SETTLE_US);
 }
@@ -75,7 +75,7 @@ set_links(const struct incident *in, enum link link)
 				: !is_chosen)
 				continue;
 			server_set_link(&servers[i], d, link);
-			trouble(in, d, i);
+			mark_faulty(in, d, i);
 		}
 	}
 }
@@ -167,9 +167,9 @@ begin(void *incident, uint64_t arg)
 	trace("FAULT (target %u, mux %u, zone %c): %s", s->index, d->index,
 	    'a' + zone, texts[in->fault]);
 	for (i = 0; i < DAEMONS && in->fault < FAULT_PARTITION; i++)
-		trouble(in, i, s->index);
+		mark_faulty(in, i, s->index);
 	for (i = 0; i < SERVERS && in->fault == FAULT_BLOCKED; i++)
-		trouble(in, d->index, i);
+		mark_faulty(in, d->index, i);
 	switch ((int)in->fault) {
 	case FAULT_KILLED:
 		server_kill(s);
@@ -345,7 +345,7 @@ fault_plan(uint64_t from_us, uint64_t window_us)
 	enum fault fault;
 
 	nincidents = 0;
-	memset(troubled_until_us, 0, sizeof(troubled_until_us));
+	memset(faulty_until_us, 0, sizeof(faulty_until_us));
 	for (fault = 0; fault < FAULT_PERMANENT; fault++) {
 		for (n = world_has(fault) ? 1 + below(4) : 0; n > 0; n--) {
 			unsigned server =
