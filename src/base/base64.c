@@ -1,69 +1,47 @@
 /* SPDX-License-Identifier: ISC */
 #include "base/base64.h"
 
-/* Returns 0..63, or 64 for a character outside the alphabet. */
-static unsigned
-digit_value(char c)
+#include <string.h>
+
+#include <openssl/evp.h>
+
+/* Decodes a group of four characters. Returns the number of bytes, or 0 if
+ * encoding them again does not give the same group. */
+static size_t
+decode_group(const char text[4], uint8_t data[3])
 {
-	if (c >= 'A' && c <= 'Z')
-		return (unsigned)(c - 'A');
-	if (c >= 'a' && c <= 'z')
-		return (unsigned)(c - 'a') + 26;
-	if (c >= '0' && c <= '9')
-		return (unsigned)(c - '0') + 52;
-	return c == '+' ? 62 : c == '/' ? 63 : 64;
+	size_t len = text[2] == '=' ? 1 : text[3] == '=' ? 2 : 3;
+	char canonical[BASE64_TEXT_MAX(3)];
+
+	if (EVP_DecodeBlock(data, (const unsigned char *)text, 4) < (int)len)
+		return 0;
+	base64_encode(data, len, canonical);
+	return memcmp(text, canonical, 4) == 0 ? len : 0;
 }
 
 bool
 base64_decode(const char *text, size_t text_len, uint8_t *out, size_t cap,
     size_t *out_len)
 {
-	size_t pad = 0, n = 0, i;
-	uint32_t bits = 0;
+	size_t len = 0, i, n;
+	uint8_t data[3];
 
 	if (text_len % 4 != 0)
 		return false;
-	while (pad < 2 && pad < text_len && text[text_len - 1 - pad] == '=')
-		pad++;
-	if (text_len / 4 * 3 - pad > cap)
-		return false;
-	for (i = 0; i < text_len - pad; i++) {
-		unsigned d = digit_value(text[i]);
-
-		if (d == 64)
+	for (i = 0; i < text_len; i += 4) {
+		n = decode_group(text + i, data);
+		/* Only the last group may be padded. */
+		if (n == 0 || (n < 3 && i + 4 < text_len) || n > cap - len)
 			return false;
-		bits = bits << 6 | d;
-		if (i % 4 != 0)
-			out[n++] = (uint8_t)(bits >> (6 - i % 4 * 2));
+		memcpy(out + len, data, n);
+		len += n;
 	}
-	/* Pad bits must be zero (RFC 4648 3.5). */
-	if ((pad == 1 && (bits & 3) != 0) || (pad == 2 && (bits & 15) != 0))
-		return false;
-	*out_len = n;
+	*out_len = len;
 	return true;
 }
 
 void
 base64_encode(const uint8_t *data, size_t len, char *out)
 {
-	static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
-				     "abcdefghijklmnopqrstuvwxyz0123456789+/";
-	size_t i, left;
-	uint32_t bits;
-
-	for (i = 0; i < len; i += 3) {
-		left = len - i;
-		bits = (uint32_t)data[i] << 16;
-		bits |= left > 1 ? (uint32_t)data[i + 1] << 8 : 0;
-		bits |= left > 2 ? data[i + 2] : 0;
-		*out++ = digits[bits >> 18];
-		*out++ = digits[bits >> 12 & 63];
-		*out++ = digits[bits >> 6 & 63];
-		*out++ = digits[bits & 63];
-	}
-	if (len % 3 != 0)
-		out[-1] = '=';
-	if (len % 3 == 1)
-		out[-2] = '=';
-	*out = '\0';
+	(void)EVP_EncodeBlock((unsigned char *)out, data, (int)len);
 }

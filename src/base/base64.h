@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * Base64 (RFC 4648 4). Unlike OpenSSL's decoder, this one rejects white space,
- * incorrect padding and non-zero pad bits. Threads: any.
+ * Base64 (RFC 4648 4), using libcrypto. Unlike its decoder alone, this rejects
+ * white space, incorrect padding and non-zero pad bits. Threads: any.
  */
 #ifndef BASE_BASE64_H
 #define BASE_BASE64_H

@@ -46,8 +46,8 @@ found=$(grep -rlw 'struct worker' "$src" | grep -v '/src/worker/' || true)
 [ -z "$found" ] || error "struct worker outside of worker/: $found"
 
 found=$(grep -lE '#[[:space:]]*include[[:space:]]*<openssl/' -r "$src" |
-    grep -vE '/dns/hmac[a-z_]*\.c$' || true)
-[ -z "$found" ] || error "OpenSSL outside of dns/hmac*.c: $found"
+    grep -vE '/(dns/hmac[a-z_]*|base/base64)\.c$' || true)
+[ -z "$found" ] || error "OpenSSL outside of hmac*.c and base64.c: $found"
 
 found=$(grep -nE '^#[[:space:]]*(if|elif).*(__linux__|__OpenBSD__|__FreeBSD__)' \
     -r "$src" | grep -v '/base/compat.h:' || true)
