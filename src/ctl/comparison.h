@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * Compares a zone across targets and prints the result. A record is reported if
- * a target is missing it and its name differs in two consecutive transfers.
+ * Compares a zone across targets and prints the result. Each target is
+ * transferred twice, so that updates in flight are not reported: the targets
+ * must disagree about the records of an owner name both times.
  * Metadata at and below _ddns-mux is excluded.
  * Threads: one. Errors: stored in the session.
  */
@@ -19,7 +20,7 @@ enum comparison_status { ZONE_EQUAL, ZONE_DIFFERENT, ZONE_FAILED };
  * differ, updates in flight get settle_us before the second transfer. */
 enum comparison_status comparison_run(
     struct session *s, struct diff *d, uint64_t settle_us);
-/* Prints a message about the zone on a target to standard error, unless "". */
+/* Prints zone, target and text to standard error; nothing if text is empty. */
 void comparison_warn(const struct session *s, size_t target, const char *text);
 /* Prints prefix and a record in zone-file syntax. */
 void comparison_print_rr(const char *prefix, const struct rr *rr);

@@ -37,7 +37,7 @@ zero_fill(int fd, off_t from, off_t to)
 	}
 	if (error != 0 && ftruncate(fd, from) == -1)
 		log_warn(
-		    "state_dir: cannot truncate a partly allocated file: %s",
+		    "state_dir: cannot truncate the incomplete replay file: %s",
 		    strerror(errno));
 	return error;
 }

@@ -21,8 +21,8 @@
 /* Tables that persist across reloads. */
 struct shared {
 	struct replay_shared *replay_table; /* accepted updates */
-	size_t replay_sets; /* number of sets in replay_table */
-	int lock_fd; /* file backing replay_table, or -1 */
+	size_t replay_sets; /* hash buckets in replay_table */
+	int lock_fd; /* backs replay_table and locks state_dir; or -1 */
 	struct cache *sync_cache;
 };
 

@@ -29,7 +29,8 @@ struct request {
 	const struct conf_client *client; /* NULL while the key is unknown */
 	struct mac request_mac; /* as received */
 	size_t denied; /* offset of the record, if acl_check() denied one */
-	struct update_forms forms; /* of an accepted update */
+	/* The kinds of prerequisite and update records that it contains. */
+	struct update_forms forms;
 	/* The targets that serve the zone, as a bit mask. 0 marks an internal
 	 * request, such as a probe. */
 	uint32_t targets;

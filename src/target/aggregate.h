@@ -27,16 +27,17 @@ enum outcome_class {
 struct outcome {
 	uint8_t class; /* enum outcome_class */
 	uint8_t rcode; /* with APPLIED, PREREQUISITE, REFUSED */
-	uint16_t cause; /* enum target_counter */
+	uint16_t cause; /* the reason, as an enum target_counter */
 	uint32_t ms; /* time from submission to result */
 };
 
 /* Returns the class of a verified RCODE for this kind of update. */
 enum outcome_class aggregate_classify(unsigned rcode, enum update_kind kind);
 
-/* Selects an RCODE among the outcomes in set (bit i is outcomes[i]), which must
- * all have one. Prefers the RCODE that makes an RFC 4703 client's next step
- * bring the targets into sync. Returns SERVFAIL if none qualifies. */
+/* Selects an RCODE among the outcomes in set (bit i is outcomes[i]), none of
+ * which may be PENDING or FAILED. Prefers the RCODE that makes an RFC 4703
+ * client's next step bring the targets into sync. Returns SERVFAIL if none
+ * qualifies. */
 enum rcode aggregate_rcode(enum update_kind kind,
     const struct outcome outcomes[CONF_TARGETS_MAX], uint32_t set);
 
