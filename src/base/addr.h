@@ -24,7 +24,7 @@ struct addr {
 	};
 };
 
-/* A network: the first bits of addr. The remaining ones are zero. */
+/* A network: the leading "bits" bits of addr. The others are zero. */
 struct prefix {
 	struct addr addr;
 	unsigned bits;

@@ -64,8 +64,9 @@ void log_to_syslog(void);
 void log_to_channel(int fd);
 /* Sends a LOG_WATCH packet to the parent through socket fd. */
 void log_watch(int fd, const char *text);
-/* In a worker: logs a record that sync has removed. Such lines have a higher
- * rate limit. Returns false if the channel is full; the caller may retry. */
+/* In a worker: logs an RR that a zone repair has removed. The parent relays
+ * more of these lines per interval than of others. Returns false if the channel
+ * is full; the caller may retry. */
 bool log_record(const char *text);
 /* In the parent: logs a line received from the worker with this index. */
 void log_relay(enum log_level level, const char *text, size_t index);

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * The configuration, loaded from a libconfig file. One memory block contains
- * struct conf and everything that it points to. A child process can therefore
- * fill a block mapped before fork() and send it to its parent, where the
- * pointers remain valid.
+ * The configuration, loaded from a libconfig file. One mapped region, the
+ * "block", contains struct conf and everything that it points to. A child
+ * process can therefore fill a block mapped before fork() and send it to its
+ * parent, where the pointers remain valid.
  *
  * Ownership: the caller of conf_new().
  * Threads: any; immutable once loaded.
@@ -124,10 +124,11 @@ conf_tsig_hmac(const struct conf_tsig *tsig, struct hmac **hmac)
 /* A target confirms an update by applying it or rejecting its prerequisites.
  * require_confirmation is a number of targets (1 is "any"), or one of these. */
 #define CONFIRM_ALL 0 /* every target that is not disabled */
-#define CONFIRM_AVAILABLE (UINT_MAX - 1) /* those that are up; at least one */
+#define CONFIRM_AVAILABLE (UINT_MAX - 1) /* all that are up; at least 1 */
 #define CONFIRM_DEFAULT UINT_MAX /* per key: use the global setting */
 
-/* Returns how many of the enabled targets must confirm under a strategy. */
+/* Returns how many of the enabled targets must confirm. strategy is a value of
+ * require_confirmation. */
 static inline unsigned
 conf_confirmations(unsigned strategy, unsigned enabled)
 {

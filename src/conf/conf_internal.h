@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * Internal interface of conf/. The tables in conf_table.c define the settings
- * and drive parsing, printing and comparison.
+ * and drive parsing, printing and comparison. The "block" is the memory that
+ * holds a struct conf and all its data (conf.h).
  *
  * Ownership: conf_load() owns the context. Threads: no locking.
  * Errors: reported at the file and line of the parameter "at" (NULL: the whole
@@ -31,7 +32,7 @@ struct conf_ctx {
 	char dir[PATH_MAX]; /* absolute directory of file */
 	const char *source; /* the file whose permissions were last checked */
 	mode_t mode; /* permissions of source */
-	bool is_mode_reported; /* an error was reported for mode */
+	bool is_mode_reported; /* source has had a permission error reported */
 	config_t tree;
 	bool has_error;
 };
@@ -62,12 +63,14 @@ struct conf_setting {
 	enum conf_type type;
 	bool is_required;
 	bool requires_restart; /* a reload does not apply changes */
-	bool is_checked_only; /* type check only; conf_tsig_read() stores it */
+	/* Only the type is checked; conf_tsig_read() stores the value. */
+	bool is_checked_only;
 	bool is_inline; /* list: the field is an array, not a pointer */
 	size_t offset; /* of the field in the group's struct */
 	unsigned min, max; /* range of a number or of a list's length */
 	unsigned def;
-	const char *def_text; /* default string, or text of an empty list */
+	/* Default string, or what is printed for an empty list. */
+	const char *def_text;
 	const struct conf_keyword *keywords; /* terminated by a NULL text */
 	const struct conf_table *table; /* members of a group */
 	/* Lists only: */
@@ -156,8 +159,8 @@ struct conf_key_file {
 	const char *secret; /* in base64 */
 };
 
-/* Reads the key called name from the file at path, which the setting at names.
- * Returns false after reporting an error. */
+/* Reads the key called name from the file at path; "at" is the key_file
+ * setting. Returns false after reporting an error. */
 bool conf_key_file_read(struct conf_ctx *ctx, const config_setting_t *at,
     const char *path, const struct name *name, struct conf_key_file *out);
 

@@ -17,7 +17,7 @@
 enum comparison_status { ZONE_EQUAL, ZONE_DIFFERENT, ZONE_FAILED };
 
 /* Fills d from the session's targets, with names in canonical order. If they
- * differ, updates in flight get settle_us before the second transfer. */
+ * differ, waits settle_us for updates in flight, then transfers again. */
 enum comparison_status comparison_run(
     struct session *s, struct diff *d, uint64_t settle_us);
 /* Prints zone, target and text to standard error; nothing if text is empty. */

@@ -4,8 +4,8 @@
  *
  * In a synced zone, each RRset that differs gets a new version, on the source
  * first, so concurrent repairs copy the same data. Markers (doc/CONSISTENCY 4)
- * are replaced last, as that lets daemons merge copies that were synced with
- * other servers.
+ * that are invalid or of another lineage are replaced last: until then, they
+ * keep daemons from repairing from such a copy.
  * Threads: one.
  */
 #ifndef CTL_RESOLVE_H

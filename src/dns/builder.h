@@ -9,7 +9,7 @@
 
 #include "dns/msg.h"
 
-#define BUILDER_SLOTS 4096 /* a power of two */
+#define BUILDER_SLOTS 4096 /* size of the compression table; a power of two */
 
 /* A message under construction, and its compression table. */
 struct builder {

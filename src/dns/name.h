@@ -12,8 +12,9 @@
 #define NAME_LEN_MAX 255
 /*
  * Limits decompression work: the labels and pointers read per octet of a
- * message. An unauthenticated sender could otherwise cause 127 of each with two
- * octets. Legitimate messages need at most 3 (12-octet records in ip6.arpa).
+ * message. An unauthenticated sender could otherwise make a two-octet name cost
+ * 127 labels and 127 pointers. Legitimate messages need at most 3 (12-octet
+ * records in ip6.arpa).
  */
 #define NAME_STEPS_PER_OCTET 4
 #define NAME_TEXT_MAX 1025 /* each octet as \DDD, and the NUL */

@@ -38,7 +38,8 @@ size_t client_tcp_prepare_poll(
  * between client_tcp_prepare_poll() and this call. */
 void client_tcp_handle_events(struct tcp_server *t, const struct pollfd *pfd);
 /* Copies the next buffered request into s (see slot.h). Returns false when
- * every connection is empty or has used its budget for this loop iteration. */
+ * every connection is empty or has reached its request limit for this loop
+ * iteration. */
 bool client_tcp_next(struct tcp_server *t, struct slot *s);
 /* Sends queued responses and closes timed-out connections. With is_draining,
  * also closes each connection once it has no outstanding requests. */
@@ -59,7 +60,8 @@ void client_tcp_respond(
 /* Sends the connection's queued responses, without blocking. */
 void client_tcp_flush(struct tcp_server *t, const struct request_origin *to);
 /* Removes the connection from the server and returns its descriptor, which the
- * caller must close. Returns -1 if it is closed or other responses are due. */
+ * caller must close. Returns -1 if the connection is closed or owes the client
+ * other responses. */
 int client_tcp_detach(struct tcp_server *t, const struct request_origin *to);
 /* Ends a request. Call once per request, with or without a response. */
 void client_tcp_request_done(

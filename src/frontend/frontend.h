@@ -20,14 +20,14 @@ struct frontend {
 	uint64_t now_us; /* mono_us() at the start of this loop iteration */
 	uint64_t now_s; /* wall_s() at the same moment */
 	struct slots slots;
-	struct worker_stats stats; /* initialized and freed by the owner */
+	struct worker_stats stats; /* initialized and freed by the worker */
 	struct tcp_server *tcp;
 	struct hmac **hmacs; /* by index into conf->clients */
 	struct verifier verifier;
 	struct replay replay;
 	struct rate_limit rate_limit; /* limits unsigned UDP responses */
-	char id_prefix[32]; /* of update IDs in the log; set by the owner */
-	uint64_t last_id; /* of the last accepted update */
+	char id_prefix[32]; /* precedes logged update IDs; the worker sets it */
+	uint64_t last_id; /* ID of the last accepted update */
 };
 
 /* Initializes a zeroed frontend; conf and shared must outlive it. Returns false

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * Forwarding between workers. An update is relayed to the worker that owns its
- * zone (the shard). The result returns to the origin worker, which verified the
- * request and signs the response.
+ * zone: the shard, chosen by route_shard(). The result returns to the origin
+ * worker, which verified the request and signs the response.
  * Ownership: the parent creates a socket pair per worker before forking, so
  * queued messages survive a worker's restart.
  * Threads: the worker's main thread.
@@ -69,7 +69,7 @@ struct relay_packet {
 
 /* One worker's relay endpoint. */
 struct relay {
-	/* Set by the owner before any update is sent or received. */
+	/* Set by the worker before any update is sent or received. */
 	struct frontend *frontend;
 	struct updater *updater;
 

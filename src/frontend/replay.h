@@ -10,10 +10,11 @@
  * goes from INFLIGHT to RESPONDED or NO_RESPONSE; a retransmission takes it
  * from NO_RESPONSE back to INFLIGHT.
  *
- * A full shared set evicts an entry of the key that has the most, and raises
- * that key's watermark. Updates signed at or before the watermark are rejected,
- * unless signed within REPLAY_FRESH_S of now, so that a busy key keeps working.
- * Flooding thus neither enables old replays nor locks out other keys.
+ * A full shared set evicts an entry of the TSIG key with the most entries in
+ * it, and raises that key's "watermark" to the evicted entry's time. Updates
+ * signed no later than that entry are rejected, unless signed within
+ * REPLAY_FRESH_S of now, so that a busy key keeps working. Flooding thus
+ * neither enables old replays nor locks out other keys.
  *
  * Ownership: the caller allocates both tables.
  * Threads: the worker's main thread; other processes use the shared table
@@ -50,7 +51,7 @@ enum replay_state {
 struct replay_entry {
 	uint64_t tag; /* hash of the MAC */
 	uint64_t expires_s;
-	uint64_t ended_s;
+	uint64_t ended_s; /* when the update left REPLAY_INFLIGHT */
 	struct addr source;
 	bool is_tcp;
 	uint8_t state;
@@ -61,9 +62,9 @@ struct replay_entry {
 struct replay_shared {
 	uint64_t secret[2]; /* SipHash key; prevents chosen collisions */
 	uint64_t nsets;
-	uint64_t boot_s;
+	uint64_t boot_s; /* when the host booted */
 	_Atomic uint32_t watermarks[REPLAY_WATERMARKS]; /* by key name hash */
-	/* REPLAY_WAYS words for each set, then the full tag of each word. */
+	/* One word per entry (REPLAY_WAYS per set), then each entry's tag. */
 	_Atomic uint64_t words[];
 };
 

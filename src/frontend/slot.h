@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * A slot is preallocated storage for one client request. Each request is
- * received into the spare slot, so it can be rejected even when all other slots
- * are in use.
+ * received into the "spare", a slot that is always kept free, so it can be
+ * rejected even when all other slots are in use.
  *
  *   UNUSED -> SPARE -> QUERY -> UNUSED                 query or transfer
  *             SPARE -> WAITING -> RESPONDED -> UNUSED  update
@@ -30,10 +30,11 @@ struct tcp_client;
 /* Progress of a proxied query. */
 struct query_state {
 	size_t target; /* index of the current target */
-	bool is_sent; /* false while waiting for capacity */
+	/* False while the target has too many queries in flight. */
+	bool is_sent;
 	bool is_refused; /* the last target returned REFUSED */
 	uint32_t untried; /* set of targets not yet tried */
-	size_t response_len; /* of the last verified response, or 0 */
+	size_t response_len; /* last verified response's length, or 0 */
 };
 
 /* Identifies a relayed update (relay.h) in the worker that received it. */
@@ -41,7 +42,7 @@ struct relay_origin {
 	uint32_t worker;
 	uint32_t slot;
 	uint64_t start_us; /* when that worker started */
-	uint64_t id;
+	uint64_t id; /* the update's ID in that worker */
 };
 
 /* Where a request came from, and so where its response goes. */
@@ -78,7 +79,7 @@ struct slot {
 	struct request_origin origin;
 	struct request msg;
 	uint64_t start_us; /* when it was accepted */
-	struct update update; /* if this worker owns its zone */
+	struct update update; /* valid if this worker owns the zone */
 	uint64_t deadline_us; /* timeout in SLOT_QUERY and SLOT_RELAYED */
 	struct query_state query; /* valid in SLOT_QUERY */
 	uint8_t *data; /* DNS_MSG_MAX bytes; a response overwrites its query */

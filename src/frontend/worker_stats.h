@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * A worker's counters and their periodic report to the parent. A report is a
- * series of blocks of cumulative values, omitting idle TSIG keys. If the pipe
- * fills up, the report is resumed later.
+ * series of blocks (enum frame_block) of cumulative values, omitting idle TSIG
+ * keys. If the pipe fills up, the report is resumed later.
  * Ownership: the worker. Threads: its main thread.
  */
 #ifndef FRONTEND_WORKER_STATS_H
@@ -23,7 +23,7 @@
 /* A part of a report. */
 struct report_block {
 	enum frame_block type;
-	size_t index; /* target index, or half of BLOCK_WORKER */
+	size_t index; /* the target; for BLOCK_WORKER, which half (0 or 1) */
 };
 
 /* A worker's counters, and the progress of its current report. */
@@ -42,7 +42,7 @@ struct worker_stats {
 	size_t nblocks;
 	size_t next_block; /* next block to send */
 	size_t next_key; /* next key to examine in BLOCK_KEYS */
-	bool *is_key_changed; /* per key, since its last report */
+	bool *is_key_changed; /* by key: counted since it was last reported */
 	uint64_t due_us; /* when to start or resume a report */
 };
 

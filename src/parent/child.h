@@ -33,18 +33,18 @@ struct child_sink {
 struct child {
 	pid_t pid; /* 0: not running */
 	size_t index;
-	int stats_fd; /* frames from the worker */
+	int stats_fd; /* struct stats_frame from the worker */
 	int log_fd; /* log lines from the worker */
 	int msg_fd; /* commands to the worker; EOF makes it drain and exit */
 	bool is_ready;
-	bool has_settings; /* the current live settings were sent */
+	bool has_settings; /* the current struct live_settings was sent */
 	unsigned failures; /* consecutive failures, for backoff */
 	uint64_t started_us;
 	uint64_t last_seen_us;
 	uint64_t restart_us;
 	unsigned nlines; /* log lines in the rate limit interval */
-	uint64_t lines_until_us;
-	unsigned nrecords; /* LOG_RECORD lines in the interval */
+	uint64_t lines_until_us; /* end of the rate limit interval */
+	unsigned nrecords; /* LOG_RECORD lines in the rate limit interval */
 	struct totals *totals; /* owned by the generation */
 	const struct child_sink *sink;
 };

@@ -42,8 +42,8 @@ struct generation {
 	struct sync_status *sync_status; /* shared with the workers */
 	struct report_zone *zones; /* each synced zone on each of its targets */
 	size_t nzones;
-	struct relay_fds relays; /* carry updates between its workers */
-	struct live_settings live_settings; /* disabled is indexed as in conf */
+	struct relay_fds relays; /* sockets between the workers */
+	struct live_settings live_settings; /* .disabled refers to conf */
 	/* Counters of exited workers and, in the current generation, of all
 	 * previous generations. */
 	struct totals *base;
@@ -98,12 +98,13 @@ uint64_t generation_gauge(
     const struct generation *g, size_t target, enum target_gauge gauge);
 /* Refreshes g->zones from the memory that the workers write. */
 void generation_read_zones(struct generation *g);
-/* Copies verified_s and repaired where a target kept its name and address. */
+/* Copies verified_s and repaired (struct report_zone) from previous, for each
+ * target that kept its name and address. */
 void generation_inherit_zones(
     struct generation *g, struct generation *previous);
 /* Sends a probe request to one worker. Returns false if none is available. A
- * poll (periodic health check) also goes, with ID 0, to the other workers that
- * handle a synced zone, so that they detect an outage while idle. */
+ * poll (status/health.h) also goes, with ID 0, to the other workers that handle
+ * a synced zone, so that they detect an outage while idle. */
 bool generation_probe(struct generation *g, const struct probe_request *probe);
 /* Adds the counters of g to sum, which is indexed according to conf. */
 void generation_sum(

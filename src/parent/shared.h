@@ -21,7 +21,7 @@
 /* Tables that persist across reloads. */
 struct shared {
 	struct replay_shared *replay_table; /* accepted updates */
-	size_t replay_sets; /* hash buckets in replay_table */
+	size_t replay_sets; /* number of sets in replay_table */
 	int lock_fd; /* backs replay_table and locks state_dir; or -1 */
 	struct cache *sync_cache;
 };
@@ -29,8 +29,8 @@ struct shared {
 /* Maps the tables, reusing the replay cache in state_dir if there is one. */
 bool shared_open(struct shared *shared, const struct conf *conf);
 /* Tries to lock state_dir. All processes of a daemon hold the lock, so a new
- * daemon waits for the last of them. Returns true if we have it, or if lock_fd
- * is -1. */
+ * daemon waits for the last of them. Returns true if this process holds the
+ * lock, or if lock_fd is -1. */
 bool shared_lock(const struct shared *shared);
 /* Maps a zeroed array with one entry for each synced zone and target. */
 struct sync_status *shared_status_new(const struct conf *conf);

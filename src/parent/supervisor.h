@@ -28,7 +28,7 @@ enum supervisor_state {
 struct reload {
 	bool is_requested;
 	uint64_t started; /* reloads started, including one in progress */
-	uint64_t ended;
+	uint64_t ended; /* reloads completed */
 	bool is_ok; /* the last completed reload succeeded */
 	struct sbuf text; /* log lines of the last reload */
 	char data[RELOAD_TEXT_SIZE];
@@ -37,7 +37,7 @@ struct reload {
 /* Result of "ddns-muxctl compare" for all zones. */
 enum compared { COMPARED_EQUAL, COMPARED_DIFFERENT, COMPARED_FAILED };
 
-/* The last such result, and when it was reported. */
+/* The last result that "ddns-muxctl compare" has reported, and when. */
 struct comparison_result {
 	uint64_t at_s; /* Unix time; 0: never compared */
 	enum compared result;
@@ -48,7 +48,7 @@ struct supervisor {
 	enum supervisor_state state;
 	struct generation_env env;
 	struct generation *current; /* NULL until the first one is ready */
-	struct live_settings live_settings; /* its disabled field is unused */
+	struct live_settings live_settings; /* .disabled is unused */
 	struct reload reload;
 	uint64_t start_us;
 	uint64_t start_time_s; /* Unix time */

@@ -42,8 +42,9 @@ struct probe_request {
 	uint32_t id;
 	uint32_t target;
 	struct name zone; /* len 0: the worker chooses a zone */
-	enum probe_kind last; /* last step; is_poll may add the update */
-	/* Periodic health check; queries the root if no zone is known. */
+	/* Last step to send; a poll may go on to PROBE_UPDATE. */
+	enum probe_kind last;
+	/* A poll (status/health.h); it queries the root if no zone is known. */
 	bool is_poll;
 };
 
@@ -53,12 +54,12 @@ struct probe_step {
 	bool is_done : 1; /* the step was attempted */
 	bool has_response : 1; /* rcode and error are valid */
 	bool is_verified : 1;
-	bool has_records : 1; /* in the answer section */
+	bool has_records : 1; /* the answer section is not empty */
 	bool has_clock : 1; /* offset_s is valid */
 	uint8_t rcode;
 	uint16_t error; /* TSIG error */
 	uint16_t cause; /* failure cause (enum target_counter), or 0 */
-	uint32_t ms;
+	uint32_t ms; /* time from submission to result */
 	int64_t offset_s; /* the target's clock minus the local clock */
 };
 

@@ -10,8 +10,8 @@
 #include "probe/probe.h"
 #include "target/target.h"
 
-/* Concurrent probes: one per target for recovery. The parent's periodic health
- * checks and operators share the rest. */
+/* Concurrent probes: one per target for recovery. Polls (status/health.h) and
+ * "ddns-muxctl probe" share the rest. */
 #define PROBER_MAX (2 * CONF_TARGETS_MAX + 4)
 
 /* The caller sets the first three fields and zeroes the rest. */
@@ -22,7 +22,8 @@ struct prober {
 	uint32_t suspect; /* targets that failed an update of the probed zone */
 	uint32_t lost; /* targets to probe because a connection was lost */
 	uint64_t due_us[CONF_TARGETS_MAX]; /* earliest next recovery probe */
-	struct name zones[CONF_TARGETS_MAX]; /* known to exist; len 0: none */
+	/* The zone to probe, known to exist on the target; len 0: none. */
+	struct name zones[CONF_TARGETS_MAX];
 	struct prober_job { /* recovery probes first, indexed by target */
 		bool is_busy;
 		enum probe_kind step;

@@ -24,13 +24,13 @@
 
 /* The targets available for queries, and their load. */
 struct query_proxy {
-	/* Set once by the owner; all must outlive this structure. */
+	/* Set once by the worker; all must outlive this structure. */
 	struct frontend *frontend;
 	struct target *const *targets;
 	struct sync_status *sync_status;
 	struct xfr_proxy *xfr_proxy;
 
-	/* Sets of targets that the owner keeps current. */
+	/* Sets of targets that the worker keeps current. */
 	uint32_t usable; /* up and enabled */
 	uint32_t disabled;
 
@@ -40,8 +40,8 @@ struct query_proxy {
 	uint64_t backoff_until_us[CONF_TARGETS_MAX];
 };
 
-/* Accepts the verified query in the spare slot s (frontend/slot.h), or
- * rejects it at a limit. */
+/* Accepts the verified query in the spare slot s (frontend/slot.h), or fails it
+ * if too many queries are in flight or rate_limit is exceeded. */
 void query_proxy_submit(struct query_proxy *proxy, struct slot *s);
 /* Handles a target's result for s: responds, or tries the next target. */
 void query_proxy_handle_result(

@@ -36,8 +36,9 @@ void xfr_proxy_stop(struct xfr_proxy *proxy);
 /* Frees a stopped proxy, which may be NULL. */
 void xfr_proxy_free(struct xfr_proxy *proxy);
 
-/* Returns whether a transfer can start. One of several keys, or a proper subset
- * of the targets, may occupy at most half of the threads. */
+/* Returns whether a transfer can start. If there are several keys, each may
+ * occupy at most half of the threads; so may the transfers that only some of
+ * the targets can serve. */
 bool xfr_proxy_has_capacity(
     struct xfr_proxy *proxy, const struct conf_client *key, uint32_t targets);
 /* Copies job to an idle thread, or closes job->fd if there is none. */

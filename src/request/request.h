@@ -19,7 +19,7 @@
 
 /* A message of len bytes at data, and the results of parsing it. */
 struct request {
-	uint64_t id; /* of an accepted update, for the log */
+	uint64_t id; /* numbers an accepted update in the log; not the DNS ID */
 	const uint8_t *data;
 	size_t len;
 	bool is_tcp;
@@ -28,8 +28,9 @@ struct request {
 	struct tsig tsig; /* if has_tsig; points into data */
 	const struct conf_client *client; /* NULL while the key is unknown */
 	struct mac request_mac; /* as received */
-	size_t denied; /* offset of the record, if acl_check() denied one */
-	/* The kinds of prerequisite and update records that it contains. */
+	/* Offset of the record that acl_check() denied, if any. */
+	size_t denied;
+	/* The kinds of prerequisite and update records in the message. */
 	struct update_forms forms;
 	/* The targets that serve the zone, as a bit mask. 0 marks an internal
 	 * request, such as a probe. */

@@ -20,7 +20,7 @@
 enum response_sign {
 	RESPONSE_WITHOUT_TSIG, /* no TSIG record */
 	RESPONSE_UNSIGNED, /* a TSIG record with an empty MAC */
-	RESPONSE_SIGNED /* only if the request had a valid MAC */
+	RESPONSE_SIGNED /* with a MAC; requires a valid MAC in the request */
 };
 
 /* The contents of a response that ddns-mux generates itself. */

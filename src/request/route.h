@@ -23,7 +23,8 @@ enum update_kind {
 /* Returns the targets that serve the zone: bit i is conf->targets[i]. */
 uint32_t route_targets(const struct conf *conf, const struct name *zone);
 
-/* Returns the index of the worker that forwards all updates of the zone. */
+/* Returns the index of the worker that "owns" the zone (its shard): it alone
+ * forwards the zone's updates and syncs it. */
 size_t route_shard(const struct name *zone, size_t workers);
 
 /* Returns the kind of an update with these prerequisite and update forms. */
@@ -31,7 +32,7 @@ enum update_kind route_classify(const struct update_forms *forms);
 
 /* Maps the aggregated RCODE to the client's. Removing a name that still has an
  * address yields YXRRSET, on which Kea up to 3.3.0 aborts and leaves the PTR
- * record behind. It gets NXRRSET instead, and continues. */
+ * record behind. Kea gets NXRRSET instead, and continues. */
 enum rcode route_client_rcode(enum update_kind kind, enum rcode rcode);
 
 #endif

@@ -25,7 +25,7 @@ struct history_point {
 /* Must be zero-initialised. */
 struct history {
 	uint64_t newest; /* number of the current interval */
-	uint64_t started_s; /* time of its first sample */
+	uint64_t started_s; /* when the current interval was first sampled */
 	uint64_t responses, sum_us; /* counter values at started_s */
 	struct history_point
 	    points[HISTORY_POINTS]; /* ring, by interval number */

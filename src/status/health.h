@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * Target health, derived from worker gauges and periodic polls. A poll is an
- * SOA query, plus a no-op update unless the target is known to accept updates.
- * Each tick selects the first state that applies:
+ * Target health, derived from worker gauges and polls. A poll is a periodic
+ * probe (probe/probe.h): an SOA query, plus a no-op update unless the target is
+ * known to accept updates. Each tick selects the first state that applies:
  *
  *   DISABLED     disabled by the operator
  *   DOWN         a worker reports it down, or the last poll had no response
@@ -55,11 +55,13 @@ struct target_health {
 
 /* The health of all targets, indexed as in the current configuration. */
 struct health {
-	unsigned generation; /* of targets[]; see parent/generation.h */
-	uint32_t polls;
+	/* Number of the configuration that targets[] follows. */
+	unsigned generation;
+	uint32_t polls; /* counter from which poll IDs are taken */
 	uint32_t changes; /* number of target state changes */
 	uint64_t due_us;
-	uint64_t first_pass_us; /* "status" awaits the first pass until then */
+	/* "status" waits until this time for the first pass (sync/pass.h). */
+	uint64_t first_pass_us;
 	struct target_health targets[CONF_TARGETS_MAX];
 };
 

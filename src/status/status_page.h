@@ -14,7 +14,7 @@
 struct status_page {
 	struct out_file file;
 	uint32_t changes; /* health.changes at the last write */
-	bool is_last; /* the page written at shutdown */
+	bool is_last; /* set by the final write, at shutdown */
 	struct history clients; /* responses to all clients */
 };
 

@@ -19,9 +19,10 @@
 /* Times are those of mono_us(). */
 struct cache_zone {
 	_Atomic uint64_t id; /* keyed hash of its name; 0: unused */
-	/* Start of the last complete comparison that needed no retry. */
+	/* Start of the last pass (sync/pass.h) that compared all targets and
+	 * found nothing to repair, no marker to advance and no error. */
 	_Atomic uint64_t converged_us;
-	struct marker known; /* .lineage and .purged, as last compared */
+	struct marker known; /* .lineage and .purged that passes have seen */
 };
 
 /* Zeroed before use, except for the key. */
@@ -36,15 +37,16 @@ struct cache {
 };
 
 /* Returns the entry of a zone, whose name is in lower case, and creates it if
- * necessary. If the table is full, the caller's zeroed spare is used. */
+ * necessary. If the table is full, returns spare, a zeroed entry in the
+ * caller's own memory. */
 struct cache_zone *cache_find_zone(
     struct cache *c, const struct name *zone, struct cache_zone *spare);
 /* Stores the new stamps of an update, and evicts the oldest entries. */
 void cache_store(struct cache *c, const struct cache_zone *z,
     const struct txn *x, uint64_t now_us);
 /* Returns whether a stored version of one of the update's names is higher than
- * those that txn_find_holders() has found. Ignores entries from before
- * z->converged_us. */
+ * those that txn_find_holders() has found. Ignores entries stored before
+ * z->converged_us, as all targets have those versions. */
 bool cache_has_newer(
     struct cache *c, const struct cache_zone *z, const struct txn *x);
 

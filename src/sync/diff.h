@@ -22,7 +22,8 @@
 struct diff_record {
 	struct diff_record *next;
 	uint32_t targets; /* bit i: target i has it */
-	uint32_t wanted; /* bit i: it should; initially equal to targets */
+	/* Bit i: target i should have the record. Starts equal to targets. */
+	uint32_t wanted;
 	uint32_t ttl;
 	uint32_t len; /* of data */
 	uint16_t type;
@@ -33,13 +34,15 @@ struct diff_record {
 struct diff_name {
 	uint64_t id; /* keyed hash of hash.label; the sort key */
 	struct name_hash hash;
-	struct diff_record *records; /* all of them, equal ones too */
+	struct diff_record *records; /* all its records, even equal ones */
 	struct diff_record *metadata; /* the records at its stamp's owner */
-	bool is_persistent; /* an unchanged copy differed both times */
+	/* A target's copy was the same in both transfers and differed from
+	 * another's in both, so no update in flight is the cause. */
+	bool is_persistent;
 
 	/* The repair, as sync/merge.h plans it. */
-	uint32_t behind; /* set of targets that need it */
-	struct stamp stamp; /* their new versions */
+	uint32_t behind; /* set of targets to be repaired */
+	struct stamp stamp; /* the versions to write to those targets */
 };
 
 /* A stamp that can be purged. */
@@ -54,7 +57,8 @@ struct diff {
 	const struct name *zone;
 	uint64_t key[2]; /* random */
 	uint64_t now_ms; /* Unix time, to reject future versions */
-	uint64_t expiry; /* stamps up to this version are listed; 0: none */
+	/* Stamps up to this version go into expired[]; 0: none. */
+	uint64_t expiry;
 	bool has_apex_ns; /* compare the NS RRset at the apex, too */
 
 	/* Results of the first transfer, by target. */
@@ -75,7 +79,7 @@ struct diff {
 	struct name_sums sums[2][CONF_TARGETS_MAX];
 	struct name last_owner; /* cache for last_hash */
 	struct name_hash last_hash;
-	size_t size;
+	size_t size; /* bytes counted against DIFF_SIZE_MAX */
 };
 
 /* Adds a transferred record. Returns false if memory or libcrypto fails, at a
@@ -92,8 +96,9 @@ void diff_free(struct diff *d);
 
 /* Decodes a record. rr->rdata points into it. */
 void diff_record_read(const struct diff_record *record, struct rr *rr);
-/* The same with the RDATA in its original case, which is stored after the len
- * bytes of data. PowerDNS deletes by value only if the case matches. */
+/* Like diff_record_read(), but with the RDATA in its original case, which is
+ * stored after the len bytes of data. PowerDNS deletes by value only if the
+ * case matches. */
 void diff_record_read_original(const struct diff_record *record, struct rr *rr);
 /* Returns whether two records differ at most in their TTL. */
 bool diff_same_data(const struct diff_record *a, const struct diff_record *b);

@@ -12,15 +12,18 @@
 
 /* What a merge found, as sets of targets. */
 struct merge_result {
-	uint32_t invalid; /* have an invalid stamp, and were left out */
-	uint32_t conflicts; /* differ, but no copy may replace the other */
-	uint32_t deleted; /* lose the whole name, with no version above floor */
+	uint32_t invalid; /* targets left out because their stamp is invalid */
+	/* Targets with a difference that may not be repaired. */
+	uint32_t conflicts;
+	/* Targets on which the repair deletes the whole name, although the name
+	 * has no version above the floor. */
+	uint32_t deleted;
 	bool has_data_conflict; /* a conflict is about more than a TTL */
-	uint64_t oldest_missing; /* of the versions to write; or UINT64_MAX */
+	uint64_t oldest_missing; /* lowest version to write, or UINT64_MAX */
 };
 
 /* Sets n->behind, n->stamp and each record's "wanted" from the versions on
- * these targets. floor is the highest "purged" of their markers. */
+ * these targets. sync/version.h defines the floor. */
 struct merge_result merge_name(const struct diff *d, struct diff_name *n,
     uint32_t targets, uint64_t floor);
 /* Plans to replace an RRset on these targets with the copy of target source. */

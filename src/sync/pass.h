@@ -2,7 +2,7 @@
 /*
  * One anti-entropy pass over a zone: compare the targets, repair those that are
  * behind, advance the markers, purge old stamps, and publish the result. Any
- * number of muxes may run passes at the same time. sync/version.h defines
+ * number of daemons may run passes at the same time. sync/version.h defines
  * markers, stamps and lineage.
  * Threads: the sync thread. A pass blocks.
  */
@@ -15,20 +15,26 @@
 /* The caller sets the parameters and zeroes the rest. */
 struct pass {
 	/* Parameters. */
-	struct session *session; /* begun, with the targets that are up */
+	/* After session_begin() with the targets that are up. */
+	struct session *session;
 	uint32_t targets; /* bit i: target i serves the zone */
 	struct sync_status *status; /* by target */
 	uint64_t start_us;
 	struct marker known; /* the pass updates .lineage and .purged */
+	/* The last pass's samples[]. */
 	uint64_t previous_samples[CONF_TARGETS_MAX];
 
 	/* Results. */
-	uint64_t samples[CONF_TARGETS_MAX]; /* digest of a sent repair, or 0 */
-	uint64_t marker_sum; /* changes when a transferred marker has */
-	bool needs_retry; /* repairs have to be verified, or something failed */
+	/* Digest of one name for which a repair was sent, or 0; the same digest
+	 * in the next pass means that the repair had no effect. */
+	uint64_t samples[CONF_TARGETS_MAX];
+	uint64_t marker_sum; /* checksum of the markers, to detect a change */
+	/* Another pass must verify a write, or retry a failure. */
+	bool needs_retry;
 	bool is_complete; /* all targets were compared */
 	uint64_t transfer_us; /* time spent in zone transfers */
-	struct name_hash *conflicts; /* not TTL-only ones; the caller frees */
+	/* Names in conflict, except by TTL alone. The caller frees this. */
+	struct name_hash *conflicts;
 	size_t nconflicts;
 };
 

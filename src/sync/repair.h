@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * Writes to one target what a comparison found missing. Each UPDATE is guarded:
- * its prerequisites require the marker and the stamps (sync/version.h) that
- * were transferred, so a concurrent update or restore makes it fail without
- * effect.
+ * Writes to one target what a comparison (sync/diff.h) found missing. Each
+ * UPDATE is guarded: its prerequisites require the marker and the stamps
+ * (sync/version.h) that were transferred, so a concurrent update or restore
+ * makes it fail without effect.
  * Threads: that of the session. The functions block.
  * Errors: those of the session, and the results in struct repair.
  */
@@ -26,22 +26,24 @@ struct repair {
 	void (*progress)(const struct repair *r); /* after each batch */
 	void *arg; /* for the callbacks */
 
-	/* Results, in names. */
+	/* Results; the counts are numbers of names. */
 	size_t nwritten;
-	size_t noverlapped; /* a guard failed, and is_persistent is false */
+	/* A guard failed, probably because of an update in flight. */
+	size_t noverlapped;
 	size_t nrefused;
-	char refusal[SESSION_ERROR_SIZE]; /* describes the first one */
+	char refusal[SESSION_ERROR_SIZE]; /* describes the first refusal */
 	bool is_obsolete; /* the marker has changed since the transfer */
 
 	/* Private. */
 	size_t batch_size;
 	uint64_t fastest_us; /* shortest exchange */
 	uint64_t pause_us; /* before the next batch */
-	bool is_checked; /* marker and permission, during this batch */
+	bool is_checked; /* marker and permission were tested in this batch */
 };
 
-/* Writes the names whose "behind" has the target, and clears that bit for those
- * that it accepts. Only the next comparison proves the effect. */
+/* Writes each name that has the target's bit in diff_name.behind, and clears
+ * the bit if the target accepts the write. Only the next comparison proves the
+ * effect. */
 void repair_names(struct repair *r);
 /* Deletes the target's expired stamps, but starts no batch after
  * until_us (mono_us). */

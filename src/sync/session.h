@@ -27,7 +27,8 @@ struct session {
 	char errors[CONF_TARGETS_MAX][SESSION_ERROR_SIZE]; /* "": none */
 	/* Another thread may clear bits to abort the work on those targets. */
 	_Atomic uint32_t usable;
-	const uint8_t *response; /* of the last exchange, until the next call */
+	/* The last response; valid until the next call. */
+	const uint8_t *response;
 	size_t response_len;
 
 	/* Private. */
@@ -55,9 +56,10 @@ void session_sleep(struct session *s, uint64_t duration_us);
 
 /* Starts a request: a SOA query, or an UPDATE to which the caller adds. */
 struct builder *session_request(struct session *s, unsigned opcode);
-/* Sends that request and waits for the response, subject to timeout_ms. Returns
- * the RCODE, SESSION_FAILED or SESSION_TOO_LARGE. REFUSED and NOTAUTH are
- * accepted unsigned (response_len is then 0); others must verify. */
+/* Sends the session_request() and waits for the response, subject to
+ * timeout_ms. Returns the RCODE, SESSION_FAILED or SESSION_TOO_LARGE. REFUSED
+ * and NOTAUTH are accepted unsigned (response_len is then 0); others must
+ * verify. */
 int session_exchange(struct session *s, size_t target);
 /*
  * Transfers the zone from s->targets in parallel (RFC 5936), as the first or

@@ -26,10 +26,11 @@ bool sync_start(struct sync *s);
 void sync_free(struct sync *s);
 
 /* Sets the targets that are up and enabled, and reports those that have closed
- * a connection. One that becomes unusable, or closes (unless it does so often),
- * may have restarted: it is unverified until the next pass. */
+ * a connection. A target that becomes unusable, or closes a connection for the
+ * first time in 30 s, may have restarted: it is unverified until the next
+ * pass. */
 void sync_set_targets(struct sync *s, uint32_t usable, uint32_t closed);
-/* Requests a pass over each zone whose last one began before since_us. */
+/* Requests a pass over each zone whose last pass began before since_us. */
 void sync_request(struct sync *s, uint64_t since_us);
 
 /* Returns the synced zone of this name, or NULL. */
@@ -39,7 +40,8 @@ struct sync_zone *sync_find(struct sync *s, const struct name *zone);
 void sync_missed(struct sync_zone *z, uint32_t targets);
 /* Returns whether all of these targets are in sync, without conflicts. */
 bool sync_is_verified(const struct sync_zone *z, uint32_t targets);
-/* Returns whether a pass has found each of these targets behind, or failed. */
+/* Returns whether a pass has set each of these targets to SYNC_BEHIND or
+ * SYNC_FAILED. */
 bool sync_is_behind(const struct sync_zone *z, uint32_t targets);
 /* Returns the .lineage and the highest .purged that passes have seen. */
 struct marker sync_known_marker(struct sync_zone *z);
@@ -52,7 +54,8 @@ bool sync_touches_conflict(struct sync_zone *z, const struct txn *x);
  * The table has a fixed size, and evicts the oldest entries. */
 void sync_remember(struct sync_zone *z, const struct txn *x);
 /* Returns whether a remembered version of one of the update's names is missing
- * from all targets that were read, while another one may have it. */
+ * from all targets that were read, while a target that was not read may have
+ * it. */
 bool sync_is_stale(const struct sync_zone *z, const struct txn *x);
 
 #endif

@@ -2,13 +2,16 @@
 /*
  * What has been verified of each synced zone on each target. The table is in
  * memory that the parent shares with all workers, so that they all prefer
- * other targets for queries as soon as one misses an update.
+ * other targets for queries as soon as one misses an update. A pass
+ * (sync/pass.h) compares the targets, then repairs them.
  *
- *   any -> IN_SYNC     a pass has found no difference
- *   any -> CONFLICT    it has found only differences that it may not repair
- *   any -> BEHIND      it has found names to repair, or a new or restored zone
- *   any -> FAILED      it could not transfer or repair the zone
- *   any -> UNVERIFIED  it had no verified target to compare with
+ *   any -> IN_SYNC     a pass found no difference
+ *   any -> CONFLICT    a pass found only differences that it may not repair
+ *   any -> BEHIND      a pass found names to repair, or a marker that shows
+ *                      that the target is new or was restored from a backup
+ *   any -> FAILED      a pass could not transfer or repair the zone
+ *   any -> UNVERIFIED  a pass was inconclusive, as when it read only some
+ *                      targets, none of which was IN_SYNC or CONFLICT
  *   IN_SYNC, CONFLICT -> UNVERIFIED  a missed update, or a lost connection
  *
  * Threads: only the worker that owns a zone writes its entries. Readers in
@@ -35,18 +38,18 @@ enum sync_state {
 /* An entry; the table has conf->ntargets of them for each of conf->sync_zones,
  * and starts zeroed. Times in microseconds are those of mono_us(). */
 struct sync_status {
-	_Atomic uint32_t state; /* set by a pass (compare, then repair) */
+	_Atomic uint32_t state; /* enum sync_state, set by a pass */
 	_Atomic uint32_t pending; /* number of names to be repaired */
-	_Atomic uint32_t conflicts; /* number of names */
-	_Atomic uint64_t repaired; /* names, since the table was created */
+	_Atomic uint32_t conflicts; /* number of names in conflict */
+	_Atomic uint64_t repaired; /* total number of names repaired */
 	_Atomic uint64_t pass_us; /* start of the last pass that has ended */
 	_Atomic uint64_t missed_us; /* last missed update or lost connection */
 	_Atomic uint64_t verified_s; /* Unix time when last in sync; 0: never */
 	char reason[SYNC_REASON_SIZE]; /* cause and remedy, or "" */
 };
 
-/* Returns the current state: IN_SYNC and CONFLICT become UNVERIFIED if there
- * was a miss since the last pass began. */
+/* Returns the current state: IN_SYNC and CONFLICT become UNVERIFIED if the
+ * target missed an update or lost a connection after the last pass began. */
 enum sync_state sync_status_state(const struct sync_status *s);
 /* Returns those of the targets that are closest to being in sync for the
  * innermost synced zone that contains name; all of them if there is none. */

@@ -20,9 +20,11 @@ struct txn_name {
 	bool is_in_prereq;
 	bool is_updated;
 	bool may_delete; /* the client's key may delete the whole name */
-	struct stamp types; /* those that get the new version, at version 1 */
+	/* The set of RR types that get the new version; .versions is dummy. */
+	struct stamp types;
 	struct stamp stamp; /* the new stamp */
-	struct stamp *stored; /* by target, as read; the caller's memory */
+	/* The stamp read from each target; the caller's array. */
+	struct stamp *stored;
 };
 
 /* Zeroed before use, except for req. Sets of targets are bit masks. */
@@ -30,19 +32,21 @@ struct txn {
 	const struct request *req;
 	struct txn_name *names;
 	unsigned prereq_rcodes; /* bit n: a prerequisite can cause RCODE n */
-	uint64_t version; /* of the last attempt */
+	uint64_t version; /* version chosen for the last attempt; 0: none */
 	struct marker markers[CONF_TARGETS_MAX];
 
-	/* Results of the last read. */
+	/* Results of the last read, as sets of targets. */
 	uint32_t failed; /* no usable response */
 	uint32_t unparsed; /* a stamp is invalid, or comes from a wildcard */
-	uint32_t changed; /* a read found new metadata; the caller clears it */
+	/* Metadata changed since the previous read; the caller clears this. */
+	uint32_t changed;
 
 	/* Results of txn_find_holders(). */
 	uint32_t valid; /* set of targets whose metadata is accepted */
 	uint32_t holders;
-	uint32_t applied; /* have our version, which is the highest one */
-	struct marker top;
+	/* Targets that have the last attempt's version, still the highest. */
+	uint32_t applied;
+	struct marker top; /* version_join_markers() of the valid targets */
 };
 
 /* Adds an owner name; stored has one element for each target. Returns false
@@ -64,8 +68,9 @@ void txn_store_response(struct txn *x, struct txn_name *n, size_t target,
 
 /*
  * Evaluates what was read from these targets, and sets each name's stamp to its
- * highest versions. known has the lineage and the floor that comparisons saw:
- * they identify a restored target while the others are down.
+ * highest versions. known has the lineage and the floor that passes
+ * (sync/pass.h) saw, which identify a restored target while the others are
+ * down.
  */
 void txn_find_holders(
     struct txn *x, uint32_t targets, const struct marker *known);

@@ -5,7 +5,9 @@
  *
  * A version is Unix time in milliseconds followed by 22 random bits; 0 means
  * none. Of two copies of an RRset, the one with the higher version is right.
- * Arrays of stamps and markers are indexed by target.
+ * Copies of a zone that were synced together share a random ID, their
+ * "lineage". The "floor" is the highest "purged" in the markers of a zone's
+ * targets. Arrays of stamps and markers are indexed by target.
  */
 #ifndef SYNC_VERSION_H
 #define SYNC_VERSION_H
@@ -13,7 +15,8 @@
 #include "conf/conf.h"
 
 /* Minimum lifetime of a stamp. It exceeds the TSIG fudge plus any clock skew,
- * so that no delayed update arrives after it. Tests shorten it. */
+ * so that no delayed update arrives after the stamp is deleted. Tests shorten
+ * it. */
 #ifndef SYNC_KEEP_MS
 #define SYNC_KEEP_MS 3600000
 #endif
@@ -32,7 +35,7 @@ struct stamp {
 
 /* The state of a zone on one target. All zero: the zone is unmarked. */
 struct marker {
-	uint64_t lineage; /* ID of related copies; provisional if purged is 0 */
+	uint64_t lineage; /* provisional (may still change) while purged is 0 */
 	uint64_t synced; /* the target has every update up to this version */
 	uint64_t purged; /* stamps up to this version may have been deleted */
 	uint64_t nonce; /* random; detects a restore during a resync */
@@ -53,9 +56,8 @@ bool version_stamps_equal(const struct stamp *a, const struct stamp *b);
 bool version_markers_equal(const struct marker *a, const struct marker *b);
 
 /*
- * Returns a target's versions of a name. As stamps up to floor (the highest
- * "purged" of the zone's targets) may be gone, every type is raised to
- * min(marker->synced, floor).
+ * Returns a target's versions of a name. As stamps up to the floor may be gone,
+ * every type is raised to min(marker->synced, floor).
  */
 struct stamp version_held(
     const struct stamp *stored, const struct marker *marker, uint64_t floor);

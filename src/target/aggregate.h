@@ -26,7 +26,7 @@ enum outcome_class {
 /* The result of a request at one target. */
 struct outcome {
 	uint8_t class; /* enum outcome_class */
-	uint8_t rcode; /* with APPLIED, PREREQUISITE, REFUSED */
+	uint8_t rcode; /* valid if class is APPLIED, PREREQUISITE or REFUSED */
 	uint16_t cause; /* the reason, as an enum target_counter */
 	uint32_t ms; /* time from submission to result */
 };

@@ -36,7 +36,7 @@ enum pending_state {
 /* One outstanding request. Times are those of mono_us(). */
 struct pending {
 	TAILQ_ENTRY(pending) link; /* in the list of its state */
-	LIST_ENTRY(pending) hash_link; /* while it is sent or overdue */
+	LIST_ENTRY(pending) hash_link; /* in a bucket, if SENT or OVERDUE */
 	enum pending_state state;
 	const struct request *req; /* borrowed from the worker */
 	uint32_t slot; /* the job's ID: target_job.slot */
@@ -45,7 +45,7 @@ struct pending {
 	struct forward_state forward;
 	enum proto proto;
 	uint8_t times_sent;
-	bool is_cancelled; /* by the worker */
+	bool is_cancelled; /* target_cancel() was called */
 	uint64_t stream_end; /* TCP stream offset of the request's end */
 	struct forward_response received; /* last response, even if invalid */
 	uint8_t *response; /* DNS_MSG_MAX bytes for the response, or NULL */
@@ -56,7 +56,8 @@ LIST_HEAD(pending_bucket, pending);
 
 /* All requests of one target. */
 struct pending_table {
-	struct pending_list list[PENDING_STATES]; /* FIFO, except as below */
+	/* FIFO, but see pending_requeue() and pending_remove(). */
+	struct pending_list list[PENDING_STATES];
 	size_t count[PENDING_STATES];
 	size_t awaited[2]; /* sent and overdue requests, by enum proto */
 	struct pending_bucket *buckets; /* by ID */

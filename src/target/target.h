@@ -24,7 +24,8 @@
 struct target;
 
 /* A request to send. req and response must stay valid until
- * target_next_result() has returned the result with the same slot number. */
+ * target_next_result() has returned the result with the same slot. Here, a slot
+ * is only a job's ID, not a struct slot. */
 struct target_job {
 	const struct request *req; /* NULL cancels the job of this slot */
 	uint32_t slot; /* job ID, chosen by the caller */
@@ -38,7 +39,7 @@ struct target_result {
 	struct outcome outcome;
 	struct forward_response received; /* last response, even if invalid */
 	size_t response_len; /* length of the verified response, or 0 */
-	bool is_unreachable; /* cannot connect, or responds to nothing */
+	bool is_unreachable; /* connecting failed, or the target is silent */
 };
 
 /* The parameters of target_new(). */

@@ -75,7 +75,7 @@ struct target {
 	struct target_tcp tcp;
 	struct target_udp udp;
 	uint64_t udp_only_until_us; /* end of the fallback to UDP */
-	uint64_t reconnect_us; /* next TCP attempt during that fallback */
+	uint64_t reconnect_us; /* next TCP attempt during the fallback to UDP */
 	uint16_t ids[TARGET_ID_POOL_SIZE];
 	size_t ids_left;
 	struct log_rate rates[TSTAT_COUNT];

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * An adaptive limit on the requests in flight at one target. Excess requests
- * stay queued locally, where they can still be cancelled or time out. No I/O.
+ * The window: an adaptive limit on the requests in flight at one target. Excess
+ * requests stay queued locally, where they can still be cancelled or time out.
+ * No I/O.
  * Ownership: the target. Threads: the target's thread.
  */
 #ifndef TARGET_WINDOW_H

@@ -31,7 +31,7 @@
 struct record {
 	const uint8_t *data;
 	size_t len;
-	struct rd rdata; /* as received; optional */
+	struct rd rdata; /* the RDATA as received; optional */
 };
 
 /* The transitions are listed at the top of this file. */
@@ -41,7 +41,7 @@ enum xfr_in_state { XFR_REQUESTED, XFR_STARTED, XFR_ENDED, XFR_FAILED };
 struct xfr_in {
 	enum xfr_in_state state;
 	const char *error;
-	unsigned rcode; /* of the last response */
+	unsigned rcode; /* RCODE of the last response */
 	uint64_t bytes_left;
 
 	const struct name *zone;

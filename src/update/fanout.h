@@ -11,26 +11,27 @@
 #include "request/request.h"
 #include "target/aggregate.h"
 
-/* Once a quorum > 1 is met, await the rest until sent_us plus this. */
+/* If require_confirmation is a number above 1 and has been met, the other
+ * targets are awaited until this long after sent_us. */
 #define FANOUT_QUORUM_WAIT_US 50000
 
 /* One update's confirmation strategy, and the results of its targets. */
 struct fanout {
-	unsigned strategy; /* require_confirmation: the key's, else global */
+	unsigned strategy; /* the require_confirmation in effect for the key */
 	enum update_kind kind;
-	bool is_failure_silent; /* no response in place of SERVFAIL */
+	bool is_failure_silent; /* send no response instead of SERVFAIL */
 	uint64_t deadline_us; /* arrival plus client_deadline_ms */
-	unsigned required; /* number of confirmations */
+	unsigned required; /* number of confirmations needed */
 	uint64_t sent_us;
-	uint32_t sent;
-	uint32_t awaited; /* sent, and without a result */
+	uint32_t sent; /* targets to which the update goes */
+	uint32_t awaited; /* targets in sent that have no result yet */
 	struct outcome outcomes[CONF_TARGETS_MAX];
 };
 
 /* Initialises f for a verified update. */
 void fanout_init(struct fanout *f, const struct conf *conf,
     const struct request *req, uint64_t deadline_us);
-/* Returns whether the client gets no response in place of SERVFAIL. */
+/* Returns whether a failed update gets no response, rather than SERVFAIL. */
 bool fanout_is_failure_silent(
     const struct conf *conf, const struct request *req);
 /* Sets f->required, given the zone's targets that are not disabled. */

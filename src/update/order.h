@@ -19,7 +19,7 @@ struct update;
 /* One update's position in the queue of one name. */
 struct order_entry {
 	LIST_ENTRY(order_entry) link; /* in its bucket, newest first */
-	struct order_entry *next; /* of the same update, or free */
+	struct order_entry *next; /* in the update's list, or the free list */
 	const struct update *update;
 	uint64_t id; /* keyed hash of the name */
 };
@@ -29,7 +29,7 @@ struct order {
 	struct order_entry *entries;
 	size_t capacity;
 	uint64_t key[2]; /* random */
-	size_t ntouched; /* entries after these have never been used */
+	size_t ntouched; /* entries from this index on have never been used */
 	struct order_entry *free;
 	LIST_HEAD(, order_entry) buckets[ORDER_BUCKETS];
 };

@@ -8,8 +8,8 @@
  *
  * In a synced zone a failed guard leads from CHECKING or WRITING back to
  * READING, and READING alternates with DELAYED while a pass repairs the names.
- * An error leads from any state to DECIDED. doc/CONSISTENCY 4 defines guard,
- * pass, marker and stamp.
+ * An error leads from any state to DECIDED. A plain zone is one that is not in
+ * sync_zones. doc/CONSISTENCY 4 defines guard, pass, marker and stamp.
  *
  * Ownership: the worker. Threads: its main thread.
  */
@@ -34,13 +34,13 @@ enum update_state {
 /* One update. Sets of targets are bit masks; times are those of mono_us(). */
 struct update {
 	const struct request *req;
-	void *arg; /* the submitter's */
+	void *arg; /* as passed to updater_submit() */
 	enum update_state state;
-	struct fanout fanout; /* the last UPDATE that was sent */
-	uint32_t applied; /* set of targets that are known to have applied it */
+	struct fanout fanout; /* results of the last UPDATE that was sent */
+	uint32_t applied; /* targets known to have applied the update */
 	enum rcode rcode;
 	bool is_silent; /* the client gets no response, so that it retries */
-	enum counter cause; /* why we rejected it, or STAT_ACCEPTED */
+	enum counter cause; /* reason for rejection, or STAT_ACCEPTED */
 
 	/* Private. */
 	TAILQ_ENTRY(update) link;
@@ -49,14 +49,15 @@ struct update {
 	uint64_t timer_us; /* ends READING or DELAYED */
 	uint32_t unsent; /* targets with requests still to be submitted */
 	uint32_t busy; /* set of targets with an UPDATE outstanding */
-	bool is_cancelled; /* they are no longer waited for */
+	bool is_cancelled; /* the outstanding UPDATEs have been cancelled */
 	struct sync_zone *zone; /* NULL: a plain zone */
 	unsigned attempts;
 	unsigned nnames;
-	uint32_t reading, read; /* set of targets queried, and those done */
+	uint32_t reading, read; /* targets queried; targets fully read */
 	struct {
-		struct txn_name *next; /* to query; NULL: the marker */
-		unsigned nawaited; /* responses */
+		/* Next name to query; NULL: the marker. */
+		struct txn_name *next;
+		unsigned nawaited; /* query responses still to come */
 		uint32_t request; /* job ID of the outstanding UPDATE */
 	} targets[CONF_TARGETS_MAX];
 	struct txn txn;
@@ -80,11 +81,11 @@ struct updater_setup {
 
 /* Returns how many jobs an updater may have outstanding at one target. */
 size_t updater_requests(const struct conf *conf);
-/* Returns how long after its deadline an update is decided at the latest. */
+/* Returns the longest time from an update's deadline to UPDATE_DECIDED. */
 uint64_t updater_limit_us(const struct conf *conf);
 /* Returns a new updater, or NULL if memory allocation fails. */
 struct updater *updater_new(const struct updater_setup *setup);
-/* Frees it, after the targets have stopped. Accepts NULL. */
+/* Frees the updater, after the targets have stopped. Accepts NULL. */
 void updater_free(struct updater *up);
 
 /* Queues a verified update, for which u provides the memory. deadline_us is its
