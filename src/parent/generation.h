@@ -7,7 +7,7 @@
  *   WAITING  -> SERVING   all previous workers have stopped forwarding updates
  *   any      -> DRAINING  replaced, failed to start, or shutting down
  *
- * Ownership: the supervisor; a generation owns its configuration.
+ * Ownership: the parent; a generation owns its configuration.
  * Threads: the parent's only thread.
  */
 #ifndef PARENT_GENERATION_H
@@ -43,7 +43,8 @@ struct generation {
 	struct report_zone *zones; /* each synced zone on each of its targets */
 	size_t nzones;
 	struct relay_fds relays; /* sockets between the workers */
-	struct live_settings live_settings; /* .disabled refers to conf */
+	/* The bits of .disabled are indexes into conf->targets. */
+	struct live_settings live_settings;
 	/* Counters of exited workers and, in the current generation, of all
 	 * previous generations. */
 	struct totals *base;
@@ -103,8 +104,8 @@ void generation_read_zones(struct generation *g);
 void generation_inherit_zones(
     struct generation *g, struct generation *previous);
 /* Sends a probe request to one worker. Returns false if none is available. A
- * poll (status/health.h) also goes, with ID 0, to the other workers that handle
- * a synced zone, so that they detect an outage while idle. */
+ * poll (status/health.h) also goes to the other workers that handle a synced
+ * zone, so that they detect an outage while idle; their results are ignored. */
 bool generation_probe(struct generation *g, const struct probe_request *probe);
 /* Adds the counters of g to sum, which is indexed according to conf. */
 void generation_sum(

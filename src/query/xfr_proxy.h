@@ -37,8 +37,8 @@ void xfr_proxy_stop(struct xfr_proxy *proxy);
 void xfr_proxy_free(struct xfr_proxy *proxy);
 
 /* Returns whether a transfer can start. If there are several keys, each may
- * occupy at most half of the threads; so may the transfers that only some of
- * the targets can serve. */
+ * occupy at most half of the threads. Likewise, a proper subset of the targets
+ * may occupy at most half, so that a stalled target cannot block the others. */
 bool xfr_proxy_has_capacity(
     struct xfr_proxy *proxy, const struct conf_client *key, uint32_t targets);
 /* Copies job to an idle thread, or closes job->fd if there is none. */
