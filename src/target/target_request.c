@@ -244,10 +244,12 @@ handle_invalid(struct target *t, struct pending *p)
 		return;
 	}
 	target_request_warn(t, p, resp->cause, "%s", rcode_text(resp->rcode));
-	/* Knot does not sign its response for a zone that it does not serve. A
-	 * datagram could be forged, so it is confirmed over TCP. */
+	/* Knot does not sign its response for a zone that it does not serve,
+	 * and no server signs one to a request that it cannot parse. A datagram
+	 * could be forged, so it is confirmed over TCP. */
 	if (p->req->targets != 0 && resp->cause == TSTAT_UNSIGNED &&
-	    resp->rcode == not_served && resp->error == TSIG_ERROR_NONE &&
+	    (resp->rcode == not_served || resp->rcode == RCODE_FORMERR) &&
+	    resp->error == TSIG_ERROR_NONE &&
 	    (p->proto == PROTO_TCP || t->target->transport == TRANSPORT_UDP)) {
 		target_request_count(t, resp->cause);
 		if (p->proto == PROTO_UDP) {
@@ -257,7 +259,7 @@ handle_invalid(struct target *t, struct pending *p)
 		}
 		finish(t, p,
 		    (struct outcome){.class = OUTCOME_REFUSED,
-			.rcode = (uint8_t)not_served,
+			.rcode = (uint8_t)resp->rcode,
 			.cause = TSTAT_UNSIGNED},
 		    0);
 		return;

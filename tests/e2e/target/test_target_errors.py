@@ -14,8 +14,8 @@ from expect import SIGNED, check
 from fake import FakeTarget, Gate, both, custom_reply, ok, rcode
 from mux import Mux
 from target_util import FAILED, conditional_update
-from wire import (BADTIME, NOERROR, NOTAUTH, NOTZONE, NXDOMAIN, NXRRSET,
-                  REFUSED, SERVFAIL, YXDOMAIN, YXRRSET)
+from wire import (BADTIME, FORMERR, NOERROR, NOTAUTH, NOTZONE, NXDOMAIN,
+                  NXRRSET, REFUSED, SERVFAIL, YXDOMAIN, YXRRSET)
 
 
 def counters(daemon, target):
@@ -37,7 +37,8 @@ INVALID = {
                    "wrong_zone": [
                        custom_reply(zone=[wire.question("other.test")])]},
     "unsigned": {"unsigned": [custom_reply(rcode=code, signed=False)
-                              for code in range(1, 11) if code != NOTAUTH]},
+                              for code in range(1, 11)
+                              if code not in (FORMERR, NOTAUTH)]},
     "bad-tsig": {"wrong_key": [custom_reply(key=fake.FOREIGN_KEY)],
                  "wrong_mac": [custom_reply(mac=lambda mac: wire.flip(mac, 5)),
                                custom_reply(prior=None),
@@ -73,7 +74,7 @@ def test_log_names_the_likely_cause(start, targets, code):
     with daemon.udp_client() as client:
         request = conditional_update()
         check(client.exchange(request), request,
-              SIGNED(NOTAUTH) if code == NOTAUTH else FAILED)
+              SIGNED(code) if code in (FORMERR, NOTAUTH) else FAILED)
     name = daemon.wait_log(r"target one \S+: unsigned response: (\w+); check "
                            "key name, secret, clock, ACL and zone")[1]
     assert getattr(wire, name, code) == code

@@ -74,7 +74,7 @@ def conns(received):
 UNACCEPTABLE = {
     "unsigned": custom_reply(signed=False),
     **{f"unsigned-bare-{code}": custom_reply(rcode=code, signed=False)
-       for code in (REFUSED, 1, 4)},
+       for code in (REFUSED, 2, 4)},
     **{f"unsigned-error-{error}": custom_reply(rcode=NOTAUTH, error=error,
                                                mac=lambda m: b"")
        for error in (wire.BADSIG, wire.BADKEY)},

@@ -68,8 +68,7 @@ IGNORED = {
     "zone-two": custom_reply(zone=[question(wire.ZONE)] * 2),
     "unsigned": custom_reply(signed=False),
     **{f"unsigned-bare-{code}": custom_reply(rcode=code, signed=False)
-       for code in
-       (FORMERR, SERVFAIL, NOTIMP, REFUSED, 6, 8)},
+       for code in (SERVFAIL, NOTIMP, REFUSED, 6, 8)},
     **{f"unsigned-error-{error}": custom_reply(rcode=NOTAUTH, error=error,
                                                mac=no_mac)
        for error in (wire.BADSIG, wire.BADKEY)},
@@ -113,12 +112,13 @@ def test_invalid_response_alone_causes_servfail(env, case):
     assert len(received) == 1, "re-sent although it has prerequisites"
 
 
-def test_unsigned_notauth_is_confirmed_over_tcp(env):
-    """Knot's response for a zone that it does not serve, or a forgery."""
-    notauth = custom_reply(rcode=NOTAUTH, signed=False)
-    exchange(env, conditional_update(), fake.by_transport(notauth, ok),
+@pytest.mark.parametrize("code", [NOTAUTH, FORMERR])
+def test_unsigned_refusal_is_confirmed_over_tcp(env, code):
+    """Knot's response to an unknown zone or malformed record, or a forgery."""
+    refusal = custom_reply(rcode=code, signed=False)
+    exchange(env, conditional_update(), fake.by_transport(refusal, ok),
              SIGNED())
-    exchange(env, conditional_update(), notauth, SIGNED(NOTAUTH))
+    exchange(env, conditional_update(), refusal, SIGNED(code))
 
 
 def test_response_with_the_client_id_is_ignored(env):

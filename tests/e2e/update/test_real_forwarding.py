@@ -18,6 +18,7 @@ from pathlib import Path
 import dns.message
 import dns.query
 import dns.rcode
+import dns.rdata
 import dns.tsig
 import dns.update
 import pytest
@@ -542,6 +543,26 @@ def test_unknown_zone_leaves_targets_up(site_of, kind, by):
             message = add("host", zone="example.com.").to_wire()
             assert rcode(client.exchange(message, 4)) == "NOTAUTH"
         assert send(port, add("host"), by) == "NOERROR"
+    site.assert_like_control()
+
+
+def malformed_update():
+    """An SVCB record without RDATA, a type that ddns-mux does not parse."""
+    message = add()
+    message.add("svcb", 300, dns.rdata.GenericRdata(1, 64, b""))
+    return message
+
+
+@pytest.mark.parametrize("transport", ["auto", "udp"])
+@pytest.mark.parametrize("kind", [Bind, Knot])
+def test_malformed_record_gets_formerr(site_of, kind, transport):
+    """These servers do not sign that response."""
+    site = site_of(kind)
+    site.start(groups=[target(s, transport=transport) for s in site.targets])
+    for port in site.ports:
+        with Udp((HOST, port)) as client:
+            response = client.exchange(malformed_update().to_wire())
+            assert response and rcode(response) == "FORMERR"
     site.assert_like_control()
 
 
