@@ -123,6 +123,19 @@ prober_note_update(struct prober *p, const struct name *zone,
 	}
 }
 
+void
+prober_forget_zone(struct prober *p, const struct name *zone)
+{
+	size_t t;
+
+	for (t = 0; t < p->conf->ntargets; t++) {
+		if (name_eq(&p->zones[t], zone)) {
+			p->zones[t].len = 0;
+			p->suspect &= ~target_bit(t);
+		}
+	}
+}
+
 uint64_t
 prober_run(struct prober *p, uint32_t down, uint32_t lost, uint64_t now_us)
 {

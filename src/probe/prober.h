@@ -45,6 +45,8 @@ bool prober_handle_result(struct prober *p, const struct target_result *r,
  * confirmed, so that a client's wrong zone cannot affect a target's health. */
 void prober_note_update(struct prober *p, const struct name *zone,
     uint32_t confirmed, uint32_t failed);
+/* Stops probing an adopted zone, because no target serves it any more. */
+void prober_forget_zone(struct prober *p, const struct name *zone);
 /* Probes the targets that are down or have just lost a connection. Returns when
  * to call it again (mono_us). */
 uint64_t prober_run(

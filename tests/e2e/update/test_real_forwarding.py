@@ -546,6 +546,26 @@ def test_unknown_zone_leaves_targets_up(site_of, kind, by):
     site.assert_like_control()
 
 
+@pytest.mark.parametrize("kind", [Bind, Knot])
+def test_update_of_a_removed_zone_leaves_targets_up(site_of, kind):
+    site, old = site_of(kind), "old.example."
+
+    def serve(*zones):
+        for server in site.servers:
+            with server.stopped():
+                server.zones = zones
+    serve(FORWARD, old)
+    site.start()
+    assert send(site.port, add("host", zone=old)) == "NOERROR"
+    serve(FORWARD)
+    for port in site.ports:
+        with Tcp((HOST, port)) as client:
+            wait_for(lambda: rcode(client.exchange(
+                add("host", zone=old).to_wire())) == "NOTAUTH", "no NOTAUTH")
+    site.daemon.ctl("wait")
+    site.daemon.ctl("status")
+
+
 def malformed_update():
     """An SVCB record without RDATA, a type that ddns-mux does not parse."""
     message = add()
