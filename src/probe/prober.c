@@ -93,6 +93,11 @@ prober_handle_result(struct prober *p, const struct target_result *r,
 	probe_store_result(step, &r->outcome,
 	    r->received.kind != FORWARD_NO_RESPONSE ? &r->received : NULL,
 	    (int64_t)r->received.target_time - (int64_t)wall_s());
+	/* A target's "zones" may name a parent domain of those it serves. */
+	if (j->request.is_poll && step->rcode == RCODE_REFUSED &&
+	    !j->result.is_synced && p->zones[j->request.target].len == 0 &&
+	    !targets_contain(p->suspect, j->request.target))
+		j->request.last = PROBE_QUERY;
 	/* Detect a wrong key even without a known zone or client traffic. */
 	if (j->request.is_poll && probe_is_tsig_error(step))
 		j->request.last = PROBE_UPDATE;

@@ -295,6 +295,17 @@ def test_original_configuration_is_accepted_as_an_operand(site_of, stack):
         assert records(server) == records(site.control)
 
 
+@pytest.mark.parametrize("kind", [PowerDNS, Bind, Knot])
+def test_zones_of_a_target_may_name_a_parent_domain(site_of, kind):
+    site = site_of(kind)
+    site.start(groups=[target(s, zones=["org"]) for s in site.targets])
+    for port in site.ports:
+        with Tcp((HOST, port)) as client:
+            message = add("host", zone="org.").to_wire()
+            assert rcode(client.exchange(message)) == "NOTAUTH"
+    site.assert_like_control()
+
+
 def test_commands_accept_an_address_as_a_name(site_of):
     site = site_of(PowerDNS)
     names = [f"{HOST}:{site.targets[0].port}",
