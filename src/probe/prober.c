@@ -93,6 +93,10 @@ prober_handle_result(struct prober *p, const struct target_result *r,
 	probe_store_result(step, &r->outcome,
 	    r->received.kind != FORWARD_NO_RESPONSE ? &r->received : NULL,
 	    (int64_t)r->received.target_time - (int64_t)wall_s());
+	/* A target that responds to other requests is busy, not down. */
+	if (j->request.is_poll && j->step == PROBE_QUERY &&
+	    step->cause == TSTAT_TIMEOUT && !r->is_unreachable)
+		step->cause = TSTAT_OVERLOADED;
 	/* A target's "zones" may name a parent domain of those it serves. */
 	if (j->request.is_poll && step->rcode == RCODE_REFUSED &&
 	    !j->result.is_synced && p->zones[j->request.target].len == 0 &&

@@ -342,6 +342,25 @@ def test_one_key_cannot_exhaust_slots(start, targets):
     daemon.wait_log("warning: client .*in flight, in total or for this key")
 
 
+def test_poll_that_times_out_behind_updates_is_ignored(start, targets):
+    """PowerDNS handles the requests of a connection one at a time."""
+    one, = targets("one")
+    daemon = start([one], control_socket=True)
+    daemon.ctl("wait")
+    polls = []
+
+    def drop_first(request):
+        polls.append(request)
+        (drop if len(polls) == 1 else ok)(request)
+    one.own_default = drop_first
+    one.reset(fake.after(1, ok))
+    wait_for(lambda: polls, "no poll")
+    with daemon.udp_client() as client:
+        send(daemon, client)
+    wait_for(lambda: len(polls) > 2, "no further polls")
+    assert count(daemon, DOWN, "one") == 0
+
+
 def test_servfail_is_not_a_definitive_result(start, targets):
     """SERVFAIL neither decides the update nor marks the target down."""
     one, two = targets("one", "two")
