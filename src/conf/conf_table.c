@@ -408,7 +408,7 @@ static const struct conf_setting top[] = {
     {TEXT(conf, status_page, ""), .read = read_path},
     /* Capacity */
     {NUMBER(conf, workers, 1, CONF_WORKERS_MAX, 1)},
-    {NUMBER(conf, max_inflight_updates, 2, 65536, 256)},
+    {NUMBER(conf, max_inflight_updates, 2, 65536, 1024)},
     {NUMBER(conf, max_tcp_clients, 1, 10000, 100)},
     {NUMBER(conf, replay_cache_size, 1024, 4194304, 65536),
 	.requires_restart = true},

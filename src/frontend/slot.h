@@ -57,7 +57,7 @@ struct request_origin {
 };
 
 /* Slots for queries, in addition to those for updates. */
-#define SLOT_QUERIES_MAX 256
+#define SLOT_QUERIES_MAX 1024
 
 /* The transitions are listed at the top of this file. */
 enum slot_state {

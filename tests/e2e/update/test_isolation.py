@@ -27,7 +27,8 @@ def test_flood_with_dead_targets_uses_bounded_memory(start, stack):
         dead.append(dict(name=label, timeout_ms=60000, transport="udp",
                          tsig=wire.Key(f"{label}.", b"s" * 32).config(),
                          address="{}:{}".format(*sock.getsockname())))
-    daemon = start(dead, options=(), replay_cache_size=1024)
+    daemon = start(dead, options=(), replay_cache_size=1024,
+                   max_inflight_updates=256)
     worker, = daemon.workers()
     memory, full = [], []
     with daemon.udp_client() as client:

@@ -480,7 +480,7 @@ def test_parallel_opentofu_run_succeeds(site_of, tmp_path, parallelism, sync):
     site.assert_like_control()
 
 
-@pytest.mark.parametrize("connections, depth", [(100, 1), (30, 16)])
+@pytest.mark.parametrize("connections, depth", [(100, 1), (100, 4), (30, 16)])
 @pytest.mark.parametrize("what", ["update", "query", "unsigned-query"])
 def test_burst_of_connections_is_served(site_of, what, connections, depth):
     """All connections are open before the first one sends, and all send before
