@@ -151,8 +151,10 @@ version_checkpoint(const struct marker *markers, uint32_t targets,
 		if (!version_markers_equal(&markers[t], &next))
 			return next;
 	}
-	if (next.lineage == 0)
-		next.lineage = random | 1;
+	/* Targets that lost their source while being filled start a lineage of
+	 * their own, so that they do not overwrite it if it returns. */
+	if (next.lineage == 0 || next.synced < next.purged)
+		next = (struct marker){.lineage = random | 1};
 	if (horizon >= next.synced + VERSION_OF_MS(SYNC_KEEP_MS)) {
 		next.purged = next.synced;
 		next.synced = horizon;

@@ -173,7 +173,9 @@ def eventually(observe, expected):
 
 
 def version(age_s):
-    return f"{int((time.time() - age_s) * 1000) << 22:016x}"
+    """An age of None gives 0, which means no version."""
+    time_s = 0 if age_s is None else time.time() - age_s
+    return f"{int(time_s * 1000) << 22:016x}"
 
 
 def marker(synced_age_s, purged_age_s, lineage=1):

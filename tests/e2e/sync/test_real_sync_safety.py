@@ -203,6 +203,22 @@ def test_mass_deletion_without_stamps_needs_the_operator(rig, kept, deleted,
     rig.verify(daemon)
 
 
+def test_target_whose_fill_never_ended_does_not_empty_its_source(rig):
+    """The source is lost during the fill, and is added again from a backup."""
+    backup = STATIC + marker(3 * HOUR_S, 4 * HOUR_S)
+    rig.control = rig.launch("bind", "control", STATIC)
+    rig.add("knot", marker(None, 4 * HOUR_S))
+    daemon, _ = rig.start()
+    source = rig.add("bind", backup)
+    with rig.unchanged():
+        daemon.reload()
+        eventually(lambda: daemon.status(source)["state"] in
+                   ("failed", "in sync"), True)
+    daemon.wait_problem(source, "lineage")
+    daemon.sync_from(source)
+    rig.verify(daemon)
+
+
 # Sync metadata
 
 

@@ -145,6 +145,7 @@ test_checkpoint_advances_markers(void **state)
 		{7, KEEP(9), KEEP(8), 0}},
 	    {"equal before advancing", {{7, 9, 5, 0}, {7, 2, 5, 44}},
 		{7, 9, 5, 0}},
+	    {"never filled", {{7, 0, 5, 0}, {7, 0, 5, 0}}, {1, KEEP(9), 0, 0}},
 	    {"clock set back", {{7, KEEP(11), 5, 0}, {7, KEEP(11), 5, 0}},
 		{7, KEEP(11), 5, 0}},
 	};
