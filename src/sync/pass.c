@@ -92,6 +92,31 @@ check_markers(struct run *run)
 	return run->top.synced >= known->purged;
 }
 
+/* Notes that a target's marker is out of date. Fails the target if the previous
+ * pass noted the same marker: its transfers do not follow its updates. */
+static void
+check_marker_progress(struct run *run, size_t t)
+{
+	const uint64_t key[2] = {0, 0};
+	struct pass *p = run->pass;
+
+	p->samples[t] = siphash(key, (const uint8_t *)&run->diff.markers[t],
+	    sizeof(run->diff.markers[t]));
+	if (p->samples[t] == p->previous_samples[t])
+		fail_targets(run->session, target_bit(t),
+		    "the _ddns-mux marker is stuck; see the server's log");
+}
+
+/* Returns whether the target accepted a new marker, and has not failed. */
+static bool
+write_marker(struct run *run, size_t t, const struct marker *new)
+{
+	bool ok = repair_marker(run->session, t, &run->diff.markers[t], new);
+
+	check_marker_progress(run, t);
+	return ok && targets_contain(run->session->targets, t);
+}
+
 /*
  * Writes a nonce into the marker of each target that is new or was restored,
  * before it is repaired. If it is restored again meanwhile, the guards fail.
@@ -116,7 +141,7 @@ flag_restored(struct run *run)
 			continue;
 		new.synced = old->synced;
 		new.nonce = (uint64_t)arc4random() + 1;
-		if (repair_marker(s, t, old, &new))
+		if (write_marker(run, t, &new))
 			log_notice("zone %s: target %s: %s, resynchronising",
 			    run->zone, s->conf->targets[t].name,
 			    old->synced == 0 ? "new or empty"
@@ -306,9 +331,11 @@ repair_target(struct run *run, size_t t)
 	if (r.nwritten > 0)
 		log_info("zone %s: target %s: %zu names repaired", run->zone,
 		    run->session->conf->targets[t].name, r.nwritten);
-	if (!targets_contain(run->session->targets, t) || r.is_obsolete)
+	if (!targets_contain(run->session->targets, t))
 		return;
-	if (r.nrefused > 0)
+	if (r.is_obsolete)
+		check_marker_progress(run, t);
+	else if (r.nrefused > 0)
 		session_fail(run->session, t, "%s", r.refusal);
 	else if (f->sample != NULL)
 		check_progress(run, t);
@@ -329,7 +356,7 @@ unflag_filled(struct run *run)
 		if (markers[t].synced >= run->top.purged)
 			continue;
 		run->pass->needs_retry = true;
-		(void)repair_marker(run->session, t, &markers[t], &run->top);
+		(void)write_marker(run, t, &run->top);
 	}
 }
 
@@ -357,7 +384,7 @@ checkpoint(struct run *run, uint64_t start_ms)
 			continue;
 		is_current = false;
 		run->pass->needs_retry = true;
-		if (repair_marker(s, t, &markers[t], &next))
+		if (write_marker(run, t, &next))
 			run->pass->known = next;
 	}
 	if (!is_current || run->diff.expiry > next.purged)

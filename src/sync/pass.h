@@ -25,8 +25,8 @@ struct pass {
 	uint64_t previous_samples[CONF_TARGETS_MAX];
 
 	/* Results. */
-	/* Digest of one name for which a repair was sent, or 0; the same digest
-	 * in the next pass means that the repair had no effect. */
+	/* Digest of an outdated marker, or of one name whose repair was sent,
+	 * or 0; the same digest in the next pass means no progress. */
 	uint64_t samples[CONF_TARGETS_MAX];
 	uint64_t marker_sum; /* checksum of the markers, to detect a change */
 	/* Another pass must verify a write, or retry a failure. */

@@ -232,7 +232,8 @@ class Link(socketserver.ThreadingTCPServer):
         self.transfers = self.updates = 0  # requests seen
         self.transfer_gate = threading.Event()  # clear it to hold them back
         self.transfer_gate.set()
-        self.on_update = lambda: None  # called before one is relayed
+        # Called before such a request is relayed.
+        self.on_update = self.on_transfer = lambda: None
         self.delay_s = 0
         threading.Thread(target=self.serve_forever, args=(0.02,),
                          daemon=True).start()
@@ -281,6 +282,7 @@ class Link(socketserver.ThreadingTCPServer):
             self.on_update()
         elif request[12:].partition(b"\0")[2].startswith(b"\0\xfc"):
             self.transfers += 1
+            self.on_transfer()
             self.transfer_gate.wait()
 
 

@@ -5,9 +5,9 @@ import time
 import pytest
 
 from servers import FORWARD
-from sync_rig import (KINDS, POLL_S, claim, data, dhcid, eventually,
-                      fixture_rig, reconfigure, release, renew, restrict_types,
-                      serial, values)
+from sync_rig import (HOUR_S, KINDS, POLL_S, claim, data, dhcid, eventually,
+                      fixture_rig, marker, reconfigure, release, renew,
+                      restrict_types, serial, stamp, values)
 
 assert fixture_rig
 NO_TRANSFER = {
@@ -98,6 +98,35 @@ def test_repair_that_a_server_ignores_shows_in_status(rig):
     daemon.wait_problem(bind, f"orphan.{FORWARD}")
     daemon.update("delete orphan")
     rig.verify(daemon)
+
+
+def test_marker_that_a_server_ignores_stops_no_other_repair(rig):
+    """BIND responds with NOERROR to a TXT record beside a CNAME."""
+    daemon, holder, stale = rig.start("pdns", "knot")
+    bind = rig.add("bind", "_ddns-mux CNAME example.net.\n")
+    daemon.reload()
+    with daemon.without(stale):
+        daemon.update(*claim("laptop", "one"))
+    daemon.wait_problem(bind, "marker")
+    eventually(lambda: data(stale), data(holder))
+    bind.edit("delete _ddns-mux CNAME")
+    rig.verify(daemon)
+
+
+def test_marker_that_fails_every_guard_shows_in_status(rig):
+    """Like a secondary that forwards updates, but has an outdated zone."""
+    shown = marker(HOUR_S, 2 * HOUR_S)
+    other = marker(HOUR_S, 2 * HOUR_S, lineage=2)
+    rig.add("pdns", stamp("laptop", 60) + "laptop A 192.0.2.1\n" + shown)
+    bind = rig.add("bind", shown)
+    with bind.stopped():
+        daemon = rig.daemon()
+        link = daemon.links[bind]
+        link.cut()
+    link.on_update = lambda: bind.edit("delete _ddns-mux", "add " + other)
+    link.on_transfer = lambda: bind.edit("delete _ddns-mux", "add " + shown)
+    link.is_cut = False
+    daemon.wait_problem(bind, "marker")
 
 
 # Sizes
