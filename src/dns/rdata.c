@@ -93,6 +93,26 @@ rdata_is_meta_type(uint16_t type)
 	       (type >= TYPE_TKEY && type <= TYPE_ANY);
 }
 
+bool
+rdata_is_server_generated(uint16_t type)
+{
+	switch (type) {
+	case TYPE_SOA:
+	case TYPE_RRSIG:
+	case TYPE_NSEC:
+	case TYPE_DNSKEY:
+	case TYPE_NSEC3:
+	case TYPE_NSEC3PARAM:
+	case TYPE_CDS:
+	case TYPE_CDNSKEY:
+	case TYPE_ZONEMD:
+	case 65534: /* BIND's signing state */
+		return true;
+	default:
+		return false;
+	}
+}
+
 /* Sets w->failed if the RDATA is malformed. */
 static void
 write_fields(struct wr *w, uint16_t type, struct rd rdata, bool is_canonical)

@@ -28,5 +28,8 @@ void rdata_write_canonical(struct wr *w, uint16_t type, struct rd rdata);
 
 /* Returns whether the type is 0, OPT, TKEY, TSIG or a QTYPE (251..255). */
 bool rdata_is_meta_type(uint16_t type);
+/* Returns whether each server generates this type from its own keys and serial:
+ * SOA, ZONEMD, and the DNSSEC types other than DS. */
+bool rdata_is_server_generated(uint16_t type);
 
 #endif

@@ -3,13 +3,14 @@
 
 #include <string.h>
 
+#include "dns/rdata.h"
+
 /* Denied by default: PowerDNS may execute LUA records, and Knot 3.2 crashes
  * when a name gets a second DNAME. */
 static const uint16_t unsafe[] = {TYPE_LUA, TYPE_DNAME};
 
-/* Denied by default at the apex: NS, SOA, DNSSEC, and deleting all RRsets. */
-static const uint16_t unsafe_at_apex[] = {TYPE_NS, TYPE_SOA, TYPE_DNSKEY,
-    TYPE_NSEC3PARAM, TYPE_CDS, TYPE_CDNSKEY, TYPE_CSYNC, TYPE_ZONEMD, TYPE_ANY};
+/* Denied by default at the apex: the delegation, and deleting all RRsets. */
+static const uint16_t unsafe_at_apex[] = {TYPE_NS, TYPE_CSYNC, TYPE_ANY};
 
 static bool
 has_type(const uint16_t *types, size_t count, uint16_t type)
@@ -27,6 +28,9 @@ acl_allows_type(
 
 	if (has_type(set->types, set->count, type))
 		return true;
+	/* Sync does not repair these, and some of them crash Knot 3.2. */
+	if (rdata_is_server_generated(type))
+		return false;
 	if (has_type(unsafe, sizeof(unsafe) / sizeof(unsafe[0]), type) ||
 	    (set->count > 0 &&
 		!has_type(set->types, set->count, CONF_TYPES_DEFAULT)))

@@ -158,28 +158,6 @@ xfr_in_next_rr(struct xfr_in *x, struct rr *rr)
 	return true;
 }
 
-/* Returns whether each server generates this type from its own keys and serial.
- * TYPE65534 holds BIND's signing state. */
-static bool
-is_server_generated(uint16_t type)
-{
-	switch (type) {
-	case TYPE_SOA:
-	case TYPE_RRSIG:
-	case TYPE_NSEC:
-	case TYPE_DNSKEY:
-	case TYPE_NSEC3:
-	case TYPE_NSEC3PARAM:
-	case TYPE_CDS:
-	case TYPE_CDNSKEY:
-	case TYPE_ZONEMD:
-	case 65534:
-		return true;
-	default:
-		return false;
-	}
-}
-
 bool
 xfr_in_next_canonical(struct xfr_in *x, struct record *record)
 {
@@ -189,7 +167,7 @@ xfr_in_next_canonical(struct xfr_in *x, struct record *record)
 	do {
 		if (!xfr_in_next_rr(x, &rr))
 			return false;
-	} while (is_server_generated(rr.type));
+	} while (rdata_is_server_generated(rr.type));
 	name_lower(&rr.owner);
 	wr_init(&w, x->record, sizeof(x->record));
 	name_write(&w, &rr.owner);

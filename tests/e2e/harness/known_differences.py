@@ -24,7 +24,8 @@ OLD = {3: NS, 4: NS, 7: NS, 8: NS, 9: NS, 14: RP}
 READ = {*range(1, 10), *range(12, 19), 21, 26, 28, 33, 35, 36, 39}
 LDNS_READS = {23, 24, 30, 40, 58}
 # Types that no key may change by default: at any name, and at the apex.
-NEVER, APEX = (65402, 39), {NS, wire.SOA, 48, 51, 59, 60, 62, 63, ANY}
+NEVER = {wire.SOA, 39, 46, 47, 48, 50, 51, 59, 60, 63, 65402, 65534}
+APEX = {NS, 62, ANY}
 
 
 # Predicates on a wire.Message, which may have trailing data

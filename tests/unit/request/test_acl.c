@@ -18,13 +18,17 @@ struct row {
 };
 
 static const struct row rows[] = {
-    /* The default denies LUA, DNAME and infrastructure at the apex. */
+    /* The default denies LUA, DNAME and the infrastructure of a zone. */
     {NULL, NULL, HOST, "A", STAT_ACCEPTED},
     {NULL, NULL, HOST, "NS", STAT_ACCEPTED},
     {NULL, NULL, HOST, "ANY", STAT_ACCEPTED},
     {NULL, NULL, HOST, "LUA", STAT_TYPE_DENIED},
     {NULL, NULL, HOST, "DNAME", STAT_TYPE_DENIED},
     {NULL, "default DNAME", HOST, "DNAME", STAT_ACCEPTED},
+    {NULL, NULL, HOST, "SOA", STAT_TYPE_DENIED},
+    {NULL, NULL, HOST, "NSEC3", STAT_TYPE_DENIED},
+    {NULL, NULL, HOST, "DS", STAT_ACCEPTED},
+    {NULL, "default CDS", HOST, "CDS", STAT_ACCEPTED},
     {NULL, NULL, APEX, "A", STAT_ACCEPTED},
     {NULL, NULL, APEX, "LUA", STAT_TYPE_DENIED},
     {NULL, NULL, APEX, "NS", STAT_TYPE_DENIED},
