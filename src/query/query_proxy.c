@@ -164,13 +164,15 @@ finish_query(struct query_proxy *proxy, struct slot *s)
 	    .sign = req->has_tsig ? RESPONSE_SIGNED : RESPONSE_WITHOUT_TSIG,
 	    .has_zone = true};
 
-	if (len == 0) {
-		if (s->query.is_refused)
+	if (len == 0 || query_reveals_metadata(fe->conf, s->data, len)) {
+		enum counter cause = STAT_SYNC_RESERVED;
+
+		if (len == 0)
+			cause = query_is_transfer(req) ? STAT_TRANSFER_LIMIT
+						       : STAT_QUERY_FAILED;
+		if (len > 0 || s->query.is_refused)
 			response.rcode = RCODE_REFUSED;
-		respond_finish(fe, s,
-		    query_is_transfer(req) ? STAT_TRANSFER_LIMIT
-					   : STAT_QUERY_FAILED,
-		    &response, fe->now_s);
+		respond_finish(fe, s, cause, &response, fe->now_s);
 		slot_set_state(&fe->slots, s, SLOT_UNUSED);
 		return;
 	}

@@ -32,6 +32,25 @@ query_response_limit(const struct request *req)
 	return limit < DNS_UDP_SIZE ? limit : DNS_UDP_SIZE;
 }
 
+bool
+query_reveals_metadata(const struct conf *conf, const uint8_t *wire, size_t len)
+{
+	struct msg m;
+	struct rr rr;
+	struct rd r;
+
+	if (conf->sync_zones.count == 0 || msg_parse(wire, len, &m) != MSG_OK)
+		return false;
+	rd_init(&r, wire, m.update_start);
+	r.pos = m.prereq_start;
+	while (rd_ok(&r) && !rd_at_end(&r)) {
+		rr_read(&r, &rr);
+		if (rd_ok(&r) && conf_is_sync_metadata(conf, &rr.owner))
+			return true;
+	}
+	return false;
+}
+
 size_t
 query_rewrite_response(const struct request *req, struct hmac *hmac,
     uint64_t now_s, size_t limit, uint8_t *wire, size_t len)

@@ -19,6 +19,11 @@ void query_write(struct wr *w, const struct msg *m);
  * 0, which forces TCP and prevents amplification. */
 size_t query_response_limit(const struct request *req);
 
+/* Returns whether a response has sync metadata in its answer section, to which
+ * a CNAME or DNAME can lead. */
+bool query_reveals_metadata(
+    const struct conf *conf, const uint8_t *wire, size_t len);
+
 /*
  * Rewrites a target's verified response in place: restores the client's ID, and
  * signs with hmac if the query was signed. If it exceeds limit, omits the

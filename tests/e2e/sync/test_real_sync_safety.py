@@ -244,6 +244,17 @@ def test_clients_cannot_write_read_or_transfer_the_reserved_names(rig):
     rig.verify(daemon)
 
 
+@pytest.mark.parametrize("kind", KINDS)
+def test_clients_cannot_read_the_reserved_names_through_an_alias(rig, kind):
+    daemon, _ = rig.start(kind)
+    daemon.update("add marker 60 CNAME _ddns-mux",
+                  f"add stamp 60 CNAME {stamp_owner('stamp')}")
+    for name in "marker", "stamp":
+        response = daemon.lookup(name, "TXT")
+        assert (response.rcode(), response.answer) == (dns.rcode.REFUSED, [])
+        assert len(daemon.lookup(name, "CNAME").answer) == 1
+
+
 WWW_STAMP = stamp_owner("www") + " 1 CNAME "
 FORGED = {
     "stamp-text": (WWW_STAMP + "nonsense.invalid.", "malformed"),
