@@ -15,7 +15,7 @@ admit_update(
 	    [REPLAY_TOO_OLD] = STAT_OUTSIDE_REPLAY_WINDOW,
 	};
 	struct response cached = {.sign = RESPONSE_SIGNED, .has_zone = true};
-	struct request *req = &s->msg;
+	struct request *req = &s->req;
 	uint32_t key = (uint32_t)(req->client - fe->conf->clients);
 	const struct replay_entry *first;
 	enum counter cause;

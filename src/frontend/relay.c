@@ -137,7 +137,7 @@ static void
 finish_relayed(struct relay *r, struct slot *s, enum rcode rcode)
 {
 	bool is_silent = rcode == RCODE_SERVFAIL &&
-			 fanout_is_failure_silent(r->frontend->conf, &s->msg);
+			 fanout_is_failure_silent(r->frontend->conf, &s->req);
 
 	respond_to_update(r->frontend, s, is_silent, rcode);
 	slot_set_state(&r->frontend->slots, s, SLOT_UNUSED);
@@ -152,14 +152,14 @@ relay_forward_update(
 	    .start_us = r->start_us,
 	    .from = (uint32_t)r->self,
 	    .slot = s->index,
-	    .id = s->msg.id,
-	    .len = (uint32_t)s->msg.len,
+	    .id = s->req.id,
+	    .len = (uint32_t)s->req.len,
 	    .deadline_us = deadline_us,
 	    .client = s->origin.from,
-	    .is_tcp = s->msg.is_tcp,
+	    .is_tcp = s->req.is_tcp,
 	    .key = s->key};
 
-	if (relay_send(r, shard, &msg, s->msg.data)) {
+	if (relay_send(r, shard, &msg, s->req.data)) {
 		s->deadline_us =
 		    deadline_us + updater_limit_us(fe->conf) + RESULT_MARGIN_US;
 		slot_set_state(&fe->slots, s, SLOT_RELAYED);
@@ -204,14 +204,14 @@ accept_relayed(
 	s->origin = (struct request_origin){
 	    .from = msg->client, .is_relayed = true, .relay = origin};
 	slot_store(s, wire, msg->len);
-	s->msg.is_tcp = msg->is_tcp;
-	s->msg.client = &fe->conf->clients[msg->key];
-	if (!verify_relayed(fe->conf, &s->msg))
+	s->req.is_tcp = msg->is_tcp;
+	s->req.client = &fe->conf->clients[msg->key];
+	if (!verify_relayed(fe->conf, &s->req))
 		return;
-	s->msg.id = ++fe->last_id;
+	s->req.id = ++fe->last_id;
 	slot_claim_spare(&fe->slots, SLOT_WAITING, msg->key);
 	s->start_us = fe->now_us;
-	updater_submit(r->updater, &s->update, &s->msg, msg->deadline_us, s);
+	updater_submit(r->updater, &s->update, &s->req, msg->deadline_us, s);
 }
 
 void
@@ -235,7 +235,7 @@ relay_process(struct relay *r, bool is_readable)
 			/* Ignore results for a slot that has been reused, or
 			 * for this worker's predecessor. */
 			if (msg.start_us == r->start_us &&
-			    s->msg.id == msg.id && s->state == SLOT_RELAYED)
+			    s->req.id == msg.id && s->state == SLOT_RELAYED)
 				finish_relayed(r, s, msg.rcode);
 		}
 	}

@@ -65,7 +65,7 @@ static void
 format_update(
     struct sbuf *line, const struct frontend *fe, const struct slot *s)
 {
-	const struct request *req = &s->msg;
+	const struct request *req = &s->req;
 	const struct fanout *f = &s->update.fanout;
 	char addr[ADDR_TEXT_MAX];
 	struct name first;

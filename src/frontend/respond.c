@@ -4,7 +4,7 @@
 bool
 respond_allow_unsigned(struct frontend *fe, const struct slot *s)
 {
-	return s->msg.is_tcp ||
+	return s->req.is_tcp ||
 	       rate_limit_allow(&fe->rate_limit, fe->conf->rate_limit,
 		   &s->origin.from, fe->now_us);
 }
@@ -13,7 +13,7 @@ void
 respond_finish(struct frontend *fe, const struct slot *s, enum counter cause,
     const struct response *response, uint64_t signed_s)
 {
-	const struct request *req = &s->msg;
+	const struct request *req = &s->req;
 	uint8_t wire[RESPONSE_LEN_MAX];
 	size_t len = 0;
 
@@ -51,11 +51,11 @@ void
 respond_fail(struct frontend *fe, const struct slot *s, enum counter cause)
 {
 	struct response response = {.rcode = RCODE_SERVFAIL,
-	    .sign = s->msg.has_tsig ? RESPONSE_SIGNED : RESPONSE_WITHOUT_TSIG,
+	    .sign = s->req.has_tsig ? RESPONSE_SIGNED : RESPONSE_WITHOUT_TSIG,
 	    .has_zone = true};
 
 	respond_finish(
-	    fe, s, cause, s->msg.is_tcp ? &response : NULL, fe->now_s);
+	    fe, s, cause, s->req.is_tcp ? &response : NULL, fe->now_s);
 }
 
 void
@@ -67,9 +67,9 @@ respond_to_update(
 
 	if (is_silent) {
 		respond_fail(fe, s, STAT_ACCEPTED);
-		replay_store_no_response(&fe->replay, &s->msg, fe->now_s);
+		replay_store_no_response(&fe->replay, &s->req, fe->now_s);
 	} else {
 		respond_finish(fe, s, STAT_ACCEPTED, &response, fe->now_s);
-		replay_store_response(&fe->replay, &s->msg, rcode, fe->now_s);
+		replay_store_response(&fe->replay, &s->req, rcode, fe->now_s);
 	}
 }

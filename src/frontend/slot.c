@@ -81,13 +81,13 @@ void
 slot_store(struct slot *s, const uint8_t *wire, size_t len)
 {
 	memmove(s->data, wire, len);
-	s->msg.data = s->data;
-	s->msg.len = len;
-	s->msg.is_tcp = s->origin.client != NULL;
+	s->req.data = s->data;
+	s->req.len = len;
+	s->req.is_tcp = s->origin.client != NULL;
 	/* Do not log the previous key if this message is dropped unparsed. */
-	s->msg.has_tsig = false;
-	s->msg.id = 0;
-	s->msg.client = NULL;
+	s->req.has_tsig = false;
+	s->req.id = 0;
+	s->req.client = NULL;
 }
 
 void

@@ -77,7 +77,7 @@ struct slot {
 	uint32_t index; /* into slots.all */
 	uint32_t key; /* index into conf->clients */
 	struct request_origin origin;
-	struct request msg;
+	struct request req;
 	uint64_t start_us; /* when it was accepted */
 	struct update update; /* valid if this worker owns the zone */
 	uint64_t deadline_us; /* timeout in SLOT_QUERY and SLOT_RELAYED */

@@ -81,7 +81,7 @@ worker_stats_request_done(struct worker_stats *st, const struct slot *s,
 	if (sent != NULL)
 		stats_count_response(&st->worker, sent->rcode);
 	if (cause != STAT_ACCEPTED) {
-		worker_stats_count(st, cause, &s->origin.from, &s->msg);
+		worker_stats_count(st, cause, &s->origin.from, &s->req);
 		k = cause == STAT_RETRANSMISSION || cause == STAT_DUPLICATE
 			? KSTAT_RETRANSMISSION
 			: stats_key_cause(cause);
@@ -92,7 +92,7 @@ worker_stats_request_done(struct worker_stats *st, const struct slot *s,
 		st->worker.count[STAT_NO_RESPONSE]++;
 		k = KSTAT_NO_RESPONSE;
 	}
-	worker_stats_count_key(st, &s->msg, k);
+	worker_stats_count_key(st, &s->req, k);
 }
 
 bool

@@ -40,7 +40,7 @@ static void
 send_step(struct prober *p, struct prober_job *j, uint64_t now_us)
 {
 	struct target_job job = {.req = &j->probe.req,
-	    .slot = p->first_slot + (uint32_t)(j - p->jobs),
+	    .job_id = p->first_job_id + (uint32_t)(j - p->jobs),
 	    .start_us = now_us};
 
 	j->is_busy = true;
@@ -87,7 +87,7 @@ bool
 prober_handle_result(struct prober *p, const struct target_result *r,
     uint64_t now_us, struct probe_result *result)
 {
-	struct prober_job *j = &p->jobs[r->slot - p->first_slot];
+	struct prober_job *j = &p->jobs[r->job_id - p->first_job_id];
 	struct probe_step *step = &j->result.steps[j->step];
 
 	probe_store_result(step, &r->outcome,

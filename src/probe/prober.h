@@ -18,7 +18,7 @@
 struct prober {
 	const struct conf *conf;
 	struct target *const *targets;
-	uint32_t first_slot; /* first of PROBER_MAX job IDs (target_job.slot) */
+	uint32_t first_job_id; /* of PROBER_MAX; see target/target.h */
 	uint32_t suspect; /* targets that failed an update of the probed zone */
 	uint32_t lost; /* targets to probe because a connection was lost */
 	uint64_t due_us[CONF_TARGETS_MAX]; /* earliest next recovery probe */

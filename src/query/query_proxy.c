@@ -23,21 +23,21 @@ void
 query_proxy_submit(struct query_proxy *proxy, struct slot *s)
 {
 	struct frontend *fe = proxy->frontend;
-	size_t max = s->msg.has_tsig ? SLOT_QUERIES_MAX : SLOT_QUERIES_MAX / 2;
+	size_t max = s->req.has_tsig ? SLOT_QUERIES_MAX : SLOT_QUERIES_MAX / 2;
 
 	if (fe->slots.count_by_state[SLOT_QUERY] >= max) {
 		respond_fail(fe, s, STAT_QUERY_LIMIT);
 		return;
 	}
-	if (!s->msg.has_tsig && !respond_allow_unsigned(fe, s)) {
+	if (!s->req.has_tsig && !respond_allow_unsigned(fe, s)) {
 		respond_drop(fe, s, STAT_RATE_LIMITED);
 		return;
 	}
 	slot_claim_spare(&fe->slots, SLOT_QUERY, 0);
-	s->query = (struct query_state){.untried = s->msg.targets};
+	s->query = (struct query_state){.untried = s->req.targets};
 	s->start_us = fe->now_us;
 	/* Queries start in query_proxy_tick(), in order of arrival. */
-	if (query_is_transfer(&s->msg))
+	if (query_is_transfer(&s->req))
 		try_next_target(proxy, s);
 }
 
@@ -65,19 +65,19 @@ static bool
 start_transfer(struct query_proxy *proxy, struct slot *s)
 {
 	struct frontend *fe = proxy->frontend;
-	struct xfr_proxy_job job = {.query = s->msg,
+	struct xfr_proxy_job job = {.query = s->req,
 	    .from = s->origin.from,
 	    .fd = -1,
-	    .targets = s->msg.targets & ~proxy->disabled};
+	    .targets = s->req.targets & ~proxy->disabled};
 
 	if (xfr_proxy_has_capacity(
-		proxy->xfr_proxy, s->msg.client, job.targets))
+		proxy->xfr_proxy, s->req.client, job.targets))
 		job.fd = client_tcp_detach(fe->tcp, &s->origin);
 	if (job.fd == -1)
 		return false;
 	if (job.targets != 0)
 		job.preferred =
-		    best_targets(proxy, job.targets, &s->msg.msg.zone);
+		    best_targets(proxy, job.targets, &s->req.msg.zone);
 	xfr_proxy_submit(proxy->xfr_proxy, &job);
 	respond_drop(fe, s, STAT_TRANSFERS);
 	slot_set_state(&fe->slots, s, SLOT_UNUSED);
@@ -89,12 +89,12 @@ static bool
 send_query(struct query_proxy *proxy, struct slot *s)
 {
 	struct frontend *fe = proxy->frontend;
-	struct target_job job = {.req = &s->msg,
-	    .slot = s->index,
+	struct target_job job = {.req = &s->req,
+	    .job_id = s->index,
 	    .start_us = fe->now_us,
 	    .response = s->data};
-	unsigned max = QUERY_PROXY_INFLIGHT_MAX / (s->msg.has_tsig ? 1 : 2);
-	const struct name *name = &s->msg.msg.zone;
+	unsigned max = QUERY_PROXY_INFLIGHT_MAX / (s->req.has_tsig ? 1 : 2);
+	const struct name *name = &s->req.msg.zone;
 	struct query_state *q = &s->query;
 	uint32_t best;
 
@@ -121,7 +121,7 @@ try_next_target(struct query_proxy *proxy, struct slot *s)
 
 	q->untried &= ~proxy->disabled;
 	if (q->untried != 0 &&
-	    (query_is_transfer(&s->msg) ? start_transfer(proxy, s)
+	    (query_is_transfer(&s->req) ? start_transfer(proxy, s)
 					: send_query(proxy, s)))
 		return;
 	if ((q->untried & proxy->usable) != 0 &&
@@ -158,7 +158,7 @@ static void
 finish_query(struct query_proxy *proxy, struct slot *s)
 {
 	struct frontend *fe = proxy->frontend;
-	const struct request *req = &s->msg;
+	const struct request *req = &s->req;
 	size_t limit, len = s->query.response_len;
 	struct response response = {.rcode = RCODE_SERVFAIL,
 	    .sign = req->has_tsig ? RESPONSE_SIGNED : RESPONSE_WITHOUT_TSIG,

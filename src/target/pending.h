@@ -39,7 +39,7 @@ struct pending {
 	LIST_ENTRY(pending) hash_link; /* in a bucket, if SENT or OVERDUE */
 	enum pending_state state;
 	const struct request *req; /* borrowed from the worker */
-	uint32_t slot; /* the job's ID: target_job.slot */
+	uint32_t job_id; /* from struct target_job */
 	uint64_t start_us; /* time of submission */
 	uint64_t sent_us;
 	struct forward_state forward;

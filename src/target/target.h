@@ -24,18 +24,17 @@
 struct target;
 
 /* A request to send. req and response must stay valid until
- * target_next_result() has returned the result with the same slot. Here, a slot
- * is only a job's ID, not a struct slot. */
+ * target_next_result() has returned the result with the same job_id. */
 struct target_job {
-	const struct request *req; /* NULL cancels the job of this slot */
-	uint32_t slot; /* job ID, chosen by the caller */
+	const struct request *req; /* NULL cancels the job with this ID */
+	uint32_t job_id; /* chosen by the caller */
 	uint64_t start_us;
 	uint8_t *response; /* DNS_MSG_MAX bytes for the response, or NULL */
 };
 
-/* The result of a job; slot is that of its struct target_job. */
+/* The result of a job; job_id is that of its struct target_job. */
 struct target_result {
-	uint32_t slot;
+	uint32_t job_id;
 	struct outcome outcome;
 	struct forward_response received; /* last response, even if invalid */
 	size_t response_len; /* length of the verified response, or 0 */
@@ -64,8 +63,8 @@ void target_free(struct target *t);
 /* Queues a job for the target's thread. At most max_inflight jobs may be
  * outstanding. */
 void target_submit(struct target *t, const struct target_job *job);
-/* Makes the job of this slot time out early. It still returns a result. */
-void target_cancel(struct target *t, uint32_t slot);
+/* Makes the job with this ID time out early. It still returns a result. */
+void target_cancel(struct target *t, uint32_t job_id);
 /* Dequeues a result into *result. Returns false if there is none. */
 bool target_next_result(struct target *t, struct target_result *result);
 /* Returns whether a result or a lost connection is waiting to be handled. */

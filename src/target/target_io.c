@@ -103,14 +103,14 @@ proto_for(const struct target *t, const struct request *req)
 }
 
 static void
-cancel_job(struct target *t, uint32_t slot)
+cancel_job(struct target *t, uint32_t job_id)
 {
 	struct pending *p;
 	size_t state;
 
 	for (state = PENDING_WAITING; state < PENDING_STATES; state++) {
 		TAILQ_FOREACH (p, &t->table.list[state], link) {
-			if (p->slot == slot) {
+			if (p->job_id == job_id) {
 				p->is_cancelled = true;
 				target_request_fail(t, p, TSTAT_TIMEOUT);
 				return;
@@ -127,7 +127,7 @@ dequeue_jobs(struct target *t)
 
 	while (queue_pop(&t->jobs, &job)) {
 		if (job.req == NULL) {
-			cancel_job(t, job.slot);
+			cancel_job(t, job.job_id);
 			continue;
 		}
 		p = pending_add(&t->table);
@@ -135,7 +135,7 @@ dequeue_jobs(struct target *t)
 		if (p == NULL)
 			abort();
 		p->req = job.req;
-		p->slot = job.slot;
+		p->job_id = job.job_id;
 		/* The job may have been queued after this iteration began. */
 		p->start_us = mono_min(job.start_us, t->now_us);
 		p->response = job.response;

@@ -304,7 +304,8 @@ static void
 finish(
     struct target *t, struct pending *p, struct outcome o, size_t response_len)
 {
-	struct target_result r = {p->slot, o, p->received, response_len, false};
+	struct target_result r = {
+	    p->job_id, o, p->received, response_len, false};
 
 	r.is_unreachable = o.cause == TSTAT_CONNECT_FAILED ||
 			   o.cause == TSTAT_UNREACHABLE ||

@@ -321,7 +321,7 @@ submit_request(struct updater *up, struct update *u, size_t t)
 	size_t i = (size_t)(r - up->requests);
 	struct message *m = u->zone != NULL ? &up->messages[i] : NULL;
 	struct target_job job = {.req = m != NULL ? &m->parsed : u->req,
-	    .slot = up->setup.first_slot + (uint32_t)(i % up->nrequests),
+	    .job_id = up->setup.first_job_id + (uint32_t)(i % up->nrequests),
 	    .start_us = up->now_us};
 
 	r->update = u;
@@ -340,7 +340,7 @@ submit_request(struct updater *up, struct update *u, size_t t)
 		   txn_build_update(&u->txn, t, u->state == UPDATE_CHECKING,
 		       m->buf, &m->parsed)) {
 		u->busy |= target_bit(t);
-		u->targets[t].request = job.slot;
+		u->targets[t].request = job.job_id;
 	} else {
 		u->cause = STAT_SYNC_TOO_LARGE;
 		fanout_store(&u->fanout, t, &too_large);
@@ -371,7 +371,8 @@ void
 updater_result(
     struct updater *up, size_t target, const struct target_result *result)
 {
-	size_t i = target * up->nrequests + result->slot - up->setup.first_slot;
+	size_t i =
+	    target * up->nrequests + result->job_id - up->setup.first_job_id;
 	struct subrequest *r = &up->requests[i];
 	struct update *u = r->update;
 

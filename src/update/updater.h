@@ -70,8 +70,8 @@ struct updater_setup {
 	const struct conf *conf;
 	struct target *const *targets;
 	struct sync *sync;
-	/* The first of updater_requests() job IDs (target_job.slot). */
-	uint32_t first_slot;
+	/* The first of updater_requests() job IDs (target/target.h). */
+	uint32_t first_job_id;
 	/* Called once when u->rcode is final. */
 	void (*respond)(void *arg, struct update *u);
 	/* Called once after that, when u and its message are no longer used. */

@@ -303,7 +303,7 @@ static void
 push_result(struct fixture *x, size_t target, const struct target_job *job,
     enum rcode rcode)
 {
-	const struct target_result r = {.slot = job->slot,
+	const struct target_result r = {.job_id = job->job_id,
 	    .outcome = {.class = aggregate_classify(rcode, KIND_OTHER),
 		.rcode = rcode},
 	    .received = {.kind = FORWARD_VALID}};
