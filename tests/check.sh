@@ -1,9 +1,12 @@
 #!/bin/sh
 # SPDX-License-Identifier: ISC
-# The full test suite. Installs missing packages, builds in build-gcc,
-# build-portable etc., and logs each step to build-check/.
+# The test suite.  It installs missing packages, builds in build-*/, and logs
+# each step to build-check/.
 #
-#	sh tests/check.sh [step ...]    run these steps (default: all)
+#	sh tests/check.sh               the main tests: about five minutes
+#	sh tests/check.sh --all         all tests: about 20 minutes, and many
+#	                                more packages
+#	sh tests/check.sh step ...      only these steps
 #
 #	--list                  list the steps
 #	--fuzz SECONDS          run each fuzzer ("make check" replays corpora)
@@ -24,25 +27,26 @@ export PYTHONDONTWRITEBYTECODE
 SIM_RUNS=20
 export SIM_RUNS
 
-# gcc runs first, because other steps use its build. Then two lines run in
-# parallel, longest first. The steps on one line share a build.
-first=gcc
-lines='asan fail e2e-asan
-analyse
+# The step "build" runs first, because others use its programs.  Then two lines
+# run at a time, longest first.  The steps on one line share a build directory.
+main_lines='unit sim e2e-asan
+real'
+more_lines='analyse
 asan-clang
-sim
-real
 e2e
+extended
+unit-gcc sim-long distcheck package
 valgrind
 e2e-tsan
-package
-distcheck
 portable e2e-portable
+standards
 storm
 faults
 demo
 lint'
-all="$first $(echo $lines)"
+all_lines="unit sim e2e-asan fail
+real
+$more_lines"
 
 info()
 {
@@ -96,9 +100,25 @@ pytests()
 }
 
 # "set -e" has no effect within steps, so they chain commands with &&.
-step_gcc()
+step_build()
 {
-	build_in build-gcc gcc --with-hmac=evp_mac && unit_tests build-gcc
+	build_in build-gcc gcc
+}
+
+step_unit_gcc()
+{
+	step_build && unit_tests build-gcc
+}
+
+# The compiler's default standard lies between these, and changes over time.
+step_standards()
+{
+	for standard in c11 c2x; do
+		for compiler in gcc clang; do
+			build_in "build-$compiler-$standard" "$compiler" \
+			    CFLAGS="-O0 -std=$standard" || return
+		done
+	done
 }
 
 # Approximates a BSD build: clang, bmake, the options of doc/INSTALL.openbsd,
@@ -136,7 +156,7 @@ asan_build()
 	    CFLAGS='-g -O1 -fsanitize=address,undefined -fno-sanitize-recover'
 }
 
-step_asan()
+step_unit()
 {
 	asan_build gcc build-asan &&
 	    ASAN_OPTIONS=detect_stack_use_after_return=1 \
@@ -151,10 +171,17 @@ step_asan_clang()
 		unit_tests build-asan-clang
 }
 
-# Simulated runs with random faults, then with combinations that are rare.
+# Simulated runs with random faults, after those that "make check" has done.
 step_sim()
 {
-	build_in build-gcc gcc --with-hmac=evp_mac &&
+	asan_build gcc build-asan && run_make build-asan -s tests/sim/sim &&
+	    build-asan/tests/sim/sim $((SIM_RUNS + 1)) 40
+}
+
+# Many more runs, then combinations of faults that are rare.
+step_sim_long()
+{
+	step_build &&
 	    make -s -C build-gcc tests/sim/sim && {
 		echo "1 700"
 		echo "701 700"
@@ -164,26 +191,32 @@ step_sim()
 
 step_lint()
 {
-	build_in build-gcc gcc --with-hmac=evp_mac &&
+	step_build &&
 	    sh tests/lint/layers.sh . build-gcc && sh tests/lint/style.sh . &&
 	    sh tests/lint/conformance.sh .
 }
 
 step_e2e()
 {
-	build_in build-gcc gcc --with-hmac=evp_mac &&
+	step_build &&
 	    pytests build-gcc tests/e2e --ignore-glob='*/test_real_*'
 }
 
 step_real()
 {
-	build_in build-gcc gcc --with-hmac=evp_mac &&
-	    pytests build-gcc tests/e2e/*/test_real_*.py
+	step_build &&
+	    pytests build-gcc tests/e2e/*/test_real_*.py -m 'not extended'
+}
+
+step_extended()
+{
+	step_build &&
+	    pytests build-gcc tests/e2e/*/test_real_*.py -m extended
 }
 
 step_analyse()
 {
-	build_in build-gcc gcc --with-hmac=evp_mac &&
+	step_build &&
 	    sh tests/lint/analyse.sh build-gcc
 }
 
@@ -309,7 +342,7 @@ step_valgrind()
 # Half a minute of reloads under load.
 step_storm()
 {
-	build_in build-gcc gcc --with-hmac=evp_mac &&
+	step_build &&
 	    DDNS_MUX_STORM_S=30 pytests build-gcc -rP \
 		tests/e2e/parent/test_reload.py -k under-load
 }
@@ -344,7 +377,7 @@ without_tools='AUTOCONF=false AUTOHEADER=false AUTOMAKE=false ACLOCAL=false'
 step_distcheck()
 {
 	mkdir -p "$logs/no-git" && ln -sf /bin/false "$logs/no-git/git" &&
-	    build_in build-gcc gcc --with-hmac=evp_mac &&
+	    step_build &&
 	    PATH=$logs/no-git:$PATH make -C build-gcc -j"$jobs" \
 		--no-print-directory distcheck \
 		DISTCHECK_CONFIGURE_FLAGS="--enable-werror $without_tools" &&
@@ -353,7 +386,7 @@ step_distcheck()
 
 step_package()
 {
-	build_in build-gcc gcc --with-hmac=evp_mac &&
+	step_build &&
 	    sh tests/package.sh build-gcc build-package
 }
 
@@ -386,7 +419,7 @@ coverage()
 
 soak()
 {
-	build_in build-gcc gcc --with-hmac=evp_mac >"$logs/soak-build.log" \
+	step_build >"$logs/soak-build.log" \
 	    2>&1 || {
 		cat "$logs/soak-build.log"
 		return 1
@@ -395,71 +428,111 @@ soak()
 	    --out "$logs" "$@"
 }
 
-# Runs one step and prints its result, with the end of its log on failure.
+# Prints the counts from the summaries of automake, pytest and the simulator.
+summary_of()
+{
+	sed -n -e 's/^# PASS: *\(.*\)/\1 programs/p' \
+	    -e 's/^\([0-9]* [pf]a[a-z]*ed.*\) in [0-9].*/\1/p' \
+	    -e 's/^\([0-9]* passed.*\), [0-9]* runs per second/\1/p' "$1" |
+	    tail -n 1
+}
+
+# Runs one step and prints its result, after the end of its log on failure.
 run()
 {
 	log=$logs/$1.log
 	began=$(date +%s)
-	info "==> $1 ..."
 	if "step_$(printf '%s' "$1" | tr - _)" >"$log" 2>&1 </dev/null; then
-		result=passed
+		result=ok
 	else
 		result=FAILED
 		tail -n 150 "$log"
+		grep -E '^(FAIL|FAILED|ERROR):? ' "$log" || true
+		info "see $log"
 	fi
 	echo "$result" >>"$logs/results"
-	found=$(grep -hE '^# (PASS|FAIL|TOTAL): |^[0-9]+ (passed|failed).* in ' \
-	    "$log" | tr '\n' ' ' || true)
-	info "    $1 $result in $(($(date +%s) - began)) s  $found"
+	printf '%-13s %-6s %4d s  %s\n' "$1" "$result" \
+	    $(($(date +%s) - began)) "$(summary_of "$log")"
 }
 
-run_all()
+run_each()
 {
 	for step; do
 		run "$step"
 	done
 }
 
-[ "${1-}" != --line ] || { # internal option
-	shift
-	run_all "$@"
-	exit 0
-}
-[ "${1-}" != --list ] || {
-	info "$all"
-	exit 0
-}
-mkdir -p "$logs"
-sh tests/install.sh build demo powerdns test package
-# Debian has neither Terraform nor Traefik.  Without micromamba, which gets them
+# Debian has neither OpenTofu nor Traefik.  Without micromamba, which gets them
 # from conda-forge, their tests are skipped.
-conda=$top/build-conda
-[ -x "$conda/bin/traefik" ] || ! command -v micromamba >/dev/null ||
-    micromamba create -q -y -p "$conda" -c conda-forge \
-	opentofu terraform-provider-dns traefik
-PATH=$PATH:$conda/bin
-[ "${1-}" != --coverage ] || {
+install_all()
+{
+	sh tests/install.sh build demo test all package
+	conda=$top/build-conda
+	[ -x "$conda/bin/traefik" ] || ! command -v micromamba >/dev/null ||
+	    micromamba create -q -y -p "$conda" -c conda-forge \
+		opentofu terraform-provider-dns traefik
+	PATH=$PATH:$conda/bin
+}
+
+mkdir -p "$logs"
+lines=
+case ${1-} in
+--line) # internal
+	shift
+	run_each "$@"
+	exit
+	;;
+--list)
+	info "main: build $(echo $main_lines)"
+	info "also with --all: fail $(echo $more_lines)"
+	exit
+	;;
+--foreign) exec sh tests/foreign.sh "${2-}" ;;
+--fuzz) install_all && exec sh tests/fuzz/run.sh "${2:-60}" ;;
+--coverage)
+	install_all
 	coverage
 	exit
-}
-[ "${1-}" != --soak ] || {
+	;;
+--soak)
+	install_all
 	shift
 	soak "${@:-30}"
 	exit
-}
-[ "${1-}" != --foreign ] || exec sh tests/foreign.sh "${2-}"
-[ "${1-}" != --fuzz ] || exec sh tests/fuzz/run.sh "${2:-60}"
+	;;
+--all)
+	install_all
+	lines=$all_lines
+	;;
+"")
+	sh tests/install.sh build demo test
+	lines=$main_lines
+	;;
+*)
+	for step; do
+		echo " build $(echo $all_lines) " | grep -Fq -e " $step " || {
+			sed -n '3,/^$/s/^# \{0,1\}//p' tests/check.sh >&2
+			exit 2
+		}
+	done
+	install_all
+	;;
+esac
+
+start=$(date +%s)
 rm -f "$logs/results"
 # Word splitting is intended.
 # shellcheck disable=SC2086
-if [ $# -gt 0 ]; then
-	run_all "$@"
+if [ -z "$lines" ]; then
+	run_each "$@"
 else
-	run_all $first
-	printf '%s\n' "$lines" | xargs -L 1 -P 2 sh tests/check.sh --line
-	set -- $all
+	set -- build $lines
+	info "running $# steps; their logs are in build-check/"
+	run build
+	! grep -q ok "$logs/results" ||
+	    printf '%s\n' "$lines" | xargs -L 1 -P 2 sh tests/check.sh --line
 fi
-passed=$(grep -c passed "$logs/results" || true)
-failed=$(($# - passed))
-info "$passed passed, $failed failed"
-[ "$failed" -eq 0 ]
+passed=$(grep -c ok "$logs/results" || true)
+info "total: $(($(date +%s) - start)) s"
+info "$passed passed, $(($# - passed)) failed"
+[ "$passed" -eq $# ]

@@ -376,7 +376,7 @@ send_update()
 }
 
 heading "installing missing packages"
-sh "$top/tests/install.sh" build demo powerdns
+sh "$top/tests/install.sh" build demo
 PATH=$PATH:/usr/sbin:/sbin
 
 heading "building in $build"

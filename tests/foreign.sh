@@ -18,14 +18,12 @@ i386)
 	lib=$root/lib/$multiarch:$root/usr/lib/$multiarch
 	run="$root/lib/ld-linux.so.2 --library-path $lib"
 	options=
-	tools=gcc-i686-linux-gnu
 	;;
 s390x)
 	triplet=s390x-linux-gnu multiarch=$triplet
 	run="qemu-s390x -L $root"
 	# qemu-user does not support seccomp filters.
 	options=--disable-sandbox
-	tools='gcc-s390x-linux-gnu qemu-user'
 	;;
 *)
 	echo "usage: foreign.sh i386 | s390x" >&2
@@ -63,8 +61,7 @@ fetch()
 	: >"$build/fetched"
 }
 
-# shellcheck disable=SC2086
-sh tests/install.sh build test $tools
+sh tests/install.sh build demo test "$arch"
 [ -x configure ] || autoreconf -fi
 [ -e "$build/fetched" ] || fetch
 cd "$build"

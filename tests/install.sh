@@ -1,51 +1,88 @@
 #!/bin/sh
 # SPDX-License-Identifier: ISC
-# Installs Debian packages that are missing, and nothing else:
+# Installs what the build and the tests need, if it is missing:
 #
-#	sh tests/install.sh [set or package] ...
+#	sh tests/install.sh set ...
 #
-# Sets: build, demo, powerdns, test, package.  Requires root or sudo.
-# The packages' daemons are not started.
+# The sets are listed below.  Installing requires Debian, and root or sudo; no
+# service is started or enabled.  Elsewhere, the script lists what is missing.
 
 set -eu
+PATH=$PATH:/usr/sbin:/sbin
 
-packages_of()
-{
-	case $1 in
-	build)
-		echo gcc libc6-dev make autoconf automake pkg-config \
-		    libssl-dev libconfig-dev libbsd-dev libseccomp-dev
-		;;
-	demo)
-		echo bind9-dnsutils python3 python3-dnspython
-		;;
-	powerdns)
-		echo pdns-server pdns-backend-sqlite3 sqlite3
-		;;
-	test)
-		echo bmake clang clang-format-14 clang-tidy-14 \
-		    libclang-rt-14-dev cppcheck groff-base shellcheck \
-		    libcmocka-dev libldns3 mandoc procps strace valgrind \
-		    python3-pytest python3-pytest-xdist python3-dnspython \
-		    bind9 bind9-dnsutils knot knot-dnsutils \
-		    pdns-server pdns-backend-sqlite3 sqlite3 \
-		    kea-dhcp-ddns-server kea-dhcp4-server isc-dhcp-client \
-		    isc-dhcp-server \
-		    faketime prometheus prometheus-node-exporter \
-		    python3-prometheus-client iproute2 curl \
-		    certbot python3-certbot-dns-rfc2136 lego pebble dnsdist \
-		    ansible ddclient \
-		    openssl chromium-headless-shell
-		;;
-	package)
-		echo binutils debhelper devscripts dpkg-dev libcmocka-dev \
-		    lintian pkgconf systemd
-		;;
-	*)
-		echo "$1" # a package
-		;;
-	esac
-}
+# Each line has a set, a Debian package, and the ways to detect it: a command,
+# pc:PKG-CONFIG-MODULE, py:PYTHON-MODULE, or a file name pattern.  A package
+# marked "?" is left out if the Debian release does not have it.
+requirements='
+build	gcc	gcc
+build	libc6-dev	/usr/include/stdio.h
+build	make	make
+build	autoconf	autoreconf
+build	automake	automake
+build	pkgconf	pkg-config
+build	libssl-dev	pc:libcrypto
+build	libconfig-dev	pc:libconfig
+build	libbsd-dev	pc:libbsd-overlay
+build	libseccomp-dev	pc:libseccomp
+
+demo	bind9-dnsutils	nsupdate
+demo	python3-dnspython	py:dns
+demo	pdns-server	pdns_server
+demo	pdns-backend-sqlite3	/usr/lib*/pdns/*sqlite3* /usr/lib/*/pdns/*sqlite3*
+demo	sqlite3	sqlite3
+
+test	libcmocka-dev	pc:cmocka
+test	python3-pytest	py:pytest
+test	python3-pytest-xdist	py:xdist
+test	python3-prometheus-client	py:prometheus_client
+test	bind9	named
+test	knot	knotd
+test	knot-dnsutils	knsupdate
+test	kea-dhcp-ddns-server	kea-dhcp-ddns
+test	kea-dhcp4-server	kea-dhcp4
+test	isc-dhcp-client?	dhclient
+test	faketime	faketime
+test	iproute2	ip
+test	procps	ps
+test	strace	strace
+
+all	bmake	bmake
+all	clang	clang
+all	clang-format	clang-format
+all	clang-tidy	clang-tidy
+all	libclang-rt-dev	/usr/lib*/clang/*/lib/*/libclang_rt.asan*
+all	cppcheck	cppcheck
+all	shellcheck	shellcheck
+all	valgrind	valgrind
+all	groff-base	groff
+all	mandoc	mandoc
+all	libldns-dev	pc:ldns
+all	curl	curl
+all	openssl	openssl
+all	isc-dhcp-server?	dhcpd
+all	prometheus	prometheus
+all	prometheus-node-exporter	prometheus-node-exporter
+all	certbot	certbot
+all	python3-certbot-dns-rfc2136	py:certbot_dns_rfc2136
+all	lego	lego
+all	pebble	pebble
+all	dnsdist	dnsdist
+all	ansible	ansible-playbook
+all	ddclient	ddclient
+all	chromium-headless-shell	chromium-headless-shell
+
+package	git	git
+package	debhelper	dh
+package	devscripts	hardening-check
+package	dpkg-dev	dpkg-buildpackage
+package	lintian	lintian
+package	systemd	systemd-analyze
+
+i386	gcc-i686-linux-gnu	i686-linux-gnu-gcc
+s390x	gcc-s390x-linux-gnu	s390x-linux-gnu-gcc
+s390x	qemu-user	qemu-s390x
+clean	debootstrap	debootstrap
+'
 
 info()
 {
@@ -67,17 +104,39 @@ as_root()
 	fi
 }
 
-is_installed()
+is_detected()
 {
-	[ "$(dpkg-query -W -f '${db:Status-Status}' "$1" 2>/dev/null)" = \
-	    installed ]
+	for probe; do
+		case $probe in
+		pc:*) pkg-config --exists "${probe#pc:}" ;;
+		py:*) /usr/bin/python3 -c "import ${probe#py:}" ;;
+		/*) [ -e "$probe" ] ;;
+		*) command -v "$probe" ;;
+		esac >/dev/null 2>&1 && return
+	done
+	return 1
 }
 
-missing_of()
+is_available()
 {
-	for package; do
-		is_installed "$package" || echo "$package"
-	done | sort -u
+	LC_ALL=C apt-cache policy "$1" 2>/dev/null | grep -q 'Candidate: [0-9]'
+}
+
+# to_install SET ...: prints the packages that are needed and not detected.
+to_install()
+{
+	printf '%s\n' "$requirements" | while read -r group package probes; do
+		case " $* " in
+		*" $group "*) ;;
+		*) continue ;;
+		esac
+		# The patterns are meant to be expanded.
+		# shellcheck disable=SC2086
+		! is_detected $probes || continue
+		[ "$package" = "${package%\?}" ] ||
+		    is_available "${package%\?}" || continue
+		echo "${package%\?}"
+	done | xargs
 }
 
 # A temporary policy-rc.d prevents daemons from starting during installation. An
@@ -117,9 +176,32 @@ restore_policy()
 	fi
 }
 
+# Prints the links that start services at boot.
+boot_links()
+{
+	find /etc/systemd/system /etc/rc[2-5S].d -type l \
+	    \( -path '*.wants/*' -o -path '*.requires/*' -o -name 'S[0-9]*' \) \
+	    2>/dev/null | sort
+}
+
+# Debian enables each service that it installs.
+disable_new_services()
+{
+	boot_links | comm -13 "$work/links" - | while read -r link; do
+		case $link in
+		/etc/rc*) ! exists "$link" ||
+		    as_root update-rc.d "${link#*/S[0-9][0-9]}" disable ;;
+		*) as_root rm -f "$link" ;;
+		esac
+	done >/dev/null 2>&1
+}
+
 clean_up()
 {
-	[ -z "$forbidden" ] || restore_policy
+	if [ -n "$forbidden" ]; then
+		disable_new_services || info "cannot disable the new services"
+		restore_policy
+	fi
 	rm -rf "$work"
 }
 
@@ -144,18 +226,18 @@ run_apt()
 	rm "$work/succeeded"
 }
 
-[ $# -gt 0 ] || fail "usage: install.sh [set or package] ..."
-command -v dpkg-query >/dev/null ||
-    fail "dpkg not found; needed: $(for s; do packages_of "$s"; done | xargs)"
+[ $# -gt 0 ] || fail "usage: install.sh set ..."
+for group; do
+	printf '%s\n' "$requirements" | grep -q "^$group	" ||
+	    fail "no such set: $group"
+done
 
-wanted=$(for set; do packages_of "$set"; done)
-# Word splitting is intended.
-# shellcheck disable=SC2086
-missing=$(missing_of $wanted | xargs)
-[ -n "$missing" ] || exit 0
-
+packages=$(to_install "$@")
+[ -n "$packages" ] || exit 0
+command -v dpkg >/dev/null && command -v apt-get >/dev/null ||
+    fail "please install the equivalent of these Debian packages: $packages"
 [ "$(id -u)" -eq 0 ] || command -v sudo >/dev/null ||
-    fail "run as root, or install sudo; missing: $missing"
+    fail "run as root, or install sudo; missing: $packages"
 
 work=$(mktemp -d)
 forbidden=
@@ -163,12 +245,16 @@ trap clean_up EXIT
 trap 'exit 130' INT
 trap 'exit 143' TERM HUP
 
-info "missing: $missing"
 info "fetching the package lists"
 run_apt update
-info "installing"
+packages=$(to_install "$@")
+info "installing $packages"
+boot_links >"$work/links"
 forbidden=yes
 forbid_daemons
+# Word splitting is intended.
 # shellcheck disable=SC2086
-run_apt install --no-install-recommends $missing
+run_apt install --no-install-recommends $packages
+packages=$(to_install "$@")
+[ -z "$packages" ] || fail "installed, but not detected: $packages"
 info "done"

@@ -28,7 +28,7 @@ gcc/src/sync/diff.c: off = -Wno-analyzer-malloc-leak
 gcc/%:
 	gcc $(flags) -O2 -fanalyzer -Werror $(off) -c -o /dev/null $(top)/$*
 tidy/%:
-	clang-tidy-14 --quiet $(top)/$* -- $(flags) 2>/dev/null
+	clang-tidy --quiet $(top)/$* -- $(flags) 2>/dev/null
 EOF
 
 # Skip the files that require BSD headers.
@@ -36,7 +36,7 @@ EOF
 [ $# -gt 0 ] ||
     set -- $(find src -name '*.c' \
 	! -name sandbox_pledge.c ! -name sandbox_capsicum.c | sort)
-for tool in gcc clang-tidy-14 cppcheck; do
+for tool in gcc clang-tidy cppcheck; do
 	command -v "$tool" >/dev/null || {
 		echo "analyse: $tool not found" >&2
 		exit 1

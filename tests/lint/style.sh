@@ -11,11 +11,15 @@ error() {
 	failed=1
 }
 
-# The clang-format version is pinned, because its output varies.
 set -- src/*.[ch] src/*/*.[ch] tests/unit/*.[ch] tests/unit/*/*.[ch] \
     tests/fuzz/*.[ch] tests/fail/*.c tests/e2e/*/*.c tests/bench/*.[ch]
-clang-format-14 --dry-run -Werror "$@" >&2 ||
-    error "formatting differs from clang-format-14"
+# The output of clang-format varies between versions; 14 is the reference.
+if clang-format --version | grep -q 'version 14\.'; then
+	clang-format --dry-run -Werror "$@" >&2 ||
+	    error "formatting differs from clang-format"
+else
+	echo "formatting not checked: that requires clang-format 14"
+fi
 found=$(awk 'FNR == 1 && $0 != "/* SPDX-License-Identifier: ISC */" {
 	print FILENAME }' "$@")
 [ -z "$found" ] || error "no SPDX line: $found"

@@ -518,6 +518,7 @@ def assert_panels(site):
 
 
 @follows("MONITORING 1", "MONITORING 2", "MONITORING 3", "MONITORING 5")
+@pytest.mark.extended
 def test_metrics_reach_prometheus(site):
     """Prometheus scrapes stats_file through the node exporter."""
     site.kea.run(f"mkdir -p {SHARED}")

@@ -10,6 +10,8 @@ import re
 import signal
 import time
 
+import pytest
+
 import fake
 import mux
 from hosts import LIMIT, Host, Network
@@ -249,6 +251,7 @@ def check_degraded(node, *clients):
     assert status.returncode != 0
 
 
+@pytest.mark.extended
 def test_pair_survives_power_cuts_and_a_wiped_server(stack):
     network = stack.enter_context(Network())
     nodes = one, two = [stack.enter_context(Node(network, *host))

@@ -463,6 +463,7 @@ resource "dns_a_record_set" "host" {{
 @needs_tofu
 @pytest.mark.parametrize("parallelism, sync",
                          [(10, False), (20, False), (20, True)])
+@pytest.mark.extended
 def test_parallel_opentofu_run_succeeds(site_of, tmp_path, parallelism, sync):
     site = site_of(PowerDNS).start(sync)
     tofu = Path(find_program("tofu"))
