@@ -15,7 +15,7 @@
 #include "ctl/compare.h"
 #include "ctl/ctl_client.h"
 #include "ctl/genkey.h"
-#include "ctl/resolve.h"
+#include "ctl/reconcile.h"
 #include "os/detach.h"
 #include "os/privs.h"
 #include "parent/conf_reader.h"
@@ -30,7 +30,7 @@ struct options {
 	const char *format; /* output option to pass to the daemon */
 	const char *file; /* NULL: the default */
 	const char *timeout; /* seconds, for "wait" */
-	struct resolve_options sync;
+	struct reconcile_options sync;
 };
 
 static const char help[] =
@@ -274,7 +274,7 @@ run_session(char **words, const struct options *o)
 		status = ctl_client_fail(
 		    words[0], "out of memory, or libcrypto failed");
 	else if (is_sync)
-		status = resolve_run(s, words[1], &o->sync);
+		status = reconcile_run(s, words[1], &o->sync);
 	else
 		status = compare_run(s, words + 1, is_json);
 	if (fflush(stdout) != 0 || ferror(stdout))

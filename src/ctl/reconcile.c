@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-#include "ctl/resolve.h"
+#include "ctl/reconcile.h"
 
 #include <stdlib.h>
 #include <unistd.h>
@@ -14,8 +14,8 @@
 #define ATTEMPTS 3 /* concurrent updates make guards fail */
 #define SETTLE_US 1000000 /* maximum delay between transfers, if synced */
 
-struct resolve {
-	const struct resolve_options *options;
+struct reconcile {
+	const struct reconcile_options *options;
 	struct session *session;
 	struct name zone;
 	struct name_hash hash; /* of options->name */
@@ -35,7 +35,7 @@ struct resolve {
 
 /* Keeps the source's lineage if it has one, or else that of another target. */
 static void
-plan_markers(struct resolve *r)
+plan_markers(struct reconcile *r)
 {
 	const struct marker *markers = r->diff.markers;
 	size_t t;
@@ -55,7 +55,7 @@ plan_markers(struct resolve *r)
 
 /* Gives each RRset that differs a version above all that the targets hold. */
 static void
-plan_stamp(struct resolve *r, struct diff_name *n, const struct stamp *stamps)
+plan_stamp(struct reconcile *r, struct diff_name *n, const struct stamp *stamps)
 {
 	bool fits = version_join_stamps(stamps, r->targets, &n->stamp);
 	uint64_t seen = r->marker.synced, version, highest;
@@ -88,7 +88,7 @@ plan_stamp(struct resolve *r, struct diff_name *n, const struct stamp *stamps)
 
 /* Afterwards n->is_persistent means that the name is to be written. */
 static void
-plan_name(struct resolve *r, struct diff_name *n)
+plan_name(struct reconcile *r, struct diff_name *n)
 {
 	struct stamp stamps[CONF_TARGETS_MAX] = {0};
 	struct diff_record *rrset;
@@ -134,7 +134,7 @@ print_removed(const struct repair *w, const struct rr *rr, bool is_certain)
 static void
 print_progress(const struct repair *w)
 {
-	const struct resolve *r = w->arg;
+	const struct reconcile *r = w->arg;
 
 	(void)fflush(stdout);
 	if (isatty(STDERR_FILENO))
@@ -146,7 +146,7 @@ print_progress(const struct repair *w)
 /* Deletes a name's invalid metadata. The source's stamp is replaced instead:
  * without one, its records could lose against those of another target. */
 static void
-remove_invalid(struct resolve *r, struct repair *w, struct diff_name *n)
+remove_invalid(struct reconcile *r, struct repair *w, struct diff_name *n)
 {
 	uint32_t bit = target_bit(w->target);
 	struct diff_record *m;
@@ -191,7 +191,7 @@ remove_invalid(struct resolve *r, struct repair *w, struct diff_name *n)
 /* Returns whether the target accepted everything. A name that the source has
  * not accepted is withdrawn from the plan. */
 static bool
-write_target(struct resolve *r, size_t target)
+write_target(struct reconcile *r, size_t target)
 {
 	struct repair w = {.session = r->session,
 	    .diff = &r->diff,
@@ -226,7 +226,7 @@ write_target(struct resolve *r, size_t target)
 }
 
 static void
-write_plan(struct resolve *r)
+write_plan(struct reconcile *r)
 {
 	bool is_complete = !r->is_synced || write_target(r, r->source);
 	size_t t;
@@ -243,7 +243,7 @@ write_plan(struct resolve *r)
 
 /* Prints the plan, and returns whether to apply it. */
 static bool
-confirm(const struct resolve *r)
+confirm(const struct reconcile *r)
 {
 	const struct conf_target *targets = r->session->conf->targets;
 	const struct diff_record *m;
@@ -282,7 +282,7 @@ confirm(const struct resolve *r)
 
 /* Compares and writes once. Returns the exit status, or -1 to compare again. */
 static int
-attempt(struct resolve *r, bool may_write)
+attempt(struct reconcile *r, bool may_write)
 {
 	struct session *s = r->session;
 	uint64_t settle_us = conf_max_timeout_us(s->conf);
@@ -313,12 +313,12 @@ attempt(struct resolve *r, bool may_write)
 }
 
 int
-resolve_run(
-    struct session *s, const char *zone, const struct resolve_options *o)
+reconcile_run(
+    struct session *s, const char *zone, const struct reconcile_options *o)
 {
 	static const char verify[CONTROL_REQUEST_SIZE] = "verify";
 	const struct conf_target *source = conf_find_target(s->conf, o->source);
-	struct resolve r = {.options = o,
+	struct reconcile r = {.options = o,
 	    .session = s,
 	    .start_version = VERSION_OF_MS(wall_ms())};
 	struct name name;
@@ -341,7 +341,7 @@ resolve_run(
 	r.is_synced = conf_is_synced(s->conf, &r.zone);
 	session_begin(s, &r.zone, r.targets);
 	for (i = 0; status == -1; i++) {
-		struct resolve fresh = r;
+		struct reconcile fresh = r;
 
 		status = attempt(&fresh, i < ATTEMPTS);
 		diff_free(&fresh.diff);

@@ -8,13 +8,13 @@
  * keep daemons from repairing from such a copy.
  * Threads: one.
  */
-#ifndef CTL_RESOLVE_H
-#define CTL_RESOLVE_H
+#ifndef CTL_RECONCILE_H
+#define CTL_RECONCILE_H
 
 #include "ctl/comparison.h"
 
 /* The command-line options of "ddns-muxctl sync". */
-struct resolve_options {
+struct reconcile_options {
 	const char *source; /* a target's name */
 	const char *name; /* NULL: the whole zone */
 	bool is_dry_run;
@@ -22,7 +22,7 @@ struct resolve_options {
 };
 
 /* Runs the command, and returns its exit status. */
-int resolve_run(
-    struct session *s, const char *zone, const struct resolve_options *o);
+int reconcile_run(
+    struct session *s, const char *zone, const struct reconcile_options *o);
 
 #endif
