@@ -3,9 +3,9 @@
  * "ddns-muxctl sync": makes a zone on all targets equal to that of a source.
  *
  * In a synced zone, each RRset that differs gets a new version, on the source
- * first, so concurrent repairs copy the same data. Markers (doc/CONSISTENCY 4)
- * that are invalid or of another lineage are replaced last: until then, they
- * keep daemons from repairing from such a copy.
+ * first, so concurrent repairs copy the same data. A target's marker is
+ * replaced last if it is invalid or of another lineage: until then, no daemon
+ * uses that target as a source. doc/CONSISTENCY 5 defines marker and lineage.
  * Threads: one.
  */
 #ifndef CTL_RECONCILE_H
