@@ -75,7 +75,8 @@ fill_message(const char *prefix)
 		rr_read(&r, &written);
 		assert_true(name_eq(&written.owner, &rr.owner));
 	}
-	assert_in_range(sizeof(buf) - r.pos, 358, 500); /* for any TSIG */
+	assert_true(sizeof(buf) - r.pos >= 358); /* for any TSIG */
+	assert_true(sizeof(buf) - r.pos <= 500);
 	assert_int_equal(builder_end(&b, &m), 0);
 }
 

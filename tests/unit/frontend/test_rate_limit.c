@@ -106,7 +106,8 @@ test_sources_spread_over_buckets(void **state)
 		snprintf(text, sizeof(text), "192.0.%u.%u", i / 256, i % 256);
 		served += count_allowed(text, 1, 2, START_US);
 	}
-	assert_in_range(served, RATE_LIMIT_BUCKETS / 2, RATE_LIMIT_BUCKETS);
+	assert_true(served >= RATE_LIMIT_BUCKETS / 2);
+	assert_true(served <= RATE_LIMIT_BUCKETS);
 }
 
 /*

@@ -83,7 +83,7 @@ test_high_rtt_does_not_throttle(void **state)
 		waiting += now_us % 10000 == 1;
 		for (; waiting > 0 && next - first < p.limit; waiting--)
 			sent_us[next++ % RING_SIZE] = now_us;
-		assert_in_range(waiting, 0, 1);
+		assert_true(waiting <= 1);
 	}
 }
 

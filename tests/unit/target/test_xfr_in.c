@@ -364,7 +364,7 @@ test_endless_transfer_is_aborted(void **state)
 	for (; x->state == XFR_STARTED; n++)
 		deliver(x, wire, write_response("1 " H2, wire), &out);
 	assert_string_equal(x->error, "transfer exceeds the size limit");
-	assert_in_range(n, 50, 120);
+	assert_true(n >= 50 && n <= 120);
 }
 
 int
