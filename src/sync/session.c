@@ -184,7 +184,8 @@ poll_targets(struct session *s, uint32_t targets, unsigned max_idle,
 		if (!targets_contain(s->usable, t))
 			session_fail(s, t, "down or disabled");
 		else if (c->active_us - c->start_us >= max_duration * unit_us)
-			session_fail(s, t, "timeout: incomplete response");
+			session_fail(
+			    s, t, "timeout while receiving its response");
 		else if (is_ready)
 			handle_ready(s, t);
 		else if (now_us - c->active_us >= idle_us)

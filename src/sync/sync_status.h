@@ -51,8 +51,9 @@ struct sync_status {
 /* Returns the current state: IN_SYNC and CONFLICT become UNVERIFIED if the
  * target missed an update or lost a connection after the last pass began. */
 enum sync_state sync_status_state(const struct sync_status *s);
-/* Returns those of the targets that are closest to being in sync for the
- * innermost synced zone that contains name; all of them if there is none. */
+/* Returns the subset of targets (bit masks) with the best state for the
+ * innermost synced zone that contains name: IN_SYNC, then CONFLICT, then
+ * UNVERIFIED, then any other. Returns targets if there is no such zone. */
 uint32_t sync_status_best(const struct sync_status *table,
     const struct conf *conf, const struct name *name, uint32_t targets);
 

@@ -234,7 +234,7 @@ def test_endless_transfer_times_out(compare, shim):
             time.sleep(0.01)
     done = compare(Primary(), Primary(behave=drip))(
         "compare", ZONE, status=2, env=shim.popen["env"])
-    assert "t2: timeout: incomplete response" in done.stderr
+    assert "t2: timeout while receiving its response" in done.stderr
 
 
 def test_endless_transfer_hits_the_memory_limit(compare, tmp_path):
