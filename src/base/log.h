@@ -40,7 +40,7 @@ struct log_packet {
 };
 
 #define LOG_WATCH 0x80 /* for "ddns-muxctl watch"; not logged */
-#define LOG_RECORD 0x81 /* a notice from log_record() */
+#define LOG_RECORD 0x81 /* a resource record that sync removed */
 
 /*
  * Copies the text of a packet of len bytes, replacing anything but printable

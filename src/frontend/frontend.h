@@ -31,7 +31,8 @@ struct frontend {
 };
 
 /* Initializes a zeroed frontend; conf and shared must outlive it. Returns false
- * and sets errno on failure. Call frontend_free() in either case. */
+ * and sets errno on failure. Call frontend_free() in either case. shared is the
+ * replay cache, and replay_sets its size: see replay.h. */
 bool frontend_init(struct frontend *fe, const struct conf *conf,
     size_t replay_sets, struct replay_shared *shared);
 /* Closes the client connections and frees what frontend_init() allocated. */

@@ -42,8 +42,9 @@ struct tsig_params response_tsig(const struct request *req,
 
 /*
  * Writes a response and returns its length, or 0 on failure. hmac is the
- * context of req->client, needed only for RESPONSE_SIGNED. To fit limit, omits
- * the zone, then the OPT (setting TC). An oversized unsigned TSIG is omitted.
+ * context of req->client, needed only for RESPONSE_SIGNED. To fit limit, it
+ * omits the zone, then the OPT (setting TC). A TSIG without a MAC is omitted if
+ * it alone exceeds limit; one with a MAC is written regardless.
  */
 size_t response_write(const struct request *req, const struct response *r,
     struct hmac *hmac, uint64_t now_s, size_t limit,
