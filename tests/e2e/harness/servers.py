@@ -458,7 +458,6 @@ options {{
 	listen-on port {port} {{ {host}; }};
 	listen-on-v6 {{ none; }};
 	pid-file none;
-	lock-file none;
 	session-keyfile none;
 	recursion no;
 	notify no;
