@@ -51,7 +51,8 @@ class Service(NamedTuple):
 
 
 KEA = dict(user="_kea", environment={"KEA_LOCKFILE_DIR": "/run/lock/kea"},
-           before="install -d -o _kea /run/kea /run/lock/kea /var/lib/kea")
+           before="install -d -o _kea -m 750 /run/kea /run/lock/kea "
+                  "/var/lib/kea")
 SERVICES = {
     "ddns-mux": Service("ddns-mux -dv", "notice: ready"),
     "kea-dhcp-ddns-server": Service(
