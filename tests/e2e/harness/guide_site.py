@@ -29,7 +29,8 @@ BEFORE = {
               useradd --system --home-dir /nonexistent _ddns-mux
               install -d -o root -g _ddns-mux -m 750 /etc/ddns-mux
               install -m 640 -g _ddns-mux /dev/null """ + MUX_CONF,
-    "pdns": """printf 'launch=gsqlite3\\ngsqlite3-database=%s\\n' \
+    "pdns": """rm -f /etc/powerdns/pdns.d/* # other backends
+               printf 'launch=gsqlite3\\ngsqlite3-database=%s\\n' \
                    /var/lib/powerdns/pdns.sqlite3 >/etc/powerdns/pdns.d/db.conf
                sqlite3 /var/lib/powerdns/pdns.sqlite3 \
                    </usr/share/pdns-backend-sqlite3/schema/schema.sqlite3.sql

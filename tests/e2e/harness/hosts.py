@@ -168,9 +168,12 @@ class Host(Namespace):
             env=ENVIRONMENT)
         process.log = mux.Log(process.stdout)
         self.running[name] = process
+
+        def is_ready():
+            assert not process.log.is_at_end, process.log.tail()
+            return self.shell(service.ready[2:]).returncode == 0
         if service.ready.startswith("$ "):
-            wait_until(lambda: self.shell(service.ready[2:]).returncode == 0,
-                       LIMIT, f"{name} on {self.name}: {process.log.tail()}")
+            wait_until(is_ready, LIMIT, f"{name} on {self.name}")
         else:
             process.log.wait(re.escape(service.ready), LIMIT)
 

@@ -117,6 +117,7 @@ class Node(Host):
     def __enter__(self):
         super().__enter__()
         self.label = self.name
+        self.run("rm -f /etc/powerdns/pdns.d/*")  # other backends
         self.write("/etc/powerdns/pdns.d/test.conf", PDNS_CONF)
         self.run(PDNS_INSTALL + MUX_INSTALL +
                  "pdnsutil add-record example.org www A 192.0.2.80\n"
