@@ -40,7 +40,7 @@ test	knot	knotd
 test	knot-dnsutils	knsupdate
 test	kea-dhcp-ddns-server	kea-dhcp-ddns
 test	kea-dhcp4-server	kea-dhcp4
-test	isc-dhcp-client?	dhclient
+test	dhcpcd-base	dhcpcd
 test	faketime	faketime
 test	iproute2	ip
 test	procps	ps

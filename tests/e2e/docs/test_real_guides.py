@@ -51,14 +51,14 @@ def test_quick_start_works(empty_site):
     for step in range(5):
         site.follow(f"README {step}")
     block, *_ = map(site.take, guide.section("README 5"))
-    dhclient, *checks = block.commands
-    site.command(dhclient, block.section)
+    client, *checks = block.commands
     try:
+        site.command(client, block.section)
         site.wait_log("DHCP_DDNS_ADD_SUCCEEDED")
         for check in checks:
             site.command(check, block.section)
     finally:
-        site.host("laptop").run("dhclient -r eth0")
+        site.host("laptop").run("dhcpcd -4 --release eth0")
     for name in ("pdns-1", "pdns-2"):
         wait_until(lambda n=name: not holds(
             site.host(n), "laptop.example.org"), LIMIT, "the name is gone")
@@ -154,7 +154,8 @@ def test_kea_works_with_several_daemons(site):
     started = time.monotonic()
     assert site.lease() == "ADD_SUCCEEDED"
     assert time.monotonic() - started > 2.8
-    errors = [line for line in site.kea.log(D2).lines if "IO_ERROR" in line]
+    errors = [line for line in site.kea.log(D2).lines
+              if re.search("_(TIMEOUT|IO_ERROR) ", line)]
     assert len(errors) == 6 and "127.0.0.1" in errors[0]
     second.stop("ddns-mux")
 

@@ -39,7 +39,7 @@ BEFORE = {
                done
                chown -R pdns:pdns /var/lib/powerdns""",
     "laptop": """ip addr flush dev eth0
-                 echo 'send host-name "laptop";' >/etc/dhcp/dhclient.conf""",
+                 printf '%s\\n' nodelay noarp noipv4ll >>/etc/dhcpcd.conf""",
     "bind": "chown -R bind:bind /var/lib/bind",
     "knot": "chown -R knot:knot /var/lib/knot",
 }

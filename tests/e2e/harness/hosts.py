@@ -4,6 +4,7 @@ bridge, an empty /run, and overlays on /etc, /root, /usr/local/share and /var,
 which are discarded with the host."""
 import pathlib
 import re
+import signal
 import subprocess
 from typing import NamedTuple
 
@@ -54,6 +55,8 @@ KEA = dict(user="_kea", environment={"KEA_LOCKFILE_DIR": "/run/lock/kea"},
            before="install -d -o _kea -m 750 /run/kea /run/lock/kea "
                   "/var/lib/kea")
 SERVICES = {
+    "dhcpcd": Service("dhcpcd -4 --nobackground -f /root/dhcpcd.conf eth0",
+                      "adding route to"),
     "ddns-mux": Service("ddns-mux -dv", "notice: ready"),
     "kea-dhcp-ddns-server": Service(
         "kea-dhcp-ddns -c /etc/kea/kea-dhcp-ddns.conf",
@@ -111,7 +114,7 @@ class Host(Namespace):
     """A host that runs commands in a root shell."""
 
     def __init__(self, network, name, address):
-        super().__init__(["-m", "-n"], HOST)
+        super().__init__(["-m", "-n", "-u"], HOST)
         self.network, self.name, self.address = network, name, address
         self.directory = "/root"
         self.running = {}
@@ -131,7 +134,7 @@ class Host(Namespace):
         super().__exit__()
 
     def enter(self, *command):
-        return ["nsenter", "-t", self.pid, "-m", "-n", "--", *command]
+        return ["nsenter", "-t", self.pid, "-m", "-n", "-u", "--", *command]
 
     def shell(self, script):
         """Runs a script; returns the CompletedProcess, even on failure."""
@@ -194,3 +197,27 @@ class Host(Namespace):
 
     def log(self, name):
         return self.running[name].log
+
+
+class DhcpClient(Host):
+    """A host that gets its address with dhcpcd."""
+
+    SETTINGS = "nodelay\nnoarp\nnoipv4ll\ntimeout 0\nscript /bin/true\n"
+
+    def __enter__(self):
+        super().__enter__()
+        self.run("ip addr flush dev eth0")
+        return self
+
+    def lease(self, name):
+        """Obtains a lease, or confirms the previous one, with a host name."""
+        self.name = name
+        self.write("/root/dhcpcd.conf", f"{self.SETTINGS}hostname {name}\n")
+        self.restart("dhcpcd")
+        self.address = self.log("dhcpcd").find(r"leased (\S+)")[1]
+
+    def release(self):
+        process = self.running["dhcpcd"]
+        process.send_signal(signal.SIGALRM)  # as "dhcpcd --release" does
+        process.wait(LIMIT)
+        self.stop("dhcpcd")

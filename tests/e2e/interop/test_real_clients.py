@@ -9,6 +9,7 @@ import shutil
 import subprocess
 import textwrap
 from pathlib import Path
+from types import SimpleNamespace
 
 import dns.message
 import dns.name
@@ -21,7 +22,7 @@ import pytest
 import guide
 from ctl import test_real_compare
 from daemon_util import needs_root
-from hosts import Namespace
+from hosts import DhcpClient
 from mux import CTL, ROOT, run, write_secret
 from namespace import free_port, sh
 from servers import (FORWARD, HOST, NAME_SERVER, REVERSE4, Bind, Server,
@@ -32,6 +33,9 @@ needs_tofu = pytest.mark.skipif(not shutil.which("tofu"),
                                 reason="no OpenTofu: Debian has none")
 needs_traefik = pytest.mark.skipif(not shutil.which("traefik"),
                                    reason="no Traefik: Debian has none")
+needs_dhcpd = pytest.mark.skipif(
+    not shutil.which("dhcpd", path="/usr/sbin:/usr/local/sbin"),
+    reason="no ISC DHCP: Debian has none after release 13")
 KEY = random_key("acme.")
 GUIDE = guide.read("CLIENTS")
 ZONE = FORWARD.rstrip(".")
@@ -181,17 +185,6 @@ def test_ddclient_updates_its_address(env, tmp_path):
 
 # DHCP
 
-LAPTOP = """
-ip link add eth0 type veth peer name dhcp0 netns "$PPID"
-ip link set eth0 up
-echo
-exec cat
-"""
-# Replaces dhclient's default script, which would reconfigure the whole host.
-ADDRESS = """#!/bin/sh
-[ "$reason" != BOUND ] || ip addr add "$new_ip_address/24" dev eth0
-"""
-
 
 class Dhcpd(Server):
     """ISC dhcpd with the guide's zones and a pool of one address."""
@@ -215,40 +208,28 @@ subnet 192.0.2.0 netmask 255.255.255.0 { range 192.0.2.77; }
     def command(self):
         program = unconfined(find_program("dhcpd"), self.dir)
         return [program, "-f", "-d", "-4", "-cf", "dhcpd.conf", "-lf",
-                "leases", "--no-pid", "dhcp0"]
+                "leases", "--no-pid", "br0"]
 
     def answers(self):
         return "Server starting service" in self.log()
 
 
 @needs_root
+@needs_dhcpd
 @pytest.mark.parametrize("port", [53])
 @pytest.mark.extended
 def test_dhcpd_adds_and_removes_a_lease(env, tmp_path, stack):
-    laptop = stack.enter_context(Namespace(["-n"], LAPTOP))
-    stack.callback(sh, "ip link del dhcp0")
-    sh("ip addr add 192.0.2.1/24 dev dhcp0; ip link set dhcp0 up")
+    sh("ip link add br0 up type bridge; ip addr add 192.0.2.1/24 dev br0")
+    stack.callback(sh, "ip link del br0")
+    here = SimpleNamespace(pid=str(os.getpid()))
+    laptop = stack.enter_context(DhcpClient(here, "laptop", "192.0.2.77"))
+    stack.callback(sh, "ip link del h77")  # the kernel would do it too late
     text, = (b.text for b in GUIDE if b.section == "CLIENTS 7")
     stack.enter_context(Dhcpd(tmp_path / "dhcpd", env.adapt(text)))
-    program = unconfined(find_program("dhclient"), tmp_path)
-    script = tmp_path / "script"
-    script.write_text(ADDRESS)
-    script.chmod(0o755)
-    (tmp_path / "conf").write_text('send host-name "laptop";\n')
-    (tmp_path / "leases").touch()
-
-    def dhclient(option):
-        subprocess.run(
-            ["nsenter", "-t", laptop.pid, "-n", program,
-             option, "-cf", "conf", "-lf", "leases", "-pf", "pid", "-sf",
-             str(script), "eth0"], cwd=tmp_path, timeout=60, check=True,
-            capture_output=True)
-    dhclient("-1")
-    try:
-        env.wait_record(f"laptop.{ZONE}", "A", "192.0.2.77")
-        env.wait_record("77.2.0.192.in-addr.arpa", "PTR", f"laptop.{ZONE}")
-    finally:
-        dhclient("-r")
+    laptop.lease("laptop")
+    env.wait_record(f"laptop.{ZONE}", "A", "192.0.2.77")
+    env.wait_record("77.2.0.192.in-addr.arpa", "PTR", f"laptop.{ZONE}")
+    laptop.release()
     wait_until(lambda: not any("laptop" in row[0] + row[2]
                                for s in env.servers for row in s.rows()),
                20, "both names are gone")

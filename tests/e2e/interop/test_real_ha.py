@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: ISC
 """A Kea HA pair. Each host runs kea-dhcp4 with the HA hook, D2, ddns-mux and
-PowerDNS, and each ddns-mux updates both PowerDNS. The clients are dhclient.
+PowerDNS, and each ddns-mux updates both PowerDNS. The clients run dhcpcd.
 
 Run pytest with -s for a transcript."""
+import contextlib
 import glob
 import json
 import os
@@ -14,7 +15,7 @@ import pytest
 
 import fake
 import mux
-from hosts import LIMIT, Host, Network
+from hosts import LIMIT, DhcpClient, Host, Network
 from servers import (FORWARD, POWERDNS_SCHEMA, REVERSE4, key_text, random_key,
                      wait_until)
 
@@ -46,10 +47,6 @@ rm -rf /var/lib/ddns-mux
 id _ddns-mux || useradd --system --home-dir /nonexistent _ddns-mux
 install -d -g _ddns-mux -m 750 /etc/ddns-mux
 install -g _ddns-mux -m 640 /dev/null /etc/ddns-mux/ddns-mux.conf
-"""
-# The packaged script would also set the host name.
-DHCLIENT_SCRIPT = """#!/bin/sh
-[ -z "$new_ip_address" ] || ip addr replace "$new_ip_address/24" dev eth0
 """
 
 
@@ -184,40 +181,31 @@ class Node(Host):
         return found == STATIC.union(*(each.records() for each in clients))
 
 
-class Client(Host):
-    def __enter__(self):
-        super().__enter__()
-        self.write("/root/script", DHCLIENT_SCRIPT)
-        self.run("chmod +x script; touch leases; ip addr flush dev eth0")
-        return self
+@contextlib.contextmanager
+def expecting(node, *results):
+    """Waits after the block until the node's D2 has logged the results."""
+    log = node.log(D2)
+    start = len(log.lines)
+    yield
+    for result in results:
+        log.wait(f"DHCP_DDNS_{result} ", LIMIT, start)
+    note(f"D2 on {node.name}: {', '.join(results) or 'nothing to do'}")
 
-    def dhclient(self, option, node, results):
-        """Runs dhclient, and waits for these results from the node's D2."""
-        log = node.log(D2)
-        start = len(log.lines)
-        output = self.run("dhclient -v -sf /root/script -lf /root/leases "
-                          f"-pf /root/pid {option} eth0")
-        if option == "-1":  # dhclient has daemonised
-            self.run("until [ -s pid ]; do sleep 0.01; done\n"
-                     "kill $(cat pid); rm pid")
-        for result in results:
-            log.wait(f"DHCP_DDNS_{result} ", LIMIT, start)
-        message = re.search("DHCP(ACK|RELEASE) of ([0-9.]+) .*", output)
-        note(f"client {self.name}: {message[0]}; "
-             f"D2 on {node.name}: {', '.join(results) or 'nothing to do'}")
-        self.address = message[2]
 
-    def lease(self, node, name, results=("ADD_SUCCEEDED",)):
-        self.name = name
-        self.write("/etc/dhcp/dhclient.conf", f'send host-name "{name}";\n')
-        self.dhclient("-1", node, results)
+class Client(DhcpClient):
+    def join(self, node, name, results=("ADD_SUCCEEDED",)):
+        with expecting(node, *results):
+            self.lease(name)
+            note(f"client {name}: leased {self.address}")
 
     def rename(self, node, name):
         note(f"client {self.name}: renamed to {name}")
-        self.lease(node, name, ("REMOVE_SUCCEEDED", "ADD_SUCCEEDED"))
+        self.join(node, name, ("REMOVE_SUCCEEDED", "ADD_SUCCEEDED"))
 
-    def release(self, node):
-        self.dhclient("-r", node, ("REMOVE_SUCCEEDED",))
+    def leave(self, node):
+        with expecting(node, "REMOVE_SUCCEEDED"):
+            self.release()
+            note(f"client {self.name}: released {self.address}")
 
     def records(self):
         name = f"{self.name}.{FORWARD}"
@@ -263,12 +251,12 @@ def test_pair_survives_power_cuts_and_a_wiped_server(stack):
     one.boot()
     two.boot()
     wait_recovered(nodes)
-    laptop.lease(one, "laptop")
+    laptop.join(one, "laptop")
     wait_in_sync(nodes, laptop)
 
     one.cut_power()
     two.wait_ha("PARTNER-DOWN")
-    phone.lease(two, "phone")
+    phone.join(two, "phone")
     laptop.rename(two, "notebook")
     check_degraded(two, laptop, phone)
     one.boot()
@@ -277,15 +265,15 @@ def test_pair_survives_power_cuts_and_a_wiped_server(stack):
     two.cut_power()
     one.wait_ha("PARTNER-DOWN")
     note("another client asks for the name phone, and must not get it")
-    intruder.lease(one, "phone", ("ADD_FAILED",))
+    intruder.join(one, "phone", ("ADD_FAILED",))
     phone.rename(one, "tablet")
-    laptop.lease(one, "notebook", ())
-    laptop.release(one)
+    laptop.join(one, "notebook", ())
+    laptop.leave(one)
     check_degraded(one, phone)
     two.boot()
     wait_recovered(nodes, phone)
 
     one.wipe_powerdns()
-    printer.lease(one, "printer")
+    printer.join(one, "printer")
     wait_in_sync(nodes, phone, printer)
     note(f"{one.name}# ddns-muxctl status\n{one.status().stdout}")
