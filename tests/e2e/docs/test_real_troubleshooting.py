@@ -167,8 +167,9 @@ def test_log_shows_a_refusing_target(site):
 @follows("TROUBLESHOOTING 9")
 def test_log_shows_a_manual_edit(site):
     one = dict(name="desk.example.org.", address="192.0.2.83")
-    site.host("pdns-2").run("pdnsutil add-record example.org desk A 192.0.2.9")
+    bypass = guide.section("CONSISTENCY 7")[0].commands[0]
     site.mark()
+    site.kea.run(bypass.script.replace("printer", "desk"))
     site.kea.run("ddns-muxctl verify")
     site.do(find(9, "conflict"))
     assert site.lease(**one) == "ADD_FAILED"

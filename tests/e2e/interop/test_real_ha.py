@@ -42,6 +42,10 @@ for zone in {" ".join(ZONES)}; do
     pdnsutil set-meta $zone TSIG-ALLOW-AXFR mux
 done
 """
+ADD_STATIC = """pdnsutil list-zone example.org >zone
+echo www.example.org. 3600 IN A 192.0.2.80 >>zone
+pdnsutil load-zone example.org zone
+"""
 MUX_INSTALL = """set -e
 rm -rf /var/lib/ddns-mux
 id _ddns-mux || useradd --system --home-dir /nonexistent _ddns-mux
@@ -116,8 +120,7 @@ class Node(Host):
         self.label = self.name
         self.run("rm -f /etc/powerdns/pdns.d/*")  # other backends
         self.write("/etc/powerdns/pdns.d/test.conf", PDNS_CONF)
-        self.run(PDNS_INSTALL + MUX_INSTALL +
-                 "pdnsutil add-record example.org www A 192.0.2.80\n"
+        self.run(PDNS_INSTALL + ADD_STATIC + MUX_INSTALL +
                  "chown -R pdns /var/lib/powerdns")
         self.write("/etc/ddns-mux/ddns-mux.conf",
                    mux.settings_text(mux_settings()) + "\n")
