@@ -24,12 +24,20 @@ from servers import wait_until
 pytestmark = one_site
 
 
+def assert_other_key_is_kept(site):
+    """The key that pdns-1 allowed before the guide was followed."""
+    metadata = site.host("pdns-1").run("pdnsutil get-meta example.org")
+    for kind in ("TSIG-ALLOW-DNSUPDATE", "TSIG-ALLOW-AXFR"):
+        assert re.search(f"{kind} = .*other-key", metadata), metadata
+
+
 @follows(*BASE, "KEA 6")
 def test_base_setup_works(site):
     """The site fixture has already executed the sections in BASE."""
     for section in BASE:
         for block in guide.section(section):
             site.take(block)
+    assert_other_key_is_kept(site)
     site.mark()
     commands, *logs = guide.section("KEA 6")
     site.do(commands)
@@ -50,6 +58,7 @@ def test_quick_start_works(empty_site):
     site = empty_site
     for step in range(5):
         site.follow(f"README {step}")
+    assert_other_key_is_kept(site)
     block, *_ = map(site.take, guide.section("README 5"))
     client, *checks = block.commands
     try:
@@ -146,8 +155,8 @@ def test_kea_works_with_several_daemons(site):
     second.run("chgrp _ddns-mux /etc/ddns-mux/*; chmod 640 /etc/ddns-mux/*")
     for name in ("pdns-1", "pdns-2"):
         site.host(name).run("; ".join(
-            f"pdnsutil set-meta {zone} ALLOW-DNSUPDATE-FROM "
-            f"192.0.2.10 192.0.2.11" for zone in ZONES))
+            f"pdnsutil add-meta {zone} ALLOW-DNSUPDATE-FROM 192.0.2.11"
+            for zone in ZONES))
     second.restart("ddns-mux")
     site.change(D2_CONF, lambda old: both_servers(old, part.text))
     site.kea.stop("ddns-mux")
@@ -412,6 +421,7 @@ def test_key_rotation_loses_no_update(own_site):
             with stream.paused() if is_writing else contextlib.nullcontext():
                 site.do(block, with_part)
         site.follow("KEYS 5")
+    assert_other_key_is_kept(site)
     compare(site)
 
 

@@ -23,7 +23,7 @@ D2_CONF = "/etc/kea/kea-dhcp-ddns.conf"
 D2 = "kea-dhcp-ddns-server"
 
 # Prerequisites of the guides: servers that have the zones but allow no updates
-# yet, and the installation described in README.
+# by ddns-mux yet, and the installation described in README.
 BEFORE = {
     "kea": """rm -rf /var/lib/ddns-mux # of a daemon that was tried here
               useradd --system --home-dir /nonexistent _ddns-mux
@@ -36,6 +36,8 @@ BEFORE = {
                    </usr/share/pdns-backend-sqlite3/schema/schema.sqlite3.sql
                for zone in """ + " ".join(ZONES) + """; do
                    pdnsutil create-zone $zone ns.example.net
+                   pdnsutil set-meta $zone TSIG-ALLOW-DNSUPDATE other-key
+                   pdnsutil set-meta $zone TSIG-ALLOW-AXFR other-key
                done
                chown -R pdns:pdns /var/lib/powerdns""",
     "laptop": """ip addr flush dev eth0
