@@ -40,6 +40,9 @@ def test_log_shows_a_stopped_daemon(site):
     site.mark()
     assert site.lease() == "ADD_FAILED"
     site.follow("TROUBLESHOOTING 1")
+    logged = site.kea.log(D2).find(r"(DHCP_DDNS_FORWARD_ADD_\w+) .* port:5320",
+                                   site.marks[D2])
+    assert logged[1] in guide.path("TROUBLESHOOTING").read_text()
     site.kea.start("ddns-mux")
 
 
@@ -116,7 +119,7 @@ def test_log_shows_too_few_targets(site):
     assert site.lease(**one) == "ADD_SUCCEEDED"
     first.stop("pdns")
     assert site.lease() == "ADD_FAILED"
-    site.do(find(5, "IO_ERROR"))
+    site.do(find(5, "NO_MORE_SERVERS"))
     site.do(find(5, "pdns-1: down"))
 
     second.start("pdns")
