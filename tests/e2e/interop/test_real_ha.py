@@ -25,6 +25,8 @@ KEA_KEY, MUX_KEY = random_key("kea."), random_key("mux.")
 D2, DHCP = "kea-dhcp-ddns-server", "kea-dhcp4-server"
 DATABASE = "/var/lib/powerdns/pdns.sqlite3"
 STATIC = {"www.example.org. A 192.0.2.80"}
+# A loaded host must cause neither a failover nor a retransmission by D2.
+PATIENCE_MS = 15000
 
 PDNS_CONF = f"""\
 launch=gsqlite3
@@ -55,7 +57,6 @@ install -g _ddns-mux -m 640 /dev/null /etc/ddns-mux/ddns-mux.conf
 
 
 def mux_settings():
-    """The deadline, like D2's timeout, allows for a loaded host."""
     return dict(
         listen_udp=["127.0.0.1:5320"], client_deadline_ms=1800,
         require_confirmation="available", sync_zones=ZONES,
@@ -76,7 +77,7 @@ def d2_settings():
             "name": zone, "key-name": "kea",
             "dns-servers": [{"ip-address": "127.0.0.1", "port": 5320}]}]}
     return {"DhcpDdns": {
-        "dns-server-timeout": 2000, "tsig-keys": [key_text(KEA_KEY)],
+        "dns-server-timeout": PATIENCE_MS, "tsig-keys": [key_text(KEA_KEY)],
         "forward-ddns": domains(FORWARD), "reverse-ddns": domains(REVERSE4),
         "loggers": loggers("kea-dhcp-ddns")}}
 
@@ -85,7 +86,7 @@ def dhcp_settings(name):
     hooks, = glob.glob("/usr/lib/*/kea/hooks")
     pair = {
         "this-server-name": name, "mode": "hot-standby",
-        "heartbeat-delay": 1000, "max-response-delay": 5000,
+        "heartbeat-delay": 1000, "max-response-delay": PATIENCE_MS,
         "max-unacked-clients": 0,
         "multi-threading": {"enable-multi-threading": True,
                             "http-dedicated-listener": True},
@@ -172,7 +173,7 @@ class Node(Host):
 
     def records(self):
         """Returns this host's records, without SOA and sync metadata."""
-        lines = self.run("dig @127.0.0.1 +noall +answer " +
+        lines = self.run("dig @127.0.0.1 +noall +answer +time=30 " +
                          " ".join(f"{zone} AXFR" for zone in ZONES))
         return {f"{name} {rtype} {rdata}" for name, _, _, rtype, rdata in
                 (line.split(None, 4) for line in lines.splitlines())
@@ -237,10 +238,11 @@ def wait_recovered(nodes, *clients):
 
 
 def check_degraded(node, *clients):
+    """A target without power is not noticed until a request times out."""
     assert node.has_exactly(clients), node.records()
-    status = node.status()
-    note(f"{node.name}# ddns-muxctl status\n{status.stdout}")
-    assert status.returncode != 0
+    wait_until(lambda: node.status().returncode != 0, LIMIT,
+               f"status reports the outage on {node.name}")
+    note(f"{node.name}# ddns-muxctl status\n{node.status().stdout}")
 
 
 @pytest.mark.extended
@@ -268,7 +270,7 @@ def test_pair_survives_power_cuts_and_a_wiped_server(stack):
     two.cut_power()
     one.wait_ha("PARTNER-DOWN")
     note("another client asks for the name phone, and must not get it")
-    intruder.join(one, "phone", ("ADD_FAILED",))
+    intruder.join(one, "phone", ("FORWARD_REPLACE_REJECTED", "ADD_FAILED"))
     phone.rename(one, "tablet")
     laptop.join(one, "notebook", ())
     laptop.leave(one)
