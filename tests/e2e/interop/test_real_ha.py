@@ -26,7 +26,7 @@ D2, DHCP = "kea-dhcp-ddns-server", "kea-dhcp4-server"
 DATABASE = "/var/lib/powerdns/pdns.sqlite3"
 STATIC = {"www.example.org. A 192.0.2.80"}
 # A loaded host must cause neither a failover nor a retransmission by D2.
-PATIENCE_MS = 15000
+LONG_TIMEOUT_MS = 15000
 
 PDNS_CONF = f"""\
 launch=gsqlite3
@@ -77,7 +77,7 @@ def d2_settings():
             "name": zone, "key-name": "kea",
             "dns-servers": [{"ip-address": "127.0.0.1", "port": 5320}]}]}
     return {"DhcpDdns": {
-        "dns-server-timeout": PATIENCE_MS, "tsig-keys": [key_text(KEA_KEY)],
+        "dns-server-timeout": LONG_TIMEOUT_MS, "tsig-keys": [key_text(KEA_KEY)],
         "forward-ddns": domains(FORWARD), "reverse-ddns": domains(REVERSE4),
         "loggers": loggers("kea-dhcp-ddns")}}
 
@@ -86,7 +86,7 @@ def dhcp_settings(name):
     hooks, = glob.glob("/usr/lib/*/kea/hooks")
     pair = {
         "this-server-name": name, "mode": "hot-standby",
-        "heartbeat-delay": 1000, "max-response-delay": PATIENCE_MS,
+        "heartbeat-delay": 1000, "max-response-delay": LONG_TIMEOUT_MS,
         "max-unacked-clients": 0,
         "multi-threading": {"enable-multi-threading": True,
                             "http-dedicated-listener": True},
