@@ -35,6 +35,9 @@ test	libcmocka-dev	pc:cmocka
 test	python3-pytest	py:pytest
 test	python3-pytest-xdist	py:xdist
 test	python3-prometheus-client	py:prometheus_client
+test	pdns-backend-pgsql	/usr/lib*/pdns/*gpgsql* /usr/lib/*/pdns/*gpgsql*
+test	pdns-backend-lmdb	/usr/lib*/pdns/*lmdb* /usr/lib/*/pdns/*lmdb*
+test	postgresql	initdb /usr/lib/postgresql/*/bin/initdb
 test	bind9	named
 test	knot	knotd
 test	knot-dnsutils	knsupdate
