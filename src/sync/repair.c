@@ -227,11 +227,12 @@ describe_refusal(struct repair *r, const struct diff_record *rrset, int rcode)
 	struct rr rr;
 
 	diff_record_read(rrset, &rr);
-	snprintf(r->refusal, sizeof(r->refusal),
-	    "%.150s %s refused (%s); check the server's update policy",
+	snprintf(r->refusal, sizeof(r->refusal), "%.150s %s refused (%s); %s",
 	    name_text(&rr.owner, owner), type_text(rr.type, type),
 	    rcode == SESSION_TOO_LARGE ? "too large for a message"
-				       : rcode_text((unsigned)rcode));
+				       : rcode_text((unsigned)rcode),
+	    rcode == RCODE_SERVFAIL ? "see the server's log"
+				    : "check the server's update policy");
 }
 
 /*

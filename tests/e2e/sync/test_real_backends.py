@@ -9,7 +9,8 @@ import pytest
 from client import TIMEOUT_S
 from pdns_backends import (LmdbPowerDNS, PgsqlPowerDNS, PostgreSQL,
                            powerdns_version)
-from sync_rig import CLASSES, claim, data, fixture_rig, release, renew
+from sync_rig import (CLASSES, claim, data, eventually, fixture_rig, release,
+                      renew)
 
 assert fixture_rig
 pytestmark = pytest.mark.xdist_group("postgresql")
@@ -115,6 +116,24 @@ def test_update_aborted_by_a_deadlock_is_repaired(rig, cluster):
     assert "deadlock detected" in server.log()
     rig.control.edit(*lines)
     rig.converge(daemon)
+
+
+def test_failures_of_the_database_are_reported_and_repaired(rig, cluster):
+    daemon, _, server = rig.start("pdns", "pgsql")
+    allow = f"ALTER DATABASE {server.database} ALLOW_CONNECTIONS"
+    cluster.sql(f"{allow} false; SELECT pg_terminate_backend(pid) FROM "
+                f"pg_stat_activity WHERE datname = '{server.database}'")
+    daemon.update("delete www")
+    eventually(lambda: daemon.status(server)["state"] == "in sync", False)
+    cluster.sql(f"{allow} true")
+    rig.verify(daemon)
+
+    cluster.sql("ALTER TABLE records ADD CONSTRAINT fault CHECK (ttl <> 600)",
+                server.database)
+    daemon.update(*claim("pc", "one"))
+    daemon.wait_problem(server, "see the server's log")
+    cluster.sql("ALTER TABLE records DROP CONSTRAINT fault", server.database)
+    rig.verify(daemon)
 
 
 # Before version 5, LMDB acknowledges the deletion of a name, and ignores it.
