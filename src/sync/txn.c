@@ -22,6 +22,8 @@ txn_add_record(struct txn *x, struct txn_name *n, enum msg_section section,
 		n->is_updated = true;
 	} else {
 		n->is_in_prereq = true;
+		if (rr->class != CLASS_NONE)
+			n->must_exist = true;
 		if (rr->type != TYPE_ANY)
 			x->prereq_rcodes |= rr->class == CLASS_NONE
 						? 1u << RCODE_YXRRSET
@@ -141,6 +143,22 @@ txn_find_holders(struct txn *x, uint32_t targets, const struct marker *known)
 				x->applied &= ~target_bit(t);
 		}
 	}
+}
+
+bool
+txn_requires_deleted_name(const struct txn *x)
+{
+	const struct txn_name *n;
+	size_t t;
+
+	for (n = x->names; n != NULL; n = n->next) {
+		TARGETS_FOREACH (t, n->must_exist ? x->holders : 0) {
+			if (n->stored[t].count == 1 &&
+			    n->stored[t].types[0] == TYPE_ANY)
+				return true;
+		}
+	}
+	return false;
 }
 
 bool

@@ -18,6 +18,7 @@ struct txn_name {
 	struct txn_name *next;
 	struct name_hash hash;
 	bool is_in_prereq;
+	bool must_exist; /* a prerequisite requires records at the name */
 	bool is_updated;
 	bool may_delete; /* the client's key may delete the whole name */
 	/* The set of RR types that get the new version; .versions is dummy. */
@@ -74,6 +75,9 @@ void txn_store_response(struct txn *x, struct txn_name *n, size_t target,
  */
 void txn_find_holders(
     struct txn *x, uint32_t targets, const struct marker *known);
+/* Returns whether a prerequisite requires records at a name whose last change,
+ * according to a holder's stamp, deleted all of it. */
+bool txn_requires_deleted_name(const struct txn *x);
 /* Chooses the version and raises the stamps to it. Returns false if a stamp
  * would have to cover types that the client's key may not change. */
 bool txn_choose_version(struct txn *x, uint64_t now_ms, uint32_t random);

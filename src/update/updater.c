@@ -445,23 +445,34 @@ failed_prerequisite(const struct update *u)
 }
 
 /*
- * Sends the update to the holders. If they may differ by an edit that no pass
- * has seen, the prerequisites are tried first: an update that only one of them
- * accepts would later overwrite the records that made the other reject it.
+ * Returns whether to try the prerequisites first, because the holders may
+ * differ in a way that no pass has seen: by a direct edit, or by a deletion
+ * that one of them has ignored (PowerDNS 4 on LMDB). An update that only one
+ * holder accepts would later overwrite what made the others reject it.
  */
+static bool
+needs_dry_run(const struct update *u)
+{
+	const uint16_t *counts = u->req->msg.counts;
+	const struct txn *x = &u->txn;
+
+	return counts[MSG_PREREQ] > 0 && counts[MSG_UPDATE] > 0 &&
+	       targets_count(x->holders) > 1 &&
+	       (!sync_is_verified(u->zone, x->holders) ||
+		   txn_requires_deleted_name(x));
+}
+
+/* Sends the update, or its dry run, to the holders. */
 static void
 start_write(struct updater *up, struct update *u)
 {
-	const uint16_t *counts = u->req->msg.counts;
 	struct txn *x = &u->txn;
 
 	if (u->attempts++ == ATTEMPTS_MAX)
 		reject(up, u, STAT_SYNC_CONTENTION, RCODE_SERVFAIL);
 	else if (!txn_choose_version(x, wall_ms(), arc4random()))
 		reject(up, u, STAT_SYNC_TYPE_LIMIT, RCODE_REFUSED);
-	else if (counts[MSG_PREREQ] > 0 && counts[MSG_UPDATE] > 0 &&
-		 targets_count(x->holders) > 1 &&
-		 !sync_is_verified(u->zone, x->holders))
+	else if (needs_dry_run(u))
 		set_state(up, u, UPDATE_CHECKING, x->holders);
 	else
 		set_state(up, u, UPDATE_WRITING, x->holders);

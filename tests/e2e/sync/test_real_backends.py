@@ -153,3 +153,16 @@ def test_deletion_of_a_name_on_lmdb_is_applied_or_reported(rig):
     if not IS_LMDB_SUPPORTED:
         resolve_ignored_deletion(daemon, lmdb, healthy)
     rig.verify(daemon)
+
+
+def test_lmdb_does_not_bring_a_deleted_name_back(rig):
+    """The renewal arrives before a pass can find the difference."""
+    daemon, lmdb, healthy = rig.start("lmdb", "pdns")
+    daemon.links[lmdb].transfer_gate.clear()
+    daemon.update(*claim("pc", "one"))
+    daemon.update(*release("pc", "one"))
+    daemon.update(*renew("pc", "one"), rcode="NXDOMAIN")
+    daemon.links[lmdb].transfer_gate.set()
+    if not IS_LMDB_SUPPORTED:
+        resolve_ignored_deletion(daemon, lmdb, healthy)
+    rig.verify(daemon)

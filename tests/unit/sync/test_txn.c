@@ -301,6 +301,28 @@ names_fit(unsigned count)
 }
 
 static void
+test_prerequisite_on_a_deleted_name(void **state)
+{
+	static const struct {
+		const char *prereqs, *stamp;
+		bool expected;
+	} rows[] = {{"*?", "*50", true}, {"a=", "*50", true},
+	    {"*!", "*50", false}, {"a=", "a60*50", false}, {"a=", "a50", false},
+	    {"a=", "", false}};
+	size_t i;
+
+	(void)state;
+	for (i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
+		begin();
+		add(MSG_PREREQ, rows[i].prereqs);
+		read_target(0, &current, rows[i].stamp);
+		txn_find_holders(&x, 1, &current);
+		assert_int_equal(
+		    txn_requires_deleted_name(&x), rows[i].expected);
+	}
+}
+
+static void
 test_300_names_fit(void **state)
 {
 	(void)state;
@@ -317,6 +339,7 @@ main(void)
 	    cmocka_unit_test(test_types_that_get_the_version),
 	    cmocka_unit_test(test_version_exceeds_all_seen),
 	    cmocka_unit_test(test_guards_are_the_stored_metadata),
+	    cmocka_unit_test(test_prerequisite_on_a_deleted_name),
 	    cmocka_unit_test(test_300_names_fit),
 	};
 
