@@ -73,6 +73,8 @@ all	dnsdist	dnsdist
 all	ansible	ansible-playbook
 all	ddclient	ddclient
 all	chromium-headless-shell	chromium-headless-shell
+all	systemd	systemd-analyze
+all	adduser	adduser
 
 package	git	git
 package	debhelper	dh

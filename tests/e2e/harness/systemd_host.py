@@ -1,0 +1,153 @@
+# SPDX-License-Identifier: ISC
+"""Boots systemd as PID 1 of a container, with ddns-mux installed from debian/.
+
+The root is an overlay of the host's, with the changes in memory. The container
+has only the units that the service needs, cannot change kernel settings, and
+shares the private network namespace of the tests."""
+import contextlib
+import json
+import os
+import pathlib
+import signal
+import subprocess
+import tempfile
+
+import mux
+from daemon_util import wait_for
+from namespace import sh
+
+CONF = "/etc/ddns-mux/ddns-mux.conf"
+
+# Arguments: an empty directory, debian/, and the two programs.
+BOOT = r"""
+mount -t tmpfs none "$1"
+cd "$1"
+mkdir upper work root
+mount -t overlay -o lowerdir=/,upperdir=upper,workdir=work none root
+cd root
+mount -t proc none proc
+mount --bind -o ro proc/sys proc/sys
+mount -t sysfs -o ro none sys
+mount -t cgroup2 none sys/fs/cgroup
+mount -t tmpfs -o mode=755 none run
+mount -t tmpfs -o mode=755 none dev
+cp -a /dev/null /dev/zero /dev/full /dev/random /dev/urandom /dev/tty dev
+mkdir dev/pts dev/shm
+mount -t devpts -o newinstance none dev/pts
+ln -s pts/ptmx dev/ptmx
+cp "$3" "$4" usr/sbin
+cp -R "$2" run/debian
+mkdir run/host-root
+pivot_root . run/host-root
+umount -l /run/host-root
+
+# From here on, only the overlay is reachable.
+cd /lib/systemd
+rm -rf /etc/systemd /usr/local/lib/systemd system-generators /etc/ddns-mux \
+    /var/lib/ddns-mux /var/log/journal /var/www /usr/sbin/policy-rc.d
+mv system unused-units
+mkdir -p system/sysinit.target.wants /etc/systemd/system
+for unit in sysinit.target basic.target multi-user.target \
+    network-online.target systemd-journald.service systemd-journald.socket; do
+    cp unused-units/$unit system
+done
+ln -s ../systemd-journald.service system/sysinit.target.wants
+cp /run/debian/ddns-mux.service system
+cp /run/debian/ddns-mux.tmpfiles /usr/lib/tmpfiles.d/ddns-mux.conf
+
+cd /
+exec setpriv --bounding-set \
+    -sys_module,-sys_time,-sys_rawio,-syslog,-audit_control,-audit_read \
+    env -i container=test /lib/systemd/systemd --unit=multi-user.target
+"""
+
+
+class SystemdHost:
+    """A running container. The service is installed, but not configured."""
+
+    def __init__(self, pid):
+        self.pid = pid
+
+    def run(self, *command, check=True):
+        """Runs a command in the container, as root, and returns its output."""
+        done = subprocess.run(
+            ["nsenter", "--all", f"--target={self.pid}", *command],
+            env=dict(PATH="/usr/sbin:/usr/bin:/sbin:/bin"), text=True,
+            stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+            timeout=mux.START_LIMIT, check=False)
+        assert not check or done.returncode == 0, \
+            f"{done}\n" + self.run("journalctl", "-n", "30", check=False)
+        return done.stdout
+
+    def path(self, name):
+        """Returns the path through which the tests reach a container's file."""
+        return pathlib.Path(f"/proc/{self.pid}/root{name}")
+
+    def configure(self, targets, **settings):
+        """Writes the configuration, with the package's user and paths."""
+        self.path(CONF).write_text(mux.config_text(
+            targets, user="_ddns-mux", state_dir="/var/lib/ddns-mux",
+            control_socket="/run/ddns-mux/control.sock", **settings))
+
+    def systemctl(self, verb, check=True):
+        return self.run("systemctl", verb, "ddns-mux", check=check)
+
+    def show(self, name):
+        """Returns a property of the unit, such as MainPID."""
+        return self.run("systemctl", "show", "--value", "-p", name,
+                        "ddns-mux").strip()
+
+    def journal(self, priority):
+        """Returns the daemon's messages of exactly this priority."""
+        text = self.run("journalctl", "-q", "-o", "json", "-t", "ddns-mux",
+                        "-p", f"{priority}..{priority}")
+        return [json.loads(line)["MESSAGE"] for line in text.splitlines()]
+
+    def wait_journal(self, priority, text):
+        """Waits for a message that contains text, and returns it."""
+        return wait_for(
+            lambda: [line for line in self.journal(priority) if text in line],
+            f"no {priority} message contains {text!r}")[0]
+
+
+@contextlib.contextmanager
+def child_cgroup():
+    """Creates a cgroup (version 2) below this process's, and yields its path."""
+    top = sh("findmnt -n -f -t cgroup2 -o TARGET").strip()
+    own = sh("sed -n 's/^0:://p' /proc/self/cgroup").strip()
+    path = tempfile.mkdtemp(prefix="ddns-mux-e2e.", dir=top + own)
+    try:
+        os.chmod(path, 0o755)
+        yield path
+    finally:
+        wait_for(lambda: "populated 0" in sh('cat "$1/cgroup.events"', path),
+                 "the container does not stop")
+        sh('find "$1" -depth -type d -exec rmdir {} +', path)
+
+
+@contextlib.contextmanager
+def boot():
+    """Yields a SystemdHost. Killing its PID 1 ends all of its processes."""
+    with child_cgroup() as cgroup, tempfile.TemporaryDirectory() as directory, \
+            subprocess.Popen(
+                ["sh", "-ec", 'echo $$ >"$0/cgroup.procs"; exec "$@"', cgroup,
+                 "unshare", "--pid", "--mount", "--cgroup", "--ipc", "--uts",
+                 "--kill-child", "sh", "-euc", BOOT, "sh", directory,
+                 mux.ROOT / "debian", mux.BINARY, mux.CTL],
+                stdin=subprocess.DEVNULL, start_new_session=True) as process:
+        try:
+            host = SystemdHost(wait_for(lambda: mux.children(process.pid),
+                                        "the container does not start")[0])
+            # Until then, commands would run in the host's root.
+            wait_for(lambda: sh('cat "/proc/$1/comm"', str(host.pid)) ==
+                     "systemd\n", "systemd does not start")
+            wait_for(lambda: host.run("systemctl", "is-system-running",
+                                      check=False) == "running\n",
+                     "systemd does not finish booting")
+            host.run("sh", "/run/debian/ddns-mux.postinst", "configure", "")
+            # debhelper adds this to postinst.
+            host.run("systemd-tmpfiles", "--create", "ddns-mux.conf")
+            yield host
+        finally:
+            for pid in mux.children(process.pid):
+                os.kill(pid, signal.SIGKILL)

@@ -1,0 +1,44 @@
+# SPDX-License-Identifier: ISC
+"""The Debian package's unit under a real systemd, without overrides."""
+import pytest
+
+import systemd_host
+from client import Tcp, Udp
+from daemon_util import assert_responds, needs_root, update, wait_for
+from namespace import free_port, sh
+
+pytestmark = [pytest.mark.extended, needs_root]
+
+
+@pytest.fixture
+def host():
+    with systemd_host.boot() as booted:
+        yield booted
+
+
+def listen(address):
+    """Returns the settings to listen on port 53, which needs a capability."""
+    text = f"[{address}]:53" if ":" in address else f"{address}:53"
+    return dict(listen_udp=text, listen_tcp=text)
+
+
+def assert_serves(address):
+    for transport in Udp, Tcp:
+        assert_responds((address, 53), transport)
+
+
+def test_start_reload_upgrade_and_stop(host, targets):
+    host.systemctl("start")
+    assert host.show("ActiveState") == "inactive", "not configured yet"
+    host.configure(targets("one"), **listen("127.0.0.1"))
+    host.systemctl("enable")
+    host.systemctl("start")
+    pid = host.show("MainPID")
+    host.systemctl("reload")
+    assert host.show("MainPID") == pid
+    assert_serves("127.0.0.1")
+    host.run("sh", "/run/debian/ddns-mux.postinst", "configure", "0.0")
+    assert host.show("MainPID") != pid
+    assert_serves("127.0.0.1")
+    host.systemctl("stop")
+    assert host.show("Result") == "success"
