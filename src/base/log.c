@@ -23,10 +23,10 @@ static struct {
 	_Atomic uint32_t max; /* changed while threads run */
 	_Atomic unsigned dropped; /* lines since the last successful write */
 	enum sink_kind kind;
-	bool has_timestamps;
+	enum log_format format;
 	int fd;
 	char role[32];
-} sink = {LEVEL_NOTICE, 0, SINK_STDERR, true, STDERR_FILENO, ""};
+} sink = {LEVEL_NOTICE, 0, SINK_STDERR, FORMAT_TIMESTAMP, STDERR_FILENO, ""};
 
 static const struct {
 	int priority;
@@ -40,13 +40,13 @@ static const struct {
 };
 
 void
-log_init(enum log_level max, bool has_timestamps)
+log_init(enum log_level max, enum log_format format)
 {
 	const char *terminal = ttyname(STDERR_FILENO);
 	int fd = -1;
 
 	log_set_level(max);
-	sink.has_timestamps = has_timestamps;
+	sink.format = format;
 	/* Load the time zone now; the sandbox prevents it later. */
 	tzset();
 	/*
@@ -122,14 +122,17 @@ write_stderr(enum log_level level, const char *role, const char *text)
 	struct tm tm;
 
 	sbuf_init(&line, buf, sizeof(buf));
-	if (sink.has_timestamps) {
+	if (sink.format == FORMAT_TIMESTAMP) {
 		wall_timespec(&now);
 		gmtime_r(&now.tv_sec, &tm);
 		strftime(when, sizeof(when), "%Y-%m-%dT%H:%M:%S", &tm);
 		sbuf_addf(&line, "%s.%03ldZ ", when, now.tv_nsec / 1000000);
 	}
-	sbuf_addf(
-	    &line, "ddns-mux: %s%s: %s\n", role, levels[level].name, text);
+	if (sink.format == FORMAT_JOURNAL)
+		sbuf_addf(&line, "<%d>", levels[level].priority);
+	else
+		sbuf_addf(&line, "ddns-mux: ");
+	sbuf_addf(&line, "%s%s: %s\n", role, levels[level].name, text);
 	buf[line.len - 1] = '\n'; /* even if truncated */
 	/* A writable pipe or socket has space for a whole line. */
 	while (poll(&pfd, 1, 0) == -1 && errno == EINTR)

@@ -25,6 +25,13 @@ enum log_level {
 	LEVEL_DEBUG
 };
 
+/* What each line on stderr begins with. */
+enum log_format {
+	FORMAT_PLAIN, /* the program name */
+	FORMAT_TIMESTAMP, /* the time and the program name */
+	FORMAT_JOURNAL /* the priority (sd-daemon(3)); journald adds the rest */
+};
+
 /* Rate limiter for one kind of message. Initially zeroed; not thread-safe. */
 struct log_rate {
 	uint64_t next_us;
@@ -50,7 +57,7 @@ bool log_packet_text(
     const struct log_packet *packet, size_t len, char text[LOG_LINE_MAX]);
 
 /* Starts logging to stderr, for levels up to max. */
-void log_init(enum log_level max, bool has_timestamps);
+void log_init(enum log_level max, enum log_format format);
 /* Sets the most verbose level that is logged. */
 void log_set_level(enum log_level max);
 /* Parses a level name, such as "warning". Returns false if it is unknown. */

@@ -260,7 +260,7 @@ run_session(char **words, const struct options *o)
 		return usage();
 	detach_open_stdio();
 	(void)signal(SIGPIPE, SIG_IGN);
-	log_init(LEVEL_ERROR, false);
+	log_init(LEVEL_ERROR, FORMAT_PLAIN);
 	if (!privs_protect_memory())
 		return EXIT_CTL_ERROR;
 	conf = conf_reader_load(o->file != NULL ? o->file : DEFAULT_FILE,

@@ -230,7 +230,7 @@ def test_log_lines_have_timestamps(start, targets):
     assert re.match(r"\d{4}-\d\d-\d\dT", daemon.log.lines[0])
 
 
-def test_no_timestamps_in_the_journal(targets, tmp_path):
+def test_journal_lines_begin_with_the_priority(targets, tmp_path):
     """JOURNAL_STREAM names the device and the inode of standard error."""
     one, = targets("one")
     file = mux.write_secret(tmp_path / "c", mux.config_text([one]))
@@ -243,5 +243,5 @@ def test_no_timestamps_in_the_journal(targets, tmp_path):
         wait_for(lambda: "ready" in log.read_text(), "not ready")
         process.terminate()
         assert process.wait(TIMEOUT_S) == 0
-    assert log.read_text().startswith("ddns-mux: parent: notice: ")
+    assert log.read_text().startswith("<5>parent: notice: ")
 

@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: ISC
 """The Debian package's unit under a real systemd, without overrides."""
+import re
+
 import pytest
 
 import systemd_host
@@ -42,3 +44,31 @@ def test_start_reload_upgrade_and_stop(host, targets):
     assert_serves("127.0.0.1")
     host.systemctl("stop")
     assert host.show("Result") == "success"
+
+
+# The journal
+
+
+def test_outage_is_a_warning_in_the_journal(host, targets):
+    one, = targets("one")
+    host.configure([{**one.config(), "address": f"127.0.0.1:{free_port()}"}],
+                   **listen("127.0.0.1"))
+    host.systemctl("start")
+    with Udp(("127.0.0.1", 53)) as client:
+        client.send(update())
+    host.wait_journal("warning", "target one")
+    host.wait_journal("notice", "ready")
+    lines = host.run("journalctl", "-q", "-t", "ddns-mux").splitlines()
+    for line in lines:
+        assert re.search(r" ddns-mux\[\d+\]: (parent|worker 0): ", line)
+
+
+def test_configuration_diagnostics_have_their_priority(host, targets):
+    both = targets("one", "two")
+    host.configure(both, require_confirmation="any")
+    host.systemctl("start")
+    host.wait_journal("warning", "sync_zones")
+    host.configure(both, nonsense=1)
+    host.systemctl("restart", check=False)
+    assert re.search(rf"{systemd_host.CONF}:\d+: ",
+                     host.wait_journal("err", "nonsense"))
