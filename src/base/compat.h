@@ -90,8 +90,27 @@
 	     sizeof(struct sockaddr_un)) != -1)
 #endif
 
-/* The control message with the local address of an IPv4 datagram. */
+/*
+ * Sets the option that allows binding an address which the host does not have.
+ * on points to an int. The BSDs require root. Returns false on failure.
+ */
 #include <netinet/in.h>
+#if defined(IP_FREEBIND)
+#define compat_set_bindany(fd, family, on) \
+	(setsockopt((fd), IPPROTO_IP, IP_FREEBIND, (on), sizeof(int)) == 0)
+#elif defined(IP_BINDANY)
+#define compat_set_bindany(fd, family, on) \
+	(setsockopt((fd), (family) == AF_INET6 ? IPPROTO_IPV6 : IPPROTO_IP, \
+	     (family) == AF_INET6 ? IPV6_BINDANY : IP_BINDANY, (on), \
+	     sizeof(int)) == 0)
+#elif defined(SO_BINDANY)
+#define compat_set_bindany(fd, family, on) \
+	(setsockopt((fd), SOL_SOCKET, SO_BINDANY, (on), sizeof(int)) == 0)
+#else
+#define compat_set_bindany(fd, family, on) ((void)(on), false)
+#endif
+
+/* The control message with the local address of an IPv4 datagram. */
 #ifdef IP_RECVDSTADDR
 union compat_pktinfo {
 	struct in_addr ipi_addr, ipi_spec_dst;

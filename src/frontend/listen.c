@@ -57,6 +57,10 @@ open_listener(
 	if (sock_local_addr(l->fds[0], &l->addr) == -1)
 		goto fail;
 	log_notice("listening on %s %s", proto, addr_text(&l->addr, text));
+	if (sock_is_nonlocal(addr))
+		log_warn("listen_%s %s: address not assigned to this host; "
+			 "check it, unless it is added later",
+		    proto, text);
 	return true;
 fail:
 	log_error("cannot listen on %s %s: %s%s", proto, addr_text(addr, text),

@@ -90,6 +90,22 @@ grow_recv_buffer(int fd)
 		size /= 2;
 }
 
+/* Binds an address that the host does not have yet. The option is cleared
+ * again, because it would also let a worker send from any address. */
+static int
+bind_nonlocal(int fd, const struct addr *local)
+{
+	const int on = 1, off = 0;
+
+	if (!compat_set_bindany(fd, local->sa.sa_family, &on)) {
+		errno = EADDRNOTAVAIL;
+		return -1;
+	}
+	if (bind(fd, &local->sa, addr_len(local)) == -1)
+		return -1;
+	return compat_set_bindany(fd, local->sa.sa_family, &off) ? 0 : -1;
+}
+
 /* Binds with IPV6_V6ONLY, to avoid IPv4-mapped addresses. For listeners only: a
  * worker's pledge() forbids the option. */
 static int
@@ -100,7 +116,25 @@ bind_listener(int fd, const struct addr *local)
 	if (local->sa.sa_family == AF_INET6 &&
 	    setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &on, sizeof(on)) == -1)
 		return -1;
-	return bind(fd, &local->sa, addr_len(local));
+	if (bind(fd, &local->sa, addr_len(local)) == 0)
+		return 0;
+	return errno == EADDRNOTAVAIL ? bind_nonlocal(fd, local) : -1;
+}
+
+bool
+sock_is_nonlocal(const struct addr *a)
+{
+	struct addr any_port = *a;
+	int fd = open_socket(a, SOCK_DGRAM);
+	bool is_nonlocal;
+
+	if (fd == -1)
+		return false;
+	addr_set_port(&any_port, 0);
+	is_nonlocal =
+	    bind(fd, &any_port.sa, addr_len(a)) == -1 && errno == EADDRNOTAVAIL;
+	close(fd);
+	return is_nonlocal;
 }
 
 int

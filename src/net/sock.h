@@ -17,6 +17,9 @@
 
 #include "base/addr.h"
 
+/* Returns whether a is missing from the host's interfaces. A listener can bind
+ * such an address (on the BSDs only as root), and receives once it is added. */
+bool sock_is_nonlocal(const struct addr *a);
 /* Opens a UDP listener. is_shared: one per worker (SO_REUSEPORT[_LB]). */
 int sock_listen_udp(const struct addr *local, bool is_shared);
 /* Opens a TCP listener. */

@@ -72,3 +72,25 @@ def test_configuration_diagnostics_have_their_priority(host, targets):
     host.systemctl("restart", check=False)
     assert re.search(rf"{systemd_host.CONF}:\d+: ",
                      host.wait_journal("err", "nonsense"))
+
+
+# Listen addresses
+
+
+@pytest.mark.parametrize("address", ["192.0.2.53", "2001:db8::53"])
+def test_floating_address_is_served_while_assigned(host, stack, targets,
+                                                   address):
+    """As on a backup router, the address is absent when the daemon starts."""
+    host.configure(targets("one"), workers=2, **listen(address))
+    host.systemctl("start")
+    host.wait_journal("warning", "not assigned to this host")
+    stack.callback(sh, 'ip address flush dev lo to "$1"', address)
+    for verb in "reload", "restart", "is-active":
+        sh('ip address add "$1" dev lo', address)
+        wait_for(lambda: not sh("ip address show tentative"), "tentative")
+        assert_serves(address)
+        # With this option, a worker could forge IPv6 source addresses.
+        assert "freebind" not in sh("ss -lntu --inet-sockopt")
+        sh('ip address flush dev lo to "$1"', address)
+        host.systemctl(verb)
+    assert host.show("NRestarts") == "0"
