@@ -43,14 +43,7 @@ static int
 prepare(struct service *svc, const struct conf *conf,
     const struct service_options *o)
 {
-	int n, i;
-
-	/* Adopt the service manager's sockets before detaching changes the PID,
-	 * which must match LISTEN_PID. */
 	sd_notify_open();
-	n = sd_notify_listen_fds(LISTENERS_MAX * CONF_WORKERS_MAX);
-	for (i = 0; i < n; i++)
-		listen_adopt(&svc->inherited, SD_NOTIFY_FIRST_FD + i);
 	svc->handover.peer_fd = svc->handover.control_fd = -1;
 	if (o->is_successor && (!generation_raise_fd_limit(conf) ||
 				   !handover_request(&svc->handover,
@@ -233,10 +226,6 @@ service_run(struct conf *conf, const struct service_options *o)
 	    command_watch, command_probe_done, &svc->control};
 	status = prepare(svc, conf, o);
 	if (status == 0) {
-		/* The service manager holds duplicates of the closed
-		 * sockets. */
-		if (listen_close_unconfigured(&svc->inherited, conf))
-			sd_notify_remove_fds_sync();
 		first =
 		    generation_new(&svc->supervisor.env, conf, &svc->inherited);
 		conf = NULL; /* consumed by generation_new() */

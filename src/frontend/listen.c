@@ -27,7 +27,7 @@ bind_error_hint(int error)
 {
 	if (error == EADDRINUSE)
 		return "; check for another daemon (changing to or from a "
-		       "wildcard address requires a restart)";
+		       "wildcard address requires a stop and a start)";
 	/* Privileges are dropped once the initial listeners are bound. */
 	return error == EACCES ? ": a privileged port requires starting as root"
 			       : "";
@@ -139,30 +139,6 @@ listen_adopt(struct listen_set *set, int fd)
 		sock_close(fd);
 	else
 		l->fds[l->nfds++] = fd;
-}
-
-bool
-listen_close_unconfigured(struct listen_set *set, const struct conf *conf)
-{
-	size_t i, n = 0, left;
-	bool has_closed;
-
-	for (i = 0; i < set->count; i++) {
-		struct listener *l = &set->listeners[i];
-		const struct addr *addrs =
-		    l->is_tcp ? conf->listen_tcp : conf->listen_udp;
-
-		left = l->is_tcp ? conf->nlisten_tcp : conf->nlisten_udp;
-		while (left > 0 && !addr_eq(&addrs[left - 1], &l->configured))
-			left--;
-		if (left > 0)
-			set->listeners[n++] = *l;
-		while (left == 0 && l->nfds > 0)
-			sock_close(l->fds[--l->nfds]);
-	}
-	has_closed = n < set->count;
-	set->count = n;
-	return has_closed;
 }
 
 static bool

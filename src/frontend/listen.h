@@ -44,9 +44,6 @@ bool listen_open(const struct conf *conf, const struct listen_set *old,
     struct listen_set *set);
 /* Adds an inherited socket to set, or closes it if it is no usable listener. */
 void listen_adopt(struct listen_set *set, int fd);
-/* Closes the listeners that are not in conf: a wildcard and a specific address
- * would conflict on one port. Returns whether any was closed. */
-bool listen_close_unconfigured(struct listen_set *set, const struct conf *conf);
 /* Closes the sockets of set that are not also in keep, which may be NULL. */
 void listen_close(struct listen_set *set, const struct listen_set *keep);
 /* Stores the sockets of l that worker index reads, and returns their number.

@@ -200,16 +200,10 @@ supervisor_serve(struct supervisor *s)
 {
 	struct generation *g = s->current;
 	char summary[CONF_SUMMARY_MAX];
-	size_t i;
 
 	g->state = GENERATION_SERVING;
 	g->serving_since_s = wall_s();
 	generation_send_settings(g, &s->live_settings);
-	/* Store the listeners with the service manager for the next restart. */
-	sd_notify_remove_fds();
-	for (i = 0; i < g->listen.count; i++)
-		sd_notify_store_fds(
-		    g->listen.listeners[i].fds, g->listen.listeners[i].nfds);
 	log_notice("ready, %u worker%s: %s", g->conf->workers,
 	    g->conf->workers == 1 ? "" : "s", conf_summary(g->conf, summary));
 	sd_notify_send("READY=1\nSTATUS=serving, generation %u, %u workers",

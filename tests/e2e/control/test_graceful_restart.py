@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: ISC
-"""Graceful restart: a new daemon inherits the listeners, through the control
-socket or from the service manager, and no request is lost."""
+"""Graceful restart: a new daemon inherits the listeners through the control
+socket, and no request is lost."""
 import array
 import os
 import pathlib
@@ -287,7 +287,7 @@ def test_new_daemon_drops_privileges_and_keeps_its_files(stack, launch,
     assert_alive(again)
 
 
-# Listeners inherited from the service manager
+# The old daemon stops during the restart
 
 
 def begin_restart(daemon, group):
@@ -318,131 +318,3 @@ def test_restart_survives_shutdown_of_the_old_daemon(launch, targets):
     new.process.terminate()
     new.process.wait(TIMEOUT_S)
     assert "state      OK" in done.stdout, done
-
-
-class FdStore:
-    """A service manager's NOTIFY_SOCKET with a file descriptor store."""
-
-    def __init__(self, path):
-        self.sock = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
-        self.sock.bind(str(path))
-        self.sock.settimeout(TIMEOUT_S)
-        self.path, self.kept = str(path), []
-
-    def clear(self):
-        while self.kept:
-            os.close(self.kept.pop())
-
-    def receive_until(self, until):
-        """Returns the lines received up to `until`, and stores or removes
-        descriptors as requested."""
-        received = []
-        while until not in received:
-            text, control, *_ = self.sock.recvmsg(
-                4096, socket.CMSG_SPACE(64 * 4))
-            lines = text.decode().split("\n")
-            received += lines
-            if "FDSTOREREMOVE=1" in lines:
-                assert "FDNAME=listener" in lines
-                self.clear()
-            for *_, data in control:
-                fds = array.array("i")
-                fds.frombytes(data)
-                if lines == ["BARRIER=1"]:
-                    os.close(fds[0])
-                    continue
-                assert {"FDSTORE=1", "FDNAME=listener"} <= set(lines)
-                self.kept += fds
-        return received
-
-
-@pytest.fixture
-def store(tmp_path):
-    created = FdStore(tmp_path / "notify")
-    yield created
-    created.clear()
-    created.sock.close()
-
-
-# Passes descriptors as sd_listen_fds(3) expects: from 3 up, with LISTEN_PID.
-PASS_FDS = """
-import os, sys
-fds = [os.dup2(int(fd), 100 + i) for i, fd in enumerate(sys.argv[1].split())]
-for place, fd in enumerate(fds, 3):
-    os.dup2(fd, place)
-os.closerange(3 + len(fds), 200)
-pid = os.getpid() + int(sys.argv[2])
-os.environ.update(LISTEN_PID=str(pid), LISTEN_FDS=str(len(fds)))
-os.execv(sys.argv[3], sys.argv[3:])
-"""
-
-
-def with_fds(store, daemon, targets, pid_offset=0):
-    """Returns a daemon that will start with the stored descriptors. A non-zero
-    pid_offset makes LISTEN_PID name another process."""
-    created = mux.Mux(targets, popen=dict(
-        pass_fds=store.kept, env=dict(os.environ, NOTIFY_SOCKET=store.path)))
-    shutil.rmtree(created.directory)
-    created.directory, created.file = daemon.directory, daemon.file
-    created.before = ["/usr/bin/python3", "-c", PASS_FDS,
-                      " ".join(map(str, store.kept)), str(pid_offset)]
-    return created
-
-
-def managed(start, store, targets, **settings):
-    daemon = start(targets, popen=dict(
-        env=dict(os.environ, NOTIFY_SOCKET=store.path)), **settings)
-    store.receive_until("READY=1")
-    return daemon
-
-
-def test_fd_store_preserves_queued_requests(stack, start, targets, store):
-    """Requests sent while no daemon runs get responses from the next one."""
-    one, = targets("one")
-    daemon = managed(start, store, [one], workers=2)
-    assert len(store.kept) == 3
-    udp, tcp = daemon.udp, daemon.tcp
-    daemon.rewrite([one], **same_ports(daemon, workers=2))
-    daemon.stop()
-    requests = [update(f"h{i}") for i in range(20)]
-    clients = [stack.enter_context(Udp(udp)) for _ in requests]
-    for client, request in zip(clients, requests):
-        client.send(request)
-    with Tcp(tcp) as by_tcp:
-        by_tcp.send(update("tcp"))
-        stack.enter_context(with_fds(store, daemon, [one]))
-        for client, request in zip(clients, requests):
-            check(client.receive(), request, SIGNED())
-        assert by_tcp.receive()
-
-
-def test_unused_sockets_leave_the_fd_store(stack, start, targets, store):
-    one, = targets("one")
-    daemon = managed(start, store, [one],
-                     listen_udp=["127.0.0.1:0", "127.0.0.2:0"])
-    kept, gone = daemon.listeners("udp")
-    assert len(store.kept) == 3
-    daemon.rewrite([one], listen_udp="127.0.0.1:0", listen_tcp=[])
-    daemon.process.send_signal(signal.SIGHUP)
-    store.receive_until("READY=1")
-    assert len(store.kept) == 1
-    daemon.rewrite([one], listen_udp="%s:%d" % gone, listen_tcp=[])
-    daemon.stop()
-    new = stack.enter_context(with_fds(store, daemon, [one]))
-    store.receive_until("READY=1")
-    assert len(store.kept) == 1
-    assert new.udp == gone
-    assert_responds(gone)
-    with socket.socket(type=socket.SOCK_DGRAM) as free:
-        free.bind(kept)
-
-
-def test_sockets_passed_to_another_pid_are_ignored(stack, start, targets,
-                                                   store):
-    one, = targets("one")
-    daemon = managed(start, store, [one])
-    daemon.rewrite([one])
-    daemon.stop()
-    new = stack.enter_context(with_fds(store, daemon, [one], pid_offset=1))
-    assert not new.log.find("inherited")
-    assert_responds(new.udp)

@@ -94,3 +94,15 @@ def test_floating_address_is_served_while_assigned(host, stack, targets,
         sh('ip address flush dev lo to "$1"', address)
         host.systemctl(verb)
     assert host.show("NRestarts") == "0"
+
+
+def test_restart_changes_to_and_from_the_wildcard_address(host, targets):
+    """Both cannot be bound at once, so no old socket may outlive the daemon."""
+    one = targets("one")
+    for address in ["127.0.0.1", "0.0.0.0"] * 15:
+        host.configure(one, workers=4, **listen(address))
+        host.systemctl("restart")
+        assert_serves("127.0.0.1")
+        host.systemctl("reset-failed")  # resets the start rate limit
+    # systemd 257 closes stored sockets asynchronously; 252 hides the race.
+    assert host.show("NFileDescriptorStore") == "0"
