@@ -106,3 +106,27 @@ def test_restart_changes_to_and_from_the_wildcard_address(host, targets):
         host.systemctl("reset-failed")  # resets the start rate limit
     # systemd 257 closes stored sockets asynchronously; 252 hides the race.
     assert host.show("NFileDescriptorStore") == "0"
+
+
+# Access by other users
+
+
+def run_as(host, groups, *command, check=True):
+    return host.run("setpriv", "--reuid=nobody", "--regid=nogroup",
+                    f"--groups={groups}", *command, check=check)
+
+
+def test_control_group_has_read_only_access(host, targets):
+    host.configure(targets("one"), control_group="adm")
+    host.systemctl("start")
+    assert re.search("^state ", run_as(host, "adm", "ddns-muxctl", "status",
+                                       check=False), re.M)
+    assert "not permitted" in run_as(host, "adm", "ddns-muxctl", "reload",
+                                     check=False)
+    assert "Permission denied" in run_as(host, "staff", "ddns-muxctl", "status",
+                                         check=False)
+    # The daemon keeps neither the group nor the capability to switch to it.
+    gid = host.run("id", "-g", "_ddns-mux").strip()
+    status = host.run("cat", f"/proc/{host.show('MainPID')}/status")
+    assert re.search(rf"^Gid:(\t{gid}){{4}}$", status, re.M)
+    assert re.search(r"^CapPrm:\t0+$", status, re.M)
