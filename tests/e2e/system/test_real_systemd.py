@@ -4,6 +4,7 @@ import re
 
 import pytest
 
+import mux
 import systemd_host
 from client import Tcp, Udp
 from daemon_util import assert_responds, needs_root, update, wait_for
@@ -130,3 +131,19 @@ def test_control_group_has_read_only_access(host, targets):
     status = host.run("cat", f"/proc/{host.show('MainPID')}/status")
     assert re.search(rf"^Gid:(\t{gid}){{4}}$", status, re.M)
     assert re.search(r"^CapPrm:\t0+$", status, re.M)
+
+
+@pytest.mark.parametrize("document", ["MONITORING", "ddns-mux.conf.5"])
+@pytest.mark.parametrize("setting", ["stats_file", "status_page"])
+def test_documented_output_file_is_readable(host, targets, setting, document):
+    """As in doc/MONITORING, the file is added while the daemon runs."""
+    text = (mux.ROOT / "doc" / document).read_text().replace(r"\(dq", '"')
+    path = re.search(rf'{setting} = "(.+)";', text)[1]
+    one = targets("one")
+    host.configure(one)
+    host.systemctl("start")
+    host.run("install", "-d", "-o", "_ddns-mux", "/var/www/ddns-mux")
+    host.configure(one, **{setting: path})
+    host.systemctl("reload")
+    wait_for(host.path(path).exists, f"{path} is not written")
+    assert "ddns" in run_as(host, "www-data", "cat", path)
