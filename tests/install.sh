@@ -77,6 +77,7 @@ all	systemd	systemd-analyze
 all	adduser	adduser
 
 package	git	git
+package	build-essential	/usr/share/build-essential/list
 package	debhelper	dh
 package	devscripts	hardening-check
 package	dpkg-dev	dpkg-buildpackage

@@ -35,35 +35,42 @@ assert_eq()
 	[ "$2" = "$3" ] || error "$1: got $3, expected $2"
 }
 
+# libraries PROGRAM: prints the names of its libraries, without versions.
 libraries()
 {
 	objdump -p "$root/usr/sbin/$1" | awk '$1 == "NEEDED" { print $2 }' |
-	    sort | xargs
+	    sed 's/\.so.*//' | sort | xargs
 }
 
 check_binaries()
 {
-	assert_eq "libraries of ddns-mux" "libbsd.so.0 libc.so.6 \
-libconfig.so.9 libcrypto.so.3 libseccomp.so.2" "$(libraries ddns-mux)"
-	assert_eq "libraries of ddns-muxctl" "libbsd.so.0 libc.so.6 \
-libconfig.so.9 libcrypto.so.3" "$(libraries ddns-muxctl)"
+	assert_eq "libraries of ddns-mux" \
+	    "libbsd libc libconfig libcrypto libseccomp" "$(libraries ddns-mux)"
+	assert_eq "libraries of ddns-muxctl" \
+	    "libbsd libc libconfig libcrypto" "$(libraries ddns-muxctl)"
 	# Debian 12's crt1.o lacks the control flow protection mark, so every
-	# program lacks it.
-	hardening-check --nocfprotection "$root"/usr/sbin/* ||
+	# program lacks it.  Newer versions also expect ARM's branch protection.
+	skip=--nocfprotection
+	if hardening-check --help | grep -q -e --nobranchprotection; then
+		skip="$skip --nobranchprotection"
+	fi
+	# Word splitting is intended.
+	# shellcheck disable=SC2086
+	hardening-check $skip "$root"/usr/sbin/* ||
 	    error "hardening-check fails"
 }
 
 check_files()
 {
-	# Of the guides, only README is checked.
+	# Of the guides, only README is checked.  Debian 12 has units in /lib.
 	(cd "$root" && find . -type f ! -path './usr/share/doc/*/[A-QS-Z]*' |
-	    sort) >"$out/files"
+	    sed 's|^\./lib/|./usr/lib/|' | LC_ALL=C sort) >"$out/files"
 	cat >"$out/files.expected" <<-END
 	./etc/cron.daily/ddns-mux
 	./etc/init.d/ddns-mux
-	./lib/systemd/system/ddns-mux-compare.service
-	./lib/systemd/system/ddns-mux-compare.timer
-	./lib/systemd/system/ddns-mux.service
+	./usr/lib/systemd/system/ddns-mux-compare.service
+	./usr/lib/systemd/system/ddns-mux-compare.timer
+	./usr/lib/systemd/system/ddns-mux.service
 	./usr/lib/tmpfiles.d/ddns-mux.conf
 	./usr/sbin/ddns-mux
 	./usr/sbin/ddns-muxctl
@@ -274,12 +281,15 @@ done
 root=$out/root
 dpkg-deb -x "$(ls "$out"/ddns-mux_*.deb)" "$root"
 
+# No Standards-Version is current in every release.
 lintian --pedantic --display-info --fail-on error,warning,info,pedantic \
+    --suppress-tags out-of-date-standards-version \
     --allow-root "$out"/ddns-mux_*.changes || error "lintian failed"
 check_files
 check_binaries
 check_versions
-for unit in "$root"/lib/systemd/system/*.service; do
+units=$(find "$root" -name ddns-mux.service -printf %h)
+for unit in "$units"/*.service; do
 	systemd-analyze security --offline=yes --threshold=20 --no-pager \
 	    "$unit" >"$out/security" || {
 		cat "$out/security"
