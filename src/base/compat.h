@@ -38,6 +38,18 @@
 #define SO_LOAD_BALANCE 0
 #endif
 
+/*
+ * The type of the UNIX domain sockets between processes. Only SOCK_DGRAM is
+ * atomic everywhere: FreeBSD 15 merges and splits SOCK_SEQPACKET records. But
+ * the Linux sandbox could not stop a worker from addressing datagrams to other
+ * sockets, such as syslogd's.
+ */
+#ifdef HAVE_LANDLOCK
+#define COMPAT_SOCK_PACKET SOCK_SEQPACKET
+#else
+#define COMPAT_SOCK_PACKET SOCK_DGRAM
+#endif
+
 /* Bypass socketcall(2), whose arguments a seccomp filter cannot inspect. */
 #if defined(__linux__)
 #include <sys/syscall.h>

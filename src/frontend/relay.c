@@ -11,8 +11,15 @@
 #include "net/sock.h"
 
 #define RESULT_MARGIN_US 200000 /* for the result to reach the origin */
-/* Packets received per loop iteration. */
+/* Batches received per loop iteration. */
 #define RECEIVE_BUDGET 4
+#define FRAGMENT_LEN_MAX (SOCK_PACKET_MAX - sizeof(struct relay_fragment))
+#define FRAGMENTS_MAX (RELAY_BATCH_SIZE / FRAGMENT_LEN_MAX + 1)
+
+struct packet {
+	struct relay_fragment head;
+	uint8_t data[FRAGMENT_LEN_MAX];
+};
 
 void
 relay_init(struct relay_fds *r)
@@ -55,7 +62,7 @@ relay_new(const struct relay_fds *fds, size_t self)
 {
 	/* Untouched pages use no memory. */
 	struct relay *r =
-	    calloc(1, sizeof(*r) + fds->count * sizeof(r->out[0]));
+	    calloc(1, sizeof(*r) + fds->count * sizeof(r->peers[0]));
 
 	if (r != NULL) {
 		r->fds = fds;
@@ -69,29 +76,43 @@ relay_new(const struct relay_fds *fds, size_t self)
 static bool
 flush(struct relay *r, size_t to)
 {
-	struct relay_packet *p = &r->out[to];
+	struct relay_batch *b = &r->peers[to].out;
+	struct packet packet;
+	size_t len;
 
-	if (p->end > 0 && sock_send_packet(r->fds->fds[to][1], p->data, p->end))
-		p->end = 0;
-	return p->end == 0;
+	for (; b->start < b->end; b->start += len) {
+		len = b->end - b->start;
+		if (len > FRAGMENT_LEN_MAX)
+			len = FRAGMENT_LEN_MAX;
+		packet.head =
+		    (struct relay_fragment){.offset = (uint32_t)b->start,
+			.from = (uint16_t)r->self,
+			.is_last = b->start + len == b->end};
+		memcpy(packet.data, b->data + b->start, len);
+		if (!sock_send_packet(
+			r->fds->fds[to][1], &packet, sizeof(packet.head) + len))
+			return false;
+	}
+	b->start = b->end = 0;
+	return true;
 }
 
 bool
 relay_send(struct relay *r, size_t to, const struct relay_msg *msg,
     const uint8_t *wire)
 {
-	struct relay_packet *p = &r->out[to];
+	struct relay_batch *b = &r->peers[to].out;
 	size_t len = sizeof(*msg) + msg->len;
 	/* Updates leave space for results, which must not be dropped. */
 	size_t limit = msg->kind == RELAY_UPDATE ? sizeof(*msg) + DNS_MSG_MAX
-						 : sizeof(p->data);
+						 : sizeof(b->data);
 
-	if (p->end + len > limit && !flush(r, to))
+	if (b->end + len > limit && !flush(r, to))
 		return false;
-	memcpy(p->data + p->end, msg, sizeof(*msg));
+	memcpy(b->data + b->end, msg, sizeof(*msg));
 	if (msg->len > 0)
-		memcpy(p->data + p->end + sizeof(*msg), wire, msg->len);
-	p->end += len;
+		memcpy(b->data + b->end + sizeof(*msg), wire, msg->len);
+	b->end += len;
 	return true;
 }
 
@@ -106,29 +127,56 @@ relay_flush(struct relay *r)
 	return is_flushed;
 }
 
+/* Appends a packet of len bytes to its sender's batch, and returns the batch if
+ * it is now complete. A fragment that does not continue the batch is discarded:
+ * this worker's predecessor has received the beginning. */
+static struct relay_batch *
+reassemble(struct relay *r, const struct packet *packet, size_t len)
+{
+	struct relay_batch *b;
+
+	if (len < sizeof(packet->head) || packet->head.from >= r->fds->count)
+		return NULL;
+	len -= sizeof(packet->head);
+	b = &r->peers[packet->head.from].in;
+	if (packet->head.offset == 0)
+		b->start = b->end = 0;
+	if (packet->head.offset != b->end || len > sizeof(b->data) - b->end)
+		return NULL;
+	memcpy(b->data + b->end, packet->data, len);
+	b->end += len;
+	return packet->head.is_last ? b : NULL;
+}
+
 bool
 relay_receive(struct relay *r)
 {
-	r->in.start = 0;
-	return sock_receive_packet(r->fds->fds[r->self][0], r->in.data,
-	    sizeof(r->in.data), &r->in.end);
+	size_t left = FRAGMENTS_MAX, len;
+	struct packet packet;
+
+	r->received = NULL;
+	while (r->received == NULL && left-- > 0 &&
+	       sock_receive_packet(
+		   r->fds->fds[r->self][0], &packet, sizeof(packet), &len))
+		r->received = reassemble(r, &packet, len);
+	return r->received != NULL;
 }
 
-/* The packet is untrusted: the sending worker may be compromised. */
+/* The batch is untrusted: the sending worker may be compromised. */
 bool
 relay_next(struct relay *r, struct relay_msg *msg, const uint8_t **wire)
 {
-	struct relay_packet *p = &r->in;
+	struct relay_batch *b = r->received;
 
-	if (p->end - p->start < sizeof(*msg))
+	if (b->end - b->start < sizeof(*msg))
 		return false;
-	memcpy(msg, p->data + p->start, sizeof(*msg));
-	p->start += sizeof(*msg);
-	*wire = p->data + p->start;
-	if (msg->len > DNS_MSG_MAX || msg->len > p->end - p->start ||
+	memcpy(msg, b->data + b->start, sizeof(*msg));
+	b->start += sizeof(*msg);
+	*wire = b->data + b->start;
+	if (msg->len > DNS_MSG_MAX || msg->len > b->end - b->start ||
 	    msg->from >= r->fds->count)
 		return false;
-	p->start += msg->len;
+	b->start += msg->len;
 	return true;
 }
 

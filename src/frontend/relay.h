@@ -59,12 +59,25 @@ bool relay_open(struct relay_fds *r, size_t workers);
 void relay_close(struct relay_fds *r);
 
 /* Holds one maximum-size message, or a few hundred short ones. */
-#define RELAY_PACKET_SIZE (DNS_MSG_MAX + 8192)
+#define RELAY_BATCH_SIZE (DNS_MSG_MAX + 8192)
 
-/* A batch of messages, sent or received with one system call. */
-struct relay_packet {
-	size_t start, end; /* offsets of the unconsumed data */
-	uint8_t data[RELAY_PACKET_SIZE];
+/* Consecutive messages from one worker to another. */
+struct relay_batch {
+	size_t start, end; /* offsets of the unsent or unread data */
+	uint8_t data[RELAY_BATCH_SIZE];
+};
+
+/* Begins each packet; the rest of the packet is a fragment of a batch.
+ * Fragments from different senders may be interleaved. */
+struct relay_fragment {
+	uint32_t offset; /* of the fragment in its batch, in bytes */
+	uint16_t from; /* index of the sending worker */
+	uint16_t is_last; /* nonzero: the fragment completes the batch */
+};
+
+/* The batches being received from, and sent to, one other worker. */
+struct relay_peer {
+	struct relay_batch in, out;
 };
 
 /* One worker's relay endpoint. */
@@ -78,8 +91,8 @@ struct relay {
 	uint64_t start_us; /* distinguishes this worker from its predecessors */
 	uint64_t retry_us; /* when to retry a blocked relay_flush() */
 	size_t npeers_done; /* RELAY_DONE messages from other workers */
-	struct relay_packet in;
-	struct relay_packet out[]; /* by worker */
+	struct relay_batch *received; /* the batch that relay_next() reads */
+	struct relay_peer peers[]; /* by worker */
 };
 
 /* Allocates worker self's endpoint; free() it. NULL if out of memory. */
@@ -90,9 +103,9 @@ bool relay_send(struct relay *r, size_t to, const struct relay_msg *msg,
     const uint8_t *wire);
 /* Sends the queued messages. Returns false if some remain queued. */
 bool relay_flush(struct relay *r);
-/* Receives a packet for relay_next(). Returns false if there is none. */
+/* Receives a batch for relay_next(). Returns false if none is complete. */
 bool relay_receive(struct relay *r);
-/* Reads the packet's next message; *wire points to its payload until the next
+/* Reads the batch's next message; *wire points to its payload until the next
  * relay_receive(). Returns false at the end or on an invalid header. */
 bool relay_next(struct relay *r, struct relay_msg *msg, const uint8_t **wire);
 

@@ -58,9 +58,10 @@ sock_packet_pair(int fds[2])
 {
 	int size = PACKET_BUFFER_SIZE;
 
-	if (socketpair(AF_UNIX, SOCK_SEQPACKET, 0, fds) == -1)
+	if (socketpair(AF_UNIX, COMPAT_SOCK_PACKET, 0, fds) == -1)
 		return -1;
-	/* Best effort: the kernel may limit the size. */
+	/* Best effort. Which buffer limits the queue depends on the kernel. */
+	(void)setsockopt(fds[0], SOL_SOCKET, SO_RCVBUF, &size, sizeof(size));
 	(void)setsockopt(fds[1], SOL_SOCKET, SO_SNDBUF, &size, sizeof(size));
 	if (sock_set_flags(fds[0]) == -1)
 		return close_and_fail(fds[1]);

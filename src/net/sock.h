@@ -17,6 +17,10 @@
 
 #include "base/addr.h"
 
+/* The longest packet, in bytes, that a sock_packet_pair() carries on every
+ * system. FreeBSD's net.local.dgram.maxdgram can be this low by default. */
+#define SOCK_PACKET_MAX 2048
+
 /* Returns whether a is missing from the host's interfaces. A listener can bind
  * such an address (on the BSDs only as root), and receives once it is added. */
 bool sock_is_nonlocal(const struct addr *a);
@@ -58,7 +62,8 @@ void sock_quickack(int fd);
 int sock_set_flags(int fd);
 /* Creates a pipe. */
 int sock_pipe(int fds[2]);
-/* Creates a SOCK_SEQPACKET pair: fds[1] sends, fds[0] receives. */
+/* Creates a pair of sockets that deliver packets whole and in order: fds[1]
+ * sends, fds[0] receives. The receiver cannot rely on an end of file. */
 int sock_packet_pair(int fds[2]);
 
 /* Calls poll() once, with a mono_us() deadline. Clears all revents on error. */
@@ -66,7 +71,7 @@ void sock_poll(struct pollfd *pfd, size_t n, uint64_t until_us);
 
 /* Half-closes a connection: the peer reads EOF, but can still send. */
 int sock_shutdown_write(int fd);
-/* Sends len bytes as one packet. Returns false on failure. */
+/* Sends one packet of up to SOCK_PACKET_MAX bytes. Returns false on failure. */
 bool sock_send_packet(int fd, const void *data, size_t len);
 
 /* Receives one packet and sets *len. Returns false if there is none, or if it

@@ -26,6 +26,8 @@
 #define RECORD_LINES_MAX 1000000 /* for records removed by sync */
 #define LINES_INTERVAL_US 60000000
 
+_Static_assert(sizeof(struct log_packet) <= SOCK_PACKET_MAX, "line too long");
+
 void
 child_init(struct child *c, size_t index, const struct child_sink *sink)
 {

@@ -222,6 +222,79 @@ test_late_relay_result_is_ignored(void **state)
 	clean_up(&x);
 }
 
+/* Sends a raw packet to r. */
+static void
+send_fragment(
+    struct relay *r, struct relay_fragment head, const void *data, size_t len)
+{
+	uint8_t packet[SOCK_PACKET_MAX];
+
+	memcpy(packet, &head, sizeof(head));
+	memcpy(packet + sizeof(head), data, len);
+	assert_true(sock_send_packet(
+	    r->fds->fds[r->self][1], packet, sizeof(head) + len));
+}
+
+/* A message of the maximum size arrives intact, although another sender's
+ * packets are interleaved and its own predecessor left a batch incomplete. */
+static void
+test_relay_batch_is_reassembled(void **state)
+{
+	static uint8_t wire[DNS_MSG_MAX];
+	const struct relay_msg small = {.id = 1},
+			       large = {.id = 2, .len = sizeof(wire)};
+	struct relay *r, *sender;
+	struct relay_fds relays;
+	struct relay_msg got;
+	const uint8_t *data;
+
+	(void)state;
+	arc4random_buf(wire, sizeof(wire));
+	relay_init(&relays);
+	assert_true(relay_open(&relays, 3));
+	r = other_worker(&relays, 0);
+	sender = other_worker(&relays, 1);
+	send_fragment(r, (struct relay_fragment){0, 1, false}, wire, 100);
+	send_fragment(r, (struct relay_fragment){0, 2, false}, &small, 10);
+	assert_false(relay_receive(r));
+	assert_true(relay_send(sender, 0, &large, wire) && relay_flush(sender));
+	send_fragment(r, (struct relay_fragment){10, 2, true},
+	    (const uint8_t *)&small + 10, sizeof(small) - 10);
+	assert_true(relay_receive(r) && relay_next(r, &got, &data));
+	assert_int_equal(got.id, large.id);
+	assert_memory_equal(data, wire, sizeof(wire));
+	assert_true(relay_receive(r) && relay_next(r, &got, &data));
+	assert_int_equal(got.id, small.id);
+	free(sender);
+	free(r);
+	relay_close(&relays);
+}
+
+/* A fragment is discarded if it leaves a gap, names an unknown sender, or would
+ * overflow the batch. */
+static void
+test_invalid_relay_fragment_is_discarded(void **state)
+{
+	static const uint8_t data[1000];
+	struct relay_fragment head = {0, 1, false};
+	struct relay_fds relays;
+	struct relay *r;
+
+	(void)state;
+	relay_init(&relays);
+	assert_true(relay_open(&relays, 2));
+	r = other_worker(&relays, 0);
+	send_fragment(r, (struct relay_fragment){1, 1, true}, data, 1);
+	send_fragment(r, (struct relay_fragment){0, 2, true}, data, 1);
+	for (; !head.is_last; head.offset += sizeof(data)) {
+		head.is_last = head.offset + sizeof(data) > RELAY_BATCH_SIZE;
+		send_fragment(r, head, data, sizeof(data));
+		assert_false(relay_receive(r));
+	}
+	free(r);
+	relay_close(&relays);
+}
+
 /* The sender index and length in a relay message are untrusted. */
 static void
 test_invalid_relay_header_is_rejected(void **state)
@@ -244,8 +317,8 @@ test_invalid_relay_header_is_rejected(void **state)
 	for (i = 0; i < NELEM(rows); i++) {
 		msg.from = rows[i].from;
 		msg.len = rows[i].len;
-		assert_true(
-		    sock_send_packet(relays.fds[0][1], &msg, sizeof(msg)));
+		send_fragment(
+		    r, (struct relay_fragment){0, 1, true}, &msg, sizeof(msg));
 		assert_true(relay_receive(r));
 		assert_int_equal(relay_next(r, &msg, &data), rows[i].is_ok);
 		assert_false(relay_next(r, &msg, &data));
@@ -545,6 +618,8 @@ main(void)
 	static const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(test_worker_responds_reports_and_exits),
 	    cmocka_unit_test(test_late_relay_result_is_ignored),
+	    cmocka_unit_test(test_relay_batch_is_reassembled),
+	    cmocka_unit_test(test_invalid_relay_fragment_is_discarded),
 	    cmocka_unit_test(test_invalid_relay_header_is_rejected),
 	    cmocka_unit_test(test_relay_reads_are_bounded),
 	    cmocka_unit_test(test_result_to_busy_worker_is_retried),
