@@ -171,7 +171,7 @@ set_up(void **state)
 	worker_fds[0] = (struct sandbox_fd){listening_fd, USE_TCP};
 	worker_fds[1] = (struct sandbox_fd){pipe_fds[0], USE_READ};
 	worker_fds[2] = (struct sandbox_fd){pipe_fds[1], USE_WRITE};
-	worker_fds[3] = (struct sandbox_fd){log_fds[1], USE_PACKETS};
+	worker_fds[3] = (struct sandbox_fd){log_fds[1], USE_WRITE};
 	worker_result = mmap(NULL, sizeof(*worker_result),
 	    PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANON, -1, 0);
 	return worker_result == MAP_FAILED ? -1 : 0;
