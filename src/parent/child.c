@@ -200,7 +200,12 @@ child_read(struct child *c)
 	ssize_t n;
 
 	while (c->stats_fd != -1 && frames-- > 0 &&
-	       (n = read(c->stats_fd, &f, sizeof(f))) > 0) {
+	       (n = read(c->stats_fd, &f, sizeof(f))) != -1) {
+		/* Only read() shows the end of file alike on all systems. */
+		if (n == 0) {
+			close_fd(&c->stats_fd);
+			break;
+		}
 		/* Frame writes are atomic, so a short read is an error. */
 		if ((size_t)n != sizeof(f) ||
 		    (f.type != FRAME_READY &&
@@ -239,11 +244,9 @@ child_prepare_poll(const struct child *c, struct pollfd pfd[CHILD_PFDS])
 void
 child_handle_events(struct child *c, const struct pollfd pfd[CHILD_PFDS])
 {
-	if (((pfd[0].revents | pfd[1].revents) & POLLIN) != 0)
+	if ((pfd[0].revents | pfd[1].revents) != 0)
 		child_read(c);
-	/* Close pipes at EOF, or poll() would spin until SIGCHLD arrives. */
-	if ((pfd[0].revents & (POLLIN | POLLHUP)) == POLLHUP)
-		close_fd(&c->stats_fd);
+	/* Close the socket at EOF, or poll() would spin until SIGCHLD. */
 	if ((pfd[1].revents & (POLLIN | POLLHUP)) == POLLHUP)
 		close_fd(&c->log_fd);
 }
