@@ -107,8 +107,7 @@ bind_nonlocal(int fd, const struct addr *local)
 	return compat_set_bindany(fd, local->sa.sa_family, &off) ? 0 : -1;
 }
 
-/* Binds with IPV6_V6ONLY, to avoid IPv4-mapped addresses. For listeners only: a
- * worker's pledge() forbids the option. */
+/* Binds with IPV6_V6ONLY, to avoid IPv4-mapped addresses. */
 static int
 bind_listener(int fd, const struct addr *local)
 {

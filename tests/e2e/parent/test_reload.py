@@ -77,6 +77,22 @@ def test_targets_are_removed_and_changed(start, targets):
     assert not two.received
 
 
+def test_files_in_other_directories_are_read(start, targets, tmp_path):
+    """The sandbox lets a reload read files that the start did not."""
+    one, = targets("one")
+    daemon = start([one])
+    key = OTHER_KEY.config()
+    key["key_file"] = str(mux.write_secret(tmp_path / "key", key.pop("key")))
+    included = mux.write_secret(tmp_path / "included",
+                                mux.config_text([one], [key]))
+    # libconfig 1.5 prepends the directory even to an absolute path.
+    name = os.path.relpath(included, daemon.directory)
+    daemon.file.write_text(f'@include "{name}"\n')
+    mark = daemon.mark()
+    daemon.process.send_signal(signal.SIGHUP)
+    daemon.wait_log("reload: key other.example.: added", start=mark)
+
+
 def test_keys_are_replaced(start, targets):
     """A new key is valid only after the reload, and a removed one only
     before."""
