@@ -19,7 +19,7 @@ check_name(const char *name, const char *const *names, size_t before)
 static void
 test_names_are_valid_and_unique(void **state)
 {
-	const char *names[STAT_COUNT + TSTAT_COUNT];
+	const char *names[(int)STAT_COUNT + TSTAT_COUNT];
 	unsigned i;
 
 	(void)state;

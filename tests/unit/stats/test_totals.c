@@ -119,7 +119,7 @@ test_clock_offset_is_range_checked(void **state)
 		    .block = BLOCK_TARGET,
 		    .nvalues = BLOCK_TARGET_VALUES};
 
-		f.values[TSTAT_COUNT + TGAUGE_CLOCK_OFFSET_S] =
+		f.values[(int)TSTAT_COUNT + TGAUGE_CLOCK_OFFSET_S] =
 		    (uint64_t)rows[i].offset;
 		check_row_int(
 		    "offset", totals_store_frame(t, &f), rows[i].is_ok);
