@@ -170,6 +170,7 @@ class Mux:
                                  config_text(targets, keys, **settings))
         self.process = self.log = None
         self.before = []  # wrapper command
+        self.may_violate_sandbox = False
 
     def _name_socket(self, settings):
         if settings.get("control_socket") is True:
@@ -265,7 +266,8 @@ class Mux:
         return self.wait_log(line, timeout, start)[1]
 
     def stop(self, signo=signal.SIGTERM):
-        """Stops the daemon and asserts that it exits with status 0."""
+        """Stops the daemon. Asserts that it exits with status 0, and that the
+        sandbox has killed no worker."""
         self.process.send_signal(signo)
         try:
             status = self.process.wait(STOP_LIMIT)
@@ -274,6 +276,8 @@ class Mux:
             raise AssertionError("ddns-mux does not stop") from None
         self.log.end()
         assert status == 0, f"exit status {status}\n" + self.log.tail()
+        killed = self.log.find(rf"killed by signal {signal.SIGSYS:d}\b")
+        assert self.may_violate_sandbox or not killed, self.log.tail()
 
     def kill(self):
         """Sends SIGKILL to the daemon and its workers."""

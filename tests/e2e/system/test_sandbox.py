@@ -138,6 +138,7 @@ def test_seccomp_kill_is_logged(start, targets):
     """SIGSYS simulates a forbidden system call."""
     daemon = start(targets("one"))
     worker, = daemon.workers()
+    daemon.may_violate_sandbox = True
     os.kill(worker, signal.SIGSYS)
     daemon.wait_log("killed by signal 31: sandbox violation; please report")
     wait_for(lambda: daemon.workers() not in ([], [worker]), "not replaced")
