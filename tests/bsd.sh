@@ -1,8 +1,8 @@
 #!/bin/sh
 # SPDX-License-Identifier: ISC
 # Checks the BSD support on Linux: the ports' packing lists, the paths in the
-# manuals, the configuration in doc/INSTALL.openbsd, the rc.d scripts, and that
-# the sandboxes compile.
+# manuals, the configuration in doc/INSTALL.openbsd, and the rc.d scripts.
+# The sandboxes are tested with the shims in bsd/.
 #	sh bsd.sh BUILDDIR [make]
 # BUILDDIR must be configured as in doc/INSTALL.openbsd.
 set -eu
@@ -41,34 +41,6 @@ same_as_installed()
 	    error "$1 (<) and what is installed (>) differ:
 $(grep '^[<>]' "$work/diff")"
 }
-
-# Stubs for the system headers that the sandboxes include.
-mkdir -p "$work/include/sys"
-cat >"$work/include/bsd.h" <<'EOF'
-int pledge(const char *, const char *);
-int unveil(const char *, const char *);
-EOF
-cat >"$work/include/sys/procctl.h" <<'EOF'
-enum { P_PID, PROC_TRACE_CTL, PROC_TRACE_CTL_DISABLE, PROC_NO_NEW_PRIVS_CTL,
-	PROC_NO_NEW_PRIVS_ENABLE };
-int procctl(int, int, int, void *);
-EOF
-cat >"$work/include/sys/capsicum.h" <<'EOF'
-typedef struct { unsigned long long bits[2]; } cap_rights_t;
-enum { CAP_ACCEPT, CAP_CONNECT, CAP_EVENT, CAP_FCNTL, CAP_READ, CAP_RECV,
-	CAP_SEND, CAP_SETSOCKOPT, CAP_SHUTDOWN, CAP_WRITE, CAP_FCNTL_SETFL };
-cap_rights_t *cap_rights_init(cap_rights_t *, ...);
-int cap_rights_limit(int, const cap_rights_t *);
-int cap_fcntls_limit(int, unsigned);
-EOF
-for file in sandbox_pledge sandbox_capsicum; do
-	# Word splitting is intended.
-	# shellcheck disable=SC2046
-	gcc -fsyntax-only -Wall -Wextra -Werror -D_GNU_SOURCE -Isrc \
-	    -I"$work/include" -include bsd.h -include "$build/config.h" \
-	    $(pkg-config --cflags libbsd-overlay) "src/os/$file.c" ||
-	    error "src/os/$file.c does not compile"
-done
 
 run_make install
 installed >"$work/installed"

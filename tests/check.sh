@@ -39,6 +39,8 @@ unit-gcc sim-long distcheck package
 valgrind
 e2e-tsan
 portable e2e-portable
+freebsd freebsd-link
+openbsd
 standards
 storm
 faults
@@ -261,6 +263,76 @@ sync_tests=$(printf 'target/test_health.py::test_%s ' \
     only_one_of_two_clients_gets_a_name \
     down_target_is_removed_from_the_zone)
 
+# shim_build SYSTEM SANDBOX OPTION...: builds with the sandbox of a BSD, which
+# configure finds in the shim of tests/bsd.
+shim_build()
+{
+	system=$1 sandbox=$2
+	shift 2
+	headers="-isystem $top/tests/bsd/$system"
+	shim=$top/build-$system/shim.o
+	# make does not know that the daemon depends on the shim.
+	rm -f "build-$system/ddns-mux"
+	# shellcheck disable=SC2086
+	mkdir -p "build-$system" &&
+	    gcc -c -Wall -Werror -D_GNU_SOURCE $headers -o "$shim" \
+		"tests/bsd/$system/shim.c" &&
+	    build_in "build-$system" gcc --disable-hardening CFLAGS=-O0 \
+		CPPFLAGS="$headers" LIBS="$shim -lseccomp" "$@" &&
+	    "build-$system/ddns-mux" -V | grep "$sandbox"
+}
+
+# Tests that together use each kind of descriptor, file and system call.
+shim_tests="$(printf 'parent/test_reload.py::test_%s ' target_is_added \
+    files_in_other_directories_are_read number_of_workers_changes \
+    listeners_change inflight_update_is_completed)
+$(printf 'parent/test_startup.py::test_%s ' two_workers_share_the_load \
+    wildcard_responds_from_the_destination_address \
+    ipv6_wildcard_listener_responds daemon_can_be_stopped_through_its_pid_file)
+$(printf 'control/test_control.py::test_%s ' status_reports_a_healthy_daemon \
+    watch_streams_updates reload_reports_its_result)
+$(printf 'control/test_graceful_restart.py::test_%s ' \
+    new_daemon_replaces_the_old_one \
+    new_daemon_drops_privileges_and_keeps_its_files)
+$(printf 'query/test_transfers.py::test_%s ' whole_zone_is_transferred \
+    interrupted_transfer_is_aborted)
+$(printf 'stats/test_stats.py::test_%s ' counters_outlive_their_worker \
+    final_counts_are_written_at_shutdown)
+$(printf 'target/test_health.py::test_%s ' missed_updates_are_repaired \
+    wiped_target_is_filled)
+parent/test_processes.py::test_killed_worker_is_replaced
+query/test_queries.py::test_query_fails_over_to_the_next_target
+frontend/test_client_tcp.py"
+
+# run_shimmed SYSTEM: tests the shim itself, then the daemon under it.
+run_shimmed()
+{
+	# shellcheck disable=SC2086
+	$python -m pytest -q -c tests/e2e/pytest.ini \
+	    "tests/bsd/test_shims.py::test_$1" &&
+	    (cd tests/e2e && pytests "build-$1" $shim_tests)
+}
+
+step_freebsd()
+{
+	shim_build freebsd Capsicum && run_shimmed freebsd
+}
+
+step_openbsd()
+{
+	shim_build openbsd pledge --with-hmac=hmac_ctx --disable-reuseport &&
+	    run_shimmed openbsd
+}
+
+step_freebsd_link()
+{
+	if command -v zig >/dev/null; then
+		step_build && sh tests/bsd/cross.sh build-freebsd-link
+	else
+		info "0 passed, 1 skipped for lack of zig in 0 s"
+	fi
+}
+
 # Leak detection requires ptrace, which the daemon disables.
 step_e2e_asan()
 {
@@ -462,15 +534,15 @@ run_each()
 	done
 }
 
-# Debian has neither OpenTofu nor Traefik.  Without micromamba, which gets them
+# Debian has no OpenTofu, Traefik or zig.  Without micromamba, which gets them
 # from conda-forge, their tests are skipped.
 install_all()
 {
 	sh tests/install.sh build demo test all package
 	conda=$top/build-conda
-	[ -x "$conda/bin/traefik" ] || ! command -v micromamba >/dev/null ||
+	[ -x "$conda/bin/zig" ] || ! command -v micromamba >/dev/null ||
 	    micromamba create -q -y -p "$conda" -c conda-forge \
-		opentofu terraform-provider-dns traefik
+		opentofu terraform-provider-dns traefik 'zig>=0.15'
 	PATH=$PATH:$conda/bin
 }
 
