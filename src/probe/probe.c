@@ -122,6 +122,14 @@ has_rcode(const struct probe_step *s, unsigned rcode)
 	return s->has_response && s->rcode == rcode;
 }
 
+/* Returns whether the response is an unsigned NOTAUTH without a TSIG error. */
+static bool
+is_bare_notauth(const struct probe_step *s)
+{
+	return has_rcode(s, RCODE_NOTAUTH) && s->cause == TSTAT_UNSIGNED &&
+	       s->error == TSIG_ERROR_NONE;
+}
+
 static bool
 is_clock_skew(const struct probe_step *s)
 {
@@ -188,8 +196,9 @@ update_text(
 }
 
 /* Infers a likely cause from unverified responses. For an unknown zone, Knot
- * returns REFUSED to the query and NOTAUTH to the update. For a TSIG failure,
- * PowerDNS returns NOTAUTH to the query and REFUSED to the update. */
+ * returns REFUSED to the query and NOTAUTH to the update. For an unknown key,
+ * Knot 3.4 returns NOTAUTH to both, without a TSIG record. For any TSIG
+ * failure, PowerDNS returns NOTAUTH to the query and REFUSED to the update. */
 static const char *
 unverified_text(const struct probe_step *q, const struct probe_step *u,
     char buf[PROBE_TEXT_MAX])
@@ -197,7 +206,8 @@ unverified_text(const struct probe_step *q, const struct probe_step *u,
 	const struct probe_step *s = q->has_response ? q : u;
 	unsigned error = q->error != 0 ? q->error : u->error;
 
-	if (error == TSIG_ERROR_BADKEY)
+	if (error == TSIG_ERROR_BADKEY ||
+	    (is_bare_notauth(q) && is_bare_notauth(u)))
 		return "unknown key: the target has no key of this name and "
 		       "algorithm, or (Knot) no ACL that names it";
 	if (error == TSIG_ERROR_BADSIG || s->cause == TSTAT_WRONG_MAC)

@@ -114,6 +114,7 @@ static const struct row {
 	"clock skew of 7 s: the target's clock is behind ours"},
     {"clock of the update", {SOA, SKEW(400)}, "clock skew of 400 s"},
     {"Knot ACL", {SOA, UNSIGNED(NOTAUTH, .error = 17)}, "updates refused:"},
+    {"Knot 3.4 key", {UNSIGNED(NOTAUTH), UNSIGNED(NOTAUTH)}, "unknown key:"},
     {"Knot zone", {UNSIGNED(REFUSED), UNSIGNED(NOTAUTH)}, "zone not served"},
     {"Knot below", {SIGNED(NXDOMAIN), UNSIGNED(NOTAUTH)}, "zone not served"},
     {"PowerDNS key", {UNSIGNED(NOTAUTH), UNSIGNED(REFUSED)},
