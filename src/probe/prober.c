@@ -83,6 +83,19 @@ prober_start(struct prober *p, const struct probe_request *request,
 	return false;
 }
 
+/* Forgets an adopted zone after NOTAUTH to an update, unless the poll's query
+ * blames the key: Knot 3.4 responds alike to an update in both cases. */
+static void
+forget_unserved_zone(struct prober *p, const struct probe_result *poll)
+{
+	size_t t = poll->target;
+
+	if (targets_contain(p->unserved, t) &&
+	    name_eq(&p->zones[t], &poll->zone) &&
+	    !probe_is_tsig_error(&poll->steps[PROBE_QUERY]))
+		p->zones[t].len = 0;
+}
+
 bool
 prober_handle_result(struct prober *p, const struct target_result *r,
     uint64_t now_us, struct probe_result *result)
@@ -97,6 +110,8 @@ prober_handle_result(struct prober *p, const struct target_result *r,
 	if (j->request.is_poll && j->step == PROBE_QUERY &&
 	    step->cause == TSTAT_TIMEOUT && !r->is_unreachable)
 		step->cause = TSTAT_OVERLOADED;
+	if (j->request.is_poll && j->step == PROBE_QUERY)
+		forget_unserved_zone(p, &j->result);
 	/* A target's "zones" may name a parent domain of those it serves. */
 	if (j->request.is_poll && step->rcode == RCODE_REFUSED &&
 	    !j->result.is_synced && p->zones[j->request.target].len == 0 &&
@@ -124,8 +139,10 @@ prober_note_update(struct prober *p, const struct name *zone,
 	size_t t;
 
 	TARGETS_FOREACH (t, (confirmed | failed) & ~p->suspect) {
-		if (confirmed != 0)
+		if (confirmed != 0) {
 			p->zones[t] = *zone;
+			p->unserved &= ~target_bit(t);
+		}
 		if (targets_contain(failed, t) &&
 		    name_eq(choose_zone(p, t), zone))
 			p->suspect |= target_bit(t);
@@ -133,13 +150,13 @@ prober_note_update(struct prober *p, const struct name *zone,
 }
 
 void
-prober_forget_zone(struct prober *p, const struct name *zone)
+prober_note_notauth(struct prober *p, const struct name *zone)
 {
 	size_t t;
 
 	for (t = 0; t < p->conf->ntargets; t++) {
 		if (name_eq(&p->zones[t], zone)) {
-			p->zones[t].len = 0;
+			p->unserved |= target_bit(t);
 			p->suspect &= ~target_bit(t);
 		}
 	}

@@ -20,6 +20,7 @@ struct prober {
 	struct target *const *targets;
 	uint32_t first_job_id; /* of PROBER_MAX; see target/target.h */
 	uint32_t suspect; /* targets that failed an update of the probed zone */
+	uint32_t unserved; /* targets that may no longer serve that zone */
 	uint32_t lost; /* targets to probe because a connection was lost */
 	uint64_t due_us[CONF_TARGETS_MAX]; /* earliest next recovery probe */
 	/* The zone to probe, known to exist on the target; len 0: none. */
@@ -45,8 +46,9 @@ bool prober_handle_result(struct prober *p, const struct target_result *r,
  * confirmed, so that a client's wrong zone cannot affect a target's health. */
 void prober_note_update(struct prober *p, const struct name *zone,
     uint32_t confirmed, uint32_t failed);
-/* Stops probing an adopted zone, because no target serves it any more. */
-void prober_forget_zone(struct prober *p, const struct name *zone);
+/* Notes that an update of zone got NOTAUTH and no target confirmed it. If the
+ * zone was adopted for probes, the next poll decides whether to forget it. */
+void prober_note_notauth(struct prober *p, const struct name *zone);
 /* Probes the targets that are down or have just lost a connection. Returns when
  * to call it again (mono_us). */
 uint64_t prober_run(

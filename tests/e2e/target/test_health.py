@@ -265,6 +265,22 @@ def test_unserved_zone_does_not_affect_other_zones(start, targets):
         assert "two=NOERROR" in send(daemon, client)
 
 
+def test_revoked_key_is_not_taken_for_a_removed_zone(start, targets):
+    """Knot 3.4 returns an unsigned NOTAUTH to an update in both cases. A query
+    gets NOTAUTH only for the key, and only in a zone that it serves."""
+    def knot(r):
+        is_root = r.msg.zone[0].owner == b"\0"
+        unsigned(REFUSED if is_root else NOTAUTH)(r)
+    one, = targets("one")
+    daemon = start([one], control_socket=True)
+    daemon.ctl("wait")
+    with daemon.udp_client() as client:
+        send(daemon, client)
+        always(one, knot)
+        send(daemon, client, code=NOTAUTH)
+    daemon.wait_log("target one: refusing: .*unknown key")
+
+
 def test_updates_of_a_name_keep_their_order(start, targets):
     """When a name is unlocked, queued updates go before new ones."""
     one, = targets("one", default=fake.after(0.002, ok))
