@@ -32,6 +32,7 @@ demo	pdns-backend-sqlite3	/usr/lib*/pdns/*sqlite3* /usr/lib/*/pdns/*sqlite3*
 demo	sqlite3	sqlite3
 
 test	libcmocka-dev	pc:cmocka
+test	libldns-dev	pc:ldns
 test	python3-pytest	py:pytest
 test	python3-pytest-xdist	py:xdist
 test	python3-prometheus-client	py:prometheus_client
@@ -40,6 +41,7 @@ test	pdns-backend-lmdb	/usr/lib*/pdns/*lmdb* /usr/lib/*/pdns/*lmdb*
 test	postgresql	initdb /usr/lib/postgresql/*/bin/initdb
 test	bind9	named
 test	knot	knotd
+test	knot-keymgr?	keymgr
 test	knot-dnsutils	knsupdate
 test	kea-dhcp-ddns-server	kea-dhcp-ddns
 test	kea-dhcp4-server	kea-dhcp4
@@ -59,7 +61,6 @@ all	shellcheck	shellcheck
 all	valgrind	valgrind
 all	groff-base	groff
 all	mandoc	mandoc
-all	libldns-dev	pc:ldns
 all	curl	curl
 all	openssl	openssl
 all	isc-dhcp-server?	dhcpd
