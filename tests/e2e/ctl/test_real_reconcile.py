@@ -146,6 +146,14 @@ def test_manual_edits_are_resolved(make_site, source, is_synced):
     assert muxctl(site.daemon.file, "compare", site.zone).stdout == ""
 
 
+def test_difference_in_a_ttl_alone_is_resolved(make_site):
+    """Knot 3.5 applies the change only because the stamp changes too."""
+    site = make_site(("bind", "knot"))
+    site.edit("bind", "add a 60 A 192.0.2.1")
+    site.edit("knot", "add a 70 A 192.0.2.1")
+    site.resolve("bind")
+
+
 def test_one_name_is_synced_without_a_daemon(make_site):
     site = make_site()
     site.daemon.stop()
@@ -160,10 +168,10 @@ def test_one_name_is_synced_without_a_daemon(make_site):
 def test_lua_and_alias_are_copied_unexpanded(make_site):
     site = make_site(("pdns", "pdns2", "bind"))
     one, two = site.servers["pdns"], site.servers["pdns2"]
-    one.pdnsutil("add-record", site.zone, "lua", "LUA",
-                 "A \"pickrandom({'192.0.2.1','192.0.2.2'})\"")
-    one.pdnsutil("add-record", site.zone, "alias", "ALIAS", f"a.{site.zone}")
-    two.pdnsutil("add-record", site.zone, "old", "ALIAS", "example.net")
+    one.add_record("lua", "LUA", "A \"pickrandom({'192.0.2.1','192.0.2.2'})\"",
+                   site.zone)
+    one.add_record("alias", "ALIAS", f"a.{site.zone}", site.zone)
+    two.add_record("old", "ALIAS", "example.net", site.zone)
     site.resolve("pdns")
     rows = [[(name, kind, content.rstrip(".")) for name, kind, content, _ in
              server.rows() if kind in ("LUA", "ALIAS")]
@@ -237,8 +245,7 @@ def test_daemon_verifies_at_once(make_site):
     """pdnsutil leaves the serial, so nothing else would start a pass."""
     site = make_site(("pdns", "pdns2"))
     for name in site.servers:
-        site.servers[name].pdnsutil("add-record", site.zone, "a", "A",
-                                    "192.0.2.1")
+        site.servers[name].add_record("a", "A", "192.0.2.1", site.zone)
         if name == "pdns":
             site.expect("differs")
     assert site.sync("pdns").stdout == VERIFIED

@@ -372,6 +372,8 @@ query-cache-ttl=0
 negquery-cache-ttl=0
 log-dns-details=no
 log-timestamp=yes
+ignore-unknown-settings=enable-lua-record-updates
+enable-lua-record-updates=yes
 """
 
     def __init__(self, *args, **kwargs):
@@ -438,6 +440,13 @@ log-timestamp=yes
             capture_output=True, text=True, timeout=60, check=False)
         assert done.returncode == 0, done
         return done.stdout
+
+    def add_record(self, host, rtype, rdata, zone=FORWARD):
+        """Adds a record with pdnsutil, which takes a relative name before
+        version 5, and an absolute one from then on."""
+        is_relative = self.pdnsutil("--version").startswith("pdnsutil 4.")
+        name = host if is_relative else f"{host}.{zone}"
+        self.pdnsutil("add-record", zone, name, rtype, rdata)
 
     def counter(self, name):
         """Returns a statistics counter, for example tcp-queries."""

@@ -81,16 +81,18 @@ class SignedPowerDNS(PowerDNS):
 
 
 class SignedBind(servers.Bind):
-    ZONE = servers.Bind.ZONE.replace("primary;",
-                                     "primary; dnssec-policy default;")
+    """Signs the zone itself, which is no longer the default in BIND 9.20."""
+
+    ZONE = servers.Bind.ZONE.replace(
+        "primary;", "primary; dnssec-policy default; inline-signing no;")
 
 
 class InlineBind(SignedBind):
     """Serves a signed copy, which follows the updated zone with a delay."""
 
     ZONE = SignedBind.ZONE.replace(  # as doc/BIND 4 advises
-        "primary;",
-        "primary; inline-signing yes; sig-signing-signatures 100000;")
+        "inline-signing no;",
+        "inline-signing yes; sig-signing-signatures 100000;")
 
     def command(self):
         return [*super().command(), "-n", "2"]  # responds while it signs

@@ -97,7 +97,7 @@ def test_signed_knot_gets_a_missed_cname_change(rig):
 
 def test_long_txt_string_loaded_by_pdnsutil_is_repaired(rig):
     for server in rig.add("pdns"), rig.add("pdns"):
-        server.pdnsutil("add-record", FORWARD, "key", "TXT", f'"{"x" * 300}"')
+        server.add_record("key", "TXT", f'"{"x" * 300}"')
     rig.control.edit(f'add key 3600 TXT "{"x" * 255}" "{"x" * 45}"')
     daemon, _, stale = rig.start()
     with stale.stopped():

@@ -6,8 +6,8 @@ import pytest
 
 from servers import FORWARD, DnsServer, random_key
 from sync_rig import (CHILD, HOUR_S, KINDS, STATIC, claim, data, eventually,
-                      fixture_rig, marker, release, serial, stamp, stamp_owner,
-                      version)
+                      fixture_rig, lookup, marker, release, serial, stamp,
+                      stamp_owner, values, version)
 
 assert fixture_rig
 INTERNAL = 'wiki A 10.0.0.1\nwiki TXT "internal"\n'
@@ -110,7 +110,7 @@ def test_views_synced_by_mistake_exchange_no_record(rig):
 def test_manual_edits_are_reported_and_left_alone(rig):
     daemon, pdns, bind, knot = rig.start(*KINDS)
     daemon.update(*claim("laptop", "one"))
-    pdns.pdnsutil("add-record", FORWARD, "added", "A", "192.0.2.1")
+    pdns.add_record("added", "A", "192.0.2.1")
     bind.edit("delete www AAAA")
     knot.edit("add laptop 600 A 192.0.2.2")
     with rig.unchanged():
@@ -217,7 +217,13 @@ def test_target_whose_fill_never_ended_does_not_empty_its_source(rig):
     backup = STATIC + marker(3 * HOUR_S, 4 * HOUR_S)
     rig.control = rig.launch("bind", "control", STATIC)
     rig.add("knot", marker(None, 4 * HOUR_S))
-    daemon, _ = rig.start()
+    daemon, unfilled = rig.start()
+
+    def is_lineage_final():
+        text, = values(lookup(unfilled.port, "_ddns-mux", "TXT"))
+        _, lineage, _, purged, _ = text.split()
+        return int(lineage, 16) != 1 and int(purged, 16) != 0
+    eventually(is_lineage_final, True)
     source = rig.add("bind", backup)
     with rig.unchanged():
         daemon.reload()

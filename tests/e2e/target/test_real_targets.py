@@ -8,8 +8,9 @@ import itertools
 import pytest
 
 import wire
+from client import Tcp
 from expect import SIGNED, check
-from servers import (FORWARD, Bind, Knot, PowerDNS, Updater, random_key,
+from servers import (FORWARD, HOST, Bind, Knot, PowerDNS, Updater, random_key,
                      wait_until, without_metadata)
 
 SERVERS = {"pdns": PowerDNS, "bind": Bind, "knot": Knot}
@@ -275,12 +276,11 @@ def test_missed_delegation_is_repaired(group, start, tmp_path, before, kind):
 @pytest.mark.parametrize("kind", ["bind", "knot"])
 def test_manual_edit_is_logged_and_left_alone(group, start, tmp_path, before,
                                               kind):
-    """The mismatch is logged, and nothing is copied or deleted. PowerDNS is
-    omitted because it does not accept CDS."""
+    """The mismatch is logged, and nothing is copied or deleted."""
     client = Updater("nsupdate", "tcp")
     pair = ["bind", "knot"]
     mux = start([group.target(name) for name in pair], [CLIENT_KEY])
-    rare = {"rare.example.org. 300 CDS 12345 8 2 " + "ab" * 32}
+    rare = {"rare.example.org. 300 AAAA 2001:db8::7"}
     text = {'rare.example.org. 300 TXT "by all"'}
 
     def send(port, key, lines):
@@ -332,16 +332,28 @@ def wrong_key(group, kind, fault):
             "policy": group.barred[kind]}[fault]
 
 
+def returns_bare_notauth(server, key):
+    """Knot 3.4 rejects a key as it does an unknown zone, without a TSIG record.
+    ddns-mux passes that RCODE on."""
+    with Tcp((HOST, server.port)) as client:
+        response = wire.parse(client.exchange(
+            wire.sign(wire.message(zone=FORWARD), key)))
+    return response.rcode == wire.NOTAUTH and response.tsig is None
+
+
 @pytest.mark.parametrize("kind, fault, pattern", REFUSALS,
                          ids=[f"{kind}-{fault}" for kind, fault, _ in REFUSALS])
 def test_refusal_is_explained(group, start, tmp_path, kind, fault, pattern):
-    target = group.target(kind, key=wrong_key(group, kind, fault),
-                          timeout_ms=2000)
+    key = wrong_key(group, kind, fault)
+    target = group.target(kind, key=key, timeout_ms=2000)
     mux = start([target], [CLIENT_KEY], unconfirmed="servfail")
     zone = group.servers[kind].axfr()
     rcode = knsupdate_udp.send(mux.udp[1], CLIENT_KEY, adding(PRESENT),
                                tmp_path)
-    assert rcode == ("REFUSED" if "REFUSED" in pattern else "SERVFAIL")
+    if returns_bare_notauth(group.servers[kind], key):
+        assert rcode == "NOTAUTH"
+    else:
+        assert rcode == ("REFUSED" if "REFUSED" in pattern else "SERVFAIL")
     mux.wait_log(pattern)
     assert group.servers[kind].axfr() == zone
     assert target["tsig"]["key"] not in "\n".join(mux.log.lines)

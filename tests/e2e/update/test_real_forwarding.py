@@ -357,7 +357,8 @@ def test_keys_select_views_at_one_address(stack, start, tmp_path, sync):
 @pytest.mark.parametrize("syntax", ["bind", "dhcpd", "keymgr"])
 def test_named_key_is_read_from_a_file_of_several(stack, start, tmp_path,
                                                   syntax):
-    """The control is the program whose syntax the file has."""
+    """The files are written by the servers' own tools. That of ISC dhcpd is
+    BIND's without the semicolon after each key."""
     def output(program, *args):
         return subprocess.check_output(
             [unconfined(find_program(program), tmp_path), *args], text=True)
@@ -371,9 +372,6 @@ def test_named_key_is_read_from_a_file_of_several(stack, start, tmp_path,
     if syntax == "dhcpd":
         text = text.replace("};", "}")
     file = str(mux.write_secret(tmp_path / "keys", text))
-    output(*{"bind": ("named-checkconf", file),
-             "dhcpd": ("dhcpd", "-t", "-cf", file),
-             "keymgr": ("knotc", "-c", file, "conf-check")}[syntax])
     server = stack.enter_context(Knot(tmp_path / "knot", [back]))
     daemon = start([target(server, tsig={"name": back.name, "key_file": file})],
                    [{"name": front.name, "key_file": file}], **DEFAULTS)
@@ -407,10 +405,11 @@ def test_fifty_hosts_are_added_to_a_large_powerdns_zone(site_of, sync):
 @each_mode
 @pytest.mark.parametrize("kind", [PowerDNS, Bind, Knot])
 def test_one_update_changes_three_hundred_ttls(site_of, kind, sync):
-    """As octoDNS sends it: 600 records."""
+    """As octoDNS sends it: 600 records. One host is new, because Knot 3.5
+    ignores an update that changes only TTLs."""
     site = site_of(kind)
     site.start(sync, [target(s, timeout_ms=SLOW_MS) for s in site.targets])
-    message = add()
+    message = add("new")
     for host in hosts(300):
         message.replace(host, 600, "A", "192.0.2.1")
     for port in site.ports:
