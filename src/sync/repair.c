@@ -237,8 +237,8 @@ describe_refusal(struct repair *r, const struct diff_record *rrset, int rcode)
 
 /*
  * Returns whether a CNAME replaces other records, or is replaced. The order of
- * such changes matters, and in a signed zone Knot 3.2 silently drops a CNAME if
- * the same message deletes a record of that name.
+ * such changes matters, and in a signed zone Knot silently drops a CNAME if the
+ * same message deletes a record of that name.
  */
 static bool
 replaces_cname(const struct repair *r, const struct diff_name *n)
