@@ -41,7 +41,8 @@ bootstrap()
 }
 
 # The tests create namespaces and overlays, which a chroot would not allow.  The
-# mounts and all processes end with the PID namespace.
+# mounts and all processes end with the PID namespace.  /proc/sys is read-only,
+# because installing a package can run sysctl.
 run_inside()
 {
 	unshare --mount --pid --fork --kill-child sh -euc '
@@ -49,6 +50,7 @@ run_inside()
 	    mount --bind "$1" "$1"
 	    cd "$1"
 	    mount -t proc proc proc
+	    mount --bind -o ro proc/sys proc/sys
 	    mount -t tmpfs -o mode=755 none run
 	    mount --rbind /dev dev
 	    mount --rbind /sys sys
