@@ -397,7 +397,7 @@ sync_touches_conflict(struct sync_zone *z, const struct txn *x)
 
 	(void)pthread_mutex_lock(&z->sync->lock);
 	for (n = z->nconflicts > 0 ? x->names : NULL; n != NULL; n = n->next) {
-		if ((n->is_in_prereq || x->holders != z->targets) &&
+		if ((n->depends_on_data || x->holders != z->targets) &&
 		    bsearch(&n->hash, z->conflicts, z->nconflicts,
 			sizeof(n->hash), compare_hashes) != NULL)
 			break;

@@ -46,7 +46,7 @@ bool sync_is_behind(const struct sync_zone *z, uint32_t targets);
 /* Returns the .lineage and the highest .purged that passes have seen. */
 struct marker sync_known_marker(struct sync_zone *z);
 /* Returns whether the update could overwrite one side of a known conflict: it
- * uses such a name, either in a prerequisite or while some target is not in
+ * depends on the data of such a name, or uses it while some target is not in
  * x->holders. */
 bool sync_touches_conflict(struct sync_zone *z, const struct txn *x);
 

@@ -20,8 +20,11 @@ txn_add_record(struct txn *x, struct txn_name *n, enum msg_section section,
 {
 	if (section == MSG_UPDATE) {
 		n->is_updated = true;
+		if (rr->class != CLASS_ANY &&
+		    version_of(&n->types, rr->type) == 0)
+			n->depends_on_data = true;
 	} else {
-		n->is_in_prereq = true;
+		n->depends_on_data = true;
 		if (rr->class != CLASS_NONE)
 			n->must_exist = true;
 		if (rr->type != TYPE_ANY)

@@ -17,7 +17,9 @@
 struct txn_name {
 	struct txn_name *next;
 	struct name_hash hash;
-	bool is_in_prereq;
+	/* A prerequisite uses the name, or the update changes one of its RRsets
+	 * without first deleting all of it. */
+	bool depends_on_data;
 	bool must_exist; /* a prerequisite requires records at the name */
 	bool is_updated;
 	bool may_delete; /* the client's key may delete the whole name */

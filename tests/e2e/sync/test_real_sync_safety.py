@@ -54,10 +54,12 @@ def test_prerequisites_alone_write_nothing(rig):
 def test_zone_that_is_empty_on_one_target_from_the_start_is_a_conflict(rig):
     full, empty = rig.add("pdns"), rig.add("knot", "")
     daemon = rig.daemon()
-    for _ in "before", "after":
-        for lines, _ in NO_CHANGE.values():
-            daemon.send(*lines)
-        daemon.wait_state(empty, "conflict")
+    # Prerequisites protect a name even before the first comparison.
+    for case in "check", "foreign-release", "foreign-claim":
+        daemon.send(*NO_CHANGE[case][0])
+    daemon.wait_state(empty, "conflict")
+    for lines, _ in NO_CHANGE.values():
+        assert daemon.send(*lines) == "REFUSED"
     daemon.request_pass()
     assert data(full) == data(rig.control)
     daemon.sync_from(full)
