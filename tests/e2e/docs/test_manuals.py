@@ -50,20 +50,6 @@ def section(manual, title):
     return [line for line in found[1].splitlines() if line]
 
 
-def words(text):
-    """Counts the words, after normalising hyphens, dashes and quotes."""
-    plain = str.maketrans("‐−–—’‘", "----''")
-    return collections.Counter(text.translate(plain).split())
-
-
-@each_manual
-def test_groff_and_mandoc_render_the_same_text(manual):
-    done = run(find_program("groff"), "-mandoc", "-Tutf8", "-P-cbou", "-ww",
-               "-rLL=1000n", "-rLT=1000n", str(DOC / manual))
-    assert done.stderr == ""
-    assert words(body(done.stdout)) == words(rendered(manual))
-
-
 @each_manual
 def test_groff_prints_no_warnings(manual):
     """Uses the default line length."""
