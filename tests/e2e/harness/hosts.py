@@ -25,6 +25,7 @@ for d in etc root usr/local/share var; do
         "lowerdir=/$d,upperdir=/mnt/$d,workdir=/mnt/$d.work" "/$d"
 done
 mount -t tmpfs none /run
+mount -t proc none /proc # dhcpcd writes /proc/sys/net, which may be read-only
 ip link set lo up
 echo
 exec cat
