@@ -246,6 +246,7 @@ run_session(char **words, const struct options *o)
 {
 	bool is_json = o->format != NULL && strcmp(o->format, "--json") == 0;
 	bool is_sync = strcmp(words[0], "sync") == 0;
+	struct addr_table *addrs = NULL;
 	struct session *s = NULL;
 	struct conf *conf;
 	int status;
@@ -270,7 +271,8 @@ run_session(char **words, const struct options *o)
 	/* Drop privileges before parsing responses from targets. */
 	if (geteuid() == 0 && !privs_drop(conf->user))
 		status = EXIT_CTL_ERROR;
-	else if ((s = session_new(conf)) == NULL)
+	else if ((addrs = addr_table_new(conf)) == NULL ||
+		 (s = session_new(conf, addrs)) == NULL)
 		status = ctl_client_fail(
 		    words[0], "out of memory, or libcrypto failed");
 	else if (is_sync)
@@ -280,6 +282,7 @@ run_session(char **words, const struct options *o)
 	if (fflush(stdout) != 0 || ferror(stdout))
 		status = ctl_client_fail("standard output", strerror(errno));
 	session_free(s);
+	addr_table_free(addrs);
 	conf_free(conf);
 	return status;
 }

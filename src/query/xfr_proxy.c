@@ -26,6 +26,7 @@
 
 struct xfr_thread {
 	const struct conf *conf;
+	struct addr_table *addrs;
 	struct wakeup wakeup;
 	atomic_bool is_busy; /* while set, the thread owns job */
 	struct thread thread;
@@ -118,11 +119,12 @@ forward_records(struct xfr_thread *x, const uint8_t *wire, size_t len)
 	return x->xfr.error;
 }
 
-/* Proxies the zone over a new connection to t. Returns an error, or NULL. */
+/* Proxies the zone over a new connection. Returns an error, or NULL. */
 static const char *
-stream_zone(
-    struct xfr_thread *x, const struct conf_target *t, struct hmac *hmac)
+stream_zone(struct xfr_thread *x, size_t target, struct hmac *hmac)
 {
+	const struct conf_target *t = &x->conf->targets[target];
+	struct addr addr = addr_table_get(x->addrs, target);
 	uint8_t wire[STREAM_PREFIX_LEN + XFR_REQUEST_SIZE];
 	struct stream_out out = {.buf = wire, .cap = sizeof(wire)};
 	uint64_t timeout_us =
@@ -139,7 +141,7 @@ stream_zone(
 	    (uint16_t)arc4random(), wall_s(), request);
 	if (len == 0)
 		return "HMAC computation failed";
-	fd = sock_connect_tcp(&t->addr, &t->source_address);
+	fd = sock_connect_tcp(&addr, &t->source_address);
 	if (fd == -1)
 		return "connection failed";
 	x->in.start = x->in.end = 0;
@@ -202,7 +204,7 @@ transfer_from(struct xfr_thread *x, size_t target)
 	x->nrecords = 0;
 	xfr_out_init(&x->xfr_out, &x->job.query, x->hmac);
 	if (conf_tsig_hmac(&t->tsig, &hmac))
-		error = stream_zone(x, t, hmac);
+		error = stream_zone(x, target, hmac);
 	hmac_free(hmac);
 	name_text(&x->job.query.msg.zone, zone);
 	addr_text(&x->job.from, from);
@@ -286,7 +288,7 @@ thread_main(void *arg)
 }
 
 struct xfr_proxy *
-xfr_proxy_new(const struct conf *conf)
+xfr_proxy_new(const struct conf *conf, struct addr_table *addrs)
 {
 	struct xfr_proxy *proxy = calloc(1, sizeof(*proxy));
 	size_t i;
@@ -295,6 +297,7 @@ xfr_proxy_new(const struct conf *conf)
 		struct xfr_thread *x = &proxy->threads[i];
 
 		x->conf = conf;
+		x->addrs = addrs;
 		x->in.buf = x->in_buf;
 		x->in.cap = sizeof(x->in_buf);
 		x->out.buf = x->out_buf;

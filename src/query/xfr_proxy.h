@@ -13,6 +13,7 @@
 
 #include "conf/conf.h"
 #include "request/request.h"
+#include "target/addr_table.h"
 
 #define XFR_PROXY_THREADS 4 /* per worker */
 
@@ -27,8 +28,10 @@ struct xfr_proxy_job {
 	uint32_t preferred; /* subset to try first */
 };
 
-/* Creates a proxy; conf must outlive it. Returns NULL with errno on failure. */
-struct xfr_proxy *xfr_proxy_new(const struct conf *conf);
+/* Creates a proxy; the arguments must outlive it. Returns NULL with errno on
+ * failure. */
+struct xfr_proxy *xfr_proxy_new(
+    const struct conf *conf, struct addr_table *addrs);
 /* Starts the threads. Returns false and sets errno on failure. */
 bool xfr_proxy_start(struct xfr_proxy *proxy);
 /* Aborts running transfers and joins the threads. */

@@ -19,6 +19,7 @@
 #define ABORT_CHECK_US 100000
 
 struct session_conn {
+	struct addr addr;
 	int fd; /* -1: closed */
 	uint64_t active_us; /* last progress */
 	uint64_t start_us; /* of the request */
@@ -31,7 +32,7 @@ struct session_conn {
 };
 
 struct session *
-session_new(const struct conf *conf)
+session_new(const struct conf *conf, struct addr_table *addrs)
 {
 	struct session *s = calloc(1, sizeof(*s));
 	bool ok = true;
@@ -40,6 +41,7 @@ session_new(const struct conf *conf)
 	if (s == NULL)
 		return NULL;
 	s->conf = conf;
+	s->addrs = addrs;
 	atomic_init(&s->usable, UINT32_MAX);
 	s->conns = calloc(conf->ntargets, sizeof(*s->conns));
 	for (t = 0; s->conns != NULL && t < conf->ntargets; t++) {
@@ -78,9 +80,18 @@ session_free(struct session *s)
 void
 session_begin(struct session *s, const struct name *zone, uint32_t targets)
 {
+	size_t t;
+
 	s->zone = zone;
 	s->targets = targets;
 	memset(s->errors, 0, sizeof(s->errors));
+	for (t = 0; t < s->conf->ntargets; t++) {
+		struct addr addr = addr_table_get(s->addrs, t);
+
+		if (!addr_eq(&addr, &s->conns[t].addr))
+			disconnect(&s->conns[t]);
+		s->conns[t].addr = addr;
+	}
 }
 
 void
@@ -133,7 +144,7 @@ send_request(struct session *s, size_t target, size_t len)
 	    (struct stream_out){.buf = c->out_buf, .cap = sizeof(c->out_buf)};
 	(void)stream_put(&c->out, s->signed_request, len);
 	if (c->fd == -1)
-		c->fd = sock_connect_tcp(&conf->addr, &conf->source_address);
+		c->fd = sock_connect_tcp(&c->addr, &conf->source_address);
 	if (c->fd == -1)
 		session_fail(s, target, "TCP: %s", strerror(errno));
 }

@@ -13,6 +13,7 @@
 
 #include "base/compat.h"
 #include "sync/diff.h"
+#include "target/addr_table.h"
 
 #define SESSION_ERROR_SIZE 256
 /* Results of session_exchange() that are not RCODEs. */
@@ -32,6 +33,7 @@ struct session {
 	size_t response_len;
 
 	/* Private. */
+	struct addr_table *addrs;
 	struct session_conn *conns;
 	struct builder builder;
 	uint8_t request[DNS_MSG_MAX];
@@ -39,11 +41,12 @@ struct session {
 };
 
 /* Returns a session in which all targets are usable, or NULL if memory or
- * libcrypto fails. conf must outlive it. */
-struct session *session_new(const struct conf *conf);
+ * libcrypto fails. The arguments must outlive it. */
+struct session *session_new(const struct conf *conf, struct addr_table *addrs);
 /* Closes the connections and frees the session. Accepts NULL. */
 void session_free(struct session *s);
-/* Selects the zone and targets for the next calls, and clears all errors. */
+/* Selects the zone and targets for the next calls, and clears all errors. Those
+ * calls use the addresses that the targets have now. */
 void session_begin(
     struct session *s, const struct name *zone, uint32_t targets);
 /* Closes the connections. They are opened again on demand. */

@@ -236,8 +236,8 @@ run_thread(void *arg)
 /* The worker's main thread */
 
 struct sync *
-sync_new(const struct conf *conf, size_t worker, struct sync_status *table,
-    struct cache *cache)
+sync_new(const struct conf *conf, struct addr_table *addrs, size_t worker,
+    struct sync_status *table, struct cache *cache)
 {
 	struct sync *s = calloc(1, sizeof(*s));
 	size_t i;
@@ -252,7 +252,7 @@ sync_new(const struct conf *conf, size_t worker, struct sync_status *table,
 	if (conf->sync_zones.count == 0)
 		return s;
 	s->zones = calloc(conf->sync_zones.count, sizeof(*s->zones));
-	s->session = session_new(conf);
+	s->session = session_new(conf, addrs);
 	if (s->zones == NULL || s->session == NULL ||
 	    !wakeup_init(&s->wakeup)) {
 		sync_free(s);

@@ -18,6 +18,7 @@
 #include "net/wakeup.h"
 #include "request/request.h"
 #include "stats/stats.h"
+#include "target/addr_table.h"
 #include "target/aggregate.h"
 #include "target/forward.h"
 
@@ -44,6 +45,7 @@ struct target_result {
 /* The parameters of target_new(). */
 struct target_setup {
 	const struct conf *conf;
+	struct addr_table *addrs;
 	size_t index; /* into conf->targets */
 	size_t max_inflight; /* maximum number of outstanding jobs */
 	struct wakeup *worker_wakeup;

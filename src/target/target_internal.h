@@ -46,6 +46,8 @@ struct target {
 	/* Constant once the thread runs. */
 	const struct conf *conf;
 	const struct conf_target *target;
+	struct addr_table *addrs;
+	size_t index; /* into conf->targets and addrs */
 	size_t max_inflight;
 	uint64_t timeout_us; /* the target's timeout_ms */
 	uint64_t client_timeout_us; /* client_deadline_ms */
@@ -65,6 +67,7 @@ struct target {
 	struct thread thread;
 
 	/* Used only by the target's thread. */
+	struct addr addr; /* to which the sockets are connected */
 	uint64_t last_seen_us; /* time of the last response, even if invalid */
 	uint64_t now_us;
 	struct hmac *hmac;

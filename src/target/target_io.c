@@ -339,8 +339,7 @@ handle_connect_error(struct target *t, int error)
 static void
 tcp_connect(struct target *t)
 {
-	t->tcp.fd =
-	    sock_connect_tcp(&t->target->addr, &t->target->source_address);
+	t->tcp.fd = sock_connect_tcp(&t->addr, &t->target->source_address);
 	if (t->tcp.fd == -1) {
 		handle_connect_error(t, errno);
 		return;
@@ -504,8 +503,8 @@ udp_send(struct target *t, struct pending *p)
 	    t->now_us - udp->opened_us >= PORT_AGE_US)
 		target_io_close_udp(t);
 	if (udp->fd == -1) {
-		udp->fd = sock_connect_udp(
-		    &t->target->addr, &t->target->source_address);
+		udp->fd =
+		    sock_connect_udp(&t->addr, &t->target->source_address);
 		udp->opened_us = t->now_us;
 	}
 	if (udp->fd == -1) {

@@ -67,7 +67,7 @@ log_failure(const struct target *t, const struct request *req,
 
 	sbuf_init(&line, buf, sizeof(buf));
 	sbuf_addf(&line, "target %s %s: %.*s%s%s%s", t->target->name,
-	    addr_text(&t->target->addr, addr), (int)event_len, hint,
+	    addr_text(&t->addr, addr), (int)event_len, hint,
 	    detail[0] != '\0' ? ": " : "", detail, hint + event_len);
 	/* Identify the update, so that an operator can check the zone. */
 	if (req != NULL && req->id != 0) {
