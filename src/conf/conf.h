@@ -207,6 +207,7 @@ struct conf {
 	unsigned max_tcp_clients;
 	unsigned max_tcp_clients_per_source;
 	unsigned workers;
+	bool allow_world_readable_secrets;
 	char *user; /* "": do not switch user */
 	char *control_socket; /* an absolute path; "": none */
 	char *control_group; /* "": the group of user */

@@ -55,6 +55,17 @@ conf_diag_error_at_line(
 	ctx->sink->report(ctx->sink->arg, CONF_ERROR, file, line, message);
 }
 
+/* Consults the tree, because the setting may follow the keys in the file. */
+bool
+conf_diag_is_exposed(const struct conf_ctx *ctx, mode_t mode)
+{
+	int is_allowed = 0;
+
+	(void)config_lookup_bool(
+	    &ctx->tree, "allow_world_readable_secrets", &is_allowed);
+	return (mode & S_IROTH) != 0 && !is_allowed;
+}
+
 /*
  * Write access to the configuration controls the daemon's user and the files
  * that it reads. Consecutive settings of one file cause only one error.
@@ -80,10 +91,10 @@ conf_diag_check_mode(
 	if ((ctx->mode & (S_IWGRP | S_IWOTH)) != 0)
 		conf_diag_error(
 		    ctx, at, "file is group- or world-writable: run chmod 640");
-	else if (is_key && (ctx->mode & S_IROTH) != 0)
+	else if (is_key && conf_diag_is_exposed(ctx, ctx->mode))
 		conf_diag_error(ctx, at,
 		    "file contains a secret and is world-readable: "
-		    "run chmod 640");
+		    "run chmod 640, or set allow_world_readable_secrets");
 	else
 		ctx->is_mode_reported = false;
 }

@@ -108,10 +108,12 @@ void conf_diag_error_at_line(
     struct conf_ctx *ctx, const char *file, unsigned line, const char *message);
 /*
  * Reports an error if the setting's file is group- or world-writable, or if
- * is_key and the file is world-readable.
+ * is_key and conf_diag_is_exposed().
  */
 void conf_diag_check_mode(
     struct conf_ctx *ctx, const config_setting_t *at, bool is_key);
+/* Returns whether a file of this mode is too widely readable for a secret. */
+bool conf_diag_is_exposed(const struct conf_ctx *ctx, mode_t mode);
 /* Returns the path for a libconfig source name (NULL: the main file). */
 const char *conf_diag_path(
     const struct conf_ctx *ctx, const char *source, char buf[PATH_MAX]);

@@ -283,7 +283,8 @@ parse_knot(struct search *s)
 
 /* Reads a file as a string. Returns an error message, or NULL on success. */
 static const char *
-read_text(const char *path, char text[CONF_KEY_FILE_MAX + 1])
+read_text(const struct conf_ctx *ctx, const char *path,
+    char text[CONF_KEY_FILE_MAX + 1])
 {
 	int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC | O_NOCTTY);
 	const char *error = NULL;
@@ -295,8 +296,11 @@ read_text(const char *path, char text[CONF_KEY_FILE_MAX + 1])
 		error = strerror(errno);
 	else if (!S_ISREG(st.st_mode))
 		error = "not a regular file";
-	else if ((st.st_mode & (S_IROTH | S_IWOTH | S_IWGRP)) != 0)
+	else if ((st.st_mode & (S_IWOTH | S_IWGRP)) != 0)
 		error = "permissions are too open: run chmod 640";
+	else if (conf_diag_is_exposed(ctx, st.st_mode))
+		error = "permissions are too open: "
+			"run chmod 640, or set allow_world_readable_secrets";
 	else if (st.st_size > CONF_KEY_FILE_MAX)
 		error = "file too large";
 	while (error == NULL && n != 0) {
@@ -324,7 +328,7 @@ conf_key_file_read(struct conf_ctx *ctx, const config_setting_t *at,
 	    .wanted = name,
 	    .other = "none",
 	    .out = out};
-	const char *error = read_text(path, out->text);
+	const char *error = read_text(ctx, path, out->text);
 	char buf[NAME_TEXT_MAX];
 
 	out->algorithm = out->secret = NULL;

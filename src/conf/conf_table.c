@@ -406,6 +406,9 @@ static const struct conf_setting top[] = {
     {TEXT(conf, control_group, ""), .requires_restart = true},
     {TEXT(conf, stats_file, ""), .read = read_path},
     {TEXT(conf, status_page, ""), .read = read_path},
+    {.name = "allow_world_readable_secrets",
+	.type = CONF_BOOL,
+	FIELD(conf, allow_world_readable_secrets)},
     /* Capacity */
     {NUMBER(conf, workers, 1, CONF_WORKERS_MAX, 1)},
     {NUMBER(conf, max_inflight_updates, 2, 65536, 1024)},

@@ -299,7 +299,9 @@ load_expecting(const char *name, const char *expected)
 #define INLINE "key = \"" KEY "\""
 #define MASKED_KEY "key = \"" MASKED "\""
 #define IN_FILE "key_file = \"k.key\""
-#define READABLE "file contains a secret and is world-readable: run chmod 640\n"
+#define ADVICE "run chmod 640, or set allow_world_readable_secrets\n"
+#define READABLE "file contains a secret and is world-readable: " ADVICE
+#define ALLOW "allow_world_readable_secrets = true;\n"
 #define WRITABLE "file is group- or world-writable: run chmod 640\n"
 
 static void
@@ -316,6 +318,8 @@ checks_file_permissions(void **state)
 	    {0644, CLIENT(INLINE) TARGET(INLINE), "c:2: " READABLE},
 	    {0642, CLIENT(INLINE) TARGET(INLINE), "c:1: " WRITABLE},
 	    {0660, CLIENT(INLINE) TARGET(INLINE), "c:1: " WRITABLE},
+	    {0644, CLIENT(INLINE) TARGET(INLINE) ALLOW, ""},
+	    {0664, CLIENT(INLINE) TARGET(INLINE) ALLOW, "c:1: " WRITABLE},
 	    {0644, CLIENT(MASKED_KEY) TARGET(INLINE), "c:4: " READABLE},
 	    {0644, CLIENT(MASKED_KEY) TARGET(MASKED_KEY), ""},
 	    {0644, CLIENT(IN_FILE) TARGET(IN_FILE), ""},
@@ -364,7 +368,6 @@ checks_key_file_permissions(void **state)
 	    {0400, true},
 	    {0600, true},
 	    {0640, true},
-	    {0644, false},
 	    {0660, false},
 	    {0602, false},
 	};
@@ -382,6 +385,22 @@ checks_key_file_permissions(void **state)
 		assert_int_equal(conf != NULL, rows[i].is_ok);
 		conf_free(conf);
 	}
+}
+
+static void
+world_readable_key_file_needs_setting(void **state)
+{
+	struct conf *conf;
+
+	(void)state;
+	write_file("k.key", 0444, KEY "\n");
+	write_file("c", 0644, LISTEN CLIENT(IN_FILE) TARGET(MASKED_KEY));
+	assert_null(load_expecting(
+	    "c", "c:2: key_file \"k.key\": permissions are too open: " ADVICE));
+	write_file("c", 0644, LISTEN CLIENT(IN_FILE) TARGET(MASKED_KEY) ALLOW);
+	conf = load_expecting("c", "");
+	assert_non_null(conf);
+	conf_free(conf);
 }
 
 static void
@@ -774,6 +793,7 @@ main(void)
 	    IN_DIR(checks_file_permissions),
 	    IN_DIR(checks_include_permissions),
 	    IN_DIR(checks_key_file_permissions),
+	    IN_DIR(world_readable_key_file_needs_setting),
 	    IN_DIR(key_file_must_be_regular),
 	    IN_DIR(conf_file_must_be_regular),
 	    IN_DIR(resolves_relative_paths),
