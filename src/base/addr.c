@@ -11,6 +11,10 @@
 
 #include "base/compat.h"
 
+#define DIGITS "0123456789"
+#define LABEL_CHARS \
+	"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz-_" DIGITS
+
 /* Accepts digits only; strtonum() alone also accepts spaces and signs. */
 static bool
 parse_number(const char *text, unsigned max, unsigned *out)
@@ -76,6 +80,44 @@ addr_parse(const char *text, uint16_t default_port, struct addr *out)
 		return false;
 	addr_set_port(&a, (uint16_t)port);
 	*out = a;
+	return true;
+}
+
+/* Rejects "192.0.2", "192.0.2.l" and "0xc0000201" as mistyped addresses. */
+static bool
+is_host_name(const char *label, const char *end)
+{
+	size_t nlabels = 0, nnumeric = 0, len;
+	bool is_numeric = true;
+
+	for (; label < end; label += len + 1) {
+		len = strspn(label, LABEL_CHARS);
+		if (len == 0 || len > 63 || label[0] == '-' ||
+		    label[len - 1] == '-' ||
+		    (label + len < end && label[len] != '.'))
+			return false;
+		is_numeric = strspn(label, DIGITS) == len ||
+			     strncmp(label, "0x", 2) == 0;
+		nnumeric += is_numeric;
+		nlabels++;
+	}
+	return !is_numeric && (nlabels < 3 || nnumeric < nlabels - 1);
+}
+
+bool
+addr_parse_host_name(const char *text, uint16_t default_port,
+    char host[ADDR_HOST_SIZE], struct addr *out)
+{
+	size_t len = strcspn(text, ":");
+	unsigned port = default_port;
+
+	if (len >= ADDR_HOST_SIZE || !is_host_name(text, text + len) ||
+	    (text[len] == ':' && !parse_number(text + len + 1, 65535, &port)))
+		return false;
+	memcpy(host, text, len);
+	host[len] = '\0';
+	memset(out, 0, sizeof(*out));
+	addr_set_port(out, (uint16_t)port);
 	return true;
 }
 

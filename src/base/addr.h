@@ -15,6 +15,8 @@
 
 #define ADDR_TEXT_MAX 64 /* "[" + IPv6 + "%" + scope + "]:65535" */
 
+#define ADDR_HOST_SIZE 255 /* a host name with a final dot, and the NUL */
+
 /* AF_INET or AF_INET6 in sa.sa_family; AF_UNSPEC when zeroed. */
 struct addr {
 	union {
@@ -35,6 +37,13 @@ struct prefix {
  * default_port is 0.
  */
 bool addr_parse(const char *text, uint16_t default_port, struct addr *out);
+/*
+ * Parses "ns1.example.org:53"; the port is optional. Accepts the names of
+ * RFC 1123 2.1, and underscores, but nothing that resembles a mistyped IPv4
+ * address. Sets *out to an AF_UNSPEC address that has only the port.
+ */
+bool addr_parse_host_name(const char *text, uint16_t default_port,
+    char host[ADDR_HOST_SIZE], struct addr *out);
 /* Parses "192.0.2.0/24" or a single address, and clears the host bits. */
 bool prefix_parse(const char *text, struct prefix *out);
 

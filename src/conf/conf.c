@@ -206,6 +206,24 @@ conf_find_target(const struct conf *conf, const char *name)
 	return NULL;
 }
 
+const char *
+conf_target_address(
+    const struct conf_target *t, char buf[CONF_ADDRESS_TEXT_MAX])
+{
+	if (t->host[0] == '\0')
+		return addr_text(&t->addr, buf);
+	snprintf(
+	    buf, CONF_ADDRESS_TEXT_MAX, "%s:%u", t->host, addr_port(&t->addr));
+	return buf;
+}
+
+bool
+conf_is_same_view(const struct conf_target *a, const struct conf_target *b)
+{
+	return addr_cmp(&a->source_address, &b->source_address) == 0 &&
+	       name_eq(&a->tsig.name, &b->tsig.name);
+}
+
 bool
 conf_has_source_address(const struct conf *conf)
 {

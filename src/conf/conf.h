@@ -168,7 +168,8 @@ enum conf_transport { TRANSPORT_AUTO, TRANSPORT_TCP, TRANSPORT_UDP };
 /* A name server to which updates are forwarded. */
 struct conf_target {
 	char name[CONF_NAME_MAX];
-	struct addr addr;
+	char host[ADDR_HOST_SIZE]; /* "": "address" is an IP address */
+	struct addr addr; /* with a host name: AF_UNSPEC, and the port */
 	struct addr source_address; /* AF_UNSPEC: the system chooses */
 	struct conf_tsig tsig;
 	unsigned timeout_ms;
@@ -251,6 +252,19 @@ const struct conf_client *conf_find_client(
 /* Returns the target with this name, ignoring case, or NULL. */
 const struct conf_target *conf_find_target(
     const struct conf *conf, const char *name);
+
+#define CONF_ADDRESS_TEXT_MAX (ADDR_HOST_SIZE + 6)
+
+/* Formats a target's host name or IP address, and its port. Returns buf. */
+const char *conf_target_address(
+    const struct conf_target *t, char buf[CONF_ADDRESS_TEXT_MAX]);
+/* Returns whether a server would select the same view for both targets, that
+ * is, whether they have the same key name and source_address. */
+bool conf_is_same_view(
+    const struct conf_target *a, const struct conf_target *b);
+/* Returns the listen address that receives what is sent to addr, or NULL. */
+const struct addr *conf_find_listener(
+    const struct conf *conf, const struct addr *addr);
 
 /* Returns whether any target has a source_address. */
 bool conf_has_source_address(const struct conf *conf);

@@ -68,6 +68,17 @@ find_listener(const struct addr *target, const struct addr *addrs, size_t count)
 	return NULL;
 }
 
+const struct addr *
+conf_find_listener(const struct conf *conf, const struct addr *addr)
+{
+	const struct addr *udp =
+	    find_listener(addr, conf->listen_udp, conf->nlisten_udp);
+
+	return udp != NULL
+		   ? udp
+		   : find_listener(addr, conf->listen_tcp, conf->nlisten_tcp);
+}
+
 /* With a shared key, a forwarded update could be replayed as a client's. */
 static void
 check_key_reuse(struct conf_ctx *ctx, size_t nth)
@@ -92,13 +103,11 @@ check_key_reuse(struct conf_ctx *ctx, size_t nth)
 	}
 }
 
-/* A server selects a view by the key or the source address of a request. */
 static bool
-is_same_view(const struct conf_target *a, const struct conf_target *b)
+is_duplicate(const struct conf_target *a, const struct conf_target *b)
 {
 	return addr_eq(&a->addr, &b->addr) &&
-	       addr_cmp(&a->source_address, &b->source_address) == 0 &&
-	       name_eq(&a->tsig.name, &b->tsig.name);
+	       strcasecmp(a->host, b->host) == 0 && conf_is_same_view(a, b);
 }
 
 static void
@@ -108,12 +117,12 @@ check_target(struct conf_ctx *ctx, size_t nth)
 	const struct conf_target *t = &conf->targets[nth];
 	const struct addr *listener;
 	bool has_name = false, has_address = false;
-	char target_text[ADDR_TEXT_MAX], listener_text[ADDR_TEXT_MAX];
+	char target_text[CONF_ADDRESS_TEXT_MAX], listener_text[ADDR_TEXT_MAX];
 	size_t i;
 
 	for (i = 0; i < nth; i++) {
 		has_name |= strcasecmp(conf->targets[i].name, t->name) == 0;
-		has_address |= is_same_view(&conf->targets[i], t);
+		has_address |= is_duplicate(&conf->targets[i], t);
 	}
 	/* Names identify targets in the log. */
 	if (has_name && t->name[0] != '\0')
@@ -122,7 +131,8 @@ check_target(struct conf_ctx *ctx, size_t nth)
 		    "duplicate target name \"%s\": set a unique \"name\"",
 		    t->name);
 	check_key_reuse(ctx, nth);
-	if (t->addr.sa.sa_family == AF_UNSPEC)
+	/* Skip an address that failed to parse. */
+	if (addr_port(&t->addr) == 0)
 		return;
 	/* One server's confirmation would count twice. */
 	if (has_address)
@@ -130,17 +140,17 @@ check_target(struct conf_ctx *ctx, size_t nth)
 		    locate_setting(ctx, "targets", nth, "address"),
 		    "another target has the same address %s, "
 		    "key and source_address",
-		    addr_text(&t->addr, target_text));
+		    conf_target_address(t, target_text));
+	/* The addresses of a host name are checked when it is resolved. */
+	if (t->host[0] != '\0')
+		return;
 	if (t->source_address.sa.sa_family != AF_UNSPEC &&
 	    t->source_address.sa.sa_family != t->addr.sa.sa_family)
 		conf_diag_error(ctx,
 		    locate_setting(ctx, "targets", nth, "source_address"),
 		    "\"source_address\" and \"address\" have "
 		    "different address families");
-	listener = find_listener(&t->addr, conf->listen_udp, conf->nlisten_udp);
-	if (listener == NULL)
-		listener = find_listener(
-		    &t->addr, conf->listen_tcp, conf->nlisten_tcp);
+	listener = conf_find_listener(conf, &t->addr);
 	if (listener != NULL)
 		conf_diag_error(ctx,
 		    locate_setting(ctx, "targets", nth, "address"),

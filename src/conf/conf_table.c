@@ -9,28 +9,22 @@
 	"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz" \
 	"0123456789._-:[]%"
 
-/* An IPv6 address has more than one colon, or brackets. */
-static bool
-is_host_name(const char *text)
-{
-	size_t len = strcspn(text, ":[");
-
-	return strspn(text, "0123456789.") < len && text[len] != '[' &&
-	       (text[len] == '\0' || strchr(text + len + 1, ':') == NULL);
-}
-
 static void
-report_invalid_address(
-    struct conf_ctx *ctx, const config_setting_t *value, const char *examples)
+read_listener(struct conf_ctx *ctx, const config_setting_t *value, void *field)
 {
 	const char *text = config_setting_get_string(value);
+	const char *examples = "\"192.0.2.1:53\" or \"[2001:db8::1]:53\"";
+	char host[ADDR_HOST_SIZE];
+	struct addr unused;
 
-	if (*text == '*')
+	if (addr_parse(text, 0, field))
+		addr_unmap(field);
+	else if (*text == '*')
 		conf_diag_error(ctx, value,
 		    "invalid address \"%s\": the wildcard addresses are "
 		    "\"0.0.0.0%s\" and \"[::]%s\"",
 		    text, text + 1, text + 1);
-	else if (is_host_name(text))
+	else if (addr_parse_host_name(text, 0, host, &unused))
 		conf_diag_error(ctx, value,
 		    "invalid address \"%s\": host names are not resolved; use "
 		    "an IP address, e.g. %s",
@@ -40,39 +34,38 @@ report_invalid_address(
 		    "invalid address \"%s\": expected e.g. %s", text, examples);
 }
 
-static void
-read_listener(struct conf_ctx *ctx, const config_setting_t *value, void *field)
-{
-	const char *text = config_setting_get_string(value);
-
-	if (!addr_parse(text, 0, field))
-		report_invalid_address(
-		    ctx, value, "\"192.0.2.1:53\" or \"[2001:db8::1]:53\"");
-	else
-		addr_unmap(field);
-}
-
+/* Sets host and addr; the field is the whole struct conf_target. */
 static void
 read_target_address(
     struct conf_ctx *ctx, const config_setting_t *value, void *field)
 {
 	const char *text = config_setting_get_string(value);
-	struct addr *out = field, a;
+	struct conf_target *target = field;
+	struct addr a;
 
-	if (!addr_parse(text, DNS_PORT, &a)) {
-		report_invalid_address(
-		    ctx, value, "\"192.0.2.1\" or \"[2001:db8::1]:53\"");
+	if (!addr_parse(text, DNS_PORT, &a) &&
+	    !addr_parse_host_name(text, DNS_PORT, target->host, &a)) {
+		conf_diag_error(ctx, value,
+		    "invalid address \"%s\": expected e.g. \"192.0.2.1\", "
+		    "\"[2001:db8::1]:53\" or \"ns1.example.org\"",
+		    text);
 		return;
 	}
 	addr_unmap(&a);
 	if (addr_port(&a) == 0)
 		conf_diag_error(ctx, value, "invalid target port 0");
-	else if (addr_is_wildcard(&a))
+	else if (target->host[0] == '\0' && addr_is_wildcard(&a))
 		conf_diag_error(ctx, value,
 		    "invalid target address \"%s\": wildcard not allowed",
 		    text);
 	else
-		*out = a;
+		target->addr = a;
+}
+
+static const char *
+target_address_text(const void *field, char buf[CONF_TEXT_MAX])
+{
+	return conf_target_address(field, buf);
 }
 
 static const char *
@@ -273,7 +266,7 @@ finish_target(struct conf_ctx *ctx, const config_setting_t *group, void *base)
 	struct conf_target *target = base;
 
 	if (config_setting_get_member(group, "name") == NULL &&
-	    target->addr.sa.sa_family != AF_UNSPEC)
+	    addr_port(&target->addr) != 0)
 		read_target_name(
 		    ctx, conf_setting_member(group, "address"), target->name);
 	zone_set_sort(&target->zones);
@@ -522,10 +515,9 @@ static const struct conf_setting target[] = {
 	.text = target_name_text},
     {.name = "address",
 	.type = CONF_STRING,
-	FIELD(conf_target, addr),
 	.is_required = true,
 	.read = read_target_address,
-	.text = address_text},
+	.text = target_address_text},
     {.name = "source_address",
 	.type = CONF_STRING,
 	FIELD(conf_target, source_address),

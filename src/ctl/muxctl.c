@@ -14,6 +14,7 @@
 #include "conf/conf_diag.h"
 #include "ctl/compare.h"
 #include "ctl/ctl_client.h"
+#include "ctl/ctl_lookup.h"
 #include "ctl/genkey.h"
 #include "ctl/reconcile.h"
 #include "os/detach.h"
@@ -271,7 +272,7 @@ run_session(char **words, const struct options *o)
 	/* Drop privileges before parsing responses from targets. */
 	if (geteuid() == 0 && !privs_drop(conf->user))
 		status = EXIT_CTL_ERROR;
-	else if ((addrs = addr_table_new(conf)) == NULL ||
+	else if ((addrs = ctl_lookup_targets(conf)) == NULL ||
 		 (s = session_new(conf, addrs)) == NULL)
 		status = ctl_client_fail(
 		    words[0], "out of memory, or libcrypto failed");

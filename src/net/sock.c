@@ -73,8 +73,14 @@ sock_packet_pair(int fds[2])
 static int
 open_socket(const struct addr *a, int type)
 {
-	int fd = compat_socket(a->sa.sa_family, type, 0);
+	int fd;
 
+	/* An unresolved host name. socket() would violate the sandbox. */
+	if (a->sa.sa_family == AF_UNSPEC) {
+		errno = EDESTADDRREQ;
+		return -1;
+	}
+	fd = compat_socket(a->sa.sa_family, type, 0);
 	return fd == -1 ? -1 : sock_set_flags(fd);
 }
 

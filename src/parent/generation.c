@@ -22,7 +22,7 @@ bool
 generation_raise_fd_limit(const struct conf *conf)
 {
 	return privs_raise_fd_limit(
-	    worker_max_fds(conf) +
+	    worker_max_fds(conf) + conf->ntargets * GENERATIONS_MAX +
 	    (size_t)conf->workers * (conf->nlisten_udp + 5 * GENERATIONS_MAX));
 }
 
@@ -89,13 +89,33 @@ generation_inherit_zones(struct generation *g, struct generation *previous)
 		old = &previous->conf->targets[z->target];
 		new = conf_find_target(g->conf, old->name);
 		zone = zone_set_find(&g->conf->sync_zones, z->name);
-		if (new == NULL || !addr_eq(&new->addr, &old->addr) ||
+		if (new == NULL ||
+		    !addr_eq(&g->resolver.addrs[new - g->conf->targets],
+			&previous->resolver.addrs[z->target]) ||
 		    zone == NULL || zone->len != z->name->len)
 			continue;
 		s = zone_status(g, zone, (size_t)(new - g->conf->targets));
 		s->verified_s = z->verified_s;
 		s->repaired = z->repaired;
 	}
+}
+
+/* In a child process, frees all configurations except that of keep. */
+static void
+free_confs(struct generation_env *env, const struct generation *keep)
+{
+	struct generation *g;
+
+	TAILQ_FOREACH (g, &env->list, link) {
+		if (g != keep)
+			conf_free(g->conf);
+	}
+}
+
+static void
+erase_secrets(void *env)
+{
+	free_confs(env, NULL);
 }
 
 struct generation *
@@ -121,6 +141,7 @@ generation_new(
 	g->env = env;
 	g->number = ++env->last_number;
 	g->conf = conf;
+	resolver_init(&g->resolver, conf, erase_secrets, env);
 	g->base = totals_new(conf);
 	has_memory = g->base != NULL && list_zones(g);
 	for (i = 0; i < conf->workers; i++) {
@@ -145,6 +166,7 @@ generation_free(struct generation *g, const struct listen_set *keep)
 
 	TAILQ_REMOVE(&g->env->list, g, link);
 	listen_close(&g->listen, keep);
+	resolver_close(&g->resolver);
 	for (i = 0; i < g->conf->workers; i++)
 		totals_free(g->children[i].totals);
 	totals_free(g->base);
@@ -169,18 +191,15 @@ start_worker(struct generation *g, struct child *c)
 	    .lock_fd = g->env->shared.lock_fd,
 	    .relays = &g->relays,
 	    .live_settings = g->live_settings,
+	    .addrs = g->resolver.addrs,
 	    .is_daemon = g->env->is_daemon};
-	struct generation *other;
 	pid_t pid;
 
 	listen_restore(&g->listen, c->index, g->conf->workers);
 	pid = child_fork(c, &setup);
 	if (pid == 0) {
 		/* Wipe the secrets of other generations in the new worker. */
-		TAILQ_FOREACH (other, &g->env->list, link) {
-			if (other != g)
-				conf_free(other->conf);
-		}
+		free_confs(g->env, g);
 		child_run(&setup);
 	}
 	return pid != -1;
@@ -211,7 +230,7 @@ generation_is_ready(const struct generation *g)
 
 	while (i < g->conf->workers && g->children[i].is_ready)
 		i++;
-	return i == g->conf->workers;
+	return i == g->conf->workers && resolver_is_ready(&g->resolver);
 }
 
 void
@@ -251,6 +270,21 @@ generation_is_quiescent(const struct generation *g)
 	return g->state == GENERATION_DRAINING;
 }
 
+static bool
+send_addrs(const struct generation *g, const struct child *c)
+{
+	struct worker_msg msg = {.type = WORKER_MSG_ADDR};
+	uint32_t i;
+
+	for (i = 0; i < g->conf->ntargets; i++) {
+		msg.addr = (struct target_addr){i, g->resolver.addrs[i]};
+		if (g->conf->targets[i].host[0] != '\0' &&
+		    !worker_msg_write(c->msg_fd, &msg))
+			return false;
+	}
+	return true;
+}
+
 /* If the pipe is full, the next tick retries. */
 static void
 send_settings(const struct generation *g, struct child *c)
@@ -259,7 +293,8 @@ send_settings(const struct generation *g, struct child *c)
 	    .type = WORKER_MSG_SETTINGS, .live_settings = g->live_settings};
 
 	if (c->msg_fd != -1)
-		c->has_settings = worker_msg_write(c->msg_fd, &msg);
+		c->has_settings =
+		    send_addrs(g, c) && worker_msg_write(c->msg_fd, &msg);
 }
 
 void
@@ -355,6 +390,13 @@ generation_tick(struct generation *g)
 	bool was_suspended = now > g->due_us && now - g->due_us >= SUSPENDED_US;
 	size_t i;
 
+	if (g->state != GENERATION_DRAINING && resolver_tick(&g->resolver))
+		generation_send_settings(g, &g->live_settings);
+	/* No event follows the end of the wait for the addresses. */
+	if (g->state == GENERATION_STARTING && generation_is_ready(g))
+		return now;
+	if (g->state == GENERATION_STARTING && now < g->resolver.ready_us)
+		return g->resolver.ready_us;
 	if (g->state == GENERATION_STARTING ||
 	    g->state == GENERATION_DRAINING) {
 		if (now < g->until_us)

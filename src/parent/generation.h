@@ -3,7 +3,7 @@
  * A generation: the workers that run one configuration. A reload starts a new
  * generation and, once that is ready, drains the previous one.
  *
- *   STARTING -> WAITING   all workers are ready
+ *   STARTING -> WAITING   all workers are ready, and host names are looked up
  *   WAITING  -> SERVING   all previous workers have stopped forwarding updates
  *   any      -> DRAINING  replaced, failed to start, or shutting down
  *
@@ -17,6 +17,7 @@
 
 #include "frontend/listen.h"
 #include "parent/child.h"
+#include "parent/resolver.h"
 #include "parent/shared.h"
 #include "stats/report.h"
 
@@ -38,6 +39,7 @@ struct generation {
 	enum generation_state state;
 	struct conf *conf;
 	struct listen_set listen;
+	struct resolver resolver;
 	struct child children[CONF_WORKERS_MAX];
 	struct sync_status *sync_status; /* shared with the workers */
 	struct report_zone *zones; /* each synced zone on each of its targets */
@@ -78,7 +80,8 @@ void generation_free(struct generation *g, const struct listen_set *keep);
 /* Forks all workers with the given settings. On failure, logs the cause, drains
  * the workers already started and returns false. */
 bool generation_start(struct generation *g, const struct live_settings *live);
-/* Returns whether all workers have reported that they are ready. */
+/* Returns whether all workers have reported that they are ready, and the wait
+ * for the targets' addresses is over. */
 bool generation_is_ready(const struct generation *g);
 /* Tells workers to finish and exit; a tick kills them after 8 s. Idempotent. */
 void generation_drain(struct generation *g);
@@ -87,8 +90,8 @@ bool generation_has_exited(const struct generation *g);
 /* Returns whether g is draining and all its workers stopped forwarding. */
 bool generation_is_quiescent(const struct generation *g);
 
-/* Kills unresponsive workers and restarts exited ones. Returns the next
- * deadline (mono_us). */
+/* Resolves host names, kills unresponsive workers and restarts exited ones.
+ * Returns the next deadline (mono_us). */
 uint64_t generation_tick(struct generation *g);
 /* Applies live to current and future workers, except for live->disabled, which
  * is specific to each generation. */

@@ -116,8 +116,10 @@ reload(struct supervisor *s)
 	is_read = conf != NULL;
 	if (is_read)
 		g = generation_new(&s->env, conf, &s->current->listen);
-	if (g != NULL)
+	if (g != NULL) {
 		inherit_disabled(g, s->current);
+		resolver_inherit(&g->resolver, &s->current->resolver);
+	}
 	if (g == NULL || !generation_start(g, &s->live_settings)) {
 		if (is_read)
 			log_reload(s, LEVEL_ERROR,

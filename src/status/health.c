@@ -123,6 +123,8 @@ health_reason(const struct target_health *t, char text[HEALTH_TEXT_MAX])
 	const struct probe_result *r = &t->last;
 	const struct probe_step *query = &r->steps[PROBE_QUERY];
 
+	if (t->state == TARGET_DOWN && t->lookup_error[0] != '\0')
+		return t->lookup_error;
 	if (t->state == TARGET_DOWN && query->is_done && !query->has_response)
 		return probe_text(r, text);
 	if (t->state != TARGET_REFUSING || accepts_updates(t))
@@ -186,6 +188,15 @@ export_state(uint64_t gauge[TGAUGE_COUNT], enum target_state state)
 	gauge[TGAUGE_DISABLED] = state == TARGET_DISABLED;
 }
 
+/* A refusal may come from another server that has taken over the address. */
+static enum resolver_need
+resolver_need_of(enum target_state state)
+{
+	if (state == TARGET_DOWN)
+		return RESOLVER_NEXT_ADDR;
+	return state == TARGET_REFUSING ? RESOLVER_REFRESH : RESOLVER_NOTHING;
+}
+
 void
 health_tick(struct health *h, struct supervisor *s)
 {
@@ -204,8 +215,11 @@ health_tick(struct health *h, struct supervisor *s)
 	read_zones(h, g);
 	for (i = 0; i < g->conf->ntargets; i++) {
 		struct target_health *t = &h->targets[i];
+		struct resolver_target *r = &g->resolver.targets[i];
 
 		state = derive_state(g, t, i);
+		r->need = resolver_need_of(state);
+		strlcpy(t->lookup_error, r->error, sizeof(t->lookup_error));
 		t->is_known = state != TARGET_UNKNOWN;
 		if (t->is_known && state != t->state) {
 			set_state(t, state);

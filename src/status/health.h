@@ -51,6 +51,7 @@ struct target_health {
 	struct history history; /* maintained by status_page.c */
 	uint32_t poll; /* ID of the outstanding poll, or 0 */
 	char name[CONF_NAME_MAX];
+	char lookup_error[RESOLVER_ERROR_SIZE]; /* of its host name, or "" */
 };
 
 /* The health of all targets, indexed as in the current configuration. */

@@ -173,7 +173,7 @@ status_print_targets(
     FILE *out, const struct generation *g, const struct health *h, bool is_full)
 {
 	static const char *const marks[] = {"?", "+", "~", "!", "x", "-"};
-	char address[ADDR_TEXT_MAX], polls[HEALTH_RECENT_POLLS + 1];
+	char address[CONF_ADDRESS_TEXT_MAX], polls[HEALTH_RECENT_POLLS + 1];
 	char text[HEALTH_TEXT_MAX], age[AGE_TEXT_MAX];
 	size_t i;
 
@@ -183,7 +183,7 @@ status_print_targets(
 		const struct target_health *t = &h->targets[i];
 
 		snprintf(text, sizeof(text), "%-18s %-22s %-8s  %s for %s",
-		    conf->name, addr_text(&conf->addr, address),
+		    conf->name, conf_target_address(conf, address),
 		    status_recent_polls(t, polls), health_state_name(t->state),
 		    age_since(t->since_s, age));
 		print_wrapped(out, marks[t->state], 2, text);
@@ -218,7 +218,7 @@ static void
 print_json(FILE *out, const struct status *v, const struct supervisor *s,
     const struct health *h)
 {
-	char address[ADDR_TEXT_MAX], polls[HEALTH_RECENT_POLLS + 1];
+	char address[CONF_ADDRESS_TEXT_MAX], polls[HEALTH_RECENT_POLLS + 1];
 	const struct conf *conf = s->current->conf;
 	char text[HEALTH_TEXT_MAX];
 	size_t i;
@@ -245,7 +245,7 @@ print_json(FILE *out, const struct status *v, const struct supervisor *s,
 		    "\"state\": \"%s\", \"changed_at\": %llu, "
 		    "\"polls\": \"%s\"",
 		    i > 0 ? ", " : "", conf->targets[i].name,
-		    addr_text(&conf->targets[i].addr, address),
+		    conf_target_address(&conf->targets[i], address),
 		    health_state_name(t->state), (unsigned long long)t->since_s,
 		    status_recent_polls(t, polls));
 		json_print(out, ", \"reason\": ", health_reason(t, text));

@@ -184,7 +184,7 @@ status_page_print(FILE *out, const struct status_page *p,
     const struct status *v, const struct supervisor *s, const struct health *h)
 {
 	const struct conf *conf = s->current->conf;
-	char age[AGE_TEXT_MAX], address[ADDR_TEXT_MAX];
+	char age[AGE_TEXT_MAX], address[CONF_ADDRESS_TEXT_MAX];
 	char polls[HEALTH_RECENT_POLLS + 1];
 	size_t i;
 
@@ -202,7 +202,7 @@ status_page_print(FILE *out, const struct status_page *p,
 		fprintf(out,
 		    "<p class='soft'>%s, recent polls <code>%s</code> "
 		    "(+ response, . none)</p>\n",
-		    addr_text(&conf->targets[i].addr, address),
+		    conf_target_address(&conf->targets[i], address),
 		    status_recent_polls(t, polls));
 		svg_state_timeline(out, &t->history);
 		put_history(out, &t->history);

@@ -136,6 +136,10 @@ send_request(struct session *s, size_t target, size_t len)
 		session_fail(s, target, "cannot sign the request");
 		return;
 	}
+	if (c->addr.sa.sa_family == AF_UNSPEC) {
+		session_fail(s, target, "%s has no usable address", conf->host);
+		return;
+	}
 	if (mono_us() - c->active_us >= REUSE_US)
 		disconnect(c);
 	c->active_us = c->start_us = mono_us();

@@ -325,6 +325,20 @@ sync_set_targets(struct sync *s, uint32_t usable, uint32_t closed)
 }
 
 void
+sync_target_replaced(struct sync *s, size_t target)
+{
+	size_t i;
+
+	for (i = 0; i < s->conf->sync_zones.count; i++) {
+		struct sync_zone *z = &s->zones[i];
+
+		sync_missed(z, target_bit(target));
+		if (targets_contain(z->targets, target))
+			z->status[target].verified_s = 0;
+	}
+}
+
+void
 sync_request(struct sync *s, uint64_t since_us)
 {
 	if (since_us <= s->requested_us)

@@ -31,6 +31,9 @@ void sync_free(struct sync *s);
  * first time in 30 s, may have restarted: it is unverified until the next
  * pass. */
 void sync_set_targets(struct sync *s, uint32_t usable, uint32_t closed);
+/* Reports that a target has a new address, and so may be another server. It is
+ * unverified until the next pass. Call after addr_table_set(). */
+void sync_target_replaced(struct sync *s, size_t target);
 /* Requests a pass over each zone whose last pass began before since_us. */
 void sync_request(struct sync *s, uint64_t since_us);
 

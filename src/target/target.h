@@ -72,6 +72,10 @@ bool target_next_result(struct target *t, struct target_result *result);
 /* Returns whether a result or a lost connection is waiting to be handled. */
 bool target_has_result(struct target *t);
 
+/* Makes the thread adopt the address in the addr_table. Requests that were sent
+ * to the previous address fail. */
+void target_change_addr(struct target *t);
+
 /* Copies the target's counters and gauges into v. */
 void target_read_values(struct target *t, struct target_values *v);
 

@@ -59,6 +59,7 @@ struct target {
 	struct queue results;
 	struct wakeup wakeup;
 	atomic_bool has_lost_connection;
+	atomic_bool has_new_addr;
 	struct target_stats stats;
 
 	/* Used only by the worker's main thread. */

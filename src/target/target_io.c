@@ -41,6 +41,7 @@
  * accepted a connection. */
 #define UDP_ONLY_US 60000000
 
+static void change_addr(struct target *t);
 static void dequeue_jobs(struct target *t);
 static void send_waiting(struct target *t);
 static void handle_timeouts(struct target *t);
@@ -75,6 +76,8 @@ target_io_process(
 		udp_receive(t);
 	if (pfd[PFD_TCP].revents != 0)
 		tcp_handle_events(t, pfd[PFD_TCP].revents);
+	if (t->has_new_addr)
+		change_addr(t);
 	dequeue_jobs(t);
 	handle_timeouts(t);
 	send_waiting(t);
@@ -82,6 +85,22 @@ target_io_process(
 	atomic_store_explicit(&t->stats.gauge[TGAUGE_IN_FLIGHT],
 	    t->table.count[PENDING_SENT] + t->table.count[PENDING_OVERDUE],
 	    memory_order_relaxed);
+}
+
+/* Abandons the previous address, and what is known of its transports. */
+static void
+change_addr(struct target *t)
+{
+	struct pending *p;
+
+	t->has_new_addr = false;
+	tcp_abort(t, TSTAT_CONNECT_FAILED, "the address has changed");
+	while ((p = pending_oldest_sent(&t->table)) != NULL)
+		target_request_fail(t, p, TSTAT_UNREACHABLE);
+	target_io_close_udp(t);
+	t->tcp.has_connected = false;
+	t->udp_only_until_us = 0;
+	t->addr = addr_table_get(t->addrs, t->index);
 }
 
 /* Selects the protocol. UDP may delay or duplicate an update, so it is used
@@ -228,7 +247,8 @@ target_io_prepare_poll(struct target *t, struct pollfd pfd[TARGET_PFDS])
 	const struct pending *sent = TAILQ_FIRST(&t->table.list[PENDING_SENT]);
 	const struct pending *oldest = pending_oldest_sent(&t->table);
 	const struct target_tcp *tcp = &t->tcp;
-	uint64_t due = queue_is_empty(&t->jobs) ? UINT64_MAX : 0;
+	uint64_t due =
+	    queue_is_empty(&t->jobs) && !t->has_new_addr ? UINT64_MAX : 0;
 
 	pfd[PFD_UDP] = (struct pollfd){.fd = t->udp.fd, .events = POLLIN};
 	pfd[PFD_TCP] = (struct pollfd){.fd = tcp->fd, .events = POLLIN};
@@ -508,9 +528,12 @@ udp_send(struct target *t, struct pending *p)
 		udp->opened_us = t->now_us;
 	}
 	if (udp->fd == -1) {
-		target_request_warn(
-		    t, p, TSTAT_LOCAL_ERROR, "%s", strerror(errno));
-		target_request_fail(t, p, TSTAT_LOCAL_ERROR);
+		enum target_counter cause = errno == EDESTADDRREQ
+						? TSTAT_UNREACHABLE
+						: TSTAT_LOCAL_ERROR;
+
+		target_request_warn(t, p, cause, "%s", strerror(errno));
+		target_request_fail(t, p, cause);
 		return;
 	}
 	len = target_request_sign(t, p, t->send_buf);

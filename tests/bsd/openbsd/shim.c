@@ -67,6 +67,11 @@ static const struct rule {
     {"fattr", "fchmod"},
     {"flock", "flock"},
     {"proc", "clone kill setsid prlimit64"},
+    /* What getaddrinfo() needs in the GNU C library. */
+    {"dns", "socket", {IS(0, AF_NETLINK)}},
+    {"dns", "ioctl", {IS(1, FIONREAD)}},
+    {"dns", OPTIONS, {IS(1, IPPROTO_IP), IS(2, IP_RECVERR)}},
+    {"dns", "sendmmsg uname"},
     {"unix", "socket", {IS(0, AF_UNIX)}},
     {"unix", "bind listen accept connect getsockname getpeername"},
     {"unix", OPTIONS, {IS(1, SOL_SOCKET)}},

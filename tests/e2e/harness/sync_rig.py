@@ -226,8 +226,8 @@ class Link(socketserver.ThreadingTCPServer):
     daemon_threads = True
     request_queue_size = 64
 
-    def __init__(self, server):
-        super().__init__((HOST, free_port()), None)
+    def __init__(self, server, address=None):
+        super().__init__(address or (HOST, free_port()), None)
         self.server, self.port = server, self.server_address[1]
         self.is_cut = False
         self.connections = set()

@@ -1,0 +1,63 @@
+/* SPDX-License-Identifier: ISC */
+#include "ctl/ctl_lookup.h"
+
+#include "base/mono.h"
+#include "net/sock.h"
+#include "parent/lookup.h"
+
+#define CONNECT_TIMEOUT_US 2000000
+
+static bool
+accepts_connection(const struct addr *addr, const struct addr *source)
+{
+	struct pollfd pfd = {
+	    .fd = sock_connect_tcp(addr, source), .events = POLLOUT};
+	bool is_connected;
+
+	if (pfd.fd == -1)
+		return false;
+	sock_poll(&pfd, 1, mono_us() + CONNECT_TIMEOUT_US);
+	is_connected = pfd.revents != 0 && sock_error(pfd.fd) == 0;
+	sock_close(pfd.fd);
+	return is_connected;
+}
+
+/* Sets addrs[target], unless the name does not resolve. */
+static void
+resolve_target(const struct conf *conf, struct addr *addrs, size_t target)
+{
+	const struct conf_target *t = &conf->targets[target];
+	const char *reason;
+	struct lookup l;
+	size_t i = 0;
+
+	lookup_run(&l, t->host, t->source_address.sa.sa_family);
+	reason = lookup_filter(&l, conf, addrs, target);
+	if (reason != NULL) {
+		fprintf(stderr, "ddns-muxctl: %s: cannot resolve %s: %s\n",
+		    t->name, t->host, reason);
+		return;
+	}
+	while (i + 1 < l.count &&
+	       !accepts_connection(&l.addrs[i], &t->source_address))
+		i++;
+	addrs[target] = l.addrs[i];
+}
+
+struct addr_table *
+ctl_lookup_targets(const struct conf *conf)
+{
+	struct addr_table *table = addr_table_new(conf);
+	struct addr addrs[CONF_TARGETS_MAX];
+	size_t i;
+
+	for (i = 0; i < conf->ntargets; i++)
+		addrs[i] = conf->targets[i].addr;
+	for (i = 0; table != NULL && i < conf->ntargets; i++) {
+		if (conf->targets[i].host[0] == '\0')
+			continue;
+		resolve_target(conf, addrs, i);
+		(void)addr_table_set(table, i, &addrs[i]);
+	}
+	return table;
+}

@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * Resolves the targets' host names for the commands that connect to targets.
+ * Threads: one.
+ */
+#ifndef CTL_CTL_LOOKUP_H
+#define CTL_CTL_LOOKUP_H
+
+#include "target/addr_table.h"
+
+/* Returns the targets' addresses, or NULL if out of memory. Of several for one
+ * name, it takes the first that accepts a connection. A target whose name does
+ * not resolve has none, and the reason is printed. Blocks. */
+struct addr_table *ctl_lookup_targets(const struct conf *conf);
+
+#endif
