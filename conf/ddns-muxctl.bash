@@ -43,7 +43,7 @@ _ddns_muxctl()
 	case $command in
 	'')
 		words='status wait stats watch probe disable enable
-		    log-level reload verify compare sync genkey
+		    log-level reload ping verify compare sync genkey
 		    -f -s -V --json --prometheus'
 		;;
 	compare)
