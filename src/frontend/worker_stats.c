@@ -4,10 +4,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/mono.h"
 #include "frontend/request_log.h"
 #include "net/sock.h"
 
 #define INTERVAL_US 1000000
+#define EARLY_INTERVAL_US 100000 /* between reports caused by requests */
 #define RETRY_US 50000 /* after the pipe was full */
 #define DOWN_GRACE_US 1000000
 
@@ -72,6 +74,16 @@ worker_stats_count_key(
 	st->is_key_changed[i] = true;
 }
 
+/* Brings the next report forward, so that "ddns-muxctl status" shows a request
+ * that was sent just before it. */
+static void
+report_early(struct worker_stats *st)
+{
+	st->due_us = mono_min(st->due_us, st->early_us);
+	if (*st->now_us >= st->early_us)
+		st->early_us = *st->now_us + EARLY_INTERVAL_US;
+}
+
 void
 worker_stats_request_done(struct worker_stats *st, const struct slot *s,
     enum counter cause, const struct response *sent)
@@ -93,6 +105,7 @@ worker_stats_request_done(struct worker_stats *st, const struct slot *s,
 		k = KSTAT_NO_RESPONSE;
 	}
 	worker_stats_count_key(st, &s->req, k);
+	report_early(st);
 }
 
 bool

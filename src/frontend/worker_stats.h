@@ -44,6 +44,7 @@ struct worker_stats {
 	size_t next_key; /* next key to examine in BLOCK_KEYS */
 	bool *is_key_changed; /* by key: counted since it was last reported */
 	uint64_t due_us; /* when to start or resume a report */
+	uint64_t early_us; /* earliest next report caused by a request */
 };
 
 /* Initializes a zeroed st; the arguments must outlive it. Returns false if out

@@ -329,8 +329,9 @@ repair_target(struct run *run, size_t t)
 	publish_progress(&r);
 	run->pass->status[t].repaired += r.nwritten;
 	if (r.nwritten > 0)
-		log_info("zone %s: target %s: %zu names repaired", run->zone,
-		    run->session->conf->targets[t].name, r.nwritten);
+		log_info("zone %s: target %s: %zu name%s repaired", run->zone,
+		    run->session->conf->targets[t].name, r.nwritten,
+		    r.nwritten == 1 ? "" : "s");
 	if (!targets_contain(run->session->targets, t))
 		return;
 	if (r.is_obsolete)

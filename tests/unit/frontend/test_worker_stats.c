@@ -194,6 +194,26 @@ test_restarted_report_is_complete(void **state)
 	clean_up(&x);
 }
 
+static void
+test_request_brings_the_report_forward(void **state)
+{
+	struct slot *s = calloc(1, sizeof(*s));
+	struct fixture x;
+
+	(void)state;
+	assert_non_null(s);
+	set_up(&x);
+	send_all(&x, SIZE_MAX);
+	worker_stats_request_done(&x.stats, s, STAT_ACCEPTED, NULL);
+	assert_true(x.stats.due_us <= x.now_us);
+	/* Further requests do not cause a report each. */
+	send_all(&x, SIZE_MAX);
+	worker_stats_request_done(&x.stats, s, STAT_ACCEPTED, NULL);
+	assert_int_equal(x.stats.due_us, x.now_us + 100000);
+	free(s);
+	clean_up(&x);
+}
+
 int
 main(void)
 {
@@ -202,6 +222,7 @@ main(void)
 	    cmocka_unit_test(test_only_changed_keys_are_sent),
 	    cmocka_unit_test(test_slow_parent_starves_no_key),
 	    cmocka_unit_test(test_restarted_report_is_complete),
+	    cmocka_unit_test(test_request_brings_the_report_forward),
 	};
 
 	return cmocka_run_group_tests_name("worker_stats", tests, NULL, NULL);
