@@ -3,7 +3,8 @@
 
 _ddns_muxctl_targets()
 {
-	ddns-muxctl "$@" status 2>/dev/null | awk '/^[-+~!x] / { print $2 }'
+	ddns-muxctl "$@" --json status 2>/dev/null |
+	    grep -o '"name": "[^"]*"' | cut -d'"' -f4
 }
 
 _ddns_muxctl_zones()

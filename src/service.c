@@ -220,6 +220,7 @@ service_run(struct conf *conf, const struct service_options *o)
 		return 1;
 	}
 	svc->control.fd = svc->pid_file.fd = -1;
+	status_page_init(&svc->page);
 	supervisor_init(&svc->supervisor, o->level);
 	svc->supervisor.env.is_daemon = o->is_daemon;
 	svc->supervisor.env.sink = (struct child_sink){

@@ -56,7 +56,7 @@ static const char help[] =
     "Options:\n"
     "  -f file            compare, sync: read this configuration file\n"
     "  -s socket          connect to this control socket\n"
-    "  -v                 status: add a legend and list all synced zones\n"
+    "  -v                 status: list every synced zone\n"
     "  --json             status, probe, compare: print JSON\n"
     "  --prometheus       stats: print Prometheus metrics\n"
     "  --timeout seconds  wait: fail after this time\n"

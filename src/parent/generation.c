@@ -65,6 +65,7 @@ generation_read_zones(struct generation *g)
 		z->pass_us = s->pass_us; /* read first: a pass writes it last */
 		z->state = sync_status_state(s);
 		z->pending = s->pending;
+		z->missed_updates = s->missed_updates;
 		z->conflicts = s->conflicts;
 		z->repaired = s->repaired;
 		z->verified_s = s->verified_s;
@@ -97,6 +98,7 @@ generation_inherit_zones(struct generation *g, struct generation *previous)
 		s = zone_status(g, zone, (size_t)(new - g->conf->targets));
 		s->verified_s = z->verified_s;
 		s->repaired = z->repaired;
+		s->missed_updates = (uint32_t)z->missed_updates;
 	}
 }
 

@@ -102,8 +102,8 @@ uint64_t generation_gauge(
     const struct generation *g, size_t target, enum target_gauge gauge);
 /* Refreshes g->zones from the memory that the workers write. */
 void generation_read_zones(struct generation *g);
-/* Copies verified_s and repaired (struct report_zone) from previous, for each
- * target that kept its name and address. */
+/* Copies verified_s, repaired and missed_updates (struct report_zone) from
+ * previous, for each target that kept its name and address. */
 void generation_inherit_zones(
     struct generation *g, struct generation *previous);
 /* Sends a probe request to one worker. Returns false if none is available. A

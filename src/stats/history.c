@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: ISC */
 #include "stats/history.h"
 
-#include <string.h>
+static const unsigned intervals_s[HISTORY_SPANS] = {
+    [HISTORY_HOUR] = 3600 / HISTORY_POINTS,
+    [HISTORY_DAY] = 86400 / HISTORY_POINTS};
 
 /* Returns the increase of a counter, or 0 if it was reset because its target
  * was removed from the configuration and added again. */
@@ -11,39 +13,47 @@ counter_delta(uint64_t now, uint64_t before)
 	return now > before ? now - before : 0;
 }
 
+/* Returns the point for now_s. Clears it if it is new, and any skipped ones. */
+static struct history_point *
+advance(struct history *d, enum history_span span, uint64_t now_s)
+{
+	uint64_t last = d->sampled_s / intervals_s[span];
+	uint64_t number = now_s / intervals_s[span], n;
+
+	for (n = last + 1; n <= number && n <= last + HISTORY_POINTS; n++)
+		d->points[span][n % HISTORY_POINTS] = (struct history_point){0};
+	return &d->points[span][number % HISTORY_POINTS];
+}
+
 void
 history_sample(struct history *d, uint64_t now_s, uint8_t state,
     const uint64_t responses[RESPONSES_COUNT])
 {
-	uint64_t number = now_s / HISTORY_INTERVAL_S, count = 0, sum_us;
-	struct history_point *p = &d->points[number % HISTORY_POINTS];
+	uint64_t count = 0, sum_us = responses[RESPONSES_SUM_US];
+	enum history_span span;
 	unsigned i;
 
 	for (i = 0; i < HIST_BUCKETS; i++)
 		count += responses[RESPONSES_BUCKET + i];
-	if (number != d->newest) {
-		/* Clear the new interval and any skipped ones. */
-		if (number - d->newest > HISTORY_POINTS)
-			d->newest = number - HISTORY_POINTS;
-		while (d->newest != number)
-			memset(&d->points[++d->newest % HISTORY_POINTS], 0,
-			    sizeof(*p));
-		d->started_s = now_s;
-		d->responses = count;
-		d->sum_us = responses[RESPONSES_SUM_US];
+	for (span = HISTORY_HOUR; span < HISTORY_SPANS; span++) {
+		struct history_point *p = advance(d, span, now_s);
+
+		if (state > p->state)
+			p->state = state;
+		p->seconds += (uint32_t)(now_s - d->sampled_s);
+		p->responses += counter_delta(count, d->responses);
+		p->sum_us += counter_delta(sum_us, d->sum_us);
 	}
-	if (state > p->state)
-		p->state = state;
-	count = counter_delta(count, d->responses);
-	sum_us = counter_delta(responses[RESPONSES_SUM_US], d->sum_us);
-	p->responses = (uint32_t)count;
-	p->seconds = (uint32_t)(now_s - d->started_s);
-	p->mean_us = count == 0 ? 0 : (uint32_t)(sum_us / count);
+	d->sampled_s = now_s;
+	d->responses = count;
+	d->sum_us = sum_us;
 }
 
 const struct history_point *
-history_point(const struct history *d, unsigned i)
+history_point(const struct history *d, enum history_span span, unsigned i)
 {
+	uint64_t newest = d->sampled_s / intervals_s[span];
+
 	/* In the ring, the oldest point follows the newest. */
-	return &d->points[(d->newest + 1 + i) % HISTORY_POINTS];
+	return &d->points[span][(newest + 1 + i) % HISTORY_POINTS];
 }

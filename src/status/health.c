@@ -47,7 +47,7 @@ health_reset(struct health *h, size_t target)
 
 	t->is_known = false;
 	t->poll = 0;
-	t->nresponses = 0;
+	t->has_result = false;
 	health_poll_now(h);
 }
 
@@ -76,9 +76,9 @@ derive_state(
 		return TARGET_DISABLED;
 	if (generation_gauge(g, i, TGAUGE_WORKERS_DOWN) > 0)
 		return TARGET_DOWN;
-	if (t->nresponses == 0)
+	if (!t->has_result)
 		return TARGET_UNKNOWN;
-	if ((t->responses & 1) == 0)
+	if (!t->last.steps[PROBE_QUERY].has_response)
 		return TARGET_DOWN;
 	if (!accepts_updates(t))
 		return TARGET_REFUSING;
@@ -143,8 +143,9 @@ set_state(struct target_health *t, enum target_state state)
 	char age[AGE_TEXT_MAX], buf[HEALTH_TEXT_MAX];
 	const char *reason;
 
+	if (!health_is_serving(t->state) || !health_is_serving(state))
+		t->since_s = wall_s();
 	t->state = state;
-	t->since_s = wall_s();
 	reason = health_reason(t, buf);
 	if (state == TARGET_DOWN || state == TARGET_REFUSING)
 		log_warn("target %s: %s%s%s", t->name, health_state_name(state),
@@ -243,9 +244,7 @@ health_handle_result(struct health *h, const struct probe_result *r)
 	t->poll = 0;
 	if (r->steps[PROBE_QUERY].cause == TSTAT_OVERLOADED)
 		return true;
-	t->responses = (uint8_t)(t->responses << 1 | has_response);
-	if (t->nresponses < HEALTH_RECENT_POLLS)
-		t->nresponses++;
+	t->has_result = true;
 	if (has_response)
 		t->last_ok_us = t->polled_us;
 	t->last = *r;

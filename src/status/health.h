@@ -22,8 +22,6 @@
 #include "parent/supervisor.h"
 #include "stats/history.h"
 
-#define HEALTH_RECENT_POLLS 8
-
 /* Ordered by severity; see the top of this file. */
 enum target_state {
 	TARGET_UNKNOWN,
@@ -36,11 +34,12 @@ enum target_state {
 
 /* The state of one target, and the polls from which it is derived. */
 struct target_health {
-	uint64_t since_s; /* Unix time of the last state change */
+	/* Unix time of the last state change, except between UP and
+	 * OUT_OF_SYNC. */
+	uint64_t since_s;
 	enum target_state state;
 	bool is_known; /* state is up to date */
-	uint8_t responses; /* a bit per poll, newest in bit 0; 1: responded */
-	uint8_t nresponses; /* valid bits in responses */
+	bool has_result; /* last is valid */
 	/* Start of the oldest pass (comparison; sync/pass.h) that verified a
 	 * zone; 0: not all in sync; UINT64_MAX: no synced zones. */
 	uint64_t synced_us;

@@ -3,16 +3,14 @@
 
 #include <string.h>
 
-#include "base/json.h"
 #include "base/mono.h"
-#include "dns/text.h"
 #include "status/age.h"
+#include "status/table.h"
 
 #define COLUMNS 80
-#define ZONES_LISTED_MAX 8
+#define NAME_COLUMNS 29
+#define LABEL_COLUMNS 11
 
-static const char *const zone_states[] = {
-    "unverified", "in sync", "conflict", "behind", "failed"};
 static const char *const daemon_states[] = {"OK", "degraded", "down"};
 
 void
@@ -77,8 +75,9 @@ status_describe_daemon(FILE *out, const struct status *v,
 	    age_text(v->uptime_s, age));
 	line(out, "ddns-mux", text);
 	line(out, "state", daemon_states[v->state]);
-	snprintf(text, sizeof(text), "%zu of %u, %llu restarts", v->workers,
-	    s->current->conf->workers, (unsigned long long)s->restarts);
+	snprintf(text, sizeof(text), "%zu of %u, %llu restart%s", v->workers,
+	    s->current->conf->workers, (unsigned long long)s->restarts,
+	    s->restarts == 1 ? "" : "s");
 	line(out, "workers", text);
 	if (s->reload.started > 0) {
 		snprintf(text, sizeof(text), "%s%s ago",
@@ -94,7 +93,7 @@ status_describe_daemon(FILE *out, const struct status *v,
 		    results[s->compared.result]);
 		line(out, "compared", text);
 	}
-	snprintf(text, sizeof(text), "%llu received, %llu responses",
+	snprintf(text, sizeof(text), "%llu received, %llu answered",
 	    v->received, v->responded);
 	line(out, "messages", text);
 	snprintf(text, sizeof(text),
@@ -108,104 +107,70 @@ status_describe_daemon(FILE *out, const struct status *v,
 	line(out, "latency", text);
 }
 
-/* Prints a label, and then text from column indent on, wrapped at spaces. */
+/* Prints text from column start on, and continues it in lines that begin at
+ * column indent. Breaks at spaces, or within a word that is too long. */
 static void
-print_wrapped(FILE *out, const char *label, int indent, const char *text)
+print_wrapped(FILE *out, int start, int indent, const char *text)
 {
-	size_t width = (size_t)(COLUMNS - indent), len;
+	int width = COLUMNS - start, len;
 
-	for (; *text != '\0'; text += len + strspn(text + len, " ")) {
-		len = strnlen(text, width);
-		while (len > 0 && text[len] != ' ' && text[len] != '\0')
+	while (strlen(text) > (size_t)width) {
+		len = width;
+		while (len > 0 && text[len] != ' ')
 			len--;
-		len += strcspn(text + len, " ");
-		fprintf(out, "%-*s%.*s\n", indent, label, (int)len, text);
-		label = "";
+		if (len == 0)
+			len = width;
+		fprintf(out, "%.*s\n%*s", len, text, indent, "");
+		text += len + (text[len] == ' ');
+		width = COLUMNS - indent;
 	}
+	fprintf(out, "%s\n", text);
 }
 
 static void
 print_line(FILE *out, const char *label, const char *text)
 {
-	print_wrapped(out, label, 11, text);
+	fprintf(out, "%-*s", LABEL_COLUMNS, label);
+	print_wrapped(out, LABEL_COLUMNS, LABEL_COLUMNS, text);
+}
+
+/* A name that is too long for its column gets a line of its own. */
+static void
+print_row(FILE *out, const struct table_row *row)
+{
+	int indent = row->is_target ? 0 : 2;
+
+	fprintf(out, "%*s", indent, "");
+	if (strlen(row->name) > (size_t)(NAME_COLUMNS - indent)) {
+		print_wrapped(out, indent, 4, row->name);
+		fprintf(out, "%*s", NAME_COLUMNS, "");
+	} else {
+		fprintf(out, "%-*s", NAME_COLUMNS - indent, row->name);
+	}
+	if (row->verified[0] == '\0')
+		fprintf(out, "  %s\n", row->state);
+	else
+		fprintf(out, "  %-23s %9s  %s\n", row->state, row->conflicts,
+		    row->verified);
 }
 
 static void
-print_detail(FILE *out, const char *text)
+print_reason(FILE *out, const char *text)
 {
-	print_wrapped(out, "", 4, text);
-}
-
-void
-status_describe_target(FILE *out, const struct generation *g,
-    const struct health *h, size_t target, bool is_full,
-    void (*line)(FILE *out, const char *text))
-{
-	char buf[HEALTH_TEXT_MAX], zone[NAME_TEXT_MAX], age[AGE_TEXT_MAX];
-	const struct report_zone *z;
-	struct sbuf text;
-
-	line(out, health_reason(&h->targets[target], buf));
-	is_full |= g->conf->sync_zones.count <= ZONES_LISTED_MAX;
-	for (z = g->zones; z < g->zones + g->nzones; z++) {
-		if (z->target != target ||
-		    (z->state == SYNC_IN_SYNC && !is_full))
-			continue;
-		sbuf_init(&text, buf, sizeof(buf));
-		sbuf_addf(&text, "zone %s: %s", name_text(z->name, zone),
-		    zone_states[z->state]);
-		if (z->pending > 0)
-			sbuf_addf(
-			    &text, ", %u to repair", (unsigned)z->pending);
-		if (z->conflicts > 0)
-			sbuf_addf(
-			    &text, ", %u to resolve", (unsigned)z->conflicts);
-		if (z->verified_s != 0)
-			sbuf_addf(&text, ", last verified %s ago",
-			    age_since(z->verified_s, age));
-		line(out, buf);
-		line(out, z->reason);
-	}
+	fputc('\n', out);
+	print_wrapped(out, 0, 4, text);
 }
 
 void
 status_print_targets(
     FILE *out, const struct generation *g, const struct health *h, bool is_full)
 {
-	static const char *const marks[] = {"?", "+", "~", "!", "x", "-"};
-	char address[CONF_ADDRESS_TEXT_MAX], polls[HEALTH_RECENT_POLLS + 1];
-	char text[HEALTH_TEXT_MAX], age[AGE_TEXT_MAX];
-	size_t i;
-
-	fprintf(out, "  %-18s %-22s polls     state\n", "target", "address");
-	for (i = 0; i < g->conf->ntargets; i++) {
-		const struct conf_target *conf = &g->conf->targets[i];
-		const struct target_health *t = &h->targets[i];
-
-		snprintf(text, sizeof(text), "%-18s %-22s %-8s  %s for %s",
-		    conf->name, conf_target_address(conf, address),
-		    status_recent_polls(t, polls), health_state_name(t->state),
-		    age_since(t->since_s, age));
-		print_wrapped(out, marks[t->state], 2, text);
-		status_describe_target(out, g, h, i, is_full, print_detail);
-	}
+	print_row(out, &table_heading);
+	table_print_rows(out, g, h, is_full, print_row);
+	table_print_reasons(out, g, h, print_reason);
 }
 
-const char *
-status_recent_polls(
-    const struct target_health *t, char text[HEALTH_RECENT_POLLS + 1])
-{
-	unsigned i;
-
-	for (i = 0; i < t->nresponses; i++)
-		text[i] = (t->responses >> (t->nresponses - 1 - i) & 1) != 0
-			      ? '+'
-			      : '.';
-	text[i] = '\0';
-	return text;
-}
-
-/* JSON output. Target names contain no characters that need escaping. */
+/* JSON output */
 
 static const char *
 quantile_json(const char *quantile)
@@ -218,10 +183,7 @@ static void
 print_json(FILE *out, const struct status *v, const struct supervisor *s,
     const struct health *h)
 {
-	char address[CONF_ADDRESS_TEXT_MAX], polls[HEALTH_RECENT_POLLS + 1];
 	const struct conf *conf = s->current->conf;
-	char text[HEALTH_TEXT_MAX];
-	size_t i;
 
 	fprintf(out,
 	    "{\"version\": \"%s\", \"generation\": %u, \"uptime_s\": %llu, "
@@ -230,43 +192,15 @@ print_json(FILE *out, const struct status *v, const struct supervisor *s,
 	    "\"received\": %llu, \"responses\": %llu, \"accepted\": %llu, "
 	    "\"inflight_updates\": %llu, \"no_response\": %llu, "
 	    "\"rcode_mismatch\": %llu, \"partially_applied\": %llu, "
-	    "\"p50_s\": %s, \"p99_s\": %s, \"targets\": [",
+	    "\"p50_s\": %s, \"p99_s\": %s, ",
 	    PACKAGE_VERSION, s->current->number, v->uptime_s,
 	    daemon_states[v->state], v->workers, conf->workers,
 	    (unsigned long long)s->restarts, s->reload.is_ok ? "true" : "false",
 	    v->received, v->responded, v->accepted, v->inflight, v->no_response,
 	    v->rcode_mismatch, v->partially_applied, quantile_json(v->p50_s),
 	    quantile_json(v->p99_s));
-	for (i = 0; i < conf->ntargets; i++) {
-		const struct target_health *t = &h->targets[i];
-
-		fprintf(out,
-		    "%s{\"name\": \"%s\", \"address\": \"%s\", "
-		    "\"state\": \"%s\", \"changed_at\": %llu, "
-		    "\"polls\": \"%s\"",
-		    i > 0 ? ", " : "", conf->targets[i].name,
-		    conf_target_address(&conf->targets[i], address),
-		    health_state_name(t->state), (unsigned long long)t->since_s,
-		    status_recent_polls(t, polls));
-		json_print(out, ", \"reason\": ", health_reason(t, text));
-		fputc('}', out);
-	}
-	fputs("], \"zones\": [", out);
-	for (i = 0; i < s->current->nzones; i++) {
-		const struct report_zone *z = &s->current->zones[i];
-
-		json_print(out, i > 0 ? ", {\"zone\": " : "{\"zone\": ",
-		    name_text(z->name, text));
-		fprintf(out,
-		    ", \"target\": \"%s\", \"state\": \"%s\", \"pending\": %u, "
-		    "\"conflicts\": %u, \"verified_at\": %llu",
-		    conf->targets[z->target].name, zone_states[z->state],
-		    (unsigned)z->pending, (unsigned)z->conflicts,
-		    (unsigned long long)z->verified_s);
-		json_print(out, ", \"reason\": ", z->reason);
-		fputc('}', out);
-	}
-	fputs("]}\n", out);
+	table_print_json(out, s->current, h);
+	fputs("}\n", out);
 }
 
 enum daemon_state
@@ -282,13 +216,6 @@ status_print(FILE *out, const struct supervisor *s, const struct totals *sum,
 	}
 	status_describe_daemon(out, &v, s, print_line);
 	fputc('\n', out);
-	if (format == STATUS_EXPLAINED)
-		fprintf(out,
-		    ".-- + up, ~ not in sync, ! refuses updates, "
-		    "x down, - disabled\n"
-		    "|%43s.-- last eight polls, newest last:\n"
-		    "|%43s|   + response, . none\n",
-		    "", "");
-	status_print_targets(out, s->current, h, format == STATUS_EXPLAINED);
+	status_print_targets(out, s->current, h, format == STATUS_FULL);
 	return v.state;
 }

@@ -22,7 +22,7 @@ enum daemon_state {
 /* The output formats of "ddns-muxctl status". */
 enum status_format {
 	STATUS_TEXT,
-	STATUS_EXPLAINED, /* text with a legend and all zones */
+	STATUS_FULL, /* text with a row for every zone */
 	STATUS_JSON
 };
 
@@ -45,18 +45,9 @@ void status_read(struct status *v, const struct supervisor *s,
 void status_describe_daemon(FILE *out, const struct status *v,
     const struct supervisor *s,
     void (*line)(FILE *out, const char *label, const char *text));
-/* Passes line() the reason for a target's state, and the state of each of its
- * synced zones. Unless is_full, it omits the zones that are in sync if there
- * are more than eight synced zones. */
-void status_describe_target(FILE *out, const struct generation *g,
-    const struct health *h, size_t target, bool is_full,
-    void (*line)(FILE *out, const char *text));
-/* Prints the table of targets and their zones, in 80 columns. */
+/* Prints the table (status/table.h) and its reasons in 80 columns. */
 void status_print_targets(FILE *out, const struct generation *g,
     const struct health *h, bool is_full);
-/* Formats recent polls, newest last: '+' response, '.' none. Returns text. */
-const char *status_recent_polls(
-    const struct target_health *t, char text[HEALTH_RECENT_POLLS + 1]);
 
 /* Prints the complete status and returns the overall state. */
 enum daemon_state status_print(FILE *out, const struct supervisor *s,

@@ -3,11 +3,12 @@
 
 #include <string.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "base/mono.h"
 #include "parent/parent_stats.h"
-#include "status/age.h"
 #include "status/svg.h"
+#include "status/table.h"
 
 #define REFRESH_S 10
 
@@ -19,60 +20,82 @@ static const char head[] =
     "<meta name='robots' content='noindex'/>\n"
     "<meta http-equiv='Content-Security-Policy' content=\"default-src 'none'; "
     "style-src 'unsafe-inline'; img-src data:\"/>\n"
-    "<link rel='icon' href='data:,'/>\n"
-    "<style>\n"
+    "<link rel='icon' href='data:,'/>\n";
+
+static const char style[] =
     ":root { --page: #fff; --ink: #1d2329; --soft: #59636e; --line: #d5dade;\n"
     "  --ok: #1b7f6b; --warn: #a86200; --bad: #c5283d }\n"
     "@media (prefers-color-scheme: dark) { :root { --page: #14181c;\n"
     "  --ink: #e4e8eb; --soft: #9aa5af; --line: #343c44; --ok: #4fb8a0;\n"
     "  --warn: #e0a03c; --bad: #ff7a80 } }\n"
-    "body { margin: 0 auto; max-width: 46rem; padding: 2.5rem 1.25rem;\n"
+    "body { margin: 0 auto; max-width: 75rem; padding: 1rem 1.25rem;\n"
     "  background: var(--page); color: var(--ink);\n"
-    "  font: 1rem/1.5 system-ui, sans-serif; overflow-wrap: anywhere }\n"
+    "  font: .875rem/1.45 system-ui, sans-serif; overflow-wrap: anywhere }\n"
     "h1, h2, p, figure, dl, dd { margin: 0 }\n"
-    "h1 { font-size: 1.6rem; line-height: 1.25; font-weight: 600 }\n"
-    "h2 { font-size: 1.15rem; font-weight: 600 }\n"
-    "h1, h2 { display: flex; gap: .6rem; align-items: center }\n"
-    "header p { margin-top: .5rem }\n"
-    "section { margin-top: 2.5rem; padding-top: 1.5rem;\n"
-    "  border-top: 1px solid var(--line) }\n"
-    ".soft, figcaption, dt, .axis { color: var(--soft);\n"
-    "  font-size: .875rem; font-weight: 400 }\n"
-    ".mark { width: 1.25em; height: 1.25em; flex: none }\n"
-    ".mark path { stroke-width: 2 }\n"
+    "h1 { font-size: 1.4rem; font-weight: 600 }\n"
+    "h2, .target { font-size: 1em; font-weight: 600 }\n"
+    "header, main, .legend { display: flex; flex-wrap: wrap;\n"
+    "  gap: .25rem 1.25rem; align-items: baseline }\n"
+    "header { justify-content: space-between; margin-bottom: .5rem }\n"
+    "main { gap: .75rem 2.5rem; align-items: start }\n"
+    "main div { flex: 5 1 36rem }\n"
+    "main p { margin-top: .4rem }\n"
+    "table { width: 100%; border-collapse: collapse }\n"
+    "td, th { padding: 0 .75rem 0 0; text-align: left; vertical-align: top }\n"
+    "tr :nth-child(3) { text-align: right; padding-right: 1.5em }\n"
+    ".target { border-top: 1px solid var(--line) }\n"
+    ".zone td:first-child { padding-left: 1rem }\n"
+    ".soft, th, dt, .axis { color: var(--soft); font-weight: 400 }\n"
+    "dl { flex: 1 1 27rem; display: grid; gap: 0 1rem;\n"
+    "  grid-template-columns: max-content 1fr }\n"
+    ".mark, .legend svg { width: 1.1em; height: 1.1em; margin-right: .4em;\n"
+    "  vertical-align: -.17em }\n"
     ".s0, .s5 { color: var(--soft); fill: var(--soft) }\n"
     ".s1 { color: var(--ok); fill: var(--ok) }\n"
-    ".s2 { color: var(--warn); fill: var(--warn) }\n"
+    ".s2, .degraded .s3 { color: var(--warn); fill: var(--warn) }\n"
     ".s3, .s4 { color: var(--bad); fill: var(--bad) }\n"
-    ".degraded .s3 { color: var(--warn) }\n"
-    ".legend { display: flex; flex-wrap: wrap; gap: .25rem 1.25rem;\n"
-    "  margin-top: 1.5rem }\n"
-    ".legend svg { width: 1rem; height: 1rem; margin-right: .4rem;\n"
-    "  vertical-align: -.1rem }\n"
-    ".band, figure, .axis { margin-right: 3rem }\n"
-    ".band { display: block; width: calc(100% - 3rem); height: 1.5rem;\n"
-    "  margin-top: 1rem }\n"
-    "figure { position: relative; margin-top: .75rem }\n"
-    "figure svg { display: block; width: 100%; height: 2.5rem;\n"
-    "  border: 1px solid var(--line); border-left: 0; overflow: visible;\n"
+    ".c1 { color: #2f7fd8 } .c2 { color: #d9730d } .c3 { color: #a05fd0 }\n"
+    ".c4 { color: #1a9fb0 } .c5 { color: #d8569b }\n"
+    "section { display: grid; gap: .5rem 2.75rem; align-items: center;\n"
+    "  grid-template-columns: minmax(0, 1fr) repeat(2, minmax(0, 3.2fr));\n"
+    "  margin-top: .75rem; padding: .5rem 2.5rem 0 0;\n"
+    "  border-top: 1px solid var(--line) }\n"
+    ".legend { grid-column: 2 / 4; margin-top: -.25rem; font-size: .75rem }\n"
+    "@media (max-width: 50rem) { section { grid-template-columns: 1fr 1fr }\n"
+    "  section > :first-child, .axis :nth-child(3),\n"
+    "  .axis :nth-child(even) { display: none }\n"
+    "  table { font-size: .7rem } th { overflow-wrap: normal }\n"
+    "  .label, .legend { grid-column: 1 / 3 } }\n"
+    "figure { position: relative; margin-top: .35rem }\n"
+    ".band, figure svg { display: block; box-sizing: border-box;\n"
+    "  width: 100%; height: 1.25rem; border: 1px solid var(--line);\n"
+    "  border-left: 0; overflow: visible;\n"
     "  background: repeating-linear-gradient(90deg, var(--line) 0 1px,\n"
     "  transparent 1px 25%) }\n"
+    "figure svg { height: 3.75rem }\n"
     "path { fill: none; stroke: currentColor; stroke-width: 1.5;\n"
     "  stroke-linecap: round; stroke-linejoin: round;\n"
     "  vector-effect: non-scaling-stroke }\n"
-    "figure b { position: absolute; left: 100%; bottom: -.6em;\n"
-    "  padding-left: .5rem; font: .75rem/1.2 system-ui, sans-serif;\n"
+    ".dots { stroke-width: 5 }\n"
+    "figure b { position: absolute; left: 100%; bottom: -.2em;\n"
+    "  padding-left: .4rem; font: .75rem/1 system-ui, sans-serif;\n"
     "  color: var(--soft); white-space: nowrap }\n"
-    "figure b:first-of-type { bottom: calc(2.5rem - .5em) }\n"
+    "figure b:first-of-type { bottom: auto; top: -.1em }\n"
     ".axis { display: flex; justify-content: space-between;\n"
-    "  margin-top: .4rem; font-size: .75rem }\n"
+    "  margin-top: -.3rem; font-size: .75rem }\n"
     ".axis span { width: 0; white-space: nowrap; display: flex;\n"
     "  justify-content: center }\n"
     ".axis :first-child { justify-content: start }\n"
-    ".axis :last-child { justify-content: end }\n"
-    "dl { display: grid; grid-template-columns: 6rem 1fr; gap: .4rem 1rem;\n"
-    "  align-items: baseline }\n"
-    "</style>\n";
+    ".axis :last-child { justify-content: end }\n";
+
+/* A column of charts. Its time axis has four ticks. */
+static const struct {
+	const char *heading, *unit;
+	unsigned unit_s, tick_max; /* tick_max is in units */
+} columns[HISTORY_SPANS] = {
+    [HISTORY_HOUR] = {"Last hour", "min", 60, 15},
+    [HISTORY_DAY] = {"Last 24 hours", "h", 3600, 6},
+};
 
 /* Prints text with HTML metacharacters escaped. */
 static void
@@ -105,13 +128,14 @@ put_mark(FILE *out, enum target_state state)
 }
 
 static void
-put_history(FILE *out, const struct history *d)
+put_row(FILE *out, const struct table_row *row)
 {
-	svg_line_chart(out, d, "Updates per minute", svg_updates);
-	svg_line_chart(out, d, "Latency (ms)", svg_latency);
-	fputs("<p class='axis'><span>24 h</span><span>18 h</span>"
-	      "<span>12 h</span><span>6 h</span><span>now</span></p>\n",
-	    out);
+	fprintf(out, "<tr class='%s'><td>", row->is_target ? "target" : "zone");
+	put_escaped(out, row->name);
+	fprintf(out, "</td><td class='s%d'>", row->severity);
+	put_mark(out, row->severity);
+	fprintf(out, "%s</td><td>%s</td><td>%s</td></tr>\n", row->state,
+	    row->conflicts, row->verified);
 }
 
 static void
@@ -131,8 +155,7 @@ put_paragraph(FILE *out, const char *text)
 }
 
 static void
-put_header(FILE *out, enum daemon_state state, bool is_last,
-    const struct conf *conf, const struct health *h)
+put_header(FILE *out, const struct status_page *p, enum daemon_state state)
 {
 	static const struct {
 		const char *title, *text;
@@ -145,74 +168,140 @@ put_header(FILE *out, enum daemon_state state, bool is_last,
 	    [STATE_DOWN + 1] = {"stopped", "ddns-mux was stopped",
 		TARGET_DISABLED},
 	};
-	unsigned kind = is_last ? STATE_DOWN + 1 : state;
+	unsigned kind = p->is_last ? STATE_DOWN + 1 : state;
 	time_t now = (time_t)wall_s();
-	const char *separator = "<p>";
 	char date[64];
 	struct tm tm;
-	size_t i;
 
+	fprintf(out, "<!DOCTYPE html>\n<html lang='en'><head>\n");
+	fprintf(out, "<title>%s: ddns-mux on ", headings[kind].title);
+	put_escaped(out, p->host);
 	fprintf(out,
-	    "<!DOCTYPE html>\n<html lang='en'><head>\n"
-	    "<title>%s: ddns-mux</title>\n"
-	    "<meta http-equiv='refresh' content='%d'/>\n%s</head><body>\n"
-	    "<header class='%s'><h1>",
-	    headings[kind].title, REFRESH_S, head, headings[kind].title);
+	    "</title>\n<meta http-equiv='refresh' content='%d'/>\n"
+	    "%s<style>\n%s</style>\n</head><body>\n<header class='%s'><h1>",
+	    REFRESH_S, head, style, headings[kind].title);
 	put_mark(out, headings[kind].mark);
-	fprintf(out, "%s</h1>\n", headings[kind].text);
-	/* List only the targets that are not up. */
-	for (i = 0; i < conf->ntargets; i++) {
-		if (h->targets[i].state == TARGET_UP)
-			continue;
-		fputs(separator, out);
-		put_escaped(out, conf->targets[i].name);
-		fprintf(out, " is %s", health_state_name(h->targets[i].state));
-		separator = ", ";
-	}
-	if (separator[0] == ',')
-		fputs("</p>\n", out);
+	fprintf(out, "%s</h1>\n<p>ddns-mux %s on <b>", headings[kind].text,
+	    PACKAGE_VERSION);
+	put_escaped(out, p->host);
 	/* The timestamp lets readers recognise a stale page. */
 	gmtime_r(&now, &tm);
 	strftime(date, sizeof(date), "%e %B %Y, %H:%M:%S UTC", &tm);
-	fprintf(out, "<p class='soft'>ddns-mux, %s</p>\n", date);
+	fprintf(out, "</b>, %s</p></header>\n", date);
+}
+
+static void
+put_table(FILE *out, const struct generation *g, const struct health *h)
+{
+	fprintf(out,
+	    "<div><table>\n"
+	    "<tr><th>%s</th><th>%s</th><th>%s</th><th>%s</th></tr>\n",
+	    table_heading.name, table_heading.state, table_heading.conflicts,
+	    table_heading.verified);
+	table_print_rows(out, g, h, false, put_row);
+	fputs("</table>\n", out);
+	table_print_reasons(out, g, h, put_paragraph);
+	fputs("</div>\n", out);
+}
+
+/* Returns the units between two ticks of a time axis. After a start, the axis
+ * is only as long as necessary, so that the charts are not mostly blank. */
+static unsigned
+tick_units(enum history_span span, uint64_t now_s)
+{
+	return (unsigned)mono_min(
+	    now_s / 4 / columns[span].unit_s + 1, columns[span].tick_max);
+}
+
+static void
+put_axis(FILE *out, enum history_span span, uint64_t now_s)
+{
+	unsigned tick = tick_units(span, now_s), i;
+
+	fprintf(out, "<p class='axis'><span>%u %s ago</span>", 4 * tick,
+	    columns[span].unit);
+	for (i = 3; i > 0; i--)
+		fprintf(out, "<span>%u</span>", i * tick);
+	fputs("<span>now</span></p>\n", out);
+}
+
+/* Prints a row of the grid of charts. */
+static void
+put_line_charts(FILE *out, const char *label,
+    const struct history *const *lines, size_t n,
+    const struct svg_window w[HISTORY_SPANS], svg_value *value)
+{
+	fprintf(out, "<p class='label'>%s</p>\n", label);
+	svg_line_chart(out, lines, n, w[HISTORY_HOUR], value);
+	svg_line_chart(out, lines, n, w[HISTORY_DAY], value);
+}
+
+/* Prints a grid of three columns: label, last hour, last day. Target names
+ * contain no characters that need escaping. */
+static void
+put_charts(FILE *out, const struct status_page *p, const struct conf *conf,
+    const struct health *h)
+{
+	const struct history *lines[1 + CONF_TARGETS_MAX] = {&p->clients};
+	uint64_t now_s = p->clients.sampled_s;
+	struct svg_window w[HISTORY_SPANS];
+	enum history_span span;
+	size_t i;
+
+	fputs("<section><p></p>", out);
+	for (span = HISTORY_HOUR; span < HISTORY_SPANS; span++) {
+		w[span].span = span;
+		w[span].first = HISTORY_POINTS - HISTORY_POINTS *
+						     tick_units(span, now_s) /
+						     columns[span].tick_max;
+		fprintf(out, "<h2>%s <span class='soft'>%s</span></h2>\n",
+		    columns[span].heading,
+		    w[span].first > 0 ? "(since the start)" : "");
+	}
+	for (i = 0; i < conf->ntargets; i++) {
+		lines[i + 1] = &h->targets[i].history;
+		fprintf(
+		    out, "<p class='label'>%s</p>\n", conf->targets[i].name);
+		svg_state_timeline(out, lines[i + 1], w[HISTORY_HOUR]);
+		svg_state_timeline(out, lines[i + 1], w[HISTORY_DAY]);
+	}
+	fputs("<p class='legend soft'>", out);
 	svg_legend(out);
-	fputs("</header>\n", out);
+	fputs("<span>blank: no data</span></p>\n", out);
+	put_line_charts(out, "Updates per minute", lines, 1, w, svg_updates);
+	put_line_charts(out, "Mean latency (ms)", lines, 1 + conf->ntargets, w,
+	    svg_latency);
+	fputs("<p class='label'></p>\n", out);
+	put_axis(out, HISTORY_HOUR, now_s);
+	put_axis(out, HISTORY_DAY, now_s);
+	fputs("<p class='legend'>", out);
+	for (i = 0; i <= conf->ntargets; i++)
+		fprintf(out, "<span class='c%u'>&#9679; %s</span>\n",
+		    svg_colour(i),
+		    i == 0 ? "clients" : conf->targets[i - 1].name);
+	fputs("</p></section>\n", out);
+}
+
+void
+status_page_init(struct status_page *p)
+{
+	/* The last byte stays NUL if the name is truncated. */
+	if (gethostname(p->host, sizeof(p->host) - 1) == -1)
+		p->host[0] = '\0';
 }
 
 void
 status_page_print(FILE *out, const struct status_page *p,
     const struct status *v, const struct supervisor *s, const struct health *h)
 {
-	const struct conf *conf = s->current->conf;
-	char age[AGE_TEXT_MAX], address[CONF_ADDRESS_TEXT_MAX];
-	char polls[HEALTH_RECENT_POLLS + 1];
-	size_t i;
-
-	put_header(out, v->state, p->is_last, conf, h);
-	for (i = 0; i < conf->ntargets; i++) {
-		const struct target_health *t = &h->targets[i];
-
-		fputs("<section><h2>", out);
-		put_mark(out, t->state);
-		put_escaped(out, conf->targets[i].name);
-		fprintf(out, "</h2>\n<p>%s for %s</p>\n",
-		    health_state_name(t->state), age_since(t->since_s, age));
-		status_describe_target(
-		    out, s->current, h, i, false, put_paragraph);
-		fprintf(out,
-		    "<p class='soft'>%s, recent polls <code>%s</code> "
-		    "(+ response, . none)</p>\n",
-		    conf_target_address(&conf->targets[i], address),
-		    status_recent_polls(t, polls));
-		svg_state_timeline(out, &t->history);
-		put_history(out, &t->history);
-		fputs("</section>\n", out);
-	}
-	fputs("<section><h2>Clients</h2>\n", out);
-	put_history(out, &p->clients);
-	fputs("</section>\n<section><dl>\n", out);
+	put_header(out, p, v->state);
+	fputs("<main>", out);
+	put_table(out, s->current, h);
+	fputs("<dl>\n", out);
 	status_describe_daemon(out, v, s, put_line);
-	fputs("</dl></section>\n</body></html>\n", out);
+	fputs("</dl></main>\n", out);
+	put_charts(out, p, s->current->conf, h);
+	fputs("</body></html>\n", out);
 }
 
 void
@@ -220,7 +309,7 @@ status_page_tick(
     struct status_page *p, const struct supervisor *s, struct health *h)
 {
 	bool is_last = s->state == SUPERVISOR_STOPPING;
-	uint64_t now_us = mono_us();
+	uint64_t now_us = mono_us(), now_s;
 	const struct conf *conf;
 	struct totals *sum;
 	struct status v;
@@ -241,11 +330,13 @@ status_page_tick(
 	if (sum == NULL)
 		return;
 	conf = s->current->conf;
-	for (i = 0; i < conf->ntargets; i++)
-		history_sample(&h->targets[i].history, now_us / 1000000,
-		    (uint8_t)h->targets[i].state, sum->targets[i].responses);
-	history_sample(&p->clients, now_us / 1000000, 0, sum->worker.responses);
 	status_read(&v, s, sum, h);
+	/* Round up, so that even the first sample covers some time. */
+	now_s = v.uptime_s + 1;
+	for (i = 0; i < conf->ntargets; i++)
+		history_sample(&h->targets[i].history, now_s,
+		    (uint8_t)h->targets[i].state, sum->targets[i].responses);
+	history_sample(&p->clients, now_s, 0, sum->worker.responses);
 	out = out_file_begin(conf->status_page);
 	if (out != NULL)
 		status_page_print(out, p, &v, s, h);

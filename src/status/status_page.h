@@ -10,14 +10,17 @@
 #include "parent/out_file.h"
 #include "status/status.h"
 
-/* Must be zero-initialised. */
+/* The state of the page between writes. */
 struct status_page {
+	char host[256]; /* the name of this host */
 	struct out_file file;
 	uint32_t changes; /* health.changes at the last write */
 	bool is_last; /* set by the final write, at shutdown */
 	struct history clients; /* responses to all clients */
 };
 
+/* Initialises p, which must be zeroed. */
+void status_page_init(struct status_page *p);
 /* Samples the history and writes the page every 10 s, on a target state change
  * and at shutdown, but only if health_is_known(). Call at least once a
  * second. */

@@ -317,6 +317,7 @@ repair_target(struct run *run, size_t t)
 	    .arg = run};
 
 	publish_progress(&r);
+	run->pass->status[t].missed_updates = 0;
 	if (f->deleted > DELETIONS_ALLOWED &&
 	    f->deleted > run->diff.nnames[t] / 10) {
 		session_fail(run->session, t,

@@ -369,6 +369,15 @@ sync_missed(struct sync_zone *z, uint32_t targets)
 		wakeup_signal(&z->sync->wakeup);
 }
 
+void
+sync_count_missed(struct sync_zone *z, uint32_t targets)
+{
+	size_t t;
+
+	TARGETS_FOREACH (t, targets & z->targets)
+		z->status[t].missed_updates++;
+}
+
 bool
 sync_is_verified(const struct sync_zone *z, uint32_t targets)
 {

@@ -42,6 +42,8 @@ struct sync_zone *sync_find(struct sync *s, const struct name *zone);
 /* Marks targets that may be missing an update of the zone as unverified,
  * and schedules a pass. */
 void sync_missed(struct sync_zone *z, uint32_t targets);
+/* Counts, for the status, a finished update that these targets have missed. */
+void sync_count_missed(struct sync_zone *z, uint32_t targets);
 /* Returns whether all of these targets are in sync, without conflicts. */
 bool sync_is_verified(const struct sync_zone *z, uint32_t targets);
 /* Returns whether a pass has set each of these targets to SYNC_BEHIND or

@@ -40,6 +40,8 @@ enum sync_state {
 struct sync_status {
 	_Atomic uint32_t state; /* enum sync_state, set by a pass */
 	_Atomic uint32_t pending; /* number of names to be repaired */
+	/* Updates applied only elsewhere since the last comparison. */
+	_Atomic uint32_t missed_updates;
 	_Atomic uint32_t conflicts; /* number of names in conflict */
 	_Atomic uint64_t repaired; /* total number of names repaired */
 	_Atomic uint64_t pass_us; /* start of the last pass that has ended */

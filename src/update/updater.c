@@ -682,6 +682,8 @@ updater_run(
 		order_leave(&up->order, u->names);
 		TAILQ_REMOVE(&up->updates, u, link);
 		up->ndecided--;
+		if (u->zone != NULL && u->applied != 0)
+			sync_count_missed(u->zone, ~u->applied);
 		up->setup.release(up->setup.arg, u);
 	}
 	return due_us;

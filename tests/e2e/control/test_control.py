@@ -52,12 +52,10 @@ def test_status_reports_a_healthy_daemon(controlled):
     text = daemon.ctl()
     assert "state      OK" in text
     assert "workers    2 of 2, 0 restarts" in text
-    assert re.search(r"(?m)^\+ one .* \++ +up for \d+ seconds?$", text)
+    assert re.search(r"(?m)^one \(127\S+\) +up for \d+ seconds?$", text)
     found = json.loads(daemon.ctl("--json", "status"))
     assert found["state"] == "OK" and found["accepted"] == 1
     assert [t["state"] for t in found["targets"]] == ["up", "up"]
-    explained = daemon.ctl("-v")
-    assert len(explained.splitlines()) > len(text.splitlines())
 
 
 def test_status_shows_health_without_traffic(start, targets):
@@ -68,7 +66,7 @@ def test_status_shows_health_without_traffic(start, targets):
     found = json.loads(daemon.ctl("status", "--json", status=1))
     assert [t["state"] for t in found["targets"]] == ["up", "up", "down"]
     assert found["p50_s"] is None
-    assert re.search(r"(?m)^x three .* down for \d seconds?\n +unreachable",
+    assert re.search(r"(?m)^three .* down for \d+ seconds?\n\nthree: unreach",
                      daemon.ctl("status", status=1))
 
 
@@ -146,6 +144,35 @@ def test_wait_finds_a_conflict_and_status_explains_it(synced, pair):
     assert f'zone_state{{target="mem-2",zone="{zone["zone"]}"}} 2\n' \
         in daemon.ctl("stats", "--prometheus")
     assert f"zone {zone['zone']} on mem-2\n" in daemon.ctl("stats")
+
+
+def test_status_counts_the_updates_that_a_down_target_misses(synced, pair):
+    daemon = synced(pair)
+    pair[1].stop()
+    for name in "abc":
+        add(daemon.tcp[1], wire.GOLDEN_KEY, name)
+    row = rf"mem-2 .* down .*\n(  .*\n)*  {kea_updates.FORWARD}\.? +3 updates"
+    wait_for(lambda: re.search(row, daemon.ctl(status=None)), "not counted")
+    daemon.ctl("reload")
+    assert [z["missed_updates"] for z in zones(daemon).values()] == [0, 3]
+    pair[1].start()
+    daemon.ctl("wait")
+    assert zones(daemon)["mem-2"]["missed_updates"] == 0
+    daemon.wait_log("mem-2: 3 names repaired")
+
+
+def test_status_fits_80_columns(start):
+    """With the longest names, an IPv6 address, and many zones."""
+    long_zone = ".".join(["z" * 59] * 3) + "."
+    names = [long_zone, *(f"z{n}.test." for n in range(20))]
+    target = dict(fake.closed("t").config(), name="t" * 63, address="[::1]:1")
+    daemon = start([target], control_socket=True, sync_zones=names)
+    short, full = daemon.ctl(status=2), daemon.ctl("-v", status=2)
+    for text in short, full, daemon.ctl("wait", "--timeout", "0", status=1):
+        assert max(map(len, text.splitlines())) <= 80, text
+    assert re.search(r"\n  21 zones +unverified +0  never\n", short)
+    assert all(name in "".join(full.split()) for name in names)
+    assert "t" * 63 + " ([::1]:1)" in full
 
 
 def test_missed_update_shows_and_survives_a_reload(synced, pair):

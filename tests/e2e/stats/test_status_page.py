@@ -4,6 +4,7 @@ import html
 import os
 import pathlib
 import re
+import socket
 import subprocess
 import xml.etree.ElementTree
 
@@ -27,10 +28,12 @@ function look(frame) {
   const page = frame.contentDocument, wide = page.documentElement.clientWidth;
   const out = [...page.body.querySelectorAll('*')].filter(e => {
     const r = e.getBoundingClientRect();
-    return r.left < 0 || r.right > wide + 0.5 });
+    return r.width > 0 && (r.left < 0 || r.right > wide + 0.5) });
   const paper = frame.contentWindow.getComputedStyle(page.body);
+  const high = [...page.querySelectorAll('main p')].reduce(
+    (rest, reason) => rest - reason.offsetHeight, page.body.offsetHeight);
   said.push(`width=${wide} out=${out.map(e => e.outerHTML.slice(0, 80))}` +
-    ` scripts=${page.scripts.length} high=${page.body.offsetHeight > 500}` +
+    ` scripts=${page.scripts.length} fits=${high <= 720}` +
     ` on=${paper.backgroundColor}`);
   document.title = said.sort().join('|');
 }
@@ -38,8 +41,8 @@ function look(frame) {
 """
 FRAME = """<iframe width={} height=1480 frameborder=0 onload="look(this)"
 style="color-scheme: {}" src="{}"></iframe>"""
-BACKGROUNDS = {(1000, "dark"): "rgb(20, 24, 28)",
-               (1000, "light"): "rgb(255, 255, 255)",
+BACKGROUNDS = {(1280, "dark"): "rgb(20, 24, 28)",
+               (1280, "light"): "rgb(255, 255, 255)",
                (360, "light"): "rgb(255, 255, 255)"}
 
 
@@ -51,7 +54,7 @@ def fixture_page(start, pair, tmp_path):
                 kea_updates.FORWARD)
     daemon = start([*pair, fake.closed("three").config(zones="other.test")],
                    status_page=str(path), sync_zones=[kea_updates.FORWARD],
-                   require_confirmation="available")
+                   require_confirmation="available", control_socket=True)
     wait_for(lambda: path.exists() and path.read_text().count("differs") == 2,
              "the conflict is not shown", LIMIT)
     return daemon, path
@@ -62,21 +65,29 @@ def test_page_is_well_formed_and_escaped(page):
     daemon, path = page
     text = path.read_text("ascii")
     tree = xml.etree.ElementTree.fromstring(text)
-    assert tree.find("head/title").text == "degraded: ddns-mux"
+    assert tree.find("head/title").text == \
+        f"degraded: ddns-mux on {socket.gethostname()}"
     assert {e.tag for e in tree.iter()}.isdisjoint(
         {"script", "iframe", "a", "img", "form"})
     shown = "".join(tree.itertext())
     assert "<script>document" in shown and "</script>.&lt<b>." in shown
-    states = [[e.get("class") for e in section.iter("rect")][-1]
-              for section in tree.findall("body/section")[:3]]
-    assert states == ["s2", "s2", "s4"]
+    # Each target has a timeline of the hour and one of the day.
+    states = [band.findall("rect")[-1].get("class")
+              for band in tree.findall("body/section/svg")]
+    assert states == ["s2", "s2", "s2", "s2", "s4", "s4"]
+    assert tree.find("body/section/figure//path[@class='dots']").get("d")
+    assert "4 min ago" in shown and "4 h ago" in shown
+    table = daemon.ctl(status=1).split("\n\n")[1].splitlines()
+    assert [row[0].text.split()[0] for row in tree.iter("tr")] == [
+        line.split()[0] for line in table]
     assert path.stat().st_mode & 0o777 == 0o644
     daemon.stop()
-    assert "<title>stopped: ddns-mux</title>" in path.read_text()
+    assert "<title>stopped: ddns-mux on " in path.read_text()
 
 
 def test_page_fits_a_narrow_browser(page, tmp_path):
-    """Nothing overflows and no script runs. To keep a screenshot, set
+    """Nothing overflows, no script runs, and three targets fit on a desktop
+    screen, apart from the long reasons. To keep a screenshot, set
     DDNS_MUX_PICTURES to a directory."""
     viewer = tmp_path / "look.html"
     viewer.write_text(VIEWER + "".join(
@@ -86,11 +97,12 @@ def test_page_fits_a_narrow_browser(page, tmp_path):
     done = subprocess.run(
         ["chromium-headless-shell", "--no-sandbox", "--disable-gpu",
          "--allow-file-access-from-files", f"--user-data-dir={tmp_path}/user",
-         "--hide-scrollbars", "--window-size=2400,1500",
+         "--hide-scrollbars", "--window-size=3000,1500",
          f"--screenshot={screenshot}", "--dump-dom", f"file://{viewer}"],
         capture_output=True, text=True, timeout=120, check=True)
     title = re.search("(?s)<title>(.*?)</title>", done.stdout)[1]
     assert html.unescape(title).split("|") == [
-        f"width={width} out= scripts=0 high=true on={colour}"
+        f"width={width} out= scripts=0 fits={str(width > 360).lower()} "
+        f"on={colour}"
         for (width, _), colour in BACKGROUNDS.items()]
     assert screenshot.stat().st_size > 10000

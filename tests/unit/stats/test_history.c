@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * Tests the 24-hour history. Each point keeps the worst state of its interval.
+ * Tests the history. Each point keeps the worst state of its interval.
  */
 #include "stats/history.h"
 #include "hex.h"
 
-#define START UINT64_C(7000000)
+#define INTERVAL_S (3600 / HISTORY_POINTS)
+#define LAST (HISTORY_POINTS - 1)
 
 static struct history history;
 static uint64_t responses[RESPONSES_COUNT];
@@ -27,58 +28,56 @@ add_responses(uint64_t n, uint64_t us)
 }
 
 static const struct history_point *
-newest(void)
+hour(unsigned i)
 {
-	return history_point(&history, HISTORY_POINTS - 1);
+	return history_point(&history, HISTORY_HOUR, i);
 }
 
 static void
 test_point_aggregates_samples(void **state)
 {
-	uint64_t at = START - START % HISTORY_INTERVAL_S + 100;
-
 	(void)state;
-	add_responses(1000, 7); /* before the first sample */
-	history_sample(&history, at, 1, responses);
-	assert_int_equal(newest()->responses, 0);
-	add_responses(30, 1000);
-	history_sample(&history, at + 10, 4, responses);
+	add_responses(30, 1000); /* before the first sample */
+	history_sample(&history, 1, 4, responses);
+	assert_int_equal(hour(LAST)->responses, 30);
 	add_responses(10, 5000);
-	history_sample(&history, at + 20, 2, responses);
-	assert_int_equal(newest()->state, 4);
-	assert_int_equal(newest()->responses, 40);
-	assert_int_equal(newest()->seconds, 20);
-	assert_int_equal(newest()->mean_us, 2000);
+	history_sample(&history, 20, 2, responses);
+	assert_int_equal(hour(LAST)->state, 4);
+	assert_int_equal(hour(LAST)->responses, 40);
+	assert_int_equal(hour(LAST)->seconds, 20);
+	assert_int_equal(hour(LAST)->sum_us, 80000);
+	/* Nothing is lost between two intervals. */
+	add_responses(5, 1000);
+	history_sample(&history, INTERVAL_S, 1, responses);
+	assert_int_equal(hour(LAST)->responses, 5);
+	assert_int_equal(
+	    history_point(&history, HISTORY_DAY, LAST)->responses, 45);
 	/* The counters of a re-added target restart at 0. */
 	memset(responses, 0, sizeof(responses));
-	history_sample(&history, at + 30, 1, responses);
-	assert_int_equal(newest()->responses, 0);
-	assert_int_equal(newest()->mean_us, 0);
+	history_sample(&history, INTERVAL_S + 10, 1, responses);
+	assert_int_equal(hour(LAST)->responses, 5);
 }
 
 static void
 test_ring_wraps_and_clears_gaps(void **state)
 {
-	unsigned i;
+	uint64_t i;
 
 	(void)state;
 	for (i = 0; i < 3 * HISTORY_POINTS; i++)
-		history_sample(&history, START + i * HISTORY_INTERVAL_S,
-		    (uint8_t)(i / HISTORY_POINTS + 1), responses);
+		history_sample(&history, i * INTERVAL_S,
+		    (uint8_t)(3 - i / HISTORY_POINTS), responses);
 	for (i = 0; i < HISTORY_POINTS; i++)
-		assert_int_equal(history_point(&history, i)->state, 3);
+		assert_int_equal(hour((unsigned)i)->state, 1);
 	/* A suspended host leaves a gap. */
-	history_sample(&history,
-	    START + (3 * HISTORY_POINTS + 1) * HISTORY_INTERVAL_S, 1,
-	    responses);
-	assert_int_equal(newest()->state, 1);
-	assert_int_equal(history_point(&history, HISTORY_POINTS - 2)->state, 0);
-	assert_int_equal(history_point(&history, HISTORY_POINTS - 3)->state, 3);
-	history_sample(&history,
-	    START + 9 * HISTORY_POINTS * HISTORY_INTERVAL_S, 2, responses);
-	for (i = 0; i < HISTORY_POINTS - 1; i++)
-		assert_int_equal(history_point(&history, i)->state, 0);
-	assert_int_equal(newest()->state, 2);
+	history_sample(&history, 3 * 3600 + INTERVAL_S, 2, responses);
+	assert_int_equal(hour(LAST)->state, 2);
+	assert_int_equal(hour(LAST - 1)->state, 0);
+	assert_int_equal(hour(LAST - 2)->state, 1);
+	history_sample(&history, 9 * 3600, 2, responses);
+	for (i = 0; i < LAST; i++)
+		assert_int_equal(hour((unsigned)i)->state, 0);
+	assert_int_equal(hour(LAST)->state, 2);
 }
 
 int

@@ -28,10 +28,10 @@ fill_history(
 	uint64_t responses[RESPONSES_COUNT] = {0}, at;
 	unsigned i, n, seed = phase;
 
-	for (i = 0; i <= 1440; i++) {
-		at = site->now_s - (1440 - i) * 60;
+	for (i = 0; i <= 2880; i++) {
+		at = site->now_s - (2880 - i) * 30;
 		seed = seed * 1103515245 + 12345;
-		n = 3 + i * (1440 - i) / 40000 + (seed >> 16) % 8;
+		n = 3 + i * (2880 - i) / 160000 + (seed >> 16) % 8;
 		responses[RESPONSES_BUCKET + 3] += n;
 		responses[RESPONSES_SUM_US] +=
 		    (uint64_t)n * (900 + 300 * phase + (seed >> 20) % 900);
@@ -43,17 +43,11 @@ static void
 set_state(struct site *site, size_t i, enum target_state state, unsigned s)
 {
 	struct target_health *t = &site->health.targets[i];
-	struct history_point *p;
+	const uint64_t responses[RESPONSES_COUNT] = {0};
 
 	t->state = state;
 	t->since_s = wall_s() - s;
-	for (; s > 0; s -= s < 600 ? s : 600) {
-		p = &t->history.points[(site->now_s - s) / HISTORY_INTERVAL_S %
-				       HISTORY_POINTS];
-		p->state = (uint8_t)state;
-		if (state == TARGET_DOWN)
-			p->responses = 0;
-	}
+	history_sample(&t->history, site->now_s, (uint8_t)state, responses);
 }
 
 static void
@@ -78,7 +72,8 @@ site_new(void)
 	size_t i;
 
 	assert_non_null(site);
-	site->now_s = 1000 * HISTORY_INTERVAL_S + 400;
+	site->now_s = 86410;
+	strlcpy(site->page.host, "<dhcp-1>", sizeof(site->page.host));
 	conf->state_dir = none;
 	conf->workers = 2;
 	conf->require_confirmation = CONFIRM_ALL;
@@ -94,8 +89,6 @@ site_new(void)
 		    conf->targets[i].name, CONF_NAME_MAX, "pdns-%zu", i + 1);
 		assert_true(addr_parse(i == 0 ? "192.0.2.11" : "[2001:db8::12]",
 		    53, &conf->targets[i].addr));
-		t->responses = 0xff;
-		t->nresponses = 8;
 		t->is_known = true;
 		fill_history(site, &t->history, (unsigned)i + 1, TARGET_UP);
 		set_state(site, i, TARGET_UP, 500000);
@@ -149,15 +142,19 @@ test_shows_ok_and_stopped(void **state)
 
 	(void)state;
 	/* A short outage earlier in the day. */
-	site->health.targets[1].history.points[20].state = TARGET_DOWN;
+	site->health.targets[1].history.points[HISTORY_DAY][20].state =
+	    TARGET_DOWN;
 	text = render(site, "good", STATE_OK);
-	check_contains(text, "<title>OK: ddns-mux</title>");
+	check_contains(text, "<title>OK: ddns-mux on &#60;dhcp-1&#62;<");
+	check_contains(text, "ddns-mux " PACKAGE_VERSION " on ");
 	check_contains(text, "up for 5 days");
+	check_contains(text, "60 min ago");
+	check_contains(text, "24 h ago");
 	assert_null(strstr(text, "equal"));
 	free(text);
 	site->page.is_last = true;
 	text = render(site, "stopped", STATE_DOWN);
-	check_contains(text, "<title>stopped: ddns-mux</title>");
+	check_contains(text, "<title>stopped: ddns-mux on ");
 	free(text);
 	free(site);
 }
@@ -171,14 +168,14 @@ test_shows_one_target_down(void **state)
 
 	(void)state;
 	set_state(site, 1, TARGET_DOWN, 42);
-	t->responses = 0xf8;
 	t->last.steps[PROBE_QUERY] =
 	    (struct probe_step){.is_done = true, .cause = TSTAT_TIMEOUT};
-	set_zone(site, SYNC_UNVERIFIED, "");
+	set_zone(site, SYNC_FAILED, "connection refused");
 	text = render(site, "rebooting", STATE_DEGRADED);
 	check_contains(text, "down for 4");
-	check_contains(
-	    text, "example.org.: unverified, last verified 1 hour ago");
+	check_contains(text, "unverified</td><td>0</td><td>1 hour ago");
+	check_contains(text, "<p>pdns-2: timeout");
+	assert_null(strstr(text, "connection refused"));
 	free(text);
 	free(site);
 }
@@ -195,8 +192,7 @@ test_shows_pending_repairs(void **state)
 	set_zone(site, SYNC_BEHIND, "");
 	site->zone.pending = 412;
 	text = render(site, "behind", STATE_DEGRADED);
-	check_contains(text, "pdns-2 is not in sync");
-	check_contains(text, "behind, 412 to repair");
+	check_contains(text, "412 names behind");
 	free(text);
 	free(site);
 }
@@ -238,13 +234,12 @@ test_shows_all_targets_down(void **state)
 	(void)state;
 	for (i = 0; i < 2; i++) {
 		set_state(site, i, TARGET_DOWN, 1300 + 60 * (unsigned)i);
-		site->health.targets[i].responses = 0;
 		site->health.targets[i].last.steps[PROBE_QUERY] =
 		    (struct probe_step){
 			.is_done = true, .cause = TSTAT_UNREACHABLE};
 	}
 	text = render(site, "down", STATE_DOWN);
-	check_contains(text, "<title>down: ddns-mux</title>");
+	check_contains(text, "<title>down: ddns-mux on ");
 	free(text);
 	free(site);
 }

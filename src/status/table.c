@@ -1,0 +1,213 @@
+/* SPDX-License-Identifier: ISC */
+#include "status/table.h"
+
+#include <inttypes.h>
+
+#include "base/json.h"
+#include "base/mono.h"
+#include "dns/text.h"
+#include "status/age.h"
+
+#define ZONES_LISTED_MAX 8
+#define CELL_MAX 64
+
+const struct table_row table_heading = {.is_target = true,
+    .name = "target / zone",
+    .state = "state",
+    .conflicts = "conflicts",
+    .verified = "last verified"};
+
+static const char *const zone_states[] = {
+    "unverified", "in sync", "conflict", "behind", "failed"};
+
+/* Returns the zone's state. A failure to read a zone from a target that is down
+ * or disabled says nothing about the zone. */
+static enum sync_state
+zone_state(const struct report_zone *z, const struct health *h)
+{
+	return z->state == SYNC_FAILED &&
+		       h->targets[z->target].state >= TARGET_DOWN
+		   ? SYNC_UNVERIFIED
+		   : (enum sync_state)z->state;
+}
+
+/* Says how far the zone is behind if that is known, or else names its state. */
+static const char *
+zone_state_text(
+    const struct report_zone *z, enum sync_state state, char text[CELL_MAX])
+{
+	uint64_t n = z->missed_updates > 0 ? z->missed_updates : z->pending;
+
+	if (n == 0 || state == SYNC_IN_SYNC || state == SYNC_CONFLICT)
+		return zone_states[state];
+	snprintf(text, CELL_MAX, "%" PRIu64 " %s%s behind", n,
+	    z->missed_updates > 0 ? "update" : "name", n == 1 ? "" : "s");
+	return text;
+}
+
+static void
+print_zone(FILE *out, const char *name, const struct report_zone *z,
+    enum sync_state state,
+    void (*print)(FILE *out, const struct table_row *row))
+{
+	char text[CELL_MAX], conflicts[CELL_MAX], age[AGE_TEXT_MAX];
+	char verified[CELL_MAX] = "never";
+	struct table_row row = {.severity = TARGET_OUT_OF_SYNC,
+	    .name = name,
+	    .state = zone_state_text(z, state, text),
+	    .conflicts = conflicts,
+	    .verified = verified};
+
+	if (state == SYNC_IN_SYNC)
+		row.severity = TARGET_UP;
+	else if (state == SYNC_CONFLICT || state == SYNC_FAILED)
+		row.severity = TARGET_REFUSING;
+	snprintf(conflicts, sizeof(conflicts), "%" PRIu64, z->conflicts);
+	if (z->verified_s != 0)
+		snprintf(verified, sizeof(verified), "%s ago",
+		    age_since(z->verified_s, age));
+	print(out, &row);
+}
+
+static void
+print_zones(FILE *out, const struct generation *g, const struct health *h,
+    size_t target, bool is_full,
+    void (*print)(FILE *out, const struct table_row *row))
+{
+	/* The shared rows, by state. They show the oldest verification. */
+	struct report_zone shared[SYNC_IN_SYNC + 1] = {
+	    {.verified_s = UINT64_MAX}, {.verified_s = UINT64_MAX}};
+	size_t count[SYNC_IN_SYNC + 1] = {0};
+	const struct report_zone *z;
+	char name[NAME_TEXT_MAX];
+	enum sync_state state;
+
+	for (z = g->zones; z < g->zones + g->nzones; z++) {
+		if (z->target != target)
+			continue;
+		state = zone_state(z, h);
+		if (is_full || state > SYNC_IN_SYNC ||
+		    z->missed_updates + z->pending + z->conflicts > 0) {
+			print_zone(
+			    out, name_text(z->name, name), z, state, print);
+			continue;
+		}
+		count[state]++;
+		shared[state].verified_s =
+		    mono_min(shared[state].verified_s, z->verified_s);
+	}
+	for (state = SYNC_UNVERIFIED; state <= SYNC_IN_SYNC; state++) {
+		snprintf(name, sizeof(name), "%zu zone%s", count[state],
+		    count[state] == 1 ? "" : "s");
+		if (count[state] > 0)
+			print_zone(out, name, &shared[state], state, print);
+	}
+}
+
+void
+table_print_rows(FILE *out, const struct generation *g, const struct health *h,
+    bool is_full, void (*print)(FILE *out, const struct table_row *row))
+{
+	char address[CONF_ADDRESS_TEXT_MAX];
+	char name[CONF_NAME_MAX + sizeof(address) + 3];
+	char state[CELL_MAX], age[AGE_TEXT_MAX];
+	struct table_row row = {.is_target = true,
+	    .name = name,
+	    .state = state,
+	    .conflicts = "",
+	    .verified = ""};
+	size_t i;
+
+	is_full |= g->conf->sync_zones.count <= ZONES_LISTED_MAX;
+	for (i = 0; i < g->conf->ntargets; i++) {
+		const struct conf_target *conf = &g->conf->targets[i];
+		const struct target_health *t = &h->targets[i];
+
+		/* The rows of its zones show whether a target is in sync. */
+		row.severity =
+		    health_is_serving(t->state) ? TARGET_UP : t->state;
+		snprintf(name, sizeof(name), "%s (%s)", conf->name,
+		    conf_target_address(conf, address));
+		snprintf(state, sizeof(state),
+		    t->since_s != 0 ? "%s for %s" : "%s",
+		    health_state_name(row.severity),
+		    age_since(t->since_s, age));
+		print(out, &row);
+		print_zones(out, g, h, i, is_full, print);
+	}
+}
+
+/* Prints a reason, if there is one. zone is NULL for the target as a whole. */
+static void
+print_reason(FILE *out, const struct conf_target *target,
+    const struct name *zone, const char *reason,
+    void (*print)(FILE *out, const char *text))
+{
+	char buf[CONF_NAME_MAX + 2 + HEALTH_TEXT_MAX], name[NAME_TEXT_MAX];
+	struct sbuf text;
+
+	if (reason[0] == '\0')
+		return;
+	sbuf_init(&text, buf, sizeof(buf));
+	sbuf_add(&text, target->name);
+	if (zone != NULL)
+		sbuf_addf(&text, ", zone %s", name_text(zone, name));
+	sbuf_addf(&text, ": %s", reason);
+	print(out, buf);
+}
+
+void
+table_print_reasons(FILE *out, const struct generation *g,
+    const struct health *h, void (*print)(FILE *out, const char *text))
+{
+	const struct conf_target *targets = g->conf->targets;
+	const struct report_zone *z;
+	char buf[HEALTH_TEXT_MAX];
+	size_t i;
+
+	for (i = 0; i < g->conf->ntargets; i++)
+		print_reason(out, &targets[i], NULL,
+		    health_reason(&h->targets[i], buf), print);
+	for (z = g->zones; z < g->zones + g->nzones; z++) {
+		if (zone_state(z, h) == z->state)
+			print_reason(out, &targets[z->target], z->name,
+			    z->reason, print);
+	}
+}
+
+void
+table_print_json(FILE *out, const struct generation *g, const struct health *h)
+{
+	const struct conf_target *targets = g->conf->targets;
+	char text[HEALTH_TEXT_MAX];
+	size_t i;
+
+	fputs("\"targets\": [", out);
+	for (i = 0; i < g->conf->ntargets; i++) {
+		const struct target_health *t = &h->targets[i];
+
+		json_print(out,
+		    i > 0 ? ", {\"name\": " : "{\"name\": ", targets[i].name);
+		json_print(out,
+		    ", \"address\": ", conf_target_address(&targets[i], text));
+		json_print(out, ", \"state\": ", health_state_name(t->state));
+		json_print(out, ", \"reason\": ", health_reason(t, text));
+		fprintf(out, ", \"changed_at\": %" PRIu64 "}", t->since_s);
+	}
+	fputs("], \"zones\": [", out);
+	for (i = 0; i < g->nzones; i++) {
+		const struct report_zone *z = &g->zones[i];
+
+		json_print(out, i > 0 ? ", {\"zone\": " : "{\"zone\": ",
+		    name_text(z->name, text));
+		json_print(out, ", \"target\": ", targets[z->target].name);
+		json_print(out, ", \"state\": ", zone_states[z->state]);
+		json_print(out, ", \"reason\": ", z->reason);
+		fprintf(out, ", \"pending\": %" PRIu64, z->pending);
+		fprintf(
+		    out, ", \"missed_updates\": %" PRIu64, z->missed_updates);
+		fprintf(out, ", \"conflicts\": %" PRIu64, z->conflicts);
+		fprintf(out, ", \"verified_at\": %" PRIu64 "}", z->verified_s);
+	}
+	fputc(']', out);
+}

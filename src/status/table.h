@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * The table of targets and their synced zones, and the reasons below it.
+ * "ddns-muxctl status" and the status page differ only in how they print it.
+ * Threads: the parent's only thread.
+ */
+#ifndef STATUS_TABLE_H
+#define STATUS_TABLE_H
+
+#include <stdio.h>
+
+#include "status/health.h"
+
+/* A row for a target, or for one or more of its zones. A cell may be "". */
+struct table_row {
+	bool is_target;
+	enum target_state severity; /* for the icon and the colour */
+	const char *name, *state, *conflicts, *verified;
+};
+
+/* The column headings. */
+extern const struct table_row table_heading;
+
+/* Calls print() for each target, followed by its zones. If there are more than
+ * eight synced zones, and unless is_full, a target's zones share a row if they
+ * are in sync, and another one if they are merely unverified. */
+void table_print_rows(FILE *out, const struct generation *g,
+    const struct health *h, bool is_full,
+    void (*print)(FILE *out, const struct table_row *row));
+/* Calls print() for each target and zone whose state has a known cause. */
+void table_print_reasons(FILE *out, const struct generation *g,
+    const struct health *h, void (*print)(FILE *out, const char *text));
+/* Prints the JSON members "targets" and "zones", without enclosing braces. */
+void table_print_json(
+    FILE *out, const struct generation *g, const struct health *h);
+
+#endif
