@@ -52,13 +52,18 @@ _ddns_muxctl()
 		    $(_ddns_muxctl_zones "${socket[@]}") --json"
 		;;
 	sync)
-		words='--from --name --dry-run --yes'
+		words='--from --name --dry-run --json --yes'
 		((COMP_CWORD == i + 1)) &&
 		    words=$(_ddns_muxctl_zones "${socket[@]}")
 		;;
-	disable | enable | probe | wait)
+	disable | enable)
 		((COMP_CWORD == i + 1)) &&
 		    words=$(_ddns_muxctl_targets "${socket[@]}")
+		;;
+	probe | wait)
+		words=--json
+		((COMP_CWORD == i + 1)) &&
+		    words+=" $(_ddns_muxctl_targets "${socket[@]}")"
 		;;
 	log-level)
 		((COMP_CWORD == i + 1)) &&
@@ -69,7 +74,8 @@ _ddns_muxctl()
 		    words='hmac-sha256 hmac-sha384 hmac-sha512 hmac-sha224'
 		;;
 	status) words='--json -v' ;;
-	stats) words=--prometheus ;;
+	stats) words='--json --prometheus' ;;
+	watch) words=--json ;;
 	esac
 	mapfile -t COMPREPLY < <(compgen -W "$words" -- "$word")
 }

@@ -5,15 +5,19 @@
 
 #include <stdio.h>
 
-/* Prints prefix verbatim, then text (printable ASCII) as a JSON string. */
+/* Prints prefix verbatim, then text as a JSON string. Bytes other than
+ * printable ASCII are escaped as the code point of the same value. */
 static inline void
 json_print(FILE *out, const char *prefix, const char *text)
 {
 	fprintf(out, "%s\"", prefix);
 	for (; *text != '\0'; text++) {
-		if (*text == '"' || *text == '\\')
-			fputc('\\', out);
-		fputc(*text, out);
+		if (*text < ' ' || *text > '~')
+			fprintf(out, "\\u%04x", (unsigned char)*text);
+		else if (*text == '"' || *text == '\\')
+			fprintf(out, "\\%c", *text);
+		else
+			fputc(*text, out);
 	}
 	fputc('"', out);
 }

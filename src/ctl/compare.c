@@ -25,7 +25,7 @@ compare_zone(struct compare *c, const struct name *zone)
 		return;
 	status = comparison_run(s, &diff, conf_max_timeout_us(s->conf));
 	if (c->is_json) {
-		fputs(c->nzones > 0 ? ",\n" : "", stdout);
+		fputs(c->nzones > 0 ? ",\n" : "{\"zones\": [", stdout);
 		comparison_print_json(s, &diff, status);
 	} else if (status == ZONE_FAILED) {
 		TARGETS_FOREACH (t, c->targets)
@@ -95,16 +95,15 @@ compare_run(struct session *s, char **words, bool is_json)
 			    *words, "no such target in the configuration");
 		c.targets |= target_bit((size_t)(target - s->conf->targets));
 	}
-	fputs(is_json ? "{\"zones\": [" : "", stdout);
 	if (named.len > 0)
 		compare_zone(&c, &named);
 	while (named.len == 0 && (zone = next_zone(s->conf, zone)) != NULL)
 		compare_zone(&c, zone);
-	fputs(is_json ? "]}\n" : "", stdout);
 	if (c.nzones == 0)
 		return ctl_client_fail("nothing to compare",
 		    "name a zone that two of the targets have, or list it in "
 		    "\"sync_zones\" or \"zones\"");
+	fputs(is_json ? "]}\n" : "", stdout);
 	strlcat(request, comparison_status_text(c.status), sizeof(request));
 	if (is_all)
 		ctl_client_notify(s->conf->control_socket, request);

@@ -9,20 +9,45 @@
 #include <unistd.h>
 
 #include "base/compat.h"
+#include "base/json.h"
 #include "net/sock.h"
+
+#define TEXT_MAX 8192
+
+static bool is_json;
+
+void
+ctl_client_use_json(void)
+{
+	is_json = true;
+}
+
+static void
+print_json_error(const char *text)
+{
+	if (!is_json)
+		return;
+	json_print(stdout, "{\"error\": ", text);
+	puts("}");
+}
 
 int
 ctl_client_fail(const char *subject, const char *reason)
 {
-	fprintf(stderr, "ddns-muxctl: %s: %s\n", subject, reason);
+	char text[TEXT_MAX];
+
+	snprintf(text, sizeof(text), "%s: %s", subject, reason);
+	fprintf(stderr, "ddns-muxctl: %s\n", text);
+	print_json_error(text);
 	return EXIT_CTL_ERROR;
 }
 
 int
-ctl_client_run(const char *path, const char request[CONTROL_REQUEST_SIZE])
+ctl_client_run(const char *path, const char request[CONTROL_REQUEST_SIZE],
+    void (*print)(char *line))
 {
 	int status, fd = sock_connect_unix(path, SOCK_STREAM);
-	char line[8192];
+	char line[TEXT_MAX], reason[256];
 	FILE *daemon;
 
 	/* After EPIPE, the daemon's error response can still be read. */
@@ -30,12 +55,11 @@ ctl_client_run(const char *path, const char request[CONTROL_REQUEST_SIZE])
 	    (send(fd, request, CONTROL_REQUEST_SIZE, MSG_NOSIGNAL) == -1 &&
 		errno != EPIPE) ||
 	    (daemon = fdopen(fd, "r")) == NULL) {
-		fprintf(stderr, "ddns-muxctl: %s: %s%s\n", path,
-		    strerror(errno),
+		snprintf(reason, sizeof(reason), "%s%s", strerror(errno),
 		    errno == ENOENT || errno == ECONNREFUSED
 			? "; check that ddns-mux is running"
 			: "");
-		return EXIT_CTL_ERROR;
+		return ctl_client_fail(path, reason);
 	}
 	/* Read the status line, then text until EOF. */
 	if (fgets(line, sizeof(line), daemon) == NULL || line[0] < '0' ||
@@ -45,7 +69,15 @@ ctl_client_run(const char *path, const char request[CONTROL_REQUEST_SIZE])
 	}
 	status = line[0] - '0';
 	while (fgets(line, sizeof(line), daemon) != NULL) {
-		fputs(line, status == EXIT_CTL_ERROR ? stderr : stdout);
+		if (status == EXIT_CTL_ERROR) {
+			fputs(line, stderr); /* an error is a single line */
+			line[strcspn(line, "\n")] = '\0';
+			print_json_error(line);
+		} else if (print != NULL) {
+			print(line);
+		} else {
+			fputs(line, stdout);
+		}
 		(void)fflush(stdout);
 	}
 	(void)fclose(daemon);

@@ -17,6 +17,7 @@
 #include "ctl/ctl_lookup.h"
 #include "ctl/genkey.h"
 #include "ctl/reconcile.h"
+#include "ctl/watch.h"
 #include "os/detach.h"
 #include "os/privs.h"
 #include "parent/conf_reader.h"
@@ -28,6 +29,7 @@ struct options {
 	const char *socket; /* NULL: the default */
 	bool has_help;
 	bool has_version;
+	bool is_json;
 	const char *format; /* output option to pass to the daemon */
 	const char *file; /* NULL: the default */
 	const char *timeout; /* seconds, for "wait" */
@@ -57,7 +59,7 @@ static const char help[] =
     "  -f file            compare, sync: read this configuration file\n"
     "  -s socket          connect to this control socket\n"
     "  -v                 status: list every synced zone\n"
-    "  --json             status, probe, compare: print JSON\n"
+    "  --json             read-only commands: print JSON\n"
     "  --prometheus       stats: print Prometheus metrics\n"
     "  --timeout seconds  wait: fail after this time\n"
     "  --from target      sync: copy from this target\n"
@@ -76,17 +78,17 @@ print_usage(FILE *out)
 {
 	fprintf(out,
 	    "usage: ddns-muxctl [-s socket] [--json | -v] [status]\n"
-	    "       ddns-muxctl [-s socket] [--prometheus] stats\n"
+	    "       ddns-muxctl [-s socket] [--json | --prometheus] stats\n"
 	    "       ddns-muxctl [-s socket] [--json] probe target [zone]\n"
 	    "       ddns-muxctl [-s socket] disable target | enable target\n"
-	    "       ddns-muxctl [-s socket] log-level level | reload | watch\n"
-	    "       ddns-muxctl [-s socket] wait [--timeout seconds] "
-	    "[target]\n"
-	    "       ddns-muxctl [-s socket] ping | verify\n"
+	    "       ddns-muxctl [-s socket] log-level level | reload | verify\n"
+	    "       ddns-muxctl [-s socket] [--json] wait "
+	    "[--timeout seconds] [target]\n"
+	    "       ddns-muxctl [-s socket] [--json] ping | watch\n"
 	    "       ddns-muxctl [-f file] [--json] compare "
 	    "[zone] [target ...]\n"
 	    "       ddns-muxctl [-f file] sync zone --from target\n"
-	    "                   [--name name] [--dry-run | --yes]\n"
+	    "                   [--name name] [--dry-run [--json] | --yes]\n"
 	    "       ddns-muxctl genkey name [algorithm]\n"
 	    "       ddns-muxctl help | -V\n");
 }
@@ -158,6 +160,7 @@ parse_options(int argc, char **argv, struct options *o)
 			return false;
 		}
 	}
+	o->is_json = o->format != NULL && strcmp(o->format, "--json") == 0;
 	return !o->has_version || optind == argc;
 }
 
@@ -179,17 +182,29 @@ has_sync_options(const struct options *o)
 	       o->sync.is_dry_run || o->sync.is_confirmed;
 }
 
+#define TIMEOUT_TEXT "no response from the daemon (timeout)"
+
 /* SIGALRM handler: exits if the daemon does not respond. */
 static void
 handle_timeout(int signo)
 {
-	static const char text[] =
-	    "ddns-muxctl: no response from the daemon (timeout)\n";
+	static const char text[] = "ddns-muxctl: " TIMEOUT_TEXT "\n";
 
 	(void)signo;
 	if (write(STDERR_FILENO, text, sizeof(text) - 1) == -1)
 		_exit(EXIT_CTL_ERROR);
 	_exit(EXIT_CTL_ERROR);
+}
+
+/* The same for --json. */
+static void
+handle_timeout_json(int signo)
+{
+	static const char text[] = "{\"error\": \"" TIMEOUT_TEXT "\"}\n";
+
+	if (write(STDOUT_FILENO, text, sizeof(text) - 1) == -1)
+		_exit(EXIT_CTL_ERROR);
+	handle_timeout(signo);
 }
 
 /* Returns a timeout above the daemon's own for the command, or 0 for none. */
@@ -222,10 +237,13 @@ run_request(const char *command, int argc, char **argv, const struct options *o)
 		return usage();
 	if (o->format != NULL && !add_word(request, o->format))
 		return usage();
-	(void)signal(SIGALRM, handle_timeout);
+	(void)signal(
+	    SIGALRM, o->is_json ? handle_timeout_json : handle_timeout);
 	(void)alarm(command_timeout_s(command));
-	return ctl_client_run(
-	    o->socket != NULL ? o->socket : DEFAULT_SOCKET, request);
+	return ctl_client_run(o->socket != NULL ? o->socket : DEFAULT_SOCKET,
+	    request,
+	    o->is_json && strcmp(command, "watch") == 0 ? watch_print_json
+							: NULL);
 }
 
 static int
@@ -246,7 +264,7 @@ run_genkey(int argc, char **argv, const struct options *o)
 static int
 run_session(char **words, const struct options *o)
 {
-	bool is_json = o->format != NULL && strcmp(o->format, "--json") == 0;
+	const char *file = o->file != NULL ? o->file : DEFAULT_FILE;
 	bool is_sync = strcmp(words[0], "sync") == 0;
 	struct addr_table *addrs = NULL;
 	struct session *s = NULL;
@@ -254,33 +272,36 @@ run_session(char **words, const struct options *o)
 	int status;
 
 	if (o->socket != NULL || o->timeout != NULL ||
-	    (o->format != NULL && (is_sync || !is_json)) ||
+	    (o->format != NULL && !o->is_json) ||
 	    has_sync_options(o) != is_sync)
 		return usage();
 	if (is_sync &&
 	    (words[1] == NULL || words[2] != NULL || o->sync.source == NULL ||
-		(o->sync.is_dry_run && o->sync.is_confirmed)))
+		(o->sync.is_dry_run ? o->sync.is_confirmed : o->is_json)))
 		return usage();
 	detach_open_stdio();
 	(void)signal(SIGPIPE, SIG_IGN);
 	log_init(LEVEL_ERROR, FORMAT_PLAIN);
 	if (!privs_protect_memory())
-		return EXIT_CTL_ERROR;
-	conf = conf_reader_load(o->file != NULL ? o->file : DEFAULT_FILE,
-	    &conf_diag_stderr_errors, false);
-	if (conf == NULL)
+		return ctl_client_fail(words[0], "cannot protect the keys");
+	conf = conf_reader_load(file, &conf_diag_stderr_errors, false);
+	if (conf == NULL) {
+		if (o->is_json)
+			(void)ctl_client_fail(
+			    file, "cannot load the configuration");
 		return ZONE_FAILED;
+	}
 	/* Drop privileges before parsing responses from targets. */
 	if (geteuid() == 0 && !privs_drop(conf->user))
-		status = EXIT_CTL_ERROR;
+		status = ctl_client_fail(words[0], "cannot drop privileges");
 	else if ((addrs = ctl_lookup_targets(conf)) == NULL ||
 		 (s = session_new(conf, addrs)) == NULL)
 		status = ctl_client_fail(
 		    words[0], "out of memory, or libcrypto failed");
 	else if (is_sync)
-		status = reconcile_run(s, words[1], &o->sync);
+		status = reconcile_run(s, words[1], &o->sync, o->is_json);
 	else
-		status = compare_run(s, words + 1, is_json);
+		status = compare_run(s, words + 1, o->is_json);
 	if (fflush(stdout) != 0 || ferror(stdout))
 		status = ctl_client_fail("standard output", strerror(errno));
 	session_free(s);
@@ -307,6 +328,8 @@ main(int argc, char **argv)
 		printf("ddns-muxctl %s\n", PACKAGE_VERSION);
 		return 0;
 	}
+	if (o.is_json)
+		ctl_client_use_json();
 	if (strcmp(command, "genkey") == 0)
 		return run_genkey(argc, argv, &o);
 	if (strcmp(command, "compare") == 0 || strcmp(command, "sync") == 0)

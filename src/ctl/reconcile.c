@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "base/json.h"
 #include "base/mono.h"
 #include "ctl/ctl_client.h"
 #include "dns/text.h"
@@ -22,6 +23,7 @@ struct reconcile {
 	uint32_t targets;
 	size_t source;
 	bool is_synced;
+	bool is_json;
 	uint64_t start_version;
 
 	/* Results of one comparison. */
@@ -280,18 +282,41 @@ confirm(const struct reconcile *r)
 	       (line[0] == 'y' || line[0] == 'Y');
 }
 
+/* Prints the result of a dry run as JSON, and returns status. */
+static int
+print_json(const struct reconcile *r, enum comparison_status status)
+{
+	const struct conf_target *targets = r->session->conf->targets;
+	const char *separator = "";
+	size_t t;
+
+	json_print(stdout, "{\"source\": ", targets[r->source].name);
+	printf(", \"names_to_change\": %zu", r->nnames);
+	printf(", \"reverted_rrsets\": %zu", r->nreverted);
+	fputs(", \"wrong_markers\": [", stdout);
+	TARGETS_FOREACH (t, r->wrong_markers) {
+		json_print(stdout, separator, targets[t].name);
+		separator = ", ";
+	}
+	fputs("], \"comparison\": ", stdout);
+	comparison_print_json(r->session, &r->diff, status);
+	puts("}");
+	return (int)status;
+}
+
 /* Compares and writes once. Returns the exit status, or -1 to compare again. */
 static int
 attempt(struct reconcile *r, bool may_write)
 {
 	struct session *s = r->session;
 	uint64_t settle_us = conf_max_timeout_us(s->conf);
+	bool is_equal;
 	size_t i;
 
 	if (r->is_synced && settle_us > SETTLE_US)
 		settle_us = SETTLE_US;
 	if (comparison_run(s, &r->diff, settle_us) == ZONE_FAILED)
-		return ZONE_FAILED;
+		return r->is_json ? print_json(r, ZONE_FAILED) : ZONE_FAILED;
 	if (r->is_synced)
 		plan_markers(r);
 	if (r->wrong_markers != 0 && r->options->name != NULL)
@@ -299,7 +324,10 @@ attempt(struct reconcile *r, bool may_write)
 		    "sync the whole zone, without --name");
 	for (i = 0; i < r->diff.count; i++)
 		plan_name(r, &r->diff.names[i]);
-	if (r->nnames == 0 && r->wrong_markers == 0) {
+	is_equal = r->nnames == 0 && r->wrong_markers == 0;
+	if (r->is_json)
+		return print_json(r, is_equal ? ZONE_EQUAL : ZONE_DIFFERENT);
+	if (is_equal) {
 		puts("; verified: no differences");
 		return ZONE_EQUAL;
 	}
@@ -313,13 +341,14 @@ attempt(struct reconcile *r, bool may_write)
 }
 
 int
-reconcile_run(
-    struct session *s, const char *zone, const struct reconcile_options *o)
+reconcile_run(struct session *s, const char *zone,
+    const struct reconcile_options *o, bool is_json)
 {
 	static const char verify[CONTROL_REQUEST_SIZE] = "verify";
 	const struct conf_target *source = conf_find_target(s->conf, o->source);
 	struct reconcile r = {.options = o,
 	    .session = s,
+	    .is_json = is_json,
 	    .start_version = VERSION_OF_MS(wall_ms())};
 	struct name name;
 	int status = -1;

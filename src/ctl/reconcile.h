@@ -21,8 +21,8 @@ struct reconcile_options {
 	bool is_confirmed; /* do not prompt the operator */
 };
 
-/* Runs the command, and returns its exit status. */
-int reconcile_run(
-    struct session *s, const char *zone, const struct reconcile_options *o);
+/* Runs the command, and returns its exit status. is_json requires a dry run. */
+int reconcile_run(struct session *s, const char *zone,
+    const struct reconcile_options *o, bool is_json);
 
 #endif

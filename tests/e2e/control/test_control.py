@@ -109,6 +109,57 @@ def wait_watch_line(daemon, watcher):
     return wait_for(seen, "no log line")
 
 
+def ctl_json(daemon, *words, status=0):
+    """Parses all of standard output, and rejects duplicate members."""
+    def unique(pairs):
+        assert len(dict(pairs)) == len(pairs), pairs
+        return dict(pairs)
+    done = subprocess.run([mux.CTL, "-s", daemon.socket, "--json", *words],
+                          capture_output=True, timeout=mux.START_LIMIT,
+                          check=False)
+    assert done.returncode == status, done
+    return json.loads(done.stdout, object_pairs_hook=unique)
+
+
+def test_stats_and_wait_print_json(synced, pair):
+    daemon = synced(pair)
+    add(daemon.tcp[1], wire.GOLDEN_KEY, "a")
+    wait_for(lambda: ctl_json(daemon, "stats")["rcodes"] == {"NOERROR": 1},
+             "the update is not counted")
+    found = ctl_json(daemon, "stats")
+    assert found["accepted"] == found["update_duration_seconds"]["count"] == 1
+    assert [t["name"] for t in found["targets"]] == ["mem-1", "mem-2"]
+    assert found["keys"] and found["zones"][1]["target"] == "mem-2"
+    assert ctl_json(daemon, "wait")["ok"] is True
+    daemon.ctl("disable", "mem-2")
+    found = ctl_json(daemon, "wait", "--timeout", "1", status=1)
+    assert found["ok"] is False and found["targets"][1]["state"] == "disabled"
+
+
+def test_watch_prints_json(start, targets):
+    daemon = start([*targets("one"), fake.closed("zone")], control_socket=True,
+                   require_confirmation="any")
+    with subprocess.Popen([mux.CTL, "-s", daemon.socket, "watch", "--json"],
+                          stdout=subprocess.PIPE, text=True) as watcher:
+        try:
+            found = json.loads(wait_watch_line(daemon, watcher))
+        finally:
+            watcher.kill()
+    assert (found["name"], found["records"]) == ("h1.example.test.", 1)
+    assert found["rcode"] == found["targets"]["one"]["result"] == "NOERROR"
+    assert found["targets"]["zone"]["result"] != "NOERROR" and found["warning"]
+    assert found["targets"]["one"]["ms"] >= 0
+
+
+def test_errors_are_json_too(controlled):
+    daemon, *_ = controlled()
+    for command in "wait", "probe":
+        assert "no such" in ctl_json(daemon, command, "x", status=3)["error"]
+    daemon.stop()
+    for words in ["status"], ["stats"], ["wait"], ["watch"], ["probe", "one"]:
+        assert "is running" in ctl_json(daemon, *words, status=3)["error"]
+
+
 def test_plain_zones_are_not_reported_in_sync(controlled):
     daemon, *_ = controlled()
     assert zones(daemon) == {}
@@ -326,6 +377,7 @@ def test_invalid_option_prints_usage():
                   ["--yes", "status"], ["--dry-run", "compare"],
                   ["sync", "zone"], ["sync", "--from", "a"],
                   ["sync", "zone", "--from", "a", "--yes", "--dry-run"],
+                  ["sync", "zone", "--from", "a", "--json"],
                   ["compare", "--from", "a"]):
         done = subprocess.run([mux.CTL, *words], capture_output=True,
                               text=True, check=False)
@@ -555,6 +607,6 @@ def test_unresponsive_daemon_is_reported(start, targets):
     daemon = start(targets("one"), control_socket=True)
     os.kill(daemon.pid, signal.SIGSTOP)
     try:
-        assert "no response" in daemon.ctl("status", status=3)
+        assert "no response" in ctl_json(daemon, "status", status=3)["error"]
     finally:
         os.kill(daemon.pid, signal.SIGCONT)

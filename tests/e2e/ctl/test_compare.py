@@ -317,6 +317,30 @@ update add h1.{ZONE}. 300 IN A 192.0.2.1
 """
 
 
+def test_sync_dry_run_prints_json(compare):
+    def dry_run(*servers, status):
+        return json.loads(compare(*servers)(
+            "sync", ZONE, "--from", "t1", "--dry-run", "--json",
+            status=status).stdout)
+    found = dry_run(Primary(host(1)), Primary(host(2)), status=1)
+    assert (found["source"], found["names_to_change"]) == ("t1", 2)
+    assert [(d["name"], d["on"]) for d in found["comparison"]["differences"]] \
+        == [(f"h1.{ZONE}.", ["t1"]), (f"h2.{ZONE}.", ["t2"])]
+    found = dry_run(Primary(), Primary(), status=0)
+    assert found["comparison"]["result"] == "equal"
+    found = dry_run(Primary(behave=cut_off), Primary(), status=2)
+    assert "closed" in found["comparison"]["targets"]["t1"]["error"]
+
+
+def test_errors_are_json_too(compare, tmp_path):
+    run = compare(Primary(), Primary())
+    for words in (["compare"], ["compare", ZONE, '"\n\xe9'],
+                  ["sync", "a..b", "--from", "t1", "--dry-run"]):
+        assert json.loads(run("--json", *words, status=3).stdout)["error"]
+    done = muxctl(tmp_path / "missing", "--json", "compare", status=2)
+    assert "configuration" in json.loads(done.stdout)["error"]
+
+
 def test_sync_reports_errors(compare):
     run = functools.partial(compare(Primary(behave=cut_off), Primary(host(2))),
                             "sync", "--yes", "--from")
