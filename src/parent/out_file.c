@@ -58,6 +58,9 @@ out_file_end(
 		error = errno;
 	} else {
 		is_complete = !ferror(out);
+		if (f->is_durable)
+			is_complete &=
+			    fflush(out) == 0 && fsync(fileno(out)) == 0;
 		/* Some file systems report ENOSPC only on close. */
 		is_complete &= fclose(out) == 0;
 		if (!is_complete || rename(temp, path) == -1) {

@@ -1,18 +1,20 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * Replaces a periodically written file atomically, using rename(2).
+ * Replaces a file atomically, using rename(2).
  * Ownership: the parent. Threads: one.
  * Errors: the previous file is kept; a repeated error is logged only once.
  */
 #ifndef PARENT_OUT_FILE_H
 #define PARENT_OUT_FILE_H
 
+#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 
 /* Must be zero-initialised. */
 struct out_file {
 	uint64_t due_us; /* time of the next write; set by the caller */
+	bool is_durable; /* fsync(2) before renaming; set by the caller */
 	int error; /* last logged errno value, or 0 */
 };
 

@@ -14,6 +14,7 @@
 #include "os/sandbox.h"
 #include "os/sd_notify.h"
 #include "parent/conf_reader.h"
+#include "parent/disabled.h"
 #include "parent/parent_stats.h"
 
 #define LOCK_RETRY_US 5000 /* for the state_dir lock */
@@ -172,7 +173,15 @@ supervisor_replace(struct supervisor *s, struct generation *g)
 
 	g->state = GENERATION_WAITING;
 	g->until_us = mono_us() + LOCK_TIMEOUT_US;
-	if (previous != NULL) {
+	if (previous == NULL) {
+		/* Not earlier: a previous daemon accepted commands until now.
+		 */
+		g->live_settings.disabled = disabled_load(g->conf);
+	} else {
+		/* Forget disabled targets that the reload has removed. */
+		if (targets_count(g->live_settings.disabled) !=
+		    targets_count(previous->live_settings.disabled))
+			(void)disabled_save(g->conf, g->live_settings.disabled);
 		parent_stats_inherit(s, g);
 		generation_inherit_zones(g, previous);
 		generation_drain(previous);
@@ -382,7 +391,7 @@ supervisor_send_settings(struct supervisor *s)
 		generation_send_settings(g, &s->live_settings);
 }
 
-void
+int
 supervisor_set_disabled(
     struct supervisor *s, const char *target, bool is_disabled)
 {
@@ -401,4 +410,6 @@ supervisor_set_disabled(
 			g->live_settings.disabled &= ~bit;
 	}
 	supervisor_send_settings(s);
+	return disabled_save(
+	    s->current->conf, s->current->live_settings.disabled);
 }

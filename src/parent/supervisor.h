@@ -85,8 +85,9 @@ void supervisor_handle_events(struct supervisor *s, const struct pollfd *pfd);
 
 /* Sends s->live_settings to all workers. Call after changing them. */
 void supervisor_send_settings(struct supervisor *s);
-/* Disables or enables forwarding to a target. The state survives reloads. */
-void supervisor_set_disabled(
+/* Disables or enables forwarding to a target. Requires s->current. Returns 0,
+ * or an errno value if the change could not be saved in state_dir. */
+int supervisor_set_disabled(
     struct supervisor *s, const char *target, bool is_disabled);
 
 #endif

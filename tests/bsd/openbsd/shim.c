@@ -47,7 +47,7 @@ static const struct rule {
     {"stdio", "brk munmap mremap madvise msync getrandom exit exit_group"},
     {"stdio", "getpid getppid gettid getuid geteuid getgid getegid tgkill"},
     {"stdio", "rt_sigaction rt_sigprocmask rt_sigreturn restart_syscall"},
-    {"stdio", "clock_gettime clock_nanosleep alarm setitimer sysinfo"},
+    {"stdio", "clock_gettime clock_nanosleep alarm setitimer sysinfo fsync"},
     {"stdio", "futex set_robust_list rseq sched_yield sched_getaffinity"},
     {"stdio", "prctl seccomp"}, /* for the next pledge() */
     {"stdio", "mmap mprotect", {HAS(2, PROT_EXEC, 0)}},

@@ -336,15 +336,56 @@ def test_status_is_down_with_all_targets_disabled(controlled):
     daemon.wait_log("every target of this zone is disabled")
 
 
-def test_removing_a_target_clears_its_disabled_state(controlled):
-    daemon, one, two = controlled()
+def target_states(daemon):
+    found = json.loads(daemon.ctl("--json", status=None))
+    return [t["state"] for t in found["targets"]]
+
+
+def test_removing_a_target_clears_its_disabled_state(controlled, tmp_path):
+    daemon, one, two = controlled(state_dir=str(tmp_path))
     daemon.ctl("disable", "two")
-    daemon.rewrite([one], control_socket=True)
+    daemon.rewrite([one], **daemon.settings)
     daemon.ctl("reload")
-    daemon.rewrite([one, two], control_socket=True)
+    assert (tmp_path / "disabled").read_text() == ""
+    daemon.rewrite([one, two], **daemon.settings)
     daemon.ctl("reload")
     assert_responds(daemon.udp)
     assert two.received
+
+
+def test_disabled_target_stays_disabled_after_a_restart(start, targets,
+                                                        tmp_path):
+    one, two = targets("one", "two")
+    settings = dict(control_socket=True, state_dir=str(tmp_path))
+    daemon = start([one, two], **settings)
+    assert "restart" not in daemon.ctl("disable", "two")
+    daemon.kill()
+    daemon = start([two, one], **settings)
+    assert_responds(daemon.udp)
+    assert one.received and not two.received
+    assert target_states(daemon) == ["disabled", "up"]
+    daemon.ctl("enable", "two")
+    daemon.stop()
+    assert target_states(start([one, two], **settings)) == ["up", "up"]
+
+
+def test_damaged_list_of_disabled_targets_is_reported(controlled, tmp_path):
+    file = tmp_path / "disabled"
+    file.write_bytes(b"two\n\0\xff" + b"x" * 10000)
+    daemon, *_ = controlled(state_dir=str(tmp_path))
+    daemon.wait_log(f"{file}:2: not the name of a target")
+    assert target_states(daemon) == ["up", "disabled"]
+    assert file.read_text() == "two\n"
+
+
+def test_disable_says_when_it_is_not_saved(controlled, tmp_path):
+    daemon, *_ = controlled()
+    assert "state_dir is not set" in daemon.ctl("disable", "two")
+    (tmp_path / "disabled").mkdir()
+    daemon, *_ = controlled(state_dir=str(tmp_path))
+    daemon.wait_log("disabled: Is a directory; all targets are enabled")
+    assert "cannot write" in daemon.ctl("disable", "two", status=1)
+    assert target_states(daemon) == ["up", "disabled"]
 
 
 def test_log_level_can_be_changed(controlled):

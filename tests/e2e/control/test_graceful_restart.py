@@ -318,3 +318,14 @@ def test_restart_survives_shutdown_of_the_old_daemon(launch, targets):
     new.process.terminate()
     new.process.wait(TIMEOUT_S)
     assert "state      OK" in done.stdout, done
+
+
+def test_disabled_target_stays_disabled(launch, stack, targets, tmp_path):
+    one, two = both = targets("one", "two")
+    daemon = launch(both, state_dir=str(tmp_path))
+    daemon.ctl("disable", "two")
+    daemon.rewrite(both, **same_ports(daemon, state_dir=str(tmp_path)))
+    new = restart(stack, daemon, both)
+    assert_responds(daemon.udp)
+    assert one.received and not two.received
+    assert "disabled" in new.ctl("status", status=1)

@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * Keeps the set of disabled targets across restarts, in the file "disabled" in
+ * state_dir, which has one target name per line. Sets of targets are bit masks.
+ * Threads: the parent's only thread.
+ */
+#ifndef PARENT_DISABLED_H
+#define PARENT_DISABLED_H
+
+#include <stdint.h>
+
+#include "conf/conf.h"
+
+/* Returns the targets that the file names; none if it does not exist, or if
+ * there is no state_dir. Logs a read error. Lines that name no target are
+ * logged, and removed from the file. */
+uint32_t disabled_load(const struct conf *conf);
+/* Replaces the file atomically, and flushes it to disk. Does nothing without a
+ * state_dir. Returns 0, or an errno value after logging it. */
+int disabled_save(const struct conf *conf, uint32_t targets);
+
+#endif
