@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: ISC
-# Prometheus alerting rules for ddns-mux. doc/MONITORING describes the alerts
+# Prometheus alerting rules for ddns-mux. doc/OPERATIONS 4 describes the alerts
 # and the metrics.
 groups:
   - name: ddns-mux

@@ -123,11 +123,11 @@ step_standards()
 	done
 }
 
-# Approximates a BSD build: clang, bmake, the options of doc/INSTALL.openbsd,
+# Approximates a BSD build: clang, bmake, the options of doc/INSTALL 3,
 # and no EVP_MAC, SO_REUSEPORT or libseccomp.
 portable_build()
 {
-	options=$(sed -n '/\.\/configure /,/[^\\]$/p' doc/INSTALL.openbsd |
+	options=$(sed -n '/^ *\.\/configure /,/[^\\]$/p' doc/INSTALL |
 	    sed -e 's,\./configure,,' -e 's,\\$,,')
 	# Word splitting is intended.
 	# shellcheck disable=SC2086

@@ -1,13 +1,13 @@
 #!/bin/sh
 # SPDX-License-Identifier: ISC
-# Checks that every test named in doc/CONFORMANCE exists.
+# Checks that every test named in doc/ARCHITECTURE 9 exists.
 #   sh conformance.sh SRCDIR
 set -eu
 cd "$1"
-tests=$(grep '^ .* test_' doc/CONFORMANCE)
+tests=$(grep '^ *[a-z]*/  *test_' doc/ARCHITECTURE)
 printf '%s\n' "$tests" | while read -r dir name; do
 	grep -q "^def $name(" "tests/e2e/$dir"test_*.py || {
-		echo "doc/CONFORMANCE: no test $name in tests/e2e/$dir" >&2
+		echo "doc/ARCHITECTURE 9: no test $name in tests/e2e/$dir" >&2
 		exit 1
 	}
 done

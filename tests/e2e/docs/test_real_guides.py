@@ -23,6 +23,9 @@ from servers import wait_until
 
 pytestmark = one_site
 
+# Building, OpenBSD (tests/bsd.sh), and clients (interop/test_real_clients.py)
+NOT_FOLLOWED_HERE = ("INSTALL 1", "INSTALL 3.", "SETUP 5.")
+
 
 def assert_other_key_is_kept(site):
     """The key that pdns-1 allowed before the guide was followed."""
@@ -31,7 +34,7 @@ def assert_other_key_is_kept(site):
         assert re.search(f"{kind} = .*other-key", metadata), metadata
 
 
-@follows(*BASE, "KEA 6")
+@follows(*BASE, "SETUP 1.6")
 def test_base_setup_works(site):
     """The site fixture has already executed the sections in BASE."""
     for section in BASE:
@@ -39,7 +42,7 @@ def test_base_setup_works(site):
             site.take(block)
     assert_other_key_is_kept(site)
     site.mark()
-    commands, *logs = guide.section("KEA 6")
+    commands, *logs = guide.section("SETUP 1.6")
     site.do(commands)
     assert site.lease() == "ADD_SUCCEEDED"
     for block in logs:
@@ -48,7 +51,8 @@ def test_base_setup_works(site):
 
 def test_every_section_is_followed():
     assert test_real_troubleshooting
-    assert set(FOLLOWED) == guide.sections()
+    assert set(FOLLOWED) == {section for section in guide.sections()
+                             if not section.startswith(NOT_FOLLOWED_HERE)}
 
 
 @follows(*(f"README {step}" for step in range(6)))
@@ -97,7 +101,7 @@ def opnsense(form):
                      "output_options": [{"output": "stdout"}]}]}}, indent=4)
 
 
-@follows(*(f"FREEBSD {step}" for step in range(1, 8)))
+@follows(*(f"INSTALL 2.{step}" for step in range(1, 7)), "SETUP 1.8")
 def test_freebsd_guide_works(empty_site):
     """A symbolic link provides the FreeBSD paths. Steps that need FreeBSD are
     skipped; tests/bsd.sh checks the rc.d script."""
@@ -105,17 +109,17 @@ def test_freebsd_guide_works(empty_site):
     site.kea.run("mount -t tmpfs none /usr/local/etc; "
                  "ln -s /etc/ddns-mux /usr/local/etc; "
                  "groupadd -o -g $(id -g _ddns-mux) _ddnsmux")
-    for step in (1, 2, 4, 5, 7):
-        for block in guide.section(f"FREEBSD {step}"):
+    for step in (1, 2, 4, 5, 6):
+        for block in guide.section(f"INSTALL 2.{step}"):
             site.take(block)
-    keys, conf, check = map(site.take, guide.section("FREEBSD 3"))
+    keys, conf, check = map(site.take, guide.section("INSTALL 2.3"))
     site.do(keys)
     site.do(conf._replace(path=MUX_CONF))
     site.do(check)
-    site.do(guide.section("POWERDNS 1")[-1])
-    site.follow("POWERDNS 2")
+    site.do(guide.section("SETUP 2.1")[-1])
+    site.follow("SETUP 2.2")
     site.kea.restart("ddns-mux")
-    form, = map(site.take, guide.section("FREEBSD 6"))
+    form, = map(site.take, guide.section("SETUP 1.8"))
     secret = site.secret("kea-ddns-key.key")
     fields = (re.split("  +", line.replace("SECRET==", secret))
               for line in form.text.splitlines())
@@ -131,10 +135,10 @@ def test_freebsd_guide_works(empty_site):
 # Kea
 
 
-@follows("KEA 3")
+@follows("SETUP 1.3")
 def test_dhcp_server_configuration_is_valid(site):
     """kea-dhcp4 starts with the documented file."""
-    site.follow("KEA 3")
+    site.follow("SETUP 1.3")
     site.kea.stop("kea-dhcp4-server")
 
 
@@ -142,9 +146,9 @@ def both_servers(old, part):
     return re.sub(r'"dns-servers": \[.*?\]', part.strip(), old)
 
 
-@follows("KEA 5")
+@follows("SETUP 1.5")
 def test_kea_works_with_several_daemons(site):
-    part, listen = map(site.take, guide.section("KEA 5"))
+    part, listen = map(site.take, guide.section("SETUP 1.5"))
     second = site.host("mux-2")
     second.run("chmod 750 /etc/ddns-mux")
     for name in ("kea-ddns-key", "ddns-mux-pdns1", "ddns-mux-pdns2"):
@@ -174,7 +178,7 @@ def without_timeout(old):
 
 
 def test_kea_default_timeout_is_as_documented(site):
-    """KEA 4: three attempts of 0.1 s before Kea 2.3.4, of 0.5 s since."""
+    """SETUP 1.4: three attempts of 0.1 s before Kea 2.3.4, of 0.5 s since."""
     version = site.kea.run("kea-dhcp-ddns -v").strip()
     is_old = tuple(map(int, version.split(".")[:3])) < (2, 3, 4)
     site.change(D2_CONF, without_timeout)
@@ -226,23 +230,24 @@ def with_grants(old, part):
     return with_part(old, part)
 
 
-@follows("BIND 1", "BIND 2", "BIND 3", "BIND 4", "KEYS 3")
+@follows("SETUP 3.1", "SETUP 3.2", "SETUP 3.3", "SETUP 3.4",
+         "OPERATIONS 3.3")
 def test_bind_guide_works(site):
     bind = site.host("bind")
     bind.start("named")
-    site.follow("BIND 1")
-    site.follow("BIND 2")
-    site.follow("BIND 3", one_more_target)
+    site.follow("SETUP 3.1")
+    site.follow("SETUP 3.2")
+    site.follow("SETUP 3.3", one_more_target)
     add_and_remove(site, bind)
     compare(site)
-    freeze, thaw = site.take(guide.section("BIND 4")[0]).commands
-    site.command(freeze, "BIND 4")
+    freeze, thaw = site.take(guide.section("SETUP 3.4")[0]).commands
+    site.command(freeze, "SETUP 3.4")
     one = dict(name="frozen.example.org.", address="192.0.2.91")
     assert site.lease(**one) == "ADD_SUCCEEDED"
-    site.command(thaw, "BIND 4")
+    site.command(thaw, "SETUP 3.4")
     wait_until(lambda: holds(bind, one["name"]) == ["192.0.2.91"], LIMIT,
                "BIND has what it missed")
-    site.follow("KEYS 3", with_grants)
+    site.follow("OPERATIONS 3.3", with_grants)
     add_and_remove(site, bind)
     compare(site)
     bind.stop("named")
@@ -256,19 +261,20 @@ def with_entry(old, part):
     return with_part(old, part)
 
 
-@follows("KNOT 1", "KNOT 2", "KNOT 3", "KNOT 4", "KEYS 4")
+@follows("SETUP 4.1", "SETUP 4.2", "SETUP 4.3", "SETUP 4.4",
+         "OPERATIONS 3.4")
 def test_knot_guide_works(site):
     knot = site.host("knot")
     knot.start("knot")
-    site.follow("KNOT 1")
-    site.follow("KNOT 2")
-    site.follow("KNOT 3", one_more_target)
+    site.follow("SETUP 4.1")
+    site.follow("SETUP 4.2")
+    site.follow("SETUP 4.3", one_more_target)
     compare(site)
     add_and_remove(site, knot)
-    site.follow("KEYS 4", with_entry)
+    site.follow("OPERATIONS 3.4", with_entry)
     add_and_remove(site, knot)
     compare(site)
-    site.follow("KNOT 4")
+    site.follow("SETUP 4.4")
     assert holds(knot, "www.example.org.") == ["192.0.2.80"]
     knot.stop("knot")
 
@@ -404,23 +410,23 @@ def are_counted(site):
     return "key kea-ddns-key." in found and "key kea-2027." in found
 
 
-@follows("KEYS 1", "KEYS 2", "KEYS 5")
+@follows("OPERATIONS 3.1", "OPERATIONS 3.2", "OPERATIONS 3.5")
 def test_key_rotation_loses_no_update(own_site):
     site = own_site
     with Leases(site) as stream:
         site.wait_log("... update ... key=kea-ddns-key. ...")
-        for block in guide.section("KEYS 1"):
+        for block in guide.section("OPERATIONS 3.1"):
             site.mark()
             site.do(block, with_part)
             if "kill -HUP" in block.text:
                 site.wait_log("DCTL_CONFIG_COMPLETE")
                 wait_until(lambda: are_counted(site), LIMIT, "both keys")
-        for block in guide.section("KEYS 2"):
+        for block in guide.section("OPERATIONS 3.2"):
             # SQLite's lock would make a concurrent update fail.
             is_writing = "pdnsutil" in block.text
             with stream.paused() if is_writing else contextlib.nullcontext():
                 site.do(block, with_part)
-        site.follow("KEYS 5")
+        site.follow("OPERATIONS 3.5")
     assert_other_key_is_kept(site)
     compare(site)
 
@@ -428,20 +434,20 @@ def test_key_rotation_loses_no_update(own_site):
 # Maintenance
 
 
-@follows("MAINTENANCE 1")
+@follows("OPERATIONS 1.1")
 def test_rolling_maintenance_loses_no_update(site):
     """No lease fails, and both servers are in sync afterwards."""
     with Leases(site):
-        site.follow("MAINTENANCE 1")
+        site.follow("OPERATIONS 1.1")
     compare(site)
 
 
-@follows("MAINTENANCE 2")
+@follows("OPERATIONS 1.2")
 def test_recreated_zone_is_filled(site):
     name = "refilled.example.org."
     assert site.lease(name=name, address="192.0.2.92") == "ADD_SUCCEEDED"
     site.mark()
-    site.follow("MAINTENANCE 2")
+    site.follow("OPERATIONS 1.2")
     site.wait_log("target pdns-2: new or empty")
     assert holds(site.host("pdns-2"), name) == ["192.0.2.92"]
     compare(site)
@@ -514,7 +520,7 @@ def assert_rules(site):
     groups = prometheus_api(site, "rules")["groups"]
     rules = {r["name"]: r["query"] for g in groups for r in g["rules"]}
     assert set(rules) == set(re.findall(r"- alert: (\w+)", RULES))
-    documented = guide.path("MONITORING").read_text()
+    documented = guide.path("OPERATIONS").read_text()
     assert set(rules) == set(re.findall(r"^  (DdnsMux\w+)", documented, re.M))
     for name, expression in rules.items():
         wait_until(lambda e=expression: not query(site, e) or not site.lease(),
@@ -528,7 +534,8 @@ def assert_panels(site):
                    LIMIT, expression)
 
 
-@follows("MONITORING 1", "MONITORING 2", "MONITORING 3", "MONITORING 5")
+@follows("OPERATIONS 4.1", "OPERATIONS 4.2", "OPERATIONS 4.3",
+         "OPERATIONS 4.5")
 @pytest.mark.extended
 def test_metrics_reach_prometheus(site):
     """Prometheus scrapes stats_file through the node exporter."""
@@ -536,14 +543,14 @@ def test_metrics_reach_prometheus(site):
     site.kea.write(f"{SHARED}/ddns-mux.rules.yml", RULES)
     site.kea.start("prometheus-node-exporter")
     assert site.lease() == "ADD_SUCCEEDED"
-    site.follow("MONITORING 1")
-    for block in guide.section("MONITORING 2"):
+    site.follow("OPERATIONS 4.1")
+    for block in guide.section("OPERATIONS 4.2"):
         if "scrape_interval" in block.text:
             block = site.take(block)._replace(
                 text=block.text.replace("15s", "1s"))
         site.do(block, with_part)
-    site.follow("MONITORING 3")
-    site.follow("MONITORING 5", with_part)
+    site.follow("OPERATIONS 4.3")
+    site.follow("OPERATIONS 4.5", with_part)
     assert site.lease() == "ADD_SUCCEEDED"
     wait_until(lambda: query(
         site, f'increase({SCRAPED}[1m])'), LIMIT, "two scrapes")

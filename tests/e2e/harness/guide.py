@@ -15,11 +15,10 @@ from typing import NamedTuple
 
 from mux import ROOT
 
-NAMES = ("README", "KEA", "POWERDNS", "BIND", "KNOT", "MIGRATION", "KEYS",
-         "MAINTENANCE", "MONITORING", "TROUBLESHOOTING", "FREEBSD",
-         "CONSISTENCY")
+NAMES = ("README", "INSTALL", "SETUP", "MIGRATION", "OPERATIONS",
+         "TROUBLESHOOTING", "CONSISTENCY")
 PROMPT = re.compile(r"([a-z][\w-]*)# (.*)")
-HEADING = re.compile(r"(\d+)\. \S")
+HEADING = re.compile(r"(\d+(?:\.\d+)?)\. \S")
 FILE = re.compile(r"\b[Oo]n ([\w-]+)(?: and ([\w-]+))?, (in )?(/\S+):$")
 SECRET = re.compile(r"SECRET== with the secret in (\S+\.key)")
 KINDS = ("figure", "log", "commands", "whole", "part")
@@ -34,7 +33,7 @@ class Command(NamedTuple):
 
 class Block(NamedTuple):
     kind: str
-    section: str  # "KEA 2"
+    section: str  # "SETUP 1.2"
     text: str
     hosts: tuple = ()
     path: str = ""
@@ -115,7 +114,7 @@ GUIDES = {name: read(name) for name in NAMES}
 
 
 def section(name):
-    """Returns the blocks of a section, such as "KEA 2"."""
+    """Returns the blocks of a section, such as "SETUP 1.2"."""
     found = [b for b in GUIDES[name.split()[0]] if b.section == name]
     assert found, f"there is no {name}"
     return found

@@ -284,7 +284,7 @@ def set_up(site):
     return site
 
 
-BASE = ("KEA 1", "POWERDNS 1", "POWERDNS 2", "POWERDNS 3", "KEA 2")
+BASE = ("SETUP 1.1", "SETUP 2.1", "SETUP 2.2", "SETUP 2.3", "SETUP 1.2")
 
 
 @contextlib.contextmanager

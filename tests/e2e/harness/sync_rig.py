@@ -90,7 +90,7 @@ class SignedBind(servers.Bind):
 class InlineBind(SignedBind):
     """Serves a signed copy, which follows the updated zone with a delay."""
 
-    ZONE = SignedBind.ZONE.replace(  # as doc/BIND 4 advises
+    ZONE = SignedBind.ZONE.replace(  # as doc/SETUP 3.4 advises
         "inline-signing no;",
         "inline-signing yes; sig-signing-signatures 100000;")
 

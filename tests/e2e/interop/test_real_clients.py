@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: ISC
-"""Real UPDATE clients, configured as in doc/CLIENTS. ddns-mux forwards to two
+"""Real UPDATE clients, configured as in doc/SETUP 5. ddns-mux forwards to two
 PowerDNS servers; tests run with both up and with one down."""
 import contextlib
 import json
@@ -37,7 +37,8 @@ needs_dhcpd = pytest.mark.skipif(
     not shutil.which("dhcpd", path="/usr/sbin:/usr/local/sbin"),
     reason="no ISC DHCP: Debian has none after release 13")
 KEY = random_key("acme.")
-GUIDE = guide.read("CLIENTS")
+GUIDE = [block for block in guide.read("SETUP")
+         if block.section.startswith("SETUP 5.")]
 ZONE = FORWARD.rstrip(".")
 
 
@@ -123,7 +124,7 @@ def test_documented_configuration_is_valid(tmp_path):
             check=True).stdout)
     targets = re.search(r"(?ms)^    targets = .*? \);$",
                         (ROOT / "README").read_text())[0]
-    windows, = (b.text for b in GUIDE if b.section == "CLIENTS 9")
+    windows, = (b.text for b in GUIDE if b.section == "SETUP 5.9")
     conf = write_secret(tmp_path / "conf", part.text + targets.replace(
         "(", f"( {windows},", 1))
     done = run("-nv", "-f", str(conf))
@@ -136,7 +137,7 @@ def test_nsupdate_discovers_the_zone(env, tmp_path, option):
     """Without a "zone" command, nsupdate queries the name's SOA."""
     write_secret(tmp_path / "acme.key", Bind.KEY.format(**key_text(KEY)))
     name = f"nsupdate{len(option)}.{ZONE}"
-    env.follow("CLIENTS 2", tmp_path, ("nsupdate", "nsupdate" + option),
+    env.follow("SETUP 5.2", tmp_path, ("nsupdate", "nsupdate" + option),
                ("test.example.org", name))
     env.wait_record(name, "A", "192.0.2.99")
 
@@ -224,7 +225,7 @@ def test_dhcpd_adds_and_removes_a_lease(env, tmp_path, stack):
     here = SimpleNamespace(pid=str(os.getpid()))
     laptop = stack.enter_context(DhcpClient(here, "laptop", "192.0.2.77"))
     stack.callback(sh, "ip link del h77")  # the kernel would do it too late
-    text, = (b.text for b in GUIDE if b.section == "CLIENTS 7")
+    text, = (b.text for b in GUIDE if b.section == "SETUP 5.7")
     stack.enter_context(Dhcpd(tmp_path / "dhcpd", env.adapt(text)))
     laptop.lease("laptop")
     env.wait_record(f"laptop.{ZONE}", "A", "192.0.2.77")
@@ -284,7 +285,7 @@ def test_certbot_obtains_a_certificate(env, authority, tmp_path):
     file, = (b for b in GUIDE if b.path == "/etc/rfc2136.ini")
     write_secret(tmp_path / "rfc2136.ini", env.adapt(file.text))
     output = env.follow(
-        "CLIENTS 4", tmp_path, ("/etc/rfc2136.ini", "rfc2136.ini"),
+        "SETUP 5.4", tmp_path, ("/etc/rfc2136.ini", "rfc2136.ini"),
         ("certonly", "certonly --non-interactive --agree-tos "
          "--register-unsafely-without-email --no-verify-ssl "
          f"--server {authority.url} --config-dir etc --work-dir work "
@@ -297,7 +298,7 @@ def test_certbot_obtains_a_certificate(env, authority, tmp_path):
 def test_lego_obtains_a_certificate(env, authority, tmp_path):
     """The propagation check is off: the zone's NS names do not resolve here."""
     output = env.follow(
-        "CLIENTS 5", tmp_path,
+        "SETUP 5.5", tmp_path,
         ("--accept-tos", f"--accept-tos --server {authority.url} "
          "--path lego --dns.disable-cp"),
         LEGO_CA_CERTIFICATES=str(authority.dir / "cert.pem"))
@@ -342,7 +343,7 @@ class Traefik(Server):
 @pytest.mark.extended
 def test_traefik_obtains_a_certificate(env, authority, tmp_path, stack):
     """Traefik uses the same environment variables as lego."""
-    lego, = (c.script for b in GUIDE if b.section == "CLIENTS 5"
+    lego, = (c.script for b in GUIDE if b.section == "SETUP 5.5"
              for c in b.commands)
     stack.enter_context(Traefik(
         tmp_path / "traefik", authority, f"{HOST}:{env.port}",
@@ -398,7 +399,7 @@ def test_dnsdist_health_check_passes(env, tmp_path, stack):
             self.dir.joinpath("dnsdist.conf").write_text(
                 f'setLocal("{HOST}:{self.port}")\n'
                 + env.adapt(*(b.text for b in GUIDE
-                              if b.section == "CLIENTS 8")).replace(
+                              if b.section == "SETUP 5.8")).replace(
                    HOST, f"{HOST}:{env.port}"))
 
         def command(self):
@@ -423,8 +424,8 @@ def signed(message):
 
 
 def text_of(word):
-    """Returns the block of CLIENTS 6 that contains the word."""
-    text, = (b.text for b in GUIDE if b.section == "CLIENTS 6"
+    """Returns the block of SETUP 5.6 that contains the word."""
+    text, = (b.text for b in GUIDE if b.section == "SETUP 5.6"
              and word in b.text)
     return text
 
