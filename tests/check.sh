@@ -195,7 +195,7 @@ step_lint()
 {
 	step_build &&
 	    sh tests/lint/layers.sh . build-gcc && sh tests/lint/style.sh . &&
-	    sh tests/lint/conformance.sh .
+	    sh tests/lint/conformance.sh . && sh tests/lint/references.sh .
 }
 
 step_e2e()
