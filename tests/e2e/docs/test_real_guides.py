@@ -15,7 +15,7 @@ import pytest
 import guide
 from docs import test_real_troubleshooting
 from guide_site import (BASE, D2, D2_CONF, FOLLOWED, MUX_CONF, RESULT, ZONES,
-                        Site, follows, holds, one_site, running)
+                        Site, follows, holds, one_site, quick_start, running)
 from guide_site import fixture_base, fixture_site  # noqa: F401
 from hosts import LIMIT
 from mux import ROOT
@@ -60,8 +60,7 @@ def test_quick_start_works(empty_site):
     """A real client's lease adds its name to both servers, and the release
     removes it."""
     site = empty_site
-    for step in range(5):
-        site.follow(f"README {step}")
+    quick_start(site)
     assert_other_key_is_kept(site)
     block, *_ = map(site.take, guide.section("README 5"))
     client, *checks = block.commands
@@ -116,7 +115,6 @@ def test_freebsd_guide_works(empty_site):
     site.do(keys)
     site.do(conf._replace(path=MUX_CONF))
     site.do(check)
-    site.do(guide.section("SETUP 2.1")[-1])
     site.follow("SETUP 2.2")
     site.kea.restart("ddns-mux")
     form, = map(site.take, guide.section("SETUP 1.8"))

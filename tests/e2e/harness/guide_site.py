@@ -181,10 +181,17 @@ class Site:
         elif words[0] == "service":  # no init system
             assert words[2] == "restart"
             host.restart(words[1])
+        elif words[:2] == ["apt-get", "install"]:  # no network
+            host.run("dpkg -s " + " ".join(
+                word for word in words[2:] if not word.startswith("-")))
         elif words[0] == "scp":  # no ssh
             self.copy(host, words)
         else:
-            done = host.shell(command.script)
+            script = command.script
+            if words[:2] == ["pdnsutil", "import-tsig-key"]:
+                script = script.replace("SECRET==",
+                                        self.secret(f"{words[2]}.key"))
+            done = host.shell(script)
             check_output(command, done.stdout)
             has_failed = (section, command.script) in FAILURES
             assert (done.returncode != 0) == has_failed, done
@@ -282,6 +289,29 @@ def set_up(site):
         site.follow(section)
     site.keep()
     return site
+
+
+EXISTING_DHCP = """{ "Dhcp4": {
+    "interfaces-config": { "interfaces": [ "eth0" ] },
+    "subnet4": [ { "id": 1, "subnet": "192.0.2.0/24",
+                   "pools": [ { "pool": "192.0.2.100-192.0.2.199" } ] } ] } }
+"""
+
+
+def merged_into_kea(old, part):
+    """Inserts settings into the top-level map of a Kea configuration, and
+    removes empty ones of the same name."""
+    for name in re.findall(r'(?m)^"[\w-]+"', part):
+        old = re.sub(rf"{name} *: *(\[ *\]|{{ *}}),", "", old)
+    return re.sub(r'"Dhcp(4|Ddns)":\s*{',
+                  lambda top: top[0] + with_long_timeouts(D2_CONF, part), old)
+
+
+def quick_start(site):
+    """Executes README up to its test, with the D2 configuration of Debian."""
+    site.kea.write("/etc/kea/kea-dhcp4.conf", EXISTING_DHCP)
+    for step in range(5):
+        site.follow(f"README {step}", merged_into_kea)
 
 
 BASE = ("SETUP 1.1", "SETUP 2.1", "SETUP 2.2", "SETUP 2.3", "SETUP 1.2")
