@@ -64,6 +64,7 @@ all	mandoc	mandoc
 all	curl	curl
 all	openssl	openssl
 all	isc-dhcp-server?	dhcpd
+all	keepalived	keepalived
 all	prometheus	prometheus
 all	prometheus-node-exporter	prometheus-node-exporter
 all	certbot	certbot

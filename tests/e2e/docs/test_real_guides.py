@@ -6,17 +6,18 @@ import json
 import pathlib
 import re
 import shlex
-import threading
 import time
 import tomllib
 
 import pytest
 
 import guide
-from docs import test_real_troubleshooting
-from guide_site import (BASE, D2, D2_CONF, FOLLOWED, MUX_CONF, RESULT, ZONES,
-                        Site, follows, holds, one_site, quick_start, running)
-from guide_site import fixture_base, fixture_site  # noqa: F401
+from docs import test_real_operations, test_real_troubleshooting
+from guide_site import (BASE, D2, D2_CONF, FOLLOWED, MUX_CONF, Leases, compare,
+                        follows, holds, one_more_target, one_site, quick_start,
+                        running)
+from guide_site import (fixture_base, fixture_empty_site,  # noqa: F401
+                        fixture_site)
 from hosts import LIMIT
 from mux import ROOT
 from servers import wait_until
@@ -50,7 +51,7 @@ def test_base_setup_works(site):
 
 
 def test_every_section_is_followed():
-    assert test_real_troubleshooting
+    assert test_real_operations and test_real_troubleshooting
     assert set(FOLLOWED) == {section for section in guide.sections()
                              if not section.startswith(NOT_FOLLOWED_HERE)}
 
@@ -147,18 +148,10 @@ def both_servers(old, part):
 @follows("SETUP 1.5")
 def test_kea_works_with_several_daemons(site):
     part, listen = map(site.take, guide.section("SETUP 1.5"))
-    second = site.host("mux-2")
-    second.run("chmod 750 /etc/ddns-mux")
-    for name in ("kea-ddns-key", "ddns-mux-pdns1", "ddns-mux-pdns2"):
-        second.write(f"/etc/ddns-mux/{name}.key",
-                     site.kea.run(f"cat /etc/ddns-mux/{name}.key"))
-    conf = site.kea.run(f"cat {MUX_CONF}")
-    second.write(MUX_CONF, re.sub(r"listen_udp = .*\n", listen.text, conf))
-    second.run("chgrp _ddns-mux /etc/ddns-mux/*; chmod 640 /etc/ddns-mux/*")
-    for name in ("pdns-1", "pdns-2"):
-        site.host(name).run("; ".join(
-            f"pdnsutil add-meta {zone} ALLOW-DNSUPDATE-FROM 192.0.2.11"
-            for zone in ZONES))
+    site.follow("OPERATIONS 5.1")
+    second = site.host("kea-2")
+    site.edit(MUX_CONF, lambda old: re.sub(r"listen_udp = .*\n", listen.text,
+                                           old), "kea-2")
     second.restart("ddns-mux")
     site.change(D2_CONF, lambda old: both_servers(old, part.text))
     site.kea.stop("ddns-mux")
@@ -193,12 +186,6 @@ def test_kea_default_timeout_is_as_documented(site):
 # The targets
 
 
-def one_more_target(old, part):
-    end = "\n    } );\n"
-    assert old.endswith(end)
-    return old[:-len(end)] + "\n    },\n" + part.rstrip() + " );\n"
-
-
 def add_and_remove(site, host):
     """Adds and removes a lease, and polls the host for each change, since Kea
     may get its response before a slow target has applied the update."""
@@ -213,11 +200,6 @@ def add_and_remove(site, host):
     wait_for(["192.0.2.90"], [one["name"]])
     assert site.lease("remove", **one) == "REMOVE_SUCCEEDED"
     wait_for([], [])
-
-
-def compare(site):
-    """All targets are in sync, and an independent comparison agrees."""
-    site.kea.run("ddns-muxctl wait --timeout 50 && ddns-muxctl compare")
 
 
 def with_grants(old, part):
@@ -327,60 +309,6 @@ def test_migration_guide_works(site):
 # Keys
 
 
-class Leases:
-    """Sends leases continuously, and checks on exit that all have succeeded."""
-
-    INTERVAL_S = 0.02
-
-    def __init__(self, site):
-        self.site, self.sent = site, 0
-        self.log = site.kea.log(D2)
-        self.start = len(self.log.lines)
-        self.stopping, self.lock = threading.Event(), threading.Lock()
-        self.thread = threading.Thread(target=self.send)
-
-    def send(self):
-        while not self.stopping.wait(self.INTERVAL_S):
-            with self.lock:
-                name = f"key-{self.start}-{self.sent}.example.org."
-                self.site.send("add", name, name,
-                               f"192.0.2.{self.sent % 100}")
-                self.sent += 1
-
-    def results(self):
-        found = (re.search(RESULT, line) for line in
-                 self.log.lines[self.start:])
-        return [match[1] for match in found if match]
-
-    def settle(self):
-        wait_until(lambda: len(self.results()) >= self.sent, LIMIT,
-                   "D2 is done")
-
-    @contextlib.contextmanager
-    def paused(self):
-        with self.lock:
-            self.settle()
-            yield
-
-    def __enter__(self):
-        self.thread.start()
-        return self
-
-    def __exit__(self, *failure):
-        self.stopping.set()
-        self.thread.join()
-        if failure[0] is None:
-            self.settle()
-            assert len(self.results()) > 10
-            assert set(self.results()) == {"ADD_SUCCEEDED"}
-
-
-@pytest.fixture(name="empty_site")
-def fixture_empty_site():
-    with contextlib.ExitStack() as exit_stack:
-        yield Site(exit_stack)
-
-
 @pytest.fixture(name="own_site")
 def fixture_own_site():
     with running() as site:
@@ -429,28 +357,6 @@ def test_key_rotation_loses_no_update(own_site):
     compare(site)
 
 
-# Maintenance
-
-
-@follows("OPERATIONS 1.1")
-def test_rolling_maintenance_loses_no_update(site):
-    """No lease fails, and both servers are in sync afterwards."""
-    with Leases(site):
-        site.follow("OPERATIONS 1.1")
-    compare(site)
-
-
-@follows("OPERATIONS 1.2")
-def test_recreated_zone_is_filled(site):
-    name = "refilled.example.org."
-    assert site.lease(name=name, address="192.0.2.92") == "ADD_SUCCEEDED"
-    site.mark()
-    site.follow("OPERATIONS 1.2")
-    site.wait_log("target pdns-2: new or empty")
-    assert holds(site.host("pdns-2"), name) == ["192.0.2.92"]
-    compare(site)
-
-
 # Consistency
 
 
@@ -458,26 +364,6 @@ def test_recreated_zone_is_filled(site):
 def test_direct_edit_is_copied(site):
     site.follow("CONSISTENCY 7")
     assert holds(site.host("pdns-1"), "printer.example.org.") == ["192.0.2.9"]
-
-
-def records(host):
-    """Returns the records of the forward zone, except for the SOA."""
-    lines = host.run("pdnsutil list-zone example.org").splitlines()
-    return {line for line in lines if "\tIN\t" in line and "SOA" not in line}
-
-
-@follows("CONSISTENCY 8")
-def test_removal_deletes_only_the_sync_records(site):
-    assert site.lease() == "ADD_SUCCEEDED"
-    compare(site)
-    before = records(site.host("pdns-1"))
-    metadata = {line for line in before if "_ddns-mux" in line}
-    assert {line.split()[3] for line in metadata} == {"TXT", "CNAME"}
-    site.follow("CONSISTENCY 8",
-                lambda old, part: re.sub("sync_zones.*\n", part, old))
-    for name in ("pdns-1", "pdns-2"):
-        assert records(site.host(name)) == before - metadata
-    assert site.lease() == "ADD_SUCCEEDED"
 
 
 # Monitoring

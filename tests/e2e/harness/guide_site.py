@@ -3,9 +3,11 @@
 sections the tests cover."""
 import contextlib
 import functools
+import glob
 import json
 import re
 import subprocess
+import threading
 
 import pytest
 
@@ -13,10 +15,12 @@ import guide
 from hosts import LIMIT, Host, Network
 from servers import name_change, wait_until
 
-ADDRESSES = {"kea": "192.0.2.10", "mux-2": "192.0.2.11",
+ADDRESSES = {"kea": "192.0.2.10", "kea-2": "192.0.2.11",
              "pdns-1": "192.0.2.1", "pdns-2": "192.0.2.2",
+             "pdns-3": "192.0.2.5", "web": "192.0.2.21",
              "laptop": "192.0.2.20", "bind": "192.0.2.3", "knot": "192.0.2.4"}
-BOTH = {"pdns": ("pdns-1", "pdns-2")}  # one prompt for several hosts
+# Prompts that stand for several hosts
+BOTH = {"pdns": ("pdns-1", "pdns-2"), "both": ("kea", "kea-2")}
 ZONES = ("example.org", "2.0.192.in-addr.arpa")
 MUX_CONF = "/etc/ddns-mux/ddns-mux.conf"
 D2_CONF = "/etc/kea/kea-dhcp-ddns.conf"
@@ -40,12 +44,14 @@ BEFORE = {
                    pdnsutil set-meta $zone TSIG-ALLOW-AXFR other-key
                done
                chown -R pdns:pdns /var/lib/powerdns""",
+    "pdns-3": "rm -f /etc/powerdns/pdns.d/* /var/lib/powerdns/*",
+    "web": "true",
     "laptop": """ip addr flush dev eth0
                  printf '%s\\n' nodelay noarp noipv4ll >>/etc/dhcpcd.conf""",
     "bind": "chown -R bind:bind /var/lib/bind",
     "knot": "chown -R knot:knot /var/lib/knot",
 }
-BEFORE["mux-2"] = BEFORE["kea"]
+BEFORE["kea-2"] = BEFORE["kea"]
 BEFORE["pdns-1"] = BEFORE["pdns-2"] = BEFORE["pdns"]
 EMPTY_ZONE = """@ 3600 SOA ns.example.net. hostmaster 1 3600 600 604800 60
 @ 3600 NS ns.example.net.
@@ -56,6 +62,7 @@ ZONE_DIR = {"bind": "/var/lib/bind", "knot": "/var/lib/knot"}
 FAILURES = {
     ("CONSISTENCY 7", "ddns-muxctl compare example.org"),
     ("CONSISTENCY 7", "ddns-muxctl sync example.org --from pdns-2 --dry-run"),
+    ("OPERATIONS 2.4", "ddns-muxctl compare example.org"),
     ("TROUBLESHOOTING 1", "ddns-muxctl status"),
     ("TROUBLESHOOTING 6", "ddns-muxctl status"),
     ("TROUBLESHOOTING 7", "ddns-muxctl probe pdns-2 example.org"),
@@ -93,6 +100,12 @@ def with_long_timeouts(path, text):
     return text.replace('timeout": 500', 'timeout": 2000')
 
 
+def with_local_hooks(text):
+    """Adapts the directory of Kea's hook libraries to this architecture."""
+    return re.sub(r"/usr/lib/[\w-]+/kea/hooks",
+                  lambda _: glob.glob("/usr/lib/*/kea/hooks")[0], text)
+
+
 RESULT = (r"DHCP_DDNS_(ADD_SUCCEEDED|REMOVE_SUCCEEDED|ADD_FAILED"
           r"|REMOVE_FAILED|NO_FWD_MATCH_ERROR) ")
 SENDER = """
@@ -113,15 +126,25 @@ class Site:
         self.number = 100
         self.marks, self.sender = {}, None
 
-    def host(self, name):
+    def host(self, name, like=None):
+        """Returns a host. On first use, creates it with its own prerequisites,
+        or with those of the host `like`."""
         if name not in self.hosts:
             host = self.stack.enter_context(
                 Host(self.network, name, ADDRESSES[name]))
-            host.run(BEFORE[name])
+            host.run(BEFORE[like or name])
             for zone in ZONES if name in ZONE_DIR else ():
                 host.write(f"{ZONE_DIR[name]}/{zone}.zone", EMPTY_ZONE)
             self.hosts[name] = host
         return self.hosts[name]
+
+    def discard(self, name):
+        """Stops a host's services and disconnects it for good."""
+        host = self.hosts.pop(name)
+        for service in list(host.running):
+            host.stop(service)
+        host.run("ip link delete eth0")
+        self.kea.run("ip neighbour flush all")
 
     @property
     def kea(self):
@@ -151,16 +174,18 @@ class Site:
                 self.host(name).write(block.path, with_long_timeouts(
                     block.path, self.filled(block)))
         elif block.kind == guide.PART:
-            self.edit(block.path, lambda old: edit(old, self.filled(block)),
-                      *block.hosts)
+            for name in block.hosts:
+                self.edit(block.path,
+                          lambda old: edit(old, self.filled(block)), name)
         elif block.kind == guide.LOG:
             for line in block.text.splitlines():
                 self.wait_log(line)
 
     def filled(self, block):
+        text = with_local_hooks(block.text)
         if not block.secret:
-            return block.text
-        return block.text.replace("SECRET==", self.secret(block.secret))
+            return text
+        return text.replace("SECRET==", self.secret(block.secret))
 
     def secret(self, file):
         """Returns the secret in a key file."""
@@ -179,11 +204,10 @@ class Site:
             host.directory = words[1]
             host.run("true")
         elif words[0] == "service":  # no init system
-            assert words[2] == "restart"
-            host.restart(words[1])
+            getattr(host, words[2])(words[1])
         elif words[:2] == ["apt-get", "install"]:  # no network
             host.run("dpkg -s " + " ".join(
-                word for word in words[2:] if not word.startswith("-")))
+                word for word in words[2:] if word[0].isalpha()))
         elif words[0] == "scp":  # no ssh
             self.copy(host, words)
         else:
@@ -197,11 +221,14 @@ class Site:
             assert (done.returncode != 0) == has_failed, done
 
     def copy(self, host, words):
-        """Emulates scp -p FILE root@ADDRESS:[DIRECTORY/]."""
+        """Emulates scp -p PATTERN root@ADDRESS:[DIRECTORY/]."""
         address, directory = words[3].removeprefix("root@").split(":")
         name, = (n for n, a in ADDRESSES.items() if a == address)
-        self.host(name).write(f"{directory or '/root/'}{words[2]}",
-                              host.run(f"cat {words[2]}"))
+        for line in host.run(f"stat -c '%a %n' {words[2]}").splitlines():
+            mode, path = line.split()
+            copy = (directory or "/root/") + path.rpartition("/")[2]
+            self.host(name).write(copy, host.run(f"cat {path}"))
+            self.host(name).run(f"chmod {mode} {copy}")
 
     # Logs of D2 and ddns-mux
 
@@ -337,3 +364,68 @@ def fixture_site(base):
 
 def holds(host, name, kind="A"):
     return host.run(f"dig +short @127.0.0.1 {name} {kind}").split()
+
+
+class Leases:
+    """Sends leases continuously, and checks on exit that all have succeeded."""
+
+    INTERVAL_S = 0.02
+
+    def __init__(self, site):
+        self.site, self.sent = site, 0
+        self.log = site.kea.log(D2)
+        self.start = len(self.log.lines)
+        self.stopping, self.lock = threading.Event(), threading.Lock()
+        self.thread = threading.Thread(target=self.send)
+
+    def send(self):
+        while not self.stopping.wait(self.INTERVAL_S):
+            with self.lock:
+                name = f"key-{self.start}-{self.sent}.example.org."
+                self.site.send("add", name, name,
+                               f"192.0.2.{self.sent % 100}")
+                self.sent += 1
+
+    def results(self):
+        found = (re.search(RESULT, line) for line in
+                 self.log.lines[self.start:])
+        return [match[1] for match in found if match]
+
+    def settle(self):
+        wait_until(lambda: len(self.results()) >= self.sent, LIMIT,
+                   "D2 is done")
+
+    @contextlib.contextmanager
+    def paused(self):
+        with self.lock:
+            self.settle()
+            yield
+
+    def __enter__(self):
+        self.thread.start()
+        return self
+
+    def __exit__(self, *failure):
+        wait_until(lambda: self.sent > 10, LIMIT, "enough leases")
+        self.stopping.set()
+        self.thread.join()
+        if failure[0] is None:
+            self.settle()
+            assert set(self.results()) == {"ADD_SUCCEEDED"}
+
+
+@pytest.fixture(name="empty_site")
+def fixture_empty_site():
+    with contextlib.ExitStack() as exit_stack:
+        yield Site(exit_stack)
+
+
+def one_more_target(old, part):
+    end = "\n    } );\n"
+    assert old.endswith(end)
+    return old[:-len(end)] + "\n    },\n" + part.rstrip() + " );\n"
+
+
+def compare(site):
+    """All targets are in sync, and an independent comparison agrees."""
+    site.kea.run("ddns-muxctl wait --timeout 50 && ddns-muxctl compare")

@@ -64,6 +64,8 @@ SERVICES = {
         "$ grep -q :CF09 /proc/net/udp", **KEA),  # 53001
     "kea-dhcp4-server": Service(
         "kea-dhcp4 -c /etc/kea/kea-dhcp4.conf", "DHCP4_STARTED", **KEA),
+    "keepalived": Service("keepalived --dont-fork --log-console",
+                          "Startup complete"),
     "knot": Service("knotd", "$ knotc status", "knot",
                     "install -d -o knot -g knot /run/knot"),
     "named": Service("named -f -u bind", "$ rndc status",

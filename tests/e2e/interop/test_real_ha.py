@@ -4,7 +4,6 @@ PowerDNS, and each ddns-mux updates both PowerDNS. The clients run dhcpcd.
 
 Run pytest with -s for a transcript."""
 import contextlib
-import glob
 import json
 import os
 import re
@@ -14,18 +13,20 @@ import time
 import pytest
 
 import fake
+import guide
 import mux
+from guide_site import with_local_hooks
 from hosts import LIMIT, DhcpClient, Host, Network
 from servers import (FORWARD, POWERDNS_SCHEMA, REVERSE4, key_text, random_key,
                      wait_until)
 
-ADDRESSES = {"kea-1": "192.0.2.1", "kea-2": "192.0.2.2"}
+ADDRESSES = {"kea": "192.0.2.10", "kea-2": "192.0.2.11"}
 ZONES = (FORWARD, REVERSE4)
 KEA_KEY, MUX_KEY = random_key("kea."), random_key("mux.")
 D2, DHCP = "kea-dhcp-ddns-server", "kea-dhcp4-server"
 DATABASE = "/var/lib/powerdns/pdns.sqlite3"
 STATIC = {"www.example.org. A 192.0.2.80"}
-# A loaded host must cause neither a failover nor a retransmission by D2.
+# A loaded host must not cause a retransmission by D2.
 LONG_TIMEOUT_MS = 15000
 
 PDNS_CONF = f"""\
@@ -82,31 +83,12 @@ def d2_settings():
         "loggers": loggers("kea-dhcp-ddns")}}
 
 
-def dhcp_settings(name):
-    hooks, = glob.glob("/usr/lib/*/kea/hooks")
-    pair = {
-        "this-server-name": name, "mode": "hot-standby",
-        "heartbeat-delay": 1000, "max-response-delay": LONG_TIMEOUT_MS,
-        "max-unacked-clients": 0,
-        "multi-threading": {"enable-multi-threading": True,
-                            "http-dedicated-listener": True},
-        "peers": [{"name": peer, "url": f"http://{ADDRESSES[peer]}:8000/",
-                   "role": role}
-                  for peer, role in zip(ADDRESSES, ("primary", "standby"))]}
-    return {"Dhcp4": {
-        "interfaces-config": {"interfaces": ["eth0"]},
-        "multi-threading": {"enable-multi-threading": True,
-                            "thread-pool-size": 2},
-        "lease-database": {"type": "memfile"},
-        "hooks-libraries": [
-            {"library": f"{hooks}/libdhcp_lease_cmds.so"},
-            {"library": f"{hooks}/libdhcp_ha.so",
-             "parameters": {"high-availability": [pair]}}],
-        "dhcp-ddns": {"enable-updates": True},
-        "ddns-qualifying-suffix": FORWARD,
-        "subnet4": [{"id": 1, "subnet": "192.0.2.0/24",
-                     "pools": [{"pool": "192.0.2.100 - 192.0.2.199"}]}],
-        "loggers": loggers("kea-dhcp4")}}
+def dhcp_configuration(name):
+    """Returns kea-dhcp4.conf of doc/OPERATIONS 5.2, for the named host."""
+    text, = (block.text for block in guide.section("OPERATIONS 5.2")
+             if block.kind == guide.WHOLE)
+    return with_local_hooks(text).replace('"this-server-name": "kea"',
+                                          f'"this-server-name": "{name}"')
 
 
 def note(text):
@@ -126,8 +108,7 @@ class Node(Host):
         self.write("/etc/ddns-mux/ddns-mux.conf",
                    mux.settings_text(mux_settings()) + "\n")
         self.write("/etc/kea/kea-dhcp-ddns.conf", json.dumps(d2_settings()))
-        self.write("/etc/kea/kea-dhcp4.conf",
-                   json.dumps(dhcp_settings(self.name)))
+        self.write("/etc/kea/kea-dhcp4.conf", dhcp_configuration(self.name))
         fake.LIVE.add(self)
         return self
 

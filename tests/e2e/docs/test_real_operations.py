@@ -1,0 +1,265 @@
+# SPDX-License-Identifier: ISC
+"""Follows the procedures of doc/OPERATIONS. Key rotation and monitoring are in
+test_real_guides.py."""
+import re
+
+import pytest
+
+import guide
+from guide_site import (MUX_CONF, Leases, compare, follows, holds,
+                        one_more_target, one_site, quick_start)
+from guide_site import (fixture_base, fixture_empty_site,  # noqa: F401
+                        fixture_site)
+from hosts import LIMIT
+from servers import wait_until
+
+SERVERS = ("pdns-1", "pdns-2")
+
+
+def add(site, label, kind="add", zone="example.org"):
+    """Adds or removes a lease, waits for all targets, and returns its name."""
+    name = f"{label}.{zone}."
+    assert site.lease(kind, name=name, address="192.0.2.92") == \
+        f"{kind.upper()}_SUCCEEDED"
+    site.kea.run("ddns-muxctl wait --timeout 50")
+    return name
+
+
+def holders(site, name, servers=SERVERS):
+    return tuple(each for each in servers if holds(site.host(each), name))
+
+
+def with_settings(old, part):
+    """Replaces the lists that `part` defines, one on each line."""
+    for line in part.splitlines():
+        old = re.sub(rf"\b{line.split()[0]} = \[.*?\];", line, old)
+    return old
+
+
+# Name servers
+
+
+@one_site
+@follows("OPERATIONS 1.1")
+def test_rolling_restart_loses_no_update(site):
+    with Leases(site):
+        site.follow("OPERATIONS 1.1")
+    compare(site)
+
+
+@one_site
+@follows("OPERATIONS 1.2", "OPERATIONS 1.5")
+def test_server_is_added_and_removed(site):
+    servers = (*SERVERS, "pdns-3")
+    before = add(site, "before")
+    site.follow("OPERATIONS 1.2", one_more_target)
+    assert holders(site, before, servers) == servers
+    wait, reload = guide.section("OPERATIONS 1.5")
+    site.do(wait)
+    site.kea.write(MUX_CONF, site.kept[MUX_CONF])
+    site.do(reload)
+    assert holders(site, add(site, "after"), servers) == SERVERS
+    site.discard("pdns-3")
+
+
+@one_site
+@follows("OPERATIONS 1.3")
+def test_replaced_server_is_filled(site):
+    before = add(site, "refilled")
+    site.discard("pdns-2")
+    assert site.lease(name="meanwhile.example.org.") == "ADD_SUCCEEDED"
+    site.mark()
+    site.host("pdns-2", like="pdns-3")
+    for block in guide.section("OPERATIONS 1.2"):
+        if "pdns-3" in block.hosts:
+            site.do(block._replace(hosts=("pdns-2",)))
+        for command in block.commands:
+            if command.host == "pdns-3":
+                site.command(command._replace(
+                    host="pdns-2", script=command.script.replace(
+                        "pdns3", "pdns2")), block.section)
+    site.follow("OPERATIONS 1.3")
+    site.wait_log("target pdns-2: new or empty")
+    for name in (before, "meanwhile.example.org."):
+        assert holders(site, name) == SERVERS
+
+
+def restore(site, section):
+    """Adds one name and removes another between a backup and its restore.
+    Returns the servers that have each in the end."""
+    backup, load = guide.section(section)
+    removed = add(site, f"removed-{section[-3]}")
+    site.do(backup)
+    add(site, f"removed-{section[-3]}", "remove")
+    added = add(site, f"added-{section[-3]}")
+    site.do(load)
+    return {"added": holders(site, added), "removed": holders(site, removed)}
+
+
+@one_site
+@follows("OPERATIONS 1.4")
+def test_restored_server_gets_the_later_changes(site):
+    assert restore(site, "OPERATIONS 1.4") == {"added": SERVERS, "removed": ()}
+
+
+# Zones
+
+
+@one_site
+@follows("OPERATIONS 2.1")
+def test_static_record_reaches_all_servers(site):
+    site.follow("OPERATIONS 2.1")
+    compare(site)
+    assert holders(site, "mail.example.org") == SERVERS
+
+
+@one_site
+@follows("OPERATIONS 2.2")
+def test_rollback_undoes_the_later_changes(site):
+    assert restore(site, "OPERATIONS 2.2") == {"added": (), "removed": SERVERS}
+
+
+def with_zone(old, part):
+    if part.startswith("{"):
+        return old.replace('"ddns-domains": [', f'"ddns-domains": [{part}', 1)
+    return with_settings(old, part)
+
+
+@one_site
+@follows("OPERATIONS 2.3", "OPERATIONS 2.6")
+def test_zone_is_added_and_signed(site):
+    """Both servers' answers validate with the key of the first."""
+    site.mark()
+    site.follow("OPERATIONS 2.3", with_zone)
+    site.wait_log("DCTL_CONFIG_COMPLETE")
+    assert holders(site, add(site, "plain", zone="example.com")) == SERVERS
+    site.follow("OPERATIONS 2.6")
+    site.follow("OPERATIONS 1.1")
+    name = add(site, "signed", zone="example.com")
+    *numbers, key = site.kea.run(
+        "dig +short +nosplit @192.0.2.1 example.com DNSKEY").split()
+    site.kea.write("/root/anchor", "trust-anchors { example.com static-key "
+                   f'{" ".join(numbers)} "{key}"; }};\n')
+    for server in SERVERS:
+        assert "; fully validated" in site.kea.run(
+            f"delv -a /root/anchor +root=example.com "
+            f"@{site.host(server).address} {name}")
+
+
+def records(host):
+    """Returns the records of the forward zone, except for the SOA."""
+    lines = host.run("pdnsutil list-zone example.org").splitlines()
+    return {line for line in lines if "\tIN\t" in line and "SOA" not in line}
+
+
+@one_site
+@follows("OPERATIONS 2.5")
+def test_disabling_sync_deletes_only_its_records(site):
+    add(site, "stamped")
+    before = records(site.host("pdns-1"))
+    metadata = {line for line in before if "_ddns-mux" in line}
+    assert {line.split()[3] for line in metadata} == {"TXT", "CNAME"}
+    site.follow("OPERATIONS 2.5", with_settings)
+    for name in SERVERS:
+        assert records(site.host(name)) == before - metadata
+    assert site.lease() == "ADD_SUCCEEDED"
+
+
+@one_site
+@follows("OPERATIONS 2.4")
+@pytest.mark.extended
+def test_sync_is_enabled_for_zones_that_differ(site):
+    site.follow("OPERATIONS 2.5", with_settings)
+    for number, label in enumerate(("scanner", "plotter"), 1):
+        site.kea.run(
+            f"printf '%s\\n' 'server 192.0.2.{number}' 'zone example.org' "
+            f"'update add {label}.example.org 3600 A 192.0.2.{number + 6}' "
+            f"send | nsupdate -v -k /etc/ddns-mux/ddns-mux-pdns{number}.key")
+    site.follow("OPERATIONS 2.4", with_settings)
+    for label in ("scanner", "plotter"):
+        assert holders(site, f"{label}.example.org") == SERVERS
+    assert any("_ddns-mux" in line for line in records(site.host("pdns-2")))
+
+
+# Two hosts, after the quick start
+
+
+def wait_dhcp_log(site, block, *names):
+    for name in names:
+        site.host(name).log("kea-dhcp4-server").wait(
+            guide.pattern(block.text.strip()), LIMIT)
+
+
+@follows("OPERATIONS 5.1", "OPERATIONS 5.2", "OPERATIONS 5.3")
+@pytest.mark.extended
+def test_standby_registers_a_client(empty_site):
+    site = empty_site
+    quick_start(site)
+    site.follow("OPERATIONS 5.1")
+    *steps, formed = map(site.take, guide.section("OPERATIONS 5.2"))
+    for block in steps:
+        site.do(block)
+    wait_dhcp_log(site, formed, "kea", "kea-2")
+    stop, down, lease, start = map(site.take, guide.section("OPERATIONS 5.3"))
+    site.do(stop)
+    wait_dhcp_log(site, down, "kea-2")
+    client, *checks = lease.commands
+    try:
+        site.command(client, lease.section)
+        site.host("kea-2").log("kea-dhcp-ddns-server").wait(
+            "DHCP_DDNS_ADD_SUCCEEDED", LIMIT)
+        for check in checks:
+            site.command(check, lease.section)
+    finally:
+        site.host("laptop").run("dhcpcd -4 --release eth0")
+    wait_until(lambda: not holders(site, "laptop.example.org"), LIMIT,
+               "the name is gone")
+    site.do(start)
+    wait_dhcp_log(site, formed, "kea")
+
+
+def with_address(old, part):
+    return part + re.sub(r"(?s)incoming_tsig.*?(?=targets)|listen_.*?\n", "",
+                         old)
+
+
+def wait_for_address(host):
+    wait_until(lambda: "192.0.2.12/" in host.run("ip address show eth0"),
+               LIMIT, f"{host.name} has the address")
+
+
+@follows("OPERATIONS 6.1", "OPERATIONS 6.2", "OPERATIONS 6.3")
+@pytest.mark.extended
+def test_address_moves_to_the_working_instance(empty_site):
+    """One name server is down, which must not count as a failure."""
+    site = empty_site
+    quick_start(site)
+    site.follow("OPERATIONS 5.1")
+    site.follow("OPERATIONS 6.1", with_address)
+    site.host("pdns-2").stop("pdns")
+    for section, holder in (("OPERATIONS 6.2", "kea"),
+                            ("OPERATIONS 6.3", "kea-2")):
+        *steps, check = guide.section(section)
+        for block in steps:
+            site.do(block)
+        wait_for_address(site.host(holder))
+        site.do(check)
+    assert holds(site.host("pdns-1"), "web.example.org") == ["192.0.2.21"]
+
+
+# Upgrading
+
+
+@one_site
+@follows("OPERATIONS 7")
+def test_upgrade_loses_no_update(site):
+    old = site.kea.running["ddns-mux"]
+    try:
+        with Leases(site):
+            site.follow("OPERATIONS 7")
+            assert old.wait(LIMIT) == 0
+    finally:  # the new daemon has detached
+        site.kea.stop("ddns-mux")
+        site.kea.shell("kill $(cat /run/ddns-mux.pid)")
+        wait_until(lambda: not site.kea.run("ss -Hlun sport = :5320"), LIMIT,
+                   "the new daemon has exited")
