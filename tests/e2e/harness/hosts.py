@@ -2,6 +2,7 @@
 """Temporary hosts built from Linux namespaces. Each has an address on a shared
 bridge, an empty /run, and overlays on /etc, /root, /usr/local/share and /var,
 which are discarded with the host."""
+import contextlib
 import pathlib
 import re
 import signal
@@ -220,7 +221,13 @@ class DhcpClient(Host):
         self.address = self.log("dhcpcd").find(r"leased (\S+)")[1]
 
     def release(self):
+        """Repeats the signal: dhcpcd 9.4 can miss one just after a lease."""
         process = self.running["dhcpcd"]
-        process.send_signal(signal.SIGALRM)  # as "dhcpcd --release" does
-        process.wait(LIMIT)
+
+        def has_exited():
+            process.send_signal(signal.SIGALRM)  # as "dhcpcd --release" does
+            with contextlib.suppress(subprocess.TimeoutExpired):
+                process.wait(5)
+            return process.returncode is not None
+        wait_until(has_exited, LIMIT, "dhcpcd has released the lease")
         self.stop("dhcpcd")
