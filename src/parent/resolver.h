@@ -28,8 +28,8 @@ struct resolver_target {
 	pid_t pid; /* of the running lookup, or 0 */
 	int fd; /* its pipe */
 	enum resolver_need need; /* set by status/health.c */
-	uint64_t
-	    next_us; /* earliest next lookup (mono_us); 0: none has ended */
+	/* Earliest next lookup (mono_us); 0: no lookup has ended yet. */
+	uint64_t next_us;
 	char error[RESOLVER_ERROR_SIZE]; /* of the last lookup, or "" */
 };
 

@@ -174,8 +174,7 @@ supervisor_replace(struct supervisor *s, struct generation *g)
 	g->state = GENERATION_WAITING;
 	g->until_us = mono_us() + LOCK_TIMEOUT_US;
 	if (previous == NULL) {
-		/* Not earlier: a previous daemon accepted commands until now.
-		 */
+		/* Until now, a previous daemon could change the file. */
 		g->live_settings.disabled = disabled_load(g->conf);
 	} else {
 		/* Forget disabled targets that the reload has removed. */

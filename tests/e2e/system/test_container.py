@@ -2,6 +2,7 @@
 """The CONTAINERS section of ddns-mux(8): PID 1 under an unknown user ID, with a
 read-only root and mounted secrets."""
 import contextlib
+import json
 import os
 import pathlib
 import signal
@@ -125,6 +126,7 @@ def test_life_cycle(container, targets):
     # A target that is down fails "status", but not the health check.
     container.ctl("status", status=2)
     container.ctl("ping")
+    assert json.loads(container.ctl("ping", "--json")) == {"ok": True}
     container.names.set(a="127.0.0.1", b="127.0.0.1")
     container.ctl("wait", "--timeout", "55")
     assert_responds(address)
