@@ -22,6 +22,7 @@
 /* What the comparison found on one target. Counts are names. */
 struct finding {
 	size_t behind, conflicts, deleted;
+	size_t overdue; /* behind, and no update in flight can be the cause */
 	const struct diff_name *sample; /* behind; the lowest hash */
 	char reason[SYNC_REASON_SIZE];
 };
@@ -29,6 +30,7 @@ struct finding {
 struct run {
 	struct pass *pass;
 	struct session *session;
+	uint64_t start_ms; /* Unix time */
 	struct diff diff;
 	struct marker top; /* top.purged is the floor */
 	bool is_compared; /* the findings are valid */
@@ -174,6 +176,17 @@ note_conflict(struct finding *f, const struct diff_name *n, bool is_invalid)
 		memcpy(f->reason, reason, sizeof(reason));
 }
 
+/* Returns whether a version that a target lacks may still be on its way there:
+ * it is within timeout_ms, and the target has not missed an update. */
+static bool
+may_be_in_flight(const struct run *run, size_t t, uint64_t version)
+{
+	uint64_t timeout_ms = run->session->conf->targets[t].timeout_ms;
+
+	return sync_status_state(&run->pass->status[t]) == SYNC_IN_SYNC &&
+	       version > VERSION_OF_MS(run->start_ms - timeout_ms);
+}
+
 static void
 merge_names(struct run *run)
 {
@@ -208,6 +221,9 @@ merge_names(struct run *run)
 			    memcmp(&n->hash, &f->sample->hash,
 				sizeof(n->hash)) < 0)
 				f->sample = n;
+			if (may_be_in_flight(run, t, m.oldest_missing))
+				continue;
+			f->overdue++;
 			if (n->is_persistent &&
 			    p->status[t].state != SYNC_FAILED)
 				p->status[t].state = SYNC_BEHIND;
@@ -365,7 +381,7 @@ unflag_filled(struct run *run)
 /* Advances the markers if no target is missing a version they would cover. If
  * they are up to date, purges the stamps that they make redundant. */
 static void
-checkpoint(struct run *run, uint64_t start_ms)
+checkpoint(struct run *run)
 {
 	const struct marker *markers = run->diff.markers;
 	struct session *s = run->session;
@@ -375,8 +391,8 @@ checkpoint(struct run *run, uint64_t start_ms)
 	size_t t;
 
 	arc4random_buf(&random, sizeof(random));
-	next =
-	    version_checkpoint(markers, run->pass->targets, start_ms, random);
+	next = version_checkpoint(
+	    markers, run->pass->targets, run->start_ms, random);
 	if (!run->pass->is_complete || run->oldest_missing <= next.synced) {
 		unflag_filled(run);
 		return;
@@ -437,6 +453,10 @@ publish(struct run *run, size_t t, bool is_verified)
 		state = SYNC_UNVERIFIED;
 	}
 	run->pass->needs_retry |= state == SYNC_FAILED || f->behind > 0;
+	/* Updates in flight leave the previous result standing. */
+	if (state == SYNC_BEHIND && f->behind > 0 &&
+	    f->overdue + f->conflicts == 0)
+		return;
 
 	if (reason[0] != '\0' &&
 	    strncmp(reason, status->reason, sizeof(status->reason)) != 0)
@@ -457,9 +477,9 @@ pass_run(struct pass *p)
 {
 	struct run run = {.pass = p,
 	    .session = p->session,
+	    .start_ms = wall_ms(),
 	    .diff.expiry = p->known.purged,
 	    .oldest_missing = UINT64_MAX};
-	uint64_t start_ms = wall_ms();
 	struct session *s = p->session;
 	bool is_verified;
 	size_t t;
@@ -470,7 +490,7 @@ pass_run(struct pass *p)
 		TARGETS_FOREACH (t, run.is_compared ? s->targets : 0)
 			repair_target(&run, t);
 		if (run.is_compared)
-			checkpoint(&run, start_ms);
+			checkpoint(&run);
 		/* A target that is down keeps its last result. */
 		TARGETS_FOREACH (t, p->targets & s->usable) {
 			if (targets_contain(s->targets, t) ||

@@ -8,7 +8,8 @@
  *   any -> IN_SYNC     a pass found no difference
  *   any -> CONFLICT    a pass found only differences that it may not repair
  *   any -> BEHIND      a pass found names to repair, or a marker that shows
- *                      that the target is new or was restored from a backup
+ *                      that the target is new or was restored from a backup;
+ *                      not for updates that may still be in flight
  *   any -> FAILED      a pass could not transfer or repair the zone
  *   any -> UNVERIFIED  a pass was inconclusive, as when it read only some
  *                      targets, none of which was IN_SYNC or CONFLICT

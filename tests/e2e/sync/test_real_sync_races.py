@@ -50,3 +50,26 @@ def test_deletion_seen_first_on_a_refilled_target_is_repaired(rig):
         daemon.ctl("enable", stale.name)
         daemon.wait_log(f"target {stale.name}: conflict")
     rig.converge(daemon)
+
+
+def test_update_in_flight_does_not_withdraw_in_sync(rig):
+    """A pass finds it on one target only, and repairs the slower one."""
+    daemon, fast, slow = rig.start("pdns", "knot")
+    link, is_repaired = daemon.links[slow], threading.Event()
+
+    def hold_once():
+        link.on_update = lambda: None
+        is_repaired.wait(TIMEOUT_S)
+    link.on_update = hold_once
+    with concurrent.futures.ThreadPoolExecutor(1) as pool:
+        update = pool.submit(daemon.update, "add pc 60 A 192.0.2.1")
+        eventually(lambda: link.on_update is hold_once, False)
+        eventually(lambda: data(fast) != data(slow), True)
+        daemon.ctl("verify")
+        daemon.wait_log(f"target {slow.name}: 1 name repaired")
+        is_repaired.set()
+        update.result()
+    rig.verify(daemon)
+    daemon.stop()
+    assert sum(f"target {slow.name}: in sync" in line
+               for line in daemon.log.lines) == 1
