@@ -167,8 +167,8 @@ tick(struct service *svc)
 	next = control_tick(&svc->control);
 	if (next < due)
 		due = next;
-	next = sd_notify_tick(mono_us());
-	return next < due ? next : due;
+	due = mono_min(due, sd_notify_tick(mono_us()));
+	return mono_min(due, log_flush());
 }
 
 static int
@@ -235,5 +235,6 @@ service_run(struct conf *conf, const struct service_options *o)
 	conf_free(conf);
 	pid_file_remove(&svc->pid_file);
 	free(svc);
+	log_drain();
 	return status;
 }

@@ -6,27 +6,57 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
+#include <pthread.h>
 #include <stdarg.h>
 #include <stdatomic.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <syslog.h>
 #include <time.h>
 
 #include "base/mono.h"
+#include "base/ring.h"
 #include "base/sbuf.h"
 
 #define RATE_INTERVAL_US 10000000
+#define OUTPUT_MAX (LOG_LINE_MAX + 176) /* bytes of a line with its prefix */
+#define QUEUE_SIZE (4 << 20) /* bytes; about 20000 lines */
+#define CONGESTED_SIZE (QUEUE_SIZE / 4)
+/* The queue is retried on a timer: syslog's socket cannot be polled. */
+#define RETRY_US 1000
+#define STALLED_US 1000000 /* without a write, the reader counts as stalled */
+#define STALLED_RETRY_US 100000
+#define REPORT_INTERVAL_US 1000000 /* between reports of dropped messages */
+#define DRAIN_US 5000000
 
 enum sink_kind { SINK_STDERR, SINK_SYSLOG, SINK_CHANNEL };
 
 static struct {
 	_Atomic uint32_t max; /* changed while threads run */
-	_Atomic unsigned dropped; /* lines since the last successful write */
 	enum sink_kind kind;
 	enum log_format format;
 	int fd;
 	char role[32];
-} sink = {LEVEL_NOTICE, 0, SINK_STDERR, FORMAT_TIMESTAMP, STDERR_FILENO, ""};
+} sink = {LEVEL_NOTICE, SINK_STDERR, FORMAT_TIMESTAMP, STDERR_FILENO, ""};
+
+/* Precedes each formatted line in the queue. */
+struct entry {
+	size_t len;
+	uint64_t reported; /* the dropped messages that the line reports */
+};
+
+static uint8_t queue_data[QUEUE_SIZE];
+
+/* The lines that the sink has not accepted yet. Times are from mono_us(). */
+static struct {
+	pthread_mutex_t lock;
+	struct ring ring;
+	size_t written; /* bytes of the first line; a terminal takes parts */
+	uint64_t progress_us; /* when the first line became the first */
+	uint64_t dropped; /* messages, in total */
+	uint64_t unreported; /* dropped messages that no line reports yet */
+	uint64_t report_us; /* earliest time of the next report */
+} queue = {.lock = PTHREAD_MUTEX_INITIALIZER, .ring = {queue_data, QUEUE_SIZE}};
 
 static const struct {
 	int priority;
@@ -81,8 +111,17 @@ log_level_parse(const char *text, enum log_level *level)
 }
 
 void
+log_after_fork(void)
+{
+	ring_pop(&queue.ring, queue.ring.len);
+	queue.written = 0;
+	queue.dropped = queue.unreported = 0;
+}
+
+void
 log_to_syslog(void)
 {
+	log_drain(); /* the queued lines are formatted for stderr */
 	if (sink.fd != STDERR_FILENO)
 		close(sink.fd);
 	sink.kind = SINK_SYSLOG;
@@ -94,6 +133,7 @@ log_to_syslog(void)
 void
 log_to_channel(int fd)
 {
+	log_after_fork();
 	sink.kind = SINK_CHANNEL;
 	sink.fd = fd;
 }
@@ -110,94 +150,242 @@ log_is_enabled(enum log_level level)
 	return level <= atomic_load_explicit(&sink.max, memory_order_relaxed);
 }
 
-/* The write functions never block; they return false if the line is dropped. */
+/* Formatting. kind is that of struct log_packet. */
 
-static bool
-write_stderr(enum log_level level, const char *role, const char *text)
+static enum log_level
+level_of(unsigned kind)
 {
-	struct pollfd pfd = {.fd = sink.fd, .events = POLLOUT};
-	char buf[LOG_LINE_MAX + 176], when[32];
+	return kind == LOG_RECORD ? LEVEL_NOTICE : (enum log_level)kind;
+}
+
+static void
+format_stderr(
+    struct sbuf *line, enum log_level level, const char *role, const char *text)
+{
 	struct timespec now;
-	struct sbuf line;
+	char when[32];
 	struct tm tm;
 
-	sbuf_init(&line, buf, sizeof(buf));
 	if (sink.format == FORMAT_TIMESTAMP) {
 		wall_timespec(&now);
 		gmtime_r(&now.tv_sec, &tm);
 		strftime(when, sizeof(when), "%Y-%m-%dT%H:%M:%S", &tm);
-		sbuf_addf(&line, "%s.%03ldZ ", when, now.tv_nsec / 1000000);
+		sbuf_addf(line, "%s.%03ldZ ", when, now.tv_nsec / 1000000);
 	}
 	if (sink.format == FORMAT_JOURNAL)
-		sbuf_addf(&line, "<%d>", levels[level].priority);
+		sbuf_addf(line, "<%d>", levels[level].priority);
 	else
-		sbuf_addf(&line, "ddns-mux: ");
-	sbuf_addf(&line, "%s%s: %s\n", role, levels[level].name, text);
-	buf[line.len - 1] = '\n'; /* even if truncated */
-	/* A writable pipe or socket has space for a whole line. */
-	while (poll(&pfd, 1, 0) == -1 && errno == EINTR)
-		continue;
-	return (pfd.revents & POLLOUT) != 0 &&
-	       write(sink.fd, buf, line.len) != -1;
+		sbuf_addf(line, "ddns-mux: ");
+	sbuf_addf(line, "%s%s: %s\n", role, levels[level].name, text);
+	line->text[line->len - 1] = '\n'; /* even if truncated */
 }
 
-/* Avoids syslog(3), which blocks if syslogd stalls. */
-static bool
-write_syslog(enum log_level level, const char *role, const char *text)
+static void
+format_syslog(
+    struct sbuf *line, enum log_level level, const char *role, const char *text)
 {
-	char buf[LOG_LINE_MAX + 176], when[32];
 	time_t now = (time_t)wall_s();
-	struct sbuf line;
+	char when[32];
 	struct tm tm;
 
 	localtime_r(&now, &tm);
 	strftime(when, sizeof(when), "%b %e %T", &tm);
-	sbuf_init(&line, buf, sizeof(buf));
-	sbuf_addf(&line, "<%d>%s ddns-mux[%ld]: %s%s",
+	sbuf_addf(line, "<%d>%s ddns-mux[%ld]: %s%s",
 	    LOG_DAEMON | levels[level].priority, when, (long)getpid(), role,
 	    text);
-	return compat_send_to_syslog(sink.fd, line.text, line.len);
 }
 
-static bool
-write_channel(int fd, unsigned kind, const char *text)
+/* Builds a struct log_packet. */
+static void
+format_packet(struct sbuf *line, unsigned kind, const char *text)
 {
-	struct log_packet packet = {.kind = (uint8_t)kind};
-	size_t len = strlcpy(packet.text, text, sizeof(packet.text));
-
-	if (len >= sizeof(packet.text))
-		len = sizeof(packet.text) - 1;
-	return send(fd, &packet, offsetof(struct log_packet, text) + len, 0) !=
-	       -1;
+	sbuf_addf(line, "%c%.*s", (int)kind, LOG_LINE_MAX - 1, text);
 }
 
-static bool
-write_to_sink(enum log_level level, const char *role, const char *text)
+/* Output. The caller holds queue.lock. */
+
+/* Writes without blocking. Returns as write(2) does. */
+static ssize_t
+write_to_sink(const char *data, size_t len)
 {
+	struct pollfd pfd = {.fd = sink.fd, .events = POLLOUT};
+
 	switch (sink.kind) {
 	case SINK_STDERR:
-		return write_stderr(level, role, text);
+		/* A writable pipe or socket has space for a whole line. */
+		if (poll(&pfd, 1, 0) == 1)
+			return write(sink.fd, data, len);
+		errno = EAGAIN;
+		break;
 	case SINK_SYSLOG:
-		return write_syslog(level, role, text);
+		/* Avoid syslog(3), which blocks if syslogd stalls. */
+		if (compat_send_to_syslog(sink.fd, data, len))
+			return (ssize_t)len;
+		break;
 	case SINK_CHANNEL:
-		return write_channel(sink.fd, level, text);
+		return send(sink.fd, data, len, 0);
 	}
-	return false;
+	return -1;
 }
 
-/* Writes a line, preceded by the number of dropped lines, if any. */
 static void
-emit_line(enum log_level level, const char *role, const char *text)
+count_dropped(uint64_t count)
+{
+	queue.dropped += count;
+	queue.unreported += count;
+}
+
+/* Formats a line and queues it. Returns false if the queue is full. */
+static bool
+enqueue(unsigned kind, const char *role, const char *text, uint64_t reported)
+{
+	struct entry entry = {.reported = reported};
+	char buf[OUTPUT_MAX];
+	struct sbuf line;
+
+	sbuf_init(&line, buf, sizeof(buf));
+	if (sink.kind == SINK_STDERR)
+		format_stderr(&line, level_of(kind), role, text);
+	else if (sink.kind == SINK_SYSLOG)
+		format_syslog(&line, level_of(kind), role, text);
+	else
+		format_packet(&line, kind, text);
+	entry.len = line.len;
+	if (sizeof(entry) + entry.len > queue.ring.size - queue.ring.len)
+		return false;
+	if (queue.ring.len == 0)
+		queue.progress_us = mono_us();
+	ring_push(&queue.ring, &entry, sizeof(entry));
+	ring_push(&queue.ring, buf, entry.len);
+	return true;
+}
+
+/* Writes queued lines until the sink is full. Other errors drop the line. */
+static void
+write_queued(void)
+{
+	char buf[OUTPUT_MAX];
+	struct entry entry;
+	ssize_t n;
+
+	while (queue.ring.len > 0) {
+		ring_peek(&queue.ring, 0, &entry, sizeof(entry));
+		ring_peek(&queue.ring, sizeof(entry), buf, entry.len);
+		buf[entry.len] = '\0';
+		n = write_to_sink(
+		    buf + queue.written, entry.len - queue.written);
+		if (n == -1 &&
+		    (errno == EAGAIN || errno == ENOBUFS || errno == EINTR))
+			return;
+		if (n != -1 && (queue.written += (size_t)n) < entry.len)
+			return;
+		if (n == -1 && entry.reported == 0)
+			count_dropped(1);
+		else if (n == -1)
+			queue.unreported += entry.reported;
+		ring_pop(&queue.ring, sizeof(entry) + entry.len);
+		queue.written = 0;
+		queue.progress_us = mono_us();
+	}
+}
+
+/* Queues the number of dropped messages, if that is due and there is space. A
+ * worker leaves the line to the parent, where it could itself be dropped. */
+static void
+report_dropped(void)
+{
+	bool is_worker = sink.kind == SINK_CHANNEL;
+	char text[64];
+
+	if (queue.unreported == 0 || mono_us() < queue.report_us)
+		return;
+	snprintf(text, sizeof(text), "%llu%s",
+	    (unsigned long long)queue.unreported,
+	    is_worker ? "" : " log messages dropped");
+	if (!enqueue(is_worker ? LOG_DROPPED : LEVEL_WARNING, sink.role, text,
+		queue.unreported))
+		return;
+	queue.unreported = 0;
+	queue.report_us = mono_us() + REPORT_INTERVAL_US;
+}
+
+static bool
+is_stalled(void)
+{
+	return mono_us() >= queue.progress_us + STALLED_US;
+}
+
+/* The remaining functions take queue.lock where they need it. */
+
+uint64_t
+log_flush(void)
+{
+	uint64_t due_us = UINT64_MAX;
+
+	(void)pthread_mutex_lock(&queue.lock);
+	write_queued();
+	report_dropped();
+	if (queue.ring.len > 0)
+		due_us =
+		    mono_us() + (is_stalled() ? STALLED_RETRY_US : RETRY_US);
+	else if (queue.unreported > 0)
+		due_us = queue.report_us;
+	(void)pthread_mutex_unlock(&queue.lock);
+	return due_us;
+}
+
+void
+log_drain(void)
+{
+	uint64_t until_us = mono_us() + DRAIN_US;
+
+	queue.report_us = 0;
+	while (log_flush() != UINT64_MAX && queue.ring.len > 0 &&
+	       !is_stalled() && mono_us() < until_us)
+		(void)poll(NULL, 0, RETRY_US / 1000);
+}
+
+bool
+log_is_congested(void)
+{
+	bool is_congested;
+
+	(void)pthread_mutex_lock(&queue.lock);
+	is_congested = queue.ring.len > CONGESTED_SIZE && !is_stalled();
+	(void)pthread_mutex_unlock(&queue.lock);
+	return is_congested;
+}
+
+void
+log_count_suppressed(void)
+{
+	(void)pthread_mutex_lock(&queue.lock);
+	queue.dropped++;
+	(void)pthread_mutex_unlock(&queue.lock);
+}
+
+uint64_t
+log_dropped(void)
+{
+	uint64_t dropped;
+
+	(void)pthread_mutex_lock(&queue.lock);
+	dropped = queue.dropped;
+	(void)pthread_mutex_unlock(&queue.lock);
+	return dropped;
+}
+
+static void
+emit_line(unsigned kind, const char *role, const char *text)
 {
 	int saved = errno;
-	unsigned dropped = atomic_exchange(&sink.dropped, 0);
-	char note[64];
 
-	snprintf(note, sizeof(note), "%u log messages dropped", dropped);
-	if (dropped > 0 && write_to_sink(LEVEL_WARNING, sink.role, note))
-		dropped = 0;
-	if (dropped > 0 || !write_to_sink(level, role, text))
-		atomic_fetch_add(&sink.dropped, dropped + 1);
+	(void)pthread_mutex_lock(&queue.lock);
+	report_dropped();
+	if (!enqueue(kind, role, text, 0))
+		count_dropped(1);
+	write_queued();
+	(void)pthread_mutex_unlock(&queue.lock);
 	errno = saved;
 }
 
@@ -218,13 +406,18 @@ log_line(enum log_level level, const char *fmt, ...)
 void
 log_watch(int fd, const char *text)
 {
-	(void)write_channel(fd, LOG_WATCH, text);
+	char buf[OUTPUT_MAX];
+	struct sbuf packet;
+
+	sbuf_init(&packet, buf, sizeof(buf));
+	format_packet(&packet, LOG_WATCH, text);
+	(void)send(fd, packet.text, packet.len, 0);
 }
 
-bool
+void
 log_record(const char *text)
 {
-	return write_channel(sink.fd, LOG_RECORD, text);
+	emit_line(LOG_RECORD, sink.role, text);
 }
 
 bool
@@ -235,7 +428,7 @@ log_packet_text(
 
 	if (len <= offsetof(struct log_packet, text) || n >= LOG_LINE_MAX ||
 	    (packet->kind > LEVEL_DEBUG && packet->kind != LOG_WATCH &&
-		packet->kind != LOG_RECORD))
+		packet->kind != LOG_RECORD && packet->kind != LOG_DROPPED))
 		return false;
 	for (i = 0; i < n; i++) {
 		unsigned char c = (unsigned char)packet->text[i];
@@ -249,12 +442,18 @@ log_packet_text(
 }
 
 void
-log_relay(enum log_level level, const char *text, size_t index)
+log_relay(unsigned kind, const char *text, size_t index)
 {
 	char role[32];
 
+	if (kind == LOG_DROPPED) {
+		(void)pthread_mutex_lock(&queue.lock);
+		count_dropped((uint64_t)strtonum(text, 0, UINT32_MAX, NULL));
+		(void)pthread_mutex_unlock(&queue.lock);
+		return;
+	}
 	snprintf(role, sizeof(role), "worker %zu: ", index);
-	emit_line(level, role, text);
+	emit_line(kind, role, text);
 }
 
 bool

@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * Non-blocking logging to stderr, syslog or the parent process, with one write
- * per line.
+ * per line. While the reader is busy, lines wait in a preallocated queue of
+ * 4 MiB, which the process's event loop empties with log_flush().
  *
  * Ownership: one process-wide sink, set up before threads start. Threads: any.
- * Errors: lines that cannot be written are dropped, and their number is logged
- * later. errno is preserved.
+ * Errors: if the queue is full or a write fails, lines are dropped, and their
+ * number is logged later. errno is preserved.
  */
 #ifndef BASE_LOG_H
 #define BASE_LOG_H
@@ -42,12 +43,13 @@ struct log_rate {
 
 /* A log message from a worker to the parent. The NUL is not sent. */
 struct log_packet {
-	uint8_t kind; /* enum log_level, LOG_WATCH or LOG_RECORD */
+	uint8_t kind; /* enum log_level, or one of the following */
 	char text[LOG_LINE_MAX];
 };
 
 #define LOG_WATCH 0x80 /* for "ddns-muxctl watch"; not logged */
-#define LOG_RECORD 0x81 /* a resource record that sync removed */
+#define LOG_RECORD 0x81 /* see log_record() */
+#define LOG_DROPPED 0x82 /* the number of messages dropped, in decimal */
 
 /*
  * Copies the text of a packet of len bytes, replacing anything but printable
@@ -62,27 +64,45 @@ void log_init(enum log_level max, enum log_format format);
 void log_set_level(enum log_level max);
 /* Parses a level name, such as "warning". Returns false if it is unknown. */
 bool log_level_parse(const char *text, enum log_level *level);
+/* In a new process: discards the inherited queue and counters. */
+void log_after_fork(void);
 /* Redirects the log to syslog, facility LOG_DAEMON. */
 void log_to_syslog(void);
 /*
- * Redirects the log to the parent through socket fd. A sandboxed worker cannot
- * reach a restarted syslogd, and must not be able to fill the disk.
+ * Redirects a new process's log to the parent through socket fd. A sandboxed
+ * worker cannot reach a restarted syslogd, and must not be able to fill the
+ * disk.
  */
 void log_to_channel(int fd);
 /* Sends a LOG_WATCH packet to the parent through socket fd. */
 void log_watch(int fd, const char *text);
-/* In a worker: logs an RR that a zone repair has removed. The parent relays
- * more of these lines per interval than of others. Returns false if the channel
- * is full; the caller may retry. */
-bool log_record(const char *text);
-/* In the parent: logs a line received from the worker with this index. */
-void log_relay(enum log_level level, const char *text, size_t index);
+/* Logs a change to a resource record as a notice, whatever the log level. The
+ * parent relays more of these lines per interval than of others. */
+void log_record(const char *text);
+/* In the parent: logs a line received from the worker with this index. kind is
+ * a level, LOG_RECORD, or LOG_DROPPED, which adds to the parent's count. */
+void log_relay(unsigned kind, const char *text, size_t index);
 /* Sets the prefix of each line, e.g. "parent". The string is copied. */
 void log_set_role(const char *role);
 /* Returns whether messages of this level are logged. */
 bool log_is_enabled(enum log_level level);
 /* Logs a message, given without a newline and truncated to LOG_LINE_MAX. */
 void log_line(enum log_level level, const char *fmt, ...) PRINTF_LIKE(2, 3);
+
+/* Writes the queued lines that the reader accepts now. Returns when to call it
+ * again (mono_us), or UINT64_MAX. */
+uint64_t log_flush(void);
+/* Waits up to 5 s for the queue to empty, unless the reader has stalled. Call
+ * only while no other thread runs. */
+void log_drain(void);
+/* Returns whether a backlog has built up that the reader is working off. A
+ * source of many lines that can wait should then do so. A reader that has
+ * accepted nothing for a second has stalled, and is not waited for. */
+bool log_is_congested(void);
+/* Adds to log_dropped() a message that the caller discards and reports. */
+void log_count_suppressed(void);
+/* Returns the number of messages dropped by this process and its workers. */
+uint64_t log_dropped(void);
 
 /*
  * Returns true at most once in 10 seconds, and then sets *suppressed to the

@@ -18,12 +18,11 @@
 #define BACKOFF_US 100000
 #define BACKOFF_MAX_US 30000000
 #define HEALTHY_US 60000000
-/* Maximum lines or frames per read from one worker, for fairness. It exceeds
- * the pipe's capacity, so one call drains the output of an exited worker. */
+/* Maximum lines or frames per read from one worker, for fairness. */
 #define READ_BATCH_MAX 256
 /* Log rate limit for each worker, at level notice and above. */
 #define LINES_MAX 1000
-#define RECORD_LINES_MAX 1000000 /* for records removed by sync */
+#define RECORD_LINES_MAX 1000000 /* for log_record() */
 #define LINES_INTERVAL_US 60000000
 
 _Static_assert(sizeof(struct log_packet) <= SOCK_PACKET_MAX, "line too long");
@@ -168,35 +167,71 @@ kill_sender(struct child *c, int *fd)
 	close_fd(fd);
 }
 
+/* Starts a new interval of the rate limit, and reports on the last one. */
+static void
+reset_rate_limit(struct child *c)
+{
+	if (c->nsuppressed > 0)
+		log_warn("worker %zu: %u log messages suppressed (rate limit)",
+		    c->index, c->nsuppressed);
+	c->nlines = c->nrecords = c->nsuppressed = 0;
+	c->lines_until_us = mono_us() + LINES_INTERVAL_US;
+}
+
 /* Limits the log rate, so that a compromised worker cannot fill the disk. The
  * info and debug levels are exempt, because they log every update. */
 static bool
 may_log(struct child *c, unsigned kind)
 {
-	uint64_t now = mono_us();
-
 	if (kind == LEVEL_INFO || kind == LEVEL_DEBUG)
 		return log_is_enabled((enum log_level)kind);
-	if (now >= c->lines_until_us) {
-		if (c->nlines > LINES_MAX)
-			log_warn("worker %zu: %u log messages suppressed "
-				 "(rate limit)",
-			    c->index, c->nlines - LINES_MAX);
-		c->nlines = c->nrecords = 0;
-		c->lines_until_us = now + LINES_INTERVAL_US;
+	if (kind == LOG_RECORD ? ++c->nrecords <= RECORD_LINES_MAX
+			       : ++c->nlines <= LINES_MAX)
+		return true;
+	c->nsuppressed++;
+	log_count_suppressed();
+	return false;
+}
+
+/* Returns whether to leave the worker's lines in its own queue for now, which
+ * slows down its repairs. A worker that has to exit cannot wait. */
+static bool
+is_log_paused(const struct child *c)
+{
+	return c->msg_fd != -1 && log_is_congested();
+}
+
+/* Relays a batch of log lines. Returns whether there may be more. */
+static bool
+read_lines(struct child *c)
+{
+	struct log_packet packet;
+	char text[LOG_LINE_MAX];
+	ssize_t n;
+	int i;
+
+	if (mono_us() >= c->lines_until_us)
+		reset_rate_limit(c);
+	for (i = 0; i < READ_BATCH_MAX; i++) {
+		if (c->log_fd == -1 ||
+		    (n = recv(c->log_fd, &packet, sizeof(packet), 0)) <= 0)
+			return false;
+		if (!log_packet_text(&packet, (size_t)n, text))
+			kill_sender(c, &c->log_fd);
+		else if (packet.kind == LOG_WATCH)
+			c->sink->watch(c->sink->arg, text);
+		else if (packet.kind == LOG_DROPPED || may_log(c, packet.kind))
+			log_relay(packet.kind, text, c->index);
 	}
-	return (kind == LOG_RECORD && ++c->nrecords <= RECORD_LINES_MAX) ||
-	       ++c->nlines <= LINES_MAX;
+	return true;
 }
 
 void
 child_read(struct child *c)
 {
-	int frames = READ_BATCH_MAX, lines = READ_BATCH_MAX;
-	struct log_packet packet;
+	int frames = READ_BATCH_MAX;
 	struct probe_result probe;
 	struct stats_frame f;
-	char text[LOG_LINE_MAX];
 	ssize_t n;
 
 	while (c->stats_fd != -1 && frames-- > 0 &&
@@ -220,25 +255,25 @@ child_read(struct child *c)
 		if (f.type == FRAME_PROBE)
 			c->sink->probe_done(c->sink->arg, &probe);
 	}
-	while (c->log_fd != -1 && lines-- > 0 &&
-	       (n = recv(c->log_fd, &packet, sizeof(packet), 0)) > 0) {
-		if (!log_packet_text(&packet, (size_t)n, text))
-			kill_sender(c, &c->log_fd);
-		else if (packet.kind == LOG_WATCH)
-			c->sink->watch(c->sink->arg, text);
-		else if (may_log(c, packet.kind))
-			log_relay(packet.kind == LOG_RECORD
-				      ? LEVEL_NOTICE
-				      : (enum log_level)packet.kind,
-			    text, c->index);
-	}
+	if (!is_log_paused(c))
+		(void)read_lines(c);
+}
+
+void
+child_read_remaining(struct child *c)
+{
+	child_read(c);
+	while (read_lines(c))
+		continue;
+	reset_rate_limit(c);
 }
 
 void
 child_prepare_poll(const struct child *c, struct pollfd pfd[CHILD_PFDS])
 {
 	pfd[0] = (struct pollfd){.fd = c->stats_fd, .events = POLLIN};
-	pfd[1] = (struct pollfd){.fd = c->log_fd, .events = POLLIN};
+	pfd[1] = (struct pollfd){
+	    .fd = is_log_paused(c) ? -1 : c->log_fd, .events = POLLIN};
 }
 
 void

@@ -45,6 +45,7 @@ struct child {
 	unsigned nlines; /* log lines in the rate limit interval */
 	uint64_t lines_until_us; /* end of the rate limit interval */
 	unsigned nrecords; /* LOG_RECORD lines in the rate limit interval */
+	unsigned nsuppressed; /* lines over the limits in that interval */
 	struct totals *totals; /* owned by the generation */
 	const struct child_sink *sink;
 };
@@ -72,5 +73,7 @@ void child_prepare_poll(const struct child *c, struct pollfd pfd[CHILD_PFDS]);
 void child_handle_events(struct child *c, const struct pollfd pfd[CHILD_PFDS]);
 /* Reads pending frames and log lines without blocking. */
 void child_read(struct child *c);
+/* Reads all that a worker has sent before it exited. */
+void child_read_remaining(struct child *c);
 
 #endif

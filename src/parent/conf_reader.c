@@ -171,6 +171,7 @@ conf_reader_load(const char *file, const struct conf_sink *sink, bool is_check)
 	if (conf != NULL && pipe(fds) != -1)
 		pid = fork();
 	if (pid == 0) {
+		log_after_fork();
 		/* Make writes fail if the parent exits. */
 		close(fds[0]);
 		run_child(fds[1], conf, file);

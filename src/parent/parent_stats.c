@@ -27,6 +27,7 @@ parent_stats_info(const struct supervisor *s)
 	    .reload_time_s = s->current->serving_since_s,
 	    .is_reload_ok = s->reload.is_ok,
 	    .restarts = s->restarts,
+	    .log_dropped = log_dropped(),
 	    .compared_s = s->compared.at_s,
 	    .compared = s->compared.result,
 	    .zones = s->current->zones,

@@ -103,6 +103,7 @@ run_child(const struct resolver *r, size_t target, int fd)
 	struct lookup l;
 
 	strlcpy(host, r->conf->targets[target].host, sizeof(host));
+	log_after_fork();
 	r->erase_secrets(r->arg);
 	privs_close_fds_except(&fd, 1);
 	detach_redirect_stdio();

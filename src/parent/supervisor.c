@@ -228,7 +228,7 @@ static void
 handle_worker_exit(
     struct supervisor *s, struct generation *g, struct child *c, int status)
 {
-	child_read(c);
+	child_read_remaining(c);
 	if (WIFSIGNALED(status))
 		log_error("worker %zu, pid %ld, was killed by signal %d%s",
 		    c->index, (long)c->pid, WTERMSIG(status),

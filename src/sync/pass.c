@@ -14,7 +14,6 @@
 #define SETTLE_US 50000 /* between the transfers, for updates in flight */
 #define PURGE_US 500000 /* per target and pass */
 #define DELETIONS_ALLOWED 100 /* unstamped names, or a tenth of the zone */
-#define LOG_RETRIES 200
 #define LOG_RETRY_US 5000
 #define LOG_PART_LEN 700
 #define REMEDY "run \"ddns-muxctl sync ZONE --from TARGET\""
@@ -34,7 +33,6 @@ struct run {
 	struct diff diff;
 	struct marker top; /* top.purged is the floor */
 	bool is_compared; /* the findings are valid */
-	bool is_log_stalled;
 	uint64_t oldest_missing;
 	uint32_t unfilled; /* may be missing a version up to top.synced */
 	struct finding findings[CONF_TARGETS_MAX];
@@ -264,8 +262,18 @@ compare(struct run *run)
 	return true;
 }
 
-/* Logs a record in zone-file syntax, a long one in several lines. A batch can
- * fill the channel to the parent, so the parent is given time to read it. */
+/* A repair can log faster than the log is read, so it lets the reader catch up.
+ * It does not wait for a stalled reader, or when the worker is stopping. */
+static void
+wait_for_log(const struct session *s)
+{
+	while (log_is_congested() && s->usable != 0) {
+		sock_poll(NULL, 0, mono_us() + LOG_RETRY_US);
+		(void)log_flush();
+	}
+}
+
+/* Logs a record in zone-file syntax, a long one in several lines. */
 static void
 log_removed(const struct repair *r, const struct rr *rr, bool is_certain)
 {
@@ -273,9 +281,9 @@ log_removed(const struct repair *r, const struct rr *rr, bool is_certain)
 	struct run *run = r->arg;
 	char line[LOG_LINE_MAX];
 	struct sbuf text;
-	unsigned retries;
 	size_t at;
 
+	wait_for_log(r->session);
 	sbuf_init(&text, run->text, RR_TEXT_MAX);
 	rr_add_text(&text, rr);
 	for (at = 0; at < text.len; at += LOG_PART_LEN) {
@@ -283,14 +291,7 @@ log_removed(const struct repair *r, const struct rr *rr, bool is_certain)
 		    run->zone, r->session->conf->targets[r->target].name,
 		    at == 0 ? event : "continued", LOG_PART_LEN,
 		    text.text + at);
-		for (retries = 0; !log_record(line); retries++) {
-			run->is_log_stalled |= retries == LOG_RETRIES;
-			if (run->is_log_stalled) {
-				log_notice("%s", line); /* counts the loss */
-				break;
-			}
-			sock_poll(NULL, 0, mono_us() + LOG_RETRY_US);
-		}
+		log_record(line);
 	}
 }
 

@@ -26,12 +26,28 @@ log_line(enum log_level level, const char *fmt, ...)
 	trace_line("    mux %u: %s", process_current->host, text);
 }
 
-bool
+void
 log_record(const char *text)
 {
 	log_notice("%s", text);
 	oracle_log(text);
-	return true;
+}
+
+uint64_t
+log_flush(void)
+{
+	return UINT64_MAX;
+}
+
+void
+log_drain(void)
+{
+}
+
+bool
+log_is_congested(void)
+{
+	return false;
 }
 
 bool

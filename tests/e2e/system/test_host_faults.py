@@ -291,9 +291,6 @@ class Syslog:
         while word not in self.sock.recv(4096).decode():
             pass
 
-    def has_line(self):
-        return select.select([self.sock], [], [], 0)[0] and self.sock.recv(1)
-
     def close(self):
         self.sock.close()
         os.unlink("/dev/log")
@@ -315,6 +312,7 @@ def test_logging_resumes_after_a_syslog_restart(targets, tmp_path):
             os.kill(daemon.pid, signal.SIGUSR1)  # this output is lost
             assert_responds(daemon.server)
             second = Syslog()
+            second.wait("log messages dropped")
             wait_for(lambda: logs_to(daemon, second), "nothing is logged")
             for _ in range(40):  # fills the unread socket's queue
                 os.kill(daemon.pid, signal.SIGUSR1)
@@ -323,10 +321,7 @@ def test_logging_resumes_after_a_syslog_restart(targets, tmp_path):
             os.kill(killed, signal.SIGKILL)
             wait_for(lambda: len({*mux.children(daemon.pid)} - {killed}) == 2,
                      "the parent waits for syslogd")
-            while second.has_line():
-                pass
-            os.kill(daemon.pid, signal.SIGUSR1)
-            second.wait("log messages dropped")
+            second.wait("killed by signal")  # was queued
             second.close()
             assert_responds(daemon.server)
     namespace.run_unshared(namespace.MOUNTS, body)
@@ -334,7 +329,7 @@ def test_logging_resumes_after_a_syslog_restart(targets, tmp_path):
 
 @pytest.mark.parametrize("kind", ["pipe", "journal", "terminal"])
 def test_blocked_log_does_not_block_updates(targets, tmp_path, kind):
-    """Log lines that cannot be written are dropped."""
+    """Log lines that cannot be written yet are queued, and arrive whole."""
     ends = {"pipe": os.pipe, "terminal": os.openpty,
             "journal": lambda: [s.detach() for s in socket.socketpair()]}
     reader, writer = ends[kind]()
@@ -349,17 +344,16 @@ def test_blocked_log_does_not_block_updates(targets, tmp_path, kind):
             found.extend(os.read(reader, 1 << 16))
         return wanted in found
 
-    def reports_loss():
-        """The loss is reported with the next line that can be written."""
-        assert_responds(server)
-        return has_logged(b"log messages dropped")
+    def count_updates():
+        has_logged(b"")
+        return len(re.findall(rb"update id=.* one=NOERROR/\d+ms\r?\n", found))
     with subprocess.Popen([mux.BINARY, "-dv", "-f", str(conf)],
                           stderr=writer) as process:
         try:
             wait_for(lambda: has_logged(b"notice: ready"), "not ready")
             for _ in range(600):
                 assert_responds(server)
-            wait_for(reports_loss, "dropped messages not reported")
+            wait_for(lambda: count_updates() >= 600, "lines are missing")
         finally:
             process.kill()
     os.close(reader)
