@@ -221,7 +221,7 @@ service_run(struct conf *conf, const struct service_options *o)
 	}
 	svc->control.fd = svc->pid_file.fd = -1;
 	status_page_init(&svc->page);
-	supervisor_init(&svc->supervisor, o->level);
+	supervisor_init(&svc->supervisor, conf, o->min_level);
 	svc->supervisor.env.is_daemon = o->is_daemon;
 	svc->supervisor.env.sink = (struct child_sink){
 	    command_watch, command_probe_done, &svc->control};

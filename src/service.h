@@ -19,7 +19,7 @@ struct service_options {
 	bool is_daemon; /* detach once ready, log to syslog */
 	bool is_successor; /* replace a running daemon (-t) */
 	const char *pid_file; /* NULL: none */
-	enum log_level level;
+	enum log_level min_level; /* from -v; log_level cannot lower it */
 };
 
 /* Runs the daemon and takes ownership of conf. conf->file must be absolute, for

@@ -19,6 +19,7 @@
 #include <stdio.h>
 
 #include "base/addr.h"
+#include "base/log.h"
 #include "dns/hmac.h"
 #include "dns/name.h"
 
@@ -215,6 +216,7 @@ struct conf {
 	char *state_dir; /* an absolute path; "": none */
 	char *stats_file; /* an absolute path; "": none */
 	char *status_page; /* an absolute path; "": none */
+	enum log_level log_level;
 	struct conf_client *clients; /* sorted by key name */
 	size_t nclients;
 	struct prefix_set sources; /* union of the clients' sources */

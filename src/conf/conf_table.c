@@ -336,7 +336,17 @@ static const struct conf_keyword transports[] = {
     {NULL, 0},
 };
 
+static const struct conf_keyword log_levels[] = {
+    {"error", LEVEL_ERROR},
+    {"warning", LEVEL_WARNING},
+    {"notice", LEVEL_NOTICE},
+    {"info", LEVEL_INFO},
+    {"debug", LEVEL_DEBUG},
+    {NULL, 0},
+};
+
 _Static_assert(sizeof(enum conf_unconfirmed) == sizeof(unsigned) &&
+		   sizeof(enum log_level) == sizeof(unsigned) &&
 		   sizeof(enum conf_unsigned_queries) == sizeof(unsigned) &&
 		   sizeof(enum conf_transport) == sizeof(unsigned),
     "keywords are stored as unsigned");
@@ -402,6 +412,11 @@ static const struct conf_setting top[] = {
     {.name = "allow_world_readable_secrets",
 	.type = CONF_BOOL,
 	FIELD(conf, allow_world_readable_secrets)},
+    {.name = "log_level",
+	.type = CONF_KEYWORD,
+	FIELD(conf, log_level),
+	.def = LEVEL_NOTICE,
+	.keywords = log_levels},
     /* Capacity */
     {NUMBER(conf, workers, 1, CONF_WORKERS_MAX, 1)},
     {NUMBER(conf, max_inflight_updates, 2, 65536, 1024)},

@@ -21,11 +21,20 @@
 /* Upper bound on the time the previous daemon's workers need to exit. */
 #define LOCK_TIMEOUT_US 10000000
 
+static void
+apply_log_level(struct supervisor *s, const struct conf *conf)
+{
+	supervisor_set_log_level(
+	    s, conf->log_level > s->min_level ? conf->log_level : s->min_level);
+}
+
 void
-supervisor_init(struct supervisor *s, enum log_level level)
+supervisor_init(
+    struct supervisor *s, const struct conf *conf, enum log_level min_level)
 {
 	TAILQ_INIT(&s->env.list);
-	s->live_settings.level = level;
+	s->min_level = min_level;
+	apply_log_level(s, conf);
 	s->reload.is_ok = true;
 	s->start_us = mono_us();
 	s->start_time_s = wall_s();
@@ -184,6 +193,8 @@ supervisor_replace(struct supervisor *s, struct generation *g)
 		parent_stats_inherit(s, g);
 		generation_inherit_zones(g, previous);
 		generation_drain(previous);
+		if (g->conf->log_level != previous->conf->log_level)
+			apply_log_level(s, g->conf);
 	}
 	s->current = g;
 }
@@ -388,6 +399,14 @@ supervisor_send_settings(struct supervisor *s)
 
 	TAILQ_FOREACH (g, &s->env.list, link)
 		generation_send_settings(g, &s->live_settings);
+}
+
+void
+supervisor_set_log_level(struct supervisor *s, enum log_level level)
+{
+	log_set_level(level);
+	s->live_settings.level = level;
+	supervisor_send_settings(s);
 }
 
 int

@@ -49,6 +49,7 @@ struct supervisor {
 	struct generation_env env;
 	struct generation *current; /* NULL until the first one is ready */
 	struct live_settings live_settings; /* .disabled is unused */
+	enum log_level min_level; /* log_level cannot lower the level further */
 	struct reload reload;
 	uint64_t start_us;
 	uint64_t start_time_s; /* Unix time */
@@ -58,8 +59,10 @@ struct supervisor {
 	struct out_file stats_file;
 };
 
-/* Initialises s, which must be zeroed. */
-void supervisor_init(struct supervisor *s, enum log_level level);
+/* Initialises s, which must be zeroed, and sets the log level to the more
+ * verbose of conf->log_level and min_level. */
+void supervisor_init(
+    struct supervisor *s, const struct conf *conf, enum log_level min_level);
 
 /* Returns the starting generation if all its workers are ready, or NULL. */
 struct generation *supervisor_find_ready(const struct supervisor *s);
@@ -85,6 +88,8 @@ void supervisor_handle_events(struct supervisor *s, const struct pollfd *pfd);
 
 /* Sends s->live_settings to all workers. Call after changing them. */
 void supervisor_send_settings(struct supervisor *s);
+/* Sets the log level of all processes, until a reload changes log_level. */
+void supervisor_set_log_level(struct supervisor *s, enum log_level level);
 /* Disables or enables forwarding to a target. Requires s->current. Returns 0,
  * or an errno value if the change could not be saved in state_dir. */
 int supervisor_set_disabled(

@@ -303,7 +303,7 @@ def test_parser_reports_every_setting_type(parser):
         has_default = s.default is not None
         assert has_default != (
             s.is_required or at[1] in ("key", "key_file", "tsig")), at
-    assert sum(bool(s.words) for s in parser.values()) == 6
+    assert sum(bool(s.words) for s in parser.values()) == 7
     assert {at[1] for at, s in parser.items() if s.most} == {
         "listen_udp", "listen_tcp", "targets"}
 
