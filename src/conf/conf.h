@@ -217,6 +217,7 @@ struct conf {
 	char *stats_file; /* an absolute path; "": none */
 	char *status_page; /* an absolute path; "": none */
 	enum log_level log_level;
+	bool audit_log;
 	struct conf_client *clients; /* sorted by key name */
 	size_t nclients;
 	struct prefix_set sources; /* union of the clients' sources */

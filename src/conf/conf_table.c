@@ -417,6 +417,7 @@ static const struct conf_setting top[] = {
 	FIELD(conf, log_level),
 	.def = LEVEL_NOTICE,
 	.keywords = log_levels},
+    {.name = "audit_log", .type = CONF_BOOL, FIELD(conf, audit_log)},
     /* Capacity */
     {NUMBER(conf, workers, 1, CONF_WORKERS_MAX, 1)},
     {NUMBER(conf, max_inflight_updates, 2, 65536, 1024)},

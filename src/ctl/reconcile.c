@@ -125,8 +125,11 @@ plan_name(struct reconcile *r, struct diff_name *n)
 }
 
 static void
-print_removed(const struct repair *w, const struct rr *rr, bool is_certain)
+print_removed(
+    const struct repair *w, const struct rr *rr, bool is_added, bool is_certain)
 {
+	if (is_added)
+		return;
 	printf("; %s: ", w->session->conf->targets[w->target].name);
 	comparison_print_rr(
 	    is_certain ? "removed: " : "possibly removed: ", rr);
@@ -183,7 +186,7 @@ remove_invalid(struct reconcile *r, struct repair *w, struct diff_name *n)
 		if (rcode != RCODE_NOERROR)
 			return;
 		diff_record_read(m, &rr);
-		print_removed(w, &rr, true);
+		print_removed(w, &rr, false, true);
 		m->targets &= ~bit;
 		if (is_replaced)
 			n->behind &= ~bit;
@@ -199,7 +202,7 @@ write_target(struct reconcile *r, size_t target)
 	    .diff = &r->diff,
 	    .target = target,
 	    .is_plain = !r->is_synced,
-	    .removed = print_removed,
+	    .changed = print_removed,
 	    .progress = print_progress,
 	    .arg = r};
 	struct diff_name *names = r->diff.names;

@@ -25,7 +25,7 @@ const char *type_text(uint16_t type, char buf[TYPE_TEXT_MAX]);
 bool type_from_text(const char *text, uint16_t *type);
 
 /*
- * Appends well-formed, uncompressed RDATA in zone file format; opaque types use
+ * Appends well-formed RDATA in zone file format; opaque types use
  * the generic format (RFC 3597 5).
  */
 void rdata_add_text(struct sbuf *out, uint16_t type, struct rd rdata);

@@ -7,6 +7,7 @@
 #ifndef FRONTEND_FRONTEND_H
 #define FRONTEND_FRONTEND_H
 
+#include "dns/text.h"
 #include "frontend/client_tcp.h"
 #include "frontend/rate_limit.h"
 #include "frontend/replay.h"
@@ -28,6 +29,7 @@ struct frontend {
 	struct rate_limit rate_limit; /* limits unsigned UDP responses */
 	char id_prefix[32]; /* precedes logged update IDs; the worker sets it */
 	uint64_t last_id; /* ID of the last accepted update */
+	char audit_scratch[RDATA_TEXT_MAX]; /* see request/audit.h */
 };
 
 /* Initializes a zeroed frontend; conf and shared must outlive it. Returns false

@@ -6,6 +6,7 @@
 #include "base/mono.h"
 #include "base/sbuf.h"
 #include "dns/text.h"
+#include "request/audit.h"
 
 /* Escaped names are truncated to this many characters. */
 #define LOGGED_NAME_MAX 200
@@ -61,6 +62,27 @@ request_log_cause(struct worker_stats *st, enum counter cause,
 	log_warn("%s", line.text);
 }
 
+static const char *
+response_text(const struct update *u)
+{
+	return u->is_silent ? "none" : rcode_text(u->rcode);
+}
+
+/* Returns the result of the last UPDATE that was meant for a target. */
+static const char *
+outcome_text(const struct fanout *f, size_t target)
+{
+	const struct outcome *o = &f->outcomes[target];
+
+	if (!targets_contain(f->sent, target))
+		return "not-sent";
+	if (o->class == OUTCOME_PENDING)
+		return "abandoned";
+	if (o->class == OUTCOME_FAILED)
+		return stats_target_name((enum target_counter)o->cause);
+	return rcode_text(o->rcode);
+}
+
 static void
 format_update(
     struct sbuf *line, const struct frontend *fe, const struct slot *s)
@@ -85,25 +107,13 @@ format_update(
 		sbuf_add(line, " strategy=available");
 	else
 		sbuf_addf(line, " strategy=%u", f->strategy);
-	sbuf_addf(line, " rcode=%s",
-	    s->update.is_silent ? "none" : rcode_text(s->update.rcode));
-	for (i = 0; targets_any_from(req->targets, i); i++) {
-		const struct outcome *o = &f->outcomes[i];
-
-		if ((req->targets >> i & 1) == 0)
-			continue;
-		sbuf_addf(line, " %s=", fe->conf->targets[i].name);
-		if ((f->sent >> i & 1) == 0)
-			sbuf_add(line, "not-sent");
-		else if (o->class == OUTCOME_PENDING)
-			sbuf_add(line, "abandoned");
-		else
-			sbuf_addf(line, "%s/%ums",
-			    o->class == OUTCOME_FAILED
-				? stats_target_name(
-				      (enum target_counter)o->cause)
-				: rcode_text(o->rcode),
-			    o->ms);
+	sbuf_addf(line, " rcode=%s", response_text(&s->update));
+	TARGETS_FOREACH (i, req->targets) {
+		sbuf_addf(line, " %s=%s", fe->conf->targets[i].name,
+		    outcome_text(f, i));
+		if (targets_contain(f->sent, i) &&
+		    f->outcomes[i].class != OUTCOME_PENDING)
+			sbuf_addf(line, "/%ums", f->outcomes[i].ms);
 	}
 }
 
@@ -161,4 +171,49 @@ request_log_update(struct frontend *fe, const struct slot *s, int watch_fd)
 	log_line(level, "%s", line.text);
 	if (watch_fd != -1)
 		log_watch(watch_fd, line.text);
+}
+
+/* Returns NOERROR exactly if the target is known to have applied the update. In
+ * a synced zone the last UPDATE can be a retry or a dry run. */
+static const char *
+audit_result(const struct update *u, size_t target)
+{
+	if (targets_contain(u->applied, target))
+		return rcode_text(RCODE_NOERROR);
+	if (u->fanout.outcomes[target].class == OUTCOME_APPLIED)
+		return "not-sent";
+	return outcome_text(&u->fanout, target);
+}
+
+void
+request_log_audit(struct frontend *fe, const struct slot *s)
+{
+	const struct request *req = &s->req;
+	char addr[ADDR_TEXT_MAX], client[ADDR_TEXT_MAX + 4];
+	struct audit a;
+	struct rr rr;
+	struct rd r;
+	size_t i;
+
+	if (!fe->conf->audit_log)
+		return;
+	a = (struct audit){.client = client,
+	    .key = &req->client->tsig.name,
+	    .zone = &req->msg.zone,
+	    .rcode = response_text(&s->update),
+	    .conf = fe->conf,
+	    .scratch = fe->audit_scratch,
+	    .emit = log_record};
+	snprintf(a.id, sizeof(a.id), "%s%llu", fe->id_prefix,
+	    (unsigned long long)req->id);
+	snprintf(client, sizeof(client), "%s/%s",
+	    addr_text(&s->origin.from, addr), req->is_tcp ? "tcp" : "udp");
+	TARGETS_FOREACH (i, req->targets)
+		a.results[i] = audit_result(&s->update, i);
+	rd_init(&r, req->data, req->msg.additional_start);
+	r.pos = req->msg.update_start;
+	for (i = 1; i <= req->msg.counts[MSG_UPDATE]; i++) {
+		rr_read(&r, &rr);
+		audit_record(&a, i, &rr);
+	}
 }

@@ -21,5 +21,8 @@ bool request_log_is_needed(const struct slot *s);
  * applied, applied despite SERVFAIL), which can raise the level to warning. */
 void request_log_update(
     struct frontend *fe, const struct slot *s, int watch_fd);
+/* If audit_log is set, logs each record of a decided update's update section,
+ * with the results that the targets have returned so far. */
+void request_log_audit(struct frontend *fe, const struct slot *s);
 
 #endif

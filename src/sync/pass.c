@@ -8,6 +8,7 @@
 #include "base/siphash.h"
 #include "dns/text.h"
 #include "net/sock.h"
+#include "request/audit.h"
 #include "sync/merge.h"
 #include "sync/repair.h"
 
@@ -38,6 +39,8 @@ struct run {
 	struct finding findings[CONF_TARGETS_MAX];
 	char zone[NAME_TEXT_MAX];
 	char *text; /* RR_TEXT_MAX bytes */
+	uint64_t audit_id; /* random; chosen for the first audited record */
+	size_t naudited; /* records */
 };
 
 static void
@@ -283,7 +286,6 @@ log_removed(const struct repair *r, const struct rr *rr, bool is_certain)
 	struct sbuf text;
 	size_t at;
 
-	wait_for_log(r->session);
 	sbuf_init(&text, run->text, RR_TEXT_MAX);
 	rr_add_text(&text, rr);
 	for (at = 0; at < text.len; at += LOG_PART_LEN) {
@@ -293,6 +295,38 @@ log_removed(const struct repair *r, const struct rr *rr, bool is_certain)
 		    text.text + at);
 		log_record(line);
 	}
+}
+
+static void
+audit_change(
+    const struct repair *r, struct rr rr, bool is_added, bool is_certain)
+{
+	struct run *run = r->arg;
+	struct audit a = {.client = "sync",
+	    .zone = r->session->zone,
+	    .conf = r->session->conf,
+	    .scratch = run->text,
+	    .emit = log_record};
+
+	if (run->naudited == 0)
+		arc4random_buf(&run->audit_id, sizeof(run->audit_id));
+	snprintf(a.id, sizeof(a.id), "sync.%016llx",
+	    (unsigned long long)run->audit_id);
+	a.results[r->target] =
+	    is_certain ? rcode_text(RCODE_NOERROR) : "no_response";
+	rr.class = is_added ? CLASS_IN : CLASS_NONE;
+	audit_record(&a, ++run->naudited, &rr);
+}
+
+static void
+log_change(
+    const struct repair *r, const struct rr *rr, bool is_added, bool is_certain)
+{
+	wait_for_log(r->session);
+	if (!is_added)
+		log_removed(r, rr, is_certain);
+	if (r->session->conf->audit_log)
+		audit_change(r, *rr, is_added, is_certain);
 }
 
 static void
@@ -329,7 +363,7 @@ repair_target(struct run *run, size_t t)
 	    .diff = &run->diff,
 	    .target = t,
 	    .floor = run->top.purged,
-	    .removed = log_removed,
+	    .changed = log_change,
 	    .progress = publish_progress,
 	    .arg = run};
 

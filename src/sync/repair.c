@@ -148,20 +148,27 @@ add_rrset(
 	}
 }
 
+/* Reports the removals, then the additions, among the records before end. */
 static void
-report_removed(const struct repair *r, const struct diff_record *record,
+report_changes(const struct repair *r, const struct diff_record *first,
     const struct diff_record *end, int rcode)
 {
+	const struct diff_record *record;
 	struct rr rr;
+	int step;
 
 	if (rcode != RCODE_NOERROR && rcode != SESSION_FAILED)
 		return;
-	for (; record != end; record = record->next) {
-		if (!targets_contain(
-			record->targets & ~record->wanted, r->target))
-			continue;
-		diff_record_read(record, &rr);
-		r->removed(r, &rr, rcode == RCODE_NOERROR);
+	for (step = 0; step < 2; step++) {
+		for (record = first; record != end; record = record->next) {
+			if (!targets_contain(
+				record->targets ^ record->wanted, r->target) ||
+			    targets_contain(record->wanted, r->target) !=
+				(step == 1))
+				continue;
+			diff_record_read(record, &rr);
+			r->changed(r, &rr, step == 1, rcode == RCODE_NOERROR);
+		}
 	}
 }
 
@@ -180,7 +187,7 @@ write_rrset(struct repair *r, const struct diff_name *n,
 	add_stamp(r, b, MSG_UPDATE, n, stamp);
 	rcode = session_exchange(r->session, r->target);
 	if (rrset != NULL)
-		report_removed(r, rrset, diff_next_rrset(rrset), rcode);
+		report_changes(r, rrset, diff_next_rrset(rrset), rcode);
 	if (rcode == RCODE_NOERROR && version_newest(stamp) > r->floor)
 		*stored = *stamp;
 	return rcode;
@@ -206,7 +213,7 @@ prepare_cname(struct repair *r, const struct diff_name *n,
 		add_stamp(r, b, MSG_PREREQ, n, stored);
 		add_deletion(r, b, rrset);
 		rcode = session_exchange(r->session, r->target);
-		report_removed(r, old, old->next, rcode);
+		report_changes(r, old, old->next, rcode);
 		if (rcode == RCODE_NOERROR)
 			old->targets &= ~target_bit(r->target);
 	}
@@ -367,7 +374,7 @@ write_batch(struct repair *r, struct diff_name **names, size_t count)
 		count_result(r, names[0], write_separately(r, names[0]));
 	} else {
 		for (i = 0; i < count; i++) {
-			report_removed(r, names[i]->records, NULL, rcode);
+			report_changes(r, names[i]->records, NULL, rcode);
 			count_result(r, names[i], rcode);
 		}
 	}

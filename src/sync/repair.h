@@ -20,9 +20,10 @@ struct repair {
 	size_t target;
 	uint64_t floor; /* stamps up to this version are not written */
 	bool is_plain; /* not in sync_zones: no guards, no stamps */
-	/* Reports a removed record; is_certain is false if no response came. */
-	void (*removed)(
-	    const struct repair *r, const struct rr *rr, bool is_certain);
+	/* Reports a record that was added, or else removed. is_certain is false
+	 * if no response came. */
+	void (*changed)(const struct repair *r, const struct rr *rr,
+	    bool is_added, bool is_certain);
 	void (*progress)(const struct repair *r); /* after each batch */
 	void *arg; /* for the callbacks */
 

@@ -1,0 +1,162 @@
+/* SPDX-License-Identifier: ISC */
+#include "request/audit.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/log.h"
+
+/* Ends a line that the next part continues. */
+#define MORE " more=yes"
+/* Characters of a line's fields. The rest is for a closing quote and MORE. */
+#define FIELDS_LEN_MAX (LOG_LINE_MAX - 1 - sizeof(MORE))
+#define ESCAPE_LEN_MAX 5 /* the longest result of escape() */
+
+/* The lines of one record. */
+struct writer {
+	const struct audit *audit;
+	size_t number;
+	unsigned part; /* of the current line, from 1 */
+	struct sbuf line;
+	char buf[LOG_LINE_MAX];
+};
+
+static void
+begin_line(struct writer *w)
+{
+	sbuf_init(&w->line, w->buf, sizeof(w->buf));
+	sbuf_addf(&w->line, "audit id=%s record=%zu", w->audit->id, w->number);
+	if (++w->part > 1)
+		sbuf_addf(&w->line, " part=%u", w->part);
+}
+
+static void
+break_line(struct writer *w)
+{
+	sbuf_add(&w->line, MORE);
+	w->audit->emit(w->line.text);
+	begin_line(w);
+}
+
+static size_t
+space_left(const struct writer *w)
+{
+	return FIELDS_LEN_MAX - w->line.len;
+}
+
+/* Adds an unquoted field. Only a value of more than half a line, which has to
+ * be a name full of escapes, may be split: its key is then repeated. */
+static void
+add_field(struct writer *w, const char *key, const char *value)
+{
+	size_t key_len = strlen(key) + 2, len; /* with " " and "=" */
+
+	do {
+		len = strlen(value);
+		if (len > FIELDS_LEN_MAX / 2)
+			len = FIELDS_LEN_MAX / 2;
+		if (key_len + len > space_left(w))
+			break_line(w);
+		len = strlen(value);
+		if (len > space_left(w) - key_len)
+			len = space_left(w) - key_len;
+		sbuf_addf(&w->line, " %s=%.*s", key, (int)len, value);
+		value += len;
+	} while (*value != '\0');
+}
+
+/*
+ * Returns the form of a character of RDATA text within quotes, or NULL if it is
+ * unchanged. "=" becomes the equivalent \061 (RFC 1035 5.1), so that a search
+ * for key=value cannot match inside a string. In base64 it is only padding.
+ */
+static const char *
+escape(char c, uint16_t type)
+{
+	if (c == '"')
+		return "\\\"";
+	if (c == '\\')
+		return "\\\\";
+	return c == '=' && type != TYPE_DHCID ? "\\\\061" : NULL;
+}
+
+/* Adds the quoted RDATA, in as many lines as it needs. */
+static void
+add_data(struct writer *w, const struct rr *rr)
+{
+	static const char start[] = " data=\"";
+	const char *c, *escaped;
+	struct sbuf text;
+
+	sbuf_init(&text, w->audit->scratch, RDATA_TEXT_MAX);
+	rdata_add_text(&text, rr->type, rr->rdata);
+	c = text.text;
+	do {
+		if (space_left(w) < sizeof(start) + ESCAPE_LEN_MAX)
+			break_line(w);
+		sbuf_add(&w->line, start);
+		for (; *c != '\0' && space_left(w) > ESCAPE_LEN_MAX; c++) {
+			escaped = escape(*c, rr->type);
+			if (escaped != NULL)
+				sbuf_add(&w->line, escaped);
+			else
+				sbuf_addf(&w->line, "%c", *c);
+		}
+		sbuf_add(&w->line, "\"");
+	} while (*c != '\0');
+}
+
+static const char *
+operation_text(const struct rr *rr)
+{
+	if (rr->class == CLASS_IN)
+		return "add";
+	if (rr->class == CLASS_NONE)
+		return "delete";
+	return rr->type == TYPE_ANY ? "delete-name" : "delete-rrset";
+}
+
+static void
+add_results(struct writer *w)
+{
+	const struct audit *a = w->audit;
+	char key[sizeof("target.") + CONF_NAME_MAX];
+	size_t t;
+
+	if (a->rcode != NULL)
+		add_field(w, "rcode", a->rcode);
+	for (t = 0; t < a->conf->ntargets; t++) {
+		if (a->results[t] == NULL)
+			continue;
+		snprintf(
+		    key, sizeof(key), "target.%s", a->conf->targets[t].name);
+		add_field(w, key, a->results[t]);
+	}
+}
+
+void
+audit_record(const struct audit *a, size_t number, const struct rr *rr)
+{
+	struct writer w = {.audit = a, .number = number};
+	char text[NAME_TEXT_MAX];
+	struct name owner = rr->owner;
+
+	begin_line(&w);
+	add_field(&w, "client", a->client);
+	if (a->key != NULL)
+		add_field(&w, "key", name_text(a->key, text));
+	add_field(&w, "zone", name_text(a->zone, text));
+	add_field(&w, "op", operation_text(rr));
+	/* A client cannot evade a search by changing the case. */
+	name_lower(&owner);
+	add_field(&w, "name", name_text(&owner, text));
+	add_field(&w, "type", type_text(rr->type, text));
+	snprintf(text, sizeof(text), "%" PRIu32, rr->ttl);
+	add_field(&w, "ttl", text);
+	add_results(&w);
+	/* Last, so that long data displaces nothing from the first line. */
+	if (rr->class != CLASS_ANY)
+		add_data(&w, rr);
+	a->emit(w.line.text);
+}

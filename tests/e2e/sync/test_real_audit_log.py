@@ -1,0 +1,43 @@
+# SPDX-License-Identifier: ISC
+"""The audit log tells who changed a name on real servers, and when."""
+import datetime
+import time
+
+import audit_lines
+from servers import FORWARD
+from sync_rig import CLIENT_KEY, fixture_rig
+
+assert fixture_rig
+
+
+def test_history_of_a_name_includes_its_repair(rig):
+    daemon, bind, knot = rig.start("bind", "knot", audit_log=True)
+    began = time.time()
+    daemon.update("nxdomain pc", "add pc 60 A 192.0.2.1")
+    daemon.update("nxdomain pc", "add pc 60 A 192.0.2.66", rcode="YXDOMAIN")
+    with daemon.without(knot):
+        daemon.update("delete pc A", "add pc 60 A 192.0.2.2")
+        daemon.wait_log("audit .*192.0.2.2")
+    rig.converge(daemon)
+    daemon.stop()
+
+    lines = [line for line in daemon.log.lines
+             if f" name=pc.{FORWARD} " in line and ": audit " in line]
+    for line in lines:
+        when = datetime.datetime.fromisoformat(line.split()[0]).timestamp()
+        assert began - 1 < when <= time.time()
+
+    def summary(r):
+        applied = [s for s in (bind, knot)
+                   if r.get(f"target.{s.name}") == "NOERROR"]
+        return (r["client"].partition(":")[0], r.get("key"), r["op"],
+                r.get("data"), r.get("rcode"), applied)
+    client = "127.0.0.1", CLIENT_KEY.name
+    assert list(map(summary, audit_lines.parse(lines))) == [
+        (*client, "add", "192.0.2.1", "NOERROR", [bind, knot]),
+        (*client, "add", "192.0.2.66", "YXDOMAIN", []),
+        (*client, "delete-rrset", None, "NOERROR", [bind]),
+        (*client, "add", "192.0.2.2", "NOERROR", [bind]),
+        ("sync", None, "delete", "192.0.2.1", None, [knot]),
+        ("sync", None, "add", "192.0.2.2", None, [knot])]
+    assert not daemon.log.find("audit .*_ddns-mux")

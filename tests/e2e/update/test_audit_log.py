@@ -1,0 +1,143 @@
+# SPDX-License-Identifier: ISC
+"""The audit log, with scripted targets."""
+import contextlib
+import os
+import re
+import signal
+
+import pytest
+
+import audit_lines
+import mux
+import wire
+from daemon_util import assert_responds, wait_for
+from fake import drop, rcode
+from target_util import ENDLESS_MS
+from wire import ZONE, address, message, rr, sign
+
+PTR, TXT, NONE, ANY = 12, 16, 254, 255
+
+
+def send(daemon, *updates, **more):
+    with daemon.tcp_client() as client:
+        assert client.exchange(sign(message(updates=updates, **more)))
+
+
+def records_at_exit(daemon):
+    daemon.stop()
+    return audit_lines.parse(daemon.log.lines)
+
+
+def many(count):
+    return [address(f"h{i}.{ZONE}") for i in range(count)]
+
+
+@contextlib.contextmanager
+def suspended(pid):
+    os.kill(pid, signal.SIGSTOP)
+    try:
+        yield
+    finally:
+        os.kill(pid, signal.SIGCONT)
+
+
+@pytest.mark.parametrize("workers", [1, 3])
+def test_each_record_has_a_line(start, targets, workers):
+    """The lines appear once, whatever the log level. Prerequisites have none,
+    and compressed names are expanded."""
+    one, two = targets("one", "two")
+    two.reset(rcode(wire.REFUSED))
+    daemon = start([one, two], options=(), audit_log=True, workers=workers,
+                   require_confirmation="any", control_socket=True)
+    daemon.ctl("log-level", "error")
+    host = f"h.{ZONE}"
+    with daemon.udp_client() as client:
+        assert client.exchange(sign(message(
+            prereqs=[rr(host, ANY, ANY, 0)],
+            updates=[rr(host, ANY, ANY, 0), rr(host, wire.A, ANY, 0),
+                     rr(host, wire.A, NONE, 0, bytes([192, 0, 2, 9])),
+                     rr(host, PTR, ttl=300, rdata=b"\1p\xc0\x0c")])))
+        source = f"127.0.0.1:{client.port}/udp"
+    daemon.wait_log("audit .* record=4")
+    found = records_at_exit(daemon)
+    zone = ZONE.rstrip(".") + "."
+    common = {"id": found[0]["id"], "client": source, "zone": zone,
+              "key": wire.GOLDEN_KEY.name.rstrip(".") + ".",
+              "name": f"h.{zone}", "rcode": "NOERROR", "ttl": "0",
+              "target.one": "NOERROR", "target.two": "REFUSED"}
+    assert found == [common | more for more in [
+        dict(record="1", op="delete-name", type="ANY"),
+        dict(record="2", op="delete-rrset", type="A"),
+        dict(record="3", op="delete", type="A", data="192.0.2.9"),
+        dict(record="4", op="add", type="PTR", ttl="300", data=f"p.{zone}")]]
+
+
+def test_reload_turns_it_on_and_off(start, targets):
+    one = targets("one")
+    daemon = start(one, control_socket=True)
+    send(daemon, address(last=1))
+    for last, is_on in (2, True), (3, False):
+        daemon.rewrite(one, control_socket=True, audit_log=is_on)
+        daemon.ctl("reload")
+        send(daemon, address(last=last))
+    assert [r["data"] for r in records_at_exit(daemon)] == ["192.0.2.2"]
+
+
+def test_update_with_a_result_outstanding_at_exit(start, targets):
+    one, two = targets("one", "two")
+    two.reset(drop)
+    daemon = start([one, two.config(timeout_ms=ENDLESS_MS)], audit_log=True,
+                   require_confirmation="any")
+    assert_responds(daemon.udp)
+    found, = records_at_exit(daemon)
+    assert (found["target.one"], found["target.two"]) == ("NOERROR",
+                                                          "abandoned")
+
+
+def test_largest_hostile_data_is_complete_and_forges_nothing(start, targets):
+    daemon = start(targets("one"), audit_log=True)
+    string = b'\\" key=forged\naudit id=1 '.ljust(255, b"\xff")
+    send(daemon, rr(f"h.{ZONE}", TXT, rdata=(b"\xff" + string) * 250))
+    found, = records_at_exit(daemon)
+    text = (r'"\\\" key\061forged\010audit id\0611 ' +
+            r"\255" * string.count(255) + '"')
+    assert found["data"] == " ".join([text] * 250)
+    assert not daemon.log.find("key=forged")
+
+
+def test_burst_is_logged_completely(start, targets):
+    """Even if the parent reads nothing until the burst is over."""
+    daemon = start(targets("one"), audit_log=True)
+    with suspended(daemon.pid):
+        for _ in range(10):
+            send(daemon, *many(600))
+    found = records_at_exit(daemon)
+    assert len({(r["id"], r["name"]) for r in found}) == len(found) == 6000
+    assert not daemon.log.find("dropped|suppressed")
+
+
+@pytest.mark.parametrize("stalled", ["parent", "reader"])
+def test_lost_lines_are_counted_and_reported(start, targets, stalled):
+    """Updates succeed while the worker's or the parent's queue is full."""
+    daemon = start(targets("one"), options=(), audit_log=True,
+                   control_socket=True)
+    worker, = daemon.workers()
+    updates, size = 60, 1000
+    # The harness's reader needs this lock for each line.
+    with suspended(daemon.pid) if stalled == "parent" else daemon.log.grown:
+        for _ in range(updates):
+            send(daemon, *many(size))
+        if stalled == "reader":  # the worker's queue overflows the parent's
+            daemon.ctl("reload")
+            wait_for(lambda: not mux.is_running(worker), "no exit")
+
+    def reported():
+        return sum(map(int, re.findall(r"(\d+) log messages dropped",
+                                       "\n".join(daemon.log.lines))))
+
+    def logged():
+        return sum(": audit id=" in line for line in daemon.log.lines)
+    wait_for(lambda: logged() + reported() >= updates * size, "lines vanished")
+    assert 0 < reported() and logged() < updates * size
+    wait_for(lambda: f"\nddns_mux_log_dropped_total {reported()}\n" in
+             daemon.ctl("stats", "--prometheus"), "the metric differs")
