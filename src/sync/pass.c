@@ -116,7 +116,8 @@ write_marker(struct run *run, size_t t, const struct marker *new)
 {
 	bool ok = repair_marker(run->session, t, &run->diff.markers[t], new);
 
-	check_marker_progress(run, t);
+	if (targets_contain(run->session->targets, t))
+		check_marker_progress(run, t);
 	return ok && targets_contain(run->session->targets, t);
 }
 

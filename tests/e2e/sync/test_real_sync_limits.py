@@ -44,6 +44,20 @@ def test_missing_stamp_permission_is_named(rig, kind):
     rig.verify(daemon)
 
 
+def test_marker_that_was_refused_is_not_stuck(rig):
+    """The permission is granted between two passes."""
+    daemon, _, server = rig.start("pdns", "pdns")
+    allow = "set-meta", FORWARD, "TSIG-ALLOW-DNSUPDATE"
+    with daemon.without(server):
+        reconfigure(server, "launch=", "domain-metadata-cache-ttl=0\nlaunch=")
+        server.wipe()
+        server.pdnsutil(*allow, "other")
+    daemon.wait_problem(server, "update refused")
+    server.pdnsutil(*allow, "mux")
+    rig.verify(daemon)
+    assert not daemon.log.find("stuck")
+
+
 @pytest.mark.parametrize("kind", ["bind", "knot"])
 def test_repair_needs_only_the_types_that_changed(rig, kind):
     restrict_types(rig.add(kind), "A", "DHCID")
