@@ -61,8 +61,9 @@ open_replay_file(const struct conf *conf, size_t size)
 		error = zero_fill(fd, st.st_size, (off_t)size);
 	if (error == 0)
 		return fd;
-	log_warn(
-	    "%s: %s; replay cache is not persisted", path, strerror(error));
+	log_warn("%s: %s; replay cache is not persisted%s", path,
+	    strerror(error),
+	    error == EACCES ? "; make \"user\" the owner of state_dir" : "");
 	if (fd != -1)
 		close(fd);
 	return -1;

@@ -252,7 +252,8 @@ probe_text(const struct probe_result *r, char buf[PROBE_TEXT_MAX])
 		return no_response_text(u->is_done ? u : q);
 	if (r->is_synced && is_valid_response(q) && q->has_records &&
 	    (has_rcode(u, RCODE_REFUSED) || has_rcode(u, RCODE_NOTAUTH)))
-		return "updates refused: allow our key to update this zone, "
+		return "updates refused: allow our key and source address to "
+		       "update this zone, "
 		       "including TXT and CNAME at and below _ddns-mux";
 	if (is_valid_response(q) || is_valid_response(u))
 		return update_text(
