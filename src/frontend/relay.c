@@ -110,7 +110,7 @@ relay_send(struct relay *r, size_t to, const struct relay_msg *msg,
 	if (b->end + len > limit && !flush(r, to))
 		return false;
 	memcpy(b->data + b->end, msg, sizeof(*msg));
-	if (msg->len > 0)
+	if (wire != NULL)
 		memcpy(b->data + b->end + sizeof(*msg), wire, msg->len);
 	b->end += len;
 	return true;
