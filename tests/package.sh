@@ -124,7 +124,7 @@ configure()
 {
 	cat >"$conf" <<-END
 	listen_udp = "127.0.0.1:$port";
-	user = "";
+	user = ""; state_dir = "$root/state";
 	control_socket = "$root/run/control.sock";
 	incoming_tsig = { name = "client.";
 	    key = "MDEyMzQ1Njc4OWFiY2RlZjAxMjM0NTY3ODlhYmNkZWY="; };
@@ -236,7 +236,7 @@ cron()
 {
 	cat >"$conf" <<-END
 	listen_udp = "127.0.0.1:0";
-	user = "";
+	user = ""; state_dir = "$root/state";
 	incoming_tsig = { name = "client."; $1
 	    key = "MDEyMzQ1Njc4OWFiY2RlZjAxMjM0NTY3ODlhYmNkZWY="; };
 	targets = ( { name = "one"; address = "127.0.0.1:9"; tsig = {
