@@ -90,10 +90,13 @@ def test_signal_handlers_are_async_signal_safe():
     files = {path: path.read_text() for path in ROOT.glob("src/*/*.[ch]")}
     assert len(files) > 50
     ctl = files.pop(ROOT / "src/ctl/muxctl.c")  # not part of the daemon
-    assert re.findall(r"\bsignal\(\w+, (\w+)\)", ctl) == [
-        "handle_timeout", "SIG_IGN"]
-    body = re.sub(r'".*"', "", body_of("handle_timeout", ctl))
-    assert set(re.findall(r"(\w+)\(", body)) == {"write", "sizeof", "_exit"}
+    installed = " ".join(re.findall(r"\bsignal\(([^;]*)\);", ctl))
+    handlers = set(re.findall(r"\bhandle_\w+", installed))
+    assert handlers == {"handle_timeout", "handle_timeout_json"}
+    for handler in handlers:
+        body = re.sub(r'".*"', "", body_of(handler, ctl))
+        assert set(re.findall(r"(\w+)\(", body)) - handlers == {
+            "write", "sizeof", "_exit"}
     who = [path for path, text in files.items() if re.search(setters, text)]
     assert [path.name for path in who] == ["signals.c"]
     text = files[who[0]]
