@@ -235,6 +235,5 @@ service_run(struct conf *conf, const struct service_options *o)
 	conf_free(conf);
 	pid_file_remove(&svc->pid_file);
 	free(svc);
-	log_drain();
 	return status;
 }

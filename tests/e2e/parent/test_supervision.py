@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: ISC
 """Supervision of workers by the parent, and notification of the service
 manager. See also test_processes.py and test_reload.py."""
+import contextlib
 import os
 import pathlib
 import re
@@ -228,6 +229,29 @@ def test_invalid_notify_socket_is_ignored(start, targets):
 def test_log_lines_have_timestamps(start, targets):
     daemon = start(targets("one"))
     assert re.match(r"\d{4}-\d\d-\d\dT", daemon.log.lines[0])
+
+
+def test_configuration_errors_wait_for_a_busy_journal(targets, tmp_path):
+    """The socket holds only a few lines, so the others are queued."""
+    unknown = {f"unknown{i}": 1 for i in range(15)}
+    file = mux.write_secret(tmp_path / "c",
+                            mux.config_text(targets("one"), **unknown))
+    journal, stream = socket.socketpair()
+    with journal, stream:
+        stream.setsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF, 1)
+        st = os.fstat(stream.fileno())
+        process = subprocess.Popen(
+            [mux.BINARY, "-d", "-f", str(file)], stderr=stream,
+            env=dict(os.environ, JOURNAL_STREAM=f"{st.st_dev}:{st.st_ino}"))
+        stream.close()
+        journal.settimeout(TIMEOUT_S)
+        journal.recv(1, socket.MSG_PEEK)
+        with contextlib.suppress(subprocess.TimeoutExpired):
+            process.wait(0.05)  # a stall is assumed after a second
+        with journal.makefile() as lines:
+            text = lines.read()
+    assert process.wait(TIMEOUT_S) == 1
+    assert all(name in text for name in unknown), text
 
 
 def test_journal_lines_begin_with_the_priority(targets, tmp_path):

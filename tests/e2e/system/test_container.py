@@ -151,6 +151,27 @@ def test_life_cycle(container, targets):
     assert not container.log.find("error: |not persisted"), container.log.tail()
 
 
+def test_sigterm_stops_it_while_it_reads_the_configuration(container, targets):
+    """The kernel discards a signal for PID 1 unless it has a handler."""
+    found = files(*targets("a"))
+    found["ddns-mux.conf"] += '@include "fifo"\n'
+    container.publish(0o440, found)
+    fifo = container.volume / "fifo"
+    os.mkfifo(fifo)
+    fifo.chmod(0o644)
+    container.start()
+
+    def terminate_while_reading():
+        with contextlib.suppress(OSError):  # ENXIO until the FIFO has a reader
+            writer = os.open(fifo, os.O_WRONLY | os.O_NONBLOCK)
+            os.kill(container.pid, signal.SIGTERM)
+            os.close(writer)
+            return True
+        return False
+    wait_for(terminate_while_reading, "the configuration is not read")
+    assert container.process.wait(mux.STOP_LIMIT) == 0
+
+
 def test_health_check_fails_without_workers(container, targets):
     a, = targets("a")
     container.names.set(a="127.0.0.1")
