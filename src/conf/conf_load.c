@@ -42,7 +42,11 @@ find_directory(struct conf_ctx *ctx)
 		ctx->file_dir[slash > ctx->file ? slash - ctx->file : 1] = '\0';
 		config_set_include_dir(&ctx->tree, ctx->file_dir);
 	}
-	if (realpath(slash != NULL ? ctx->file_dir : ".", ctx->dir) == NULL) {
+	/* Keep an absolute path, so that a reload follows its links again. */
+	if (ctx->file[0] == '/') {
+		strlcpy(ctx->dir, ctx->file_dir, sizeof(ctx->dir));
+	} else if (realpath(slash != NULL ? ctx->file_dir : ".", ctx->dir) ==
+		   NULL) {
 		conf_diag_error(ctx, NULL, "%s", strerror(errno));
 		return false;
 	}

@@ -207,6 +207,22 @@ def test_include_of_a_special_file_is_rejected(start, targets, name):
     assert done.returncode == 1 and "cannot be read" in done.stderr
 
 
+def test_link_to_the_directory_is_followed_again(stack, targets):
+    """Kubernetes replaces such a link, and deletes the old directory."""
+    one, two = targets("one", "two")
+    daemon = mux.Mux([one], control_socket=True)
+    old, new, link = (daemon.directory / name for name in ("1", "2", "data"))
+    old.mkdir()
+    link.symlink_to(old)
+    daemon.file = daemon.file.rename(link / "ddns-mux.conf")
+    stack.enter_context(daemon)
+    old.rename(new)
+    link.unlink()
+    link.symlink_to(new)
+    daemon.rewrite([one, two], control_socket=True)
+    assert "target two" in daemon.ctl("reload")
+
+
 def test_address_in_use_is_rejected(start, targets):
     one, = targets("one")
     daemon, other = start([one]), start([one])
