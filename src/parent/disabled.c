@@ -37,7 +37,7 @@ read_file(const char *path, char *text, size_t size)
 }
 
 uint32_t
-disabled_load(const struct conf *conf)
+disabled_load(const struct conf *conf, bool *is_stale)
 {
 	char path[PATH_MAX], text[CONF_TARGETS_MAX * CONF_NAME_MAX + 1];
 	const struct conf_target *target;
@@ -63,9 +63,9 @@ disabled_load(const struct conf *conf)
 		}
 	}
 	if (invalid != 0) {
-		log_warn("%s:%u: not the name of a target; line removed", path,
-		    invalid);
-		(void)disabled_save(conf, targets);
+		log_warn(
+		    "%s:%u: not the name of a target; ignored", path, invalid);
+		*is_stale = true;
 	}
 	return targets;
 }

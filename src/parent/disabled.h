@@ -7,14 +7,15 @@
 #ifndef PARENT_DISABLED_H
 #define PARENT_DISABLED_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "conf/conf.h"
 
 /* Returns the targets that the file names; none if it does not exist, or if
- * there is no state_dir. Logs a read error. Lines that name no target are
- * logged, and removed from the file. */
-uint32_t disabled_load(const struct conf *conf);
+ * there is no state_dir. Logs a read error. If a line names no target, logs
+ * that and sets *is_stale. */
+uint32_t disabled_load(const struct conf *conf, bool *is_stale);
 /* Replaces the file atomically, and flushes it to disk. Does nothing without a
  * state_dir. Returns 0, or an errno value after logging it. */
 int disabled_save(const struct conf *conf, uint32_t targets);

@@ -184,12 +184,13 @@ supervisor_replace(struct supervisor *s, struct generation *g)
 	g->until_us = mono_us() + LOCK_TIMEOUT_US;
 	if (previous == NULL) {
 		/* Until now, a previous daemon could change the file. */
-		g->live_settings.disabled = disabled_load(g->conf);
+		g->live_settings.disabled =
+		    disabled_load(g->conf, &s->is_disabled_stale);
 	} else {
 		/* Forget disabled targets that the reload has removed. */
-		if (targets_count(g->live_settings.disabled) !=
-		    targets_count(previous->live_settings.disabled))
-			(void)disabled_save(g->conf, g->live_settings.disabled);
+		s->is_disabled_stale =
+		    targets_count(g->live_settings.disabled) !=
+		    targets_count(previous->live_settings.disabled);
 		parent_stats_inherit(s, g);
 		generation_inherit_zones(g, previous);
 		generation_drain(previous);
@@ -222,6 +223,9 @@ supervisor_serve(struct supervisor *s)
 	struct generation *g = s->current;
 	char summary[CONF_SUMMARY_MAX];
 
+	/* Only now is state_dir known not to belong to another instance. */
+	if (s->is_disabled_stale)
+		(void)disabled_save(g->conf, g->live_settings.disabled);
 	g->state = GENERATION_SERVING;
 	g->serving_since_s = wall_s();
 	generation_send_settings(g, &s->live_settings);

@@ -50,6 +50,7 @@ struct supervisor {
 	struct generation *current; /* NULL until the first one is ready */
 	struct live_settings live_settings; /* .disabled is unused */
 	enum log_level min_level; /* log_level cannot lower the level further */
+	bool is_disabled_stale; /* the file names targets that do not exist */
 	struct reload reload;
 	uint64_t start_us;
 	uint64_t start_time_s; /* Unix time */

@@ -151,10 +151,12 @@ def test_address_in_use_is_an_error(file, start, targets):
 def test_state_dir_in_use_is_an_error(file, start, targets, tmp_path):
     """Two daemons would corrupt each other's state."""
     directory = str(tmp_path / "state")
-    start(targets("one"), state_dir=directory)
+    first = start(targets("first"), state_dir=directory, control_socket=True)
+    first.ctl("disable", "first")
     done = run("-f", file(state_dir=directory), "-p", str(tmp_path / "pid"))
     assert done.returncode == 1
     assert f"state_dir {directory}: in use by another ddns-mux" in done.stderr
+    assert (tmp_path / "state" / "disabled").read_text() == "first\n"
 
 
 def test_closed_standard_descriptors_are_not_reused(file, tmp_path):
