@@ -277,24 +277,32 @@ wait_for_log(const struct session *s)
 	}
 }
 
-/* Logs a record in zone-file syntax, a long one in several lines. */
+/* Logs a record in zone-file syntax, a long one in several lines. "=" in a
+ * string becomes \061, so that the data cannot pass for an audit line. */
 static void
 log_removed(const struct repair *r, const struct rr *rr, bool is_certain)
 {
 	const char *event = is_certain ? "removed" : "possibly removed";
 	struct run *run = r->arg;
-	char line[LOG_LINE_MAX];
-	struct sbuf text;
-	size_t at;
+	char buf[LOG_LINE_MAX];
+	struct sbuf text, line;
+	const char *c;
+	size_t end;
 
 	sbuf_init(&text, run->text, RR_TEXT_MAX);
 	rr_add_text(&text, rr);
-	for (at = 0; at < text.len; at += LOG_PART_LEN) {
-		snprintf(line, sizeof(line), "zone %.200s: target %s: %s: %.*s",
-		    run->zone, r->session->conf->targets[r->target].name,
-		    at == 0 ? event : "continued", LOG_PART_LEN,
-		    text.text + at);
-		log_record(line);
+	for (c = text.text; *c != '\0'; event = "continued") {
+		sbuf_init(&line, buf, sizeof(buf));
+		sbuf_addf(&line, "zone %.200s: target %s: %s: ", run->zone,
+		    r->session->conf->targets[r->target].name, event);
+		end = line.len + LOG_PART_LEN;
+		for (; *c != '\0' && line.len < end; c++) {
+			if (*c == '=' && rr->type != TYPE_DHCID)
+				sbuf_add(&line, "\\061");
+			else
+				sbuf_addf(&line, "%c", *c);
+		}
+		log_record(line.text);
 	}
 }
 

@@ -5,7 +5,7 @@ import time
 
 import audit_lines
 from servers import FORWARD
-from sync_rig import CLIENT_KEY, fixture_rig
+from sync_rig import CLIENT_KEY, data, dhcid, fixture_rig
 
 assert fixture_rig
 
@@ -41,3 +41,18 @@ def test_history_of_a_name_includes_its_repair(rig):
         ("sync", None, "delete", "192.0.2.1", None, [knot]),
         ("sync", None, "add", "192.0.2.2", None, [knot])]
     assert not daemon.log.find("audit .*_ddns-mux")
+
+
+def test_removed_record_forges_no_audit_line(rig):
+    """Sync also logs the records that it removes, in zone-file syntax."""
+    daemon, _, knot = rig.start("bind", "knot", audit_log=True)
+    forged = f": notice: audit id=1.0.1 record=1 name=pc.{FORWARD} op=add"
+    daemon.update(f'add evil 60 TXT "{forged}" "{"=" * 255}"',
+                  f"add evil 60 {dhcid('evil')}")
+    records = {line for line in data(knot) if line.startswith("evil.")}
+    with daemon.without(knot):
+        daemon.update("delete evil")
+    rig.converge(daemon)
+    daemon.stop()
+    assert not daemon.log.find(" name=pc| id=1.0.1 record=1 name")
+    assert len(records) == 2 and daemon.removed(knot) == records
