@@ -258,6 +258,20 @@ target_key_text(const void *field, char buf[CONF_TEXT_MAX])
 	return tsig->is_unsigned ? NULL : name_text(&tsig->name, buf);
 }
 
+/* Names a target after its address. */
+static void
+set_default_name(struct conf_ctx *ctx, const config_setting_t *group,
+    struct conf_target *target)
+{
+	const config_setting_t *address = conf_setting_member(group, "address");
+
+	if (strlen(config_setting_get_string(address)) >= CONF_NAME_MAX)
+		conf_diag_error(ctx, address,
+		    "the address is too long to name the target; set \"name\"");
+	else
+		read_target_name(ctx, address, target->name);
+}
+
 static void
 finish_target(struct conf_ctx *ctx, const config_setting_t *group, void *base)
 {
@@ -267,8 +281,7 @@ finish_target(struct conf_ctx *ctx, const config_setting_t *group, void *base)
 
 	if (config_setting_get_member(group, "name") == NULL &&
 	    addr_port(&target->addr) != 0)
-		read_target_name(
-		    ctx, conf_setting_member(group, "address"), target->name);
+		set_default_name(ctx, group, target);
 	zone_set_sort(&target->zones);
 	if (!target->tsig.is_unsigned) {
 		if (tsig == NULL)

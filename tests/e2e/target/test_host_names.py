@@ -41,6 +41,7 @@ def test_unknown_name_is_down_until_it_appears(stack, targets, names,
     daemon = stack.enter_context(names.mux([by_name(a, transport=transport)]))
     wait_reason(daemon, "cannot resolve ns: Name or service not known")
     assert status(daemon)["address"] == f"ns:{a.port}"
+    assert "cannot resolve ns" in daemon.ctl("probe", "a", status=1)
     daemon.ctl("reload")
     daemon.file.write_text("not to be read again")
     names.set(ns="127.0.0.1")
@@ -140,3 +141,10 @@ def test_check_does_not_resolve(targets, names, tmp_path):
                             mux.config_text([by_name(*targets("a"))]))
     done = names.run(mux.BINARY, "-n", file)
     assert (done.returncode, done.stderr) == (0, "")
+
+
+def test_long_host_name_needs_a_target_name(targets, tmp_path):
+    group = by_name(*targets("a"), host="a" * 60 + ".example.org")
+    del group["name"]
+    file = mux.write_secret(tmp_path / "c", mux.config_text([group]))
+    assert 'set "name"' in mux.run("-n", "-f", str(file)).stderr
