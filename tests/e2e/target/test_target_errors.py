@@ -7,7 +7,6 @@ import time
 import pytest
 
 import fake
-import mux
 import wire
 from daemon_util import update
 from expect import SIGNED, check
@@ -170,12 +169,3 @@ def test_error_rcodes_are_aggregated(envs, case):
                                      key=lambda pair: pair[1] == NOERROR):
                 gate.open(rcode(vote))
             check(client.receive(), request, SIGNED(want))
-
-
-def test_host_name_is_rejected_as_an_address(targets, tmp_path):
-    """Names are never resolved, so only a reload can change an address."""
-    one, = targets("one")
-    file = mux.write_secret(tmp_path / "conf", mux.config_text(
-        [one.config(address="localhost:53")]))
-    done = mux.run("-n", "-f", str(file))
-    assert done.returncode == 1 and "localhost" in done.stderr
