@@ -56,7 +56,8 @@ static struct {
 	uint64_t dropped; /* messages, in total */
 	uint64_t unreported; /* dropped messages that no line reports yet */
 	uint64_t report_us; /* earliest time of the next report */
-} queue = {.lock = PTHREAD_MUTEX_INITIALIZER, .ring = {queue_data, QUEUE_SIZE}};
+} queue = {.lock = PTHREAD_MUTEX_INITIALIZER,
+    .ring = {.data = queue_data, .size = QUEUE_SIZE}};
 
 static const struct {
 	int priority;
