@@ -15,10 +15,14 @@ addr_table_new(const struct conf *conf)
 {
 	struct addr_table *table = calloc(1, sizeof(*table));
 	size_t i;
+	int error;
 
-	if (table == NULL ||
-	    (errno = pthread_mutex_init(&table->lock, NULL)) != 0) {
+	if (table == NULL)
+		return NULL;
+	error = pthread_mutex_init(&table->lock, NULL);
+	if (error != 0) {
 		free(table);
+		errno = error;
 		return NULL;
 	}
 	for (i = 0; i < conf->ntargets; i++)
