@@ -575,9 +575,8 @@ state_due_us(const struct updater *up, struct update *u)
 		if (is_enough(u, u->read & ~u->txn.failed))
 			u->timer_us =
 			    mono_min(u->timer_us, up->now_us + wait_us);
-		/* Do not wait twice for a straggler of the last write. */
-		if (u->timer_us != UINT64_MAX &&
-		    (u->reading & ~u->read & ~u->busy) == 0)
+		/* After a write, they get no time beyond the deadline. */
+		if (u->timer_us != UINT64_MAX && u->attempts > 0)
 			return mono_min(u->timer_us, u->fanout.deadline_us);
 		return u->timer_us;
 	case UPDATE_DELAYED:
