@@ -413,6 +413,7 @@ repair_purge(struct repair *r, uint64_t until_us)
 	const struct diff_expired *e = r->diff->expired[r->target];
 	size_t left = r->diff->nexpired[r->target], count, i;
 	const struct stamp none = {.count = 0};
+	int rcode;
 
 	r->batch_size = 1;
 	while (left > 0 && is_running(r) && mono_us() < until_us) {
@@ -425,8 +426,10 @@ repair_purge(struct repair *r, uint64_t until_us)
 		for (i = 0; i < count; i++)
 			metadata_add_stamp(
 			    b, MSG_UPDATE, r->diff->zone, &e[i].hash, &none);
-		/* A batch that fails is left to the next pass. */
-		(void)send_update(r, count);
+		/* After a failed guard, the batch is left to the next pass. */
+		rcode = send_update(r, count);
+		if (is_refusal(rcode))
+			fail_permission(r->session, r->target, rcode);
 		end_batch(r);
 		e += count;
 		left -= count;

@@ -12,7 +12,7 @@ from client import TIMEOUT_S
 from servers import FORWARD, make_update
 from sync_rig import (CHILD, CLIENT_KEY, HOUR_S, KINDS, STATIC, claim, data,
                       eventually, fixture_rig, marker, release, renew, stamp,
-                      stamps)
+                      stamp_owner, stamps)
 
 assert fixture_rig
 SIGNED = ("signed-pdns", "signed-bind", "signed-knot")
@@ -320,6 +320,25 @@ def test_old_stamps_are_purged_and_deleted_names_stay_deleted(rig):
         rig.add(kind, backup)
     daemon.reload()
     rig.converge(daemon)
+
+
+def test_purge_that_fails_is_reported(rig):
+    records = (STATIC + marker(1.5 * HOUR_S, 3 * HOUR_S) +
+               stamp("gone", 4 * HOUR_S))
+    rig.add("bind", records)
+    server = rig.add("pdns", records)
+
+    def execute(statement):
+        with server.stopped(), contextlib.closing(
+                sqlite3.connect(server.database)) as database:
+            database.execute(statement)
+    execute("CREATE TRIGGER fault BEFORE DELETE ON records WHEN old.name LIKE"
+            f" '{stamp_owner('gone')}%' BEGIN SELECT RAISE(FAIL, 'no'); END")
+    daemon = rig.daemon()
+    daemon.wait_problem(server, "SERVFAIL")
+    execute("DROP TRIGGER fault")
+    rig.verify(daemon)
+    assert not stamps(server)
 
 
 def test_no_stamp_is_purged_while_a_target_is_down(rig):
