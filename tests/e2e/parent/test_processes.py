@@ -102,9 +102,11 @@ def test_signal_handlers_are_async_signal_safe():
     text = files[who[0]]
     handlers = set(re.findall(r"set_handler\([^,()]*(?:\[.\])?, (\w+), ",
                               text))
-    assert handlers - {"handler"} == {"set_flag", "on_parent_exit", "SIG_IGN"}
+    assert handlers - {"handler"} == {"set_flag", "on_parent_exit", "exit_now",
+                                      "SIG_IGN"}
     for handler, allowed in (("set_flag", {"write"}),
-                             ("on_parent_exit", {"alarm"})):
+                             ("on_parent_exit", {"alarm"}),
+                             ("exit_now", {"_exit"})):
         called = set(re.findall(r"(\w+)\s*\(", body_of(handler, text)))
         assert called - {"for", "if", "void"} == allowed
     assert re.search(r"static volatile sig_atomic_t is_pending", text)
