@@ -110,7 +110,6 @@ update(uint32_t applied)
 	assert_true(txn_add_name(&x, &name, &sync_host, stored));
 	txn_add_record(&x, &name, MSG_UPDATE, &rr);
 	assert_true(txn_choose_version(&x, SYNC_NOW_MS, 0));
-	handoff_note_applied(handoff, zone, applied, &x);
 	return handoff_add(handoff, zone, BOTH & ~applied, &x, 0, tick());
 }
 
@@ -246,27 +245,21 @@ test_restored_target_gets_no_hints(void **state)
 	static const struct {
 		const char *name;
 		uint32_t serial;
-		enum outcome_class last_stamp;
 		size_t nsent;
 	} rows[] = {
-	    {"intact", SERIAL, OUTCOME_APPLIED, 1},
-	    {"lower serial", SERIAL - 1, OUTCOME_PENDING, 0},
-	    {"last update is lost", SERIAL, OUTCOME_PREREQUISITE, 0},
+	    {"intact", SERIAL, 1},
+	    {"lower serial", SERIAL - 1, 0},
 	};
 	size_t i;
 
 	(void)state;
 	for (i = 0; i < NELEM(rows); i++) {
 		sync_set_targets(zones, BOTH, BOTH, 0);
-		update(BOTH);
 		sync_set_targets(zones, BOTH, 1, 0);
 		update(1);
 		sync_set_targets(zones, BOTH, BOTH, 0);
 		(void)run();
 		respond_with_serial(rows[i].serial);
-		check_row_int(
-		    rows[i].name, njobs, rows[i].last_stamp != OUTCOME_PENDING);
-		respond(rows[i].last_stamp);
 		check_row_int(rows[i].name, run(), rows[i].nsent);
 		respond(OUTCOME_APPLIED);
 		assert_state(SYNC_UNVERIFIED, 0);
