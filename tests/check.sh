@@ -353,8 +353,8 @@ memchecked_units='base/test_base dns/test_hmac dns/test_msg dns/test_name
     target/test_pending
     request/test_route frontend/test_replay
     request/test_response frontend/test_verify stats/test_stats dns/test_builder
-    sync/test_diff sync/test_merge sync/test_metadata sync/test_txn
-    sync/test_version update/test_fanout update/test_order'
+    zone/test_diff sync/test_merge version/test_metadata update/test_txn
+    version/test_version update/test_fanout update/test_order'
 memcheck='valgrind -q --leak-check=full --show-leak-kinds=definite
     --errors-for-leak-kinds=definite'
 

@@ -141,7 +141,7 @@ conf_confirmations(unsigned strategy, unsigned enabled)
 /* The label, in wire format, below which a synced zone holds its metadata. */
 #define CONF_SYNC_LABEL "\011_ddns-mux"
 #define CONF_SYNC_LABEL_LEN (sizeof(CONF_SYNC_LABEL) - 1)
-/* The longest ZONE that fits in HASH._ddns-mux.ZONE (sync/metadata.h). */
+/* The longest ZONE that fits in HASH._ddns-mux.ZONE (version/metadata.h). */
 #define CONF_SYNC_ZONE_LEN_MAX (NAME_LEN_MAX - CONF_SYNC_LABEL_LEN - 25)
 
 /* The response to a UDP update that too few targets have confirmed. */

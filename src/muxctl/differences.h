@@ -10,7 +10,7 @@
 #define MUXCTL_DIFFERENCES_H
 
 #include "base/json.h"
-#include "sync/session.h"
+#include "zone/session.h"
 
 #define DIFFERENCES_NO_SOURCE CONF_TARGETS_MAX
 

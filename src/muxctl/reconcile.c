@@ -10,8 +10,7 @@
 #include "muxctl/ctl_client.h"
 #include "muxctl/sync_audit.h"
 #include "request/route.h"
-#include "sync/merge.h"
-#include "sync/repair.h"
+#include "zone/repair.h"
 
 #define ATTEMPTS 3 /* concurrent updates make guards fail */
 #define SETTLE_US 1000000 /* maximum delay between transfers, if synced */
@@ -109,7 +108,7 @@ plan_name(struct reconcile *r, struct diff_name *n)
 		return;
 	for (rrset = n->records; rrset != NULL;
 	     rrset = diff_next_rrset(rrset)) {
-		merge_copy_rrset(rrset, r->source, r->targets);
+		diff_copy_rrset(rrset, r->source, r->targets);
 		n->behind |= diff_rrset_changes(rrset);
 	}
 	TARGETS_FOREACH (t, r->is_synced ? r->targets : 0) {

@@ -7,7 +7,7 @@
 #ifndef MUXCTL_SYNC_AUDIT_H
 #define MUXCTL_SYNC_AUDIT_H
 
-#include "sync/session.h"
+#include "zone/session.h"
 
 /* Notes who runs the command. Call before dropping privileges. */
 void sync_audit_open(void);

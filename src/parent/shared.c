@@ -34,10 +34,14 @@ shared_open(struct shared *shared, const struct conf *conf)
 	shared->replay_table =
 	    map_shared(replay_shared_size(shared->replay_sets));
 	shared->sync_cache = map_shared(sizeof(*shared->sync_cache));
-	if (shared->replay_table == NULL || shared->sync_cache == NULL)
+	shared->stamp_cache = map_shared(sizeof(*shared->stamp_cache));
+	if (shared->replay_table == NULL || shared->sync_cache == NULL ||
+	    shared->stamp_cache == NULL)
 		return false;
 	arc4random_buf(
 	    shared->sync_cache->key, sizeof(shared->sync_cache->key));
+	arc4random_buf(
+	    shared->stamp_cache->key, sizeof(shared->stamp_cache->key));
 	arc4random_buf(secret, sizeof(secret));
 	replay_shared_init(shared->replay_table, secret, wall_s());
 	return true;

@@ -17,12 +17,14 @@
 #include "frontend/replay.h"
 #include "sync/cache.h"
 #include "sync/sync_status.h"
+#include "update/stamp_cache.h"
 
 /* Tables that persist across reloads. */
 struct shared {
 	struct replay_shared *replay_table; /* accepted updates */
 	size_t replay_sets; /* number of sets in replay_table */
 	struct cache *sync_cache;
+	struct stamp_cache *stamp_cache;
 };
 
 /* Maps the tables. */

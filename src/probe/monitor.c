@@ -5,7 +5,7 @@
 #include <stdlib.h>
 
 #include "base/mono.h"
-#include "sync/metadata.h"
+#include "version/metadata.h"
 
 /* A target's synced zones are polled once per ROUND_US, within these bounds on
  * the interval. All workers together keep to the lower one. */

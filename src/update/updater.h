@@ -21,6 +21,7 @@
 #include "update/fanout.h"
 #include "update/handoff.h"
 #include "update/order.h"
+#include "update/stamp_cache.h"
 
 /* The transitions are listed at the top of this file. */
 enum update_state {
@@ -86,6 +87,7 @@ struct updater_setup {
 	struct target *const *targets;
 	struct sync *sync;
 	struct handoff *handoff;
+	struct stamp_cache *stamp_cache;
 	/* The first of updater_requests() job IDs (target/target.h). */
 	uint32_t first_job_id;
 	/* Called first. Returns STAT_ACCEPTED, or why u is not forwarded. */

@@ -25,7 +25,8 @@ sanitize=address,undefined
 flags="-g -O1 -fno-omit-frame-pointer -fno-sanitize-recover=all"
 # Only the libraries are instrumented to count calls (see fuzz.h).
 library_flags="$flags -fsanitize=$sanitize -finstrument-functions"
-libraries='libsync.a libpure.a libnet.a libstats.a libconf.a libdns.a libbase.a'
+libraries='libupdate.a libsync.a libzone.a libversion.a libpure.a libnet.a'
+libraries="$libraries libstats.a libconf.a libdns.a libbase.a"
 packages='libcrypto libconfig libbsd-overlay'
 
 usage()

@@ -24,7 +24,7 @@ flags = $(DEFS) $(DEFAULT_INCLUDES) $(INCLUDES) $(AM_CPPFLAGS) $(CPPFLAGS) \
 # The analyser cannot track pointers stored at table-driven offsets.
 gcc/src/conf/conf_setting.c: off = -Wno-analyzer-malloc-leak
 # Nor those stored in an array element that a search has found.
-gcc/src/sync/diff.c: off = -Wno-analyzer-malloc-leak
+gcc/src/zone/diff.c: off = -Wno-analyzer-malloc-leak
 gcc/%:
 	gcc $(flags) -O2 -fanalyzer -Werror $(off) -c -o /dev/null $(top)/$*
 tidy/%:

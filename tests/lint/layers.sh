@@ -31,16 +31,18 @@ allow os conf net dns base
 allow request stats conf dns base
 common='request stats conf dns net base'
 allow target "$common"
-allow sync target "$common"
-allow update sync target "$common"
-allow probe sync target "$common"
+allow version "$common"
+allow zone version target "$common"
+allow sync zone version target "$common"
+allow update sync zone version target "$common"
+allow probe sync version target "$common"
 allow frontend probe update target "$common"
 allow query frontend sync target "$common"
 allow worker query frontend probe update sync target os "$common"
-allow parent worker frontend probe sync os "$common"
+allow parent worker frontend probe update sync os "$common"
 allow status parent sync "$common"
 allow control status parent frontend probe sync os "$common"
-allow muxctl control parent sync target request conf dns os net base
+allow muxctl control parent zone version target request conf dns os net base
 
 found=$(grep -rlw 'struct worker' "$src" | grep -v '/src/worker/' || true)
 [ -z "$found" ] || error "struct worker outside of worker/: $found"
@@ -85,7 +87,8 @@ found=$(calls | tsort 2>&1 >/dev/null || true)
 $found"
 
 # Pure code may use other pure code, libc's memory and string functions, and
-# OpenSSL's HMAC. sync/ may also allocate, since its data grows with the zone.
+# OpenSSL's HMAC. zone/ and sync/ may also allocate, since their data grows with
+# the zone.
 libc='mem(chr|cmp|cpy|move|set)|str(cmp|casecmp|chr|cpy|len|tonum)|snprintf'
 libc="$libc|__(memcpy|memmove|memset|strcpy|snprintf)_chk|__stack_chk_fail"
 libc="$libc|_GLOBAL_OFFSET_TABLE_|explicit_bzero|bsearch|inet_ntop"
@@ -96,19 +99,18 @@ ours="$ours|conf_is_sync_metadata|conf_find_client"
 # Symbols added by sanitizers and coverage instrumentation.
 tools='__(asan|ubsan|tsan|gcov|sanitizer|llvm)_.*|__gcov.*'
 allocating='malloc|calloc|realloc|free|qsort'
-pure='dns/|stats/|request/|update/(fanout|order)$'
+pure='dns/|stats/|request/|version/|update/(fanout|order|stamp_cache|txn)$'
 pure="$pure|frontend/(rate_limit|replay|verify)\$|probe/probe\$|query/xfr_out\$"
 pure="$pure|target/(aggregate|forward|pending|window|xfr_in)\$"
-pure="$pure|sync/(cache|diff|edit|merge|metadata|name_sums|plan|schedule)\$"
-pure="$pure|sync/(txn|version)\$"
-for dir in dns request target sync update probe frontend query; do
+pure="$pure|zone/(diff|name_sums)\$|sync/(cache|edit|merge|plan|schedule)\$"
+for dir in dns request target version zone sync update probe frontend query; do
 	found=$(printf '%s\n' "$symbols" | awk -v dir="$dir" -v pure="^($pure)" '
 	    $3 !~ pure { next }
 	    $1 == "has" { is_pure[$2] = 1 }
 	    $1 == "needs" && index($3, dir "/") == 1 { needed[$2] = $3 }
 	    END { for (s in needed) if (!is_pure[s]) print s }' |
 	    grep -vxE "$libc|$ours|$tools" || true)
-	[ "$dir" != sync ] ||
+	[ "$dir" != zone ] && [ "$dir" != sync ] ||
 	    found=$(printf '%s\n' "$found" | grep -vxE "$allocating|" || true)
 	[ -z "$found" ] || error "the pure files of src/$dir need:
 $found"

@@ -147,6 +147,7 @@ start_child(struct daemon *d, size_t index)
 	    .replay_sets = REPLAY_SETS,
 	    .sync_status = g->status,
 	    .sync_cache = d->cache,
+	    .stamp_cache = d->stamp_cache,
 	    .relays = &g->relays,
 	    .stats_fd = -1,
 	    .log_fd = -1,
@@ -222,6 +223,7 @@ daemon_start(struct daemon *d)
 	d->has_power = true;
 	d->seen = process_alloc(replay_shared_size(REPLAY_SETS));
 	d->cache = process_alloc(sizeof(*d->cache));
+	d->stamp_cache = process_alloc(sizeof(*d->stamp_cache));
 	start_generation(d);
 }
 

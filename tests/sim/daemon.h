@@ -26,6 +26,7 @@ struct daemon {
 	struct listen_set listen;
 	struct replay_shared *seen;
 	struct cache *cache;
+	struct stamp_cache *stamp_cache;
 };
 
 extern struct daemon daemons[DAEMONS];

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * Inputs for the tests and fuzz targets of src/sync, in a short notation. A
+ * Inputs for the tests and fuzz targets of sync, in a short notation. A
  * letter is a type: a is A, c is CNAME, t is TXT, * is ANY, and any other one
  * is the type with its ASCII code. In a stamp, such as "a50 *20", the numbers
  * are versions. In a list of records, such as "a1 a2 T1", they are RDATA, and
@@ -13,7 +13,7 @@
 #include <stdlib.h>
 
 #include "dns/rdata.h"
-#include "sync/diff.h"
+#include "zone/diff.h"
 
 #define SYNC_NOW_MS UINT64_C(1700000000000)
 #define FUTURE "9000000000000000000" /* a version after SYNC_NOW_MS */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-#include "sync/metadata.h"
+#include "version/metadata.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 /* Tests the comparison of zones from two transfers per target. */
-#include "sync/diff.h"
+#include "zone/diff.h"
 
 #include "hex.h"
 #include "sync_build.h"

@@ -6,13 +6,13 @@
  * Errors: sticky per target. A target that fails is removed from s->targets,
  *   and s->errors has the cause, until the next session_begin().
  */
-#ifndef SYNC_SESSION_H
-#define SYNC_SESSION_H
+#ifndef ZONE_SESSION_H
+#define ZONE_SESSION_H
 
 #include <stdatomic.h>
 
 #include "base/compat.h"
-#include "sync/diff.h"
+#include "zone/diff.h"
 #include "target/addr_table.h"
 #include "target/forward.h"
 

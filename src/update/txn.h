@@ -9,13 +9,13 @@
  * differ by a direct edit. An update that only some of them accept would later
  * overwrite the records that made the others reject it.
  *
- * sync/version.h defines stamp, marker, lineage and floor. All I/O is in
+ * version/version.h defines stamp, marker, lineage and floor. All I/O is in
  * update/.
  */
-#ifndef SYNC_TXN_H
-#define SYNC_TXN_H
+#ifndef UPDATE_TXN_H
+#define UPDATE_TXN_H
 
-#include "sync/metadata.h"
+#include "version/metadata.h"
 #include "target/aggregate.h"
 
 #define TXN_ATTEMPTS_MAX 3 /* guarded writes of one update */

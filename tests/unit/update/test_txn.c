@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 /* A client's update of a synced zone: holders, versions and guards. */
-#include "sync/txn.h"
+#include "update/txn.h"
 
 #include "hex.h"
 #include "sync_build.h"

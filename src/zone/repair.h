@@ -1,17 +1,17 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * Writes to one target what a comparison (sync/diff.h) found missing. Each
+ * Writes to one target what a comparison (zone/diff.h) found missing. Each
  * UPDATE is guarded: its prerequisites require the marker and the stamps
- * (sync/version.h) that were transferred, so a concurrent update or restore
+ * (version/version.h) that were transferred, so a concurrent update or restore
  * makes it fail without effect. Each also writes a stamp, even for old data, so
  * that it breaks the guard of any other writer.
  * Threads: that of the session. The functions block.
  * Errors: those of the session, and the results in struct repair.
  */
-#ifndef SYNC_REPAIR_H
-#define SYNC_REPAIR_H
+#ifndef ZONE_REPAIR_H
+#define ZONE_REPAIR_H
 
-#include "sync/session.h"
+#include "zone/session.h"
 
 /* The caller sets the parameters and zeroes the rest. */
 struct repair {

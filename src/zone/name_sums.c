@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-#include "sync/name_sums.h"
+#include "zone/name_sums.h"
 
 #include <stdlib.h>
 

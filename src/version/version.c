@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-#include "sync/version.h"
+#include "version/version.h"
 
 #include "dns/dns.h"
 

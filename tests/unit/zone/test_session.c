@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 /* Which responses the sync thread believes. */
-#include "sync/session.h"
+#include "zone/session.h"
 
 #include "hex.h"
 

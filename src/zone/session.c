@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-#include "sync/session.h"
+#include "zone/session.h"
 
 #include <errno.h>
 #include <stdarg.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-#include "sync/change_log.h"
+#include "zone/change_log.h"
 
 #include <stdlib.h>
 

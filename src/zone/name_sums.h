@@ -5,8 +5,8 @@
  * equal records.
  * Ownership: the caller, who zeroes it before use. Threads: no locking.
  */
-#ifndef SYNC_NAME_SUMS_H
-#define SYNC_NAME_SUMS_H
+#ifndef ZONE_NAME_SUMS_H
+#define ZONE_NAME_SUMS_H
 
 #include <stdbool.h>
 #include <stddef.h>

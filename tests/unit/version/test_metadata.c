@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 /* The stored format of stamps and markers, which all releases must share. */
-#include "sync/metadata.h"
+#include "version/metadata.h"
 
 #include "hex.h"
 #include "sync_build.h"

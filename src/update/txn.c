@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-#include "sync/txn.h"
+#include "update/txn.h"
 
 #include <assert.h>
 

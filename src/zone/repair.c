@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-#include "sync/repair.h"
+#include "zone/repair.h"
 
 #include "base/mono.h"
 #include "dns/text.h"

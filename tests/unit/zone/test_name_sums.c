@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: ISC */
-/* Tests base/siphash and sync/name_sums, the per-name checksums of a zone. */
+/* Tests base/siphash and zone/name_sums, the per-name checksums of a zone. */
 #include "hex.h"
 
-#include "sync/name_sums.h"
+#include "zone/name_sums.h"
 #include "base/siphash.h"
 
 /* Lower the limit, so that the test can reach it. */
 #undef NAME_SUMS_MAX
 #define NAME_SUMS_MAX 16384
-#include "sync/name_sums.c"
+#include "zone/name_sums.c"
 
 #define NAMES 5000
 #define NTABLES 3

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * Zone markers and per-name stamps (sync/version.h) as records. No I/O.
+ * Zone markers and per-name stamps (version/version.h) as records. No I/O.
  *
  *   _ddns-mux.ZONE       TXT    "ddns-mux1 LINEAGE SYNCED PURGED NONCE[ edits]"
  *   HASH._ddns-mux.ZONE  CNAME  VERSION-TYPE[-TYPE...][.VERSION-...].invalid.
@@ -9,12 +9,12 @@
  * previous one (RFC 2136 3.4.2.2), and deletions are slow in PowerDNS.
  * Zone names have at most CONF_SYNC_ZONE_LEN_MAX octets.
  */
-#ifndef SYNC_METADATA_H
-#define SYNC_METADATA_H
+#ifndef VERSION_METADATA_H
+#define VERSION_METADATA_H
 
 #include "dns/builder.h"
 #include "request/request.h"
-#include "sync/version.h"
+#include "version/version.h"
 
 /* The HASH label of a name: the first 120 bits of the SHA-256 of its canonical
  * form, in lower-case base32hex (RFC 4648 7). */

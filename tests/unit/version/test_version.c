@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 /* The arithmetic of versions, stamps and markers. */
-#include "sync/version.h"
+#include "version/version.h"
 
 #include "hex.h"
 #include "sync_build.h"

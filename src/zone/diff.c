@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-#include "sync/diff.h"
+#include "zone/diff.h"
 
 #include <stdlib.h>
 
@@ -449,6 +449,17 @@ diff_rrset_differing(const struct diff_record *rrset, size_t source)
 			targets |= r->targets;
 	}
 	return targets;
+}
+
+void
+diff_copy_rrset(struct diff_record *rrset, size_t source, uint32_t targets)
+{
+	struct diff_record *r;
+
+	for (r = rrset; r != NULL && r->type == rrset->type; r = r->next)
+		r->wanted = targets_contain(r->targets, source)
+				? r->targets | targets
+				: r->targets & ~targets;
 }
 
 bool

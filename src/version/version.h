@@ -12,8 +12,8 @@
  * "lineage". The "floor" is the highest "purged" in the markers of a zone's
  * targets. Arrays of stamps and markers are indexed by target.
  */
-#ifndef SYNC_VERSION_H
-#define SYNC_VERSION_H
+#ifndef VERSION_VERSION_H
+#define VERSION_VERSION_H
 
 #include "conf/conf.h"
 

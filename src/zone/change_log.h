@@ -4,10 +4,10 @@
  * zone-file syntax, and with audit_log each change as in ddns-mux(8).
  * Ownership: the pass. Threads: the sync thread; calls may wait for the log.
  */
-#ifndef SYNC_CHANGE_LOG_H
-#define SYNC_CHANGE_LOG_H
+#ifndef ZONE_CHANGE_LOG_H
+#define ZONE_CHANGE_LOG_H
 
-#include "sync/session.h"
+#include "zone/session.h"
 
 /* The changes of one pass. Zeroed before change_log_init(). */
 struct change_log {

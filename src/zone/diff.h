@@ -3,15 +3,15 @@
  * The differences between the targets' copies of a zone, found from two
  * transfers of each. The first reduces every name to a 16-byte digest. The
  * second collects the records of the names whose digests differ. No I/O, but
- * allocates. sync/version.h defines stamps and markers.
+ * allocates. version/version.h defines stamps and markers.
  * Ownership: the caller, who zeroes it, sets the parameters, and calls
  * diff_free().
  */
-#ifndef SYNC_DIFF_H
-#define SYNC_DIFF_H
+#ifndef ZONE_DIFF_H
+#define ZONE_DIFF_H
 
-#include "sync/metadata.h"
-#include "sync/name_sums.h"
+#include "version/metadata.h"
+#include "zone/name_sums.h"
 #include "target/xfr_in.h"
 
 /* Limits of one comparison, per target: bytes for its names that differ and for
@@ -50,7 +50,7 @@ struct diff_name {
 	uint32_t behind; /* set of targets to be repaired */
 	struct stamp stamp; /* the versions to write to those targets */
 
-	/* Its execution, by sync/repair.h. */
+	/* Its execution, by zone/repair.h. */
 	uint32_t refused; /* set of targets that have refused an RRset */
 	struct stamp guard; /* the stamp of the target that is being written */
 };
@@ -131,6 +131,9 @@ uint32_t diff_rrset_changes(const struct diff_record *rrset);
 /* Returns the targets whose copy of that RRset differs from target source's.
  * The set may include targets that were not compared. */
 uint32_t diff_rrset_differing(const struct diff_record *rrset, size_t source);
+/* Sets "wanted" so that these targets get target source's copy of the RRset. */
+void diff_copy_rrset(
+    struct diff_record *rrset, size_t source, uint32_t targets);
 /* Reads a target's stamp of the name; it is empty if there is none. Returns
  * false if the target has invalid metadata there. */
 bool diff_stamp(const struct diff *d, const struct diff_name *n, size_t target,
