@@ -45,13 +45,13 @@ plan_markers(struct reconcile *r)
 
 	r->wrong_markers = r->diff.bad_markers;
 	TARGETS_FOREACH (t, r->targets & ~r->wrong_markers) {
-		if (markers[t].purged != 0 &&
-		    (t == r->source || r->marker.purged == 0))
+		if (marker_is_final(&markers[t]) &&
+		    (t == r->source || !marker_is_final(&r->marker)))
 			r->marker = markers[t];
 	}
 	r->marker.has_edit_right = false;
 	TARGETS_FOREACH (t, r->targets) {
-		if (markers[t].purged != 0 &&
+		if (marker_is_final(&markers[t]) &&
 		    markers[t].lineage != r->marker.lineage)
 			r->wrong_markers |= target_bit(t);
 	}
@@ -263,14 +263,14 @@ warn_of_source(const struct reconcile *r)
 	const struct marker *own = &r->diff.markers[r->source];
 	struct marker top;
 
-	(void)version_join_markers(
+	(void)marker_join(
 	    r->diff.markers, r->targets & ~r->wrong_markers, &top);
-	if (r->is_synced && own->synced < top.purged)
+	if (r->is_synced && !marker_covers(own, top.purged))
 		printf("; warning: %s is %s: what it lacks would be deleted "
 		       "everywhere\n",
 		    name,
-		    own->synced == 0 ? "new, or has lost its marker"
-				     : "restored from a backup");
+		    marker_is_unversioned(own) ? "new, or has lost its marker"
+					       : "restored from a backup");
 	if (r->nreverted > 0)
 		printf("; warning: %s is behind; "
 		       "RRsets whose last update would be undone: %zu\n",

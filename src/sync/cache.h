@@ -10,7 +10,7 @@
 
 #include <stdatomic.h>
 
-#include "version/version.h"
+#include "version/marker.h"
 
 #define CACHE_ZONES 4096
 

@@ -3,7 +3,7 @@
 
 #include "base/mono.h"
 #include "dns/dns.h"
-#include "version/version.h"
+#include "version/marker.h"
 
 /* Routine passes take 1/LOAD_DIVISOR of the time. */
 #define LOAD_DIVISOR 100

@@ -95,8 +95,7 @@ txn_store_response(struct txn *x, struct txn_name *n, size_t target,
 	if (n == NULL) {
 		if (!exists || !metadata_parse_marker(rr.rdata, &marker))
 			marker = (struct marker){.lineage = 0};
-		is_unchanged =
-		    version_markers_equal(&marker, &x->markers[target]);
+		is_unchanged = marker_equal(&marker, &x->markers[target]);
 		x->markers[target] = marker;
 	} else {
 		if (!exists || !metadata_parse_stamp(rr.rdata, &stamp))
@@ -128,7 +127,7 @@ validate_metadata(struct txn *x, uint32_t targets, uint32_t enabled,
     const struct marker *known)
 {
 	bool is_unanimous = (enabled & ~targets) == 0 &&
-			    version_join_markers(x->markers, targets, &x->top);
+			    marker_join(x->markers, targets, &x->top);
 	size_t t;
 
 	x->valid = targets;
@@ -142,7 +141,7 @@ validate_metadata(struct txn *x, uint32_t targets, uint32_t enabled,
 		    (m->lineage != 0 && targets_contain(x->unparsed, t)))
 			x->valid &= ~target_bit(t);
 	}
-	if (!version_join_markers(x->markers, x->valid, &x->top))
+	if (!marker_join(x->markers, x->valid, &x->top))
 		x->top.purged = 0;
 	else if (!is_unanimous && known->purged > x->top.purged)
 		x->top.purged = known->purged;
@@ -166,7 +165,7 @@ txn_find_holders(struct txn *x, uint32_t targets, uint32_t enabled,
 	for (n = x->names; n != NULL; n = n->next) {
 		TARGETS_FOREACH (t, x->valid)
 			held[t] = version_held(
-			    &n->stored[t], &x->markers[t], x->top.purged);
+			    &n->stored[t], x->markers[t].synced, x->top.purged);
 		if (!version_join_stamps(held, x->valid, &n->stamp))
 			x->holders = 0;
 		/* A target that was not read may have all up to the floor. */

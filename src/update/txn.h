@@ -61,7 +61,7 @@ struct txn {
 	uint32_t holders;
 	/* Targets that have the last attempt's version, still the highest. */
 	uint32_t applied;
-	struct marker top; /* version_join_markers() of the valid targets */
+	struct marker top; /* marker_join() of the valid targets */
 };
 
 /* What the worker knows, apart from the transaction's reads. */

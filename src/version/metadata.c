@@ -156,7 +156,7 @@ metadata_parse_marker(struct rd rdata, struct marker *m)
 	m->nonce = read_hex(&r);
 	m->has_edit_right = rd_ok(&r);
 	return encode_marker(m, encoded) == len &&
-	       memcmp(data, encoded, len) == 0 && m->lineage != 0 &&
+	       memcmp(data, encoded, len) == 0 && marker_exists(m) &&
 	       m->synced <= VERSION_MAX && m->purged <= VERSION_MAX &&
 	       m->nonce <= VERSION_MAX;
 }
@@ -196,9 +196,9 @@ metadata_add_marker(struct builder *b, enum msg_section section,
 	struct name owner = metadata_owner(zone, NULL);
 	uint8_t rdata[MARKER_SIZE];
 
-	if (section == MSG_UPDATE || m->lineage == 0)
+	if (section == MSG_UPDATE || !marker_exists(m))
 		add_record(b, section, &owner, TYPE_TXT, NULL, 0);
-	if (m->lineage != 0)
+	if (marker_exists(m))
 		add_record(b, section, &owner, TYPE_TXT, rdata,
 		    encode_marker(m, rdata));
 }

@@ -14,7 +14,7 @@
 
 #include "dns/builder.h"
 #include "request/request.h"
-#include "version/version.h"
+#include "version/marker.h"
 
 /* The HASH label of a name: the first 120 bits of the SHA-256 of its canonical
  * form, in lower-case base32hex (RFC 4648 7). */

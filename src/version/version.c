@@ -80,22 +80,16 @@ version_stamps_equal(const struct stamp *a, const struct stamp *b)
 		   a->count * sizeof(*a->versions)) == 0;
 }
 
-bool
-version_markers_equal(const struct marker *a, const struct marker *b)
-{
-	return a->lineage == b->lineage && a->synced == b->synced &&
-	       a->purged == b->purged && a->nonce == b->nonce &&
-	       a->has_edit_right == b->has_edit_right;
-}
-
+/*
+ * Rule 1 (Version). Each RRset has a version: the one in its name's stamp, or
+ * else the lower of the marker's SYNCED and the floor.
+ */
 struct stamp
-version_held(
-    const struct stamp *stored, const struct marker *marker, uint64_t floor)
+version_held(const struct stamp *stored, uint64_t synced, uint64_t floor)
 {
 	struct stamp held = *stored;
 
-	(void)version_raise(
-	    &held, TYPE_ANY, version_min(marker->synced, floor));
+	(void)version_raise(&held, TYPE_ANY, version_min(synced, floor));
 	return held;
 }
 
@@ -117,62 +111,4 @@ version_join_stamps(
 			    best, stamps[t].types[i], stamps[t].versions[i]);
 	}
 	return fits;
-}
-
-bool
-version_join_markers(
-    const struct marker *markers, uint32_t targets, struct marker *top)
-{
-	bool is_related = true;
-	size_t t;
-
-	*top = (struct marker){.lineage = 0};
-	TARGETS_FOREACH (t, targets) {
-		const struct marker *m = &markers[t];
-
-		if (m->purged != 0 && top->purged != 0)
-			is_related &= m->lineage == top->lineage;
-		else if (m->purged != 0 ||
-			 (top->purged == 0 && m->lineage > top->lineage))
-			top->lineage = m->lineage;
-		if (m->synced > top->synced)
-			top->synced = m->synced;
-		if (m->purged > top->purged)
-			top->purged = m->purged;
-	}
-	return is_related;
-}
-
-struct marker
-version_checkpoint(const struct marker *markers, uint32_t targets,
-    uint64_t start_ms, uint64_t random)
-{
-	uint64_t horizon = start_ms > SYNC_KEEP_MS
-			       ? VERSION_OF_MS(start_ms - SYNC_KEEP_MS)
-			       : 0;
-	struct marker next;
-	size_t t;
-
-	/* Markers advance only when all are equal. So "purged" follows one
-	 * comparison behind "synced", and two muxes that mark a zone at the
-	 * same time agree on a lineage before it becomes final. */
-	(void)version_join_markers(markers, targets, &next);
-	TARGETS_FOREACH (t, targets) {
-		struct marker own = markers[t];
-
-		own.has_edit_right = false;
-		if (!version_markers_equal(&own, &next))
-			return next;
-	}
-	/* Targets that lost their source while being filled start a lineage of
-	 * their own, so that they do not overwrite it if it returns. */
-	if (next.lineage == 0 || next.synced < next.purged)
-		next = (struct marker){.lineage = random | 1};
-	if (horizon >= next.synced + VERSION_OF_MS(SYNC_KEEP_MS)) {
-		next.purged = next.synced;
-		next.synced = horizon;
-	} else if (next.purged == 0) {
-		next.purged = next.synced;
-	}
-	return next;
 }

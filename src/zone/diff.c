@@ -26,7 +26,7 @@ add_marker(struct diff *d, size_t target, const struct rr *rr)
 	struct marker *m =
 	    d->is_second ? &d->second_markers[target] : &d->markers[target];
 
-	if (m->lineage != 0 || !metadata_parse_marker(rr->rdata, m))
+	if (marker_exists(m) || !metadata_parse_marker(rr->rdata, m))
 		d->bad_markers |= target_bit(target);
 	else
 		d->newest[target] = version_max(d->newest[target], m->synced);
@@ -330,8 +330,7 @@ diff_end_second(struct diff *d, uint32_t targets)
 
 	TARGETS_FOREACH (t, targets) {
 		name_sums_finish(&d->sums[1][t]);
-		if (!version_markers_equal(
-			&d->markers[t], &d->second_markers[t]))
+		if (!marker_equal(&d->markers[t], &d->second_markers[t]))
 			d->changed_markers |= target_bit(t);
 	}
 	for (i = 0; i < d->count; i++) {
@@ -488,6 +487,6 @@ diff_held(const struct diff *d, const struct diff_name *n, size_t target,
 
 	if (!diff_stamp(d, n, target, &stored))
 		return false;
-	*held = version_held(&stored, &d->markers[target], floor);
+	*held = version_held(&stored, d->markers[target].synced, floor);
 	return true;
 }

@@ -352,7 +352,7 @@ static struct stamp
 accepted_versions(const struct repair *r, const struct diff_name *n)
 {
 	const struct marker *marker = &r->diff->markers[r->target];
-	bool is_filling = marker->synced < marker->purged;
+	bool is_filling = marker_is_filling(marker, marker->purged);
 	const struct diff_record *rrset;
 	struct stamp stamp = n->guard;
 	size_t i;

@@ -9,15 +9,10 @@
 #define FOREIGN {.lineage = 2, .synced = SYNCED, .purged = FLOOR}
 /* clang-format on */
 
+/* A letter per copy: c is current, j joining, x unrelated, and - unread. */
 static void
 test_classification(void **state)
 {
-	static const char letters[] = {[COPY_UNREAD] = '-',
-	    [COPY_UNRELATED] = 'x',
-	    [COPY_UNMARKED] = 'u',
-	    [COPY_RESTORED] = 'r',
-	    [COPY_FILLING] = 'f',
-	    [COPY_CURRENT] = 'c'};
 	static const struct row {
 		const char *name, *copies;
 		struct marker markers[COPIES], known;
@@ -26,9 +21,9 @@ test_classification(void **state)
 		bool is_incomparable;
 	} rows[] = {
 	    {"never marked", "cc", {UNMARKED, UNMARKED}, .floor = 0},
-	    {"new and restored", "cur", {CURRENT, UNMARKED, RESTORED},
+	    {"new and restored", "cjj", {CURRENT, UNMARKED, RESTORED},
 		.floor = FLOOR, .outdated = 6},
-	    {"filling", "cf-", {CURRENT, FILLING}, .floor = FLOOR,
+	    {"filling", "cj-", {CURRENT, FILLING}, .floor = FLOOR,
 		.outdated = 2},
 	    {"restored, the other down", "c-", {RESTORED}, CURRENT, FLOOR,
 		.outdated = 1, .is_incomparable = true},
@@ -39,7 +34,8 @@ test_classification(void **state)
 		.outdated = 2},
 	    {"unrelated, the other disabled", "c-", {FOREIGN}, CURRENT, FLOOR,
 		.disabled = 2},
-	    {"two lineages, none known", "xx", {CURRENT, FOREIGN}, .floor = 0},
+	    {"two lineages, none known", "xx", {CURRENT, FOREIGN},
+		.is_incomparable = true},
 	};
 	const struct row *row;
 	size_t t;
@@ -56,11 +52,17 @@ test_classification(void **state)
 		}
 		p.enabled = p.targets & ~row->disabled;
 		plan_classify(&p, row->markers, transferred);
-		TARGETS_FOREACH (t, p.targets)
-			check_row_int(
-			    row->name, letters[p.copies[t]], row->copies[t]);
+		TARGETS_FOREACH (t, p.targets) {
+			check_row_int(row->name,
+			    targets_contain(p.copies.current, t),
+			    row->copies[t] == 'c');
+			check_row_int(row->name,
+			    targets_contain(p.copies.joining, t),
+			    row->copies[t] == 'j');
+			check_row_int(row->name, plan_is_outdated(&p, t),
+			    targets_contain(row->outdated, t));
+		}
 		check_row_int(row->name, p.known.purged, row->floor);
-		check_row_int(row->name, p.outdated, row->outdated);
 		check_row(row->name, p.is_comparable != row->is_incomparable);
 	}
 }
@@ -125,7 +127,7 @@ test_markers(void **state)
 		check_row_int(row->name, next.may_purge, row->may_purge);
 		TARGETS_FOREACH (t, next.targets)
 			check_row(row->name,
-			    version_markers_equal(&next.markers[t], &expected));
+			    marker_equal(&next.markers[t], &expected));
 		free_passes(&p);
 	}
 }

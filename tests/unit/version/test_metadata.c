@@ -128,8 +128,7 @@ test_only_canonical_markers_parse(void **state)
 		rd_init(&r, rdata, rdata[0] + 1u);
 		check_row_int(rows[i], metadata_parse_marker(r, &m), i < 2);
 		expected.has_edit_right = i == 1;
-		check_row(
-		    rows[i], i >= 2 || version_markers_equal(&m, &expected));
+		check_row(rows[i], i >= 2 || marker_equal(&m, &expected));
 		r.end++;
 		check_row(rows[i], !metadata_parse_marker(r, &m));
 	}

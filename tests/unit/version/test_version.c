@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 /* The arithmetic of versions, stamps and markers. */
-#include "version/version.h"
+#include "version/marker.h"
 
 #include "hex.h"
 #include "sync_build.h"
@@ -68,7 +68,7 @@ test_equality_covers_all_fields(void **state)
 	assert_false(
 	    stamp_is(&s, "a6") || stamp_is(&s, "t5") || stamp_is(&s, "a5 *1"));
 	for (i = 0; i < NELEM(others); i++)
-		assert_false(version_markers_equal(&none, &others[i]));
+		assert_false(marker_equal(&none, &others[i]));
 }
 
 static void
@@ -78,9 +78,9 @@ test_marker_counts_up_to_the_floor(void **state)
 	struct stamp stored = stamp_of("a50 t25"), s;
 
 	(void)state;
-	s = version_held(&stored, &m, 20);
+	s = version_held(&stored, m.synced, 20);
 	assert_true(stamp_is(&s, "a50 t25 *20"));
-	s = version_held(&stored, &m, 40);
+	s = version_held(&stored, m.synced, 40);
 	assert_true(stamp_is(&s, "a50 *30"));
 }
 
@@ -121,10 +121,10 @@ test_join_markers(void **state)
 		const struct marker m[] = {rows[i].a, rows[i].b, rows[i].a};
 
 		for (first = 0; first < 2; first++) {
-			if (!version_join_markers(m + first, 3, &top))
+			if (!marker_join(m + first, 3, &top))
 				top = (struct marker){0};
-			check_row(rows[i].name,
-			    version_markers_equal(&top, &rows[i].top));
+			check_row(
+			    rows[i].name, marker_equal(&top, &rows[i].top));
 		}
 	}
 }
@@ -163,11 +163,10 @@ test_checkpoint_advances_markers(void **state)
 
 	(void)state;
 	for (i = 0; i < NELEM(rows); i++) {
-		struct marker next = version_checkpoint(
+		struct marker next = marker_checkpoint(
 		    rows[i].markers, 3, UINT64_C(10) * SYNC_KEEP_MS, 0);
 
-		check_row(
-		    rows[i].name, version_markers_equal(&next, &rows[i].next));
+		check_row(rows[i].name, marker_equal(&next, &rows[i].next));
 	}
 }
 
@@ -176,11 +175,11 @@ static void
 test_unset_clock_does_not_advance_markers(void **state)
 {
 	const struct marker m = {7, 9, 5, 0, false};
-	struct marker next = version_checkpoint(&m, 1, 1000, 0);
+	struct marker next = marker_checkpoint(&m, 1, 1000, 0);
 
 	(void)state;
-	assert_true(version_markers_equal(&next, &m));
-	next = version_checkpoint(&(struct marker){0}, 1, 1000, 0);
+	assert_true(marker_equal(&next, &m));
+	next = marker_checkpoint(&(struct marker){0}, 1, 1000, 0);
 	assert_int_equal(next.synced, 0);
 }
 

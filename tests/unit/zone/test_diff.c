@@ -110,7 +110,7 @@ test_changed_and_duplicate_markers(void **state)
 	transfer_rr(&d, 1, metadata_rr(NULL, NULL, &new));
 	diff_end_second(&d, 7);
 	assert_int_equal(d.changed_markers, 6);
-	assert_true(version_markers_equal(&d.markers[1], &old));
+	assert_true(marker_equal(&d.markers[1], &old));
 	diff_free(&d);
 }
 
