@@ -68,8 +68,6 @@ plan_stamp(struct reconcile *r, struct diff_name *n, const struct stamp *stamps)
 
 	TARGETS_FOREACH (t, r->targets)
 		seen = version_max(seen, version_newest(&stamps[t]));
-	TARGETS_FOREACH (t, r->targets & ~r->wrong_markers)
-		seen = version_max(seen, r->diff.markers[t].nonce);
 	version = version_next(wall_ms(), seen, arc4random());
 	n->behind = r->targets;
 	for (rrset = n->records; rrset != NULL;

@@ -109,44 +109,25 @@ txn_store_response(struct txn *x, struct txn_name *n, size_t target,
 		x->unchanged &= ~target_bit(target);
 }
 
-bool
-txn_are_all_unmarked(const struct txn *x, uint32_t targets)
-{
-	size_t t;
-
-	TARGETS_FOREACH (t, targets) {
-		if (x->markers[t].synced != 0 || x->markers[t].purged == 0)
-			return false;
-	}
-	return true;
-}
-
-/* Sets x->valid and x->top. */
+/* Sets x->valid, x->writable and x->top. */
 static void
-validate_metadata(struct txn *x, uint32_t targets, uint32_t enabled,
+classify_copies(struct txn *x, uint32_t targets, uint32_t enabled,
     const struct marker *known)
 {
-	bool is_unanimous = (enabled & ~targets) == 0 &&
-			    marker_join(x->markers, targets, &x->top);
+	struct copies c = marker_classify(x->markers, targets, enabled, known);
 	size_t t;
 
-	x->valid = targets;
-	TARGETS_FOREACH (t, targets) {
-		const struct marker *m = &x->markers[t];
-		bool is_unrelated = !is_unanimous && known->purged != 0 &&
-				    m->purged != 0 &&
-				    m->lineage != known->lineage;
-
-		if (is_unrelated ||
-		    (m->lineage != 0 && targets_contain(x->unparsed, t)))
+	x->valid = c.current | c.joining | c.writable;
+	TARGETS_FOREACH (t, x->unparsed) {
+		if (marker_exists(&x->markers[t]))
 			x->valid &= ~target_bit(t);
 	}
-	if (!marker_join(x->markers, x->valid, &x->top))
-		x->top.purged = 0;
-	else if (!is_unanimous && known->purged > x->top.purged)
-		x->top.purged = known->purged;
+	x->writable = c.writable & x->valid;
+	x->top = c.top;
 }
 
+/* The versions of a joining copy count, although it is no holder: it may have
+ * lost only its marker, and have an update that the others are missing. */
 void
 txn_find_holders(struct txn *x, uint32_t targets, uint32_t enabled,
     const struct marker *known)
@@ -156,11 +137,11 @@ txn_find_holders(struct txn *x, uint32_t targets, uint32_t enabled,
 	size_t t;
 
 	assert((enabled & ~x->req->targets) == 0);
-	validate_metadata(x, targets & ~x->failed, enabled, known);
+	classify_copies(x, targets & ~x->failed, enabled, known);
 	x->missing = enabled & ~x->valid;
-	x->holders = x->valid;
+	x->holders = x->writable;
 	x->applied = x->version != 0 && x->req->msg.counts[MSG_UPDATE] > 0
-			 ? x->valid
+			 ? x->writable
 			 : 0;
 	for (n = x->names; n != NULL; n = n->next) {
 		TARGETS_FOREACH (t, x->valid)
@@ -168,10 +149,7 @@ txn_find_holders(struct txn *x, uint32_t targets, uint32_t enabled,
 			    &n->stored[t], x->markers[t].synced, x->top.purged);
 		if (!version_join_stamps(held, x->valid, &n->stamp))
 			x->holders = 0;
-		/* A target that was not read may have all up to the floor. */
-		if (x->missing != 0)
-			(void)version_raise(&n->stamp, TYPE_ANY, x->top.purged);
-		TARGETS_FOREACH (t, x->valid) {
+		TARGETS_FOREACH (t, x->writable) {
 			if (!version_stamps_equal(&held[t], &n->stamp))
 				x->holders &= ~target_bit(t);
 			if (n->is_updated &&
@@ -192,7 +170,7 @@ has_quorum(uint32_t targets, unsigned required)
 static bool
 is_unexpectedly_behind(const struct txn *x, const struct txn_view *view)
 {
-	uint32_t not_holders = x->valid & ~x->holders;
+	uint32_t not_holders = x->writable & ~x->holders;
 
 	return (not_holders & ~view->behind) != 0;
 }
@@ -254,10 +232,10 @@ struct txn_step
 txn_after_read(const struct txn *x, const struct txn_view *view)
 {
 	assert(view->required > 0);
-	assert((x->holders & ~x->valid) == 0);
+	assert((x->holders & ~x->writable) == 0);
 	if (has_quorum(x->applied, view->required))
 		return step(TXN_CONFIRMED, 0);
-	if (!has_quorum(x->valid, view->required) || view->is_stale)
+	if (!has_quorum(x->writable, view->required) || view->is_stale)
 		return step(TXN_STALE, 0);
 
 	if (!has_quorum(x->holders, view->required)) {
@@ -298,13 +276,9 @@ highest_seen(const struct txn *x)
 {
 	uint64_t seen = version_max(x->top.synced, x->version);
 	const struct txn_name *n;
-	size_t t;
 
 	for (n = x->names; n != NULL; n = n->next)
 		seen = version_max(seen, version_newest(&n->stamp));
-	/* Only then does the update replace a new target's own records. */
-	TARGETS_FOREACH (t, x->valid)
-		seen = version_max(seen, x->markers[t].nonce);
 	return seen;
 }
 

@@ -9,8 +9,7 @@
  * differ by a direct edit. An update that only some of them accept would later
  * overwrite the records that made the others reject it.
  *
- * version/version.h defines stamp, marker, lineage and floor. All I/O is in
- * update/.
+ * version/ defines stamp, marker, lineage and floor. No I/O.
  */
 #ifndef UPDATE_TXN_H
 #define UPDATE_TXN_H
@@ -57,11 +56,12 @@ struct txn {
 
 	/* Results of txn_find_holders(). */
 	uint32_t valid; /* set of targets whose metadata is accepted */
+	uint32_t writable; /* those of them that take updates */
 	uint32_t missing; /* enabled, but not valid */
 	uint32_t holders;
 	/* Targets that have the last attempt's version, still the highest. */
 	uint32_t applied;
-	struct marker top; /* marker_join() of the valid targets */
+	struct marker top; /* see struct copies */
 };
 
 /* What the worker knows, apart from the transaction's reads. */
@@ -132,16 +132,10 @@ bool txn_build_dry_run(
 /* Stores the result of a target's dry run. */
 void txn_store_dry_run(
     struct txn *x, size_t target, const struct outcome *outcome);
-/* Returns whether all of these targets, which have been read, are being filled
- * after losing their marker. An update that only they get may end as a
- * conflict (sync/merge.h). */
-bool txn_are_all_unmarked(const struct txn *x, uint32_t targets);
 
 /*
  * Evaluates what was read from these targets, and sets each name's stamp to its
- * highest versions. known has the lineage and the floor that passes
- * (sync/pass.h) saw, which identify a restored target while the others are
- * down. It does not apply if all enabled targets were read.
+ * highest versions. The other arguments are those of marker_classify().
  */
 void txn_find_holders(struct txn *x, uint32_t targets, uint32_t enabled,
     const struct marker *known);

@@ -80,9 +80,6 @@ test_right_is_granted_and_lost(void **state)
 	    {"the difference stays a conflict",
 		{{CURRENT, "", "a1"}, {CURRENT, "", "a2"}},
 		.right = EDIT_NOT_GRANTED},
-	    {"withdrawn before a conflict is recorded",
-		{{FLAGGED, "", "a1"}, {FILLING, "", "a2"}},
-		.right = EDIT_UNRECORDED},
 	    {"granted again", {{CURRENT, "", "a1"}, {CURRENT, "", "a1"}},
 		EDIT_GRANTED, .flagged = SOURCE},
 	};
@@ -150,7 +147,7 @@ test_version(void **state)
 		.stamp = "a31 *20"},
 	    {"a new target has the RRset",
 		{{FLAGGED, "", "a2"}, {CURRENT, "", "a1"}, {FILLING, "", "a2"}},
-		.stamp = NULL},
+		.stamp = "a31 *20"},
 	};
 	const struct row *row;
 

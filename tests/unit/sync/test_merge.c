@@ -10,7 +10,6 @@
 #define CURRENT 30
 #define RESTORED 10
 #define NEW 0
-#define NONCE 45 /* of a target that is not CURRENT */
 
 static const struct row {
 	const char *name;
@@ -20,7 +19,7 @@ static const struct row {
 	} targets[3];
 	const char *stamp; /* written to the targets that are behind */
 	uint64_t oldest_missing;
-	uint32_t behind, conflicts, unrecorded, invalid;
+	uint32_t behind, conflicts, invalid;
 } rows[] = {
     {"missed addition", {{CURRENT, "a50", "a1", "a1"}, {CURRENT, "", "", "a1"}},
 	"a50 *20", 50, .behind = 2},
@@ -69,34 +68,20 @@ static const struct row {
     {"new: filled", {{CURRENT, "", "a1 t1", "a1 t1"}, {NEW, "", "", "a1 t1"}},
 	"*20", 20, .behind = 2},
     {"new: own name", {{CURRENT, "", "", ""}, {NEW, "", "a1", "a1"}},
-	.conflicts = 2, .unrecorded = 2},
+	.conflicts = 3},
     {"new: own data", {{CURRENT, "", "a2", "a2"}, {NEW, "", "a1", "a1"}},
-	.conflicts = 2, .unrecorded = 2},
+	.conflicts = 3},
     {"new: own data with an expired stamp",
-	{{CURRENT, "", "a2", "a2"}, {NEW, "*10", "a1", "a1"}}, .conflicts = 2,
-	.unrecorded = 2},
-    {"new: own data, updated",
-	{{CURRENT, "a50", "a2", "a2"}, {NEW, "", "a1", "a2"}}, "a50 *20", 50,
-	.behind = 2},
-    {"new: own data, against an update from before its repair",
+	{{CURRENT, "", "a2", "a2"}, {NEW, "*10", "a1", "a1"}}, .conflicts = 3},
+    {"new: own data gets the version of an update, but stays",
 	{{CURRENT, "a40", "a2", "a2"}, {NEW, "", "a1", "a1"}}, "a40 *20", 40,
-	.behind = 2, .conflicts = 2, .unrecorded = 2},
-    {"new: update against a static record",
-	{{CURRENT, "", "a1", "a1"}, {NEW, "a50", "a2", "a2"}}, "a50 *20", 50,
-	.behind = 1, .conflicts = 1, .unrecorded = 1},
-    {"new: update against an older one",
-	{{CURRENT, "a40", "a1", "a2"}, {NEW, "a50", "a2", "a2"}}, "a50 *20", 50,
-	.behind = 1},
-    {"new: deletion that a marked target has too",
-	{{NEW, "*50", "", ""}, {CURRENT, "*50", "", ""},
-	    {CURRENT, "", "a1", ""}},
-	"*50", 50, .behind = 4},
-    {"new: update after the name was filled",
+	.behind = 2, .conflicts = 3},
+    {"new: filled, and then updated elsewhere",
+	{{CURRENT, "a40", "a2", "a2"}, {NEW, "*20", "a1", "a2"}}, "a40 *20", 40,
+	.behind = 2},
+    {"new: its stamps count",
 	{{CURRENT, "", "a1", "a2"}, {NEW, "a50 *20", "a2", "a2"}}, "a50 *20",
 	50, .behind = 1},
-    {"new: deletion of a static name",
-	{{CURRENT, "", "a1", "a1"}, {NEW, "*50", "", ""}}, "*50", 50,
-	.behind = 1, .conflicts = 1, .unrecorded = 1},
 
     {"edit: added", {{CURRENT, "", "a1", "a1"}, {CURRENT, "", "", ""}},
 	.conflicts = 3},
@@ -132,10 +117,9 @@ static const struct row {
 	.conflicts = 3},
     {"clash with a static record",
 	{{RESTORED, "c50", "c1", "c1"}, {CURRENT, "", "a1", "a1"}},
-	.conflicts = 3, .unrecorded = 3},
-    {"clash with a new target's own data is recorded",
-	{{CURRENT, "c40", "c1", "c1"}, {NEW, "", "a1", "a1"}}, "c40 *20", 40,
-	.behind = 2, .conflicts = 3, .unrecorded = 3},
+	.conflicts = 3},
+    {"clash with a new target's own data",
+	{{CURRENT, "c40", "c1", "c1"}, {NEW, "", "a1", "a1"}}, .conflicts = 3},
     {"clash that all have",
 	{{CURRENT, "a50", "a1 c1", "a1 c1"}, {CURRENT, "", "a1 c1", "a1 c1"}},
 	"a50 *20", 50, .behind = 2},
@@ -194,8 +178,6 @@ check_merge(const struct row *row, size_t shift)
 		TARGETS_FOREACH (t, listed) {
 			d.markers[(t + shift) % 3].synced =
 			    row->targets[t].synced;
-			if (row->targets[t].synced != CURRENT)
-				d.markers[(t + shift) % 3].nonce = NONCE;
 			transfer_host(&d, (t + shift) % 3,
 			    row->targets[t].stamp, row->targets[t].before);
 		}
@@ -212,7 +194,6 @@ check_merge(const struct row *row, size_t shift)
 	check_row_int(row->name, d.names->behind, rotate(row->behind, shift));
 	check_row_int(row->name, m.conflicts, rotate(row->conflicts, shift));
 	check_row_int(row->name, m.invalid, rotate(row->invalid, shift));
-	check_row_int(row->name, m.unrecorded, rotate(row->unrecorded, shift));
 	check_row_int(row->name, m.oldest_missing,
 	    row->behind != 0 ? row->oldest_missing : UINT64_MAX);
 	check_row(row->name,

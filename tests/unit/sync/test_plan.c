@@ -96,15 +96,10 @@ test_markers(void **state)
 		.written = 2},
 	    {"filled but for a refused RRset",
 		{{CURRENT, "a31", "a1"}, {FILLING, "*20", ""}}, .written = 2},
-	    {"unrecorded conflict",
-		{{CURRENT, "a40", "a2"}, {FILLING, "", "a1"}}, .written = 0},
-	    {"recorded conflict",
-		{{CURRENT, "a40", "a2"}, {FILLING, "a40 *20", "a1"}},
+	    {"own records, and a version to write",
+		{{CURRENT, "a25", "a2"}, {FILLING, "", "a1"}}, .written = 0},
+	    {"own records", {{CURRENT, "", "a2"}, {FILLING, "", "a1"}},
 		.written = 2},
-	    {"conflict that the marker records",
-		{{CURRENT, "", "a2"}, {FILLING, "", "a1"}}, .written = 2},
-	    {"unrecorded conflict, a target down",
-		{{CURRENT, "", "a2"}, {FILLING, "", "a1"}, DOWN}, .written = 0},
 	};
 	const struct row *row;
 	size_t t;

@@ -107,6 +107,10 @@ test_holders_are_identified(void **state)
 		0},
 	    {"all restored, one stamped", &unrelated, {&current, &current},
 		{"a25", ""}, 3, 1, 0},
+	    {"only a joining copy has the update", &current,
+		{&unmarked, &current}, {"a50", ""}, 3, 0, 0},
+	    {"a joining copy has the name", &current, {&restored, &current},
+		{"a50 *20", "a50"}, 3, 2, 0},
 	    {"empty", &unmarked, {&unmarked, &current}, {"", ""}, 3, 2, 0},
 	    {"empty and alone", &current, {&unmarked, NULL}, {"", ""}, 1, 0, 0},
 	    {"never marked", &unmarked, {&unmarked, NULL}, {"", ""}, 1, 1, 0},
@@ -158,7 +162,7 @@ test_disabled_target_is_not_awaited(void **state)
 		begin();
 		read_target(0, markers[i], "");
 		txn_find_holders(&x, 1, 3, &current);
-		assert_true(x.holders == 0 && x.missing == 2);
+		assert_true(x.writable == 0 && x.missing == 2);
 		txn_find_holders(&x, 1, 1, &current);
 		assert_true(x.holders == 1 && x.missing == 0);
 	}
@@ -244,7 +248,7 @@ test_step_after_a_read(void **state)
 		begin();
 		in.forms.updates =
 		    rows[i].is_deletion ? UPDATE_DELETE_RRSET : UPDATE_ADD;
-		x.valid = rows[i].valid;
+		x.writable = rows[i].valid;
 		x.holders = rows[i].holders;
 		x.applied = rows[i].applied;
 		x.attempts = rows[i].attempts;
@@ -410,15 +414,13 @@ test_types_that_get_the_version(void **state)
 static void
 test_version_exceeds_all_seen(void **state)
 {
-	uint64_t *seen[] = {&x.top.synced, &x.version, names->stamp.versions,
-	    &x.markers[1].nonce};
+	uint64_t *seen[] = {&x.top.synced, &x.version, names->stamp.versions};
 	size_t i;
 
 	(void)state;
 	for (i = 0; i < NELEM(seen); i++) {
 		begin();
 		names->stamp = stamp_of("t1");
-		x.valid = 3;
 		*seen[i] = VERSION_OF_MS(9);
 		assert_true(txn_choose_version(&x, 1, 0));
 		assert_int_equal(x.version, VERSION_OF_MS(10));
