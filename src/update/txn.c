@@ -197,6 +197,21 @@ step(enum txn_action action, uint32_t targets)
 	return (struct txn_step){action, targets};
 }
 
+/* Returns the holder with the right to edit as a set, or the empty set unless
+ * there is exactly one. */
+static uint32_t
+find_edit_source(const struct txn *x)
+{
+	uint32_t entitled = 0;
+	size_t t;
+
+	TARGETS_FOREACH (t, x->valid) {
+		if (x->markers[t].has_edit_right)
+			entitled |= target_bit(t);
+	}
+	return targets_count(entitled) == 1 ? entitled & x->holders : 0;
+}
+
 /* Returns the step for an update that has enough holders to be written. */
 static struct txn_step
 evaluate_dry_runs(const struct txn *x, unsigned required)
@@ -210,14 +225,22 @@ evaluate_dry_runs(const struct txn *x, unsigned required)
 	uint32_t failed =
 	    aggregate_in_class(results, x->holders, OUTCOME_REFUSED) |
 	    aggregate_in_class(results, x->holders, OUTCOME_FAILED);
+	uint32_t source = find_edit_source(x);
+	bool is_disputed = rejected != 0 && accepted != 0;
 
 	/* A rejection counts only if it is about the versions that were read.
 	 * A restored PowerDNS, for one, still answers queries from its cache.
 	 */
-	if (rejected != 0 && accepted != 0 && x->suspects == 0)
+	if (is_disputed && x->suspects == 0)
 		return step(TXN_READ, rejected);
-	if (rejected != 0)
+	if ((rejected & source) != 0)
+		return step(TXN_REJECTED, source);
+	if (rejected != 0 && !is_disputed)
 		return step(TXN_REJECTED, rejected);
+	/* One holder's RCODE would send an RFC 4703 client to its next step,
+	 * which the other holder rejects, and so on without end. */
+	if (is_disputed && (accepted & source) == 0)
+		return step(TXN_CONFLICT, 0);
 	/* Only a later read tells a cache from a concurrent write. */
 	if ((x->suspects & x->guards_failed) != 0)
 		return step(TXN_READ, 0);
@@ -225,9 +248,15 @@ evaluate_dry_runs(const struct txn *x, unsigned required)
 		return step(TXN_AGGREGATE, 0);
 	if (x->attempts == TXN_ATTEMPTS_MAX)
 		return step(TXN_CONTENDED, 0);
-	return step(TXN_WRITE, x->holders);
+	return step(TXN_WRITE, x->holders & ~rejected);
 }
 
+/*
+ * Rule 3 (Update). Test the prerequisites, and write to the holders. Fail if
+ * the daemon remembers a higher version. If the holders disagree about the
+ * prerequisites, the one with the right to edit decides. If there is none, the
+ * update is refused.
+ */
 struct txn_step
 txn_after_read(const struct txn *x, const struct txn_view *view)
 {
@@ -262,7 +291,7 @@ txn_after_write(const struct txn_results *results, unsigned required)
 	 * client's prerequisite has failed. */
 	if (rejected != 0)
 		return step(TXN_READ, 0);
-	/* After deletion_unblocks_repair(), a read shows the repair. */
+	/* The others get it from a pass, and a later read shows that. */
 	if (!has_quorum(results->sent, required))
 		return step(TXN_READ, 0);
 	if (has_quorum(results->applied, required))

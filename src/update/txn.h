@@ -92,6 +92,7 @@ enum txn_action {
 	/* These end the transaction. */
 	TXN_CONFIRMED, /* enough targets have applied the update */
 	TXN_REJECTED, /* the targets have rejected the client's prerequisites */
+	TXN_CONFLICT, /* the holders disagree about the prerequisites */
 	TXN_AGGREGATE, /* the confirmation strategy selects the RCODE */
 	TXN_STALE, /* too few targets have the current version */
 	TXN_CONTENDED /* the guards of every attempt have failed */
@@ -140,8 +141,8 @@ void txn_store_dry_run(
 void txn_find_holders(struct txn *x, uint32_t targets, uint32_t enabled,
     const struct marker *known);
 /* Returns the step that follows a read and txn_find_holders(). If it is
- * TXN_REJECTED or TXN_AGGREGATE, the RCODEs are those of the holders' dry
- * runs. */
+ * TXN_REJECTED, TXN_CONFLICT or TXN_AGGREGATE, the targets' results are those
+ * of the holders' dry runs. */
 struct txn_step txn_after_read(
     const struct txn *x, const struct txn_view *view);
 /* Returns the step that follows a write. required is as in struct txn_view. */

@@ -195,6 +195,7 @@ test_step_after_a_read(void **state)
 		const char *dry_runs;
 		unsigned attempts;
 		bool is_reread, is_deletion;
+		uint32_t entitled; /* targets with the right to edit */
 	} rows[] = {
 	    {"no prerequisites", {TXN_WRITE, 3}, {.required = 2}, .valid = 3,
 		.holders = 3},
@@ -204,8 +205,16 @@ test_step_after_a_read(void **state)
 		.dry_runs = "yy"},
 	    {"holders disagree", {TXN_READ, 1}, {.required = 1}, 3, 3,
 		.dry_runs = "y+"},
-	    {"they disagree again", {TXN_REJECTED, 1}, {.required = 1}, 3, 3,
+	    {"they disagree again", {TXN_CONFLICT, 0}, {.required = 1}, 3, 3,
 		.dry_runs = "y+", .is_reread = true},
+	    {"the edit source accepts", {TXN_WRITE, 2}, {.required = 2}, 3, 3,
+		.dry_runs = "y+", .is_reread = true, .entitled = 2},
+	    {"the edit source rejects", {TXN_REJECTED, 1}, {.required = 1}, 3,
+		3, .dry_runs = "y+", .is_reread = true, .entitled = 1},
+	    {"the edit source has another RCODE", {TXN_REJECTED, 2},
+		{.required = 1}, 3, 3, .dry_runs = "ny", .entitled = 2},
+	    {"the right is contested", {TXN_CONFLICT, 0}, {.required = 1}, 3, 3,
+		.dry_runs = "y+", .is_reread = true, .entitled = 3},
 	    {"rejected by a stale target", {TXN_WRITE, 2}, {.required = 1}, 3,
 		2, .dry_runs = "n+"},
 	    {"refused by one of all", {TXN_AGGREGATE, 0}, {.required = 2}, 3, 3,
@@ -241,14 +250,16 @@ test_step_after_a_read(void **state)
 		.attempts = TXN_ATTEMPTS_MAX},
 	};
 	struct txn_step step;
-	size_t i;
+	size_t i, t;
 
 	(void)state;
 	for (i = 0; i < NELEM(rows); i++) {
 		begin();
 		in.forms.updates =
 		    rows[i].is_deletion ? UPDATE_DELETE_RRSET : UPDATE_ADD;
-		x.writable = rows[i].valid;
+		x.valid = x.writable = rows[i].valid;
+		TARGETS_FOREACH (t, rows[i].entitled)
+			x.markers[t].has_edit_right = true;
 		x.holders = rows[i].holders;
 		x.applied = rows[i].applied;
 		x.attempts = rows[i].attempts;
