@@ -22,6 +22,7 @@ static struct sync_zone *zone;
 static struct handoff *handoff;
 static struct target_job jobs[HANDOFF_JOBS];
 static size_t njobs;
+static struct name host; /* of the next update */
 
 void
 target_submit(struct target *t, const struct target_job *job)
@@ -76,6 +77,7 @@ set_up(void **state)
 	status[1].has_serial = true;
 	status[1].pass_us = tick();
 	njobs = 0;
+	host = sync_host;
 	return 0;
 }
 
@@ -101,13 +103,13 @@ update(uint32_t applied)
 	struct request req = {.data = buf, .client = &key, .targets = BOTH};
 	struct txn x = {.req = &req, .markers = {marker}};
 	struct stamp stored[2] = {stamp_of("a40")};
-	struct rr rr = rr_of(&sync_host, "a1");
+	struct rr rr = rr_of(&host, "a1");
 	struct txn_name name;
 
 	builder_init(&b, buf, OPCODE_UPDATE, &sync_zone, TYPE_SOA);
 	builder_add(&b, MSG_UPDATE, &rr);
 	req.len = builder_end(&b, &req.msg);
-	assert_true(txn_add_name(&x, &name, &sync_host, stored));
+	assert_true(txn_add_name(&x, &name, &host, stored));
 	txn_add_record(&x, &name, MSG_UPDATE, &rr);
 	assert_true(txn_choose_version(&x, SYNC_NOW_MS, 0));
 	return handoff_add(handoff, zone, BOTH & ~applied, &x, 0, tick());
@@ -169,8 +171,10 @@ test_hints_are_guarded_and_need_no_pass(void **state)
 	size_t i;
 
 	(void)state;
-	for (i = 0; i < HANDOFF_JOBS + 1; i++)
+	for (i = 0; i < HANDOFF_JOBS + 1; i++) {
+		host.data[1] = (uint8_t)('a' + i);
 		assert_int_equal(update(1), 0);
+	}
 	assert_int_equal(run(), HANDOFF_JOBS);
 	/* The marker and the old stamp; the record and the new stamp. */
 	assert_int_equal(jobs->req->msg.counts[MSG_PREREQ], 2);
@@ -179,6 +183,17 @@ test_hints_are_guarded_and_need_no_pass(void **state)
 	assert_int_equal(run(), 1);
 	respond(OUTCOME_APPLIED);
 	assert_state(SYNC_IN_SYNC, 0);
+}
+
+static void
+test_hints_of_one_name_are_sent_in_turn(void **state)
+{
+	(void)state;
+	update(1);
+	update(1);
+	assert_int_equal(run(), 1);
+	respond(OUTCOME_APPLIED);
+	assert_int_equal(run(), 1);
 }
 
 static void
@@ -273,6 +288,7 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    TEST(test_hints_are_guarded_and_need_no_pass),
+	    TEST(test_hints_of_one_name_are_sent_in_turn),
 	    TEST(test_failed_hint_is_left_to_a_pass),
 	    TEST(test_hint_outlasts_an_outage_but_not_a_pass),
 	    TEST(test_hint_outlasts_a_conflict),
