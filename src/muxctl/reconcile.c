@@ -61,7 +61,7 @@ plan_markers(struct reconcile *r)
 static void
 plan_stamp(struct reconcile *r, struct diff_name *n, const struct stamp *stamps)
 {
-	bool fits = version_join_stamps(stamps, r->targets, &n->stamp);
+	bool fits = version_join_stamps(stamps, r->targets, &n->repair.stamp);
 	uint64_t seen = r->marker.synced, version, highest;
 	const struct diff_record *rrset;
 	size_t t;
@@ -69,23 +69,23 @@ plan_stamp(struct reconcile *r, struct diff_name *n, const struct stamp *stamps)
 	TARGETS_FOREACH (t, r->targets)
 		seen = version_max(seen, version_newest(&stamps[t]));
 	version = version_next(wall_ms(), seen, arc4random());
-	n->behind = r->targets;
+	n->repair.targets = r->targets;
 	for (rrset = n->records; rrset != NULL;
 	     rrset = diff_next_rrset(rrset)) {
 		if (diff_rrset_changes(rrset) == 0)
 			continue;
-		highest = version_of(&n->stamp, rrset->type);
-		fits &= version_raise(&n->stamp, rrset->type, version);
+		highest = version_of(&n->repair.stamp, rrset->type);
+		fits &= version_raise(&n->repair.stamp, rrset->type, version);
 		if (highest <= version_of(&stamps[r->source], rrset->type))
 			continue;
 		/* An update that is newer than this command is not undone. */
 		if (highest > r->start_version)
-			n->behind = 0;
+			n->repair.targets = 0;
 		else
 			r->nreverted++;
 	}
 	if (!fits)
-		(void)version_raise(&n->stamp, TYPE_ANY, version);
+		(void)version_raise(&n->repair.stamp, TYPE_ANY, version);
 }
 
 /* Afterwards n->is_persistent means that the name is to be written. */
@@ -107,7 +107,7 @@ plan_name(struct reconcile *r, struct diff_name *n)
 	for (rrset = n->records; rrset != NULL;
 	     rrset = diff_next_rrset(rrset)) {
 		diff_copy_rrset(rrset, r->source, r->targets);
-		n->behind |= diff_rrset_changes(rrset);
+		n->repair.targets |= diff_rrset_changes(rrset);
 	}
 	TARGETS_FOREACH (t, r->is_synced ? r->targets : 0) {
 		if (diff_stamp(&r->diff, n, t, &stamps[t]))
@@ -117,10 +117,10 @@ plan_name(struct reconcile *r, struct diff_name *n)
 		for (rrset = n->metadata; rrset != NULL; rrset = rrset->next)
 			rrset->wanted &= ~target_bit(t);
 	}
-	r->nnames += n->behind != 0 || is_invalid;
-	if (r->is_synced && n->behind != 0) {
+	r->nnames += n->repair.targets != 0 || is_invalid;
+	if (r->is_synced && n->repair.targets != 0) {
 		plan_stamp(r, n, stamps);
-		n->is_persistent = n->behind != 0;
+		n->is_persistent = n->repair.targets != 0;
 	}
 }
 
@@ -166,7 +166,8 @@ remove_invalid(struct reconcile *r, struct repair *w, struct diff_name *n)
 
 	for (m = n->metadata; m != NULL; m = m->next) {
 		bool is_replaced = m->type == TYPE_CNAME &&
-				   w->target == r->source && n->behind != 0;
+				   w->target == r->source &&
+				   n->repair.targets != 0;
 
 		if ((m->targets & ~m->wanted & bit) == 0)
 			continue;
@@ -178,8 +179,8 @@ remove_invalid(struct reconcile *r, struct repair *w, struct diff_name *n)
 		rr.class = CLASS_ANY;
 		rr.rdata.pos = rr.rdata.end;
 		if (is_replaced)
-			metadata_add_stamp(
-			    b, MSG_UPDATE, &r->zone, &n->hash, &n->stamp);
+			metadata_add_stamp(b, MSG_UPDATE, &r->zone, &n->hash,
+			    &n->repair.stamp);
 		else
 			builder_add(b, MSG_UPDATE, &rr);
 		rcode = session_exchange(r->session, w->target);
@@ -195,7 +196,7 @@ remove_invalid(struct reconcile *r, struct repair *w, struct diff_name *n)
 			return;
 		m->targets &= ~bit;
 		if (is_replaced)
-			n->behind &= ~bit;
+			n->repair.written |= bit;
 	}
 }
 
@@ -207,7 +208,7 @@ write_target(struct reconcile *r, size_t target)
 	struct repair w = {.session = r->session,
 	    .diff = &r->diff,
 	    .target = target,
-	    .is_plain = !r->is_synced,
+	    .kind = r->is_synced ? REPAIR_RECORDS : REPAIR_PLAIN,
 	    .changed = report_change,
 	    .progress = print_progress,
 	    .arg = r};
@@ -225,11 +226,11 @@ write_target(struct reconcile *r, size_t target)
 	differences_warn(r->session, target, w.refusal);
 	r->is_refused |= w.nrefused > 0;
 	for (i = 0; i < r->diff.count; i++) {
-		if (!targets_contain(names[i].behind, target))
+		if (!repair_is_pending(&names[i].repair, target))
 			continue;
 		is_complete = false;
 		if (target == r->source) {
-			names[i].behind = 0;
+			names[i].repair.targets = 0;
 			names[i].is_persistent = false;
 		}
 	}

@@ -32,6 +32,17 @@ struct diff_record {
 	uint8_t data[]; /* owner, type and RDATA in canonical form */
 };
 
+/* A write of one name by zone/repair.h. All are sets of targets. */
+struct diff_write {
+	/* The plan. */
+	uint32_t targets;
+	struct stamp stamp;
+
+	/* The results. */
+	uint32_t written;
+	uint32_t refused; /* in whole or in part */
+};
+
 /* A name whose records or stamps differed in the first transfer. */
 struct diff_name {
 	uint64_t id; /* keyed hash of hash.label; the sort key */
@@ -46,12 +57,8 @@ struct diff_name {
 	uint32_t edited; /* set of targets that differ from the source */
 	bool is_unstorable; /* an edit cannot be copied */
 
-	/* The repair, as sync/merge.h plans it. */
-	uint32_t behind; /* set of targets to be repaired */
-	struct stamp stamp; /* the versions to write to those targets */
-
-	/* Its execution, by zone/repair.h. */
-	uint32_t refused; /* set of targets that have refused an RRset */
+	struct diff_write repair; /* of the "wanted" records, and a stamp */
+	struct diff_write raise; /* of only a stamp, with new versions */
 	struct stamp guard; /* the stamp of the target that is being written */
 };
 

@@ -75,13 +75,33 @@ is_running(const struct repair *r)
 	       !r->is_obsolete;
 }
 
+bool
+repair_is_pending(const struct diff_write *w, size_t target)
+{
+	return targets_contain(w->targets & ~w->written, target);
+}
+
+static struct diff_write *
+write_of(const struct repair *r, struct diff_name *n)
+{
+	return r->kind == REPAIR_VERSIONS ? &n->raise : &n->repair;
+}
+
+/* Returns the records of a name that this kind of repair may change. */
+static struct diff_record *
+records_of(const struct repair *r, const struct diff_name *n)
+{
+	return r->kind == REPAIR_VERSIONS ? NULL : n->records;
+}
+
 static struct builder *
 begin_update(struct repair *r)
 {
 	struct builder *b = session_request(r->session, OPCODE_UPDATE);
 
 	/* Only ddns-muxctl writes to a target whose marker is invalid. */
-	if (!r->is_plain && !targets_contain(r->diff->bad_markers, r->target))
+	if (r->kind != REPAIR_PLAIN &&
+	    !targets_contain(r->diff->bad_markers, r->target))
 		metadata_add_marker(
 		    b, MSG_PREREQ, r->diff->zone, &r->diff->markers[r->target]);
 	return b;
@@ -92,7 +112,7 @@ static void
 add_stamp(struct repair *r, struct builder *b, enum msg_section section,
     const struct diff_name *n, const struct stamp *stamp)
 {
-	if (!r->is_plain)
+	if (r->kind != REPAIR_PLAIN)
 		metadata_add_stamp(b, section, r->diff->zone, &n->hash, stamp);
 }
 
@@ -296,7 +316,7 @@ replaces_cname(const struct repair *r, const struct diff_name *n)
 	uint32_t cname = 0, added = 0, removed = 0;
 	const struct diff_record *record;
 
-	for (record = n->records; record != NULL; record = record->next) {
+	for (record = records_of(r, n); record != NULL; record = record->next) {
 		added |= record->wanted & ~record->targets;
 		removed |= record->targets & ~record->wanted;
 		if (record->type == TYPE_CNAME)
@@ -312,8 +332,8 @@ write_one(struct repair *r, struct diff_name *n, struct diff_record *rrset)
 	struct stamp stamp = n->guard;
 	int rcode = prepare_cname(r, n, rrset);
 
-	(void)version_raise(
-	    &stamp, rrset->type, version_of(&n->stamp, rrset->type));
+	(void)version_raise(&stamp, rrset->type,
+	    version_of(&write_of(r, n)->stamp, rrset->type));
 	if (rcode == RCODE_NOERROR)
 		rcode = write_rrset(r, n, rrset, &stamp);
 	if (is_refusal(rcode) && r->nrefused == 0)
@@ -329,7 +349,7 @@ write_each(struct repair *r, struct diff_name *n, bool is_deletion)
 	int rcode, result = RCODE_NOERROR;
 	struct diff_record *rrset;
 
-	for (rrset = n->records; rrset != NULL;
+	for (rrset = records_of(r, n); rrset != NULL;
 	     rrset = diff_next_rrset(rrset)) {
 		if (!is_changed(r, rrset) ||
 		    (first_wanted(r, rrset) == NULL) != is_deletion)
@@ -349,24 +369,25 @@ write_each(struct repair *r, struct diff_name *n, bool is_deletion)
  * and gets it if they have a higher version, on which it then stays behind.
  */
 static struct stamp
-accepted_versions(const struct repair *r, const struct diff_name *n)
+accepted_versions(const struct repair *r, struct diff_name *n)
 {
+	const struct stamp *planned = &write_of(r, n)->stamp;
 	const struct marker *marker = &r->diff->markers[r->target];
 	bool is_filling = marker_is_filling(marker, marker->purged);
 	const struct diff_record *rrset;
 	struct stamp stamp = n->guard;
 	size_t i;
 
-	for (i = 0; i < n->stamp.count; i++) {
-		uint16_t type = n->stamp.types[i];
-		uint64_t version = n->stamp.versions[i];
+	for (i = 0; i < planned->count; i++) {
+		uint16_t type = planned->types[i];
+		uint64_t version = planned->versions[i];
 		bool is_accepted = true;
 
-		for (rrset = n->records; rrset != NULL;
+		for (rrset = records_of(r, n); rrset != NULL;
 		     rrset = diff_next_rrset(rrset)) {
 			bool stays_behind =
 			    is_filling &&
-			    version_of(&n->stamp, rrset->type) > version;
+			    version_of(planned, rrset->type) > version;
 
 			if (is_changed(r, rrset) && !stays_behind &&
 			    (type == rrset->type || type == TYPE_ANY))
@@ -387,7 +408,7 @@ static int
 write_separately(struct repair *r, struct diff_name *n)
 {
 	int rcode = write_each(r, n, true), refusal = RCODE_NOERROR;
-	struct stamp stamp = n->stamp;
+	struct stamp stamp = write_of(r, n)->stamp;
 
 	/* A server ignores what clashes with a CNAME, but accepts its stamp. */
 	if (is_refusal(rcode) && !replaces_cname(r, n))
@@ -416,11 +437,11 @@ static void
 count_result(struct repair *r, struct diff_name *n, int rcode)
 {
 	if (rcode == RCODE_NOERROR) {
-		n->behind &= ~target_bit(r->target);
+		write_of(r, n)->written |= target_bit(r->target);
 		r->nwritten++;
 		r->has_progress = true;
 	} else if (is_refusal(rcode)) {
-		n->refused |= target_bit(r->target);
+		write_of(r, n)->refused |= target_bit(r->target);
 		r->nrefused++;
 	} else if (metadata_is_guard_rcode(rcode) && !n->is_persistent) {
 		r->noverlapped++;
@@ -434,7 +455,7 @@ check_zone(struct repair *r)
 {
 	int rcode;
 
-	if (r->is_plain || r->is_checked)
+	if (r->kind == REPAIR_PLAIN || r->is_checked)
 		return true;
 	metadata_add_permission_check(begin_update(r), r->diff->zone);
 	rcode = session_exchange(r->session, r->target);
@@ -459,12 +480,13 @@ write_batch(struct repair *r, struct diff_name **names, size_t count)
 	for (i = 0; i < count; i++)
 		add_stamp(r, b, MSG_PREREQ, names[i], &names[i]->guard);
 	for (i = 0; i < count; i++) {
-		for (rrset = names[i]->records; rrset != NULL;
+		for (rrset = records_of(r, names[i]); rrset != NULL;
 		     rrset = diff_next_rrset(rrset)) {
 			if (is_changed(r, rrset))
 				add_rrset(r, b, rrset);
 		}
-		add_stamp(r, b, MSG_UPDATE, names[i], &names[i]->stamp);
+		add_stamp(
+		    r, b, MSG_UPDATE, names[i], &write_of(r, names[i])->stamp);
 	}
 	rcode = send_update(r, count);
 	if (rcode > RCODE_NOERROR && !check_zone(r))
@@ -476,7 +498,7 @@ write_batch(struct repair *r, struct diff_name **names, size_t count)
 		count_result(r, names[0], write_separately(r, names[0]));
 	} else {
 		for (i = 0; i < count; i++) {
-			report_changes(r, names[i]->records, NULL, rcode);
+			report_changes(r, records_of(r, names[i]), NULL, rcode);
 			count_result(r, names[i], rcode);
 		}
 	}
@@ -498,7 +520,7 @@ write_round(struct repair *r)
 		     next++) {
 			struct diff_name *n = &r->diff->names[next];
 
-			if (!targets_contain(n->behind, r->target))
+			if (!repair_is_pending(write_of(r, n), r->target))
 				continue;
 			if (replaces_cname(r, n))
 				count_result(r, n, write_separately(r, n));
@@ -521,7 +543,7 @@ repair_names(struct repair *r)
 	for (i = 0; i < r->diff->count; i++) {
 		struct diff_name *n = &r->diff->names[i];
 
-		if (targets_contain(n->behind, r->target))
+		if (repair_is_pending(write_of(r, n), r->target))
 			(void)diff_stamp(r->diff, n, r->target, &n->guard);
 	}
 	/* One record can depend on another: BIND refuses an MX record until the

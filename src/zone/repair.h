@@ -13,13 +13,20 @@
 
 #include "zone/session.h"
 
+/* What repair_names() writes. */
+enum repair_kind {
+	REPAIR_RECORDS, /* diff_name.repair */
+	REPAIR_PLAIN, /* likewise, without guards and stamps: no synced zone */
+	REPAIR_VERSIONS /* diff_name.raise */
+};
+
 /* The caller sets the parameters and zeroes the rest. */
 struct repair {
 	/* Parameters. */
 	struct session *session;
 	struct diff *diff;
 	size_t target;
-	bool is_plain; /* not in sync_zones: no guards, no stamps */
+	enum repair_kind kind;
 	/* Reports a record that was added, or else removed. is_certain is false
 	 * if no response came. */
 	void (*changed)(const struct repair *r, const struct rr *rr,
@@ -44,12 +51,13 @@ struct repair {
 };
 
 /*
- * Writes each name that has the target's bit in diff_name.behind, and clears
- * the bit if the target accepts the write. Only the next comparison proves the
- * effect. If the target refuses a part of a name, it is added to
- * diff_name.refused, and diff_record.targets shows what it has accepted.
+ * Writes each name that is pending for the target, and notes the results in its
+ * struct diff_write. Only the next comparison proves the effect. If the target
+ * refuses a part of a name, diff_record.targets shows what it has accepted.
  */
 void repair_names(struct repair *r);
+/* Returns whether a write is planned for the target, and not yet accepted. */
+bool repair_is_pending(const struct diff_write *w, size_t target);
 /* Deletes the next batch of the target's expired stamps; nwritten counts those
  * that were sent. Returns false if there is none, or the target has failed. */
 bool repair_purge_batch(struct repair *r);

@@ -88,7 +88,7 @@ repair(struct copies *c, struct merge_result *m)
 		diff_end_second(&d, ALL);
 		*m = merge_name(&d, d.names, ALL, c->floor);
 		FUZZ_CHECK(m->invalid == 0 && d.names->is_persistent);
-		behind = d.names->behind;
+		behind = d.names->repair.targets;
 	}
 	TARGETS_FOREACH (t, behind) {
 		memset(c->rrsets[t], 0, TYPES);
@@ -98,7 +98,7 @@ repair(struct copies *c, struct merge_result *m)
 				c->rrsets[t][i / RECORDS] |=
 				    (uint8_t)(1 << i % RECORDS);
 		}
-		c->stamps[t] = d.names->stamp;
+		c->stamps[t] = d.names->repair.stamp;
 	}
 	diff_free(&d);
 	return behind;

@@ -161,9 +161,9 @@ test_version(void **state)
 		check_row_int(row->name,
 		    plan_versions(&p.plan, &p.diff, p.plan.read),
 		    row->stamp != NULL ? SOURCE : 0);
-		check_row(
-		    row->name, row->stamp == NULL ||
-				   stamp_is(&p.diff.names->stamp, row->stamp));
+		check_row(row->name,
+		    row->stamp == NULL ||
+			stamp_is(&p.diff.names->raise.stamp, row->stamp));
 		free_passes(&p);
 	}
 }

@@ -191,13 +191,14 @@ check_merge(const struct row *row, size_t shift)
 	TARGETS_FOREACH (t, listed)
 		check_wanted(row->name, d.names->records, (t + shift) % 3,
 		    row->targets[t].after);
-	check_row_int(row->name, d.names->behind, rotate(row->behind, shift));
+	check_row_int(
+	    row->name, d.names->repair.targets, rotate(row->behind, shift));
 	check_row_int(row->name, m.conflicts, rotate(row->conflicts, shift));
 	check_row_int(row->name, m.invalid, rotate(row->invalid, shift));
 	check_row_int(row->name, m.oldest_missing,
 	    row->behind != 0 ? row->oldest_missing : UINT64_MAX);
 	check_row(row->name,
-	    row->behind == 0 || stamp_is(&d.names->stamp, row->stamp));
+	    row->behind == 0 || stamp_is(&d.names->repair.stamp, row->stamp));
 	diff_free(&d);
 }
 

@@ -162,12 +162,11 @@ test_versions_of_refused_rrsets(void **state)
 
 		plan_pass(&p, row->copies);
 		n = p.diff.names;
-		n->refused = 2;
+		n->repair.refused = 2;
 		check_row_int(row->name,
 		    plan_versions(&p.plan, &p.diff, p.plan.read), row->written);
 		check_row(row->name,
-		    row->written == 0 || stamp_is(&n->stamp, row->stamp));
-		check_row_int(row->name, diff_rrset_changes(n->records), 0);
+		    row->written == 0 || stamp_is(&n->raise.stamp, row->stamp));
 		free_passes(&p);
 	}
 }
