@@ -3,13 +3,36 @@
 
 #include "dns/dns.h"
 
+/* Edit versions have all of these bits set, and all other versions are even.
+ * The lowest bit would do, but ddns-mux 0.3.0 has also written odd versions. */
+#define EDIT_BITS UINT64_C(0xffff)
+#define ODD_BIT UINT64_C(1)
+
 uint64_t
 version_next(uint64_t now_ms, uint64_t seen, uint32_t random)
 {
 	uint64_t seen_ms = seen >> VERSION_RANDOM_BITS;
 
 	return VERSION_OF_MS(now_ms > seen_ms ? now_ms : seen_ms + 1) |
-	       random % VERSION_OF_MS(1);
+	       (random % VERSION_OF_MS(1) & ~ODD_BIT);
+}
+
+uint64_t
+version_after(uint64_t version)
+{
+	return (version | ODD_BIT) + 1;
+}
+
+uint64_t
+version_next_edit(uint64_t version)
+{
+	return (version + 1) | EDIT_BITS;
+}
+
+bool
+version_is_edit(uint64_t version)
+{
+	return (version & EDIT_BITS) == EDIT_BITS;
 }
 
 uint64_t
@@ -60,15 +83,6 @@ version_raise(struct stamp *s, uint16_t type, uint64_t version)
 	s->types[n] = type;
 	s->versions[n] = version;
 	return true;
-}
-
-bool
-version_increment(struct stamp *s, uint16_t type, uint64_t synced)
-{
-	uint64_t own =
-	    type == TYPE_ANY ? version_newest(s) : version_of(s, type);
-
-	return version_raise(s, type, version_max(own, synced) + 1);
 }
 
 bool

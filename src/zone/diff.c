@@ -479,14 +479,40 @@ diff_stamp(const struct diff *d, const struct diff_name *n, size_t target,
 	return true;
 }
 
-bool
-diff_held(const struct diff *d, const struct diff_name *n, size_t target,
-    uint64_t floor, struct stamp *held)
+void
+diff_read_versions(const struct diff *d, const struct diff_name *n,
+    uint32_t targets, uint64_t floor, struct diff_versions *versions)
 {
 	struct stamp stored;
+	size_t t;
 
-	if (!diff_stamp(d, n, target, &stored))
-		return false;
-	*held = version_held(&stored, d->markers[target].synced, floor);
-	return true;
+	versions->malformed = 0;
+	TARGETS_FOREACH (t, targets) {
+		if (diff_stamp(d, n, t, &stored))
+			versions->held[t] =
+			    version_held(&stored, d->markers[t].synced, floor);
+		else
+			versions->malformed |= target_bit(t);
+	}
+	versions->valid = targets & ~versions->malformed;
+}
+
+uint32_t
+diff_find_newest(const struct diff_versions *versions, uint16_t type)
+{
+	uint64_t highest = 0;
+	uint32_t newest = 0;
+	size_t t;
+
+	TARGETS_FOREACH (t, versions->valid) {
+		uint64_t version = version_of(&versions->held[t], type);
+
+		if (version > highest) {
+			highest = version;
+			newest = 0;
+		}
+		if (version == highest)
+			newest |= target_bit(t);
+	}
+	return newest;
 }

@@ -25,11 +25,25 @@ struct diff_record {
 	uint32_t targets; /* bit i: target i has it */
 	/* Bit i: target i should have the record. Starts equal to targets. */
 	uint32_t wanted;
-	uint32_t edited; /* like diff_name.edited; set in an RRset's first */
+	/* In the first record of an edited RRset: the targets that differ from
+	 * the edit source. */
+	uint32_t edited;
 	uint32_t ttl;
 	uint32_t len; /* of data */
 	uint16_t type;
 	uint8_t data[]; /* owner, type and RDATA in canonical form */
+};
+
+/* What a pass (sync/edit.h) makes of a name that differs. */
+enum name_verdict {
+	NAME_BEHIND, /* versions decide all differences */
+	NAME_EDITED, /* the edit source's records get a new version */
+	NAME_EDITED_AGAIN, /* it gets back the version of an earlier edit */
+
+	/* These need an operator. */
+	NAME_UNSTORABLE, /* some server cannot store the edit */
+	NAME_CLASH, /* an update cannot coexist with the source's records */
+	NAME_CONFLICT /* nothing says which records are right */
 };
 
 /* A write of one name by zone/repair.h. All are sets of targets. */
@@ -53,13 +67,17 @@ struct diff_name {
 	 * another's in both, so no update in flight is the cause. */
 	bool is_persistent;
 
-	/* Direct edits, as sync/edit.h finds them. */
-	uint32_t edited; /* set of targets that differ from the source */
-	bool is_unstorable; /* an edit cannot be copied */
-
+	enum name_verdict verdict;
 	struct diff_write repair; /* of the "wanted" records, and a stamp */
 	struct diff_write raise; /* of only a stamp, with new versions */
 	struct stamp guard; /* the stamp of the target that is being written */
+};
+
+/* The versions of one name on each target: see version_held(). */
+struct diff_versions {
+	uint32_t valid; /* set of targets with a well-formed stamp, or none */
+	uint32_t malformed; /* set of the other targets that were read */
+	struct stamp held[CONF_TARGETS_MAX]; /* of the valid targets */
 };
 
 /* A stamp that can be purged. */
@@ -145,9 +163,10 @@ void diff_copy_rrset(
  * false if the target has invalid metadata there. */
 bool diff_stamp(const struct diff *d, const struct diff_name *n, size_t target,
     struct stamp *stamp);
-/* Like diff_stamp(), but includes the versions that the target's marker
- * supplies: see version_held(). */
-bool diff_held(const struct diff *d, const struct diff_name *n, size_t target,
-    uint64_t floor, struct stamp *held);
+/* Reads the versions of a name on these targets, given the floor. */
+void diff_read_versions(const struct diff *d, const struct diff_name *n,
+    uint32_t targets, uint64_t floor, struct diff_versions *versions);
+/* Returns the valid targets that have the highest version of a type. */
+uint32_t diff_find_newest(const struct diff_versions *versions, uint16_t type);
 
 #endif

@@ -20,19 +20,19 @@ const char fuzz_target_name[] = "merge";
 
 static const char letters[TYPES + 2] = "catdefghijk*";
 
-struct copies {
+struct input {
 	uint64_t floor, synced[TARGETS];
 	struct stamp stamps[TARGETS];
 	uint8_t rrsets[TARGETS][TYPES];
 };
 
 static void
-read_copies(struct rd *r, struct copies *c)
+read_input(struct rd *r, struct input *c)
 {
 	const uint8_t *group;
 	size_t t, i;
 
-	*c = (struct copies){.floor = rd_u8(r) % VERSIONS};
+	*c = (struct input){.floor = rd_u8(r) % VERSIONS};
 	for (t = 0; t < TARGETS; t++)
 		c->synced[t] = rd_u8(r) % VERSIONS;
 	/* A pass merges only if some target has everything up to the floor. */
@@ -50,7 +50,7 @@ read_copies(struct rd *r, struct copies *c)
 }
 
 static void
-transfer(struct diff *d, const struct copies *c)
+transfer(struct diff *d, const struct input *c)
 {
 	size_t t, i;
 
@@ -73,10 +73,11 @@ transfer(struct diff *d, const struct copies *c)
 
 /* Plans a repair and applies it. Returns the targets that it wrote to. */
 static uint32_t
-repair(struct copies *c, struct merge_result *m)
+repair(struct input *c, struct merge_result *m)
 {
 	struct diff d = {.zone = &sync_zone};
 	const struct diff_record *r;
+	struct diff_versions versions;
 	uint32_t behind = 0;
 	size_t t, i;
 
@@ -86,8 +87,9 @@ repair(struct copies *c, struct merge_result *m)
 	if (d.count > 0) {
 		transfer(&d, c);
 		diff_end_second(&d, ALL);
-		*m = merge_name(&d, d.names, ALL, c->floor);
-		FUZZ_CHECK(m->invalid == 0 && d.names->is_persistent);
+		diff_read_versions(&d, d.names, ALL, c->floor, &versions);
+		*m = merge_name(&d, d.names, &versions, c->floor);
+		FUZZ_CHECK(m->malformed == 0 && d.names->is_persistent);
 		behind = d.names->repair.targets;
 	}
 	TARGETS_FOREACH (t, behind) {
@@ -105,7 +107,7 @@ repair(struct copies *c, struct merge_result *m)
 }
 
 static uint64_t
-version(const struct copies *c, size_t t, size_t i)
+version(const struct input *c, size_t t, size_t i)
 {
 	uint64_t stamped = version_of(&c->stamps[t], type_of(letters[i]));
 	uint64_t marked = c->synced[t] < c->floor ? c->synced[t] : c->floor;
@@ -124,7 +126,7 @@ has_cname_clash(const uint8_t *rrsets)
 /* Checks RRset i of target t. */
 static void
 check_no_harm(
-    const struct copies *old, const struct copies *new, size_t t, size_t i)
+    const struct input *old, const struct input *new, size_t t, size_t i)
 {
 	bool is_highest_copy = false, is_whole_copy = false;
 	uint64_t highest = 0;
@@ -151,22 +153,22 @@ check_no_harm(
 	FUZZ_CHECK(is_highest_copy && version(old, t, i) < highest);
 	FUZZ_CHECK(has_cname_clash(old->rrsets[t]) ||
 		   !has_cname_clash(new->rrsets[t]));
-	/* Records without any version yield only to a recent update. */
-	if (old->rrsets[t][i] != 0 && version(old, t, i) == 0)
-		FUZZ_CHECK(highest > old->floor);
+	/* Records without any version are never overwritten. */
+	FUZZ_CHECK(old->rrsets[t][i] == 0 || version(old, t, i) != 0 ||
+		   old->floor == 0);
 }
 
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	struct copies old, new;
+	struct input old, new;
 	struct merge_result m;
 	bool is_equal = true;
 	struct rd r;
 	size_t t, i;
 
 	rd_init(&r, data, size);
-	read_copies(&r, &old);
+	read_input(&r, &old);
 	new = old;
 	(void)repair(&new, &m);
 	for (t = 0; t < TARGETS; t++) {

@@ -3,8 +3,9 @@
  * Inputs for the tests and fuzz targets of sync, in a short notation. A
  * letter is a type: a is A, c is CNAME, t is TXT, * is ANY, and any other one
  * is the type with its ASCII code. In a stamp, such as "a50 *20", the numbers
- * are versions. In a list of records, such as "a1 a2 T1", they are RDATA, and
- * upper case stands for another TTL.
+ * are versions; each "+" after one gives the next edit version. In a list of
+ * records, such as "a1 a2 T1", they are RDATA, and upper case stands for
+ * another TTL.
  */
 #ifndef UNIT_SYNC_BUILD_H
 #define UNIT_SYNC_BUILD_H
@@ -59,7 +60,11 @@ stamp_of(const char *text)
 
 	for (; *text != '\0'; text = end + (*end == ' ')) {
 		s.types[s.count] = type_of(*text);
-		s.versions[s.count++] = strtoull(text + 1, &end, 10);
+		s.versions[s.count] = strtoull(text + 1, &end, 10);
+		for (; *end == '+'; end++)
+			s.versions[s.count] =
+			    version_next_edit(s.versions[s.count]);
+		s.count++;
 	}
 	return s;
 }

@@ -31,7 +31,8 @@ struct copy {
 
 /* The last pass, and what passes remember. */
 struct passes {
-	uint32_t source;
+	uint32_t source, verified;
+	uint64_t now_us;
 	struct diff diff;
 	struct plan plan;
 	struct edit_state edits;
@@ -64,6 +65,8 @@ plan_pass(struct passes *p, const struct copy copies[COPIES])
 	p->plan = (struct plan){.targets = targets,
 	    .enabled = targets,
 	    .edit_source = p->source,
+	    .verified = p->verified,
+	    .start_us = p->now_us,
 	    .edits = &p->edits,
 	    .witnesses = p->witnesses};
 	memset(p->plan.in_flight_above, 0xff, sizeof(p->plan.in_flight_above));

@@ -104,10 +104,10 @@ static const struct row {
 	.conflicts = 7},
 
     {"clash: CNAME is newer",
-	{{CURRENT, "c50", "c1", "c1"}, {CURRENT, "a40", "a1", "c1"}}, "*51", 51,
+	{{CURRENT, "c50", "c1", "c1"}, {CURRENT, "a40", "a1", "c1"}}, "*52", 52,
 	.behind = 3},
     {"clash: CNAME is older",
-	{{CURRENT, "c40", "c1", "a1"}, {CURRENT, "a50", "a1", "a1"}}, "*51", 51,
+	{{CURRENT, "c40", "c1", "a1"}, {CURRENT, "a50", "a1", "a1"}}, "*52", 52,
 	.behind = 3},
     {"clash with an edit",
 	{{CURRENT, "c50", "c1", "c1"}, {CURRENT, "", "a1", "a1"}},
@@ -126,7 +126,7 @@ static const struct row {
     {"ten types",
 	{{CURRENT, NINE_TYPES, "t1 d1", "a1 t1"},
 	    {CURRENT, "a60", "a1 t1", "a1 t1"}},
-	"*61", 61, .behind = 3},
+	"*62", 62, .behind = 3},
 
     {"invalid stamp",
 	{{CURRENT, "!", "a3", "a3"}, {CURRENT, "a50", "a1", "a1"},
@@ -171,6 +171,7 @@ check_merge(const struct row *row, size_t shift)
 	struct diff d = {.zone = &sync_zone};
 	uint32_t listed = row->targets[2].stamp != NULL ? 7 : 3;
 	uint32_t targets = rotate(listed, shift);
+	struct diff_versions versions;
 	struct merge_result m;
 	size_t t, transfer;
 
@@ -187,14 +188,15 @@ check_merge(const struct row *row, size_t shift)
 	diff_end_second(&d, targets);
 	check_row_int(row->name, d.count, 1);
 
-	m = merge_name(&d, d.names, targets, FLOOR);
+	diff_read_versions(&d, d.names, targets, FLOOR, &versions);
+	m = merge_name(&d, d.names, &versions, FLOOR);
 	TARGETS_FOREACH (t, listed)
 		check_wanted(row->name, d.names->records, (t + shift) % 3,
 		    row->targets[t].after);
 	check_row_int(
 	    row->name, d.names->repair.targets, rotate(row->behind, shift));
 	check_row_int(row->name, m.conflicts, rotate(row->conflicts, shift));
-	check_row_int(row->name, m.invalid, rotate(row->invalid, shift));
+	check_row_int(row->name, m.malformed, rotate(row->invalid, shift));
 	check_row_int(row->name, m.oldest_missing,
 	    row->behind != 0 ? row->oldest_missing : UINT64_MAX);
 	check_row(row->name,

@@ -140,9 +140,9 @@ test_versions_of_refused_rrsets(void **state)
 	    {"old RRset",
 		{{CURRENT, "", "a1 t1"}, {FILLING, "", "t1"},
 		    {CURRENT, "", "a1 t1"}},
-		"a31 *20", 5},
+		"a32 *20", 5},
 	    {"full stamp", {{CURRENT, NINE_TYPES, "a1"}, {FILLING, "", ""}},
-		"*51", 1},
+		"*52", 1},
 	    {"recent RRset", {{CURRENT, "a31", "a1"}, {FILLING, "", ""}},
 		.written = 0},
 	    {"not being filled", {{CURRENT, "a25", "a1"}, {CURRENT, "", ""}},
@@ -163,8 +163,8 @@ test_versions_of_refused_rrsets(void **state)
 		plan_pass(&p, row->copies);
 		n = p.diff.names;
 		n->repair.refused = 2;
-		check_row_int(row->name,
-		    plan_versions(&p.plan, &p.diff, p.plan.read), row->written);
+		check_row_int(
+		    row->name, plan_versions(&p.plan, &p.diff), row->written);
 		check_row(row->name,
 		    row->written == 0 || stamp_is(&n->raise.stamp, row->stamp));
 		free_passes(&p);
@@ -221,6 +221,24 @@ test_results(void **state)
 	free_passes(&p);
 }
 
+/* Conflicts are counted for each pair of targets. */
+static void
+test_conflicts_are_counted(void **state)
+{
+	static const struct copy copies[COPIES] = {
+	    {CURRENT, "", "a1"}, {CURRENT, "", ""}, {CURRENT, "", "a2"}};
+	struct passes p = {.source = 0};
+	const struct finding *f = p.plan.findings;
+
+	(void)state;
+	plan_pass(&p, copies);
+	assert_true(f[0].opponents == 6 && f[1].opponents == 5);
+	assert_true(f[0].nextra[1] == 1 && f[0].ndifferent[1] == 0);
+	assert_true(f[0].nextra[2] == 0 && f[0].ndifferent[2] == 1);
+	assert_true(f[1].nextra[0] == 0 && f[1].ndifferent[0] == 0);
+	free_passes(&p);
+}
+
 static void
 test_serial(void **state)
 {
@@ -258,6 +276,7 @@ main(void)
 	    cmocka_unit_test(test_markers),
 	    cmocka_unit_test(test_versions_of_refused_rrsets),
 	    cmocka_unit_test(test_results),
+	    cmocka_unit_test(test_conflicts_are_counted),
 	    cmocka_unit_test(test_serial),
 	};
 

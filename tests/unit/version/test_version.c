@@ -12,12 +12,16 @@ test_next_is_above_clock_and_seen(void **state)
 {
 	(void)state;
 	assert_int_equal(
-	    version_next(9, VERSION_OF_MS(5), 3), VERSION_OF_MS(9) + 3);
+	    version_next(9, VERSION_OF_MS(5), 4), VERSION_OF_MS(9) + 4);
 	assert_int_equal(
-	    version_next(9, VERSION_OF_MS(9) + 7, 3), VERSION_OF_MS(10) + 3);
+	    version_next(9, VERSION_OF_MS(9) + 7, 3), VERSION_OF_MS(10) + 2);
 	assert_int_equal(
 	    version_next(2, VERSION_OF_MS(9), 0), VERSION_OF_MS(10));
-	assert_int_equal(version_next(8, 0, UINT32_MAX), VERSION_OF_MS(9) - 1);
+	assert_int_equal(version_next(8, 0, UINT32_MAX), VERSION_OF_MS(9) - 2);
+	assert_true(version_after(6) == 8 && version_after(7) == 8);
+	assert_int_equal(version_next_edit(0x12344), 0x1ffff);
+	assert_int_equal(version_next_edit(0x1ffff), 0x2ffff);
+	assert_true(version_is_edit(0x2ffff) && !version_is_edit(0x27fff));
 }
 
 static void
