@@ -30,6 +30,23 @@
 #define REPEATS_MAX 8
 #define REPEAT_US 300000000
 #define KEEP_US (SYNC_KEEP_MS * UINT64_C(1000))
+#define NEVER UINT64_MAX
+
+static const struct {
+	const char *text;
+	bool is_urgent;
+	bool is_awaited; /* the reasons below it wait for its time */
+	bool needs_transfer; /* even if no serial or marker has changed */
+} reasons[PASS_REASONS] = {
+    [PASS_REQUESTED] = {"start-up, or a request", true, true, true},
+    [PASS_RECONNECTED] = {"a target may have restarted", true, true, false},
+    [PASS_UNFINISHED] = {"the last pass has work left", true, true, true},
+    [PASS_RETRY] = {"the last pass did not succeed", false, true, true},
+    [PASS_MISSED] = {"a target may have missed an update", true, false, false},
+    [PASS_SERIAL] = {"a serial has changed", false, false, false},
+    [PASS_EDITS] = {"the source may have been edited", false, false, true},
+    [PASS_PERIODIC] = {"the last comparison is old", false, false, true},
+};
 
 bool
 schedule_note_serial(struct schedule *s, size_t target, uint32_t serial)
@@ -42,77 +59,44 @@ schedule_note_serial(struct schedule *s, size_t target, uint32_t serial)
 	return !dns_serial_is_lower(serial, previous);
 }
 
-static bool
-is_requested(const struct schedule *s, const struct schedule_triggers *triggers)
-{
-	return triggers->requested_us >= s->compared_us;
-}
-
-static bool
-is_reconnected(
-    const struct schedule *s, const struct schedule_triggers *triggers)
-{
-	return triggers->reconnected_us >= s->pass_us;
-}
-
-static bool
-has_miss(const struct schedule *s, const struct schedule_triggers *triggers)
-{
-	return triggers->missed_us >= s->pass_us;
-}
-
-static bool
-has_repeated_miss(
-    const struct schedule *s, const struct schedule_triggers *triggers)
-{
-	return has_miss(s, triggers) &&
-	       triggers->missed_us < s->pass_us + REPEAT_US;
-}
-
-/* Returns when a comparison is due even if no serial changes. */
+/* Returns when a pass is due for one reason, or NEVER. */
 static uint64_t
-periodic_us(const struct schedule *s, const struct schedule_triggers *triggers)
-{
-	uint64_t latest_us =
-	    s->compared_us + mono_min(PASS_INTERVAL_US, KEEP_US);
-
-	if (!s->has_edit_source)
-		return latest_us;
-	return mono_min(latest_us,
-	    mono_max(s->compared_us + EDIT_INTERVAL_US, triggers->routine_us));
-}
-
-static uint64_t
-due_us(const struct schedule *s, const struct schedule_triggers *triggers)
+due_us(const struct schedule *s, const struct schedule_triggers *triggers,
+    enum schedule_reason reason)
 {
 	uint64_t wait_us = triggers->has_hints ? HANDOFF_US : 0;
-	uint64_t at_us = periodic_us(s, triggers);
 
-	if (is_requested(s, triggers))
+	if (reason == PASS_REQUESTED &&
+	    triggers->requested_us >= s->compared_us)
 		return triggers->requested_us + wait_us;
-	if (is_reconnected(s, triggers))
+	if (reason == PASS_RECONNECTED &&
+	    triggers->reconnected_us >= s->pass_us)
 		return triggers->reconnected_us +
 		       mono_max(wait_us, RECONNECT_US);
-	if (s->retries > 0)
+	if (reason == PASS_UNFINISHED && s->is_retry_prompt)
 		return s->retry_us;
-	if (has_miss(s, triggers))
-		at_us = mono_min(at_us, mono_max(s->retry_us, s->limit_us));
-	if (s->has_new_serial)
-		at_us = mono_min(at_us, triggers->routine_us);
-	return at_us;
+	if (reason == PASS_RETRY && s->retries > 0)
+		return s->retry_us;
+	if (reason == PASS_MISSED && triggers->missed_us >= s->pass_us)
+		return mono_max(s->retry_us, s->limit_us);
+	if (reason == PASS_SERIAL && s->has_new_serial)
+		return triggers->routine_us;
+	if (reason == PASS_EDITS && s->has_edit_source)
+		return mono_max(
+		    s->compared_us + EDIT_INTERVAL_US, triggers->routine_us);
+	if (reason == PASS_PERIODIC)
+		return s->compared_us + mono_min(PASS_INTERVAL_US, KEEP_US);
+	return NEVER;
 }
 
 static enum schedule_priority
-priority(const struct schedule *s, const struct schedule_triggers *triggers)
+priority(const struct schedule *s, const struct schedule_triggers *triggers,
+    enum schedule_reason reason)
 {
-	bool is_urgent = is_requested(s, triggers) ||
-			 is_reconnected(s, triggers) || s->is_retry_prompt;
-	bool is_missed = s->retries == 0 && has_miss(s, triggers);
-
-	if (!is_urgent && !is_missed)
+	if (!reasons[reason].is_urgent)
 		return s->is_slow ? PRIORITY_BACKGROUND : PRIORITY_ROUTINE;
-	if (!is_urgent && s->nrepeats == REPEATS_MAX &&
-	    has_repeated_miss(s, triggers))
+	if (reason == PASS_MISSED && s->nrepeats == REPEATS_MAX &&
+	    triggers->missed_us < s->pass_us + REPEAT_US)
 		return PRIORITY_REPEATED;
 	if (s->is_slow)
 		return PRIORITY_SLOW;
@@ -122,20 +106,35 @@ priority(const struct schedule *s, const struct schedule_triggers *triggers)
 }
 
 struct schedule_next
-schedule_next(
-    const struct schedule *s, const struct schedule_triggers *triggers)
-{
-	return (struct schedule_next){
-	    due_us(s, triggers), priority(s, triggers)};
-}
-
-bool
-schedule_may_omit(const struct schedule *s,
+schedule_next(const struct schedule *s,
     const struct schedule_triggers *triggers, uint64_t now_us)
 {
-	return !is_requested(s, triggers) && s->retries == 0 &&
-	       triggers->changed_us < s->compared_us &&
-	       now_us < periodic_us(s, triggers);
+	struct schedule_next next = {
+	    .due_us = NEVER, .may_omit = triggers->changed_us < s->compared_us};
+	bool is_waiting = false;
+	enum schedule_reason r;
+
+	for (r = 0; r < PASS_REASONS; r++) {
+		uint64_t at_us = due_us(s, triggers, r);
+
+		if (at_us <= now_us && reasons[r].needs_transfer)
+			next.may_omit = false;
+		if (at_us >= next.due_us || is_waiting)
+			continue;
+		/* An earlier time does not make a pass less urgent. */
+		if (next.due_us == NEVER || !reasons[next.reason].is_urgent)
+			next.reason = r;
+		next.due_us = at_us;
+		is_waiting = reasons[r].is_awaited;
+	}
+	next.priority = priority(s, triggers, next.reason);
+	return next;
+}
+
+const char *
+schedule_reason_text(enum schedule_reason reason)
+{
+	return reasons[reason].text;
 }
 
 void
@@ -147,18 +146,19 @@ schedule_omit_pass(struct schedule *s, uint64_t start_us)
 
 void
 schedule_begin_pass(struct schedule *s,
-    const struct schedule_triggers *triggers, uint64_t now_us)
+    const struct schedule_triggers *triggers, enum schedule_reason reason,
+    uint64_t now_us)
 {
 	uint64_t burst_us = mono_max(BURST_US, BURST_PASSES * s->pause_us);
 
-	if (is_requested(s, triggers) || is_reconnected(s, triggers)) {
+	if (reason == PASS_REQUESTED || reason == PASS_RECONNECTED) {
 		s->retries = 0;
-	} else if (has_miss(s, triggers)) {
+	} else if (triggers->missed_us >= s->pass_us) {
 		/* A token bucket, kept as the time at which it has a token. */
 		s->limit_us =
 		    mono_max(s->limit_us + burst_us, now_us) + s->pause_us;
 		s->limit_us -= mono_min(burst_us, s->limit_us);
-		if (!has_repeated_miss(s, triggers))
+		if (triggers->missed_us >= s->pass_us + REPEAT_US)
 			s->nrepeats = 0;
 		else if (s->nrepeats < REPEATS_MAX)
 			s->nrepeats++;

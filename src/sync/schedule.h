@@ -20,8 +20,7 @@ struct schedule {
 	uint64_t compared_us; /* start of the last pass with transfers, or 0 */
 	uint64_t pass_us; /* start of the last pass, or its omission */
 	uint64_t retry_us; /* earliest next pass for a miss or a retry */
-	uint64_t
-	    limit_us; /* earliest next pass for a miss, by the load limit */
+	uint64_t limit_us; /* the load limit on the next pass for a miss */
 	uint64_t pause_us; /* between passes, for the load limit */
 	uint64_t backoff_us;
 	unsigned retries; /* consecutive passes that needed another one */
@@ -43,6 +42,20 @@ struct schedule_triggers {
 	bool has_hints; /* for a target that is up: update/handoff.h */
 };
 
+/* Why a pass runs. Each reason has one time, and the earliest wins. But the
+ * first four are delayed on purpose, so the reasons below them wait. */
+enum schedule_reason {
+	PASS_REQUESTED,
+	PASS_RECONNECTED,
+	PASS_UNFINISHED, /* a prompt retry */
+	PASS_RETRY, /* one with backoff, or after an abandoned transfer */
+	PASS_MISSED,
+	PASS_SERIAL,
+	PASS_EDITS,
+	PASS_PERIODIC,
+	PASS_REASONS
+};
+
 /* The order among the zones that are due. The first four are urgent. */
 enum schedule_priority {
 	PRIORITY_CHANGED, /* the targets probably differ */
@@ -56,7 +69,9 @@ enum schedule_priority {
 /* A zone's next pass. */
 struct schedule_next {
 	uint64_t due_us;
+	enum schedule_reason reason;
 	enum schedule_priority priority;
+	bool may_omit; /* now, if no serial or marker has changed */
 };
 
 /* What a pass means for the next one. */
@@ -64,27 +79,25 @@ struct schedule_result {
 	bool needs_retry; /* another must verify a write, or retry a failure */
 	bool has_progress; /* which ends the backoff */
 	bool was_overdue; /* a transfer; see session_transfer() */
-	bool
-	    was_abandoned; /* that transfer, which another pass has to repeat */
+	bool was_abandoned; /* that transfer; another pass has to repeat it */
 	uint64_t transfer_us; /* time spent in zone transfers */
 };
 
 /* Notes a target's serial. Returns false if it is lower than the last one
  * (RFC 1982): the target may have been restored, and is no longer in sync. */
 bool schedule_note_serial(struct schedule *s, size_t target, uint32_t serial);
-/* Returns when the next pass is due, and its priority. */
-struct schedule_next schedule_next(
-    const struct schedule *s, const struct schedule_triggers *triggers);
-
-/* Returns whether the pass that is due may be omitted if the serials and
- * markers are those of the last comparison. */
-bool schedule_may_omit(const struct schedule *s,
+/* Returns when the next pass is due, and why. */
+struct schedule_next schedule_next(const struct schedule *s,
     const struct schedule_triggers *triggers, uint64_t now_us);
-/* Notes that it has been omitted. */
+/* Returns a reason as a clause for the log. */
+const char *schedule_reason_text(enum schedule_reason reason);
+
+/* Notes that the pass that was due has been omitted. */
 void schedule_omit_pass(struct schedule *s, uint64_t start_us);
 /* Notes the start of a pass. */
 void schedule_begin_pass(struct schedule *s,
-    const struct schedule_triggers *triggers, uint64_t now_us);
+    const struct schedule_triggers *triggers, enum schedule_reason reason,
+    uint64_t now_us);
 /* Notes the end of a pass, which has compared all serials noted so far. */
 void schedule_end_pass(
     struct schedule *s, const struct schedule_result *result, uint64_t now_us);

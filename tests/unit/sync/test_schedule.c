@@ -9,6 +9,7 @@
 #define HOUR (3600 * SECOND)
 #define START (100 * SECOND) /* of the last pass */
 #define RETRY (START + 1)
+#define RECONNECT (START + SECOND * 3 / 10)
 
 static void
 test_next_pass(void **state)
@@ -17,82 +18,66 @@ test_next_pass(void **state)
 		const char *name;
 		struct schedule schedule;
 		struct schedule_triggers triggers;
-		uint64_t due_us;
+		struct schedule_next next; /* as seen when it is due */
 	} rows[] = {
-	    {"idle", {0}, {0}, START + HOUR},
-	    {"requested", {0}, {.requested_us = START}, START},
-	    {"request served", {0}, {.requested_us = START - 1}, START + HOUR},
+	    {"idle", {0}, {0},
+		{START + HOUR, PASS_PERIODIC, PRIORITY_ROUTINE, false}},
+	    {"requested", {0}, {.requested_us = START},
+		{START, PASS_REQUESTED, PRIORITY_UNVERIFIED, false}},
+	    {"request and miss served", {0},
+		{.requested_us = START - 1, .missed_us = START - 1},
+		{START + HOUR, PASS_PERIODIC, PRIORITY_ROUTINE, false}},
 	    {"reconnected", {.limit_us = HOUR}, {.reconnected_us = START},
-		START + SECOND * 3 / 10},
+		{RECONNECT, PASS_RECONNECTED, PRIORITY_UNVERIFIED, true}},
+	    {"and updated", {0}, {.reconnected_us = START, .changed_us = RETRY},
+		{RECONNECT, PASS_RECONNECTED, PRIORITY_CHANGED, false}},
+	    {"and slow", {.is_slow = true}, {.reconnected_us = START},
+		{RECONNECT, PASS_RECONNECTED, PRIORITY_SLOW, true}},
 	    {"hints go first", {0},
-		{.reconnected_us = START, .has_hints = true}, START + SECOND},
-	    {"miss", {0}, {.missed_us = START, .routine_us = HOUR}, RETRY},
+		{.reconnected_us = START,
+		    .missed_us = START,
+		    .has_hints = true},
+		{START + SECOND, PASS_RECONNECTED, PRIORITY_UNVERIFIED, true}},
+	    {"after a repair", {.retries = 1, .is_retry_prompt = true},
+		{.routine_us = HOUR},
+		{RETRY, PASS_UNFINISHED, PRIORITY_CHANGED, false}},
+	    {"still failing", {.retries = 9}, {.missed_us = START},
+		{RETRY, PASS_RETRY, PRIORITY_ROUTINE, false}},
+	    {"abandoned", {.retries = 1, .is_slow = true}, {0},
+		{RETRY, PASS_RETRY, PRIORITY_BACKGROUND, false}},
+	    {"miss", {0}, {.missed_us = START, .routine_us = HOUR},
+		{RETRY, PASS_MISSED, PRIORITY_UNVERIFIED, true}},
 	    {"miss at the load limit", {.limit_us = HOUR}, {.missed_us = START},
-		HOUR},
-	    {"miss compared", {0}, {.missed_us = START - 1}, START + HOUR},
-	    {"retry", {.retries = 1}, {.routine_us = HOUR}, RETRY},
+		{HOUR, PASS_MISSED, PRIORITY_UNVERIFIED, true}},
+	    {"miss and an earlier serial", {.has_new_serial = true},
+		{.missed_us = START, .routine_us = START},
+		{START, PASS_MISSED, PRIORITY_UNVERIFIED, true}},
 	    {"new serial", {.has_new_serial = true}, {.routine_us = 2 * START},
-		2 * START},
-	    {"edits", {.has_edit_source = true}, {0}, START + 300 * SECOND},
+		{2 * START, PASS_SERIAL, PRIORITY_ROUTINE, true}},
+	    {"edits", {.has_edit_source = true}, {0},
+		{START + 300 * SECOND, PASS_EDITS, PRIORITY_ROUTINE, false}},
 	    {"edits at the load limit", {.has_edit_source = true},
-		{.routine_us = HOUR}, HOUR},
+		{.routine_us = HOUR},
+		{HOUR, PASS_EDITS, PRIORITY_ROUTINE, false}},
 	    {"load limit beyond an hour", {.has_new_serial = true},
-		{.routine_us = 2 * HOUR}, START + HOUR},
+		{.routine_us = 2 * HOUR},
+		{START + HOUR, PASS_PERIODIC, PRIORITY_ROUTINE, false}},
 	};
 	size_t i;
 
 	(void)state;
 	for (i = 0; i < NELEM(rows); i++) {
+		const struct schedule_next *want = &rows[i].next;
 		struct schedule s = rows[i].schedule;
+		struct schedule_next next;
 
 		s.pass_us = s.compared_us = START;
 		s.retry_us = RETRY;
-		check_row_int(rows[i].name,
-		    schedule_next(&s, &rows[i].triggers).due_us,
-		    rows[i].due_us);
-	}
-}
-
-static void
-test_priority_and_omission(void **state)
-{
-	static const struct {
-		const char *name;
-		struct schedule schedule;
-		struct schedule_triggers triggers;
-		enum schedule_priority priority;
-		bool may_omit;
-	} rows[] = {
-	    {"reconnected", {0}, {.reconnected_us = START}, PRIORITY_UNVERIFIED,
-		true},
-	    {"and updated", {0}, {.reconnected_us = START, .changed_us = RETRY},
-		PRIORITY_CHANGED, false},
-	    {"and slow", {.is_slow = true}, {.reconnected_us = START},
-		PRIORITY_SLOW, true},
-	    {"requested", {0}, {.requested_us = START}, PRIORITY_UNVERIFIED,
-		false},
-	    {"edits are due", {.has_edit_source = true}, {0}, PRIORITY_ROUTINE,
-		false},
-	    {"after a repair", {.retries = 1, .is_retry_prompt = true}, {0},
-		PRIORITY_CHANGED, false},
-	    {"still failing", {.retries = 9}, {.missed_us = START},
-		PRIORITY_ROUTINE, false},
-	    {"abandoned", {.retries = 1, .is_slow = true}, {0},
-		PRIORITY_BACKGROUND, false},
-	};
-	size_t i;
-
-	(void)state;
-	for (i = 0; i < NELEM(rows); i++) {
-		const struct schedule_triggers *triggers = &rows[i].triggers;
-		struct schedule s = rows[i].schedule;
-
-		s.pass_us = s.compared_us = START;
-		check_row_int(rows[i].name,
-		    schedule_next(&s, triggers).priority, rows[i].priority);
-		check_row_int(rows[i].name,
-		    schedule_may_omit(&s, triggers, START + HOUR / 2),
-		    rows[i].may_omit);
+		next = schedule_next(&s, &rows[i].triggers, want->due_us);
+		check_row_int(rows[i].name, next.due_us, want->due_us);
+		check_row_int(rows[i].name, next.reason, want->reason);
+		check_row_int(rows[i].name, next.priority, want->priority);
+		check_row_int(rows[i].name, next.may_omit, want->may_omit);
 	}
 }
 
@@ -121,8 +106,9 @@ test_misses_stay_within_the_load_limit(void **state)
 	while (now_us < START + HOUR) {
 		struct schedule_triggers triggers = {.missed_us = now_us};
 
-		now_us = mono_max(now_us, schedule_next(&s, &triggers).due_us);
-		schedule_begin_pass(&s, &triggers, now_us);
+		now_us = mono_max(
+		    now_us, schedule_next(&s, &triggers, now_us).due_us);
+		schedule_begin_pass(&s, &triggers, PASS_MISSED, now_us);
 		now_us += result.transfer_us;
 		busy_us += result.transfer_us;
 		schedule_end_pass(&s, &result, now_us);
@@ -142,14 +128,15 @@ test_repeated_misses_let_a_slow_transfer_finish(void **state)
 	(void)state;
 	for (i = 0; i < 100; i++) {
 		triggers.missed_us = s.pass_us + SECOND;
-		nyields += schedule_must_yield(
-		    &slow, SECOND, schedule_next(&s, &triggers).priority);
-		schedule_begin_pass(&s, &triggers, triggers.missed_us + 1);
+		nyields += schedule_must_yield(&slow, SECOND,
+		    schedule_next(&s, &triggers, START).priority);
+		schedule_begin_pass(
+		    &s, &triggers, PASS_MISSED, triggers.missed_us + 1);
 	}
 	assert_in_range(nyields, 1, 10);
 	triggers.missed_us = s.pass_us + HOUR;
 	assert_true(schedule_must_yield(
-	    &slow, 0, schedule_next(&s, &triggers).priority));
+	    &slow, 0, schedule_next(&s, &triggers, START).priority));
 }
 
 static void
@@ -226,7 +213,6 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(test_next_pass),
-	    cmocka_unit_test(test_priority_and_omission),
 	    cmocka_unit_test(test_overdue_transfer_yields),
 	    cmocka_unit_test(test_misses_stay_within_the_load_limit),
 	    cmocka_unit_test(test_repeated_misses_let_a_slow_transfer_finish),
