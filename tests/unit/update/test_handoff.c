@@ -6,6 +6,7 @@
 #include "base/mono.h"
 #include "mux_build.h"
 #include "sync_build.h"
+#include "update/updater.h"
 
 #define BOTH 3
 #define TIMEOUT_US 5000000
@@ -23,6 +24,8 @@ static struct handoff *handoff;
 static struct target_job jobs[HANDOFF_JOBS];
 static size_t njobs;
 static struct name host; /* of the next update */
+static struct conf_client key = {.require_confirmation = 1};
+static struct updater *updater;
 
 void
 target_submit(struct target *t, const struct target_job *job)
@@ -30,6 +33,28 @@ target_submit(struct target *t, const struct target_job *job)
 	(void)t;
 	assert_true(njobs < HANDOFF_JOBS);
 	jobs[njobs++] = *job;
+}
+
+void
+target_cancel(struct target *t, uint32_t job_id)
+{
+	(void)t;
+	fail_msg("job %u is cancelled", job_id);
+}
+
+static enum counter
+admit(void *arg, struct update *u)
+{
+	(void)arg;
+	(void)u;
+	return STAT_ACCEPTED;
+}
+
+static void
+ignore(void *arg, struct update *u)
+{
+	(void)arg;
+	(void)u;
 }
 
 /* Returns a time after all earlier ones. */
@@ -49,12 +74,17 @@ set_up(void **state)
 	static struct target *targets[2];
 	static uint8_t secret[BUILD_SECRET_LEN];
 	static struct name synced;
+	static struct stamp_cache stamps;
 	size_t t;
 
 	(void)state;
 	synced = sync_zone;
 	conf = (struct conf){.ntargets = 2,
 	    .workers = 1,
+	    .clients = &key,
+	    .nclients = 1,
+	    .max_inflight_updates = 8,
+	    .client_deadline_ms = TIMEOUT_US / 1000,
 	    .sync_zones = {.names = &synced, .count = 1}};
 	for (t = 0; t < conf.ntargets; t++) {
 		build_tsig(&conf.targets[t].tsig, "key", "hmac-sha256", 0);
@@ -71,7 +101,9 @@ set_up(void **state)
 	zone = sync_find(zones, &sync_zone);
 	handoff =
 	    handoff_new(&(struct handoff_setup){&conf, targets, zones, 0, ""});
-	assert_non_null(handoff);
+	updater = updater_new(&(struct updater_setup){&conf, targets, zones,
+	    handoff, &stamps, 0, admit, ignore, ignore, NULL});
+	assert_true(handoff != NULL && updater != NULL);
 	status[1].state = SYNC_IN_SYNC;
 	status[1].serial = SERIAL;
 	status[1].has_serial = true;
@@ -85,6 +117,7 @@ static int
 tear_down(void **state)
 {
 	(void)state;
+	updater_free(updater);
 	handoff_free(handoff);
 	sync_free(zones);
 	free(cache);
@@ -92,23 +125,32 @@ tear_down(void **state)
 	return 0;
 }
 
+/* Returns a client's update that adds a record. */
+static const struct request *
+client_update(void)
+{
+	static uint8_t buf[DNS_MSG_MAX];
+	static struct builder b;
+	static struct request req = {
+	    .data = buf, .client = &key, .targets = BOTH};
+	struct rr rr = rr_of(&host, "a1");
+
+	builder_init(&b, buf, OPCODE_UPDATE, &sync_zone, TYPE_SOA);
+	builder_add(&b, MSG_UPDATE, &rr);
+	req.len = builder_end(&b, &req.msg);
+	return &req;
+}
+
 /* Makes an update that the targets in applied have, and the others miss.
  * Returns those for which the hint was dropped. */
 static uint32_t
 update(uint32_t applied)
 {
-	static uint8_t buf[DNS_MSG_MAX];
-	static struct builder b;
-	static const struct conf_client key;
-	struct request req = {.data = buf, .client = &key, .targets = BOTH};
-	struct txn x = {.req = &req, .markers = {marker}};
+	struct txn x = {.req = client_update(), .markers = {marker}};
 	struct stamp stored[2] = {stamp_of("a40")};
 	struct rr rr = rr_of(&host, "a1");
 	struct txn_name name;
 
-	builder_init(&b, buf, OPCODE_UPDATE, &sync_zone, TYPE_SOA);
-	builder_add(&b, MSG_UPDATE, &rr);
-	req.len = builder_end(&b, &req.msg);
 	assert_true(txn_add_name(&x, &name, &host, stored));
 	txn_add_record(&x, &name, MSG_UPDATE, &rr);
 	assert_true(txn_choose_version(&x, SYNC_NOW_MS, 0));
@@ -243,15 +285,68 @@ test_late_hint_ends_in_sync(void **state)
 	assert_state(SYNC_UNVERIFIED, 1);
 }
 
+/* Submits an update, and responds to its reads as an unmarked zone does. Then
+ * jobs[t] is the write to target t. Target 1 is disabled unless usable. */
 static void
-test_full_queue_drops_hints(void **state)
+begin_write(struct update *u, uint32_t usable)
 {
-	uint32_t count = 0;
+	size_t i;
+
+	njobs = 0;
+	updater_submit(updater, u, client_update(), tick() + TIMEOUT_US, NULL);
+	(void)updater_run(updater, usable, usable, tick());
+	for (i = 0; i < njobs; i++) {
+		struct target_result r = {
+		    .job_id = jobs[i].job_id, .response_len = jobs[i].req->len};
+
+		jobs[i].response[2] = (DNS_FLAG_QR | DNS_FLAG_AA) >> 8;
+		jobs[i].response[3] = RCODE_NXDOMAIN;
+		updater_result(updater, i / txn_count_queries(&u->txn), &r);
+	}
+	njobs = 0;
+	(void)updater_run(updater, usable, usable, tick());
+	assert_int_equal(u->state, UPDATE_WRITING);
+}
+
+static void
+end_write(size_t t, enum outcome_class class, uint32_t usable)
+{
+	struct target_result r = {
+	    .job_id = jobs[t].job_id, .outcome.class = class};
+
+	updater_result(updater, t, &r);
+	(void)updater_run(updater, usable, usable, tick());
+}
+
+static void
+test_hint_that_does_not_fit_is_a_miss(void **state)
+{
+	struct update u = {.is_hint_dropped = false};
+	uint32_t count;
 
 	(void)state;
-	while (update(1) == 0)
-		assert_true(++count < 100000);
-	assert_int_equal(status[1].hints, count);
+	for (count = 0; !u.is_hint_dropped; count++) {
+		assert_state(SYNC_IN_SYNC, count);
+		assert_true(count < 100000);
+		begin_write(&u, target_bit(0));
+		end_write(0, OUTCOME_APPLIED, target_bit(0));
+	}
+	assert_state(SYNC_UNVERIFIED, count - 1);
+}
+
+/* Such a write leaves no hint, and the other target has rejected it. */
+static void
+test_result_of_an_abandoned_attempt_is_a_miss(void **state)
+{
+	struct update u;
+
+	(void)state;
+	begin_write(&u, BOTH);
+	end_write(0, OUTCOME_PREREQUISITE, BOTH);
+	assert_int_equal(u.state, UPDATE_READING);
+	assert_state(SYNC_IN_SYNC, 0);
+	end_write(1, OUTCOME_APPLIED, BOTH);
+	assert_state(SYNC_UNVERIFIED, 0);
 }
 
 static void
@@ -293,7 +388,8 @@ main(void)
 	    TEST(test_hint_outlasts_an_outage_but_not_a_pass),
 	    TEST(test_hint_outlasts_a_conflict),
 	    TEST(test_late_hint_ends_in_sync),
-	    TEST(test_full_queue_drops_hints),
+	    TEST(test_hint_that_does_not_fit_is_a_miss),
+	    TEST(test_result_of_an_abandoned_attempt_is_a_miss),
 	    TEST(test_restored_target_gets_no_hints),
 	};
 

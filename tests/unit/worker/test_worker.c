@@ -569,6 +569,30 @@ test_last_response_releases_slot(void **state)
 	clean_up(&x);
 }
 
+/* A slow target gets a name's next update only after it has responded. */
+static void
+test_slow_target_gets_updates_in_order(void **state)
+{
+	struct target_job slow, job;
+	struct fixture x;
+	int i;
+
+	(void)state;
+	set_up(&x, 1, 2);
+	x.conf.require_confirmation = 1;
+	x.conf.client_deadline_ms = 10000;
+	for (i = 0; i < 2; i++) {
+		send_names(&x, 1);
+		job = next_job(&x, 0);
+		push_noerror(&x, 0, &job);
+	}
+	slow = next_job(&x, 1);
+	assert_false(queue_pop(&x.w->targets[1]->jobs, &job));
+	push_noerror(&x, 1, &slow);
+	(void)next_job(&x, 1);
+	clean_up(&x);
+}
+
 /*
  * Returns the cost of responding to the client after one of two targets has
  * returned rcode.
@@ -654,6 +678,7 @@ main(void)
 	    cmocka_unit_test(test_result_to_busy_worker_is_retried),
 	    cmocka_unit_test(test_forged_relay_messages_are_ignored),
 	    cmocka_unit_test(test_last_response_releases_slot),
+	    cmocka_unit_test(test_slow_target_gets_updates_in_order),
 	    cmocka_unit_test(test_cost_is_linear_in_names),
 	    cmocka_unit_test(test_queued_updates_are_not_rescanned),
 	};
