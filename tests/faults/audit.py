@@ -4,11 +4,12 @@ that sync does no harm:
 
 * only an update that a client sent creates a version, and only for the types
   that it names; that version follows the clock, and exceeds what it replaces;
-* the exception is an RRset that was edited by hand: it may get a version on
-  the source, while that has the right to edit;
+* the exception is an RRset that was edited by hand, or that a joining copy has
+  brought: it may get an edit version on the source, while that has the right to
+  edit;
 * any other write replaces an RRset only by a higher version of that RRset;
 * the right is neither granted during a conflict, nor withdrawn without a cause;
-* a copy without its marker keeps its records, unless a client replaces them.
+* a joining copy takes no updates, and keeps its records that have no version.
 
 The model remembers versions after their stamps are purged. It also notes the
 names that met one of the limits in doc/CONSISTENCY.md."""
@@ -20,7 +21,6 @@ import hashlib
 import math
 from typing import NamedTuple
 
-import servers
 import updates
 import wire
 from history import Disk, Write
@@ -31,6 +31,7 @@ TYPES = A, AAAA, DHCID, PTR, TXT
 EMPTY = frozenset()
 WIPED, INITIAL = -1, 0  # versions of RRsets that no client has written
 RANDOM_BITS = 22
+EDIT_BITS = 0xffff  # set in an edit version; all others are even
 DEADLINE_S = 0.4  # client_deadline_ms
 STRAGGLER_S = DEADLINE_S / 2  # a mux does not wait longer for a stamp
 DELETIONS_ALLOWED = 10  # names, in one direct edit
@@ -43,9 +44,8 @@ LATE = "race with an unanswered update"
 RACE = "simultaneous updates through two muxes"
 DESTROYED = "only copy destroyed"
 EDITED = "edited by hand"
-UNMARKED = "accepted only by an unmarked target"
 OWN = "records of a copy without its marker"
-CONFLICTS = {EDITED, UNMARKED, OWN}  # may leave the targets different
+CONFLICTS = {EDITED, OWN}  # may leave the targets different
 
 
 class Marker(NamedTuple):
@@ -53,6 +53,10 @@ class Marker(NamedTuple):
     purged: int = 0
     nonce: int = 0
     has_right: bool = False
+
+    @property
+    def is_joining(self):
+        return self.synced < self.purged
 
 
 def marker_of(contents, zone):
@@ -173,8 +177,7 @@ class Audit:
         self.values = {}  # {(name, type): {(version, RRset)}}
         self.floors = collections.Counter()
         self.sync_versions = set()  # of markers, and of stamps without data
-        self.unmarked_versions = set()  # that no marked copy has applied
-        self.edits = {}  # {(name, type): the last write by hand}
+        self.edits = {}  # {(name, type): the write that made it differ}
         self.deleted = collections.defaultdict(set)  # {edit: names it spread}
         self.changed_at = collections.Counter()  # by name; None: all names
         self.losses = set()  # zones in which the right may be withdrawn
@@ -221,8 +224,6 @@ class Audit:
         self.replicas[event.target] = (
             Replica({}, WIPED) if event.action == "wipe"
             else self.backups[event.target].copy())
-        if event.action == "wipe":
-            self.losses.update(servers.ZONES)
         self.note_loss(old, event.at)
 
     def on_marker_lost(self, write, zone):
@@ -235,12 +236,6 @@ class Audit:
                 for key in ((name, rtype) for rtype in TYPES):
                     replica.versions[key] = min(replica.version(*key),
                                                 replica.stamped(*key))
-                    if old.version(*key) in self.attempts and not any(
-                            other.marker(zone).synced and
-                            other.version(*key) >= old.version(*key)
-                            for other in self.replicas):
-                        self.unmarked_versions.add(old.version(*key))
-        self.losses.add(zone)
         self.note_loss(old, write.end)
         if not any(r.marker(zone).synced for r in self.replicas):
             self.floors[zone] = 0
@@ -252,10 +247,16 @@ class Audit:
                 if len({other.rrset(*key) for other in self.replicas}) > 1}
 
     def note_loss(self, old, at):
+        """The last copy of a version is gone. An earlier version may prevail
+        then, even one that only a hint has kept."""
         self.changed_at[None] = at
         for key in old.versions:
-            best = max(self.replicas, key=lambda r: r.version(*key))
-            if old.is_ahead(best, *key):
+            best = max(replica.version(*key) for replica in self.replicas)
+            earlier = {rrset for version, rrset in self.known(*key)
+                       if best <= version < old.version(*key)}
+            earlier.update(r.rrset(*key) for r in self.replicas
+                           if r.version(*key) == best)
+            if best < old.version(*key) and earlier != {old.rrset(*key)}:
                 self.limits[key[0]].add(DESTROYED)
 
     def on_write(self, write):
@@ -297,18 +298,21 @@ class Audit:
             if not update.records:
                 self.on_metadata(write, whole.zone, before)
             self.on_repair(write, update, before)
-            self.keep_own(replica, whole.zone, before)
-            self.count(whole.zone, results, before, replica)
-        if write.mux is not None:
             self.check_own(write, update, before)
+            self.keep_own(write, whole.zone, before)
+            self.count(whole.zone, results, before, replica)
         for name, rtype in self.values:
             if stamp_name(name) in results:
-                self.on_stamp(replica, before, name, rtype)
+                self.on_stamp(replica, name, rtype)
 
     def attempt_of(self, write, update, version):
         """None unless the write is a client's update."""
         if attempt := self.attempts.get(version):
-            return attempt if attempt.update == update else None
+            # The fill of a joining copy can look just like the update.
+            is_fill = (
+                self.replicas[write.target].marker(update.zone).is_joining and
+                any(w.delivered < write.sent for w in attempt.applied))
+            return attempt if attempt.update == update and not is_fill else None
         if version in self.sync_versions:
             return None
         messages = [m for m in self.sent[write.mux, update]
@@ -341,14 +345,16 @@ class Audit:
             self.losses.add(update.zone)
 
     def note_lacking(self, zone, source):
-        """With a deletion, what the source has missed counts as lost too."""
+        """With a deletion, what the source has missed counts as lost too. What
+        a client has deleted, and another target has missed, does not."""
         if zone in self.losses or not any(
                 updates.zone_of(name) == zone for name, _ in self.edits):
             return
-        lacking = {key[0] for key in self.differing(zone) | set(self.values)
-                   if updates.zone_of(key[0]) == zone and
-                   not source.rrset(*key) and
-                   any(other.rrset(*key) for other in self.replicas)}
+        lacking = {key[0] for key in self.differing(zone)
+                   if not source.rrset(*key) and any(
+                       other.rrset(*key) and
+                       other.claimed(*key) >= source.claimed(*key)
+                       for other in self.replicas)}
         if len(lacking) > DELETIONS_ALLOWED:
             self.losses.add(zone)
 
@@ -398,7 +404,7 @@ class Audit:
         deleted = self.deleted[self.edits[key]]
         if not source.rrset(*key):
             deleted.add(key[0])
-        if not (version in self.attempts or beats_client or
+        if not (version & EDIT_BITS != EDIT_BITS or beats_client or
                 len(deleted) > DELETIONS_ALLOWED):
             self.counts["versions of edits"] += 1
             self.known(*key).add((version, source.rrset(*key)))
@@ -408,15 +414,15 @@ class Audit:
         for name in update.names():
             for rtype, _ in before.get(name) - replica.get(name):
                 if (before.is_own(name, rtype) and
-                        replica.stamped(name, rtype) <=
-                        before.marker(update.zone).nonce):
+                        before.marker(update.zone).is_joining):
                     self.harm[name].append(
                         f"target {write.target + 1}: type {rtype} was replaced "
-                        "by a version from before the refill")
+                        "while the copy was joining")
 
-    def keep_own(self, replica, zone, before):
+    def keep_own(self, write, zone, before):
         """Records without a version get the one that a repair claims for them.
-        If they differ from another target's, that is a conflict."""
+        If they differ from another target's, they are like an edit."""
+        replica = self.replicas[write.target]
         if before.marker(zone).synced:
             return
         for key in before.keys(zone):
@@ -428,6 +434,7 @@ class Audit:
                     replica.claimed(*key) and
                     any(other.rrset(*key) != rrset for other in self.replicas)):
                 self.limits[key[0]].add(OWN)
+                self.edits.setdefault(key, write)
             if (before.is_own(*key) and not replica.is_own(*key) and
                     before.version(*key) == WIPED):
                 version = max(v for v, _ in self.known(*key)
@@ -435,15 +442,12 @@ class Audit:
                 if any(other.rrset(*key) != rrset and not other.is_own(*key)
                        for other in self.replicas):
                     self.limits[key[0]].add(OWN)
+                    self.edits.setdefault(key, write)
                 replica.versions[key] = version
                 self.known(*key).add((version, rrset))
 
     def on_update(self, attempt, write, version, before):
         replica = self.replicas[write.target]
-        if before.marker(attempt.update.zone).synced:
-            self.unmarked_versions.discard(version)
-        elif not attempt.applied:
-            self.unmarked_versions.add(version)
         attempt.applied.append(write)
         for message in attempt.messages:
             if bool(message.update.records) == bool(version):
@@ -453,17 +457,21 @@ class Audit:
             *(clock for at, clock
               in self.history.clock_resets[attempt.write.mux]
               if attempt.begin <= at <= write.sent)]))
-        is_marked = any(r.marker(attempt.update.zone).synced
-                        for r in self.replicas)
+        zone = attempt.update.zone
+        is_misplaced = before.marker(zone).is_joining and any(
+            other.marker(zone).synced >= self.floors[zone] > 0
+            for other in self.replicas)
         for name in {r.owner for r in attempt.update.records}:
+            if is_misplaced:
+                self.harm[name].append(f"{version:x} went to a joining copy")
+            if version % 2 == 1:
+                self.harm[name].append(f"{version:x} is odd")
             if version >> RANDOM_BITS < clock_ms:
                 self.harm[name].append(f"{version:x} is behind the clock")
             for rtype in versioned_types(attempt.update.part(name)):
                 if version <= replica.version(name, rtype):
                     self.harm[name].append(f"{version:x} replaced a version "
                                            "that is not lower")
-                if is_marked and before.is_own(name, rtype):
-                    self.limits[name].add(UNMARKED)
                 replica.versions[name, rtype] = version
                 self.known(name, rtype).add(
                     (version, replica.rrset(name, rtype)))
@@ -506,15 +514,10 @@ class Audit:
         return edit.end > max((at for at in transfers if at < repair.sent),
                               default=math.inf)
 
-    def on_stamp(self, replica, before, *key):
+    def on_stamp(self, replica, *key):
         """A repair raises the version even if the RRset is the same, or was
         the same until an edit that followed the transfer."""
         version = replica.stamped(*key)
-        floor = before.marker(updates.zone_of(key[0])).purged
-        had_stamp = before.stamped(*key) > floor
-        if (version in self.unmarked_versions and not had_stamp and
-                (version, replica.rrset(*key)) not in self.known(*key)):
-            self.limits[key[0]].add(UNMARKED)
         if (key in self.edits and
                 any(v == version for v, _ in self.known(*key))):
             self.known(*key).add((version, replica.rrset(*key)))
@@ -548,8 +551,6 @@ class Audit:
             if all(self.was_unreachable(attempt, i)
                    for i in ahead if ahead[i] == newest):
                 self.limits[name].add(STALE)
-                if not replica.marker(attempt.update.zone).synced:
-                    self.limits[name].add(UNMARKED)
             elif rival and rival.applied[0].end > attempt.begin:
                 if self.was_unreachable(rival, write.target):
                     self.limits[name].add(STALE)

@@ -28,9 +28,14 @@ def address(last):
     return add(NAME, A, bytes([192, 0, 2, last]), 60)
 
 
+def hex_version(number):
+    """An odd number stands for an edit version."""
+    return f"{number << 16 | number % 2 * audit.EDIT_BITS:016x}"
+
+
 def stamp(version, name=NAME):
     return add(audit.stamp_name(name), CNAME,
-               wire.name(f"{version:016x}-1.invalid"), 1)
+               wire.name(f"{hex_version(version)}-1.invalid"), 1)
 
 
 def sent(begin, end, rcode, *records, given=(), **more):
@@ -94,13 +99,14 @@ class Site:
                                       NOERROR) for target in targets]
 
     def update(self, targets, *records, given=(), version=None):
-        self.write(targets, *records, stamp(version or self.now + 10),
+        self.write(targets, *records, stamp(version or 2 * self.now + 10),
                    given=given)
         self.history.messages.append(sent(
             self.now, self.now + 0.1, NOERROR, *records, given=given))
 
-    def mark(self, targets, synced=5, nonce=0, flag=""):
-        data = f"ddns-mux1 1 {synced:x} 4 {nonce:x}{flag}".encode()
+    def mark(self, targets, synced=5, purged=4, nonce=0, flag=""):
+        data = (f"ddns-mux1 1 {hex_version(synced)} {hex_version(purged)} "
+                f"{nonce:x}{flag}").encode()
         self.write(targets, delete(MARKER, TXT),
                    add(MARKER, TXT, bytes([len(data)]) + data, 1))
 
@@ -148,7 +154,7 @@ def test_a_deleted_name_must_not_return(site):
 
 
 def test_versions_must_rise(site):
-    site.update([0, 1], ANY_A, version=1)
+    site.update([0, 1], ANY_A, version=2)
     assert site.failures() == ["harmed"]
 
 
@@ -169,7 +175,7 @@ def test_a_stale_target_may_decide_only_during_an_outage(site):
 
 def test_clock_skew_may_reorder_updates_only_during_an_outage(site):
     site.write([1], address(1))
-    site.update([0], address(1), version=99)
+    site.update([0], address(1), version=98)
     site.update([1], ANY_A)
     site.write([1], address(1))
     assert site.failures() == ["not linearizable"]
@@ -179,6 +185,13 @@ def test_clock_skew_may_reorder_updates_only_during_an_outage(site):
 
 def test_a_wipe_excuses_the_loss_of_the_only_copy(site):
     site.history.events.append(Disk("wipe", 0))
+    assert site.failures() == []
+
+
+def test_a_hint_may_bring_back_a_name_whose_deletion_was_destroyed(site):
+    site.update([0], ANY_A)
+    site.lose_marker(0)
+    site.write([1, 0], address(1), stamp(12))
     assert site.failures() == []
 
 
@@ -210,15 +223,15 @@ def test_a_version_must_follow_the_clock_unless_that_was_set_back(site):
 
 @pytest.fixture(name="pair")
 def fixture_pair():
-    """Both targets have version 13 of NAME. Target 1 has the right to edit."""
+    """Both targets have version 12 of NAME. Target 1 has the right to edit."""
     pair = Site(edit_source=0)
     pair.mark([1])
     pair.mark([0], flag=" edits")
-    pair.update([0, 1], address(1), version=13)
+    pair.update([0, 1], address(1), version=12)
     return pair
 
 
-def copy_edit(pair, source, *records, version=14):
+def copy_edit(pair, source, *records, version=13):
     pair.write([source], stamp(version))
     pair.write([1 - source], ANY_A, *records, stamp(version))
 
@@ -231,6 +244,13 @@ def test_with_the_right_the_source_must_prevail(pair, target, last):
     assert pair.failures() == []
 
 
+def test_only_edits_get_edit_versions(pair, site):
+    pair.write([0], ANY_A, address(2), mux=None)
+    copy_edit(pair, 0, address(2), version=14)
+    site.update([0, 1], ANY_A, version=21)
+    assert pair.failures() == site.failures() == ["harmed"]
+
+
 @pytest.mark.parametrize("target, last", [(0, 1), (1, 2)])
 def test_another_target_must_not_prevail(pair, target, last):
     pair.write([target], ANY_A, address(2), mux=None)
@@ -240,7 +260,7 @@ def test_another_target_must_not_prevail(pair, target, last):
 
 def test_without_the_right_an_edit_is_a_conflict(pair):
     pair.lose_marker(0)
-    pair.write([0], stamp(13))
+    pair.write([0], stamp(12))
     pair.mark([0])
     pair.write([0], ANY_A, address(2), mux=None)
     assert pair.failures() == []
@@ -267,7 +287,7 @@ def test_a_loss_on_the_source_is_not_an_edit(pair):
 def test_a_mass_deletion_must_not_spread(pair, count, failures):
     records = PRINTERS[:count]
     deletions = [delete(r.owner, A) for r in records]
-    stamps = [stamp(6, r.owner) for r in records]
+    stamps = [stamp(7, r.owner) for r in records]
     pair.write([0, 1], *records, mux=None)
     pair.write([0], *deletions, mux=None)
     pair.write([0], *stamps)
@@ -303,48 +323,31 @@ def test_the_right_must_not_be_granted_in_a_conflict(compared_at, failures):
 # Lost markers and refusals
 
 
-@pytest.mark.parametrize("nonce, failures", [(19, []), (21, ["harmed"])])
-def test_only_a_later_update_replaces_unmarked_records(pair, nonce, failures):
+def test_a_joining_copy_takes_no_updates(pair):
+    pair.mark([1], synced=0, nonce=30)
+    pair.update([0, 1], ANY_A, version=40)
+    assert pair.failures() == ["harmed"]
+
+
+@pytest.mark.parametrize("synced, failures", [(0, ["harmed"]), (5, [])],
+                         ids=["joining", "joined"])
+def test_records_without_a_version_outlast_the_fill(pair, synced, failures):
     pair.update([0], ANY_A, address(2), version=20)
     pair.lose_marker(1)
-    pair.mark([1], synced=0, nonce=nonce)
+    pair.mark([1], synced=synced)
     pair.write([1], ANY_A, address(2), stamp(20))
     assert pair.failures() == failures
 
 
-def test_a_recorded_conflict_must_be_left_alone(pair):
-    pair.update([0], ANY_A, address(2), version=20)
-    pair.lose_marker(0)
-    pair.mark([0], synced=0, nonce=30)
+def test_the_source_may_remove_what_a_joining_copy_has_brought(pair):
+    pair.update([0], ANY_A, version=20)
+    pair.write([0], delete(audit.stamp_name(NAME)))
+    pair.mark([0], synced=25, purged=22, flag=" edits")
+    pair.lose_marker(1)
+    pair.mark([1], synced=25, purged=22)
     assert pair.failures() == ["different"]
-    pair.write([0], stamp(13))
-    pair.mark([0])
+    copy_edit(pair, 0, version=27)
     assert pair.failures() == []
-    pair.write([0], ANY_A, address(1))
-    assert pair.failures() == ["harmed"]
-
-
-def test_unmarked_records_may_conflict_with_an_earlier_update(pair):
-    pair.lose_marker(0)
-    pair.update([1], address(2), version=20)
-    pair.mark([0], synced=0, nonce=30)
-    pair.write([0], stamp(20))
-    pair.mark([0])
-    assert pair.failures() == []
-
-
-@pytest.mark.parametrize("synced, failures", [(0, []), (5, ["different"])],
-                         ids=["unmarked", "marked"])
-def test_deletion_only_on_an_unmarked_copy_may_conflict(synced, failures):
-    """The other target keeps its record, whose stamp has been purged."""
-    site = Site()
-    site.mark([0, 1])
-    site.update([0, 1], address(1), version=3)
-    site.write([1], delete(audit.stamp_name(NAME)))
-    site.mark([0], synced=synced)
-    site.update([0], ANY_A, version=20)
-    site.write([1], stamp(20))
-    assert site.failures() == failures
 
 
 def test_what_an_unmarked_copy_lacks_must_not_be_deleted(pair):
