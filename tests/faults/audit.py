@@ -67,6 +67,14 @@ def marker_of(contents, zone):
     return Marker()
 
 
+def guard_of(write):
+    """The marker that a write requires. The order of delivery does not show
+    it: a hint can arrive just before that marker, and be applied after it."""
+    update = updates.parse(write.data)
+    return marker_of({r.owner: [(r.rtype, r.rdata)]
+                      for r in update.prerequisites if r.rdata}, update.zone)
+
+
 @functools.cache
 def stamp_name(name):
     digest = hashlib.sha256(wire.name(name)).digest()[:15]
@@ -309,9 +317,8 @@ class Audit:
         """None unless the write is a client's update."""
         if attempt := self.attempts.get(version):
             # The fill of a joining copy can look just like the update.
-            is_fill = (
-                self.replicas[write.target].marker(update.zone).is_joining and
-                any(w.delivered < write.sent for w in attempt.applied))
+            is_fill = guard_of(write).is_joining and any(
+                w.delivered < write.sent for w in attempt.applied)
             return attempt if attempt.update == update and not is_fill else None
         if version in self.sync_versions:
             return None

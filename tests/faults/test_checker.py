@@ -38,6 +38,12 @@ def stamp(version, name=NAME):
                wire.name(f"{hex_version(version)}-1.invalid"), 1)
 
 
+def marker_data(synced=5, purged=4, nonce=0, flag=""):
+    data = (f"ddns-mux1 1 {hex_version(synced)} {hex_version(purged)} "
+            f"{nonce:x}{flag}").encode()
+    return bytes([len(data)]) + data
+
+
 def sent(begin, end, rcode, *records, given=(), **more):
     return Message(0, Update("example.org.", tuple(given), records),
                    begin, end, rcode, **more)
@@ -104,11 +110,9 @@ class Site:
         self.history.messages.append(sent(
             self.now, self.now + 0.1, NOERROR, *records, given=given))
 
-    def mark(self, targets, synced=5, purged=4, nonce=0, flag=""):
-        data = (f"ddns-mux1 1 {hex_version(synced)} {hex_version(purged)} "
-                f"{nonce:x}{flag}").encode()
+    def mark(self, targets, **fields):
         self.write(targets, delete(MARKER, TXT),
-                   add(MARKER, TXT, bytes([len(data)]) + data, 1))
+                   add(MARKER, TXT, marker_data(**fields), 1))
 
     def lose_marker(self, target):
         self.write([target], delete(MARKER), delete(audit.stamp_name(NAME)),
@@ -321,6 +325,16 @@ def test_the_right_must_not_be_granted_in_a_conflict(compared_at, failures):
 
 
 # Lost markers and refusals
+
+
+@pytest.mark.parametrize("synced, removed", [(0, 1), (5, 0)],
+                         ids=["fill", "hint"])
+def test_the_guard_tells_a_fill_from_a_hint(pair, synced, removed):
+    pair.mark([1], synced=0)
+    pair.update([0], ANY_A, version=20)
+    pair.write([1], ANY_A, stamp(20),
+               given=[equals(MARKER, TXT, marker_data(synced))])
+    assert len(pair.result()[0].removed) == removed
 
 
 def test_a_joining_copy_takes_no_updates(pair):
