@@ -9,7 +9,8 @@ that sync does no harm:
   edit;
 * any other write replaces an RRset only by a higher version of that RRset;
 * the right is neither granted during a conflict, nor withdrawn without a cause;
-* a joining copy takes no updates, and keeps its records that have no version.
+* a joining copy keeps its records that have no version, and takes no updates
+  unless the current copies are disabled.
 
 The model remembers versions after their stamps are purged. It also notes the
 names that met one of the limits in doc/CONSISTENCY.md."""
@@ -466,8 +467,10 @@ class Audit:
               if attempt.begin <= at <= write.sent)]))
         zone = attempt.update.zone
         is_misplaced = before.marker(zone).is_joining and any(
-            other.marker(zone).synced >= self.floors[zone] > 0
-            for other in self.replicas)
+            other.marker(zone).synced >= self.floors[zone] > 0 and
+            not self.history.was_disabled(write.mux, i, attempt.begin,
+                                          write.sent)
+            for i, other in enumerate(self.replicas))
         for name in {r.owner for r in attempt.update.records}:
             if is_misplaced:
                 self.harm[name].append(f"{version:x} went to a joining copy")

@@ -43,6 +43,7 @@ class History:
         self.events = []
         self.messages = []  # of clients
         self.outages = collections.defaultdict(list)  # by mux and target
+        self.disabled = collections.defaultdict(list)  # some of those periods
         self.reads = collections.defaultdict(list)
         self.transfers = collections.defaultdict(list)  # times of requests
         self.clock_resets = collections.defaultdict(list)  # (time, new clock)
@@ -83,6 +84,10 @@ class History:
             zone, at = read_name(data, 12, {})
             if int.from_bytes(data[at:at + 2], "big") == AXFR:
                 self.transfers[mux, target, zone].append(sent)
+
+    def was_disabled(self, mux, target, begin, end):
+        return any(since <= end and begin <= until
+                   for since, until in self.disabled[mux, target])
 
     def was_unreachable(self, mux, target, zone, begin, end):
         """An outage lasts until the mux reads a stamp of the zone (in wire

@@ -337,10 +337,12 @@ def test_the_guard_tells_a_fill_from_a_hint(pair, synced, removed):
     assert len(pair.result()[0].removed) == removed
 
 
-def test_a_joining_copy_takes_no_updates(pair):
+def test_a_joining_copy_takes_no_updates_beside_a_current_one(pair):
     pair.mark([1], synced=0, nonce=30)
     pair.update([0, 1], ANY_A, version=40)
     assert pair.failures() == ["harmed"]
+    pair.history.disabled[0, 0].append((0, pair.now))
+    assert pair.failures() == []
 
 
 @pytest.mark.parametrize("synced, failures", [(0, ["harmed"]), (5, [])],

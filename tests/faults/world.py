@@ -518,7 +518,8 @@ async def restart(world, daemon):
 @contextlib.asynccontextmanager
 async def disable(world, daemon):
     target = world.targets[0]
-    with world.outage([daemon.proxies[0]]):
+    with world.outage([daemon.proxies[0]]) as period:
+        world.history.disabled[daemon.number, 0].append(period)
         await daemon.ctl("disable", target.name)
         yield
         done = await daemon.ctl("enable", target.name)
@@ -588,7 +589,7 @@ class World:
         period = [time.time(), math.inf]
         for proxy in proxies:
             self.history.outages[proxy.mux, proxy.target].append(period)
-        yield
+        yield period
         period[1] = time.time()
 
     async def inject(self, fault, clients):
