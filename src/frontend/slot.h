@@ -57,7 +57,9 @@ struct request_origin {
 };
 
 /* Slots for queries, in addition to those for updates. */
+#ifndef SLOT_QUERIES_MAX /* the simulator reduces it */
 #define SLOT_QUERIES_MAX 1024
+#endif
 
 /* The transitions are listed at the top of this file. */
 enum slot_state {

@@ -40,6 +40,7 @@ struct client {
 	enum client_key key;
 	unsigned tries;
 	unsigned turns;
+	uint64_t start_us;
 	unsigned op; /* the outstanding request */
 	struct zone_update plain;
 };
@@ -348,7 +349,7 @@ give_up(void *who, uint64_t op)
 		return;
 	trace("op %u: timeout", (unsigned)op);
 	clients.ops[op]->is_over = true;
-	oracle_timeout((unsigned)op);
+	oracle_timeout(clients.ops[op]);
 	if (percent(30))
 		c->daemon = below(world.ndaemons);
 	if (c->tries < TRIES)
@@ -374,7 +375,7 @@ try_now(struct client *c)
 	identify(&op->update, c->op);
 	trace("op %u: to mux %u: %s", c->op, c->daemon,
 	    zone_text(&op->update, text));
-	oracle_sent(c->op);
+	oracle_sent(op);
 	clock_at(travel_us(), deliver, NULL, c->op);
 	clock_at(clock_now.now_us + TIMEOUT_US, give_up, c, c->op);
 }
@@ -431,8 +432,12 @@ on_response(void *who, uint64_t arg)
 	if (c->step >= DDNS_REVERSE_ADD && c->step <= DDNS_REVERSE_REMOVE &&
 	    world.nzones == 1)
 		c->step = DONE;
-	if (c->step != DONE && ++c->turns < TURNS_MAX)
+	if (c->step == DONE)
+		return;
+	if (++c->turns < TURNS_MAX)
 		try_now(c);
+	else
+		oracle_looping(op, c->start_us);
 }
 
 void
@@ -441,7 +446,7 @@ client_receive(unsigned op, const uint8_t *data, size_t len)
 	enum rcode rcode = read_response(op, data, len);
 
 	trace("op %u: rcode %d", op, (int)rcode);
-	oracle_response(op, rcode);
+	oracle_response(clients.ops[op], rcode);
 	clock_at(travel_us(), on_response, NULL, (uint64_t)op << 8 | rcode);
 }
 
@@ -465,6 +470,7 @@ client_start(uint64_t at_us)
 	c->mode = percent(70)	? CHECK_DHCID
 		  : percent(50) ? CHECK_EXISTS
 				: NO_CHECK;
+	c->start_us = at_us;
 	c->daemon = below(world.ndaemons);
 	c->zone = (uint8_t)(percent(50) ? 0 : below(world.nzones));
 	c->host = (uint8_t)(percent(3) ? WWW : 1 + below(world.nhosts));

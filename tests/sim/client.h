@@ -23,6 +23,13 @@ struct op {
 	uint64_t start_us;
 	bool is_removal; /* the second step of RFC 4703 5.5 */
 	bool is_over; /* the client no longer waits */
+
+	/* For the oracle. */
+	const struct process *process; /* the worker that forwarded it */
+	uint64_t responded_us, acked_us; /* 0: not yet */
+	uint64_t version; /* of its last attempt */
+	uint32_t applied; /* a bit for each server that has had it */
+	unsigned rcodes; /* a bit for each that some server would have given */
 };
 
 struct clients {

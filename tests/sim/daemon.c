@@ -363,17 +363,23 @@ daemon_has_target(const struct daemon *d, unsigned server)
 	return server < d->current->conf.ntargets;
 }
 
-bool
-daemon_is_source(const struct conf *c, unsigned zone, unsigned server)
+static bool
+is_source(const struct conf *c, unsigned server, unsigned zone)
 {
 	return targets_contain(
 	    conf_edit_source(c, zone_name(zone, APEX)), target_of(c, server));
 }
 
-const struct conf *
-daemon_conf(const struct process *worker)
+bool
+daemon_all_name(unsigned server, unsigned zone)
 {
-	return ((const struct child *)worker)->setup.conf;
+	const struct daemon *d;
+
+	for (d = daemons; d < daemons + world.ndaemons; d++) {
+		if (!is_source(&d->current->conf, server, zone))
+			return false;
+	}
+	return is_source(&world.conf, server, zone);
 }
 
 const struct sync_status *

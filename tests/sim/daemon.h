@@ -59,10 +59,8 @@ void daemon_fail_allocations(
 bool daemon_is_steady(const struct daemon *d, uint64_t since_us);
 /* Returns true if the server is in the daemon's current configuration. */
 bool daemon_has_target(const struct daemon *d, unsigned server);
-/* Returns true if a configuration makes the server a zone's edit source. */
-bool daemon_is_source(const struct conf *c, unsigned zone, unsigned server);
-/* Returns the configuration of a worker. */
-const struct conf *daemon_conf(const struct process *worker);
+/* Returns true if all daemons name the server as a zone's edit source. */
+bool daemon_all_name(unsigned server, unsigned zone);
 /* Returns the status of a synced zone on such a server. */
 const struct sync_status *daemon_status(
     const struct daemon *d, unsigned zone, unsigned server);

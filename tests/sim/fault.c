@@ -9,6 +9,8 @@
 
 /* After a fault: two timeouts, and a new connection. */
 #define SETTLE_US (12 * SECOND)
+#define EDIT_TTL_MIN 9 /* no client uses it */
+#define SOURCE_EDITS_MAX 6 /* in one period */
 #define REFILL_US 20000 /* for each message to a target in FAULT_REFILL */
 
 struct incident {
@@ -43,15 +45,19 @@ fault_is_steady(unsigned daemon, unsigned server, uint64_t since_us)
 }
 
 bool
-fault_is_calm(unsigned daemon, uint64_t since_us)
+fault_is_calm(uint64_t since_us)
 {
-	unsigned i;
+	unsigned d, i;
 
-	for (i = 0; i < world.nservers; i++) {
-		if (!fault_is_steady(daemon, i, since_us))
+	for (d = 0; d < world.ndaemons; d++) {
+		for (i = 0; i < world.nservers; i++) {
+			if (!fault_is_steady(d, i, since_us))
+				return false;
+		}
+		if (!daemon_is_steady(&daemons[d], since_us))
 			return false;
 	}
-	return daemon_is_steady(&daemons[daemon], since_us);
+	return true;
 }
 
 static void
@@ -91,101 +97,203 @@ take_backup(void *incident, uint64_t arg)
 	memcpy(in->backup, in->server->zones, sizeof(in->server->zones));
 }
 
+/* Returns true if the zone outlives the loss of a target's copy. */
+static bool
+is_redundant(const struct server *s, unsigned zone)
+{
+	const struct server *other;
+	const struct history *h;
+	bool has_other = false;
+
+	SERVERS_FOREACH (other, zone) {
+		has_other |= other != s && server_is_current(other, zone) &&
+			     other->rejected_name == APEX;
+		RRSETS_FOREACH (h, zone) {
+			if (world.is_ordinary &&
+			    (history_differs(h, history_data(h, s)) ||
+				history_is_behind(h, other)))
+				return false;
+		}
+	}
+	return has_other;
+}
+
+/* Returns false for a backup of another lineage, which needs an operator. */
+static bool
+is_related(const struct zone *backup, unsigned zone)
+{
+	const struct server *s;
+
+	SERVERS_FOREACH (s, zone) {
+		if (s->zones[zone].lineage == backup->lineage)
+			return true;
+	}
+	return !world_has(FAULT_ALL_UNMARKED);
+}
+
+static void
+replace_zone(struct server *s, unsigned zone, const struct zone *new)
+{
+	trace("target %u: zone %c is replaced", s->index, 'a' + zone);
+	zone_trace(&s->zones[zone], new, zone);
+	s->zones[zone] = *new;
+	oracle_damaged(s, zone);
+}
+
 /* Without a backup the zones become empty. */
 static void
 restore(void *incident, uint64_t arg)
 {
+	static const struct zone empty = {.serial = 1};
 	const struct incident *in = incident;
 	const struct zone *backup = in->backup;
-	struct server *s = in->server;
 	unsigned zone;
 
 	(void)arg;
 	for (zone = 0; zone < world.nzones; zone++) {
-		if (!oracle_is_redundant(s, zone) ||
-		    (backup != NULL && !oracle_is_related(&backup[zone], zone)))
-			continue;
-		trace("target %u: zone %c is replaced", s->index, 'a' + zone);
-		s->zones[zone] =
-		    backup != NULL ? backup[zone] : (struct zone){.serial = 1};
-		oracle_restored(s, zone);
+		if (is_redundant(in->server, zone) &&
+		    (backup == NULL || is_related(&backup[zone], zone)))
+			replace_zone(in->server, zone,
+			    backup != NULL ? &backup[zone] : &empty);
 	}
 }
 
 /* A tool deletes metadata, or deploys an old zone file. */
 static void
-unmark(const struct incident *in, unsigned zone)
+delete_metadata(const struct incident *in, unsigned zone)
 {
 	struct server *s = in->server;
-	bool keeps_stamps = percent(40);
+	struct zone new = s->zones[zone];
 
-	if (!oracle_is_redundant(s, zone))
+	if (!is_redundant(s, zone))
 		return;
-	if (!keeps_stamps && percent(40) && s->rejected_name == APEX &&
-	    oracle_is_related(&in->backup[zone], zone))
-		s->zones[zone] = in->backup[zone];
-	trace("target %u: zone %c loses its marker%s", s->index, 'a' + zone,
-	    keeps_stamps ? "" : " and stamps");
-	zone_unmark(&s->zones[zone], keeps_stamps);
-	s->zones[zone].serial++;
-	oracle_unmarked(s, zone, keeps_stamps);
+	if (in->fault == FAULT_UNSTAMPED) {
+		zone_delete_stamps(&new);
+	} else if (percent(60)) {
+		if (percent(40) && s->rejected_name == APEX &&
+		    is_related(&in->backup[zone], zone))
+			new = in->backup[zone];
+		zone_delete_stamps(&new);
+	}
+	if (in->fault == FAULT_UNMARKED)
+		zone_delete_marker(&new);
+	new.serial++;
+	replace_zone(s, zone, &new);
 }
 
 static void
 unmark_all(unsigned zone)
 {
 	bool keeps_stamps = percent(40);
-	unsigned i;
+	struct server *s;
 
-	/* Limit: a zone is not marked while an old RRset is refused. */
+	/* A zone is not marked while an old RRset is refused. */
 	if (world_has(FAULT_REJECTING))
 		return;
-	for (i = 0; i < world.nservers; i++) {
-		zone_unmark(&servers[i].zones[zone], keeps_stamps);
-		servers[i].zones[zone].serial++;
+	for (s = servers; s < servers + world.nservers; s++) {
+		zone_delete_marker(&s->zones[zone]);
+		if (!keeps_stamps)
+			zone_delete_stamps(&s->zones[zone]);
+		s->zones[zone].serial++;
 	}
-	oracle_all_unmarked(zone);
+	SERVERS_FOREACH (s, zone)
+		oracle_damaged(s, zone);
 }
 
 static void
-edit_rrset(struct server *s, unsigned name, unsigned rrset, bool is_deleted)
+set_rrset(struct server *s, struct history *h, struct zone_rrset new)
 {
-	struct zone_rrset new = {0};
-
-	if (!is_deleted && rrset == RRSET_CNAME)
-		new = (struct zone_rrset){(uint8_t)(1 << below(VALUES)), 9};
-	else if (!is_deleted)
-		new = (struct zone_rrset){(uint8_t)(1 + below(255)), 9};
-	if (!is_deleted && server_rejects(s, name, rrset))
+	if (zone_rrset_eq(history_data(h, s), new) ||
+	    (new.values != 0 && server_rejects(s, h->name, h->rrset)))
 		return;
-	trace("target %u: a%u %s is set to %02x", s->index, name,
-	    zone_type_text(rrset), new.values);
-	oracle_edit(s, name, rrset, new);
-	s->zones[0].nodes[name].rrsets[rrset] = new;
+	trace("target %u: a%u %s is set to %02x", s->index, h->name,
+	    zone_type_text(h->rrset), new.values);
+	s->zones[h->zone].nodes[h->name].rrsets[h->rrset] = new;
+	oracle_edited(h, s);
+}
+
+/* Returns true if the targets have the same version of each type of a name. */
+static bool
+is_settled(unsigned name, const struct server *edited)
+{
+	const struct history *h;
+	const struct server *s;
+
+	TYPES_FOREACH (h, EDITED_ZONE, name) {
+		SERVERS_FOREACH (s, EDITED_ZONE) {
+			if (history_is_behind(h, s) &&
+			    (s == edited ||
+				!daemon_all_name(edited->index, EDITED_ZONE)))
+				return false;
+		}
+	}
+	return true;
 }
 
 /* Changes one RRset, or all types but CNAME, or makes the name an alias. */
 static void
 edit(struct server *s)
 {
+	static const struct zone_rrset none;
 	unsigned name = percent(30) ? WWW : 1 + below(world.nhosts);
-	const struct zone_rrset *sets = s->zones[0].nodes[name].rrsets;
 	bool is_alias = world.has_aliases && percent(30);
 	bool is_wide = world.has_many_types && percent(50);
-	unsigned chosen = below(RRSET_PTR), rrset;
+	unsigned chosen = below(RRSET_PTR);
+	struct history *h;
 
-	if (sets[RRSET_CNAME].values != 0)
-		edit_rrset(s, name, RRSET_CNAME, true);
-	for (rrset = 0; rrset < RRSETS; rrset++) {
-		if (is_alias && sets[rrset].values != 0)
-			edit_rrset(s, name, rrset, true);
-		else if (!is_alias && rrset != RRSET_CNAME &&
-			 (is_wide || rrset == chosen))
-			edit_rrset(s, name, rrset, percent(30));
+	if (!server_serves(s, EDITED_ZONE) ||
+	    (world.is_ordinary && !is_settled(name, s)))
+		return;
+	TYPES_FOREACH (h, EDITED_ZONE, name) {
+		struct zone_rrset new = {(uint8_t)(1 + below(255)), EDIT_TTL_MIN};
+
+		if (h->rrset == RRSET_CNAME) {
+			new.values = (uint8_t)(1 << below(VALUES));
+			set_rrset(s, h, is_alias ? new : none);
+		} else if (is_alias || is_wide || h->rrset == chosen) {
+			set_rrset(s, h, is_alias || percent(30) ? none : new);
+		}
 	}
-	if (is_alias)
-		edit_rrset(s, name, RRSET_CNAME, false);
-	s->zones[0].serial += percent(70);
+	s->zones[EDITED_ZONE].serial += percent(70);
+}
+
+static void
+edit_source(void *who, uint64_t arg)
+{
+	struct server *s;
+
+	(void)who;
+	(void)arg;
+	SERVERS_FOREACH (s, EDITED_ZONE) {
+		if (daemon_all_name(s->index, EDITED_ZONE) && s->is_running)
+			edit(s);
+	}
+}
+
+/*
+ * PowerDNS-Admin saves a page by making the zone equal to it, stamps included.
+ * That reverts the edits since the page was loaded, which is an edit too. Clients'
+ * updates since then must survive.
+ */
+static void
+roll_back(const struct incident *in)
+{
+	struct server *s = in->server;
+	struct zone new = s->zones[EDITED_ZONE];
+	bool is_days_old = in->backup[EDITED_ZONE].synced < new.purged;
+	struct history *h;
+
+	if (!server_serves(s, EDITED_ZONE) || !is_redundant(s, EDITED_ZONE) ||
+	    in->backup[EDITED_ZONE].lineage != new.lineage ||
+	    s->rejected_name != APEX || (world.is_ordinary && is_days_old))
+		return;
+	memcpy(new.nodes, in->backup[EDITED_ZONE].nodes, sizeof(new.nodes));
+	new.serial++;
+	RRSETS_FOREACH (h, EDITED_ZONE) {
+		if (history_is_edited(h, s))
+			set_rrset(s, h, new.nodes[h->name].rrsets[h->rrset]);
+	}
+	replace_zone(s, EDITED_ZONE, &new);
 }
 
 static void
@@ -219,10 +327,9 @@ add_target(void)
 {
 	unsigned i;
 
-	/* Zones that differ when they are first marked are conflicts. */
-	for (i = 0; i < world.nzones; i++)
-		oracle_restored(&servers[world.nservers - 1], i);
 	world.conf.ntargets = world.nservers;
+	for (i = 0; i < world.nzones; i++)
+		oracle_damaged(&servers[world.nservers - 1], i);
 	for (i = 0; i < world.ndaemons; i++)
 		clock_at(
 		    clock_now.now_us + below(SECOND), reload, &daemons[i], 0);
@@ -290,10 +397,10 @@ begin(void *incident, uint64_t arg)
 		break;
 	case FAULT_RESTORE:
 	case FAULT_WIPE:
-		if (percent(70))
+		if (world.is_ordinary || percent(70))
 			server_kill(s);
 		restore(in, 0);
-		in->repeats = below(3);
+		in->repeats = world.is_ordinary ? 0 : below(3);
 		break;
 	case FAULT_NEW:
 		add_target();
@@ -310,13 +417,18 @@ begin(void *incident, uint64_t arg)
 			clock_at(clock_now.now_us + below(4 * REFILL_US),
 			    compare, &daemons[i], 0);
 		break;
+	case FAULT_ROLLBACK:
+		roll_back(in);
+		break;
 	case FAULT_UNMARKED:
-		unmark(in, synced_zone);
+	case FAULT_UNSTAMPED:
+		delete_metadata(in, synced_zone);
 		break;
 	case FAULT_ALL_UNMARKED:
 		unmark_all(synced_zone);
 		break;
 	case FAULT_SOURCE:
+		oracle_source_moved();
 		daemon_choose_source(percent(80));
 		reload(d, 0);
 		break;
@@ -450,7 +562,8 @@ plan_one(enum fault fault, unsigned server, uint64_t from_us)
 		in->to_us += SECOND;
 	if (percent(10))
 		in->to_us = larger(in->to_us, window_end_us);
-	if (fault == FAULT_RESTORE || fault == FAULT_UNMARKED)
+	if (fault == FAULT_RESTORE || fault == FAULT_UNMARKED ||
+	    fault == FAULT_ROLLBACK)
 		clock_at(from_us + draw() % (in->armed_us - from_us + 1),
 		    take_backup, in, 0);
 	clock_at(in->from_us, begin, in, 0);
@@ -458,16 +571,37 @@ plan_one(enum fault fault, unsigned server, uint64_t from_us)
 	return in->to_us;
 }
 
+static void
+begin_plan(uint64_t from_us, uint64_t window_us, bool has_edits)
+{
+	unsigned n;
+
+	nincidents = 0;
+	window_end_us = from_us + window_us;
+	memset(faulty_until_us, 0, sizeof(faulty_until_us));
+	for (n = has_edits ? below(SOURCE_EDITS_MAX + 1) : 0; n > 0; n--)
+		clock_at(from_us + draw() % window_us, edit_source, NULL, 0);
+}
+
+uint64_t
+fault_plan_ordinary(enum fault fault, uint64_t from_us, uint64_t window_us)
+{
+	world.faults |= FAULT_BIT(fault);
+	begin_plan(from_us, window_us, true);
+	return larger(
+	    window_end_us, plan_one(fault, below(world.nservers), from_us));
+}
+
 uint64_t
 fault_plan(uint64_t from_us, uint64_t window_us)
 {
 	unsigned fragile = below(world.nservers), n;
 	bool spares_others = percent(40);
-	uint64_t last_us = window_end_us = from_us + window_us;
+	uint64_t last_us = from_us + window_us;
 	enum fault fault;
 
-	nincidents = 0;
-	memset(faulty_until_us, 0, sizeof(faulty_until_us));
+	begin_plan(from_us, window_us,
+	    world_has(FAULT_EDIT) || world_has(FAULT_ROLLBACK));
 	for (fault = 0; fault < FAULT_PERMANENT; fault++) {
 		for (n = world_has(fault) ? 1 + below(4) : 0; n > 0; n--) {
 			unsigned server =

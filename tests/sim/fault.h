@@ -1,5 +1,14 @@
 /* SPDX-License-Identifier: ISC */
-/* Fault injection. */
+/*
+ * Fault injection. A run has either any combination of faults, or ordinary
+ * ones: one of FAULTS_ORDINARY at a time, which is repaired before the next.
+ * Meanwhile, clients use one mux or two, and the source is edited. Further:
+ * - require_confirmation is "all" or "available";
+ * - a restore restarts the server, and destroys no write that only it has;
+ * - a tool's copy is younger than the oldest stamp;
+ * - no name is edited on a target that has missed a write of it;
+ * - no name has more types than a stamp can list.
+ */
 #ifndef SIM_FAULT_H
 #define SIM_FAULT_H
 
@@ -24,6 +33,8 @@
 	X('A', REJECTING, "a target is reinstalled, and never takes an RRset") \
 	X('F', REFILL, "two muxes refill a target while clients move") \
 	X('M', UNMARKED, "a target loses its marker") \
+	X('G', ROLLBACK, "a tool makes a zone equal to an earlier copy") \
+	X('D', UNSTAMPED, "a tool deletes the stamps, and keeps the marker") \
 	X('L', ALL_UNMARKED, "all targets lose their markers") \
 	X('P', PARTITION, "each of two muxes reaches only some targets") \
 	X('E', EDIT, "a target is edited by hand") \
@@ -36,6 +47,7 @@
 	X('m', MEMORY, "allocations fail") \
 	X('e', LATE, "a target always takes up to a second") \
 	X('t', SKEW, "clocks differ by seconds") \
+	X('q', OVERFLOW, "the queues of hints are small") \
 	X('o', OTHER, "two muxes are active") \
 	X('i', EDITS_FROM, "sync_edits_from is set") \
 	X('x', RACE, "clients use one name through two muxes at once") \
@@ -49,15 +61,19 @@ enum fault {
 	FAULT_PERMANENT = FAULT_LATE /* from here on they last a whole run */
 };
 
-_Static_assert(FAULT_COUNT <= 32, "world.faults has a bit for each fault");
+#define FAULT_BIT(fault) (UINT64_C(1) << (fault))
+#define FAULTS_ORDINARY "kpsuwhlRWEG"
 
 /* Schedules world.faults within a period. Returns when the last one ends. */
 uint64_t fault_plan(uint64_t from_us, uint64_t window_us);
+/* The same for one ordinary fault, which it adds to world.faults. */
+uint64_t fault_plan_ordinary(
+    enum fault fault, uint64_t from_us, uint64_t window_us);
 /* Reports a step of a sync pass. Some faults and clients wait for one. */
 void fault_trigger(unsigned server, unsigned zone);
 /* Returns true if no fault has affected this path since the given time. */
 bool fault_is_steady(unsigned daemon, unsigned server, uint64_t since_us);
-/* The same for a daemon and all its targets. */
-bool fault_is_calm(unsigned daemon, uint64_t since_us);
+/* The same for all daemons and targets. */
+bool fault_is_calm(uint64_t since_us);
 
 #endif

@@ -34,9 +34,19 @@ server_link(const struct server *s, unsigned daemon, bool is_tcp)
 bool
 server_serves(const struct server *s, unsigned zone)
 {
-	return s->index < world.conf.ntargets &&
-	       zone_set_covers(
-		   &world.conf.targets[s->index].zones, zone_name(zone, APEX));
+	return s->index < world.conf.ntargets && (s->served >> zone & 1) != 0;
+}
+
+bool
+server_is_current(const struct server *s, unsigned zone)
+{
+	const struct server *other;
+
+	SERVERS_FOREACH (other, zone) {
+		if (s->zones[zone].synced < other->zones[zone].purged)
+			return false;
+	}
+	return s->zones[zone].synced != 0;
 }
 
 bool
@@ -111,7 +121,7 @@ transfer(struct server_request *r, unsigned zone)
 	must(!r->conn->is_udp);
 	trace("  target %u: AXFR of %c to mux %u", s->index, 'a' + zone,
 	    r->conn->process->host);
-	oracle_transfer(r->conn, zone);
+	oracle_transfer(zone);
 	for (i = 0; i < UNKNOWN; i++) {
 		count += zone_write_name(
 		    &r->response, z, zone, (first + i) % UNKNOWN);
@@ -154,11 +164,10 @@ update(const struct conn *c, const uint8_t *data, const struct msg *m)
 		rcode = RCODE_SERVFAIL;
 	trace("  target %u: rcode %d to mux %u: %s", s->index, (int)rcode,
 	    c->process->host, zone_text(&u, text));
-	if (rcode == RCODE_REFUSED || rcode == RCODE_SERVFAIL)
-		oracle_refused(s, &u);
 	/* SERVFAIL does not prove that nothing was applied. */
 	if (rcode == RCODE_NOERROR ||
 	    (rcode == RCODE_SERVFAIL && percent(20))) {
+		zone_trace(&s->zones[zone], &after, zone);
 		oracle_write(c, &u, &after);
 		s->zones[zone] = after;
 	}
@@ -210,7 +219,7 @@ handle(struct conn *c, const uint8_t *data, size_t len)
 	const struct server *s = c->server;
 	struct server_request r = {
 	    .conn = c, .key = &world.conf.targets[s->index].tsig, .data = data};
-	unsigned zone, name, count;
+	unsigned zone, count;
 	enum rcode rcode;
 
 	must(msg_parse(data, len, &r.msg) == MSG_OK);
@@ -221,7 +230,7 @@ handle(struct conn *c, const uint8_t *data, size_t len)
 		respond(&r, RCODE_REFUSED, 0);
 		return;
 	}
-	name = zone_find(&r.msg.zone, &zone);
+	(void)zone_find(&r.msg.zone, &zone);
 	must(server_serves(s, zone));
 	if (s->states[zone] == ZONE_MISSING) {
 		r.is_signed &= s->signs_refusals;
@@ -229,10 +238,6 @@ handle(struct conn *c, const uint8_t *data, size_t len)
 	} else if (r.msg.zone_type == TYPE_AXFR) {
 		transfer(&r, zone);
 	} else if (DNS_OPCODE(r.msg.flags) == OPCODE_QUERY) {
-		if (name == WWW)
-			oracle_query(c, zone);
-		else if (r.msg.zone_type == TYPE_SOA)
-			oracle_poll(c, zone);
 		count = zone_write_answer(
 		    &r.response, &s->zones[zone], &r.msg, &rcode);
 		respond(&r, rcode, count);

@@ -22,6 +22,7 @@ struct server {
 	unsigned index;
 	struct hmac *hmac;
 	struct zone zones[ZONES];
+	unsigned served; /* a bit for each zone that is configured */
 	bool accepts_tcp;
 	uint64_t service_us; /* for each message */
 	uint64_t idle_us; /* until it closes a connection */
@@ -47,12 +48,18 @@ struct server {
 
 extern struct server servers[SERVERS];
 
+#define SERVERS_FOREACH(s, zone) \
+	for ((s) = servers; (s) < servers + SERVERS; (s)++) \
+		if (server_serves(s, zone))
+
 /* Returns the server that listens on a port. */
 struct server *server_at(uint16_t port);
 /* Returns what happens to a packet from a daemon. */
 enum link server_link(const struct server *s, unsigned daemon, bool is_tcp);
 /* Returns true if it is configured as a target of the zone. */
 bool server_serves(const struct server *s, unsigned zone);
+/* Returns true if its copy of a zone is marked, and needs no refill. */
+bool server_is_current(const struct server *s, unsigned zone);
 /* Returns true if it never accepts records of this RRset. */
 bool server_rejects(const struct server *s, unsigned name, unsigned rrset);
 

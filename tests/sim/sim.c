@@ -4,15 +4,19 @@
  * product's workers, with their target and sync threads, run unchanged on a
  * simulated clock and network. The seed determines everything.
  *
- *   sim [-f FAULTS] SEED           one run, with a trace
- *   sim [-f FAULTS] FIRST COUNT    many; without arguments the first SIM_RUNS
+ *   sim [-o] [-f FAULTS] SEED           one run, with a trace
+ *   sim [-o] [-f FAULTS] FIRST COUNT    many
+ *   sim                                 the first SIM_RUNS, and those of seeds.h
  *
+ * One seed in ORDINARY_SHARE has ordinary faults; with -o, all have. With -f,
+ * the faults are these; with both, the ordinary ones are chosen from them.
  * fault.h lists the letters of FAULTS, and oracle.h what is checked.
  */
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
+#include <unistd.h>
 #ifdef __GLIBC__
 #include <malloc.h>
 #endif
@@ -23,14 +27,30 @@
 #include "host.h"
 #include "oracle.h"
 #include "net.h"
+#include "seeds.h"
 #include "server.h"
 #include "world.h"
 
+#define ORDINARY_SHARE 3
+#define QUEUE_SIZE (1 << 20) /* more than any run needs */
+#define QUEUE_SIZE_SMALL 1500 /* two or three hints */
+
 struct simulation simulation;
 struct world world;
+unsigned settings_queue_size;
 
-static unsigned allowed_faults = ~0u;
+/* The options. */
+static bool is_all_ordinary;
+static const char *chosen_faults; /* or NULL */
+
 static char failure[300];
+static unsigned long long npassed, nfailed, nordinary;
+
+static const char fault_letters[] = {
+#define X(letter, name, text) letter,
+    FAULTS(X)
+#undef X
+};
 
 void
 die(const char *file, int line, const char *what)
@@ -116,18 +136,63 @@ make_keys(void)
 	}
 }
 
+static uint64_t
+read_faults(const char *letters)
+{
+	uint64_t faults = 0;
+	unsigned i;
+
+	for (i = 0; i < FAULT_COUNT; i++) {
+		if (strchr(letters, fault_letters[i]) != NULL)
+			faults |= FAULT_BIT(i);
+	}
+	return faults;
+}
+
+/* Ordinary faults are added later, one at a time. */
+static uint64_t
+choose_faults(void)
+{
+	uint64_t faults = percent(40) ? FAULT_BIT(FAULT_OTHER) : 0;
+	unsigned n = percent(20) ? 12 : below(6);
+	bool is_edited;
+
+	while (!world.is_ordinary && n-- > 0)
+		faults |= FAULT_BIT(below(FAULT_COUNT));
+	is_edited = world.is_ordinary || (faults & read_faults("EG")) != 0;
+	if (percent(is_edited ? 70 : 30))
+		faults |= FAULT_BIT(FAULT_EDITS_FROM);
+	if (chosen_faults != NULL)
+		faults = read_faults(chosen_faults);
+	return world.is_ordinary ? faults & ~read_faults(FAULTS_ORDINARY)
+				 : faults;
+}
+
+static enum fault
+choose_ordinary_fault(void)
+{
+	uint64_t faults = read_faults(FAULTS_ORDINARY);
+	unsigned fault;
+
+	if (chosen_faults != NULL && (faults & read_faults(chosen_faults)) != 0)
+		faults &= read_faults(chosen_faults);
+	do
+		fault = below(FAULT_COUNT);
+	while ((faults & FAULT_BIT(fault)) == 0);
+	return (enum fault)fault;
+}
+
 static void
 choose_world(void)
 {
-	unsigned n = percent(20) ? 12 : below(6), i;
+	unsigned i;
 
-	world.faults = percent(30) ? 1u << FAULT_OTHER : 0;
-	while (n-- > 0)
-		world.faults |= 1u << below(FAULT_COUNT);
-	if (percent(world_has(FAULT_EDIT) ? 70 : 30))
-		world.faults |= 1u << FAULT_EDITS_FROM;
-	if (allowed_faults != ~0u)
-		world.faults = allowed_faults;
+	world.is_ordinary =
+	    is_all_ordinary ||
+	    (chosen_faults == NULL && simulation.seed % ORDINARY_SHARE == 0);
+	world.faults = choose_faults();
+	settings_queue_size =
+	    world_has(FAULT_OVERFLOW) ? QUEUE_SIZE_SMALL : QUEUE_SIZE;
 	world.ndaemons = 1;
 	if (world_has(FAULT_OTHER) || world_has(FAULT_RACE) ||
 	    world_has(FAULT_PARTITION) || world_has(FAULT_REFILL))
@@ -137,7 +202,7 @@ choose_world(void)
 	world.nhosts = world_has(FAULT_RACE) ? 1 : 1 + below(HOSTS);
 	world.flavour = (enum zone_flavour)below(FLAVOURS);
 	world.has_aliases = percent(25);
-	world.has_many_types = percent(10);
+	world.has_many_types = percent(15) && !world.is_ordinary;
 	for (i = 0; i < DAEMONS; i++)
 		world.skew_ms[i] =
 		    world_has(FAULT_SKEW) ? below(SKEW_MAX_MS) : 0;
@@ -166,6 +231,8 @@ choose_conf(void)
 	c->client_deadline_ms = 400;
 	c->require_confirmation =
 	    strategies[below(NELEM(strategies) - (c->ntargets < 2))];
+	if (world.is_ordinary && c->require_confirmation != CONFIRM_ALL)
+		c->require_confirmation = CONFIRM_AVAILABLE;
 	c->unconfirmed =
 	    percent(70) ? UNCONFIRMED_SILENT : UNCONFIRMED_SERVFAIL;
 	c->sync_zones = (struct zone_set){.names = synced};
@@ -206,6 +273,10 @@ choose_server(unsigned i)
 	for (zone = 0; zone < ZONES && !has_all_zones; zone++) {
 		if (percent(60))
 			names[i][t->zones.count++] = *zone_name(zone, APEX);
+	}
+	for (zone = 0; zone < ZONES; zone++) {
+		if (zone_set_covers(&t->zones, zone_name(zone, APEX)))
+			s->served |= 1u << zone;
 	}
 	/* A synced zone needs AXFR. */
 	s->accepts_tcp = t->transport != TRANSPORT_AUTO ||
@@ -265,10 +336,29 @@ start_clients(uint64_t from_us, uint64_t window_us)
 	}
 }
 
+/* Runs clients and faults for a period, and then waits for the repair. */
+static void
+run_period(uint64_t from_us)
+{
+	/* Dense, or across several checkpoints. */
+	uint64_t window_us =
+	    percent(50) ? (2 + below(20)) * SECOND : (2 + below(5)) * KEEP_US;
+	uint64_t end_us;
+
+	start_clients(from_us, window_us);
+	if (world.is_ordinary)
+		end_us = fault_plan_ordinary(
+		    choose_ordinary_fault(), from_us, window_us);
+	else
+		end_us = fault_plan(from_us, window_us);
+	run_until(end_us + ORACLE_REPAIR_US);
+	oracle_converged();
+}
+
 static void
 run(uint64_t seed)
 {
-	uint64_t from_us, window_us;
+	bool is_early;
 	unsigned i;
 
 	simulation.seed = simulation.state = seed;
@@ -289,13 +379,11 @@ run(uint64_t seed)
 		daemon_start(&daemons[i]);
 	}
 
-	/* Dense, or across several checkpoints; some before the first one. */
-	window_us =
-	    percent(50) ? (2 + below(20)) * SECOND : (2 + below(5)) * KEEP_US;
-	from_us = clock_now.now_us + (percent(30) ? 0 : 15 * SECOND);
-	start_clients(from_us, window_us);
-	run_until(fault_plan(from_us, window_us) + ORACLE_REPAIR_US);
-	oracle_converged();
+	/* Some combined faults come before the zones are marked. */
+	is_early = !world.is_ordinary && percent(30);
+	run_period(clock_now.now_us + (is_early ? 0 : 15 * SECOND));
+	while (world.is_ordinary && percent(30))
+		run_period(clock_now.now_us);
 	if (percent(10)) {
 		run_until(clock_now.now_us + ORACLE_IDLE_US);
 		oracle_idle();
@@ -314,35 +402,54 @@ run(uint64_t seed)
 
 /* ---- multiple runs */
 
-static const char fault_letters[] = {
-#define X(letter, name, text) letter,
-    FAULTS(X)
-#undef X
-};
-
-static unsigned
-read_faults(const char *letters)
-{
-	unsigned faults = 0, i;
-
-	for (; *letters != '\0'; letters++) {
-		for (i = 0; i < FAULT_COUNT; i++)
-			faults |= (unsigned)(*letters == fault_letters[i]) << i;
-	}
-	return faults;
-}
-
+/* Prints the arguments that repeat the run, its faults, and what has failed. */
 static void
 print_failure(uint64_t seed)
 {
 	unsigned i;
 
-	printf("seed %llu, faults ", (unsigned long long)seed);
+	printf("sim %s", is_all_ordinary ? "-o " : "");
+	if (chosen_faults != NULL)
+		printf("-f %s ", chosen_faults);
+	printf("%llu (%s", (unsigned long long)seed,
+	    world.is_ordinary ? "ordinary, " : "");
 	for (i = 0; i < FAULT_COUNT; i++) {
 		if (world_has((enum fault)i))
 			putchar(fault_letters[i]);
 	}
-	printf(": %s\n", failure);
+	printf("): %s\n", failure);
+	fflush(stdout);
+}
+
+/* Returns true if all seeds pass. */
+static bool
+run_seeds(uint64_t first, uint64_t count)
+{
+	unsigned long long nfailed_before = nfailed;
+	uint64_t seed;
+
+	for (seed = first; seed < first + count; seed++) {
+		run(seed);
+		limit_end_run();
+		nordinary += world.is_ordinary;
+		npassed += failure[0] == '\0';
+		nfailed += failure[0] != '\0';
+		if (failure[0] != '\0')
+			print_failure(seed);
+	}
+	return nfailed == nfailed_before;
+}
+
+static void
+run_listed_seeds(void)
+{
+	const struct listed_seed *s;
+
+	for (s = listed_seeds; s < listed_seeds + NELEM(listed_seeds); s++) {
+		chosen_faults = s->faults;
+		if (!run_seeds(s->first, s->count))
+			printf("these seeds protect the rule: %s\n", s->rule);
+	}
 }
 
 int
@@ -350,37 +457,36 @@ main(int argc, char *argv[])
 {
 	/* The default is small enough for a sanitizer build. */
 	const char *runs = getenv("SIM_RUNS");
-	uint64_t first, count, i, failed = 0;
 	clock_t began = clock();
-	double seconds;
+	int option;
 
-	if (argc > 2 && strcmp(argv[1], "-f") == 0) {
-		allowed_faults = read_faults(argv[2]);
-		argv += 2;
-		argc -= 2;
+	while ((option = getopt(argc, argv, "f:o")) != -1) {
+		if (option == '?')
+			return 2;
+		if (option == 'f')
+			chosen_faults = optarg;
+		else
+			is_all_ordinary = true;
 	}
-	first = argc > 1 ? strtoull(argv[1], NULL, 10) : 1;
-	count = runs != NULL ? strtoull(runs, NULL, 10) : 200;
-	if (argc > 1)
-		count = argc > 2 ? strtoull(argv[2], NULL, 10) : 1;
 #ifdef __GLIBC__
 	/* Workers touch little of their large blocks: do not clear those. */
 	(void)mallopt(M_MMAP_THRESHOLD, 1 << 17);
 #endif
-	simulation.is_verbose = argc == 2;
+	simulation.is_verbose = argc - optind == 1;
 	zone_init();
 	make_keys();
-	for (i = first; i < first + count; i++) {
-		run(i);
-		if (failure[0] == '\0')
-			continue;
-		failed++;
-		print_failure(i);
-	}
-	seconds = (double)(clock() - began) / CLOCKS_PER_SEC;
-	oracle_print_totals();
-	printf("%llu passed, %llu failed, %.0f runs per second\n",
-	    (unsigned long long)(count - failed), (unsigned long long)failed,
-	    (double)count / seconds);
-	return failed == 0 ? 0 : 1;
+	if (argc > optind)
+		run_seeds(strtoull(argv[optind], NULL, 10),
+		    argc > optind + 1 ? strtoull(argv[optind + 1], NULL, 10) : 1);
+	else
+		run_seeds(1, runs != NULL ? strtoull(runs, NULL, 10) : 200);
+	if (argc == 1)
+		run_listed_seeds();
+	printf("%llu runs with ordinary faults; the others needed", nordinary);
+	limit_print_totals();
+	printf("%llu passed, %llu failed, %.0f runs per second\n", npassed,
+	    nfailed,
+	    (double)(npassed + nfailed) * CLOCKS_PER_SEC /
+		(double)(clock() - began));
+	return nfailed == 0 ? 0 : 1;
 }

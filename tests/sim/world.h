@@ -9,11 +9,12 @@
 
 #define DAEMONS 2
 #define SERVERS 4
+#define EDITED_ZONE 0 /* the only one that is edited by hand */
 #define PLAIN_ZONE 1 /* the others are in sync_zones */
 
 #define SECOND UINT64_C(1000000)
 #define WALL_START_MS UINT64_C(1700000000000)
-/* sim.am shortens KEEP. It must exceed the TSIG fudge plus the clock skew. */
+/* settings.h shortens KEEP. It must exceed the TSIG fudge plus the clock skew. */
 #define KEEP_US (SYNC_KEEP_MS * UINT64_C(1000))
 #define FUDGE_S (SYNC_KEEP_MS / 2000)
 #define SKEW_MAX_MS 5000
@@ -21,7 +22,8 @@
 
 struct world {
 	struct conf conf;
-	unsigned faults; /* a bit for each enum fault */
+	bool is_ordinary; /* see fault.h */
+	uint64_t faults; /* a bit for each enum fault */
 	enum zone_flavour flavour;
 	unsigned ndaemons, nservers, nzones;
 	unsigned nhosts; /* that clients use */

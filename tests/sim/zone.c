@@ -199,13 +199,25 @@ set_marker(struct zone *z, const struct name *rdata)
 static const struct name absent;
 
 void
-zone_unmark(struct zone *z, bool keeps_stamps)
+zone_delete_marker(struct zone *z)
+{
+	set_marker(z, &absent);
+}
+
+void
+zone_delete_stamps(struct zone *z)
 {
 	unsigned name;
 
-	set_marker(z, &absent);
-	for (name = 0; name < NAMES && !keeps_stamps; name++)
+	for (name = 0; name < NAMES; name++)
 		set_stamp(&z->nodes[name], &absent);
+}
+
+bool
+zone_nodes_eq(const struct zone_node *a, const struct zone_node *b)
+{
+	return is_identical(&a->stamp, &b->stamp) &&
+	       memcmp(a->rrsets, b->rrsets, sizeof(a->rrsets)) == 0;
 }
 
 /* The RDATA of the only record that a name from STAMPS on can have. */
@@ -393,6 +405,39 @@ zone_write_answer(
 
 /* ---- updates */
 
+bool
+zone_updates_eq(const struct zone_update *a, const struct zone_update *b)
+{
+	return a->nprereqs == b->nprereqs && a->nrrs == b->nrrs &&
+	       memcmp(a->rrs, b->rrs, a->nrrs * sizeof(*a->rrs)) == 0;
+}
+
+bool
+zone_changes(const struct zone_update *u, unsigned name, unsigned rrset)
+{
+	const struct zone_rr *rr;
+
+	for (rr = u->rrs + u->nprereqs; rr < u->rrs + u->nrrs; rr++) {
+		if (rr->name == name && (rr->rrset == rrset ||
+			rr->rrset == RRSET_ANY || rrset == RRSET_ANY))
+			return true;
+	}
+	return false;
+}
+
+bool
+zone_mentions(const struct zone_update *u, unsigned name, unsigned rrset)
+{
+	const struct zone_rr *rr;
+
+	for (rr = u->rrs; rr < u->rrs + u->nprereqs; rr++) {
+		if (rr->name == name && rr->rrset == rrset &&
+		    rr->class == CLASS_IN)
+			return true;
+	}
+	return zone_changes(u, name, rrset);
+}
+
 /* Returns the serial of an SOA, which must be the zone's own in all else. */
 static uint32_t
 read_serial(struct rr *rr, unsigned zone)
@@ -554,9 +599,7 @@ is_unchanged(const struct zone *a, const struct zone *b)
 	unsigned i;
 
 	for (i = 0; i < NAMES; i++) {
-		if (!is_identical(&a->nodes[i].stamp, &b->nodes[i].stamp) ||
-		    memcmp(a->nodes[i].rrsets, b->nodes[i].rrsets,
-			sizeof(a->nodes[i].rrsets)) != 0)
+		if (!zone_nodes_eq(&a->nodes[i], &b->nodes[i]))
 			return false;
 	}
 	return is_identical(&a->marker, &b->marker);
@@ -671,8 +714,8 @@ zone_text(const struct zone_update *u, char text[ZONE_TEXT])
 	return text;
 }
 
-const char *
-zone_node_text(const struct zone_node *node, char text[ZONE_TEXT])
+static const char *
+node_text(const struct zone_node *node, char text[ZONE_TEXT])
 {
 	unsigned i;
 
@@ -689,4 +732,21 @@ zone_node_text(const struct zone_node *node, char text[ZONE_TEXT])
 			    world_version_s(node->stamped[i]));
 	}
 	return text;
+}
+
+void
+zone_trace(const struct zone *old, const struct zone *new, unsigned zone)
+{
+	char text[ZONE_TEXT];
+	unsigned name;
+
+	for (name = 0; name < NAMES && simulation.is_verbose; name++) {
+		if (!zone_nodes_eq(&old->nodes[name], &new->nodes[name]))
+			trace("    %c%u = %s", 'a' + zone, name,
+			    node_text(&new->nodes[name], text));
+	}
+	if (!is_identical(&old->marker, &new->marker))
+		trace("    marker %c = synced %.3f, purged %.3f%s", 'a' + zone,
+		    world_version_s(new->synced), world_version_s(new->purged),
+		    new->has_right ? ", edits" : "");
 }

@@ -58,9 +58,6 @@ struct zone_node {
 	struct zone_rrset rrsets[RRSETS];
 	struct name stamp; /* RDATA; length 0 if absent */
 	uint64_t stamped[RRSETS + 1]; /* its versions; 0 if not listed */
-	/* For the oracle, and never purged: a lower bound on the version of the
-	 * update that produced each RRset. */
-	uint64_t origin[RRSETS];
 };
 
 struct zone {
@@ -68,8 +65,6 @@ struct zone {
 	struct name marker; /* RDATA; length 0 if absent */
 	uint64_t lineage, synced, purged;
 	bool has_right; /* the marker ends with " edits" */
-	/* For the oracle: the start of the comparison that granted it. */
-	uint64_t granted_us;
 	struct zone_node nodes[NAMES];
 };
 
@@ -98,8 +93,18 @@ unsigned zone_find(const struct name *owner, unsigned *zone);
 uint64_t zone_version(const struct zone_node *node, unsigned rrset);
 /* Returns the highest version in a node's stamp, or 0. */
 uint64_t zone_newest(const struct zone_node *node);
-/* Deletes the marker, and possibly the stamps. */
-void zone_unmark(struct zone *z, bool keeps_stamps);
+/* Returns true if two nodes have the same records and the same stamp. */
+bool zone_nodes_eq(const struct zone_node *a, const struct zone_node *b);
+/* Deletes the marker, or the stamps. */
+void zone_delete_marker(struct zone *z);
+void zone_delete_stamps(struct zone *z);
+
+/* Returns true if two updates have the same prerequisites and changes. */
+bool zone_updates_eq(const struct zone_update *a, const struct zone_update *b);
+/* Returns true if u changes an RRset, or with RRSET_ANY any of the name. */
+bool zone_changes(const struct zone_update *u, unsigned name, unsigned rrset);
+/* Returns true if u changes an RRset, or requires its records. */
+bool zone_mentions(const struct zone_update *u, unsigned name, unsigned rrset);
 
 /* Writes an UPDATE, with u->op as its ID. */
 void zone_write_update(struct wr *w, const struct zone_update *u);
@@ -119,7 +124,8 @@ unsigned zone_write_answer(
 /* For traces. These return text, or a constant. */
 const char *zone_type_text(unsigned rrset);
 const char *zone_text(const struct zone_update *u, char text[ZONE_TEXT]);
-const char *zone_node_text(const struct zone_node *node, char text[ZONE_TEXT]);
+/* Traces what differs between two states of a zone. */
+void zone_trace(const struct zone *old, const struct zone *new, unsigned zone);
 
 static inline bool
 zone_rrset_eq(struct zone_rrset a, struct zone_rrset b)

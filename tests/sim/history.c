@@ -1,0 +1,171 @@
+/* SPDX-License-Identifier: ISC */
+#include "history.h"
+
+#include "support.h"
+
+struct history histories[ZONES][NAMES * RRSETS];
+
+void
+history_reset(void)
+{
+	unsigned zone, i;
+
+	for (zone = 0; zone < ZONES; zone++) {
+		for (i = 0; i < NAMES * RRSETS; i++) {
+			struct history *h = &histories[zone][i];
+
+			*h = (struct history){.zone = zone,
+			    .name = i / RRSETS,
+			    .rrset = i % RRSETS};
+			history_add(h, history_data(h, servers));
+		}
+	}
+}
+
+struct change *
+history_add(struct history *h, struct zone_rrset data)
+{
+	struct change *c = process_alloc(sizeof(*c));
+
+	*c = (struct change){.next = h->changes,
+	    .data = data,
+	    .made_us = clock_now.now_us,
+	    .if_lost = VERDICT_BROKEN};
+	return h->changes = c;
+}
+
+bool
+history_is_edited(const struct history *h, const struct server *s)
+{
+	const struct change *c;
+
+	for (c = h->changes; c != NULL; c = c->next) {
+		if ((c->op != NULL || c->editor == s) &&
+		    zone_rrset_eq(c->data, history_data(h, s)))
+			return c->editor == s;
+	}
+	return false;
+}
+
+uint64_t
+history_version(const struct history *h, const struct server *s)
+{
+	const struct zone *z = &s->zones[h->zone];
+
+	return larger(zone_version(&z->nodes[h->name], h->rrset), z->synced);
+}
+
+bool
+history_differs(const struct history *h, struct zone_rrset data)
+{
+	const struct server *s;
+
+	SERVERS_FOREACH (s, h->zone) {
+		if (!zone_rrset_eq(history_data(h, s), data))
+			return true;
+	}
+	return false;
+}
+
+bool
+history_is_behind(const struct history *h, const struct server *s)
+{
+	const struct server *other;
+
+	SERVERS_FOREACH (other, h->zone) {
+		const struct zone *z = &other->zones[h->zone];
+		uint64_t stamped = zone_version(&z->nodes[h->name], h->rrset);
+
+		if (history_version(h, s) < larger(stamped, z->purged))
+			return true;
+	}
+	return false;
+}
+
+bool
+history_lacks_update(const struct history *h, const struct server *s)
+{
+	const struct server *other;
+	const struct change *c;
+	uint64_t highest = 0;
+
+	SERVERS_FOREACH (other, h->zone)
+		highest = larger(highest,
+		    zone_version(&other->zones[h->zone].nodes[h->name], h->rrset));
+	for (c = h->changes; c != NULL; c = c->next) {
+		if (c->op != NULL && c->version == highest)
+			return history_version(h, s) < highest;
+	}
+	return false;
+}
+
+bool
+history_is_acked(const struct change *c, uint64_t before_us)
+{
+	return c->is_promised && c->op != NULL && c->op->acked_us != 0 &&
+	       c->op->acked_us < before_us;
+}
+
+/* Returns true if one change had ended when the other began. */
+static bool
+precedes(const struct change *first, const struct change *second)
+{
+	if (second->op == NULL)
+		return first->made_us < second->made_us;
+	if (history_is_acked(first, second->op->start_us))
+		return true;
+	return first->made_us + ARRIVAL_US < second->op->start_us;
+}
+
+/* Judges the survival of one change, at the expense of all later ones. */
+static enum verdict
+judge_survivor(const struct history *h, const struct change *survivor)
+{
+	enum verdict worst = survivor->if_kept;
+	const struct change *c;
+
+	for (c = h->changes; c != NULL; c = c->next) {
+		bool must_survive = c->op == NULL
+					? c->is_promised
+					: history_is_acked(c, UINT64_MAX);
+
+		if (must_survive && precedes(survivor, c) && c->if_lost > worst)
+			worst = c->if_lost;
+	}
+	return worst;
+}
+
+enum verdict
+history_judge(const struct history *h, struct zone_rrset data)
+{
+	enum verdict best = VERDICT_BROKEN;
+	const struct change *c;
+
+	for (c = h->changes; c != NULL && best != VERDICT_KEPT; c = c->next) {
+		if (zone_rrset_eq(c->data, data) && judge_survivor(h, c) < best)
+			best = judge_survivor(h, c);
+	}
+	return best;
+}
+
+const struct change *
+history_find_missing(
+    const struct history *h, struct zone_rrset data, uint64_t before_us)
+{
+	const struct change *c, *missing = NULL, *own;
+
+	for (own = h->changes; own != NULL; own = own->next) {
+		if (!zone_rrset_eq(own->data, data))
+			continue;
+		for (c = h->changes; c != NULL; c = c->next) {
+			if (history_is_acked(c, before_us) &&
+			    c->if_lost == VERDICT_BROKEN && precedes(own, c))
+				break;
+		}
+		if (c == NULL)
+			return NULL;
+		if (missing == NULL)
+			missing = c;
+	}
+	return missing;
+}

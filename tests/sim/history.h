@@ -1,0 +1,85 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * What clients and operators have written to each RRset, and the question that
+ * the oracle asks about it: may a target have these records now?
+ *
+ * It may, if some change has produced them, and no promised change began after
+ * that one had ended. Of two concurrent changes, either may win. Versions only
+ * tell which targets have a change; they never decide which one should win.
+ */
+#ifndef SIM_HISTORY_H
+#define SIM_HISTORY_H
+
+#include "client.h"
+#include "limit.h"
+#include "server.h"
+
+/* Requests that are further apart arrive in order. */
+#define ARRIVAL_US 20000
+
+/* The records that an update or an edit has left in an RRset. */
+struct change {
+	struct change *next; /* an older one */
+	struct zone_rrset data;
+	struct op *op; /* if it is a client's update */
+	const struct server *editor; /* if it is an edit */
+	uint64_t version; /* a target that has it has at least this one */
+	uint64_t base; /* the version on which an update was applied */
+	uint64_t made_us; /* on the first target */
+	/* It must survive; if it is an update, once that is acknowledged. */
+	bool is_promised;
+	bool explains_conflict; /* it is an edit, or builds on one */
+	enum verdict if_kept, if_lost; /* if a target has it, or lacks it */
+};
+
+struct history {
+	unsigned zone, name, rrset;
+	struct change *changes; /* the newest first */
+	uint64_t written_us[SERVERS]; /* when its version last rose there */
+	struct change *brought[SERVERS]; /* by a copy without a marker */
+	int unlogged[SERVERS]; /* records that sync removed, less those logged */
+	const struct process *remover[SERVERS];
+	bool is_removal_unseen; /* sync cannot have known what it removed */
+};
+
+extern struct history histories[ZONES][NAMES * RRSETS];
+
+#define RRSETS_FOREACH(h, zone) \
+	for ((h) = histories[zone]; (h) < histories[zone] + NAMES * RRSETS; \
+	     (h)++)
+#define TYPES_FOREACH(h, zone, name) \
+	for ((h) = &histories[zone][(name) * RRSETS]; \
+	     (h) < &histories[zone][((name) + 1) * RRSETS]; (h)++)
+
+/* Returns a target's records of an RRset. */
+static inline struct zone_rrset
+history_data(const struct history *h, const struct server *s)
+{
+	return s->zones[h->zone].nodes[h->name].rrsets[h->rrset];
+}
+
+/* Starts all histories from the zones of the first server. */
+void history_reset(void);
+/* Adds a change that is made now, and is not promised. */
+struct change *history_add(struct history *h, struct zone_rrset data);
+/* Returns true if a target's records come from an edit of that target. */
+bool history_is_edited(const struct history *h, const struct server *s);
+/* Returns the version up to which a target has the changes of an RRset. */
+uint64_t history_version(const struct history *h, const struct server *s);
+/* Returns true if a target has other records than these. */
+bool history_differs(const struct history *h, struct zone_rrset data);
+/* Returns true if another target has a change that this one has missed. */
+bool history_is_behind(const struct history *h, const struct server *s);
+/* Returns true if another target is ahead of this one by a client's update. */
+bool history_lacks_update(const struct history *h, const struct server *s);
+/* Returns true if a change was acknowledged to its client before a time. */
+bool history_is_acked(const struct change *c, uint64_t before_us);
+
+/* Judges whether the records lack a promised update or edit. */
+enum verdict history_judge(const struct history *h, struct zone_rrset data);
+/* Returns the newest update that was acknowledged before a time, and that the
+ * records lack although a target still has it; or NULL. */
+const struct change *history_find_missing(
+    const struct history *h, struct zone_rrset data, uint64_t before_us);
+
+#endif
