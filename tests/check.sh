@@ -199,7 +199,7 @@ step_sim_long()
 		echo "1 700"
 		echo "701 700"
 		printf -- '-f %s 1 100\n' x Px RW Wku Ezu E a s n \
-		    F Mku EiP EiM EiA EiS
+		    F Mku EiP EiM EiA EiS Giu Dku qxz
 	} | xargs -P "$jobs" -L 1 build-gcc/tests/sim/sim
 }
 

@@ -446,6 +446,7 @@ run_listed_seeds(void)
 	const struct listed_seed *s;
 
 	for (s = listed_seeds; s < listed_seeds + NELEM(listed_seeds); s++) {
+		is_all_ordinary = s->is_ordinary;
 		chosen_faults = s->faults;
 		if (!run_seeds(s->first, s->count))
 			printf("these seeds protect the rule: %s\n", s->rule);
