@@ -245,8 +245,9 @@ edit(struct server *s)
 	    (world.is_ordinary && !is_settled(name, s)))
 		return;
 	TYPES_FOREACH (h, EDITED_ZONE, name) {
-		struct zone_rrset new = {(uint8_t)(1 + below(255)), EDIT_TTL_MIN};
+		struct zone_rrset new = {.ttl_min = EDIT_TTL_MIN};
 
+		new.values = (uint8_t)(1 + below(255));
 		if (h->rrset == RRSET_CNAME) {
 			new.values = (uint8_t)(1 << below(VALUES));
 			set_rrset(s, h, is_alias ? new : none);
@@ -272,8 +273,8 @@ edit_source(void *who, uint64_t arg)
 
 /*
  * PowerDNS-Admin saves a page by making the zone equal to it, stamps included.
- * That reverts the edits since the page was loaded, which is an edit too. Clients'
- * updates since then must survive.
+ * That reverts the edits since the page was loaded, which is an edit too.
+ * Clients' updates since then must survive.
  */
 static void
 roll_back(const struct incident *in)
@@ -428,7 +429,7 @@ begin(void *incident, uint64_t arg)
 		unmark_all(synced_zone);
 		break;
 	case FAULT_SOURCE:
-		oracle_source_moved();
+		history_note_new_source();
 		daemon_choose_source(percent(80));
 		reload(d, 0);
 		break;

@@ -83,28 +83,110 @@ history_is_behind(const struct history *h, const struct server *s)
 }
 
 bool
-history_lacks_update(const struct history *h, const struct server *s)
-{
-	const struct server *other;
-	const struct change *c;
-	uint64_t highest = 0;
-
-	SERVERS_FOREACH (other, h->zone)
-		highest = larger(highest,
-		    zone_version(&other->zones[h->zone].nodes[h->name], h->rrset));
-	for (c = h->changes; c != NULL; c = c->next) {
-		if (c->op != NULL && c->version == highest)
-			return history_version(h, s) < highest;
-	}
-	return false;
-}
-
-bool
 history_is_acked(const struct change *c, uint64_t before_us)
 {
 	return c->is_promised && c->op != NULL && c->op->acked_us != 0 &&
 	       c->op->acked_us < before_us;
 }
+
+/* ---- limits */
+
+static uint64_t
+stamped_version(const struct history *h, const struct server *s)
+{
+	return zone_version(&s->zones[h->zone].nodes[h->name], h->rrset);
+}
+
+/* Returns true if some target still has a change, or a later one. */
+static bool
+has_copy(const struct history *h, const struct change *c)
+{
+	const struct server *s;
+
+	SERVERS_FOREACH (s, h->zone) {
+		uint64_t version = c->op != NULL ? history_version(h, s)
+						 : stamped_version(h, s);
+
+		if (version >= c->version && server_is_current(s, h->zone))
+			return true;
+	}
+	return false;
+}
+
+/* Returns true if nothing shows that a target's records are older than the
+ * others', so that they look like an edit. */
+static bool
+has_lost_version(const struct history *h, const struct server *s)
+{
+	const struct server *other;
+	const struct change *c;
+	bool has_marked = false;
+	uint64_t highest = 0;
+
+	SERVERS_FOREACH (other, h->zone) {
+		has_marked |= other->zones[h->zone].purged != 0;
+		highest = larger(highest, stamped_version(h, other));
+	}
+	if (s->zones[h->zone].synced == 0)
+		return history_data(h, s).values != 0 || !has_marked;
+	for (c = h->changes; c != NULL; c = c->next) {
+		if (c->op != NULL && c->version == highest &&
+		    history_version(h, s) < highest)
+			return false;
+	}
+	return server_is_current(s, h->zone) &&
+	       history_differs(h, history_data(h, s));
+}
+
+void
+history_note_damage(struct history *h, const struct server *s)
+{
+	struct change *c;
+
+	for (c = h->changes; c != NULL; c = c->next) {
+		if (!has_copy(h, c))
+			c->if_lost = LIMIT_ONLY_COPY;
+		if (c->if_kept == VERDICT_BROKEN)
+			c->if_kept = LIMIT_STRAY_EDIT;
+	}
+	h->brought[s->index] = NULL;
+	if (!has_lost_version(h, s))
+		return;
+	c = history_add(h, history_data(h, s));
+	c->if_kept = LIMIT_NO_VERSION;
+	if (s->zones[h->zone].synced == 0)
+		h->brought[s->index] = c;
+}
+
+/* The records that the target has brought may get any version until now. */
+void
+history_note_fill(const struct server *s, unsigned zone)
+{
+	struct history *h;
+
+	RRSETS_FOREACH (h, zone) {
+		if (h->brought[s->index] != NULL)
+			h->brought[s->index]->made_us = clock_now.now_us;
+	}
+}
+
+void
+history_note_new_source(void)
+{
+	struct history *h;
+	struct change *c;
+
+	RRSETS_FOREACH (h, EDITED_ZONE) {
+		for (c = h->changes; c != NULL; c = c->next) {
+			if (c->editor != NULL && history_differs(h, c->data))
+				c->if_lost = LIMIT_SOURCE_MOVED;
+			if (c->if_kept == VERDICT_BROKEN)
+				c->if_kept = LIMIT_STRAY_EDIT;
+		}
+	}
+}
+
+/* ---- verdicts */
 
 /* Returns true if one change had ended when the other began. */
 static bool

@@ -37,7 +37,7 @@ struct history {
 	struct change *changes; /* the newest first */
 	uint64_t written_us[SERVERS]; /* when its version last rose there */
 	struct change *brought[SERVERS]; /* by a copy without a marker */
-	int unlogged[SERVERS]; /* records that sync removed, less those logged */
+	int unlogged[SERVERS]; /* removed records, less those logged */
 	const struct process *remover[SERVERS];
 	bool is_removal_unseen; /* sync cannot have known what it removed */
 };
@@ -70,10 +70,14 @@ uint64_t history_version(const struct history *h, const struct server *s);
 bool history_differs(const struct history *h, struct zone_rrset data);
 /* Returns true if another target has a change that this one has missed. */
 bool history_is_behind(const struct history *h, const struct server *s);
-/* Returns true if another target is ahead of this one by a client's update. */
-bool history_lacks_update(const struct history *h, const struct server *s);
 /* Returns true if a change was acknowledged to its client before a time. */
 bool history_is_acked(const struct change *c, uint64_t before_us);
+
+/* These note the limits that an event makes possible: a target has lost data or
+ * metadata; sync writes to one without a marker; sync_edits_from changes. */
+void history_note_damage(struct history *h, const struct server *s);
+void history_note_fill(const struct server *s, unsigned zone);
+void history_note_new_source(void);
 
 /* Judges whether the records lack a promised update or edit. */
 enum verdict history_judge(const struct history *h, struct zone_rrset data);

@@ -10,7 +10,7 @@
 
 /* doc/CONSISTENCY.md refers to these IDs. */
 #define LIMITS(X) \
-	/* A write is lost if all targets that have it lose it or its stamp. */ \
+	/* A write is lost if all its copies, or their stamps, are lost. */ \
 	X(ONLY_COPY, "L1 only-copy") \
 	/* If no current target responds, an update uses outdated records. */ \
 	X(OUTDATED, "L2 outdated") \
@@ -20,7 +20,7 @@
 	X(WHOLE_NAME, "L4 whole-name") \
 	/* An edit is undone if its target has missed a write of the RRset. */ \
 	X(EDIT_BEHIND, "L5 edit-behind") \
-	/* An edit of another target may spread before the source undoes it. */ \
+	/* An edit of another target may spread before it is undone. */ \
 	X(STRAY_EDIT, "L6 stray-edit") \
 	/* An edit may be undone if the source changes before it is copied. */ \
 	X(SOURCE_MOVED, "L7 source-moved") \
@@ -28,7 +28,7 @@
 	X(NO_VERSION, "L8 no-version") \
 	/* A target that refuses an RRset stays behind, and stamps remain. */ \
 	X(REFUSED, "L9 refused") \
-	/* A name that cannot be merged is a conflict, and takes no updates. */ \
+	/* A name that cannot be merged is a conflict; its updates fail. */ \
 	X(CLASH, "L10 clash") \
 	/* A target that has lost a write is in sync until it is compared. */ \
 	X(UNNOTICED, "L11 unnoticed") \
@@ -45,8 +45,8 @@ enum verdict {
 };
 
 /*
- * Applies a verdict. Returns true if the run has to fail: the promise is broken,
- * or the faults are ordinary. Otherwise it counts a limit, once for each run.
+ * Applies a verdict. Returns true if the run has to fail: the promise is
+ * broken, or the faults are ordinary. Counts a limit once for each run.
  */
 bool limit_is_failure(enum verdict verdict);
 /* Ends a run. */

@@ -117,9 +117,23 @@ count_required(const struct op *op)
 	return count;
 }
 
-/* Returns true if nothing has been in a request's way: no recent fault, or none
- * at all on enough targets; and no other request that it has to race or await.
- */
+/* Returns true if a target has never had a fault, and has all writes of the
+ * names of an update. */
+static bool
+can_serve(const struct server *s, const struct op *op)
+{
+	const struct history *h;
+
+	RRSETS_FOREACH (h, op->update.zone) {
+		if (zone_mentions(&op->update, h->name, RRSET_ANY) &&
+		    history_is_behind(h, s))
+			return false;
+	}
+	return fault_is_steady(op->daemon, s->index, 0);
+}
+
+/* Returns true if nothing has been in a request's way: no recent fault, or
+ * enough targets that can serve it; and no request that it races or awaits. */
 static bool
 has_clear_path(const struct op *op)
 {
@@ -137,7 +151,7 @@ has_clear_path(const struct op *op)
 			return false;
 	}
 	SERVERS_FOREACH (s, op->update.zone)
-		nhealthy += fault_is_steady(op->daemon, s->index, 0);
+		nhealthy += can_serve(s, op);
 	return is_calm ||
 	       (nhealthy >= count_required(op) && op->update.nrrs > 0 &&
 		   run.marker_us < op->start_us && world.ndaemons == 1 &&
@@ -413,11 +427,8 @@ oracle_write(
 	}
 	if (u->zone == PLAIN_ZONE && op != NULL)
 		check_plain_order(c, op);
-	/* Such records get their version only now. */
-	RRSETS_FOREACH (h, u->zone) {
-		if (before->synced == 0 && h->brought[c->server->index] != NULL)
-			h->brought[c->server->index]->made_us = clock_now.now_us;
-	}
+	if (before->synced == 0)
+		history_note_fill(c->server, u->zone);
 	if (!name_eq(&after->marker, &before->marker))
 		run.marker_us = clock_now.now_us;
 	for (name = 0; name < NAMES; name++) {
@@ -489,6 +500,8 @@ oracle_edited(struct history *h, const struct server *s)
 	    !world_has(FAULT_EDITS_FROM) && !world_has(FAULT_SOURCE);
 
 	run.is_edited[h->zone][h->name] = true;
+	if (s->zones[h->zone].synced == 0)
+		h->brought[s->index] = c;
 	c->editor = s;
 	c->version = history_version(h, s) + 1;
 	c->explains_conflict = true;
@@ -506,72 +519,16 @@ oracle_edited(struct history *h, const struct server *s)
 	note_rcodes(&s->zones[h->zone], h->zone);
 }
 
-/* Returns true if some target still has a change, or a later one. */
-static bool
-has_copy(const struct history *h, const struct change *c)
-{
-	const struct server *s;
-
-	SERVERS_FOREACH (s, h->zone) {
-		const struct zone_node *node = &s->zones[h->zone].nodes[h->name];
-		uint64_t version = c->op != NULL ? history_version(h, s)
-						 : zone_version(node, h->rrset);
-
-		if (version >= c->version && server_is_current(s, h->zone))
-			return true;
-	}
-	return false;
-}
-
 void
 oracle_damaged(const struct server *s, unsigned zone)
 {
 	struct history *h;
-	struct change *c;
-	const struct server *other;
-	bool has_marked = false;
 
-	SERVERS_FOREACH (other, zone)
-		has_marked |= other->zones[zone].purged != 0;
 	run.any_damaged_us = run.damaged_us[zone][s->index] = clock_now.now_us;
 	note_rcodes(&s->zones[zone], zone);
 	RRSETS_FOREACH (h, zone) {
-		struct zone_rrset data = history_data(h, s);
-		bool is_unmarked = s->zones[zone].synced == 0;
-
 		run.changed_us[zone][h->name] = clock_now.now_us;
-		for (c = h->changes; c != NULL; c = c->next) {
-			if (!has_copy(h, c))
-				c->if_lost = LIMIT_ONLY_COPY;
-			if (c->if_kept == VERDICT_BROKEN)
-				c->if_kept = LIMIT_STRAY_EDIT;
-		}
-		h->brought[s->index] = NULL;
-		if (is_unmarked ? data.values == 0 && has_marked
-				: !server_is_current(s, zone) ||
-				      !history_differs(h, data) ||
-				      history_lacks_update(h, s))
-			continue;
-		c = history_add(h, data);
-		c->if_kept = LIMIT_NO_VERSION;
-		if (is_unmarked)
-			h->brought[s->index] = c;
-	}
-}
-
-void
-oracle_source_moved(void)
-{
-	struct history *h;
-	struct change *c;
-
-	RRSETS_FOREACH (h, EDITED_ZONE) {
-		for (c = h->changes; c != NULL; c = c->next) {
-			if (c->editor != NULL && history_differs(h, c->data))
-				c->if_lost = LIMIT_SOURCE_MOVED;
-			if (c->if_kept == VERDICT_BROKEN)
-				c->if_kept = LIMIT_STRAY_EDIT;
-		}
+		history_note_damage(h, s);
 	}
 }
 
@@ -580,7 +537,7 @@ oracle_source_moved(void)
 static bool
 is_in_sync(const struct daemon *d, unsigned zone, const struct server *s)
 {
-	return daemon_has_target(d, s->index) &&
+	return zone != PLAIN_ZONE && daemon_has_target(d, s->index) &&
 	       sync_status_state(daemon_status(d, zone, s->index)) ==
 		   SYNC_IN_SYNC;
 }
@@ -635,7 +592,7 @@ oracle_status(void)
 			continue;
 		for (zone = 0; zone < world.nzones; zone++) {
 			SERVERS_FOREACH (s, zone) {
-				if (zone != PLAIN_ZONE && is_in_sync(d, zone, s))
+				if (is_in_sync(d, zone, s))
 					check_in_sync(d, zone, s);
 			}
 		}
@@ -686,7 +643,9 @@ check_race(const struct history *h)
 	const struct change *a, *b;
 
 	for (a = h->changes; a != NULL; a = a->next) {
-		for (b = a->next; b != NULL && is_acked_promptly(a); b = b->next) {
+		if (!is_acked_promptly(a))
+			continue;
+		for (b = a->next; b != NULL; b = b->next) {
 			if (a->op != b->op && is_acked_promptly(b) &&
 			    a->base < b->version && b->base < a->version)
 				check(VERDICT_BROKEN, h, servers,
@@ -735,7 +694,8 @@ check_final_status(const struct daemon *d, unsigned zone, bool differs)
 		if (status->pass_us < d->compare_us)
 			fail("no comparison on request: mux %u", d->index);
 		is_reported |= state != SYNC_IN_SYNC;
-		if (state == SYNC_IN_SYNC || (state == SYNC_CONFLICT && differs))
+		if (state == SYNC_IN_SYNC ||
+		    (state == SYNC_CONFLICT && differs))
 			verdict = VERDICT_KEPT;
 		else if (state == SYNC_FAILED && s->rejected_name != APEX)
 			verdict = LIMIT_REFUSED;
@@ -743,8 +703,9 @@ check_final_status(const struct daemon *d, unsigned zone, bool differs)
 			 world_has(FAULT_NETWORK) && world_has(FAULT_LATE))
 			verdict = LIMIT_SLOW_UDP;
 		if (limit_is_failure(verdict))
-			fail("mux %u, zone %c, target %u: state %d %s", d->index,
-			    'a' + zone, s->index, (int)state, status->reason);
+			fail("mux %u, zone %c, target %u: state %d %s",
+			    d->index, 'a' + zone, s->index, (int)state,
+			    status->reason);
 	}
 	if (differs && !is_reported)
 		fail("a conflict is not reported: mux %u, zone %c", d->index,
@@ -771,8 +732,9 @@ oracle_converged(void)
 		SERVERS_FOREACH (s, zone) {
 			bool is_source = daemon_all_name(s->index, zone);
 
-			if (!differs && (!server_is_current(s, zone) ||
-					    s->zones[zone].has_right != is_source))
+			if (!differs &&
+			    (!server_is_current(s, zone) ||
+				s->zones[zone].has_right != is_source))
 				fail("a wrong marker: zone %c, target %u",
 				    'a' + zone, s->index);
 		}

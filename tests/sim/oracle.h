@@ -14,8 +14,8 @@
  * 5. Every request ends, with an RCODE that a target would give it.
  *
  * Besides: a plain zone gets clients' updates only, in order per name; a worker
- * that is not killed logs the records that it knows it has removed; sync becomes
- * quiet, and purges its stamps.
+ * that is not killed logs the records that it knows it has removed; sync
+ * becomes quiet, and purges its stamps.
  */
 #ifndef SIM_ORACLE_H
 #define SIM_ORACLE_H
@@ -51,8 +51,6 @@ void oracle_log(const char *line);
 void oracle_edited(struct history *h, const struct server *s);
 /* A target's zone has lost data or metadata, as by a restore. */
 void oracle_damaged(const struct server *s, unsigned zone);
-/* sync_edits_from is about to change. */
-void oracle_source_moved(void);
 
 /* The periodic check, and the one after all faults have ended. */
 void oracle_status(void);

@@ -17,11 +17,11 @@ static const struct listed_seed {
 } listed_seeds[] = {
     {false, "x", 1, 8, "a client's update has guards"},
     {false, "qxz", 1, 8, "a repair has guards"},
-    {false, "x", 36, 6, "an update waits for a target that is about to catch up"},
+    {false, "x", 36, 6, "an update waits for another mux's update"},
     {false, "u", 9, 6, "a missed update ends \"in sync\""},
     {false, "quk", 108, 1, "an update fails if the mux knows a higher version"},
     {true, "E", 19, 1, "an update is refused if the holders disagree"},
-    {true, "Gi", 10, 6, "a verified source that lacks an edit was edited again"},
+    {true, "Gi", 10, 6, "a source that lacks an edit was edited again"},
 };
 
 #endif

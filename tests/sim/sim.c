@@ -6,7 +6,7 @@
  *
  *   sim [-o] [-f FAULTS] SEED           one run, with a trace
  *   sim [-o] [-f FAULTS] FIRST COUNT    many
- *   sim                                 the first SIM_RUNS, and those of seeds.h
+ *   sim                                 the first SIM_RUNS, and seeds.h
  *
  * One seed in ORDINARY_SHARE has ordinary faults; with -o, all have. With -f,
  * the faults are these; with both, the ordinary ones are chosen from them.
@@ -478,7 +478,8 @@ main(int argc, char *argv[])
 	make_keys();
 	if (argc > optind)
 		run_seeds(strtoull(argv[optind], NULL, 10),
-		    argc > optind + 1 ? strtoull(argv[optind + 1], NULL, 10) : 1);
+		    argc > optind + 1 ? strtoull(argv[optind + 1], NULL, 10)
+				      : 1);
 	else
 		run_seeds(1, runs != NULL ? strtoull(runs, NULL, 10) : 200);
 	if (argc == 1)

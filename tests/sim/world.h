@@ -14,7 +14,7 @@
 
 #define SECOND UINT64_C(1000000)
 #define WALL_START_MS UINT64_C(1700000000000)
-/* settings.h shortens KEEP. It must exceed the TSIG fudge plus the clock skew. */
+/* KEEP (settings.h) must exceed the TSIG fudge plus the clock skew. */
 #define KEEP_US (SYNC_KEEP_MS * UINT64_C(1000))
 #define FUDGE_S (SYNC_KEEP_MS / 2000)
 #define SKEW_MAX_MS 5000

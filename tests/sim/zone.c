@@ -431,8 +431,9 @@ zone_mentions(const struct zone_update *u, unsigned name, unsigned rrset)
 	const struct zone_rr *rr;
 
 	for (rr = u->rrs; rr < u->rrs + u->nprereqs; rr++) {
-		if (rr->name == name && rr->rrset == rrset &&
-		    rr->class == CLASS_IN)
+		bool is_required = rr->rrset == rrset && rr->class == CLASS_IN;
+
+		if (rr->name == name && (is_required || rrset == RRSET_ANY))
 			return true;
 	}
 	return zone_changes(u, name, rrset);

@@ -103,7 +103,7 @@ void zone_delete_stamps(struct zone *z);
 bool zone_updates_eq(const struct zone_update *a, const struct zone_update *b);
 /* Returns true if u changes an RRset, or with RRSET_ANY any of the name. */
 bool zone_changes(const struct zone_update *u, unsigned name, unsigned rrset);
-/* Returns true if u changes an RRset, or requires its records. */
+/* The same, or if u requires its records; with RRSET_ANY, any prerequisite. */
 bool zone_mentions(const struct zone_update *u, unsigned name, unsigned rrset);
 
 /* Writes an UPDATE, with u->op as its ID. */
