@@ -217,9 +217,9 @@ static struct txn_step
 evaluate_dry_runs(const struct txn *x, unsigned required)
 {
 	const struct outcome *results = x->dry_runs;
-	uint32_t accepted =
-	    aggregate_in_class(results, x->holders, OUTCOME_APPLIED);
 	uint32_t cached = x->guards_failed & x->unchanged;
+	uint32_t accepted =
+	    aggregate_in_class(results, x->holders & ~cached, OUTCOME_APPLIED);
 	uint32_t rejected = aggregate_in_class(
 	    results, x->holders & ~cached, OUTCOME_PREREQUISITE);
 	uint32_t failed =
@@ -228,11 +228,14 @@ evaluate_dry_runs(const struct txn *x, unsigned required)
 	uint32_t source = find_edit_source(x);
 	bool is_disputed = rejected != 0 && accepted != 0;
 
-	/* A rejection counts only if it is about the versions that were read.
+	/* A dry run counts only if it is about the versions that were read.
 	 * A restored PowerDNS, for one, still answers queries from its cache.
 	 */
 	if (is_disputed && x->suspects == 0)
-		return step(TXN_READ, rejected);
+		return step(TXN_READ, rejected | accepted);
+	/* Only a later read tells a cache from a concurrent write. */
+	if ((x->suspects & x->guards_failed) != 0)
+		return step(TXN_READ, 0);
 	if ((rejected & source) != 0)
 		return step(TXN_REJECTED, source);
 	if (rejected != 0 && !is_disputed)
@@ -241,9 +244,6 @@ evaluate_dry_runs(const struct txn *x, unsigned required)
 	 * which the other holder rejects, and so on without end. */
 	if (is_disputed && (accepted & source) == 0)
 		return step(TXN_CONFLICT, 0);
-	/* Only a later read tells a cache from a concurrent write. */
-	if ((x->suspects & x->guards_failed) != 0)
-		return step(TXN_READ, 0);
 	if (failed != 0 && !has_quorum(x->holders & ~failed, required))
 		return step(TXN_AGGREGATE, 0);
 	if (x->attempts == TXN_ATTEMPTS_MAX)
@@ -399,7 +399,7 @@ txn_build_dry_run(
 void
 txn_store_dry_run(struct txn *x, size_t target, const struct outcome *outcome)
 {
-	/* A suspect's rejection stands unless its guards fail. */
+	/* A suspect's first result stands unless its guards fail. */
 	if (!targets_contain(x->suspects, target)) {
 		x->dry_runs[target] = *outcome;
 	} else if (outcome->class == OUTCOME_PREREQUISITE) {

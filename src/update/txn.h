@@ -37,12 +37,12 @@ struct txn {
 	const struct request *req;
 	struct txn_name *names;
 	unsigned nnames;
-	/* Targets that rejected a dry run which other holders accepted. For one
-	 * read, their dry run tests only the guards. The caller sets this. */
+	/* Holders that disagreed about the prerequisites. For one read, their
+	 * dry run tests only the guards. The caller sets this. */
 	uint32_t suspects;
 	/* Of the present and former suspects: those whose guards have failed,
 	 * and those whose marker and stamps have read the same ever since the
-	 * rejection. A target in both sets answers queries from a cache. */
+	 * dispute. A target in both sets answers queries from a cache. */
 	uint32_t guards_failed, unchanged;
 	unsigned attempts; /* number of versions chosen */
 	uint64_t version; /* version chosen for the last attempt; 0: none */

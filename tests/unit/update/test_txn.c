@@ -203,7 +203,7 @@ test_step_after_a_read(void **state)
 		.dry_runs = "++"},
 	    {"rejected", {TXN_REJECTED, 3}, {.required = 1}, 3, 3,
 		.dry_runs = "yy"},
-	    {"holders disagree", {TXN_READ, 1}, {.required = 1}, 3, 3,
+	    {"holders disagree", {TXN_READ, 3}, {.required = 1}, 3, 3,
 		.dry_runs = "y+"},
 	    {"they disagree again", {TXN_CONFLICT, 0}, {.required = 1}, 3, 3,
 		.dry_runs = "y+", .is_reread = true},
@@ -317,13 +317,19 @@ read_with_dry_runs(const struct marker *first, const char *dry_runs)
 
 /* A restored PowerDNS answers queries from its cache. */
 static void
-test_rejection_is_ignored_if_queries_are_cached(void **state)
+test_dry_run_is_ignored_if_queries_are_cached(void **state)
 {
 	(void)state;
 	begin();
 	assert_int_equal(read_with_dry_runs(&current, "y+").action, TXN_READ);
 	assert_int_equal(read_with_dry_runs(&current, "n+").action, TXN_READ);
 	assert_int_equal(read_with_dry_runs(&current, "y+").action, TXN_WRITE);
+
+	begin();
+	assert_int_equal(read_with_dry_runs(&current, "+n").action, TXN_READ);
+	assert_int_equal(read_with_dry_runs(&current, "n+").action, TXN_READ);
+	assert_int_equal(
+	    read_with_dry_runs(&current, "+n").action, TXN_REJECTED);
 }
 
 /* The guards also fail if a pass writes the marker during a read. */
@@ -531,7 +537,7 @@ main(void)
 	    cmocka_unit_test(test_disabled_target_is_not_awaited),
 	    cmocka_unit_test(test_step_after_a_read),
 	    cmocka_unit_test(test_rejection_stands_unless_guards_fail),
-	    cmocka_unit_test(test_rejection_is_ignored_if_queries_are_cached),
+	    cmocka_unit_test(test_dry_run_is_ignored_if_queries_are_cached),
 	    cmocka_unit_test(test_rejection_stands_if_the_marker_has_changed),
 	    cmocka_unit_test(test_step_after_a_write),
 	    cmocka_unit_test(test_types_that_get_the_version),
