@@ -229,11 +229,12 @@ class Mux:
     def ctl_command(self, *words, user=None):
         """Returns the command line of ddns-muxctl. Another user runs a copy,
         because the build directory may be out of that user's reach."""
-        program = CTL if user is None else self.directory / "ddns-muxctl"
+        built = pathlib.Path(self.binary).with_name("ddns-muxctl")
+        program = built if user is None else self.directory / "ddns-muxctl"
         if user is not None and not program.exists():
             # A child that inherited the file open for writing would cause
             # ETXTBSY, so this process does not write it.
-            subprocess.run(["install", "-m", "755", CTL, program], check=True)
+            subprocess.run(["install", "-m", "755", built, program], check=True)
         return [program, "-s", self.socket, *words]
 
     def ctl(self, *words, status=0, is_settled=True, **kwargs):

@@ -93,17 +93,39 @@ class ApiPowerDNS(PowerDNS):
         f"api=yes\napi-key=test\nwebserver-address={ADMIN_HOST}\n"
         "webserver-port={port}\nwebserver-allow-from=127.0.0.0/8\n")
 
-    def patch(self, name, rtype, *rdatas):
-        """Replaces an RRset through the HTTP API; no rdatas deletes it."""
-        rrset = {"name": f"{name}.{FORWARD}", "type": rtype, "ttl": 3600,
-                 "changetype": "REPLACE" if rdatas else "DELETE",
-                 "records": [{"content": rdata} for rdata in rdatas]}
+    def call(self, method, **body):
         with contextlib.closing(http.client.HTTPConnection(
                 ADMIN_HOST, self.port, TIMEOUT_S)) as api:
-            api.request("PATCH", f"/api/v1/servers/localhost/zones/{FORWARD}",
-                        json.dumps({"rrsets": [rrset]}), {"X-API-Key": "test"})
+            api.request(method, f"/api/v1/servers/localhost/zones/{FORWARD}",
+                        json.dumps(body), {"X-API-Key": "test"})
             response = api.getresponse()
-            assert response.status == 204, response.read()
+            text = response.read()
+        assert response.status in (200, 204), text
+        return text
+
+    def read(self):
+        """The zone without its SOA, as {(owner, type): (TTL, rdatas)}."""
+        return {(rrset["name"], rrset["type"]):
+                (rrset["ttl"], {rr["content"] for rr in rrset["records"]})
+                for rrset in json.loads(self.call("GET"))["rrsets"]
+                if rrset["type"] != "SOA"}
+
+    def write(self, rrsets):
+        """Replaces RRsets, in the form of read(); no rdatas deletes one."""
+        self.call("PATCH", rrsets=[
+            {"name": owner, "type": rtype, "ttl": ttl,
+             "changetype": "REPLACE" if rdatas else "DELETE",
+             "records": [{"content": rdata} for rdata in rdatas]}
+            for (owner, rtype), (ttl, rdatas) in rrsets.items()])
+
+    def patch(self, name, rtype, *rdatas):
+        self.write({(f"{name}.{FORWARD}", rtype): (3600, rdatas)})
+
+    def save(self, page):
+        """Makes the zone equal to an earlier read(), as PowerDNS-Admin does."""
+        current = self.read()
+        self.write({key: page.get(key, (0, ())) for key in {*current, *page}
+                    if current.get(key) != page.get(key)})
 
 
 class SignedPowerDNS(PowerDNS):
@@ -328,6 +350,15 @@ class Daemon(mux.Mux):
             yield
             self.reload()
 
+    @contextlib.contextmanager
+    def without_transfers(self, *stalled):
+        """Holds back the transfers from these servers, and so any pass."""
+        for server in stalled:
+            self.links[server].transfer_gate.clear()
+        yield
+        for server in stalled:
+            self.links[server].transfer_gate.set()
+
     def send(self, *lines, zone=FORWARD, key=CLIENT_KEY):
         """Returns the RCODE; see servers.make_update()."""
         return send_update(self.tcp[1], key, lines, zone)
@@ -441,6 +472,19 @@ class Rig:
         daemon = self.daemon(**settings)
         daemon.wait()
         return daemon, *self.servers
+
+    def quick_start(self, *kinds, records=STATIC, **settings):
+        """start() with README's settings, and so with the first server as the
+        source of edits."""
+        for kind in kinds:
+            self.add(kind, records)
+        return self.start(**{**QUICK_START, **settings},
+                          sync_edits_from=self.servers[0].name)
+
+    def edit(self, source, *lines, zone=FORWARD):
+        """A direct edit that is expected to reach all servers."""
+        for server in source, self.control:
+            server.edit(*lines, zone=zone)
 
     def converge(self, *daemons, zone=FORWARD):
         """All targets get the control's data before any command is run."""

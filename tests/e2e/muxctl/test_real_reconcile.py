@@ -271,7 +271,7 @@ def test_daemon_verifies_at_once(make_site):
     for name in site.servers:
         site.servers[name].add_record("a", "A", "192.0.2.1", site.zone)
         if name == "pdns":
-            site.expect("differs")
+            site.expect("is on pdns but not on pdns2")
     assert site.sync("pdns").stdout == VERIFIED
     wait_until(lambda: site.status()["state"] == "OK", TIMEOUT_S, "in sync")
 

@@ -162,7 +162,7 @@ def test_record_that_exceeds_a_column_affects_only_its_name(rig, kind):
 
 
 def resolve_ignored_deletion(daemon, lmdb, healthy):
-    daemon.wait_problem(lmdb, "pc.example.org. differs")
+    daemon.wait_problem(lmdb, f"pc.example.org. is on {lmdb.name} but not")
     daemon.wait_state(lmdb, "conflict")
     assert data(healthy) == data(daemon.rig.control) != data(lmdb)
     daemon.sync_from(healthy)
@@ -183,7 +183,8 @@ def test_lmdb_does_not_bring_a_deleted_name_back(rig):
     daemon.links[lmdb].transfer_gate.clear()
     daemon.update(*claim("pc", "one"))
     daemon.update(*release("pc", "one"))
-    daemon.update(*renew("pc", "one"), rcode="NXDOMAIN")
+    assert daemon.send(*renew("pc", "one")) == (
+        "NXDOMAIN" if IS_LMDB_SUPPORTED else "REFUSED")
     daemon.links[lmdb].transfer_gate.set()
     if not IS_LMDB_SUPPORTED:
         resolve_ignored_deletion(daemon, lmdb, healthy)

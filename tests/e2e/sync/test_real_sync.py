@@ -10,9 +10,9 @@ import pytest
 
 from client import TIMEOUT_S
 from servers import FORWARD, make_update
-from sync_rig import (CHILD, CLIENT_KEY, DAY_S, KINDS, STATIC, claim, data,
-                      eventually, fixture_rig, marker, release, renew, stamp,
-                      stamp_owner, stamps)
+from sync_rig import (CHILD, CLIENT_KEY, DAY_S, KINDS, QUICK_START, STATIC,
+                      claim, data, eventually, fixture_rig, marker, release,
+                      renew, stamp, stamp_owner, stamps)
 
 assert fixture_rig
 SIGNED = ("signed-pdns", "signed-bind", "signed-knot")
@@ -77,6 +77,17 @@ def test_every_kind_of_missed_change_is_handed_off(rig):
         for lines in CHANGES:
             daemon.update(*lines)
     rig.converge(daemon)
+
+
+def test_cname_that_follows_a_deletion_is_handed_off_to_signed_knot(rig):
+    """Knot ignores the CNAME if it applies both updates in one step."""
+    daemon, _, knot = rig.start("pdns", "signed-knot", **QUICK_START)
+    daemon.update("add host 60 A 192.0.2.1")
+    daemon.wait()
+    with knot.stopped():
+        daemon.update("delete host A")
+        daemon.update("add host 60 CNAME www")
+    rig.verify(daemon)
 
 
 @pytest.mark.parametrize("kinds", [SIGNED, ("inline-bind",) * 2],

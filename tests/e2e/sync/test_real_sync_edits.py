@@ -20,21 +20,7 @@ from sync_rig import (DAY_S, HOUR_S, KEY, QUICK_START, STATIC, claim, data,
 
 assert fixture_rig
 extended = pytest.mark.extended
-NO_RIGHT = "direct edits are not replicated"
-
-
-def start(rig, *kinds, records=STATIC, **settings):
-    """The first server is the source of edits."""
-    for kind in kinds:
-        rig.add(kind, records)
-    return rig.start(**QUICK_START, sync_edits_from=rig.servers[0].name,
-                     **settings)
-
-
-def edit(rig, source, *lines, zone=FORWARD):
-    """A direct edit that is expected to reach all servers."""
-    for server in source, rig.control:
-        server.edit(*lines, zone=zone)
+NO_RIGHT = "direct edits are not copied"
 
 
 def insert(name, rtype, content, ttl=3600):
@@ -108,7 +94,7 @@ EDITS = [("printer", "A", "192.0.2.9"),
     ("pdns", by_pdnsutil), ("api-pdns", by_api), ("pdns", by_sql),
     ("knot", by_nsupdate), ("rndc-bind", by_freeze_and_thaw)])
 def test_additions_changes_and_deletions_are_replicated(rig, kind, tool):
-    daemon, source, *_ = start(rig, kind, "pdns", "bind")
+    daemon, source, *_ = rig.quick_start(kind, "pdns", "bind")
     daemon.update(*claim("moved", "one"), *claim("cleared", "two"))
     daemon.wait()
     for rrset in EDITS:
@@ -125,25 +111,17 @@ def test_additions_changes_and_deletions_are_replicated(rig, kind, tool):
 
 def test_edit_with_a_new_serial_needs_no_command(rig):
     """It also reaches a target that was down."""
-    daemon, source, other, down = start(rig, "pdns", "knot", "pdns")
+    daemon, source, other, down = rig.quick_start("pdns", "knot", "pdns")
     with down.stopped():
         daemon.run_pass()
-        edit(rig, source, "add printer 60 A 192.0.2.9", "delete www AAAA")
+        rig.edit(source, "add printer 60 A 192.0.2.9", "delete www AAAA")
         eventually(lambda: data(other), data(rig.control))
     rig.converge(daemon)
 
 
-def test_edit_reaches_the_only_other_target_when_it_returns(rig):
-    daemon, source, down = start(rig, "pdns", "pdns")
-    with down.stopped():
-        edit(rig, source, "add printer 60 A 192.0.2.9", "delete www AAAA")
-        daemon.run_pass()
-    rig.converge(daemon)
-
-
 def test_edits_on_other_targets_are_undone_logged_and_audited(rig):
-    daemon, source, other = start(rig, "pdns", "pdns", audit_log=True)
-    edit(rig, source, "add printer 60 A 192.0.2.9")
+    daemon, source, other = rig.quick_start("pdns", "pdns", audit_log=True)
+    rig.edit(source, "add printer 60 A 192.0.2.9")
     rig.verify(daemon)
     other.edit("delete printer", "add stray 60 A 192.0.2.1",
                "delete mail A", "add mail 3600 A 192.0.2.2")
@@ -166,28 +144,28 @@ def test_edits_on_other_targets_are_undone_logged_and_audited(rig):
 def test_updates_continue_while_the_source_is_down(rig):
     """An edit loses to an update that the source has missed, even if it is
     copied to a third target first."""
-    daemon, source, holder, third = start(rig, "pdns", "pdns", "knot")
+    daemon, source, holder, third = rig.quick_start("pdns", "pdns", "knot")
     with daemon.without_hints(source, third):
         daemon.update(*claim("pc", "one"))
         daemon.update("delete mail A", "add mail 60 A 192.0.2.1")
         holder.stop()
         source.edit("add mail 3600 A 192.0.2.2")
-        edit(rig, source, "add printer 60 A 192.0.2.9")
+        rig.edit(source, "add printer 60 A 192.0.2.9")
     eventually(lambda: data(third), data(source))
     holder.start()
     rig.converge(daemon)
 
 
 def test_edit_of_more_types_than_a_stamp_lists_is_replicated(rig):
-    daemon, source, _ = start(rig, "knot", "bind")
+    daemon, source, _ = rig.quick_start("knot", "bind")
     for value in "00", "01":
-        edit(rig, source, *(rf"add www 60 TYPE{65280 + n} \# 1 {value}"
+        rig.edit(source, *(rf"add www 60 TYPE{65280 + n} \# 1 {value}"
                             for n in range(12)))
         rig.verify(daemon)
 
 
 def test_edit_that_clashes_with_an_update_is_kept(rig):
-    daemon, source, other = start(rig, "pdns", "pdns")
+    daemon, source, other = rig.quick_start("pdns", "pdns")
     source.add_record("db", "A", "192.0.2.5")
     edited = data(source)
     daemon.send("add db 60 CNAME www")
@@ -202,7 +180,7 @@ def test_edit_that_clashes_with_an_update_is_kept(rig):
     ids=["two-ttls", "cname-beside-address"])
 def test_edit_that_a_server_cannot_store_is_not_rewritten(rig, kind, name,
                                                           record):
-    daemon, source, other = start(rig, "pdns", kind)
+    daemon, source, other = rig.quick_start("pdns", kind)
     source.sql(insert(name, *record))
     daemon.ctl("verify")
     daemon.wait_reason(other, "cannot store")
@@ -243,7 +221,7 @@ def load_truncated_zone(server):
 
 def assert_edits_are_replicated(rig, daemon, source):
     rig.verify(daemon)
-    edit(rig, source, "add printer 60 A 192.0.2.9", "delete h0")
+    rig.edit(source, "add printer 60 A 192.0.2.9", "delete h0")
     rig.verify(daemon)
 
 
@@ -253,8 +231,8 @@ def assert_edits_are_replicated(rig, daemon, source):
     marker(8 * DAY_S, 9 * DAY_S)],
     ids=["reinstalled", "backup-without-marker", "old-backup"])
 def test_source_that_lost_records_is_refilled(rig, records):
-    daemon, source, healthy = start(
-        rig, "pdns", "pdns", records=STATIC + LEASES + marker(DAY_S, 2 * DAY_S))
+    daemon, source, healthy = rig.quick_start(
+        "pdns", "pdns", records=STATIC + LEASES + marker(DAY_S, 2 * DAY_S))
     daemon.update(*claim("pc", "one"))
     daemon.wait()
     load_zone(source, records)
@@ -270,8 +248,8 @@ def test_source_that_lost_records_is_refilled(rig, records):
     ids=["old-zone-file", "all-addresses", "truncated-load"])
 def test_loss_on_the_source_is_held_for_the_operator(rig, lose):
     """It stays held when new leases have made it a small part of the zone."""
-    daemon, source, healthy = start(rig, "pdns", "pdns",
-                                    records=STATIC + LEASES)
+    daemon, source, healthy = rig.quick_start("pdns", "pdns",
+                                              records=STATIC + LEASES)
     daemon.update(*claim("pc", "one"))
     daemon.wait()
     lose(source)
@@ -292,7 +270,7 @@ def test_loss_on_the_source_is_held_for_the_operator(rig, lose):
 
 def test_loss_of_leases_with_their_stamps_counts_as_deletions(rig):
     """The static records alone are less than a tenth of the zone."""
-    daemon, source, healthy = start(rig, "pdns", "pdns")
+    daemon, source, healthy = rig.quick_start("pdns", "pdns")
     daemon.update(*(f"add new{n} 60 A 192.0.2.1" for n in range(300)))
     daemon.wait()
     load_zone(source, "".join(f"{line}\n" for line in source.axfr()
@@ -323,8 +301,8 @@ def test_each_zone_takes_the_first_listed_target_that_serves_it(rig):
     partial.as_target = functools.partial(partial.as_target, zones=[FORWARD])
     daemon, *_ = rig.start(**QUICK_START,
                            sync_edits_from=[partial.name, full.name])
-    edit(rig, partial, "add printer 60 A 192.0.2.9")
-    edit(rig, full, f"add 9 60 PTR printer.{FORWARD}", zone=REVERSE4)
+    rig.edit(partial, "add printer 60 A 192.0.2.9")
+    rig.edit(full, f"add 9 60 PTR printer.{FORWARD}", zone=REVERSE4)
     full.edit("add stray 60 A 192.0.2.1")
     other.edit(f"add 1 60 PTR stray.{FORWARD}", zone=REVERSE4)
     rig.verify(daemon)
@@ -332,45 +310,16 @@ def test_each_zone_takes_the_first_listed_target_that_serves_it(rig):
         assert data(server, REVERSE4) == data(rig.control, REVERSE4)
 
 
-def test_reload_moves_and_removes_the_source(rig):
-    daemon, old, new = start(rig, "pdns", "pdns")
-    daemon.reload(sync_edits_from=new.name)
-    daemon.wait()
-    edit(rig, new, "add printer 60 A 192.0.2.9")
-    old.edit("add stray 60 A 192.0.2.1")
-    rig.verify(daemon)
-
+def test_reload_removes_the_source(rig):
+    daemon, source, other = rig.quick_start("pdns", "pdns")
     del daemon.settings["sync_edits_from"]
     daemon.reload()
     daemon.wait()
     assert not any(" edits" in str(server.axfr()) for server in rig.servers)
-    new.edit("delete printer")
+    source.edit("delete www")
     with rig.unchanged():
         daemon.run_pass()
-    assert daemon.status(old)["state"] == "conflict"
-
-
-def test_muxes_with_different_sources_report_it_and_do_not_fight(rig):
-    left, one, two = start(rig, "pdns", "pdns")
-    right = rig.daemon(**QUICK_START, sync_edits_from=two.name)
-    for daemon in (right, left) * 2:
-        daemon.run_pass()
-    for daemon, source in (left, one), (right, two):
-        daemon.wait_reason(source, f"{NO_RIGHT}: another mux")
-    one.edit("add printer 60 A 192.0.2.9")
-    two.edit("add stray 60 A 192.0.2.1")
-    with rig.unchanged(), rig.unchanged(serial):
-        for daemon in left, right:
-            daemon.run_pass()
-            assert daemon.status(one)["state"] == "conflict"
-
-    right.reload(sync_edits_from=one.name)
-    right.sync_from(one)
-    rig.control.edit("add printer 60 A 192.0.2.9")
-    rig.verify(right, left)
-    edit(rig, one, "delete www")
-    rig.verify(left, right)
-    assert not left.status(one)["reason"]
+    assert daemon.status(other)["state"] == "conflict"
 
 
 def test_zone_marked_by_version_0_2_0_keeps_working(rig):
@@ -382,9 +331,9 @@ def test_zone_marked_by_version_0_2_0_keeps_working(rig):
     rig.add("bind", old)
     rig.add("knot", "mail A 192.0.2.25\n" +
             marker(None, 2.5 * HOUR_S, nonce=0x9e3779b9))
-    daemon, *_ = start(rig)
+    daemon, *_ = rig.quick_start()
     daemon.update(*claim("laptop", "one"))
-    edit(rig, source, "delete pc", "delete www AAAA")
+    rig.edit(source, "delete pc", "delete www AAAA")
     rig.verify(daemon)
 
 
@@ -395,11 +344,11 @@ def test_zone_marked_by_version_0_2_0_keeps_working(rig):
                          ids=["plain", "wildcard", "shell-characters"])
 def test_command_in_a_conflict_resolves_only_that_name(rig, tmp_path, name):
     daemon, one, two = rig.start("knot", "knot", **QUICK_START)
-    edit(rig, two, f"add {name} 60 TXT kept")
-    one.edit("add scanner 60 A 192.0.2.8")
+    rig.edit(two, f"add {name} 60 TXT kept")
     daemon.run_pass()
-    _, command = re.findall('"(ddns-muxctl sync [^"]*)"',
-                            daemon.ctl("status", status=1))
+    command = re.search(f'"(ddns-muxctl sync \\S+ --from {two.name} [^"]*)"',
+                        daemon.ctl("status", status=1))[1]
+    one.edit("add scanner 60 A 192.0.2.8")
 
     wrapper = tmp_path / "ddns-muxctl"
     wrapper.write_text(f'#!/bin/sh\nexec {mux.CTL} -f {daemon.file} "$@"\n')

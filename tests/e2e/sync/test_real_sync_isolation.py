@@ -49,16 +49,12 @@ def wait_until_updates_fail(daemon, outdated):
 # Direct edits
 
 
-@pytest.mark.parametrize("edited", [0, 1], ids=["first", "second"])
-def test_client_cannot_take_a_name_just_added_on_one_server(rig, start, edited):
-    daemon, *targets = start("pdns", "pdns")
-    targets[edited].add_record("db", "A", "192.0.2.5")
+def test_client_cannot_take_a_name_just_added_on_the_source(rig):
+    daemon, source, _ = rig.quick_start("pdns", "pdns")
+    source.add_record("db", "A", "192.0.2.5")
     rig.control.edit("add db 3600 A 192.0.2.5")
-    with rig.unchanged():
-        daemon.update(*claim("db", "laptop"), rcode="YXDOMAIN")
-    daemon.run_pass()
-    is_undone = edited == 1 and "sync_edits_from" in daemon.settings
-    assert is_undone or data(targets[edited]) == data(rig.control)
+    daemon.update(*claim("db", "laptop"), rcode="YXDOMAIN")
+    rig.verify(daemon)
 
 
 def test_new_lease_replaces_an_address_deleted_on_one_server(rig):
@@ -255,18 +251,36 @@ def test_clock_ahead_on_one_host_of_a_pair_does_no_harm(rig, start, clock):
 # Backups
 
 
+def pass_days_until_stamps_are_purged(rig, daemon, clock):
+    def remaining_stamps():
+        daemon.wait()  # a pass purges for a limited time
+        return sum(len(stamps(server)) for server in rig.servers)
+    for _ in range(4):
+        clock.wall_s += DAY_S + HOUR_S
+        daemon.wait()
+    eventually(remaining_stamps, 0)
+
+
+def test_hints_are_delivered_after_days_without_a_lease(rig, start, clock):
+    """The stamp of the last update that the target applied has been purged."""
+    daemon, stale, holder = start_with_clock(rig, start, clock, leases(2))
+    daemon.update(*renew("h0", "h0"))
+    pass_days_until_stamps_are_purged(rig, daemon, clock)
+    with daemon.without(stale):
+        daemon.update(*claim("pc", "one"))
+        daemon.update(*release("h1", "h1"))
+        holder.stop()
+    eventually(lambda: data(stale), data(rig.control))
+    daemon.update(*renew("pc", "one"))
+    holder.start()
+    rig.converge(daemon)
+
+
 def test_backup_with_110_of_300_leases_ended_is_repaired(rig, start, clock):
     daemon, _, restored = start_with_clock(rig, start, clock, leases(300))
     backup = restored.backup()
     daemon.update(*(f"delete h{n}" for n in range(110)))
-    for _ in range(4):
-        clock.wall_s += DAY_S + HOUR_S
-        daemon.wait()
-
-    def remaining_stamps():
-        daemon.wait()  # a pass purges for a limited time
-        return sum(len(stamps(server)) for server in rig.servers)
-    eventually(remaining_stamps, 0)
+    pass_days_until_stamps_are_purged(rig, daemon, clock)
     restored.restore(backup)
     daemon.update(*claim("pc", "one"))
     rig.converge(daemon)

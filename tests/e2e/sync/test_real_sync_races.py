@@ -4,7 +4,7 @@ import concurrent.futures
 import threading
 
 from client import TIMEOUT_S
-from sync_rig import data, eventually, fixture_rig
+from sync_rig import data, eventually, fixture_rig, leases, release
 
 assert fixture_rig
 # A request that a test holds back must not time out, however busy the host is.
@@ -45,7 +45,7 @@ def refill_without_marker(daemon, current, wiped):
 
 
 def test_update_waits_for_a_slow_target_during_a_refill(rig):
-    """A deletion that only the refilled target had would be a conflict."""
+    """The refilled target responds first, but takes no updates yet."""
     daemon, current, wiped = rig.start("knot", "knot", **HELD,
                                        client_deadline_ms=400)
     refill_without_marker(daemon, current, wiped)
@@ -55,6 +55,25 @@ def test_update_waits_for_a_slow_target_during_a_refill(rig):
     eventually(lambda: data(current), data(rig.control))
     link.delay_s = 0
     link.transfer_gate.set()
+    rig.converge(daemon)
+
+
+def test_pass_that_overtakes_a_removal_ends_a_refill_in_sync(rig):
+    """The removal reaches the healthy server only after the passes."""
+    daemon, current, wiped = rig.quick_start("pdns", "pdns", records=leases(3),
+                                             **HELD)
+    refill_without_marker(daemon, current, wiped)
+    link, has_passed = daemon.links[current], threading.Event()
+    write = link.updates + 2  # which follows the dry run
+    link.on_update = lambda: link.updates != write or has_passed.wait(TIMEOUT_S)
+    with concurrent.futures.ThreadPoolExecutor(1) as pool:
+        removal = pool.submit(daemon.send, *release("h0", "h0"))
+        eventually(lambda: link.updates, write)
+        link.transfer_gate.set()
+        daemon.run_pass()
+        has_passed.set()
+        removal.result()
+    rig.control.edit(*release("h0", "h0"))
     rig.converge(daemon)
 
 
@@ -68,7 +87,7 @@ def test_deletion_seen_first_on_a_refilled_target_is_repaired(rig):
     with current.stopped():
         daemon.links[current].transfer_gate.set()
         daemon.ctl("enable", stale.name)
-        daemon.wait_log(f"target {stale.name}: conflict")
+        eventually(lambda: data(stale), data(rig.control))
     rig.converge(daemon)
 
 

@@ -105,7 +105,7 @@ def test_views_synced_by_mistake_exchange_no_record(rig):
         daemon = rig.daemon()
         assert daemon.send(*claim("wiki", "guest")) != "NOERROR"
         daemon.wait_state(internal, "conflict")
-        assert daemon.send(*claim("wiki", "guest")) == "YXDOMAIN"
+        assert daemon.send(*claim("wiki", "guest")) == "REFUSED"
         daemon.wait_log("wiki.*ddns-muxctl sync")
         daemon.request_pass()
 
@@ -119,7 +119,7 @@ def test_manual_edits_are_reported_and_left_alone(rig):
     with rig.unchanged():
         eventually(lambda: daemon.status(pdns)["conflicts"], 3)
         daemon.ctl("status", status=1)
-        assert daemon.send(*claim("added", "two")) == "YXDOMAIN"
+        assert daemon.send(*claim("added", "two")) == "REFUSED"
     # Other names are still updated and repaired.
     expected = data(bind) | {f"other.{FORWARD} 60 A 192.0.2.3"}
     with daemon.without(bind):

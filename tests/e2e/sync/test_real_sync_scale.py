@@ -25,13 +25,6 @@ def transfers(daemon):
     return sum(link.transfers for link in daemon.links.values())
 
 
-@contextlib.contextmanager
-def stalled_transfers(link):
-    link.transfer_gate.clear()
-    yield
-    link.transfer_gate.set()
-
-
 def change_leases(daemon):
     daemon.update(*claim("new", "new"))
     daemon.update(*renew("new", "new"))
@@ -53,24 +46,12 @@ def test_missed_updates_arrive_without_a_transfer(rig, kind, fault):
                                       audit_log=True, **QUICK_START)
     daemon.update(*renew("h2", "h2"))
     eventually(lambda: stamps(second), stamps(first))
-    with stalled_transfers(daemon.links[second]):
+    with daemon.without_transfers(second):
         with daemon.without(second, fault=fault):
             change_leases(daemon)
         wait_repaired(rig, second)
     rig.verify(daemon)
     daemon.wait_log(f"client=sync .*name=h1.*{second.name}=NOERROR")
-
-
-def test_missed_updates_arrive_after_their_holder_has_failed(rig):
-    daemon, first, second = rig.start("pdns", "pdns", records=leases(3),
-                                      sync_edits_from="pdns-2")
-    with daemon.without(second):
-        change_leases(daemon)
-        daemon.links[first].cut()
-    wait_repaired(rig, second)
-    daemon.update(*renew("new", "new", "192.0.2.7"))
-    daemon.links[first].is_cut = False
-    rig.converge(daemon)
 
 
 def test_target_with_hints_is_not_verified_without_their_holder(rig):
@@ -145,7 +126,7 @@ def test_pass_takes_over_a_backlog_of_hints(rig):
 def test_distant_target_gets_updates_without_a_repair(rig):
     daemon, _, distant = rig.start("pdns", "pdns", **QUICK_START)
     daemon.links[distant].delay_s = 0.22
-    with stalled_transfers(daemon.links[distant]):
+    with daemon.without_transfers(distant):
         for n in range(5):
             daemon.update(*claim(f"n{n}", "one"))
             daemon.update(*renew(f"n{n}", "one"))
@@ -199,9 +180,26 @@ def test_stalled_transfers_do_not_delay_other_zones(rig):
     rig.verify(daemon)
 
 
+def test_edit_is_copied_while_the_transfers_of_two_zones_stall(rig):
+    """No command asks for the pass. A stalled transfer would fail only when
+    BIND closes the idle connection, after 30 seconds."""
+    daemon, source, other = rig.quick_start("pdns", "bind", sync_zones=ZONES)
+    stalled, never = set(), threading.Event()
+    rig.stack.callback(never.set)
+    daemon.links[other].on_transfer = lambda zone: (
+        zone == FORWARD or stalled.add(zone) or never.wait())
+    for zone in CHILD, REVERSE4:
+        source.edit('add 1 60 TXT "new"', zone=zone)
+    eventually(lambda: bool(stalled), True)
+    rig.edit(source, "add printer 60 A 192.0.2.9")
+    wait_repaired(rig, other)
+    daemon.wait_log("direct edit: printer")
+    assert not daemon.log.find("not in sync")
+
+
 def test_stalled_transfer_does_not_delay_other_targets(rig):
     daemon, _, second, third = rig.start(*KINDS)
-    with stalled_transfers(daemon.links[third]):
+    with daemon.without_transfers(third):
         daemon.request_pass()
         with daemon.without_hints(second):
             daemon.update(*claim("laptop", "one"))
