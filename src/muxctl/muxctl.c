@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
-/* ddns-muxctl: sends a command to the control socket (control/control.h) and
- * prints the response. genkey, compare and sync run locally. */
+/* ddns-muxctl. Some commands are sent to the daemon's control socket
+ * (control/control.h). The others run here, and need no daemon. */
 #include <errno.h>
 #include <getopt.h>
 #include <signal.h>
@@ -14,7 +14,7 @@
 #include "conf/conf_diag.h"
 #include "muxctl/compare.h"
 #include "muxctl/ctl_client.h"
-#include "muxctl/ctl_lookup.h"
+#include "muxctl/ctl_resolve.h"
 #include "muxctl/genkey.h"
 #include "muxctl/reconcile.h"
 #include "muxctl/sync_audit.h"
@@ -22,145 +22,43 @@
 #include "os/privs.h"
 #include "parent/conf_reader.h"
 
-#define DEFAULT_SOCKET RUNSTATEDIR "/ddns-mux/control.sock"
+#define OPERANDS_ANY SIZE_MAX
 
-struct options {
-	const char *socket; /* NULL: the default */
-	bool has_help;
-	bool has_version;
-	bool is_json;
-	const char *format; /* output option to pass to the daemon */
-	const char *file; /* NULL: the default */
-	const char *timeout; /* seconds, for "wait" */
+/* The options, as bits of a set. */
+enum {
+	OPT_FILE = 1 << 0,
+	OPT_SOCKET = 1 << 1,
+	OPT_JSON = 1 << 2,
+	OPT_FORMAT = 1 << 3, /* -v or --prometheus */
+	OPT_TIMEOUT = 1 << 4,
+	OPT_SYNC = 1 << 5, /* those in struct reconcile_options */
+	OPT_HELP = 1 << 6,
+	OPT_VERSION = 1 << 7,
+	/* The daemon checks which of these a command accepts. */
+	OPT_REQUEST = OPT_SOCKET | OPT_JSON | OPT_FORMAT | OPT_TIMEOUT
+};
+
+/* The command line. */
+struct invocation {
+	const char *command;
+	char **operands; /* followed by NULL */
+	size_t noperands;
+	unsigned options; /* those that were given */
+	const char *file, *socket;
+	const char *format; /* the output option as given, or NULL */
+	const char *timeout; /* seconds, or NULL */
 	struct reconcile_options sync;
 };
 
-static const char help[] =
-    "\n"
-    "Commands:\n"
-    "  status     show the state of the daemon and its targets (default)\n"
-    "  ping       test whether the daemon runs, regardless of its targets\n"
-    "  stats      show the counters\n"
-    "  probe      test a target's reachability, key and permissions\n"
-    "  disable    stop forwarding to a target\n"
-    "  enable     resume forwarding to a target\n"
-    "  log-level  set the log level: error, warning, notice, info, debug\n"
-    "  reload     reload the configuration\n"
-    "  wait       wait until the targets are up and in sync\n"
-    "  verify     make the daemon compare all synced zones now\n"
-    "  compare    print the records that differ between targets\n"
-    "  sync       copy a zone from one target to the others\n"
-    "  genkey     generate a TSIG key\n"
-    "  help       print this help\n"
-    "\n"
-    "Options:\n"
-    "  -f file            compare, sync: read this configuration file\n"
-    "  -s socket          connect to this control socket\n"
-    "  -v                 status: list every synced zone\n"
-    "  --json             read-only commands: print JSON\n"
-    "  --prometheus       stats: print Prometheus metrics\n"
-    "  --timeout seconds  wait: fail after this time\n"
-    "  --from target      sync: copy from this target\n"
-    "  --name name        sync: change only this fully qualified name\n"
-    "  --dry-run          sync: print the changes without applying them\n"
-    "  --yes              sync: do not ask for confirmation\n"
-    "  -h, --help         print this help\n"
-    "  -V, --version      print the version\n"
-    "\n"
-    "Default configuration: " CONF_FILE_DEFAULT "\n"
-    "Default socket: " DEFAULT_SOCKET "\n"
-    "See ddns-muxctl(8).\n";
-
-static void
-print_usage(FILE *out)
-{
-	fprintf(out,
-	    "usage: ddns-muxctl [-s socket] [--json | -v] [status]\n"
-	    "       ddns-muxctl [-s socket] [--json | --prometheus] stats\n"
-	    "       ddns-muxctl [-s socket] [--json] probe target [zone]\n"
-	    "       ddns-muxctl [-s socket] disable target | enable target\n"
-	    "       ddns-muxctl [-s socket] log-level level | reload | verify\n"
-	    "       ddns-muxctl [-s socket] [--json] wait "
-	    "[--timeout seconds] [target]\n"
-	    "       ddns-muxctl [-s socket] [--json] ping\n"
-	    "       ddns-muxctl [-f file] [--json] compare "
-	    "[zone] [target ...]\n"
-	    "       ddns-muxctl [-f file] sync zone --from target\n"
-	    "                   [--name name] [--dry-run [--json] | --yes]\n"
-	    "       ddns-muxctl genkey name [algorithm]\n"
-	    "       ddns-muxctl help | -V\n");
-}
-
-static int
-usage(void)
-{
-	print_usage(stderr);
-	return EXIT_CTL_ERROR;
-}
+static int usage(void);
 
 static bool
-parse_options(int argc, char **argv, struct options *o)
+is_json(const struct invocation *in)
 {
-	static const struct option long_options[] = {
-	    {"dry-run", no_argument, NULL, 'n'},
-	    {"from", required_argument, NULL, 'F'},
-	    {"help", no_argument, NULL, 'h'},
-	    {"name", required_argument, NULL, 'N'},
-	    {"json", no_argument, NULL, 'j'},
-	    {"prometheus", no_argument, NULL, 'P'},
-	    {"timeout", required_argument, NULL, 'T'},
-	    {"version", no_argument, NULL, 'V'},
-	    {"yes", no_argument, NULL, 'y'},
-	    {NULL, 0, NULL, 0},
-	};
-	int c;
-
-	while ((c = getopt_long(argc, argv, "f:hs:Vv", long_options, NULL)) !=
-	       -1) {
-		switch (c) {
-		case 'f':
-			o->file = optarg;
-			break;
-		case 'h':
-			o->has_help = true;
-			break;
-		case 's':
-			o->socket = optarg;
-			break;
-		case 'V':
-			o->has_version = true;
-			break;
-		case 'v':
-			o->format = "-v";
-			break;
-		case 'F':
-			o->sync.source = optarg;
-			break;
-		case 'T':
-			o->timeout = optarg;
-			break;
-		case 'N':
-			o->sync.name = optarg;
-			break;
-		case 'j':
-			o->format = "--json";
-			break;
-		case 'n':
-			o->sync.is_dry_run = true;
-			break;
-		case 'y':
-			o->sync.is_confirmed = true;
-			break;
-		case 'P':
-			o->format = "--prometheus";
-			break;
-		default:
-			return false;
-		}
-	}
-	o->is_json = o->format != NULL && strcmp(o->format, "--json") == 0;
-	return !o->has_version || optind == argc;
+	return (in->options & OPT_JSON) != 0;
 }
+
+/* Commands that the daemon runs */
 
 static bool
 add_word(char request[CONTROL_REQUEST_SIZE], const char *word)
@@ -171,13 +69,6 @@ add_word(char request[CONTROL_REQUEST_SIZE], const char *word)
 		       CONTROL_REQUEST_SIZE) &&
 	       strlcat(request, word, CONTROL_REQUEST_SIZE) <
 		   CONTROL_REQUEST_SIZE;
-}
-
-static bool
-has_sync_options(const struct options *o)
-{
-	return o->sync.source != NULL || o->sync.name != NULL ||
-	       o->sync.is_dry_run || o->sync.is_confirmed;
 }
 
 #define TIMEOUT_TEXT "no response from the daemon (timeout)"
@@ -218,88 +109,72 @@ command_timeout_s(const char *command)
 
 /* Sends the command, its operands and its options, in that order. */
 static int
-run_request(const char *command, int argc, char **argv, const struct options *o)
+run_request(const struct invocation *in)
 {
 	char request[CONTROL_REQUEST_SIZE] = "";
-	int i;
+	bool ok = add_word(request, in->command);
+	size_t i;
 
-	if (o->file != NULL || has_sync_options(o) ||
-	    !add_word(request, command))
-		return usage();
-	for (i = optind + 1; i < argc; i++) {
-		if (!add_word(request, argv[i]))
-			return usage();
-	}
-	if (o->timeout != NULL &&
-	    (!add_word(request, "--timeout") || !add_word(request, o->timeout)))
-		return usage();
-	if (o->format != NULL && !add_word(request, o->format))
+	for (i = 0; i < in->noperands; i++)
+		ok = ok && add_word(request, in->operands[i]);
+	if (in->timeout != NULL)
+		ok = ok && add_word(request, "--timeout") &&
+		     add_word(request, in->timeout);
+	if (in->format != NULL)
+		ok = ok && add_word(request, in->format);
+	if (!ok)
 		return usage();
 	(void)signal(
-	    SIGALRM, o->is_json ? handle_timeout_json : handle_timeout);
-	(void)alarm(command_timeout_s(command));
-	return ctl_client_run(
-	    o->socket != NULL ? o->socket : DEFAULT_SOCKET, request);
+	    SIGALRM, is_json(in) ? handle_timeout_json : handle_timeout);
+	(void)alarm(command_timeout_s(in->command));
+	return ctl_client_run(in->socket, request);
 }
 
-static int
-run_genkey(int argc, char **argv, const struct options *o)
-{
-	int nwords = argc - optind - 1;
+/* Commands that run here */
 
-	if (o->socket != NULL || o->format != NULL || o->timeout != NULL ||
-	    o->file != NULL || has_sync_options(o) || nwords < 1 || nwords > 2)
-		return usage();
-	/* argv[argc] is NULL, which selects the default algorithm. */
-	return genkey_print(argv[optind + 1], argv[optind + 2])
-		   ? 0
-		   : EXIT_CTL_ERROR;
-}
-
-/* "compare" and "sync" connect to the targets themselves. */
-static int
-run_session(char **words, const struct options *o)
+/* Returns the configuration, or NULL after printing why it cannot be loaded. */
+static struct conf *
+load_conf(const struct invocation *in)
 {
-	const char *file = o->file != NULL ? o->file : CONF_FILE_DEFAULT;
-	bool is_sync = strcmp(words[0], "sync") == 0;
-	struct addr_table *addrs = NULL;
-	struct session *s = NULL;
 	struct conf *conf;
-	int status;
 
-	if (o->socket != NULL || o->timeout != NULL ||
-	    (o->format != NULL && !o->is_json) ||
-	    has_sync_options(o) != is_sync)
-		return usage();
-	if (is_sync &&
-	    (words[1] == NULL || words[2] != NULL || o->sync.source == NULL ||
-		(o->sync.is_dry_run ? o->sync.is_confirmed : o->is_json)))
-		return usage();
 	detach_open_stdio();
 	(void)signal(SIGPIPE, SIG_IGN);
 	log_init(LEVEL_ERROR, FORMAT_PLAIN);
-	if (!privs_protect_memory())
-		return ctl_client_fail(words[0], "cannot protect the keys");
-	conf = conf_reader_load(file, &conf_diag_stderr_errors, false);
-	if (conf == NULL) {
-		if (o->is_json)
-			(void)ctl_client_fail(
-			    file, "cannot load the configuration");
-		return ZONE_FAILED;
+	if (!privs_protect_memory()) {
+		(void)ctl_client_fail(in->command, "cannot protect the keys");
+		return NULL;
 	}
-	if (is_sync)
+	conf = conf_reader_load(in->file, &conf_diag_stderr_errors, false);
+	if (conf == NULL && is_json(in))
+		(void)ctl_client_fail(
+		    in->file, "cannot load the configuration");
+	return conf;
+}
+
+/* Runs a command that connects to the targets itself. */
+static int
+run_in_session(const struct invocation *in,
+    int (*run)(struct session *s, const struct invocation *in))
+{
+	struct conf *conf = load_conf(in);
+	struct addr_table *addrs = NULL;
+	struct session *s = NULL;
+	int status;
+
+	if (conf == NULL)
+		return ZONE_FAILED;
+	if ((in->options & OPT_SYNC) != 0)
 		sync_audit_open();
 	/* Drop privileges before parsing responses from targets. */
 	if (geteuid() == 0 && !privs_drop(conf->user))
-		status = ctl_client_fail(words[0], "cannot drop privileges");
-	else if ((addrs = ctl_lookup_targets(conf)) == NULL ||
+		status = ctl_client_fail(in->command, "cannot drop privileges");
+	else if ((addrs = ctl_resolve_targets(conf)) == NULL ||
 		 (s = session_new(conf, addrs)) == NULL)
 		status = ctl_client_fail(
-		    words[0], "out of memory, or libcrypto failed");
-	else if (is_sync)
-		status = reconcile_run(s, words[1], &o->sync, o->is_json);
+		    in->command, "out of memory, or libcrypto failed");
 	else
-		status = compare_run(s, words + 1, o->is_json);
+		status = run(s, in);
 	if (fflush(stdout) != 0 || ferror(stdout))
 		status = ctl_client_fail("standard output", strerror(errno));
 	session_free(s);
@@ -308,33 +183,253 @@ run_session(char **words, const struct options *o)
 	return status;
 }
 
+static int
+compare_in_session(struct session *s, const struct invocation *in)
+{
+	return compare_run(s, in->operands, is_json(in));
+}
+
+static int
+run_compare(const struct invocation *in)
+{
+	return run_in_session(in, compare_in_session);
+}
+
+static int
+sync_in_session(struct session *s, const struct invocation *in)
+{
+	return reconcile_run(s, in->operands[0], &in->sync, is_json(in));
+}
+
+static int
+run_sync(const struct invocation *in)
+{
+	if (in->sync.source == NULL ||
+	    (in->sync.is_dry_run ? in->sync.is_confirmed : is_json(in)))
+		return usage();
+	return run_in_session(in, sync_in_session);
+}
+
+static int
+run_genkey(const struct invocation *in)
+{
+	return genkey_print(in->operands[0], in->operands[1]) ? 0
+							      : EXIT_CTL_ERROR;
+}
+
+/* The command line */
+
+static const struct command {
+	const char *name;
+	const char *summary;
+	const char *synopsis; /* as in ddns-muxctl(8); NULL: in the previous */
+	unsigned options;
+	size_t min_operands, max_operands;
+	int (*run)(const struct invocation *in);
+} commands[] = {
+#define REQUEST OPT_REQUEST, 0, OPERANDS_ANY, run_request
+    {"status", "show the state of the daemon and its targets (default)",
+	"[-s socket] [--json | -v] [status]", REQUEST},
+    {"stats", "show the counters", "[-s socket] [--json | --prometheus] stats",
+	REQUEST},
+    {"probe", "test a target's reachability, key and permissions",
+	"[-s socket] [--json] probe target [zone]", REQUEST},
+    {"disable", "stop forwarding to a target",
+	"[-s socket] disable target | enable target", REQUEST},
+    {"enable", "resume forwarding to a target", NULL, REQUEST},
+    {"log-level", "set the log level: error, warning, notice, info, debug",
+	"[-s socket] log-level level | reload | verify", REQUEST},
+    {"reload", "reload the configuration", NULL, REQUEST},
+    {"verify", "make the daemon compare all synced zones now", NULL, REQUEST},
+    {"wait", "wait until the targets are up and in sync",
+	"[-s socket] [--json] wait [--timeout seconds] [target]", REQUEST},
+    {"ping", "test whether the daemon runs, regardless of its targets",
+	"[-s socket] [--json] ping", REQUEST},
+    {"compare", "print the records that differ between targets",
+	"[-f file] [--json] compare [zone] [target ...]", OPT_FILE | OPT_JSON,
+	0, OPERANDS_ANY, run_compare},
+    {"sync", "copy a zone from one target to the others",
+	"[-f file] sync zone --from target\n"
+	"                   [--name name] [--dry-run [--json] | --yes]",
+	OPT_FILE | OPT_JSON | OPT_SYNC, 1, 1, run_sync},
+    {"genkey", "generate a TSIG key", "genkey name [algorithm]", 0, 1, 2,
+	run_genkey},
+};
+
+/* The daemon reports that it does not know the command either. */
+static const struct command unknown_command = {NULL, NULL, NULL, REQUEST};
+
+#define NCOMMANDS (sizeof(commands) / sizeof(commands[0]))
+
+static const char options_help[] =
+    "\n"
+    "Options:\n"
+    "  -f file            use this configuration file\n"
+    "  -s socket          connect to this control socket\n"
+    "  -v                 status: list every synced zone\n"
+    "  --json             read-only commands: print JSON\n"
+    "  --prometheus       stats: print Prometheus metrics\n"
+    "  --timeout seconds  wait: fail after this time\n"
+    "  --from target      sync: copy from this target\n"
+    "  --name name        sync: change only this fully qualified name\n"
+    "  --dry-run          sync: print the changes without applying them\n"
+    "  --yes              sync: do not ask for confirmation\n"
+    "  -h, --help         print this help\n"
+    "  -V, --version      print the version\n"
+    "\n"
+    "Default configuration: " CONF_FILE_DEFAULT "\n"
+    "Default socket: " CONF_CONTROL_SOCKET_DEFAULT "\n"
+    "See ddns-muxctl(8).\n";
+
+static void
+print_usage(FILE *out)
+{
+	size_t i;
+
+	for (i = 0; i < NCOMMANDS; i++) {
+		if (commands[i].synopsis != NULL)
+			fprintf(out, "%6s ddns-muxctl %s\n",
+			    i == 0 ? "usage:" : "", commands[i].synopsis);
+	}
+	fputs("       ddns-muxctl help | -V\n", out);
+}
+
+static int
+usage(void)
+{
+	print_usage(stderr);
+	return EXIT_CTL_ERROR;
+}
+
+static void
+print_help(void)
+{
+	size_t i;
+
+	print_usage(stdout);
+	puts("\nCommands:");
+	for (i = 0; i < NCOMMANDS; i++)
+		printf("  %-10s %s\n", commands[i].name, commands[i].summary);
+	puts("  help       print this help");
+	fputs(options_help, stdout);
+}
+
+/* Stores the option that getopt_long() has returned. Returns its bit, or 0 if
+ * it is invalid. */
+static unsigned
+store_option(struct invocation *in, int option)
+{
+	switch (option) {
+	case 'f':
+		in->file = optarg;
+		return OPT_FILE;
+	case 's':
+		in->socket = optarg;
+		return OPT_SOCKET;
+	case 'j':
+		in->format = "--json";
+		return OPT_JSON;
+	case 'P':
+		in->format = "--prometheus";
+		return OPT_FORMAT;
+	case 'v':
+		in->format = "-v";
+		return OPT_FORMAT;
+	case 'T':
+		in->timeout = optarg;
+		return OPT_TIMEOUT;
+	case 'F':
+		in->sync.source = optarg;
+		return OPT_SYNC;
+	case 'N':
+		in->sync.name = optarg;
+		return OPT_SYNC;
+	case 'n':
+		in->sync.is_dry_run = true;
+		return OPT_SYNC;
+	case 'y':
+		in->sync.is_confirmed = true;
+		return OPT_SYNC;
+	case 'h':
+		return OPT_HELP;
+	case 'V':
+		return OPT_VERSION;
+	default:
+		return 0;
+	}
+}
+
+static bool
+parse_arguments(int argc, char **argv, struct invocation *in)
+{
+	static const struct option long_options[] = {
+	    {"dry-run", no_argument, NULL, 'n'},
+	    {"from", required_argument, NULL, 'F'},
+	    {"help", no_argument, NULL, 'h'},
+	    {"name", required_argument, NULL, 'N'},
+	    {"json", no_argument, NULL, 'j'},
+	    {"prometheus", no_argument, NULL, 'P'},
+	    {"timeout", required_argument, NULL, 'T'},
+	    {"version", no_argument, NULL, 'V'},
+	    {"yes", no_argument, NULL, 'y'},
+	    {NULL, 0, NULL, 0},
+	};
+	unsigned option;
+	int c;
+
+	while ((c = getopt_long(argc, argv, "f:hs:Vv", long_options, NULL)) !=
+	       -1) {
+		option = store_option(in, c);
+		if (option == 0)
+			return false;
+		in->options |= option;
+	}
+	if (optind < argc && (in->options & OPT_VERSION) != 0)
+		return false;
+	in->command = optind < argc ? argv[optind++] : "status";
+	in->operands = argv + optind;
+	in->noperands = (size_t)(argc - optind);
+	return true;
+}
+
+static const struct command *
+find_command(const char *name)
+{
+	size_t i;
+
+	for (i = 0; i < NCOMMANDS; i++) {
+		if (strcmp(name, commands[i].name) == 0)
+			return &commands[i];
+	}
+	return &unknown_command;
+}
+
 int
 main(int argc, char **argv)
 {
-	struct options o = {.socket = NULL};
-	const char *command;
+	struct invocation in = {
+	    .file = CONF_FILE_DEFAULT, .socket = CONF_CONTROL_SOCKET_DEFAULT};
+	const struct command *c;
 
-	if (!parse_options(argc, argv, &o))
+	if (!parse_arguments(argc, argv, &in))
 		return usage();
-	command = optind < argc ? argv[optind] : "status";
-	if (o.has_help || strcmp(command, "help") == 0) {
-		print_usage(stdout);
-		fputs(help, stdout);
+	if ((in.options & OPT_HELP) != 0 || strcmp(in.command, "help") == 0) {
+		print_help();
 		return 0;
 	}
-	if (o.has_version) {
+	if ((in.options & OPT_VERSION) != 0) {
 		printf("ddns-muxctl %s\n", PACKAGE_VERSION);
 		return 0;
 	}
-	if (o.is_json)
+	if (is_json(&in))
 		ctl_client_use_json();
-	if (strcmp(command, "watch") == 0)
-		return ctl_client_fail(command,
+	if (strcmp(in.command, "watch") == 0)
+		return ctl_client_fail(in.command,
 		    "removed; run \"ddns-muxctl log-level info\" and follow "
 		    "the log");
-	if (strcmp(command, "genkey") == 0)
-		return run_genkey(argc, argv, &o);
-	if (strcmp(command, "compare") == 0 || strcmp(command, "sync") == 0)
-		return run_session(argv + optind, &o);
-	return run_request(command, argc, argv, &o);
+	c = find_command(in.command);
+	if ((in.options & ~c->options) != 0 || in.noperands < c->min_operands ||
+	    in.noperands > c->max_operands)
+		return usage();
+	return c->run(&in);
 }

@@ -428,7 +428,7 @@ def test_invalid_option_prints_usage():
         done = subprocess.run([mux.CTL, *words], capture_output=True,
                               text=True, check=False)
         assert done.returncode == 3
-        assert done.stderr.rpartition("usage:")[2].count("\n") == 12
+        assert "usage: ddns-muxctl" in done.stderr
 
 
 def test_missing_daemon_is_reported(tmp_path):

@@ -3,14 +3,14 @@
  * Resolves the targets' host names for the commands that connect to targets.
  * Threads: one.
  */
-#ifndef MUXCTL_CTL_LOOKUP_H
-#define MUXCTL_CTL_LOOKUP_H
+#ifndef MUXCTL_CTL_RESOLVE_H
+#define MUXCTL_CTL_RESOLVE_H
 
 #include "target/addr_table.h"
 
 /* Returns the targets' addresses, or NULL if out of memory. Of several for one
  * name, it takes the first that accepts a connection. A target whose name does
  * not resolve has none, and the reason is printed. Blocks. */
-struct addr_table *ctl_lookup_targets(const struct conf *conf);
+struct addr_table *ctl_resolve_targets(const struct conf *conf);
 
 #endif

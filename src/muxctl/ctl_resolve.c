@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-#include "muxctl/ctl_lookup.h"
+#include "muxctl/ctl_resolve.h"
 
 #include "base/mono.h"
 #include "net/sock.h"
@@ -45,7 +45,7 @@ resolve_target(const struct conf *conf, struct addr *addrs, size_t target)
 }
 
 struct addr_table *
-ctl_lookup_targets(const struct conf *conf)
+ctl_resolve_targets(const struct conf *conf)
 {
 	struct addr_table *table = addr_table_new(conf);
 	struct addr addrs[CONF_TARGETS_MAX];
