@@ -35,7 +35,8 @@ struct schedule {
 /* The reasons for a pass that arise outside of the schedule. */
 struct schedule_triggers {
 	uint64_t requested_us; /* last request for a pass over all zones */
-	uint64_t reconnected_us; /* a target that is up may have restarted */
+	/* A target that is up may have restarted, or one was disabled. */
+	uint64_t reconnected_us;
 	uint64_t missed_us; /* last miss of a target that is up */
 	uint64_t changed_us; /* last update or miss that the daemon knows of */
 	uint64_t routine_us; /* earliest routine pass over any zone */

@@ -179,6 +179,17 @@ def test_filled_target_takes_updates_while_another_is_disabled(rig):
     rig.converge(daemon)
 
 
+def test_second_edit_survives_while_another_target_is_disabled(rig):
+    """The tool that makes the second edit deletes the stamp of the first."""
+    daemon, source, other = rig.start("knot", "knot", sync_edits_from="knot-1")
+    source.edit("add printer 60 A 192.0.2.9")
+    daemon.wait()
+    daemon.ctl("disable", other.name)
+    source.edit("delete printer", f"delete {stamp_owner('printer')}")
+    daemon.ctl("enable", other.name)
+    rig.verify(daemon)
+
+
 def test_repaired_record_in_mixed_case_can_be_deleted_by_value(rig):
     daemon, _, stale = rig.start("pdns", "pdns")
     records = list(enumerate(f"{start} Host.example.net." for start in
