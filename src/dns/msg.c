@@ -155,17 +155,22 @@ msg_find_answer(const uint8_t *wire, size_t len, struct rr *rr)
 		   : MSG_ANSWER_FAILED;
 }
 
+uint32_t
+msg_soa_serial(const struct rr *soa)
+{
+	struct rd rdata = soa->rdata;
+	struct name skipped;
+
+	name_read(&rdata, &skipped); /* MNAME */
+	name_read(&rdata, &skipped); /* RNAME */
+	return rd_u32(&rdata);
+}
+
 bool
 msg_find_soa(const uint8_t *data, size_t len, struct rr *soa, uint32_t *serial)
 {
-	struct name skipped;
-	struct rd rdata;
-
 	if (msg_find_answer(data, len, soa) != MSG_ANSWER_FOUND)
 		return false;
-	rdata = soa->rdata;
-	name_read(&rdata, &skipped); /* MNAME */
-	name_read(&rdata, &skipped); /* RNAME */
-	*serial = rd_u32(&rdata);
+	*serial = msg_soa_serial(soa);
 	return true;
 }

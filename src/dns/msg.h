@@ -92,5 +92,7 @@ enum msg_answer msg_find_answer(const uint8_t *wire, size_t len, struct rr *rr);
  * (RFC 1035 3.3.13). Returns false if there is none. */
 bool msg_find_soa(
     const uint8_t *data, size_t len, struct rr *soa, uint32_t *serial);
+/* Returns the SERIAL of an SOA record (RFC 1035 3.3.13), or 0 if malformed. */
+uint32_t msg_soa_serial(const struct rr *soa);
 
 #endif

@@ -163,6 +163,8 @@ xfr_in_next_rr(struct xfr_in *x, struct rr *rr)
 		return fail_record(x, rr, "out-of-zone record");
 	if (x->state == XFR_STARTED && !x->is_verified)
 		return fail(x, "last response is not signed");
+	if (x->state == XFR_REQUESTED)
+		x->serial = msg_soa_serial(rr);
 	x->state = x->state == XFR_REQUESTED ? XFR_STARTED : XFR_ENDED;
 	return true;
 }

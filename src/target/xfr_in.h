@@ -43,6 +43,7 @@ struct xfr_in {
 	const char *error;
 	struct name bad_owner; /* of the record in error; len 0: unknown */
 	unsigned rcode; /* RCODE of the last response */
+	uint32_t serial; /* of the first SOA, once STARTED */
 	uint64_t bytes_left;
 
 	const struct name *zone;

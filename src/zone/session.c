@@ -442,3 +442,9 @@ session_transfer(struct session *s, struct diff *d)
 	TARGETS_FOREACH (t, d->too_large & s->targets)
 		fail_comparison(s, t, d);
 }
+
+uint32_t
+session_transfer_serial(const struct session *s, size_t target)
+{
+	return s->conns[target].xfr.serial;
+}

@@ -91,5 +91,7 @@ bool session_query_marker(
  * that is abandoned leaves s->targets without an error.
  */
 void session_transfer(struct session *s, struct diff *d);
+/* Returns the serial in the last session_transfer() from one of s->targets. */
+uint32_t session_transfer_serial(const struct session *s, size_t target);
 
 #endif

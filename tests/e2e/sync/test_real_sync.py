@@ -261,6 +261,19 @@ def test_database_restored_under_a_running_powerdns(rig):
     rig.converge(daemon)
 
 
+def test_edit_survives_a_restore_of_the_running_source(rig):
+    """PowerDNS still has the higher serial cached."""
+    daemon, source, _ = rig.start("pdns", "pdns", sync_edits_from="pdns-1")
+    with contextlib.closing(sqlite3.connect(source.database)) as database, \
+            contextlib.closing(sqlite3.connect(":memory:")) as backup:
+        database.backup(backup)
+        for server in source, rig.control:
+            server.edit("add printer 60 A 192.0.2.9")
+        rig.verify(daemon)
+        backup.backup(database)
+    rig.verify(daemon)
+
+
 def test_target_wiped_again_during_its_fill_destroys_nothing(rig):
     records = "".join(f"h{n} A 192.0.2.1\n" for n in range(1500))
     daemon, _, wiped = rig.start("bind", "knot", records=records)
