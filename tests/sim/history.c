@@ -42,7 +42,7 @@ history_is_edited(const struct history *h, const struct server *s)
 	for (c = h->changes; c != NULL; c = c->next) {
 		if ((c->op != NULL || c->editor == s) &&
 		    zone_rrset_eq(c->data, history_data(h, s)))
-			return c->editor == s;
+			return c->explains_conflict;
 	}
 	return false;
 }
@@ -141,6 +141,7 @@ has_lost_version(const struct history *h, const struct server *s)
 void
 history_note_damage(struct history *h, const struct server *s)
 {
+	static const struct zone_rrset none;
 	struct change *c;
 
 	for (c = h->changes; c != NULL; c = c->next) {
@@ -149,6 +150,10 @@ history_note_damage(struct history *h, const struct server *s)
 		if (c->if_kept == VERDICT_BROKEN)
 			c->if_kept = LIMIT_STRAY_EDIT;
 	}
+	/* Even the records that the zone began with can have had one copy. */
+	if (!history_differs(h, none) &&
+	    history_judge(h, none) == VERDICT_BROKEN)
+		history_add(h, none)->if_kept = LIMIT_ONLY_COPY;
 	h->brought[s->index] = NULL;
 	if (!has_lost_version(h, s))
 		return;

@@ -62,7 +62,7 @@ history_data(const struct history *h, const struct server *s)
 void history_reset(void);
 /* Adds a change that is made now, and is not promised. */
 struct change *history_add(struct history *h, struct zone_rrset data);
-/* Returns true if a target's records come from an edit of that target. */
+/* Returns true if a target's records are its own edit, or build on an edit. */
 bool history_is_edited(const struct history *h, const struct server *s);
 /* Returns the version up to which a target has the changes of an RRset. */
 uint64_t history_version(const struct history *h, const struct server *s);

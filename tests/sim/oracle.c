@@ -542,14 +542,15 @@ is_in_sync(const struct daemon *d, unsigned zone, const struct server *s)
 		   SYNC_IN_SYNC;
 }
 
-/* A target that is in sync has the updates from before the last comparison of
- * all targets, and those that this mux has acknowledged since. */
+/* A target that is in sync has the updates that were no longer in flight at the
+ * last comparison of all targets, and those that this mux has acknowledged. */
 static void
 check_in_sync(const struct daemon *d, unsigned zone, const struct server *s)
 {
 	const struct sync_status *status = daemon_status(d, zone, s->index);
 	uint64_t settled_us = larger(clock_now.now_us, TIMEOUT_US) - TIMEOUT_US;
-	uint64_t compared_us = status->pass_us;
+	uint64_t flight_us = world.conf.targets[s->index].timeout_ms * 1000u;
+	uint64_t compared_us = larger(status->pass_us, flight_us) - flight_us;
 	uint64_t damaged_us = run.damaged_us[zone][s->index];
 	const struct server *other;
 	const struct history *h;
