@@ -8,8 +8,8 @@
 #define TIMEOUT_US (11 * SECOND) /* of an update, queued or in flight */
 #define NOTICE_US (30 * SECOND) /* for a change that only polling finds */
 #define PROMPT_US (SECOND / 10) /* until then a mux waits for all targets */
-/* Transfers of each copy of a zone, for checkpoints and purges. */
-#define IDLE_TRANSFERS 50
+/* Transfers of each copy of a zone: a dozen for each checkpoint and purge. */
+#define IDLE_TRANSFERS (12 * ORACLE_IDLE_US / KEEP_US)
 
 static struct {
 	uint64_t damaged_us[ZONES][SERVERS], any_damaged_us;
