@@ -742,12 +742,32 @@ oracle_converged(void)
 	}
 }
 
+/* Stamps are kept while a conflict withholds an update from a target. */
+static void
+check_purged(unsigned zone)
+{
+	enum verdict verdict =
+	    broken_unless(world_has(FAULT_REJECTING), LIMIT_REFUSED);
+	const struct history *h;
+	const struct server *s;
+
+	RRSETS_FOREACH (h, zone) {
+		if (history_differs(h, history_data(h, servers)) &&
+		    has_clash(zone, h->name))
+			return;
+	}
+	RRSETS_FOREACH (h, zone) {
+		SERVERS_FOREACH (s, zone) {
+			if (s->zones[zone].nodes[h->name].stamp.len > 0)
+				check(verdict, h, s, "a stamp is not purged");
+		}
+	}
+}
+
 void
 oracle_idle(void)
 {
 	bool is_refusing = world_has(FAULT_REJECTING);
-	const struct history *h;
-	const struct server *s;
 	unsigned zone;
 
 	if (run.nrepairs > 0 ||
@@ -756,14 +776,6 @@ oracle_idle(void)
 		!world_has(FAULT_NETWORK) && !is_refusing))
 		fail("sync is not quiet: %u transfers, %u repairs",
 		    run.ntransfers, run.nrepairs);
-	for (zone = 0; zone < world.nzones; zone++) {
-		RRSETS_FOREACH (h, zone) {
-			SERVERS_FOREACH (s, zone) {
-				if (s->zones[zone].nodes[h->name].stamp.len > 0)
-					check(broken_unless(
-						  is_refusing, LIMIT_REFUSED),
-					    h, s, "a stamp is not purged");
-			}
-		}
-	}
+	for (zone = 0; zone < world.nzones; zone++)
+		check_purged(zone);
 }

@@ -111,15 +111,16 @@ static const struct row {
 	.behind = 3},
     {"clash with an edit",
 	{{CURRENT, "c50", "c1", "c1"}, {CURRENT, "", "a1", "a1"}},
-	.conflicts = 3},
+	.oldest_missing = 50, .conflicts = 3},
     {"clash with a stamped edit",
 	{{CURRENT, "c50 a40", "c1", "c1"}, {CURRENT, "a40", "a1", "a1"}},
-	.conflicts = 3},
+	.oldest_missing = 50, .conflicts = 3},
     {"clash with a static record",
 	{{RESTORED, "c50", "c1", "c1"}, {CURRENT, "", "a1", "a1"}},
-	.conflicts = 3},
+	.oldest_missing = 50, .conflicts = 3},
     {"clash with a new target's own data",
-	{{CURRENT, "c40", "c1", "c1"}, {NEW, "", "a1", "a1"}}, .conflicts = 3},
+	{{CURRENT, "c40", "c1", "c1"}, {NEW, "", "a1", "a1"}},
+	.oldest_missing = 40, .conflicts = 3},
     {"clash that all have",
 	{{CURRENT, "a50", "a1 c1", "a1 c1"}, {CURRENT, "", "a1 c1", "a1 c1"}},
 	"a50 *20", 50, .behind = 2},
@@ -198,7 +199,7 @@ check_merge(const struct row *row, size_t shift)
 	check_row_int(row->name, m.conflicts, rotate(row->conflicts, shift));
 	check_row_int(row->name, m.malformed, rotate(row->invalid, shift));
 	check_row_int(row->name, m.oldest_missing,
-	    row->behind != 0 ? row->oldest_missing : UINT64_MAX);
+	    row->oldest_missing != 0 ? row->oldest_missing : UINT64_MAX);
 	check_row(row->name,
 	    row->behind == 0 || stamp_is(&d.names->repair.stamp, row->stamp));
 	diff_free(&d);
