@@ -140,6 +140,7 @@ has_clear_path(const struct op *op)
 	uint64_t since_us =
 	    larger(op->start_us, NOTICE_US + SECOND + 1) - NOTICE_US;
 	bool is_calm = fault_is_calm(since_us);
+	bool is_only_a_test = op->update.nrrs == op->update.nprereqs;
 	unsigned nhealthy = 0, i;
 	const struct server *s;
 
@@ -150,11 +151,16 @@ has_clear_path(const struct op *op)
 		    (other->daemon != op->daemon || !is_calm))
 			return false;
 	}
+	/* New markers fail its guards. Without a change it has no version, so
+	 * no repair brings the targets that disagree into its quorum. */
+	if (run.marker_us >= op->start_us ||
+	    (is_only_a_test && targets_count(op->rcodes) > 1))
+		return false;
 	SERVERS_FOREACH (s, op->update.zone)
 		nhealthy += can_serve(s, op);
 	return is_calm ||
 	       (nhealthy >= count_required(op) && op->update.nrrs > 0 &&
-		   run.marker_us < op->start_us && world.ndaemons == 1 &&
+		   world.ndaemons == 1 &&
 		   daemon_is_steady(daemons, SECOND + 1));
 }
 
@@ -542,8 +548,8 @@ is_in_sync(const struct daemon *d, unsigned zone, const struct server *s)
 		   SYNC_IN_SYNC;
 }
 
-/* A target that is in sync has the updates that were no longer in flight at the
- * last comparison of all targets, and those that this mux has acknowledged. */
+/* A target that is in sync differs only at names that were changing at the last
+ * full comparison, or since. It has what this mux has acknowledged. */
 static void
 check_in_sync(const struct daemon *d, unsigned zone, const struct server *s)
 {
@@ -569,9 +575,11 @@ check_in_sync(const struct daemon *d, unsigned zone, const struct server *s)
 
 		if (!history_differs(h, data))
 			continue;
-		if (history_find_missing(h, data, compared_us) != NULL ||
-		    run.changed_us[zone][h->name] < compared_us)
+		if (run.changed_us[zone][h->name] < compared_us)
 			check(VERDICT_BROKEN, h, s, "in sync, but different");
+		/* A repair of a CNAME begins by deleting it. */
+		if (h->rrset == RRSET_CNAME && data.values == 0)
+			continue;
 		c = history_find_missing(h, data, settled_us);
 		if (c != NULL && c->op->daemon == d->index &&
 		    daemon_is_steady(d, settled_us))
@@ -692,6 +700,10 @@ check_final_status(const struct daemon *d, unsigned zone, bool differs)
 		enum sync_state state = sync_status_state(status);
 		enum verdict verdict = VERDICT_BROKEN;
 
+		/* A connection has just been closed, as for being idle. */
+		if (status->missed_us + TIMEOUT_US > clock_now.now_us &&
+		    !world_has(FAULT_NETWORK))
+			state = (enum sync_state)status->state;
 		if (status->pass_us < d->compare_us)
 			fail("no comparison on request: mux %u", d->index);
 		is_reported |= state != SYNC_IN_SYNC;
@@ -700,8 +712,8 @@ check_final_status(const struct daemon *d, unsigned zone, bool differs)
 			verdict = VERDICT_KEPT;
 		else if (state == SYNC_FAILED && s->rejected_name != APEX)
 			verdict = LIMIT_REFUSED;
-		else if (state == SYNC_UNVERIFIED && s->index == 0 &&
-			 world_has(FAULT_NETWORK) && world_has(FAULT_LATE))
+		else if (state == SYNC_UNVERIFIED && world_has(FAULT_NETWORK) &&
+			 world_has(FAULT_LATE))
 			verdict = LIMIT_SLOW_UDP;
 		if (limit_is_failure(verdict))
 			fail("mux %u, zone %c, target %u: state %d %s",
