@@ -26,9 +26,9 @@
 	X(SOURCE_MOVED, "L7 source-moved") \
 	/* Records that have lost their version are taken for an edit. */ \
 	X(NO_VERSION, "L8 no-version") \
-	/* A target that refuses an RRset stays behind, and stamps remain. */ \
+	/* A target that refuses an RRset stays behind, and stops markers. */ \
 	X(REFUSED, "L9 refused") \
-	/* A name that cannot be merged is a conflict; its updates fail. */ \
+	/* A name that cannot be merged stops its updates, and markers. */ \
 	X(CLASH, "L10 clash") \
 	/* A target that has lost a write is in sync until it is compared. */ \
 	X(UNNOTICED, "L11 unnoticed") \

@@ -712,6 +712,9 @@ check_final_status(const struct daemon *d, unsigned zone, bool differs)
 			verdict = VERDICT_KEPT;
 		else if (state == SYNC_FAILED && s->rejected_name != APEX)
 			verdict = LIMIT_REFUSED;
+		else if (differs && s->zones[zone].purged == 0)
+			verdict = world_has(FAULT_REJECTING) ? LIMIT_REFUSED
+							     : LIMIT_CLASH;
 		else if (state == SYNC_UNVERIFIED && world_has(FAULT_NETWORK) &&
 			 world_has(FAULT_LATE))
 			verdict = LIMIT_SLOW_UDP;
