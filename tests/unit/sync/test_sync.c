@@ -77,6 +77,13 @@ session_begin(struct session *s, const struct name *zone, uint32_t targets)
 }
 
 /* The loop calls this before it waits. */
+uint32_t
+session_transfer_serial(const struct session *s, size_t target)
+{
+	(void)s;
+	return target == 0 && x.event == EVENT_SERIAL ? 2 : 1;
+}
+
 void
 session_disconnect(struct session *s)
 {
