@@ -44,7 +44,7 @@ _ddns_muxctl()
 	case $command in
 	'')
 		words='status wait stats probe disable enable
-		    log-level reload ping verify compare sync genkey
+		    log-level reload ping verify lookup compare sync genkey
 		    -f -s -V --json --prometheus'
 		;;
 	compare)
@@ -73,6 +73,7 @@ _ddns_muxctl()
 		((COMP_CWORD == i + 2)) &&
 		    words='hmac-sha256 hmac-sha384 hmac-sha512 hmac-sha224'
 		;;
+	lookup) words=--json ;;
 	status) words='--json -v' ;;
 	stats) words='--json --prometheus' ;;
 	esac

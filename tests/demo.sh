@@ -376,6 +376,24 @@ send_update()
 	}
 }
 
+# ask_for_name label address: sends what Kea sends for a name that is in use
+# (RFC 4703 5.3.2).  It succeeds only if the name has this client's DHCID.
+ask_for_name()
+{
+	dhcid=AAEBOSD+XR3Os/0LozeXVqcNc7FwCfQdWL3b/NaiUDlW2No=
+	echo "nsupdate: add $1.$zone 300 A $2, if the name is this client's"
+	! printf '%s\n' "server $host $port" "zone $zone" \
+	    "prereq yxdomain $1.$zone" "prereq yxrrset $1.$zone DHCID $dhcid" \
+	    "update delete $1.$zone A" "update add $1.$zone 300 A $2" send |
+	    nsupdate -k "$work/demo-client.key" || fail "the name was replaced"
+	echo
+}
+
+has_problem()
+{
+	ctl status | grep -q "recent problems"
+}
+
 # edit_directly server label address: adds an A record with pdnsutil, which
 # takes a relative name before version 5, and an absolute one from then on.
 edit_directly()
@@ -456,6 +474,14 @@ show_in_sync 3
 echo
 grep "direct edit: printer" "$work/ddns-mux.log" ||
     fail "the edit was not logged"
+
+heading "7. A DHCP client asks for the name printer; \"lookup\" explains"
+ask_for_name printer 192.0.2.77
+wait_for "the problem in the status" "$mux" "$work/ddns-mux.log" has_problem
+"$build/ddns-muxctl" -f "$work/ddns-mux.conf" lookup "printer.$zone" |
+    tee "$work/lookup.txt"
+grep -q "taken by a static record" "$work/lookup.txt" ||
+    fail "lookup did not find the cause"
 [ -z "$once" ] || exit 0
 
 heading "commands to try in another terminal:"

@@ -288,6 +288,23 @@ addr_text(const struct addr *a, char buf[ADDR_TEXT_MAX])
 }
 
 const char *
+addr_host_text(const struct addr *a, char buf[ADDR_TEXT_MAX])
+{
+	return host_text(a, buf);
+}
+
+bool
+addr_parse_bare(const char *text, struct addr *out)
+{
+	struct addr a;
+
+	if (!parse_host(text, strlen(text), &a))
+		return false;
+	*out = a;
+	return true;
+}
+
+const char *
 prefix_text(const struct prefix *p, char buf[ADDR_TEXT_MAX])
 {
 	char host[INET6_ADDRSTRLEN];

@@ -70,6 +70,10 @@ bool prefix_contains(const struct prefix *p, const struct addr *a);
 
 /* Formats an address in the syntax of addr_parse(). Returns buf. */
 const char *addr_text(const struct addr *a, char buf[ADDR_TEXT_MAX]);
+/* Formats an address without brackets, scope or port. Returns the text. */
+const char *addr_host_text(const struct addr *a, char buf[ADDR_TEXT_MAX]);
+/* Parses such a text. Returns false, with *out unchanged, if it is invalid. */
+bool addr_parse_bare(const char *text, struct addr *out);
 /* Formats a prefix as ADDRESS/LENGTH. Returns buf. */
 const char *prefix_text(const struct prefix *p, char buf[ADDR_TEXT_MAX]);
 

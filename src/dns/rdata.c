@@ -151,3 +151,23 @@ rdata_write_canonical(struct wr *w, uint16_t type, struct rd rdata)
 {
 	write_fields(w, type, rdata, true);
 }
+
+bool
+rdata_read_address(uint16_t type, struct rd rdata, struct addr *out)
+{
+	size_t len = rdata.end - rdata.pos;
+	const uint8_t *data = rd_bytes(&rdata, len);
+
+	if (data != NULL && type == TYPE_A && len == sizeof(out->in.sin_addr)) {
+		*out = (struct addr){.in.sin_family = AF_INET};
+		memcpy(&out->in.sin_addr, data, len);
+		return true;
+	}
+	if (data != NULL && type == TYPE_AAAA &&
+	    len == sizeof(out->in6.sin6_addr)) {
+		*out = (struct addr){.in6.sin6_family = AF_INET6};
+		memcpy(&out->in6.sin6_addr, data, len);
+		return true;
+	}
+	return false;
+}

@@ -9,6 +9,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/addr.h"
 #include "dns/wire.h"
 
 /* Returns whether the RDATA is valid for the type (RFC 1035 3.3). */
@@ -25,6 +26,10 @@ const char *rdata_layout(uint16_t type);
 void rdata_write(struct wr *w, uint16_t type, struct rd rdata);
 /* Like rdata_write(), but with names in lower case (RFC 4034 6.2). */
 void rdata_write_canonical(struct wr *w, uint16_t type, struct rd rdata);
+
+/* Reads the address in an A or AAAA record (RFC 1035 3.4.1, RFC 3596 2.2).
+ * Returns false, with *out unchanged, for any other RDATA. */
+bool rdata_read_address(uint16_t type, struct rd rdata, struct addr *out);
 
 /* Returns whether the type is 0, OPT, TKEY, TSIG or a QTYPE (251..255). */
 bool rdata_is_meta_type(uint16_t type);

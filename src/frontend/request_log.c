@@ -21,48 +21,84 @@ add_name(struct sbuf *line, const char *label, const struct name *name)
 	    line, " %s=%.*s", label, LOGGED_NAME_MAX, name_text(name, text));
 }
 
-void
-request_log_cause(struct worker_stats *st, enum counter cause,
-    const struct addr *from, const struct request *req)
+/* Adds who has sent a request, and the details that explain this cause. */
+static void
+add_request(struct sbuf *line, enum counter cause, const struct addr *from,
+    const struct request *req)
 {
-	char addr[ADDR_TEXT_MAX], type[TYPE_TEXT_MAX], buf[800];
-	struct sbuf line;
-	unsigned suppressed;
-	struct rr rr;
-	struct rd r;
+	char addr[ADDR_TEXT_MAX];
 
-	if (!log_is_enabled(LEVEL_WARNING) ||
-	    !log_rate_allow(&st->rates[cause], *st->now_us, &suppressed))
-		return;
-	sbuf_init(&line, buf, sizeof(buf));
-	sbuf_addf(&line, "client %s/%s", addr_text(from, addr),
+	sbuf_addf(line, "client %s/%s", addr_text(from, addr),
 	    req->is_tcp ? "tcp" : "udp");
 	if (req->has_tsig)
-		add_name(&line, "key", &req->tsig.key);
+		add_name(line, "key", &req->tsig.key);
 	else if (req->client != NULL) /* relayed by another worker */
-		add_name(&line, "key", &req->client->tsig.name);
+		add_name(line, "key", &req->client->tsig.name);
 	if (cause == STAT_BAD_TIME)
-		sbuf_addf(&line, " signed=%llu now=%llu",
+		sbuf_addf(line, " signed=%llu now=%llu",
 		    (unsigned long long)req->tsig.time_signed,
 		    (unsigned long long)wall_s());
 	if (cause == STAT_UNKNOWN_ZONE || cause == STAT_ZONE_DENIED ||
 	    cause == STAT_OUT_OF_ZONE || cause == STAT_NAME_DENIED ||
 	    cause == STAT_TYPE_DENIED)
-		add_name(&line, "zone", &req->msg.zone);
-	if (cause == STAT_NAME_DENIED || cause == STAT_TYPE_DENIED) {
-		rd_init(&r, req->data, req->len);
-		r.pos = req->denied;
+		add_name(line, "zone", &req->msg.zone);
+}
+
+static void
+warn(struct sbuf *line, unsigned nsuppressed)
+{
+	if (nsuppressed > 0)
+		sbuf_addf(line, " (%u more suppressed)", nsuppressed);
+	log_warn("%s", line->text);
+}
+
+void
+request_log_cause(struct worker_stats *st, enum counter cause,
+    const struct addr *from, const struct request *req)
+{
+	char buf[LOG_LINE_MAX];
+	unsigned nsuppressed;
+	struct sbuf line;
+	struct name first;
+
+	if (!log_is_enabled(LEVEL_WARNING) ||
+	    !log_rate_allow(&st->rates[cause], *st->now_us, &nsuppressed))
+		return;
+	sbuf_init(&line, buf, sizeof(buf));
+	add_request(&line, cause, from, req);
+	if (req->id != 0 &&
+	    update_first_name(req->data, req->len, &req->msg, &first))
+		add_name(&line, "name", &first);
+	sbuf_addf(&line, ": %s", stats_hint(cause));
+	warn(&line, nsuppressed);
+}
+
+void
+request_log_problem(const struct conf *conf, const struct slot *s,
+    const struct problem *p, unsigned nsuppressed)
+{
+	char addr[ADDR_TEXT_MAX], type[TYPE_TEXT_MAX], buf[LOG_LINE_MAX];
+	struct sbuf line;
+	struct rr rr;
+	struct rd r;
+
+	sbuf_init(&line, buf, sizeof(buf));
+	add_request(&line, (enum counter)p->cause, &s->origin.from, &s->req);
+	if (p->address.sa.sa_family != AF_UNSPEC)
+		sbuf_addf(
+		    &line, " address=%s", addr_host_text(&p->address, addr));
+	if (p->cause == STAT_NAME_DENIED || p->cause == STAT_TYPE_DENIED) {
+		rd_init(&r, s->req.data, s->req.len);
+		r.pos = s->req.denied;
 		rr_read(&r, &rr);
 		add_name(&line, "name", &rr.owner);
 		sbuf_addf(&line, " type=%s", type_text(rr.type, type));
+	} else {
+		add_name(&line, "name", &p->name);
 	}
-	if (req->id != 0 &&
-	    update_first_name(req->data, req->len, &req->msg, &rr.owner))
-		add_name(&line, "name", &rr.owner);
-	sbuf_addf(&line, ": %s", stats_hint(cause));
-	if (suppressed > 0)
-		sbuf_addf(&line, " (%u more suppressed)", suppressed);
-	log_warn("%s", line.text);
+	sbuf_add(&line, ": ");
+	problem_add_reason(&line, p, conf);
+	warn(&line, nsuppressed);
 }
 
 static const char *

@@ -13,6 +13,10 @@
  * cause. */
 void request_log_cause(struct worker_stats *st, enum counter cause,
     const struct addr *from, const struct request *req);
+/* Logs why the update in a slot has failed, and how many such lines of its key
+ * were suppressed before. */
+void request_log_problem(const struct conf *conf, const struct slot *s,
+    const struct problem *p, unsigned nsuppressed);
 
 /* Returns whether the log level or an anomaly requires request_log_update(). */
 bool request_log_is_needed(const struct slot *s);

@@ -7,10 +7,17 @@
 #include "base/mono.h"
 #include "frontend/request_log.h"
 #include "net/sock.h"
+#include "request/failure.h"
 
 #define INTERVAL_US 1000000
 #define EARLY_INTERVAL_US 100000 /* between reports caused by requests */
 #define RETRY_US 50000 /* after the pipe was full */
+/* All keys together may report a burst of failed updates, and then one per
+ * interval. Each has an equal share, but a minimum burst. */
+#define PROBLEM_INTERVAL_US 1000000
+#define PROBLEM_BURST 64
+#define PROBLEM_BURST_MIN 8
+#define PROBLEM_RETRY_US 10000000 /* a repetition within this is a retry */
 
 static void
 add_block(struct worker_stats *st, enum frame_block type, size_t index)
@@ -31,6 +38,7 @@ worker_stats_init(struct worker_stats *st, const struct conf *conf,
 	st->keys = calloc(conf->nclients, sizeof(*st->keys));
 	st->is_key_changed =
 	    calloc(conf->nclients, sizeof(*st->is_key_changed));
+	st->problem_rates = calloc(conf->nclients, sizeof(*st->problem_rates));
 	add_block(st, BLOCK_WORKER, 0);
 	add_block(st, BLOCK_WORKER, 1);
 	add_block(st, BLOCK_RESPONSES, 0);
@@ -39,7 +47,8 @@ worker_stats_init(struct worker_stats *st, const struct conf *conf,
 		add_block(st, BLOCK_TARGET_RESPONSES, i);
 	}
 	add_block(st, BLOCK_KEYS, 0);
-	return st->keys != NULL && st->is_key_changed != NULL;
+	return st->keys != NULL && st->is_key_changed != NULL &&
+	       st->problem_rates != NULL;
 }
 
 void
@@ -47,6 +56,7 @@ worker_stats_free(struct worker_stats *st)
 {
 	free(st->keys);
 	free(st->is_key_changed);
+	free(st->problem_rates);
 }
 
 void
@@ -56,6 +66,77 @@ worker_stats_count(struct worker_stats *st, enum counter cause,
 	st->worker.count[cause]++;
 	if (stats_hint(cause) != NULL)
 		request_log_cause(st, cause, from, req);
+}
+
+static bool
+is_retry(
+    const struct problem_rate *rate, const struct problem *p, uint64_t now_us)
+{
+	return now_us < rate->last_us + PROBLEM_RETRY_US &&
+	       p->cause == rate->last.cause &&
+	       name_eq(&p->name, &rate->last.name) &&
+	       addr_eq(&p->address, &rate->last.address);
+}
+
+/* Returns whether a key's leaky bucket has room for a problem, and adds it. */
+static bool
+charge_problem(const struct worker_stats *st, struct problem_rate *rate)
+{
+	size_t nkeys = st->conf->nclients;
+	uint64_t cost_us = PROBLEM_INTERVAL_US * (uint64_t)nkeys;
+	uint64_t burst = mono_max(PROBLEM_BURST / nkeys, PROBLEM_BURST_MIN);
+	uint64_t empty_us = mono_max(rate->empty_us, *st->now_us) + cost_us;
+
+	if (empty_us > *st->now_us + burst * cost_us)
+		return false;
+	rate->empty_us = empty_us;
+	return true;
+}
+
+void
+worker_stats_count_problem(
+    struct worker_stats *st, const struct slot *s, struct problem *p)
+{
+	struct problem_rate *rate;
+
+	/* An update without records concerns no name. */
+	if (update_count_records(&s->req.msg) == 0) {
+		worker_stats_count(
+		    st, (enum counter)p->cause, &s->origin.from, &s->req);
+		return;
+	}
+	st->worker.count[p->cause]++;
+	p->key = (uint32_t)(s->req.client - st->conf->clients);
+	rate = &st->problem_rates[p->key];
+	if (!failure_describe(&s->req, p) || is_retry(rate, p, *st->now_us) ||
+	    !charge_problem(st, rate)) {
+		rate->nsuppressed++;
+		return;
+	}
+	request_log_problem(st->conf, s, p, rate->nsuppressed);
+	rate->nsuppressed = 0;
+	rate->last = *p;
+	rate->last_us = *st->now_us;
+	worker_stats_send_problem(st, p);
+}
+
+/* Counts a request that was not forwarded. sent is its response, or NULL. */
+static void
+count_rejection(struct worker_stats *st, const struct slot *s,
+    enum counter cause, const struct response *sent)
+{
+	/* Over UDP, these causes drop an update after its TSIG was verified. */
+	bool is_verified = (sent != NULL && sent->sign == RESPONSE_SIGNED) ||
+			   cause == STAT_INFLIGHT_LIMIT ||
+			   cause == STAT_TARGETS_DISABLED ||
+			   cause == STAT_OUTSIDE_REPLAY_WINDOW;
+	struct problem p = {.cause = cause};
+
+	if (is_verified && DNS_OPCODE(s->req.msg.flags) == OPCODE_UPDATE &&
+	    stats_hint(cause) != NULL)
+		worker_stats_count_problem(st, s, &p);
+	else
+		worker_stats_count(st, cause, &s->origin.from, &s->req);
 }
 
 /* Returns a key's statistics, for a change that is to be reported. */
@@ -133,7 +214,7 @@ worker_stats_request_done(struct worker_stats *st, const struct slot *s,
 	if (sent != NULL)
 		stats_count_response(&st->worker, sent->rcode);
 	if (cause != STAT_ACCEPTED) {
-		worker_stats_count(st, cause, &s->origin.from, &s->req);
+		count_rejection(st, s, cause, sent);
 		k = cause == STAT_RETRANSMISSION || cause == STAT_DUPLICATE
 			? KSTAT_RETRANSMISSION
 			: stats_key_cause(cause);
@@ -174,6 +255,15 @@ worker_stats_send_probe(
 	struct stats_frame f;
 
 	probe_encode(result, &f);
+	(void)worker_stats_write(st, &f);
+}
+
+void
+worker_stats_send_problem(void *st, const struct problem *p)
+{
+	struct stats_frame f;
+
+	problem_encode(p, &f);
 	(void)worker_stats_write(st, &f);
 }
 

@@ -16,13 +16,21 @@
 #include "frontend/slot.h"
 #include "probe/probe.h"
 #include "request/response.h"
-#include "stats/stats.h"
+#include "stats/problem.h"
 #include "target/target.h"
 
 /* A part of a report. */
 struct report_block {
 	enum frame_block type;
 	size_t index; /* the target; for BLOCK_WORKER, which half (0 or 1) */
+};
+
+/* Limits the failed updates of one key that are logged and reported. */
+struct problem_rate {
+	uint64_t empty_us; /* when its leaky bucket will be empty */
+	unsigned nsuppressed;
+	struct problem last; /* that was reported */
+	uint64_t last_us;
 };
 
 /* A worker's counters, and the progress of its current report. */
@@ -36,6 +44,7 @@ struct worker_stats {
 	struct key_stats *keys; /* by index into conf->clients */
 	struct missed_updates missed[CONF_TARGETS_MAX]; /* not yet reported */
 	struct log_rate rates[STAT_COUNT]; /* log rate limit per cause */
+	struct problem_rate *problem_rates; /* by key */
 
 	struct report_block blocks[4 + 2 * CONF_TARGETS_MAX];
 	size_t nblocks;
@@ -56,6 +65,11 @@ void worker_stats_free(struct worker_stats *st);
 /* Increments a counter, and logs its stats_hint(), if any (rate-limited). */
 void worker_stats_count(struct worker_stats *st, enum counter cause,
     const struct addr *from, const struct request *req);
+/* Counts a failed update whose TSIG is valid. Logs it, and reports it to the
+ * parent, within the rate limit of its key. The caller sets p->cause, and
+ * p->targets and p->rcode if they apply, and zeroes the rest. */
+void worker_stats_count_problem(
+    struct worker_stats *st, const struct slot *s, struct problem *p);
 /* Counts an update that has been accepted for forwarding. */
 void worker_stats_count_accepted(
     struct worker_stats *st, const struct request *req);
@@ -74,6 +88,9 @@ bool worker_stats_write(
 /* Sends a probe result to the parent, or drops it if the pipe is full. */
 void worker_stats_send_probe(
     const struct worker_stats *st, const struct probe_result *result);
+/* Sends a problem to the parent, or drops it if the pipe is full. st is a
+ * struct worker_stats. Any thread may call this. */
+void worker_stats_send_problem(void *st, const struct problem *p);
 /* Sends a target's health to the parent. Returns false if the pipe is full. */
 bool worker_stats_send_health(
     const struct worker_stats *st, const struct probe_health *health);

@@ -13,6 +13,7 @@
 #include "net/sock.h"
 
 #define TEXT_MAX 8192
+#define NOTIFY_TIMEOUT_MS 15000
 
 static bool is_json;
 
@@ -85,19 +86,38 @@ ctl_client_run(const char *path, const char request[CONTROL_REQUEST_SIZE])
 	return status;
 }
 
+FILE *
+ctl_client_open(const char *path, const char request[CONTROL_REQUEST_SIZE],
+    unsigned timeout_ms)
+{
+	const struct timeval timeout = {
+	    .tv_sec = timeout_ms / 1000, .tv_usec = timeout_ms % 1000 * 1000};
+	int fd = sock_connect_unix(path, SOCK_STREAM);
+	char status[sizeof("0\n")];
+	FILE *daemon;
+
+	if (fd == -1)
+		return NULL;
+	if (setsockopt(
+		fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof(timeout)) == -1 ||
+	    send(fd, request, CONTROL_REQUEST_SIZE, MSG_NOSIGNAL) !=
+		CONTROL_REQUEST_SIZE ||
+	    (daemon = fdopen(fd, "r")) == NULL) {
+		close(fd);
+		return NULL;
+	}
+	if (fgets(status, sizeof(status), daemon) != NULL &&
+	    strcmp(status, "0\n") == 0)
+		return daemon;
+	(void)fclose(daemon);
+	return NULL;
+}
+
 void
 ctl_client_notify(const char *path, const char request[CONTROL_REQUEST_SIZE])
 {
-	const struct timeval timeout = {.tv_sec = 15};
-	int fd = sock_connect_unix(path, SOCK_STREAM);
-	char byte;
+	FILE *daemon = ctl_client_open(path, request, NOTIFY_TIMEOUT_MS);
 
-	if (fd == -1)
-		return;
-	if (setsockopt(
-		fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof(timeout)) == 0 &&
-	    send(fd, request, CONTROL_REQUEST_SIZE, MSG_NOSIGNAL) ==
-		CONTROL_REQUEST_SIZE)
-		(void)recv(fd, &byte, sizeof(byte), 0);
-	close(fd);
+	if (daemon != NULL)
+		(void)fclose(daemon);
 }

@@ -20,6 +20,10 @@ int ctl_client_fail(const char *subject, const char *reason);
 /* Sends a request, and copies the response to the output. Returns the exit
  * status. */
 int ctl_client_run(const char *path, const char request[CONTROL_REQUEST_SIZE]);
+/* Sends a request. Returns a stream with the text of its response, which the
+ * caller closes, or NULL without a message if it did not succeed in time. */
+FILE *ctl_client_open(const char *path,
+    const char request[CONTROL_REQUEST_SIZE], unsigned timeout_ms);
 /* Sends a request and waits up to 15 s. Ignores the response and any error. */
 void ctl_client_notify(
     const char *path, const char request[CONTROL_REQUEST_SIZE]);

@@ -16,6 +16,7 @@
 #include "muxctl/ctl_client.h"
 #include "muxctl/ctl_resolve.h"
 #include "muxctl/genkey.h"
+#include "muxctl/host_lookup.h"
 #include "muxctl/reconcile.h"
 #include "muxctl/sync_audit.h"
 #include "os/detach.h"
@@ -196,6 +197,20 @@ run_compare(const struct invocation *in)
 }
 
 static int
+lookup_in_session(struct session *s, const struct invocation *in)
+{
+	return host_lookup_run(s, in->operands[0], is_json(in));
+}
+
+static int
+run_lookup(const struct invocation *in)
+{
+	int status = run_in_session(in, lookup_in_session);
+
+	return status == EXIT_CTL_ERROR ? HOST_LOOKUP_ERROR : status;
+}
+
+static int
 sync_in_session(struct session *s, const struct invocation *in)
 {
 	return reconcile_run(s, in->operands[0], &in->sync, is_json(in));
@@ -245,6 +260,9 @@ static const struct command {
 	"[-s socket] [--json] wait [--timeout seconds] [target]", REQUEST},
     {"ping", "test whether the daemon runs, regardless of its targets",
 	"[-s socket] [--json] ping", REQUEST},
+    {"lookup", "show why a host is, or is not, in DNS",
+	"[-f file] [--json] lookup name | address", OPT_FILE | OPT_JSON, 1, 1,
+	run_lookup},
     {"compare", "print the records that differ between targets",
 	"[-f file] [--json] compare [zone] [target ...]", OPT_FILE | OPT_JSON,
 	0, OPERANDS_ANY, run_compare},

@@ -317,6 +317,8 @@ handle_frame(struct child *c, const struct stats_frame *f)
 		return true;
 	case FRAME_MISSED:
 		return stats_add_missed(f, c->missed, c->totals->ntargets);
+	case FRAME_PROBLEM:
+		return problem_list_add(c->problems, f, c->conf, wall_s());
 	default:
 		return totals_store_frame(c->totals, f);
 	}

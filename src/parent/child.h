@@ -15,6 +15,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "stats/problem.h"
 #include "stats/totals.h"
 #include "worker/worker.h"
 #include "worker/worker_msg.h"
@@ -49,6 +50,8 @@ struct child {
 	struct probe_health health[CONF_TARGETS_MAX];
 	struct totals *totals; /* owned by the generation */
 	struct missed_updates *missed; /* the generation's, by target */
+	const struct conf *conf; /* the generation's */
+	struct problem_list *problems; /* of all generations */
 	const struct child_sink *sink;
 };
 

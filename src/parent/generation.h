@@ -65,6 +65,7 @@ struct generation_env {
 	unsigned last_number;
 	struct shared shared;
 	struct child_sink sink;
+	struct problem_list problems;
 	bool is_daemon;
 };
 

@@ -86,6 +86,18 @@ matches_pattern(const struct name *name, const struct name *pattern)
 	       !has_asterisk(name, star, (size_t)name->len - tail.len);
 }
 
+bool
+acl_allows_name(const struct conf_client *key, const struct name *owner)
+{
+	size_t i;
+
+	for (i = 0; i < key->names.count; i++) {
+		if (matches_pattern(owner, &key->names.names[i]))
+			return true;
+	}
+	return key->names.count == 0;
+}
+
 /* Returns whether a set of zones or patterns has other than this default. */
 static bool
 is_custom(const struct zone_set *set, const struct name *default_name)
@@ -121,10 +133,8 @@ acl_max_records(const struct conf *conf, const struct conf_client *key)
 enum counter
 acl_check(const struct conf *conf, struct request *req)
 {
-	const struct zone_set *names = &req->client->names;
 	struct rr rr;
 	struct rd r;
-	size_t i;
 
 	if (update_count_records(&req->msg) >
 	    acl_max_records(conf, req->client))
@@ -140,11 +150,7 @@ acl_check(const struct conf *conf, struct request *req)
 			return STAT_SYNC_RESERVED;
 		/* Check prerequisite names too: they are locked, and so delay
 		 * other updates. */
-		for (i = 0; i < names->count; i++) {
-			if (matches_pattern(&rr.owner, &names->names[i]))
-				break;
-		}
-		if (i == names->count && names->count > 0)
+		if (!acl_allows_name(req->client, &rr.owner))
 			return STAT_NAME_DENIED;
 		if (req->denied >= req->msg.update_start &&
 		    !acl_allows_type(req, &rr.owner, rr.type))

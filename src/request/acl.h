@@ -18,6 +18,8 @@ enum counter acl_check(const struct conf *conf, struct request *req);
 /* Returns the number of records, including prerequisites, that a key may have
  * in one update and in flight at one target. SIZE_MAX means no limit. */
 size_t acl_max_records(const struct conf *conf, const struct conf_client *key);
+/* Returns whether the "names" of a key allow this owner. */
+bool acl_allows_name(const struct conf_client *key, const struct name *owner);
 /* Returns whether the key of req may change this type at owner. TYPE_ANY stands
  * for deleting the name. */
 bool acl_allows_type(

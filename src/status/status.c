@@ -6,6 +6,7 @@
 #include "base/mono.h"
 #include "status/age.h"
 #include "status/keys.h"
+#include "status/problems.h"
 #include "status/table.h"
 
 #define COLUMNS 80
@@ -284,6 +285,13 @@ print_reason(FILE *out, const char *text)
 	print_wrapped(out, 0, 4, text);
 }
 
+static void
+print_problem(FILE *out, const char *text)
+{
+	fputs("  ", out);
+	print_wrapped(out, 2, 4, text);
+}
+
 void
 status_print_targets(
     FILE *out, const struct generation *g, const struct health *h, bool is_full)
@@ -329,6 +337,7 @@ print_json(FILE *out, const struct status *v, const struct supervisor *s,
 	json_number(&json, "p99_s", finite_quantile(v->p99_s));
 	table_print_json(&json, s->current, h);
 	keys_print_json(&json, s->current, v->sum);
+	problems_print_json(&json, &s->env.problems);
 	json_end_object(&json);
 }
 
@@ -351,5 +360,9 @@ status_print(FILE *out, const struct supervisor *s, const struct totals *sum,
 	print_key_row(out, &keys_heading);
 	keys_print_rows(out, s->current, sum, is_full, print_key_row);
 	keys_print_errors(out, s->current, sum, is_full, print_reason);
+	if (s->env.problems.count > 0)
+		fputs("\nrecent problems\n", out);
+	problems_print(out, &s->env.problems,
+	    is_full ? PROBLEMS_MAX : PROBLEMS_IN_STATUS, print_problem);
 	return v.state;
 }

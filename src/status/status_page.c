@@ -10,6 +10,7 @@
 #include "base/mono.h"
 #include "parent/parent_stats.h"
 #include "status/keys.h"
+#include "status/problems.h"
 #include "status/svg.h"
 #include "status/table.h"
 
@@ -68,6 +69,9 @@ static const char style[] =
     "  grid-template-columns: minmax(0, 1fr) repeat(2, minmax(0, 3.2fr));\n"
     "  margin-top: .75rem; padding: .5rem 2.5rem 0 0;\n"
     "  border-top: 1px solid var(--line) }\n"
+    "aside { margin-top: .75rem; padding-top: .5rem;\n"
+    "  border-top: 1px solid var(--line) }\n"
+    "aside p { padding-left: 1rem; text-indent: -1rem }\n"
     ".legend { grid-column: 2 / 4; margin-top: -.25rem; font-size: .75rem }\n"
     "@media (max-width: 50rem) { section { grid-template-columns: 1fr 1fr }\n"
     "  section > :first-child, .axis :nth-child(3),\n"
@@ -258,6 +262,16 @@ put_tables(FILE *out, const struct generation *g, const struct totals *sum,
 	fputs("</div>\n", out);
 }
 
+static void
+put_problems(FILE *out, const struct problem_list *problems)
+{
+	if (problems->count == 0)
+		return;
+	fputs("<aside><h2>Recent problems</h2>\n", out);
+	problems_print(out, problems, PROBLEMS_ON_PAGE, put_paragraph);
+	fputs("</aside>\n", out);
+}
+
 /* Returns the units between two ticks of a time axis. After a start, the axis
  * is only as long as necessary, so that the charts are not mostly blank. */
 static unsigned
@@ -354,6 +368,7 @@ status_page_print(FILE *out, const struct status_page *p,
 	fputs("<dl>\n", out);
 	status_describe_daemon(out, v, s, put_line);
 	fputs("</dl></main>\n", out);
+	put_problems(out, &s->env.problems);
 	put_charts(out, p, s->current->conf, h);
 	fputs("</body></html>\n", out);
 }

@@ -267,6 +267,28 @@ charge_names(struct diff *d, uint32_t targets)
 	return found;
 }
 
+/* Moves one of the first transfers into the baseline if all are equal. Returns
+ * whether it has. */
+static bool
+renew_baseline(struct diff *d, uint32_t targets)
+{
+	struct name_sums *first;
+	size_t t;
+
+	if (d->baseline == NULL || targets != d->baseline->targets)
+		return false;
+	first = &d->sums[0][targets_next(targets, 0)];
+	TARGETS_FOREACH (t, targets) {
+		if (!name_sums_equal(first, &d->sums[0][t]))
+			return false;
+	}
+	name_sums_free(&d->baseline->sums);
+	d->baseline->sums = *first;
+	d->baseline->is_set = true;
+	*first = (struct name_sums){.count = 0};
+	return true;
+}
+
 bool
 diff_end_first(struct diff *d, uint32_t targets)
 {
@@ -280,6 +302,8 @@ diff_end_first(struct diff *d, uint32_t targets)
 		d->nnames[t] = d->sums[0][t].count;
 	}
 	d->is_second = true;
+	if (renew_baseline(d, targets))
+		return true;
 	do {
 		keep_different(d, targets);
 		excluded = charge_names(d, targets);
@@ -368,6 +392,15 @@ diff_free(struct diff *d)
 		name_sums_free(&d->sums[1][i]);
 		free(d->expired[i]);
 	}
+}
+
+bool
+diff_is_unchanged(
+    const struct diff *d, const struct diff_name *n, size_t target)
+{
+	return d->baseline != NULL && d->baseline->is_set &&
+	       name_sums_get(&d->baseline->sums, n->id) ==
+		   name_sums_get(&d->sums[1][target], n->id);
 }
 
 void

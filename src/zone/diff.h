@@ -86,6 +86,14 @@ struct diff_expired {
 	struct stamp stamp;
 };
 
+/* The digests of all names when the targets were last equal. It shows which
+ * side of a later difference has changed. The owner frees the sums. */
+struct diff_baseline {
+	uint32_t targets; /* all of the zone's */
+	bool is_set;
+	struct name_sums sums;
+};
+
 /* One comparison of a zone across targets. */
 struct diff {
 	/* Parameters. */
@@ -93,6 +101,9 @@ struct diff {
 	uint64_t key[2]; /* random */
 	/* Stamps up to this version go into expired[]; 0: none. */
 	uint64_t expiry;
+	/* Unless NULL, it is renewed if the targets are equal. All comparisons
+	 * with one baseline have the same key. */
+	struct diff_baseline *baseline;
 	bool has_apex_ns; /* compare the NS RRset at the apex, too */
 
 	/* Results of the first transfer, by target. */
@@ -136,6 +147,10 @@ void diff_end_second(struct diff *d, uint32_t targets);
 /* Frees what d points to. */
 void diff_free(struct diff *d);
 
+/* Returns whether a target's copy of a name is known to be as in the baseline.
+ */
+bool diff_is_unchanged(
+    const struct diff *d, const struct diff_name *n, size_t target);
 /* Returns the name that n stands for, or if it has no records, the owner of its
  * metadata. */
 struct name diff_owner(const struct diff_name *n);

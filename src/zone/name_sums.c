@@ -2,6 +2,7 @@
 #include "zone/name_sums.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "conf/conf.h"
 
@@ -187,4 +188,12 @@ name_sums_free(struct name_sums *s)
 {
 	free(s->sums);
 	*s = (struct name_sums){.sums = NULL};
+}
+
+bool
+name_sums_equal(const struct name_sums *a, const struct name_sums *b)
+{
+	return a->count == b->count &&
+	       (a->count == 0 ||
+		   memcmp(a->sums, b->sums, a->count * sizeof(*a->sums)) == 0);
 }

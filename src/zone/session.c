@@ -43,6 +43,7 @@ session_new(const struct conf *conf, struct addr_table *addrs)
 		return NULL;
 	s->conf = conf;
 	s->addrs = addrs;
+	s->timeout_max_ms = UINT_MAX;
 	atomic_init(&s->usable, UINT32_MAX);
 	s->conns = calloc(conf->ntargets, sizeof(*s->conns));
 	for (t = 0; s->conns != NULL && t < conf->ntargets; t++) {
@@ -210,7 +211,8 @@ poll_targets(struct session *s, uint32_t targets, unsigned max_idle,
 	TARGETS_FOREACH (t, targets) {
 		const struct session_conn *c = &s->conns[t];
 		uint64_t unit_us =
-		    s->conf->targets[t].timeout_ms * UINT64_C(1000);
+		    UINT64_C(1000) *
+		    mono_min(s->conf->targets[t].timeout_ms, s->timeout_max_ms);
 		uint64_t idle_us =
 		    c->out.sent > 0 ? max_idle * unit_us : unit_us;
 		bool is_ready = pfd++->revents != 0;
@@ -307,15 +309,23 @@ session_query_soa(
 	return false;
 }
 
+enum msg_answer
+session_query(struct session *s, size_t target, const struct name *name,
+    uint16_t type, struct rr *rr)
+{
+	builder_init(&s->builder, s->request, OPCODE_QUERY, name, type);
+	if (session_exchange(s, target) < 0)
+		return MSG_ANSWER_FAILED;
+	return msg_find_answer(s->response, s->response_len, rr);
+}
+
 bool
 session_query_marker(struct session *s, size_t target, struct marker *marker)
 {
 	struct name owner = metadata_owner(s->zone, NULL);
 	struct rr rr;
 
-	builder_init(&s->builder, s->request, OPCODE_QUERY, &owner, TYPE_TXT);
-	return session_exchange(s, target) == RCODE_NOERROR &&
-	       msg_find_answer(s->response, s->response_len, &rr) ==
+	return session_query(s, target, &owner, TYPE_TXT, &rr) ==
 		   MSG_ANSWER_FOUND &&
 	       metadata_parse_marker(rr.rdata, marker);
 }
@@ -417,7 +427,7 @@ session_transfer(struct session *s, struct diff *d)
 	size_t t;
 
 	d->zone = s->zone;
-	if (!d->is_second)
+	if (!d->is_second && d->baseline == NULL)
 		arc4random_buf(d->key, sizeof(d->key));
 	TARGETS_FOREACH (t, running)
 		send_request(s, t,

@@ -27,6 +27,8 @@ struct session {
 	const struct name *zone;
 	uint32_t targets;
 	char errors[CONF_TARGETS_MAX][SESSION_ERROR_SIZE]; /* "": none */
+	unsigned
+	    timeout_max_ms; /* the caller may lower the targets' timeout_ms */
 	/* Another thread may clear bits to abort the work on those targets. */
 	_Atomic uint32_t usable;
 	/* Unless NULL, decides whether to abandon the transfers that are
@@ -81,12 +83,17 @@ int session_exchange(struct session *s, size_t target);
  * its serial. Returns false if that fails the target. */
 bool session_query_soa(
     struct session *s, size_t target, struct rr *soa, uint32_t *serial);
+/* Queries a target, and finds the first answer as msg_find_answer() does. *rr
+ * points into s->response. */
+enum msg_answer session_query(struct session *s, size_t target,
+    const struct name *name, uint16_t type, struct rr *rr);
 /* Queries a target's marker. Returns false if it has no valid one. */
 bool session_query_marker(
     struct session *s, size_t target, struct marker *marker);
 /*
  * Transfers the zone from s->targets in parallel (RFC 5936), as the first or
- * the second transfer of d, and ends that transfer. Sets d->zone and d->key.
+ * the second transfer of d, and ends that transfer. Sets d->zone, and d->key
+ * unless d has a baseline.
  * Transfers are overdue after a second, plus one per megabyte received. One
  * that is abandoned leaves s->targets without an error.
  */

@@ -240,7 +240,7 @@ def test_clock_skew_logging_is_rate_limited(env):
     lines = [line for line in env.mux.log.lines[start:]
              if "BADTIME" in line or "skew" in line or "clock" in line]
     assert len(lines) <= 20
-    env.mux.wait_log(r"signed=\d+ now=\d+: .*BADTIME")
+    env.mux.wait_log(r"signed=\d+ now=\d+ .*: .*BADTIME")
 
 
 def test_response_is_signed_with_the_request_key(env):

@@ -32,7 +32,8 @@ def test_one_denied_record_refuses_the_whole_update(start, targets, case,
     with daemon.udp_client() as client:
         check(client.exchange_now(request), request, SIGNED(REFUSED), CERTBOT)
         daemon.wait_log(rf"warning: client .* key={CERTBOT.name} "
-                        rf"zone={ZONE}\. name=\S*{ZONE}\. type=\w+: .*"
+                        rf"zone={ZONE}\. (address=\S+ )?"
+                        rf"name=\S*{ZONE}\. type=\w+: .*"
                         rf'REFUSED .*; check "{setting}"')
         request = sign(golden(updates=[good]), CERTBOT)
         check(client.exchange(request), request, SIGNED(), CERTBOT)

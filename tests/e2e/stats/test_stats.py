@@ -224,7 +224,8 @@ def test_responses_are_counted_by_rcode(start, targets, stats):
         for _ in range(3):
             assert exchange(client, "nx", IN_USE)
     stats.stop(daemon)
-    assert stats.plain() == dict(received_udp=8, accepted=8, responses=8)
+    assert stats.plain() == dict(received_udp=8, accepted=8, responses=8,
+                                 prerequisite_failed=3, target_rejected=2)
     wanted = dict(NOERROR=3, REFUSED=2, NXDOMAIN=3)
     assert stats.rcodes() == wanted
     assert check_histogram(stats, "update_duration_seconds") == 8
@@ -257,7 +258,8 @@ def test_mismatched_and_missing_responses_are_counted(start, targets, stats):
     stats.stop(daemon)
     assert stats.plain() == dict(
         received_udp=3, accepted=3, responses=1, no_response=2,
-        rcode_mismatch=1, partially_applied=2, applied_unconfirmed=1)
+        rcode_mismatch=1, partially_applied=2, applied_unconfirmed=1,
+        prerequisite_failed=1, unconfirmed=2)
     assert stats.rcodes() == dict(YXDOMAIN=1)
     assert stats.plain(key=KEY) == dict(
         prereq_failed=1, no_response=2)
