@@ -60,7 +60,14 @@ _ddns_muxctl()
 		((COMP_CWORD == i + 1)) &&
 		    words=$(_ddns_muxctl_targets "${socket[@]}")
 		;;
-	probe | wait)
+	probe)
+		words=--json
+		((COMP_CWORD == i + 1)) &&
+		    words+=" $(_ddns_muxctl_targets "${socket[@]}")"
+		((COMP_CWORD == i + 2)) &&
+		    words+=" $(_ddns_muxctl_zones "${socket[@]}")"
+		;;
+	wait)
 		words=--json
 		((COMP_CWORD == i + 1)) &&
 		    words+=" $(_ddns_muxctl_targets "${socket[@]}")"

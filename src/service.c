@@ -160,8 +160,6 @@ service_run(struct conf *conf, const struct service_options *o)
 	status_page_init(&svc->page);
 	supervisor_init(&svc->supervisor, conf, o->min_level);
 	svc->supervisor.env.is_daemon = o->is_daemon;
-	svc->supervisor.env.sink =
-	    (struct child_sink){command_probe_done, &svc->control};
 	if (prepare(svc, o)) {
 		first = generation_new(&svc->supervisor.env, conf, NULL);
 		conf = NULL; /* consumed by generation_new() */

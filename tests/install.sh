@@ -81,6 +81,7 @@ all	pebble	pebble
 all	dnsdist	dnsdist
 all	ansible	ansible-playbook
 all	ddclient	ddclient
+all	yadifa?	yadifad
 all	chromium-headless-shell	chromium-headless-shell
 all	systemd	systemd-analyze
 all	adduser	adduser

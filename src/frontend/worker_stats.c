@@ -249,16 +249,6 @@ worker_stats_write(const struct worker_stats *st, const struct stats_frame *f)
 }
 
 void
-worker_stats_send_probe(
-    const struct worker_stats *st, const struct probe_result *result)
-{
-	struct stats_frame f;
-
-	probe_encode(result, &f);
-	(void)worker_stats_write(st, &f);
-}
-
-void
 worker_stats_send_problem(void *st, const struct problem *p)
 {
 	struct stats_frame f;

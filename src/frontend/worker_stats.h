@@ -85,9 +85,6 @@ void worker_stats_request_done(struct worker_stats *st, const struct slot *s,
 /* Sends a frame to the parent. Returns false if the pipe is full or closed. */
 bool worker_stats_write(
     const struct worker_stats *st, const struct stats_frame *f);
-/* Sends a probe result to the parent, or drops it if the pipe is full. */
-void worker_stats_send_probe(
-    const struct worker_stats *st, const struct probe_result *result);
 /* Sends a problem to the parent, or drops it if the pipe is full. st is a
  * struct worker_stats. Any thread may call this. */
 void worker_stats_send_problem(void *st, const struct problem *p);

@@ -59,9 +59,8 @@ find_next(const struct zone_set *set, const struct name *last,
 	}
 }
 
-/* Iterates over the distinct zones that the configuration names. */
-static const struct name *
-next_zone(const struct conf *conf, const struct name *last)
+const struct name *
+compare_next_zone(const struct conf *conf, const struct name *last)
 {
 	const struct name *next = NULL;
 	size_t i;
@@ -100,7 +99,8 @@ compare_run(struct session *s, char **words, bool is_json)
 	}
 	if (named.len > 0)
 		compare_zone(&c, &named);
-	while (named.len == 0 && (zone = next_zone(s->conf, zone)) != NULL)
+	while (
+	    named.len == 0 && (zone = compare_next_zone(s->conf, zone)) != NULL)
 		compare_zone(&c, zone);
 	if (c.nzones == 0)
 		return ctl_client_fail("nothing to compare",

@@ -14,6 +14,7 @@
 #include "conf/conf_diag.h"
 #include "muxctl/compare.h"
 #include "muxctl/ctl_client.h"
+#include "muxctl/ctl_probe.h"
 #include "muxctl/ctl_resolve.h"
 #include "muxctl/genkey.h"
 #include "muxctl/host_lookup.h"
@@ -103,9 +104,7 @@ command_timeout_s(const char *command)
 {
 	if (strcmp(command, "wait") == 0)
 		return 0;
-	return strcmp(command, "probe") == 0 || strcmp(command, "reload") == 0
-		   ? 240
-		   : 15;
+	return strcmp(command, "reload") == 0 ? 240 : 15;
 }
 
 /* Sends the command, its operands and its options, in that order. */
@@ -211,6 +210,18 @@ run_lookup(const struct invocation *in)
 }
 
 static int
+probe_in_session(struct session *s, const struct invocation *in)
+{
+	return ctl_probe_run(s, in->operands, is_json(in));
+}
+
+static int
+run_probe(const struct invocation *in)
+{
+	return run_in_session(in, probe_in_session);
+}
+
+static int
 sync_in_session(struct session *s, const struct invocation *in)
 {
 	return reconcile_run(s, in->operands[0], &in->sync, is_json(in));
@@ -247,8 +258,9 @@ static const struct command {
 	"[-s socket] [--json | -v] [status]", REQUEST},
     {"stats", "show the counters", "[-s socket] [--json | --prometheus] stats",
 	REQUEST},
-    {"probe", "test a target's reachability, key and permissions",
-	"[-s socket] [--json] probe target [zone]", REQUEST},
+    {"probe", "test whether each target can be used for its zones",
+	"[-f file] [--json] probe [target [zone]]", OPT_FILE | OPT_JSON, 0, 2,
+	run_probe},
     {"disable", "stop forwarding to a target",
 	"[-s socket] disable target | enable target", REQUEST},
     {"enable", "resume forwarding to a target", NULL, REQUEST},

@@ -39,13 +39,10 @@
 _Static_assert(sizeof(struct log_packet) <= SOCK_PACKET_MAX, "line too long");
 
 void
-child_init(struct child *c, size_t index, const struct child_sink *sink)
+child_init(struct child *c, size_t index)
 {
-	*c = (struct child){.index = index,
-	    .stats_fd = -1,
-	    .log_fd = -1,
-	    .msg_fd = -1,
-	    .sink = sink};
+	*c = (struct child){
+	    .index = index, .stats_fd = -1, .log_fd = -1, .msg_fd = -1};
 }
 
 static void
@@ -299,16 +296,10 @@ static bool
 handle_frame(struct child *c, const struct stats_frame *f)
 {
 	struct probe_health health;
-	struct probe_result probe;
 
 	switch (f->type) {
 	case FRAME_READY:
 		c->is_ready = true;
-		return true;
-	case FRAME_PROBE:
-		if (!probe_decode(f, c->totals->ntargets, &probe))
-			return false;
-		c->sink->probe_done(c->sink->arg, &probe);
 		return true;
 	case FRAME_HEALTH:
 		if (!probe_decode_health(f, c->totals->ntargets, &health))

@@ -23,12 +23,6 @@
 /* Number of pollfd entries for each child. */
 #define CHILD_PFDS 2
 
-/* The callback for probe results. */
-struct child_sink {
-	void (*probe_done)(void *arg, const struct probe_result *result);
-	void *arg;
-};
-
 /* One worker process. Times are those of mono_us(). */
 struct child {
 	pid_t pid; /* 0: not running */
@@ -52,11 +46,10 @@ struct child {
 	struct missed_updates *missed; /* the generation's, by target */
 	const struct conf *conf; /* the generation's */
 	struct problem_list *problems; /* of all generations */
-	const struct child_sink *sink;
 };
 
-/* Initialises c as not running. sink must outlive it. */
-void child_init(struct child *c, size_t index, const struct child_sink *sink);
+/* Initialises c as not running. */
+void child_init(struct child *c, size_t index);
 /* Creates the pipes and forks. Returns as fork(2) does, and logs a failure. In
  * the new process, *setup receives the worker's ends of the pipes. */
 pid_t child_fork(struct child *c, struct worker_setup *setup);

@@ -64,7 +64,6 @@ struct generation_env {
 	struct generation_list list; /* oldest first */
 	unsigned last_number;
 	struct shared shared;
-	struct child_sink sink;
 	struct problem_list problems;
 	bool is_daemon;
 };
@@ -107,8 +106,6 @@ void generation_read_zones(struct generation *g);
  * previous, for each target that kept its name and address. */
 void generation_inherit_zones(
     struct generation *g, struct generation *previous);
-/* Sends a probe request to one worker. Returns false if none is available. */
-bool generation_probe(struct generation *g, const struct probe_request *probe);
 /* Adds the counters of g to sum, which is indexed according to conf. */
 void generation_sum(
     const struct generation *g, struct totals *sum, const struct conf *conf);

@@ -5,7 +5,6 @@
 #include <stdlib.h>
 
 #include "base/mono.h"
-#include "version/metadata.h"
 
 /* A target's synced zones are polled once per ROUND_US, within these bounds on
  * the interval. All workers together keep to the lower one. */
@@ -16,11 +15,7 @@
 #define CHECK_US 1000000 /* between checks that fail */
 #define CHECK_MIN_US 250000 /* between checks on request */
 
-enum {
-	FIRST_POLL = 0,
-	FIRST_CHECK = CONF_TARGETS_MAX,
-	FIRST_PROBE = 2 * CONF_TARGETS_MAX
-};
+enum { FIRST_POLL = 0, FIRST_CHECK = CONF_TARGETS_MAX };
 
 bool
 monitor_init(struct monitor *m, const struct conf *conf,
@@ -202,18 +197,6 @@ forget_unserved_zone(struct monitor *m, const struct probe_result *check)
 /* Requests */
 
 static void
-build_permission_check(struct probe *probe, const struct name *zone)
-{
-	uint8_t buf[DNS_MSG_MAX];
-	struct builder b;
-
-	builder_init(&b, buf, OPCODE_UPDATE, zone, TYPE_SOA);
-	metadata_add_permission_check(&b, zone);
-	(void)metadata_end_request(&b, &probe->req);
-	probe->req.data = memcpy(probe->data, buf, probe->req.len);
-}
-
-static void
 send_step(struct monitor *m, struct monitor_job *j, enum probe_kind step,
     uint64_t now_us)
 {
@@ -224,7 +207,7 @@ send_step(struct monitor *m, struct monitor_job *j, enum probe_kind step,
 
 	j->step = step;
 	if (j->result.is_synced && step == PROBE_UPDATE)
-		build_permission_check(&j->probe, &j->result.zone);
+		probe_build_permission_check(&j->probe, &j->result.zone);
 	else
 		probe_build(&j->probe, step, &j->result.zone);
 	if (number == FIRST_POLL + t)
@@ -441,33 +424,6 @@ monitor_run(struct monitor *m, uint32_t targets, uint64_t now_us)
 	return due_us;
 }
 
-bool
-monitor_start_probe(struct monitor *m, const struct probe_request *request,
-    uint64_t now_us, struct probe_result *result)
-{
-	struct monitor_job *j = &m->jobs[FIRST_PROBE];
-
-	assert(request->target < m->conf->ntargets);
-	*result = (struct probe_result){.id = request->id,
-	    .target = request->target,
-	    .zone = request->zone};
-	if (request->zone.len == 0) {
-		result->zone = *choose_zone(m, request->target);
-		if (name_is_root(&result->zone))
-			return true;
-	}
-	while (j < m->jobs + MONITOR_JOBS && j->is_busy)
-		j++;
-	if (j == m->jobs + MONITOR_JOBS) {
-		result->steps[PROBE_QUERY].is_done = true;
-		result->steps[PROBE_QUERY].cause = TSTAT_OVERLOADED;
-		return true;
-	}
-	start_job(m, j, request->target, &result->zone, now_us);
-	j->result.id = request->id;
-	return false;
-}
-
 /* Returns whether a job goes on from its query to the update. */
 static bool
 has_update_step(struct monitor *m, const struct monitor_job *j)
@@ -477,15 +433,13 @@ has_update_step(struct monitor *m, const struct monitor_job *j)
 	if (j < &m->jobs[FIRST_CHECK] ||
 	    probe_is_fatal(&result->steps[PROBE_QUERY]))
 		return false;
-	if (j >= &m->jobs[FIRST_PROBE])
-		return !name_is_root(&result->zone);
 	forget_unserved_zone(m, result);
 	return is_update_conclusive(m, j);
 }
 
-bool
-monitor_handle_result(struct monitor *m, const struct target_result *r,
-    uint64_t now_us, struct probe_result *result)
+void
+monitor_handle_result(
+    struct monitor *m, const struct target_result *r, uint64_t now_us)
 {
 	size_t number = r->job_id - m->first_job_id;
 	struct monitor_job *j = &m->jobs[number];
@@ -496,16 +450,11 @@ monitor_handle_result(struct monitor *m, const struct target_result *r,
 	    (int64_t)r->received.target_time - (int64_t)wall_s());
 	if (j->step == PROBE_QUERY && has_update_step(m, j)) {
 		send_step(m, j, PROBE_UPDATE, now_us);
-		return false;
+		return;
 	}
 	j->is_busy = false;
-	if (number >= FIRST_PROBE) {
-		*result = j->result;
-		return true;
-	}
 	if (number >= FIRST_CHECK)
 		end_check(m, j, now_us);
 	else
 		end_poll(m, j, r);
-	return false;
 }

@@ -28,13 +28,11 @@
 #include "sync/sync.h"
 #include "target/target.h"
 
-#define MONITOR_OPERATOR_JOBS 8 /* concurrent "ddns-muxctl probe" commands */
-/* Job IDs: a poll and a check for each target, then those of operators. */
-#define MONITOR_JOBS (2 * CONF_TARGETS_MAX + MONITOR_OPERATOR_JOBS)
-/* Jobs that may be outstanding at one target. */
-#define MONITOR_TARGET_JOBS (2 + MONITOR_OPERATOR_JOBS)
+/* Jobs that may be outstanding at one target: a poll and a check. */
+#define MONITOR_TARGET_JOBS 2
+#define MONITOR_JOBS (MONITOR_TARGET_JOBS * CONF_TARGETS_MAX)
 
-/* A poll, a check, or an operator's probe. */
+/* A poll or a check. */
 struct monitor_job {
 	bool is_busy;
 	bool is_optional; /* a check of a zone that need not exist */
@@ -87,14 +85,9 @@ void monitor_free(struct monitor *m);
 
 /* Polls and checks these targets when due. Returns when to call it again. */
 uint64_t monitor_run(struct monitor *m, uint32_t targets, uint64_t now_us);
-/* Starts an operator's probe. Returns true if it has ended already, with
- * *result. */
-bool monitor_start_probe(struct monitor *m, const struct probe_request *request,
-    uint64_t now_us, struct probe_result *result);
-/* Processes the result of one of the monitor's jobs. Returns true if that ends
- * an operator's probe, with *result. */
-bool monitor_handle_result(struct monitor *m, const struct target_result *r,
-    uint64_t now_us, struct probe_result *result);
+/* Processes the result of one of the monitor's jobs. */
+void monitor_handle_result(
+    struct monitor *m, const struct target_result *r, uint64_t now_us);
 
 /* Notes whether the result of any job shows the target to be reachable. */
 void monitor_note_result(

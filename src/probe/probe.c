@@ -7,6 +7,7 @@
 
 #include "dns/dns.h"
 #include "dns/text.h"
+#include "version/metadata.h"
 
 #define APEX_POINTER (0xc000 | DNS_HEADER_LEN)
 /* The response is the same for each of these causes. */
@@ -48,6 +49,18 @@ probe_build(struct probe *p, enum probe_kind kind, const struct name *zone)
 }
 
 void
+probe_build_permission_check(struct probe *probe, const struct name *zone)
+{
+	uint8_t buf[DNS_MSG_MAX];
+	struct builder b;
+
+	builder_init(&b, buf, OPCODE_UPDATE, zone, TYPE_SOA);
+	metadata_add_permission_check(&b, zone);
+	(void)metadata_end_request(&b, &probe->req);
+	probe->req.data = memcpy(probe->data, buf, probe->req.len);
+}
+
+void
 probe_store_result(struct probe_step *step, const struct outcome *outcome,
     const struct forward_response *received, int64_t offset_s)
 {
@@ -84,14 +97,6 @@ _Static_assert(
     sizeof(struct probe_health) <= sizeof(((struct stats_frame *)NULL)->values),
     "probe result exceeds a frame");
 
-void
-probe_encode(const struct probe_result *r, struct stats_frame *f)
-{
-	memset(f, 0, sizeof(*f));
-	f->type = FRAME_PROBE;
-	memcpy(f->values, r, sizeof(*r));
-}
-
 static bool
 is_valid_result(const struct probe_result *r, size_t ntargets)
 {
@@ -113,14 +118,6 @@ is_valid_result(const struct probe_result *r, size_t ntargets)
 	return r->target < ntargets;
 }
 
-bool
-probe_decode(
-    const struct stats_frame *f, size_t ntargets, struct probe_result *r)
-{
-	memcpy(r, f->values, sizeof(*r));
-	return f->type == FRAME_PROBE && is_valid_result(r, ntargets);
-}
-
 void
 probe_encode_health(const struct probe_health *h, struct stats_frame *f)
 {
@@ -138,9 +135,8 @@ probe_decode_health(
 	       is_valid_result(&h->result, ntargets);
 }
 
-/* Returns whether the response is TSIG-verified and has no TSIG error. */
-static bool
-is_valid_response(const struct probe_step *s)
+bool
+probe_is_valid(const struct probe_step *s)
 {
 	return s->is_verified && s->cause == TSTAT_NO_CAUSE;
 }
@@ -185,9 +181,8 @@ cause_text(const struct probe_step *s)
 	return hint != NULL ? hint : "no valid response";
 }
 
-/* Explains why a step received no response. */
-static const char *
-no_response_text(const struct probe_step *s)
+const char *
+probe_no_response_text(const struct probe_step *s)
 {
 	switch (s->cause) {
 	case TSTAT_UNREACHABLE:
@@ -208,9 +203,9 @@ update_text(
 	if (!u->has_response)
 		snprintf(buf, PROBE_TEXT_MAX,
 		    "responds to queries but not to updates: %s",
-		    no_response_text(u));
+		    probe_no_response_text(u));
 	else if (!is_served || has_rcode(u, RCODE_NOTZONE) ||
-		 (has_rcode(u, RCODE_NOTAUTH) && is_valid_response(u)))
+		 (has_rcode(u, RCODE_NOTAUTH) && probe_is_valid(u)))
 		return "zone not served, or the target is not its primary";
 	else if (has_rcode(u, RCODE_REFUSED) || has_rcode(u, RCODE_NOTAUTH))
 		return REFUSED_TEXT;
@@ -259,7 +254,15 @@ probe_is_ok(const struct probe_result *r)
 {
 	const struct probe_step *u = &r->steps[PROBE_UPDATE];
 
-	return is_valid_response(u) && u->rcode == RCODE_NOERROR;
+	return probe_is_valid(u) && u->rcode == RCODE_NOERROR;
+}
+
+bool
+probe_is_refused(const struct probe_result *r)
+{
+	const struct probe_step *u = &r->steps[PROBE_UPDATE];
+
+	return probe_is_valid(u) && u->rcode == RCODE_REFUSED;
 }
 
 const char *
@@ -277,13 +280,12 @@ probe_text(const struct probe_result *r, char buf[PROBE_TEXT_MAX])
 	if (is_clock_skew(q))
 		return clock_text(q, buf);
 	if (!q->has_response && !u->has_response)
-		return no_response_text(u->is_done ? u : q);
-	if (r->is_synced && is_valid_response(q) && q->has_records &&
+		return probe_no_response_text(u->is_done ? u : q);
+	if (r->is_synced && probe_is_valid(q) && q->has_records &&
 	    (has_rcode(u, RCODE_REFUSED) || has_rcode(u, RCODE_NOTAUTH)))
 		return REFUSED_TEXT
 		    " to update TXT and CNAME at and below _ddns-mux";
-	if (is_valid_response(q) || is_valid_response(u))
-		return update_text(
-		    u, q->has_records || is_valid_response(u), buf);
+	if (probe_is_valid(q) || probe_is_valid(u))
+		return update_text(u, q->has_records || probe_is_valid(u), buf);
 	return unverified_text(q, u, buf);
 }

@@ -36,13 +36,9 @@ struct probe {
 /* Builds an unsigned probe for zone in p->req. */
 void probe_build(
     struct probe *p, enum probe_kind kind, const struct name *zone);
-
-/* A probe that the parent requests from a worker. */
-struct probe_request {
-	uint32_t id;
-	uint32_t target;
-	struct name zone; /* len 0: the worker chooses a zone */
-};
+/* Builds the update step for a synced zone instead. It changes nothing, but
+ * needs the permission to write markers and stamps. */
+void probe_build_permission_check(struct probe *probe, const struct name *zone);
 
 /* The result of one exchange. Flags are bit-fields, so that any bytes from a
  * compromised worker are valid booleans. */
@@ -59,9 +55,8 @@ struct probe_step {
 	int64_t offset_s; /* the target's clock minus the local clock */
 };
 
-/* The results of all steps, which a worker sends to the parent. */
+/* The results of all steps. */
 struct probe_result {
-	uint32_t id;
 	uint32_t target;
 	struct name zone; /* probed zone; len 0: none */
 	bool is_synced : 1; /* the zone is in sync_zones */
@@ -92,12 +87,10 @@ void probe_store_result(struct probe_step *step, const struct outcome *outcome,
 bool probe_is_tsig_error(const struct probe_step *step);
 /* Returns whether the step failed without a response, which ends the probe. */
 bool probe_is_fatal(const struct probe_step *step);
-
-/* Encodes a result as a frame for the parent. */
-void probe_encode(const struct probe_result *r, struct stats_frame *f);
-/* Decodes a frame from a worker. Returns false if it is invalid. */
-bool probe_decode(
-    const struct stats_frame *f, size_t ntargets, struct probe_result *r);
+/* Returns whether the response is TSIG-verified and has no TSIG error. */
+bool probe_is_valid(const struct probe_step *s);
+/* Explains why a step received no response. */
+const char *probe_no_response_text(const struct probe_step *s);
 
 /* Encodes a target's health as a frame for the parent. */
 void probe_encode_health(const struct probe_health *h, struct stats_frame *f);
@@ -109,6 +102,8 @@ bool probe_decode_health(
 
 /* Returns whether the update received a verified NOERROR response. */
 bool probe_is_ok(const struct probe_result *r);
+/* Returns whether the update received a verified REFUSED response. */
+bool probe_is_refused(const struct probe_result *r);
 /* Returns the diagnosis for operators, either in buf or as a static string. */
 const char *probe_text(const struct probe_result *r, char buf[PROBE_TEXT_MAX]);
 

@@ -24,6 +24,7 @@
 /* The connections to the targets, and the zone being worked on. */
 struct session {
 	const struct conf *conf;
+	struct addr_table *addrs;
 	const struct name *zone;
 	uint32_t targets;
 	char errors[CONF_TARGETS_MAX][SESSION_ERROR_SIZE]; /* "": none */
@@ -43,7 +44,6 @@ struct session {
 	size_t response_len;
 
 	/* Private. */
-	struct addr_table *addrs;
 	struct session_conn *conns;
 	struct builder builder;
 	uint8_t request[DNS_MSG_MAX];

@@ -250,8 +250,8 @@ def test_reload_command_reports_the_true_result(daemon):
 
 
 @pytest.mark.parametrize("words", [
-    ["status"], ["stats", "--prometheus"], ["disable", "one"],
-    ["probe", "one"]], ids=" ".join)
+    ["status"], ["stats", "--prometheus"], ["disable", "one"]],
+    ids=" ".join)
 def test_control_response_is_correct_or_an_error(daemon, words):
     """The response is normal, missing, or an out-of-memory error."""
     usual = exchange(daemon, *words)

@@ -311,11 +311,12 @@ def stats_seeds():
     put("stats", "count", b"\2\3" + frame(2, 0, 0, count=1))
     put("stats", "too-many", b"\2\3" + frame(2, 4, 0, count=70))
     put("stats", "type", b"\2\3" + frame(4, 0, 0))
-    # struct probe_step: flags, RCODE, error, cause, time, offset.
+    # struct probe_health: state, time, target, zone, and two steps: flags,
+    # RCODE, error, cause, time, offset.
     step = struct.pack("<BBHHxxIxxxxq", 0b11111, 9, 17, 1, 250, -30)
-    put("stats", "probe", b"\2\3" + frame(3, 0, 0, count=0)[:8]
-        + (struct.pack("<II", 7, 1) + step + step).ljust(504, b"\0"))
-    put("stats", "probe-cause", b"\2\3" + frame(3, 0, 0, 0xffff << 32))
+    health = struct.pack("<IxxxxQI260x", 2, 0, 1) + step + step
+    put("stats", "health", b"\2\3" + frame(4, 0, 0, count=0)[:8]
+        + health.ljust(504, b"\0"))
     put("stats", "block", b"\2\3" + frame(2, 5, 0))
     put("stats", "short", b"\2\3\1")
 

@@ -42,7 +42,7 @@ allow worker query frontend probe update sync target os "$common"
 allow parent worker frontend probe update sync os "$common"
 allow status parent sync "$common"
 allow control status parent frontend probe sync os "$common"
-allow muxctl control status parent zone version target os "$common"
+allow muxctl control status parent probe zone version target os "$common"
 
 found=$(grep -rlw 'struct worker' "$src" | grep -v '/src/worker/' || true)
 [ -z "$found" ] || error "struct worker outside of worker/: $found"

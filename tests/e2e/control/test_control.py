@@ -118,10 +118,9 @@ def test_stats_and_wait_print_json(synced, pair):
 
 def test_errors_are_json_too(controlled):
     daemon, *_ = controlled()
-    for command in "wait", "probe":
-        assert "no such" in ctl_json(daemon, command, "x", status=3)["error"]
+    assert "no such" in ctl_json(daemon, "wait", "x", status=3)["error"]
     daemon.stop()
-    for words in ["status"], ["stats"], ["wait"], ["probe", "one"]:
+    for words in ["status"], ["stats"], ["wait"]:
         assert "is running" in ctl_json(daemon, *words, status=3)["error"]
 
 

@@ -235,6 +235,8 @@ class Mux:
             # A child that inherited the file open for writing would cause
             # ETXTBSY, so this process does not write it.
             subprocess.run(["install", "-m", "755", built, program], check=True)
+        if "probe" in words:
+            return [program, "-f", self.file, *words]
         return [program, "-s", self.socket, *words]
 
     def ctl(self, *words, status=0, is_settled=True, **kwargs):

@@ -1,24 +1,20 @@
 # SPDX-License-Identifier: ISC
-"""ddns-muxctl probe against scripted targets: its requests, its output and its
-effect on target health. For real servers, see test_real_probe.py."""
+"""ddns-muxctl probe against scripted targets: its requests and its output. For
+real servers, see test_real_probe.py."""
 import json
 import re
 import socket
 import struct
-import subprocess
 
 import pytest
 
 import fake
 import kea_updates
-import mux
 import wire
-from client import TIMEOUT_S
-from daemon_util import needs_root, wait_for
+from daemon_util import needs_root
 from fake import (by_transport, clock_ahead, custom_reply, drop, healthy, ok,
                   unsigned)
 from target.test_health import fixture_pair, fixture_synced  # noqa: F401
-from target.test_health import send
 from wire import NOTAUTH, REFUSED
 
 pytestmark = pytest.mark.tsan
@@ -57,7 +53,6 @@ DIAGNOSES = {
 @pytest.mark.parametrize("transport", ["udp", "tcp"])
 @pytest.mark.parametrize("case", DIAGNOSES)
 def test_probe_diagnoses_the_target(start, targets, case, transport):
-    """Each request is sent once over TCP, but may be retransmitted over UDP."""
     query, update, expected = DIAGNOSES[case]
     if case == "truncated" and transport == "tcp":
         query, update = soa, ok
@@ -67,46 +62,45 @@ def test_probe_diagnoses_the_target(start, targets, case, transport):
     output = daemon.ctl("probe", "one", wire.ZONE,
                         status=0 if expected.startswith("OK") else 1)
     assert re.match(expected, output)
-    # An unresponsive target also receives health checks.
-    queries = [r for r in one.received if r.msg.opcode == 0]
-    assert len(queries) == 1 or transport == "udp" or drop in (query, update)
     assert not any(r.msg.updates for r in one.received)
 
 
-def test_probe_prints_json(start, targets):
-    one, = targets("one", default=by_opcode(soa, ok), separate_own=False)
-    daemon = start([one], control_socket=True)
-    assert json.loads(daemon.ctl("--json", "probe", "one", "a.example")) == {
-        "ok": True, "result": "OK: updates are accepted"}
-    one.default = unsigned(REFUSED)
-    found = json.loads(daemon.ctl("--json", "probe", "one", "a.example",
-                                  status=1))
-    assert not found["ok"] and "unsigned" in found["result"]
-
-
-def test_probe_defaults_to_a_zone_of_the_target(start, targets):
-    """The default is a configured zone, or else one that has been updated."""
-    one, two = targets("one", "two", separate_own=False)
-    daemon = start([one.config(zones=["example.test"]), two.config()],
+def test_probe_covers_every_target_and_zone(start, targets):
+    """A dead target costs one timeout, and that is not its own long one."""
+    one, two, dead = targets("one", "two", "dead", default=by_opcode(soa, ok),
+                             separate_own=False)
+    dead.default = drop
+    zones = ["a.example", "b.example"]
+    daemon = start([one.config(zones=zones), two.config(zones=zones[1:]),
+                    dead.config(timeout_ms=60000, transport="tcp")],
                    control_socket=True)
-    assert "no zone is known" in daemon.ctl("probe", "two", status=1)
-    assert two.received == []
-    daemon.ctl("probe", "one")
-    assert wire.name("example.test") in one.received[-1].data
-    with daemon.udp_client() as client:
-        send(daemon, client, "add")
-    daemon.ctl("probe", "two")
-    assert wire.name(kea_updates.FORWARD) in two.received[-1].data
-    for expected in (["probe"], ["probe", "nobody"], ["probe", "one", "a..b"],
-                     ["probe", "one", "a", "b"]):
-        daemon.ctl(*expected, status=3)
+    daemon.stop()
+    before = len(dead.received)
+    good = "OK: updates are accepted"
+    bad = "timeout: check the server and any firewall"
+    assert daemon.ctl("probe", status=1).splitlines() == [
+        f"one a.example.: {good}", f"one b.example.: {good}",
+        f"two b.example.: {good}",
+        f"dead a.example.: {bad}", f"dead b.example.: {bad}"]
+    assert not any(wire.name(zones[1]) in r.data
+                   for r in dead.received[before:])
+    assert json.loads(daemon.ctl("--json", "probe", "two")) == {
+        "ok": True, "results": [{"target": "two", "zone": "b.example.",
+                                 "ok": True, "result": good, "warning": None}]}
 
 
-def test_failed_probe_leaves_the_target_up(start, targets):
-    one, = targets("one", default=unsigned(REFUSED), separate_own=False)
-    daemon = start([one], control_socket=True)
-    daemon.ctl("probe", "one", "not.served", status=1)
-    daemon.ctl("wait")
+def test_probe_reports_what_it_cannot_test(start, targets):
+    one, = targets("one")
+    daemon = start([one.config(), {**one.config(), "name": "two",
+                                   "address": "ns.invalid"}],
+                   control_socket=True)
+    assert "one: no zone is known" in daemon.ctl("probe", status=1)
+    assert daemon.ctl("probe", "two", wire.ZONE, status=1).startswith(
+        "cannot resolve ns.invalid")
+    assert '{"error":"nobody: no such' in daemon.ctl(
+        "--json", "probe", "nobody", status=3).replace('": "', '":"')
+    for words in ["one", "a..b"], ["one", "a", "b"]:
+        daemon.ctl("probe", *words, status=3)
 
 
 def test_probe_warns_of_high_latency_in_a_synced_zone(synced, pair):
@@ -115,24 +109,6 @@ def test_probe_warns_of_high_latency_in_a_synced_zone(synced, pair):
     assert re.match(r"OK: .* dns-server-timeout to \d{4}$",
                     daemon.ctl("probe", "mem-1", kea_updates.FORWARD))
     assert "timeout" not in daemon.ctl("probe", "mem-1", kea_updates.REVERSE)
-    daemon.ctl("disable", "mem-2")
-    assert "AXFR was not tested" in daemon.ctl("probe", "mem-2")
-
-
-def test_concurrent_probes_get_their_own_results(start, targets):
-    gate = fake.Gate()
-    one, = targets("one", default=gate, separate_own=False)
-    daemon = start([one.config(timeout_ms=60000)], control_socket=True)
-    probes = [subprocess.Popen([mux.CTL, "-s", str(daemon.socket), "probe",
-                                "one", f"z{i}.example"],
-                               stdout=subprocess.PIPE) for i in range(3)]
-
-    def have_exited():
-        gate.open(by_opcode(soa, ok))
-        return all(p.poll() is not None for p in probes)
-    wait_for(have_exited, "probes did not exit")
-    assert [p.communicate(timeout=TIMEOUT_S)[0] for p in probes] == [
-        b"OK: updates are accepted\n"] * 3
 
 
 @needs_root
@@ -155,8 +131,9 @@ def test_forged_icmp_error_only_triggers_a_probe(start, targets):
                        + ip + udp, ("127.0.0.1", 0))
     one, = targets("one")
     one.own_default = forge
-    daemon = start([one.config(transport="udp")], control_socket=True)
-    assert "OK" in daemon.ctl("probe", "one", wire.ZONE)
+    daemon = start([one.config(transport="udp", zones=[wire.ZONE])],
+                   control_socket=True)
+    daemon.ctl("wait")
     first, second, *_ = [r.body for r in one.own if not r.is_poll]
     assert first == second
     daemon.wait_log("target one .*target unreachable")

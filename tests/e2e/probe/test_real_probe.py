@@ -1,14 +1,20 @@
 # SPDX-License-Identifier: ISC
 """ddns-muxctl probe against BIND, Knot and PowerDNS, which respond differently
 to the same fault."""
+import contextlib
 import glob
 import json
 import os
 import re
+import signal
+import sqlite3
+import subprocess
+from functools import partial
 
 import pytest
 
-from servers import FORWARD, KINDS, random_key
+from servers import (FORWARD, HOST, KINDS, Knot, PowerDNS, Yadifa, find_program,
+                     random_key, wait_until, without_metadata)
 from target.test_real_targets import fixture_group
 
 assert fixture_group
@@ -40,23 +46,38 @@ DIAGNOSES = {
 
 
 def clock(fault):
-    """Returns Popen arguments that skew the clock of ddns-mux, or None."""
+    """Returns Popen arguments that skew a program's clock."""
     offset = {"clock-ahead": "+1000s", "clock-behind": "-1000s"}.get(fault)
     if offset is None:
-        return None
+        return {}
     library, = glob.glob(LIBRARY)  # installed by: sh tests/install.sh test
     return {"env": {**os.environ, "LD_PRELOAD": library, "FAKETIME": offset,
                     "FAKETIME_DONT_FAKE_MONOTONIC": "1"}}
+
+
+def stamps(server):
+    return [line for line in server.axfr() if "._ddns-mux." in line]
+
+
+def kill_probe_at_transfer(daemon, server, directory):
+    """Only the transfer makes the main thread of ddns-muxctl connect. Without
+    -f, strace follows no other thread."""
+    done = subprocess.run(
+        [find_program("strace"), "-o", directory / "strace", "-e",
+         "inject=connect:signal=KILL",
+         *daemon.ctl_command("probe", server.dir.name)],
+        timeout=60, check=False)
+    assert done.returncode == -signal.SIGKILL
 
 
 def run_probe(group, start, kind, fault, status):
     target = group.target(
         kind, key=group.key(kind, fault), timeout_ms=1500,
         transport="tcp" if fault == "by-tcp" else "auto")
-    daemon = start([target], [CLIENT_KEY], control_socket=True,
-                   popen=clock(fault))
+    daemon = start([target], [CLIENT_KEY], control_socket=True)
     zone = {"zone": "example.net", "no-zone-below": "sub." + FORWARD}
-    return daemon.ctl("probe", kind, zone.get(fault, FORWARD), status=status)
+    return daemon.ctl("probe", kind, zone.get(fault, FORWARD), status=status,
+                      **clock(fault))
 
 
 @pytest.mark.parametrize("kind", KINDS)
@@ -120,5 +141,113 @@ def test_revoked_permission_is_named(stack, start, tmp_path, kind, part, old,
     assert OK in daemon.ctl("probe", kind)
     with server.stopped():
         setattr(server, part, getattr(server, part).replace(old, new))
-    assert expected in json.loads(
-        daemon.ctl("--json", "probe", kind, FORWARD, status=1))["result"]
+    assert expected in daemon.ctl("probe", status=1)
+
+
+def with_lua_policy(server, stack, condition):
+    script = server.dir / "policy.lua"
+    script.write_text("function updatepolicy(r)\n"
+                      f"  return {condition}\nend\n")
+    server.TEMPLATE += f"lua-dnsupdate-policy-script={script}\n"
+
+
+def with_dnsproxy(server, stack):
+    other = stack.enter_context(
+        PowerDNS(server.dir / "other", [random_key("other.")], [FORWARD]))
+    server.TEMPLATE = server.TEMPLATE.replace("template:", f"""\
+mod-dnsproxy:
+  - id: other
+    remote: other
+    catch-nxdomain: on
+template:""").replace("acl:\n", f"""\
+remote:
+  - id: other
+    address: {HOST}@{other.port}
+acl:
+""").replace("    zonefile-sync", """\
+    global-module: mod-dnsproxy/other
+    zonefile-sync""")
+
+
+def without_required_key(server, stack):
+    server.configure()
+    with contextlib.closing(sqlite3.connect(server.database)) as db, db:
+        db.execute("DELETE FROM domainmetadata"
+                   " WHERE kind = 'TSIG-ALLOW-DNSUPDATE'")
+
+
+def with_other_network(server, stack):
+    server.TEMPLATE = server.TEMPLATE.replace(
+        "dnsupdate-from=127.0.0.0/8", "dnsupdate-from=192.0.2.0/24")
+
+
+DHCP_TYPES = " or ".join(f"r:getQType() == pdns.{name}"
+                         for name in ("A", "AAAA", "PTR", "TXT", "DHCID"))
+# Server, change of its configuration, exit status, and the line's text.
+SETTINGS = {
+    "lua-types": (PowerDNS, partial(with_lua_policy, condition=DHCP_TYPES), 1,
+                  ".*lua-dnsupdate-policy-script.* CNAME .*"),
+    "lua-key": (PowerDNS, partial(
+        with_lua_policy, condition='r:getTsigName():equal("mux.")'), 0, OK),
+    "dnsproxy": (Knot, with_dnsproxy, 1,
+                 ".*another server.* catch-nxdomain in mod-dnsproxy"),
+    "unsigned": (PowerDNS, without_required_key, 0,
+                 f"{OK}; warning: .*unsigned.*{HOST}.*TSIG-ALLOW-DNSUPDATE.*"),
+    "address": (PowerDNS, with_other_network, 1,
+                f"{REFUSED}.*address is {HOST},.* allow-dnsupdate-from .*"),
+    "yadifa": (Yadifa, lambda server, stack: None, 1,
+               ".*prerequisite by value.*YADIFA.*sync_zones"),
+}
+
+
+@pytest.mark.parametrize("case", [
+    pytest.param(case, marks=[pytest.mark.extended] * (case == "yadifa"))
+    for case in SETTINGS])
+def test_probe_names_the_setting(stack, start, tmp_path, case):
+    """The result is the same before and after a daemon has used the zone."""
+    kind, change, status, expected = SETTINGS[case]
+    server = kind(tmp_path / "ns", [random_key("mux.")], [FORWARD])
+    change(server, stack)
+    stack.enter_context(server)
+    daemon = start([server.as_target("ns")], [CLIENT_KEY], control_socket=True)
+    daemon.rewrite([server.as_target("ns")], [CLIENT_KEY],
+                        control_socket=True, sync_zones=[FORWARD])
+    for command in ["reload"], ["ping"]:
+        assert re.fullmatch(f"ns {FORWARD}: {expected}\n",
+                            daemon.ctl("probe", status=status))
+        assert not stamps(server)
+        daemon.ctl(*command)
+
+
+@pytest.mark.parametrize("is_marked", [False, True])
+def test_probe_is_harmless_even_if_killed(stack, start, tmp_path, is_marked):
+    """A killed probe leaves a stamp on one server. Passes remove it, also if
+    the zone has no marker yet, and change nothing else."""
+    servers = [stack.enter_context(
+        kind(tmp_path / name, [random_key("mux.")], [FORWARD]))
+        for name, kind in KINDS.items()]
+    for server in servers:
+        server.edit("add static 60 A 192.0.2.1", "add * 60 CNAME static")
+    before = servers[0].axfr()
+    targets = [s.as_target(s.dir.name) for s in servers]
+    synced = {"control_socket": True, "sync_zones": [FORWARD],
+              "sync_edits_from": "pdns"}
+    daemon = start(targets, [CLIENT_KEY], control_socket=True)
+    daemon.rewrite(targets, [CLIENT_KEY], **synced)
+    if is_marked:
+        daemon.ctl("reload")
+        daemon.ctl("wait")
+    for server in servers:
+        kill_probe_at_transfer(daemon, server, tmp_path)
+        assert is_marked or len(stamps(server)) == 1
+    if not is_marked:
+        daemon.ctl("reload")
+
+    def is_clean():
+        assert daemon.ctl("probe").count(f": {OK}\n") == len(servers)
+        daemon.ctl("wait")
+        return not any(map(stamps, servers))
+    wait_until(is_clean, 60, "the stamps are purged")
+    assert all(without_metadata(s.axfr()) == before for s in servers)
+    assert not re.search("conflict:|removed:|failed|warning: zone",
+                         "\n".join(daemon.log.lines))

@@ -41,7 +41,6 @@ def test_unknown_name_is_down_until_it_appears(stack, targets, names,
     daemon = stack.enter_context(names.mux([by_name(a, transport=transport)]))
     wait_reason(daemon, "cannot resolve ns: Name or service not known")
     assert status(daemon)["address"] == f"ns:{a.port}"
-    assert "cannot resolve ns" in daemon.ctl("probe", "a", status=1)
     daemon.ctl("reload")
     daemon.file.write_text("not to be read again")
     names.set(ns="127.0.0.1")

@@ -153,7 +153,7 @@ test_results_are_diagnosed(void **state)
 	(void)state;
 	for (i = 0; i < NELEM(diagnoses); i++) {
 		const struct row *row = &diagnoses[i];
-		struct probe_result r = {.id = 1};
+		struct probe_result r = {.target = 0};
 		const char *got;
 
 		memcpy(r.steps, row->steps, sizeof(r.steps));
@@ -210,29 +210,28 @@ test_frames_are_validated(void **state)
 	    {"behind", {.offset_s = -STATS_OFFSET_MAX_S}, true},
 	    {"far behind", {.offset_s = INT64_MIN}, false},
 	};
-	struct probe_result r, got;
+	struct probe_health r, got;
 	struct stats_frame f;
 	size_t i;
 
 	(void)state;
 	for (i = 0; i < NELEM(rows); i++) {
 		memset(&r, 0, sizeof(r));
-		r.id = UINT32_MAX;
-		r.target = 3;
-		r.steps[i % PROBE_STEPS] = rows[i].step;
-		probe_encode(&r, &f);
-		check_row_int(
-		    rows[i].name, probe_decode(&f, 4, &got), rows[i].is_ok);
+		r.result.target = 3;
+		r.result.steps[i % PROBE_STEPS] = rows[i].step;
+		probe_encode_health(&r, &f);
+		check_row_int(rows[i].name, probe_decode_health(&f, 4, &got),
+		    rows[i].is_ok);
 		check_row_octets(
 		    rows[i].name, &got, sizeof(got), &r, sizeof(r));
 	}
 	memset(&r, 0, sizeof(r));
-	r.target = 3;
-	probe_encode(&r, &f);
-	check_row("valid target", probe_decode(&f, 4, &got));
-	check_row("invalid target", !probe_decode(&f, 3, &got));
+	r.result.target = 3;
+	probe_encode_health(&r, &f);
+	check_row("valid target", probe_decode_health(&f, 4, &got));
+	check_row("invalid target", !probe_decode_health(&f, 3, &got));
 	f.type = FRAME_STATS;
-	check_row("wrong frame type", !probe_decode(&f, 4, &got));
+	check_row("wrong frame type", !probe_decode_health(&f, 4, &got));
 }
 
 static void
