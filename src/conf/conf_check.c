@@ -270,6 +270,58 @@ check_sync_zones(struct conf_ctx *ctx)
 	}
 }
 
+static bool
+is_updatable(const struct conf *conf, const struct name *zone)
+{
+	size_t i;
+
+	for (i = 0; i < conf->nclients; i++) {
+		if (zone_set_covers(&conf->clients[i].zones, zone))
+			return true;
+	}
+	return false;
+}
+
+static bool
+is_confirmation_explicit(struct conf_ctx *ctx)
+{
+	size_t i;
+
+	if (config_lookup(&ctx->tree, "require_confirmation") != NULL)
+		return true;
+	for (i = 0; i < ctx->conf->nclients; i++) {
+		if (ctx->conf->clients[i].require_confirmation ==
+		    CONFIRM_DEFAULT)
+			return false;
+	}
+	return true;
+}
+
+/* Warns of settings that were probably forgotten when sync_zones was set. */
+static void
+warn_sync_zones(struct conf_ctx *ctx)
+{
+	const config_setting_t *at = config_lookup(&ctx->tree, "sync_zones");
+	const struct zone_set *set = &ctx->conf->sync_zones;
+	char buf[NAME_TEXT_MAX];
+	size_t i;
+
+	if (ctx->has_error || set->count == 0)
+		return;
+	for (i = 0; i < set->count; i++) {
+		if (!is_updatable(ctx->conf, &set->names[i]))
+			conf_diag_report(ctx, CONF_WARNING, at,
+			    "no key may update the synced zone %s: add it to "
+			    "the \"zones\" of a key in \"incoming_tsig\"",
+			    name_text(&set->names[i], buf));
+	}
+	if (!is_confirmation_explicit(ctx))
+		conf_diag_report(ctx, CONF_WARNING, at,
+		    "\"require_confirmation\" is not set, so updates fail "
+		    "while any name server is down: set it to \"available\", "
+		    "or to \"all\" if that is intended");
+}
+
 /* Returns the targets that are the edit source of a zone in sync_zones. */
 static uint32_t
 find_edit_sources(const struct conf *conf)
@@ -456,4 +508,5 @@ conf_check(struct conf_ctx *ctx)
 	check_sync_zones(ctx);
 	check_sync_edits_from(ctx);
 	check_unsynced(ctx);
+	warn_sync_zones(ctx);
 }

@@ -758,7 +758,8 @@ assert_diff(const char *old, const char *new, const char *expected)
 #define TARGET_ZONES(zone) \
 	"targets = { name = \"a\"; address = \"192.0.2.2\";\n" \
 	" tsig = { name = \"t.\"; " INLINE "; }; zones = \"" zone "\"; };\n"
-#define SYNCED "sync_zones = \"example.org\";\n"
+#define ALL "require_confirmation = \"all\";\n"
+#define SYNCED ALL "sync_zones = \"example.org\";\n"
 #define CLIENT_B "incoming_tsig = { name = \"b.\"; " INLINE "; };\n"
 #define CLIENT_MORE \
 	"incoming_tsig = { name = \"kea.\"; " INLINE ";\n" \
@@ -811,7 +812,7 @@ diff_lists_changes(void **state)
 	"   tsig = { name = \"t.\"; " INLINE "; }; },\n" \
 	" { name = \"c\"; address = \"192.0.2.3\"; zones = \"sub.org\";\n" \
 	"   tsig = { name = \"t.\"; " INLINE "; }; } );\n"
-#define THREE_ZONES "sync_zones = [ \"org\", \"sub.org\", \"net\" ];\n"
+#define THREE_ZONES ALL "sync_zones = [ \"org\", \"sub.org\", \"net\" ];\n"
 
 static void
 edit_source_is_first_listed_for_zone(void **state)
