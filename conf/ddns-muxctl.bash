@@ -38,13 +38,14 @@ _ddns_muxctl()
 		mapfile -t COMPREPLY < <(compgen -f -- "$word")
 		return
 		;;
-	--name | --timeout) return ;;
+	--name | --timeout | --zone) return ;;
 	--from) command=disable i=$((COMP_CWORD - 1)) ;;
 	esac
 	case $command in
 	'')
 		words='status wait stats probe disable enable
 		    log-level reload ping verify lookup compare sync genkey
+		    init export
 		    -f -s -V --json --prometheus'
 		;;
 	compare)
@@ -75,6 +76,13 @@ _ddns_muxctl()
 	log-level)
 		((COMP_CWORD == i + 1)) &&
 		    words='error warning notice info debug'
+		;;
+	init) words=--zone ;;
+	export)
+		words=--zone
+		((COMP_CWORD == i + 1)) && words='powerdns bind knot kea'
+		((COMP_CWORD == i + 2)) && [[ ${COMP_WORDS[i + 1]} != kea ]] &&
+		    words=$(_ddns_muxctl_targets "${socket[@]}")
 		;;
 	genkey)
 		((COMP_CWORD == i + 2)) &&

@@ -16,8 +16,10 @@
 #include "muxctl/ctl_client.h"
 #include "muxctl/ctl_probe.h"
 #include "muxctl/ctl_resolve.h"
+#include "muxctl/export.h"
 #include "muxctl/genkey.h"
 #include "muxctl/host_lookup.h"
+#include "muxctl/init.h"
 #include "muxctl/reconcile.h"
 #include "muxctl/sync_audit.h"
 #include "os/detach.h"
@@ -25,6 +27,7 @@
 #include "parent/conf_reader.h"
 
 #define OPERANDS_ANY SIZE_MAX
+#define ZONE_OPTIONS_MAX 1024
 
 /* The options, as bits of a set. */
 enum {
@@ -36,6 +39,7 @@ enum {
 	OPT_SYNC = 1 << 5, /* those in struct reconcile_options */
 	OPT_HELP = 1 << 6,
 	OPT_VERSION = 1 << 7,
+	OPT_ZONE = 1 << 8,
 	/* The daemon checks which of these a command accepts. */
 	OPT_REQUEST = OPT_SOCKET | OPT_JSON | OPT_FORMAT | OPT_TIMEOUT
 };
@@ -50,6 +54,7 @@ struct invocation {
 	const char *format; /* the output option as given, or NULL */
 	const char *timeout; /* seconds, or NULL */
 	struct reconcile_options sync;
+	struct setup_zones zones; /* of --zone */
 };
 
 static int usage(void);
@@ -243,6 +248,27 @@ run_genkey(const struct invocation *in)
 							      : EXIT_CTL_ERROR;
 }
 
+static int
+run_init(const struct invocation *in)
+{
+	if (in->zones.count == 0)
+		return usage();
+	return init_run(in->file, &in->zones, in->operands, in->noperands);
+}
+
+static int
+run_export(const struct invocation *in)
+{
+	struct conf *conf = load_conf(in);
+	int status;
+
+	if (conf == NULL)
+		return EXIT_CTL_ERROR;
+	status = export_run(conf, in->operands[0], in->operands[1], &in->zones);
+	conf_free(conf);
+	return status;
+}
+
 /* The command line */
 
 static const struct command {
@@ -282,6 +308,12 @@ static const struct command {
 	"[-f file] sync zone --from target\n"
 	"                   [--name name] [--dry-run [--json] | --yes]",
 	OPT_FILE | OPT_JSON | OPT_SYNC, 1, 1, run_sync},
+    {"init", "write a first configuration, with new keys",
+	"[-f file] init --zone zone ... target=address ...",
+	OPT_FILE | OPT_ZONE, 1, OPERANDS_ANY, run_init},
+    {"export", "print the settings for powerdns, bind, knot or kea",
+	"[-f file] export [--zone zone ...] program [target | key]",
+	OPT_FILE | OPT_ZONE, 1, 2, run_export},
     {"genkey", "generate a TSIG key", "genkey name [algorithm]", 0, 1, 2,
 	run_genkey},
 };
@@ -304,6 +336,7 @@ static const char options_help[] =
     "  --name name        sync: change only this fully qualified name\n"
     "  --dry-run          sync: print the changes without applying them\n"
     "  --yes              sync: do not ask for confirmation\n"
+    "  --zone zone        init, export: a zone; repeat it for each\n"
     "  -h, --help         print this help\n"
     "  -V, --version      print the version\n"
     "\n"
@@ -344,6 +377,28 @@ print_help(void)
 	fputs(options_help, stdout);
 }
 
+/* Adds the argument of --zone. Prints an error and returns false on failure. */
+static bool
+store_zone(struct setup_zones *zones, const char *text)
+{
+	static struct name names[ZONE_OPTIONS_MAX];
+	struct name *name = &names[zones->count];
+
+	if (zones->count == ZONE_OPTIONS_MAX) {
+		(void)ctl_client_fail(text, "too many zones");
+		return false;
+	}
+	if (!name_from_text(text, name) || name_is_root(name)) {
+		(void)ctl_client_fail(
+		    text, "invalid zone name; expected e.g. example.org");
+		return false;
+	}
+	name_lower(name);
+	zones->names = names;
+	zones->count++;
+	return true;
+}
+
 /* Stores the option that getopt_long() has returned. Returns its bit, or 0 if
  * it is invalid. */
 static unsigned
@@ -380,6 +435,8 @@ store_option(struct invocation *in, int option)
 	case 'y':
 		in->sync.is_confirmed = true;
 		return OPT_SYNC;
+	case 'Z':
+		return store_zone(&in->zones, optarg) ? OPT_ZONE : 0;
 	case 'h':
 		return OPT_HELP;
 	case 'V':
@@ -402,6 +459,7 @@ parse_arguments(int argc, char **argv, struct invocation *in)
 	    {"timeout", required_argument, NULL, 'T'},
 	    {"version", no_argument, NULL, 'V'},
 	    {"yes", no_argument, NULL, 'y'},
+	    {"zone", required_argument, NULL, 'Z'},
 	    {NULL, 0, NULL, 0},
 	};
 	unsigned option;

@@ -674,6 +674,8 @@ def test_bash_completes_commands_and_targets(controlled):
                                          "info", "debug"]
     at = ("-s", str(daemon.socket))
     assert complete(*at, "disable", "") == ["one", "two"]
+    assert complete(*at, "export", "k") == ["knot", "kea"]
+    assert complete(*at, "export", "bind", "") == ["one", "two"]
     assert complete(*at, "disable", "t") == ["two"]
     assert complete(*at, "stats", "--p") == ["--prometheus"]
     assert complete(*at, "sync", "") == ["a.test."]

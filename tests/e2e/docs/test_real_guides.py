@@ -62,6 +62,7 @@ def test_quick_start_works(empty_site):
     removes it."""
     site = empty_site
     quick_start(site)
+    assert site.kea.run(f"stat -c %a {D2_CONF}") == "640\n"
     assert_other_key_is_kept(site)
     block, *_ = map(site.take, guide.section("README 5"))
     client, *checks = block.commands
@@ -240,10 +241,8 @@ def test_bind_guide_works(site):
 
 
 def with_entry(old, part):
-    if part.startswith("key:\n"):
-        return old.replace("key:\n", part, 1)
-    if part.startswith("key: ["):
-        return re.sub(r"(?m)^(    )key: .*\n", rf"\1{part}", old)
+    if part.startswith("acl:"):
+        return re.sub(r"acl: .*\n", part, old)
     return with_part(old, part)
 
 
@@ -252,9 +251,9 @@ def with_entry(old, part):
 def test_knot_guide_works(site):
     knot = site.host("knot")
     knot.start("knot")
-    site.follow("SETUP 4.1")
+    site.follow("SETUP 4.1", one_more_target)
     site.follow("SETUP 4.2")
-    site.follow("SETUP 4.3", one_more_target)
+    site.follow("SETUP 4.3")
     compare(site)
     add_and_remove(site, knot)
     site.follow("OPERATIONS 3.4", with_entry)
@@ -275,7 +274,7 @@ def test_knot_guide_works(site):
 def with_keys(site, text):
     """Replaces the keys of the example with those of the site."""
     for example, name in (("kea-key", "kea-ddns-key"),
-                          ("pdns1-key", "ddns-mux-pdns1")):
+                          ("pdns1-key", "ddns-mux-pdns-1")):
         text = text.replace("BASE64", site.secret(f"{name}.key"), 1)
         text = text.replace(example, name)
     return text
@@ -321,12 +320,9 @@ def with_part(old, part):
     if part.startswith("incoming_tsig"):
         return re.sub(r"(?s)incoming_tsig.*?(?=targets)", lambda _: part, old)
     if part.startswith("tsig"):
-        name = re.search(r'"(\w+)-2027', part)[1]
+        name = re.search(r'"(\w+)-2027', part)[1].replace("pdns", "pdns-")
         return re.sub(rf'tsig = {{\s+name = "ddns-mux-{name}\..*?}};',
                       lambda _: part.strip(), old)
-    if part.startswith('"tsig-keys"'):
-        old = re.sub(r'(?s)"tsig-keys": \[.*?\]', lambda _: part.strip(), old)
-        return re.sub(r'"key-name": "[^"]*"', '"key-name": "kea-2027."', old)
     return old + part
 
 
@@ -350,7 +346,7 @@ def test_key_rotation_loses_no_update(own_site):
                 wait_until(lambda: are_counted(site), LIMIT, "both keys")
         for block in guide.section("OPERATIONS 3.2"):
             # SQLite's lock would make a concurrent update fail.
-            is_writing = "pdnsutil" in block.text
+            is_writing = re.search("pdnsutil|powerdns", block.text)
             with stream.paused() if is_writing else contextlib.nullcontext():
                 site.do(block, with_part)
         site.follow("OPERATIONS 3.5")

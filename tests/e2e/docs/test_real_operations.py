@@ -77,11 +77,9 @@ def test_replaced_server_is_filled(site):
             site.do(block._replace(hosts=("pdns-2",)))
         for command in block.commands:
             if command.host == "pdns-3":
-                site.command(command._replace(
-                    host="pdns-2", script=command.script.replace(
-                        "pdns3", "pdns2")), block.section)
-    site.wait_log("target pdns-2: new or empty")
+                site.command(command._replace(host="pdns-2"), block.section)
     site.follow("OPERATIONS 1.3")
+    site.wait_log("target pdns-2: new or empty")
     for name in (before, "meanwhile.example.org."):
         assert holders(site, name) == SERVERS
 
@@ -131,7 +129,6 @@ def test_secondary_is_converted(empty_site):
     for step in range(3):
         site.follow(f"README {step}")
     transfer_from_first(site)
-    site.do(guide.section("README 3")[0])
     site.kea.start("ddns-mux")
     for zone in ZONES:
         site.wait_log(f"zone {zone}.: target pdns-2: not in sync: update "
@@ -193,12 +190,6 @@ def test_rollback_undoes_the_later_changes(site):
     assert restore(site, "OPERATIONS 2.2") == {"added": (), "removed": SERVERS}
 
 
-def with_zone(old, part):
-    if part.startswith("{"):
-        return old.replace('"ddns-domains": [', f'"ddns-domains": [{part}', 1)
-    return with_settings(old, part)
-
-
 def deploy_zone_files(site):
     """The new file keeps, changes, removes and adds one record each."""
     kept = EMPTY_ZONE + "kept A 198.51.100.31\n"
@@ -227,7 +218,7 @@ def deploy_zone_files(site):
 def test_zone_is_added_deployed_and_signed(site):
     """Both servers' answers validate with the key of the first."""
     site.mark()
-    site.follow("OPERATIONS 2.3", with_zone)
+    site.follow("OPERATIONS 2.3", with_settings)
     site.wait_log("DCTL_CONFIG_COMPLETE")
     assert holders(site, add(site, "plain", zone="example.com")) == SERVERS
     deploy_zone_files(site)
@@ -287,7 +278,7 @@ def test_standby_registers_a_client(empty_site):
     site.follow("OPERATIONS 5.1")
     *steps, formed = map(site.take, guide.section("OPERATIONS 5.2"))
     for block in steps:
-        site.do(block, lambda old, part: re.sub('"secret": ".*"', part, old))
+        site.do(block)
     assert len({site.secret("kea-ddns-key.key", host)
                 for host in ("kea", "kea-2")}) == 2
     wait_dhcp_log(site, formed, "kea", "kea-2")

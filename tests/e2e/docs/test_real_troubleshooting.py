@@ -75,7 +75,7 @@ def target_setting(old, text):
 
 
 REJECTED = [
-    (lambda old: old.replace('zones = [ "example.org"',
+    (lambda old: old.replace('zones = [ "example.org."',
                              'zones = [ "example.net"'),
      5, "zone not allowed"),
     (lambda old: target_setting(re.sub("sync_.*", "", old),
@@ -151,7 +151,7 @@ def test_log_shows_a_down_target(site):
 
 @follows("TROUBLESHOOTING 7")
 def test_log_shows_an_unknown_key(site):
-    site.change(MUX_CONF, wrong_secret("ddns-mux-pdns2"))
+    site.change(MUX_CONF, wrong_secret("ddns-mux-pdns-2"))
     site.change(MUX_CONF, lambda old: target_setting(  # shortens the probe
         old, "timeout_ms = 1000"))
     site.marks = {}  # the first error is logged at start-up
@@ -166,7 +166,7 @@ def test_log_shows_a_refusing_target(site):
     site.mark()
     assert site.lease() == "ADD_SUCCEEDED"
     site.follow("TROUBLESHOOTING 8")
-    site.host("pdns-2").run(allow + " ddns-mux-pdns2")
+    site.host("pdns-2").run(allow + " ddns-mux-pdns-2")
     site.wait_log("zone example.org.: target pdns-2: in sync")
 
 

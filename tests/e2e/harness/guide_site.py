@@ -6,6 +6,7 @@ import functools
 import glob
 import json
 import re
+import shlex
 import subprocess
 import threading
 
@@ -98,7 +99,7 @@ def with_long_timeouts(path, text):
     doc/SETUP.md 0 gives these values.  Preserves line numbers."""
     if path == MUX_CONF:
         return "client_deadline_ms = 1800; " + text
-    return text.replace('timeout": 500', 'timeout": 2000')
+    return text.replace('timeout": 500', 'timeout": 2250')
 
 
 def with_local_hooks(text):
@@ -109,6 +110,7 @@ def with_local_hooks(text):
 
 RESULT = (r"DHCP_DDNS_(ADD_SUCCEEDED|REMOVE_SUCCEEDED|ADD_FAILED"
           r"|REMOVE_FAILED|NO_FWD_MATCH_ERROR) ")
+SSH = re.compile(r"(?s)(.*)\|\s+ssh root@(\S+) (.*)")
 SENDER = """
 import socket, sys
 udp = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
@@ -186,8 +188,7 @@ class Site:
         text = with_local_hooks(block.text)
         if not block.secret:
             return text
-        host = "kea-2" if block.hosts == ("kea-2",) else "kea"
-        return text.replace("SECRET==", self.secret(block.secret, host))
+        return text.replace("SECRET==", self.secret(block.secret))
 
     def secret(self, file, host="kea"):
         """Returns the secret in a key file."""
@@ -212,15 +213,32 @@ class Site:
                 word for word in words[2:] if word[0].isalpha()))
         elif words[0] == "scp":  # no ssh
             self.copy(host, words)
+        elif match := SSH.fullmatch(command.script):
+            check_output(command, self.ssh(host.run(match[1]), *match.group(
+                2, 3)))
         else:
-            script = command.script
-            if words[:2] == ["pdnsutil", "import-tsig-key"]:
-                script = script.replace("SECRET==",
-                                        self.secret(f"{words[2]}.key"))
-            done = host.shell(script)
+            done = host.shell(command.script)
             check_output(command, done.stdout)
             has_failed = (section, command.script) in FAILURES
             assert (done.returncode != 0) == has_failed, done
+            if words[:2] == ["ddns-muxctl", "init"]:
+                self.edit(MUX_CONF, functools.partial(
+                    with_long_timeouts, MUX_CONF), command.host)
+
+    def ssh(self, text, name, remote="sh"):
+        """Emulates "ssh root@NAME REMOTE" with text as its input, and the calls
+        of service(8) that it makes. Returns its output."""
+        host = self.host(name)
+        if name.startswith("pdns") and "pdns" not in host.running:
+            host.start("pdns")  # the guides assume that it runs
+        host.write("/run/input", text)
+        host.write("/run/service", '#!/bin/sh\necho "$@" >>/run/calls\n')
+        output = host.run("chmod +x /run/service; : >/run/calls; cat /run/input"
+                          f" | PATH=/run:$PATH {shlex.split(remote)[0]}")
+        for call in host.run("cat /run/calls").splitlines():
+            service, action = call.split()
+            getattr(host, action)(service)
+        return output
 
     def copy(self, host, words):
         """Emulates scp -p PATTERN root@ADDRESS:[DIRECTORY/]."""
@@ -328,16 +346,12 @@ EXISTING_DHCP = """{ "Dhcp4": {
 
 
 def merged_into_kea(old, part):
-    """Inserts settings into the top-level map of a Kea configuration, and
-    removes empty ones of the same name."""
-    for name in re.findall(r'(?m)^"[\w-]+"', part):
-        old = re.sub(rf"{name} *: *(\[ *\]|{{ *}}),", "", old)
-    return re.sub(r'"Dhcp(4|Ddns)":\s*{',
-                  lambda top: top[0] + with_long_timeouts(D2_CONF, part), old)
+    """Inserts settings into the top-level map of kea-dhcp4.conf."""
+    return old.replace('"Dhcp4": {', '"Dhcp4": {' + part)
 
 
 def quick_start(site):
-    """Executes README up to its test, with the D2 configuration of Debian."""
+    """Executes README up to its test."""
     site.kea.write("/etc/kea/kea-dhcp4.conf", EXISTING_DHCP)
     for step in range(5):
         site.follow(f"README {step}", merged_into_kea)
@@ -373,7 +387,7 @@ def bypass(site, number, label, address):
     site.kea.run(
         f"printf '%s\\n' 'server 192.0.2.{number}' 'zone example.org' "
         f"'update add {label}.example.org 3600 A {address}' "
-        f"send | nsupdate -v -k /etc/ddns-mux/ddns-mux-pdns{number}.key")
+        f"send | nsupdate -v -k /etc/ddns-mux/ddns-mux-pdns-{number}.key")
 
 
 def without_edit_source(old):

@@ -115,18 +115,14 @@ def fixture_env(request, servers, start, port):
 
 
 def test_documented_configuration_is_valid(tmp_path):
-    """Combines the guide's settings, README's targets and an unsigned
-    target."""
+    """Combines the guide's settings with an unsigned target."""
     part, = (b for b in GUIDE if b.path == "/etc/ddns-mux/ddns-mux.conf")
-    for name in ("acme", "kea-ddns-key", "ddns-mux-pdns1", "ddns-mux-pdns2"):
+    for name in ("acme", "kea-ddns-key"):
         write_secret(tmp_path / f"{name}.key", subprocess.run(
             [CTL, "genkey", name], capture_output=True, text=True,
             check=True).stdout)
-    targets = re.search(r"(?ms)^    targets = .*? \);$",
-                        (ROOT / "README").read_text())[0]
     windows, = (b.text for b in GUIDE if b.section == "SETUP 5.9")
-    conf = write_secret(tmp_path / "conf", part.text + targets.replace(
-        "(", f"( {windows},", 1))
+    conf = write_secret(tmp_path / "conf", f"{part.text} targets = ({windows});")
     done = run("-nv", "-f", str(conf))
     warning, = done.stderr.splitlines()
     assert done.returncode == 0 and "dc-1 is unsigned" in warning

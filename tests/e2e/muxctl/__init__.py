@@ -1,2 +1,2 @@
 # SPDX-License-Identifier: ISC
-"""ddns-muxctl: compare, sync and genkey."""
+"""ddns-muxctl: compare, sync, init, export and genkey."""

@@ -1,25 +1,19 @@
 # SPDX-License-Identifier: ISC
-"""ddns-muxctl genkey: each output format is accepted by the program that it is
-intended for."""
+"""ddns-muxctl genkey: the key file is accepted by ddns-mux and BIND."""
 import base64
-import json
 import re
-import shlex
-import sqlite3
 import subprocess
-from pathlib import Path
 
 import pytest
 
 import fake
 import mux
 import wire
-from servers import POWERDNS_SCHEMA, find_program, unconfined
+from servers import find_program
 
 SECRET_SIZES = {"hmac-sha256": 32, "hmac-sha384": 48, "hmac-sha512": 64,
                 "hmac-sha224": 28}
 LONGEST = ".".join(["x" * 63, "y" * 63, "z" * 63, "w" * 61])
-COMMENT = re.compile(r"^# (.*):\n", re.MULTILINE)
 
 
 def genkey(*words, status=0, **kwargs):
@@ -32,10 +26,9 @@ def genkey(*words, status=0, **kwargs):
 
 
 class GeneratedKey:
-    """The output of one genkey run, split into configuration snippets."""
+    """The output of one genkey run, in a file."""
 
     def __init__(self, directory, *words):
-        self.directory = directory
         self.text = genkey(*words)
         self.file = mux.write_secret(directory / f"{words[0][:30]}.key",
                                      self.text)
@@ -44,18 +37,6 @@ class GeneratedKey:
             self.text, re.MULTILINE).groups()
         self.key = wire.Key(self.name + ".", base64.b64decode(self.base64),
                             self.algorithm)
-        pieces = COMMENT.split(self.text.partition("/*")[2])[1:]
-        bodies = (body.partition("\n\n")[0] for body in pieces[1::2])
-        self.parts = dict(zip(pieces[::2], bodies))
-
-    def part(self, word):
-        """Returns the snippet whose comment contains word."""
-        [found] = [body for comment, body in self.parts.items()
-                   if word in comment]
-        return found
-
-    def write(self, name, text):
-        return str(mux.write_secret(self.directory / name, text))
 
 
 def run(*command, **kwargs):
@@ -66,104 +47,18 @@ def run(*command, **kwargs):
     return done
 
 
-def run_pdnsutil(printed, directory, zone):
-    """Runs the printed PowerDNS commands in a shell, for the server configured
-    in directory."""
-    commands = printed.part("PowerDNS").replace(" ZONE ", f" {zone} ")
-    real = shlex.join(["command", find_program("pdnsutil"),
-                       f"--config-dir={directory}"])
-    script = f'set -e\npdnsutil() {{ {real} "$@"; }}\n{commands}\n'
-    run("/bin/sh", "-c", script)
-
-
-# One check per output format
-
-
-def check_ddns_mux(printed):
-    settings = 'listen_udp = "127.0.0.1:0"; control_socket = "";\n'
-    target = '{ name = "t%d"; address = "192.0.2.%d"; %s }'
-    by_file = (f'tsig = {{ name = "{printed.name}"; '
-               f'key_file = "{printed.file}"; }};')
-    targets = ", ".join([target % (1, 1, printed.part("a group of targets")),
-                         target % (2, 2, by_file)])
-    directory = printed.directory / "client"  # needs a separate key
-    directory.mkdir()
-    client = GeneratedKey(directory, printed.name, printed.algorithm)
-    path = printed.write("ddns-mux.conf", settings +
-                         client.part("the key of a client") +
-                         f"targets = ( {targets} );\n")
-    done = run(mux.BINARY, "-nv", "-f", path)
-    assert done.stderr == ""
-    assert done.stdout.count(f'name = "{printed.name}.";') == 3
-    assert done.stdout.count(f'algorithm = "{printed.algorithm}";') == 3
-
-
-def check_bind(printed):
-    policy = printed.part("named.conf").replace("ZONE", "example.org")
-    path = printed.write("named.conf", f'include "{printed.file}";\n'
-                         'zone "example.org" { type primary; file "z";\n'
-                         f"{policy} }};\n")
-    done = run(find_program("named-checkconf"), "-px", path)
-    assert f'key "{printed.name}"' in done.stdout
-    assert f'algorithm "{printed.algorithm}"' in done.stdout
-
-
-def check_kea(printed):
-    key = json.loads(printed.part("tsig-keys"))
-    assert key["secret"] == printed.base64
-    assert key["algorithm"].lower() == printed.algorithm
-    domain = {"name": "example.org.", "key-name": key["name"],
-              "dns-servers": [{"ip-address": "127.0.0.1"}]}
-    path = printed.write("kea.json", json.dumps({"DhcpDdns": {
-        "tsig-keys": [key], "forward-ddns": {"ddns-domains": [domain]},
-        "reverse-ddns": {}}}))
-    program = unconfined(find_program("kea-dhcp-ddns"), printed.directory)
-    run(program, "-t", path)
-
-
-def check_powerdns(printed):
-    """Runs the printed commands verbatim in a shell."""
-    database = printed.directory / "pdns.sqlite3"
-    with sqlite3.connect(database) as db:
-        db.executescript(Path(POWERDNS_SCHEMA).read_text())
-        db.execute("INSERT INTO domains (name, type)"
-                   " VALUES ('example.org', 'NATIVE')")
-    db.close()
-    printed.write("pdns.conf",
-                  f"launch=gsqlite3\ngsqlite3-database={database}\n")
-    run_pdnsutil(printed, printed.directory, "example.org")
-    with sqlite3.connect(database) as db:
-        assert db.execute("SELECT name, algorithm, secret FROM tsigkeys"
-                          ).fetchall() == [
-            (printed.name, printed.algorithm, printed.base64)]
-        assert db.execute("SELECT kind, content FROM domainmetadata"
-                          ).fetchall() == [
-            ("TSIG-ALLOW-DNSUPDATE", printed.name),
-            ("TSIG-ALLOW-AXFR", printed.name)]
-    db.close()
-
-
-def check_knot(printed):
-    path = printed.write("knot.conf", printed.part("knot.conf") + "\n" +
-                         printed.part("ACL") + "\n")
-    assert f"algorithm: {printed.algorithm}\n" in printed.part("knot.conf")
-    run(find_program("knotc"), "-c", path, "conf-check")
-
-
 @pytest.mark.parametrize("words", [
     ("kea-ddns-key",), ("kea-ddns-key.example.org.", "hmac-sha384"),
     ("a", "hmac-sha224"), (LONGEST, "hmac-sha512"), ("1.2", "HMAC-SHA256"),
     ("true",), ("_x.-y_.z-",), ("key",)], ids=lambda w: "-".join(w)[-30:])
-def test_each_format_is_accepted_by_its_program(tmp_path, words):
+def test_key_file_is_accepted_by_bind(tmp_path, words):
     printed = GeneratedKey(tmp_path, *words)
     assert printed.name == words[0].rstrip(".")
     assert printed.algorithm == (*words, "hmac-sha256")[1].lower()
     assert len(printed.key.secret) == SECRET_SIZES[printed.algorithm]
-    assert len(printed.parts) == 7
-    assert printed.text.count(printed.base64) == 6
-    for check in (check_ddns_mux, check_bind, check_kea, check_powerdns,
-                  check_knot):
-        check(printed)
+    assert printed.text.count(printed.base64) == 1
+    done = run(find_program("named-checkconf"), "-px", printed.file)
+    assert f'key "{printed.name}"' in done.stdout
 
 
 def test_generated_keys_authenticate_an_update(tmp_path, start):

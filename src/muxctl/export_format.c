@@ -1,0 +1,329 @@
+/* SPDX-License-Identifier: ISC */
+#include "muxctl/export_format.h"
+
+#include <arpa/inet.h>
+
+#include <ctype.h>
+
+#define FIXED_TEXT_MAX 16384 /* bytes, without the zones and the secret */
+/* The bytes for one zone: its name, the key's name twice, and their lines. */
+#define ZONE_TEXT_MAX (4 * SETUP_TEXT_NAME_MAX)
+#define KEA_TIMEOUT_MIN_MS 500 /* Kea's default since 2.3.4 */
+
+size_t
+export_format_size(const struct export_data *d)
+{
+	return FIXED_TEXT_MAX + strlen(d->secret) +
+	       d->zones.count * ZONE_TEXT_MAX;
+}
+
+/* Appends the addresses, without scope and port, with separator in between. */
+static void
+add_addrs(struct sbuf *out, const struct export_data *d, const char *separator)
+{
+	char text[INET6_ADDRSTRLEN] = "";
+	size_t i;
+
+	for (i = 0; i < d->naddrs; i++) {
+		const struct addr *a = &d->addrs[i];
+		const void *octets = &a->in6.sin6_addr;
+
+		if (a->sa.sa_family == AF_INET)
+			octets = &a->in.sin_addr;
+		(void)inet_ntop(a->sa.sa_family, octets, text, sizeof(text));
+		sbuf_addf(out, "%s%s", i > 0 ? separator : "", text);
+	}
+}
+
+/* Appends a quoted name between two texts. */
+static void
+add_name(struct sbuf *out, const char *before, const struct name *name,
+    enum setup_quoting quoting, const char *after)
+{
+	sbuf_add(out, before);
+	setup_text_add_name(out, name, quoting);
+	sbuf_add(out, after);
+}
+
+/* PowerDNS */
+
+/* Uses the pdnsutil commands of version 4, which version 5 still accepts. */
+static const char powerdns_functions[] =
+    "fail() {\n"
+    "  printf 'ddns-mux: %s\\n' \"$*\" >&2\n"
+    "  exit 1\n"
+    "}\n"
+    "\n"
+    "# Shows the output of a command only if it fails.\n"
+    "quietly() {\n"
+    "  output=$(\"$@\" 2>&1) || { printf '%s\\n' \"$output\" >&2; return 1; "
+    "}\n"
+    "}\n"
+    "\n"
+    "# allow ZONE KIND VALUE: adds a value to the zone's metadata, if it is "
+    "new.\n"
+    "allow() {\n"
+    "  present=$(pdnsutil get-meta \"$1\" \"$2\" 2>/dev/null | sed -n \"s/^$2 "
+    "=//p\")\n"
+    "  case $present, in *\" $3,\"* | *\" ${3%.},\"*) return 0 ;; esac\n"
+    "  quietly pdnsutil add-meta \"$1\" \"$2\" \"$3\"\n"
+    "  printf '%s: added %s %s\\n' \"$1\" \"$2\" \"$3\"\n"
+    "}\n"
+    "\n"
+    "import_key() {\n"
+    "  case $(pdnsutil list-tsig-keys 2>/dev/null | sed 's/\\. / /g; "
+    "s/.*/<&>/') in\n"
+    "  *\"<${key%.} $algorithm $secret>\"*) return 0 ;;\n"
+    "  esac\n"
+    "  # With PostgreSQL, an import does not replace a key of the same name.\n"
+    "  pdnsutil delete-tsig-key \"$key\" >/dev/null 2>&1 || :\n"
+    "  quietly pdnsutil import-tsig-key \"$key\" \"$algorithm\" \"$secret\"\n"
+    "  printf 'imported the key %s\\n' \"$key\"\n"
+    "}\n"
+    "\n"
+    "# Prints the settings in PowerDNS's files that differ from their "
+    "defaults.\n"
+    "settings() { pdns_server --config=diff 2>/dev/null; }\n"
+    "\n"
+    "has_updates() { grep '^dnsupdate=' | grep -Eqv '=(no|off)$'; }\n"
+    "\n"
+    "enable_updates() {\n"
+    "  directory=$(settings | sed -n 's/^include-dir=//p')\n"
+    "  [ -d \"$directory\" ] ||\n"
+    "      fail 'set dnsupdate=yes in pdns.conf, and run this script again'\n"
+    "  lines=dnsupdate=yes\n"
+    "  # The default would let every local user update the other zones.\n"
+    "  settings | grep -q '^allow-dnsupdate-from=' ||\n"
+    "      lines=\"$lines allow-dnsupdate-from=\"\n"
+    "  (umask 022 && printf '%s\\n' '' $lines "
+    ">>\"$directory/ddns-mux.conf\")\n"
+    "  settings | has_updates ||\n"
+    "      fail \"remove dnsupdate=no from $directory, and run this script "
+    "again\"\n"
+    "  echo \"set dnsupdate=yes in $directory/ddns-mux.conf\"\n"
+    "}\n"
+    "\n"
+    "activate() {\n"
+    "  if ! running=$(pdns_control current-config 2>/dev/null); then\n"
+    "    echo 'PowerDNS is not running; start it'\n"
+    "  elif printf '%s\\n' \"$running\" | has_updates; then\n"
+    "    quietly pdns_control rediscover # finds zones that are new\n"
+    "  else\n"
+    "    service pdns restart || systemctl restart pdns ||\n"
+    "        fail 'restart PowerDNS to enable updates'\n"
+    "    echo 'restarted PowerDNS'\n"
+    "  fi\n"
+    "}\n"
+    "\n"
+    "main() {\n"
+    "  command -v pdnsutil >/dev/null ||\n"
+    "      fail 'pdnsutil not found; run this script as root on the name "
+    "server'\n"
+    "  for zone; do\n"
+    "    quietly pdnsutil get-meta \"$zone\" ||\n"
+    "        fail \"the zone $zone does not exist here, or cannot be read;\" "
+    "\\\n"
+    "      'create it with \"pdnsutil create-zone\". Nothing was changed.'\n"
+    "  done\n"
+    "  [ -z \"$key\" ] || import_key\n"
+    "  for zone; do\n"
+    "    # The key comes first: a zone without one accepts unsigned updates.\n"
+    "    if [ -n \"$key\" ]; then\n"
+    "      allow \"$zone\" TSIG-ALLOW-DNSUPDATE \"$key\"\n"
+    "      allow \"$zone\" TSIG-ALLOW-AXFR \"$key\"\n"
+    "    fi\n"
+    "    for address in $addresses; do\n"
+    "      allow \"$zone\" ALLOW-DNSUPDATE-FROM \"$address\"\n"
+    "      [ -n \"$key\" ] || allow \"$zone\" ALLOW-AXFR-FROM \"$address\"\n"
+    "    done\n"
+    "  done\n"
+    "  settings | has_updates || enable_updates\n"
+    "  activate\n"
+    "  echo 'PowerDNS is set up for ddns-mux'\n"
+    "}\n";
+
+void
+export_format_powerdns(struct sbuf *out, const struct export_data *d)
+{
+	size_t i;
+
+	sbuf_add(out, "#!/bin/sh\n"
+		      "# Lets ddns-mux update and transfer its zones. Run this "
+		      "as root on the\n"
+		      "# PowerDNS server. It can be run again, and contains a "
+		      "secret.\n"
+		      "set -efu\n\n");
+	if (d->key->is_unsigned) {
+		sbuf_add(out, "key=\n");
+	} else {
+		add_name(out, "key=", &d->key->name, QUOTING_SHELL, "\n");
+		sbuf_addf(out, "algorithm=%s\nsecret='%s'\n", d->key->alg->text,
+		    d->secret);
+	}
+	sbuf_add(out, "addresses='");
+	add_addrs(out, d, " ");
+	sbuf_add(out, "'\nset --");
+	for (i = 0; i < d->zones.count; i++)
+		add_name(out, " \\\n  ", &d->zones.names[i], QUOTING_SHELL, "");
+	/* Nothing runs before the last line, in case the script is cut short.
+	 */
+	sbuf_addf(out, "\n\n%s\nmain \"$@\" </dev/null\n", powerdns_functions);
+}
+
+/* BIND */
+
+static void
+add_bind_zone(
+    struct sbuf *out, const struct export_data *d, const struct name *zone)
+{
+	const struct name *key = &d->key->name;
+
+	add_name(out, "#\n# zone ", zone, QUOTING_DNS, " {\n");
+	if (d->key->is_unsigned) {
+		sbuf_add(out, "#     allow-update { ");
+		add_addrs(out, d, "; ");
+		sbuf_add(out, "; };\n#     allow-transfer { ");
+		add_addrs(out, d, "; ");
+		sbuf_add(out, "; };\n");
+	} else {
+		add_name(out, "#     update-policy { grant ", key, QUOTING_DNS,
+		    " zonesub ANY; };\n");
+		add_name(out, "#     allow-transfer { key ", key, QUOTING_DNS,
+		    "; };\n");
+	}
+	sbuf_add(out, "# };\n");
+}
+
+void
+export_format_bind(struct sbuf *out, const struct export_data *d)
+{
+	size_t i;
+
+	if (!d->key->is_unsigned) {
+		sbuf_add(out, "# Include this file in named.conf. Only root "
+			      "and named should read it.\n");
+		add_name(out, "key ", &d->key->name, QUOTING_DNS, " {\n");
+		sbuf_addf(out, "    algorithm %s;\n    secret \"%s\";\n};\n\n",
+		    d->key->alg->text, d->secret);
+	}
+	sbuf_add(out, "# Merge these lines into the zones in named.conf:\n");
+	for (i = 0; i < d->zones.count; i++)
+		add_bind_zone(out, d, &d->zones.names[i]);
+}
+
+/* Knot DNS */
+
+/* A rule is named after its key, so that an old and a new one can coexist. */
+static void
+add_knot_rule_id(
+    struct sbuf *out, const char *before, const struct conf_tsig *key)
+{
+	if (key->is_unsigned)
+		sbuf_addf(out, "%sddns-mux\n", before);
+	else
+		add_name(out, before, &key->name, QUOTING_DNS, "\n");
+}
+
+void
+export_format_knot(struct sbuf *out, const struct export_data *d)
+{
+	const struct name *key = &d->key->name;
+	size_t i;
+
+	sbuf_add(out, "# Include this file in knot.conf, before the zones.\n");
+	if (!d->key->is_unsigned) {
+		sbuf_add(out, "# Only root and Knot should read it.\n");
+		add_name(out, "key:\n  - id: ", key, QUOTING_DNS, "\n");
+		sbuf_addf(out, "    algorithm: %s\n    secret: %s\n\n",
+		    d->key->alg->text, d->secret);
+	}
+	add_knot_rule_id(out, "acl:\n  - id: ", d->key);
+	sbuf_add(out, "    address: [");
+	add_addrs(out, d, ", ");
+	sbuf_add(out, "]\n");
+	if (!d->key->is_unsigned)
+		add_name(out, "    key: ", key, QUOTING_DNS, "\n");
+	sbuf_add(out, "    action: [update, transfer]\n"
+		      "\n# Merge these lines into the zones in knot.conf:\n"
+		      "#\n# zone:\n");
+	for (i = 0; i < d->zones.count; i++) {
+		add_name(out, "#   - domain: ", &d->zones.names[i], QUOTING_DNS,
+		    "\n");
+		add_knot_rule_id(out, "#     acl: ", d->key);
+	}
+}
+
+/* Kea */
+
+static bool
+is_reverse(const struct name *zone)
+{
+	static const struct name in_addr = {14, "\007in-addr\004arpa"};
+	static const struct name ip6 = {10, "\003ip6\004arpa"};
+
+	return name_is_subdomain(zone, &in_addr) ||
+	       name_is_subdomain(zone, &ip6);
+}
+
+static void
+add_kea_domains(struct sbuf *out, const struct export_data *d, bool of_reverse)
+{
+	const char *separator = "";
+	size_t i;
+
+	sbuf_addf(out, "  \"%s-ddns\": { \"ddns-domains\": [",
+	    of_reverse ? "reverse" : "forward");
+	for (i = 0; i < d->zones.count; i++) {
+		if (is_reverse(&d->zones.names[i]) != of_reverse)
+			continue;
+		sbuf_add(out, separator);
+		add_name(out, "\n    { \"name\": ", &d->zones.names[i],
+		    QUOTING_C, ", ");
+		add_name(
+		    out, "\"key-name\": ", &d->key->name, QUOTING_C, ",\n");
+		sbuf_add(out, "      \"dns-servers\": [ { \"ip-address\": \"");
+		add_addrs(out, d, "");
+		sbuf_addf(out, "\", \"port\": %u } ] }",
+		    (unsigned)addr_port(&d->addrs[0]));
+		separator = ",";
+	}
+	sbuf_add(out, "\n  ] },\n");
+}
+
+/* Kea must still be waiting when we respond at the deadline. */
+static unsigned
+kea_timeout_ms(unsigned deadline_ms)
+{
+	unsigned timeout_ms = deadline_ms + deadline_ms / 4;
+
+	return timeout_ms > KEA_TIMEOUT_MIN_MS ? timeout_ms
+					       : KEA_TIMEOUT_MIN_MS;
+}
+
+void
+export_format_kea(struct sbuf *out, const struct export_data *d)
+{
+	const char *c;
+
+	sbuf_addf(out,
+	    "{ \"DhcpDdns\": {\n"
+	    "  \"ip-address\": \"127.0.0.1\",\n"
+	    "  \"port\": 53001,\n"
+	    "  \"dns-server-timeout\": %u,\n"
+	    "  \"tsig-keys\": [\n",
+	    kea_timeout_ms(d->client_deadline_ms));
+	add_name(out, "    { \"name\": ", &d->key->name, QUOTING_C,
+	    ", \"algorithm\": \"");
+	for (c = d->key->alg->text; *c != '\0'; c++)
+		sbuf_addf(out, "%c", toupper((unsigned char)*c));
+	sbuf_addf(out, "\",\n      \"secret\": \"%s\" }\n  ],\n", d->secret);
+	add_kea_domains(out, d, false);
+	add_kea_domains(out, d, true);
+	sbuf_add(out,
+	    "  \"loggers\": [\n"
+	    "    { \"name\": \"kea-dhcp-ddns\", \"severity\": \"INFO\",\n"
+	    "      \"output_options\": [ { \"output\": \"stdout\", "
+	    "\"pattern\": \"%-5p %m\\n\" } ] }\n"
+	    "  ]\n"
+	    "} }\n");
+}

@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * The output of "ddns-muxctl export" for each program. Pure functions that
+ * append to out. Threads: any.
+ */
+#ifndef MUXCTL_EXPORT_FORMAT_H
+#define MUXCTL_EXPORT_FORMAT_H
+
+#include "conf/conf.h"
+#include "muxctl/setup_text.h"
+
+#define EXPORT_ADDRS_MAX 16
+
+/* What the other program must know. */
+struct export_data {
+	const struct conf_tsig *key;
+	const char *secret; /* base64; unused if key->is_unsigned */
+	struct setup_zones zones; /* at least one */
+	/* For a name server, the addresses that our packets come from. For Kea,
+	 * the one address and port to which it sends. */
+	struct addr addrs[EXPORT_ADDRS_MAX];
+	size_t naddrs;
+	unsigned client_deadline_ms;
+};
+
+/* Returns a buffer size in bytes that is enough for any of the formats. */
+size_t export_format_size(const struct export_data *d);
+/* Appends a shell script that configures PowerDNS 4.7 to 5. */
+void export_format_powerdns(struct sbuf *out, const struct export_data *d);
+/* Appends an include for named.conf, with each zone's lines in a comment. */
+void export_format_bind(struct sbuf *out, const struct export_data *d);
+/* Appends an include for knot.conf, with each zone's lines in a comment. */
+void export_format_knot(struct sbuf *out, const struct export_data *d);
+/* Appends a complete kea-dhcp-ddns.conf. */
+void export_format_kea(struct sbuf *out, const struct export_data *d);
+
+#endif

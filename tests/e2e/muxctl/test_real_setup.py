@@ -1,0 +1,232 @@
+# SPDX-License-Identifier: ISC
+"""ddns-muxctl init and export. Each export is given to the real program, on the
+hosts of the guides; docs/test_real_guides.py follows the quick start."""
+import contextlib
+import json
+import re
+import shlex
+
+import pytest
+
+from guide_site import (D2, D2_CONF, EMPTY_ZONE, MUX_CONF, ZONE_DIR, ZONES,
+                        Site, holds, with_long_timeouts)
+from guide_site import fixture_empty_site  # noqa: F401
+
+pytestmark = pytest.mark.xdist_group("setup")
+
+IP6 = "8.b.d.0.1.0.0.2.ip6.arpa"
+HOSTILE = ("0/25.2.0.192.in-addr.arpa", "-a'b\"c $(reboot)`d`;\\\\#*/}\n.test")
+INIT = "ddns-muxctl init --zone example.org "
+KEY = 'name = "%s"; key = "c2VjcmV0IHNlY3JldCBzZWNyZXQgc2VjcmV0IHNlY3JldA==";'
+TARGET = 'targets = ({ name = "t"; address = "192.0.2.1"; unsigned = true; });'
+
+
+@pytest.fixture(scope="module", name="shared_site")
+def fixture_shared_site():
+    with contextlib.ExitStack() as stack:
+        yield Site(stack)
+
+
+@pytest.fixture(name="kea")
+def fixture_kea(shared_site):
+    """A host whose configuration is empty."""
+    shared_site.kea.run("rm -rf /etc/ddns-mux/*; "
+                        f"install -m 640 /dev/null {MUX_CONF}")
+    return shared_site.kea
+
+
+def files(host):
+    return host.run("cd /etc/ddns-mux; ls -A; cat *")
+
+
+def fails(host, script):
+    done = host.shell(script)
+    assert done.returncode == 3, done
+    return done.stdout
+
+
+# init
+
+
+def test_init_replaces_comments_with_private_files(kea):
+    kea.write(MUX_CONF, "# a\n  // b\n/* c\n * d */\n")
+    kea.run(f"chmod 666 {MUX_CONF}; umask 0; {INIT} A=[::1]:54 b=ns.test")
+    assert kea.run("cd /etc/ddns-mux; stat -c '%n %a %U:%G' *") == "".join(
+        f"{name} 640 root:_ddns-mux\n" for name in (
+            "ddns-mux-a.key", "ddns-mux-b.key", "ddns-mux.conf",
+            "kea-ddns-key.key"))
+    assert re.fullmatch("OK: 2 targets.*\n", kea.run("ddns-mux -n"))
+
+
+def test_init_writes_another_file_for_a_user(kea):
+    kea.run("install -d -o nobody /run/own; cp $(which ddns-muxctl) /run; "
+            f"PATH=/run:$PATH runuser -u nobody -- {INIT} -f /run/own/c a=b")
+    assert kea.run("stat -c '%a %U' /run/own/*") == "600 nobody\n" * 3
+
+
+@pytest.mark.parametrize("before, words, error", [
+    ("", "a", "expected NAME=ADDRESS"),
+    ("", "'a\"=192.0.2.1'", "invalid name"),
+    ("", "../a=192.0.2.1", "invalid name"),
+    ("", "x" * 55 + "=192.0.2.1", "invalid name"),
+    ("", "a=192.0.2.256", "invalid address"),
+    ("", "a=2001:db8::1", "invalid address"),
+    ("", "a=0.0.0.0", "wildcard not allowed"),
+    ("", "a=127.0.0.1:5320", "forwarding loop"),
+    ("", "a=192.0.2.1 A=192.0.2.2", "duplicate name"),
+    ("", "a=192.0.2.1 b=192.0.2.1:53", "same address"),
+    ("", "$(seq -f a%g=b 33)", "too many name servers"),
+    ("", "--zone a..b a=192.0.2.1", "invalid zone name"),
+    ("", "-f /none/c a=192.0.2.1", "No such file"),
+    (f"echo '/**/ a = 1;' >{MUX_CONF}", "a=b", "already has settings"),
+    (f"ln -sf /dev/null {MUX_CONF}", "a=b", "not a regular file"),
+    ("echo 1 >/etc/ddns-mux/ddns-mux-a.key", "a=b", "already exists")])
+def test_init_writes_nothing_after_an_error(kea, before, words, error):
+    kea.run(before)
+    old = files(kea)
+    assert error in fails(kea, INIT + words)
+    assert files(kea) == old
+
+
+# export
+
+
+@pytest.mark.parametrize("listeners, sources, expected", [
+    ('"0.0.0.0:53"', "::/0\", \"0.0.0.0/0", "127.0.0.1"),
+    ('"0.0.0.0:54", "[::]:53"', "::1", "::1"),
+    ('"0.0.0.0:53"', "192.0.2.64/26", "192.0.2.10"),
+    ('"127.0.0.1:54", "192.0.2.10:53"', "192.0.2.11", "192.0.2.10")])
+def test_kea_gets_a_listener_for_its_key(kea, listeners, sources, expected):
+    kea.write(MUX_CONF, f'listen_udp = [{listeners}]; {TARGET} incoming_tsig = '
+              f'({{ {KEY % "a"} }}, {{ {KEY % "b"} sources = ["{sources}"]; '
+              f'zones = "{IP6}"; }});')
+    found = json.loads(kea.run("ddns-muxctl export kea B"))["DhcpDdns"]
+    assert found["forward-ddns"]["ddns-domains"] == []
+    assert found["reverse-ddns"]["ddns-domains"] == [{
+        "name": IP6 + ".", "key-name": "b.",
+        "dns-servers": [{"ip-address": expected, "port": 53}]}]
+
+
+def test_export_says_what_is_missing(kea):
+    kea.write(MUX_CONF, f'listen_udp = "127.0.0.1:53"; {TARGET} incoming_tsig '
+              f'= ({{ {KEY % "a"} }}, {{ {KEY % "b"} sources = "::1"; }});')
+    for words, error in (
+            ("kea", '"export kea": a. b.'), ("kea b", '"listen_udp" has no'),
+            ("kea a", "--zone"), ("knot t", "--zone"), ("nsd t", "unknown"),
+            ("bind", "name of a target"), ("bind u", "no such target"),
+            ("--zone z kea a >/dev/full", "No space")):
+        assert error in fails(kea, f"ddns-muxctl export {words}")
+    export = "ddns-muxctl export --zone z kea a"
+    assert "world-readable" in kea.run(f"umask 022; {export} >/run/public")
+    assert not kea.run(f"umask 027; {export} >/run/private")
+
+
+@pytest.mark.parametrize("settings, expected", [
+    ('address = "192.0.2.1"; source_address = "192.0.2.99"', {"192.0.2.99"}),
+    ('address = "[::1]"', {"::1"}), ('address = "ns"', {"::1", "192.0.2.10"})])
+def test_export_finds_our_addresses(kea, settings, expected):
+    kea.write("/etc/hosts", "192.0.2.1 ns\n192.0.2.2 ns\n::1 ns\n")
+    kea.write(MUX_CONF, f'listen_udp = "127.0.0.1:54"; incoming_tsig = '
+              f'{{ {KEY % "a"} }};' + re.sub('address = ".*"', settings, TARGET))
+    found = re.search(r"address: \[(.*)\]",
+                      kea.run("ddns-muxctl export --zone z knot t"))[1]
+    assert sorted(found.split(", ")) == sorted(expected)
+
+
+def metadata(host):
+    return host.run("sqlite3 /var/lib/powerdns/pdns.sqlite3 'SELECT * FROM "
+                    "domainmetadata; SELECT * FROM tsigkeys'; "
+                    "cat /etc/powerdns/pdns.d/*")
+
+
+def feed_powerdns(site, text, zones):
+    """A missing zone and a second run both change nothing."""
+    host = site.host("pdns-1")
+    old = metadata(host)
+    with pytest.raises(AssertionError, match="does not exist"):
+        site.ssh(text, host.name)
+    assert metadata(host) == old
+    host.write("/etc/powerdns/pdns.d/hostile.conf", "8bit-dns=yes\n"
+               "default-soa-content=ns.test hostmaster.test 1 60 60 600 60")
+    for zone in zones:
+        host.run(f"pdnsutil create-zone -- {shlex.quote(zone)} ns.example.net")
+    for zone in ZONES:  # other-key would lock out an unsigned target
+        host.run(f"pdnsutil set-meta {zone} TSIG-ALLOW-DNSUPDATE")
+    assert "restarted PowerDNS" in site.ssh(text, host.name)
+    old = metadata(host)
+    assert site.ssh(text, host.name) == "PowerDNS is set up for ddns-mux\n"
+    assert metadata(host) == old
+    host.run("pdnsutil create-zone other.test; pdns_control rediscover")
+    assert "REFUSED" in host.shell(
+        "printf '%s\\n' 'server 127.0.0.1' 'zone other.test' "
+        "'add other.test 1 TXT a' send | nsupdate").stdout
+    return host
+
+
+def with_zone_files(host, text, first_line, setting):
+    """Activates the lines for the zones, and gives each zone its own file."""
+    def add_file(match):
+        path = f"{ZONE_DIR[host.name]}/{match.start()}.zone"
+        host.write(path, EMPTY_ZONE)
+        return match[0] + setting % path
+    head, _, lines = text.partition("# Merge")
+    lines = re.sub("(?m)^# ?", "", lines.partition("\n")[2])
+    return head + re.sub(first_line, add_file, lines)
+
+
+def feed_bind(site, text, unused_zones):
+    host = site.host("bind")
+    host.write("/etc/bind/named.conf.local", with_zone_files(
+        host, text, "zone .*\n", 'type primary; file "%s"; check-names ignore;'))
+    host.start("named")
+    return host
+
+
+def feed_knot(site, text, unused_zones):
+    host = site.host("knot")
+    host.write("/etc/knot/knot.conf", "server:\n  listen: 0.0.0.0@53\n"
+               + with_zone_files(host, text, "domain: .*\n", "    file: %s\n"))
+    host.start("knot")
+    return host
+
+
+@pytest.mark.parametrize("key", [
+    f'tsig = {{ {KEY % "k"} algorithm = "hmac-sha256-128"; }};',
+    "unsigned = true;"], ids=["truncated", "unsigned"])
+@pytest.mark.parametrize("program, address, feed", [
+    ("powerdns", "192.0.2.1", feed_powerdns), ("bind", "192.0.2.3", feed_bind),
+    ("knot", "192.0.2.4", feed_knot)], ids=["powerdns", "bind", "knot"])
+def test_export_lets_kea_register_a_lease(empty_site, program, address, feed,
+                                          key):
+    site, kea, more = empty_site, empty_site.kea, (IP6, *HOSTILE)
+    kea.run(shlex.join(["ddns-muxctl", "init", f"t={address}",
+                        *(f"--zone={zone}" for zone in ZONES + more)]))
+    site.edit(MUX_CONF, lambda old: with_long_timeouts(MUX_CONF, re.sub(
+        r"\btsig = {.*?};", key, old).replace(
+            'key_file = "kea-ddns-key.key"',
+            f'algorithm = "hmac-sha512-256"; key = "{"a2Vh" * 22}"')))
+    server = feed(site, kea.run(f"ddns-muxctl export {program} t"), more)
+    kea.run(f"ddns-muxctl export kea >{D2_CONF}; kea-dhcp-ddns -t {D2_CONF}")
+    kea.start("ddns-mux")
+    kea.start(D2)
+    kea.run("ddns-muxctl wait --timeout 50")
+    for name, lease, kind in (("four.example.org.", "192.0.2.9", "A"),
+                              ("six.example.org.", "2001:db8::9", "AAAA")):
+        assert site.lease(name=name, address=lease) == "ADD_SUCCEEDED"
+        assert holds(server, name, kind) == [lease]
+        assert holds(server, "-x", lease) == [name]
+
+
+def test_powerdns_gets_a_new_secret_and_keeps_its_settings(empty_site):
+    site, host = empty_site, empty_site.host("pdns-1")
+    host.write("/etc/powerdns/pdns.d/ddns-mux.conf",
+               "allow-dnsupdate-from=192.0.2.7")
+    site.kea.run(INIT + "a=192.0.2.1")
+    for _ in range(2):
+        site.kea.run("ddns-muxctl genkey ddns-mux-a "
+                     ">/etc/ddns-mux/ddns-mux-a.key")
+        site.ssh(site.kea.run("ddns-muxctl export powerdns a"), host.name)
+        assert host.run("pdnsutil list-tsig-keys 2>/dev/null").split() == [
+            "ddns-mux-a.", "hmac-sha256.", site.secret("ddns-mux-a.key")]
+    assert "\nallow-dnsupdate-from=192.0.2.7\n" in host.run(
+        "pdns_control current-config")
