@@ -386,7 +386,7 @@ print_next_steps(const struct init *init)
 		       "sh\n",
 		    option, file, init->targets[i].name, init->targets[i].name);
 	printf("\n2. Start ddns-mux, and test the name servers.\n"
-	       "   %s%s && ddns-muxctl probe\n"
+	       "   %s%s && ddns-muxctl%s%s probe\n"
 	       "\n3. Replace Kea's DDNS configuration, in a file that only Kea "
 	       "can read.\n"
 	       "   install -m 640 -g _kea /dev/null " KEA_FILE "\n"
@@ -395,7 +395,7 @@ print_next_steps(const struct init *init)
 	       "\n4. Enable DNS updates in Kea's DHCP server: see the quick "
 	       "start in README.\n",
 	    is_default ? "service ddns-mux restart" : "ddns-mux -f ", file,
-	    option, file);
+	    option, file, option, file);
 }
 
 int
