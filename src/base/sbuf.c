@@ -35,7 +35,19 @@ sbuf_addf(struct sbuf *s, const char *fmt, ...)
 }
 
 void
+sbuf_add_len(struct sbuf *s, const char *text, size_t len)
+{
+	if (len >= s->cap - s->len) {
+		len = s->cap - s->len - 1;
+		s->truncated = true;
+	}
+	memcpy(s->text + s->len, text, len);
+	s->len += len;
+	s->text[s->len] = '\0';
+}
+
+void
 sbuf_add(struct sbuf *s, const char *text)
 {
-	sbuf_addf(s, "%s", text);
+	sbuf_add_len(s, text, strlen(text));
 }

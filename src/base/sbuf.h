@@ -23,6 +23,8 @@ struct sbuf {
 void sbuf_init(struct sbuf *s, char *buf, size_t cap);
 /* Appends formatted text. */
 void sbuf_addf(struct sbuf *s, const char *fmt, ...) PRINTF_LIKE(2, 3);
+/* Appends len characters, none of which is a NUL. */
+void sbuf_add_len(struct sbuf *s, const char *text, size_t len);
 /* Appends a string. */
 void sbuf_add(struct sbuf *s, const char *text);
 

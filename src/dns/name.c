@@ -211,6 +211,16 @@ name_from_text(const char *text, struct name *out)
 	return len > 1;
 }
 
+size_t
+name_escape_octet(uint8_t octet, char out[NAME_ESCAPE_LEN])
+{
+	out[0] = '\\';
+	out[1] = (char)('0' + octet / 100);
+	out[2] = (char)('0' + octet / 10 % 10);
+	out[3] = (char)('0' + octet % 10);
+	return NAME_ESCAPE_LEN;
+}
+
 const char *
 name_text(const struct name *n, char buf[NAME_TEXT_MAX])
 {
@@ -230,8 +240,7 @@ name_text(const struct name *n, char buf[NAME_TEXT_MAX])
 			if (c > 0x20 && c < 0x7f && c != '"' && c != '=')
 				buf[at++] = (char)c;
 			else
-				at += (size_t)snprintf(
-				    buf + at, NAME_TEXT_MAX - at, "\\%03u", c);
+				at += name_escape_octet(c, buf + at);
 		}
 		buf[at++] = '.';
 	}

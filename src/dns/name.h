@@ -17,6 +17,7 @@
  * records in ip6.arpa).
  */
 #define NAME_STEPS_PER_OCTET 4
+#define NAME_ESCAPE_LEN 4 /* characters of \DDD */
 #define NAME_TEXT_MAX 1025 /* each octet as \DDD, and the NUL */
 
 /* A fully qualified name: length-prefixed labels, ending with the root. */
@@ -52,6 +53,8 @@ int name_cmp(const struct name *a, const struct name *b);
  * false if the name is invalid.
  */
 bool name_from_text(const char *text, struct name *out);
+/* Writes an octet as \DDD (RFC 1035 5.1), without a NUL. Returns the length. */
+size_t name_escape_octet(uint8_t octet, char out[NAME_ESCAPE_LEN]);
 /* Formats a name with the final dot, escaped for safe logging. Returns buf. */
 const char *name_text(const struct name *n, char buf[NAME_TEXT_MAX]);
 

@@ -81,29 +81,30 @@ add_string(struct sbuf *out, struct rd *rdata)
 {
 	size_t len = rd_u8(rdata), i;
 	const uint8_t *wire = rd_bytes(rdata, len);
-	char text[4 * UINT8_MAX + 1];
+	char text[NAME_ESCAPE_LEN * UINT8_MAX + sizeof("\"\"")];
 	size_t at = 0;
 
+	text[at++] = '"';
 	for (i = 0; wire != NULL && i < len; i++) {
 		uint8_t c = wire[i];
 
 		if (c < ' ' || c > '~') {
-			at += (size_t)snprintf(
-			    text + at, sizeof(text) - at, "\\%03u", c);
+			at += name_escape_octet(c, text + at);
 			continue;
 		}
 		if (c == '"' || c == '\\')
 			text[at++] = '\\';
 		text[at++] = (char)c;
 	}
-	text[at] = '\0';
-	sbuf_addf(out, "\"%s\"", text);
+	text[at++] = '"';
+	sbuf_add_len(out, text, at);
 }
 
 /* Uses the generic format (RFC 3597 5), or base64 for DHCID (RFC 4701 3.2). */
 static void
 add_opaque(struct sbuf *out, uint16_t type, struct rd *rdata)
 {
+	static const char hex[] = "0123456789abcdef";
 	size_t len = rdata->end - rdata->pos, i;
 	const uint8_t *wire = rd_bytes(rdata, len);
 	char text[BASE64_TEXT_MAX(UINT8_MAX)];
@@ -116,8 +117,11 @@ add_opaque(struct sbuf *out, uint16_t type, struct rd *rdata)
 		return;
 	}
 	sbuf_addf(out, "\\# %zu%s", len, len > 0 ? " " : "");
-	for (i = 0; i < len; i++)
-		sbuf_addf(out, "%02x", wire[i]);
+	for (i = 0; i < len; i++) {
+		const char pair[] = {hex[wire[i] >> 4], hex[wire[i] & 0xf]};
+
+		sbuf_add_len(out, pair, sizeof(pair));
+	}
 }
 
 void

@@ -11,6 +11,7 @@
 
 /* Escaped names are truncated to this many characters. */
 #define LOGGED_NAME_MAX 200
+#define CLIENT_TEXT_MAX (ADDR_TEXT_MAX + sizeof("/tcp"))
 
 static void
 add_name(struct sbuf *line, const char *label, const struct name *name)
@@ -222,48 +223,38 @@ audit_result(const struct update *u, size_t target)
 	return outcome_text(&u->fanout, target);
 }
 
-/* Formats the records of an update. The caller sets the results and the
- * receiver in a. */
-static void
-format_audit(struct frontend *fe, const struct slot *s, struct audit a)
+/* Sets what the lines of an update have in common, apart from the results.
+ * Returns its update section. */
+static struct rd
+begin_audit(struct frontend *fe, const struct slot *s, struct audit *a,
+    char client[CLIENT_TEXT_MAX])
 {
 	const struct request *req = &s->req;
-	char addr[ADDR_TEXT_MAX], client[ADDR_TEXT_MAX + 4];
-	struct rr rr;
-	struct rd r;
-	size_t i;
+	char addr[ADDR_TEXT_MAX];
+	struct rd records;
 
-	a.client = client;
-	a.key = &req->client->tsig.name;
-	a.zone = &req->msg.zone;
-	a.conf = fe->conf;
-	a.scratch = fe->audit_scratch;
-	snprintf(a.id, sizeof(a.id), "%s%llu", fe->id_prefix,
+	a->client = client;
+	a->key = &req->client->tsig.name;
+	a->zone = &req->msg.zone;
+	a->conf = fe->conf;
+	a->scratch = fe->audit_scratch;
+	snprintf(a->id, sizeof(a->id), "%s%llu", fe->id_prefix,
 	    (unsigned long long)req->id);
-	snprintf(client, sizeof(client), "%s/%s",
+	snprintf(client, CLIENT_TEXT_MAX, "%s/%s",
 	    addr_text(&s->origin.from, addr), req->is_tcp ? "tcp" : "udp");
-	rd_init(&r, req->data, req->msg.additional_start);
-	r.pos = req->msg.update_start;
-	for (i = 1; i <= req->msg.counts[MSG_UPDATE]; i++) {
-		rr_read(&r, &rr);
-		audit_record(&a, i, &rr);
-	}
-}
-
-static void
-measure_line(void *arg, const char *line)
-{
-	size_t *size = arg;
-
-	*size += LOG_LINE_OVERHEAD + strlen(line);
+	rd_init(&records, req->data, req->msg.additional_start);
+	records.pos = req->msg.update_start;
+	return records;
 }
 
 enum counter
 request_log_reserve_audit(struct frontend *fe, struct slot *s)
 {
 	const char *longest = stats_target_name(TSTAT_INVALID_TSIG_ERROR);
-	size_t size = 0, i;
-	struct audit a = {.rcode = longest, .emit = measure_line, .arg = &size};
+	struct audit a = {.rcode = longest};
+	char client[CLIENT_TEXT_MAX];
+	struct rd records;
+	size_t size, i;
 
 	s->audit_size = 0;
 	if (!fe->conf->audit_log)
@@ -271,7 +262,8 @@ request_log_reserve_audit(struct frontend *fe, struct slot *s)
 	/* No result has a longer text. */
 	TARGETS_FOREACH (i, s->req.targets)
 		a.results[i] = longest;
-	format_audit(fe, s, a);
+	records = begin_audit(fe, s, &a, client);
+	size = audit_bound_size(&a, records);
 	if (size > LOG_RESERVATION_MAX)
 		return STAT_AUDIT_TOO_LARGE;
 	if (size > 0 && !log_reserve(s->key, size))
@@ -293,6 +285,9 @@ request_log_audit(struct frontend *fe, const struct slot *s)
 {
 	uint32_t key = s->key;
 	struct audit a = {.emit = emit_reserved, .arg = &key};
+	char client[CLIENT_TEXT_MAX];
+	struct rd records;
+	struct rr rr;
 	size_t i;
 
 	if (s->audit_size == 0)
@@ -300,6 +295,10 @@ request_log_audit(struct frontend *fe, const struct slot *s)
 	a.rcode = response_text(&s->update);
 	TARGETS_FOREACH (i, s->req.targets)
 		a.results[i] = audit_result(&s->update, i);
-	format_audit(fe, s, a);
+	records = begin_audit(fe, s, &a, client);
+	for (i = 1; i <= s->req.msg.counts[MSG_UPDATE]; i++) {
+		rr_read(&records, &rr);
+		audit_record(&a, i, &rr);
+	}
 	log_unreserve(key, s->audit_size);
 }

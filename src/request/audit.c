@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/log.h"
+#include "dns/rdata.h"
 
 /* Ends a line that the next part continues. */
 #define MORE " more=yes"
@@ -101,7 +102,7 @@ add_data(struct writer *w, const struct rr *rr)
 			if (escaped != NULL)
 				sbuf_add(&w->line, escaped);
 			else
-				sbuf_addf(&w->line, "%c", *c);
+				sbuf_add_len(&w->line, c, 1);
 		}
 		sbuf_add(&w->line, "\"");
 	} while (*c != '\0');
@@ -161,4 +162,62 @@ audit_record(const struct audit *a, size_t number, const struct rr *rr)
 	if (rr->class != CLASS_ANY)
 		add_data(&w, rr);
 	a->emit(a->arg, w.line.text);
+}
+
+/* Returns the characters of the fields that all records of a have in common. */
+static size_t
+measure_common(const struct audit *a)
+{
+	size_t len = sizeof(" client= user= key= zone= rcode=") +
+		     strlen(a->client),
+	       t;
+	char text[NAME_TEXT_MAX];
+
+	len += strlen(name_text(a->zone, text));
+	len += a->user != NULL ? strlen(a->user) : 0;
+	len += a->key != NULL ? strlen(name_text(a->key, text)) : 0;
+	len += a->rcode != NULL ? strlen(a->rcode) : 0;
+	for (t = 0; t < a->conf->ntargets; t++) {
+		if (a->results[t] != NULL)
+			len += sizeof(" target.=") +
+			       strlen(a->conf->targets[t].name) +
+			       strlen(a->results[t]);
+	}
+	return len;
+}
+
+/* Returns at least the characters of the other fields of a record. */
+static size_t
+bound_fields(const struct audit *a, const struct rr *rr)
+{
+	size_t len =
+	    sizeof(" op=delete-rrset name= type=OPENPGPKEY ttl=4294967295") +
+	    NAME_ESCAPE_LEN * (size_t)rr->owner.len;
+	struct wr expanded;
+
+	if (rr->class == CLASS_ANY)
+		return len;
+	wr_init(&expanded, (uint8_t *)a->scratch, RDATA_TEXT_MAX);
+	rdata_write(&expanded, rr->type, rr->rdata);
+	return len + sizeof(" data=\"\\\\# 65535 \"") +
+	       ESCAPE_LEN_MAX * expanded.pos;
+}
+
+size_t
+audit_bound_size(const struct audit *a, struct rd records)
+{
+	size_t start_len = sizeof("audit id= record=65535") + strlen(a->id);
+	size_t break_len = sizeof(MORE " part=65535 data=\"\"") + start_len;
+	/* A line is broken only if it is about half full. */
+	size_t line_len_min = FIELDS_LEN_MAX / 2 - sizeof(" zone=") - break_len;
+	size_t common_len = measure_common(a), size = 0, len;
+	struct rr rr;
+
+	while (rd_ok(&records) && !rd_at_end(&records)) {
+		rr_read(&records, &rr);
+		len = common_len + bound_fields(a, &rr);
+		size += LOG_LINE_OVERHEAD + start_len + len +
+			len / line_len_min * (LOG_LINE_OVERHEAD + break_len);
+	}
+	return size;
 }

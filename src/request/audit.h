@@ -35,5 +35,11 @@ struct audit {
  * a->id. What does not fit follows in further lines; nothing is truncated.
  */
 void audit_record(const struct audit *a, size_t number, const struct rr *rr);
+/*
+ * Returns an upper bound on the bytes that the lines of these well-formed
+ * records take in the log's queue. It is computed from their lengths, and so
+ * costs far less than formatting them.
+ */
+size_t audit_bound_size(const struct audit *a, struct rd records);
 
 #endif

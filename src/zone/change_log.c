@@ -69,7 +69,7 @@ log_removed(
 			if (*c == '=' && rr->type != TYPE_DHCID)
 				sbuf_add(&line, "\\061");
 			else
-				sbuf_addf(&line, "%c", *c);
+				sbuf_add_len(&line, c, 1);
 		}
 		log_record(line.text);
 	}

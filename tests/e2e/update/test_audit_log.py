@@ -164,6 +164,35 @@ def test_no_change_is_forwarded_without_its_line(start, targets, stalled,
     assert daemon.log.find("key=greedy.*too many audit lines of this key")
 
 
+LONG_OWNER = b"\x3f" + b"\xff" * 63
+COSTLY = {  # the update section, and how often each connection repeats it
+    "large-deletion": ([rr(f"h.{ZONE}", TXT, NONE, 0, b"\xff" * 256 * 235)], 8),
+    "compressed-names": ([rr(LONG_OWNER * 3 + b"\xc0\x0c", TXT, ANY, 0), *[
+        rr(bytes([0xc0, len(message())]), TXT, ANY, 0)] * 240], 16)}
+
+
+@pytest.mark.timing
+@pytest.mark.parametrize("load", COSTLY)
+def test_auditing_costs_little_more_than_forwarding(start, targets, stack, load):
+    """The control has no audit log. The measure is the worker's CPU time."""
+    updates, count = COSTLY[load]
+    ticks = {}
+    for is_audited in False, True:
+        daemon = start(targets("one"), options=(), audit_log=is_audited,
+                       max_tcp_clients_per_source=40)
+        clients = [stack.enter_context(daemon.tcp_client()) for _ in range(40)]
+        with suspended(daemon.pid):  # so that most updates are rejected
+            for _ in range(count):
+                for client in clients:
+                    client.send(sign(message(updates)))
+                assert all(client.receive() for client in clients)
+            worker, = daemon.workers()
+            with open(f"/proc/{worker}/stat", encoding="ascii") as stat:
+                ticks[is_audited] = sum(map(int, stat.read().split()[-39:-37]))
+        daemon.stop()
+    assert ticks[True] <= 3 * ticks[False] + 10, ticks
+
+
 def test_update_whose_lines_can_never_fit_is_refused(start, targets):
     one, = targets("one")
     daemon = start([one], audit_log=True)

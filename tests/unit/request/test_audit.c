@@ -2,6 +2,7 @@
 /* Tests the format of the audit log. */
 #include "hex.h"
 
+#include "base/log.h"
 #include "request/audit.h"
 
 #define START "audit id=1.0.7 record=3"
@@ -171,10 +172,71 @@ test_long_values_are_continued(void **state)
 	}
 }
 
+static void
+count_line(void *size, const char *line)
+{
+	*(size_t *)size += LOG_LINE_OVERHEAD + strlen(line);
+}
+
+/* Fills a name with labels of one octet value, up to about this length. */
+static struct name
+make_name(uint8_t octet, size_t len)
+{
+	struct name name = {.len = 1};
+
+	while (name.len + 32u <= len) {
+		name.data[name.len - 1] = 31;
+		memset(name.data + name.len, octet, 31);
+		name.len += 32;
+	}
+	return name;
+}
+
+static void
+test_size_is_within_its_bound(void **state)
+{
+	static const uint16_t types[] = {TYPE_TXT, TYPE_PTR, TYPE_DHCID, 65280};
+	static const uint8_t octets[] = {'a', '"', '=', '\\', 0xff};
+	static uint8_t buf[DNS_MSG_MAX];
+	size_t i, k, size;
+
+	(void)state;
+	for (i = 0; i < 8 * 8 * NELEM(types) * NELEM(octets); i++) {
+		uint8_t octet = octets[i / 64 % NELEM(octets)];
+		uint16_t type = types[i / 64 / NELEM(octets)];
+		struct name name = make_name(octet, i % 8 * 32 + 1);
+		size_t count = type == TYPE_TXT ? 1 + i / 8 % 8 * 30 : 1;
+		struct audit a = make_audit();
+		struct rd r, records;
+		struct rr rr;
+		struct wr w;
+
+		key = zone = make_name(octet, i / 8 % 8 * 32 + 1);
+		wr_init(&w, buf, sizeof(buf));
+		name_write(&w, &name);
+		wr_u16(&w, type);
+		wr_u16(&w, CLASS_IN);
+		wr_u32(&w, INT32_MAX);
+		wr_u16(&w, (uint16_t)(count * name.len));
+		for (k = 0; k < count; k++)
+			name_write(&w, &name);
+		rd_init(&r, buf, w.pos);
+		records = r;
+		rr_read(&r, &rr);
+		size = 0;
+		a.emit = count_line;
+		a.arg = &size;
+		audit_record(&a, UINT16_MAX, &rr);
+		assert_true(
+		    rd_at_end(&r) && size <= audit_bound_size(&a, records));
+	}
+}
+
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
+	    cmocka_unit_test(test_size_is_within_its_bound),
 	    cmocka_unit_test(test_records_are_formatted),
 	    cmocka_unit_test(test_long_values_are_continued),
 	};
