@@ -9,6 +9,7 @@ import pytest
 import guide
 import mux
 import systemd_host
+import wire
 from client import Tcp, Udp
 from daemon_util import assert_responds, needs_root, update, wait_for
 from namespace import free_port, sh
@@ -66,6 +67,20 @@ def test_outage_is_a_warning_in_the_journal(host, targets):
     lines = host.run("journalctl", "-q", "-t", "ddns-mux").splitlines()
     for line in lines:
         assert re.search(r" ddns-mux\[\d+\]: (parent|worker 0): ", line)
+
+
+def test_journal_drops_no_audit_line(host, targets):
+    """The journal's default burst is 10,000 lines, times up to 6 if the disk
+    has much free space."""
+    host.configure(targets("one"), audit_log=True, **listen("127.0.0.1"))
+    host.systemctl("start")
+    deletions = [wire.rr(b"\xc0\x0c", wire.TXT, wire.ANY, 0)] * 1000
+    with Tcp(("127.0.0.1", 53)) as client:
+        for updates in *[deletions] * 65, [wire.address(f"real.{wire.ZONE}")]:
+            wait_for(lambda: client.exchange(wire.sign(wire.message(
+                updates)))[3] == wire.NOERROR, "the log does not catch up")
+    wait_for(lambda: "name=real." in host.run(
+        "journalctl", "-q", "-t", "ddns-mux", "-n", "5"), "the line is lost")
 
 
 def test_configuration_diagnostics_have_their_priority(host, targets):
