@@ -177,6 +177,7 @@ finish_query(struct query_proxy *proxy, struct slot *s)
 		slot_set_state(&fe->slots, s, SLOT_UNUSED);
 		return;
 	}
+	len = query_remove_foreign(req, s->data, len);
 	response.rcode = (enum rcode)DNS_RCODE(s->data[3]);
 	limit = req->is_tcp ? client_tcp_response_limit(fe->tcp, &s->origin)
 			    : query_response_limit(req);

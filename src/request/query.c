@@ -1,7 +1,12 @@
 /* SPDX-License-Identifier: ISC */
 #include "request/query.h"
 
+#include "dns/rdata.h"
 #include "request/response.h"
+
+/* In the header (RFC 1035 4.1.1). */
+#define FLAGS_OFFSET 2
+#define COUNTS_OFFSET 4
 
 bool
 query_is_transfer(const struct request *req)
@@ -49,6 +54,61 @@ query_reveals_metadata(const struct conf *conf, const uint8_t *wire, size_t len)
 			return true;
 	}
 	return false;
+}
+
+/* Returns whether the client may read the records of this owner. An unsigned
+ * SOA query is forwarded with the target's key only to find the name's zone. */
+static bool
+may_read(const struct request *req, const struct name *owner)
+{
+	if (req->has_tsig)
+		return zone_set_covers(&req->client->zones, owner);
+	return req->is_anonymous || name_is_subdomain(&req->msg.zone, owner);
+}
+
+size_t
+query_remove_foreign(const struct request *req, uint8_t *wire, size_t len)
+{
+	uint16_t kept[MSG_ADDITIONAL + 1] = {0};
+	enum msg_section section;
+	struct msg m;
+	struct rr rr;
+	struct rd r;
+	struct wr w;
+
+	if (msg_parse(wire, len, &m) != MSG_OK)
+		return len;
+	rd_init(&r, wire, len);
+	r.pos = m.prereq_start;
+	wr_init(&w, wire, DNS_MSG_MAX);
+	for (section = MSG_PREREQ; section <= MSG_ADDITIONAL; section++) {
+		for (; kept[section] < m.counts[section]; kept[section]++) {
+			w.pos = r.pos;
+			rr_read(&r, &rr);
+			if (!rdata_is_meta_type(rr.type) &&
+			    !may_read(req, &rr.owner))
+				break;
+		}
+		if (kept[section] < m.counts[section])
+			break;
+	}
+	if (section > MSG_ADDITIONAL)
+		return len;
+
+	/* Compression pointers point backwards, so what precedes stays valid.
+	 */
+	if (section == MSG_ADDITIONAL)
+		w.pos = m.additional_start;
+	kept[MSG_ADDITIONAL] = req->msg.opt.is_present;
+	if (req->msg.opt.is_present)
+		msg_write_opt(&w, RCODE_NOERROR, req->msg.opt.dnssec_ok);
+	for (section = MSG_PREREQ; section <= MSG_ADDITIONAL; section++)
+		wr_patch_u16(&w, COUNTS_OFFSET + section * sizeof(uint16_t),
+		    kept[section]);
+	/* After an alias, the RCODE is about its target (RFC 6604 3). */
+	if (m.counts[MSG_PREREQ] > 0)
+		wr_patch_u16(&w, FLAGS_OFFSET, m.flags - DNS_RCODE(m.flags));
+	return wr_ok(&w) ? w.pos : 0;
 }
 
 size_t

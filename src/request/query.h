@@ -25,6 +25,15 @@ bool query_reveals_metadata(
     const struct conf *conf, const uint8_t *wire, size_t len);
 
 /*
+ * Cuts a response off, in place, before its first record that the client may
+ * not read. A target adds such records if an alias, or the host in an MX, SRV
+ * or NS record, is in another of its zones. wire holds DNS_MSG_MAX bytes, len
+ * of them used. Returns the new length, or 0 if it does not fit.
+ */
+size_t query_remove_foreign(
+    const struct request *req, uint8_t *wire, size_t len);
+
+/*
  * Rewrites a target's verified response in place: restores the client's ID, and
  * signs with hmac if the query was signed. If it exceeds limit, omits the
  * additional section or sets TC. wire holds DNS_MSG_MAX bytes, len of them

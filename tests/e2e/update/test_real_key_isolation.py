@@ -88,6 +88,30 @@ def test_pattern_creates_no_wildcard_for_other_names(launch, start):
     assert found == ["REFUSED", "REFUSED", "NOERROR"]
 
 
+@pytest.mark.parametrize("kind", [
+    "pdns", *(pytest.param(kind, marks=pytest.mark.extended)
+              for kind in ("bind", "knot"))])
+def test_response_has_no_records_of_another_zone(launch, start, kind):
+    server = launch(kind)
+    server.edit("add secret 60 A 192.0.2.7", zone=OTHER)
+    server.edit("add own 60 A 192.0.2.8", "add local 60 CNAME own",
+                f"add alias 60 CNAME secret.{OTHER}",
+                f"add dangling 60 CNAME absent.{OTHER}",
+                f"add mx 60 MX 1 secret.{OTHER}",
+                f"add child 60 NS secret.{OTHER}")
+    port = start([server.as_target(kind)],
+                 [KEA_KEY.config(zones=[FORWARD])]).tcp[1]
+    for name, rtype, key in [
+            ("alias", "A", KEA_KEY), ("dangling", "A", KEA_KEY),
+            ("mx", "MX", KEA_KEY),
+            ("a.child", "A", KEA_KEY), ("alias", "SOA", None)]:
+        response = lookup(port, name, rtype, key)
+        found = response.answer + response.authority + response.additional
+        assert found and response.rcode() == dns.rcode.NOERROR
+        assert all(str(rrset.name).endswith(FORWARD) for rrset in found), name
+    assert len(lookup(port, "local", "A", KEA_KEY).answer) == 2
+
+
 # Unsigned queries
 
 
