@@ -34,6 +34,8 @@
 #define VOLUME_VERBOSE_MAX 28000000
 #define VOLUME_PAUSE 56000000
 #define VOLUME_MAX 64000000
+#define VOLUME_DEBT_MAX 1000000 /* beyond that, for lines that are not logged \
+				 */
 #define LINE_PREFIX_MAX 64 /* bytes that the parent adds to a line */
 
 _Static_assert(sizeof(struct log_packet) <= SOCK_PACKET_MAX, "line too long");
@@ -291,6 +293,27 @@ read_lines(struct child *c)
 	return true;
 }
 
+/* A new state of a target makes the parent log a line. That counts as this
+ * worker's, and if the worker has no volume left, child_is_flooding() holds. */
+static void
+store_health(struct child *c, const struct probe_health *health)
+{
+	struct probe_health *stored = &c->health[health->result.target];
+
+	if (health->state != stored->state)
+		c->log_empty_us =
+		    mono_us() +
+		    mono_min(log_volume(c) + LINE_PREFIX_MAX + LOG_LINE_MAX,
+			VOLUME_MAX + VOLUME_DEBT_MAX);
+	*stored = *health;
+}
+
+bool
+child_is_flooding(const struct child *c)
+{
+	return log_volume(c) > VOLUME_MAX;
+}
+
 /* Returns false if the frame is invalid. */
 static bool
 handle_frame(struct child *c, const struct stats_frame *f)
@@ -304,7 +327,7 @@ handle_frame(struct child *c, const struct stats_frame *f)
 	case FRAME_HEALTH:
 		if (!probe_decode_health(f, c->totals->ntargets, &health))
 			return false;
-		c->health[health.result.target] = health;
+		store_health(c, &health);
 		return true;
 	case FRAME_MISSED:
 		return stats_add_missed(f, c->missed, c->totals->ntargets);

@@ -68,6 +68,9 @@ void child_schedule_restart(struct child *c);
 /* Returns when to poll the worker's log again, if it is paused for its volume,
  * or else UINT64_MAX. Call before child_prepare_poll(). */
 uint64_t child_log_due(const struct child *c);
+/* Returns whether the worker has reported so many changes of the targets'
+ * states that it has exceeded the volume of its log. */
+bool child_is_flooding(const struct child *c);
 /* Fills pfd with the worker's output pipes. */
 void child_prepare_poll(const struct child *c, struct pollfd pfd[CHILD_PFDS]);
 /* Reads the pipes that poll() reported, and closes them at EOF. */

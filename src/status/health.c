@@ -85,9 +85,22 @@ health_reason(const struct target_health *t, char text[HEALTH_TEXT_MAX])
 	return text;
 }
 
+static bool
+has_flooding_worker(const struct generation *g)
+{
+	size_t i;
+
+	for (i = 0; i < g->conf->workers; i++) {
+		if (child_is_flooding(&g->children[i]))
+			return true;
+	}
+	return false;
+}
+
 /* Logs the start and the end of an outage. Workers log the state of zones. */
 static void
-set_state(struct target_health *t, enum target_state state)
+set_state(const struct generation *g, struct target_health *t,
+    enum target_state state)
 {
 	char age[AGE_TEXT_MAX], buf[HEALTH_TEXT_MAX];
 
@@ -97,7 +110,9 @@ set_state(struct target_health *t, enum target_state state)
 	if (!health_is_serving(t->known) || !health_is_serving(state))
 		t->since_s = wall_s();
 	t->known = state;
-	if (state == TARGET_DOWN || state == TARGET_REFUSING)
+	if (has_flooding_worker(g))
+		log_count_suppressed();
+	else if (state == TARGET_DOWN || state == TARGET_REFUSING)
 		log_warn("target %s: %s: %s", t->name, health_state_name(state),
 		    health_reason(t, buf));
 	else if (health_is_serving(state) && t->outage_s != 0)
@@ -160,7 +175,7 @@ update_target(struct health *h, struct generation *g, size_t i)
 	strlcpy(t->lookup_error, r->error, sizeof(t->lookup_error));
 	state = derive_state(t, targets_contain(g->live_settings.disabled, i));
 	if (state != t->state) {
-		set_state(t, state);
+		set_state(g, t, state);
 		h->changes++;
 	}
 	r->need = resolver_need_of(state);

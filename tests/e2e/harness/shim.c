@@ -40,7 +40,8 @@ struct control {
 	uint8_t crash_data[60]; /* a worker aborts if a MAC covers this */
 	_Atomic uint32_t line_len;
 	uint8_t line[4096]; /* sent once, with a frame */
-	_Atomic uint32_t line_fd; /* 0: the log socket */
+	_Atomic uint32_t
+	    line_fd; /* 0: the log socket; UINT32_MAX: frames' pipe */
 	_Atomic uint32_t line_ms; /* repeat the line for this long */
 	_Atomic uint32_t must_stall; /* before reading the parent's message */
 	_Atomic uint32_t has_stalled;
@@ -193,13 +194,15 @@ now_ms(void)
 
 /* Writes the line once, and then as often as it can for line_ms. */
 static void
-send_line(size_t len)
+send_line(size_t len, int frame_fd)
 {
 	const struct iovec line = {control->line, len};
 	struct pollfd pfd = {.fd = log_fd, .events = POLLOUT};
 	int64_t until_ms = now_ms() + control->line_ms;
 
-	if (control->line_fd != 0)
+	if (control->line_fd == UINT32_MAX)
+		pfd.fd = frame_fd;
+	else if (control->line_fd != 0)
 		pfd.fd = (int)control->line_fd;
 	if (writev(pfd.fd, &line, 1) == -1)
 		abort();
@@ -218,7 +221,7 @@ write(int fd, const void *buf, size_t len)
 	NEXT(write);
 	if (len == FRAME_SIZE && is_worker() &&
 	    (n = atomic_exchange(&control->line_len, 0)) != 0)
-		send_line(n);
+		send_line(n, fd);
 	return next(fd, buf, len);
 }
 

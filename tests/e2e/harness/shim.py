@@ -11,6 +11,7 @@ import tempfile
 import pytest
 
 HERE = pathlib.Path(__file__).resolve().parent
+FRAME_PIPE = 0xffffffff  # an fd for send_line(): the pipe of the statistics
 CALLS = ("accept", "connect", "send", "sendmsg", "malloc", "socket")
 
 

@@ -3,6 +3,7 @@
 import os
 import resource
 import signal
+import struct
 import subprocess
 import sys
 import time
@@ -15,7 +16,7 @@ from daemon_util import (assert_responds, is_running, update, wait_for,
 from expect import SIGNED, check
 from fake import Gate, after, ok, healthy
 from mux import ENDLESS_MS, NO_DEADLINE, SHORT_MS
-from shim import fixture_library, fixture_shim  # noqa: F401
+from shim import FRAME_PIPE, fixture_library, fixture_shim  # noqa: F401
 from target_util import conditional_update
 from wire import NOERROR, YXDOMAIN, golden, parse, rr, sign
 
@@ -181,6 +182,22 @@ def test_log_flood_of_a_worker_is_bounded(start, targets, shim, kind, fd):
     daemon.stop()
     size = sum(map(len, daemon.log.lines))
     assert size < LOG_BURST + LOG_RATE * (time.monotonic() - started)
+
+
+def health_frame(state):
+    """A FRAME_HEALTH (src/stats/stats.h) for the first target."""
+    return struct.pack("=HHHHI", 4, 0, 0, 0, state).ljust(512, b"\0")
+
+
+def test_outages_that_a_worker_reports_count_as_its_log(start, targets, shim):
+    """The parent stops logging them once the worker's volume is used up."""
+    daemon = start(targets("one"), popen=shim.popen, control_socket=True)
+    up, down = health_frame(0), health_frame(3)
+    shim.send_line((down + up) * 3 + down, FRAME_PIPE, repeat_ms=9000)
+    wait_for(lambda: "\nddns_mux_log_dropped_total 0\n" not in
+             daemon.ctl("stats", "--prometheus"), "all lines are logged")
+    assert daemon.log.find("target one: down") and not daemon.log.find("killed")
+    daemon.kill()
 
 
 def test_health_check_is_retried_after_a_worker_dies(start, targets):
