@@ -5,10 +5,8 @@
 
 #include "dns/rdata.h"
 
-/* The defaults of max_records. A key with "names" is meant for a few records;
- * other restricted keys have room for the 32 concurrent updates of
- * kea-dhcp-ddns. */
-#define RECORDS_WITH_NAMES 16
+/* The default max_records of a restricted key. It has room for the 32
+ * concurrent updates of kea-dhcp-ddns. */
 #define RECORDS_RESTRICTED 256
 
 /* Denied by default: PowerDNS may execute LUA records, and Knot 3.2 crashes
@@ -122,9 +120,8 @@ acl_max_records(const struct conf *conf, const struct conf_client *key)
 		return SIZE_MAX;
 	if (key->max_records != CONF_RECORDS_DEFAULT)
 		return key->max_records;
-	if (is_custom(&key->names, &any_name))
-		return RECORDS_WITH_NAMES;
-	if (is_custom(&key->zones, &root) || has_custom_types(&key->types))
+	if (is_custom(&key->names, &any_name) ||
+	    is_custom(&key->zones, &root) || has_custom_types(&key->types))
 		return RECORDS_RESTRICTED;
 	/* It can overwrite the records of the other keys anyway. */
 	return SIZE_MAX;

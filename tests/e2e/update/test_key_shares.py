@@ -43,7 +43,7 @@ def fixture_start_held(start, targets, gate):
 
 @pytest.mark.parametrize("settings, limit", [
     ({"zones": [ZONE]}, 256), ({"types": ["A"]}, 256),
-    ({"names": ["*." + ZONE]}, 16), ({"max_records": 3}, 3),
+    ({"names": ["*." + ZONE]}, 256), ({"max_records": 3}, 3),
     ({"names": ["*." + ZONE], "max_records": 300}, 300)])
 def test_update_has_at_most_max_records(start, targets, settings, limit):
     daemon = start(targets("one"), [GOLDEN_KEY.config(**settings), SECOND])

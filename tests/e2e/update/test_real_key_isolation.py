@@ -15,8 +15,9 @@ import pytest
 import wire
 from client import TIMEOUT_S
 from pdns_backends import LmdbPowerDNS
-from servers import (FORWARD, HOST, REVERSE4, KeaD2, random_key, send_update,
-                     wait_until)
+from relay import Link
+from servers import (FORWARD, HOST, REVERSE4, KeaD2, name_change, random_key,
+                     send_update, wait_until)
 from sync_rig import CLASSES, KEY, lookup, reconfigure
 
 OTHER = "example.com."
@@ -158,8 +159,8 @@ def test_unsigned_query_is_limited_to_the_zones_of_its_source(launch, start):
 # Load
 
 KEA_TIMEOUT_MS = 500  # the default of kea-dhcp-ddns
-LEASES = 12
-MAX_RECORDS = 16  # the default for a key with "names"
+LEASES, BURST = 12, 30
+MAX_RECORDS = 16  # what the manual advises for an untrusted key
 
 
 def challenge(label):
@@ -234,7 +235,8 @@ def test_kea_is_unaffected_by_the_load_of_another_key(
     settings = dict(sync_zones=[FORWARD, REVERSE4, OTHER]) if (
         zones == "synced") else {}
     daemon = start([launch(kind).as_target(f"{kind}-{n}") for n in (1, 2)],
-                   [ACME_KEY.config(zones=[OTHER], names=ACME_NAMES),
+                   [ACME_KEY.config(zones=[OTHER], names=ACME_NAMES,
+                                    max_records=MAX_RECORDS),
                     KEA_KEY.config(zones=[FORWARD, REVERSE4])],
                    options=(), control_socket=True, **settings)
     daemon.ctl("wait")
@@ -246,3 +248,28 @@ def test_kea_is_unaffected_by_the_load_of_another_key(
                    for n in range(LEASES)]
     assert results.count("ADD_SUCCEEDED") >= LEASES * 3 // 4
     assert rcodes[rcode] > 0
+
+
+@pytest.mark.timing
+def test_distant_servers_register_a_burst_of_leases(launch, start, stack,
+                                                    tmp_path):
+    """Kea's key has "names", and the default max_records. On a busy host Kea's
+    timeout can expire anyway, so a few leases may fail."""
+    servers = [launch("bind") for _ in range(2)]
+    links = [stack.enter_context(Link(server)) for server in servers]
+    daemon = start(
+        [servers[n].as_target(f"bind-{n}", port=links[n].port) for n in (0, 1)],
+        [ACME_KEY, KEA_KEY.config(names=[f"*.{FORWARD}", f"*.{REVERSE4}"])],
+        options=(), control_socket=True, sync_zones=[FORWARD, REVERSE4],
+        require_confirmation="available")
+    daemon.ctl("wait")
+    for link in links:
+        link.delay_s = 2 * 0.04
+    kea = stack.enter_context(
+        KeaD2(tmp_path, KEA_KEY, daemon.udp[1], KEA_TIMEOUT_MS))
+    for n in range(BURST):
+        kea.send(name_change("add", f"pc{n}", f"pc{n}.{FORWARD}",
+                             f"192.0.2.{n}"))
+    wait_until(lambda: len(kea.results()) == BURST, TIMEOUT_S, "Kea's results")
+    results = [found[0] for found in kea.results().values()]
+    assert results.count("ADD_SUCCEEDED") >= BURST * 3 // 4
