@@ -24,19 +24,6 @@ replay_shared_size(size_t nsets)
 }
 
 void
-replay_shared_init(
-    struct replay_shared *s, const uint64_t secret[2], uint64_t now_s)
-{
-	size_t i;
-
-	memcpy(s->secret, secret, sizeof(s->secret));
-	/* This includes the current second, in which a previous daemon may have
-	 * accepted updates. */
-	for (i = 0; i < REPLAY_WATERMARKS; i++)
-		s->watermarks[i] = (uint32_t)(now_s + TSIG_FUDGE_S);
-}
-
-void
 replay_init(struct replay *r, size_t nsets, struct replay_entry *local,
     struct replay_shared *shared)
 {

@@ -16,9 +16,6 @@
  * REPLAY_FRESH_S of now, so that a busy key keeps working. Flooding thus
  * neither enables old replays nor locks out other keys.
  *
- * The watermarks begin at the daemon's start, since it does not know what a
- * previous one has accepted. REPLAY_FRESH_S lets clients through meanwhile.
- *
  * Ownership: the caller allocates both tables.
  * Threads: the worker's main thread; other processes use the shared table
  * concurrently.
@@ -61,7 +58,7 @@ struct replay_entry {
 	uint8_t rcode;
 };
 
-/* The shared table. */
+/* The shared table. Zeroed before use, except for the secret. */
 struct replay_shared {
 	uint64_t secret[2]; /* SipHash key; prevents chosen collisions */
 	_Atomic uint32_t watermarks[REPLAY_WATERMARKS]; /* by key name hash */
@@ -87,9 +84,6 @@ enum replay_result {
 
 /* Returns the size in bytes of a shared table with nsets sets. */
 size_t replay_shared_size(size_t nsets);
-/* Initializes a zeroed table, with all watermarks at now_s (Unix time). */
-void replay_shared_init(
-    struct replay_shared *s, const uint64_t secret[2], uint64_t now_s);
 
 /* Initializes r. local must hold nsets * REPLAY_WAYS zeroed entries. */
 void replay_init(struct replay *r, size_t nsets, struct replay_entry *local,

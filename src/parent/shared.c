@@ -9,7 +9,6 @@
 
 #include "base/compat.h"
 #include "base/log.h"
-#include "base/mono.h"
 
 static void *
 map_shared(size_t size)
@@ -26,8 +25,6 @@ map_shared(size_t size)
 bool
 shared_open(struct shared *shared, const struct conf *conf)
 {
-	uint64_t secret[2];
-
 	shared->replay_sets = 1;
 	while (shared->replay_sets * REPLAY_WAYS < conf->replay_cache_size)
 		shared->replay_sets *= 2;
@@ -42,8 +39,8 @@ shared_open(struct shared *shared, const struct conf *conf)
 	    shared->sync_cache->key, sizeof(shared->sync_cache->key));
 	arc4random_buf(
 	    shared->stamp_cache->key, sizeof(shared->stamp_cache->key));
-	arc4random_buf(secret, sizeof(secret));
-	replay_shared_init(shared->replay_table, secret, wall_s());
+	arc4random_buf(
+	    shared->replay_table->secret, sizeof(shared->replay_table->secret));
 	return true;
 }
 

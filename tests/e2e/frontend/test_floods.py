@@ -345,19 +345,6 @@ def test_record_count_is_limited_only_by_message_size(start, targets,
         check(client.exchange(request), request, SIGNED(NOERROR))
 
 
-def test_update_signed_before_the_start_is_dropped(start, targets):
-    """A previous daemon may have accepted it."""
-    one, = targets("one")
-    old = sign(golden(), time=int(time.time()) - 3)
-    daemon = start([one])
-    with daemon.udp_client() as client:
-        client.send(old)
-        daemon.wait_log("update dropped .signed before ddns-mux started")
-        fresh = update("h2")
-        check(client.exchange(fresh), fresh, SIGNED())
-    assert len(one.received) == 1
-
-
 @pytest.fixture(name="servers")
 def fixture_servers(stack):
     return [stack.enter_context(ZoneServer(label, [wire.ZONE]))

@@ -168,10 +168,10 @@ def test_replay_to_another_instance_needs_the_same_key(start, targets):
     assert len(one.received) == 2
 
 
-def test_update_from_the_future_is_accepted_once_after_a_restart(start,
-                                                                 targets):
+def test_update_is_accepted_once_after_a_restart(start, targets):
+    """So a client whose clock is behind loses nothing."""
     one, = targets("one")
-    request = sign(golden(), time=int(time.time()) + 200)
+    request = sign(golden(), time=int(time.time()) - 60)
     for count in 1, 2:
         daemon = start([one])
         with daemon.udp_client() as client, daemon.udp_client() as other:

@@ -85,9 +85,9 @@ def test_clock_jump_causes_badtime_and_is_logged(start, targets, shim, seconds):
 
 
 def test_client_whose_clock_is_behind_is_served(start, targets, shim):
-    """Once the daemon has been running for longer than the difference. An
-    update may be signed earlier than the one before it."""
-    shim.wall_s = -300
+    """Even if the host has started an hour ahead. An update may be signed
+    earlier than the one before it."""
+    shim.wall_s = 3600
     daemon = start(targets("one"), popen=shim.popen)
     shim.wall_s = 0
     with daemon.udp_client() as client:

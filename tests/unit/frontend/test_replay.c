@@ -314,36 +314,6 @@ test_flood_spares_other_keys(void **state)
 	}
 }
 
-/* A new table rejects what a previous daemon may have accepted. */
-static void
-test_replay_is_rejected_after_restart(void **state)
-{
-	static const struct {
-		uint64_t signed_s, now_s;
-		enum replay_result result;
-	} rows[] = {
-	    {NOW - 100, NOW, REPLAY_TOO_OLD},
-	    {NOW - REPLAY_FRESH_S - 1, NOW, REPLAY_TOO_OLD},
-	    {NOW - REPLAY_FRESH_S, NOW, REPLAY_NEW},
-	    {NOW, NOW + REPLAY_FRESH_S, REPLAY_NEW},
-	    {NOW, NOW + REPLAY_FRESH_S + 1, REPLAY_TOO_OLD},
-	    {NOW + 1, NOW + 100, REPLAY_NEW},
-	};
-	static struct cache c;
-	size_t i;
-
-	(void)state;
-	for (i = 0; i < NELEM(rows); i++) {
-		struct request req = message(1, rows[i].signed_s);
-
-		reset_shared();
-		replay_shared_init(shared, secret, NOW);
-		set_up(&c);
-		assert_int_equal(
-		    check(&c, &req, CLIENT, rows[i].now_s), rows[i].result);
-	}
-}
-
 /* Expired entries are replaced first, even when the 24-bit time wraps. */
 static void
 test_expired_entries_are_reused(void **state)
@@ -575,7 +545,6 @@ main(void)
 	    cmocka_unit_test(test_evicted_request_is_rejected),
 	    cmocka_unit_test(test_evicted_future_request_is_rejected),
 	    cmocka_unit_test(test_flood_spares_other_keys),
-	    cmocka_unit_test(test_replay_is_rejected_after_restart),
 	    cmocka_unit_test(test_expired_entries_are_reused),
 	    cmocka_unit_test(test_future_entries_are_reused),
 	    cmocka_unit_test(test_interleaved_workers_accept_once),
