@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/log.h"
 #include "base/mono.h"
 #include "status/age.h"
 #include "status/keys.h"
@@ -145,6 +146,28 @@ quantile_text(const char *quantile)
 	return strcmp(quantile, "+Inf") == 0 ? "> 5" : quantile;
 }
 
+/* Names the limits that have turned clients away, unless those appear as the
+ * errors of a key. */
+static void
+describe_limits(FILE *out, const struct status *v,
+    void (*line)(FILE *out, const char *label, const char *text))
+{
+	static const enum counter limits[] = {STAT_LATE_RESPONSE,
+	    STAT_STALE_REQUEST, STAT_TCP_LIMIT, STAT_TCP_EVICTED,
+	    STAT_RATE_LIMITED, STAT_QUERY_LIMIT, STAT_TRANSFER_LIMIT};
+	char text[LOG_LINE_MAX];
+	size_t i;
+
+	for (i = 0; i < sizeof(limits) / sizeof(limits[0]); i++) {
+		unsigned long long count = v->sum->worker.count[limits[i]];
+
+		snprintf(text, sizeof(text), "%llu time%s since the start: %s",
+		    count, count == 1 ? "" : "s", stats_hint(limits[i]));
+		if (count > 0)
+			line(out, "limit", text);
+	}
+}
+
 void
 status_describe_daemon(FILE *out, const struct status *v,
     const struct supervisor *s,
@@ -175,6 +198,7 @@ status_describe_daemon(FILE *out, const struct status *v,
 	    "%llu accepted, %llu in flight, %llu without a response",
 	    v->accepted, v->inflight, v->no_response);
 	line(out, "updates", text);
+	describe_limits(out, v, line);
 	if (v->p50_s == NULL)
 		return;
 	snprintf(text, sizeof(text), "p50 %s s, p99 %s s",

@@ -5,8 +5,9 @@ import pytest
 
 import wire
 from client import Closed
+from daemon_util import wait_for
 from expect import SIGNED, check
-from fake import Gate, by_owner, ok
+from fake import Gate, after, by_owner, ok
 from mux import ENDLESS_MS, NO_DEADLINE
 from wire import (GOLDEN_KEY, REFUSED, ZONE, address, message, question, rr,
                   sign)
@@ -62,6 +63,19 @@ def test_explicit_default_does_not_limit_records(start, targets, default):
     request = sign(message([address()] * 257))
     with daemon.tcp_client() as client:
         check(client.exchange(request), request, SIGNED())
+
+
+def test_limits_that_turn_clients_away_are_named(start, targets):
+    daemon = start(targets("one", default=after(0.6, ok)), rate_limit=1,
+                   control_socket=True)
+    with daemon.udp_client() as client:
+        assert client.exchange(update(GOLDEN_KEY, "late"))
+        for _ in range(5):
+            client.send(wire.golden())  # unsigned
+    for text in "long after client_deadline_ms", "rate_limit exceeded":
+        daemon.wait_log(f"warning: .*{text}")
+        wait_for(lambda text=text: text in " ".join(
+            daemon.ctl("status", status=None).split()), "not in the status")
 
 
 def test_key_has_at_most_max_records_at_a_target(start_held, gate):
