@@ -34,8 +34,8 @@
 #define VOLUME_VERBOSE_MAX 28000000
 #define VOLUME_PAUSE 56000000
 #define VOLUME_MAX 64000000
-#define VOLUME_DEBT_MAX 1000000 /* beyond that, for lines that are not logged \
-				 */
+/* How far lines that are suppressed may take the count beyond VOLUME_MAX. */
+#define VOLUME_DEBT_MAX 1000000
 #define LINE_PREFIX_MAX 64 /* bytes that the parent adds to a line */
 
 _Static_assert(sizeof(struct log_packet) <= SOCK_PACKET_MAX, "line too long");
