@@ -1,20 +1,46 @@
 # SPDX-License-Identifier: ISC
 # Prometheus alerting rules for ddns-mux. doc/OPERATIONS.md 4.3 says where to
-# look for the cause of each alert.
+# look for the cause of each alert. An alert is critical only if clients are not
+# served.
 groups:
   - name: ddns-mux
     rules:
-      # The statistics file remains after the daemon exits, so check its age.
+      # After the daemon has exited, the statistics file grows old, or systemd
+      # or a reboot removes it. Prometheus keeps samples for 15 days by default.
       - alert: DdnsMuxDown
         expr: |
-          time() - node_textfile_mtime_seconds{file=~".*/ddns-mux.prom"} > 120
-          or ddns_mux_start_time_seconds offset 1h
+          max without (file) (
+            time() - node_textfile_mtime_seconds{file=~".*/ddns-mux.prom"}
+          ) > 120
+          or max_over_time(ddns_mux_start_time_seconds[15d])
           unless ddns_mux_start_time_seconds
         for: 1m
         labels:
           severity: critical
         annotations:
           summary: ddns-mux on {{ $labels.instance }} is not writing metrics
+
+      - alert: DdnsMuxKeyFailing
+        expr: ddns_mux_key_failing == 1
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: >-
+            all updates of key {{ $labels.key }} on {{ $labels.instance }} fail
+            ({{ $labels.reason }}); see "ddns-muxctl status"
+
+      - alert: DdnsMuxNoTarget
+        expr: |
+          max without (target) (
+            ddns_mux_target_up
+            - ignoring (state) ddns_mux_target_state{state="refusing"}
+          ) == 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: no target of {{ $labels.instance }} accepts updates
 
       - alert: DdnsMuxWorkerRestarts
         expr: increase(ddns_mux_worker_restarts_total[15m]) > 0
@@ -39,7 +65,7 @@ groups:
           unless ignoring (state) ddns_mux_target_state{state="disabled"} == 1
         for: 1m
         labels:
-          severity: critical
+          severity: warning
         annotations:
           summary: target {{ $labels.target }} is down
 
@@ -47,7 +73,7 @@ groups:
         expr: ddns_mux_target_state{state="refusing"} == 1
         for: 1m
         labels:
-          severity: critical
+          severity: warning
         annotations:
           summary: target {{ $labels.target }} is refusing updates
 
@@ -56,7 +82,7 @@ groups:
           increase(ddns_mux_target_errors_total{
             reason=~"unsigned|wrong_key|wrong_mac"}[10m]) > 0
         labels:
-          severity: critical
+          severity: warning
         annotations:
           summary: responses from {{ $labels.target }} fail TSIG verification
 
@@ -89,7 +115,7 @@ groups:
         expr: |
           increase(ddns_mux_update_errors_total{reason="no_response"}[10m]) > 0
         labels:
-          severity: critical
+          severity: warning
         annotations:
           summary: >-
             clients of ddns-mux on {{ $labels.instance }} get no response

@@ -247,3 +247,17 @@ name_text(const struct name *n, char buf[NAME_TEXT_MAX])
 	buf[at] = '\0';
 	return buf;
 }
+
+uint32_t
+name_checksum(const struct name *name)
+{
+	static const uint32_t offset_basis = 2166136261, prime = 16777619;
+	struct name lower = *name;
+	uint32_t hash = offset_basis;
+	size_t i;
+
+	name_lower(&lower);
+	for (i = 0; i < lower.len; i++)
+		hash = (hash ^ lower.data[i]) * prime;
+	return hash;
+}

@@ -37,6 +37,9 @@ void name_write(struct wr *w, const struct name *n);
 
 /* Converts ASCII letters to lower case. */
 void name_lower(struct name *n);
+/* Returns the FNV-1a hash of a name in lower case. A peer can choose names that
+ * collide. */
+uint32_t name_checksum(const struct name *name);
 /* Returns whether n is the root name. */
 bool name_is_root(const struct name *n);
 /* Returns whether a label of n contains a zero octet. */

@@ -46,7 +46,7 @@ admit_update(
 		return false;
 	}
 	req->id = ++fe->last_id;
-	worker_stats_count_accepted(&fe->stats, req);
+	worker_stats_count_accepted(&fe->stats, s);
 	slot_claim_spare(&fe->slots, SLOT_WAITING, key);
 	s->start_us = fe->now_us;
 	return true;

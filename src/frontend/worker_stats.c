@@ -68,6 +68,51 @@ worker_stats_count(struct worker_stats *st, enum counter cause,
 		request_log_cause(st, cause, from, req);
 }
 
+/* Returns a key's statistics, for a change that is to be reported. */
+static struct key_stats *
+change_key(struct worker_stats *st, const struct conf_client *client)
+{
+	size_t i = (size_t)(client - st->conf->clients);
+
+	st->is_key_changed[i] = true;
+	return &st->keys[i];
+}
+
+/* Brings the next report forward, so that "ddns-muxctl status" shows a request
+ * that was sent just before it. */
+static void
+report_early(struct worker_stats *st)
+{
+	st->due_us = mono_min(st->due_us, st->early_us);
+	if (*st->now_us >= st->early_us)
+		st->early_us = *st->now_us + EARLY_INTERVAL_US;
+}
+
+/* Keeps the failure of a verified update as the last error of its key. */
+static void
+note_key_error(
+    struct worker_stats *st, const struct slot *s, const struct problem *p)
+{
+	struct key_error error = {.at_us = *st->now_us,
+	    .name_checksum = name_checksum(&p->name),
+	    .stage = s->state == SLOT_WAITING ? STAGE_ACCEPTED : STAGE_VERIFIED,
+	    .cause = (uint16_t)p->cause,
+	    .rcode = (uint16_t)p->rcode,
+	    .source = s->origin.from};
+
+	/* These are results of the zone's data, not faults. */
+	if (p->cause == STAT_NAME_TAKEN || p->cause == STAT_PREREQUISITE_FAILED)
+		return;
+	/* The key's holder is not at this address. */
+	if (p->cause == STAT_SOURCE_DENIED)
+		return;
+	/* Anyone can replay an old update. */
+	if (p->cause == STAT_OUTSIDE_REPLAY_WINDOW || p->cause == STAT_BAD_TIME)
+		error.stage = STAGE_UNVERIFIED;
+	stats_merge_key_error(&change_key(st, s->req.client)->error, &error);
+	report_early(st);
+}
+
 static bool
 is_retry(
     const struct problem_rate *rate, const struct problem *p, uint64_t now_us)
@@ -97,10 +142,12 @@ void
 worker_stats_count_problem(
     struct worker_stats *st, const struct slot *s, struct problem *p)
 {
+	bool has_name = update_count_records(&s->req.msg) > 0 &&
+			failure_describe(&s->req, p);
 	struct problem_rate *rate;
 
-	/* An update without records concerns no name. */
-	if (update_count_records(&s->req.msg) == 0) {
+	note_key_error(st, s, p);
+	if (!has_name) {
 		worker_stats_count(
 		    st, (enum counter)p->cause, &s->origin.from, &s->req);
 		return;
@@ -108,8 +155,7 @@ worker_stats_count_problem(
 	st->worker.count[p->cause]++;
 	p->key = (uint32_t)(s->req.client - st->conf->clients);
 	rate = &st->problem_rates[p->key];
-	if (!failure_describe(&s->req, p) || is_retry(rate, p, *st->now_us) ||
-	    !charge_problem(st, rate)) {
+	if (is_retry(rate, p, *st->now_us) || !charge_problem(st, rate)) {
 		rate->nsuppressed++;
 		return;
 	}
@@ -118,6 +164,21 @@ worker_stats_count_problem(
 	rate->last = *p;
 	rate->last_us = *st->now_us;
 	worker_stats_send_problem(st, p);
+}
+
+/* Counts a request for the key that it names, if that is known. */
+static void
+count_for_key(struct worker_stats *st, const struct conf_client *client,
+    enum key_counter k)
+{
+	struct key_stats *key;
+
+	if (client == NULL)
+		return;
+	key = change_key(st, client);
+	key->count[k]++;
+	if (k == KSTAT_NOERROR)
+		key->applied_us = *st->now_us;
 }
 
 /* Counts a request that was not forwarded. sent is its response, or NULL. */
@@ -130,102 +191,61 @@ count_rejection(struct worker_stats *st, const struct slot *s,
 			   cause == STAT_INFLIGHT_LIMIT ||
 			   cause == STAT_TARGETS_DISABLED ||
 			   cause == STAT_OUTSIDE_REPLAY_WINDOW;
+	const struct conf_client *client = s->req.client;
+	enum key_counter k = stats_key_cause(cause);
+	struct key_error error = {.at_us = *st->now_us,
+	    .stage = STAGE_UNVERIFIED,
+	    .cause = (uint16_t)cause,
+	    .source = s->origin.from};
 	struct problem p = {.cause = cause};
+	bool is_error;
 
-	if (is_verified && DNS_OPCODE(s->req.msg.flags) == OPCODE_UPDATE &&
-	    stats_hint(cause) != NULL)
+	/* The name may be known, but not with this algorithm. */
+	if (cause == STAT_BAD_KEY) {
+		client = conf_find_client(st->conf, &s->req.tsig.key);
+		if (client != NULL &&
+		    !prefix_set_covers(&client->sources, &s->origin.from))
+			k = KSTAT_SOURCE_DENIED;
+	}
+	count_for_key(st, client, k);
+	is_error = client != NULL && stats_hint(cause) != NULL &&
+		   DNS_OPCODE(s->req.msg.flags) == OPCODE_UPDATE;
+	if (is_error && is_verified) {
 		worker_stats_count_problem(st, s, &p);
-	else
-		worker_stats_count(st, cause, &s->origin.from, &s->req);
-}
-
-/* Returns a key's statistics, for a change that is to be reported. */
-static struct key_stats *
-change_key(struct worker_stats *st, const struct conf_client *client)
-{
-	size_t i = (size_t)(client - st->conf->clients);
-
-	st->is_key_changed[i] = true;
-	return &st->keys[i];
+		return;
+	}
+	worker_stats_count(st, cause, &s->origin.from, &s->req);
+	/* Anyone can name a key, so only its own sources count. */
+	if (is_error && k != KSTAT_SOURCE_DENIED)
+		stats_merge_key_error(&change_key(st, client)->error, &error);
 }
 
 void
-worker_stats_count_accepted(struct worker_stats *st, const struct request *req)
+worker_stats_count_accepted(struct worker_stats *st, const struct slot *s)
 {
-	struct key_stats *key = change_key(st, req->client);
+	struct key_stats *key = change_key(st, s->req.client);
 
 	st->worker.count[STAT_ACCEPTED]++;
 	key->count[KSTAT_ACCEPTED]++;
 	key->accepted_us = *st->now_us;
-}
-
-static bool
-is_error(enum key_counter k)
-{
-	return k != KSTAT_NOERROR && k != KSTAT_PREREQ_FAILED &&
-	       k != KSTAT_RETRANSMISSION;
-}
-
-/* Counts a request for the key that it names. Anyone can name a key, so an
- * error is kept only if the key allows the source. */
-static void
-count_for_key(struct worker_stats *st, const struct slot *s, enum key_counter k,
-    const struct key_error *error)
-{
-	const struct conf_client *client = s->req.client;
-	struct key_stats *key;
-
-	/* The name may be known, but not with this algorithm. */
-	if (error->cause == STAT_BAD_KEY) {
-		client = conf_find_client(st->conf, &s->req.tsig.key);
-		if (client != NULL &&
-		    !prefix_set_covers(&client->sources, &error->source))
-			k = KSTAT_SOURCE_DENIED;
-	}
-	if (client == NULL)
-		return;
-	key = change_key(st, client);
-	key->count[k]++;
-	if (DNS_OPCODE(s->req.msg.flags) == OPCODE_UPDATE && is_error(k) &&
-	    k != KSTAT_SOURCE_DENIED)
-		key->error = *error;
-}
-
-/* Brings the next report forward, so that "ddns-muxctl status" shows a request
- * that was sent just before it. */
-static void
-report_early(struct worker_stats *st)
-{
-	st->due_us = mono_min(st->due_us, st->early_us);
-	if (*st->now_us >= st->early_us)
-		st->early_us = *st->now_us + EARLY_INTERVAL_US;
+	key->accepted_from = s->origin.from;
 }
 
 void
 worker_stats_request_done(struct worker_stats *st, const struct slot *s,
     enum counter cause, const struct response *sent)
 {
-	struct key_error error = {.at_us = *st->now_us,
-	    .cause = (uint16_t)cause,
-	    .rcode = (uint16_t)(sent != NULL ? sent->rcode : RCODE_SERVFAIL),
-	    .source = s->origin.from};
-	enum key_counter k;
-
 	if (sent != NULL)
 		stats_count_response(&st->worker, sent->rcode);
 	if (cause != STAT_ACCEPTED) {
 		count_rejection(st, s, cause, sent);
-		k = cause == STAT_RETRANSMISSION || cause == STAT_DUPLICATE
-			? KSTAT_RETRANSMISSION
-			: stats_key_cause(cause);
 	} else if (sent != NULL) {
 		stats_record_latency(&st->worker, *st->now_us - s->start_us);
-		k = stats_key_rcode(sent->rcode);
+		count_for_key(st, s->req.client, stats_key_rcode(sent->rcode));
 	} else {
 		st->worker.count[STAT_NO_RESPONSE]++;
-		k = KSTAT_NO_RESPONSE;
+		count_for_key(st, s->req.client, KSTAT_NO_RESPONSE);
 	}
-	count_for_key(st, s, k, &error);
 	report_early(st);
 }
 

@@ -71,8 +71,7 @@ void worker_stats_count(struct worker_stats *st, enum counter cause,
 void worker_stats_count_problem(
     struct worker_stats *st, const struct slot *s, struct problem *p);
 /* Counts an update that has been accepted for forwarding. */
-void worker_stats_count_accepted(
-    struct worker_stats *st, const struct request *req);
+void worker_stats_count_accepted(struct worker_stats *st, const struct slot *s);
 /* Counts an update of a plain zone that these targets have missed. */
 void worker_stats_count_missed(
     struct worker_stats *st, const struct name *zone, uint32_t targets);

@@ -25,6 +25,7 @@ parent_stats_info(const struct supervisor *s)
 	    .start_time_s = s->start_time_s,
 	    .generation = s->current->number,
 	    .reload_time_s = s->current->serving_since_s,
+	    .loaded_us = s->current->created_us,
 	    .is_reload_ok = s->reload.is_ok,
 	    .restarts = s->restarts,
 	    .log_dropped = log_dropped(),

@@ -19,15 +19,11 @@ route_targets(const struct conf *conf, const struct name *zone)
 size_t
 route_shard(const struct name *zone, size_t workers)
 {
-	struct name lower = *zone;
-	uint32_t h = 2166136261;
-	size_t i;
+	uint32_t h;
 
 	if (workers == 1)
 		return 0;
-	name_lower(&lower);
-	for (i = 0; i < lower.len; i++)
-		h = (h ^ lower.data[i]) * 16777619;
+	h = name_checksum(zone);
 	return (h ^ h >> 16) % workers;
 }
 

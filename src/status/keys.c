@@ -14,6 +14,13 @@
 const struct keys_row keys_heading = {
     .cells = {"client key", "accepted", "rejected", "failed", "last accepted"}};
 
+/* The name of each state, and the words before the age of the last error. */
+static const struct {
+	const char *name, *error;
+} states[] = {[KEY_OK] = {"OK", "last error"},
+    [KEY_REJECTED] = {"rejected", "rejected"},
+    [KEY_FAILING] = {"failing", "all updates fail, most recently"}};
+
 /* What a row shows, for one key or for several. */
 struct summary {
 	uint64_t accepted, rejected, failed;
@@ -35,14 +42,10 @@ add_key(struct summary *s, const struct key_stats *key)
 		s->accepted_us = key->accepted_us;
 }
 
-/* A reload ends the state, because it may have corrected the cause. */
-static bool
-is_rejected(const struct generation *g, const struct key_stats *key)
+static enum key_state
+key_state(const struct generation *g, const struct key_stats *key)
 {
-	const struct key_error *e = &key->error;
-
-	return e->cause != STAT_ACCEPTED && e->at_us > key->accepted_us &&
-	       e->at_us >= g->created_us;
+	return stats_key_state(key, g->created_us);
 }
 
 static bool
@@ -50,17 +53,20 @@ has_own_row(
     const struct generation *g, const struct key_stats *key, bool is_full)
 {
 	return is_full || g->conf->nclients <= KEYS_LISTED_MAX ||
-	       is_rejected(g, key);
+	       key_state(g, key) != KEY_OK;
 }
 
-size_t
-keys_count_rejected(const struct generation *g, const struct totals *sum)
+enum key_state
+keys_worst_state(const struct generation *g, const struct totals *sum)
 {
-	size_t count = 0, i;
+	enum key_state worst = KEY_OK;
+	size_t i;
 
-	for (i = 0; i < sum->nkeys; i++)
-		count += is_rejected(g, &sum->keys[i]);
-	return count;
+	for (i = 0; i < sum->nkeys; i++) {
+		if (key_state(g, &sum->keys[i]) > worst)
+			worst = key_state(g, &sum->keys[i]);
+	}
+	return worst;
 }
 
 /* Converts a time of mono_us() to Unix time; 0 stays 0. */
@@ -80,23 +86,21 @@ error_text(const struct key_error *e, char text[ERROR_TEXT_MAX])
 {
 	enum counter cause = (enum counter)e->cause;
 
-	if (cause != STAT_ACCEPTED)
+	if (cause != STAT_TARGET_REJECTED)
 		return stats_hint(cause) != NULL ? stats_hint(cause)
 						 : stats_name(cause);
-	snprintf(text, ERROR_TEXT_MAX, "update failed (%s); see the log",
-	    e->rcode == RCODE_SERVFAIL ? "not confirmed"
-				       : rcode_text(e->rcode));
+	snprintf(text, ERROR_TEXT_MAX, "%s: %s", rcode_text(e->rcode),
+	    stats_hint(cause));
 	return text;
 }
 
 static void
 print_row(FILE *out, const char *name, const struct summary *s,
-    bool is_rejected_key, void (*print)(FILE *out, const struct keys_row *row))
+    enum key_state state, void (*print)(FILE *out, const struct keys_row *row))
 {
 	char accepted[CELL_MAX], rejected[CELL_MAX], failed[CELL_MAX];
 	char last[CELL_MAX] = "never", age[AGE_TEXT_MAX];
-	struct keys_row row = {
-	    is_rejected_key, {name, accepted, rejected, failed, last}};
+	struct keys_row row = {state, {name, accepted, rejected, failed, last}};
 
 	snprintf(accepted, sizeof(accepted), "%" PRIu64, s->accepted);
 	snprintf(rejected, sizeof(rejected), "%" PRIu64, s->rejected);
@@ -126,12 +130,12 @@ keys_print_rows(FILE *out, const struct generation *g, const struct totals *sum,
 		}
 		add_key(&own, key);
 		print_row(out, name_text(&g->conf->clients[i].tsig.name, name),
-		    &own, is_rejected(g, key), print);
+		    &own, key_state(g, key), print);
 	}
 	snprintf(
 	    name, sizeof(name), "%zu key%s", nshared, nshared == 1 ? "" : "s");
 	if (nshared > 0)
-		print_row(out, name, &shared, false, print);
+		print_row(out, name, &shared, KEY_OK, print);
 }
 
 void
@@ -150,7 +154,7 @@ keys_print_errors(FILE *out, const struct generation *g,
 			continue;
 		snprintf(text, sizeof(text), "key %s: %s %s ago, from %s: %s",
 		    name_text(&g->conf->clients[i].tsig.name, name),
-		    is_rejected(g, key) ? "rejected" : "last error",
+		    states[key_state(g, key)].error,
 		    age_since(unix_time_s(key->error.at_us), age),
 		    addr_text(&key->error.source, source),
 		    error_text(&key->error, error));
@@ -190,8 +194,7 @@ keys_print_json(
 		json_begin_object(json, NULL);
 		json_string(json, "name",
 		    name_text(&g->conf->clients[i].tsig.name, name));
-		json_string(
-		    json, "state", is_rejected(g, key) ? "rejected" : "OK");
+		json_string(json, "state", states[key_state(g, key)].name);
 		json_uint(json, "accepted", s.accepted);
 		json_uint(json, "rejected", s.rejected);
 		json_uint(json, "failed", s.failed);

@@ -14,19 +14,18 @@
 /* A row of the table of keys: name, the numbers of accepted, rejected and
  * failed updates, and the time of the last accepted one. */
 struct keys_row {
-	bool is_rejected; /* see keys_count_rejected() */
+	enum key_state state;
 	const char *cells[KEYS_COLUMNS];
 };
 
 /* The column headings. */
 extern const struct keys_row keys_heading;
 
-/* Returns the number of keys whose last update, from an allowed source, was
- * rejected under the current configuration. */
-size_t keys_count_rejected(
+/* Returns the most severe state of any key. */
+enum key_state keys_worst_state(
     const struct generation *g, const struct totals *sum);
 /* Calls print() for each key. If there are more than eight, and unless is_full,
- * those that are not rejected share a row. */
+ * those that are KEY_OK share a row. */
 void keys_print_rows(FILE *out, const struct generation *g,
     const struct totals *sum, bool is_full,
     void (*print)(FILE *out, const struct keys_row *row));

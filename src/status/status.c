@@ -16,7 +16,7 @@
 #define CONTINUATION " \\"
 
 static const char *const daemon_states[] = {
-    "OK", "checking", "degraded", "down"};
+    "OK", "checking", "degraded", "failing", "down"};
 
 int
 status_exit_code(enum daemon_state state)
@@ -24,6 +24,7 @@ status_exit_code(enum daemon_state state)
 	static const int codes[] = {[STATE_OK] = 0,
 	    [STATE_CHECKING] = 1,
 	    [STATE_DEGRADED] = 1,
+	    [STATE_FAILING] = 2,
 	    [STATE_DOWN] = 2};
 
 	return codes[state];
@@ -103,11 +104,14 @@ assess(
     const struct status *v, const struct supervisor *s, const struct health *h)
 {
 	enum daemon_state state = assess_targets(s->current, h);
+	enum key_state keys = keys_worst_state(s->current, v->sum);
 
 	if (v->workers == 0 || state == STATE_DOWN)
 		return STATE_DOWN;
+	if (keys == KEY_FAILING)
+		return STATE_FAILING;
 	if (v->workers < s->current->conf->workers || !s->reload.is_ok ||
-	    keys_count_rejected(s->current, v->sum) > 0)
+	    keys == KEY_REJECTED)
 		return STATE_DEGRADED;
 	return state;
 }
@@ -323,6 +327,7 @@ status_print_targets(
 	print_row(out, &table_heading);
 	table_print_rows(out, g, h, is_full, print_row);
 	table_print_reasons(out, g, h, print_reason);
+	table_print_edit_sources(out, g, h, print_reason);
 }
 
 /* JSON output */

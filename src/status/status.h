@@ -17,6 +17,7 @@ enum daemon_state {
 	STATE_OK, /* all targets are up, all synced zones in sync */
 	STATE_CHECKING, /* no fault is known, but not all is verified yet */
 	STATE_DEGRADED, /* serving, but needs attention */
+	STATE_FAILING, /* all updates of some client key fail */
 	STATE_DOWN /* no workers, or require_confirmation cannot be met */
 };
 

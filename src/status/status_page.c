@@ -41,17 +41,19 @@ static const char style[] =
     "  gap: .25rem 1.25rem; align-items: baseline }\n"
     "header { justify-content: space-between; margin-bottom: .5rem }\n"
     "main { gap: .75rem 2.5rem; align-items: start }\n"
-    "main div { flex: 5 1 36rem }\n"
+    "main div { flex: 5 1 40rem }\n"
+    "main .reasons { flex-basis: 100%; margin-top: -.75rem }\n"
     "main p { margin-top: .4rem }\n"
     "table { width: 100%; border-collapse: collapse }\n"
     "td, th { padding: 0 .75rem 0 0; text-align: left; vertical-align: top }\n"
     "tr :nth-child(3), .keys tr :nth-child(2), .keys tr :nth-child(4) {\n"
     "  text-align: right; padding-right: 1.5em }\n"
+    "th { overflow-wrap: normal }\n"
     ".keys { margin-top: .6rem }\n"
     ".target, .key { border-top: 1px solid var(--line) }\n"
     ".zone td:first-child { padding-left: 1rem }\n"
     ".soft, th, dt, .axis { color: var(--soft); font-weight: 400 }\n"
-    "dl { flex: 1 1 27rem; display: grid; gap: 0 1rem;\n"
+    "dl { flex: 1 1 23rem; display: grid; gap: 0 1rem;\n"
     "  grid-template-columns: max-content 1fr }\n"
     ".mark, .legend svg { width: 1.1em; height: 1.1em; margin-right: .4em;\n"
     "  vertical-align: -.17em }\n"
@@ -76,7 +78,7 @@ static const char style[] =
     "@media (max-width: 50rem) { section { grid-template-columns: 1fr 1fr }\n"
     "  section > :first-child, .axis :nth-child(3),\n"
     "  .axis :nth-child(even) { display: none }\n"
-    "  table { font-size: .7rem } th { overflow-wrap: normal }\n"
+    "  table { font-size: .7rem }\n"
     "  .label, .legend { grid-column: 1 / 3 } }\n"
     "figure { position: relative; margin-top: .35rem }\n"
     ".band, figure svg { display: block; box-sizing: border-box;\n"
@@ -159,8 +161,10 @@ put_key_row(FILE *out, const struct keys_row *row)
 	fprintf(out, "<tr class='%s'>", row == &keys_heading ? "" : "key");
 	for (i = 0; i < KEYS_COLUMNS; i++) {
 		fprintf(out, "<%s>", tag);
-		if (i == 0 && row->is_rejected)
-			put_mark(out, TARGET_REFUSING);
+		if (i == 0 && row->state != KEY_OK)
+			put_mark(out, row->state == KEY_FAILING
+					  ? TARGET_DOWN
+					  : TARGET_REFUSING);
 		put_escaped(out, row->cells[i]);
 		fprintf(out, "</%s>", tag);
 	}
@@ -209,6 +213,7 @@ put_header(FILE *out, const struct status_page *p, enum daemon_state state)
 		TARGET_CHECKING},
 	    [STATE_DEGRADED] = {"degraded", "Service is degraded",
 		TARGET_REFUSING},
+	    [STATE_FAILING] = {"failing", "Updates are failing", TARGET_DOWN},
 	    [STATE_DOWN] = {"down", "Service is down", TARGET_DOWN},
 	    [STATE_DOWN + 1] = {"stopped", "ddns-mux was stopped",
 		TARGET_DISABLED},
@@ -253,12 +258,21 @@ put_tables(FILE *out, const struct generation *g, const struct totals *sum,
 	    table_heading.verified);
 	table_print_rows(out, g, h, false, put_row);
 	fputs("</table>\n", out);
-	table_print_reasons(out, g, h, put_paragraph);
 	fputs("<table class='keys'>\n", out);
 	put_key_row(out, &keys_heading);
 	keys_print_rows(out, g, sum, false, put_key_row);
-	fputs("</table>\n", out);
+	fputs("</table></div>\n", out);
+}
+
+/* Prints the explanations, at the full width because they can be long. */
+static void
+put_reasons(FILE *out, const struct generation *g, const struct totals *sum,
+    const struct health *h)
+{
+	fputs("<div class='reasons'>", out);
 	keys_print_errors(out, g, sum, false, put_paragraph);
+	table_print_reasons(out, g, h, put_paragraph);
+	table_print_edit_sources(out, g, h, put_paragraph);
 	fputs("</div>\n", out);
 }
 
@@ -367,7 +381,9 @@ status_page_print(FILE *out, const struct status_page *p,
 	put_tables(out, s->current, v->sum, h);
 	fputs("<dl>\n", out);
 	status_describe_daemon(out, v, s, put_line);
-	fputs("</dl></main>\n", out);
+	fputs("</dl>\n", out);
+	put_reasons(out, s->current, v->sum, h);
+	fputs("</main>\n", out);
 	put_problems(out, &s->env.problems);
 	put_charts(out, p, s->current->conf, h);
 	fputs("</body></html>\n", out);

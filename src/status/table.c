@@ -2,6 +2,7 @@
 #include "status/table.h"
 
 #include <inttypes.h>
+#include <string.h>
 
 #include "dns/text.h"
 #include "status/age.h"
@@ -185,6 +186,22 @@ missed_text(const struct missed_updates *m, char text[HEALTH_TEXT_MAX])
 	return text;
 }
 
+/* Like zone_reason(), but refers to the previous target if both have the same
+ * conflict, whose description is long. */
+static const char *
+brief_zone_reason(const struct generation *g, const struct report_zone *z,
+    const struct health *h, char text[HEALTH_TEXT_MAX])
+{
+	const char *reason = zone_reason(z, h);
+
+	if (z == g->zones || z[-1].name != z->name || z->conflicts == 0 ||
+	    reason[0] == '\0' || strcmp(zone_reason(z - 1, h), reason) != 0)
+		return reason;
+	snprintf(text, HEALTH_TEXT_MAX, "the same conflict as on %s",
+	    g->conf->targets[z[-1].target].name);
+	return text;
+}
+
 void
 table_print_reasons(FILE *out, const struct generation *g,
     const struct health *h, void (*print)(FILE *out, const char *text))
@@ -202,7 +219,84 @@ table_print_reasons(FILE *out, const struct generation *g,
 	}
 	for (z = g->zones; z < g->zones + g->nzones; z++)
 		print_reason(out, &targets[z->target], z->name,
-		    zone_reason(z, h), print);
+		    brief_zone_reason(g, z, h, buf), print);
+}
+
+static bool
+is_edit_source(const struct generation *g, const struct report_zone *z)
+{
+	return targets_contain(conf_edit_source(g->conf, z->name), z->target);
+}
+
+/* Returns whether direct edits of a zone on this target reach the others. */
+static bool
+are_edits_copied(const struct report_zone *z, const struct health *h)
+{
+	const struct target_health *t = &h->targets[z->target];
+
+	return z->has_edit_right && z->state != SYNC_FAILED &&
+	       t->state < TARGET_DOWN && !health_rejects_key(t);
+}
+
+/* Describes a target that is the edit source of nzones zones, and whose edits
+ * are copied in ncopied of them. */
+static void
+describe_edit_source(struct sbuf *text, const struct generation *g,
+    const struct target_health *t, size_t nzones, size_t ncopied)
+{
+	if (nzones < g->conf->sync_zones.count)
+		sbuf_addf(
+		    text, " of %zu zone%s", nzones, nzones == 1 ? "" : "s");
+	if (t->state >= TARGET_DOWN)
+		sbuf_addf(text,
+		    ", but is %s: direct edits are not being copied, and those "
+		    "on the other name servers will be undone when it returns; "
+		    "send changes through ddns-mux instead, as with nsupdate",
+		    health_state_name(t->state));
+	else if (ncopied == nzones)
+		sbuf_add(text, ": make direct edits only there");
+	else if (ncopied == 0)
+		sbuf_add(text, ", but its edits are not being copied");
+	else
+		sbuf_addf(text,
+		    ", but in %zu of %zu zones its edits are not being copied",
+		    nzones - ncopied, nzones);
+}
+
+void
+table_print_edit_sources(FILE *out, const struct generation *g,
+    const struct health *h, void (*print)(FILE *out, const char *text))
+{
+	size_t nzones[CONF_TARGETS_MAX] = {0}, ncopied[CONF_TARGETS_MAX] = {0};
+	size_t nwithout = g->conf->sync_zones.count, i;
+	const struct report_zone *z;
+	char buf[HEALTH_TEXT_MAX];
+	struct sbuf text;
+
+	for (z = g->zones; z < g->zones + g->nzones; z++) {
+		if (!is_edit_source(g, z))
+			continue;
+		nzones[z->target]++;
+		ncopied[z->target] += are_edits_copied(z, h);
+		nwithout--;
+	}
+	for (i = 0; i < g->conf->ntargets; i++) {
+		if (nzones[i] == 0)
+			continue;
+		sbuf_init(&text, buf, sizeof(buf));
+		sbuf_addf(
+		    &text, "%s is the edit source", g->conf->targets[i].name);
+		describe_edit_source(
+		    &text, g, &h->targets[i], nzones[i], ncopied[i]);
+		print(out, buf);
+	}
+	if (nwithout == 0)
+		return;
+	snprintf(buf, sizeof(buf),
+	    "%zu synced zone%s no edit source: direct edits are not copied, "
+	    "and become conflicts",
+	    nwithout, nwithout == 1 ? " has" : "s have");
+	print(out, buf);
 }
 
 void
@@ -240,6 +334,8 @@ table_print_json(
 		json_string(json, "target", targets[z->target].name);
 		json_string(json, "state", zone_states[zone_state(z, h)]);
 		json_string(json, "reason", zone_reason(z, h));
+		json_bool(json, "edit_source", is_edit_source(g, z));
+		json_bool(json, "edits_copied", are_edits_copied(z, h));
 		json_uint(json, "pending", z->pending);
 		json_uint(json, "missed_updates", z->missed_updates);
 		json_uint(json, "conflicts", z->conflicts);

@@ -31,6 +31,10 @@ void table_print_rows(FILE *out, const struct generation *g,
 /* Calls print() for each target and zone whose state has a known cause. */
 void table_print_reasons(FILE *out, const struct generation *g,
     const struct health *h, void (*print)(FILE *out, const char *text));
+/* Calls print() with a sentence on each edit source, which says if its edits
+ * are not being copied, and with one on the synced zones that have none. */
+void table_print_edit_sources(FILE *out, const struct generation *g,
+    const struct health *h, void (*print)(FILE *out, const char *text));
 /* Adds the members "targets" and "zones" to an object. */
 void table_print_json(
     struct json *json, const struct generation *g, const struct health *h);

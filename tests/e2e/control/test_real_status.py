@@ -5,12 +5,14 @@ import contextlib
 import datetime
 import json
 
+import dns.query
 import dns.tsig
+import dns.update
 import pytest
 
-from servers import FORWARD, REVERSE4, random_key
+from servers import FORWARD, HOST, REVERSE4, random_key
 from sync_rig import (CLIENT_KEY, KINDS, QUICK_START, Daemon, claim, eventually,
-                      fixture_rig, leases, reconfigure)
+                      fixture_rig, leases, reconfigure, renew, restrict_types)
 
 assert fixture_rig
 TIMEOUT_S = 5  # the default timeout_ms
@@ -82,22 +84,100 @@ def test_wait_tests_the_permissions_of_every_synced_zone(rig):
 
 @pytest.mark.parametrize("algorithm,error", [("hmac-sha256", "BADSIG"),
                                              ("hmac-sha512", "BADKEY")])
-def test_rejected_client_degrades_the_state(rig, algorithm, error):
+def test_wrong_client_secret_is_critical(rig, algorithm, error):
     daemon, _ = rig.start("pdns", **QUICK_START)
     wrong = random_key(CLIENT_KEY.name, algorithm)
     send_rejected(daemon, wrong)
-    eventually(lambda: report(daemon)["state"], "degraded")
-    key, = report(daemon, 1)["keys"]
+    eventually(lambda: report(daemon)["state"], "failing")
+    key, = report(daemon, 2)["keys"]
     assert (key["state"], key["accepted"], key["rejected"]) == (
-        "rejected", 0, 1)
+        "failing", 0, 1)
     assert key["last_error"]["source"].startswith("127.0.0.1:")
     assert key["last_error"]["reason"].startswith(error)
-    assert "key client.: rejected " in text(daemon, "status", status=1)
+    assert "key client.: all updates fail" in text(daemon, "status", status=2)
 
     daemon.update(*claim("laptop", "one"))
     eventually(lambda: report(daemon)["state"], "OK")
     key, = report(daemon, 0)["keys"]
     assert key["accepted"] == 1 and key["accepted_at"] and key["last_error"]
+
+    # Once the client's address is known, a stranger causes only a warning.
+    for source, state in ("127.0.0.9", "degraded"), (HOST, "failing"):
+        request = dns.update.Update(
+            FORWARD, keyring=dns.tsig.Key(wrong.name, wrong.secret, algorithm))
+        with contextlib.suppress(dns.tsig.PeerError):
+            dns.query.tcp(request, HOST, TIMEOUT_S, daemon.tcp[1], source)
+        eventually(lambda: report(daemon)["state"], state)
+
+
+@pytest.mark.parametrize("workers", [1, 3])
+def test_one_refused_name_is_not_critical(rig, workers):
+    restrict_types(rig.add("bind"), "A", "DHCID")
+    daemon, _ = rig.start(**QUICK_START, workers=workers)
+    assert daemon.send("add a 60 A 192.0.2.1") == "NOERROR"
+    assert daemon.send(*renew("www", "other")) == "NXRRSET"
+    for _ in range(3):
+        assert daemon.send("add a 60 AAAA ::1") == "REFUSED"
+
+    def key():
+        return report(daemon)["keys"][0]
+    eventually(lambda: key()["failed"] == 3 and bool(key()["last_error"]), True)
+    assert key()["state"] == "OK"
+    assert daemon.send("add 1 60 PTR a.", zone=REVERSE4) == "REFUSED"
+    eventually(lambda: key()["state"], "failing")
+    assert "REFUSED: update rejected by" in text(daemon, "status", status=2)
+    assert daemon.send("add b 60 A 192.0.2.1") == "NOERROR"
+    eventually(lambda: key()["state"], "OK")
+
+
+def test_servers_that_fail_every_update_are_critical(rig):
+    """Another server responds to the queries for stamps that do not exist."""
+    for server in rig.add("knot"), rig.add("knot"):
+        reconfigure(server, "template:\n  - id: default", f"""\
+remote:
+  - id: other
+    address: {HOST}@{rig.control.port}
+mod-dnsproxy:
+  - id: other
+    remote: other
+    catch-nxdomain: on
+template:
+  - id: default
+    global-module: mod-dnsproxy/other""")
+    daemon, *_ = rig.quick_start()
+    assert daemon.send(*claim("laptop", "one")) == "SERVFAIL"
+    eventually(lambda: report(daemon)["state"], "failing")
+    assert "ddns-muxctl probe" in report(
+        daemon, 2)["keys"][0]["last_error"]["reason"]
+    for server in rig.servers:
+        reconfigure(server)
+    daemon.wait()
+    daemon.update(*claim("phone", "two"))
+    eventually(lambda: report(daemon)["state"], "OK")
+
+
+def test_edit_source_is_shown(rig, tmp_path):
+    page = tmp_path / "index.html"
+    daemon, source, other = rig.quick_start("knot", "knot",
+                                            status_page=str(page))
+
+    def check(sentence, is_copied):
+        eventually(lambda: sentence in text(daemon, status=None), True)
+        assert {(row["target"], row["edit_source"], row["edits_copied"])
+                for row in report(daemon)["zones"]} == {
+            (source.name, True, is_copied), (other.name, False, False)}
+
+    check("knot-1 is the edit source: make direct edits only there", True)
+    with daemon.without(source):
+        check("will be undone when it returns; send changes through", False)
+        eventually(lambda: "edit source, but is down" in page.read_text(), True)
+        other.edit("add printer 60 A 192.0.2.9")
+    daemon.wait()
+    daemon.wait_log("warning: .*printer.*undone")
+    with daemon.without(other):  # the right moves only after a comparison
+        daemon.reload(sync_edits_from=other.name)
+    source, other = other, source
+    check("knot-2 is the edit source, but its edits are not being", False)
 
 
 @pytest.mark.parametrize("algorithm", ["hmac-sha256", "hmac-sha512"])

@@ -11,10 +11,10 @@ import subprocess
 import kea_updates
 from daemon_util import needs_root, wait_for
 from fake import after, bad_time, drop, ok, rcode
-from mux import ROOT
+from mux import ROOT, SHORT_MS
 from servers import send_update
-from target.test_health import fixture_pair, fixture_synced  # noqa: F401
-from wire import REFUSED, YXDOMAIN, Key, golden, sign
+from target.test_health import always, fixture_pair, fixture_synced  # noqa: F401
+from wire import GOLDEN_KEY, REFUSED, YXDOMAIN, Key, golden, sign
 
 RULES = pathlib.Path(ROOT, "conf", "ddns-mux.rules.yml")
 ALERTS = set(re.findall(r"- alert: (\w+)", RULES.read_text()))
@@ -23,6 +23,7 @@ MTIME = ('node_textfile_mtime_seconds{file="/var/lib/prometheus/'
 SAMPLE = re.compile(r"(\w+)(?:\{(.*)\})? (\S+)")
 BEHIND = "DdnsMuxZoneNotInSync"  # has the longest "for" duration
 CONFLICT = "DdnsMuxZoneConflict"
+KEY_FAILING, NO_TARGET = "DdnsMuxKeyFailing", "DdnsMuxNoTarget"
 UNKNOWN_KEY = Key("unknown.", bytes(32))
 
 
@@ -128,17 +129,17 @@ def inject_faults(daemon, fakes):
 def steps(before, after_traffic, faulty):
     """Yields series of 90 minutes with one sample per minute. Traffic starts at
     minute 10, and faults at minute 75."""
-    for series, first in before.items():
+    for series in {**before, **after_traffic, **faulty}:
         yield {"series": series, "values": " ".join(
-            f"{value}+0x{count - 1}" for value, count in (
-                (first, 10), (after_traffic[series], 65),
-                (faulty[series], 15)))}
+            f"{found[series]}+0x{count - 1}" if series in found else f"_x{count}"
+            for found, count in ((before, 10), (after_traffic, 65),
+                                 (faulty, 15)))}
 
 
-def fires(minute, alerts, among=".*"):
+def fires(minute, alerts, severity=".*"):
     """Returns a promtool test that exactly these alerts fire at this minute."""
     return {"expr": "group by (alertname) (ALERTS{alertstate=\"firing\", "
-                    f"alertname=~\"{among}\"}})",
+                    f"severity=~\"{severity}\"}})",
             "eval_time": f"{minute}m", "exp_samples": [
                 {"labels": f'{{alertname="{name}"}}', "value": 1}
                 for name in sorted(alerts)]}
@@ -169,16 +170,42 @@ def test_each_alert_fires(start, targets, tmp_path):
         late, inject_faults(daemon, fakes))
     written = {"series": MTIME, "values": "0+60x89"}
     left = {"series": MTIME, "values": "0+60x80 4800+0x9"}
-    ended = {"series": next(s for s in before if "start_time" in s),
-             "values": "1+0x69 _x30"}
+    removed = {"series": next(s for s in before if "start_time" in s),
+               "values": "1+0x69 stale _x199 2+0x9"}
     evaluate(
         tmp_path,
         ([*steps(before, healthy, faulty), written],
          [fires(9, ()), fires(15, ()), fires(74, ()),
-          fires(83, ALERTS - {"DdnsMuxDown", BEHIND, CONFLICT})]),
+          fires(83, ALERTS - {"DdnsMuxDown", KEY_FAILING, NO_TARGET, BEHIND,
+                              CONFLICT}, "warning")]),
         ([*steps(before, healthy, healthy), left],
          [fires(80, ()), fires(89, {"DdnsMuxDown"})]),
-        ([ended], [fires(69, ()), fires(90, {"DdnsMuxDown"})]))
+        ([removed], [fires(69, ()), fires(72, {"DdnsMuxDown"}),
+                     fires(269, {"DdnsMuxDown"}, "critical"), fires(271, ())]))
+
+
+def test_alerts_are_critical_only_if_updates_fail(start, targets, tmp_path):
+    one, two = targets("one", "two")
+    daemon = start([t.config(timeout_ms=SHORT_MS) for t in (one, two)], **SETTINGS)
+    healthy = counted(daemon, target_up=2)
+    always(two, drop)
+    send_batches(daemon, 1)
+    one_down = counted(daemon, max_up=1, noerror=3)
+    with daemon.udp_client() as client:
+        client.send(sign(golden(), Key(GOLDEN_KEY.name, bytes(32))))
+    wrong_secret = counted(daemon, bad_sig=3)  # two counters and the reason
+    always(one, drop)
+    send(daemon, 3)
+    both_down = counted(daemon, max_up=0, no_response=6, key_failing=1)
+    evaluate(
+        tmp_path,
+        (steps(healthy, healthy, one_down),
+         [fires(83, (), "critical"),
+          fires(89, {"DdnsMuxTargetDown"}, "warning")]),
+        (steps(healthy, wrong_secret, one_down),
+         [fires(74, {KEY_FAILING}, "critical"), fires(83, (), "critical")]),
+        (steps(healthy, healthy, both_down),
+         [fires(83, {KEY_FAILING, NO_TARGET}, "critical")]))
 
 
 def test_zone_alerts_fire(synced, pair, tmp_path):

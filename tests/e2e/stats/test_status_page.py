@@ -56,7 +56,7 @@ def fixture_page(start, pair, tmp_path):
     daemon = start([*pair, fake.closed("three").config(zones="other.test")],
                    status_page=str(path), sync_zones=[kea_updates.FORWARD],
                    require_confirmation="available", control_socket=True)
-    wait_for(lambda: path.exists() and path.read_text().count("not on") == 2,
+    wait_for(lambda: path.exists() and "same conflict" in path.read_text(),
              "the conflict is not shown", LIMIT)
     return daemon, path
 

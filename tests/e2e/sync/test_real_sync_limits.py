@@ -236,6 +236,7 @@ def test_lost_connection_withdraws_in_sync(rig):
 def test_client_can_delete_a_record_that_one_target_refuses(rig):
     """BIND refuses an MX whose host has no address; PowerDNS accepts it."""
     daemon, _, strict = rig.start("pdns", "bind", require_confirmation="all")
+    daemon.update("add works 60 A 192.0.2.1")  # so not all updates fail
     assert daemon.send(f"add typo 60 MX 10 missing.{FORWARD}") == "REFUSED"
     daemon.wait_problem(strict, f"typo.{FORWARD} MX refused")
     daemon.update("delete typo MX")

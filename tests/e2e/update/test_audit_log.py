@@ -146,9 +146,15 @@ def test_no_change_is_forwarded_without_its_line(start, targets, stalled,
                       for n in range(12)]
             for n in range(12, 24):  # smaller ones use what is left
                 client.exchange(hidden_change(n, greedy, 2 ** (23 - n)))
+            for n in 30, 31:
+                client.exchange(sign(message(
+                    [address(f"real{n}.{ZONE}")] * 100), greedy))
         for _ in range(20):
             assert_responds(daemon.udp)
         if stalled == "reader":  # the workers' queues move to the parent
+            wait_for(lambda: re.search(
+                "(?s)state +failing.*key greedy.: all updates fail.*audit",
+                daemon.ctl("status", status=None)), "not critical")
             daemon.ctl("reload")
             wait_for(lambda: not any(map(mux.is_running, old_workers)),
                      "no exit")

@@ -125,6 +125,7 @@ static void
 test_only_changed_keys_are_sent(void **state)
 {
 	static const size_t changed[] = {KEYS - 1, 0, 7, 5000, 5001};
+	size_t nframes = (NELEM(changed) + BLOCK_KEYS_MAX - 1) / BLOCK_KEYS_MAX;
 	struct fixture x;
 	size_t i;
 
@@ -135,10 +136,10 @@ test_only_changed_keys_are_sent(void **state)
 	for (i = 0; i < NELEM(changed); i++)
 		count(&x, changed[i], KSTAT_NO_RESPONSE);
 	send_all(&x, SIZE_MAX);
-	assert_int_equal(x.frames, 2 * FIXED_FRAMES + 2);
+	assert_int_equal(x.frames, 2 * FIXED_FRAMES + nframes);
 	assert_true(is_complete(&x));
 	send_all(&x, SIZE_MAX);
-	assert_int_equal(x.frames, 3 * FIXED_FRAMES + 2);
+	assert_int_equal(x.frames, 3 * FIXED_FRAMES + nframes);
 	clean_up(&x);
 }
 

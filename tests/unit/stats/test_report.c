@@ -333,7 +333,7 @@ test_every_key_is_exported(void **state)
 	free(text);
 	text = render(report_prometheus, one, few);
 	check_row_int("samples", samples - check_prometheus(text),
-	    (KEYS - 1) * (KSTAT_COUNT - 1));
+	    (KEYS - 1) * KSTAT_COUNT); /* key_failing instead of "accepted" */
 	free(text);
 	free_totals(sum);
 	free_totals(few);
