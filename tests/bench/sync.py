@@ -6,9 +6,11 @@ deletions. Two PowerDNS servers; ddns-mux has its default timeouts.
     sh tests/bench/run.sh --sync [--names N] [--zones N] [--stamps N]
         [--rounds N] [--other FILE]
         [large | holder | zones | distant | purge | purge_tuned | release |
-         rate ...]
+         release_pgsql | release_mysql | rate ...]
 """
+import base64
 import contextlib
+import functools
 import itertools
 import json
 import os
@@ -18,16 +20,19 @@ import tempfile
 import threading
 import time
 import types
+from ipaddress import ip_address
 
 import kea
-from real import mux, parse_args, plain_mux, servers, synced_mux, wait_in_sync
-from servers import FORWARD, send_update
+from real import mux, parse_args, servers, synced_mux, wait_in_sync
+from pdns_backends import MariaDB, PostgreSQL, SqlPowerDNS
+from servers import FORWARD, REVERSE6, send_update
 from sync_rig import (CLASSES, CLIENT_KEY, DAY_S, HOUR_S, KEY, Daemon, claim,
                       lookup, marker, renew, stamp)
 
 KEA_TIMEOUT_MS = 500
 DEFAULTS = {"client_deadline_ms": 400}  # the harness would raise it
 LIMIT_S = 180
+LEASES, RELEASED_SINGLY, RELEASED_AT_ONCE = 5000, 50, 500
 HOSTS = (f"new-{n}" for n in itertools.count())
 
 
@@ -45,8 +50,8 @@ def seconds_until(condition, pause_s=0.01, limit_s=LIMIT_S):
     return time.monotonic() - start_s
 
 
-def has_name(server, name):
-    return bool(lookup(server.port, name, "A").answer)
+def has_name(server, name, rtype="A"):
+    return bool(lookup(server.port, name, rtype).answer)
 
 
 def add_host(daemon, zone=FORWARD):
@@ -220,22 +225,87 @@ def purge_tuned(site, args):
     return purge(site, args, "tuned-pdns")
 
 
-def release(site, args):
-    """Each setup gets 1,200 leases, of which Kea removes 500."""
-    setups = (("plain", plain_mux, "pdns"), ("sync", synced_mux, "pdns"),
-              ("sync", synced_mux, "tuned-pdns"))
-    for _, (label, make_mux, kind) in itertools.product(range(args.rounds),
-                                                        setups):
-        with Site(site.binary) as own:
-            targets = own.start_servers(zones=servers.ZONES, kind=kind)
-            daemon = own.enter_context(
-                make_mux(targets, CLIENT_KEY, site.binary, **DEFAULTS))
-            d2 = kea.Kea(own, own.dir / "d2", CLIENT_KEY, daemon.udp[1],
-                         timeout_ms=KEA_TIMEOUT_MS)
-            d2.add(1200, kea.MAX_INFLIGHT)
-            d2.failed = 0
-            took_s = d2.change("remove", range(500), kea.MAX_INFLIGHT)
-        yield f"{label}, {kind}", f"{d2.failed} of 500 fail, {took_s:.1f} s"
+def leased_zones():
+    """Returns the records of kea.Kea's hosts with their stamps, by zone."""
+    found = {zone: [marker(1.5 * DAY_S, 3 * DAY_S)]
+             for zone in (FORWARD, REVERSE6)}
+    for n in range(LEASES):
+        name = f"host-{n}.{FORWARD}"
+        address = ip_address(f"2001:db8::{n:x}")
+        pointer = f"{address.reverse_pointer}."
+        digest = bytes.fromhex(servers.dhcid(f"client-{n}", name))
+        dhcid = base64.b64encode(digest).decode()
+        for zone, owner, record in ((FORWARD, name, f"AAAA {address}"),
+                                    (REVERSE6, pointer, f"PTR {name}")):
+            found[zone].append(f"{owner} {record}\n{owner} DHCID {dhcid}\n" +
+                               stamp(owner, HOUR_S))
+    return {zone: "".join(lines) for zone, lines in found.items()}
+
+
+def tree_cpu_s(pid):
+    """Includes child processes, and threads that have ended."""
+    try:
+        fields = pathlib.Path(f"/proc/{pid}/stat").read_text().split()
+        children = pathlib.Path(f"/proc/{pid}/task/{pid}/children").read_text()
+    except FileNotFoundError:
+        return 0
+    ticks = sum(map(int, fields[13:17]))  # utime, stime, cutime, cstime
+    return (ticks / os.sysconf("SC_CLK_TCK") +
+            sum(map(tree_cpu_s, children.split())))
+
+
+def release_leases(binary, make_server, databases):
+    """Yields the results of removals one by one, and at once. The first
+    compare CPU time fairly: after a timeout Kea skips the rest of a request."""
+    with Site(binary) as site:
+        records, targets = leased_zones(), []
+        for name in "pdns-1", "pdns-2":
+            server = make_server(site.dir / name, [KEY], tuple(records))
+            for zone, text in records.items():
+                server.load(text, zone)
+                if any(isinstance(dbms, PostgreSQL) for dbms in databases):
+                    server.select("ANALYZE")  # as autovacuum does in time
+                server.pdnsutil("rectify-zone", zone)
+            targets.append(site.enter_context(server))
+        daemon = site.enter_context(
+            synced_mux(targets, CLIENT_KEY, binary, **DEFAULTS))
+        d2 = kea.Kea(site, site.dir / "d2", CLIENT_KEY, daemon.udp[1],
+                     timeout_ms=KEA_TIMEOUT_MS)
+        pids = [server.process.pid for server in (*targets, *databases)]
+        for first, count, inflight in (
+                (RELEASED_AT_ONCE, RELEASED_SINGLY, 1),
+                (0, RELEASED_AT_ONCE, kea.MAX_INFLIGHT)):
+            numbers, d2.failed = range(first, first + count), 0
+            before_s = sum(map(tree_cpu_s, pids))
+            took_s = d2.change("remove", numbers, inflight)
+            used_s = sum(map(tree_cpu_s, pids)) - before_s
+            wait_in_sync(daemon)
+            left = sum(has_name(targets[0], f"host-{n}", "AAAA")
+                       for n in numbers)
+            yield (f"{d2.failed} of {count} fail, {left} names left, "
+                   f"{took_s:.1f} s, {1e3 * used_s / count / len(targets):.1f} "
+                   "ms of CPU per request and server")
+
+
+def release(site, args, dbms=None):
+    """Kea removes leases, without and with doc/SETUP.md 2.8."""
+    kinds, databases = (CLASSES["pdns"], CLASSES["tuned-pdns"]), []
+    if dbms:
+        databases = [site.enter_context(dbms())]
+        kinds = [functools.partial(SqlPowerDNS, *databases, is_tuned=is_tuned)
+                 for is_tuned in (False, True)]
+    for _ in range(args.rounds):
+        for label, kind in zip(("unchanged", "tuned"), kinds):
+            for result in release_leases(site.binary, kind, databases):
+                yield label, result
+
+
+def release_pgsql(site, args):
+    return release(site, args, PostgreSQL)
+
+
+def release_mysql(site, args):
+    return release(site, args, MariaDB)
 
 
 def rate(site, args):
@@ -248,7 +318,8 @@ def rate(site, args):
 
 
 CASES = {case.__name__: case for case in (
-    large, holder, zones, distant, purge, purge_tuned, release, rate)}
+    large, holder, zones, distant, purge, purge_tuned, release, release_pgsql,
+    release_mysql, rate)}
 
 
 def main():

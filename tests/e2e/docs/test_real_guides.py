@@ -140,7 +140,7 @@ def test_leases_work_with_the_faster_query(site):
     site.follow("SETUP 2.8")
     compare(site)
     assert site.lease() == "ADD_SUCCEEDED"
-    settings = guide.section("SETUP 2.8")[0]
+    settings = guide.section("SETUP 2.8")[1]
     for name in settings.hosts:
         site.host(name).run(f"rm {settings.path}")
         site.host(name).restart("pdns")

@@ -121,6 +121,14 @@ def section(name):
     return found
 
 
+def faster_deletions(backend):
+    """Returns the SQL statements and the PowerDNS setting of SETUP 2.8."""
+    texts = [b.text for b in section("SETUP 2.8")]
+    at = next(i for i, text in enumerate(texts)
+              if text.startswith(f"g{backend}-"))
+    return re.search("(?s)(CREATE|ALTER) .*;", texts[at - 1])[0], texts[at]
+
+
 def sections():
     """Returns the names of all sections that contain blocks."""
     return {b.section for blocks in GUIDES.values() for b in blocks}

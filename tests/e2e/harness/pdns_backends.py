@@ -10,6 +10,7 @@ import subprocess
 import tempfile
 from pathlib import Path
 
+import guide
 import servers
 from servers import find_program, key_text, wait_until
 
@@ -223,20 +224,27 @@ class ProvisionedPowerDNS(servers.PowerDNS):
 
 
 class SqlPowerDNS(ProvisionedPowerDNS):
-    """Has a database of its own in a running SqlServer."""
+    """Has a database of its own in a running SqlServer. If tuned, it has the
+    index and the query of doc/SETUP.md 2.8."""
 
-    def __init__(self, dbms, *args, **kwargs):
+    def __init__(self, dbms, *args, is_tuned=False, **kwargs):
         super().__init__(*args, **kwargs)
         self.dbms, self.database = dbms, None
+        self.index, self.query = (
+            guide.faster_deletions(dbms.BACKEND) if is_tuned else ("", ""))
 
     def configure(self):
         is_new = self.database is None
         if is_new:
             self.database = self.dbms.create_database(
-                Path(SCHEMA.format(self.dbms.BACKEND)).read_text())
-        self.write_settings(self.dbms.powerdns_settings(self.database))
+                Path(SCHEMA.format(self.dbms.BACKEND)).read_text() + self.index)
+        self.write_settings(
+            self.dbms.powerdns_settings(self.database) + self.query)
         if is_new:
             self.provision()
+
+    def select(self, query):
+        return set(self.dbms.sql(query, self.database).splitlines())
 
     def __exit__(self, *unused):
         super().__exit__()

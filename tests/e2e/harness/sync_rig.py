@@ -81,11 +81,21 @@ class PowerDNS(servers.PowerDNS):
                 self.database, timeout=TIMEOUT_S)) as database:
             database.executescript(script)
 
+    def select(self, query):
+        with contextlib.closing(sqlite3.connect(
+                self.database, timeout=TIMEOUT_S)) as database:
+            return set(database.execute(query))
+
 
 class TunedPowerDNS(PowerDNS):
-    """With the query of doc/SETUP.md 2.8."""
+    """With the index and the query of doc/SETUP.md 2.8."""
 
-    TEMPLATE = PowerDNS.TEMPLATE + guide.section("SETUP 2.8")[0].text
+    INDEX, QUERY = guide.faster_deletions("sqlite3")
+    TEMPLATE = PowerDNS.TEMPLATE + QUERY
+
+    def make_database(self):
+        super().make_database()
+        self.sql(self.INDEX)
 
 
 class ApiPowerDNS(PowerDNS):

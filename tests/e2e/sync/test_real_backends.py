@@ -3,16 +3,21 @@
 import concurrent.futures
 import contextlib
 import functools
+import random
 import re
 import threading
 
+import dns.message
+import dns.query
+import dns.rcode
 import pytest
 
 from client import TIMEOUT_S
 from pdns_backends import (LmdbPowerDNS, MariaDB, PostgreSQL, SqlPowerDNS,
                            powerdns_version)
-from sync_rig import (CLASSES, claim, data, eventually, fixture_rig, release,
-                      renew)
+from servers import FORWARD, HOST
+from sync_rig import (CLASSES, DAY_S, STATIC, absolute, claim, data, eventually,
+                      fixture_rig, marker, release, renew, stamp, stamp_owner)
 
 assert fixture_rig
 pytestmark = pytest.mark.xdist_group("backends")
@@ -29,8 +34,11 @@ def fixture_backends():
             pytest.MonkeyPatch.context() as patch:
         running = functools.cache(lambda dbms: stack.enter_context(dbms()))
         for dbms in PostgreSQL, MariaDB:
-            patch.setitem(CLASSES, dbms.BACKEND, lambda *args, dbms=dbms:
-                          SqlPowerDNS(running(dbms), *args))
+            def make(*args, dbms=dbms, **kwargs):
+                return SqlPowerDNS(running(dbms), *args, **kwargs)
+            patch.setitem(CLASSES, dbms.BACKEND, make)
+            patch.setitem(CLASSES, f"tuned-{dbms.BACKEND}",
+                          functools.partial(make, is_tuned=True))
         patch.setitem(CLASSES, "lmdb", LmdbPowerDNS)
         yield
 
@@ -156,6 +164,85 @@ def test_record_that_exceeds_a_column_affects_only_its_name(rig, kind):
     eventually(lambda: len(data(rig.control) ^ data(server)), len(records))
     daemon.update(*(f"delete {name}" for name in records))
     rig.verify(daemon)
+
+
+# The indexes and queries of doc/SETUP.md 2.8
+
+
+# By denial of existence: the arguments of "pdnsutil set-nsec3".
+DENIALS = {"unsigned": (), "nsec": (), "nsec3": ("1 0 0 -",),
+           "opt-out": ("1 1 0 -",), "narrow": ("1 0 0 -", "narrow")}
+BOOKKEEPING = marker(DAY_S, 3 * DAY_S) + "".join(
+    stamp(name, DAY_S) for name in ("www", "mail", "gone"))
+EDITS = (
+    "delete deep.below.empty", "add a.www 60 A 192.0.2.1", "delete www",
+    "delete a.www", "delete @ TXT", "delete Intranet", "delete _ldap._tcp",
+    "delete *.cdn", "add apps 60 NS ns.lab", "delete apps NS",
+    "delete branch DS", "delete branch", "delete lab NS",
+    "add a.x_ddns-mux 60 TXT a", "add x_ddns-mux 60 TXT a", "delete x_ddns-mux",
+    "add * 60 TXT a", f"delete {stamp_owner('gone')}",
+    "delete _ddns-mux TXT; add _ddns-mux 1 TXT new", "delete *")
+TREE = ("t", "x-t", "a.t", "*.t", "b.a.t", "*.a.t", "c.b.a.t", "d.b.a.t",
+        "a.x-t", r"a\.b.t", r"c.a\.b.t")
+
+
+def random_edits(count):
+    """Edits of TREE, each with the replacement of the name's stamp."""
+    choose = random.Random(0).choice
+    for n in range(count):
+        name = choose(TREE)
+        edit = choose(("add {} 60 A 192.0.2.1", "add {} 60 NS ns.example.net.",
+                       "delete {} NS", "delete {}", "delete {}")).format(name)
+        owner = stamp_owner(name)
+        yield f"{edit}; delete {owner}; add {owner} 1 CNAME {n}.invalid."
+
+
+def answer(server, name):
+    """The response with its proofs. Signatures differ between servers."""
+    query = dns.message.make_query(name, "A", want_dnssec=True)
+    response = dns.query.tcp(query, HOST, port=server.port, timeout=TIMEOUT_S)
+    return str(name), response.rcode(), response.flags, *(
+        frozenset((rrset.name, rrset.rdtype, rrset.covers or str(rdata))
+                  for rrset in section for rdata in rrset)
+        for section in response.sections[1:])
+
+
+def edit_and_observe(server, edit):
+    """Returns all rows, and the answers at, above and below the first name."""
+    server.edit(*edit.split("; "))
+    name = absolute(edit.split()[1])
+    names = name, name.parent(), absolute(f"missing.{name}")
+    return {answer(server, name) for name in names} | server.select(
+        "SELECT name, type, content, auth, ordername FROM records")
+
+
+@pytest.mark.parametrize("kind, denial", [
+    pytest.param(kind, denial, marks=[pytest.mark.extended] * (
+        (kind, denial) != ("pdns", "nsec3")))
+    for kind in ("pdns", "pgsql", "mysql") for denial in DENIALS])
+def test_faster_deletions_change_no_answer(rig, kind, denial):
+    servers = [rig.launch(name, name, STATIC + BOOKKEEPING)
+               for name in (kind, f"tuned-{kind}")]
+    for server in servers:
+        with server.stopped():
+            if denial != "unsigned":
+                server.pdnsutil("secure-zone", FORWARD)
+            if DENIALS[denial]:
+                server.pdnsutil("set-nsec3", FORWARD, *DENIALS[denial])
+            server.pdnsutil("rectify-zone", FORWARD)
+
+    def difference(edit):
+        unchanged, tuned = (edit_and_observe(s, edit) for s in servers)
+        return unchanged ^ tuned
+    for edit in *EDITS, *random_edits(60):
+        assert not difference(edit), edit
+
+    # The exceptions that the guide names.
+    assert not difference("add a.xtcp 60 TXT a; add a._tcp 60 TXT a")
+    assert bool(difference("delete a._tcp")) == (kind != "pdns")
+    difference("delete _ddns-mux")
+    assert [answer(server, absolute("_ddns-mux"))[1] for server in servers] == [
+        dns.rcode.NOERROR, dns.rcode.NXDOMAIN]
 
 
 # Before version 5, LMDB acknowledges the deletion of a name, and ignores it.

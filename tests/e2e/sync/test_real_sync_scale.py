@@ -1,9 +1,7 @@
 # SPDX-License-Identifier: ISC
 """The cost of sync follows the change, and no zone, target or client holds up
 the repair of the others."""
-import contextlib
 import os
-import sqlite3
 import threading
 import time
 
@@ -12,10 +10,9 @@ import pytest
 from daemon_util import needs_root
 from mux import ENDLESS_MS
 from servers import FORWARD, REVERSE4
-from sync_rig import (CHILD, DAY_S, KINDS, QUICK_START, STATIC, Daemon,
-                      TunedPowerDNS, claim, data, eventually, fixture_rig,
-                      leases, lookup, marker, release, renew, stamp,
-                      stamp_owner, stamps, values)
+from sync_rig import (CHILD, DAY_S, KINDS, QUICK_START, Daemon, claim, data,
+                      eventually, fixture_rig, leases, lookup, marker, release,
+                      renew, stamp, stamps, values)
 
 assert fixture_rig
 ZONES = [FORWARD, CHILD, REVERSE4]
@@ -251,29 +248,6 @@ def test_long_purge_gives_way_to_another_zone(rig):
     assert daemon.send("add x 60 A 192.0.2.1", zone=CHILD) == "SERVFAIL"
     eventually(lambda: CHILD in zones, True)
     assert count_stamps(servers[1]) > EXPIRED / 2
-
-
-def test_faster_query_leaves_the_same_rows(rig):
-    """doc/SETUP.md 2.8, in a signed zone. The rows include empty non-terminals,
-    and the flags of records below a delegation."""
-    old = marker(1.5 * DAY_S, 3 * DAY_S) + stamp("gone", 4 * DAY_S)
-    daemon, *servers = rig.start("signed-pdns", "signed-pdns",
-                                 records=STATIC + old)
-    with servers[1].stopped():
-        servers[1].TEMPLATE = TunedPowerDNS.TEMPLATE
-    daemon.wait()
-    for line in ("delete deep.below.empty", "add a.www 60 A 192.0.2.1",
-                 "delete www", "delete branch", "add apps 60 NS ns.lab",
-                 "delete @ TXT", "delete Intranet"):
-        daemon.update(line)
-    daemon.wait()
-
-    def rows(server):
-        with contextlib.closing(sqlite3.connect(server.database)) as database:
-            return set(database.execute(
-                "SELECT name, type, auth, ordername FROM records"))
-    assert rows(servers[0]) == rows(servers[1])
-    assert not any(stamp_owner("gone") in row[0] for row in rows(servers[1]))
 
 
 # The load limit
