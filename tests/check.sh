@@ -465,8 +465,8 @@ soak()
 		cat "$logs/soak-build.log"
 		return 1
 	}
-	DDNS_MUX=$top/build-gcc/ddns-mux $python tests/soak/soak.py \
-	    --out "$logs" "$@"
+	sh tests/faults.sh --program build-gcc/ddns-mux --out "$logs/soak" \
+	    --soak "$@"
 }
 
 # Prints the counts from the summaries of automake, pytest and the simulator.

@@ -1,34 +1,37 @@
 #!/bin/sh
 # SPDX-License-Identifier: ISC
-# Checks that real name servers behind ddns-mux converge after injected faults.
+# Checks the guarantees of sync with real name servers, under load and faults.
 #
 #	sh tests/faults.sh [--schedules N] [--seed S] [--strategy STRATEGY]
 #	    [--faults KIND,...] [--jobs N] [--out DIRECTORY] [--program PATH]
+#	sh tests/faults.sh --soak MINUTES --program PATH [--seed S]
+#	    [--strategy STRATEGY] [--out DIRECTORY]
 #
 # A seed determines a schedule: one or two muxes in front of two or three
 # servers, clients that behave like kea-dhcp-ddns and nsupdate, faults (--help
-# lists them), and checkpoints.  After the faults the targets must converge
-# without an operator, "wait" and "status" must agree with the zones, each
-# removal must be in the log, and all stamps must be purged.  With
-# sync_edits_from, direct edits must be copied or undone, unless a loss of data
-# has cost the source its right to edit.  No name may be:
+# lists them), and checkpoints.  Afterwards doc/CONSISTENCY.md 2 must hold:
 #
-#	different         the targets differ in its records or TTLs
-#	not linearizable  no single server could have given these responses and
-#	                  ended so: an update is lost, or a deleted name is back
-#	harmed            at some time an RRset was changed, but neither by a
-#	                  client, nor by an edit on a source with the right to
-#	                  edit, nor to a higher version
-#	never applied     an update was acknowledged that no server applied
-#	unexplained       a server's content does not follow from its updates
+#	- the last acknowledged write of each record has survived
+#	- so has each edit on a source with the right to edit
+#	- the targets become equal without an operator, or report a conflict
+#	- they are equal whenever "ddns-muxctl wait" succeeds
+#	- every request has ended
+#	- each record that a repair removed is in the log
+#	- all stamps are purged
 #
-# The first two are excused, and counted, only if the traffic shows that this
-# name met a limit in doc/CONSISTENCY.md (faults/audit.py).  DIRECTORY/SEED.txt
-# has the history of a failed schedule.  To repeat one, with other timing:
+# The first two are excused, and counted, only for a name that met one of the
+# limits L1 to L8 of CONSISTENCY 3.  DIRECTORY/SEED.txt has the history of a
+# run that failed or was excused.  To repeat one, with other timing:
 #
 #	sh tests/faults.sh --schedules 1 --seed S
 #
 # Without --program it builds in ./build-faults, with a short stamp lifetime.
+#
+# A soak keeps one site running, with one ordinary fault and the same checks
+# every ten seconds, while its wall clock moves through 35 days.  It needs an
+# ordinary build, and root.  It reports the muxes' memory, descriptors and
+# threads, and the number of stamps; from 60 rounds on, it fails if they grow.
+#
 # Linux only; without root it needs user namespaces.
 
 set -eu
@@ -47,7 +50,7 @@ build()
 )
 
 case $* in
-*--program* | *--help*) ;;
+*--program* | *--help* | *--soak*) ;;
 *)
 	build
 	set -- --program "$top/build-faults/ddns-mux" "$@"

@@ -1,73 +1,39 @@
 # SPDX-License-Identifier: ISC
-"""Checks the end of a schedule, name by name.
-
-The responses and the final content must be those of a single server: an update
-takes effect at one moment between its request and its response. One without a
-response may take effect until the last time that a server applied it. Only a
-name that met a limit (audit.py) is excused, and never from the audit."""
+"""Checks a history against the guarantees of doc/CONSISTENCY.md 2. It knows
+what clients were told and which servers applied an update, but nothing of
+versions or of the rules of sync. run.py checks what needs a running mux."""
 import collections
-import itertools
+import math
 from typing import NamedTuple
 
-from audit import marker_of
-from plan import REFUSED_NAME
+from history import Write
 from servers import ZONES
-from updates import is_internal, zone_of
-from wire import A, NOERROR
+from updates import is_internal, parse, zone_of
+from wire import NOERROR, SOA
+from zone import apply_record
+
+EMPTY = frozenset()
 
 
-class Part(NamedTuple):
-    """The part of a message that concerns one name."""
-
-    begin: float
-    end: float
-    update: object
-    rcode: int
-    is_certain: bool
-
-    def results(self, content):
-        """Returns the resulting contents that are consistent with rcode."""
-        is_allowed = self.update.is_allowed(content)
-        if self.is_certain and is_allowed != (self.rcode == NOERROR):
-            return []
-        return [self.update.result(content)] if is_allowed else [content]
+def marker(content, zone):
+    """The words of a zone's marker (CONSISTENCY 5), or an empty list."""
+    return next((rdata[1:].split()
+                 for _, rdata in content.get(f"_ddns-mux.{zone}", ())), [])
 
 
-def possible(content, parts):
-    """Returns all possible final contents of a name; none if the responses are
-    contradictory.
-
-    Each pair is a content and the indices of the updates that have taken effect
-    but whose response is still to come."""
-    pairs, begun = {(content, frozenset())}, {}
-    moments = sorted([(part.begin, 0, i) for i, part in enumerate(parts)] +
-                     [(part.end, 1, i) for i, part in enumerate(parts)])
-    for _, is_end, i in moments:
-        if not is_end:
-            begun[i] = parts[i]
-            continue
-        pairs = spread(pairs, begun)
-        if begun.pop(i).is_certain:
-            pairs = {(content, done - {i}) for content, done in pairs
-                     if i in done}
-    return {content for content, _ in pairs}
+def has_right(content, zone):
+    return b"edits" in marker(content, zone)
 
 
-def spread(pairs, begun):
-    """Extends pairs by every order in which in-flight updates may apply."""
-    found, new = set(pairs), list(pairs)
-    while new:
-        content, done = new.pop()
-        for i, part in begun.items():
-            if i in done:
-                continue
-            after = done | {i} if part.is_certain else done
-            for result in part.results(content):
-                pair = result, after
-                if pair not in found:
-                    found.add(pair)
-                    new.append(pair)
-    return found
+def is_marked(content):
+    """True if each zone has a final marker, and is not being filled."""
+    markers = [marker(content, zone) for zone in ZONES]
+    return all(words and 0 < int(words[3], 16) <= int(words[2], 16)
+               for words in markers)
+
+
+def count_stamps(content):
+    return sum("._ddns-mux." in name for name in content)
 
 
 def different(contents):
@@ -76,66 +42,168 @@ def different(contents):
             and any(c.get(name) != contents[0].get(name) for c in contents)}
 
 
-def is_marked(content):
-    """True if a target has a final marker in each zone, and no refill is in
-    progress."""
-    return all(0 < marker.purged <= marker.synced for marker in
-               (marker_of(content, zone) for zone in ZONES))
+def payload(write):
+    """A write without the marker, the stamps and the serial."""
+    update = parse(write.data).visible()
+    return update._replace(
+        records=tuple(r for r in update.records if r.rtype != SOA))
 
 
-def without_refused(contents, kinds):
-    """Returns the contents as if BIND had accepted the RRset that it refuses.
-    kinds: the server of each target."""
-    bind = kinds.index("Bind")
-    other = contents[bind - 1].get(REFUSED_NAME, {})
-    held = {record: ttl for record, ttl in other.items() if record[0] == A}
-    held.update(contents[bind].get(REFUSED_NAME, {}))
-    if not held:
-        return contents
-    return [{**content, REFUSED_NAME: held} if i == bind else content
-            for i, content in enumerate(contents)]
+class Change(NamedTuple):
+    """A client's update or an edit, as far as it concerns one name."""
+
+    begin: float
+    end: float
+    update: object
+    reached: set  # the targets that had it when it ended
+    is_promised: bool  # acknowledged, or made on a source with the right
+    is_edit: bool = False
+
+    def leaves(self, record):
+        """True if it adds the record, False if it deletes it, else None."""
+        results = {record in self.update.result(before)
+                   for before in (EMPTY, frozenset([record]))}
+        return results.pop() if len(results) == 1 else None
 
 
-def without_right(audit, contents):
-    """Returns the zones in which the source should have the right to edit, but
-    does not."""
-    conflicts = set(map(zone_of, different(contents)))
-    return [zone for zone in ZONES if audit.edit_source is not None and
-            zone not in conflicts and not audit.has_right(zone)]
+def may_be_present(record, was_present, changes):
+    """Returns whether a record may be there at the end, as a set of booleans.
+    Any change may be the last, unless a promised one began after it."""
+    changes = [c for c in changes if c.leaves(record) is not None]
+    last = max((c.begin for c in changes if c.is_promised), default=-math.inf)
+    allowed = {c.leaves(record) for c in changes if c.end >= last}
+    return allowed | {was_present} if last == -math.inf else allowed
 
 
-def parts_of(message, name, writes):
-    part = Part(message.begin, message.end, message.update.part(name),
-                message.rcode, True)
-    if message.has_result:
-        yield part
-    if writes and (message.is_repeated or not message.has_result):
-        yield part._replace(end=max(w.end for w in writes), is_certain=False)
+class Checker:
+    def __init__(self, history, start, edit_source=None):
+        """start: {name: records} of all targets before the history."""
+        self.history, self.start, self.source = history, start, edit_source
+        self.changes = collections.defaultdict(list)  # by name
+        self.unapplied = set()  # names with a false NOERROR
+        writes = collections.defaultdict(list)
+        for write in history.writes():
+            if write.mux is None:
+                self.add_edit(write)
+            elif write.rcode in (NOERROR, None):
+                writes[write.mux, payload(write)].append(write)
+        for message in history.messages:
+            if message.update.records:
+                self.add_message(
+                    message, writes[message.mux, message.update.lower()])
 
+    def add(self, change):
+        for name in {r.owner.lower() for r in change.update.records}:
+            self.changes[name].append(
+                change._replace(update=change.update.part(name)))
 
-def check_names(audit, contents):
-    """Yields (name, failed checks, limits that excused others)."""
-    messages = collections.defaultdict(list)
-    for message in audit.history.messages:
-        for name in message.update.names():
-            messages[name].append(message)
-    differing = different(contents)
-    names = {*audit.start.contents, *audit.harm, *messages,
-             *itertools.chain(*contents)}
-    for name in sorted(itertools.filterfalse(is_internal, names)):
-        held = [frozenset(content.get(name, ())) for content in contents]
-        allowed = possible(audit.start.get(name), [
-            part for m in messages[name]
-            for part in parts_of(m, name, audit.applied[m])])
-        limits = audit.limits[name]
-        failed = {check: excuses for check, is_failed, excuses in (
-            ("different", name in differing, audit.conflict_limits(name)),
-            ("not linearizable", allowed.isdisjoint(held), limits),
-            ("harmed", audit.harm[name], ()),
-            ("never applied", any(m.rcode == NOERROR and not audit.applied[m]
-                                  for m in messages[name]), ()),
-            ("unexplained", held != [r.get(name) for r in audit.replicas], ()),
-        ) if is_failed}
-        if failed:
-            yield (name, [check for check in failed if not failed[check]],
-                   set().union(*failed.values()))
+    def add_edit(self, write):
+        self.add(Change(write.sent, write.end, payload(write), {write.target},
+                        write.has_right, is_edit=True))
+
+    def add_message(self, message, writes):
+        """An update with an unknown outcome may take effect for as long as it
+        reaches servers."""
+        is_open = message.is_repeated or not message.has_result
+        writes = [w for w in writes if message.begin <= w.sent and
+                  (is_open or w.sent <= message.end)]
+        is_acknowledged = message.rcode == NOERROR
+        if not writes:
+            if is_acknowledged:
+                self.unapplied |= message.update.names()
+            return
+        reached = {w.target for w in writes
+                   if w.rcode == NOERROR and w.end <= message.end}
+        end = max(message.end, *(w.end for w in writes if is_open), 0)
+        self.add(Change(message.begin, end, message.update,
+                        reached or {writes[0].target}, is_acknowledged))
+
+    def is_stray(self, change):
+        return change.is_edit and self.source not in (None, *change.reached)
+
+    def lost_writes(self, contents):
+        """Guarantees 1 and 2. Yields (name, record, the limit that excuses it
+        or None) for each record that is missing, or that is back. In a conflict
+        it is enough that one target is right."""
+        conflicts = different(contents)
+        names = set().union(self.start, self.changes, *contents)
+        for name in sorted(n for n in names if not is_internal(n)):
+            start = set(self.start.get(name, ()))
+            held = [content.get(name, ()) for content in contents]
+            changes = [c for c in self.changes[name]
+                       if name in conflicts or not self.is_stray(c)]
+            added = (c.update.result(EMPTY) for c in changes)
+            for record in sorted(start.union(*held, *added)):
+                allowed = may_be_present(record, record in start, changes)
+                if allowed.isdisjoint(record in one for one in held):
+                    yield name, record, self.limit(name, len(contents))
+
+    def limit(self, name, ntargets):
+        """The limit of CONSISTENCY 3 whose circumstances a name has met."""
+        changes, losses = self.changes[name], self.history.losses
+        updates = [c for c in changes if not c.is_edit]
+        unmarked = {loss.target for loss in losses if loss.keeps_records}
+
+        def keepers(change):
+            return change.reached - {loss.target for loss in losses
+                                     if loss.at > change.begin}
+
+        def are_apart(some, others):
+            return any(one.begin <= other.end and one is not other and
+                       keepers(one).isdisjoint(other.reached)
+                       for one in some for other in others)
+
+        edits = [c for c in changes if c.is_edit and not self.is_stray(c)]
+        if any(not keepers(c) for c in updates + edits):
+            return "L1 only-copy"
+        if are_apart(updates, updates):
+            return "L2 outdated or L3 clocks"
+        is_edit_after_loss = any(loss.target in c.reached and loss.at < c.begin
+                                 for c in edits for loss in losses)
+        if (are_apart(updates, edits) or are_apart(edits, updates) or
+                is_edit_after_loss):
+            return "L5 edit-behind"
+        if any(map(self.is_stray, changes)) and (
+                losses or any(len(c.reached) < ntargets for c in changes
+                              if not self.is_stray(c))):
+            return "L6 stray-edit"
+        if any(unmarked - keepers(c) for c in changes):
+            return "L8 no-version"
+        return None
+
+    def may_conflict(self, name, contents):
+        """Guarantee 3. A conflict needs an edit or L8, and a source with the
+        right to edit leaves none."""
+        if self.source is not None and has_right(contents[self.source],
+                                                 zone_of(name)):
+            return False
+        return (any(change.is_edit for change in self.changes[name]) or
+                any(loss.keeps_records for loss in self.history.losses))
+
+    def removals(self):
+        """Yields (write, name, record) for each record that a repair removed,
+        unless it was edited after the transfer that the repair is based on."""
+        sent = {(m.mux, m.update.lower()) for m in self.history.messages}
+        copies = collections.defaultdict(lambda: dict(self.start))
+        for event in self.history.applied_order():
+            if not isinstance(event, Write):
+                copies[event.target] = dict(event.content)
+            elif event.rcode == NOERROR:
+                update, copy = payload(event), copies[event.target]
+                before = {name: frozenset(copy.get(name, ()))
+                          for name in update.names()}
+                copy.update(before)
+                for record in update.records:
+                    copy[record.owner] = apply_record(copy[record.owner],
+                                                      record)
+                if event.mux is not None and (event.mux, update) not in sent:
+                    yield from ((event, name, record) for name in before
+                                for record in before[name] - copy[name]
+                                if not self.is_unseen(event, name))
+
+    def is_unseen(self, repair, name):
+        transfers = self.history.transfers[repair.mux, repair.target,
+                                           zone_of(name)]
+        read_at = max((at for at in transfers if at < repair.sent), default=0)
+        return any(c.is_edit and repair.target in c.reached and c.end > read_at
+                   for c in self.changes[name])

@@ -38,7 +38,6 @@ class Message:
     end: float = 0.0  # time of the response or timeout
     rcode: int = None  # None: no response
     is_repeated: bool = False  # retransmitted
-    mux_clock: float = 0.0  # at begin
 
     @property
     def has_result(self):
@@ -139,8 +138,7 @@ class Client:
 
     @contextlib.contextmanager
     def message(self, update):
-        begun = Message(self.daemon.number, update, time.time(),
-                        mux_clock=self.daemon.clock())
+        begun = Message(self.daemon.number, update, time.time())
         self.messages.append(begun)
         try:
             yield begun
@@ -184,7 +182,7 @@ class D2(Client):
     async def exchange(self, update):
         for _ in range(D2_TRIES):
             with udp_socket() as udp, self.message(update) as message:
-                request = update.signed(self.key, int(message.mux_clock))
+                request = update.signed(self.key, self.daemon.clock.now())
                 # D2 signs one ID and sends another one.
                 request = os.urandom(2) + request[2:]
                 response = await self.datagram(udp, request, D2_TIMEOUT_S)
@@ -225,7 +223,7 @@ class Plain(Client):
     async def by_udp(self, update):
         """Retransmits the same message from the same port."""
         with udp_socket() as udp, self.message(update) as message:
-            request = update.signed(self.key, int(message.mux_clock))
+            request = update.signed(self.key, self.daemon.clock.now())
             for i in range(PLAIN_TRIES):
                 message.is_repeated = i > 0
                 response = await self.datagram(udp, request, PLAIN_TIMEOUT_S)
@@ -235,7 +233,7 @@ class Plain(Client):
 
     async def by_tcp(self, update):
         with self.message(update) as message:
-            request = update.signed(self.key, int(message.mux_clock))
+            request = update.signed(self.key, self.daemon.clock.now())
             with contextlib.suppress(OSError, EOFError, TimeoutError):
                 async with asyncio.timeout(PLAIN_TRIES * PLAIN_TIMEOUT_S):
                     reader, writer = await asyncio.open_connection(

@@ -8,9 +8,6 @@ from typing import NamedTuple
 from updates import is_internal, parse, read_name
 from wire import AXFR, CNAME, IN, NOERROR
 
-SYNC_LABEL = b"\x09_ddns-mux"
-STAMP_LABEL_AT = 12 + 1 + 24  # offset of SYNC_LABEL in a query for a stamp
-
 
 @dataclasses.dataclass(eq=False)
 class Write:
@@ -23,13 +20,22 @@ class Write:
     delivered: float
     end: float = math.inf
     rcode: int = None
-    after_crash: dict = None  # the server's contents, if killed meanwhile
+    has_right: bool = False  # an edit on a source with the right to edit
 
 
-class Disk(NamedTuple):
-    action: str  # "backup", "restore" or "wipe"
+class Start(NamedTuple):
+    """A server has started with this content."""
+
     target: int
-    at: float = 0.0
+    content: dict
+
+
+class Loss(NamedTuple):
+    """A target has lost data, or only its marker."""
+
+    target: int
+    at: float
+    keeps_records: bool = False
 
 
 def stamps_in(records):
@@ -39,21 +45,24 @@ def stamps_in(records):
 
 class History:
     def __init__(self):
-        # Write and Disk, in the order of delivery.
-        self.events = []
+        self.events = []  # Write and Start, in the order of delivery
         self.messages = []  # of clients
-        self.outages = collections.defaultdict(list)  # by mux and target
-        self.disabled = collections.defaultdict(list)  # some of those periods
-        self.reads = collections.defaultdict(list)
-        self.transfers = collections.defaultdict(list)  # times of requests
-        self.clock_resets = collections.defaultdict(list)  # (time, new clock)
+        self.losses = []
+        # The times of requests, by mux, target and zone.
+        self.transfers = collections.defaultdict(list)
+
+    def clear(self):
+        for collection in vars(self).values():
+            collection.clear()
+
+    def writes(self):
+        return [event for event in self.events if isinstance(event, Write)]
 
     def applied_order(self):
         """The events in the order in which the servers applied them. A hint can
         be delivered just before the write whose stamp it requires, and be
         applied after it."""
-        writes = [e for e in self.events
-                  if isinstance(e, Write) and e.rcode == NOERROR]
+        writes = [write for write in self.writes() if write.rcode == NOERROR]
         writers = collections.defaultdict(list)
         for write in writes:
             update = parse(write.data)
@@ -76,22 +85,6 @@ class History:
         return sorted(self.events, key=position)
 
     def note_query(self, mux, target, data, sent):
-        if data.startswith(SYNC_LABEL, STAMP_LABEL_AT):
-            at = STAMP_LABEL_AT + len(SYNC_LABEL)
-            zone = data[at:data.index(0, at) + 1].lower()
-            self.reads[mux, target, zone].append(sent)
-        else:
-            zone, at = read_name(data, 12, {})
-            if int.from_bytes(data[at:at + 2], "big") == AXFR:
-                self.transfers[mux, target, zone].append(sent)
-
-    def was_disabled(self, mux, target, begin, end):
-        return any(since <= end and begin <= until
-                   for since, until in self.disabled[mux, target])
-
-    def was_unreachable(self, mux, target, zone, begin, end):
-        """An outage lasts until the mux reads a stamp of the zone (in wire
-        format) from the target again."""
-        reads = self.reads[mux, target, zone]
-        return any(since <= end and not any(until < at < begin for at in reads)
-                   for since, until in self.outages[mux, target])
+        zone, at = read_name(data, 12, {})
+        if int.from_bytes(data[at:at + 2], "big") == AXFR:
+            self.transfers[mux, target, zone].append(sent)

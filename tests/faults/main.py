@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: ISC
-"""Runs fault schedules in parallel; see ../faults.sh."""
+"""Runs fault schedules in parallel, or a soak; see ../faults.sh."""
 import argparse
 import collections
 import gc
@@ -21,6 +21,7 @@ import isolate  # noqa: E402
 import mux  # noqa: E402
 import plan  # noqa: E402
 import run  # noqa: E402
+import soak  # noqa: E402
 import world  # noqa: E402
 
 # Delay between starts, so that the schedules' load peaks do not coincide.
@@ -30,6 +31,8 @@ STAGGER_S = 1.2 / os.cpu_count()
 def arguments():
     parser = argparse.ArgumentParser(prog="faults.sh", description=__doc__)
     parser.add_argument("--schedules", type=int, default=50)
+    parser.add_argument("--soak", type=float, metavar="MINUTES",
+                        help="one long run instead of schedules")
     parser.add_argument("--seed", type=int, default=1, help="first seed")
     parser.add_argument("--strategy", choices=plan.STRATEGIES,
                         help="override the strategy of each seed")
@@ -58,7 +61,8 @@ class Job:
             tempfile.tempdir = directory
             with open(inside, "wb") as out:
                 try:
-                    result = run.run(schedule)
+                    result = run.run(soak.Soak if schedule.soak_s else run.Run,
+                                     schedule)
                 except Exception as cause:
                     result = run.Result([f"{cause!r:.200}"], {},
                                         traceback.format_exc())
@@ -80,15 +84,20 @@ class Job:
         return pickle.loads(self.data)
 
 
-def run_all(args, directory):
+def draw_plans(args):
+    if args.soak:
+        return [plan.soak(args.seed, args.strategy, 60 * args.soak)]
+    return [plan.draw(seed, args.strategy, args.faults)
+            for seed in range(args.seed, args.seed + args.schedules)]
+
+
+def run_all(args, plans, directory):
     """Yields (plan, result) as they end."""
-    jobs, seeds = {}, range(args.seed, args.seed + args.schedules)
-    seeds = collections.deque(seeds)
+    jobs, waiting = {}, collections.deque(plans)
     with selectors.DefaultSelector() as selector:
-        while seeds or jobs:
-            while seeds and len(jobs) < args.jobs:
-                job = Job(plan.draw(seeds.popleft(), args.strategy,
-                                    args.faults), directory)
+        while waiting or jobs:
+            while waiting and len(jobs) < args.jobs:
+                job = Job(waiting.popleft(), directory)
                 jobs[job.pipe] = job
                 selector.register(job.pipe, selectors.EVENT_READ)
                 time.sleep(STAGGER_S)
@@ -100,7 +109,8 @@ def run_all(args, directory):
 
 
 def report(args, schedule, result):
-    """Prints a summary line, and writes an evidence file on failure."""
+    """Prints a summary line, and writes the evidence of a failure or of an
+    excuse to a file."""
     failures = "; ".join(result.failures)
     acknowledged = result.counts.get("updates with NOERROR", 0)
     line = (f"seed {schedule.seed}: {schedule}: {acknowledged} acknowledged: "
@@ -108,7 +118,7 @@ def report(args, schedule, result):
     print(line, flush=True)
     path = args.out / f"{schedule.seed}.txt"
     path.unlink(missing_ok=True)
-    if failures:
+    if failures or result.evidence:
         path.write_text(f"{line}\n{result.evidence}\n")
 
 
@@ -117,11 +127,12 @@ def main():
     mux.BINARY, mux.CTL = args.program, f"{args.program}ctl"
     args.out.mkdir(parents=True, exist_ok=True)
     counts, kinds = collections.Counter(), collections.Counter()
-    begin, failed = time.monotonic(), 0
+    plans, begin, failed = draw_plans(args), time.monotonic(), 0
     with tempfile.TemporaryDirectory(prefix="ddns-mux-faults.") as directory:
         world.prepare(directory)
         gc.freeze()  # or each child copies the heap
-        for schedule, result in run_all(args, tempfile.mkdtemp(dir=directory)):
+        for schedule, result in run_all(args, plans,
+                                        tempfile.mkdtemp(dir=directory)):
             report(args, schedule, result)
             failed += bool(result.failures)
             counts.update(result.counts)
@@ -132,7 +143,7 @@ def main():
             print(f"{count:9} {what}")
     if failed:
         print(f"evidence: {args.out}")
-    print(f"{args.schedules - failed} passed, {failed} failed in "
+    print(f"{len(plans) - failed} passed, {failed} failed in "
           f"{time.monotonic() - begin:.0f} s")
     return failed > 0
 

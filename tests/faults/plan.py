@@ -51,6 +51,14 @@ MIXES = [("PowerDNS", "PowerDNS")] * 5 + [
     ("PowerDNS", "PowerDNS", "PowerDNS"), ("PowerDNS", "PowerDNS", "Knot"),
     ("PowerDNS", "PowerDNS", "Bind"), ("PowerDNS", "Knot"),
     ("PowerDNS", "Bind"), ("Knot", "Bind"), ("PowerDNS", "Knot", "Bind")]
+# The ordinary faults of doc/CONSISTENCY.md 2, for a soak. Only the second mux
+# has faults, so that leaks accumulate in the first.
+ORDINARY = {
+    "target": ("killed", "stopped", "slow", "refused", "silent", "restored",
+               "wiped", "edited"),
+    "mux": ("reload", "worker killed")}
+RESTARTS = "restart", "mux killed"
+NAMES_PER_DAY, VISITORS = 50, 12  # short-lived names; how many in a round
 
 
 class Fault(NamedTuple):
@@ -91,6 +99,7 @@ class Plan(NamedTuple):
     steps: list  # when the clocks advance during the faults
     edit_source: int  # sync_edits_from, or None
     has_refusal: bool  # REFUSED_NAME is in use
+    soak_s: float = 0  # the duration, if this is a soak
 
     @property
     def static(self):
@@ -105,11 +114,6 @@ class Plan(NamedTuple):
     @property
     def new_target(self):
         return next((f.subject for f in self.faults if f.kind == "new"), None)
-
-    @property
-    def may_conflict(self):
-        return bool(self.kinds() - {"restored"} &
-                    {*EDITS, *DATA_LOSS, "new", "all markers lost"})
 
     def kinds(self):
         return {*(fault.kind for fault in self.faults),
@@ -157,6 +161,34 @@ def draw(seed, strategy=None, kinds=KINDS):
         faults, past, [rng.randrange(len(past)) for _ in mix], jobs,
         [rng.uniform(0, SECONDS) for _ in range(rng.randint(0, PHASE_STEPS))],
         source, has_refusal)
+
+
+def soak(seed, strategy, seconds):
+    """The site of a soak. draw_round() adds faults and updates."""
+    return Plan(seed, ("PowerDNS", "Knot", "Bind"), strategy or "available",
+                MODES[0], "auto", workers=2, skews_s=[0, 0], faults=[], past=[],
+                backups=[], jobs=[], steps=[], edit_source=0, has_refusal=False,
+                soak_s=seconds)
+
+
+def draw_round(site, number, day, may_restart):
+    rng = random.Random(f"{site.seed} {number}")
+    scope = rng.choice(["target"] * 3 + ["mux"])
+    if scope == "target":
+        kinds, subject = ORDINARY[scope], rng.randrange(len(site.servers))
+    else:
+        kinds, subject = ORDINARY[scope] + RESTARTS * may_restart, 1
+    begin = rng.uniform(0, SECONDS / 2)
+    fault = Fault(begin, min(begin + rng.uniform(0.05, SECONDS), SECONDS),
+                  rng.choice(kinds), scope, subject)
+    # Without this, the leases of earlier rounds would keep all names.
+    expired = [delete(f"h{i}.{servers.FORWARD}")
+               for i in rng.sample(range(HOSTS), HOSTS * 3 // 4)]
+    jobs = (Job(0, "by_tcp", make_update((), expired)),
+            *dhcp_jobs(rng, {}, SECONDS), *plain_jobs(rng, SECONDS),
+            *visitor_jobs(rng, day))
+    return site._replace(faults=[fault], jobs=[
+        job._replace(mux=rng.randrange(len(site.skews_s))) for job in jobs])
 
 
 # Faults
@@ -255,6 +287,17 @@ def old_jobs(rng, faults):
             moved = lease._replace(rdata=bytes([192, 0, 2, 199]))
             yield Job(now, "by_udp", make_update((), rng.choice([
                 [delete(lease.owner)], [delete(lease.owner, wire.A), moved]])))
+
+
+def visitor_jobs(rng, day):
+    """Names that come and go, and are not used on another day. Their stamps
+    accumulate unless they are purged."""
+    for number in rng.sample(range(NAMES_PER_DAY), VISITORS):
+        name = f"visitor{day}-{number}.{servers.FORWARD}"
+        at = rng.uniform(0, SECONDS / 2)
+        yield Job(at, "by_udp", make_update(
+            (), [add(name, wire.A, bytes([192, 0, 2, 199]), FORWARD_TTL)]))
+        yield Job(at + SECONDS / 2, "by_udp", make_update((), [delete(name)]))
 
 
 def refused_jobs(rng):

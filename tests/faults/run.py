@@ -15,19 +15,18 @@ from typing import NamedTuple
 import dns.rcode
 import dns.rdata
 
-import audit
 import checker
 import updates
 import wire
 import world
 from clients import D2, Lease, Plain, make_update
-from history import Write
 from plan import PHASE_STEPS, REFUSED_NAME
 from world import TIMEOUT_S
 
 REMOVED = re.compile(r"target (\S+): (?:possibly )?removed: (\S+) \d+ IN "
                      r"(\S+) (.*)")
-DOWN = re.compile(r"target [a-z]+-(\d): .*\bdown\b")
+IN_FLIGHT = re.compile(r"^inflight_updates +[1-9]", re.M)
+EARLY_WAIT_S = 5
 LOG_DELAY_S = 1
 
 
@@ -37,11 +36,12 @@ class Result(NamedTuple):
     evidence: str
 
 
-def run(plan):
+def run(kind, plan):
+    """kind: Run, or a subclass."""
     async def main():
         asyncio.get_running_loop().set_default_executor(
             concurrent.futures.ThreadPoolExecutor(32))
-        return await Run(plan).run()
+        return await kind(plan).run()
     return asyncio.run(main())
 
 
@@ -54,6 +54,19 @@ async def polls():
         pause_s = min(1.5 * pause_s, 3)
 
 
+def without_refused(contents, kinds):
+    """Returns the contents as if BIND had accepted the RRset that it refuses
+    (L9). kinds: the server of each target."""
+    bind = kinds.index("Bind")
+    other = contents[bind - 1].get(REFUSED_NAME, {})
+    held = {record: ttl for record, ttl in other.items() if record[0] == wire.A}
+    held.update(contents[bind].get(REFUSED_NAME, {}))
+    if not held:
+        return contents
+    return [{**content, REFUSED_NAME: held} if i == bind else content
+            for i, content in enumerate(contents)]
+
+
 class Run:
     def __init__(self, plan):
         self.plan, self.world = plan, world.World(plan)
@@ -61,23 +74,25 @@ class Run:
         common = world.CLIENT_KEY, self.history.messages
         self.d2 = [D2(plan.mode, d, *common) for d in self.world.daemons]
         self.plain = [Plain(d, *common) for d in self.world.daemons]
-        self.failures, self.notes = [], []
+        self.start = {}  # the zones before the history
+        for r in plan.static:
+            self.start.setdefault(r.owner, set()).add((r.rtype, r.rdata))
 
     async def run(self):
         await self.world.start()
-        try:
-            await self.age()
-            await self.inject_faults()
-            if self.plan.kinds() & {"refusal", "clock ahead"}:
-                await self.converge(self.plan.has_refusal)
-                await self.delete_refused()
-            await self.purge(await self.converge())
-        except (AssertionError, TimeoutError) as cause:
-            self.failures.append(f"{cause!r:.100}")
-            self.notes.append(traceback.format_exc())
-            for daemon in self.world.daemons:
-                self.notes.append((await daemon.ctl("status")).stdout)
-        return await self.result()
+        return await self.result_of(self.schedule())
+
+    async def schedule(self):
+        await self.age()
+        await self.inject_faults()
+        if self.plan.seed % 2 == 1:  # the others converge without a command
+            await self.verify(EARLY_WAIT_S, must_succeed=False)
+        if self.plan.kinds() & {"refusal", "clock ahead"}:
+            await self.converge(self.plan.has_refusal)
+            await self.delete_refused()
+        is_different = await self.converge()
+        if not (is_different and await self.has_conflicts()):
+            await self.purge()
 
     # The phases
 
@@ -100,18 +115,18 @@ class Run:
             *(self.world.inject(fault, clients) for fault in self.plan.faults))
 
     async def converge(self, has_refusal=False):
-        """Waits, without a command to any mux, until every target has its
-        markers, and only conflicts and the refused RRset are left. Returns
-        whether the targets still differ."""
+        """Guarantee 3. Waits, without a command to any mux, until every target
+        has its markers, and only conflicts and the refused RRset are left.
+        Returns whether the targets still differ."""
         async for _ in polls():
             contents = await self.world.contents()
             if not all(map(checker.is_marked, contents)):
                 continue
             if has_refusal:
-                contents = checker.without_refused(contents, self.plan.servers)
+                contents = without_refused(contents, self.plan.servers)
             names = checker.different(contents)
-            if not names or (self.plan.may_conflict and
-                             names <= self.audit().possible_conflicts()):
+            found = self.checker()
+            if all(found.may_conflict(name, contents) for name in names):
                 return bool(names)
         raise AssertionError("the targets do not converge")
 
@@ -125,19 +140,15 @@ class Run:
             else:
                 raise AssertionError("updates fail after the faults")
 
-    async def purge(self, is_different):
-        """Checks each mux's status, then that all stamps expire."""
-        if is_different and await self.has_conflicts():
-            return
+    async def purge(self):
+        """Checks that all stamps expire."""
         await self.verify()
         self.world.step = max(self.world.step, self.world.highest_step)
         for _ in range(PHASE_STEPS):
             self.world.step_clocks()
             await self.verify()
         async for _ in polls():
-            if not any("._ddns-mux." in name
-                       for found in await self.world.contents()
-                       for name in found):
+            if not any(map(checker.count_stamps, await self.world.contents())):
                 return
         raise AssertionError("stamps are not purged")
 
@@ -169,66 +180,96 @@ class Run:
         return await asyncio.gather(
             *(daemon.ctl(*words) for daemon in self.world.daemons))
 
-    async def verify(self):
-        for done in await self.ctl("wait", "--timeout", str(TIMEOUT_S)):
-            assert done.returncode == 0, f"wait: {done.stdout}"
+    async def verify(self, timeout_s=TIMEOUT_S, must_succeed=True):
+        """Guarantee 4. If "wait" succeeds, the targets are equal, except for
+        names that a late write has changed meanwhile."""
+        begin = time.time()
+        results = await self.ctl("wait", "--timeout", str(timeout_s))
+        for done in results:
+            assert done.returncode == 0 or not must_succeed, done.stdout
+        if any(done.returncode == 0 for done in results):
+            contents = zip(self.world.targets, await self.world.contents())
+            names = checker.different(
+                [held for target, held in contents if target.is_configured])
+            for write in self.history.writes():
+                if write.end > begin:
+                    names -= updates.parse(write.data).names()
+            assert not names, f"in sync, but different: {names}"
+
+    async def drain(self):
+        """Guarantee 5."""
+        async for _ in polls():
+            if all(done.returncode == 0 and not IN_FLIGHT.search(done.stdout)
+                   for done in await self.ctl("stats")):
+                return
+        raise AssertionError("a request does not end")
 
     # The result
 
-    def audit(self):
-        # On a busy machine a target can time out without an injected fault.
-        for daemon in self.world.daemons:
-            for at, line in self.log(daemon):
-                if found := DOWN.search(line):
-                    self.history.outages[
-                        daemon.number, int(found[1]) - 1].append((at, at))
-        start = collections.defaultdict(frozenset)
-        for r in self.plan.static:
-            start[r.owner] |= {(r.rtype, r.rdata)}
-        return audit.Audit(self.history, dict(start), len(self.plan.servers),
-                           self.plan.strategy in ("available", "all"),
-                           self.plan.edit_source, self.plan.new_target)
+    def checker(self):
+        return checker.Checker(self.history, self.start, self.plan.edit_source)
 
-    async def result(self):
-        contents = await self.world.contents()
-        found = self.audit()
-        counts = found.counts
-        for name, faults, limits in checker.check_names(found, contents):
-            counts.update(f"excused: {limit}" for limit in limits)
-            if faults:
-                self.failures.append(f"{name} {' and '.join(faults)}")
-                self.notes += self.explain(name, found, contents)
-        self.failures += (f"{zone} has no conflict, but no right to edit"
-                          for zone in checker.without_right(found, contents))
+    async def result_of(self, phase):
+        """Runs a phase, and then checks the whole history."""
+        failures, notes, counts = [], [], collections.Counter()
+        try:
+            await phase
+            await self.drain()
+        except (AssertionError, TimeoutError) as cause:
+            failures.append(f"{cause!r:.100}")
+            notes.append(traceback.format_exc())
+            notes += (done.stdout for done in await self.ctl("status"))
+        contents, found = await self.world.contents(), self.checker()
+        suspects = found.unapplied | checker.different(contents)
+        failures += (f"{name} was acknowledged, but never applied"
+                     for name in found.unapplied)
+        for name, record, limit in found.lost_writes(contents):
+            if limit:
+                counts[f"excused records: {limit}"] += 1
+                notes.append(f"{limit}: {name} {updates.text(*record)}")
+            else:
+                is_back = record in contents[0].get(name, ())
+                failures.append(f"{name} {updates.text(*record)} is " +
+                                ("back" if is_back else "lost"))
+            suspects.add(name)
+        removals = list(found.removals())
         async for _ in polls():
-            if not (unlogged := list(self.unlogged(found))):
+            if not (unlogged := dict(self.unlogged(removals))):
                 break
-        self.failures += unlogged
+        failures += unlogged.values()
         for daemon in self.world.daemons:
-            self.failures += daemon.crashes()
+            failures += daemon.crashes()
+        counts["records removed by repairs"] = len(removals)
+        counts["edits with the right"] = sum(
+            write.has_right for write in self.history.writes())
         counts.update(f"updates with {rcode_text(m.rcode)}"
                       for m in self.history.messages)
-        if self.failures:
-            self.notes += ["\nAll events", *self.timeline()]
-        return Result(self.failures, counts, "\n".join(self.notes))
+        if failures or notes:
+            for name in sorted(suspects.union(unlogged)):
+                notes += self.explain(name, contents)
+            notes += ["\nAll events", *self.timeline()]
+        return Result(failures, counts, "\n".join(notes))
 
-    def unlogged(self, found):
-        """Yields removals that were not logged, unless the mux was killed."""
+    def unlogged(self, removals):
+        """Yields (name, text) for each removal that was not logged, unless the
+        mux was killed."""
         logged = {(match[1], match[2].lower(), dns.rdata.from_text(
             "IN", match[3], match[4]).to_digestable())
             for daemon in self.world.daemons
             for match in map(REMOVED.search, daemon.log()) if match}
-        for write, name, record in found.removed:
+        for write, name, record in removals:
             target = self.world.targets[write.target].name
             if ((target, name, record[1]) not in logged and not any(
                     write.sent < at + world.TARGET_TIMEOUT_S
                     for at in self.world.daemons[write.mux].kills)):
-                yield f"{target}: {name} {updates.text(*record)} not logged"
+                yield name, (f"{target}: {name} {updates.text(*record)} "
+                             "was removed, but not logged")
 
     def log(self, daemon):
         """(real time, text) of each line. A clock that was set back shows a
         time twice; the order of the lines tells which one is meant."""
-        ends = [since for since, _ in daemon.offsets[1:]] + [math.inf]
+        offsets = daemon.clock.offsets
+        ends = [since for since, _ in offsets[1:]] + [math.inf]
         for instance in daemon.instances:
             last = 0
             for line in instance.log.lines:
@@ -236,15 +277,13 @@ class Run:
                 with contextlib.suppress(ValueError):
                     at = datetime.datetime.fromisoformat(when).timestamp()
                     last = min((at - offset for (since, offset), end
-                                in zip(daemon.offsets, ends)
+                                in zip(offsets, ends)
                                 if max(since, last) - LOG_DELAY_S < at - offset
                                 < end + LOG_DELAY_S), default=last)
                     yield last, text
 
-    def explain(self, name, found, contents):
-        yield f"\n{name} ({audit.stamp_name(name)})"
-        yield from found.harm[name]
-        yield from found.limits[name]
+    def explain(self, name, contents):
+        yield f"\n{name} ({updates.stamp_name(name)})"
         for target, held in zip(self.world.targets, contents):
             yield f"  {target.name}: " + ", ".join(
                 f"{updates.text(*record)} (TTL {ttl})"
@@ -268,14 +307,14 @@ class Run:
             if name in m.update.names():
                 yield m.begin, (f"CLIENT to mux {m.mux + 1}: "
                                 f"{m.update.part(name)}{self.outcome(m)}")
-        for write in self.history.events:
-            if name and isinstance(write, Write):
+        for write in self.history.writes():
+            if name:
                 yield from self.describe(write, name)
 
     def describe(self, write, name):
         update = updates.parse(write.data)
         marker = update.part(f"_ddns-mux.{updates.zone_of(name)}")
-        parts = (update.part(name), update.part(audit.stamp_name(name)),
+        parts = (update.part(name), update.part(updates.stamp_name(name)),
                  marker._replace(prerequisites=()))
         if text := "; ".join(filter(None, map(str, parts))):
             sender = "hand" if write.mux is None else f"mux {write.mux + 1}"

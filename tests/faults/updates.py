@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: ISC
 """Builds, parses and prints updates. For their effect, see zone.py."""
+import base64
 import functools
+import hashlib
 import struct
 from typing import NamedTuple
 
@@ -9,8 +11,8 @@ import dns.rdatatype
 
 import servers
 import wire
-from wire import ANY, CNAME, IN, NOERROR, NONE
-from zone import Record, apply_record, evaluate
+from wire import ANY, CNAME, IN, NONE
+from zone import Record, apply_record
 
 
 # Prerequisites
@@ -66,9 +68,6 @@ class Update(NamedTuple):
             prerequisites=of_name(self.prerequisites, name),
             records=of_name(self.records, name))
 
-    def is_allowed(self, content):
-        return evaluate(self.prerequisites, lambda _: content) == NOERROR
-
     def lower(self):
         return Update(self.zone, *(
             tuple(r._replace(owner=r.owner.lower()) for r in section)
@@ -105,6 +104,12 @@ def is_internal(name):
     return "_ddns-mux." in name
 
 
+def stamp_name(name):
+    digest = hashlib.sha256(wire.name(name)).digest()[:15]
+    return (f"{base64.b32hexencode(digest).decode().lower()}._ddns-mux."
+            f"{zone_of(name)}")
+
+
 def zone_of(name):
     return next(zone for zone in servers.ZONES if name.lower().endswith(zone))
 
@@ -125,11 +130,7 @@ def read_name(data, at, seen):
     return seen[at], end
 
 
-def name_text(data):
-    return read_name(data, 0, {})[0]
-
-
-@functools.cache
+@functools.lru_cache(maxsize=8192)
 def parse(data):
     """The first three sections of a message."""
     zones, first, second = struct.unpack_from(">3H", data, 4)

@@ -5,7 +5,6 @@ import asyncio
 import collections
 import contextlib
 import ctypes
-import math
 import mmap
 import os
 import pathlib
@@ -18,14 +17,14 @@ import sqlite3
 import subprocess
 import time
 
+import checker
 import mux
 import servers
 import shim
 import updates
 import wire
-from audit import DEADLINE_S
 from clients import FORWARD_TTL, make_update
-from history import Disk, History, Write
+from history import History, Loss, Start, Write
 from plan import (EDITS, MAX_SKEW_S, MAX_STEPS, PRINTERS, REFUSED_NAME, SECONDS,
                   WRONG_STEPS)
 from relay import HOST, Relay, is_update
@@ -36,11 +35,15 @@ MUX_PORT, SERVER_PORT, PROXY_PORT = 5320, 5400, 5500
 TIMEOUT_S = int(os.environ.get("FAULTS_TIMEOUT_S", 120))
 servers.START_TIMEOUT = mux.START_LIMIT = TIMEOUT_S
 servers.POLL = 0.05
-TARGET_TIMEOUT_S = 2
+TARGET_TIMEOUT_S, DEADLINE_S = 2, 0.4
 # SYNC_KEEP_MS, as in faults.sh. The muxes' clocks advance in steps that each
 # make a checkpoint due, and stay within the TSIG fudge of the servers' clock.
 KEEP_S = 40
 STEP_S = KEEP_S + MAX_SKEW_S
+# A soak has the product's SYNC_KEEP_MS, so the servers' clock advances too.
+SOAK_STEP_S = 86400 + MAX_SKEW_S
+# Small tables are soon in use throughout, so filling them is no growth.
+SOAK_SETTINGS = dict(max_inflight_updates=128, replay_cache_size=16384)
 # Clients update the first two of these names.
 EDITED_HOSTS = "h1", "h11", "static", "manual"
 CLIENT_KEY = servers.random_key("client.example.")
@@ -51,13 +54,34 @@ OTHER_SECRET = servers.random_key(MUX_KEY.name)
 
 def prepare(directory):
     """The work that all schedules share."""
-    Daemon.library = shim.build(pathlib.Path(directory))
+    Clock.library = shim.build(pathlib.Path(directory))
 
 
 async def until(condition):
     async with asyncio.timeout(TIMEOUT_S):
         while not condition():
             await asyncio.sleep(0.02)
+
+
+class Clock:
+    """The wall clock of the programs that get its environment."""
+
+    library = None  # shim.c
+
+    def __init__(self, path):
+        with open(path, "w+b") as file:
+            file.truncate(ctypes.sizeof(shim.Control))
+            self.shim = shim.Control.from_buffer(mmap.mmap(file.fileno(), 0))
+        self.environment = dict(os.environ, LD_PRELOAD=str(self.library),
+                                SHIM_CONTROL=os.path.abspath(path))
+        self.offsets = []  # (since, seconds)
+
+    def now(self):
+        return int(time.time()) + self.shim.wall_s
+
+    def set(self, offset_s):
+        self.offsets.append((time.time(), offset_s))
+        self.shim.wall_s = offset_s
 
 
 class PowerDNS(servers.PowerDNS):
@@ -136,9 +160,11 @@ class Target:
 
     def __init__(self, world, number, kind):
         self.name, self.number = f"{kind.lower()}-{number + 1}", number
-        self.events = world.history.events
+        self.history, self.clock = world.history, world.clock
         self.server = KINDS[kind](os.path.abspath(self.name), [MUX_KEY])
         self.server.port = SERVER_PORT + number
+        if world.plan.soak_s:
+            self.server.environment = lambda: self.clock.environment
         self.proxies = [Proxy(world, i, self)
                         for i in range(len(world.plan.skews_s))]
         self.is_configured = number != world.plan.new_target
@@ -158,12 +184,14 @@ class Target:
             proxy.is_server_up = is_up
             proxy.change(refused=-1 if is_up else 1)
 
-    async def start(self):
-        """Returns the contents with which the server started."""
+    async def boot(self):
+        """Starts the server, which the muxes cannot reach yet."""
         await asyncio.to_thread(self.server.start)
-        contents = await self.contents()
+        self.history.events.append(Start(self.number, await self.contents()))
+
+    async def start(self):
+        await self.boot()
         self.connect(True)
-        return contents
 
     async def kill(self):
         self.server.process.kill()
@@ -184,17 +212,25 @@ class Target:
         await until(lambda: not self.in_flight())
         self.files = {path: path.read_bytes()
                       for path in self.server.data_files()}
-        self.events.append(Disk("backup", self.number))
 
     def send(self, records):
         """Updates the server directly. Blocks the proxies meanwhile."""
-        data, now = make_update((), records).signed(MUX_KEY), time.time()
+        data = make_update((), records).signed(MUX_KEY, self.clock.now())
+        now = time.time()
         with socket.create_connection((HOST, self.server.port),
                                       TIMEOUT_S) as sock:
             sock.sendall(len(data).to_bytes(2, "big") + data)
             stream = sock.makefile("rb")
             rcode = stream.read(int.from_bytes(stream.read(2), "big"))[3] & 15
         return Write(None, self.number, data, now, now, time.time(), rcode)
+
+    async def edit(self, records, may_spread=True):
+        await until(self.is_idle)
+        has_right = checker.has_right(self._transfer(), servers.FORWARD)
+        write = self.send(records)
+        write.has_right = has_right and may_spread
+        if write.rcode == wire.NOERROR:  # BIND refuses REFUSED_NAME
+            self.history.events.append(write)
 
     def delete_metadata(self, zones, with_stamps=True):
         """Deletes markers, like a tool that removes unknown records."""
@@ -203,7 +239,9 @@ class Target:
         for zone in zones:
             if records := [delete(name) for name in names
                            if updates.zone_of(name) == zone]:
-                self.events.append(self.send(records))
+                self.history.events.append(self.send(records))
+        self.history.losses.append(
+            Loss(self.number, time.time(), keeps_records=True))
 
     async def contents(self):
         """{name: {record: TTL}}, without SOA and NS."""
@@ -235,8 +273,6 @@ class Target:
 class Daemon:
     """A mux, with its own clock and state directory, across restarts."""
 
-    library = None  # shim.c
-
     def __init__(self, world, number, skew_s):
         self.world, self.number = world, number
         self.address = HOST, MUX_PORT + number
@@ -253,23 +289,20 @@ class Daemon:
             control_socket=f"{self.path}.sock", state_dir=self.path)
         if (source := world.plan.edit_source) is not None:
             self.settings["sync_edits_from"] = world.targets[source].name
-        with open(f"{self.path}.shim", "w+b") as file:
-            file.truncate(ctypes.sizeof(shim.Control))
-            self.shim = shim.Control.from_buffer(mmap.mmap(file.fileno(), 0))
+        if world.plan.soak_s:
+            self.settings.update(SOAK_SETTINGS)
+        self.clock = Clock(f"{self.path}.shim")
         self.skew_s, self.wrong_step = skew_s, 0
-        self.offsets = []  # (since, seconds)
         self.set_clock()
         self.instances, self.starting = [], asyncio.Lock()
         self.kills = []  # times
 
-    def clock(self):
-        return time.time() + self.shim.wall_s
-
     def set_clock(self):
         step = max(self.world.step, self.wrong_step)
-        offset = self.skew_s + STEP_S * (step - MAX_STEPS // 2)
-        self.offsets.append((time.time(), offset))
-        self.shim.wall_s = offset
+        if self.world.plan.soak_s:
+            self.clock.set(self.world.clock.shim.wall_s)
+        else:
+            self.clock.set(self.skew_s + STEP_S * (step - MAX_STEPS // 2))
 
     def groups(self):
         return [target.server.as_target(
@@ -282,10 +315,8 @@ class Daemon:
     async def start(self):
         async with self.starting:
             os.makedirs(self.path, 0o700, exist_ok=True)
-            env = dict(os.environ, LD_PRELOAD=str(self.library),
-                       SHIM_CONTROL=f"{self.path}.shim")
-            instance = mux.Mux(self.groups(), [CLIENT_KEY], popen=dict(env=env),
-                               **self.settings)
+            instance = mux.Mux(self.groups(), [CLIENT_KEY], **self.settings,
+                               popen=dict(env=self.clock.environment))
             await asyncio.to_thread(instance.__enter__)
             self.instances.append(instance)
 
@@ -325,9 +356,8 @@ async def killed(world, target):
     writes = target.in_flight()
     await target.kill()
     yield
-    contents = await target.start()
+    await target.start()
     for write in writes:
-        write.after_crash = contents
         target.proxies[write.mux].finish(write)
 
 
@@ -390,31 +420,31 @@ def no_zone(world, target):
     return misconfigured(target, zones=world.rng.sample(servers.ZONES, 2))
 
 
-async def replace_disk(target, action, files):
+async def replace_disk(target, files):
     await target.stop()
     target.server.restore(files)
-    target.events.append(Disk(action, target.number, time.time()))
+    target.history.losses.append(Loss(target.number, time.time()))
 
 
 @contextlib.asynccontextmanager
-async def disk_replaced(target, action, files):
-    await replace_disk(target, action, files)
+async def disk_replaced(target, files):
+    await replace_disk(target, files)
     yield
     await target.start()
 
 
 def restored(world, target):
-    return disk_replaced(target, "restore", target.files)
+    return disk_replaced(target, target.files)
 
 
 def wiped(world, target):
-    return disk_replaced(target, "wipe", {})
+    return disk_replaced(target, {})
 
 
 @contextlib.asynccontextmanager
 async def slow_refill(world, target):
     """Each mux has its own delay, so their refills overlap in varying ways."""
-    await replace_disk(target, "wipe", {})
+    await replace_disk(target, {})
     async with impaired(target.proxies, "distant"):
         await target.start()
         yield
@@ -431,10 +461,9 @@ async def marker_lost(world, target):
 @contextlib.asynccontextmanager
 async def old_zone_file(world, target):
     """The records of the backup are deployed without marker and stamps."""
-    await replace_disk(target, "restore", target.files)
+    await replace_disk(target, target.files)
     yield
-    await asyncio.to_thread(target.server.start)
-    await target.contents()  # waits until the zones are loaded
+    await target.boot()
     target.delete_metadata(servers.ZONES)
     target.connect(True)
 
@@ -457,17 +486,14 @@ async def edited(world, target):
         add(name, wire.A, bytes([192, 0, 2, rng.randrange(50, 60)]),
             FORWARD_TTL)])
     change = delete(name, record.rtype), record
-    await until(target.is_idle)
-    target.events.append(target.send(
-        rng.choice([change, change[:1], change[1:]])))
+    await target.edit(rng.choice([change, change[:1], change[1:]]))
     yield
 
 
 @contextlib.asynccontextmanager
 async def mass_deletion(world, target):
-    await until(target.is_idle)
-    target.events.append(
-        target.send([delete(r.owner, r.rtype) for r in PRINTERS]))
+    await target.edit([delete(r.owner, r.rtype) for r in PRINTERS],
+                      may_spread=False)
     yield
 
 
@@ -518,12 +544,10 @@ async def restart(world, daemon):
 @contextlib.asynccontextmanager
 async def disable(world, daemon):
     target = world.targets[0]
-    with world.outage([daemon.proxies[0]]) as period:
-        world.history.disabled[daemon.number, 0].append(period)
-        await daemon.ctl("disable", target.name)
-        yield
-        done = await daemon.ctl("enable", target.name)
-        assert done.returncode == 0, done
+    await daemon.ctl("disable", target.name)
+    yield
+    done = await daemon.ctl("enable", target.name)
+    assert done.returncode == 0, done
 
 
 @contextlib.asynccontextmanager
@@ -535,10 +559,8 @@ async def clock_ahead(world, daemon):
     if world.rng.random() < 0.5:
         await daemon.ctl("verify")  # writes a checkpoint by this clock
     yield
-    daemon.wrong_step, now = 0, time.time()
+    daemon.wrong_step = 0
     daemon.set_clock()
-    world.history.clock_resets[daemon.number].append(
-        (now, now + daemon.shim.wall_s))
 
 
 # Faults of the site
@@ -560,9 +582,8 @@ async def partition(world, _):
     """Each mux keeps every other target."""
     side = world.rng.randrange(2)
     cut = [p for p in world.proxies if (p.mux + p.target) % 2 == side]
-    with world.outage(cut):
-        async with impaired(cut, world.rng.choice(["silent", "refused"])):
-            yield
+    async with impaired(cut, world.rng.choice(["silent", "refused"])):
+        yield
 
 
 class World:
@@ -571,6 +592,7 @@ class World:
         self.history, self.happened = History(), []
         self.locks = collections.defaultdict(asyncio.Lock)
         self.step = self.highest_step = 0  # of correct clocks; of any clock
+        self.clock = Clock("servers.shim")
         self.targets = [Target(self, *t) for t in enumerate(plan.servers)]
         self.daemons = [Daemon(self, *d) for d in enumerate(plan.skews_s)]
         self.proxies = [p for target in self.targets for p in target.proxies]
@@ -580,39 +602,42 @@ class World:
         for target in self.targets:
             if target.is_configured:
                 assert target.send(self.plan.static).rcode == wire.NOERROR
-            else:
-                target.events.append(Disk("wipe", target.number))
+                self.history.events.append(
+                    Start(target.number, await target.contents()))
         await asyncio.gather(*(daemon.start() for daemon in self.daemons))
-
-    @contextlib.contextmanager
-    def outage(self, proxies):
-        period = [time.time(), math.inf]
-        for proxy in proxies:
-            self.history.outages[proxy.mux, proxy.target].append(period)
-        yield period
-        period[1] = time.time()
 
     async def inject(self, fault, clients):
         """A fault that lasts to the end lasts until the clients are done."""
         subject = {"target": self.targets, "mux": self.daemons,
                    "site": [self]}[fault.scope][fault.subject]
         is_edit = fault.kind in EDITS
-        is_outage = (fault.scope == "target" and not is_edit and
-                     fault.kind != "marker lost")
         await asyncio.sleep(fault.begin)
         async with self.locks[fault if is_edit else subject]:
             begin, context = time.time(), fault.kind.replace(" ", "_")
-            with self.outage(subject.proxies if is_outage else ()):
-                async with globals()[context](self, subject):
-                    await asyncio.sleep(fault.end - fault.begin)
-                    if fault.end == SECONDS:
-                        await asyncio.wait(clients)
+            async with globals()[context](self, subject):
+                await asyncio.sleep(fault.end - fault.begin)
+                if fault.end == SECONDS:
+                    await asyncio.wait(clients)
             self.happened.append(fault._replace(begin=begin, end=time.time()))
 
-    def step_clocks(self):
-        self.step += 1
+    def set_step(self, step):
+        """Moves the clocks. Each whole step makes a checkpoint due."""
+        self.step = step
+        if self.plan.soak_s:
+            self.clock.set(int(step * SOAK_STEP_S))
         for daemon in self.daemons:
             daemon.set_clock()
+
+    def step_clocks(self):
+        self.set_step(self.step + 1)
+
+    def forget(self):
+        """Discards the history and the logs."""
+        self.history.clear()
+        self.happened.clear()
+        for daemon in self.daemons:
+            del daemon.instances[:-1]
+            daemon.now.log.lines.clear()
 
     async def contents(self):
         """Returns each target's contents as of the last recorded event."""

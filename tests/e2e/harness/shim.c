@@ -15,6 +15,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
+#include <pthread.h>
 #include <stdatomic.h>
 #include <stdbool.h>
 #include <stdint.h>
@@ -24,6 +25,7 @@
 #include <unistd.h>
 
 #define FRAME_SIZE 512
+#define WALL_MIN_S 1000000000 /* in 2001; above any uptime */
 #define WORKER_MSG_SIZE_MIN \
 	256 /* a message from the parent contains a name \
 	     */
@@ -99,13 +101,13 @@ fails(int call)
 int
 clock_gettime(clockid_t id, struct timespec *ts)
 {
+	bool is_wall = id == CLOCK_REALTIME || id == CLOCK_REALTIME_COARSE;
 	int result;
 
 	NEXT(clock_gettime);
 	result = next(id, ts);
 	if (result == 0 && control != NULL)
-		ts->tv_sec +=
-		    id == CLOCK_REALTIME ? control->wall_s : control->mono_s;
+		ts->tv_sec += is_wall ? control->wall_s : control->mono_s;
 	return result;
 }
 
@@ -129,6 +131,22 @@ time(time_t *result)
 	if (result != NULL)
 		*result = ts.tv_sec;
 	return ts.tv_sec;
+}
+
+/* Knot waits until a time of the wall clock, and the kernel's is not moved. The
+ * clock of a condition variable cannot be read, but its value shows it. */
+int
+pthread_cond_timedwait(
+    pthread_cond_t *cond, pthread_mutex_t *mutex, const struct timespec *until)
+{
+	struct timespec ts = *until;
+
+	if (ts.tv_sec < WALL_MIN_S)
+		return pthread_cond_clockwait(
+		    cond, mutex, CLOCK_MONOTONIC, &ts);
+	if (control != NULL)
+		ts.tv_sec -= control->wall_s;
+	return pthread_cond_clockwait(cond, mutex, CLOCK_REALTIME, &ts);
 }
 
 /* Worker crashes */
