@@ -130,6 +130,18 @@ def test_one_refused_name_is_not_critical(rig, workers):
     eventually(lambda: key()["state"], "OK")
 
 
+def test_denied_names_are_critical_only_if_no_other_is_allowed(rig):
+    daemon, _ = rig.start("knot", keys=[
+        {**CLIENT_KEY.config(), "names": [f"a.{FORWARD}"]}])
+    for nrejected, state in (2, "failing"), (4, "degraded"):
+        for name in "b", "c":
+            assert daemon.send(f"add {name} 60 A 192.0.2.1") == "REFUSED"
+        eventually(lambda: report(daemon)["keys"][0]["rejected"], nrejected)
+        assert report(daemon)["state"] == state
+        assert daemon.send("add a 60 A 192.0.2.1") == "NOERROR"
+        eventually(lambda: report(daemon)["state"], "OK")
+
+
 def test_servers_that_fail_every_update_are_critical(rig):
     """Another server responds to the queries for stamps that do not exist."""
     for server in rig.add("knot"), rig.add("knot"):
