@@ -49,9 +49,14 @@ has_address(const struct addr *address)
 static bool
 is_registered(const struct host *h)
 {
+	const struct records *forward = &h->forward;
+
 	if (has_address(&h->address))
-		return records_have_address(&h->forward, &h->address);
-	return h->forward.having != 0;
+		return records_have_address(forward, &h->address);
+	/* An incomplete removal leaves only the DHCID (RFC 4703 5.5). */
+	if (forward->dhcid_type != PROBLEM_NO_DHCID)
+		return forward->naddresses > 0 || forward->ptr.len > 0;
+	return forward->having != 0;
 }
 
 /* Returns whether a failed update still explains the state of the host. */
@@ -66,11 +71,13 @@ is_unresolved(const struct host *h, const struct problem_entry *e)
 	if (has_address(&h->address) && has_address(&e->address) &&
 	    addr_cmp(&h->address, &e->address) != 0)
 		return false;
+	/* The owner's renewals change a name, but leave it taken. */
+	if (e->cause != STAT_NAME_TAKEN && e->at_s < subject->changed_s)
+		return false;
 	if (!is_registered(h))
 		return true;
 	return has_address(&e->address) &&
 	       !records_have_address(subject, &e->address) &&
-	       (e->cause == STAT_NAME_TAKEN || e->at_s >= subject->changed_s) &&
 	       e->at_s + HOST_PROBLEM_AGE_MAX_S > h->now_s;
 }
 
@@ -104,6 +111,11 @@ describe_failure(const struct records *subject, const struct problem_entry *e,
 {
 	if (e->cause == STAT_NAME_TAKEN && subject->having != 0)
 		return describe_taken(subject, e, text);
+	if (e->cause == STAT_NAME_TAKEN) {
+		sbuf_add(text, " is not registered: it was taken at the time "
+			       "of the request");
+		return HOST_FAILED;
+	}
 	if (e->cause == STAT_TARGET_REJECTED) {
 		sbuf_addf(text, " was rejected: %s", e->reason);
 		return HOST_REJECTED;

@@ -2,6 +2,7 @@
 #include "muxctl/host_lookup.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/mono.h"
 #include "dns/text.h"
@@ -11,9 +12,8 @@
 #include "status/age.h"
 #include "status/problems.h"
 
-#define TIMEOUT_MS \
-	2000 /* for a target, or the daemon, that does not respond \
-	      */
+/* For a target, or the daemon, that does not respond. */
+#define TIMEOUT_MS 2000
 #define LINE_SIZE (3 * NAME_TEXT_MAX)
 #define NIBBLE_BITS 4
 
@@ -60,6 +60,15 @@ make_reverse_name(const struct addr *address)
 }
 
 static void
+remove_self_reference(char *reason)
+{
+	char *reference = strstr(reason, STATS_SEE_LOOKUP);
+
+	if (reference != NULL)
+		*reference = '\0';
+}
+
+static void
 read_history(struct host_lookup *l)
 {
 	static const char request[CONTROL_REQUEST_SIZE] = "problems";
@@ -74,7 +83,8 @@ read_history(struct host_lookup *l)
 	while (list->count < PROBLEMS_MAX &&
 	       fgets(line, sizeof(line), daemon) != NULL) {
 		if (problems_import(line, &list->entries[list->count]))
-			list->count++;
+			remove_self_reference(
+			    list->entries[list->count++].reason);
 	}
 	(void)fclose(daemon);
 }
@@ -88,11 +98,12 @@ is_about_address(const struct problem_entry *e, const struct addr *address)
 }
 
 static void
-query_reverse(struct host_lookup *l, const struct addr *address)
+query_reverse(struct host_lookup *l, struct name name)
 {
 	struct records *reverse = &l->host.reverses[l->host.nreverses++];
 
-	reverse->name = make_reverse_name(address);
+	reverse->name = name;
+	name_lower(&reverse->name);
 	records_query(l->session, reverse);
 }
 
@@ -105,7 +116,7 @@ query_by_name(struct host_lookup *l)
 	name_lower(&forward->name);
 	records_query(l->session, forward);
 	for (i = 0; i < forward->naddresses && i < HOST_REVERSES_MAX; i++)
-		query_reverse(l, &forward->addresses[i]);
+		query_reverse(l, make_reverse_name(&forward->addresses[i]));
 }
 
 /* Kea writes no PTR record for an address that did not get its name. That name
@@ -116,8 +127,11 @@ query_by_address(struct host_lookup *l)
 	struct host *h = &l->host;
 	size_t i;
 
-	query_reverse(l, &h->address);
-	h->forward.name = h->reverses[0].ptr;
+	query_reverse(l, make_reverse_name(&h->address));
+	/* A classless delegation uses an alias (RFC 2317 4). */
+	if (h->reverses[0].cname.len > 0)
+		query_reverse(l, h->reverses[0].cname);
+	h->forward.name = h->reverses[h->nreverses - 1].ptr;
 	for (i = 0; i < l->history.count && h->forward.name.len == 0; i++) {
 		if (is_about_address(&l->history.entries[i], &h->address))
 			h->forward.name = l->history.entries[i].name;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "muxctl/records.h"
 
+#include <ctype.h>
 #include <stdlib.h>
 
 #include "dns/rdata.h"
@@ -18,11 +19,18 @@ add_line(struct record_lines *set, const struct rr *rr)
 {
 	char type[TYPE_TEXT_MAX];
 	struct sbuf line;
+	char *c;
 
 	sbuf_init(&line, set->lines[set->count++], RECORDS_TEXT_SIZE);
 	sbuf_addf(
 	    &line, "%u %s ", (unsigned)rr->ttl, type_text(rr->type, type));
+	c = line.text + line.len;
 	rdata_add_text(&line, rr->type, rr->rdata);
+	/* Not every server preserves the case of a name (RFC 4343 4). */
+	if (rr->type == TYPE_CNAME || rr->type == TYPE_PTR) {
+		for (; *c != '\0'; c++)
+			*c = (char)tolower((unsigned char)*c);
+	}
 }
 
 static void
@@ -32,6 +40,8 @@ add_fact(struct records *r, struct rr *rr)
 		r->dhcid_type = rd_u16(&rr->rdata);
 	else if (rr->type == TYPE_PTR)
 		name_read(&rr->rdata, &r->ptr);
+	else if (rr->type == TYPE_CNAME)
+		name_read(&rr->rdata, &r->cname);
 	else if (rdata_read_address(
 		     rr->type, rr->rdata, &r->addresses[r->naddresses]))
 		r->naddresses++;
@@ -99,28 +109,38 @@ lines_equal(const struct record_lines *a, const struct record_lines *b)
 	return a->count == b->count;
 }
 
-/* Returns whether a wildcard supplies a target's records (RFC 4592): a random
- * sibling of the name then has them too. */
+/* Returns whether a target has r's records at a random child of the name that
+ * starts at this offset in r->name. */
+static bool
+is_repeated_below(
+    struct session *s, size_t target, const struct records *r, size_t offset)
+{
+	struct record_lines child_set = {.count = 0};
+	struct name child;
+	char label[sizeof("01234567")];
+	struct wr w;
+
+	snprintf(label, sizeof(label), "%08x", (unsigned)arc4random());
+	wr_init(&w, child.data, sizeof(child.data));
+	wr_u8(&w, sizeof(label) - 1);
+	wr_bytes(&w, label, sizeof(label) - 1);
+	wr_bytes(&w, r->name.data + offset, r->name.len - offset);
+	child.len = (uint8_t)w.pos;
+	return wr_ok(&w) && query_types(s, target, &child, &child_set, NULL) &&
+	       lines_equal(&child_set, &r->targets[target]);
+}
+
+/* Returns whether a wildcard supplies a target's records. It then also applies
+ * beside the name, and below it, which a name that exists would prevent (RFC
+ * 4592 2.2.1). */
 static bool
 is_from_wildcard(struct session *s, size_t target, const struct records *r)
 {
 	size_t parent = 1u + r->name.data[0];
-	struct record_lines sibling_set = {.count = 0};
-	struct name sibling;
-	char label[sizeof("01234567")];
-	struct wr w;
 
-	if (name_is_root(&r->name))
-		return false;
-	snprintf(label, sizeof(label), "%08x", (unsigned)arc4random());
-	wr_init(&w, sibling.data, sizeof(sibling.data));
-	wr_u8(&w, sizeof(label) - 1);
-	wr_bytes(&w, label, sizeof(label) - 1);
-	wr_bytes(&w, r->name.data + parent, r->name.len - parent);
-	sibling.len = (uint8_t)w.pos;
-	return wr_ok(&w) &&
-	       query_types(s, target, &sibling, &sibling_set, NULL) &&
-	       lines_equal(&sibling_set, &r->targets[target]);
+	return !name_is_root(&r->name) &&
+	       is_repeated_below(s, target, r, parent) &&
+	       is_repeated_below(s, target, r, 0);
 }
 
 /* Returns the version of the name's last change on a target, or 0. A repair
@@ -185,7 +205,7 @@ records_query(struct session *s, struct records *r)
 		if (set->count > 0)
 			r->having |= target_bit(t);
 		if (r->having == 0) {
-			r->naddresses = r->ptr.len = 0;
+			r->naddresses = r->ptr.len = r->cname.len = 0;
 			r->dhcid_type = PROBLEM_NO_DHCID;
 		}
 	}

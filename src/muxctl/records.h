@@ -28,7 +28,7 @@ struct records {
 	/* These come from the first target in "having". */
 	struct addr addresses[RECORDS_MAX];
 	size_t naddresses;
-	struct name ptr; /* len 0: none */
+	struct name ptr, cname; /* len 0: none */
 	uint32_t dhcid_type; /* as in struct problem */
 
 	/* These come from the stamps of a synced zone. */

@@ -62,6 +62,14 @@ is_valid(const struct problem *p, const struct conf *conf)
 	       (family == AF_UNSPEC || family == AF_INET || family == AF_INET6);
 }
 
+/* Two clients that ask for the same name differ in their addresses. */
+static bool
+is_repetition(const struct problem_entry *old, const struct problem_entry *new)
+{
+	return old->cause == new->cause &&name_eq(&old->name, &new->name) &&
+	       addr_same_host(&old->address, &new->address);
+}
+
 /*
  * Returns the index of the entry that a new one replaces, or list->count. If
  * the list is full, that is the oldest. But a key that has half of the list
@@ -77,7 +85,7 @@ find_replaced(const struct problem_list *list, const struct problem_entry *new)
 
 		if (!name_eq(&e->key, &new->key))
 			continue;
-		if (e->cause == new->cause && name_eq(&e->name, &new->name))
+		if (is_repetition(e, new))
 			return i;
 		nown++;
 		oldest_own = i;
@@ -116,7 +124,7 @@ problem_list_add(struct problem_list *list, const struct stats_frame *f,
 	old = &list->entries[replaced];
 	if (replaced == list->count)
 		list->count++;
-	else if (old->cause == new.cause && name_eq(&old->name, &new.name))
+	else if (is_repetition(old, &new))
 		new.count += old->count;
 	memmove(list->entries + 1, list->entries, replaced * sizeof(new));
 	list->entries[0] = new;

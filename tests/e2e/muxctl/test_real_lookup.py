@@ -2,11 +2,12 @@
 """Why a host has no name: the log, the recent problems and "lookup"."""
 import json
 import subprocess
+import time
 
 import mux
-from servers import FORWARD, KeaD2, name_change, random_key
-from sync_rig import (CLIENT_KEY, claim, eventually, fixture_rig, renew,
-                      restrict_types)
+from servers import FORWARD, REVERSE4, KeaD2, name_change, random_key
+from sync_rig import (CLIENT_KEY, STATIC, claim, dhcid, eventually, fixture_rig,
+                      renew, restrict_types)
 
 assert fixture_rig
 
@@ -44,17 +45,20 @@ def test_names_that_kea_did_not_get(rig):
     daemon.wait_log(rf"warning: .* key=client\. address=192.0.2.103 "
                     rf"name=www\.{FORWARD}: not registered \(a static record")
     eventually(lambda: [(p["name"], p["count"]) for p in problems(daemon)],
-               [(f"laptop.{FORWARD}", 2), (f"www.{FORWARD}", 1)])
+               [(f"{name}.{FORWARD}", 1)
+                for name in ("laptop", "www", "laptop")])
     assert sum("name=" in line and "warning: " in line
                for line in daemon.log.lines) == 3
     assert "recent problems" in daemon.ctl("status")
 
     text = look_up(daemon, "192.0.2.101", 0)
     assert f"PTR laptop.{FORWARD}" in text and "last change" in text
+    assert "\nproblem " in text and "ddns-muxctl lookup" not in text
     assert text.endswith(f"\nlaptop.{FORWARD} is registered.\n")
     assert verdict(daemon, f"www.{FORWARD}") == "taken_by_static_record"
     assert verdict(daemon, "192.0.2.103") == "taken_by_static_record"
-    assert verdict(daemon, "2001:db8::a") == "taken_by_client"
+    for address in "192.0.2.102", "2001:db8::a":
+        assert verdict(daemon, address) == "taken_by_client"
     assert "DHCPv4 and DHCPv6" in look_up(daemon, f"laptop.{FORWARD}", 1)
     assert verdict(daemon, f"MAIL.{FORWARD}", 0) == "registered"
     for unknown in (f"none.{FORWARD}", f"x.apps.{FORWARD}", "192.0.2.200"):
@@ -88,6 +92,27 @@ def test_rejections_are_explained(rig):
     eventually(lambda: len(problems(daemon)), 3)
     daemon.reload()
     assert "DHCPv6" not in look_up(daemon, f"b.{FORWARD}", 1)
+
+    # Later changes supersede a problem. Its time is in whole seconds.
+    eventually(lambda: time.time() > problems(daemon)[0]["at"] + 1, True)
+    daemon.update("delete b A", "delete b DHCID", "add h 60 A 192.0.2.2")
+    daemon.update("delete h A")
+    assert "it was taken at the time" in look_up(daemon, f"b.{FORWARD}", 1)
+    assert verdict(daemon, f"h.{FORWARD}") == "unknown"
+
+
+def test_unusual_records(rig):
+    """Knot returns the names in RDATA in lower case."""
+    daemon, *_ = rig.quick_start("pdns", "bind", "knot", records=STATIC + (
+        f"same.cdn CNAME www\nleftover {dhcid('a')}\n"))
+    daemon.update(f"add 25 600 CNAME 25.0/25.{REVERSE4}",  # RFC 2317
+                  f"add 25.0/25 600 PTR Mail.{FORWARD}", zone=REVERSE4)
+    daemon.wait()
+    assert verdict(daemon, "192.0.2.25", 0) == "registered"
+    for name in "intranet", "same.cdn", "*.cdn":
+        assert verdict(daemon, f"{name}.{FORWARD}", 0) == "registered"
+    for name in "other.cdn", "leftover":
+        assert verdict(daemon, f"{name}.{FORWARD}") == "unknown"
 
 
 def test_only_an_undone_edit_is_a_problem(rig):
