@@ -105,13 +105,6 @@ class Site:
         self.daemon.ctl("wait")
         return self
 
-    def sign_ahead(self, messages):
-        """Returns the messages in wire format, for use after a while. By then,
-        ddns-mux would drop those signed in the second in which it started."""
-        second = int(time.time())
-        wait_for(lambda: time.time() >= second + 1, "the clock stands still")
-        return [message.to_wire() for message in messages]
-
     def assert_like_control(self):
         """Checks that the targets match the control and were never marked
         down."""
@@ -275,6 +268,7 @@ def test_zones_of_a_target_may_name_a_parent_domain(site_of, kind):
         with Tcp((HOST, port)) as client:
             message = add("host", zone="org.").to_wire()
             assert rcode(client.exchange(message)) == "NOTAUTH"
+        assert send(port, add("host")) == "NOERROR"  # ends "failing"
     site.assert_like_control()
 
 
@@ -454,7 +448,7 @@ def test_burst_of_connections_is_served(site_of, what, connections, depth):
     make = {"update": add, "query": lambda _: query(),
             "unsigned-query": lambda _: dns.message.make_query(FORWARD, "SOA")}
     site = site_of(Knot).start()
-    messages = site.sign_ahead(map(make[what], hosts(connections * depth)))
+    messages = [make[what](h).to_wire() for h in hosts(connections * depth)]
     for port in site.ports:
         with contextlib.ExitStack() as stack:
             clients = [stack.enter_context(Tcp((HOST, port)))
@@ -468,7 +462,7 @@ def test_burst_of_connections_is_served(site_of, what, connections, depth):
 
 def test_one_connection_serves_many_messages(site_of):
     site = site_of(Knot).start()
-    messages = site.sign_ahead(map(add, hosts(1100)))
+    messages = [add(host).to_wire() for host in hosts(1100)]
     for port in site.ports:
         with Tcp((HOST, port)) as client:
             assert set(map(rcode, client.pipeline(messages))) == {"NOERROR"}
@@ -548,6 +542,7 @@ def test_malformed_record_gets_formerr(site_of, kind, transport):
         with Udp((HOST, port)) as client:
             response = client.exchange(malformed_update().to_wire())
             assert response and rcode(response) == "FORMERR"
+        assert send(port, add("host")) == "NOERROR"  # ends "failing"
     site.assert_like_control()
 
 
