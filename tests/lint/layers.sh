@@ -94,7 +94,7 @@ libc="$libc|__(memcpy|memmove|memset|strcpy|snprintf)_chk|__stack_chk_fail"
 libc="$libc|_GLOBAL_OFFSET_TABLE_|explicit_bzero|bsearch|inet_ntop"
 libc="$libc|__assert_fail"
 libc="$libc|(EVP|HMAC|OSSL|OPENSSL|CRYPTO)_[A-Za-z0-9_]+|SHA256"
-ours='(zone_set|prefix_set)_covers|addr_(eq|same_host)|sbuf_[a-z]+|base64_encode|siphash'
+ours='(zone_set|prefix_set)_covers|addr_(eq|same_host)|sbuf_[a-z_]+|base64_encode|siphash'
 ours="$ours|conf_is_sync_metadata|conf_find_client"
 # Symbols added by sanitizers and coverage instrumentation.
 tools='__(asan|ubsan|tsan|gcov|sanitizer|llvm)_.*|__gcov.*'
