@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: ISC
-# Prometheus alerting rules for ddns-mux. doc/OPERATIONS.md 4.3 says where to
+# Prometheus alerting rules for ddns-mux. doc/MONITORING.md 3 says where to
 # look for the cause of each alert. An alert is critical only if clients are not
 # served.
 groups:

@@ -45,6 +45,8 @@ test	knot-keymgr?	keymgr
 test	knot-dnsutils	knsupdate
 test	kea-dhcp-ddns-server	kea-dhcp-ddns
 test	kea-dhcp4-server	kea-dhcp4
+test	kea-dhcp6-server	kea-dhcp6
+test	socat	socat
 test	dhcpcd-base	dhcpcd
 test	faketime	faketime
 test	iproute2	ip

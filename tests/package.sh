@@ -64,15 +64,18 @@ check_binaries()
 check_links()
 {
 	guides=$root/usr/share/doc/ddns-mux
-	for file in $(grep -oh ']([^)#:]*[)#]' "$guides"/*.md | tr -d ']()#'); do
-		[ -e "$guides/$file" ] || error "a guide links to $file"
+	for dir in "$guides" "$guides/design"; do
+		for file in $(grep -oh ']([^)#:]*[)#]' "$dir"/*.md |
+		    tr -d ']()#'); do
+			[ -e "$dir/$file" ] || error "a guide links to $file"
+		done
 	done
 }
 
 check_files()
 {
-	# Of the guides, only README is checked.  Debian 12 has units in /lib.
-	(cd "$root" && find . -type f ! -path './usr/share/doc/*/[A-QS-Z]*' |
+	# check_links covers the guides.  Debian 12 has units in /lib.
+	(cd "$root" && find . -type f ! -name '*.md' |
 	    sed 's|^\./lib/|./usr/lib/|' | LC_ALL=C sort) >"$out/files"
 	cat >"$out/files.expected" <<-END
 	./etc/init.d/ddns-mux

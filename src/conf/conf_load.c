@@ -111,7 +111,7 @@ read_bare_line(FILE *in, char *line, size_t size)
 }
 
 /*
- * Recognises the TOML file of the original ddns-mux (doc/MIGRATION.md 1) by one
+ * Recognises the TOML file of the original ddns-mux (doc/INSTALL.md 5.1) by one
  * of its table headers. Returns that line's number, or 0 if there is none or
  * if syntax that only libconfig has comes first.
  */
@@ -142,7 +142,7 @@ report_parse_error(struct conf_ctx *ctx, FILE *in)
 
 	if (toml_line != 0) {
 		conf_diag_error_at_line(ctx, ctx->file, toml_line,
-		    "this file is TOML; see doc/MIGRATION.md 1 for the "
+		    "this file is TOML; see doc/INSTALL.md 5.1 for the "
 		    "translation");
 		return;
 	}

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: ISC
 """Runs ddns-mux and dnsdist alternately, and prints the CPU time per update.
-Exit status 1 if ddns-mux lost an update. See doc/PERFORMANCE.md.
+Exit status 1 if ddns-mux lost an update. See doc/design/BENCHMARKS.md.
 
     sh tests/bench/run.sh [--quick] [--scale] [--faults] [option ...]
 """

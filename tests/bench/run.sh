@@ -10,7 +10,7 @@
 #	sh tests/bench/run.sh --kea | --repair | --fill | --compare |
 #	    --transfer | --queries | --secondary | --sync
 #
-# Not part of the test suite. doc/PERFORMANCE.md explains the results.
+# Not part of the test suite. doc/design/BENCHMARKS.md explains the results.
 
 set -eu
 cd "$(dirname "$0")/../.."

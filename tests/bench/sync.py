@@ -288,7 +288,7 @@ def release_leases(binary, make_server, databases):
 
 
 def release(site, args, dbms=None):
-    """Kea removes leases, without and with doc/SETUP.md 2.8."""
+    """Kea removes leases, without and with doc/SERVERS.md 1.4."""
     kinds, databases = (CLASSES["pdns"], CLASSES["tuned-pdns"]), []
     if dbms:
         databases = [site.enter_context(dbms())]

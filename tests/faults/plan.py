@@ -43,7 +43,7 @@ OLD, PRINTERS = ([add(f"{label}{i}.{servers.FORWARD}", wire.A,
                       bytes([192, 0, 2, 100 + i]), FORWARD_TTL)
                   for i in range(count)]
                  for label, count in (("old", 24), ("printer", 16)))
-# BIND refuses an address at this name (doc/SETUP.md 3), but not other types.
+# BIND refuses an address at this name (doc/SERVERS.md 2), but not other types.
 REFUSED_NAME = f"my_printer.{servers.FORWARD}"
 REFUSED = [add(REFUSED_NAME, wire.A, bytes([192, 0, 2, 81]), FORWARD_TTL),
            add(REFUSED_NAME, wire.TXT, b"\4keep", 60)]
@@ -51,7 +51,7 @@ MIXES = [("PowerDNS", "PowerDNS")] * 5 + [
     ("PowerDNS", "PowerDNS", "PowerDNS"), ("PowerDNS", "PowerDNS", "Knot"),
     ("PowerDNS", "PowerDNS", "Bind"), ("PowerDNS", "Knot"),
     ("PowerDNS", "Bind"), ("Knot", "Bind"), ("PowerDNS", "Knot", "Bind")]
-# The ordinary faults of doc/CONSISTENCY.md 2, for a soak. Only the second mux
+# The ordinary faults of doc/design/SYNC.md 2, for a soak. Only the second mux
 # has faults, so that leaks accumulate in the first.
 ORDINARY = {
     "target": ("killed", "stopped", "slow", "refused", "silent", "restored",

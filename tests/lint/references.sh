@@ -1,13 +1,13 @@
 #!/bin/sh
 # SPDX-License-Identifier: ISC
 # Checks that the guides and sections named in references such as
-# "doc/SETUP.md", "doc/SETUP.md 2.2" and "doc/SETUP.md 2, 3 and 4" exist, and
+# "doc/HA.md", "doc/SERVERS.md 1.2" and "doc/SERVERS.md 1, 2 and 3" exist, and
 # that the links in the guides lead to the files and sections that they name.
 #   sh references.sh SRCDIR
 set -eu
 cd "$1"
 number='[0-9]+(\.[0-9]+)?'
-reference="doc/[A-Z]{3,}(\.md)?( $number((,| and| or) $number)*)?"
+reference="doc/(design/)?[A-Z][A-Z-]+(\.md)?( $number((,| and| or) $number)*)?"
 
 # references FILE: prints one per line, even if it spans lines of a comment.
 references()
@@ -43,7 +43,7 @@ check_links()
 	tr '\n' ' ' <"$1" | grep -oE '\[[^][]+\]\([^):]+\)' |
 	    sed -E 's/^\[(.*)\]\(([^#]*)#?(.*)\)$/\1|\2|\3/' |
 	    while IFS='|' read -r text file anchor; do
-		target=doc/${file:-${1#doc/}}
+		target=${1%/*}/${file:-${1##*/}}
 		section=${text##* }
 		case $section in *[!0-9.]*) section= ;; esac
 		[ -e "$target" ] || echo "$1: there is no $target"
@@ -54,11 +54,12 @@ check_links()
 }
 
 found=$(
-	grep -rlI 'doc/[A-Z]' README Makefile.am conf debian doc src tests |
+	grep -rlI 'doc/[A-Zd]' README Makefile.am conf debian doc src tests |
+	    grep -vx doc/NEWS |
 	    while read -r file; do
 		check_references "$file"
 	done
-	for guide in doc/*.md; do
+	for guide in doc/*.md doc/design/*.md; do
 		check_links "$guide"
 	done
 )

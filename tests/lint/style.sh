@@ -61,7 +61,7 @@ found=$(grep -rn -A 1 'bin/python[3]' tests/*.sh tests/*/*.sh debian conf doc \
 [ -z "$found" ] || error "python3 without -I: $found"
 
 # The rows of a Markdown table cannot be wrapped.
-for f in README tests/README doc/[A-Z]* conf/*/pkg/DESCR \
+for f in README tests/README doc/[A-Z]* doc/design/* conf/*/pkg/DESCR \
     conf/*/pkg-descr; do
 	found=$(LC_ALL=C grep -nE '[^ -~	]|^[^|].{80}|[[:blank:]]$' \
 	    "$f" || true)

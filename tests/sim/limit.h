@@ -8,7 +8,7 @@
 
 #include <stdbool.h>
 
-/* doc/CONSISTENCY.md refers to these IDs. */
+/* doc/design/SYNC.md refers to these IDs. */
 #define LIMITS(X) \
 	/* A write is lost if all its copies, or their stamps, are lost. */ \
 	X(ONLY_COPY, "L1 only-copy") \

@@ -366,12 +366,3 @@ def test_example_file_lists_all_settings_and_defaults(tmp_path, parser):
         both.append(run(mux.BINARY, "-nv", "-f", str(path)))
         assert (both[-1].returncode, both[-1].stderr) == (0, "")
     assert both[0].stdout == both[1].stdout
-
-
-def test_readme_names_only_existing_settings(parser):
-    text = (mux.ROOT / "README").read_text(encoding="ascii")
-    listed = text.partition("\nSettings\n---")[2].partition("\n\n\n")[0]
-    names = re.findall(r"^ {4}(\w+(?:, \w+)*)  ", listed, re.MULTILINE)
-    assert len(names) == 5
-    for name in ", ".join(names).split(", "):
-        assert name in {known for _, known in parser}

@@ -12,10 +12,11 @@ import tomllib
 import pytest
 
 import guide
-from docs import test_real_operations, test_real_troubleshooting
+from docs import test_real_faq, test_real_operations
 from guide_site import (BASE, D2, D2_CONF, FOLLOWED, MUX_CONF, Leases, compare,
-                        follows, holds, one_more_target, one_site, quick_start,
-                        running, with_long_timeouts, without_edit_source)
+                        follows, holds, merged_into_kea, one_more_target,
+                        one_site, quick_start, running, with_long_timeouts,
+                        with_settings)
 from guide_site import (fixture_base, fixture_empty_site,  # noqa: F401
                         fixture_site)
 from hosts import LIMIT
@@ -24,8 +25,8 @@ from servers import wait_until
 
 pytestmark = one_site
 
-# Building, OpenBSD (tests/bsd.sh), and clients (interop/test_real_clients.py)
-NOT_FOLLOWED_HERE = ("INSTALL 1", "INSTALL 3.", "SETUP 5.")
+# Building, the BSDs (tests/bsd.sh), and clients (interop/test_real_clients.py)
+NOT_FOLLOWED_HERE = ("INSTALL 1", "INSTALL 2.", "INSTALL 3.", "CLIENTS 3.")
 
 
 def assert_other_key_is_kept(site):
@@ -35,7 +36,7 @@ def assert_other_key_is_kept(site):
         assert re.search(f"{kind} = .*other-key", metadata), metadata
 
 
-@follows(*BASE, "SETUP 1.6")
+@follows(*BASE, "EVERYDAY 1", "MONITORING 5")
 def test_base_setup_works(site):
     """The site fixture has already executed the sections in BASE."""
     for section in BASE:
@@ -43,15 +44,16 @@ def test_base_setup_works(site):
             site.take(block)
     assert_other_key_is_kept(site)
     site.mark()
-    commands, *logs = guide.section("SETUP 1.6")
+    commands, *logs = guide.section("MONITORING 5")
     site.do(commands)
     assert site.lease() == "ADD_SUCCEEDED"
     for block in logs:
         site.do(block)
+    site.follow("EVERYDAY 1")
 
 
 def test_every_section_is_followed():
-    assert test_real_operations and test_real_troubleshooting
+    assert test_real_faq and test_real_operations
     assert set(FOLLOWED) == {section for section in guide.sections()
                              if not section.startswith(NOT_FOLLOWED_HERE)}
 
@@ -78,7 +80,7 @@ def test_quick_start_works(empty_site):
             site.host(n), "laptop.example.org"), LIMIT, "the name is gone")
 
 
-# FreeBSD, with OPNsense as the DHCP server
+# OPNsense as the DHCP server
 
 
 def opnsense(form):
@@ -102,24 +104,10 @@ def opnsense(form):
                      "output_options": [{"output": "stdout"}]}]}}, indent=4)
 
 
-@follows(*(f"INSTALL 2.{step}" for step in range(1, 6)), "SETUP 1.8")
-def test_freebsd_guide_works(empty_site):
-    """A symbolic link provides the FreeBSD paths. Steps that need FreeBSD are
-    skipped; tests/bsd.sh checks the rc.d script."""
-    site = empty_site
-    site.kea.run("mount -t tmpfs none /usr/local/etc; "
-                 "ln -s /etc/ddns-mux /usr/local/etc; "
-                 "groupadd -o -g $(id -g _ddns-mux) _ddnsmux")
-    for step in (1, 2, 4, 5):
-        for block in guide.section(f"INSTALL 2.{step}"):
-            site.take(block)
-    keys, conf, check = map(site.take, guide.section("INSTALL 2.3"))
-    site.do(keys)
-    site.do(conf._replace(path=MUX_CONF))
-    site.do(check)
-    site.follow("README 2")
-    site.kea.restart("ddns-mux")
-    form, = map(site.take, guide.section("SETUP 1.8"))
+@follows("CLIENTS 2")
+def test_opnsense_guide_works(site):
+    site.follow("CLIENTS 2", with_settings)
+    form = guide.section("CLIENTS 2")[-1]
     secret = site.secret("kea-ddns-key.key")
     fields = (re.split("  +", line.replace("SECRET==", secret))
               for line in form.text.splitlines())
@@ -135,40 +123,42 @@ def test_freebsd_guide_works(empty_site):
 # Kea
 
 
-@follows("SETUP 2.8")
+@follows("SERVERS 1.4")
 def test_leases_work_with_the_faster_query(site):
-    site.follow("SETUP 2.8")
+    site.follow("SERVERS 1.4")
     compare(site)
     assert site.lease() == "ADD_SUCCEEDED"
-    settings = guide.section("SETUP 2.8")[1]
+    settings = guide.section("SERVERS 1.4")[1]
     for name in settings.hosts:
         site.host(name).run(f"rm {settings.path}")
         site.host(name).restart("pdns")
 
 
-def both_servers(old, part):
-    return re.sub(r'"dns-servers": \[.*?\]', part.strip(), old)
-
-
-@follows("SETUP 1.5")
-def test_kea_works_with_several_daemons(site):
-    keys, conf, key, part = map(site.take, guide.section("SETUP 1.5"))
-    site.follow("OPERATIONS 5.1")
-    second = site.host("kea-2")
-    site.do(keys)
-    site.do(conf, test_real_operations.with_address)
-    second.restart("ddns-mux")
-    site.do(key, lambda old, new: old.replace('"tsig-keys": [',
-                                              f'"tsig-keys": [ {new},'))
-    site.change(D2_CONF, lambda old: both_servers(old, part.text))
+@follows("CLIENTS 1.3", "CLIENTS 1.4")
+def test_dual_stack_host_gets_its_missing_name_back(empty_site):
+    site = empty_site
+    quick_start(site)
+    laptop = site.host("laptop")
     site.kea.stop("ddns-mux")
-    started = time.monotonic()
-    assert site.lease() == "ADD_SUCCEEDED"
-    assert time.monotonic() - started > 2.8
-    errors = [line for line in site.kea.log(D2).lines
-              if re.search("_(TIMEOUT|IO_ERROR) ", line)]
-    assert len(errors) == 6 and "127.0.0.1" in errors[0]
-    second.stop("ddns-mux")
+    try:
+        laptop.run("dhcpcd -4 --hostname=laptop eth0")
+        site.wait_log("DHCP_DDNS_ADD_FAILED")
+        site.kea.start("ddns-mux")
+        site.follow("CLIENTS 1.4", merged_into_kea)
+        site.wait_log("DHCP_DDNS_ADD_SUCCEEDED")
+
+        site.mark()
+        *steps, check = guide.section("CLIENTS 1.3")
+        for block in steps:
+            site.do(block, with_settings)
+        site.wait_log("DCTL_CONFIG_COMPLETE")
+        site.mark()
+        laptop.run("dhcpcd -6 --oneshot --hostname=laptop eth0")
+        site.wait_log("DHCP_DDNS_ADD_SUCCEEDED")
+        compare(site)
+        site.do(check)
+    finally:
+        laptop.run("dhcpcd -4 --release eth0")
 
 
 def without_timeout(old):
@@ -176,7 +166,7 @@ def without_timeout(old):
 
 
 def test_kea_default_timeout_is_as_documented(site):
-    """SETUP 1.4: three attempts of 0.1 s before Kea 2.3.4, of 0.5 s since."""
+    """CLIENTS 1.2: three attempts of 0.1 s before Kea 2.3.4, of 0.5 s since."""
     version = site.kea.run("kea-dhcp-ddns -v").strip()
     is_old = tuple(map(int, version.split(".")[:3])) < (2, 3, 4)
     site.change(D2_CONF, without_timeout)
@@ -209,60 +199,49 @@ def add_and_remove(site, host):
     wait_for([], [])
 
 
-def with_grants(old, part):
-    """Edits named.conf so that the new key has the old key's permissions."""
-    if part.startswith("include"):
-        return part + re.sub(r"(grant|key) ddns-mux-bind([^;]*);",
-                             r"\g<0> \1 bind-2027\2;", old)
+def with_entry(old, part):
+    """Replaces the permissions in each zone of BIND or Knot."""
+    if part.startswith("acl:"):
+        return re.sub(r"acl: .*\n", part, old)
+    if part.startswith("update-policy"):
+        return re.sub(r"(?s)update-policy.*?allow-transfer.*?\n", part, old)
     return with_part(old, part)
 
 
-@follows("SETUP 3.1", "SETUP 3.2", "SETUP 3.3", "SETUP 3.4",
-         "OPERATIONS 3.3")
+@follows("SERVERS 2.1", "SERVERS 2.2", "MAINTENANCE 3.3")
 def test_bind_guide_works(site):
     bind = site.host("bind")
     bind.start("named")
-    site.follow("SETUP 3.1")
-    site.follow("SETUP 3.2")
-    site.follow("SETUP 3.3", one_more_target)
+    site.follow("SERVERS 2.1", one_more_target)
     add_and_remove(site, bind)
     compare(site)
-    freeze, thaw = site.take(guide.section("SETUP 3.4")[0]).commands
-    site.command(freeze, "SETUP 3.4")
+    freeze, thaw = site.take(guide.section("SERVERS 2.2")[0]).commands
+    site.command(freeze, "SERVERS 2.2")
     one = dict(name="frozen.example.org.", address="192.0.2.91")
     assert site.lease(**one) == "ADD_SUCCEEDED"
-    site.command(thaw, "SETUP 3.4")
+    site.command(thaw, "SERVERS 2.2")
     wait_until(lambda: holds(bind, one["name"]) == ["192.0.2.91"], LIMIT,
                "BIND has what it missed")
-    site.follow("OPERATIONS 3.3", with_grants)
+    site.follow("MAINTENANCE 3.3", with_entry)
     add_and_remove(site, bind)
     compare(site)
     bind.stop("named")
 
 
-def with_entry(old, part):
-    if part.startswith("acl:"):
-        return re.sub(r"acl: .*\n", part, old)
-    return with_part(old, part)
-
-
-@follows("SETUP 4.1", "SETUP 4.2", "SETUP 4.3", "SETUP 4.4",
-         "OPERATIONS 3.4")
+@follows("SERVERS 3.1", "SERVERS 3.2", "MAINTENANCE 3.4")
 def test_knot_guide_works(site):
     knot = site.host("knot")
     knot.start("knot")
-    site.follow("SETUP 4.1", one_more_target)
-    site.follow("SETUP 4.2")
-    site.follow("SETUP 4.3")
+    site.follow("SERVERS 3.1", one_more_target)
     compare(site)
     add_and_remove(site, knot)
-    site.follow("OPERATIONS 3.4", with_entry)
+    site.follow("MAINTENANCE 3.4", with_entry)
     add_and_remove(site, knot)
     compare(site)
     site.change(MUX_CONF, lambda old: old.replace(
         'sync_edits_from = "pdns-1"', 'sync_edits_from = "knot"'))
     compare(site)
-    site.follow("SETUP 4.4")
+    site.follow("SERVERS 3.2")
     compare(site)
     assert holds(knot, "www.example.org.") == ["192.0.2.80"]
     knot.stop("knot")
@@ -290,14 +269,14 @@ def translated(value):
     return f'"{value}"'
 
 
-@follows("MIGRATION 1", "MIGRATION 2")
+@follows("INSTALL 5.1", "INSTALL 5.2")
 def test_migration_guide_works(site):
-    toml, ours = map(site.take, guide.section("MIGRATION 1"))
+    toml, ours = map(site.take, guide.section("INSTALL 5.1"))
     expected = translated(tomllib.loads(toml.text))[1:-1]
     assert "".join(ours.text.split()) == "".join(expected.split())
     site.kea.write(MUX_CONF, with_long_timeouts(
         MUX_CONF, with_keys(site, ours.text).replace(":5353", ":5454")))
-    new, switch = guide.section("MIGRATION 2")
+    new, switch = guide.section("INSTALL 5.2")
     site.do(new)
     site.edit(D2_CONF, lambda old: old.replace("5320", "5454"))
     site.mark()
@@ -326,43 +305,24 @@ def with_part(old, part):
     return old + part
 
 
-def are_counted(site):
-    """Returns whether the statistics list both keys. Workers report their
-    counters once per second."""
-    found = site.kea.run("ddns-muxctl stats")
-    return "key kea-ddns-key." in found and "key kea-2027." in found
-
-
-@follows("OPERATIONS 3.1", "OPERATIONS 3.2", "OPERATIONS 3.5")
+@follows("MAINTENANCE 3.1", "MAINTENANCE 3.2")
 def test_key_rotation_loses_no_update(own_site):
     site = own_site
     with Leases(site) as stream:
         site.wait_log("... update ... key=kea-ddns-key. ...")
-        for block in guide.section("OPERATIONS 3.1"):
+        for block in guide.section("MAINTENANCE 3.1"):
             site.mark()
             site.do(block, with_part)
             if "kill -HUP" in block.text:
                 site.wait_log("DCTL_CONFIG_COMPLETE")
-                wait_until(lambda: are_counted(site), LIMIT, "both keys")
-        for block in guide.section("OPERATIONS 3.2"):
+                site.wait_log("... update ... key=kea-2027. ...")
+        for block in guide.section("MAINTENANCE 3.2"):
             # SQLite's lock would make a concurrent update fail.
             is_writing = re.search("pdnsutil|powerdns", block.text)
             with stream.paused() if is_writing else contextlib.nullcontext():
                 site.do(block, with_part)
-        site.follow("OPERATIONS 3.5")
     assert_other_key_is_kept(site)
     compare(site)
-
-
-# Consistency
-
-
-@follows("CONSISTENCY 7")
-def test_direct_edit_is_copied(site):
-    site.change(MUX_CONF, without_edit_source)
-    compare(site)
-    site.follow("CONSISTENCY 7")
-    assert holds(site.host("pdns-1"), "printer.example.org.") == ["192.0.2.9"]
 
 
 # Monitoring
@@ -403,7 +363,7 @@ def assert_rules(site):
     groups = prometheus_api(site, "rules")["groups"]
     rules = {r["name"]: r["query"] for g in groups for r in g["rules"]}
     assert set(rules) == set(re.findall(r"- alert: (\w+)", RULES))
-    documented = guide.path("OPERATIONS").read_text()
+    documented = guide.path("MONITORING").read_text()
     assert set(rules) == set(re.findall(r"`(DdnsMux\w+)`", documented))
     for name, expression in rules.items():
         wait_until(lambda e=expression: not query(site, e) or not site.lease(),
@@ -417,8 +377,7 @@ def assert_panels(site):
                    LIMIT, expression)
 
 
-@follows("OPERATIONS 4.1", "OPERATIONS 4.2", "OPERATIONS 4.3",
-         "OPERATIONS 4.5")
+@follows("MONITORING 2", "MONITORING 4")
 @pytest.mark.extended
 def test_metrics_reach_prometheus(site):
     """Prometheus scrapes stats_file through the node exporter."""
@@ -426,14 +385,12 @@ def test_metrics_reach_prometheus(site):
     site.kea.write(f"{SHARED}/ddns-mux.rules.yml", RULES)
     site.kea.start("prometheus-node-exporter")
     assert site.lease() == "ADD_SUCCEEDED"
-    site.follow("OPERATIONS 4.1")
-    for block in guide.section("OPERATIONS 4.2"):
+    for block in guide.section("MONITORING 2"):
         if "scrape_interval" in block.text:
             block = site.take(block)._replace(
                 text=block.text.replace("15s", "1s"))
         site.do(block, with_part)
-    site.follow("OPERATIONS 4.3")
-    site.follow("OPERATIONS 4.5", with_part)
+    site.follow("MONITORING 4", with_part)
     assert site.lease() == "ADD_SUCCEEDED"
     wait_until(lambda: query(
         site, f'increase({SCRAPED}[1m])'), LIMIT, "two scrapes")

@@ -1,14 +1,14 @@
 # SPDX-License-Identifier: ISC
-"""Follows the procedures of doc/OPERATIONS.md. Key rotation and monitoring are
-in test_real_guides.py."""
+"""Follows the procedures for name servers, zones and pairs of hosts."""
 import re
 import subprocess
 
 import pytest
 
 import guide
-from guide_site import (EMPTY_ZONE, MUX_CONF, ZONES, Leases, bypass, compare,
-                        follows, holds, one_more_target, one_site, quick_start)
+from guide_site import (D2_CONF, EMPTY_ZONE, MUX_CONF, ZONES, Leases, bypass,
+                        compare, follows, holds, one_more_target, one_site,
+                        quick_start, with_settings)
 from guide_site import (fixture_base, fixture_empty_site,  # noqa: F401
                         fixture_site)
 from hosts import LIMIT
@@ -31,32 +31,26 @@ def holders(site, name, servers=SERVERS):
     return tuple(each for each in servers if holds(site.host(each), name))
 
 
-def with_settings(old, part):
-    """Replaces the lists that `part` defines, one on each line."""
-    for line in part.splitlines():
-        old = re.sub(rf"\b{line.split()[0]} = \[.*?\];", line, old)
-    return old
-
-
 # Name servers
 
 
 @one_site
-@follows("OPERATIONS 1.1")
+@follows("MAINTENANCE 1.1")
 def test_rolling_restart_loses_no_update(site):
     with Leases(site):
-        site.follow("OPERATIONS 1.1")
+        site.follow("MAINTENANCE 1.1")
     compare(site)
 
 
 @one_site
-@follows("OPERATIONS 1.2", "OPERATIONS 1.5")
+@follows("SERVERS 1.1", "MAINTENANCE 1.2", "MAINTENANCE 1.5")
 def test_server_is_added_and_removed(site):
     servers = (*SERVERS, "pdns-3")
     before = add(site, "before")
-    site.follow("OPERATIONS 1.2", one_more_target)
+    site.follow("SERVERS 1.1")
+    site.follow("MAINTENANCE 1.2", one_more_target)
     assert holders(site, before, servers) == servers
-    wait, reload = guide.section("OPERATIONS 1.5")
+    wait, reload = guide.section("MAINTENANCE 1.5")
     site.do(wait)
     site.kea.write(MUX_CONF, site.kept[MUX_CONF])
     site.do(reload)
@@ -65,20 +59,20 @@ def test_server_is_added_and_removed(site):
 
 
 @one_site
-@follows("OPERATIONS 1.3")
+@follows("MAINTENANCE 1.3")
 def test_replaced_server_is_filled(site):
     before = add(site, "refilled")
     site.discard("pdns-2")
     assert site.lease(name="meanwhile.example.org.") == "ADD_SUCCEEDED"
     site.mark()
     site.host("pdns-2", like="pdns-3")
-    for block in guide.section("OPERATIONS 1.2"):
+    for block in guide.section("SERVERS 1.1"):
         if "pdns-3" in block.hosts:
             site.do(block._replace(hosts=("pdns-2",)))
         for command in block.commands:
             if command.host == "pdns-3":
                 site.command(command._replace(host="pdns-2"), block.section)
-    site.follow("OPERATIONS 1.3")
+    site.follow("MAINTENANCE 1.3")
     site.wait_log("target pdns-2: new or empty")
     for name in (before, "meanwhile.example.org."):
         assert holders(site, name) == SERVERS
@@ -97,9 +91,9 @@ def restore(site, section):
 
 
 @one_site
-@follows("OPERATIONS 1.4")
+@follows("MAINTENANCE 1.4")
 def test_restored_server_gets_the_later_changes(site):
-    assert restore(site, "OPERATIONS 1.4") == {"added": SERVERS, "removed": ()}
+    assert restore(site, "MAINTENANCE 1.4") == {"added": SERVERS, "removed": ()}
 
 
 def transfer_from_first(site):
@@ -115,7 +109,7 @@ def transfer_from_first(site):
                    f"pdns-2 has transferred {zone}")
 
 
-@follows("OPERATIONS 1.6")
+@follows("MAINTENANCE 1.6")
 def test_secondary_is_converted(empty_site):
     """The secondary has the primary's marker, and lacks its latest record."""
     site = empty_site
@@ -136,7 +130,7 @@ def test_secondary_is_converted(empty_site):
     transfer_from_first(site)
     assert any("_ddns-mux" in line for line in records(second))
     bypass(site, 1, "late", "192.0.2.7")
-    site.follow("OPERATIONS 1.6")
+    site.follow("MAINTENANCE 1.6")
     bypass(site, 1, "later", "192.0.2.8")
     compare(site)
     for label in ("late", "later"):
@@ -165,29 +159,52 @@ def serial(site, zone="example.org"):
 
 
 @one_site
-@follows("OPERATIONS 2.1")
+@follows("EVERYDAY 3")
 def test_static_record_reaches_all_servers(site):
-    update, edit, log = guide.section("OPERATIONS 2.1")
-    site.do(update)
-    before = serial(site)
-    site.do(update)
-    assert serial(site) > before
-    compare(site)
-    assert stored(site, "mail.example.org") == SERVERS
-    delete, wait = site.take(edit).commands
+    edit, update = guide.section("EVERYDAY 3")
+    record, wait = site.take(edit).commands
     if "pdnsutil 4." not in site.host("pdns-1").run("pdnsutil --version"):
-        delete = delete._replace(
-            script=delete.script.replace("mail", "mail.example.org"))
-    for command in delete, wait:
+        record = record._replace(
+            script=record.script.replace("mail", "mail.example.org"))
+    for command in record, wait:
         site.command(command, edit.section)
-    site.do(log)
-    assert not stored(site, "mail.example.org")
+    assert stored(site, "192.0.2.25") == SERVERS
+    site.host("pdns-1").stop("pdns")
+    site.do(update)
+    site.restore()
+    assert stored(site, "192.0.2.26") == SERVERS
+    assert not stored(site, "192.0.2.25")
 
 
 @one_site
-@follows("OPERATIONS 2.2")
+@follows("EVERYDAY 4")
+def test_mass_deletion_is_reverted(site):
+    def send(server, key, verb):
+        site.kea.run(
+            f"(echo server {server}; echo zone example.org; seq -f 'update "
+            f"{verb} many%g.example.org 60 TXT many' 20; echo send) | "
+            f"nsupdate -v -k /etc/ddns-mux/{key}.key")
+    send("127.0.0.1 5320", "kea-ddns-key", "add")
+    compare(site)
+    send("192.0.2.1", "ddns-mux-pdns-1", "delete")
+    site.wait_log("conflict")
+    site.follow("EVERYDAY 4")
+    assert stored(site, "many20.") == SERVERS
+
+
+@one_site
+@follows("MAINTENANCE 1.7")
+def test_edit_source_is_moved(site):
+    site.follow("MAINTENANCE 1.7", with_settings)
+    bypass(site, 2, "second", "192.0.2.6")
+    compare(site)
+    assert stored(site, "second.example.org") == SERVERS
+
+
+@one_site
+@follows("MAINTENANCE 2.1")
 def test_rollback_undoes_the_later_changes(site):
-    assert restore(site, "OPERATIONS 2.2") == {"added": (), "removed": SERVERS}
+    assert restore(site, "MAINTENANCE 2.1") == {"added": (), "removed": SERVERS}
 
 
 def deploy_zone_files(site):
@@ -195,7 +212,7 @@ def deploy_zone_files(site):
     kept = EMPTY_ZONE + "kept A 198.51.100.31\n"
     old = kept + "moved A 198.51.100.32\ngone TXT bye\n"
     new = kept + "moved A 198.51.100.33\nnew TXT hello\n"
-    load, send = guide.section("OPERATIONS 2.7")
+    load, send = guide.section("MAINTENANCE 2.4")
     lease = add(site, "undisturbed")
     for previous, text in ((EMPTY_ZONE, old), (old, new)):
         site.host("pdns-1").write("/root/example.com.zone", text.replace(
@@ -214,16 +231,16 @@ def deploy_zone_files(site):
 
 
 @one_site
-@follows("OPERATIONS 2.3", "OPERATIONS 2.6", "OPERATIONS 2.7")
+@follows("EVERYDAY 5", "MAINTENANCE 2.3", "MAINTENANCE 2.4")
 def test_zone_is_added_deployed_and_signed(site):
     """Both servers' answers validate with the key of the first."""
     site.mark()
-    site.follow("OPERATIONS 2.3", with_settings)
+    site.follow("EVERYDAY 5", with_settings)
     site.wait_log("DCTL_CONFIG_COMPLETE")
     assert holders(site, add(site, "plain", zone="example.com")) == SERVERS
     deploy_zone_files(site)
-    site.follow("OPERATIONS 2.6")
-    site.follow("OPERATIONS 1.1")
+    site.follow("MAINTENANCE 2.3")
+    site.follow("MAINTENANCE 1.1")
     name = add(site, "signed", zone="example.com")
     *numbers, key = site.kea.run(
         "dig +short +nosplit @192.0.2.1 example.com DNSKEY").split()
@@ -236,26 +253,35 @@ def test_zone_is_added_deployed_and_signed(site):
 
 
 @one_site
-@follows("OPERATIONS 2.5")
-def test_disabling_sync_deletes_only_its_records(site):
+@follows("MAINTENANCE 5.1")
+def test_backing_out_deletes_only_the_bookkeeping_records(site):
     add(site, "stamped")
     before = records(site.host("pdns-1"))
     metadata = {line for line in before if "_ddns-mux" in line}
     assert {line.split()[3] for line in metadata} == {"TXT", "CNAME"}
-    site.follow("OPERATIONS 2.5", with_settings)
+    site.follow("MAINTENANCE 5.1", with_settings)
     for name in SERVERS:
         assert records(site.host(name)) == before - metadata
     assert site.lease() == "ADD_SUCCEEDED"
+    # The steps of section 5.2
+    site.change(D2_CONF, lambda old: old.replace(
+        '"127.0.0.1", "port": 5320', '"192.0.2.1", "port": 53').replace(
+        "kea-ddns-key", "ddns-mux-pdns-1").replace(
+        site.secret("kea-ddns-key.key"), site.secret("ddns-mux-pdns-1.key")))
+    site.kea.stop("ddns-mux")
+    one = dict(name="direct.example.org.", address="192.0.2.93")
+    assert site.lease(**one) == "ADD_SUCCEEDED"
+    assert site.lease("remove", **one) == "REMOVE_SUCCEEDED"
 
 
 @one_site
-@follows("OPERATIONS 2.4")
+@follows("MAINTENANCE 2.2")
 @pytest.mark.extended
 def test_sync_is_enabled_for_zones_that_differ(site):
-    site.follow("OPERATIONS 2.5", with_settings)
+    site.follow("MAINTENANCE 5.1", with_settings)
     for number, label in enumerate(("scanner", "plotter"), 1):
         bypass(site, number, label, f"192.0.2.{number + 6}")
-    site.follow("OPERATIONS 2.4", with_settings)
+    site.follow("MAINTENANCE 2.2", with_settings)
     for label in ("scanner", "plotter"):
         assert holders(site, f"{label}.example.org") == SERVERS
     assert any("_ddns-mux" in line for line in records(site.host("pdns-2")))
@@ -270,19 +296,19 @@ def wait_dhcp_log(site, block, *names):
             guide.pattern(block.text.strip()), LIMIT)
 
 
-@follows("OPERATIONS 5.1", "OPERATIONS 5.2", "OPERATIONS 5.3")
+@follows("HA 1.1", "HA 1.2", "HA 1.3")
 @pytest.mark.extended
 def test_standby_registers_a_client(empty_site):
     site = empty_site
     quick_start(site)
-    site.follow("OPERATIONS 5.1")
-    *steps, formed = map(site.take, guide.section("OPERATIONS 5.2"))
+    site.follow("HA 1.1")
+    *steps, formed = map(site.take, guide.section("HA 1.2"))
     for block in steps:
         site.do(block)
     assert len({site.secret("kea-ddns-key.key", host)
                 for host in ("kea", "kea-2")}) == 2
     wait_dhcp_log(site, formed, "kea", "kea-2")
-    stop, down, lease, start = map(site.take, guide.section("OPERATIONS 5.3"))
+    stop, down, lease, start = map(site.take, guide.section("HA 1.3"))
     site.do(stop)
     wait_dhcp_log(site, down, "kea-2")
     client, *checks = lease.commands
@@ -310,17 +336,17 @@ def wait_for_address(host):
                LIMIT, f"{host.name} has the address")
 
 
-@follows("OPERATIONS 6.1", "OPERATIONS 6.2", "OPERATIONS 6.3")
+@follows("HA 2.1", "HA 2.2", "HA 2.3")
 @pytest.mark.extended
 def test_address_moves_to_the_working_instance(empty_site):
     """One name server is down, which must not count as a failure."""
     site = empty_site
     quick_start(site)
-    site.follow("OPERATIONS 5.1")
-    site.follow("OPERATIONS 6.1", with_address)
+    site.follow("HA 1.1")
+    site.follow("HA 2.1", with_address)
     site.host("pdns-2").stop("pdns")
-    for section, holder in (("OPERATIONS 6.2", "kea"),
-                            ("OPERATIONS 6.3", "kea-2")):
+    for section, holder in (("HA 2.2", "kea"),
+                            ("HA 2.3", "kea-2")):
         *steps, check = guide.section(section)
         for block in steps:
             site.do(block)
@@ -333,10 +359,10 @@ def test_address_moves_to_the_working_instance(empty_site):
 
 
 @one_site
-@follows("OPERATIONS 7")
+@follows("MAINTENANCE 4")
 def test_upgrade_loses_no_update(site):
     with Leases(site):
-        site.follow("OPERATIONS 7")
+        site.follow("MAINTENANCE 4")
 
 
 # Prints the packets to or from an address in hexadecimal, until stdin ends.
@@ -372,11 +398,11 @@ def readable_labels(site, label):
 
 
 @one_site
-@follows("OPERATIONS 8")
+@follows("SECURITY 3")
 def test_tunnel_hides_zones_that_are_otherwise_readable(site):
     add(site, "static")
     assert readable_labels(site, "public") == {"static", "public"}
-    site.follow("OPERATIONS 8", lambda old, part: old.replace(
+    site.follow("SECURITY 3", lambda old, part: old.replace(
         'address = "192.0.2.1";', part))
     assert not readable_labels(site, "private")
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: ISC
-"""Statements of doc/SECURITY.md that have no other test: tests/lint/claims."""
+"""Statements of doc/design/THREATS.md that have no other test: tests/lint/claims."""
 import socket
 import time
 

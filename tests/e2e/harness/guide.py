@@ -16,8 +16,8 @@ from typing import NamedTuple
 
 from mux import ROOT
 
-NAMES = ("README", "INSTALL", "SETUP", "MIGRATION", "OPERATIONS",
-         "TROUBLESHOOTING", "CONSISTENCY")
+NAMES = ("README", "EVERYDAY", "MAINTENANCE", "HA", "MONITORING", "SERVERS",
+         "CLIENTS", "FAQ", "SECURITY", "INSTALL")
 PROMPT = re.compile(r"([a-z][\w-]*)# (.*)")
 HEADING = re.compile(r"(?:#+ )?(\d+(?:\.\d+)?)\. \S")
 FILE = re.compile(r"\b[Oo]n ([\w-]+)(?: and ([\w-]+))?, (in )?(/\S+):$")
@@ -34,7 +34,7 @@ class Command(NamedTuple):
 
 class Block(NamedTuple):
     kind: str
-    section: str  # "SETUP 1.2"
+    section: str  # "CLIENTS 1.1"
     text: str
     hosts: tuple = ()
     path: str = ""
@@ -115,15 +115,15 @@ GUIDES = {name: read(name) for name in NAMES}
 
 
 def section(name):
-    """Returns the blocks of a section, such as "SETUP 1.2"."""
+    """Returns the blocks of a section, such as "CLIENTS 1.1"."""
     found = [b for b in GUIDES[name.split()[0]] if b.section == name]
     assert found, f"there is no {name}"
     return found
 
 
 def faster_deletions(backend):
-    """Returns the SQL statements and the PowerDNS setting of SETUP 2.8."""
-    texts = [b.text for b in section("SETUP 2.8")]
+    """Returns the SQL statements and the PowerDNS setting of SERVERS 1.4."""
+    texts = [b.text for b in section("SERVERS 1.4")]
     at = next(i for i, text in enumerate(texts)
               if text.startswith(f"g{backend}-"))
     return re.search("(?s)(CREATE|ALTER) .*;", texts[at - 1])[0], texts[at]

@@ -48,7 +48,8 @@ BEFORE = {
     "pdns-3": "rm -f /etc/powerdns/pdns.d/* /var/lib/powerdns/*",
     "web": "true",
     "laptop": """ip addr flush dev eth0
-                 printf '%s\\n' nodelay noarp noipv4ll >>/etc/dhcpcd.conf""",
+                 printf '%s\\n' nodelay noarp noipv4ll noipv6rs ia_na \
+                     >>/etc/dhcpcd.conf""",
     "bind": "chown -R bind:bind /var/lib/bind",
     "knot": "chown -R knot:knot /var/lib/knot",
 }
@@ -61,14 +62,10 @@ ZONE_DIR = {"bind": "/var/lib/bind", "knot": "/var/lib/knot"}
 
 # Commands that are expected to exit with a non-zero status.
 FAILURES = {
-    ("CONSISTENCY 7", "ddns-muxctl compare example.org"),
-    ("CONSISTENCY 7", "ddns-muxctl sync example.org --from pdns-2 --dry-run"),
-    ("OPERATIONS 1.6", "ddns-muxctl probe pdns-2 2.0.192.in-addr.arpa"),
-    ("OPERATIONS 2.4", "ddns-muxctl compare example.org"),
-    ("TROUBLESHOOTING 1", "ddns-muxctl status"),
-    ("TROUBLESHOOTING 6", "ddns-muxctl status"),
-    ("TROUBLESHOOTING 7", "ddns-muxctl probe pdns-2 example.org"),
-    ("TROUBLESHOOTING 8", "ddns-muxctl probe pdns-2 example.org"),
+    ("EVERYDAY 2", "ddns-muxctl lookup printer.example.org"),
+    ("EVERYDAY 4", "ddns-muxctl compare example.org"),
+    ("MAINTENANCE 1.6", "ddns-muxctl probe pdns-2 2.0.192.in-addr.arpa"),
+    ("MAINTENANCE 2.2", "ddns-muxctl compare example.org"),
 }
 
 # Keeps users of fixture_base in one process, because set-up is slow.
@@ -96,7 +93,7 @@ def follows(*sections):
 
 def with_long_timeouts(path, text):
     """Raises the documented timeouts, because all servers share one busy host.
-    doc/SETUP.md 0 gives these values.  Preserves line numbers."""
+    Preserves line numbers."""
     if path == MUX_CONF:
         return "client_deadline_ms = 1800; " + text
     return text.replace('timeout": 500', 'timeout": 2250')
@@ -357,7 +354,7 @@ def quick_start(site):
         site.follow(f"README {step}", merged_into_kea)
 
 
-BASE = ("README 1", "README 2", "README 3", "SETUP 1.2")
+BASE = ("README 1", "README 2", "README 3", "CLIENTS 1.1")
 
 
 @contextlib.contextmanager
@@ -390,8 +387,12 @@ def bypass(site, number, label, address):
         f"send | nsupdate -v -k /etc/ddns-mux/ddns-mux-pdns-{number}.key")
 
 
-def without_edit_source(old):
-    return re.sub("sync_edits_from.*", "", old)
+def with_settings(old, part):
+    """Replaces each setting that `part` defines, or else adds it."""
+    for setting, name in re.findall(r"(?s)((\w+) = .*?;)", part):
+        old, count = re.subn(rf"(?s)\b{name} = .*?;", setting, old)
+        old += "" if count else setting + "\n"
+    return old
 
 
 class Leases:

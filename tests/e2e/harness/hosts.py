@@ -65,6 +65,8 @@ SERVICES = {
         "$ grep -q :CF09 /proc/net/udp", **KEA),  # 53001
     "kea-dhcp4-server": Service(
         "kea-dhcp4 -c /etc/kea/kea-dhcp4.conf", "DHCP4_STARTED", **KEA),
+    "kea-dhcp6-server": Service(
+        "kea-dhcp6 -c /etc/kea/kea-dhcp6.conf", "DHCP6_STARTED", **KEA),
     "keepalived": Service("keepalived --dont-fork --log-console",
                           "Startup complete"),
     "knot": Service("knotd", "$ knotc status", "knot",

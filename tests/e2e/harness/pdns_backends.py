@@ -139,7 +139,7 @@ class PostgreSQL(SqlServer):
         self.sql(f"{allow} true")
 
     def powerdns_settings(self, database):
-        """Prepared statements are off, as doc/SETUP.md 2.7 advises."""
+        """Prepared statements are off, as doc/SERVERS.md 1.3 advises."""
         return f"""\
 launch=gpgsql
 gpgsql-host={self.dir}
@@ -225,7 +225,7 @@ class ProvisionedPowerDNS(servers.PowerDNS):
 
 class SqlPowerDNS(ProvisionedPowerDNS):
     """Has a database of its own in a running SqlServer. If tuned, it has the
-    index and the query of doc/SETUP.md 2.8."""
+    index and the query of doc/SERVERS.md 1.4."""
 
     def __init__(self, dbms, *args, is_tuned=False, **kwargs):
         super().__init__(*args, **kwargs)

@@ -88,7 +88,7 @@ class PowerDNS(servers.PowerDNS):
 
 
 class TunedPowerDNS(PowerDNS):
-    """With the index and the query of doc/SETUP.md 2.8."""
+    """With the index and the query of doc/SERVERS.md 1.4."""
 
     INDEX, QUERY = guide.faster_deletions("sqlite3")
     TEMPLATE = PowerDNS.TEMPLATE + QUERY
@@ -167,7 +167,7 @@ class SignedBind(servers.Bind):
 class InlineBind(SignedBind):
     """Serves a signed copy, which follows the updated zone with a delay."""
 
-    ZONE = SignedBind.ZONE.replace(  # as doc/SETUP.md 3.4 advises
+    ZONE = SignedBind.ZONE.replace(  # as doc/SERVERS.md 2.3 advises
         "inline-signing no;",
         "inline-signing yes; sig-signing-signatures 100000;")
 
@@ -260,7 +260,7 @@ def eventually(observe, expected):
         pause = min(2 * pause, 0.3)
 
 
-# What ddns-mux writes into zones (doc/CONSISTENCY.md), as lines of a zone file
+# What ddns-mux writes into zones (doc/design/SYNC.md), as lines of a zone file
 
 
 def version(age_s):

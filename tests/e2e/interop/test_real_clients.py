@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: ISC
-"""Real UPDATE clients, configured as in doc/SETUP.md 5. ddns-mux forwards to
+"""Real UPDATE clients, configured as in doc/CLIENTS.md 3. ddns-mux forwards to
 two PowerDNS servers; tests run with both up and with one down."""
 import contextlib
 import json
@@ -37,8 +37,8 @@ needs_dhcpd = pytest.mark.skipif(
     not shutil.which("dhcpd", path="/usr/sbin:/usr/local/sbin"),
     reason="no ISC DHCP: Debian has none after release 13")
 KEY = random_key("acme.")
-GUIDE = [block for block in guide.read("SETUP")
-         if block.section.startswith("SETUP 5.")]
+GUIDE = [block for block in guide.read("CLIENTS")
+         if block.section.startswith("CLIENTS 3.")]
 ZONE = FORWARD.rstrip(".")
 
 
@@ -121,7 +121,7 @@ def test_documented_configuration_is_valid(tmp_path):
         write_secret(tmp_path / f"{name}.key", subprocess.run(
             [CTL, "genkey", name], capture_output=True, text=True,
             check=True).stdout)
-    windows, = (b.text for b in GUIDE if b.section == "SETUP 5.9")
+    windows = '{ name = "dc-1"; address = "192.0.2.53"; unsigned = true; }'
     conf = write_secret(tmp_path / "conf", f"{part.text} targets = ({windows});")
     done = run("-nv", "-f", str(conf))
     warning, = done.stderr.splitlines()
@@ -133,7 +133,7 @@ def test_nsupdate_discovers_the_zone(env, tmp_path, option):
     """Without a "zone" command, nsupdate queries the name's SOA."""
     write_secret(tmp_path / "acme.key", Bind.KEY.format(**key_text(KEY)))
     name = f"nsupdate{len(option)}.{ZONE}"
-    env.follow("SETUP 5.2", tmp_path, ("nsupdate", "nsupdate" + option),
+    env.follow("CLIENTS 3.2", tmp_path, ("nsupdate", "nsupdate" + option),
                ("test.example.org", name))
     env.wait_record(name, "A", "192.0.2.99")
 
@@ -214,7 +214,7 @@ def test_dhcpd_adds_and_removes_a_lease(env, tmp_path, stack):
     here = SimpleNamespace(pid=str(os.getpid()))
     laptop = stack.enter_context(DhcpClient(here, "laptop", "192.0.2.77"))
     stack.callback(sh, "ip link del h77")  # the kernel would do it too late
-    text, = (b.text for b in GUIDE if b.section == "SETUP 5.7")
+    text, = (b.text for b in GUIDE if b.section == "CLIENTS 3.7")
     dhcpd = stack.enter_context(Dhcpd(tmp_path / "dhcpd", env.adapt(text)))
     laptop.lease("laptop")
     env.wait_record(f"laptop.{ZONE}", "A", "192.0.2.77")
@@ -276,7 +276,7 @@ def test_certbot_obtains_a_certificate(env, authority, tmp_path):
     file, = (b for b in GUIDE if b.path == "/etc/rfc2136.ini")
     write_secret(tmp_path / "rfc2136.ini", env.adapt(file.text))
     output = env.follow(
-        "SETUP 5.4", tmp_path, ("/etc/rfc2136.ini", "rfc2136.ini"),
+        "CLIENTS 3.4", tmp_path, ("/etc/rfc2136.ini", "rfc2136.ini"),
         ("certonly", "certonly --non-interactive --agree-tos "
          "--register-unsafely-without-email --no-verify-ssl "
          f"--server {authority.url} --config-dir etc --work-dir work "
@@ -289,7 +289,7 @@ def test_certbot_obtains_a_certificate(env, authority, tmp_path):
 def test_lego_obtains_a_certificate(env, authority, tmp_path):
     """The propagation check is off: the zone's NS names do not resolve here."""
     output = env.follow(
-        "SETUP 5.5", tmp_path,
+        "CLIENTS 3.5", tmp_path,
         ("--accept-tos", f"--accept-tos --server {authority.url} "
          "--path lego --dns.disable-cp"),
         LEGO_CA_CERTIFICATES=str(authority.dir / "cert.pem"))
@@ -334,7 +334,7 @@ class Traefik(Server):
 @pytest.mark.extended
 def test_traefik_obtains_a_certificate(env, authority, tmp_path, stack):
     """Traefik uses the same environment variables as lego."""
-    lego, = (c.script for b in GUIDE if b.section == "SETUP 5.5"
+    lego, = (c.script for b in GUIDE if b.section == "CLIENTS 3.5"
              for c in b.commands)
     stack.enter_context(Traefik(
         tmp_path / "traefik", authority, f"{HOST}:{env.port}",
@@ -381,7 +381,7 @@ def test_large_zone_is_transferred(tmp_path, start, kind):
 @pytest.mark.extended
 def test_dnsdist_health_check_passes(env, tmp_path, stack):
     """The health check is an unsigned query for the zone's A records."""
-    text, = (b.text for b in GUIDE if b.section == "SETUP 5.8")
+    text, = (b.text for b in GUIDE if b.section == "CLIENTS 3.8")
     front = stack.enter_context(Dnsdist(
         tmp_path, env.adapt(text).replace(HOST, f"{HOST}:{env.port}")))
     marked = wait_until(lambda: re.search(
@@ -393,8 +393,8 @@ def test_dnsdist_health_check_passes(env, tmp_path, stack):
 
 
 def text_of(word):
-    """Returns the block of SETUP 5.6 that contains the word."""
-    text, = (b.text for b in GUIDE if b.section == "SETUP 5.6"
+    """Returns the block of CLIENTS 3.6 that contains the word."""
+    text, = (b.text for b in GUIDE if b.section == "CLIENTS 3.6"
              and word in b.text)
     return text
 

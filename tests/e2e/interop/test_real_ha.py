@@ -84,8 +84,8 @@ def d2_settings():
 
 
 def dhcp_configuration(name):
-    """Returns kea-dhcp4.conf of doc/OPERATIONS.md 5.2, for the named host."""
-    text, = (block.text for block in guide.section("OPERATIONS 5.2")
+    """Returns kea-dhcp4.conf of doc/HA.md 1.2, for the named host."""
+    text, = (block.text for block in guide.section("HA 1.2")
              if block.kind == guide.WHOLE)
     return with_local_hooks(text).replace('"this-server-name": "kea"',
                                           f'"this-server-name": "{name}"')

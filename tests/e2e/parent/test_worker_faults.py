@@ -167,7 +167,7 @@ def test_stderr_of_a_worker_goes_through_the_parent(start, targets, shim):
     assert not daemon.log.find("killed")
 
 
-# doc/SECURITY.md 1: a burst, and then so many bytes per second.
+# doc/design/THREATS.md 1: a burst, and then so many bytes per second.
 LOG_BURST, LOG_RATE = 64_000_000, 1_000_000
 
 

@@ -166,7 +166,7 @@ def test_record_that_exceeds_a_column_affects_only_its_name(rig, kind):
     rig.verify(daemon)
 
 
-# The indexes and queries of doc/SETUP.md 2.8
+# The indexes and queries of doc/SERVERS.md 1.4
 
 
 # By denial of existence: the arguments of "pdnsutil set-nsec3".

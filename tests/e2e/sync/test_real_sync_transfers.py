@@ -100,7 +100,7 @@ def test_alias_that_cannot_be_expanded_is_diagnosed(rig):
 
 @pytest.mark.extended
 def test_expanded_alias_is_copied_as_an_address(rig):
-    """doc/SETUP.md 2.6: the transfer does not show that it was an ALIAS."""
+    """doc/SERVERS.md 1.5: the transfer does not show that it was an ALIAS."""
     daemon, source, empty = rig.start("pdns", "pdns")
     insert(source, "ALIAS", "bench." + CHILD.rstrip("."))
     with daemon.without(source, empty):
@@ -112,7 +112,7 @@ def test_expanded_alias_is_copied_as_an_address(rig):
 
 @pytest.mark.extended
 def test_300000_leases_with_stamps_fill_an_empty_server(rig):
-    """doc/CONSISTENCY.md 3 names this size. Its audit lines exceed what a
+    """doc/design/SYNC.md 3 names this size. Its audit lines exceed what a
     worker may log at once."""
     count = 300_000
     daemon, source, empty = rig.start("knot", "bind", records="",

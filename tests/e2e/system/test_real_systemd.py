@@ -152,10 +152,10 @@ def test_control_group_has_read_only_access(host, targets):
     assert re.search(r"^CapPrm:\t0+$", status, re.M)
 
 
-@pytest.mark.parametrize("document", ["OPERATIONS.md", "ddns-mux.conf.5"])
+@pytest.mark.parametrize("document", ["MONITORING.md", "ddns-mux.conf.5"])
 @pytest.mark.parametrize("setting", ["stats_file", "status_page"])
 def test_documented_output_file_is_readable(host, targets, setting, document):
-    """As in doc/OPERATIONS.md 4, the file is added while the daemon runs."""
+    """As in doc/MONITORING.md, the file is added while the daemon runs."""
     text = (mux.ROOT / "doc" / document).read_text().replace(r"\(dq", '"')
     path = re.search(rf'{setting} = "(.+)";', text)[1]
     one = targets("one")

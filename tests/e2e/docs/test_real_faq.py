@@ -1,0 +1,158 @@
+# SPDX-License-Identifier: ISC
+"""doc/FAQ.md: its commands work, and each fault causes the messages that it
+explains."""
+import base64
+import glob
+import pathlib
+import re
+import secrets
+
+import pytest
+
+import guide
+import mux
+from guide_site import (D2, D2_CONF, MUX_CONF, bypass, follows, holds, one_site,
+                        with_settings)
+from guide_site import fixture_base, fixture_site  # noqa: F401
+
+pytestmark = one_site
+
+# The messages that begin the entries of each list
+OURS, KEAS = (
+    [message for entry in re.findall(r"(?m)^\* (`[^:]*):", text)
+     for message in re.findall("`(.*?)`", " ".join(entry.split()))]
+    for text in guide.path("FAQ").read_text().split("\n## ")[2:])
+
+
+def expect(site, *messages):
+    for message in messages:
+        assert message in OURS + KEAS
+        site.wait_log(message)
+
+
+def test_messages_exist_and_are_in_order():
+    program = pathlib.Path(mux.BINARY).read_bytes()
+    missing = [message for message in OURS if message.encode() not in program]
+    assert missing == ["Address already in use"]  # from the C library
+    for messages in OURS, KEAS:
+        assert messages == sorted(messages, key=str.lower)
+
+
+@follows("FAQ 1", "EVERYDAY 2")
+def test_commands_work(site):
+    bypass(site, 1, "printer", "192.0.2.9")
+    site.kea.run("ddns-muxctl wait --timeout 50")
+    site.mark()
+    assert site.lease(name="printer.example.org.") == "ADD_FAILED"
+    expect(site, "FORWARD_REPLACE_REJECTED", "not registered")
+    site.kea.run("until ddns-muxctl | grep -q printer; do :; done")
+    site.follow("EVERYDAY 2")
+    site.follow("FAQ 1")
+
+
+def wrong_secret(name):
+    """Returns an edit that gives the named key a random secret."""
+    secret = base64.b64encode(secrets.token_bytes(32)).decode()
+    return lambda old: old.replace(f'key_file = "{name}.key"',
+                                   f'key = "{secret}"')
+
+
+def setting(text):
+    return lambda old: with_settings(old, text)
+
+
+def without_targets(old):
+    return re.sub(r'name = "pdns-\d";', r'\g<0> zones = "example.net";',
+                  re.sub("sync_.*", "", old))
+
+
+CORRUPT, REJECTED = "FORWARD_ADD_RESP_CORRUPT", "FORWARD_ADD_REJECTED"
+MISTAKES = {
+    "BADSIG": (MUX_CONF, wrong_secret("kea-ddns-key"), CORRUPT),
+    "BADKEY": (D2_CONF, lambda old: old.replace("SHA256", "SHA512"), CORRUPT),
+    "source not allowed for this key":
+        (MUX_CONF, setting('sources = "192.0.2.0/24";'), CORRUPT),
+    "zone not allowed for this key":
+        (MUX_CONF, setting('zones = "example.net";'), REJECTED),
+    "no target for this zone": (MUX_CONF, without_targets, REJECTED),
+}
+
+
+@pytest.mark.parametrize("message", MISTAKES)
+def test_mistake_in_the_configuration(site, message):
+    path, change, of_kea = MISTAKES[message]
+    site.change(path, change)
+    assert site.lease() == "ADD_FAILED"
+    expect(site, message, of_kea)
+
+
+def test_wrong_clock(site):
+    library, = glob.glob("/usr/lib/*/faketime/libfaketime.so.1")
+    site.kea.restart(D2, LD_PRELOAD=library, FAKETIME="-1000s",
+                     FAKETIME_DONT_FAKE_MONOTONIC="1")
+    site.mark()
+    assert site.lease() == "ADD_FAILED"
+    expect(site, "BADTIME", REJECTED)
+    site.kea.restart(D2)
+
+
+def test_name_outside_the_zones(site):
+    assert site.lease(name="host.example.net.") in KEAS
+
+
+def test_too_few_servers(site):
+    first, second = site.host("pdns-1"), site.host("pdns-2")
+    one = dict(name="watch.example.org.", address="192.0.2.84")
+    site.mark()
+    second.stop("pdns")
+    assert site.lease(**one) == "ADD_SUCCEEDED"
+    first.stop("pdns")
+    assert site.lease() == "ADD_FAILED"
+    assert site.kea.log(D2).find(r"DHCP_DDNS_(FORWARD_ADD_\w+) .* port:5320",
+                                 site.marks[D2])[1] in KEAS
+
+    site.kea.run("ddns-muxctl reload")  # which discards the hint
+    second.start("pdns")
+    site.wait_log("target pdns-2: up again")
+    assert site.lease(client="thief", **one) == "ADD_FAILED"
+    expect(site, "too few reachable targets have the current version")
+    assert site.lease() == "ADD_SUCCEEDED"
+
+    site.change(MUX_CONF, setting('require_confirmation = "all";'))
+    assert site.lease() == "ADD_FAILED"
+    expect(site, "update not forwarded")
+    site.restore()
+    assert holds(second, one["name"]) == ["192.0.2.84"]
+
+
+def test_server_rejects_the_key(site):
+    site.change(MUX_CONF, wrong_secret("ddns-mux-pdns-2"))
+    site.marks = {}  # the first error is logged at start-up
+    assert site.lease() == "ADD_SUCCEEDED"
+    expect(site, "unsigned response")
+
+
+def test_server_refuses_updates(site):
+    allow = "pdnsutil set-meta example.org TSIG-ALLOW-DNSUPDATE other-key"
+    site.host("pdns-2").run(allow)
+    site.mark()
+    assert site.lease() == "ADD_SUCCEEDED"
+    expect(site, "update refused")
+    site.host("pdns-2").run(allow + " ddns-mux-pdns-2")
+    site.wait_log("zone example.org.: target pdns-2: in sync")
+
+
+LONG = ".".join(["x" * 60] * 3) + "." + "y" * 57 + ".example.org."
+
+
+def test_very_long_name(site):
+    """With the longest MAC, and in an IPv6 reverse zone."""
+    key = "/etc/ddns-mux/kea-ddns-key.key"
+    site.kea.run(f"sed -i s/hmac-sha256/hmac-sha512/ {key}")
+    site.change(MUX_CONF, lambda old: old.replace(
+        "sources", 'algorithm = "hmac-sha512"; sources'))
+    site.change(D2_CONF, lambda old: old.replace("SHA256", "SHA512").replace(
+        "2.0.192.in-addr.arpa.", "8.b.d.0.1.0.0.2.ip6.arpa."))
+    assert site.lease(name=LONG, address="2001:db8::1") == "ADD_FAILED"
+    expect(site, "update truncated by the client")
+    site.kea.run(f"sed -i s/hmac-sha512/hmac-sha256/ {key}")
