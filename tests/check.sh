@@ -515,6 +515,16 @@ install_all()
 	PATH=$PATH:$conda/bin
 }
 
+# The guides are tested on hosts that consist of namespaces.
+require_namespaces()
+{
+	unshare --mount --net --uts true 2>/dev/null || {
+		info "cannot create namespaces: run this as root, and not in" \
+		    "a plain chroot" >&2
+		exit 1
+	}
+}
+
 mkdir -p "$logs"
 lines=
 case ${1-} in
@@ -542,10 +552,12 @@ case ${1-} in
 	exit
 	;;
 --all)
+	require_namespaces
 	install_all
 	lines=$all_lines
 	;;
 "")
+	require_namespaces
 	sh tests/install.sh build demo test
 	lines=$main_lines
 	;;
