@@ -6,7 +6,7 @@
 #
 # Builds from the checkout and from the tarball must be identical. Also checks
 # lintian, hardening, libraries, files, versions, the unit's security score,
-# the init script (relocated to outdir), and the upgrade from 0.2.0.
+# the init script (relocated to outdir), and the upgrade from 0.3.0.
 
 set -eu
 
@@ -15,7 +15,7 @@ mkdir -p "$2"
 out=$(cd "$2" && pwd)
 top=$(cd "$(dirname "$0")/.." && pwd)
 failed=0
-previous_release=23931fb80c368c258d17184f793ecb79fe4f2950 # 0.2.0
+previous_release=0d4400b4d86048c22ebd74a11e7a7165d9f82f35 # 0.3.0
 
 error()
 {
@@ -246,7 +246,7 @@ check_upgrade()
 		return
 	fi
 	if ! git -C "$top" cat-file -e "$previous_release" 2>/dev/null; then
-		skip_upgrade "0.2.0 is not in the git history"
+		skip_upgrade "0.3.0 is not in the git history"
 		return
 	fi
 	mkdir -p "$out/previous/source"
@@ -259,7 +259,7 @@ check_upgrade()
 	    DDNS_MUX=$out/current/usr/sbin/ddns-mux \
 	    /usr/bin/python3 -I -B -m pytest -q -n 2 \
 	    "$top/tests/e2e/system/package_upgrade.py" ||
-	    error "the upgrade from 0.2.0 fails"
+	    error "the upgrade from 0.3.0 fails"
 }
 
 rm -rf "${out:?}"/*

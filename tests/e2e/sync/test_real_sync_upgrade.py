@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: ISC
-"""Zones that version 0.3.0 has written to. Its versions are odd or even at
-random, whereas an odd version now marks an edit."""
+"""Zones that version 0.3.0 has written to. Its edits have no recognisable
+version, and the low bits of its other versions are random."""
 import itertools
 import os
 import subprocess

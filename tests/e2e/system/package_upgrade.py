@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: ISC
-"""The upgrade of the Debian package from 0.2.0, with a synced zone under load.
+"""The upgrade of the Debian package from 0.3.0, with a synced zone under load.
 
 tests/package.sh builds both packages, and runs this file as root, with their
 paths in OLD_DEB and NEW_DEB, and the new package's daemon in DDNS_MUX."""
@@ -84,7 +84,7 @@ class Load:
 
 
 class Service:
-    """The package of 0.2.0 in a container, serving the rig's targets."""
+    """The package of 0.3.0 in a container, serving the rig's targets."""
 
     def __init__(self, rig, has_systemd=True):
         targets = [rig.add(kind) for kind in KINDS]
@@ -102,7 +102,7 @@ class Service:
             keys=[CLIENT_KEY], listen_udp=f"{HOST}:{PORT}",
             require_confirmation="available", sync_zones=[FORWARD])
         self.run("invoke-rc.d", "ddns-mux", "start")
-        assert self.version() == "0.2.0"
+        assert self.version() == "0.3.0"
         self.wait()
 
     def install(self, variable):
@@ -113,7 +113,7 @@ class Service:
     def upgrade(self):
         output = self.install("NEW_DEB")
         assert "warning" not in output and "not started" not in output, output
-        assert self.version() == mux.run("-V").stdout.split()[1] != "0.2.0"
+        assert self.version() == mux.run("-V").stdout.split()[1] != "0.3.0"
 
     def status(self):
         return json.loads(
@@ -126,30 +126,12 @@ class Service:
     def wait(self):
         self.run("ddns-muxctl", "wait", "--timeout", "55")
 
-    def obsolete_files(self):
-        """Those of the daily comparison and of the replay cache."""
-        return self.run(
-            "find", "/etc", "/lib/systemd/system", "/var/lib/systemd",
-            "/var/lib/ddns-mux", "-name", "*ddns-mux-compare*", "-o", "-path",
-            "/etc/cron*/ddns-mux*", "-o", "-name", "replays*").split()
 
-    def timers(self):
-        return self.run("systemctl", "list-units", "--all", "--no-legend",
-                        "--type=timer")
-
-
-@pytest.mark.parametrize("init", ["systemd", "script", "edited-script"])
+@pytest.mark.parametrize("init", ["systemd", "script"])
 def test_no_acknowledged_update_is_lost(rig, init):
     """One target is down, so the new daemon must deliver what the old one has
-    acknowledged. dpkg keeps an edited init script, which uses "ddns-mux -t"."""
-    has_systemd = init == "systemd"
-    service = Service(rig, has_systemd)
-    if init == "edited-script":
-        service.run("sed", "-i", "$a# edited", "/etc/init.d/ddns-mux")
-    assert {"/etc/cron.daily/ddns-mux", "/var/lib/ddns-mux/replays",
-            "/etc/systemd/system/timers.target.wants/ddns-mux-compare.timer"
-            } <= set(service.obsolete_files())
-    assert not has_systemd or "ddns-mux" in service.timers()
+    acknowledged."""
+    service = Service(rig, init == "systemd")
     with Load(rig.control, [PORT]) as load:
         load.proceed()
         with rig.servers[0].stopped():
@@ -158,8 +140,6 @@ def test_no_acknowledged_update_is_lost(rig, init):
             load.proceed()
         load.proceed()
     rig.converge(service)
-    assert not has_systemd or "ddns-mux" not in service.timers()
-    assert not service.obsolete_files()
 
 
 def test_disabled_target_stays_disabled(rig):
@@ -184,19 +164,3 @@ def test_pair_is_upgraded_one_at_a_time(rig):
         service.upgrade()
         load.proceed()
     rig.converge(service, upgraded)
-
-
-def test_edit_source_must_wait_for_both_of_a_pair(rig):
-    """As doc/NEWS says, including the way back."""
-    service = Service(rig)
-    source = rig.servers[0]
-    upgraded = rig.daemon(sync_edits_from=source.name)
-    upgraded.wait()
-    with Load(rig.control, [PORT, upgraded.udp[1]]) as load:
-        wait_for(lambda: "marker is malformed" in str(service.status()),
-                 "0.2.0 accepts the marker of the edit source")
-        load.proceed()
-    rig.verify(upgraded)
-    del upgraded.settings["sync_edits_from"]
-    upgraded.reload()
-    rig.verify(upgraded, service)
