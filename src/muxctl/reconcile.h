@@ -5,7 +5,7 @@
  * In a synced zone, each RRset that differs gets a new version, on the source
  * first, so concurrent repairs copy the same data. A target's marker is
  * replaced last if it is invalid or of another lineage: until then, no daemon
- * uses that target as a source. doc/design/SYNC.md 5 defines marker and
+ * uses that target as a source. doc/design/SYNC.md 1 defines marker and
  * lineage.
  * Threads: one.
  */

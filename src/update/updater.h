@@ -9,7 +9,7 @@
  * In a synced zone a failed guard leads from WRITING back to READING, and
  * READING alternates with DELAYED while a pass repairs the names.
  * An error leads from any state to DECIDED. A plain zone is one that is not in
- * sync_zones. doc/design/SYNC.md 4 defines guard, pass, marker and stamp.
+ * sync_zones. doc/design/SYNC.md 1 defines guard, pass, marker and stamp.
  *
  * Ownership: the worker. Threads: its main thread.
  */

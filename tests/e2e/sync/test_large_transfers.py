@@ -13,7 +13,7 @@ from client import TIMEOUT_S
 from daemon_util import memory_kb, wait_for
 from wire import AXFR, ZONE, message, question, rr, sign
 
-# doc/design/SYNC.md 3: 256 MiB of differences and 64 MiB of digests per target.
+# doc/design/SYNC.md 9: 256 MiB of differences and 64 MiB of digests per target.
 LIMIT_KB = (256 + 64) << 10
 RP = 17
 PER_MESSAGE = 2000

@@ -112,7 +112,7 @@ def test_expanded_alias_is_copied_as_an_address(rig):
 
 @pytest.mark.extended
 def test_300000_leases_with_stamps_fill_an_empty_server(rig):
-    """doc/design/SYNC.md 3 names this size. Its audit lines exceed what a
+    """doc/design/SYNC.md 9 names this size. Its audit lines exceed what a
     worker may log at once."""
     count = 300_000
     daemon, source, empty = rig.start("knot", "bind", records="",
