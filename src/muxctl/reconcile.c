@@ -268,8 +268,9 @@ warn_of_source(const struct reconcile *r)
 		printf("; warning: %s is %s: what it lacks would be deleted "
 		       "everywhere\n",
 		    name,
-		    marker_is_unversioned(own) ? "new, or has lost its marker"
-					       : "restored from a backup");
+		    marker_is_unversioned(own)
+			? "new, or has lost its bookkeeping records"
+			: "restored from a backup");
 	if (r->nreverted > 0)
 		printf("; warning: %s is behind; "
 		       "RRsets whose last update would be undone: %zu\n",
@@ -295,7 +296,9 @@ confirm(const struct reconcile *r)
 		}
 	}
 	TARGETS_FOREACH (t, r->wrong_markers)
-		printf("; %s: invalid or unrelated marker\n", targets[t].name);
+		printf("; %s: its bookkeeping records are malformed, or come "
+		       "from an unrelated set of name servers\n",
+		    targets[t].name);
 	printf("; names to change: %zu; %s has %zu\n", r->nnames,
 	    targets[r->source].name, r->diff.nnames[r->source]);
 	warn_of_source(r);
@@ -366,7 +369,9 @@ attempt(struct reconcile *r, bool may_write)
 	if (r->is_synced)
 		plan_markers(r);
 	if (r->wrong_markers != 0 && r->options->name != NULL)
-		return ctl_client_fail("invalid or unrelated marker",
+		return ctl_client_fail(
+		    "the bookkeeping records are malformed, or come from an "
+		    "unrelated set of name servers",
 		    "sync the whole zone, without --name");
 	for (i = 0; i < r->diff.count; i++)
 		plan_name(r, &r->diff.names[i]);

@@ -210,9 +210,9 @@ test_transfer(struct session *s, size_t index, const struct name *zone,
 	session_transfer(s, &diff);
 	if (targets_contain(diff.bad_markers, index))
 		session_fail(s, index,
-		    "the _ddns-mux marker is malformed; run \"ddns-muxctl sync "
-		    "ZONE --from TARGET\" with the target that has the correct "
-		    "zone");
+		    "the bookkeeping record at _ddns-mux is malformed; run "
+		    "\"ddns-muxctl sync ZONE --from TARGET\" with the name "
+		    "server that has the correct zone");
 	diff_free(&diff);
 	sbuf_add(error, s->errors[index]);
 	return targets_contain(s->targets, index);
@@ -282,8 +282,9 @@ describe_fault(const struct trial *t, enum fault fault, struct sbuf *error)
 		break;
 	case FAULT_CREATE_GUARD:
 		sbuf_addf(error,
-		    "a prerequisite for the _ddns-mux marker fails (%s): the "
-		    "marker is malformed, or queries return an outdated one",
+		    "a prerequisite for the bookkeeping record at _ddns-mux "
+		    "fails (%s): the record is malformed, or queries return an "
+		    "outdated one",
 		    rcode_text(t->last.rcode));
 		break;
 	case FAULT_REPLACE_GUARD:

@@ -167,7 +167,7 @@ clock_text(const struct probe_step *s, char buf[PROBE_TEXT_MAX])
 	int64_t n = s->offset_s;
 
 	snprintf(buf, PROBE_TEXT_MAX,
-	    "clock skew of %" PRId64 " s: the target's clock is %s ours",
+	    "clock skew of %" PRId64 " s: the server's clock is %s ours",
 	    n < 0 ? -n : n, n < 0 ? "behind" : "ahead of");
 	return buf;
 }
@@ -206,14 +206,14 @@ update_text(
 		    probe_no_response_text(u));
 	else if (!is_served || has_rcode(u, RCODE_NOTZONE) ||
 		 (has_rcode(u, RCODE_NOTAUTH) && probe_is_valid(u)))
-		return "zone not served, or the target is not its primary";
+		return "zone not served, or the server is not its primary";
 	else if (has_rcode(u, RCODE_REFUSED) || has_rcode(u, RCODE_NOTAUTH))
 		return REFUSED_TEXT;
 	else if (has_rcode(u, RCODE_NOTIMP))
 		return "updates refused: not implemented (NOTIMP)";
 	else
 		snprintf(buf, PROBE_TEXT_MAX,
-		    "update failed with %s: see the target's log",
+		    "update failed with %s: see the server's log",
 		    rcode_text(u->rcode));
 	return buf;
 }
@@ -231,10 +231,10 @@ unverified_text(const struct probe_step *q, const struct probe_step *u,
 
 	if (error == TSIG_ERROR_BADKEY ||
 	    (is_bare_notauth(q) && is_bare_notauth(u)))
-		return "unknown key: the target has no key of this name and "
+		return "unknown key: the server has no key of this name and "
 		       "algorithm, or (Knot) no ACL that names it";
 	if (error == TSIG_ERROR_BADSIG || s->cause == TSTAT_WRONG_MAC)
-		return "wrong secret: the target has a different secret for "
+		return "wrong secret: the server has a different secret for "
 		       "this key name";
 	if (s->cause != TSTAT_UNSIGNED)
 		return cause_text(s);

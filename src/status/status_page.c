@@ -208,8 +208,8 @@ put_header(FILE *out, const struct status_page *p, enum daemon_state state)
 		const char *title, *text;
 		enum target_state mark;
 	} headings[] = {
-	    [STATE_OK] = {"OK", "All targets are up", TARGET_UP},
-	    [STATE_CHECKING] = {"checking", "Checking the targets",
+	    [STATE_OK] = {"OK", "All name servers are up", TARGET_UP},
+	    [STATE_CHECKING] = {"checking", "Checking the name servers",
 		TARGET_CHECKING},
 	    [STATE_DEGRADED] = {"degraded", "Service is degraded",
 		TARGET_REFUSING},

@@ -34,9 +34,9 @@ DIAGNOSES = {
     "key": (unsigned(NOTAUTH, wire.BADKEY),) * 2 + ("unknown key:",),
     "secret": (unsigned(NOTAUTH, wire.BADSIG),) * 2 + ("wrong secret:",),
     "clock-ahead": (clock_ahead(4000),) * 2 + (
-        "clock skew of (4000|3999) s: the target's clock is ahead of ours",),
+        "clock skew of (4000|3999) s: the server's clock is ahead of ours",),
     "clock-behind": (clock_ahead(-4000),) * 2 + (
-        "clock skew of (4000|4001) s: the target's clock is behind ours",),
+        "clock skew of (4000|4001) s: the server's clock is behind ours",),
     "zone": (custom_reply(rcode=REFUSED), custom_reply(rcode=NOTAUTH),
              "zone not served"),
     "refused": (soa, custom_reply(rcode=REFUSED), "updates refused:"),

@@ -27,7 +27,7 @@ SECRET = "wrong secret: "
 ANY_OF_THREE = "unknown key, wrong secret, or clock skew: PowerDNS"
 NOT_SERVED = "zone not served"
 REFUSED = "updates refused: "
-CLOCK = r"clock skew of (\d+) s: the target's clock is {} ours"
+CLOCK = r"clock skew of (\d+) s: the server's clock is {} ours"
 COLUMNS = ["bind", "knot", "pdns"]
 # Fault: expected diagnosis for each of these servers.
 DIAGNOSES = {

@@ -238,7 +238,7 @@ def test_source_that_lost_records_is_refilled(rig, records):
     load_zone(source, records)
     assert_edits_are_replicated(rig, daemon, source)
     assert all(line.startswith("h0.") for line in daemon.removed(healthy))
-    daemon.wait_log(f"target {source.name}: (no _ddns-mux marker|restored)")
+    daemon.wait_log(f"target {source.name}: (no bookkeeping record|restored)")
 
 
 @pytest.mark.parametrize("lose", [

@@ -346,7 +346,7 @@ def test_secondary_follows_a_restored_target(rig, start, stack, primary):
 
 
 @pytest.mark.parametrize("records, warning", [
-    (MARKED, "behind"), (OLD_BACKUP, "restored"), ("", "marker")],
+    (MARKED, "behind"), (OLD_BACKUP, "restored"), ("", "bookkeeping")],
     ids=["behind", "restored", "unmarked"])
 def test_sync_from_an_outdated_copy_warns_before_it_asks(rig, records, warning):
     current = rig.add("knot", STATIC + MARKED)
@@ -374,7 +374,7 @@ def test_update_survives_the_deletion_of_its_stamp_and_the_marker(rig, start):
         delete_metadata(one)
         daemon.ctl("verify")
         wait_until_updates_fail(daemon, one)
-        daemon.wait_log(f"warning: .*target {one.name}: no _ddns-mux marker")
+        daemon.wait_log(f"warning: .*target {one.name}: no bookkeeping")
         assert daemon.send(*claim("b", "two")) == "SERVFAIL"
     daemon.wait_state(one, "conflict")
     daemon.run_pass()
@@ -385,13 +385,13 @@ def test_update_survives_the_deletion_of_its_stamp_and_the_marker(rig, start):
 
 
 @pytest.mark.parametrize("count, warning", [
-    (1, "target pdns-1: no _ddns-mux marker: "),
-    (2, "no target has the _ddns-mux marker: ")], ids=["one", "all"])
+    (1, "target pdns-1: no bookkeeping record at _ddns-mux: "),
+    (2, "no bookkeeping records at _ddns-mux on any ")], ids=["one", "all"])
 def test_lost_marker_is_logged_and_replaced(rig, start, count, warning):
     daemon, *targets = start("pdns", "pdns")
     daemon.update(*claim("pc", "one"))
     daemon.wait()
-    assert not daemon.log.find("warning: .*marker")
+    assert not daemon.log.find("warning: .*bookkeeping")
     with daemon.without(*targets):
         for server in targets[:count]:
             delete_metadata(server)

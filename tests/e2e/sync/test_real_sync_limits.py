@@ -121,7 +121,7 @@ def test_marker_that_a_server_ignores_stops_no_other_repair(rig):
     daemon.reload()
     with daemon.without_hints(stale):
         daemon.update(*claim("laptop", "one"))
-    daemon.wait_problem(bind, "marker")
+    daemon.wait_problem(bind, "bookkeeping record")
     eventually(lambda: data(stale), data(holder))
     bind.edit("delete _ddns-mux CNAME")
     rig.verify(daemon)
@@ -140,7 +140,7 @@ def test_marker_that_fails_every_guard_shows_in_status(rig):
     link.on_update = lambda: bind.edit("delete _ddns-mux", "add " + other)
     link.on_transfer = lambda _: bind.edit("delete _ddns-mux", "add " + shown)
     link.is_cut = False
-    daemon.wait_problem(bind, "marker")
+    daemon.wait_problem(bind, "bookkeeping record")
 
 
 # Sizes
@@ -163,7 +163,7 @@ def test_update_too_large_for_its_stamps_is_refused_whole(rig):
     daemon, *_ = rig.start("bind", "knot")
     assert daemon.send(*(f"add h{n} 60 A 192.0.2.1"
                          for n in range(1000))) == "REFUSED"
-    daemon.wait_log("stamps exceed 65535")
+    daemon.wait_log("bookkeeping records exceed 65535")
     rig.verify(daemon)
 
 

@@ -214,7 +214,7 @@ def test_target_whose_fill_never_ended_does_not_empty_its_source(rig):
         daemon.reload()
         eventually(lambda: daemon.status(source)["state"] in
                    ("failed", "in sync"), True)
-    daemon.wait_problem(source, "lineage")
+    daemon.wait_problem(source, "unrelated")
     daemon.sync_from(source)
     rig.verify(daemon)
 
@@ -252,7 +252,7 @@ FORGED = {
     "stamp-suffix": (WWW_STAMP + version(0) + "-ff.example.net.", "malformed"),
     "marker-text": ('_ddns-mux 1 TXT "nonsense"', "malformed"),
     "marker-format": (marker(0, 0).replace("mux1", "mux2"), "malformed"),
-    "marker-lineage": (marker(0, 60, lineage=2), "lineage"),
+    "marker-lineage": (marker(0, 60, lineage=2), "unrelated"),
 }
 
 
