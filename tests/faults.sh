@@ -9,7 +9,7 @@
 #
 # A seed determines a schedule: one or two muxes in front of two or three
 # servers, clients that behave like kea-dhcp-ddns and nsupdate, faults (--help
-# lists them), and checkpoints.  Afterwards doc/design/SYNC.md 2 must hold:
+# lists them), and checkpoints.  Afterwards doc/design/SYNC.md 6 must hold:
 #
 #	- the last acknowledged write of each record has survived
 #	- so has each edit on a source with the right to edit
@@ -20,8 +20,8 @@
 #	- all stamps are purged
 #
 # The first two are excused, and counted, only for a name that met one of the
-# limits L1 to L8 of doc/design/SYNC.md 3.  DIRECTORY/SEED.txt has the history of a
-# run that failed or was excused.  To repeat one, with other timing:
+# limits L1 to L8 of doc/design/SYNC.md 7.  DIRECTORY/SEED.txt has the history
+# of a run that failed or was excused.  To repeat one, with other timing:
 #
 #	sh tests/faults.sh --schedules 1 --seed S
 #

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: ISC
-"""Checks a history against the guarantees of doc/design/SYNC.md 2. It knows
+"""Checks a history against the guarantees of doc/design/SYNC.md 6. It knows
 what clients were told and which servers applied an update, but nothing of
 versions or of the rules of sync. run.py checks what needs a running mux."""
 import collections
@@ -16,7 +16,7 @@ EMPTY = frozenset()
 
 
 def marker(content, zone):
-    """The words of a zone's marker (doc/design/SYNC.md 5), or an empty list."""
+    """The words of a zone's marker (doc/design/SYNC.md 4), if any."""
     return next((rdata[1:].split()
                  for _, rdata in content.get(f"_ddns-mux.{zone}", ())), [])
 
@@ -139,7 +139,7 @@ class Checker:
                     yield name, record, self.limit(name, len(contents))
 
     def limit(self, name, ntargets):
-        """The limit of doc/design/SYNC.md 3 whose circumstances a name has met."""
+        """The limit of doc/design/SYNC.md 7 that a name has met, if any."""
         changes, losses = self.changes[name], self.history.losses
         updates = [c for c in changes if not c.is_edit]
         unmarked = {loss.target for loss in losses if loss.keeps_records}

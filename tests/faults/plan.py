@@ -51,7 +51,7 @@ MIXES = [("PowerDNS", "PowerDNS")] * 5 + [
     ("PowerDNS", "PowerDNS", "PowerDNS"), ("PowerDNS", "PowerDNS", "Knot"),
     ("PowerDNS", "PowerDNS", "Bind"), ("PowerDNS", "Knot"),
     ("PowerDNS", "Bind"), ("Knot", "Bind"), ("PowerDNS", "Knot", "Bind")]
-# The ordinary faults of doc/design/SYNC.md 2, for a soak. Only the second mux
+# The ordinary faults of doc/design/SYNC.md 6, for a soak. Only the second mux
 # has faults, so that leaks accumulate in the first.
 ORDINARY = {
     "target": ("killed", "stopped", "slow", "refused", "silent", "restored",
