@@ -156,7 +156,9 @@ class Checker:
         edits = [c for c in changes if c.is_edit and not self.is_stray(c)]
         if any(not keepers(c) for c in updates + edits):
             return "L1 only-copy"
-        if are_apart(updates, updates):
+        start = Change(-math.inf, -math.inf, None, set(range(ntargets)), True)
+        earlier = updates + ([start] if name in self.start else [])
+        if are_apart(earlier, updates):
             return "L2 outdated or L3 clocks"
         is_edit_after_loss = any(loss.target in c.reached and loss.at < c.begin
                                  for c in edits for loss in losses)
