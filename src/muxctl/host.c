@@ -177,7 +177,8 @@ describe_absent(
 		sbuf_add(text, " is not registered");
 	sbuf_add(text,
 	    h->has_history
-		? ", and ddns-mux knows of no failed update: look at Kea's log"
+		? ", and ddns-mux knows of no failed update of it: look at "
+		  "\"ddns-muxctl status\" and Kea's log"
 		: ", and ddns-mux does not respond: start it, and look at "
 		  "Kea's log");
 	return HOST_UNKNOWN;
