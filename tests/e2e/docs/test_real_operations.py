@@ -158,6 +158,11 @@ def serial(site, zone="example.org"):
     return int(soa.split()[-5])
 
 
+def mail_addresses(site):
+    return [line.split()[-1] for each in SERVERS
+            for line in records(site.host(each)) if line.startswith("mail.")]
+
+
 @one_site
 @follows("EVERYDAY 3")
 def test_static_record_reaches_all_servers(site):
@@ -168,12 +173,11 @@ def test_static_record_reaches_all_servers(site):
             script=record.script.replace("mail", "mail.example.org"))
     for command in record, wait:
         site.command(command, edit.section)
-    assert stored(site, "192.0.2.25") == SERVERS
+    assert mail_addresses(site) == ["192.0.2.25"] * len(SERVERS)
     site.host("pdns-1").stop("pdns")
     site.do(update)
     site.restore()
-    assert stored(site, "192.0.2.26") == SERVERS
-    assert not stored(site, "192.0.2.25")
+    assert mail_addresses(site) == ["192.0.2.26"] * len(SERVERS)
 
 
 @one_site
