@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 
 #include <ctype.h>
+#include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <pwd.h>
@@ -241,6 +242,7 @@ create_file(struct init *init, const char *stem, const char *suffix)
 	char *path = malloc(size);
 	int fd;
 
+	assert(init->ncreated < FILES_MAX);
 	if (path == NULL) {
 		(void)fail("init", strerror(errno));
 		return -1;
