@@ -10,6 +10,7 @@ import dns.tsig
 import dns.update
 import pytest
 
+from probe.test_real_probe import with_dnsproxy
 from servers import FORWARD, HOST, REVERSE4, random_key
 from sync_rig import (CLIENT_KEY, KINDS, QUICK_START, Daemon, claim, eventually,
                       fixture_rig, leases, reconfigure, renew, restrict_types)
@@ -145,17 +146,8 @@ def test_denied_names_are_critical_only_if_no_other_is_allowed(rig):
 def test_servers_that_fail_every_update_are_critical(rig):
     """Another server responds to the queries for stamps that do not exist."""
     for server in rig.add("knot"), rig.add("knot"):
-        reconfigure(server, "template:\n  - id: default", f"""\
-remote:
-  - id: other
-    address: {HOST}@{rig.control.port}
-mod-dnsproxy:
-  - id: other
-    remote: other
-    catch-nxdomain: on
-template:
-  - id: default
-    global-module: mod-dnsproxy/other""")
+        with server.stopped():
+            with_dnsproxy(server, rig.stack)
     daemon, *_ = rig.quick_start()
     assert daemon.send(*claim("laptop", "one")) == "SERVFAIL"
     eventually(lambda: report(daemon)["state"], "failing")

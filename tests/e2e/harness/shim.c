@@ -26,9 +26,7 @@
 
 #define FRAME_SIZE 512
 #define WALL_MIN_S 1000000000 /* in 2001; above any uptime */
-#define WORKER_MSG_SIZE_MIN \
-	256 /* a message from the parent contains a name \
-	     */
+#define WORKER_MSG_SIZE 40 /* sizeof(struct worker_msg) */
 
 /* In the order of shim.py. */
 #define CALLS(X) X(accept) X(connect) X(send) X(sendmsg) X(malloc) X(socket)
@@ -177,7 +175,7 @@ HASH(HMAC_Update)
 ssize_t
 read(int fd, void *buf, size_t len)
 {
-	bool is_parent_msg = len >= WORKER_MSG_SIZE_MIN && len <= FRAME_SIZE;
+	bool is_parent_msg = len == WORKER_MSG_SIZE;
 
 	NEXT(read);
 	while (is_parent_msg && is_worker() && control->must_stall) {

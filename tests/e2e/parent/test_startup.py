@@ -159,8 +159,9 @@ def test_help_describes_each_option_and_command(command):
     for word in re.findall(r"[\w-]+", usage):
         is_short = re.fullmatch(r"-\w+", word)
         words |= {f"-{c}" for c in word[1:]} if is_short else {word}
-    words -= {"usage", "ddns-mux", "ddns-muxctl", "algorithm", "file", "level",
-              "name", "pidfile", "seconds", "socket", "target", "zone"}
+    words -= {"usage", "ddns-mux", "ddns-muxctl", "address", "algorithm",
+              "file", "key", "level", "name", "pidfile", "program", "seconds",
+              "socket", "target", "zone"}
     assert words <= set(re.findall(r"(?m)^  ([\w-]+).*  \w", details))
 
 
