@@ -3,10 +3,11 @@
 
 #include <sys/stat.h>
 
-#include <ctype.h>
 #include <assert.h>
+#include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <pwd.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -40,7 +41,7 @@ struct init {
 	size_t ntargets;
 	bool is_root;
 	gid_t group; /* of the daemon's user, if is_root */
-	char *created[FILES_MAX]; /* paths, to be removed on failure */
+	char created[FILES_MAX][PATH_MAX]; /* to be removed on failure */
 	size_t ncreated;
 };
 
@@ -238,26 +239,24 @@ create_file(struct init *init, const char *stem, const char *suffix)
 {
 	const char *slash = strrchr(init->file, '/');
 	size_t dir_len = slash != NULL ? (size_t)(slash - init->file) + 1 : 0;
-	size_t size = dir_len + strlen(stem) + strlen(suffix) + 1;
-	char *path = malloc(size);
-	int fd;
+	char *path = init->created[init->ncreated];
+	int fd, len;
 
 	assert(init->ncreated < FILES_MAX);
-	if (path == NULL) {
-		(void)fail("init", strerror(errno));
+	len = snprintf(
+	    path, PATH_MAX, "%.*s%s%s", (int)dir_len, init->file, stem, suffix);
+	if (len < 0 || len >= PATH_MAX) {
+		(void)fail(init->file, strerror(ENAMETOOLONG));
 		return -1;
 	}
-	snprintf(
-	    path, size, "%.*s%s%s", (int)dir_len, init->file, stem, suffix);
 	fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 	if (fd == -1) {
 		(void)fail(path, errno == EEXIST
 				     ? "already exists; move it away"
 				     : strerror(errno));
-		free(path);
 		return -1;
 	}
-	init->created[init->ncreated++] = path;
+	init->ncreated++;
 	if (init->is_root &&
 	    (fchown(fd, 0, init->group) == -1 || fchmod(fd, 0640) == -1)) {
 		(void)fail(path, strerror(errno));
@@ -413,13 +412,11 @@ init_run(const char *file, const struct setup_zones *zones,
 		parse_targets(&init, targets, ntargets) &&
 		check_replaceable(file) && find_group(&init) &&
 		write_keys(&init) && write_draft(&init) && install_draft(&init);
-	for (i = 0; i < init.ncreated; i++) {
-		if (!is_ok)
+	if (!is_ok) {
+		for (i = 0; i < init.ncreated; i++)
 			(void)unlink(init.created[i]);
-		free(init.created[i]);
-	}
-	if (!is_ok)
 		return EXIT_CTL_ERROR;
+	}
 	print_next_steps(&init);
 	return 0;
 }
