@@ -193,6 +193,7 @@ def test_plain_installation_from_source_works(host, targets):
     shell(re.search(r"(?m)^useradd .*", prepare)[0])
     # These only shorten the build.
     shell("export CFLAGS=-O0 MAKEFLAGS=-j2; cd /usr/src/ddns-mux\n" + install)
+    shell("ddns-muxctl init --zone example.org one=192.0.2.1; ddns-mux -n")
     host.path("/usr/local/etc/ddns-mux/ddns-mux.conf").write_text(re.sub(
         r'(user|control_socket|state_dir) = "";', "",
         mux.config_text(targets("one"), **listen("127.0.0.1"))))
