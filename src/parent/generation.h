@@ -40,7 +40,7 @@ struct generation {
 	struct conf *conf;
 	struct listen_set listen;
 	struct resolver resolver;
-	struct child children[CONF_WORKERS_MAX];
+	struct child *children; /* conf->workers entries */
 	struct sync_status *sync_status; /* shared with the workers */
 	struct report_zone *zones; /* each synced zone on each of its targets */
 	size_t nzones;
