@@ -85,9 +85,11 @@ SERVICES = {
         "prometheus-node-exporter", "Listening on", "prometheus"),
     "stunnel4": Service(
         "stunnel4 /run/stunnel.conf", "$ test -s /run/stunnel4/*.pid",
-        before="install -d -o stunnel4 -g stunnel4 /run/stunnel4; "
-               "echo foreground = yes | cat - /etc/stunnel/*.conf "
-               ">/run/stunnel.conf"),
+        # After Debian 13, the user and the group are named stunnel.
+        before="user=$(id -un stunnel4 || id -un stunnel); "
+               "install -d -o $user -g $user /run/stunnel4; "
+               "echo foreground = yes | cat - /etc/stunnel/*.conf | "
+               'sed "s/= stunnel4$/= $user/" >/run/stunnel.conf'),
 }
 AS_USER = ("setpriv --reuid={0} --regid={0} --init-groups "
            "--inh-caps=+net_bind_service,+net_raw "

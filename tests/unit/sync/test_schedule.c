@@ -113,7 +113,7 @@ test_misses_stay_within_the_load_limit(void **state)
 		busy_us += result.transfer_us;
 		schedule_end_pass(&s, &result, now_us);
 	}
-	assert_in_range(busy_us, HOUR / 100, HOUR / 100 + SECOND);
+	assert_true(busy_us >= HOUR / 100 && busy_us <= HOUR / 100 + SECOND);
 }
 
 /* Otherwise one client could keep a slow zone from ever being compared. */
@@ -133,7 +133,7 @@ test_repeated_misses_let_a_slow_transfer_finish(void **state)
 		schedule_begin_pass(
 		    &s, &triggers, PASS_MISSED, triggers.missed_us + 1);
 	}
-	assert_in_range(nyields, 1, 10);
+	assert_true(nyields >= 1 && nyields <= 10);
 	triggers.missed_us = s.pass_us + HOUR;
 	assert_true(schedule_must_yield(
 	    &slow, 0, schedule_next(&s, &triggers, START).priority));
