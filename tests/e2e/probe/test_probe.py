@@ -115,8 +115,9 @@ def test_probe_warns_of_high_latency_in_a_synced_zone(synced, pair):
 def test_forged_icmp_error_only_triggers_a_probe(start, targets):
     """An off-path attacker can cause only a retransmission."""
     def forge(r):
-        if r.is_poll:
-            healthy(r)
+        # Wait for both the poll and the probe. A send() that is still to come
+        # would consume the error, and ddns-mux would just repeat that call.
+        if len(r.target.own) < 2:
             return
         r.target.own_default = healthy
         udp = struct.pack(">4H", r.peer[1], r.target.port, 8, 0)
@@ -133,7 +134,6 @@ def test_forged_icmp_error_only_triggers_a_probe(start, targets):
     one.own_default = forge
     daemon = start([one.config(transport="udp", zones=[wire.ZONE])],
                    control_socket=True)
-    daemon.ctl("wait")
-    first, second, *_ = [r.body for r in one.own if not r.is_poll]
-    assert first == second
     daemon.wait_log("target one .*target unreachable")
+    daemon.ctl("wait")
+    assert not any("one: down" in line for line in daemon.log.lines)
