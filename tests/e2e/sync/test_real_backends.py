@@ -237,9 +237,12 @@ def test_faster_deletions_change_no_answer(rig, kind, denial):
     for edit in *EDITS, *random_edits(60):
         assert not difference(edit), edit
 
-    # The exceptions that the guide names.
+    # The exceptions that doc/design/BENCHMARKS.md names. Whether the unchanged
+    # server takes a.xtcp for a name below _tcp depends on its release.
     assert not difference("add a.xtcp 60 TXT a; add a._tcp 60 TXT a")
-    assert bool(difference("delete a._tcp")) == (kind != "pdns")
+    assert not difference("delete a._tcp") or kind != "pdns"
+    if kind != "pdns":
+        assert answer(servers[1], absolute("_tcp"))[1] == dns.rcode.NXDOMAIN
     difference("delete _ddns-mux")
     assert [answer(server, absolute("_ddns-mux"))[1] for server in servers] == [
         dns.rcode.NOERROR, dns.rcode.NXDOMAIN]
