@@ -72,6 +72,7 @@ class Soak(run.Run):
                 await target.backup()
         await self.inject_faults()
         self.totals.update(f"faults: {f.kind}" for f in self.plan.faults)
+        await self.delete_refused()  # fails if a mux accepts no updates
         await self.converge()
         await self.verify()
         await self.sample()
