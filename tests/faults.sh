@@ -31,6 +31,7 @@
 # every ten seconds, while its wall clock moves through 35 days.  It needs an
 # ordinary build, and root.  It reports the muxes' memory, descriptors and
 # threads, and the number of stamps; from 60 rounds on, it fails if they grow.
+# An hour shows a leak of about 60 bytes per update.
 #
 # Linux only; without root it needs user namespaces.
 

@@ -42,7 +42,13 @@ KEEP_S = 40
 STEP_S = KEEP_S + MAX_SKEW_S
 # A soak has the product's SYNC_KEEP_MS, so the servers' clock advances too.
 SOAK_STEP_S = 86400 + MAX_SKEW_S
-# Small tables are soon in use throughout, so filling them is no growth.
+# Two things make resident memory grow for hours without a leak. The pages of a
+# worker's pools are first used at each new peak of load, and glibc's cache of
+# freed blocks fragments the heap until it is full. A soak therefore has glibc
+# write to all memory that it hands out, and turns that cache off.
+SOAK_ENVIRONMENT = dict(
+    GLIBC_TUNABLES="glibc.malloc.perturb=165:glibc.malloc.tcache_count=0")
+# Small pools, because all of their memory is then resident.
 SOAK_SETTINGS = dict(max_inflight_updates=128, replay_cache_size=16384)
 # Clients update the first two of these names.
 EDITED_HOSTS = "h1", "h11", "static", "manual"
@@ -289,9 +295,10 @@ class Daemon:
             control_socket=f"{self.path}.sock", state_dir=self.path)
         if (source := world.plan.edit_source) is not None:
             self.settings["sync_edits_from"] = world.targets[source].name
+        self.clock = Clock(f"{self.path}.shim")
         if world.plan.soak_s:
             self.settings.update(SOAK_SETTINGS)
-        self.clock = Clock(f"{self.path}.shim")
+            self.clock.environment.update(SOAK_ENVIRONMENT)
         self.skew_s, self.wrong_step = skew_s, 0
         self.set_clock()
         self.instances, self.starting = [], asyncio.Lock()
