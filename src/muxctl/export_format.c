@@ -176,8 +176,7 @@ export_format_powerdns(struct sbuf *out, const struct export_data *d)
 	sbuf_add(out, "'\nset --");
 	for (i = 0; i < d->zones.count; i++)
 		add_name(out, " \\\n  ", &d->zones.names[i], QUOTING_SHELL, "");
-	/* Nothing runs before the last line, in case the script is cut short.
-	 */
+	/* Nothing runs before the last line, in case the text is truncated. */
 	sbuf_addf(out, "\n\n%s\nmain \"$@\" </dev/null\n", powerdns_functions);
 }
 

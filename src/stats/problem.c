@@ -21,8 +21,8 @@ cause_text(uint32_t cause)
 {
 	if (cause == PROBLEM_EDIT_UNDONE)
 		return "direct edit undone (this is not the edit source); "
-		       "repeat "
-		       "it on the edit source, or send it through ddns-mux";
+		       "repeat it on the edit source, or send it through "
+		       "ddns-mux";
 	return cause < STAT_COUNT ? stats_hint((enum counter)cause) : NULL;
 }
 
@@ -64,10 +64,12 @@ is_valid(const struct problem *p, const struct conf *conf)
 
 /* Two clients that ask for the same name differ in their addresses. */
 static bool
-is_repetition(const struct problem_entry *old, const struct problem_entry *new)
+is_repetition(
+    const struct problem_entry *old, const struct problem_entry *added)
 {
-	return old->cause == new->cause &&name_eq(&old->name, &new->name) &&
-	       addr_same_host(&old->address, &new->address);
+	return old->cause == added->cause &&
+	       name_eq(&old->name, &added->name) &&
+	       addr_same_host(&old->address, &added->address);
 }
 
 /*
@@ -76,16 +78,17 @@ is_repetition(const struct problem_entry *old, const struct problem_entry *new)
  * replaces its own oldest, so that it cannot hide the problems of the others.
  */
 static size_t
-find_replaced(const struct problem_list *list, const struct problem_entry *new)
+find_replaced(
+    const struct problem_list *list, const struct problem_entry *added)
 {
 	size_t i, nown = 0, oldest_own = 0;
 
 	for (i = 0; i < list->count; i++) {
 		const struct problem_entry *e = &list->entries[i];
 
-		if (!name_eq(&e->key, &new->key))
+		if (!name_eq(&e->key, &added->key))
 			continue;
-		if (is_repetition(e, new))
+		if (is_repetition(e, added))
 			return i;
 		nown++;
 		oldest_own = i;
@@ -99,7 +102,7 @@ bool
 problem_list_add(struct problem_list *list, const struct stats_frame *f,
     const struct conf *conf, uint64_t now_s)
 {
-	struct problem_entry new = {.at_s = now_s, .count = 1};
+	struct problem_entry added = {.at_s = now_s, .count = 1};
 	const struct problem_entry *old;
 	struct sbuf reason;
 	struct problem p;
@@ -108,25 +111,25 @@ problem_list_add(struct problem_list *list, const struct stats_frame *f,
 
 	memcpy(&p, f->values, sizeof(p));
 	rd_init(&r, p.name.data, p.name.len);
-	name_read(&r, &new.name);
+	name_read(&r, &added.name);
 	if (!rd_at_end(&r) || !is_valid(&p, conf))
 		return false;
-	new.cause = p.cause;
-	new.dhcid_type = p.dhcid_type;
-	new.address = p.address;
-	name_lower(&new.name);
+	added.cause = p.cause;
+	added.dhcid_type = p.dhcid_type;
+	added.address = p.address;
+	name_lower(&added.name);
 	if (p.key != PROBLEM_NO_KEY)
-		new.key = conf->clients[p.key].tsig.name;
-	sbuf_init(&reason, new.reason, sizeof(new.reason));
+		added.key = conf->clients[p.key].tsig.name;
+	sbuf_init(&reason, added.reason, sizeof(added.reason));
 	problem_add_reason(&reason, &p, conf);
 
-	replaced = find_replaced(list, &new);
+	replaced = find_replaced(list, &added);
 	old = &list->entries[replaced];
 	if (replaced == list->count)
 		list->count++;
-	else if (is_repetition(old, &new))
-		new.count += old->count;
-	memmove(list->entries + 1, list->entries, replaced * sizeof(new));
-	list->entries[0] = new;
+	else if (is_repetition(old, &added))
+		added.count += old->count;
+	memmove(list->entries + 1, list->entries, replaced * sizeof(added));
+	list->entries[0] = added;
 	return true;
 }
