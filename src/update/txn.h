@@ -14,8 +14,8 @@
 #ifndef UPDATE_TXN_H
 #define UPDATE_TXN_H
 
-#include "version/metadata.h"
 #include "target/aggregate.h"
+#include "version/metadata.h"
 
 #define TXN_ATTEMPTS_MAX 3 /* guarded writes of one update */
 

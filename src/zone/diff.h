@@ -10,9 +10,9 @@
 #ifndef ZONE_DIFF_H
 #define ZONE_DIFF_H
 
+#include "target/xfr_in.h"
 #include "version/metadata.h"
 #include "zone/name_sums.h"
-#include "target/xfr_in.h"
 
 /* Limits of one comparison, per target: bytes for its names that differ and for
  * their records, and expired stamps. */

@@ -12,9 +12,9 @@
 #include <stdatomic.h>
 
 #include "base/compat.h"
-#include "zone/diff.h"
 #include "target/addr_table.h"
 #include "target/forward.h"
+#include "zone/diff.h"
 
 #define SESSION_ERROR_SIZE 256
 /* Results of session_exchange() that are not RCODEs. */
