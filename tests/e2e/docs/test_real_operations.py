@@ -343,12 +343,19 @@ def wait_for_address(host):
 @follows("HA 2.1", "HA 2.2", "HA 2.3")
 @pytest.mark.extended
 def test_address_moves_to_the_working_instance(empty_site):
-    """One name server is down, which must not count as a failure."""
+    """One name server is down, and one client has a wrong secret. Neither must
+    count as a failure."""
     site = empty_site
     quick_start(site)
     site.follow("HA 1.1")
     site.follow("HA 2.1", with_address)
     site.host("pdns-2").stop("pdns")
+    site.kea.shell("ddns-muxctl genkey acme >/run/wrong.key; printf '%s\\n' "
+                   "'server 127.0.0.1 5320' 'zone example.org' "
+                   "'update delete a.example.org' send | "
+                   "nsupdate -k /run/wrong.key")
+    wait_until(lambda: site.kea.shell("ddns-muxctl status").returncode == 2,
+               LIMIT, "the key is failing")
     for section, holder in (("HA 2.2", "kea"),
                             ("HA 2.3", "kea-2")):
         *steps, check = guide.section(section)
@@ -357,6 +364,9 @@ def test_address_moves_to_the_working_instance(empty_site):
         wait_for_address(site.host(holder))
         site.do(check)
     assert holds(site.host("pdns-1"), "web.example.org") == ["192.0.2.21"]
+    site.host("pdns-1").stop("pdns")
+    wait_until(lambda: site.kea.shell("/etc/keepalived/check-ddns-mux")
+               .returncode == 1, LIMIT, "the check fails without name servers")
 
 
 # Upgrading
