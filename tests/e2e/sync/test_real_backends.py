@@ -240,7 +240,9 @@ def test_faster_deletions_change_no_answer(rig, kind, denial):
     # The exceptions that doc/design/BENCHMARKS.md names. Whether the unchanged
     # server takes a.xtcp for a name below _tcp depends on its release.
     assert not difference("add a.xtcp 60 TXT a; add a._tcp 60 TXT a")
-    assert not difference("delete a._tcp") or kind != "pdns"
+    differs = bool(difference("delete a._tcp"))
+    if kind == "pdns" or powerdns_version() < (4, 8):
+        assert differs == (kind != "pdns")
     if kind != "pdns":
         assert answer(servers[1], absolute("_tcp"))[1] == dns.rcode.NXDOMAIN
     difference("delete _ddns-mux")
