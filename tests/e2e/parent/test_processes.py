@@ -248,6 +248,21 @@ def test_only_expected_libraries_are_linked():
     assert {pathlib.Path(name).name for name in loaded} <= ALL_LOADED
 
 
+def test_reloads_do_not_enlarge_the_parent(start, targets):
+    """Freeing one large block changes how glibc lays out the heap, which every
+    later worker inherits. That once cost each process over 1.5 MB."""
+    def memory_kib():
+        status = proc_status(daemon.pid)
+        return int(status["RssAnon"][0]) + int(status["VmSwap"][0])
+    if libraries(["readelf", "-d"], r"NEEDED.*\[(.*?)\]") & SANITIZERS:
+        pytest.skip("built with a sanitizer")
+    daemon = start(targets("one"), control_socket=True)
+    before_kib = memory_kib()
+    for _ in range(8):
+        daemon.ctl("reload")
+    assert memory_kib() - before_kib < 768
+
+
 @needs_root
 def test_privileges_are_dropped(start, targets):
     """Checks the real, effective, saved and file-system IDs and the
