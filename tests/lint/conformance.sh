@@ -1,7 +1,8 @@
 #!/bin/sh
 # SPDX-License-Identifier: ISC
-# Checks that every test named in doc/design/ARCHITECTURE.md 9 exists, and that every
-# numbered statement in doc/design/THREATS.md has one in tests/lint/claims.
+# Checks that every test named in doc/design/ARCHITECTURE.md 9 exists, and that
+# every numbered statement in doc/design/THREATS.md has one in
+# tests/lint/claims.
 #   sh conformance.sh SRCDIR
 set -eu
 cd "$1"
@@ -23,13 +24,14 @@ check_tests()
 	done
 }
 
-tests=$(grep -o '[a-z]*/test_[a-z0-9_]*' doc/design/ARCHITECTURE.md | sed 's,/,/ ,')
+tests=$(grep -o '[a-z]*/test_[a-z0-9_]*' doc/design/ARCHITECTURE.md |
+    sed 's,/,/ ,')
 printf '%s\n' "$tests" | check_tests "doc/design/ARCHITECTURE.md 9"
 
 claims=$(grep '^[A-Z]' tests/lint/claims)
 printf '%s\n' "$claims" | cut -d ' ' -f 2- | check_tests tests/lint/claims
-stated=$(sed -n 's/^\* \*\*\([A-Z][0-9][0-9]*\)\*\* .*/\1/p' doc/design/THREATS.md |
-    xargs)
+stated=$(sed -n 's/^\* \*\*\([A-Z][0-9][0-9]*\)\*\* .*/\1/p' \
+    doc/design/THREATS.md | xargs)
 tested=$(printf '%s\n' "$claims" | cut -d ' ' -f 1 | uniq | xargs)
 [ "$stated" = "$tested" ] ||
     fail "doc/design/THREATS.md has $stated, but tests/lint/claims has $tested"
