@@ -148,14 +148,17 @@ def test_marker_that_fails_every_guard_shows_in_status(rig):
 
 def test_300_names_with_two_records_fit_one_update(rig):
     """From the second time on, the prerequisites carry the old stamps."""
-    daemon, *_ = rig.start(*KINDS, require_confirmation="all")
+    daemon, *targets = rig.start(*KINDS, require_confirmation="all")
     names = [f"workstation-{n}" for n in range(300)]
-    for iteration in "12":
-        before = [link.updates for link in daemon.links.values()]
-        daemon.update(*(line for name in names for line in (
-            f"add {name} 60 A 192.0.2.{iteration}",
-            f"add {name} 60 {dhcid(name)}")))
-        assert [link.updates - 1 for link in daemon.links.values()] == before
+    links = daemon.links.values()
+    # A pass would send repairs to a target that is still applying the update.
+    with daemon.without_transfers(*targets):
+        for iteration in "12":
+            before = [link.updates for link in links]
+            daemon.update(*(line for name in names for line in (
+                f"add {name} 60 A 192.0.2.{iteration}",
+                f"add {name} 60 {dhcid(name)}")))
+            assert [link.updates - 1 for link in links] == before
     rig.verify(daemon)
 
 
