@@ -157,6 +157,9 @@ def test_synced_zone_returns_a_result_that_takes_a_second(site_of, confirm,
             client.send(add("host").to_wire())
         assert clients[1].receive(1) is None
     assert [rcode(client.receive()) for client in clients] == ["NOERROR"] * 2
+    if confirm == "available":
+        # After client_deadline_ms, the response awaits only one target.
+        site.daemon.ctl("wait")
     site.assert_like_control()
 
 
