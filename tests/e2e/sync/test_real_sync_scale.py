@@ -58,11 +58,13 @@ def test_target_with_hints_is_not_verified_without_their_holder(rig):
     link, gate = daemon.links[second], threading.Event()
     rig.stack.callback(gate.set)
     link.delay_s, link.on_update, updates = 0.3, gate.wait, link.updates
-    daemon.update("add one 60 A 192.0.2.1")
-    eventually(lambda: link.updates > updates, True)
-    link.delay_s = 0
-    daemon.update("add two 60 A 192.0.2.1")
-    daemon.links[first].cut()
+    # The gate would also hold a repair, and so delay all later passes.
+    with daemon.without_transfers(first):
+        daemon.update("add one 60 A 192.0.2.1")
+        eventually(lambda: link.updates > updates, True)
+        link.delay_s = 0
+        daemon.update("add two 60 A 192.0.2.1")
+        daemon.links[first].cut()
     daemon.ctl("verify")
     eventually(lambda: daemon.status(second)["missed_updates"], 0)
     daemon.wait_state(second, "unverified")
