@@ -111,8 +111,14 @@ class Site:
         for server in self.targets:
             assert records(server) == records(self.control)
         self.daemon.ctl("wait")
+        wait_for(self.has_no_key_error, "the status shows an error of a key")
         self.daemon.ctl("status")
         assert not self.daemon.log.find(r"target .*\bdown\b")
+
+    def has_no_key_error(self):
+        """The update that clears an error may be reported 0.1 s later."""
+        status = json.loads(self.daemon.ctl("status", "--json", status=None))
+        return all(key["state"] == "OK" for key in status["keys"])
 
 
 @pytest.fixture(name="site_of")
