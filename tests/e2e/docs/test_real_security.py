@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: ISC
-"""Statements of doc/design/THREATS.md that have no other test: tests/lint/claims."""
+"""Statements of doc/design/THREATS.md that have no other test, as listed in
+tests/lint/claims."""
 import socket
 import time
 

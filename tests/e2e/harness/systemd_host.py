@@ -127,7 +127,7 @@ class SystemdHost:
 
 @contextlib.contextmanager
 def child_cgroup():
-    """Creates a cgroup (version 2) below this process's, and yields its path."""
+    """Creates a cgroup (version 2) below the current one; yields its path."""
     top = sh("findmnt -n -f -t cgroup2 -o TARGET").strip()
     own = sh("sed -n 's/^0:://p' /proc/self/cgroup").strip()
     path = tempfile.mkdtemp(prefix="ddns-mux-e2e.", dir=top + own)

@@ -122,7 +122,8 @@ def test_documented_configuration_is_valid(tmp_path):
             [CTL, "genkey", name], capture_output=True, text=True,
             check=True).stdout)
     windows = '{ name = "dc-1"; address = "192.0.2.53"; unsigned = true; }'
-    conf = write_secret(tmp_path / "conf", f"{part.text} targets = ({windows});")
+    conf = write_secret(tmp_path / "conf",
+                        f"{part.text} targets = ({windows});")
     done = run("-nv", "-f", str(conf))
     warning, = done.stderr.splitlines()
     assert done.returncode == 0 and "dc-1 is unsigned" in warning

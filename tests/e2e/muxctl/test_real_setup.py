@@ -126,8 +126,9 @@ def test_export_says_what_is_missing(kea):
     ('address = "[::1]"', {"::1"}), ('address = "ns"', {"::1", "192.0.2.10"})])
 def test_export_finds_our_addresses(kea, settings, expected):
     kea.write("/etc/hosts", "192.0.2.1 ns\n192.0.2.2 ns\n::1 ns\n")
+    target = re.sub('address = ".*"', settings, TARGET)
     kea.write(MUX_CONF, f'listen_udp = "127.0.0.1:54"; incoming_tsig = '
-              f'{{ {KEY % "a"} }};' + re.sub('address = ".*"', settings, TARGET))
+              f'{{ {KEY % "a"} }};' + target)
     found = re.search(r"address: \[(.*)\]",
                       kea.run("ddns-muxctl export --zone z knot t"))[1]
     assert sorted(found.split(", ")) == sorted(expected)
@@ -177,7 +178,8 @@ def with_zone_files(host, text, first_line, setting):
 def feed_bind(site, text, unused_zones):
     host = site.host("bind")
     host.write("/etc/bind/named.conf.local", with_zone_files(
-        host, text, "zone .*\n", 'type primary; file "%s"; check-names ignore;'))
+        host, text, "zone .*\n",
+        'type primary; file "%s"; check-names ignore;'))
     host.start("named")
     return host
 

@@ -13,7 +13,8 @@ from daemon_util import needs_root, wait_for
 from fake import after, bad_time, drop, ok, rcode
 from mux import ROOT, SHORT_MS
 from servers import send_update
-from target.test_health import always, fixture_pair, fixture_synced  # noqa: F401
+from target.test_health import (always, fixture_pair,  # noqa: F401
+                                fixture_synced)
 from wire import GOLDEN_KEY, REFUSED, YXDOMAIN, Key, golden, sign
 
 RULES = pathlib.Path(ROOT, "conf", "ddns-mux.rules.yml")
@@ -131,7 +132,8 @@ def steps(before, after_traffic, faulty):
     minute 10, and faults at minute 75."""
     for series in {**before, **after_traffic, **faulty}:
         yield {"series": series, "values": " ".join(
-            f"{found[series]}+0x{count - 1}" if series in found else f"_x{count}"
+            f"{found[series]}+0x{count - 1}" if series in found
+            else f"_x{count}"
             for found, count in ((before, 10), (after_traffic, 65),
                                  (faulty, 15)))}
 
@@ -186,7 +188,8 @@ def test_each_alert_fires(start, targets, tmp_path):
 
 def test_alerts_are_critical_only_if_updates_fail(start, targets, tmp_path):
     one, two = targets("one", "two")
-    daemon = start([t.config(timeout_ms=SHORT_MS) for t in (one, two)], **SETTINGS)
+    daemon = start([t.config(timeout_ms=SHORT_MS) for t in (one, two)],
+                   **SETTINGS)
     healthy = counted(daemon, target_up=2)
     always(two, drop)
     send_batches(daemon, 1)

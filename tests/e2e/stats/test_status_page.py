@@ -71,7 +71,8 @@ def browse(path, *options):
 
 
 def test_page_is_well_formed_and_escaped(page):
-    """Names cannot add content, and the page shows when the daemon has stopped."""
+    """Names cannot add content, and the page shows that the daemon has
+    stopped."""
     daemon, path = page
     text = path.read_text("ascii")
     tree = xml.etree.ElementTree.fromstring(text)

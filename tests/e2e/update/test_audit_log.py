@@ -179,7 +179,8 @@ COSTLY = {  # the update section, and how often each connection repeats it
 
 @pytest.mark.timing
 @pytest.mark.parametrize("load", COSTLY)
-def test_auditing_costs_little_more_than_forwarding(start, targets, stack, load):
+def test_auditing_costs_little_more_than_forwarding(start, targets, stack,
+                                                    load):
     """The control has no audit log. The measure is the worker's CPU time."""
     updates, count = COSTLY[load]
     ticks = {}
