@@ -165,7 +165,9 @@ def test_synced_zone_returns_a_result_that_takes_a_second(site_of, confirm,
     assert [rcode(client.receive()) for client in clients] == ["NOERROR"] * 2
     if confirm == "available":
         # After client_deadline_ms, the response awaits only one target.
-        site.daemon.ctl("wait")
+        one, two = site.targets
+        wait_for(lambda: records(one) == records(two),
+                 "the other target does not get the update")
     site.assert_like_control()
 
 
