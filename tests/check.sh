@@ -3,7 +3,7 @@
 # The test suite.  It installs missing packages, builds in build-*/, and logs
 # each step to build-check/.
 #
-#	sh tests/check.sh               the main tests: about five minutes
+#	sh tests/check.sh               the main tests: about seven minutes
 #	sh tests/check.sh --all         all tests: about 40 minutes, and many
 #	                                more packages
 #	sh tests/check.sh step ...      only these steps
