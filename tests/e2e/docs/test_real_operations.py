@@ -8,7 +8,7 @@ import pytest
 import guide
 from guide_site import (D2_CONF, EMPTY_ZONE, MUX_CONF, ZONES, Leases, bypass,
                         compare, follows, holds, one_more_target, one_site,
-                        quick_start, with_settings)
+                        quick_start, set_up, with_settings)
 from guide_site import (fixture_base, fixture_empty_site,  # noqa: F401
                         fixture_site)
 from hosts import LIMIT
@@ -180,9 +180,12 @@ def test_static_record_reaches_all_servers(site):
     assert mail_addresses(site) == ["192.0.2.26"] * len(SERVERS)
 
 
-@one_site
 @follows("EVERYDAY 4")
-def test_mass_deletion_is_reverted(site):
+def test_mass_deletion_is_reverted(empty_site):
+    """Twenty names are a mass deletion only in a small zone. The zone of the
+    shared site grows with the duration of earlier tests."""
+    site = set_up(empty_site)
+
     def send(server, key, verb):
         site.kea.run(
             f"(echo server {server}; echo zone example.org; seq -f 'update "
@@ -191,7 +194,7 @@ def test_mass_deletion_is_reverted(site):
     send("127.0.0.1 5320", "kea-ddns-key", "add")
     compare(site)
     send("192.0.2.1", "ddns-mux-pdns-1", "delete")
-    site.wait_log("conflict")
+    site.wait_log("conflict: 20 names are on pdns-2 but not on pdns-1")
     site.follow("EVERYDAY 4")
     assert stored(site, "many20.") == SERVERS
 
