@@ -103,13 +103,11 @@ def test_name_outside_the_zones(site):
 def test_too_few_servers(site):
     first, second = site.host("pdns-1"), site.host("pdns-2")
     one = dict(name="watch.example.org.", address="192.0.2.84")
-    site.mark()
     second.stop("pdns")
     assert site.lease(**one) == "ADD_SUCCEEDED"
     first.stop("pdns")
     assert site.lease() == "ADD_FAILED"
-    assert site.kea.log(D2).find(r"DHCP_DDNS_(FORWARD_ADD_\w+) .* port:5320",
-                                 site.marks[D2])[1] in KEAS
+    assert site.find_log(r"DHCP_DDNS_(FORWARD_ADD_\w+) .* port:5320")[1] in KEAS
 
     site.kea.run("ddns-muxctl reload")  # which discards the hint
     second.start("pdns")
@@ -135,9 +133,9 @@ def test_server_rejects_the_key(site):
 def test_server_refuses_updates(site):
     allow = "pdnsutil set-meta example.org TSIG-ALLOW-DNSUPDATE other-key"
     site.host("pdns-2").run(allow)
-    site.mark()
     assert site.lease() == "ADD_SUCCEEDED"
     expect(site, "update refused")
+    site.mark()
     site.host("pdns-2").run(allow + " ddns-mux-pdns-2")
     site.wait_log("zone example.org.: target pdns-2: in sync")
 

@@ -43,7 +43,6 @@ def test_base_setup_works(site):
         for block in guide.section(section):
             site.take(block)
     assert_other_key_is_kept(site)
-    site.mark()
     commands, *logs = guide.section("MONITORING 5")
     site.do(commands)
     assert site.lease() == "ADD_SUCCEEDED"

@@ -241,7 +241,6 @@ def deploy_zone_files(site):
 @follows("EVERYDAY 5", "MAINTENANCE 2.3", "MAINTENANCE 2.4")
 def test_zone_is_added_deployed_and_signed(site):
     """Both servers' answers validate with the key of the first."""
-    site.mark()
     site.follow("EVERYDAY 5", with_settings)
     site.wait_log("DCTL_CONFIG_COMPLETE")
     assert holders(site, add(site, "plain", zone="example.com")) == SERVERS

@@ -250,22 +250,22 @@ class Site:
     # Logs of D2 and ddns-mux
 
     def logs(self):
-        return {n: self.kea.log(n).lines for n in (D2, "ddns-mux")
-                if n in self.kea.running}
+        return [self.kea.log(name) for name in (D2, "ddns-mux")
+                if name in self.kea.running]
 
     def mark(self):
         """Makes wait_log() ignore the lines logged so far."""
-        self.marks = {name: len(lines) for name, lines in self.logs().items()}
+        self.marks = {log: len(log.lines) for log in self.logs()}
+
+    def find_log(self, pattern):
+        """Returns the first match of a regex after the marks, or None."""
+        found = (log.find(pattern, self.marks.get(log, 0))
+                 for log in self.logs())
+        return next(filter(None, found), None)
 
     def wait_log(self, line):
-        pattern = re.compile(guide.pattern(line))
-
-        def is_logged():
-            return any(pattern.search(found) for name, lines in
-                       self.logs().items()
-                       for found in lines[self.marks.get(name, 0):])
-        wait_until(is_logged, LIMIT, f"a line like {line!r} in "
-                   + "\n".join(self.kea.log(n).tail(20) for n in self.logs()))
+        wait_until(lambda: self.find_log(guide.pattern(line)), LIMIT,
+                   f"a line like {line!r} is logged")
 
     # Name change requests, as sent by Kea's DHCP server to D2
 
@@ -371,6 +371,7 @@ def fixture_base():
 
 @pytest.fixture(name="site")
 def fixture_site(base):
+    base.mark()
     yield base
     base.restore()
 
