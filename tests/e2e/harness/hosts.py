@@ -9,6 +9,7 @@ import signal
 import subprocess
 from typing import NamedTuple
 
+import fake
 import mux
 from servers import wait_until
 
@@ -129,7 +130,7 @@ class Host(Namespace):
     def __init__(self, network, name, address):
         super().__init__(["-m", "-n", "-u"], HOST)
         self.network, self.name, self.address = network, name, address
-        self.directory = "/root"
+        self.label, self.directory = name, "/root"
         self.running = {}
 
     def __enter__(self):
@@ -139,9 +140,11 @@ class Host(Namespace):
                        check=True)
         self.run(f"ip addr add {self.address}/24 dev eth0; "
                  "ip link set eth0 up")
+        fake.LIVE.add(self)  # a failing test shows its logs
         return self
 
     def __exit__(self, *unused):
+        fake.LIVE.discard(self)
         for name in list(self.running):
             self.stop(name)
         super().__exit__()
@@ -210,6 +213,9 @@ class Host(Namespace):
 
     def log(self, name):
         return self.running[name].log
+
+    def report(self):
+        return "\n".join(self.log(name).tail(30) for name in self.running)
 
 
 class DhcpClient(Host):

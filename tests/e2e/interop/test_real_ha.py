@@ -12,7 +12,6 @@ import time
 
 import pytest
 
-import fake
 import guide
 import mux
 from guide_site import with_local_hooks
@@ -100,7 +99,6 @@ class Node(Host):
 
     def __enter__(self):
         super().__enter__()
-        self.label = self.name
         self.run("rm -f /etc/powerdns/pdns.d/*")  # other backends
         self.write("/etc/powerdns/pdns.d/test.conf", PDNS_CONF)
         self.run(PDNS_INSTALL + ADD_STATIC + MUX_INSTALL +
@@ -109,15 +107,7 @@ class Node(Host):
                    mux.settings_text(mux_settings()) + "\n")
         self.write("/etc/kea/kea-dhcp-ddns.conf", json.dumps(d2_settings()))
         self.write("/etc/kea/kea-dhcp4.conf", dhcp_configuration(self.name))
-        fake.LIVE.add(self)
         return self
-
-    def __exit__(self, *unused):
-        fake.LIVE.discard(self)
-        super().__exit__()
-
-    def report(self):
-        return "\n".join(self.log(name).tail(30) for name in self.running)
 
     def boot(self):
         note(f"{self.name}: power on")
