@@ -117,6 +117,13 @@ pending_remove(struct pending_table *t, struct pending *p)
 	p->req = NULL;
 }
 
+bool
+pending_is_empty(const struct pending_table *t)
+{
+	return t->count[PENDING_WAITING] == 0 && t->count[PENDING_SENT] == 0 &&
+	       t->count[PENDING_OVERDUE] == 0;
+}
+
 struct pending *
 pending_oldest_sent(const struct pending_table *t)
 {

@@ -81,6 +81,8 @@ void pending_mark_overdue(struct pending_table *t, struct pending *p);
 /* Releases an entry, which is the next to be reused, and its ID. */
 void pending_remove(struct pending_table *t, struct pending *p);
 
+/* Returns whether no request is waiting, sent or overdue. */
+bool pending_is_empty(const struct pending_table *t);
 /* Returns the oldest request that awaits a response, or NULL. */
 struct pending *pending_oldest_sent(const struct pending_table *t);
 

@@ -152,6 +152,8 @@ dequeue_jobs(struct target *t)
 			cancel_job(t, job.job_id);
 			continue;
 		}
+		if (pending_is_empty(&t->table))
+			window_note_idle(&t->window, t->now_us);
 		p = pending_add(&t->table);
 		/* Cannot happen: the table has max_inflight entries. */
 		if (p == NULL)
@@ -196,6 +198,8 @@ send_waiting(struct target *t)
 			 t->now_us >= t->udp.blocked_until_us)
 			udp_send(t, p);
 	}
+	if (t->table.count[PENDING_SENT] >= t->window.limit)
+		window_note_full(&t->window, t->now_us);
 	tcp_flush(t);
 }
 

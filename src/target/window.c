@@ -34,3 +34,16 @@ window_adjust(struct window *w, uint64_t now_us)
 	w->responded[0] = 0;
 	w->is_late = false;
 }
+
+void
+window_note_full(struct window *w, uint64_t now_us)
+{
+	w->full_us = now_us;
+}
+
+void
+window_note_idle(struct window *w, uint64_t now_us)
+{
+	if (now_us >= w->full_us + WINDOW_KEEP_US)
+		window_init(w, w->max);
+}

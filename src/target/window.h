@@ -17,6 +17,9 @@
 /* A response is late if its RTT exceeds the minimum RTT by this much. Network
  * latency alone therefore does not shrink the window. */
 #define WINDOW_LATE_US 200000
+/* An overloaded target can be idle for a moment, when its queued requests
+ * expire. Its limit is kept for this long after it was last reached. */
+#define WINDOW_KEEP_US 2000000
 
 /* The limit, and the samples from which it is computed. */
 struct window {
@@ -24,6 +27,7 @@ struct window {
 	uint64_t since_us; /* when this interval of WINDOW_LATE_US / 2 began */
 	unsigned responded[2]; /* responses in this and the previous interval */
 	uint64_t min_rtt_us; /* 0 before the first response */
+	uint64_t full_us; /* when the limit was last reached */
 	bool is_late; /* a response in this interval was late */
 };
 
@@ -33,5 +37,11 @@ void window_init(struct window *w, unsigned max);
 void window_add_sample(struct window *w, uint64_t rtt_us);
 /* Recomputes w->limit if the current interval has ended. */
 void window_adjust(struct window *w, uint64_t now_us);
+/* Notes that the requests in flight have reached the limit. */
+void window_note_full(struct window *w, uint64_t now_us);
+/* Notes that the target has no requests. Resets the window, unless it was full
+ * within WINDOW_KEEP_US. The limit otherwise grows only under load, so one late
+ * response would still restrict a burst that comes hours later. */
+void window_note_idle(struct window *w, uint64_t now_us);
 
 #endif

@@ -9,7 +9,7 @@ import fake
 from daemon_util import wait_for
 from expect import SIGNED, check, check_all
 from fake import Gate, after, both, by_transport, custom_reply, drop, ok
-from mux import LONG_DEADLINE, NO_DEADLINE, SHORT_MS
+from mux import ENDLESS_MS, LONG_DEADLINE, NO_DEADLINE, SHORT_MS
 from target.test_target_tcp import UNACCEPTABLE
 from target.test_target_udp import IGNORED
 from target_util import (FAILED, exchange, conditional_update, udp_env,
@@ -190,22 +190,49 @@ class Slow:
         r.reply()
 
 
-def test_slow_target_gets_a_smaller_window(start, targets):
+@pytest.mark.parametrize("inflight", [120, 40])
+def test_slow_target_gets_a_smaller_window(start, targets, inflight):
     """After the first 64 updates have shown the latency, the rest are queued in
     ddns-mux."""
     slow = Slow(0.02)
     one, = targets("one", default=slow)
     daemon = start([one], **NO_DEADLINE)
-    requests = {i: update(f"h{i}", ident=i) for i in range(120)}
+    requests = [update(f"h{i}", ident=i) for i in range(120)]
     with daemon.udp_client() as client:
-        for request in requests.values():
-            client.send(request)
+        client.send_all(requests[:inflight])
         for n in range(len(requests)):
             response = client.receive()
             check(response, requests[response[1]], SIGNED())
+            if n + inflight < len(requests):
+                client.send(requests[n + inflight])
             if n == 64:
                 slow.most = 0
-    assert 4 <= slow.most <= 30
+        assert 4 <= slow.most <= 30
+
+        # The window stays small for 2 s after it was last full. That was at
+        # most 30 responses, or 0.6 s, before the target became idle.
+        idle_at = slow.free_at
+        burst = [update(f"next{i}", ident=i) for i in range(40)]
+        client.send_all(burst)
+        check_all(client, burst)
+        assert slow.most <= 30 or time.monotonic() - idle_at > 1.4
+
+
+def test_late_response_does_not_limit_a_later_burst(start, targets):
+    """A single TCP retransmission delays a response this much."""
+    one, = targets("one")
+    daemon = start([one.config(timeout_ms=ENDLESS_MS)], **NO_DEADLINE)
+    gate, burst = Gate(), [update(f"h{i}", ident=i) for i in range(30)]
+    with daemon.udp_client() as client:
+        for label, behaviour in ("prompt", ok), ("late", after(0.3, ok)):
+            one.default = behaviour
+            request = update(label)
+            check(client.exchange(request), request, SIGNED())
+        one.default = gate
+        client.send_all(burst)
+        gate.wait(len(burst))
+        gate.open()
+        check_all(client, burst)
 
 
 def test_expired_update_wakes_the_queue(start, targets):

@@ -115,6 +115,29 @@ test_window_recovers(void **state)
 	assert_int_equal(p.limit, WINDOW_MAX);
 }
 
+static void
+test_idle_target_resets_a_window_that_is_not_used(void **state)
+{
+	const uint64_t full_us = 5000000;
+	struct window p;
+
+	(void)state;
+	window_init(&p, WINDOW_MAX);
+	window_add_sample(&p, 1);
+	window_add_sample(&p, WINDOW_LATE_US + 1);
+	window_adjust(&p, full_us);
+	window_note_full(&p, full_us);
+	window_note_idle(&p, full_us + WINDOW_KEEP_US - 1);
+	assert_int_equal(p.limit, WINDOW_MIN);
+	window_note_idle(&p, full_us + WINDOW_KEEP_US);
+	assert_int_equal(p.limit, WINDOW_MAX);
+
+	/* The route may have become longer, so this RTT is not late. */
+	window_add_sample(&p, WINDOW_LATE_US + 1);
+	window_adjust(&p, full_us + 2 * WINDOW_KEEP_US);
+	assert_int_equal(p.limit, WINDOW_MAX);
+}
+
 int
 main(void)
 {
@@ -122,6 +145,7 @@ main(void)
 	    cmocka_unit_test(test_window_converges_under_overload),
 	    cmocka_unit_test(test_high_rtt_does_not_throttle),
 	    cmocka_unit_test(test_window_recovers),
+	    cmocka_unit_test(test_idle_target_resets_a_window_that_is_not_used),
 	};
 
 	return cmocka_run_group_tests_name("window", tests, NULL, NULL);
