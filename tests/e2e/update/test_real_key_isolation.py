@@ -14,6 +14,7 @@ import pytest
 
 import wire
 from client import TIMEOUT_S
+from mux import ENDLESS_MS, NO_DEADLINE
 from pdns_backends import LmdbPowerDNS
 from relay import Link
 from servers import (FORWARD, HOST, REVERSE4, KeaD2, name_change, random_key,
@@ -250,26 +251,62 @@ def test_kea_is_unaffected_by_the_load_of_another_key(
     assert rcodes[rcode] > 0
 
 
-@pytest.mark.timing
-def test_distant_servers_register_a_burst_of_leases(launch, start, stack,
-                                                    tmp_path):
-    """Kea's key has "names", and the default max_records. On a busy host Kea's
-    timeout can expire anyway, so a few leases may fail."""
-    servers = [launch("bind") for _ in range(2)]
-    links = [stack.enter_context(Link(server)) for server in servers]
+def start_with_names(start, targets, **settings):
+    """Kea's key has "names", and the default max_records."""
     daemon = start(
-        [servers[n].as_target(f"bind-{n}", port=links[n].port) for n in (0, 1)],
+        targets,
         [ACME_KEY, KEA_KEY.config(names=[f"*.{FORWARD}", f"*.{REVERSE4}"])],
         options=(), control_socket=True, sync_zones=[FORWARD, REVERSE4],
-        require_confirmation="available")
+        require_confirmation="available", **settings)
     daemon.ctl("wait")
+    return daemon
+
+
+def send_burst(kea):
+    for n in range(BURST):
+        kea.send(name_change("add", f"pc{n}", f"pc{n}.{FORWARD}",
+                             f"192.0.2.{n}"))
+
+
+def count_registered(kea):
+    wait_until(lambda: len(kea.results()) == BURST, TIMEOUT_S, "Kea's results")
+    return [found[0] for found in kea.results().values()].count("ADD_SUCCEEDED")
+
+
+def test_burst_of_leases_is_forwarded_at_once(launch, start, stack, tmp_path):
+    """Requests that wait for earlier ones would each cost a round trip. A lease
+    begins with queries for the marker and for its stamp, and a dry run."""
+    server = launch("bind")
+    link = stack.enter_context(Link(server))
+    daemon = start_with_names(start, [
+        server.as_target("bind-0", port=link.port, timeout_ms=ENDLESS_MS),
+        launch("bind").as_target("bind-1", timeout_ms=ENDLESS_MS)],
+        **NO_DEADLINE)
+    kea = stack.enter_context(
+        KeaD2(tmp_path, KEA_KEY, daemon.udp[1], ENDLESS_MS))
+    server.freeze()
+    stack.callback(server.thaw)
+    expected = link.queries + link.updates + 2 * BURST
+    send_burst(kea)
+    wait_until(lambda: link.queries + link.updates >= expected, TIMEOUT_S,
+               "two requests per lease are in flight")
+    server.thaw()
+    assert count_registered(kea) == BURST
+
+
+@pytest.mark.timing
+@pytest.mark.extended
+def test_distant_servers_register_a_burst_of_leases(launch, start, stack,
+                                                    tmp_path):
+    """On a busy host Kea's timeout can expire anyway, so a few leases may
+    fail."""
+    servers = [launch("bind") for _ in range(2)]
+    links = [stack.enter_context(Link(server)) for server in servers]
+    daemon = start_with_names(start, [
+        servers[n].as_target(f"bind-{n}", port=links[n].port) for n in (0, 1)])
     for link in links:
         link.delay_s = 2 * 0.04
     kea = stack.enter_context(
         KeaD2(tmp_path, KEA_KEY, daemon.udp[1], KEA_TIMEOUT_MS))
-    for n in range(BURST):
-        kea.send(name_change("add", f"pc{n}", f"pc{n}.{FORWARD}",
-                             f"192.0.2.{n}"))
-    wait_until(lambda: len(kea.results()) == BURST, TIMEOUT_S, "Kea's results")
-    results = [found[0] for found in kea.results().values()]
-    assert results.count("ADD_SUCCEEDED") >= BURST * 3 // 4
+    send_burst(kea)
+    assert count_registered(kea) >= BURST * 3 // 4
