@@ -15,7 +15,7 @@ import guide
 from docs import test_real_faq, test_real_operations
 from guide_site import (BASE, D2, D2_CONF, FOLLOWED, MUX_CONF, Leases, compare,
                         follows, holds, merged_into_kea, one_more_target,
-                        one_site, quick_start, running, with_long_timeouts,
+                        one_site, quick_start, set_up, with_long_timeouts,
                         with_settings)
 from guide_site import (fixture_base, fixture_empty_site,  # noqa: F401
                         fixture_site)
@@ -287,12 +287,6 @@ def test_migration_guide_works(site):
 # Keys
 
 
-@pytest.fixture(name="own_site")
-def fixture_own_site():
-    with running() as site:
-        yield site
-
-
 def with_part(old, part):
     """Replaces the setting that `part` defines, or else appends `part`."""
     if part.startswith("incoming_tsig"):
@@ -305,8 +299,8 @@ def with_part(old, part):
 
 
 @follows("MAINTENANCE 3.1", "MAINTENANCE 3.2")
-def test_key_rotation_loses_no_update(own_site):
-    site = own_site
+def test_key_rotation_loses_no_update(empty_site):
+    site = set_up(empty_site)
     with Leases(site) as stream:
         site.wait_log("... update ... key=kea-ddns-key. ...")
         for block in guide.section("MAINTENANCE 3.1"):

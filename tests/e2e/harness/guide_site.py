@@ -357,16 +357,10 @@ def quick_start(site):
 BASE = ("README 1", "README 2", "README 3", "CLIENTS 1.1")
 
 
-@contextlib.contextmanager
-def running():
-    with contextlib.ExitStack() as stack:
-        yield set_up(Site(stack))
-
-
 @pytest.fixture(scope="module", name="base")
 def fixture_base():
-    with running() as site:
-        yield site
+    with contextlib.ExitStack() as stack:
+        yield set_up(Site(stack))
 
 
 @pytest.fixture(name="site")
