@@ -7,26 +7,38 @@ window_init(struct window *w, unsigned max)
 	*w = (struct window){.max = max, .limit = max};
 }
 
+/* Returns the shortest round-trip time that counts as late. */
+static uint64_t
+late_rtt_us(const struct window *w)
+{
+	return w->min_rtt_us + WINDOW_LATE_US;
+}
+
 void
 window_add_sample(struct window *w, uint64_t rtt_us)
 {
 	w->responded[0]++;
 	if (w->min_rtt_us == 0 || rtt_us < w->min_rtt_us)
 		w->min_rtt_us = rtt_us;
-	w->is_late |= rtt_us >= w->min_rtt_us + WINDOW_LATE_US;
+	w->is_late |= rtt_us >= late_rtt_us(w);
 }
 
-/* The limit follows the number of responses per WINDOW_LATE_US. It shrinks only
- * after a late response, because a low count may just mean low load. */
+/* The limit follows the number of responses within the longest RTT that is not
+ * late. A low count may just mean low load. The limit therefore shrinks only
+ * after a late response, and by at most half. */
 void
 window_adjust(struct window *w, uint64_t now_us)
 {
 	unsigned responses = w->responded[0] + w->responded[1];
 
-	if (now_us < w->since_us + WINDOW_LATE_US / 2)
+	if (now_us < w->since_us + late_rtt_us(w) / 2)
 		return;
-	if (w->is_late || responses > w->limit)
-		w->limit = responses > WINDOW_MIN ? responses : WINDOW_MIN;
+	if (w->is_late)
+		w->limit /= 2;
+	if (w->limit < responses)
+		w->limit = responses;
+	if (w->limit < WINDOW_MIN)
+		w->limit = WINDOW_MIN;
 	if (w->limit > w->max)
 		w->limit = w->max;
 	w->since_us = now_us;

@@ -24,7 +24,8 @@
 /* The limit, and the samples from which it is computed. */
 struct window {
 	unsigned max, limit;
-	uint64_t since_us; /* when this interval of WINDOW_LATE_US / 2 began */
+	/* When this interval began. It lasts half the RTT that is late. */
+	uint64_t since_us;
 	unsigned responded[2]; /* responses in this and the previous interval */
 	uint64_t min_rtt_us; /* 0 before the first response */
 	uint64_t full_us; /* when the limit was last reached */

@@ -87,19 +87,68 @@ test_high_rtt_does_not_throttle(void **state)
 	}
 }
 
-/* The window grows when a slow target recovers, and stays open at low load. */
-static void
-test_window_recovers(void **state)
+/* Returns a window that late responses have reduced to the minimum. */
+static struct window
+smallest_window(uint64_t until_us)
 {
 	uint64_t now_us;
+	struct window p;
+
+	window_init(&p, WINDOW_MAX);
+	window_add_sample(&p, 1);
+	for (now_us = 0; now_us <= until_us; now_us += WINDOW_LATE_US) {
+		window_add_sample(&p, WINDOW_LATE_US + 1);
+		window_adjust(&p, now_us);
+	}
+	assert_int_equal(p.limit, WINDOW_MIN);
+	return p;
+}
+
+/* At low load, few responses are counted however fast the target is. */
+static void
+test_one_late_response_halves_the_window(void **state)
+{
 	struct window p;
 
 	(void)state;
 	window_init(&p, WINDOW_MAX);
 	window_add_sample(&p, 1);
-	window_add_sample(&p, WINDOW_LATE_US + 1);
+	window_add_sample(&p, 1000000);
 	window_adjust(&p, 1000000);
-	assert_int_equal(p.limit, WINDOW_MIN);
+	assert_int_equal(p.limit, WINDOW_MAX / 2);
+}
+
+/* The target's RTT exceeds WINDOW_LATE_US, and its responses are evenly spread.
+ * One response per second is late during the first half of the run. */
+static void
+test_window_of_a_distant_target_recovers_under_load(void **state)
+{
+	const uint64_t rtt_us = 300000, end_us = SECONDS * 1000000;
+	uint64_t now_us, next_response_us = 0;
+	struct window p;
+
+	(void)state;
+	window_init(&p, WINDOW_MAX);
+	for (now_us = 0; now_us < end_us; now_us += TICK_US) {
+		if (now_us >= next_response_us) {
+			window_add_sample(&p, rtt_us);
+			next_response_us += rtt_us / p.limit;
+		}
+		if (now_us < end_us / 2 && now_us % 1000000 == 0)
+			window_add_sample(&p, rtt_us + WINDOW_LATE_US);
+		window_adjust(&p, now_us);
+	}
+	assert_int_equal(p.limit, WINDOW_MAX);
+}
+
+/* The window grows when a slow target recovers, and stays open at low load. */
+static void
+test_window_recovers(void **state)
+{
+	struct window p = smallest_window(1000000);
+	uint64_t now_us;
+
+	(void)state;
 	for (now_us = 1000000; now_us < 1500000; now_us += 10000) {
 		unsigned n = p.limit;
 
@@ -119,13 +168,9 @@ static void
 test_idle_target_resets_a_window_that_is_not_used(void **state)
 {
 	const uint64_t full_us = 5000000;
-	struct window p;
+	struct window p = smallest_window(full_us);
 
 	(void)state;
-	window_init(&p, WINDOW_MAX);
-	window_add_sample(&p, 1);
-	window_add_sample(&p, WINDOW_LATE_US + 1);
-	window_adjust(&p, full_us);
 	window_note_full(&p, full_us);
 	window_note_idle(&p, full_us + WINDOW_KEEP_US - 1);
 	assert_int_equal(p.limit, WINDOW_MIN);
@@ -144,6 +189,9 @@ main(void)
 	static const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(test_window_converges_under_overload),
 	    cmocka_unit_test(test_high_rtt_does_not_throttle),
+	    cmocka_unit_test(test_one_late_response_halves_the_window),
+	    cmocka_unit_test(
+		test_window_of_a_distant_target_recovers_under_load),
 	    cmocka_unit_test(test_window_recovers),
 	    cmocka_unit_test(test_idle_target_resets_a_window_that_is_not_used),
 	};
