@@ -12,7 +12,7 @@ find(struct order_entry *e, uint64_t id)
 }
 
 struct order_entry *
-order_join(struct order *o, const struct update *u, const struct name *name,
+order_join(struct order *o, struct update *u, const struct name *name,
     struct order_entry **list)
 {
 	struct name lower = *name;

@@ -20,7 +20,7 @@ struct update;
 struct order_entry {
 	LIST_ENTRY(order_entry) link; /* in its bucket, newest first */
 	struct order_entry *next; /* in the update's list, or the free list */
-	const struct update *update;
+	struct update *update;
 	uint64_t id; /* keyed hash of the name */
 };
 
@@ -39,7 +39,7 @@ struct order {
  * the name's queue and becomes the head of *list. Returns NULL if all entries
  * are in use.
  */
-struct order_entry *order_join(struct order *o, const struct update *u,
+struct order_entry *order_join(struct order *o, struct update *u,
     const struct name *name, struct order_entry **list);
 /* Returns the entry before e in the queue of its name, or NULL. */
 struct order_entry *order_previous(const struct order_entry *e);

@@ -448,3 +448,19 @@ txn_build_hint(const struct txn *x, size_t holder, size_t target,
 		marker.has_edit_right = is_edit_source;
 	return build_write(x, holder, &marker, buf, update);
 }
+
+const char *
+txn_action_text(enum txn_action action)
+{
+	static const char *const actions[] = {[TXN_READ] = "reading again",
+	    [TXN_WAIT] = "waiting for a repair",
+	    [TXN_WRITE] = "writing",
+	    [TXN_CONFIRMED] = "confirmed",
+	    [TXN_REJECTED] = "the prerequisites fail",
+	    [TXN_CONFLICT] = "the holders disagree",
+	    [TXN_AGGREGATE] = "too few targets accept it",
+	    [TXN_STALE] = "too few targets are current",
+	    [TXN_CONTENDED] = "its guards keep failing"};
+
+	return actions[action];
+}

@@ -159,5 +159,7 @@ bool txn_build_update(
  * markers differ if one of them is the edit source. Otherwise as above. */
 bool txn_build_hint(const struct txn *x, size_t holder, size_t target,
     bool is_edit_source, uint8_t *buf, struct request *update);
+/* Returns a description of an action, for the debug log. */
+const char *txn_action_text(enum txn_action action);
 
 #endif

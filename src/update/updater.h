@@ -60,6 +60,7 @@ struct update {
 	enum rcode rcode;
 	bool is_silent; /* the client gets no response, so that it retries */
 	enum counter cause; /* reason for rejection, or STAT_ACCEPTED */
+	bool is_repeated; /* its client has timed out, and sent it again */
 	bool is_hint_dropped; /* see handoff_add(); set before the release */
 
 	/* Private. */

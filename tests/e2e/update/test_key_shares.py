@@ -7,7 +7,7 @@ import wire
 from client import Closed
 from daemon_util import wait_for
 from expect import SIGNED, check
-from fake import Gate, after, by_owner, ok
+from fake import Gate, by_owner, ok
 from mux import ENDLESS_MS, NO_DEADLINE
 from wire import (GOLDEN_KEY, REFUSED, ZONE, address, message, question, rr,
                   sign)
@@ -65,15 +65,26 @@ def test_explicit_default_does_not_limit_records(start, targets, default):
         check(client.exchange(request), request, SIGNED())
 
 
-def test_limits_that_turn_clients_away_are_named(start, targets):
-    daemon = start(targets("one", default=after(0.6, ok)), rate_limit=1,
+def test_limits_that_turn_clients_away_are_named(start, targets, gate):
+    """After its timeout, Kea repeats an update with a new ID. Another update of
+    the same name does not show that a client has timed out."""
+    daemon = start(targets("one", default=gate), rate_limit=1,
                    control_socket=True)
     with daemon.udp_client() as client:
-        assert client.exchange(update(GOLDEN_KEY, "late"))
+        client.send_all(update(GOLDEN_KEY, label)
+                        for label in ("awaited", "repeated"))
+        gate.wait(2)
+        client.send(sign(message([address(f"awaited.n0.{ZONE}", 2)])))
+        client.send(update(GOLDEN_KEY, "repeated"))
+        daemon.wait_log("name=repeated.*timed out in the queue")
+        gate.open()
+        assert client.receive() and client.receive()
         for _ in range(5):
             client.send(wire.golden())  # unsigned
-    for text in "long after client_deadline_ms", "rate_limit exceeded":
-        daemon.wait_log(f"warning: .*{text}")
+    daemon.wait_log("warning: .*name=repeated.*dns-server-timeout")
+    daemon.wait_log("warning: .*rate_limit exceeded")
+    for text in ("1 time since the start: response sent after",
+                 "rate_limit exceeded"):
         wait_for(lambda text=text: text in " ".join(
             daemon.ctl("status", status=None).split()), "not in the status")
 
