@@ -7,12 +7,13 @@
 #include "base/mono.h"
 #include "muxctl/compare.h"
 #include "muxctl/ctl_client.h"
+#include "muxctl/export_format.h"
 #include "muxctl/trial.h"
 #include "net/sock.h"
 #include "request/route.h"
 
 #define TIMEOUT_MAX_MS 5000 /* an operator is waiting */
-#define SLOW_MS 350 /* kea-dhcp-ddns times out after 500 ms */
+#define SLOW_MS 350 /* close to the default client_deadline_ms */
 #define TEXT_SIZE 1024
 
 enum { EXIT_USABLE = 0, EXIT_UNUSABLE = 1 };
@@ -157,13 +158,14 @@ warn_if_slow(const struct probe_result *check, struct verdict *v)
 	/* The faster exchange is the better estimate of the round-trip time. */
 	unsigned ms = 2 * (unsigned)mono_min(check->steps[PROBE_QUERY].ms,
 			      check->steps[PROBE_UPDATE].ms);
+	unsigned deadline_ms = ms / 100 * 200; /* twice as long, rounded */
 
 	if (ms >= SLOW_MS)
 		sbuf_addf(begin_warning(v),
 		    "a synced update takes two round trips, %u ms: set "
 		    "client_deadline_ms to at least %u, and Kea's "
 		    "dns-server-timeout to %u",
-		    ms, ms / 100 * 200, ms / 100 * 300);
+		    ms, deadline_ms, export_format_kea_timeout_ms(deadline_ms));
 }
 
 /* Judges a zone whose check is done. A synced one must also pass a trial. */

@@ -8,7 +8,10 @@
 #define FIXED_TEXT_MAX 16384 /* bytes, without the zones and the secret */
 /* The bytes for one zone: its name, the key's name twice, and their lines. */
 #define ZONE_TEXT_MAX (4 * SETUP_TEXT_NAME_MAX)
-#define KEA_TIMEOUT_MIN_MS 500 /* Kea's default since 2.3.4 */
+/* A response comes after the deadline if no name server has confirmed the
+ * update by then. Knot can delay an update by a second, and a synced update
+ * needs several round trips besides. */
+#define KEA_MARGIN_MS 1600
 
 size_t
 export_format_size(const struct export_data *d)
@@ -300,14 +303,10 @@ add_kea_domains(struct sbuf *out, const struct export_data *d, bool of_reverse)
 	sbuf_add(out, "\n  ] },\n");
 }
 
-/* Kea must still be waiting when we respond at the deadline. */
-static unsigned
-kea_timeout_ms(unsigned deadline_ms)
+unsigned
+export_format_kea_timeout_ms(unsigned client_deadline_ms)
 {
-	unsigned timeout_ms = deadline_ms + deadline_ms / 4;
-
-	return timeout_ms > KEA_TIMEOUT_MIN_MS ? timeout_ms
-					       : KEA_TIMEOUT_MIN_MS;
+	return client_deadline_ms + KEA_MARGIN_MS;
 }
 
 void
@@ -321,7 +320,7 @@ export_format_kea(struct sbuf *out, const struct export_data *d)
 	    "  \"port\": 53001,\n"
 	    "  \"dns-server-timeout\": %u,\n"
 	    "  \"tsig-keys\": [\n",
-	    kea_timeout_ms(d->client_deadline_ms));
+	    export_format_kea_timeout_ms(d->client_deadline_ms));
 	add_name(out, "    { \"name\": ", &d->key->name, QUOTING_C,
 	    ", \"algorithm\": \"");
 	for (c = d->key->alg->text; *c != '\0'; c++)

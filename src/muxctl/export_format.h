@@ -31,6 +31,8 @@ void export_format_powerdns(struct sbuf *out, const struct export_data *d);
 void export_format_bind(struct sbuf *out, const struct export_data *d);
 /* Appends an include for knot.conf, with each zone's lines in a comment. */
 void export_format_knot(struct sbuf *out, const struct export_data *d);
+/* Returns the dns-server-timeout that Kea needs for a client_deadline_ms. */
+unsigned export_format_kea_timeout_ms(unsigned client_deadline_ms);
 /* Appends a complete kea-dhcp-ddns.conf. */
 void export_format_kea(struct sbuf *out, const struct export_data *d);
 

@@ -29,7 +29,7 @@ from servers import FORWARD, REVERSE6, send_update
 from sync_rig import (CLASSES, CLIENT_KEY, DAY_S, HOUR_S, KEY, Daemon, claim,
                       lookup, marker, renew, stamp)
 
-KEA_TIMEOUT_MS = 500
+KEA_TIMEOUT_MS = 2000  # as "ddns-muxctl export kea" writes it
 DEFAULTS = {"client_deadline_ms": 400}  # the harness would raise it
 LIMIT_S = 180
 LEASES, RELEASED_SINGLY, RELEASED_AT_ONCE = 5000, 50, 500

@@ -92,11 +92,11 @@ def follows(*sections):
 
 
 def with_long_timeouts(path, text):
-    """Raises the documented timeouts, because all servers share one busy host.
-    Preserves line numbers."""
+    """Raises the deadline, and with it the timeout that is exported for Kea,
+    because all servers share one busy host. Preserves line numbers."""
     if path == MUX_CONF:
         return "client_deadline_ms = 1800; " + text
-    return text.replace('timeout": 500', 'timeout": 2250')
+    return text
 
 
 def with_local_hooks(text):

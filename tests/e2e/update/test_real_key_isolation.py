@@ -5,6 +5,7 @@ import collections
 import concurrent.futures
 import contextlib
 import itertools
+import json
 import threading
 
 import dns.message
@@ -262,14 +263,14 @@ def start_with_names(start, targets, **settings):
     return daemon
 
 
-def send_burst(kea):
-    for n in range(BURST):
+def send_burst(kea, first=0):
+    for n in range(first, first + BURST):
         kea.send(name_change("add", f"pc{n}", f"pc{n}.{FORWARD}",
                              f"192.0.2.{n}"))
 
 
-def count_registered(kea):
-    wait_until(lambda: len(kea.results()) == BURST, TIMEOUT_S, "Kea's results")
+def count_registered(kea, sent=BURST):
+    wait_until(lambda: len(kea.results()) == sent, TIMEOUT_S, "Kea's results")
     return [found[0] for found in kea.results().values()].count("ADD_SUCCEEDED")
 
 
@@ -310,3 +311,22 @@ def test_distant_servers_register_a_burst_of_leases(launch, start, stack,
         KeaD2(tmp_path, KEA_KEY, daemon.udp[1], KEA_TIMEOUT_MS))
     send_burst(kea)
     assert count_registered(kea) >= BURST * 3 // 4
+
+
+@pytest.mark.timing
+def test_exported_timeout_covers_a_distant_knot(launch, start, stack, tmp_path):
+    """After a change, Knot delays an update that arrives in the next second of
+    its clock by up to a second. About every other burst meets this."""
+    servers = [launch("knot") for _ in range(2)]
+    links = [stack.enter_context(Link(server)) for server in servers]
+    daemon = start_with_names(start, [
+        servers[n].as_target(f"knot-{n}", port=links[n].port) for n in (0, 1)])
+    for link in links:
+        link.delay_s = 2 * 0.06
+    exported = json.loads(daemon.ctl("export", "kea", KEA_KEY.name))
+    kea = stack.enter_context(KeaD2(
+        tmp_path, KEA_KEY, daemon.udp[1],
+        exported["DhcpDdns"]["dns-server-timeout"]))
+    for sent in range(BURST, 7 * BURST, BURST):
+        send_burst(kea, sent - BURST)
+        assert count_registered(kea, sent) == sent
