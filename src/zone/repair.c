@@ -4,9 +4,6 @@
 #include "base/mono.h"
 #include "dns/text.h"
 
-#define BATCH_MAX 512 /* names */
-/* Client updates wait while a server works on a batch. */
-#define BATCH_US 50000
 #define SOA_TIMERS_LEN 16 /* the fields after SERIAL (RFC 1035 3.3.13) */
 
 static void
@@ -116,33 +113,24 @@ add_stamp(struct repair *r, struct builder *b, enum msg_section section,
 		metadata_add_stamp(b, section, r->diff->zone, &n->hash, stamp);
 }
 
-/* Sends an update of count names. The next batch is sized to cost the server
- * about BATCH_US, and a pause before it lets client updates through. */
-static int
-send_update(struct repair *r, size_t count)
+/* Lets client updates through, for half as long as the previous batch took, and
+ * at most BATCH_US. Returns the time at which the next batch begins. */
+static uint64_t
+pause_before_batch(struct repair *r)
 {
-	uint64_t start_us = mono_us(), took_us;
-	int rcode = session_exchange(r->session, r->target);
-
-	if (rcode != RCODE_NOERROR)
-		return rcode;
-	took_us = mono_us() - start_us;
-	if (r->fastest_us == 0 || took_us < r->fastest_us)
-		r->fastest_us = took_us;
-	took_us -= r->fastest_us;
-	if (took_us > BATCH_US)
-		r->batch_size = (count + 1) / 2;
-	else if (took_us < BATCH_US / 2 && count == r->batch_size)
-		r->batch_size = count < BATCH_MAX / 2 ? 2 * count : BATCH_MAX;
-	r->pause_us += took_us / 2;
-	return rcode;
+	session_sleep(r->session, mono_min(r->batch.previous_us / 2, BATCH_US));
+	return mono_us();
 }
 
+/* Chooses the next size. A write that fails can be much faster than one that is
+ * applied, so its duration is of no use, and the batches start small again. */
 static void
-end_batch(struct repair *r)
+end_batch(struct repair *r, uint64_t start_us, bool is_applied)
 {
-	session_sleep(r->session, r->pause_us);
-	r->pause_us = 0;
+	if (is_applied)
+		batch_add_sample(&r->batch, mono_us() - start_us);
+	else
+		batch_init(&r->batch);
 }
 
 static bool
@@ -488,7 +476,7 @@ write_batch(struct repair *r, struct diff_name **names, size_t count)
 		add_stamp(
 		    r, b, MSG_UPDATE, names[i], &write_of(r, names[i])->stamp);
 	}
-	rcode = send_update(r, count);
+	rcode = session_exchange(r->session, r->target);
 	if (rcode > RCODE_NOERROR && !check_zone(r))
 		return;
 	if (rcode != RCODE_NOERROR && rcode != SESSION_FAILED && count > 1) {
@@ -509,13 +497,15 @@ static void
 write_round(struct repair *r)
 {
 	struct diff_name *batch[BATCH_MAX];
-	size_t next = 0, count;
+	size_t next = 0, count, nwritten;
 
 	r->nrefused = r->noverlapped = 0;
 	r->has_progress = false;
-	r->batch_size = 1;
+	batch_init(&r->batch);
 	while (next < r->diff->count && is_running(r)) {
-		for (count = 0; count < r->batch_size &&
+		uint64_t start_us = pause_before_batch(r);
+
+		for (count = 0; count < r->batch.size &&
 				next < r->diff->count && is_running(r);
 		     next++) {
 			struct diff_name *n = &r->diff->names[next];
@@ -528,10 +518,11 @@ write_round(struct repair *r)
 				batch[count++] = n;
 		}
 		r->is_checked = false;
+		nwritten = r->nwritten;
 		write_batch(r, batch, count);
+		end_batch(r, start_us, r->nwritten == nwritten + count);
 		if (r->progress != NULL)
 			r->progress(r);
-		end_batch(r);
 	}
 }
 
@@ -560,14 +551,16 @@ repair_purge_batch(struct repair *r)
 	const struct stamp none = {.count = 0};
 	const struct diff_expired *e;
 	struct builder *b;
+	uint64_t start_us;
 	int rcode;
 
 	if (count == 0 || !is_running(r))
 		return false;
 	if (r->nwritten == 0)
-		r->batch_size = 1;
-	if (count > r->batch_size)
-		count = r->batch_size;
+		batch_init(&r->batch);
+	if (count > r->batch.size)
+		count = r->batch.size;
+	start_us = pause_before_batch(r);
 	e = r->diff->expired[r->target] + r->nwritten;
 	b = begin_update(r);
 	for (i = 0; i < count; i++)
@@ -577,10 +570,10 @@ repair_purge_batch(struct repair *r)
 		metadata_add_stamp(
 		    b, MSG_UPDATE, r->diff->zone, &e[i].hash, &none);
 	/* After a failed guard, the batch is left to the next pass. */
-	rcode = send_update(r, count);
+	rcode = session_exchange(r->session, r->target);
 	if (is_refusal(rcode))
 		fail_permission(r->session, r->target, rcode);
-	end_batch(r);
+	end_batch(r, start_us, rcode == RCODE_NOERROR);
 	r->nwritten += count;
 	return true;
 }

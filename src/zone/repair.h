@@ -11,6 +11,7 @@
 #ifndef ZONE_REPAIR_H
 #define ZONE_REPAIR_H
 
+#include "zone/batch.h"
 #include "zone/session.h"
 
 /* What repair_names() writes. */
@@ -44,9 +45,7 @@ struct repair {
 
 	/* Private. */
 	bool has_progress; /* something was written in this round */
-	size_t batch_size;
-	uint64_t fastest_us; /* shortest exchange */
-	uint64_t pause_us; /* before the next batch */
+	struct batch batch;
 	bool is_checked; /* marker and permission were tested in this batch */
 };
 

@@ -102,7 +102,8 @@ allocating='malloc|calloc|realloc|free|qsort'
 pure='dns/|stats/|request/|version/|update/(fanout|order|stamp_cache|txn)$'
 pure="$pure|frontend/(rate_limit|replay|verify)\$|probe/probe\$|query/xfr_out\$"
 pure="$pure|target/(aggregate|forward|pending|window|xfr_in)\$"
-pure="$pure|zone/(diff|name_sums)\$|sync/(cache|edit|merge|plan|schedule)\$"
+pure="$pure|zone/(batch|diff|name_sums)\$"
+pure="$pure|sync/(cache|edit|merge|plan|schedule)\$"
 for dir in dns request target version zone sync update probe frontend query; do
 	found=$(printf '%s\n' "$symbols" | awk -v dir="$dir" -v pure="^($pure)" '
 	    $3 !~ pure { next }

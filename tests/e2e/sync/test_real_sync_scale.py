@@ -239,6 +239,16 @@ def test_long_purge_gives_way_to_wait(rig):
     assert count_stamps(second) > EXPIRED / 2
 
 
+def test_failed_guards_do_not_enlarge_the_batches_of_a_purge(rig):
+    """Another daemon has purged first. The quick failures say nothing about
+    what a large batch would cost."""
+    daemon, first, _ = start_long_purge(rig)
+    link = daemon.links[first]
+    first.sql("DELETE FROM records WHERE name LIKE '%._ddns-mux.%'")
+    link.on_update, before = lambda: None, link.updates
+    eventually(lambda: link.updates > before + 50, True)
+
+
 @pytest.mark.extended
 def test_long_purge_gives_way_to_another_zone(rig):
     daemon, *servers = start_long_purge(rig, sync_zones=[FORWARD, CHILD])

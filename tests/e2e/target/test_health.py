@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: ISC
 """Targets that are down or refuse updates: the effect on clients, and the
 repair after recovery."""
+import collections
 import os
 import re
 import signal
@@ -536,7 +537,8 @@ def test_updates_missed_while_disabled_are_repaired(synced, pair):
 
 
 def test_interleaved_zones_are_repaired_in_batches(synced, pair):
-    """Forward and reverse updates alternate, as they do with Kea."""
+    """Forward and reverse updates alternate, as they do with Kea. Like Knot,
+    the server needs longer for an update of any size as its zone grows."""
     # The servers run in this process, which can stall on a loaded host.
     daemon = synced([dict(s.config(), timeout_ms=ENDLESS_MS) for s in pair])
     hosts = 150
@@ -546,6 +548,14 @@ def test_interleaved_zones_are_repaired_in_batches(synced, pair):
             apply(daemon, rr(f"{i}.{zone}", A, ANY, 0), address(f"{i}.{zone}"),
                   zone=zone)
     daemon.ctl("reload")  # which discards the hints
+    changes = collections.Counter()
+
+    def serve(r):
+        zone = r.msg.zone[0].owner
+        changes[zone] += any(record.rtype == A for record in r.msg.updates)
+        is_slow = r.msg.updates and changes[zone] > 1
+        fake.after(0.06 if is_slow else 0, pair[1].serve)(r)
+    pair[1].default = serve
     daemon.ctl("enable", pair[1].label)
     daemon.ctl("wait")
     assert pair[0].content() == pair[1].content()
