@@ -485,8 +485,22 @@ def test_restored_target_is_repaired(synced, pair):
     daemon.wait_log(r"target mem-2: removed: gone\S+ 60 IN A 192\.0\.2\.1$")
 
 
+def interrupt_repair(daemon, server, rdata):
+    """Reloads during a repair, and stops the server during the next. Until
+    server.default is reset, no record with this rdata is applied."""
+    gate = fake.Gate()
+    server.default = lambda r: (gate if any(
+        record.rdata == rdata for record in r.msg.updates) else server.serve)(r)
+    server.start()
+    gate.wait(1)
+    daemon.ctl("reload")
+    gate.wait(2)
+    server.stop()
+
+
 @pytest.mark.sync_sample
-def test_update_fails_while_only_stale_targets_are_up(synced, pair):
+@pytest.mark.parametrize("repair", ["none", "interrupted"])
+def test_update_fails_while_only_stale_targets_are_up(synced, pair, repair):
     """Updates of a name fail until the target with its current version is up,
     instead of being applied to stale data."""
     first, second = pair
@@ -496,6 +510,8 @@ def test_update_fails_while_only_stale_targets_are_up(synced, pair):
     apply(daemon, address(HOST, 7))
     daemon.wait_log(DOWN.format(second.label))
     daemon.ctl("reload")  # which discards the hint
+    if repair == "interrupted":
+        interrupt_repair(daemon, second, bytes([192, 0, 2, 7]))
     first.stop()
     second.start()
     with daemon.udp_client() as client:
@@ -503,6 +519,7 @@ def test_update_fails_while_only_stale_targets_are_up(synced, pair):
                  "other names fail, too")
         request = sign(message(prereqs=[UNUSED], updates=[address(HOST, 8)]))
         check(client.exchange(request), request, SIGNED(SERVFAIL))
+    second.default = second.serve
     first.start()
     daemon.ctl("wait")
     assert addresses(first) == addresses(second) == [7]
