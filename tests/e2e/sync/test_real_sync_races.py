@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: ISC
-"""Interleavings that tests/faults.sh has found, made deterministic."""
+"""Interleavings that random faults have found, made deterministic."""
 import concurrent.futures
 import threading
 
 from client import TIMEOUT_S
-from sync_rig import data, eventually, fixture_rig, leases, release
+from sync_rig import data, eventually, fixture_rig, leases, release, serial
 
 assert fixture_rig
 # A request that a test holds back must not time out, however busy the host is.
@@ -112,3 +112,24 @@ def test_update_in_flight_does_not_withdraw_in_sync(rig):
     daemon.stop()
     assert sum(f"target {slow.name}: in sync" in line
                for line in daemon.log.lines) == 1
+
+
+def test_right_that_another_mux_has_granted_again_is_kept(rig):
+    """The first mux removes the right to edit, but never sees it gone."""
+    daemon, source, other = rig.quick_start("pdns", "pdns", records=leases(20),
+                                            **HELD)
+    granted = threading.Event()
+
+    def has_right():
+        return " edits" in str(source.axfr())
+    for link in daemon.links.values():
+        link.on_transfer = lambda zone: has_right() or granted.wait(TIMEOUT_S)
+    mass_deletion = [f"delete h{n}" for n in range(20)]
+    rig.edit(source, *mass_deletion)
+    daemon.ctl("verify")
+    eventually(has_right, False)
+    other.edit(*mass_deletion)
+    rig.daemon(sync_edits_from=source.name).wait()
+    with rig.unchanged(serial):
+        granted.set()
+        rig.verify(daemon)
