@@ -2,9 +2,6 @@
 #include "bench.h"
 
 #include <sys/mman.h>
-#ifdef __linux__
-#include <sys/prctl.h>
-#endif
 
 #include <err.h>
 #include <fcntl.h>
@@ -29,14 +26,6 @@ bench_ns(void)
 	return (uint64_t)ts.tv_sec * NS_PER_S + (uint64_t)ts.tv_nsec;
 }
 
-void
-bench_set_timer_slack(void)
-{
-#ifdef PR_SET_TIMERSLACK
-	(void)prctl(PR_SET_TIMERSLACK, 1, 0, 0, 0);
-#endif
-}
-
 uint64_t
 bench_number(const char *text, uint64_t max, const char *what)
 {
@@ -56,16 +45,6 @@ bench_addr(const char *text)
 	if (!addr_parse(text, 0, &a))
 		errx(2, "invalid address: %s", text);
 	return a;
-}
-
-/* Xorshift. */
-double
-bench_random(uint64_t *state)
-{
-	*state ^= *state << 13;
-	*state ^= *state >> 7;
-	*state ^= *state << 17;
-	return (double)(*state >> 11) / (double)(1ull << 53);
 }
 
 void
@@ -98,55 +77,6 @@ bits_set(struct bits *b, uint32_t serial)
 	return was_set;
 }
 
-/*
- * Returns the bucket for a duration. The first HIST_STEPS buckets are exact;
- * each further power of two has HIST_STEPS buckets.
- */
-static size_t
-bucket_of(uint64_t ns)
-{
-	unsigned shift = 0;
-	size_t i;
-
-	while (ns >> shift >= 2 * HIST_STEPS)
-		shift++;
-	i = shift * HIST_STEPS + (size_t)(ns >> shift);
-	return i < HIST_BUCKETS ? i : HIST_BUCKETS - 1;
-}
-
-static double
-bucket_ns(size_t i)
-{
-	size_t shift = i < 2 * HIST_STEPS ? 0 : i / HIST_STEPS - 1;
-
-	return ((double)(i - shift * HIST_STEPS) + 0.5) *
-	       (double)(1ull << shift);
-}
-
-void
-bench_hist_add(struct bench_hist *h, uint64_t ns)
-{
-	h->count[bucket_of(ns)]++;
-	h->total++;
-	h->sum += ns;
-	if (ns > h->max)
-		h->max = ns;
-}
-
-double
-bench_hist_us(const struct bench_hist *h, double share)
-{
-	uint64_t want = (uint64_t)((double)h->total * share), seen = 0;
-	size_t i;
-
-	for (i = 0; i < HIST_BUCKETS; i++) {
-		seen += h->count[i];
-		if (seen > want)
-			return bucket_ns(i) / 1000;
-	}
-	return (double)h->max / 1000;
-}
-
 size_t
 bench_zone_end(const uint8_t *data, size_t len)
 {
@@ -158,12 +88,11 @@ bench_zone_end(const uint8_t *data, size_t len)
 }
 
 size_t
-bench_write_response(
-    const uint8_t *request, size_t zone_end, unsigned rcode, uint8_t *response)
+bench_write_response(const uint8_t *request, size_t zone_end, uint8_t *response)
 {
 	memcpy(response, request, zone_end);
 	response[2] |= 0x80;
-	response[3] = (uint8_t)rcode;
+	response[3] = RCODE_NOERROR;
 	memset(response + 6, 0, 6);
 	return zone_end;
 }

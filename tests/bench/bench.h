@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * Utilities for the benchmark programs: clock, bitmaps of updates, latency
- * histograms and batched UDP I/O. Errors are fatal.
+ * Utilities for the benchmark programs: clock, bitmaps of updates and batched
+ * UDP I/O. Errors are fatal.
  */
 #ifndef BENCH_BENCH_H
 #define BENCH_BENCH_H
@@ -17,13 +17,9 @@
 #define NS_PER_S 1000000000u
 
 uint64_t bench_ns(void);
-/* Minimises timer slack, so that timeouts expire on time. */
-void bench_set_timer_slack(void);
 /* Parses a number from 0 to max. "what" names it in the error message. */
 uint64_t bench_number(const char *text, uint64_t max, const char *what);
 struct addr bench_addr(const char *text);
-/* Returns a reproducible pseudo-random number in [0, 1). */
-double bench_random(uint64_t *state);
 
 /*
  * A file-backed bitmap indexed by the serial number of an update. measure.py
@@ -40,28 +36,13 @@ void bits_open(struct bits *b, const char *path);
 /* Sets a bit and returns its previous value. */
 bool bits_set(struct bits *b, uint32_t serial);
 
-/* A histogram of nanoseconds with a resolution of 1.6 %. */
-#define HIST_STEPS 64 /* buckets per power of two */
-#define HIST_BUCKETS (HIST_STEPS * 40)
-
-struct bench_hist {
-	uint64_t count[HIST_BUCKETS];
-	uint64_t total;
-	uint64_t sum;
-	uint64_t max;
-};
-
-void bench_hist_add(struct bench_hist *h, uint64_t ns);
-/* Returns a quantile in microseconds; share is 0.99 for p99. */
-double bench_hist_us(const struct bench_hist *h, double share);
-
 /* The following helpers assume the message layout of load_msg.c. */
 #define BENCH_HEAD_MAX 64 /* limit for header plus zone section */
 /* Returns the offset after the zone section, or 0 if it is malformed. */
 size_t bench_zone_end(const uint8_t *data, size_t len);
-/* Writes a response without a TSIG, and returns its length. */
+/* Writes a NOERROR response without a TSIG, and returns its length. */
 size_t bench_write_response(
-    const uint8_t *request, size_t zone_end, unsigned rcode, uint8_t *response);
+    const uint8_t *request, size_t zone_end, uint8_t *response);
 
 #define BATCH 32
 

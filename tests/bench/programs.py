@@ -5,11 +5,9 @@ import hashlib
 import json
 import os
 import subprocess
-import sys
 from typing import Callable, NamedTuple
 
 from real import mux, servers, tasks
-from namespace import free_port
 from wire import Key
 
 # The program under test gets one CPU, and all other processes the others.
@@ -22,8 +20,7 @@ def derived_key(name):
     return Key(name, hashlib.sha256(name.encode()).digest())
 
 
-def client_key(i):
-    return derived_key(f"k{i:05d}.")
+CLIENT_KEY = derived_key("client.")  # as in load.c
 
 
 def pin(pids, cpus):
@@ -31,34 +28,24 @@ def pin(pids, cpus):
         os.sched_setaffinity(int(task.name), cpus)
 
 
-def pin_at_idle_priority(pid, cpu):
-    pin([pid], [cpu])
-    for task in tasks([pid]):
-        os.sched_setscheduler(int(task.name), os.SCHED_IDLE, os.sched_param(0))
-
-
 class Sink(servers.Server):
-    """Simulated targets, each a dict of a key and sink.c options."""
+    """Simulated targets, one for each key."""
 
-    def __init__(self, directory, build, targets):
+    def __init__(self, directory, build, keys):
         super().__init__(directory)
-        self.program, self.targets = build / "tests/bench/sink", targets
-        self.bits = [self.dir / f"target{i}" for i in range(len(targets))]
+        self.program, self.target_keys = build / "tests/bench/sink", keys
+        self.bits = [self.dir / f"target{i}" for i in range(len(keys))]
 
     def command(self):
-        def operand(bits, key, dead=False, **options):
-            return ",".join([key.name, f"bits={bits}",
-                             *(f"{k}={v}" for k, v in options.items())])
-        return [self.program, *(operand(bits, **target) for bits, target
-                                in zip(self.bits, self.targets))]
+        return [self.program, *(f"{key.name},{bits}" for key, bits
+                                in zip(self.target_keys, self.bits))]
 
     def answers(self):
         return self.log().endswith("\n")
 
     def addresses(self):
         ports = self.log().splitlines()[0].split()
-        return [f"{servers.HOST}:{free_port() if target.get('dead') else port}"
-                for target, port in zip(self.targets, ports)]
+        return [f"{servers.HOST}:{port}" for port in ports]
 
     def counts(self):
         self.stop()
@@ -69,27 +56,20 @@ class Program(NamedTuple):
     """A running program under test."""
 
     pids: list
-    workers: list  # the PIDs whose memory and descriptors are reported
     port: int
-    tcp_port: int
     log: list  # lines
     stop: Callable
 
 
 @contextlib.contextmanager
-def ddns_mux(sink, case, binary):
-    zones = {"zones": [f"z{i:04d}.bench" for i in range(case.zones)]}
-    if case.zones == 1:
-        zones = {}
+def ddns_mux(sink, binary):
     targets = [{"name": f"t{i}", "address": address,
-                "tsig": sink.targets[i]["key"].config(), **zones}
+                "tsig": sink.target_keys[i].config()}
                for i, address in enumerate(sink.addresses())]
-    keys = [client_key(i).config(**zones) for i in range(case.keys)]
-    with mux.Mux(targets, keys, options=(), binary=binary,
-                 **case.settings) as daemon:
-        yield Program([daemon.pid, *daemon.workers()], daemon.workers(),
-                      daemon.udp[1], daemon.tcp[1], daemon.log.lines,
-                      daemon.stop)
+    with mux.Mux(targets, [CLIENT_KEY.config()], options=(),
+                 binary=binary) as daemon:
+        yield Program([daemon.pid, *daemon.workers()], daemon.udp[1],
+                      daemon.log.lines, daemon.stop)
 
 
 @contextlib.contextmanager
@@ -99,20 +79,7 @@ def dnsdist(directory, first, *others):
     rules = [f'newServer({{address="{first}"}}):setUp()',
              *(f'addAction(AllRule(), TeeAction("{to}"))' for to in others)]
     with servers.Dnsdist(directory, "\n".join(rules)) as server:
-        pids = [server.process.pid]
-        yield Program(pids, pids, server.port, server.port, [], server.stop)
-
-
-@contextlib.contextmanager
-def spinner(cpu):
-    """A busy loop at idle priority on a CPU without a worker, so that the
-    scheduler spreads other processes evenly over the CPUs."""
-    with subprocess.Popen([sys.executable, "-Ic", "while True: pass"]) as loop:
-        try:
-            pin_at_idle_priority(loop.pid, cpu)
-            yield
-        finally:
-            loop.kill()
+        yield Program([server.process.pid], server.port, [], server.stop)
 
 
 def load(build, where, port, *words):

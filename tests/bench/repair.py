@@ -17,7 +17,7 @@ from real import (KINDS, mux, parse_args, ratio, servers, synced_mux,
                   wait_in_sync)
 
 BUILD = pathlib.Path(mux.BINARY).parent
-KEY = programs.client_key(0)
+KEY = programs.CLIENT_KEY
 ZONES = ["z0000.bench.", "z0001.bench."]  # alternating, as forward and reverse
 SLICE_MS, REPLAY_MS = 100, 2000
 

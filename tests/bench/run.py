@@ -3,7 +3,7 @@
 """Runs ddns-mux and dnsdist alternately, and prints the CPU time per update.
 Exit status 1 if ddns-mux lost an update. See doc/design/BENCHMARKS.md.
 
-    sh tests/bench/run.sh [--quick] [--scale] [--faults] [option ...]
+    sh tests/bench/run.sh [--quick] [option ...]
 """
 import argparse
 import datetime
@@ -11,12 +11,12 @@ import os
 import pathlib
 import platform
 import signal
+import statistics
 import subprocess
 import sys
 
 import programs
-import tables
-from measure import Bench, Case
+from measure import Bench, median, ratios
 
 COUNTS = (1, 3, 8)
 
@@ -27,10 +27,6 @@ def parse_args():
     add("--build", type=pathlib.Path, required=True,
         help="build directory (set by run.sh)")
     add("--quick", action="store_true", help="about 20 seconds")
-    add("--scale", action="store_true",
-        help="cost by workers, targets, outstanding, size, keys, zones")
-    add("--faults", action="store_true",
-        help="with a target that is down, slow or lossy")
     add("--other", type=pathlib.Path,
         help="another ddns-mux to compare with")
     add("--rounds", type=int, help="number of trials per case")
@@ -59,6 +55,10 @@ def cpu_model():
     return platform.processor()
 
 
+def load_average():
+    return " ".join(f"{value:.1f}" for value in os.getloadavg())
+
+
 def print_host_info():
     pinned = "programs under test on one CPU, the rest on the others"
     if len(programs.CPUS) == 1:
@@ -68,37 +68,39 @@ def print_host_info():
     commit = output_of("git", "rev-parse", "--short", "HEAD")
     print(f"{output_of('openssl', 'version')}; "
           f"ddns-mux {commit or '(unknown commit)'}; {pinned}")
-    print(f"load average before: {tables.load_average()}")
+    print(f"load average before: {load_average()}")
 
 
-def interleaved(bench, kinds, case, rounds):
+def interleaved(bench, kinds, ntargets, rounds):
     """Runs the programs alternately. Returns {kind: [result, ...]}."""
     found = {kind: [] for kind in kinds}
     for _ in range(rounds):
         for kind in kinds:
-            found[kind].append(bench.trial(kind, case))
+            found[kind].append(bench.trial(kind, ntargets))
     return found
 
 
-def main_table(bench, args):
+def print_table(bench, args):
     kinds = ["dnsdist", "ddns-mux"] + ["other"] * bool(args.other)
-    tables.main_table({
-        n: interleaved(bench, kinds, Case(targets=n), args.rounds)
-        for n in COUNTS})
+    print("\nCPU time per update, 64 in flight\n")
+    print("          targets  CPU us           to dnsdist  updates/s  lost")
+    for ntargets in COUNTS:
+        found = interleaved(bench, kinds, ntargets, args.rounds)
+        for kind, results in found.items():
+            seen = ratios(results, found["dnsdist"])
+            print(f"{kind:8}  {ntargets:7}  {median(results, 'cpu_us'):6.1f}  "
+                  f"{statistics.median(seen):.2f} "
+                  f"({min(seen):.2f} to {max(seen):.2f})  "
+                  f"{median(results, 'rate'):9.0f}  "
+                  f"{sum(r.lost + r.missing for r in results):4}")
 
 
 def main():
     args = parse_args()
     bench = Bench(args.build.resolve(), args.other, args.milliseconds)
     print_host_info()
-    if not (args.scale or args.faults):
-        main_table(bench, args)
-    if args.scale:
-        tables.workers(bench, args)
-        tables.scale(bench, args)
-    if args.faults:
-        tables.faults(bench, args)
-    print(f"\nload average after: {tables.load_average()}")
+    print_table(bench, args)
+    print(f"\nload average after: {load_average()}")
     if bench.faults:
         print("\nFAILED:")
         for fault in bench.faults:

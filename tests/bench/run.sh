@@ -3,7 +3,7 @@
 # The benchmark: builds in ./build-bench, and runs tests/bench/run.py with the
 # given options (see --help):
 #
-#	sh tests/bench/run.sh [--quick] [--scale] [--faults] [option ...]
+#	sh tests/bench/run.sh [--quick] [option ...]
 #
 # Each benchmark with real servers has its own script in this directory:
 #

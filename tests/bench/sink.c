@@ -1,14 +1,12 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * Simulated targets that accept every update, with optional delay and loss.
+ * Simulated targets that accept every update.
  *
- *   sink key[,bits=FILE][,delay_us=N][,exp_us=N][,mute=1][,loss_ppm=N]
- *       [,rcode=N,rcode_ppm=N] ...
+ *   sink key,file ...
  *
- * Each target listens on its own UDP and TCP port; the ports are printed.
- * Responses are delayed by delay_us, or by an exponentially distributed time
- * with mean exp_us. Per million updates, loss_ppm are dropped and rcode_ppm get
- * the given RCODE. On SIGTERM, prints the counters and exits.
+ * Each target listens on its own UDP and TCP port; the ports are printed. It
+ * records the updates that it receives in a bitmap file. On SIGTERM, prints the
+ * counters and exits.
  */
 #include "sink.h"
 
@@ -44,7 +42,6 @@ close_conn(struct sink_conn *c)
 {
 	close(c->fd);
 	c->fd = -1;
-	c->generation++;
 	c->in.start = c->in.end = c->out.start = c->out.end = 0;
 }
 
@@ -83,16 +80,6 @@ put_frame(struct sink_conn *c, const uint8_t *data, size_t len)
 }
 
 static void
-delay_response(const struct sink_dest *dest, uint64_t due_ns,
-    const uint8_t *data, size_t len)
-{
-	struct sink_response a = {.due_ns = due_ns, .dest = *dest, .len = len};
-
-	memcpy(a.data, data, len);
-	sink_wait_put(&a);
-}
-
-static void
 serve_udp(struct sink_target *t)
 {
 	size_t n, i;
@@ -102,17 +89,12 @@ serve_udp(struct sink_target *t)
 
 		n = batch_receive(&in, t->udp, BATCH, 0);
 		for (i = 0; i < n; i++) {
-			struct sink_dest dest = {
-			    .target = t, .peer = in.peers[i]};
 			uint8_t *response = batch_at(&out, ready);
-			uint64_t due = 0;
-			size_t len = sink_handle_request(t, batch_at(&in, i),
-			    batch_len(&in, i), response, &due);
+			size_t len = sink_handle_request(
+			    t, batch_at(&in, i), batch_len(&in, i), response);
 
-			if (len > 0 && due == 0)
-				batch_put(&out, ready++, len, &dest.peer);
-			else if (len > 0)
-				delay_response(&dest, due, response, len);
+			if (len > 0)
+				batch_put(&out, ready++, len, &in.peers[i]);
 		}
 		(void)batch_send(&out, t->udp, ready);
 	} while (n == BATCH);
@@ -121,46 +103,19 @@ serve_udp(struct sink_target *t)
 static void
 serve_conn(struct sink_conn *c)
 {
-	struct sink_dest dest = {
-	    .target = c->target, .conn = c, .generation = c->generation};
 	enum stream_io io = stream_fill(&c->in, c->fd);
 	uint8_t response[SINK_RESPONSE_MAX];
 	const uint8_t *data;
 	size_t len;
 
 	while ((data = stream_next(&c->in, &len)) != NULL) {
-		uint64_t due = 0;
-
-		len = sink_handle_request(c->target, data, len, response, &due);
-		if (len > 0 && due == 0)
+		len = sink_handle_request(c->target, data, len, response);
+		if (len > 0)
 			put_frame(c, response, len);
-		else if (len > 0)
-			delay_response(&dest, due, response, len);
 	}
 	if (io == STREAM_CLOSED || io == STREAM_ERROR ||
 	    stream_flush(&c->out, c->fd) == STREAM_ERROR)
 		close_conn(c);
-}
-
-static void
-send_due(void)
-{
-	uint64_t now = bench_ns();
-	const struct sink_response *a;
-
-	while ((a = sink_wait_pop(now)) != NULL) {
-		struct sink_conn *c = a->dest.conn;
-
-		if (c == NULL) {
-			(void)sendto(a->dest.target->udp, a->data, a->len,
-			    MSG_NOSIGNAL, &a->dest.peer.sa,
-			    addr_len(&a->dest.peer));
-		} else if (c->generation == a->dest.generation) {
-			put_frame(c, a->data, a->len);
-			if (stream_flush(&c->out, c->fd) == STREAM_ERROR)
-				close_conn(c);
-		}
-	}
 }
 
 static size_t
@@ -185,22 +140,6 @@ list(struct pollfd *pfd)
 }
 
 static void
-wait_for_events(struct pollfd *pfd, size_t n, const sigset_t *mask)
-{
-	uint64_t due = sink_wait_due_ns(), now;
-	struct timespec ts = {.tv_sec = 3600};
-
-	if (due != UINT64_MAX) {
-		now = bench_ns();
-		due = due > now ? due - now : 0;
-		ts.tv_sec = (time_t)(due / NS_PER_S);
-		ts.tv_nsec = (long)(due % NS_PER_S);
-	}
-	if (ppoll(pfd, n, &ts, mask) == -1 && errno != EINTR)
-		err(1, "ppoll");
-}
-
-static void
 serve(const sigset_t *mask)
 {
 	struct pollfd pfd[2 * SINK_TARGETS_MAX + SINK_CONNS_MAX];
@@ -208,7 +147,8 @@ serve(const sigset_t *mask)
 
 	while (!should_exit) {
 		n = list(pfd);
-		wait_for_events(pfd, n, mask);
+		if (ppoll(pfd, n, NULL, mask) == -1 && errno != EINTR)
+			err(1, "ppoll");
 		for (i = 2 * ntargets; i < n; i++) {
 			if (pfd[i].fd != -1 && pfd[i].revents != 0)
 				serve_conn(&conns[i - 2 * ntargets]);
@@ -219,7 +159,6 @@ serve(const sigset_t *mask)
 			if (pfd[2 * i + 1].revents != 0)
 				accept_conn(&targets[i]);
 		}
-		send_due();
 	}
 }
 
@@ -256,14 +195,13 @@ main(int argc, char **argv)
 
 	ntargets = (size_t)argc - 1;
 	if (ntargets == 0 || ntargets > SINK_TARGETS_MAX)
-		errx(2, "usage: sink key[,option=value ...] ...");
+		errx(2, "usage: sink key,file ...");
 	/* Deliver SIGTERM only during ppoll(). */
 	sigemptyset(&term);
 	sigaddset(&term, SIGTERM);
 	if (sigprocmask(SIG_BLOCK, &term, &before) == -1 ||
 	    sigaction(SIGTERM, &act, NULL) == -1)
 		err(1, "SIGTERM");
-	bench_set_timer_slack();
 	batch_init(&in);
 	batch_init(&out);
 	for (i = 0; i < ntargets; i++) {
