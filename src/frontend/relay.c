@@ -229,7 +229,8 @@ relay_forward_update(
 		slot_set_state(&fe->slots, s, SLOT_RELAYED);
 		return;
 	}
-	fe->stats.worker.count[STAT_RELAY_FAILED]++;
+	worker_stats_count(
+	    &fe->stats, STAT_RELAY_FAILED, &s->origin.from, &s->req);
 	finish_relayed(r, s, RCODE_SERVFAIL);
 }
 
@@ -259,8 +260,7 @@ accept_relayed(
 	    .start_us = msg->start_us,
 	    .id = msg->id};
 
-	if (msg->key >= fe->conf->nclients ||
-	    !slot_is_available(&fe->slots, fe->conf, msg->key)) {
+	if (msg->key >= fe->conf->nclients) {
 		fe->stats.worker.count[STAT_RELAY_FAILED]++;
 		(void)queue_result(r, &origin, RCODE_SERVFAIL);
 		return;
@@ -272,6 +272,13 @@ accept_relayed(
 	s->req.client = &fe->conf->clients[msg->key];
 	if (!verify_relayed(fe->conf, &s->req))
 		return;
+	if (!slot_is_available(&fe->slots, fe->conf, msg->key)) {
+		struct problem p = {.cause = STAT_RELAY_FAILED};
+
+		worker_stats_count_problem(&fe->stats, s, &p);
+		(void)queue_result(r, &origin, RCODE_SERVFAIL);
+		return;
+	}
 	s->req.id = ++fe->last_id;
 	slot_claim_spare(&fe->slots, SLOT_WAITING, msg->key);
 	s->start_us = fe->now_us;
@@ -321,5 +328,6 @@ void
 relay_send_result(struct relay *r, struct slot *s)
 {
 	if (!queue_result(r, &s->origin.relay, s->update.rcode))
-		r->frontend->stats.worker.count[STAT_RELAY_FAILED]++;
+		worker_stats_count(&r->frontend->stats, STAT_RELAY_FAILED,
+		    &s->origin.from, &s->req);
 }

@@ -148,8 +148,7 @@ check_query(
 	if (rdata_is_meta_type(msg->zone_type) && msg->zone_type != TYPE_ANY &&
 	    !is_transfer)
 		return reject(STAT_BAD_QTYPE, RCODE_NOTIMP);
-	if (!req->has_tsig && (is_transfer || v->conf->allow_unsigned_queries ==
-						  UNSIGNED_QUERIES_NONE))
+	if (!req->has_tsig && is_transfer)
 		return reject(STAT_NO_TSIG, RCODE_REFUSED);
 	req->targets = route_targets(v->conf, &msg->zone);
 	if (msg->zone_class != CLASS_IN || req->targets == 0)

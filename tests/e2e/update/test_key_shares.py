@@ -5,7 +5,7 @@ import pytest
 
 import wire
 from client import Closed
-from daemon_util import wait_for
+from daemon_util import wait_for, wait_for_counters
 from expect import SIGNED, check
 from fake import Gate, by_owner, ok
 from mux import ENDLESS_MS, NO_DEADLINE
@@ -65,6 +65,13 @@ def test_explicit_default_does_not_limit_records(start, targets, default):
         check(client.exchange(request), request, SIGNED())
 
 
+def wait_until_named(daemon, text):
+    """Waits until both the log and the status contain the text."""
+    daemon.wait_log(f"warning: .*{text}")
+    wait_for(lambda: text in " ".join(
+        daemon.ctl("status", status=None).split()), "not in the status")
+
+
 def test_limits_that_turn_clients_away_are_named(start, targets, gate):
     """After its timeout, Kea repeats an update with a new ID. Another update of
     the same name does not show that a client has timed out."""
@@ -87,6 +94,39 @@ def test_limits_that_turn_clients_away_are_named(start, targets, gate):
                  "rate_limit exceeded"):
         wait_for(lambda text=text: text in " ".join(
             daemon.ctl("status", status=None).split()), "not in the status")
+
+
+def test_timeout_of_a_target_is_named(start, targets, gate):
+    one, = targets("one", default=gate)
+    daemon = start([one.config(timeout_ms=1000)], control_socket=True)
+    with daemon.tcp_client() as client:
+        assert client.exchange(update(GOLDEN_KEY, "slow"))
+    wait_until_named(daemon, "timeout_ms")
+
+
+def test_ban_on_unsigned_queries_is_named(start, targets):
+    daemon = start(targets("one"), allow_unsigned_queries="none",
+                   control_socket=True)
+    with daemon.udp_client() as client:
+        assert client.exchange(message(zone=[question(ZONE)], flags=0))
+    wait_until_named(daemon, "allow_unsigned_queries")
+
+
+def test_limit_of_the_worker_that_owns_the_zone_is_named(start, targets, gate,
+                                                         stack):
+    """The updates come from many ports, so that both workers receive some."""
+    one, = targets("one", default=gate)
+    daemon = start([one.config(timeout_ms=ENDLESS_MS)], **NO_DEADLINE,
+                   workers=2, max_inflight_updates=16, control_socket=True)
+    for n in range(32):
+        client = stack.enter_context(daemon.udp_client())
+        client.send(update(GOLDEN_KEY, f"h{n}"))
+        gate.wait(min(n + 1, 16))
+    dropped = wait_for_counters(
+        daemon, lambda c: c["inflight_limit"] + c["relay_failed"] == 16)
+    if dropped["relay_failed"] > 0:
+        wait_until_named(daemon, "this host, or raise max_inflight_updates")
+    gate.open()
 
 
 def test_key_has_at_most_max_records_at_a_target(start_held, gate):

@@ -152,7 +152,7 @@ def test_unsigned_query_is_limited_to_the_zones_of_its_source(launch, start):
         ACME_KEY.config(zones=[OTHER]),
         KEA_KEY.config(zones=[FORWARD], sources=[KEA_HOST])])
     assert unsigned_rcode(daemon, ACME_HOST, FORWARD, "SOA") == "REFUSED"
-    daemon.wait_log("REFUSED .unsigned query outside the zones")
+    daemon.wait_log("REFUSED .unsigned query not allowed")
     for source, zone in (ACME_HOST, OTHER), (KEA_HOST, FORWARD):
         for rtype in "SOA", "NS":
             assert unsigned_rcode(daemon, source, zone, rtype) == "NOERROR"
