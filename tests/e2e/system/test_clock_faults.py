@@ -88,11 +88,13 @@ def test_client_whose_clock_is_behind_is_served(start, targets, shim):
     """Even if the host has started an hour ahead. An update may be signed
     earlier than the one before it."""
     shim.wall_s = 3600
-    daemon = start(targets("one"), popen=shim.popen)
+    daemon = start(targets("one"), popen=shim.popen, control_socket=True)
     shim.wall_s = 0
     with daemon.udp_client() as client:
         for seconds in 0, -5, -200:
             assert rcode_of(client, signed_by(seconds)) == NOERROR
+        daemon.ctl("reload")
+        assert rcode_of(client, signed_by(-5)) == NOERROR
 
 
 @pytest.mark.parametrize("seconds", JUMPS)
