@@ -15,6 +15,7 @@ import pytest
 
 import wire
 from client import TIMEOUT_S
+from fake import drop
 from mux import ENDLESS_MS, NO_DEADLINE
 from pdns_backends import LmdbPowerDNS
 from relay import Link
@@ -330,3 +331,17 @@ def test_exported_timeout_covers_a_distant_knot(launch, start, stack, tmp_path):
     for sent in range(BURST, 7 * BURST, BURST):
         send_burst(kea, sent - BURST)
         assert count_registered(kea, sent) == sent
+
+
+def test_kea_recovers_a_datagram_that_a_target_has_lost(start, targets, stack,
+                                                        tmp_path):
+    """The timeout is the one that the manual advises for transport "udp"."""
+    one, = targets("one")
+    daemon = start([one.config(transport="udp", timeout_ms=1500)], [KEA_KEY],
+                   control_socket=True)
+    exported = json.loads(daemon.ctl("export", "--zone", FORWARD, "kea"))
+    kea = stack.enter_context(KeaD2(
+        tmp_path, KEA_KEY, daemon.udp[1],
+        exported["DhcpDdns"]["dns-server-timeout"]))
+    one.set_script(drop)
+    assert kea.add("pc", f"pc.{FORWARD}", "192.0.2.1").result == "ADD_SUCCEEDED"
