@@ -15,8 +15,8 @@ import audit_lines
 import mux
 from servers import FORWARD, REVERSE4, Updater, zone_file
 from sync_rig import (DAY_S, HOUR_S, KEY, QUICK_START, STATIC, claim, data,
-                      eventually, fixture_rig, leases, marker, release, renew,
-                      serial, stamp)
+                      eventually, fixture_rig, leases, marker, reconfigure,
+                      release, renew, restrict_types, serial, stamp)
 
 assert fixture_rig
 extended = pytest.mark.extended
@@ -266,6 +266,22 @@ def test_loss_on_the_source_is_held_for_the_operator(rig, lose):
     assert data(healthy) == data(rig.control)
     daemon.sync_from(healthy)
     assert_edits_are_replicated(rig, daemon, source)
+
+
+def test_loss_is_held_while_the_source_refuses_its_new_marker(rig):
+    """The deletions that are left would pass for an ordinary edit."""
+    daemon, source, healthy = rig.quick_start("knot", "knot",
+                                              records=leases(20))
+    restrict_types(source, "A", stamps=False)
+    source.edit(*(f"delete h{n} A" for n in range(20)))
+    daemon.ctl("verify")
+    daemon.wait_state(healthy, "conflict")
+    source.edit(*(f"add h{n} 600 A 192.0.2.100" for n in range(15)))
+    reconfigure(source)
+    daemon.ctl("verify")
+    eventually(lambda: " edits" in str(source.axfr()), False)
+    daemon.run_pass()
+    assert data(healthy) == data(rig.control)
 
 
 def test_loss_of_leases_with_their_stamps_counts_as_deletions(rig):
