@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: ISC
 AC_PREREQ([2.69])
 AC_INIT([ddns-mux], [0.4.0])
-AC_CONFIG_SRCDIR([src/base/compat.h])
+AC_CONFIG_SRCDIR([src/lib/base/compat.h])
 AC_CONFIG_AUX_DIR([build-aux])
 AC_CONFIG_HEADERS([config.h])
 AM_INIT_AUTOMAKE([1.16 foreign subdir-objects color-tests -Wall -Werror])
@@ -52,7 +52,7 @@ m4_foreach_w([flag], [-Wall -Wextra -Wshadow -Wstrict-prototypes
     -Wsign-compare -Wwrite-strings -Wundef -Wvla -Wformat=2
     -Wimplicit-fallthrough -Wold-style-definition],
     [MUX_CFLAG(flag, [MUX_CFLAGS])])
-MUX_CFLAG([-Wconversion], [MUX_PURE_CFLAGS])
+MUX_CFLAG([-Wconversion], [MUX_STRICT_CFLAGS])
 # On x86, gcc inlines memcpy and memset as "rep movs" and "rep stos", which are
 # slower than libc for data as short as a domain name.
 MUX_CFLAG([-mstringop-strategy=libcall], [MUX_CFLAGS])
@@ -88,7 +88,7 @@ AS_IF([test "x$enable_hardening" != xno], [
 ])
 AC_SUBST([MUX_CFLAGS])
 AC_SUBST([MUX_CPPFLAGS])
-AC_SUBST([MUX_PURE_CFLAGS])
+AC_SUBST([MUX_STRICT_CFLAGS])
 AC_SUBST([MUX_LDFLAGS])
 
 AC_SEARCH_LIBS([pthread_create], [pthread], [],
@@ -126,7 +126,7 @@ AC_SUBST([unitdir], [$with_systemd_unit_dir])
 AM_CONDITIONAL([SYSTEMD_UNIT], [test "x$with_systemd_unit_dir" != xno])
 
 # Each worker has its own UDP socket if the kernel can balance the load; see
-# base/compat.h.
+# lib/base/compat.h.
 AC_ARG_ENABLE([reuseport], [AS_HELP_STRING([--disable-reuseport],
     [let all workers share one UDP socket per address])])
 AS_IF([test "x$enable_reuseport" = xno],

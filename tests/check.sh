@@ -11,7 +11,7 @@
 #	--list                  list the steps
 #	--fuzz SECONDS          run each fuzzer ("make check" replays corpora)
 #	--soak MINUTES          look for leaks under load and faults (as root)
-#	--coverage              coverage of libdns and libpure
+#	--coverage              coverage of the message handling
 #	--foreign i386|s390x    unit tests on a 32-bit or big-endian system
 
 set -eu
@@ -256,7 +256,7 @@ run_sanitized()
 )
 
 # The unit tests that depend on the addresses and limits of the host.
-shimmed_units='tests/unit/conf/test_conf tests/unit/net/test_dgram'
+shimmed_units='tests/unit/lib/conf/test_conf tests/unit/lib/net/test_dgram'
 
 # shim_build SYSTEM SANDBOX OPTION...: builds with the sandbox of a BSD, which
 # configure finds in the shim of tests/bsd.
@@ -336,7 +336,8 @@ step_e2e_asan()
 	    '(asan or sync_sample) and not timing'
 }
 
-tsan_units='tests/unit/net/test_queue tests/unit/frontend/test_replay'
+tsan_units='tests/unit/lib/net/test_queue'
+tsan_units="$tsan_units tests/unit/worker/frontend/test_replay"
 step_e2e_tsan()
 {
 	build_in build-tsan gcc --disable-hardening --disable-sandbox \
@@ -348,13 +349,14 @@ step_e2e_tsan()
 }
 
 # Tests that are too slow for valgrind run only under the sanitizers.
-memchecked_units='base/test_base dns/test_hmac dns/test_msg dns/test_name
-    dns/test_tsig dns/test_update dns/test_wire target/test_forward
-    target/test_pending
-    request/test_route frontend/test_replay
-    request/test_response frontend/test_verify stats/test_stats dns/test_builder
-    zone/test_diff sync/test_merge version/test_metadata update/test_txn
-    version/test_version update/test_fanout update/test_order'
+memchecked_units='lib/base/test_base lib/counters/test_counters
+    lib/dns/test_builder lib/dns/test_hmac lib/dns/test_msg lib/dns/test_name
+    lib/dns/test_tsig lib/dns/test_update lib/dns/test_wire
+    lib/request/test_response lib/request/test_route lib/target/test_forward
+    lib/target/test_pending sync/rules/test_diff sync/rules/test_merge
+    sync/rules/test_metadata sync/rules/test_txn sync/rules/test_version
+    worker/frontend/test_replay worker/frontend/test_verify
+    worker/update/test_fanout worker/update/test_order'
 memcheck='valgrind -q --leak-check=full --show-leak-kinds=definite
     --errors-for-leak-kinds=definite'
 

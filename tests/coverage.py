@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: ISC
-"""Report the coverage of libdns and libpure in a gcc --coverage build.
+"""Report the coverage of the message handling in a gcc --coverage build.
 
     coverage.py [-v] BUILD
 
@@ -12,10 +12,11 @@ import pathlib
 import subprocess
 import sys
 
-PURE = ("dns/", "request/", "frontend/rate_limit.", "frontend/replay.",
-        "frontend/verify.", "probe/probe.", "query/xfr_out.",
-        "target/aggregate.", "target/forward.", "target/pending.",
-        "target/window.", "target/xfr_in.")
+PURE = ("lib/dns/", "lib/request/", "worker/frontend/rate_limit.",
+        "worker/frontend/replay.", "worker/frontend/verify.",
+        "lib/target/probe.", "worker/proxy/xfr_out.", "lib/target/aggregate.",
+        "lib/target/forward.", "lib/target/pending.", "lib/target/window.",
+        "lib/target/xfr_in.")
 
 
 def reports(build):

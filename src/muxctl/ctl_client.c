@@ -8,9 +8,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/compat.h"
-#include "base/json.h"
-#include "net/sock.h"
+#include "lib/base/compat.h"
+#include "lib/base/json.h"
+#include "lib/net/sock.h"
 
 #define TEXT_MAX 8192
 #define NOTIFY_TIMEOUT_MS 15000

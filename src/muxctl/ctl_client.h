@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * Client for the daemon's control socket (control/control.h).
+ * Client for the daemon's control socket (lib/net/control_proto.h).
  * Threads: one. Errors: printed to standard error; returns EXIT_CTL_ERROR.
  */
 #ifndef MUXCTL_CTL_CLIENT_H
@@ -9,7 +9,7 @@
 #include <stdbool.h>
 #include <stdio.h>
 
-#include "control/control.h"
+#include "lib/net/control_proto.h"
 
 #define EXIT_CTL_ERROR 3 /* 0 to 2 are command results */
 

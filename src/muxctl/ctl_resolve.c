@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: ISC */
 #include "muxctl/ctl_resolve.h"
 
-#include "base/mono.h"
-#include "net/sock.h"
-#include "parent/lookup.h"
+#include "lib/base/mono.h"
+#include "lib/net/sock.h"
+#include "lib/target/resolve.h"
 
 #define CONNECT_TIMEOUT_US 2000000
 

@@ -3,7 +3,7 @@
 
 #include <stdlib.h>
 
-#include "dns/text.h"
+#include "lib/dns/text.h"
 
 #define LABELS_MAX 128
 

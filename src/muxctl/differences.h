@@ -9,8 +9,8 @@
 #ifndef MUXCTL_DIFFERENCES_H
 #define MUXCTL_DIFFERENCES_H
 
-#include "base/json.h"
-#include "zone/session.h"
+#include "lib/base/json.h"
+#include "sync/io/session.h"
 
 #define DIFFERENCES_NO_SOURCE CONF_TARGETS_MAX
 

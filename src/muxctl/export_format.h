@@ -6,7 +6,7 @@
 #ifndef MUXCTL_EXPORT_FORMAT_H
 #define MUXCTL_EXPORT_FORMAT_H
 
-#include "conf/conf.h"
+#include "lib/conf/conf.h"
 #include "muxctl/setup_text.h"
 
 #define EXPORT_ADDRS_MAX 16

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 /* ddns-muxctl. Some commands are sent to the daemon's control socket
- * (control/control.h). The others run here, and need no daemon. */
+ * (parent/control.h). The others run here, and need no daemon. */
 #include <errno.h>
 #include <getopt.h>
 #include <signal.h>
@@ -10,21 +10,21 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/log.h"
-#include "conf/conf_diag.h"
-#include "muxctl/compare.h"
+#include "lib/base/log.h"
+#include "lib/conf/conf_diag.h"
+#include "lib/os/conf_reader.h"
+#include "lib/os/detach.h"
+#include "lib/os/privs.h"
+#include "muxctl/cmd_compare.h"
+#include "muxctl/cmd_export.h"
+#include "muxctl/cmd_genkey.h"
+#include "muxctl/cmd_init.h"
+#include "muxctl/cmd_lookup.h"
+#include "muxctl/cmd_probe.h"
+#include "muxctl/cmd_sync.h"
 #include "muxctl/ctl_client.h"
-#include "muxctl/ctl_probe.h"
 #include "muxctl/ctl_resolve.h"
-#include "muxctl/export.h"
-#include "muxctl/genkey.h"
-#include "muxctl/host_lookup.h"
-#include "muxctl/init.h"
-#include "muxctl/reconcile.h"
 #include "muxctl/sync_audit.h"
-#include "os/detach.h"
-#include "os/privs.h"
-#include "parent/conf_reader.h"
 
 #define OPERANDS_ANY SIZE_MAX
 #define ZONE_OPTIONS_MAX 1024

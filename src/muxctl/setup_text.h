@@ -5,8 +5,8 @@
 
 #include <stdbool.h>
 
-#include "base/sbuf.h"
-#include "dns/name.h"
+#include "lib/base/sbuf.h"
+#include "lib/dns/name.h"
 
 /* The most bytes that setup_text_add_name() appends. */
 #define SETUP_TEXT_NAME_MAX (sizeof("\\\\DDD") * NAME_LEN_MAX)

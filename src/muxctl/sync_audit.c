@@ -5,7 +5,7 @@
 #include <syslog.h>
 #include <unistd.h>
 
-#include "request/audit.h"
+#include "lib/request/audit.h"
 
 #define USER_MAX 64 /* bytes, including the NUL */
 

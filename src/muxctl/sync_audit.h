@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * The audit log of "ddns-muxctl sync": with audit_log, sends the lines of
- * request/audit.h to syslog, with the daemon's tag, facility and priority.
+ * lib/request/audit.h to syslog, with the daemon's tag, facility and priority.
  * Ownership: one log per process. Threads: one. Errors: none; see syslog(3).
  */
 #ifndef MUXCTL_SYNC_AUDIT_H
 #define MUXCTL_SYNC_AUDIT_H
 
-#include "zone/session.h"
+#include "sync/io/session.h"
 
 /* Notes who runs the command. Call before dropping privileges. */
 void sync_audit_open(void);

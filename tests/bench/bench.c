@@ -9,9 +9,9 @@
 #include <string.h>
 #include <time.h>
 
-#include "base/compat.h"
-#include "dns/dns.h"
-#include "net/sock.h"
+#include "lib/base/compat.h"
+#include "lib/dns/dns.h"
+#include "lib/net/sock.h"
 
 /* Not a power of two, so that the buffers map to different cache sets. */
 #define BATCH_STRIDE (DNS_MSG_MAX + 1 + 832)

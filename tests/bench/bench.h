@@ -12,7 +12,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/addr.h"
+#include "lib/base/addr.h"
 
 #define NS_PER_S 1000000000u
 

@@ -23,8 +23,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/compat.h"
-#include "base/mono.h"
+#include "lib/base/compat.h"
+#include "lib/base/mono.h"
 
 #define KEY_NAME "client."
 #define ZONES_MAX 10000

@@ -3,10 +3,10 @@
 
 #include <err.h>
 
-#include "base/compat.h"
-#include "base/mono.h"
-#include "dns/dns.h"
-#include "net/sock.h"
+#include "lib/base/compat.h"
+#include "lib/base/mono.h"
+#include "lib/dns/dns.h"
+#include "lib/net/sock.h"
 
 #define BUFFER_SIZE (4 * 1024 * 1024)
 #define TIMEOUT_NS (2ull * NS_PER_S)

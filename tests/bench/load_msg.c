@@ -10,9 +10,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/mono.h"
-#include "dns/dns.h"
-#include "dns/wire.h"
+#include "lib/base/mono.h"
+#include "lib/dns/dns.h"
+#include "lib/dns/wire.h"
 
 #define DHCID_LEN 35
 #define TTL 300

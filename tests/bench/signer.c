@@ -4,7 +4,7 @@
 #include <err.h>
 #include <string.h>
 
-#include "dns/dns.h"
+#include "lib/dns/dns.h"
 
 static struct mac
 mac_of(const uint8_t *data)

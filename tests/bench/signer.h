@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
-/* Signs and verifies the benchmark's messages with dns/tsig and hmac-sha256. */
+/* Signs and verifies the benchmark's messages with lib/dns/tsig and
+ * hmac-sha256. */
 #ifndef BENCH_SIGNER_H
 #define BENCH_SIGNER_H
 
@@ -7,7 +8,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "dns/tsig.h"
+#include "lib/dns/tsig.h"
 
 #define SIGNER_MAC_LEN 32
 #define SIGNER_NAME_MAX 64 /* maximum length of a key name */

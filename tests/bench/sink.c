@@ -17,8 +17,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/compat.h"
-#include "net/sock.h"
+#include "lib/base/compat.h"
+#include "lib/net/sock.h"
 
 #define BUFFER_SIZE (4 * 1024 * 1024)
 #define PORT_TRIES 100

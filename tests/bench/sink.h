@@ -4,7 +4,7 @@
 #define BENCH_SINK_H
 
 #include "bench.h"
-#include "net/stream.h"
+#include "lib/net/stream.h"
 #include "signer.h"
 
 #define SINK_RESPONSE_MAX 256

@@ -4,9 +4,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/compat.h"
-#include "base/mono.h"
-#include "dns/dns.h"
+#include "lib/base/compat.h"
+#include "lib/base/mono.h"
+#include "lib/dns/dns.h"
 
 #define OPCODE_BITS 0x78
 #define LABEL_DIGITS 8

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "../unit/work.h"
-#include "base/compat.h"
+#include "lib/base/compat.h"
 
 #define RECORD_MAX 1024 /* upper bound on the length of a TSIG record */
 

@@ -2,7 +2,7 @@
 /*
  * Utilities for the fuzz targets: keys, a configuration, signing options, and a
  * reference implementation (ref_*) of names, messages and TSIG verification
- * that is independent of src/dns. Targets work with libFuzzer, AFL++ and
+ * that is independent of src/lib/dns. Targets work with libFuzzer, AFL++ and
  * replay.c.
  */
 #ifndef FUZZ_FUZZ_H
@@ -13,7 +13,7 @@
 #include <stdint.h>
 
 #include "../unit/signer.h"
-#include "conf/conf.h"
+#include "lib/conf/conf.h"
 
 #define FUZZ_NOW BUILD_NOW
 #define FUZZ_MSG_MAX 65535
@@ -34,7 +34,7 @@ bool fuzz_contains(
 
 /*
  * Checks that the work per message is linear in its length. Work is the number
- * of function calls in libdns and libpure, whose loops make a call per octet.
+ * of function calls in libcounted.a, whose loops make a call per octet.
  * Counting requires -finstrument-functions. A name has at most 255 octets and
  * 127 pointers.
  */

@@ -14,8 +14,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/base64.h"
-#include "conf/conf.h"
+#include "lib/base/base64.h"
+#include "lib/conf/conf.h"
 #include "fuzz.h"
 
 const char fuzz_target_name[] = "conf";
@@ -79,7 +79,7 @@ is_directory(const char *quoted)
 /*
  * Returns true if an @include names a directory or a file outside the test
  * directory. libconfig exits on a directory, which is why the daemon parses in
- * a child process (parent/conf_reader.h).
+ * a child process (lib/os/conf_reader.h).
  */
 static bool
 has_unsafe_include(const char *text, size_t len)

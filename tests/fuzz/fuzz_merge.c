@@ -8,7 +8,7 @@
  */
 #include "../unit/sync_build.h"
 #include "fuzz.h"
-#include "sync/merge.h"
+#include "sync/rules/merge.h"
 
 const char fuzz_target_name[] = "merge";
 

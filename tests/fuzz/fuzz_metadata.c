@@ -6,7 +6,7 @@
  */
 #include "../unit/sync_build.h"
 #include "fuzz.h"
-#include "update/txn.h"
+#include "sync/rules/txn.h"
 
 const char fuzz_target_name[] = "metadata";
 

@@ -3,10 +3,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "dns/dns.h"
-#include "dns/msg.h"
-#include "dns/tsig.h"
-#include "dns/update.h"
+#include "lib/dns/dns.h"
+#include "lib/dns/msg.h"
+#include "lib/dns/tsig.h"
+#include "lib/dns/update.h"
 #include "fuzz.h"
 
 const char fuzz_target_name[] = "msg";

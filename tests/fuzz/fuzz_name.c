@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "dns/name.h"
+#include "lib/dns/name.h"
 #include "fuzz.h"
 
 const char fuzz_target_name[] = "name";

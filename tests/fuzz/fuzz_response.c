@@ -7,10 +7,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "dns/dns.h"
+#include "lib/dns/dns.h"
 #include "fuzz.h"
-#include "target/forward.h"
-#include "request/query.h"
+#include "lib/request/query_rewrite.h"
+#include "lib/target/forward.h"
 
 const char fuzz_target_name[] = "response";
 

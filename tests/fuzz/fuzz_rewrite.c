@@ -6,11 +6,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "dns/dns.h"
+#include "lib/dns/dns.h"
 #include "fuzz.h"
-#include "target/forward.h"
-#include "request/route.h"
-#include "frontend/verify.h"
+#include "lib/request/route.h"
+#include "lib/target/forward.h"
+#include "worker/frontend/verify.h"
 
 const char fuzz_target_name[] = "rewrite";
 

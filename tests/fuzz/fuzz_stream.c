@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "fuzz.h"
-#include "net/stream.h"
+#include "lib/net/stream.h"
 
 const char fuzz_target_name[] = "stream";
 

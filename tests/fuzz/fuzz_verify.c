@@ -6,9 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "dns/dns.h"
+#include "lib/dns/dns.h"
 #include "fuzz.h"
-#include "frontend/verify.h"
+#include "worker/frontend/verify.h"
 
 const char fuzz_target_name[] = "verify";
 

@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "fuzz.h"
-#include "zone/diff.h"
+#include "sync/rules/diff.h"
 
 const char fuzz_target_name[] = "xfr";
 

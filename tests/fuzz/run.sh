@@ -25,8 +25,7 @@ sanitize=address,undefined
 flags="-g -O1 -fno-omit-frame-pointer -fno-sanitize-recover=all"
 # Only the libraries are instrumented to count calls (see fuzz.h).
 library_flags="$flags -fsanitize=$sanitize -finstrument-functions"
-libraries='libupdate.a libsync.a libzone.a libversion.a libpure.a libnet.a'
-libraries="$libraries libstats.a libconf.a libdns.a libbase.a"
+libraries='libparent.a libworker.a libsync.a libmux.a'
 packages='libcrypto libconfig libbsd-overlay'
 
 usage()

@@ -22,9 +22,9 @@ include Makefile
 flags = $(DEFS) $(DEFAULT_INCLUDES) $(INCLUDES) $(AM_CPPFLAGS) $(CPPFLAGS) \
 	-U_FORTIFY_SOURCE -Wno-deprecated-declarations
 # The analyser cannot track pointers stored at table-driven offsets.
-gcc/src/conf/conf_setting.c: off = -Wno-analyzer-malloc-leak
+gcc/src/lib/conf/conf_setting.c: off = -Wno-analyzer-malloc-leak
 # Nor those stored in an array element that a search has found.
-gcc/src/zone/diff.c: off = -Wno-analyzer-malloc-leak
+gcc/src/sync/rules/diff.c: off = -Wno-analyzer-malloc-leak
 gcc/%:
 	gcc $(flags) -O2 -fanalyzer -Werror $(off) -c -o /dev/null $(top)/$*
 tidy/%:

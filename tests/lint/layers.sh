@@ -12,39 +12,51 @@ error() {
 	failed=1
 }
 
-# allow LAYER OTHERS...: LAYER may include only its own headers and OTHERS'.
+# allow DIRECTORY OTHERS...: the files of DIRECTORY may include only its own
+# headers and those of OTHERS, which are regular expressions.
 allow() {
-	layer=$1
+	checked="$checked $1"
 	allowed=$(printf '%s' "$*" | tr ' ' '|')
-	found=$(grep -nE '^#[[:space:]]*include[[:space:]]+"' "$src/$layer"/*.[ch] |
+	found=$(grep -nE '^#[[:space:]]*include[[:space:]]+"' "$src/$1"/*.[ch] |
 	    grep -vE "\"($allowed)/[a-z0-9_]+\\.h\"" || true)
 	[ -z "$found" ] || error "includes that violate the layering:
 $found"
 }
 
-allow base
-allow dns base
-allow conf dns base
-allow stats conf dns base
-allow net base
-allow os conf net dns base
-allow request stats conf dns base
-common='request stats conf dns net base'
-allow target "$common"
-allow version "$common"
-allow zone version target "$common"
-allow sync zone version target "$common"
-allow update sync zone version target "$common"
-allow probe sync version target "$common"
-allow frontend probe update target "$common"
-allow query frontend sync target "$common"
-allow worker query frontend probe update sync target os "$common"
-allow parent worker frontend probe update sync os "$common"
-allow status parent sync "$common"
-allow control status parent frontend probe sync os "$common"
-allow muxctl control status parent probe zone version target os "$common"
+checked=
+allow lib/base
+allow lib/dns lib/base
+allow lib/net lib/base
+allow lib/conf 'lib/(dns|base)'
+allow lib/counters 'lib/(conf|dns|base)'
+allow lib/os 'lib/(conf|net|dns|base)'
+allow lib/request 'lib/(counters|conf|dns|base)'
+lib='lib/(target|request|counters|conf|net|dns|base)'
+allow lib/target "$lib"
+allow sync/rules "$lib"
+allow sync/io sync/rules "$lib"
+below="sync/(io|rules) $lib"
+allow muxctl lib/os "$below"
+allow worker/pass "$below"
+allow worker/update worker/pass "$below"
+allow worker/frontend worker/update "$below"
+allow worker/proxy 'worker/(frontend|pass)' "$below"
+allow worker 'worker/[a-z]+' lib/os "$below"
+allow parent/metrics "$below"
+allow parent/supervisor parent/metrics 'worker(/[a-z]+)?' lib/os "$below"
+allow parent/status 'parent/(supervisor|metrics)' "$below"
+allow parent 'parent/[a-z]+' 'worker(/[a-z]+)?' lib/os "$below"
 
-found=$(grep -rlw 'struct worker' "$src" | grep -v '/src/worker/' || true)
+for dir in $(cd "$src" && find . -name '*.[ch]' | sed 's,/[^/]*$,,' | sort -u)
+do
+	case "$checked " in
+	*" ${dir#./} "*) ;;
+	*) error "src/${dir#./} has no rule in $0" ;;
+	esac
+done
+
+found=$(grep -rlw 'struct worker' "$src" |
+    grep -v '/src/worker/[^/]*$' || true)
 [ -z "$found" ] || error "struct worker outside of worker/: $found"
 
 found=$(grep -lE '#[[:space:]]*include[[:space:]]*<openssl/' -r "$src" |
@@ -87,38 +99,35 @@ found=$(calls | tsort 2>&1 >/dev/null || true)
 $found"
 
 # Pure code may use other pure code, libc's memory and string functions, and
-# OpenSSL's HMAC. zone/ and sync/ may also allocate, since their data grows with
-# the zone.
+# OpenSSL's HMAC. The comparison of zones may also allocate, since its data
+# grows with the zone.
 libc='mem(chr|cmp|cpy|move|set)|str(cmp|casecmp|chr|cpy|len|tonum)|snprintf'
 libc="$libc|__(memcpy|memmove|memset|strcpy|snprintf)_chk|__stack_chk_fail"
 libc="$libc|_GLOBAL_OFFSET_TABLE_|explicit_bzero|bsearch|inet_ntop"
 libc="$libc|__assert_fail"
 libc="$libc|(EVP|HMAC|OSSL|OPENSSL|CRYPTO)_[A-Za-z0-9_]+|SHA256"
 ours='(zone_set|prefix_set)_covers|addr_(eq|same_host)|sbuf_[a-z_]+|base64_encode|siphash'
-ours="$ours|conf_is_sync_metadata|conf_find_client"
+ours="$ours|conf_is_sync_metadata|conf_find_client|zone_set_find"
 # Symbols added by sanitizers and coverage instrumentation.
 tools='__(asan|ubsan|tsan|gcov|sanitizer|llvm)_.*|__gcov.*'
 allocating='malloc|calloc|realloc|free|qsort'
-pure='dns/|stats/|request/|version/|update/(fanout|order|stamp_cache|txn)$'
-pure="$pure|frontend/(rate_limit|replay|verify)\$|probe/probe\$|query/xfr_out\$"
-pure="$pure|target/(aggregate|forward|pending|window|xfr_in)\$"
-pure="$pure|zone/(batch|diff|name_sums)\$"
-pure="$pure|sync/(cache|edit|merge|plan|schedule)\$"
-for dir in dns request target version zone sync update probe frontend query; do
-	found=$(printf '%s\n' "$symbols" | awk -v dir="$dir" -v pure="^($pure)" '
-	    $3 !~ pure { next }
-	    $1 == "has" { is_pure[$2] = 1 }
-	    $1 == "needs" && index($3, dir "/") == 1 { needed[$2] = $3 }
-	    END { for (s in needed) if (!is_pure[s]) print s }' |
-	    grep -vxE "$libc|$ours|$tools" || true)
-	[ "$dir" != zone ] && [ "$dir" != sync ] ||
-	    found=$(printf '%s\n' "$found" | grep -vxE "$allocating|" || true)
-	[ -z "$found" ] || error "the pure files of src/$dir need:
+comparison='sync/rules/(diff|edit|merge|name_sums|plan)'
+pure='(lib/dns|lib/request|sync/rules)/.*|sync/io/batch'
+pure="$pure|lib/counters/(counters|histogram|problem)"
+pure="$pure|lib/target/(aggregate|forward|pending|probe|window|xfr_in)"
+pure="$pure|worker/frontend/(rate_limit|replay|verify)|worker/proxy/xfr_out"
+pure="$pure|worker/update/(fanout|order)|worker/pass/(floor_cache|schedule)"
+found=$(printf '%s\n' "$symbols" | sort | awk -v pure="^($pure)\$" '
+    $3 !~ pure { next }
+    $1 == "has" { is_pure[$2] = 1 }
+    $1 == "needs" && !is_pure[$2] { print $3, $2 }' |
+    grep -vxE ".* ($libc|$ours|$tools)|$comparison ($allocating)" || true)
+[ -z "$found" ] || error "pure files that need other functions:
 $found"
-done
 
 # MACs are compared in constant time: hmac_is_equal, not memcmp.
-if nm -u "$build"/src/dns/libdns_a-tsig.o | grep -qw memcmp; then
-	error "dns/tsig.c needs memcmp"
-fi
+printf '%s\n' "$symbols" | grep -qx 'needs hmac_is_equal lib/dns/tsig' ||
+    error "lib/dns/tsig.c does not call hmac_is_equal"
+! printf '%s\n' "$symbols" | grep -qx 'needs memcmp lib/dns/tsig' ||
+    error "lib/dns/tsig.c calls memcmp"
 exit $failed

@@ -11,9 +11,13 @@ error() {
 	failed=1
 }
 
-set -- src/*.[ch] src/*/*.[ch] tests/unit/*.[ch] tests/unit/*/*.[ch] \
-    tests/fuzz/*.[ch] tests/fail/*.c tests/e2e/*/*.c tests/bench/*.[ch] \
-    tests/bsd/*.h tests/bsd/*/*.[ch] tests/bsd/*/sys/*.h tests/musl/*.c
+# No file name contains white space.
+sources=$(find src -name '*.c')
+headers=$(find src -name '*.h')
+scripts=$(find src tests -name '*.sh')
+
+# shellcheck disable=SC2046,SC2086
+set -- $sources $headers $(find tests -name '*.[ch]')
 # The output of clang-format varies between versions; 14 is the reference.
 if clang-format --version | grep -q 'version 14\.'; then
 	clang-format --dry-run -Werror "$@" >&2 ||
@@ -26,7 +30,7 @@ found=$(awk 'FNR == 1 && $0 != "/* SPDX-License-Identifier: ISC */" {
 [ -z "$found" ] || error "no SPDX line: $found"
 
 bsd=$(pkg-config --cflags libbsd-overlay)
-for f in src/*.h src/*/*.h; do
+for f in $headers; do
 	# shellcheck disable=SC2086
 	printf '#include "%s"\n' "${f#src/}" |
 	    gcc -fsyntax-only -D_GNU_SOURCE -Isrc $bsd -x c - ||
@@ -41,8 +45,7 @@ for f in doc/*.[58]; do
 done
 
 # Require POSIX sh, except for "test -nt", which all supported shells have.
-for f in tests/*.sh tests/*/*.sh .ci/run debian/ddns-mux.init \
-    debian/ddns-mux.p*; do
+for f in $scripts .ci/run debian/ddns-mux.init debian/ddns-mux.p*; do
 	dash -n "$f" && shellcheck -s sh -S warning -e SC3013 "$f" >&2 ||
 	    error "$f: not POSIX sh"
 done
@@ -54,7 +57,7 @@ done
 
 # These scripts may run as root. Without -I, Python takes modules from the
 # current directory and from PYTHONPATH.
-found=$(grep -rn -A 1 'bin/python[3]' tests/*.sh tests/*/*.sh debian conf doc \
+found=$(grep -rn -A 1 'bin/python[3]' $scripts debian conf doc \
     README tests/README | awk '/bin\/python[3]/ { line = $0 }
 	/ -I / { line = "" }
 	line != "" && !/\\$/ { print line; line = "" }')
@@ -69,7 +72,7 @@ for f in README tests/README doc/[A-Z]* doc/design/* conf/*/pkg/DESCR \
 	    error "$f: non-ASCII, too wide or trailing space: $found"
 done
 
-found=$(for f in src/*.c src/*/*.c; do
+found=$(for f in $sources; do
 	awk -v f="$f" '
 	    /^\{/ { start = NR }
 	    /^\}/ { if (start && NR - start > 100)

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "base/mono.h"
+#include "lib/base/mono.h"
 #include "support.h"
 #include "daemon.h"
 #include "oracle.h"

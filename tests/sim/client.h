@@ -6,7 +6,7 @@
 #ifndef SIM_CLIENT_H
 #define SIM_CLIENT_H
 
-#include "dns/tsig.h"
+#include "lib/dns/tsig.h"
 #include "zone.h"
 
 #define OPS 4000

@@ -3,8 +3,8 @@
 
 #include "support.h"
 #include "host.h"
-#include "net/sock.h"
-#include "os/sandbox.h"
+#include "lib/net/sock.h"
+#include "lib/os/sandbox.h"
 #include "server.h"
 
 #define REPLAY_SETS 256

@@ -7,7 +7,7 @@
 #define SIM_DAEMON_H
 
 #include "net.h"
-#include "sync/sync_status.h"
+#include "sync/rules/sync_status.h"
 #include "worker/worker.h"
 #include "world.h"
 

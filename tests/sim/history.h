@@ -48,7 +48,7 @@ extern struct history histories[ZONES][NAMES * RRSETS];
 	for ((h) = histories[zone]; (h) < histories[zone] + NAMES * RRSETS; \
 	     (h)++)
 #define TYPES_FOREACH(h, zone, name) \
-	for ((h) = &histories[zone][(name) * RRSETS]; \
+	for ((h) = &histories[zone][(name)*RRSETS]; \
 	     (h) < &histories[zone][((name) + 1) * RRSETS]; (h)++)
 
 /* Returns a target's records of an RRset. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
-/* A fast, insecure implementation of dns/hmac.h for the simulation. */
-#include "dns/hmac.h"
+/* A fast, insecure implementation of lib/dns/hmac.h for the simulation. */
+#include "lib/dns/hmac.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -7,7 +7,7 @@
 
 #include "support.h"
 #include "client.h"
-#include "net/sock.h"
+#include "lib/net/sock.h"
 
 #define QUEUES (HOST_FDS / 2)
 /* Base of the clients' source ports. */

@@ -4,7 +4,7 @@
 #define SIM_HOST_H
 
 #include "net.h"
-#include "net/dgram.h"
+#include "lib/net/dgram.h"
 
 #define HOST_FDS 1000 /* first descriptor of the connections in net.h */
 

@@ -3,7 +3,7 @@
  * Writes the product's log to the trace. Messages are always formatted, so that
  * tracing does not change a run.
  */
-#include "base/log.h"
+#include "lib/base/log.h"
 
 #include <stdarg.h>
 #include <string.h>

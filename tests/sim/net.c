@@ -9,8 +9,8 @@
 
 #include "support.h"
 #include "host.h"
-#include "net/dgram.h"
-#include "net/sock.h"
+#include "lib/net/dgram.h"
+#include "lib/net/sock.h"
 #include "server.h"
 
 #define EVENTS 262144

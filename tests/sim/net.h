@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * The simulated clock, event queue, and network between ddns-mux and its
- * targets. Implements src/net/sock.h and src/net/dgram.h.
+ * targets. Implements src/lib/net/sock.h and src/lib/net/dgram.h.
  */
 #ifndef SIM_NET_H
 #define SIM_NET_H

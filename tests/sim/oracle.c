@@ -158,10 +158,9 @@ has_clear_path(const struct op *op)
 		return false;
 	SERVERS_FOREACH (s, op->update.zone)
 		nhealthy += can_serve(s, op);
-	return is_calm ||
-	       (nhealthy >= count_required(op) && op->update.nrrs > 0 &&
-		   world.ndaemons == 1 &&
-		   daemon_is_steady(daemons, SECOND + 1));
+	return is_calm || (nhealthy >= count_required(op) &&
+			      op->update.nrrs > 0 && world.ndaemons == 1 &&
+			      daemon_is_steady(daemons, SECOND + 1));
 }
 
 /* A request has got no result. */
@@ -249,8 +248,8 @@ oracle_response(struct op *op, enum rcode rcode)
 
 /* Returns true if the mux of an update could know of an earlier one. */
 static bool
-was_visible(const struct history *h, const struct change *earlier,
-    const struct op *op)
+was_visible(
+    const struct history *h, const struct change *earlier, const struct op *op)
 {
 	const struct op *first = earlier->op;
 	const struct server *s;
@@ -309,8 +308,8 @@ check_update(const struct server *s, struct history *h, struct op *op,
 	run.updated_us[h->zone][h->name] = clock_now.now_us;
 	missing = history_find_missing(h, history_data(h, s), op->start_us);
 	if (missing != NULL)
-		check(broken_unless(
-			  !was_visible(h, missing, op), LIMIT_OUTDATED),
+		check(
+		    broken_unless(!was_visible(h, missing, op), LIMIT_OUTDATED),
 		    h, s, "an update is applied to outdated records");
 	if (zone_mentions(&op->update, h->name, h->rrset))
 		note_update(s, h, op, new);
@@ -583,8 +582,8 @@ check_in_sync(const struct daemon *d, unsigned zone, const struct server *s)
 		c = history_find_missing(h, data, settled_us);
 		if (c != NULL && c->op->daemon == d->index &&
 		    daemon_is_steady(d, settled_us))
-			check(broken_unless(c->made_us < damaged_us,
-				  LIMIT_UNNOTICED),
+			check(broken_unless(
+				  c->made_us < damaged_us, LIMIT_UNNOTICED),
 			    h, s, "in sync after a missed update");
 	}
 }

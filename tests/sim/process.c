@@ -21,11 +21,11 @@
 #define VALGRIND_STACK_REGISTER(start, end) 0
 #endif
 
-#include "base/mono.h"
-#include "base/thread.h"
+#include "lib/base/mono.h"
+#include "lib/base/thread.h"
 #include "support.h"
 #include "host.h"
-#include "net/sock.h"
+#include "lib/net/sock.h"
 #include "world.h"
 
 #define STACK_SIZE (1024 * 1024)

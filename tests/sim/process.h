@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * Processes and their threads, as coroutines: replaces base/thread.h,
+ * Processes and their threads, as coroutines: replaces lib/base/thread.h,
  * sock_poll() and the clocks. A thread runs until it polls, in no simulated
  * time. A process owns its memory and descriptors, so that it can be killed.
  */

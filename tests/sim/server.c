@@ -3,9 +3,9 @@
 
 #include <string.h>
 
-#include "base/mono.h"
+#include "lib/base/mono.h"
 #include "support.h"
-#include "dns/tsig_stream.h"
+#include "lib/dns/tsig_stream.h"
 #include "oracle.h"
 #include "world.h"
 

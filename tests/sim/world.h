@@ -3,7 +3,7 @@
 #ifndef SIM_WORLD_H
 #define SIM_WORLD_H
 
-#include "conf/conf.h"
+#include "lib/conf/conf.h"
 #include "fault.h"
 #include "zone.h"
 

@@ -418,8 +418,9 @@ zone_changes(const struct zone_update *u, unsigned name, unsigned rrset)
 	const struct zone_rr *rr;
 
 	for (rr = u->rrs + u->nprereqs; rr < u->rrs + u->nrrs; rr++) {
-		if (rr->name == name && (rr->rrset == rrset ||
-			rr->rrset == RRSET_ANY || rrset == RRSET_ANY))
+		if (rr->name == name &&
+		    (rr->rrset == rrset || rr->rrset == RRSET_ANY ||
+			rrset == RRSET_ANY))
 			return true;
 	}
 	return false;

@@ -7,7 +7,7 @@
 #ifndef SIM_ZONE_H
 #define SIM_ZONE_H
 
-#include "dns/msg.h"
+#include "lib/dns/msg.h"
 
 #define ZONES 3
 #define HOSTS 6

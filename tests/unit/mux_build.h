@@ -3,10 +3,10 @@
 #ifndef UNIT_MUX_BUILD_H
 #define UNIT_MUX_BUILD_H
 
-#include "conf/conf.h"
-#include "dns/dns.h"
+#include "lib/conf/conf.h"
+#include "lib/dns/dns.h"
 #include "hex.h"
-#include "request/request.h"
+#include "lib/request/request.h"
 #include "signer.h"
 
 /* Message fragments. GOLDEN, the reference update, adds h1.example.test. A. */

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * The TSIG signer of the unit tests and fuzz targets. It uses no code of
- * dns/tsig or dns/hmac, so that they are not tested against themselves, and it
- * can build invalid records. test_response.c compares its MACs with
+ * lib/dns/tsig or lib/dns/hmac, so that they are not tested against themselves,
+ * and it can build invalid records. test_response.c compares its MACs with
  * dnspython's.
  */
 #ifndef UNIT_SIGNER_H
@@ -13,8 +13,8 @@
 
 #include <strings.h>
 
-#include "dns/dns.h"
-#include "dns/tsig.h"
+#include "lib/dns/dns.h"
+#include "lib/dns/tsig.h"
 #include "octets.h"
 
 #define BUILD_NOW 1700000000

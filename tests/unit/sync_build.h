@@ -13,8 +13,8 @@
 #include <ctype.h>
 #include <stdlib.h>
 
-#include "dns/rdata.h"
-#include "zone/diff.h"
+#include "lib/dns/rdata.h"
+#include "sync/rules/diff.h"
 
 #define SYNC_NOW_MS UINT64_C(1700000000000)
 #define FUTURE "9000000000000000000" /* a version after SYNC_NOW_MS */

@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: ISC
 """Differential test: which messages do ddns-mux, dnspython and ldns accept as
 TSIG-verified updates. The messages are random with a fixed seed, and are
-verified at a fixed time. tests/unit/frontend/verify_tool.c runs our code.
+verified at a fixed time. tests/unit/worker/frontend/verify_tool.c runs our
+code.
 
 Every disagreement needs an entry in DIFFERENCES that justifies it, and every
 entry must be used."""
@@ -53,9 +54,9 @@ class Result:
 def verify_tool():
     build = pathlib.Path(mux.BINARY).parent
     subprocess.run(["make", "-s", "-C", build,
-                    "tests/unit/frontend/verify_tool"],
+                    "tests/unit/worker/frontend/verify_tool"],
                    check=True)
-    return build / "tests/unit/frontend/verify_tool"
+    return build / "tests/unit/worker/frontend/verify_tool"
 
 
 def configuration():

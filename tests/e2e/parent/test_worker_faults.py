@@ -185,7 +185,7 @@ def test_log_flood_of_a_worker_is_bounded(start, targets, shim, kind, fd):
 
 
 def health_frame(state):
-    """A FRAME_HEALTH (src/stats/stats.h) for the first target."""
+    """A FRAME_HEALTH (src/lib/counters/counters.h) for the first target."""
     return struct.pack("=HHHHI", 4, 0, 0, 0, state).ljust(512, b"\0")
 
 

@@ -21,7 +21,7 @@ from expect import BARE, SIGNED, check
 from wire import (AXFR, FORMERR, GOLDEN_KEY, IXFR, REFUSED, SERVFAIL, SOA,
                   ZONE, message, question, rr, sign)
 
-XFR_THREADS = 4  # see src/query/xfr_proxy.h
+XFR_THREADS = 4  # see src/worker/proxy/xfr_proxy.h
 BIG = [rr(f"t{i}.{ZONE}", wire.TXT, rdata=b"\xff" + bytes(255))
        for i in range(230)]
 

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: ISC
 """Confinement of the running processes: credentials, limits, descriptors and
-secrets in memory. tests/unit/os/test_sandbox.c attempts to escape the
+secrets in memory. tests/unit/lib/os/test_sandbox.c attempts to escape the
 sandbox."""
 import base64
 import collections
@@ -24,7 +24,7 @@ from mux import NO_DEADLINE, Mux
 
 pytestmark = needs_root  # only root can inspect the processes
 
-XFR_THREADS = 4  # see src/query/xfr_proxy.h
+XFR_THREADS = 4  # see src/worker/proxy/xfr_proxy.h
 FEATURES = subprocess.run([mux.BINARY, "-V"], capture_output=True, text=True,
                           check=True).stdout
 has_sandbox = pytest.mark.skipif("landlock" not in FEATURES,

@@ -9,11 +9,11 @@
 
 #include <unistd.h>
 
-#include "base/mono.h"
+#include "lib/base/mono.h"
 #include "mux_build.h"
-#include "net/sock.h"
-#include "stats/totals.h"
-#include "target/target_internal.h"
+#include "lib/net/sock.h"
+#include "lib/target/target_internal.h"
+#include "parent/metrics/totals.h"
 
 #define ITERATIONS_MAX 1000
 #define QUEUED 20

@@ -1,0 +1,80 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * IPv4 and IPv6 socket addresses and prefixes. Threads: any.
+ * Errors: parsers return false and leave *out unchanged.
+ */
+#ifndef LIB_BASE_ADDR_H
+#define LIB_BASE_ADDR_H
+
+#include <sys/socket.h>
+#include <netinet/in.h>
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#define ADDR_TEXT_MAX 64 /* "[" + IPv6 + "%" + scope + "]:65535" */
+
+#define ADDR_HOST_SIZE 255 /* a host name with a final dot, and the NUL */
+
+/* AF_INET or AF_INET6 in sa.sa_family; AF_UNSPEC when zeroed. */
+struct addr {
+	union {
+		struct sockaddr sa;
+		struct sockaddr_in in;
+		struct sockaddr_in6 in6;
+	};
+};
+
+/* A network: the leading "bits" bits of addr. The others are zero. */
+struct prefix {
+	struct addr addr;
+	unsigned bits;
+};
+
+/*
+ * Parses "192.0.2.1:53" or "[2001:db8::1]:53". The port is optional unless
+ * default_port is 0.
+ */
+bool addr_parse(const char *text, uint16_t default_port, struct addr *out);
+/*
+ * Parses "ns1.example.org:53"; the port is optional. Accepts the names of
+ * RFC 1123 2.1, and underscores, but nothing that resembles a mistyped IPv4
+ * address. Sets *out to an AF_UNSPEC address that has only the port.
+ */
+bool addr_parse_host_name(const char *text, uint16_t default_port,
+    char host[ADDR_HOST_SIZE], struct addr *out);
+/* Parses "192.0.2.0/24" or a single address, and clears the host bits. */
+bool prefix_parse(const char *text, struct prefix *out);
+
+/* Returns the size of the sockaddr, for socket calls. */
+socklen_t addr_len(const struct addr *a);
+/* Returns the port in host byte order. */
+uint16_t addr_port(const struct addr *a);
+/* Sets the port, given in host byte order. */
+void addr_set_port(struct addr *a, uint16_t port);
+/* Returns whether address, scope and port are equal. */
+bool addr_eq(const struct addr *a, const struct addr *b);
+/* Returns whether address and scope are equal. */
+bool addr_same_host(const struct addr *a, const struct addr *b);
+/* Returns whether both have the same IPv4 address or the same IPv6 /64. */
+bool addr_same_source(const struct addr *a, const struct addr *b);
+/* Compares like memcmp(), IPv4 first, ignoring port and scope. */
+int addr_cmp(const struct addr *a, const struct addr *b);
+/* Returns whether the address is 0.0.0.0 or ::. */
+bool addr_is_wildcard(const struct addr *a);
+/* Converts an IPv4-mapped address (RFC 4291 2.5.5.2) to AF_INET. */
+void addr_unmap(struct addr *a);
+/* Returns whether a has the family of p and is within p. */
+bool prefix_contains(const struct prefix *p, const struct addr *a);
+
+/* Formats an address in the syntax of addr_parse(). Returns buf. */
+const char *addr_text(const struct addr *a, char buf[ADDR_TEXT_MAX]);
+/* Formats an address without brackets, scope or port. Returns the text. */
+const char *addr_host_text(const struct addr *a, char buf[ADDR_TEXT_MAX]);
+/* Parses such a text. Returns false, with *out unchanged, if it is invalid. */
+bool addr_parse_bare(const char *text, struct addr *out);
+/* Formats a prefix as ADDRESS/LENGTH. Returns buf. */
+const char *prefix_text(const struct prefix *p, char buf[ADDR_TEXT_MAX]);
+
+#endif

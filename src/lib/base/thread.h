@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: ISC */
+/* A worker's threads. They block all signals; the main thread handles them. */
+#ifndef LIB_BASE_THREAD_H
+#define LIB_BASE_THREAD_H
+
+#include <pthread.h>
+#include <stdbool.h>
+
+/* Zeroed before use, and not moved while the thread runs. */
+struct thread {
+	pthread_t id;
+	bool is_running;
+	void (*run)(void *arg);
+	void *arg;
+};
+
+/* Calls run(arg) in a new thread. Returns false and sets errno on failure. */
+bool thread_start(struct thread *t, void (*run)(void *arg), void *arg);
+/* Waits until run has returned. Does nothing if the thread was not started. */
+void thread_join(struct thread *t);
+
+#endif

@@ -1,0 +1,250 @@
+/* SPDX-License-Identifier: ISC */
+#include "lib/conf/conf.h"
+
+#include <sys/mman.h>
+
+#include "lib/conf/conf_internal.h"
+
+#define ARENA_SIZE ((size_t)64 << 20) /* enough for over 100,000 keys */
+
+struct conf *
+conf_new(void)
+{
+	struct conf *conf = mmap(NULL, ARENA_SIZE, PROT_READ | PROT_WRITE,
+	    MAP_PRIVATE | MAP_ANON, -1, 0);
+
+	if (conf == MAP_FAILED)
+		return NULL;
+	conf->used_size = sizeof(*conf);
+	conf->block_size = ARENA_SIZE;
+	return conf;
+}
+
+void
+conf_shrink(struct conf *conf)
+{
+	size_t page = (size_t)sysconf(_SC_PAGESIZE);
+	size_t kept = (conf->used_size + page - 1) / page * page;
+
+	if (munmap((char *)conf + kept, conf->block_size - kept) == 0)
+		conf->block_size = kept;
+}
+
+void
+conf_free(struct conf *conf)
+{
+	size_t block_size;
+
+	if (conf == NULL)
+		return;
+	block_size = conf->block_size;
+	explicit_bzero(conf, conf->used_size);
+	(void)munmap(conf, block_size);
+}
+
+static int
+compare_names(const void *a, const void *b)
+{
+	return name_cmp(a, b);
+}
+
+void
+zone_set_sort(struct zone_set *set)
+{
+	size_t i, kept = 0;
+
+	if (set->count == 0)
+		return;
+	qsort(set->names, set->count, sizeof(*set->names), compare_names);
+	for (i = 1; i < set->count; i++) {
+		if (!name_eq(&set->names[kept], &set->names[i]))
+			set->names[++kept] = set->names[i];
+	}
+	set->count = kept + 1;
+}
+
+bool
+zone_set_contains(const struct zone_set *set, const struct name *name)
+{
+	return set->count > 0 &&
+	       bsearch(name, set->names, set->count, sizeof(*set->names),
+		   compare_names) != NULL;
+}
+
+const struct name *
+zone_set_find(const struct zone_set *set, const struct name *name)
+{
+	struct name lower = *name, suffix;
+	const struct name *found;
+	size_t at = 0;
+
+	if (set->count == 0)
+		return NULL;
+	name_lower(&lower);
+	/* Skip suffixes longer than the set's longest (last) name. */
+	while (lower.len - at > set->names[set->count - 1].len)
+		at += (size_t)lower.data[at] + 1;
+	for (;;) {
+		suffix.len = (uint8_t)(lower.len - at);
+		memcpy(suffix.data, lower.data + at, suffix.len);
+		found = bsearch(&suffix, set->names, set->count,
+		    sizeof(*set->names), compare_names);
+		if (found != NULL || lower.data[at] == 0)
+			return found;
+		at += (size_t)lower.data[at] + 1;
+	}
+}
+
+bool
+zone_set_covers(const struct zone_set *set, const struct name *name)
+{
+	return set->count == 0 || zone_set_find(set, name) != NULL;
+}
+
+bool
+conf_is_synced(const struct conf *conf, const struct name *zone)
+{
+	const struct name *found = zone_set_find(&conf->sync_zones, zone);
+
+	return found != NULL && found->len == zone->len;
+}
+
+uint32_t
+conf_edit_source(const struct conf *conf, const struct name *zone)
+{
+	const struct conf_target *t;
+	size_t i;
+
+	for (i = 0; i < conf->nsync_edits_from; i++) {
+		t = conf_find_target(conf, conf->sync_edits_from[i]);
+		if (t != NULL && zone_set_covers(&t->zones, zone))
+			return target_bit((size_t)(t - conf->targets));
+	}
+	return 0;
+}
+
+bool
+conf_is_sync_metadata(const struct conf *conf, const struct name *name)
+{
+	const struct name *zone = zone_set_find(&conf->sync_zones, name);
+	struct name marker = {.data = CONF_SYNC_LABEL};
+
+	if (zone == NULL || zone->len > CONF_SYNC_ZONE_LEN_MAX)
+		return false;
+	memcpy(marker.data + CONF_SYNC_LABEL_LEN, zone->data, zone->len);
+	marker.len = (uint8_t)(CONF_SYNC_LABEL_LEN + zone->len);
+	return name_is_subdomain(name, &marker);
+}
+
+uint64_t
+conf_max_timeout_us(const struct conf *conf)
+{
+	uint64_t longest_ms = 0;
+	size_t i;
+
+	for (i = 0; i < conf->ntargets; i++) {
+		if (conf->targets[i].timeout_ms > longest_ms)
+			longest_ms = conf->targets[i].timeout_ms;
+	}
+	return longest_ms * 1000;
+}
+
+static int
+compare_prefixes(const void *a, const void *b)
+{
+	const struct prefix *x = a, *y = b;
+	int order = addr_cmp(&x->addr, &y->addr);
+
+	return order != 0 ? order : (int)x->bits - (int)y->bits;
+}
+
+void
+prefix_set_sort(struct prefix_set *set)
+{
+	size_t i, kept = 0;
+
+	if (set->count == 0)
+		return;
+	qsort(set->prefixes, set->count, sizeof(*set->prefixes),
+	    compare_prefixes);
+	/* A prefix sorts before the prefixes that it contains. */
+	for (i = 1; i < set->count; i++) {
+		if (!prefix_contains(
+			&set->prefixes[kept], &set->prefixes[i].addr))
+			set->prefixes[++kept] = set->prefixes[i];
+	}
+	set->count = kept + 1;
+}
+
+static int
+compare_to_prefix(const void *addr, const void *prefix)
+{
+	const struct prefix *p = prefix;
+
+	return prefix_contains(p, addr) ? 0 : addr_cmp(addr, &p->addr);
+}
+
+bool
+prefix_set_covers(const struct prefix_set *set, const struct addr *addr)
+{
+	struct addr plain = *addr;
+
+	addr_unmap(&plain);
+	return set->count == 0 ||
+	       bsearch(&plain, set->prefixes, set->count,
+		   sizeof(*set->prefixes), compare_to_prefix) != NULL;
+}
+
+static int
+compare_to_client(const void *name, const void *client)
+{
+	return name_cmp(name, &((const struct conf_client *)client)->tsig.name);
+}
+
+const struct conf_client *
+conf_find_client(const struct conf *conf, const struct name *name)
+{
+	return bsearch(name, conf->clients, conf->nclients,
+	    sizeof(*conf->clients), compare_to_client);
+}
+
+const struct conf_target *
+conf_find_target(const struct conf *conf, const char *name)
+{
+	size_t i;
+
+	for (i = 0; i < conf->ntargets; i++) {
+		if (strcasecmp(conf->targets[i].name, name) == 0)
+			return &conf->targets[i];
+	}
+	return NULL;
+}
+
+const char *
+conf_target_address(
+    const struct conf_target *t, char buf[CONF_ADDRESS_TEXT_MAX])
+{
+	if (t->host[0] == '\0')
+		return addr_text(&t->addr, buf);
+	snprintf(
+	    buf, CONF_ADDRESS_TEXT_MAX, "%s:%u", t->host, addr_port(&t->addr));
+	return buf;
+}
+
+bool
+conf_is_same_view(const struct conf_target *a, const struct conf_target *b)
+{
+	return addr_cmp(&a->source_address, &b->source_address) == 0 &&
+	       name_eq(&a->tsig.name, &b->tsig.name);
+}
+
+bool
+conf_has_source_address(const struct conf *conf)
+{
+	size_t i = 0;
+
+	while (i < conf->ntargets &&
+	       conf->targets[i].source_address.sa.sa_family == AF_UNSPEC)
+		i++;
+	return i < conf->ntargets;
+}

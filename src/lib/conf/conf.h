@@ -1,0 +1,329 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * The configuration, loaded from a libconfig file. One mapped region, the
+ * "block", contains struct conf and everything that it points to. A child
+ * process can therefore fill a block mapped before fork() and send it to its
+ * parent, where the pointers remain valid.
+ *
+ * Ownership: the caller of conf_new().
+ * Threads: any; immutable once loaded.
+ * Errors: conf_load() reports all diagnostics to a struct conf_sink.
+ */
+#ifndef LIB_CONF_CONF_H
+#define LIB_CONF_CONF_H
+
+#include <limits.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+
+#include "lib/base/addr.h"
+#include "lib/base/log.h"
+#include "lib/dns/hmac.h"
+#include "lib/dns/name.h"
+
+#define CONF_TARGETS_MAX 32
+#define CONF_WORKERS_MAX 64
+#define CONF_LISTEN_MAX 64
+#define CONF_NAME_MAX 64 /* size of a target's name, including the NUL */
+
+/* Returns the bit of target i in a set of targets, which is a bit mask. */
+static inline uint32_t
+target_bit(size_t i)
+{
+	return UINT32_C(1) << i;
+}
+
+/* Returns whether the set has a target with an index of i (0..32) or more. */
+static inline bool
+targets_any_from(uint32_t set, size_t i)
+{
+	return (uint64_t)set >> i != 0;
+}
+
+/* Returns whether target i is in the set. */
+static inline bool
+targets_contain(uint32_t set, size_t i)
+{
+	return (set >> i & 1) != 0;
+}
+
+/* Returns the first target in the set from number i on, or CONF_TARGETS_MAX. */
+static inline size_t
+targets_next(uint32_t set, size_t i)
+{
+	for (; i < CONF_TARGETS_MAX && set >> i != 0; i++) {
+		if (targets_contain(set, i))
+			return i;
+	}
+	return CONF_TARGETS_MAX;
+}
+
+/* Iterates over a set, which is evaluated again for each step. */
+#define TARGETS_FOREACH(t, set) \
+	for ((t) = 0; ((t) = targets_next((set), (t))) < CONF_TARGETS_MAX; \
+	     (t)++)
+
+/* Returns the number of targets in the set. */
+static inline unsigned
+targets_count(uint32_t set)
+{
+	unsigned n = 0;
+
+	for (; set != 0; set &= set - 1)
+		n++;
+	return n;
+}
+
+/* Lowercase domain names, sorted by name_cmp(). */
+struct zone_set {
+	struct name *names;
+	size_t count;
+};
+
+#define CONF_TYPES_DEFAULT 0 /* "default"; not a valid RR type */
+
+/* RR types, unsorted. */
+struct type_set {
+	uint16_t *types;
+	size_t count;
+};
+
+/* Address prefixes, sorted and non-overlapping. */
+struct prefix_set {
+	struct prefix *prefixes;
+	size_t count;
+};
+
+/* A TSIG key (RFC 8945). */
+struct conf_tsig {
+	bool is_unsigned; /* target without a key; other fields are unset */
+	struct name name; /* in lower case */
+	const struct hmac_alg *alg;
+	/* The truncated variant (e.g. hmac-sha256-128), if configured. */
+	const struct hmac_alg *short_alg;
+	uint8_t *secret;
+	size_t secret_len;
+	uint8_t mac_min; /* octets; shorter MACs are BADTRUNC */
+	char *key_file; /* absolute path; NULL if the secret is inline */
+};
+
+/*
+ * Sets *hmac to a new context for the key, or to NULL if is_unsigned. The
+ * caller frees it. Returns false if hmac_new() fails.
+ */
+static inline bool
+conf_tsig_hmac(const struct conf_tsig *tsig, struct hmac **hmac)
+{
+	*hmac = tsig->is_unsigned
+		    ? NULL
+		    : hmac_new(tsig->alg->hash, tsig->secret, tsig->secret_len);
+	return tsig->is_unsigned || *hmac != NULL;
+}
+
+/* A target confirms an update by applying it or rejecting its prerequisites.
+ * require_confirmation is a number of targets (1 is "any"), or one of these. */
+#define CONFIRM_ALL 0 /* every target that is not disabled */
+#define CONFIRM_AVAILABLE (UINT_MAX - 1) /* all that are up; at least 1 */
+#define CONFIRM_DEFAULT UINT_MAX /* per key: use the global setting */
+
+/* Returns how many of the enabled targets must confirm. strategy is a value of
+ * require_confirmation. */
+static inline unsigned
+conf_confirmations(unsigned strategy, unsigned enabled)
+{
+	if (strategy == CONFIRM_ALL)
+		return enabled > 0 ? enabled : 1;
+	return strategy == CONFIRM_AVAILABLE ? 1 : strategy;
+}
+
+/* The label, in wire format, below which a synced zone holds its metadata. */
+#define CONF_SYNC_LABEL "\011_ddns-mux"
+#define CONF_SYNC_LABEL_LEN (sizeof(CONF_SYNC_LABEL) - 1)
+/* The longest ZONE that fits in HASH._ddns-mux.ZONE (sync/rules/metadata.h). */
+#define CONF_SYNC_ZONE_LEN_MAX (NAME_LEN_MAX - CONF_SYNC_LABEL_LEN - 25)
+
+/* The response to a UDP update that too few targets have confirmed. */
+enum conf_unconfirmed {
+	UNCONFIRMED_SILENT,
+	UNCONFIRMED_SERVFAIL,
+	UNCONFIRMED_DEFAULT /* per key: use the global setting */
+};
+
+#define CONF_RECORDS_DEFAULT 0 /* max_records = "default" */
+
+/* A client key (incoming_tsig) and its ACL; see lib/request/acl.h. */
+struct conf_client {
+	struct conf_tsig tsig;
+	struct zone_set zones; /* empty: every zone */
+	/* Owner name patterns, with at most one "*" label; empty: any. */
+	struct zone_set names;
+	struct type_set types; /* empty: CONF_TYPES_DEFAULT alone */
+	struct prefix_set sources; /* empty: every address */
+	unsigned max_records; /* see acl_max_records() in lib/request/acl.h */
+	unsigned require_confirmation;
+	enum conf_unconfirmed unconfirmed;
+};
+
+/* The "transport" setting of a target. */
+enum conf_transport { TRANSPORT_AUTO, TRANSPORT_TCP, TRANSPORT_UDP };
+
+/* A name server to which updates are forwarded. */
+struct conf_target {
+	char name[CONF_NAME_MAX];
+	char host[ADDR_HOST_SIZE]; /* "": "address" is an IP address */
+	struct addr addr; /* with a host name: AF_UNSPEC, and the port */
+	struct addr source_address; /* AF_UNSPEC: the system chooses */
+	struct conf_tsig tsig;
+	unsigned timeout_ms;
+	enum conf_transport transport;
+	struct zone_set zones; /* empty: every zone */
+};
+
+/* The sources from which queries without a TSIG are accepted. */
+enum conf_unsigned_queries {
+	UNSIGNED_QUERIES_CLIENTS,
+	UNSIGNED_QUERIES_ANY,
+	UNSIGNED_QUERIES_NONE
+};
+
+#define CONF_DIR_DEFAULT SYSCONFDIR "/ddns-mux"
+#define CONF_FILE_DEFAULT CONF_DIR_DEFAULT "/ddns-mux.conf"
+#define CONF_CONTROL_SOCKET_DEFAULT RUNSTATEDIR "/ddns-mux/control.sock"
+#define CONF_USER_DEFAULT SERVICE_USER /* set by configure */
+
+/* The settings are described in ddns-mux.conf(5). */
+struct conf {
+	size_t used_size; /* bytes allocated from the start of the block */
+	size_t block_size;
+	char *file;
+	struct addr listen_udp[CONF_LISTEN_MAX];
+	size_t nlisten_udp;
+	struct addr listen_tcp[CONF_LISTEN_MAX];
+	size_t nlisten_tcp;
+	unsigned require_confirmation;
+	unsigned client_deadline_ms;
+	struct zone_set sync_zones; /* exact names; empty: none */
+	/* Target names, in the order of the file; see conf_edit_source(). */
+	char sync_edits_from[CONF_TARGETS_MAX][CONF_NAME_MAX];
+	size_t nsync_edits_from;
+	enum conf_unconfirmed unconfirmed;
+	enum conf_unsigned_queries allow_unsigned_queries;
+	unsigned replay_cache_size; /* entries */
+	/* Limits per worker: */
+	unsigned max_inflight_updates;
+	unsigned rate_limit; /* unsigned UDP responses per source and second */
+	unsigned max_tcp_clients;
+	unsigned max_tcp_clients_per_source;
+	unsigned workers;
+	bool allow_world_readable_secrets;
+	char *user; /* "": do not switch user */
+	char *control_socket; /* an absolute path; "": none */
+	char *control_group; /* "": the group of user */
+	char *state_dir; /* an absolute path; "": none */
+	char *stats_file; /* an absolute path; "": none */
+	char *status_page; /* an absolute path; "": none */
+	enum log_level log_level;
+	bool audit_log;
+	struct conf_client *clients; /* sorted by key name */
+	size_t nclients;
+	struct prefix_set sources; /* union of the clients' sources */
+	struct conf_target targets[CONF_TARGETS_MAX];
+	size_t ntargets;
+	bool is_masked; /* some secret is conf_print()'s placeholder */
+	bool is_copy; /* loaded by conf_load_copy() */
+};
+
+/* An error makes conf_load() fail; a warning does not. */
+enum conf_severity { CONF_WARNING, CONF_ERROR };
+
+/* Receives diagnostics. line is 0 if unknown; message has no newline. */
+struct conf_sink {
+	void (*report)(void *arg, enum conf_severity severity, const char *file,
+	    unsigned line, const char *message);
+	void *arg;
+};
+
+/* Allocates an empty configuration. Returns NULL if out of memory. */
+struct conf *conf_new(void);
+/*
+ * Parses and validates a file into an empty conf. Returns false if an error was
+ * reported; conf can then only be freed.
+ */
+bool conf_load(
+    struct conf *conf, const char *file, const struct conf_sink *sink);
+/* Opens file for conf_load_copy(). Returns -1 and sets errno on failure. */
+int conf_open(const char *file);
+/* Like conf_load(), but reads fd, which it closes, and resolves relative paths
+ * as if the file were CONF_FILE_DEFAULT. Diagnostics still name file. */
+bool conf_load_copy(
+    struct conf *conf, const char *file, int fd, const struct conf_sink *sink);
+/* Copies the setting "user" of file, or its default if the file lacks it or
+ * cannot be parsed, either in place or as a copy. Validates nothing. */
+void conf_find_user(const char *file, char *user, size_t size);
+/* Unmaps the unused part of the memory block. */
+void conf_shrink(struct conf *conf);
+/* Erases the secrets and frees conf, which may be NULL. */
+void conf_free(struct conf *conf);
+/* Returns the client key with this lowercase name, or NULL. */
+const struct conf_client *conf_find_client(
+    const struct conf *conf, const struct name *name);
+
+/* Returns the target with this name, ignoring case, or NULL. */
+const struct conf_target *conf_find_target(
+    const struct conf *conf, const char *name);
+
+#define CONF_ADDRESS_TEXT_MAX (ADDR_HOST_SIZE + 6)
+
+/* Formats a target's host name or IP address, and its port. Returns buf. */
+const char *conf_target_address(
+    const struct conf_target *t, char buf[CONF_ADDRESS_TEXT_MAX]);
+/* Returns whether a server would select the same view for both targets, that
+ * is, whether they have the same key name and source_address. */
+bool conf_is_same_view(
+    const struct conf_target *a, const struct conf_target *b);
+/* Returns the listen address that receives what is sent to addr, or NULL. */
+const struct addr *conf_find_listener(
+    const struct conf *conf, const struct addr *addr);
+
+/* Returns whether any target has a source_address. */
+bool conf_has_source_address(const struct conf *conf);
+
+/* Prints all settings in canonical file syntax, with secrets masked. */
+void conf_print(const struct conf *conf, FILE *out);
+
+#define CONF_SUMMARY_MAX 400
+
+/* Formats "2 targets, 1 client key, listening on ...". Returns text. */
+const char *conf_summary(const struct conf *conf, char text[CONF_SUMMARY_MAX]);
+#define CONF_DIFF_LINE_MAX 1000
+/*
+ * Calls line() for each setting, key and target that differs. Lines contain no
+ * secrets and are truncated to CONF_DIFF_LINE_MAX bytes.
+ */
+void conf_diff(const struct conf *old, const struct conf *new,
+    void (*line)(void *arg, const char *line), void *arg);
+
+/* Returns the longest timeout_ms of any target, in microseconds. */
+uint64_t conf_max_timeout_us(const struct conf *conf);
+/* Returns whether the zone is one of sync_zones. */
+bool conf_is_synced(const struct conf *conf, const struct name *zone);
+/*
+ * Returns the target whose direct edits of a synced zone are replicated, as a
+ * set of one: the first in sync_edits_from that serves the zone. Returns 0 if
+ * there is none.
+ */
+uint32_t conf_edit_source(const struct conf *conf, const struct name *zone);
+/* Returns whether name is at or below _ddns-mux in a synced zone. */
+bool conf_is_sync_metadata(const struct conf *conf, const struct name *name);
+
+/* Returns the innermost zone of the set that contains name, or NULL. */
+const struct name *zone_set_find(
+    const struct zone_set *set, const struct name *name);
+/* Returns whether the set is empty or contains name or an ancestor of it. */
+bool zone_set_covers(const struct zone_set *set, const struct name *name);
+/* Returns whether the set is empty or one of its prefixes contains addr. */
+bool prefix_set_covers(const struct prefix_set *set, const struct addr *addr);
+
+#endif

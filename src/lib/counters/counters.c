@@ -1,0 +1,197 @@
+/* SPDX-License-Identifier: ISC */
+#include "lib/counters/counters.h"
+
+#include <string.h>
+
+#include "lib/base/mono.h"
+
+struct counter_text {
+	const char *name;
+	const char *hint;
+};
+
+#define X(symbol, name, family, label, hint) {name, hint},
+static const struct counter_text client_texts[] = {STATS_LIST(X)};
+static const struct counter_text target_texts[] = {
+    {"none", NULL}, TARGET_STATS_LIST(X)};
+#undef X
+
+const char *
+stats_name(enum counter s)
+{
+	return client_texts[s].name;
+}
+
+const char *
+stats_hint(enum counter s)
+{
+	return client_texts[s].hint;
+}
+
+const char *
+stats_target_name(enum target_counter s)
+{
+	return target_texts[s].name;
+}
+
+const char *
+stats_target_hint(enum target_counter s)
+{
+	return target_texts[s].hint;
+}
+
+enum key_counter
+stats_key_cause(enum counter cause)
+{
+	switch (cause) {
+	case STAT_SOURCE_DENIED:
+		return KSTAT_SOURCE_DENIED;
+	case STAT_BAD_SIG:
+		return KSTAT_BAD_SIG;
+	case STAT_BAD_TIME:
+		return KSTAT_BAD_TIME;
+	case STAT_BAD_TRUNC:
+		return KSTAT_BAD_TRUNC;
+	case STAT_ZONE_DENIED:
+	case STAT_NAME_DENIED:
+	case STAT_TYPE_DENIED:
+		return KSTAT_ACL_DENIED;
+	case STAT_RETRANSMISSION:
+	case STAT_DUPLICATE:
+		return KSTAT_RETRANSMISSION;
+	case STAT_QUERIES:
+	case STAT_TRANSFERS:
+		return KSTAT_QUERIES;
+	default:
+		return KSTAT_REJECTED;
+	}
+}
+
+enum key_counter
+stats_key_rcode(enum rcode rcode)
+{
+	switch (rcode) {
+	case RCODE_NOERROR:
+		return KSTAT_NOERROR;
+	case RCODE_YXDOMAIN:
+	case RCODE_YXRRSET:
+	case RCODE_NXDOMAIN:
+	case RCODE_NXRRSET:
+		return KSTAT_PREREQ_FAILED;
+	case RCODE_SERVFAIL:
+		return KSTAT_SERVFAIL;
+	default:
+		return KSTAT_OTHER_RCODE;
+	}
+}
+
+void
+stats_merge_key_error(struct key_error *last, const struct key_error *e)
+{
+	uint64_t other_us = mono_max(last->other_name_us, e->other_name_us);
+	bool is_other_name = last->stage != STAGE_UNVERIFIED &&
+			     e->stage != STAGE_UNVERIFIED &&
+			     last->name_checksum != e->name_checksum;
+
+	if (is_other_name)
+		other_us = mono_max(other_us, mono_min(last->at_us, e->at_us));
+	if (e->at_us >= last->at_us)
+		*last = *e;
+	last->other_name_us = other_us;
+}
+
+/* Returns whether a cause is known to concern only the name or the zone. */
+static bool
+is_confined(enum counter cause)
+{
+	return stats_key_cause(cause) == KSTAT_ACL_DENIED ||
+	       cause == STAT_UNKNOWN_ZONE || cause == STAT_SYNC_CONFLICT;
+}
+
+/* Returns whether the last error shows that no update of the key succeeds. */
+static bool
+is_failing(const struct key_stats *key, uint64_t since_us)
+{
+	const struct key_error *e = &key->error;
+
+	/* Any number of names can be denied while the others succeed. */
+	if (is_confined((enum counter)e->cause) && key->applied_us >= since_us)
+		return false;
+	/* A single name may have a fault of its own, but two rarely do. */
+	if (e->other_name_us > key->applied_us && e->other_name_us >= since_us)
+		return true;
+	/* Anyone can name a key. Once its holder's address is known, errors
+	 * from elsewhere say nothing about the holder. */
+	if (e->stage == STAGE_UNVERIFIED)
+		return key->accepted_us < since_us ||
+		       addr_same_host(&e->source, &key->accepted_from);
+	return key->applied_us == 0 && !is_confined((enum counter)e->cause);
+}
+
+enum key_state
+stats_key_state(const struct key_stats *key, uint64_t since_us)
+{
+	const struct key_error *e = &key->error;
+	/* An update that is only accepted may fail as the previous one did. */
+	uint64_t cleared_us =
+	    e->stage == STAGE_ACCEPTED ? key->applied_us : key->accepted_us;
+
+	if (e->at_us <= cleared_us || e->at_us < since_us)
+		return KEY_OK;
+	if (is_failing(key, since_us))
+		return KEY_FAILING;
+	return e->stage == STAGE_ACCEPTED ? KEY_OK : KEY_REJECTED;
+}
+
+void
+stats_count_response(struct stats *s, enum rcode rcode)
+{
+	s->count[STAT_RESPONSES]++;
+	if (rcode < STATS_RCODES)
+		s->responses[rcode]++;
+}
+
+void
+stats_record_latency(struct stats *s, uint64_t us)
+{
+	s->responses[RESPONSES_BUCKET + hist_bucket(us)]++;
+	s->responses[RESPONSES_SUM_US] += us;
+}
+
+bool
+stats_add_key(struct stats_frame *f, size_t key, const struct key_stats *values)
+{
+	if (f->nvalues + BLOCK_KEY_VALUES > STATS_VALUES_MAX)
+		return false;
+	f->values[f->nvalues] = key;
+	memcpy(f->values + f->nvalues + 1, values, sizeof(*values));
+	f->nvalues = (uint16_t)(f->nvalues + BLOCK_KEY_VALUES);
+	return true;
+}
+
+void
+stats_encode_missed(
+    size_t target, const struct missed_updates *missed, struct stats_frame *f)
+{
+	*f = (struct stats_frame){
+	    .type = FRAME_MISSED, .index = (uint16_t)target};
+	memcpy(f->values, missed, sizeof(*missed));
+}
+
+bool
+stats_add_missed(
+    const struct stats_frame *f, struct missed_updates *missed, size_t ntargets)
+{
+	struct missed_updates new;
+	struct name zone;
+	struct rd r;
+
+	memcpy(&new, f->values, sizeof(new));
+	rd_init(&r, new.zone.data, new.zone.len);
+	name_read(&r, &zone);
+	if (f->index >= ntargets || !rd_at_end(&r))
+		return false;
+	missed[f->index].count += new.count;
+	missed[f->index].zone = zone;
+	return true;
+}

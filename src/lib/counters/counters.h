@@ -1,0 +1,573 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * Counters and gauges, and the frames in which a worker sends them to the
+ * parent. Each is defined by one row of a list below, with these columns:
+ *
+ *   symbol  suffix of the enum constant
+ *   name    name in the log and in "ddns-muxctl stats"
+ *   family  Prometheus family (see report.c), or NONE if it is not exported
+ *   label   label value that identifies it within the family, or NULL
+ *   hint    log text, "event (cause); remedy", or NULL if it is not logged
+ *
+ * Threads: struct stats and struct key_stats belong to a worker's main thread.
+ *   struct target_stats is written by the thread that performs the target's
+ *   I/O and may be read by any thread.
+ */
+#ifndef LIB_COUNTERS_COUNTERS_H
+#define LIB_COUNTERS_COUNTERS_H
+
+#include <limits.h>
+#include <stdatomic.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "lib/base/addr.h"
+#include "lib/counters/histogram.h"
+#include "lib/dns/dns.h"
+#include "lib/dns/name.h"
+
+/* Ends a hint. "ddns-muxctl lookup" itself omits it. */
+#define STATS_SEE_LOOKUP "; see \"ddns-muxctl lookup\""
+
+/* Client-side counters. They also serve as the result codes of a request. For
+ * "confirmed", see lib/conf/conf.h; for "stamp", doc/design/SYNC.md 1. */
+#define STATS_LIST(X) \
+	X(RECEIVED_UDP, "received_udp", REQUESTS, "udp", NULL) \
+	X(RECEIVED_TCP, "received_tcp", REQUESTS, "tcp", NULL) \
+	X(ACCEPTED, "accepted", ACCEPTED, "update", NULL) \
+	X(QUERIES, "queries", ACCEPTED, "query", NULL) \
+	X(TRANSFERS, "transfers", ACCEPTED, "transfer", NULL) \
+	X(RESPONSES, "responses", NONE, NULL, NULL) \
+	/* Retransmitted update; the cached response was sent. */ \
+	X(RETRANSMISSION, "retransmission", ACCEPTED, "retransmission", NULL) \
+	/* Retransmitted update whose original is still in flight. */ \
+	X(DUPLICATE, "duplicate", DROPPED, "duplicate", NULL) \
+	/* Accepted update that finished without a response. */ \
+	X(NO_RESPONSE, "no_response", UPDATE_ERRORS, "no_response", NULL) \
+	/* Update or result that could not be passed between workers. */ \
+	X(RELAY_FAILED, "relay_failed", DROPPED, "relay_failed", \
+	    "update or result dropped (another worker is overloaded); " \
+	    "check the load on this host, or raise max_inflight_updates") \
+	/* Response that could not be sent. */ \
+	X(SEND_FAILED, "send_failed", DROPPED, "send_failed", NULL) \
+	/* Query for a name that no target serves. */ \
+	X(NOT_SERVED, "not_served", REJECTED, "not_served", NULL) \
+	X(TCP_ACCEPTED, "tcp_accepted", TCP_EVENTS, "accepted", NULL) \
+	X(TCP_IDLE_TIMEOUT, "tcp_idle_timeout", TCP_EVENTS, "idle_timeout", \
+	    NULL) \
+	X(TCP_LIMIT, "tcp_limit", TCP_EVENTS, "limit", \
+	    "connection closed (too many TCP connections); " \
+	    "raise max_tcp_clients or max_tcp_clients_per_source") \
+	X(TCP_SOURCE_DENIED, "tcp_source_denied", TCP_EVENTS, "source_denied", \
+	    "connection closed (source address not allowed for any key); " \
+	    "check \"sources\"") \
+	X(TCP_EVICTED, "tcp_evicted", TCP_EVENTS, "evicted", \
+	    "idle or unauthenticated connection evicted " \
+	    "(connection limit reached); raise max_tcp_clients") \
+	X(TCP_READ_TIMEOUT, "tcp_read_timeout", TCP_EVENTS, "read_timeout", \
+	    "connection closed (read timeout)") \
+	X(TCP_READ_LIMIT, "tcp_read_limit", TCP_EVENTS, "read_limit", \
+	    "connection closed (message sent in too many small " \
+	    "segments)") \
+	X(TCP_WRITE_TIMEOUT, "tcp_write_timeout", TCP_EVENTS, "write_timeout", \
+	    "connection closed (write timeout)") \
+	X(TCP_BAD_LENGTH, "tcp_bad_length", TCP_EVENTS, "bad_length", \
+	    "connection closed (message shorter than a DNS header)") \
+	X(RCODE_MISMATCH, "rcode_mismatch", UPDATE_ERRORS, "rcode_mismatch", \
+	    "RCODE mismatch between targets") \
+	X(PARTIALLY_APPLIED, "partially_applied", UPDATE_ERRORS, \
+	    "partially_applied", "not applied by every target") \
+	X(APPLIED_UNCONFIRMED, "applied_unconfirmed", UPDATE_ERRORS, \
+	    "applied_unconfirmed", "applied but not confirmed to the client") \
+	X(NAME_TAKEN, "name_taken", UPDATE_ERRORS, "name_taken", \
+	    "not registered (a static record or another client has the " \
+	    "name)" STATS_SEE_LOOKUP) \
+	X(PREREQUISITE_FAILED, "prerequisite_failed", UPDATE_ERRORS, \
+	    "prerequisite_failed", \
+	    "update not applied (its prerequisites are not met)") \
+	X(TARGET_REJECTED, "target_rejected", UPDATE_ERRORS, \
+	    "target_rejected", \
+	    "update rejected by the name server; see its log, and run " \
+	    "\"ddns-muxctl probe\"") \
+	X(UNCONFIRMED, "unconfirmed", UPDATE_ERRORS, "unconfirmed", \
+	    "update failed (too few name servers have confirmed it); " \
+	    "run \"ddns-muxctl probe\", and check timeout_ms") \
+	X(TARGET_DOWN, "target_down", UPDATE_ERRORS, "target_down", \
+	    "update not forwarded (a name server is down); " \
+	    "to continue without it, " \
+	    "disable it or set require_confirmation = \"available\"") \
+	X(TOO_FEW_TARGETS, "too_few_targets", UPDATE_ERRORS, \
+	    "too_few_targets", \
+	    "update not forwarded (too few name servers are up); " \
+	    "see \"ddns-muxctl status\"") \
+	X(EXPIRED, "expired", UPDATE_ERRORS, "expired", \
+	    "update failed (timed out in the queue); " \
+	    "check the latency of the servers, or raise client_deadline_ms " \
+	    "and the key's max_records") \
+	X(LATE_RESPONSE, "late_response", UPDATE_ERRORS, "late_response", \
+	    "response sent after the client had repeated the update; if the " \
+	    "name servers are slow or distant, raise Kea's " \
+	    "dns-server-timeout") \
+	X(SYNC_STALE, "sync_stale", UPDATE_ERRORS, "sync_stale", \
+	    "update failed (too few name servers that are up have the " \
+	    "latest change of this name); run \"ddns-muxctl probe\"") \
+	X(SYNC_CONTENTION, "sync_contention", UPDATE_ERRORS, \
+	    "sync_contention", \
+	    "update failed (the name was modified concurrently during " \
+	    "each attempt); if this persists, run \"ddns-muxctl probe\"") \
+	X(SYNC_CONFLICT, "sync_conflict", UPDATE_ERRORS, "sync_conflict", \
+	    "REFUSED (the name servers have different records for the " \
+	    "name); see \"ddns-muxctl status\" to resolve the conflict") \
+	X(SYNC_TYPE_LIMIT, "sync_type_limit", UPDATE_ERRORS, \
+	    "sync_type_limit", \
+	    "REFUSED (more than nine recently changed types at one " \
+	    "name); add \"ANY\" to the key's \"types\"") \
+	X(SYNC_TOO_LARGE, "sync_too_large", UPDATE_ERRORS, "sync_too_large", \
+	    "REFUSED (the update and its bookkeeping records exceed " \
+	    "65535 bytes); send fewer names per update") \
+	X(AUDIT_BACKLOG, "audit_backlog", UPDATE_ERRORS, "audit_backlog", \
+	    "update not forwarded (too many audit lines of this key are " \
+	    "waiting); check the program that reads the log, or turn off " \
+	    "audit_log") \
+	X(AUDIT_TOO_LARGE, "audit_too_large", UPDATE_ERRORS, \
+	    "audit_too_large", \
+	    "REFUSED (the update's audit lines exceed 2 MiB); " \
+	    "send fewer records per update, or turn off audit_log") \
+	X(HINT_DROPPED, "hint_dropped", UPDATE_ERRORS, "hint_dropped", \
+	    "missed update not queued (too large, or the server's queue is " \
+	    "full); the next comparison repairs it") \
+	X(SHORT_MESSAGE, "short_message", DROPPED, "short_message", \
+	    "message dropped (shorter than a DNS header)") \
+	X(NOT_REQUEST, "not_request", DROPPED, "not_request", \
+	    "message dropped (response received on a listening socket)") \
+	X(INVALID_SOURCE, "invalid_source", DROPPED, "invalid_source", \
+	    "message dropped " \
+	    "(source is port 0 or a local listening address)") \
+	X(INFLIGHT_LIMIT, "inflight_limit", DROPPED, "inflight_limit", \
+	    "update dropped (too many in flight, in total or for this " \
+	    "key); check the latency of the servers, or raise " \
+	    "max_inflight_updates") \
+	X(STALE_REQUEST, "stale_request", DROPPED, "stale_request", \
+	    "request dropped (too long in the receive queue); " \
+	    "check the load on this host, or raise client_deadline_ms") \
+	X(TARGETS_DISABLED, "targets_disabled", DROPPED, "targets_disabled", \
+	    "update dropped (every target of this zone is disabled); " \
+	    "run \"ddns-muxctl enable TARGET\"") \
+	X(CRYPTO_ERROR, "crypto_error", DROPPED, "crypto_error", \
+	    "request dropped (HMAC computation failed)") \
+	X(QUERY_LIMIT, "query_limit", DROPPED, "query_limit", \
+	    "query dropped (too many concurrent queries, in total or for " \
+	    "this key); check the latency of the name servers") \
+	X(RATE_LIMITED, "rate_limited", DROPPED, "rate_limited", \
+	    "response suppressed " \
+	    "(rate_limit exceeded by requests without a valid TSIG)") \
+	X(REPLAY_DETECTED, "replay_detected", DROPPED, "replay_detected", \
+	    "update dropped " \
+	    "(possible replay: same message from a different source)") \
+	X(OUTSIDE_REPLAY_WINDOW, "outside_replay_window", DROPPED, \
+	    "outside_replay_window", \
+	    "update dropped " \
+	    "(signed before the oldest entry of a full replay cache); " \
+	    "check the client's clock, or raise replay_cache_size") \
+	X(QUERY_FAILED, "query_failed", REJECTED, "query_failed", \
+	    "SERVFAIL (no valid response to the query from any server); " \
+	    "see \"ddns-muxctl status\"") \
+	X(TRANSFER_LIMIT, "transfer_limit", REJECTED, "transfer_limit", \
+	    "SERVFAIL (too many concurrent zone transfers, " \
+	    "or queries pending on the connection); the client can retry") \
+	X(BAD_OPCODE, "bad_opcode", REJECTED, "bad_opcode", \
+	    "NOTIMP (opcode is neither UPDATE nor QUERY); " \
+	    "send the request directly to the name servers") \
+	X(BAD_QTYPE, "bad_qtype", REJECTED, "bad_qtype", \
+	    "NOTIMP (unsupported query type); " \
+	    "if the client uses GSS-TSIG, configure a TSIG key instead") \
+	X(MALFORMED, "malformed", REJECTED, "malformed", \
+	    "FORMERR (malformed message)") \
+	X(TC_BIT_SET, "tc_bit_set", REJECTED, "tc_bit_set", \
+	    "FORMERR (update truncated by the client, TC=1); " \
+	    "use shorter names or another TSIG algorithm") \
+	X(BAD_EDNS, "bad_edns", REJECTED, "bad_edns", \
+	    "request rejected " \
+	    "(malformed OPT record or unsupported EDNS version)") \
+	X(NO_TSIG, "no_tsig", REJECTED, "no_tsig", \
+	    "REFUSED (no TSIG); configure a key on the client") \
+	X(BAD_KEY, "bad_key", REJECTED, "bad_key", \
+	    "BADKEY (unknown key name or algorithm); " \
+	    "compare the client's key with incoming_tsig") \
+	X(BAD_SIG, "bad_sig", REJECTED, "bad_sig", \
+	    "BADSIG (MAC verification failed); " \
+	    "compare the client's secret with incoming_tsig") \
+	X(BAD_TIME, "bad_time", REJECTED, "bad_time", \
+	    "BADTIME (clock skew); " \
+	    "check the clocks of the client and this host") \
+	X(BAD_TRUNC, "bad_trunc", REJECTED, "bad_trunc", \
+	    "BADTRUNC (MAC shorter than the key allows); " \
+	    "check the key's \"algorithm\"") \
+	X(SOURCE_DENIED, "source_denied", REJECTED, "source_denied", \
+	    "REFUSED (source not allowed for this key); check \"sources\"") \
+	X(ZONE_DENIED, "zone_denied", REJECTED, "zone_denied", \
+	    "REFUSED (zone not allowed for this key); check \"zones\"") \
+	X(UNSIGNED_DENIED, "unsigned_denied", REJECTED, "unsigned_denied", \
+	    "REFUSED (unsigned query not allowed); " \
+	    "check \"zones\", \"sources\" and allow_unsigned_queries") \
+	X(NAME_DENIED, "name_denied", REJECTED, "name_denied", \
+	    "REFUSED (name not allowed for this key); check \"names\"") \
+	X(TYPE_DENIED, "type_denied", REJECTED, "type_denied", \
+	    "REFUSED (type not allowed for this key at this name); " \
+	    "check \"types\"") \
+	X(RECORD_LIMIT, "record_limit", REJECTED, "record_limit", \
+	    "REFUSED (too many records in one update for this key); " \
+	    "send fewer, or raise \"max_records\"") \
+	X(UNKNOWN_ZONE, "unknown_zone", REJECTED, "unknown_zone", \
+	    "NOTAUTH (no target for this zone); " \
+	    "check \"zones\" of the targets") \
+	X(SYNC_RESERVED, "sync_reserved", REJECTED, "sync_reserved", \
+	    "REFUSED " \
+	    "(names at and below _ddns-mux are reserved for zone sync)") \
+	X(NUL_IN_NAME, "nul_in_name", REJECTED, "nul_in_name", \
+	    "REFUSED (name contains a zero octet, which some servers " \
+	    "take for a label boundary); check the client") \
+	X(SOA_PREREQUISITE, "soa_prerequisite", REJECTED, "soa_prerequisite", \
+	    "REFUSED (value-dependent SOA prerequisite, " \
+	    "but each name server has its own serial)") \
+	X(OUT_OF_ZONE, "out_of_zone", REJECTED, "out_of_zone", \
+	    "NOTZONE (name outside the zone)")
+
+/* An index into stats.count, generated from STATS_LIST. */
+enum counter {
+#define X(symbol, ...) STAT_##symbol,
+	STATS_LIST(X)
+#undef X
+	    STAT_COUNT
+};
+
+/*
+ * Per-target counters. Those with a hint also serve as error codes.
+ * SHORT_RESPONSE to INVALID_TSIG_ERROR describe an invalid response, which may
+ * be spoofed; those from TIMEOUT onwards describe a failed request.
+ */
+#define TARGET_STATS_LIST(X) \
+	X(SENT_UDP, "sent_udp", TARGET_REQUESTS, "udp", NULL) \
+	X(SENT_TCP, "sent_tcp", TARGET_REQUESTS, "tcp", NULL) \
+	X(TCP_CONNECTS, "tcp_connects", NONE, NULL, NULL) \
+	X(QUERIES, "queries", NONE, NULL, NULL) \
+	X(APPLIED, "applied", NONE, NULL, NULL) \
+	X(PREREQ_FAILED, "prereq_failed", NONE, NULL, NULL) \
+	X(REFUSED, "refused", TARGET_ERRORS, "refused", \
+	    "update refused; check that the server is primary for the zone " \
+	    "and allows the key to update the name") \
+	X(SHORT_RESPONSE, "short_response", TARGET_ERRORS, "short_response", \
+	    "response ignored (shorter than a DNS header)") \
+	X(UNKNOWN_ID, "unknown_id", TARGET_ERRORS, "unknown_id", \
+	    "response ignored (late, or unknown message ID)") \
+	X(MALFORMED, "malformed", TARGET_ERRORS, "malformed", \
+	    "response ignored (malformed)") \
+	X(NOT_RESPONSE, "not_response", TARGET_ERRORS, "not_response", \
+	    "message ignored (QR bit not set)") \
+	X(WRONG_OPCODE, "wrong_opcode", TARGET_ERRORS, "wrong_opcode", \
+	    "response ignored (opcode mismatch)") \
+	X(WRONG_ZONE, "wrong_zone", TARGET_ERRORS, "wrong_zone", \
+	    "response ignored (zone mismatch)") \
+	X(UNSIGNED, "unsigned", TARGET_ERRORS, "unsigned", \
+	    "unsigned response; " \
+	    "check key name, secret, clock and ACL, and that the server is " \
+	    "primary for the zone") \
+	X(WRONG_KEY, "wrong_key", TARGET_ERRORS, "wrong_key", \
+	    "response ignored (signed with a different key)") \
+	X(WRONG_MAC, "wrong_mac", TARGET_ERRORS, "wrong_mac", \
+	    "response ignored (MAC verification failed); " \
+	    "check the secret on both sides") \
+	X(INVALID_TSIG_ERROR, "invalid_tsig_error", TARGET_ERRORS, \
+	    "invalid_tsig_error", \
+	    "response ignored (invalid TSIG error field)") \
+	X(TRUNCATED, "truncated", TARGET_ERRORS, "truncated", \
+	    "response truncated; retrying over TCP") \
+	X(TIMEOUT, "timeout", TARGET_ERRORS, "timeout", "request timed out") \
+	X(OVERLOADED, "overloaded", TARGET_ERRORS, "overloaded", \
+	    "request not sent (too many requests queued); " \
+	    "check the state and latency of the name server") \
+	X(UNREACHABLE, "unreachable", TARGET_ERRORS, "unreachable", \
+	    "target unreachable; check that the server is running") \
+	X(CONNECT_FAILED, "connect_failed", TARGET_ERRORS, "connect_failed", \
+	    "TCP connection failed") \
+	X(CLOSED, "closed", TARGET_ERRORS, "closed", \
+	    "target closed the TCP connection") \
+	X(TRUNCATED_TCP, "truncated_tcp", TARGET_ERRORS, "truncated_tcp", \
+	    "request failed (truncated response over TCP)") \
+	X(BADTIME, "badtime", TARGET_ERRORS, "badtime", \
+	    "target returned BADTIME (clock skew); check both clocks") \
+	X(CLOCK_SKEW, "clock_skew", TARGET_ERRORS, "clock_skew", \
+	    "response rejected (TSIG time outside the fudge window); " \
+	    "check both clocks") \
+	X(BADTRUNC, "badtrunc", TARGET_ERRORS, "badtrunc", \
+	    "target returned BADTRUNC (MAC too short); " \
+	    "check the key's algorithm") \
+	X(SERVER_FAILURE, "server_failure", TARGET_ERRORS, "server_failure", \
+	    "server failure; see the name server's log") \
+	X(TOO_LARGE, "too_large", TARGET_ERRORS, "too_large", \
+	    "request not sent (larger than 65535 bytes when signed)") \
+	X(CRYPTO_ERROR, "crypto_error", TARGET_ERRORS, "crypto_error", \
+	    "request failed (HMAC computation failed)") \
+	X(LOCAL_ERROR, "local_error", TARGET_ERRORS, "local_error", \
+	    "request not sent (local socket error)")
+
+/* An index into target_values.count, generated from TARGET_STATS_LIST. */
+enum target_counter {
+	TSTAT_NO_CAUSE, /* no error; never counted */
+#define X(symbol, ...) TSTAT_##symbol,
+	TARGET_STATS_LIST(X)
+#undef X
+	    TSTAT_COUNT
+};
+
+/*
+ * Per-key counters. NOERROR to NO_RESPONSE are the results of accepted updates.
+ * Anyone can put a key's name in a request, so a rejection before the MAC is
+ * verified need not have been caused by the key's holder.
+ */
+#define KEY_STATS_LIST(X) \
+	X(ACCEPTED, "accepted", NONE, NULL) \
+	X(NOERROR, "noerror", KEY_REQUESTS, "noerror") \
+	X(PREREQ_FAILED, "prereq_failed", KEY_REQUESTS, "prereq_failed") \
+	X(SERVFAIL, "servfail", KEY_REQUESTS, "servfail") \
+	X(OTHER_RCODE, "other_rcode", KEY_REQUESTS, "other_rcode") \
+	X(NO_RESPONSE, "no_response", KEY_REQUESTS, "no_response") \
+	X(QUERIES, "queries", KEY_REQUESTS, "query") \
+	X(RETRANSMISSION, "retransmission", KEY_REQUESTS, "retransmission") \
+	X(SOURCE_DENIED, "source_denied", KEY_REQUESTS, "source_denied") \
+	X(BAD_SIG, "bad_sig", KEY_REQUESTS, "bad_sig") \
+	X(BAD_TIME, "bad_time", KEY_REQUESTS, "bad_time") \
+	X(BAD_TRUNC, "bad_trunc", KEY_REQUESTS, "bad_trunc") \
+	/* Zone, name or type not allowed. */ \
+	X(ACL_DENIED, "acl_denied", KEY_REQUESTS, "acl_denied") \
+	/* Rejected or dropped for any other reason. */ \
+	X(REJECTED, "rejected", KEY_REQUESTS, "rejected")
+
+/* An index into key_stats.count, generated from KEY_STATS_LIST. */
+enum key_counter {
+#define X(symbol, ...) KSTAT_##symbol,
+	KEY_STATS_LIST(X)
+#undef X
+	    KSTAT_COUNT
+};
+
+/* Client-side gauges. */
+#define GAUGE_LIST(X) \
+	X(INFLIGHT_UPDATES, "inflight_updates", INFLIGHT_UPDATES, NULL) \
+	X(TCP_CLIENTS, "tcp_connections", TCP_CONNECTIONS, NULL)
+
+/* An index into stats.gauge, generated from GAUGE_LIST. */
+enum gauge {
+#define X(symbol, ...) GAUGE_##symbol,
+	GAUGE_LIST(X)
+#undef X
+	    GAUGE_COUNT
+};
+
+/* Per-target gauges. */
+#define TARGET_GAUGE_LIST(X) \
+	X(QUEUED, "queued", TARGET_PENDING, "queued") \
+	X(IN_FLIGHT, "in_flight", TARGET_PENDING, "in_flight") \
+	/* An int64_t. The total is the value of largest magnitude. */ \
+	X(CLOCK_OFFSET_S, "clock_offset_seconds", TARGET_CLOCK, NULL) \
+	/* The following are 0 or 1, and are set by the parent. */ \
+	X(UP, "up", TARGET_UP, NULL) \
+	X(REFUSING, "refusing", TARGET_STATE, "refusing") \
+	X(DISABLED, "disabled", TARGET_STATE, "disabled")
+
+/* An index into target_values.gauge, generated from TARGET_GAUGE_LIST. */
+enum target_gauge {
+#define X(symbol, ...) TGAUGE_##symbol,
+	TARGET_GAUGE_LIST(X)
+#undef X
+	    TGAUGE_COUNT
+};
+
+/* Bound on a clock offset: Time Signed has 48 bits (RFC 8945 4.2). */
+#define STATS_OFFSET_MAX_S ((int64_t)1 << 49)
+
+/*
+ * Layout of a responses[] array: a counter for each RCODE from 0 to BADVERS,
+ * the buckets of the latency histogram, and the latency sum in microseconds.
+ */
+#define STATS_RCODES 17
+#define RESPONSES_BUCKET STATS_RCODES
+#define RESPONSES_SUM_US (RESPONSES_BUCKET + HIST_BUCKETS)
+#define RESPONSES_COUNT (RESPONSES_SUM_US + 1)
+
+/* A worker's client-side statistics. Every response is counted by RCODE; the
+ * histogram covers accepted updates only. */
+struct stats {
+	uint64_t count[STAT_COUNT];
+	uint64_t gauge[GAUGE_COUNT];
+	uint64_t responses[RESPONSES_COUNT];
+};
+
+/* Snapshot of a target's statistics. Only verified responses are counted by
+ * RCODE. */
+struct target_values {
+	uint64_t count[TSTAT_COUNT];
+	uint64_t gauge[TGAUGE_COUNT];
+	uint64_t responses[RESPONSES_COUNT];
+};
+
+/* A target's live statistics, from which snapshots are taken. */
+struct target_stats {
+	_Atomic uint64_t count[TSTAT_COUNT];
+	_Atomic uint64_t gauge[TGAUGE_COUNT];
+	_Atomic uint64_t responses[RESPONSES_COUNT];
+};
+
+/* How far an update had got when it failed. */
+enum key_stage {
+	STAGE_UNVERIFIED, /* no valid TSIG, or a replay: anyone can send that */
+	STAGE_VERIFIED, /* signed with the key, but rejected */
+	STAGE_ACCEPTED
+};
+
+/* An update that was rejected, or that failed after it was accepted. */
+struct key_error {
+	uint64_t at_us; /* mono_us(); 0: none */
+	/* The last such time for a name other than this update's; 0: none. */
+	uint64_t other_name_us;
+	uint32_t name_checksum; /* not valid in STAGE_UNVERIFIED */
+	uint16_t stage; /* enum key_stage */
+	uint16_t cause; /* enum counter */
+	uint16_t rcode; /* with STAT_TARGET_REJECTED */
+	struct addr source;
+};
+
+/* Statistics of one client key. Times are those of mono_us(); 0: never. */
+struct key_stats {
+	uint64_t count[KSTAT_COUNT];
+	uint64_t accepted_us; /* the last accepted update */
+	struct addr accepted_from; /* its source */
+	uint64_t applied_us; /* the last update that ended with NOERROR */
+	/* The last error from a source that the key allows. */
+	struct key_error error;
+};
+
+/* The state of a client key, ordered by severity. */
+enum key_state {
+	KEY_OK,
+	KEY_REJECTED, /* its last update was rejected, but others may succeed */
+	KEY_FAILING /* all of its updates fail */
+};
+
+/* The updates of plain zones that a target has missed, and others applied. */
+struct missed_updates {
+	uint64_t count;
+	struct name zone; /* of the last one */
+};
+
+/* All statistics of one worker, or a sum over workers (see totals.h). Targets
+ * and keys are indexed as in struct conf. */
+struct totals {
+	size_t ntargets;
+	size_t nkeys;
+	struct stats worker;
+	struct target_values *targets;
+	struct key_stats *keys;
+};
+
+/* Returns the name of counter s, a static string. */
+const char *stats_name(enum counter s);
+
+/* Returns the static log text of counter s, or NULL if it is not logged. */
+const char *stats_hint(enum counter s);
+
+/* Returns the name of target counter s, a static string. */
+const char *stats_target_name(enum target_counter s);
+
+/* Returns the static log text of target counter s, or NULL for a non-error. */
+const char *stats_target_hint(enum target_counter s);
+
+/* Returns the per-key counter for a query, transfer or rejected request. */
+enum key_counter stats_key_cause(enum counter cause);
+
+/* Returns the per-key counter for an accepted update with this RCODE. */
+enum key_counter stats_key_rcode(enum rcode rcode);
+
+/* Keeps the later of two errors in *last, and updates its other_name_us. */
+void stats_merge_key_error(struct key_error *last, const struct key_error *e);
+
+/* Returns the state of a key from its statistics, summed over all workers.
+ * Errors before since_us, when the configuration was loaded, do not count: a
+ * reload may have corrected their cause. */
+enum key_state stats_key_state(const struct key_stats *key, uint64_t since_us);
+
+/* Counts a response sent to a client. */
+void stats_count_response(struct stats *s, enum rcode rcode);
+
+/* Adds the latency of an update, in microseconds, to the histogram. */
+void stats_record_latency(struct stats *s, uint64_t us);
+
+/* What a frame reports. */
+enum frame_type {
+	FRAME_READY = 1, /* start-up is complete */
+	FRAME_STATS = 2,
+	FRAME_HEALTH = 4, /* struct probe_health */
+	FRAME_MISSED = 5, /* struct missed_updates since the last such frame */
+	FRAME_PROBLEM = 6 /* struct problem */
+};
+
+/* Contents of values[] in a FRAME_STATS. */
+enum frame_block {
+	BLOCK_WORKER = 0, /* half (index 0 or 1) of the counters and gauges */
+	BLOCK_RESPONSES = 1, /* responses[] of struct stats */
+	BLOCK_TARGET = 2, /* counters and gauges of targets[index] */
+	BLOCK_TARGET_RESPONSES = 3, /* responses[] of targets[index] */
+	BLOCK_KEYS = 4 /* for each of several keys, its index and counters */
+};
+
+#define STATS_VALUES_MAX 63
+/* The halves overlap if the number of values is odd. */
+#define BLOCK_WORKER_VALUES (((int)STAT_COUNT + GAUGE_COUNT + 1) / 2)
+#define BLOCK_WORKER_OFFSET(half) \
+	(((int)STAT_COUNT + GAUGE_COUNT) / 2 * sizeof(uint64_t) * (half))
+#define BLOCK_TARGET_VALUES ((int)TSTAT_COUNT + TGAUGE_COUNT)
+#define BLOCK_KEY_VALUES \
+	(1 + sizeof(struct key_stats) / sizeof(uint64_t)) /* per key */
+#define BLOCK_KEYS_MAX (STATS_VALUES_MAX / BLOCK_KEY_VALUES)
+
+/* A message on the pipe from a worker to the parent. It uses the native memory
+ * layout, since both run the same executable. */
+struct stats_frame {
+	uint16_t type; /* enum frame_type */
+	uint16_t block; /* enum frame_block */
+	uint16_t index;
+	uint16_t nvalues;
+	uint64_t values[STATS_VALUES_MAX];
+};
+
+/* A non-blocking write of one frame must be atomic. */
+_Static_assert(sizeof(struct stats_frame) <= _POSIX_PIPE_BUF, "too large");
+_Static_assert(BLOCK_WORKER_VALUES <= STATS_VALUES_MAX, "exceeds a frame");
+_Static_assert(BLOCK_TARGET_VALUES <= STATS_VALUES_MAX, "exceeds a frame");
+_Static_assert(RESPONSES_COUNT <= STATS_VALUES_MAX, "exceeds a frame");
+_Static_assert(sizeof(struct key_stats) % sizeof(uint64_t) == 0, "padding");
+_Static_assert(
+    sizeof(struct missed_updates) <= STATS_VALUES_MAX * sizeof(uint64_t),
+    "exceeds a frame");
+_Static_assert(BLOCK_KEYS_MAX >= 1, "exceeds a frame");
+_Static_assert(offsetof(struct stats, responses) ==
+		       ((int)STAT_COUNT + GAUGE_COUNT) * sizeof(uint64_t) &&
+		   offsetof(struct target_values, responses) ==
+		       BLOCK_TARGET_VALUES * sizeof(uint64_t),
+    "count and gauge must be contiguous");
+
+/* Appends a key's index and counters to a BLOCK_KEYS frame. Returns false if
+ * the frame is full. */
+bool stats_add_key(
+    struct stats_frame *f, size_t key, const struct key_stats *values);
+
+/* Encodes what a target has missed as a FRAME_MISSED. */
+void stats_encode_missed(
+    size_t target, const struct missed_updates *missed, struct stats_frame *f);
+/* Adds a FRAME_MISSED to its target's element of missed. Returns false, and
+ * changes nothing, if the frame is invalid. */
+bool stats_add_missed(const struct stats_frame *f,
+    struct missed_updates *missed, size_t ntargets);
+
+#endif

@@ -1,0 +1,135 @@
+/* SPDX-License-Identifier: ISC */
+#include "lib/counters/problem.h"
+
+#include <string.h>
+
+#include "lib/dns/text.h"
+
+_Static_assert(sizeof(struct problem) <= STATS_VALUES_MAX * sizeof(uint64_t),
+    "exceeds a frame");
+
+const char *
+problem_cause_name(uint32_t cause)
+{
+	return cause == PROBLEM_EDIT_UNDONE ? "edit_undone"
+					    : stats_name((enum counter)cause);
+}
+
+/* Returns the text of a cause, or NULL if it is no valid cause. */
+static const char *
+cause_text(uint32_t cause)
+{
+	if (cause == PROBLEM_EDIT_UNDONE)
+		return "direct edit undone (this is not the edit source); "
+		       "repeat it on the edit source, or send it through "
+		       "ddns-mux";
+	return cause < STAT_COUNT ? stats_hint((enum counter)cause) : NULL;
+}
+
+void
+problem_add_reason(
+    struct sbuf *text, const struct problem *p, const struct conf *conf)
+{
+	const char *separator = "";
+	size_t t;
+
+	TARGETS_FOREACH (t, p->targets) {
+		sbuf_addf(text, "%s%s", separator, conf->targets[t].name);
+		separator = ", ";
+	}
+	if (p->cause == STAT_TARGET_REJECTED)
+		sbuf_addf(text, " returned %s", rcode_text(p->rcode));
+	if (p->targets != 0)
+		sbuf_add(text, ": ");
+	sbuf_add(text, cause_text(p->cause));
+}
+
+void
+problem_encode(const struct problem *p, struct stats_frame *f)
+{
+	*f = (struct stats_frame){.type = FRAME_PROBLEM};
+	memcpy(f->values, p, sizeof(*p));
+}
+
+static bool
+is_valid(const struct problem *p, const struct conf *conf)
+{
+	sa_family_t family = p->address.sa.sa_family;
+
+	return cause_text(p->cause) != NULL &&
+	       (p->key < conf->nclients || p->key == PROBLEM_NO_KEY) &&
+	       !targets_any_from(p->targets, conf->ntargets) &&
+	       (family == AF_UNSPEC || family == AF_INET || family == AF_INET6);
+}
+
+/* Two clients that ask for the same name differ in their addresses. */
+static bool
+is_repetition(
+    const struct problem_entry *old, const struct problem_entry *added)
+{
+	return old->cause == added->cause &&
+	       name_eq(&old->name, &added->name) &&
+	       addr_same_host(&old->address, &added->address);
+}
+
+/*
+ * Returns the index of the entry that a new one replaces, or list->count. If
+ * the list is full, that is the oldest. But a key that has half of the list
+ * replaces its own oldest, so that it cannot hide the problems of the others.
+ */
+static size_t
+find_replaced(
+    const struct problem_list *list, const struct problem_entry *added)
+{
+	size_t i, nown = 0, oldest_own = 0;
+
+	for (i = 0; i < list->count; i++) {
+		const struct problem_entry *e = &list->entries[i];
+
+		if (!name_eq(&e->key, &added->key))
+			continue;
+		if (is_repetition(e, added))
+			return i;
+		nown++;
+		oldest_own = i;
+	}
+	if (list->count < PROBLEMS_MAX)
+		return list->count;
+	return nown >= PROBLEMS_MAX / 2 ? oldest_own : PROBLEMS_MAX - 1;
+}
+
+bool
+problem_list_add(struct problem_list *list, const struct stats_frame *f,
+    const struct conf *conf, uint64_t now_s)
+{
+	struct problem_entry added = {.at_s = now_s, .count = 1};
+	const struct problem_entry *old;
+	struct sbuf reason;
+	struct problem p;
+	size_t replaced;
+	struct rd r;
+
+	memcpy(&p, f->values, sizeof(p));
+	rd_init(&r, p.name.data, p.name.len);
+	name_read(&r, &added.name);
+	if (!rd_at_end(&r) || !is_valid(&p, conf))
+		return false;
+	added.cause = p.cause;
+	added.dhcid_type = p.dhcid_type;
+	added.address = p.address;
+	name_lower(&added.name);
+	if (p.key != PROBLEM_NO_KEY)
+		added.key = conf->clients[p.key].tsig.name;
+	sbuf_init(&reason, added.reason, sizeof(added.reason));
+	problem_add_reason(&reason, &p, conf);
+
+	replaced = find_replaced(list, &added);
+	old = &list->entries[replaced];
+	if (replaced == list->count)
+		list->count++;
+	else if (is_repetition(old, &added))
+		added.count += old->count;
+	memmove(list->entries + 1, list->entries, replaced * sizeof(added));
+	list->entries[0] = added;
+	return true;
+}

@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * The recent problems (lib/counters/problem.h) as text and JSON.
+ * Threads: the parent's only thread.
+ */
+#ifndef LIB_COUNTERS_PROBLEM_TEXT_H
+#define LIB_COUNTERS_PROBLEM_TEXT_H
+
+#include "lib/base/json.h"
+#include "lib/counters/problem.h"
+
+#define PROBLEMS_IN_STATUS 3
+#define PROBLEMS_ON_PAGE 10
+
+/* Calls print() with one sentence for each of the newest max problems. Names
+ * are escaped as in a zone file. */
+void problems_print(FILE *out, const struct problem_list *list, size_t max,
+    void (*print)(FILE *out, const char *text));
+/* Adds the member "problems", an array of all entries, to an object. */
+void problems_print_json(struct json *json, const struct problem_list *list);
+
+/* Writes all entries, a line each, for problems_import(). */
+void problems_export(FILE *out, const struct problem_list *list);
+/* Parses such a line, which it changes. Returns false if it is invalid. */
+bool problems_import(char *line, struct problem_entry *e);
+
+#endif

@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * Writes a DNS message record by record, with name compression (RFC 1035
+ * 4.1.4). No I/O.
+ * Errors: sticky; builder_end() reports them.
+ */
+#ifndef LIB_DNS_BUILDER_H
+#define LIB_DNS_BUILDER_H
+
+#include "lib/dns/msg.h"
+
+#define BUILDER_SLOTS 4096 /* size of the compression table; a power of two */
+
+/* A message under construction, and its compression table. */
+struct builder {
+	struct wr w;
+	unsigned counts[4]; /* by enum msg_section */
+	unsigned nsuffixes;
+	uint16_t suffixes[BUILDER_SLOTS]; /* hash table of offsets; 0: empty */
+};
+
+/*
+ * Starts a message in buf (DNS_MSG_MAX bytes) with its question or zone
+ * section. Space for a TSIG record is reserved.
+ */
+void builder_init(struct builder *b, uint8_t *buf, unsigned opcode,
+    const struct name *name, uint16_t type);
+/* Appends a record. Sections must be written in order. */
+void builder_add(
+    struct builder *b, enum msg_section section, const struct rr *rr);
+/* Returns the length of the message and parses it into *m, or returns 0 if it
+ * is too large or has malformed RDATA. */
+size_t builder_end(struct builder *b, struct msg *m);
+
+#endif

@@ -1,0 +1,78 @@
+/* SPDX-License-Identifier: ISC */
+/* The back end for OpenSSL 3: EVP_MAC. */
+#include "lib/dns/hmac.h"
+
+#include <openssl/core_names.h>
+#include <openssl/crypto.h>
+#include <openssl/evp.h>
+#include <openssl/params.h>
+
+struct hmac {
+	EVP_MAC_CTX *ctx;
+};
+
+static const char *const digests[] = {
+    [HASH_MD5] = "MD5",
+    [HASH_SHA1] = "SHA1",
+    [HASH_SHA224] = "SHA224",
+    [HASH_SHA256] = "SHA256",
+    [HASH_SHA384] = "SHA384",
+    [HASH_SHA512] = "SHA512",
+};
+
+struct hmac *
+hmac_new(enum hmac_hash hash, const uint8_t *key, size_t key_len)
+{
+	/* The parameter is not const in OpenSSL, but only read. */
+	OSSL_PARAM params[] = {
+	    OSSL_PARAM_construct_utf8_string(
+		OSSL_MAC_PARAM_DIGEST, (char *)(uintptr_t)digests[hash], 0),
+	    OSSL_PARAM_construct_end(),
+	};
+	struct hmac *h = OPENSSL_zalloc(sizeof(*h));
+	EVP_MAC *mac = NULL;
+
+	if (h == NULL)
+		return NULL;
+	/* OpenSSL 3.0 crashes if its default context failed to initialise. */
+	if (OSSL_LIB_CTX_get0_global_default() != NULL)
+		mac = EVP_MAC_fetch(NULL, "HMAC", NULL);
+	if (mac != NULL)
+		h->ctx = EVP_MAC_CTX_new(mac);
+	EVP_MAC_free(mac);
+	if (h->ctx == NULL || EVP_MAC_init(h->ctx, key, key_len, params) != 1) {
+		hmac_free(h);
+		return NULL;
+	}
+	return h;
+}
+
+void
+hmac_free(struct hmac *h)
+{
+	if (h == NULL)
+		return;
+	EVP_MAC_CTX_free(h->ctx);
+	OPENSSL_free(h);
+}
+
+/* A NULL key resets the context and keeps the current key. */
+bool
+hmac_begin(struct hmac *h)
+{
+	return EVP_MAC_init(h->ctx, NULL, 0, NULL) == 1;
+}
+
+bool
+hmac_add(struct hmac *h, const void *data, size_t len)
+{
+	return EVP_MAC_update(h->ctx, data, len) == 1;
+}
+
+bool
+hmac_end(struct hmac *h, uint8_t mac[HMAC_MAC_MAX])
+{
+	size_t len;
+
+	return EVP_MAC_final(h->ctx, mac, &len, HMAC_MAC_MAX) == 1;
+}

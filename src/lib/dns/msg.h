@@ -1,0 +1,98 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * DNS message parser (RFC 1035 4.1, RFC 2136 2, RFC 6891 6.1, RFC 8945 5.1).
+ *
+ * Ownership: struct msg contains offsets into the caller's buffer.
+ * Threads: any.
+ * Errors: after MSG_FORMERR the TSIG record cannot be located, so the response
+ * cannot be signed.
+ */
+#ifndef LIB_DNS_MSG_H
+#define LIB_DNS_MSG_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "lib/dns/dns.h"
+#include "lib/dns/name.h"
+#include "lib/dns/wire.h"
+
+/* In a query, these are question, answer, authority and additional. */
+enum msg_section { MSG_ZONE, MSG_PREREQ, MSG_UPDATE, MSG_ADDITIONAL };
+
+/* A resource record (RFC 1035 4.1.3), with its owner decompressed. */
+struct rr {
+	struct name owner;
+	uint16_t type;
+	uint16_t class;
+	uint32_t ttl;
+	struct rd rdata; /* bounded to the RDATA; points into the message */
+};
+
+/* The EDNS OPT record. */
+struct msg_opt {
+	uint16_t udp_size;
+	uint8_t version;
+	bool dnssec_ok; /* DO: RFC 3225 */
+	bool is_present;
+	bool is_malformed; /* duplicate, non-root owner or invalid options */
+};
+
+/* A parsed message. Offsets are from the start of its header. */
+struct msg {
+	uint16_t id;
+	uint16_t flags;
+	uint16_t counts[4]; /* by enum msg_section */
+
+	/* The first entry of the zone (question) section. */
+	bool has_zone;
+	struct name zone;
+	uint16_t zone_type;
+	uint16_t zone_class;
+	size_t zone_end; /* offset of the end of that entry */
+
+	size_t prereq_start;
+	size_t update_start;
+	size_t additional_start;
+	struct msg_opt opt;
+	bool has_sig; /* a SIG record in the additional section */
+	size_t tsig_start; /* offset of the TSIG record, 0 if there is none */
+};
+
+/* The result of msg_parse(). */
+enum msg_result { MSG_OK, MSG_SHORT, MSG_FORMERR };
+
+/*
+ * Parses a message. MSG_SHORT (invalid length) leaves *m unset; MSG_FORMERR
+ * sets the header fields, and the zone if has_zone.
+ */
+enum msg_result msg_parse(const uint8_t *wire, size_t len, struct msg *m);
+/* Parses a locally built message, without the NAME_STEPS_PER_OCTET limit. */
+enum msg_result msg_parse_trusted(
+    const uint8_t *wire, size_t len, struct msg *m);
+
+/* Appends an OPT record without options: RFC 6891 6.1.2. */
+void msg_write_opt(struct wr *w, enum rcode rcode, bool dnssec_ok);
+
+/* Reads one record. Fails the cursor if the record is malformed. */
+void rr_read(struct rd *r, struct rr *rr);
+
+/* Returns whether the zone section has exactly one, well-formed entry. */
+bool msg_zone_is_single(const struct msg *m);
+
+/* The result of msg_find_answer(). */
+enum msg_answer { MSG_ANSWER_FOUND, MSG_ANSWER_NONE, MSG_ANSWER_FAILED };
+
+/* Finds the first record of the queried name and type in a response; CNAMEs are
+ * not followed. MSG_ANSWER_FAILED: the response is malformed, has no AA, or has
+ * no answers and an RCODE other than NOERROR or NXDOMAIN. */
+enum msg_answer msg_find_answer(const uint8_t *wire, size_t len, struct rr *rr);
+/* Finds the answer to an SOA query as msg_find_answer() does, and its serial
+ * (RFC 1035 3.3.13). Returns false if there is none. */
+bool msg_find_soa(
+    const uint8_t *data, size_t len, struct rr *soa, uint32_t *serial);
+/* Returns the SERIAL of an SOA record (RFC 1035 3.3.13), or 0 if malformed. */
+uint32_t msg_soa_serial(const struct rr *soa);
+
+#endif

@@ -1,0 +1,263 @@
+/* SPDX-License-Identifier: ISC */
+#include "lib/dns/name.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define LABEL_LEN_MAX 63
+#define HEADER_LEN 12
+#define POINTER_BITS 0xc0
+
+/* Bounds compression pointer chains. A name has at most 127 labels. */
+#define POINTERS_MAX 127
+
+static bool
+read_labels(struct rd *r, struct name *out)
+{
+	struct rd at = *r;
+	/*
+	 * limit is the start of the current run of labels. A pointer's target
+	 * must lie entirely before it, so that a name cannot loop or include
+	 * data after its own record.
+	 */
+	size_t limit = r->pos, len = 0, target;
+	unsigned pointers = 0, octet;
+	const uint8_t *label;
+
+	do {
+		octet = rd_u8(&at);
+		if (!rd_ok(&at) ||
+		    (at.steps_left != NULL && *at.steps_left == 0))
+			return false;
+		if (at.steps_left != NULL)
+			--*at.steps_left;
+		if ((octet & POINTER_BITS) == POINTER_BITS) {
+			target = (size_t)(octet & 0x3f) << 8 | rd_u8(&at);
+			if (!rd_ok(&at) || ++pointers > POINTERS_MAX ||
+			    target >= limit || target < HEADER_LEN)
+				return false;
+			if (pointers == 1)
+				r->pos = at.pos;
+			at.end = limit;
+			at.pos = limit = target;
+			continue;
+		}
+		label = rd_bytes(&at, octet);
+		if (label == NULL || octet > LABEL_LEN_MAX ||
+		    len + octet + 1 > NAME_LEN_MAX)
+			return false;
+		out->data[len++] = (uint8_t)octet;
+		if (octet > 0)
+			memcpy(out->data + len, label, octet);
+		len += octet;
+	} while (octet != 0);
+	out->len = (uint8_t)len;
+	if (pointers == 0)
+		r->pos = at.pos;
+	return true;
+}
+
+void
+name_read(struct rd *r, struct name *out)
+{
+	if (!rd_ok(r) || !read_labels(r, out)) {
+		rd_fail(r);
+		out->len = 1;
+		out->data[0] = 0;
+	}
+}
+
+void
+name_write(struct wr *w, const struct name *n)
+{
+	wr_bytes(w, n->data, n->len);
+}
+
+static bool
+is_upper(uint8_t c)
+{
+	return c >= 'A' && c <= 'Z';
+}
+
+static uint8_t
+lower(uint8_t c)
+{
+	return is_upper(c) ? (uint8_t)(c + ('a' - 'A')) : c;
+}
+
+/* Length octets are at most 63, below 'A', and so are not affected. */
+void
+name_lower(struct name *n)
+{
+	size_t i, len = n->len;
+
+	/* Avoid needless byte stores: they stall later, wider loads. */
+	for (i = 0; i < len; i++) {
+		if (is_upper(n->data[i]))
+			n->data[i] = lower(n->data[i]);
+	}
+}
+
+bool
+name_is_root(const struct name *n)
+{
+	return n->len == 1;
+}
+
+/* Only the last length octet is zero. */
+bool
+name_has_nul(const struct name *n)
+{
+	return memchr(n->data, 0, (size_t)n->len - 1) != NULL;
+}
+
+static bool
+equal_ignoring_case(const uint8_t *a, const uint8_t *b, size_t len)
+{
+	size_t i;
+
+	if (memcmp(a, b, len) == 0)
+		return true;
+	for (i = 0; i < len; i++) {
+		if (a[i] != b[i] && lower(a[i]) != lower(b[i]))
+			return false;
+	}
+	return true;
+}
+
+bool
+name_eq(const struct name *a, const struct name *b)
+{
+	return a->len == b->len &&
+	       equal_ignoring_case(a->data, b->data, a->len);
+}
+
+bool
+name_is_subdomain(const struct name *n, const struct name *zone)
+{
+	size_t skip = 0;
+
+	while ((size_t)n->len - skip > zone->len)
+		skip += (size_t)n->data[skip] + 1;
+	return (size_t)n->len - skip == zone->len &&
+	       equal_ignoring_case(n->data + skip, zone->data, zone->len);
+}
+
+int
+name_cmp(const struct name *a, const struct name *b)
+{
+	if (a->len != b->len)
+		return a->len < b->len ? -1 : 1;
+	return memcmp(a->data, b->data, a->len);
+}
+
+/* Returns the next character, unescaped, or -1 for an invalid escape. */
+static int
+next_char(const char **text, bool *escaped)
+{
+	const char *t = *text;
+	int value;
+
+	*escaped = t[0] == '\\';
+	if (!*escaped) {
+		*text = t + 1;
+		return (unsigned char)t[0];
+	}
+	if (t[1] < '0' || t[1] > '9') {
+		*text = t + 2;
+		return t[1] == '\0' ? -1 : (unsigned char)t[1];
+	}
+	if (t[2] < '0' || t[2] > '9' || t[3] < '0' || t[3] > '9')
+		return -1;
+	value = (t[1] - '0') * 100 + (t[2] - '0') * 10 + (t[3] - '0');
+	*text = t + 4;
+	return value <= 255 ? value : -1;
+}
+
+bool
+name_from_text(const char *text, struct name *out)
+{
+	size_t label = 0, len = 1;
+
+	if (strcmp(text, ".") == 0) {
+		out->len = 1;
+		out->data[0] = 0;
+		return true;
+	}
+	while (*text != '\0') {
+		bool escaped;
+		int c = next_char(&text, &escaped);
+
+		if (c < 0 || len >= NAME_LEN_MAX)
+			return false;
+		if (c != '.' || escaped) {
+			if (len - label > LABEL_LEN_MAX)
+				return false;
+			out->data[len++] = (uint8_t)c;
+			continue;
+		}
+		if (len - label == 1)
+			return false;
+		out->data[label] = (uint8_t)(len - label - 1);
+		label = len++;
+	}
+	out->data[label] = (uint8_t)(len - label - 1);
+	if (out->data[label] != 0) {
+		if (len >= NAME_LEN_MAX)
+			return false;
+		out->data[len++] = 0;
+	}
+	out->len = (uint8_t)len;
+	return len > 1;
+}
+
+size_t
+name_escape_octet(uint8_t octet, char out[NAME_ESCAPE_LEN])
+{
+	out[0] = '\\';
+	out[1] = (char)('0' + octet / 100);
+	out[2] = (char)('0' + octet / 10 % 10);
+	out[3] = (char)('0' + octet % 10);
+	return NAME_ESCAPE_LEN;
+}
+
+const char *
+name_text(const struct name *n, char buf[NAME_TEXT_MAX])
+{
+	size_t i = 0, at = 0;
+
+	if (name_is_root(n))
+		return memcpy(buf, ".", 2);
+	while (n->data[i] != 0) {
+		size_t end = i + n->data[i] + 1;
+
+		for (i++; i < end; i++) {
+			uint8_t c = n->data[i];
+
+			/* Special characters in zone files and nsupdate. */
+			if (c != '\0' && strchr(".\\;()@$", c) != NULL)
+				buf[at++] = '\\';
+			if (c > 0x20 && c < 0x7f && c != '"' && c != '=')
+				buf[at++] = (char)c;
+			else
+				at += name_escape_octet(c, buf + at);
+		}
+		buf[at++] = '.';
+	}
+	buf[at] = '\0';
+	return buf;
+}
+
+uint32_t
+name_checksum(const struct name *name)
+{
+	static const uint32_t offset_basis = 2166136261, prime = 16777619;
+	struct name lower = *name;
+	uint32_t hash = offset_basis;
+	size_t i;
+
+	name_lower(&lower);
+	for (i = 0; i < lower.len; i++)
+		hash = (hash ^ lower.data[i]) * prime;
+	return hash;
+}

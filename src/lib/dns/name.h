@@ -1,0 +1,64 @@
+/* SPDX-License-Identifier: ISC */
+/* Domain names in uncompressed wire format (RFC 1035 3.1). Threads: any. */
+#ifndef LIB_DNS_NAME_H
+#define LIB_DNS_NAME_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "lib/dns/wire.h"
+
+#define NAME_LEN_MAX 255
+/*
+ * Limits decompression work: the labels and pointers read per octet of a
+ * message. An unauthenticated sender could otherwise make a two-octet name cost
+ * 127 labels and 127 pointers. Legitimate messages need at most 3 (12-octet
+ * records in ip6.arpa).
+ */
+#define NAME_STEPS_PER_OCTET 4
+#define NAME_ESCAPE_LEN 4 /* characters of \DDD */
+#define NAME_TEXT_MAX 1025 /* each octet as \DDD, and the NUL */
+
+/* A fully qualified name: length-prefixed labels, ending with the root. */
+struct name {
+	uint8_t len; /* 1..255, the root label included */
+	uint8_t data[NAME_LEN_MAX];
+};
+
+/*
+ * Reads and decompresses a name, preserving case (RFC 1035 4.1.4). Pointers
+ * must point backwards, and not into the header. Each label and pointer
+ * decrements *r->steps_left. On error, sets r->failed, and *out to the root.
+ */
+void name_read(struct rd *r, struct name *out);
+/* Writes a name without compression. */
+void name_write(struct wr *w, const struct name *n);
+
+/* Converts ASCII letters to lower case. */
+void name_lower(struct name *n);
+/* Returns the FNV-1a hash of a name in lower case. A peer can choose names that
+ * collide. */
+uint32_t name_checksum(const struct name *name);
+/* Returns whether n is the root name. */
+bool name_is_root(const struct name *n);
+/* Returns whether a label of n contains a zero octet. */
+bool name_has_nul(const struct name *n);
+/* Returns whether two names are equal, ignoring case (RFC 4343). */
+bool name_eq(const struct name *a, const struct name *b);
+/* Returns whether n is at or below zone, ignoring case. */
+bool name_is_subdomain(const struct name *n, const struct name *zone);
+/* Compares lowercase names by length, then bytewise (not DNSSEC order). */
+int name_cmp(const struct name *a, const struct name *b);
+
+/*
+ * Parses presentation format (RFC 1035 5.1); the final dot is optional. Returns
+ * false if the name is invalid.
+ */
+bool name_from_text(const char *text, struct name *out);
+/* Writes an octet as \DDD (RFC 1035 5.1), without a NUL. Returns the length. */
+size_t name_escape_octet(uint8_t octet, char out[NAME_ESCAPE_LEN]);
+/* Formats a name with the final dot, escaped for safe logging. Returns buf. */
+const char *name_text(const struct name *n, char buf[NAME_TEXT_MAX]);
+
+#endif

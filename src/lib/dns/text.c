@@ -1,0 +1,179 @@
+/* SPDX-License-Identifier: ISC */
+#include "lib/dns/text.h"
+
+#include <arpa/inet.h>
+#include <netinet/in.h>
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <strings.h>
+
+#include "lib/base/base64.h"
+#include "lib/base/compat.h"
+#include "lib/dns/dns.h"
+#include "lib/dns/name.h"
+#include "lib/dns/rdata.h"
+
+const char *
+rcode_text(unsigned rcode)
+{
+	static const char *const names[] = {"NOERROR", "FORMERR", "SERVFAIL",
+	    "NXDOMAIN", "NOTIMP", "REFUSED", "YXDOMAIN", "YXRRSET", "NXRRSET",
+	    "NOTAUTH", "NOTZONE", "RCODE11", "RCODE12", "RCODE13", "RCODE14",
+	    "RCODE15", "BADVERS"};
+
+	return rcode < sizeof(names) / sizeof(names[0]) ? names[rcode]
+							: "RCODE>16";
+}
+
+static const struct {
+	uint16_t type;
+	const char *text;
+} types[] = {{1, "A"}, {2, "NS"}, {5, "CNAME"}, {6, "SOA"}, {12, "PTR"},
+    {13, "HINFO"}, {15, "MX"}, {16, "TXT"}, {17, "RP"}, {18, "AFSDB"},
+    {28, "AAAA"}, {29, "LOC"}, {33, "SRV"}, {35, "NAPTR"}, {36, "KX"},
+    {37, "CERT"}, {39, "DNAME"}, {43, "DS"}, {44, "SSHFP"}, {46, "RRSIG"},
+    {47, "NSEC"}, {48, "DNSKEY"}, {49, "DHCID"}, {50, "NSEC3"},
+    {51, "NSEC3PARAM"}, {52, "TLSA"}, {53, "SMIMEA"}, {59, "CDS"},
+    {60, "CDNSKEY"}, {61, "OPENPGPKEY"}, {62, "CSYNC"}, {63, "ZONEMD"},
+    {64, "SVCB"}, {65, "HTTPS"}, {255, "ANY"}, {256, "URI"}, {257, "CAA"}};
+
+#define NTYPES (sizeof(types) / sizeof(types[0]))
+
+const char *
+type_text(uint16_t type, char buf[TYPE_TEXT_MAX])
+{
+	size_t i;
+
+	for (i = 0; i < NTYPES; i++) {
+		if (types[i].type == type)
+			return types[i].text;
+	}
+	snprintf(buf, TYPE_TEXT_MAX, "TYPE%u", type);
+	return buf;
+}
+
+bool
+type_from_text(const char *text, uint16_t *type)
+{
+	const char *error;
+	char prefix[5];
+	size_t i;
+
+	for (i = 0; i < NTYPES; i++) {
+		if (strcasecmp(types[i].text, text) == 0) {
+			*type = types[i].type;
+			return true;
+		}
+	}
+	*type = TYPE_LUA;
+	if (strcasecmp(text, "LUA") == 0)
+		return true;
+	snprintf(prefix, sizeof(prefix), "%s", text);
+	if (strcasecmp(prefix, "TYPE") != 0)
+		return false;
+	*type = (uint16_t)strtonum(text + 4, 1, UINT16_MAX, &error);
+	return error == NULL;
+}
+
+static void
+add_string(struct sbuf *out, struct rd *rdata)
+{
+	size_t len = rd_u8(rdata), i;
+	const uint8_t *wire = rd_bytes(rdata, len);
+	char text[NAME_ESCAPE_LEN * UINT8_MAX + sizeof("\"\"")];
+	size_t at = 0;
+
+	text[at++] = '"';
+	for (i = 0; wire != NULL && i < len; i++) {
+		uint8_t c = wire[i];
+
+		if (c < ' ' || c > '~') {
+			at += name_escape_octet(c, text + at);
+			continue;
+		}
+		if (c == '"' || c == '\\')
+			text[at++] = '\\';
+		text[at++] = (char)c;
+	}
+	text[at++] = '"';
+	sbuf_add_len(out, text, at);
+}
+
+/* Uses the generic format (RFC 3597 5), or base64 for DHCID (RFC 4701 3.2). */
+static void
+add_opaque(struct sbuf *out, uint16_t type, struct rd *rdata)
+{
+	static const char hex[] = "0123456789abcdef";
+	size_t len = rdata->end - rdata->pos, i;
+	const uint8_t *wire = rd_bytes(rdata, len);
+	char text[BASE64_TEXT_MAX(UINT8_MAX)];
+
+	if (wire == NULL)
+		return;
+	if (type == TYPE_DHCID && len > 0 && len <= UINT8_MAX) {
+		base64_encode(wire, len, text);
+		sbuf_add(out, text);
+		return;
+	}
+	sbuf_addf(out, "\\# %zu%s", len, len > 0 ? " " : "");
+	for (i = 0; i < len; i++) {
+		const char pair[] = {hex[wire[i] >> 4], hex[wire[i] & 0xf]};
+
+		sbuf_add_len(out, pair, sizeof(pair));
+	}
+}
+
+void
+rdata_add_text(struct sbuf *out, uint16_t type, struct rd rdata)
+{
+	const char *field = rdata_layout(type);
+	char text[NAME_TEXT_MAX];
+	const uint8_t *wire;
+	struct name name;
+
+	if (*field == '\0')
+		add_opaque(out, type, &rdata);
+	while (rd_ok(&rdata) && *field != '\0') {
+		switch (*field) {
+		case '2':
+			sbuf_addf(out, "%u", (unsigned)rd_u16(&rdata));
+			break;
+		case '4':
+			sbuf_addf(out, "%" PRIu32, rd_u32(&rdata));
+			break;
+		case 'i':
+			wire = rd_bytes(&rdata, 4);
+			if (wire != NULL)
+				sbuf_add(out, inet_ntop(AF_INET, wire, text,
+						  sizeof(text)));
+			break;
+		case 'I':
+			wire = rd_bytes(&rdata, 16);
+			if (wire != NULL)
+				sbuf_add(out, inet_ntop(AF_INET6, wire, text,
+						  sizeof(text)));
+			break;
+		case 'n':
+			name_read(&rdata, &name);
+			sbuf_add(out, name_text(&name, text));
+			break;
+		default:
+			add_string(out, &rdata);
+		}
+		if (*field != 't' || rd_at_end(&rdata))
+			field++;
+		if (*field != '\0')
+			sbuf_add(out, " ");
+	}
+}
+
+void
+rr_add_text(struct sbuf *out, const struct rr *rr)
+{
+	char owner[NAME_TEXT_MAX], type[TYPE_TEXT_MAX];
+
+	sbuf_addf(out, "%s %" PRIu32 " IN %s ", name_text(&rr->owner, owner),
+	    rr->ttl, type_text(rr->type, type));
+	rdata_add_text(out, rr->type, rr->rdata);
+}

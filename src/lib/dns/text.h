@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: ISC */
+/* Presentation format of RCODEs, types and records. Threads: any. */
+#ifndef LIB_DNS_TEXT_H
+#define LIB_DNS_TEXT_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "lib/base/sbuf.h"
+#include "lib/dns/msg.h"
+
+#define TYPE_TEXT_MAX 10 /* "TYPE65535" */
+/* Worst case: every octet as \DDD, plus quotes and separators. */
+#define RDATA_TEXT_MAX (4 * 65535 + 1024)
+
+/* Returns a static mnemonic, e.g. "NOERROR"; else "RCODE11" to "RCODE>16". */
+const char *rcode_text(unsigned rcode);
+
+/* Returns a type's mnemonic or, in buf, a generic name such as "TYPE65280". */
+const char *type_text(uint16_t type, char buf[TYPE_TEXT_MAX]);
+/*
+ * Parses a type, ignoring case. Returns false if it is unknown. Accepts "LUA",
+ * which type_text() avoids because nsupdate does not support it.
+ */
+bool type_from_text(const char *text, uint16_t *type);
+
+/*
+ * Appends well-formed RDATA in zone file format; opaque types use
+ * the generic format (RFC 3597 5).
+ */
+void rdata_add_text(struct sbuf *out, uint16_t type, struct rd rdata);
+
+#define RR_TEXT_MAX (NAME_TEXT_MAX + 32 + RDATA_TEXT_MAX)
+/* Appends a record of class IN as a line of a zone file, without the newline
+ * (RFC 1035 5.1). That takes at most RR_TEXT_MAX bytes. */
+void rr_add_text(struct sbuf *out, const struct rr *rr);
+
+#endif

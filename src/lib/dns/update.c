@@ -1,0 +1,110 @@
+/* SPDX-License-Identifier: ISC */
+#include "lib/dns/update.h"
+
+#include "lib/dns/rdata.h"
+
+static unsigned
+prereq_form(const struct rr *rr)
+{
+	if (rr->type == TYPE_ANY)
+		return rr->class == CLASS_ANY ? PREREQ_NAME_IN_USE
+					      : PREREQ_NAME_NOT_IN_USE;
+	if (rr->type == TYPE_DHCID && rr->class == CLASS_IN)
+		return PREREQ_DHCID_EQUALS;
+	if (rr->type == TYPE_DHCID && rr->class == CLASS_ANY)
+		return PREREQ_DHCID_EXISTS;
+	if (rr->type == TYPE_PTR && rr->class == CLASS_IN)
+		return PREREQ_PTR_EQUALS;
+	if (rr->type == TYPE_SOA && rr->class == CLASS_IN)
+		return PREREQ_SOA_EQUALS;
+	if (rr->class == CLASS_NONE &&
+	    (rr->type == TYPE_A || rr->type == TYPE_AAAA))
+		return PREREQ_NO_ADDRESS;
+	return PREREQ_OTHER;
+}
+
+/*
+ * Checks a prerequisite (RFC 2136 3.2.1 to 3.2.3) or an update (3.4.1.2,
+ * 3.4.1.3). Zone and TTL are checked in the order that the RFC specifies.
+ */
+static enum rcode
+check_record(const struct rr *rr, const struct name *zone, bool is_prereq)
+{
+	/* Other records only identify an RRset, and have no RDATA. */
+	bool has_value =
+	    rr->class == CLASS_IN || (rr->class == CLASS_NONE && !is_prereq);
+
+	if (is_prereq && rr->ttl != 0)
+		return RCODE_FORMERR;
+	if (!name_is_subdomain(&rr->owner, zone))
+		return RCODE_NOTZONE;
+	if (rr->class != CLASS_IN && rr->class != CLASS_ANY &&
+	    rr->class != CLASS_NONE)
+		return RCODE_FORMERR;
+	if (rr->class != CLASS_IN && rr->ttl != 0)
+		return RCODE_FORMERR;
+	if (has_value ? !rdata_is_well_formed(rr->type, rr->rdata)
+		      : rr->rdata.pos != rr->rdata.end)
+		return RCODE_FORMERR;
+	if (!has_value && rr->type == TYPE_ANY)
+		return RCODE_NOERROR;
+	return rdata_is_meta_type(rr->type) ? RCODE_FORMERR : RCODE_NOERROR;
+}
+
+enum rcode
+update_check(
+    const uint8_t *wire, const struct msg *m, struct update_forms *forms)
+{
+	unsigned steps = (unsigned)m->additional_start * NAME_STEPS_PER_OCTET;
+	enum rcode rcode;
+	struct rr rr;
+	struct rd r;
+
+	forms->prereqs = forms->updates = 0;
+	rd_init(&r, wire, m->additional_start);
+	r.steps_left = &steps;
+	r.pos = m->prereq_start;
+	while (!rd_at_end(&r)) {
+		bool is_prereq = r.pos < m->update_start;
+
+		rr_read(&r, &rr);
+		if (!rd_ok(&r))
+			return RCODE_FORMERR;
+		rcode = check_record(&rr, &m->zone, is_prereq);
+		if (rcode != RCODE_NOERROR)
+			return rcode;
+		if (is_prereq)
+			forms->prereqs |= prereq_form(&rr);
+		else if (rr.class == CLASS_IN)
+			forms->updates |= UPDATE_ADD;
+		else if (rr.class == CLASS_NONE)
+			forms->updates |= UPDATE_DELETE_RR;
+		else if (rr.type == TYPE_ANY)
+			forms->updates |= UPDATE_DELETE_NAME;
+		else
+			forms->updates |= UPDATE_DELETE_RRSET;
+	}
+	return RCODE_NOERROR;
+}
+
+size_t
+update_count_records(const struct msg *m)
+{
+	return (size_t)m->counts[MSG_PREREQ] + m->counts[MSG_UPDATE];
+}
+
+bool
+update_first_name(
+    const uint8_t *wire, size_t len, const struct msg *m, struct name *out)
+{
+	struct rd r;
+	struct rr rr;
+
+	if (update_count_records(m) == 0)
+		return false;
+	rd_init(&r, wire, len);
+	r.pos = m->counts[MSG_UPDATE] > 0 ? m->update_start : m->prereq_start;
+	rr_read(&r, &rr);
+	*out = rr.owner;
+	return rd_ok(&rr.rdata);
+}

@@ -1,0 +1,54 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * The checks of an UPDATE (RFC 2136) that do not depend on zone contents, and
+ * classification of its records. Threads: any.
+ */
+#ifndef LIB_DNS_UPDATE_H
+#define LIB_DNS_UPDATE_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "lib/dns/dns.h"
+#include "lib/dns/msg.h"
+
+/* Prerequisite forms, by class and type (RFC 2136 2.4). */
+#define PREREQ_NAME_IN_USE 0x01 /* ANY ANY */
+#define PREREQ_NAME_NOT_IN_USE 0x02 /* NONE ANY */
+#define PREREQ_DHCID_EQUALS 0x04 /* zone class DHCID, with value */
+#define PREREQ_DHCID_EXISTS 0x08 /* ANY DHCID */
+#define PREREQ_NO_ADDRESS 0x10 /* NONE A, NONE AAAA */
+#define PREREQ_PTR_EQUALS 0x20 /* zone class PTR, with value */
+#define PREREQ_SOA_EQUALS 0x40 /* zone class SOA, with value */
+#define PREREQ_OTHER 0x80
+
+/* Update forms, by class and type (RFC 2136 2.5). */
+#define UPDATE_ADD 0x01 /* zone class */
+#define UPDATE_DELETE_RR 0x02 /* NONE */
+#define UPDATE_DELETE_RRSET 0x04 /* ANY, a type */
+#define UPDATE_DELETE_NAME 0x08 /* ANY ANY */
+
+/* The PREREQ_* and UPDATE_* flags of the records in a message. */
+struct update_forms {
+	unsigned prereqs;
+	unsigned updates;
+};
+
+/*
+ * Validates a parsed UPDATE with one zone of class IN (RFC 2136 3.2, 3.4.1).
+ * Returns FORMERR, NOTZONE, or NOERROR with *forms set.
+ */
+enum rcode update_check(
+    const uint8_t *wire, const struct msg *m, struct update_forms *forms);
+
+/*
+ * Sets *out, for logging, to the owner of the first update record or else of
+ * the first prerequisite. Returns false if there is none or it is malformed.
+ */
+bool update_first_name(
+    const uint8_t *wire, size_t len, const struct msg *m, struct name *out);
+/* Returns the number of records in the prerequisite and update sections. */
+size_t update_count_records(const struct msg *m);
+
+#endif

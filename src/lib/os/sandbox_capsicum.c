@@ -1,0 +1,106 @@
+/* SPDX-License-Identifier: ISC */
+/* FreeBSD: Capsicum rights on descriptors. Capability mode is not entered,
+ * because it forbids connect() and sending to a UDP client's address. */
+#include "lib/os/sandbox.h"
+
+#include <sys/types.h>
+#include <sys/capsicum.h>
+#include <sys/procctl.h>
+
+#include <unistd.h>
+
+#include "lib/base/log.h"
+#include "lib/os/privs.h"
+
+const char sandbox_name[] = "Capsicum rights, no new privileges";
+const char sandbox_write_hint[] = "";
+
+void
+sandbox_init_privileged(void)
+{
+}
+
+bool
+sandbox_parent(const struct conf *conf, const char *pidfile)
+{
+	int no_trace = PROC_TRACE_CTL_DISABLE,
+	    no_new_privs = PROC_NO_NEW_PRIVS_ENABLE;
+
+	(void)conf;
+	(void)pidfile;
+	if (procctl(P_PID, getpid(), PROC_TRACE_CTL, &no_trace) == -1 ||
+	    procctl(P_PID, getpid(), PROC_NO_NEW_PRIVS_CTL, &no_new_privs) ==
+		-1)
+		return sandbox_fail("procctl");
+	log_notice("sandbox: %s", sandbox_name);
+	return true;
+}
+
+static bool
+limit_rights(const struct sandbox_fd *entry)
+{
+	cap_rights_t rights;
+
+	switch (entry->use) {
+	case USE_UDP:
+		/* Sending to an explicit address requires CAP_CONNECT. */
+		cap_rights_init(
+		    &rights, CAP_CONNECT, CAP_EVENT, CAP_RECV, CAP_SEND);
+		break;
+	case USE_TCP:
+		/* Accepted connections inherit the listener's rights. */
+		cap_rights_init(&rights, CAP_ACCEPT, CAP_EVENT, CAP_FCNTL,
+		    CAP_RECV, CAP_SEND, CAP_SETSOCKOPT, CAP_SHUTDOWN);
+		break;
+	case USE_READ:
+		/* CAP_READ is also CAP_RECV, and CAP_WRITE is CAP_SEND. */
+		cap_rights_init(&rights, CAP_READ, CAP_EVENT);
+		break;
+	case USE_WRITE:
+		cap_rights_init(&rights, CAP_WRITE, CAP_EVENT);
+		break;
+	case USE_NONE:
+		cap_rights_init(&rights);
+		break;
+	}
+	return cap_rights_limit(entry->fd, &rights) == 0 &&
+	       (entry->use != USE_TCP ||
+		   cap_fcntls_limit(entry->fd, CAP_FCNTL_SETFL) == 0);
+}
+
+static bool
+limit_all(const struct sandbox_worker *worker)
+{
+	const struct sandbox_fd in = {STDIN_FILENO, USE_NONE};
+	const struct sandbox_fd out = {STDOUT_FILENO, USE_WRITE};
+	const struct sandbox_fd err = {STDERR_FILENO, USE_WRITE};
+	size_t i;
+
+	for (i = 0; i < worker->nfds; i++) {
+		if (!limit_rights(&worker->fds[i]))
+			return false;
+	}
+	return limit_rights(&in) && limit_rights(&out) && limit_rights(&err);
+}
+
+bool
+sandbox_worker_early(const struct sandbox_worker *worker)
+{
+	if (!privs_set_rlimits(worker->descriptors))
+		return false;
+	return limit_all(worker) || sandbox_fail("Capsicum rights");
+}
+
+bool
+sandbox_worker(const struct sandbox_worker *worker)
+{
+	(void)worker;
+	return privs_forbid_fork();
+}
+
+const char *
+sandbox_hint(int signo)
+{
+	(void)signo;
+	return "";
+}

@@ -1,0 +1,183 @@
+/* SPDX-License-Identifier: ISC */
+#include "lib/request/acl.h"
+
+#include <string.h>
+
+#include "lib/dns/rdata.h"
+
+/* The default max_records of a restricted key. It has room for the 32
+ * concurrent updates of kea-dhcp-ddns. */
+#define RECORDS_RESTRICTED 256
+
+/* Denied by default: PowerDNS may execute LUA records, and Knot 3.2 crashes
+ * when a name gets a second DNAME. */
+static const uint16_t unsafe[] = {TYPE_LUA, TYPE_DNAME};
+
+/* Denied by default at the apex: the delegation, and deleting all RRsets. */
+static const uint16_t unsafe_at_apex[] = {TYPE_NS, TYPE_CSYNC, TYPE_ANY};
+
+static bool
+has_type(const uint16_t *types, size_t count, uint16_t type)
+{
+	while (count > 0 && types[count - 1] != type)
+		count--;
+	return count > 0;
+}
+
+bool
+acl_allows_type(
+    const struct request *req, const struct name *owner, uint16_t type)
+{
+	const struct type_set *set = &req->client->types;
+
+	if (has_type(set->types, set->count, type))
+		return true;
+	/* Sync does not repair these, and some of them crash Knot 3.2. */
+	if (rdata_is_server_generated(type))
+		return false;
+	if (has_type(unsafe, sizeof(unsafe) / sizeof(unsafe[0]), type) ||
+	    (set->count > 0 &&
+		!has_type(set->types, set->count, CONF_TYPES_DEFAULT)))
+		return false;
+	return !has_type(unsafe_at_apex,
+		   sizeof(unsafe_at_apex) / sizeof(unsafe_at_apex[0]), type) ||
+	       !name_eq(owner, &req->msg.zone);
+}
+
+/* Returns whether the label at this offset of a name is "*". */
+static bool
+is_asterisk(const struct name *name, size_t at)
+{
+	return name->data[at] == 1 && name->data[at + 1] == '*';
+}
+
+/* Returns whether a label that starts in [from, to) is "*". */
+static bool
+has_asterisk(const struct name *name, size_t from, size_t to)
+{
+	while (from < to && !is_asterisk(name, from))
+		from += (size_t)name->data[from] + 1;
+	return from < to;
+}
+
+/* Matches a name against a pattern, where "*" stands for one or more labels. */
+static bool
+matches_pattern(const struct name *name, const struct name *pattern)
+{
+	struct name head = *pattern, tail;
+	size_t star = 0;
+
+	while (pattern->data[star] != 0 && !is_asterisk(pattern, star))
+		star += (size_t)pattern->data[star] + 1;
+	if (pattern->data[star] == 0)
+		return name_eq(name, pattern);
+	tail.len = (uint8_t)(pattern->len - star - 2);
+	memcpy(tail.data, pattern->data + star + 2, tail.len);
+	if (name->len < pattern->len || !name_is_subdomain(name, &tail))
+		return false;
+	memcpy(head.data, name->data, star);
+	if (!name_eq(&head, pattern))
+		return false;
+	/* "a.*.b" creates the wildcard "*.b" as an empty non-terminal (RFC 4592
+	 * 2.2.1), which answers for names that do not begin with "a". */
+	return star == 0 ||
+	       !has_asterisk(name, star, (size_t)name->len - tail.len);
+}
+
+bool
+acl_allows_name(const struct conf_client *key, const struct name *owner)
+{
+	size_t i;
+
+	for (i = 0; i < key->names.count; i++) {
+		if (matches_pattern(owner, &key->names.names[i]))
+			return true;
+	}
+	return key->names.count == 0;
+}
+
+/* Returns whether a set of zones or patterns has other than this default. */
+static bool
+is_custom(const struct zone_set *set, const struct name *default_name)
+{
+	return set->count > 1 ||
+	       (set->count == 1 && !name_eq(&set->names[0], default_name));
+}
+
+static bool
+has_custom_types(const struct type_set *set)
+{
+	return set->count > 1 ||
+	       (set->count == 1 && set->types[0] != CONF_TYPES_DEFAULT);
+}
+
+size_t
+acl_max_records(const struct conf *conf, const struct conf_client *key)
+{
+	static const struct name any_name = {3, {1, '*'}}, root = {.len = 1};
+
+	if (conf->nclients <= 1)
+		return SIZE_MAX;
+	if (key->max_records != CONF_RECORDS_DEFAULT)
+		return key->max_records;
+	if (is_custom(&key->names, &any_name) ||
+	    is_custom(&key->zones, &root) || has_custom_types(&key->types))
+		return RECORDS_RESTRICTED;
+	/* It can overwrite the records of the other keys anyway. */
+	return SIZE_MAX;
+}
+
+enum counter
+acl_check(const struct conf *conf, struct request *req)
+{
+	struct rr rr;
+	struct rd r;
+
+	if (update_count_records(&req->msg) >
+	    acl_max_records(conf, req->client))
+		return STAT_RECORD_LIMIT;
+	rd_init(&r, req->data, req->msg.additional_start);
+	r.pos = req->msg.prereq_start;
+	while (!rd_at_end(&r)) {
+		req->denied = r.pos;
+		rr_read(&r, &rr);
+		if (name_has_nul(&rr.owner))
+			return STAT_NUL_IN_NAME;
+		if (conf_is_sync_metadata(conf, &rr.owner))
+			return STAT_SYNC_RESERVED;
+		/* Check prerequisite names too: they are locked, and so delay
+		 * other updates. */
+		if (!acl_allows_name(req->client, &rr.owner))
+			return STAT_NAME_DENIED;
+		if (req->denied >= req->msg.update_start &&
+		    !acl_allows_type(req, &rr.owner, rr.type))
+			return STAT_TYPE_DENIED;
+	}
+	return STAT_ACCEPTED;
+}
+
+enum acl_unsigned
+acl_check_unsigned(
+    const struct conf *conf, const struct addr *from, const struct msg *query)
+{
+	size_t i, nallowing = 0, ndenying = 0;
+
+	if (conf->allow_unsigned_queries == UNSIGNED_QUERIES_NONE)
+		return ACL_UNSIGNED_DENIED;
+	for (i = 0; i < conf->nclients; i++) {
+		const struct conf_client *key = &conf->clients[i];
+
+		if (!prefix_set_covers(&key->sources, from))
+			continue;
+		if (zone_set_covers(&key->zones, &query->zone))
+			nallowing++;
+		else
+			ndenying++;
+	}
+	if (nallowing == 0 &&
+	    conf->allow_unsigned_queries != UNSIGNED_QUERIES_ANY)
+		return ACL_UNSIGNED_DENIED;
+	if (nallowing > 0 && ndenying == 0 && query->zone_type == TYPE_SOA)
+		return ACL_UNSIGNED_WITH_KEY;
+	return ACL_UNSIGNED_ANONYMOUS;
+}

@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * Access control within a zone: the "names" and "types" settings of a client's
+ * key. One denied record rejects the whole update. Sync metadata
+ * (_ddns-mux.ZONE) is denied to every key. So are names with a zero octet: Knot
+ * 3.2 and PowerDNS with LMDB take it for a label boundary, and would change the
+ * records of another name. No I/O.
+ */
+#ifndef LIB_REQUEST_ACL_H
+#define LIB_REQUEST_ACL_H
+
+#include "lib/counters/counters.h"
+#include "lib/request/request.h"
+
+/* Checks a well-formed update against req->client. Returns STAT_ACCEPTED, or
+ * the reason for denial. req->denied is the offset of a denied record. */
+enum counter acl_check(const struct conf *conf, struct request *req);
+/* Returns the number of records, including prerequisites, that a key may have
+ * in one update and in flight at one target. SIZE_MAX means no limit. */
+size_t acl_max_records(const struct conf *conf, const struct conf_client *key);
+/* Returns whether the "names" of a key allow this owner. */
+bool acl_allows_name(const struct conf_client *key, const struct name *owner);
+/* Returns whether the key of req may change this type at owner. TYPE_ANY stands
+ * for deleting the name. */
+bool acl_allows_type(
+    const struct request *req, const struct name *owner, uint16_t type);
+
+/* How an unsigned query is handled. */
+enum acl_unsigned {
+	ACL_UNSIGNED_DENIED,
+	ACL_UNSIGNED_ANONYMOUS, /* forwarded unsigned: the target decides */
+	ACL_UNSIGNED_WITH_KEY /* signed with the target's key */
+};
+
+/*
+ * Applies allow_unsigned_queries to a query from this address. The sender may
+ * hold any of the keys that allow the address, and must gain nothing by not
+ * signing. So the target's key is used only if all of them allow the name, and
+ * only for the SOA queries with which clients find a zone.
+ */
+enum acl_unsigned acl_check_unsigned(
+    const struct conf *conf, const struct addr *from, const struct msg *query);
+
+#endif

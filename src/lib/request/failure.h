@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: ISC */
+/* Whether an update has failed from its client's point of view, and what it had
+ * asked for. No I/O. */
+#ifndef LIB_REQUEST_FAILURE_H
+#define LIB_REQUEST_FAILURE_H
+
+#include "lib/counters/problem.h"
+#include "lib/request/request.h"
+
+/*
+ * Returns why a forwarded update that ends with this RCODE has failed, or
+ * STAT_ACCEPTED if it has not. The rejections that are part of the normal
+ * exchange of RFC 4703 5 are no failures.
+ */
+enum counter failure_find_cause(const struct request *req, enum rcode rcode);
+/* Sets the name, the address and the DHCID type in *p from a parsed update.
+ * Returns false if the update has no name. */
+bool failure_describe(const struct request *req, struct problem *p);
+
+#endif

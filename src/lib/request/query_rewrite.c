@@ -1,0 +1,168 @@
+/* SPDX-License-Identifier: ISC */
+#include "lib/request/query_rewrite.h"
+
+#include "lib/dns/rdata.h"
+#include "lib/request/response.h"
+
+/* In the header (RFC 1035 4.1.1). */
+#define FLAGS_OFFSET 2
+#define COUNTS_OFFSET 4
+
+bool
+query_is_transfer(const struct request *req)
+{
+	return req->msg.zone_type == TYPE_AXFR ||
+	       req->msg.zone_type == TYPE_IXFR;
+}
+
+void
+query_write(struct wr *w, const struct msg *m)
+{
+	name_write(w, &m->zone);
+	wr_u16(w, m->zone_type);
+	wr_u16(w, m->zone_class);
+	if (m->opt.is_present)
+		msg_write_opt(w, RCODE_NOERROR, m->opt.dnssec_ok);
+}
+
+size_t
+query_response_limit(const struct request *req)
+{
+	size_t limit = req->msg.opt.udp_size;
+
+	if (!req->has_tsig && req->msg.zone_type == TYPE_ANY)
+		return 0;
+	if (limit < DNS_UDP_SIZE_MIN)
+		return DNS_UDP_SIZE_MIN;
+	return limit < DNS_UDP_SIZE ? limit : DNS_UDP_SIZE;
+}
+
+bool
+query_reveals_metadata(const struct conf *conf, const uint8_t *wire, size_t len)
+{
+	struct msg m;
+	struct rr rr;
+	struct rd r;
+
+	if (conf->sync_zones.count == 0 || msg_parse(wire, len, &m) != MSG_OK)
+		return false;
+	rd_init(&r, wire, m.update_start);
+	r.pos = m.prereq_start;
+	while (rd_ok(&r) && !rd_at_end(&r)) {
+		rr_read(&r, &rr);
+		if (rd_ok(&r) && conf_is_sync_metadata(conf, &rr.owner))
+			return true;
+	}
+	return false;
+}
+
+/* Returns whether the client may read the records of this owner. An unsigned
+ * SOA query is forwarded with the target's key only to find the name's zone. */
+static bool
+may_read(const struct request *req, const struct name *owner)
+{
+	if (req->has_tsig)
+		return zone_set_covers(&req->client->zones, owner);
+	return req->is_anonymous || name_is_subdomain(&req->msg.zone, owner);
+}
+
+size_t
+query_remove_foreign(const struct request *req, uint8_t *wire, size_t len)
+{
+	uint16_t kept[MSG_ADDITIONAL + 1] = {0};
+	enum msg_section section;
+	struct msg m;
+	struct rr rr;
+	struct rd r;
+	struct wr w;
+
+	if (msg_parse(wire, len, &m) != MSG_OK)
+		return len;
+	rd_init(&r, wire, len);
+	r.pos = m.prereq_start;
+	wr_init(&w, wire, DNS_MSG_MAX);
+	for (section = MSG_PREREQ; section <= MSG_ADDITIONAL; section++) {
+		for (; kept[section] < m.counts[section]; kept[section]++) {
+			w.pos = r.pos;
+			rr_read(&r, &rr);
+			if (!rdata_is_meta_type(rr.type) &&
+			    !may_read(req, &rr.owner))
+				break;
+		}
+		if (kept[section] < m.counts[section])
+			break;
+	}
+	if (section > MSG_ADDITIONAL)
+		return len;
+
+	/* Compression pointers point backwards, so what precedes stays valid.
+	 */
+	if (section == MSG_ADDITIONAL)
+		w.pos = m.additional_start;
+	kept[MSG_ADDITIONAL] = req->msg.opt.is_present;
+	if (req->msg.opt.is_present)
+		msg_write_opt(&w, RCODE_NOERROR, req->msg.opt.dnssec_ok);
+	for (section = MSG_PREREQ; section <= MSG_ADDITIONAL; section++)
+		wr_patch_u16(&w, COUNTS_OFFSET + section * sizeof(uint16_t),
+		    kept[section]);
+	/* After an alias, the RCODE is about its target (RFC 6604 3). */
+	if (m.counts[MSG_PREREQ] > 0)
+		wr_patch_u16(&w, FLAGS_OFFSET, m.flags - DNS_RCODE(m.flags));
+	return wr_ok(&w) ? w.pos : 0;
+}
+
+size_t
+query_rewrite_response(const struct request *req, struct hmac *hmac,
+    uint64_t now_s, size_t limit, uint8_t *wire, size_t len)
+{
+	struct response response = {
+	    .sign = req->has_tsig ? RESPONSE_SIGNED : RESPONSE_WITHOUT_TSIG};
+	struct tsig_params tsig = response_tsig(req, &response, hmac, now_s);
+	size_t tsig_size = req->has_tsig ? tsig_len(&tsig) : 0, end = len;
+	size_t opt_size = req->msg.opt.is_present ? DNS_OPT_LEN : 0;
+	bool fits, fits_minimal;
+	struct msg parsed;
+	unsigned flags;
+	struct mac mac;
+	struct wr w;
+
+	if (msg_parse(wire, len, &parsed) != MSG_OK)
+		return 0;
+	/* Strip the target's TSIG, if any. */
+	if (parsed.tsig_start != 0) {
+		end = parsed.tsig_start;
+		parsed.counts[MSG_ADDITIONAL]--;
+	}
+	/* RD and CD come from the query; AA, AD and RCODE from the target. */
+	flags = DNS_FLAG_QR | (req->msg.flags & (DNS_FLAG_RD | DNS_FLAG_CD)) |
+		(parsed.flags & (DNS_FLAG_AA | DNS_FLAG_AD)) |
+		DNS_RCODE(parsed.flags);
+	fits = end + tsig_size <= limit;
+	/* Additional records may be omitted (RFC 2181 9), except in a referral
+	 * (RFC 9471). */
+	fits_minimal = (flags & DNS_FLAG_AA) != 0 &&
+		       parsed.additional_start + opt_size + tsig_size <= limit;
+	wr_init(&w, wire, DNS_MSG_MAX);
+	wr_u16(&w, req->msg.id);
+	if (fits) {
+		wr_u16(&w, flags);
+		w.pos = end;
+		wr_patch_u16(&w, 10, parsed.counts[MSG_ADDITIONAL]);
+	} else if (fits_minimal) {
+		wr_u16(&w, flags);
+		w.pos = parsed.additional_start;
+		wr_patch_u16(&w, 10, req->msg.opt.is_present);
+		if (req->msg.opt.is_present)
+			msg_write_opt(
+			    &w, RCODE_NOERROR, req->msg.opt.dnssec_ok);
+	} else {
+		wr_u16(&w, flags | DNS_FLAG_TC);
+		wr_u16(&w, 1);
+		wr_u32(&w, 0);
+		wr_u16(&w, req->msg.opt.is_present);
+		query_write(&w, &req->msg);
+	}
+	if (req->has_tsig)
+		tsig_write(&w, &tsig, &mac);
+	return wr_ok(&w) ? w.pos : 0;
+}

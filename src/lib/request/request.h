@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * A parsed DNS request.
+ * Ownership: for a client's request, the slot (worker/frontend/slot.h) that
+ * also holds its data. An accepted update is immutable, because target threads
+ * read it concurrently.
+ */
+#ifndef LIB_REQUEST_REQUEST_H
+#define LIB_REQUEST_REQUEST_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "lib/conf/conf.h"
+#include "lib/dns/msg.h"
+#include "lib/dns/tsig.h"
+#include "lib/dns/update.h"
+
+/* A message of len bytes at data, and the results of parsing it. */
+struct request {
+	uint64_t id; /* numbers an accepted update in the log; not the DNS ID */
+	const uint8_t *data;
+	size_t len;
+	bool is_tcp;
+	struct msg msg;
+	bool has_tsig;
+	struct tsig tsig; /* if has_tsig; points into data */
+	const struct conf_client *client; /* NULL while the key is unknown */
+	struct mac request_mac; /* as received */
+	/* Offset of the record that acl_check() denied, if any. */
+	size_t denied;
+	/* The kinds of prerequisite and update records in the message. */
+	struct update_forms forms;
+	uint32_t targets; /* that serve the zone, as a bit mask */
+	/* An unsigned query that is forwarded without the target's key. */
+	bool is_anonymous;
+	bool is_internal; /* the daemon's own request, such as a probe */
+	bool is_dry_run; /* a client's update, reduced to its prerequisites */
+};
+
+/* Returns whether two verified UDP requests have the same key, and are equal
+ * apart from their IDs and additional sections. Kea repeats an update in this
+ * way after its timeout. */
+bool request_is_repetition(const struct request *a, const struct request *b);
+
+#endif

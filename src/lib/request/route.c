@@ -1,0 +1,75 @@
+/* SPDX-License-Identifier: ISC */
+#include "lib/request/route.h"
+
+_Static_assert(CONF_TARGETS_MAX <= 32, "target sets are 32-bit masks");
+
+uint32_t
+route_targets(const struct conf *conf, const struct name *zone)
+{
+	uint32_t targets = 0;
+	size_t i;
+
+	for (i = 0; i < conf->ntargets; i++) {
+		if (zone_set_covers(&conf->targets[i].zones, zone))
+			targets |= target_bit(i);
+	}
+	return targets;
+}
+
+size_t
+route_shard(const struct name *zone, size_t workers)
+{
+	uint32_t h;
+
+	if (workers == 1)
+		return 0;
+	h = name_checksum(zone);
+	return (h ^ h >> 16) % workers;
+}
+
+#define DELETES (UPDATE_DELETE_RR | UPDATE_DELETE_RRSET | UPDATE_DELETE_NAME)
+
+/* A row matches an update with exactly these prerequisites, at least one of the
+ * required update forms, and otherwise only optional ones. */
+static const struct {
+	unsigned prereqs;
+	unsigned required;
+	unsigned optional;
+	enum update_kind kind;
+} kinds[] = {
+    {PREREQ_NAME_NOT_IN_USE, UPDATE_ADD, 0, KIND_ADD},
+    {PREREQ_NAME_IN_USE | PREREQ_DHCID_EQUALS, UPDATE_ADD, DELETES,
+	KIND_REPLACE},
+    {PREREQ_DHCID_EXISTS, UPDATE_ADD, DELETES, KIND_REPLACE},
+    {PREREQ_DHCID_EQUALS, UPDATE_DELETE_RR, 0, KIND_REMOVE_ADDRESS},
+    {PREREQ_DHCID_EXISTS, UPDATE_DELETE_RR, 0, KIND_REMOVE_ADDRESS},
+    {PREREQ_PTR_EQUALS, DELETES, 0, KIND_REMOVE_ADDRESS},
+    {PREREQ_DHCID_EQUALS | PREREQ_NO_ADDRESS, DELETES, 0, KIND_REMOVE_NAME},
+    /* Excludes ISC dhcpd, which deletes one RR and expects YXRRSET. */
+    {PREREQ_NO_ADDRESS, UPDATE_DELETE_RRSET, 0, KIND_REMOVE_NAME},
+};
+
+enum update_kind
+route_classify(const struct update_forms *forms)
+{
+	size_t i;
+
+	if (forms->prereqs == 0)
+		return KIND_PLAIN;
+	for (i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
+		if (forms->prereqs == kinds[i].prereqs &&
+		    (forms->updates & kinds[i].required) != 0 &&
+		    (forms->updates &
+			~(kinds[i].required | kinds[i].optional)) == 0)
+			return kinds[i].kind;
+	}
+	return KIND_OTHER;
+}
+
+enum rcode
+route_client_rcode(enum update_kind kind, enum rcode rcode)
+{
+	return kind == KIND_REMOVE_NAME && rcode == RCODE_YXRRSET
+		   ? RCODE_NXRRSET
+		   : rcode;
+}

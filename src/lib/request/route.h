@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: ISC */
+/* Classifies an update, and selects its targets and worker. No I/O. */
+#ifndef LIB_REQUEST_ROUTE_H
+#define LIB_REQUEST_ROUTE_H
+
+#include <stddef.h>
+#include <stdint.h>
+
+#include "lib/conf/conf.h"
+#include "lib/dns/update.h"
+
+/* The steps of RFC 4703 as kea-dhcp-ddns sends them. The kind determines which
+ * RCODE takes precedence when targets disagree. */
+enum update_kind {
+	KIND_PLAIN, /* no prerequisites */
+	KIND_ADD, /* "name not in use" */
+	KIND_REPLACE, /* "name in use and DHCID matches", or "DHCID exists" */
+	KIND_REMOVE_ADDRESS, /* removes an address, or a PTR record */
+	KIND_REMOVE_NAME, /* removes the name once no address is left */
+	KIND_OTHER
+};
+
+/* Returns the targets that serve the zone: bit i is conf->targets[i]. */
+uint32_t route_targets(const struct conf *conf, const struct name *zone);
+
+/* Returns the index of the worker that "owns" the zone (its shard): it alone
+ * forwards the zone's updates and syncs it. */
+size_t route_shard(const struct name *zone, size_t workers);
+
+/* Returns the kind of an update with these prerequisite and update forms. */
+enum update_kind route_classify(const struct update_forms *forms);
+
+/* Maps the aggregated RCODE to the client's. Removing a name that still has an
+ * address yields YXRRSET, on which Kea up to 3.3.0 aborts and leaves the PTR
+ * record behind. Kea gets NXRRSET instead, and continues. */
+enum rcode route_client_rcode(enum update_kind kind, enum rcode rcode);
+
+#endif

@@ -1,0 +1,225 @@
+/* SPDX-License-Identifier: ISC */
+#include "lib/target/forward.h"
+
+#include <string.h>
+
+#include "lib/dns/dns.h"
+#include "lib/request/query_rewrite.h"
+
+void
+forward_sign(struct wr *w, const struct conf_tsig *tsig, struct hmac *hmac,
+    uint64_t time_signed, struct mac *mac)
+{
+	if (tsig->is_unsigned) {
+		mac->len = 0;
+		return;
+	}
+	tsig_write(w,
+	    &(struct tsig_params){.key = &tsig->name,
+		.alg = &tsig->alg->wire,
+		.hmac = hmac,
+		.mac_len = tsig->alg->mac_len,
+		.time_signed = time_signed,
+		.fudge_s = TSIG_FUDGE_S},
+	    mac);
+}
+
+static bool
+is_query(const struct request *req)
+{
+	return DNS_OPCODE(req->msg.flags) == OPCODE_QUERY;
+}
+
+static bool
+has_opt(const struct request *req)
+{
+	return is_query(req) && req->msg.opt.is_present;
+}
+
+size_t
+forward_len(const struct request *req, const struct conf_tsig *tsig)
+{
+	size_t len = req->msg.additional_start;
+
+	if (has_opt(req))
+		len += DNS_OPT_LEN;
+	/* Fixed RR fields (10 octets), fixed RDATA (16), names and MAC. */
+	if (!tsig->is_unsigned)
+		len += 26u + tsig->name.len + tsig->alg->wire.len +
+		       tsig->alg->mac_len;
+	return len;
+}
+
+/*
+ * The zone, prerequisite and update sections keep their offsets, so compression
+ * pointers stay valid even in unknown types. The additional section is dropped:
+ * OPT is hop-by-hop (RFC 6891 6.1.1), and glue is optional (RFC 2136 2.6). A
+ * query is rebuilt, because an earlier response may have overwritten req->data.
+ */
+size_t
+forward_write(const struct request *req, const struct conf_tsig *tsig,
+    struct hmac *hmac, struct forward_state *forward, uint8_t wire[DNS_MSG_MAX])
+{
+	const struct msg *m = &req->msg;
+	struct wr w;
+
+	wr_init(&w, wire, DNS_MSG_MAX);
+	wr_u16(&w, forward->id);
+	wr_u16(&w, DNS_OPCODE_FLAGS(DNS_OPCODE(m->flags)));
+	wr_u16(&w, m->counts[MSG_ZONE]);
+	wr_u16(&w, m->counts[MSG_PREREQ]);
+	wr_u16(&w, m->counts[MSG_UPDATE]);
+	wr_u16(&w, has_opt(req));
+	if (is_query(req))
+		query_write(&w, m);
+	else
+		wr_bytes(&w, req->data + DNS_HEADER_LEN,
+		    m->additional_start - DNS_HEADER_LEN);
+	forward_sign(&w, tsig, hmac, forward->time_signed, &forward->mac);
+	return wr_ok(&w) ? w.pos : 0;
+}
+
+static void
+set_ignored(struct forward_response *resp, enum target_counter cause)
+{
+	resp->kind = FORWARD_IGNORED;
+	resp->cause = cause;
+}
+
+static void
+set_failed(struct forward_response *resp, enum target_counter cause)
+{
+	resp->kind = FORWARD_FAILED;
+	resp->cause = cause;
+}
+
+/* Returns whether the response echoes the request's zone (RFC 5452 9.1). The
+ * section may be empty if TSIG binds the response to the request. */
+static bool
+zone_matches(const struct forward_context *ctx, const struct msg *m)
+{
+	const struct msg *sent = &ctx->req->msg;
+
+	if (m->counts[MSG_ZONE] == 0)
+		return !ctx->tsig->is_unsigned;
+	return m->counts[MSG_ZONE] == 1 && name_eq(&m->zone, &sent->zone) &&
+	       m->zone_type == sent->zone_type &&
+	       m->zone_class == sent->zone_class;
+}
+
+static void
+classify_verified(
+    const struct msg *m, const struct tsig *t, struct forward_response *resp)
+{
+	struct rd other;
+
+	resp->is_verified = true;
+	resp->target_time = t->time_signed;
+	if (t->error == TSIG_ERROR_NONE) {
+		resp->kind = (m->flags & DNS_FLAG_TC) != 0 ? FORWARD_TRUNCATED
+							   : FORWARD_VALID;
+		return;
+	}
+	if (t->error == TSIG_ERROR_BADTRUNC) {
+		set_failed(resp, TSTAT_BADTRUNC);
+		return;
+	}
+	set_ignored(resp, TSTAT_INVALID_TSIG_ERROR);
+	if (t->error != TSIG_ERROR_BADTIME || resp->rcode != RCODE_NOTAUTH)
+		return;
+	/* Other Data holds the target's time (RFC 8945 5.4.3). */
+	rd_init(&other, t->other, t->other_len);
+	resp->target_time = rd_u48(&other);
+	if (rd_at_end(&other))
+		set_failed(resp, TSTAT_BADTIME);
+}
+
+/* Ignores an unsigned response except for TC, which only causes a retry over
+ * TCP if it is spoofed. */
+static void
+classify_unsigned(const struct msg *m, struct forward_response *resp)
+{
+	set_ignored(resp, TSTAT_UNSIGNED);
+	if ((m->flags & DNS_FLAG_TC) != 0)
+		resp->kind = FORWARD_TRUNCATED;
+}
+
+static void
+classify_signed(const struct forward_context *ctx, const uint8_t *wire,
+    const struct msg *m, struct forward_response *resp, const struct tsig *t)
+{
+	struct tsig_policy policy = {.hmac = ctx->hmac,
+	    .alg = ctx->tsig->alg,
+	    .mac_min = ctx->tsig->mac_min,
+	    .max_fudge_s = UINT16_MAX,
+	    .request = &ctx->forward->mac,
+	    .now_s = ctx->now_s};
+
+	resp->error = t->error;
+	/* BADKEY and BADSIG come with an empty MAC: unsigned. */
+	if (t->mac_len == 0) {
+		classify_unsigned(m, resp);
+		return;
+	}
+	if (!name_eq(&t->key, &ctx->tsig->name) ||
+	    !name_eq(&t->alg, &ctx->tsig->alg->wire)) {
+		set_ignored(resp, TSTAT_WRONG_KEY);
+		return;
+	}
+	switch (tsig_verify(wire, m->tsig_start, t, &policy)) {
+	case TSIG_OK:
+		classify_verified(m, t, resp);
+		return;
+	case TSIG_BADTIME:
+		resp->is_verified = true;
+		resp->target_time = t->time_signed;
+		set_failed(resp, TSTAT_CLOCK_SKEW);
+		return;
+	case TSIG_FAILED:
+		set_failed(resp, TSTAT_CRYPTO_ERROR);
+		return;
+	case TSIG_FORMERR:
+	case TSIG_BADSIG:
+	case TSIG_BADTRUNC:
+		break;
+	}
+	set_ignored(resp, TSTAT_WRONG_MAC);
+}
+
+void
+forward_check_response(const struct forward_context *ctx, const uint8_t *wire,
+    size_t len, struct forward_response *resp)
+{
+	static const struct tsig no_tsig = {.error = TSIG_ERROR_NONE};
+	enum msg_result parsed;
+	struct tsig t;
+	struct msg m;
+
+	memset(resp, 0, sizeof(*resp));
+	parsed = msg_parse(wire, len, &m);
+	if (parsed == MSG_SHORT) {
+		set_ignored(resp, TSTAT_SHORT_RESPONSE);
+		return;
+	}
+	resp->rcode = DNS_RCODE(m.flags);
+	resp->has_records = m.counts[MSG_PREREQ] > 0;
+	if ((m.flags & DNS_FLAG_QR) == 0) {
+		set_ignored(resp, TSTAT_NOT_RESPONSE);
+	} else if (DNS_OPCODE(m.flags) != DNS_OPCODE(ctx->req->msg.flags)) {
+		set_ignored(resp, TSTAT_WRONG_OPCODE);
+	} else if (parsed == MSG_FORMERR ||
+		   (m.tsig_start != 0 &&
+		       !tsig_parse(wire, len, m.tsig_start, &t))) {
+		/* A truncated response may end in the middle of a record. */
+		classify_unsigned(&m, resp);
+		resp->cause = TSTAT_MALFORMED;
+	} else if (!zone_matches(ctx, &m)) {
+		set_ignored(resp, TSTAT_WRONG_ZONE);
+	} else if (ctx->tsig->is_unsigned) {
+		classify_verified(&m, &no_tsig, resp);
+	} else if (m.tsig_start == 0) {
+		classify_unsigned(&m, resp);
+	} else {
+		classify_signed(ctx, wire, &m, resp, &t);
+	}
+}

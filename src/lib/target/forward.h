@@ -1,0 +1,74 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * Builds the message forwarded to a target, and validates its response
+ * (RFC 2136 6, RFC 8945 5.3 and 5.4, RFC 5452 9.1).
+ * Threads: any; each needs its own HMAC context.
+ */
+#ifndef LIB_TARGET_FORWARD_H
+#define LIB_TARGET_FORWARD_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "lib/conf/conf.h"
+#include "lib/counters/counters.h"
+#include "lib/request/request.h"
+
+/* The values of a forwarded request that its response is checked against. */
+struct forward_state {
+	uint16_t id;
+	uint64_t time_signed; /* seconds of Unix time */
+	struct mac mac; /* set by forward_write */
+};
+
+/* Appends a TSIG record with the target's key, and stores its MAC in *mac. For
+ * an unsigned target, appends nothing and stores an empty MAC. */
+void forward_sign(struct wr *w, const struct conf_tsig *tsig, struct hmac *hmac,
+    uint64_t time_signed, struct mac *mac);
+
+/* Returns the length of the forwarded message, including its TSIG. */
+size_t forward_len(const struct request *req, const struct conf_tsig *tsig);
+
+/* Writes req with the ID and time in *forward, signs it, and sets forward->mac.
+ * Returns the length, or 0 if the message is too long or signing fails. */
+size_t forward_write(const struct request *req, const struct conf_tsig *tsig,
+    struct hmac *hmac, struct forward_state *forward,
+    uint8_t wire[DNS_MSG_MAX]);
+
+/* What the validation of a response has found. */
+enum forward_status {
+	FORWARD_NO_RESPONSE, /* nothing received */
+	FORWARD_IGNORED, /* invalid or unverified; see cause */
+	FORWARD_VALID, /* verified; see rcode */
+	FORWARD_FAILED, /* TSIG error, clock skew or HMAC failure; see cause */
+	FORWARD_TRUNCATED, /* retry over TCP */
+};
+
+/* A summary of a target's response. */
+struct forward_response {
+	enum forward_status kind;
+	enum target_counter cause;
+	unsigned rcode; /* from the header, even if unverified */
+	unsigned error; /* TSIG error, even if unverified */
+	bool has_records; /* the answer section is not empty */
+	bool is_verified;
+	uint64_t target_time; /* Unix time from a verified TSIG, else 0 */
+};
+
+/* The request and the key against which a response is validated. */
+struct forward_context {
+	const struct request *req;
+	const struct conf_tsig *tsig;
+	struct hmac *hmac;
+	const struct forward_state *forward;
+	uint64_t now_s;
+};
+
+/* Validates a response whose source and ID the caller has matched, and fills
+ * *response. For an unsigned target, a matching zone or question section counts
+ * as verification. */
+void forward_check_response(const struct forward_context *ctx,
+    const uint8_t *wire, size_t len, struct forward_response *response);
+
+#endif

@@ -1,0 +1,89 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * One target's outstanding requests, indexed by state and by message ID.
+ *
+ *   UNUSED -> WAITING         pending_add()
+ *   WAITING -> SENT           pending_mark_sent()
+ *   SENT -> OVERDUE           pending_mark_overdue()
+ *   SENT, OVERDUE -> WAITING  pending_requeue()
+ *   any -> UNUSED             pending_remove()
+ *
+ * Ownership: the target. Threads: the target's thread.
+ */
+#ifndef LIB_TARGET_PENDING_H
+#define LIB_TARGET_PENDING_H
+
+#include <sys/queue.h>
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "lib/target/forward.h"
+
+/* The transport protocol of a request to a target. */
+enum proto { PROTO_UDP, PROTO_TCP };
+
+/* The transitions are listed at the top of this file. */
+enum pending_state {
+	PENDING_UNUSED,
+	PENDING_WAITING, /* to be sent */
+	PENDING_SENT, /* awaiting a response; limited by lib/target/window.h */
+	PENDING_OVERDUE, /* possibly lost; not counted in the window */
+	PENDING_STATES
+};
+
+/* One outstanding request. Times are those of mono_us(). */
+struct pending {
+	TAILQ_ENTRY(pending) link; /* in the list of its state */
+	LIST_ENTRY(pending) hash_link; /* in a bucket, if SENT or OVERDUE */
+	enum pending_state state;
+	const struct request *req; /* borrowed from the worker */
+	uint32_t job_id; /* from struct target_job */
+	uint64_t start_us; /* time of submission */
+	uint64_t sent_us;
+	struct forward_state forward;
+	enum proto proto;
+	uint8_t times_sent;
+	bool is_cancelled; /* target_cancel() was called */
+	uint64_t stream_end; /* TCP stream offset of the request's end */
+	struct forward_response received; /* last response, even if invalid */
+	uint8_t *response; /* DNS_MSG_MAX bytes for the response, or NULL */
+};
+
+TAILQ_HEAD(pending_list, pending);
+LIST_HEAD(pending_bucket, pending);
+
+/* All requests of one target. */
+struct pending_table {
+	/* FIFO, but see pending_requeue() and pending_remove(). */
+	struct pending_list list[PENDING_STATES];
+	size_t count[PENDING_STATES];
+	size_t awaited[2]; /* sent and overdue requests, by enum proto */
+	struct pending_bucket *buckets; /* by ID */
+	size_t nbuckets; /* a power of two */
+};
+
+/* Initializes t with caller-owned arrays. nbuckets must be a power of two. */
+void pending_init(struct pending_table *t, struct pending *entries, size_t max,
+    struct pending_bucket *buckets, size_t nbuckets);
+/* Allocates an entry at the end of the send queue; NULL if all are in use. */
+struct pending *pending_add(struct pending_table *t);
+/* Assigns a message ID and marks p as sent. Returns false if id is in use. */
+bool pending_mark_sent(struct pending_table *t, struct pending *p, uint16_t id);
+/* Returns the sent or overdue request with this protocol and ID, or NULL. */
+struct pending *pending_find(
+    const struct pending_table *t, enum proto proto, uint16_t id);
+/* Releases the ID of p and moves it to the front of the send queue. */
+void pending_requeue(struct pending_table *t, struct pending *p);
+/* Marks a sent request as overdue. Its response is still accepted. */
+void pending_mark_overdue(struct pending_table *t, struct pending *p);
+/* Releases an entry, which is the next to be reused, and its ID. */
+void pending_remove(struct pending_table *t, struct pending *p);
+
+/* Returns whether no request is waiting, sent or overdue. */
+bool pending_is_empty(const struct pending_table *t);
+/* Returns the oldest request that awaits a response, or NULL. */
+struct pending *pending_oldest_sent(const struct pending_table *t);
+
+#endif

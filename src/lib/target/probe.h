@@ -1,0 +1,107 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * Probes: builds requests that test a target without changing it, and turns the
+ * responses into a diagnosis (RFC 1035 4.1, RFC 2136 2.4.4).
+ * Ownership: the caller; a struct probe must not move while in flight.
+ * Threads: any.
+ */
+#ifndef LIB_TARGET_PROBE_H
+#define LIB_TARGET_PROBE_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "lib/counters/counters.h"
+#include "lib/request/request.h"
+#include "lib/target/aggregate.h"
+#include "lib/target/forward.h"
+
+/* The steps of a probe, in the order in which they are sent. */
+enum probe_kind {
+	PROBE_QUERY, /* the zone's SOA */
+	PROBE_UPDATE, /* only a prerequisite: the apex is in use */
+	PROBE_STEPS
+};
+
+/* Maximum probe length: the zone section and two short RRs without RDATA. */
+#define PROBE_LEN_MAX (DNS_HEADER_LEN + NAME_LEN_MAX + 4 + 64)
+
+/* The message of one step. */
+struct probe {
+	struct request req; /* points into data */
+	uint8_t data[PROBE_LEN_MAX];
+};
+
+/* Builds an unsigned probe for zone in p->req. */
+void probe_build(
+    struct probe *p, enum probe_kind kind, const struct name *zone);
+
+/* The result of one exchange. Flags are bit-fields, so that any bytes from a
+ * compromised worker are valid booleans. */
+struct probe_step {
+	bool is_done : 1; /* the step was attempted */
+	bool has_response : 1; /* rcode and error are valid */
+	bool is_verified : 1;
+	bool has_records : 1; /* the answer section is not empty */
+	bool has_clock : 1; /* offset_s is valid */
+	uint8_t rcode;
+	uint16_t error; /* TSIG error */
+	uint16_t cause; /* failure cause (enum target_counter), or 0 */
+	uint32_t ms; /* time from submission to result */
+	int64_t offset_s; /* the target's clock minus the local clock */
+};
+
+/* The results of all steps. */
+struct probe_result {
+	uint32_t target;
+	struct name zone; /* probed zone; len 0: none */
+	bool is_synced : 1; /* the zone is in sync_zones */
+	struct probe_step steps[PROBE_STEPS];
+};
+
+/* The states of a target; worker/monitor.h has the transitions. */
+enum probe_state {
+	PROBE_UP, /* the others are in order of precedence */
+	PROBE_CHECKING,
+	PROBE_REFUSING, /* responds, but failed an update */
+	PROBE_DOWN
+};
+
+/* A target's health, as a worker reports it to the parent. */
+struct probe_health {
+	uint32_t state; /* enum probe_state */
+	uint64_t start_us; /* of the probe that showed the state (mono_us) */
+	struct probe_result result; /* of that probe */
+};
+
+/* Fills step from a finished exchange. received is the last response or
+ * NULL. */
+void probe_store_result(struct probe_step *step, const struct outcome *outcome,
+    const struct forward_response *received, int64_t offset_s);
+/* Returns whether the response suggests a TSIG problem: it has a wrong MAC, or
+ * the step failed with NOTAUTH. */
+bool probe_is_tsig_error(const struct probe_step *step);
+/* Returns whether the step failed without a response, which ends the probe. */
+bool probe_is_fatal(const struct probe_step *step);
+/* Returns whether the response is TSIG-verified and has no TSIG error. */
+bool probe_is_valid(const struct probe_step *s);
+/* Explains why a step received no response. */
+const char *probe_no_response_text(const struct probe_step *s);
+
+/* Encodes a target's health as a frame for the parent. */
+void probe_encode_health(const struct probe_health *h, struct stats_frame *f);
+/* Decodes such a frame. Returns false if it is invalid. */
+bool probe_decode_health(
+    const struct stats_frame *f, size_t ntargets, struct probe_health *h);
+
+#define PROBE_TEXT_MAX 256
+
+/* Returns whether the update received a verified NOERROR response. */
+bool probe_is_ok(const struct probe_result *r);
+/* Returns whether the update received a verified REFUSED response. */
+bool probe_is_refused(const struct probe_result *r);
+/* Returns the diagnosis for operators, either in buf or as a static string. */
+const char *probe_text(const struct probe_result *r, char buf[PROBE_TEXT_MAX]);
+
+#endif

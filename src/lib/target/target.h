@@ -1,0 +1,91 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * The worker's interface to one target: signs and sends requests, and returns
+ * one result for each. TCP requests are pipelined in order on one connection.
+ * Ownership: the worker. Threads: its main thread calls these functions. The
+ * target's own thread does all signing, verification and I/O.
+ */
+#ifndef LIB_TARGET_TARGET_H
+#define LIB_TARGET_TARGET_H
+
+#include <poll.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "lib/conf/conf.h"
+#include "lib/counters/counters.h"
+#include "lib/net/queue.h"
+#include "lib/net/wakeup.h"
+#include "lib/request/request.h"
+#include "lib/target/addr_table.h"
+#include "lib/target/aggregate.h"
+#include "lib/target/forward.h"
+
+struct target;
+
+/* A request to send. req and response must stay valid until
+ * target_next_result() has returned the result with the same job_id. */
+struct target_job {
+	const struct request *req; /* NULL cancels the job with this ID */
+	uint32_t job_id; /* chosen by the caller */
+	uint64_t start_us;
+	uint8_t *response; /* DNS_MSG_MAX bytes for the response, or NULL */
+};
+
+/* The result of a job; job_id is that of its struct target_job. */
+struct target_result {
+	uint32_t job_id;
+	struct outcome outcome;
+	struct forward_response received; /* last response, even if invalid */
+	size_t response_len; /* length of the verified response, or 0 */
+	bool is_unreachable; /* connecting failed, or the target is silent */
+};
+
+/* The parameters of target_new(). */
+struct target_setup {
+	const struct conf *conf;
+	struct addr_table *addrs;
+	size_t index; /* into conf->targets */
+	size_t max_inflight; /* maximum number of outstanding jobs */
+	struct wakeup *worker_wakeup;
+	const char *id_prefix; /* prefix of update IDs in the log */
+};
+
+/* Creates a target; what setup points to must outlive it. Returns NULL if
+ * memory, descriptors or the HMAC algorithm are unavailable. */
+struct target *target_new(const struct target_setup *setup);
+/* Starts the target's thread. Returns false and sets errno on failure. */
+bool target_start(struct target *t);
+/* Stops and joins the thread. Outstanding jobs get no result. */
+void target_stop(struct target *t);
+/* Closes the sockets of a stopped target and frees it. t may be NULL. */
+void target_free(struct target *t);
+
+/* Queues a job for the target's thread. At most max_inflight jobs may be
+ * outstanding. */
+void target_submit(struct target *t, const struct target_job *job);
+/* Makes the job with this ID time out early. It still returns a result. */
+void target_cancel(struct target *t, uint32_t job_id);
+/* Dequeues a result into *result. Returns false if there is none. */
+bool target_next_result(struct target *t, struct target_result *result);
+/* Returns whether a result or a lost connection is waiting to be handled. */
+bool target_has_result(struct target *t);
+
+/* Makes the thread adopt the address in the addr_table. Requests that were sent
+ * to the previous address fail. */
+void target_change_addr(struct target *t);
+
+/* Copies the target's counters and gauges into v. */
+void target_read_values(struct target *t, struct target_values *v);
+
+/* Wakes the target's thread if jobs are queued. */
+void target_flush(struct target *t);
+/* Returns whether a connection was lost since the last call. The server may
+ * have been restarted with other data. */
+bool target_test_and_clear_lost(struct target *t);
+/* Returns when a request last got an invalid response (mono_us), or 0. Over
+ * UDP, its result follows only after timeout_ms. */
+uint64_t target_last_invalid_us(struct target *t);
+
+#endif

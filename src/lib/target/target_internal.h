@@ -1,0 +1,130 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * Declarations private to target*.c.
+ * Threads: the target's thread, except as noted in struct target.
+ */
+#ifndef LIB_TARGET_TARGET_INTERNAL_H
+#define LIB_TARGET_TARGET_INTERNAL_H
+
+#include "lib/base/log.h"
+#include "lib/base/thread.h"
+#include "lib/net/stream.h"
+#include "lib/target/pending.h"
+#include "lib/target/target.h"
+#include "lib/target/window.h"
+
+#define TARGET_ID_POOL_SIZE 64
+
+enum { PFD_UDP, PFD_TCP, PFD_WAKEUP, TARGET_PFDS };
+
+/* The transitions are listed at the top of target_io.c. */
+enum tcp_state { TCP_CLOSED, TCP_CONNECTING, TCP_OPEN };
+
+/* The TCP connection to a target. Times are those of mono_us(). */
+struct target_tcp {
+	int fd; /* -1: none */
+	enum tcp_state state;
+	bool has_connected; /* a connection has succeeded at least once */
+	bool has_responded; /* on the current connection */
+	bool was_idle; /* reused after being idle, with no response since */
+	uint64_t used_us; /* time of the last send or receive */
+	uint64_t received_us;
+	struct stream_in in;
+	struct stream_out out;
+};
+
+/* The socket is connected, so the kernel drops datagrams from other sources. */
+struct target_udp {
+	int fd; /* -1: none */
+	uint64_t opened_us;
+	uint64_t blocked_until_us; /* back-off after a full send buffer */
+	uint8_t receive_buf[DNS_MSG_MAX];
+};
+
+/* One target in one worker. The fields are grouped by thread. */
+struct target {
+	/* Constant once the thread runs. */
+	const struct conf *conf;
+	const struct conf_target *target;
+	struct addr_table *addrs;
+	size_t index; /* into conf->targets and addrs */
+	size_t max_inflight;
+	uint64_t timeout_us; /* the target's timeout_ms */
+	uint64_t client_timeout_us; /* client_deadline_ms */
+	struct wakeup *worker_wakeup;
+	const char *id_prefix;
+
+	/* Shared between both threads. */
+	struct queue jobs;
+	struct queue results;
+	struct wakeup wakeup;
+	atomic_bool has_lost_connection;
+	atomic_bool has_new_addr;
+	_Atomic uint64_t invalid_us; /* see target_last_invalid_us() */
+	struct target_stats stats;
+
+	/* Used only by the worker's main thread. */
+	size_t inflight;
+	struct thread thread;
+
+	/* Used only by the target's thread. */
+	struct addr addr; /* to which the sockets are connected */
+	uint64_t last_seen_us; /* time of the last response, even if invalid */
+	uint64_t now_us;
+	struct hmac *hmac;
+	struct window window;
+	struct pending_table table;
+	struct pending *pendings;
+	struct pending_bucket *buckets;
+	struct target_tcp tcp;
+	struct target_udp udp;
+	uint64_t udp_only_until_us; /* end of the fallback to UDP */
+	uint64_t reconnect_us; /* next TCP attempt during the fallback to UDP */
+	uint16_t ids[TARGET_ID_POOL_SIZE];
+	size_t ids_left;
+	struct log_rate rates[TSTAT_COUNT];
+	uint8_t send_buf[DNS_MSG_MAX];
+};
+
+/* Fills the UDP and TCP poll entries. Returns the next deadline (mono_us). */
+uint64_t target_io_prepare_poll(
+    struct target *t, struct pollfd pfd[TARGET_PFDS]);
+/* Handles poll events, new jobs and timeouts, and sends queued requests. */
+void target_io_process(
+    struct target *t, const struct pollfd pfd[TARGET_PFDS], uint64_t now_us);
+/* Closes the UDP socket, if open. */
+void target_io_close_udp(struct target *t);
+/* Resets the TCP connection, if open, and discards its buffered data. */
+void target_io_close_tcp(struct target *t);
+
+/* Refills the pool of random message IDs. */
+void target_request_refill_ids(struct target *t);
+/* Marks p as sent with a new random ID, and writes the signed message. Returns
+ * its length, or 0 after completing p with an error. */
+size_t target_request_sign(
+    struct target *t, struct pending *p, uint8_t wire[DNS_MSG_MAX]);
+/* Matches a response to its request and handles it. Returns false if the
+ * message is shorter than a header, or matches a request but is malformed. */
+bool target_request_handle_response(
+    struct target *t, enum proto proto, const uint8_t *wire, size_t len);
+/* Completes p with OUTCOME_FAILED and counts the cause. */
+void target_request_fail(
+    struct target *t, struct pending *p, enum target_counter cause);
+/* Returns the key that signs req and its response; it may be "unsigned". */
+const struct conf_tsig *target_request_key(
+    const struct target *t, const struct request *req);
+/* Increments counter s. */
+void target_request_count(struct target *t, enum target_counter s);
+/* Logs a failure, rate-limited per cause. p identifies the update, or is
+ * NULL. */
+void target_request_warn(struct target *t, const struct pending *p,
+    enum target_counter cause, const char *fmt, ...) PRINTF_LIKE(4, 5);
+
+/* Returns whether req has no update records, and so is safe to retransmit. */
+static inline bool
+target_is_read_only(const struct request *req)
+{
+	return req->msg.counts[MSG_UPDATE] == 0;
+}
+
+#endif

@@ -1,0 +1,337 @@
+/* SPDX-License-Identifier: ISC */
+/* One request to a target: ID, TSIG, response, outcome, counters and log. */
+#include "lib/target/target_internal.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "lib/base/compat.h"
+#include "lib/base/mono.h"
+#include "lib/base/sbuf.h"
+#include "lib/dns/dns.h"
+#include "lib/dns/text.h"
+
+#define LOGGED_NAME_MAX 200 /* characters */
+
+#define ID_TRIES 64 /* at most a few hundred of 65536 IDs are in use */
+
+static void handle_verified(
+    struct target *t, struct pending *p, size_t response_len);
+static void handle_invalid(struct target *t, struct pending *p);
+static void retry_over_tcp(struct target *t, struct pending *p);
+static void finish(
+    struct target *t, struct pending *p, struct outcome o, size_t response_len);
+
+const struct conf_tsig *
+target_request_key(const struct target *t, const struct request *req)
+{
+	static const struct conf_tsig no_key = {.is_unsigned = true};
+
+	return req->is_anonymous ? &no_key : &t->target->tsig;
+}
+
+void
+target_request_count(struct target *t, enum target_counter s)
+{
+	atomic_fetch_add_explicit(&t->stats.count[s], 1, memory_order_relaxed);
+}
+
+/* Records the RCODE and latency of a response to a client's request. */
+static void
+count_response(struct target *t, unsigned rcode, uint64_t us)
+{
+	_Atomic uint64_t *responses = t->stats.responses;
+
+	atomic_fetch_add_explicit(&responses[rcode], 1, memory_order_relaxed);
+	atomic_fetch_add_explicit(
+	    &responses[RESPONSES_BUCKET + hist_bucket(us)], 1,
+	    memory_order_relaxed);
+	atomic_fetch_add_explicit(
+	    &responses[RESPONSES_SUM_US], us, memory_order_relaxed);
+}
+
+/* Connectivity failures are logged at level info, because the parent already
+ * reports when a target goes down or up. */
+static enum log_level
+level_of(enum target_counter cause)
+{
+	return cause == TSTAT_TIMEOUT || cause == TSTAT_UNREACHABLE ||
+		       cause == TSTAT_CONNECT_FAILED || cause == TSTAT_CLOSED
+		   ? LEVEL_INFO
+		   : LEVEL_WARNING;
+}
+
+/* Logs "event: detail; remedy", with event and remedy from the cause's hint. */
+static void
+log_failure(const struct target *t, const struct request *req,
+    enum target_counter cause, const char *detail, unsigned suppressed)
+{
+	char addr[ADDR_TEXT_MAX], name_buf[NAME_TEXT_MAX], buf[LOG_LINE_MAX];
+	const char *hint = stats_target_hint(cause);
+	size_t event_len = strcspn(hint, ";");
+	struct sbuf line;
+	struct name name;
+
+	sbuf_init(&line, buf, sizeof(buf));
+	sbuf_addf(&line, "target %s %s: %.*s%s%s%s", t->target->name,
+	    addr_text(&t->addr, addr), (int)event_len, hint,
+	    detail[0] != '\0' ? ": " : "", detail, hint + event_len);
+	/* Identify the update, so that an operator can check the zone. */
+	if (req != NULL && req->id != 0) {
+		sbuf_addf(&line, " (update id=%s%llu zone=%.*s", t->id_prefix,
+		    (unsigned long long)req->id, LOGGED_NAME_MAX,
+		    name_text(&req->msg.zone, name_buf));
+		if (update_first_name(req->data, req->len, &req->msg, &name))
+			sbuf_addf(&line, " name=%.*s", LOGGED_NAME_MAX,
+			    name_text(&name, name_buf));
+		sbuf_add(&line, ")");
+	}
+	if (suppressed > 0)
+		sbuf_addf(&line, " (%u more suppressed)", suppressed);
+	log_line(level_of(cause), "%s", buf);
+}
+
+void
+target_request_warn(struct target *t, const struct pending *p,
+    enum target_counter cause, const char *fmt, ...)
+{
+	unsigned suppressed;
+	char detail[256];
+	va_list ap;
+
+	if (!log_is_enabled(level_of(cause)) ||
+	    !log_rate_allow(&t->rates[cause], t->now_us, &suppressed))
+		return;
+	va_start(ap, fmt);
+	vsnprintf(detail, sizeof(detail), fmt, ap);
+	va_end(ap);
+	log_failure(t, p != NULL ? p->req : NULL, cause, detail, suppressed);
+}
+
+void
+target_request_refill_ids(struct target *t)
+{
+	arc4random_buf(t->ids, sizeof(t->ids));
+	t->ids_left = TARGET_ID_POOL_SIZE;
+}
+
+size_t
+target_request_sign(
+    struct target *t, struct pending *p, uint8_t wire[DNS_MSG_MAX])
+{
+	int tries = ID_TRIES;
+	size_t len;
+
+	if (forward_len(p->req, target_request_key(t, p->req)) > DNS_MSG_MAX) {
+		target_request_warn(t, p, TSTAT_TOO_LARGE, "%s", "");
+		target_request_count(t, TSTAT_TOO_LARGE);
+		finish(t, p,
+		    (struct outcome){.class = OUTCOME_REFUSED,
+			.rcode = RCODE_SERVFAIL,
+			.cause = TSTAT_TOO_LARGE},
+		    0);
+		return 0;
+	}
+	do {
+		if (t->ids_left == 0)
+			target_request_refill_ids(t);
+	} while (!pending_mark_sent(&t->table, p, t->ids[--t->ids_left]) &&
+		 --tries > 0);
+	if (tries == 0) {
+		target_request_fail(t, p, TSTAT_LOCAL_ERROR);
+		return 0;
+	}
+	p->sent_us = t->now_us;
+	p->forward.time_signed = wall_s();
+	len = forward_write(
+	    p->req, target_request_key(t, p->req), t->hmac, &p->forward, wire);
+	if (len == 0)
+		target_request_fail(t, p, TSTAT_CRYPTO_ERROR);
+	return len;
+}
+
+bool
+target_request_handle_response(
+    struct target *t, enum proto proto, const uint8_t *wire, size_t len)
+{
+	struct forward_context ctx = {.hmac = t->hmac};
+	struct pending *p;
+
+	if (len < DNS_HEADER_LEN) {
+		target_request_count(t, TSTAT_SHORT_RESPONSE);
+		return false;
+	}
+	t->last_seen_us = t->now_us;
+	p = pending_find(&t->table, proto, (uint16_t)(wire[0] << 8 | wire[1]));
+	if (p == NULL) {
+		target_request_count(t, TSTAT_UNKNOWN_ID);
+		return true;
+	}
+	ctx.req = p->req;
+	ctx.tsig = target_request_key(t, p->req);
+	ctx.forward = &p->forward;
+	/* Derive the time from Time Signed, in case the clock was stepped. */
+	ctx.now_s = p->forward.time_signed + (t->now_us - p->sent_us) / 1000000;
+	forward_check_response(&ctx, wire, len, &p->received);
+	if (p->received.target_time != 0 && p->received.kind != FORWARD_IGNORED)
+		atomic_store_explicit(&t->stats.gauge[TGAUGE_CLOCK_OFFSET_S],
+		    p->received.target_time - ctx.now_s, memory_order_relaxed);
+	switch (p->received.kind) {
+	case FORWARD_VALID:
+		if (p->response != NULL)
+			memcpy(p->response, wire, len);
+		handle_verified(t, p, len);
+		break;
+	case FORWARD_TRUNCATED:
+		retry_over_tcp(t, p);
+		break;
+	case FORWARD_FAILED:
+		target_request_warn(t, p, p->received.cause,
+		    "remote time %llu, local %llu",
+		    (unsigned long long)p->received.target_time,
+		    (unsigned long long)ctx.now_s);
+		target_request_fail(t, p, p->received.cause);
+		break;
+	case FORWARD_IGNORED:
+		t->invalid_us = t->now_us;
+		handle_invalid(t, p);
+		return p->received.cause != TSTAT_MALFORMED;
+	case FORWARD_NO_RESPONSE:
+		break;
+	}
+	return true;
+}
+
+/* Completes p with the RCODE of its verified response. */
+static void
+handle_verified(struct target *t, struct pending *p, size_t response_len)
+{
+	static const enum target_counter counters[] = {
+	    [OUTCOME_APPLIED] = TSTAT_APPLIED,
+	    [OUTCOME_PREREQUISITE] = TSTAT_PREREQ_FAILED,
+	    [OUTCOME_REFUSED] = TSTAT_REFUSED,
+	    [OUTCOME_FAILED] = TSTAT_SERVER_FAILURE,
+	};
+	unsigned rcode = p->received.rcode;
+	enum outcome_class class =
+	    aggregate_classify(rcode, route_classify(&p->req->forms));
+	enum target_counter counter = counters[class];
+
+	/* An error RCODE for a query is not counted as a target failure. */
+	if (DNS_OPCODE(p->req->msg.flags) == OPCODE_QUERY)
+		counter = TSTAT_QUERIES;
+	else if (class == OUTCOME_REFUSED || class == OUTCOME_FAILED)
+		target_request_warn(
+		    t, p, counter, "RCODE %s", rcode_text(rcode));
+	/* A dry run that passes is followed by the update itself. */
+	if (!p->req->is_internal &&
+	    !(p->req->is_dry_run && class == OUTCOME_APPLIED)) {
+		target_request_count(t, counter);
+		count_response(t, rcode, t->now_us - p->start_us);
+	}
+	finish(t, p,
+	    (struct outcome){.class = (uint8_t) class,
+		.rcode = (uint8_t)rcode,
+		.cause = (uint16_t)counter},
+	    response_len);
+}
+
+/* Handles an invalid response. Over UDP it may be spoofed, so the request keeps
+ * waiting. Over TCP no other response will follow, so the request fails. */
+static void
+handle_invalid(struct target *t, struct pending *p)
+{
+	const struct forward_response *resp = &p->received;
+	unsigned not_served = DNS_OPCODE(p->req->msg.flags) == OPCODE_QUERY
+				  ? RCODE_REFUSED
+				  : RCODE_NOTAUTH;
+
+	/* A liveness probe queries the root. Any response will do, so do not
+	 * log or count an error. */
+	if (p->req->is_internal && name_is_root(&p->req->msg.zone)) {
+		target_request_fail(t, p, TSTAT_NO_CAUSE);
+		return;
+	}
+	target_request_warn(t, p, resp->cause, "%s", rcode_text(resp->rcode));
+	/* Knot does not sign its response for a zone that it does not serve,
+	 * and no server signs one to a request that it cannot parse. A datagram
+	 * could be forged, so it is confirmed over TCP. */
+	if (!p->req->is_internal && resp->cause == TSTAT_UNSIGNED &&
+	    (resp->rcode == not_served || resp->rcode == RCODE_FORMERR) &&
+	    resp->error == TSIG_ERROR_NONE &&
+	    (p->proto == PROTO_TCP || t->target->transport == TRANSPORT_UDP)) {
+		target_request_count(t, resp->cause);
+		if (p->proto == PROTO_UDP) {
+			pending_requeue(&t->table, p);
+			p->proto = PROTO_TCP;
+			return;
+		}
+		finish(t, p,
+		    (struct outcome){.class = OUTCOME_REFUSED,
+			.rcode = (uint8_t)resp->rcode,
+			.cause = TSTAT_UNSIGNED},
+		    0);
+		return;
+	}
+	if (p->proto == PROTO_TCP && resp->cause != TSTAT_MALFORMED)
+		target_request_fail(t, p, resp->cause);
+	else
+		target_request_count(t, resp->cause);
+}
+
+/* Handles a truncated response: retries over TCP, or fails if TCP was used. */
+static void
+retry_over_tcp(struct target *t, struct pending *p)
+{
+	target_request_warn(t, p, TSTAT_TRUNCATED, "%s",
+	    p->received.is_verified ? "possibly already applied" : "unsigned");
+	if (p->proto == PROTO_TCP) {
+		target_request_fail(t, p, TSTAT_TRUNCATED_TCP);
+		return;
+	}
+	target_request_count(t, TSTAT_TRUNCATED);
+	pending_requeue(&t->table, p);
+	p->proto = PROTO_TCP;
+}
+
+void
+target_request_fail(
+    struct target *t, struct pending *p, enum target_counter cause)
+{
+	struct outcome o = {.class = OUTCOME_FAILED, .cause = (uint16_t)cause};
+
+	/* An invalid response is a more specific cause than a timeout. */
+	if (p->received.kind == FORWARD_IGNORED)
+		o.cause = (uint16_t)p->received.cause;
+	if (cause != TSTAT_NO_CAUSE)
+		target_request_count(t, cause);
+	finish(t, p, o, 0);
+}
+
+/* Queues the result and releases p. The worker may then reuse the request. */
+static void
+finish(
+    struct target *t, struct pending *p, struct outcome o, size_t response_len)
+{
+	struct target_result r = {
+	    p->job_id, o, p->received, response_len, false};
+
+	r.is_unreachable = o.cause == TSTAT_CONNECT_FAILED ||
+			   o.cause == TSTAT_UNREACHABLE ||
+			   (o.cause == TSTAT_TIMEOUT && !p->is_cancelled &&
+			       t->now_us - t->last_seen_us >= t->timeout_us);
+	/* A proxy without a backend accepts each connection and closes it.
+	 * Only a probe that was first on the connection shows this: otherwise,
+	 * an earlier request (still awaited) may have caused the close. */
+	r.is_unreachable |= o.cause == TSTAT_CLOSED && p->req->is_internal &&
+			    !t->tcp.has_responded &&
+			    t->table.awaited[PROTO_TCP] <= 1;
+
+	if (p->received.kind != FORWARD_NO_RESPONSE)
+		window_add_sample(&t->window, t->now_us - p->sent_us);
+	r.outcome.ms = (uint32_t)((t->now_us - p->start_us) / 1000);
+	pending_remove(&t->table, p);
+	/* Cannot fail: the queue holds max_inflight results. */
+	(void)queue_push(&t->results, &r);
+}

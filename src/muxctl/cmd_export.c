@@ -1,0 +1,389 @@
+/* SPDX-License-Identifier: ISC */
+#include "muxctl/cmd_export.h"
+
+#include <sys/stat.h>
+
+#include <errno.h>
+#include <stdlib.h>
+
+#include "lib/base/base64.h"
+#include "lib/net/sock.h"
+#include "lib/target/resolve.h"
+#include "muxctl/ctl_client.h"
+#include "muxctl/export_format.h"
+
+static const struct program {
+	const char *name;
+	void (*format)(struct sbuf *out, const struct export_data *d);
+	bool is_client;
+	bool checks_address; /* of a request that is signed */
+} programs[] = {
+    {"powerdns", export_format_powerdns, false, true},
+    {"bind", export_format_bind, false, false},
+    {"knot", export_format_knot, false, true},
+    {"kea", export_format_kea, true, false},
+};
+
+/* One export. Either target or client is set. */
+struct export_job {
+	const struct conf *conf;
+	const struct conf_target *target;
+	const struct conf_client *client;
+	struct export_data data;
+};
+
+static bool
+fail(const char *subject, const char *reason)
+{
+	(void)ctl_client_fail(subject, reason);
+	return false;
+}
+
+/* Zones */
+
+/* Returns whether updates of the zone, or its repairs, involve the program. */
+static bool
+is_relevant(const struct export_job *job, const struct name *zone)
+{
+	const struct conf *conf = job->conf;
+	bool is_used = false;
+	size_t i;
+
+	if (job->client != NULL) {
+		for (i = 0; i < conf->ntargets; i++)
+			is_used |=
+			    zone_set_covers(&conf->targets[i].zones, zone);
+		return is_used && zone_set_covers(&job->client->zones, zone);
+	}
+	is_used = conf_is_synced(conf, zone);
+	for (i = 0; i < conf->nclients; i++)
+		is_used |= zone_set_covers(&conf->clients[i].zones, zone);
+	return is_used && zone_set_covers(&job->target->zones, zone);
+}
+
+/* Adds those names that are relevant and new. */
+static bool
+add_zones(struct export_job *job, const struct name *names, size_t count)
+{
+	struct setup_zones *zones = &job->data.zones;
+	struct name *grown;
+	size_t i, j;
+
+	if (count == 0)
+		return true;
+	grown = realloc(zones->names, (zones->count + count) * sizeof(*grown));
+	if (grown == NULL)
+		return fail("export", strerror(errno));
+	zones->names = grown;
+	for (i = 0; i < count; i++) {
+		bool is_new = true;
+
+		for (j = 0; is_new && j < zones->count; j++)
+			is_new = !name_eq(&zones->names[j], &names[i]);
+		if (is_new && !name_is_root(&names[i]) &&
+		    is_relevant(job, &names[i]))
+			zones->names[zones->count++] = names[i];
+	}
+	return true;
+}
+
+static bool
+add_zone_set(struct export_job *job, const struct zone_set *set)
+{
+	return add_zones(job, set->names, set->count);
+}
+
+static bool
+find_configured_zones(struct export_job *job)
+{
+	const struct conf *conf = job->conf;
+	bool is_ok = add_zone_set(job, &conf->sync_zones);
+	size_t i;
+
+	for (i = 0; is_ok && i < conf->nclients; i++)
+		is_ok = add_zone_set(job, &conf->clients[i].zones);
+	for (i = 0; is_ok && i < conf->ntargets; i++)
+		is_ok = add_zone_set(job, &conf->targets[i].zones);
+	if (is_ok && job->data.zones.count == 0)
+		return fail("export", "the configuration names no zone for "
+				      "this; give each zone with --zone");
+	return is_ok;
+}
+
+static bool
+find_zones(struct export_job *job, const struct setup_zones *chosen)
+{
+	char text[NAME_TEXT_MAX];
+	size_t i;
+
+	if (chosen->count == 0)
+		return find_configured_zones(job);
+	for (i = 0; i < chosen->count; i++) {
+		if (!is_relevant(job, &chosen->names[i]))
+			return fail(name_text(&chosen->names[i], text),
+			    "not in the \"zones\" of the key or the target");
+	}
+	return add_zones(job, chosen->names, chosen->count);
+}
+
+/* Addresses */
+
+/* Finds the address from which this host sends to remote. Sends nothing. */
+static bool
+find_local_addr(const struct addr *remote, struct addr *local)
+{
+	int fd = sock_connect_udp(remote, NULL);
+	bool is_found;
+
+	if (fd == -1)
+		return false;
+	is_found = sock_local_addr(fd, local) == 0;
+	sock_close(fd);
+	return is_found;
+}
+
+static void
+add_source(struct export_data *d, const struct addr *remote)
+{
+	struct addr local;
+	size_t i;
+
+	if (d->naddrs == EXPORT_ADDRS_MAX || !find_local_addr(remote, &local))
+		return;
+	for (i = 0; i < d->naddrs; i++) {
+		if (addr_cmp(&d->addrs[i], &local) == 0)
+			return;
+	}
+	d->addrs[d->naddrs++] = local;
+}
+
+/* Finds the addresses that the target sees. There can be several if it has a
+ * host name, because the daemon may use any address of that name. */
+static bool
+find_sources(struct export_job *job)
+{
+	const struct conf_target *t = job->target;
+	struct export_data *d = &job->data;
+	struct lookup l;
+	size_t i;
+
+	if (t->source_address.sa.sa_family != AF_UNSPEC) {
+		d->addrs[d->naddrs++] = t->source_address;
+	} else if (t->host[0] == '\0') {
+		add_source(d, &t->addr);
+	} else {
+		lookup_run(&l, t->host, AF_UNSPEC);
+		for (i = 0; i < l.count; i++) {
+			addr_set_port(&l.addrs[i], addr_port(&t->addr));
+			add_source(d, &l.addrs[i]);
+		}
+	}
+	return d->naddrs > 0 ||
+	       fail(t->name,
+		   "cannot tell from which address this host reaches it; check "
+		   "its address and the route, or set \"source_address\"");
+}
+
+static struct prefix
+loopback_prefix(int family)
+{
+	struct prefix p = {.bits = 0};
+
+	(void)prefix_parse(family == AF_INET ? "127.0.0.1" : "::1", &p);
+	return p;
+}
+
+/* Finds the address of a listener for a client on this host. */
+static bool
+reach_locally(const struct conf_client *client, const struct addr *listener,
+    struct addr *out)
+{
+	*out = addr_is_wildcard(listener)
+		   ? loopback_prefix(listener->sa.sa_family).addr
+		   : *listener;
+	return prefix_set_covers(&client->sources, out);
+}
+
+/* Finds the address of a listener for a client at one of the key's sources. */
+static bool
+reach_remotely(const struct conf_client *client, const struct addr *listener,
+    struct addr *out)
+{
+	struct prefix loopback = loopback_prefix(listener->sa.sa_family);
+	size_t i;
+
+	if (prefix_contains(&loopback, listener))
+		return false;
+	*out = *listener;
+	for (i = 0; i < client->sources.count; i++) {
+		struct addr remote = client->sources.prefixes[i].addr;
+
+		addr_set_port(&remote, addr_port(listener));
+		if (remote.sa.sa_family == listener->sa.sa_family &&
+		    (!addr_is_wildcard(listener) ||
+			find_local_addr(&remote, out)))
+			return true;
+	}
+	return false;
+}
+
+static bool
+find_listener(
+    struct export_job *job, bool (*reach)(const struct conf_client *client,
+				const struct addr *listener, struct addr *out))
+{
+	struct export_data *d = &job->data;
+	size_t i;
+
+	for (i = 0; i < job->conf->nlisten_udp; i++) {
+		const struct addr *listener = &job->conf->listen_udp[i];
+
+		if (reach(job->client, listener, &d->addrs[0])) {
+			addr_set_port(&d->addrs[0], addr_port(listener));
+			d->naddrs = 1;
+			return true;
+		}
+	}
+	return false;
+}
+
+/* The target or the client */
+
+static bool
+select_target(
+    struct export_job *job, const struct program *program, const char *name)
+{
+	if (name == NULL)
+		return fail(program->name, "add the name of a target");
+	job->target = conf_find_target(job->conf, name);
+	if (job->target == NULL)
+		return fail(name, "no such target");
+	job->data.key = &job->target->tsig;
+	if (!program->checks_address && !job->data.key->is_unsigned)
+		return true;
+	return find_sources(job);
+}
+
+static const struct conf_client *
+find_client(const struct conf *conf, const char *text)
+{
+	struct name name;
+
+	if (text == NULL)
+		return conf->nclients == 1 ? &conf->clients[0] : NULL;
+	if (!name_from_text(text, &name))
+		return NULL;
+	name_lower(&name);
+	return conf_find_client(conf, &name);
+}
+
+static bool
+select_client(struct export_job *job, const char *name)
+{
+	const struct conf *conf = job->conf;
+	char text[NAME_TEXT_MAX];
+	size_t i;
+
+	job->client = find_client(conf, name);
+	if (job->client == NULL) {
+		fputs("ddns-muxctl: name one of these client keys after "
+		      "\"export kea\":",
+		    stderr);
+		for (i = 0; i < conf->nclients; i++)
+			fprintf(stderr, " %s",
+			    name_text(&conf->clients[i].tsig.name, text));
+		fputc('\n', stderr);
+		return false;
+	}
+	job->data.key = &job->client->tsig;
+	return find_listener(job, reach_locally) ||
+	       find_listener(job, reach_remotely) ||
+	       fail("kea", "\"listen_udp\" has no address that the "
+			   "\"sources\" of the key can reach");
+}
+
+/* Output */
+
+static void
+warn_if_world_readable(void)
+{
+	struct stat st;
+
+	if (fstat(STDOUT_FILENO, &st) == 0 && S_ISREG(st.st_mode) &&
+	    (st.st_mode & S_IROTH) != 0)
+		fputs("ddns-muxctl: warning: the output file has a secret, and "
+		      "is world-readable; give it the group of the program "
+		      "that reads it, and mode 640\n",
+		    stderr);
+}
+
+static bool
+print_text(const struct program *program, const struct export_data *d)
+{
+	size_t size = export_format_size(d);
+	char *buf = malloc(size);
+	struct sbuf text;
+	bool is_ok;
+
+	if (buf == NULL)
+		return fail("export", strerror(errno));
+	sbuf_init(&text, buf, size);
+	program->format(&text, d);
+	is_ok = setup_text_write(STDOUT_FILENO, &text) ||
+		fail("standard output", strerror(errno));
+	explicit_bzero(buf, size);
+	free(buf);
+	return is_ok;
+}
+
+static bool
+print_with_secret(const struct program *program, struct export_data d)
+{
+	size_t size = BASE64_TEXT_MAX(d.key->secret_len);
+	char *secret = calloc(1, size);
+	bool is_ok;
+
+	if (secret == NULL)
+		return fail("export", strerror(errno));
+	if (!d.key->is_unsigned) {
+		base64_encode(d.key->secret, d.key->secret_len, secret);
+		warn_if_world_readable();
+	}
+	d.secret = secret;
+	is_ok = print_text(program, &d);
+	explicit_bzero(secret, size);
+	free(secret);
+	return is_ok;
+}
+
+static const struct program *
+find_program(const char *name)
+{
+	size_t i;
+
+	for (i = 0; i < sizeof(programs) / sizeof(programs[0]); i++) {
+		if (strcmp(name, programs[i].name) == 0)
+			return &programs[i];
+	}
+	return NULL;
+}
+
+int
+export_run(const struct conf *conf, const char *name, const char *subject,
+    const struct setup_zones *chosen)
+{
+	const struct program *program = find_program(name);
+	struct export_job job = {
+	    .conf = conf, .data.client_deadline_ms = conf->client_deadline_ms};
+	bool is_ok;
+
+	if (program == NULL)
+		return ctl_client_fail(
+		    name, "unknown program; use powerdns, bind, knot or kea");
+	is_ok = program->is_client ? select_client(&job, subject)
+				   : select_target(&job, program, subject);
+	is_ok = is_ok && find_zones(&job, chosen) &&
+		print_with_secret(program, job.data);
+	free(job.data.zones.names);
+	return is_ok ? 0 : EXIT_CTL_ERROR;
+}

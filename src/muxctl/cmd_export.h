@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: ISC */
+/* "ddns-muxctl export": prints the settings that a name server or Kea needs.
+ * Threads: one. */
+#ifndef MUXCTL_CMD_EXPORT_H
+#define MUXCTL_CMD_EXPORT_H
+
+#include "lib/conf/conf.h"
+#include "muxctl/setup_text.h"
+
+/*
+ * Prints the settings for a program. subject names a target or, for Kea, a
+ * client key; it may be NULL. If chosen is empty, the zones are those in conf.
+ * Blocks while it resolves a host name. Returns the exit status.
+ */
+int export_run(const struct conf *conf, const char *name, const char *subject,
+    const struct setup_zones *chosen);
+
+#endif

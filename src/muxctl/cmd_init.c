@@ -1,0 +1,422 @@
+/* SPDX-License-Identifier: ISC */
+#include "muxctl/cmd_init.h"
+
+#include <sys/stat.h>
+
+#include <assert.h>
+#include <ctype.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <pwd.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <strings.h>
+
+#include "lib/conf/conf.h"
+#include "lib/os/conf_reader.h"
+#include "lib/os/privs.h"
+#include "muxctl/cmd_genkey.h"
+#include "muxctl/ctl_client.h"
+
+#define CLIENT_KEY "kea-ddns-key"
+#define TARGET_KEY_PREFIX "ddns-mux-"
+#define LISTEN_ADDRESS "127.0.0.1:5320"
+#define KEA_FILE "/etc/kea/kea-dhcp-ddns.conf"
+#define FILES_MAX (CONF_TARGETS_MAX + 2) /* the keys and the configuration */
+#define FIXED_TEXT_MAX 32768 /* bytes of a configuration without its zones */
+#define ZONE_LISTS 2 /* sync_zones, and the zones of the key */
+#define ANY_PORT 1
+
+struct init_target {
+	char name[CONF_NAME_MAX];
+	const char *address;
+	char key[NAME_TEXT_MAX];
+};
+
+struct init {
+	const char *file;
+	const struct setup_zones *zones;
+	struct init_target targets[CONF_TARGETS_MAX];
+	size_t ntargets;
+	bool is_root;
+	gid_t group; /* of the daemon's user, if is_root */
+	char created[FILES_MAX][PATH_MAX]; /* to be removed on failure */
+	size_t ncreated;
+};
+
+static bool
+fail(const char *subject, const char *reason)
+{
+	(void)ctl_client_fail(subject, reason);
+	return false;
+}
+
+/* Arguments */
+
+static bool
+parse_target(const char *text, struct init_target *t)
+{
+	size_t name_len = strcspn(text, "=");
+	char key[sizeof(TARGET_KEY_PREFIX) + CONF_NAME_MAX];
+	char host[ADDR_HOST_SIZE];
+	struct addr addr;
+
+	if (name_len == 0 || text[name_len] != '=')
+		return fail(text, "expected NAME=ADDRESS, e.g. ns1=192.0.2.1");
+	snprintf(t->name, sizeof(t->name), "%.*s", (int)name_len, text);
+	snprintf(key, sizeof(key), TARGET_KEY_PREFIX "%s", t->name);
+	if (name_len >= sizeof(t->name) || !isalnum((unsigned char)text[0]) ||
+	    !genkey_parse_name(key, t->key))
+		return fail(text,
+		    "invalid name; expected a short host name of letters, "
+		    "digits, \".\", \"_\" and \"-\"");
+	t->address = text + name_len + 1;
+	if (!addr_parse(t->address, ANY_PORT, &addr) &&
+	    !addr_parse_host_name(t->address, ANY_PORT, host, &addr))
+		return fail(text, "invalid address; expected e.g. 192.0.2.1, "
+				  "[2001:db8::1]:53 or ns1.example.org");
+	return true;
+}
+
+static bool
+parse_targets(struct init *init, char *const *texts, size_t count)
+{
+	size_t i, j;
+
+	if (count > CONF_TARGETS_MAX)
+		return fail(texts[CONF_TARGETS_MAX], "too many name servers");
+	for (i = 0; i < count; i++) {
+		if (!parse_target(texts[i], &init->targets[i]))
+			return false;
+		for (j = 0; j < i; j++) {
+			if (strcmp(init->targets[i].key,
+				init->targets[j].key) == 0)
+				return fail(texts[i], "duplicate name");
+		}
+	}
+	init->ntargets = count;
+	return true;
+}
+
+/* The text of the configuration */
+
+static void
+add_zones(struct sbuf *out, const struct setup_zones *zones)
+{
+	size_t i;
+
+	for (i = 0; i < zones->count; i++) {
+		sbuf_add(out, i == 0 ? "[ " : ", ");
+		setup_text_add_name(out, &zones->names[i], QUOTING_C);
+	}
+	sbuf_add(out, " ];\n");
+}
+
+static void
+format_conf(struct sbuf *out, const struct init *init)
+{
+	size_t i;
+
+	sbuf_add(out,
+	    "# See ddns-mux.conf(5). After a change, run \"ddns-muxctl "
+	    "reload\".\n"
+	    "\n# Kea sends its updates to this address.\n"
+	    "listen_udp = \"" LISTEN_ADDRESS "\";\n"
+	    "listen_tcp = \"" LISTEN_ADDRESS "\";\n"
+	    "\n# Updates continue while a name server is down.\n"
+	    "require_confirmation = \"available\";\n"
+	    "\n# These zones are kept equal on all name servers. ddns-mux "
+	    "stores its\n"
+	    "# bookkeeping records in them, below the name _ddns-mux.\n"
+	    "sync_zones = ");
+	add_zones(out, init->zones);
+	sbuf_addf(out,
+	    "\n# The edit source. Records that you edit directly on this name "
+	    "server are\n"
+	    "# copied to the others. Direct edits of the others are undone.\n"
+	    "sync_edits_from = \"%s\";\n"
+	    "\n# Kea's key, the zones that it may update, and from which "
+	    "address.\n"
+	    "incoming_tsig = {\n"
+	    "    name = \"" CLIENT_KEY ".\"; key_file = \"" CLIENT_KEY
+	    ".key\";\n"
+	    "    zones = ",
+	    init->targets[0].name);
+	add_zones(out, init->zones);
+	sbuf_add(out, "    sources = \"127.0.0.1\"; };\n"
+		      "\n# The name servers, each with its own key.\n"
+		      "targets = (\n");
+	for (i = 0; i < init->ntargets; i++) {
+		const struct init_target *t = &init->targets[i];
+
+		sbuf_addf(out,
+		    "    { name = \"%s\"; address = \"%s\";\n"
+		    "      tsig = { name = \"%s.\"; key_file = \"%s.key\"; };\n"
+		    "    }%s\n",
+		    t->name, t->address, t->key, t->key,
+		    i + 1 < init->ntargets ? "," : " );");
+	}
+}
+
+/* The file that is replaced */
+
+/* Reads up to the end of a C-style comment. Returns false if it has none. */
+static bool
+skip_block_comment(FILE *in)
+{
+	int c, previous = 0;
+
+	while ((c = getc(in)) != EOF && !(previous == '*' && c == '/'))
+		previous = c;
+	return c != EOF;
+}
+
+/* Recognises the three kinds of comment that libconfig has. */
+static bool
+has_only_comments(FILE *in)
+{
+	int c, second;
+
+	while ((c = getc(in)) != EOF) {
+		second = c == '/' ? getc(in) : EOF;
+		if (c == '#' || second == '/') {
+			while (c != '\n' && c != EOF)
+				c = getc(in);
+		} else if (second == '*') {
+			if (!skip_block_comment(in))
+				return false;
+		} else if (!isspace(c)) {
+			return false;
+		}
+	}
+	return !ferror(in);
+}
+
+static bool
+check_replaceable(const char *file)
+{
+	bool is_replaceable;
+	struct stat st;
+	FILE *in;
+
+	if (lstat(file, &st) == -1)
+		return errno == ENOENT || fail(file, strerror(errno));
+	if (!S_ISREG(st.st_mode))
+		return fail(file, "exists, and is not a regular file");
+	in = fopen(file, "r");
+	if (in == NULL)
+		return fail(file, strerror(errno));
+	is_replaceable = has_only_comments(in);
+	fclose(in);
+	return is_replaceable ||
+	       fail(file, "already has settings; edit it, or move it away");
+}
+
+/* New files */
+
+static bool
+find_group(struct init *init)
+{
+	const struct passwd *pw;
+
+	init->is_root = geteuid() == 0;
+	if (!init->is_root)
+		return true;
+	pw = getpwnam(CONF_USER_DEFAULT);
+	if (pw == NULL)
+		return fail(CONF_USER_DEFAULT,
+		    "no such user; create it first, because the daemon runs as "
+		    "this user and must read the keys");
+	init->group = pw->pw_gid;
+	return true;
+}
+
+/* Creates a file beside the configuration, which only its owner and the daemon
+ * can read. Returns its descriptor, or -1 after printing an error. */
+static int
+create_file(struct init *init, const char *stem, const char *suffix)
+{
+	const char *slash = strrchr(init->file, '/');
+	size_t dir_len = slash != NULL ? (size_t)(slash - init->file) + 1 : 0;
+	char *path = init->created[init->ncreated];
+	int fd, len;
+
+	assert(init->ncreated < FILES_MAX);
+	len = snprintf(
+	    path, PATH_MAX, "%.*s%s%s", (int)dir_len, init->file, stem, suffix);
+	if (len < 0 || len >= PATH_MAX) {
+		(void)fail(init->file, strerror(ENAMETOOLONG));
+		return -1;
+	}
+	fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+	if (fd == -1) {
+		(void)fail(path, errno == EEXIST
+				     ? "already exists; move it away"
+				     : strerror(errno));
+		return -1;
+	}
+	init->ncreated++;
+	if (init->is_root &&
+	    (fchown(fd, 0, init->group) == -1 || fchmod(fd, 0640) == -1)) {
+		(void)fail(path, strerror(errno));
+		close(fd);
+		return -1;
+	}
+	return fd;
+}
+
+static const char *
+last_created(const struct init *init)
+{
+	return init->created[init->ncreated - 1];
+}
+
+/* Flushes and closes the last file created. errno is set unless is_written. */
+static bool
+finish_file(const struct init *init, int fd, bool is_written)
+{
+	bool is_ok = (is_written && fsync(fd) == 0) ||
+		     fail(last_created(init), strerror(errno));
+
+	close(fd);
+	return is_ok;
+}
+
+static bool
+write_key(struct init *init, const char *name)
+{
+	int fd = create_file(init, name, ".key");
+
+	return fd != -1 && finish_file(init, fd, genkey_write(fd, name));
+}
+
+static bool
+write_keys(struct init *init)
+{
+	bool is_ok = write_key(init, CLIENT_KEY);
+	size_t i;
+
+	for (i = 0; is_ok && i < init->ntargets; i++)
+		is_ok = write_key(init, init->targets[i].key);
+	return is_ok;
+}
+
+/* Writes the configuration under a temporary name. */
+static bool
+write_draft(struct init *init)
+{
+	size_t size = FIXED_TEXT_MAX +
+		      ZONE_LISTS * init->zones->count * SETUP_TEXT_NAME_MAX;
+	char *buf = malloc(size);
+	struct sbuf text;
+	bool is_ok;
+	int fd;
+
+	if (buf == NULL)
+		return fail("init", strerror(errno));
+	sbuf_init(&text, buf, size);
+	format_conf(&text, init);
+	fd = create_file(init, "ddns-muxctl-init", ".tmp");
+	is_ok = fd != -1 && finish_file(init, fd, setup_text_write(fd, &text));
+	free(buf);
+	return is_ok;
+}
+
+/* Omits the location, because the operator never sees the draft. */
+static void
+report_error(void *arg, enum conf_severity severity, const char *file,
+    unsigned line, const char *message)
+{
+	(void)arg;
+	(void)file;
+	(void)line;
+	if (severity == CONF_ERROR)
+		(void)fail("init", message);
+}
+
+/* The daemon accepts this for views; here it is probably a typing error. */
+static bool
+check_distinct_addresses(const struct conf *conf)
+{
+	const struct conf_target *t = conf->targets;
+	size_t i, j;
+
+	for (i = 0; i < conf->ntargets; i++) {
+		for (j = 0; j < i; j++) {
+			if (addr_eq(&t[i].addr, &t[j].addr) &&
+			    strcasecmp(t[i].host, t[j].host) == 0)
+				return fail(t[i].name,
+				    "another name server has the same address");
+		}
+	}
+	return true;
+}
+
+/* Gives the draft its final name, if the daemon's own parser accepts it. */
+static bool
+install_draft(const struct init *init)
+{
+	static const struct conf_sink sink = {report_error, NULL};
+	struct conf *conf = conf_reader_load(last_created(init), &sink, false);
+	bool is_valid = conf != NULL && check_distinct_addresses(conf);
+
+	conf_free(conf);
+	if (!is_valid)
+		return false;
+	return rename(last_created(init), init->file) == 0 ||
+	       fail(init->file, strerror(errno));
+}
+
+static void
+print_next_steps(const struct init *init)
+{
+	bool is_default = strcmp(init->file, CONF_FILE_DEFAULT) == 0;
+	const char *option = is_default ? "" : " -f ";
+	const char *file = is_default ? "" : init->file;
+	size_t i;
+
+	printf("Wrote %s, and %zu key files beside it.\n"
+	       "%s is the edit source: direct edits of other name servers will "
+	       "be undone.\n"
+	       "\n1. Set up each name server. For BIND or Knot, see \"export\" "
+	       "in ddns-muxctl(8).\n",
+	    init->file, init->ntargets + 1, init->targets[0].name);
+	for (i = 0; i < init->ntargets; i++)
+		printf("   ddns-muxctl%s%s export powerdns %s | ssh root@%s "
+		       "sh\n",
+		    option, file, init->targets[i].name, init->targets[i].name);
+	printf("\n2. Start ddns-mux, and test the name servers.\n"
+	       "   %s%s && ddns-muxctl%s%s probe\n"
+	       "\n3. Replace Kea's DDNS configuration, in a file that only Kea "
+	       "can read.\n"
+	       "   install -m 640 -g _kea /dev/null " KEA_FILE "\n"
+	       "   ddns-muxctl%s%s export kea >" KEA_FILE "\n"
+	       "   service kea-dhcp-ddns-server restart\n"
+	       "\n4. Enable DNS updates in Kea's DHCP server: see the quick "
+	       "start in README.\n",
+	    is_default ? "service ddns-mux restart" : "ddns-mux -f ", file,
+	    option, file, option, file);
+}
+
+int
+init_run(const char *file, const struct setup_zones *zones,
+    char *const *targets, size_t ntargets)
+{
+	struct init init = {.file = file, .zones = zones};
+	bool is_ok;
+	size_t i;
+
+	log_init(LEVEL_ERROR, FORMAT_PLAIN);
+	is_ok = privs_protect_memory() &&
+		parse_targets(&init, targets, ntargets) &&
+		check_replaceable(file) && find_group(&init) &&
+		write_keys(&init) && write_draft(&init) && install_draft(&init);
+	if (!is_ok) {
+		for (i = 0; i < init.ncreated; i++)
+			(void)unlink(init.created[i]);
+		return EXIT_CTL_ERROR;
+	}
+	print_next_steps(&init);
+	return 0;
+}

@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: ISC */
+/* "ddns-muxctl init": writes a first configuration and its keys.
+ * Threads: one. */
+#ifndef MUXCTL_CMD_INIT_H
+#define MUXCTL_CMD_INIT_H
+
+#include <stddef.h>
+
+#include "muxctl/setup_text.h"
+
+/*
+ * Writes file, and key files in its directory, and prints the next steps. Each
+ * of targets is "NAME=ADDRESS". On failure, prints an error and leaves no new
+ * file. Returns the exit status.
+ */
+int init_run(const char *file, const struct setup_zones *zones,
+    char *const *targets, size_t ntargets);
+
+#endif

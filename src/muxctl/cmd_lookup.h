@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: ISC */
+/* "ddns-muxctl lookup": why a host is, or is not, in DNS. Threads: one. */
+#ifndef MUXCTL_CMD_LOOKUP_H
+#define MUXCTL_CMD_LOOKUP_H
+
+#include "sync/io/session.h"
+
+/* The exit statuses. */
+enum {
+	HOST_LOOKUP_OK, /* registered, and equal on all targets */
+	HOST_LOOKUP_NOT_OK,
+	HOST_LOOKUP_ERROR
+};
+
+/* Looks up a host by its name or IP address on the targets, and in the recent
+ * problems of the daemon if that runs. Prints the result, and returns the exit
+ * status. */
+int host_lookup_run(struct session *s, const char *operand, bool is_json);
+
+#endif

@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * "ddns-muxctl probe": tests whether the daemon can use each target for each of
+ * its zones.
+ * Threads: one, besides those of the targets.
+ */
+#ifndef MUXCTL_CMD_PROBE_H
+#define MUXCTL_CMD_PROBE_H
+
+#include "sync/io/session.h"
+
+/* Prints one result for each target and zone. words, which ends with NULL, may
+ * name a target and then a zone. Returns the exit status: 0 if all can be used,
+ * else 1, or EXIT_CTL_ERROR. */
+int ctl_probe_run(struct session *s, char **words, bool is_json);
+
+#endif

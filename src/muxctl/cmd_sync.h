@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * "ddns-muxctl sync": makes a zone on all targets equal to that of a source.
+ *
+ * In a synced zone, each RRset that differs gets a new version, on the source
+ * first, so concurrent repairs copy the same data. A target's marker is
+ * replaced last if it is invalid or of another lineage: until then, no daemon
+ * uses that target as a source. doc/design/SYNC.md 1 defines marker and
+ * lineage.
+ * Threads: one.
+ */
+#ifndef MUXCTL_CMD_SYNC_H
+#define MUXCTL_CMD_SYNC_H
+
+#include "muxctl/differences.h"
+
+/* The command-line options of "ddns-muxctl sync". */
+struct reconcile_options {
+	const char *source; /* a target's name */
+	const char *name; /* NULL: the whole zone */
+	bool is_dry_run;
+	bool is_confirmed; /* do not prompt the operator */
+};
+
+/* Runs the command, and returns its exit status. is_json requires a dry run. */
+int reconcile_run(struct session *s, const char *zone,
+    const struct reconcile_options *o, bool is_json);
+
+#endif

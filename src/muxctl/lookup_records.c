@@ -1,0 +1,237 @@
+/* SPDX-License-Identifier: ISC */
+#include "muxctl/lookup_records.h"
+
+#include <ctype.h>
+#include <stdlib.h>
+
+#include "lib/dns/rdata.h"
+#include "lib/dns/text.h"
+#include "lib/request/route.h"
+
+#define MS_PER_S 1000
+
+/* Many servers do not return all types for ANY (RFC 8482). */
+static const uint16_t types[] = {
+    TYPE_A, TYPE_AAAA, TYPE_CNAME, TYPE_PTR, TYPE_TXT, TYPE_DHCID};
+
+static void
+add_line(struct record_lines *set, const struct rr *rr)
+{
+	char type[TYPE_TEXT_MAX];
+	struct sbuf line;
+	char *c;
+
+	sbuf_init(&line, set->lines[set->count++], RECORDS_TEXT_SIZE);
+	sbuf_addf(
+	    &line, "%u %s ", (unsigned)rr->ttl, type_text(rr->type, type));
+	c = line.text + line.len;
+	rdata_add_text(&line, rr->type, rr->rdata);
+	/* Not every server preserves the case of a name (RFC 4343 4). */
+	if (rr->type == TYPE_CNAME || rr->type == TYPE_PTR) {
+		for (; *c != '\0'; c++)
+			*c = (char)tolower((unsigned char)*c);
+	}
+}
+
+static void
+add_fact(struct records *r, struct rr *rr)
+{
+	if (rr->type == TYPE_DHCID)
+		r->dhcid_type = rd_u16(&rr->rdata);
+	else if (rr->type == TYPE_PTR)
+		name_read(&rr->rdata, &r->ptr);
+	else if (rr->type == TYPE_CNAME)
+		name_read(&rr->rdata, &r->cname);
+	else if (rdata_read_address(
+		     rr->type, rr->rdata, &r->addresses[r->naddresses]))
+		r->naddresses++;
+}
+
+/* Adds the answers in the session's last response that have this owner and type
+ * to set, and to facts unless that is NULL. */
+static void
+add_answers(const struct session *s, const struct name *owner, uint16_t type,
+    struct record_lines *set, struct records *facts)
+{
+	struct msg msg;
+	struct rr rr;
+	struct rd r;
+
+	(void)msg_parse(s->response, s->response_len, &msg);
+	rd_init(&r, s->response, msg.update_start);
+	r.pos = msg.prereq_start;
+	while (!rd_at_end(&r) && set->count < RECORDS_MAX) {
+		rr_read(&r, &rr);
+		if (!rd_ok(&r))
+			return;
+		if (rr.type != type || !name_eq(&rr.owner, owner) ||
+		    !rdata_is_well_formed(rr.type, rr.rdata))
+			continue;
+		add_line(set, &rr);
+		if (facts != NULL)
+			add_fact(facts, &rr);
+	}
+}
+
+static int
+compare_lines(const void *a, const void *b)
+{
+	return strcmp(a, b);
+}
+
+/* Reads a target's records. Returns false if it is not authoritative. */
+static bool
+query_types(struct session *s, size_t target, const struct name *owner,
+    struct record_lines *set, struct records *facts)
+{
+	struct rr rr;
+	size_t i;
+
+	for (i = 0; i < sizeof(types) / sizeof(types[0]); i++) {
+		if (session_query(s, target, owner, types[i], &rr) ==
+		    MSG_ANSWER_FAILED)
+			return false;
+		add_answers(s, owner, types[i], set, facts);
+	}
+	qsort(set->lines, set->count, sizeof(set->lines[0]), compare_lines);
+	return true;
+}
+
+static bool
+lines_equal(const struct record_lines *a, const struct record_lines *b)
+{
+	size_t i;
+
+	for (i = 0; i < a->count && i < b->count; i++) {
+		if (strcmp(a->lines[i], b->lines[i]) != 0)
+			return false;
+	}
+	return a->count == b->count;
+}
+
+/* Returns whether a target has r's records at a random child of the name that
+ * starts at this offset in r->name. */
+static bool
+is_repeated_below(
+    struct session *s, size_t target, const struct records *r, size_t offset)
+{
+	struct record_lines child_set = {.count = 0};
+	struct name child;
+	char label[sizeof("01234567")];
+	struct wr w;
+
+	snprintf(label, sizeof(label), "%08x", (unsigned)arc4random());
+	wr_init(&w, child.data, sizeof(child.data));
+	wr_u8(&w, sizeof(label) - 1);
+	wr_bytes(&w, label, sizeof(label) - 1);
+	wr_bytes(&w, r->name.data + offset, r->name.len - offset);
+	child.len = (uint8_t)w.pos;
+	return wr_ok(&w) && query_types(s, target, &child, &child_set, NULL) &&
+	       lines_equal(&child_set, &r->targets[target]);
+}
+
+/* Returns whether a wildcard supplies a target's records. It then also applies
+ * beside the name, and below it, which a name that exists would prevent (RFC
+ * 4592 2.2.1). */
+static bool
+is_from_wildcard(struct session *s, size_t target, const struct records *r)
+{
+	size_t parent = 1u + r->name.data[0];
+
+	return !name_is_root(&r->name) &&
+	       is_repeated_below(s, target, r, parent) &&
+	       is_repeated_below(s, target, r, 0);
+}
+
+/* Returns the version of the name's last change on a target, or 0. A repair
+ * also writes versions from the marker, which are not times of a change. */
+static uint64_t
+query_version(struct session *s, size_t target, const struct name *name)
+{
+	struct name_hash hash;
+	struct marker marker;
+	struct stamp stamp;
+	struct name owner;
+	uint64_t version;
+	struct rr rr;
+
+	if (!metadata_hash(name, &hash) ||
+	    !session_query_marker(s, target, &marker))
+		return 0;
+	owner = metadata_owner(s->zone, &hash);
+	if (session_query(s, target, &owner, TYPE_CNAME, &rr) !=
+		MSG_ANSWER_FOUND ||
+	    !metadata_parse_stamp(rr.rdata, &stamp))
+		return 0;
+	version = version_newest(&stamp);
+	if (version <= version_after(marker.purged) ||
+	    version == version_after(marker.synced))
+		return 0;
+	return version;
+}
+
+static void
+query_last_change(struct session *s, struct records *r)
+{
+	uint64_t version = 0;
+	size_t t;
+
+	s->zone = zone_set_find(&s->conf->sync_zones, &r->name);
+	if (s->zone == NULL)
+		return;
+	TARGETS_FOREACH (t, r->authoritative)
+		version = version_max(version, query_version(s, t, &r->name));
+	r->is_edited = version_is_edit(version);
+	if (!r->is_edited)
+		r->changed_s = (version >> VERSION_RANDOM_BITS) / MS_PER_S;
+}
+
+void
+records_query(struct session *s, struct records *r)
+{
+	size_t t;
+
+	r->dhcid_type = PROBLEM_NO_DHCID;
+	TARGETS_FOREACH (t, route_targets(s->conf, &r->name)) {
+		struct record_lines *set = &r->targets[t];
+		bool is_authoritative =
+		    query_types(s, t, &r->name, set, r->having == 0 ? r : NULL);
+
+		if (is_authoritative)
+			r->authoritative |= target_bit(t);
+		if (!is_authoritative ||
+		    (set->count > 0 && is_from_wildcard(s, t, r)))
+			set->count = 0;
+		if (set->count > 0)
+			r->having |= target_bit(t);
+		if (r->having == 0) {
+			r->naddresses = r->ptr.len = r->cname.len = 0;
+			r->dhcid_type = PROBLEM_NO_DHCID;
+		}
+	}
+	query_last_change(s, r);
+}
+
+bool
+records_are_equal(const struct records *r)
+{
+	size_t t, first = targets_next(r->authoritative, 0);
+
+	TARGETS_FOREACH (t, r->authoritative) {
+		if (!lines_equal(&r->targets[t], &r->targets[first]))
+			return false;
+	}
+	return true;
+}
+
+bool
+records_have_address(const struct records *r, const struct addr *address)
+{
+	size_t i;
+
+	for (i = 0; i < r->naddresses; i++) {
+		if (addr_cmp(&r->addresses[i], address) == 0)
+			return true;
+	}
+	return false;
+}

@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * The records of one host name or reverse name on each target, by queries.
+ * Errors: those of the session. Sets of targets are bit masks.
+ */
+#ifndef MUXCTL_LOOKUP_RECORDS_H
+#define MUXCTL_LOOKUP_RECORDS_H
+
+#include "lib/counters/problem.h"
+#include "sync/io/session.h"
+
+#define RECORDS_MAX 32 /* per target; further ones are ignored */
+#define RECORDS_TEXT_SIZE 320 /* a longer record is truncated */
+
+/* One target's records, each as "TTL TYPE RDATA", sorted. */
+struct record_lines {
+	char lines[RECORDS_MAX][RECORDS_TEXT_SIZE];
+	size_t count;
+};
+
+/* Zeroed before use, except for the name. */
+struct records {
+	struct name name;
+	uint32_t authoritative; /* targets that have its zone, and responded */
+	uint32_t having; /* those of them that have records */
+	struct record_lines targets[CONF_TARGETS_MAX];
+
+	/* These come from the first target in "having". */
+	struct addr addresses[RECORDS_MAX];
+	size_t naddresses;
+	struct name ptr, cname; /* len 0: none */
+	uint32_t dhcid_type; /* as in struct problem */
+
+	/* These come from the stamps of a synced zone. */
+	uint64_t changed_s; /* Unix time of the last update; 0: unknown */
+	bool is_edited; /* the last change was a direct edit instead */
+};
+
+/* Queries the session's targets for r->name, which is in lower case. Records
+ * that a wildcard supplies count as none. */
+void records_query(struct session *s, struct records *r);
+/* Returns whether all authoritative targets have the same records. */
+bool records_are_equal(const struct records *r);
+/* Returns whether the name has this address. */
+bool records_have_address(const struct records *r, const struct addr *address);
+
+#endif

@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: ISC */
+/* What is known about one host, and why it is or is not in DNS. No I/O. */
+#ifndef MUXCTL_LOOKUP_VERDICT_H
+#define MUXCTL_LOOKUP_VERDICT_H
+
+#include "muxctl/lookup_records.h"
+
+#define HOST_REVERSES_MAX 4
+/* An older failure does not explain why a registered name lacks an address. */
+#define HOST_PROBLEM_AGE_MAX_S 86400
+
+/* The answer to "why is this host not in DNS?" */
+enum host_verdict {
+	HOST_REGISTERED,
+	HOST_TAKEN_BY_STATIC,
+	HOST_TAKEN_BY_CLIENT,
+	HOST_REJECTED, /* by a name server */
+	HOST_FAILED, /* its update, for another reason */
+	HOST_NO_ZONE,
+	HOST_NO_KEY,
+	HOST_UNKNOWN
+};
+
+/* The evidence. */
+struct host {
+	struct addr address; /* that was looked up; AF_UNSPEC: a name was */
+	struct records forward; /* name.len 0: no name is known */
+	struct records reverses[HOST_REVERSES_MAX];
+	size_t nreverses;
+	uint32_t silent; /* set of the targets that did not respond */
+	bool has_history; /* the daemon has responded */
+	struct problem_list problems; /* of this host only */
+	uint64_t now_s; /* Unix time */
+};
+
+/* Returns the forward records, or the reverse ones if no name is known. */
+const struct records *host_subject(const struct host *h);
+/* Returns whether the targets that responded have the same records. */
+bool host_is_equal(const struct host *h);
+/* Returns the verdict, and appends it to text as one sentence. */
+enum host_verdict host_judge(
+    const struct host *h, const struct conf *conf, struct sbuf *text);
+/* Returns in words what identifies a client with this type of DHCID. */
+const char *host_dhcid_text(uint32_t dhcid_type);
+
+#endif

@@ -1,0 +1,79 @@
+/* SPDX-License-Identifier: ISC */
+#include "muxctl/probe_client.h"
+
+#include <stdlib.h>
+
+#include "lib/base/mono.h"
+#include "lib/net/sock.h"
+
+struct ctl_target *
+ctl_target_new(const struct conf *conf, struct addr_table *addrs, size_t index)
+{
+	struct ctl_target *t = calloc(1, sizeof(*t));
+
+	if (t == NULL || !wakeup_init(&t->wakeup)) {
+		free(t);
+		return NULL;
+	}
+	t->target = target_new(&(struct target_setup){.conf = conf,
+	    .addrs = addrs,
+	    .index = index,
+	    .max_inflight = 1,
+	    .worker_wakeup = &t->wakeup,
+	    .id_prefix = ""});
+	if (t->target != NULL && target_start(t->target))
+		return t;
+	target_free(t->target);
+	wakeup_free(&t->wakeup);
+	free(t);
+	return NULL;
+}
+
+void
+ctl_target_free(struct ctl_target *t)
+{
+	if (t == NULL)
+		return;
+	target_stop(t->target);
+	target_free(t->target);
+	wakeup_free(&t->wakeup);
+	free(t);
+}
+
+void
+ctl_target_send(struct ctl_target *t, const struct request *request)
+{
+	target_submit(t->target, &(struct target_job){.req = request,
+				     .start_us = mono_us(),
+				     .response = t->response});
+	target_flush(t->target);
+}
+
+struct probe_step
+ctl_target_wait(struct ctl_target *t)
+{
+	struct probe_step step;
+	struct target_result r;
+
+	while (!target_next_result(t->target, &r)) {
+		struct pollfd pfd = {.fd = t->wakeup.fds[0], .events = POLLIN};
+
+		(void)target_test_and_clear_lost(t->target);
+		wakeup_begin_wait(&t->wakeup);
+		if (!target_has_result(t->target))
+			sock_poll(&pfd, 1, UINT64_MAX);
+		wakeup_end_wait(&t->wakeup, pfd.revents != 0);
+	}
+	t->response_len = r.response_len;
+	probe_store_result(&step, &r.outcome,
+	    r.received.kind != FORWARD_NO_RESPONSE ? &r.received : NULL,
+	    (int64_t)r.received.target_time - (int64_t)wall_s());
+	return step;
+}
+
+struct probe_step
+ctl_target_exchange(struct ctl_target *t, const struct request *request)
+{
+	ctl_target_send(t, request);
+	return ctl_target_wait(t);
+}

@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * Blocking exchanges with one target through the daemon's own client
+ * (lib/target/target.h). Unlike a session (sync/io/session.h), they use the
+ * target's configured transport, and report why a response is invalid. Threads:
+ * one, besides that of the target.
+ */
+#ifndef MUXCTL_PROBE_CLIENT_H
+#define MUXCTL_PROBE_CLIENT_H
+
+#include "lib/target/probe.h"
+#include "lib/target/target.h"
+
+/* A target, and its last response. */
+struct ctl_target {
+	struct target *target;
+	struct wakeup wakeup;
+	uint8_t response[DNS_MSG_MAX];
+	size_t response_len; /* 0: there was no verified response */
+};
+
+/* Starts a client for conf->targets[index]; the arguments must outlive it.
+ * Returns NULL if memory, descriptors, threads or libcrypto fail. */
+struct ctl_target *ctl_target_new(
+    const struct conf *conf, struct addr_table *addrs, size_t index);
+/* Stops and frees the client. Accepts NULL. */
+void ctl_target_free(struct ctl_target *t);
+/* Sends a request, which must stay valid until ctl_target_wait() returns. */
+void ctl_target_send(struct ctl_target *t, const struct request *request);
+/* Waits for the result of that request. */
+struct probe_step ctl_target_wait(struct ctl_target *t);
+/* Sends a request, and waits for its result. */
+struct probe_step ctl_target_exchange(
+    struct ctl_target *t, const struct request *request);
+
+#endif

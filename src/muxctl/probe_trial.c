@@ -1,0 +1,323 @@
+/* SPDX-License-Identifier: ISC */
+#include "muxctl/probe_trial.h"
+
+#include <stdlib.h>
+
+#include "lib/dns/text.h"
+
+/* A running daemon may change the marker, or purge the stamp, between two
+ * requests. That looks like a faulty server, but does not recur each time. */
+#define ATTEMPTS 5
+
+/* The lowest ordinary versions (sync/rules/version.h), in order of use. */
+enum { VERSION_CREATED = 2, VERSION_REPLACED = 4, VERSION_UNSIGNED = 6 };
+
+/* Why an attempt has failed. */
+enum fault {
+	FAULT_NONE,
+	FAULT_QUERY,
+	FAULT_UPDATE,
+
+	/* A daemon can cause these, too. */
+	FAULT_DROPPED, /* NOERROR, but the stamp is not there */
+	FAULT_CREATE_GUARD,
+	FAULT_REPLACE_GUARD
+};
+
+struct trial {
+	struct ctl_target *target;
+	const struct name *zone;
+	struct name_hash hash;
+	struct marker marker; /* as read */
+	bool may_have_stamp; /* a write was sent, and no removal since */
+	struct probe_step last; /* the result of the last exchange */
+	struct builder builder;
+	uint8_t request[DNS_MSG_MAX];
+};
+
+static const struct stamp no_stamp = {.count = 0};
+
+static struct stamp
+make_stamp(uint64_t version)
+{
+	return (struct stamp){
+	    .versions = {version}, .types = {TYPE_ANY}, .count = 1};
+}
+
+static void
+choose_hash(struct name_hash *hash)
+{
+	static const char digits[] = "0123456789abcdef";
+	size_t i;
+
+	for (i = 0; i < sizeof(hash->label); i++)
+		hash->label[i] =
+		    (uint8_t)digits[arc4random() % (sizeof(digits) - 1)];
+}
+
+/* Requests */
+
+/* Sends the message in t->builder. Returns whether the result is NOERROR. */
+static bool
+exchange(struct trial *t, bool is_signed)
+{
+	struct request request;
+
+	(void)metadata_end_request(&t->builder, &request);
+	request.is_anonymous = !is_signed;
+	t->last = ctl_target_exchange(t->target, &request);
+	return probe_is_valid(&t->last) && t->last.rcode == RCODE_NOERROR;
+}
+
+/* Queries the stamp, or the marker if hash is NULL. */
+static enum msg_answer
+query(struct trial *t, const struct name_hash *hash, struct rr *rr)
+{
+	struct name owner = metadata_owner(t->zone, hash);
+
+	builder_init(&t->builder, t->request, OPCODE_QUERY, &owner,
+	    hash != NULL ? TYPE_CNAME : TYPE_TXT);
+	(void)exchange(t, true);
+	return msg_find_answer(
+	    t->target->response, t->target->response_len, rr);
+}
+
+/* Starts an update that stores this stamp. Unless old is NULL, it has guards
+ * for that stamp and for the marker. The stamp's is first, so that a guard by
+ * value precedes another one even in a zone without a marker. */
+static void
+build_write(struct trial *t, const struct stamp *old, const struct stamp *new)
+{
+	struct builder *b = &t->builder;
+
+	builder_init(b, t->request, OPCODE_UPDATE, t->zone, TYPE_SOA);
+	if (old != NULL) {
+		metadata_add_stamp(b, MSG_PREREQ, t->zone, &t->hash, old);
+		metadata_add_marker(b, MSG_PREREQ, t->zone, &t->marker);
+	}
+	metadata_add_stamp(b, MSG_UPDATE, t->zone, &t->hash, new);
+}
+
+/* Steps */
+
+/* Queries the missing stamp and the marker. In a zone without a marker, a
+ * wildcard may answer both, so a record that does not parse counts as absent.
+ */
+static enum fault
+read_metadata(struct trial *t)
+{
+	enum msg_answer answer;
+	struct rr rr;
+
+	if (query(t, &t->hash, &rr) == MSG_ANSWER_FAILED)
+		return FAULT_QUERY;
+	answer = query(t, NULL, &rr);
+	if (answer != MSG_ANSWER_FOUND ||
+	    !metadata_parse_marker(rr.rdata, &t->marker))
+		t->marker = (struct marker){.lineage = 0};
+	return answer == MSG_ANSWER_FAILED ? FAULT_QUERY : FAULT_NONE;
+}
+
+static enum fault
+read_back(struct trial *t, const struct stamp *written)
+{
+	struct stamp stamp;
+	struct rr rr;
+	enum msg_answer answer = query(t, &t->hash, &rr);
+
+	if (answer == MSG_ANSWER_FAILED)
+		return FAULT_QUERY;
+	if (answer == MSG_ANSWER_NONE ||
+	    !metadata_parse_stamp(rr.rdata, &stamp) ||
+	    !version_stamps_equal(&stamp, written))
+		return FAULT_DROPPED;
+	return FAULT_NONE;
+}
+
+static enum fault
+write_guarded(struct trial *t, const struct stamp *old, const struct stamp *new)
+{
+	t->may_have_stamp = true;
+	build_write(t, old, new);
+	if (exchange(t, true))
+		return read_back(t, new);
+	if (!probe_is_valid(&t->last) ||
+	    !metadata_is_guard_rcode(t->last.rcode))
+		return FAULT_UPDATE;
+	return old->count == 0 ? FAULT_CREATE_GUARD : FAULT_REPLACE_GUARD;
+}
+
+/* Returns false if the removal fails. */
+static bool
+remove_stamp(struct trial *t)
+{
+	if (!t->may_have_stamp)
+		return true;
+	t->may_have_stamp = false;
+	build_write(t, NULL, &no_stamp);
+	return exchange(t, true);
+}
+
+/* Creates a stamp and replaces it, as two updates of a new name do. */
+static enum fault
+attempt_writes(struct trial *t)
+{
+	struct stamp created = make_stamp(VERSION_CREATED);
+	struct stamp replaced = make_stamp(VERSION_REPLACED);
+	enum fault fault;
+
+	choose_hash(&t->hash);
+	fault = read_metadata(t);
+	if (fault == FAULT_NONE)
+		fault = write_guarded(t, &no_stamp, &created);
+	if (fault == FAULT_NONE)
+		fault = write_guarded(t, &created, &replaced);
+	return fault;
+}
+
+static enum fault
+test_writes(struct trial *t)
+{
+	enum fault fault = attempt_writes(t);
+	unsigned n;
+
+	for (n = 1; n < ATTEMPTS && fault >= FAULT_DROPPED; n++) {
+		(void)remove_stamp(t);
+		fault = attempt_writes(t);
+	}
+	return fault;
+}
+
+/* The RCODE is not enough: a Lua policy of PowerDNS may drop the record. */
+static bool
+applies_unsigned_update(struct trial *t)
+{
+	struct stamp stamp = make_stamp(VERSION_UNSIGNED);
+
+	build_write(t, NULL, &stamp);
+	return exchange(t, false) && read_back(t, &stamp) == FAULT_NONE;
+}
+
+/* Returns false, after appending the cause to error, if no pass could use the
+ * target's copy of the zone. */
+static bool
+test_transfer(struct session *s, size_t index, const struct name *zone,
+    struct sbuf *error)
+{
+	struct diff diff = {.zone = zone};
+
+	session_begin(s, zone, target_bit(index));
+	session_transfer(s, &diff);
+	if (targets_contain(diff.bad_markers, index))
+		session_fail(s, index,
+		    "the bookkeeping record at _ddns-mux is malformed; run "
+		    "\"ddns-muxctl sync ZONE --from TARGET\" with the name "
+		    "server that has the correct zone");
+	diff_free(&diff);
+	sbuf_add(error, s->errors[index]);
+	return targets_contain(s->targets, index);
+}
+
+/* Diagnoses */
+
+#define POLICY_TEXT \
+	"the server's update policy (in PowerDNS, " \
+	"lua-dnsupdate-policy-script) " \
+	"must allow TXT and CNAME at and below _ddns-mux"
+
+static void
+describe_query(const struct probe_step *step, struct sbuf *error)
+{
+	if (!step->has_response)
+		sbuf_addf(error, "no response to a query below _ddns-mux: %s",
+		    probe_no_response_text(step));
+	else if (!step->is_verified)
+		sbuf_addf(error,
+		    "the response for a missing bookkeeping record is not "
+		    "signed with our key (%s), so it comes from another "
+		    "server: in Knot, turn off catch-nxdomain in mod-dnsproxy",
+		    rcode_text(step->rcode));
+	else
+		sbuf_addf(error,
+		    "no authoritative response for a bookkeeping record (%s): "
+		    "the server must not delegate or forward names below "
+		    "_ddns-mux (in Knot, see catch-nxdomain in mod-dnsproxy)",
+		    rcode_text(step->rcode));
+}
+
+static void
+describe_update(const struct probe_step *step, struct sbuf *error)
+{
+	if (!step->has_response)
+		sbuf_addf(error,
+		    "no response to an update of a bookkeeping record: %s",
+		    probe_no_response_text(step));
+	else if (step->rcode == RCODE_REFUSED || step->rcode == RCODE_NOTAUTH)
+		sbuf_add(
+		    error, "bookkeeping records are refused: " POLICY_TEXT);
+	else
+		sbuf_addf(error,
+		    "an update of a bookkeeping record failed with %s: see the "
+		    "server's log",
+		    rcode_text(step->rcode));
+}
+
+static void
+describe_fault(const struct trial *t, enum fault fault, struct sbuf *error)
+{
+	switch (fault) {
+	case FAULT_NONE:
+		break;
+	case FAULT_QUERY:
+		describe_query(&t->last, error);
+		break;
+	case FAULT_UPDATE:
+		describe_update(&t->last, error);
+		break;
+	case FAULT_DROPPED:
+		sbuf_add(error,
+		    "a bookkeeping record is accepted (NOERROR), but not "
+		    "stored: " POLICY_TEXT "; a cache in front of the server "
+		    "must not keep these names");
+		break;
+	case FAULT_CREATE_GUARD:
+		sbuf_addf(error,
+		    "a prerequisite for the bookkeeping record at _ddns-mux "
+		    "fails (%s): the record is malformed, or queries return an "
+		    "outdated one",
+		    rcode_text(t->last.rcode));
+		break;
+	case FAULT_REPLACE_GUARD:
+		sbuf_addf(error,
+		    "a true prerequisite by value fails (%s) if it is not the "
+		    "last, as in YADIFA 2.6: no setting corrects that, so this "
+		    "server cannot have a zone in sync_zones",
+		    rcode_text(t->last.rcode));
+		break;
+	}
+}
+
+enum trial_result
+trial_run(struct ctl_target *target, struct session *s, size_t index,
+    const struct name *zone, struct sbuf *error)
+{
+	struct trial t = {.target = target, .zone = zone};
+	enum trial_result result = TRIAL_FAILED;
+	enum fault fault = test_writes(&t);
+
+	describe_fault(&t, fault, error);
+	if (fault == FAULT_NONE) {
+		bool is_unprotected =
+		    !s->conf->targets[index].tsig.is_unsigned &&
+		    applies_unsigned_update(&t);
+
+		if (test_transfer(s, index, zone, error))
+			result =
+			    is_unprotected ? TRIAL_UNPROTECTED : TRIAL_PASSED;
+	}
+	if (!remove_stamp(&t) && result != TRIAL_FAILED) {
+		describe_update(&t.last, error);
+		return TRIAL_FAILED;
+	}
+	return result;
+}

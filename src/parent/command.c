@@ -1,0 +1,389 @@
+/* SPDX-License-Identifier: ISC */
+#include "parent/command.h"
+
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "lib/base/json.h"
+#include "lib/base/log.h"
+#include "lib/base/mono.h"
+#include "lib/counters/problem_text.h"
+#include "parent/metrics/metrics.h"
+#include "parent/status/status.h"
+#include "parent/status/table.h"
+#include "parent/supervisor/parent_stats.h"
+
+#define WORDS_MAX 4
+/* Reserves connections for commands such as "reload" and "status". */
+#define WAITING_MAX (CONTROL_PEERS_MAX - 2)
+#define RELOAD_WAIT_MS 30000
+
+/* Exit statuses of ddns-muxctl; "status" uses status_exit_code() instead. */
+enum { DONE = 0, FAILED = 1, REFUSED = 3, DEFERRED };
+
+/* Request options and command requirements. */
+enum {
+	JSON = 1,
+	PROMETHEUS = 2,
+	VERBOSE = 4,
+	TIMEOUT = 16,
+	ADMIN = 32, /* requires an administrator */
+	SERVING = 64, /* requires a current generation */
+	TOTALS = 128, /* requires the aggregated counters */
+};
+
+struct command_request {
+	struct supervisor *supervisor;
+	struct control *control;
+	struct peer *peer;
+	char text[CONTROL_REQUEST_SIZE]; /* copy, split by parse() */
+	const char *words[WORDS_MAX]; /* the command and its operands */
+	size_t nwords;
+	unsigned options;
+	const char *value; /* argument of --timeout, or NULL */
+	struct totals *sum; /* NULL without a current generation */
+	FILE *out; /* response text */
+	struct json json; /* writes to out */
+};
+
+static int
+refuse(const struct command_request *r, const char *reason)
+{
+	fprintf(r->out, "%s\n", reason);
+	return REFUSED;
+}
+
+/* Read-only commands */
+
+static int
+run_status(struct command_request *r)
+{
+	enum status_format format = STATUS_TEXT;
+
+	if ((r->options & JSON) != 0)
+		format = STATUS_JSON;
+	else if ((r->options & VERBOSE) != 0)
+		format = STATUS_FULL;
+	if (r->sum != NULL)
+		return status_exit_code(status_print(r->out, r->supervisor,
+		    r->sum, &r->control->health, format));
+	if (format == STATUS_JSON) {
+		json_begin_object(&r->json, NULL);
+		json_string(&r->json, "state", "down");
+		json_uint(&r->json, "workers", 0);
+		json_end_object(&r->json);
+	} else {
+		fputs("down: no workers running\n", r->out);
+	}
+	return status_exit_code(STATE_DOWN);
+}
+
+/* Ignores the targets: restarting the daemon would not bring one back. */
+static int
+run_ping(struct command_request *r)
+{
+	const struct generation *g = r->supervisor->current;
+	bool is_ok = false;
+	size_t i;
+
+	for (i = 0; g != NULL && i < g->conf->workers; i++)
+		is_ok |= g->children[i].pid != 0 && g->children[i].is_ready;
+	if ((r->options & JSON) != 0) {
+		json_begin_object(&r->json, NULL);
+		json_bool(&r->json, "ok", is_ok);
+		json_end_object(&r->json);
+	} else if (!is_ok) {
+		fputs("no workers running\n", r->out);
+	}
+	return is_ok ? DONE : FAILED;
+}
+
+static int
+run_stats(struct command_request *r)
+{
+	const struct conf *conf = r->supervisor->current->conf;
+	struct report_info info = parent_stats_info(r->supervisor);
+
+	if ((r->options & PROMETHEUS) != 0)
+		report_prometheus(r->out, conf, r->sum, &info);
+	else if ((r->options & JSON) != 0)
+		report_json(r->out, conf, r->sum, &info);
+	else
+		report_text(r->out, conf, r->sum, &info);
+	return DONE;
+}
+
+/* Serves "ddns-muxctl lookup". */
+static int
+run_problems(struct command_request *r)
+{
+	problems_export(r->out, &r->supervisor->env.problems);
+	return DONE;
+}
+
+/* Does not echo the name, which is untrusted input. */
+static const char no_target[] = "no such target; see \"status\"";
+
+/* Makes the workers check all targets and compare all synced zones:
+ * now, or for a read-only user within the load limit. */
+static int
+run_verify(struct command_request *r)
+{
+	struct live_settings *live = &r->supervisor->live_settings;
+
+	if (control_is_admin(r->peer))
+		live->verify_us = mono_us();
+	else
+		live->limited_verify_us = mono_us();
+	supervisor_send_settings(r->supervisor);
+	return DONE;
+}
+
+static int
+finish_wait(struct command_request *r, bool is_ok)
+{
+	const struct generation *g = r->supervisor->current;
+
+	if ((r->options & JSON) != 0) {
+		json_begin_object(&r->json, NULL);
+		json_bool(&r->json, "ok", is_ok);
+		table_print_json(&r->json, g, &r->control->health);
+		json_end_object(&r->json);
+	} else if (!is_ok) {
+		fputs("timeout: a target is not up, or not in sync\n", r->out);
+		status_print_targets(r->out, g, &r->control->health, false);
+	}
+	return is_ok ? DONE : FAILED;
+}
+
+/* Runs at each tick until done. Results from before the request are ignored,
+ * because the target may have stopped since then. */
+static int
+run_wait(struct command_request *r)
+{
+	const struct conf *conf = r->supervisor->current->conf;
+	const struct conf_target *target = NULL;
+	struct peer *peer = r->peer;
+	size_t i, nbad = 0;
+
+	if (r->value != NULL &&
+	    r->value[strspn(r->value, "0123456789")] != '\0')
+		return refuse(r, "--timeout requires a number of seconds");
+	if (r->nwords > 1) {
+		target = conf_find_target(conf, r->words[1]);
+		if (target == NULL)
+			return refuse(r, no_target);
+	}
+	if (!peer->is_waiting) {
+		if (control_count_waiting(r->control) >= WAITING_MAX)
+			return refuse(r, "too many concurrent wait commands");
+		peer->is_waiting = true;
+		control_defer(peer, PEER_REQUEST_READY, mono_us(), UINT_MAX);
+		(void)run_verify(r);
+	}
+	for (i = 0; i < conf->ntargets; i++) {
+		if (target == NULL || target == &conf->targets[i])
+			nbad += !health_is_ok(
+			    &r->control->health.targets[i], peer->number);
+	}
+	if (nbad == 0)
+		return finish_wait(r, true);
+	if (r->value == NULL ||
+	    mono_us() - peer->number <
+		strtoul(r->value, NULL, 10) * UINT64_C(1000000))
+		return DEFERRED;
+	return finish_wait(r, false);
+}
+
+/* Administrative commands */
+
+static int
+run_reload(struct command_request *r)
+{
+	struct reload *reload = &r->supervisor->reload;
+
+	reload->is_requested = true;
+	/* Wait for a new reload: one in progress may have read the old file. */
+	control_defer(
+	    r->peer, PEER_RELOADING, reload->started + 1, RELOAD_WAIT_MS);
+	return DEFERRED;
+}
+
+/* Handles both "disable" and "enable". */
+static int
+run_disable(struct command_request *r)
+{
+	bool is_disabled = strcmp(r->words[0], "disable") == 0;
+	const struct conf_target *target =
+	    conf_find_target(r->supervisor->current->conf, r->words[1]);
+	int error;
+
+	if (target == NULL)
+		return refuse(r, no_target);
+	log_notice("target %s: %s", target->name,
+	    is_disabled ? "disabled" : "enabled");
+	error =
+	    supervisor_set_disabled(r->supervisor, target->name, is_disabled);
+	fprintf(r->out, "%s\nmissed updates are repaired only in sync_zones\n",
+	    is_disabled ? "disabled: no updates are forwarded" : "enabled");
+	if (error != 0)
+		fprintf(r->out,
+		    "a restart will undo this: cannot write to state_dir: %s\n",
+		    strerror(error));
+	else if (is_disabled &&
+		 r->supervisor->current->conf->state_dir[0] == '\0')
+		fputs(
+		    "a restart will undo this: state_dir is not set\n", r->out);
+	return error != 0 ? FAILED : DONE;
+}
+
+static int
+run_log_level(struct command_request *r)
+{
+	enum log_level level;
+
+	if (!log_level_parse(r->words[1], &level))
+		return refuse(r, "invalid log level; use error, warning, "
+				 "notice, info or debug");
+	/* Log the change regardless of the old and the new level. */
+	log_set_level(LEVEL_NOTICE);
+	log_notice("log level: %s", r->words[1]);
+	supervisor_set_log_level(r->supervisor, level);
+	return DONE;
+}
+
+static const struct command {
+	const char *name;
+	size_t min, max; /* number of operands */
+	unsigned flags; /* accepted options and requirements */
+	int (*run)(struct command_request *r);
+} commands[] = {
+    {"status", 0, 0, JSON | VERBOSE | TOTALS, run_status},
+    {"ping", 0, 0, JSON, run_ping},
+    {"problems", 0, 0, 0, run_problems},
+    {"wait", 0, 1, JSON | TIMEOUT | SERVING, run_wait},
+    {"stats", 0, 0, JSON | PROMETHEUS | TOTALS | SERVING, run_stats},
+    {"reload", 0, 0, ADMIN, run_reload},
+    {"disable", 1, 1, ADMIN | SERVING, run_disable},
+    {"enable", 1, 1, ADMIN | SERVING, run_disable},
+    {"verify", 0, 0, ADMIN, run_verify},
+    {"log-level", 1, 1, ADMIN, run_log_level},
+};
+
+#define NCOMMANDS (sizeof(commands) / sizeof(commands[0]))
+
+static const struct {
+	const char *text;
+	unsigned option;
+	bool has_value;
+} options[] = {
+    {"--json", JSON, false},
+    {"--prometheus", PROMETHEUS, false},
+    {"-v", VERBOSE, false},
+    {"--timeout", TIMEOUT, true},
+};
+
+#define NOPTIONS (sizeof(options) / sizeof(options[0]))
+
+/* Returns the command, or NULL if it is unknown or has invalid arguments. */
+static const struct command *
+parse(struct command_request *r)
+{
+	char *word, *rest = r->text;
+	const struct command *c;
+	size_t i;
+
+	memcpy(r->text, r->peer->request, sizeof(r->text));
+	if (r->text[CONTROL_REQUEST_SIZE - 1] != '\0')
+		return NULL;
+	while ((word = strsep(&rest, " ")) != NULL) {
+		i = 0;
+		while (i < NOPTIONS && strcmp(word, options[i].text) != 0)
+			i++;
+		if (i < NOPTIONS) {
+			r->options |= options[i].option;
+			if (options[i].has_value)
+				r->value = strsep(&rest, " ");
+		} else if (r->nwords < WORDS_MAX && word[0] != '\0') {
+			r->words[r->nwords++] = word;
+		} else {
+			return NULL;
+		}
+	}
+	if (r->nwords == 0)
+		return NULL;
+	for (c = commands; c < commands + NCOMMANDS; c++) {
+		if (strcmp(c->name, r->words[0]) == 0 && r->nwords > c->min &&
+		    r->nwords <= c->max + 1 && (r->options & ~c->flags) == 0)
+			return c;
+	}
+	return NULL;
+}
+
+static int
+execute(struct command_request *r)
+{
+	const struct supervisor *s = r->supervisor;
+	const struct command *c = parse(r);
+
+	if (c == NULL)
+		return refuse(r, "unknown command or invalid arguments; see "
+				 "\"ddns-muxctl help\"");
+	if ((c->flags & ADMIN) != 0 && !control_is_admin(r->peer))
+		return refuse(r, "not permitted");
+	if ((c->flags & SERVING) != 0 && s->current == NULL)
+		return refuse(r, "no workers running yet");
+	if ((c->flags & TOTALS) != 0 && s->current != NULL &&
+	    (r->sum = parent_stats_collect(s)) == NULL)
+		return refuse(r, "out of memory");
+	return c->run(r);
+}
+
+static void
+handle_request(struct control *control, struct supervisor *s, struct peer *peer)
+{
+	struct command_request r = {
+	    .control = control, .supervisor = s, .peer = peer};
+	char *text = NULL;
+	size_t len;
+	int status;
+
+	r.out = open_memstream(&text, &len);
+	if (r.out == NULL) {
+		control_respond(peer, REFUSED, NULL);
+		return;
+	}
+	r.json.out = r.out;
+	status = execute(&r);
+	totals_free(r.sum);
+	if (fclose(r.out) != 0) {
+		free(text);
+		text = NULL;
+	}
+	if (status != DEFERRED)
+		control_respond(peer, status, text);
+	free(text);
+}
+
+void
+command_tick(struct control *control, struct supervisor *s)
+{
+	const struct reload *reload = &s->reload;
+	size_t i;
+
+	health_tick(
+	    &control->health, s, control_has_peer(control, PEER_REQUEST_READY));
+	for (i = 0; i < CONTROL_PEERS_MAX; i++) {
+		struct peer *peer = &control->peers[i];
+
+		if (peer->state == PEER_REQUEST_READY)
+			handle_request(control, s, peer);
+		else if (peer->state == PEER_RELOADING &&
+			 peer->number <= reload->ended)
+			control_respond(peer, reload->is_ok ? DONE : FAILED,
+			    reload->text.text);
+	}
+}

@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * Parses and executes the commands of peers (control socket connections).
+ * Ownership: the parent. Threads: one.
+ */
+#ifndef PARENT_COMMAND_H
+#define PARENT_COMMAND_H
+
+#include "parent/control.h"
+#include "parent/supervisor/supervisor.h"
+
+/* Refreshes health, runs pending commands and reports completed reloads. */
+void command_tick(struct control *c, struct supervisor *s);
+
+#endif

@@ -1,0 +1,99 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * Control socket transport, with one request per peer (client connection).
+ * lib/net/control_proto.h describes the messages.
+ *
+ *   UNUSED -> READ_REQUEST -> REQUEST_READY -> WRITE_RESPONSE -> UNUSED
+ *
+ * From REQUEST_READY, command.c may instead enter:
+ *   RELOADING -> WRITE_RESPONSE         when the reload completes
+ *
+ * Ownership: the parent. Threads: one.
+ * Errors: a protocol violation or a timeout closes the connection.
+ */
+#ifndef PARENT_CONTROL_H
+#define PARENT_CONTROL_H
+
+#include <sys/types.h>
+#include <sys/socket.h>
+#include <sys/un.h>
+
+#include <poll.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "lib/net/control_proto.h"
+#include "parent/status/health.h"
+
+#define CONTROL_PEERS_MAX 8
+#define CONTROL_PFDS_MAX (1 + CONTROL_PEERS_MAX)
+
+struct conf;
+
+/* The transitions are listed at the top of this file. */
+enum peer_state {
+	PEER_UNUSED,
+	PEER_READ_REQUEST,
+	PEER_REQUEST_READY,
+	PEER_RELOADING,
+	PEER_WRITE_RESPONSE
+};
+
+/* One connection to the control socket. */
+struct peer {
+	enum peer_state state;
+	int fd;
+	uid_t uid;
+	bool is_waiting; /* runs "wait", which may never end */
+	uint64_t until_us; /* deadline of the current state */
+	char request[CONTROL_REQUEST_SIZE];
+	size_t nread;
+	char *out; /* output buffer, owned by the peer */
+	size_t len;
+	size_t sent;
+	/* PEER_RELOADING: the number of the reload. Otherwise, for a command
+	 * that waits for the next poll or zone comparison, the time when the
+	 * command arrived (mono_us). */
+	uint64_t number;
+};
+
+/* The control socket, its connections, and the health that they report. */
+struct control {
+	int fd; /* -1: there is no socket */
+	char path[sizeof(((struct sockaddr_un *)0)->sun_path)];
+	uint64_t accept_after_us; /* accept() is paused until this time */
+	struct peer peers[CONTROL_PEERS_MAX];
+	struct health health;
+};
+
+/* Creates the socket (mode 0660) and its directory. Call before dropping
+ * privileges, with the PID file locked. Logs and returns false on failure. */
+bool control_open(struct control *c, const struct conf *conf);
+/* Closes all descriptors and removes the socket file. */
+void control_close(struct control *c);
+
+/* Fills all entries of pfd; unused ones get fd -1. */
+void control_prepare_poll(
+    const struct control *c, struct pollfd pfd[CONTROL_PFDS_MAX]);
+/* Accepts, reads and writes after poll(). Does not execute commands. */
+void control_handle_events(
+    struct control *c, const struct pollfd pfd[CONTROL_PFDS_MAX]);
+/* Handles peer timeouts. Returns the next deadline (mono_us). */
+uint64_t control_tick(struct control *c);
+
+/* Returns whether the peer is root or the service user. Other peers have
+ * read-only access. */
+bool control_is_admin(const struct peer *peer);
+/* Returns the number of peers that run "wait". */
+size_t control_count_waiting(const struct control *c);
+/* Returns whether any peer is in the given state. */
+bool control_has_peer(const struct control *c, enum peer_state state);
+
+/* Sends a copy of text, then closes. NULL sends an out-of-memory error. */
+void control_respond(struct peer *peer, int status, const char *text);
+/* Defers the response: sets the peer's state and number, and a timeout. */
+void control_defer(
+    struct peer *peer, enum peer_state state, uint64_t number, unsigned ms);
+
+#endif

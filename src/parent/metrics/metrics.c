@@ -1,0 +1,590 @@
+/* SPDX-License-Identifier: ISC */
+#include "parent/metrics/metrics.h"
+
+#include <string.h>
+
+#include "lib/base/json.h"
+#include "lib/dns/text.h"
+
+enum kind {
+	KIND_COUNTER,
+	KIND_GAUGE,
+	KIND_SIGNED, /* gauge that holds an int64_t */
+	KIND_RCODES, /* STATS_RCODES counters */
+	KIND_HISTOGRAM /* HIST_BUCKETS counters, then the sum in microseconds */
+};
+
+/* A Prometheus metric family. Its help text is its only documentation. */
+struct family {
+	const char *name; /* without the "ddns_mux_" prefix */
+	enum kind kind;
+	const char *label; /* distinguishes the family's metrics, or NULL */
+	const char *help;
+};
+
+#define FAMILY_LIST(X) \
+	X(START_TIME, "start_time_seconds", GAUGE, NULL, \
+	    "Unix time at which the daemon started.") \
+	X(RELOAD_OK, "config_last_reload_successful", GAUGE, NULL, \
+	    "Whether the last configuration reload succeeded.") \
+	X(WORKERS, "workers", GAUGE, NULL, "Running worker processes.") \
+	X(RESTARTS, "worker_restarts_total", COUNTER, NULL, \
+	    "Worker processes restarted after an unexpected exit.") \
+	X(LOG_DROPS, "log_dropped_total", COUNTER, NULL, \
+	    "Log messages, including audit lines, that were dropped.") \
+	X(REQUESTS, "requests_total", COUNTER, "protocol", \
+	    "Messages received from clients.") \
+	X(ACCEPTED, "accepted_total", COUNTER, "type", \
+	    "Updates accepted, queries proxied, zone transfers started, and " \
+	    "retransmissions served from the replay cache.") \
+	X(REJECTED, "rejected_total", COUNTER, "reason", \
+	    "Client requests rejected with an error RCODE.") \
+	X(DROPPED, "dropped_total", COUNTER, "reason", \
+	    "Client requests, or responses to them, that were dropped.") \
+	X(RESPONSES, "responses_total", RCODES, "rcode", \
+	    "Responses sent to clients.") \
+	X(UPDATE_ERRORS, "update_errors_total", COUNTER, "reason", \
+	    "Errors in processing accepted updates; " \
+	    "an update can have several.") \
+	X(UPDATE_DURATION, "update_duration_seconds", HISTOGRAM, NULL, \
+	    "Time from receiving an update to sending its response.") \
+	X(INFLIGHT_UPDATES, "inflight_updates", GAUGE, NULL, \
+	    "Updates accepted and not yet finished.") \
+	X(TCP_CONNECTIONS, "tcp_connections", GAUGE, NULL, \
+	    "Open client TCP connections.") \
+	X(TCP_EVENTS, "tcp_events_total", COUNTER, "event", \
+	    "Client TCP connections accepted, or closed by the daemon.") \
+	X(TARGET_UP, "target_up", GAUGE, NULL, \
+	    "Whether the target is enabled and responds to health checks.") \
+	X(TARGET_STATE, "target_state", GAUGE, "state", \
+	    "Whether the target is refusing updates, or is disabled.") \
+	X(TARGET_REQUESTS, "target_requests_total", COUNTER, "protocol", \
+	    "Requests sent to the target, including health checks.") \
+	X(TARGET_RESPONSES, "target_responses_total", RCODES, "rcode", \
+	    "Verified responses from the target to forwarded requests.") \
+	X(TARGET_ERRORS, "target_errors_total", COUNTER, "reason", \
+	    "Failed requests to the target and invalid responses from it.") \
+	X(TARGET_DURATION, "target_request_duration_seconds", HISTOGRAM, NULL, \
+	    "Time from queuing a forwarded request for the target to its " \
+	    "verified response.") \
+	X(TARGET_PENDING, "target_pending_requests", GAUGE, "state", \
+	    "Requests queued for the target or awaiting its response.") \
+	X(TARGET_CLOCK, "target_clock_offset_seconds", SIGNED, NULL, \
+	    "Target clock minus local clock, from the last signed response.") \
+	X(KEY_REQUESTS, "key_requests_total", COUNTER, "result", \
+	    "Finished client requests that named the TSIG key.") \
+	X(ZONE_STATE, "zone_state", GAUGE, NULL, \
+	    "Sync state of the zone on the target: 0 unverified, 1 in sync, " \
+	    "2 conflict, 3 behind, 4 failed.") \
+	X(ZONE_NAMES, "zone_unsynced_names", GAUGE, "state", \
+	    "Names pending repair or in conflict on the target.") \
+	X(ZONE_REPAIRED, "zone_repaired_total", COUNTER, NULL, \
+	    "Names repaired on the target.") \
+	X(ZONE_VERIFIED, "zone_verified_timestamp_seconds", GAUGE, NULL, \
+	    "Unix time at which the zone was last verified to be in sync on " \
+	    "the target, or 0.")
+
+enum family_id {
+	FAMILY_NONE, /* a single value that appears in the text report only */
+#define X(symbol, ...) FAMILY_##symbol,
+	FAMILY_LIST(X)
+#undef X
+	    FAMILY_COUNT
+};
+
+static const struct family families[FAMILY_COUNT] = {
+    {NULL, KIND_GAUGE, NULL, NULL},
+#define X(symbol, name, kind, label, help) {name, KIND_##kind, label, help},
+    FAMILY_LIST(X)
+#undef X
+};
+
+/* A uint64_t member of a struct, or an array of them; see enum kind. */
+struct metric {
+	size_t offset; /* within the struct, in bytes */
+	const char *name; /* in the text report */
+	enum family_id family;
+	const char *label_value;
+};
+
+#define METRIC(type, field, name, family, label_value) \
+	{ \
+		offsetof(struct type, field), name, FAMILY_##family, \
+		    label_value \
+	}
+
+static const struct metric daemon_metrics[] = {
+    METRIC(report_info, start_time_s, "start_time_seconds", START_TIME, NULL),
+    METRIC(report_info, generation, "config_generation", NONE, NULL),
+    METRIC(report_info, is_reload_ok, "config_last_reload_successful",
+	RELOAD_OK, NULL),
+    METRIC(report_info, reload_time_s,
+	"config_last_reload_success_timestamp_seconds", NONE, NULL),
+    METRIC(report_info, workers, "workers", WORKERS, NULL),
+    METRIC(report_info, restarts, "worker_restarts", RESTARTS, NULL),
+    METRIC(report_info, log_dropped, "log_dropped", LOG_DROPS, NULL),
+};
+
+static const struct metric worker_metrics[] = {
+#define X(symbol, name, family, label, hint) \
+	METRIC(stats, count[STAT_##symbol], name, family, label),
+    STATS_LIST(X)
+#undef X
+#define X(symbol, name, family, label) \
+	METRIC(stats, gauge[GAUGE_##symbol], name, family, label),
+	GAUGE_LIST(X)
+#undef X
+	    METRIC(stats, responses[0], "responses", RESPONSES, NULL),
+    METRIC(stats, responses[RESPONSES_BUCKET], "update_duration_seconds",
+	UPDATE_DURATION, NULL),
+};
+
+static const struct metric target_metrics[] = {
+#define X(symbol, name, family, label, hint) \
+	METRIC(target_values, count[TSTAT_##symbol], name, family, label),
+    TARGET_STATS_LIST(X)
+#undef X
+#define X(symbol, name, family, label) \
+	METRIC(target_values, gauge[TGAUGE_##symbol], name, family, label),
+	TARGET_GAUGE_LIST(X)
+#undef X
+	    METRIC(target_values, responses[0], "responses", TARGET_RESPONSES,
+		NULL),
+    METRIC(target_values, responses[RESPONSES_BUCKET],
+	"request_duration_seconds", TARGET_DURATION, NULL),
+};
+
+static const struct metric key_metrics[] = {
+#define X(symbol, name, family, label) \
+	METRIC(key_stats, count[KSTAT_##symbol], name, family, label),
+    KEY_STATS_LIST(X)
+#undef X
+};
+
+static const struct metric zone_metrics[] = {
+    METRIC(report_zone, state, "state", ZONE_STATE, NULL),
+    METRIC(report_zone, pending, "pending", ZONE_NAMES, "pending"),
+    METRIC(report_zone, conflicts, "conflicts", ZONE_NAMES, "conflict"),
+    METRIC(report_zone, repaired, "repaired", ZONE_REPAIRED, NULL),
+    METRIC(report_zone, verified_s, "verified_timestamp_seconds", ZONE_VERIFIED,
+	NULL),
+};
+
+/* An array of structs (rows) with the same metrics, such as one per target. */
+struct section {
+	const char *label; /* identifies a row; NULL if there is only one */
+	const struct metric *metrics;
+	size_t nmetrics;
+	const void *rows;
+	size_t nrows;
+	size_t row_size; /* bytes */
+};
+
+#define SECTIONS 5
+#define METRICS(metrics) (metrics), sizeof(metrics) / sizeof((metrics)[0])
+
+static void
+list_sections(struct section s[SECTIONS], const struct totals *sum,
+    const struct report_info *info)
+{
+	s[0] = (struct section){
+	    NULL, METRICS(daemon_metrics), info, 1, sizeof(*info)};
+	s[1] = (struct section){NULL, METRICS(worker_metrics), &sum->worker, 1,
+	    sizeof(sum->worker)};
+	s[2] = (struct section){"target", METRICS(target_metrics), sum->targets,
+	    sum->ntargets, sizeof(*sum->targets)};
+	s[3] = (struct section){"key", METRICS(key_metrics), sum->keys,
+	    sum->nkeys, sizeof(*sum->keys)};
+	s[4] = (struct section){"zone", METRICS(zone_metrics), info->zones,
+	    info->nzones, sizeof(*info->zones)};
+}
+
+static const void *
+section_row(const struct section *s, size_t row_index)
+{
+	return (const char *)s->rows + row_index * s->row_size;
+}
+
+static const uint64_t *
+metric_values(const void *row, const struct metric *m)
+{
+	return (const void *)((const char *)row + m->offset);
+}
+
+static const char *
+row_name(const struct conf *conf, const struct section *s, size_t row_index,
+    char buf[NAME_TEXT_MAX])
+{
+	const struct report_zone *zones = s->rows;
+
+	if (s->metrics == zone_metrics)
+		return name_text(zones[row_index].name, buf);
+	if (s->metrics == target_metrics)
+		return conf->targets[row_index].name;
+	return name_text(&conf->clients[row_index].tsig.name, buf);
+}
+
+#define NUMBER_MAX 32
+
+static const char *
+number_text(const struct metric *m, uint64_t value, char text[NUMBER_MAX])
+{
+	if (families[m->family].kind == KIND_SIGNED)
+		snprintf(text, NUMBER_MAX, "%lld", (long long)(int64_t)value);
+	else
+		snprintf(text, NUMBER_MAX, "%llu", (unsigned long long)value);
+	return text;
+}
+
+/* Prints a number and ends the line. */
+static void
+print_value(FILE *out, const struct metric *m, uint64_t value)
+{
+	char text[NUMBER_MAX];
+
+	fprintf(out, "%s\n", number_text(m, value, text));
+}
+
+static const char *
+seconds_text(uint64_t us, char text[NUMBER_MAX])
+{
+	snprintf(text, NUMBER_MAX, "%llu.%06llu",
+	    (unsigned long long)(us / 1000000),
+	    (unsigned long long)(us % 1000000));
+	return text;
+}
+
+static uint64_t
+sum_values(const uint64_t *values, size_t n)
+{
+	uint64_t sum = 0;
+
+	while (n > 0)
+		sum += values[--n];
+	return sum;
+}
+
+static void
+print_text_metric(FILE *out, const struct section *s, const struct metric *m,
+    const uint64_t *values)
+{
+	int indent = s->label != NULL ? 4 : 0, width = 44 - indent;
+	uint64_t count;
+	char name[64];
+	unsigned i;
+
+	switch (families[m->family].kind) {
+	case KIND_COUNTER:
+	case KIND_GAUGE:
+	case KIND_SIGNED:
+		if (*values == 0 && s->metrics != daemon_metrics)
+			break;
+		fprintf(out, "%*s%-*s ", indent, "", width, m->name);
+		print_value(out, m, *values);
+		break;
+	case KIND_RCODES:
+		for (i = 0; i < STATS_RCODES; i++) {
+			if (values[i] == 0)
+				continue;
+			snprintf(name, sizeof(name), "%s %s", m->name,
+			    rcode_text(i));
+			fprintf(out, "%*s%-*s ", indent, "", width, name);
+			print_value(out, m, values[i]);
+		}
+		break;
+	case KIND_HISTOGRAM:
+		count = sum_values(values, HIST_BUCKETS);
+		if (count == 0)
+			break;
+		fprintf(out, "%*s%-*s %llu, mean ", indent, "", width, m->name,
+		    (unsigned long long)count);
+		fputs(seconds_text(values[HIST_BUCKETS] / count, name), out);
+		fprintf(out, ", p50 <= %s, p99 <= %s\n",
+		    hist_quantile(values, 50), hist_quantile(values, 99));
+		break;
+	}
+}
+
+static bool
+is_all_zero(const struct section *s, const void *row)
+{
+	const uint64_t *values = row;
+	size_t i, n = s->row_size / sizeof(*values);
+
+	for (i = 0; i < n && values[i] == 0; i++)
+		continue;
+	return i == n;
+}
+
+void
+report_text(FILE *out, const struct conf *conf, const struct totals *sum,
+    const struct report_info *info)
+{
+	struct section sections[SECTIONS], *s;
+	char buf[NAME_TEXT_MAX];
+	const struct metric *m;
+	size_t row_index;
+
+	list_sections(sections, sum, info);
+	fprintf(out, "%-44s %s\n", "version", info->version);
+	for (s = sections; s < sections + SECTIONS; s++) {
+		for (row_index = 0; row_index < s->nrows; row_index++) {
+			const void *row = section_row(s, row_index);
+
+			if (s->label != NULL && is_all_zero(s, row))
+				continue;
+			if (s->metrics == zone_metrics)
+				fprintf(out, "zone %s on %s\n",
+				    row_name(conf, s, row_index, buf),
+				    conf->targets[info->zones[row_index].target]
+					.name);
+			else if (s->label != NULL)
+				fprintf(out, "%s %s\n", s->label,
+				    row_name(conf, s, row_index, buf));
+			for (m = s->metrics; m < s->metrics + s->nmetrics; m++)
+				print_text_metric(
+				    out, s, m, metric_values(row, m));
+		}
+	}
+}
+
+static void
+print_json_metric(
+    struct json *json, const struct metric *m, const uint64_t *values)
+{
+	char text[NUMBER_MAX];
+	unsigned i;
+
+	switch (families[m->family].kind) {
+	case KIND_COUNTER:
+	case KIND_GAUGE:
+	case KIND_SIGNED:
+		json_number(json, m->name, number_text(m, *values, text));
+		break;
+	case KIND_RCODES:
+		json_begin_object(json, "rcodes");
+		for (i = 0; i < STATS_RCODES; i++) {
+			if (values[i] != 0)
+				json_uint(json, rcode_text(i), values[i]);
+		}
+		json_end_object(json);
+		break;
+	case KIND_HISTOGRAM:
+		json_begin_object(json, m->name);
+		json_uint(json, "count", sum_values(values, HIST_BUCKETS));
+		json_number(
+		    json, "sum", seconds_text(values[HIST_BUCKETS], text));
+		json_end_object(json);
+		break;
+	}
+}
+
+static void
+print_json_metrics(struct json *json, const struct section *s, size_t row_index)
+{
+	const struct metric *m;
+
+	for (m = s->metrics; m < s->metrics + s->nmetrics; m++)
+		print_json_metric(
+		    json, m, metric_values(section_row(s, row_index), m));
+}
+
+void
+report_json(FILE *out, const struct conf *conf, const struct totals *sum,
+    const struct report_info *info)
+{
+	struct section sections[SECTIONS], *s;
+	struct json json = {.out = out};
+	char buf[NAME_TEXT_MAX];
+	size_t i;
+
+	list_sections(sections, sum, info);
+	json_begin_object(&json, NULL);
+	json_string(&json, "version", info->version);
+	for (s = sections; s < sections + SECTIONS; s++) {
+		if (s->label == NULL) {
+			print_json_metrics(&json, s, 0);
+			continue;
+		}
+		snprintf(buf, sizeof(buf), "%ss", s->label);
+		json_begin_array(&json, buf);
+		for (i = 0; i < s->nrows; i++) {
+			json_begin_object(&json, NULL);
+			json_string(&json, "name", row_name(conf, s, i, buf));
+			if (s->metrics == zone_metrics)
+				json_string(&json, "target",
+				    conf->targets[info->zones[i].target].name);
+			print_json_metrics(&json, s, i);
+			json_end_object(&json);
+		}
+		json_end_array(&json);
+	}
+	json_end_object(&json);
+}
+
+#define LABELS_MAX (2 * NAME_TEXT_MAX + CONF_NAME_MAX + 32)
+
+/* Formats the labels that identify a row, such as target="pdns-1", or "" if the
+ * section has none. Names are printable ASCII already. */
+static void
+format_labels(const struct conf *conf, const struct section *s,
+    size_t row_index, char out[LABELS_MAX])
+{
+	char buf[NAME_TEXT_MAX];
+	const struct report_zone *zones = s->rows;
+	const char *name;
+
+	*out = '\0';
+	if (s->label == NULL)
+		return;
+	name = row_name(conf, s, row_index, buf);
+	if (s->metrics == zone_metrics)
+		out += snprintf(out, LABELS_MAX, "target=\"%s\",",
+		    conf->targets[zones[row_index].target].name);
+	out += snprintf(out, 16, "%s=\"", s->label);
+	for (; *name != '\0'; name++) {
+		if (*name == '"' || *name == '\\')
+			*out++ = '\\';
+		*out++ = *name;
+	}
+	*out++ = '"';
+	*out = '\0';
+}
+
+/* Prints a sample's name and labels. label is an additional one, or NULL. */
+static void
+print_series(FILE *out, const char *name, const char *suffix,
+    const char *row_labels, const char *label, const char *value)
+{
+	fprintf(out, "ddns_mux_%s%s", name, suffix);
+	if (label != NULL)
+		fprintf(out, "{%s%s%s=\"%s\"}", row_labels,
+		    *row_labels != '\0' ? "," : "", label, value);
+	else if (*row_labels != '\0')
+		fprintf(out, "{%s}", row_labels);
+	fputc(' ', out);
+}
+
+static void
+print_samples(FILE *out, const struct metric *m, const char *row_labels,
+    const uint64_t *values)
+{
+	const char *name = families[m->family].name;
+	const char *label = families[m->family].label;
+	char text[NUMBER_MAX];
+	unsigned i;
+
+	switch (families[m->family].kind) {
+	case KIND_COUNTER:
+	case KIND_GAUGE:
+	case KIND_SIGNED:
+		print_series(out, name, "", row_labels, label, m->label_value);
+		print_value(out, m, *values);
+		break;
+	case KIND_RCODES:
+		for (i = 0; i < STATS_RCODES; i++) {
+			/* Omit uncommon RCODEs until they occur. */
+			if (i > RCODE_NOTZONE && values[i] == 0)
+				continue;
+			print_series(
+			    out, name, "", row_labels, label, rcode_text(i));
+			print_value(out, m, values[i]);
+		}
+		break;
+	case KIND_HISTOGRAM:
+		for (i = 0; i < HIST_BUCKETS; i++) {
+			print_series(out, name, "_bucket", row_labels, "le",
+			    hist_bound(i));
+			print_value(out, m, sum_values(values, i + 1));
+		}
+		print_series(out, name, "_sum", row_labels, NULL, NULL);
+		fprintf(out, "%s\n", seconds_text(values[HIST_BUCKETS], text));
+		print_series(out, name, "_count", row_labels, NULL, NULL);
+		print_value(out, m, sum_values(values, HIST_BUCKETS));
+		break;
+	}
+}
+
+static void
+print_metadata(FILE *out, const struct family *f)
+{
+	static const char *const types[] = {
+	    [KIND_COUNTER] = "counter",
+	    [KIND_GAUGE] = "gauge",
+	    [KIND_SIGNED] = "gauge",
+	    [KIND_RCODES] = "counter",
+	    [KIND_HISTOGRAM] = "histogram",
+	};
+
+	fprintf(out, "# HELP ddns_mux_%s %s\n", f->name, f->help);
+	fprintf(out, "# TYPE ddns_mux_%s %s\n", f->name, types[f->kind]);
+}
+
+/* Prints a family if it has samples in s. No family spans several sections. */
+static void
+print_family(FILE *out, const struct conf *conf, const struct section *s,
+    enum family_id family)
+{
+	char row_labels[LABELS_MAX];
+	const struct metric *m;
+	size_t row_index, nprinted = 0;
+
+	for (m = s->metrics; m < s->metrics + s->nmetrics; m++) {
+		if (m->family != family)
+			continue;
+		for (row_index = 0; row_index < s->nrows; row_index++) {
+			if (nprinted++ == 0)
+				print_metadata(out, &families[family]);
+			format_labels(conf, s, row_index, row_labels);
+			print_samples(out, m, row_labels,
+			    metric_values(section_row(s, row_index), m));
+		}
+	}
+}
+
+/* Prints the only family whose label depends on the value. Prometheus takes an
+ * empty label for none. */
+static void
+print_failing_keys(FILE *out, const struct conf *conf, const struct section *s,
+    uint64_t loaded_us)
+{
+	static const struct family family = {"key_failing", KIND_GAUGE,
+	    "reason", "Whether all updates of the TSIG key fail, and why."};
+	char row_labels[LABELS_MAX];
+	size_t i;
+
+	print_metadata(out, &family);
+	for (i = 0; i < s->nrows; i++) {
+		const struct key_stats *key = section_row(s, i);
+		bool is_failing =
+		    stats_key_state(key, loaded_us) == KEY_FAILING;
+
+		format_labels(conf, s, i, row_labels);
+		print_series(out, family.name, "", row_labels, family.label,
+		    is_failing ? stats_name((enum counter)key->error.cause)
+			       : "");
+		fprintf(out, "%d\n", is_failing);
+	}
+}
+
+void
+report_prometheus(FILE *out, const struct conf *conf, const struct totals *sum,
+    const struct report_info *info)
+{
+	static const struct family build_info = {"build_info", KIND_GAUGE,
+	    "version", "Constant 1, labelled with the running version."};
+	struct section sections[SECTIONS], *s;
+	enum family_id family;
+
+	list_sections(sections, sum, info);
+	print_metadata(out, &build_info);
+	fprintf(out, "ddns_mux_build_info{version=\"%s\"} 1\n", info->version);
+	for (family = FAMILY_NONE + 1; family < FAMILY_COUNT; family++) {
+		for (s = sections; s < sections + SECTIONS; s++)
+			print_family(out, conf, s, family);
+	}
+	for (s = sections; s < sections + SECTIONS; s++) {
+		if (s->metrics == key_metrics)
+			print_failing_keys(out, conf, s, info->loaded_us);
+	}
+}

@@ -1,0 +1,59 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * Formats statistics as plain text, as JSON, or in the Prometheus text format.
+ * Ownership: the caller owns all arguments.
+ * Errors: check the stream with ferror().
+ */
+#ifndef PARENT_METRICS_METRICS_H
+#define PARENT_METRICS_METRICS_H
+
+#include <stdint.h>
+#include <stdio.h>
+
+#include "lib/conf/conf.h"
+#include "lib/counters/counters.h"
+
+/* A synced zone on one target: a sanitised copy of its struct sync_status. */
+struct report_zone {
+	const struct name *name;
+	size_t target; /* index in conf->targets */
+	uint64_t state; /* enum sync_state */
+	uint64_t pending, conflicts, repaired; /* numbers of names */
+	uint64_t missed_updates; /* since the last comparison */
+	uint64_t verified_s; /* Unix time when last found in sync, or 0 */
+	uint64_t
+	    pass_us; /* monotonic start of the last pass (worker/pass/pass.h) */
+	bool is_outdated; /* the copy is too old to confirm updates */
+	bool has_edit_right; /* see struct sync_status */
+	char reason[768]; /* printable ASCII */
+};
+
+/* Daemon-wide values, kept by the parent. Timestamps are Unix time. */
+struct report_info {
+	const char *version;
+	uint64_t start_time_s; /* when the parent started */
+	uint64_t generation; /* serial number of the configuration in use */
+	uint64_t reload_time_s; /* when that configuration began to serve */
+	uint64_t loaded_us; /* mono_us() when it was loaded */
+	uint64_t is_reload_ok; /* 1 unless the last reload failed */
+	uint64_t workers; /* running worker processes */
+	uint64_t restarts; /* worker restarts since start-up */
+	uint64_t log_dropped; /* messages, in all processes */
+	const struct report_zone *zones;
+	size_t nzones;
+};
+
+/* Writes the output of "ddns-muxctl stats", omitting counters that are 0.
+ * sum must have been allocated for conf. */
+void report_text(FILE *out, const struct conf *conf, const struct totals *sum,
+    const struct report_info *info);
+
+/* Writes all counters as one JSON object. Arguments as for report_text(). */
+void report_json(FILE *out, const struct conf *conf, const struct totals *sum,
+    const struct report_info *info);
+
+/* Writes all Prometheus metric families. Arguments as for report_text(). */
+void report_prometheus(FILE *out, const struct conf *conf,
+    const struct totals *sum, const struct report_info *info);
+
+#endif

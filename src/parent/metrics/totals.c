@@ -1,0 +1,258 @@
+/* SPDX-License-Identifier: ISC */
+#include "parent/metrics/totals.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "lib/base/compat.h"
+#include "lib/base/log.h"
+#include "lib/base/sbuf.h"
+#include "lib/dns/text.h"
+
+struct totals *
+totals_new(const struct conf *conf)
+{
+	struct totals *t = calloc(1, sizeof(*t));
+
+	if (t != NULL) {
+		t->ntargets = conf->ntargets;
+		t->nkeys = conf->nclients;
+		t->targets = calloc(t->ntargets, sizeof(*t->targets));
+		/* calloc() leaves the pages of unused keys untouched. */
+		t->keys = calloc(t->nkeys, sizeof(*t->keys));
+		if (t->targets != NULL && t->keys != NULL)
+			return t;
+	}
+	log_error("statistics: out of memory");
+	totals_free(t);
+	return NULL;
+}
+
+void
+totals_free(struct totals *t)
+{
+	if (t == NULL)
+		return;
+	free(t->targets);
+	free(t->keys);
+	free(t);
+}
+
+void
+totals_clear(struct totals *t)
+{
+	memset(&t->worker, 0, sizeof(t->worker));
+	memset(t->targets, 0, t->ntargets * sizeof(*t->targets));
+	memset(t->keys, 0, t->nkeys * sizeof(*t->keys));
+}
+
+static bool
+store_values(const struct stats_frame *f, void *values, size_t n)
+{
+	if (f->nvalues != n)
+		return false;
+	memcpy(values, f->values, n * sizeof(f->values[0]));
+	return true;
+}
+
+static uint64_t
+magnitude(uint64_t offset)
+{
+	return offset > INT64_MAX ? 0 - offset : offset;
+}
+
+/* Validates a whole BLOCK_KEYS frame, then stores its counters. */
+static bool
+store_keys(struct totals *worker, const struct stats_frame *f)
+{
+	struct key_stats key;
+	size_t i;
+
+	if (f->nvalues == 0 || f->nvalues > STATS_VALUES_MAX ||
+	    f->nvalues % BLOCK_KEY_VALUES != 0)
+		return false;
+	for (i = 0; i < f->nvalues; i += BLOCK_KEY_VALUES) {
+		memcpy(&key, f->values + i + 1, sizeof(key));
+		if (f->values[i] >= worker->nkeys ||
+		    key.error.cause >= STAT_COUNT)
+			return false;
+	}
+	for (i = 0; i < f->nvalues; i += BLOCK_KEY_VALUES)
+		memcpy(&worker->keys[f->values[i]], f->values + i + 1,
+		    sizeof(key));
+	return true;
+}
+
+bool
+totals_store_frame(struct totals *worker, const struct stats_frame *f)
+{
+	bool has_target =
+	    f->block == BLOCK_TARGET || f->block == BLOCK_TARGET_RESPONSES;
+	uint64_t offset;
+
+	if (f->type != FRAME_STATS ||
+	    f->index >= (has_target ? worker->ntargets
+				    : 1u + (f->block == BLOCK_WORKER)))
+		return false;
+	switch (f->block) {
+	case BLOCK_WORKER:
+		return store_values(f,
+		    (char *)&worker->worker + BLOCK_WORKER_OFFSET(f->index),
+		    BLOCK_WORKER_VALUES);
+	case BLOCK_RESPONSES:
+		return store_values(
+		    f, worker->worker.responses, RESPONSES_COUNT);
+	case BLOCK_TARGET:
+		offset = f->values[(int)TSTAT_COUNT + TGAUGE_CLOCK_OFFSET_S];
+		return magnitude(offset) <= STATS_OFFSET_MAX_S &&
+		       store_values(
+			   f, &worker->targets[f->index], BLOCK_TARGET_VALUES);
+	case BLOCK_TARGET_RESPONSES:
+		return store_values(
+		    f, worker->targets[f->index].responses, RESPONSES_COUNT);
+	case BLOCK_KEYS:
+		return store_keys(worker, f);
+	default:
+		return false;
+	}
+}
+
+static void
+add_array(uint64_t *sum, const uint64_t *src, size_t n)
+{
+	size_t i;
+
+	for (i = 0; i < n; i++)
+		sum[i] += src[i];
+}
+
+static void
+add_worker(struct stats *sum, const struct stats *src)
+{
+	add_array(sum->count, src->count, STAT_COUNT);
+	add_array(sum->gauge, src->gauge, GAUGE_COUNT);
+	add_array(sum->responses, src->responses, RESPONSES_COUNT);
+}
+
+static void
+add_target(struct target_values *sum, const struct target_values *src)
+{
+	uint64_t *offset = &sum->gauge[TGAUGE_CLOCK_OFFSET_S];
+	uint64_t before = *offset, other = src->gauge[TGAUGE_CLOCK_OFFSET_S];
+
+	add_array(sum->count, src->count, TSTAT_COUNT);
+	add_array(sum->gauge, src->gauge, TGAUGE_COUNT);
+	add_array(sum->responses, src->responses, RESPONSES_COUNT);
+	*offset = magnitude(other) > magnitude(before) ? other : before;
+}
+
+static void
+add_key(struct key_stats *sum, const struct key_stats *src)
+{
+	add_array(sum->count, src->count, KSTAT_COUNT);
+	if (src->accepted_us > sum->accepted_us) {
+		sum->accepted_us = src->accepted_us;
+		sum->accepted_from = src->accepted_from;
+	}
+	if (src->applied_us > sum->applied_us)
+		sum->applied_us = src->applied_us;
+	stats_merge_key_error(&sum->error, &src->error);
+}
+
+void
+totals_add(struct totals *sum, const struct totals *src)
+{
+	size_t i;
+
+	add_worker(&sum->worker, &src->worker);
+	for (i = 0; i < sum->ntargets; i++)
+		add_target(&sum->targets[i], &src->targets[i]);
+	for (i = 0; i < sum->nkeys; i++)
+		add_key(&sum->keys[i], &src->keys[i]);
+}
+
+void
+totals_retire(struct totals *base, struct totals *worker)
+{
+	size_t i;
+
+	memset(worker->worker.gauge, 0, sizeof(worker->worker.gauge));
+	for (i = 0; i < worker->ntargets; i++)
+		memset(worker->targets[i].gauge, 0,
+		    sizeof(worker->targets[i].gauge));
+	totals_add(base, worker);
+	totals_clear(worker);
+}
+
+void
+totals_merge(struct totals *to, const struct conf *to_conf,
+    const struct totals *from, const struct conf *from_conf)
+{
+	const struct conf_target *match;
+	size_t i, k = 0;
+	int order;
+
+	add_worker(&to->worker, &from->worker);
+	for (i = 0; i < from->ntargets; i++) {
+		match = conf_find_target(to_conf, from_conf->targets[i].name);
+		if (match != NULL)
+			add_target(&to->targets[match - to_conf->targets],
+			    &from->targets[i]);
+	}
+	/* Keys are sorted by name in both configurations. */
+	i = 0;
+	while (i < to->nkeys && k < from->nkeys) {
+		order = name_cmp(&to_conf->clients[i].tsig.name,
+		    &from_conf->clients[k].tsig.name);
+		if (order == 0)
+			add_key(&to->keys[i], &from->keys[k]);
+		i += order <= 0;
+		k += order >= 0;
+	}
+}
+
+static void
+append_counter(struct sbuf *line, const char *name, uint64_t value)
+{
+	if (value != 0)
+		sbuf_addf(line, " %s=%llu", name, (unsigned long long)value);
+}
+
+static void
+append_rcodes(struct sbuf *line, const uint64_t responses[RESPONSES_COUNT])
+{
+	unsigned i;
+
+	for (i = 0; i < STATS_RCODES; i++)
+		append_counter(line, rcode_text(i), responses[i]);
+}
+
+void
+totals_log(const struct totals *sum, const struct conf *conf)
+{
+	struct sbuf line;
+	char buf[1000];
+	size_t i, s;
+
+	sbuf_init(&line, buf, sizeof(buf));
+	for (s = 0; s < STAT_COUNT; s++)
+		append_counter(
+		    &line, stats_name((enum counter)s), sum->worker.count[s]);
+	log_notice(
+	    "statistics:%s", line.len > 0 ? line.text : " all counters are 0");
+	sbuf_init(&line, buf, sizeof(buf));
+	append_rcodes(&line, sum->worker.responses);
+	if (line.len > 0)
+		log_notice("statistics of responses:%s", line.text);
+	for (i = 0; i < sum->ntargets; i++) {
+		sbuf_init(&line, buf, sizeof(buf));
+		for (s = 0; s < TSTAT_COUNT; s++)
+			append_counter(&line,
+			    stats_target_name((enum target_counter)s),
+			    sum->targets[i].count[s]);
+		append_rcodes(&line, sum->targets[i].responses);
+		if (line.len > 0)
+			log_notice("statistics of target %s:%s",
+			    conf->targets[i].name, line.text);
+	}
+}

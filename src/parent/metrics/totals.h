@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * Aggregates the statistics of all workers, including those that have exited,
+ * for the TSIG keys and targets of one configuration.
+ * Ownership: the parent. Frames from workers are untrusted input.
+ */
+#ifndef PARENT_METRICS_TOTALS_H
+#define PARENT_METRICS_TOTALS_H
+
+#include <stdbool.h>
+
+#include "lib/conf/conf.h"
+#include "lib/counters/counters.h"
+
+/* Allocates zeroed totals for conf; release them with totals_free(). Returns
+ * NULL, after logging, if out of memory. */
+struct totals *totals_new(const struct conf *conf);
+
+/* Frees t, which may be NULL. */
+void totals_free(struct totals *t);
+
+/* Resets all counters and gauges to 0. */
+void totals_clear(struct totals *t);
+
+/* Stores the values of a FRAME_STATS in its sender's totals. Returns false, and
+ * changes nothing, if the frame is invalid. */
+bool totals_store_frame(struct totals *worker, const struct stats_frame *f);
+
+/* Adds an exited worker's counters, but not its gauges, to base, and clears the
+ * worker's totals. */
+void totals_retire(struct totals *base, struct totals *worker);
+
+/* Adds src to sum. Both must belong to the same configuration. */
+void totals_add(struct totals *sum, const struct totals *src);
+
+/* Adds totals across a reload, matching targets and keys by name. Those absent
+ * from to_conf are skipped. */
+void totals_merge(struct totals *to, const struct conf *to_conf,
+    const struct totals *from, const struct conf *from_conf);
+
+/* Logs the non-zero client-side and per-target counters at level notice. */
+void totals_log(const struct totals *sum, const struct conf *conf);
+
+#endif

@@ -1,0 +1,89 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * The state of each target for operators. It combines the workers' reports
+ * (worker/monitor.h) with the states of the synced zones. The first that
+ * applies:
+ *
+ *   DISABLED     disabled by the operator
+ *   DOWN         a worker reports that
+ *   REFUSING     likewise
+ *   CHECKING     a worker has no result yet
+ *   OUT_OF_SYNC  a synced zone is not in sync
+ *   UP           otherwise
+ *
+ * Ownership: the parent. Threads: one.
+ */
+#ifndef PARENT_STATUS_HEALTH_H
+#define PARENT_STATUS_HEALTH_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "parent/status/history.h"
+#include "parent/supervisor/supervisor.h"
+
+/* Ordered by severity; see the top of this file. */
+enum target_state {
+	TARGET_CHECKING,
+	TARGET_UP,
+	TARGET_OUT_OF_SYNC,
+	TARGET_REFUSING,
+	TARGET_DOWN,
+	TARGET_DISABLED
+};
+
+/* The state of one target. */
+struct target_health {
+	enum target_state state;
+	/* The last state other than CHECKING, and the Unix time at which it
+	 * began; UP and OUT_OF_SYNC count as one. */
+	enum target_state known;
+	uint64_t since_s;
+	uint64_t outage_s; /* Unix time when the outage began, or 0 */
+	/* Start of the oldest pass (comparison; worker/pass/pass.h) that
+	 * verified a zone; 0: not all in sync; UINT64_MAX: no synced zones. */
+	uint64_t synced_us;
+	struct probe_health report; /* the one that takes precedence */
+	struct history history; /* maintained by status_page.c */
+	char name[CONF_NAME_MAX];
+	char lookup_error[RESOLVER_ERROR_SIZE]; /* of its host name, or "" */
+};
+
+/* The health of all targets, indexed as in the current configuration. */
+struct health {
+	/* Number of the configuration that targets[] follows. */
+	unsigned generation;
+	uint32_t changes; /* number of target state changes */
+	uint64_t read_us; /* when the states of the zones were last read */
+	struct target_health targets[CONF_TARGETS_MAX];
+};
+
+/* Updates the states. Unless is_requested, it reads those of the zones at most
+ * once per second. Each frame from a worker leads to a call. */
+void health_tick(struct health *h, struct supervisor *s, bool is_requested);
+/* Returns whether the target was found up and in sync after since_us. */
+bool health_is_ok(const struct target_health *t, uint64_t since_us);
+
+/* Returns whether a target in this state accepts updates. */
+static inline bool
+health_is_serving(enum target_state state)
+{
+	return state == TARGET_UP || state == TARGET_OUT_OF_SYNC;
+}
+
+/* Returns the name of a state as a static string. */
+const char *health_state_name(enum target_state state);
+
+/* Returns whether the first comparison of a zone on a target is imminent. */
+bool health_awaits_first_pass(
+    const struct health *h, const struct report_zone *z);
+/* Returns whether a target is refusing because of its TSIG key. */
+bool health_rejects_key(const struct target_health *t);
+
+#define HEALTH_TEXT_MAX 1400
+
+/* Returns why the target is down or refusing, or "". */
+const char *health_reason(
+    const struct target_health *t, char text[HEALTH_TEXT_MAX]);
+
+#endif

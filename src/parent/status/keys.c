@@ -1,0 +1,206 @@
+/* SPDX-License-Identifier: ISC */
+#include "parent/status/keys.h"
+
+#include <inttypes.h>
+
+#include "lib/base/age.h"
+#include "lib/base/mono.h"
+#include "lib/dns/text.h"
+
+#define KEYS_LISTED_MAX 8
+#define CELL_MAX 48
+#define ERROR_TEXT_MAX 256
+
+const struct keys_row keys_heading = {
+    .cells = {"client key", "accepted", "rejected", "failed", "last accepted"}};
+
+/* The name of each state, and the words before the age of the last error. */
+static const struct {
+	const char *name, *error;
+} states[] = {[KEY_OK] = {"OK", "last error"},
+    [KEY_REJECTED] = {"rejected", "rejected"},
+    [KEY_FAILING] = {"failing", "all updates fail, most recently"}};
+
+/* What a row shows, for one key or for several. */
+struct summary {
+	uint64_t accepted, rejected, failed;
+	uint64_t accepted_us; /* the latest, or 0 */
+};
+
+static void
+add_key(struct summary *s, const struct key_stats *key)
+{
+	const uint64_t *n = key->count;
+
+	s->accepted += n[KSTAT_ACCEPTED];
+	s->rejected += n[KSTAT_BAD_SIG] + n[KSTAT_BAD_TIME] +
+		       n[KSTAT_BAD_TRUNC] + n[KSTAT_ACL_DENIED] +
+		       n[KSTAT_REJECTED];
+	s->failed +=
+	    n[KSTAT_SERVFAIL] + n[KSTAT_OTHER_RCODE] + n[KSTAT_NO_RESPONSE];
+	if (key->accepted_us > s->accepted_us)
+		s->accepted_us = key->accepted_us;
+}
+
+static enum key_state
+key_state(const struct generation *g, const struct key_stats *key)
+{
+	return stats_key_state(key, g->created_us);
+}
+
+static bool
+has_own_row(
+    const struct generation *g, const struct key_stats *key, bool is_full)
+{
+	return is_full || g->conf->nclients <= KEYS_LISTED_MAX ||
+	       key_state(g, key) != KEY_OK;
+}
+
+enum key_state
+keys_worst_state(const struct generation *g, const struct totals *sum)
+{
+	enum key_state worst = KEY_OK;
+	size_t i;
+
+	for (i = 0; i < sum->nkeys; i++) {
+		if (key_state(g, &sum->keys[i]) > worst)
+			worst = key_state(g, &sum->keys[i]);
+	}
+	return worst;
+}
+
+/* Converts a time of mono_us() to Unix time; 0 stays 0. */
+static uint64_t
+unix_time_s(uint64_t at_us)
+{
+	uint64_t now_us = mono_us();
+
+	if (at_us == 0)
+		return 0;
+	return wall_s() - (now_us - mono_min(at_us, now_us)) / 1000000;
+}
+
+/* Returns the cause of an error and its remedy. */
+static const char *
+error_text(const struct key_error *e, char text[ERROR_TEXT_MAX])
+{
+	enum counter cause = (enum counter)e->cause;
+
+	if (cause != STAT_TARGET_REJECTED)
+		return stats_hint(cause) != NULL ? stats_hint(cause)
+						 : stats_name(cause);
+	snprintf(text, ERROR_TEXT_MAX, "%s: %s", rcode_text(e->rcode),
+	    stats_hint(cause));
+	return text;
+}
+
+static void
+print_row(FILE *out, const char *name, const struct summary *s,
+    enum key_state state, void (*print)(FILE *out, const struct keys_row *row))
+{
+	char accepted[CELL_MAX], rejected[CELL_MAX], failed[CELL_MAX];
+	char last[CELL_MAX] = "never", age[AGE_TEXT_MAX];
+	struct keys_row row = {state, {name, accepted, rejected, failed, last}};
+
+	snprintf(accepted, sizeof(accepted), "%" PRIu64, s->accepted);
+	snprintf(rejected, sizeof(rejected), "%" PRIu64, s->rejected);
+	snprintf(failed, sizeof(failed), "%" PRIu64, s->failed);
+	if (s->accepted_us != 0)
+		snprintf(last, sizeof(last), "%s ago",
+		    age_since(unix_time_s(s->accepted_us), age));
+	print(out, &row);
+}
+
+void
+keys_print_rows(FILE *out, const struct generation *g, const struct totals *sum,
+    bool is_full, void (*print)(FILE *out, const struct keys_row *row))
+{
+	struct summary shared = {0};
+	char name[NAME_TEXT_MAX];
+	size_t nshared = 0, i;
+
+	for (i = 0; i < sum->nkeys; i++) {
+		const struct key_stats *key = &sum->keys[i];
+		struct summary own = {0};
+
+		if (!has_own_row(g, key, is_full)) {
+			add_key(&shared, key);
+			nshared++;
+			continue;
+		}
+		add_key(&own, key);
+		print_row(out, name_text(&g->conf->clients[i].tsig.name, name),
+		    &own, key_state(g, key), print);
+	}
+	snprintf(
+	    name, sizeof(name), "%zu key%s", nshared, nshared == 1 ? "" : "s");
+	if (nshared > 0)
+		print_row(out, name, &shared, KEY_OK, print);
+}
+
+void
+keys_print_errors(FILE *out, const struct generation *g,
+    const struct totals *sum, bool is_full,
+    void (*print)(FILE *out, const char *text))
+{
+	char name[NAME_TEXT_MAX], source[ADDR_TEXT_MAX], age[AGE_TEXT_MAX];
+	char error[ERROR_TEXT_MAX], text[NAME_TEXT_MAX + 2 * ERROR_TEXT_MAX];
+	size_t i;
+
+	for (i = 0; i < sum->nkeys; i++) {
+		const struct key_stats *key = &sum->keys[i];
+
+		if (key->error.at_us == 0 || !has_own_row(g, key, is_full))
+			continue;
+		snprintf(text, sizeof(text), "key %s: %s %s ago, from %s: %s",
+		    name_text(&g->conf->clients[i].tsig.name, name),
+		    states[key_state(g, key)].error,
+		    age_since(unix_time_s(key->error.at_us), age),
+		    addr_text(&key->error.source, source),
+		    error_text(&key->error, error));
+		print(out, text);
+	}
+}
+
+static void
+print_error_json(struct json *json, const struct key_error *e)
+{
+	char text[ERROR_TEXT_MAX];
+
+	if (e->at_us == 0) {
+		json_string(json, "last_error", NULL);
+		return;
+	}
+	json_begin_object(json, "last_error");
+	json_uint(json, "at", unix_time_s(e->at_us));
+	json_string(json, "source", addr_text(&e->source, text));
+	json_string(json, "reason", error_text(e, text));
+	json_end_object(json);
+}
+
+void
+keys_print_json(
+    struct json *json, const struct generation *g, const struct totals *sum)
+{
+	char name[NAME_TEXT_MAX];
+	size_t i;
+
+	json_begin_array(json, "keys");
+	for (i = 0; i < sum->nkeys; i++) {
+		const struct key_stats *key = &sum->keys[i];
+		struct summary s = {0};
+
+		add_key(&s, key);
+		json_begin_object(json, NULL);
+		json_string(json, "name",
+		    name_text(&g->conf->clients[i].tsig.name, name));
+		json_string(json, "state", states[key_state(g, key)].name);
+		json_uint(json, "accepted", s.accepted);
+		json_uint(json, "rejected", s.rejected);
+		json_uint(json, "failed", s.failed);
+		json_uint(json, "accepted_at", unix_time_s(s.accepted_us));
+		print_error_json(json, &key->error);
+		json_end_object(json);
+	}
+	json_end_array(json);
+}

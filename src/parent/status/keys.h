@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * The status of the client keys. sum is the result of parent_stats_collect().
+ * Threads: the parent's only thread.
+ */
+#ifndef PARENT_STATUS_KEYS_H
+#define PARENT_STATUS_KEYS_H
+
+#include "lib/base/json.h"
+#include "parent/supervisor/generation.h"
+
+#define KEYS_COLUMNS 5
+
+/* A row of the table of keys: name, the numbers of accepted, rejected and
+ * failed updates, and the time of the last accepted one. */
+struct keys_row {
+	enum key_state state;
+	const char *cells[KEYS_COLUMNS];
+};
+
+/* The column headings. */
+extern const struct keys_row keys_heading;
+
+/* Returns the most severe state of any key. */
+enum key_state keys_worst_state(
+    const struct generation *g, const struct totals *sum);
+/* Calls print() for each key. If there are more than eight, and unless is_full,
+ * those that are KEY_OK share a row. */
+void keys_print_rows(FILE *out, const struct generation *g,
+    const struct totals *sum, bool is_full,
+    void (*print)(FILE *out, const struct keys_row *row));
+/* Calls print() with the last error of each key that has a row of its own. */
+void keys_print_errors(FILE *out, const struct generation *g,
+    const struct totals *sum, bool is_full,
+    void (*print)(FILE *out, const char *text));
+/* Adds the member "keys" to an object. */
+void keys_print_json(
+    struct json *json, const struct generation *g, const struct totals *sum);
+
+#endif

@@ -1,0 +1,398 @@
+/* SPDX-License-Identifier: ISC */
+#include "parent/status/status.h"
+
+#include <string.h>
+
+#include "lib/base/age.h"
+#include "lib/base/log.h"
+#include "lib/base/mono.h"
+#include "lib/counters/problem_text.h"
+#include "parent/status/keys.h"
+#include "parent/status/table.h"
+
+#define COLUMNS 80
+#define NAME_COLUMNS 29
+#define LABEL_COLUMNS 11
+#define CONTINUATION " \\"
+
+static const char *const daemon_states[] = {
+    "OK", "checking", "degraded", "failing", "down"};
+
+int
+status_exit_code(enum daemon_state state)
+{
+	static const int codes[] = {[STATE_OK] = 0,
+	    [STATE_CHECKING] = 1,
+	    [STATE_DEGRADED] = 1,
+	    [STATE_FAILING] = 2,
+	    [STATE_DOWN] = 2};
+
+	return codes[state];
+}
+
+/* Returns whether a target accepts updates, or may turn out to. */
+static bool
+may_serve(enum target_state state)
+{
+	return health_is_serving(state) || state == TARGET_CHECKING;
+}
+
+/* Returns whether a synced zone has too few targets for require_confirmation,
+ * because some that are up have an outdated copy. */
+static bool
+has_blocked_zone(const struct generation *g, const struct health *h)
+{
+	const struct report_zone *z = g->zones, *end = z + g->nzones;
+
+	while (z < end) {
+		unsigned enabled = 0, current = 0, outdated = 0;
+		const struct name *zone = z->name;
+
+		for (; z < end && z->name == zone; z++) {
+			if (targets_contain(
+				g->live_settings.disabled, z->target))
+				continue;
+			enabled++;
+			if (!may_serve(h->targets[z->target].state))
+				continue;
+			if (z->is_outdated)
+				outdated++;
+			else
+				current++;
+		}
+		if (outdated > 0 &&
+		    current < conf_confirmations(
+				  g->conf->require_confirmation, enabled))
+			return true;
+	}
+	return false;
+}
+
+/* Returns the state of the service as far as targets and zones decide it. */
+static enum daemon_state
+assess_targets(const struct generation *g, const struct health *h)
+{
+	unsigned enabled = 0, serving = 0, checking = 0, faulty = 0;
+	const struct report_zone *z;
+	size_t i;
+
+	for (i = 0; i < g->conf->ntargets; i++) {
+		enum target_state state = h->targets[i].state;
+
+		enabled += state != TARGET_DISABLED;
+		serving += may_serve(state);
+		checking += state == TARGET_CHECKING;
+		faulty += !may_serve(state) || g->missed[i].count > 0;
+	}
+	for (z = g->zones; z < g->zones + g->nzones; z++) {
+		if (health_awaits_first_pass(h, z))
+			checking++;
+		else if (z->state != SYNC_IN_SYNC)
+			faulty++;
+	}
+	if (serving <
+		conf_confirmations(g->conf->require_confirmation, enabled) ||
+	    has_blocked_zone(g, h))
+		return STATE_DOWN;
+	if (faulty > 0)
+		return STATE_DEGRADED;
+	return checking > 0 ? STATE_CHECKING : STATE_OK;
+}
+
+static enum daemon_state
+assess(
+    const struct status *v, const struct supervisor *s, const struct health *h)
+{
+	enum daemon_state state = assess_targets(s->current, h);
+	enum key_state keys = keys_worst_state(s->current, v->sum);
+
+	if (v->workers == 0 || state == STATE_DOWN)
+		return STATE_DOWN;
+	if (keys == KEY_FAILING)
+		return STATE_FAILING;
+	if (v->workers < s->current->conf->workers || !s->reload.is_ok ||
+	    keys == KEY_REJECTED)
+		return STATE_DEGRADED;
+	return state;
+}
+
+void
+status_read(struct status *v, const struct supervisor *s,
+    const struct totals *sum, const struct health *h)
+{
+	const struct stats *w = &sum->worker;
+	const struct conf *conf = s->current->conf;
+	size_t i;
+
+	*v = (struct status){.uptime_s = (mono_us() - s->start_us) / 1000000,
+	    .sum = sum,
+	    .received =
+		w->count[STAT_RECEIVED_UDP] + w->count[STAT_RECEIVED_TCP],
+	    .responded = w->count[STAT_RESPONSES],
+	    .accepted = w->count[STAT_ACCEPTED],
+	    .inflight = w->gauge[GAUGE_INFLIGHT_UPDATES],
+	    .no_response = w->count[STAT_NO_RESPONSE],
+	    .rcode_mismatch = w->count[STAT_RCODE_MISMATCH],
+	    .partially_applied = w->count[STAT_PARTIALLY_APPLIED],
+	    .p50_s = hist_quantile(w->responses + RESPONSES_BUCKET, 50),
+	    .p99_s = hist_quantile(w->responses + RESPONSES_BUCKET, 99)};
+	for (i = 0; i < conf->workers; i++)
+		v->workers += s->current->children[i].pid != 0 &&
+			      s->current->children[i].is_ready;
+	v->state = assess(v, s, h);
+}
+
+/* Text output */
+
+static const char *
+quantile_text(const char *quantile)
+{
+	return strcmp(quantile, "+Inf") == 0 ? "> 5" : quantile;
+}
+
+/* Names the limits that have turned clients away, unless those appear as the
+ * errors of a key. */
+static void
+describe_limits(FILE *out, const struct status *v,
+    void (*line)(FILE *out, const char *label, const char *text))
+{
+	static const enum counter limits[] = {STAT_LATE_RESPONSE,
+	    STAT_STALE_REQUEST, STAT_TCP_LIMIT, STAT_TCP_EVICTED,
+	    STAT_RATE_LIMITED, STAT_QUERY_LIMIT, STAT_TRANSFER_LIMIT,
+	    STAT_RELAY_FAILED, STAT_UNSIGNED_DENIED};
+	char text[LOG_LINE_MAX];
+	size_t i;
+
+	for (i = 0; i < sizeof(limits) / sizeof(limits[0]); i++) {
+		unsigned long long count = v->sum->worker.count[limits[i]];
+
+		snprintf(text, sizeof(text), "%llu time%s since the start: %s",
+		    count, count == 1 ? "" : "s", stats_hint(limits[i]));
+		if (count > 0)
+			line(out, "limit", text);
+	}
+}
+
+void
+status_describe_daemon(FILE *out, const struct status *v,
+    const struct supervisor *s,
+    void (*line)(FILE *out, const char *label, const char *text))
+{
+	char age[AGE_TEXT_MAX], text[200];
+
+	snprintf(text, sizeof(text), "%s, up for %s", PACKAGE_VERSION,
+	    age_text(v->uptime_s, age));
+	line(out, "ddns-mux", text);
+	line(out, "state", daemon_states[v->state]);
+	snprintf(text, sizeof(text), "%zu of %u, %llu restart%s", v->workers,
+	    s->current->conf->workers, (unsigned long long)s->restarts,
+	    s->restarts == 1 ? "" : "s");
+	line(out, "workers", text);
+	if (s->reload.started > 0) {
+		snprintf(text, sizeof(text), "%s%s ago",
+		    s->reload.is_ok
+			? "succeeded "
+			: "FAILED (see the log); configuration loaded ",
+		    age_since(s->current->serving_since_s, age));
+		line(out, "reload", text);
+	}
+	snprintf(text, sizeof(text), "%llu received, %llu answered",
+	    v->received, v->responded);
+	line(out, "messages", text);
+	snprintf(text, sizeof(text),
+	    "%llu accepted, %llu in flight, %llu without a response",
+	    v->accepted, v->inflight, v->no_response);
+	line(out, "updates", text);
+	describe_limits(out, v, line);
+	if (v->p50_s == NULL)
+		return;
+	snprintf(text, sizeof(text), "p50 %s s, p99 %s s",
+	    quantile_text(v->p50_s), quantile_text(v->p99_s));
+	line(out, "latency", text);
+}
+
+/* Returns whether a quoted command is open after len characters of text, given
+ * whether one was at its start. */
+static bool
+is_in_command(const char *text, int len, bool is_open)
+{
+	static const char start[] = "\"ddns-muxctl ";
+	int i;
+
+	for (i = 0; i < len; i++) {
+		if (text[i] == '"')
+			is_open = strncmp(text + i, start, strlen(start)) == 0;
+	}
+	return is_open;
+}
+
+/* Returns the last space at which a line of this width can end, or 0. One
+ * within a command is the last choice, and needs room for CONTINUATION. */
+static int
+find_break(const char *text, int width, bool is_open)
+{
+	int len, in_command = 0;
+
+	for (len = width; len > 0; len--) {
+		if (text[len] != ' ')
+			continue;
+		if (!is_in_command(text, len, is_open))
+			return len;
+		if (in_command == 0 && len + (int)strlen(CONTINUATION) <= width)
+			in_command = len;
+	}
+	return in_command;
+}
+
+/* Prints text from column start on, and continues it in lines that begin at
+ * column indent. Breaks at spaces, or within a word that is too long. A command
+ * is continued as in a shell, so that it can be copied. */
+static void
+print_wrapped(FILE *out, int start, int indent, const char *text)
+{
+	int width = COLUMNS - start, len;
+	bool is_open = false;
+
+	while (strlen(text) > (size_t)width) {
+		len = find_break(text, width, is_open);
+		if (len == 0)
+			len = is_open ? (int)strcspn(text, " ") : width;
+		if (text[len] == '\0')
+			break;
+		is_open = is_in_command(text, len, is_open);
+		fprintf(out, "%.*s%s\n%*s", len, text,
+		    is_open ? CONTINUATION : "", indent, "");
+		text += len + (text[len] == ' ');
+		width = COLUMNS - indent;
+	}
+	fprintf(out, "%s\n", text);
+}
+
+static void
+print_line(FILE *out, const char *label, const char *text)
+{
+	fprintf(out, "%-*s", LABEL_COLUMNS, label);
+	print_wrapped(out, LABEL_COLUMNS, LABEL_COLUMNS, text);
+}
+
+/* A name that is too long for its column gets a line of its own. */
+static void
+print_name(FILE *out, int indent, const char *name)
+{
+	fprintf(out, "%*s", indent, "");
+	if (strlen(name) > (size_t)(NAME_COLUMNS - indent)) {
+		print_wrapped(out, indent, 4, name);
+		fprintf(out, "%*s", NAME_COLUMNS, "");
+	} else {
+		fprintf(out, "%-*s", NAME_COLUMNS - indent, name);
+	}
+}
+
+static void
+print_row(FILE *out, const struct table_row *row)
+{
+	print_name(out, row->is_target ? 0 : 2, row->name);
+	if (row->verified[0] == '\0')
+		fprintf(out, "  %s\n", row->state);
+	else
+		fprintf(out, "  %-23s %9s  %s\n", row->state, row->conflicts,
+		    row->verified);
+}
+
+static void
+print_key_row(FILE *out, const struct keys_row *row)
+{
+	print_name(out, 0, row->cells[0]);
+	fprintf(out, "  %10s %10s %10s   %s\n", row->cells[1], row->cells[2],
+	    row->cells[3], row->cells[4]);
+}
+
+static void
+print_reason(FILE *out, const char *text)
+{
+	fputc('\n', out);
+	print_wrapped(out, 0, 4, text);
+}
+
+static void
+print_problem(FILE *out, const char *text)
+{
+	fputs("  ", out);
+	print_wrapped(out, 2, 4, text);
+}
+
+void
+status_print_targets(
+    FILE *out, const struct generation *g, const struct health *h, bool is_full)
+{
+	print_row(out, &table_heading);
+	table_print_rows(out, g, h, is_full, print_row);
+	table_print_reasons(out, g, h, print_reason);
+	table_print_edit_sources(out, g, h, print_reason);
+}
+
+/* JSON output */
+
+/* JSON has no infinity. */
+static const char *
+finite_quantile(const char *quantile)
+{
+	return quantile != NULL && strcmp(quantile, "+Inf") != 0 ? quantile
+								 : NULL;
+}
+
+static void
+print_json(FILE *out, const struct status *v, const struct supervisor *s,
+    const struct health *h)
+{
+	struct json json = {.out = out};
+
+	json_begin_object(&json, NULL);
+	json_string(&json, "version", PACKAGE_VERSION);
+	json_uint(&json, "generation", s->current->number);
+	json_uint(&json, "uptime_s", v->uptime_s);
+	json_string(&json, "state", daemon_states[v->state]);
+	json_uint(&json, "workers", v->workers);
+	json_uint(&json, "workers_wanted", s->current->conf->workers);
+	json_uint(&json, "restarts", s->restarts);
+	json_bool(&json, "reload_ok", s->reload.is_ok);
+	json_uint(&json, "received", v->received);
+	json_uint(&json, "responses", v->responded);
+	json_uint(&json, "accepted", v->accepted);
+	json_uint(&json, "inflight_updates", v->inflight);
+	json_uint(&json, "no_response", v->no_response);
+	json_uint(&json, "rcode_mismatch", v->rcode_mismatch);
+	json_uint(&json, "partially_applied", v->partially_applied);
+	json_number(&json, "p50_s", finite_quantile(v->p50_s));
+	json_number(&json, "p99_s", finite_quantile(v->p99_s));
+	table_print_json(&json, s->current, h);
+	keys_print_json(&json, s->current, v->sum);
+	problems_print_json(&json, &s->env.problems);
+	json_end_object(&json);
+}
+
+enum daemon_state
+status_print(FILE *out, const struct supervisor *s, const struct totals *sum,
+    const struct health *h, enum status_format format)
+{
+	bool is_full = format == STATUS_FULL;
+	struct status v;
+
+	status_read(&v, s, sum, h);
+	if (format == STATUS_JSON) {
+		print_json(out, &v, s, h);
+		return v.state;
+	}
+	status_describe_daemon(out, &v, s, print_line);
+	fputc('\n', out);
+	status_print_targets(out, s->current, h, is_full);
+	fputc('\n', out);
+	print_key_row(out, &keys_heading);
+	keys_print_rows(out, s->current, sum, is_full, print_key_row);
+	keys_print_errors(out, s->current, sum, is_full, print_reason);
+	if (s->env.problems.count > 0)
+		fputs("\nrecent problems\n", out);
+	problems_print(out, &s->env.problems,
+	    is_full ? PROBLEMS_MAX : PROBLEMS_IN_STATUS, print_problem);
+	return v.state;
+}

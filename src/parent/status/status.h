@@ -1,0 +1,62 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * Formats the daemon's status as text or JSON. Requires a current generation
+ * (parent/supervisor/generation.h); sum is the result of
+ * parent_stats_collect(). Threads: the parent's only thread.
+ */
+#ifndef PARENT_STATUS_STATUS_H
+#define PARENT_STATUS_STATUS_H
+
+#include <stddef.h>
+#include <stdio.h>
+
+#include "parent/status/health.h"
+
+/* The state of the service, ordered by severity. */
+enum daemon_state {
+	STATE_OK, /* all targets are up, all synced zones in sync */
+	STATE_CHECKING, /* no fault is known, but not all is verified yet */
+	STATE_DEGRADED, /* serving, but needs attention */
+	STATE_FAILING, /* all updates of some client key fail */
+	STATE_DOWN /* no workers, or require_confirmation cannot be met */
+};
+
+/* The output formats of "ddns-muxctl status". */
+enum status_format {
+	STATUS_TEXT,
+	STATUS_FULL, /* text with a row for every zone */
+	STATUS_JSON
+};
+
+/* A status snapshot. Each quantile is the upper bound of a histogram bucket,
+ * such as "0.01" or "+Inf", or NULL before the first response. */
+struct status {
+	enum daemon_state state;
+	unsigned long long uptime_s;
+	size_t workers; /* number of ready workers */
+	unsigned long long received, responded;
+	unsigned long long accepted, inflight, no_response, rcode_mismatch,
+	    partially_applied;
+	const char *p50_s, *p99_s;
+	const struct totals *sum;
+};
+
+/* Returns the exit status of "ddns-muxctl status" for a state. */
+int status_exit_code(enum daemon_state state);
+/* Fills v with the current counters and the overall state. v refers to sum. */
+void status_read(struct status *v, const struct supervisor *s,
+    const struct totals *sum, const struct health *h);
+/* Calls line() for each labelled line of the daemon's summary. */
+void status_describe_daemon(FILE *out, const struct status *v,
+    const struct supervisor *s,
+    void (*line)(FILE *out, const char *label, const char *text));
+/* Prints the table (parent/status/table.h) and its reasons in 80 columns. */
+void status_print_targets(FILE *out, const struct generation *g,
+    const struct health *h, bool is_full);
+
+/* Prints the complete status and returns the overall state. */
+enum daemon_state status_print(FILE *out, const struct supervisor *s,
+    const struct totals *sum, const struct health *h,
+    enum status_format format);
+
+#endif

@@ -1,0 +1,428 @@
+/* SPDX-License-Identifier: ISC */
+#include "parent/status/status_page.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "lib/base/compat.h"
+#include "lib/base/mono.h"
+#include "lib/counters/problem_text.h"
+#include "parent/status/keys.h"
+#include "parent/status/svg.h"
+#include "parent/status/table.h"
+#include "parent/supervisor/parent_stats.h"
+
+#define REFRESH_S 10
+#define STALE_S 60 /* allows for a difference between the clocks */
+
+static const char head[] =
+    "<meta charset='utf-8'/>\n"
+    "<meta name='viewport' content='width=device-width, initial-scale=1'/>\n"
+    "<meta name='color-scheme' content='light dark'/>\n"
+    "<meta name='robots' content='noindex'/>\n"
+    "<link rel='icon' href='data:,'/>\n";
+
+static const char style[] =
+    ":root { --page: #fff; --ink: #1d2329; --soft: #59636e; --line: #d5dade;\n"
+    "  --ok: #1b7f6b; --warn: #a86200;\n"
+    "  --refusing: #8a3fc2; --bad: #c5283d }\n"
+    "@media (prefers-color-scheme: dark) { :root { --page: #14181c;\n"
+    "  --ink: #e4e8eb; --soft: #9aa5af; --line: #343c44; --ok: #4fb8a0;\n"
+    "  --warn: #e0a03c; --refusing: #c79bf2; --bad: #ff7a80 } }\n"
+    "body { margin: 0 auto; max-width: 75rem; padding: 1rem 1.25rem;\n"
+    "  background: var(--page); color: var(--ink);\n"
+    "  font: .875rem/1.45 system-ui, sans-serif; overflow-wrap: anywhere }\n"
+    "h1, h2, p, figure, dl, dd { margin: 0 }\n"
+    "h1 { font-size: 1.4rem; font-weight: 600 }\n"
+    "h2, .target { font-size: 1em; font-weight: 600 }\n"
+    "header, main, .legend { display: flex; flex-wrap: wrap;\n"
+    "  gap: .25rem 1.25rem; align-items: baseline }\n"
+    "header { justify-content: space-between; margin-bottom: .5rem }\n"
+    "main { gap: .75rem 2.5rem; align-items: start }\n"
+    "main div { flex: 5 1 40rem }\n"
+    "main .reasons { flex-basis: 100%; margin-top: -.75rem }\n"
+    "main p { margin-top: .4rem }\n"
+    "table { width: 100%; border-collapse: collapse }\n"
+    "td, th { padding: 0 .75rem 0 0; text-align: left; vertical-align: top }\n"
+    "tr :nth-child(3), .keys tr :nth-child(2), .keys tr :nth-child(4) {\n"
+    "  text-align: right; padding-right: 1.5em }\n"
+    "th { overflow-wrap: normal }\n"
+    ".keys { margin-top: .6rem }\n"
+    ".target, .key { border-top: 1px solid var(--line) }\n"
+    ".zone td:first-child { padding-left: 1rem }\n"
+    ".soft, th, dt, .axis { color: var(--soft); font-weight: 400 }\n"
+    "dl { flex: 1 1 23rem; display: grid; gap: 0 1rem;\n"
+    "  grid-template-columns: max-content 1fr }\n"
+    ".mark, .legend svg { width: 1.1em; height: 1.1em; margin-right: .4em;\n"
+    "  vertical-align: -.17em }\n"
+    ".s0, .s5 { color: var(--soft); fill: var(--soft) }\n"
+    ".s1 { color: var(--ok); fill: var(--ok) }\n"
+    ".s2, .degraded .s3 { color: var(--warn); fill: var(--warn) }\n"
+    ".s3 { color: var(--refusing); fill: var(--refusing) }\n"
+    "#stale { margin-bottom: .5rem; padding: .5rem 1rem; font-weight: 600;\n"
+    "  background: var(--bad); color: var(--page) }\n"
+    "#stale:not([hidden]) ~ * { opacity: .55; filter: grayscale(1) }\n"
+    ".s4 { color: var(--bad); fill: var(--bad) }\n"
+    ".c1 { color: #2f7fd8 } .c2 { color: #d9730d } .c3 { color: #a05fd0 }\n"
+    ".c4 { color: #1a9fb0 } .c5 { color: #d8569b }\n"
+    "section { display: grid; gap: .5rem 2.75rem; align-items: center;\n"
+    "  grid-template-columns: minmax(0, 1fr) repeat(2, minmax(0, 3.2fr));\n"
+    "  margin-top: .75rem; padding: .5rem 2.5rem 0 0;\n"
+    "  border-top: 1px solid var(--line) }\n"
+    "aside { margin-top: .75rem; padding-top: .5rem;\n"
+    "  border-top: 1px solid var(--line) }\n"
+    "aside p { padding-left: 1rem; text-indent: -1rem }\n"
+    ".legend { grid-column: 2 / 4; margin-top: -.25rem; font-size: .75rem }\n"
+    "@media (max-width: 50rem) { section { grid-template-columns: 1fr 1fr }\n"
+    "  section > :first-child, .axis :nth-child(3),\n"
+    "  .axis :nth-child(even) { display: none }\n"
+    "  table { font-size: .7rem }\n"
+    "  .label, .legend { grid-column: 1 / 3 } }\n"
+    "figure { position: relative; margin-top: .35rem }\n"
+    ".band, figure svg { display: block; box-sizing: border-box;\n"
+    "  width: 100%; height: 1.25rem; border: 1px solid var(--line);\n"
+    "  border-left: 0; overflow: visible;\n"
+    "  background: repeating-linear-gradient(90deg, var(--line) 0 1px,\n"
+    "  transparent 1px 25%) }\n"
+    "figure svg { height: 3.75rem }\n"
+    "path { fill: none; stroke: currentColor; stroke-width: 1.5;\n"
+    "  stroke-linecap: round; stroke-linejoin: round;\n"
+    "  vector-effect: non-scaling-stroke }\n"
+    ".dots { stroke-width: 5 }\n"
+    "figure b { position: absolute; left: 100%; bottom: -.2em;\n"
+    "  padding-left: .4rem; font: .75rem/1 system-ui, sans-serif;\n"
+    "  color: var(--soft); white-space: nowrap }\n"
+    "figure b:first-of-type { bottom: auto; top: -.1em }\n"
+    ".axis { display: flex; justify-content: space-between;\n"
+    "  margin-top: -.3rem; font-size: .75rem }\n"
+    ".axis span { width: 0; white-space: nowrap; display: flex;\n"
+    "  justify-content: center }\n"
+    ".axis :first-child { justify-content: start }\n"
+    ".axis :last-child { justify-content: end }\n";
+
+/* A column of charts. Its time axis has four ticks. */
+static const struct {
+	const char *heading, *unit;
+	unsigned unit_s, tick_max; /* tick_max is in units */
+} columns[HISTORY_SPANS] = {
+    [HISTORY_HOUR] = {"Last hour", "min", 60, 15},
+    [HISTORY_DAY] = {"Last 24 hours", "h", 3600, 6},
+};
+
+/* Prints text with HTML metacharacters escaped. */
+static void
+put_escaped(FILE *out, const char *text)
+{
+	for (; *text != '\0'; text++) {
+		if (strchr("<>&'\"", *text) != NULL)
+			fprintf(out, "&#%d;", *text);
+		else
+			fputc(*text, out);
+	}
+}
+
+/* Prints a state icon. Shapes differ for the benefit of colour-blind users. */
+static void
+put_mark(FILE *out, enum target_state state)
+{
+#define CIRCLE "M18 10a8 8 0 1 1-16 0a8 8 0 1 1 16 0"
+	static const char *const shapes[] = {[TARGET_CHECKING] = CIRCLE,
+	    [TARGET_UP] = CIRCLE "M6.5 10.5l2.5 2.5 4.5-5",
+	    [TARGET_OUT_OF_SYNC] = CIRCLE "M10 5.5v5l3 1.5",
+	    [TARGET_REFUSING] = "M10 2l8.5 15.5h-17zM10 8v4M10 14.5v0",
+	    [TARGET_DOWN] = "M2.5 2.5h15v15h-15zM7 7l6 6M13 7l-6 6",
+	    [TARGET_DISABLED] = CIRCLE "M6.5 10h7"};
+#undef CIRCLE
+
+	fprintf(out,
+	    "<svg class='mark s%d' viewBox='0 0 20 20'><path d='%s'/></svg>",
+	    state, shapes[state]);
+}
+
+static void
+put_row(FILE *out, const struct table_row *row)
+{
+	fprintf(out, "<tr class='%s'><td>", row->is_target ? "target" : "zone");
+	put_escaped(out, row->name);
+	fprintf(out, "</td><td class='s%d'>", row->severity);
+	put_mark(out, row->severity);
+	fprintf(out, "%s</td><td>%s</td><td>%s</td></tr>\n", row->state,
+	    row->conflicts, row->verified);
+}
+
+static void
+put_key_row(FILE *out, const struct keys_row *row)
+{
+	const char *tag = row == &keys_heading ? "th" : "td";
+	size_t i;
+
+	fprintf(out, "<tr class='%s'>", row == &keys_heading ? "" : "key");
+	for (i = 0; i < KEYS_COLUMNS; i++) {
+		fprintf(out, "<%s>", tag);
+		if (i == 0 && row->state != KEY_OK)
+			put_mark(out, row->state == KEY_FAILING
+					  ? TARGET_DOWN
+					  : TARGET_REFUSING);
+		put_escaped(out, row->cells[i]);
+		fprintf(out, "</%s>", tag);
+	}
+	fputs("</tr>\n", out);
+}
+
+static void
+put_line(FILE *out, const char *label, const char *text)
+{
+	fprintf(out, "<dt>%s</dt><dd>", label);
+	put_escaped(out, text);
+	fputs("</dd>\n", out);
+}
+
+static void
+put_paragraph(FILE *out, const char *text)
+{
+	fputs("<p>", out);
+	put_escaped(out, text);
+	fputs("</p>\n", out);
+}
+
+/* Prints the page's only script, which the Content-Security-Policy allows by
+ * its nonce. Only the browser can notice that the file is no longer written. */
+static void
+put_stale_warning(FILE *out, const char *nonce, uint64_t now_s)
+{
+	fprintf(out,
+	    "<p id='stale' hidden=''>This page is no longer being updated: "
+	    "check that ddns-mux is running, and this computer's clock.</p>\n"
+	    "<script nonce='%s'>if (Date.now() / 1000 > %llu) {\n"
+	    "  document.getElementById('stale').hidden = false;\n"
+	    "  document.title = 'outdated: ' + document.title }</script>\n",
+	    nonce, (unsigned long long)now_s + STALE_S);
+}
+
+static void
+put_header(FILE *out, const struct status_page *p, enum daemon_state state)
+{
+	static const struct {
+		const char *title, *text;
+		enum target_state mark;
+	} headings[] = {
+	    [STATE_OK] = {"OK", "All name servers are up", TARGET_UP},
+	    [STATE_CHECKING] = {"checking", "Checking the name servers",
+		TARGET_CHECKING},
+	    [STATE_DEGRADED] = {"degraded", "Service is degraded",
+		TARGET_REFUSING},
+	    [STATE_FAILING] = {"failing", "Updates are failing", TARGET_DOWN},
+	    [STATE_DOWN] = {"down", "Service is down", TARGET_DOWN},
+	    [STATE_DOWN + 1] = {"stopped", "ddns-mux was stopped",
+		TARGET_DISABLED},
+	};
+	unsigned kind = p->is_last ? STATE_DOWN + 1 : state;
+	time_t now = (time_t)wall_s();
+	char date[64], nonce[33];
+	struct tm tm;
+
+	snprintf(nonce, sizeof(nonce), "%08x%08x%08x%08x", arc4random(),
+	    arc4random(), arc4random(), arc4random());
+	fprintf(out, "<!DOCTYPE html>\n<html lang='en'><head>\n");
+	fprintf(out, "<title>%s: ddns-mux on ", headings[kind].title);
+	put_escaped(out, p->host);
+	fprintf(out,
+	    "</title>\n<meta http-equiv='refresh' content='%d'/>\n"
+	    "<meta http-equiv='Content-Security-Policy' content=\"default-src "
+	    "'none'; style-src 'unsafe-inline'; img-src data:; "
+	    "script-src 'nonce-%s'\"/>\n"
+	    "%s<style>\n%s</style>\n</head><body>\n",
+	    REFRESH_S, nonce, head, style);
+	if (!p->is_last)
+		put_stale_warning(out, nonce, (uint64_t)now);
+	fprintf(out, "<header class='%s'><h1>", headings[kind].title);
+	put_mark(out, headings[kind].mark);
+	fprintf(out, "%s</h1>\n<p>ddns-mux %s on <b>", headings[kind].text,
+	    PACKAGE_VERSION);
+	put_escaped(out, p->host);
+	gmtime_r(&now, &tm);
+	strftime(date, sizeof(date), "%e %B %Y, %H:%M:%S UTC", &tm);
+	fprintf(out, "</b>, %s</p></header>\n", date);
+}
+
+static void
+put_tables(FILE *out, const struct generation *g, const struct totals *sum,
+    const struct health *h)
+{
+	fprintf(out,
+	    "<div><table>\n"
+	    "<tr><th>%s</th><th>%s</th><th>%s</th><th>%s</th></tr>\n",
+	    table_heading.name, table_heading.state, table_heading.conflicts,
+	    table_heading.verified);
+	table_print_rows(out, g, h, false, put_row);
+	fputs("</table>\n", out);
+	fputs("<table class='keys'>\n", out);
+	put_key_row(out, &keys_heading);
+	keys_print_rows(out, g, sum, false, put_key_row);
+	fputs("</table></div>\n", out);
+}
+
+/* Prints the explanations, at the full width because they can be long. */
+static void
+put_reasons(FILE *out, const struct generation *g, const struct totals *sum,
+    const struct health *h)
+{
+	fputs("<div class='reasons'>", out);
+	keys_print_errors(out, g, sum, false, put_paragraph);
+	table_print_reasons(out, g, h, put_paragraph);
+	table_print_edit_sources(out, g, h, put_paragraph);
+	fputs("</div>\n", out);
+}
+
+static void
+put_problems(FILE *out, const struct problem_list *problems)
+{
+	if (problems->count == 0)
+		return;
+	fputs("<aside><h2>Recent problems</h2>\n", out);
+	problems_print(out, problems, PROBLEMS_ON_PAGE, put_paragraph);
+	fputs("</aside>\n", out);
+}
+
+/* Returns the units between two ticks of a time axis. After a start, the axis
+ * is only as long as necessary, so that the charts are not mostly blank. */
+static unsigned
+tick_units(enum history_span span, uint64_t now_s)
+{
+	return (unsigned)mono_min(
+	    now_s / 4 / columns[span].unit_s + 1, columns[span].tick_max);
+}
+
+static void
+put_axis(FILE *out, enum history_span span, uint64_t now_s)
+{
+	unsigned tick = tick_units(span, now_s), i;
+
+	fprintf(out, "<p class='axis'><span>%u %s ago</span>", 4 * tick,
+	    columns[span].unit);
+	for (i = 3; i > 0; i--)
+		fprintf(out, "<span>%u</span>", i * tick);
+	fputs("<span>now</span></p>\n", out);
+}
+
+/* Prints a row of the grid of charts. */
+static void
+put_line_charts(FILE *out, const char *label,
+    const struct history *const *lines, size_t n,
+    const struct svg_window w[HISTORY_SPANS], svg_value *value)
+{
+	fprintf(out, "<p class='label'>%s</p>\n", label);
+	svg_line_chart(out, lines, n, w[HISTORY_HOUR], value);
+	svg_line_chart(out, lines, n, w[HISTORY_DAY], value);
+}
+
+/* Prints a grid of three columns: label, last hour, last day. Target names
+ * contain no characters that need escaping. */
+static void
+put_charts(FILE *out, const struct status_page *p, const struct conf *conf,
+    const struct health *h)
+{
+	const struct history *lines[1 + CONF_TARGETS_MAX] = {&p->clients};
+	uint64_t now_s = p->clients.sampled_s;
+	struct svg_window w[HISTORY_SPANS];
+	enum history_span span;
+	size_t i;
+
+	fputs("<section><p></p>", out);
+	for (span = HISTORY_HOUR; span < HISTORY_SPANS; span++) {
+		w[span].span = span;
+		w[span].first = HISTORY_POINTS - HISTORY_POINTS *
+						     tick_units(span, now_s) /
+						     columns[span].tick_max;
+		fprintf(out, "<h2>%s <span class='soft'>%s</span></h2>\n",
+		    columns[span].heading,
+		    w[span].first > 0 ? "(since the start)" : "");
+	}
+	for (i = 0; i < conf->ntargets; i++) {
+		lines[i + 1] = &h->targets[i].history;
+		fprintf(
+		    out, "<p class='label'>%s</p>\n", conf->targets[i].name);
+		svg_state_timeline(out, lines[i + 1], w[HISTORY_HOUR]);
+		svg_state_timeline(out, lines[i + 1], w[HISTORY_DAY]);
+	}
+	fputs("<p class='legend soft'>", out);
+	svg_legend(out);
+	fputs("<span>blank: no data</span></p>\n", out);
+	put_line_charts(out, "Updates per minute", lines, 1, w, svg_updates);
+	put_line_charts(out, "Mean latency (ms)", lines, 1 + conf->ntargets, w,
+	    svg_latency);
+	fputs("<p class='label'></p>\n", out);
+	put_axis(out, HISTORY_HOUR, now_s);
+	put_axis(out, HISTORY_DAY, now_s);
+	fputs("<p class='legend'>", out);
+	for (i = 0; i <= conf->ntargets; i++)
+		fprintf(out, "<span class='c%u'>&#9679; %s</span>\n",
+		    svg_colour(i),
+		    i == 0 ? "clients" : conf->targets[i - 1].name);
+	fputs("</p></section>\n", out);
+}
+
+void
+status_page_init(struct status_page *p)
+{
+	/* The last byte stays NUL if the name is truncated. */
+	if (gethostname(p->host, sizeof(p->host) - 1) == -1)
+		p->host[0] = '\0';
+}
+
+void
+status_page_print(FILE *out, const struct status_page *p,
+    const struct status *v, const struct supervisor *s, const struct health *h)
+{
+	put_header(out, p, v->state);
+	fputs("<main>", out);
+	put_tables(out, s->current, v->sum, h);
+	fputs("<dl>\n", out);
+	status_describe_daemon(out, v, s, put_line);
+	fputs("</dl>\n", out);
+	put_reasons(out, s->current, v->sum, h);
+	fputs("</main>\n", out);
+	put_problems(out, &s->env.problems);
+	put_charts(out, p, s->current->conf, h);
+	fputs("</body></html>\n", out);
+}
+
+void
+status_page_tick(
+    struct status_page *p, const struct supervisor *s, struct health *h)
+{
+	bool is_last = s->state == SUPERVISOR_STOPPING;
+	uint64_t now_us = mono_us(), now_s;
+	const struct conf *conf;
+	struct totals *sum;
+	struct status v;
+	FILE *out;
+	size_t i;
+
+	if (s->current == NULL || s->current->conf->status_page[0] == '\0' ||
+	    p->is_last)
+		return;
+	if (now_us < p->file.due_us && h->changes == p->changes && !is_last)
+		return;
+	p->file.due_us = now_us + REFRESH_S * UINT64_C(1000000);
+	p->changes = h->changes;
+	p->is_last = is_last;
+	sum = parent_stats_collect(s);
+	if (sum == NULL)
+		return;
+	conf = s->current->conf;
+	status_read(&v, s, sum, h);
+	/* Round up, so that even the first sample covers some time. */
+	now_s = v.uptime_s + 1;
+	for (i = 0; i < conf->ntargets; i++)
+		history_sample(&h->targets[i].history, now_s,
+		    (uint8_t)h->targets[i].state, sum->targets[i].responses);
+	history_sample(&p->clients, now_s, 0, sum->worker.responses);
+	out = out_file_begin(conf->status_page);
+	if (out != NULL)
+		status_page_print(out, p, &v, s, h);
+	out_file_end(&p->file, "status_page", conf->status_page, out);
+	totals_free(sum);
+}

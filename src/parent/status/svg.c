@@ -1,0 +1,145 @@
+/* SPDX-License-Identifier: ISC */
+#include "parent/status/svg.h"
+
+#include "parent/status/health.h"
+
+#define BAND_HEIGHT 16
+#define CURVE_HEIGHT 40
+#define COLOURS 5
+#define RATE_MIN_S 10
+
+static void
+put_bar(FILE *out, unsigned state, unsigned x, unsigned width)
+{
+	static const unsigned heights[] = {[TARGET_UP] = 4,
+	    [TARGET_OUT_OF_SYNC] = 7,
+	    [TARGET_REFUSING] = 11,
+	    [TARGET_DOWN] = BAND_HEIGHT,
+	    [TARGET_DISABLED] = 2};
+
+	fprintf(out,
+	    "<rect class='s%u' x='%u' y='%u' width='%u' height='%u'>"
+	    "<title>%s</title></rect>",
+	    state, x, BAND_HEIGHT - heights[state], width, heights[state],
+	    health_state_name(state));
+}
+
+void
+svg_legend(FILE *out)
+{
+	unsigned state;
+
+	for (state = TARGET_UP; state <= TARGET_DISABLED; state++) {
+		fprintf(out, "<span><svg viewBox='0 0 %d %d'>", BAND_HEIGHT,
+		    BAND_HEIGHT);
+		put_bar(out, state, 0, BAND_HEIGHT);
+		fprintf(out, "</svg>%s</span>\n", health_state_name(state));
+	}
+}
+
+void
+svg_state_timeline(FILE *out, const struct history *d, struct svg_window w)
+{
+	unsigned i, first, state;
+
+	fprintf(out,
+	    "<svg class='band' viewBox='%u 0 %u 16' "
+	    "preserveAspectRatio='none'>",
+	    w.first, HISTORY_POINTS - w.first);
+	for (first = w.first; first < HISTORY_POINTS; first = i) {
+		state = history_point(d, w.span, first)->state;
+		for (i = first + 1; i < HISTORY_POINTS &&
+				    history_point(d, w.span, i)->state == state;
+		     i++)
+			continue;
+		if (state != TARGET_CHECKING)
+			put_bar(out, state, first, i - first);
+	}
+	fputs("</svg>\n", out);
+}
+
+double
+svg_updates(const struct history_point *p)
+{
+	/* A single update in a very short sample must not set the scale. */
+	uint32_t seconds = p->seconds < RATE_MIN_S ? RATE_MIN_S : p->seconds;
+
+	return p->seconds == 0 ? -1 : (double)p->responses * 60 / seconds;
+}
+
+double
+svg_latency(const struct history_point *p)
+{
+	return p->responses == 0
+		   ? -1
+		   : (double)p->sum_us / 1000 / (double)p->responses;
+}
+
+/* Returns the smallest of 1, 2, 3, 5, 10, ... that covers all points. */
+static double
+find_scale(const struct history *const *lines, size_t n, struct svg_window w,
+    svg_value *value)
+{
+	static const double steps[] = {2, 1.5, 5 / 3.0, 2};
+	double scale = 1;
+	unsigned i, step = 0;
+
+	while (n-- > 0) {
+		for (i = w.first; i < HISTORY_POINTS; i++) {
+			while (
+			    value(history_point(lines[n], w.span, i)) > scale)
+				scale *= steps[step++ % 4];
+		}
+	}
+	return scale;
+}
+
+/* Prints a line with a dot at the end of each piece, so that a piece of only
+ * one point is visible. */
+static void
+put_line(FILE *out, const struct history *d, struct svg_window w,
+    svg_value *value, double scale)
+{
+	double v[HISTORY_POINTS];
+	unsigned i;
+
+	fputs("<path d='", out);
+	for (i = w.first; i < HISTORY_POINTS; i++) {
+		v[i] = value(history_point(d, w.span, i)) / scale;
+		if (v[i] >= 0)
+			fprintf(out, "%c%u.5 %.1f",
+			    i > w.first && v[i - 1] >= 0 ? 'L' : 'M', i,
+			    CURVE_HEIGHT * (1 - v[i]));
+	}
+	fputs("'/><path class='dots' d='", out);
+	for (i = w.first; i < HISTORY_POINTS; i++) {
+		if (v[i] >= 0 && (i == HISTORY_POINTS - 1 || v[i + 1] < 0))
+			fprintf(
+			    out, "M%u.5 %.1fh0", i, CURVE_HEIGHT * (1 - v[i]));
+	}
+	fputs("'/>", out);
+}
+
+void
+svg_line_chart(FILE *out, const struct history *const *lines, size_t n,
+    struct svg_window w, svg_value *value)
+{
+	double scale = find_scale(lines, n, w, value);
+
+	fprintf(out,
+	    "<figure><b>%.0f</b><b>0</b>"
+	    "<svg viewBox='%u 0 %u %d' preserveAspectRatio='none'>",
+	    scale, w.first, HISTORY_POINTS - w.first, CURVE_HEIGHT);
+	while (n-- > 0) {
+		fprintf(out, "<g class='c%u'>", svg_colour(n));
+		put_line(out, lines[n], w, value, scale);
+		fputs("</g>", out);
+	}
+	fputs("</svg></figure>\n", out);
+}
+
+unsigned
+svg_colour(size_t line)
+{
+	return line == 0 ? 0 : 1 + (unsigned)((line - 1) % COLOURS);
+}

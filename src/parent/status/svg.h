@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * SVG charts of the last hour or day for the status page. Each fills the width
+ * of its container, so that the time axes align.
+ * Threads: any.
+ */
+#ifndef PARENT_STATUS_SVG_H
+#define PARENT_STATUS_SVG_H
+
+#include <stdio.h>
+
+#include "parent/status/history.h"
+
+/* The part of a history that a chart shows. */
+struct svg_window {
+	enum history_span span;
+	unsigned first; /* the oldest point; the window ends with the newest */
+};
+
+/* Returns the value to plot for a point, or a negative value for no data. */
+typedef double svg_value(const struct history_point *p);
+
+svg_value svg_updates; /* updates per minute */
+svg_value svg_latency; /* mean latency in milliseconds */
+
+/* Prints a timeline of target states; taller bars are more severe. */
+void svg_state_timeline(
+    FILE *out, const struct history *d, struct svg_window w);
+/* Prints the legend of the timeline, as a span element for each state. */
+void svg_legend(FILE *out);
+/* Prints an automatically scaled chart with n lines. Line i has the CSS class
+ * "c" followed by svg_colour(i). */
+void svg_line_chart(FILE *out, const struct history *const *lines, size_t n,
+    struct svg_window w, svg_value *value);
+/* Returns 0 for the first line; the others cycle through 1 to 5. */
+unsigned svg_colour(size_t line);
+
+#endif

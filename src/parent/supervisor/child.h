@@ -1,0 +1,83 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * The parent's state for one worker process: pipes, latest counters, liveness
+ * and restart backoff.
+ * Ownership: its generation (generation.h). Threads: the parent's only thread.
+ * Errors: worker output is untrusted; an invalid message kills the worker.
+ */
+#ifndef PARENT_SUPERVISOR_CHILD_H
+#define PARENT_SUPERVISOR_CHILD_H
+
+#include <sys/types.h>
+
+#include <poll.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "lib/counters/problem.h"
+#include "parent/metrics/totals.h"
+#include "worker/worker.h"
+#include "worker/worker_msg.h"
+
+/* Number of pollfd entries for each child. */
+#define CHILD_PFDS 2
+
+/* One worker process. Times are those of mono_us(). */
+struct child {
+	pid_t pid; /* 0: not running */
+	size_t index;
+	int stats_fd; /* struct stats_frame from the worker */
+	int log_fd; /* log lines from the worker */
+	int msg_fd; /* commands to the worker; EOF makes it drain and exit */
+	bool is_ready;
+	bool has_settings; /* the current struct live_settings was sent */
+	unsigned failures; /* consecutive failures, for backoff */
+	uint64_t started_us;
+	uint64_t last_seen_us;
+	uint64_t restart_us;
+	unsigned nlines; /* log lines in the rate limit interval */
+	uint64_t lines_until_us; /* end of the rate limit interval */
+	unsigned nsuppressed; /* lines over the limits in that interval */
+	uint64_t log_empty_us; /* when its log's leaky bucket will be empty */
+	/* By target, as last reported. */
+	struct probe_health health[CONF_TARGETS_MAX];
+	struct totals *totals; /* owned by the generation */
+	struct missed_updates *missed; /* the generation's, by target */
+	const struct conf *conf; /* the generation's */
+	struct problem_list *problems; /* of all generations */
+};
+
+/* Initialises c as not running. */
+void child_init(struct child *c, size_t index);
+/* Creates the pipes and forks. Returns as fork(2) does, and logs a failure. In
+ * the new process, *setup receives the worker's ends of the pipes. */
+pid_t child_fork(struct child *c, struct worker_setup *setup);
+/* Closes unrelated descriptors and runs the worker, in the new process. */
+_Noreturn void child_run(const struct worker_setup *setup);
+
+/* Makes the worker finish its in-flight requests and exit. */
+void child_drain(struct child *c);
+/* Sends SIGKILL to the worker, if it is running. */
+void child_kill(struct child *c);
+/* Closes the pipes after the process has been reaped. */
+void child_close(struct child *c);
+/* Sets restart_us with exponential backoff, from 100 ms to 30 s. */
+void child_schedule_restart(struct child *c);
+
+/* Returns when to poll the worker's log again, if it is paused for its volume,
+ * or else UINT64_MAX. Call before child_prepare_poll(). */
+uint64_t child_log_due(const struct child *c);
+/* Returns whether the worker has reported so many changes of the targets'
+ * states that it has exceeded the volume of its log. */
+bool child_is_flooding(const struct child *c);
+/* Fills pfd with the worker's output pipes. */
+void child_prepare_poll(const struct child *c, struct pollfd pfd[CHILD_PFDS]);
+/* Reads the pipes that poll() reported, and closes them at EOF. */
+void child_handle_events(struct child *c, const struct pollfd pfd[CHILD_PFDS]);
+/* Reads pending frames and log lines without blocking. */
+void child_read(struct child *c);
+/* Reads all that a worker has sent before it exited. */
+void child_read_remaining(struct child *c);
+
+#endif

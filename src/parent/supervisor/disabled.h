@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * Keeps the set of disabled targets across restarts, in the file "disabled" in
+ * state_dir, which has one target name per line. Sets of targets are bit masks.
+ * Threads: the parent's only thread.
+ */
+#ifndef PARENT_SUPERVISOR_DISABLED_H
+#define PARENT_SUPERVISOR_DISABLED_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "lib/conf/conf.h"
+
+/* Returns the targets that the file names; none if it does not exist, or if
+ * there is no state_dir. Logs a read error. If a line names no target, logs
+ * that and sets *is_stale. */
+uint32_t disabled_load(const struct conf *conf, bool *is_stale);
+/* Replaces the file atomically, and flushes it to disk. Does nothing without a
+ * state_dir. Returns 0, or an errno value after logging it. */
+int disabled_save(const struct conf *conf, uint32_t targets);
+/* Locks state_dir against other instances, until *fd is closed. Returns false,
+ * after logging an error, if another has the lock. If the directory is unset,
+ * or unusable, which is logged, *fd is -1. */
+bool disabled_lock(const struct conf *conf, int *fd);
+
+#endif

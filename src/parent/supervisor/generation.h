@@ -1,0 +1,113 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * A generation: the workers that run one configuration. A reload starts a new
+ * generation and, once that is ready, drains the previous one.
+ *
+ *   STARTING -> WAITING   all workers are ready, and host names are looked up
+ *   WAITING  -> SERVING   all previous workers have stopped forwarding updates
+ *   any      -> DRAINING  replaced, failed to start, or shutting down
+ *
+ * Ownership: the parent; a generation owns its configuration.
+ * Threads: the parent's only thread.
+ */
+#ifndef PARENT_SUPERVISOR_GENERATION_H
+#define PARENT_SUPERVISOR_GENERATION_H
+
+#include <sys/queue.h>
+
+#include "parent/metrics/metrics.h"
+#include "parent/supervisor/child.h"
+#include "parent/supervisor/resolver.h"
+#include "parent/supervisor/shared.h"
+#include "worker/frontend/listen.h"
+
+#define GENERATIONS_MAX 4 /* one serves, one starts, the others drain */
+
+/* The transitions are listed at the top of this file. */
+enum generation_state {
+	GENERATION_STARTING,
+	GENERATION_WAITING,
+	GENERATION_SERVING,
+	GENERATION_DRAINING
+};
+
+/* One configuration, with its listeners and its workers. */
+struct generation {
+	TAILQ_ENTRY(generation) link;
+	struct generation_env *env;
+	unsigned number;
+	enum generation_state state;
+	struct conf *conf;
+	struct listen_set listen;
+	struct resolver resolver;
+	struct child *children; /* conf->workers entries */
+	struct sync_status *sync_status; /* shared with the workers */
+	struct report_zone *zones; /* each synced zone on each of its targets */
+	size_t nzones;
+	struct relay_fds relays; /* sockets between the workers */
+	/* The bits of .disabled are indexes into conf->targets. */
+	struct live_settings live_settings;
+	/* Counters of exited workers and, in the current generation, of all
+	 * previous generations. */
+	struct totals *base;
+	struct missed_updates missed[CONF_TARGETS_MAX]; /* in this generation */
+	uint64_t created_us; /* mono_us() */
+	uint64_t serving_since_s; /* Unix time when it began to serve */
+	uint64_t until_us; /* deadline for leaving the current state */
+	uint64_t due_us; /* expected time of the next tick */
+};
+
+TAILQ_HEAD(generation_list, generation);
+
+/* State shared by all generations. */
+struct generation_env {
+	struct generation_list list; /* oldest first */
+	unsigned last_number;
+	struct shared shared;
+	struct problem_list problems;
+	bool is_daemon;
+};
+
+/* Appends a new generation to env->list and opens its listeners, reusing those
+ * in old (may be NULL). Always takes ownership of conf. Logs and returns NULL
+ * on failure. */
+struct generation *generation_new(struct generation_env *env, struct conf *conf,
+    const struct listen_set *old);
+/* Frees g and closes its listeners, except those in keep (may be NULL). */
+void generation_free(struct generation *g, const struct listen_set *keep);
+
+/* Forks all workers with the given settings. On failure, logs the cause, drains
+ * the workers already started and returns false. */
+bool generation_start(struct generation *g, const struct live_settings *live);
+/* Returns whether all workers have reported that they are ready, and the wait
+ * for the targets' addresses is over. */
+bool generation_is_ready(const struct generation *g);
+/* Tells workers to finish and exit; a tick kills them after 8 s. Idempotent. */
+void generation_drain(struct generation *g);
+/* Returns whether g is draining and all its workers have been reaped. */
+bool generation_has_exited(const struct generation *g);
+/* Returns whether g is draining and all its workers stopped forwarding. */
+bool generation_is_quiescent(const struct generation *g);
+
+/* Resolves host names, kills unresponsive workers and restarts exited ones.
+ * Returns the next deadline (mono_us). */
+uint64_t generation_tick(struct generation *g);
+/* Applies live to current and future workers, except for live->disabled, which
+ * is specific to each generation. */
+void generation_send_settings(
+    struct generation *g, const struct live_settings *live);
+/* Returns the running worker whose report on a target takes precedence: the one
+ * with the worst state, or else the oldest. Returns NULL if none is running. */
+const struct child *generation_find_reporter(
+    const struct generation *g, size_t target);
+/* Refreshes g->zones from the memory that the workers write. */
+void generation_read_zones(struct generation *g);
+/* Copies verified_s, repaired and missed_updates (struct report_zone) from
+ * previous, for each target that kept its name and address. */
+void generation_inherit_zones(
+    struct generation *g, struct generation *previous);
+/* Adds the counters of g to sum, which is indexed according to conf. */
+void generation_sum(
+    const struct generation *g, struct totals *sum, const struct conf *conf);
+
+#endif

@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * Aggregates the counters of all past and present workers. Targets and keys are
+ * matched by name against the configuration of the current generation
+ * (generation.h).
+ * Ownership: the parent. Threads: one.
+ */
+#ifndef PARENT_SUPERVISOR_PARENT_STATS_H
+#define PARENT_SUPERVISOR_PARENT_STATS_H
+
+#include "parent/metrics/metrics.h"
+#include "parent/supervisor/supervisor.h"
+
+/* Returns the totals, which the caller frees with totals_free(). Returns NULL
+ * if out of memory or if there is no current generation. */
+struct totals *parent_stats_collect(const struct supervisor *s);
+/* Returns daemon and zone state for reports. Requires a current generation. */
+struct report_info parent_stats_info(const struct supervisor *s);
+
+/* Moves the counters of exited workers from the current generation to its
+ * successor g. */
+void parent_stats_inherit(struct supervisor *s, const struct generation *g);
+
+/* Logs the totals. */
+void parent_stats_log(const struct supervisor *s);
+/* Writes stats_file, if configured. */
+void parent_stats_write_file(struct supervisor *s);
+/* Writes stats_file when it is due. Returns the next deadline (mono_us). */
+uint64_t parent_stats_tick(struct supervisor *s);
+
+#endif

@@ -1,0 +1,238 @@
+/* SPDX-License-Identifier: ISC */
+#include "parent/supervisor/resolver.h"
+
+#include <errno.h>
+#include <signal.h>
+#include <string.h>
+#include <strings.h>
+#include <unistd.h>
+
+#include "lib/base/compat.h"
+#include "lib/base/log.h"
+#include "lib/base/mono.h"
+#include "lib/net/sock.h"
+#include "lib/os/detach.h"
+#include "lib/os/privs.h"
+#include "lib/os/signals.h"
+#include "lib/target/resolve.h"
+
+/* Between the lookups of one target. This is also the time in which a new
+ * address must respond, before the next one is tried. */
+#define INTERVAL_US 5000000
+#define READY_US 2000000
+#define TIMEOUT_S 60
+
+/* _POSIX_PIPE_BUF: the result is written all at once. */
+_Static_assert(sizeof(struct lookup) <= 512, "writes must be atomic");
+
+static void
+set_error(struct resolver *r, size_t target, const char *reason)
+{
+	const struct conf_target *conf = &r->conf->targets[target];
+
+	snprintf(r->targets[target].error, RESOLVER_ERROR_SIZE,
+	    "cannot resolve %s%s: %s", conf->host,
+	    conf->source_address.sa.sa_family != AF_UNSPEC
+		? " in the family of source_address"
+		: "",
+	    reason);
+}
+
+void
+resolver_init(struct resolver *r, const struct conf *conf,
+    void (*erase_secrets)(void *arg), void *arg)
+{
+	size_t i;
+
+	*r = (struct resolver){.conf = conf,
+	    .ready_us = mono_us() + READY_US,
+	    .erase_secrets = erase_secrets,
+	    .arg = arg};
+	for (i = 0; i < conf->ntargets; i++) {
+		r->addrs[i] = conf->targets[i].addr;
+		if (conf->targets[i].host[0] != '\0')
+			set_error(r, i, "no response yet");
+	}
+}
+
+void
+resolver_inherit(struct resolver *r, const struct resolver *previous)
+{
+	const struct conf_target *old, *new;
+	struct lookup l;
+	size_t i;
+
+	for (i = 0; i < r->conf->ntargets; i++) {
+		new = &r->conf->targets[i];
+		old = conf_find_target(previous->conf, new->name);
+		if (new->host[0] == '\0' || old == NULL ||
+		    strcasecmp(old->host, new->host) != 0 ||
+		    !addr_eq(&old->source_address, &new->source_address))
+			continue;
+		l = (struct lookup){.count = 1,
+		    .addrs = {previous->addrs[old - previous->conf->targets]}};
+		if (lookup_filter(&l, r->conf, r->addrs, i) == NULL)
+			r->addrs[i] = l.addrs[0];
+	}
+}
+
+void
+resolver_close(struct resolver *r)
+{
+	struct resolver_target *t;
+	char byte;
+
+	for (t = r->targets; t < r->targets + CONF_TARGETS_MAX; t++) {
+		if (t->pid == 0)
+			continue;
+		/* A child that has exited may have been reaped, and its PID
+		 * reused. Until it exits, its pipe is empty and open. */
+		if (read(t->fd, &byte, 1) == -1)
+			(void)kill(t->pid, SIGKILL);
+		close(t->fd);
+		t->pid = 0;
+	}
+}
+
+/* The C library parses DNS responses here, so keep no socket and no secret. */
+static _Noreturn void
+run_child(const struct resolver *r, size_t target, int fd)
+{
+	int family = r->conf->targets[target].source_address.sa.sa_family;
+	char host[ADDR_HOST_SIZE];
+	struct lookup l;
+
+	strlcpy(host, r->conf->targets[target].host, sizeof(host));
+	log_after_fork();
+	r->erase_secrets(r->arg);
+	privs_close_fds_except(&fd, 1);
+	detach_redirect_stdio();
+	(void)alarm(TIMEOUT_S);
+	signals_reset_in_worker();
+	signals_unblock();
+	setproctitle("resolver");
+	lookup_run(&l, host, family);
+	_exit(write(fd, &l, sizeof(l)) != sizeof(l));
+}
+
+/* Records the end of a lookup. reason is NULL if it succeeded. A failure is
+ * logged only if it differs from the previous one. */
+static void
+end_lookup(struct resolver *r, size_t target, const char *reason)
+{
+	struct resolver_target *t = &r->targets[target];
+	char previous[RESOLVER_ERROR_SIZE];
+
+	t->next_us = mono_us() + INTERVAL_US;
+	strlcpy(previous, t->error, sizeof(previous));
+	t->error[0] = '\0';
+	if (reason == NULL)
+		return;
+	set_error(r, target, reason);
+	if (strcmp(previous, t->error) != 0)
+		log_warn(
+		    "target %s: %s", r->conf->targets[target].name, t->error);
+}
+
+static void
+start_lookup(struct resolver *r, size_t target)
+{
+	struct resolver_target *t = &r->targets[target];
+	int fds[2], error;
+	pid_t pid;
+
+	if (sock_pipe(fds) == -1) {
+		end_lookup(r, target, strerror(errno));
+		return;
+	}
+	signals_block();
+	pid = fork();
+	error = errno;
+	if (pid == 0)
+		run_child(r, target, fds[1]);
+	signals_unblock();
+	close(fds[1]);
+	if (pid == -1) {
+		close(fds[0]);
+		end_lookup(r, target, strerror(error));
+		return;
+	}
+	t->pid = pid;
+	t->fd = fds[0];
+}
+
+/* Returns whether the address has changed. */
+static bool
+set_addr(struct resolver *r, size_t target, const struct addr *addr)
+{
+	const struct conf_target *conf = &r->conf->targets[target];
+	char text[ADDR_TEXT_MAX];
+
+	if (addr_eq(addr, &r->addrs[target]))
+		return false;
+	r->addrs[target] = *addr;
+	if (addr->sa.sa_family != AF_UNSPEC)
+		log_notice("target %s: using address %s of %s", conf->name,
+		    addr_text(addr, text), conf->host);
+	return true;
+}
+
+/* Applies the result of the running lookup, if it has ended. Returns whether
+ * the address has changed. */
+static bool
+collect_result(struct resolver *r, size_t target)
+{
+	struct resolver_target *t = &r->targets[target];
+	struct lookup l;
+	ssize_t n = read(t->fd, &l, sizeof(l));
+
+	if (n == -1 && sock_is_transient(errno))
+		return false;
+	close(t->fd);
+	t->pid = 0;
+	if (n != sizeof(l)) {
+		end_lookup(r, target, "the lookup timed out or was killed");
+		return false;
+	}
+	end_lookup(r, target, lookup_filter(&l, r->conf, r->addrs, target));
+	if (l.count > 0)
+		return set_addr(r, target,
+		    lookup_choose(
+			&l, &r->addrs[target], t->need == RESOLVER_NEXT_ADDR));
+	/* Keep the address while the system's resolver fails: that resolver may
+	 * depend on this very target. */
+	return !lookup_is_inconclusive(&l) &&
+	       set_addr(r, target, &r->conf->targets[target].addr);
+}
+
+bool
+resolver_tick(struct resolver *r)
+{
+	bool has_changed = false;
+	size_t i;
+
+	for (i = 0; i < r->conf->ntargets; i++) {
+		const struct resolver_target *t = &r->targets[i];
+		bool is_due = t->next_us == 0 || (t->need != RESOLVER_NOTHING &&
+						     mono_us() >= t->next_us);
+
+		if (t->pid != 0)
+			has_changed |= collect_result(r, i);
+		else if (r->conf->targets[i].host[0] != '\0' && is_due)
+			start_lookup(r, i);
+	}
+	return has_changed;
+}
+
+bool
+resolver_is_ready(const struct resolver *r)
+{
+	size_t i;
+
+	for (i = 0; i < r->conf->ntargets; i++) {
+		if (r->conf->targets[i].host[0] != '\0' &&
+		    r->targets[i].next_us == 0)
+			return mono_us() >= r->ready_us;
+	}
+	return true;
+}

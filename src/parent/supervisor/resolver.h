@@ -1,0 +1,61 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * Maintains the addresses of a generation's targets that have a host name. Each
+ * lookup runs in its own child process, so that it delays neither the parent
+ * nor other lookups. The child writes the result to a pipe and exits; SIGCHLD
+ * then wakes the parent, which calls resolver_tick().
+ * Ownership: the generation. Threads: the parent's only thread.
+ * Errors: logged, and kept for each target until a lookup succeeds.
+ */
+#ifndef PARENT_SUPERVISOR_RESOLVER_H
+#define PARENT_SUPERVISOR_RESOLVER_H
+
+#include <sys/types.h>
+
+#include "lib/conf/conf.h"
+
+#define RESOLVER_ERROR_SIZE (ADDR_HOST_SIZE + 128)
+
+/* What a target's health requires of the resolver. */
+enum resolver_need {
+	RESOLVER_NOTHING,
+	RESOLVER_REFRESH, /* repeat the lookup: the name may have moved */
+	RESOLVER_NEXT_ADDR /* likewise, and try the name's next address */
+};
+
+/* The lookups of one target. */
+struct resolver_target {
+	pid_t pid; /* of the running lookup, or 0 */
+	int fd; /* its pipe */
+	enum resolver_need need; /* set by parent/status/health.c */
+	/* Earliest next lookup (mono_us); 0: no lookup has ended yet. */
+	uint64_t next_us;
+	char error[RESOLVER_ERROR_SIZE]; /* of the last lookup, or "" */
+};
+
+/* The arrays are indexed like conf->targets. */
+struct resolver {
+	const struct conf *conf;
+	struct addr addrs[CONF_TARGETS_MAX]; /* AF_UNSPEC: none */
+	struct resolver_target targets[CONF_TARGETS_MAX];
+	uint64_t ready_us; /* end of the wait for the first lookups */
+	void (*erase_secrets)(void *arg); /* called in each child */
+	void *arg;
+};
+
+/* Initialises r. conf must outlive it. The first tick starts the lookups. */
+void resolver_init(struct resolver *r, const struct conf *conf,
+    void (*erase_secrets)(void *arg), void *arg);
+/* Adopts the addresses of targets whose name, host name and source_address are
+ * unchanged, so that a reload does not depend on the system's resolver. */
+void resolver_inherit(struct resolver *r, const struct resolver *previous);
+/* Kills the running lookups. */
+void resolver_close(struct resolver *r);
+
+/* Collects results, and starts the lookups that are due. Returns whether an
+ * address has changed. */
+bool resolver_tick(struct resolver *r);
+/* Returns whether each name has been looked up once, or ready_us has passed. */
+bool resolver_is_ready(const struct resolver *r);
+
+#endif

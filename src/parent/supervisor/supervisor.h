@@ -1,0 +1,81 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * Supervises all generations (the workers of one loaded configuration): start,
+ * restart, reload and shutdown. The state changes once, from RUNNING to
+ * STOPPING or FAILED.
+ * Ownership: the parent. Threads: one.
+ */
+#ifndef PARENT_SUPERVISOR_SUPERVISOR_H
+#define PARENT_SUPERVISOR_SUPERVISOR_H
+
+#include "lib/base/sbuf.h"
+#include "parent/supervisor/generation.h"
+#include "parent/supervisor/out_file.h"
+
+#define SUPERVISOR_PFDS_MAX \
+	((size_t)GENERATIONS_MAX * CONF_WORKERS_MAX * CHILD_PFDS)
+#define RELOAD_TEXT_SIZE 16384
+
+/* Whether the daemon is running and, if not, why it is exiting. */
+enum supervisor_state {
+	SUPERVISOR_RUNNING,
+	SUPERVISOR_STOPPING, /* received SIGTERM or SIGINT */
+	SUPERVISOR_FAILED /* start-up failed */
+};
+
+/* The progress and the result of configuration reloads. */
+struct reload {
+	bool is_requested;
+	uint64_t started; /* reloads started, including one in progress */
+	uint64_t ended; /* reloads completed */
+	bool is_ok; /* the last completed reload succeeded */
+	struct sbuf text; /* log lines of the last reload */
+	char data[RELOAD_TEXT_SIZE];
+};
+
+/* The parent's state for all generations. */
+struct supervisor {
+	enum supervisor_state state;
+	struct generation_env env;
+	struct generation *current; /* NULL until the first one is ready */
+	struct live_settings live_settings; /* .disabled is unused */
+	enum log_level min_level; /* log_level cannot lower the level further */
+	struct reload reload;
+	uint64_t start_us;
+	uint64_t start_time_s; /* Unix time */
+	uint64_t restarts; /* number of worker restarts */
+	/* Maintained by parent_stats.c. */
+	struct out_file stats_file;
+};
+
+/* Initialises s, which must be zeroed, and sets the log level to the more
+ * verbose of conf->log_level and min_level. */
+void supervisor_init(
+    struct supervisor *s, const struct conf *conf, enum log_level min_level);
+
+/* Makes a generation current once it is ready, and lets it serve once all
+ * earlier workers have stopped. */
+void supervisor_advance(struct supervisor *s);
+/* Runs a requested reload, restarts workers and frees exited generations.
+ * Returns the next deadline (mono_us). */
+uint64_t supervisor_tick(struct supervisor *s);
+/* Reaps exited workers and schedules their restart. Call on SIGCHLD. */
+void supervisor_reap(struct supervisor *s);
+/* Enters the final state why and drains all workers. Ignores later calls. */
+void supervisor_stop(struct supervisor *s, enum supervisor_state why);
+
+/* Fills up to SUPERVISOR_PFDS_MAX entries and returns their number. */
+size_t supervisor_prepare_poll(struct supervisor *s, struct pollfd *pfd);
+/* Reads worker output after poll() on the entries prepared above. */
+void supervisor_handle_events(struct supervisor *s, const struct pollfd *pfd);
+
+/* Sends s->live_settings to all workers. Call after changing them. */
+void supervisor_send_settings(struct supervisor *s);
+/* Sets the log level of all processes, until a reload changes log_level. */
+void supervisor_set_log_level(struct supervisor *s, enum log_level level);
+/* Disables or enables forwarding to a target. Requires s->current. Returns 0,
+ * or an errno value if the change could not be saved in state_dir. */
+int supervisor_set_disabled(
+    struct supervisor *s, const char *target, bool is_disabled);
+
+#endif

@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * Logs the records that a pass (worker/pass/pass.h) changes: each removed
+ * record in zone-file syntax, and with audit_log each change as in ddns-mux(8).
+ * Ownership: the pass. Threads: the sync thread; calls may wait for the log.
+ */
+#ifndef SYNC_IO_CHANGE_LOG_H
+#define SYNC_IO_CHANGE_LOG_H
+
+#include "sync/io/session.h"
+
+/* The changes of one pass. Zeroed before change_log_init(). */
+struct change_log {
+	const struct session *session;
+	char *text; /* RR_TEXT_MAX bytes */
+	uint64_t audit_id; /* random; chosen for the first audited record */
+	size_t naudited; /* records */
+};
+
+/* Prepares the log for the session's zone. Returns false if out of memory. */
+bool change_log_init(struct change_log *log, const struct session *session);
+/* Frees what log points to. Accepts one that is only zeroed. */
+void change_log_free(struct change_log *log);
+/* Logs a record that was added to a target, or else removed from it. is_certain
+ * is false if the target did not respond. */
+void change_log_record(struct change_log *log, size_t target,
+    const struct rr *rr, bool is_added, bool is_certain);
+/* Logs each edited RRset of a name, which is to be copied from the source. */
+void change_log_edit(
+    const struct change_log *log, const struct diff_name *n, size_t source);
+/* Passes a line of a struct audit to log_record(). arg is not used. */
+void change_log_emit(void *arg, const char *line);
+
+#endif

@@ -1,0 +1,104 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * A blocking DNS client for the sync thread and for ddns-muxctl: signed
+ * queries, updates and zone transfers, over one TCP connection per target.
+ * Threads: no locking.
+ * Errors: sticky per target. A target that fails is removed from s->targets,
+ *   and s->errors has the cause, until the next session_begin().
+ */
+#ifndef SYNC_IO_SESSION_H
+#define SYNC_IO_SESSION_H
+
+#include <stdatomic.h>
+
+#include "lib/base/compat.h"
+#include "lib/target/addr_table.h"
+#include "lib/target/forward.h"
+#include "sync/rules/diff.h"
+
+#define SESSION_ERROR_SIZE 256
+/* Results of session_exchange() that are not RCODEs. */
+#define SESSION_FAILED (-1) /* an update may or may not have been applied */
+#define SESSION_TOO_LARGE (-2) /* the request was not sent */
+
+/* The connections to the targets, and the zone being worked on. */
+struct session {
+	const struct conf *conf;
+	struct addr_table *addrs;
+	const struct name *zone;
+	uint32_t targets;
+	char errors[CONF_TARGETS_MAX][SESSION_ERROR_SIZE]; /* "": none */
+	unsigned
+	    timeout_max_ms; /* the caller may lower the targets' timeout_ms */
+	/* Another thread may clear bits to abort the work on those targets. */
+	_Atomic uint32_t usable;
+	/* Unless NULL, decides whether to abandon the transfers that are
+	 * overdue by overdue_us. finished is the set of the other targets. */
+	bool (*must_yield)(void *arg, uint64_t overdue_us, uint32_t finished);
+	void *arg;
+	/* The results of that, since session_begin(). */
+	bool was_overdue;
+	uint32_t abandoned;
+	/* The last response; valid until the next call. */
+	const uint8_t *response;
+	size_t response_len;
+
+	/* Private. */
+	struct session_conn *conns;
+	struct builder builder;
+	uint8_t request[DNS_MSG_MAX];
+	uint8_t signed_request[DNS_MSG_MAX];
+};
+
+/* Returns a session in which all targets are usable, or NULL if memory or
+ * libcrypto fails. The arguments must outlive it. */
+struct session *session_new(const struct conf *conf, struct addr_table *addrs);
+/* Closes the connections and frees the session. Accepts NULL. */
+void session_free(struct session *s);
+/* Selects the zone and targets for the next calls, and clears all errors. Those
+ * calls use the addresses that the targets have now. */
+void session_begin(
+    struct session *s, const struct name *zone, uint32_t targets);
+/* Closes the connections. They are opened again on demand. */
+void session_disconnect(struct session *s);
+/* Records an error of a target, and removes it from s->targets. */
+void session_fail(struct session *s, size_t target, const char *fmt, ...)
+    PRINTF_LIKE(3, 4);
+/* Sleeps, but returns early if none of s->targets is usable. */
+void session_sleep(struct session *s, uint64_t duration_us);
+/* Returns whether must_yield asks to end work that is not even overdue. */
+bool session_delays_urgent_work(struct session *s);
+
+/* Starts a request: a SOA query, or an UPDATE to which the caller adds. */
+struct builder *session_request(struct session *s, unsigned opcode);
+/* Returns whether a response's RCODE is accepted: it is verified, or is REFUSED
+ * or NOTAUTH without a TSIG. Knot does not sign what its ACL denies, and a
+ * forged refusal only causes a retry. No I/O. */
+bool session_accepts_response(const struct forward_response *response);
+/* Sends the session_request() and waits for the response, subject to
+ * timeout_ms. Returns the RCODE, SESSION_FAILED or SESSION_TOO_LARGE. After an
+ * unsigned response, response_len is 0. */
+int session_exchange(struct session *s, size_t target);
+/* Queries a target's SOA record into *soa, which points into s->response, and
+ * its serial. Returns false if that fails the target. */
+bool session_query_soa(
+    struct session *s, size_t target, struct rr *soa, uint32_t *serial);
+/* Queries a target, and finds the first answer as msg_find_answer() does. *rr
+ * points into s->response. */
+enum msg_answer session_query(struct session *s, size_t target,
+    const struct name *name, uint16_t type, struct rr *rr);
+/* Queries a target's marker. Returns false if it has no valid one. */
+bool session_query_marker(
+    struct session *s, size_t target, struct marker *marker);
+/*
+ * Transfers the zone from s->targets in parallel (RFC 5936), as the first or
+ * the second transfer of d, and ends that transfer. Sets d->zone, and d->key
+ * unless d has a baseline.
+ * Transfers are overdue after a second, plus one per megabyte received. One
+ * that is abandoned leaves s->targets without an error.
+ */
+void session_transfer(struct session *s, struct diff *d);
+/* Returns the serial in the last session_transfer() from one of s->targets. */
+uint32_t session_transfer_serial(const struct session *s, size_t target);
+
+#endif

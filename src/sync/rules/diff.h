@@ -1,0 +1,187 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * The differences between the targets' copies of a zone, found from two
+ * transfers of each. The first reduces every name to a 16-byte digest. The
+ * second collects the records of the names whose digests differ. No I/O, but
+ * allocates. sync/rules/version.h defines stamps and markers.
+ * Ownership: the caller, who zeroes it, sets the parameters, and calls
+ * diff_free().
+ */
+#ifndef SYNC_RULES_DIFF_H
+#define SYNC_RULES_DIFF_H
+
+#include "lib/target/xfr_in.h"
+#include "sync/rules/metadata.h"
+#include "sync/rules/name_sums.h"
+
+/* Limits of one comparison, per target: bytes for its names that differ and for
+ * their records, and expired stamps. */
+#define DIFF_SIZE_MAX ((size_t)256 << 20)
+#define DIFF_EXPIRED_MAX 4096
+
+/* A record, in a list that is sorted by owner, type, RDATA and TTL. */
+struct diff_record {
+	struct diff_record *next;
+	uint32_t targets; /* bit i: target i has it */
+	/* Bit i: target i should have the record. Starts equal to targets. */
+	uint32_t wanted;
+	/* In the first record of an edited RRset: the targets that differ from
+	 * the edit source. */
+	uint32_t edited;
+	uint32_t ttl;
+	uint32_t len; /* of data */
+	uint16_t type;
+	uint8_t data[]; /* owner, type and RDATA in canonical form */
+};
+
+/* What a pass (sync/rules/edit.h) makes of a name that differs. */
+enum name_verdict {
+	NAME_BEHIND, /* versions decide all differences */
+	NAME_EDITED, /* the edit source's records get a new version */
+	NAME_EDITED_AGAIN, /* it gets back the version of an earlier edit */
+
+	/* These need an operator. */
+	NAME_UNSTORABLE, /* some server cannot store the edit */
+	NAME_CLASH, /* an update cannot coexist with the source's records */
+	NAME_CONFLICT /* nothing says which records are right */
+};
+
+/* A write of one name by sync/io/repair.h. All are sets of targets. */
+struct diff_write {
+	/* The plan. */
+	uint32_t targets;
+	struct stamp stamp;
+
+	/* The results. */
+	uint32_t written;
+	uint32_t refused; /* in whole or in part */
+};
+
+/* A name whose records or stamps differed in the first transfer. */
+struct diff_name {
+	uint64_t id; /* keyed hash of hash.label; the sort key */
+	struct name_hash hash;
+	struct diff_record *records; /* all its records, even equal ones */
+	struct diff_record *metadata; /* the records at its stamp's owner */
+	/* A target's copy was the same in both transfers and differed from
+	 * another's in both, so no update in flight is the cause. */
+	bool is_persistent;
+
+	enum name_verdict verdict;
+	struct diff_write repair; /* of the "wanted" records, and a stamp */
+	struct diff_write raise; /* of only a stamp, with new versions */
+	struct stamp guard; /* the stamp of the target that is being written */
+};
+
+/* The versions of one name on each target: see version_held(). */
+struct diff_versions {
+	uint32_t valid; /* set of targets with a well-formed stamp, or none */
+	uint32_t malformed; /* set of the other targets that were read */
+	struct stamp held[CONF_TARGETS_MAX]; /* of the valid targets */
+};
+
+/* A stamp that can be purged. */
+struct diff_expired {
+	struct name_hash hash;
+	struct stamp stamp;
+};
+
+/* The digests of all names when the targets were last equal. It shows which
+ * side of a later difference has changed. The owner frees the sums. */
+struct diff_baseline {
+	uint32_t targets; /* all of the zone's */
+	bool is_set;
+	struct name_sums sums;
+};
+
+/* One comparison of a zone across targets. */
+struct diff {
+	/* Parameters. */
+	const struct name *zone;
+	uint64_t key[2]; /* random */
+	/* Stamps up to this version go into expired[]; 0: none. */
+	uint64_t expiry;
+	/* Unless NULL, it is renewed if the targets are equal. All comparisons
+	 * with one baseline have the same key. */
+	struct diff_baseline *baseline;
+	bool has_apex_ns; /* compare the NS RRset at the apex, too */
+
+	/* Results of the first transfer, by target. */
+	struct marker markers[CONF_TARGETS_MAX];
+	uint32_t bad_markers; /* set of targets with an invalid marker */
+	uint64_t newest[CONF_TARGETS_MAX]; /* highest stamp or "synced" */
+	size_t nnames[CONF_TARGETS_MAX]; /* with records or a stamp */
+	size_t nowners[CONF_TARGETS_MAX]; /* names with records */
+	struct diff_expired *expired[CONF_TARGETS_MAX];
+	size_t nexpired[CONF_TARGETS_MAX];
+
+	/* Results of the second transfer. */
+	struct diff_name *names;
+	size_t count;
+	uint32_t changed_markers; /* set of targets whose marker has changed */
+
+	/* Result of both: the set of targets that have exceeded DIFF_SIZE_MAX
+	 * or NAME_SUMS_MAX. */
+	uint32_t too_large;
+
+	/* Private. */
+	bool is_second;
+	struct marker second_markers[CONF_TARGETS_MAX];
+	struct name_sums sums[2][CONF_TARGETS_MAX];
+	uint64_t last_ids[CONF_TARGETS_MAX]; /* to count nowners */
+	struct name last_owner; /* cache for last_hash */
+	struct name_hash last_hash;
+	size_t sizes[CONF_TARGETS_MAX]; /* counted against DIFF_SIZE_MAX */
+};
+
+/* Adds a transferred record. Returns false if memory or libcrypto fails, if the
+ * IDs of two names collide, or after adding the target to d->too_large. */
+bool diff_add(struct diff *d, size_t target, const struct record *record);
+/* Ends the first transfer, which these targets completed. A second one is
+ * needed unless d->count is 0. Targets with too many differing names are left
+ * out, and added to d->too_large. Returns false if out of memory. */
+bool diff_end_first(struct diff *d, uint32_t targets);
+/* Ends the second transfer, which these targets completed, and sorts the
+ * records. The bits of other targets in the records are meaningless. */
+void diff_end_second(struct diff *d, uint32_t targets);
+/* Frees what d points to. */
+void diff_free(struct diff *d);
+
+/* Returns whether a target's copy of a name is known to be as in the baseline.
+ */
+bool diff_is_unchanged(
+    const struct diff *d, const struct diff_name *n, size_t target);
+/* Returns the name that n stands for, or if it has no records, the owner of its
+ * metadata. */
+struct name diff_owner(const struct diff_name *n);
+/* Decodes a record. rr->rdata points into it. */
+void diff_record_read(const struct diff_record *record, struct rr *rr);
+/* Like diff_record_read(), but with the RDATA in its original case, which is
+ * stored after the len bytes of data. PowerDNS deletes by value only if the
+ * case matches. */
+void diff_record_read_original(const struct diff_record *record, struct rr *rr);
+/* Returns whether two records differ at most in their TTL. */
+bool diff_same_data(const struct diff_record *a, const struct diff_record *b);
+/* Returns the first record after the RRset that starts at rrset, or NULL. */
+struct diff_record *diff_next_rrset(const struct diff_record *rrset);
+/* Returns the targets that have any record of the RRset starting at rrset. */
+uint32_t diff_rrset_targets(const struct diff_record *rrset);
+/* Returns the targets on which the repair changes that RRset. */
+uint32_t diff_rrset_changes(const struct diff_record *rrset);
+/* Returns the targets whose copy of that RRset differs from target source's.
+ * The set may include targets that were not compared. */
+uint32_t diff_rrset_differing(const struct diff_record *rrset, size_t source);
+/* Sets "wanted" so that these targets get target source's copy of the RRset. */
+void diff_copy_rrset(
+    struct diff_record *rrset, size_t source, uint32_t targets);
+/* Reads a target's stamp of the name; it is empty if there is none. Returns
+ * false if the target has invalid metadata there. */
+bool diff_stamp(const struct diff *d, const struct diff_name *n, size_t target,
+    struct stamp *stamp);
+/* Reads the versions of a name on these targets, given the floor. */
+void diff_read_versions(const struct diff *d, const struct diff_name *n,
+    uint32_t targets, uint64_t floor, struct diff_versions *versions);
+/* Returns the valid targets that have the highest version of a type. */
+uint32_t diff_find_newest(const struct diff_versions *versions, uint16_t type);
+
+#endif

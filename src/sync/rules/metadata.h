@@ -1,0 +1,71 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * Zone markers and per-name stamps (sync/rules/version.h) as records. No I/O.
+ *
+ *   _ddns-mux.ZONE       TXT    "ddns-mux1 LINEAGE SYNCED PURGED NONCE[ edits]"
+ *   HASH._ddns-mux.ZONE  CNAME  VERSION-TYPE[-TYPE...][.VERSION-...].invalid.
+ *
+ * Numbers are hexadecimal. A stamp is a CNAME because adding one replaces the
+ * previous one (RFC 2136 3.4.2.2), and deletions are slow in PowerDNS.
+ * Zone names have at most CONF_SYNC_ZONE_LEN_MAX octets.
+ */
+#ifndef SYNC_RULES_METADATA_H
+#define SYNC_RULES_METADATA_H
+
+#include "lib/dns/builder.h"
+#include "lib/request/request.h"
+#include "lib/target/probe.h"
+#include "sync/rules/marker.h"
+
+/* The HASH label of a name: the first 120 bits of the SHA-256 of its canonical
+ * form, in lower-case base32hex (RFC 4648 7). */
+struct name_hash {
+	uint8_t label[24];
+};
+
+/* Computes the hash of a name. Returns false if libcrypto fails. */
+bool metadata_hash(const struct name *name, struct name_hash *hash);
+/* Extracts the hash from a lower-case name at or below _ddns-mux.ZONE. Returns
+ * false unless it has one more label, of the length of a hash. */
+bool metadata_parse_owner(
+    const struct name *owner, const struct name *zone, struct name_hash *hash);
+/* Returns the owner of a stamp, or of the marker if hash is NULL. */
+struct name metadata_owner(
+    const struct name *zone, const struct name_hash *hash);
+
+/* Parses the RDATA of a stamp. Returns false if it is malformed, or a version
+ * exceeds VERSION_MAX. */
+bool metadata_parse_stamp(struct rd rdata, struct stamp *s);
+/* Parses the RDATA of a marker, with the errors of metadata_parse_stamp(). */
+bool metadata_parse_marker(struct rd rdata, struct marker *m);
+
+/* Adds a stamp to an UPDATE. In MSG_PREREQ it is a guard: the target must have
+ * exactly this stamp. An empty stamp requires absence, or deletes. */
+void metadata_add_stamp(struct builder *b, enum msg_section section,
+    const struct name *zone, const struct name_hash *hash,
+    const struct stamp *s);
+/* Adds a marker to an UPDATE: a guard in MSG_PREREQ, a replacement in
+ * MSG_UPDATE. */
+void metadata_add_marker(struct builder *b, enum msg_section section,
+    const struct name *zone, const struct marker *m);
+/* Adds updates that change nothing, but that a target refuses unless it lets
+ * our key write markers and stamps. */
+void metadata_add_permission_check(struct builder *b, const struct name *zone);
+/* Finishes a message as a request to a target. *request points into the
+ * builder's buffer. Returns false if the message is too large. */
+bool metadata_end_request(struct builder *b, struct request *request);
+/* Makes such a request of a copy of that message. */
+void metadata_parse_request(
+    const uint8_t *data, size_t len, struct request *request);
+/* Builds the PROBE_UPDATE step for a synced zone. It changes nothing, but needs
+ * the permission to write markers and stamps. */
+void metadata_build_probe(struct probe *probe, const struct name *zone);
+
+/* Returns whether a failed guard can cause this RCODE (RFC 2136 3.2.5). */
+static inline bool
+metadata_is_guard_rcode(int rcode)
+{
+	return rcode == RCODE_NXRRSET || rcode == RCODE_YXRRSET;
+}
+
+#endif

@@ -1,0 +1,57 @@
+/* SPDX-License-Identifier: ISC */
+#include "sync/rules/sync_status.h"
+
+enum sync_state
+sync_status_state(const struct sync_status *s)
+{
+	bool is_withdrawn =
+	    s->missed_us >= s->pass_us && s->missed_us >= s->unchanged_us;
+	uint32_t state = s->state;
+
+	if (state > SYNC_FAILED || (state < SYNC_BEHIND && is_withdrawn))
+		return SYNC_UNVERIFIED;
+	return (enum sync_state)state;
+}
+
+/* Lower is better. Of unverified targets, those that were in sync before come
+ * first, and then the one whose last miss is oldest. */
+static uint64_t
+rank(const struct sync_status *s)
+{
+	switch (sync_status_state(s)) {
+	case SYNC_IN_SYNC:
+		return s->hints > 0;
+	case SYNC_CONFLICT:
+		return 1;
+	case SYNC_UNVERIFIED:
+		return 2 + s->missed_us +
+		       (s->verified_s == 0 ? UINT64_MAX / 2 : 0);
+	default:
+		return UINT64_MAX;
+	}
+}
+
+uint32_t
+sync_status_best(const struct sync_status *table, const struct conf *conf,
+    const struct name *name, uint32_t targets)
+{
+	const struct name *zone = zone_set_find(&conf->sync_zones, name);
+	uint64_t lowest = UINT64_MAX;
+	uint32_t best = 0;
+	size_t t;
+
+	if (zone == NULL)
+		return targets;
+	table += (size_t)(zone - conf->sync_zones.names) * conf->ntargets;
+	TARGETS_FOREACH (t, targets) {
+		uint64_t r = rank(&table[t]);
+
+		if (r < lowest) {
+			lowest = r;
+			best = 0;
+		}
+		if (r == lowest)
+			best |= target_bit(t);
+	}
+	return best;
+}

@@ -1,0 +1,74 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * Versions, and the stamp that holds those of a recently changed name. No I/O.
+ *
+ * A version is Unix time in milliseconds followed by 22 random bits; 0 means
+ * none. It comes from a hybrid logical clock (Kulkarni et al., 2014): it is
+ * above every version that its writer has seen, even one from the future. Each
+ * RRset is a last-writer-wins register: the copy with the higher version wins.
+ * Arrays of stamps are indexed by target.
+ */
+#ifndef SYNC_RULES_VERSION_H
+#define SYNC_RULES_VERSION_H
+
+#include "lib/conf/conf.h"
+
+#define VERSION_RANDOM_BITS 22
+#define VERSION_OF_MS(ms) ((uint64_t)(ms) << VERSION_RANDOM_BITS)
+/* Higher versions are invalid, so that counting on from one cannot overflow. */
+#define VERSION_MAX UINT64_C(0xffff000000000000)
+#define STAMP_TYPES_MAX 10 /* nine types and ANY */
+
+/* The versions of one name. TYPE_ANY covers all types that are not listed.
+ * Entries are sorted newest first, then by type; all are newer than ANY. */
+struct stamp {
+	uint64_t versions[STAMP_TYPES_MAX];
+	uint16_t types[STAMP_TYPES_MAX];
+	uint8_t count; /* 0: the name has no stamp */
+};
+
+/* Returns the higher of two versions. */
+static inline uint64_t
+version_max(uint64_t a, uint64_t b)
+{
+	return a > b ? a : b;
+}
+
+/* Returns the lower of two versions. */
+static inline uint64_t
+version_min(uint64_t a, uint64_t b)
+{
+	return a < b ? a : b;
+}
+
+/* Returns a version for now_ms, or a later one if that is not above seen. */
+uint64_t version_next(uint64_t now_ms, uint64_t seen, uint32_t random);
+/* Returns the lowest ordinary version above this one. It is so little higher
+ * that it cannot supersede a client's update which an unreachable target has.
+ */
+uint64_t version_after(uint64_t version);
+/* Likewise, but returns an edit version: one that sync gives to a direct edit
+ * (sync/rules/edit.h). */
+uint64_t version_next_edit(uint64_t version);
+/* Returns whether a version is an edit version. */
+bool version_is_edit(uint64_t version);
+/* Returns the version of the RRset of this type. */
+uint64_t version_of(const struct stamp *s, uint16_t type);
+/* Returns the highest version in the stamp. */
+uint64_t version_newest(const struct stamp *s);
+/* Raises a type to this version, unless it is higher already. Returns false,
+ * with s unchanged, if s is full. TYPE_ANY always fits. */
+bool version_raise(struct stamp *s, uint16_t type, uint64_t version);
+/* Returns whether two stamps give every type the same version. */
+bool version_stamps_equal(const struct stamp *a, const struct stamp *b);
+
+/* Returns a target's versions of a name, given its stamp, the SYNCED of its
+ * marker, and the floor (sync/rules/marker.h). */
+struct stamp version_held(
+    const struct stamp *stored, uint64_t synced, uint64_t floor);
+/* Sets *best to the highest version of each type among the targets. Returns
+ * false if the types do not fit in one stamp. */
+bool version_join_stamps(
+    const struct stamp *stamps, uint32_t targets, struct stamp *best);
+
+#endif

@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * Admission control for verified updates: capacity and the replay cache.
+ * Threads: the worker's main thread.
+ */
+#ifndef WORKER_FRONTEND_ADMIT_H
+#define WORKER_FRONTEND_ADMIT_H
+
+#include "worker/frontend/frontend.h"
+
+/*
+ * Accepts the update that was just received into s (slot.h), which becomes
+ * SLOT_WAITING. Returns false, after responding to it or dropping it, if
+ * is_closed (late in a worker's shutdown), too many updates are in flight (in
+ * total, or for its key), all of its targets are in the bit mask "disabled", or
+ * the replay cache does not return REPLAY_NEW.
+ */
+bool admit_update(
+    struct frontend *fe, struct slot *s, bool is_closed, uint32_t disabled);
+
+#endif

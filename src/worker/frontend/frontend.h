@@ -1,0 +1,53 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * The client side of a worker: the state needed to receive, verify, hold and
+ * respond to requests.
+ * Threads: the worker's main thread.
+ */
+#ifndef WORKER_FRONTEND_FRONTEND_H
+#define WORKER_FRONTEND_FRONTEND_H
+
+#include "lib/dns/text.h"
+#include "worker/frontend/client_tcp.h"
+#include "worker/frontend/rate_limit.h"
+#include "worker/frontend/replay.h"
+#include "worker/frontend/slot.h"
+#include "worker/frontend/verify.h"
+#include "worker/frontend/worker_stats.h"
+
+/* The state that all of a worker's client requests share. */
+struct frontend {
+	const struct conf *conf;
+	uint64_t now_us; /* mono_us() at the start of this loop iteration */
+	uint64_t now_s; /* wall_s() at the same moment */
+	struct slots slots;
+	struct worker_stats stats; /* initialized and freed by the worker */
+	struct tcp_server *tcp;
+	struct hmac **hmacs; /* by index into conf->clients */
+	struct verifier verifier;
+	struct replay replay;
+	struct rate_limit rate_limit; /* limits unsigned UDP responses */
+	char id_prefix[32]; /* precedes logged update IDs; the worker sets it */
+	uint64_t last_id; /* ID of the last accepted update */
+	char audit_scratch[RDATA_TEXT_MAX]; /* see lib/request/audit.h */
+};
+
+/* Initializes a zeroed frontend; conf and shared must outlive it. Returns false
+ * and sets errno on failure. Call frontend_free() in either case. shared is the
+ * replay cache, and replay_sets its size: see replay.h. */
+bool frontend_init(struct frontend *fe, const struct conf *conf,
+    size_t replay_sets, struct replay_shared *shared);
+/* Closes the client connections and frees what frontend_init() allocated. */
+void frontend_free(struct frontend *fe);
+/* Sets the monotonic and the wall-clock time of this loop iteration. */
+void frontend_set_time(struct frontend *fe, uint64_t now_us, uint64_t now_s);
+
+/* Receives a datagram from a listener into the spare slot (slot.h). Returns 1
+ * for a request, 0 if it was dropped for having waited client_deadline_ms, or
+ * -1 if there is none. */
+int frontend_receive_udp(struct frontend *fe, int fd);
+/* Sends a UDP response. Errors are only counted, because clients retry. */
+void frontend_send_udp(struct frontend *fe, const struct request_origin *to,
+    const uint8_t *wire, size_t len);
+
+#endif

@@ -1,0 +1,129 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * Forwarding between workers. An update is relayed to the worker that owns its
+ * zone: the shard, chosen by route_shard(). The result returns to the origin
+ * worker, which verified the request and signs the response.
+ * Ownership: the parent creates a socket pair per worker before forking, so
+ * queued messages survive a worker's restart.
+ * Threads: the worker's main thread.
+ * Errors: an update that cannot be relayed fails; the client retries.
+ */
+#ifndef WORKER_FRONTEND_RELAY_H
+#define WORKER_FRONTEND_RELAY_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "lib/base/addr.h"
+#include "lib/conf/conf.h"
+#include "lib/dns/dns.h"
+#include "worker/frontend/frontend.h"
+#include "worker/update/updater.h"
+
+/* Worker i reads fds[i][0]; the other workers write to fds[i][1]. */
+struct relay_fds {
+	int fds[CONF_WORKERS_MAX][2];
+	size_t count;
+};
+
+/* The type of a message between workers. */
+enum relay_kind {
+	RELAY_UPDATE,
+	RELAY_RESULT,
+	RELAY_DONE /* the sender will relay no more updates */
+};
+
+/* The header of a message between workers, in the native memory layout. */
+struct relay_msg {
+	enum relay_kind kind;
+	uint32_t from; /* index of the origin worker */
+	uint64_t start_us; /* start time of the origin worker */
+	uint32_t slot; /* index of the origin worker's request (slot.h) */
+	uint64_t id; /* update ID in the origin worker */
+	uint32_t len; /* payload bytes that follow this header */
+	/* RELAY_UPDATE; the payload is the DNS message */
+	uint64_t deadline_us;
+	struct addr client;
+	bool is_tcp;
+	uint32_t key; /* index of conf->clients */
+	/* RELAY_RESULT */
+	enum rcode rcode;
+};
+
+/* Initializes r with no open sockets. */
+void relay_init(struct relay_fds *r);
+/* Creates a socket pair per worker. Logs and returns false on failure. */
+bool relay_open(struct relay_fds *r, size_t workers);
+/* Closes all socket pairs. */
+void relay_close(struct relay_fds *r);
+
+/* The bytes of a batch that updates may use. A key's share (lib/base/share.h)
+ * holds one maximum-size message, or a few hundred short ones. */
+#define RELAY_UPDATES_SIZE (2 * (sizeof(struct relay_msg) + DNS_MSG_MAX))
+/* The rest is for results, which must not be dropped. */
+#define RELAY_BATCH_SIZE (RELAY_UPDATES_SIZE + 8192)
+/* Keys whose indices are equal modulo this number have a common share. */
+#define RELAY_SHARES 64
+
+/* Consecutive messages from one worker to another. */
+struct relay_batch {
+	size_t start, end; /* offsets of the unsent or unread data */
+	uint8_t data[RELAY_BATCH_SIZE];
+};
+
+/* Begins each packet; the rest of the packet is a fragment of a batch.
+ * Fragments from different senders may be interleaved. */
+struct relay_fragment {
+	uint32_t offset; /* of the fragment in its batch, in bytes */
+	uint16_t from; /* index of the sending worker */
+	uint16_t is_last; /* nonzero: the fragment completes the batch */
+};
+
+/* The batches being received from, and sent to, one other worker. */
+struct relay_peer {
+	struct relay_batch in, out;
+	size_t shares[RELAY_SHARES]; /* bytes of updates in "out" */
+};
+
+/* One worker's relay endpoint. */
+struct relay {
+	/* Set by the worker before any update is sent or received. */
+	struct frontend *frontend;
+	struct updater *updater;
+
+	const struct relay_fds *fds;
+	size_t self;
+	uint64_t start_us; /* distinguishes this worker from its predecessors */
+	uint64_t retry_us; /* when to retry a blocked relay_flush() */
+	size_t npeers_done; /* RELAY_DONE messages from other workers */
+	struct relay_batch *received; /* the batch that relay_next() reads */
+	struct relay_peer peers[]; /* by worker */
+};
+
+/* Allocates worker self's endpoint; free() it. NULL if out of memory. */
+struct relay *relay_new(const struct relay_fds *fds, size_t self);
+/* Queues msg and msg->len bytes of wire for a worker. Returns false if the
+ * buffer, or the key's share of it, and that worker's socket are full. */
+bool relay_send(struct relay *r, size_t to, const struct relay_msg *msg,
+    const uint8_t *wire);
+/* Sends the queued messages. Returns false if some remain queued. */
+bool relay_flush(struct relay *r);
+/* Receives a batch for relay_next(). Returns false if none is complete. */
+bool relay_receive(struct relay *r);
+/* Reads the batch's next message; *wire points to its payload until the next
+ * relay_receive(). Returns false at the end or on an invalid header. */
+bool relay_next(struct relay *r, struct relay_msg *msg, const uint8_t **wire);
+
+/* Relays an accepted update to worker shard, or fails it and releases s. */
+void relay_forward_update(
+    struct relay *r, struct slot *s, size_t shard, uint64_t deadline_us);
+/* Handles incoming updates and results if is_readable, then fails the relayed
+ * updates that have timed out. */
+void relay_process(struct relay *r, bool is_readable);
+/* Sends the result of an update to the worker that received it. */
+void relay_send_result(struct relay *r, struct slot *s);
+/* Fails the relayed updates whose result was due by until_us. */
+void relay_expire(struct relay *r, uint64_t until_us);
+
+#endif

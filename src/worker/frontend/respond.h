@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * Completes a client's request, with a locally built response or none, and
+ * counts it exactly once. The caller releases the request's slot (slot.h).
+ * Threads: the worker's main thread.
+ */
+#ifndef WORKER_FRONTEND_RESPOND_H
+#define WORKER_FRONTEND_RESPOND_H
+
+#include "worker/frontend/frontend.h"
+
+/* Completes a request. Sends response, unless NULL or rate-limited, with Time
+ * Signed signed_s. cause is STAT_ACCEPTED or the reason for rejection. */
+void respond_finish(struct frontend *fe, const struct slot *s,
+    enum counter cause, const struct response *response, uint64_t signed_s);
+/* Completes a request without a response. */
+void respond_drop(
+    struct frontend *fe, const struct slot *s, enum counter cause);
+/* Fails a verified request. A UDP client gets no response and will retry; a TCP
+ * client gets SERVFAIL. */
+void respond_fail(
+    struct frontend *fe, const struct slot *s, enum counter cause);
+/* Responds to an accepted update with rcode, or as respond_fail() does if
+ * is_silent, and stores the result in the replay cache. */
+void respond_to_update(
+    struct frontend *fe, struct slot *s, bool is_silent, enum rcode rcode);
+/* Charges an unsigned response to the source's rate limit, and returns whether
+ * it may be sent. TCP is exempt, because its source cannot be spoofed. */
+bool respond_allow_unsigned(struct frontend *fe, const struct slot *s);
+
+#endif

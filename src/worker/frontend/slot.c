@@ -1,0 +1,143 @@
+/* SPDX-License-Identifier: ISC */
+#include "worker/frontend/slot.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "lib/base/share.h"
+#include "lib/dns/dns.h"
+
+static bool
+is_update(enum slot_state state)
+{
+	return state >= SLOT_WAITING;
+}
+
+static bool
+is_signed_query(const struct slot *s)
+{
+	return s->state == SLOT_QUERY && s->req.has_tsig;
+}
+
+void
+slot_set_state(struct slots *slots, struct slot *s, enum slot_state to)
+{
+	TAILQ_REMOVE(&slots->list[s->state], s, link);
+	slots->count_by_state[s->state]--;
+	slots->inflight_by_key[s->key] -= is_update(s->state);
+	slots->queries_by_key[s->key] -= is_signed_query(s);
+	s->state = to;
+	slots->queries_by_key[s->key] += is_signed_query(s);
+	slots->inflight_by_key[s->key] += is_update(to);
+	slots->count_by_state[to]++;
+	/* Reuse the last released slot first: it is still in the CPU cache. */
+	if (to == SLOT_UNUSED)
+		TAILQ_INSERT_HEAD(&slots->list[to], s, link);
+	else
+		TAILQ_INSERT_TAIL(&slots->list[to], s, link);
+}
+
+bool
+slot_init(struct slots *slots, const struct conf *conf)
+{
+	size_t i, n = conf->max_inflight_updates + SLOT_QUERIES_MAX + 1;
+
+	for (i = 0; i < SLOT_STATES; i++)
+		TAILQ_INIT(&slots->list[i]);
+	slots->all = calloc(n, sizeof(*slots->all));
+	/* Untouched pages use no memory, and most updates are short. */
+	slots->data = malloc(n * (DNS_MSG_MAX + 1));
+	slots->inflight_by_key =
+	    calloc(conf->nclients, sizeof(*slots->inflight_by_key));
+	slots->queries_by_key =
+	    calloc(conf->nclients, sizeof(*slots->queries_by_key));
+	if (slots->all == NULL || slots->data == NULL ||
+	    slots->inflight_by_key == NULL || slots->queries_by_key == NULL)
+		return false;
+	slots->count = n;
+	for (i = 0; i < n; i++) {
+		struct slot *s = &slots->all[i];
+
+		s->index = (uint32_t)i;
+		s->data = slots->data + i * (DNS_MSG_MAX + 1);
+		TAILQ_INSERT_TAIL(&slots->list[SLOT_UNUSED], s, link);
+	}
+	slots->count_by_state[SLOT_UNUSED] = n;
+	slots->spare = slots->all;
+	slot_set_state(slots, slots->spare, SLOT_SPARE);
+	return true;
+}
+
+void
+slot_free(struct slots *slots)
+{
+	free(slots->data);
+	free(slots->all);
+	free(slots->inflight_by_key);
+	free(slots->queries_by_key);
+	slots->data = NULL;
+	slots->inflight_by_key = slots->queries_by_key = NULL;
+	slots->all = NULL;
+}
+
+bool
+slot_is_available(
+    const struct slots *slots, const struct conf *conf, uint32_t key)
+{
+	size_t unused = conf->max_inflight_updates - slot_count_inflight(slots);
+
+	if (conf->nclients == 1)
+		return unused > 0;
+	return share_allows(slots->inflight_by_key[key], 1, unused);
+}
+
+bool
+slot_is_available_for_query(const struct slots *slots, const struct conf *conf,
+    const struct request *req)
+{
+	size_t unused = SLOT_QUERIES_MAX - slots->count_by_state[SLOT_QUERY];
+
+	if (!req->has_tsig)
+		return unused > SLOT_QUERIES_MAX / 2;
+	if (conf->nclients == 1)
+		return unused > 0;
+	return share_allows(
+	    slots->queries_by_key[req->client - conf->clients], 1, unused);
+}
+
+void
+slot_store(struct slot *s, const uint8_t *wire, size_t len)
+{
+	memmove(s->data, wire, len);
+	s->req.data = s->data;
+	s->req.len = len;
+	s->req.is_tcp = s->origin.client != NULL;
+	/* Do not log the previous key if this message is dropped unparsed. */
+	s->req.has_tsig = false;
+	s->req.is_anonymous = false;
+	s->req.id = 0;
+	s->req.client = NULL;
+}
+
+void
+slot_claim_spare(struct slots *slots, enum slot_state state, uint32_t key)
+{
+	slots->spare->key = key;
+	slot_set_state(slots, slots->spare, state);
+	slots->spare = TAILQ_FIRST(&slots->list[SLOT_UNUSED]);
+	slot_set_state(slots, slots->spare, SLOT_SPARE);
+}
+
+size_t
+slot_count_waiting(const struct slots *slots)
+{
+	return slots->count_by_state[SLOT_WAITING] +
+	       slots->count_by_state[SLOT_RELAYED];
+}
+
+size_t
+slot_count_inflight(const struct slots *slots)
+{
+	return slot_count_waiting(slots) +
+	       slots->count_by_state[SLOT_RESPONDED];
+}

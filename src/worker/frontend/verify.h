@@ -1,0 +1,39 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * Validates and authorizes a client's message. Checks follow the order of
+ * RFC 8945 5.2: syntax, key, MAC, time, truncation. The remaining checks come
+ * after these, so that their error responses are signed.
+ * Threads: the worker's main thread.
+ */
+#ifndef WORKER_FRONTEND_VERIFY_H
+#define WORKER_FRONTEND_VERIFY_H
+
+#include "lib/counters/counters.h"
+#include "lib/request/request.h"
+#include "lib/request/response.h"
+
+/* What to do with a client's message. */
+enum action { ACTION_DROP, ACTION_RESPOND, ACTION_UPDATE, ACTION_QUERY };
+
+/* The keys, and the current Unix time, for verifying TSIG records. */
+struct verifier {
+	const struct conf *conf;
+	struct hmac *const *hmacs; /* by index into conf->clients */
+	uint64_t now_s;
+};
+
+/* Parses and checks req, whose data, len and is_tcp the caller has set, and
+ * returns what to do with it. Sets *cause to STAT_ACCEPTED or the reason for
+ * rejection and, for ACTION_RESPOND, *response to the error response. */
+enum action verify_message(const struct verifier *v, const struct addr *from,
+    struct request *req, struct response *response, enum counter *cause);
+
+/* Parses an update that another worker has verified; data, len and client of
+ * req must be set. Returns false if it is malformed or has no target. */
+bool verify_relayed(const struct conf *conf, struct request *req);
+
+/* Returns the HMAC context of a client's key, or NULL if client is NULL. */
+struct hmac *verify_hmac(
+    const struct verifier *v, const struct conf_client *client);
+
+#endif

@@ -1,0 +1,98 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * A worker's counters and their periodic report to the parent. A report is a
+ * series of blocks (enum frame_block) of cumulative values, omitting idle TSIG
+ * keys. If the pipe fills up, the report is resumed later.
+ * Ownership: the worker. Threads: its main thread.
+ */
+#ifndef WORKER_FRONTEND_WORKER_STATS_H
+#define WORKER_FRONTEND_WORKER_STATS_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "lib/base/log.h"
+#include "lib/counters/problem.h"
+#include "lib/request/response.h"
+#include "lib/target/probe.h"
+#include "lib/target/target.h"
+#include "worker/frontend/slot.h"
+
+/* A part of a report. */
+struct report_block {
+	enum frame_block type;
+	size_t index; /* the target; for BLOCK_WORKER, which half (0 or 1) */
+};
+
+/* Limits the failed updates of one key that are logged and reported. */
+struct problem_rate {
+	uint64_t empty_us; /* when its leaky bucket will be empty */
+	unsigned nsuppressed;
+	struct problem last; /* that was reported */
+	uint64_t last_us;
+};
+
+/* A worker's counters, and the progress of its current report. */
+struct worker_stats {
+	const struct conf *conf;
+	struct target *const *targets;
+	const uint64_t *now_us; /* the worker's time */
+	int fd; /* the pipe to the parent */
+
+	struct stats worker;
+	struct key_stats *keys; /* by index into conf->clients */
+	struct missed_updates missed[CONF_TARGETS_MAX]; /* not yet reported */
+	struct log_rate rates[STAT_COUNT]; /* log rate limit per cause */
+	struct problem_rate *problem_rates; /* by key */
+
+	struct report_block blocks[4 + 2 * CONF_TARGETS_MAX];
+	size_t nblocks;
+	size_t next_block; /* next block to send */
+	size_t next_key; /* next key to examine in BLOCK_KEYS */
+	bool *is_key_changed; /* by key: counted since it was last reported */
+	uint64_t due_us; /* when to start or resume a report */
+	uint64_t early_us; /* earliest next report caused by a request */
+};
+
+/* Initializes a zeroed st; the arguments must outlive it. Returns false if out
+ * of memory. */
+bool worker_stats_init(struct worker_stats *st, const struct conf *conf,
+    struct target *const *targets, const uint64_t *now_us, int fd);
+/* Frees what worker_stats_init() allocated. */
+void worker_stats_free(struct worker_stats *st);
+
+/* Increments a counter, and logs its stats_hint(), if any (rate-limited). */
+void worker_stats_count(struct worker_stats *st, enum counter cause,
+    const struct addr *from, const struct request *req);
+/* Counts a failed update whose TSIG is valid. Logs it, and reports it to the
+ * parent, within the rate limit of its key. The caller sets p->cause, and
+ * p->targets and p->rcode if they apply, and zeroes the rest. */
+void worker_stats_count_problem(
+    struct worker_stats *st, const struct slot *s, struct problem *p);
+/* Counts an update that has been accepted for forwarding. */
+void worker_stats_count_accepted(struct worker_stats *st, const struct slot *s);
+/* Counts an update of a plain zone that these targets have missed. */
+void worker_stats_count_missed(
+    struct worker_stats *st, const struct name *zone, uint32_t targets);
+/* Counts a completed request for the worker and its key, and logs a rejection.
+ * cause is STAT_ACCEPTED or the reason for rejection; sent is the response, or
+ * NULL if there was none. */
+void worker_stats_request_done(struct worker_stats *st, const struct slot *s,
+    enum counter cause, const struct response *sent);
+
+/* Sends a frame to the parent. Returns false if the pipe is full or closed. */
+bool worker_stats_write(
+    const struct worker_stats *st, const struct stats_frame *f);
+/* Sends a problem to the parent, or drops it if the pipe is full. st is a
+ * struct worker_stats. Any thread may call this. */
+void worker_stats_send_problem(void *st, const struct problem *p);
+/* Sends a target's health to the parent. Returns false if the pipe is full. */
+bool worker_stats_send_health(
+    const struct worker_stats *st, const struct probe_health *health);
+/* Sends as much of the report as fits. Returns true if it is complete. */
+bool worker_stats_report(struct worker_stats *st);
+/* Makes the next worker_stats_report() start from the first block. */
+void worker_stats_restart(struct worker_stats *st);
+
+#endif

@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * What the passes over each zone have seen: its lineage and floor
+ * (sync/rules/version.h), and when it was last compared. Kept in shared memory
+ * to survive reloads and worker crashes. No I/O. Threads: a zone's entry is
+ * used by the worker that owns the zone.
+ */
+#ifndef WORKER_PASS_FLOOR_CACHE_H
+#define WORKER_PASS_FLOOR_CACHE_H
+
+#include <stdatomic.h>
+
+#include "sync/rules/marker.h"
+
+#define CACHE_ZONES 4096
+
+/* Times are those of mono_us(). */
+struct cache_zone {
+	_Atomic uint64_t id; /* keyed hash of its name; 0: unused */
+	/* Start of the last pass (worker/pass/pass.h) that compared all targets
+	 * and found nothing to repair, no marker to advance and no error. */
+	_Atomic uint64_t converged_us;
+	/* The last pass, if it found all targets in sync: its start, and a
+	 * digest of the targets with their serials and markers. Otherwise 0. */
+	_Atomic uint64_t compared_us, digest;
+	_Atomic uint64_t changed_us; /* the last update or miss */
+	struct marker known; /* .lineage and .purged that passes have seen */
+};
+
+/* Zeroed before use, except for the key. */
+struct cache {
+	uint64_t key[2]; /* random */
+	struct cache_zone zones[CACHE_ZONES];
+};
+
+/* Returns the entry of a zone, whose name is in lower case, and creates it if
+ * necessary. If the table is full, returns spare, a zeroed entry in the
+ * caller's own memory. */
+struct cache_zone *cache_find_zone(
+    struct cache *c, const struct name *zone, struct cache_zone *spare);
+
+#endif

@@ -1,0 +1,703 @@
+/* SPDX-License-Identifier: ISC */
+#include "worker/pass/pass.h"
+
+#include <stdlib.h>
+
+#include "lib/base/log.h"
+#include "lib/base/mono.h"
+#include "lib/base/siphash.h"
+#include "lib/dns/text.h"
+#include "sync/io/change_log.h"
+#include "sync/io/repair.h"
+#include "worker/pass/publish.h"
+
+#define SETTLE_US 50000 /* between the transfers, for updates in flight */
+#define LARGE_REPAIR_NAMES 10
+#define UNDONE_WARNINGS_MAX 20 /* per pass; all removals are logged anyway */
+#define BACKLOG_HINTS 100 /* see supersede_backlogs() */
+/* Purging, per target and pass: the time that it has even if an urgent pass is
+ * waiting, and otherwise. PowerDNS scans the zone for each deleted stamp. */
+#define PURGE_MIN_US 500000
+#define PURGE_MAX_US 15000000
+
+/* How a comparison ended. */
+enum comparison {
+	COMPARISON_PLANNED, /* the plan has the repairs */
+	COMPARISON_IMPOSSIBLE, /* the targets cannot repair each other */
+	COMPARISON_OBSOLETE /* markers have changed; the pass starts over */
+};
+
+struct run {
+	struct pass *pass;
+	struct session *session;
+	uint64_t start_ms; /* Unix time */
+	struct diff diff;
+	struct plan plan;
+	struct publish publish;
+	struct change_log log;
+	uint64_t samples[CONF_TARGETS_MAX]; /* see struct pass_memory */
+	/* The first RRset that a target has refused, or "". */
+	char refusals[CONF_TARGETS_MAX][SESSION_ERROR_SIZE];
+	char zone[NAME_TEXT_MAX];
+};
+
+static void
+fail_targets(struct session *s, uint32_t targets, const char *error)
+{
+	size_t t;
+
+	TARGETS_FOREACH (t, targets & s->targets)
+		session_fail(s, t, "%s", error);
+}
+
+/* Fails targets whose marker only an operator can replace. */
+static void
+fail_markers(struct run *run, uint32_t targets, const char *error)
+{
+	size_t t;
+
+	TARGETS_FOREACH (t, targets & run->session->targets)
+		session_fail(run->session, t,
+		    "%s; run \"ddns-muxctl sync %s --from TARGET\" with the "
+		    "name server that has the correct zone",
+		    error, run->zone);
+}
+
+/* Notes the targets whose transfer has a lower serial than they had before. A
+ * restored PowerDNS still answers SOA queries from its cache. */
+static void
+note_rollbacks(struct run *run)
+{
+	size_t t;
+
+	TARGETS_FOREACH (t, run->session->targets) {
+		const struct sync_status *status = &run->pass->status[t];
+		uint32_t serial = session_transfer_serial(run->session, t);
+
+		if (status->has_serial &&
+		    dns_serial_is_lower(serial, status->serial))
+			run->pass->memory->rolled_back |= target_bit(t);
+	}
+}
+
+/* Transfers the zone, classifies the copies, and fails the unusable ones. */
+static void
+read_copies(struct run *run)
+{
+	struct session *s = run->session;
+	uint64_t start_us = mono_us();
+
+	session_transfer(s, &run->diff);
+	run->pass->result.transfer_us += mono_us() - start_us;
+	note_rollbacks(run);
+	fail_markers(run, run->diff.bad_markers,
+	    "the bookkeeping record at _ddns-mux is malformed");
+	plan_classify(&run->plan, run->diff.markers, s->targets);
+	fail_markers(run, run->plan.copies.unrelated,
+	    "its bookkeeping records come from an unrelated set of name "
+	    "servers");
+}
+
+/* Notes that a target's marker is out of date. Fails the target if the previous
+ * pass noted the same marker: its transfers do not follow its updates. */
+static void
+check_marker_progress(struct run *run, size_t t)
+{
+	const uint64_t key[2] = {0, 0};
+	const struct marker *m = &run->diff.markers[t];
+	const uint64_t fields[] = {
+	    m->lineage, m->synced, m->purged, m->nonce, m->has_edit_right};
+
+	run->samples[t] = siphash(key, (const uint8_t *)fields, sizeof(fields));
+	if (run->samples[t] == run->pass->memory->samples[t])
+		fail_targets(run->session, target_bit(t),
+		    "the bookkeeping record at _ddns-mux does not change when "
+		    "it is updated; see the server's log");
+}
+
+/* Returns whether the target accepted a new marker, and has not failed. */
+static bool
+write_marker(struct run *run, size_t t, const struct marker *new)
+{
+	bool ok = repair_marker(run->session, t, &run->diff.markers[t], new);
+	bool is_source = targets_contain(run->plan.edit_source, t);
+
+	if (ok && is_source && !new->has_edit_right)
+		edit_note_revoked(run->plan.edits);
+	if (targets_contain(run->session->targets, t))
+		check_marker_progress(run, t);
+	return ok && targets_contain(run->session->targets, t);
+}
+
+/* Logs the targets that have no marker, once for each loss. */
+static void
+report_unmarked(struct run *run)
+{
+	struct pass_memory *memory = run->pass->memory;
+	uint32_t read = run->plan.read, unmarked = 0;
+	size_t t;
+
+	TARGETS_FOREACH (t, read) {
+		if (!marker_exists(&run->diff.markers[t]))
+			unmarked |= target_bit(t);
+	}
+	if ((unmarked & ~memory->unmarked) != 0 &&
+	    !publish_unmarked(
+		&run->publish, unmarked, marker_is_final(&run->pass->known)))
+		return;
+	memory->unmarked = (memory->unmarked & ~read) | unmarked;
+}
+
+/*
+ * Writes a nonce into the marker of each target that is new or was restored,
+ * before it is repaired. If it is restored again meanwhile, the guards fail.
+ * Returns whether there is such a target: it has to be transferred again.
+ */
+static bool
+begin_filling(struct run *run)
+{
+	const struct plan *plan = &run->plan;
+	struct session *s = run->session;
+	/* A daemon of version 0.3.0 takes the nonce for a version. */
+	uint64_t nonce = version_next(wall_ms(), 0, arc4random());
+	uint32_t outdated = 0;
+	size_t t;
+
+	TARGETS_FOREACH (t, plan->copies.joining) {
+		const struct marker *own = &run->diff.markers[t];
+		struct marker new = plan_join(plan, own, nonce);
+
+		publish_behind(&run->publish, t);
+		if (marker_is_filling(own, plan->copies.top.purged))
+			continue;
+		outdated |= target_bit(t);
+		if (write_marker(run, t, &new))
+			log_notice("zone %s: target %s: %s, resynchronising",
+			    run->zone, s->conf->targets[t].name,
+			    marker_is_unversioned(own)
+				? "new or empty"
+				: "restored from a backup");
+	}
+	return (outdated & s->targets) != 0;
+}
+
+/* Sets the versions that may still be on their way to each target: those within
+ * timeout_ms, unless the target has missed an update. */
+static void
+find_in_flight(struct run *run)
+{
+	size_t t;
+
+	TARGETS_FOREACH (t, run->plan.read) {
+		uint64_t timeout_ms = run->session->conf->targets[t].timeout_ms;
+
+		run->plan.in_flight_above[t] = UINT64_MAX;
+		if (sync_status_state(&run->pass->status[t]) == SYNC_IN_SYNC)
+			run->plan.in_flight_above[t] =
+			    VERSION_OF_MS(run->start_ms - timeout_ms);
+	}
+}
+
+/* Batches repair a backlog faster than its hints (worker/update/handoff.h) do,
+ * and a hint that is applied after the transfer breaks the guards of a whole
+ * batch.
+ */
+static void
+supersede_backlogs(struct run *run)
+{
+	size_t t;
+
+	TARGETS_FOREACH (t, run->session->targets) {
+		if (run->pass->status[t].hints >= BACKLOG_HINTS)
+			run->pass->status[t].superseded_us =
+			    run->pass->start_us;
+	}
+}
+
+/* Returns the targets that cannot have been restored since they were verified.
+ */
+static uint32_t
+find_verified(const struct pass *p)
+{
+	struct pass_memory *memory = p->memory;
+	uint32_t verified = 0;
+	size_t t;
+
+	TARGETS_FOREACH (t, p->targets) {
+		if (targets_contain(memory->rolled_back, t))
+			memory->verified_us[t] = 0;
+		if (memory->verified_us[t] > p->reconnected_us[t])
+			verified |= target_bit(t);
+	}
+	return verified;
+}
+
+/* Logs what the pass has decided about each name that differs. */
+static void
+log_verdicts(const struct run *run)
+{
+	static const char *const verdicts[] = {
+	    [NAME_BEHIND] = "the higher versions win",
+	    [NAME_EDITED] = "the edit source wins",
+	    [NAME_EDITED_AGAIN] = "edited again on the edit source",
+	    [NAME_UNSTORABLE] = "conflict: a server cannot store the edit",
+	    [NAME_CLASH] = "conflict: an update clashes with the edit source",
+	    [NAME_CONFLICT] = "conflict: no version decides"};
+	char buf[LOG_LINE_MAX], name[NAME_TEXT_MAX];
+	struct sbuf repaired;
+	size_t i, t;
+
+	for (i = 0; i < run->diff.count; i++) {
+		const struct diff_name *n = &run->diff.names[i];
+		struct name owner;
+
+		/* It has vanished between the transfers. */
+		if (n->records == NULL && n->metadata == NULL)
+			continue;
+		owner = diff_owner(n);
+		sbuf_init(&repaired, buf, sizeof(buf));
+		TARGETS_FOREACH (t, n->repair.targets)
+			sbuf_addf(&repaired, "; repairing %s",
+			    run->session->conf->targets[t].name);
+		log_debug("zone %.200s: %.400s: %s%s", run->zone,
+		    name_text(&owner, name), verdicts[n->verdict],
+		    repaired.text);
+	}
+}
+
+/* Compares the targets and plans the repairs. */
+static enum comparison
+compare(struct run *run)
+{
+	struct session *s = run->session;
+	struct pass *p = run->pass;
+	size_t t;
+
+	read_copies(run);
+	report_unmarked(run);
+	if (!run->plan.is_comparable)
+		return COMPARISON_IMPOSSIBLE;
+	if (begin_filling(run))
+		return COMPARISON_OBSOLETE;
+	if (run->diff.count > 0) {
+		if (!change_log_init(&run->log, s)) {
+			fail_targets(s, s->targets, "out of memory");
+			return COMPARISON_IMPOSSIBLE;
+		}
+		if (plan_is_complete(&run->plan))
+			supersede_backlogs(run);
+		session_sleep(s, SETTLE_US);
+		read_copies(run);
+		if (run->diff.changed_markers != 0)
+			return COMPARISON_OBSOLETE;
+	}
+	/* A target may have refused its marker. */
+	plan_classify(&run->plan, run->diff.markers, s->targets);
+	if (!run->plan.is_comparable)
+		return COMPARISON_IMPOSSIBLE;
+
+	find_in_flight(run);
+	run->plan.verified = find_verified(p);
+	plan_repairs(&run->plan, &run->diff);
+	if (log_is_enabled(LEVEL_DEBUG))
+		log_verdicts(run);
+	TARGETS_FOREACH (t, plan_verified(&run->plan))
+		p->memory->verified_us[t] = p->start_us;
+	TARGETS_FOREACH (t, s->targets) {
+		if (run->plan.findings[t].has_persistent_miss)
+			publish_behind(&run->publish, t);
+	}
+	p->is_complete = plan_is_complete(&run->plan);
+	return COMPARISON_PLANNED;
+}
+
+/*
+ * Raises the serial of a target that has lost updates above any that its
+ * secondaries can have. That precedes the repair, whose updates could otherwise
+ * reuse such a serial for other contents, and so corrupt an IXFR (RFC 1995).
+ */
+static void
+restore_serial(struct run *run, size_t t)
+{
+	struct sync_status *status = &run->pass->status[t];
+	struct pass_memory *memory = run->pass->memory;
+	struct session *s = run->session;
+	const char *name = s->conf->targets[t].name;
+	int rcode = RCODE_NOERROR;
+	uint32_t serial, raised;
+	struct rr soa;
+
+	if (!targets_contain(memory->rolled_back, t) ||
+	    !session_query_soa(s, t, &soa, &serial))
+		return;
+
+	if (plan_serial(serial, status->serial, wall_s(), &raised)) {
+		rcode = repair_serial(s, t, &soa, raised);
+		if (rcode == SESSION_FAILED)
+			return;
+		if (rcode == RCODE_NOERROR)
+			log_notice("zone %s: target %s: serial raised from %u "
+				   "to %u, so that its secondaries follow",
+			    run->zone, name, serial, raised);
+		else
+			log_warn(
+			    "zone %s: target %s: its serial has gone back, "
+			    "and the SOA update failed (%s); if it has "
+			    "secondaries, set the serial to %u",
+			    run->zone, name, rcode_text((unsigned)rcode),
+			    raised);
+	}
+	memory->rolled_back &= ~target_bit(t);
+	status->has_serial = false;
+	run->pass->result.needs_retry = true;
+}
+
+static void
+log_change(
+    const struct repair *r, const struct rr *rr, bool is_added, bool is_certain)
+{
+	struct run *run = r->arg;
+
+	if (!is_added)
+		run->pass->memory->repairs[r->target].nremoved++;
+	change_log_record(&run->log, r->target, rr, is_added, is_certain);
+}
+
+static void
+publish_progress(const struct repair *r)
+{
+	const struct run *run = r->arg;
+
+	run->pass->status[r->target].pending =
+	    (uint32_t)(run->plan.findings[r->target].behind - r->nwritten);
+}
+
+/* Fails a target that still needs the repair that the previous pass sent: the
+ * server ignores it, or its transfers do not show it. */
+static void
+check_progress(struct run *run, size_t t)
+{
+	const struct diff_name *n = run->plan.findings[t].sample;
+	uint64_t key[2] = {version_newest(&n->repair.stamp), 0};
+	struct name owner = diff_owner(n);
+	char text[NAME_TEXT_MAX];
+
+	run->samples[t] = siphash(key, n->hash.label, sizeof(n->hash.label));
+	if (run->samples[t] == run->pass->memory->samples[t])
+		session_fail(run->session, t,
+		    "%.150s still differs after a repair; see the server's log",
+		    name_text(&owner, text));
+}
+
+/* Logs one line for a repair. A large one may take several passes, and ends
+ * with the first that has little left to write. */
+static void
+summarise_repairs(struct run *run, size_t t, size_t nwritten)
+{
+	struct pass_repairs *sum = &run->pass->memory->repairs[t];
+
+	if (sum->nnames == 0)
+		sum->start_us = run->pass->start_us;
+	sum->nnames += nwritten;
+	if (sum->nnames == 0 || nwritten >= LARGE_REPAIR_NAMES)
+		return;
+	log_line(sum->nnames >= LARGE_REPAIR_NAMES ? LEVEL_NOTICE : LEVEL_INFO,
+	    "zone %s: target %s: %zu name%s repaired in %.1f s, %zu record%s "
+	    "removed",
+	    run->zone, run->session->conf->targets[t].name, sum->nnames,
+	    sum->nnames == 1 ? "" : "s",
+	    (double)(mono_us() - sum->start_us) / 1e6, sum->nremoved,
+	    sum->nremoved == 1 ? "" : "s");
+	*sum = (struct pass_repairs){0};
+}
+
+static void
+repair_target(struct run *run, size_t t)
+{
+	struct finding *f = &run->plan.findings[t];
+	struct repair r = {.session = run->session,
+	    .diff = &run->diff,
+	    .target = t,
+	    .changed = log_change,
+	    .progress = publish_progress,
+	    .arg = run};
+
+	publish_progress(&r);
+	run->pass->status[t].missed_updates = 0;
+	repair_names(&r);
+	f->behind -= r.noverlapped;
+	publish_progress(&r);
+	run->pass->status[t].repaired += r.nwritten;
+	summarise_repairs(run, t, r.nwritten);
+	if (!targets_contain(run->session->targets, t))
+		return;
+	if (r.is_obsolete)
+		check_marker_progress(run, t);
+	else if (r.nrefused > 0)
+		memcpy(run->refusals[t], r.refusal, sizeof(r.refusal));
+	else if (f->sample != NULL)
+		check_progress(run, t);
+}
+
+/* Warns that a name's edit on other targets than the source is being undone. */
+static void
+report_undone(const struct run *run, const struct diff_name *n)
+{
+	const struct problem_sink *sink = &run->pass->problems;
+	struct problem p = {.cause = PROBLEM_EDIT_UNDONE,
+	    .key = PROBLEM_NO_KEY,
+	    .dhcid_type = PROBLEM_NO_DHCID,
+	    .name = diff_owner(n)};
+	char buf[PROBLEM_REASON_SIZE], name[NAME_TEXT_MAX];
+	const struct diff_record *r;
+	struct sbuf reason;
+
+	for (r = n->records; r != NULL; r = r->next)
+		p.targets |= r->edited;
+	sbuf_init(&reason, buf, sizeof(buf));
+	problem_add_reason(&reason, &p, run->session->conf);
+	log_warn("zone %.200s: %.400s: %s", run->zone, name_text(&p.name, name),
+	    reason.text);
+	sink->report(sink->arg, &p);
+}
+
+/* Logs and counts the edits whose version the source has accepted. */
+static void
+note_edits(struct run *run, size_t source)
+{
+	size_t i, nundone = 0;
+
+	for (i = 0; i < run->diff.count; i++) {
+		const struct diff_name *n = &run->diff.names[i];
+
+		if (n->verdict != NAME_EDITED ||
+		    !targets_contain(n->raise.written, source))
+			continue;
+		edit_count_attempt(run->plan.edits, &run->plan.edit_view, n);
+		change_log_edit(&run->log, n, source);
+		if (diff_is_unchanged(&run->diff, n, source) &&
+		    ++nundone <= UNDONE_WARNINGS_MAX)
+			report_undone(run, n);
+	}
+}
+
+/* Writes the stamps of plan_versions(). The next pass repairs the others. */
+static void
+write_versions(struct run *run)
+{
+	struct session *s = run->session;
+	uint32_t targets = plan_versions(&run->plan, &run->diff) & s->targets;
+	size_t t;
+
+	TARGETS_FOREACH (t, targets) {
+		struct repair r = {.session = s,
+		    .diff = &run->diff,
+		    .target = t,
+		    .kind = REPAIR_VERSIONS};
+
+		repair_names(&r);
+		if (r.nwritten > 0)
+			run->pass->result.has_progress = true;
+		if (targets_contain(run->plan.edit_source, t))
+			note_edits(run, t);
+	}
+}
+
+static void
+purge_target(struct run *run, size_t t)
+{
+	struct repair r = {
+	    .session = run->session, .diff = &run->diff, .target = t};
+	/* The next pass has to copy what this one has written. */
+	bool is_hurried = run->pass->result.has_progress;
+	uint64_t start_us = mono_us(), took_us;
+
+	while (repair_purge_batch(&r)) {
+		took_us = mono_us() - start_us;
+		if (took_us < PURGE_MIN_US)
+			continue;
+		if (took_us >= PURGE_MAX_US || is_hurried ||
+		    session_delays_urgent_work(run->session))
+			return;
+	}
+}
+
+/* Writes the planned markers, or purges the stamps that they make redundant. */
+static void
+checkpoint(struct run *run)
+{
+	struct session *s = run->session;
+	struct marker_plan next;
+	uint64_t random;
+	size_t t;
+
+	arc4random_buf(&random, sizeof(random));
+	next =
+	    plan_markers(&run->plan, run->diff.markers, run->start_ms, random);
+	if (next.targets != 0 || run->plan.edits->right == RIGHT_DELAYED)
+		run->pass->result.needs_retry = true;
+	TARGETS_FOREACH (t, next.targets & s->targets) {
+		const struct marker *new = &next.markers[t];
+
+		if (write_marker(run, t, new) && next.is_checkpoint)
+			run->plan.known = *new;
+	}
+	if (!next.may_purge || run->diff.expiry > run->plan.copies.top.purged)
+		return;
+	TARGETS_FOREACH (t, s->targets)
+		purge_target(run, t);
+}
+
+/* Returns the targets that have missed nothing since they were compared. */
+static uint32_t
+find_compared(const struct pass *p)
+{
+	uint32_t compared = 0;
+	size_t t;
+
+	TARGETS_FOREACH (t, p->targets) {
+		enum sync_state state;
+
+		/* Read first: a hint that fails is a miss before it is gone. */
+		if (p->status[t].hints > 0)
+			continue;
+		state = sync_status_state(&p->status[t]);
+		if (state == SYNC_IN_SYNC || state == SYNC_CONFLICT)
+			compared |= target_bit(t);
+	}
+	return compared;
+}
+
+static void
+publish_target(struct run *run, size_t t, bool is_conclusive)
+{
+	const char *error = run->session->errors[t];
+
+	if (targets_contain(run->session->targets, t))
+		error = run->refusals[t];
+	if (error[0] != '\0' || run->plan.findings[t].behind > 0)
+		run->pass->result.needs_retry = true;
+	if (error[0] != '\0')
+		publish_failure(&run->publish, t, error);
+	else if (!plan_is_catching_up(&run->plan, t))
+		publish_state(&run->publish, t,
+		    plan_result(
+			&run->plan, t, &run->diff.markers[t], is_conclusive));
+}
+
+/* Publishes the results. A target that is down keeps its last one. */
+static void
+publish_all(struct run *run, bool is_conclusive)
+{
+	struct session *s = run->session;
+	uint32_t usable = run->pass->targets & s->usable;
+	size_t t;
+
+	/* A target that has gone down may not have been repaired. */
+	if (usable != run->pass->targets)
+		run->pass->is_complete = false;
+	TARGETS_FOREACH (t, usable) {
+		if (targets_contain(s->targets, t) || s->errors[t][0] != '\0')
+			publish_target(run, t, is_conclusive);
+		else if (targets_contain(s->abandoned, t))
+			publish_abandoned(&run->publish, t);
+	}
+}
+
+static void
+execute_plan(struct run *run)
+{
+	bool is_conclusive =
+	    plan_is_conclusive(&run->plan, find_compared(run->pass));
+	size_t t;
+
+	TARGETS_FOREACH (t, run->session->targets)
+		restore_serial(run, t);
+	TARGETS_FOREACH (t, run->session->targets)
+		repair_target(run, t);
+	write_versions(run);
+	checkpoint(run);
+	publish_all(run, is_conclusive);
+}
+
+/* Leaves the next pass what it needs to tell whether there is progress. */
+static void
+remember(const struct run *run)
+{
+	struct pass_memory *memory = run->pass->memory;
+	const struct marker *markers = run->diff.markers;
+	uint64_t marker_sum = 0;
+	size_t t;
+
+	TARGETS_FOREACH (t, run->pass->targets)
+		marker_sum += markers[t].synced + markers[t].purged;
+	if (marker_sum != memory->marker_sum)
+		run->pass->result.has_progress = true;
+	/* Once its stamps are purged, a name that was edited twice could equal
+	 * an older baseline. */
+	if (run->plan.known.purged != run->pass->known.purged &&
+	    run->diff.count > 0)
+		memory->baseline.is_set = false;
+	memory->marker_sum = marker_sum;
+	memcpy(memory->samples, run->samples, sizeof(run->samples));
+}
+
+void
+pass_memory_init(struct pass_memory *memory, uint32_t targets)
+{
+	arc4random_buf(memory->key, sizeof(memory->key));
+	memory->baseline.targets = targets;
+}
+
+void
+pass_memory_free(struct pass_memory *memory)
+{
+	edit_free(&memory->edits);
+	name_sums_free(&memory->baseline.sums);
+}
+
+void
+pass_run(struct pass *p)
+{
+	struct run run = {.pass = p,
+	    .session = p->session,
+	    .start_ms = wall_ms(),
+	    .diff.expiry = p->known.purged,
+	    .plan = {.targets = p->targets,
+		.enabled = p->enabled,
+		.edit_source =
+		    conf_edit_source(p->session->conf, p->session->zone),
+		.start_us = p->start_us,
+		.edits = &p->memory->edits,
+		.known = p->known,
+		.witnesses = p->memory->witnesses},
+	    .publish = {.conf = p->session->conf,
+		.plan = &run.plan,
+		.diff = &run.diff,
+		.status = p->status,
+		.start_us = p->start_us}};
+
+	name_text(p->session->zone, run.zone);
+	if (run.plan.edit_source != 0) {
+		run.diff.baseline = &p->memory->baseline;
+		memcpy(run.diff.key, p->memory->key, sizeof(run.diff.key));
+	}
+	switch (compare(&run)) {
+	case COMPARISON_PLANNED:
+		execute_plan(&run);
+		break;
+	case COMPARISON_IMPOSSIBLE:
+		publish_all(&run, false);
+		break;
+	case COMPARISON_OBSOLETE:
+		p->result.needs_retry = true;
+		break;
+	}
+	remember(&run);
+	p->known = run.plan.known;
+	p->result.was_overdue = p->session->was_overdue;
+	p->result.was_abandoned = p->session->abandoned != 0;
+	memcpy(p->markers, run.diff.markers, sizeof(p->markers));
+	diff_free(&run.diff);
+	change_log_free(&run.log);
+}

@@ -1,0 +1,354 @@
+/* SPDX-License-Identifier: ISC */
+#include "worker/pass/publish.h"
+
+#include <assert.h>
+#include <ctype.h>
+
+#include "lib/base/log.h"
+#include "lib/base/mono.h"
+#include "lib/dns/text.h"
+
+/* Versions further ahead of the clock are reported. */
+#define SKEW_MAX_MS (TSIG_FUDGE_S * 1000)
+
+bool
+publish_unmarked(const struct publish *p, uint32_t targets, bool was_marked)
+{
+	char zone[NAME_TEXT_MAX];
+	size_t t;
+
+	name_text(p->diff->zone, zone);
+	if (targets == p->plan->targets) {
+		/* The same happens when sync is first enabled. */
+		log_line(was_marked ? LEVEL_WARNING : LEVEL_NOTICE,
+		    "zone %s: no bookkeeping records at _ddns-mux on any name "
+		    "server: creating them; names that already differ may "
+		    "become conflicts",
+		    zone);
+		return true;
+	}
+	if (!was_marked && !marker_is_final(&p->plan->copies.top))
+		return false;
+	TARGETS_FOREACH (t, targets)
+		log_warn("zone %s: target %s: no bookkeeping record at "
+			 "_ddns-mux: copying what it lacks from the other name "
+			 "servers; records that only this server has then "
+			 "count as direct edits",
+		    zone, p->conf->targets[t].name);
+	return true;
+}
+
+/* Returns why a copy that is older than the floor is behind. */
+static const char *
+outdated_text(const struct plan *plan, size_t t)
+{
+	if (!plan_is_outdated(plan, t))
+		return "it is older than a disabled name server, and is "
+		       "repaired when that server is enabled; updates continue";
+	if (plan->is_comparable)
+		return "it is new or was restored, and is being repaired; "
+		       "until then, updates fail if they need it";
+	return "it was restored or has lost its bookkeeping records: updates "
+	       "fail until another name server is up; if the others are lost "
+	       "permanently, run \"ddns-muxctl disable\"";
+}
+
+/* Adds a name as one word of a shell command. Clients choose names, so any
+ * special character becomes \DDD (RFC 1035 5.1), within single quotes. */
+static void
+add_argument(struct sbuf *command, const struct name *name)
+{
+	char buf[NAME_TEXT_MAX];
+	const uint8_t *label;
+	struct sbuf text;
+	size_t i;
+
+	sbuf_init(&text, buf, sizeof(buf));
+	for (label = name->data; *label != 0; label += *label + 1) {
+		for (i = 1; i <= *label; i++) {
+			bool is_inner_hyphen = label[i] == '-' && text.len > 0;
+
+			if (isalnum(label[i]) || label[i] == '_' ||
+			    is_inner_hyphen)
+				sbuf_addf(&text, "%c", label[i]);
+			else
+				sbuf_addf(&text, "\\%03u", label[i]);
+		}
+		sbuf_add(&text, ".");
+	}
+	if (name_is_root(name))
+		sbuf_add(command, ".");
+	else if (strchr(text.text, '\\') != NULL)
+		sbuf_addf(command, "'%s'", text.text);
+	else
+		sbuf_add(command, text.text);
+}
+
+/* Adds the command that copies a target's records of owner, or of the whole
+ * zone if owner is NULL. */
+static void
+add_command(const struct publish *p, size_t source, const struct name *owner,
+    struct sbuf *text)
+{
+	const char *name = p->conf->targets[source].name;
+
+	sbuf_addf(
+	    text, "; to keep the records of %s, run \"ddns-muxctl sync ", name);
+	add_argument(text, p->diff->zone);
+	sbuf_addf(text, " --from %s", name);
+	if (owner != NULL) {
+		sbuf_add(text, " --name ");
+		add_argument(text, owner);
+	}
+	sbuf_add(text, "\"");
+}
+
+/* Adds the commands for each of these targets, if they fit. */
+static void
+add_commands(const struct publish *p, uint32_t sources,
+    const struct name *owner, struct sbuf *text)
+{
+	char buf[SYNC_REASON_SIZE];
+	struct sbuf commands;
+	size_t t;
+
+	sbuf_init(&commands, buf, text->cap - text->len);
+	TARGETS_FOREACH (t, sources)
+		add_command(p, t, owner, &commands);
+	sbuf_add(text, commands.truncated ? "; see \"ddns-muxctl compare\""
+					  : commands.text);
+}
+
+/* Begins a clause about count names. If it is about the only name in conflict,
+ * only has that name; otherwise only is NULL. */
+static void
+add_subject(struct sbuf *text, uint32_t count, const char *only)
+{
+	if (text->len > 0)
+		sbuf_add(text, ", and ");
+	if (only != NULL)
+		sbuf_addf(text, "%.140s is", only);
+	else
+		sbuf_addf(
+		    text, "%u %s", count, count == 1 ? "name is" : "names are");
+}
+
+/* Says how targets a and b differ. Returns the number of names. */
+static uint32_t
+describe_difference(const struct publish *p, size_t a, size_t b,
+    const char *example, struct sbuf *text)
+{
+	const char *a_name = p->conf->targets[a].name;
+	const char *b_name = p->conf->targets[b].name;
+	uint32_t only_a = p->plan->findings[a].nextra[b];
+	uint32_t only_b = p->plan->findings[b].nextra[a];
+	uint32_t different = p->plan->findings[a].ndifferent[b];
+	uint32_t count = only_a + only_b + different;
+	const char *only = count == 1 ? example : NULL;
+
+	if (only_a > 0) {
+		add_subject(text, only_a, only);
+		sbuf_addf(text, " on %s but not on %s", a_name, b_name);
+	}
+	if (only_b > 0) {
+		add_subject(text, only_b, only);
+		sbuf_addf(text, " on %s but not on %s", b_name, a_name);
+	}
+	if (different > 0) {
+		add_subject(text, different, only);
+		sbuf_addf(text, " different on %s and %s", a_name, b_name);
+	}
+	if (only == NULL)
+		sbuf_addf(text, ", such as %.140s", example);
+	return count;
+}
+
+/* Describes a target's conflicts with one other target, in the same words for
+ * both. That is the edit source if possible. */
+static void
+describe_conflict(const struct publish *p, size_t t, struct sbuf *text)
+{
+	const struct finding *f = &p->plan->findings[t];
+	uint32_t source = f->opponents & p->plan->edit_source;
+	struct name owner = diff_owner(f->conflict);
+	char name[NAME_TEXT_MAX];
+	uint32_t count;
+	size_t other;
+
+	name_text(&owner, name);
+	if (f->opponents == 0) {
+		sbuf_addf(
+		    text, "%.140s has a malformed bookkeeping record", name);
+		add_commands(p, target_bit(t), &owner, text);
+		return;
+	}
+	other = targets_next(source != 0 ? source : f->opponents, 0);
+	assert(other < CONF_TARGETS_MAX);
+	count = t < other ? describe_difference(p, t, other, name, text)
+			  : describe_difference(p, other, t, name, text);
+	if (f->conflict->verdict == NAME_UNSTORABLE)
+		sbuf_add(text, " (a server cannot store the edit)");
+	add_commands(p, target_bit(t) | target_bit(other),
+	    count == 1 ? &owner : NULL, text);
+}
+
+/* Returns why the source's edits are not copied, or NULL if they are, or will
+ * be in a moment. */
+static const char *
+explain_edit_right(const struct plan *plan)
+{
+	size_t t;
+
+	if (plan->edits->right == RIGHT_HELD ||
+	    plan->edits->right == RIGHT_DELAYED)
+		return NULL;
+	if (plan->edits->right == RIGHT_CONTESTED)
+		return "because another ddns-mux has another sync_edits_from, "
+		       "or "
+		       "another server was cloned from this one; correct that, "
+		       "and reload each ddns-mux";
+	TARGETS_FOREACH (t, plan->read) {
+		if (plan->findings[t].conflicts > 0)
+			return "until all conflicts are resolved";
+	}
+	return plan_is_complete(plan)
+		   ? NULL
+		   : "until all name servers have been compared";
+}
+
+/* Adds that explanation if the target is the source. */
+static void
+describe_edit_right(const struct plan *plan, size_t target, struct sbuf *text)
+{
+	const char *why = explain_edit_right(plan);
+
+	if (!targets_contain(plan->edit_source, target) ||
+	    !plan->is_comparable || why == NULL)
+		return;
+	sbuf_addf(text, "%sdirect edits are not copied %s",
+	    text->len > 0 ? "; " : "", why);
+}
+
+/* Sets a target's reason, and logs it after prefix if it has changed. */
+static void
+set_reason(
+    const struct publish *p, size_t t, const char *prefix, const char *reason)
+{
+	struct sync_status *status = &p->status[t];
+	char zone[NAME_TEXT_MAX];
+
+	if (reason[0] != '\0' &&
+	    strncmp(reason, status->reason, sizeof(status->reason)) != 0)
+		log_warn("zone %s: target %s: %s%s",
+		    name_text(p->diff->zone, zone), p->conf->targets[t].name,
+		    prefix, reason);
+	strlcpy(status->reason, reason, sizeof(status->reason));
+}
+
+/* Ends a target's publication. Readers rely on pass_us being written last. */
+static void
+set_state(const struct publish *p, size_t t, enum sync_state state)
+{
+	struct sync_status *status = &p->status[t];
+	uint32_t conflicts = (uint32_t)p->plan->findings[t].conflicts;
+
+	if (targets_contain(p->plan->read | p->plan->copies.unrelated, t))
+		status->is_outdated = plan_is_outdated(p->plan, t);
+	if (conflicts > status->conflicts ||
+	    !plan_has_earlier_conflict(p->plan, t))
+		status->conflicts = conflicts;
+	status->has_edit_right = targets_contain(p->plan->edit_source, t) &&
+				 p->plan->edits->right == RIGHT_HELD;
+	status->state = state;
+	status->pass_us = p->start_us;
+}
+
+void
+publish_behind(const struct publish *p, size_t target)
+{
+	struct sync_status *status = &p->status[target];
+
+	status->is_outdated = plan_is_outdated(p->plan, target);
+	if (status->state == SYNC_FAILED)
+		return;
+	if (status->is_outdated)
+		strlcpy(status->reason, outdated_text(p->plan, target),
+		    sizeof(status->reason));
+	status->state = SYNC_BEHIND;
+}
+
+void
+publish_failure(const struct publish *p, size_t target, const char *error)
+{
+	char buf[SYNC_REASON_SIZE];
+	struct sbuf reason;
+
+	/* Updates take such a marker for none. */
+	if (targets_contain(p->diff->bad_markers, target))
+		p->status[target].is_outdated =
+		    marker_is_final(&p->plan->known);
+	sbuf_init(&reason, buf, sizeof(buf));
+	sbuf_add(&reason, error);
+	if (targets_contain(p->plan->edit_source & p->plan->read, target) &&
+	    p->plan->edits->right != RIGHT_HELD)
+		sbuf_add(&reason, "; until then, direct edits are not copied");
+	set_reason(p, target, "not in sync: ", reason.text);
+	set_state(p, target, SYNC_FAILED);
+}
+
+void
+publish_abandoned(const struct publish *p, size_t target)
+{
+	if (sync_status_state(&p->status[target]) != SYNC_UNVERIFIED)
+		return;
+	set_reason(p, target, "",
+	    "its transfer is slow, so other zones and name servers go first; "
+	    "see the server's log if this persists");
+	set_state(p, target, SYNC_UNVERIFIED);
+}
+
+void
+publish_state(const struct publish *p, size_t target, enum sync_state state)
+{
+	struct sync_status *status = &p->status[target];
+	char buf[SYNC_REASON_SIZE], zone[NAME_TEXT_MAX];
+	const char *prefix = "";
+	bool is_repeated = false;
+	struct sbuf reason;
+
+	assert(state != SYNC_FAILED);
+	sbuf_init(&reason, buf, sizeof(buf));
+	if (p->plan->findings[target].conflicts > 0) {
+		prefix = "conflict: ";
+		describe_conflict(p, target, &reason);
+	} else if (!marker_covers(
+		       &p->diff->markers[target], p->plan->known.purged)) {
+		sbuf_add(&reason, outdated_text(p->plan, target));
+	} else if (state == SYNC_CONFLICT && status->state == SYNC_CONFLICT) {
+		is_repeated = true;
+		sbuf_addf(
+		    &reason, "%.*s", SYNC_REASON_SIZE - 1, status->reason);
+	} else if (state == SYNC_CONFLICT) {
+		prefix = "conflict: ";
+		sbuf_add(&reason, "it differed from a name server that cannot "
+				  "be compared now");
+	} else if (p->diff->newest[target] >
+		   VERSION_OF_MS(wall_ms() + SKEW_MAX_MS)) {
+		sbuf_add(&reason,
+		    "its bookkeeping records have times ahead of this host's "
+		    "clock; check the clock of each host that runs ddns-mux");
+	}
+	if (!is_repeated && state != SYNC_BEHIND)
+		describe_edit_right(p->plan, target, &reason);
+	set_reason(p, target, prefix, reason.text);
+
+	if (state == SYNC_IN_SYNC) {
+		if (sync_status_state(status) != SYNC_IN_SYNC &&
+		    status->missed_us < p->start_us)
+			log_notice("zone %s: target %s: in sync",
+			    name_text(p->diff->zone, zone),
+			    p->conf->targets[target].name);
+		status->verified_s = wall_s();
+	}
+	set_state(p, target, state);
+}

@@ -1,0 +1,204 @@
+/* SPDX-License-Identifier: ISC */
+#include "worker/pass/schedule.h"
+
+#include "lib/base/mono.h"
+#include "lib/dns/dns.h"
+#include "sync/rules/marker.h"
+
+/* Routine passes take 1/LOAD_DIVISOR of the time. */
+#define LOAD_DIVISOR 100
+/* Filling a target takes this many passes: flag, repair, checkpoint, verify.
+ * Further ones back off exponentially. */
+#define PROMPT_RETRIES 4
+#define RETRY_MIN_US 20000
+#define RETRY_MAX_US 8000000 /* or more, to respect LOAD_DIVISOR */
+#define PASS_INTERVAL_US UINT64_C(3600000000) /* regardless of the load */
+#define EDIT_INTERVAL_US 300000000 /* within the load limit */
+/* A lost connection is often the start of an outage, which a poll shows. */
+#define RECONNECT_US 300000
+#define HANDOFF_US 1000000 /* a pass leaves this long for hints */
+/* Passes for misses may exceed the load limit by this many pauses, or else by
+ * BURST_US of pauses. */
+#define BURST_PASSES 2
+#define BURST_US 20000000
+/* An overdue transfer delays routine passes by this, doubled for each earlier
+ * one that was abandoned. So even a slow one completes in the end. */
+#define ABANDON_TIMEOUT_US UINT64_C(1000000)
+#define ABANDON_DOUBLINGS_MAX 12
+/* So it delays a zone that has had this many passes for misses, each within
+ * REPEAT_US of the previous pass: a client can provoke those. */
+#define REPEATS_MAX 8
+#define REPEAT_US 300000000
+#define KEEP_US (SYNC_KEEP_MS * UINT64_C(1000))
+#define NEVER UINT64_MAX
+
+static const struct {
+	const char *text;
+	bool is_urgent;
+	bool is_awaited; /* the reasons below it wait for its time */
+	bool needs_transfer; /* even if no serial or marker has changed */
+} reasons[PASS_REASONS] = {
+    [PASS_REQUESTED] = {"start-up, or a request", true, true, true},
+    [PASS_RECONNECTED] = {"a target may have restarted", true, true, false},
+    [PASS_UNFINISHED] = {"the last pass has work left", true, true, true},
+    [PASS_RETRY] = {"the last pass did not succeed", false, true, true},
+    [PASS_MISSED] = {"a target may have missed an update", true, false, false},
+    [PASS_SERIAL] = {"a serial has changed", false, false, false},
+    [PASS_EDITS] = {"the source may have been edited", false, false, true},
+    [PASS_PERIODIC] = {"the last comparison is old", false, false, true},
+};
+
+bool
+schedule_note_serial(struct schedule *s, size_t target, uint32_t serial)
+{
+	uint32_t previous = s->serials[target];
+
+	if (serial != previous)
+		s->has_new_serial = true;
+	s->serials[target] = serial;
+	return !dns_serial_is_lower(serial, previous);
+}
+
+/* Returns when a pass is due for one reason, or NEVER. */
+static uint64_t
+due_us(const struct schedule *s, const struct schedule_triggers *triggers,
+    enum schedule_reason reason)
+{
+	uint64_t wait_us = triggers->has_hints ? HANDOFF_US : 0;
+
+	if (reason == PASS_REQUESTED &&
+	    triggers->requested_us >= s->compared_us)
+		return triggers->requested_us + wait_us;
+	if (reason == PASS_RECONNECTED &&
+	    triggers->reconnected_us >= s->pass_us)
+		return triggers->reconnected_us +
+		       mono_max(wait_us, RECONNECT_US);
+	if (reason == PASS_UNFINISHED && s->is_retry_prompt)
+		return s->retry_us;
+	if (reason == PASS_RETRY && s->retries > 0)
+		return s->retry_us;
+	if (reason == PASS_MISSED && triggers->missed_us >= s->pass_us)
+		return mono_max(s->retry_us, s->limit_us);
+	if (reason == PASS_SERIAL && s->has_new_serial)
+		return triggers->routine_us;
+	if (reason == PASS_EDITS && s->has_edit_source)
+		return mono_max(
+		    s->compared_us + EDIT_INTERVAL_US, triggers->routine_us);
+	if (reason == PASS_PERIODIC)
+		return s->compared_us + mono_min(PASS_INTERVAL_US, KEEP_US);
+	return NEVER;
+}
+
+static enum schedule_priority
+priority(const struct schedule *s, const struct schedule_triggers *triggers,
+    enum schedule_reason reason)
+{
+	if (!reasons[reason].is_urgent)
+		return s->is_slow ? PRIORITY_BACKGROUND : PRIORITY_ROUTINE;
+	if (reason == PASS_MISSED && s->nrepeats == REPEATS_MAX &&
+	    triggers->missed_us < s->pass_us + REPEAT_US)
+		return PRIORITY_REPEATED;
+	if (s->is_slow)
+		return PRIORITY_SLOW;
+	if (s->is_retry_prompt || triggers->changed_us > s->compared_us)
+		return PRIORITY_CHANGED;
+	return PRIORITY_UNVERIFIED;
+}
+
+struct schedule_next
+schedule_next(const struct schedule *s,
+    const struct schedule_triggers *triggers, uint64_t now_us)
+{
+	struct schedule_next next = {
+	    .due_us = NEVER, .may_omit = triggers->changed_us < s->compared_us};
+	bool is_waiting = false;
+	enum schedule_reason r;
+
+	for (r = 0; r < PASS_REASONS; r++) {
+		uint64_t at_us = due_us(s, triggers, r);
+
+		if (at_us <= now_us && reasons[r].needs_transfer)
+			next.may_omit = false;
+		if (at_us >= next.due_us || is_waiting)
+			continue;
+		/* An earlier time does not make a pass less urgent. */
+		if (next.due_us == NEVER || !reasons[next.reason].is_urgent)
+			next.reason = r;
+		next.due_us = at_us;
+		is_waiting = reasons[r].is_awaited;
+	}
+	next.priority = priority(s, triggers, next.reason);
+	return next;
+}
+
+const char *
+schedule_reason_text(enum schedule_reason reason)
+{
+	return reasons[reason].text;
+}
+
+void
+schedule_omit_pass(struct schedule *s, uint64_t start_us)
+{
+	s->pass_us = start_us;
+	s->has_new_serial = false;
+}
+
+void
+schedule_begin_pass(struct schedule *s,
+    const struct schedule_triggers *triggers, enum schedule_reason reason,
+    uint64_t now_us)
+{
+	uint64_t burst_us = mono_max(BURST_US, BURST_PASSES * s->pause_us);
+
+	if (reason == PASS_REQUESTED || reason == PASS_RECONNECTED) {
+		s->retries = 0;
+	} else if (triggers->missed_us >= s->pass_us) {
+		/* A token bucket, kept as the time at which it has a token. */
+		s->limit_us =
+		    mono_max(s->limit_us + burst_us, now_us) + s->pause_us;
+		s->limit_us -= mono_min(burst_us, s->limit_us);
+		if (triggers->missed_us >= s->pass_us + REPEAT_US)
+			s->nrepeats = 0;
+		else if (s->nrepeats < REPEATS_MAX)
+			s->nrepeats++;
+	}
+	s->pass_us = s->compared_us = now_us;
+}
+
+void
+schedule_end_pass(
+    struct schedule *s, const struct schedule_result *result, uint64_t now_us)
+{
+	bool needs_retry = result->needs_retry || result->was_abandoned;
+
+	s->has_new_serial = false;
+	s->is_slow = result->was_overdue;
+	s->nabandoned = result->was_abandoned ? s->nabandoned + 1 : 0;
+	if (result->has_progress || !needs_retry)
+		s->retries = 0;
+	if (needs_retry)
+		s->retries++;
+	s->is_retry_prompt =
+	    result->needs_retry && s->retries <= PROMPT_RETRIES;
+
+	/* A single transfer that stalled must not cause a long pause. */
+	s->pause_us = mono_min(LOAD_DIVISOR * result->transfer_us,
+	    2 * s->pause_us + SCHEDULE_PAUSE_STEP_US);
+	if (s->retries <= PROMPT_RETRIES)
+		s->backoff_us = RETRY_MIN_US;
+	else
+		s->backoff_us =
+		    mono_min(2 * s->backoff_us, RETRY_MAX_US + s->pause_us);
+	s->retry_us = now_us + s->pause_us / LOAD_DIVISOR + s->backoff_us;
+}
+
+bool
+schedule_must_yield(const struct schedule *s, uint64_t overdue_us,
+    enum schedule_priority waiting)
+{
+	if (waiting == PRIORITY_REPEATED || waiting == PRIORITY_ROUTINE)
+		return overdue_us >= ABANDON_TIMEOUT_US << mono_min(
+					 s->nabandoned, ABANDON_DOUBLINGS_MAX);
+	return waiting != PRIORITY_BACKGROUND;
+}

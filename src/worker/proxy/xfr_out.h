@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * Packs records into the signed messages of an outgoing zone transfer
+ * (RFC 5936, RFC 8945 5.3.1). IXFR gets the full zone (RFC 1995 4), because the
+ * targets' serials are unrelated.
+ * Ownership: the caller. Threads: no locking; needs its own HMAC context.
+ */
+#ifndef WORKER_PROXY_XFR_OUT_H
+#define WORKER_PROXY_XFR_OUT_H
+
+#include "lib/dns/tsig_stream.h"
+#include "lib/request/request.h"
+
+/* One outgoing zone transfer, and its current message. */
+struct xfr_out {
+	const struct request *query;
+	struct hmac *hmac; /* for the client's key */
+	bool is_first; /* the first message is not yet finished */
+	struct tsig_stream stream; /* signs the subsequent messages */
+	unsigned nrecords; /* in the current message */
+	struct wr w;
+	uint8_t data[DNS_MSG_MAX];
+};
+
+/* Starts a transfer. query and hmac must outlive it. */
+void xfr_out_init(
+    struct xfr_out *x, const struct request *query, struct hmac *hmac);
+/* Appends a record. Returns false if it does not fit the current message. */
+bool xfr_out_add(struct xfr_out *x, const struct rr *rr);
+/* Finishes and signs the message in x->data, which stays valid until the next
+ * xfr_out_add(). Returns its length, or 0 if signing fails. */
+size_t xfr_out_end(struct xfr_out *x, uint64_t now_s);
+
+#endif

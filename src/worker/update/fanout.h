@@ -1,0 +1,56 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * The confirmation strategies: when the targets' results of an update are
+ * enough to respond to the client, and with which RCODE. A target confirms by
+ * applying the update or rejecting its prerequisites. No I/O. Sets of targets
+ * are bit masks; times are those of mono_us().
+ */
+#ifndef WORKER_UPDATE_FANOUT_H
+#define WORKER_UPDATE_FANOUT_H
+
+#include "lib/request/request.h"
+#include "lib/target/aggregate.h"
+
+/* If require_confirmation is a number above 1 and has been met, the other
+ * targets are awaited until this long after sent_us. */
+#define FANOUT_QUORUM_WAIT_US 50000
+
+/* One update's confirmation strategy, and the results of its targets. */
+struct fanout {
+	unsigned strategy; /* the require_confirmation in effect for the key */
+	enum update_kind kind;
+	bool is_failure_silent; /* send no response instead of SERVFAIL */
+	uint64_t deadline_us; /* arrival plus client_deadline_ms */
+	unsigned required; /* number of confirmations needed */
+	uint64_t sent_us;
+	uint32_t sent; /* targets to which the update goes */
+	uint32_t awaited; /* targets in sent that have no result yet */
+	struct outcome outcomes[CONF_TARGETS_MAX];
+};
+
+/* Initialises f for a verified update. */
+void fanout_init(struct fanout *f, const struct conf *conf,
+    const struct request *req, uint64_t deadline_us);
+/* Returns whether a failed update gets no response, rather than SERVFAIL. */
+bool fanout_is_failure_silent(
+    const struct conf *conf, const struct request *req);
+/* Sets f->required, given the zone's targets that are not disabled. */
+void fanout_require(struct fanout *f, uint32_t enabled);
+/* Notes that the update goes to these targets, and clears previous results. */
+void fanout_send(struct fanout *f, uint32_t targets, uint64_t now_us);
+/* Stores a target's result. */
+void fanout_store(struct fanout *f, size_t target, const struct outcome *o);
+/* Returns the targets whose result is of this class. */
+uint32_t fanout_in_class(const struct fanout *f, enum outcome_class class);
+/* Returns the targets that applied the update or rejected its prerequisites. */
+uint32_t fanout_confirmed(const struct fanout *f);
+/* Returns when to stop waiting for further results: UINT64_MAX as long as the
+ * required confirmations are missing but still possible. */
+uint64_t fanout_due_us(const struct fanout *f);
+/* Returns the aggregated RCODE; SERVFAIL if too few targets have confirmed, and
+ * a retry might succeed. */
+enum rcode fanout_rcode(const struct fanout *f);
+/* Returns whether targets responded with different RCODEs. */
+bool fanout_is_divergent(const struct fanout *f);
+
+#endif

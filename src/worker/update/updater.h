@@ -1,0 +1,126 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * Forwards the updates of the zones that a worker owns: one at a time per name,
+ * to all targets at once (RFC 2136 6). Nothing is allocated per update.
+ *
+ *   plain zone:   QUEUED -> WRITING -> DECIDED
+ *   synced zone:  QUEUED -> READING -> WRITING -> DECIDED
+ *
+ * In a synced zone a failed guard leads from WRITING back to READING, and
+ * READING alternates with DELAYED while a pass repairs the names.
+ * An error leads from any state to DECIDED. A plain zone is one that is not in
+ * sync_zones. doc/design/SYNC.md 1 defines guard, pass, marker and stamp.
+ *
+ * Ownership: the worker. Threads: its main thread.
+ */
+#ifndef WORKER_UPDATE_UPDATER_H
+#define WORKER_UPDATE_UPDATER_H
+
+#include "lib/target/target.h"
+#include "sync/rules/stamp_cache.h"
+#include "worker/pass/sync.h"
+#include "worker/update/fanout.h"
+#include "worker/update/handoff.h"
+#include "worker/update/order.h"
+
+/* The transitions are listed at the top of this file. */
+enum update_state {
+	UPDATE_QUEUED, /* behind an earlier update of one of its names */
+	UPDATE_READING, /* querying the markers and stamps; the dry run */
+	UPDATE_DELAYED, /* too few targets hold the current version */
+	UPDATE_WRITING,
+	UPDATE_DECIDED /* rcode is final; slower targets may still be awaited */
+};
+
+/* The progress of an update's current state at one target. */
+enum update_progress {
+	PROGRESS_IDLE, /* the state has no requests for the target */
+	PROGRESS_TO_SEND, /* a request waits for a job, or for earlier updates
+			   */
+	PROGRESS_SENT, /* all requests are submitted, and results are awaited */
+	PROGRESS_DONE
+};
+
+/* An update's requests to one target. */
+struct update_target {
+	enum update_progress progress;
+	unsigned nsubmitted, nresults; /* requests of a read */
+	unsigned nread; /* results of its queries */
+	struct txn_name *next; /* whose stamp is queried next */
+	uint32_t write_job_id; /* valid while the target is in "writing" */
+};
+
+/* One update. Sets of targets are bit masks; times are those of mono_us(). */
+struct update {
+	const struct request *req;
+	void *arg; /* as passed to updater_submit() */
+	enum update_state state;
+	struct fanout fanout; /* results of the last UPDATE that was sent */
+	uint32_t applied; /* targets known to have applied the update */
+	enum rcode rcode;
+	bool is_silent; /* the client gets no response, so that it retries */
+	enum counter cause; /* reason for rejection, or STAT_ACCEPTED */
+	bool is_repeated; /* its client has timed out, and sent it again */
+	bool is_hint_dropped; /* see handoff_add(); set before the release */
+
+	/* Private. */
+	TAILQ_ENTRY(update) link;
+	size_t key; /* index into conf->clients */
+	size_t nentries; /* reserved in the table of names */
+	struct order_entry *names;
+	uint64_t round; /* identifies the requests of the current state */
+	uint64_t timer_us; /* ends READING or DELAYED */
+	/* Targets with an UPDATE in flight, possibly from an earlier state. */
+	uint32_t writing;
+	uint32_t hinted; /* targets that had hints when the read began */
+	bool is_written; /* in a synced zone, and decided during a write */
+	bool is_cancelled; /* the UPDATEs in flight have been cancelled */
+	struct sync_zone *zone; /* NULL: a plain zone */
+	struct update_target targets[CONF_TARGETS_MAX];
+	struct txn txn;
+};
+
+struct updater;
+
+/* Everything that is pointed to must outlive the updater. */
+struct updater_setup {
+	const struct conf *conf;
+	struct target *const *targets;
+	struct sync *sync;
+	struct handoff *handoff;
+	struct stamp_cache *stamp_cache;
+	/* The first of updater_requests() job IDs (lib/target/target.h). */
+	uint32_t first_job_id;
+	/* Called first. Returns STAT_ACCEPTED, or why u is not forwarded. */
+	enum counter (*admit)(void *arg, struct update *u);
+	/* Called once when u->rcode is final. */
+	void (*respond)(void *arg, struct update *u);
+	/* Called once after that, when u and its message are no longer used. */
+	void (*release)(void *arg, struct update *u);
+	void *arg;
+};
+
+/* Returns how many jobs an updater may have outstanding at one target. */
+size_t updater_requests(const struct conf *conf);
+/* Returns the longest time from an update's deadline to UPDATE_DECIDED. */
+uint64_t updater_limit_us(const struct conf *conf);
+/* Returns a new updater, or NULL if memory allocation fails. */
+struct updater *updater_new(const struct updater_setup *setup);
+/* Frees the updater, after the targets have stopped. Accepts NULL. */
+void updater_free(struct updater *up);
+
+/* Queues a verified update, for which u provides the memory. deadline_us is its
+ * arrival plus client_deadline_ms. */
+void updater_submit(struct updater *up, struct update *u,
+    const struct request *req, uint64_t deadline_us, void *arg);
+/* Processes the result of one of the updater's jobs. */
+void updater_result(
+    struct updater *up, size_t target, const struct target_result *r);
+/* Advances all updates, given the targets that are enabled and those of them
+ * that are up. Returns when to call it again if no result arrives. */
+uint64_t updater_run(
+    struct updater *up, uint32_t enabled, uint32_t usable, uint64_t now_us);
+/* Fails every update that is not decided yet. */
+void updater_abort(struct updater *up);
+
+#endif

@@ -1,0 +1,146 @@
+/* SPDX-License-Identifier: ISC */
+/* Tests counter names, per-key frames and the latency histogram. */
+#include "lib/counters/counters.h"
+
+#include "hex.h"
+
+static void
+check_name(const char *name, const char *const *names, size_t before)
+{
+	size_t i;
+
+	check_row("a counter without a name", name != NULL && *name != '\0');
+	check_row_int(
+	    name, strspn(name, "abcdefghijklmnopqrstuvwxyz_"), strlen(name));
+	for (i = 0; i < before; i++)
+		check_row(name, strcmp(name, names[i]) != 0);
+}
+
+static void
+test_names_are_valid_and_unique(void **state)
+{
+	const char *names[(int)STAT_COUNT + TSTAT_COUNT];
+	unsigned i;
+
+	(void)state;
+	for (i = 0; i < STAT_COUNT; i++) {
+		names[i] = stats_name((enum counter)i);
+		check_name(names[i], names, i);
+	}
+	for (i = 0; i < TSTAT_COUNT; i++) {
+		names[i] = stats_target_name((enum target_counter)i);
+		check_name(names[i], names, i);
+	}
+	/* Every error counter has a hint for the log. */
+	for (i = STAT_TCP_LIMIT; i < STAT_COUNT; i++)
+		check_row(stats_name((enum counter)i),
+		    stats_hint((enum counter)i) != NULL);
+	for (i = TSTAT_SHORT_RESPONSE; i < TSTAT_COUNT; i++)
+		check_row(stats_target_name((enum target_counter)i),
+		    stats_target_hint((enum target_counter)i) != NULL);
+	check_row("accepted", stats_hint(STAT_ACCEPTED) == NULL);
+	check_row("none", stats_target_hint(TSTAT_NO_CAUSE) == NULL);
+}
+
+/* A frame holds BLOCK_KEYS_MAX keys, each preceded by its index. */
+static void
+test_keys_fill_a_frame(void **state)
+{
+	struct stats_frame f = {.type = FRAME_STATS, .block = BLOCK_KEYS};
+	struct key_stats key;
+	size_t i, n = 0, s;
+
+	(void)state;
+	for (s = 0; s < KSTAT_COUNT; s++)
+		key.count[s] = 100 + s;
+	while (stats_add_key(&f, 9000 + n, &key))
+		n++;
+	check_row_int("keys", n, BLOCK_KEYS_MAX);
+	check_row_int("values", f.nvalues, n * BLOCK_KEY_VALUES);
+	for (i = 0; i < n; i++) {
+		const uint64_t *values = f.values + i * BLOCK_KEY_VALUES;
+
+		check_row_int("number", values[0], 9000 + i);
+		check_row_octets("counters", values + 1, sizeof(key.count),
+		    key.count, sizeof(key.count));
+	}
+}
+
+static void
+test_bucket_bounds_are_inclusive(void **state)
+{
+	unsigned i;
+
+	(void)state;
+	check_row_int("0 us", hist_bucket(0), 0);
+	for (i = 0; i < HIST_BUCKETS - 1; i++) {
+		const char *bound = hist_bound(i);
+		uint64_t us = (uint64_t)(strtod(bound, NULL) * 1e6 + 0.5);
+
+		check_row_int(bound, hist_bucket(us - 1), i);
+		check_row_int(bound, hist_bucket(us), i);
+		check_row_int(bound, hist_bucket(us + 1), i + 1);
+	}
+	check_row_int("first", strcmp(hist_bound(0), "0.0001"), 0);
+	check_row_int("last but one", strcmp(hist_bound(i - 1), "5"), 0);
+	check_row_int("last", strcmp(hist_bound(i), "+Inf"), 0);
+	check_row_int("UINT64_MAX", hist_bucket(UINT64_MAX), i);
+}
+
+static void
+test_quantile_is_a_bucket_bound(void **state)
+{
+	uint64_t buckets[HIST_BUCKETS] = {0}, huge = UINT64_MAX / 100 + 1;
+
+	(void)state;
+	check_row("none", hist_quantile(buckets, 50) == NULL);
+	buckets[2] = 50;
+	buckets[4] = 49;
+	buckets[5] = 1;
+	assert_string_equal(hist_quantile(buckets, 50), hist_bound(2));
+	assert_string_equal(hist_quantile(buckets, 51), hist_bound(4));
+	assert_string_equal(hist_quantile(buckets, 99), hist_bound(4));
+	assert_string_equal(hist_quantile(buckets, 100), hist_bound(5));
+	/* Counts from a compromised worker may overflow when multiplied. */
+	memset(buckets, 0, sizeof(buckets));
+	buckets[HIST_BUCKETS - 1] = huge;
+	assert_string_equal(hist_quantile(buckets, 99), "+Inf");
+	buckets[0] = UINT64_MAX;
+	assert_non_null(hist_quantile(buckets, 99));
+}
+
+static void
+test_responses_are_counted(void **state)
+{
+	struct stats s = {0}, want = {0};
+
+	(void)state;
+	stats_count_response(&s, RCODE_NOERROR);
+	stats_count_response(&s, RCODE_BADVERS);
+	stats_count_response(&s, RCODE_BADVERS);
+	stats_record_latency(&s, 100);
+	stats_record_latency(&s, 101);
+	stats_record_latency(&s, 6000000);
+	want.count[STAT_RESPONSES] = 3;
+	want.responses[RCODE_NOERROR] = 1;
+	want.responses[RCODE_BADVERS] = 2;
+	want.responses[RESPONSES_BUCKET] = 1;
+	want.responses[RESPONSES_BUCKET + 1] = 1;
+	want.responses[RESPONSES_BUCKET + HIST_BUCKETS - 1] = 1;
+	want.responses[RESPONSES_SUM_US] = 6000201;
+	check_row_octets("responses", &s, sizeof(s), &want, sizeof(want));
+}
+
+int
+main(void)
+{
+	static const struct CMUnitTest tests[] = {
+	    cmocka_unit_test(test_names_are_valid_and_unique),
+	    cmocka_unit_test(test_keys_fill_a_frame),
+	    cmocka_unit_test(test_bucket_bounds_are_inclusive),
+	    cmocka_unit_test(test_quantile_is_a_bucket_bound),
+	    cmocka_unit_test(test_responses_are_counted),
+	};
+
+	return cmocka_run_group_tests_name("stats", tests, NULL, NULL);
+}

@@ -1,0 +1,242 @@
+/* SPDX-License-Identifier: ISC */
+/* Tests a key's "names" and "types" ACLs. */
+#include "lib/request/acl.h"
+
+#include "lib/dns/text.h"
+#include "mux_build.h"
+
+#define APEX "example.test"
+#define HOST "h.example.test"
+
+/* names and types are space-separated lists, or NULL if not set. */
+struct row {
+	const char *names;
+	const char *types;
+	const char *owner;
+	const char *type;
+	enum counter cause;
+};
+
+static const struct row rows[] = {
+    /* The default denies LUA, DNAME and the infrastructure of a zone. */
+    {NULL, NULL, HOST, "A", STAT_ACCEPTED},
+    {NULL, NULL, HOST, "NS", STAT_ACCEPTED},
+    {NULL, NULL, HOST, "ANY", STAT_ACCEPTED},
+    {NULL, NULL, HOST, "LUA", STAT_TYPE_DENIED},
+    {NULL, NULL, HOST, "DNAME", STAT_TYPE_DENIED},
+    {NULL, "default DNAME", HOST, "DNAME", STAT_ACCEPTED},
+    {NULL, NULL, HOST, "SOA", STAT_TYPE_DENIED},
+    {NULL, NULL, HOST, "NSEC3", STAT_TYPE_DENIED},
+    {NULL, NULL, HOST, "DS", STAT_ACCEPTED},
+    {NULL, "default CDS", HOST, "CDS", STAT_ACCEPTED},
+    {NULL, NULL, APEX, "A", STAT_ACCEPTED},
+    {NULL, NULL, APEX, "LUA", STAT_TYPE_DENIED},
+    {NULL, NULL, APEX, "NS", STAT_TYPE_DENIED},
+    {NULL, NULL, "EXAMPLE.Test", "NS", STAT_TYPE_DENIED},
+    {NULL, NULL, APEX, "SOA", STAT_TYPE_DENIED},
+    {NULL, NULL, APEX, "DNAME", STAT_TYPE_DENIED},
+    {NULL, NULL, APEX, "DNSKEY", STAT_TYPE_DENIED},
+    {NULL, NULL, APEX, "NSEC3PARAM", STAT_TYPE_DENIED},
+    {NULL, NULL, APEX, "CDS", STAT_TYPE_DENIED},
+    {NULL, NULL, APEX, "CDNSKEY", STAT_TYPE_DENIED},
+    {NULL, NULL, APEX, "CSYNC", STAT_TYPE_DENIED},
+    {NULL, NULL, APEX, "ZONEMD", STAT_TYPE_DENIED},
+    {NULL, NULL, APEX, "ANY", STAT_TYPE_DENIED},
+    /* An explicit list allows only its types. */
+    {NULL, "A NS", HOST, "A", STAT_ACCEPTED},
+    {NULL, "A NS", APEX, "NS", STAT_ACCEPTED},
+    {NULL, "A NS", HOST, "TXT", STAT_TYPE_DENIED},
+    {NULL, "A NS", HOST, "ANY", STAT_TYPE_DENIED},
+    {NULL, "LUA", HOST, "LUA", STAT_ACCEPTED},
+    {NULL, "default LUA", HOST, "LUA", STAT_ACCEPTED},
+    {NULL, "default LUA", HOST, "TXT", STAT_ACCEPTED},
+    {NULL, "default LUA", APEX, "NS", STAT_TYPE_DENIED},
+    /* Names. */
+    {HOST, NULL, "H.example.test", "A", STAT_ACCEPTED},
+    {HOST, NULL, "a.h.example.test", "A", STAT_NAME_DENIED},
+    {HOST, NULL, APEX, "A", STAT_NAME_DENIED},
+    {HOST " " APEX, NULL, APEX, "A", STAT_ACCEPTED},
+    {"*.example.test", NULL, HOST, "A", STAT_ACCEPTED},
+    {"*.example.test", NULL, "a.b.example.test", "A", STAT_ACCEPTED},
+    {"*.example.test", NULL, APEX, "A", STAT_NAME_DENIED},
+    {"*.ample.test", NULL, HOST, "A", STAT_NAME_DENIED},
+    {"_acme-challenge.*", NULL, "_ACME-challenge.example.test", "TXT",
+	STAT_ACCEPTED},
+    {"_acme-challenge.*", NULL, "_acme-challenge.a.b.example.test", "TXT",
+	STAT_ACCEPTED},
+    {"_acme-challenge.*", NULL, "a._acme-challenge.example.test", "TXT",
+	STAT_NAME_DENIED},
+    {"_acme-challenge.*", NULL, "_acme-challengE2.example.test", "TXT",
+	STAT_NAME_DENIED},
+    {"a.*.example.test", NULL, "a.b.example.test", "A", STAT_ACCEPTED},
+    {"a.*.example.test", NULL, "a.b.c.example.test", "A", STAT_ACCEPTED},
+    {"a.*.example.test", NULL, "a.example.test", "A", STAT_NAME_DENIED},
+    {"a.*.example.test", NULL, "b.a.example.test", "A", STAT_NAME_DENIED},
+    {"a.*.a.example.test", NULL, "a.a.example.test", "A", STAT_NAME_DENIED},
+    {"*", NULL, APEX, "A", STAT_ACCEPTED},
+    {"*", "A", APEX, "TXT", STAT_TYPE_DENIED},
+};
+
+static void
+read_settings(const struct row *row, struct conf_client *client)
+{
+	static struct name names[4];
+	static uint16_t types[4];
+	char text[200], *word;
+
+	*client =
+	    (struct conf_client){.names.names = names, .types.types = types};
+	snprintf(text, sizeof(text), "%s", row->names ? row->names : "");
+	for (word = strtok(text, " "); word != NULL; word = strtok(NULL, " "))
+		build_name(word, &names[client->names.count++]);
+	snprintf(text, sizeof(text), "%s", row->types ? row->types : "");
+	for (word = strtok(text, " "); word != NULL; word = strtok(NULL, " ")) {
+		uint16_t *type = &types[client->types.count++];
+
+		*type = CONF_TYPES_DEFAULT;
+		if (strcmp(word, "default") != 0)
+			check_row(word, type_from_text(word, type));
+	}
+}
+
+/* Appends a record that deletes an RRset or, for type ANY, the name. */
+static void
+put_record(struct build_out *o, const char *owner, const char *type_name)
+{
+	struct name name;
+	uint16_t type;
+
+	build_name(owner, &name);
+	check_row(type_name, type_from_text(type_name, &type));
+	build_put(o, name.data, name.len);
+	build_uint(o, type, 2);
+	build_uint(o, CLASS_ANY, 2);
+	build_uint(o, 0, 6);
+}
+
+static void
+begin(struct build_out *o, unsigned updates)
+{
+	o->len = 0;
+	build_hex(o, "beef2800 0001000000000000" ZONE);
+	build_patch(o->data, 8, updates);
+}
+
+static struct conf conf;
+
+static enum counter
+check(const struct build_out *o, const struct conf_client *client,
+    struct request *m)
+{
+	build_request(m, o->data, o->len);
+	m->client = client;
+	return acl_check(&conf, m);
+}
+
+static void
+test_names_and_types_are_enforced(void **state)
+{
+	uint8_t wire[1024];
+	struct build_out o = {wire, 0};
+	struct conf_client client;
+	struct request m;
+	char text[300];
+	size_t i;
+
+	(void)state;
+	for (i = 0; i < NELEM(rows); i++) {
+		snprintf(text, sizeof(text), "%zu: %s %s", i, rows[i].owner,
+		    rows[i].type);
+		read_settings(&rows[i], &client);
+		begin(&o, 1);
+		put_record(&o, rows[i].owner, rows[i].type);
+		check_row_int(text, check(&o, &client, &m), rows[i].cause);
+	}
+}
+
+static void
+test_one_denied_record_denies_update(void **state)
+{
+	struct conf_client client = {.names.count = 0};
+	uint8_t wire[1024];
+	struct build_out o = {wire, 0};
+	struct request m;
+	size_t at;
+
+	(void)state;
+	begin(&o, 3);
+	put_record(&o, HOST, "A");
+	at = o.len;
+	put_record(&o, HOST, "LUA");
+	put_record(&o, HOST, "A");
+	assert_int_equal(check(&o, &client, &m), STAT_TYPE_DENIED);
+	assert_int_equal(m.denied, at);
+}
+
+static void
+test_sync_metadata_is_reserved(void **state)
+{
+	static const struct {
+		const char *owner;
+		enum counter cause;
+	} names[] = {
+	    {"_ddns-mux.example.test", STAT_SYNC_RESERVED},
+	    {"a.b._DDNS-MUX.example.test", STAT_SYNC_RESERVED},
+	    {"_ddns-mux.a.example.test", STAT_ACCEPTED},
+	    {"x_ddns-mux.example.test", STAT_ACCEPTED},
+	};
+	struct conf_client client = {.names.count = 0};
+	uint8_t wire[1024];
+	struct build_out o = {wire, 0};
+	static struct name zone;
+	struct request m;
+	size_t i;
+
+	(void)state;
+	build_name("example.test", &zone);
+	for (i = 0; i < NELEM(names); i++) {
+		begin(&o, 1);
+		put_record(&o, names[i].owner, "TXT");
+		conf.sync_zones = (struct zone_set){&zone, 1};
+		check_row_int(
+		    names[i].owner, check(&o, &client, &m), names[i].cause);
+		conf.sync_zones.count = 0;
+		check_row_int(
+		    names[i].owner, check(&o, &client, &m), STAT_ACCEPTED);
+	}
+}
+
+/* Prerequisites are subject to "names", but not to "types". */
+static void
+test_prerequisites_are_checked_by_name(void **state)
+{
+	static const struct row row = {.names = HOST, .types = "A"};
+	struct conf_client client;
+	uint8_t wire[1024];
+	struct build_out o = {wire, 0};
+	struct request m;
+
+	(void)state;
+	read_settings(&row, &client);
+	begin(&o, 0);
+	build_patch(wire, 6, 1);
+	put_record(&o, HOST, "TXT");
+	assert_int_equal(check(&o, &client, &m), STAT_ACCEPTED);
+	begin(&o, 0);
+	build_patch(wire, 6, 1);
+	put_record(&o, APEX, "A");
+	assert_int_equal(check(&o, &client, &m), STAT_NAME_DENIED);
+}
+
+int
+main(void)
+{
+	static const struct CMUnitTest tests[] = {
+	    cmocka_unit_test(test_names_and_types_are_enforced),
+	    cmocka_unit_test(test_one_denied_record_denies_update),
+	    cmocka_unit_test(test_sync_metadata_is_reserved),
+	    cmocka_unit_test(test_prerequisites_are_checked_by_name),
+	};
+
+	return cmocka_run_group_tests_name("acl", tests, NULL, NULL);
+}

@@ -1,0 +1,84 @@
+/* SPDX-License-Identifier: ISC */
+/* Plans passes over a zone with one name, in the notation of sync_build.h. */
+#ifndef UNIT_SYNC_PLAN_BUILD_H
+#define UNIT_SYNC_PLAN_BUILD_H
+
+#include "sync/rules/plan.h"
+
+#include "sync_build.h"
+
+#define COPIES 3
+#define FLOOR 20
+#define SYNCED 30
+#define NONCE 45
+
+/* clang-format off */
+#define MARKER(...) {.lineage = 1, __VA_ARGS__}
+#define CURRENT MARKER(.synced = SYNCED, .purged = FLOOR)
+#define FLAGGED \
+	MARKER(.synced = SYNCED, .purged = FLOOR, .has_edit_right = true)
+#define RESTORED MARKER(.synced = 10, .purged = 5)
+#define FILLING MARKER(.purged = FLOOR, .nonce = NONCE)
+#define UNMARKED {.lineage = 0}
+#define DOWN {UNMARKED, "", NULL}
+/* clang-format on */
+
+struct copy {
+	struct marker marker;
+	const char *stamp; /* NULL: there is no such target */
+	const char *records; /* NULL: the target is down */
+};
+
+/* The last pass, and what passes remember. */
+struct passes {
+	uint32_t source, verified;
+	uint64_t now_us;
+	struct diff diff;
+	struct plan plan;
+	struct edit_state edits;
+	uint32_t witnesses[CONF_TARGETS_MAX];
+};
+
+/* Transfers the copies, and runs plan_classify() and plan_repairs(). */
+static inline void
+plan_pass(struct passes *p, const struct copy copies[COPIES])
+{
+	uint32_t targets = 0, read = 0;
+	size_t t;
+
+	diff_free(&p->diff);
+	p->diff = (struct diff){.zone = &sync_zone};
+	for (t = 0; t < COPIES && copies[t].stamp != NULL; t++) {
+		targets |= target_bit(t);
+		if (copies[t].records == NULL)
+			continue;
+		read |= target_bit(t);
+		p->diff.markers[t] = copies[t].marker;
+		transfer_host(&p->diff, t, copies[t].stamp, copies[t].records);
+	}
+	if (!diff_end_first(&p->diff, read))
+		abort();
+	TARGETS_FOREACH (t, p->diff.count > 0 ? read : 0)
+		transfer_host(&p->diff, t, copies[t].stamp, copies[t].records);
+	diff_end_second(&p->diff, read);
+
+	p->plan = (struct plan){.targets = targets,
+	    .enabled = targets,
+	    .edit_source = p->source,
+	    .verified = p->verified,
+	    .start_us = p->now_us,
+	    .edits = &p->edits,
+	    .witnesses = p->witnesses};
+	memset(p->plan.in_flight_above, 0xff, sizeof(p->plan.in_flight_above));
+	plan_classify(&p->plan, p->diff.markers, read);
+	plan_repairs(&p->plan, &p->diff);
+}
+
+static inline void
+free_passes(struct passes *p)
+{
+	diff_free(&p->diff);
+	edit_free(&p->edits);
+}
+
+#endif

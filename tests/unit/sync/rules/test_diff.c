@@ -1,0 +1,222 @@
+/* SPDX-License-Identifier: ISC */
+/* Tests the comparison of zones from two transfers per target. */
+#include "sync/rules/diff.h"
+
+#include "hex.h"
+#include "sync_build.h"
+
+static void
+test_persistent_differences_are_found(void **state)
+{
+	static const struct {
+		const char *name, *first[2], *second[2];
+		size_t count;
+		bool is_persistent;
+	} rows[] = {
+	    {"empty", {"", ""}, {"", ""}, 0, false},
+	    {"other order", {"a1 a2 t1", "t1 a2 a1"}, {"", ""}, 0, false},
+	    {"missing", {"a1", ""}, {"a1", ""}, 1, true},
+	    {"RDATA", {"a1", "a2"}, {"a1", "a2"}, 1, true},
+	    {"type", {"a1", "t1"}, {"a1", "t1"}, 1, true},
+	    {"TTL", {"a1", "A1"}, {"a1", "A1"}, 1, true},
+	    {"update in flight", {"a2", "a1"}, {"a2", "a2"}, 1, false},
+	    {"deletion in flight", {"", "a1"}, {"", ""}, 1, false},
+	    {"busy name", {"a2", "a1"}, {"a4", "a3"}, 1, false},
+	    {"one target is stuck", {"a2", "a1"}, {"a3", "a1"}, 1, true},
+	};
+	size_t i, t;
+
+	(void)state;
+	for (i = 0; i < NELEM(rows); i++) {
+		struct diff d = {.zone = &sync_zone};
+
+		/* The third target's transfer fails. */
+		transfer_host(&d, 2, "", "a9");
+		for (t = 0; t < 2; t++) {
+			transfer_rr(&d, t, rr_of(&sync_zone, "a1"));
+			transfer_host(&d, t, "", rows[i].first[t]);
+		}
+		assert_true(diff_end_first(&d, 3));
+		check_row_int(rows[i].name, d.count, rows[i].count);
+		check_row_int(
+		    rows[i].name, d.nnames[0], 1 + (*rows[i].first[0] != '\0'));
+		for (t = 0; d.count > 0 && t < 2; t++) {
+			transfer_rr(&d, t, rr_of(&sync_zone, "a1"));
+			transfer_host(&d, t, "", rows[i].second[t]);
+		}
+		diff_end_second(&d, 3);
+		check_row_int(rows[i].name,
+		    d.count > 0 && d.names->is_persistent,
+		    rows[i].is_persistent);
+		diff_free(&d);
+	}
+}
+
+static void
+test_apex_ns_and_metadata_are_special(void **state)
+{
+	static const struct {
+		const char *owner;
+		uint16_t type;
+		bool has_apex_ns;
+		uint32_t targets; /* that have the record */
+		size_t count;
+		uint32_t bad_markers;
+	} rows[] = {
+	    {"example.test", TYPE_NS, false, 1, 0, 0},
+	    {"example.test", TYPE_NS, true, 1, 1, 0},
+	    {"sub.example.test", TYPE_NS, false, 1, 1, 0},
+	    {"_ddns-mux.example.test", TYPE_TXT, false, 2, 0, 2},
+	    {"_ddns-mux.example.test", TYPE_A, false, 3, 1, 0},
+	    {"x._ddns-mux.example.test", TYPE_TXT, false, 3, 1, 0},
+	    {"_ddns-mux.sub.example.test", TYPE_TXT, false, 3, 0, 0},
+	};
+	size_t i, t;
+
+	(void)state;
+	for (i = 0; i < NELEM(rows); i++) {
+		struct diff d = {
+		    .zone = &sync_zone, .has_apex_ns = rows[i].has_apex_ns};
+		struct name owner = name_of(rows[i].owner);
+		struct rr rr = rr_of(&owner, "a1");
+
+		rr.type = rows[i].type;
+		TARGETS_FOREACH (t, rows[i].targets)
+			transfer_rr(&d, t, rr);
+		assert_true(diff_end_first(&d, 3));
+		check_row_int(rows[i].owner, d.count, rows[i].count);
+		check_row_int(
+		    rows[i].owner, d.bad_markers, rows[i].bad_markers);
+		diff_free(&d);
+	}
+}
+
+static void
+test_changed_and_duplicate_markers(void **state)
+{
+	const struct marker old = {7, 30, 20, 0, false},
+			    new = {7, 30, 20, 1, false};
+	struct diff d = {.zone = &sync_zone};
+	size_t t;
+
+	(void)state;
+	for (t = 0; t < 4; t++)
+		transfer_rr(&d, t, metadata_rr(NULL, NULL, &old));
+	transfer_rr(&d, 3, metadata_rr(NULL, NULL, &new));
+	assert_int_equal(d.bad_markers, 8);
+	assert_true(diff_end_first(&d, 7));
+
+	transfer_rr(&d, 0, metadata_rr(NULL, NULL, &old));
+	transfer_rr(&d, 1, metadata_rr(NULL, NULL, &new));
+	diff_end_second(&d, 7);
+	assert_int_equal(d.changed_markers, 6);
+	assert_true(marker_equal(&d.markers[1], &old));
+	diff_free(&d);
+}
+
+static void
+test_expired_stamps_are_listed(void **state)
+{
+	struct diff d = {.zone = &sync_zone, .expiry = 20};
+	struct rr rr = stamp_rr(&sync_host, "a20");
+	size_t i;
+
+	(void)state;
+	for (i = 0; i <= DIFF_EXPIRED_MAX; i++)
+		transfer_rr(&d, 0, rr);
+	transfer_host(&d, 1, "a21 t5", "");
+	assert_int_equal(d.nexpired[0], DIFF_EXPIRED_MAX);
+	assert_int_equal(d.nexpired[1], 0);
+	assert_true(stamp_is(&d.expired[0]->stamp, "a20"));
+	assert_memory_equal(
+	    &d.expired[0]->hash, rr.owner.data + 1, sizeof(struct name_hash));
+	diff_free(&d);
+}
+
+static void
+test_two_stamps_are_invalid(void **state)
+{
+	struct diff d = {.zone = &sync_zone};
+	struct stamp s;
+
+	(void)state;
+	transfer_host(&d, 0, "a1", "");
+	assert_true(diff_end_first(&d, 3));
+	transfer_host(&d, 0, "a1", "");
+	transfer_host(&d, 0, "a2", "");
+	transfer_host(&d, 1, "a2", "");
+	diff_end_second(&d, 3);
+	assert_false(diff_stamp(&d, d.names, 0, &s));
+	assert_true(diff_stamp(&d, d.names, 1, &s) && stamp_is(&s, "a2"));
+	diff_free(&d);
+}
+
+static void
+test_changes_are_per_rrset(void **state)
+{
+	struct diff d = {.zone = &sync_zone};
+	struct diff_record *txt;
+
+	(void)state;
+	transfer_host(&d, 0, "", "a1");
+	assert_true(diff_end_first(&d, 3));
+	transfer_host(&d, 0, "", "a1 a2 t1");
+	diff_end_second(&d, 3);
+	txt = diff_next_rrset(d.names->records);
+	txt->wanted = 3;
+	assert_int_equal(diff_rrset_changes(d.names->records), 0);
+	assert_int_equal(diff_rrset_changes(txt), 2);
+	diff_free(&d);
+}
+
+/* Target 1 has more names than fit. The others can still be compared. */
+static void
+test_target_with_too_many_names_is_left_out(void **state)
+{
+	struct diff d = {.zone = &sync_zone};
+	uint64_t id;
+
+	(void)state;
+	transfer_host(&d, 0, "", "a1");
+	transfer_host(&d, 2, "", "a2");
+	for (id = 0; id < DIFF_SIZE_MAX / sizeof(struct diff_name); id++)
+		assert_true(name_sums_add(&d.sums[0][1], id, 1));
+	assert_true(diff_end_first(&d, 7));
+	assert_int_equal(d.too_large, 2);
+	assert_int_equal(d.count, 1);
+	diff_free(&d);
+}
+
+static void
+test_full_digest_table_fails_its_target(void **state)
+{
+	const uint8_t data[] = {0, 0, TYPE_TXT, 0, 0, 0, 0, 0};
+	const struct record record = {.data = data, .len = sizeof(data)};
+	struct diff d = {.zone = &sync_zone};
+	uint64_t id;
+
+	(void)state;
+	for (id = 0; id < NAME_SUMS_MAX; id++)
+		assert_true(name_sums_add(&d.sums[0][1], id << 40, 1));
+	assert_true(diff_add(&d, 0, &record));
+	assert_false(diff_add(&d, 1, &record));
+	assert_int_equal(d.too_large, 2);
+	diff_free(&d);
+}
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+	    cmocka_unit_test(test_persistent_differences_are_found),
+	    cmocka_unit_test(test_apex_ns_and_metadata_are_special),
+	    cmocka_unit_test(test_changed_and_duplicate_markers),
+	    cmocka_unit_test(test_expired_stamps_are_listed),
+	    cmocka_unit_test(test_two_stamps_are_invalid),
+	    cmocka_unit_test(test_changes_are_per_rrset),
+	    cmocka_unit_test(test_target_with_too_many_names_is_left_out),
+	    cmocka_unit_test(test_full_digest_table_fails_its_target),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

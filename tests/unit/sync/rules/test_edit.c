@@ -1,0 +1,352 @@
+/* SPDX-License-Identifier: ISC */
+/* The right to edit, and the versions of edits. The source is target 0. */
+#include "sync/rules/edit.h"
+
+#include <stdio.h>
+
+#include "hex.h"
+#include "plan_build.h"
+
+#define SOURCE 1u
+
+/* clang-format off */
+#define RESTORED_FLAGGED \
+	MARKER(.synced = 10, .purged = 5, .has_edit_right = true)
+/* clang-format on */
+
+/* One of several successive passes, and the state that it leaves. */
+struct step {
+	const char *name;
+	struct copy copies[COPIES];
+	enum edit_right right;
+	uint32_t flagged; /* of the targets that were read */
+	bool is_edit; /* the source gets a new version */
+	uint32_t restarted; /* since the previous pass */
+	bool is_later; /* EDIT_DELAY_US have passed */
+};
+
+/* Runs a pass in which all writes succeed. */
+static void
+check_step(struct passes *p, const struct step *s)
+{
+	struct marker_plan next;
+	uint32_t flagged = 0;
+	size_t t;
+
+	p->verified &= ~s->restarted;
+	p->now_us += s->is_later ? EDIT_DELAY_US : 0;
+	plan_pass(p, s->copies);
+	p->verified |= plan_verified(&p->plan);
+	next = plan_markers(&p->plan, p->diff.markers, 0, 0);
+	TARGETS_FOREACH (t, p->plan.read) {
+		if (next.markers[t].has_edit_right)
+			flagged |= target_bit(t);
+	}
+	check_row_int(s->name, plan_versions(&p->plan, &p->diff),
+	    s->is_edit ? SOURCE : 0);
+	check_row_int(s->name, flagged, s->flagged);
+	check_row_int(s->name, p->edits.right, s->right);
+	check_row(s->name,
+	    s->right == RIGHT_HELD || plan_result(&p->plan, 0, p->diff.markers,
+					  true) != SYNC_IN_SYNC);
+}
+
+static void
+check_steps(const struct step *steps, size_t count)
+{
+	struct passes p = {.source = SOURCE};
+	size_t i;
+
+	for (i = 0; i < count; i++)
+		check_step(&p, &steps[i]);
+	free_passes(&p);
+}
+
+static void
+test_right_is_granted_and_lost(void **state)
+{
+	static const struct step steps[] = {
+	    {"no grant with a target down", {{CURRENT, "", ""}, DOWN},
+		.right = RIGHT_NONE},
+	    {"no grant with a conflict",
+		{{CURRENT, "", "a1"}, {CURRENT, "", ""}}, .right = RIGHT_NONE},
+	    {"no grant while the source is behind",
+		{{CURRENT, "", ""}, {CURRENT, "a50", "a1"}},
+		.right = RIGHT_NONE},
+	    {"grant", {{CURRENT, "", ""}, {CURRENT, "", ""}}, RIGHT_NONE,
+		.flagged = SOURCE},
+	    {"edit", {{FLAGGED, "", "a1"}, {CURRENT, "", ""}}, RIGHT_HELD,
+		SOURCE, .is_edit = true},
+	    {"lost with the marker", {{FILLING, "", "a1"}, {CURRENT, "", "a2"}},
+		.right = RIGHT_NONE},
+	    {"the difference stays a conflict",
+		{{CURRENT, "", "a1"}, {CURRENT, "", "a2"}},
+		.right = RIGHT_NONE},
+	};
+
+	(void)state;
+	check_steps(steps, NELEM(steps));
+}
+
+static void
+test_right_is_moved(void **state)
+{
+	static const struct step steps[] = {
+	    {"taken from both", {{FLAGGED, "", "a1"}, {FLAGGED, "", ""}},
+		.right = RIGHT_REVOKED},
+	    {"the other has kept it", {{FLAGGED, "", ""}, {FLAGGED, "", ""}},
+		.right = RIGHT_REVOKED},
+	    {"the source has kept it", {{FLAGGED, "", "a1"}, {CURRENT, "", ""}},
+		.right = RIGHT_REVOKED},
+	    {"granted", {{CURRENT, "", ""}, {CURRENT, "", ""}}, RIGHT_NONE,
+		.flagged = SOURCE},
+	    {"not used at once", {{FLAGGED, "", "a1"}, {CURRENT, "", ""}},
+		RIGHT_DELAYED, .flagged = SOURCE},
+	    {"used", {{FLAGGED, "", "a1"}, {CURRENT, "", ""}}, RIGHT_HELD,
+		SOURCE, true, .is_later = true},
+	    {"the old source is restored",
+		{{FLAGGED, "", ""}, {FLAGGED, "", ""}}, RIGHT_REVOKED, SOURCE,
+		.restarted = 2},
+	    {"still held", {{FLAGGED, "", ""}, {CURRENT, "", ""}}, RIGHT_HELD,
+		SOURCE, .is_later = true},
+	    {"another daemon takes it",
+		{{CURRENT, "", "a1"}, {FLAGGED, "", ""}}, RIGHT_CONTESTED,
+		.flagged = 3},
+	    {"contested after a restart",
+		{{FLAGGED, "", "a1"}, {FLAGGED, "", ""}}, RIGHT_CONTESTED, 3,
+		.restarted = 3},
+	    {"contested, the other down", {{FLAGGED, "", "a1"}, DOWN},
+		RIGHT_CONTESTED, .flagged = SOURCE},
+	    {"that daemon is corrected", {{CURRENT, "", ""}, {CURRENT, "", ""}},
+		RIGHT_NONE, .flagged = SOURCE},
+	};
+
+	(void)state;
+	check_steps(steps, NELEM(steps));
+}
+
+/* A tool has deleted stamps on the source, or has put older ones back. */
+static void
+test_source_lacks_a_version(void **state)
+{
+	static const struct row {
+		const char *name;
+		struct copy copies[COPIES];
+		uint32_t verified;
+		bool is_kept; /* the source's records */
+	} rows[] = {
+	    {"edited again", {{FLAGGED, "", "a3"}, {CURRENT, "a30+", "a2"}}, 3,
+		true},
+	    {"added, then deleted",
+		{{FLAGGED, "", ""}, {CURRENT, "a30+", "a2"}}, 3, true},
+	    {"perhaps restored", {{FLAGGED, "", "a3"}, {CURRENT, "a30+", "a2"}},
+		2, false},
+	    {"without the right",
+		{{CURRENT, "", "a3"}, {CURRENT, "a30+", "a2"}}, 3, false},
+	    {"a lease", {{FLAGGED, "", ""}, {CURRENT, "a50", "a2"}}, 3, false},
+	    {"a lease from 0.3.0", {{FLAGGED, "", ""}, {CURRENT, "a51", "a2"}},
+		3, false},
+	};
+	const struct row *row;
+
+	(void)state;
+	for (row = rows; row < rows + NELEM(rows); row++) {
+		struct passes p = {.source = SOURCE, .verified = row->verified};
+		const struct diff_name *n;
+
+		plan_pass(&p, row->copies);
+		n = p.diff.names;
+		check_row_int(row->name, diff_rrset_changes(n->records),
+		    row->is_kept ? 0 : SOURCE);
+		check_row_int(row->name, n->repair.targets, SOURCE);
+		check_row_int(row->name, p.plan.findings[0].conflicts, 0);
+		free_passes(&p);
+	}
+}
+
+static void
+test_version(void **state)
+{
+	static const struct row {
+		const char *name;
+		struct copy copies[COPIES];
+		const char *stamp; /* for the source; NULL: none */
+		bool is_in_one_transfer;
+	} rows[] = {
+	    {"old data", {{FLAGGED, "", "a2 t1"}, {CURRENT, "", "a1 t1"}},
+		.stamp = "a30+ *20"},
+	    {"recent data", {{FLAGGED, "a50", "a2"}, {CURRENT, "a50", "a1"}},
+		.stamp = "a50+ *20"},
+	    {"deletion and TTL", {{FLAGGED, "", "T1"}, {CURRENT, "", "a1 t1"}},
+		.stamp = "a30+ t30+ *20"},
+	    {"beside a missed update",
+		{{FLAGGED, "", "t1"}, {CURRENT, "a50", "a1"}},
+		.stamp = "t30+ *20"},
+	    {"superseded by a missed update",
+		{{FLAGGED, "", "a2"}, {CURRENT, "", "a1"},
+		    {CURRENT, "a50", "a3"}},
+		.stamp = NULL},
+	    {"ten types",
+		{{FLAGGED, NINE_TYPES, "a1"}, {CURRENT, NINE_TYPES, ""}},
+		.stamp = "*50+"},
+	    {"ten types and a missed update",
+		{{FLAGGED, NINE_TYPES, "a1"}, {CURRENT, "d60", ""}},
+		.stamp = NULL},
+	    {"between the transfers", {{FLAGGED, "", ""}, {CURRENT, "", "a1"}},
+		.is_in_one_transfer = true},
+	    {"a CNAME that clashes with an update",
+		{{FLAGGED, "", "c1"}, {CURRENT, "a50", "a1"}}, .stamp = NULL},
+	    {"such a CNAME on another target",
+		{{FLAGGED, "a50", "a1"}, {CURRENT, "", "c1"}},
+		.stamp = "c30+ a50 *20"},
+	    {"restored source",
+		{{RESTORED_FLAGGED, "a25", "a2"}, {CURRENT, "a25", "a1"}},
+		.stamp = NULL},
+	    {"a new target lacks the RRset",
+		{{FLAGGED, "", "a2"}, {CURRENT, "", "a1"}, {FILLING, "", ""}},
+		.stamp = "a30+ *20"},
+	    {"a new target has the RRset",
+		{{FLAGGED, "", "a2"}, {CURRENT, "", "a1"}, {FILLING, "", "a2"}},
+		.stamp = "a30+ *20"},
+	};
+	const struct row *row;
+
+	(void)state;
+	for (row = rows; row < rows + NELEM(rows); row++) {
+		struct passes p = {.source = SOURCE};
+
+		plan_pass(&p, row->copies);
+		if (row->is_in_one_transfer) {
+			p.diff.names->is_persistent = false;
+			p.diff.names->raise.targets = 0;
+			plan_repairs(&p.plan, &p.diff);
+		}
+		check_row_int(row->name, plan_versions(&p.plan, &p.diff),
+		    row->stamp != NULL ? SOURCE : 0);
+		check_row(row->name,
+		    row->stamp == NULL ||
+			stamp_is(&p.diff.names->raise.stamp, row->stamp));
+		free_passes(&p);
+	}
+}
+
+static void
+test_attempts_are_limited(void **state)
+{
+	static const struct copy edited[COPIES] = {
+	    {FLAGGED, "a31", "a2"}, {CURRENT, "a31", "a1"}};
+	static const struct copy copying[COPIES] = {
+	    {FLAGGED, "a32", "a2"}, {CURRENT, "a31", "a1"}};
+	static const struct copy corrected[COPIES] = {
+	    {FLAGGED, "a31", "a3"}, {CURRENT, "a31", "a1"}};
+	struct passes p = {.source = SOURCE};
+	unsigned i;
+
+	(void)state;
+	for (i = 0; i < EDIT_ATTEMPTS_MAX; i++) {
+		plan_pass(&p, edited);
+		assert_int_equal(plan_versions(&p.plan, &p.diff), SOURCE);
+		assert_int_equal(p.plan.findings[1].conflicts, 0);
+		edit_count_attempt(&p.edits, &p.plan.edit_view, p.diff.names);
+		plan_pass(&p, copying);
+	}
+	plan_pass(&p, edited);
+	assert_int_equal(plan_versions(&p.plan, &p.diff), 0);
+	assert_int_equal(p.plan.findings[1].conflict->verdict, NAME_UNSTORABLE);
+
+	plan_pass(&p, corrected);
+	assert_int_equal(plan_versions(&p.plan, &p.diff), SOURCE);
+	free_passes(&p);
+}
+
+/* Begins a pass over a zone in which the source lacks some of the names. It has
+ * this stamp for each of them but the first. */
+static void
+begin_with_deletions(
+    struct edit_state *e, unsigned nnames, unsigned ndeleted, const char *stamp)
+{
+	struct diff d = {.zone = &sync_zone, .markers = {FLAGGED, CURRENT}};
+	struct edit_view view = {.source = SOURCE,
+	    .read = 3,
+	    .current = 3,
+	    .flagged = SOURCE,
+	    .top = CURRENT};
+	unsigned transfer, i;
+	char text[32];
+
+	for (transfer = 0; transfer < 2; transfer++) {
+		for (i = 0; i < nnames; i++) {
+			struct name name;
+
+			snprintf(text, sizeof(text), "h%u.example.test", i);
+			name = name_of(text);
+			if (i >= ndeleted)
+				transfer_rr(&d, 0, rr_of(&name, "a1"));
+			else if (i > 0 && stamp != NULL)
+				transfer_rr(&d, 0, stamp_rr(&name, stamp));
+			transfer_rr(&d, 1, rr_of(&name, "a1"));
+		}
+		if (transfer == 0)
+			assert_true(diff_end_first(&d, view.read));
+	}
+	diff_end_second(&d, view.read);
+	edit_begin_pass(e, &view, &d);
+	diff_free(&d);
+}
+
+static void
+test_mass_deletion(void **state)
+{
+	static const struct row {
+		const char *name;
+		unsigned nnames, ndeleted;
+		const char *stamp;
+		enum edit_right right;
+	} rows[] = {
+	    {"10 of 10", 10, 10, NULL, RIGHT_HELD},
+	    {"11 of 11", 11, 11, NULL, RIGHT_REVOKED},
+	    {"20 of 200", 200, 20, NULL, RIGHT_HELD},
+	    {"21 of 200", 200, 21, NULL, RIGHT_REVOKED},
+	    {"one edit, and deletions by clients", 200, 100, "*50", RIGHT_HELD},
+	};
+	static const struct step after[] = {
+	    {"revoked, though few deletions are left",
+		{{FLAGGED, "", ""}, {CURRENT, "", "a1"}},
+		.right = RIGHT_REVOKED},
+	    {"it stays revoked", {{CURRENT, "", ""}, {CURRENT, "", "a1"}},
+		.right = RIGHT_NONE},
+	    {"resolved", {{CURRENT, "", ""}, {CURRENT, "", ""}}, RIGHT_NONE,
+		.flagged = SOURCE},
+	    {"held again", {{FLAGGED, "", ""}, {CURRENT, "", ""}}, RIGHT_HELD,
+		.flagged = SOURCE},
+	};
+	const struct row *row;
+	size_t i;
+
+	(void)state;
+	for (row = rows; row < rows + NELEM(rows); row++) {
+		struct passes p = {.source = SOURCE};
+
+		begin_with_deletions(
+		    &p.edits, row->nnames, row->ndeleted, row->stamp);
+		check_row_int(row->name, p.edits.right, row->right);
+		for (i = 0; row->right != RIGHT_HELD && i < NELEM(after); i++)
+			check_step(&p, &after[i]);
+		free_passes(&p);
+	}
+}
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+	    cmocka_unit_test(test_right_is_granted_and_lost),
+	    cmocka_unit_test(test_right_is_moved),
+	    cmocka_unit_test(test_source_lacks_a_version),
+	    cmocka_unit_test(test_version),
+	    cmocka_unit_test(test_attempts_are_limited),
+	    cmocka_unit_test(test_mass_deletion),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

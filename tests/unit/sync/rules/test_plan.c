@@ -1,0 +1,284 @@
+/* SPDX-License-Identifier: ISC */
+/* The decisions of a pass. test_edit.c has those about direct edits. */
+#include "sync/rules/plan.h"
+
+#include "hex.h"
+#include "plan_build.h"
+
+/* clang-format off */
+#define FOREIGN {.lineage = 2, .synced = SYNCED, .purged = FLOOR}
+/* clang-format on */
+
+/* A letter per copy: c is current, j joining, x unrelated, and - unread. */
+static void
+test_classification(void **state)
+{
+	static const struct row {
+		const char *name, *copies;
+		struct marker markers[COPIES], known;
+		uint64_t floor; /* that is known afterwards */
+		uint32_t disabled, outdated;
+		bool is_incomparable;
+	} rows[] = {
+	    {"never marked", "cc", {UNMARKED, UNMARKED}, .floor = 0},
+	    {"new and restored", "cjj", {CURRENT, UNMARKED, RESTORED},
+		.floor = FLOOR, .outdated = 6},
+	    {"filling", "cj-", {CURRENT, FILLING}, .floor = FLOOR,
+		.outdated = 2},
+	    {"restored, the other down", "c-", {RESTORED}, CURRENT, FLOOR,
+		.outdated = 1, .is_incomparable = true},
+	    {"restored, the other disabled", "c-", {RESTORED}, CURRENT, FLOOR,
+		.disabled = 2},
+	    {"all restored", "cc", {RESTORED, RESTORED}, CURRENT, .floor = 5},
+	    {"unrelated", "cx", {CURRENT, FOREIGN}, CURRENT, FLOOR,
+		.outdated = 2},
+	    {"unrelated, the other disabled", "c-", {FOREIGN}, CURRENT, FLOOR,
+		.disabled = 2},
+	    {"two lineages, none known", "xx", {CURRENT, FOREIGN},
+		.is_incomparable = true},
+	};
+	const struct row *row;
+	size_t t;
+
+	(void)state;
+	for (row = rows; row < rows + NELEM(rows); row++) {
+		struct plan p = {.known = row->known};
+		uint32_t transferred = 0;
+
+		for (t = 0; row->copies[t] != '\0'; t++) {
+			p.targets |= target_bit(t);
+			if (row->copies[t] != '-')
+				transferred |= target_bit(t);
+		}
+		p.enabled = p.targets & ~row->disabled;
+		plan_classify(&p, row->markers, transferred);
+		TARGETS_FOREACH (t, p.targets) {
+			check_row_int(row->name,
+			    targets_contain(p.copies.current, t),
+			    row->copies[t] == 'c');
+			check_row_int(row->name,
+			    targets_contain(p.copies.joining, t),
+			    row->copies[t] == 'j');
+			check_row_int(row->name, plan_is_outdated(&p, t),
+			    targets_contain(row->outdated, t));
+		}
+		check_row_int(row->name, p.known.purged, row->floor);
+		check_row(row->name, p.is_comparable != row->is_incomparable);
+	}
+}
+
+static void
+test_markers(void **state)
+{
+	static const struct row {
+		const char *name;
+		struct copy copies[COPIES];
+		uint32_t written;
+		bool is_due; /* the markers are old enough to advance */
+		bool may_purge;
+	} rows[] = {
+	    {"equal", {{CURRENT, "", "a1"}, {CURRENT, "", "a1"}},
+		.may_purge = true},
+	    {"a target down", {{CURRENT, "", ""}, DOWN}, .written = 0},
+	    {"due", {{CURRENT, "", ""}, {CURRENT, "", ""}}, 3, .is_due = true},
+	    {"due, a conflict", {{CURRENT, "", "a1"}, {CURRENT, "", "a2"}}, 3,
+		.is_due = true},
+	    {"due, a target down", {{CURRENT, "", ""}, DOWN}, .is_due = true},
+	    {"due, a missed update",
+		{{CURRENT, "a50", "a1"}, {CURRENT, "", ""}}, .is_due = true},
+
+	    {"not filled", {{CURRENT, "", "a1"}, {FILLING, "", ""}},
+		.written = 0},
+	    {"filled", {{CURRENT, "", "a1"}, {FILLING, "*20", "a1"}},
+		.written = 2},
+	    {"filled, a target down",
+		{{CURRENT, "", "a1"}, {FILLING, "*20", "a1"}, DOWN},
+		.written = 2},
+	    {"filled but for a refused RRset",
+		{{CURRENT, "a31", "a1"}, {FILLING, "*20", ""}}, .written = 2},
+	    {"own records, and a version to write",
+		{{CURRENT, "a25", "a2"}, {FILLING, "", "a1"}}, .written = 0},
+	    {"own records", {{CURRENT, "", "a2"}, {FILLING, "", "a1"}},
+		.written = 2},
+	};
+	const struct row *row;
+	size_t t;
+
+	(void)state;
+	for (row = rows; row < rows + NELEM(rows); row++) {
+		uint64_t start_ms = row->is_due ? SYNC_NOW_MS : 0;
+		struct marker expected = CURRENT;
+		struct passes p = {.source = 0};
+		struct marker_plan next;
+
+		if (row->is_due) {
+			expected.purged = SYNCED;
+			expected.synced =
+			    VERSION_OF_MS(SYNC_NOW_MS - SYNC_KEEP_MS);
+		}
+		plan_pass(&p, row->copies);
+		next = plan_markers(&p.plan, p.diff.markers, start_ms, 0);
+		check_row_int(row->name, next.targets, row->written);
+		check_row_int(row->name, next.may_purge, row->may_purge);
+		TARGETS_FOREACH (t, next.targets)
+			check_row(row->name,
+			    marker_equal(&next.markers[t], &expected));
+		free_passes(&p);
+	}
+}
+
+/* The second target refuses its repair. */
+static void
+test_versions_of_refused_rrsets(void **state)
+{
+	static const struct row {
+		const char *name;
+		struct copy copies[COPIES];
+		const char *stamp;
+		uint32_t written;
+	} rows[] = {
+	    {"old RRset",
+		{{CURRENT, "", "a1 t1"}, {FILLING, "", "t1"},
+		    {CURRENT, "", "a1 t1"}},
+		"a32 *20", 5},
+	    {"full stamp", {{CURRENT, NINE_TYPES, "a1"}, {FILLING, "", ""}},
+		"*52", 1},
+	    {"recent RRset", {{CURRENT, "a31", "a1"}, {FILLING, "", ""}},
+		.written = 0},
+	    {"not being filled", {{CURRENT, "a25", "a1"}, {CURRENT, "", ""}},
+		.written = 0},
+	    {"a target down", {{CURRENT, "", "a1"}, {FILLING, "", ""}, DOWN},
+		.written = 0},
+	    {"the holders differ",
+		{{CURRENT, "", "a1"}, {FILLING, "", ""}, {CURRENT, "", "a2"}},
+		.written = 0},
+	};
+	const struct row *row;
+
+	(void)state;
+	for (row = rows; row < rows + NELEM(rows); row++) {
+		struct passes p = {.source = 0};
+		struct diff_name *n;
+
+		plan_pass(&p, row->copies);
+		n = p.diff.names;
+		n->repair.refused = 2;
+		check_row_int(
+		    row->name, plan_versions(&p.plan, &p.diff), row->written);
+		check_row(row->name,
+		    row->written == 0 || stamp_is(&n->raise.stamp, row->stamp));
+		free_passes(&p);
+	}
+}
+
+/* The rows are successive passes. The result is that of the first target. */
+static void
+test_results(void **state)
+{
+	static const struct row {
+		const char *name;
+		struct copy copies[COPIES];
+		uint32_t verified;
+		enum sync_state result;
+	} rows[] = {
+	    {"not yet marked", {{UNMARKED, "", ""}, {UNMARKED, "", ""}}, 0,
+		SYNC_UNVERIFIED},
+	    {"filled, but no marker", {{FILLING, "", ""}, {CURRENT, "", ""}}, 0,
+		SYNC_BEHIND},
+	    {"missed update", {{CURRENT, "", ""}, {CURRENT, "a50", "a1"}}, 0,
+		SYNC_BEHIND},
+	    {"partial, the verified target down",
+		{{CURRENT, "", ""}, {CURRENT, "", ""}, DOWN}, 4,
+		SYNC_UNVERIFIED},
+	    {"partial, with a verified target",
+		{{CURRENT, "", ""}, {CURRENT, "", ""}, DOWN}, 2, SYNC_IN_SYNC},
+	    {"conflict",
+		{{CURRENT, "", ""}, {CURRENT, "", ""}, {CURRENT, "", "a1"}}, 7,
+		SYNC_CONFLICT},
+	    {"conflict survives a partial pass",
+		{{CURRENT, "", ""}, {CURRENT, "", ""}, DOWN}, 7, SYNC_CONFLICT},
+	    {"conflict survives another partial pass",
+		{{CURRENT, "", ""}, DOWN, {CURRENT, "", ""}}, 7, SYNC_CONFLICT},
+	    {"conflict resolved",
+		{{CURRENT, "", ""}, {CURRENT, "", ""}, {CURRENT, "", ""}}, 0,
+		SYNC_IN_SYNC},
+	    {"partial, after the conflict",
+		{{CURRENT, "", ""}, {CURRENT, "", ""}, DOWN}, 7, SYNC_IN_SYNC},
+	    {"invalid stamp", {{CURRENT, "!", ""}, {CURRENT, "", ""}}, 0,
+		SYNC_CONFLICT},
+	};
+	struct passes p = {.source = 0};
+	const struct row *row;
+
+	(void)state;
+	for (row = rows; row < rows + NELEM(rows); row++) {
+		plan_pass(&p, row->copies);
+		check_row_int(row->name,
+		    plan_result(&p.plan, 0, &p.diff.markers[0],
+			plan_is_conclusive(&p.plan, row->verified)),
+		    row->result);
+	}
+	free_passes(&p);
+}
+
+/* Conflicts are counted for each pair of targets. */
+static void
+test_conflicts_are_counted(void **state)
+{
+	static const struct copy copies[COPIES] = {
+	    {CURRENT, "", "a1"}, {CURRENT, "", ""}, {CURRENT, "", "a2"}};
+	struct passes p = {.source = 0};
+	const struct finding *f = p.plan.findings;
+
+	(void)state;
+	plan_pass(&p, copies);
+	assert_true(f[0].opponents == 6 && f[1].opponents == 5);
+	assert_true(f[0].nextra[1] == 1 && f[0].ndifferent[1] == 0);
+	assert_true(f[0].nextra[2] == 0 && f[0].ndifferent[2] == 1);
+	assert_true(f[1].nextra[0] == 0 && f[1].ndifferent[0] == 0);
+	free_passes(&p);
+}
+
+static void
+test_serial(void **state)
+{
+	enum { NOW_S = SYNC_NOW_MS / 1000, MARGIN = PLAN_SERIAL_MARGIN };
+	static const struct row {
+		const char *name;
+		uint32_t serial, highest;
+		uint32_t raised; /* 0: it is left alone */
+	} rows[] = {
+	    {"lower", 5, 9, 9 + MARGIN},
+	    {"higher than any seen", 12, 9, 12 + MARGIN},
+	    {"the highest has wrapped", UINT32_MAX, 9, 9 + MARGIN},
+	    {"the result wraps", UINT32_MAX - 1, UINT32_MAX, MARGIN - 1},
+	    {"from a slow clock", NOW_S - TSIG_FUDGE_S, NOW_S, 0},
+	    {"from a fast clock", NOW_S + TSIG_FUDGE_S, NOW_S, 0},
+	    {"an old time", NOW_S - TSIG_FUDGE_S - 1, NOW_S, NOW_S + MARGIN},
+	    {"a date", 2023111400, 2023111405, 2023111405 + MARGIN},
+	};
+	const struct row *row;
+	uint32_t raised;
+
+	(void)state;
+	for (row = rows; row < rows + NELEM(rows); row++) {
+		if (!plan_serial(row->serial, row->highest, NOW_S, &raised))
+			raised = 0;
+		check_row_int(row->name, raised, row->raised);
+	}
+}
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+	    cmocka_unit_test(test_classification),
+	    cmocka_unit_test(test_markers),
+	    cmocka_unit_test(test_versions_of_refused_rrsets),
+	    cmocka_unit_test(test_results),
+	    cmocka_unit_test(test_conflicts_are_counted),
+	    cmocka_unit_test(test_serial),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

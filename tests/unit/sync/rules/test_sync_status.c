@@ -1,0 +1,71 @@
+/* SPDX-License-Identifier: ISC */
+/* When "in sync" is withdrawn, and which targets serve queries. */
+#include "sync/rules/sync_status.h"
+
+#include "hex.h"
+#include "sync_build.h"
+
+static void
+test_miss_withdraws_the_result(void **state)
+{
+	static const struct {
+		uint32_t stored;
+		uint64_t missed_us; /* the pass began at 10 */
+		enum sync_state state;
+	} rows[] = {
+	    {SYNC_IN_SYNC, 9, SYNC_IN_SYNC},
+	    {SYNC_IN_SYNC, 10, SYNC_UNVERIFIED},
+	    {SYNC_CONFLICT, 9, SYNC_CONFLICT},
+	    {SYNC_CONFLICT, 11, SYNC_UNVERIFIED},
+	    {SYNC_BEHIND, 11, SYNC_BEHIND},
+	    {SYNC_FAILED, 11, SYNC_FAILED},
+	    {SYNC_FAILED + 1, 9, SYNC_UNVERIFIED},
+	};
+	static struct sync_status s;
+	size_t i;
+
+	(void)state;
+	s.pass_us = 10;
+	for (i = 0; i < NELEM(rows); i++) {
+		s.state = rows[i].stored;
+		s.missed_us = rows[i].missed_us;
+		assert_int_equal(sync_status_state(&s), rows[i].state);
+	}
+}
+
+static void
+test_best_targets_of_innermost_zone(void **state)
+{
+	/* The second zone's targets, the worst first. */
+	static struct sync_status table[12] = {
+	    [6] = {.state = SYNC_BEHIND, .verified_s = 1},
+	    {.missed_us = 1},
+	    {.state = SYNC_IN_SYNC, .missed_us = 9, .verified_s = 1},
+	    {.state = SYNC_IN_SYNC, .missed_us = 5, .verified_s = 1},
+	    {.state = SYNC_CONFLICT, .pass_us = 1},
+	    {.state = SYNC_IN_SYNC, .pass_us = 1},
+	};
+	struct name zones[] = {name_of("test"), sync_zone},
+		    other = name_of("org");
+	const struct conf conf = {.sync_zones = {zones, 2}, .ntargets = 6};
+	size_t t;
+
+	(void)state;
+	for (t = 0; t < conf.ntargets; t++)
+		assert_int_equal(sync_status_best(table, &conf, &sync_host,
+				     target_bit(t + 1) - 1),
+		    target_bit(t));
+	assert_int_equal(sync_status_best(table, &conf, zones, 7), 7);
+	assert_int_equal(sync_status_best(table, &conf, &other, 7), 7);
+}
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+	    cmocka_unit_test(test_miss_withdraws_the_result),
+	    cmocka_unit_test(test_best_targets_of_innermost_zone),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

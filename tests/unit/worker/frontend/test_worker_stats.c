@@ -1,0 +1,229 @@
+/* SPDX-License-Identifier: ISC */
+/* Tests a worker's statistics reports when they exceed the pipe's capacity. */
+#include <fcntl.h>
+#include <unistd.h>
+
+#include "lib/net/sock.h"
+#include "parent/metrics/totals.h"
+#include "worker/frontend/worker_stats.h"
+#include "stats_build.h"
+
+#define KEYS 10000
+#define ROUNDS_MAX 10000
+#define FIXED_FRAMES 3 /* sent in every report */
+
+struct fixture {
+	struct build *b;
+	struct worker_stats stats;
+	uint64_t now_us;
+	int read_fd;
+	struct totals *parent;
+	size_t frames; /* received so far */
+};
+
+static void
+set_up(struct fixture *x)
+{
+	int fds[2];
+
+	memset(x, 0, sizeof(*x));
+	x->b = build_new(0, KEYS);
+	assert_int_equal(sock_pipe(fds), 0);
+	x->read_fd = fds[0];
+	assert_true(worker_stats_init(
+	    &x->stats, &x->b->conf, NULL, &x->now_us, fds[1]));
+	x->parent = totals_new(&x->b->conf);
+	assert_non_null(x->parent);
+}
+
+static void
+clean_up(struct fixture *x)
+{
+	worker_stats_free(&x->stats);
+	totals_free(x->parent);
+	close(x->read_fd);
+	close(x->stats.fd);
+	build_free(x->b);
+}
+
+/* Reads up to max frames as the parent does, and returns their number. */
+static size_t
+read_frames(struct fixture *x, size_t max)
+{
+	struct stats_frame f;
+	size_t n = 0;
+
+	while (n < max && read(x->read_fd, &f, sizeof(f)) == sizeof(f)) {
+		assert_true(totals_store_frame(x->parent, &f));
+		n++;
+	}
+	x->frames += n;
+	return n;
+}
+
+static void
+count(struct fixture *x, size_t key, enum key_counter k)
+{
+	x->stats.keys[key].count[k]++;
+	x->stats.is_key_changed[key] = true;
+}
+
+static bool
+is_complete(const struct fixture *x)
+{
+	const struct stats *worker = &x->stats.worker;
+
+	return memcmp(x->parent->keys, x->stats.keys,
+		   KEYS * sizeof(*x->parent->keys)) == 0 &&
+	       memcmp(x->parent->worker.count, worker->count,
+		   sizeof(worker->count)) == 0 &&
+	       memcmp(x->parent->worker.responses, worker->responses,
+		   sizeof(worker->responses)) == 0;
+}
+
+/* Sends one full report, while the parent reads max frames at a time. */
+static void
+send_all(struct fixture *x, size_t max)
+{
+	int rounds = 0;
+	bool is_complete;
+
+	do {
+		x->now_us = x->stats.due_us;
+		is_complete = worker_stats_report(&x->stats);
+		assert_int_equal(
+		    x->stats.due_us - x->now_us, is_complete ? 1000000 : 50000);
+		(void)read_frames(x, max);
+		assert_true(++rounds < ROUNDS_MAX);
+	} while (!is_complete);
+	while (read_frames(x, max) > 0)
+		continue;
+}
+
+static void
+test_report_larger_than_pipe_arrives(void **state)
+{
+	struct fixture x;
+	size_t i;
+
+	(void)state;
+	set_up(&x);
+	for (i = 0; i < KEYS; i++) {
+		x.stats.keys[i].count[KSTAT_BAD_SIG] = i;
+		count(&x, i, KSTAT_ACCEPTED);
+	}
+	x.stats.worker.count[STAT_ACCEPTED] = KEYS;
+	stats_count_response(&x.stats.worker, RCODE_NOERROR);
+	send_all(&x, SIZE_MAX);
+	assert_true(is_complete(&x));
+	assert_int_equal(x.frames,
+	    FIXED_FRAMES + (KEYS + BLOCK_KEYS_MAX - 1) / BLOCK_KEYS_MAX);
+	clean_up(&x);
+}
+
+static void
+test_only_changed_keys_are_sent(void **state)
+{
+	static const size_t changed[] = {KEYS - 1, 0, 7, 5000, 5001};
+	size_t nframes = (NELEM(changed) + BLOCK_KEYS_MAX - 1) / BLOCK_KEYS_MAX;
+	struct fixture x;
+	size_t i;
+
+	(void)state;
+	set_up(&x);
+	send_all(&x, SIZE_MAX);
+	assert_int_equal(x.frames, FIXED_FRAMES);
+	for (i = 0; i < NELEM(changed); i++)
+		count(&x, changed[i], KSTAT_NO_RESPONSE);
+	send_all(&x, SIZE_MAX);
+	assert_int_equal(x.frames, 2 * FIXED_FRAMES + nframes);
+	assert_true(is_complete(&x));
+	send_all(&x, SIZE_MAX);
+	assert_int_equal(x.frames, 3 * FIXED_FRAMES + nframes);
+	clean_up(&x);
+}
+
+/*
+ * The parent reads one frame per round while 100 keys change constantly. The
+ * other keys must still be reported.
+ */
+static void
+test_slow_parent_starves_no_key(void **state)
+{
+	struct fixture x;
+	size_t i, round;
+
+	(void)state;
+	set_up(&x);
+	for (i = 0; i < KEYS; i++)
+		count(&x, i, KSTAT_ACCEPTED);
+	for (round = 0; round < KEYS; round++) {
+		x.stats.worker.count[STAT_ACCEPTED]++;
+		for (i = 0; i < 100; i++)
+			count(&x, i, KSTAT_BAD_SIG);
+		(void)worker_stats_report(&x.stats);
+		(void)read_frames(&x, 1);
+	}
+	for (i = 0; i < KEYS; i++)
+		assert_int_equal(x.parent->keys[i].count[KSTAT_ACCEPTED], 1);
+	assert_true(x.parent->worker.count[STAT_ACCEPTED] > 0);
+	/* Finish the current report, then send a full one. */
+	send_all(&x, SIZE_MAX);
+	send_all(&x, SIZE_MAX);
+	assert_true(is_complete(&x));
+	clean_up(&x);
+}
+
+/* The final report is complete even if the previous one was interrupted. */
+static void
+test_restarted_report_is_complete(void **state)
+{
+	struct fixture x;
+	size_t i;
+
+	(void)state;
+	set_up(&x);
+	for (i = 0; i < KEYS; i++)
+		count(&x, i, KSTAT_ACCEPTED);
+	assert_false(worker_stats_report(&x.stats));
+	x.stats.worker.count[STAT_ACCEPTED] = KEYS;
+	count(&x, 0, KSTAT_NOERROR);
+	worker_stats_restart(&x.stats);
+	send_all(&x, SIZE_MAX);
+	assert_true(is_complete(&x));
+	clean_up(&x);
+}
+
+static void
+test_request_brings_the_report_forward(void **state)
+{
+	struct slot *s = calloc(1, sizeof(*s));
+	struct fixture x;
+
+	(void)state;
+	assert_non_null(s);
+	set_up(&x);
+	send_all(&x, SIZE_MAX);
+	worker_stats_request_done(&x.stats, s, STAT_ACCEPTED, NULL);
+	assert_true(x.stats.due_us <= x.now_us);
+	/* Further requests do not cause a report each. */
+	send_all(&x, SIZE_MAX);
+	worker_stats_request_done(&x.stats, s, STAT_ACCEPTED, NULL);
+	assert_int_equal(x.stats.due_us, x.now_us + 100000);
+	free(s);
+	clean_up(&x);
+}
+
+int
+main(void)
+{
+	static const struct CMUnitTest tests[] = {
+	    cmocka_unit_test(test_report_larger_than_pipe_arrives),
+	    cmocka_unit_test(test_only_changed_keys_are_sent),
+	    cmocka_unit_test(test_slow_parent_starves_no_key),
+	    cmocka_unit_test(test_restarted_report_is_complete),
+	    cmocka_unit_test(test_request_brings_the_report_forward),
+	};
+
+	return cmocka_run_group_tests_name("worker_stats", tests, NULL, NULL);
+}

@@ -1,0 +1,397 @@
+/* SPDX-License-Identifier: ISC */
+/* Hinted handoff to target 1, which the tests play. The sync thread is not
+ * started, so its status table shows what is left to a pass. */
+#include "worker/update/handoff.h"
+
+#include "lib/base/mono.h"
+#include "mux_build.h"
+#include "sync_build.h"
+#include "worker/update/updater.h"
+
+#define BOTH 3
+#define TIMEOUT_US 5000000
+#define SERIAL 100
+
+static const struct marker marker = {7, 30, 20, 0, false};
+
+static struct conf conf;
+static struct addr_table *addrs;
+static struct cache *cache;
+static struct sync_status status[2];
+static struct sync *zones;
+static struct sync_zone *zone;
+static struct handoff *handoff;
+static struct target_job jobs[HANDOFF_JOBS];
+static size_t njobs;
+static struct name host; /* of the next update */
+static struct conf_client key = {.require_confirmation = 1};
+static struct updater *updater;
+
+void
+target_submit(struct target *t, const struct target_job *job)
+{
+	(void)t;
+	assert_true(njobs < HANDOFF_JOBS);
+	jobs[njobs++] = *job;
+}
+
+void
+target_cancel(struct target *t, uint32_t job_id)
+{
+	(void)t;
+	fail_msg("job %u is cancelled", job_id);
+}
+
+static enum counter
+admit(void *arg, struct update *u)
+{
+	(void)arg;
+	(void)u;
+	return STAT_ACCEPTED;
+}
+
+static void
+ignore(void *arg, struct update *u)
+{
+	(void)arg;
+	(void)u;
+}
+
+/* Returns a time after all earlier ones. */
+static uint64_t
+tick(void)
+{
+	uint64_t start_us = mono_us();
+
+	while (mono_us() < start_us + 2)
+		continue;
+	return start_us + 1;
+}
+
+static int
+set_up(void **state)
+{
+	static struct target *targets[2];
+	static uint8_t secret[BUILD_SECRET_LEN];
+	static struct name synced;
+	static struct stamp_cache stamps;
+	size_t t;
+
+	(void)state;
+	synced = sync_zone;
+	conf = (struct conf){.ntargets = 2,
+	    .workers = 1,
+	    .clients = &key,
+	    .nclients = 1,
+	    .max_inflight_updates = 8,
+	    .client_deadline_ms = TIMEOUT_US / 1000,
+	    .sync_zones = {.names = &synced, .count = 1}};
+	for (t = 0; t < conf.ntargets; t++) {
+		build_tsig(&conf.targets[t].tsig, "key", "hmac-sha256", 0);
+		conf.targets[t].tsig.secret = secret;
+		conf.targets[t].tsig.secret_len = sizeof(secret);
+		conf.targets[t].timeout_ms = TIMEOUT_US / 1000;
+	}
+	memset(status, 0, sizeof(status));
+	addrs = addr_table_new(&conf);
+	cache = calloc(1, sizeof(*cache));
+	assert_true(addrs != NULL && cache != NULL);
+	zones = sync_new(&conf, addrs, 0, status, cache);
+	assert_non_null(zones);
+	zone = sync_find(zones, &sync_zone);
+	handoff =
+	    handoff_new(&(struct handoff_setup){&conf, targets, zones, 0, ""});
+	updater = updater_new(&(struct updater_setup){&conf, targets, zones,
+	    handoff, &stamps, 0, admit, ignore, ignore, NULL});
+	assert_true(handoff != NULL && updater != NULL);
+	status[1].state = SYNC_IN_SYNC;
+	status[1].serial = SERIAL;
+	status[1].has_serial = true;
+	status[1].pass_us = tick();
+	njobs = 0;
+	host = sync_host;
+	return 0;
+}
+
+static int
+tear_down(void **state)
+{
+	(void)state;
+	updater_free(updater);
+	handoff_free(handoff);
+	sync_free(zones);
+	free(cache);
+	addr_table_free(addrs);
+	return 0;
+}
+
+/* Returns a client's update that adds a record. */
+static const struct request *
+client_update(void)
+{
+	static uint8_t buf[DNS_MSG_MAX];
+	static struct builder b;
+	static struct request req = {
+	    .data = buf, .client = &key, .targets = BOTH};
+	struct rr rr = rr_of(&host, "a1");
+
+	builder_init(&b, buf, OPCODE_UPDATE, &sync_zone, TYPE_SOA);
+	builder_add(&b, MSG_UPDATE, &rr);
+	req.len = builder_end(&b, &req.msg);
+	return &req;
+}
+
+/* Makes an update that the targets in applied have, and the others miss.
+ * Returns those for which the hint was dropped. */
+static uint32_t
+update(uint32_t applied)
+{
+	struct txn x = {.req = client_update(), .markers = {marker}};
+	struct stamp stored[2] = {stamp_of("a40")};
+	struct rr rr = rr_of(&host, "a1");
+	struct txn_name name;
+
+	assert_true(txn_add_name(&x, &name, &host, stored));
+	txn_add_record(&x, &name, MSG_UPDATE, &rr);
+	assert_true(txn_choose_version(&x, SYNC_NOW_MS, 0));
+	return handoff_add(handoff, zone, BOTH & ~applied, &x, 0, tick());
+}
+
+/* Returns the number of requests in flight after a run. */
+static size_t
+run(void)
+{
+	(void)handoff_run(handoff, BOTH, tick());
+	return njobs;
+}
+
+static void
+finish_jobs(struct target_result result)
+{
+	size_t count = njobs, i;
+
+	njobs = 0;
+	for (i = 0; i < count; i++) {
+		result.job_id = (uint32_t)i;
+		handoff_result(handoff, 1, &result);
+	}
+}
+
+static void respond(enum outcome_class class)
+{
+	finish_jobs((struct target_result){.outcome.class = class});
+}
+
+static void
+respond_with_serial(uint32_t serial)
+{
+	uint8_t rdata[22] = {[5] = (uint8_t)serial};
+	struct rr soa = {
+	    .owner = sync_zone, .type = TYPE_SOA, .class = CLASS_IN};
+	static struct builder b;
+	struct msg m;
+
+	assert_int_equal(njobs, 1);
+	rd_init(&soa.rdata, rdata, sizeof(rdata));
+	builder_init(&b, jobs->response, OPCODE_QUERY, &sync_zone, TYPE_SOA);
+	wr_patch_u16(&b.w, 2, DNS_FLAG_QR | DNS_FLAG_AA);
+	builder_add(&b, MSG_PREREQ, &soa);
+	finish_jobs(
+	    (struct target_result){.response_len = builder_end(&b, &m)});
+}
+
+static void
+assert_state(enum sync_state state, uint32_t hints)
+{
+	assert_int_equal(sync_status_state(&status[1]), state);
+	assert_int_equal(status[1].hints, hints);
+}
+
+static void
+test_hints_are_guarded_and_need_no_pass(void **state)
+{
+	size_t i;
+
+	(void)state;
+	for (i = 0; i < HANDOFF_JOBS + 1; i++) {
+		host.data[1] = (uint8_t)('a' + i);
+		assert_int_equal(update(1), 0);
+	}
+	assert_int_equal(run(), HANDOFF_JOBS);
+	/* The marker and the old stamp; the record and the new stamp. */
+	assert_int_equal(jobs->req->msg.counts[MSG_PREREQ], 2);
+	assert_int_equal(jobs->req->msg.counts[MSG_UPDATE], 2);
+	respond(OUTCOME_APPLIED);
+	assert_int_equal(run(), 1);
+	respond(OUTCOME_APPLIED);
+	assert_state(SYNC_IN_SYNC, 0);
+}
+
+static void
+test_hints_of_one_name_are_sent_in_turn(void **state)
+{
+	(void)state;
+	update(1);
+	update(1);
+	assert_int_equal(run(), 1);
+	respond(OUTCOME_APPLIED);
+	assert_int_equal(run(), 1);
+}
+
+static void
+test_failed_hint_is_left_to_a_pass(void **state)
+{
+	(void)state;
+	update(1);
+	assert_int_equal(run(), 1);
+	respond(OUTCOME_PREREQUISITE);
+	assert_int_equal(run(), 0);
+	assert_state(SYNC_UNVERIFIED, 0);
+}
+
+static void
+test_hint_outlasts_an_outage_but_not_a_pass(void **state)
+{
+	(void)state;
+	update(1);
+	assert_int_equal(run(), 1);
+	finish_jobs((struct target_result){.is_unreachable = true});
+	assert_int_equal(run(), 1);
+	finish_jobs((struct target_result){.is_unreachable = true});
+	status[1].pass_us = tick();
+	assert_int_equal(run(), 0);
+	assert_state(SYNC_IN_SYNC, 0);
+}
+
+/* A conflict is published even by a pass that has not read the holder. */
+static void
+test_hint_outlasts_a_conflict(void **state)
+{
+	(void)state;
+	update(1);
+	status[1].state = SYNC_CONFLICT;
+	status[1].pass_us = tick();
+	assert_int_equal(run(), 1);
+}
+
+static void
+test_late_hint_ends_in_sync(void **state)
+{
+	(void)state;
+	update(1);
+	assert_int_equal(run(), 1);
+	assert_state(SYNC_IN_SYNC, 1);
+	(void)handoff_run(handoff, BOTH, tick() + TIMEOUT_US);
+	assert_state(SYNC_UNVERIFIED, 1);
+}
+
+/* Submits an update, and responds to its reads as an unmarked zone does. Then
+ * jobs[t] is the write to target t. Target 1 is disabled unless usable. */
+static void
+begin_write(struct update *u, uint32_t usable)
+{
+	size_t i;
+
+	njobs = 0;
+	updater_submit(updater, u, client_update(), tick() + TIMEOUT_US, NULL);
+	(void)updater_run(updater, usable, usable, tick());
+	for (i = 0; i < njobs; i++) {
+		struct target_result r = {
+		    .job_id = jobs[i].job_id, .response_len = jobs[i].req->len};
+
+		jobs[i].response[2] = (DNS_FLAG_QR | DNS_FLAG_AA) >> 8;
+		jobs[i].response[3] = RCODE_NXDOMAIN;
+		updater_result(updater, i / txn_count_queries(&u->txn), &r);
+	}
+	njobs = 0;
+	(void)updater_run(updater, usable, usable, tick());
+	assert_int_equal(u->state, UPDATE_WRITING);
+}
+
+static void
+end_write(size_t t, enum outcome_class class, uint32_t usable)
+{
+	struct target_result r = {
+	    .job_id = jobs[t].job_id, .outcome.class = class};
+
+	updater_result(updater, t, &r);
+	(void)updater_run(updater, usable, usable, tick());
+}
+
+static void
+test_hint_that_does_not_fit_is_a_miss(void **state)
+{
+	struct update u = {.is_hint_dropped = false};
+	uint32_t count;
+
+	(void)state;
+	for (count = 0; !u.is_hint_dropped; count++) {
+		assert_state(SYNC_IN_SYNC, count);
+		assert_true(count < 100000);
+		begin_write(&u, target_bit(0));
+		end_write(0, OUTCOME_APPLIED, target_bit(0));
+	}
+	assert_state(SYNC_UNVERIFIED, count - 1);
+}
+
+/* Such a write leaves no hint, and the other target has rejected it. */
+static void
+test_result_of_an_abandoned_attempt_is_a_miss(void **state)
+{
+	struct update u;
+
+	(void)state;
+	begin_write(&u, BOTH);
+	end_write(0, OUTCOME_PREREQUISITE, BOTH);
+	assert_int_equal(u.state, UPDATE_READING);
+	assert_state(SYNC_IN_SYNC, 0);
+	end_write(1, OUTCOME_APPLIED, BOTH);
+	assert_state(SYNC_UNVERIFIED, 0);
+}
+
+static void
+test_restored_target_gets_no_hints(void **state)
+{
+	static const struct {
+		const char *name;
+		uint32_t serial;
+		size_t nsent;
+	} rows[] = {
+	    {"intact", SERIAL, 1},
+	    {"lower serial", SERIAL - 1, 0},
+	};
+	size_t i;
+
+	(void)state;
+	for (i = 0; i < NELEM(rows); i++) {
+		sync_set_targets(zones, BOTH, BOTH, 0);
+		sync_set_targets(zones, BOTH, 1, 0);
+		update(1);
+		sync_set_targets(zones, BOTH, BOTH, 0);
+		(void)run();
+		respond_with_serial(rows[i].serial);
+		check_row_int(rows[i].name, run(), rows[i].nsent);
+		respond(OUTCOME_APPLIED);
+		assert_state(SYNC_UNVERIFIED, 0);
+	}
+}
+
+#define TEST(f) cmocka_unit_test_setup_teardown(f, set_up, tear_down)
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+	    TEST(test_hints_are_guarded_and_need_no_pass),
+	    TEST(test_hints_of_one_name_are_sent_in_turn),
+	    TEST(test_failed_hint_is_left_to_a_pass),
+	    TEST(test_hint_outlasts_an_outage_but_not_a_pass),
+	    TEST(test_hint_outlasts_a_conflict),
+	    TEST(test_late_hint_ends_in_sync),
+	    TEST(test_hint_that_does_not_fit_is_a_miss),
+	    TEST(test_result_of_an_abandoned_attempt_is_a_miss),
+	    TEST(test_restored_target_gets_no_hints),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
