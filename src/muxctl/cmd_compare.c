@@ -60,7 +60,7 @@ find_next(const struct zone_set *set, const struct name *last,
 }
 
 const struct name *
-compare_next_zone(const struct conf *conf, const struct name *last)
+cmd_compare_next_zone(const struct conf *conf, const struct name *last)
 {
 	const struct name *next = NULL;
 	size_t i;
@@ -74,7 +74,7 @@ compare_next_zone(const struct conf *conf, const struct name *last)
 }
 
 int
-compare_run(struct session *s, char **words, bool is_json)
+cmd_compare_run(struct session *s, char **words, bool is_json)
 {
 	struct compare c = {
 	    .session = s, .is_json = is_json, .json.out = stdout};
@@ -99,8 +99,8 @@ compare_run(struct session *s, char **words, bool is_json)
 	}
 	if (named.len > 0)
 		compare_zone(&c, &named);
-	while (
-	    named.len == 0 && (zone = compare_next_zone(s->conf, zone)) != NULL)
+	while (named.len == 0 &&
+	       (zone = cmd_compare_next_zone(s->conf, zone)) != NULL)
 		compare_zone(&c, zone);
 	if (c.nzones == 0)
 		return ctl_client_fail("nothing to compare",

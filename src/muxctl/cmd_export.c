@@ -164,7 +164,7 @@ find_sources(struct export_job *job)
 {
 	const struct conf_target *t = job->target;
 	struct export_data *d = &job->data;
-	struct lookup l;
+	struct resolve_result l;
 	size_t i;
 
 	if (t->source_address.sa.sa_family != AF_UNSPEC) {
@@ -172,7 +172,7 @@ find_sources(struct export_job *job)
 	} else if (t->host[0] == '\0') {
 		add_source(d, &t->addr);
 	} else {
-		lookup_run(&l, t->host, AF_UNSPEC);
+		resolve_host(&l, t->host, AF_UNSPEC);
 		for (i = 0; i < l.count; i++) {
 			addr_set_port(&l.addrs[i], addr_port(&t->addr));
 			add_source(d, &l.addrs[i]);
@@ -369,7 +369,7 @@ find_program(const char *name)
 }
 
 int
-export_run(const struct conf *conf, const char *name, const char *subject,
+cmd_export_run(const struct conf *conf, const char *name, const char *subject,
     const struct setup_zones *chosen)
 {
 	const struct program *program = find_program(name);

@@ -12,7 +12,7 @@
  * client key; it may be NULL. If chosen is empty, the zones are those in conf.
  * Blocks while it resolves a host name. Returns the exit status.
  */
-int export_run(const struct conf *conf, const char *name, const char *subject,
-    const struct setup_zones *chosen);
+int cmd_export_run(const struct conf *conf, const char *name,
+    const char *subject, const struct setup_zones *chosen);
 
 #endif

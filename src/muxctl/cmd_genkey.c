@@ -39,7 +39,7 @@ find_algorithm(const char *text)
 }
 
 bool
-genkey_parse_name(const char *text, char out[NAME_TEXT_MAX])
+cmd_genkey_parse_name(const char *text, char out[NAME_TEXT_MAX])
 {
 	struct name name;
 
@@ -80,19 +80,19 @@ write_key(int fd, const char *name, const struct algorithm *alg)
 }
 
 bool
-genkey_write(int fd, const char *name)
+cmd_genkey_write(int fd, const char *name)
 {
 	return write_key(fd, name, &algorithms[0]);
 }
 
 bool
-genkey_print(const char *name, const char *algorithm)
+cmd_genkey_print(const char *name, const char *algorithm)
 {
 	const struct algorithm *alg =
 	    algorithm != NULL ? find_algorithm(algorithm) : &algorithms[0];
 	char parsed[NAME_TEXT_MAX];
 
-	if (!genkey_parse_name(name, parsed)) {
+	if (!cmd_genkey_parse_name(name, parsed)) {
 		fprintf(stderr,
 		    "ddns-muxctl: invalid key name \"%s\": it must be a domain "
 		    "name of letters, digits, \".\", \"_\" and \"-\"\n",

@@ -9,12 +9,12 @@
 
 /* Accepts only key names that need no quoting in a shell or a file name. Stores
  * the name without the final dot, and in lower case, as PowerDNS requires. */
-bool genkey_parse_name(const char *text, char out[NAME_TEXT_MAX]);
+bool cmd_genkey_parse_name(const char *text, char out[NAME_TEXT_MAX]);
 /* Writes a key file with a new hmac-sha256 key to fd. name is a result of
- * genkey_parse_name(). Returns false and sets errno on failure. */
-bool genkey_write(int fd, const char *name);
+ * cmd_genkey_parse_name(). Returns false and sets errno on failure. */
+bool cmd_genkey_write(int fd, const char *name);
 /* Prints a key file with a new key. A NULL algorithm selects hmac-sha256.
  * Prints an error and returns false on failure. */
-bool genkey_print(const char *name, const char *algorithm);
+bool cmd_genkey_print(const char *name, const char *algorithm);
 
 #endif

@@ -67,7 +67,7 @@ parse_target(const char *text, struct init_target *t)
 	snprintf(t->name, sizeof(t->name), "%.*s", (int)name_len, text);
 	snprintf(key, sizeof(key), TARGET_KEY_PREFIX "%s", t->name);
 	if (name_len >= sizeof(t->name) || !isalnum((unsigned char)text[0]) ||
-	    !genkey_parse_name(key, t->key))
+	    !cmd_genkey_parse_name(key, t->key))
 		return fail(text,
 		    "invalid name; expected a short host name of letters, "
 		    "digits, \".\", \"_\" and \"-\"");
@@ -288,7 +288,7 @@ write_key(struct init *init, const char *name)
 {
 	int fd = create_file(init, name, ".key");
 
-	return fd != -1 && finish_file(init, fd, genkey_write(fd, name));
+	return fd != -1 && finish_file(init, fd, cmd_genkey_write(fd, name));
 }
 
 static bool
@@ -400,7 +400,7 @@ print_next_steps(const struct init *init)
 }
 
 int
-init_run(const char *file, const struct setup_zones *zones,
+cmd_init_run(const char *file, const struct setup_zones *zones,
     char *const *targets, size_t ntargets)
 {
 	struct init init = {.file = file, .zones = zones};

@@ -13,7 +13,7 @@
  * of targets is "NAME=ADDRESS". On failure, prints an error and leaves no new
  * file. Returns the exit status.
  */
-int init_run(const char *file, const struct setup_zones *zones,
+int cmd_init_run(const char *file, const struct setup_zones *zones,
     char *const *targets, size_t ntargets);
 
 #endif

@@ -82,7 +82,7 @@ read_history(struct host_lookup *l)
 	l->host.has_history = true;
 	while (list->count < PROBLEMS_MAX &&
 	       fgets(line, sizeof(line), daemon) != NULL) {
-		if (problems_import(line, &list->entries[list->count]))
+		if (problem_text_import(line, &list->entries[list->count]))
 			remove_self_reference(
 			    list->entries[list->count++].reason);
 	}
@@ -100,21 +100,21 @@ is_about_address(const struct problem_entry *e, const struct addr *address)
 static void
 query_reverse(struct host_lookup *l, struct name name)
 {
-	struct records *reverse = &l->host.reverses[l->host.nreverses++];
+	struct lookup_records *reverse = &l->host.reverses[l->host.nreverses++];
 
 	reverse->name = name;
 	name_lower(&reverse->name);
-	records_query(l->session, reverse);
+	lookup_records_query(l->session, reverse);
 }
 
 static void
 query_by_name(struct host_lookup *l)
 {
-	struct records *forward = &l->host.forward;
+	struct lookup_records *forward = &l->host.forward;
 	size_t i;
 
 	name_lower(&forward->name);
-	records_query(l->session, forward);
+	lookup_records_query(l->session, forward);
 	for (i = 0; i < forward->naddresses && i < HOST_REVERSES_MAX; i++)
 		query_reverse(l, make_reverse_name(&forward->addresses[i]));
 }
@@ -139,7 +139,7 @@ query_by_address(struct host_lookup *l)
 	if (h->forward.name.len == 0)
 		return;
 	name_lower(&h->forward.name);
-	records_query(l->session, &h->forward);
+	lookup_records_query(l->session, &h->forward);
 }
 
 static void
@@ -164,7 +164,8 @@ select_problems(struct host_lookup *l)
 
 /* Returns why a target has no say about a name, or NULL if it has. */
 static const char *
-find_error(const struct session *s, const struct records *r, size_t target)
+find_error(
+    const struct session *s, const struct lookup_records *r, size_t target)
 {
 	if (targets_contain(r->authoritative, target))
 		return NULL;
@@ -173,7 +174,7 @@ find_error(const struct session *s, const struct records *r, size_t target)
 }
 
 static void
-print_records(const struct session *s, const struct records *r)
+print_records(const struct session *s, const struct lookup_records *r)
 {
 	char name[NAME_TEXT_MAX];
 	size_t t, i;
@@ -206,20 +207,21 @@ static void
 print_text(const struct host_lookup *l, const char *sentence)
 {
 	const struct host *h = &l->host;
-	const struct records *subject = host_subject(h);
+	const struct lookup_records *subject = lookup_verdict_subject(h);
 	char age[AGE_TEXT_MAX];
 	size_t i;
 
 	print_records(l->session, &h->forward);
 	for (i = 0; i < h->nreverses; i++)
 		print_records(l->session, &h->reverses[i]);
-	printf("\nname servers  %s%s\n", host_is_equal(h) ? "agree" : "DIFFER",
+	printf("\nname servers  %s%s\n",
+	    lookup_verdict_is_equal(h) ? "agree" : "DIFFER",
 	    h->silent != 0 ? ", as far as they have responded" : "");
 	if (h->forward.having != 0 && h->forward.dhcid_type == PROBLEM_NO_DHCID)
 		puts("owner         static: it has no DHCID record");
 	else if (h->forward.having != 0)
 		printf("owner         a DHCP client, known by its %s\n",
-		    host_dhcid_text(h->forward.dhcid_type));
+		    lookup_verdict_dhcid_text(h->forward.dhcid_type));
 	if (subject->is_edited)
 		puts("last change   a direct edit");
 	else if (subject->changed_s != 0)
@@ -227,13 +229,14 @@ print_text(const struct host_lookup *l, const char *sentence)
 		    age_since(subject->changed_s, age));
 	if (!h->has_history)
 		puts("problems      unknown: ddns-mux does not respond");
-	problems_print(stdout, &h->problems, PROBLEMS_ON_PAGE, print_problem);
+	problem_text_print(
+	    stdout, &h->problems, PROBLEMS_ON_PAGE, print_problem);
 	printf("\n%s.\n", sentence);
 }
 
 static void
 print_records_json(
-    struct json *json, const struct session *s, const struct records *r)
+    struct json *json, const struct session *s, const struct lookup_records *r)
 {
 	char name[NAME_TEXT_MAX];
 	size_t t, i;
@@ -258,7 +261,7 @@ print_records_json(
 }
 
 static void
-print_json(const struct host_lookup *l, enum host_verdict verdict,
+print_json(const struct host_lookup *l, enum lookup_verdict verdict,
     const char *sentence)
 {
 	const struct host *h = &l->host;
@@ -270,16 +273,16 @@ print_json(const struct host_lookup *l, enum host_verdict verdict,
 	json_begin_object(&json, NULL);
 	json_string(&json, "verdict", verdict_names[verdict]);
 	json_string(&json, "summary", sentence);
-	json_bool(&json, "equal", host_is_equal(h) && h->silent == 0);
+	json_bool(&json, "equal", lookup_verdict_is_equal(h) && h->silent == 0);
 	json_string(&json, "owner", h->forward.having != 0 ? owner : NULL);
-	json_uint(&json, "changed_at", host_subject(h)->changed_s);
+	json_uint(&json, "changed_at", lookup_verdict_subject(h)->changed_s);
 	json_begin_array(&json, "names");
 	print_records_json(&json, l->session, &h->forward);
 	for (i = 0; i < h->nreverses; i++)
 		print_records_json(&json, l->session, &h->reverses[i]);
 	json_end_array(&json);
 	json_bool(&json, "has_history", h->has_history);
-	problems_print_json(&json, &h->problems);
+	problem_text_print_json(&json, &h->problems);
 	json_end_object(&json);
 }
 
@@ -297,7 +300,7 @@ look_up(struct host_lookup *l, const char *operand, bool is_json)
 	uint32_t targets = UINT32_MAX >> (CONF_TARGETS_MAX - s->conf->ntargets),
 		 silent;
 	struct host *h = &l->host;
-	enum host_verdict verdict;
+	enum lookup_verdict verdict;
 	char buf[LINE_SIZE];
 	struct sbuf sentence;
 
@@ -314,24 +317,26 @@ look_up(struct host_lookup *l, const char *operand, bool is_json)
 	select_problems(l);
 	h->silent = targets & ~s->targets;
 	h->now_s = wall_s();
-	silent = h->silent & route_targets(s->conf, &host_subject(h)->name);
-	if (host_subject(h)->authoritative == 0 && silent != 0)
+	silent = h->silent &
+		 route_targets(s->conf, &lookup_verdict_subject(h)->name);
+	if (lookup_verdict_subject(h)->authoritative == 0 && silent != 0)
 		return fail(s->conf->targets[targets_next(silent, 0)].name,
 		    s->errors[targets_next(silent, 0)]);
 
 	sbuf_init(&sentence, buf, sizeof(buf));
-	verdict = host_judge(h, s->conf, &sentence);
+	verdict = lookup_verdict_judge(h, s->conf, &sentence);
 	if (is_json)
 		print_json(l, verdict, sentence.text);
 	else
 		print_text(l, sentence.text);
-	return verdict == HOST_REGISTERED && host_is_equal(h) && h->silent == 0
+	return verdict == HOST_REGISTERED && lookup_verdict_is_equal(h) &&
+		       h->silent == 0
 		   ? HOST_LOOKUP_OK
 		   : HOST_LOOKUP_NOT_OK;
 }
 
 int
-host_lookup_run(struct session *s, const char *operand, bool is_json)
+cmd_lookup_run(struct session *s, const char *operand, bool is_json)
 {
 	struct host_lookup *l = calloc(1, sizeof(*l));
 	int status;

@@ -25,7 +25,7 @@ struct run {
 	struct conf conf; /* the session's, with shorter timeouts */
 	uint32_t targets;
 	struct name named; /* the zone on the command line; len 0: none */
-	struct ctl_target *clients[CONF_TARGETS_MAX];
+	struct probe_client *clients[CONF_TARGETS_MAX];
 	struct probe first_queries[CONF_TARGETS_MAX];
 	bool is_json;
 	struct json json;
@@ -95,7 +95,7 @@ next_zone(const struct run *r, size_t t, const struct name *last)
 	if (r->named.len > 0)
 		return last == NULL ? &r->named : NULL;
 	do
-		last = compare_next_zone(&r->conf, last);
+		last = cmd_compare_next_zone(&r->conf, last);
 	while (
 	    last != NULL && !targets_contain(route_targets(&r->conf, last), t));
 	return last;
@@ -141,7 +141,7 @@ check_zone(struct run *r, size_t t, const struct name *zone)
 
 	probe_build(&probe, PROBE_QUERY, zone);
 	result.steps[PROBE_QUERY] =
-	    ctl_target_exchange(r->clients[t], &probe.req);
+	    probe_client_exchange(r->clients[t], &probe.req);
 	if (probe_is_fatal(&result.steps[PROBE_QUERY]))
 		return result;
 	if (result.is_synced)
@@ -149,7 +149,7 @@ check_zone(struct run *r, size_t t, const struct name *zone)
 	else
 		probe_build(&probe, PROBE_UPDATE, zone);
 	result.steps[PROBE_UPDATE] =
-	    ctl_target_exchange(r->clients[t], &probe.req);
+	    probe_client_exchange(r->clients[t], &probe.req);
 	return result;
 }
 
@@ -177,7 +177,7 @@ judge_zone(struct run *r, size_t t, const struct probe_result *check,
 	char diagnosis[PROBE_TEXT_MAX], source[ADDR_TEXT_MAX];
 
 	if (probe_is_ok(check) && check->is_synced) {
-		enum trial_result trial = trial_run(
+		enum probe_trial_result trial = probe_trial_run(
 		    r->clients[t], r->session, t, &check->zone, &v->text);
 
 		if (trial == TRIAL_FAILED)
@@ -244,7 +244,7 @@ probe_target(struct run *r, size_t t)
 		report(r, t, NULL, &v);
 		return;
 	}
-	last.steps[PROBE_QUERY] = ctl_target_wait(r->clients[t]);
+	last.steps[PROBE_QUERY] = probe_client_wait(r->clients[t]);
 	sbuf_addf(&v.text, "cannot resolve %s", r->conf.targets[t].host);
 	for (; zone != NULL; zone = next_zone(r, t, zone)) {
 		if (addr.sa.sa_family == AF_UNSPEC)
@@ -266,7 +266,7 @@ send_first_queries(struct run *r)
 		if (zone == NULL)
 			continue;
 		probe_build(&r->first_queries[t], PROBE_QUERY, zone);
-		ctl_target_send(r->clients[t], &r->first_queries[t].req);
+		probe_client_send(r->clients[t], &r->first_queries[t].req);
 	}
 }
 
@@ -327,7 +327,8 @@ start_clients(struct run *r)
 
 		if (target->timeout_ms > TIMEOUT_MAX_MS)
 			target->timeout_ms = TIMEOUT_MAX_MS;
-		r->clients[t] = ctl_target_new(&r->conf, r->session->addrs, t);
+		r->clients[t] =
+		    probe_client_new(&r->conf, r->session->addrs, t);
 		if (r->clients[t] == NULL) {
 			(void)ctl_client_fail(
 			    target->name, "out of memory or descriptors");
@@ -338,7 +339,7 @@ start_clients(struct run *r)
 }
 
 int
-ctl_probe_run(struct session *s, char **words, bool is_json)
+cmd_probe_run(struct session *s, char **words, bool is_json)
 {
 	struct run r = {.session = s,
 	    .conf = *s->conf,
@@ -352,7 +353,7 @@ ctl_probe_run(struct session *s, char **words, bool is_json)
 	else
 		r.status = EXIT_CTL_ERROR;
 	TARGETS_FOREACH (t, r.targets)
-		ctl_target_free(r.clients[t]);
+		probe_client_free(r.clients[t]);
 	/* The copy may include keys. */
 	explicit_bzero(&r.conf, sizeof(r.conf));
 	return r.status;

@@ -16,7 +16,7 @@
 #define SETTLE_US 1000000 /* maximum delay between transfers, if synced */
 
 struct reconcile {
-	const struct reconcile_options *options;
+	const struct cmd_sync_options *options;
 	struct session *session;
 	struct name zone;
 	struct name_hash hash; /* of options->name */
@@ -408,8 +408,8 @@ parse_name(struct reconcile *r, const struct conf *conf)
 }
 
 int
-reconcile_run(struct session *s, const char *zone,
-    const struct reconcile_options *o, bool is_json)
+cmd_sync_run(struct session *s, const char *zone,
+    const struct cmd_sync_options *o, bool is_json)
 {
 	static const char verify[CONTROL_REQUEST_SIZE] = "verify";
 	const struct conf_target *source = conf_find_target(s->conf, o->source);

@@ -15,7 +15,7 @@
 #include "muxctl/differences.h"
 
 /* The command-line options of "ddns-muxctl sync". */
-struct reconcile_options {
+struct cmd_sync_options {
 	const char *source; /* a target's name */
 	const char *name; /* NULL: the whole zone */
 	bool is_dry_run;
@@ -23,7 +23,7 @@ struct reconcile_options {
 };
 
 /* Runs the command, and returns its exit status. is_json requires a dry run. */
-int reconcile_run(struct session *s, const char *zone,
-    const struct reconcile_options *o, bool is_json);
+int cmd_sync_run(struct session *s, const char *zone,
+    const struct cmd_sync_options *o, bool is_json);
 
 #endif

@@ -28,11 +28,11 @@ resolve_target(const struct conf *conf, struct addr *addrs, size_t target)
 {
 	const struct conf_target *t = &conf->targets[target];
 	const char *reason;
-	struct lookup l;
+	struct resolve_result l;
 	size_t i = 0;
 
-	lookup_run(&l, t->host, t->source_address.sa.sa_family);
-	reason = lookup_filter(&l, conf, addrs, target);
+	resolve_host(&l, t->host, t->source_address.sa.sa_family);
+	reason = resolve_filter(&l, conf, addrs, target);
 	if (reason != NULL) {
 		fprintf(stderr, "ddns-muxctl: %s: cannot resolve %s: %s\n",
 		    t->name, t->host, reason);

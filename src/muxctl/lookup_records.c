@@ -34,7 +34,7 @@ add_line(struct record_lines *set, const struct rr *rr)
 }
 
 static void
-add_fact(struct records *r, struct rr *rr)
+add_fact(struct lookup_records *r, struct rr *rr)
 {
 	if (rr->type == TYPE_DHCID)
 		r->dhcid_type = rd_u16(&rr->rdata);
@@ -51,7 +51,7 @@ add_fact(struct records *r, struct rr *rr)
  * to set, and to facts unless that is NULL. */
 static void
 add_answers(const struct session *s, const struct name *owner, uint16_t type,
-    struct record_lines *set, struct records *facts)
+    struct record_lines *set, struct lookup_records *facts)
 {
 	struct msg msg;
 	struct rr rr;
@@ -82,7 +82,7 @@ compare_lines(const void *a, const void *b)
 /* Reads a target's records. Returns false if it is not authoritative. */
 static bool
 query_types(struct session *s, size_t target, const struct name *owner,
-    struct record_lines *set, struct records *facts)
+    struct record_lines *set, struct lookup_records *facts)
 {
 	struct rr rr;
 	size_t i;
@@ -112,8 +112,8 @@ lines_equal(const struct record_lines *a, const struct record_lines *b)
 /* Returns whether a target has r's records at a random child of the name that
  * starts at this offset in r->name. */
 static bool
-is_repeated_below(
-    struct session *s, size_t target, const struct records *r, size_t offset)
+is_repeated_below(struct session *s, size_t target,
+    const struct lookup_records *r, size_t offset)
 {
 	struct record_lines child_set = {.count = 0};
 	struct name child;
@@ -134,7 +134,8 @@ is_repeated_below(
  * beside the name, and below it, which a name that exists would prevent (RFC
  * 4592 2.2.1). */
 static bool
-is_from_wildcard(struct session *s, size_t target, const struct records *r)
+is_from_wildcard(
+    struct session *s, size_t target, const struct lookup_records *r)
 {
 	size_t parent = 1u + r->name.data[0];
 
@@ -171,7 +172,7 @@ query_version(struct session *s, size_t target, const struct name *name)
 }
 
 static void
-query_last_change(struct session *s, struct records *r)
+query_last_change(struct session *s, struct lookup_records *r)
 {
 	uint64_t version = 0;
 	size_t t;
@@ -187,7 +188,7 @@ query_last_change(struct session *s, struct records *r)
 }
 
 void
-records_query(struct session *s, struct records *r)
+lookup_records_query(struct session *s, struct lookup_records *r)
 {
 	size_t t;
 
@@ -213,7 +214,7 @@ records_query(struct session *s, struct records *r)
 }
 
 bool
-records_are_equal(const struct records *r)
+lookup_records_are_equal(const struct lookup_records *r)
 {
 	size_t t, first = targets_next(r->authoritative, 0);
 
@@ -225,7 +226,8 @@ records_are_equal(const struct records *r)
 }
 
 bool
-records_have_address(const struct records *r, const struct addr *address)
+lookup_records_have_address(
+    const struct lookup_records *r, const struct addr *address)
 {
 	size_t i;
 

@@ -19,7 +19,7 @@ struct record_lines {
 };
 
 /* Zeroed before use, except for the name. */
-struct records {
+struct lookup_records {
 	struct name name;
 	uint32_t authoritative; /* targets that have its zone, and responded */
 	uint32_t having; /* those of them that have records */
@@ -38,10 +38,11 @@ struct records {
 
 /* Queries the session's targets for r->name, which is in lower case. Records
  * that a wildcard supplies count as none. */
-void records_query(struct session *s, struct records *r);
+void lookup_records_query(struct session *s, struct lookup_records *r);
 /* Returns whether all authoritative targets have the same records. */
-bool records_are_equal(const struct records *r);
+bool lookup_records_are_equal(const struct lookup_records *r);
 /* Returns whether the name has this address. */
-bool records_have_address(const struct records *r, const struct addr *address);
+bool lookup_records_have_address(
+    const struct lookup_records *r, const struct addr *address);
 
 #endif

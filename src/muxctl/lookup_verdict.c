@@ -7,26 +7,26 @@
 /* Identifier types of a DHCID (RFC 4701 3.3). */
 enum { DHCID_HARDWARE_ADDRESS, DHCID_CLIENT_ID, DHCID_DUID };
 
-const struct records *
-host_subject(const struct host *h)
+const struct lookup_records *
+lookup_verdict_subject(const struct host *h)
 {
 	return h->forward.name.len > 0 ? &h->forward : &h->reverses[0];
 }
 
 bool
-host_is_equal(const struct host *h)
+lookup_verdict_is_equal(const struct host *h)
 {
 	size_t i;
 
 	for (i = 0; i < h->nreverses; i++) {
-		if (!records_are_equal(&h->reverses[i]))
+		if (!lookup_records_are_equal(&h->reverses[i]))
 			return false;
 	}
-	return records_are_equal(&h->forward);
+	return lookup_records_are_equal(&h->forward);
 }
 
 const char *
-host_dhcid_text(uint32_t dhcid_type)
+lookup_verdict_dhcid_text(uint32_t dhcid_type)
 {
 	switch (dhcid_type) {
 	case DHCID_HARDWARE_ADDRESS:
@@ -49,10 +49,10 @@ has_address(const struct addr *address)
 static bool
 is_registered(const struct host *h)
 {
-	const struct records *forward = &h->forward;
+	const struct lookup_records *forward = &h->forward;
 
 	if (has_address(&h->address))
-		return records_have_address(forward, &h->address);
+		return lookup_records_have_address(forward, &h->address);
 	/* An incomplete removal leaves only the DHCID (RFC 4703 5.5). */
 	if (forward->dhcid_type != PROBLEM_NO_DHCID)
 		return forward->naddresses > 0 || forward->ptr.len > 0;
@@ -63,7 +63,7 @@ is_registered(const struct host *h)
 static bool
 is_unresolved(const struct host *h, const struct problem_entry *e)
 {
-	const struct records *subject = host_subject(h);
+	const struct lookup_records *subject = lookup_verdict_subject(h);
 
 	if (e->cause == PROBLEM_EDIT_UNDONE ||
 	    !name_eq(&e->name, &subject->name))
@@ -77,13 +77,13 @@ is_unresolved(const struct host *h, const struct problem_entry *e)
 	if (!is_registered(h))
 		return true;
 	return has_address(&e->address) &&
-	       !records_have_address(subject, &e->address) &&
+	       !lookup_records_have_address(subject, &e->address) &&
 	       e->at_s + HOST_PROBLEM_AGE_MAX_S > h->now_s;
 }
 
-static enum host_verdict
-describe_taken(const struct records *owner, const struct problem_entry *e,
-    struct sbuf *text)
+static enum lookup_verdict
+describe_taken(const struct lookup_records *owner,
+    const struct problem_entry *e, struct sbuf *text)
 {
 	char address[ADDR_TEXT_MAX];
 	bool is_static = owner->dhcid_type == PROBLEM_NO_DHCID;
@@ -100,14 +100,14 @@ describe_taken(const struct records *owner, const struct problem_entry *e,
 		sbuf_addf(text,
 		    "; this may be one host with DHCPv4 and DHCPv6, because "
 		    "the owner is known by its %s and the request had a %s",
-		    host_dhcid_text(owner->dhcid_type),
-		    host_dhcid_text(e->dhcid_type));
+		    lookup_verdict_dhcid_text(owner->dhcid_type),
+		    lookup_verdict_dhcid_text(e->dhcid_type));
 	return HOST_TAKEN_BY_CLIENT;
 }
 
-static enum host_verdict
-describe_failure(const struct records *subject, const struct problem_entry *e,
-    struct sbuf *text)
+static enum lookup_verdict
+describe_failure(const struct lookup_records *subject,
+    const struct problem_entry *e, struct sbuf *text)
 {
 	if (e->cause == STAT_NAME_TAKEN && subject->having != 0)
 		return describe_taken(subject, e, text);
@@ -134,7 +134,7 @@ describe_registered(const struct host *h, struct sbuf *text)
 	sbuf_add(text, " is registered");
 	if (h->forward.dhcid_type == PROBLEM_NO_DHCID)
 		sbuf_add(text, " as a static name");
-	if (!host_is_equal(h))
+	if (!lookup_verdict_is_equal(h))
 		sbuf_add(text, ", but the name servers differ: see "
 			       "\"ddns-muxctl status\"");
 	else if (h->silent != 0)
@@ -154,11 +154,11 @@ has_key(const struct conf *conf, const struct name *name)
 	return false;
 }
 
-static enum host_verdict
+static enum lookup_verdict
 describe_absent(
     const struct host *h, const struct conf *conf, struct sbuf *text)
 {
-	const struct records *subject = host_subject(h);
+	const struct lookup_records *subject = lookup_verdict_subject(h);
 	char address[ADDR_TEXT_MAX];
 
 	if (subject->authoritative == 0) {
@@ -184,10 +184,11 @@ describe_absent(
 	return HOST_UNKNOWN;
 }
 
-enum host_verdict
-host_judge(const struct host *h, const struct conf *conf, struct sbuf *text)
+enum lookup_verdict
+lookup_verdict_judge(
+    const struct host *h, const struct conf *conf, struct sbuf *text)
 {
-	const struct records *subject = host_subject(h);
+	const struct lookup_records *subject = lookup_verdict_subject(h);
 	char name[NAME_TEXT_MAX];
 	size_t i;
 

@@ -10,7 +10,7 @@
 #define HOST_PROBLEM_AGE_MAX_S 86400
 
 /* The answer to "why is this host not in DNS?" */
-enum host_verdict {
+enum lookup_verdict {
 	HOST_REGISTERED,
 	HOST_TAKEN_BY_STATIC,
 	HOST_TAKEN_BY_CLIENT,
@@ -24,8 +24,8 @@ enum host_verdict {
 /* The evidence. */
 struct host {
 	struct addr address; /* that was looked up; AF_UNSPEC: a name was */
-	struct records forward; /* name.len 0: no name is known */
-	struct records reverses[HOST_REVERSES_MAX];
+	struct lookup_records forward; /* name.len 0: no name is known */
+	struct lookup_records reverses[HOST_REVERSES_MAX];
 	size_t nreverses;
 	uint32_t silent; /* set of the targets that did not respond */
 	bool has_history; /* the daemon has responded */
@@ -34,13 +34,13 @@ struct host {
 };
 
 /* Returns the forward records, or the reverse ones if no name is known. */
-const struct records *host_subject(const struct host *h);
+const struct lookup_records *lookup_verdict_subject(const struct host *h);
 /* Returns whether the targets that responded have the same records. */
-bool host_is_equal(const struct host *h);
+bool lookup_verdict_is_equal(const struct host *h);
 /* Returns the verdict, and appends it to text as one sentence. */
-enum host_verdict host_judge(
+enum lookup_verdict lookup_verdict_judge(
     const struct host *h, const struct conf *conf, struct sbuf *text);
 /* Returns in words what identifies a client with this type of DHCID. */
-const char *host_dhcid_text(uint32_t dhcid_type);
+const char *lookup_verdict_dhcid_text(uint32_t dhcid_type);
 
 #endif

@@ -36,7 +36,7 @@ enum {
 	OPT_JSON = 1 << 2,
 	OPT_FORMAT = 1 << 3, /* -v or --prometheus */
 	OPT_TIMEOUT = 1 << 4,
-	OPT_SYNC = 1 << 5, /* those in struct reconcile_options */
+	OPT_SYNC = 1 << 5, /* those in struct cmd_sync_options */
 	OPT_HELP = 1 << 6,
 	OPT_VERSION = 1 << 7,
 	OPT_ZONE = 1 << 8,
@@ -53,7 +53,7 @@ struct invocation {
 	const char *file, *socket;
 	const char *format; /* the output option as given, or NULL */
 	const char *timeout; /* seconds, or NULL */
-	struct reconcile_options sync;
+	struct cmd_sync_options sync;
 	struct setup_zones zones; /* of --zone */
 };
 
@@ -191,7 +191,7 @@ run_in_session(const struct invocation *in,
 static int
 compare_in_session(struct session *s, const struct invocation *in)
 {
-	return compare_run(s, in->operands, is_json(in));
+	return cmd_compare_run(s, in->operands, is_json(in));
 }
 
 static int
@@ -203,7 +203,7 @@ run_compare(const struct invocation *in)
 static int
 lookup_in_session(struct session *s, const struct invocation *in)
 {
-	return host_lookup_run(s, in->operands[0], is_json(in));
+	return cmd_lookup_run(s, in->operands[0], is_json(in));
 }
 
 static int
@@ -217,7 +217,7 @@ run_lookup(const struct invocation *in)
 static int
 probe_in_session(struct session *s, const struct invocation *in)
 {
-	return ctl_probe_run(s, in->operands, is_json(in));
+	return cmd_probe_run(s, in->operands, is_json(in));
 }
 
 static int
@@ -229,7 +229,7 @@ run_probe(const struct invocation *in)
 static int
 sync_in_session(struct session *s, const struct invocation *in)
 {
-	return reconcile_run(s, in->operands[0], &in->sync, is_json(in));
+	return cmd_sync_run(s, in->operands[0], &in->sync, is_json(in));
 }
 
 static int
@@ -244,8 +244,9 @@ run_sync(const struct invocation *in)
 static int
 run_genkey(const struct invocation *in)
 {
-	return genkey_print(in->operands[0], in->operands[1]) ? 0
-							      : EXIT_CTL_ERROR;
+	return cmd_genkey_print(in->operands[0], in->operands[1])
+		   ? 0
+		   : EXIT_CTL_ERROR;
 }
 
 static int
@@ -253,7 +254,7 @@ run_init(const struct invocation *in)
 {
 	if (in->zones.count == 0)
 		return usage();
-	return init_run(in->file, &in->zones, in->operands, in->noperands);
+	return cmd_init_run(in->file, &in->zones, in->operands, in->noperands);
 }
 
 static int
@@ -264,7 +265,8 @@ run_export(const struct invocation *in)
 
 	if (conf == NULL)
 		return EXIT_CTL_ERROR;
-	status = export_run(conf, in->operands[0], in->operands[1], &in->zones);
+	status =
+	    cmd_export_run(conf, in->operands[0], in->operands[1], &in->zones);
 	conf_free(conf);
 	return status;
 }

@@ -6,10 +6,11 @@
 #include "lib/base/mono.h"
 #include "lib/net/sock.h"
 
-struct ctl_target *
-ctl_target_new(const struct conf *conf, struct addr_table *addrs, size_t index)
+struct probe_client *
+probe_client_new(
+    const struct conf *conf, struct addr_table *addrs, size_t index)
 {
-	struct ctl_target *t = calloc(1, sizeof(*t));
+	struct probe_client *t = calloc(1, sizeof(*t));
 
 	if (t == NULL || !wakeup_init(&t->wakeup)) {
 		free(t);
@@ -30,7 +31,7 @@ ctl_target_new(const struct conf *conf, struct addr_table *addrs, size_t index)
 }
 
 void
-ctl_target_free(struct ctl_target *t)
+probe_client_free(struct probe_client *t)
 {
 	if (t == NULL)
 		return;
@@ -41,7 +42,7 @@ ctl_target_free(struct ctl_target *t)
 }
 
 void
-ctl_target_send(struct ctl_target *t, const struct request *request)
+probe_client_send(struct probe_client *t, const struct request *request)
 {
 	target_submit(t->target, &(struct target_job){.req = request,
 				     .start_us = mono_us(),
@@ -50,7 +51,7 @@ ctl_target_send(struct ctl_target *t, const struct request *request)
 }
 
 struct probe_step
-ctl_target_wait(struct ctl_target *t)
+probe_client_wait(struct probe_client *t)
 {
 	struct probe_step step;
 	struct target_result r;
@@ -72,8 +73,8 @@ ctl_target_wait(struct ctl_target *t)
 }
 
 struct probe_step
-ctl_target_exchange(struct ctl_target *t, const struct request *request)
+probe_client_exchange(struct probe_client *t, const struct request *request)
 {
-	ctl_target_send(t, request);
-	return ctl_target_wait(t);
+	probe_client_send(t, request);
+	return probe_client_wait(t);
 }

@@ -12,7 +12,7 @@
 #include "lib/target/target.h"
 
 /* A target, and its last response. */
-struct ctl_target {
+struct probe_client {
 	struct target *target;
 	struct wakeup wakeup;
 	uint8_t response[DNS_MSG_MAX];
@@ -21,16 +21,16 @@ struct ctl_target {
 
 /* Starts a client for conf->targets[index]; the arguments must outlive it.
  * Returns NULL if memory, descriptors, threads or libcrypto fail. */
-struct ctl_target *ctl_target_new(
+struct probe_client *probe_client_new(
     const struct conf *conf, struct addr_table *addrs, size_t index);
 /* Stops and frees the client. Accepts NULL. */
-void ctl_target_free(struct ctl_target *t);
-/* Sends a request, which must stay valid until ctl_target_wait() returns. */
-void ctl_target_send(struct ctl_target *t, const struct request *request);
+void probe_client_free(struct probe_client *t);
+/* Sends a request, which must stay valid until probe_client_wait() returns. */
+void probe_client_send(struct probe_client *t, const struct request *request);
 /* Waits for the result of that request. */
-struct probe_step ctl_target_wait(struct ctl_target *t);
+struct probe_step probe_client_wait(struct probe_client *t);
 /* Sends a request, and waits for its result. */
-struct probe_step ctl_target_exchange(
-    struct ctl_target *t, const struct request *request);
+struct probe_step probe_client_exchange(
+    struct probe_client *t, const struct request *request);
 
 #endif

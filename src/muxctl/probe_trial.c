@@ -25,7 +25,7 @@ enum fault {
 };
 
 struct trial {
-	struct ctl_target *target;
+	struct probe_client *target;
 	const struct name *zone;
 	struct name_hash hash;
 	struct marker marker; /* as read */
@@ -65,7 +65,7 @@ exchange(struct trial *t, bool is_signed)
 
 	(void)metadata_end_request(&t->builder, &request);
 	request.is_anonymous = !is_signed;
-	t->last = ctl_target_exchange(t->target, &request);
+	t->last = probe_client_exchange(t->target, &request);
 	return probe_is_valid(&t->last) && t->last.rcode == RCODE_NOERROR;
 }
 
@@ -297,12 +297,12 @@ describe_fault(const struct trial *t, enum fault fault, struct sbuf *error)
 	}
 }
 
-enum trial_result
-trial_run(struct ctl_target *target, struct session *s, size_t index,
+enum probe_trial_result
+probe_trial_run(struct probe_client *target, struct session *s, size_t index,
     const struct name *zone, struct sbuf *error)
 {
 	struct trial t = {.target = target, .zone = zone};
-	enum trial_result result = TRIAL_FAILED;
+	enum probe_trial_result result = TRIAL_FAILED;
 	enum fault fault = test_writes(&t);
 
 	describe_fault(&t, fault, error);

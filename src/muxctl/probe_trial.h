@@ -18,7 +18,7 @@
 #include "sync/io/session.h"
 
 /* The results of a trial. */
-enum trial_result {
+enum probe_trial_result {
 	TRIAL_PASSED,
 	TRIAL_UNPROTECTED, /* passed, but an unsigned update was applied too */
 	TRIAL_FAILED
@@ -26,7 +26,8 @@ enum trial_result {
 
 /* Runs a trial on the session's target with this index; target is its client.
  * After TRIAL_FAILED, the cause has been appended to error. */
-enum trial_result trial_run(struct ctl_target *target, struct session *s,
-    size_t index, const struct name *zone, struct sbuf *error);
+enum probe_trial_result probe_trial_run(struct probe_client *target,
+    struct session *s, size_t index, const struct name *zone,
+    struct sbuf *error);
 
 #endif

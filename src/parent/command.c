@@ -105,14 +105,14 @@ static int
 run_stats(struct command_request *r)
 {
 	const struct conf *conf = r->supervisor->current->conf;
-	struct report_info info = parent_stats_info(r->supervisor);
+	struct metrics_info info = parent_stats_info(r->supervisor);
 
 	if ((r->options & PROMETHEUS) != 0)
-		report_prometheus(r->out, conf, r->sum, &info);
+		metrics_prometheus(r->out, conf, r->sum, &info);
 	else if ((r->options & JSON) != 0)
-		report_json(r->out, conf, r->sum, &info);
+		metrics_json(r->out, conf, r->sum, &info);
 	else
-		report_text(r->out, conf, r->sum, &info);
+		metrics_text(r->out, conf, r->sum, &info);
 	return DONE;
 }
 
@@ -120,7 +120,7 @@ run_stats(struct command_request *r)
 static int
 run_problems(struct command_request *r)
 {
-	problems_export(r->out, &r->supervisor->env.problems);
+	problem_text_export(r->out, &r->supervisor->env.problems);
 	return DONE;
 }
 

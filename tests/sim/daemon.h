@@ -25,7 +25,7 @@ struct daemon {
 	struct generation *current, *previous;
 	struct listen_set listen;
 	struct replay_shared *seen;
-	struct cache *cache;
+	struct floor_cache *cache;
 	struct stamp_cache *stamp_cache;
 };
 

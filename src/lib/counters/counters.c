@@ -17,31 +17,31 @@ static const struct counter_text target_texts[] = {
 #undef X
 
 const char *
-stats_name(enum counter s)
+counters_name(enum counter s)
 {
 	return client_texts[s].name;
 }
 
 const char *
-stats_hint(enum counter s)
+counters_hint(enum counter s)
 {
 	return client_texts[s].hint;
 }
 
 const char *
-stats_target_name(enum target_counter s)
+counters_target_name(enum target_counter s)
 {
 	return target_texts[s].name;
 }
 
 const char *
-stats_target_hint(enum target_counter s)
+counters_target_hint(enum target_counter s)
 {
 	return target_texts[s].hint;
 }
 
 enum key_counter
-stats_key_cause(enum counter cause)
+counters_key_cause(enum counter cause)
 {
 	switch (cause) {
 	case STAT_SOURCE_DENIED:
@@ -68,7 +68,7 @@ stats_key_cause(enum counter cause)
 }
 
 enum key_counter
-stats_key_rcode(enum rcode rcode)
+counters_key_rcode(enum rcode rcode)
 {
 	switch (rcode) {
 	case RCODE_NOERROR:
@@ -86,7 +86,7 @@ stats_key_rcode(enum rcode rcode)
 }
 
 void
-stats_merge_key_error(struct key_error *last, const struct key_error *e)
+counters_merge_key_error(struct key_error *last, const struct key_error *e)
 {
 	uint64_t other_us = mono_max(last->other_name_us, e->other_name_us);
 	bool is_other_name = last->stage != STAGE_UNVERIFIED &&
@@ -104,7 +104,7 @@ stats_merge_key_error(struct key_error *last, const struct key_error *e)
 static bool
 is_confined(enum counter cause)
 {
-	return stats_key_cause(cause) == KSTAT_ACL_DENIED ||
+	return counters_key_cause(cause) == KSTAT_ACL_DENIED ||
 	       cause == STAT_UNKNOWN_ZONE || cause == STAT_SYNC_CONFLICT;
 }
 
@@ -129,7 +129,7 @@ is_failing(const struct key_stats *key, uint64_t since_us)
 }
 
 enum key_state
-stats_key_state(const struct key_stats *key, uint64_t since_us)
+counters_key_state(const struct key_stats *key, uint64_t since_us)
 {
 	const struct key_error *e = &key->error;
 	/* An update that is only accepted may fail as the previous one did. */
@@ -144,7 +144,7 @@ stats_key_state(const struct key_stats *key, uint64_t since_us)
 }
 
 void
-stats_count_response(struct stats *s, enum rcode rcode)
+counters_count_response(struct stats *s, enum rcode rcode)
 {
 	s->count[STAT_RESPONSES]++;
 	if (rcode < STATS_RCODES)
@@ -152,14 +152,15 @@ stats_count_response(struct stats *s, enum rcode rcode)
 }
 
 void
-stats_record_latency(struct stats *s, uint64_t us)
+counters_record_latency(struct stats *s, uint64_t us)
 {
-	s->responses[RESPONSES_BUCKET + hist_bucket(us)]++;
+	s->responses[RESPONSES_BUCKET + histogram_bucket(us)]++;
 	s->responses[RESPONSES_SUM_US] += us;
 }
 
 bool
-stats_add_key(struct stats_frame *f, size_t key, const struct key_stats *values)
+counters_add_key(
+    struct stats_frame *f, size_t key, const struct key_stats *values)
 {
 	if (f->nvalues + BLOCK_KEY_VALUES > STATS_VALUES_MAX)
 		return false;
@@ -170,7 +171,7 @@ stats_add_key(struct stats_frame *f, size_t key, const struct key_stats *values)
 }
 
 void
-stats_encode_missed(
+counters_encode_missed(
     size_t target, const struct missed_updates *missed, struct stats_frame *f)
 {
 	*f = (struct stats_frame){
@@ -179,7 +180,7 @@ stats_encode_missed(
 }
 
 bool
-stats_add_missed(
+counters_add_missed(
     const struct stats_frame *f, struct missed_updates *missed, size_t ntargets)
 {
 	struct missed_updates new;

@@ -5,7 +5,7 @@
  *
  *   symbol  suffix of the enum constant
  *   name    name in the log and in "ddns-muxctl stats"
- *   family  Prometheus family (see report.c), or NONE if it is not exported
+ *   family  Prometheus family (see metrics.c), or NONE if it is not exported
  *   label   label value that identifies it within the family, or NULL
  *   hint    log text, "event (cause); remedy", or NULL if it is not logged
  *
@@ -393,7 +393,7 @@ enum target_gauge {
  */
 #define STATS_RCODES 17
 #define RESPONSES_BUCKET STATS_RCODES
-#define RESPONSES_SUM_US (RESPONSES_BUCKET + HIST_BUCKETS)
+#define RESPONSES_SUM_US (RESPONSES_BUCKET + HISTOGRAM_BUCKETS)
 #define RESPONSES_COUNT (RESPONSES_SUM_US + 1)
 
 /* A worker's client-side statistics. Every response is counted by RCODE; the
@@ -472,36 +472,38 @@ struct totals {
 };
 
 /* Returns the name of counter s, a static string. */
-const char *stats_name(enum counter s);
+const char *counters_name(enum counter s);
 
 /* Returns the static log text of counter s, or NULL if it is not logged. */
-const char *stats_hint(enum counter s);
+const char *counters_hint(enum counter s);
 
 /* Returns the name of target counter s, a static string. */
-const char *stats_target_name(enum target_counter s);
+const char *counters_target_name(enum target_counter s);
 
 /* Returns the static log text of target counter s, or NULL for a non-error. */
-const char *stats_target_hint(enum target_counter s);
+const char *counters_target_hint(enum target_counter s);
 
 /* Returns the per-key counter for a query, transfer or rejected request. */
-enum key_counter stats_key_cause(enum counter cause);
+enum key_counter counters_key_cause(enum counter cause);
 
 /* Returns the per-key counter for an accepted update with this RCODE. */
-enum key_counter stats_key_rcode(enum rcode rcode);
+enum key_counter counters_key_rcode(enum rcode rcode);
 
 /* Keeps the later of two errors in *last, and updates its other_name_us. */
-void stats_merge_key_error(struct key_error *last, const struct key_error *e);
+void counters_merge_key_error(
+    struct key_error *last, const struct key_error *e);
 
 /* Returns the state of a key from its statistics, summed over all workers.
  * Errors before since_us, when the configuration was loaded, do not count: a
  * reload may have corrected their cause. */
-enum key_state stats_key_state(const struct key_stats *key, uint64_t since_us);
+enum key_state counters_key_state(
+    const struct key_stats *key, uint64_t since_us);
 
 /* Counts a response sent to a client. */
-void stats_count_response(struct stats *s, enum rcode rcode);
+void counters_count_response(struct stats *s, enum rcode rcode);
 
 /* Adds the latency of an update, in microseconds, to the histogram. */
-void stats_record_latency(struct stats *s, uint64_t us);
+void counters_record_latency(struct stats *s, uint64_t us);
 
 /* What a frame reports. */
 enum frame_type {
@@ -559,15 +561,15 @@ _Static_assert(offsetof(struct stats, responses) ==
 
 /* Appends a key's index and counters to a BLOCK_KEYS frame. Returns false if
  * the frame is full. */
-bool stats_add_key(
+bool counters_add_key(
     struct stats_frame *f, size_t key, const struct key_stats *values);
 
 /* Encodes what a target has missed as a FRAME_MISSED. */
-void stats_encode_missed(
+void counters_encode_missed(
     size_t target, const struct missed_updates *missed, struct stats_frame *f);
 /* Adds a FRAME_MISSED to its target's element of missed. Returns false, and
  * changes nothing, if the frame is invalid. */
-bool stats_add_missed(const struct stats_frame *f,
+bool counters_add_missed(const struct stats_frame *f,
     struct missed_updates *missed, size_t ntargets);
 
 #endif

@@ -6,7 +6,7 @@
 static const struct {
 	uint64_t us;
 	const char *seconds;
-} bounds[HIST_BUCKETS] = {
+} bounds[HISTOGRAM_BUCKETS] = {
     {100, "0.0001"},
     {200, "0.0002"},
     {500, "0.0005"},
@@ -26,7 +26,7 @@ static const struct {
 };
 
 unsigned
-hist_bucket(uint64_t us)
+histogram_bucket(uint64_t us)
 {
 	unsigned i = 0;
 
@@ -36,7 +36,7 @@ hist_bucket(uint64_t us)
 }
 
 const char *
-hist_bound(unsigned bucket)
+histogram_bound(unsigned bucket)
 {
 	return bounds[bucket].seconds;
 }
@@ -44,17 +44,17 @@ hist_bound(unsigned bucket)
 /* Counts from a compromised worker can overflow the sums, so the search is also
  * bounded by the number of buckets. */
 const char *
-hist_quantile(const uint64_t buckets[HIST_BUCKETS], unsigned percent)
+histogram_quantile(const uint64_t buckets[HISTOGRAM_BUCKETS], unsigned percent)
 {
 	uint64_t count = 0, below;
 	unsigned i;
 
-	for (i = 0; i < HIST_BUCKETS; i++)
+	for (i = 0; i < HISTOGRAM_BUCKETS; i++)
 		count += buckets[i];
 	if (count == 0)
 		return NULL;
 	below = buckets[0];
-	for (i = 0; i < HIST_BUCKETS - 1 &&
+	for (i = 0; i < HISTOGRAM_BUCKETS - 1 &&
 		    below < count - count * (100 - percent) / 100;
 	     i++)
 		below += buckets[i + 1];

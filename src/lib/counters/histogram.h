@@ -8,17 +8,17 @@
 
 #include <stdint.h>
 
-#define HIST_BUCKETS 16 /* the last one has no upper bound */
+#define HISTOGRAM_BUCKETS 16 /* the last one has no upper bound */
 
 /* Returns the first bucket whose upper bound is at least us microseconds. */
-unsigned hist_bucket(uint64_t us);
+unsigned histogram_bucket(uint64_t us);
 
 /* Returns a bucket's upper bound in seconds, or "+Inf", as a static string. */
-const char *hist_bound(unsigned bucket);
+const char *histogram_bound(unsigned bucket);
 
-/* Returns hist_bound() of the bucket that contains the given percentile, or
- * NULL if the histogram is empty. The counts are not cumulative. */
-const char *hist_quantile(
-    const uint64_t buckets[HIST_BUCKETS], unsigned percent);
+/* Returns histogram_bound() of the bucket that contains the given percentile,
+ * or NULL if the histogram is empty. The counts are not cumulative. */
+const char *histogram_quantile(
+    const uint64_t buckets[HISTOGRAM_BUCKETS], unsigned percent);
 
 #endif

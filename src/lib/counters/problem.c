@@ -11,8 +11,9 @@ _Static_assert(sizeof(struct problem) <= STATS_VALUES_MAX * sizeof(uint64_t),
 const char *
 problem_cause_name(uint32_t cause)
 {
-	return cause == PROBLEM_EDIT_UNDONE ? "edit_undone"
-					    : stats_name((enum counter)cause);
+	return cause == PROBLEM_EDIT_UNDONE
+		   ? "edit_undone"
+		   : counters_name((enum counter)cause);
 }
 
 /* Returns the text of a cause, or NULL if it is no valid cause. */
@@ -23,7 +24,7 @@ cause_text(uint32_t cause)
 		return "direct edit undone (this is not the edit source); "
 		       "repeat it on the edit source, or send it through "
 		       "ddns-mux";
-	return cause < STAT_COUNT ? stats_hint((enum counter)cause) : NULL;
+	return cause < STAT_COUNT ? counters_hint((enum counter)cause) : NULL;
 }
 
 void

@@ -37,7 +37,7 @@ key_text(const struct problem_entry *e, char buf[NAME_TEXT_MAX])
 }
 
 void
-problems_print(FILE *out, const struct problem_list *list, size_t max,
+problem_text_print(FILE *out, const struct problem_list *list, size_t max,
     void (*print)(FILE *out, const char *text))
 {
 	char buf[2 * NAME_TEXT_MAX + 2 * PROBLEM_REASON_SIZE];
@@ -63,7 +63,7 @@ problems_print(FILE *out, const struct problem_list *list, size_t max,
 }
 
 void
-problems_print_json(struct json *json, const struct problem_list *list)
+problem_text_print_json(struct json *json, const struct problem_list *list)
 {
 	char text[NAME_TEXT_MAX];
 	size_t i;
@@ -86,7 +86,7 @@ problems_print_json(struct json *json, const struct problem_list *list)
 }
 
 void
-problems_export(FILE *out, const struct problem_list *list)
+problem_text_export(FILE *out, const struct problem_list *list)
 {
 	char name[NAME_TEXT_MAX], address[ADDR_TEXT_MAX], key[NAME_TEXT_MAX];
 	size_t i;
@@ -105,7 +105,7 @@ problems_export(FILE *out, const struct problem_list *list)
 }
 
 bool
-problems_import(char *line, struct problem_entry *e)
+problem_text_import(char *line, struct problem_entry *e)
 {
 	const char *fields[FIELDS];
 	size_t i;

@@ -14,14 +14,15 @@
 
 /* Calls print() with one sentence for each of the newest max problems. Names
  * are escaped as in a zone file. */
-void problems_print(FILE *out, const struct problem_list *list, size_t max,
+void problem_text_print(FILE *out, const struct problem_list *list, size_t max,
     void (*print)(FILE *out, const char *text));
 /* Adds the member "problems", an array of all entries, to an object. */
-void problems_print_json(struct json *json, const struct problem_list *list);
+void problem_text_print_json(
+    struct json *json, const struct problem_list *list);
 
-/* Writes all entries, a line each, for problems_import(). */
-void problems_export(FILE *out, const struct problem_list *list);
+/* Writes all entries, a line each, for problem_text_import(). */
+void problem_text_export(FILE *out, const struct problem_list *list);
 /* Parses such a line, which it changes. Returns false if it is invalid. */
-bool problems_import(char *line, struct problem_entry *e);
+bool problem_text_import(char *line, struct problem_entry *e);
 
 #endif

@@ -9,14 +9,14 @@
 #define COUNTS_OFFSET 4
 
 bool
-query_is_transfer(const struct request *req)
+query_rewrite_is_transfer(const struct request *req)
 {
 	return req->msg.zone_type == TYPE_AXFR ||
 	       req->msg.zone_type == TYPE_IXFR;
 }
 
 void
-query_write(struct wr *w, const struct msg *m)
+query_rewrite_request(struct wr *w, const struct msg *m)
 {
 	name_write(w, &m->zone);
 	wr_u16(w, m->zone_type);
@@ -26,7 +26,7 @@ query_write(struct wr *w, const struct msg *m)
 }
 
 size_t
-query_response_limit(const struct request *req)
+query_rewrite_response_limit(const struct request *req)
 {
 	size_t limit = req->msg.opt.udp_size;
 
@@ -38,7 +38,8 @@ query_response_limit(const struct request *req)
 }
 
 bool
-query_reveals_metadata(const struct conf *conf, const uint8_t *wire, size_t len)
+query_rewrite_reveals_metadata(
+    const struct conf *conf, const uint8_t *wire, size_t len)
 {
 	struct msg m;
 	struct rr rr;
@@ -67,7 +68,8 @@ may_read(const struct request *req, const struct name *owner)
 }
 
 size_t
-query_remove_foreign(const struct request *req, uint8_t *wire, size_t len)
+query_rewrite_remove_foreign(
+    const struct request *req, uint8_t *wire, size_t len)
 {
 	uint16_t kept[MSG_ADDITIONAL + 1] = {0};
 	enum msg_section section;
@@ -160,7 +162,7 @@ query_rewrite_response(const struct request *req, struct hmac *hmac,
 		wr_u16(&w, 1);
 		wr_u32(&w, 0);
 		wr_u16(&w, req->msg.opt.is_present);
-		query_write(&w, &req->msg);
+		query_rewrite_request(&w, &req->msg);
 	}
 	if (req->has_tsig)
 		tsig_write(&w, &tsig, &mac);

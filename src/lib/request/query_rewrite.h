@@ -9,19 +9,19 @@
 #include "lib/request/request.h"
 
 /* Returns whether the QTYPE is AXFR or IXFR. */
-bool query_is_transfer(const struct request *req);
+bool query_rewrite_is_transfer(const struct request *req);
 
 /* Writes the question section of m and, if m uses EDNS, an OPT record with the
  * same DO bit. */
-void query_write(struct wr *w, const struct msg *m);
+void query_rewrite_request(struct wr *w, const struct msg *m);
 
 /* Returns the maximum length of a UDP response. For an unsigned ANY query it is
  * 0, which forces TCP and prevents amplification. */
-size_t query_response_limit(const struct request *req);
+size_t query_rewrite_response_limit(const struct request *req);
 
 /* Returns whether a response has sync metadata in its answer section, to which
  * a CNAME or DNAME can lead. */
-bool query_reveals_metadata(
+bool query_rewrite_reveals_metadata(
     const struct conf *conf, const uint8_t *wire, size_t len);
 
 /*
@@ -30,7 +30,7 @@ bool query_reveals_metadata(
  * or NS record, is in another of its zones. wire holds DNS_MSG_MAX bytes, len
  * of them used. Returns the new length, or 0 if it does not fit.
  */
-size_t query_remove_foreign(
+size_t query_rewrite_remove_foreign(
     const struct request *req, uint8_t *wire, size_t len);
 
 /*

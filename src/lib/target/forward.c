@@ -71,7 +71,7 @@ forward_write(const struct request *req, const struct conf_tsig *tsig,
 	wr_u16(&w, m->counts[MSG_UPDATE]);
 	wr_u16(&w, has_opt(req));
 	if (is_query(req))
-		query_write(&w, m);
+		query_rewrite_request(&w, m);
 	else
 		wr_bytes(&w, req->data + DNS_HEADER_LEN,
 		    m->additional_start - DNS_HEADER_LEN);

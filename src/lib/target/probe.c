@@ -163,7 +163,7 @@ clock_text(const struct probe_step *s, char buf[PROBE_TEXT_MAX])
 static const char *
 cause_text(const struct probe_step *s)
 {
-	const char *hint = stats_target_hint((enum target_counter)s->cause);
+	const char *hint = counters_target_hint((enum target_counter)s->cause);
 
 	return hint != NULL ? hint : "no valid response";
 }

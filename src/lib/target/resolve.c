@@ -5,7 +5,7 @@
 #include <string.h>
 
 void
-lookup_run(struct lookup *l, const char *host, int family)
+resolve_host(struct resolve_result *l, const char *host, int family)
 {
 	const struct addrinfo hints = {
 	    .ai_family = family, .ai_socktype = SOCK_STREAM};
@@ -15,7 +15,7 @@ lookup_run(struct lookup *l, const char *host, int family)
 	l->error = getaddrinfo(host, NULL, &hints, &list);
 	if (l->error != 0)
 		return;
-	for (ai = list; ai != NULL && l->count < LOOKUP_ADDRS_MAX;
+	for (ai = list; ai != NULL && l->count < RESOLVE_ADDRS_MAX;
 	     ai = ai->ai_next) {
 		if (ai->ai_addrlen <= sizeof(l->addrs[0]))
 			memcpy(
@@ -25,7 +25,7 @@ lookup_run(struct lookup *l, const char *host, int family)
 }
 
 bool
-lookup_is_inconclusive(const struct lookup *l)
+resolve_is_inconclusive(const struct resolve_result *l)
 {
 	return l->error == EAI_AGAIN || l->error == EAI_FAIL ||
 	       l->error == EAI_MEMORY || l->error == EAI_SYSTEM;
@@ -54,7 +54,7 @@ check_addr(const struct addr *a, const struct conf *conf,
 }
 
 const char *
-lookup_filter(struct lookup *l, const struct conf *conf,
+resolve_filter(struct resolve_result *l, const struct conf *conf,
     const struct addr *addrs, size_t target)
 {
 	const char *reason = "it has no address";
@@ -63,7 +63,7 @@ lookup_filter(struct lookup *l, const struct conf *conf,
 	l->count = 0;
 	if (l->error != 0)
 		return gai_strerror(l->error);
-	for (i = 0; i < count && i < LOOKUP_ADDRS_MAX; i++) {
+	for (i = 0; i < count && i < RESOLVE_ADDRS_MAX; i++) {
 		struct addr a = l->addrs[i];
 
 		addr_unmap(&a);
@@ -76,8 +76,8 @@ lookup_filter(struct lookup *l, const struct conf *conf,
 }
 
 const struct addr *
-lookup_choose(
-    const struct lookup *l, const struct addr *current, bool has_failed)
+resolve_choose(
+    const struct resolve_result *l, const struct addr *current, bool has_failed)
 {
 	const struct addr *a, *lowest = l->addrs, *next = NULL;
 	bool is_listed = false;

@@ -9,28 +9,28 @@
 
 #include "lib/conf/conf.h"
 
-#define LOOKUP_ADDRS_MAX 16
+#define RESOLVE_ADDRS_MAX 16
 
 /* The result of a lookup. */
-struct lookup {
+struct resolve_result {
 	int error; /* 0, or an EAI_* value of getaddrinfo() */
 	uint32_t count;
-	struct addr addrs[LOOKUP_ADDRS_MAX]; /* most preferred first */
+	struct addr addrs[RESOLVE_ADDRS_MAX]; /* most preferred first */
 };
 
 /* Resolves host, and stores its first addresses without a port. family is
  * AF_UNSPEC for both IPv4 and IPv6. May block for a long time. */
-void lookup_run(struct lookup *l, const char *host, int family);
+void resolve_host(struct resolve_result *l, const char *host, int family);
 /* Returns whether the lookup failed without showing that the name has no
  * address, as when no name server responds. */
-bool lookup_is_inconclusive(const struct lookup *l);
+bool resolve_is_inconclusive(const struct resolve_result *l);
 /*
  * Sets the target's port in each address, and removes those that it must not
  * use: wildcards, the daemon's listeners, and addresses at which another target
  * uses the same view. addrs has the address of each target. l may be untrusted.
  * Returns NULL if an address remains, otherwise the reason as a static string.
  */
-const char *lookup_filter(struct lookup *l, const struct conf *conf,
+const char *resolve_filter(struct resolve_result *l, const struct conf *conf,
     const struct addr *addrs, size_t target);
 /*
  * Returns the address to use after current; l must have one. This is the first
@@ -38,7 +38,7 @@ const char *lookup_filter(struct lookup *l, const struct conf *conf,
  * has_failed. Repeated failures visit all addresses, even if each lookup lists
  * them in another order.
  */
-const struct addr *lookup_choose(
-    const struct lookup *l, const struct addr *current, bool has_failed);
+const struct addr *resolve_choose(const struct resolve_result *l,
+    const struct addr *current, bool has_failed);
 
 #endif

@@ -45,7 +45,7 @@ count_response(struct target *t, unsigned rcode, uint64_t us)
 
 	atomic_fetch_add_explicit(&responses[rcode], 1, memory_order_relaxed);
 	atomic_fetch_add_explicit(
-	    &responses[RESPONSES_BUCKET + hist_bucket(us)], 1,
+	    &responses[RESPONSES_BUCKET + histogram_bucket(us)], 1,
 	    memory_order_relaxed);
 	atomic_fetch_add_explicit(
 	    &responses[RESPONSES_SUM_US], us, memory_order_relaxed);
@@ -68,7 +68,7 @@ log_failure(const struct target *t, const struct request *req,
     enum target_counter cause, const char *detail, unsigned suppressed)
 {
 	char addr[ADDR_TEXT_MAX], name_buf[NAME_TEXT_MAX], buf[LOG_LINE_MAX];
-	const char *hint = stats_target_hint(cause);
+	const char *hint = counters_target_hint(cause);
 	size_t event_len = strcspn(hint, ";");
 	struct sbuf line;
 	struct name name;

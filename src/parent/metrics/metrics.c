@@ -11,7 +11,8 @@ enum kind {
 	KIND_GAUGE,
 	KIND_SIGNED, /* gauge that holds an int64_t */
 	KIND_RCODES, /* STATS_RCODES counters */
-	KIND_HISTOGRAM /* HIST_BUCKETS counters, then the sum in microseconds */
+	KIND_HISTOGRAM /* HISTOGRAM_BUCKETS counters, then the sum in
+			  microseconds */
 };
 
 /* A Prometheus metric family. Its help text is its only documentation. */
@@ -114,15 +115,15 @@ struct metric {
 	}
 
 static const struct metric daemon_metrics[] = {
-    METRIC(report_info, start_time_s, "start_time_seconds", START_TIME, NULL),
-    METRIC(report_info, generation, "config_generation", NONE, NULL),
-    METRIC(report_info, is_reload_ok, "config_last_reload_successful",
+    METRIC(metrics_info, start_time_s, "start_time_seconds", START_TIME, NULL),
+    METRIC(metrics_info, generation, "config_generation", NONE, NULL),
+    METRIC(metrics_info, is_reload_ok, "config_last_reload_successful",
 	RELOAD_OK, NULL),
-    METRIC(report_info, reload_time_s,
+    METRIC(metrics_info, reload_time_s,
 	"config_last_reload_success_timestamp_seconds", NONE, NULL),
-    METRIC(report_info, workers, "workers", WORKERS, NULL),
-    METRIC(report_info, restarts, "worker_restarts", RESTARTS, NULL),
-    METRIC(report_info, log_dropped, "log_dropped", LOG_DROPS, NULL),
+    METRIC(metrics_info, workers, "workers", WORKERS, NULL),
+    METRIC(metrics_info, restarts, "worker_restarts", RESTARTS, NULL),
+    METRIC(metrics_info, log_dropped, "log_dropped", LOG_DROPS, NULL),
 };
 
 static const struct metric worker_metrics[] = {
@@ -162,12 +163,12 @@ static const struct metric key_metrics[] = {
 };
 
 static const struct metric zone_metrics[] = {
-    METRIC(report_zone, state, "state", ZONE_STATE, NULL),
-    METRIC(report_zone, pending, "pending", ZONE_NAMES, "pending"),
-    METRIC(report_zone, conflicts, "conflicts", ZONE_NAMES, "conflict"),
-    METRIC(report_zone, repaired, "repaired", ZONE_REPAIRED, NULL),
-    METRIC(report_zone, verified_s, "verified_timestamp_seconds", ZONE_VERIFIED,
-	NULL),
+    METRIC(metrics_zone, state, "state", ZONE_STATE, NULL),
+    METRIC(metrics_zone, pending, "pending", ZONE_NAMES, "pending"),
+    METRIC(metrics_zone, conflicts, "conflicts", ZONE_NAMES, "conflict"),
+    METRIC(metrics_zone, repaired, "repaired", ZONE_REPAIRED, NULL),
+    METRIC(metrics_zone, verified_s, "verified_timestamp_seconds",
+	ZONE_VERIFIED, NULL),
 };
 
 /* An array of structs (rows) with the same metrics, such as one per target. */
@@ -185,7 +186,7 @@ struct section {
 
 static void
 list_sections(struct section s[SECTIONS], const struct totals *sum,
-    const struct report_info *info)
+    const struct metrics_info *info)
 {
 	s[0] = (struct section){
 	    NULL, METRICS(daemon_metrics), info, 1, sizeof(*info)};
@@ -215,7 +216,7 @@ static const char *
 row_name(const struct conf *conf, const struct section *s, size_t row_index,
     char buf[NAME_TEXT_MAX])
 {
-	const struct report_zone *zones = s->rows;
+	const struct metrics_zone *zones = s->rows;
 
 	if (s->metrics == zone_metrics)
 		return name_text(zones[row_index].name, buf);
@@ -293,14 +294,16 @@ print_text_metric(FILE *out, const struct section *s, const struct metric *m,
 		}
 		break;
 	case KIND_HISTOGRAM:
-		count = sum_values(values, HIST_BUCKETS);
+		count = sum_values(values, HISTOGRAM_BUCKETS);
 		if (count == 0)
 			break;
 		fprintf(out, "%*s%-*s %llu, mean ", indent, "", width, m->name,
 		    (unsigned long long)count);
-		fputs(seconds_text(values[HIST_BUCKETS] / count, name), out);
+		fputs(
+		    seconds_text(values[HISTOGRAM_BUCKETS] / count, name), out);
 		fprintf(out, ", p50 <= %s, p99 <= %s\n",
-		    hist_quantile(values, 50), hist_quantile(values, 99));
+		    histogram_quantile(values, 50),
+		    histogram_quantile(values, 99));
 		break;
 	}
 }
@@ -317,8 +320,8 @@ is_all_zero(const struct section *s, const void *row)
 }
 
 void
-report_text(FILE *out, const struct conf *conf, const struct totals *sum,
-    const struct report_info *info)
+metrics_text(FILE *out, const struct conf *conf, const struct totals *sum,
+    const struct metrics_info *info)
 {
 	struct section sections[SECTIONS], *s;
 	char buf[NAME_TEXT_MAX];
@@ -371,9 +374,9 @@ print_json_metric(
 		break;
 	case KIND_HISTOGRAM:
 		json_begin_object(json, m->name);
-		json_uint(json, "count", sum_values(values, HIST_BUCKETS));
+		json_uint(json, "count", sum_values(values, HISTOGRAM_BUCKETS));
 		json_number(
-		    json, "sum", seconds_text(values[HIST_BUCKETS], text));
+		    json, "sum", seconds_text(values[HISTOGRAM_BUCKETS], text));
 		json_end_object(json);
 		break;
 	}
@@ -390,8 +393,8 @@ print_json_metrics(struct json *json, const struct section *s, size_t row_index)
 }
 
 void
-report_json(FILE *out, const struct conf *conf, const struct totals *sum,
-    const struct report_info *info)
+metrics_json(FILE *out, const struct conf *conf, const struct totals *sum,
+    const struct metrics_info *info)
 {
 	struct section sections[SECTIONS], *s;
 	struct json json = {.out = out};
@@ -431,7 +434,7 @@ format_labels(const struct conf *conf, const struct section *s,
     size_t row_index, char out[LABELS_MAX])
 {
 	char buf[NAME_TEXT_MAX];
-	const struct report_zone *zones = s->rows;
+	const struct metrics_zone *zones = s->rows;
 	const char *name;
 
 	*out = '\0';
@@ -492,15 +495,16 @@ print_samples(FILE *out, const struct metric *m, const char *row_labels,
 		}
 		break;
 	case KIND_HISTOGRAM:
-		for (i = 0; i < HIST_BUCKETS; i++) {
+		for (i = 0; i < HISTOGRAM_BUCKETS; i++) {
 			print_series(out, name, "_bucket", row_labels, "le",
-			    hist_bound(i));
+			    histogram_bound(i));
 			print_value(out, m, sum_values(values, i + 1));
 		}
 		print_series(out, name, "_sum", row_labels, NULL, NULL);
-		fprintf(out, "%s\n", seconds_text(values[HIST_BUCKETS], text));
+		fprintf(
+		    out, "%s\n", seconds_text(values[HISTOGRAM_BUCKETS], text));
 		print_series(out, name, "_count", row_labels, NULL, NULL);
-		print_value(out, m, sum_values(values, HIST_BUCKETS));
+		print_value(out, m, sum_values(values, HISTOGRAM_BUCKETS));
 		break;
 	}
 }
@@ -557,19 +561,19 @@ print_failing_keys(FILE *out, const struct conf *conf, const struct section *s,
 	for (i = 0; i < s->nrows; i++) {
 		const struct key_stats *key = section_row(s, i);
 		bool is_failing =
-		    stats_key_state(key, loaded_us) == KEY_FAILING;
+		    counters_key_state(key, loaded_us) == KEY_FAILING;
 
 		format_labels(conf, s, i, row_labels);
 		print_series(out, family.name, "", row_labels, family.label,
-		    is_failing ? stats_name((enum counter)key->error.cause)
+		    is_failing ? counters_name((enum counter)key->error.cause)
 			       : "");
 		fprintf(out, "%d\n", is_failing);
 	}
 }
 
 void
-report_prometheus(FILE *out, const struct conf *conf, const struct totals *sum,
-    const struct report_info *info)
+metrics_prometheus(FILE *out, const struct conf *conf, const struct totals *sum,
+    const struct metrics_info *info)
 {
 	static const struct family build_info = {"build_info", KIND_GAUGE,
 	    "version", "Constant 1, labelled with the running version."};

@@ -14,7 +14,7 @@
 #include "lib/counters/counters.h"
 
 /* A synced zone on one target: a sanitised copy of its struct sync_status. */
-struct report_zone {
+struct metrics_zone {
 	const struct name *name;
 	size_t target; /* index in conf->targets */
 	uint64_t state; /* enum sync_state */
@@ -29,7 +29,7 @@ struct report_zone {
 };
 
 /* Daemon-wide values, kept by the parent. Timestamps are Unix time. */
-struct report_info {
+struct metrics_info {
 	const char *version;
 	uint64_t start_time_s; /* when the parent started */
 	uint64_t generation; /* serial number of the configuration in use */
@@ -39,21 +39,21 @@ struct report_info {
 	uint64_t workers; /* running worker processes */
 	uint64_t restarts; /* worker restarts since start-up */
 	uint64_t log_dropped; /* messages, in all processes */
-	const struct report_zone *zones;
+	const struct metrics_zone *zones;
 	size_t nzones;
 };
 
 /* Writes the output of "ddns-muxctl stats", omitting counters that are 0.
  * sum must have been allocated for conf. */
-void report_text(FILE *out, const struct conf *conf, const struct totals *sum,
-    const struct report_info *info);
+void metrics_text(FILE *out, const struct conf *conf, const struct totals *sum,
+    const struct metrics_info *info);
 
-/* Writes all counters as one JSON object. Arguments as for report_text(). */
-void report_json(FILE *out, const struct conf *conf, const struct totals *sum,
-    const struct report_info *info);
+/* Writes all counters as one JSON object. Arguments as for metrics_text(). */
+void metrics_json(FILE *out, const struct conf *conf, const struct totals *sum,
+    const struct metrics_info *info);
 
-/* Writes all Prometheus metric families. Arguments as for report_text(). */
-void report_prometheus(FILE *out, const struct conf *conf,
-    const struct totals *sum, const struct report_info *info);
+/* Writes all Prometheus metric families. Arguments as for metrics_text(). */
+void metrics_prometheus(FILE *out, const struct conf *conf,
+    const struct totals *sum, const struct metrics_info *info);
 
 #endif

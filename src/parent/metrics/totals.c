@@ -156,7 +156,7 @@ add_key(struct key_stats *sum, const struct key_stats *src)
 	}
 	if (src->applied_us > sum->applied_us)
 		sum->applied_us = src->applied_us;
-	stats_merge_key_error(&sum->error, &src->error);
+	counters_merge_key_error(&sum->error, &src->error);
 }
 
 void
@@ -236,8 +236,8 @@ totals_log(const struct totals *sum, const struct conf *conf)
 
 	sbuf_init(&line, buf, sizeof(buf));
 	for (s = 0; s < STAT_COUNT; s++)
-		append_counter(
-		    &line, stats_name((enum counter)s), sum->worker.count[s]);
+		append_counter(&line, counters_name((enum counter)s),
+		    sum->worker.count[s]);
 	log_notice(
 	    "statistics:%s", line.len > 0 ? line.text : " all counters are 0");
 	sbuf_init(&line, buf, sizeof(buf));
@@ -248,7 +248,7 @@ totals_log(const struct totals *sum, const struct conf *conf)
 		sbuf_init(&line, buf, sizeof(buf));
 		for (s = 0; s < TSTAT_COUNT; s++)
 			append_counter(&line,
-			    stats_target_name((enum target_counter)s),
+			    counters_target_name((enum target_counter)s),
 			    sum->targets[i].count[s]);
 		append_rcodes(&line, sum->targets[i].responses);
 		if (line.len > 0)

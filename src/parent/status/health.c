@@ -54,7 +54,7 @@ derive_state(const struct target_health *t, bool is_disabled)
 }
 
 bool
-health_awaits_first_pass(const struct health *h, const struct report_zone *z)
+health_awaits_first_pass(const struct health *h, const struct metrics_zone *z)
 {
 	return z->state == SYNC_UNVERIFIED && z->pass_us == 0 &&
 	       h->targets[z->target].state < TARGET_REFUSING;
@@ -127,7 +127,7 @@ set_state(const struct generation *g, struct target_health *t,
 static void
 read_zones(struct health *h, struct generation *g)
 {
-	const struct report_zone *z;
+	const struct metrics_zone *z;
 	size_t i;
 
 	generation_read_zones(g);

@@ -76,7 +76,7 @@ const char *health_state_name(enum target_state state);
 
 /* Returns whether the first comparison of a zone on a target is imminent. */
 bool health_awaits_first_pass(
-    const struct health *h, const struct report_zone *z);
+    const struct health *h, const struct metrics_zone *z);
 /* Returns whether a target is refusing because of its TSIG key. */
 bool health_rejects_key(const struct target_health *t);
 

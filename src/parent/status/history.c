@@ -33,7 +33,7 @@ history_sample(struct history *d, uint64_t now_s, uint8_t state,
 	enum history_span span;
 	unsigned i;
 
-	for (i = 0; i < HIST_BUCKETS; i++)
+	for (i = 0; i < HISTOGRAM_BUCKETS; i++)
 		count += responses[RESPONSES_BUCKET + i];
 	for (span = HISTORY_HOUR; span < HISTORY_SPANS; span++) {
 		struct history_point *p = advance(d, span, now_s);

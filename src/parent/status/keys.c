@@ -45,7 +45,7 @@ add_key(struct summary *s, const struct key_stats *key)
 static enum key_state
 key_state(const struct generation *g, const struct key_stats *key)
 {
-	return stats_key_state(key, g->created_us);
+	return counters_key_state(key, g->created_us);
 }
 
 static bool
@@ -87,10 +87,10 @@ error_text(const struct key_error *e, char text[ERROR_TEXT_MAX])
 	enum counter cause = (enum counter)e->cause;
 
 	if (cause != STAT_TARGET_REJECTED)
-		return stats_hint(cause) != NULL ? stats_hint(cause)
-						 : stats_name(cause);
+		return counters_hint(cause) != NULL ? counters_hint(cause)
+						    : counters_name(cause);
 	snprintf(text, ERROR_TEXT_MAX, "%s: %s", rcode_text(e->rcode),
-	    stats_hint(cause));
+	    counters_hint(cause));
 	return text;
 }
 

@@ -42,7 +42,7 @@ may_serve(enum target_state state)
 static bool
 has_blocked_zone(const struct generation *g, const struct health *h)
 {
-	const struct report_zone *z = g->zones, *end = z + g->nzones;
+	const struct metrics_zone *z = g->zones, *end = z + g->nzones;
 
 	while (z < end) {
 		unsigned enabled = 0, current = 0, outdated = 0;
@@ -73,7 +73,7 @@ static enum daemon_state
 assess_targets(const struct generation *g, const struct health *h)
 {
 	unsigned enabled = 0, serving = 0, checking = 0, faulty = 0;
-	const struct report_zone *z;
+	const struct metrics_zone *z;
 	size_t i;
 
 	for (i = 0; i < g->conf->ntargets; i++) {
@@ -134,8 +134,8 @@ status_read(struct status *v, const struct supervisor *s,
 	    .no_response = w->count[STAT_NO_RESPONSE],
 	    .rcode_mismatch = w->count[STAT_RCODE_MISMATCH],
 	    .partially_applied = w->count[STAT_PARTIALLY_APPLIED],
-	    .p50_s = hist_quantile(w->responses + RESPONSES_BUCKET, 50),
-	    .p99_s = hist_quantile(w->responses + RESPONSES_BUCKET, 99)};
+	    .p50_s = histogram_quantile(w->responses + RESPONSES_BUCKET, 50),
+	    .p99_s = histogram_quantile(w->responses + RESPONSES_BUCKET, 99)};
 	for (i = 0; i < conf->workers; i++)
 		v->workers += s->current->children[i].pid != 0 &&
 			      s->current->children[i].is_ready;
@@ -167,7 +167,7 @@ describe_limits(FILE *out, const struct status *v,
 		unsigned long long count = v->sum->worker.count[limits[i]];
 
 		snprintf(text, sizeof(text), "%llu time%s since the start: %s",
-		    count, count == 1 ? "" : "s", stats_hint(limits[i]));
+		    count, count == 1 ? "" : "s", counters_hint(limits[i]));
 		if (count > 0)
 			line(out, "limit", text);
 	}
@@ -367,7 +367,7 @@ print_json(FILE *out, const struct status *v, const struct supervisor *s,
 	json_number(&json, "p99_s", finite_quantile(v->p99_s));
 	table_print_json(&json, s->current, h);
 	keys_print_json(&json, s->current, v->sum);
-	problems_print_json(&json, &s->env.problems);
+	problem_text_print_json(&json, &s->env.problems);
 	json_end_object(&json);
 }
 
@@ -392,7 +392,7 @@ status_print(FILE *out, const struct supervisor *s, const struct totals *sum,
 	keys_print_errors(out, s->current, sum, is_full, print_reason);
 	if (s->env.problems.count > 0)
 		fputs("\nrecent problems\n", out);
-	problems_print(out, &s->env.problems,
+	problem_text_print(out, &s->env.problems,
 	    is_full ? PROBLEMS_MAX : PROBLEMS_IN_STATUS, print_problem);
 	return v.state;
 }

@@ -282,7 +282,7 @@ put_problems(FILE *out, const struct problem_list *problems)
 	if (problems->count == 0)
 		return;
 	fputs("<aside><h2>Recent problems</h2>\n", out);
-	problems_print(out, problems, PROBLEMS_ON_PAGE, put_paragraph);
+	problem_text_print(out, problems, PROBLEMS_ON_PAGE, put_paragraph);
 	fputs("</aside>\n", out);
 }
 

@@ -25,7 +25,7 @@ static const char *const zone_states[ZONE_STATES] = {
 /* Returns the zone's state. A failure to read a zone says nothing about it if
  * the target is down or disabled, or rejects our key. */
 static unsigned
-zone_state(const struct report_zone *z, const struct health *h)
+zone_state(const struct metrics_zone *z, const struct health *h)
 {
 	const struct target_health *t = &h->targets[z->target];
 
@@ -38,7 +38,7 @@ zone_state(const struct report_zone *z, const struct health *h)
 }
 
 static const char *
-zone_reason(const struct report_zone *z, const struct health *h)
+zone_reason(const struct metrics_zone *z, const struct health *h)
 {
 	return zone_state(z, h) == z->state ? z->reason : "";
 }
@@ -46,7 +46,7 @@ zone_reason(const struct report_zone *z, const struct health *h)
 /* Says how far the zone is behind if that is known, or else names its state. */
 static const char *
 zone_state_text(
-    const struct report_zone *z, unsigned state, char text[CELL_MAX])
+    const struct metrics_zone *z, unsigned state, char text[CELL_MAX])
 {
 	uint64_t n = z->missed_updates > 0 ? z->missed_updates : z->pending;
 
@@ -58,7 +58,7 @@ zone_state_text(
 }
 
 static void
-print_zone(FILE *out, const char *name, const struct report_zone *z,
+print_zone(FILE *out, const char *name, const struct metrics_zone *z,
     unsigned state, void (*print)(FILE *out, const struct table_row *row))
 {
 	char text[CELL_MAX], conflicts[CELL_MAX], age[AGE_TEXT_MAX];
@@ -88,9 +88,9 @@ print_zones(FILE *out, const struct generation *g, const struct health *h,
     void (*print)(FILE *out, const struct table_row *row))
 {
 	/* The shared rows, by state. They show the oldest verification. */
-	struct report_zone shared[ZONE_STATES] = {0};
+	struct metrics_zone shared[ZONE_STATES] = {0};
 	size_t count[ZONE_STATES] = {0};
-	const struct report_zone *z;
+	const struct metrics_zone *z;
 	char name[NAME_TEXT_MAX];
 	unsigned state;
 
@@ -189,7 +189,7 @@ missed_text(const struct missed_updates *m, char text[HEALTH_TEXT_MAX])
 /* Like zone_reason(), but refers to the previous target if both have the same
  * conflict, whose description is long. */
 static const char *
-brief_zone_reason(const struct generation *g, const struct report_zone *z,
+brief_zone_reason(const struct generation *g, const struct metrics_zone *z,
     const struct health *h, char text[HEALTH_TEXT_MAX])
 {
 	const char *reason = zone_reason(z, h);
@@ -207,7 +207,7 @@ table_print_reasons(FILE *out, const struct generation *g,
     const struct health *h, void (*print)(FILE *out, const char *text))
 {
 	const struct conf_target *targets = g->conf->targets;
-	const struct report_zone *z;
+	const struct metrics_zone *z;
 	char buf[HEALTH_TEXT_MAX];
 	size_t i;
 
@@ -223,14 +223,14 @@ table_print_reasons(FILE *out, const struct generation *g,
 }
 
 static bool
-is_edit_source(const struct generation *g, const struct report_zone *z)
+is_edit_source(const struct generation *g, const struct metrics_zone *z)
 {
 	return targets_contain(conf_edit_source(g->conf, z->name), z->target);
 }
 
 /* Returns whether direct edits of a zone on this target reach the others. */
 static bool
-are_edits_copied(const struct report_zone *z, const struct health *h)
+are_edits_copied(const struct metrics_zone *z, const struct health *h)
 {
 	const struct target_health *t = &h->targets[z->target];
 
@@ -269,7 +269,7 @@ table_print_edit_sources(FILE *out, const struct generation *g,
 {
 	size_t nzones[CONF_TARGETS_MAX] = {0}, ncopied[CONF_TARGETS_MAX] = {0};
 	size_t nwithout = g->conf->sync_zones.count, i;
-	const struct report_zone *z;
+	const struct metrics_zone *z;
 	char buf[HEALTH_TEXT_MAX];
 	struct sbuf text;
 
@@ -304,7 +304,7 @@ table_print_json(
     struct json *json, const struct generation *g, const struct health *h)
 {
 	const struct conf_target *targets = g->conf->targets;
-	const struct report_zone *z;
+	const struct metrics_zone *z;
 	char text[HEALTH_TEXT_MAX];
 	size_t i;
 

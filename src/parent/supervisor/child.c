@@ -330,7 +330,7 @@ handle_frame(struct child *c, const struct stats_frame *f)
 		store_health(c, &health);
 		return true;
 	case FRAME_MISSED:
-		return stats_add_missed(f, c->missed, c->totals->ntargets);
+		return counters_add_missed(f, c->missed, c->totals->ntargets);
 	case FRAME_PROBLEM:
 		return problem_list_add(c->problems, f, c->conf, wall_s());
 	default:

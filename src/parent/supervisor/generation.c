@@ -37,7 +37,7 @@ list_zones(struct generation *g)
 	    calloc(set->count * g->conf->ntargets + 1, sizeof(*g->zones));
 	for (i = 0; g->zones != NULL && i < set->count; i++) {
 		TARGETS_FOREACH (t, route_targets(g->conf, &set->names[i]))
-			g->zones[g->nzones++] = (struct report_zone){
+			g->zones[g->nzones++] = (struct metrics_zone){
 			    .name = &set->names[i], .target = t};
 	}
 	return g->zones != NULL;
@@ -77,7 +77,7 @@ zone_status(const struct generation *g, const struct name *zone, size_t target)
 void
 generation_read_zones(struct generation *g)
 {
-	struct report_zone *z;
+	struct metrics_zone *z;
 	char *c;
 
 	_Static_assert(sizeof(z->reason) == SYNC_REASON_SIZE, "sizes differ");
@@ -107,7 +107,7 @@ generation_inherit_zones(struct generation *g, struct generation *previous)
 {
 	const struct conf_target *old, *new;
 	const struct sync_status *before;
-	const struct report_zone *z;
+	const struct metrics_zone *z;
 	const struct name *zone;
 	struct sync_status *s;
 

@@ -42,7 +42,8 @@ struct generation {
 	struct resolver resolver;
 	struct child *children; /* conf->workers entries */
 	struct sync_status *sync_status; /* shared with the workers */
-	struct report_zone *zones; /* each synced zone on each of its targets */
+	struct metrics_zone
+	    *zones; /* each synced zone on each of its targets */
 	size_t nzones;
 	struct relay_fds relays; /* sockets between the workers */
 	/* The bits of .disabled are indexes into conf->targets. */
@@ -102,7 +103,7 @@ const struct child *generation_find_reporter(
     const struct generation *g, size_t target);
 /* Refreshes g->zones from the memory that the workers write. */
 void generation_read_zones(struct generation *g);
-/* Copies verified_s, repaired and missed_updates (struct report_zone) from
+/* Copies verified_s, repaired and missed_updates (struct metrics_zone) from
  * previous, for each target that kept its name and address. */
 void generation_inherit_zones(
     struct generation *g, struct generation *previous);

@@ -18,10 +18,10 @@ parent_stats_collect(const struct supervisor *s)
 	return sum;
 }
 
-struct report_info
+struct metrics_info
 parent_stats_info(const struct supervisor *s)
 {
-	struct report_info info = {.version = PACKAGE_VERSION,
+	struct metrics_info info = {.version = PACKAGE_VERSION,
 	    .start_time_s = s->start_time_s,
 	    .generation = s->current->number,
 	    .reload_time_s = s->current->serving_since_s,
@@ -67,7 +67,7 @@ has_file(const struct supervisor *s)
 void
 parent_stats_write_file(struct supervisor *s)
 {
-	struct report_info info;
+	struct metrics_info info;
 	const struct conf *conf;
 	struct totals *sum;
 	FILE *out;
@@ -78,7 +78,7 @@ parent_stats_write_file(struct supervisor *s)
 	conf = s->current->conf;
 	out = out_file_begin(conf->stats_file);
 	if (out != NULL)
-		report_prometheus(out, conf, sum, &info);
+		metrics_prometheus(out, conf, sum, &info);
 	out_file_end(&s->stats_file, "stats_file", conf->stats_file, out);
 	totals_free(sum);
 }

@@ -15,7 +15,7 @@
  * if out of memory or if there is no current generation. */
 struct totals *parent_stats_collect(const struct supervisor *s);
 /* Returns daemon and zone state for reports. Requires a current generation. */
-struct report_info parent_stats_info(const struct supervisor *s);
+struct metrics_info parent_stats_info(const struct supervisor *s);
 
 /* Moves the counters of exited workers from the current generation to its
  * successor g. */

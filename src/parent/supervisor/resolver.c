@@ -23,7 +23,7 @@
 #define TIMEOUT_S 60
 
 /* _POSIX_PIPE_BUF: the result is written all at once. */
-_Static_assert(sizeof(struct lookup) <= 512, "writes must be atomic");
+_Static_assert(sizeof(struct resolve_result) <= 512, "writes must be atomic");
 
 static void
 set_error(struct resolver *r, size_t target, const char *reason)
@@ -59,7 +59,7 @@ void
 resolver_inherit(struct resolver *r, const struct resolver *previous)
 {
 	const struct conf_target *old, *new;
-	struct lookup l;
+	struct resolve_result l;
 	size_t i;
 
 	for (i = 0; i < r->conf->ntargets; i++) {
@@ -69,9 +69,9 @@ resolver_inherit(struct resolver *r, const struct resolver *previous)
 		    strcasecmp(old->host, new->host) != 0 ||
 		    !addr_eq(&old->source_address, &new->source_address))
 			continue;
-		l = (struct lookup){.count = 1,
+		l = (struct resolve_result){.count = 1,
 		    .addrs = {previous->addrs[old - previous->conf->targets]}};
-		if (lookup_filter(&l, r->conf, r->addrs, i) == NULL)
+		if (resolve_filter(&l, r->conf, r->addrs, i) == NULL)
 			r->addrs[i] = l.addrs[0];
 	}
 }
@@ -100,7 +100,7 @@ run_child(const struct resolver *r, size_t target, int fd)
 {
 	int family = r->conf->targets[target].source_address.sa.sa_family;
 	char host[ADDR_HOST_SIZE];
-	struct lookup l;
+	struct resolve_result l;
 
 	strlcpy(host, r->conf->targets[target].host, sizeof(host));
 	log_after_fork();
@@ -111,7 +111,7 @@ run_child(const struct resolver *r, size_t target, int fd)
 	signals_reset_in_worker();
 	signals_unblock();
 	setproctitle("resolver");
-	lookup_run(&l, host, family);
+	resolve_host(&l, host, family);
 	_exit(write(fd, &l, sizeof(l)) != sizeof(l));
 }
 
@@ -183,7 +183,7 @@ static bool
 collect_result(struct resolver *r, size_t target)
 {
 	struct resolver_target *t = &r->targets[target];
-	struct lookup l;
+	struct resolve_result l;
 	ssize_t n = read(t->fd, &l, sizeof(l));
 
 	if (n == -1 && sock_is_transient(errno))
@@ -194,14 +194,14 @@ collect_result(struct resolver *r, size_t target)
 		end_lookup(r, target, "the lookup timed out or was killed");
 		return false;
 	}
-	end_lookup(r, target, lookup_filter(&l, r->conf, r->addrs, target));
+	end_lookup(r, target, resolve_filter(&l, r->conf, r->addrs, target));
 	if (l.count > 0)
 		return set_addr(r, target,
-		    lookup_choose(
+		    resolve_choose(
 			&l, &r->addrs[target], t->need == RESOLVER_NEXT_ADDR));
 	/* Keep the address while the system's resolver fails: that resolver may
 	 * depend on this very target. */
-	return !lookup_is_inconclusive(&l) &&
+	return !resolve_is_inconclusive(&l) &&
 	       set_addr(r, target, &r->conf->targets[target].addr);
 }
 

@@ -23,7 +23,7 @@
 struct shared {
 	struct replay_shared *replay_table; /* accepted updates */
 	size_t replay_sets; /* number of sets in replay_table */
-	struct cache *sync_cache;
+	struct floor_cache *sync_cache;
 	struct stamp_cache *stamp_cache;
 };
 

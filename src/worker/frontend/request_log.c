@@ -70,7 +70,7 @@ request_log_cause(struct worker_stats *st, enum counter cause,
 	if (req->id != 0 &&
 	    update_first_name(req->data, req->len, &req->msg, &first))
 		add_name(&line, "name", &first);
-	sbuf_addf(&line, ": %s", stats_hint(cause));
+	sbuf_addf(&line, ": %s", counters_hint(cause));
 	warn(&line, nsuppressed);
 }
 
@@ -119,7 +119,7 @@ outcome_text(const struct fanout *f, size_t target)
 	if (o->class == OUTCOME_PENDING)
 		return "abandoned";
 	if (o->class == OUTCOME_FAILED)
-		return stats_target_name((enum target_counter)o->cause);
+		return counters_target_name((enum target_counter)o->cause);
 	return rcode_text(o->rcode);
 }
 
@@ -199,7 +199,7 @@ request_log_update(struct frontend *fe, const struct slot *s)
 		enum counter c = found[i];
 
 		st->worker.count[c]++;
-		sbuf_addf(&line, ": %s", stats_hint(c));
+		sbuf_addf(&line, ": %s", counters_hint(c));
 		suppressed = 0;
 		/* In a synced zone a missed update is repaired. */
 		if (log_rate_allow(&st->rates[c], fe->now_us, &suppressed) &&
@@ -250,7 +250,7 @@ begin_audit(struct frontend *fe, const struct slot *s, struct audit *a,
 enum counter
 request_log_reserve_audit(struct frontend *fe, struct slot *s)
 {
-	const char *longest = stats_target_name(TSTAT_INVALID_TSIG_ERROR);
+	const char *longest = counters_target_name(TSTAT_INVALID_TSIG_ERROR);
 	struct audit a = {.rcode = longest};
 	char client[CLIENT_TEXT_MAX];
 	struct rd records;

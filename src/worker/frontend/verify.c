@@ -138,7 +138,7 @@ check_query(
     const struct verifier *v, const struct addr *from, struct request *req)
 {
 	const struct msg *msg = &req->msg;
-	bool is_transfer = query_is_transfer(req);
+	bool is_transfer = query_rewrite_is_transfer(req);
 
 	/* Only IXFR has an authority record. Transfers require TCP. */
 	if (msg->counts[MSG_ZONE] != 1 || msg->counts[MSG_PREREQ] != 0 ||

@@ -22,7 +22,7 @@
 static void
 add_block(struct worker_stats *st, enum frame_block type, size_t index)
 {
-	st->blocks[st->nblocks++] = (struct report_block){type, index};
+	st->blocks[st->nblocks++] = (struct metrics_block){type, index};
 }
 
 bool
@@ -64,7 +64,7 @@ worker_stats_count(struct worker_stats *st, enum counter cause,
     const struct addr *from, const struct request *req)
 {
 	st->worker.count[cause]++;
-	if (stats_hint(cause) != NULL)
+	if (counters_hint(cause) != NULL)
 		request_log_cause(st, cause, from, req);
 }
 
@@ -109,7 +109,7 @@ note_key_error(
 	/* Anyone can replay an old update. */
 	if (p->cause == STAT_OUTSIDE_REPLAY_WINDOW || p->cause == STAT_BAD_TIME)
 		error.stage = STAGE_UNVERIFIED;
-	stats_merge_key_error(&change_key(st, s->req.client)->error, &error);
+	counters_merge_key_error(&change_key(st, s->req.client)->error, &error);
 	report_early(st);
 }
 
@@ -192,7 +192,7 @@ count_rejection(struct worker_stats *st, const struct slot *s,
 			   cause == STAT_TARGETS_DISABLED ||
 			   cause == STAT_OUTSIDE_REPLAY_WINDOW;
 	const struct conf_client *client = s->req.client;
-	enum key_counter k = stats_key_cause(cause);
+	enum key_counter k = counters_key_cause(cause);
 	struct key_error error = {.at_us = *st->now_us,
 	    .stage = STAGE_UNVERIFIED,
 	    .cause = (uint16_t)cause,
@@ -208,7 +208,7 @@ count_rejection(struct worker_stats *st, const struct slot *s,
 			k = KSTAT_SOURCE_DENIED;
 	}
 	count_for_key(st, client, k);
-	is_error = client != NULL && stats_hint(cause) != NULL &&
+	is_error = client != NULL && counters_hint(cause) != NULL &&
 		   DNS_OPCODE(s->req.msg.flags) == OPCODE_UPDATE;
 	if (is_error && is_verified) {
 		worker_stats_count_problem(st, s, &p);
@@ -217,7 +217,8 @@ count_rejection(struct worker_stats *st, const struct slot *s,
 	worker_stats_count(st, cause, &s->origin.from, &s->req);
 	/* Anyone can name a key, so only its own sources count. */
 	if (is_error && k != KSTAT_SOURCE_DENIED)
-		stats_merge_key_error(&change_key(st, client)->error, &error);
+		counters_merge_key_error(
+		    &change_key(st, client)->error, &error);
 }
 
 void
@@ -236,12 +237,13 @@ worker_stats_request_done(struct worker_stats *st, const struct slot *s,
     enum counter cause, const struct response *sent)
 {
 	if (sent != NULL)
-		stats_count_response(&st->worker, sent->rcode);
+		counters_count_response(&st->worker, sent->rcode);
 	if (cause != STAT_ACCEPTED) {
 		count_rejection(st, s, cause, sent);
 	} else if (sent != NULL) {
-		stats_record_latency(&st->worker, *st->now_us - s->start_us);
-		count_for_key(st, s->req.client, stats_key_rcode(sent->rcode));
+		counters_record_latency(&st->worker, *st->now_us - s->start_us);
+		count_for_key(
+		    st, s->req.client, counters_key_rcode(sent->rcode));
 	} else {
 		st->worker.count[STAT_NO_RESPONSE]++;
 		count_for_key(st, s->req.client, KSTAT_NO_RESPONSE);
@@ -298,7 +300,7 @@ send_keys(struct worker_stats *st)
 
 		while (i < st->conf->nclients &&
 		       (!st->is_key_changed[i] ||
-			   stats_add_key(&f, i, &st->keys[i])))
+			   counters_add_key(&f, i, &st->keys[i])))
 			i++;
 		if (f.nvalues > 0 && !worker_stats_write(st, &f))
 			return false;
@@ -320,7 +322,7 @@ send_missed(struct worker_stats *st)
 	for (t = 0; t < st->conf->ntargets; t++) {
 		if (st->missed[t].count == 0)
 			continue;
-		stats_encode_missed(t, &st->missed[t], &f);
+		counters_encode_missed(t, &st->missed[t], &f);
 		if (!worker_stats_write(st, &f))
 			return false;
 		st->missed[t].count = 0;
@@ -329,7 +331,7 @@ send_missed(struct worker_stats *st)
 }
 
 static bool
-send_block(struct worker_stats *st, const struct report_block *b)
+send_block(struct worker_stats *st, const struct metrics_block *b)
 {
 	struct stats_frame f = {.type = FRAME_STATS,
 	    .block = (uint16_t)b->type,

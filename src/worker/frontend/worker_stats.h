@@ -20,7 +20,7 @@
 #include "worker/frontend/slot.h"
 
 /* A part of a report. */
-struct report_block {
+struct metrics_block {
 	enum frame_block type;
 	size_t index; /* the target; for BLOCK_WORKER, which half (0 or 1) */
 };
@@ -46,7 +46,7 @@ struct worker_stats {
 	struct log_rate rates[STAT_COUNT]; /* log rate limit per cause */
 	struct problem_rate *problem_rates; /* by key */
 
-	struct report_block blocks[4 + 2 * CONF_TARGETS_MAX];
+	struct metrics_block blocks[4 + 2 * CONF_TARGETS_MAX];
 	size_t nblocks;
 	size_t next_block; /* next block to send */
 	size_t next_key; /* next key to examine in BLOCK_KEYS */
@@ -62,7 +62,7 @@ bool worker_stats_init(struct worker_stats *st, const struct conf *conf,
 /* Frees what worker_stats_init() allocated. */
 void worker_stats_free(struct worker_stats *st);
 
-/* Increments a counter, and logs its stats_hint(), if any (rate-limited). */
+/* Increments a counter, and logs its counters_hint(), if any (rate-limited). */
 void worker_stats_count(struct worker_stats *st, enum counter cause,
     const struct addr *from, const struct request *req);
 /* Counts a failed update whose TSIG is valid. Logs it, and reports it to the

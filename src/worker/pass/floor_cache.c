@@ -3,14 +3,14 @@
 
 #include "lib/base/siphash.h"
 
-struct cache_zone *
-cache_find_zone(
-    struct cache *c, const struct name *zone, struct cache_zone *spare)
+struct floor_cache_zone *
+floor_cache_find_zone(struct floor_cache *c, const struct name *zone,
+    struct floor_cache_zone *spare)
 {
 	uint64_t id = siphash(c->key, zone->data, zone->len) | 1;
-	struct cache_zone *z;
+	struct floor_cache_zone *z;
 
-	for (z = c->zones; z < c->zones + CACHE_ZONES; z++) {
+	for (z = c->zones; z < c->zones + FLOOR_CACHE_ZONES; z++) {
 		uint64_t found = 0;
 
 		if (atomic_compare_exchange_strong(&z->id, &found, id) ||

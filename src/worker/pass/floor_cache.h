@@ -12,10 +12,10 @@
 
 #include "sync/rules/marker.h"
 
-#define CACHE_ZONES 4096
+#define FLOOR_CACHE_ZONES 4096
 
 /* Times are those of mono_us(). */
-struct cache_zone {
+struct floor_cache_zone {
 	_Atomic uint64_t id; /* keyed hash of its name; 0: unused */
 	/* Start of the last pass (worker/pass/pass.h) that compared all targets
 	 * and found nothing to repair, no marker to advance and no error. */
@@ -28,15 +28,15 @@ struct cache_zone {
 };
 
 /* Zeroed before use, except for the key. */
-struct cache {
+struct floor_cache {
 	uint64_t key[2]; /* random */
-	struct cache_zone zones[CACHE_ZONES];
+	struct floor_cache_zone zones[FLOOR_CACHE_ZONES];
 };
 
 /* Returns the entry of a zone, whose name is in lower case, and creates it if
  * necessary. If the table is full, returns spare, a zeroed entry in the
  * caller's own memory. */
-struct cache_zone *cache_find_zone(
-    struct cache *c, const struct name *zone, struct cache_zone *spare);
+struct floor_cache_zone *floor_cache_find_zone(struct floor_cache *c,
+    const struct name *zone, struct floor_cache_zone *spare);
 
 #endif

@@ -22,8 +22,9 @@ struct sync_zone {
 	const struct name *name;
 	uint32_t targets; /* 0: another worker owns the zone */
 	struct sync_status *status; /* by target */
-	struct cache_zone *cached; /* its marker is protected by sync->lock */
-	struct cache_zone spare;
+	struct floor_cache_zone
+	    *cached; /* its marker is protected by sync->lock */
+	struct floor_cache_zone spare;
 
 	/* The targets whose last poll the sync thread has not taken yet. The
 	 * polls are protected by sync->lock. */
@@ -42,7 +43,7 @@ struct sync_zone {
 struct sync {
 	const struct conf *conf;
 	struct addr_table *addrs;
-	struct cache *cache;
+	struct floor_cache *cache;
 	struct sync_zone *zones; /* parallel to conf->sync_zones */
 	size_t nzones[CONF_TARGETS_MAX]; /* those owned, by target */
 	struct session *session; /* NULL without synced zones */
@@ -404,7 +405,7 @@ run_thread(void *arg)
 
 struct sync *
 sync_new(const struct conf *conf, struct addr_table *addrs, size_t worker,
-    struct sync_status *table, struct cache *cache)
+    struct sync_status *table, struct floor_cache *cache)
 {
 	struct sync *s = calloc(1, sizeof(*s));
 	size_t i, t;
@@ -434,7 +435,7 @@ sync_new(const struct conf *conf, struct addr_table *addrs, size_t worker,
 
 		z->sync = s;
 		z->name = &conf->sync_zones.names[i];
-		z->cached = cache_find_zone(cache, z->name, &z->spare);
+		z->cached = floor_cache_find_zone(cache, z->name, &z->spare);
 		z->schedule.has_edit_source =
 		    conf_edit_source(conf, z->name) != 0;
 		z->schedule.compared_us = z->cached->compared_us;

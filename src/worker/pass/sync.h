@@ -20,7 +20,7 @@ struct sync_zone;
 /* Creates the state for the worker with this index. The arguments
  * must outlive it. Returns NULL and sets errno on failure. */
 struct sync *sync_new(const struct conf *conf, struct addr_table *addrs,
-    size_t worker, struct sync_status *table, struct cache *cache);
+    size_t worker, struct sync_status *table, struct floor_cache *cache);
 /* Starts the thread if there are synced zones. It is idle until targets are
  * usable. Returns false and sets errno on failure. */
 bool sync_start(struct sync *s);

@@ -38,7 +38,7 @@ query_proxy_submit(struct query_proxy *proxy, struct slot *s)
 	s->query = (struct query_state){.untried = s->req.targets};
 	s->start_us = fe->now_us;
 	/* Queries start in query_proxy_tick(), in order of arrival. */
-	if (query_is_transfer(&s->req))
+	if (query_rewrite_is_transfer(&s->req))
 		try_next_target(proxy, s);
 }
 
@@ -122,8 +122,8 @@ try_next_target(struct query_proxy *proxy, struct slot *s)
 
 	q->untried &= ~proxy->disabled;
 	if (q->untried != 0 &&
-	    (query_is_transfer(&s->req) ? start_transfer(proxy, s)
-					: send_query(proxy, s)))
+	    (query_rewrite_is_transfer(&s->req) ? start_transfer(proxy, s)
+						: send_query(proxy, s)))
 		return;
 	if ((q->untried & proxy->usable) != 0 &&
 	    proxy->frontend->now_us < s->start_us + WAIT_MAX_US)
@@ -165,22 +165,24 @@ finish_query(struct query_proxy *proxy, struct slot *s)
 	    .sign = req->has_tsig ? RESPONSE_SIGNED : RESPONSE_WITHOUT_TSIG,
 	    .has_zone = true};
 
-	if (len == 0 || query_reveals_metadata(fe->conf, s->data, len)) {
+	if (len == 0 ||
+	    query_rewrite_reveals_metadata(fe->conf, s->data, len)) {
 		enum counter cause = STAT_SYNC_RESERVED;
 
 		if (len == 0)
-			cause = query_is_transfer(req) ? STAT_TRANSFER_LIMIT
-						       : STAT_QUERY_FAILED;
+			cause = query_rewrite_is_transfer(req)
+				    ? STAT_TRANSFER_LIMIT
+				    : STAT_QUERY_FAILED;
 		if (len > 0 || s->query.is_refused)
 			response.rcode = RCODE_REFUSED;
 		respond_finish(fe, s, cause, &response, fe->now_s);
 		slot_set_state(&fe->slots, s, SLOT_UNUSED);
 		return;
 	}
-	len = query_remove_foreign(req, s->data, len);
+	len = query_rewrite_remove_foreign(req, s->data, len);
 	response.rcode = (enum rcode)DNS_RCODE(s->data[3]);
 	limit = req->is_tcp ? client_tcp_response_limit(fe->tcp, &s->origin)
-			    : query_response_limit(req);
+			    : query_rewrite_response_limit(req);
 	/* A signed query can be replayed from a forged address: limit the
 	 * amplification to a factor of three, as RFC 9000 8 does. */
 	if (!req->is_tcp && req->has_tsig && limit > 3 * req->len &&

@@ -24,22 +24,22 @@ test_names_are_valid_and_unique(void **state)
 
 	(void)state;
 	for (i = 0; i < STAT_COUNT; i++) {
-		names[i] = stats_name((enum counter)i);
+		names[i] = counters_name((enum counter)i);
 		check_name(names[i], names, i);
 	}
 	for (i = 0; i < TSTAT_COUNT; i++) {
-		names[i] = stats_target_name((enum target_counter)i);
+		names[i] = counters_target_name((enum target_counter)i);
 		check_name(names[i], names, i);
 	}
 	/* Every error counter has a hint for the log. */
 	for (i = STAT_TCP_LIMIT; i < STAT_COUNT; i++)
-		check_row(stats_name((enum counter)i),
-		    stats_hint((enum counter)i) != NULL);
+		check_row(counters_name((enum counter)i),
+		    counters_hint((enum counter)i) != NULL);
 	for (i = TSTAT_SHORT_RESPONSE; i < TSTAT_COUNT; i++)
-		check_row(stats_target_name((enum target_counter)i),
-		    stats_target_hint((enum target_counter)i) != NULL);
-	check_row("accepted", stats_hint(STAT_ACCEPTED) == NULL);
-	check_row("none", stats_target_hint(TSTAT_NO_CAUSE) == NULL);
+		check_row(counters_target_name((enum target_counter)i),
+		    counters_target_hint((enum target_counter)i) != NULL);
+	check_row("accepted", counters_hint(STAT_ACCEPTED) == NULL);
+	check_row("none", counters_target_hint(TSTAT_NO_CAUSE) == NULL);
 }
 
 /* A frame holds BLOCK_KEYS_MAX keys, each preceded by its index. */
@@ -53,7 +53,7 @@ test_keys_fill_a_frame(void **state)
 	(void)state;
 	for (s = 0; s < KSTAT_COUNT; s++)
 		key.count[s] = 100 + s;
-	while (stats_add_key(&f, 9000 + n, &key))
+	while (counters_add_key(&f, 9000 + n, &key))
 		n++;
 	check_row_int("keys", n, BLOCK_KEYS_MAX);
 	check_row_int("values", f.nvalues, n * BLOCK_KEY_VALUES);
@@ -72,41 +72,45 @@ test_bucket_bounds_are_inclusive(void **state)
 	unsigned i;
 
 	(void)state;
-	check_row_int("0 us", hist_bucket(0), 0);
-	for (i = 0; i < HIST_BUCKETS - 1; i++) {
-		const char *bound = hist_bound(i);
+	check_row_int("0 us", histogram_bucket(0), 0);
+	for (i = 0; i < HISTOGRAM_BUCKETS - 1; i++) {
+		const char *bound = histogram_bound(i);
 		uint64_t us = (uint64_t)(strtod(bound, NULL) * 1e6 + 0.5);
 
-		check_row_int(bound, hist_bucket(us - 1), i);
-		check_row_int(bound, hist_bucket(us), i);
-		check_row_int(bound, hist_bucket(us + 1), i + 1);
+		check_row_int(bound, histogram_bucket(us - 1), i);
+		check_row_int(bound, histogram_bucket(us), i);
+		check_row_int(bound, histogram_bucket(us + 1), i + 1);
 	}
-	check_row_int("first", strcmp(hist_bound(0), "0.0001"), 0);
-	check_row_int("last but one", strcmp(hist_bound(i - 1), "5"), 0);
-	check_row_int("last", strcmp(hist_bound(i), "+Inf"), 0);
-	check_row_int("UINT64_MAX", hist_bucket(UINT64_MAX), i);
+	check_row_int("first", strcmp(histogram_bound(0), "0.0001"), 0);
+	check_row_int("last but one", strcmp(histogram_bound(i - 1), "5"), 0);
+	check_row_int("last", strcmp(histogram_bound(i), "+Inf"), 0);
+	check_row_int("UINT64_MAX", histogram_bucket(UINT64_MAX), i);
 }
 
 static void
 test_quantile_is_a_bucket_bound(void **state)
 {
-	uint64_t buckets[HIST_BUCKETS] = {0}, huge = UINT64_MAX / 100 + 1;
+	uint64_t buckets[HISTOGRAM_BUCKETS] = {0}, huge = UINT64_MAX / 100 + 1;
 
 	(void)state;
-	check_row("none", hist_quantile(buckets, 50) == NULL);
+	check_row("none", histogram_quantile(buckets, 50) == NULL);
 	buckets[2] = 50;
 	buckets[4] = 49;
 	buckets[5] = 1;
-	assert_string_equal(hist_quantile(buckets, 50), hist_bound(2));
-	assert_string_equal(hist_quantile(buckets, 51), hist_bound(4));
-	assert_string_equal(hist_quantile(buckets, 99), hist_bound(4));
-	assert_string_equal(hist_quantile(buckets, 100), hist_bound(5));
+	assert_string_equal(
+	    histogram_quantile(buckets, 50), histogram_bound(2));
+	assert_string_equal(
+	    histogram_quantile(buckets, 51), histogram_bound(4));
+	assert_string_equal(
+	    histogram_quantile(buckets, 99), histogram_bound(4));
+	assert_string_equal(
+	    histogram_quantile(buckets, 100), histogram_bound(5));
 	/* Counts from a compromised worker may overflow when multiplied. */
 	memset(buckets, 0, sizeof(buckets));
-	buckets[HIST_BUCKETS - 1] = huge;
-	assert_string_equal(hist_quantile(buckets, 99), "+Inf");
+	buckets[HISTOGRAM_BUCKETS - 1] = huge;
+	assert_string_equal(histogram_quantile(buckets, 99), "+Inf");
 	buckets[0] = UINT64_MAX;
-	assert_non_null(hist_quantile(buckets, 99));
+	assert_non_null(histogram_quantile(buckets, 99));
 }
 
 static void
@@ -115,18 +119,18 @@ test_responses_are_counted(void **state)
 	struct stats s = {0}, want = {0};
 
 	(void)state;
-	stats_count_response(&s, RCODE_NOERROR);
-	stats_count_response(&s, RCODE_BADVERS);
-	stats_count_response(&s, RCODE_BADVERS);
-	stats_record_latency(&s, 100);
-	stats_record_latency(&s, 101);
-	stats_record_latency(&s, 6000000);
+	counters_count_response(&s, RCODE_NOERROR);
+	counters_count_response(&s, RCODE_BADVERS);
+	counters_count_response(&s, RCODE_BADVERS);
+	counters_record_latency(&s, 100);
+	counters_record_latency(&s, 101);
+	counters_record_latency(&s, 6000000);
 	want.count[STAT_RESPONSES] = 3;
 	want.responses[RCODE_NOERROR] = 1;
 	want.responses[RCODE_BADVERS] = 2;
 	want.responses[RESPONSES_BUCKET] = 1;
 	want.responses[RESPONSES_BUCKET + 1] = 1;
-	want.responses[RESPONSES_BUCKET + HIST_BUCKETS - 1] = 1;
+	want.responses[RESPONSES_BUCKET + HISTOGRAM_BUCKETS - 1] = 1;
 	want.responses[RESPONSES_SUM_US] = 6000201;
 	check_row_octets("responses", &s, sizeof(s), &want, sizeof(want));
 }

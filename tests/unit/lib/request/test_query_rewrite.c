@@ -138,8 +138,8 @@ test_response_size_is_limited(void **state)
 		build_hex(&o, rows[i].query);
 		build_sign(&o, rows[i].is_signed ? &golden : &none, NULL, &mac);
 		build_request(&req, wire, o.len);
-		check_row_int(
-		    rows[i].name, query_response_limit(&req), rows[i].limit);
+		check_row_int(rows[i].name, query_rewrite_response_limit(&req),
+		    rows[i].limit);
 	}
 }
 

@@ -23,7 +23,7 @@ failures_visit_all_addresses_in_any_order(void **state)
 {
 	const struct addr all[] = {
 	    parse("192.0.2.2"), parse("[2001:db8::1]"), parse("192.0.2.1")};
-	struct lookup l = {.count = 3};
+	struct resolve_result l = {.count = 3};
 	size_t step, attempt, i;
 
 	(void)state;
@@ -33,7 +33,7 @@ failures_visit_all_addresses_in_any_order(void **state)
 		for (attempt = 1; attempt <= 6; attempt++) {
 			for (i = 0; i < 3; i++)
 				l.addrs[i] = all[(i + step * attempt) % 3];
-			current = *lookup_choose(&l, &current, true);
+			current = *resolve_choose(&l, &current, true);
 			assert_true(addr_eq(&current, &all[attempt % 3]));
 		}
 	}
@@ -42,27 +42,27 @@ failures_visit_all_addresses_in_any_order(void **state)
 static void
 working_address_is_kept_while_listed(void **state)
 {
-	const struct lookup l = {
+	const struct resolve_result l = {
 	    .count = 2, .addrs = {parse("192.0.2.3"), parse("192.0.2.1")}};
 	struct addr listed = parse("192.0.2.1"), gone = parse("192.0.2.2");
 
 	(void)state;
-	assert_true(addr_eq(lookup_choose(&l, &listed, false), &listed));
-	assert_true(addr_eq(lookup_choose(&l, &gone, false), &l.addrs[0]));
+	assert_true(addr_eq(resolve_choose(&l, &listed, false), &listed));
+	assert_true(addr_eq(resolve_choose(&l, &gone, false), &l.addrs[0]));
 }
 
 static void
 filter_distrusts_the_result(void **state)
 {
 	static struct conf conf = {.ntargets = 1};
-	struct lookup l = {.count = UINT32_MAX,
+	struct resolve_result l = {.count = UINT32_MAX,
 	    .addrs = {parse("0.0.0.0"), parse("[::ffff:192.0.2.1]:22")}};
 	struct addr expected = parse("192.0.2.1:5300");
 
 	(void)state;
 	l.addrs[2].sa.sa_family = AF_UNIX;
 	addr_set_port(&conf.targets[0].addr, 5300);
-	assert_null(lookup_filter(&l, &conf, &conf.targets[0].addr, 0));
+	assert_null(resolve_filter(&l, &conf, &conf.targets[0].addr, 0));
 	assert_int_equal(l.count, 1);
 	assert_true(addr_eq(&l.addrs[0], &expected));
 }

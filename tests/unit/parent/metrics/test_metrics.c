@@ -7,7 +7,7 @@
 
 #include "stats_build.h"
 
-static const struct report_info info = {.version = "1.2.3",
+static const struct metrics_info info = {.version = "1.2.3",
     .start_time_s = 1700000000,
     .generation = 4,
     .reload_time_s = 1700000100,
@@ -41,7 +41,7 @@ free_totals(struct totals *t)
 }
 
 typedef void report_function(FILE *out, const struct conf *conf,
-    const struct totals *sum, const struct report_info *info);
+    const struct totals *sum, const struct metrics_info *info);
 
 /* Returns the report. The caller frees it. */
 static char *
@@ -205,9 +205,9 @@ test_prometheus_output_is_well_formed(void **state)
 	sum->worker.responses[RCODE_BADVERS] = 5;
 	sum->worker.responses[RESPONSES_BUCKET] = 2;
 	sum->worker.responses[RESPONSES_BUCKET + 3] = 1;
-	sum->worker.responses[RESPONSES_BUCKET + HIST_BUCKETS - 1] = 4;
+	sum->worker.responses[RESPONSES_BUCKET + HISTOGRAM_BUCKETS - 1] = 4;
 	sum->worker.responses[RESPONSES_SUM_US] = 61000007;
-	text = render(report_prometheus, b, sum);
+	text = render(metrics_prometheus, b, sum);
 	(void)check_prometheus(text);
 	check_contains(text, "ddns_mux_build_info{version=\"1.2.3\"} 1\n");
 	check_contains(text, "# TYPE ddns_mux_build_info gauge\n");
@@ -256,7 +256,7 @@ test_text_omits_zero_counters(void **state)
 	sum->worker.responses[RESPONSES_SUM_US] = 1000000;
 	sum->targets[1].count[TSTAT_SENT_TCP] = 3;
 	sum->keys[1].count[KSTAT_BAD_SIG] = 7;
-	text = render(report_text, b, sum);
+	text = render(metrics_text, b, sum);
 	check_contains(
 	    text, "version                                      1.2.3\n");
 	check_contains(
@@ -303,7 +303,7 @@ test_extreme_input_is_escaped(void **state)
 	memset(sum->keys, 0xff, 2 * sizeof(*sum->keys));
 	for (f = 0; f < 2; f++) {
 		char *text =
-		    render(f == 0 ? report_text : report_prometheus, b, sum);
+		    render(f == 0 ? metrics_text : metrics_prometheus, b, sum);
 
 		for (i = 0; text[i] != '\0'; i++)
 			check_row("printable",
@@ -325,13 +325,13 @@ test_every_key_is_exported(void **state)
 	enum { KEYS = 10000 };
 	struct build *b = build_new(1, KEYS), *one = build_new(1, 1);
 	struct totals *sum = make_totals(b, 1), *few = make_totals(one, 1);
-	char *text = render(report_prometheus, b, sum);
+	char *text = render(metrics_prometheus, b, sum);
 	size_t samples = check_prometheus(text);
 
 	(void)state;
 	check_contains(text, "{key=\"k09999.\",result=\"acl_denied\"} 13\n");
 	free(text);
-	text = render(report_prometheus, one, few);
+	text = render(metrics_prometheus, one, few);
 	check_row_int("samples", samples - check_prometheus(text),
 	    (KEYS - 1) * KSTAT_COUNT); /* key_failing instead of "accepted" */
 	free(text);

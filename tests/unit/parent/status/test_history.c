@@ -23,7 +23,7 @@ reset(void **state)
 static void
 add_responses(uint64_t n, uint64_t us)
 {
-	responses[RESPONSES_BUCKET + n % HIST_BUCKETS] += n;
+	responses[RESPONSES_BUCKET + n % HISTOGRAM_BUCKETS] += n;
 	responses[RESPONSES_SUM_US] += n * us;
 }
 

@@ -14,7 +14,7 @@ struct site {
 	struct generation generation;
 	struct supervisor supervisor;
 	struct name zone_name;
-	struct report_zone zone;
+	struct metrics_zone zone;
 	struct health health;
 	struct status_page page;
 	uint64_t now_s;
@@ -54,7 +54,7 @@ static void
 set_zone(struct site *site, enum sync_state state, const char *reason)
 {
 	assert_true(name_from_text("example.org", &site->zone_name));
-	site->zone = (struct report_zone){.name = &site->zone_name,
+	site->zone = (struct metrics_zone){.name = &site->zone_name,
 	    .target = 1,
 	    .state = state,
 	    .verified_s = wall_s() - 4000};

@@ -20,7 +20,7 @@
 #define SETS 64
 #define ENTRIES (SETS * REPLAY_WAYS)
 
-struct cache {
+struct floor_cache {
 	struct replay replay;
 	struct replay_entry local[ENTRIES];
 };
@@ -29,7 +29,7 @@ static const uint64_t secret[2] = {1, 2};
 static struct replay_shared *shared;
 
 static void
-set_up(struct cache *c)
+set_up(struct floor_cache *c)
 {
 	memset(c, 0, sizeof(*c));
 	replay_init(&c->replay, SETS, c->local, shared);
@@ -98,7 +98,7 @@ source(const char *text)
 }
 
 static enum replay_result
-check(struct cache *c, const struct request *req, const char *from,
+check(struct floor_cache *c, const struct request *req, const char *from,
     uint64_t now_s)
 {
 	const struct replay_entry *e;
@@ -115,7 +115,7 @@ check(struct cache *c, const struct request *req, const char *from,
 static void
 test_retransmission_differs_from_replay(void **state)
 {
-	static struct cache c;
+	static struct floor_cache c;
 	struct request req = message(1, NOW), tcp = req;
 	const struct replay_entry *e;
 	struct addr client = source(CLIENT);
@@ -152,7 +152,7 @@ test_retransmission_differs_from_replay(void **state)
 static void
 test_replay_is_detected_across_workers(void **state)
 {
-	static struct cache a, b;
+	static struct floor_cache a, b;
 	struct request req = message(1, NOW);
 
 	(void)state;
@@ -173,7 +173,7 @@ test_replay_is_detected_across_workers(void **state)
 static void
 test_collision_is_not_a_replay(void **state)
 {
-	static struct cache a, b;
+	static struct floor_cache a, b;
 	struct request req[] = {message(57247, NOW), message(110836, NOW)};
 	size_t i;
 
@@ -195,7 +195,7 @@ test_collision_is_not_a_replay(void **state)
 static void
 test_result_after_eviction_is_ignored(void **state)
 {
-	static struct cache c;
+	static struct floor_cache c;
 	uint64_t n = 0;
 	struct request req, other;
 	size_t i;
@@ -225,7 +225,7 @@ test_result_after_eviction_is_ignored(void **state)
 static void
 test_evicted_request_is_rejected(void **state)
 {
-	static struct cache c, other;
+	static struct floor_cache c, other;
 	struct request req[REPLAY_WAYS + 1], late, other_key;
 	uint64_t n = 0;
 	size_t i;
@@ -262,7 +262,7 @@ test_evicted_request_is_rejected(void **state)
 static void
 test_evicted_future_request_is_rejected(void **state)
 {
-	static struct cache c, other;
+	static struct floor_cache c, other;
 	struct request req, first;
 	uint64_t n = 0;
 	size_t i;
@@ -288,7 +288,7 @@ static void
 test_flood_spares_other_keys(void **state)
 {
 	static const int offsets[] = {-300, 0, 300};
-	static struct cache c, other;
+	static struct floor_cache c, other;
 	struct request first, later, flood;
 	size_t o, i;
 
@@ -320,7 +320,7 @@ test_expired_entries_are_reused(void **state)
 {
 	static const uint64_t starts[] = {
 	    NOW, 0xffffff - 100, 0x1000000 - 300, ((uint64_t)1 << 48) - 100000};
-	static struct cache c, other;
+	static struct floor_cache c, other;
 	size_t s, i;
 
 	(void)state;
@@ -345,7 +345,7 @@ test_expired_entries_are_reused(void **state)
 static void
 test_future_entries_are_reused(void **state)
 {
-	static struct cache c, other;
+	static struct floor_cache c, other;
 	struct request req[REPLAY_WAYS];
 	uint64_t n = 0, ahead = NOW + 5000000;
 	size_t i;
@@ -395,7 +395,7 @@ __cyg_profile_func_exit(void *function, void *site)
 }
 
 static struct {
-	struct cache first, second;
+	struct floor_cache first, second;
 	struct request req;
 	uint64_t now_s;
 	size_t calls, when;
@@ -498,7 +498,7 @@ static atomic_uint wins[RACES];
 static void *
 race(void *arg)
 {
-	struct cache *c = arg;
+	struct floor_cache *c = arg;
 	uint64_t n;
 
 	for (n = 0; n < RACES; n++) {
@@ -515,7 +515,7 @@ race(void *arg)
 static void
 test_racing_threads_accept_at_most_once(void **state)
 {
-	static struct cache caches[RACERS];
+	static struct floor_cache caches[RACERS];
 	pthread_t threads[RACERS];
 	size_t i, n;
 

@@ -113,7 +113,7 @@ test_report_larger_than_pipe_arrives(void **state)
 		count(&x, i, KSTAT_ACCEPTED);
 	}
 	x.stats.worker.count[STAT_ACCEPTED] = KEYS;
-	stats_count_response(&x.stats.worker, RCODE_NOERROR);
+	counters_count_response(&x.stats.worker, RCODE_NOERROR);
 	send_all(&x, SIZE_MAX);
 	assert_true(is_complete(&x));
 	assert_int_equal(x.frames,

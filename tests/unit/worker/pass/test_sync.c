@@ -24,7 +24,7 @@ enum event {
 
 static struct fixture {
 	struct conf conf;
-	struct cache cache;
+	struct floor_cache cache;
 	struct sync_status status[2];
 	struct session session;
 	struct addr_table *addrs;

@@ -16,7 +16,7 @@ static const struct marker marker = {7, 30, 20, 0, false};
 
 static struct conf conf;
 static struct addr_table *addrs;
-static struct cache *cache;
+static struct floor_cache *cache;
 static struct sync_status status[2];
 static struct sync *zones;
 static struct sync_zone *zone;
