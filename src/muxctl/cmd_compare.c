@@ -14,31 +14,34 @@ struct compare {
 };
 
 static void
-compare_zone(struct compare *c, const struct name *zone)
+compare_zone(struct compare *compare, const struct name *zone)
 {
 	struct diff diff = {.has_apex_ns = true};
-	struct session *s = c->session;
+	struct session *session = compare->session;
 	enum differences_status status;
 	size_t t;
 
-	session_begin(s, zone, c->targets & route_targets(s->conf, zone));
-	if (targets_count(s->targets) < 2)
+	session_begin(session, zone,
+	    compare->targets & route_targets(session->conf, zone));
+	if (targets_count(session->targets) < 2)
 		return;
-	status = differences_find(s, &diff, conf_max_timeout_us(s->conf));
-	if (c->is_json) {
-		if (c->nzones == 0) {
-			json_begin_object(&c->json, NULL);
-			json_begin_array(&c->json, "zones");
+	status = differences_find(
+	    session, &diff, conf_max_timeout_us(session->conf));
+	if (compare->is_json) {
+		if (compare->nzones == 0) {
+			json_begin_object(&compare->json, NULL);
+			json_begin_array(&compare->json, "zones");
 		}
-		differences_print_json(&c->json, NULL, s, &diff, status);
+		differences_print_json(
+		    &compare->json, NULL, session, &diff, status);
 	} else if (status == ZONE_FAILED) {
-		TARGETS_FOREACH (t, c->targets)
-			differences_warn(s, t, s->errors[t]);
+		TARGETS_FOREACH (t, compare->targets)
+			differences_warn(session, t, session->errors[t]);
 	} else {
-		differences_print(s, &diff, DIFFERENCES_NO_SOURCE);
+		differences_print(session, &diff, DIFFERENCES_NO_SOURCE);
 	}
-	c->nzones++;
-	c->status = status > c->status ? status : c->status;
+	compare->nzones++;
+	compare->status = status > compare->status ? status : compare->status;
 	diff_free(&diff);
 }
 
@@ -74,41 +77,42 @@ cmd_compare_next_zone(const struct conf *conf, const struct name *last)
 }
 
 int
-cmd_compare_run(struct session *s, char **words, bool is_json)
+cmd_compare_run(struct session *session, char **words, bool is_json)
 {
-	struct compare c = {
-	    .session = s, .is_json = is_json, .json.out = stdout};
+	struct compare compare = {
+	    .session = session, .is_json = is_json, .json.out = stdout};
 	const struct conf_target *target;
 	const struct name *zone = NULL;
 	struct name named = {.len = 0};
 
 	/* The first word is a zone, unless it is the name of a target. */
-	if (*words != NULL && conf_find_target(s->conf, *words) == NULL) {
+	if (*words != NULL && conf_find_target(session->conf, *words) == NULL) {
 		if (!name_from_text(*words, &named))
 			return ctl_client_fail(*words, "invalid zone name");
 		name_lower(&named);
 		words++;
 	}
-	for (c.targets = *words == NULL ? UINT32_MAX : 0; *words != NULL;
+	for (compare.targets = *words == NULL ? UINT32_MAX : 0; *words != NULL;
 	     words++) {
-		target = conf_find_target(s->conf, *words);
+		target = conf_find_target(session->conf, *words);
 		if (target == NULL)
 			return ctl_client_fail(
 			    *words, "no such target in the configuration");
-		c.targets |= target_bit((size_t)(target - s->conf->targets));
+		compare.targets |=
+		    target_bit((size_t)(target - session->conf->targets));
 	}
 	if (named.len > 0)
-		compare_zone(&c, &named);
+		compare_zone(&compare, &named);
 	while (named.len == 0 &&
-	       (zone = cmd_compare_next_zone(s->conf, zone)) != NULL)
-		compare_zone(&c, zone);
-	if (c.nzones == 0)
+	       (zone = cmd_compare_next_zone(session->conf, zone)) != NULL)
+		compare_zone(&compare, zone);
+	if (compare.nzones == 0)
 		return ctl_client_fail("nothing to compare",
 		    "name a zone that two of the targets have, or list it in "
 		    "\"sync_zones\" or \"zones\"");
 	if (is_json) {
-		json_end_array(&c.json);
-		json_end_object(&c.json);
+		json_end_array(&compare.json);
+		json_end_object(&compare.json);
 	}
-	return (int)c.status;
+	return (int)compare.status;
 }

@@ -14,7 +14,7 @@
 
 static const struct program {
 	const char *name;
-	void (*format)(struct sbuf *out, const struct export_data *d);
+	void (*format)(struct sbuf *out, const struct export_data *data);
 	bool is_client;
 	bool checks_address; /* of a request that is signed */
 } programs[] = {
@@ -143,18 +143,19 @@ find_local_addr(const struct addr *remote, struct addr *local)
 }
 
 static void
-add_source(struct export_data *d, const struct addr *remote)
+add_source(struct export_data *data, const struct addr *remote)
 {
 	struct addr local;
 	size_t i;
 
-	if (d->naddrs == EXPORT_ADDRS_MAX || !find_local_addr(remote, &local))
+	if (data->naddrs == EXPORT_ADDRS_MAX ||
+	    !find_local_addr(remote, &local))
 		return;
-	for (i = 0; i < d->naddrs; i++) {
-		if (addr_cmp(&d->addrs[i], &local) == 0)
+	for (i = 0; i < data->naddrs; i++) {
+		if (addr_cmp(&data->addrs[i], &local) == 0)
 			return;
 	}
-	d->addrs[d->naddrs++] = local;
+	data->addrs[data->naddrs++] = local;
 }
 
 /* Finds the addresses that the target sees. There can be several if it has a
@@ -162,24 +163,25 @@ add_source(struct export_data *d, const struct addr *remote)
 static bool
 find_sources(struct export_job *job)
 {
-	const struct conf_target *t = job->target;
-	struct export_data *d = &job->data;
-	struct resolve_result l;
+	const struct conf_target *target = job->target;
+	struct export_data *data = &job->data;
+	struct resolve_result result;
 	size_t i;
 
-	if (t->source_address.sa.sa_family != AF_UNSPEC) {
-		d->addrs[d->naddrs++] = t->source_address;
-	} else if (t->host[0] == '\0') {
-		add_source(d, &t->addr);
+	if (target->source_address.sa.sa_family != AF_UNSPEC) {
+		data->addrs[data->naddrs++] = target->source_address;
+	} else if (target->host[0] == '\0') {
+		add_source(data, &target->addr);
 	} else {
-		resolve_host(&l, t->host, AF_UNSPEC);
-		for (i = 0; i < l.count; i++) {
-			addr_set_port(&l.addrs[i], addr_port(&t->addr));
-			add_source(d, &l.addrs[i]);
+		resolve_host(&result, target->host, AF_UNSPEC);
+		for (i = 0; i < result.count; i++) {
+			addr_set_port(
+			    &result.addrs[i], addr_port(&target->addr));
+			add_source(data, &result.addrs[i]);
 		}
 	}
-	return d->naddrs > 0 ||
-	       fail(t->name,
+	return data->naddrs > 0 ||
+	       fail(target->name,
 		   "cannot tell from which address this host reaches it; check "
 		   "its address and the route, or set \"source_address\"");
 }
@@ -187,10 +189,10 @@ find_sources(struct export_job *job)
 static struct prefix
 loopback_prefix(int family)
 {
-	struct prefix p = {.bits = 0};
+	struct prefix prefix = {.bits = 0};
 
-	(void)prefix_parse(family == AF_INET ? "127.0.0.1" : "::1", &p);
-	return p;
+	(void)prefix_parse(family == AF_INET ? "127.0.0.1" : "::1", &prefix);
+	return prefix;
 }
 
 /* Finds the address of a listener for a client on this host. */
@@ -232,15 +234,15 @@ find_listener(
     struct export_job *job, bool (*reach)(const struct conf_client *client,
 				const struct addr *listener, struct addr *out))
 {
-	struct export_data *d = &job->data;
+	struct export_data *data = &job->data;
 	size_t i;
 
 	for (i = 0; i < job->conf->nlisten_udp; i++) {
 		const struct addr *listener = &job->conf->listen_udp[i];
 
-		if (reach(job->client, listener, &d->addrs[0])) {
-			addr_set_port(&d->addrs[0], addr_port(listener));
-			d->naddrs = 1;
+		if (reach(job->client, listener, &data->addrs[0])) {
+			addr_set_port(&data->addrs[0], addr_port(listener));
+			data->naddrs = 1;
 			return true;
 		}
 	}
@@ -318,9 +320,9 @@ warn_if_world_readable(void)
 }
 
 static bool
-print_text(const struct program *program, const struct export_data *d)
+print_text(const struct program *program, const struct export_data *data)
 {
-	size_t size = export_format_size(d);
+	size_t size = export_format_size(data);
 	char *buf = malloc(size);
 	struct sbuf text;
 	bool is_ok;
@@ -328,7 +330,7 @@ print_text(const struct program *program, const struct export_data *d)
 	if (buf == NULL)
 		return fail("export", strerror(errno));
 	sbuf_init(&text, buf, size);
-	program->format(&text, d);
+	program->format(&text, data);
 	is_ok = setup_text_write(STDOUT_FILENO, &text) ||
 		fail("standard output", strerror(errno));
 	explicit_bzero(buf, size);
@@ -337,20 +339,20 @@ print_text(const struct program *program, const struct export_data *d)
 }
 
 static bool
-print_with_secret(const struct program *program, struct export_data d)
+print_with_secret(const struct program *program, struct export_data data)
 {
-	size_t size = BASE64_TEXT_MAX(d.key->secret_len);
+	size_t size = BASE64_TEXT_MAX(data.key->secret_len);
 	char *secret = calloc(1, size);
 	bool is_ok;
 
 	if (secret == NULL)
 		return fail("export", strerror(errno));
-	if (!d.key->is_unsigned) {
-		base64_encode(d.key->secret, d.key->secret_len, secret);
+	if (!data.key->is_unsigned) {
+		base64_encode(data.key->secret, data.key->secret_len, secret);
 		warn_if_world_readable();
 	}
-	d.secret = secret;
-	is_ok = print_text(program, &d);
+	data.secret = secret;
+	is_ok = print_text(program, &data);
 	explicit_bzero(secret, size);
 	free(secret);
 	return is_ok;

@@ -55,7 +55,7 @@ fail(const char *subject, const char *reason)
 /* Arguments */
 
 static bool
-parse_target(const char *text, struct init_target *t)
+parse_target(const char *text, struct init_target *target)
 {
 	size_t name_len = strcspn(text, "=");
 	char key[sizeof(TARGET_KEY_PREFIX) + CONF_NAME_MAX];
@@ -64,16 +64,18 @@ parse_target(const char *text, struct init_target *t)
 
 	if (name_len == 0 || text[name_len] != '=')
 		return fail(text, "expected NAME=ADDRESS, e.g. ns1=192.0.2.1");
-	snprintf(t->name, sizeof(t->name), "%.*s", (int)name_len, text);
-	snprintf(key, sizeof(key), TARGET_KEY_PREFIX "%s", t->name);
-	if (name_len >= sizeof(t->name) || !isalnum((unsigned char)text[0]) ||
-	    !cmd_genkey_parse_name(key, t->key))
+	snprintf(
+	    target->name, sizeof(target->name), "%.*s", (int)name_len, text);
+	snprintf(key, sizeof(key), TARGET_KEY_PREFIX "%s", target->name);
+	if (name_len >= sizeof(target->name) ||
+	    !isalnum((unsigned char)text[0]) ||
+	    !cmd_genkey_parse_name(key, target->key))
 		return fail(text,
 		    "invalid name; expected a short host name of letters, "
 		    "digits, \".\", \"_\" and \"-\"");
-	t->address = text + name_len + 1;
-	if (!addr_parse(t->address, ANY_PORT, &addr) &&
-	    !addr_parse_host_name(t->address, ANY_PORT, host, &addr))
+	target->address = text + name_len + 1;
+	if (!addr_parse(target->address, ANY_PORT, &addr) &&
+	    !addr_parse_host_name(target->address, ANY_PORT, host, &addr))
 		return fail(text, "invalid address; expected e.g. 192.0.2.1, "
 				  "[2001:db8::1]:53 or ns1.example.org");
 	return true;
@@ -148,13 +150,13 @@ format_conf(struct sbuf *out, const struct init *init)
 		      "\n# The name servers, each with its own key.\n"
 		      "targets = (\n");
 	for (i = 0; i < init->ntargets; i++) {
-		const struct init_target *t = &init->targets[i];
+		const struct init_target *target = &init->targets[i];
 
 		sbuf_addf(out,
 		    "    { name = \"%s\"; address = \"%s\";\n"
 		    "      tsig = { name = \"%s.\"; key_file = \"%s.key\"; };\n"
 		    "    }%s\n",
-		    t->name, t->address, t->key, t->key,
+		    target->name, target->address, target->key, target->key,
 		    i + 1 < init->ntargets ? "," : " );");
 	}
 }
@@ -339,14 +341,14 @@ report_error(void *arg, enum conf_severity severity, const char *file,
 static bool
 check_distinct_addresses(const struct conf *conf)
 {
-	const struct conf_target *t = conf->targets;
+	const struct conf_target *target = conf->targets;
 	size_t i, j;
 
 	for (i = 0; i < conf->ntargets; i++) {
 		for (j = 0; j < i; j++) {
-			if (addr_eq(&t[i].addr, &t[j].addr) &&
-			    strcasecmp(t[i].host, t[j].host) == 0)
-				return fail(t[i].name,
+			if (addr_eq(&target[i].addr, &target[j].addr) &&
+			    strcasecmp(target[i].host, target[j].host) == 0)
+				return fail(target[i].name,
 				    "another name server has the same address");
 		}
 	}

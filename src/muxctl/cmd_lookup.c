@@ -69,17 +69,17 @@ remove_self_reference(char *reason)
 }
 
 static void
-read_history(struct host_lookup *l)
+read_history(struct host_lookup *lookup)
 {
 	static const char request[CONTROL_REQUEST_SIZE] = "problems";
-	struct problem_list *list = &l->history;
+	struct problem_list *list = &lookup->history;
 	FILE *daemon = ctl_client_open(
-	    l->session->conf->control_socket, request, TIMEOUT_MS);
+	    lookup->session->conf->control_socket, request, TIMEOUT_MS);
 	char line[LINE_SIZE];
 
 	if (daemon == NULL)
 		return;
-	l->host.has_history = true;
+	lookup->host.has_history = true;
 	while (list->count < PROBLEMS_MAX &&
 	       fgets(line, sizeof(line), daemon) != NULL) {
 		if (problem_text_import(line, &list->entries[list->count]))
@@ -90,73 +90,78 @@ read_history(struct host_lookup *l)
 }
 
 static bool
-is_about_address(const struct problem_entry *e, const struct addr *address)
+is_about_address(const struct problem_entry *entry, const struct addr *address)
 {
-	return e->address.sa.sa_family != AF_UNSPEC &&
+	return entry->address.sa.sa_family != AF_UNSPEC &&
 	       address->sa.sa_family != AF_UNSPEC &&
-	       addr_cmp(&e->address, address) == 0;
+	       addr_cmp(&entry->address, address) == 0;
 }
 
 static void
-query_reverse(struct host_lookup *l, struct name name)
+query_reverse(struct host_lookup *lookup, struct name name)
 {
-	struct lookup_records *reverse = &l->host.reverses[l->host.nreverses++];
+	struct lookup_records *reverse =
+	    &lookup->host.reverses[lookup->host.nreverses++];
 
 	reverse->name = name;
 	name_lower(&reverse->name);
-	lookup_records_query(l->session, reverse);
+	lookup_records_query(lookup->session, reverse);
 }
 
 static void
-query_by_name(struct host_lookup *l)
+query_by_name(struct host_lookup *lookup)
 {
-	struct lookup_records *forward = &l->host.forward;
+	struct lookup_records *forward = &lookup->host.forward;
 	size_t i;
 
 	name_lower(&forward->name);
-	lookup_records_query(l->session, forward);
+	lookup_records_query(lookup->session, forward);
 	for (i = 0; i < forward->naddresses && i < HOST_REVERSES_MAX; i++)
-		query_reverse(l, make_reverse_name(&forward->addresses[i]));
+		query_reverse(
+		    lookup, make_reverse_name(&forward->addresses[i]));
 }
 
 /* Kea writes no PTR record for an address that did not get its name. That name
  * then comes from the history. */
 static void
-query_by_address(struct host_lookup *l)
+query_by_address(struct host_lookup *lookup)
 {
-	struct host *h = &l->host;
+	struct host *host = &lookup->host;
 	size_t i;
 
-	query_reverse(l, make_reverse_name(&h->address));
+	query_reverse(lookup, make_reverse_name(&host->address));
 	/* A classless delegation uses an alias (RFC 2317 4). */
-	if (h->reverses[0].cname.len > 0)
-		query_reverse(l, h->reverses[0].cname);
-	h->forward.name = h->reverses[h->nreverses - 1].ptr;
-	for (i = 0; i < l->history.count && h->forward.name.len == 0; i++) {
-		if (is_about_address(&l->history.entries[i], &h->address))
-			h->forward.name = l->history.entries[i].name;
+	if (host->reverses[0].cname.len > 0)
+		query_reverse(lookup, host->reverses[0].cname);
+	host->forward.name = host->reverses[host->nreverses - 1].ptr;
+	for (i = 0; i < lookup->history.count && host->forward.name.len == 0;
+	     i++) {
+		if (is_about_address(
+			&lookup->history.entries[i], &host->address))
+			host->forward.name = lookup->history.entries[i].name;
 	}
-	if (h->forward.name.len == 0)
+	if (host->forward.name.len == 0)
 		return;
-	name_lower(&h->forward.name);
-	lookup_records_query(l->session, &h->forward);
+	name_lower(&host->forward.name);
+	lookup_records_query(lookup->session, &host->forward);
 }
 
 static void
-select_problems(struct host_lookup *l)
+select_problems(struct host_lookup *lookup)
 {
-	struct host *h = &l->host;
+	struct host *host = &lookup->host;
 	size_t i, k;
 
-	for (i = 0; i < l->history.count; i++) {
-		const struct problem_entry *e = &l->history.entries[i];
-		bool is_selected = name_eq(&e->name, &h->forward.name) ||
-				   is_about_address(e, &h->address);
+	for (i = 0; i < lookup->history.count; i++) {
+		const struct problem_entry *entry = &lookup->history.entries[i];
+		bool is_selected = name_eq(&entry->name, &host->forward.name) ||
+				   is_about_address(entry, &host->address);
 
-		for (k = 0; k < h->nreverses; k++)
-			is_selected |= name_eq(&e->name, &h->reverses[k].name);
+		for (k = 0; k < host->nreverses; k++)
+			is_selected |=
+			    name_eq(&entry->name, &host->reverses[k].name);
 		if (is_selected)
-			h->problems.entries[h->problems.count++] = *e;
+			host->problems.entries[host->problems.count++] = *entry;
 	}
 }
 
@@ -164,31 +169,32 @@ select_problems(struct host_lookup *l)
 
 /* Returns why a target has no say about a name, or NULL if it has. */
 static const char *
-find_error(
-    const struct session *s, const struct lookup_records *r, size_t target)
+find_error(const struct session *session, const struct lookup_records *records,
+    size_t target)
 {
-	if (targets_contain(r->authoritative, target))
+	if (targets_contain(records->authoritative, target))
 		return NULL;
-	return s->errors[target][0] != '\0' ? s->errors[target]
-					    : "it does not have the zone";
+	return session->errors[target][0] != '\0' ? session->errors[target]
+						  : "it does not have the zone";
 }
 
 static void
-print_records(const struct session *s, const struct lookup_records *r)
+print_records(
+    const struct session *session, const struct lookup_records *records)
 {
 	char name[NAME_TEXT_MAX];
 	size_t t, i;
 
-	if (r->name.len == 0)
+	if (records->name.len == 0)
 		return;
-	puts(name_text(&r->name, name));
-	TARGETS_FOREACH (t, route_targets(s->conf, &r->name)) {
-		const struct record_lines *set = &r->targets[t];
-		const char *target = s->conf->targets[t].name;
+	puts(name_text(&records->name, name));
+	TARGETS_FOREACH (t, route_targets(session->conf, &records->name)) {
+		const struct record_lines *set = &records->targets[t];
+		const char *target = session->conf->targets[t].name;
 
-		if (find_error(s, r, t) != NULL)
+		if (find_error(session, records, t) != NULL)
 			printf("  %-11s unknown: %s\n", target,
-			    find_error(s, r, t));
+			    find_error(session, records, t));
 		else if (set->count == 0)
 			printf("  %-11s no records\n", target);
 		for (i = 0; i < set->count; i++)
@@ -204,55 +210,56 @@ print_problem(FILE *out, const char *text)
 }
 
 static void
-print_text(const struct host_lookup *l, const char *sentence)
+print_text(const struct host_lookup *lookup, const char *sentence)
 {
-	const struct host *h = &l->host;
-	const struct lookup_records *subject = lookup_verdict_subject(h);
+	const struct host *host = &lookup->host;
+	const struct lookup_records *subject = lookup_verdict_subject(host);
 	char age[AGE_TEXT_MAX];
 	size_t i;
 
-	print_records(l->session, &h->forward);
-	for (i = 0; i < h->nreverses; i++)
-		print_records(l->session, &h->reverses[i]);
+	print_records(lookup->session, &host->forward);
+	for (i = 0; i < host->nreverses; i++)
+		print_records(lookup->session, &host->reverses[i]);
 	printf("\nname servers  %s%s\n",
-	    lookup_verdict_is_equal(h) ? "agree" : "DIFFER",
-	    h->silent != 0 ? ", as far as they have responded" : "");
-	if (h->forward.having != 0 && h->forward.dhcid_type == PROBLEM_NO_DHCID)
+	    lookup_verdict_is_equal(host) ? "agree" : "DIFFER",
+	    host->silent != 0 ? ", as far as they have responded" : "");
+	if (host->forward.having != 0 &&
+	    host->forward.dhcid_type == PROBLEM_NO_DHCID)
 		puts("owner         static: it has no DHCID record");
-	else if (h->forward.having != 0)
+	else if (host->forward.having != 0)
 		printf("owner         a DHCP client, known by its %s\n",
-		    lookup_verdict_dhcid_text(h->forward.dhcid_type));
+		    lookup_verdict_dhcid_text(host->forward.dhcid_type));
 	if (subject->is_edited)
 		puts("last change   a direct edit");
 	else if (subject->changed_s != 0)
 		printf("last change   %s ago\n",
 		    age_since(subject->changed_s, age));
-	if (!h->has_history)
+	if (!host->has_history)
 		puts("problems      unknown: ddns-mux does not respond");
 	problem_text_print(
-	    stdout, &h->problems, PROBLEMS_ON_PAGE, print_problem);
+	    stdout, &host->problems, PROBLEMS_ON_PAGE, print_problem);
 	printf("\n%s.\n", sentence);
 }
 
 static void
-print_records_json(
-    struct json *json, const struct session *s, const struct lookup_records *r)
+print_records_json(struct json *json, const struct session *session,
+    const struct lookup_records *records)
 {
 	char name[NAME_TEXT_MAX];
 	size_t t, i;
 
-	if (r->name.len == 0)
+	if (records->name.len == 0)
 		return;
 	json_begin_object(json, NULL);
-	json_string(json, "name", name_text(&r->name, name));
+	json_string(json, "name", name_text(&records->name, name));
 	json_begin_array(json, "targets");
-	TARGETS_FOREACH (t, route_targets(s->conf, &r->name)) {
+	TARGETS_FOREACH (t, route_targets(session->conf, &records->name)) {
 		json_begin_object(json, NULL);
-		json_string(json, "name", s->conf->targets[t].name);
-		json_string(json, "error", find_error(s, r, t));
+		json_string(json, "name", session->conf->targets[t].name);
+		json_string(json, "error", find_error(session, records, t));
 		json_begin_array(json, "records");
-		for (i = 0; i < r->targets[t].count; i++)
-			json_string(json, NULL, r->targets[t].lines[i]);
+		for (i = 0; i < records->targets[t].count; i++)
+			json_string(json, NULL, records->targets[t].lines[i]);
 		json_end_array(json);
 		json_end_object(json);
 	}
@@ -261,28 +268,29 @@ print_records_json(
 }
 
 static void
-print_json(const struct host_lookup *l, enum lookup_verdict verdict,
+print_json(const struct host_lookup *lookup, enum lookup_verdict verdict,
     const char *sentence)
 {
-	const struct host *h = &l->host;
+	const struct host *host = &lookup->host;
 	const char *owner =
-	    h->forward.dhcid_type == PROBLEM_NO_DHCID ? "static" : "client";
+	    host->forward.dhcid_type == PROBLEM_NO_DHCID ? "static" : "client";
 	struct json json = {.out = stdout};
 	size_t i;
 
 	json_begin_object(&json, NULL);
 	json_string(&json, "verdict", verdict_names[verdict]);
 	json_string(&json, "summary", sentence);
-	json_bool(&json, "equal", lookup_verdict_is_equal(h) && h->silent == 0);
-	json_string(&json, "owner", h->forward.having != 0 ? owner : NULL);
-	json_uint(&json, "changed_at", lookup_verdict_subject(h)->changed_s);
+	json_bool(
+	    &json, "equal", lookup_verdict_is_equal(host) && host->silent == 0);
+	json_string(&json, "owner", host->forward.having != 0 ? owner : NULL);
+	json_uint(&json, "changed_at", lookup_verdict_subject(host)->changed_s);
 	json_begin_array(&json, "names");
-	print_records_json(&json, l->session, &h->forward);
-	for (i = 0; i < h->nreverses; i++)
-		print_records_json(&json, l->session, &h->reverses[i]);
+	print_records_json(&json, lookup->session, &host->forward);
+	for (i = 0; i < host->nreverses; i++)
+		print_records_json(&json, lookup->session, &host->reverses[i]);
 	json_end_array(&json);
-	json_bool(&json, "has_history", h->has_history);
-	problem_text_print_json(&json, &h->problems);
+	json_bool(&json, "has_history", host->has_history);
+	problem_text_print_json(&json, &host->problems);
 	json_end_object(&json);
 }
 
@@ -294,57 +302,59 @@ fail(const char *subject, const char *reason)
 }
 
 static int
-look_up(struct host_lookup *l, const char *operand, bool is_json)
+look_up(struct host_lookup *lookup, const char *operand, bool is_json)
 {
-	struct session *s = l->session;
-	uint32_t targets = UINT32_MAX >> (CONF_TARGETS_MAX - s->conf->ntargets),
+	struct session *session = lookup->session;
+	uint32_t targets =
+		     UINT32_MAX >> (CONF_TARGETS_MAX - session->conf->ntargets),
 		 silent;
-	struct host *h = &l->host;
+	struct host *host = &lookup->host;
 	enum lookup_verdict verdict;
 	char buf[LINE_SIZE];
 	struct sbuf sentence;
 
-	if (!addr_parse_bare(operand, &h->address) &&
-	    !name_from_text(operand, &h->forward.name))
+	if (!addr_parse_bare(operand, &host->address) &&
+	    !name_from_text(operand, &host->forward.name))
 		return fail(operand, "neither a host name nor an IP address");
-	read_history(l);
-	session_begin(s, NULL, targets);
-	s->timeout_max_ms = TIMEOUT_MS;
-	if (h->forward.name.len > 0)
-		query_by_name(l);
+	read_history(lookup);
+	session_begin(session, NULL, targets);
+	session->timeout_max_ms = TIMEOUT_MS;
+	if (host->forward.name.len > 0)
+		query_by_name(lookup);
 	else
-		query_by_address(l);
-	select_problems(l);
-	h->silent = targets & ~s->targets;
-	h->now_s = wall_s();
-	silent = h->silent &
-		 route_targets(s->conf, &lookup_verdict_subject(h)->name);
-	if (lookup_verdict_subject(h)->authoritative == 0 && silent != 0)
-		return fail(s->conf->targets[targets_next(silent, 0)].name,
-		    s->errors[targets_next(silent, 0)]);
+		query_by_address(lookup);
+	select_problems(lookup);
+	host->silent = targets & ~session->targets;
+	host->now_s = wall_s();
+	silent = host->silent & route_targets(session->conf,
+				    &lookup_verdict_subject(host)->name);
+	if (lookup_verdict_subject(host)->authoritative == 0 && silent != 0)
+		return fail(
+		    session->conf->targets[targets_next(silent, 0)].name,
+		    session->errors[targets_next(silent, 0)]);
 
 	sbuf_init(&sentence, buf, sizeof(buf));
-	verdict = lookup_verdict_judge(h, s->conf, &sentence);
+	verdict = lookup_verdict_judge(host, session->conf, &sentence);
 	if (is_json)
-		print_json(l, verdict, sentence.text);
+		print_json(lookup, verdict, sentence.text);
 	else
-		print_text(l, sentence.text);
-	return verdict == HOST_REGISTERED && lookup_verdict_is_equal(h) &&
-		       h->silent == 0
+		print_text(lookup, sentence.text);
+	return verdict == HOST_REGISTERED && lookup_verdict_is_equal(host) &&
+		       host->silent == 0
 		   ? HOST_LOOKUP_OK
 		   : HOST_LOOKUP_NOT_OK;
 }
 
 int
-cmd_lookup_run(struct session *s, const char *operand, bool is_json)
+cmd_lookup_run(struct session *session, const char *operand, bool is_json)
 {
-	struct host_lookup *l = calloc(1, sizeof(*l));
+	struct host_lookup *lookup = calloc(1, sizeof(*lookup));
 	int status;
 
-	if (l == NULL)
+	if (lookup == NULL)
 		return fail("lookup", "out of memory");
-	l->session = s;
-	status = look_up(l, operand, is_json);
-	free(l);
+	lookup->session = session;
+	status = look_up(lookup, operand, is_json);
+	free(lookup);
 	return status;
 }

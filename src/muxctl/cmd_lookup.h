@@ -15,6 +15,6 @@ enum {
 /* Looks up a host by its name or IP address on the targets, and in the recent
  * problems of the daemon if that runs. Prints the result, and returns the exit
  * status. */
-int cmd_lookup_run(struct session *s, const char *operand, bool is_json);
+int cmd_lookup_run(struct session *session, const char *operand, bool is_json);
 
 #endif

@@ -40,64 +40,65 @@ struct verdict {
 };
 
 static void
-init_verdict(struct verdict *v)
+init_verdict(struct verdict *verdict)
 {
-	v->is_ok = false;
-	sbuf_init(&v->text, v->text_buf, sizeof(v->text_buf));
-	sbuf_init(&v->warning, v->warning_buf, sizeof(v->warning_buf));
+	verdict->is_ok = false;
+	sbuf_init(&verdict->text, verdict->text_buf, sizeof(verdict->text_buf));
+	sbuf_init(&verdict->warning, verdict->warning_buf,
+	    sizeof(verdict->warning_buf));
 }
 
 /* Returns the buffer for one more warning. */
 static struct sbuf *
-begin_warning(struct verdict *v)
+begin_warning(struct verdict *verdict)
 {
-	if (v->warning.len > 0)
-		sbuf_add(&v->warning, "; ");
-	return &v->warning;
+	if (verdict->warning.len > 0)
+		sbuf_add(&verdict->warning, "; ");
+	return &verdict->warning;
 }
 
 /* zone is NULL if the target has none. */
 static void
-report(
-    struct run *r, size_t t, const struct name *zone, const struct verdict *v)
+report(struct run *run, size_t t, const struct name *zone,
+    const struct verdict *verdict)
 {
-	const char *target = r->conf.targets[t].name;
+	const char *target = run->conf.targets[t].name;
 	char buf[NAME_TEXT_MAX];
 	const char *zone_text = zone != NULL ? name_text(zone, buf) : NULL;
-	bool has_warning = v->warning.len > 0;
+	bool has_warning = verdict->warning.len > 0;
 
-	if (!v->is_ok)
-		r->status = EXIT_UNUSABLE;
-	if (r->is_json) {
-		json_begin_object(&r->json, NULL);
-		json_string(&r->json, "target", target);
-		json_string(&r->json, "zone", zone_text);
-		json_bool(&r->json, "ok", v->is_ok);
-		json_string(&r->json, "result", v->text.text);
-		json_string(
-		    &r->json, "warning", has_warning ? v->warning.text : NULL);
-		json_end_object(&r->json);
+	if (!verdict->is_ok)
+		run->status = EXIT_UNUSABLE;
+	if (run->is_json) {
+		json_begin_object(&run->json, NULL);
+		json_string(&run->json, "target", target);
+		json_string(&run->json, "zone", zone_text);
+		json_bool(&run->json, "ok", verdict->is_ok);
+		json_string(&run->json, "result", verdict->text.text);
+		json_string(&run->json, "warning",
+		    has_warning ? verdict->warning.text : NULL);
+		json_end_object(&run->json);
 		return;
 	}
 	if (zone == NULL)
 		printf("%s: ", target);
-	else if (r->named.len == 0)
+	else if (run->named.len == 0)
 		printf("%s %s: ", target, zone_text);
-	printf("%s%s%s\n", v->text.text, has_warning ? "; warning: " : "",
-	    v->warning.text);
+	printf("%s%s%s\n", verdict->text.text, has_warning ? "; warning: " : "",
+	    verdict->warning.text);
 	(void)fflush(stdout);
 }
 
 /* Iterates over the zones to probe on a target. */
 static const struct name *
-next_zone(const struct run *r, size_t t, const struct name *last)
+next_zone(const struct run *run, size_t t, const struct name *last)
 {
-	if (r->named.len > 0)
-		return last == NULL ? &r->named : NULL;
+	if (run->named.len > 0)
+		return last == NULL ? &run->named : NULL;
 	do
-		last = cmd_compare_next_zone(&r->conf, last);
-	while (
-	    last != NULL && !targets_contain(route_targets(&r->conf, last), t));
+		last = cmd_compare_next_zone(&run->conf, last);
+	while (last != NULL &&
+	       !targets_contain(route_targets(&run->conf, last), t));
 	return last;
 }
 
@@ -120,10 +121,11 @@ overlaps_synced_zone(const struct conf *conf, const struct name *name)
 
 /* Returns the address from which this host sends to a target. */
 static const char *
-source_text(const struct run *r, size_t t, char buf[ADDR_TEXT_MAX])
+source_text(const struct run *run, size_t t, char buf[ADDR_TEXT_MAX])
 {
-	struct addr remote = addr_table_get(r->session->addrs, t), local;
-	int fd = sock_connect_udp(&remote, &r->conf.targets[t].source_address);
+	struct addr remote = addr_table_get(run->session->addrs, t), local;
+	int fd =
+	    sock_connect_udp(&remote, &run->conf.targets[t].source_address);
 	bool is_known = fd != -1 && sock_local_addr(fd, &local) == 0;
 
 	if (fd != -1)
@@ -133,15 +135,15 @@ source_text(const struct run *r, size_t t, char buf[ADDR_TEXT_MAX])
 
 /* Sends the query and the update of the daemon's own checks. */
 static struct probe_result
-check_zone(struct run *r, size_t t, const struct name *zone)
+check_zone(struct run *run, size_t t, const struct name *zone)
 {
 	struct probe_result result = {
-	    .zone = *zone, .is_synced = conf_is_synced(&r->conf, zone)};
+	    .zone = *zone, .is_synced = conf_is_synced(&run->conf, zone)};
 	struct probe probe;
 
 	probe_build(&probe, PROBE_QUERY, zone);
 	result.steps[PROBE_QUERY] =
-	    probe_client_exchange(r->clients[t], &probe.req);
+	    probe_client_exchange(run->clients[t], &probe.req);
 	if (probe_is_fatal(&result.steps[PROBE_QUERY]))
 		return result;
 	if (result.is_synced)
@@ -149,12 +151,12 @@ check_zone(struct run *r, size_t t, const struct name *zone)
 	else
 		probe_build(&probe, PROBE_UPDATE, zone);
 	result.steps[PROBE_UPDATE] =
-	    probe_client_exchange(r->clients[t], &probe.req);
+	    probe_client_exchange(run->clients[t], &probe.req);
 	return result;
 }
 
 static void
-warn_if_slow(const struct probe_result *check, struct verdict *v)
+warn_if_slow(const struct probe_result *check, struct verdict *verdict)
 {
 	/* The faster exchange is the better estimate of the round-trip time. */
 	unsigned ms = 2 * (unsigned)mono_min(check->steps[PROBE_QUERY].ms,
@@ -162,7 +164,7 @@ warn_if_slow(const struct probe_result *check, struct verdict *v)
 	unsigned deadline_ms = ms / 100 * 200; /* twice as long, rounded */
 
 	if (ms >= SLOW_MS)
-		sbuf_addf(begin_warning(v),
+		sbuf_addf(begin_warning(verdict),
 		    "a synced update takes two round trips, %u ms: set "
 		    "client_deadline_ms to at least %u, and Kea's "
 		    "dns-server-timeout to %u",
@@ -171,165 +173,166 @@ warn_if_slow(const struct probe_result *check, struct verdict *v)
 
 /* Judges a zone whose check is done. A synced one must also pass a trial. */
 static void
-judge_zone(struct run *r, size_t t, const struct probe_result *check,
-    struct verdict *v)
+judge_zone(struct run *run, size_t t, const struct probe_result *check,
+    struct verdict *verdict)
 {
 	char diagnosis[PROBE_TEXT_MAX], source[ADDR_TEXT_MAX];
 
 	if (probe_is_ok(check) && check->is_synced) {
-		enum probe_trial_result trial = probe_trial_run(
-		    r->clients[t], r->session, t, &check->zone, &v->text);
+		enum probe_trial_result trial = probe_trial_run(run->clients[t],
+		    run->session, t, &check->zone, &verdict->text);
 
 		if (trial == TRIAL_FAILED)
 			return;
 		if (trial == TRIAL_UNPROTECTED)
-			sbuf_addf(begin_warning(v),
+			sbuf_addf(begin_warning(verdict),
 			    "the server also accepts unsigned updates from our "
 			    "address, %s, and sync can spread them: require "
 			    "the "
 			    "key (in PowerDNS, set the zone's "
 			    "TSIG-ALLOW-DNSUPDATE)",
-			    source_text(r, t, source));
-		warn_if_slow(check, v);
+			    source_text(run, t, source));
+		warn_if_slow(check, verdict);
 	}
-	v->is_ok = probe_is_ok(check);
-	sbuf_add(&v->text, probe_text(check, diagnosis));
+	verdict->is_ok = probe_is_ok(check);
+	sbuf_add(&verdict->text, probe_text(check, diagnosis));
 	if (probe_is_refused(check))
-		sbuf_addf(&v->text,
+		sbuf_addf(&verdict->text,
 		    "; our address is %s, which in PowerDNS must be in "
 		    "allow-dnsupdate-from or the zone's ALLOW-DNSUPDATE-FROM",
-		    source_text(r, t, source));
+		    source_text(run, t, source));
 }
 
 /* Probes a zone. *last is the target's previous check. Once a query has had no
  * response, that result stands for the remaining zones. */
 static void
-probe_zone(
-    struct run *r, size_t t, const struct name *zone, struct probe_result *last)
+probe_zone(struct run *run, size_t t, const struct name *zone,
+    struct probe_result *last)
 {
 	const struct probe_step *query = &last->steps[PROBE_QUERY];
 	bool may_be_no_zone =
-	    r->named.len == 0 && !conf_is_synced(&r->conf, zone);
+	    run->named.len == 0 && !conf_is_synced(&run->conf, zone);
 	bool is_absent;
-	struct verdict v;
+	struct verdict verdict;
 
 	if (!probe_is_fatal(query))
-		*last = check_zone(r, t, zone);
+		*last = check_zone(run, t, zone);
 	is_absent = may_be_no_zone && query->has_response &&
 		    !query->has_records && !probe_is_tsig_error(query) &&
 		    !probe_is_ok(last);
-	if (is_absent && overlaps_synced_zone(&r->conf, zone))
+	if (is_absent && overlaps_synced_zone(&run->conf, zone))
 		return;
-	init_verdict(&v);
-	judge_zone(r, t, last, &v);
+	init_verdict(&verdict);
+	judge_zone(run, t, last, &verdict);
 	if (is_absent)
-		sbuf_add(&v.text,
+		sbuf_add(&verdict.text,
 		    "; if this name in \"zones\" is not itself a "
 		    "zone, run \"ddns-muxctl probe TARGET ZONE\"");
-	report(r, t, zone, &v);
+	report(run, t, zone, &verdict);
 }
 
 /* Probes a target to which send_first_queries() has been applied. */
 static void
-probe_target(struct run *r, size_t t)
+probe_target(struct run *run, size_t t)
 {
-	const struct name *zone = next_zone(r, t, NULL);
-	struct addr addr = addr_table_get(r->session->addrs, t);
+	const struct name *zone = next_zone(run, t, NULL);
+	struct addr addr = addr_table_get(run->session->addrs, t);
 	struct probe_result last = {.is_synced = false};
-	struct verdict v;
+	struct verdict verdict;
 
-	init_verdict(&v);
+	init_verdict(&verdict);
 	if (zone == NULL) {
-		sbuf_add(&v.text, "no zone is known; specify one");
-		report(r, t, NULL, &v);
+		sbuf_add(&verdict.text, "no zone is known; specify one");
+		report(run, t, NULL, &verdict);
 		return;
 	}
-	last.steps[PROBE_QUERY] = probe_client_wait(r->clients[t]);
-	sbuf_addf(&v.text, "cannot resolve %s", r->conf.targets[t].host);
-	for (; zone != NULL; zone = next_zone(r, t, zone)) {
+	last.steps[PROBE_QUERY] = probe_client_wait(run->clients[t]);
+	sbuf_addf(
+	    &verdict.text, "cannot resolve %s", run->conf.targets[t].host);
+	for (; zone != NULL; zone = next_zone(run, t, zone)) {
 		if (addr.sa.sa_family == AF_UNSPEC)
-			report(r, t, zone, &v);
+			report(run, t, zone, &verdict);
 		else
-			probe_zone(r, t, zone, &last);
+			probe_zone(run, t, zone, &last);
 	}
 }
 
 /* Queries all targets at once, so that the timeouts of dead ones overlap. */
 static void
-send_first_queries(struct run *r)
+send_first_queries(struct run *run)
 {
 	size_t t;
 
-	TARGETS_FOREACH (t, r->targets) {
-		const struct name *zone = next_zone(r, t, NULL);
+	TARGETS_FOREACH (t, run->targets) {
+		const struct name *zone = next_zone(run, t, NULL);
 
 		if (zone == NULL)
 			continue;
-		probe_build(&r->first_queries[t], PROBE_QUERY, zone);
-		probe_client_send(r->clients[t], &r->first_queries[t].req);
+		probe_build(&run->first_queries[t], PROBE_QUERY, zone);
+		probe_client_send(run->clients[t], &run->first_queries[t].req);
 	}
 }
 
 static void
-probe_targets(struct run *r)
+probe_targets(struct run *run)
 {
 	size_t t;
 
-	send_first_queries(r);
-	if (r->is_json) {
-		json_begin_object(&r->json, NULL);
-		json_begin_array(&r->json, "results");
+	send_first_queries(run);
+	if (run->is_json) {
+		json_begin_object(&run->json, NULL);
+		json_begin_array(&run->json, "results");
 	}
-	TARGETS_FOREACH (t, r->targets)
-		probe_target(r, t);
-	if (r->is_json) {
-		json_end_array(&r->json);
-		json_bool(&r->json, "ok", r->status == EXIT_USABLE);
-		json_end_object(&r->json);
+	TARGETS_FOREACH (t, run->targets)
+		probe_target(run, t);
+	if (run->is_json) {
+		json_end_array(&run->json);
+		json_bool(&run->json, "ok", run->status == EXIT_USABLE);
+		json_end_object(&run->json);
 	}
 }
 
-/* Sets r->targets and r->named. Returns false after printing an error. */
+/* Sets run->targets and run->named. Returns false after printing an error. */
 static bool
-parse_operands(struct run *r, char **words)
+parse_operands(struct run *run, char **words)
 {
 	const struct conf_target *target;
 	size_t t;
 
 	if (words[0] == NULL) {
-		for (t = 0; t < r->conf.ntargets; t++)
-			r->targets |= target_bit(t);
+		for (t = 0; t < run->conf.ntargets; t++)
+			run->targets |= target_bit(t);
 		return true;
 	}
-	target = conf_find_target(&r->conf, words[0]);
+	target = conf_find_target(&run->conf, words[0]);
 	if (target == NULL) {
 		(void)ctl_client_fail(
 		    words[0], "no such target in the configuration");
 		return false;
 	}
-	r->targets = target_bit((size_t)(target - r->conf.targets));
-	if (words[1] != NULL && !name_from_text(words[1], &r->named)) {
+	run->targets = target_bit((size_t)(target - run->conf.targets));
+	if (words[1] != NULL && !name_from_text(words[1], &run->named)) {
 		(void)ctl_client_fail(words[1], "invalid zone name");
 		return false;
 	}
-	name_lower(&r->named);
+	name_lower(&run->named);
 	return true;
 }
 
 /* Returns false after printing an error. */
 static bool
-start_clients(struct run *r)
+start_clients(struct run *run)
 {
 	size_t t;
 
-	TARGETS_FOREACH (t, r->targets) {
-		struct conf_target *target = &r->conf.targets[t];
+	TARGETS_FOREACH (t, run->targets) {
+		struct conf_target *target = &run->conf.targets[t];
 
 		if (target->timeout_ms > TIMEOUT_MAX_MS)
 			target->timeout_ms = TIMEOUT_MAX_MS;
-		r->clients[t] =
-		    probe_client_new(&r->conf, r->session->addrs, t);
-		if (r->clients[t] == NULL) {
+		run->clients[t] =
+		    probe_client_new(&run->conf, run->session->addrs, t);
+		if (run->clients[t] == NULL) {
 			(void)ctl_client_fail(
 			    target->name, "out of memory or descriptors");
 			return false;
@@ -339,22 +342,22 @@ start_clients(struct run *r)
 }
 
 int
-cmd_probe_run(struct session *s, char **words, bool is_json)
+cmd_probe_run(struct session *session, char **words, bool is_json)
 {
-	struct run r = {.session = s,
-	    .conf = *s->conf,
+	struct run run = {.session = session,
+	    .conf = *session->conf,
 	    .is_json = is_json,
 	    .json.out = stdout,
 	    .status = EXIT_USABLE};
 	size_t t;
 
-	if (parse_operands(&r, words) && start_clients(&r))
-		probe_targets(&r);
+	if (parse_operands(&run, words) && start_clients(&run))
+		probe_targets(&run);
 	else
-		r.status = EXIT_CTL_ERROR;
-	TARGETS_FOREACH (t, r.targets)
-		probe_client_free(r.clients[t]);
+		run.status = EXIT_CTL_ERROR;
+	TARGETS_FOREACH (t, run.targets)
+		probe_client_free(run.clients[t]);
 	/* The copy may include keys. */
-	explicit_bzero(&r.conf, sizeof(r.conf));
-	return r.status;
+	explicit_bzero(&run.conf, sizeof(run.conf));
+	return run.status;
 }

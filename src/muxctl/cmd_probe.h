@@ -12,6 +12,6 @@
 /* Prints one result for each target and zone. words, which ends with NULL, may
  * name a target and then a zone. Returns the exit status: 0 if all can be used,
  * else 1, or EXIT_CTL_ERROR. */
-int cmd_probe_run(struct session *s, char **words, bool is_json);
+int cmd_probe_run(struct session *session, char **words, bool is_json);
 
 #endif

@@ -38,59 +38,64 @@ struct reconcile {
 
 /* Keeps the source's lineage if it has one, or else that of another target. */
 static void
-plan_markers(struct reconcile *r)
+plan_markers(struct reconcile *reconcile)
 {
-	const struct marker *markers = r->diff.markers;
+	const struct marker *markers = reconcile->diff.markers;
 	size_t t;
 
-	r->wrong_markers = r->diff.bad_markers;
-	TARGETS_FOREACH (t, r->targets & ~r->wrong_markers) {
+	reconcile->wrong_markers = reconcile->diff.bad_markers;
+	TARGETS_FOREACH (t, reconcile->targets & ~reconcile->wrong_markers) {
 		if (marker_is_final(&markers[t]) &&
-		    (t == r->source || !marker_is_final(&r->marker)))
-			r->marker = markers[t];
+		    (t == reconcile->source ||
+			!marker_is_final(&reconcile->marker)))
+			reconcile->marker = markers[t];
 	}
-	r->marker.has_edit_right = false;
-	TARGETS_FOREACH (t, r->targets) {
+	reconcile->marker.has_edit_right = false;
+	TARGETS_FOREACH (t, reconcile->targets) {
 		if (marker_is_final(&markers[t]) &&
-		    markers[t].lineage != r->marker.lineage)
-			r->wrong_markers |= target_bit(t);
+		    markers[t].lineage != reconcile->marker.lineage)
+			reconcile->wrong_markers |= target_bit(t);
 	}
 }
 
 /* Gives each RRset that differs a version above all that the targets hold. */
 static void
-plan_stamp(struct reconcile *r, struct diff_name *n, const struct stamp *stamps)
+plan_stamp(struct reconcile *reconcile, struct diff_name *name,
+    const struct stamp *stamps)
 {
-	bool fits = version_join_stamps(stamps, r->targets, &n->repair.stamp);
-	uint64_t seen = r->marker.synced, version, highest;
+	bool fits = version_join_stamps(
+	    stamps, reconcile->targets, &name->repair.stamp);
+	uint64_t seen = reconcile->marker.synced, version, highest;
 	const struct diff_record *rrset;
 	size_t t;
 
-	TARGETS_FOREACH (t, r->targets)
+	TARGETS_FOREACH (t, reconcile->targets)
 		seen = version_max(seen, version_newest(&stamps[t]));
 	version = version_next(wall_ms(), seen, arc4random());
-	n->repair.targets = r->targets;
-	for (rrset = n->records; rrset != NULL;
+	name->repair.targets = reconcile->targets;
+	for (rrset = name->records; rrset != NULL;
 	     rrset = diff_next_rrset(rrset)) {
 		if (diff_rrset_changes(rrset) == 0)
 			continue;
-		highest = version_of(&n->repair.stamp, rrset->type);
-		fits &= version_raise(&n->repair.stamp, rrset->type, version);
-		if (highest <= version_of(&stamps[r->source], rrset->type))
+		highest = version_of(&name->repair.stamp, rrset->type);
+		fits &=
+		    version_raise(&name->repair.stamp, rrset->type, version);
+		if (highest <=
+		    version_of(&stamps[reconcile->source], rrset->type))
 			continue;
 		/* An update that is newer than this command is not undone. */
-		if (highest > r->start_version)
-			n->repair.targets = 0;
+		if (highest > reconcile->start_version)
+			name->repair.targets = 0;
 		else
-			r->nreverted++;
+			reconcile->nreverted++;
 	}
 	if (!fits)
-		(void)version_raise(&n->repair.stamp, TYPE_ANY, version);
+		(void)version_raise(&name->repair.stamp, TYPE_ANY, version);
 }
 
-/* Afterwards n->is_persistent means that the name is to be written. */
+/* Afterwards name->is_persistent means that the name is to be written. */
 static void
-plan_name(struct reconcile *r, struct diff_name *n)
+plan_name(struct reconcile *reconcile, struct diff_name *name)
 {
 	struct stamp stamps[CONF_TARGETS_MAX] = {0};
 	struct diff_record *rrset;
@@ -98,138 +103,141 @@ plan_name(struct reconcile *r, struct diff_name *n)
 	size_t t;
 
 	/* With equal stamps, an update in flight cannot be the cause. */
-	n->is_persistent |= r->is_synced && n->metadata != NULL &&
-			    n->metadata->targets == r->targets;
-	n->is_persistent &= r->options->name == NULL ||
-			    memcmp(&n->hash, &r->hash, sizeof(r->hash)) == 0;
-	if (!n->is_persistent)
+	name->is_persistent |= reconcile->is_synced && name->metadata != NULL &&
+			       name->metadata->targets == reconcile->targets;
+	name->is_persistent &=
+	    reconcile->options->name == NULL ||
+	    memcmp(&name->hash, &reconcile->hash, sizeof(reconcile->hash)) == 0;
+	if (!name->is_persistent)
 		return;
-	for (rrset = n->records; rrset != NULL;
+	for (rrset = name->records; rrset != NULL;
 	     rrset = diff_next_rrset(rrset)) {
-		diff_copy_rrset(rrset, r->source, r->targets);
-		n->repair.targets |= diff_rrset_changes(rrset);
+		diff_copy_rrset(rrset, reconcile->source, reconcile->targets);
+		name->repair.targets |= diff_rrset_changes(rrset);
 	}
-	TARGETS_FOREACH (t, r->is_synced ? r->targets : 0) {
-		if (diff_stamp(&r->diff, n, t, &stamps[t]))
+	TARGETS_FOREACH (t, reconcile->is_synced ? reconcile->targets : 0) {
+		if (diff_stamp(&reconcile->diff, name, t, &stamps[t]))
 			continue;
 		stamps[t].count = 0;
 		is_invalid = true;
-		for (rrset = n->metadata; rrset != NULL; rrset = rrset->next)
+		for (rrset = name->metadata; rrset != NULL; rrset = rrset->next)
 			rrset->wanted &= ~target_bit(t);
 	}
-	r->nnames += n->repair.targets != 0 || is_invalid;
-	if (r->is_synced && n->repair.targets != 0) {
-		plan_stamp(r, n, stamps);
-		n->is_persistent = n->repair.targets != 0;
+	reconcile->nnames += name->repair.targets != 0 || is_invalid;
+	if (reconcile->is_synced && name->repair.targets != 0) {
+		plan_stamp(reconcile, name, stamps);
+		name->is_persistent = name->repair.targets != 0;
 	}
 }
 
 /* Audits a change, and prints a removal. */
 static void
-report_change(
-    const struct repair *w, const struct rr *rr, bool is_added, bool is_certain)
+report_change(const struct repair *repair, const struct rr *rr, bool is_added,
+    bool is_certain)
 {
 	struct rr change = *rr;
 
 	change.class = is_added ? CLASS_IN : CLASS_NONE;
-	sync_audit_record(w->session, w->target, &change, is_certain);
+	sync_audit_record(repair->session, repair->target, &change, is_certain);
 	if (is_added)
 		return;
-	printf("; %s: ", w->session->conf->targets[w->target].name);
+	printf("; %s: ", repair->session->conf->targets[repair->target].name);
 	differences_print_rr(
 	    is_certain ? "removed: " : "possibly removed: ", rr);
 }
 
 /* The cursor returns to the start, so that the next line overwrites this. */
 static void
-print_progress(const struct repair *w)
+print_progress(const struct repair *repair)
 {
-	const struct reconcile *r = w->arg;
+	const struct reconcile *reconcile = repair->arg;
 
 	(void)fflush(stdout);
 	if (isatty(STDERR_FILENO))
 		fprintf(stderr, "%s: %zu of %zu names\r",
-		    w->session->conf->targets[w->target].name, w->nwritten,
-		    r->nnames);
+		    repair->session->conf->targets[repair->target].name,
+		    repair->nwritten, reconcile->nnames);
 }
 
 /* Deletes a name's invalid metadata. The source's stamp is replaced instead:
  * without one, its records could lose against those of another target. */
 static void
-remove_invalid(struct reconcile *r, struct repair *w, struct diff_name *n)
+remove_invalid(
+    struct reconcile *reconcile, struct repair *repair, struct diff_name *name)
 {
-	uint32_t bit = target_bit(w->target);
-	struct diff_record *m;
-	struct builder *b;
+	uint32_t bit = target_bit(repair->target);
+	struct diff_record *record;
+	struct builder *builder;
 	struct rr rr;
 	int rcode;
 
-	for (m = n->metadata; m != NULL; m = m->next) {
-		bool is_replaced = m->type == TYPE_CNAME &&
-				   w->target == r->source &&
-				   n->repair.targets != 0;
+	for (record = name->metadata; record != NULL; record = record->next) {
+		bool is_replaced = record->type == TYPE_CNAME &&
+				   repair->target == reconcile->source &&
+				   name->repair.targets != 0;
 
-		if ((m->targets & ~m->wanted & bit) == 0)
+		if ((record->targets & ~record->wanted & bit) == 0)
 			continue;
-		b = session_request(r->session, OPCODE_UPDATE);
-		diff_record_read(m, &rr);
+		builder = session_request(reconcile->session, OPCODE_UPDATE);
+		diff_record_read(record, &rr);
 		rr.ttl = 0;
-		if (m->type == TYPE_CNAME)
-			builder_add(b, MSG_PREREQ, &rr);
+		if (record->type == TYPE_CNAME)
+			builder_add(builder, MSG_PREREQ, &rr);
 		rr.class = CLASS_ANY;
 		rr.rdata.pos = rr.rdata.end;
 		if (is_replaced)
-			metadata_add_stamp(b, MSG_UPDATE, &r->zone, &n->hash,
-			    &n->repair.stamp);
+			metadata_add_stamp(builder, MSG_UPDATE,
+			    &reconcile->zone, &name->hash, &name->repair.stamp);
 		else
-			builder_add(b, MSG_UPDATE, &rr);
-		rcode = session_exchange(r->session, w->target);
+			builder_add(builder, MSG_UPDATE, &rr);
+		rcode = session_exchange(reconcile->session, repair->target);
 		if (rcode > RCODE_NOERROR && !metadata_is_guard_rcode(rcode))
-			session_fail(r->session, w->target,
+			session_fail(reconcile->session, repair->target,
 			    "cannot delete an invalid record below _ddns-mux "
 			    "(%s); check the server's update policy",
 			    rcode_text((unsigned)rcode));
-		diff_record_read(m, &rr);
+		diff_record_read(record, &rr);
 		if (rcode == RCODE_NOERROR || rcode == SESSION_FAILED)
-			report_change(w, &rr, false, rcode == RCODE_NOERROR);
+			report_change(
+			    repair, &rr, false, rcode == RCODE_NOERROR);
 		if (rcode != RCODE_NOERROR)
 			return;
-		m->targets &= ~bit;
+		record->targets &= ~bit;
 		if (is_replaced)
-			n->repair.written |= bit;
+			name->repair.written |= bit;
 	}
 }
 
 /* Returns whether the target accepted everything. A name that the source has
  * not accepted is withdrawn from the plan. */
 static bool
-write_target(struct reconcile *r, size_t target)
+write_target(struct reconcile *reconcile, size_t target)
 {
-	struct repair w = {.session = r->session,
-	    .diff = &r->diff,
+	struct repair repair = {.session = reconcile->session,
+	    .diff = &reconcile->diff,
 	    .target = target,
-	    .kind = r->is_synced ? REPAIR_RECORDS : REPAIR_PLAIN,
+	    .kind = reconcile->is_synced ? REPAIR_RECORDS : REPAIR_PLAIN,
 	    .changed = report_change,
 	    .progress = print_progress,
-	    .arg = r};
-	struct diff_name *names = r->diff.names;
+	    .arg = reconcile};
+	struct diff_name *names = reconcile->diff.names;
 	bool is_complete = true;
 	size_t i;
 
-	for (i = 0; i < r->diff.count; i++) {
+	for (i = 0; i < reconcile->diff.count; i++) {
 		if (names[i].is_persistent)
-			remove_invalid(r, &w, &names[i]);
+			remove_invalid(reconcile, &repair, &names[i]);
 	}
-	repair_names(&w);
+	repair_names(&repair);
 	if (isatty(STDERR_FILENO))
 		fputc('\n', stderr);
-	differences_warn(r->session, target, w.refusal);
-	r->is_refused |= w.nrefused > 0;
-	for (i = 0; i < r->diff.count; i++) {
+	differences_warn(reconcile->session, target, repair.refusal);
+	reconcile->is_refused |= repair.nrefused > 0;
+	for (i = 0; i < reconcile->diff.count; i++) {
 		if (!repair_is_pending(&names[i].repair, target))
 			continue;
 		is_complete = false;
-		if (target == r->source) {
+		if (target == reconcile->source) {
 			names[i].repair.targets = 0;
 			names[i].is_persistent = false;
 		}
@@ -238,73 +246,81 @@ write_target(struct reconcile *r, size_t target)
 }
 
 static void
-write_plan(struct reconcile *r)
+write_plan(struct reconcile *reconcile)
 {
-	bool is_complete = !r->is_synced || write_target(r, r->source);
+	bool is_complete =
+	    !reconcile->is_synced || write_target(reconcile, reconcile->source);
 	size_t t;
 
-	TARGETS_FOREACH (t, r->targets & ~target_bit(r->source))
-		is_complete &= write_target(r, t);
-	TARGETS_FOREACH (t, is_complete ? r->wrong_markers : 0) {
-		bool is_invalid = targets_contain(r->diff.bad_markers, t);
+	TARGETS_FOREACH (t, reconcile->targets & ~target_bit(reconcile->source))
+		is_complete &= write_target(reconcile, t);
+	TARGETS_FOREACH (t, is_complete ? reconcile->wrong_markers : 0) {
+		bool is_invalid =
+		    targets_contain(reconcile->diff.bad_markers, t);
 
-		if (repair_marker(r->session, t,
-			is_invalid ? NULL : &r->diff.markers[t], &r->marker))
-			sync_audit_marker(r->session, t, &r->marker);
+		if (repair_marker(reconcile->session, t,
+			is_invalid ? NULL : &reconcile->diff.markers[t],
+			&reconcile->marker))
+			sync_audit_marker(
+			    reconcile->session, t, &reconcile->marker);
 	}
 }
 
 /* Warns if the source is not a current copy of a synced zone. */
 static void
-warn_of_source(const struct reconcile *r)
+warn_of_source(const struct reconcile *reconcile)
 {
-	const char *name = r->session->conf->targets[r->source].name;
-	const struct marker *own = &r->diff.markers[r->source];
+	const char *name =
+	    reconcile->session->conf->targets[reconcile->source].name;
+	const struct marker *own = &reconcile->diff.markers[reconcile->source];
 	struct marker top;
 
-	(void)marker_join(
-	    r->diff.markers, r->targets & ~r->wrong_markers, &top);
-	if (r->is_synced && !marker_covers(own, top.purged))
+	(void)marker_join(reconcile->diff.markers,
+	    reconcile->targets & ~reconcile->wrong_markers, &top);
+	if (reconcile->is_synced && !marker_covers(own, top.purged))
 		printf("; warning: %s is %s: what it lacks would be deleted "
 		       "everywhere\n",
 		    name,
 		    marker_is_unversioned(own)
 			? "new, or has lost its bookkeeping records"
 			: "restored from a backup");
-	if (r->nreverted > 0)
+	if (reconcile->nreverted > 0)
 		printf("; warning: %s is behind; "
 		       "RRsets whose last update would be undone: %zu\n",
-		    name, r->nreverted);
+		    name, reconcile->nreverted);
 }
 
 /* Prints the plan, and returns whether to apply it. */
 static bool
-confirm(const struct reconcile *r)
+confirm(const struct reconcile *reconcile)
 {
-	const struct conf_target *targets = r->session->conf->targets;
-	const struct diff_record *m;
+	const struct conf_target *targets = reconcile->session->conf->targets;
+	const struct diff_record *record;
 	char line[80];
 	struct rr rr;
 	size_t i, t;
 
-	differences_print(r->session, &r->diff, r->source);
-	for (i = 0; i < r->diff.count; i++) {
-		for (m = r->diff.names[i].metadata; m != NULL; m = m->next) {
-			diff_record_read(m, &rr);
-			if (m->wanted != m->targets)
+	differences_print(
+	    reconcile->session, &reconcile->diff, reconcile->source);
+	for (i = 0; i < reconcile->diff.count; i++) {
+		for (record = reconcile->diff.names[i].metadata; record != NULL;
+		     record = record->next) {
+			diff_record_read(record, &rr);
+			if (record->wanted != record->targets)
 				differences_print_rr("; invalid: ", &rr);
 		}
 	}
-	TARGETS_FOREACH (t, r->wrong_markers)
+	TARGETS_FOREACH (t, reconcile->wrong_markers)
 		printf("; %s: its bookkeeping records are malformed, or come "
 		       "from an unrelated set of name servers\n",
 		    targets[t].name);
-	printf("; names to change: %zu; %s has %zu\n", r->nnames,
-	    targets[r->source].name, r->diff.nnames[r->source]);
-	warn_of_source(r);
-	if (fflush(stdout) != 0 || r->options->is_dry_run)
+	printf("; names to change: %zu; %s has %zu\n", reconcile->nnames,
+	    targets[reconcile->source].name,
+	    reconcile->diff.nnames[reconcile->source]);
+	warn_of_source(reconcile);
+	if (fflush(stdout) != 0 || reconcile->options->is_dry_run)
 		return false;
-	if (r->options->is_confirmed)
+	if (reconcile->options->is_confirmed)
 		return true;
 	if (!isatty(STDIN_FILENO)) {
 		(void)ctl_client_fail("nothing changed", "confirm with --yes");
@@ -317,67 +333,71 @@ confirm(const struct reconcile *r)
 
 /* Prints the result of a dry run as JSON, and returns status. */
 static int
-print_json(const struct reconcile *r, enum differences_status status)
+print_json(const struct reconcile *reconcile, enum differences_status status)
 {
-	const struct conf_target *targets = r->session->conf->targets;
+	const struct conf_target *targets = reconcile->session->conf->targets;
 	struct json json = {.out = stdout};
 	size_t t;
 
 	json_begin_object(&json, NULL);
-	json_string(&json, "source", targets[r->source].name);
-	json_uint(&json, "names_to_change", r->nnames);
-	json_uint(&json, "reverted_rrsets", r->nreverted);
+	json_string(&json, "source", targets[reconcile->source].name);
+	json_uint(&json, "names_to_change", reconcile->nnames);
+	json_uint(&json, "reverted_rrsets", reconcile->nreverted);
 	json_begin_array(&json, "wrong_markers");
-	TARGETS_FOREACH (t, r->wrong_markers)
+	TARGETS_FOREACH (t, reconcile->wrong_markers)
 		json_string(&json, NULL, targets[t].name);
 	json_end_array(&json);
 	differences_print_json(
-	    &json, "comparison", r->session, &r->diff, status);
+	    &json, "comparison", reconcile->session, &reconcile->diff, status);
 	json_end_object(&json);
 	return (int)status;
 }
 
 /* A version from the future that exists at the start is not a new update. */
 static void
-skip_future_versions(struct reconcile *r)
+skip_future_versions(struct reconcile *reconcile)
 {
 	uint64_t now = VERSION_OF_MS(wall_ms() + 1);
 	size_t t;
 
-	TARGETS_FOREACH (t, r->targets) {
-		if (r->diff.newest[t] > now)
-			r->start_version =
-			    version_max(r->start_version, r->diff.newest[t]);
+	TARGETS_FOREACH (t, reconcile->targets) {
+		if (reconcile->diff.newest[t] > now)
+			reconcile->start_version =
+			    version_max(reconcile->start_version,
+				reconcile->diff.newest[t]);
 	}
 }
 
 /* Compares and writes once. Returns the exit status, or -1 to compare again. */
 static int
-attempt(struct reconcile *r, bool may_write)
+attempt(struct reconcile *reconcile, bool may_write)
 {
-	struct session *s = r->session;
-	uint64_t settle_us = conf_max_timeout_us(s->conf);
+	struct session *session = reconcile->session;
+	uint64_t settle_us = conf_max_timeout_us(session->conf);
 	bool is_equal;
 	size_t i;
 
-	if (r->is_synced && settle_us > SETTLE_US)
+	if (reconcile->is_synced && settle_us > SETTLE_US)
 		settle_us = SETTLE_US;
-	if (differences_find(s, &r->diff, settle_us) == ZONE_FAILED)
-		return r->is_json ? print_json(r, ZONE_FAILED) : ZONE_FAILED;
-	if (r->ncomparisons == 0)
-		skip_future_versions(r);
-	if (r->is_synced)
-		plan_markers(r);
-	if (r->wrong_markers != 0 && r->options->name != NULL)
+	if (differences_find(session, &reconcile->diff, settle_us) ==
+	    ZONE_FAILED)
+		return reconcile->is_json ? print_json(reconcile, ZONE_FAILED)
+					  : ZONE_FAILED;
+	if (reconcile->ncomparisons == 0)
+		skip_future_versions(reconcile);
+	if (reconcile->is_synced)
+		plan_markers(reconcile);
+	if (reconcile->wrong_markers != 0 && reconcile->options->name != NULL)
 		return ctl_client_fail(
 		    "the bookkeeping records are malformed, or come from an "
 		    "unrelated set of name servers",
 		    "sync the whole zone, without --name");
-	for (i = 0; i < r->diff.count; i++)
-		plan_name(r, &r->diff.names[i]);
-	is_equal = r->nnames == 0 && r->wrong_markers == 0;
-	if (r->is_json)
-		return print_json(r, is_equal ? ZONE_EQUAL : ZONE_DIFFERENT);
+	for (i = 0; i < reconcile->diff.count; i++)
+		plan_name(reconcile, &reconcile->diff.names[i]);
+	is_equal = reconcile->nnames == 0 && reconcile->wrong_markers == 0;
+	if (reconcile->is_json)
+		return print_json(
+		    reconcile, is_equal ? ZONE_EQUAL : ZONE_DIFFERENT);
 	if (is_equal) {
 		puts("; verified: no differences");
 		return ZONE_EQUAL;
@@ -385,64 +405,69 @@ attempt(struct reconcile *r, bool may_write)
 	if (!may_write)
 		(void)ctl_client_fail("differences remain",
 		    "see \"ddns-muxctl compare\" and the servers' logs");
-	if (!may_write || !confirm(r))
+	if (!may_write || !confirm(reconcile))
 		return ZONE_DIFFERENT;
-	write_plan(r);
-	return r->is_refused || s->targets != r->targets ? ZONE_FAILED : -1;
+	write_plan(reconcile);
+	return reconcile->is_refused || session->targets != reconcile->targets
+		   ? ZONE_FAILED
+		   : -1;
 }
 
-/* Sets r->hash from --name. The owner of a stamp selects the stamp's name. */
+/* Sets reconcile->hash from --name. The owner of a stamp selects the stamp's
+ * name. */
 static bool
-parse_name(struct reconcile *r, const struct conf *conf)
+parse_name(struct reconcile *reconcile, const struct conf *conf)
 {
 	struct name name;
 
-	if (!name_from_text(r->options->name, &name) ||
-	    !name_is_subdomain(&name, &r->zone))
+	if (!name_from_text(reconcile->options->name, &name) ||
+	    !name_is_subdomain(&name, &reconcile->zone))
 		return false;
 	name_lower(&name);
 	if (conf_is_sync_metadata(conf, &name) &&
-	    metadata_parse_owner(&name, &r->zone, &r->hash))
+	    metadata_parse_owner(&name, &reconcile->zone, &reconcile->hash))
 		return true;
-	return metadata_hash(&name, &r->hash);
+	return metadata_hash(&name, &reconcile->hash);
 }
 
 int
-cmd_sync_run(struct session *s, const char *zone,
-    const struct cmd_sync_options *o, bool is_json)
+cmd_sync_run(struct session *session, const char *zone,
+    const struct cmd_sync_options *options, bool is_json)
 {
 	static const char verify[CONTROL_REQUEST_SIZE] = "verify";
-	const struct conf_target *source = conf_find_target(s->conf, o->source);
-	struct reconcile r = {.options = o,
-	    .session = s,
+	const struct conf_target *source =
+	    conf_find_target(session->conf, options->source);
+	struct reconcile reconcile = {.options = options,
+	    .session = session,
 	    .is_json = is_json,
 	    .start_version = VERSION_OF_MS(wall_ms())};
 	int status = -1;
 	size_t i;
 
-	if (!name_from_text(zone, &r.zone))
+	if (!name_from_text(zone, &reconcile.zone))
 		return ctl_client_fail(zone, "invalid zone name");
-	name_lower(&r.zone);
-	if (source == NULL || !zone_set_covers(&source->zones, &r.zone))
+	name_lower(&reconcile.zone);
+	if (source == NULL || !zone_set_covers(&source->zones, &reconcile.zone))
 		return ctl_client_fail(
-		    o->source, "no such target for this zone");
-	if (o->name != NULL && !parse_name(&r, s->conf))
+		    options->source, "no such target for this zone");
+	if (options->name != NULL && !parse_name(&reconcile, session->conf))
 		return ctl_client_fail(
-		    o->name, "not a fully qualified name in the zone");
-	r.source = (size_t)(source - s->conf->targets);
-	r.targets = route_targets(s->conf, &r.zone);
-	r.is_synced = conf_is_synced(s->conf, &r.zone);
-	session_begin(s, &r.zone, r.targets);
-	for (; status == -1; r.ncomparisons++) {
-		struct reconcile fresh = r;
+		    options->name, "not a fully qualified name in the zone");
+	reconcile.source = (size_t)(source - session->conf->targets);
+	reconcile.targets = route_targets(session->conf, &reconcile.zone);
+	reconcile.is_synced = conf_is_synced(session->conf, &reconcile.zone);
+	session_begin(session, &reconcile.zone, reconcile.targets);
+	for (; status == -1; reconcile.ncomparisons++) {
+		struct reconcile fresh = reconcile;
 
-		status = attempt(&fresh, r.ncomparisons < ATTEMPTS);
-		r.start_version = fresh.start_version;
+		status = attempt(&fresh, reconcile.ncomparisons < ATTEMPTS);
+		reconcile.start_version = fresh.start_version;
 		diff_free(&fresh.diff);
-		if (r.is_synced && !o->is_dry_run)
-			ctl_client_notify(s->conf->control_socket, verify);
+		if (reconcile.is_synced && !options->is_dry_run)
+			ctl_client_notify(
+			    session->conf->control_socket, verify);
 	}
-	TARGETS_FOREACH (i, r.targets)
-		differences_warn(s, i, s->errors[i]);
+	TARGETS_FOREACH (i, reconcile.targets)
+		differences_warn(session, i, session->errors[i]);
 	return status;
 }

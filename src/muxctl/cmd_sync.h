@@ -23,7 +23,7 @@ struct cmd_sync_options {
 };
 
 /* Runs the command, and returns its exit status. is_json requires a dry run. */
-int cmd_sync_run(struct session *s, const char *zone,
-    const struct cmd_sync_options *o, bool is_json);
+int cmd_sync_run(struct session *session, const char *zone,
+    const struct cmd_sync_options *options, bool is_json);
 
 #endif

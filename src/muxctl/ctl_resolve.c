@@ -26,22 +26,23 @@ accepts_connection(const struct addr *addr, const struct addr *source)
 static void
 resolve_target(const struct conf *conf, struct addr *addrs, size_t target)
 {
-	const struct conf_target *t = &conf->targets[target];
+	const struct conf_target *target_conf = &conf->targets[target];
 	const char *reason;
-	struct resolve_result l;
+	struct resolve_result result;
 	size_t i = 0;
 
-	resolve_host(&l, t->host, t->source_address.sa.sa_family);
-	reason = resolve_filter(&l, conf, addrs, target);
+	resolve_host(&result, target_conf->host,
+	    target_conf->source_address.sa.sa_family);
+	reason = resolve_filter(&result, conf, addrs, target);
 	if (reason != NULL) {
 		fprintf(stderr, "ddns-muxctl: %s: cannot resolve %s: %s\n",
-		    t->name, t->host, reason);
+		    target_conf->name, target_conf->host, reason);
 		return;
 	}
-	while (i + 1 < l.count &&
-	       !accepts_connection(&l.addrs[i], &t->source_address))
+	while (i + 1 < result.count && !accepts_connection(&result.addrs[i],
+					   &target_conf->source_address))
 		i++;
-	addrs[target] = l.addrs[i];
+	addrs[target] = result.addrs[i];
 }
 
 struct addr_table *

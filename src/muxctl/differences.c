@@ -10,9 +10,10 @@
 static char rr_text[RR_TEXT_MAX];
 
 static size_t
-find_labels(const struct diff_name *n, const uint8_t *labels[LABELS_MAX])
+find_labels(const struct diff_name *name, const uint8_t *labels[LABELS_MAX])
 {
-	const uint8_t *label = n->records != NULL ? n->records->data : NULL;
+	const uint8_t *label =
+	    name->records != NULL ? name->records->data : NULL;
 	size_t count = 0;
 
 	for (; label != NULL && *label != 0; label += *label + 1)
@@ -37,49 +38,50 @@ order_names(const void *a, const void *b)
 	return na > 0 ? 1 : -(nb > 0);
 }
 
-/* Iterates over the records that differ; *name starts at 0, r at NULL. */
+/* Iterates over the records that differ; *name starts at 0, record at NULL. */
 static const struct diff_record *
-next_record(const struct session *s, const struct diff *d, size_t *name,
-    const struct diff_record *r)
+next_record(const struct session *session, const struct diff *diff,
+    size_t *name, const struct diff_record *record)
 {
 	do {
-		r = r != NULL ? r->next : NULL;
-		for (; r == NULL && *name < d->count; ++*name) {
-			if (d->names[*name].is_persistent)
-				r = d->names[*name].records;
+		record = record != NULL ? record->next : NULL;
+		for (; record == NULL && *name < diff->count; ++*name) {
+			if (diff->names[*name].is_persistent)
+				record = diff->names[*name].records;
 		}
-	} while (r != NULL && r->targets == s->targets);
-	return r;
+	} while (record != NULL && record->targets == session->targets);
+	return record;
 }
 
 enum differences_status
-differences_find(struct session *s, struct diff *d, uint64_t settle_us)
+differences_find(struct session *session, struct diff *diff, uint64_t settle_us)
 {
-	uint32_t targets = s->targets;
+	uint32_t targets = session->targets;
 	size_t i = 0;
 
-	session_transfer(s, d);
-	if (s->targets == targets && d->count > 0) {
-		session_sleep(s, settle_us);
-		session_transfer(s, d);
-		qsort(d->names, d->count, sizeof(*d->names), order_names);
+	session_transfer(session, diff);
+	if (session->targets == targets && diff->count > 0) {
+		session_sleep(session, settle_us);
+		session_transfer(session, diff);
+		qsort(diff->names, diff->count, sizeof(*diff->names),
+		    order_names);
 	}
-	if (s->targets != targets)
+	if (session->targets != targets)
 		return ZONE_FAILED;
-	return next_record(s, d, &i, NULL) != NULL ? ZONE_DIFFERENT
-						   : ZONE_EQUAL;
+	return next_record(session, diff, &i, NULL) != NULL ? ZONE_DIFFERENT
+							    : ZONE_EQUAL;
 }
 
 void
-differences_warn(const struct session *s, size_t target, const char *text)
+differences_warn(const struct session *session, size_t target, const char *text)
 {
 	char zone[NAME_TEXT_MAX];
 
 	(void)fflush(stdout);
 	if (text[0] != '\0')
 		fprintf(stderr, "ddns-muxctl: %s: %s: %s\n",
-		    name_text(s->zone, zone), s->conf->targets[target].name,
-		    text);
+		    name_text(session->zone, zone),
+		    session->conf->targets[target].name, text);
 }
 
 void
@@ -93,40 +95,41 @@ differences_print_rr(const char *prefix, const struct rr *rr)
 }
 
 static void
-print_targets(const struct session *s, const char *prefix,
+print_targets(const struct session *session, const char *prefix,
     const char *separator, uint32_t targets)
 {
 	size_t t;
 
-	TARGETS_FOREACH (t, targets & s->targets) {
-		printf("%s%s", prefix, s->conf->targets[t].name);
+	TARGETS_FOREACH (t, targets & session->targets) {
+		printf("%s%s", prefix, session->conf->targets[t].name);
 		prefix = separator;
 	}
 }
 
 /* Prints the comment above a group, and returns the prefix of its records. */
 static const char *
-print_heading(const struct session *s, uint32_t targets, size_t source)
+print_heading(const struct session *session, uint32_t targets, size_t source)
 {
 	bool is_added = (uint64_t)targets >> source & 1;
 	char zone[NAME_TEXT_MAX];
 
-	printf("; %s: ", name_text(s->zone, zone));
+	printf("; %s: ", name_text(session->zone, zone));
 	if (source == DIFFERENCES_NO_SOURCE) {
-		print_targets(s, "on ", " ", targets);
-		print_targets(s, ", not on ", " ", ~targets);
+		print_targets(session, "on ", " ", targets);
+		print_targets(session, ", not on ", " ", ~targets);
 		putchar('\n');
 		return "";
 	}
-	print_targets(s, "at ", " ", is_added ? ~targets : targets);
+	print_targets(session, "at ", " ", is_added ? ~targets : targets);
 	putchar('\n');
 	return is_added ? "update add " : "update delete ";
 }
 
 void
-differences_print(const struct session *s, const struct diff *d, size_t source)
+differences_print(
+    const struct session *session, const struct diff *diff, size_t source)
 {
-	const struct diff_record *r = NULL;
+	const struct diff_record *record = NULL;
 	uint64_t group, next, key;
 	const char *prefix = "";
 	struct rr rr;
@@ -134,42 +137,44 @@ differences_print(const struct session *s, const struct diff *d, size_t source)
 
 	for (group = 0; group != UINT64_MAX; group = next) {
 		if (group != 0)
-			prefix = print_heading(s, (uint32_t)group, source);
+			prefix =
+			    print_heading(session, (uint32_t)group, source);
 		next = UINT64_MAX;
-		for (i = 0; (r = next_record(s, d, &i, r)) != NULL;) {
+		for (i = 0; (record = next_record(session, diff, &i, record)) !=
+			    NULL;) {
 			/* Deletions come first, because they ignore the TTL. */
-			key = r->targets;
+			key = record->targets;
 			key |= (key >> source & 1) << 32;
 			if (key > group && key < next)
 				next = key;
 			if (key != group)
 				continue;
-			diff_record_read(r, &rr);
+			diff_record_read(record, &rr);
 			differences_print_rr(prefix, &rr);
 		}
 	}
 }
 
 static void
-print_targets_json(struct json *json, const char *name, const struct session *s,
-    uint32_t targets)
+print_targets_json(struct json *json, const char *name,
+    const struct session *session, uint32_t targets)
 {
 	size_t t;
 
 	json_begin_array(json, name);
-	TARGETS_FOREACH (t, targets & s->targets)
-		json_string(json, NULL, s->conf->targets[t].name);
+	TARGETS_FOREACH (t, targets & session->targets)
+		json_string(json, NULL, session->conf->targets[t].name);
 	json_end_array(json);
 }
 
 static void
-print_record_json(
-    struct json *json, const struct session *s, const struct diff_record *r)
+print_record_json(struct json *json, const struct session *session,
+    const struct diff_record *record)
 {
 	struct sbuf rdata;
 	struct rr rr;
 
-	diff_record_read(r, &rr);
+	diff_record_read(record, &rr);
 	json_begin_object(json, NULL);
 	json_string(json, "name", name_text(&rr.owner, rr_text));
 	json_uint(json, "ttl", rr.ttl);
@@ -177,40 +182,42 @@ print_record_json(
 	sbuf_init(&rdata, rr_text, sizeof(rr_text));
 	rdata_add_text(&rdata, rr.type, rr.rdata);
 	json_string(json, "data", rr_text);
-	print_targets_json(json, "on", s, r->targets);
-	print_targets_json(json, "not_on", s, ~r->targets);
+	print_targets_json(json, "on", session, record->targets);
+	print_targets_json(json, "not_on", session, ~record->targets);
 	json_end_object(json);
 }
 
 void
 differences_print_json(struct json *json, const char *name,
-    const struct session *s, const struct diff *d,
+    const struct session *session, const struct diff *diff,
     enum differences_status status)
 {
 	static const char *const results[] = {[ZONE_EQUAL] = "equal",
 	    [ZONE_DIFFERENT] = "different",
 	    [ZONE_FAILED] = "failed"};
-	const struct diff_record *r = NULL;
+	const struct diff_record *record = NULL;
 	size_t t, i = 0;
 
 	json_begin_object(json, name);
-	json_string(json, "zone", name_text(s->zone, rr_text));
+	json_string(json, "zone", name_text(session->zone, rr_text));
 	json_string(json, "result", results[status]);
 	json_begin_object(json, "targets");
-	for (t = 0; t < s->conf->ntargets; t++) {
-		bool has_error = s->errors[t][0] != '\0';
+	for (t = 0; t < session->conf->ntargets; t++) {
+		bool has_error = session->errors[t][0] != '\0';
 
-		if (!targets_contain(s->targets, t) && !has_error)
+		if (!targets_contain(session->targets, t) && !has_error)
 			continue;
-		json_begin_object(json, s->conf->targets[t].name);
-		json_uint(json, "names", d->nnames[t]);
-		json_string(json, "error", has_error ? s->errors[t] : NULL);
+		json_begin_object(json, session->conf->targets[t].name);
+		json_uint(json, "names", diff->nnames[t]);
+		json_string(
+		    json, "error", has_error ? session->errors[t] : NULL);
 		json_end_object(json);
 	}
 	json_end_object(json);
 	json_begin_array(json, "differences");
-	while (status != ZONE_FAILED && (r = next_record(s, d, &i, r)) != NULL)
-		print_record_json(json, s, r);
+	while (status != ZONE_FAILED &&
+	       (record = next_record(session, diff, &i, record)) != NULL)
+		print_record_json(json, session, record);
 	json_end_array(json);
 	json_end_object(json);
 }

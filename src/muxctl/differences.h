@@ -17,21 +17,22 @@
 /* Also the exit statuses of "compare" and "sync". */
 enum differences_status { ZONE_EQUAL, ZONE_DIFFERENT, ZONE_FAILED };
 
-/* Fills d from the session's targets, with names in canonical order. If they
+/* Fills diff from the session's targets, with names in canonical order. If they
  * differ, waits settle_us for updates in flight, then transfers again. */
 enum differences_status differences_find(
-    struct session *s, struct diff *d, uint64_t settle_us);
+    struct session *session, struct diff *diff, uint64_t settle_us);
 /* Prints zone, target and text to standard error; nothing if text is empty. */
-void differences_warn(const struct session *s, size_t target, const char *text);
+void differences_warn(
+    const struct session *session, size_t target, const char *text);
 /* Prints prefix and a record in zone-file syntax. */
 void differences_print_rr(const char *prefix, const struct rr *rr);
 /* Prints the records that differ, grouped by the targets that have them. With a
  * source, prints the nsupdate commands that would make the others equal. */
 void differences_print(
-    const struct session *s, const struct diff *d, size_t source);
+    const struct session *session, const struct diff *diff, size_t source);
 /* Prints a JSON object, also for a comparison that failed. */
 void differences_print_json(struct json *json, const char *name,
-    const struct session *s, const struct diff *d,
+    const struct session *session, const struct diff *diff,
     enum differences_status status);
 
 #endif

@@ -14,26 +14,27 @@
 #define KEA_MARGIN_MS 1600
 
 size_t
-export_format_size(const struct export_data *d)
+export_format_size(const struct export_data *data)
 {
-	return FIXED_TEXT_MAX + strlen(d->secret) +
-	       d->zones.count * ZONE_TEXT_MAX;
+	return FIXED_TEXT_MAX + strlen(data->secret) +
+	       data->zones.count * ZONE_TEXT_MAX;
 }
 
 /* Appends the addresses, without scope and port, with separator in between. */
 static void
-add_addrs(struct sbuf *out, const struct export_data *d, const char *separator)
+add_addrs(
+    struct sbuf *out, const struct export_data *data, const char *separator)
 {
 	char text[INET6_ADDRSTRLEN] = "";
 	size_t i;
 
-	for (i = 0; i < d->naddrs; i++) {
-		const struct addr *a = &d->addrs[i];
-		const void *octets = &a->in6.sin6_addr;
+	for (i = 0; i < data->naddrs; i++) {
+		const struct addr *addr = &data->addrs[i];
+		const void *octets = &addr->in6.sin6_addr;
 
-		if (a->sa.sa_family == AF_INET)
-			octets = &a->in.sin_addr;
-		(void)inet_ntop(a->sa.sa_family, octets, text, sizeof(text));
+		if (addr->sa.sa_family == AF_INET)
+			octets = &addr->in.sin_addr;
+		(void)inet_ntop(addr->sa.sa_family, octets, text, sizeof(text));
 		sbuf_addf(out, "%s%s", i > 0 ? separator : "", text);
 	}
 }
@@ -157,7 +158,7 @@ static const char powerdns_functions[] =
     "}\n";
 
 void
-export_format_powerdns(struct sbuf *out, const struct export_data *d)
+export_format_powerdns(struct sbuf *out, const struct export_data *data)
 {
 	size_t i;
 
@@ -167,18 +168,19 @@ export_format_powerdns(struct sbuf *out, const struct export_data *d)
 		      "# PowerDNS server. It can be run again, and contains a "
 		      "secret.\n"
 		      "set -efu\n\n");
-	if (d->key->is_unsigned) {
+	if (data->key->is_unsigned) {
 		sbuf_add(out, "key=\n");
 	} else {
-		add_name(out, "key=", &d->key->name, QUOTING_SHELL, "\n");
-		sbuf_addf(out, "algorithm=%s\nsecret='%s'\n", d->key->alg->text,
-		    d->secret);
+		add_name(out, "key=", &data->key->name, QUOTING_SHELL, "\n");
+		sbuf_addf(out, "algorithm=%s\nsecret='%s'\n",
+		    data->key->alg->text, data->secret);
 	}
 	sbuf_add(out, "addresses='");
-	add_addrs(out, d, " ");
+	add_addrs(out, data, " ");
 	sbuf_add(out, "'\nset --");
-	for (i = 0; i < d->zones.count; i++)
-		add_name(out, " \\\n  ", &d->zones.names[i], QUOTING_SHELL, "");
+	for (i = 0; i < data->zones.count; i++)
+		add_name(
+		    out, " \\\n  ", &data->zones.names[i], QUOTING_SHELL, "");
 	/* Nothing runs before the last line, in case the text is truncated. */
 	sbuf_addf(out, "\n\n%s\nmain \"$@\" </dev/null\n", powerdns_functions);
 }
@@ -187,16 +189,16 @@ export_format_powerdns(struct sbuf *out, const struct export_data *d)
 
 static void
 add_bind_zone(
-    struct sbuf *out, const struct export_data *d, const struct name *zone)
+    struct sbuf *out, const struct export_data *data, const struct name *zone)
 {
-	const struct name *key = &d->key->name;
+	const struct name *key = &data->key->name;
 
 	add_name(out, "#\n# zone ", zone, QUOTING_DNS, " {\n");
-	if (d->key->is_unsigned) {
+	if (data->key->is_unsigned) {
 		sbuf_add(out, "#     allow-update { ");
-		add_addrs(out, d, "; ");
+		add_addrs(out, data, "; ");
 		sbuf_add(out, "; };\n#     allow-transfer { ");
-		add_addrs(out, d, "; ");
+		add_addrs(out, data, "; ");
 		sbuf_add(out, "; };\n");
 	} else {
 		add_name(out, "#     update-policy { grant ", key, QUOTING_DNS,
@@ -208,20 +210,20 @@ add_bind_zone(
 }
 
 void
-export_format_bind(struct sbuf *out, const struct export_data *d)
+export_format_bind(struct sbuf *out, const struct export_data *data)
 {
 	size_t i;
 
-	if (!d->key->is_unsigned) {
+	if (!data->key->is_unsigned) {
 		sbuf_add(out, "# Include this file in named.conf. Only root "
 			      "and named should read it.\n");
-		add_name(out, "key ", &d->key->name, QUOTING_DNS, " {\n");
+		add_name(out, "key ", &data->key->name, QUOTING_DNS, " {\n");
 		sbuf_addf(out, "    algorithm %s;\n    secret \"%s\";\n};\n\n",
-		    d->key->alg->text, d->secret);
+		    data->key->alg->text, data->secret);
 	}
 	sbuf_add(out, "# Merge these lines into the zones in named.conf:\n");
-	for (i = 0; i < d->zones.count; i++)
-		add_bind_zone(out, d, &d->zones.names[i]);
+	for (i = 0; i < data->zones.count; i++)
+		add_bind_zone(out, data, &data->zones.names[i]);
 }
 
 /* Knot DNS */
@@ -238,31 +240,31 @@ add_knot_rule_id(
 }
 
 void
-export_format_knot(struct sbuf *out, const struct export_data *d)
+export_format_knot(struct sbuf *out, const struct export_data *data)
 {
-	const struct name *key = &d->key->name;
+	const struct name *key = &data->key->name;
 	size_t i;
 
 	sbuf_add(out, "# Include this file in knot.conf, before the zones.\n");
-	if (!d->key->is_unsigned) {
+	if (!data->key->is_unsigned) {
 		sbuf_add(out, "# Only root and Knot should read it.\n");
 		add_name(out, "key:\n  - id: ", key, QUOTING_DNS, "\n");
 		sbuf_addf(out, "    algorithm: %s\n    secret: %s\n\n",
-		    d->key->alg->text, d->secret);
+		    data->key->alg->text, data->secret);
 	}
-	add_knot_rule_id(out, "acl:\n  - id: ", d->key);
+	add_knot_rule_id(out, "acl:\n  - id: ", data->key);
 	sbuf_add(out, "    address: [");
-	add_addrs(out, d, ", ");
+	add_addrs(out, data, ", ");
 	sbuf_add(out, "]\n");
-	if (!d->key->is_unsigned)
+	if (!data->key->is_unsigned)
 		add_name(out, "    key: ", key, QUOTING_DNS, "\n");
 	sbuf_add(out, "    action: [update, transfer]\n"
 		      "\n# Merge these lines into the zones in knot.conf:\n"
 		      "#\n# zone:\n");
-	for (i = 0; i < d->zones.count; i++) {
-		add_name(out, "#   - domain: ", &d->zones.names[i], QUOTING_DNS,
-		    "\n");
-		add_knot_rule_id(out, "#     acl: ", d->key);
+	for (i = 0; i < data->zones.count; i++) {
+		add_name(out, "#   - domain: ", &data->zones.names[i],
+		    QUOTING_DNS, "\n");
+		add_knot_rule_id(out, "#     acl: ", data->key);
 	}
 }
 
@@ -279,25 +281,26 @@ is_reverse(const struct name *zone)
 }
 
 static void
-add_kea_domains(struct sbuf *out, const struct export_data *d, bool of_reverse)
+add_kea_domains(
+    struct sbuf *out, const struct export_data *data, bool of_reverse)
 {
 	const char *separator = "";
 	size_t i;
 
 	sbuf_addf(out, "  \"%s-ddns\": { \"ddns-domains\": [",
 	    of_reverse ? "reverse" : "forward");
-	for (i = 0; i < d->zones.count; i++) {
-		if (is_reverse(&d->zones.names[i]) != of_reverse)
+	for (i = 0; i < data->zones.count; i++) {
+		if (is_reverse(&data->zones.names[i]) != of_reverse)
 			continue;
 		sbuf_add(out, separator);
-		add_name(out, "\n    { \"name\": ", &d->zones.names[i],
+		add_name(out, "\n    { \"name\": ", &data->zones.names[i],
 		    QUOTING_C, ", ");
 		add_name(
-		    out, "\"key-name\": ", &d->key->name, QUOTING_C, ",\n");
+		    out, "\"key-name\": ", &data->key->name, QUOTING_C, ",\n");
 		sbuf_add(out, "      \"dns-servers\": [ { \"ip-address\": \"");
-		add_addrs(out, d, "");
+		add_addrs(out, data, "");
 		sbuf_addf(out, "\", \"port\": %u } ] }",
-		    (unsigned)addr_port(&d->addrs[0]));
+		    (unsigned)addr_port(&data->addrs[0]));
 		separator = ",";
 	}
 	sbuf_add(out, "\n  ] },\n");
@@ -310,7 +313,7 @@ export_format_kea_timeout_ms(unsigned client_deadline_ms)
 }
 
 void
-export_format_kea(struct sbuf *out, const struct export_data *d)
+export_format_kea(struct sbuf *out, const struct export_data *data)
 {
 	const char *c;
 
@@ -320,14 +323,14 @@ export_format_kea(struct sbuf *out, const struct export_data *d)
 	    "  \"port\": 53001,\n"
 	    "  \"dns-server-timeout\": %u,\n"
 	    "  \"tsig-keys\": [\n",
-	    export_format_kea_timeout_ms(d->client_deadline_ms));
-	add_name(out, "    { \"name\": ", &d->key->name, QUOTING_C,
+	    export_format_kea_timeout_ms(data->client_deadline_ms));
+	add_name(out, "    { \"name\": ", &data->key->name, QUOTING_C,
 	    ", \"algorithm\": \"");
-	for (c = d->key->alg->text; *c != '\0'; c++)
+	for (c = data->key->alg->text; *c != '\0'; c++)
 		sbuf_addf(out, "%c", toupper((unsigned char)*c));
-	sbuf_addf(out, "\",\n      \"secret\": \"%s\" }\n  ],\n", d->secret);
-	add_kea_domains(out, d, false);
-	add_kea_domains(out, d, true);
+	sbuf_addf(out, "\",\n      \"secret\": \"%s\" }\n  ],\n", data->secret);
+	add_kea_domains(out, data, false);
+	add_kea_domains(out, data, true);
 	sbuf_add(out,
 	    "  \"loggers\": [\n"
 	    "    { \"name\": \"kea-dhcp-ddns\", \"severity\": \"INFO\",\n"

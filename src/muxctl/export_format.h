@@ -24,16 +24,16 @@ struct export_data {
 };
 
 /* Returns a buffer size in bytes that is enough for any of the formats. */
-size_t export_format_size(const struct export_data *d);
+size_t export_format_size(const struct export_data *data);
 /* Appends a shell script that configures PowerDNS 4.7 to 5. */
-void export_format_powerdns(struct sbuf *out, const struct export_data *d);
+void export_format_powerdns(struct sbuf *out, const struct export_data *data);
 /* Appends an include for named.conf, with each zone's lines in a comment. */
-void export_format_bind(struct sbuf *out, const struct export_data *d);
+void export_format_bind(struct sbuf *out, const struct export_data *data);
 /* Appends an include for knot.conf, with each zone's lines in a comment. */
-void export_format_knot(struct sbuf *out, const struct export_data *d);
+void export_format_knot(struct sbuf *out, const struct export_data *data);
 /* Returns the dns-server-timeout that Kea needs for a client_deadline_ms. */
 unsigned export_format_kea_timeout_ms(unsigned client_deadline_ms);
 /* Appends a complete kea-dhcp-ddns.conf. */
-void export_format_kea(struct sbuf *out, const struct export_data *d);
+void export_format_kea(struct sbuf *out, const struct export_data *data);
 
 #endif

@@ -34,35 +34,35 @@ add_line(struct record_lines *set, const struct rr *rr)
 }
 
 static void
-add_fact(struct lookup_records *r, struct rr *rr)
+add_fact(struct lookup_records *records, struct rr *rr)
 {
 	if (rr->type == TYPE_DHCID)
-		r->dhcid_type = rd_u16(&rr->rdata);
+		records->dhcid_type = rd_u16(&rr->rdata);
 	else if (rr->type == TYPE_PTR)
-		name_read(&rr->rdata, &r->ptr);
+		name_read(&rr->rdata, &records->ptr);
 	else if (rr->type == TYPE_CNAME)
-		name_read(&rr->rdata, &r->cname);
-	else if (rdata_read_address(
-		     rr->type, rr->rdata, &r->addresses[r->naddresses]))
-		r->naddresses++;
+		name_read(&rr->rdata, &records->cname);
+	else if (rdata_read_address(rr->type, rr->rdata,
+		     &records->addresses[records->naddresses]))
+		records->naddresses++;
 }
 
 /* Adds the answers in the session's last response that have this owner and type
  * to set, and to facts unless that is NULL. */
 static void
-add_answers(const struct session *s, const struct name *owner, uint16_t type,
-    struct record_lines *set, struct lookup_records *facts)
+add_answers(const struct session *session, const struct name *owner,
+    uint16_t type, struct record_lines *set, struct lookup_records *facts)
 {
 	struct msg msg;
 	struct rr rr;
-	struct rd r;
+	struct rd reader;
 
-	(void)msg_parse(s->response, s->response_len, &msg);
-	rd_init(&r, s->response, msg.update_start);
-	r.pos = msg.prereq_start;
-	while (!rd_at_end(&r) && set->count < RECORDS_MAX) {
-		rr_read(&r, &rr);
-		if (!rd_ok(&r))
+	(void)msg_parse(session->response, session->response_len, &msg);
+	rd_init(&reader, session->response, msg.update_start);
+	reader.pos = msg.prereq_start;
+	while (!rd_at_end(&reader) && set->count < RECORDS_MAX) {
+		rr_read(&reader, &rr);
+		if (!rd_ok(&reader))
 			return;
 		if (rr.type != type || !name_eq(&rr.owner, owner) ||
 		    !rdata_is_well_formed(rr.type, rr.rdata))
@@ -81,17 +81,17 @@ compare_lines(const void *a, const void *b)
 
 /* Reads a target's records. Returns false if it is not authoritative. */
 static bool
-query_types(struct session *s, size_t target, const struct name *owner,
+query_types(struct session *session, size_t target, const struct name *owner,
     struct record_lines *set, struct lookup_records *facts)
 {
 	struct rr rr;
 	size_t i;
 
 	for (i = 0; i < sizeof(types) / sizeof(types[0]); i++) {
-		if (session_query(s, target, owner, types[i], &rr) ==
+		if (session_query(session, target, owner, types[i], &rr) ==
 		    MSG_ANSWER_FAILED)
 			return false;
-		add_answers(s, owner, types[i], set, facts);
+		add_answers(session, owner, types[i], set, facts);
 	}
 	qsort(set->lines, set->count, sizeof(set->lines[0]), compare_lines);
 	return true;
@@ -109,45 +109,47 @@ lines_equal(const struct record_lines *a, const struct record_lines *b)
 	return a->count == b->count;
 }
 
-/* Returns whether a target has r's records at a random child of the name that
- * starts at this offset in r->name. */
+/* Returns whether a target has the same records at a random child of the name
+ * that starts at this offset in records->name. */
 static bool
-is_repeated_below(struct session *s, size_t target,
-    const struct lookup_records *r, size_t offset)
+is_repeated_below(struct session *session, size_t target,
+    const struct lookup_records *records, size_t offset)
 {
 	struct record_lines child_set = {.count = 0};
 	struct name child;
 	char label[sizeof("01234567")];
-	struct wr w;
+	struct wr writer;
 
 	snprintf(label, sizeof(label), "%08x", (unsigned)arc4random());
-	wr_init(&w, child.data, sizeof(child.data));
-	wr_u8(&w, sizeof(label) - 1);
-	wr_bytes(&w, label, sizeof(label) - 1);
-	wr_bytes(&w, r->name.data + offset, r->name.len - offset);
-	child.len = (uint8_t)w.pos;
-	return wr_ok(&w) && query_types(s, target, &child, &child_set, NULL) &&
-	       lines_equal(&child_set, &r->targets[target]);
+	wr_init(&writer, child.data, sizeof(child.data));
+	wr_u8(&writer, sizeof(label) - 1);
+	wr_bytes(&writer, label, sizeof(label) - 1);
+	wr_bytes(
+	    &writer, records->name.data + offset, records->name.len - offset);
+	child.len = (uint8_t)writer.pos;
+	return wr_ok(&writer) &&
+	       query_types(session, target, &child, &child_set, NULL) &&
+	       lines_equal(&child_set, &records->targets[target]);
 }
 
 /* Returns whether a wildcard supplies a target's records. It then also applies
  * beside the name, and below it, which a name that exists would prevent (RFC
  * 4592 2.2.1). */
 static bool
-is_from_wildcard(
-    struct session *s, size_t target, const struct lookup_records *r)
+is_from_wildcard(struct session *session, size_t target,
+    const struct lookup_records *records)
 {
-	size_t parent = 1u + r->name.data[0];
+	size_t parent = 1u + records->name.data[0];
 
-	return !name_is_root(&r->name) &&
-	       is_repeated_below(s, target, r, parent) &&
-	       is_repeated_below(s, target, r, 0);
+	return !name_is_root(&records->name) &&
+	       is_repeated_below(session, target, records, parent) &&
+	       is_repeated_below(session, target, records, 0);
 }
 
 /* Returns the version of the name's last change on a target, or 0. A repair
  * also writes versions from the marker, which are not times of a change. */
 static uint64_t
-query_version(struct session *s, size_t target, const struct name *name)
+query_version(struct session *session, size_t target, const struct name *name)
 {
 	struct name_hash hash;
 	struct marker marker;
@@ -157,10 +159,10 @@ query_version(struct session *s, size_t target, const struct name *name)
 	struct rr rr;
 
 	if (!metadata_hash(name, &hash) ||
-	    !session_query_marker(s, target, &marker))
+	    !session_query_marker(session, target, &marker))
 		return 0;
-	owner = metadata_owner(s->zone, &hash);
-	if (session_query(s, target, &owner, TYPE_CNAME, &rr) !=
+	owner = metadata_owner(session->zone, &hash);
+	if (session_query(session, target, &owner, TYPE_CNAME, &rr) !=
 		MSG_ANSWER_FOUND ||
 	    !metadata_parse_stamp(rr.rdata, &stamp))
 		return 0;
@@ -172,54 +174,59 @@ query_version(struct session *s, size_t target, const struct name *name)
 }
 
 static void
-query_last_change(struct session *s, struct lookup_records *r)
+query_last_change(struct session *session, struct lookup_records *records)
 {
 	uint64_t version = 0;
 	size_t t;
 
-	s->zone = zone_set_find(&s->conf->sync_zones, &r->name);
-	if (s->zone == NULL)
+	session->zone =
+	    zone_set_find(&session->conf->sync_zones, &records->name);
+	if (session->zone == NULL)
 		return;
-	TARGETS_FOREACH (t, r->authoritative)
-		version = version_max(version, query_version(s, t, &r->name));
-	r->is_edited = version_is_edit(version);
-	if (!r->is_edited)
-		r->changed_s = (version >> VERSION_RANDOM_BITS) / MS_PER_S;
+	TARGETS_FOREACH (t, records->authoritative)
+		version = version_max(
+		    version, query_version(session, t, &records->name));
+	records->is_edited = version_is_edit(version);
+	if (!records->is_edited)
+		records->changed_s =
+		    (version >> VERSION_RANDOM_BITS) / MS_PER_S;
 }
 
 void
-lookup_records_query(struct session *s, struct lookup_records *r)
+lookup_records_query(struct session *session, struct lookup_records *records)
 {
 	size_t t;
 
-	r->dhcid_type = PROBLEM_NO_DHCID;
-	TARGETS_FOREACH (t, route_targets(s->conf, &r->name)) {
-		struct record_lines *set = &r->targets[t];
-		bool is_authoritative =
-		    query_types(s, t, &r->name, set, r->having == 0 ? r : NULL);
+	records->dhcid_type = PROBLEM_NO_DHCID;
+	TARGETS_FOREACH (t, route_targets(session->conf, &records->name)) {
+		struct record_lines *set = &records->targets[t];
+		bool is_authoritative = query_types(session, t, &records->name,
+		    set, records->having == 0 ? records : NULL);
 
 		if (is_authoritative)
-			r->authoritative |= target_bit(t);
+			records->authoritative |= target_bit(t);
 		if (!is_authoritative ||
-		    (set->count > 0 && is_from_wildcard(s, t, r)))
+		    (set->count > 0 && is_from_wildcard(session, t, records)))
 			set->count = 0;
 		if (set->count > 0)
-			r->having |= target_bit(t);
-		if (r->having == 0) {
-			r->naddresses = r->ptr.len = r->cname.len = 0;
-			r->dhcid_type = PROBLEM_NO_DHCID;
+			records->having |= target_bit(t);
+		if (records->having == 0) {
+			records->naddresses = records->ptr.len =
+			    records->cname.len = 0;
+			records->dhcid_type = PROBLEM_NO_DHCID;
 		}
 	}
-	query_last_change(s, r);
+	query_last_change(session, records);
 }
 
 bool
-lookup_records_are_equal(const struct lookup_records *r)
+lookup_records_are_equal(const struct lookup_records *records)
 {
-	size_t t, first = targets_next(r->authoritative, 0);
+	size_t t, first = targets_next(records->authoritative, 0);
 
-	TARGETS_FOREACH (t, r->authoritative) {
-		if (!lines_equal(&r->targets[t], &r->targets[first]))
+	TARGETS_FOREACH (t, records->authoritative) {
+		if (!lines_equal(
+			&records->targets[t], &records->targets[first]))
 			return false;
 	}
 	return true;
@@ -227,12 +234,12 @@ lookup_records_are_equal(const struct lookup_records *r)
 
 bool
 lookup_records_have_address(
-    const struct lookup_records *r, const struct addr *address)
+    const struct lookup_records *records, const struct addr *address)
 {
 	size_t i;
 
-	for (i = 0; i < r->naddresses; i++) {
-		if (addr_cmp(&r->addresses[i], address) == 0)
+	for (i = 0; i < records->naddresses; i++) {
+		if (addr_cmp(&records->addresses[i], address) == 0)
 			return true;
 	}
 	return false;

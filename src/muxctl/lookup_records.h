@@ -36,13 +36,14 @@ struct lookup_records {
 	bool is_edited; /* the last change was a direct edit instead */
 };
 
-/* Queries the session's targets for r->name, which is in lower case. Records
- * that a wildcard supplies count as none. */
-void lookup_records_query(struct session *s, struct lookup_records *r);
+/* Queries the session's targets for records->name, which is in lower case.
+ * Records that a wildcard supplies count as none. */
+void lookup_records_query(
+    struct session *session, struct lookup_records *records);
 /* Returns whether all authoritative targets have the same records. */
-bool lookup_records_are_equal(const struct lookup_records *r);
+bool lookup_records_are_equal(const struct lookup_records *records);
 /* Returns whether the name has this address. */
 bool lookup_records_have_address(
-    const struct lookup_records *r, const struct addr *address);
+    const struct lookup_records *records, const struct addr *address);
 
 #endif

@@ -34,12 +34,12 @@ struct host {
 };
 
 /* Returns the forward records, or the reverse ones if no name is known. */
-const struct lookup_records *lookup_verdict_subject(const struct host *h);
+const struct lookup_records *lookup_verdict_subject(const struct host *host);
 /* Returns whether the targets that responded have the same records. */
-bool lookup_verdict_is_equal(const struct host *h);
+bool lookup_verdict_is_equal(const struct host *host);
 /* Returns the verdict, and appends it to text as one sentence. */
 enum lookup_verdict lookup_verdict_judge(
-    const struct host *h, const struct conf *conf, struct sbuf *text);
+    const struct host *host, const struct conf *conf, struct sbuf *text);
 /* Returns in words what identifies a client with this type of DHCID. */
 const char *lookup_verdict_dhcid_text(uint32_t dhcid_type);
 

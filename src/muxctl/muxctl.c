@@ -60,9 +60,9 @@ struct invocation {
 static int usage(void);
 
 static bool
-is_json(const struct invocation *in)
+is_json(const struct invocation *invocation)
 {
-	return (in->options & OPT_JSON) != 0;
+	return (invocation->options & OPT_JSON) != 0;
 }
 
 /* Commands that the daemon runs */
@@ -114,32 +114,32 @@ command_timeout_s(const char *command)
 
 /* Sends the command, its operands and its options, in that order. */
 static int
-run_request(const struct invocation *in)
+run_request(const struct invocation *invocation)
 {
 	char request[CONTROL_REQUEST_SIZE] = "";
-	bool ok = add_word(request, in->command);
+	bool ok = add_word(request, invocation->command);
 	size_t i;
 
-	for (i = 0; i < in->noperands; i++)
-		ok = ok && add_word(request, in->operands[i]);
-	if (in->timeout != NULL)
+	for (i = 0; i < invocation->noperands; i++)
+		ok = ok && add_word(request, invocation->operands[i]);
+	if (invocation->timeout != NULL)
 		ok = ok && add_word(request, "--timeout") &&
-		     add_word(request, in->timeout);
-	if (in->format != NULL)
-		ok = ok && add_word(request, in->format);
+		     add_word(request, invocation->timeout);
+	if (invocation->format != NULL)
+		ok = ok && add_word(request, invocation->format);
 	if (!ok)
 		return usage();
-	(void)signal(
-	    SIGALRM, is_json(in) ? handle_timeout_json : handle_timeout);
-	(void)alarm(command_timeout_s(in->command));
-	return ctl_client_run(in->socket, request);
+	(void)signal(SIGALRM,
+	    is_json(invocation) ? handle_timeout_json : handle_timeout);
+	(void)alarm(command_timeout_s(invocation->command));
+	return ctl_client_run(invocation->socket, request);
 }
 
 /* Commands that run here */
 
 /* Returns the configuration, or NULL after printing why it cannot be loaded. */
 static struct conf *
-load_conf(const struct invocation *in)
+load_conf(const struct invocation *invocation)
 {
 	struct conf *conf;
 
@@ -147,126 +147,136 @@ load_conf(const struct invocation *in)
 	(void)signal(SIGPIPE, SIG_IGN);
 	log_init(LEVEL_ERROR, FORMAT_PLAIN);
 	if (!privs_protect_memory()) {
-		(void)ctl_client_fail(in->command, "cannot protect the keys");
+		(void)ctl_client_fail(
+		    invocation->command, "cannot protect the keys");
 		return NULL;
 	}
-	conf = conf_reader_load(in->file, &conf_diag_stderr_errors, false);
-	if (conf == NULL && is_json(in))
+	conf =
+	    conf_reader_load(invocation->file, &conf_diag_stderr_errors, false);
+	if (conf == NULL && is_json(invocation))
 		(void)ctl_client_fail(
-		    in->file, "cannot load the configuration");
+		    invocation->file, "cannot load the configuration");
 	return conf;
 }
 
 /* Runs a command that connects to the targets itself. */
 static int
-run_in_session(const struct invocation *in,
-    int (*run)(struct session *s, const struct invocation *in))
+run_in_session(const struct invocation *invocation,
+    int (*run)(struct session *session, const struct invocation *invocation))
 {
-	struct conf *conf = load_conf(in);
+	struct conf *conf = load_conf(invocation);
 	struct addr_table *addrs = NULL;
-	struct session *s = NULL;
+	struct session *session = NULL;
 	int status;
 
 	if (conf == NULL)
 		return ZONE_FAILED;
-	if ((in->options & OPT_SYNC) != 0)
+	if ((invocation->options & OPT_SYNC) != 0)
 		sync_audit_open();
 	/* Drop privileges before parsing responses from targets. */
 	if (geteuid() == 0 && !privs_drop(conf->user))
-		status = ctl_client_fail(in->command, "cannot drop privileges");
-	else if ((addrs = ctl_resolve_targets(conf)) == NULL ||
-		 (s = session_new(conf, addrs)) == NULL)
 		status = ctl_client_fail(
-		    in->command, "out of memory, or libcrypto failed");
+		    invocation->command, "cannot drop privileges");
+	else if ((addrs = ctl_resolve_targets(conf)) == NULL ||
+		 (session = session_new(conf, addrs)) == NULL)
+		status = ctl_client_fail(
+		    invocation->command, "out of memory, or libcrypto failed");
 	else
-		status = run(s, in);
+		status = run(session, invocation);
 	if (fflush(stdout) != 0 || ferror(stdout))
 		status = ctl_client_fail("standard output", strerror(errno));
-	session_free(s);
+	session_free(session);
 	addr_table_free(addrs);
 	conf_free(conf);
 	return status;
 }
 
 static int
-compare_in_session(struct session *s, const struct invocation *in)
+compare_in_session(struct session *session, const struct invocation *invocation)
 {
-	return cmd_compare_run(s, in->operands, is_json(in));
+	return cmd_compare_run(
+	    session, invocation->operands, is_json(invocation));
 }
 
 static int
-run_compare(const struct invocation *in)
+run_compare(const struct invocation *invocation)
 {
-	return run_in_session(in, compare_in_session);
+	return run_in_session(invocation, compare_in_session);
 }
 
 static int
-lookup_in_session(struct session *s, const struct invocation *in)
+lookup_in_session(struct session *session, const struct invocation *invocation)
 {
-	return cmd_lookup_run(s, in->operands[0], is_json(in));
+	return cmd_lookup_run(
+	    session, invocation->operands[0], is_json(invocation));
 }
 
 static int
-run_lookup(const struct invocation *in)
+run_lookup(const struct invocation *invocation)
 {
-	int status = run_in_session(in, lookup_in_session);
+	int status = run_in_session(invocation, lookup_in_session);
 
 	return status == EXIT_CTL_ERROR ? HOST_LOOKUP_ERROR : status;
 }
 
 static int
-probe_in_session(struct session *s, const struct invocation *in)
+probe_in_session(struct session *session, const struct invocation *invocation)
 {
-	return cmd_probe_run(s, in->operands, is_json(in));
+	return cmd_probe_run(
+	    session, invocation->operands, is_json(invocation));
 }
 
 static int
-run_probe(const struct invocation *in)
+run_probe(const struct invocation *invocation)
 {
-	return run_in_session(in, probe_in_session);
+	return run_in_session(invocation, probe_in_session);
 }
 
 static int
-sync_in_session(struct session *s, const struct invocation *in)
+sync_in_session(struct session *session, const struct invocation *invocation)
 {
-	return cmd_sync_run(s, in->operands[0], &in->sync, is_json(in));
+	return cmd_sync_run(session, invocation->operands[0], &invocation->sync,
+	    is_json(invocation));
 }
 
 static int
-run_sync(const struct invocation *in)
+run_sync(const struct invocation *invocation)
 {
-	if (in->sync.source == NULL ||
-	    (in->sync.is_dry_run ? in->sync.is_confirmed : is_json(in)))
+	if (invocation->sync.source == NULL ||
+	    (invocation->sync.is_dry_run ? invocation->sync.is_confirmed
+					 : is_json(invocation)))
 		return usage();
-	return run_in_session(in, sync_in_session);
+	return run_in_session(invocation, sync_in_session);
 }
 
 static int
-run_genkey(const struct invocation *in)
+run_genkey(const struct invocation *invocation)
 {
-	return cmd_genkey_print(in->operands[0], in->operands[1])
+	return cmd_genkey_print(
+		   invocation->operands[0], invocation->operands[1])
 		   ? 0
 		   : EXIT_CTL_ERROR;
 }
 
 static int
-run_init(const struct invocation *in)
+run_init(const struct invocation *invocation)
 {
-	if (in->zones.count == 0)
+	if (invocation->zones.count == 0)
 		return usage();
-	return cmd_init_run(in->file, &in->zones, in->operands, in->noperands);
+	return cmd_init_run(invocation->file, &invocation->zones,
+	    invocation->operands, invocation->noperands);
 }
 
 static int
-run_export(const struct invocation *in)
+run_export(const struct invocation *invocation)
 {
-	struct conf *conf = load_conf(in);
+	struct conf *conf = load_conf(invocation);
 	int status;
 
 	if (conf == NULL)
 		return EXIT_CTL_ERROR;
-	status =
-	    cmd_export_run(conf, in->operands[0], in->operands[1], &in->zones);
+	status = cmd_export_run(conf, invocation->operands[0],
+	    invocation->operands[1], &invocation->zones);
 	conf_free(conf);
 	return status;
 }
@@ -279,7 +289,7 @@ static const struct command {
 	const char *synopsis; /* as in ddns-muxctl(8); NULL: in the previous */
 	unsigned options;
 	size_t min_operands, max_operands;
-	int (*run)(const struct invocation *in);
+	int (*run)(const struct invocation *invocation);
 } commands[] = {
 #define REQUEST OPT_REQUEST, 0, OPERANDS_ANY, run_request
     {"status", "show the state of the daemon and its targets (default)",
@@ -404,41 +414,41 @@ store_zone(struct setup_zones *zones, const char *text)
 /* Stores the option that getopt_long() has returned. Returns its bit, or 0 if
  * it is invalid. */
 static unsigned
-store_option(struct invocation *in, int option)
+store_option(struct invocation *invocation, int option)
 {
 	switch (option) {
 	case 'f':
-		in->file = optarg;
+		invocation->file = optarg;
 		return OPT_FILE;
 	case 's':
-		in->socket = optarg;
+		invocation->socket = optarg;
 		return OPT_SOCKET;
 	case 'j':
-		in->format = "--json";
+		invocation->format = "--json";
 		return OPT_JSON;
 	case 'P':
-		in->format = "--prometheus";
+		invocation->format = "--prometheus";
 		return OPT_FORMAT;
 	case 'v':
-		in->format = "-v";
+		invocation->format = "-v";
 		return OPT_FORMAT;
 	case 'T':
-		in->timeout = optarg;
+		invocation->timeout = optarg;
 		return OPT_TIMEOUT;
 	case 'F':
-		in->sync.source = optarg;
+		invocation->sync.source = optarg;
 		return OPT_SYNC;
 	case 'N':
-		in->sync.name = optarg;
+		invocation->sync.name = optarg;
 		return OPT_SYNC;
 	case 'n':
-		in->sync.is_dry_run = true;
+		invocation->sync.is_dry_run = true;
 		return OPT_SYNC;
 	case 'y':
-		in->sync.is_confirmed = true;
+		invocation->sync.is_confirmed = true;
 		return OPT_SYNC;
 	case 'Z':
-		return store_zone(&in->zones, optarg) ? OPT_ZONE : 0;
+		return store_zone(&invocation->zones, optarg) ? OPT_ZONE : 0;
 	case 'h':
 		return OPT_HELP;
 	case 'V':
@@ -449,7 +459,7 @@ store_option(struct invocation *in, int option)
 }
 
 static bool
-parse_arguments(int argc, char **argv, struct invocation *in)
+parse_arguments(int argc, char **argv, struct invocation *invocation)
 {
 	static const struct option long_options[] = {
 	    {"dry-run", no_argument, NULL, 'n'},
@@ -469,16 +479,16 @@ parse_arguments(int argc, char **argv, struct invocation *in)
 
 	while ((c = getopt_long(argc, argv, "f:hs:Vv", long_options, NULL)) !=
 	       -1) {
-		option = store_option(in, c);
+		option = store_option(invocation, c);
 		if (option == 0)
 			return false;
-		in->options |= option;
+		invocation->options |= option;
 	}
-	if (optind < argc && (in->options & OPT_VERSION) != 0)
+	if (optind < argc && (invocation->options & OPT_VERSION) != 0)
 		return false;
-	in->command = optind < argc ? argv[optind++] : "status";
-	in->operands = argv + optind;
-	in->noperands = (size_t)(argc - optind);
+	invocation->command = optind < argc ? argv[optind++] : "status";
+	invocation->operands = argv + optind;
+	invocation->noperands = (size_t)(argc - optind);
 	return true;
 }
 
@@ -497,29 +507,31 @@ find_command(const char *name)
 int
 main(int argc, char **argv)
 {
-	struct invocation in = {
+	struct invocation invocation = {
 	    .file = CONF_FILE_DEFAULT, .socket = CONF_CONTROL_SOCKET_DEFAULT};
-	const struct command *c;
+	const struct command *command;
 
-	if (!parse_arguments(argc, argv, &in))
+	if (!parse_arguments(argc, argv, &invocation))
 		return usage();
-	if ((in.options & OPT_HELP) != 0 || strcmp(in.command, "help") == 0) {
+	if ((invocation.options & OPT_HELP) != 0 ||
+	    strcmp(invocation.command, "help") == 0) {
 		print_help();
 		return 0;
 	}
-	if ((in.options & OPT_VERSION) != 0) {
+	if ((invocation.options & OPT_VERSION) != 0) {
 		printf("ddns-muxctl %s\n", PACKAGE_VERSION);
 		return 0;
 	}
-	if (is_json(&in))
+	if (is_json(&invocation))
 		ctl_client_use_json();
-	if (strcmp(in.command, "watch") == 0)
-		return ctl_client_fail(in.command,
+	if (strcmp(invocation.command, "watch") == 0)
+		return ctl_client_fail(invocation.command,
 		    "removed; run \"ddns-muxctl log-level info\" and follow "
 		    "the log");
-	c = find_command(in.command);
-	if ((in.options & ~c->options) != 0 || in.noperands < c->min_operands ||
-	    in.noperands > c->max_operands)
+	command = find_command(invocation.command);
+	if ((invocation.options & ~command->options) != 0 ||
+	    invocation.noperands < command->min_operands ||
+	    invocation.noperands > command->max_operands)
 		return usage();
-	return c->run(&in);
+	return command->run(&invocation);
 }

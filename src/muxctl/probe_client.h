@@ -24,13 +24,14 @@ struct probe_client {
 struct probe_client *probe_client_new(
     const struct conf *conf, struct addr_table *addrs, size_t index);
 /* Stops and frees the client. Accepts NULL. */
-void probe_client_free(struct probe_client *t);
+void probe_client_free(struct probe_client *client);
 /* Sends a request, which must stay valid until probe_client_wait() returns. */
-void probe_client_send(struct probe_client *t, const struct request *request);
+void probe_client_send(
+    struct probe_client *client, const struct request *request);
 /* Waits for the result of that request. */
-struct probe_step probe_client_wait(struct probe_client *t);
+struct probe_step probe_client_wait(struct probe_client *client);
 /* Sends a request, and waits for its result. */
 struct probe_step probe_client_exchange(
-    struct probe_client *t, const struct request *request);
+    struct probe_client *client, const struct request *request);
 
 #endif

@@ -57,73 +57,79 @@ choose_hash(struct name_hash *hash)
 
 /* Requests */
 
-/* Sends the message in t->builder. Returns whether the result is NOERROR. */
+/* Sends the message in trial->builder. Returns whether the result is
+ * NOERROR. */
 static bool
-exchange(struct trial *t, bool is_signed)
+exchange(struct trial *trial, bool is_signed)
 {
 	struct request request;
 
-	(void)metadata_end_request(&t->builder, &request);
+	(void)metadata_end_request(&trial->builder, &request);
 	request.is_anonymous = !is_signed;
-	t->last = probe_client_exchange(t->target, &request);
-	return probe_is_valid(&t->last) && t->last.rcode == RCODE_NOERROR;
+	trial->last = probe_client_exchange(trial->target, &request);
+	return probe_is_valid(&trial->last) &&
+	       trial->last.rcode == RCODE_NOERROR;
 }
 
 /* Queries the stamp, or the marker if hash is NULL. */
 static enum msg_answer
-query(struct trial *t, const struct name_hash *hash, struct rr *rr)
+query(struct trial *trial, const struct name_hash *hash, struct rr *rr)
 {
-	struct name owner = metadata_owner(t->zone, hash);
+	struct name owner = metadata_owner(trial->zone, hash);
 
-	builder_init(&t->builder, t->request, OPCODE_QUERY, &owner,
+	builder_init(&trial->builder, trial->request, OPCODE_QUERY, &owner,
 	    hash != NULL ? TYPE_CNAME : TYPE_TXT);
-	(void)exchange(t, true);
+	(void)exchange(trial, true);
 	return msg_find_answer(
-	    t->target->response, t->target->response_len, rr);
+	    trial->target->response, trial->target->response_len, rr);
 }
 
 /* Starts an update that stores this stamp. Unless old is NULL, it has guards
  * for that stamp and for the marker. The stamp's is first, so that a guard by
  * value precedes another one even in a zone without a marker. */
 static void
-build_write(struct trial *t, const struct stamp *old, const struct stamp *new)
+build_write(
+    struct trial *trial, const struct stamp *old, const struct stamp *new)
 {
-	struct builder *b = &t->builder;
+	struct builder *builder = &trial->builder;
 
-	builder_init(b, t->request, OPCODE_UPDATE, t->zone, TYPE_SOA);
+	builder_init(
+	    builder, trial->request, OPCODE_UPDATE, trial->zone, TYPE_SOA);
 	if (old != NULL) {
-		metadata_add_stamp(b, MSG_PREREQ, t->zone, &t->hash, old);
-		metadata_add_marker(b, MSG_PREREQ, t->zone, &t->marker);
+		metadata_add_stamp(
+		    builder, MSG_PREREQ, trial->zone, &trial->hash, old);
+		metadata_add_marker(
+		    builder, MSG_PREREQ, trial->zone, &trial->marker);
 	}
-	metadata_add_stamp(b, MSG_UPDATE, t->zone, &t->hash, new);
+	metadata_add_stamp(builder, MSG_UPDATE, trial->zone, &trial->hash, new);
 }
 
 /* Steps */
 
 /* Queries the missing stamp and the marker. In a zone without a marker, a
- * wildcard may answer both, so a record that does not parse counts as absent.
- */
+ * wildcard may answer both, so a record that does not parse counts as
+ * absent. */
 static enum fault
-read_metadata(struct trial *t)
+read_metadata(struct trial *trial)
 {
 	enum msg_answer answer;
 	struct rr rr;
 
-	if (query(t, &t->hash, &rr) == MSG_ANSWER_FAILED)
+	if (query(trial, &trial->hash, &rr) == MSG_ANSWER_FAILED)
 		return FAULT_QUERY;
-	answer = query(t, NULL, &rr);
+	answer = query(trial, NULL, &rr);
 	if (answer != MSG_ANSWER_FOUND ||
-	    !metadata_parse_marker(rr.rdata, &t->marker))
-		t->marker = (struct marker){.lineage = 0};
+	    !metadata_parse_marker(rr.rdata, &trial->marker))
+		trial->marker = (struct marker){.lineage = 0};
 	return answer == MSG_ANSWER_FAILED ? FAULT_QUERY : FAULT_NONE;
 }
 
 static enum fault
-read_back(struct trial *t, const struct stamp *written)
+read_back(struct trial *trial, const struct stamp *written)
 {
 	struct stamp stamp;
 	struct rr rr;
-	enum msg_answer answer = query(t, &t->hash, &rr);
+	enum msg_answer answer = query(trial, &trial->hash, &rr);
 
 	if (answer == MSG_ANSWER_FAILED)
 		return FAULT_QUERY;
@@ -135,87 +141,88 @@ read_back(struct trial *t, const struct stamp *written)
 }
 
 static enum fault
-write_guarded(struct trial *t, const struct stamp *old, const struct stamp *new)
+write_guarded(
+    struct trial *trial, const struct stamp *old, const struct stamp *new)
 {
-	t->may_have_stamp = true;
-	build_write(t, old, new);
-	if (exchange(t, true))
-		return read_back(t, new);
-	if (!probe_is_valid(&t->last) ||
-	    !metadata_is_guard_rcode(t->last.rcode))
+	trial->may_have_stamp = true;
+	build_write(trial, old, new);
+	if (exchange(trial, true))
+		return read_back(trial, new);
+	if (!probe_is_valid(&trial->last) ||
+	    !metadata_is_guard_rcode(trial->last.rcode))
 		return FAULT_UPDATE;
 	return old->count == 0 ? FAULT_CREATE_GUARD : FAULT_REPLACE_GUARD;
 }
 
 /* Returns false if the removal fails. */
 static bool
-remove_stamp(struct trial *t)
+remove_stamp(struct trial *trial)
 {
-	if (!t->may_have_stamp)
+	if (!trial->may_have_stamp)
 		return true;
-	t->may_have_stamp = false;
-	build_write(t, NULL, &no_stamp);
-	return exchange(t, true);
+	trial->may_have_stamp = false;
+	build_write(trial, NULL, &no_stamp);
+	return exchange(trial, true);
 }
 
 /* Creates a stamp and replaces it, as two updates of a new name do. */
 static enum fault
-attempt_writes(struct trial *t)
+attempt_writes(struct trial *trial)
 {
 	struct stamp created = make_stamp(VERSION_CREATED);
 	struct stamp replaced = make_stamp(VERSION_REPLACED);
 	enum fault fault;
 
-	choose_hash(&t->hash);
-	fault = read_metadata(t);
+	choose_hash(&trial->hash);
+	fault = read_metadata(trial);
 	if (fault == FAULT_NONE)
-		fault = write_guarded(t, &no_stamp, &created);
+		fault = write_guarded(trial, &no_stamp, &created);
 	if (fault == FAULT_NONE)
-		fault = write_guarded(t, &created, &replaced);
+		fault = write_guarded(trial, &created, &replaced);
 	return fault;
 }
 
 static enum fault
-test_writes(struct trial *t)
+test_writes(struct trial *trial)
 {
-	enum fault fault = attempt_writes(t);
+	enum fault fault = attempt_writes(trial);
 	unsigned n;
 
 	for (n = 1; n < ATTEMPTS && fault >= FAULT_DROPPED; n++) {
-		(void)remove_stamp(t);
-		fault = attempt_writes(t);
+		(void)remove_stamp(trial);
+		fault = attempt_writes(trial);
 	}
 	return fault;
 }
 
 /* The RCODE is not enough: a Lua policy of PowerDNS may drop the record. */
 static bool
-applies_unsigned_update(struct trial *t)
+applies_unsigned_update(struct trial *trial)
 {
 	struct stamp stamp = make_stamp(VERSION_UNSIGNED);
 
-	build_write(t, NULL, &stamp);
-	return exchange(t, false) && read_back(t, &stamp) == FAULT_NONE;
+	build_write(trial, NULL, &stamp);
+	return exchange(trial, false) && read_back(trial, &stamp) == FAULT_NONE;
 }
 
 /* Returns false, after appending the cause to error, if no pass could use the
  * target's copy of the zone. */
 static bool
-test_transfer(struct session *s, size_t index, const struct name *zone,
+test_transfer(struct session *session, size_t index, const struct name *zone,
     struct sbuf *error)
 {
 	struct diff diff = {.zone = zone};
 
-	session_begin(s, zone, target_bit(index));
-	session_transfer(s, &diff);
+	session_begin(session, zone, target_bit(index));
+	session_transfer(session, &diff);
 	if (targets_contain(diff.bad_markers, index))
-		session_fail(s, index,
+		session_fail(session, index,
 		    "the bookkeeping record at _ddns-mux is malformed; run "
 		    "\"ddns-muxctl sync ZONE --from TARGET\" with the name "
 		    "server that has the correct zone");
 	diff_free(&diff);
-	sbuf_add(error, s->errors[index]);
-	return targets_contain(s->targets, index);
+	sbuf_add(error, session->errors[index]);
+	return targets_contain(session->targets, index);
 }
 
 /* Diagnoses */
@@ -263,16 +270,16 @@ describe_update(const struct probe_step *step, struct sbuf *error)
 }
 
 static void
-describe_fault(const struct trial *t, enum fault fault, struct sbuf *error)
+describe_fault(const struct trial *trial, enum fault fault, struct sbuf *error)
 {
 	switch (fault) {
 	case FAULT_NONE:
 		break;
 	case FAULT_QUERY:
-		describe_query(&t->last, error);
+		describe_query(&trial->last, error);
 		break;
 	case FAULT_UPDATE:
-		describe_update(&t->last, error);
+		describe_update(&trial->last, error);
 		break;
 	case FAULT_DROPPED:
 		sbuf_add(error,
@@ -285,38 +292,38 @@ describe_fault(const struct trial *t, enum fault fault, struct sbuf *error)
 		    "a prerequisite for the bookkeeping record at _ddns-mux "
 		    "fails (%s): the record is malformed, or queries return an "
 		    "outdated one",
-		    rcode_text(t->last.rcode));
+		    rcode_text(trial->last.rcode));
 		break;
 	case FAULT_REPLACE_GUARD:
 		sbuf_addf(error,
 		    "a true prerequisite by value fails (%s) if it is not the "
 		    "last, as in YADIFA 2.6: no setting corrects that, so this "
 		    "server cannot have a zone in sync_zones",
-		    rcode_text(t->last.rcode));
+		    rcode_text(trial->last.rcode));
 		break;
 	}
 }
 
 enum probe_trial_result
-probe_trial_run(struct probe_client *target, struct session *s, size_t index,
-    const struct name *zone, struct sbuf *error)
+probe_trial_run(struct probe_client *target, struct session *session,
+    size_t index, const struct name *zone, struct sbuf *error)
 {
-	struct trial t = {.target = target, .zone = zone};
+	struct trial trial = {.target = target, .zone = zone};
 	enum probe_trial_result result = TRIAL_FAILED;
-	enum fault fault = test_writes(&t);
+	enum fault fault = test_writes(&trial);
 
-	describe_fault(&t, fault, error);
+	describe_fault(&trial, fault, error);
 	if (fault == FAULT_NONE) {
 		bool is_unprotected =
-		    !s->conf->targets[index].tsig.is_unsigned &&
-		    applies_unsigned_update(&t);
+		    !session->conf->targets[index].tsig.is_unsigned &&
+		    applies_unsigned_update(&trial);
 
-		if (test_transfer(s, index, zone, error))
+		if (test_transfer(session, index, zone, error))
 			result =
 			    is_unprotected ? TRIAL_UNPROTECTED : TRIAL_PASSED;
 	}
-	if (!remove_stamp(&t) && result != TRIAL_FAILED) {
-		describe_update(&t.last, error);
+	if (!remove_stamp(&trial) && result != TRIAL_FAILED) {
+		describe_update(&trial.last, error);
 		return TRIAL_FAILED;
 	}
 	return result;

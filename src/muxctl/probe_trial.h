@@ -27,7 +27,7 @@ enum probe_trial_result {
 /* Runs a trial on the session's target with this index; target is its client.
  * After TRIAL_FAILED, the cause has been appended to error. */
 enum probe_trial_result probe_trial_run(struct probe_client *target,
-    struct session *s, size_t index, const struct name *zone,
+    struct session *session, size_t index, const struct name *zone,
     struct sbuf *error);
 
 #endif

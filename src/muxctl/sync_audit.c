@@ -43,34 +43,35 @@ sync_audit_open(void)
 }
 
 void
-sync_audit_record(const struct session *s, size_t target, const struct rr *rr,
-    bool is_certain)
+sync_audit_record(const struct session *session, size_t target,
+    const struct rr *rr, bool is_certain)
 {
-	struct audit a = audit;
+	struct audit line = audit;
 
-	if (!s->conf->audit_log)
+	if (!session->conf->audit_log)
 		return;
-	a.zone = s->zone;
-	a.conf = s->conf;
-	a.results[target] =
+	line.zone = session->zone;
+	line.conf = session->conf;
+	line.results[target] =
 	    is_certain ? rcode_text(RCODE_NOERROR) : "no_response";
-	audit_record(&a, ++nrecords, rr);
+	audit_record(&line, ++nrecords, rr);
 }
 
 void
-sync_audit_marker(struct session *s, size_t target, const struct marker *marker)
+sync_audit_marker(
+    struct session *session, size_t target, const struct marker *marker)
 {
-	struct builder *b = session_request(s, OPCODE_UPDATE);
+	struct builder *builder = session_request(session, OPCODE_UPDATE);
 	struct msg msg;
 	struct rr rr;
-	struct rd r;
+	struct rd reader;
 
-	metadata_add_marker(b, MSG_UPDATE, s->zone, marker);
-	if (builder_end(b, &msg) == 0)
+	metadata_add_marker(builder, MSG_UPDATE, session->zone, marker);
+	if (builder_end(builder, &msg) == 0)
 		return;
-	rd_init(&r, b->w.base, msg.additional_start);
-	for (r.pos = msg.update_start; r.pos < r.end;) {
-		rr_read(&r, &rr);
-		sync_audit_record(s, target, &rr, true);
+	rd_init(&reader, builder->w.base, msg.additional_start);
+	for (reader.pos = msg.update_start; reader.pos < reader.end;) {
+		rr_read(&reader, &rr);
+		sync_audit_record(session, target, &rr, true);
 	}
 }

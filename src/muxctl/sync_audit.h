@@ -13,11 +13,11 @@
 void sync_audit_open(void);
 /* Logs a change to a target in the session's zone. The class of rr selects the
  * operation (RFC 2136 2.5). is_certain is false if no response came. */
-void sync_audit_record(const struct session *s, size_t target,
+void sync_audit_record(const struct session *session, size_t target,
     const struct rr *rr, bool is_certain);
 /* Logs that a target's marker was replaced. Overwrites the session's
  * request. */
 void sync_audit_marker(
-    struct session *s, size_t target, const struct marker *marker);
+    struct session *session, size_t target, const struct marker *marker);
 
 #endif

@@ -50,77 +50,79 @@ struct command_request {
 };
 
 static int
-refuse(const struct command_request *r, const char *reason)
+refuse(const struct command_request *request, const char *reason)
 {
-	fprintf(r->out, "%s\n", reason);
+	fprintf(request->out, "%s\n", reason);
 	return REFUSED;
 }
 
 /* Read-only commands */
 
 static int
-run_status(struct command_request *r)
+run_status(struct command_request *request)
 {
 	enum status_format format = STATUS_TEXT;
 
-	if ((r->options & JSON) != 0)
+	if ((request->options & JSON) != 0)
 		format = STATUS_JSON;
-	else if ((r->options & VERBOSE) != 0)
+	else if ((request->options & VERBOSE) != 0)
 		format = STATUS_FULL;
-	if (r->sum != NULL)
-		return status_exit_code(status_print(r->out, r->supervisor,
-		    r->sum, &r->control->health, format));
+	if (request->sum != NULL)
+		return status_exit_code(
+		    status_print(request->out, request->supervisor,
+			request->sum, &request->control->health, format));
 	if (format == STATUS_JSON) {
-		json_begin_object(&r->json, NULL);
-		json_string(&r->json, "state", "down");
-		json_uint(&r->json, "workers", 0);
-		json_end_object(&r->json);
+		json_begin_object(&request->json, NULL);
+		json_string(&request->json, "state", "down");
+		json_uint(&request->json, "workers", 0);
+		json_end_object(&request->json);
 	} else {
-		fputs("down: no workers running\n", r->out);
+		fputs("down: no workers running\n", request->out);
 	}
 	return status_exit_code(STATE_DOWN);
 }
 
 /* Ignores the targets: restarting the daemon would not bring one back. */
 static int
-run_ping(struct command_request *r)
+run_ping(struct command_request *request)
 {
-	const struct generation *g = r->supervisor->current;
+	const struct generation *generation = request->supervisor->current;
 	bool is_ok = false;
 	size_t i;
 
-	for (i = 0; g != NULL && i < g->conf->workers; i++)
-		is_ok |= g->children[i].pid != 0 && g->children[i].is_ready;
-	if ((r->options & JSON) != 0) {
-		json_begin_object(&r->json, NULL);
-		json_bool(&r->json, "ok", is_ok);
-		json_end_object(&r->json);
+	for (i = 0; generation != NULL && i < generation->conf->workers; i++)
+		is_ok |= generation->children[i].pid != 0 &&
+			 generation->children[i].is_ready;
+	if ((request->options & JSON) != 0) {
+		json_begin_object(&request->json, NULL);
+		json_bool(&request->json, "ok", is_ok);
+		json_end_object(&request->json);
 	} else if (!is_ok) {
-		fputs("no workers running\n", r->out);
+		fputs("no workers running\n", request->out);
 	}
 	return is_ok ? DONE : FAILED;
 }
 
 static int
-run_stats(struct command_request *r)
+run_stats(struct command_request *request)
 {
-	const struct conf *conf = r->supervisor->current->conf;
-	struct metrics_info info = parent_stats_info(r->supervisor);
+	const struct conf *conf = request->supervisor->current->conf;
+	struct metrics_info info = parent_stats_info(request->supervisor);
 
-	if ((r->options & PROMETHEUS) != 0)
-		metrics_prometheus(r->out, conf, r->sum, &info);
-	else if ((r->options & JSON) != 0)
-		metrics_json(r->out, conf, r->sum, &info);
+	if ((request->options & PROMETHEUS) != 0)
+		metrics_prometheus(request->out, conf, request->sum, &info);
+	else if ((request->options & JSON) != 0)
+		metrics_json(request->out, conf, request->sum, &info);
 	else
-		metrics_text(r->out, conf, r->sum, &info);
+		metrics_text(request->out, conf, request->sum, &info);
 	return DONE;
 }
 
 /* Serves "ddns-muxctl lookup". */
 static int
-run_problems(struct command_request *r)
+run_problems(struct command_request *request)
 {
-	problem_text_export(r->out, &r->supervisor->env.problems);
+	problem_text_export(request->out, &request->supervisor->env.problems);
 	return DONE;
 }
 
@@ -130,31 +132,34 @@ static const char no_target[] = "no such target; see \"status\"";
 /* Makes the workers check all targets and compare all synced zones:
  * now, or for a read-only user within the load limit. */
 static int
-run_verify(struct command_request *r)
+run_verify(struct command_request *request)
 {
-	struct live_settings *live = &r->supervisor->live_settings;
+	struct live_settings *live = &request->supervisor->live_settings;
 
-	if (control_is_admin(r->peer))
+	if (control_is_admin(request->peer))
 		live->verify_us = mono_us();
 	else
 		live->limited_verify_us = mono_us();
-	supervisor_send_settings(r->supervisor);
+	supervisor_send_settings(request->supervisor);
 	return DONE;
 }
 
 static int
-finish_wait(struct command_request *r, bool is_ok)
+finish_wait(struct command_request *request, bool is_ok)
 {
-	const struct generation *g = r->supervisor->current;
+	const struct generation *generation = request->supervisor->current;
 
-	if ((r->options & JSON) != 0) {
-		json_begin_object(&r->json, NULL);
-		json_bool(&r->json, "ok", is_ok);
-		table_print_json(&r->json, g, &r->control->health);
-		json_end_object(&r->json);
+	if ((request->options & JSON) != 0) {
+		json_begin_object(&request->json, NULL);
+		json_bool(&request->json, "ok", is_ok);
+		table_print_json(
+		    &request->json, generation, &request->control->health);
+		json_end_object(&request->json);
 	} else if (!is_ok) {
-		fputs("timeout: a target is not up, or not in sync\n", r->out);
-		status_print_targets(r->out, g, &r->control->health, false);
+		fputs("timeout: a target is not up, or not in sync\n",
+		    request->out);
+		status_print_targets(
+		    request->out, generation, &request->control->health, false);
 	}
 	return is_ok ? DONE : FAILED;
 }
@@ -162,96 +167,99 @@ finish_wait(struct command_request *r, bool is_ok)
 /* Runs at each tick until done. Results from before the request are ignored,
  * because the target may have stopped since then. */
 static int
-run_wait(struct command_request *r)
+run_wait(struct command_request *request)
 {
-	const struct conf *conf = r->supervisor->current->conf;
+	const struct conf *conf = request->supervisor->current->conf;
 	const struct conf_target *target = NULL;
-	struct peer *peer = r->peer;
+	struct peer *peer = request->peer;
 	size_t i, nbad = 0;
 
-	if (r->value != NULL &&
-	    r->value[strspn(r->value, "0123456789")] != '\0')
-		return refuse(r, "--timeout requires a number of seconds");
-	if (r->nwords > 1) {
-		target = conf_find_target(conf, r->words[1]);
+	if (request->value != NULL &&
+	    request->value[strspn(request->value, "0123456789")] != '\0')
+		return refuse(
+		    request, "--timeout requires a number of seconds");
+	if (request->nwords > 1) {
+		target = conf_find_target(conf, request->words[1]);
 		if (target == NULL)
-			return refuse(r, no_target);
+			return refuse(request, no_target);
 	}
 	if (!peer->is_waiting) {
-		if (control_count_waiting(r->control) >= WAITING_MAX)
-			return refuse(r, "too many concurrent wait commands");
+		if (control_count_waiting(request->control) >= WAITING_MAX)
+			return refuse(
+			    request, "too many concurrent wait commands");
 		peer->is_waiting = true;
 		control_defer(peer, PEER_REQUEST_READY, mono_us(), UINT_MAX);
-		(void)run_verify(r);
+		(void)run_verify(request);
 	}
 	for (i = 0; i < conf->ntargets; i++) {
 		if (target == NULL || target == &conf->targets[i])
 			nbad += !health_is_ok(
-			    &r->control->health.targets[i], peer->number);
+			    &request->control->health.targets[i], peer->number);
 	}
 	if (nbad == 0)
-		return finish_wait(r, true);
-	if (r->value == NULL ||
+		return finish_wait(request, true);
+	if (request->value == NULL ||
 	    mono_us() - peer->number <
-		strtoul(r->value, NULL, 10) * UINT64_C(1000000))
+		strtoul(request->value, NULL, 10) * UINT64_C(1000000))
 		return DEFERRED;
-	return finish_wait(r, false);
+	return finish_wait(request, false);
 }
 
 /* Administrative commands */
 
 static int
-run_reload(struct command_request *r)
+run_reload(struct command_request *request)
 {
-	struct reload *reload = &r->supervisor->reload;
+	struct reload *reload = &request->supervisor->reload;
 
 	reload->is_requested = true;
 	/* Wait for a new reload: one in progress may have read the old file. */
 	control_defer(
-	    r->peer, PEER_RELOADING, reload->started + 1, RELOAD_WAIT_MS);
+	    request->peer, PEER_RELOADING, reload->started + 1, RELOAD_WAIT_MS);
 	return DEFERRED;
 }
 
 /* Handles both "disable" and "enable". */
 static int
-run_disable(struct command_request *r)
+run_disable(struct command_request *request)
 {
-	bool is_disabled = strcmp(r->words[0], "disable") == 0;
-	const struct conf_target *target =
-	    conf_find_target(r->supervisor->current->conf, r->words[1]);
+	bool is_disabled = strcmp(request->words[0], "disable") == 0;
+	const struct conf_target *target = conf_find_target(
+	    request->supervisor->current->conf, request->words[1]);
 	int error;
 
 	if (target == NULL)
-		return refuse(r, no_target);
+		return refuse(request, no_target);
 	log_notice("target %s: %s", target->name,
 	    is_disabled ? "disabled" : "enabled");
-	error =
-	    supervisor_set_disabled(r->supervisor, target->name, is_disabled);
-	fprintf(r->out, "%s\nmissed updates are repaired only in sync_zones\n",
+	error = supervisor_set_disabled(
+	    request->supervisor, target->name, is_disabled);
+	fprintf(request->out,
+	    "%s\nmissed updates are repaired only in sync_zones\n",
 	    is_disabled ? "disabled: no updates are forwarded" : "enabled");
 	if (error != 0)
-		fprintf(r->out,
+		fprintf(request->out,
 		    "a restart will undo this: cannot write to state_dir: %s\n",
 		    strerror(error));
 	else if (is_disabled &&
-		 r->supervisor->current->conf->state_dir[0] == '\0')
-		fputs(
-		    "a restart will undo this: state_dir is not set\n", r->out);
+		 request->supervisor->current->conf->state_dir[0] == '\0')
+		fputs("a restart will undo this: state_dir is not set\n",
+		    request->out);
 	return error != 0 ? FAILED : DONE;
 }
 
 static int
-run_log_level(struct command_request *r)
+run_log_level(struct command_request *request)
 {
 	enum log_level level;
 
-	if (!log_level_parse(r->words[1], &level))
-		return refuse(r, "invalid log level; use error, warning, "
-				 "notice, info or debug");
+	if (!log_level_parse(request->words[1], &level))
+		return refuse(request, "invalid log level; use error, warning, "
+				       "notice, info or debug");
 	/* Log the change regardless of the old and the new level. */
 	log_set_level(LEVEL_NOTICE);
-	log_notice("log level: %s", r->words[1]);
-	supervisor_set_log_level(r->supervisor, level);
+	log_notice("log level: %s", request->words[1]);
+	supervisor_set_log_level(request->supervisor, level);
 	return DONE;
 }
 
@@ -259,7 +267,7 @@ static const struct command {
 	const char *name;
 	size_t min, max; /* number of operands */
 	unsigned flags; /* accepted options and requirements */
-	int (*run)(struct command_request *r);
+	int (*run)(struct command_request *request);
 } commands[] = {
     {"status", 0, 0, JSON | VERBOSE | TOTALS, run_status},
     {"ping", 0, 0, JSON, run_ping},
@@ -290,76 +298,80 @@ static const struct {
 
 /* Returns the command, or NULL if it is unknown or has invalid arguments. */
 static const struct command *
-parse(struct command_request *r)
+parse(struct command_request *request)
 {
-	char *word, *rest = r->text;
-	const struct command *c;
+	char *word, *rest = request->text;
+	const struct command *command;
 	size_t i;
 
-	memcpy(r->text, r->peer->request, sizeof(r->text));
-	if (r->text[CONTROL_REQUEST_SIZE - 1] != '\0')
+	memcpy(request->text, request->peer->request, sizeof(request->text));
+	if (request->text[CONTROL_REQUEST_SIZE - 1] != '\0')
 		return NULL;
 	while ((word = strsep(&rest, " ")) != NULL) {
 		i = 0;
 		while (i < NOPTIONS && strcmp(word, options[i].text) != 0)
 			i++;
 		if (i < NOPTIONS) {
-			r->options |= options[i].option;
+			request->options |= options[i].option;
 			if (options[i].has_value)
-				r->value = strsep(&rest, " ");
-		} else if (r->nwords < WORDS_MAX && word[0] != '\0') {
-			r->words[r->nwords++] = word;
+				request->value = strsep(&rest, " ");
+		} else if (request->nwords < WORDS_MAX && word[0] != '\0') {
+			request->words[request->nwords++] = word;
 		} else {
 			return NULL;
 		}
 	}
-	if (r->nwords == 0)
+	if (request->nwords == 0)
 		return NULL;
-	for (c = commands; c < commands + NCOMMANDS; c++) {
-		if (strcmp(c->name, r->words[0]) == 0 && r->nwords > c->min &&
-		    r->nwords <= c->max + 1 && (r->options & ~c->flags) == 0)
-			return c;
+	for (command = commands; command < commands + NCOMMANDS; command++) {
+		if (strcmp(command->name, request->words[0]) == 0 &&
+		    request->nwords > command->min &&
+		    request->nwords <= command->max + 1 &&
+		    (request->options & ~command->flags) == 0)
+			return command;
 	}
 	return NULL;
 }
 
 static int
-execute(struct command_request *r)
+execute(struct command_request *request)
 {
-	const struct supervisor *s = r->supervisor;
-	const struct command *c = parse(r);
+	const struct supervisor *supervisor = request->supervisor;
+	const struct command *command = parse(request);
 
-	if (c == NULL)
-		return refuse(r, "unknown command or invalid arguments; see "
-				 "\"ddns-muxctl help\"");
-	if ((c->flags & ADMIN) != 0 && !control_is_admin(r->peer))
-		return refuse(r, "not permitted");
-	if ((c->flags & SERVING) != 0 && s->current == NULL)
-		return refuse(r, "no workers running yet");
-	if ((c->flags & TOTALS) != 0 && s->current != NULL &&
-	    (r->sum = parent_stats_collect(s)) == NULL)
-		return refuse(r, "out of memory");
-	return c->run(r);
+	if (command == NULL)
+		return refuse(request,
+		    "unknown command or invalid arguments; see "
+		    "\"ddns-muxctl help\"");
+	if ((command->flags & ADMIN) != 0 && !control_is_admin(request->peer))
+		return refuse(request, "not permitted");
+	if ((command->flags & SERVING) != 0 && supervisor->current == NULL)
+		return refuse(request, "no workers running yet");
+	if ((command->flags & TOTALS) != 0 && supervisor->current != NULL &&
+	    (request->sum = parent_stats_collect(supervisor)) == NULL)
+		return refuse(request, "out of memory");
+	return command->run(request);
 }
 
 static void
-handle_request(struct control *control, struct supervisor *s, struct peer *peer)
+handle_request(
+    struct control *control, struct supervisor *supervisor, struct peer *peer)
 {
-	struct command_request r = {
-	    .control = control, .supervisor = s, .peer = peer};
+	struct command_request request = {
+	    .control = control, .supervisor = supervisor, .peer = peer};
 	char *text = NULL;
 	size_t len;
 	int status;
 
-	r.out = open_memstream(&text, &len);
-	if (r.out == NULL) {
+	request.out = open_memstream(&text, &len);
+	if (request.out == NULL) {
 		control_respond(peer, REFUSED, NULL);
 		return;
 	}
-	r.json.out = r.out;
-	status = execute(&r);
-	totals_free(r.sum);
-	if (fclose(r.out) != 0) {
+	request.json.out = request.out;
+	status = execute(&request);
+	totals_free(request.sum);
+	if (fclose(request.out) != 0) {
 		free(text);
 		text = NULL;
 	}
@@ -369,18 +381,18 @@ handle_request(struct control *control, struct supervisor *s, struct peer *peer)
 }
 
 void
-command_tick(struct control *control, struct supervisor *s)
+command_tick(struct control *control, struct supervisor *supervisor)
 {
-	const struct reload *reload = &s->reload;
+	const struct reload *reload = &supervisor->reload;
 	size_t i;
 
-	health_tick(
-	    &control->health, s, control_has_peer(control, PEER_REQUEST_READY));
+	health_tick(&control->health, supervisor,
+	    control_has_peer(control, PEER_REQUEST_READY));
 	for (i = 0; i < CONTROL_PEERS_MAX; i++) {
 		struct peer *peer = &control->peers[i];
 
 		if (peer->state == PEER_REQUEST_READY)
-			handle_request(control, s, peer);
+			handle_request(control, supervisor, peer);
 		else if (peer->state == PEER_RELOADING &&
 			 peer->number <= reload->ended)
 			control_respond(peer, reload->is_ok ? DONE : FAILED,

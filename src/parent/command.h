@@ -10,6 +10,6 @@
 #include "parent/supervisor/supervisor.h"
 
 /* Refreshes health, runs pending commands and reports completed reloads. */
-void command_tick(struct control *c, struct supervisor *s);
+void command_tick(struct control *control, struct supervisor *supervisor);
 
 #endif

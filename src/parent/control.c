@@ -42,35 +42,35 @@ close_peer(struct peer *peer)
 }
 
 void
-control_close(struct control *c)
+control_close(struct control *control)
 {
 	size_t i;
 
 	for (i = 0; i < CONTROL_PEERS_MAX; i++) {
-		if (c->peers[i].state != PEER_UNUSED)
-			close_peer(&c->peers[i]);
+		if (control->peers[i].state != PEER_UNUSED)
+			close_peer(&control->peers[i]);
 	}
-	if (c->fd == -1)
+	if (control->fd == -1)
 		return;
 	/* If unlink() is not permitted, the next start removes the socket. */
-	(void)unlink(c->path);
-	close(c->fd);
-	c->fd = -1;
+	(void)unlink(control->path);
+	close(control->fd);
+	control->fd = -1;
 }
 
 void
 control_prepare_poll(
-    const struct control *c, struct pollfd pfd[CONTROL_PFDS_MAX])
+    const struct control *control, struct pollfd pfd[CONTROL_PFDS_MAX])
 {
 	/* While all slots are in use, connections wait in the backlog. */
-	bool may_accept =
-	    control_has_peer(c, PEER_UNUSED) && mono_us() >= c->accept_after_us;
+	bool may_accept = control_has_peer(control, PEER_UNUSED) &&
+			  mono_us() >= control->accept_after_us;
 	size_t i;
 
-	pfd[0] =
-	    (struct pollfd){.fd = may_accept ? c->fd : -1, .events = POLLIN};
+	pfd[0] = (struct pollfd){
+	    .fd = may_accept ? control->fd : -1, .events = POLLIN};
 	for (i = 0; i < CONTROL_PEERS_MAX; i++) {
-		const struct peer *peer = &c->peers[i];
+		const struct peer *peer = &control->peers[i];
 
 		pfd[1 + i] = (struct pollfd){
 		    .fd = peer->state != PEER_UNUSED ? peer->fd : -1,
@@ -79,31 +79,31 @@ control_prepare_poll(
 }
 
 static size_t
-count_read_only(const struct control *c)
+count_read_only(const struct control *control)
 {
 	size_t n = 0, i;
 
 	for (i = 0; i < CONTROL_PEERS_MAX; i++)
-		n += c->peers[i].state != PEER_UNUSED &&
-		     !control_is_admin(&c->peers[i]);
+		n += control->peers[i].state != PEER_UNUSED &&
+		     !control_is_admin(&control->peers[i]);
 	return n;
 }
 
 static void
-accept_peers(struct control *c)
+accept_peers(struct control *control)
 {
 	size_t i;
 	gid_t gid;
 
 	for (i = 0; i < CONTROL_PEERS_MAX; i++) {
-		struct peer *peer = &c->peers[i];
+		struct peer *peer = &control->peers[i];
 
 		if (peer->state != PEER_UNUSED)
 			continue;
-		peer->fd = accept(c->fd, NULL, NULL);
+		peer->fd = accept(control->fd, NULL, NULL);
 		/* Back off, or poll() would spin while out of descriptors. */
 		if (peer->fd == -1 && errno != EAGAIN)
-			c->accept_after_us = mono_us() + ACCEPT_RETRY_US;
+			control->accept_after_us = mono_us() + ACCEPT_RETRY_US;
 		if (peer->fd == -1)
 			return;
 		peer->state = PEER_READ_REQUEST;
@@ -112,7 +112,7 @@ accept_peers(struct control *c)
 		    getpeereid(peer->fd, &peer->uid, &gid) == -1)
 			close_peer(peer);
 		else if (!control_is_admin(peer) &&
-			 count_read_only(c) > READ_ONLY_MAX)
+			 count_read_only(control) > READ_ONLY_MAX)
 			control_respond(peer, 3,
 			    "too many read-only control connections\n");
 	}
@@ -169,12 +169,12 @@ flush(struct peer *peer)
 
 void
 control_handle_events(
-    struct control *c, const struct pollfd pfd[CONTROL_PFDS_MAX])
+    struct control *control, const struct pollfd pfd[CONTROL_PFDS_MAX])
 {
 	size_t i;
 
 	for (i = 0; i < CONTROL_PEERS_MAX; i++) {
-		struct peer *peer = &c->peers[i];
+		struct peer *peer = &control->peers[i];
 
 		/* The peer may have been closed since poll() returned. */
 		if (pfd[1 + i].revents == 0 || peer->state == PEER_UNUSED)
@@ -185,19 +185,19 @@ control_handle_events(
 			receive(peer);
 	}
 	if (pfd[0].revents != 0)
-		accept_peers(c);
+		accept_peers(control);
 }
 
 uint64_t
-control_tick(struct control *c)
+control_tick(struct control *control)
 {
 	uint64_t now = mono_us(), due = UINT64_MAX;
 	size_t i;
 
-	if (now < c->accept_after_us)
-		due = c->accept_after_us;
+	if (now < control->accept_after_us)
+		due = control->accept_after_us;
 	for (i = 0; i < CONTROL_PEERS_MAX; i++) {
-		struct peer *peer = &c->peers[i];
+		struct peer *peer = &control->peers[i];
 
 		if (peer->state == PEER_UNUSED)
 			continue;
@@ -221,21 +221,21 @@ control_is_admin(const struct peer *peer)
 }
 
 size_t
-control_count_waiting(const struct control *c)
+control_count_waiting(const struct control *control)
 {
 	size_t n = 0, i;
 
 	for (i = 0; i < CONTROL_PEERS_MAX; i++)
-		n += c->peers[i].is_waiting;
+		n += control->peers[i].is_waiting;
 	return n;
 }
 
 bool
-control_has_peer(const struct control *c, enum peer_state state)
+control_has_peer(const struct control *control, enum peer_state state)
 {
 	size_t i = 0;
 
-	while (i < CONTROL_PEERS_MAX && c->peers[i].state != state)
+	while (i < CONTROL_PEERS_MAX && control->peers[i].state != state)
 		i++;
 	return i < CONTROL_PEERS_MAX;
 }
@@ -354,7 +354,7 @@ bind_as(int fd, const struct sockaddr_un *sun, const struct identity *id)
 }
 
 bool
-control_open(struct control *c, const struct conf *conf)
+control_open(struct control *control, const struct conf *conf)
 {
 	const char *path = conf->control_socket;
 	struct sockaddr_un sun = {.sun_family = AF_UNIX};
@@ -362,7 +362,7 @@ control_open(struct control *c, const struct conf *conf)
 	struct identity id;
 	bool is_required;
 
-	c->fd = -1;
+	control->fd = -1;
 	if (path[0] == '\0')
 		return true;
 	if (strlcpy(sun.sun_path, path, sizeof(sun.sun_path)) >=
@@ -372,22 +372,23 @@ control_open(struct control *c, const struct conf *conf)
 	}
 	if (!resolve_identity(conf, &id))
 		return false;
-	memcpy(c->path, sun.sun_path, sizeof(c->path));
-	c->fd = socket(AF_UNIX, SOCK_STREAM, 0);
-	if (c->fd != -1)
-		c->fd = sock_set_flags(c->fd);
+	memcpy(control->path, sun.sun_path, sizeof(control->path));
+	control->fd = socket(AF_UNIX, SOCK_STREAM, 0);
+	if (control->fd != -1)
+		control->fd = sock_set_flags(control->fd);
 	/* Create the directory, since /run is empty after boot. */
 	memcpy(directory, sun.sun_path, sizeof(directory));
-	if (c->fd != -1 &&
+	if (control->fd != -1 &&
 	    privs_make_dir(dirname(directory), 0755, id.uid, id.gid) &&
-	    bind_as(c->fd, &sun, &id) && listen(c->fd, BACKLOG) == 0)
+	    bind_as(control->fd, &sun, &id) &&
+	    listen(control->fd, BACKLOG) == 0)
 		return true;
 	/* Failure to create the default socket is not fatal. */
 	is_required = strcmp(path, CONF_CONTROL_SOCKET_DEFAULT) != 0;
 	log_line(is_required ? LEVEL_ERROR : LEVEL_NOTICE,
 	    "control_socket %s: cannot listen: %s", path, strerror(errno));
-	if (c->fd != -1)
-		close(c->fd);
-	c->fd = -1;
+	if (control->fd != -1)
+		close(control->fd);
+	control->fd = -1;
 	return !is_required;
 }

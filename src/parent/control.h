@@ -69,26 +69,26 @@ struct control {
 
 /* Creates the socket (mode 0660) and its directory. Call before dropping
  * privileges, with the PID file locked. Logs and returns false on failure. */
-bool control_open(struct control *c, const struct conf *conf);
+bool control_open(struct control *control, const struct conf *conf);
 /* Closes all descriptors and removes the socket file. */
-void control_close(struct control *c);
+void control_close(struct control *control);
 
 /* Fills all entries of pfd; unused ones get fd -1. */
 void control_prepare_poll(
-    const struct control *c, struct pollfd pfd[CONTROL_PFDS_MAX]);
+    const struct control *control, struct pollfd pfd[CONTROL_PFDS_MAX]);
 /* Accepts, reads and writes after poll(). Does not execute commands. */
 void control_handle_events(
-    struct control *c, const struct pollfd pfd[CONTROL_PFDS_MAX]);
+    struct control *control, const struct pollfd pfd[CONTROL_PFDS_MAX]);
 /* Handles peer timeouts. Returns the next deadline (mono_us). */
-uint64_t control_tick(struct control *c);
+uint64_t control_tick(struct control *control);
 
 /* Returns whether the peer is root or the service user. Other peers have
  * read-only access. */
 bool control_is_admin(const struct peer *peer);
 /* Returns the number of peers that run "wait". */
-size_t control_count_waiting(const struct control *c);
+size_t control_count_waiting(const struct control *control);
 /* Returns whether any peer is in the given state. */
-bool control_has_peer(const struct control *c, enum peer_state state);
+bool control_has_peer(const struct control *control, enum peer_state state);
 
 /* Sends a copy of text, then closes. NULL sends an out-of-memory error. */
 void control_respond(struct peer *peer, int status, const char *text);

@@ -56,7 +56,7 @@ print_usage(FILE *out)
 }
 
 static bool
-parse_options(int argc, char **argv, struct options *o)
+parse_options(int argc, char **argv, struct options *options)
 {
 	static const struct option long_options[] = {
 	    {"help", no_argument, NULL, 'h'},
@@ -65,52 +65,52 @@ parse_options(int argc, char **argv, struct options *o)
 	};
 	int c;
 
-	*o = (struct options){.service.is_daemon = true};
+	*options = (struct options){.service.is_daemon = true};
 	while ((c = getopt_long(
 		    argc, argv, "df:hnp:tvV", long_options, NULL)) != -1) {
 		switch (c) {
 		case 'd':
-			o->service.is_daemon = false;
+			options->service.is_daemon = false;
 			break;
 		case 'f':
-			o->file = optarg;
+			options->file = optarg;
 			break;
 		case 'h':
-			o->has_help = true;
+			options->has_help = true;
 			break;
 		case 'n':
-			o->is_check = true;
+			options->is_check = true;
 			break;
 		case 'p':
-			o->service.pid_file = optarg;
+			options->service.pid_file = optarg;
 			break;
 		case 't':
-			o->has_restart = true;
+			options->has_restart = true;
 			break;
 		case 'v':
-			o->verbosity++;
+			options->verbosity++;
 			break;
 		case 'V':
-			o->has_version = true;
+			options->has_version = true;
 			break;
 		default:
 			return false;
 		}
 	}
 	/* One operand is taken as the configuration file. */
-	if (optind < argc && o->file == NULL)
-		o->file = argv[optind++];
-	if (o->file == NULL)
-		o->file = CONF_FILE_DEFAULT;
+	if (optind < argc && options->file == NULL)
+		options->file = argv[optind++];
+	if (options->file == NULL)
+		options->file = CONF_FILE_DEFAULT;
 	/* The default pid file is optional in the foreground, and for users
 	 * who cannot write it. */
-	if (o->service.is_daemon && o->service.pid_file == NULL &&
+	if (options->service.is_daemon && options->service.pid_file == NULL &&
 	    (access(RUNSTATEDIR, W_OK) == 0 ||
 		access(DEFAULT_PID_FILE, W_OK) == 0))
-		o->service.pid_file = DEFAULT_PID_FILE;
-	o->service.min_level = o->verbosity == 0   ? LEVEL_ERROR
-			       : o->verbosity == 1 ? LEVEL_INFO
-						   : LEVEL_DEBUG;
+		options->service.pid_file = DEFAULT_PID_FILE;
+	options->service.min_level = options->verbosity == 0   ? LEVEL_ERROR
+				     : options->verbosity == 1 ? LEVEL_INFO
+							       : LEVEL_DEBUG;
 	return optind == argc;
 }
 
@@ -186,27 +186,28 @@ open_log(void)
 
 /* Returns the exit status. Log messages may still be queued. */
 static int
-run_daemon(struct options *o)
+run_daemon(struct options *options)
 {
 	struct conf *conf;
 
 	signals_exit_if_init();
-	if (o->service.pid_file != NULL) {
-		o->service.pid_file = absolute_path(o->service.pid_file);
-		if (o->service.pid_file == NULL)
+	if (options->service.pid_file != NULL) {
+		options->service.pid_file =
+		    absolute_path(options->service.pid_file);
+		if (options->service.pid_file == NULL)
 			return 1;
 	}
-	conf = conf_reader_load(o->file, open_log(), false);
-	return conf != NULL ? service_run(conf, &o->service) : 1;
+	conf = conf_reader_load(options->file, open_log(), false);
+	return conf != NULL ? service_run(conf, &options->service) : 1;
 }
 
 static int
-check_conf(const struct conf *conf, const struct options *o)
+check_conf(const struct conf *conf, const struct options *options)
 {
 	char summary[CONF_SUMMARY_MAX];
 	struct conf *reread;
 
-	if (o->verbosity > 0) {
+	if (options->verbosity > 0) {
 		conf_print(conf, stdout);
 		return flush_stdout();
 	}
@@ -234,44 +235,44 @@ check_conf(const struct conf *conf, const struct options *o)
 int
 main(int argc, char **argv)
 {
-	struct options o;
+	struct options options;
 	struct conf *conf;
 	int status;
 
 	detach_open_stdio();
-	if (!parse_options(argc, argv, &o)) {
+	if (!parse_options(argc, argv, &options)) {
 		print_usage(stderr);
 		return 1;
 	}
-	if (o.has_restart) {
+	if (options.has_restart) {
 		fputs("ddns-mux: -t has been removed; restart the service, or "
 		      "stop the daemon and start it again\n",
 		    stderr);
 		return EXIT_NO_RESTART;
 	}
-	if (o.has_help) {
+	if (options.has_help) {
 		print_usage(stdout);
 		fputs(help, stdout);
 		return flush_stdout();
 	}
-	if (o.has_version) {
+	if (options.has_version) {
 		printf("ddns-mux %s\nsandbox: %s\n", PACKAGE_VERSION,
 		    sandbox_name);
 		return flush_stdout();
 	}
 	if (!privs_protect_memory())
 		return 1;
-	if (!o.is_check) {
-		status = run_daemon(&o);
+	if (!options.is_check) {
+		status = run_daemon(&options);
 		log_drain();
 		return status;
 	}
-	conf = o.verbosity > 0
-		   ? conf_reader_load(o.file, &conf_diag_stderr, true)
-		   : conf_reader_check(o.file, &conf_diag_stderr);
+	conf = options.verbosity > 0
+		   ? conf_reader_load(options.file, &conf_diag_stderr, true)
+		   : conf_reader_check(options.file, &conf_diag_stderr);
 	if (conf == NULL)
 		return 1;
-	status = check_conf(conf, &o);
+	status = check_conf(conf, &options);
 	conf_free(conf);
 	return status;
 }

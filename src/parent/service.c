@@ -38,23 +38,23 @@ struct service {
 
 /* Detaches, catches signals and locks the PID file. */
 static bool
-prepare(struct service *svc, const struct service_options *o)
+prepare(struct service *svc, const struct service_options *options)
 {
 	sd_notify_open();
-	if (o->is_daemon && !detach_begin())
+	if (options->is_daemon && !detach_begin())
 		return false;
 	if (!signals_open()) {
 		log_error("cannot catch signals: %s", strerror(errno));
 		return false;
 	}
-	return pid_file_open(&svc->pid_file, o->pid_file);
+	return pid_file_open(&svc->pid_file, options->pid_file);
 }
 
 /* Opens privileged resources, drops privileges and forks the workers. */
 static bool
 start(struct service *svc, struct generation *first)
 {
-	struct supervisor *s = &svc->supervisor;
+	struct supervisor *supervisor = &svc->supervisor;
 	const struct conf *conf = first->conf;
 
 	if (!control_open(&svc->control, conf))
@@ -65,17 +65,17 @@ start(struct service *svc, struct generation *first)
 		privs_make_state_dir(conf->state_dir, conf->user);
 	/* Drop privileges first, so that the service user owns state files. */
 	if (!privs_drop(conf->user) || !disabled_lock(conf, &svc->lock_fd) ||
-	    !shared_open(&s->env.shared, conf) ||
+	    !shared_open(&supervisor->env.shared, conf) ||
 	    !sandbox_parent(conf, svc->pid_file.path))
 		return false;
 	setproctitle("parent");
-	return generation_start(first, &s->live_settings);
+	return generation_start(first, &supervisor->live_settings);
 }
 
 /* Main loop */
 
 static void
-handle_signals(struct supervisor *s)
+handle_signals(struct supervisor *supervisor)
 {
 	int signo;
 
@@ -83,18 +83,18 @@ handle_signals(struct supervisor *s)
 		switch (signo) {
 		case SIGTERM:
 		case SIGINT:
-			if (s->state == SUPERVISOR_RUNNING)
+			if (supervisor->state == SUPERVISOR_RUNNING)
 				log_notice("stopping");
-			supervisor_stop(s, SUPERVISOR_STOPPING);
+			supervisor_stop(supervisor, SUPERVISOR_STOPPING);
 			break;
 		case SIGHUP:
-			s->reload.is_requested = true;
+			supervisor->reload.is_requested = true;
 			break;
 		case SIGUSR1:
-			parent_stats_log(s);
+			parent_stats_log(supervisor);
 			break;
 		case SIGCHLD:
-			supervisor_reap(s);
+			supervisor_reap(supervisor);
 			break;
 		}
 	}
@@ -104,13 +104,13 @@ handle_signals(struct supervisor *s)
 static uint64_t
 tick(struct service *svc)
 {
-	struct supervisor *s = &svc->supervisor;
+	struct supervisor *supervisor = &svc->supervisor;
 	uint64_t due;
 
-	supervisor_advance(s);
-	command_tick(&svc->control, s);
-	status_page_tick(&svc->page, s, &svc->control.health);
-	due = supervisor_tick(s);
+	supervisor_advance(supervisor);
+	command_tick(&svc->control, supervisor);
+	status_page_tick(&svc->page, supervisor, &svc->control.health);
+	due = supervisor_tick(supervisor);
 	due = mono_min(due, control_tick(&svc->control));
 	due = mono_min(due, sd_notify_tick(mono_us()));
 	return mono_min(due, log_flush());
@@ -119,32 +119,33 @@ tick(struct service *svc)
 static int
 run(struct service *svc, struct generation *first)
 {
-	struct supervisor *s = &svc->supervisor;
+	struct supervisor *supervisor = &svc->supervisor;
 	struct pollfd *signals = svc->pfd, *control = signals + 1,
 		      *workers = control + CONTROL_PFDS_MAX;
 	uint64_t due;
 	size_t n;
 
 	if (!start(svc, first))
-		supervisor_stop(s, SUPERVISOR_FAILED);
-	while (due = tick(svc), !TAILQ_EMPTY(&s->env.list)) {
+		supervisor_stop(supervisor, SUPERVISOR_FAILED);
+	while (due = tick(svc), !TAILQ_EMPTY(&supervisor->env.list)) {
 		*signals =
 		    (struct pollfd){.fd = signals_fd(), .events = POLLIN};
 		control_prepare_poll(&svc->control, control);
-		n = 1 + CONTROL_PFDS_MAX + supervisor_prepare_poll(s, workers);
+		n = 1 + CONTROL_PFDS_MAX +
+		    supervisor_prepare_poll(supervisor, workers);
 		if (poll(svc->pfd, n, mono_timeout_ms(due)) == -1)
 			continue;
-		supervisor_handle_events(s, workers);
+		supervisor_handle_events(supervisor, workers);
 		control_handle_events(&svc->control, control);
 		if (signals->revents != 0)
-			handle_signals(s);
+			handle_signals(supervisor);
 	}
 	control_close(&svc->control);
-	return s->state == SUPERVISOR_FAILED ? 1 : 0;
+	return supervisor->state == SUPERVISOR_FAILED ? 1 : 0;
 }
 
 int
-service_run(struct conf *conf, const struct service_options *o)
+service_run(struct conf *conf, const struct service_options *options)
 {
 	struct service *svc = calloc(1, sizeof(*svc));
 	struct generation *first;
@@ -158,9 +159,9 @@ service_run(struct conf *conf, const struct service_options *o)
 	}
 	svc->control.fd = svc->pid_file.fd = svc->lock_fd = -1;
 	status_page_init(&svc->page);
-	supervisor_init(&svc->supervisor, conf, o->min_level);
-	svc->supervisor.env.is_daemon = o->is_daemon;
-	if (prepare(svc, o)) {
+	supervisor_init(&svc->supervisor, conf, options->min_level);
+	svc->supervisor.env.is_daemon = options->is_daemon;
+	if (prepare(svc, options)) {
 		first = generation_new(&svc->supervisor.env, conf, NULL);
 		conf = NULL; /* consumed by generation_new() */
 		status = first != NULL ? run(svc, first) : 1;

@@ -19,93 +19,93 @@
 enum { FIRST_POLL = 0, FIRST_CHECK = CONF_TARGETS_MAX };
 
 bool
-monitor_init(struct monitor *m, const struct conf *conf,
+monitor_init(struct monitor *monitor, const struct conf *conf,
     struct target *const *targets, struct sync *sync, uint32_t first_job_id)
 {
-	m->conf = conf;
-	m->targets = targets;
-	m->sync = sync;
-	m->first_job_id = first_job_id;
-	m->states = calloc(conf->ntargets, sizeof(*m->states));
-	if (m->states == NULL)
+	monitor->conf = conf;
+	monitor->targets = targets;
+	monitor->sync = sync;
+	monitor->first_job_id = first_job_id;
+	monitor->states = calloc(conf->ntargets, sizeof(*monitor->states));
+	if (monitor->states == NULL)
 		return false;
-	monitor_reset(m, UINT32_MAX);
+	monitor_reset(monitor, UINT32_MAX);
 	return true;
 }
 
 void
-monitor_free(struct monitor *m)
+monitor_free(struct monitor *monitor)
 {
-	free(m->states);
+	free(monitor->states);
 }
 
 /* Health */
 
 /* cause is the poll or check that shows the new state, or NULL. */
 static void
-set_health(struct monitor *m, size_t t, enum probe_state state,
+set_health(struct monitor *monitor, size_t t, enum probe_state state,
     const struct monitor_job *cause)
 {
-	struct monitor_target *mt = &m->states[t];
+	struct monitor_target *monitored = &monitor->states[t];
 
-	mt->health =
+	monitored->health =
 	    (struct probe_health){.state = state, .result.target = (uint32_t)t};
 	if (cause != NULL) {
-		mt->health.result = cause->result;
-		mt->health.start_us = cause->start_us;
+		monitored->health.result = cause->result;
+		monitored->health.start_us = cause->start_us;
 	}
-	mt->is_reported = false;
+	monitored->is_reported = false;
 	if (state == PROBE_DOWN)
-		m->unreachable |= target_bit(t);
+		monitor->unreachable |= target_bit(t);
 }
 
 void
-monitor_request_check(struct monitor *m, uint32_t targets)
+monitor_request_check(struct monitor *monitor, uint32_t targets)
 {
 	size_t t;
 
-	for (t = 0; t < m->conf->ntargets; t++) {
-		struct monitor_target *mt = &m->states[t];
+	for (t = 0; t < monitor->conf->ntargets; t++) {
+		struct monitor_target *monitored = &monitor->states[t];
 
 		if (!targets_contain(targets, t))
 			continue;
-		mt->needs_check = true;
-		mt->poll_us = mono_min(mt->poll_us,
-		    m->jobs[FIRST_POLL + t].start_us + RECOVERY_US);
-		mt->check_us = mono_min(mt->check_us,
-		    m->jobs[FIRST_CHECK + t].start_us + CHECK_MIN_US);
+		monitored->needs_check = true;
+		monitored->poll_us = mono_min(monitored->poll_us,
+		    monitor->jobs[FIRST_POLL + t].start_us + RECOVERY_US);
+		monitored->check_us = mono_min(monitored->check_us,
+		    monitor->jobs[FIRST_CHECK + t].start_us + CHECK_MIN_US);
 	}
 }
 
 void
-monitor_reset(struct monitor *m, uint32_t targets)
+monitor_reset(struct monitor *monitor, uint32_t targets)
 {
 	size_t t;
 
-	for (t = 0; t < m->conf->ntargets; t++) {
+	for (t = 0; t < monitor->conf->ntargets; t++) {
 		if (!targets_contain(targets, t))
 			continue;
-		set_health(m, t, PROBE_CHECKING, NULL);
-		m->states[t].unanswered_us = UINT64_MAX;
-		m->states[t].unchecked = 0;
+		set_health(monitor, t, PROBE_CHECKING, NULL);
+		monitor->states[t].unanswered_us = UINT64_MAX;
+		monitor->states[t].unchecked = 0;
 	}
-	monitor_request_check(m, targets);
+	monitor_request_check(monitor, targets);
 }
 
 void
 monitor_note_result(
-    struct monitor *m, size_t target, const struct target_result *r)
+    struct monitor *monitor, size_t target, const struct target_result *result)
 {
-	struct monitor_target *mt = &m->states[target];
+	struct monitor_target *monitored = &monitor->states[target];
 
-	if (r->received.kind != FORWARD_NO_RESPONSE) {
-		m->unreachable &= ~target_bit(target);
-		mt->unanswered_us = UINT64_MAX;
-		if (mt->health.state == PROBE_DOWN)
-			monitor_reset(m, target_bit(target));
-	} else if (r->is_unreachable) {
-		m->unreachable |= target_bit(target);
-		monitor_request_check(m, target_bit(target));
+	if (result->received.kind != FORWARD_NO_RESPONSE) {
+		monitor->unreachable &= ~target_bit(target);
+		monitored->unanswered_us = UINT64_MAX;
+		if (monitored->health.state == PROBE_DOWN)
+			monitor_reset(monitor, target_bit(target));
+	} else if (result->is_unreachable) {
+		monitor->unreachable |= target_bit(target);
+		monitor_request_check(monitor, target_bit(target));
 	}
 }
 
@@ -113,15 +113,15 @@ monitor_note_result(
 
 /* Returns a zone that the target should serve, or the root if none is known. */
 static const struct name *
-choose_zone(const struct monitor *m, size_t target)
+choose_zone(const struct monitor *monitor, size_t target)
 {
 	static const struct name root = {.len = 1};
-	const struct zone_set *served = &m->conf->targets[target].zones;
-	const struct zone_set *synced = &m->conf->sync_zones;
+	const struct zone_set *served = &monitor->conf->targets[target].zones;
+	const struct zone_set *synced = &monitor->conf->sync_zones;
 	size_t i;
 
-	if (m->states[target].zone.len > 0)
-		return &m->states[target].zone;
+	if (monitor->states[target].zone.len > 0)
+		return &monitor->states[target].zone;
 	for (i = 0; i < synced->count; i++) {
 		if (zone_set_covers(served, &synced->names[i]))
 			return &synced->names[i];
@@ -132,13 +132,14 @@ choose_zone(const struct monitor *m, size_t target)
 /* Returns the first name in the client keys' "zones" that is routed to the
  * target, or NULL. It may be a parent domain or part of a zone. */
 static const struct name *
-guess_zone(const struct monitor *m, size_t target)
+guess_zone(const struct monitor *monitor, size_t target)
 {
-	const struct zone_set *served = &m->conf->targets[target].zones;
+	const struct zone_set *served = &monitor->conf->targets[target].zones;
 	size_t key, i;
 
-	for (key = 0; key < m->conf->nclients; key++) {
-		const struct zone_set *zones = &m->conf->clients[key].zones;
+	for (key = 0; key < monitor->conf->nclients; key++) {
+		const struct zone_set *zones =
+		    &monitor->conf->clients[key].zones;
 
 		for (i = 0; i < zones->count; i++) {
 			if (!name_is_root(&zones->names[i]) &&
@@ -150,34 +151,34 @@ guess_zone(const struct monitor *m, size_t target)
 }
 
 void
-monitor_note_update(struct monitor *m, const struct name *zone,
+monitor_note_update(struct monitor *monitor, const struct name *zone,
     uint32_t confirmed, uint32_t failed)
 {
 	size_t t;
 
-	TARGETS_FOREACH (t, (confirmed | failed) & ~m->suspect) {
+	TARGETS_FOREACH (t, (confirmed | failed) & ~monitor->suspect) {
 		if (confirmed != 0) {
-			m->states[t].zone = *zone;
-			m->unserved &= ~target_bit(t);
+			monitor->states[t].zone = *zone;
+			monitor->unserved &= ~target_bit(t);
 		}
 		if (targets_contain(failed, t) &&
-		    name_eq(choose_zone(m, t), zone)) {
-			m->suspect |= target_bit(t);
-			m->states[t].needs_check = true;
+		    name_eq(choose_zone(monitor, t), zone)) {
+			monitor->suspect |= target_bit(t);
+			monitor->states[t].needs_check = true;
 		}
 	}
 }
 
 void
-monitor_note_notauth(struct monitor *m, const struct name *zone)
+monitor_note_notauth(struct monitor *monitor, const struct name *zone)
 {
 	size_t t;
 
-	for (t = 0; t < m->conf->ntargets; t++) {
-		if (name_eq(&m->states[t].zone, zone)) {
-			m->unserved |= target_bit(t);
-			m->suspect &= ~target_bit(t);
-			m->states[t].needs_check = true;
+	for (t = 0; t < monitor->conf->ntargets; t++) {
+		if (name_eq(&monitor->states[t].zone, zone)) {
+			monitor->unserved |= target_bit(t);
+			monitor->suspect &= ~target_bit(t);
+			monitor->states[t].needs_check = true;
 		}
 	}
 }
@@ -185,11 +186,11 @@ monitor_note_notauth(struct monitor *m, const struct name *zone)
 /* Forgets an adopted zone after NOTAUTH to an update, unless the check's query
  * blames the key: Knot 3.4 responds alike to an update in both cases. */
 static void
-forget_unserved_zone(struct monitor *m, const struct probe_result *check)
+forget_unserved_zone(struct monitor *monitor, const struct probe_result *check)
 {
-	struct name *zone = &m->states[check->target].zone;
+	struct name *zone = &monitor->states[check->target].zone;
 
-	if (targets_contain(m->unserved, check->target) &&
+	if (targets_contain(monitor->unserved, check->target) &&
 	    name_eq(zone, &check->zone) &&
 	    !probe_is_tsig_error(&check->steps[PROBE_QUERY]))
 		zone->len = 0;
@@ -198,46 +199,46 @@ forget_unserved_zone(struct monitor *m, const struct probe_result *check)
 /* Requests */
 
 static void
-send_step(struct monitor *m, struct monitor_job *j, enum probe_kind step,
-    uint64_t now_us)
+send_step(struct monitor *monitor, struct monitor_job *job,
+    enum probe_kind step, uint64_t now_us)
 {
-	size_t t = j->result.target, number = (size_t)(j - m->jobs);
-	struct target_job job = {.req = &j->probe.req,
-	    .job_id = m->first_job_id + (uint32_t)number,
+	size_t t = job->result.target, number = (size_t)(job - monitor->jobs);
+	struct target_job target_job = {.req = &job->probe.req,
+	    .job_id = monitor->first_job_id + (uint32_t)number,
 	    .start_us = now_us};
 
-	j->step = step;
-	if (j->result.is_synced && step == PROBE_UPDATE)
-		metadata_build_probe(&j->probe, &j->result.zone);
+	job->step = step;
+	if (job->result.is_synced && step == PROBE_UPDATE)
+		metadata_build_probe(&job->probe, &job->result.zone);
 	else
-		probe_build(&j->probe, step, &j->result.zone);
+		probe_build(&job->probe, step, &job->result.zone);
 	if (number == FIRST_POLL + t)
-		job.response = m->states[t].response;
-	target_submit(m->targets[t], &job);
+		target_job.response = monitor->states[t].response;
+	target_submit(monitor->targets[t], &target_job);
 }
 
 static void
-start_job(struct monitor *m, struct monitor_job *j, size_t t,
+start_job(struct monitor *monitor, struct monitor_job *job, size_t t,
     const struct name *zone, uint64_t now_us)
 {
-	assert(!j->is_busy);
-	*j = (struct monitor_job){.is_busy = true,
+	assert(!job->is_busy);
+	*job = (struct monitor_job){.is_busy = true,
 	    .start_us = now_us,
 	    .result = {.target = (uint32_t)t,
 		.zone = *zone,
-		.is_synced = conf_is_synced(m->conf, zone)}};
-	send_step(m, j, PROBE_QUERY, now_us);
+		.is_synced = conf_is_synced(monitor->conf, zone)}};
+	send_step(monitor, job, PROBE_QUERY, now_us);
 }
 
 /* Polls */
 
 static uint64_t
-poll_interval_us(const struct monitor *m, size_t t)
+poll_interval_us(const struct monitor *monitor, size_t t)
 {
-	uint64_t min_us = (uint64_t)POLL_MIN_US * m->conf->workers;
-	size_t nzones = sync_count_zones(m->sync, t);
+	uint64_t min_us = (uint64_t)POLL_MIN_US * monitor->conf->workers;
+	size_t nzones = sync_count_zones(monitor->sync, t);
 
-	if (targets_contain(m->unreachable, t))
+	if (targets_contain(monitor->unreachable, t))
 		return RECOVERY_US;
 	if (nzones == 0)
 		return POLL_MAX_US;
@@ -248,20 +249,22 @@ poll_interval_us(const struct monitor *m, size_t t)
 
 /* Starts a poll if one is due. Returns when the next one is. */
 static uint64_t
-run_poll(struct monitor *m, size_t t, uint64_t now_us)
+run_poll(struct monitor *monitor, size_t t, uint64_t now_us)
 {
-	struct monitor_job *j = &m->jobs[FIRST_POLL + t];
-	struct monitor_target *mt = &m->states[t];
+	struct monitor_job *job = &monitor->jobs[FIRST_POLL + t];
+	struct monitor_target *monitored = &monitor->states[t];
 
-	if (j->is_busy)
+	if (job->is_busy)
 		return UINT64_MAX;
-	if (now_us < mt->poll_us)
-		return mt->poll_us;
-	mt->polled = sync_next_zone(m->sync, t, &mt->next_zone);
-	mt->poll_us = now_us + poll_interval_us(m, t);
-	mt->unanswered_us = mono_min(mt->unanswered_us, now_us);
-	start_job(m, j, t,
-	    mt->polled != NULL ? sync_zone_name(mt->polled) : choose_zone(m, t),
+	if (now_us < monitored->poll_us)
+		return monitored->poll_us;
+	monitored->polled =
+	    sync_next_zone(monitor->sync, t, &monitored->next_zone);
+	monitored->poll_us = now_us + poll_interval_us(monitor, t);
+	monitored->unanswered_us = mono_min(monitored->unanswered_us, now_us);
+	start_job(monitor, job, t,
+	    monitored->polled != NULL ? sync_zone_name(monitored->polled)
+				      : choose_zone(monitor, t),
 	    now_us);
 	return UINT64_MAX;
 }
@@ -269,79 +272,83 @@ run_poll(struct monitor *m, size_t t, uint64_t now_us)
 /* Declares a target down after timeout_ms of silence. A poll can take longer,
  * as it may try TCP and then UDP. Returns when that time ends. */
 static uint64_t
-detect_silence(struct monitor *m, size_t t, uint64_t now_us)
+detect_silence(struct monitor *monitor, size_t t, uint64_t now_us)
 {
-	uint64_t timeout_us = m->conf->targets[t].timeout_ms * UINT64_C(1000);
-	struct monitor_job *j = &m->jobs[FIRST_POLL + t];
-	struct monitor_target *mt = &m->states[t];
+	uint64_t timeout_us =
+	    monitor->conf->targets[t].timeout_ms * UINT64_C(1000);
+	struct monitor_job *job = &monitor->jobs[FIRST_POLL + t];
+	struct monitor_target *monitored = &monitor->states[t];
 
-	if (target_last_invalid_us(m->targets[t]) > mt->unanswered_us)
-		mt->unanswered_us = UINT64_MAX;
-	if (mt->unanswered_us == UINT64_MAX || mt->health.state == PROBE_DOWN)
+	if (target_last_invalid_us(monitor->targets[t]) >
+	    monitored->unanswered_us)
+		monitored->unanswered_us = UINT64_MAX;
+	if (monitored->unanswered_us == UINT64_MAX ||
+	    monitored->health.state == PROBE_DOWN)
 		return UINT64_MAX;
-	if (now_us < mt->unanswered_us + timeout_us)
-		return mt->unanswered_us + timeout_us;
-	if (j->is_busy)
-		j->result.steps[PROBE_QUERY] = (struct probe_step){
+	if (now_us < monitored->unanswered_us + timeout_us)
+		return monitored->unanswered_us + timeout_us;
+	if (job->is_busy)
+		job->result.steps[PROBE_QUERY] = (struct probe_step){
 		    .is_done = true, .cause = TSTAT_TIMEOUT};
-	set_health(m, t, PROBE_DOWN, j);
+	set_health(monitor, t, PROBE_DOWN, job);
 	return UINT64_MAX;
 }
 
 static void
-end_poll(struct monitor *m, const struct monitor_job *j,
-    const struct target_result *r)
+end_poll(struct monitor *monitor, const struct monitor_job *job,
+    const struct target_result *result)
 {
-	const struct probe_step *query = &j->result.steps[PROBE_QUERY];
-	size_t t = j->result.target;
-	struct monitor_target *mt = &m->states[t];
+	const struct probe_step *query = &job->result.steps[PROBE_QUERY];
+	size_t t = job->result.target;
+	struct monitor_target *monitored = &monitor->states[t];
 
 	if (!query->has_response) {
-		if (r->is_unreachable)
-			set_health(m, t, PROBE_DOWN, j);
+		if (result->is_unreachable)
+			set_health(monitor, t, PROBE_DOWN, job);
 		return;
 	}
 	if (probe_is_tsig_error(query)) {
-		m->rejecting_key |= target_bit(t);
-		mt->needs_check = true;
+		monitor->rejecting_key |= target_bit(t);
+		monitored->needs_check = true;
 		return;
 	}
-	m->rejecting_key &= ~target_bit(t);
-	if (mt->polled != NULL)
-		sync_note_poll(
-		    mt->polled, t, mt->response, r->response_len, j->start_us);
+	monitor->rejecting_key &= ~target_bit(t);
+	if (monitored->polled != NULL)
+		sync_note_poll(monitored->polled, t, monitored->response,
+		    result->response_len, job->start_us);
 }
 
 /* Checks */
 
 /* Starts a check if one is due. Returns when the next one is. */
 static uint64_t
-run_check(struct monitor *m, size_t t, uint64_t now_us)
+run_check(struct monitor *monitor, size_t t, uint64_t now_us)
 {
-	struct monitor_job *j = &m->jobs[FIRST_CHECK + t];
-	struct monitor_target *mt = &m->states[t];
+	struct monitor_job *job = &monitor->jobs[FIRST_CHECK + t];
+	struct monitor_target *monitored = &monitor->states[t];
 	const struct name *zone, *guess;
 
-	if (j->is_busy || !mt->needs_check ||
-	    targets_contain(m->unreachable, t))
+	if (job->is_busy || !monitored->needs_check ||
+	    targets_contain(monitor->unreachable, t))
 		return UINT64_MAX;
-	if (now_us < mt->check_us)
-		return mt->check_us;
-	mt->needs_check = false;
-	mt->check_us = now_us + CHECK_US;
-	mt->unchecked = sync_count_zones(m->sync, t);
-	zone = choose_zone(m, t);
-	guess = name_is_root(zone) ? guess_zone(m, t) : NULL;
-	start_job(m, j, t, guess != NULL ? guess : zone, now_us);
-	j->is_optional = guess != NULL;
+	if (now_us < monitored->check_us)
+		return monitored->check_us;
+	monitored->needs_check = false;
+	monitored->check_us = now_us + CHECK_US;
+	monitored->unchecked = sync_count_zones(monitor->sync, t);
+	zone = choose_zone(monitor, t);
+	guess = name_is_root(zone) ? guess_zone(monitor, t) : NULL;
+	start_job(monitor, job, t, guess != NULL ? guess : zone, now_us);
+	job->is_optional = guess != NULL;
 	return UINT64_MAX;
 }
 
 /* Returns whether a check goes on to the update, given its query's result. */
 static bool
-is_update_conclusive(const struct monitor *m, const struct monitor_job *j)
+is_update_conclusive(
+    const struct monitor *monitor, const struct monitor_job *job)
 {
-	const struct probe_result *check = &j->result;
+	const struct probe_result *check = &job->result;
 	const struct probe_step *query = &check->steps[PROBE_QUERY];
 	size_t t = check->target;
 
@@ -350,30 +357,32 @@ is_update_conclusive(const struct monitor *m, const struct monitor_job *j)
 		return true;
 	if (name_is_root(&check->zone))
 		return false;
-	if (j->is_optional)
+	if (job->is_optional)
 		return query->has_records;
 	/* A target's "zones" may name a parent domain of those it serves. */
 	return query->rcode != RCODE_REFUSED || check->is_synced ||
-	       m->states[t].zone.len > 0 || targets_contain(m->suspect, t);
+	       monitor->states[t].zone.len > 0 ||
+	       targets_contain(monitor->suspect, t);
 }
 
 /* Goes on to the next synced zone. Returns false if none is left. */
 static bool
-continue_check(struct monitor *m, struct monitor_job *j, uint64_t now_us)
+continue_check(
+    struct monitor *monitor, struct monitor_job *job, uint64_t now_us)
 {
-	size_t t = j->result.target;
-	struct monitor_target *mt = &m->states[t];
-	uint64_t start_us = j->start_us;
+	size_t t = job->result.target;
+	struct monitor_target *monitored = &monitor->states[t];
+	uint64_t start_us = job->start_us;
 
-	while (mt->unchecked > 0) {
+	while (monitored->unchecked > 0) {
 		const struct name *zone = sync_zone_name(
-		    sync_next_zone(m->sync, t, &mt->next_checked));
+		    sync_next_zone(monitor->sync, t, &monitored->next_checked));
 
-		mt->unchecked--;
-		if (j->is_optional || !name_eq(zone, &j->result.zone)) {
-			start_job(m, j, t, zone, now_us);
-			j->is_optional = true;
-			j->start_us = start_us;
+		monitored->unchecked--;
+		if (job->is_optional || !name_eq(zone, &job->result.zone)) {
+			start_job(monitor, job, t, zone, now_us);
+			job->is_optional = true;
+			job->start_us = start_us;
 			return true;
 		}
 	}
@@ -381,81 +390,82 @@ continue_check(struct monitor *m, struct monitor_job *j, uint64_t now_us)
 }
 
 static void
-end_check(struct monitor *m, struct monitor_job *j, uint64_t now_us)
+end_check(struct monitor *monitor, struct monitor_job *job, uint64_t now_us)
 {
-	const struct probe_result *check = &j->result;
+	const struct probe_result *check = &job->result;
 	size_t t = check->target;
-	struct monitor_target *mt = &m->states[t];
+	struct monitor_target *monitored = &monitor->states[t];
 	bool has_failed =
 	    check->steps[PROBE_UPDATE].is_done && !probe_is_ok(check);
 
 	if (has_failed || !check->steps[PROBE_QUERY].has_response)
-		mt->needs_check = true;
+		monitored->needs_check = true;
 	/* Only polls decide whether the target is down, or merely busy. */
 	if (!check->steps[PROBE_QUERY].has_response ||
-	    mt->health.state == PROBE_DOWN)
+	    monitored->health.state == PROBE_DOWN)
 		return;
-	if (probe_is_ok(check) && !j->is_optional)
-		m->suspect &= ~target_bit(t);
+	if (probe_is_ok(check) && !job->is_optional)
+		monitor->suspect &= ~target_bit(t);
 	/* Further checks begin with the zone that has failed. */
-	if (has_failed && j->is_optional &&
+	if (has_failed && job->is_optional &&
 	    check->steps[PROBE_QUERY].has_records) {
-		mt->zone = check->zone;
-		m->suspect |= target_bit(t);
+		monitored->zone = check->zone;
+		monitor->suspect |= target_bit(t);
 	}
 	if (has_failed)
-		set_health(m, t, PROBE_REFUSING, j);
-	else if (!continue_check(m, j, now_us))
-		set_health(m, t, PROBE_UP, j);
+		set_health(monitor, t, PROBE_REFUSING, job);
+	else if (!continue_check(monitor, job, now_us))
+		set_health(monitor, t, PROBE_UP, job);
 }
 
 uint64_t
-monitor_run(struct monitor *m, uint32_t targets, uint64_t now_us)
+monitor_run(struct monitor *monitor, uint32_t targets, uint64_t now_us)
 {
 	uint64_t due_us = UINT64_MAX;
 	size_t t;
 
-	for (t = 0; t < m->conf->ntargets; t++) {
+	for (t = 0; t < monitor->conf->ntargets; t++) {
 		if (!targets_contain(targets, t))
 			continue;
-		due_us = mono_min(due_us, run_poll(m, t, now_us));
-		due_us = mono_min(due_us, detect_silence(m, t, now_us));
-		due_us = mono_min(due_us, run_check(m, t, now_us));
+		due_us = mono_min(due_us, run_poll(monitor, t, now_us));
+		due_us = mono_min(due_us, detect_silence(monitor, t, now_us));
+		due_us = mono_min(due_us, run_check(monitor, t, now_us));
 	}
 	return due_us;
 }
 
 /* Returns whether a job goes on from its query to the update. */
 static bool
-has_update_step(struct monitor *m, const struct monitor_job *j)
+has_update_step(struct monitor *monitor, const struct monitor_job *job)
 {
-	const struct probe_result *result = &j->result;
+	const struct probe_result *result = &job->result;
 
-	if (j < &m->jobs[FIRST_CHECK] ||
+	if (job < &monitor->jobs[FIRST_CHECK] ||
 	    probe_is_fatal(&result->steps[PROBE_QUERY]))
 		return false;
-	forget_unserved_zone(m, result);
-	return is_update_conclusive(m, j);
+	forget_unserved_zone(monitor, result);
+	return is_update_conclusive(monitor, job);
 }
 
 void
-monitor_handle_result(
-    struct monitor *m, const struct target_result *r, uint64_t now_us)
+monitor_handle_result(struct monitor *monitor,
+    const struct target_result *result, uint64_t now_us)
 {
-	size_t number = r->job_id - m->first_job_id;
-	struct monitor_job *j = &m->jobs[number];
+	size_t number = result->job_id - monitor->first_job_id;
+	struct monitor_job *job = &monitor->jobs[number];
 
-	assert(number < MONITOR_JOBS && j->is_busy);
-	probe_store_result(&j->result.steps[j->step], &r->outcome,
-	    r->received.kind != FORWARD_NO_RESPONSE ? &r->received : NULL,
-	    (int64_t)r->received.target_time - (int64_t)wall_s());
-	if (j->step == PROBE_QUERY && has_update_step(m, j)) {
-		send_step(m, j, PROBE_UPDATE, now_us);
+	assert(number < MONITOR_JOBS && job->is_busy);
+	probe_store_result(&job->result.steps[job->step], &result->outcome,
+	    result->received.kind != FORWARD_NO_RESPONSE ? &result->received
+							 : NULL,
+	    (int64_t)result->received.target_time - (int64_t)wall_s());
+	if (job->step == PROBE_QUERY && has_update_step(monitor, job)) {
+		send_step(monitor, job, PROBE_UPDATE, now_us);
 		return;
 	}
-	j->is_busy = false;
+	job->is_busy = false;
 	if (number >= FIRST_CHECK)
-		end_check(m, j, now_us);
+		end_check(monitor, job, now_us);
 	else
-		end_poll(m, j, r);
+		end_poll(monitor, job, result);
 }

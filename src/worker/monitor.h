@@ -48,8 +48,8 @@ struct monitor_target {
 	bool is_reported; /* the parent has the current health */
 	bool needs_check;
 	uint64_t poll_us, check_us; /* earliest next poll and check */
-	/* Start of the oldest poll since the last response; UINT64_MAX: none.
-	 */
+	/* Start of the oldest poll since the last response; UINT64_MAX:
+	 * none. */
 	uint64_t unanswered_us;
 	size_t next_zone; /* cursor for sync_next_zone() */
 	size_t next_checked; /* the same for checks */
@@ -76,33 +76,34 @@ struct monitor {
 	struct monitor_job jobs[MONITOR_JOBS];
 };
 
-/* Initializes a zeroed m; the arguments must outlive it. Returns false if out
- * of memory. */
-bool monitor_init(struct monitor *m, const struct conf *conf,
+/* Initializes a zeroed monitor; the arguments must outlive it. Returns false if
+ * out of memory. */
+bool monitor_init(struct monitor *monitor, const struct conf *conf,
     struct target *const *targets, struct sync *sync, uint32_t first_job_id);
 /* Frees what monitor_init() allocated. */
-void monitor_free(struct monitor *m);
+void monitor_free(struct monitor *monitor);
 
 /* Polls and checks these targets when due. Returns when to call it again. */
-uint64_t monitor_run(struct monitor *m, uint32_t targets, uint64_t now_us);
+uint64_t monitor_run(
+    struct monitor *monitor, uint32_t targets, uint64_t now_us);
 /* Processes the result of one of the monitor's jobs. */
-void monitor_handle_result(
-    struct monitor *m, const struct target_result *r, uint64_t now_us);
+void monitor_handle_result(struct monitor *monitor,
+    const struct target_result *result, uint64_t now_us);
 
 /* Notes whether the result of any job shows the target to be reachable. */
 void monitor_note_result(
-    struct monitor *m, size_t target, const struct target_result *r);
+    struct monitor *monitor, size_t target, const struct target_result *result);
 /* Notes which targets confirmed an update (applied it or rejected its
  * prerequisites) and which failed. Its zone is adopted for checks only if one
  * confirmed, so that a client's wrong zone cannot affect a target's health. */
-void monitor_note_update(struct monitor *m, const struct name *zone,
+void monitor_note_update(struct monitor *monitor, const struct name *zone,
     uint32_t confirmed, uint32_t failed);
 /* Notes that an update of zone got NOTAUTH and no target confirmed it. If the
  * zone was adopted for checks, the next one decides whether to forget it. */
-void monitor_note_notauth(struct monitor *m, const struct name *zone);
+void monitor_note_notauth(struct monitor *monitor, const struct name *zone);
 /* Schedules a poll and a check of these targets, which may have restarted. */
-void monitor_request_check(struct monitor *m, uint32_t targets);
+void monitor_request_check(struct monitor *monitor, uint32_t targets);
 /* Discards the health of these targets. */
-void monitor_reset(struct monitor *m, uint32_t targets);
+void monitor_reset(struct monitor *monitor, uint32_t targets);
 
 #endif

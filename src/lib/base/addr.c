@@ -65,7 +65,7 @@ addr_parse(const char *text, uint16_t default_port, struct addr *out)
 	bool has_brackets = text[0] == '[';
 	const char *start = text + has_brackets, *end, *colon;
 	unsigned port = default_port;
-	struct addr a;
+	struct addr addr;
 
 	end = has_brackets ? strchr(start, ']') : start + strcspn(start, ":");
 	if (end == NULL)
@@ -75,11 +75,11 @@ addr_parse(const char *text, uint16_t default_port, struct addr *out)
 		return false;
 	if (*colon == ':' && !parse_number(colon + 1, 65535, &port))
 		return false;
-	if (!parse_host(start, (size_t)(end - start), &a) ||
-	    (a.sa.sa_family == AF_INET6) != has_brackets)
+	if (!parse_host(start, (size_t)(end - start), &addr) ||
+	    (addr.sa.sa_family == AF_INET6) != has_brackets)
 		return false;
-	addr_set_port(&a, (uint16_t)port);
-	*out = a;
+	addr_set_port(&addr, (uint16_t)port);
+	*out = addr;
 	return true;
 }
 
@@ -127,54 +127,55 @@ prefix_parse(const char *text, struct prefix *out)
 	const char *slash = strchr(text, '/');
 	size_t len = slash != NULL ? (size_t)(slash - text) : strlen(text);
 	uint8_t *data;
-	struct prefix p;
+	struct prefix prefix;
 	unsigned max, i;
 
-	if (!parse_host(text, len, &p.addr))
+	if (!parse_host(text, len, &prefix.addr))
 		return false;
-	max = p.addr.sa.sa_family == AF_INET ? 32 : 128;
-	p.bits = max;
-	if (slash != NULL && !parse_number(slash + 1, max, &p.bits))
+	max = prefix.addr.sa.sa_family == AF_INET ? 32 : 128;
+	prefix.bits = max;
+	if (slash != NULL && !parse_number(slash + 1, max, &prefix.bits))
 		return false;
-	data = max == 32 ? (uint8_t *)&p.addr.in.sin_addr
-			 : p.addr.in6.sin6_addr.s6_addr;
-	for (i = p.bits; i < max; i++)
+	data = max == 32 ? (uint8_t *)&prefix.addr.in.sin_addr
+			 : prefix.addr.in6.sin6_addr.s6_addr;
+	for (i = prefix.bits; i < max; i++)
 		data[i / 8] &= (uint8_t) ~(0x80u >> i % 8);
-	*out = p;
+	*out = prefix;
 	return true;
 }
 
 socklen_t
-addr_len(const struct addr *a)
+addr_len(const struct addr *addr)
 {
-	return a->sa.sa_family == AF_INET ? sizeof(a->in) : sizeof(a->in6);
+	return addr->sa.sa_family == AF_INET ? sizeof(addr->in)
+					     : sizeof(addr->in6);
 }
 
 uint16_t
-addr_port(const struct addr *a)
+addr_port(const struct addr *addr)
 {
-	return ntohs(
-	    a->sa.sa_family == AF_INET ? a->in.sin_port : a->in6.sin6_port);
+	return ntohs(addr->sa.sa_family == AF_INET ? addr->in.sin_port
+						   : addr->in6.sin6_port);
 }
 
 void
-addr_set_port(struct addr *a, uint16_t port)
+addr_set_port(struct addr *addr, uint16_t port)
 {
-	if (a->sa.sa_family == AF_INET)
-		a->in.sin_port = htons(port);
+	if (addr->sa.sa_family == AF_INET)
+		addr->in.sin_port = htons(port);
 	else
-		a->in6.sin6_port = htons(port);
+		addr->in6.sin6_port = htons(port);
 }
 
 static const uint8_t *
-host_bytes(const struct addr *a, size_t *len)
+host_bytes(const struct addr *addr, size_t *len)
 {
-	if (a->sa.sa_family == AF_INET) {
+	if (addr->sa.sa_family == AF_INET) {
 		*len = 4;
-		return (const uint8_t *)&a->in.sin_addr;
+		return (const uint8_t *)&addr->in.sin_addr;
 	}
 	*len = 16;
-	return (const uint8_t *)&a->in6.sin6_addr;
+	return (const uint8_t *)&addr->in6.sin6_addr;
 }
 
 int
@@ -217,99 +218,99 @@ addr_eq(const struct addr *a, const struct addr *b)
 }
 
 bool
-addr_is_wildcard(const struct addr *a)
+addr_is_wildcard(const struct addr *addr)
 {
-	if (a->sa.sa_family == AF_INET)
-		return a->in.sin_addr.s_addr == htonl(INADDR_ANY);
-	return IN6_IS_ADDR_UNSPECIFIED(&a->in6.sin6_addr);
+	if (addr->sa.sa_family == AF_INET)
+		return addr->in.sin_addr.s_addr == htonl(INADDR_ANY);
+	return IN6_IS_ADDR_UNSPECIFIED(&addr->in6.sin6_addr);
 }
 
 void
-addr_unmap(struct addr *a)
+addr_unmap(struct addr *addr)
 {
 	struct in6_addr six;
 	in_port_t port;
 
-	if (a->sa.sa_family != AF_INET6 ||
-	    !IN6_IS_ADDR_V4MAPPED(&a->in6.sin6_addr))
+	if (addr->sa.sa_family != AF_INET6 ||
+	    !IN6_IS_ADDR_V4MAPPED(&addr->in6.sin6_addr))
 		return;
-	six = a->in6.sin6_addr;
-	port = a->in6.sin6_port;
-	memset(a, 0, sizeof(*a));
-	a->in.sin_family = AF_INET;
-	a->in.sin_port = port;
-	memcpy(&a->in.sin_addr, six.s6_addr + 12, 4);
+	six = addr->in6.sin6_addr;
+	port = addr->in6.sin6_port;
+	memset(addr, 0, sizeof(*addr));
+	addr->in.sin_family = AF_INET;
+	addr->in.sin_port = port;
+	memcpy(&addr->in.sin_addr, six.s6_addr + 12, 4);
 }
 
 bool
-prefix_contains(const struct prefix *p, const struct addr *a)
+prefix_contains(const struct prefix *prefix, const struct addr *addr)
 {
 	const uint8_t *x, *y;
-	size_t xlen, ylen, whole = p->bits / 8;
-	unsigned rest = p->bits % 8;
+	size_t xlen, ylen, whole = prefix->bits / 8;
+	unsigned rest = prefix->bits % 8;
 
-	if (p->addr.sa.sa_family != a->sa.sa_family)
+	if (prefix->addr.sa.sa_family != addr->sa.sa_family)
 		return false;
-	x = host_bytes(&p->addr, &xlen);
-	y = host_bytes(a, &ylen);
+	x = host_bytes(&prefix->addr, &xlen);
+	y = host_bytes(addr, &ylen);
 	if (memcmp(x, y, whole) != 0)
 		return false;
 	return rest == 0 || (x[whole] ^ y[whole]) >> (8 - rest) == 0;
 }
 
 static const char *
-host_text(const struct addr *a, char buf[INET6_ADDRSTRLEN])
+host_text(const struct addr *addr, char buf[INET6_ADDRSTRLEN])
 {
 	size_t len;
 
-	if (a->sa.sa_family != AF_INET && a->sa.sa_family != AF_INET6)
+	if (addr->sa.sa_family != AF_INET && addr->sa.sa_family != AF_INET6)
 		return "unknown";
 	return inet_ntop(
-	    a->sa.sa_family, host_bytes(a, &len), buf, INET6_ADDRSTRLEN);
+	    addr->sa.sa_family, host_bytes(addr, &len), buf, INET6_ADDRSTRLEN);
 }
 
 const char *
-addr_text(const struct addr *a, char buf[ADDR_TEXT_MAX])
+addr_text(const struct addr *addr, char buf[ADDR_TEXT_MAX])
 {
 	char host[INET6_ADDRSTRLEN];
 	char scope[12] = "";
 
-	if (a->sa.sa_family != AF_INET6) {
-		snprintf(buf, ADDR_TEXT_MAX, "%s:%u", host_text(a, host),
-		    addr_port(a));
+	if (addr->sa.sa_family != AF_INET6) {
+		snprintf(buf, ADDR_TEXT_MAX, "%s:%u", host_text(addr, host),
+		    addr_port(addr));
 		return buf;
 	}
-	if (a->in6.sin6_scope_id != 0)
+	if (addr->in6.sin6_scope_id != 0)
 		snprintf(scope, sizeof(scope), "%%%u",
-		    (unsigned)a->in6.sin6_scope_id);
-	snprintf(buf, ADDR_TEXT_MAX, "[%s%s]:%u", host_text(a, host), scope,
-	    addr_port(a));
+		    (unsigned)addr->in6.sin6_scope_id);
+	snprintf(buf, ADDR_TEXT_MAX, "[%s%s]:%u", host_text(addr, host), scope,
+	    addr_port(addr));
 	return buf;
 }
 
 const char *
-addr_host_text(const struct addr *a, char buf[ADDR_TEXT_MAX])
+addr_host_text(const struct addr *addr, char buf[ADDR_TEXT_MAX])
 {
-	return host_text(a, buf);
+	return host_text(addr, buf);
 }
 
 bool
 addr_parse_bare(const char *text, struct addr *out)
 {
-	struct addr a;
+	struct addr addr;
 
-	if (!parse_host(text, strlen(text), &a))
+	if (!parse_host(text, strlen(text), &addr))
 		return false;
-	*out = a;
+	*out = addr;
 	return true;
 }
 
 const char *
-prefix_text(const struct prefix *p, char buf[ADDR_TEXT_MAX])
+prefix_text(const struct prefix *prefix, char buf[ADDR_TEXT_MAX])
 {
 	char host[INET6_ADDRSTRLEN];
 
-	snprintf(
-	    buf, ADDR_TEXT_MAX, "%s/%u", host_text(&p->addr, host), p->bits);
+	snprintf(buf, ADDR_TEXT_MAX, "%s/%u", host_text(&prefix->addr, host),
+	    prefix->bits);
 	return buf;
 }

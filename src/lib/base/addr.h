@@ -48,11 +48,11 @@ bool addr_parse_host_name(const char *text, uint16_t default_port,
 bool prefix_parse(const char *text, struct prefix *out);
 
 /* Returns the size of the sockaddr, for socket calls. */
-socklen_t addr_len(const struct addr *a);
+socklen_t addr_len(const struct addr *addr);
 /* Returns the port in host byte order. */
-uint16_t addr_port(const struct addr *a);
+uint16_t addr_port(const struct addr *addr);
 /* Sets the port, given in host byte order. */
-void addr_set_port(struct addr *a, uint16_t port);
+void addr_set_port(struct addr *addr, uint16_t port);
 /* Returns whether address, scope and port are equal. */
 bool addr_eq(const struct addr *a, const struct addr *b);
 /* Returns whether address and scope are equal. */
@@ -62,19 +62,19 @@ bool addr_same_source(const struct addr *a, const struct addr *b);
 /* Compares like memcmp(), IPv4 first, ignoring port and scope. */
 int addr_cmp(const struct addr *a, const struct addr *b);
 /* Returns whether the address is 0.0.0.0 or ::. */
-bool addr_is_wildcard(const struct addr *a);
+bool addr_is_wildcard(const struct addr *addr);
 /* Converts an IPv4-mapped address (RFC 4291 2.5.5.2) to AF_INET. */
-void addr_unmap(struct addr *a);
-/* Returns whether a has the family of p and is within p. */
-bool prefix_contains(const struct prefix *p, const struct addr *a);
+void addr_unmap(struct addr *addr);
+/* Returns whether addr has the family of the prefix and is within it. */
+bool prefix_contains(const struct prefix *prefix, const struct addr *addr);
 
 /* Formats an address in the syntax of addr_parse(). Returns buf. */
-const char *addr_text(const struct addr *a, char buf[ADDR_TEXT_MAX]);
+const char *addr_text(const struct addr *addr, char buf[ADDR_TEXT_MAX]);
 /* Formats an address without brackets, scope or port. Returns the text. */
-const char *addr_host_text(const struct addr *a, char buf[ADDR_TEXT_MAX]);
+const char *addr_host_text(const struct addr *addr, char buf[ADDR_TEXT_MAX]);
 /* Parses such a text. Returns false, with *out unchanged, if it is invalid. */
 bool addr_parse_bare(const char *text, struct addr *out);
 /* Formats a prefix as ADDRESS/LENGTH. Returns buf. */
-const char *prefix_text(const struct prefix *p, char buf[ADDR_TEXT_MAX]);
+const char *prefix_text(const struct prefix *prefix, char buf[ADDR_TEXT_MAX]);
 
 #endif

@@ -20,87 +20,87 @@ put_string(FILE *out, const char *text)
 }
 
 static void
-begin_value(struct json *j, const char *name)
+begin_value(struct json *json, const char *name)
 {
-	if (j->needs_comma)
-		fputs(", ", j->out);
-	j->needs_comma = true;
+	if (json->needs_comma)
+		fputs(", ", json->out);
+	json->needs_comma = true;
 	if (name != NULL) {
-		put_string(j->out, name);
-		fputs(": ", j->out);
+		put_string(json->out, name);
+		fputs(": ", json->out);
 	}
 }
 
 static void
-begin_container(struct json *j, const char *name, char bracket)
+begin_container(struct json *json, const char *name, char bracket)
 {
-	begin_value(j, name);
-	fputc(bracket, j->out);
-	j->depth++;
-	j->needs_comma = false;
+	begin_value(json, name);
+	fputc(bracket, json->out);
+	json->depth++;
+	json->needs_comma = false;
 }
 
 static void
-end_container(struct json *j, char bracket)
+end_container(struct json *json, char bracket)
 {
-	assert(j->depth > 0);
-	fputc(bracket, j->out);
-	j->needs_comma = --j->depth > 0;
-	if (j->depth == 0)
-		fputc('\n', j->out);
+	assert(json->depth > 0);
+	fputc(bracket, json->out);
+	json->needs_comma = --json->depth > 0;
+	if (json->depth == 0)
+		fputc('\n', json->out);
 }
 
 void
-json_begin_object(struct json *j, const char *name)
+json_begin_object(struct json *json, const char *name)
 {
-	begin_container(j, name, '{');
+	begin_container(json, name, '{');
 }
 
 void
-json_end_object(struct json *j)
+json_end_object(struct json *json)
 {
-	end_container(j, '}');
+	end_container(json, '}');
 }
 
 void
-json_begin_array(struct json *j, const char *name)
+json_begin_array(struct json *json, const char *name)
 {
-	begin_container(j, name, '[');
+	begin_container(json, name, '[');
 }
 
 void
-json_end_array(struct json *j)
+json_end_array(struct json *json)
 {
-	end_container(j, ']');
+	end_container(json, ']');
 }
 
 void
-json_string(struct json *j, const char *name, const char *text)
+json_string(struct json *json, const char *name, const char *text)
 {
-	begin_value(j, name);
+	begin_value(json, name);
 	if (text != NULL)
-		put_string(j->out, text);
+		put_string(json->out, text);
 	else
-		fputs("null", j->out);
+		fputs("null", json->out);
 }
 
 void
-json_number(struct json *j, const char *name, const char *text)
+json_number(struct json *json, const char *name, const char *text)
 {
-	begin_value(j, name);
-	fputs(text != NULL ? text : "null", j->out);
+	begin_value(json, name);
+	fputs(text != NULL ? text : "null", json->out);
 }
 
 void
-json_uint(struct json *j, const char *name, uint64_t value)
+json_uint(struct json *json, const char *name, uint64_t value)
 {
-	begin_value(j, name);
-	fprintf(j->out, "%" PRIu64, value);
+	begin_value(json, name);
+	fprintf(json->out, "%" PRIu64, value);
 }
 
 void
-json_bool(struct json *j, const char *name, bool value)
+json_bool(struct json *json, const char *name, bool value)
 {
-	begin_value(j, name);
-	fputs(value ? "true" : "false", j->out);
+	begin_value(json, name);
+	fputs(value ? "true" : "false", json->out);
 }

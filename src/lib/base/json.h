@@ -19,22 +19,22 @@ struct json {
 };
 
 /* Opens an object. */
-void json_begin_object(struct json *j, const char *name);
+void json_begin_object(struct json *json, const char *name);
 /* Closes it. The outermost one is followed by a newline. */
-void json_end_object(struct json *j);
+void json_end_object(struct json *json);
 /* Opens an array. */
-void json_begin_array(struct json *j, const char *name);
+void json_begin_array(struct json *json, const char *name);
 /* Closes it. */
-void json_end_array(struct json *j);
+void json_end_array(struct json *json);
 
 /* Writes a string, or null if text is NULL. Bytes other than printable ASCII
  * are escaped as the code point of the same value. */
-void json_string(struct json *j, const char *name, const char *text);
+void json_string(struct json *json, const char *name, const char *text);
 /* Writes a number that is formatted already, or null if text is NULL. */
-void json_number(struct json *j, const char *name, const char *text);
+void json_number(struct json *json, const char *name, const char *text);
 /* Writes an unsigned integer. */
-void json_uint(struct json *j, const char *name, uint64_t value);
+void json_uint(struct json *json, const char *name, uint64_t value);
 /* Writes true or false. */
-void json_bool(struct json *j, const char *name, bool value);
+void json_bool(struct json *json, const char *name, bool value);
 
 #endif

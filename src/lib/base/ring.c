@@ -4,29 +4,29 @@
 #include <string.h>
 
 void
-ring_push(struct ring *r, const void *data, size_t len)
+ring_push(struct ring *ring, const void *data, size_t len)
 {
-	size_t at = (r->head + r->len) % r->size;
-	size_t first = len < r->size - at ? len : r->size - at;
+	size_t at = (ring->head + ring->len) % ring->size;
+	size_t first = len < ring->size - at ? len : ring->size - at;
 
-	memcpy(r->data + at, data, first);
-	memcpy(r->data, (const uint8_t *)data + first, len - first);
-	r->len += len;
+	memcpy(ring->data + at, data, first);
+	memcpy(ring->data, (const uint8_t *)data + first, len - first);
+	ring->len += len;
 }
 
 void
-ring_peek(const struct ring *r, size_t offset, void *out, size_t len)
+ring_peek(const struct ring *ring, size_t offset, void *out, size_t len)
 {
-	size_t at = (r->head + offset) % r->size;
-	size_t first = len < r->size - at ? len : r->size - at;
+	size_t at = (ring->head + offset) % ring->size;
+	size_t first = len < ring->size - at ? len : ring->size - at;
 
-	memcpy(out, r->data + at, first);
-	memcpy((uint8_t *)out + first, r->data, len - first);
+	memcpy(out, ring->data + at, first);
+	memcpy((uint8_t *)out + first, ring->data, len - first);
 }
 
 void
-ring_pop(struct ring *r, size_t len)
+ring_pop(struct ring *ring, size_t len)
 {
-	r->len -= len;
-	r->head = r->len > 0 ? (r->head + len) % r->size : 0;
+	ring->len -= len;
+	ring->head = ring->len > 0 ? (ring->head + len) % ring->size : 0;
 }

@@ -18,11 +18,11 @@ struct ring {
 	size_t len; /* queued */
 };
 
-/* Appends len bytes; at most r->size - r->len. */
-void ring_push(struct ring *r, const void *data, size_t len);
+/* Appends len bytes; at most ring->size - ring->len. */
+void ring_push(struct ring *ring, const void *data, size_t len);
 /* Copies len queued bytes to out, starting offset bytes after the oldest. */
-void ring_peek(const struct ring *r, size_t offset, void *out, size_t len);
-/* Removes the oldest len bytes; at most r->len. */
-void ring_pop(struct ring *r, size_t len);
+void ring_peek(const struct ring *ring, size_t offset, void *out, size_t len);
+/* Removes the oldest len bytes; at most ring->len. */
+void ring_pop(struct ring *ring, size_t len);
 
 #endif

@@ -6,48 +6,48 @@
 #include <string.h>
 
 void
-sbuf_init(struct sbuf *s, char *buf, size_t cap)
+sbuf_init(struct sbuf *sbuf, char *buf, size_t cap)
 {
-	s->text = buf;
-	s->len = 0;
-	s->cap = cap;
-	s->truncated = false;
+	sbuf->text = buf;
+	sbuf->len = 0;
+	sbuf->cap = cap;
+	sbuf->truncated = false;
 	buf[0] = '\0';
 }
 
 void
-sbuf_addf(struct sbuf *s, const char *fmt, ...)
+sbuf_addf(struct sbuf *sbuf, const char *fmt, ...)
 {
 	va_list ap;
-	size_t available = s->cap - s->len;
+	size_t available = sbuf->cap - sbuf->len;
 	int n;
 
 	va_start(ap, fmt);
-	n = vsnprintf(s->text + s->len, available, fmt, ap);
+	n = vsnprintf(sbuf->text + sbuf->len, available, fmt, ap);
 	va_end(ap);
 	if (n < 0 || (size_t)n >= available) {
-		s->truncated = true;
-		s->len = s->cap - 1;
-		s->text[s->len] = '\0';
+		sbuf->truncated = true;
+		sbuf->len = sbuf->cap - 1;
+		sbuf->text[sbuf->len] = '\0';
 		return;
 	}
-	s->len += (size_t)n;
+	sbuf->len += (size_t)n;
 }
 
 void
-sbuf_add_len(struct sbuf *s, const char *text, size_t len)
+sbuf_add_len(struct sbuf *sbuf, const char *text, size_t len)
 {
-	if (len >= s->cap - s->len) {
-		len = s->cap - s->len - 1;
-		s->truncated = true;
+	if (len >= sbuf->cap - sbuf->len) {
+		len = sbuf->cap - sbuf->len - 1;
+		sbuf->truncated = true;
 	}
-	memcpy(s->text + s->len, text, len);
-	s->len += len;
-	s->text[s->len] = '\0';
+	memcpy(sbuf->text + sbuf->len, text, len);
+	sbuf->len += len;
+	sbuf->text[sbuf->len] = '\0';
 }
 
 void
-sbuf_add(struct sbuf *s, const char *text)
+sbuf_add(struct sbuf *sbuf, const char *text)
 {
-	sbuf_add_len(s, text, strlen(text));
+	sbuf_add_len(sbuf, text, strlen(text));
 }

@@ -20,12 +20,12 @@ struct sbuf {
 };
 
 /* Starts an empty string in buf (cap bytes). */
-void sbuf_init(struct sbuf *s, char *buf, size_t cap);
+void sbuf_init(struct sbuf *sbuf, char *buf, size_t cap);
 /* Appends formatted text. */
-void sbuf_addf(struct sbuf *s, const char *fmt, ...) PRINTF_LIKE(2, 3);
+void sbuf_addf(struct sbuf *sbuf, const char *fmt, ...) PRINTF_LIKE(2, 3);
 /* Appends len characters, none of which is a NUL. */
-void sbuf_add_len(struct sbuf *s, const char *text, size_t len);
+void sbuf_add_len(struct sbuf *sbuf, const char *text, size_t len);
 /* Appends a string. */
-void sbuf_add(struct sbuf *s, const char *text);
+void sbuf_add(struct sbuf *sbuf, const char *text);
 
 #endif

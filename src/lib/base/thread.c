@@ -9,40 +9,41 @@
 static void *
 thread_main(void *arg)
 {
-	struct thread *t = arg;
+	struct thread *thread = arg;
 
-	t->run(t->arg);
+	thread->run(thread->arg);
 	return NULL;
 }
 
 bool
-thread_start(struct thread *t, void (*run)(void *arg), void *arg)
+thread_start(struct thread *thread, void (*run)(void *arg), void *arg)
 {
 	sigset_t all, old;
 	pthread_attr_t attr;
 	int error = pthread_attr_init(&attr);
 
-	t->run = run;
-	t->arg = arg;
+	thread->run = run;
+	thread->arg = arg;
 	if (error == 0) {
 		error = pthread_attr_setstacksize(&attr, STACK_SIZE);
 		sigfillset(&all);
 		(void)pthread_sigmask(SIG_SETMASK, &all, &old);
 		if (error == 0)
-			error = pthread_create(&t->id, &attr, thread_main, t);
+			error = pthread_create(
+			    &thread->id, &attr, thread_main, thread);
 		(void)pthread_sigmask(SIG_SETMASK, &old, NULL);
 		(void)pthread_attr_destroy(&attr);
 	}
-	t->is_running = error == 0;
+	thread->is_running = error == 0;
 	if (error != 0)
 		errno = error;
-	return t->is_running;
+	return thread->is_running;
 }
 
 void
-thread_join(struct thread *t)
+thread_join(struct thread *thread)
 {
-	if (t->is_running)
-		(void)pthread_join(t->id, NULL);
-	t->is_running = false;
+	if (thread->is_running)
+		(void)pthread_join(thread->id, NULL);
+	thread->is_running = false;
 }

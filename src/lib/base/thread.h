@@ -15,8 +15,8 @@ struct thread {
 };
 
 /* Calls run(arg) in a new thread. Returns false and sets errno on failure. */
-bool thread_start(struct thread *t, void (*run)(void *arg), void *arg);
+bool thread_start(struct thread *thread, void (*run)(void *arg), void *arg);
 /* Waits until run has returned. Does nothing if the thread was not started. */
-void thread_join(struct thread *t);
+void thread_join(struct thread *thread);
 
 #endif

@@ -112,13 +112,13 @@ conf_is_synced(const struct conf *conf, const struct name *zone)
 uint32_t
 conf_edit_source(const struct conf *conf, const struct name *zone)
 {
-	const struct conf_target *t;
+	const struct conf_target *target;
 	size_t i;
 
 	for (i = 0; i < conf->nsync_edits_from; i++) {
-		t = conf_find_target(conf, conf->sync_edits_from[i]);
-		if (t != NULL && zone_set_covers(&t->zones, zone))
-			return target_bit((size_t)(t - conf->targets));
+		target = conf_find_target(conf, conf->sync_edits_from[i]);
+		if (target != NULL && zone_set_covers(&target->zones, zone))
+			return target_bit((size_t)(target - conf->targets));
 	}
 	return 0;
 }
@@ -177,11 +177,12 @@ prefix_set_sort(struct prefix_set *set)
 }
 
 static int
-compare_to_prefix(const void *addr, const void *prefix)
+compare_to_prefix(const void *addr, const void *element)
 {
-	const struct prefix *p = prefix;
+	const struct prefix *prefix = element;
 
-	return prefix_contains(p, addr) ? 0 : addr_cmp(addr, &p->addr);
+	return prefix_contains(prefix, addr) ? 0
+					     : addr_cmp(addr, &prefix->addr);
 }
 
 bool
@@ -222,12 +223,12 @@ conf_find_target(const struct conf *conf, const char *name)
 
 const char *
 conf_target_address(
-    const struct conf_target *t, char buf[CONF_ADDRESS_TEXT_MAX])
+    const struct conf_target *target, char buf[CONF_ADDRESS_TEXT_MAX])
 {
-	if (t->host[0] == '\0')
-		return addr_text(&t->addr, buf);
-	snprintf(
-	    buf, CONF_ADDRESS_TEXT_MAX, "%s:%u", t->host, addr_port(&t->addr));
+	if (target->host[0] == '\0')
+		return addr_text(&target->addr, buf);
+	snprintf(buf, CONF_ADDRESS_TEXT_MAX, "%s:%u", target->host,
+	    addr_port(&target->addr));
 	return buf;
 }
 

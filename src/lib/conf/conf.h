@@ -278,7 +278,7 @@ const struct conf_target *conf_find_target(
 
 /* Formats a target's host name or IP address, and its port. Returns buf. */
 const char *conf_target_address(
-    const struct conf_target *t, char buf[CONF_ADDRESS_TEXT_MAX]);
+    const struct conf_target *target, char buf[CONF_ADDRESS_TEXT_MAX]);
 /* Returns whether a server would select the same view for both targets, that
  * is, whether they have the same key name and source_address. */
 bool conf_is_same_view(

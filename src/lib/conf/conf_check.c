@@ -40,14 +40,14 @@ check_listeners(struct conf_ctx *ctx, const char *name,
 static bool
 is_local(const struct addr *host)
 {
-	struct addr a = *host;
-	int fd = socket(a.sa.sa_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	struct addr addr = *host;
+	int fd = socket(addr.sa.sa_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
 	bool is_bound;
 
 	if (fd == -1)
 		return false;
-	addr_set_port(&a, 0);
-	is_bound = bind(fd, &a.sa, addr_len(&a)) == 0;
+	addr_set_port(&addr, 0);
+	is_bound = bind(fd, &addr.sa, addr_len(&addr)) == 0;
 	close(fd);
 	return is_bound;
 }
@@ -114,25 +114,26 @@ static void
 check_target(struct conf_ctx *ctx, size_t nth)
 {
 	const struct conf *conf = ctx->conf;
-	const struct conf_target *t = &conf->targets[nth];
+	const struct conf_target *target = &conf->targets[nth];
 	const struct addr *listener;
 	bool has_name = false, has_address = false;
 	char target_text[CONF_ADDRESS_TEXT_MAX], listener_text[ADDR_TEXT_MAX];
 	size_t i;
 
 	for (i = 0; i < nth; i++) {
-		has_name |= strcasecmp(conf->targets[i].name, t->name) == 0;
-		has_address |= is_duplicate(&conf->targets[i], t);
+		has_name |=
+		    strcasecmp(conf->targets[i].name, target->name) == 0;
+		has_address |= is_duplicate(&conf->targets[i], target);
 	}
 	/* Names identify targets in the log. */
-	if (has_name && t->name[0] != '\0')
+	if (has_name && target->name[0] != '\0')
 		conf_diag_error(ctx,
 		    locate_setting(ctx, "targets", nth, "name"),
 		    "duplicate target name \"%s\": set a unique \"name\"",
-		    t->name);
+		    target->name);
 	check_key_reuse(ctx, nth);
 	/* Skip an address that failed to parse. */
-	if (addr_port(&t->addr) == 0)
+	if (addr_port(&target->addr) == 0)
 		return;
 	/* One server's confirmation would count twice. */
 	if (has_address)
@@ -140,23 +141,23 @@ check_target(struct conf_ctx *ctx, size_t nth)
 		    locate_setting(ctx, "targets", nth, "address"),
 		    "another target has the same address %s, "
 		    "key and source_address",
-		    conf_target_address(t, target_text));
+		    conf_target_address(target, target_text));
 	/* The addresses of a host name are checked when it is resolved. */
-	if (t->host[0] != '\0')
+	if (target->host[0] != '\0')
 		return;
-	if (t->source_address.sa.sa_family != AF_UNSPEC &&
-	    t->source_address.sa.sa_family != t->addr.sa.sa_family)
+	if (target->source_address.sa.sa_family != AF_UNSPEC &&
+	    target->source_address.sa.sa_family != target->addr.sa.sa_family)
 		conf_diag_error(ctx,
 		    locate_setting(ctx, "targets", nth, "source_address"),
 		    "\"source_address\" and \"address\" have "
 		    "different address families");
-	listener = conf_find_listener(conf, &t->addr);
+	listener = conf_find_listener(conf, &target->addr);
 	if (listener != NULL)
 		conf_diag_error(ctx,
 		    locate_setting(ctx, "targets", nth, "address"),
 		    "forwarding loop: target address %s "
 		    "matches listen address %s",
-		    addr_text(&t->addr, target_text),
+		    addr_text(&target->addr, target_text),
 		    addr_text(listener, listener_text));
 }
 
@@ -188,17 +189,17 @@ struct quorum {
 /* Checks that enough targets serve a zone; NULL means any unlisted zone. */
 static void
 check_zone_quorum(
-    struct conf_ctx *ctx, const struct quorum *q, const struct name *zone)
+    struct conf_ctx *ctx, const struct quorum *quorum, const struct name *zone)
 {
 	unsigned n = count_targets(ctx->conf, zone != NULL ? zone : &root);
 	char buf[NAME_TEXT_MAX];
 
-	if (n >= q->targets)
+	if (n >= quorum->targets)
 		return;
-	conf_diag_error(ctx, q->at,
+	conf_diag_error(ctx, quorum->at,
 	    "require_confirmation is %u, "
 	    "but the number of targets for %s%s is %u",
-	    q->targets, zone != NULL ? "" : "any other zone",
+	    quorum->targets, zone != NULL ? "" : "any other zone",
 	    zone != NULL ? name_text(zone, buf) : "", n);
 }
 
@@ -215,18 +216,18 @@ was_checked(const struct conf *conf, size_t before, const struct name *zone)
 }
 
 static void
-check_quorum(struct conf_ctx *ctx, const struct quorum *q)
+check_quorum(struct conf_ctx *ctx, const struct quorum *quorum)
 {
 	const struct conf *conf = ctx->conf;
 	const struct zone_set *set;
 	bool has_catch_all = false;
 	size_t i, j;
 
-	if (q->targets > conf->ntargets) {
-		conf_diag_error(ctx, q->at,
+	if (quorum->targets > conf->ntargets) {
+		conf_diag_error(ctx, quorum->at,
 		    "require_confirmation is %u, "
 		    "but the number of targets is %zu",
-		    q->targets, conf->ntargets);
+		    quorum->targets, conf->ntargets);
 		return;
 	}
 	/* After an error, the sets may contain invalid names. */
@@ -237,11 +238,11 @@ check_quorum(struct conf_ctx *ctx, const struct quorum *q)
 		has_catch_all |= set->count == 0;
 		for (j = 0; j < set->count; j++) {
 			if (!was_checked(conf, i, &set->names[j]))
-				check_zone_quorum(ctx, q, &set->names[j]);
+				check_zone_quorum(ctx, quorum, &set->names[j]);
 		}
 	}
 	if (has_catch_all)
-		check_zone_quorum(ctx, q, NULL);
+		check_zone_quorum(ctx, quorum, NULL);
 }
 
 static void
@@ -387,22 +388,22 @@ warn_unsynced(struct conf_ctx *ctx, const struct conf_client *key,
 	if (strategy == CONFIRM_DEFAULT)
 		strategy = ctx->conf->require_confirmation;
 	for (i = 0; i == 0 || i < domains->count; i++) {
-		const struct name *d =
+		const struct name *name =
 		    domains->count > 0 ? &domains->names[i] : &root;
-		unsigned n = count_targets(ctx->conf, d);
+		unsigned n = count_targets(ctx->conf, name);
 		bool is_safe = conf_confirmations(strategy, n) >= n ||
-			       !zone_set_covers(&key->zones, d) ||
-			       zone_set_contains(synced, d);
+			       !zone_set_covers(&key->zones, name) ||
+			       zone_set_contains(synced, name);
 
 		for (j = 0; !is_safe && j < synced->count; j++)
-			is_safe = name_is_subdomain(&synced->names[j], d);
+			is_safe = name_is_subdomain(&synced->names[j], name);
 		if (is_safe)
 			continue;
 		conf_diag_report(ctx, CONF_WARNING, NULL,
 		    "a target that misses updates of %s is never repaired: "
 		    "list the zone in \"sync_zones\", or set "
 		    "require_confirmation = \"all\"",
-		    name_is_root(d) ? "a zone" : name_text(d, buf));
+		    name_is_root(name) ? "a zone" : name_text(name, buf));
 		return true;
 	}
 	return false;

@@ -121,9 +121,9 @@ const char *conf_diag_path(
 /* Parses a group into the zeroed struct at base, and applies defaults. */
 void conf_setting_read(struct conf_ctx *ctx, const config_setting_t *group,
     const struct conf_table *table, void *base);
-/* Allocates n items in the configuration's block. Returns NULL on error. */
-void *conf_setting_alloc(
-    struct conf_ctx *ctx, const config_setting_t *at, size_t n, size_t size);
+/* Allocates count items in the configuration's block. Returns NULL on error. */
+void *conf_setting_alloc(struct conf_ctx *ctx, const config_setting_t *at,
+    size_t count, size_t size);
 /* Copies text into the configuration's block. Returns NULL on error. */
 char *conf_setting_strdup(
     struct conf_ctx *ctx, const config_setting_t *at, const char *text);

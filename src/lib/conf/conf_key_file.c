@@ -122,22 +122,24 @@ lexer_next(struct lexer *lex)
 
 /* Keeps a parsed key if it is the wanted one. Absent parts are NULL. */
 static bool
-add_key(struct search *s, const char *name, const char *algorithm,
+add_key(struct search *search, const char *name, const char *algorithm,
     const char *secret)
 {
 	struct name parsed;
 
 	if (secret == NULL)
 		return lexer_fail(
-		    &s->lex, s->lex.line, "no secret in this key");
-	if (!name_from_text(name, &parsed) || !name_eq(&parsed, s->wanted)) {
-		s->other = name;
+		    &search->lex, search->lex.line, "no secret in this key");
+	if (!name_from_text(name, &parsed) ||
+	    !name_eq(&parsed, search->wanted)) {
+		search->other = name;
 		return true;
 	}
-	if (s->out->secret != NULL)
-		return lexer_fail(&s->lex, s->lex.line, "duplicate key name");
-	s->out->algorithm = algorithm;
-	s->out->secret = secret;
+	if (search->out->secret != NULL)
+		return lexer_fail(
+		    &search->lex, search->lex.line, "duplicate key name");
+	search->out->algorithm = algorithm;
+	search->out->secret = secret;
 	return true;
 }
 
@@ -177,9 +179,9 @@ terminate(struct token *tok)
 
 /* Parses: NAME { algorithm WORD; secret WORD; } */
 static bool
-parse_clause(struct search *s)
+parse_clause(struct search *search)
 {
-	struct lexer *lex = &s->lex;
+	struct lexer *lex = &search->lex;
 	struct token tok, name, *value;
 	struct token algorithm = {.text = NULL}, secret = {.text = NULL};
 
@@ -204,23 +206,23 @@ parse_clause(struct search *s)
 		    !expect_punct(lex, ';', "\";\" is missing"))
 			return false;
 	}
-	return add_key(
-	    s, terminate(&name), terminate(&algorithm), terminate(&secret));
+	return add_key(search, terminate(&name), terminate(&algorithm),
+	    terminate(&secret));
 }
 
 /* Parses key clauses. BIND ends each with a semicolon; dhcpd does not. */
 static bool
-parse_bind(struct search *s)
+parse_bind(struct search *search)
 {
 	struct token tok;
 
-	while ((tok = lexer_next(&s->lex)).kind != TOKEN_END) {
+	while ((tok = lexer_next(&search->lex)).kind != TOKEN_END) {
 		if (tok.kind == TOKEN_PUNCT && *tok.text == ';')
 			continue;
 		if (!is_word(&tok, "key"))
-			return lexer_fail(
-			    &s->lex, s->lex.line, "key clause expected");
-		if (!parse_clause(s))
+			return lexer_fail(&search->lex, search->lex.line,
+			    "key clause expected");
+		if (!parse_clause(search))
 			return false;
 	}
 	return true;
@@ -243,10 +245,10 @@ trim(char *text, const char *set)
  * that begins with two slashes as a comment.
  */
 static bool
-parse_knot(struct search *s)
+parse_knot(struct search *search)
 {
 	char *name = NULL, *algorithm = NULL, *secret = NULL, *item, *value;
-	struct lexer *lex = &s->lex;
+	struct lexer *lex = &search->lex;
 
 	for (lex->line = 0; lex->at != NULL && lex->error == NULL;) {
 		lex->line++;
@@ -261,7 +263,7 @@ parse_knot(struct search *s)
 		value = trim(value, BLANK "\"");
 		if (strcmp(item, "id") == 0) {
 			if (name != NULL)
-				add_key(s, name, algorithm, secret);
+				add_key(search, name, algorithm, secret);
 			name = value;
 			algorithm = secret = NULL;
 		} else if (strcmp(item, "algorithm") == 0) {
@@ -271,14 +273,14 @@ parse_knot(struct search *s)
 		} else if (strchr(value, ':') != NULL) {
 			const char *id = strsep(&value, ":");
 
-			add_key(s, id, item, value);
+			add_key(search, id, item, value);
 		} else {
 			lexer_fail(lex, lex->line,
 			    "\"id\", \"algorithm\" or \"secret\" expected");
 		}
 	}
 	return lex->error == NULL &&
-	       (name == NULL || add_key(s, name, algorithm, secret));
+	       (name == NULL || add_key(search, name, algorithm, secret));
 }
 
 /* Reads a file as a string. Returns an error message, or NULL on success. */
@@ -324,7 +326,7 @@ bool
 conf_key_file_read(struct conf_ctx *ctx, const config_setting_t *at,
     const char *path, const struct name *name, struct conf_key_file *out)
 {
-	struct search s = {.lex = {.at = out->text, .line = 1},
+	struct search search = {.lex = {.at = out->text, .line = 1},
 	    .wanted = name,
 	    .other = "none",
 	    .out = out};
@@ -341,16 +343,16 @@ conf_key_file_read(struct conf_ctx *ctx, const config_setting_t *at,
 		out->secret = trim(out->text, BLANK);
 		return true;
 	}
-	if (!(strchr(out->text, '{') != NULL ? parse_bind(&s)
-					     : parse_knot(&s))) {
+	if (!(strchr(out->text, '{') != NULL ? parse_bind(&search)
+					     : parse_knot(&search))) {
 		conf_diag_error_at_line(
-		    ctx, path, s.lex.error_line, s.lex.error);
+		    ctx, path, search.lex.error_line, search.lex.error);
 		return false;
 	}
 	if (out->secret == NULL)
 		conf_diag_error(ctx, at,
 		    "key_file \"%s\": no key \"%s\" (found: %s)",
 		    config_setting_get_string(at), name_text(name, buf),
-		    s.other);
+		    search.other);
 	return out->secret != NULL;
 }

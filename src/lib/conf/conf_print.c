@@ -44,7 +44,7 @@ conf_print_value(
     FILE *out, const struct conf_setting *def, const void *base, unsigned depth)
 {
 	const void *field = (const char *)base + def->offset;
-	const struct conf_keyword *w = def->keywords;
+	const struct conf_keyword *keyword = def->keywords;
 	char buf[CONF_TEXT_MAX];
 	const char *text, *items;
 	size_t i, n;
@@ -53,11 +53,11 @@ conf_print_value(
 	case CONF_UINT:
 	case CONF_KEYWORD:
 	case CONF_KEYWORD_OR_UINT:
-		while (w != NULL && w->text != NULL &&
-		       w->value != *(const unsigned *)field)
-			w++;
-		if (w != NULL && w->text != NULL)
-			print_quoted(out, w->text);
+		while (keyword != NULL && keyword->text != NULL &&
+		       keyword->value != *(const unsigned *)field)
+			keyword++;
+		if (keyword != NULL && keyword->text != NULL)
+			print_quoted(out, keyword->text);
 		else
 			fprintf(out, "%u", *(const unsigned *)field);
 		break;

@@ -6,9 +6,10 @@
 #include "lib/base/sbuf.h"
 
 static bool
-is_list(const config_setting_t *s)
+is_list(const config_setting_t *setting)
 {
-	return config_setting_is_list(s) || config_setting_is_array(s);
+	return config_setting_is_list(setting) ||
+	       config_setting_is_array(setting);
 }
 
 /* Parses one of def->keywords. */
@@ -18,20 +19,21 @@ read_keyword(struct conf_ctx *ctx, const struct conf_setting *def,
 {
 	const char *text = config_setting_get_string(value);
 	bool has_number = def->type == CONF_KEYWORD_OR_UINT;
-	const struct conf_keyword *w;
+	const struct conf_keyword *keyword;
 	char buf[128];
 	struct sbuf words;
 
 	sbuf_init(&words, buf, sizeof(buf));
-	for (w = def->keywords; w->text != NULL; w++) {
-		if (strcmp(w->text, text) == 0) {
-			*field = w->value;
+	for (keyword = def->keywords; keyword->text != NULL; keyword++) {
+		if (strcmp(keyword->text, text) == 0) {
+			*field = keyword->value;
 			return;
 		}
-		if (w > def->keywords)
-			sbuf_add(&words,
-			    w[1].text != NULL || has_number ? ", " : " or ");
-		sbuf_addf(&words, "\"%s\"", w->text);
+		if (keyword > def->keywords)
+			sbuf_add(&words, keyword[1].text != NULL || has_number
+					     ? ", "
+					     : " or ");
+		sbuf_addf(&words, "\"%s\"", keyword->text);
 	}
 	conf_diag_error(ctx, value, "\"%s\" must be %s%s, not \"%s\"",
 	    def->name, buf, has_number ? " or a number" : "", text);
@@ -270,19 +272,20 @@ conf_setting_read(struct conf_ctx *ctx, const config_setting_t *group,
 
 void *
 conf_setting_alloc(
-    struct conf_ctx *ctx, const config_setting_t *at, size_t n, size_t size)
+    struct conf_ctx *ctx, const config_setting_t *at, size_t count, size_t size)
 {
 	struct conf *conf = ctx->conf;
 	size_t align = _Alignof(max_align_t);
 	size_t start = (conf->used_size + align - 1) / align * align;
 
-	if (start > conf->block_size || n > (conf->block_size - start) / size) {
+	if (start > conf->block_size ||
+	    count > (conf->block_size - start) / size) {
 		conf_diag_error(ctx, at,
 		    "configuration too large (memory limit %zu MB)",
 		    conf->block_size >> 20);
 		return NULL;
 	}
-	conf->used_size = start + n * size;
+	conf->used_size = start + count * size;
 	return (char *)conf + start;
 }
 

@@ -41,25 +41,25 @@ read_target_address(
 {
 	const char *text = config_setting_get_string(value);
 	struct conf_target *target = field;
-	struct addr a;
+	struct addr addr;
 
-	if (!addr_parse(text, DNS_PORT, &a) &&
-	    !addr_parse_host_name(text, DNS_PORT, target->host, &a)) {
+	if (!addr_parse(text, DNS_PORT, &addr) &&
+	    !addr_parse_host_name(text, DNS_PORT, target->host, &addr)) {
 		conf_diag_error(ctx, value,
 		    "invalid address \"%s\": expected e.g. \"192.0.2.1\", "
 		    "\"[2001:db8::1]:53\" or \"ns1.example.org\"",
 		    text);
 		return;
 	}
-	addr_unmap(&a);
-	if (addr_port(&a) == 0)
+	addr_unmap(&addr);
+	if (addr_port(&addr) == 0)
 		conf_diag_error(ctx, value, "invalid target port 0");
-	else if (target->host[0] == '\0' && addr_is_wildcard(&a))
+	else if (target->host[0] == '\0' && addr_is_wildcard(&addr))
 		conf_diag_error(ctx, value,
 		    "invalid target address \"%s\": wildcard not allowed",
 		    text);
 	else
-		target->addr = a;
+		target->addr = addr;
 }
 
 static const char *
@@ -79,28 +79,28 @@ read_target_source(
     struct conf_ctx *ctx, const config_setting_t *value, void *field)
 {
 	const char *text = config_setting_get_string(value);
-	struct prefix p;
+	struct prefix prefix;
 
 	if (text[0] == '\0')
 		return;
-	if (strchr(text, '/') != NULL || !prefix_parse(text, &p) ||
-	    addr_is_wildcard(&p.addr))
+	if (strchr(text, '/') != NULL || !prefix_parse(text, &prefix) ||
+	    addr_is_wildcard(&prefix.addr))
 		conf_diag_error(ctx, value,
 		    "invalid source_address \"%s\": expected e.g. "
 		    "\"192.0.2.10\" or \"2001:db8::10\"",
 		    text);
 	else
-		memcpy(field, &p.addr, sizeof(p.addr));
+		memcpy(field, &prefix.addr, sizeof(prefix.addr));
 }
 
 static const char *
 target_source_text(const void *field, char buf[CONF_TEXT_MAX])
 {
-	struct prefix p = {.addr = *(const struct addr *)field};
+	struct prefix prefix = {.addr = *(const struct addr *)field};
 
-	if (p.addr.sa.sa_family == AF_UNSPEC)
+	if (prefix.addr.sa.sa_family == AF_UNSPEC)
 		return "";
-	prefix_text(&p, buf);
+	prefix_text(&prefix, buf);
 	buf[strcspn(buf, "/")] = '\0';
 	return buf;
 }

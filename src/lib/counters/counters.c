@@ -17,27 +17,27 @@ static const struct counter_text target_texts[] = {
 #undef X
 
 const char *
-counters_name(enum counter s)
+counters_name(enum counter counter)
 {
-	return client_texts[s].name;
+	return client_texts[counter].name;
 }
 
 const char *
-counters_hint(enum counter s)
+counters_hint(enum counter counter)
 {
-	return client_texts[s].hint;
+	return client_texts[counter].hint;
 }
 
 const char *
-counters_target_name(enum target_counter s)
+counters_target_name(enum target_counter counter)
 {
-	return target_texts[s].name;
+	return target_texts[counter].name;
 }
 
 const char *
-counters_target_hint(enum target_counter s)
+counters_target_hint(enum target_counter counter)
 {
-	return target_texts[s].hint;
+	return target_texts[counter].hint;
 }
 
 enum key_counter
@@ -86,17 +86,18 @@ counters_key_rcode(enum rcode rcode)
 }
 
 void
-counters_merge_key_error(struct key_error *last, const struct key_error *e)
+counters_merge_key_error(struct key_error *last, const struct key_error *error)
 {
-	uint64_t other_us = mono_max(last->other_name_us, e->other_name_us);
+	uint64_t other_us = mono_max(last->other_name_us, error->other_name_us);
 	bool is_other_name = last->stage != STAGE_UNVERIFIED &&
-			     e->stage != STAGE_UNVERIFIED &&
-			     last->name_checksum != e->name_checksum;
+			     error->stage != STAGE_UNVERIFIED &&
+			     last->name_checksum != error->name_checksum;
 
 	if (is_other_name)
-		other_us = mono_max(other_us, mono_min(last->at_us, e->at_us));
-	if (e->at_us >= last->at_us)
-		*last = *e;
+		other_us =
+		    mono_max(other_us, mono_min(last->at_us, error->at_us));
+	if (error->at_us >= last->at_us)
+		*last = *error;
 	last->other_name_us = other_us;
 }
 
@@ -112,87 +113,89 @@ is_confined(enum counter cause)
 static bool
 is_failing(const struct key_stats *key, uint64_t since_us)
 {
-	const struct key_error *e = &key->error;
+	const struct key_error *error = &key->error;
 
 	/* Any number of names can be denied while the others succeed. */
-	if (is_confined((enum counter)e->cause) && key->applied_us >= since_us)
+	if (is_confined((enum counter)error->cause) &&
+	    key->applied_us >= since_us)
 		return false;
 	/* A single name may have a fault of its own, but two rarely do. */
-	if (e->other_name_us > key->applied_us && e->other_name_us >= since_us)
+	if (error->other_name_us > key->applied_us &&
+	    error->other_name_us >= since_us)
 		return true;
 	/* Anyone can name a key. Once its holder's address is known, errors
 	 * from elsewhere say nothing about the holder. */
-	if (e->stage == STAGE_UNVERIFIED)
+	if (error->stage == STAGE_UNVERIFIED)
 		return key->accepted_us < since_us ||
-		       addr_same_host(&e->source, &key->accepted_from);
-	return key->applied_us == 0 && !is_confined((enum counter)e->cause);
+		       addr_same_host(&error->source, &key->accepted_from);
+	return key->applied_us == 0 && !is_confined((enum counter)error->cause);
 }
 
 enum key_state
 counters_key_state(const struct key_stats *key, uint64_t since_us)
 {
-	const struct key_error *e = &key->error;
+	const struct key_error *error = &key->error;
 	/* An update that is only accepted may fail as the previous one did. */
 	uint64_t cleared_us =
-	    e->stage == STAGE_ACCEPTED ? key->applied_us : key->accepted_us;
+	    error->stage == STAGE_ACCEPTED ? key->applied_us : key->accepted_us;
 
-	if (e->at_us <= cleared_us || e->at_us < since_us)
+	if (error->at_us <= cleared_us || error->at_us < since_us)
 		return KEY_OK;
 	if (is_failing(key, since_us))
 		return KEY_FAILING;
-	return e->stage == STAGE_ACCEPTED ? KEY_OK : KEY_REJECTED;
+	return error->stage == STAGE_ACCEPTED ? KEY_OK : KEY_REJECTED;
 }
 
 void
-counters_count_response(struct stats *s, enum rcode rcode)
+counters_count_response(struct stats *stats, enum rcode rcode)
 {
-	s->count[STAT_RESPONSES]++;
+	stats->count[STAT_RESPONSES]++;
 	if (rcode < STATS_RCODES)
-		s->responses[rcode]++;
+		stats->responses[rcode]++;
 }
 
 void
-counters_record_latency(struct stats *s, uint64_t us)
+counters_record_latency(struct stats *stats, uint64_t us)
 {
-	s->responses[RESPONSES_BUCKET + histogram_bucket(us)]++;
-	s->responses[RESPONSES_SUM_US] += us;
+	stats->responses[RESPONSES_BUCKET + histogram_bucket(us)]++;
+	stats->responses[RESPONSES_SUM_US] += us;
 }
 
 bool
 counters_add_key(
-    struct stats_frame *f, size_t key, const struct key_stats *values)
+    struct stats_frame *frame, size_t key, const struct key_stats *values)
 {
-	if (f->nvalues + BLOCK_KEY_VALUES > STATS_VALUES_MAX)
+	if (frame->nvalues + BLOCK_KEY_VALUES > STATS_VALUES_MAX)
 		return false;
-	f->values[f->nvalues] = key;
-	memcpy(f->values + f->nvalues + 1, values, sizeof(*values));
-	f->nvalues = (uint16_t)(f->nvalues + BLOCK_KEY_VALUES);
+	frame->values[frame->nvalues] = key;
+	memcpy(frame->values + frame->nvalues + 1, values, sizeof(*values));
+	frame->nvalues = (uint16_t)(frame->nvalues + BLOCK_KEY_VALUES);
 	return true;
 }
 
 void
-counters_encode_missed(
-    size_t target, const struct missed_updates *missed, struct stats_frame *f)
+counters_encode_missed(size_t target, const struct missed_updates *missed,
+    struct stats_frame *frame)
 {
-	*f = (struct stats_frame){
+	*frame = (struct stats_frame){
 	    .type = FRAME_MISSED, .index = (uint16_t)target};
-	memcpy(f->values, missed, sizeof(*missed));
+	memcpy(frame->values, missed, sizeof(*missed));
 }
 
 bool
-counters_add_missed(
-    const struct stats_frame *f, struct missed_updates *missed, size_t ntargets)
+counters_add_missed(const struct stats_frame *frame,
+    struct missed_updates *missed, size_t ntargets)
 {
 	struct missed_updates new;
 	struct name zone;
-	struct rd r;
+	struct rd reader;
 
-	memcpy(&new, f->values, sizeof(new));
-	rd_init(&r, new.zone.data, new.zone.len);
-	name_read(&r, &zone);
-	if (f->index >= ntargets || !rd_at_end(&r))
+	memcpy(&new, frame->values, sizeof(new));
+	rd_init(&reader, new.zone.data, new.zone.len);
+	name_read(&reader, &zone);
+	if (frame->index >= ntargets || !rd_at_end(&reader))
 		return false;
-	missed[f->index].count += new.count;
-	missed[f->index].zone = zone;
+	missed[frame->index].count += new.count;
+	missed[frame->index].zone = zone;
 	return true;
 }

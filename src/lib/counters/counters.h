@@ -471,17 +471,17 @@ struct totals {
 	struct key_stats *keys;
 };
 
-/* Returns the name of counter s, a static string. */
-const char *counters_name(enum counter s);
+/* Returns the name of a counter, a static string. */
+const char *counters_name(enum counter counter);
 
-/* Returns the static log text of counter s, or NULL if it is not logged. */
-const char *counters_hint(enum counter s);
+/* Returns the static log text of a counter, or NULL if it is not logged. */
+const char *counters_hint(enum counter counter);
 
-/* Returns the name of target counter s, a static string. */
-const char *counters_target_name(enum target_counter s);
+/* Returns the name of a target counter, a static string. */
+const char *counters_target_name(enum target_counter counter);
 
-/* Returns the static log text of target counter s, or NULL for a non-error. */
-const char *counters_target_hint(enum target_counter s);
+/* Returns the static log text of a target counter, or NULL for a non-error. */
+const char *counters_target_hint(enum target_counter counter);
 
 /* Returns the per-key counter for a query, transfer or rejected request. */
 enum key_counter counters_key_cause(enum counter cause);
@@ -491,7 +491,7 @@ enum key_counter counters_key_rcode(enum rcode rcode);
 
 /* Keeps the later of two errors in *last, and updates its other_name_us. */
 void counters_merge_key_error(
-    struct key_error *last, const struct key_error *e);
+    struct key_error *last, const struct key_error *error);
 
 /* Returns the state of a key from its statistics, summed over all workers.
  * Errors before since_us, when the configuration was loaded, do not count: a
@@ -500,10 +500,10 @@ enum key_state counters_key_state(
     const struct key_stats *key, uint64_t since_us);
 
 /* Counts a response sent to a client. */
-void counters_count_response(struct stats *s, enum rcode rcode);
+void counters_count_response(struct stats *stats, enum rcode rcode);
 
 /* Adds the latency of an update, in microseconds, to the histogram. */
-void counters_record_latency(struct stats *s, uint64_t us);
+void counters_record_latency(struct stats *stats, uint64_t us);
 
 /* What a frame reports. */
 enum frame_type {
@@ -562,14 +562,14 @@ _Static_assert(offsetof(struct stats, responses) ==
 /* Appends a key's index and counters to a BLOCK_KEYS frame. Returns false if
  * the frame is full. */
 bool counters_add_key(
-    struct stats_frame *f, size_t key, const struct key_stats *values);
+    struct stats_frame *frame, size_t key, const struct key_stats *values);
 
 /* Encodes what a target has missed as a FRAME_MISSED. */
-void counters_encode_missed(
-    size_t target, const struct missed_updates *missed, struct stats_frame *f);
+void counters_encode_missed(size_t target, const struct missed_updates *missed,
+    struct stats_frame *frame);
 /* Adds a FRAME_MISSED to its target's element of missed. Returns false, and
  * changes nothing, if the frame is invalid. */
-bool counters_add_missed(const struct stats_frame *f,
+bool counters_add_missed(const struct stats_frame *frame,
     struct missed_updates *missed, size_t ntargets);
 
 #endif

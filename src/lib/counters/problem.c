@@ -29,37 +29,38 @@ cause_text(uint32_t cause)
 
 void
 problem_add_reason(
-    struct sbuf *text, const struct problem *p, const struct conf *conf)
+    struct sbuf *text, const struct problem *problem, const struct conf *conf)
 {
 	const char *separator = "";
 	size_t t;
 
-	TARGETS_FOREACH (t, p->targets) {
+	TARGETS_FOREACH (t, problem->targets) {
 		sbuf_addf(text, "%s%s", separator, conf->targets[t].name);
 		separator = ", ";
 	}
-	if (p->cause == STAT_TARGET_REJECTED)
-		sbuf_addf(text, " returned %s", rcode_text(p->rcode));
-	if (p->targets != 0)
+	if (problem->cause == STAT_TARGET_REJECTED)
+		sbuf_addf(text, " returned %s", rcode_text(problem->rcode));
+	if (problem->targets != 0)
 		sbuf_add(text, ": ");
-	sbuf_add(text, cause_text(p->cause));
+	sbuf_add(text, cause_text(problem->cause));
 }
 
 void
-problem_encode(const struct problem *p, struct stats_frame *f)
+problem_encode(const struct problem *problem, struct stats_frame *frame)
 {
-	*f = (struct stats_frame){.type = FRAME_PROBLEM};
-	memcpy(f->values, p, sizeof(*p));
+	*frame = (struct stats_frame){.type = FRAME_PROBLEM};
+	memcpy(frame->values, problem, sizeof(*problem));
 }
 
 static bool
-is_valid(const struct problem *p, const struct conf *conf)
+is_valid(const struct problem *problem, const struct conf *conf)
 {
-	sa_family_t family = p->address.sa.sa_family;
+	sa_family_t family = problem->address.sa.sa_family;
 
-	return cause_text(p->cause) != NULL &&
-	       (p->key < conf->nclients || p->key == PROBLEM_NO_KEY) &&
-	       !targets_any_from(p->targets, conf->ntargets) &&
+	return cause_text(problem->cause) != NULL &&
+	       (problem->key < conf->nclients ||
+		   problem->key == PROBLEM_NO_KEY) &&
+	       !targets_any_from(problem->targets, conf->ntargets) &&
 	       (family == AF_UNSPEC || family == AF_INET || family == AF_INET6);
 }
 
@@ -85,11 +86,11 @@ find_replaced(
 	size_t i, nown = 0, oldest_own = 0;
 
 	for (i = 0; i < list->count; i++) {
-		const struct problem_entry *e = &list->entries[i];
+		const struct problem_entry *entry = &list->entries[i];
 
-		if (!name_eq(&e->key, &added->key))
+		if (!name_eq(&entry->key, &added->key))
 			continue;
-		if (is_repetition(e, added))
+		if (is_repetition(entry, added))
 			return i;
 		nown++;
 		oldest_own = i;
@@ -100,29 +101,29 @@ find_replaced(
 }
 
 bool
-problem_list_add(struct problem_list *list, const struct stats_frame *f,
+problem_list_add(struct problem_list *list, const struct stats_frame *frame,
     const struct conf *conf, uint64_t now_s)
 {
 	struct problem_entry added = {.at_s = now_s, .count = 1};
 	const struct problem_entry *old;
 	struct sbuf reason;
-	struct problem p;
+	struct problem problem;
 	size_t replaced;
-	struct rd r;
+	struct rd reader;
 
-	memcpy(&p, f->values, sizeof(p));
-	rd_init(&r, p.name.data, p.name.len);
-	name_read(&r, &added.name);
-	if (!rd_at_end(&r) || !is_valid(&p, conf))
+	memcpy(&problem, frame->values, sizeof(problem));
+	rd_init(&reader, problem.name.data, problem.name.len);
+	name_read(&reader, &added.name);
+	if (!rd_at_end(&reader) || !is_valid(&problem, conf))
 		return false;
-	added.cause = p.cause;
-	added.dhcid_type = p.dhcid_type;
-	added.address = p.address;
+	added.cause = problem.cause;
+	added.dhcid_type = problem.dhcid_type;
+	added.address = problem.address;
 	name_lower(&added.name);
-	if (p.key != PROBLEM_NO_KEY)
-		added.key = conf->clients[p.key].tsig.name;
+	if (problem.key != PROBLEM_NO_KEY)
+		added.key = conf->clients[problem.key].tsig.name;
 	sbuf_init(&reason, added.reason, sizeof(added.reason));
-	problem_add_reason(&reason, &p, conf);
+	problem_add_reason(&reason, &problem, conf);
 
 	replaced = find_replaced(list, &added);
 	old = &list->entries[replaced];

@@ -34,7 +34,7 @@ struct problem {
 
 /* Receives problems, without blocking. */
 struct problem_sink {
-	void (*report)(void *arg, const struct problem *p);
+	void (*report)(void *arg, const struct problem *problem);
 	void *arg;
 };
 
@@ -59,15 +59,15 @@ struct problem_list {
 const char *problem_cause_name(uint32_t cause);
 /* Appends the cause in words, and the remedy if there is one. */
 void problem_add_reason(
-    struct sbuf *text, const struct problem *p, const struct conf *conf);
+    struct sbuf *text, const struct problem *problem, const struct conf *conf);
 /* Encodes a problem as a FRAME_PROBLEM. */
-void problem_encode(const struct problem *p, struct stats_frame *f);
+void problem_encode(const struct problem *problem, struct stats_frame *frame);
 /*
  * Adds a FRAME_PROBLEM from a worker with this configuration to the list, at
  * Unix time now_s. A repetition replaces the earlier entry. Returns false, and
  * changes nothing, if the frame is invalid.
  */
-bool problem_list_add(struct problem_list *list, const struct stats_frame *f,
-    const struct conf *conf, uint64_t now_s);
+bool problem_list_add(struct problem_list *list,
+    const struct stats_frame *frame, const struct conf *conf, uint64_t now_s);
 
 #endif

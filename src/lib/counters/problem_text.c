@@ -22,18 +22,18 @@ enum field {
 
 /* Returns the text of the address, or NULL if there is none. */
 static const char *
-address_text(const struct problem_entry *e, char buf[ADDR_TEXT_MAX])
+address_text(const struct problem_entry *entry, char buf[ADDR_TEXT_MAX])
 {
-	return e->address.sa.sa_family != AF_UNSPEC
-		   ? addr_host_text(&e->address, buf)
+	return entry->address.sa.sa_family != AF_UNSPEC
+		   ? addr_host_text(&entry->address, buf)
 		   : NULL;
 }
 
 /* Returns the text of the key, or NULL if there is none. */
 static const char *
-key_text(const struct problem_entry *e, char buf[NAME_TEXT_MAX])
+key_text(const struct problem_entry *entry, char buf[NAME_TEXT_MAX])
 {
-	return e->key.len > 0 ? name_text(&e->key, buf) : NULL;
+	return entry->key.len > 0 ? name_text(&entry->key, buf) : NULL;
 }
 
 void
@@ -46,18 +46,18 @@ problem_text_print(FILE *out, const struct problem_list *list, size_t max,
 	size_t i;
 
 	for (i = 0; i < list->count && i < max; i++) {
-		const struct problem_entry *e = &list->entries[i];
+		const struct problem_entry *entry = &list->entries[i];
 
 		sbuf_init(&text, buf, sizeof(buf));
-		sbuf_addf(&text, "%s ago", age_since(e->at_s, age));
-		if (e->count > 1)
-			sbuf_addf(&text, " (%" PRIu64 " times)", e->count);
-		sbuf_addf(&text, ": %s", name_text(&e->name, name));
-		if (address_text(e, address) != NULL)
+		sbuf_addf(&text, "%s ago", age_since(entry->at_s, age));
+		if (entry->count > 1)
+			sbuf_addf(&text, " (%" PRIu64 " times)", entry->count);
+		sbuf_addf(&text, ": %s", name_text(&entry->name, name));
+		if (address_text(entry, address) != NULL)
 			sbuf_addf(&text, " at %s", address);
-		if (key_text(e, name) != NULL)
+		if (key_text(entry, name) != NULL)
 			sbuf_addf(&text, ", key %s", name);
-		sbuf_addf(&text, ": %s", e->reason);
+		sbuf_addf(&text, ": %s", entry->reason);
 		print(out, text.text);
 	}
 }
@@ -70,16 +70,17 @@ problem_text_print_json(struct json *json, const struct problem_list *list)
 
 	json_begin_array(json, "problems");
 	for (i = 0; i < list->count; i++) {
-		const struct problem_entry *e = &list->entries[i];
+		const struct problem_entry *entry = &list->entries[i];
 
 		json_begin_object(json, NULL);
-		json_uint(json, "at", e->at_s);
-		json_uint(json, "count", e->count);
-		json_string(json, "name", name_text(&e->name, text));
-		json_string(json, "requested_address", address_text(e, text));
-		json_string(json, "key", key_text(e, text));
-		json_string(json, "cause", problem_cause_name(e->cause));
-		json_string(json, "reason", e->reason);
+		json_uint(json, "at", entry->at_s);
+		json_uint(json, "count", entry->count);
+		json_string(json, "name", name_text(&entry->name, text));
+		json_string(
+		    json, "requested_address", address_text(entry, text));
+		json_string(json, "key", key_text(entry, text));
+		json_string(json, "cause", problem_cause_name(entry->cause));
+		json_string(json, "reason", entry->reason);
 		json_end_object(json);
 	}
 	json_end_array(json);
@@ -92,20 +93,20 @@ problem_text_export(FILE *out, const struct problem_list *list)
 	size_t i;
 
 	for (i = 0; i < list->count; i++) {
-		const struct problem_entry *e = &list->entries[i];
+		const struct problem_entry *entry = &list->entries[i];
 
 		fprintf(out,
 		    "%" PRIu64 "\t%" PRIu64 "\t%s\t%" PRIu32
 		    "\t%s\t%s\t%s\t%s\n",
-		    e->at_s, e->count, problem_cause_name(e->cause),
-		    e->dhcid_type, name_text(&e->name, name),
-		    address_text(e, address) != NULL ? address : "",
-		    key_text(e, key) != NULL ? key : "", e->reason);
+		    entry->at_s, entry->count, problem_cause_name(entry->cause),
+		    entry->dhcid_type, name_text(&entry->name, name),
+		    address_text(entry, address) != NULL ? address : "",
+		    key_text(entry, key) != NULL ? key : "", entry->reason);
 	}
 }
 
 bool
-problem_text_import(char *line, struct problem_entry *e)
+problem_text_import(char *line, struct problem_entry *entry)
 {
 	const char *fields[FIELDS];
 	size_t i;
@@ -115,20 +116,22 @@ problem_text_import(char *line, struct problem_entry *e)
 		if (fields[i] == NULL)
 			return false;
 	}
-	*e = (struct problem_entry){
+	*entry = (struct problem_entry){
 	    .at_s = strtoull(fields[FIELD_TIME], NULL, 10),
 	    .count = strtoull(fields[FIELD_COUNT], NULL, 10),
 	    .dhcid_type =
 		(uint32_t)strtoul(fields[FIELD_DHCID_TYPE], NULL, 10)};
 	/* Causes go by name: the daemon may be of another version. */
-	while (e->cause <= PROBLEM_EDIT_UNDONE &&
-	       strcmp(problem_cause_name(e->cause), fields[FIELD_CAUSE]) != 0)
-		e->cause++;
-	snprintf(e->reason, sizeof(e->reason), "%s", fields[FIELD_REASON]);
-	return e->cause <= PROBLEM_EDIT_UNDONE &&
-	       name_from_text(fields[FIELD_NAME], &e->name) &&
+	while (
+	    entry->cause <= PROBLEM_EDIT_UNDONE &&
+	    strcmp(problem_cause_name(entry->cause), fields[FIELD_CAUSE]) != 0)
+		entry->cause++;
+	snprintf(
+	    entry->reason, sizeof(entry->reason), "%s", fields[FIELD_REASON]);
+	return entry->cause <= PROBLEM_EDIT_UNDONE &&
+	       name_from_text(fields[FIELD_NAME], &entry->name) &&
 	       (fields[FIELD_ADDRESS][0] == '\0' ||
-		   addr_parse_bare(fields[FIELD_ADDRESS], &e->address)) &&
+		   addr_parse_bare(fields[FIELD_ADDRESS], &entry->address)) &&
 	       (fields[FIELD_KEY][0] == '\0' ||
-		   name_from_text(fields[FIELD_KEY], &e->key));
+		   name_from_text(fields[FIELD_KEY], &entry->key));
 }

@@ -23,6 +23,6 @@ void problem_text_print_json(
 /* Writes all entries, a line each, for problem_text_import(). */
 void problem_text_export(FILE *out, const struct problem_list *list);
 /* Parses such a line, which it changes. Returns false if it is invalid. */
-bool problem_text_import(char *line, struct problem_entry *e);
+bool problem_text_import(char *line, struct problem_entry *entry);
 
 #endif

@@ -11,105 +11,107 @@
 /* Returns the slot that has this suffix, or the empty one where it belongs.
  * Case is significant, so that compression preserves it. */
 static uint16_t *
-find_suffix(struct builder *b, const uint8_t *suffix, size_t len)
+find_suffix(struct builder *builder, const uint8_t *suffix, size_t len)
 {
 	uint32_t hash = 2166136261; /* FNV-1a */
 	struct name name;
-	struct rd r;
+	struct rd reader;
 	size_t i;
 
 	for (i = 0; i < len; i++)
 		hash = (hash ^ suffix[i]) * 16777619;
 	for (hash ^= hash >> 16;; hash++) {
-		uint16_t *slot = &b->suffixes[hash % BUILDER_SLOTS];
+		uint16_t *slot = &builder->suffixes[hash % BUILDER_SLOTS];
 
 		if (*slot == 0)
 			return slot;
-		rd_init(&r, b->w.base, b->w.pos);
-		r.pos = *slot;
-		name_read(&r, &name);
-		if (rd_ok(&r) && name.len == len &&
+		rd_init(&reader, builder->w.base, builder->w.pos);
+		reader.pos = *slot;
+		name_read(&reader, &name);
+		if (rd_ok(&reader) && name.len == len &&
 		    memcmp(name.data, suffix, len) == 0)
 			return slot;
 	}
 }
 
 static void
-write_name(struct builder *b, const struct name *name)
+write_name(struct builder *builder, const struct name *name)
 {
 	size_t at;
 
 	for (at = 0; name->data[at] != 0; at += name->data[at] + 1u) {
 		uint16_t *slot =
-		    find_suffix(b, name->data + at, name->len - at);
+		    find_suffix(builder, name->data + at, name->len - at);
 
 		if (*slot != 0) {
-			wr_u16(&b->w, POINTER | *slot);
+			wr_u16(&builder->w, POINTER | *slot);
 			return;
 		}
-		if (b->w.pos <= POINTER_OFFSET_MAX &&
-		    b->nsuffixes < BUILDER_SLOTS / 2) {
-			*slot = (uint16_t)b->w.pos;
-			b->nsuffixes++;
+		if (builder->w.pos <= POINTER_OFFSET_MAX &&
+		    builder->nsuffixes < BUILDER_SLOTS / 2) {
+			*slot = (uint16_t)builder->w.pos;
+			builder->nsuffixes++;
 		}
-		wr_bytes(&b->w, name->data + at, name->data[at] + 1u);
+		wr_bytes(&builder->w, name->data + at, name->data[at] + 1u);
 	}
-	wr_u8(&b->w, 0);
+	wr_u8(&builder->w, 0);
 }
 
 void
-builder_init(struct builder *b, uint8_t *buf, unsigned opcode,
+builder_init(struct builder *builder, uint8_t *buf, unsigned opcode,
     const struct name *name, uint16_t type)
 {
-	*b = (struct builder){.counts = {[MSG_ZONE] = 1}};
-	wr_init(&b->w, buf, DNS_MSG_MAX - TSIG_SIZE_MAX);
-	wr_u16(&b->w, 0);
-	wr_u16(&b->w, DNS_OPCODE_FLAGS(opcode));
-	b->w.pos = DNS_HEADER_LEN;
-	write_name(b, name);
-	wr_u16(&b->w, type);
-	wr_u16(&b->w, CLASS_IN);
+	*builder = (struct builder){.counts = {[MSG_ZONE] = 1}};
+	wr_init(&builder->w, buf, DNS_MSG_MAX - TSIG_SIZE_MAX);
+	wr_u16(&builder->w, 0);
+	wr_u16(&builder->w, DNS_OPCODE_FLAGS(opcode));
+	builder->w.pos = DNS_HEADER_LEN;
+	write_name(builder, name);
+	wr_u16(&builder->w, type);
+	wr_u16(&builder->w, CLASS_IN);
 }
 
 void
-builder_add(struct builder *b, enum msg_section section, const struct rr *rr)
+builder_add(
+    struct builder *builder, enum msg_section section, const struct rr *rr)
 {
 	struct rd rdata = rr->rdata;
 	struct name name;
 	size_t start;
 
-	if (!wr_ok(&b->w))
+	if (!wr_ok(&builder->w))
 		return;
-	b->counts[section]++;
-	write_name(b, &rr->owner);
-	wr_u16(&b->w, rr->type);
-	wr_u16(&b->w, rr->class);
-	wr_u32(&b->w, rr->ttl);
-	wr_u16(&b->w, 0);
+	builder->counts[section]++;
+	write_name(builder, &rr->owner);
+	wr_u16(&builder->w, rr->type);
+	wr_u16(&builder->w, rr->class);
+	wr_u32(&builder->w, rr->ttl);
+	wr_u16(&builder->w, 0);
 	if (rd_at_end(&rdata))
 		return;
-	start = b->w.pos;
+	start = builder->w.pos;
 	if (rr->type == TYPE_CNAME || rr->type == TYPE_PTR) {
 		name_read(&rdata, &name);
 		if (rd_at_end(&rdata))
-			write_name(b, &name);
+			write_name(builder, &name);
 		else
-			b->w.failed = true;
+			builder->w.failed = true;
 	} else {
-		rdata_write(&b->w, rr->type, rdata);
+		rdata_write(&builder->w, rr->type, rdata);
 	}
-	wr_patch_u16(&b->w, start - 2, (unsigned)(b->w.pos - start));
+	wr_patch_u16(
+	    &builder->w, start - 2, (unsigned)(builder->w.pos - start));
 }
 
 size_t
-builder_end(struct builder *b, struct msg *m)
+builder_end(struct builder *builder, struct msg *msg)
 {
 	size_t i;
 
 	for (i = 0; i < 4; i++)
-		wr_patch_u16(&b->w, 4 + 2 * i, b->counts[i]);
-	if (!wr_ok(&b->w) ||
-	    msg_parse_trusted(b->w.base, b->w.pos, m) != MSG_OK)
+		wr_patch_u16(&builder->w, 4 + 2 * i, builder->counts[i]);
+	if (!wr_ok(&builder->w) ||
+	    msg_parse_trusted(builder->w.base, builder->w.pos, msg) != MSG_OK)
 		return 0;
-	return b->w.pos;
+	return builder->w.pos;
 }

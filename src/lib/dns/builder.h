@@ -23,13 +23,13 @@ struct builder {
  * Starts a message in buf (DNS_MSG_MAX bytes) with its question or zone
  * section. Space for a TSIG record is reserved.
  */
-void builder_init(struct builder *b, uint8_t *buf, unsigned opcode,
+void builder_init(struct builder *builder, uint8_t *buf, unsigned opcode,
     const struct name *name, uint16_t type);
 /* Appends a record. Sections must be written in order. */
 void builder_add(
-    struct builder *b, enum msg_section section, const struct rr *rr);
-/* Returns the length of the message and parses it into *m, or returns 0 if it
+    struct builder *builder, enum msg_section section, const struct rr *rr);
+/* Returns the length of the message and parses it into *msg, or returns 0 if it
  * is too large or has malformed RDATA. */
-size_t builder_end(struct builder *b, struct msg *m);
+size_t builder_end(struct builder *builder, struct msg *msg);
 
 #endif

@@ -57,16 +57,16 @@ struct hmac;
  */
 struct hmac *hmac_new(enum hmac_hash hash, const uint8_t *key, size_t key_len);
 /* Frees a context, which may be NULL. */
-void hmac_free(struct hmac *h);
+void hmac_free(struct hmac *hmac);
 /* Computes the untruncated MAC of the concatenated parts. */
-bool hmac_compute(struct hmac *h, const struct hmac_part *parts, size_t nparts,
-    uint8_t mac[HMAC_MAC_MAX]);
+bool hmac_compute(struct hmac *hmac, const struct hmac_part *parts,
+    size_t nparts, uint8_t mac[HMAC_MAC_MAX]);
 /* Starts an incremental computation, discarding any previous one. */
-bool hmac_begin(struct hmac *h);
+bool hmac_begin(struct hmac *hmac);
 /* Adds len bytes to the input. */
-bool hmac_add(struct hmac *h, const void *data, size_t len);
+bool hmac_add(struct hmac *hmac, const void *data, size_t len);
 /* Finishes the computation and stores the untruncated MAC. */
-bool hmac_end(struct hmac *h, uint8_t mac[HMAC_MAC_MAX]);
+bool hmac_end(struct hmac *hmac, uint8_t mac[HMAC_MAC_MAX]);
 
 #define HMAC_SHA256_LEN 32
 /* Computes SHA-256 without a key (FIPS 180-4). Returns false on failure. */

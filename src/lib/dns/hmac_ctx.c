@@ -26,45 +26,45 @@ static const EVP_MD *(*const digests[])(void) = {
 struct hmac *
 hmac_new(enum hmac_hash hash, const uint8_t *key, size_t key_len)
 {
-	struct hmac *h;
+	struct hmac *hmac;
 
-	if (key_len > INT_MAX || (h = OPENSSL_malloc(sizeof(*h))) == NULL)
+	if (key_len > INT_MAX || (hmac = OPENSSL_malloc(sizeof(*hmac))) == NULL)
 		return NULL;
-	h->ctx = HMAC_CTX_new();
-	if (h->ctx == NULL || HMAC_Init_ex(h->ctx, key, (int)key_len,
-				  digests[hash](), NULL) != 1) {
-		hmac_free(h);
+	hmac->ctx = HMAC_CTX_new();
+	if (hmac->ctx == NULL || HMAC_Init_ex(hmac->ctx, key, (int)key_len,
+				     digests[hash](), NULL) != 1) {
+		hmac_free(hmac);
 		return NULL;
 	}
-	return h;
+	return hmac;
 }
 
 void
-hmac_free(struct hmac *h)
+hmac_free(struct hmac *hmac)
 {
-	if (h == NULL)
+	if (hmac == NULL)
 		return;
-	HMAC_CTX_free(h->ctx);
-	OPENSSL_free(h);
+	HMAC_CTX_free(hmac->ctx);
+	OPENSSL_free(hmac);
 }
 
 /* A NULL key resets the context and keeps the current key. */
 bool
-hmac_begin(struct hmac *h)
+hmac_begin(struct hmac *hmac)
 {
-	return HMAC_Init_ex(h->ctx, NULL, 0, NULL, NULL) == 1;
+	return HMAC_Init_ex(hmac->ctx, NULL, 0, NULL, NULL) == 1;
 }
 
 bool
-hmac_add(struct hmac *h, const void *data, size_t len)
+hmac_add(struct hmac *hmac, const void *data, size_t len)
 {
-	return HMAC_Update(h->ctx, data, len) == 1;
+	return HMAC_Update(hmac->ctx, data, len) == 1;
 }
 
 bool
-hmac_end(struct hmac *h, uint8_t mac[HMAC_MAC_MAX])
+hmac_end(struct hmac *hmac, uint8_t mac[HMAC_MAC_MAX])
 {
 	unsigned len;
 
-	return HMAC_Final(h->ctx, mac, &len) == 1;
+	return HMAC_Final(hmac->ctx, mac, &len) == 1;
 }

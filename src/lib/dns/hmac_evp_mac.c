@@ -29,50 +29,51 @@ hmac_new(enum hmac_hash hash, const uint8_t *key, size_t key_len)
 		OSSL_MAC_PARAM_DIGEST, (char *)(uintptr_t)digests[hash], 0),
 	    OSSL_PARAM_construct_end(),
 	};
-	struct hmac *h = OPENSSL_zalloc(sizeof(*h));
+	struct hmac *hmac = OPENSSL_zalloc(sizeof(*hmac));
 	EVP_MAC *mac = NULL;
 
-	if (h == NULL)
+	if (hmac == NULL)
 		return NULL;
 	/* OpenSSL 3.0 crashes if its default context failed to initialise. */
 	if (OSSL_LIB_CTX_get0_global_default() != NULL)
 		mac = EVP_MAC_fetch(NULL, "HMAC", NULL);
 	if (mac != NULL)
-		h->ctx = EVP_MAC_CTX_new(mac);
+		hmac->ctx = EVP_MAC_CTX_new(mac);
 	EVP_MAC_free(mac);
-	if (h->ctx == NULL || EVP_MAC_init(h->ctx, key, key_len, params) != 1) {
-		hmac_free(h);
+	if (hmac->ctx == NULL ||
+	    EVP_MAC_init(hmac->ctx, key, key_len, params) != 1) {
+		hmac_free(hmac);
 		return NULL;
 	}
-	return h;
+	return hmac;
 }
 
 void
-hmac_free(struct hmac *h)
+hmac_free(struct hmac *hmac)
 {
-	if (h == NULL)
+	if (hmac == NULL)
 		return;
-	EVP_MAC_CTX_free(h->ctx);
-	OPENSSL_free(h);
+	EVP_MAC_CTX_free(hmac->ctx);
+	OPENSSL_free(hmac);
 }
 
 /* A NULL key resets the context and keeps the current key. */
 bool
-hmac_begin(struct hmac *h)
+hmac_begin(struct hmac *hmac)
 {
-	return EVP_MAC_init(h->ctx, NULL, 0, NULL) == 1;
+	return EVP_MAC_init(hmac->ctx, NULL, 0, NULL) == 1;
 }
 
 bool
-hmac_add(struct hmac *h, const void *data, size_t len)
+hmac_add(struct hmac *hmac, const void *data, size_t len)
 {
-	return EVP_MAC_update(h->ctx, data, len) == 1;
+	return EVP_MAC_update(hmac->ctx, data, len) == 1;
 }
 
 bool
-hmac_end(struct hmac *h, uint8_t mac[HMAC_MAC_MAX])
+hmac_end(struct hmac *hmac, uint8_t mac[HMAC_MAC_MAX])
 {
 	size_t len;
 
-	return EVP_MAC_final(h->ctx, mac, &len, HMAC_MAC_MAX) == 1;
+	return EVP_MAC_final(hmac->ctx, mac, &len, HMAC_MAC_MAX) == 1;
 }

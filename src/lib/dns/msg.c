@@ -6,19 +6,19 @@
 #define OPT_DO 0x8000u /* DNSSEC OK bit in the TTL field */
 
 void
-rr_read(struct rd *r, struct rr *rr)
+rr_read(struct rd *reader, struct rr *rr)
 {
-	name_read(r, &rr->owner);
-	rr->type = rd_u16(r);
-	rr->class = rd_u16(r);
-	rr->ttl = rd_u32(r);
-	rd_sub(r, rd_u16(r), &rr->rdata);
+	name_read(reader, &rr->owner);
+	rr->type = rd_u16(reader);
+	rr->class = rd_u16(reader);
+	rr->ttl = rd_u32(reader);
+	rd_sub(reader, rd_u16(reader), &rr->rdata);
 }
 
 bool
-msg_zone_is_single(const struct msg *m)
+msg_zone_is_single(const struct msg *msg)
 {
-	return m->has_zone && m->counts[MSG_ZONE] == 1;
+	return msg->has_zone && msg->counts[MSG_ZONE] == 1;
 }
 
 /* RFC 6891 6.1.2: the owner is the root, the options fill the RDATA. */
@@ -45,112 +45,112 @@ parse_opt(const struct rr *rr, struct msg_opt *opt)
 
 /* A TSIG record must be last in the additional section (RFC 8945 5.2). */
 static void
-parse_records(struct rd *r, enum msg_section section, struct msg *m)
+parse_records(struct rd *reader, enum msg_section section, struct msg *msg)
 {
-	unsigned count = m->counts[section], i;
+	unsigned count = msg->counts[section], i;
 	struct rr rr;
 
-	for (i = 0; i < count && rd_ok(r); i++) {
-		size_t start = r->pos;
+	for (i = 0; i < count && rd_ok(reader); i++) {
+		size_t start = reader->pos;
 
-		rr_read(r, &rr);
-		if (!rd_ok(r))
+		rr_read(reader, &rr);
+		if (!rd_ok(reader))
 			return;
 		if (rr.type == TYPE_TSIG &&
 		    (section != MSG_ADDITIONAL || i + 1 != count))
-			rd_fail(r);
+			rd_fail(reader);
 		else if (rr.type == TYPE_TSIG)
-			m->tsig_start = start;
+			msg->tsig_start = start;
 		else if (rr.type == TYPE_OPT && section == MSG_ADDITIONAL)
-			parse_opt(&rr, &m->opt);
+			parse_opt(&rr, &msg->opt);
 		else if (rr.type == TYPE_SIG && section == MSG_ADDITIONAL)
-			m->has_sig = true;
+			msg->has_sig = true;
 	}
 }
 
 static enum msg_result
-parse(const uint8_t *wire, size_t len, unsigned *steps_left, struct msg *m)
+parse(const uint8_t *wire, size_t len, unsigned *steps_left, struct msg *msg)
 {
 	struct name name;
-	struct rd r;
+	struct rd reader;
 	unsigned i;
 
 	if (len < DNS_HEADER_LEN || len > DNS_MSG_MAX)
 		return MSG_SHORT;
-	memset(m, 0, sizeof(*m));
-	rd_init(&r, wire, len);
-	r.steps_left = steps_left;
-	m->id = rd_u16(&r);
-	m->flags = rd_u16(&r);
+	memset(msg, 0, sizeof(*msg));
+	rd_init(&reader, wire, len);
+	reader.steps_left = steps_left;
+	msg->id = rd_u16(&reader);
+	msg->flags = rd_u16(&reader);
 	for (i = 0; i < 4; i++)
-		m->counts[i] = rd_u16(&r);
-	if (m->counts[MSG_ZONE] > 0) {
-		name_read(&r, &m->zone);
-		m->zone_type = rd_u16(&r);
-		m->zone_class = rd_u16(&r);
-		m->zone_end = r.pos;
-		m->has_zone = rd_ok(&r);
+		msg->counts[i] = rd_u16(&reader);
+	if (msg->counts[MSG_ZONE] > 0) {
+		name_read(&reader, &msg->zone);
+		msg->zone_type = rd_u16(&reader);
+		msg->zone_class = rd_u16(&reader);
+		msg->zone_end = reader.pos;
+		msg->has_zone = rd_ok(&reader);
 	}
-	for (i = 1; i < m->counts[MSG_ZONE] && rd_ok(&r); i++) {
-		name_read(&r, &name);
-		rd_u32(&r);
+	for (i = 1; i < msg->counts[MSG_ZONE] && rd_ok(&reader); i++) {
+		name_read(&reader, &name);
+		rd_u32(&reader);
 	}
-	m->prereq_start = r.pos;
-	parse_records(&r, MSG_PREREQ, m);
-	m->update_start = r.pos;
-	parse_records(&r, MSG_UPDATE, m);
-	m->additional_start = r.pos;
-	parse_records(&r, MSG_ADDITIONAL, m);
-	return rd_at_end(&r) ? MSG_OK : MSG_FORMERR;
+	msg->prereq_start = reader.pos;
+	parse_records(&reader, MSG_PREREQ, msg);
+	msg->update_start = reader.pos;
+	parse_records(&reader, MSG_UPDATE, msg);
+	msg->additional_start = reader.pos;
+	parse_records(&reader, MSG_ADDITIONAL, msg);
+	return rd_at_end(&reader) ? MSG_OK : MSG_FORMERR;
 }
 
 enum msg_result
-msg_parse(const uint8_t *wire, size_t len, struct msg *m)
+msg_parse(const uint8_t *wire, size_t len, struct msg *msg)
 {
 	unsigned steps = (unsigned)len * NAME_STEPS_PER_OCTET;
 
-	return parse(wire, len, &steps, m);
+	return parse(wire, len, &steps, msg);
 }
 
 enum msg_result
-msg_parse_trusted(const uint8_t *wire, size_t len, struct msg *m)
+msg_parse_trusted(const uint8_t *wire, size_t len, struct msg *msg)
 {
-	return parse(wire, len, NULL, m);
+	return parse(wire, len, NULL, msg);
 }
 
 void
-msg_write_opt(struct wr *w, enum rcode rcode, bool dnssec_ok)
+msg_write_opt(struct wr *writer, enum rcode rcode, bool dnssec_ok)
 {
-	wr_u8(w, 0);
-	wr_u16(w, TYPE_OPT);
-	wr_u16(w, DNS_UDP_SIZE);
-	wr_u8(w, (unsigned)rcode >> 4);
-	wr_u8(w, 0); /* version */
-	wr_u16(w, dnssec_ok ? OPT_DO : 0);
-	wr_u16(w, 0);
+	wr_u8(writer, 0);
+	wr_u16(writer, TYPE_OPT);
+	wr_u16(writer, DNS_UDP_SIZE);
+	wr_u8(writer, (unsigned)rcode >> 4);
+	wr_u8(writer, 0); /* version */
+	wr_u16(writer, dnssec_ok ? OPT_DO : 0);
+	wr_u16(writer, 0);
 }
 
 enum msg_answer
 msg_find_answer(const uint8_t *wire, size_t len, struct rr *rr)
 {
-	struct msg m;
-	struct rd r;
+	struct msg msg;
+	struct rd reader;
 
-	if (msg_parse(wire, len, &m) != MSG_OK || !m.has_zone ||
-	    (m.flags & DNS_FLAG_AA) == 0)
+	if (msg_parse(wire, len, &msg) != MSG_OK || !msg.has_zone ||
+	    (msg.flags & DNS_FLAG_AA) == 0)
 		return MSG_ANSWER_FAILED;
-	rd_init(&r, wire, m.update_start);
-	r.pos = m.prereq_start;
-	while (rd_ok(&r) && !rd_at_end(&r)) {
-		rr_read(&r, rr);
-		if (rd_ok(&r) && rr->type == m.zone_type &&
-		    name_eq(&rr->owner, &m.zone))
+	rd_init(&reader, wire, msg.update_start);
+	reader.pos = msg.prereq_start;
+	while (rd_ok(&reader) && !rd_at_end(&reader)) {
+		rr_read(&reader, rr);
+		if (rd_ok(&reader) && rr->type == msg.zone_type &&
+		    name_eq(&rr->owner, &msg.zone))
 			return MSG_ANSWER_FOUND;
 	}
 	/* After a CNAME, the RCODE is about its target (RFC 6604 3). */
-	return m.counts[MSG_PREREQ] > 0 ||
-		       DNS_RCODE(m.flags) == RCODE_NOERROR ||
-		       DNS_RCODE(m.flags) == RCODE_NXDOMAIN
+	return msg.counts[MSG_PREREQ] > 0 ||
+		       DNS_RCODE(msg.flags) == RCODE_NOERROR ||
+		       DNS_RCODE(msg.flags) == RCODE_NXDOMAIN
 		   ? MSG_ANSWER_NONE
 		   : MSG_ANSWER_FAILED;
 }

@@ -64,22 +64,22 @@ struct msg {
 enum msg_result { MSG_OK, MSG_SHORT, MSG_FORMERR };
 
 /*
- * Parses a message. MSG_SHORT (invalid length) leaves *m unset; MSG_FORMERR
+ * Parses a message. MSG_SHORT (invalid length) leaves *msg unset; MSG_FORMERR
  * sets the header fields, and the zone if has_zone.
  */
-enum msg_result msg_parse(const uint8_t *wire, size_t len, struct msg *m);
+enum msg_result msg_parse(const uint8_t *wire, size_t len, struct msg *msg);
 /* Parses a locally built message, without the NAME_STEPS_PER_OCTET limit. */
 enum msg_result msg_parse_trusted(
-    const uint8_t *wire, size_t len, struct msg *m);
+    const uint8_t *wire, size_t len, struct msg *msg);
 
 /* Appends an OPT record without options: RFC 6891 6.1.2. */
-void msg_write_opt(struct wr *w, enum rcode rcode, bool dnssec_ok);
+void msg_write_opt(struct wr *writer, enum rcode rcode, bool dnssec_ok);
 
 /* Reads one record. Fails the cursor if the record is malformed. */
-void rr_read(struct rd *r, struct rr *rr);
+void rr_read(struct rd *reader, struct rr *rr);
 
 /* Returns whether the zone section has exactly one, well-formed entry. */
-bool msg_zone_is_single(const struct msg *m);
+bool msg_zone_is_single(const struct msg *msg);
 
 /* The result of msg_find_answer(). */
 enum msg_answer { MSG_ANSWER_FOUND, MSG_ANSWER_NONE, MSG_ANSWER_FAILED };

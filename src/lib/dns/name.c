@@ -12,15 +12,15 @@
 #define POINTERS_MAX 127
 
 static bool
-read_labels(struct rd *r, struct name *out)
+read_labels(struct rd *reader, struct name *out)
 {
-	struct rd at = *r;
+	struct rd at = *reader;
 	/*
 	 * limit is the start of the current run of labels. A pointer's target
 	 * must lie entirely before it, so that a name cannot loop or include
 	 * data after its own record.
 	 */
-	size_t limit = r->pos, len = 0, target;
+	size_t limit = reader->pos, len = 0, target;
 	unsigned pointers = 0, octet;
 	const uint8_t *label;
 
@@ -37,7 +37,7 @@ read_labels(struct rd *r, struct name *out)
 			    target >= limit || target < HEADER_LEN)
 				return false;
 			if (pointers == 1)
-				r->pos = at.pos;
+				reader->pos = at.pos;
 			at.end = limit;
 			at.pos = limit = target;
 			continue;
@@ -53,24 +53,24 @@ read_labels(struct rd *r, struct name *out)
 	} while (octet != 0);
 	out->len = (uint8_t)len;
 	if (pointers == 0)
-		r->pos = at.pos;
+		reader->pos = at.pos;
 	return true;
 }
 
 void
-name_read(struct rd *r, struct name *out)
+name_read(struct rd *reader, struct name *out)
 {
-	if (!rd_ok(r) || !read_labels(r, out)) {
-		rd_fail(r);
+	if (!rd_ok(reader) || !read_labels(reader, out)) {
+		rd_fail(reader);
 		out->len = 1;
 		out->data[0] = 0;
 	}
 }
 
 void
-name_write(struct wr *w, const struct name *n)
+name_write(struct wr *writer, const struct name *name)
 {
-	wr_bytes(w, n->data, n->len);
+	wr_bytes(writer, name->data, name->len);
 }
 
 static bool
@@ -87,28 +87,28 @@ lower(uint8_t c)
 
 /* Length octets are at most 63, below 'A', and so are not affected. */
 void
-name_lower(struct name *n)
+name_lower(struct name *name)
 {
-	size_t i, len = n->len;
+	size_t i, len = name->len;
 
 	/* Avoid needless byte stores: they stall later, wider loads. */
 	for (i = 0; i < len; i++) {
-		if (is_upper(n->data[i]))
-			n->data[i] = lower(n->data[i]);
+		if (is_upper(name->data[i]))
+			name->data[i] = lower(name->data[i]);
 	}
 }
 
 bool
-name_is_root(const struct name *n)
+name_is_root(const struct name *name)
 {
-	return n->len == 1;
+	return name->len == 1;
 }
 
 /* Only the last length octet is zero. */
 bool
-name_has_nul(const struct name *n)
+name_has_nul(const struct name *name)
 {
-	return memchr(n->data, 0, (size_t)n->len - 1) != NULL;
+	return memchr(name->data, 0, (size_t)name->len - 1) != NULL;
 }
 
 static bool
@@ -133,14 +133,14 @@ name_eq(const struct name *a, const struct name *b)
 }
 
 bool
-name_is_subdomain(const struct name *n, const struct name *zone)
+name_is_subdomain(const struct name *name, const struct name *zone)
 {
 	size_t skip = 0;
 
-	while ((size_t)n->len - skip > zone->len)
-		skip += (size_t)n->data[skip] + 1;
-	return (size_t)n->len - skip == zone->len &&
-	       equal_ignoring_case(n->data + skip, zone->data, zone->len);
+	while ((size_t)name->len - skip > zone->len)
+		skip += (size_t)name->data[skip] + 1;
+	return (size_t)name->len - skip == zone->len &&
+	       equal_ignoring_case(name->data + skip, zone->data, zone->len);
 }
 
 int
@@ -222,17 +222,17 @@ name_escape_octet(uint8_t octet, char out[NAME_ESCAPE_LEN])
 }
 
 const char *
-name_text(const struct name *n, char buf[NAME_TEXT_MAX])
+name_text(const struct name *name, char buf[NAME_TEXT_MAX])
 {
 	size_t i = 0, at = 0;
 
-	if (name_is_root(n))
+	if (name_is_root(name))
 		return memcpy(buf, ".", 2);
-	while (n->data[i] != 0) {
-		size_t end = i + n->data[i] + 1;
+	while (name->data[i] != 0) {
+		size_t end = i + name->data[i] + 1;
 
 		for (i++; i < end; i++) {
-			uint8_t c = n->data[i];
+			uint8_t c = name->data[i];
 
 			/* Special characters in zone files and nsupdate. */
 			if (c != '\0' && strchr(".\\;()@$", c) != NULL)

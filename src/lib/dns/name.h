@@ -29,25 +29,26 @@ struct name {
 /*
  * Reads and decompresses a name, preserving case (RFC 1035 4.1.4). Pointers
  * must point backwards, and not into the header. Each label and pointer
- * decrements *r->steps_left. On error, sets r->failed, and *out to the root.
+ * decrements *reader->steps_left. On error, sets reader->failed, and *out to
+ * the root.
  */
-void name_read(struct rd *r, struct name *out);
+void name_read(struct rd *reader, struct name *out);
 /* Writes a name without compression. */
-void name_write(struct wr *w, const struct name *n);
+void name_write(struct wr *writer, const struct name *name);
 
 /* Converts ASCII letters to lower case. */
-void name_lower(struct name *n);
+void name_lower(struct name *name);
 /* Returns the FNV-1a hash of a name in lower case. A peer can choose names that
  * collide. */
 uint32_t name_checksum(const struct name *name);
-/* Returns whether n is the root name. */
-bool name_is_root(const struct name *n);
-/* Returns whether a label of n contains a zero octet. */
-bool name_has_nul(const struct name *n);
+/* Returns whether name is the root name. */
+bool name_is_root(const struct name *name);
+/* Returns whether a label of name contains a zero octet. */
+bool name_has_nul(const struct name *name);
 /* Returns whether two names are equal, ignoring case (RFC 4343). */
 bool name_eq(const struct name *a, const struct name *b);
-/* Returns whether n is at or below zone, ignoring case. */
-bool name_is_subdomain(const struct name *n, const struct name *zone);
+/* Returns whether name is at or below zone, ignoring case. */
+bool name_is_subdomain(const struct name *name, const struct name *zone);
 /* Compares lowercase names by length, then bytewise (not DNSSEC order). */
 int name_cmp(const struct name *a, const struct name *b);
 
@@ -59,6 +60,6 @@ bool name_from_text(const char *text, struct name *out);
 /* Writes an octet as \DDD (RFC 1035 5.1), without a NUL. Returns the length. */
 size_t name_escape_octet(uint8_t octet, char out[NAME_ESCAPE_LEN]);
 /* Formats a name with the final dot, escaped for safe logging. Returns buf. */
-const char *name_text(const struct name *n, char buf[NAME_TEXT_MAX]);
+const char *name_text(const struct name *name, char buf[NAME_TEXT_MAX]);
 
 #endif

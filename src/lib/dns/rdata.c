@@ -113,9 +113,10 @@ rdata_is_server_generated(uint16_t type)
 	}
 }
 
-/* Sets w->failed if the RDATA is malformed. */
+/* Sets writer->failed if the RDATA is malformed. */
 static void
-write_fields(struct wr *w, uint16_t type, struct rd rdata, bool is_canonical)
+write_fields(
+    struct wr *writer, uint16_t type, struct rd rdata, bool is_canonical)
 {
 	const char *field = rdata_layout(type);
 	bool is_opaque = *field == '\0';
@@ -128,28 +129,28 @@ write_fields(struct wr *w, uint16_t type, struct rd rdata, bool is_canonical)
 			name_read(&rdata, &name);
 			if (is_canonical)
 				name_lower(&name);
-			name_write(w, &name);
+			name_write(writer, &name);
 		} else {
 			read_field(*field, &rdata);
-			wr_bytes(w, rdata.base + start, rdata.pos - start);
+			wr_bytes(writer, rdata.base + start, rdata.pos - start);
 		}
 	}
 	if (is_opaque && rd_ok(&rdata))
-		wr_bytes(w, rdata.base + rdata.pos, rdata.end - rdata.pos);
+		wr_bytes(writer, rdata.base + rdata.pos, rdata.end - rdata.pos);
 	else if (!rd_at_end(&rdata))
-		w->failed = true;
+		writer->failed = true;
 }
 
 void
-rdata_write(struct wr *w, uint16_t type, struct rd rdata)
+rdata_write(struct wr *writer, uint16_t type, struct rd rdata)
 {
-	write_fields(w, type, rdata, false);
+	write_fields(writer, type, rdata, false);
 }
 
 void
-rdata_write_canonical(struct wr *w, uint16_t type, struct rd rdata)
+rdata_write_canonical(struct wr *writer, uint16_t type, struct rd rdata)
 {
-	write_fields(w, type, rdata, true);
+	write_fields(writer, type, rdata, true);
 }
 
 bool

@@ -22,10 +22,11 @@ bool rdata_is_well_formed(uint16_t type, struct rd rdata);
  */
 const char *rdata_layout(uint16_t type);
 
-/* Writes RDATA with names decompressed. Sets w->failed if it is malformed. */
-void rdata_write(struct wr *w, uint16_t type, struct rd rdata);
+/* Writes RDATA with names decompressed. Sets writer->failed if it is
+ * malformed. */
+void rdata_write(struct wr *writer, uint16_t type, struct rd rdata);
 /* Like rdata_write(), but with names in lower case (RFC 4034 6.2). */
-void rdata_write_canonical(struct wr *w, uint16_t type, struct rd rdata);
+void rdata_write_canonical(struct wr *writer, uint16_t type, struct rd rdata);
 
 /* Reads the address in an A or AAAA record (RFC 1035 3.4.1, RFC 3596 2.2).
  * Returns false, with *out unchanged, for any other RDATA. */

@@ -13,28 +13,28 @@
 #define VARIABLES_MAX (2 * NAME_LEN_MAX + 6 + 12 + TSIG_OTHER_TIME_LEN)
 
 bool
-tsig_parse(const uint8_t *wire, size_t len, size_t start, struct tsig *t)
+tsig_parse(const uint8_t *wire, size_t len, size_t start, struct tsig *tsig)
 {
-	struct rd r, *rdata;
+	struct rd reader, *rdata;
 	struct rr rr;
 
-	rd_init(&r, wire, len);
-	r.pos = start;
-	rr_read(&r, &rr);
+	rd_init(&reader, wire, len);
+	reader.pos = start;
+	rr_read(&reader, &rr);
 	rdata = &rr.rdata;
-	name_read(rdata, &t->alg);
-	t->time_signed = rd_u48(rdata);
-	t->fudge_s = rd_u16(rdata);
-	t->mac_len = rd_u16(rdata);
-	t->mac = rd_bytes(rdata, t->mac_len);
-	t->original_id = rd_u16(rdata);
-	t->error = rd_u16(rdata);
-	t->other_len = rd_u16(rdata);
-	t->other = rd_bytes(rdata, t->other_len);
-	t->key = rr.owner;
-	name_lower(&t->key);
-	name_lower(&t->alg);
-	return rd_at_end(&r) && rd_at_end(rdata) && rr.type == TYPE_TSIG &&
+	name_read(rdata, &tsig->alg);
+	tsig->time_signed = rd_u48(rdata);
+	tsig->fudge_s = rd_u16(rdata);
+	tsig->mac_len = rd_u16(rdata);
+	tsig->mac = rd_bytes(rdata, tsig->mac_len);
+	tsig->original_id = rd_u16(rdata);
+	tsig->error = rd_u16(rdata);
+	tsig->other_len = rd_u16(rdata);
+	tsig->other = rd_bytes(rdata, tsig->other_len);
+	tsig->key = rr.owner;
+	name_lower(&tsig->key);
+	name_lower(&tsig->alg);
+	return rd_at_end(&reader) && rd_at_end(rdata) && rr.type == TYPE_TSIG &&
 	       rr.class == CLASS_ANY && rr.ttl == 0;
 }
 
@@ -56,24 +56,24 @@ struct variables {
  */
 static bool
 compute_mac(struct hmac *hmac, const struct mac *request, const uint8_t *wire,
-    size_t len, const uint8_t header[DNS_HEADER_LEN], const struct variables *v,
-    uint8_t mac[HMAC_MAC_MAX])
+    size_t len, const uint8_t header[DNS_HEADER_LEN],
+    const struct variables *variables, uint8_t mac[HMAC_MAC_MAX])
 {
 	uint8_t vars[VARIABLES_MAX], request_len[2] = {0, 0};
 	struct hmac_part parts[6];
 	size_t n = 0;
-	struct wr w;
+	struct wr writer;
 
-	wr_init(&w, vars, sizeof(vars));
-	name_write(&w, v->key);
-	wr_u16(&w, CLASS_ANY);
-	wr_u32(&w, 0);
-	name_write(&w, v->alg);
-	wr_u48(&w, v->time_signed);
-	wr_u16(&w, v->fudge_s);
-	wr_u16(&w, v->error);
-	wr_u16(&w, v->other_len);
-	if (!wr_ok(&w))
+	wr_init(&writer, vars, sizeof(vars));
+	name_write(&writer, variables->key);
+	wr_u16(&writer, CLASS_ANY);
+	wr_u32(&writer, 0);
+	name_write(&writer, variables->alg);
+	wr_u48(&writer, variables->time_signed);
+	wr_u16(&writer, variables->fudge_s);
+	wr_u16(&writer, variables->error);
+	wr_u16(&writer, variables->other_len);
+	if (!wr_ok(&writer))
 		return false;
 	if (request != NULL && request->len > 0) {
 		request_len[1] = request->len;
@@ -83,109 +83,114 @@ compute_mac(struct hmac *hmac, const struct mac *request, const uint8_t *wire,
 	parts[n++] = (struct hmac_part){header, DNS_HEADER_LEN};
 	parts[n++] =
 	    (struct hmac_part){wire + DNS_HEADER_LEN, len - DNS_HEADER_LEN};
-	parts[n++] = (struct hmac_part){vars, w.pos};
-	if (v->other_len > 0)
-		parts[n++] = (struct hmac_part){v->other, v->other_len};
+	parts[n++] = (struct hmac_part){vars, writer.pos};
+	if (variables->other_len > 0)
+		parts[n++] =
+		    (struct hmac_part){variables->other, variables->other_len};
 	return hmac_compute(hmac, parts, n, mac);
 }
 
 void
-tsig_signed_header(const uint8_t wire[DNS_HEADER_LEN], const struct tsig *t,
+tsig_signed_header(const uint8_t wire[DNS_HEADER_LEN], const struct tsig *tsig,
     uint8_t header[DNS_HEADER_LEN])
 {
 	unsigned arcount = ((unsigned)wire[10] << 8 | wire[11]) - 1;
 
 	memcpy(header, wire, DNS_HEADER_LEN);
-	header[0] = (uint8_t)(t->original_id >> 8);
-	header[1] = (uint8_t)t->original_id;
+	header[0] = (uint8_t)(tsig->original_id >> 8);
+	header[1] = (uint8_t)tsig->original_id;
 	header[10] = (uint8_t)(arcount >> 8);
 	header[11] = (uint8_t)arcount;
 }
 
 enum tsig_result
-tsig_verify(const uint8_t *wire, size_t start, const struct tsig *t,
+tsig_verify(const uint8_t *wire, size_t start, const struct tsig *tsig,
     const struct tsig_policy *policy)
 {
-	const struct variables v = {&t->key, &t->alg, t->time_signed,
-	    t->fudge_s, t->error, t->other_len, t->other};
-	uint64_t now = policy->now_s, then = t->time_signed;
+	const struct variables variables = {&tsig->key, &tsig->alg,
+	    tsig->time_signed, tsig->fudge_s, tsig->error, tsig->other_len,
+	    tsig->other};
+	uint64_t now = policy->now_s, then = tsig->time_signed;
 	uint64_t skew_s = now > then ? now - then : then - now;
 	uint8_t header[DNS_HEADER_LEN], mac[HMAC_MAC_MAX];
 
 	/* Only unsigned error responses have an empty MAC. */
-	if (t->mac_len == 0)
+	if (tsig->mac_len == 0)
 		return TSIG_BADSIG;
-	if (t->mac_len > policy->alg->mac_len ||
-	    t->mac_len < policy->alg->mac_min)
+	if (tsig->mac_len > policy->alg->mac_len ||
+	    tsig->mac_len < policy->alg->mac_min)
 		return TSIG_FORMERR;
-	tsig_signed_header(wire, t, header);
-	if (!compute_mac(
-		policy->hmac, policy->request, wire, start, header, &v, mac))
+	tsig_signed_header(wire, tsig, header);
+	if (!compute_mac(policy->hmac, policy->request, wire, start, header,
+		&variables, mac))
 		return TSIG_FAILED;
-	if (!hmac_is_equal(mac, t->mac, t->mac_len))
+	if (!hmac_is_equal(mac, tsig->mac, tsig->mac_len))
 		return TSIG_BADSIG;
-	if (skew_s > t->fudge_s || skew_s > policy->max_fudge_s)
+	if (skew_s > tsig->fudge_s || skew_s > policy->max_fudge_s)
 		return TSIG_BADTIME;
-	if (t->mac_len < policy->mac_min)
+	if (tsig->mac_len < policy->mac_min)
 		return TSIG_BADTRUNC;
 	return TSIG_OK;
 }
 
 static uint16_t
-other_len(const struct tsig_params *p)
+other_len(const struct tsig_params *params)
 {
-	return p->error == TSIG_ERROR_BADTIME ? TSIG_OTHER_TIME_LEN : 0;
+	return params->error == TSIG_ERROR_BADTIME ? TSIG_OTHER_TIME_LEN : 0;
 }
 
 size_t
-tsig_len(const struct tsig_params *p)
+tsig_len(const struct tsig_params *params)
 {
-	return p->key->len + RR_FIXED_LEN + p->alg->len + RDATA_FIXED_LEN +
-	       (p->hmac != NULL ? p->mac_len : 0u) + other_len(p);
+	return params->key->len + RR_FIXED_LEN + params->alg->len +
+	       RDATA_FIXED_LEN + (params->hmac != NULL ? params->mac_len : 0u) +
+	       other_len(params);
 }
 
 void
 tsig_write_record(
-    struct wr *w, const struct tsig_params *p, const struct mac *mac)
+    struct wr *writer, const struct tsig_params *params, const struct mac *mac)
 {
-	unsigned arcount = (unsigned)w->base[10] << 8 | w->base[11];
-	uint16_t other = other_len(p);
+	unsigned arcount = (unsigned)writer->base[10] << 8 | writer->base[11];
+	uint16_t other = other_len(params);
 
-	name_write(w, p->key);
-	wr_u16(w, TYPE_TSIG);
-	wr_u16(w, CLASS_ANY);
-	wr_u32(w, 0);
-	wr_u16(w, p->alg->len + RDATA_FIXED_LEN + mac->len + other);
-	name_write(w, p->alg);
-	wr_u48(w, p->time_signed);
-	wr_u16(w, p->fudge_s);
-	wr_u16(w, mac->len);
-	wr_bytes(w, mac->data, mac->len);
-	wr_bytes(w, w->base, 2);
-	wr_u16(w, p->error);
-	wr_u16(w, other);
+	name_write(writer, params->key);
+	wr_u16(writer, TYPE_TSIG);
+	wr_u16(writer, CLASS_ANY);
+	wr_u32(writer, 0);
+	wr_u16(writer, params->alg->len + RDATA_FIXED_LEN + mac->len + other);
+	name_write(writer, params->alg);
+	wr_u48(writer, params->time_signed);
+	wr_u16(writer, params->fudge_s);
+	wr_u16(writer, mac->len);
+	wr_bytes(writer, mac->data, mac->len);
+	wr_bytes(writer, writer->base, 2);
+	wr_u16(writer, params->error);
+	wr_u16(writer, other);
 	if (other > 0)
-		wr_u48(w, p->other_time);
-	wr_patch_u16(w, 10, arcount + 1);
+		wr_u48(writer, params->other_time);
+	wr_patch_u16(writer, 10, arcount + 1);
 }
 
 void
-tsig_write(struct wr *w, const struct tsig_params *p, struct mac *mac)
+tsig_write(struct wr *writer, const struct tsig_params *params, struct mac *mac)
 {
 	uint8_t other[TSIG_OTHER_TIME_LEN];
-	struct variables v = {p->key, p->alg, p->time_signed, p->fudge_s,
-	    (uint16_t)p->error, other_len(p), other};
+	struct variables variables = {params->key, params->alg,
+	    params->time_signed, params->fudge_s, (uint16_t)params->error,
+	    other_len(params), other};
 	struct wr ow;
 
-	mac->len = p->hmac != NULL ? p->mac_len : 0;
+	mac->len = params->hmac != NULL ? params->mac_len : 0;
 	wr_init(&ow, other, sizeof(other));
-	wr_u48(&ow, p->other_time);
-	if (!wr_ok(w) || !wr_ok(&ow) || w->pos < DNS_HEADER_LEN ||
+	wr_u48(&ow, params->other_time);
+	if (!wr_ok(writer) || !wr_ok(&ow) || writer->pos < DNS_HEADER_LEN ||
 	    mac->len > HMAC_MAC_MAX ||
-	    (mac->len > 0 && !compute_mac(p->hmac, p->request, w->base, w->pos,
-				 w->base, &v, mac->data))) {
-		w->failed = true;
+	    (mac->len > 0 &&
+		!compute_mac(params->hmac, params->request, writer->base,
+		    writer->pos, writer->base, &variables, mac->data))) {
+		writer->failed = true;
 		return;
 	}
-	tsig_write_record(w, p, mac);
+	tsig_write_record(writer, params, mac);
 }

@@ -75,18 +75,19 @@ enum tsig_result {
  * Parses the TSIG record at offset start of a message that msg_parse()
  * accepted. Returns false if the record is malformed.
  */
-bool tsig_parse(const uint8_t *wire, size_t len, size_t start, struct tsig *t);
+bool tsig_parse(
+    const uint8_t *wire, size_t len, size_t start, struct tsig *tsig);
 
 /*
  * Checks MAC, time and truncation, in this order (RFC 8945 5.2). start is the
  * record's offset. The caller has already matched key name and algorithm.
  */
 enum tsig_result tsig_verify(const uint8_t *wire, size_t start,
-    const struct tsig *t, const struct tsig_policy *policy);
+    const struct tsig *tsig, const struct tsig_policy *policy);
 
 /* Reconstructs the header as signed: Original ID, ARCOUNT without the TSIG. */
 void tsig_signed_header(const uint8_t wire[DNS_HEADER_LEN],
-    const struct tsig *t, uint8_t header[DNS_HEADER_LEN]);
+    const struct tsig *tsig, uint8_t header[DNS_HEADER_LEN]);
 
 /* Parameters for signing a message. */
 struct tsig_params {
@@ -102,16 +103,17 @@ struct tsig_params {
 };
 
 /* Returns the length in octets of the record that tsig_write() appends. */
-size_t tsig_len(const struct tsig_params *p);
+size_t tsig_len(const struct tsig_params *params);
 
 /*
- * Signs the message in w: appends the TSIG record, increments ARCOUNT and sets
- * *mac. The message ID becomes the Original ID. Sets w->failed on overflow or a
- * libcrypto error.
+ * Signs the message in writer: appends the TSIG record, increments ARCOUNT and
+ * sets *mac. The message ID becomes the Original ID. Sets writer->failed on
+ * overflow or a libcrypto error.
  */
-void tsig_write(struct wr *w, const struct tsig_params *p, struct mac *mac);
+void tsig_write(
+    struct wr *writer, const struct tsig_params *params, struct mac *mac);
 /* Like tsig_write(), but with a precomputed MAC. */
 void tsig_write_record(
-    struct wr *w, const struct tsig_params *p, const struct mac *mac);
+    struct wr *writer, const struct tsig_params *params, const struct mac *mac);
 
 #endif

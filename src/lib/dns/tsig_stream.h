@@ -26,22 +26,22 @@ struct tsig_stream {
  * later MACs must have the same length.
  */
 void tsig_stream_init_verify(
-    struct tsig_stream *s, struct hmac *hmac, const struct tsig *first);
+    struct tsig_stream *stream, struct hmac *hmac, const struct tsig *first);
 /* Starts signing a stream, given the MAC of its first message. */
 void tsig_stream_init_sign(
-    struct tsig_stream *s, struct hmac *hmac, const struct mac *first);
-/* Signs the next message, which is in w. Sets w->failed on error. */
-void tsig_stream_write(
-    struct tsig_stream *s, struct wr *w, const struct tsig_params *p);
+    struct tsig_stream *stream, struct hmac *hmac, const struct mac *first);
+/* Signs the next message, which is in writer. Sets writer->failed on error. */
+void tsig_stream_write(struct tsig_stream *stream, struct wr *writer,
+    const struct tsig_params *params);
 /* Adds an unsigned message; it is untrusted until a later one is verified. */
 enum tsig_result tsig_stream_add_unsigned(
-    struct tsig_stream *s, const uint8_t *wire, size_t len);
+    struct tsig_stream *stream, const uint8_t *wire, size_t len);
 /*
  * Verifies a message whose TSIG record is at offset start. Time Signed is not
  * checked: PowerDNS uses the request's time throughout a long transfer, and the
  * MAC chain already prevents replay.
  */
-enum tsig_result tsig_stream_verify(struct tsig_stream *s, const uint8_t *wire,
-    size_t start, const struct tsig *t);
+enum tsig_result tsig_stream_verify(struct tsig_stream *stream,
+    const uint8_t *wire, size_t start, const struct tsig *tsig);
 
 #endif

@@ -53,24 +53,24 @@ check_record(const struct rr *rr, const struct name *zone, bool is_prereq)
 
 enum rcode
 update_check(
-    const uint8_t *wire, const struct msg *m, struct update_forms *forms)
+    const uint8_t *wire, const struct msg *msg, struct update_forms *forms)
 {
-	unsigned steps = (unsigned)m->additional_start * NAME_STEPS_PER_OCTET;
+	unsigned steps = (unsigned)msg->additional_start * NAME_STEPS_PER_OCTET;
 	enum rcode rcode;
 	struct rr rr;
-	struct rd r;
+	struct rd reader;
 
 	forms->prereqs = forms->updates = 0;
-	rd_init(&r, wire, m->additional_start);
-	r.steps_left = &steps;
-	r.pos = m->prereq_start;
-	while (!rd_at_end(&r)) {
-		bool is_prereq = r.pos < m->update_start;
+	rd_init(&reader, wire, msg->additional_start);
+	reader.steps_left = &steps;
+	reader.pos = msg->prereq_start;
+	while (!rd_at_end(&reader)) {
+		bool is_prereq = reader.pos < msg->update_start;
 
-		rr_read(&r, &rr);
-		if (!rd_ok(&r))
+		rr_read(&reader, &rr);
+		if (!rd_ok(&reader))
 			return RCODE_FORMERR;
-		rcode = check_record(&rr, &m->zone, is_prereq);
+		rcode = check_record(&rr, &msg->zone, is_prereq);
 		if (rcode != RCODE_NOERROR)
 			return rcode;
 		if (is_prereq)
@@ -88,23 +88,24 @@ update_check(
 }
 
 size_t
-update_count_records(const struct msg *m)
+update_count_records(const struct msg *msg)
 {
-	return (size_t)m->counts[MSG_PREREQ] + m->counts[MSG_UPDATE];
+	return (size_t)msg->counts[MSG_PREREQ] + msg->counts[MSG_UPDATE];
 }
 
 bool
 update_first_name(
-    const uint8_t *wire, size_t len, const struct msg *m, struct name *out)
+    const uint8_t *wire, size_t len, const struct msg *msg, struct name *out)
 {
-	struct rd r;
+	struct rd reader;
 	struct rr rr;
 
-	if (update_count_records(m) == 0)
+	if (update_count_records(msg) == 0)
 		return false;
-	rd_init(&r, wire, len);
-	r.pos = m->counts[MSG_UPDATE] > 0 ? m->update_start : m->prereq_start;
-	rr_read(&r, &rr);
+	rd_init(&reader, wire, len);
+	reader.pos =
+	    msg->counts[MSG_UPDATE] > 0 ? msg->update_start : msg->prereq_start;
+	rr_read(&reader, &rr);
 	*out = rr.owner;
 	return rd_ok(&rr.rdata);
 }

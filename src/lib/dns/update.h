@@ -40,15 +40,15 @@ struct update_forms {
  * Returns FORMERR, NOTZONE, or NOERROR with *forms set.
  */
 enum rcode update_check(
-    const uint8_t *wire, const struct msg *m, struct update_forms *forms);
+    const uint8_t *wire, const struct msg *msg, struct update_forms *forms);
 
 /*
  * Sets *out, for logging, to the owner of the first update record or else of
  * the first prerequisite. Returns false if there is none or it is malformed.
  */
 bool update_first_name(
-    const uint8_t *wire, size_t len, const struct msg *m, struct name *out);
+    const uint8_t *wire, size_t len, const struct msg *msg, struct name *out);
 /* Returns the number of records in the prerequisite and update sections. */
-size_t update_count_records(const struct msg *m);
+size_t update_count_records(const struct msg *msg);
 
 #endif

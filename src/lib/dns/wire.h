@@ -34,56 +34,56 @@ struct wr {
 
 /* Starts reading len bytes at buf. */
 static inline void
-rd_init(struct rd *r, const uint8_t *buf, size_t len)
+rd_init(struct rd *reader, const uint8_t *buf, size_t len)
 {
-	r->base = buf;
-	r->pos = 0;
-	r->end = len;
-	r->steps_left = NULL;
-	r->failed = false;
+	reader->base = buf;
+	reader->pos = 0;
+	reader->end = len;
+	reader->steps_left = NULL;
+	reader->failed = false;
 }
 
 /* Returns whether all reads have succeeded. */
 static inline bool
-rd_ok(const struct rd *r)
+rd_ok(const struct rd *reader)
 {
-	return !r->failed;
+	return !reader->failed;
 }
 
 /* Returns whether all input was consumed without error. */
 static inline bool
-rd_at_end(const struct rd *r)
+rd_at_end(const struct rd *reader)
 {
-	return !r->failed && r->pos == r->end;
+	return !reader->failed && reader->pos == reader->end;
 }
 
 /* Marks the cursor as failed. */
 static inline void
-rd_fail(struct rd *r)
+rd_fail(struct rd *reader)
 {
-	r->failed = true;
+	reader->failed = true;
 }
 
 /* Consumes len octets and returns a pointer to them, or NULL. */
 static inline const uint8_t *
-rd_bytes(struct rd *r, size_t len)
+rd_bytes(struct rd *reader, size_t len)
 {
 	const uint8_t *data;
 
-	if (r->failed || len > r->end - r->pos) {
-		r->failed = true;
+	if (reader->failed || len > reader->end - reader->pos) {
+		reader->failed = true;
 		return NULL;
 	}
-	data = r->base + r->pos;
-	r->pos += len;
+	data = reader->base + reader->pos;
+	reader->pos += len;
 	return data;
 }
 
 /* Reads an unsigned integer of len (at most 8) octets. */
 static inline uint64_t
-rd_uint(struct rd *r, size_t len)
+rd_uint(struct rd *reader, size_t len)
 {
-	const uint8_t *data = rd_bytes(r, len);
+	const uint8_t *data = rd_bytes(reader, len);
 	uint64_t v = 0;
 	size_t i;
 
@@ -96,127 +96,129 @@ rd_uint(struct rd *r, size_t len)
 
 /* Reads an 8-bit integer. */
 static inline uint8_t
-rd_u8(struct rd *r)
+rd_u8(struct rd *reader)
 {
-	return (uint8_t)rd_uint(r, 1);
+	return (uint8_t)rd_uint(reader, 1);
 }
 
 /* Reads a 16-bit integer. */
 static inline uint16_t
-rd_u16(struct rd *r)
+rd_u16(struct rd *reader)
 {
-	return (uint16_t)rd_uint(r, 2);
+	return (uint16_t)rd_uint(reader, 2);
 }
 
 /* Reads a 32-bit integer. */
 static inline uint32_t
-rd_u32(struct rd *r)
+rd_u32(struct rd *reader)
 {
-	return (uint32_t)rd_uint(r, 4);
+	return (uint32_t)rd_uint(reader, 4);
 }
 
 /* Reads a 48-bit integer. */
 static inline uint64_t
-rd_u48(struct rd *r)
+rd_u48(struct rd *reader)
 {
-	return rd_uint(r, 6);
+	return rd_uint(reader, 6);
 }
 
 /* Consumes len octets and sets *child to a cursor over them. */
 static inline void
-rd_sub(struct rd *r, size_t len, struct rd *child)
+rd_sub(struct rd *reader, size_t len, struct rd *child)
 {
-	size_t start = r->pos;
+	size_t start = reader->pos;
 
-	rd_bytes(r, len);
-	*child = (struct rd){r->base, start, r->pos, r->steps_left, r->failed};
+	rd_bytes(reader, len);
+	*child = (struct rd){reader->base, start, reader->pos,
+	    reader->steps_left, reader->failed};
 }
 
 /* Starts writing into buf (cap bytes). */
 static inline void
-wr_init(struct wr *w, uint8_t *buf, size_t cap)
+wr_init(struct wr *writer, uint8_t *buf, size_t cap)
 {
-	w->base = buf;
-	w->pos = 0;
-	w->end = cap;
-	w->failed = false;
+	writer->base = buf;
+	writer->pos = 0;
+	writer->end = cap;
+	writer->failed = false;
 }
 
 /* Returns whether all writes have succeeded. */
 static inline bool
-wr_ok(const struct wr *w)
+wr_ok(const struct wr *writer)
 {
-	return !w->failed;
+	return !writer->failed;
 }
 
 /* Appends len octets. */
 static inline void
-wr_bytes(struct wr *w, const void *data, size_t len)
+wr_bytes(struct wr *writer, const void *data, size_t len)
 {
-	if (w->failed || len > w->end - w->pos) {
-		w->failed = true;
+	if (writer->failed || len > writer->end - writer->pos) {
+		writer->failed = true;
 		return;
 	}
 	if (len > 0)
-		memcpy(w->base + w->pos, data, len);
-	w->pos += len;
+		memcpy(writer->base + writer->pos, data, len);
+	writer->pos += len;
 }
 
-/* Appends v as len (at most 8) octets. Fails if v is out of range. */
+/* Appends value as len (at most 8) octets. Fails if value is out of range. */
 static inline void
-wr_uint(struct wr *w, uint64_t v, size_t len)
+wr_uint(struct wr *writer, uint64_t value, size_t len)
 {
 	uint8_t *data;
 
-	if (w->failed || len > w->end - w->pos ||
-	    (len < 8 && v >> (8 * len) != 0)) {
-		w->failed = true;
+	if (writer->failed || len > writer->end - writer->pos ||
+	    (len < 8 && value >> (8 * len) != 0)) {
+		writer->failed = true;
 		return;
 	}
-	data = w->base + w->pos;
-	w->pos += len;
-	for (; len > 0; v >>= 8)
-		data[--len] = (uint8_t)v;
+	data = writer->base + writer->pos;
+	writer->pos += len;
+	for (; len > 0; value >>= 8)
+		data[--len] = (uint8_t)value;
 }
 
 /* Appends an 8-bit integer. */
 static inline void
-wr_u8(struct wr *w, unsigned v)
+wr_u8(struct wr *writer, unsigned value)
 {
-	wr_uint(w, v, 1);
+	wr_uint(writer, value, 1);
 }
 
 /* Appends a 16-bit integer. */
 static inline void
-wr_u16(struct wr *w, unsigned v)
+wr_u16(struct wr *writer, unsigned value)
 {
-	wr_uint(w, v, 2);
+	wr_uint(writer, value, 2);
 }
 
 /* Appends a 32-bit integer. */
 static inline void
-wr_u32(struct wr *w, uint32_t v)
+wr_u32(struct wr *writer, uint32_t value)
 {
-	wr_uint(w, v, 4);
+	wr_uint(writer, value, 4);
 }
 
 /* Appends a 48-bit integer. */
 static inline void
-wr_u48(struct wr *w, uint64_t v)
+wr_u48(struct wr *writer, uint64_t value)
 {
-	wr_uint(w, v, 6);
+	wr_uint(writer, value, 6);
 }
 
 /* Overwrites a 16-bit integer previously written at offset pos. */
 static inline void
-wr_patch_u16(struct wr *w, size_t pos, unsigned v)
+wr_patch_u16(struct wr *writer, size_t pos, unsigned value)
 {
-	if (w->failed || v > 0xffff || w->pos < 2 || pos > w->pos - 2) {
-		w->failed = true;
+	if (writer->failed || value > 0xffff || writer->pos < 2 ||
+	    pos > writer->pos - 2) {
+		writer->failed = true;
 		return;
 	}
-	w->base[pos] = (uint8_t)(v >> 8);
-	w->base[pos + 1] = (uint8_t)v;
+	writer->base[pos] = (uint8_t)(value >> 8);
+	writer->base[pos + 1] = (uint8_t)value;
 }
 
 #endif

@@ -40,12 +40,13 @@ cmsg_put(struct msghdr *msg, union control *control, int level, int type,
 static bool
 cmsg_get(struct msghdr *msg, int level, int type, void *data, size_t len)
 {
-	struct cmsghdr *c;
+	struct cmsghdr *cmsg;
 
-	for (c = CMSG_FIRSTHDR(msg); c != NULL; c = CMSG_NXTHDR(msg, c)) {
-		if (c->cmsg_level == level && c->cmsg_type == type &&
-		    c->cmsg_len >= CMSG_LEN(len)) {
-			memcpy(data, CMSG_DATA(c), len);
+	for (cmsg = CMSG_FIRSTHDR(msg); cmsg != NULL;
+	     cmsg = CMSG_NXTHDR(msg, cmsg)) {
+		if (cmsg->cmsg_level == level && cmsg->cmsg_type == type &&
+		    cmsg->cmsg_len >= CMSG_LEN(len)) {
+			memcpy(data, CMSG_DATA(cmsg), len);
 			return true;
 		}
 	}

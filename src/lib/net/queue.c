@@ -5,56 +5,58 @@
 #include <string.h>
 
 bool
-queue_init(struct queue *q, size_t capacity, size_t item_len)
+queue_init(struct queue *queue, size_t capacity, size_t item_len)
 {
 	size_t n = 2;
 
 	while (n < capacity)
 		n *= 2;
-	atomic_init(&q->head, 0);
-	atomic_init(&q->tail, 0);
-	q->mask = n - 1;
-	q->item_len = item_len;
-	q->items = calloc(n, item_len);
-	return q->items != NULL;
+	atomic_init(&queue->head, 0);
+	atomic_init(&queue->tail, 0);
+	queue->mask = n - 1;
+	queue->item_len = item_len;
+	queue->items = calloc(n, item_len);
+	return queue->items != NULL;
 }
 
 void
-queue_free(struct queue *q)
+queue_free(struct queue *queue)
 {
-	free(q->items);
-	q->items = NULL;
+	free(queue->items);
+	queue->items = NULL;
 }
 
 bool
-queue_push(struct queue *q, const void *item)
+queue_push(struct queue *queue, const void *item)
 {
-	size_t tail = atomic_load_explicit(&q->tail, memory_order_relaxed);
-	size_t head = atomic_load_explicit(&q->head, memory_order_acquire);
+	size_t tail = atomic_load_explicit(&queue->tail, memory_order_relaxed);
+	size_t head = atomic_load_explicit(&queue->head, memory_order_acquire);
 
-	if (tail - head > q->mask)
+	if (tail - head > queue->mask)
 		return false;
-	memcpy(q->items + (tail & q->mask) * q->item_len, item, q->item_len);
+	memcpy(queue->items + (tail & queue->mask) * queue->item_len, item,
+	    queue->item_len);
 	/* Must be sequentially consistent: see wakeup_begin_wait(). */
-	atomic_store(&q->tail, tail + 1);
+	atomic_store(&queue->tail, tail + 1);
 	return true;
 }
 
 bool
-queue_pop(struct queue *q, void *item)
+queue_pop(struct queue *queue, void *item)
 {
-	size_t head = atomic_load_explicit(&q->head, memory_order_relaxed);
+	size_t head = atomic_load_explicit(&queue->head, memory_order_relaxed);
 
-	if (head == atomic_load_explicit(&q->tail, memory_order_acquire))
+	if (head == atomic_load_explicit(&queue->tail, memory_order_acquire))
 		return false;
-	memcpy(item, q->items + (head & q->mask) * q->item_len, q->item_len);
-	atomic_store_explicit(&q->head, head + 1, memory_order_release);
+	memcpy(item, queue->items + (head & queue->mask) * queue->item_len,
+	    queue->item_len);
+	atomic_store_explicit(&queue->head, head + 1, memory_order_release);
 	return true;
 }
 
 bool
-queue_is_empty(struct queue *q)
+queue_is_empty(struct queue *queue)
 {
-	return atomic_load_explicit(&q->head, memory_order_relaxed) ==
-	       atomic_load(&q->tail);
+	return atomic_load_explicit(&queue->head, memory_order_relaxed) ==
+	       atomic_load(&queue->tail);
 }

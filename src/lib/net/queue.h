@@ -21,14 +21,14 @@ struct queue {
 };
 
 /* Allocates at least capacity items of item_len bytes; false on failure. */
-bool queue_init(struct queue *q, size_t capacity, size_t item_len);
+bool queue_init(struct queue *queue, size_t capacity, size_t item_len);
 /* Frees the buffer. Idempotent. */
-void queue_free(struct queue *q);
+void queue_free(struct queue *queue);
 /* Appends a copy of item; false if the queue is full. Producer only. */
-bool queue_push(struct queue *q, const void *item);
+bool queue_push(struct queue *queue, const void *item);
 /* Moves the oldest item to *item; false if there is none. Consumer only. */
-bool queue_pop(struct queue *q, void *item);
+bool queue_pop(struct queue *queue, void *item);
 /* Returns whether the queue is empty. Exact only in the consumer's thread. */
-bool queue_is_empty(struct queue *q);
+bool queue_is_empty(struct queue *queue);
 
 #endif

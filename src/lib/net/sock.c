@@ -71,16 +71,16 @@ sock_packet_pair(int fds[2])
 }
 
 static int
-open_socket(const struct addr *a, int type)
+open_socket(const struct addr *addr, int type)
 {
 	int fd;
 
 	/* An unresolved host name. socket() would violate the sandbox. */
-	if (a->sa.sa_family == AF_UNSPEC) {
+	if (addr->sa.sa_family == AF_UNSPEC) {
 		errno = EDESTADDRREQ;
 		return -1;
 	}
-	fd = compat_socket(a->sa.sa_family, type, 0);
+	fd = compat_socket(addr->sa.sa_family, type, 0);
 	return fd == -1 ? -1 : sock_set_flags(fd);
 }
 
@@ -128,17 +128,17 @@ bind_listener(int fd, const struct addr *local)
 }
 
 bool
-sock_is_nonlocal(const struct addr *a)
+sock_is_nonlocal(const struct addr *addr)
 {
-	struct addr any_port = *a;
-	int fd = open_socket(a, SOCK_DGRAM);
+	struct addr any_port = *addr;
+	int fd = open_socket(addr, SOCK_DGRAM);
 	bool is_nonlocal;
 
 	if (fd == -1)
 		return false;
 	addr_set_port(&any_port, 0);
-	is_nonlocal =
-	    bind(fd, &any_port.sa, addr_len(a)) == -1 && errno == EADDRNOTAVAIL;
+	is_nonlocal = bind(fd, &any_port.sa, addr_len(addr)) == -1 &&
+		      errno == EADDRNOTAVAIL;
 	close(fd);
 	return is_nonlocal;
 }
@@ -319,13 +319,13 @@ sock_accept(int fd, struct addr *from)
 }
 
 void
-sock_poll(struct pollfd *pfd, size_t n, uint64_t until_us)
+sock_poll(struct pollfd *pfd, size_t count, uint64_t until_us)
 {
 	size_t i;
 
-	if (poll(pfd, (nfds_t)n, mono_timeout_ms(until_us)) != -1)
+	if (poll(pfd, (nfds_t)count, mono_timeout_ms(until_us)) != -1)
 		return;
-	for (i = 0; i < n; i++)
+	for (i = 0; i < count; i++)
 		pfd[i].revents = 0;
 }
 

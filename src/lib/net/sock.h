@@ -21,9 +21,10 @@
  * system. FreeBSD's net.local.dgram.maxdgram can be this low by default. */
 #define SOCK_PACKET_MAX 2048
 
-/* Returns whether a is missing from the host's interfaces. A listener can bind
- * such an address (on the BSDs only as root), and receives once it is added. */
-bool sock_is_nonlocal(const struct addr *a);
+/* Returns whether addr is missing from the host's interfaces. A listener can
+ * bind such an address (on the BSDs only as root), and receives once it is
+ * added. */
+bool sock_is_nonlocal(const struct addr *addr);
 /* Opens a UDP listener. is_shared: one per worker (SO_REUSEPORT[_LB]). */
 int sock_listen_udp(const struct addr *local, bool is_shared);
 /* Opens a TCP listener. */
@@ -65,7 +66,7 @@ int sock_pipe(int fds[2]);
 int sock_packet_pair(int fds[2]);
 
 /* Calls poll() once, with a mono_us() deadline. Clears all revents on error. */
-void sock_poll(struct pollfd *pfd, size_t n, uint64_t until_us);
+void sock_poll(struct pollfd *pfd, size_t count, uint64_t until_us);
 
 /* Half-closes a connection: the peer reads EOF, but can still send. */
 int sock_shutdown_write(int fd);

@@ -18,17 +18,17 @@ struct wakeup {
 };
 
 /* Creates the pipe. Returns false with errno on failure. */
-bool wakeup_init(struct wakeup *w);
+bool wakeup_init(struct wakeup *wakeup);
 /* Closes the pipe. Idempotent. */
-void wakeup_free(struct wakeup *w);
+void wakeup_free(struct wakeup *wakeup);
 /* Wakes the consumer after one or more queue_push() calls. Thread-safe. */
-void wakeup_signal(struct wakeup *w);
+void wakeup_signal(struct wakeup *wakeup);
 /* Sets is_stopping and wakes the consumer, even if it is not yet asleep. */
-void wakeup_stop(struct wakeup *w);
+void wakeup_stop(struct wakeup *wakeup);
 /* Marks the consumer as sleeping. It must then recheck its queues, and poll
  * with a zero timeout if any is non-empty. */
-void wakeup_begin_wait(struct wakeup *w);
+void wakeup_begin_wait(struct wakeup *wakeup);
 /* Marks the consumer as awake; drains the pipe if poll() found it readable. */
-void wakeup_end_wait(struct wakeup *w, bool is_readable);
+void wakeup_end_wait(struct wakeup *wakeup, bool is_readable);
 
 #endif

@@ -127,30 +127,30 @@ struct receiver {
 };
 
 static bool
-read_all(struct receiver *r, void *data, size_t len)
+read_all(struct receiver *receiver, void *data, size_t len)
 {
-	struct pollfd pfd = {.fd = r->fd, .events = POLLIN};
+	struct pollfd pfd = {.fd = receiver->fd, .events = POLLIN};
 	char *at = data;
 	int timeout_ms, ready;
 	ssize_t n;
 
-	while (len > 0 && r->error == 0) {
-		timeout_ms = mono_timeout_ms(r->until_us);
+	while (len > 0 && receiver->error == 0) {
+		timeout_ms = mono_timeout_ms(receiver->until_us);
 		ready = timeout_ms > 0 ? poll(&pfd, 1, timeout_ms) : 0;
 		if (ready == 0)
-			r->error = ETIMEDOUT;
+			receiver->error = ETIMEDOUT;
 		else if (ready == -1 && errno != EINTR)
-			r->error = errno;
+			receiver->error = errno;
 		if (ready != 1)
 			continue;
-		n = read(r->fd, at, len);
+		n = read(receiver->fd, at, len);
 		if (n > 0) {
 			at += n;
 			len -= (size_t)n;
 		} else if (n == 0) {
-			r->error = EPIPE;
+			receiver->error = EPIPE;
 		} else if (!sock_is_transient(errno)) {
-			r->error = errno;
+			receiver->error = errno;
 		}
 	}
 	return len == 0;
@@ -176,21 +176,24 @@ static bool
 receive_conf(
     int fd, struct conf *conf, const char *file, const struct conf_sink *sink)
 {
-	struct receiver r = {.fd = fd, .until_us = mono_us() + TIMEOUT_US};
+	struct receiver receiver = {
+	    .fd = fd, .until_us = mono_us() + TIMEOUT_US};
 	struct reader_msg msg;
 
-	while (read_all(&r, &msg, sizeof(msg)) && msg.kind == READER_DIAG)
+	while (
+	    read_all(&receiver, &msg, sizeof(msg)) && msg.kind == READER_DIAG)
 		sink->report(
 		    sink->arg, msg.severity, msg.file, msg.line, msg.message);
-	if (r.error == 0 && msg.kind == READER_NO_CONF)
+	if (receiver.error == 0 && msg.kind == READER_NO_CONF)
 		return false;
 	/* The struct comes first and contains the total size. */
-	if (read_all(&r, conf, sizeof(*conf)) &&
-	    read_all(&r, conf + 1, conf->used_size - sizeof(*conf))) {
+	if (read_all(&receiver, conf, sizeof(*conf)) &&
+	    read_all(&receiver, conf + 1, conf->used_size - sizeof(*conf))) {
 		conf_shrink(conf);
 		return true;
 	}
-	sink->report(sink->arg, CONF_ERROR, file, 0, error_text(r.error));
+	sink->report(
+	    sink->arg, CONF_ERROR, file, 0, error_text(receiver.error));
 	return false;
 }
 

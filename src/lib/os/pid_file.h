@@ -16,10 +16,10 @@ struct pid_file {
 };
 
 /* Opens or creates the file, locks it and writes the PID. Fails if another
- * daemon has the lock. path may be NULL, and must outlive f. */
-bool pid_file_open(struct pid_file *f, const char *path);
+ * daemon has the lock. path may be NULL, and must outlive file. */
+bool pid_file_open(struct pid_file *file, const char *path);
 /* Closes the file. If it is locked by this process, first unlinks it or, if
  * that is not permitted, truncates it. */
-void pid_file_remove(struct pid_file *f);
+void pid_file_remove(struct pid_file *file);
 
 #endif

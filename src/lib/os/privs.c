@@ -29,7 +29,7 @@ privs_protect_memory(void)
 }
 
 bool
-privs_raise_fd_limit(size_t n)
+privs_raise_fd_limit(size_t count)
 {
 	struct rlimit limit;
 
@@ -38,14 +38,14 @@ privs_raise_fd_limit(size_t n)
 		    "cannot get the open file limit: %s", strerror(errno));
 		return false;
 	}
-	if (limit.rlim_cur >= (rlim_t)n)
+	if (limit.rlim_cur >= (rlim_t)count)
 		return true;
-	limit.rlim_cur = (rlim_t)n;
-	if (limit.rlim_max < (rlim_t)n)
-		limit.rlim_max = (rlim_t)n;
+	limit.rlim_cur = (rlim_t)count;
+	if (limit.rlim_max < (rlim_t)count)
+		limit.rlim_max = (rlim_t)count;
 	if (setrlimit(RLIMIT_NOFILE, &limit) == 0)
 		return true;
-	log_error("open file limit too low (need %zu); raise ulimit -n", n);
+	log_error("open file limit too low (need %zu); raise ulimit -n", count);
 	return false;
 }
 
@@ -147,9 +147,9 @@ privs_is_out_of_reach(const char *path, const char *user)
 }
 
 static bool
-set_limit(int resource, rlim_t n)
+set_limit(int resource, rlim_t count)
 {
-	const struct rlimit limit = {n, n};
+	const struct rlimit limit = {count, count};
 
 	if (setrlimit(resource, &limit) == 0)
 		return true;

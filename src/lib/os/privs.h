@@ -26,8 +26,8 @@ bool privs_drop(const char *user);
  * there is no such user. Requires root, and drops its supplementary groups.
  * Does not log. */
 bool privs_is_out_of_reach(const char *path, const char *user);
-/* Raises the open file limit to at least n. */
-bool privs_raise_fd_limit(size_t n);
+/* Raises the open file limit to at least count. */
+bool privs_raise_fd_limit(size_t count);
 /* Limits a worker to max_fds open files, no file writes and no core dumps. */
 bool privs_set_rlimits(size_t max_fds);
 /* Sets RLIMIT_NPROC to 0; root is exempt. Call after starting all threads. */

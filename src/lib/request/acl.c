@@ -131,16 +131,16 @@ enum counter
 acl_check(const struct conf *conf, struct request *req)
 {
 	struct rr rr;
-	struct rd r;
+	struct rd reader;
 
 	if (update_count_records(&req->msg) >
 	    acl_max_records(conf, req->client))
 		return STAT_RECORD_LIMIT;
-	rd_init(&r, req->data, req->msg.additional_start);
-	r.pos = req->msg.prereq_start;
-	while (!rd_at_end(&r)) {
-		req->denied = r.pos;
-		rr_read(&r, &rr);
+	rd_init(&reader, req->data, req->msg.additional_start);
+	reader.pos = req->msg.prereq_start;
+	while (!rd_at_end(&reader)) {
+		req->denied = reader.pos;
+		rr_read(&reader, &rr);
 		if (name_has_nul(&rr.owner))
 			return STAT_NUL_IN_NAME;
 		if (conf_is_sync_metadata(conf, &rr.owner))

@@ -24,32 +24,33 @@ struct writer {
 };
 
 static void
-begin_line(struct writer *w)
+begin_line(struct writer *writer)
 {
-	sbuf_init(&w->line, w->buf, sizeof(w->buf));
-	sbuf_addf(&w->line, "audit id=%s record=%zu", w->audit->id, w->number);
-	if (++w->part > 1)
-		sbuf_addf(&w->line, " part=%u", w->part);
+	sbuf_init(&writer->line, writer->buf, sizeof(writer->buf));
+	sbuf_addf(&writer->line, "audit id=%s record=%zu", writer->audit->id,
+	    writer->number);
+	if (++writer->part > 1)
+		sbuf_addf(&writer->line, " part=%u", writer->part);
 }
 
 static void
-break_line(struct writer *w)
+break_line(struct writer *writer)
 {
-	sbuf_add(&w->line, MORE);
-	w->audit->emit(w->audit->arg, w->line.text);
-	begin_line(w);
+	sbuf_add(&writer->line, MORE);
+	writer->audit->emit(writer->audit->arg, writer->line.text);
+	begin_line(writer);
 }
 
 static size_t
-space_left(const struct writer *w)
+space_left(const struct writer *writer)
 {
-	return FIELDS_LEN_MAX - w->line.len;
+	return FIELDS_LEN_MAX - writer->line.len;
 }
 
 /* Adds an unquoted field. Only a value of more than half a line, which has to
  * be a name full of escapes, may be split: its key is then repeated. */
 static void
-add_field(struct writer *w, const char *key, const char *value)
+add_field(struct writer *writer, const char *key, const char *value)
 {
 	size_t key_len = strlen(key) + 2, len; /* with " " and "=" */
 
@@ -57,12 +58,12 @@ add_field(struct writer *w, const char *key, const char *value)
 		len = strlen(value);
 		if (len > FIELDS_LEN_MAX / 2)
 			len = FIELDS_LEN_MAX / 2;
-		if (key_len + len > space_left(w))
-			break_line(w);
+		if (key_len + len > space_left(writer))
+			break_line(writer);
 		len = strlen(value);
-		if (len > space_left(w) - key_len)
-			len = space_left(w) - key_len;
-		sbuf_addf(&w->line, " %s=%.*s", key, (int)len, value);
+		if (len > space_left(writer) - key_len)
+			len = space_left(writer) - key_len;
+		sbuf_addf(&writer->line, " %s=%.*s", key, (int)len, value);
 		value += len;
 	} while (*value != '\0');
 }
@@ -84,27 +85,27 @@ escape(char c, uint16_t type)
 
 /* Adds the quoted RDATA, in as many lines as it needs. */
 static void
-add_data(struct writer *w, const struct rr *rr)
+add_data(struct writer *writer, const struct rr *rr)
 {
 	static const char start[] = " data=\"";
 	const char *c, *escaped;
 	struct sbuf text;
 
-	sbuf_init(&text, w->audit->scratch, RDATA_TEXT_MAX);
+	sbuf_init(&text, writer->audit->scratch, RDATA_TEXT_MAX);
 	rdata_add_text(&text, rr->type, rr->rdata);
 	c = text.text;
 	do {
-		if (space_left(w) < sizeof(start) + ESCAPE_LEN_MAX)
-			break_line(w);
-		sbuf_add(&w->line, start);
-		for (; *c != '\0' && space_left(w) > ESCAPE_LEN_MAX; c++) {
+		if (space_left(writer) < sizeof(start) + ESCAPE_LEN_MAX)
+			break_line(writer);
+		sbuf_add(&writer->line, start);
+		for (; *c != '\0' && space_left(writer) > ESCAPE_LEN_MAX; c++) {
 			escaped = escape(*c, rr->type);
 			if (escaped != NULL)
-				sbuf_add(&w->line, escaped);
+				sbuf_add(&writer->line, escaped);
 			else
-				sbuf_add_len(&w->line, c, 1);
+				sbuf_add_len(&writer->line, c, 1);
 		}
-		sbuf_add(&w->line, "\"");
+		sbuf_add(&writer->line, "\"");
 	} while (*c != '\0');
 }
 
@@ -119,76 +120,76 @@ operation_text(const struct rr *rr)
 }
 
 static void
-add_results(struct writer *w)
+add_results(struct writer *writer)
 {
-	const struct audit *a = w->audit;
+	const struct audit *audit = writer->audit;
 	char key[sizeof("target.") + CONF_NAME_MAX];
 	size_t t;
 
-	if (a->rcode != NULL)
-		add_field(w, "rcode", a->rcode);
-	for (t = 0; t < a->conf->ntargets; t++) {
-		if (a->results[t] == NULL)
+	if (audit->rcode != NULL)
+		add_field(writer, "rcode", audit->rcode);
+	for (t = 0; t < audit->conf->ntargets; t++) {
+		if (audit->results[t] == NULL)
 			continue;
-		snprintf(
-		    key, sizeof(key), "target.%s", a->conf->targets[t].name);
-		add_field(w, key, a->results[t]);
+		snprintf(key, sizeof(key), "target.%s",
+		    audit->conf->targets[t].name);
+		add_field(writer, key, audit->results[t]);
 	}
 }
 
 void
-audit_record(const struct audit *a, size_t number, const struct rr *rr)
+audit_record(const struct audit *audit, size_t number, const struct rr *rr)
 {
-	struct writer w = {.audit = a, .number = number};
+	struct writer writer = {.audit = audit, .number = number};
 	char text[NAME_TEXT_MAX];
 	struct name owner = rr->owner;
 
-	begin_line(&w);
-	add_field(&w, "client", a->client);
-	if (a->user != NULL)
-		add_field(&w, "user", a->user);
-	if (a->key != NULL)
-		add_field(&w, "key", name_text(a->key, text));
-	add_field(&w, "zone", name_text(a->zone, text));
-	add_field(&w, "op", operation_text(rr));
+	begin_line(&writer);
+	add_field(&writer, "client", audit->client);
+	if (audit->user != NULL)
+		add_field(&writer, "user", audit->user);
+	if (audit->key != NULL)
+		add_field(&writer, "key", name_text(audit->key, text));
+	add_field(&writer, "zone", name_text(audit->zone, text));
+	add_field(&writer, "op", operation_text(rr));
 	/* A client cannot evade a search by changing the case. */
 	name_lower(&owner);
-	add_field(&w, "name", name_text(&owner, text));
-	add_field(&w, "type", type_text(rr->type, text));
+	add_field(&writer, "name", name_text(&owner, text));
+	add_field(&writer, "type", type_text(rr->type, text));
 	snprintf(text, sizeof(text), "%" PRIu32, rr->ttl);
-	add_field(&w, "ttl", text);
-	add_results(&w);
+	add_field(&writer, "ttl", text);
+	add_results(&writer);
 	/* Last, so that long data displaces nothing from the first line. */
 	if (rr->class != CLASS_ANY)
-		add_data(&w, rr);
-	a->emit(a->arg, w.line.text);
+		add_data(&writer, rr);
+	audit->emit(audit->arg, writer.line.text);
 }
 
 /* Returns the characters of the fields that all records of a have in common. */
 static size_t
-measure_common(const struct audit *a)
+measure_common(const struct audit *audit)
 {
 	size_t len = sizeof(" client= user= key= zone= rcode=") +
-		     strlen(a->client),
+		     strlen(audit->client),
 	       t;
 	char text[NAME_TEXT_MAX];
 
-	len += strlen(name_text(a->zone, text));
-	len += a->user != NULL ? strlen(a->user) : 0;
-	len += a->key != NULL ? strlen(name_text(a->key, text)) : 0;
-	len += a->rcode != NULL ? strlen(a->rcode) : 0;
-	for (t = 0; t < a->conf->ntargets; t++) {
-		if (a->results[t] != NULL)
+	len += strlen(name_text(audit->zone, text));
+	len += audit->user != NULL ? strlen(audit->user) : 0;
+	len += audit->key != NULL ? strlen(name_text(audit->key, text)) : 0;
+	len += audit->rcode != NULL ? strlen(audit->rcode) : 0;
+	for (t = 0; t < audit->conf->ntargets; t++) {
+		if (audit->results[t] != NULL)
 			len += sizeof(" target.=") +
-			       strlen(a->conf->targets[t].name) +
-			       strlen(a->results[t]);
+			       strlen(audit->conf->targets[t].name) +
+			       strlen(audit->results[t]);
 	}
 	return len;
 }
 
 /* Returns at least the characters of the other fields of a record. */
 static size_t
-bound_fields(const struct audit *a, const struct rr *rr)
+bound_fields(const struct audit *audit, const struct rr *rr)
 {
 	size_t len =
 	    sizeof(" op=delete-rrset name= type=OPENPGPKEY ttl=4294967295") +
@@ -197,25 +198,25 @@ bound_fields(const struct audit *a, const struct rr *rr)
 
 	if (rr->class == CLASS_ANY)
 		return len;
-	wr_init(&expanded, (uint8_t *)a->scratch, RDATA_TEXT_MAX);
+	wr_init(&expanded, (uint8_t *)audit->scratch, RDATA_TEXT_MAX);
 	rdata_write(&expanded, rr->type, rr->rdata);
 	return len + sizeof(" data=\"\\\\# 65535 \"") +
 	       ESCAPE_LEN_MAX * expanded.pos;
 }
 
 size_t
-audit_bound_size(const struct audit *a, struct rd records)
+audit_bound_size(const struct audit *audit, struct rd records)
 {
-	size_t start_len = sizeof("audit id= record=65535") + strlen(a->id);
+	size_t start_len = sizeof("audit id= record=65535") + strlen(audit->id);
 	size_t break_len = sizeof(MORE " part=65535 data=\"\"") + start_len;
 	/* A line is broken only if it is about half full. */
 	size_t line_len_min = FIELDS_LEN_MAX / 2 - sizeof(" zone=") - break_len;
-	size_t common_len = measure_common(a), size = 0, len;
+	size_t common_len = measure_common(audit), size = 0, len;
 	struct rr rr;
 
 	while (rd_ok(&records) && !rd_at_end(&records)) {
 		rr_read(&records, &rr);
-		len = common_len + bound_fields(a, &rr);
+		len = common_len + bound_fields(audit, &rr);
 		size += LOG_LINE_OVERHEAD + start_len + len +
 			len / line_len_min * (LOG_LINE_OVERHEAD + break_len);
 	}

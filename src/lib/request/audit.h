@@ -32,14 +32,15 @@ struct audit {
 /*
  * Emits the line for a well-formed record, whose class selects the operation as
  * in an update section (RFC 2136 2.5). number identifies the record within
- * a->id. What does not fit follows in further lines; nothing is truncated.
+ * audit->id. What does not fit follows in further lines; nothing is truncated.
  */
-void audit_record(const struct audit *a, size_t number, const struct rr *rr);
+void audit_record(
+    const struct audit *audit, size_t number, const struct rr *rr);
 /*
  * Returns an upper bound on the bytes that the lines of these well-formed
  * records take in the log's queue. It is computed from their lengths, and so
  * costs far less than formatting them.
  */
-size_t audit_bound_size(const struct audit *a, struct rd records);
+size_t audit_bound_size(const struct audit *audit, struct rd records);
 
 #endif

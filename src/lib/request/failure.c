@@ -26,28 +26,28 @@ failure_find_cause(const struct request *req, enum rcode rcode)
 }
 
 bool
-failure_describe(const struct request *req, struct problem *p)
+failure_describe(const struct request *req, struct problem *problem)
 {
 	struct rr rr;
-	struct rd r;
+	struct rd reader;
 
-	if (!update_first_name(req->data, req->len, &req->msg, &p->name))
+	if (!update_first_name(req->data, req->len, &req->msg, &problem->name))
 		return false;
-	p->dhcid_type = PROBLEM_NO_DHCID;
-	rd_init(&r, req->data, req->msg.additional_start);
-	r.pos = req->msg.prereq_start;
-	while (rd_ok(&r) && !rd_at_end(&r)) {
-		bool is_update = r.pos >= req->msg.update_start;
+	problem->dhcid_type = PROBLEM_NO_DHCID;
+	rd_init(&reader, req->data, req->msg.additional_start);
+	reader.pos = req->msg.prereq_start;
+	while (rd_ok(&reader) && !rd_at_end(&reader)) {
+		bool is_update = reader.pos >= req->msg.update_start;
 
-		rr_read(&r, &rr);
-		if (!rd_ok(&r) || rr.class != CLASS_IN ||
-		    !name_eq(&rr.owner, &p->name))
+		rr_read(&reader, &rr);
+		if (!rd_ok(&reader) || rr.class != CLASS_IN ||
+		    !name_eq(&rr.owner, &problem->name))
 			continue;
 		if (rr.type == TYPE_DHCID)
-			p->dhcid_type = rd_u16(&rr.rdata);
+			problem->dhcid_type = rd_u16(&rr.rdata);
 		else if (is_update)
 			(void)rdata_read_address(
-			    rr.type, rr.rdata, &p->address);
+			    rr.type, rr.rdata, &problem->address);
 	}
 	return true;
 }

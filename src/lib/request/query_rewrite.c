@@ -16,13 +16,13 @@ query_rewrite_is_transfer(const struct request *req)
 }
 
 void
-query_rewrite_request(struct wr *w, const struct msg *m)
+query_rewrite_request(struct wr *writer, const struct msg *msg)
 {
-	name_write(w, &m->zone);
-	wr_u16(w, m->zone_type);
-	wr_u16(w, m->zone_class);
-	if (m->opt.is_present)
-		msg_write_opt(w, RCODE_NOERROR, m->opt.dnssec_ok);
+	name_write(writer, &msg->zone);
+	wr_u16(writer, msg->zone_type);
+	wr_u16(writer, msg->zone_class);
+	if (msg->opt.is_present)
+		msg_write_opt(writer, RCODE_NOERROR, msg->opt.dnssec_ok);
 }
 
 size_t
@@ -41,17 +41,17 @@ bool
 query_rewrite_reveals_metadata(
     const struct conf *conf, const uint8_t *wire, size_t len)
 {
-	struct msg m;
+	struct msg msg;
 	struct rr rr;
-	struct rd r;
+	struct rd reader;
 
-	if (conf->sync_zones.count == 0 || msg_parse(wire, len, &m) != MSG_OK)
+	if (conf->sync_zones.count == 0 || msg_parse(wire, len, &msg) != MSG_OK)
 		return false;
-	rd_init(&r, wire, m.update_start);
-	r.pos = m.prereq_start;
-	while (rd_ok(&r) && !rd_at_end(&r)) {
-		rr_read(&r, &rr);
-		if (rd_ok(&r) && conf_is_sync_metadata(conf, &rr.owner))
+	rd_init(&reader, wire, msg.update_start);
+	reader.pos = msg.prereq_start;
+	while (rd_ok(&reader) && !rd_at_end(&reader)) {
+		rr_read(&reader, &rr);
+		if (rd_ok(&reader) && conf_is_sync_metadata(conf, &rr.owner))
 			return true;
 	}
 	return false;
@@ -73,44 +73,45 @@ query_rewrite_remove_foreign(
 {
 	uint16_t kept[MSG_ADDITIONAL + 1] = {0};
 	enum msg_section section;
-	struct msg m;
+	struct msg msg;
 	struct rr rr;
-	struct rd r;
-	struct wr w;
+	struct rd reader;
+	struct wr writer;
 
-	if (msg_parse(wire, len, &m) != MSG_OK)
+	if (msg_parse(wire, len, &msg) != MSG_OK)
 		return len;
-	rd_init(&r, wire, len);
-	r.pos = m.prereq_start;
-	wr_init(&w, wire, DNS_MSG_MAX);
+	rd_init(&reader, wire, len);
+	reader.pos = msg.prereq_start;
+	wr_init(&writer, wire, DNS_MSG_MAX);
 	for (section = MSG_PREREQ; section <= MSG_ADDITIONAL; section++) {
-		for (; kept[section] < m.counts[section]; kept[section]++) {
-			w.pos = r.pos;
-			rr_read(&r, &rr);
+		for (; kept[section] < msg.counts[section]; kept[section]++) {
+			writer.pos = reader.pos;
+			rr_read(&reader, &rr);
 			if (!rdata_is_meta_type(rr.type) &&
 			    !may_read(req, &rr.owner))
 				break;
 		}
-		if (kept[section] < m.counts[section])
+		if (kept[section] < msg.counts[section])
 			break;
 	}
 	if (section > MSG_ADDITIONAL)
 		return len;
 
-	/* Compression pointers point backwards, so what precedes stays valid.
-	 */
+	/* Compression pointers point backwards, so what precedes stays
+	 * valid. */
 	if (section == MSG_ADDITIONAL)
-		w.pos = m.additional_start;
+		writer.pos = msg.additional_start;
 	kept[MSG_ADDITIONAL] = req->msg.opt.is_present;
 	if (req->msg.opt.is_present)
-		msg_write_opt(&w, RCODE_NOERROR, req->msg.opt.dnssec_ok);
+		msg_write_opt(&writer, RCODE_NOERROR, req->msg.opt.dnssec_ok);
 	for (section = MSG_PREREQ; section <= MSG_ADDITIONAL; section++)
-		wr_patch_u16(&w, COUNTS_OFFSET + section * sizeof(uint16_t),
-		    kept[section]);
+		wr_patch_u16(&writer,
+		    COUNTS_OFFSET + section * sizeof(uint16_t), kept[section]);
 	/* After an alias, the RCODE is about its target (RFC 6604 3). */
-	if (m.counts[MSG_PREREQ] > 0)
-		wr_patch_u16(&w, FLAGS_OFFSET, m.flags - DNS_RCODE(m.flags));
-	return wr_ok(&w) ? w.pos : 0;
+	if (msg.counts[MSG_PREREQ] > 0)
+		wr_patch_u16(
+		    &writer, FLAGS_OFFSET, msg.flags - DNS_RCODE(msg.flags));
+	return wr_ok(&writer) ? writer.pos : 0;
 }
 
 size_t
@@ -126,7 +127,7 @@ query_rewrite_response(const struct request *req, struct hmac *hmac,
 	struct msg parsed;
 	unsigned flags;
 	struct mac mac;
-	struct wr w;
+	struct wr writer;
 
 	if (msg_parse(wire, len, &parsed) != MSG_OK)
 		return 0;
@@ -144,27 +145,27 @@ query_rewrite_response(const struct request *req, struct hmac *hmac,
 	 * (RFC 9471). */
 	fits_minimal = (flags & DNS_FLAG_AA) != 0 &&
 		       parsed.additional_start + opt_size + tsig_size <= limit;
-	wr_init(&w, wire, DNS_MSG_MAX);
-	wr_u16(&w, req->msg.id);
+	wr_init(&writer, wire, DNS_MSG_MAX);
+	wr_u16(&writer, req->msg.id);
 	if (fits) {
-		wr_u16(&w, flags);
-		w.pos = end;
-		wr_patch_u16(&w, 10, parsed.counts[MSG_ADDITIONAL]);
+		wr_u16(&writer, flags);
+		writer.pos = end;
+		wr_patch_u16(&writer, 10, parsed.counts[MSG_ADDITIONAL]);
 	} else if (fits_minimal) {
-		wr_u16(&w, flags);
-		w.pos = parsed.additional_start;
-		wr_patch_u16(&w, 10, req->msg.opt.is_present);
+		wr_u16(&writer, flags);
+		writer.pos = parsed.additional_start;
+		wr_patch_u16(&writer, 10, req->msg.opt.is_present);
 		if (req->msg.opt.is_present)
 			msg_write_opt(
-			    &w, RCODE_NOERROR, req->msg.opt.dnssec_ok);
+			    &writer, RCODE_NOERROR, req->msg.opt.dnssec_ok);
 	} else {
-		wr_u16(&w, flags | DNS_FLAG_TC);
-		wr_u16(&w, 1);
-		wr_u32(&w, 0);
-		wr_u16(&w, req->msg.opt.is_present);
-		query_rewrite_request(&w, &req->msg);
+		wr_u16(&writer, flags | DNS_FLAG_TC);
+		wr_u16(&writer, 1);
+		wr_u32(&writer, 0);
+		wr_u16(&writer, req->msg.opt.is_present);
+		query_rewrite_request(&writer, &req->msg);
 	}
 	if (req->has_tsig)
-		tsig_write(&w, &tsig, &mac);
-	return wr_ok(&w) ? w.pos : 0;
+		tsig_write(&writer, &tsig, &mac);
+	return wr_ok(&writer) ? writer.pos : 0;
 }

@@ -11,9 +11,9 @@
 /* Returns whether the QTYPE is AXFR or IXFR. */
 bool query_rewrite_is_transfer(const struct request *req);
 
-/* Writes the question section of m and, if m uses EDNS, an OPT record with the
- * same DO bit. */
-void query_rewrite_request(struct wr *w, const struct msg *m);
+/* Writes the question section of msg and, if msg uses EDNS, an OPT record with
+ * the same DO bit. */
+void query_rewrite_request(struct wr *writer, const struct msg *msg);
 
 /* Returns the maximum length of a UDP response. For an unsigned ANY query it is
  * 0, which forces TCP and prevents amplification. */

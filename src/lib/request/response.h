@@ -34,11 +34,12 @@ struct response {
 /* Returns the maximum response length (RFC 1035 4.2.1, RFC 6891 6.2.3). To
  * prevent amplification, an unsigned UDP response may not exceed the
  * request. */
-size_t response_limit(const struct request *req, const struct response *r);
+size_t response_limit(
+    const struct request *req, const struct response *response);
 
 /* Returns the TSIG parameters for a response; they point into req. */
 struct tsig_params response_tsig(const struct request *req,
-    const struct response *r, struct hmac *hmac, uint64_t now_s);
+    const struct response *response, struct hmac *hmac, uint64_t now_s);
 
 /*
  * Writes a response and returns its length, or 0 on failure. hmac is the
@@ -46,8 +47,8 @@ struct tsig_params response_tsig(const struct request *req,
  * omits the zone, then the OPT (setting TC). A TSIG without a MAC is omitted if
  * it alone exceeds limit; one with a MAC is written regardless.
  */
-size_t response_write(const struct request *req, const struct response *r,
-    struct hmac *hmac, uint64_t now_s, size_t limit,
-    uint8_t wire[RESPONSE_LEN_MAX]);
+size_t response_write(const struct request *req,
+    const struct response *response, struct hmac *hmac, uint64_t now_s,
+    size_t limit, uint8_t wire[RESPONSE_LEN_MAX]);
 
 #endif

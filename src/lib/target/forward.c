@@ -7,14 +7,14 @@
 #include "lib/request/query_rewrite.h"
 
 void
-forward_sign(struct wr *w, const struct conf_tsig *tsig, struct hmac *hmac,
+forward_sign(struct wr *writer, const struct conf_tsig *tsig, struct hmac *hmac,
     uint64_t time_signed, struct mac *mac)
 {
 	if (tsig->is_unsigned) {
 		mac->len = 0;
 		return;
 	}
-	tsig_write(w,
+	tsig_write(writer,
 	    &(struct tsig_params){.key = &tsig->name,
 		.alg = &tsig->alg->wire,
 		.hmac = hmac,
@@ -60,23 +60,23 @@ size_t
 forward_write(const struct request *req, const struct conf_tsig *tsig,
     struct hmac *hmac, struct forward_state *forward, uint8_t wire[DNS_MSG_MAX])
 {
-	const struct msg *m = &req->msg;
-	struct wr w;
+	const struct msg *msg = &req->msg;
+	struct wr writer;
 
-	wr_init(&w, wire, DNS_MSG_MAX);
-	wr_u16(&w, forward->id);
-	wr_u16(&w, DNS_OPCODE_FLAGS(DNS_OPCODE(m->flags)));
-	wr_u16(&w, m->counts[MSG_ZONE]);
-	wr_u16(&w, m->counts[MSG_PREREQ]);
-	wr_u16(&w, m->counts[MSG_UPDATE]);
-	wr_u16(&w, has_opt(req));
+	wr_init(&writer, wire, DNS_MSG_MAX);
+	wr_u16(&writer, forward->id);
+	wr_u16(&writer, DNS_OPCODE_FLAGS(DNS_OPCODE(msg->flags)));
+	wr_u16(&writer, msg->counts[MSG_ZONE]);
+	wr_u16(&writer, msg->counts[MSG_PREREQ]);
+	wr_u16(&writer, msg->counts[MSG_UPDATE]);
+	wr_u16(&writer, has_opt(req));
 	if (is_query(req))
-		query_rewrite_request(&w, m);
+		query_rewrite_request(&writer, msg);
 	else
-		wr_bytes(&w, req->data + DNS_HEADER_LEN,
-		    m->additional_start - DNS_HEADER_LEN);
-	forward_sign(&w, tsig, hmac, forward->time_signed, &forward->mac);
-	return wr_ok(&w) ? w.pos : 0;
+		wr_bytes(&writer, req->data + DNS_HEADER_LEN,
+		    msg->additional_start - DNS_HEADER_LEN);
+	forward_sign(&writer, tsig, hmac, forward->time_signed, &forward->mac);
+	return wr_ok(&writer) ? writer.pos : 0;
 }
 
 static void
@@ -96,39 +96,39 @@ set_failed(struct forward_response *resp, enum target_counter cause)
 /* Returns whether the response echoes the request's zone (RFC 5452 9.1). The
  * section may be empty if TSIG binds the response to the request. */
 static bool
-zone_matches(const struct forward_context *ctx, const struct msg *m)
+zone_matches(const struct forward_context *ctx, const struct msg *msg)
 {
 	const struct msg *sent = &ctx->req->msg;
 
-	if (m->counts[MSG_ZONE] == 0)
+	if (msg->counts[MSG_ZONE] == 0)
 		return !ctx->tsig->is_unsigned;
-	return m->counts[MSG_ZONE] == 1 && name_eq(&m->zone, &sent->zone) &&
-	       m->zone_type == sent->zone_type &&
-	       m->zone_class == sent->zone_class;
+	return msg->counts[MSG_ZONE] == 1 && name_eq(&msg->zone, &sent->zone) &&
+	       msg->zone_type == sent->zone_type &&
+	       msg->zone_class == sent->zone_class;
 }
 
 static void
-classify_verified(
-    const struct msg *m, const struct tsig *t, struct forward_response *resp)
+classify_verified(const struct msg *msg, const struct tsig *tsig,
+    struct forward_response *resp)
 {
 	struct rd other;
 
 	resp->is_verified = true;
-	resp->target_time = t->time_signed;
-	if (t->error == TSIG_ERROR_NONE) {
-		resp->kind = (m->flags & DNS_FLAG_TC) != 0 ? FORWARD_TRUNCATED
-							   : FORWARD_VALID;
+	resp->target_time = tsig->time_signed;
+	if (tsig->error == TSIG_ERROR_NONE) {
+		resp->kind = (msg->flags & DNS_FLAG_TC) != 0 ? FORWARD_TRUNCATED
+							     : FORWARD_VALID;
 		return;
 	}
-	if (t->error == TSIG_ERROR_BADTRUNC) {
+	if (tsig->error == TSIG_ERROR_BADTRUNC) {
 		set_failed(resp, TSTAT_BADTRUNC);
 		return;
 	}
 	set_ignored(resp, TSTAT_INVALID_TSIG_ERROR);
-	if (t->error != TSIG_ERROR_BADTIME || resp->rcode != RCODE_NOTAUTH)
+	if (tsig->error != TSIG_ERROR_BADTIME || resp->rcode != RCODE_NOTAUTH)
 		return;
 	/* Other Data holds the target's time (RFC 8945 5.4.3). */
-	rd_init(&other, t->other, t->other_len);
+	rd_init(&other, tsig->other, tsig->other_len);
 	resp->target_time = rd_u48(&other);
 	if (rd_at_end(&other))
 		set_failed(resp, TSTAT_BADTIME);
@@ -137,16 +137,17 @@ classify_verified(
 /* Ignores an unsigned response except for TC, which only causes a retry over
  * TCP if it is spoofed. */
 static void
-classify_unsigned(const struct msg *m, struct forward_response *resp)
+classify_unsigned(const struct msg *msg, struct forward_response *resp)
 {
 	set_ignored(resp, TSTAT_UNSIGNED);
-	if ((m->flags & DNS_FLAG_TC) != 0)
+	if ((msg->flags & DNS_FLAG_TC) != 0)
 		resp->kind = FORWARD_TRUNCATED;
 }
 
 static void
 classify_signed(const struct forward_context *ctx, const uint8_t *wire,
-    const struct msg *m, struct forward_response *resp, const struct tsig *t)
+    const struct msg *msg, struct forward_response *resp,
+    const struct tsig *tsig)
 {
 	struct tsig_policy policy = {.hmac = ctx->hmac,
 	    .alg = ctx->tsig->alg,
@@ -155,24 +156,24 @@ classify_signed(const struct forward_context *ctx, const uint8_t *wire,
 	    .request = &ctx->forward->mac,
 	    .now_s = ctx->now_s};
 
-	resp->error = t->error;
+	resp->error = tsig->error;
 	/* BADKEY and BADSIG come with an empty MAC: unsigned. */
-	if (t->mac_len == 0) {
-		classify_unsigned(m, resp);
+	if (tsig->mac_len == 0) {
+		classify_unsigned(msg, resp);
 		return;
 	}
-	if (!name_eq(&t->key, &ctx->tsig->name) ||
-	    !name_eq(&t->alg, &ctx->tsig->alg->wire)) {
+	if (!name_eq(&tsig->key, &ctx->tsig->name) ||
+	    !name_eq(&tsig->alg, &ctx->tsig->alg->wire)) {
 		set_ignored(resp, TSTAT_WRONG_KEY);
 		return;
 	}
-	switch (tsig_verify(wire, m->tsig_start, t, &policy)) {
+	switch (tsig_verify(wire, msg->tsig_start, tsig, &policy)) {
 	case TSIG_OK:
-		classify_verified(m, t, resp);
+		classify_verified(msg, tsig, resp);
 		return;
 	case TSIG_BADTIME:
 		resp->is_verified = true;
-		resp->target_time = t->time_signed;
+		resp->target_time = tsig->time_signed;
 		set_failed(resp, TSTAT_CLOCK_SKEW);
 		return;
 	case TSIG_FAILED:
@@ -192,34 +193,34 @@ forward_check_response(const struct forward_context *ctx, const uint8_t *wire,
 {
 	static const struct tsig no_tsig = {.error = TSIG_ERROR_NONE};
 	enum msg_result parsed;
-	struct tsig t;
-	struct msg m;
+	struct tsig tsig;
+	struct msg msg;
 
 	memset(resp, 0, sizeof(*resp));
-	parsed = msg_parse(wire, len, &m);
+	parsed = msg_parse(wire, len, &msg);
 	if (parsed == MSG_SHORT) {
 		set_ignored(resp, TSTAT_SHORT_RESPONSE);
 		return;
 	}
-	resp->rcode = DNS_RCODE(m.flags);
-	resp->has_records = m.counts[MSG_PREREQ] > 0;
-	if ((m.flags & DNS_FLAG_QR) == 0) {
+	resp->rcode = DNS_RCODE(msg.flags);
+	resp->has_records = msg.counts[MSG_PREREQ] > 0;
+	if ((msg.flags & DNS_FLAG_QR) == 0) {
 		set_ignored(resp, TSTAT_NOT_RESPONSE);
-	} else if (DNS_OPCODE(m.flags) != DNS_OPCODE(ctx->req->msg.flags)) {
+	} else if (DNS_OPCODE(msg.flags) != DNS_OPCODE(ctx->req->msg.flags)) {
 		set_ignored(resp, TSTAT_WRONG_OPCODE);
 	} else if (parsed == MSG_FORMERR ||
-		   (m.tsig_start != 0 &&
-		       !tsig_parse(wire, len, m.tsig_start, &t))) {
+		   (msg.tsig_start != 0 &&
+		       !tsig_parse(wire, len, msg.tsig_start, &tsig))) {
 		/* A truncated response may end in the middle of a record. */
-		classify_unsigned(&m, resp);
+		classify_unsigned(&msg, resp);
 		resp->cause = TSTAT_MALFORMED;
-	} else if (!zone_matches(ctx, &m)) {
+	} else if (!zone_matches(ctx, &msg)) {
 		set_ignored(resp, TSTAT_WRONG_ZONE);
 	} else if (ctx->tsig->is_unsigned) {
-		classify_verified(&m, &no_tsig, resp);
-	} else if (m.tsig_start == 0) {
-		classify_unsigned(&m, resp);
+		classify_verified(&msg, &no_tsig, resp);
+	} else if (msg.tsig_start == 0) {
+		classify_unsigned(&msg, resp);
 	} else {
-		classify_signed(ctx, wire, &m, resp, &t);
+		classify_signed(ctx, wire, &msg, resp, &tsig);
 	}
 }

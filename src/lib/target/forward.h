@@ -24,8 +24,8 @@ struct forward_state {
 
 /* Appends a TSIG record with the target's key, and stores its MAC in *mac. For
  * an unsigned target, appends nothing and stores an empty MAC. */
-void forward_sign(struct wr *w, const struct conf_tsig *tsig, struct hmac *hmac,
-    uint64_t time_signed, struct mac *mac);
+void forward_sign(struct wr *writer, const struct conf_tsig *tsig,
+    struct hmac *hmac, uint64_t time_signed, struct mac *mac);
 
 /* Returns the length of the forwarded message, including its TSIG. */
 size_t forward_len(const struct request *req, const struct conf_tsig *tsig);

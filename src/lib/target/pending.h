@@ -64,26 +64,30 @@ struct pending_table {
 	size_t nbuckets; /* a power of two */
 };
 
-/* Initializes t with caller-owned arrays. nbuckets must be a power of two. */
-void pending_init(struct pending_table *t, struct pending *entries, size_t max,
-    struct pending_bucket *buckets, size_t nbuckets);
+/* Initializes table with caller-owned arrays. nbuckets must be a power of
+ * two. */
+void pending_init(struct pending_table *table, struct pending *entries,
+    size_t max, struct pending_bucket *buckets, size_t nbuckets);
 /* Allocates an entry at the end of the send queue; NULL if all are in use. */
-struct pending *pending_add(struct pending_table *t);
-/* Assigns a message ID and marks p as sent. Returns false if id is in use. */
-bool pending_mark_sent(struct pending_table *t, struct pending *p, uint16_t id);
+struct pending *pending_add(struct pending_table *table);
+/* Assigns a message ID and marks the request as sent. Returns false if id is in
+ * use. */
+bool pending_mark_sent(
+    struct pending_table *table, struct pending *pending, uint16_t id);
 /* Returns the sent or overdue request with this protocol and ID, or NULL. */
 struct pending *pending_find(
-    const struct pending_table *t, enum proto proto, uint16_t id);
-/* Releases the ID of p and moves it to the front of the send queue. */
-void pending_requeue(struct pending_table *t, struct pending *p);
+    const struct pending_table *table, enum proto proto, uint16_t id);
+/* Releases the ID of the request and moves it to the front of the send
+ * queue. */
+void pending_requeue(struct pending_table *table, struct pending *pending);
 /* Marks a sent request as overdue. Its response is still accepted. */
-void pending_mark_overdue(struct pending_table *t, struct pending *p);
+void pending_mark_overdue(struct pending_table *table, struct pending *pending);
 /* Releases an entry, which is the next to be reused, and its ID. */
-void pending_remove(struct pending_table *t, struct pending *p);
+void pending_remove(struct pending_table *table, struct pending *pending);
 
 /* Returns whether no request is waiting, sent or overdue. */
-bool pending_is_empty(const struct pending_table *t);
+bool pending_is_empty(const struct pending_table *table);
 /* Returns the oldest request that awaits a response, or NULL. */
-struct pending *pending_oldest_sent(const struct pending_table *t);
+struct pending *pending_oldest_sent(const struct pending_table *table);
 
 #endif

@@ -16,35 +16,35 @@
 	"address"
 
 void
-probe_build(struct probe *p, enum probe_kind kind, const struct name *zone)
+probe_build(struct probe *probe, enum probe_kind kind, const struct name *zone)
 {
 	bool is_update = kind == PROBE_UPDATE;
 	unsigned opcode = is_update ? OPCODE_UPDATE : OPCODE_QUERY;
-	struct wr w;
+	struct wr writer;
 
-	memset(p, 0, sizeof(*p));
-	wr_init(&w, p->data, sizeof(p->data));
-	wr_u16(&w, 0);
-	wr_u16(&w, DNS_OPCODE_FLAGS(opcode));
-	wr_u16(&w, 1);
-	wr_u16(&w, is_update ? 1 : 0);
-	wr_u32(&w, 0);
-	name_write(&w, zone);
-	wr_u16(&w, TYPE_SOA);
-	wr_u16(&w, CLASS_IN);
+	memset(probe, 0, sizeof(*probe));
+	wr_init(&writer, probe->data, sizeof(probe->data));
+	wr_u16(&writer, 0);
+	wr_u16(&writer, DNS_OPCODE_FLAGS(opcode));
+	wr_u16(&writer, 1);
+	wr_u16(&writer, is_update ? 1 : 0);
+	wr_u32(&writer, 0);
+	name_write(&writer, zone);
+	wr_u16(&writer, TYPE_SOA);
+	wr_u16(&writer, CLASS_IN);
 	if (is_update) {
-		wr_u16(&w, APEX_POINTER);
-		wr_u16(&w, TYPE_ANY);
-		wr_u16(&w, CLASS_ANY);
-		wr_u32(&w, 0);
-		wr_u16(&w, 0);
+		wr_u16(&writer, APEX_POINTER);
+		wr_u16(&writer, TYPE_ANY);
+		wr_u16(&writer, CLASS_ANY);
+		wr_u32(&writer, 0);
+		wr_u16(&writer, 0);
 	}
-	p->req.data = p->data;
-	p->req.len = w.pos;
-	p->req.is_internal = true;
-	(void)msg_parse(p->data, w.pos, &p->req.msg);
+	probe->req.data = probe->data;
+	probe->req.len = writer.pos;
+	probe->req.is_internal = true;
+	(void)msg_parse(probe->data, writer.pos, &probe->req.msg);
 	/* Also set for a query, so that NXDOMAIN is a valid response. */
-	p->req.forms.prereqs = PREREQ_NAME_IN_USE;
+	probe->req.forms.prereqs = PREREQ_NAME_IN_USE;
 }
 
 void
@@ -85,73 +85,74 @@ _Static_assert(
     "probe result exceeds a frame");
 
 static bool
-is_valid_result(const struct probe_result *r, size_t ntargets)
+is_valid_result(const struct probe_result *result, size_t ntargets)
 {
 	struct name name;
 	struct rd zone;
 	size_t i;
 
-	rd_init(&zone, r->zone.data, r->zone.len);
-	if (r->zone.len > 0)
+	rd_init(&zone, result->zone.data, result->zone.len);
+	if (result->zone.len > 0)
 		name_read(&zone, &name);
 	if (!rd_at_end(&zone))
 		return false;
 	for (i = 0; i < PROBE_STEPS; i++) {
-		if (r->steps[i].cause >= TSTAT_COUNT ||
-		    r->steps[i].offset_s > STATS_OFFSET_MAX_S ||
-		    r->steps[i].offset_s < -STATS_OFFSET_MAX_S)
+		if (result->steps[i].cause >= TSTAT_COUNT ||
+		    result->steps[i].offset_s > STATS_OFFSET_MAX_S ||
+		    result->steps[i].offset_s < -STATS_OFFSET_MAX_S)
 			return false;
 	}
-	return r->target < ntargets;
+	return result->target < ntargets;
 }
 
 void
-probe_encode_health(const struct probe_health *h, struct stats_frame *f)
+probe_encode_health(
+    const struct probe_health *health, struct stats_frame *frame)
 {
-	memset(f, 0, sizeof(*f));
-	f->type = FRAME_HEALTH;
-	memcpy(f->values, h, sizeof(*h));
+	memset(frame, 0, sizeof(*frame));
+	frame->type = FRAME_HEALTH;
+	memcpy(frame->values, health, sizeof(*health));
 }
 
 bool
-probe_decode_health(
-    const struct stats_frame *f, size_t ntargets, struct probe_health *h)
+probe_decode_health(const struct stats_frame *frame, size_t ntargets,
+    struct probe_health *health)
 {
-	memcpy(h, f->values, sizeof(*h));
-	return f->type == FRAME_HEALTH && h->state <= PROBE_DOWN &&
-	       is_valid_result(&h->result, ntargets);
+	memcpy(health, frame->values, sizeof(*health));
+	return frame->type == FRAME_HEALTH && health->state <= PROBE_DOWN &&
+	       is_valid_result(&health->result, ntargets);
 }
 
 bool
-probe_is_valid(const struct probe_step *s)
+probe_is_valid(const struct probe_step *step)
 {
-	return s->is_verified && s->cause == TSTAT_NO_CAUSE;
+	return step->is_verified && step->cause == TSTAT_NO_CAUSE;
 }
 
 static bool
-has_rcode(const struct probe_step *s, unsigned rcode)
+has_rcode(const struct probe_step *step, unsigned rcode)
 {
-	return s->has_response && s->rcode == rcode;
+	return step->has_response && step->rcode == rcode;
 }
 
 /* Returns whether the response is an unsigned NOTAUTH without a TSIG error. */
 static bool
-is_bare_notauth(const struct probe_step *s)
+is_bare_notauth(const struct probe_step *step)
 {
-	return has_rcode(s, RCODE_NOTAUTH) && s->cause == TSTAT_UNSIGNED &&
-	       s->error == TSIG_ERROR_NONE;
+	return has_rcode(step, RCODE_NOTAUTH) &&
+	       step->cause == TSTAT_UNSIGNED && step->error == TSIG_ERROR_NONE;
 }
 
 static bool
-is_clock_skew(const struct probe_step *s)
+is_clock_skew(const struct probe_step *step)
 {
-	return s->cause == TSTAT_BADTIME || s->cause == TSTAT_CLOCK_SKEW;
+	return step->cause == TSTAT_BADTIME || step->cause == TSTAT_CLOCK_SKEW;
 }
 
 static const char *
-clock_text(const struct probe_step *s, char buf[PROBE_TEXT_MAX])
+clock_text(const struct probe_step *step, char buf[PROBE_TEXT_MAX])
 {
-	int64_t n = s->offset_s;
+	int64_t n = step->offset_s;
 
 	snprintf(buf, PROBE_TEXT_MAX,
 	    "clock skew of %" PRId64 " s: the server's clock is %s ours",
@@ -161,47 +162,49 @@ clock_text(const struct probe_step *s, char buf[PROBE_TEXT_MAX])
 
 /* The cause is untrusted input and may name a counter that has no hint. */
 static const char *
-cause_text(const struct probe_step *s)
+cause_text(const struct probe_step *step)
 {
-	const char *hint = counters_target_hint((enum target_counter)s->cause);
+	const char *hint =
+	    counters_target_hint((enum target_counter)step->cause);
 
 	return hint != NULL ? hint : "no valid response";
 }
 
 const char *
-probe_no_response_text(const struct probe_step *s)
+probe_no_response_text(const struct probe_step *step)
 {
-	switch (s->cause) {
+	switch (step->cause) {
 	case TSTAT_UNREACHABLE:
 	case TSTAT_CONNECT_FAILED:
 		return "unreachable: connection refused or no route";
 	case TSTAT_TIMEOUT:
 		return "timeout: check the server and any firewall";
 	default:
-		return cause_text(s);
+		return cause_text(step);
 	}
 }
 
 /* Explains a failed update when the TSIG key is known to work. */
 static const char *
 update_text(
-    const struct probe_step *u, bool is_served, char buf[PROBE_TEXT_MAX])
+    const struct probe_step *step, bool is_served, char buf[PROBE_TEXT_MAX])
 {
-	if (!u->has_response)
+	if (!step->has_response)
 		snprintf(buf, PROBE_TEXT_MAX,
 		    "responds to queries but not to updates: %s",
-		    probe_no_response_text(u));
-	else if (!is_served || has_rcode(u, RCODE_NOTZONE) ||
-		 (has_rcode(u, RCODE_NOTAUTH) && probe_is_valid(u)))
+		    probe_no_response_text(step));
+	else if (!is_served || has_rcode(step, RCODE_NOTZONE) ||
+		 (has_rcode(step, RCODE_NOTAUTH) && probe_is_valid(step)))
 		return "zone not served, or the server is not its primary";
-	else if (has_rcode(u, RCODE_REFUSED) || has_rcode(u, RCODE_NOTAUTH))
+	else if (has_rcode(step, RCODE_REFUSED) ||
+		 has_rcode(step, RCODE_NOTAUTH))
 		return REFUSED_TEXT;
-	else if (has_rcode(u, RCODE_NOTIMP))
+	else if (has_rcode(step, RCODE_NOTIMP))
 		return "updates refused: not implemented (NOTIMP)";
 	else
 		snprintf(buf, PROBE_TEXT_MAX,
 		    "update failed with %s: see the server's log",
-		    rcode_text(u->rcode));
+		    rcode_text(step->rcode));
 	return buf;
 }
 
@@ -210,69 +213,71 @@ update_text(
  * Knot 3.4 returns NOTAUTH to both, without a TSIG record. For any TSIG
  * failure, PowerDNS returns NOTAUTH to the query and REFUSED to the update. */
 static const char *
-unverified_text(const struct probe_step *q, const struct probe_step *u,
+unverified_text(const struct probe_step *query, const struct probe_step *update,
     char buf[PROBE_TEXT_MAX])
 {
-	const struct probe_step *s = q->has_response ? q : u;
-	unsigned error = q->error != 0 ? q->error : u->error;
+	const struct probe_step *step = query->has_response ? query : update;
+	unsigned error = query->error != 0 ? query->error : update->error;
 
 	if (error == TSIG_ERROR_BADKEY ||
-	    (is_bare_notauth(q) && is_bare_notauth(u)))
+	    (is_bare_notauth(query) && is_bare_notauth(update)))
 		return "unknown key: the server has no key of this name and "
 		       "algorithm, or (Knot) no ACL that names it";
-	if (error == TSIG_ERROR_BADSIG || s->cause == TSTAT_WRONG_MAC)
+	if (error == TSIG_ERROR_BADSIG || step->cause == TSTAT_WRONG_MAC)
 		return "wrong secret: the server has a different secret for "
 		       "this key name";
-	if (s->cause != TSTAT_UNSIGNED)
-		return cause_text(s);
-	if (has_rcode(u, RCODE_NOTAUTH))
+	if (step->cause != TSTAT_UNSIGNED)
+		return cause_text(step);
+	if (has_rcode(update, RCODE_NOTAUTH))
 		return "zone not served (unsigned)";
-	if (has_rcode(q, RCODE_NOTAUTH) && has_rcode(u, RCODE_REFUSED))
+	if (has_rcode(query, RCODE_NOTAUTH) && has_rcode(update, RCODE_REFUSED))
 		return "unknown key, wrong secret, or clock skew: PowerDNS "
 		       "does not say which";
 	snprintf(buf, PROBE_TEXT_MAX,
 	    "%s, unsigned: check key name, secret, clock, ACL and zone",
-	    rcode_text(s->rcode));
+	    rcode_text(step->rcode));
 	return buf;
 }
 
 bool
-probe_is_ok(const struct probe_result *r)
+probe_is_ok(const struct probe_result *result)
 {
-	const struct probe_step *u = &r->steps[PROBE_UPDATE];
+	const struct probe_step *step = &result->steps[PROBE_UPDATE];
 
-	return probe_is_valid(u) && u->rcode == RCODE_NOERROR;
+	return probe_is_valid(step) && step->rcode == RCODE_NOERROR;
 }
 
 bool
-probe_is_refused(const struct probe_result *r)
+probe_is_refused(const struct probe_result *result)
 {
-	const struct probe_step *u = &r->steps[PROBE_UPDATE];
+	const struct probe_step *step = &result->steps[PROBE_UPDATE];
 
-	return probe_is_valid(u) && u->rcode == RCODE_REFUSED;
+	return probe_is_valid(step) && step->rcode == RCODE_REFUSED;
 }
 
 const char *
-probe_text(const struct probe_result *r, char buf[PROBE_TEXT_MAX])
+probe_text(const struct probe_result *result, char buf[PROBE_TEXT_MAX])
 {
-	const struct probe_step *q = &r->steps[PROBE_QUERY];
-	const struct probe_step *u = &r->steps[PROBE_UPDATE];
+	const struct probe_step *query = &result->steps[PROBE_QUERY];
+	const struct probe_step *update = &result->steps[PROBE_UPDATE];
 
-	if (!q->is_done)
+	if (!query->is_done)
 		return "no zone is known yet; specify one";
-	if (probe_is_ok(r))
+	if (probe_is_ok(result))
 		return "OK: updates are accepted";
-	if (is_clock_skew(u))
-		return clock_text(u, buf);
-	if (is_clock_skew(q))
-		return clock_text(q, buf);
-	if (!q->has_response && !u->has_response)
-		return probe_no_response_text(u->is_done ? u : q);
-	if (r->is_synced && probe_is_valid(q) && q->has_records &&
-	    (has_rcode(u, RCODE_REFUSED) || has_rcode(u, RCODE_NOTAUTH)))
+	if (is_clock_skew(update))
+		return clock_text(update, buf);
+	if (is_clock_skew(query))
+		return clock_text(query, buf);
+	if (!query->has_response && !update->has_response)
+		return probe_no_response_text(update->is_done ? update : query);
+	if (result->is_synced && probe_is_valid(query) && query->has_records &&
+	    (has_rcode(update, RCODE_REFUSED) ||
+		has_rcode(update, RCODE_NOTAUTH)))
 		return REFUSED_TEXT
 		    " to update TXT and CNAME at and below _ddns-mux";
-	if (probe_is_valid(q) || probe_is_valid(u))
-		return update_text(u, q->has_records || probe_is_valid(u), buf);
-	return unverified_text(q, u, buf);
+	if (probe_is_valid(query) || probe_is_valid(update))
+		return update_text(
+		    update, query->has_records || probe_is_valid(update), buf);
+	return unverified_text(query, update, buf);
 }

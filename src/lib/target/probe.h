@@ -33,9 +33,9 @@ struct probe {
 	uint8_t data[PROBE_LEN_MAX];
 };
 
-/* Builds an unsigned probe for zone in p->req. */
+/* Builds an unsigned probe for zone in probe->req. */
 void probe_build(
-    struct probe *p, enum probe_kind kind, const struct name *zone);
+    struct probe *probe, enum probe_kind kind, const struct name *zone);
 
 /* The result of one exchange. Flags are bit-fields, so that any bytes from a
  * compromised worker are valid booleans. */
@@ -85,23 +85,25 @@ bool probe_is_tsig_error(const struct probe_step *step);
 /* Returns whether the step failed without a response, which ends the probe. */
 bool probe_is_fatal(const struct probe_step *step);
 /* Returns whether the response is TSIG-verified and has no TSIG error. */
-bool probe_is_valid(const struct probe_step *s);
+bool probe_is_valid(const struct probe_step *step);
 /* Explains why a step received no response. */
-const char *probe_no_response_text(const struct probe_step *s);
+const char *probe_no_response_text(const struct probe_step *step);
 
 /* Encodes a target's health as a frame for the parent. */
-void probe_encode_health(const struct probe_health *h, struct stats_frame *f);
+void probe_encode_health(
+    const struct probe_health *health, struct stats_frame *frame);
 /* Decodes such a frame. Returns false if it is invalid. */
-bool probe_decode_health(
-    const struct stats_frame *f, size_t ntargets, struct probe_health *h);
+bool probe_decode_health(const struct stats_frame *frame, size_t ntargets,
+    struct probe_health *health);
 
 #define PROBE_TEXT_MAX 256
 
 /* Returns whether the update received a verified NOERROR response. */
-bool probe_is_ok(const struct probe_result *r);
+bool probe_is_ok(const struct probe_result *result);
 /* Returns whether the update received a verified REFUSED response. */
-bool probe_is_refused(const struct probe_result *r);
+bool probe_is_refused(const struct probe_result *result);
 /* Returns the diagnosis for operators, either in buf or as a static string. */
-const char *probe_text(const struct probe_result *r, char buf[PROBE_TEXT_MAX]);
+const char *probe_text(
+    const struct probe_result *result, char buf[PROBE_TEXT_MAX]);
 
 #endif

@@ -5,47 +5,47 @@
 #include <string.h>
 
 void
-resolve_host(struct resolve_result *l, const char *host, int family)
+resolve_host(struct resolve_result *result, const char *host, int family)
 {
 	const struct addrinfo hints = {
 	    .ai_family = family, .ai_socktype = SOCK_STREAM};
 	struct addrinfo *list, *ai;
 
-	memset(l, 0, sizeof(*l));
-	l->error = getaddrinfo(host, NULL, &hints, &list);
-	if (l->error != 0)
+	memset(result, 0, sizeof(*result));
+	result->error = getaddrinfo(host, NULL, &hints, &list);
+	if (result->error != 0)
 		return;
-	for (ai = list; ai != NULL && l->count < RESOLVE_ADDRS_MAX;
+	for (ai = list; ai != NULL && result->count < RESOLVE_ADDRS_MAX;
 	     ai = ai->ai_next) {
-		if (ai->ai_addrlen <= sizeof(l->addrs[0]))
-			memcpy(
-			    &l->addrs[l->count++], ai->ai_addr, ai->ai_addrlen);
+		if (ai->ai_addrlen <= sizeof(result->addrs[0]))
+			memcpy(&result->addrs[result->count++], ai->ai_addr,
+			    ai->ai_addrlen);
 	}
 	freeaddrinfo(list);
 }
 
 bool
-resolve_is_inconclusive(const struct resolve_result *l)
+resolve_is_inconclusive(const struct resolve_result *result)
 {
-	return l->error == EAI_AGAIN || l->error == EAI_FAIL ||
-	       l->error == EAI_MEMORY || l->error == EAI_SYSTEM;
+	return result->error == EAI_AGAIN || result->error == EAI_FAIL ||
+	       result->error == EAI_MEMORY || result->error == EAI_SYSTEM;
 }
 
-/* Returns why the target must not use address a, or NULL. */
+/* Returns why the target must not use an address, or NULL. */
 static const char *
-check_addr(const struct addr *a, const struct conf *conf,
+check_addr(const struct addr *addr, const struct conf *conf,
     const struct addr *addrs, size_t target)
 {
 	size_t i;
 
-	if ((a->sa.sa_family != AF_INET && a->sa.sa_family != AF_INET6) ||
-	    addr_is_wildcard(a))
+	if ((addr->sa.sa_family != AF_INET && addr->sa.sa_family != AF_INET6) ||
+	    addr_is_wildcard(addr))
 		return "it has no usable address";
-	if (conf_find_listener(conf, a) != NULL)
+	if (conf_find_listener(conf, addr) != NULL)
 		return "forwarding loop: ddns-mux listens on its address";
 	/* One server's confirmation would count twice. */
 	for (i = 0; i < conf->ntargets; i++) {
-		if (i != target && addr_eq(a, &addrs[i]) &&
+		if (i != target && addr_eq(addr, &addrs[i]) &&
 		    conf_is_same_view(
 			&conf->targets[i], &conf->targets[target]))
 			return "another target has the same address and key";
@@ -54,44 +54,45 @@ check_addr(const struct addr *a, const struct conf *conf,
 }
 
 const char *
-resolve_filter(struct resolve_result *l, const struct conf *conf,
+resolve_filter(struct resolve_result *result, const struct conf *conf,
     const struct addr *addrs, size_t target)
 {
 	const char *reason = "it has no address";
-	uint32_t i, count = l->count;
+	uint32_t i, count = result->count;
 
-	l->count = 0;
-	if (l->error != 0)
-		return gai_strerror(l->error);
+	result->count = 0;
+	if (result->error != 0)
+		return gai_strerror(result->error);
 	for (i = 0; i < count && i < RESOLVE_ADDRS_MAX; i++) {
-		struct addr a = l->addrs[i];
+		struct addr addr = result->addrs[i];
 
-		addr_unmap(&a);
-		addr_set_port(&a, addr_port(&conf->targets[target].addr));
-		reason = check_addr(&a, conf, addrs, target);
+		addr_unmap(&addr);
+		addr_set_port(&addr, addr_port(&conf->targets[target].addr));
+		reason = check_addr(&addr, conf, addrs, target);
 		if (reason == NULL)
-			l->addrs[l->count++] = a;
+			result->addrs[result->count++] = addr;
 	}
-	return l->count > 0 ? NULL : reason;
+	return result->count > 0 ? NULL : reason;
 }
 
 const struct addr *
-resolve_choose(
-    const struct resolve_result *l, const struct addr *current, bool has_failed)
+resolve_choose(const struct resolve_result *result, const struct addr *current,
+    bool has_failed)
 {
-	const struct addr *a, *lowest = l->addrs, *next = NULL;
+	const struct addr *addr, *lowest = result->addrs, *next = NULL;
 	bool is_listed = false;
 
-	for (a = l->addrs; a < l->addrs + l->count; a++) {
-		is_listed |= addr_eq(a, current);
-		if (addr_cmp(a, lowest) < 0)
-			lowest = a;
-		if (addr_cmp(a, current) > 0 &&
-		    (next == NULL || addr_cmp(a, next) < 0))
-			next = a;
+	for (addr = result->addrs; addr < result->addrs + result->count;
+	     addr++) {
+		is_listed |= addr_eq(addr, current);
+		if (addr_cmp(addr, lowest) < 0)
+			lowest = addr;
+		if (addr_cmp(addr, current) > 0 &&
+		    (next == NULL || addr_cmp(addr, next) < 0))
+			next = addr;
 	}
 	if (!is_listed)
-		return l->addrs;
+		return result->addrs;
 	if (!has_failed)
 		return current;
 	return next != NULL ? next : lowest;

@@ -20,25 +20,26 @@ struct resolve_result {
 
 /* Resolves host, and stores its first addresses without a port. family is
  * AF_UNSPEC for both IPv4 and IPv6. May block for a long time. */
-void resolve_host(struct resolve_result *l, const char *host, int family);
+void resolve_host(struct resolve_result *result, const char *host, int family);
 /* Returns whether the lookup failed without showing that the name has no
  * address, as when no name server responds. */
-bool resolve_is_inconclusive(const struct resolve_result *l);
+bool resolve_is_inconclusive(const struct resolve_result *result);
 /*
  * Sets the target's port in each address, and removes those that it must not
  * use: wildcards, the daemon's listeners, and addresses at which another target
- * uses the same view. addrs has the address of each target. l may be untrusted.
- * Returns NULL if an address remains, otherwise the reason as a static string.
+ * uses the same view. addrs has the address of each target. result may be
+ * untrusted. Returns NULL if an address remains, otherwise the reason as a
+ * static string.
  */
-const char *resolve_filter(struct resolve_result *l, const struct conf *conf,
-    const struct addr *addrs, size_t target);
+const char *resolve_filter(struct resolve_result *result,
+    const struct conf *conf, const struct addr *addrs, size_t target);
 /*
- * Returns the address to use after current; l must have one. This is the first
- * address if current is not listed, and otherwise current itself unless
+ * Returns the address to use after current; result must have one. This is the
+ * first address if current is not listed, and otherwise current itself unless
  * has_failed. Repeated failures visit all addresses, even if each lookup lists
  * them in another order.
  */
-const struct addr *resolve_choose(const struct resolve_result *l,
+const struct addr *resolve_choose(const struct resolve_result *result,
     const struct addr *current, bool has_failed);
 
 #endif

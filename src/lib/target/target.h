@@ -56,36 +56,36 @@ struct target_setup {
  * memory, descriptors or the HMAC algorithm are unavailable. */
 struct target *target_new(const struct target_setup *setup);
 /* Starts the target's thread. Returns false and sets errno on failure. */
-bool target_start(struct target *t);
+bool target_start(struct target *target);
 /* Stops and joins the thread. Outstanding jobs get no result. */
-void target_stop(struct target *t);
-/* Closes the sockets of a stopped target and frees it. t may be NULL. */
-void target_free(struct target *t);
+void target_stop(struct target *target);
+/* Closes the sockets of a stopped target and frees it. target may be NULL. */
+void target_free(struct target *target);
 
 /* Queues a job for the target's thread. At most max_inflight jobs may be
  * outstanding. */
-void target_submit(struct target *t, const struct target_job *job);
+void target_submit(struct target *target, const struct target_job *job);
 /* Makes the job with this ID time out early. It still returns a result. */
-void target_cancel(struct target *t, uint32_t job_id);
+void target_cancel(struct target *target, uint32_t job_id);
 /* Dequeues a result into *result. Returns false if there is none. */
-bool target_next_result(struct target *t, struct target_result *result);
+bool target_next_result(struct target *target, struct target_result *result);
 /* Returns whether a result or a lost connection is waiting to be handled. */
-bool target_has_result(struct target *t);
+bool target_has_result(struct target *target);
 
 /* Makes the thread adopt the address in the addr_table. Requests that were sent
  * to the previous address fail. */
-void target_change_addr(struct target *t);
+void target_change_addr(struct target *target);
 
-/* Copies the target's counters and gauges into v. */
-void target_read_values(struct target *t, struct target_values *v);
+/* Copies the target's counters and gauges into values. */
+void target_read_values(struct target *target, struct target_values *values);
 
 /* Wakes the target's thread if jobs are queued. */
-void target_flush(struct target *t);
+void target_flush(struct target *target);
 /* Returns whether a connection was lost since the last call. The server may
  * have been restarted with other data. */
-bool target_test_and_clear_lost(struct target *t);
+bool target_test_and_clear_lost(struct target *target);
 /* Returns when a request last got an invalid response (mono_us), or 0. Over
  * UDP, its result follows only after timeout_ms. */
-uint64_t target_last_invalid_us(struct target *t);
+uint64_t target_last_invalid_us(struct target *target);
 
 #endif

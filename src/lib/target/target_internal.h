@@ -88,36 +88,36 @@ struct target {
 
 /* Fills the UDP and TCP poll entries. Returns the next deadline (mono_us). */
 uint64_t target_io_prepare_poll(
-    struct target *t, struct pollfd pfd[TARGET_PFDS]);
+    struct target *target, struct pollfd pfd[TARGET_PFDS]);
 /* Handles poll events, new jobs and timeouts, and sends queued requests. */
-void target_io_process(
-    struct target *t, const struct pollfd pfd[TARGET_PFDS], uint64_t now_us);
+void target_io_process(struct target *target,
+    const struct pollfd pfd[TARGET_PFDS], uint64_t now_us);
 /* Closes the UDP socket, if open. */
-void target_io_close_udp(struct target *t);
+void target_io_close_udp(struct target *target);
 /* Resets the TCP connection, if open, and discards its buffered data. */
-void target_io_close_tcp(struct target *t);
+void target_io_close_tcp(struct target *target);
 
 /* Refills the pool of random message IDs. */
-void target_request_refill_ids(struct target *t);
-/* Marks p as sent with a new random ID, and writes the signed message. Returns
- * its length, or 0 after completing p with an error. */
+void target_request_refill_ids(struct target *target);
+/* Marks the request as sent with a new random ID, and writes the signed
+ * message. Returns its length, or 0 after completing pending with an error. */
 size_t target_request_sign(
-    struct target *t, struct pending *p, uint8_t wire[DNS_MSG_MAX]);
+    struct target *target, struct pending *pending, uint8_t wire[DNS_MSG_MAX]);
 /* Matches a response to its request and handles it. Returns false if the
  * message is shorter than a header, or matches a request but is malformed. */
 bool target_request_handle_response(
-    struct target *t, enum proto proto, const uint8_t *wire, size_t len);
-/* Completes p with OUTCOME_FAILED and counts the cause. */
+    struct target *target, enum proto proto, const uint8_t *wire, size_t len);
+/* Completes the request with OUTCOME_FAILED and counts the cause. */
 void target_request_fail(
-    struct target *t, struct pending *p, enum target_counter cause);
+    struct target *target, struct pending *pending, enum target_counter cause);
 /* Returns the key that signs req and its response; it may be "unsigned". */
 const struct conf_tsig *target_request_key(
-    const struct target *t, const struct request *req);
-/* Increments counter s. */
-void target_request_count(struct target *t, enum target_counter s);
-/* Logs a failure, rate-limited per cause. p identifies the update, or is
+    const struct target *target, const struct request *req);
+/* Increments a counter. */
+void target_request_count(struct target *target, enum target_counter counter);
+/* Logs a failure, rate-limited per cause. pending identifies the update, or is
  * NULL. */
-void target_request_warn(struct target *t, const struct pending *p,
+void target_request_warn(struct target *target, const struct pending *pending,
     enum target_counter cause, const char *fmt, ...) PRINTF_LIKE(4, 5);
 
 /* Returns whether req has no update records, and so is safe to retransmit. */

@@ -41,79 +41,82 @@
  * accepted a connection. */
 #define UDP_ONLY_US 60000000
 
-static void change_addr(struct target *t);
-static void dequeue_jobs(struct target *t);
-static void send_waiting(struct target *t);
-static void handle_timeouts(struct target *t);
+static void change_addr(struct target *target);
+static void dequeue_jobs(struct target *target);
+static void send_waiting(struct target *target);
+static void handle_timeouts(struct target *target);
 
-/* Signs and sends p. Requeues it if the send buffer is full. */
-static void udp_send(struct target *t, struct pending *p);
+/* Signs and sends the request. Requeues it if the send buffer is full. */
+static void udp_send(struct target *target, struct pending *pending);
 /* Requeues a read-only request. Returns false after UDP_ATTEMPTS. */
-static bool udp_retransmit(struct target *t, struct pending *p);
-static void udp_receive(struct target *t);
-static void tcp_connect(struct target *t);
+static bool udp_retransmit(struct target *target, struct pending *pending);
+static void udp_receive(struct target *target);
+static void tcp_connect(struct target *target);
 /* Fails the requests that wait for the connection, or switches them to UDP. */
-static void handle_connect_error(struct target *t, int error);
-/* Switches p to UDP and restarts its timeout. Returns false unless p is
- * read-only, the transport is "auto", and TCP has never connected. */
-static bool tcp_try_udp(const struct target *t, struct pending *p);
-/* Returns whether the connection is open and has buffer space for p. */
-static bool tcp_has_space(struct target *t, const struct pending *p);
-static void tcp_send(struct target *t, struct pending *p);
-static void tcp_flush(struct target *t);
-static void tcp_handle_events(struct target *t, short revents);
+static void handle_connect_error(struct target *target, int error);
+/* Switches the request to UDP and restarts its timeout. Returns false unless
+ * pending is read-only, the transport is "auto", and TCP has never
+ * connected. */
+static bool tcp_try_udp(const struct target *target, struct pending *pending);
+/* Returns whether the connection is open and has buffer space for the
+ * request. */
+static bool tcp_has_space(struct target *target, const struct pending *pending);
+static void tcp_send(struct target *target, struct pending *pending);
+static void tcp_flush(struct target *target);
+static void tcp_handle_events(struct target *target, short revents);
 /* Closes the connection. Unsent requests are requeued; those that the target
  * may have read fail with cause. */
 static void tcp_abort(
-    struct target *t, enum target_counter cause, const char *detail);
+    struct target *target, enum target_counter cause, const char *detail);
 /* Handles the idle and reconnect timers. */
-static void tcp_tick(struct target *t);
+static void tcp_tick(struct target *target);
 
 void
-target_io_process(
-    struct target *t, const struct pollfd pfd[TARGET_PFDS], uint64_t now_us)
+target_io_process(struct target *target, const struct pollfd pfd[TARGET_PFDS],
+    uint64_t now_us)
 {
-	t->now_us = now_us;
+	target->now_us = now_us;
 	if (pfd[PFD_UDP].revents != 0)
-		udp_receive(t);
+		udp_receive(target);
 	if (pfd[PFD_TCP].revents != 0)
-		tcp_handle_events(t, pfd[PFD_TCP].revents);
-	if (t->has_new_addr)
-		change_addr(t);
-	dequeue_jobs(t);
-	handle_timeouts(t);
-	send_waiting(t);
-	tcp_tick(t);
-	atomic_store_explicit(&t->stats.gauge[TGAUGE_IN_FLIGHT],
-	    t->table.count[PENDING_SENT] + t->table.count[PENDING_OVERDUE],
+		tcp_handle_events(target, pfd[PFD_TCP].revents);
+	if (target->has_new_addr)
+		change_addr(target);
+	dequeue_jobs(target);
+	handle_timeouts(target);
+	send_waiting(target);
+	tcp_tick(target);
+	atomic_store_explicit(&target->stats.gauge[TGAUGE_IN_FLIGHT],
+	    target->table.count[PENDING_SENT] +
+		target->table.count[PENDING_OVERDUE],
 	    memory_order_relaxed);
 }
 
 /* Abandons the previous address, and what is known of its transports. */
 static void
-change_addr(struct target *t)
+change_addr(struct target *target)
 {
-	struct pending *p;
+	struct pending *pending;
 
-	t->has_new_addr = false;
-	tcp_abort(t, TSTAT_CONNECT_FAILED, "the address has changed");
-	while ((p = pending_oldest_sent(&t->table)) != NULL)
-		target_request_fail(t, p, TSTAT_UNREACHABLE);
-	target_io_close_udp(t);
-	t->tcp.has_connected = false;
-	t->udp_only_until_us = 0;
-	t->addr = addr_table_get(t->addrs, t->index);
+	target->has_new_addr = false;
+	tcp_abort(target, TSTAT_CONNECT_FAILED, "the address has changed");
+	while ((pending = pending_oldest_sent(&target->table)) != NULL)
+		target_request_fail(target, pending, TSTAT_UNREACHABLE);
+	target_io_close_udp(target);
+	target->tcp.has_connected = false;
+	target->udp_only_until_us = 0;
+	target->addr = addr_table_get(target->addrs, target->index);
 }
 
 /* Selects the protocol. UDP may delay or duplicate an update, so it is used
  * only if configured, or if the target does not accept TCP. */
 static enum proto
-proto_for(const struct target *t, const struct request *req)
+proto_for(const struct target *target, const struct request *req)
 {
 	bool fits =
-	    forward_len(req, target_request_key(t, req)) <= DNS_UDP_SIZE;
+	    forward_len(req, target_request_key(target, req)) <= DNS_UDP_SIZE;
 
-	switch (t->target->transport) {
+	switch (target->target->transport) {
 	case TRANSPORT_TCP:
 		return PROTO_TCP;
 	case TRANSPORT_UDP:
@@ -121,20 +124,22 @@ proto_for(const struct target *t, const struct request *req)
 	case TRANSPORT_AUTO:
 		break;
 	}
-	return fits && t->now_us < t->udp_only_until_us ? PROTO_UDP : PROTO_TCP;
+	return fits && target->now_us < target->udp_only_until_us ? PROTO_UDP
+								  : PROTO_TCP;
 }
 
 static void
-cancel_job(struct target *t, uint32_t job_id)
+cancel_job(struct target *target, uint32_t job_id)
 {
-	struct pending *p;
+	struct pending *pending;
 	size_t state;
 
 	for (state = PENDING_WAITING; state < PENDING_STATES; state++) {
-		TAILQ_FOREACH (p, &t->table.list[state], link) {
-			if (p->job_id == job_id) {
-				p->is_cancelled = true;
-				target_request_fail(t, p, TSTAT_TIMEOUT);
+		TAILQ_FOREACH (pending, &target->table.list[state], link) {
+			if (pending->job_id == job_id) {
+				pending->is_cancelled = true;
+				target_request_fail(
+				    target, pending, TSTAT_TIMEOUT);
 				return;
 			}
 		}
@@ -142,153 +147,162 @@ cancel_job(struct target *t, uint32_t job_id)
 }
 
 static void
-dequeue_jobs(struct target *t)
+dequeue_jobs(struct target *target)
 {
-	struct pending *p;
+	struct pending *pending;
 	struct target_job job;
 
-	while (queue_pop(&t->jobs, &job)) {
+	while (queue_pop(&target->jobs, &job)) {
 		if (job.req == NULL) {
-			cancel_job(t, job.job_id);
+			cancel_job(target, job.job_id);
 			continue;
 		}
-		if (pending_is_empty(&t->table))
-			window_note_idle(&t->window, t->now_us);
-		p = pending_add(&t->table);
+		if (pending_is_empty(&target->table))
+			window_note_idle(&target->window, target->now_us);
+		pending = pending_add(&target->table);
 		/* Cannot happen: the table has max_inflight entries. */
-		if (p == NULL)
+		if (pending == NULL)
 			abort();
-		p->req = job.req;
-		p->job_id = job.job_id;
+		pending->req = job.req;
+		pending->job_id = job.job_id;
 		/* The job may have been queued after this iteration began. */
-		p->start_us = mono_min(job.start_us, t->now_us);
-		p->response = job.response;
-		p->proto = proto_for(t, job.req);
+		pending->start_us = mono_min(job.start_us, target->now_us);
+		pending->response = job.response;
+		pending->proto = proto_for(target, job.req);
 	}
 }
 
 static bool
-needs_connection(const struct target *t)
+needs_connection(const struct target *target)
 {
-	const struct pending *p;
+	const struct pending *pending;
 
-	TAILQ_FOREACH (p, &t->table.list[PENDING_WAITING], link) {
-		if (p->proto == PROTO_TCP)
-			return t->tcp.state == TCP_CLOSED;
+	TAILQ_FOREACH (pending, &target->table.list[PENDING_WAITING], link) {
+		if (pending->proto == PROTO_TCP)
+			return target->tcp.state == TCP_CLOSED;
 	}
 	return false;
 }
 
 /* Sends queued requests in order, as far as the window allows. */
 static void
-send_waiting(struct target *t)
+send_waiting(struct target *target)
 {
-	struct pending *p, *next;
+	struct pending *pending, *next;
 
-	if (needs_connection(t))
-		tcp_connect(t);
-	window_adjust(&t->window, t->now_us);
-	p = TAILQ_FIRST(&t->table.list[PENDING_WAITING]);
-	for (; p != NULL && t->table.count[PENDING_SENT] < t->window.limit;
-	     p = next) {
-		next = TAILQ_NEXT(p, link);
-		if (p->proto == PROTO_TCP && tcp_has_space(t, p))
-			tcp_send(t, p);
-		else if (p->proto == PROTO_UDP &&
-			 t->now_us >= t->udp.blocked_until_us)
-			udp_send(t, p);
+	if (needs_connection(target))
+		tcp_connect(target);
+	window_adjust(&target->window, target->now_us);
+	pending = TAILQ_FIRST(&target->table.list[PENDING_WAITING]);
+	for (; pending != NULL &&
+	       target->table.count[PENDING_SENT] < target->window.limit;
+	     pending = next) {
+		next = TAILQ_NEXT(pending, link);
+		if (pending->proto == PROTO_TCP &&
+		    tcp_has_space(target, pending))
+			tcp_send(target, pending);
+		else if (pending->proto == PROTO_UDP &&
+			 target->now_us >= target->udp.blocked_until_us)
+			udp_send(target, pending);
 	}
-	if (t->table.count[PENDING_SENT] >= t->window.limit)
-		window_note_full(&t->window, t->now_us);
-	tcp_flush(t);
+	if (target->table.count[PENDING_SENT] >= target->window.limit)
+		window_note_full(&target->window, target->now_us);
+	tcp_flush(target);
 }
 
 /* Returns when a sent request stops counting against the window. */
 static uint64_t
-overdue_us(const struct target *t, const struct pending *p)
+overdue_us(const struct target *target, const struct pending *pending)
 {
-	return p->sent_us + (p->proto == PROTO_UDP ? UDP_RETRANSMIT_US
-						   : t->client_timeout_us);
+	return pending->sent_us + (pending->proto == PROTO_UDP
+					  ? UDP_RETRANSMIT_US
+					  : target->client_timeout_us);
 }
 
 /* Applies timeout_ms separately to queueing and to awaiting the response. A
  * timeout aborts the TCP connection only if the whole connection has
  * stalled. */
 static void
-handle_timeouts(struct target *t)
+handle_timeouts(struct target *target)
 {
-	struct pending *p;
+	struct pending *pending;
 
-	if (t->tcp.state == TCP_CONNECTING &&
-	    t->now_us - t->tcp.used_us >= CONNECT_TIMEOUT_US)
-		handle_connect_error(t, ETIMEDOUT);
-	while ((p = TAILQ_FIRST(&t->table.list[PENDING_WAITING])) != NULL &&
-	       t->now_us >= p->start_us + t->timeout_us) {
-		if (t->tcp.state != TCP_CONNECTING)
-			target_request_fail(t, p, TSTAT_OVERLOADED);
-		else if (!tcp_try_udp(t, p))
-			target_request_fail(t, p, TSTAT_TIMEOUT);
+	if (target->tcp.state == TCP_CONNECTING &&
+	    target->now_us - target->tcp.used_us >= CONNECT_TIMEOUT_US)
+		handle_connect_error(target, ETIMEDOUT);
+	while ((pending = TAILQ_FIRST(&target->table.list[PENDING_WAITING])) !=
+		   NULL &&
+	       target->now_us >= pending->start_us + target->timeout_us) {
+		if (target->tcp.state != TCP_CONNECTING)
+			target_request_fail(target, pending, TSTAT_OVERLOADED);
+		else if (!tcp_try_udp(target, pending))
+			target_request_fail(target, pending, TSTAT_TIMEOUT);
 	}
-	while ((p = pending_oldest_sent(&t->table)) != NULL &&
-	       t->now_us >= p->sent_us + t->timeout_us) {
-		if (p->proto == PROTO_TCP && (t->tcp.received_us < p->sent_us ||
-						 stream_has_data(&t->tcp.in))) {
-			tcp_abort(t, TSTAT_TIMEOUT, "read timeout");
+	while ((pending = pending_oldest_sent(&target->table)) != NULL &&
+	       target->now_us >= pending->sent_us + target->timeout_us) {
+		if (pending->proto == PROTO_TCP &&
+		    (target->tcp.received_us < pending->sent_us ||
+			stream_has_data(&target->tcp.in))) {
+			tcp_abort(target, TSTAT_TIMEOUT, "read timeout");
 			continue;
 		}
-		target_request_warn(t, p, TSTAT_TIMEOUT, "%s", "");
-		target_request_fail(t, p, TSTAT_TIMEOUT);
+		target_request_warn(target, pending, TSTAT_TIMEOUT, "%s", "");
+		target_request_fail(target, pending, TSTAT_TIMEOUT);
 	}
-	while ((p = TAILQ_FIRST(&t->table.list[PENDING_SENT])) != NULL &&
-	       t->now_us >= overdue_us(t, p)) {
+	while ((pending = TAILQ_FIRST(&target->table.list[PENDING_SENT])) !=
+		   NULL &&
+	       target->now_us >= overdue_us(target, pending)) {
 		/* Retransmit only internal requests. Clients retry their own,
 		 * and a forwarding loop must not multiply them. */
-		if (p->proto != PROTO_UDP || !p->req->is_internal ||
-		    !target_is_read_only(p->req) || !udp_retransmit(t, p))
-			pending_mark_overdue(&t->table, p);
+		if (pending->proto != PROTO_UDP || !pending->req->is_internal ||
+		    !target_is_read_only(pending->req) ||
+		    !udp_retransmit(target, pending))
+			pending_mark_overdue(&target->table, pending);
 	}
 }
 
 uint64_t
-target_io_prepare_poll(struct target *t, struct pollfd pfd[TARGET_PFDS])
+target_io_prepare_poll(struct target *target, struct pollfd pfd[TARGET_PFDS])
 {
 	const struct pending *waiting =
-	    TAILQ_FIRST(&t->table.list[PENDING_WAITING]);
-	const struct pending *sent = TAILQ_FIRST(&t->table.list[PENDING_SENT]);
-	const struct pending *oldest = pending_oldest_sent(&t->table);
-	const struct target_tcp *tcp = &t->tcp;
-	uint64_t due =
-	    queue_is_empty(&t->jobs) && !t->has_new_addr ? UINT64_MAX : 0;
+	    TAILQ_FIRST(&target->table.list[PENDING_WAITING]);
+	const struct pending *sent =
+	    TAILQ_FIRST(&target->table.list[PENDING_SENT]);
+	const struct pending *oldest = pending_oldest_sent(&target->table);
+	const struct target_tcp *tcp = &target->tcp;
+	uint64_t due = queue_is_empty(&target->jobs) && !target->has_new_addr
+			   ? UINT64_MAX
+			   : 0;
 
-	pfd[PFD_UDP] = (struct pollfd){.fd = t->udp.fd, .events = POLLIN};
+	pfd[PFD_UDP] = (struct pollfd){.fd = target->udp.fd, .events = POLLIN};
 	pfd[PFD_TCP] = (struct pollfd){.fd = tcp->fd, .events = POLLIN};
 	if (tcp->state == TCP_CONNECTING)
 		pfd[PFD_TCP].events = POLLOUT;
 	else if (tcp->out.start < tcp->out.end)
 		pfd[PFD_TCP].events |= POLLOUT;
 	if (waiting != NULL) {
-		if (needs_connection(t))
+		if (needs_connection(target))
 			return 0;
-		due = mono_min(due, waiting->start_us + t->timeout_us);
-		if (t->udp.blocked_until_us > t->now_us)
-			due = mono_min(due, t->udp.blocked_until_us);
+		due = mono_min(due, waiting->start_us + target->timeout_us);
+		if (target->udp.blocked_until_us > target->now_us)
+			due = mono_min(due, target->udp.blocked_until_us);
 	}
 	if (oldest != NULL)
-		due = mono_min(due, oldest->sent_us + t->timeout_us);
+		due = mono_min(due, oldest->sent_us + target->timeout_us);
 	if (sent != NULL)
-		due = mono_min(due, overdue_us(t, sent));
+		due = mono_min(due, overdue_us(target, sent));
 	/* Check the connection's timers at least once per second. */
 	if (tcp->state != TCP_CLOSED)
-		due = mono_min(due, t->now_us + 1000000);
+		due = mono_min(due, target->now_us + 1000000);
 	return due;
 }
 
 /* A reset discards the requests that the target has not read. After an orderly
  * close it would still apply them. */
 void
-target_io_close_tcp(struct target *t)
+target_io_close_tcp(struct target *target)
 {
-	struct target_tcp *tcp = &t->tcp;
+	struct target_tcp *tcp = &target->tcp;
 
 	if (tcp->fd != -1)
 		sock_abort(tcp->fd);
@@ -305,126 +319,136 @@ target_io_close_tcp(struct target *t)
  * so that requeued requests keep their order. */
 static void
 requeue_or_fail(
-    struct target *t, enum pending_state state, enum target_counter cause)
+    struct target *target, enum pending_state state, enum target_counter cause)
 {
-	struct pending *p = TAILQ_LAST(&t->table.list[state], pending_list);
+	struct pending *pending =
+	    TAILQ_LAST(&target->table.list[state], pending_list);
 	struct pending *previous;
-	bool is_idle_close = cause == TSTAT_CLOSED && t->tcp.was_idle;
+	bool is_idle_close = cause == TSTAT_CLOSED && target->tcp.was_idle;
 
-	for (; p != NULL; p = previous) {
+	for (; pending != NULL; pending = previous) {
 		bool was_written =
-		    p->stream_end -
-			forward_len(p->req, target_request_key(t, p->req)) <=
-		    t->tcp.out.sent;
+		    pending->stream_end -
+			forward_len(pending->req,
+			    target_request_key(target, pending->req)) <=
+		    target->tcp.out.sent;
 
-		previous = TAILQ_PREV(p, pending_list, link);
-		if (p->proto != PROTO_TCP)
+		previous = TAILQ_PREV(pending, pending_list, link);
+		if (pending->proto != PROTO_TCP)
 			continue;
-		if (was_written && !(is_idle_close && p->times_sent < 2)) {
-			target_request_fail(t, p, cause);
+		if (was_written &&
+		    !(is_idle_close && pending->times_sent < 2)) {
+			target_request_fail(target, pending, cause);
 			continue;
 		}
-		pending_requeue(&t->table, p);
+		pending_requeue(&target->table, pending);
 	}
 }
 
 static void
-tcp_abort(struct target *t, enum target_counter cause, const char *detail)
+tcp_abort(struct target *target, enum target_counter cause, const char *detail)
 {
-	if (t->table.awaited[PROTO_TCP] > 0)
-		target_request_warn(t, NULL, cause, "%s", detail);
-	t->has_lost_connection = true;
-	requeue_or_fail(t, PENDING_SENT, cause);
-	requeue_or_fail(t, PENDING_OVERDUE, cause);
-	target_io_close_tcp(t);
+	if (target->table.awaited[PROTO_TCP] > 0)
+		target_request_warn(target, NULL, cause, "%s", detail);
+	target->has_lost_connection = true;
+	requeue_or_fail(target, PENDING_SENT, cause);
+	requeue_or_fail(target, PENDING_OVERDUE, cause);
+	target_io_close_tcp(target);
 }
 
 /* A UDP response then starts the fallback for all requests: see UDP_ONLY_US. */
 static bool
-tcp_try_udp(const struct target *t, struct pending *p)
+tcp_try_udp(const struct target *target, struct pending *pending)
 {
-	if (p->proto != PROTO_TCP || t->tcp.has_connected ||
-	    t->target->transport != TRANSPORT_AUTO ||
-	    !target_is_read_only(p->req))
+	if (pending->proto != PROTO_TCP || target->tcp.has_connected ||
+	    target->target->transport != TRANSPORT_AUTO ||
+	    !target_is_read_only(pending->req))
 		return false;
-	p->proto = PROTO_UDP;
-	p->start_us = t->now_us;
+	pending->proto = PROTO_UDP;
+	pending->start_us = target->now_us;
 	return true;
 }
 
 static void
-handle_connect_error(struct target *t, int error)
+handle_connect_error(struct target *target, int error)
 {
-	struct pending *p = TAILQ_FIRST(&t->table.list[PENDING_WAITING]), *next;
+	struct pending *pending =
+			   TAILQ_FIRST(&target->table.list[PENDING_WAITING]),
+		       *next;
 
 	target_request_warn(
-	    t, NULL, TSTAT_CONNECT_FAILED, "%s", strerror(error));
-	target_io_close_tcp(t);
-	for (; p != NULL; p = next) {
-		next = TAILQ_NEXT(p, link);
-		if (p->proto == PROTO_TCP && !tcp_try_udp(t, p))
-			target_request_fail(t, p, TSTAT_CONNECT_FAILED);
+	    target, NULL, TSTAT_CONNECT_FAILED, "%s", strerror(error));
+	target_io_close_tcp(target);
+	for (; pending != NULL; pending = next) {
+		next = TAILQ_NEXT(pending, link);
+		if (pending->proto == PROTO_TCP &&
+		    !tcp_try_udp(target, pending))
+			target_request_fail(
+			    target, pending, TSTAT_CONNECT_FAILED);
 	}
 }
 
 static void
-tcp_connect(struct target *t)
+tcp_connect(struct target *target)
 {
-	t->tcp.fd = sock_connect_tcp(&t->addr, &t->target->source_address);
-	if (t->tcp.fd == -1) {
-		handle_connect_error(t, errno);
+	target->tcp.fd =
+	    sock_connect_tcp(&target->addr, &target->target->source_address);
+	if (target->tcp.fd == -1) {
+		handle_connect_error(target, errno);
 		return;
 	}
-	target_request_count(t, TSTAT_TCP_CONNECTS);
-	t->tcp.state = TCP_CONNECTING;
-	t->tcp.used_us = t->now_us;
-	t->reconnect_us = t->now_us + RECONNECT_US;
+	target_request_count(target, TSTAT_TCP_CONNECTS);
+	target->tcp.state = TCP_CONNECTING;
+	target->tcp.used_us = target->now_us;
+	target->reconnect_us = target->now_us + RECONNECT_US;
 }
 
 static bool
-tcp_has_space(struct target *t, const struct pending *p)
+tcp_has_space(struct target *target, const struct pending *pending)
 {
-	size_t len = forward_len(p->req, target_request_key(t, p->req));
+	size_t len =
+	    forward_len(pending->req, target_request_key(target, pending->req));
 
-	if (t->tcp.state != TCP_OPEN)
+	if (target->tcp.state != TCP_OPEN)
 		return false;
 	/* target_request_sign() rejects an oversized request. */
 	if (len > DNS_MSG_MAX)
 		return true;
-	if (!stream_has_space(&t->tcp.out, len))
-		tcp_flush(t);
-	return t->tcp.state == TCP_OPEN && stream_has_space(&t->tcp.out, len);
+	if (!stream_has_space(&target->tcp.out, len))
+		tcp_flush(target);
+	return target->tcp.state == TCP_OPEN &&
+	       stream_has_space(&target->tcp.out, len);
 }
 
 static void
-tcp_send(struct target *t, struct pending *p)
+tcp_send(struct target *target, struct pending *pending)
 {
-	struct target_tcp *tcp = &t->tcp;
+	struct target_tcp *tcp = &target->tcp;
 	size_t len;
 
-	if (t->table.awaited[PROTO_TCP] == 0)
+	if (target->table.awaited[PROTO_TCP] == 0)
 		tcp->was_idle = tcp->has_responded;
-	len = target_request_sign(t, p, t->send_buf);
+	len = target_request_sign(target, pending, target->send_buf);
 	if (len == 0)
 		return;
-	(void)stream_put(&tcp->out, t->send_buf, len);
-	p->stream_end = tcp->out.sent + (tcp->out.end - tcp->out.start);
-	target_request_count(t, TSTAT_SENT_TCP);
-	tcp->used_us = t->now_us;
+	(void)stream_put(&tcp->out, target->send_buf, len);
+	pending->stream_end = tcp->out.sent + (tcp->out.end - tcp->out.start);
+	target_request_count(target, TSTAT_SENT_TCP);
+	tcp->used_us = target->now_us;
 }
 
 static void
-tcp_flush(struct target *t)
+tcp_flush(struct target *target)
 {
-	if (t->tcp.state == TCP_OPEN &&
-	    stream_flush(&t->tcp.out, t->tcp.fd) == STREAM_ERROR)
-		tcp_abort(t, TSTAT_CLOSED, strerror(errno));
+	if (target->tcp.state == TCP_OPEN &&
+	    stream_flush(&target->tcp.out, target->tcp.fd) == STREAM_ERROR)
+		tcp_abort(target, TSTAT_CLOSED, strerror(errno));
 }
 
 static void
-tcp_handle_events(struct target *t, short revents)
+tcp_handle_events(struct target *target, short revents)
 {
-	struct target_tcp *tcp = &t->tcp;
+	struct target_tcp *tcp = &target->tcp;
 	const uint8_t *msg;
 	enum stream_io io;
 	size_t len;
@@ -433,155 +457,163 @@ tcp_handle_events(struct target *t, short revents)
 	if (tcp->state == TCP_CONNECTING) {
 		error = sock_error(tcp->fd);
 		if (error != 0) {
-			handle_connect_error(t, error);
+			handle_connect_error(target, error);
 			return;
 		}
 		tcp->state = TCP_OPEN;
 		tcp->has_connected = true;
-		t->udp_only_until_us = 0;
+		target->udp_only_until_us = 0;
 		return;
 	}
 	if ((revents & POLLOUT) != 0)
-		tcp_flush(t);
+		tcp_flush(target);
 	if (tcp->state != TCP_OPEN ||
 	    (revents & (POLLIN | POLLHUP | POLLERR)) == 0)
 		return;
 	io = stream_fill(&tcp->in, tcp->fd);
 	error = errno;
-	tcp->used_us = tcp->received_us = t->now_us;
+	tcp->used_us = tcp->received_us = target->now_us;
 	while ((msg = stream_next(&tcp->in, &len)) != NULL) {
 		tcp->was_idle = false;
-		if (!target_request_handle_response(t, PROTO_TCP, msg, len)) {
-			tcp_abort(t, TSTAT_CLOSED, "malformed DNS message");
+		if (!target_request_handle_response(
+			target, PROTO_TCP, msg, len)) {
+			tcp_abort(
+			    target, TSTAT_CLOSED, "malformed DNS message");
 			return;
 		}
 		tcp->has_responded = true;
 	}
 	/* Acknowledge at once: servers that use Nagle's algorithm hold back the
 	 * next response until then. */
-	if (t->table.awaited[PROTO_TCP] > 0)
+	if (target->table.awaited[PROTO_TCP] > 0)
 		sock_quickack(tcp->fd);
 	if (io == STREAM_CLOSED)
-		tcp_abort(t, TSTAT_CLOSED, "end of file");
+		tcp_abort(target, TSTAT_CLOSED, "end of file");
 	else if (io == STREAM_ERROR)
-		tcp_abort(t, TSTAT_CLOSED, strerror(error));
+		tcp_abort(target, TSTAT_CLOSED, strerror(error));
 }
 
 static void
-tcp_tick(struct target *t)
+tcp_tick(struct target *target)
 {
-	const struct target_tcp *tcp = &t->tcp;
-	bool is_udp_only = t->target->transport == TRANSPORT_AUTO &&
-			   t->now_us < t->udp_only_until_us;
-	bool is_needed = is_udp_only || t->table.awaited[PROTO_TCP] > 0 ||
+	const struct target_tcp *tcp = &target->tcp;
+	bool is_udp_only = target->target->transport == TRANSPORT_AUTO &&
+			   target->now_us < target->udp_only_until_us;
+	bool is_needed = is_udp_only || target->table.awaited[PROTO_TCP] > 0 ||
 			 tcp->out.start < tcp->out.end ||
-			 t->table.count[PENDING_WAITING] > 0;
+			 target->table.count[PENDING_WAITING] > 0;
 
 	/* During the fallback to UDP, test whether TCP has become available. */
 	if (is_udp_only && tcp->state == TCP_CLOSED &&
-	    t->now_us >= t->reconnect_us)
-		tcp_connect(t);
+	    target->now_us >= target->reconnect_us)
+		tcp_connect(target);
 	if (tcp->state != TCP_CLOSED && !is_needed &&
 	    (tcp->state == TCP_CONNECTING ||
-		t->now_us - tcp->used_us >= IDLE_TIMEOUT_US))
-		target_io_close_tcp(t);
+		target->now_us - tcp->used_us >= IDLE_TIMEOUT_US))
+		target_io_close_tcp(target);
 }
 
 void
-target_io_close_udp(struct target *t)
+target_io_close_udp(struct target *target)
 {
-	if (t->udp.fd != -1)
-		sock_close(t->udp.fd);
-	t->udp.fd = -1;
+	if (target->udp.fd != -1)
+		sock_close(target->udp.fd);
+	target->udp.fd = -1;
 }
 
 static bool
-udp_retransmit(struct target *t, struct pending *p)
+udp_retransmit(struct target *target, struct pending *pending)
 {
-	if (p->times_sent >= UDP_ATTEMPTS)
+	if (pending->times_sent >= UDP_ATTEMPTS)
 		return false;
-	pending_requeue(&t->table, p);
+	pending_requeue(&target->table, pending);
 	return true;
 }
 
 /* ICMP errors can be spoofed, so updates keep waiting for their response.
  * Read-only requests are retried, and fail after UDP_ATTEMPTS. */
 static void
-handle_icmp_error(struct target *t, int error)
+handle_icmp_error(struct target *target, int error)
 {
-	struct pending *p = TAILQ_FIRST(&t->table.list[PENDING_SENT]), *next;
+	struct pending *pending =
+			   TAILQ_FIRST(&target->table.list[PENDING_SENT]),
+		       *next;
 
-	target_request_warn(t, NULL, TSTAT_UNREACHABLE, "%s", strerror(error));
-	for (; p != NULL; p = next) {
-		next = TAILQ_NEXT(p, link);
-		if (p->proto == PROTO_UDP && target_is_read_only(p->req) &&
-		    !udp_retransmit(t, p))
-			target_request_fail(t, p, TSTAT_UNREACHABLE);
+	target_request_warn(
+	    target, NULL, TSTAT_UNREACHABLE, "%s", strerror(error));
+	for (; pending != NULL; pending = next) {
+		next = TAILQ_NEXT(pending, link);
+		if (pending->proto == PROTO_UDP &&
+		    target_is_read_only(pending->req) &&
+		    !udp_retransmit(target, pending))
+			target_request_fail(target, pending, TSTAT_UNREACHABLE);
 	}
 }
 
 static void
-udp_send(struct target *t, struct pending *p)
+udp_send(struct target *target, struct pending *pending)
 {
-	struct target_udp *udp = &t->udp;
+	struct target_udp *udp = &target->udp;
 	bool is_sent;
 	size_t len;
 
-	if (t->table.awaited[PROTO_UDP] == 0 &&
-	    t->now_us - udp->opened_us >= PORT_AGE_US)
-		target_io_close_udp(t);
+	if (target->table.awaited[PROTO_UDP] == 0 &&
+	    target->now_us - udp->opened_us >= PORT_AGE_US)
+		target_io_close_udp(target);
 	if (udp->fd == -1) {
-		udp->fd =
-		    sock_connect_udp(&t->addr, &t->target->source_address);
-		udp->opened_us = t->now_us;
+		udp->fd = sock_connect_udp(
+		    &target->addr, &target->target->source_address);
+		udp->opened_us = target->now_us;
 	}
 	if (udp->fd == -1) {
 		enum target_counter cause = errno == EDESTADDRREQ
 						? TSTAT_UNREACHABLE
 						: TSTAT_LOCAL_ERROR;
 
-		target_request_warn(t, p, cause, "%s", strerror(errno));
-		target_request_fail(t, p, cause);
+		target_request_warn(
+		    target, pending, cause, "%s", strerror(errno));
+		target_request_fail(target, pending, cause);
 		return;
 	}
-	len = target_request_sign(t, p, t->send_buf);
+	len = target_request_sign(target, pending, target->send_buf);
 	if (len == 0)
 		return;
-	is_sent = dgram_send(udp->fd, t->send_buf, len, NULL);
+	is_sent = dgram_send(udp->fd, target->send_buf, len, NULL);
 	/* The error may belong to an earlier datagram, so retry once. */
 	if (!is_sent && !sock_is_transient(errno))
-		is_sent = dgram_send(udp->fd, t->send_buf, len, NULL);
+		is_sent = dgram_send(udp->fd, target->send_buf, len, NULL);
 	if (is_sent) {
-		target_request_count(t, TSTAT_SENT_UDP);
+		target_request_count(target, TSTAT_SENT_UDP);
 	} else if (sock_is_transient(errno)) {
-		udp->blocked_until_us = t->now_us + RETRY_US;
-		pending_requeue(&t->table, p);
+		udp->blocked_until_us = target->now_us + RETRY_US;
+		pending_requeue(&target->table, pending);
 	} else {
 		target_request_warn(
-		    t, p, TSTAT_UNREACHABLE, "%s", strerror(errno));
-		target_request_fail(t, p, TSTAT_UNREACHABLE);
+		    target, pending, TSTAT_UNREACHABLE, "%s", strerror(errno));
+		target_request_fail(target, pending, TSTAT_UNREACHABLE);
 	}
 }
 
 static void
-udp_receive(struct target *t)
+udp_receive(struct target *target)
 {
-	uint8_t *wire = t->udp.receive_buf;
+	uint8_t *wire = target->udp.receive_buf;
 	struct dgram_peer peer;
 	size_t i;
 
 	for (i = 0; i < RECEIVE_BUDGET; i++) {
 		ssize_t len =
-		    dgram_receive(t->udp.fd, wire, DNS_MSG_MAX, &peer);
+		    dgram_receive(target->udp.fd, wire, DNS_MSG_MAX, &peer);
 
 		if (len == -1) {
 			if (!sock_is_transient(errno))
-				handle_icmp_error(t, errno);
+				handle_icmp_error(target, errno);
 			return;
 		}
 		(void)target_request_handle_response(
-		    t, PROTO_UDP, wire, (size_t)len);
-		if (!t->tcp.has_connected)
-			t->udp_only_until_us = t->now_us + UDP_ONLY_US;
+		    target, PROTO_UDP, wire, (size_t)len);
+		if (!target->tcp.has_connected)
+			target->udp_only_until_us =
+			    target->now_us + UDP_ONLY_US;
 	}
 }

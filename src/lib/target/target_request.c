@@ -17,31 +17,32 @@
 #define ID_TRIES 64 /* at most a few hundred of 65536 IDs are in use */
 
 static void handle_verified(
-    struct target *t, struct pending *p, size_t response_len);
-static void handle_invalid(struct target *t, struct pending *p);
-static void retry_over_tcp(struct target *t, struct pending *p);
-static void finish(
-    struct target *t, struct pending *p, struct outcome o, size_t response_len);
+    struct target *target, struct pending *pending, size_t response_len);
+static void handle_invalid(struct target *target, struct pending *pending);
+static void retry_over_tcp(struct target *target, struct pending *pending);
+static void finish(struct target *target, struct pending *pending,
+    struct outcome outcome, size_t response_len);
 
 const struct conf_tsig *
-target_request_key(const struct target *t, const struct request *req)
+target_request_key(const struct target *target, const struct request *req)
 {
 	static const struct conf_tsig no_key = {.is_unsigned = true};
 
-	return req->is_anonymous ? &no_key : &t->target->tsig;
+	return req->is_anonymous ? &no_key : &target->target->tsig;
 }
 
 void
-target_request_count(struct target *t, enum target_counter s)
+target_request_count(struct target *target, enum target_counter counter)
 {
-	atomic_fetch_add_explicit(&t->stats.count[s], 1, memory_order_relaxed);
+	atomic_fetch_add_explicit(
+	    &target->stats.count[counter], 1, memory_order_relaxed);
 }
 
 /* Records the RCODE and latency of a response to a client's request. */
 static void
-count_response(struct target *t, unsigned rcode, uint64_t us)
+count_response(struct target *target, unsigned rcode, uint64_t us)
 {
-	_Atomic uint64_t *responses = t->stats.responses;
+	_Atomic uint64_t *responses = target->stats.responses;
 
 	atomic_fetch_add_explicit(&responses[rcode], 1, memory_order_relaxed);
 	atomic_fetch_add_explicit(
@@ -64,7 +65,7 @@ level_of(enum target_counter cause)
 
 /* Logs "event: detail; remedy", with event and remedy from the cause's hint. */
 static void
-log_failure(const struct target *t, const struct request *req,
+log_failure(const struct target *target, const struct request *req,
     enum target_counter cause, const char *detail, unsigned suppressed)
 {
 	char addr[ADDR_TEXT_MAX], name_buf[NAME_TEXT_MAX], buf[LOG_LINE_MAX];
@@ -74,14 +75,14 @@ log_failure(const struct target *t, const struct request *req,
 	struct name name;
 
 	sbuf_init(&line, buf, sizeof(buf));
-	sbuf_addf(&line, "target %s %s: %.*s%s%s%s", t->target->name,
-	    addr_text(&t->addr, addr), (int)event_len, hint,
+	sbuf_addf(&line, "target %s %s: %.*s%s%s%s", target->target->name,
+	    addr_text(&target->addr, addr), (int)event_len, hint,
 	    detail[0] != '\0' ? ": " : "", detail, hint + event_len);
 	/* Identify the update, so that an operator can check the zone. */
 	if (req != NULL && req->id != 0) {
-		sbuf_addf(&line, " (update id=%s%llu zone=%.*s", t->id_prefix,
-		    (unsigned long long)req->id, LOGGED_NAME_MAX,
-		    name_text(&req->msg.zone, name_buf));
+		sbuf_addf(&line, " (update id=%s%llu zone=%.*s",
+		    target->id_prefix, (unsigned long long)req->id,
+		    LOGGED_NAME_MAX, name_text(&req->msg.zone, name_buf));
 		if (update_first_name(req->data, req->len, &req->msg, &name))
 			sbuf_addf(&line, " name=%.*s", LOGGED_NAME_MAX,
 			    name_text(&name, name_buf));
@@ -93,7 +94,7 @@ log_failure(const struct target *t, const struct request *req,
 }
 
 void
-target_request_warn(struct target *t, const struct pending *p,
+target_request_warn(struct target *target, const struct pending *pending,
     enum target_counter cause, const char *fmt, ...)
 {
 	unsigned suppressed;
@@ -101,32 +102,34 @@ target_request_warn(struct target *t, const struct pending *p,
 	va_list ap;
 
 	if (!log_is_enabled(level_of(cause)) ||
-	    !log_rate_allow(&t->rates[cause], t->now_us, &suppressed))
+	    !log_rate_allow(&target->rates[cause], target->now_us, &suppressed))
 		return;
 	va_start(ap, fmt);
 	vsnprintf(detail, sizeof(detail), fmt, ap);
 	va_end(ap);
-	log_failure(t, p != NULL ? p->req : NULL, cause, detail, suppressed);
+	log_failure(target, pending != NULL ? pending->req : NULL, cause,
+	    detail, suppressed);
 }
 
 void
-target_request_refill_ids(struct target *t)
+target_request_refill_ids(struct target *target)
 {
-	arc4random_buf(t->ids, sizeof(t->ids));
-	t->ids_left = TARGET_ID_POOL_SIZE;
+	arc4random_buf(target->ids, sizeof(target->ids));
+	target->ids_left = TARGET_ID_POOL_SIZE;
 }
 
 size_t
 target_request_sign(
-    struct target *t, struct pending *p, uint8_t wire[DNS_MSG_MAX])
+    struct target *target, struct pending *pending, uint8_t wire[DNS_MSG_MAX])
 {
 	int tries = ID_TRIES;
 	size_t len;
 
-	if (forward_len(p->req, target_request_key(t, p->req)) > DNS_MSG_MAX) {
-		target_request_warn(t, p, TSTAT_TOO_LARGE, "%s", "");
-		target_request_count(t, TSTAT_TOO_LARGE);
-		finish(t, p,
+	if (forward_len(pending->req,
+		target_request_key(target, pending->req)) > DNS_MSG_MAX) {
+		target_request_warn(target, pending, TSTAT_TOO_LARGE, "%s", "");
+		target_request_count(target, TSTAT_TOO_LARGE);
+		finish(target, pending,
 		    (struct outcome){.class = OUTCOME_REFUSED,
 			.rcode = RCODE_SERVFAIL,
 			.cause = TSTAT_TOO_LARGE},
@@ -134,78 +137,86 @@ target_request_sign(
 		return 0;
 	}
 	do {
-		if (t->ids_left == 0)
-			target_request_refill_ids(t);
-	} while (!pending_mark_sent(&t->table, p, t->ids[--t->ids_left]) &&
+		if (target->ids_left == 0)
+			target_request_refill_ids(target);
+	} while (!pending_mark_sent(&target->table, pending,
+		     target->ids[--target->ids_left]) &&
 		 --tries > 0);
 	if (tries == 0) {
-		target_request_fail(t, p, TSTAT_LOCAL_ERROR);
+		target_request_fail(target, pending, TSTAT_LOCAL_ERROR);
 		return 0;
 	}
-	p->sent_us = t->now_us;
-	p->forward.time_signed = wall_s();
-	len = forward_write(
-	    p->req, target_request_key(t, p->req), t->hmac, &p->forward, wire);
+	pending->sent_us = target->now_us;
+	pending->forward.time_signed = wall_s();
+	len = forward_write(pending->req,
+	    target_request_key(target, pending->req), target->hmac,
+	    &pending->forward, wire);
 	if (len == 0)
-		target_request_fail(t, p, TSTAT_CRYPTO_ERROR);
+		target_request_fail(target, pending, TSTAT_CRYPTO_ERROR);
 	return len;
 }
 
 bool
 target_request_handle_response(
-    struct target *t, enum proto proto, const uint8_t *wire, size_t len)
+    struct target *target, enum proto proto, const uint8_t *wire, size_t len)
 {
-	struct forward_context ctx = {.hmac = t->hmac};
-	struct pending *p;
+	struct forward_context ctx = {.hmac = target->hmac};
+	struct pending *pending;
 
 	if (len < DNS_HEADER_LEN) {
-		target_request_count(t, TSTAT_SHORT_RESPONSE);
+		target_request_count(target, TSTAT_SHORT_RESPONSE);
 		return false;
 	}
-	t->last_seen_us = t->now_us;
-	p = pending_find(&t->table, proto, (uint16_t)(wire[0] << 8 | wire[1]));
-	if (p == NULL) {
-		target_request_count(t, TSTAT_UNKNOWN_ID);
+	target->last_seen_us = target->now_us;
+	pending = pending_find(
+	    &target->table, proto, (uint16_t)(wire[0] << 8 | wire[1]));
+	if (pending == NULL) {
+		target_request_count(target, TSTAT_UNKNOWN_ID);
 		return true;
 	}
-	ctx.req = p->req;
-	ctx.tsig = target_request_key(t, p->req);
-	ctx.forward = &p->forward;
+	ctx.req = pending->req;
+	ctx.tsig = target_request_key(target, pending->req);
+	ctx.forward = &pending->forward;
 	/* Derive the time from Time Signed, in case the clock was stepped. */
-	ctx.now_s = p->forward.time_signed + (t->now_us - p->sent_us) / 1000000;
-	forward_check_response(&ctx, wire, len, &p->received);
-	if (p->received.target_time != 0 && p->received.kind != FORWARD_IGNORED)
-		atomic_store_explicit(&t->stats.gauge[TGAUGE_CLOCK_OFFSET_S],
-		    p->received.target_time - ctx.now_s, memory_order_relaxed);
-	switch (p->received.kind) {
+	ctx.now_s = pending->forward.time_signed +
+		    (target->now_us - pending->sent_us) / 1000000;
+	forward_check_response(&ctx, wire, len, &pending->received);
+	if (pending->received.target_time != 0 &&
+	    pending->received.kind != FORWARD_IGNORED)
+		atomic_store_explicit(
+		    &target->stats.gauge[TGAUGE_CLOCK_OFFSET_S],
+		    pending->received.target_time - ctx.now_s,
+		    memory_order_relaxed);
+	switch (pending->received.kind) {
 	case FORWARD_VALID:
-		if (p->response != NULL)
-			memcpy(p->response, wire, len);
-		handle_verified(t, p, len);
+		if (pending->response != NULL)
+			memcpy(pending->response, wire, len);
+		handle_verified(target, pending, len);
 		break;
 	case FORWARD_TRUNCATED:
-		retry_over_tcp(t, p);
+		retry_over_tcp(target, pending);
 		break;
 	case FORWARD_FAILED:
-		target_request_warn(t, p, p->received.cause,
+		target_request_warn(target, pending, pending->received.cause,
 		    "remote time %llu, local %llu",
-		    (unsigned long long)p->received.target_time,
+		    (unsigned long long)pending->received.target_time,
 		    (unsigned long long)ctx.now_s);
-		target_request_fail(t, p, p->received.cause);
+		target_request_fail(target, pending, pending->received.cause);
 		break;
 	case FORWARD_IGNORED:
-		t->invalid_us = t->now_us;
-		handle_invalid(t, p);
-		return p->received.cause != TSTAT_MALFORMED;
+		target->invalid_us = target->now_us;
+		handle_invalid(target, pending);
+		return pending->received.cause != TSTAT_MALFORMED;
 	case FORWARD_NO_RESPONSE:
 		break;
 	}
 	return true;
 }
 
-/* Completes p with the RCODE of its verified response. */
+/* Completes the request with the RCODE of its verified response. */
 static void
-handle_verified(struct target *t, struct pending *p, size_t response_len)
+handle_verified(
+    struct target *target, struct pending *pending, size_t response_len)
 {
 	static const enum target_counter counters[] = {
 	    [OUTCOME_APPLIED] = TSTAT_APPLIED,
@@ -213,24 +224,25 @@ handle_verified(struct target *t, struct pending *p, size_t response_len)
 	    [OUTCOME_REFUSED] = TSTAT_REFUSED,
 	    [OUTCOME_FAILED] = TSTAT_SERVER_FAILURE,
 	};
-	unsigned rcode = p->received.rcode;
+	unsigned rcode = pending->received.rcode;
 	enum outcome_class class =
-	    aggregate_classify(rcode, route_classify(&p->req->forms));
+	    aggregate_classify(rcode, route_classify(&pending->req->forms));
 	enum target_counter counter = counters[class];
 
 	/* An error RCODE for a query is not counted as a target failure. */
-	if (DNS_OPCODE(p->req->msg.flags) == OPCODE_QUERY)
+	if (DNS_OPCODE(pending->req->msg.flags) == OPCODE_QUERY)
 		counter = TSTAT_QUERIES;
 	else if (class == OUTCOME_REFUSED || class == OUTCOME_FAILED)
 		target_request_warn(
-		    t, p, counter, "RCODE %s", rcode_text(rcode));
+		    target, pending, counter, "RCODE %s", rcode_text(rcode));
 	/* A dry run that passes is followed by the update itself. */
-	if (!p->req->is_internal &&
-	    !(p->req->is_dry_run && class == OUTCOME_APPLIED)) {
-		target_request_count(t, counter);
-		count_response(t, rcode, t->now_us - p->start_us);
+	if (!pending->req->is_internal &&
+	    !(pending->req->is_dry_run && class == OUTCOME_APPLIED)) {
+		target_request_count(target, counter);
+		count_response(
+		    target, rcode, target->now_us - pending->start_us);
 	}
-	finish(t, p,
+	finish(target, pending,
 	    (struct outcome){.class = (uint8_t) class,
 		.rcode = (uint8_t)rcode,
 		.cause = (uint16_t)counter},
@@ -240,98 +252,107 @@ handle_verified(struct target *t, struct pending *p, size_t response_len)
 /* Handles an invalid response. Over UDP it may be spoofed, so the request keeps
  * waiting. Over TCP no other response will follow, so the request fails. */
 static void
-handle_invalid(struct target *t, struct pending *p)
+handle_invalid(struct target *target, struct pending *pending)
 {
-	const struct forward_response *resp = &p->received;
-	unsigned not_served = DNS_OPCODE(p->req->msg.flags) == OPCODE_QUERY
-				  ? RCODE_REFUSED
-				  : RCODE_NOTAUTH;
+	const struct forward_response *resp = &pending->received;
+	unsigned not_served =
+	    DNS_OPCODE(pending->req->msg.flags) == OPCODE_QUERY ? RCODE_REFUSED
+								: RCODE_NOTAUTH;
 
 	/* A liveness probe queries the root. Any response will do, so do not
 	 * log or count an error. */
-	if (p->req->is_internal && name_is_root(&p->req->msg.zone)) {
-		target_request_fail(t, p, TSTAT_NO_CAUSE);
+	if (pending->req->is_internal &&
+	    name_is_root(&pending->req->msg.zone)) {
+		target_request_fail(target, pending, TSTAT_NO_CAUSE);
 		return;
 	}
-	target_request_warn(t, p, resp->cause, "%s", rcode_text(resp->rcode));
+	target_request_warn(
+	    target, pending, resp->cause, "%s", rcode_text(resp->rcode));
 	/* Knot does not sign its response for a zone that it does not serve,
 	 * and no server signs one to a request that it cannot parse. A datagram
 	 * could be forged, so it is confirmed over TCP. */
-	if (!p->req->is_internal && resp->cause == TSTAT_UNSIGNED &&
+	if (!pending->req->is_internal && resp->cause == TSTAT_UNSIGNED &&
 	    (resp->rcode == not_served || resp->rcode == RCODE_FORMERR) &&
 	    resp->error == TSIG_ERROR_NONE &&
-	    (p->proto == PROTO_TCP || t->target->transport == TRANSPORT_UDP)) {
-		target_request_count(t, resp->cause);
-		if (p->proto == PROTO_UDP) {
-			pending_requeue(&t->table, p);
-			p->proto = PROTO_TCP;
+	    (pending->proto == PROTO_TCP ||
+		target->target->transport == TRANSPORT_UDP)) {
+		target_request_count(target, resp->cause);
+		if (pending->proto == PROTO_UDP) {
+			pending_requeue(&target->table, pending);
+			pending->proto = PROTO_TCP;
 			return;
 		}
-		finish(t, p,
+		finish(target, pending,
 		    (struct outcome){.class = OUTCOME_REFUSED,
 			.rcode = (uint8_t)resp->rcode,
 			.cause = TSTAT_UNSIGNED},
 		    0);
 		return;
 	}
-	if (p->proto == PROTO_TCP && resp->cause != TSTAT_MALFORMED)
-		target_request_fail(t, p, resp->cause);
+	if (pending->proto == PROTO_TCP && resp->cause != TSTAT_MALFORMED)
+		target_request_fail(target, pending, resp->cause);
 	else
-		target_request_count(t, resp->cause);
+		target_request_count(target, resp->cause);
 }
 
 /* Handles a truncated response: retries over TCP, or fails if TCP was used. */
 static void
-retry_over_tcp(struct target *t, struct pending *p)
+retry_over_tcp(struct target *target, struct pending *pending)
 {
-	target_request_warn(t, p, TSTAT_TRUNCATED, "%s",
-	    p->received.is_verified ? "possibly already applied" : "unsigned");
-	if (p->proto == PROTO_TCP) {
-		target_request_fail(t, p, TSTAT_TRUNCATED_TCP);
+	target_request_warn(target, pending, TSTAT_TRUNCATED, "%s",
+	    pending->received.is_verified ? "possibly already applied"
+					  : "unsigned");
+	if (pending->proto == PROTO_TCP) {
+		target_request_fail(target, pending, TSTAT_TRUNCATED_TCP);
 		return;
 	}
-	target_request_count(t, TSTAT_TRUNCATED);
-	pending_requeue(&t->table, p);
-	p->proto = PROTO_TCP;
+	target_request_count(target, TSTAT_TRUNCATED);
+	pending_requeue(&target->table, pending);
+	pending->proto = PROTO_TCP;
 }
 
 void
 target_request_fail(
-    struct target *t, struct pending *p, enum target_counter cause)
+    struct target *target, struct pending *pending, enum target_counter cause)
 {
-	struct outcome o = {.class = OUTCOME_FAILED, .cause = (uint16_t)cause};
+	struct outcome outcome = {
+	    .class = OUTCOME_FAILED, .cause = (uint16_t)cause};
 
 	/* An invalid response is a more specific cause than a timeout. */
-	if (p->received.kind == FORWARD_IGNORED)
-		o.cause = (uint16_t)p->received.cause;
+	if (pending->received.kind == FORWARD_IGNORED)
+		outcome.cause = (uint16_t)pending->received.cause;
 	if (cause != TSTAT_NO_CAUSE)
-		target_request_count(t, cause);
-	finish(t, p, o, 0);
+		target_request_count(target, cause);
+	finish(target, pending, outcome, 0);
 }
 
-/* Queues the result and releases p. The worker may then reuse the request. */
+/* Queues the result and releases the request. The worker may then reuse the
+ * request. */
 static void
-finish(
-    struct target *t, struct pending *p, struct outcome o, size_t response_len)
+finish(struct target *target, struct pending *pending, struct outcome outcome,
+    size_t response_len)
 {
-	struct target_result r = {
-	    p->job_id, o, p->received, response_len, false};
+	struct target_result result = {
+	    pending->job_id, outcome, pending->received, response_len, false};
 
-	r.is_unreachable = o.cause == TSTAT_CONNECT_FAILED ||
-			   o.cause == TSTAT_UNREACHABLE ||
-			   (o.cause == TSTAT_TIMEOUT && !p->is_cancelled &&
-			       t->now_us - t->last_seen_us >= t->timeout_us);
+	result.is_unreachable =
+	    outcome.cause == TSTAT_CONNECT_FAILED ||
+	    outcome.cause == TSTAT_UNREACHABLE ||
+	    (outcome.cause == TSTAT_TIMEOUT && !pending->is_cancelled &&
+		target->now_us - target->last_seen_us >= target->timeout_us);
 	/* A proxy without a backend accepts each connection and closes it.
 	 * Only a probe that was first on the connection shows this: otherwise,
 	 * an earlier request (still awaited) may have caused the close. */
-	r.is_unreachable |= o.cause == TSTAT_CLOSED && p->req->is_internal &&
-			    !t->tcp.has_responded &&
-			    t->table.awaited[PROTO_TCP] <= 1;
+	result.is_unreachable |=
+	    outcome.cause == TSTAT_CLOSED && pending->req->is_internal &&
+	    !target->tcp.has_responded && target->table.awaited[PROTO_TCP] <= 1;
 
-	if (p->received.kind != FORWARD_NO_RESPONSE)
-		window_add_sample(&t->window, t->now_us - p->sent_us);
-	r.outcome.ms = (uint32_t)((t->now_us - p->start_us) / 1000);
-	pending_remove(&t->table, p);
+	if (pending->received.kind != FORWARD_NO_RESPONSE)
+		window_add_sample(
+		    &target->window, target->now_us - pending->sent_us);
+	result.outcome.ms =
+	    (uint32_t)((target->now_us - pending->start_us) / 1000);
+	pending_remove(&target->table, pending);
 	/* Cannot fail: the queue holds max_inflight results. */
-	(void)queue_push(&t->results, &r);
+	(void)queue_push(&target->results, &result);
 }

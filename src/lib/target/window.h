@@ -33,16 +33,16 @@ struct window {
 };
 
 /* Initializes the window at its maximum size, in requests. */
-void window_init(struct window *w, unsigned max);
+void window_init(struct window *window, unsigned max);
 /* Records the round-trip time of a response. */
-void window_add_sample(struct window *w, uint64_t rtt_us);
-/* Recomputes w->limit if the current interval has ended. */
-void window_adjust(struct window *w, uint64_t now_us);
+void window_add_sample(struct window *window, uint64_t rtt_us);
+/* Recomputes window->limit if the current interval has ended. */
+void window_adjust(struct window *window, uint64_t now_us);
 /* Notes that the requests in flight have reached the limit. */
-void window_note_full(struct window *w, uint64_t now_us);
+void window_note_full(struct window *window, uint64_t now_us);
 /* Notes that the target has no requests. Resets the window, unless it was full
  * within WINDOW_KEEP_US. The limit otherwise grows only under load, so one late
  * response would still restrict a burst that comes hours later. */
-void window_note_idle(struct window *w, uint64_t now_us);
+void window_note_idle(struct window *window, uint64_t now_us);
 
 #endif

@@ -63,17 +63,17 @@ struct xfr_in {
 
 /* Starts a transfer and writes its signed query. Returns the length, or 0 if
  * signing fails. zone, tsig and hmac must outlive the transfer. */
-size_t xfr_in_start(struct xfr_in *x, const struct name *zone,
+size_t xfr_in_start(struct xfr_in *transfer, const struct name *zone,
     const struct conf_tsig *tsig, struct hmac *hmac, uint16_t id,
     uint64_t now_s, uint8_t wire[XFR_REQUEST_SIZE]);
 /* Verifies the next response; returns false on error. Read all of its records
  * before releasing wire or passing another response. */
 bool xfr_in_handle_response(
-    struct xfr_in *x, const uint8_t *wire, size_t len, uint64_t now_s);
+    struct xfr_in *transfer, const uint8_t *wire, size_t len, uint64_t now_s);
 /* Reads the response's next record. Returns false at its end or on error. */
-bool xfr_in_next_rr(struct xfr_in *x, struct rr *rr);
+bool xfr_in_next_rr(struct xfr_in *transfer, struct rr *rr);
 /* Like xfr_in_next_rr(), but in canonical form, and skipping server-generated
  * records (SOA, and DNSSEC except DS). *record is valid until the next call. */
-bool xfr_in_next_canonical(struct xfr_in *x, struct record *record);
+bool xfr_in_next_canonical(struct xfr_in *transfer, struct record *record);
 
 #endif

@@ -185,42 +185,42 @@ struct section {
 #define METRICS(metrics) (metrics), sizeof(metrics) / sizeof((metrics)[0])
 
 static void
-list_sections(struct section s[SECTIONS], const struct totals *sum,
+list_sections(struct section section[SECTIONS], const struct totals *sum,
     const struct metrics_info *info)
 {
-	s[0] = (struct section){
+	section[0] = (struct section){
 	    NULL, METRICS(daemon_metrics), info, 1, sizeof(*info)};
-	s[1] = (struct section){NULL, METRICS(worker_metrics), &sum->worker, 1,
-	    sizeof(sum->worker)};
-	s[2] = (struct section){"target", METRICS(target_metrics), sum->targets,
-	    sum->ntargets, sizeof(*sum->targets)};
-	s[3] = (struct section){"key", METRICS(key_metrics), sum->keys,
+	section[1] = (struct section){NULL, METRICS(worker_metrics),
+	    &sum->worker, 1, sizeof(sum->worker)};
+	section[2] = (struct section){"target", METRICS(target_metrics),
+	    sum->targets, sum->ntargets, sizeof(*sum->targets)};
+	section[3] = (struct section){"key", METRICS(key_metrics), sum->keys,
 	    sum->nkeys, sizeof(*sum->keys)};
-	s[4] = (struct section){"zone", METRICS(zone_metrics), info->zones,
-	    info->nzones, sizeof(*info->zones)};
+	section[4] = (struct section){"zone", METRICS(zone_metrics),
+	    info->zones, info->nzones, sizeof(*info->zones)};
 }
 
 static const void *
-section_row(const struct section *s, size_t row_index)
+section_row(const struct section *section, size_t row_index)
 {
-	return (const char *)s->rows + row_index * s->row_size;
+	return (const char *)section->rows + row_index * section->row_size;
 }
 
 static const uint64_t *
-metric_values(const void *row, const struct metric *m)
+metric_values(const void *row, const struct metric *metric)
 {
-	return (const void *)((const char *)row + m->offset);
+	return (const void *)((const char *)row + metric->offset);
 }
 
 static const char *
-row_name(const struct conf *conf, const struct section *s, size_t row_index,
-    char buf[NAME_TEXT_MAX])
+row_name(const struct conf *conf, const struct section *section,
+    size_t row_index, char buf[NAME_TEXT_MAX])
 {
-	const struct metrics_zone *zones = s->rows;
+	const struct metrics_zone *zones = section->rows;
 
-	if (s->metrics == zone_metrics)
+	if (section->metrics == zone_metrics)
 		return name_text(zones[row_index].name, buf);
-	if (s->metrics == target_metrics)
+	if (section->metrics == target_metrics)
 		return conf->targets[row_index].name;
 	return name_text(&conf->clients[row_index].tsig.name, buf);
 }
@@ -228,9 +228,9 @@ row_name(const struct conf *conf, const struct section *s, size_t row_index,
 #define NUMBER_MAX 32
 
 static const char *
-number_text(const struct metric *m, uint64_t value, char text[NUMBER_MAX])
+number_text(const struct metric *metric, uint64_t value, char text[NUMBER_MAX])
 {
-	if (families[m->family].kind == KIND_SIGNED)
+	if (families[metric->family].kind == KIND_SIGNED)
 		snprintf(text, NUMBER_MAX, "%lld", (long long)(int64_t)value);
 	else
 		snprintf(text, NUMBER_MAX, "%llu", (unsigned long long)value);
@@ -239,11 +239,11 @@ number_text(const struct metric *m, uint64_t value, char text[NUMBER_MAX])
 
 /* Prints a number and ends the line. */
 static void
-print_value(FILE *out, const struct metric *m, uint64_t value)
+print_value(FILE *out, const struct metric *metric, uint64_t value)
 {
 	char text[NUMBER_MAX];
 
-	fprintf(out, "%s\n", number_text(m, value, text));
+	fprintf(out, "%s\n", number_text(metric, value, text));
 }
 
 static const char *
@@ -256,49 +256,49 @@ seconds_text(uint64_t us, char text[NUMBER_MAX])
 }
 
 static uint64_t
-sum_values(const uint64_t *values, size_t n)
+sum_values(const uint64_t *values, size_t count)
 {
 	uint64_t sum = 0;
 
-	while (n > 0)
-		sum += values[--n];
+	while (count > 0)
+		sum += values[--count];
 	return sum;
 }
 
 static void
-print_text_metric(FILE *out, const struct section *s, const struct metric *m,
-    const uint64_t *values)
+print_text_metric(FILE *out, const struct section *section,
+    const struct metric *metric, const uint64_t *values)
 {
-	int indent = s->label != NULL ? 4 : 0, width = 44 - indent;
+	int indent = section->label != NULL ? 4 : 0, width = 44 - indent;
 	uint64_t count;
 	char name[64];
 	unsigned i;
 
-	switch (families[m->family].kind) {
+	switch (families[metric->family].kind) {
 	case KIND_COUNTER:
 	case KIND_GAUGE:
 	case KIND_SIGNED:
-		if (*values == 0 && s->metrics != daemon_metrics)
+		if (*values == 0 && section->metrics != daemon_metrics)
 			break;
-		fprintf(out, "%*s%-*s ", indent, "", width, m->name);
-		print_value(out, m, *values);
+		fprintf(out, "%*s%-*s ", indent, "", width, metric->name);
+		print_value(out, metric, *values);
 		break;
 	case KIND_RCODES:
 		for (i = 0; i < STATS_RCODES; i++) {
 			if (values[i] == 0)
 				continue;
-			snprintf(name, sizeof(name), "%s %s", m->name,
+			snprintf(name, sizeof(name), "%s %s", metric->name,
 			    rcode_text(i));
 			fprintf(out, "%*s%-*s ", indent, "", width, name);
-			print_value(out, m, values[i]);
+			print_value(out, metric, values[i]);
 		}
 		break;
 	case KIND_HISTOGRAM:
 		count = sum_values(values, HISTOGRAM_BUCKETS);
 		if (count == 0)
 			break;
-		fprintf(out, "%*s%-*s %llu, mean ", indent, "", width, m->name,
-		    (unsigned long long)count);
+		fprintf(out, "%*s%-*s %llu, mean ", indent, "", width,
+		    metric->name, (unsigned long long)count);
 		fputs(
 		    seconds_text(values[HISTOGRAM_BUCKETS] / count, name), out);
 		fprintf(out, ", p50 <= %s, p99 <= %s\n",
@@ -309,10 +309,10 @@ print_text_metric(FILE *out, const struct section *s, const struct metric *m,
 }
 
 static bool
-is_all_zero(const struct section *s, const void *row)
+is_all_zero(const struct section *section, const void *row)
 {
 	const uint64_t *values = row;
-	size_t i, n = s->row_size / sizeof(*values);
+	size_t i, n = section->row_size / sizeof(*values);
 
 	for (i = 0; i < n && values[i] == 0; i++)
 		continue;
@@ -323,46 +323,49 @@ void
 metrics_text(FILE *out, const struct conf *conf, const struct totals *sum,
     const struct metrics_info *info)
 {
-	struct section sections[SECTIONS], *s;
+	struct section sections[SECTIONS], *section;
 	char buf[NAME_TEXT_MAX];
-	const struct metric *m;
+	const struct metric *metric;
 	size_t row_index;
 
 	list_sections(sections, sum, info);
 	fprintf(out, "%-44s %s\n", "version", info->version);
-	for (s = sections; s < sections + SECTIONS; s++) {
-		for (row_index = 0; row_index < s->nrows; row_index++) {
-			const void *row = section_row(s, row_index);
+	for (section = sections; section < sections + SECTIONS; section++) {
+		for (row_index = 0; row_index < section->nrows; row_index++) {
+			const void *row = section_row(section, row_index);
 
-			if (s->label != NULL && is_all_zero(s, row))
+			if (section->label != NULL && is_all_zero(section, row))
 				continue;
-			if (s->metrics == zone_metrics)
+			if (section->metrics == zone_metrics)
 				fprintf(out, "zone %s on %s\n",
-				    row_name(conf, s, row_index, buf),
+				    row_name(conf, section, row_index, buf),
 				    conf->targets[info->zones[row_index].target]
 					.name);
-			else if (s->label != NULL)
-				fprintf(out, "%s %s\n", s->label,
-				    row_name(conf, s, row_index, buf));
-			for (m = s->metrics; m < s->metrics + s->nmetrics; m++)
-				print_text_metric(
-				    out, s, m, metric_values(row, m));
+			else if (section->label != NULL)
+				fprintf(out, "%s %s\n", section->label,
+				    row_name(conf, section, row_index, buf));
+			for (metric = section->metrics;
+			     metric < section->metrics + section->nmetrics;
+			     metric++)
+				print_text_metric(out, section, metric,
+				    metric_values(row, metric));
 		}
 	}
 }
 
 static void
 print_json_metric(
-    struct json *json, const struct metric *m, const uint64_t *values)
+    struct json *json, const struct metric *metric, const uint64_t *values)
 {
 	char text[NUMBER_MAX];
 	unsigned i;
 
-	switch (families[m->family].kind) {
+	switch (families[metric->family].kind) {
 	case KIND_COUNTER:
 	case KIND_GAUGE:
 	case KIND_SIGNED:
-		json_number(json, m->name, number_text(m, *values, text));
+		json_number(
+		    json, metric->name, number_text(metric, *values, text));
 		break;
 	case KIND_RCODES:
 		json_begin_object(json, "rcodes");
@@ -373,7 +376,7 @@ print_json_metric(
 		json_end_object(json);
 		break;
 	case KIND_HISTOGRAM:
-		json_begin_object(json, m->name);
+		json_begin_object(json, metric->name);
 		json_uint(json, "count", sum_values(values, HISTOGRAM_BUCKETS));
 		json_number(
 		    json, "sum", seconds_text(values[HISTOGRAM_BUCKETS], text));
@@ -383,20 +386,22 @@ print_json_metric(
 }
 
 static void
-print_json_metrics(struct json *json, const struct section *s, size_t row_index)
+print_json_metrics(
+    struct json *json, const struct section *section, size_t row_index)
 {
-	const struct metric *m;
+	const struct metric *metric;
 
-	for (m = s->metrics; m < s->metrics + s->nmetrics; m++)
-		print_json_metric(
-		    json, m, metric_values(section_row(s, row_index), m));
+	for (metric = section->metrics;
+	     metric < section->metrics + section->nmetrics; metric++)
+		print_json_metric(json, metric,
+		    metric_values(section_row(section, row_index), metric));
 }
 
 void
 metrics_json(FILE *out, const struct conf *conf, const struct totals *sum,
     const struct metrics_info *info)
 {
-	struct section sections[SECTIONS], *s;
+	struct section sections[SECTIONS], *section;
 	struct json json = {.out = out};
 	char buf[NAME_TEXT_MAX];
 	size_t i;
@@ -404,20 +409,21 @@ metrics_json(FILE *out, const struct conf *conf, const struct totals *sum,
 	list_sections(sections, sum, info);
 	json_begin_object(&json, NULL);
 	json_string(&json, "version", info->version);
-	for (s = sections; s < sections + SECTIONS; s++) {
-		if (s->label == NULL) {
-			print_json_metrics(&json, s, 0);
+	for (section = sections; section < sections + SECTIONS; section++) {
+		if (section->label == NULL) {
+			print_json_metrics(&json, section, 0);
 			continue;
 		}
-		snprintf(buf, sizeof(buf), "%ss", s->label);
+		snprintf(buf, sizeof(buf), "%ss", section->label);
 		json_begin_array(&json, buf);
-		for (i = 0; i < s->nrows; i++) {
+		for (i = 0; i < section->nrows; i++) {
 			json_begin_object(&json, NULL);
-			json_string(&json, "name", row_name(conf, s, i, buf));
-			if (s->metrics == zone_metrics)
+			json_string(
+			    &json, "name", row_name(conf, section, i, buf));
+			if (section->metrics == zone_metrics)
 				json_string(&json, "target",
 				    conf->targets[info->zones[i].target].name);
-			print_json_metrics(&json, s, i);
+			print_json_metrics(&json, section, i);
 			json_end_object(&json);
 		}
 		json_end_array(&json);
@@ -430,21 +436,21 @@ metrics_json(FILE *out, const struct conf *conf, const struct totals *sum,
 /* Formats the labels that identify a row, such as target="pdns-1", or "" if the
  * section has none. Names are printable ASCII already. */
 static void
-format_labels(const struct conf *conf, const struct section *s,
+format_labels(const struct conf *conf, const struct section *section,
     size_t row_index, char out[LABELS_MAX])
 {
 	char buf[NAME_TEXT_MAX];
-	const struct metrics_zone *zones = s->rows;
+	const struct metrics_zone *zones = section->rows;
 	const char *name;
 
 	*out = '\0';
-	if (s->label == NULL)
+	if (section->label == NULL)
 		return;
-	name = row_name(conf, s, row_index, buf);
-	if (s->metrics == zone_metrics)
+	name = row_name(conf, section, row_index, buf);
+	if (section->metrics == zone_metrics)
 		out += snprintf(out, LABELS_MAX, "target=\"%s\",",
 		    conf->targets[zones[row_index].target].name);
-	out += snprintf(out, 16, "%s=\"", s->label);
+	out += snprintf(out, 16, "%s=\"", section->label);
 	for (; *name != '\0'; name++) {
 		if (*name == '"' || *name == '\\')
 			*out++ = '\\';
@@ -469,20 +475,21 @@ print_series(FILE *out, const char *name, const char *suffix,
 }
 
 static void
-print_samples(FILE *out, const struct metric *m, const char *row_labels,
+print_samples(FILE *out, const struct metric *metric, const char *row_labels,
     const uint64_t *values)
 {
-	const char *name = families[m->family].name;
-	const char *label = families[m->family].label;
+	const char *name = families[metric->family].name;
+	const char *label = families[metric->family].label;
 	char text[NUMBER_MAX];
 	unsigned i;
 
-	switch (families[m->family].kind) {
+	switch (families[metric->family].kind) {
 	case KIND_COUNTER:
 	case KIND_GAUGE:
 	case KIND_SIGNED:
-		print_series(out, name, "", row_labels, label, m->label_value);
-		print_value(out, m, *values);
+		print_series(
+		    out, name, "", row_labels, label, metric->label_value);
+		print_value(out, metric, *values);
 		break;
 	case KIND_RCODES:
 		for (i = 0; i < STATS_RCODES; i++) {
@@ -491,26 +498,26 @@ print_samples(FILE *out, const struct metric *m, const char *row_labels,
 				continue;
 			print_series(
 			    out, name, "", row_labels, label, rcode_text(i));
-			print_value(out, m, values[i]);
+			print_value(out, metric, values[i]);
 		}
 		break;
 	case KIND_HISTOGRAM:
 		for (i = 0; i < HISTOGRAM_BUCKETS; i++) {
 			print_series(out, name, "_bucket", row_labels, "le",
 			    histogram_bound(i));
-			print_value(out, m, sum_values(values, i + 1));
+			print_value(out, metric, sum_values(values, i + 1));
 		}
 		print_series(out, name, "_sum", row_labels, NULL, NULL);
 		fprintf(
 		    out, "%s\n", seconds_text(values[HISTOGRAM_BUCKETS], text));
 		print_series(out, name, "_count", row_labels, NULL, NULL);
-		print_value(out, m, sum_values(values, HISTOGRAM_BUCKETS));
+		print_value(out, metric, sum_values(values, HISTOGRAM_BUCKETS));
 		break;
 	}
 }
 
 static void
-print_metadata(FILE *out, const struct family *f)
+print_metadata(FILE *out, const struct family *family)
 {
 	static const char *const types[] = {
 	    [KIND_COUNTER] = "counter",
@@ -520,28 +527,32 @@ print_metadata(FILE *out, const struct family *f)
 	    [KIND_HISTOGRAM] = "histogram",
 	};
 
-	fprintf(out, "# HELP ddns_mux_%s %s\n", f->name, f->help);
-	fprintf(out, "# TYPE ddns_mux_%s %s\n", f->name, types[f->kind]);
+	fprintf(out, "# HELP ddns_mux_%s %s\n", family->name, family->help);
+	fprintf(
+	    out, "# TYPE ddns_mux_%s %s\n", family->name, types[family->kind]);
 }
 
-/* Prints a family if it has samples in s. No family spans several sections. */
+/* Prints a family if it has samples in section. No family spans several
+ * sections. */
 static void
-print_family(FILE *out, const struct conf *conf, const struct section *s,
+print_family(FILE *out, const struct conf *conf, const struct section *section,
     enum family_id family)
 {
 	char row_labels[LABELS_MAX];
-	const struct metric *m;
+	const struct metric *metric;
 	size_t row_index, nprinted = 0;
 
-	for (m = s->metrics; m < s->metrics + s->nmetrics; m++) {
-		if (m->family != family)
+	for (metric = section->metrics;
+	     metric < section->metrics + section->nmetrics; metric++) {
+		if (metric->family != family)
 			continue;
-		for (row_index = 0; row_index < s->nrows; row_index++) {
+		for (row_index = 0; row_index < section->nrows; row_index++) {
 			if (nprinted++ == 0)
 				print_metadata(out, &families[family]);
-			format_labels(conf, s, row_index, row_labels);
-			print_samples(out, m, row_labels,
-			    metric_values(section_row(s, row_index), m));
+			format_labels(conf, section, row_index, row_labels);
+			print_samples(out, metric, row_labels,
+			    metric_values(
+				section_row(section, row_index), metric));
 		}
 	}
 }
@@ -549,8 +560,8 @@ print_family(FILE *out, const struct conf *conf, const struct section *s,
 /* Prints the only family whose label depends on the value. Prometheus takes an
  * empty label for none. */
 static void
-print_failing_keys(FILE *out, const struct conf *conf, const struct section *s,
-    uint64_t loaded_us)
+print_failing_keys(FILE *out, const struct conf *conf,
+    const struct section *section, uint64_t loaded_us)
 {
 	static const struct family family = {"key_failing", KIND_GAUGE,
 	    "reason", "Whether all updates of the TSIG key fail, and why."};
@@ -558,12 +569,12 @@ print_failing_keys(FILE *out, const struct conf *conf, const struct section *s,
 	size_t i;
 
 	print_metadata(out, &family);
-	for (i = 0; i < s->nrows; i++) {
-		const struct key_stats *key = section_row(s, i);
+	for (i = 0; i < section->nrows; i++) {
+		const struct key_stats *key = section_row(section, i);
 		bool is_failing =
 		    counters_key_state(key, loaded_us) == KEY_FAILING;
 
-		format_labels(conf, s, i, row_labels);
+		format_labels(conf, section, i, row_labels);
 		print_series(out, family.name, "", row_labels, family.label,
 		    is_failing ? counters_name((enum counter)key->error.cause)
 			       : "");
@@ -577,18 +588,19 @@ metrics_prometheus(FILE *out, const struct conf *conf, const struct totals *sum,
 {
 	static const struct family build_info = {"build_info", KIND_GAUGE,
 	    "version", "Constant 1, labelled with the running version."};
-	struct section sections[SECTIONS], *s;
+	struct section sections[SECTIONS], *section;
 	enum family_id family;
 
 	list_sections(sections, sum, info);
 	print_metadata(out, &build_info);
 	fprintf(out, "ddns_mux_build_info{version=\"%s\"} 1\n", info->version);
 	for (family = FAMILY_NONE + 1; family < FAMILY_COUNT; family++) {
-		for (s = sections; s < sections + SECTIONS; s++)
-			print_family(out, conf, s, family);
+		for (section = sections; section < sections + SECTIONS;
+		     section++)
+			print_family(out, conf, section, family);
 	}
-	for (s = sections; s < sections + SECTIONS; s++) {
-		if (s->metrics == key_metrics)
-			print_failing_keys(out, conf, s, info->loaded_us);
+	for (section = sections; section < sections + SECTIONS; section++) {
+		if (section->metrics == key_metrics)
+			print_failing_keys(out, conf, section, info->loaded_us);
 	}
 }

@@ -12,46 +12,47 @@
 struct totals *
 totals_new(const struct conf *conf)
 {
-	struct totals *t = calloc(1, sizeof(*t));
+	struct totals *totals = calloc(1, sizeof(*totals));
 
-	if (t != NULL) {
-		t->ntargets = conf->ntargets;
-		t->nkeys = conf->nclients;
-		t->targets = calloc(t->ntargets, sizeof(*t->targets));
+	if (totals != NULL) {
+		totals->ntargets = conf->ntargets;
+		totals->nkeys = conf->nclients;
+		totals->targets =
+		    calloc(totals->ntargets, sizeof(*totals->targets));
 		/* calloc() leaves the pages of unused keys untouched. */
-		t->keys = calloc(t->nkeys, sizeof(*t->keys));
-		if (t->targets != NULL && t->keys != NULL)
-			return t;
+		totals->keys = calloc(totals->nkeys, sizeof(*totals->keys));
+		if (totals->targets != NULL && totals->keys != NULL)
+			return totals;
 	}
 	log_error("statistics: out of memory");
-	totals_free(t);
+	totals_free(totals);
 	return NULL;
 }
 
 void
-totals_free(struct totals *t)
+totals_free(struct totals *totals)
 {
-	if (t == NULL)
+	if (totals == NULL)
 		return;
-	free(t->targets);
-	free(t->keys);
-	free(t);
+	free(totals->targets);
+	free(totals->keys);
+	free(totals);
 }
 
 void
-totals_clear(struct totals *t)
+totals_clear(struct totals *totals)
 {
-	memset(&t->worker, 0, sizeof(t->worker));
-	memset(t->targets, 0, t->ntargets * sizeof(*t->targets));
-	memset(t->keys, 0, t->nkeys * sizeof(*t->keys));
+	memset(&totals->worker, 0, sizeof(totals->worker));
+	memset(totals->targets, 0, totals->ntargets * sizeof(*totals->targets));
+	memset(totals->keys, 0, totals->nkeys * sizeof(*totals->keys));
 }
 
 static bool
-store_values(const struct stats_frame *f, void *values, size_t n)
+store_values(const struct stats_frame *frame, void *values, size_t count)
 {
-	if (f->nvalues != n)
+	if (frame->nvalues != count)
 		return false;
-	memcpy(values, f->values, n * sizeof(f->values[0]));
+	memcpy(values, frame->values, count * sizeof(frame->values[0]));
 	return true;
 }
 
@@ -63,66 +64,67 @@ magnitude(uint64_t offset)
 
 /* Validates a whole BLOCK_KEYS frame, then stores its counters. */
 static bool
-store_keys(struct totals *worker, const struct stats_frame *f)
+store_keys(struct totals *worker, const struct stats_frame *frame)
 {
 	struct key_stats key;
 	size_t i;
 
-	if (f->nvalues == 0 || f->nvalues > STATS_VALUES_MAX ||
-	    f->nvalues % BLOCK_KEY_VALUES != 0)
+	if (frame->nvalues == 0 || frame->nvalues > STATS_VALUES_MAX ||
+	    frame->nvalues % BLOCK_KEY_VALUES != 0)
 		return false;
-	for (i = 0; i < f->nvalues; i += BLOCK_KEY_VALUES) {
-		memcpy(&key, f->values + i + 1, sizeof(key));
-		if (f->values[i] >= worker->nkeys ||
+	for (i = 0; i < frame->nvalues; i += BLOCK_KEY_VALUES) {
+		memcpy(&key, frame->values + i + 1, sizeof(key));
+		if (frame->values[i] >= worker->nkeys ||
 		    key.error.cause >= STAT_COUNT)
 			return false;
 	}
-	for (i = 0; i < f->nvalues; i += BLOCK_KEY_VALUES)
-		memcpy(&worker->keys[f->values[i]], f->values + i + 1,
+	for (i = 0; i < frame->nvalues; i += BLOCK_KEY_VALUES)
+		memcpy(&worker->keys[frame->values[i]], frame->values + i + 1,
 		    sizeof(key));
 	return true;
 }
 
 bool
-totals_store_frame(struct totals *worker, const struct stats_frame *f)
+totals_store_frame(struct totals *worker, const struct stats_frame *frame)
 {
-	bool has_target =
-	    f->block == BLOCK_TARGET || f->block == BLOCK_TARGET_RESPONSES;
+	bool has_target = frame->block == BLOCK_TARGET ||
+			  frame->block == BLOCK_TARGET_RESPONSES;
 	uint64_t offset;
 
-	if (f->type != FRAME_STATS ||
-	    f->index >= (has_target ? worker->ntargets
-				    : 1u + (f->block == BLOCK_WORKER)))
+	if (frame->type != FRAME_STATS ||
+	    frame->index >= (has_target ? worker->ntargets
+					: 1u + (frame->block == BLOCK_WORKER)))
 		return false;
-	switch (f->block) {
+	switch (frame->block) {
 	case BLOCK_WORKER:
-		return store_values(f,
-		    (char *)&worker->worker + BLOCK_WORKER_OFFSET(f->index),
+		return store_values(frame,
+		    (char *)&worker->worker + BLOCK_WORKER_OFFSET(frame->index),
 		    BLOCK_WORKER_VALUES);
 	case BLOCK_RESPONSES:
 		return store_values(
-		    f, worker->worker.responses, RESPONSES_COUNT);
+		    frame, worker->worker.responses, RESPONSES_COUNT);
 	case BLOCK_TARGET:
-		offset = f->values[(int)TSTAT_COUNT + TGAUGE_CLOCK_OFFSET_S];
+		offset =
+		    frame->values[(int)TSTAT_COUNT + TGAUGE_CLOCK_OFFSET_S];
 		return magnitude(offset) <= STATS_OFFSET_MAX_S &&
-		       store_values(
-			   f, &worker->targets[f->index], BLOCK_TARGET_VALUES);
+		       store_values(frame, &worker->targets[frame->index],
+			   BLOCK_TARGET_VALUES);
 	case BLOCK_TARGET_RESPONSES:
-		return store_values(
-		    f, worker->targets[f->index].responses, RESPONSES_COUNT);
+		return store_values(frame,
+		    worker->targets[frame->index].responses, RESPONSES_COUNT);
 	case BLOCK_KEYS:
-		return store_keys(worker, f);
+		return store_keys(worker, frame);
 	default:
 		return false;
 	}
 }
 
 static void
-add_array(uint64_t *sum, const uint64_t *src, size_t n)
+add_array(uint64_t *sum, const uint64_t *src, size_t count)
 {
 	size_t i;
 
-	for (i = 0; i < n; i++)
+	for (i = 0; i < count; i++)
 		sum[i] += src[i];
 }
 

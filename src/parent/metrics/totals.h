@@ -16,15 +16,15 @@
  * NULL, after logging, if out of memory. */
 struct totals *totals_new(const struct conf *conf);
 
-/* Frees t, which may be NULL. */
-void totals_free(struct totals *t);
+/* Frees totals, which may be NULL. */
+void totals_free(struct totals *totals);
 
 /* Resets all counters and gauges to 0. */
-void totals_clear(struct totals *t);
+void totals_clear(struct totals *totals);
 
 /* Stores the values of a FRAME_STATS in its sender's totals. Returns false, and
  * changes nothing, if the frame is invalid. */
-bool totals_store_frame(struct totals *worker, const struct stats_frame *f);
+bool totals_store_frame(struct totals *worker, const struct stats_frame *frame);
 
 /* Adds an exited worker's counters, but not its gauges, to base, and clears the
  * worker's totals. */

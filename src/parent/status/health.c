@@ -14,33 +14,34 @@
 
 /* Carries health over a reload by name, because target indexes may change. */
 static void
-remap_targets(struct health *h, const struct generation *g)
+remap_targets(struct health *health, const struct generation *generation)
 {
 	struct target_health old[CONF_TARGETS_MAX];
 	size_t i, k;
 
-	memcpy(old, h->targets, sizeof(old));
-	memset(h->targets, 0, sizeof(h->targets));
-	for (i = 0; i < g->conf->ntargets; i++) {
-		struct target_health *t = &h->targets[i];
+	memcpy(old, health->targets, sizeof(old));
+	memset(health->targets, 0, sizeof(health->targets));
+	for (i = 0; i < generation->conf->ntargets; i++) {
+		struct target_health *target = &health->targets[i];
 
 		for (k = 0; k < CONF_TARGETS_MAX; k++) {
-			if (strcasecmp(old[k].name, g->conf->targets[i].name) ==
-			    0)
-				*t = old[k];
+			if (strcasecmp(old[k].name,
+				generation->conf->targets[i].name) == 0)
+				*target = old[k];
 		}
-		strlcpy(t->name, g->conf->targets[i].name, sizeof(t->name));
+		strlcpy(target->name, generation->conf->targets[i].name,
+		    sizeof(target->name));
 	}
-	h->generation = g->number;
-	h->read_us = 0;
+	health->generation = generation->number;
+	health->read_us = 0;
 }
 
 static enum target_state
-derive_state(const struct target_health *t, bool is_disabled)
+derive_state(const struct target_health *target, bool is_disabled)
 {
 	if (is_disabled)
 		return TARGET_DISABLED;
-	switch ((enum probe_state)t->report.state) {
+	switch ((enum probe_state)target->report.state) {
 	case PROBE_DOWN:
 		return TARGET_DOWN;
 	case PROBE_REFUSING:
@@ -50,48 +51,49 @@ derive_state(const struct target_health *t, bool is_disabled)
 	case PROBE_UP:
 		break;
 	}
-	return t->synced_us == 0 ? TARGET_OUT_OF_SYNC : TARGET_UP;
+	return target->synced_us == 0 ? TARGET_OUT_OF_SYNC : TARGET_UP;
 }
 
 bool
-health_awaits_first_pass(const struct health *h, const struct metrics_zone *z)
+health_awaits_first_pass(
+    const struct health *health, const struct metrics_zone *synced)
 {
-	return z->state == SYNC_UNVERIFIED && z->pass_us == 0 &&
-	       h->targets[z->target].state < TARGET_REFUSING;
+	return synced->state == SYNC_UNVERIFIED && synced->pass_us == 0 &&
+	       health->targets[synced->target].state < TARGET_REFUSING;
 }
 
 bool
-health_rejects_key(const struct target_health *t)
+health_rejects_key(const struct target_health *target)
 {
-	return t->state == TARGET_REFUSING &&
-	       probe_is_tsig_error(&t->report.result.steps[PROBE_QUERY]);
+	return target->state == TARGET_REFUSING &&
+	       probe_is_tsig_error(&target->report.result.steps[PROBE_QUERY]);
 }
 
 const char *
-health_reason(const struct target_health *t, char text[HEALTH_TEXT_MAX])
+health_reason(const struct target_health *target, char text[HEALTH_TEXT_MAX])
 {
 	char diagnosis[PROBE_TEXT_MAX], zone[NAME_TEXT_MAX];
-	const struct probe_result *r = &t->report.result;
+	const struct probe_result *result = &target->report.result;
 
-	if (t->state == TARGET_DOWN && t->lookup_error[0] != '\0')
-		return t->lookup_error;
-	if (t->state != TARGET_DOWN && t->state != TARGET_REFUSING)
+	if (target->state == TARGET_DOWN && target->lookup_error[0] != '\0')
+		return target->lookup_error;
+	if (target->state != TARGET_DOWN && target->state != TARGET_REFUSING)
 		return "";
-	if (t->state == TARGET_DOWN || health_rejects_key(t) ||
-	    r->zone.len <= 1)
-		return probe_text(r, text);
-	snprintf(text, HEALTH_TEXT_MAX, "%s: %s", name_text(&r->zone, zone),
-	    probe_text(r, diagnosis));
+	if (target->state == TARGET_DOWN || health_rejects_key(target) ||
+	    result->zone.len <= 1)
+		return probe_text(result, text);
+	snprintf(text, HEALTH_TEXT_MAX, "%s: %s",
+	    name_text(&result->zone, zone), probe_text(result, diagnosis));
 	return text;
 }
 
 static bool
-has_flooding_worker(const struct generation *g)
+has_flooding_worker(const struct generation *generation)
 {
 	size_t i;
 
-	for (i = 0; i < g->conf->workers; i++) {
-		if (child_is_flooding(&g->children[i]))
+	for (i = 0; i < generation->conf->workers; i++) {
+		if (child_is_flooding(&generation->children[i]))
 			return true;
 	}
 	return false;
@@ -99,47 +101,48 @@ has_flooding_worker(const struct generation *g)
 
 /* Logs the start and the end of an outage. Workers log the state of zones. */
 static void
-set_state(const struct generation *g, struct target_health *t,
+set_state(const struct generation *generation, struct target_health *target,
     enum target_state state)
 {
 	char age[AGE_TEXT_MAX], buf[HEALTH_TEXT_MAX];
 
-	t->state = state;
-	if (state == TARGET_CHECKING || state == t->known)
+	target->state = state;
+	if (state == TARGET_CHECKING || state == target->known)
 		return;
-	if (!health_is_serving(t->known) || !health_is_serving(state))
-		t->since_s = wall_s();
-	t->known = state;
-	if (has_flooding_worker(g))
+	if (!health_is_serving(target->known) || !health_is_serving(state))
+		target->since_s = wall_s();
+	target->known = state;
+	if (has_flooding_worker(generation))
 		log_count_suppressed();
 	else if (state == TARGET_DOWN || state == TARGET_REFUSING)
-		log_warn("target %s: %s: %s", t->name, health_state_name(state),
-		    health_reason(t, buf));
-	else if (health_is_serving(state) && t->outage_s != 0)
-		log_notice("target %s: up again after %s", t->name,
-		    age_since(t->outage_s, age));
+		log_warn("target %s: %s: %s", target->name,
+		    health_state_name(state), health_reason(target, buf));
+	else if (health_is_serving(state) && target->outage_s != 0)
+		log_notice("target %s: up again after %s", target->name,
+		    age_since(target->outage_s, age));
 	if (health_is_serving(state))
-		t->outage_s = 0;
-	else if (t->outage_s == 0)
-		t->outage_s = t->since_s;
+		target->outage_s = 0;
+	else if (target->outage_s == 0)
+		target->outage_s = target->since_s;
 }
 
 static void
-read_zones(struct health *h, struct generation *g)
+read_zones(struct health *health, struct generation *generation)
 {
-	const struct metrics_zone *z;
+	const struct metrics_zone *synced;
 	size_t i;
 
-	generation_read_zones(g);
-	for (i = 0; i < g->conf->ntargets; i++)
-		h->targets[i].synced_us = UINT64_MAX;
-	for (z = g->zones; z < g->zones + g->nzones; z++) {
-		struct target_health *t = &h->targets[z->target];
+	generation_read_zones(generation);
+	for (i = 0; i < generation->conf->ntargets; i++)
+		health->targets[i].synced_us = UINT64_MAX;
+	for (synced = generation->zones;
+	     synced < generation->zones + generation->nzones; synced++) {
+		struct target_health *target = &health->targets[synced->target];
 
-		t->synced_us = mono_min(
-		    t->synced_us, z->state == SYNC_IN_SYNC ? z->pass_us : 0);
+		target->synced_us = mono_min(target->synced_us,
+		    synced->state == SYNC_IN_SYNC ? synced->pass_us : 0);
 	}
-	h->read_us = mono_us();
+	health->read_us = mono_us();
 }
 
 /* Publishes a target's state in the gauges that the parent owns. */
@@ -161,48 +164,52 @@ resolver_need_of(enum target_state state)
 }
 
 static void
-update_target(struct health *h, struct generation *g, size_t i)
+update_target(struct health *health, struct generation *generation, size_t i)
 {
-	const struct child *reporter = generation_find_reporter(g, i);
-	struct resolver_target *r = &g->resolver.targets[i];
-	struct target_health *t = &h->targets[i];
+	const struct child *reporter = generation_find_reporter(generation, i);
+	struct resolver_target *resolved = &generation->resolver.targets[i];
+	struct target_health *target = &health->targets[i];
 	enum target_state state;
 
 	if (reporter != NULL)
-		t->report = reporter->health[i];
+		target->report = reporter->health[i];
 	else
-		t->report.state = PROBE_CHECKING;
-	strlcpy(t->lookup_error, r->error, sizeof(t->lookup_error));
-	state = derive_state(t, targets_contain(g->live_settings.disabled, i));
-	if (state != t->state) {
-		set_state(g, t, state);
-		h->changes++;
+		target->report.state = PROBE_CHECKING;
+	strlcpy(target->lookup_error, resolved->error,
+	    sizeof(target->lookup_error));
+	state = derive_state(
+	    target, targets_contain(generation->live_settings.disabled, i));
+	if (state != target->state) {
+		set_state(generation, target, state);
+		health->changes++;
 	}
-	r->need = resolver_need_of(state);
-	export_state(g->base->targets[i].gauge, t->known);
+	resolved->need = resolver_need_of(state);
+	export_state(generation->base->targets[i].gauge, target->known);
 }
 
 void
-health_tick(struct health *h, struct supervisor *s, bool is_requested)
+health_tick(
+    struct health *health, struct supervisor *supervisor, bool is_requested)
 {
-	struct generation *g = s->current;
+	struct generation *generation = supervisor->current;
 	size_t i;
 
-	if (g == NULL)
+	if (generation == NULL)
 		return;
-	if (h->generation != g->number)
-		remap_targets(h, g);
-	if (is_requested || mono_us() >= h->read_us + READ_INTERVAL_US)
-		read_zones(h, g);
-	for (i = 0; i < g->conf->ntargets; i++)
-		update_target(h, g, i);
+	if (health->generation != generation->number)
+		remap_targets(health, generation);
+	if (is_requested || mono_us() >= health->read_us + READ_INTERVAL_US)
+		read_zones(health, generation);
+	for (i = 0; i < generation->conf->ntargets; i++)
+		update_target(health, generation, i);
 }
 
 bool
-health_is_ok(const struct target_health *t, uint64_t since_us)
+health_is_ok(const struct target_health *target, uint64_t since_us)
 {
-	return t->state == TARGET_UP && t->report.start_us >= since_us &&
-	       t->synced_us >= since_us;
+	return target->state == TARGET_UP &&
+	       target->report.start_us >= since_us &&
+	       target->synced_us >= since_us;
 }
 
 const char *

@@ -60,9 +60,10 @@ struct health {
 
 /* Updates the states. Unless is_requested, it reads those of the zones at most
  * once per second. Each frame from a worker leads to a call. */
-void health_tick(struct health *h, struct supervisor *s, bool is_requested);
+void health_tick(
+    struct health *health, struct supervisor *supervisor, bool is_requested);
 /* Returns whether the target was found up and in sync after since_us. */
-bool health_is_ok(const struct target_health *t, uint64_t since_us);
+bool health_is_ok(const struct target_health *target, uint64_t since_us);
 
 /* Returns whether a target in this state accepts updates. */
 static inline bool
@@ -76,14 +77,14 @@ const char *health_state_name(enum target_state state);
 
 /* Returns whether the first comparison of a zone on a target is imminent. */
 bool health_awaits_first_pass(
-    const struct health *h, const struct metrics_zone *z);
+    const struct health *health, const struct metrics_zone *synced);
 /* Returns whether a target is refusing because of its TSIG key. */
-bool health_rejects_key(const struct target_health *t);
+bool health_rejects_key(const struct target_health *target);
 
 #define HEALTH_TEXT_MAX 1400
 
 /* Returns why the target is down or refusing, or "". */
 const char *health_reason(
-    const struct target_health *t, char text[HEALTH_TEXT_MAX]);
+    const struct target_health *target, char text[HEALTH_TEXT_MAX]);
 
 #endif

@@ -33,10 +33,10 @@ struct history {
 
 /* Adds a sample. responses is the cumulative latency histogram of struct stats,
  * and now_s the monotonic time since it was zero. */
-void history_sample(struct history *d, uint64_t now_s, uint8_t state,
+void history_sample(struct history *history, uint64_t now_s, uint8_t state,
     const uint64_t responses[RESPONSES_COUNT]);
 /* Returns point i, from 0 (oldest) to HISTORY_POINTS - 1 (newest). */
 const struct history_point *history_point(
-    const struct history *d, enum history_span span, unsigned i);
+    const struct history *history, enum history_span span, unsigned i);
 
 #endif

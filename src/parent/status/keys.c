@@ -28,43 +28,43 @@ struct summary {
 };
 
 static void
-add_key(struct summary *s, const struct key_stats *key)
+add_key(struct summary *summary, const struct key_stats *key)
 {
 	const uint64_t *n = key->count;
 
-	s->accepted += n[KSTAT_ACCEPTED];
-	s->rejected += n[KSTAT_BAD_SIG] + n[KSTAT_BAD_TIME] +
-		       n[KSTAT_BAD_TRUNC] + n[KSTAT_ACL_DENIED] +
-		       n[KSTAT_REJECTED];
-	s->failed +=
+	summary->accepted += n[KSTAT_ACCEPTED];
+	summary->rejected += n[KSTAT_BAD_SIG] + n[KSTAT_BAD_TIME] +
+			     n[KSTAT_BAD_TRUNC] + n[KSTAT_ACL_DENIED] +
+			     n[KSTAT_REJECTED];
+	summary->failed +=
 	    n[KSTAT_SERVFAIL] + n[KSTAT_OTHER_RCODE] + n[KSTAT_NO_RESPONSE];
-	if (key->accepted_us > s->accepted_us)
-		s->accepted_us = key->accepted_us;
+	if (key->accepted_us > summary->accepted_us)
+		summary->accepted_us = key->accepted_us;
 }
 
 static enum key_state
-key_state(const struct generation *g, const struct key_stats *key)
+key_state(const struct generation *generation, const struct key_stats *key)
 {
-	return counters_key_state(key, g->created_us);
+	return counters_key_state(key, generation->created_us);
 }
 
 static bool
-has_own_row(
-    const struct generation *g, const struct key_stats *key, bool is_full)
+has_own_row(const struct generation *generation, const struct key_stats *key,
+    bool is_full)
 {
-	return is_full || g->conf->nclients <= KEYS_LISTED_MAX ||
-	       key_state(g, key) != KEY_OK;
+	return is_full || generation->conf->nclients <= KEYS_LISTED_MAX ||
+	       key_state(generation, key) != KEY_OK;
 }
 
 enum key_state
-keys_worst_state(const struct generation *g, const struct totals *sum)
+keys_worst_state(const struct generation *generation, const struct totals *sum)
 {
 	enum key_state worst = KEY_OK;
 	size_t i;
 
 	for (i = 0; i < sum->nkeys; i++) {
-		if (key_state(g, &sum->keys[i]) > worst)
-			worst = key_state(g, &sum->keys[i]);
+		if (key_state(generation, &sum->keys[i]) > worst)
+			worst = key_state(generation, &sum->keys[i]);
 	}
 	return worst;
 }
@@ -82,38 +82,39 @@ unix_time_s(uint64_t at_us)
 
 /* Returns the cause of an error and its remedy. */
 static const char *
-error_text(const struct key_error *e, char text[ERROR_TEXT_MAX])
+error_text(const struct key_error *error, char text[ERROR_TEXT_MAX])
 {
-	enum counter cause = (enum counter)e->cause;
+	enum counter cause = (enum counter)error->cause;
 
 	if (cause != STAT_TARGET_REJECTED)
 		return counters_hint(cause) != NULL ? counters_hint(cause)
 						    : counters_name(cause);
-	snprintf(text, ERROR_TEXT_MAX, "%s: %s", rcode_text(e->rcode),
+	snprintf(text, ERROR_TEXT_MAX, "%s: %s", rcode_text(error->rcode),
 	    counters_hint(cause));
 	return text;
 }
 
 static void
-print_row(FILE *out, const char *name, const struct summary *s,
+print_row(FILE *out, const char *name, const struct summary *summary,
     enum key_state state, void (*print)(FILE *out, const struct keys_row *row))
 {
 	char accepted[CELL_MAX], rejected[CELL_MAX], failed[CELL_MAX];
 	char last[CELL_MAX] = "never", age[AGE_TEXT_MAX];
 	struct keys_row row = {state, {name, accepted, rejected, failed, last}};
 
-	snprintf(accepted, sizeof(accepted), "%" PRIu64, s->accepted);
-	snprintf(rejected, sizeof(rejected), "%" PRIu64, s->rejected);
-	snprintf(failed, sizeof(failed), "%" PRIu64, s->failed);
-	if (s->accepted_us != 0)
+	snprintf(accepted, sizeof(accepted), "%" PRIu64, summary->accepted);
+	snprintf(rejected, sizeof(rejected), "%" PRIu64, summary->rejected);
+	snprintf(failed, sizeof(failed), "%" PRIu64, summary->failed);
+	if (summary->accepted_us != 0)
 		snprintf(last, sizeof(last), "%s ago",
-		    age_since(unix_time_s(s->accepted_us), age));
+		    age_since(unix_time_s(summary->accepted_us), age));
 	print(out, &row);
 }
 
 void
-keys_print_rows(FILE *out, const struct generation *g, const struct totals *sum,
-    bool is_full, void (*print)(FILE *out, const struct keys_row *row))
+keys_print_rows(FILE *out, const struct generation *generation,
+    const struct totals *sum, bool is_full,
+    void (*print)(FILE *out, const struct keys_row *row))
 {
 	struct summary shared = {0};
 	char name[NAME_TEXT_MAX];
@@ -123,14 +124,15 @@ keys_print_rows(FILE *out, const struct generation *g, const struct totals *sum,
 		const struct key_stats *key = &sum->keys[i];
 		struct summary own = {0};
 
-		if (!has_own_row(g, key, is_full)) {
+		if (!has_own_row(generation, key, is_full)) {
 			add_key(&shared, key);
 			nshared++;
 			continue;
 		}
 		add_key(&own, key);
-		print_row(out, name_text(&g->conf->clients[i].tsig.name, name),
-		    &own, key_state(g, key), print);
+		print_row(out,
+		    name_text(&generation->conf->clients[i].tsig.name, name),
+		    &own, key_state(generation, key), print);
 	}
 	snprintf(
 	    name, sizeof(name), "%zu key%s", nshared, nshared == 1 ? "" : "s");
@@ -139,7 +141,7 @@ keys_print_rows(FILE *out, const struct generation *g, const struct totals *sum,
 }
 
 void
-keys_print_errors(FILE *out, const struct generation *g,
+keys_print_errors(FILE *out, const struct generation *generation,
     const struct totals *sum, bool is_full,
     void (*print)(FILE *out, const char *text))
 {
@@ -150,11 +152,12 @@ keys_print_errors(FILE *out, const struct generation *g,
 	for (i = 0; i < sum->nkeys; i++) {
 		const struct key_stats *key = &sum->keys[i];
 
-		if (key->error.at_us == 0 || !has_own_row(g, key, is_full))
+		if (key->error.at_us == 0 ||
+		    !has_own_row(generation, key, is_full))
 			continue;
 		snprintf(text, sizeof(text), "key %s: %s %s ago, from %s: %s",
-		    name_text(&g->conf->clients[i].tsig.name, name),
-		    states[key_state(g, key)].error,
+		    name_text(&generation->conf->clients[i].tsig.name, name),
+		    states[key_state(generation, key)].error,
 		    age_since(unix_time_s(key->error.at_us), age),
 		    addr_text(&key->error.source, source),
 		    error_text(&key->error, error));
@@ -163,24 +166,24 @@ keys_print_errors(FILE *out, const struct generation *g,
 }
 
 static void
-print_error_json(struct json *json, const struct key_error *e)
+print_error_json(struct json *json, const struct key_error *error)
 {
 	char text[ERROR_TEXT_MAX];
 
-	if (e->at_us == 0) {
+	if (error->at_us == 0) {
 		json_string(json, "last_error", NULL);
 		return;
 	}
 	json_begin_object(json, "last_error");
-	json_uint(json, "at", unix_time_s(e->at_us));
-	json_string(json, "source", addr_text(&e->source, text));
-	json_string(json, "reason", error_text(e, text));
+	json_uint(json, "at", unix_time_s(error->at_us));
+	json_string(json, "source", addr_text(&error->source, text));
+	json_string(json, "reason", error_text(error, text));
 	json_end_object(json);
 }
 
 void
-keys_print_json(
-    struct json *json, const struct generation *g, const struct totals *sum)
+keys_print_json(struct json *json, const struct generation *generation,
+    const struct totals *sum)
 {
 	char name[NAME_TEXT_MAX];
 	size_t i;
@@ -188,17 +191,19 @@ keys_print_json(
 	json_begin_array(json, "keys");
 	for (i = 0; i < sum->nkeys; i++) {
 		const struct key_stats *key = &sum->keys[i];
-		struct summary s = {0};
+		struct summary summary = {0};
 
-		add_key(&s, key);
+		add_key(&summary, key);
 		json_begin_object(json, NULL);
 		json_string(json, "name",
-		    name_text(&g->conf->clients[i].tsig.name, name));
-		json_string(json, "state", states[key_state(g, key)].name);
-		json_uint(json, "accepted", s.accepted);
-		json_uint(json, "rejected", s.rejected);
-		json_uint(json, "failed", s.failed);
-		json_uint(json, "accepted_at", unix_time_s(s.accepted_us));
+		    name_text(&generation->conf->clients[i].tsig.name, name));
+		json_string(
+		    json, "state", states[key_state(generation, key)].name);
+		json_uint(json, "accepted", summary.accepted);
+		json_uint(json, "rejected", summary.rejected);
+		json_uint(json, "failed", summary.failed);
+		json_uint(
+		    json, "accepted_at", unix_time_s(summary.accepted_us));
 		print_error_json(json, &key->error);
 		json_end_object(json);
 	}

@@ -23,18 +23,18 @@ extern const struct keys_row keys_heading;
 
 /* Returns the most severe state of any key. */
 enum key_state keys_worst_state(
-    const struct generation *g, const struct totals *sum);
+    const struct generation *generation, const struct totals *sum);
 /* Calls print() for each key. If there are more than eight, and unless is_full,
  * those that are KEY_OK share a row. */
-void keys_print_rows(FILE *out, const struct generation *g,
+void keys_print_rows(FILE *out, const struct generation *generation,
     const struct totals *sum, bool is_full,
     void (*print)(FILE *out, const struct keys_row *row));
 /* Calls print() with the last error of each key that has a row of its own. */
-void keys_print_errors(FILE *out, const struct generation *g,
+void keys_print_errors(FILE *out, const struct generation *generation,
     const struct totals *sum, bool is_full,
     void (*print)(FILE *out, const char *text));
 /* Adds the member "keys" to an object. */
-void keys_print_json(
-    struct json *json, const struct generation *g, const struct totals *sum);
+void keys_print_json(struct json *json, const struct generation *generation,
+    const struct totals *sum);
 
 #endif

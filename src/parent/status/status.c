@@ -40,29 +40,32 @@ may_serve(enum target_state state)
 /* Returns whether a synced zone has too few targets for require_confirmation,
  * because some that are up have an outdated copy. */
 static bool
-has_blocked_zone(const struct generation *g, const struct health *h)
+has_blocked_zone(
+    const struct generation *generation, const struct health *health)
 {
-	const struct metrics_zone *z = g->zones, *end = z + g->nzones;
+	const struct metrics_zone *synced = generation->zones,
+				  *end = synced + generation->nzones;
 
-	while (z < end) {
+	while (synced < end) {
 		unsigned enabled = 0, current = 0, outdated = 0;
-		const struct name *zone = z->name;
+		const struct name *zone = synced->name;
 
-		for (; z < end && z->name == zone; z++) {
-			if (targets_contain(
-				g->live_settings.disabled, z->target))
+		for (; synced < end && synced->name == zone; synced++) {
+			if (targets_contain(generation->live_settings.disabled,
+				synced->target))
 				continue;
 			enabled++;
-			if (!may_serve(h->targets[z->target].state))
+			if (!may_serve(health->targets[synced->target].state))
 				continue;
-			if (z->is_outdated)
+			if (synced->is_outdated)
 				outdated++;
 			else
 				current++;
 		}
 		if (outdated > 0 &&
-		    current < conf_confirmations(
-				  g->conf->require_confirmation, enabled))
+		    current <
+			conf_confirmations(
+			    generation->conf->require_confirmation, enabled))
 			return true;
 	}
 	return false;
@@ -70,29 +73,30 @@ has_blocked_zone(const struct generation *g, const struct health *h)
 
 /* Returns the state of the service as far as targets and zones decide it. */
 static enum daemon_state
-assess_targets(const struct generation *g, const struct health *h)
+assess_targets(const struct generation *generation, const struct health *health)
 {
 	unsigned enabled = 0, serving = 0, checking = 0, faulty = 0;
-	const struct metrics_zone *z;
+	const struct metrics_zone *synced;
 	size_t i;
 
-	for (i = 0; i < g->conf->ntargets; i++) {
-		enum target_state state = h->targets[i].state;
+	for (i = 0; i < generation->conf->ntargets; i++) {
+		enum target_state state = health->targets[i].state;
 
 		enabled += state != TARGET_DISABLED;
 		serving += may_serve(state);
 		checking += state == TARGET_CHECKING;
-		faulty += !may_serve(state) || g->missed[i].count > 0;
+		faulty += !may_serve(state) || generation->missed[i].count > 0;
 	}
-	for (z = g->zones; z < g->zones + g->nzones; z++) {
-		if (health_awaits_first_pass(h, z))
+	for (synced = generation->zones;
+	     synced < generation->zones + generation->nzones; synced++) {
+		if (health_awaits_first_pass(health, synced))
 			checking++;
-		else if (z->state != SYNC_IN_SYNC)
+		else if (synced->state != SYNC_IN_SYNC)
 			faulty++;
 	}
-	if (serving <
-		conf_confirmations(g->conf->require_confirmation, enabled) ||
-	    has_blocked_zone(g, h))
+	if (serving < conf_confirmations(
+			  generation->conf->require_confirmation, enabled) ||
+	    has_blocked_zone(generation, health))
 		return STATE_DOWN;
 	if (faulty > 0)
 		return STATE_DEGRADED;
@@ -100,46 +104,50 @@ assess_targets(const struct generation *g, const struct health *h)
 }
 
 static enum daemon_state
-assess(
-    const struct status *v, const struct supervisor *s, const struct health *h)
+assess(const struct status *status, const struct supervisor *supervisor,
+    const struct health *health)
 {
-	enum daemon_state state = assess_targets(s->current, h);
-	enum key_state keys = keys_worst_state(s->current, v->sum);
+	enum daemon_state state = assess_targets(supervisor->current, health);
+	enum key_state keys =
+	    keys_worst_state(supervisor->current, status->sum);
 
-	if (v->workers == 0 || state == STATE_DOWN)
+	if (status->workers == 0 || state == STATE_DOWN)
 		return STATE_DOWN;
 	if (keys == KEY_FAILING)
 		return STATE_FAILING;
-	if (v->workers < s->current->conf->workers || !s->reload.is_ok ||
-	    keys == KEY_REJECTED)
+	if (status->workers < supervisor->current->conf->workers ||
+	    !supervisor->reload.is_ok || keys == KEY_REJECTED)
 		return STATE_DEGRADED;
 	return state;
 }
 
 void
-status_read(struct status *v, const struct supervisor *s,
-    const struct totals *sum, const struct health *h)
+status_read(struct status *status, const struct supervisor *supervisor,
+    const struct totals *sum, const struct health *health)
 {
-	const struct stats *w = &sum->worker;
-	const struct conf *conf = s->current->conf;
+	const struct stats *stats = &sum->worker;
+	const struct conf *conf = supervisor->current->conf;
 	size_t i;
 
-	*v = (struct status){.uptime_s = (mono_us() - s->start_us) / 1000000,
+	*status = (struct status){
+	    .uptime_s = (mono_us() - supervisor->start_us) / 1000000,
 	    .sum = sum,
-	    .received =
-		w->count[STAT_RECEIVED_UDP] + w->count[STAT_RECEIVED_TCP],
-	    .responded = w->count[STAT_RESPONSES],
-	    .accepted = w->count[STAT_ACCEPTED],
-	    .inflight = w->gauge[GAUGE_INFLIGHT_UPDATES],
-	    .no_response = w->count[STAT_NO_RESPONSE],
-	    .rcode_mismatch = w->count[STAT_RCODE_MISMATCH],
-	    .partially_applied = w->count[STAT_PARTIALLY_APPLIED],
-	    .p50_s = histogram_quantile(w->responses + RESPONSES_BUCKET, 50),
-	    .p99_s = histogram_quantile(w->responses + RESPONSES_BUCKET, 99)};
+	    .received = stats->count[STAT_RECEIVED_UDP] +
+			stats->count[STAT_RECEIVED_TCP],
+	    .responded = stats->count[STAT_RESPONSES],
+	    .accepted = stats->count[STAT_ACCEPTED],
+	    .inflight = stats->gauge[GAUGE_INFLIGHT_UPDATES],
+	    .no_response = stats->count[STAT_NO_RESPONSE],
+	    .rcode_mismatch = stats->count[STAT_RCODE_MISMATCH],
+	    .partially_applied = stats->count[STAT_PARTIALLY_APPLIED],
+	    .p50_s =
+		histogram_quantile(stats->responses + RESPONSES_BUCKET, 50),
+	    .p99_s =
+		histogram_quantile(stats->responses + RESPONSES_BUCKET, 99)};
 	for (i = 0; i < conf->workers; i++)
-		v->workers += s->current->children[i].pid != 0 &&
-			      s->current->children[i].is_ready;
-	v->state = assess(v, s, h);
+		status->workers += supervisor->current->children[i].pid != 0 &&
+				   supervisor->current->children[i].is_ready;
+	status->state = assess(status, supervisor, health);
 }
 
 /* Text output */
@@ -153,7 +161,7 @@ quantile_text(const char *quantile)
 /* Names the limits that have turned clients away, unless those appear as the
  * errors of a key. */
 static void
-describe_limits(FILE *out, const struct status *v,
+describe_limits(FILE *out, const struct status *status,
     void (*line)(FILE *out, const char *label, const char *text))
 {
 	static const enum counter limits[] = {STAT_LATE_RESPONSE,
@@ -164,7 +172,7 @@ describe_limits(FILE *out, const struct status *v,
 	size_t i;
 
 	for (i = 0; i < sizeof(limits) / sizeof(limits[0]); i++) {
-		unsigned long long count = v->sum->worker.count[limits[i]];
+		unsigned long long count = status->sum->worker.count[limits[i]];
 
 		snprintf(text, sizeof(text), "%llu time%s since the start: %s",
 		    count, count == 1 ? "" : "s", counters_hint(limits[i]));
@@ -174,40 +182,41 @@ describe_limits(FILE *out, const struct status *v,
 }
 
 void
-status_describe_daemon(FILE *out, const struct status *v,
-    const struct supervisor *s,
+status_describe_daemon(FILE *out, const struct status *status,
+    const struct supervisor *supervisor,
     void (*line)(FILE *out, const char *label, const char *text))
 {
 	char age[AGE_TEXT_MAX], text[200];
 
 	snprintf(text, sizeof(text), "%s, up for %s", PACKAGE_VERSION,
-	    age_text(v->uptime_s, age));
+	    age_text(status->uptime_s, age));
 	line(out, "ddns-mux", text);
-	line(out, "state", daemon_states[v->state]);
-	snprintf(text, sizeof(text), "%zu of %u, %llu restart%s", v->workers,
-	    s->current->conf->workers, (unsigned long long)s->restarts,
-	    s->restarts == 1 ? "" : "s");
+	line(out, "state", daemon_states[status->state]);
+	snprintf(text, sizeof(text), "%zu of %u, %llu restart%s",
+	    status->workers, supervisor->current->conf->workers,
+	    (unsigned long long)supervisor->restarts,
+	    supervisor->restarts == 1 ? "" : "s");
 	line(out, "workers", text);
-	if (s->reload.started > 0) {
+	if (supervisor->reload.started > 0) {
 		snprintf(text, sizeof(text), "%s%s ago",
-		    s->reload.is_ok
+		    supervisor->reload.is_ok
 			? "succeeded "
 			: "FAILED (see the log); configuration loaded ",
-		    age_since(s->current->serving_since_s, age));
+		    age_since(supervisor->current->serving_since_s, age));
 		line(out, "reload", text);
 	}
 	snprintf(text, sizeof(text), "%llu received, %llu answered",
-	    v->received, v->responded);
+	    status->received, status->responded);
 	line(out, "messages", text);
 	snprintf(text, sizeof(text),
 	    "%llu accepted, %llu in flight, %llu without a response",
-	    v->accepted, v->inflight, v->no_response);
+	    status->accepted, status->inflight, status->no_response);
 	line(out, "updates", text);
-	describe_limits(out, v, line);
-	if (v->p50_s == NULL)
+	describe_limits(out, status, line);
+	if (status->p50_s == NULL)
 		return;
 	snprintf(text, sizeof(text), "p50 %s s, p99 %s s",
-	    quantile_text(v->p50_s), quantile_text(v->p99_s));
+	    quantile_text(status->p50_s), quantile_text(status->p99_s));
 	line(out, "latency", text);
 }
 
@@ -322,13 +331,13 @@ print_problem(FILE *out, const char *text)
 }
 
 void
-status_print_targets(
-    FILE *out, const struct generation *g, const struct health *h, bool is_full)
+status_print_targets(FILE *out, const struct generation *generation,
+    const struct health *health, bool is_full)
 {
 	print_row(out, &table_heading);
-	table_print_rows(out, g, h, is_full, print_row);
-	table_print_reasons(out, g, h, print_reason);
-	table_print_edit_sources(out, g, h, print_reason);
+	table_print_rows(out, generation, health, is_full, print_row);
+	table_print_reasons(out, generation, health, print_reason);
+	table_print_edit_sources(out, generation, health, print_reason);
 }
 
 /* JSON output */
@@ -342,57 +351,58 @@ finite_quantile(const char *quantile)
 }
 
 static void
-print_json(FILE *out, const struct status *v, const struct supervisor *s,
-    const struct health *h)
+print_json(FILE *out, const struct status *status,
+    const struct supervisor *supervisor, const struct health *health)
 {
 	struct json json = {.out = out};
 
 	json_begin_object(&json, NULL);
 	json_string(&json, "version", PACKAGE_VERSION);
-	json_uint(&json, "generation", s->current->number);
-	json_uint(&json, "uptime_s", v->uptime_s);
-	json_string(&json, "state", daemon_states[v->state]);
-	json_uint(&json, "workers", v->workers);
-	json_uint(&json, "workers_wanted", s->current->conf->workers);
-	json_uint(&json, "restarts", s->restarts);
-	json_bool(&json, "reload_ok", s->reload.is_ok);
-	json_uint(&json, "received", v->received);
-	json_uint(&json, "responses", v->responded);
-	json_uint(&json, "accepted", v->accepted);
-	json_uint(&json, "inflight_updates", v->inflight);
-	json_uint(&json, "no_response", v->no_response);
-	json_uint(&json, "rcode_mismatch", v->rcode_mismatch);
-	json_uint(&json, "partially_applied", v->partially_applied);
-	json_number(&json, "p50_s", finite_quantile(v->p50_s));
-	json_number(&json, "p99_s", finite_quantile(v->p99_s));
-	table_print_json(&json, s->current, h);
-	keys_print_json(&json, s->current, v->sum);
-	problem_text_print_json(&json, &s->env.problems);
+	json_uint(&json, "generation", supervisor->current->number);
+	json_uint(&json, "uptime_s", status->uptime_s);
+	json_string(&json, "state", daemon_states[status->state]);
+	json_uint(&json, "workers", status->workers);
+	json_uint(&json, "workers_wanted", supervisor->current->conf->workers);
+	json_uint(&json, "restarts", supervisor->restarts);
+	json_bool(&json, "reload_ok", supervisor->reload.is_ok);
+	json_uint(&json, "received", status->received);
+	json_uint(&json, "responses", status->responded);
+	json_uint(&json, "accepted", status->accepted);
+	json_uint(&json, "inflight_updates", status->inflight);
+	json_uint(&json, "no_response", status->no_response);
+	json_uint(&json, "rcode_mismatch", status->rcode_mismatch);
+	json_uint(&json, "partially_applied", status->partially_applied);
+	json_number(&json, "p50_s", finite_quantile(status->p50_s));
+	json_number(&json, "p99_s", finite_quantile(status->p99_s));
+	table_print_json(&json, supervisor->current, health);
+	keys_print_json(&json, supervisor->current, status->sum);
+	problem_text_print_json(&json, &supervisor->env.problems);
 	json_end_object(&json);
 }
 
 enum daemon_state
-status_print(FILE *out, const struct supervisor *s, const struct totals *sum,
-    const struct health *h, enum status_format format)
+status_print(FILE *out, const struct supervisor *supervisor,
+    const struct totals *sum, const struct health *health,
+    enum status_format format)
 {
 	bool is_full = format == STATUS_FULL;
-	struct status v;
+	struct status status;
 
-	status_read(&v, s, sum, h);
+	status_read(&status, supervisor, sum, health);
 	if (format == STATUS_JSON) {
-		print_json(out, &v, s, h);
-		return v.state;
+		print_json(out, &status, supervisor, health);
+		return status.state;
 	}
-	status_describe_daemon(out, &v, s, print_line);
+	status_describe_daemon(out, &status, supervisor, print_line);
 	fputc('\n', out);
-	status_print_targets(out, s->current, h, is_full);
+	status_print_targets(out, supervisor->current, health, is_full);
 	fputc('\n', out);
 	print_key_row(out, &keys_heading);
-	keys_print_rows(out, s->current, sum, is_full, print_key_row);
-	keys_print_errors(out, s->current, sum, is_full, print_reason);
-	if (s->env.problems.count > 0)
+	keys_print_rows(out, supervisor->current, sum, is_full, print_key_row);
+	keys_print_errors(out, supervisor->current, sum, is_full, print_reason);
+	if (supervisor->env.problems.count > 0)
 		fputs("\nrecent problems\n", out);
-	problem_text_print(out, &s->env.problems,
+	problem_text_print(out, &supervisor->env.problems,
 	    is_full ? PROBLEMS_MAX : PROBLEMS_IN_STATUS, print_problem);
-	return v.state;
+	return status.state;
 }

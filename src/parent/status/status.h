@@ -43,20 +43,21 @@ struct status {
 
 /* Returns the exit status of "ddns-muxctl status" for a state. */
 int status_exit_code(enum daemon_state state);
-/* Fills v with the current counters and the overall state. v refers to sum. */
-void status_read(struct status *v, const struct supervisor *s,
-    const struct totals *sum, const struct health *h);
+/* Fills status with the current counters and the overall state. status refers
+ * to sum. */
+void status_read(struct status *status, const struct supervisor *supervisor,
+    const struct totals *sum, const struct health *health);
 /* Calls line() for each labelled line of the daemon's summary. */
-void status_describe_daemon(FILE *out, const struct status *v,
-    const struct supervisor *s,
+void status_describe_daemon(FILE *out, const struct status *status,
+    const struct supervisor *supervisor,
     void (*line)(FILE *out, const char *label, const char *text));
 /* Prints the table (parent/status/table.h) and its reasons in 80 columns. */
-void status_print_targets(FILE *out, const struct generation *g,
-    const struct health *h, bool is_full);
+void status_print_targets(FILE *out, const struct generation *generation,
+    const struct health *health, bool is_full);
 
 /* Prints the complete status and returns the overall state. */
-enum daemon_state status_print(FILE *out, const struct supervisor *s,
-    const struct totals *sum, const struct health *h,
+enum daemon_state status_print(FILE *out, const struct supervisor *supervisor,
+    const struct totals *sum, const struct health *health,
     enum status_format format);
 
 #endif

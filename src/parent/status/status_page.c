@@ -202,7 +202,7 @@ put_stale_warning(FILE *out, const char *nonce, uint64_t now_s)
 }
 
 static void
-put_header(FILE *out, const struct status_page *p, enum daemon_state state)
+put_header(FILE *out, const struct status_page *page, enum daemon_state state)
 {
 	static const struct {
 		const char *title, *text;
@@ -218,7 +218,7 @@ put_header(FILE *out, const struct status_page *p, enum daemon_state state)
 	    [STATE_DOWN + 1] = {"stopped", "ddns-mux was stopped",
 		TARGET_DISABLED},
 	};
-	unsigned kind = p->is_last ? STATE_DOWN + 1 : state;
+	unsigned kind = page->is_last ? STATE_DOWN + 1 : state;
 	time_t now = (time_t)wall_s();
 	char date[64], nonce[33];
 	struct tm tm;
@@ -227,7 +227,7 @@ put_header(FILE *out, const struct status_page *p, enum daemon_state state)
 	    arc4random(), arc4random(), arc4random());
 	fprintf(out, "<!DOCTYPE html>\n<html lang='en'><head>\n");
 	fprintf(out, "<title>%s: ddns-mux on ", headings[kind].title);
-	put_escaped(out, p->host);
+	put_escaped(out, page->host);
 	fprintf(out,
 	    "</title>\n<meta http-equiv='refresh' content='%d'/>\n"
 	    "<meta http-equiv='Content-Security-Policy' content=\"default-src "
@@ -235,44 +235,44 @@ put_header(FILE *out, const struct status_page *p, enum daemon_state state)
 	    "script-src 'nonce-%s'\"/>\n"
 	    "%s<style>\n%s</style>\n</head><body>\n",
 	    REFRESH_S, nonce, head, style);
-	if (!p->is_last)
+	if (!page->is_last)
 		put_stale_warning(out, nonce, (uint64_t)now);
 	fprintf(out, "<header class='%s'><h1>", headings[kind].title);
 	put_mark(out, headings[kind].mark);
 	fprintf(out, "%s</h1>\n<p>ddns-mux %s on <b>", headings[kind].text,
 	    PACKAGE_VERSION);
-	put_escaped(out, p->host);
+	put_escaped(out, page->host);
 	gmtime_r(&now, &tm);
 	strftime(date, sizeof(date), "%e %B %Y, %H:%M:%S UTC", &tm);
 	fprintf(out, "</b>, %s</p></header>\n", date);
 }
 
 static void
-put_tables(FILE *out, const struct generation *g, const struct totals *sum,
-    const struct health *h)
+put_tables(FILE *out, const struct generation *generation,
+    const struct totals *sum, const struct health *health)
 {
 	fprintf(out,
 	    "<div><table>\n"
 	    "<tr><th>%s</th><th>%s</th><th>%s</th><th>%s</th></tr>\n",
 	    table_heading.name, table_heading.state, table_heading.conflicts,
 	    table_heading.verified);
-	table_print_rows(out, g, h, false, put_row);
+	table_print_rows(out, generation, health, false, put_row);
 	fputs("</table>\n", out);
 	fputs("<table class='keys'>\n", out);
 	put_key_row(out, &keys_heading);
-	keys_print_rows(out, g, sum, false, put_key_row);
+	keys_print_rows(out, generation, sum, false, put_key_row);
 	fputs("</table></div>\n", out);
 }
 
 /* Prints the explanations, at the full width because they can be long. */
 static void
-put_reasons(FILE *out, const struct generation *g, const struct totals *sum,
-    const struct health *h)
+put_reasons(FILE *out, const struct generation *generation,
+    const struct totals *sum, const struct health *health)
 {
 	fputs("<div class='reasons'>", out);
-	keys_print_errors(out, g, sum, false, put_paragraph);
-	table_print_reasons(out, g, h, put_paragraph);
-	table_print_edit_sources(out, g, h, put_paragraph);
+	keys_print_errors(out, generation, sum, false, put_paragraph);
+	table_print_reasons(out, generation, health, put_paragraph);
+	table_print_edit_sources(out, generation, health, put_paragraph);
 	fputs("</div>\n", out);
 }
 
@@ -310,49 +310,50 @@ put_axis(FILE *out, enum history_span span, uint64_t now_s)
 /* Prints a row of the grid of charts. */
 static void
 put_line_charts(FILE *out, const char *label,
-    const struct history *const *lines, size_t n,
-    const struct svg_window w[HISTORY_SPANS], svg_value *value)
+    const struct history *const *lines, size_t count,
+    const struct svg_window window[HISTORY_SPANS], svg_value *value)
 {
 	fprintf(out, "<p class='label'>%s</p>\n", label);
-	svg_line_chart(out, lines, n, w[HISTORY_HOUR], value);
-	svg_line_chart(out, lines, n, w[HISTORY_DAY], value);
+	svg_line_chart(out, lines, count, window[HISTORY_HOUR], value);
+	svg_line_chart(out, lines, count, window[HISTORY_DAY], value);
 }
 
 /* Prints a grid of three columns: label, last hour, last day. Target names
  * contain no characters that need escaping. */
 static void
-put_charts(FILE *out, const struct status_page *p, const struct conf *conf,
-    const struct health *h)
+put_charts(FILE *out, const struct status_page *page, const struct conf *conf,
+    const struct health *health)
 {
-	const struct history *lines[1 + CONF_TARGETS_MAX] = {&p->clients};
-	uint64_t now_s = p->clients.sampled_s;
-	struct svg_window w[HISTORY_SPANS];
+	const struct history *lines[1 + CONF_TARGETS_MAX] = {&page->clients};
+	uint64_t now_s = page->clients.sampled_s;
+	struct svg_window window[HISTORY_SPANS];
 	enum history_span span;
 	size_t i;
 
 	fputs("<section><p></p>", out);
 	for (span = HISTORY_HOUR; span < HISTORY_SPANS; span++) {
-		w[span].span = span;
-		w[span].first = HISTORY_POINTS - HISTORY_POINTS *
-						     tick_units(span, now_s) /
-						     columns[span].tick_max;
+		window[span].span = span;
+		window[span].first =
+		    HISTORY_POINTS - HISTORY_POINTS * tick_units(span, now_s) /
+					 columns[span].tick_max;
 		fprintf(out, "<h2>%s <span class='soft'>%s</span></h2>\n",
 		    columns[span].heading,
-		    w[span].first > 0 ? "(since the start)" : "");
+		    window[span].first > 0 ? "(since the start)" : "");
 	}
 	for (i = 0; i < conf->ntargets; i++) {
-		lines[i + 1] = &h->targets[i].history;
+		lines[i + 1] = &health->targets[i].history;
 		fprintf(
 		    out, "<p class='label'>%s</p>\n", conf->targets[i].name);
-		svg_state_timeline(out, lines[i + 1], w[HISTORY_HOUR]);
-		svg_state_timeline(out, lines[i + 1], w[HISTORY_DAY]);
+		svg_state_timeline(out, lines[i + 1], window[HISTORY_HOUR]);
+		svg_state_timeline(out, lines[i + 1], window[HISTORY_DAY]);
 	}
 	fputs("<p class='legend soft'>", out);
 	svg_legend(out);
 	fputs("<span>blank: no data</span></p>\n", out);
-	put_line_charts(out, "Updates per minute", lines, 1, w, svg_updates);
-	put_line_charts(out, "Mean latency (ms)", lines, 1 + conf->ntargets, w,
-	    svg_latency);
+	put_line_charts(
+	    out, "Updates per minute", lines, 1, window, svg_updates);
+	put_line_charts(out, "Mean latency (ms)", lines, 1 + conf->ntargets,
+	    window, svg_latency);
 	fputs("<p class='label'></p>\n", out);
 	put_axis(out, HISTORY_HOUR, now_s);
 	put_axis(out, HISTORY_DAY, now_s);
@@ -365,64 +366,67 @@ put_charts(FILE *out, const struct status_page *p, const struct conf *conf,
 }
 
 void
-status_page_init(struct status_page *p)
+status_page_init(struct status_page *page)
 {
 	/* The last byte stays NUL if the name is truncated. */
-	if (gethostname(p->host, sizeof(p->host) - 1) == -1)
-		p->host[0] = '\0';
+	if (gethostname(page->host, sizeof(page->host) - 1) == -1)
+		page->host[0] = '\0';
 }
 
 void
-status_page_print(FILE *out, const struct status_page *p,
-    const struct status *v, const struct supervisor *s, const struct health *h)
+status_page_print(FILE *out, const struct status_page *page,
+    const struct status *status, const struct supervisor *supervisor,
+    const struct health *health)
 {
-	put_header(out, p, v->state);
+	put_header(out, page, status->state);
 	fputs("<main>", out);
-	put_tables(out, s->current, v->sum, h);
+	put_tables(out, supervisor->current, status->sum, health);
 	fputs("<dl>\n", out);
-	status_describe_daemon(out, v, s, put_line);
+	status_describe_daemon(out, status, supervisor, put_line);
 	fputs("</dl>\n", out);
-	put_reasons(out, s->current, v->sum, h);
+	put_reasons(out, supervisor->current, status->sum, health);
 	fputs("</main>\n", out);
-	put_problems(out, &s->env.problems);
-	put_charts(out, p, s->current->conf, h);
+	put_problems(out, &supervisor->env.problems);
+	put_charts(out, page, supervisor->current->conf, health);
 	fputs("</body></html>\n", out);
 }
 
 void
-status_page_tick(
-    struct status_page *p, const struct supervisor *s, struct health *h)
+status_page_tick(struct status_page *page, const struct supervisor *supervisor,
+    struct health *health)
 {
-	bool is_last = s->state == SUPERVISOR_STOPPING;
+	bool is_last = supervisor->state == SUPERVISOR_STOPPING;
 	uint64_t now_us = mono_us(), now_s;
 	const struct conf *conf;
 	struct totals *sum;
-	struct status v;
+	struct status status;
 	FILE *out;
 	size_t i;
 
-	if (s->current == NULL || s->current->conf->status_page[0] == '\0' ||
-	    p->is_last)
+	if (supervisor->current == NULL ||
+	    supervisor->current->conf->status_page[0] == '\0' || page->is_last)
 		return;
-	if (now_us < p->file.due_us && h->changes == p->changes && !is_last)
+	if (now_us < page->file.due_us && health->changes == page->changes &&
+	    !is_last)
 		return;
-	p->file.due_us = now_us + REFRESH_S * UINT64_C(1000000);
-	p->changes = h->changes;
-	p->is_last = is_last;
-	sum = parent_stats_collect(s);
+	page->file.due_us = now_us + REFRESH_S * UINT64_C(1000000);
+	page->changes = health->changes;
+	page->is_last = is_last;
+	sum = parent_stats_collect(supervisor);
 	if (sum == NULL)
 		return;
-	conf = s->current->conf;
-	status_read(&v, s, sum, h);
+	conf = supervisor->current->conf;
+	status_read(&status, supervisor, sum, health);
 	/* Round up, so that even the first sample covers some time. */
-	now_s = v.uptime_s + 1;
+	now_s = status.uptime_s + 1;
 	for (i = 0; i < conf->ntargets; i++)
-		history_sample(&h->targets[i].history, now_s,
-		    (uint8_t)h->targets[i].state, sum->targets[i].responses);
-	history_sample(&p->clients, now_s, 0, sum->worker.responses);
+		history_sample(&health->targets[i].history, now_s,
+		    (uint8_t)health->targets[i].state,
+		    sum->targets[i].responses);
+	history_sample(&page->clients, now_s, 0, sum->worker.responses);
 	out = out_file_begin(conf->status_page);
 	if (out != NULL)
-		status_page_print(out, p, &v, s, h);
-	out_file_end(&p->file, "status_page", conf->status_page, out);
+		status_page_print(out, page, &status, supervisor, health);
+	out_file_end(&page->file, "status_page", conf->status_page, out);
 	totals_free(sum);
 }

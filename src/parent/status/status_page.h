@@ -19,14 +19,15 @@ struct status_page {
 	struct history clients; /* responses to all clients */
 };
 
-/* Initialises p, which must be zeroed. */
-void status_page_init(struct status_page *p);
+/* Initialises page, which must be zeroed. */
+void status_page_init(struct status_page *page);
 /* Samples the history and writes the page every 10 s, on a target state change
  * and at shutdown. Call at least once a second. */
-void status_page_tick(
-    struct status_page *p, const struct supervisor *s, struct health *h);
-/* Prints the page. Requires s->current. */
-void status_page_print(FILE *out, const struct status_page *p,
-    const struct status *v, const struct supervisor *s, const struct health *h);
+void status_page_tick(struct status_page *page,
+    const struct supervisor *supervisor, struct health *health);
+/* Prints the page. Requires supervisor->current. */
+void status_page_print(FILE *out, const struct status_page *page,
+    const struct status *status, const struct supervisor *supervisor,
+    const struct health *health);
 
 #endif

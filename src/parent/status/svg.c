@@ -38,18 +38,20 @@ svg_legend(FILE *out)
 }
 
 void
-svg_state_timeline(FILE *out, const struct history *d, struct svg_window w)
+svg_state_timeline(
+    FILE *out, const struct history *history, struct svg_window window)
 {
 	unsigned i, first, state;
 
 	fprintf(out,
 	    "<svg class='band' viewBox='%u 0 %u 16' "
 	    "preserveAspectRatio='none'>",
-	    w.first, HISTORY_POINTS - w.first);
-	for (first = w.first; first < HISTORY_POINTS; first = i) {
-		state = history_point(d, w.span, first)->state;
-		for (i = first + 1; i < HISTORY_POINTS &&
-				    history_point(d, w.span, i)->state == state;
+	    window.first, HISTORY_POINTS - window.first);
+	for (first = window.first; first < HISTORY_POINTS; first = i) {
+		state = history_point(history, window.span, first)->state;
+		for (i = first + 1;
+		     i < HISTORY_POINTS &&
+		     history_point(history, window.span, i)->state == state;
 		     i++)
 			continue;
 		if (state != TARGET_CHECKING)
@@ -59,35 +61,37 @@ svg_state_timeline(FILE *out, const struct history *d, struct svg_window w)
 }
 
 double
-svg_updates(const struct history_point *p)
+svg_updates(const struct history_point *point)
 {
 	/* A single update in a very short sample must not set the scale. */
-	uint32_t seconds = p->seconds < RATE_MIN_S ? RATE_MIN_S : p->seconds;
+	uint32_t seconds =
+	    point->seconds < RATE_MIN_S ? RATE_MIN_S : point->seconds;
 
-	return p->seconds == 0 ? -1 : (double)p->responses * 60 / seconds;
+	return point->seconds == 0 ? -1
+				   : (double)point->responses * 60 / seconds;
 }
 
 double
-svg_latency(const struct history_point *p)
+svg_latency(const struct history_point *point)
 {
-	return p->responses == 0
+	return point->responses == 0
 		   ? -1
-		   : (double)p->sum_us / 1000 / (double)p->responses;
+		   : (double)point->sum_us / 1000 / (double)point->responses;
 }
 
 /* Returns the smallest of 1, 2, 3, 5, 10, ... that covers all points. */
 static double
-find_scale(const struct history *const *lines, size_t n, struct svg_window w,
-    svg_value *value)
+find_scale(const struct history *const *lines, size_t count,
+    struct svg_window window, svg_value *value)
 {
 	static const double steps[] = {2, 1.5, 5 / 3.0, 2};
 	double scale = 1;
 	unsigned i, step = 0;
 
-	while (n-- > 0) {
-		for (i = w.first; i < HISTORY_POINTS; i++) {
-			while (
-			    value(history_point(lines[n], w.span, i)) > scale)
+	while (count-- > 0) {
+		for (i = window.first; i < HISTORY_POINTS; i++) {
+			while (value(history_point(
+				   lines[count], window.span, i)) > scale)
 				scale *= steps[step++ % 4];
 		}
 	}
@@ -97,22 +101,22 @@ find_scale(const struct history *const *lines, size_t n, struct svg_window w,
 /* Prints a line with a dot at the end of each piece, so that a piece of only
  * one point is visible. */
 static void
-put_line(FILE *out, const struct history *d, struct svg_window w,
+put_line(FILE *out, const struct history *history, struct svg_window window,
     svg_value *value, double scale)
 {
 	double v[HISTORY_POINTS];
 	unsigned i;
 
 	fputs("<path d='", out);
-	for (i = w.first; i < HISTORY_POINTS; i++) {
-		v[i] = value(history_point(d, w.span, i)) / scale;
+	for (i = window.first; i < HISTORY_POINTS; i++) {
+		v[i] = value(history_point(history, window.span, i)) / scale;
 		if (v[i] >= 0)
 			fprintf(out, "%c%u.5 %.1f",
-			    i > w.first && v[i - 1] >= 0 ? 'L' : 'M', i,
+			    i > window.first && v[i - 1] >= 0 ? 'L' : 'M', i,
 			    CURVE_HEIGHT * (1 - v[i]));
 	}
 	fputs("'/><path class='dots' d='", out);
-	for (i = w.first; i < HISTORY_POINTS; i++) {
+	for (i = window.first; i < HISTORY_POINTS; i++) {
 		if (v[i] >= 0 && (i == HISTORY_POINTS - 1 || v[i + 1] < 0))
 			fprintf(
 			    out, "M%u.5 %.1fh0", i, CURVE_HEIGHT * (1 - v[i]));
@@ -121,18 +125,18 @@ put_line(FILE *out, const struct history *d, struct svg_window w,
 }
 
 void
-svg_line_chart(FILE *out, const struct history *const *lines, size_t n,
-    struct svg_window w, svg_value *value)
+svg_line_chart(FILE *out, const struct history *const *lines, size_t count,
+    struct svg_window window, svg_value *value)
 {
-	double scale = find_scale(lines, n, w, value);
+	double scale = find_scale(lines, count, window, value);
 
 	fprintf(out,
 	    "<figure><b>%.0f</b><b>0</b>"
 	    "<svg viewBox='%u 0 %u %d' preserveAspectRatio='none'>",
-	    scale, w.first, HISTORY_POINTS - w.first, CURVE_HEIGHT);
-	while (n-- > 0) {
-		fprintf(out, "<g class='c%u'>", svg_colour(n));
-		put_line(out, lines[n], w, value, scale);
+	    scale, window.first, HISTORY_POINTS - window.first, CURVE_HEIGHT);
+	while (count-- > 0) {
+		fprintf(out, "<g class='c%u'>", svg_colour(count));
+		put_line(out, lines[count], window, value, scale);
 		fputs("</g>", out);
 	}
 	fputs("</svg></figure>\n", out);

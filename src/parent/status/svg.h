@@ -18,20 +18,20 @@ struct svg_window {
 };
 
 /* Returns the value to plot for a point, or a negative value for no data. */
-typedef double svg_value(const struct history_point *p);
+typedef double svg_value(const struct history_point *point);
 
 svg_value svg_updates; /* updates per minute */
 svg_value svg_latency; /* mean latency in milliseconds */
 
 /* Prints a timeline of target states; taller bars are more severe. */
 void svg_state_timeline(
-    FILE *out, const struct history *d, struct svg_window w);
+    FILE *out, const struct history *history, struct svg_window window);
 /* Prints the legend of the timeline, as a span element for each state. */
 void svg_legend(FILE *out);
-/* Prints an automatically scaled chart with n lines. Line i has the CSS class
- * "c" followed by svg_colour(i). */
-void svg_line_chart(FILE *out, const struct history *const *lines, size_t n,
-    struct svg_window w, svg_value *value);
+/* Prints an automatically scaled chart with count lines. Line i has the CSS
+ * class "c" followed by svg_colour(i). */
+void svg_line_chart(FILE *out, const struct history *const *lines, size_t count,
+    struct svg_window window, svg_value *value);
 /* Returns 0 for the first line; the others cycle through 1 to 5. */
 unsigned svg_colour(size_t line);
 

@@ -41,9 +41,9 @@
 _Static_assert(sizeof(struct log_packet) <= SOCK_PACKET_MAX, "line too long");
 
 void
-child_init(struct child *c, size_t index)
+child_init(struct child *child, size_t index)
 {
-	*c = (struct child){
+	*child = (struct child){
 	    .index = index, .stats_fd = -1, .log_fd = -1, .msg_fd = -1};
 }
 
@@ -56,33 +56,33 @@ close_fd(int *fd)
 }
 
 static bool
-open_pipes(struct child *c, struct worker_setup *setup)
+open_pipes(struct child *child, struct worker_setup *setup)
 {
 	int fds[2];
 
 	setup->stats_fd = setup->log_fd = setup->msg_fd = -1;
 	if (sock_pipe(fds) == -1)
 		return false;
-	c->stats_fd = fds[0];
+	child->stats_fd = fds[0];
 	setup->stats_fd = fds[1];
 	if (sock_packet_pair(fds) == -1)
 		return false;
-	c->log_fd = fds[0];
+	child->log_fd = fds[0];
 	setup->log_fd = fds[1];
 	if (sock_pipe(fds) == -1)
 		return false;
 	setup->msg_fd = fds[0];
-	c->msg_fd = fds[1];
+	child->msg_fd = fds[1];
 	return true;
 }
 
 pid_t
-child_fork(struct child *c, struct worker_setup *setup)
+child_fork(struct child *child, struct worker_setup *setup)
 {
 	pid_t pid = -1;
 	size_t t;
 
-	if (open_pipes(c, setup)) {
+	if (open_pipes(child, setup)) {
 		signals_block();
 		pid = fork();
 		if (pid == 0)
@@ -90,21 +90,22 @@ child_fork(struct child *c, struct worker_setup *setup)
 		signals_unblock();
 	}
 	if (pid == -1)
-		log_error(
-		    "worker %zu: cannot start: %s", c->index, strerror(errno));
+		log_error("worker %zu: cannot start: %s", child->index,
+		    strerror(errno));
 	close_fd(&setup->stats_fd);
 	close_fd(&setup->log_fd);
 	close_fd(&setup->msg_fd);
 	if (pid == -1) {
-		child_close(c);
+		child_close(child);
 		return -1;
 	}
-	c->pid = pid;
-	c->is_ready = false;
+	child->pid = pid;
+	child->is_ready = false;
 	for (t = 0; t < CONF_TARGETS_MAX; t++)
-		c->health[t] = (struct probe_health){.state = PROBE_CHECKING};
-	c->has_settings = true;
-	c->started_us = c->last_seen_us = mono_us();
+		child->health[t] =
+		    (struct probe_health){.state = PROBE_CHECKING};
+	child->has_settings = true;
+	child->started_us = child->last_seen_us = mono_us();
 	return pid;
 }
 
@@ -136,81 +137,81 @@ child_run(const struct worker_setup *setup)
 }
 
 void
-child_drain(struct child *c)
+child_drain(struct child *child)
 {
-	close_fd(&c->msg_fd);
+	close_fd(&child->msg_fd);
 }
 
 void
-child_kill(struct child *c)
+child_kill(struct child *child)
 {
-	if (c->pid != 0)
-		(void)kill(c->pid, SIGKILL);
+	if (child->pid != 0)
+		(void)kill(child->pid, SIGKILL);
 }
 
 void
-child_close(struct child *c)
+child_close(struct child *child)
 {
-	c->pid = 0;
-	close_fd(&c->stats_fd);
-	close_fd(&c->log_fd);
-	close_fd(&c->msg_fd);
+	child->pid = 0;
+	close_fd(&child->stats_fd);
+	close_fd(&child->log_fd);
+	close_fd(&child->msg_fd);
 }
 
 void
-child_schedule_restart(struct child *c)
+child_schedule_restart(struct child *child)
 {
 	uint64_t now = mono_us(), delay = BACKOFF_MAX_US;
 
-	if (now - c->started_us >= HEALTHY_US)
-		c->failures = 0;
-	if (c->failures < 9)
-		delay = (uint64_t)BACKOFF_US << c->failures;
+	if (now - child->started_us >= HEALTHY_US)
+		child->failures = 0;
+	if (child->failures < 9)
+		delay = (uint64_t)BACKOFF_US << child->failures;
 	if (delay > BACKOFF_MAX_US)
 		delay = BACKOFF_MAX_US;
-	c->failures++;
-	c->restart_us = now + delay;
-	log_notice("worker %zu: restarting in %llu ms", c->index,
+	child->failures++;
+	child->restart_us = now + delay;
+	log_notice("worker %zu: restarting in %llu ms", child->index,
 	    (unsigned long long)(delay / 1000));
 }
 
 /* Kills a worker that sent an invalid message: it is faulty or compromised. */
 static void
-kill_sender(struct child *c, int *fd)
+kill_sender(struct child *child, int *fd)
 {
-	log_error(
-	    "worker %zu: killed after sending an invalid message", c->index);
-	child_kill(c);
+	log_error("worker %zu: killed after sending an invalid message",
+	    child->index);
+	child_kill(child);
 	close_fd(fd);
 }
 
 /* Starts a new interval of the rate limit, and reports on the last one. */
 static void
-reset_rate_limit(struct child *c)
+reset_rate_limit(struct child *child)
 {
-	if (c->nsuppressed > 0)
+	if (child->nsuppressed > 0)
 		log_warn("worker %zu: %u log messages suppressed (rate limit)",
-		    c->index, c->nsuppressed);
-	c->nlines = c->nsuppressed = 0;
-	c->lines_until_us = mono_us() + LINES_INTERVAL_US;
+		    child->index, child->nsuppressed);
+	child->nlines = child->nsuppressed = 0;
+	child->lines_until_us = mono_us() + LINES_INTERVAL_US;
 }
 
 /* Returns the level of the leaky bucket, in bytes. */
 static uint64_t
-log_volume(const struct child *c)
+log_volume(const struct child *child)
 {
 	uint64_t now = mono_us();
 
-	return c->log_empty_us > now ? c->log_empty_us - now : 0;
+	return child->log_empty_us > now ? child->log_empty_us - now : 0;
 }
 
 /* Limits the log rate of a worker, which may be compromised. Lines that are
  * logged for every update are limited only by their volume. */
 static bool
-may_log(struct child *c, unsigned kind, size_t len)
+may_log(struct child *child, unsigned kind, size_t len)
 {
 	bool is_verbose = kind == LEVEL_INFO || kind == LEVEL_DEBUG;
-	uint64_t volume = log_volume(c) + LINE_PREFIX_MAX + len;
+	uint64_t volume = log_volume(child) + LINE_PREFIX_MAX + len;
 	bool is_allowed;
 
 	if (is_verbose && !log_is_enabled((enum log_level)kind))
@@ -220,32 +221,33 @@ may_log(struct child *c, unsigned kind, size_t len)
 	else if (kind == LOG_RECORD)
 		is_allowed = volume <= VOLUME_MAX;
 	else
-		is_allowed = volume <= VOLUME_MAX && ++c->nlines <= LINES_MAX;
+		is_allowed =
+		    volume <= VOLUME_MAX && ++child->nlines <= LINES_MAX;
 
 	if (is_allowed) {
-		c->log_empty_us = mono_us() + volume;
+		child->log_empty_us = mono_us() + volume;
 	} else {
-		c->nsuppressed++;
+		child->nsuppressed++;
 		log_count_suppressed();
 	}
 	return is_allowed;
 }
 
 uint64_t
-child_log_due(const struct child *c)
+child_log_due(const struct child *child)
 {
-	if (log_volume(c) <= VOLUME_PAUSE)
+	if (log_volume(child) <= VOLUME_PAUSE)
 		return UINT64_MAX;
-	return c->log_empty_us - VOLUME_PAUSE;
+	return child->log_empty_us - VOLUME_PAUSE;
 }
 
 /* Returns whether to leave the worker's lines in its own queue for now, which
  * slows down its repairs. A worker that has to exit cannot wait. */
 static bool
-is_log_paused(const struct child *c)
+is_log_paused(const struct child *child)
 {
-	return c->msg_fd != -1 &&
-	       (log_is_congested() || log_volume(c) > VOLUME_PAUSE);
+	return child->msg_fd != -1 &&
+	       (log_is_congested() || log_volume(child) > VOLUME_PAUSE);
 }
 
 /* A worker's stderr is its log socket. If the packet of len bytes is text that
@@ -270,25 +272,25 @@ convert_stderr(struct log_packet *packet, size_t len)
 
 /* Relays a batch of log lines. Returns whether there may be more. */
 static bool
-read_lines(struct child *c)
+read_lines(struct child *child)
 {
 	struct log_packet packet;
 	char text[LOG_LINE_MAX];
 	ssize_t n;
 	int i;
 
-	if (mono_us() >= c->lines_until_us)
-		reset_rate_limit(c);
+	if (mono_us() >= child->lines_until_us)
+		reset_rate_limit(child);
 	for (i = 0; i < READ_BATCH_MAX; i++) {
-		if (c->log_fd == -1 ||
-		    (n = recv(c->log_fd, &packet, sizeof(packet), 0)) <= 0)
+		if (child->log_fd == -1 ||
+		    (n = recv(child->log_fd, &packet, sizeof(packet), 0)) <= 0)
 			return false;
 		if (!log_packet_text(
 			&packet, convert_stderr(&packet, (size_t)n), text))
-			kill_sender(c, &c->log_fd);
+			kill_sender(child, &child->log_fd);
 		else if (packet.kind == LOG_DROPPED ||
-			 may_log(c, packet.kind, strlen(text)))
-			log_relay(packet.kind, text, c->index);
+			 may_log(child, packet.kind, strlen(text)))
+			log_relay(packet.kind, text, child->index);
 	}
 	return true;
 }
@@ -296,96 +298,100 @@ read_lines(struct child *c)
 /* A new state of a target makes the parent log a line. That counts as this
  * worker's, and if the worker has no volume left, child_is_flooding() holds. */
 static void
-store_health(struct child *c, const struct probe_health *health)
+store_health(struct child *child, const struct probe_health *health)
 {
-	struct probe_health *stored = &c->health[health->result.target];
+	struct probe_health *stored = &child->health[health->result.target];
 
 	if (health->state != stored->state)
-		c->log_empty_us =
+		child->log_empty_us =
 		    mono_us() +
-		    mono_min(log_volume(c) + LINE_PREFIX_MAX + LOG_LINE_MAX,
+		    mono_min(log_volume(child) + LINE_PREFIX_MAX + LOG_LINE_MAX,
 			VOLUME_MAX + VOLUME_DEBT_MAX);
 	*stored = *health;
 }
 
 bool
-child_is_flooding(const struct child *c)
+child_is_flooding(const struct child *child)
 {
-	return log_volume(c) > VOLUME_MAX;
+	return log_volume(child) > VOLUME_MAX;
 }
 
 /* Returns false if the frame is invalid. */
 static bool
-handle_frame(struct child *c, const struct stats_frame *f)
+handle_frame(struct child *child, const struct stats_frame *frame)
 {
 	struct probe_health health;
 
-	switch (f->type) {
+	switch (frame->type) {
 	case FRAME_READY:
-		c->is_ready = true;
+		child->is_ready = true;
 		return true;
 	case FRAME_HEALTH:
-		if (!probe_decode_health(f, c->totals->ntargets, &health))
+		if (!probe_decode_health(
+			frame, child->totals->ntargets, &health))
 			return false;
-		store_health(c, &health);
+		store_health(child, &health);
 		return true;
 	case FRAME_MISSED:
-		return counters_add_missed(f, c->missed, c->totals->ntargets);
+		return counters_add_missed(
+		    frame, child->missed, child->totals->ntargets);
 	case FRAME_PROBLEM:
-		return problem_list_add(c->problems, f, c->conf, wall_s());
+		return problem_list_add(
+		    child->problems, frame, child->conf, wall_s());
 	default:
-		return totals_store_frame(c->totals, f);
+		return totals_store_frame(child->totals, frame);
 	}
 }
 
 void
-child_read(struct child *c)
+child_read(struct child *child)
 {
 	int frames = READ_BATCH_MAX;
-	struct stats_frame f;
+	struct stats_frame frame;
 	ssize_t n;
 
-	while (c->stats_fd != -1 && frames-- > 0 &&
-	       (n = read(c->stats_fd, &f, sizeof(f))) != -1) {
+	while (child->stats_fd != -1 && frames-- > 0 &&
+	       (n = read(child->stats_fd, &frame, sizeof(frame))) != -1) {
 		/* Only read() shows the end of file alike on all systems. */
 		if (n == 0) {
-			close_fd(&c->stats_fd);
+			close_fd(&child->stats_fd);
 			break;
 		}
 		/* Frame writes are atomic, so a short read is an error. */
-		if ((size_t)n != sizeof(f) || !handle_frame(c, &f)) {
-			kill_sender(c, &c->stats_fd);
+		if ((size_t)n != sizeof(frame) ||
+		    !handle_frame(child, &frame)) {
+			kill_sender(child, &child->stats_fd);
 			break;
 		}
-		c->last_seen_us = mono_us();
+		child->last_seen_us = mono_us();
 	}
-	if (!is_log_paused(c))
-		(void)read_lines(c);
+	if (!is_log_paused(child))
+		(void)read_lines(child);
 }
 
 void
-child_read_remaining(struct child *c)
+child_read_remaining(struct child *child)
 {
-	child_read(c);
-	while (read_lines(c))
+	child_read(child);
+	while (read_lines(child))
 		continue;
-	reset_rate_limit(c);
+	reset_rate_limit(child);
 }
 
 void
-child_prepare_poll(const struct child *c, struct pollfd pfd[CHILD_PFDS])
+child_prepare_poll(const struct child *child, struct pollfd pfd[CHILD_PFDS])
 {
-	pfd[0] = (struct pollfd){.fd = c->stats_fd, .events = POLLIN};
+	pfd[0] = (struct pollfd){.fd = child->stats_fd, .events = POLLIN};
 	pfd[1] = (struct pollfd){
-	    .fd = is_log_paused(c) ? -1 : c->log_fd, .events = POLLIN};
+	    .fd = is_log_paused(child) ? -1 : child->log_fd, .events = POLLIN};
 }
 
 void
-child_handle_events(struct child *c, const struct pollfd pfd[CHILD_PFDS])
+child_handle_events(struct child *child, const struct pollfd pfd[CHILD_PFDS])
 {
 	if ((pfd[0].revents | pfd[1].revents) != 0)
-		child_read(c);
+		child_read(child);
 	/* Close the socket at EOF, or poll() would spin until SIGCHLD. */
 	if ((pfd[1].revents & (POLLIN | POLLHUP)) == POLLHUP)
-		close_fd(&c->log_fd);
+		close_fd(&child->log_fd);
 }

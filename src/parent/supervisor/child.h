@@ -48,36 +48,38 @@ struct child {
 	struct problem_list *problems; /* of all generations */
 };
 
-/* Initialises c as not running. */
-void child_init(struct child *c, size_t index);
+/* Initialises child as not running. */
+void child_init(struct child *child, size_t index);
 /* Creates the pipes and forks. Returns as fork(2) does, and logs a failure. In
  * the new process, *setup receives the worker's ends of the pipes. */
-pid_t child_fork(struct child *c, struct worker_setup *setup);
+pid_t child_fork(struct child *child, struct worker_setup *setup);
 /* Closes unrelated descriptors and runs the worker, in the new process. */
 _Noreturn void child_run(const struct worker_setup *setup);
 
 /* Makes the worker finish its in-flight requests and exit. */
-void child_drain(struct child *c);
+void child_drain(struct child *child);
 /* Sends SIGKILL to the worker, if it is running. */
-void child_kill(struct child *c);
+void child_kill(struct child *child);
 /* Closes the pipes after the process has been reaped. */
-void child_close(struct child *c);
+void child_close(struct child *child);
 /* Sets restart_us with exponential backoff, from 100 ms to 30 s. */
-void child_schedule_restart(struct child *c);
+void child_schedule_restart(struct child *child);
 
 /* Returns when to poll the worker's log again, if it is paused for its volume,
  * or else UINT64_MAX. Call before child_prepare_poll(). */
-uint64_t child_log_due(const struct child *c);
+uint64_t child_log_due(const struct child *child);
 /* Returns whether the worker has reported so many changes of the targets'
  * states that it has exceeded the volume of its log. */
-bool child_is_flooding(const struct child *c);
+bool child_is_flooding(const struct child *child);
 /* Fills pfd with the worker's output pipes. */
-void child_prepare_poll(const struct child *c, struct pollfd pfd[CHILD_PFDS]);
+void child_prepare_poll(
+    const struct child *child, struct pollfd pfd[CHILD_PFDS]);
 /* Reads the pipes that poll() reported, and closes them at EOF. */
-void child_handle_events(struct child *c, const struct pollfd pfd[CHILD_PFDS]);
+void child_handle_events(
+    struct child *child, const struct pollfd pfd[CHILD_PFDS]);
 /* Reads pending frames and log lines without blocking. */
-void child_read(struct child *c);
+void child_read(struct child *child);
 /* Reads all that a worker has sent before it exited. */
-void child_read_remaining(struct child *c);
+void child_read_remaining(struct child *child);
 
 #endif

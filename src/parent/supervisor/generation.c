@@ -28,38 +28,41 @@ raise_fd_limit(const struct conf *conf)
 }
 
 static bool
-list_zones(struct generation *g)
+list_zones(struct generation *generation)
 {
-	const struct zone_set *set = &g->conf->sync_zones;
+	const struct zone_set *set = &generation->conf->sync_zones;
 	size_t i, t;
 
-	g->zones =
-	    calloc(set->count * g->conf->ntargets + 1, sizeof(*g->zones));
-	for (i = 0; g->zones != NULL && i < set->count; i++) {
-		TARGETS_FOREACH (t, route_targets(g->conf, &set->names[i]))
-			g->zones[g->nzones++] = (struct metrics_zone){
-			    .name = &set->names[i], .target = t};
+	generation->zones = calloc(set->count * generation->conf->ntargets + 1,
+	    sizeof(*generation->zones));
+	for (i = 0; generation->zones != NULL && i < set->count; i++) {
+		TARGETS_FOREACH (
+		    t, route_targets(generation->conf, &set->names[i]))
+			generation->zones[generation->nzones++] =
+			    (struct metrics_zone){
+				.name = &set->names[i], .target = t};
 	}
-	return g->zones != NULL;
+	return generation->zones != NULL;
 }
 
 static bool
-create_children(struct generation *g)
+create_children(struct generation *generation)
 {
 	size_t i;
 
-	g->children = calloc(g->conf->workers, sizeof(*g->children));
-	if (g->children == NULL)
+	generation->children =
+	    calloc(generation->conf->workers, sizeof(*generation->children));
+	if (generation->children == NULL)
 		return false;
-	for (i = 0; i < g->conf->workers; i++) {
-		struct child *c = &g->children[i];
+	for (i = 0; i < generation->conf->workers; i++) {
+		struct child *child = &generation->children[i];
 
-		child_init(c, i);
-		c->missed = g->missed;
-		c->conf = g->conf;
-		c->problems = &g->env->problems;
-		c->totals = totals_new(g->conf);
-		if (c->totals == NULL)
+		child_init(child, i);
+		child->missed = generation->missed;
+		child->conf = generation->conf;
+		child->problems = &generation->env->problems;
+		child->totals = totals_new(generation->conf);
+		if (child->totals == NULL)
 			return false;
 	}
 	return true;
@@ -67,35 +70,41 @@ create_children(struct generation *g)
 
 /* zone points into the generation's sync_zones. */
 static struct sync_status *
-zone_status(const struct generation *g, const struct name *zone, size_t target)
+zone_status(
+    const struct generation *generation, const struct name *zone, size_t target)
 {
-	size_t row = (size_t)(zone - g->conf->sync_zones.names);
+	size_t row = (size_t)(zone - generation->conf->sync_zones.names);
 
-	return &g->sync_status[row * g->conf->ntargets + target];
+	return &generation
+		    ->sync_status[row * generation->conf->ntargets + target];
 }
 
 void
-generation_read_zones(struct generation *g)
+generation_read_zones(struct generation *generation)
 {
-	struct metrics_zone *z;
+	struct metrics_zone *synced;
 	char *c;
 
-	_Static_assert(sizeof(z->reason) == SYNC_REASON_SIZE, "sizes differ");
-	for (z = g->zones; z < g->zones + g->nzones; z++) {
-		const struct sync_status *s =
-		    zone_status(g, z->name, z->target);
+	_Static_assert(
+	    sizeof(synced->reason) == SYNC_REASON_SIZE, "sizes differ");
+	for (synced = generation->zones;
+	     synced < generation->zones + generation->nzones; synced++) {
+		const struct sync_status *status =
+		    zone_status(generation, synced->name, synced->target);
 
-		z->pass_us = s->pass_us; /* read first: a pass writes it last */
-		z->state = sync_status_state(s);
-		z->is_outdated = s->is_outdated != 0;
-		z->has_edit_right = s->has_edit_right != 0;
-		z->pending = s->pending;
-		z->missed_updates = s->missed_updates;
-		z->conflicts = s->conflicts;
-		z->repaired = s->repaired;
-		z->verified_s = s->verified_s;
-		memcpy(z->reason, s->reason, sizeof(z->reason) - 1);
-		for (c = z->reason; *c != '\0'; c++) {
+		synced->pass_us =
+		    status->pass_us; /* read first: a pass writes it last */
+		synced->state = sync_status_state(status);
+		synced->is_outdated = status->is_outdated != 0;
+		synced->has_edit_right = status->has_edit_right != 0;
+		synced->pending = status->pending;
+		synced->missed_updates = status->missed_updates;
+		synced->conflicts = status->conflicts;
+		synced->repaired = status->repaired;
+		synced->verified_s = status->verified_s;
+		memcpy(
+		    synced->reason, status->reason, sizeof(synced->reason) - 1);
+		for (c = synced->reason; *c != '\0'; c++) {
 			if (*c < ' ' || *c > '~')
 				*c = '?';
 		}
@@ -103,31 +112,36 @@ generation_read_zones(struct generation *g)
 }
 
 void
-generation_inherit_zones(struct generation *g, struct generation *previous)
+generation_inherit_zones(
+    struct generation *generation, struct generation *previous)
 {
 	const struct conf_target *old, *new;
 	const struct sync_status *before;
-	const struct metrics_zone *z;
+	const struct metrics_zone *synced;
 	const struct name *zone;
-	struct sync_status *s;
+	struct sync_status *status;
 
 	generation_read_zones(previous);
-	for (z = previous->zones; z < previous->zones + previous->nzones; z++) {
-		old = &previous->conf->targets[z->target];
-		new = conf_find_target(g->conf, old->name);
-		zone = zone_set_find(&g->conf->sync_zones, z->name);
+	for (synced = previous->zones;
+	     synced < previous->zones + previous->nzones; synced++) {
+		old = &previous->conf->targets[synced->target];
+		new = conf_find_target(generation->conf, old->name);
+		zone =
+		    zone_set_find(&generation->conf->sync_zones, synced->name);
 		if (new == NULL ||
-		    !addr_eq(&g->resolver.addrs[new - g->conf->targets],
-			&previous->resolver.addrs[z->target]) ||
-		    zone == NULL || zone->len != z->name->len)
+		    !addr_eq(&generation->resolver
+				  .addrs[new - generation->conf->targets],
+			&previous->resolver.addrs[synced->target]) ||
+		    zone == NULL || zone->len != synced->name->len)
 			continue;
-		s = zone_status(g, zone, (size_t)(new - g->conf->targets));
-		s->verified_s = z->verified_s;
-		s->repaired = z->repaired;
-		s->missed_updates = (uint32_t)z->missed_updates;
-		before = zone_status(previous, z->name, z->target);
-		s->serial = before->serial;
-		s->has_serial = before->has_serial;
+		status = zone_status(generation, zone,
+		    (size_t)(new - generation->conf->targets));
+		status->verified_s = synced->verified_s;
+		status->repaired = synced->repaired;
+		status->missed_updates = (uint32_t)synced->missed_updates;
+		before = zone_status(previous, synced->name, synced->target);
+		status->serial = before->serial;
+		status->has_serial = before->has_serial;
 	}
 }
 
@@ -135,11 +149,11 @@ generation_inherit_zones(struct generation *g, struct generation *previous)
 static void
 free_confs(struct generation_env *env, const struct generation *keep)
 {
-	struct generation *g;
+	struct generation *generation;
 
-	TAILQ_FOREACH (g, &env->list, link) {
-		if (g != keep)
-			conf_free(g->conf);
+	TAILQ_FOREACH (generation, &env->list, link) {
+		if (generation != keep)
+			conf_free(generation->conf);
 	}
 }
 
@@ -153,94 +167,98 @@ struct generation *
 generation_new(
     struct generation_env *env, struct conf *conf, const struct listen_set *old)
 {
-	struct generation *g;
+	struct generation *generation;
 
 	if (!raise_fd_limit(conf)) {
 		conf_free(conf);
 		return NULL;
 	}
-	g = calloc(1, sizeof(*g));
-	if (g == NULL) {
+	generation = calloc(1, sizeof(*generation));
+	if (generation == NULL) {
 		log_error("cannot start the workers: out of memory");
 		conf_free(conf);
 		return NULL;
 	}
-	TAILQ_INSERT_TAIL(&env->list, g, link);
-	relay_init(&g->relays);
-	g->env = env;
-	g->number = ++env->last_number;
-	g->conf = conf;
-	g->created_us = mono_us();
-	resolver_init(&g->resolver, conf, erase_secrets, env);
-	g->base = totals_new(conf);
-	if (g->base == NULL || !list_zones(g) || !create_children(g))
+	TAILQ_INSERT_TAIL(&env->list, generation, link);
+	relay_init(&generation->relays);
+	generation->env = env;
+	generation->number = ++env->last_number;
+	generation->conf = conf;
+	generation->created_us = mono_us();
+	resolver_init(&generation->resolver, conf, erase_secrets, env);
+	generation->base = totals_new(conf);
+	if (generation->base == NULL || !list_zones(generation) ||
+	    !create_children(generation))
 		log_error("cannot start the workers: out of memory");
-	else if ((g->sync_status = shared_status_new(conf)) != NULL &&
-		 relay_open(&g->relays, conf->workers) &&
-		 listen_open(conf, old, &g->listen))
-		return g;
-	generation_free(g, old);
+	else if ((generation->sync_status = shared_status_new(conf)) != NULL &&
+		 relay_open(&generation->relays, conf->workers) &&
+		 listen_open(conf, old, &generation->listen))
+		return generation;
+	generation_free(generation, old);
 	return NULL;
 }
 
 void
-generation_free(struct generation *g, const struct listen_set *keep)
+generation_free(struct generation *generation, const struct listen_set *keep)
 {
 	size_t i;
 
-	TAILQ_REMOVE(&g->env->list, g, link);
-	listen_close(&g->listen, keep);
-	resolver_close(&g->resolver);
-	for (i = 0; g->children != NULL && i < g->conf->workers; i++)
-		totals_free(g->children[i].totals);
-	free(g->children);
-	totals_free(g->base);
-	free(g->zones);
-	shared_status_free(g->sync_status, g->conf);
-	relay_close(&g->relays);
-	conf_free(g->conf);
-	free(g);
+	TAILQ_REMOVE(&generation->env->list, generation, link);
+	listen_close(&generation->listen, keep);
+	resolver_close(&generation->resolver);
+	for (i = 0;
+	     generation->children != NULL && i < generation->conf->workers; i++)
+		totals_free(generation->children[i].totals);
+	free(generation->children);
+	totals_free(generation->base);
+	free(generation->zones);
+	shared_status_free(generation->sync_status, generation->conf);
+	relay_close(&generation->relays);
+	conf_free(generation->conf);
+	free(generation);
 }
 
 static bool
-start_worker(struct generation *g, struct child *c)
+start_worker(struct generation *generation, struct child *child)
 {
-	struct worker_setup setup = {.conf = g->conf,
-	    .generation = g->number,
-	    .index = c->index,
-	    .listen = &g->listen,
-	    .replay_table = g->env->shared.replay_table,
-	    .replay_sets = g->env->shared.replay_sets,
-	    .sync_status = g->sync_status,
-	    .sync_cache = g->env->shared.sync_cache,
-	    .stamp_cache = g->env->shared.stamp_cache,
-	    .relays = &g->relays,
-	    .live_settings = g->live_settings,
-	    .addrs = g->resolver.addrs};
+	struct worker_setup setup = {.conf = generation->conf,
+	    .generation = generation->number,
+	    .index = child->index,
+	    .listen = &generation->listen,
+	    .replay_table = generation->env->shared.replay_table,
+	    .replay_sets = generation->env->shared.replay_sets,
+	    .sync_status = generation->sync_status,
+	    .sync_cache = generation->env->shared.sync_cache,
+	    .stamp_cache = generation->env->shared.stamp_cache,
+	    .relays = &generation->relays,
+	    .live_settings = generation->live_settings,
+	    .addrs = generation->resolver.addrs};
 	pid_t pid;
 
-	listen_restore(&g->listen, c->index, g->conf->workers);
-	pid = child_fork(c, &setup);
+	listen_restore(
+	    &generation->listen, child->index, generation->conf->workers);
+	pid = child_fork(child, &setup);
 	if (pid == 0) {
 		/* Wipe the secrets of other generations in the new worker. */
-		free_confs(g->env, g);
+		free_confs(generation->env, generation);
 		child_run(&setup);
 	}
 	return pid != -1;
 }
 
 bool
-generation_start(struct generation *g, const struct live_settings *live)
+generation_start(
+    struct generation *generation, const struct live_settings *live)
 {
 	size_t i;
 
-	generation_send_settings(g, live);
-	g->state = GENERATION_STARTING;
-	g->due_us = UINT64_MAX;
-	g->until_us = mono_us() + START_TIMEOUT_US;
-	for (i = 0; i < g->conf->workers; i++) {
-		if (!start_worker(g, &g->children[i])) {
-			generation_drain(g);
+	generation_send_settings(generation, live);
+	generation->state = GENERATION_STARTING;
+	generation->due_us = UINT64_MAX;
+	generation->until_us = mono_us() + START_TIMEOUT_US;
+	for (i = 0; i < generation->conf->workers; i++) {
+		if (!start_worker(generation, &generation->children[i])) {
+			generation_drain(generation);
 			return false;
 		}
 	}
@@ -248,62 +266,66 @@ generation_start(struct generation *g, const struct live_settings *live)
 }
 
 bool
-generation_is_ready(const struct generation *g)
+generation_is_ready(const struct generation *generation)
 {
 	size_t i = 0;
 
-	while (i < g->conf->workers && g->children[i].is_ready)
+	while (
+	    i < generation->conf->workers && generation->children[i].is_ready)
 		i++;
-	return i == g->conf->workers && resolver_is_ready(&g->resolver);
+	return i == generation->conf->workers &&
+	       resolver_is_ready(&generation->resolver);
 }
 
 void
-generation_drain(struct generation *g)
+generation_drain(struct generation *generation)
 {
 	size_t i;
 
-	if (g->state == GENERATION_DRAINING)
+	if (generation->state == GENERATION_DRAINING)
 		return;
-	g->state = GENERATION_DRAINING;
-	g->until_us = mono_us() + STOP_TIMEOUT_US;
-	for (i = 0; i < g->conf->workers; i++)
-		child_drain(&g->children[i]);
+	generation->state = GENERATION_DRAINING;
+	generation->until_us = mono_us() + STOP_TIMEOUT_US;
+	for (i = 0; i < generation->conf->workers; i++)
+		child_drain(&generation->children[i]);
 }
 
 bool
-generation_has_exited(const struct generation *g)
+generation_has_exited(const struct generation *generation)
 {
 	size_t i;
 
-	for (i = 0; i < g->conf->workers; i++) {
-		if (g->children[i].pid != 0)
+	for (i = 0; i < generation->conf->workers; i++) {
+		if (generation->children[i].pid != 0)
 			return false;
 	}
-	return g->state == GENERATION_DRAINING;
+	return generation->state == GENERATION_DRAINING;
 }
 
 bool
-generation_is_quiescent(const struct generation *g)
+generation_is_quiescent(const struct generation *generation)
 {
 	size_t i;
 
-	for (i = 0; i < g->conf->workers; i++) {
-		if (g->children[i].pid != 0 && g->children[i].stats_fd != -1)
+	for (i = 0; i < generation->conf->workers; i++) {
+		if (generation->children[i].pid != 0 &&
+		    generation->children[i].stats_fd != -1)
 			return false;
 	}
-	return g->state == GENERATION_DRAINING;
+	return generation->state == GENERATION_DRAINING;
 }
 
 static bool
-send_addrs(const struct generation *g, const struct child *c)
+send_addrs(const struct generation *generation, const struct child *child)
 {
 	struct worker_msg msg = {.type = WORKER_MSG_ADDR};
 	uint32_t i;
 
-	for (i = 0; i < g->conf->ntargets; i++) {
-		msg.addr = (struct target_addr){i, g->resolver.addrs[i]};
-		if (g->conf->targets[i].host[0] != '\0' &&
-		    !worker_msg_write(c->msg_fd, &msg))
+	for (i = 0; i < generation->conf->ntargets; i++) {
+		msg.addr =
+		    (struct target_addr){i, generation->resolver.addrs[i]};
+		if (generation->conf->targets[i].host[0] != '\0' &&
+		    !worker_msg_write(child->msg_fd, &msg))
 			return false;
 	}
 	return true;
@@ -311,27 +333,29 @@ send_addrs(const struct generation *g, const struct child *c)
 
 /* If the pipe is full, the next tick retries. */
 static void
-send_settings(const struct generation *g, struct child *c)
+send_settings(const struct generation *generation, struct child *child)
 {
-	struct worker_msg msg = {
-	    .type = WORKER_MSG_SETTINGS, .live_settings = g->live_settings};
+	struct worker_msg msg = {.type = WORKER_MSG_SETTINGS,
+	    .live_settings = generation->live_settings};
 
-	if (c->msg_fd != -1)
-		c->has_settings =
-		    send_addrs(g, c) && worker_msg_write(c->msg_fd, &msg);
+	if (child->msg_fd != -1)
+		child->has_settings = send_addrs(generation, child) &&
+				      worker_msg_write(child->msg_fd, &msg);
 }
 
 void
-generation_send_settings(struct generation *g, const struct live_settings *live)
+generation_send_settings(
+    struct generation *generation, const struct live_settings *live)
 {
-	uint32_t disabled = g->live_settings.disabled;
+	uint32_t disabled = generation->live_settings.disabled;
 	size_t i;
 
-	g->live_settings = *live;
-	g->live_settings.disabled = disabled;
-	g->live_settings.may_serve = g->state == GENERATION_SERVING;
-	for (i = 0; i < g->conf->workers; i++)
-		send_settings(g, &g->children[i]);
+	generation->live_settings = *live;
+	generation->live_settings.disabled = disabled;
+	generation->live_settings.may_serve =
+	    generation->state == GENERATION_SERVING;
+	for (i = 0; i < generation->conf->workers; i++)
+		send_settings(generation, &generation->children[i]);
 }
 
 static bool
@@ -343,95 +367,106 @@ takes_precedence(const struct probe_health *a, const struct probe_health *b)
 }
 
 const struct child *
-generation_find_reporter(const struct generation *g, size_t target)
+generation_find_reporter(const struct generation *generation, size_t target)
 {
-	const struct child *c, *found = NULL;
+	const struct child *child, *found = NULL;
 
-	for (c = g->children; c < g->children + g->conf->workers; c++) {
-		if (c->pid == 0 || !c->is_ready)
+	for (child = generation->children;
+	     child < generation->children + generation->conf->workers;
+	     child++) {
+		if (child->pid == 0 || !child->is_ready)
 			continue;
-		if (found == NULL || takes_precedence(&c->health[target],
+		if (found == NULL || takes_precedence(&child->health[target],
 					 &found->health[target]))
-			found = c;
+			found = child;
 	}
 	return found;
 }
 
 static uint64_t
-tick_worker(struct generation *g, struct child *c, uint64_t now)
+tick_worker(struct generation *generation, struct child *child, uint64_t now)
 {
-	if (c->pid == 0 && now >= c->restart_us && !start_worker(g, c))
-		child_schedule_restart(c);
-	if (c->pid == 0)
-		return c->restart_us;
+	if (child->pid == 0 && now >= child->restart_us &&
+	    !start_worker(generation, child))
+		child_schedule_restart(child);
+	if (child->pid == 0)
+		return child->restart_us;
 	/* Read pending frames first, in case the parent itself was delayed. */
-	if (now >= c->last_seen_us + WATCHDOG_US)
-		child_read(c);
-	if (now >= c->last_seen_us + WATCHDOG_US) {
+	if (now >= child->last_seen_us + WATCHDOG_US)
+		child_read(child);
+	if (now >= child->last_seen_us + WATCHDOG_US) {
 		log_error("worker %zu, pid %ld, is unresponsive: killed",
-		    c->index, (long)c->pid);
-		child_kill(c);
-		c->last_seen_us = now;
+		    child->index, (long)child->pid);
+		child_kill(child);
+		child->last_seen_us = now;
 	}
-	if (!c->has_settings)
-		send_settings(g, c);
-	return c->has_settings ? c->last_seen_us + WATCHDOG_US : now + RETRY_US;
+	if (!child->has_settings)
+		send_settings(generation, child);
+	return child->has_settings ? child->last_seen_us + WATCHDOG_US
+				   : now + RETRY_US;
 }
 
 uint64_t
-generation_tick(struct generation *g)
+generation_tick(struct generation *generation)
 {
 	uint64_t now = mono_us(), due = UINT64_MAX, next;
-	bool was_suspended = now > g->due_us && now - g->due_us >= SUSPENDED_US;
+	bool was_suspended = now > generation->due_us &&
+			     now - generation->due_us >= SUSPENDED_US;
 	size_t i;
 
-	if (g->state != GENERATION_DRAINING && resolver_tick(&g->resolver))
-		generation_send_settings(g, &g->live_settings);
+	if (generation->state != GENERATION_DRAINING &&
+	    resolver_tick(&generation->resolver))
+		generation_send_settings(
+		    generation, &generation->live_settings);
 	/* No event follows the end of the wait for the addresses. */
-	if (g->state == GENERATION_STARTING && generation_is_ready(g))
+	if (generation->state == GENERATION_STARTING &&
+	    generation_is_ready(generation))
 		return now;
-	if (g->state == GENERATION_STARTING && now < g->resolver.ready_us)
-		return g->resolver.ready_us;
-	if (g->state == GENERATION_STARTING ||
-	    g->state == GENERATION_DRAINING) {
-		if (now < g->until_us)
-			return g->until_us;
-		for (i = 0; i < g->conf->workers; i++) {
-			const struct child *c = &g->children[i];
+	if (generation->state == GENERATION_STARTING &&
+	    now < generation->resolver.ready_us)
+		return generation->resolver.ready_us;
+	if (generation->state == GENERATION_STARTING ||
+	    generation->state == GENERATION_DRAINING) {
+		if (now < generation->until_us)
+			return generation->until_us;
+		for (i = 0; i < generation->conf->workers; i++) {
+			const struct child *child = &generation->children[i];
 
-			if (c->pid != 0)
+			if (child->pid != 0)
 				log_error("worker %zu, pid %ld, did not %s in "
 					  "time: killed",
-				    c->index, (long)c->pid,
-				    g->state == GENERATION_STARTING ? "start"
-								    : "exit");
-			child_kill(&g->children[i]);
+				    child->index, (long)child->pid,
+				    generation->state == GENERATION_STARTING
+					? "start"
+					: "exit");
+			child_kill(&generation->children[i]);
 		}
-		g->until_us = now + STOP_TIMEOUT_US;
-		return g->until_us;
+		generation->until_us = now + STOP_TIMEOUT_US;
+		return generation->until_us;
 	}
-	for (i = 0; i < g->conf->workers; i++) {
-		struct child *c = &g->children[i];
+	for (i = 0; i < generation->conf->workers; i++) {
+		struct child *child = &generation->children[i];
 
 		/* Time spent suspended does not count as a hang. */
 		if (was_suspended)
-			c->last_seen_us = now;
-		next = tick_worker(g, c, now);
-		next = mono_min(next, child_log_due(c));
+			child->last_seen_us = now;
+		next = tick_worker(generation, child, now);
+		next = mono_min(next, child_log_due(child));
 		if (next < due)
 			due = next;
 	}
-	g->due_us = due;
+	generation->due_us = due;
 	return due;
 }
 
 void
-generation_sum(
-    const struct generation *g, struct totals *sum, const struct conf *conf)
+generation_sum(const struct generation *generation, struct totals *sum,
+    const struct conf *conf)
 {
 	size_t i;
 
-	totals_merge(sum, conf, g->base, g->conf);
-	for (i = 0; i < g->conf->workers; i++)
-		totals_merge(sum, conf, g->children[i].totals, g->conf);
+	totals_merge(sum, conf, generation->base, generation->conf);
+	for (i = 0; i < generation->conf->workers; i++)
+		totals_merge(sum, conf, generation->children[i].totals,
+		    generation->conf);
 }

@@ -74,41 +74,47 @@ struct generation_env {
  * on failure. */
 struct generation *generation_new(struct generation_env *env, struct conf *conf,
     const struct listen_set *old);
-/* Frees g and closes its listeners, except those in keep (may be NULL). */
-void generation_free(struct generation *g, const struct listen_set *keep);
+/* Frees generation and closes its listeners, except those in keep (may be
+ * NULL). */
+void generation_free(
+    struct generation *generation, const struct listen_set *keep);
 
 /* Forks all workers with the given settings. On failure, logs the cause, drains
  * the workers already started and returns false. */
-bool generation_start(struct generation *g, const struct live_settings *live);
+bool generation_start(
+    struct generation *generation, const struct live_settings *live);
 /* Returns whether all workers have reported that they are ready, and the wait
  * for the targets' addresses is over. */
-bool generation_is_ready(const struct generation *g);
+bool generation_is_ready(const struct generation *generation);
 /* Tells workers to finish and exit; a tick kills them after 8 s. Idempotent. */
-void generation_drain(struct generation *g);
-/* Returns whether g is draining and all its workers have been reaped. */
-bool generation_has_exited(const struct generation *g);
-/* Returns whether g is draining and all its workers stopped forwarding. */
-bool generation_is_quiescent(const struct generation *g);
+void generation_drain(struct generation *generation);
+/* Returns whether generation is draining and all its workers have been
+ * reaped. */
+bool generation_has_exited(const struct generation *generation);
+/* Returns whether generation is draining and all its workers stopped
+ * forwarding. */
+bool generation_is_quiescent(const struct generation *generation);
 
 /* Resolves host names, kills unresponsive workers and restarts exited ones.
  * Returns the next deadline (mono_us). */
-uint64_t generation_tick(struct generation *g);
+uint64_t generation_tick(struct generation *generation);
 /* Applies live to current and future workers, except for live->disabled, which
  * is specific to each generation. */
 void generation_send_settings(
-    struct generation *g, const struct live_settings *live);
+    struct generation *generation, const struct live_settings *live);
 /* Returns the running worker whose report on a target takes precedence: the one
  * with the worst state, or else the oldest. Returns NULL if none is running. */
 const struct child *generation_find_reporter(
-    const struct generation *g, size_t target);
-/* Refreshes g->zones from the memory that the workers write. */
-void generation_read_zones(struct generation *g);
+    const struct generation *generation, size_t target);
+/* Refreshes generation->zones from the memory that the workers write. */
+void generation_read_zones(struct generation *generation);
 /* Copies verified_s, repaired and missed_updates (struct metrics_zone) from
  * previous, for each target that kept its name and address. */
 void generation_inherit_zones(
-    struct generation *g, struct generation *previous);
-/* Adds the counters of g to sum, which is indexed according to conf. */
-void generation_sum(
-    const struct generation *g, struct totals *sum, const struct conf *conf);
+    struct generation *generation, struct generation *previous);
+/* Adds the counters of generation to sum, which is indexed according to
+ * conf. */
+void generation_sum(const struct generation *generation, struct totals *sum,
+    const struct conf *conf);
 
 #endif

@@ -49,7 +49,7 @@ out_file_begin(const char *path)
 
 void
 out_file_end(
-    struct out_file *f, const char *setting, const char *path, FILE *out)
+    struct out_file *file, const char *setting, const char *path, FILE *out)
 {
 	char temp[PATH_MAX];
 	bool is_complete;
@@ -59,7 +59,7 @@ out_file_end(
 		error = errno;
 	} else {
 		is_complete = !ferror(out);
-		if (f->is_durable)
+		if (file->is_durable)
 			is_complete &=
 			    fflush(out) == 0 && fsync(fileno(out)) == 0;
 		/* Some file systems report ENOSPC only on close. */
@@ -69,9 +69,9 @@ out_file_end(
 			(void)unlink(temp);
 		}
 	}
-	if (error == f->error)
+	if (error == file->error)
 		return;
-	f->error = error;
+	file->error = error;
 	if (error == 0)
 		log_notice("%s \"%s\": writable again", setting, path);
 	else

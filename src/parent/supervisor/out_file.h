@@ -23,6 +23,6 @@ FILE *out_file_begin(const char *path);
 /* Closes out, the result of out_file_begin(path), and renames it to path. If
  * out is NULL, logs errno. setting names the file in log messages. */
 void out_file_end(
-    struct out_file *f, const char *setting, const char *path, FILE *out);
+    struct out_file *file, const char *setting, const char *path, FILE *out);
 
 #endif

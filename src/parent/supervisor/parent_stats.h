@@ -13,19 +13,20 @@
 
 /* Returns the totals, which the caller frees with totals_free(). Returns NULL
  * if out of memory or if there is no current generation. */
-struct totals *parent_stats_collect(const struct supervisor *s);
+struct totals *parent_stats_collect(const struct supervisor *supervisor);
 /* Returns daemon and zone state for reports. Requires a current generation. */
-struct metrics_info parent_stats_info(const struct supervisor *s);
+struct metrics_info parent_stats_info(const struct supervisor *supervisor);
 
 /* Moves the counters of exited workers from the current generation to its
- * successor g. */
-void parent_stats_inherit(struct supervisor *s, const struct generation *g);
+ * successor. */
+void parent_stats_inherit(
+    struct supervisor *supervisor, const struct generation *generation);
 
 /* Logs the totals. */
-void parent_stats_log(const struct supervisor *s);
+void parent_stats_log(const struct supervisor *supervisor);
 /* Writes stats_file, if configured. */
-void parent_stats_write_file(struct supervisor *s);
+void parent_stats_write_file(struct supervisor *supervisor);
 /* Writes stats_file when it is due. Returns the next deadline (mono_us). */
-uint64_t parent_stats_tick(struct supervisor *s);
+uint64_t parent_stats_tick(struct supervisor *supervisor);
 
 #endif

@@ -26,11 +26,11 @@
 _Static_assert(sizeof(struct resolve_result) <= 512, "writes must be atomic");
 
 static void
-set_error(struct resolver *r, size_t target, const char *reason)
+set_error(struct resolver *resolver, size_t target, const char *reason)
 {
-	const struct conf_target *conf = &r->conf->targets[target];
+	const struct conf_target *conf = &resolver->conf->targets[target];
 
-	snprintf(r->targets[target].error, RESOLVER_ERROR_SIZE,
+	snprintf(resolver->targets[target].error, RESOLVER_ERROR_SIZE,
 	    "cannot resolve %s%s: %s", conf->host,
 	    conf->source_address.sa.sa_family != AF_UNSPEC
 		? " in the family of source_address"
@@ -39,138 +39,141 @@ set_error(struct resolver *r, size_t target, const char *reason)
 }
 
 void
-resolver_init(struct resolver *r, const struct conf *conf,
+resolver_init(struct resolver *resolver, const struct conf *conf,
     void (*erase_secrets)(void *arg), void *arg)
 {
 	size_t i;
 
-	*r = (struct resolver){.conf = conf,
+	*resolver = (struct resolver){.conf = conf,
 	    .ready_us = mono_us() + READY_US,
 	    .erase_secrets = erase_secrets,
 	    .arg = arg};
 	for (i = 0; i < conf->ntargets; i++) {
-		r->addrs[i] = conf->targets[i].addr;
+		resolver->addrs[i] = conf->targets[i].addr;
 		if (conf->targets[i].host[0] != '\0')
-			set_error(r, i, "no response yet");
+			set_error(resolver, i, "no response yet");
 	}
 }
 
 void
-resolver_inherit(struct resolver *r, const struct resolver *previous)
+resolver_inherit(struct resolver *resolver, const struct resolver *previous)
 {
 	const struct conf_target *old, *new;
-	struct resolve_result l;
+	struct resolve_result result;
 	size_t i;
 
-	for (i = 0; i < r->conf->ntargets; i++) {
-		new = &r->conf->targets[i];
+	for (i = 0; i < resolver->conf->ntargets; i++) {
+		new = &resolver->conf->targets[i];
 		old = conf_find_target(previous->conf, new->name);
 		if (new->host[0] == '\0' || old == NULL ||
 		    strcasecmp(old->host, new->host) != 0 ||
 		    !addr_eq(&old->source_address, &new->source_address))
 			continue;
-		l = (struct resolve_result){.count = 1,
+		result = (struct resolve_result){.count = 1,
 		    .addrs = {previous->addrs[old - previous->conf->targets]}};
-		if (resolve_filter(&l, r->conf, r->addrs, i) == NULL)
-			r->addrs[i] = l.addrs[0];
+		if (resolve_filter(
+			&result, resolver->conf, resolver->addrs, i) == NULL)
+			resolver->addrs[i] = result.addrs[0];
 	}
 }
 
 void
-resolver_close(struct resolver *r)
+resolver_close(struct resolver *resolver)
 {
-	struct resolver_target *t;
+	struct resolver_target *resolved;
 	char byte;
 
-	for (t = r->targets; t < r->targets + CONF_TARGETS_MAX; t++) {
-		if (t->pid == 0)
+	for (resolved = resolver->targets;
+	     resolved < resolver->targets + CONF_TARGETS_MAX; resolved++) {
+		if (resolved->pid == 0)
 			continue;
 		/* A child that has exited may have been reaped, and its PID
 		 * reused. Until it exits, its pipe is empty and open. */
-		if (read(t->fd, &byte, 1) == -1)
-			(void)kill(t->pid, SIGKILL);
-		close(t->fd);
-		t->pid = 0;
+		if (read(resolved->fd, &byte, 1) == -1)
+			(void)kill(resolved->pid, SIGKILL);
+		close(resolved->fd);
+		resolved->pid = 0;
 	}
 }
 
 /* The C library parses DNS responses here, so keep no socket and no secret. */
 static _Noreturn void
-run_child(const struct resolver *r, size_t target, int fd)
+run_child(const struct resolver *resolver, size_t target, int fd)
 {
-	int family = r->conf->targets[target].source_address.sa.sa_family;
+	int family =
+	    resolver->conf->targets[target].source_address.sa.sa_family;
 	char host[ADDR_HOST_SIZE];
-	struct resolve_result l;
+	struct resolve_result result;
 
-	strlcpy(host, r->conf->targets[target].host, sizeof(host));
+	strlcpy(host, resolver->conf->targets[target].host, sizeof(host));
 	log_after_fork();
-	r->erase_secrets(r->arg);
+	resolver->erase_secrets(resolver->arg);
 	privs_close_fds_except(&fd, 1);
 	detach_redirect_stdio();
 	(void)alarm(TIMEOUT_S);
 	signals_reset_in_worker();
 	signals_unblock();
 	setproctitle("resolver");
-	resolve_host(&l, host, family);
-	_exit(write(fd, &l, sizeof(l)) != sizeof(l));
+	resolve_host(&result, host, family);
+	_exit(write(fd, &result, sizeof(result)) != sizeof(result));
 }
 
 /* Records the end of a lookup. reason is NULL if it succeeded. A failure is
  * logged only if it differs from the previous one. */
 static void
-end_lookup(struct resolver *r, size_t target, const char *reason)
+end_lookup(struct resolver *resolver, size_t target, const char *reason)
 {
-	struct resolver_target *t = &r->targets[target];
+	struct resolver_target *resolved = &resolver->targets[target];
 	char previous[RESOLVER_ERROR_SIZE];
 
-	t->next_us = mono_us() + INTERVAL_US;
-	strlcpy(previous, t->error, sizeof(previous));
-	t->error[0] = '\0';
+	resolved->next_us = mono_us() + INTERVAL_US;
+	strlcpy(previous, resolved->error, sizeof(previous));
+	resolved->error[0] = '\0';
 	if (reason == NULL)
 		return;
-	set_error(r, target, reason);
-	if (strcmp(previous, t->error) != 0)
-		log_warn(
-		    "target %s: %s", r->conf->targets[target].name, t->error);
+	set_error(resolver, target, reason);
+	if (strcmp(previous, resolved->error) != 0)
+		log_warn("target %s: %s", resolver->conf->targets[target].name,
+		    resolved->error);
 }
 
 static void
-start_lookup(struct resolver *r, size_t target)
+start_lookup(struct resolver *resolver, size_t target)
 {
-	struct resolver_target *t = &r->targets[target];
+	struct resolver_target *resolved = &resolver->targets[target];
 	int fds[2], error;
 	pid_t pid;
 
 	if (sock_pipe(fds) == -1) {
-		end_lookup(r, target, strerror(errno));
+		end_lookup(resolver, target, strerror(errno));
 		return;
 	}
 	signals_block();
 	pid = fork();
 	error = errno;
 	if (pid == 0)
-		run_child(r, target, fds[1]);
+		run_child(resolver, target, fds[1]);
 	signals_unblock();
 	close(fds[1]);
 	if (pid == -1) {
 		close(fds[0]);
-		end_lookup(r, target, strerror(error));
+		end_lookup(resolver, target, strerror(error));
 		return;
 	}
-	t->pid = pid;
-	t->fd = fds[0];
+	resolved->pid = pid;
+	resolved->fd = fds[0];
 }
 
 /* Returns whether the address has changed. */
 static bool
-set_addr(struct resolver *r, size_t target, const struct addr *addr)
+set_addr(struct resolver *resolver, size_t target, const struct addr *addr)
 {
-	const struct conf_target *conf = &r->conf->targets[target];
+	const struct conf_target *conf = &resolver->conf->targets[target];
 	char text[ADDR_TEXT_MAX];
 
-	if (addr_eq(addr, &r->addrs[target]))
+	if (addr_eq(addr, &resolver->addrs[target]))
 		return false;
-	r->addrs[target] = *addr;
+	resolver->addrs[target] = *addr;
 	if (addr->sa.sa_family != AF_UNSPEC)
 		log_notice("target %s: using address %s of %s", conf->name,
 		    addr_text(addr, text), conf->host);
@@ -180,59 +183,63 @@ set_addr(struct resolver *r, size_t target, const struct addr *addr)
 /* Applies the result of the running lookup, if it has ended. Returns whether
  * the address has changed. */
 static bool
-collect_result(struct resolver *r, size_t target)
+collect_result(struct resolver *resolver, size_t target)
 {
-	struct resolver_target *t = &r->targets[target];
-	struct resolve_result l;
-	ssize_t n = read(t->fd, &l, sizeof(l));
+	struct resolver_target *resolved = &resolver->targets[target];
+	struct resolve_result result;
+	ssize_t n = read(resolved->fd, &result, sizeof(result));
 
 	if (n == -1 && sock_is_transient(errno))
 		return false;
-	close(t->fd);
-	t->pid = 0;
-	if (n != sizeof(l)) {
-		end_lookup(r, target, "the lookup timed out or was killed");
+	close(resolved->fd);
+	resolved->pid = 0;
+	if (n != sizeof(result)) {
+		end_lookup(
+		    resolver, target, "the lookup timed out or was killed");
 		return false;
 	}
-	end_lookup(r, target, resolve_filter(&l, r->conf, r->addrs, target));
-	if (l.count > 0)
-		return set_addr(r, target,
-		    resolve_choose(
-			&l, &r->addrs[target], t->need == RESOLVER_NEXT_ADDR));
+	end_lookup(resolver, target,
+	    resolve_filter(&result, resolver->conf, resolver->addrs, target));
+	if (result.count > 0)
+		return set_addr(resolver, target,
+		    resolve_choose(&result, &resolver->addrs[target],
+			resolved->need == RESOLVER_NEXT_ADDR));
 	/* Keep the address while the system's resolver fails: that resolver may
 	 * depend on this very target. */
-	return !resolve_is_inconclusive(&l) &&
-	       set_addr(r, target, &r->conf->targets[target].addr);
+	return !resolve_is_inconclusive(&result) &&
+	       set_addr(
+		   resolver, target, &resolver->conf->targets[target].addr);
 }
 
 bool
-resolver_tick(struct resolver *r)
+resolver_tick(struct resolver *resolver)
 {
 	bool has_changed = false;
 	size_t i;
 
-	for (i = 0; i < r->conf->ntargets; i++) {
-		const struct resolver_target *t = &r->targets[i];
-		bool is_due = t->next_us == 0 || (t->need != RESOLVER_NOTHING &&
-						     mono_us() >= t->next_us);
+	for (i = 0; i < resolver->conf->ntargets; i++) {
+		const struct resolver_target *resolved = &resolver->targets[i];
+		bool is_due = resolved->next_us == 0 ||
+			      (resolved->need != RESOLVER_NOTHING &&
+				  mono_us() >= resolved->next_us);
 
-		if (t->pid != 0)
-			has_changed |= collect_result(r, i);
-		else if (r->conf->targets[i].host[0] != '\0' && is_due)
-			start_lookup(r, i);
+		if (resolved->pid != 0)
+			has_changed |= collect_result(resolver, i);
+		else if (resolver->conf->targets[i].host[0] != '\0' && is_due)
+			start_lookup(resolver, i);
 	}
 	return has_changed;
 }
 
 bool
-resolver_is_ready(const struct resolver *r)
+resolver_is_ready(const struct resolver *resolver)
 {
 	size_t i;
 
-	for (i = 0; i < r->conf->ntargets; i++) {
-		if (r->conf->targets[i].host[0] != '\0' &&
-		    r->targets[i].next_us == 0)
-			return mono_us() >= r->ready_us;
+	for (i = 0; i < resolver->conf->ntargets; i++) {
+		if (resolver->conf->targets[i].host[0] != '\0' &&
+		    resolver->targets[i].next_us == 0)
+			return mono_us() >= resolver->ready_us;
 	}
 	return true;
 }

@@ -43,19 +43,21 @@ struct resolver {
 	void *arg;
 };
 
-/* Initialises r. conf must outlive it. The first tick starts the lookups. */
-void resolver_init(struct resolver *r, const struct conf *conf,
+/* Initialises resolver. conf must outlive it. The first tick starts the
+ * lookups. */
+void resolver_init(struct resolver *resolver, const struct conf *conf,
     void (*erase_secrets)(void *arg), void *arg);
 /* Adopts the addresses of targets whose name, host name and source_address are
  * unchanged, so that a reload does not depend on the system's resolver. */
-void resolver_inherit(struct resolver *r, const struct resolver *previous);
+void resolver_inherit(
+    struct resolver *resolver, const struct resolver *previous);
 /* Kills the running lookups. */
-void resolver_close(struct resolver *r);
+void resolver_close(struct resolver *resolver);
 
 /* Collects results, and starts the lookups that are due. Returns whether an
  * address has changed. */
-bool resolver_tick(struct resolver *r);
+bool resolver_tick(struct resolver *resolver);
 /* Returns whether each name has been looked up once, or ready_us has passed. */
-bool resolver_is_ready(const struct resolver *r);
+bool resolver_is_ready(const struct resolver *resolver);
 
 #endif

@@ -19,32 +19,34 @@
 #include "parent/supervisor/parent_stats.h"
 
 static void
-apply_log_level(struct supervisor *s, const struct conf *conf)
+apply_log_level(struct supervisor *supervisor, const struct conf *conf)
 {
-	supervisor_set_log_level(
-	    s, conf->log_level > s->min_level ? conf->log_level : s->min_level);
+	supervisor_set_log_level(supervisor,
+	    conf->log_level > supervisor->min_level ? conf->log_level
+						    : supervisor->min_level);
 }
 
 void
-supervisor_init(
-    struct supervisor *s, const struct conf *conf, enum log_level min_level)
+supervisor_init(struct supervisor *supervisor, const struct conf *conf,
+    enum log_level min_level)
 {
-	TAILQ_INIT(&s->env.list);
-	s->min_level = min_level;
-	apply_log_level(s, conf);
-	s->reload.is_ok = true;
-	s->start_us = mono_us();
-	s->start_time_s = wall_s();
+	TAILQ_INIT(&supervisor->env.list);
+	supervisor->min_level = min_level;
+	apply_log_level(supervisor, conf);
+	supervisor->reload.is_ok = true;
+	supervisor->start_us = mono_us();
+	supervisor->start_time_s = wall_s();
 }
 
 /* Reloads */
 
-static void log_reload(struct supervisor *s, enum log_level level,
+static void log_reload(struct supervisor *supervisor, enum log_level level,
     const char *fmt, ...) PRINTF_LIKE(3, 4);
 
 /* Logs a line and appends it to the response to "reload". */
 static void
-log_reload(struct supervisor *s, enum log_level level, const char *fmt, ...)
+log_reload(
+    struct supervisor *supervisor, enum log_level level, const char *fmt, ...)
 {
 	char text[LOG_LINE_MAX];
 	va_list ap;
@@ -53,7 +55,7 @@ log_reload(struct supervisor *s, enum log_level level, const char *fmt, ...)
 	vsnprintf(text, sizeof(text), fmt, ap);
 	va_end(ap);
 	log_line(level, "%s", text);
-	sbuf_addf(&s->reload.text, "%s\n", text);
+	sbuf_addf(&supervisor->reload.text, "%s\n", text);
 }
 
 static void
@@ -76,125 +78,135 @@ log_change(void *arg, const char *line)
 }
 
 static void
-end_reload(struct supervisor *s, bool is_ok)
+end_reload(struct supervisor *supervisor, bool is_ok)
 {
-	s->reload.is_ok = is_ok;
-	s->reload.ended = s->reload.started;
+	supervisor->reload.is_ok = is_ok;
+	supervisor->reload.ended = supervisor->reload.started;
 	if (is_ok)
 		return;
-	log_reload(s, LEVEL_ERROR,
+	log_reload(supervisor, LEVEL_ERROR,
 	    "reload failed: keeping the previous configuration");
 	sd_notify_send("READY=1\nSTATUS=the last reload failed");
 }
 
 /* Matches targets by name, because a reload may change their indexes. */
 static void
-inherit_disabled(struct generation *g, const struct generation *previous)
+inherit_disabled(
+    struct generation *generation, const struct generation *previous)
 {
 	const struct conf_target *targets = previous->conf->targets, *same;
 	size_t i;
 
-	for (i = 0; i < g->conf->ntargets; i++) {
-		same =
-		    conf_find_target(previous->conf, g->conf->targets[i].name);
+	for (i = 0; i < generation->conf->ntargets; i++) {
+		same = conf_find_target(
+		    previous->conf, generation->conf->targets[i].name);
 		if (same != NULL &&
 		    (previous->live_settings.disabled >> (same - targets) & 1))
-			g->live_settings.disabled |= target_bit(i);
+			generation->live_settings.disabled |= target_bit(i);
 	}
 }
 
 /* Rereads the configuration and starts a new generation. A failure does not
  * affect the current generation. */
 static void
-reload(struct supervisor *s)
+reload(struct supervisor *supervisor)
 {
-	const struct conf_sink sink = {log_diag, s};
-	struct reload *r = &s->reload;
-	struct generation *g = NULL;
+	const struct conf_sink sink = {log_diag, supervisor};
+	struct reload *reload = &supervisor->reload;
+	struct generation *generation = NULL;
 	struct conf *conf;
 	bool is_read;
 	size_t previous_len;
 
-	r->is_requested = false;
-	r->started++;
-	sbuf_init(&r->text, r->data, sizeof(r->data));
+	reload->is_requested = false;
+	reload->started++;
+	sbuf_init(&reload->text, reload->data, sizeof(reload->data));
 	sd_notify_reloading(mono_us());
-	conf = conf_reader_load(s->current->conf->file, &sink, false);
+	conf = conf_reader_load(supervisor->current->conf->file, &sink, false);
 	is_read = conf != NULL;
 	if (is_read)
-		g = generation_new(&s->env, conf, &s->current->listen);
-	if (g != NULL) {
-		inherit_disabled(g, s->current);
-		resolver_inherit(&g->resolver, &s->current->resolver);
+		generation = generation_new(
+		    &supervisor->env, conf, &supervisor->current->listen);
+	if (generation != NULL) {
+		inherit_disabled(generation, supervisor->current);
+		resolver_inherit(
+		    &generation->resolver, &supervisor->current->resolver);
 	}
-	if (g == NULL || !generation_start(g, &s->live_settings)) {
+	if (generation == NULL ||
+	    !generation_start(generation, &supervisor->live_settings)) {
 		if (is_read)
-			log_reload(s, LEVEL_ERROR,
+			log_reload(supervisor, LEVEL_ERROR,
 			    "reload: cannot start workers (see the log); if "
 			    "the change requires root, restart the service");
-		end_reload(s, false);
+		end_reload(supervisor, false);
 		return;
 	}
-	previous_len = r->text.len;
-	conf_diff(s->current->conf, g->conf, log_change, s);
-	if (r->text.len == previous_len && !r->text.truncated)
-		log_reload(s, LEVEL_NOTICE, "reload: no setting has changed");
+	previous_len = reload->text.len;
+	conf_diff(supervisor->current->conf, generation->conf, log_change,
+	    supervisor);
+	if (reload->text.len == previous_len && !reload->text.truncated)
+		log_reload(
+		    supervisor, LEVEL_NOTICE, "reload: no setting has changed");
 }
 
 /* Reloads are serialised; requests that arrive during one are coalesced. */
 static bool
-may_reload(const struct supervisor *s)
+may_reload(const struct supervisor *supervisor)
 {
-	const struct generation *g;
+	const struct generation *generation;
 	size_t n = 0;
 
-	if (s->state != SUPERVISOR_RUNNING || s->current == NULL)
+	if (supervisor->state != SUPERVISOR_RUNNING ||
+	    supervisor->current == NULL)
 		return false;
-	TAILQ_FOREACH (g, &s->env.list, link) {
-		if (g->state == GENERATION_STARTING ||
-		    g->state == GENERATION_WAITING)
+	TAILQ_FOREACH (generation, &supervisor->env.list, link) {
+		if (generation->state == GENERATION_STARTING ||
+		    generation->state == GENERATION_WAITING)
 			return false;
 		n++;
 	}
 	return n < GENERATIONS_MAX;
 }
 
-/* Makes g the current generation and drains the previous one. */
+/* Makes a generation the current one, and drains the previous one. */
 static void
-replace_current(struct supervisor *s, struct generation *g)
+replace_current(struct supervisor *supervisor, struct generation *generation)
 {
-	struct generation *previous = s->current;
+	struct generation *previous = supervisor->current;
 	bool is_stale; /* the file names targets that do not exist */
 
-	g->state = GENERATION_WAITING;
+	generation->state = GENERATION_WAITING;
 	if (previous == NULL) {
-		g->live_settings.disabled = disabled_load(g->conf, &is_stale);
+		generation->live_settings.disabled =
+		    disabled_load(generation->conf, &is_stale);
 	} else {
 		/* Forget disabled targets that the reload has removed. */
-		is_stale = targets_count(g->live_settings.disabled) !=
+		is_stale = targets_count(generation->live_settings.disabled) !=
 			   targets_count(previous->live_settings.disabled);
-		parent_stats_inherit(s, g);
-		generation_inherit_zones(g, previous);
+		parent_stats_inherit(supervisor, generation);
+		generation_inherit_zones(generation, previous);
 		generation_drain(previous);
-		if (g->conf->log_level != previous->conf->log_level)
-			apply_log_level(s, g->conf);
+		if (generation->conf->log_level != previous->conf->log_level)
+			apply_log_level(supervisor, generation->conf);
 	}
 	if (is_stale)
-		(void)disabled_save(g->conf, g->live_settings.disabled);
-	s->current = g;
+		(void)disabled_save(
+		    generation->conf, generation->live_settings.disabled);
+	supervisor->current = generation;
 }
 
 /* Generations must not overlap: two workers forwarding updates for the same
  * zone could make the targets diverge. */
 static bool
-can_serve(const struct supervisor *s)
+can_serve(const struct supervisor *supervisor)
 {
-	const struct generation *g = s->current, *other;
+	const struct generation *generation = supervisor->current, *other;
 
-	if (g == NULL || g->state != GENERATION_WAITING)
+	if (generation == NULL || generation->state != GENERATION_WAITING)
 		return false;
-	TAILQ_FOREACH (other, &s->env.list, link) {
-		if (other != g && other->state == GENERATION_DRAINING &&
+	TAILQ_FOREACH (other, &supervisor->env.list, link) {
+		if (other != generation &&
+		    other->state == GENERATION_DRAINING &&
 		    !generation_is_quiescent(other))
 			return false;
 	}
@@ -202,67 +214,70 @@ can_serve(const struct supervisor *s)
 }
 
 static void
-serve(struct supervisor *s)
+serve(struct supervisor *supervisor)
 {
-	struct generation *g = s->current;
+	struct generation *generation = supervisor->current;
 	char summary[CONF_SUMMARY_MAX];
 
-	if (s->env.is_daemon && g->number == 1) {
+	if (supervisor->env.is_daemon && generation->number == 1) {
 		log_to_syslog();
 		detach_ready();
 	}
-	g->state = GENERATION_SERVING;
-	g->serving_since_s = wall_s();
-	generation_send_settings(g, &s->live_settings);
-	log_notice("ready, %u worker%s: %s", g->conf->workers,
-	    g->conf->workers == 1 ? "" : "s", conf_summary(g->conf, summary));
+	generation->state = GENERATION_SERVING;
+	generation->serving_since_s = wall_s();
+	generation_send_settings(generation, &supervisor->live_settings);
+	log_notice("ready, %u worker%s: %s", generation->conf->workers,
+	    generation->conf->workers == 1 ? "" : "s",
+	    conf_summary(generation->conf, summary));
 	sd_notify_send("READY=1\nSTATUS=serving, generation %u, %u workers",
-	    g->number, g->conf->workers);
-	if (s->reload.ended < s->reload.started)
-		end_reload(s, true);
+	    generation->number, generation->conf->workers);
+	if (supervisor->reload.ended < supervisor->reload.started)
+		end_reload(supervisor, true);
 }
 
 void
-supervisor_advance(struct supervisor *s)
+supervisor_advance(struct supervisor *supervisor)
 {
-	struct generation *g = TAILQ_LAST(&s->env.list, generation_list);
+	struct generation *generation =
+	    TAILQ_LAST(&supervisor->env.list, generation_list);
 
-	if (g != NULL && g->state == GENERATION_STARTING &&
-	    generation_is_ready(g))
-		replace_current(s, g);
-	if (can_serve(s))
-		serve(s);
+	if (generation != NULL && generation->state == GENERATION_STARTING &&
+	    generation_is_ready(generation))
+		replace_current(supervisor, generation);
+	if (can_serve(supervisor))
+		serve(supervisor);
 }
 
 /* Worker exits */
 
 static void
-handle_worker_exit(
-    struct supervisor *s, struct generation *g, struct child *c, int status)
+handle_worker_exit(struct supervisor *supervisor, struct generation *generation,
+    struct child *child, int status)
 {
-	child_read_remaining(c);
+	child_read_remaining(child);
 	if (WIFSIGNALED(status))
 		log_error("worker %zu, pid %ld, was killed by signal %d%s",
-		    c->index, (long)c->pid, WTERMSIG(status),
+		    child->index, (long)child->pid, WTERMSIG(status),
 		    sandbox_hint(WTERMSIG(status)));
-	else if (g->state != GENERATION_DRAINING || WEXITSTATUS(status) != 0)
+	else if (generation->state != GENERATION_DRAINING ||
+		 WEXITSTATUS(status) != 0)
 		log_error("worker %zu, pid %ld, exited with status %d",
-		    c->index, (long)c->pid, WEXITSTATUS(status));
-	child_close(c);
-	totals_retire(g->base, c->totals);
-	switch (g->state) {
+		    child->index, (long)child->pid, WEXITSTATUS(status));
+	child_close(child);
+	totals_retire(generation->base, child->totals);
+	switch (generation->state) {
 	case GENERATION_STARTING:
 		/* Do not retry: a start-up failure would recur. */
-		if (s->current != NULL)
-			end_reload(s, false);
+		if (supervisor->current != NULL)
+			end_reload(supervisor, false);
 		else
-			supervisor_stop(s, SUPERVISOR_FAILED);
-		generation_drain(g);
+			supervisor_stop(supervisor, SUPERVISOR_FAILED);
+		generation_drain(generation);
 		break;
 	case GENERATION_WAITING:
 	case GENERATION_SERVING:
-		s->restarts++;
-		child_schedule_restart(c);
+		supervisor->restarts++;
+		child_schedule_restart(child);
 		break;
 	case GENERATION_DRAINING:
 		break;
@@ -270,80 +285,83 @@ handle_worker_exit(
 }
 
 void
-supervisor_reap(struct supervisor *s)
+supervisor_reap(struct supervisor *supervisor)
 {
-	struct generation *g;
+	struct generation *generation;
 	int status;
 	size_t i;
 	pid_t pid;
 
 	while ((pid = waitpid(-1, &status, WNOHANG)) > 0 ||
 	       (pid == -1 && errno == EINTR)) {
-		TAILQ_FOREACH (g, &s->env.list, link) {
+		TAILQ_FOREACH (generation, &supervisor->env.list, link) {
 			i = 0;
-			while (
-			    i < g->conf->workers && g->children[i].pid != pid)
+			while (i < generation->conf->workers &&
+			       generation->children[i].pid != pid)
 				i++;
-			if (i < g->conf->workers)
-				handle_worker_exit(
-				    s, g, &g->children[i], status);
+			if (i < generation->conf->workers)
+				handle_worker_exit(supervisor, generation,
+				    &generation->children[i], status);
 		}
 	}
 }
 
 void
-supervisor_stop(struct supervisor *s, enum supervisor_state why)
+supervisor_stop(struct supervisor *supervisor, enum supervisor_state why)
 {
-	struct generation *g;
+	struct generation *generation;
 
-	if (s->state != SUPERVISOR_RUNNING)
+	if (supervisor->state != SUPERVISOR_RUNNING)
 		return;
-	s->state = why;
+	supervisor->state = why;
 	sd_notify_send("STOPPING=1");
-	TAILQ_FOREACH (g, &s->env.list, link)
-		generation_drain(g);
+	TAILQ_FOREACH (generation, &supervisor->env.list, link)
+		generation_drain(generation);
 }
 
 /* Frees generations whose workers have all exited. The current one is freed
  * last, because it accumulates the counters of the others. */
 static void
-free_exited(struct supervisor *s)
+free_exited(struct supervisor *supervisor)
 {
-	struct generation *g, *next, *current = s->current;
+	struct generation *generation, *next, *current = supervisor->current;
 
-	for (g = TAILQ_FIRST(&s->env.list); g != NULL; g = next) {
-		next = TAILQ_NEXT(g, link);
-		if (g == current || !generation_has_exited(g))
+	for (generation = TAILQ_FIRST(&supervisor->env.list);
+	     generation != NULL; generation = next) {
+		next = TAILQ_NEXT(generation, link);
+		if (generation == current || !generation_has_exited(generation))
 			continue;
 		if (current != NULL)
-			generation_sum(g, current->base, current->conf);
-		generation_free(g, current != NULL ? &current->listen : NULL);
+			generation_sum(
+			    generation, current->base, current->conf);
+		generation_free(
+		    generation, current != NULL ? &current->listen : NULL);
 	}
 	if (current != NULL && generation_has_exited(current) &&
-	    TAILQ_FIRST(&s->env.list) == current &&
+	    TAILQ_FIRST(&supervisor->env.list) == current &&
 	    TAILQ_NEXT(current, link) == NULL) {
-		parent_stats_log(s);
-		parent_stats_write_file(s);
-		s->current = NULL;
+		parent_stats_log(supervisor);
+		parent_stats_write_file(supervisor);
+		supervisor->current = NULL;
 		generation_free(current, NULL);
 	}
 }
 
 uint64_t
-supervisor_tick(struct supervisor *s)
+supervisor_tick(struct supervisor *supervisor)
 {
-	struct generation *g;
+	struct generation *generation;
 	uint64_t due, next;
 
-	free_exited(s);
-	due = parent_stats_tick(s);
-	if (s->reload.is_requested && may_reload(s)) {
-		reload(s);
+	free_exited(supervisor);
+	due = parent_stats_tick(supervisor);
+	if (supervisor->reload.is_requested && may_reload(supervisor)) {
+		reload(supervisor);
 		/* Respond to waiting clients before the next reload starts. */
 		due = 0;
 	}
-	TAILQ_FOREACH (g, &s->env.list, link) {
-		next = generation_tick(g);
+	TAILQ_FOREACH (generation, &supervisor->env.list, link) {
+		next = generation_tick(generation);
 		if (next < due)
 			due = next;
 	}
@@ -353,68 +371,71 @@ supervisor_tick(struct supervisor *s)
 /* supervisor_handle_events() must iterate in the same order. */
 
 size_t
-supervisor_prepare_poll(struct supervisor *s, struct pollfd *pfd)
+supervisor_prepare_poll(struct supervisor *supervisor, struct pollfd *pfd)
 {
-	struct generation *g;
+	struct generation *generation;
 	size_t n = 0, i;
 
-	TAILQ_FOREACH (g, &s->env.list, link) {
-		for (i = 0; i < g->conf->workers; i++, n += CHILD_PFDS)
-			child_prepare_poll(&g->children[i], &pfd[n]);
+	TAILQ_FOREACH (generation, &supervisor->env.list, link) {
+		for (i = 0; i < generation->conf->workers; i++, n += CHILD_PFDS)
+			child_prepare_poll(&generation->children[i], &pfd[n]);
 	}
 	return n;
 }
 
 void
-supervisor_handle_events(struct supervisor *s, const struct pollfd *pfd)
+supervisor_handle_events(
+    struct supervisor *supervisor, const struct pollfd *pfd)
 {
-	struct generation *g;
+	struct generation *generation;
 	size_t i;
 
-	TAILQ_FOREACH (g, &s->env.list, link) {
-		for (i = 0; i < g->conf->workers; i++, pfd += CHILD_PFDS)
-			child_handle_events(&g->children[i], pfd);
+	TAILQ_FOREACH (generation, &supervisor->env.list, link) {
+		for (i = 0; i < generation->conf->workers;
+		     i++, pfd += CHILD_PFDS)
+			child_handle_events(&generation->children[i], pfd);
 	}
 }
 
 /* Live settings */
 
 void
-supervisor_send_settings(struct supervisor *s)
+supervisor_send_settings(struct supervisor *supervisor)
 {
-	struct generation *g;
+	struct generation *generation;
 
-	TAILQ_FOREACH (g, &s->env.list, link)
-		generation_send_settings(g, &s->live_settings);
+	TAILQ_FOREACH (generation, &supervisor->env.list, link)
+		generation_send_settings(
+		    generation, &supervisor->live_settings);
 }
 
 void
-supervisor_set_log_level(struct supervisor *s, enum log_level level)
+supervisor_set_log_level(struct supervisor *supervisor, enum log_level level)
 {
 	log_set_level(level);
-	s->live_settings.level = level;
-	supervisor_send_settings(s);
+	supervisor->live_settings.level = level;
+	supervisor_send_settings(supervisor);
 }
 
 int
 supervisor_set_disabled(
-    struct supervisor *s, const char *target, bool is_disabled)
+    struct supervisor *supervisor, const char *name, bool is_disabled)
 {
-	const struct conf_target *t;
-	struct generation *g;
+	const struct conf_target *target;
+	struct generation *generation;
 	uint32_t bit;
 
-	TAILQ_FOREACH (g, &s->env.list, link) {
-		t = conf_find_target(g->conf, target);
-		if (t == NULL)
+	TAILQ_FOREACH (generation, &supervisor->env.list, link) {
+		target = conf_find_target(generation->conf, name);
+		if (target == NULL)
 			continue;
-		bit = target_bit((size_t)(t - g->conf->targets));
+		bit = target_bit((size_t)(target - generation->conf->targets));
 		if (is_disabled)
-			g->live_settings.disabled |= bit;
+			generation->live_settings.disabled |= bit;
 		else
-			g->live_settings.disabled &= ~bit;
+			generation->live_settings.disabled &= ~bit;
 	}
-	supervisor_send_settings(s);
-	return disabled_save(
-	    s->current->conf, s->current->live_settings.disabled);
+	supervisor_send_settings(supervisor);
+	return disabled_save(supervisor->current->conf,
+	    supervisor->current->live_settings.disabled);
 }

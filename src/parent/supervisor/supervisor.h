@@ -48,34 +48,38 @@ struct supervisor {
 	struct out_file stats_file;
 };
 
-/* Initialises s, which must be zeroed, and sets the log level to the more
- * verbose of conf->log_level and min_level. */
-void supervisor_init(
-    struct supervisor *s, const struct conf *conf, enum log_level min_level);
+/* Initialises supervisor, which must be zeroed, and sets the log level to the
+ * more verbose of conf->log_level and min_level. */
+void supervisor_init(struct supervisor *supervisor, const struct conf *conf,
+    enum log_level min_level);
 
 /* Makes a generation current once it is ready, and lets it serve once all
  * earlier workers have stopped. */
-void supervisor_advance(struct supervisor *s);
+void supervisor_advance(struct supervisor *supervisor);
 /* Runs a requested reload, restarts workers and frees exited generations.
  * Returns the next deadline (mono_us). */
-uint64_t supervisor_tick(struct supervisor *s);
+uint64_t supervisor_tick(struct supervisor *supervisor);
 /* Reaps exited workers and schedules their restart. Call on SIGCHLD. */
-void supervisor_reap(struct supervisor *s);
+void supervisor_reap(struct supervisor *supervisor);
 /* Enters the final state why and drains all workers. Ignores later calls. */
-void supervisor_stop(struct supervisor *s, enum supervisor_state why);
+void supervisor_stop(struct supervisor *supervisor, enum supervisor_state why);
 
 /* Fills up to SUPERVISOR_PFDS_MAX entries and returns their number. */
-size_t supervisor_prepare_poll(struct supervisor *s, struct pollfd *pfd);
+size_t supervisor_prepare_poll(
+    struct supervisor *supervisor, struct pollfd *pfd);
 /* Reads worker output after poll() on the entries prepared above. */
-void supervisor_handle_events(struct supervisor *s, const struct pollfd *pfd);
+void supervisor_handle_events(
+    struct supervisor *supervisor, const struct pollfd *pfd);
 
-/* Sends s->live_settings to all workers. Call after changing them. */
-void supervisor_send_settings(struct supervisor *s);
+/* Sends supervisor->live_settings to all workers. Call after changing them. */
+void supervisor_send_settings(struct supervisor *supervisor);
 /* Sets the log level of all processes, until a reload changes log_level. */
-void supervisor_set_log_level(struct supervisor *s, enum log_level level);
-/* Disables or enables forwarding to a target. Requires s->current. Returns 0,
- * or an errno value if the change could not be saved in state_dir. */
+void supervisor_set_log_level(
+    struct supervisor *supervisor, enum log_level level);
+/* Disables or enables forwarding to a target. Requires supervisor->current.
+ * Returns 0, or an errno value if the change could not be saved in
+ * state_dir. */
 int supervisor_set_disabled(
-    struct supervisor *s, const char *target, bool is_disabled);
+    struct supervisor *supervisor, const char *name, bool is_disabled);
 
 #endif

@@ -4,29 +4,29 @@
 #include <stdbool.h>
 
 void
-batch_init(struct batch *b)
+batch_init(struct batch *batch)
 {
-	*b = (struct batch){.size = 1};
+	*batch = (struct batch){.size = 1};
 }
 
 /* Returns whether the names of the larger of the last two batches cost more
- * than BATCH_US. The difference of the durations is the cost of half of them.
- */
+ * than BATCH_US. The difference of the durations is the cost of half of
+ * them. */
 static bool
-is_too_slow(const struct batch *b, uint64_t took_us)
+is_too_slow(const struct batch *batch, uint64_t took_us)
 {
-	if (b->size > b->previous_size)
-		return took_us > b->previous_us + BATCH_US / 2;
-	return b->previous_us > took_us + BATCH_US / 2;
+	if (batch->size > batch->previous_size)
+		return took_us > batch->previous_us + BATCH_US / 2;
+	return batch->previous_us > took_us + BATCH_US / 2;
 }
 
 void
-batch_add_sample(struct batch *b, uint64_t took_us)
+batch_add_sample(struct batch *batch, uint64_t took_us)
 {
-	bool must_shrink =
-	    b->size == BATCH_MAX || (b->size > 1 && is_too_slow(b, took_us));
+	bool must_shrink = batch->size == BATCH_MAX ||
+			   (batch->size > 1 && is_too_slow(batch, took_us));
 
-	b->previous_size = b->size;
-	b->previous_us = took_us;
-	b->size = must_shrink ? b->size / 2 : b->size * 2;
+	batch->previous_size = batch->size;
+	batch->previous_us = took_us;
+	batch->size = must_shrink ? batch->size / 2 : batch->size * 2;
 }

@@ -27,8 +27,9 @@ struct batch {
 };
 
 /* Starts with a batch of one name. */
-void batch_init(struct batch *b);
-/* Records how long a batch of b->size names took, and chooses the next size. */
-void batch_add_sample(struct batch *b, uint64_t took_us);
+void batch_init(struct batch *batch);
+/* Records how long a batch of batch->size names took, and chooses the next
+ * size. */
+void batch_add_sample(struct batch *batch, uint64_t took_us);
 
 #endif

@@ -36,9 +36,9 @@ change_log_emit(void *arg, const char *line)
 /* A repair can log faster than the log is read, so it lets the reader catch up.
  * It does not wait for a stalled reader, or when the worker is stopping. */
 static void
-wait_for_reader(const struct session *s)
+wait_for_reader(const struct session *session)
 {
-	while (log_is_congested() && s->usable != 0) {
+	while (log_is_congested() && session->usable != 0) {
 		sock_poll(NULL, 0, mono_us() + LOG_RETRY_US);
 		(void)log_flush();
 	}
@@ -51,7 +51,7 @@ log_removed(
     struct change_log *log, size_t target, const struct rr *rr, bool is_certain)
 {
 	const char *event = is_certain ? "removed" : "possibly removed";
-	const struct session *s = log->session;
+	const struct session *session = log->session;
 	char buf[LOG_LINE_MAX], zone[NAME_TEXT_MAX];
 	struct sbuf text, line;
 	const char *c;
@@ -61,9 +61,9 @@ log_removed(
 	rr_add_text(&text, rr);
 	for (c = text.text; *c != '\0'; event = "continued") {
 		sbuf_init(&line, buf, sizeof(buf));
-		sbuf_addf(&line,
-		    "zone %.200s: target %s: %s: ", name_text(s->zone, zone),
-		    s->conf->targets[target].name, event);
+		sbuf_addf(&line, "zone %.200s: target %s: %s: ",
+		    name_text(session->zone, zone),
+		    session->conf->targets[target].name, event);
 		end = line.len + LOG_PART_LEN;
 		for (; *c != '\0' && line.len < end; c++) {
 			if (*c == '=' && rr->type != TYPE_DHCID)
@@ -79,7 +79,7 @@ static void
 audit_change(struct change_log *log, size_t target, struct rr rr, bool is_added,
     bool is_certain)
 {
-	struct audit a = {.client = "sync",
+	struct audit audit = {.client = "sync",
 	    .zone = log->session->zone,
 	    .conf = log->session->conf,
 	    .scratch = log->text,
@@ -87,12 +87,12 @@ audit_change(struct change_log *log, size_t target, struct rr rr, bool is_added,
 
 	if (log->naudited == 0)
 		arc4random_buf(&log->audit_id, sizeof(log->audit_id));
-	snprintf(a.id, sizeof(a.id), "sync.%016llx",
+	snprintf(audit.id, sizeof(audit.id), "sync.%016llx",
 	    (unsigned long long)log->audit_id);
-	a.results[target] =
+	audit.results[target] =
 	    is_certain ? rcode_text(RCODE_NOERROR) : "no_response";
 	rr.class = is_added ? CLASS_IN : CLASS_NONE;
-	audit_record(&a, ++log->naudited, &rr);
+	audit_record(&audit, ++log->naudited, &rr);
 }
 
 void
@@ -108,24 +108,24 @@ change_log_record(struct change_log *log, size_t target, const struct rr *rr,
 
 void
 change_log_edit(
-    const struct change_log *log, const struct diff_name *n, size_t source)
+    const struct change_log *log, const struct diff_name *name, size_t source)
 {
 	const struct conf_target *targets = log->session->conf->targets;
-	char buf[LOG_LINE_MAX], name[NAME_TEXT_MAX], type[TYPE_TEXT_MAX];
-	struct name owner = diff_owner(n);
+	char buf[LOG_LINE_MAX], name_buf[NAME_TEXT_MAX], type[TYPE_TEXT_MAX];
+	struct name owner = diff_owner(name);
 	const struct diff_record *rrset;
 	struct sbuf line;
 	size_t t;
 
-	for (rrset = n->records; rrset != NULL;
+	for (rrset = name->records; rrset != NULL;
 	     rrset = diff_next_rrset(rrset)) {
 		if (rrset->edited == 0)
 			continue;
 		sbuf_init(&line, buf, sizeof(buf));
 		sbuf_addf(&line, "zone %.200s: direct edit: ",
-		    name_text(log->session->zone, name));
+		    name_text(log->session->zone, name_buf));
 		sbuf_addf(&line, "%.400s %s differs on",
-		    name_text(&owner, name), type_text(rrset->type, type));
+		    name_text(&owner, name_buf), type_text(rrset->type, type));
 		TARGETS_FOREACH (t, rrset->edited)
 			sbuf_addf(&line, " %s", targets[t].name);
 		sbuf_addf(&line, "; copying from %s", targets[source].name);

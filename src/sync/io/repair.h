@@ -30,9 +30,9 @@ struct repair {
 	enum repair_kind kind;
 	/* Reports a record that was added, or else removed. is_certain is false
 	 * if no response came. */
-	void (*changed)(const struct repair *r, const struct rr *rr,
+	void (*changed)(const struct repair *repair, const struct rr *rr,
 	    bool is_added, bool is_certain);
-	void (*progress)(const struct repair *r); /* per batch, or NULL */
+	void (*progress)(const struct repair *repair); /* per batch, or NULL */
 	void *arg; /* for the callbacks */
 
 	/* Results; the counts are numbers of names. */
@@ -54,19 +54,19 @@ struct repair {
  * struct diff_write. Only the next comparison proves the effect. If the target
  * refuses a part of a name, diff_record.targets shows what it has accepted.
  */
-void repair_names(struct repair *r);
+void repair_names(struct repair *repair);
 /* Returns whether a write is planned for the target, and not yet accepted. */
-bool repair_is_pending(const struct diff_write *w, size_t target);
+bool repair_is_pending(const struct diff_write *write, size_t target);
 /* Deletes the next batch of the target's expired stamps; nwritten counts those
  * that were sent. Returns false if there is none, or the target has failed. */
-bool repair_purge_batch(struct repair *r);
+bool repair_purge_batch(struct repair *repair);
 /* Replaces a target's marker if it still equals *old, or unconditionally if old
  * is NULL. Returns whether it was written. */
-bool repair_marker(struct session *s, size_t target, const struct marker *old,
-    const struct marker *new);
+bool repair_marker(struct session *session, size_t target,
+    const struct marker *old, const struct marker *new);
 /* Replaces a target's SOA record with soa, which it has returned, under another
  * serial (RFC 2136 3.4.2.2). Returns the result of session_exchange(). */
-int repair_serial(
-    struct session *s, size_t target, const struct rr *soa, uint32_t serial);
+int repair_serial(struct session *session, size_t target, const struct rr *soa,
+    uint32_t serial);
 
 #endif

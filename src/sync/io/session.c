@@ -35,164 +35,173 @@ struct session_conn {
 struct session *
 session_new(const struct conf *conf, struct addr_table *addrs)
 {
-	struct session *s = calloc(1, sizeof(*s));
+	struct session *session = calloc(1, sizeof(*session));
 	bool ok = true;
 	size_t t;
 
-	if (s == NULL)
+	if (session == NULL)
 		return NULL;
-	s->conf = conf;
-	s->addrs = addrs;
-	s->timeout_max_ms = UINT_MAX;
-	atomic_init(&s->usable, UINT32_MAX);
-	s->conns = calloc(conf->ntargets, sizeof(*s->conns));
-	for (t = 0; s->conns != NULL && t < conf->ntargets; t++) {
-		s->conns[t].fd = -1;
-		ok &= conf_tsig_hmac(&conf->targets[t].tsig, &s->conns[t].hmac);
+	session->conf = conf;
+	session->addrs = addrs;
+	session->timeout_max_ms = UINT_MAX;
+	atomic_init(&session->usable, UINT32_MAX);
+	session->conns = calloc(conf->ntargets, sizeof(*session->conns));
+	for (t = 0; session->conns != NULL && t < conf->ntargets; t++) {
+		session->conns[t].fd = -1;
+		ok &= conf_tsig_hmac(
+		    &conf->targets[t].tsig, &session->conns[t].hmac);
 	}
-	if (s->conns != NULL && ok)
-		return s;
-	session_free(s);
+	if (session->conns != NULL && ok)
+		return session;
+	session_free(session);
 	return NULL;
 }
 
 static void
-disconnect(struct session_conn *c)
+disconnect(struct session_conn *conn)
 {
-	if (c->fd != -1)
-		sock_close(c->fd);
-	c->fd = -1;
+	if (conn->fd != -1)
+		sock_close(conn->fd);
+	conn->fd = -1;
 }
 
 void
-session_free(struct session *s)
+session_free(struct session *session)
 {
 	size_t t;
 
-	if (s == NULL)
+	if (session == NULL)
 		return;
-	for (t = 0; s->conns != NULL && t < s->conf->ntargets; t++) {
-		disconnect(&s->conns[t]);
-		hmac_free(s->conns[t].hmac);
+	for (t = 0; session->conns != NULL && t < session->conf->ntargets;
+	     t++) {
+		disconnect(&session->conns[t]);
+		hmac_free(session->conns[t].hmac);
 	}
-	free(s->conns);
-	free(s);
+	free(session->conns);
+	free(session);
 }
 
 void
-session_begin(struct session *s, const struct name *zone, uint32_t targets)
+session_begin(
+    struct session *session, const struct name *zone, uint32_t targets)
 {
 	size_t t;
 
-	s->zone = zone;
-	s->targets = targets;
-	s->was_overdue = false;
-	s->abandoned = 0;
-	memset(s->errors, 0, sizeof(s->errors));
-	for (t = 0; t < s->conf->ntargets; t++) {
-		struct addr addr = addr_table_get(s->addrs, t);
+	session->zone = zone;
+	session->targets = targets;
+	session->was_overdue = false;
+	session->abandoned = 0;
+	memset(session->errors, 0, sizeof(session->errors));
+	for (t = 0; t < session->conf->ntargets; t++) {
+		struct addr addr = addr_table_get(session->addrs, t);
 
-		if (!addr_eq(&addr, &s->conns[t].addr))
-			disconnect(&s->conns[t]);
-		s->conns[t].addr = addr;
+		if (!addr_eq(&addr, &session->conns[t].addr))
+			disconnect(&session->conns[t]);
+		session->conns[t].addr = addr;
 	}
 }
 
 void
-session_disconnect(struct session *s)
+session_disconnect(struct session *session)
 {
 	size_t t;
 
-	for (t = 0; t < s->conf->ntargets; t++)
-		disconnect(&s->conns[t]);
+	for (t = 0; t < session->conf->ntargets; t++)
+		disconnect(&session->conns[t]);
 }
 
 void
-session_fail(struct session *s, size_t target, const char *fmt, ...)
+session_fail(struct session *session, size_t target, const char *fmt, ...)
 {
 	va_list ap;
 
 	va_start(ap, fmt);
-	vsnprintf(s->errors[target], SESSION_ERROR_SIZE, fmt, ap);
+	vsnprintf(session->errors[target], SESSION_ERROR_SIZE, fmt, ap);
 	va_end(ap);
-	s->targets &= ~target_bit(target);
-	disconnect(&s->conns[target]);
+	session->targets &= ~target_bit(target);
+	disconnect(&session->conns[target]);
 }
 
 void
-session_sleep(struct session *s, uint64_t duration_us)
+session_sleep(struct session *session, uint64_t duration_us)
 {
 	uint64_t until_us = mono_us() + duration_us;
 
-	while (mono_us() < until_us && (s->targets & s->usable) != 0)
+	while (
+	    mono_us() < until_us && (session->targets & session->usable) != 0)
 		sock_poll(
 		    NULL, 0, mono_min(until_us, mono_us() + ABORT_CHECK_US));
 }
 
 bool
-session_delays_urgent_work(struct session *s)
+session_delays_urgent_work(struct session *session)
 {
-	return s->must_yield != NULL && s->must_yield(s->arg, 0, s->targets);
+	return session->must_yield != NULL &&
+	       session->must_yield(session->arg, 0, session->targets);
 }
 
-/* Queues len bytes of s->signed_request, and connects if necessary. */
+/* Queues len bytes of session->signed_request, and connects if necessary. */
 static void
-send_request(struct session *s, size_t target, size_t len)
+send_request(struct session *session, size_t target, size_t len)
 {
-	const struct conf_target *conf = &s->conf->targets[target];
-	struct session_conn *c = &s->conns[target];
+	const struct conf_target *conf = &session->conf->targets[target];
+	struct session_conn *conn = &session->conns[target];
 
 	if (len == 0) {
-		session_fail(s, target, "cannot sign the request");
+		session_fail(session, target, "cannot sign the request");
 		return;
 	}
-	if (c->addr.sa.sa_family == AF_UNSPEC) {
-		session_fail(s, target, "%s has no usable address", conf->host);
+	if (conn->addr.sa.sa_family == AF_UNSPEC) {
+		session_fail(
+		    session, target, "%s has no usable address", conf->host);
 		return;
 	}
-	if (mono_us() - c->active_us >= REUSE_US)
-		disconnect(c);
-	c->active_us = c->start_us = mono_us();
-	c->received = 0;
-	c->xfr.state = XFR_REQUESTED; /* the previous transfer is over */
-	c->in = (struct stream_in){.buf = c->in_buf, .cap = sizeof(c->in_buf)};
-	c->out =
-	    (struct stream_out){.buf = c->out_buf, .cap = sizeof(c->out_buf)};
-	(void)stream_put(&c->out, s->signed_request, len);
-	if (c->fd == -1)
-		c->fd = sock_connect_tcp(&c->addr, &conf->source_address);
-	if (c->fd == -1)
-		session_fail(s, target, "TCP: %s", strerror(errno));
+	if (mono_us() - conn->active_us >= REUSE_US)
+		disconnect(conn);
+	conn->active_us = conn->start_us = mono_us();
+	conn->received = 0;
+	conn->xfr.state = XFR_REQUESTED; /* the previous transfer is over */
+	conn->in = (struct stream_in){
+	    .buf = conn->in_buf, .cap = sizeof(conn->in_buf)};
+	conn->out = (struct stream_out){
+	    .buf = conn->out_buf, .cap = sizeof(conn->out_buf)};
+	(void)stream_put(&conn->out, session->signed_request, len);
+	if (conn->fd == -1)
+		conn->fd = sock_connect_tcp(&conn->addr, &conf->source_address);
+	if (conn->fd == -1)
+		session_fail(session, target, "TCP: %s", strerror(errno));
 }
 
 static void
-handle_ready(struct session *s, size_t target)
+handle_ready(struct session *session, size_t target)
 {
-	struct session_conn *c = &s->conns[target];
+	struct session_conn *conn = &session->conns[target];
 	enum stream_io io = STREAM_ERROR;
 
-	errno = sock_error(c->fd);
+	errno = sock_error(conn->fd);
 	if (errno == 0)
-		io = c->out.start < c->out.end ? stream_flush(&c->out, c->fd)
-					       : stream_fill(&c->in, c->fd);
+		io = conn->out.start < conn->out.end
+			 ? stream_flush(&conn->out, conn->fd)
+			 : stream_fill(&conn->in, conn->fd);
 	if (io == STREAM_ERROR)
-		session_fail(s, target, "TCP: %s", strerror(errno));
-	else if (io == STREAM_CLOSED && c->xfr.state == XFR_STARTED)
-		session_fail(s, target,
+		session_fail(session, target, "TCP: %s", strerror(errno));
+	else if (io == STREAM_CLOSED && conn->xfr.state == XFR_STARTED)
+		session_fail(session, target,
 		    "AXFR aborted by the server; see its log. For large "
 		    "records "
 		    "in PowerDNS, set workaround-11804=yes (4.8 or later); for "
 		    "malformed ones, run \"pdnsutil check-zone\"");
 	else if (io == STREAM_CLOSED)
-		session_fail(s, target, "connection closed by the server");
-	else if (c->out.start == c->out.end)
-		sock_quickack(c->fd); /* PowerDNS uses Nagle's algorithm */
-	c->active_us = mono_us();
+		session_fail(
+		    session, target, "connection closed by the server");
+	else if (conn->out.start == conn->out.end)
+		sock_quickack(conn->fd); /* PowerDNS uses Nagle's algorithm */
+	conn->active_us = mono_us();
 }
 
 /* Polls once, and sends or receives. Both limits are in units of timeout_ms. */
 static void
-poll_targets(struct session *s, uint32_t targets, unsigned max_idle,
+poll_targets(struct session *session, uint32_t targets, unsigned max_idle,
     unsigned max_duration)
 {
 	struct pollfd pfds[CONF_TARGETS_MAX], *pfd = pfds;
@@ -200,40 +209,44 @@ poll_targets(struct session *s, uint32_t targets, unsigned max_idle,
 	size_t t;
 
 	TARGETS_FOREACH (t, targets) {
-		const struct session_conn *c = &s->conns[t];
+		const struct session_conn *conn = &session->conns[t];
 
-		*pfd++ = (struct pollfd){.fd = c->fd,
-		    .events = c->out.start < c->out.end ? POLLOUT : POLLIN};
+		*pfd++ = (struct pollfd){.fd = conn->fd,
+		    .events =
+			conn->out.start < conn->out.end ? POLLOUT : POLLIN};
 	}
 	sock_poll(pfds, (size_t)(pfd - pfds), mono_us() + ABORT_CHECK_US);
 	now_us = mono_us();
 	pfd = pfds;
 	TARGETS_FOREACH (t, targets) {
-		const struct session_conn *c = &s->conns[t];
+		const struct session_conn *conn = &session->conns[t];
 		uint64_t unit_us =
 		    UINT64_C(1000) *
-		    mono_min(s->conf->targets[t].timeout_ms, s->timeout_max_ms);
+		    mono_min(session->conf->targets[t].timeout_ms,
+			session->timeout_max_ms);
 		uint64_t idle_us =
-		    c->out.sent > 0 ? max_idle * unit_us : unit_us;
+		    conn->out.sent > 0 ? max_idle * unit_us : unit_us;
 		bool is_ready = pfd++->revents != 0;
 
-		if (!targets_contain(s->usable, t))
-			session_fail(s, t, "down or disabled");
-		else if (c->active_us - c->start_us >= max_duration * unit_us)
+		if (!targets_contain(session->usable, t))
+			session_fail(session, t, "down or disabled");
+		else if (conn->active_us - conn->start_us >=
+			 max_duration * unit_us)
 			session_fail(
-			    s, t, "timeout while receiving its response");
+			    session, t, "timeout while receiving its response");
 		else if (is_ready)
-			handle_ready(s, t);
-		else if (now_us - c->active_us >= idle_us)
-			session_fail(s, t, "timeout");
+			handle_ready(session, t);
+		else if (now_us - conn->active_us >= idle_us)
+			session_fail(session, t, "timeout");
 	}
 }
 
 struct builder *
-session_request(struct session *s, unsigned opcode)
+session_request(struct session *session, unsigned opcode)
 {
-	builder_init(&s->builder, s->request, opcode, s->zone, TYPE_SOA);
-	return &s->builder;
+	builder_init(&session->builder, session->request, opcode, session->zone,
+	    TYPE_SOA);
+	return &session->builder;
 }
 
 bool
@@ -247,62 +260,64 @@ session_accepts_response(const struct forward_response *response)
 }
 
 int
-session_exchange(struct session *s, size_t target)
+session_exchange(struct session *session, size_t target)
 {
 	struct forward_state sent = {
 	    .id = (uint16_t)arc4random(), .time_signed = wall_s()};
-	struct session_conn *c = &s->conns[target];
+	struct session_conn *conn = &session->conns[target];
 	struct request request;
 	struct forward_context expected = {&request,
-	    &s->conf->targets[target].tsig, c->hmac, &sent, sent.time_signed};
+	    &session->conf->targets[target].tsig, conn->hmac, &sent,
+	    sent.time_signed};
 	struct forward_response response;
 
-	if (!targets_contain(s->targets, target))
+	if (!targets_contain(session->targets, target))
 		return SESSION_FAILED;
-	if (!metadata_end_request(&s->builder, &request))
+	if (!metadata_end_request(&session->builder, &request))
 		return SESSION_TOO_LARGE;
-	send_request(s, target,
-	    forward_write(
-		&request, expected.tsig, c->hmac, &sent, s->signed_request));
+	send_request(session, target,
+	    forward_write(&request, expected.tsig, conn->hmac, &sent,
+		session->signed_request));
 	do {
-		if (!targets_contain(s->targets, target))
+		if (!targets_contain(session->targets, target))
 			return SESSION_FAILED;
-		poll_targets(s, target_bit(target), 1, 1);
-	} while ((s->response = stream_next(&c->in, &s->response_len)) == NULL);
+		poll_targets(session, target_bit(target), 1, 1);
+	} while ((session->response = stream_next(
+		      &conn->in, &session->response_len)) == NULL);
 
 	forward_check_response(
-	    &expected, s->response, s->response_len, &response);
+	    &expected, session->response, session->response_len, &response);
 	if (!session_accepts_response(&response)) {
-		session_fail(s, target,
+		session_fail(session, target,
 		    "invalid response (%s); check the key and the clock",
 		    rcode_text(response.rcode));
 		return SESSION_FAILED;
 	}
 	if (response.kind != FORWARD_VALID) {
-		disconnect(c);
-		s->response_len = 0;
+		disconnect(conn);
+		session->response_len = 0;
 	}
 	return (int)response.rcode;
 }
 
 bool
 session_query_soa(
-    struct session *s, size_t target, struct rr *soa, uint32_t *serial)
+    struct session *session, size_t target, struct rr *soa, uint32_t *serial)
 {
 	int rcode;
 
-	(void)session_request(s, OPCODE_QUERY);
-	rcode = session_exchange(s, target);
+	(void)session_request(session, OPCODE_QUERY);
+	rcode = session_exchange(session, target);
 	if (rcode < 0)
 		return false;
-	if (msg_find_soa(s->response, s->response_len, soa, serial))
+	if (msg_find_soa(session->response, session->response_len, soa, serial))
 		return true;
 	if (rcode == RCODE_NOTAUTH)
-		session_fail(s, target,
+		session_fail(session, target,
 		    "our key is rejected (NOTAUTH); check its name and secret, "
 		    "and the clock");
 	else
-		session_fail(s, target,
+		session_fail(session, target,
 		    "no SOA record (%s); check that the zone exists there, and "
 		    "that our key may query it",
 		    rcode_text((unsigned)rcode));
@@ -310,151 +325,158 @@ session_query_soa(
 }
 
 enum msg_answer
-session_query(struct session *s, size_t target, const struct name *name,
+session_query(struct session *session, size_t target, const struct name *name,
     uint16_t type, struct rr *rr)
 {
-	builder_init(&s->builder, s->request, OPCODE_QUERY, name, type);
-	if (session_exchange(s, target) < 0)
+	builder_init(
+	    &session->builder, session->request, OPCODE_QUERY, name, type);
+	if (session_exchange(session, target) < 0)
 		return MSG_ANSWER_FAILED;
-	return msg_find_answer(s->response, s->response_len, rr);
+	return msg_find_answer(session->response, session->response_len, rr);
 }
 
 bool
-session_query_marker(struct session *s, size_t target, struct marker *marker)
+session_query_marker(
+    struct session *session, size_t target, struct marker *marker)
 {
-	struct name owner = metadata_owner(s->zone, NULL);
+	struct name owner = metadata_owner(session->zone, NULL);
 	struct rr rr;
 
-	return session_query(s, target, &owner, TYPE_TXT, &rr) ==
+	return session_query(session, target, &owner, TYPE_TXT, &rr) ==
 		   MSG_ANSWER_FOUND &&
 	       metadata_parse_marker(rr.rdata, marker);
 }
 
 /* Fails a target whose records the comparison could not keep. */
 static void
-fail_comparison(struct session *s, size_t target, const struct diff *d)
+fail_comparison(struct session *session, size_t target, const struct diff *diff)
 {
-	if (targets_contain(d->too_large, target))
-		session_fail(s, target,
+	if (targets_contain(diff->too_large, target))
+		session_fail(session, target,
 		    "too large to compare: over %zu million names, or over %zu "
 		    "MiB of differences; if its zone is correct, load it into "
 		    "the other servers",
 		    NAME_SUMS_MAX / 2 / 1000000, DIFF_SIZE_MAX >> 20);
 	else
-		session_fail(s, target, "out of memory");
+		session_fail(session, target, "out of memory");
 }
 
 /* Fails a target whose transfer has failed, with the likely cause. */
 static void
-fail_transfer(struct session *s, size_t target)
+fail_transfer(struct session *session, size_t target)
 {
-	const struct xfr_in *x = &s->conns[target].xfr;
+	const struct xfr_in *transfer = &session->conns[target].xfr;
 	char owner[NAME_TEXT_MAX];
 
-	if (x->rcode == RCODE_SERVFAIL)
-		session_fail(s, target,
+	if (transfer->rcode == RCODE_SERVFAIL)
+		session_fail(session, target,
 		    "AXFR failed (SERVFAIL); see the server's log. Causes "
 		    "include an RRset over 64 kB in Knot, and "
 		    "outgoing-axfr-expand-alias in PowerDNS");
-	else if (x->rcode != RCODE_NOERROR)
-		session_fail(s, target,
+	else if (transfer->rcode != RCODE_NOERROR)
+		session_fail(session, target,
 		    "AXFR refused (%s); allow it for our key: "
 		    "TSIG-ALLOW-AXFR in PowerDNS, allow-transfer in BIND, "
 		    "\"action: transfer\" in Knot%s",
-		    rcode_text(x->rcode),
-		    x->rcode == RCODE_REFUSED
+		    rcode_text(transfer->rcode),
+		    transfer->rcode == RCODE_REFUSED
 			? ". PowerDNS also refuses it in NSEC3 narrow mode"
 			: "");
-	else if (x->bad_owner.len > 0)
-		session_fail(s, target, "AXFR failed: %s at %.200s", x->error,
-		    name_text(&x->bad_owner, owner));
+	else if (transfer->bad_owner.len > 0)
+		session_fail(session, target, "AXFR failed: %s at %.200s",
+		    transfer->error, name_text(&transfer->bad_owner, owner));
 	else
-		session_fail(s, target, "AXFR failed: %s", x->error);
+		session_fail(
+		    session, target, "AXFR failed: %s", transfer->error);
 }
 
-/* Adds the messages received so far to d. Returns whether more are expected. */
+/* Adds the messages received so far to diff. Returns whether more are
+ * expected. */
 static bool
-read_transfer(struct session *s, size_t target, struct diff *d)
+read_transfer(struct session *session, size_t target, struct diff *diff)
 {
-	struct session_conn *c = &s->conns[target];
+	struct session_conn *conn = &session->conns[target];
 	uint64_t now_s = wall_s();
 	struct record record;
 	const uint8_t *msg;
 	size_t len;
 
-	while (c->xfr.state < XFR_ENDED &&
-	       (msg = stream_next(&c->in, &len)) != NULL &&
-	       xfr_in_handle_response(&c->xfr, msg, len, now_s)) {
-		c->received += len;
-		while (xfr_in_next_canonical(&c->xfr, &record)) {
-			if (diff_add(d, target, &record))
+	while (conn->xfr.state < XFR_ENDED &&
+	       (msg = stream_next(&conn->in, &len)) != NULL &&
+	       xfr_in_handle_response(&conn->xfr, msg, len, now_s)) {
+		conn->received += len;
+		while (xfr_in_next_canonical(&conn->xfr, &record)) {
+			if (diff_add(diff, target, &record))
 				continue;
-			fail_comparison(s, target, d);
+			fail_comparison(session, target, diff);
 			return false;
 		}
 	}
-	if (c->xfr.state == XFR_FAILED)
-		fail_transfer(s, target);
-	return c->xfr.state < XFR_ENDED;
+	if (conn->xfr.state == XFR_FAILED)
+		fail_transfer(session, target);
+	return conn->xfr.state < XFR_ENDED;
 }
 
 /* Abandons the running transfers if they are overdue and delay other work. */
 static void
-yield_if_overdue(struct session *s, uint32_t running, uint64_t start_us)
+yield_if_overdue(struct session *session, uint32_t running, uint64_t start_us)
 {
 	uint64_t received = 0, due_us, now_us = mono_us();
 	size_t t;
 
-	TARGETS_FOREACH (t, s->targets) {
-		if (s->conns[t].received > received)
-			received = s->conns[t].received;
+	TARGETS_FOREACH (t, session->targets) {
+		if (session->conns[t].received > received)
+			received = session->conns[t].received;
 	}
 	due_us = start_us + OVERDUE_US + received;
-	if (running == 0 || now_us < due_us || s->must_yield == NULL)
+	if (running == 0 || now_us < due_us || session->must_yield == NULL)
 		return;
-	s->was_overdue = true;
-	if (!s->must_yield(s->arg, now_us - due_us, s->targets & ~running))
+	session->was_overdue = true;
+	if (!session->must_yield(
+		session->arg, now_us - due_us, session->targets & ~running))
 		return;
-	s->abandoned |= running;
-	s->targets &= ~running;
+	session->abandoned |= running;
+	session->targets &= ~running;
 }
 
 void
-session_transfer(struct session *s, struct diff *d)
+session_transfer(struct session *session, struct diff *diff)
 {
 	uint64_t start_us = mono_us();
-	uint32_t running = s->targets;
+	uint32_t running = session->targets;
 	size_t t;
 
-	d->zone = s->zone;
-	if (!d->is_second && d->baseline == NULL)
-		arc4random_buf(d->key, sizeof(d->key));
+	diff->zone = session->zone;
+	if (!diff->is_second && diff->baseline == NULL)
+		arc4random_buf(diff->key, sizeof(diff->key));
 	TARGETS_FOREACH (t, running)
-		send_request(s, t,
-		    xfr_in_start(&s->conns[t].xfr, s->zone,
-			&s->conf->targets[t].tsig, s->conns[t].hmac,
-			(uint16_t)arc4random(), wall_s(), s->signed_request));
-	while ((running &= s->targets) != 0) {
-		poll_targets(s, running, TRANSFER_IDLE, TRANSFER_DURATION);
-		TARGETS_FOREACH (t, running & s->targets) {
-			if (!read_transfer(s, t, d))
+		send_request(session, t,
+		    xfr_in_start(&session->conns[t].xfr, session->zone,
+			&session->conf->targets[t].tsig, session->conns[t].hmac,
+			(uint16_t)arc4random(), wall_s(),
+			session->signed_request));
+	while ((running &= session->targets) != 0) {
+		poll_targets(
+		    session, running, TRANSFER_IDLE, TRANSFER_DURATION);
+		TARGETS_FOREACH (t, running & session->targets) {
+			if (!read_transfer(session, t, diff))
 				running &= ~target_bit(t);
 		}
-		yield_if_overdue(s, running & s->targets, start_us);
+		yield_if_overdue(session, running & session->targets, start_us);
 	}
-	session_disconnect(s);
-	if (d->is_second) {
-		diff_end_second(d, s->targets);
-	} else if (!diff_end_first(d, s->targets)) {
-		TARGETS_FOREACH (t, s->targets)
-			session_fail(s, t, "out of memory");
+	session_disconnect(session);
+	if (diff->is_second) {
+		diff_end_second(diff, session->targets);
+	} else if (!diff_end_first(diff, session->targets)) {
+		TARGETS_FOREACH (t, session->targets)
+			session_fail(session, t, "out of memory");
 	}
-	TARGETS_FOREACH (t, d->too_large & s->targets)
-		fail_comparison(s, t, d);
+	TARGETS_FOREACH (t, diff->too_large & session->targets)
+		fail_comparison(session, t, diff);
 }
 
 uint32_t
-session_transfer_serial(const struct session *s, size_t target)
+session_transfer_serial(const struct session *session, size_t target)
 {
-	return s->conns[target].xfr.serial;
+	return session->conns[target].xfr.serial;
 }

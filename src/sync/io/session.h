@@ -3,8 +3,9 @@
  * A blocking DNS client for the sync thread and for ddns-muxctl: signed
  * queries, updates and zone transfers, over one TCP connection per target.
  * Threads: no locking.
- * Errors: sticky per target. A target that fails is removed from s->targets,
- *   and s->errors has the cause, until the next session_begin().
+ * Errors: sticky per target. A target that fails is removed from
+ * session->targets, and session->errors has the cause, until the next
+ * session_begin().
  */
 #ifndef SYNC_IO_SESSION_H
 #define SYNC_IO_SESSION_H
@@ -54,23 +55,23 @@ struct session {
  * libcrypto fails. The arguments must outlive it. */
 struct session *session_new(const struct conf *conf, struct addr_table *addrs);
 /* Closes the connections and frees the session. Accepts NULL. */
-void session_free(struct session *s);
+void session_free(struct session *session);
 /* Selects the zone and targets for the next calls, and clears all errors. Those
  * calls use the addresses that the targets have now. */
 void session_begin(
-    struct session *s, const struct name *zone, uint32_t targets);
+    struct session *session, const struct name *zone, uint32_t targets);
 /* Closes the connections. They are opened again on demand. */
-void session_disconnect(struct session *s);
-/* Records an error of a target, and removes it from s->targets. */
-void session_fail(struct session *s, size_t target, const char *fmt, ...)
+void session_disconnect(struct session *session);
+/* Records an error of a target, and removes it from session->targets. */
+void session_fail(struct session *session, size_t target, const char *fmt, ...)
     PRINTF_LIKE(3, 4);
-/* Sleeps, but returns early if none of s->targets is usable. */
-void session_sleep(struct session *s, uint64_t duration_us);
+/* Sleeps, but returns early if none of session->targets is usable. */
+void session_sleep(struct session *session, uint64_t duration_us);
 /* Returns whether must_yield asks to end work that is not even overdue. */
-bool session_delays_urgent_work(struct session *s);
+bool session_delays_urgent_work(struct session *session);
 
 /* Starts a request: a SOA query, or an UPDATE to which the caller adds. */
-struct builder *session_request(struct session *s, unsigned opcode);
+struct builder *session_request(struct session *session, unsigned opcode);
 /* Returns whether a response's RCODE is accepted: it is verified, or is REFUSED
  * or NOTAUTH without a TSIG. Knot does not sign what its ACL denies, and a
  * forged refusal only causes a retry. No I/O. */
@@ -78,27 +79,28 @@ bool session_accepts_response(const struct forward_response *response);
 /* Sends the session_request() and waits for the response, subject to
  * timeout_ms. Returns the RCODE, SESSION_FAILED or SESSION_TOO_LARGE. After an
  * unsigned response, response_len is 0. */
-int session_exchange(struct session *s, size_t target);
-/* Queries a target's SOA record into *soa, which points into s->response, and
- * its serial. Returns false if that fails the target. */
+int session_exchange(struct session *session, size_t target);
+/* Queries a target's SOA record into *soa, which points into session->response,
+ * and its serial. Returns false if that fails the target. */
 bool session_query_soa(
-    struct session *s, size_t target, struct rr *soa, uint32_t *serial);
+    struct session *session, size_t target, struct rr *soa, uint32_t *serial);
 /* Queries a target, and finds the first answer as msg_find_answer() does. *rr
- * points into s->response. */
-enum msg_answer session_query(struct session *s, size_t target,
+ * points into session->response. */
+enum msg_answer session_query(struct session *session, size_t target,
     const struct name *name, uint16_t type, struct rr *rr);
 /* Queries a target's marker. Returns false if it has no valid one. */
 bool session_query_marker(
-    struct session *s, size_t target, struct marker *marker);
+    struct session *session, size_t target, struct marker *marker);
 /*
- * Transfers the zone from s->targets in parallel (RFC 5936), as the first or
- * the second transfer of d, and ends that transfer. Sets d->zone, and d->key
- * unless d has a baseline.
- * Transfers are overdue after a second, plus one per megabyte received. One
- * that is abandoned leaves s->targets without an error.
+ * Transfers the zone from session->targets in parallel (RFC 5936), as the first
+ * or the second transfer of diff, and ends that transfer. Sets diff->zone, and
+ * diff->key unless diff has a baseline. Transfers are overdue after a second,
+ * plus one per megabyte received. One that is abandoned leaves session->targets
+ * without an error.
  */
-void session_transfer(struct session *s, struct diff *d);
-/* Returns the serial in the last session_transfer() from one of s->targets. */
-uint32_t session_transfer_serial(const struct session *s, size_t target);
+void session_transfer(struct session *session, struct diff *diff);
+/* Returns the serial in the last session_transfer() from one of
+ * session->targets. */
+uint32_t session_transfer_serial(const struct session *session, size_t target);
 
 #endif

@@ -11,37 +11,38 @@
 #define NAME_SIZE (sizeof(struct diff_name) + 2 * sizeof(struct name_sum))
 
 static bool
-parse_stamp(const struct diff *d, const struct rr *rr, struct stamp *stamp)
+parse_stamp(const struct diff *diff, const struct rr *rr, struct stamp *stamp)
 {
 	struct name_hash hash;
 
 	return rr->type == TYPE_CNAME &&
-	       metadata_parse_owner(&rr->owner, d->zone, &hash) &&
+	       metadata_parse_owner(&rr->owner, diff->zone, &hash) &&
 	       metadata_parse_stamp(rr->rdata, stamp);
 }
 
 static void
-add_marker(struct diff *d, size_t target, const struct rr *rr)
+add_marker(struct diff *diff, size_t target, const struct rr *rr)
 {
-	struct marker *m =
-	    d->is_second ? &d->second_markers[target] : &d->markers[target];
+	struct marker *marker = diff->is_second ? &diff->second_markers[target]
+						: &diff->markers[target];
 
-	if (marker_exists(m) || !metadata_parse_marker(rr->rdata, m))
-		d->bad_markers |= target_bit(target);
+	if (marker_exists(marker) || !metadata_parse_marker(rr->rdata, marker))
+		diff->bad_markers |= target_bit(target);
 	else
-		d->newest[target] = version_max(d->newest[target], m->synced);
+		diff->newest[target] =
+		    version_max(diff->newest[target], marker->synced);
 }
 
 static bool
-add_expired(struct diff *d, size_t target, const struct stamp *stamp)
+add_expired(struct diff *diff, size_t target, const struct stamp *stamp)
 {
-	struct diff_expired **list = &d->expired[target];
+	struct diff_expired **list = &diff->expired[target];
 
 	if (*list == NULL)
 		*list = calloc(DIFF_EXPIRED_MAX, sizeof(**list));
-	if (*list != NULL && d->nexpired[target] < DIFF_EXPIRED_MAX)
-		(*list)[d->nexpired[target]++] =
-		    (struct diff_expired){d->last_hash, *stamp};
+	if (*list != NULL && diff->nexpired[target] < DIFF_EXPIRED_MAX)
+		(*list)[diff->nexpired[target]++] =
+		    (struct diff_expired){diff->last_hash, *stamp};
 	return *list != NULL;
 }
 
@@ -65,21 +66,21 @@ compare_records(const struct diff_record *a, const struct diff_record *b)
 static struct diff_record *
 merge_records(struct diff_record *a, struct diff_record *b)
 {
-	struct diff_record *first = NULL, **end = &first, **from, *r;
+	struct diff_record *first = NULL, **end = &first, **from, *record;
 
 	while (a != NULL && b != NULL) {
 		int order = compare_records(a, b);
 
 		from = order < 0 ? &a : &b;
-		r = *from;
-		*from = r->next;
+		record = *from;
+		*from = record->next;
 		if (order == 0) {
-			a->targets |= r->targets;
+			a->targets |= record->targets;
 			a->wanted = a->targets;
-			free(r);
+			free(record);
 		} else {
-			*end = r;
-			end = &r->next;
+			*end = record;
+			end = &record->next;
 		}
 	}
 	*end = a != NULL ? a : b;
@@ -105,46 +106,47 @@ sort_records(struct diff_record *list)
 
 /* Puts a copy of a record at the start of a list. */
 static bool
-push_record(struct diff *d, struct diff_record **list, size_t target,
+push_record(struct diff *diff, struct diff_record **list, size_t target,
     const struct rr *rr, struct rd received)
 {
 	size_t rdata_len = rr->rdata.end - rr->rdata.pos;
 	size_t len = rr->owner.len + 2u + rdata_len;
 	size_t size = sizeof(struct diff_record) + len + rdata_len;
-	struct diff_record *r;
-	struct wr w;
+	struct diff_record *record;
+	struct wr writer;
 
-	d->sizes[target] += size + MALLOC_OVERHEAD;
-	if (d->sizes[target] > DIFF_SIZE_MAX) {
-		d->too_large |= target_bit(target);
+	diff->sizes[target] += size + MALLOC_OVERHEAD;
+	if (diff->sizes[target] > DIFF_SIZE_MAX) {
+		diff->too_large |= target_bit(target);
 		return false;
 	}
-	r = calloc(1, size);
-	if (r == NULL)
+	record = calloc(1, size);
+	if (record == NULL)
 		return false;
-	r->targets = r->wanted = target_bit(target);
-	r->ttl = rr->ttl;
-	r->type = rr->type;
-	r->len = (uint32_t)len;
-	wr_init(&w, r->data, len + rdata_len);
-	name_write(&w, &rr->owner);
-	wr_u16(&w, rr->type);
-	wr_bytes(&w, rr->rdata.base + rr->rdata.pos, rdata_len);
-	rdata_write(&w, rr->type, received.base != NULL ? received : rr->rdata);
-	r->next = *list;
-	*list = r;
+	record->targets = record->wanted = target_bit(target);
+	record->ttl = rr->ttl;
+	record->type = rr->type;
+	record->len = (uint32_t)len;
+	wr_init(&writer, record->data, len + rdata_len);
+	name_write(&writer, &rr->owner);
+	wr_u16(&writer, rr->type);
+	wr_bytes(&writer, rr->rdata.base + rr->rdata.pos, rdata_len);
+	rdata_write(
+	    &writer, rr->type, received.base != NULL ? received : rr->rdata);
+	record->next = *list;
+	*list = record;
 	return true;
 }
 
 static bool
-add_sum(struct diff *d, size_t target, uint64_t id, uint64_t digest)
+add_sum(struct diff *diff, size_t target, uint64_t id, uint64_t digest)
 {
-	struct name_sums *sums = &d->sums[d->is_second][target];
+	struct name_sums *sums = &diff->sums[diff->is_second][target];
 
 	if (name_sums_add(sums, id, digest))
 		return true;
 	if (sums->capacity == NAME_SUMS_MAX)
-		d->too_large |= target_bit(target);
+		diff->too_large |= target_bit(target);
 	return false;
 }
 
@@ -157,41 +159,42 @@ compare_id(const void *id, const void *name)
 	return (a > b) - (a < b);
 }
 
-/* Adds a record of the name whose hash is d->last_hash. */
+/* Adds a record of the name whose hash is diff->last_hash. */
 static bool
-add_record(struct diff *d, size_t target, const struct rr *rr,
+add_record(struct diff *diff, size_t target, const struct rr *rr,
     struct rd received, uint64_t digest, bool is_metadata)
 {
-	uint64_t id =
-	    siphash(d->key, d->last_hash.label, sizeof(d->last_hash.label));
-	struct diff_name *n;
+	uint64_t id = siphash(
+	    diff->key, diff->last_hash.label, sizeof(diff->last_hash.label));
+	struct diff_name *name;
 
-	if (!d->is_second) {
+	if (!diff->is_second) {
 		/* Servers send the records of a name together. */
-		if (!is_metadata && id != d->last_ids[target]) {
-			d->nowners[target]++;
-			d->last_ids[target] = id;
+		if (!is_metadata && id != diff->last_ids[target]) {
+			diff->nowners[target]++;
+			diff->last_ids[target] = id;
 		}
-		return add_sum(d, target, id, digest);
+		return add_sum(diff, target, id, digest);
 	}
-	n = bsearch(&id, d->names, d->count, sizeof(*n), compare_id);
-	if (n == NULL)
+	name =
+	    bsearch(&id, diff->names, diff->count, sizeof(*name), compare_id);
+	if (name == NULL)
 		return true;
 	/* If two names collide, the next comparison has another key. */
-	if ((n->records != NULL || n->metadata != NULL) &&
-	    memcmp(&n->hash, &d->last_hash, sizeof(n->hash)) != 0)
+	if ((name->records != NULL || name->metadata != NULL) &&
+	    memcmp(&name->hash, &diff->last_hash, sizeof(name->hash)) != 0)
 		return false;
-	n->hash = d->last_hash;
-	return add_sum(d, target, id, digest) &&
-	       push_record(d, is_metadata ? &n->metadata : &n->records, target,
-		   rr, received);
+	name->hash = diff->last_hash;
+	return add_sum(diff, target, id, digest) &&
+	       push_record(diff, is_metadata ? &name->metadata : &name->records,
+		   target, rr, received);
 }
 
 bool
-diff_add(struct diff *d, size_t target, const struct record *record)
+diff_add(struct diff *diff, size_t target, const struct record *record)
 {
-	uint64_t digest = siphash(d->key, record->data, record->len);
-	struct name marker = metadata_owner(d->zone, NULL);
+	uint64_t digest = siphash(diff->key, record->data, record->len);
+	struct name marker = metadata_owner(diff->zone, NULL);
 	struct stamp stamp;
 	bool is_metadata;
 	struct rr rr;
@@ -200,67 +203,68 @@ diff_add(struct diff *d, size_t target, const struct record *record)
 	name_read(&rr.rdata, &rr.owner);
 	rr.type = rd_u16(&rr.rdata);
 	rr.ttl = rd_u32(&rr.rdata);
-	if (rr.type == TYPE_NS && !d->has_apex_ns &&
-	    rr.owner.len == d->zone->len)
+	if (rr.type == TYPE_NS && !diff->has_apex_ns &&
+	    rr.owner.len == diff->zone->len)
 		return true;
-	is_metadata = d->zone->len <= CONF_SYNC_ZONE_LEN_MAX &&
+	is_metadata = diff->zone->len <= CONF_SYNC_ZONE_LEN_MAX &&
 		      name_is_subdomain(&rr.owner, &marker);
 	if (is_metadata && rr.type == TYPE_TXT && rr.owner.len == marker.len) {
-		add_marker(d, target, &rr);
+		add_marker(diff, target, &rr);
 		return true;
 	}
 
 	/* A stamp is filed under the name that it belongs to. */
-	if (!name_eq(&rr.owner, &d->last_owner) &&
-	    !(is_metadata &&
-		metadata_parse_owner(&rr.owner, d->zone, &d->last_hash)) &&
-	    !metadata_hash(&rr.owner, &d->last_hash))
+	if (!name_eq(&rr.owner, &diff->last_owner) &&
+	    !(is_metadata && metadata_parse_owner(
+				 &rr.owner, diff->zone, &diff->last_hash)) &&
+	    !metadata_hash(&rr.owner, &diff->last_hash))
 		return false;
-	d->last_owner = rr.owner;
+	diff->last_owner = rr.owner;
 	if (!is_metadata)
-		return add_record(d, target, &rr, record->rdata, digest, false);
+		return add_record(
+		    diff, target, &rr, record->rdata, digest, false);
 
 	/* Invalid metadata is a difference even if all targets have it. */
-	if (!parse_stamp(d, &rr, &stamp)) {
+	if (!parse_stamp(diff, &rr, &stamp)) {
 		digest += target;
-	} else if (!d->is_second) {
-		d->newest[target] =
-		    version_max(d->newest[target], version_newest(&stamp));
-		if (version_newest(&stamp) <= d->expiry &&
-		    !add_expired(d, target, &stamp))
+	} else if (!diff->is_second) {
+		diff->newest[target] =
+		    version_max(diff->newest[target], version_newest(&stamp));
+		if (version_newest(&stamp) <= diff->expiry &&
+		    !add_expired(diff, target, &stamp))
 			return false;
 	}
-	return add_record(d, target, &rr, record->rdata, digest, true);
+	return add_record(diff, target, &rr, record->rdata, digest, true);
 }
 
 /* Removes the names on which the targets agree from their first transfers. */
 static void
-keep_different(struct diff *d, uint32_t targets)
+keep_different(struct diff *diff, uint32_t targets)
 {
 	struct name_sums tables[CONF_TARGETS_MAX];
 	size_t t, n = 0;
 
 	TARGETS_FOREACH (t, targets)
-		tables[n++] = d->sums[0][t];
+		tables[n++] = diff->sums[0][t];
 	if (n > 0)
 		(void)name_sums_keep_different(tables, n);
 	n = 0;
 	TARGETS_FOREACH (t, targets)
-		d->sums[0][t] = tables[n++];
+		diff->sums[0][t] = tables[n++];
 }
 
 /* Charges the targets for their names that differ. Returns the one with the
  * most, as a set, if it exceeds the limit, and otherwise 0. */
 static uint32_t
-charge_names(struct diff *d, uint32_t targets)
+charge_names(struct diff *diff, uint32_t targets)
 {
 	size_t t, largest = DIFF_SIZE_MAX;
 	uint32_t found = 0;
 
 	TARGETS_FOREACH (t, targets) {
-		d->sizes[t] = d->sums[0][t].count * NAME_SIZE;
-		if (d->sizes[t] > largest) {
-			largest = d->sizes[t];
+		diff->sizes[t] = diff->sums[0][t].count * NAME_SIZE;
+		if (diff->sizes[t] > largest) {
+			largest = diff->sizes[t];
 			found = target_bit(t);
 		}
 	}
@@ -270,27 +274,27 @@ charge_names(struct diff *d, uint32_t targets)
 /* Moves one of the first transfers into the baseline if all are equal. Returns
  * whether it has. */
 static bool
-renew_baseline(struct diff *d, uint32_t targets)
+renew_baseline(struct diff *diff, uint32_t targets)
 {
 	struct name_sums *first;
 	size_t t;
 
-	if (d->baseline == NULL || targets != d->baseline->targets)
+	if (diff->baseline == NULL || targets != diff->baseline->targets)
 		return false;
-	first = &d->sums[0][targets_next(targets, 0)];
+	first = &diff->sums[0][targets_next(targets, 0)];
 	TARGETS_FOREACH (t, targets) {
-		if (!name_sums_equal(first, &d->sums[0][t]))
+		if (!name_sums_equal(first, &diff->sums[0][t]))
 			return false;
 	}
-	name_sums_free(&d->baseline->sums);
-	d->baseline->sums = *first;
-	d->baseline->is_set = true;
+	name_sums_free(&diff->baseline->sums);
+	diff->baseline->sums = *first;
+	diff->baseline->is_set = true;
 	*first = (struct name_sums){.count = 0};
 	return true;
 }
 
 bool
-diff_end_first(struct diff *d, uint32_t targets)
+diff_end_first(struct diff *diff, uint32_t targets)
 {
 	struct name_sums all = {.count = 0};
 	uint32_t excluded;
@@ -298,49 +302,50 @@ diff_end_first(struct diff *d, uint32_t targets)
 	size_t t, i;
 
 	TARGETS_FOREACH (t, targets) {
-		name_sums_finish(&d->sums[0][t]);
-		d->nnames[t] = d->sums[0][t].count;
+		name_sums_finish(&diff->sums[0][t]);
+		diff->nnames[t] = diff->sums[0][t].count;
 	}
-	d->is_second = true;
-	if (renew_baseline(d, targets))
+	diff->is_second = true;
+	if (renew_baseline(diff, targets))
 		return true;
 	do {
-		keep_different(d, targets);
-		excluded = charge_names(d, targets);
-		d->too_large |= excluded;
+		keep_different(diff, targets);
+		excluded = charge_names(diff, targets);
+		diff->too_large |= excluded;
 		targets &= ~excluded;
 	} while (excluded != 0);
 
 	TARGETS_FOREACH (t, targets) {
-		for (i = 0; ok && i < d->sums[0][t].count; i++)
-			ok = name_sums_add(&all, d->sums[0][t].sums[i].name, 0);
+		for (i = 0; ok && i < diff->sums[0][t].count; i++)
+			ok = name_sums_add(
+			    &all, diff->sums[0][t].sums[i].name, 0);
 	}
 	if (ok && all.count == 0)
 		return true;
 	name_sums_finish(&all);
 	if (ok)
-		d->names = calloc(all.count, sizeof(*d->names));
-	for (; d->names != NULL && d->count < all.count; d->count++)
-		d->names[d->count].id = all.sums[d->count].name;
+		diff->names = calloc(all.count, sizeof(*diff->names));
+	for (; diff->names != NULL && diff->count < all.count; diff->count++)
+		diff->names[diff->count].id = all.sums[diff->count].name;
 	name_sums_free(&all);
-	return d->names != NULL;
+	return diff->names != NULL;
 }
 
 /* Returns whether a target did not change between the transfers, and differed
  * from some other target in both. */
 static bool
-is_persistent(const struct diff *d, uint64_t id, uint32_t targets)
+is_persistent(const struct diff *diff, uint64_t id, uint32_t targets)
 {
 	size_t t, other;
 
 	TARGETS_FOREACH (t, targets) {
-		uint64_t sum = name_sums_get(&d->sums[0][t], id);
+		uint64_t sum = name_sums_get(&diff->sums[0][t], id);
 
-		if (name_sums_get(&d->sums[1][t], id) != sum)
+		if (name_sums_get(&diff->sums[1][t], id) != sum)
 			continue;
 		TARGETS_FOREACH (other, targets) {
-			if (name_sums_get(&d->sums[0][other], id) != sum &&
-			    name_sums_get(&d->sums[1][other], id) != sum)
+			if (name_sums_get(&diff->sums[0][other], id) != sum &&
+			    name_sums_get(&diff->sums[1][other], id) != sum)
 				return true;
 		}
 	}
@@ -348,59 +353,59 @@ is_persistent(const struct diff *d, uint64_t id, uint32_t targets)
 }
 
 void
-diff_end_second(struct diff *d, uint32_t targets)
+diff_end_second(struct diff *diff, uint32_t targets)
 {
 	size_t t, i;
 
 	TARGETS_FOREACH (t, targets) {
-		name_sums_finish(&d->sums[1][t]);
-		if (!marker_equal(&d->markers[t], &d->second_markers[t]))
-			d->changed_markers |= target_bit(t);
+		name_sums_finish(&diff->sums[1][t]);
+		if (!marker_equal(&diff->markers[t], &diff->second_markers[t]))
+			diff->changed_markers |= target_bit(t);
 	}
-	for (i = 0; i < d->count; i++) {
-		struct diff_name *n = &d->names[i];
+	for (i = 0; i < diff->count; i++) {
+		struct diff_name *name = &diff->names[i];
 
-		n->records = sort_records(n->records);
-		n->metadata = sort_records(n->metadata);
-		n->is_persistent = is_persistent(d, n->id, targets);
+		name->records = sort_records(name->records);
+		name->metadata = sort_records(name->metadata);
+		name->is_persistent = is_persistent(diff, name->id, targets);
 	}
 }
 
 static void
-free_records(struct diff_record *r)
+free_records(struct diff_record *record)
 {
 	struct diff_record *next;
 
-	for (; r != NULL; r = next) {
-		next = r->next;
-		free(r);
+	for (; record != NULL; record = next) {
+		next = record->next;
+		free(record);
 	}
 }
 
 void
-diff_free(struct diff *d)
+diff_free(struct diff *diff)
 {
 	size_t i;
 
-	for (i = 0; i < d->count; i++) {
-		free_records(d->names[i].records);
-		free_records(d->names[i].metadata);
+	for (i = 0; i < diff->count; i++) {
+		free_records(diff->names[i].records);
+		free_records(diff->names[i].metadata);
 	}
-	free(d->names);
+	free(diff->names);
 	for (i = 0; i < CONF_TARGETS_MAX; i++) {
-		name_sums_free(&d->sums[0][i]);
-		name_sums_free(&d->sums[1][i]);
-		free(d->expired[i]);
+		name_sums_free(&diff->sums[0][i]);
+		name_sums_free(&diff->sums[1][i]);
+		free(diff->expired[i]);
 	}
 }
 
 bool
 diff_is_unchanged(
-    const struct diff *d, const struct diff_name *n, size_t target)
+    const struct diff *diff, const struct diff_name *name, size_t target)
 {
-	return d->baseline != NULL && d->baseline->is_set &&
-	       name_sums_get(&d->baseline->sums, n->id) ==
-		   name_sums_get(&d->sums[1][target], n->id);
+	return diff->baseline != NULL && diff->baseline->is_set &&
+	       name_sums_get(&diff->baseline->sums, name->id) ==
+		   name_sums_get(&diff->sums[1][target], name->id);
 }
 
 void
@@ -414,11 +419,12 @@ diff_record_read(const struct diff_record *record, struct rr *rr)
 }
 
 struct name
-diff_owner(const struct diff_name *n)
+diff_owner(const struct diff_name *name)
 {
 	struct rr rr;
 
-	diff_record_read(n->records != NULL ? n->records : n->metadata, &rr);
+	diff_record_read(
+	    name->records != NULL ? name->records : name->metadata, &rr);
 	return rr.owner;
 }
 
@@ -439,46 +445,49 @@ diff_same_data(const struct diff_record *a, const struct diff_record *b)
 struct diff_record *
 diff_next_rrset(const struct diff_record *rrset)
 {
-	struct diff_record *r = rrset->next;
+	struct diff_record *record = rrset->next;
 
-	while (r != NULL && r->type == rrset->type)
-		r = r->next;
-	return r;
+	while (record != NULL && record->type == rrset->type)
+		record = record->next;
+	return record;
 }
 
 uint32_t
 diff_rrset_targets(const struct diff_record *rrset)
 {
-	const struct diff_record *r;
+	const struct diff_record *record;
 	uint32_t targets = 0;
 
-	for (r = rrset; r != NULL && r->type == rrset->type; r = r->next)
-		targets |= r->targets;
+	for (record = rrset; record != NULL && record->type == rrset->type;
+	     record = record->next)
+		targets |= record->targets;
 	return targets;
 }
 
 uint32_t
 diff_rrset_changes(const struct diff_record *rrset)
 {
-	const struct diff_record *r;
+	const struct diff_record *record;
 	uint32_t targets = 0;
 
-	for (r = rrset; r != NULL && r->type == rrset->type; r = r->next)
-		targets |= r->targets ^ r->wanted;
+	for (record = rrset; record != NULL && record->type == rrset->type;
+	     record = record->next)
+		targets |= record->targets ^ record->wanted;
 	return targets;
 }
 
 uint32_t
 diff_rrset_differing(const struct diff_record *rrset, size_t source)
 {
-	const struct diff_record *r;
+	const struct diff_record *record;
 	uint32_t targets = 0;
 
-	for (r = rrset; r != NULL && r->type == rrset->type; r = r->next) {
-		if (targets_contain(r->targets, source))
-			targets |= ~r->targets;
+	for (record = rrset; record != NULL && record->type == rrset->type;
+	     record = record->next) {
+		if (targets_contain(record->targets, source))
+			targets |= ~record->targets;
 		else
-			targets |= r->targets;
+			targets |= record->targets;
 	}
 	return targets;
 }
@@ -486,34 +495,35 @@ diff_rrset_differing(const struct diff_record *rrset, size_t source)
 void
 diff_copy_rrset(struct diff_record *rrset, size_t source, uint32_t targets)
 {
-	struct diff_record *r;
+	struct diff_record *record;
 
-	for (r = rrset; r != NULL && r->type == rrset->type; r = r->next)
-		r->wanted = targets_contain(r->targets, source)
-				? r->targets | targets
-				: r->targets & ~targets;
+	for (record = rrset; record != NULL && record->type == rrset->type;
+	     record = record->next)
+		record->wanted = targets_contain(record->targets, source)
+				     ? record->targets | targets
+				     : record->targets & ~targets;
 }
 
 bool
-diff_stamp(const struct diff *d, const struct diff_name *n, size_t target,
+diff_stamp(const struct diff *diff, const struct diff_name *name, size_t target,
     struct stamp *stamp)
 {
-	const struct diff_record *r;
+	const struct diff_record *record;
 	struct rr rr;
 
 	*stamp = (struct stamp){.count = 0};
-	for (r = n->metadata; r != NULL; r = r->next) {
-		if (!targets_contain(r->targets, target))
+	for (record = name->metadata; record != NULL; record = record->next) {
+		if (!targets_contain(record->targets, target))
 			continue;
-		diff_record_read(r, &rr);
-		if (stamp->count > 0 || !parse_stamp(d, &rr, stamp))
+		diff_record_read(record, &rr);
+		if (stamp->count > 0 || !parse_stamp(diff, &rr, stamp))
 			return false;
 	}
 	return true;
 }
 
 void
-diff_read_versions(const struct diff *d, const struct diff_name *n,
+diff_read_versions(const struct diff *diff, const struct diff_name *name,
     uint32_t targets, uint64_t floor, struct diff_versions *versions)
 {
 	struct stamp stored;
@@ -521,9 +531,9 @@ diff_read_versions(const struct diff *d, const struct diff_name *n,
 
 	versions->malformed = 0;
 	TARGETS_FOREACH (t, targets) {
-		if (diff_stamp(d, n, t, &stored))
-			versions->held[t] =
-			    version_held(&stored, d->markers[t].synced, floor);
+		if (diff_stamp(diff, name, t, &stored))
+			versions->held[t] = version_held(
+			    &stored, diff->markers[t].synced, floor);
 		else
 			versions->malformed |= target_bit(t);
 	}

@@ -135,25 +135,25 @@ struct diff {
 };
 
 /* Adds a transferred record. Returns false if memory or libcrypto fails, if the
- * IDs of two names collide, or after adding the target to d->too_large. */
-bool diff_add(struct diff *d, size_t target, const struct record *record);
+ * IDs of two names collide, or after adding the target to diff->too_large. */
+bool diff_add(struct diff *diff, size_t target, const struct record *record);
 /* Ends the first transfer, which these targets completed. A second one is
- * needed unless d->count is 0. Targets with too many differing names are left
- * out, and added to d->too_large. Returns false if out of memory. */
-bool diff_end_first(struct diff *d, uint32_t targets);
+ * needed unless diff->count is 0. Targets with too many differing names are
+ * left out, and added to diff->too_large. Returns false if out of memory. */
+bool diff_end_first(struct diff *diff, uint32_t targets);
 /* Ends the second transfer, which these targets completed, and sorts the
  * records. The bits of other targets in the records are meaningless. */
-void diff_end_second(struct diff *d, uint32_t targets);
-/* Frees what d points to. */
-void diff_free(struct diff *d);
+void diff_end_second(struct diff *diff, uint32_t targets);
+/* Frees what diff points to. */
+void diff_free(struct diff *diff);
 
-/* Returns whether a target's copy of a name is known to be as in the baseline.
- */
+/* Returns whether a target's copy of a name is known to be as in the
+ * baseline. */
 bool diff_is_unchanged(
-    const struct diff *d, const struct diff_name *n, size_t target);
-/* Returns the name that n stands for, or if it has no records, the owner of its
- * metadata. */
-struct name diff_owner(const struct diff_name *n);
+    const struct diff *diff, const struct diff_name *name, size_t target);
+/* Returns the owner of a differing name, or if it has no records, the owner of
+ * its metadata. */
+struct name diff_owner(const struct diff_name *name);
 /* Decodes a record. rr->rdata points into it. */
 void diff_record_read(const struct diff_record *record, struct rr *rr);
 /* Like diff_record_read(), but with the RDATA in its original case, which is
@@ -176,10 +176,10 @@ void diff_copy_rrset(
     struct diff_record *rrset, size_t source, uint32_t targets);
 /* Reads a target's stamp of the name; it is empty if there is none. Returns
  * false if the target has invalid metadata there. */
-bool diff_stamp(const struct diff *d, const struct diff_name *n, size_t target,
-    struct stamp *stamp);
+bool diff_stamp(const struct diff *diff, const struct diff_name *name,
+    size_t target, struct stamp *stamp);
 /* Reads the versions of a name on these targets, given the floor. */
-void diff_read_versions(const struct diff *d, const struct diff_name *n,
+void diff_read_versions(const struct diff *diff, const struct diff_name *name,
     uint32_t targets, uint64_t floor, struct diff_versions *versions);
 /* Returns the valid targets that have the highest version of a type. */
 uint32_t diff_find_newest(const struct diff_versions *versions, uint16_t type);

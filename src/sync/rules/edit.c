@@ -6,10 +6,10 @@
 #include "lib/base/siphash.h"
 
 static size_t
-source_of(const struct edit_view *v)
+source_of(const struct edit_view *view)
 {
-	assert(targets_count(v->source) == 1);
-	return targets_next(v->source, 0);
+	assert(targets_count(view->source) == 1);
+	return targets_next(view->source, 0);
 }
 
 /* Returns the targets that have the source's version of an RRset but other
@@ -45,19 +45,19 @@ is_lacking(const struct diff_versions *versions,
  * may belong to the same loss.
  */
 static bool
-is_mass_deletion(const struct edit_view *v, const struct diff *d)
+is_mass_deletion(const struct edit_view *view, const struct diff *diff)
 {
-	size_t i, t, source = source_of(v), nlacking = 0, nowners = 0;
+	size_t i, t, source = source_of(view), nlacking = 0, nowners = 0;
 	const struct diff_record *rrset;
 	struct diff_versions versions;
 	bool has_deletion = false;
 
-	for (i = 0; i < d->count; i++) {
+	for (i = 0; i < diff->count; i++) {
 		bool has_lacking = false;
 
-		diff_read_versions(
-		    d, &d->names[i], v->read, v->top.purged, &versions);
-		for (rrset = d->names[i].records; rrset != NULL;
+		diff_read_versions(diff, &diff->names[i], view->read,
+		    view->top.purged, &versions);
+		for (rrset = diff->names[i].records; rrset != NULL;
 		     rrset = diff_next_rrset(rrset)) {
 			if (!is_lacking(&versions, rrset, source))
 				continue;
@@ -68,9 +68,9 @@ is_mass_deletion(const struct edit_view *v, const struct diff *d)
 		if (has_lacking)
 			nlacking++;
 	}
-	TARGETS_FOREACH (t, v->read) {
-		if (d->nowners[t] > nowners)
-			nowners = d->nowners[t];
+	TARGETS_FOREACH (t, view->read) {
+		if (diff->nowners[t] > nowners)
+			nowners = diff->nowners[t];
 	}
 	return has_deletion && nlacking > EDIT_DELETIONS_ALLOWED &&
 	       nlacking > nowners / EDIT_DELETIONS_DIVISOR;
@@ -86,65 +86,67 @@ is_mass_deletion(const struct edit_view *v, const struct diff *d)
  * daemon has written it. Then both flags stay, and neither counts.
  */
 static enum edit_right
-judge_right(
-    struct edit_state *e, const struct edit_view *v, const struct diff *d)
+judge_right(struct edit_state *edits, const struct edit_view *view,
+    const struct diff *diff)
 {
-	uint32_t others = v->flagged & ~v->source;
+	uint32_t others = view->flagged & ~view->source;
 
-	if ((v->source & v->read & ~v->flagged) != 0)
-		e->must_revoke = false;
-	if ((others & v->verified) != 0)
+	if ((view->source & view->read & ~view->flagged) != 0)
+		edits->must_revoke = false;
+	if ((others & view->verified) != 0)
 		return RIGHT_CONTESTED;
-	if (e->right == RIGHT_CONTESTED && (others != 0 || !v->is_complete))
+	if (edits->right == RIGHT_CONTESTED &&
+	    (others != 0 || !view->is_complete))
 		return RIGHT_CONTESTED;
 	if (others != 0) {
 		/* The copies may have diverged while both had a flag. */
-		if ((v->source & v->verified) == 0)
-			e->must_revoke = true;
-		e->delayed_until_us = v->now_us + EDIT_DELAY_US;
+		if ((view->source & view->verified) == 0)
+			edits->must_revoke = true;
+		edits->delayed_until_us = view->now_us + EDIT_DELAY_US;
 		return RIGHT_REVOKED;
 	}
-	if ((v->source & v->flagged & v->current) == 0)
+	if ((view->source & view->flagged & view->current) == 0)
 		return RIGHT_NONE;
-	if (e->must_revoke || is_mass_deletion(v, d)) {
-		e->must_revoke = true;
+	if (edits->must_revoke || is_mass_deletion(view, diff)) {
+		edits->must_revoke = true;
 		return RIGHT_REVOKED;
 	}
-	return v->now_us < e->delayed_until_us ? RIGHT_DELAYED : RIGHT_HELD;
+	return view->now_us < edits->delayed_until_us ? RIGHT_DELAYED
+						      : RIGHT_HELD;
 }
 
 uint32_t
-edit_plan_flags(
-    const struct edit_state *e, const struct edit_view *v, bool is_in_sync)
+edit_plan_flags(const struct edit_state *edits, const struct edit_view *view,
+    bool is_in_sync)
 {
 	bool is_granted =
-	    e->right == RIGHT_NONE && v->is_complete && is_in_sync;
+	    edits->right == RIGHT_NONE && view->is_complete && is_in_sync;
 
-	if (e->right == RIGHT_REVOKED)
-		return e->must_revoke ? 0 : v->flagged & v->source;
+	if (edits->right == RIGHT_REVOKED)
+		return edits->must_revoke ? 0 : view->flagged & view->source;
 	/* A contest needs our flag, which stops the other daemon's edits. */
-	if (is_granted || e->right == RIGHT_CONTESTED)
-		return v->flagged | (v->source & v->current);
-	return v->flagged;
+	if (is_granted || edits->right == RIGHT_CONTESTED)
+		return view->flagged | (view->source & view->current);
+	return view->flagged;
 }
 
 void
-edit_note_revoked(struct edit_state *e)
+edit_note_revoked(struct edit_state *edits)
 {
-	e->must_revoke = false;
+	edits->must_revoke = false;
 }
 
 /* Attempts */
 
 /* Returns a digest of the owner, the type, and the source's records. */
 static uint64_t
-digest_rrset(
-    const struct diff_name *n, const struct diff_record *rrset, uint32_t source)
+digest_rrset(const struct diff_name *name, const struct diff_record *rrset,
+    uint32_t source)
 {
 	const struct diff_record *end = diff_next_rrset(rrset);
 	uint64_t key[2] = {0, rrset->type};
 
-	key[0] = siphash(key, n->hash.label, sizeof(n->hash.label));
+	key[0] = siphash(key, name->hash.label, sizeof(name->hash.label));
 	for (; rrset != end; rrset = rrset->next) {
 		if ((rrset->targets & source) == 0)
 			continue;
@@ -156,61 +158,62 @@ digest_rrset(
 
 /* Forgets the attempts of the RRsets that no longer differ. */
 static void
-expire_attempts(
-    struct edit_state *e, const struct edit_view *v, const struct diff *d)
+expire_attempts(struct edit_state *edits, const struct edit_view *view,
+    const struct diff *diff)
 {
 	struct name_sums kept = {.count = 0};
 	const struct diff_record *rrset;
 	size_t i;
 
-	name_sums_finish(&e->attempts);
-	for (i = 0; i < d->count; i++) {
-		for (rrset = d->names[i].records; rrset != NULL;
+	name_sums_finish(&edits->attempts);
+	for (i = 0; i < diff->count; i++) {
+		for (rrset = diff->names[i].records; rrset != NULL;
 		     rrset = diff_next_rrset(rrset)) {
 			uint64_t digest =
-			    digest_rrset(&d->names[i], rrset, v->source);
-			uint64_t count = name_sums_get(&e->attempts, digest);
+			    digest_rrset(&diff->names[i], rrset, view->source);
+			uint64_t count =
+			    name_sums_get(&edits->attempts, digest);
 			uint32_t different =
-			    diff_rrset_differing(rrset, source_of(v));
+			    diff_rrset_differing(rrset, source_of(view));
 
-			if (count > 0 && (different & v->read) != 0)
+			if (count > 0 && (different & view->read) != 0)
 				(void)name_sums_add(&kept, digest, count);
 		}
 	}
-	name_sums_free(&e->attempts);
+	name_sums_free(&edits->attempts);
 	name_sums_finish(&kept);
-	e->attempts = kept;
+	edits->attempts = kept;
 }
 
 void
-edit_count_attempt(
-    struct edit_state *e, const struct edit_view *v, const struct diff_name *n)
+edit_count_attempt(struct edit_state *edits, const struct edit_view *view,
+    const struct diff_name *name)
 {
 	const struct diff_record *rrset;
 
 	/* Without memory, the edit merely gets another attempt. */
-	for (rrset = n->records; rrset != NULL;
+	for (rrset = name->records; rrset != NULL;
 	     rrset = diff_next_rrset(rrset)) {
 		if (rrset->edited != 0)
-			(void)name_sums_add(
-			    &e->attempts, digest_rrset(n, rrset, v->source), 1);
+			(void)name_sums_add(&edits->attempts,
+			    digest_rrset(name, rrset, view->source), 1);
 	}
 }
 
 void
-edit_begin_pass(
-    struct edit_state *e, const struct edit_view *v, const struct diff *d)
+edit_begin_pass(struct edit_state *edits, const struct edit_view *view,
+    const struct diff *diff)
 {
-	assert((v->flagged & ~v->read) == 0);
-	e->right = judge_right(e, v, d);
-	if (e->right == RIGHT_HELD || e->right == RIGHT_DELAYED)
-		expire_attempts(e, v, d);
+	assert((view->flagged & ~view->read) == 0);
+	edits->right = judge_right(edits, view, diff);
+	if (edits->right == RIGHT_HELD || edits->right == RIGHT_DELAYED)
+		expire_attempts(edits, view, diff);
 }
 
 void
-edit_free(struct edit_state *e)
+edit_free(struct edit_state *edits)
 {
-	name_sums_free(&e->attempts);
+	name_sums_free(&edits->attempts);
 }
 
 /* Edits */
@@ -222,12 +225,12 @@ edit_free(struct edit_state *e)
  */
 static bool
 claim_edit_versions(
-    struct diff_versions *versions, const struct diff_name *n, size_t source)
+    struct diff_versions *versions, const struct diff_name *name, size_t source)
 {
 	const struct diff_record *rrset;
 	bool has_claimed = false;
 
-	for (rrset = n->records; rrset != NULL;
+	for (rrset = name->records; rrset != NULL;
 	     rrset = diff_next_rrset(rrset)) {
 		uint32_t newest = diff_find_newest(versions, rrset->type);
 		uint64_t version = version_of(
@@ -247,16 +250,16 @@ claim_edit_versions(
 /* Returns whether a target has a CNAME beside other data, which no UPDATE can
  * reproduce (RFC 2136 3.4.2.2). */
 static bool
-has_cname_clash(const struct diff_name *n, uint32_t target)
+has_cname_clash(const struct diff_name *name, uint32_t target)
 {
 	uint32_t cname = 0, other = 0;
-	const struct diff_record *r;
+	const struct diff_record *record;
 
-	for (r = n->records; r != NULL; r = r->next) {
-		if (r->type == TYPE_CNAME)
-			cname |= r->targets;
+	for (record = name->records; record != NULL; record = record->next) {
+		if (record->type == TYPE_CNAME)
+			cname |= record->targets;
 		else
-			other |= r->targets;
+			other |= record->targets;
 	}
 	return (cname & other & target) != 0;
 }
@@ -264,22 +267,22 @@ has_cname_clash(const struct diff_name *n, uint32_t target)
 /* Sets diff_record.edited where an edit can be copied. Returns NAME_EDITED if
  * there is such an RRset, and otherwise why there is none. */
 static enum name_verdict
-mark_edited(const struct edit_state *e, const struct edit_view *v,
-    const struct diff_versions *versions, struct diff_name *n)
+mark_edited(const struct edit_state *edits, const struct edit_view *view,
+    const struct diff_versions *versions, struct diff_name *name)
 {
 	enum name_verdict verdict = NAME_CONFLICT;
 	struct diff_record *rrset;
 
-	for (rrset = n->records; rrset != NULL;
+	for (rrset = name->records; rrset != NULL;
 	     rrset = diff_next_rrset(rrset)) {
-		uint32_t edited = find_edited(versions, rrset, source_of(v));
+		uint32_t edited = find_edited(versions, rrset, source_of(view));
 		uint64_t attempts = name_sums_get(
-		    &e->attempts, digest_rrset(n, rrset, v->source));
+		    &edits->attempts, digest_rrset(name, rrset, view->source));
 
 		if (edited == 0)
 			continue;
 		if (attempts < EDIT_ATTEMPTS_MAX &&
-		    !has_cname_clash(n, v->source)) {
+		    !has_cname_clash(name, view->source)) {
 			rrset->edited = edited;
 			verdict = NAME_EDITED;
 		} else if (verdict != NAME_EDITED) {
@@ -291,17 +294,17 @@ mark_edited(const struct edit_state *e, const struct edit_view *v,
 
 /* Plans the source's stamp, held, with a new version for each edited RRset. */
 static void
-plan_edit_version(
-    const struct edit_view *v, const struct stamp *held, struct diff_name *n)
+plan_edit_version(const struct edit_view *view, const struct stamp *held,
+    struct diff_name *name)
 {
 	const struct diff_record *rrset;
 	struct stamp stamp = *held;
 	bool fits = true;
 
-	for (rrset = n->records; rrset != NULL && fits;
+	for (rrset = name->records; rrset != NULL && fits;
 	     rrset = diff_next_rrset(rrset)) {
-		uint64_t version =
-		    version_max(version_of(held, rrset->type), v->top.synced);
+		uint64_t version = version_max(
+		    version_of(held, rrset->type), view->top.synced);
 
 		if (rrset->edited != 0)
 			fits = version_raise(
@@ -310,15 +313,15 @@ plan_edit_version(
 	if (!fits) {
 		/* One version for all types must not hide one that the source
 		 * has missed. */
-		if (!version_stamps_equal(held, &n->repair.stamp))
+		if (!version_stamps_equal(held, &name->repair.stamp))
 			return;
 		stamp = *held;
 		(void)version_raise(&stamp, TYPE_ANY,
 		    version_next_edit(
-			version_max(version_newest(held), v->top.synced)));
+			version_max(version_newest(held), view->top.synced)));
 	}
-	n->raise.targets = v->source;
-	n->raise.stamp = stamp;
+	name->raise.targets = view->source;
+	name->raise.stamp = stamp;
 }
 
 /*
@@ -333,37 +336,40 @@ plan_edit_version(
  * be part of a larger loss, or of a restore.
  */
 enum name_verdict
-edit_judge_name(const struct edit_state *e, const struct edit_view *v,
-    const struct diff *d, struct diff_name *n, struct merge_result *m)
+edit_judge_name(const struct edit_state *edits, const struct edit_view *view,
+    const struct diff *diff, struct diff_name *name,
+    struct merge_result *merged)
 {
-	bool has_right = e->right == RIGHT_HELD || e->right == RIGHT_DELAYED;
+	bool has_right =
+	    edits->right == RIGHT_HELD || edits->right == RIGHT_DELAYED;
 	bool is_edited_again = false;
 	struct diff_versions versions;
 	enum name_verdict verdict;
 
-	diff_read_versions(d, n, v->read, v->top.purged, &versions);
-	if ((v->source & v->flagged & v->verified & versions.valid) != 0)
+	diff_read_versions(diff, name, view->read, view->top.purged, &versions);
+	if ((view->source & view->flagged & view->verified & versions.valid) !=
+	    0)
 		is_edited_again =
-		    claim_edit_versions(&versions, n, source_of(v));
-	*m = merge_name(d, n, &versions, v->top.purged);
+		    claim_edit_versions(&versions, name, source_of(view));
+	*merged = merge_name(diff, name, &versions, view->top.purged);
 
-	if (m->conflicts == 0)
+	if (merged->conflicts == 0)
 		return NAME_BEHIND;
 	/* With a version, an edit that clashes with a client's update would
 	 * pass for an earlier update, and be removed. */
-	if ((m->unmergeable & v->source) != 0)
+	if ((merged->unmergeable & view->source) != 0)
 		return NAME_CLASH;
-	if (is_edited_again && m->unmergeable == 0) {
-		n->repair.targets &= ~v->source;
-		if (n->is_persistent)
-			n->repair.targets |= v->source;
+	if (is_edited_again && merged->unmergeable == 0) {
+		name->repair.targets &= ~view->source;
+		if (name->is_persistent)
+			name->repair.targets |= view->source;
 		return NAME_EDITED_AGAIN;
 	}
-	if (!has_right || (v->source & versions.valid) == 0)
+	if (!has_right || (view->source & versions.valid) == 0)
 		return NAME_CONFLICT;
-	verdict = mark_edited(e, v, &versions, n);
-	if (verdict == NAME_EDITED && e->right == RIGHT_HELD &&
-	    n->is_persistent)
-		plan_edit_version(v, &versions.held[source_of(v)], n);
+	verdict = mark_edited(edits, view, &versions, name);
+	if (verdict == NAME_EDITED && edits->right == RIGHT_HELD &&
+	    name->is_persistent)
+		plan_edit_version(view, &versions.held[source_of(view)], name);
 	return verdict;
 }

@@ -23,8 +23,8 @@
  * it. More than one, because that server may just have been edited again. */
 #define EDIT_ATTEMPTS_MAX 3
 /* A right that was taken from another target is not used for this long, so that
- * a daemon which still names that target can contest it: two rounds of polls.
- */
+ * a daemon which still names that target can contest it: two rounds of
+ * polls. */
 #define EDIT_DELAY_US 10000000
 
 /* Whether the source has the right to edit, or else why it does not. */
@@ -59,25 +59,25 @@ struct edit_view {
 	uint64_t now_us;
 };
 
-/* Sets e->right for a new comparison. Call before the functions below. */
-void edit_begin_pass(
-    struct edit_state *e, const struct edit_view *v, const struct diff *d);
+/* Sets edits->right for a new comparison. Call before the functions below. */
+void edit_begin_pass(struct edit_state *edits, const struct edit_view *view,
+    const struct diff *diff);
 /* Plans the repair of a name (sync/rules/merge.h), and a new version for its
- * edited RRsets. Sets *m, and returns the verdict. */
-enum name_verdict edit_judge_name(const struct edit_state *e,
-    const struct edit_view *v, const struct diff *d, struct diff_name *n,
-    struct merge_result *m);
-/* Counts that the source has accepted n->raise. */
-void edit_count_attempt(
-    struct edit_state *e, const struct edit_view *v, const struct diff_name *n);
+ * edited RRsets. Sets *merged, and returns the verdict. */
+enum name_verdict edit_judge_name(const struct edit_state *edits,
+    const struct edit_view *view, const struct diff *diff,
+    struct diff_name *name, struct merge_result *merged);
+/* Counts that the source has accepted name->raise. */
+void edit_count_attempt(struct edit_state *edits, const struct edit_view *view,
+    const struct diff_name *name);
 /* Returns the targets whose marker is to have the flag after the pass.
  * is_in_sync: there is no conflict, and the source is missing nothing. */
-uint32_t edit_plan_flags(
-    const struct edit_state *e, const struct edit_view *v, bool is_in_sync);
+uint32_t edit_plan_flags(const struct edit_state *edits,
+    const struct edit_view *view, bool is_in_sync);
 /* Notes that the source has accepted a marker without the flag. A flag that a
  * later pass finds there is a new grant, by another daemon. */
-void edit_note_revoked(struct edit_state *e);
-/* Frees what e points to. */
-void edit_free(struct edit_state *e);
+void edit_note_revoked(struct edit_state *edits);
+/* Frees what edits points to. */
+void edit_free(struct edit_state *edits);
 
 #endif

@@ -10,33 +10,33 @@ marker_equal(const struct marker *a, const struct marker *b)
 }
 
 bool
-marker_exists(const struct marker *m)
+marker_exists(const struct marker *marker)
 {
-	return m->lineage != 0;
+	return marker->lineage != 0;
 }
 
 bool
-marker_is_final(const struct marker *m)
+marker_is_final(const struct marker *marker)
 {
-	return m->purged != 0;
+	return marker->purged != 0;
 }
 
 bool
-marker_covers(const struct marker *m, uint64_t version)
+marker_covers(const struct marker *marker, uint64_t version)
 {
-	return m->synced >= version;
+	return marker->synced >= version;
 }
 
 bool
-marker_is_unversioned(const struct marker *m)
+marker_is_unversioned(const struct marker *marker)
 {
-	return m->synced == 0;
+	return marker->synced == 0;
 }
 
 bool
-marker_is_filling(const struct marker *m, uint64_t floor)
+marker_is_filling(const struct marker *marker, uint64_t floor)
 {
-	return !marker_covers(m, floor) && m->purged >= floor;
+	return !marker_covers(marker, floor) && marker->purged >= floor;
 }
 
 bool
@@ -47,15 +47,16 @@ marker_join(const struct marker *markers, uint32_t targets, struct marker *top)
 
 	*top = (struct marker){.lineage = 0};
 	TARGETS_FOREACH (t, targets) {
-		const struct marker *m = &markers[t];
+		const struct marker *marker = &markers[t];
 
-		if (marker_is_final(m) && marker_is_final(top))
-			is_related &= m->lineage == top->lineage;
-		else if (marker_is_final(m) ||
-			 (!marker_is_final(top) && m->lineage > top->lineage))
-			top->lineage = m->lineage;
-		top->synced = version_max(top->synced, m->synced);
-		top->purged = version_max(top->purged, m->purged);
+		if (marker_is_final(marker) && marker_is_final(top))
+			is_related &= marker->lineage == top->lineage;
+		else if (marker_is_final(marker) ||
+			 (!marker_is_final(top) &&
+			     marker->lineage > top->lineage))
+			top->lineage = marker->lineage;
+		top->synced = version_max(top->synced, marker->synced);
+		top->purged = version_max(top->purged, marker->purged);
 	}
 	return is_related;
 }
@@ -72,8 +73,8 @@ struct copies
 marker_classify(const struct marker *markers, uint32_t read, uint32_t enabled,
     const struct marker *known)
 {
-	struct copies c = {.current = 0};
-	bool is_one_lineage = marker_join(markers, read, &c.top);
+	struct copies copies = {.current = 0};
+	bool is_one_lineage = marker_join(markers, read, &copies.top);
 	bool is_unanimous = is_one_lineage && (enabled & ~read) == 0;
 	uint64_t required;
 	size_t t;
@@ -84,26 +85,26 @@ marker_classify(const struct marker *markers, uint32_t read, uint32_t enabled,
 		if (!is_unanimous && marker_is_final(known))
 			is_related = markers[t].lineage == known->lineage;
 		if (marker_is_final(&markers[t]) && !is_related)
-			c.unrelated |= target_bit(t);
+			copies.unrelated |= target_bit(t);
 	}
-	(void)marker_join(markers, read & ~c.unrelated, &c.top);
+	(void)marker_join(markers, read & ~copies.unrelated, &copies.top);
 
 	if (is_unanimous)
-		required = version_min(c.top.purged, c.top.synced);
+		required = version_min(copies.top.purged, copies.top.synced);
 	else
-		required = version_max(c.top.purged, known->purged);
-	TARGETS_FOREACH (t, read & ~c.unrelated) {
-		if (marker_covers(&markers[t], c.top.purged))
-			c.current |= target_bit(t);
+		required = version_max(copies.top.purged, known->purged);
+	TARGETS_FOREACH (t, read & ~copies.unrelated) {
+		if (marker_covers(&markers[t], copies.top.purged))
+			copies.current |= target_bit(t);
 		else
-			c.joining |= target_bit(t);
+			copies.joining |= target_bit(t);
 		if (marker_covers(&markers[t], required))
-			c.writable |= target_bit(t);
+			copies.writable |= target_bit(t);
 	}
 	/* Nothing says which of several lineages is the zone's. */
 	if (!marker_is_final(known))
-		c.writable |= c.unrelated;
-	return c;
+		copies.writable |= copies.unrelated;
+	return copies;
 }
 
 /*

@@ -43,16 +43,16 @@ struct copies {
 /* Returns whether two markers are equal in all fields. */
 bool marker_equal(const struct marker *a, const struct marker *b);
 /* Returns whether a target has a marker at all. */
-bool marker_exists(const struct marker *m);
+bool marker_exists(const struct marker *marker);
 /* Returns whether the lineage is final. That takes two passes. */
-bool marker_is_final(const struct marker *m);
+bool marker_is_final(const struct marker *marker);
 /* Returns whether a copy has every version up to this one. */
-bool marker_covers(const struct marker *m, uint64_t version);
+bool marker_covers(const struct marker *marker, uint64_t version);
 /* Returns whether a copy has no version for records without a stamp. It is new,
  * or it has lost its marker, so they may be of any age. */
-bool marker_is_unversioned(const struct marker *m);
+bool marker_is_unversioned(const struct marker *marker);
 /* Returns whether a joining copy has been given a nonce for this floor. */
-bool marker_is_filling(const struct marker *m, uint64_t floor);
+bool marker_is_filling(const struct marker *marker, uint64_t floor);
 
 /* Sets *top to the targets' lineage and their highest synced and purged.
  * Returns false if they have different lineages that are final. */

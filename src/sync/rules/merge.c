@@ -13,17 +13,18 @@ struct merge {
 
 /* Returns the targets whose copy of the RRset differs from that of source. */
 static uint32_t
-differing(const struct merge *m, const struct diff_record *rrset, size_t source)
+differing(
+    const struct merge *merge, const struct diff_record *rrset, size_t source)
 {
-	return diff_rrset_differing(rrset, source) & m->targets;
+	return diff_rrset_differing(rrset, source) & merge->targets;
 }
 
 /* Returns the target with the highest version of the RRset. Among equals, one
  * that has records is preferred to one that has none. */
 static size_t
-find_source(const struct merge *m, const struct diff_record *rrset)
+find_source(const struct merge *merge, const struct diff_record *rrset)
 {
-	uint32_t newest = diff_find_newest(m->versions, rrset->type);
+	uint32_t newest = diff_find_newest(merge->versions, rrset->type);
 	uint32_t having = newest & diff_rrset_targets(rrset);
 
 	return targets_next(having != 0 ? having : newest, 0);
@@ -36,24 +37,24 @@ find_source(const struct merge *m, const struct diff_record *rrset)
  */
 static bool
 has_unversioned_records(
-    const struct merge *m, const struct diff_record *rrset, size_t target)
+    const struct merge *merge, const struct diff_record *rrset, size_t target)
 {
 	return targets_contain(diff_rrset_targets(rrset), target) &&
-	       marker_is_unversioned(&m->markers[target]) &&
-	       version_of(&m->held[target], rrset->type) < m->floor;
+	       marker_is_unversioned(&merge->markers[target]) &&
+	       version_of(&merge->held[target], rrset->type) < merge->floor;
 }
 
 static void
-merge_rrset(struct merge *m, struct diff_record *rrset)
+merge_rrset(struct merge *merge, struct diff_record *rrset)
 {
-	size_t t, source = find_source(m, rrset);
-	uint64_t highest = version_of(&m->held[source], rrset->type);
-	uint32_t different = differing(m, rrset, source), behind = 0;
+	size_t t, source = find_source(merge, rrset);
+	uint64_t highest = version_of(&merge->held[source], rrset->type);
+	uint32_t different = differing(merge, rrset, source), behind = 0;
 
 	TARGETS_FOREACH (t, different) {
-		if (version_of(&m->held[t], rrset->type) == highest ||
-		    has_unversioned_records(m, rrset, t))
-			m->result.conflicts = m->targets;
+		if (version_of(&merge->held[t], rrset->type) == highest ||
+		    has_unversioned_records(merge, rrset, t))
+			merge->result.conflicts = merge->targets;
 		else
 			behind |= target_bit(t);
 	}
@@ -63,14 +64,16 @@ merge_rrset(struct merge *m, struct diff_record *rrset)
 /* Returns the targets on which the planned repair puts a CNAME beside other
  * data (RFC 1034 3.6.2). */
 static uint32_t
-find_cname_clashes(const struct merge *m)
+find_cname_clashes(const struct merge *merge)
 {
 	uint32_t cname = 0, other = 0, added = 0;
-	const struct diff_record *r;
+	const struct diff_record *record;
 
-	for (r = m->name->records; r != NULL; r = r->next) {
-		*(r->type == TYPE_CNAME ? &cname : &other) |= r->wanted;
-		added |= r->wanted & ~r->targets;
+	for (record = merge->name->records; record != NULL;
+	     record = record->next) {
+		*(record->type == TYPE_CNAME ? &cname : &other) |=
+		    record->wanted;
+		added |= record->wanted & ~record->targets;
 	}
 	return cname & other & added;
 }
@@ -81,58 +84,60 @@ find_cname_clashes(const struct merge *m)
  * planned, if that would affect a record that no recent update has written.
  */
 static bool
-merge_whole_name(struct merge *m)
+merge_whole_name(struct merge *merge)
 {
-	size_t t, source = targets_next(m->targets, 0);
-	bool is_safe = m->result.conflicts == 0;
-	struct diff_record *r;
+	size_t t, source = targets_next(merge->targets, 0);
+	bool is_safe = merge->result.conflicts == 0;
+	struct diff_record *record;
 
-	TARGETS_FOREACH (t, m->targets) {
-		if (version_newest(&m->held[t]) >
-		    version_newest(&m->held[source]))
+	TARGETS_FOREACH (t, merge->targets) {
+		if (version_newest(&merge->held[t]) >
+		    version_newest(&merge->held[source]))
 			source = t;
 	}
-	for (r = m->name->records; r != NULL; r = diff_next_rrset(r)) {
-		if (differing(m, r, source) != 0 &&
-		    version_of(&m->held[find_source(m, r)], r->type) <=
-			m->floor)
+	for (record = merge->name->records; record != NULL;
+	     record = diff_next_rrset(record)) {
+		if (differing(merge, record, source) != 0 &&
+		    version_of(&merge->held[find_source(merge, record)],
+			record->type) <= merge->floor)
 			is_safe = false;
 	}
-	for (r = m->name->records; r != NULL; r = diff_next_rrset(r))
-		diff_copy_rrset(r, source, is_safe ? m->targets : 0);
+	for (record = merge->name->records; record != NULL;
+	     record = diff_next_rrset(record))
+		diff_copy_rrset(record, source, is_safe ? merge->targets : 0);
 	if (is_safe)
-		(void)version_raise(&m->name->repair.stamp, TYPE_ANY,
-		    version_after(version_newest(&m->held[source])));
+		(void)version_raise(&merge->name->repair.stamp, TYPE_ANY,
+		    version_after(version_newest(&merge->held[source])));
 	return is_safe;
 }
 
 static void
-add_missing(struct merge *m, uint32_t targets, uint64_t version)
+add_missing(struct merge *merge, uint32_t targets, uint64_t version)
 {
-	m->name->repair.targets |= targets;
-	if (targets != 0 && version < m->result.oldest_missing)
-		m->result.oldest_missing = version;
+	merge->name->repair.targets |= targets;
+	if (targets != 0 && version < merge->result.oldest_missing)
+		merge->result.oldest_missing = version;
 }
 
 /* Finds the targets that the plan changes, and their missing versions. */
 static void
-find_behind(struct merge *m)
+find_behind(struct merge *merge)
 {
-	struct diff_name *n = m->name;
-	const struct diff_record *r;
+	struct diff_name *name = merge->name;
+	const struct diff_record *record;
 	size_t t, i;
 
-	for (r = n->records; r != NULL; r = r->next)
-		add_missing(m, r->targets ^ r->wanted,
-		    version_of(&n->repair.stamp, r->type));
-	TARGETS_FOREACH (t, m->targets) {
-		for (i = 0; i < n->repair.stamp.count; i++) {
-			uint64_t version = n->repair.stamp.versions[i];
+	for (record = name->records; record != NULL; record = record->next)
+		add_missing(merge, record->targets ^ record->wanted,
+		    version_of(&name->repair.stamp, record->type));
+	TARGETS_FOREACH (t, merge->targets) {
+		for (i = 0; i < name->repair.stamp.count; i++) {
+			uint64_t version = name->repair.stamp.versions[i];
 
-			if (version > m->floor &&
-			    version > version_of(&m->held[t],
-					  n->repair.stamp.types[i]))
-				add_missing(m, target_bit(t), version);
+			if (version > merge->floor &&
+			    version > version_of(&merge->held[t],
+					  name->repair.stamp.types[i]))
+				add_missing(merge, target_bit(t), version);
 		}
 	}
 }
@@ -143,35 +148,37 @@ find_behind(struct merge *m)
  * sync/io/repair.c writes under guards.
  */
 struct merge_result
-merge_name(const struct diff *d, struct diff_name *n,
+merge_name(const struct diff *diff, struct diff_name *name,
     const struct diff_versions *versions, uint64_t floor)
 {
-	struct merge m = {.name = n,
+	struct merge merge = {.name = name,
 	    .targets = versions->valid,
-	    .markers = d->markers,
+	    .markers = diff->markers,
 	    .floor = floor,
 	    .versions = versions,
 	    .held = versions->held,
 	    .result.malformed = versions->malformed,
 	    .result.oldest_missing = UINT64_MAX};
 	uint32_t unmergeable;
-	struct diff_record *r;
+	struct diff_record *record;
 	bool fits;
 
-	if (m.targets == 0)
-		return m.result;
-	fits = version_join_stamps(m.held, m.targets, &n->repair.stamp);
-	for (r = n->records; r != NULL; r = diff_next_rrset(r))
-		merge_rrset(&m, r);
-	unmergeable = fits ? find_cname_clashes(&m) : m.targets;
-	if (unmergeable != 0 && !merge_whole_name(&m))
-		m.result.unmergeable = unmergeable;
+	if (merge.targets == 0)
+		return merge.result;
+	fits =
+	    version_join_stamps(merge.held, merge.targets, &name->repair.stamp);
+	for (record = name->records; record != NULL;
+	     record = diff_next_rrset(record))
+		merge_rrset(&merge, record);
+	unmergeable = fits ? find_cname_clashes(&merge) : merge.targets;
+	if (unmergeable != 0 && !merge_whole_name(&merge))
+		merge.result.unmergeable = unmergeable;
 	/* Also if there is no repair: a checkpoint past a missing update would
 	 * make it look like an edit of the target that has it. */
-	find_behind(&m);
-	if (m.result.unmergeable != 0) {
-		m.result.conflicts = m.targets;
-		n->repair.targets = 0;
+	find_behind(&merge);
+	if (merge.result.unmergeable != 0) {
+		merge.result.conflicts = merge.targets;
+		name->repair.targets = 0;
 	}
-	return m.result;
+	return merge.result;
 }

@@ -22,9 +22,9 @@ struct merge_result {
 	uint64_t oldest_missing;
 };
 
-/* Sets n->repair and each record's "wanted" from the name's versions.
+/* Sets name->repair and each record's "wanted" from the name's versions.
  * sync/rules/marker.h defines the floor. */
-struct merge_result merge_name(const struct diff *d, struct diff_name *n,
+struct merge_result merge_name(const struct diff *diff, struct diff_name *name,
     const struct diff_versions *versions, uint64_t floor);
 
 #endif

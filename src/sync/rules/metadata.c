@@ -48,16 +48,16 @@ static struct name
 make_owner(const struct name *zone, const void *label, uint8_t label_len)
 {
 	struct name owner;
-	struct wr w;
+	struct wr writer;
 
-	wr_init(&w, owner.data, sizeof(owner.data));
+	wr_init(&writer, owner.data, sizeof(owner.data));
 	if (label != NULL) {
-		wr_u8(&w, label_len);
-		wr_bytes(&w, label, label_len);
+		wr_u8(&writer, label_len);
+		wr_bytes(&writer, label, label_len);
 	}
-	wr_bytes(&w, CONF_SYNC_LABEL, CONF_SYNC_LABEL_LEN);
-	name_write(&w, zone);
-	owner.len = (uint8_t)w.pos;
+	wr_bytes(&writer, CONF_SYNC_LABEL, CONF_SYNC_LABEL_LEN);
+	name_write(&writer, zone);
+	owner.len = (uint8_t)writer.pos;
 	return owner;
 }
 
@@ -68,18 +68,18 @@ metadata_owner(const struct name *zone, const struct name_hash *hash)
 }
 
 static void
-encode_stamp(const struct stamp *s, struct name *rdata)
+encode_stamp(const struct stamp *stamp, struct name *rdata)
 {
 	char buf[NAME_LEN_MAX];
 	struct sbuf text;
 	size_t i;
 
 	sbuf_init(&text, buf, sizeof(buf));
-	for (i = 0; i < s->count; i++) {
-		if (i == 0 || s->versions[i] != s->versions[i - 1])
+	for (i = 0; i < stamp->count; i++) {
+		if (i == 0 || stamp->versions[i] != stamp->versions[i - 1])
 			sbuf_addf(&text, "%s%016" PRIx64, i > 0 ? "." : "",
-			    s->versions[i]);
-		sbuf_addf(&text, "-%x", (unsigned)s->types[i]);
+			    stamp->versions[i]);
+		sbuf_addf(&text, "-%x", (unsigned)stamp->types[i]);
 	}
 	sbuf_add(&text, ".invalid."); /* RFC 6761 6.4 */
 	/* STAMP_TYPES_MAX keeps the labels and the name within their limits. */
@@ -88,36 +88,36 @@ encode_stamp(const struct stamp *s, struct name *rdata)
 
 /* Returns the length of the RDATA. */
 static size_t
-encode_marker(const struct marker *m, uint8_t rdata[MARKER_SIZE])
+encode_marker(const struct marker *marker, uint8_t rdata[MARKER_SIZE])
 {
 	rdata[0] = (uint8_t)snprintf((char *)rdata + 1, MARKER_SIZE - 1,
 	    MARKER_PREFIX " %016" PRIx64 " %016" PRIx64 " %016" PRIx64
 			  " %016" PRIx64 "%s",
-	    m->lineage, m->synced, m->purged, m->nonce,
-	    m->has_edit_right ? MARKER_EDITS : "");
+	    marker->lineage, marker->synced, marker->purged, marker->nonce,
+	    marker->has_edit_right ? MARKER_EDITS : "");
 	return 1u + rdata[0];
 }
 
 /* Reads a hexadecimal number and the separator after it. The parsers detect
  * all errors by encoding the result again: a guard must match exactly. */
 static uint64_t
-read_hex(struct rd *r)
+read_hex(struct rd *reader)
 {
 	const char *digit;
 	uint64_t n = 0;
 
-	while ((digit = memchr(digits, rd_u8(r), 16)) != NULL)
+	while ((digit = memchr(digits, rd_u8(reader), 16)) != NULL)
 		n = n << 4 | (uint64_t)(digit - digits);
 	return n;
 }
 
 bool
-metadata_parse_stamp(struct rd rdata, struct stamp *s)
+metadata_parse_stamp(struct rd rdata, struct stamp *stamp)
 {
 	struct name name, encoded;
 	struct rd labels, label;
 
-	*s = (struct stamp){.count = 0};
+	*stamp = (struct stamp){.count = 0};
 	name_read(&rdata, &name);
 	if (!rd_at_end(&rdata))
 		return false;
@@ -130,41 +130,41 @@ metadata_parse_stamp(struct rd rdata, struct stamp *s)
 		version = read_hex(&label);
 		while (rd_ok(&label))
 			(void)version_raise(
-			    s, (uint16_t)read_hex(&label), version);
+			    stamp, (uint16_t)read_hex(&label), version);
 	}
-	if (s->count == 0)
+	if (stamp->count == 0)
 		return false;
-	encode_stamp(s, &encoded);
-	return name_eq(&name, &encoded) && version_newest(s) <= VERSION_MAX;
+	encode_stamp(stamp, &encoded);
+	return name_eq(&name, &encoded) && version_newest(stamp) <= VERSION_MAX;
 }
 
 bool
-metadata_parse_marker(struct rd rdata, struct marker *m)
+metadata_parse_marker(struct rd rdata, struct marker *marker)
 {
 	size_t len = rdata.end - rdata.pos;
 	const uint8_t *data = rd_bytes(&rdata, len);
 	uint8_t encoded[MARKER_SIZE];
-	struct rd r;
+	struct rd reader;
 
 	if (data == NULL)
 		return false;
-	rd_init(&r, data, len);
-	rd_bytes(&r, 1 + sizeof(MARKER_PREFIX));
-	m->lineage = read_hex(&r);
-	m->synced = read_hex(&r);
-	m->purged = read_hex(&r);
-	m->nonce = read_hex(&r);
-	m->has_edit_right = rd_ok(&r);
-	return encode_marker(m, encoded) == len &&
-	       memcmp(data, encoded, len) == 0 && marker_exists(m) &&
-	       m->synced <= VERSION_MAX && m->purged <= VERSION_MAX &&
-	       m->nonce <= VERSION_MAX;
+	rd_init(&reader, data, len);
+	rd_bytes(&reader, 1 + sizeof(MARKER_PREFIX));
+	marker->lineage = read_hex(&reader);
+	marker->synced = read_hex(&reader);
+	marker->purged = read_hex(&reader);
+	marker->nonce = read_hex(&reader);
+	marker->has_edit_right = rd_ok(&reader);
+	return encode_marker(marker, encoded) == len &&
+	       memcmp(data, encoded, len) == 0 && marker_exists(marker) &&
+	       marker->synced <= VERSION_MAX && marker->purged <= VERSION_MAX &&
+	       marker->nonce <= VERSION_MAX;
 }
 
 /* Without RDATA: "RRset does not exist" (RFC 2136 2.4.3), or "delete an RRset"
  * (2.5.2). */
 static void
-add_record(struct builder *b, enum msg_section section,
+add_record(struct builder *builder, enum msg_section section,
     const struct name *owner, uint16_t type, const uint8_t *rdata, size_t len)
 {
 	struct rr rr = {.owner = *owner, .type = type, .class = CLASS_IN};
@@ -174,42 +174,42 @@ add_record(struct builder *b, enum msg_section section,
 		rr.class = section == MSG_PREREQ ? CLASS_NONE : CLASS_ANY;
 	else if (section == MSG_UPDATE)
 		rr.ttl = METADATA_TTL;
-	builder_add(b, section, &rr);
+	builder_add(builder, section, &rr);
 }
 
 void
-metadata_add_stamp(struct builder *b, enum msg_section section,
+metadata_add_stamp(struct builder *builder, enum msg_section section,
     const struct name *zone, const struct name_hash *hash,
-    const struct stamp *s)
+    const struct stamp *stamp)
 {
 	struct name owner = metadata_owner(zone, hash), rdata = {.len = 0};
 
-	if (s->count > 0)
-		encode_stamp(s, &rdata);
-	add_record(b, section, &owner, TYPE_CNAME, rdata.data, rdata.len);
+	if (stamp->count > 0)
+		encode_stamp(stamp, &rdata);
+	add_record(builder, section, &owner, TYPE_CNAME, rdata.data, rdata.len);
 }
 
 void
-metadata_add_marker(struct builder *b, enum msg_section section,
-    const struct name *zone, const struct marker *m)
+metadata_add_marker(struct builder *builder, enum msg_section section,
+    const struct name *zone, const struct marker *marker)
 {
 	struct name owner = metadata_owner(zone, NULL);
 	uint8_t rdata[MARKER_SIZE];
 
-	if (section == MSG_UPDATE || !marker_exists(m))
-		add_record(b, section, &owner, TYPE_TXT, NULL, 0);
-	if (marker_exists(m))
-		add_record(b, section, &owner, TYPE_TXT, rdata,
-		    encode_marker(m, rdata));
+	if (section == MSG_UPDATE || !marker_exists(marker))
+		add_record(builder, section, &owner, TYPE_TXT, NULL, 0);
+	if (marker_exists(marker))
+		add_record(builder, section, &owner, TYPE_TXT, rdata,
+		    encode_marker(marker, rdata));
 }
 
 void
-metadata_add_permission_check(struct builder *b, const struct name *zone)
+metadata_add_permission_check(struct builder *builder, const struct name *zone)
 {
 	struct name owner = make_owner(zone, "probe", 5);
 
-	add_record(b, MSG_UPDATE, &owner, TYPE_CNAME, NULL, 0);
-	add_record(b, MSG_UPDATE, &owner, TYPE_TXT, NULL, 0);
+	add_record(builder, MSG_UPDATE, &owner, TYPE_CNAME, NULL, 0);
+	add_record(builder, MSG_UPDATE, &owner, TYPE_TXT, NULL, 0);
 }
 
 /* With this shape, NXDOMAIN and NXRRSET are results, not refusals. */
@@ -217,11 +217,11 @@ static const struct request own_request = {
     .forms.prereqs = PREREQ_OTHER, .is_internal = true};
 
 bool
-metadata_end_request(struct builder *b, struct request *request)
+metadata_end_request(struct builder *builder, struct request *request)
 {
 	*request = own_request;
-	request->data = b->w.base;
-	request->len = builder_end(b, &request->msg);
+	request->data = builder->w.base;
+	request->len = builder_end(builder, &request->msg);
 	return request->len > 0;
 }
 
@@ -238,10 +238,10 @@ void
 metadata_build_probe(struct probe *probe, const struct name *zone)
 {
 	uint8_t buf[DNS_MSG_MAX];
-	struct builder b;
+	struct builder builder;
 
-	builder_init(&b, buf, OPCODE_UPDATE, zone, TYPE_SOA);
-	metadata_add_permission_check(&b, zone);
-	(void)metadata_end_request(&b, &probe->req);
+	builder_init(&builder, buf, OPCODE_UPDATE, zone, TYPE_SOA);
+	metadata_add_permission_check(&builder, zone);
+	(void)metadata_end_request(&builder, &probe->req);
 	probe->req.data = memcpy(probe->data, buf, probe->req.len);
 }

@@ -35,25 +35,26 @@ struct name metadata_owner(
 
 /* Parses the RDATA of a stamp. Returns false if it is malformed, or a version
  * exceeds VERSION_MAX. */
-bool metadata_parse_stamp(struct rd rdata, struct stamp *s);
+bool metadata_parse_stamp(struct rd rdata, struct stamp *stamp);
 /* Parses the RDATA of a marker, with the errors of metadata_parse_stamp(). */
-bool metadata_parse_marker(struct rd rdata, struct marker *m);
+bool metadata_parse_marker(struct rd rdata, struct marker *marker);
 
 /* Adds a stamp to an UPDATE. In MSG_PREREQ it is a guard: the target must have
  * exactly this stamp. An empty stamp requires absence, or deletes. */
-void metadata_add_stamp(struct builder *b, enum msg_section section,
+void metadata_add_stamp(struct builder *builder, enum msg_section section,
     const struct name *zone, const struct name_hash *hash,
-    const struct stamp *s);
+    const struct stamp *stamp);
 /* Adds a marker to an UPDATE: a guard in MSG_PREREQ, a replacement in
  * MSG_UPDATE. */
-void metadata_add_marker(struct builder *b, enum msg_section section,
-    const struct name *zone, const struct marker *m);
+void metadata_add_marker(struct builder *builder, enum msg_section section,
+    const struct name *zone, const struct marker *marker);
 /* Adds updates that change nothing, but that a target refuses unless it lets
  * our key write markers and stamps. */
-void metadata_add_permission_check(struct builder *b, const struct name *zone);
+void metadata_add_permission_check(
+    struct builder *builder, const struct name *zone);
 /* Finishes a message as a request to a target. *request points into the
  * builder's buffer. Returns false if the message is too large. */
-bool metadata_end_request(struct builder *b, struct request *request);
+bool metadata_end_request(struct builder *builder, struct request *request);
 /* Makes such a request of a copy of that message. */
 void metadata_parse_request(
     const uint8_t *data, size_t len, struct request *request);

@@ -10,11 +10,11 @@
 #define INSERTION_SORT_MAX 64
 
 static void
-insertion_sort(struct name_sum *sums, size_t n)
+insertion_sort(struct name_sum *sums, size_t count)
 {
 	size_t i, at;
 
-	for (i = 1; i < n; i++) {
+	for (i = 1; i < count; i++) {
 		struct name_sum moved = sums[i];
 
 		for (at = i; at > 0 && sums[at - 1].name > moved.name; at--)
@@ -26,12 +26,12 @@ insertion_sort(struct name_sum *sums, size_t n)
 /* In-place MSD radix sort, starting with the byte at this bit offset. qsort()
  * may allocate a second array, which would double the peak memory use. */
 static void
-radix_sort(struct name_sum *sums, size_t n, unsigned bit)
+radix_sort(struct name_sum *sums, size_t count, unsigned bit)
 {
 	size_t next[257] = {0}, end[256], i, at, start;
 	struct name_sum moved, other;
 
-	for (i = 0; i < n; i++)
+	for (i = 0; i < count; i++)
 		next[(sums[i].name >> bit & 255) + 1]++;
 	for (i = 0; i < 256; i++)
 		end[i] = next[i + 1] += next[i];
@@ -55,52 +55,53 @@ radix_sort(struct name_sum *sums, size_t n, unsigned bit)
 }
 
 void
-name_sums_finish(struct name_sums *s)
+name_sums_finish(struct name_sums *sums)
 {
 	size_t i, kept = 0;
 
-	if (s->count == 0)
+	if (sums->count == 0)
 		return;
-	radix_sort(s->sums, s->count, 56);
-	for (i = 1; i < s->count; i++) {
-		if (s->sums[i].name == s->sums[kept].name)
-			s->sums[kept].sum += s->sums[i].sum;
+	radix_sort(sums->sums, sums->count, 56);
+	for (i = 1; i < sums->count; i++) {
+		if (sums->sums[i].name == sums->sums[kept].name)
+			sums->sums[kept].sum += sums->sums[i].sum;
 		else
-			s->sums[++kept] = s->sums[i];
+			sums->sums[++kept] = sums->sums[i];
 	}
-	s->count = kept + 1;
+	sums->count = kept + 1;
 }
 
 /* Merges duplicate names, then grows the table if it is at least half full. */
 static bool
-compact_or_grow(struct name_sums *s)
+compact_or_grow(struct name_sums *sums)
 {
-	size_t capacity = s->capacity > 0 ? 2 * s->capacity : CAPACITY_MIN;
-	struct name_sum *sums;
+	size_t capacity =
+	    sums->capacity > 0 ? 2 * sums->capacity : CAPACITY_MIN;
+	struct name_sum *grown;
 
-	name_sums_finish(s);
-	if (s->count < s->capacity / 2)
+	name_sums_finish(sums);
+	if (sums->count < sums->capacity / 2)
 		return true;
 	if (capacity > NAME_SUMS_MAX)
 		return false;
-	sums = realloc(s->sums, capacity * sizeof(*sums));
-	if (sums == NULL)
+	grown = realloc(sums->sums, capacity * sizeof(*grown));
+	if (grown == NULL)
 		return false;
-	s->sums = sums;
-	s->capacity = capacity;
+	sums->sums = grown;
+	sums->capacity = capacity;
 	return true;
 }
 
 bool
-name_sums_add(struct name_sums *s, uint64_t name, uint64_t record)
+name_sums_add(struct name_sums *sums, uint64_t name, uint64_t record)
 {
-	if (s->count > 0 && s->sums[s->count - 1].name == name) {
-		s->sums[s->count - 1].sum += record;
+	if (sums->count > 0 && sums->sums[sums->count - 1].name == name) {
+		sums->sums[sums->count - 1].sum += record;
 		return true;
 	}
-	if (s->count == s->capacity && !compact_or_grow(s))
+	if (sums->count == sums->capacity && !compact_or_grow(sums))
 		return false;
-	s->sums[s->count++] = (struct name_sum){name, record};
+	sums->sums[sums->count++] = (struct name_sum){name, record};
 	return true;
 }
 
@@ -113,26 +114,27 @@ compare(const void *a, const void *b)
 }
 
 uint64_t
-name_sums_get(const struct name_sums *s, uint64_t name)
+name_sums_get(const struct name_sums *sums, uint64_t name)
 {
 	const struct name_sum wanted = {name, 0}, *found;
 
-	if (s->count == 0)
+	if (sums->count == 0)
 		return 0;
-	found = bsearch(&wanted, s->sums, s->count, sizeof(wanted), compare);
+	found =
+	    bsearch(&wanted, sums->sums, sums->count, sizeof(wanted), compare);
 	return found != NULL ? found->sum : 0;
 }
 
 /* Finds the smallest name at the cursors in at. Returns false at the end. */
 static bool
-next_name(
-    const struct name_sums *tables, const size_t *at, size_t n, uint64_t *name)
+next_name(const struct name_sums *tables, const size_t *at, size_t count,
+    uint64_t *name)
 {
 	bool is_found = false;
 	size_t i;
 
 	*name = UINT64_MAX;
-	for (i = 0; i < n; i++) {
+	for (i = 0; i < count; i++) {
 		if (at[i] == tables[i].count)
 			continue;
 		is_found = true;
@@ -143,31 +145,31 @@ next_name(
 }
 
 static bool
-is_at(const struct name_sums *s, size_t at, uint64_t name)
+is_at(const struct name_sums *sums, size_t at, uint64_t name)
 {
-	return at < s->count && s->sums[at].name == name;
+	return at < sums->count && sums->sums[at].name == name;
 }
 
 static uint64_t
-sum_at(const struct name_sums *s, size_t at, uint64_t name)
+sum_at(const struct name_sums *sums, size_t at, uint64_t name)
 {
-	return is_at(s, at, name) ? s->sums[at].sum : 0;
+	return is_at(sums, at, name) ? sums->sums[at].sum : 0;
 }
 
 size_t
-name_sums_keep_different(struct name_sums *tables, size_t n)
+name_sums_keep_different(struct name_sums *tables, size_t count)
 {
 	size_t at[CONF_TARGETS_MAX] = {0}, kept[CONF_TARGETS_MAX] = {0};
 	size_t i, nnames = 0;
 	uint64_t name;
 
-	while (next_name(tables, at, n, &name)) {
+	while (next_name(tables, at, count, &name)) {
 		bool is_same = true;
 
-		for (i = 1; i < n; i++)
+		for (i = 1; i < count; i++)
 			is_same &= sum_at(&tables[i], at[i], name) ==
 				   sum_at(&tables[0], at[0], name);
-		for (i = 0; i < n; i++) {
+		for (i = 0; i < count; i++) {
 			struct name_sum *sums = tables[i].sums;
 
 			if (!is_at(&tables[i], at[i], name))
@@ -178,16 +180,16 @@ name_sums_keep_different(struct name_sums *tables, size_t n)
 		}
 		nnames += !is_same;
 	}
-	for (i = 0; i < n; i++)
+	for (i = 0; i < count; i++)
 		tables[i].count = kept[i];
 	return nnames;
 }
 
 void
-name_sums_free(struct name_sums *s)
+name_sums_free(struct name_sums *sums)
 {
-	free(s->sums);
-	*s = (struct name_sums){.sums = NULL};
+	free(sums->sums);
+	*sums = (struct name_sums){.sums = NULL};
 }
 
 bool

@@ -30,18 +30,18 @@ struct name_sums {
 
 /* Adds a record's hash to a name's sum, in any order. Returns false if out of
  * memory, or if the table would exceed NAME_SUMS_MAX entries. */
-bool name_sums_add(struct name_sums *s, uint64_t name, uint64_t record);
+bool name_sums_add(struct name_sums *sums, uint64_t name, uint64_t record);
 /* Sorts the table and merges each name's entries. Call before any lookup or
  * comparison. */
-void name_sums_finish(struct name_sums *s);
+void name_sums_finish(struct name_sums *sums);
 /* Returns the sum for a name's hash, or 0 if the name is absent. */
-uint64_t name_sums_get(const struct name_sums *s, uint64_t name);
+uint64_t name_sums_get(const struct name_sums *sums, uint64_t name);
 /* Returns whether two finished tables are equal. */
 bool name_sums_equal(const struct name_sums *a, const struct name_sums *b);
-/* Removes the names whose sums are equal in all n tables (at most
+/* Removes the names whose sums are equal in all count tables (at most
  * CONF_TARGETS_MAX). Returns the number of distinct names that remain. */
-size_t name_sums_keep_different(struct name_sums *tables, size_t n);
-/* Frees the entries and leaves s empty. */
-void name_sums_free(struct name_sums *s);
+size_t name_sums_keep_different(struct name_sums *tables, size_t count);
+/* Frees the entries and leaves sums empty. */
+void name_sums_free(struct name_sums *sums);
 
 #endif

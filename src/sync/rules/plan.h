@@ -21,8 +21,8 @@ struct finding {
 	size_t overdue; /* behind, and no update in flight can be the cause */
 	size_t conflicts;
 	bool has_persistent_miss; /* a name was overdue in both transfers */
-	/* Examples, chosen by the lowest hash so that each pass has the same.
-	 */
+	/* Examples, chosen by the lowest hash so that each pass has the
+	 * same. */
 	const struct diff_name *sample; /* behind */
 	const struct diff_name *conflict;
 	/* The targets that differ from this one at that conflict; the empty set
@@ -72,11 +72,11 @@ struct marker_plan {
 
 /* Classifies the copies, given the targets that were transferred. */
 void plan_classify(
-    struct plan *p, const struct marker *markers, uint32_t transferred);
+    struct plan *plan, const struct marker *markers, uint32_t transferred);
 /* Returns whether a target was transferred, and takes no clients' updates. */
-bool plan_is_outdated(const struct plan *p, size_t target);
+bool plan_is_outdated(const struct plan *plan, size_t target);
 /* Returns whether all targets of the zone were compared. */
-bool plan_is_complete(const struct plan *p);
+bool plan_is_complete(const struct plan *plan);
 
 /*
  * Returns whether to raise the serial of a target that has lost updates, so
@@ -85,33 +85,33 @@ bool plan_is_complete(const struct plan *p);
  */
 bool plan_serial(
     uint32_t serial, uint32_t highest, uint64_t now_s, uint32_t *raised);
-/* Plans the repair of each name in d (sync/rules/merge.h), and fills the
- * findings. Requires p->is_comparable. */
-void plan_repairs(struct plan *p, struct diff *d);
+/* Plans the repair of each name in diff (sync/rules/merge.h), and fills the
+ * findings. Requires plan->is_comparable. */
+void plan_repairs(struct plan *plan, struct diff *diff);
 /* After the repairs, completes the plan in diff_name.raise. Returns the targets
  * that get a new version of any name. */
-uint32_t plan_versions(const struct plan *p, struct diff *d);
+uint32_t plan_versions(const struct plan *plan, struct diff *diff);
 /* Returns the targets that this pass verifies; see struct edit_view. */
-uint32_t plan_verified(const struct plan *p);
+uint32_t plan_verified(const struct plan *plan);
 /* Returns the marker with which a joining copy is filled. */
 struct marker plan_join(
-    const struct plan *p, const struct marker *own, uint64_t nonce);
+    const struct plan *plan, const struct marker *own, uint64_t nonce);
 /* Plans the markers of a pass that began at start_ms (Unix time). A new lineage
  * is taken from random. */
-struct marker_plan plan_markers(const struct plan *p,
+struct marker_plan plan_markers(const struct plan *plan,
     const struct marker *markers, uint64_t start_ms, uint64_t random);
 
 /* Returns whether the pass can verify targets: it compared all of them, or one
  * of those in "compared", which have missed nothing since they were. */
-bool plan_is_conclusive(const struct plan *p, uint32_t compared);
+bool plan_is_conclusive(const struct plan *plan, uint32_t compared);
 /* Returns whether an earlier conflict of the target stands, because this pass
  * has not compared it with all targets that could show it. */
-bool plan_has_earlier_conflict(const struct plan *p, size_t target);
+bool plan_has_earlier_conflict(const struct plan *plan, size_t target);
 /* Returns the state of a target that has not failed, and has this marker. */
-enum sync_state plan_result(const struct plan *p, size_t target,
+enum sync_state plan_result(const struct plan *plan, size_t target,
     const struct marker *marker, bool is_conclusive);
 /* Returns whether the target lacks only updates that may still be in flight.
  * Its previous state then stands. */
-bool plan_is_catching_up(const struct plan *p, size_t target);
+bool plan_is_catching_up(const struct plan *plan, size_t target);
 
 #endif

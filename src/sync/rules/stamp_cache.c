@@ -5,21 +5,21 @@
 
 /* The zone is part of the ID, because a delegated name is in two zones. */
 static uint64_t
-make_id(
-    const struct stamp_cache *c, const struct txn *x, const struct txn_name *n)
+make_id(const struct stamp_cache *cache, const struct txn *txn,
+    const struct txn_name *name)
 {
-	struct name zone = x->req->msg.zone;
+	struct name zone = txn->req->msg.zone;
 
 	name_lower(&zone);
-	return siphash(c->key, zone.data, zone.len) ^
-	       siphash(c->key, n->hash.label, sizeof(n->hash.label));
+	return siphash(cache->key, zone.data, zone.len) ^
+	       siphash(cache->key, name->hash.label, sizeof(name->hash.label));
 }
 
 /* Returns the entry with this ID, or else the one to evict for it. */
 static struct stamp_cache_entry *
-find_entry(struct stamp_cache *c, uint64_t id)
+find_entry(struct stamp_cache *cache, uint64_t id)
 {
-	struct stamp_cache_entry *set = c->entries[id % STAMP_CACHE_SETS];
+	struct stamp_cache_entry *set = cache->entries[id % STAMP_CACHE_SETS];
 	struct stamp_cache_entry *oldest = set;
 	size_t i;
 
@@ -33,36 +33,38 @@ find_entry(struct stamp_cache *c, uint64_t id)
 }
 
 void
-stamp_cache_store(struct stamp_cache *c, const struct txn *x, uint64_t now_us)
+stamp_cache_store(
+    struct stamp_cache *cache, const struct txn *txn, uint64_t now_us)
 {
-	const struct txn_name *n;
+	const struct txn_name *name;
 
-	for (n = x->names; n != NULL; n = n->next) {
-		struct stamp_cache_entry e = {
-		    make_id(c, x, n), now_us, n->stamp};
+	for (name = txn->names; name != NULL; name = name->next) {
+		struct stamp_cache_entry entry = {
+		    make_id(cache, txn, name), now_us, name->stamp};
 
-		if (n->is_updated)
-			*find_entry(c, e.id) = e;
+		if (name->is_updated)
+			*find_entry(cache, entry.id) = entry;
 	}
 }
 
 bool
 stamp_cache_has_newer(
-    struct stamp_cache *c, const struct txn *x, uint64_t converged_us)
+    struct stamp_cache *cache, const struct txn *txn, uint64_t converged_us)
 {
-	const struct txn_name *n;
+	const struct txn_name *name;
 	size_t i;
 
-	for (n = x->names; n != NULL; n = n->next) {
-		uint64_t id = make_id(c, x, n);
-		const struct stamp_cache_entry *e = find_entry(c, id);
+	for (name = txn->names; name != NULL; name = name->next) {
+		uint64_t id = make_id(cache, txn, name);
+		const struct stamp_cache_entry *entry = find_entry(cache, id);
 
-		if (e->id != id || e->at_us < converged_us)
+		if (entry->id != id || entry->at_us < converged_us)
 			continue;
 		/* The count is in shared memory, and so is not trusted. */
-		for (i = 0; i < e->stamp.count && i < STAMP_TYPES_MAX; i++) {
-			if (e->stamp.versions[i] >
-			    version_of(&n->stamp, e->stamp.types[i]))
+		for (i = 0; i < entry->stamp.count && i < STAMP_TYPES_MAX;
+		     i++) {
+			if (entry->stamp.versions[i] >
+			    version_of(&name->stamp, entry->stamp.types[i]))
 				return true;
 		}
 	}

@@ -2,11 +2,11 @@
 #include "sync/rules/sync_status.h"
 
 enum sync_state
-sync_status_state(const struct sync_status *s)
+sync_status_state(const struct sync_status *status)
 {
-	bool is_withdrawn =
-	    s->missed_us >= s->pass_us && s->missed_us >= s->unchanged_us;
-	uint32_t state = s->state;
+	bool is_withdrawn = status->missed_us >= status->pass_us &&
+			    status->missed_us >= status->unchanged_us;
+	uint32_t state = status->state;
 
 	if (state > SYNC_FAILED || (state < SYNC_BEHIND && is_withdrawn))
 		return SYNC_UNVERIFIED;
@@ -16,16 +16,16 @@ sync_status_state(const struct sync_status *s)
 /* Lower is better. Of unverified targets, those that were in sync before come
  * first, and then the one whose last miss is oldest. */
 static uint64_t
-rank(const struct sync_status *s)
+rank(const struct sync_status *status)
 {
-	switch (sync_status_state(s)) {
+	switch (sync_status_state(status)) {
 	case SYNC_IN_SYNC:
-		return s->hints > 0;
+		return status->hints > 0;
 	case SYNC_CONFLICT:
 		return 1;
 	case SYNC_UNVERIFIED:
-		return 2 + s->missed_us +
-		       (s->verified_s == 0 ? UINT64_MAX / 2 : 0);
+		return 2 + status->missed_us +
+		       (status->verified_s == 0 ? UINT64_MAX / 2 : 0);
 	default:
 		return UINT64_MAX;
 	}

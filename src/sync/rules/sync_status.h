@@ -55,8 +55,8 @@ struct sync_status {
 	_Atomic uint32_t conflicts; /* number of names in conflict */
 	_Atomic uint64_t repaired; /* total number of names repaired */
 	_Atomic uint64_t pass_us; /* start of the last pass that has ended */
-	/* When serials and markers were last found unchanged since that pass.
-	 */
+	/* When serials and markers were last found unchanged since that
+	 * pass. */
 	_Atomic uint64_t unchanged_us;
 	_Atomic uint64_t superseded_us; /* a pass replaces the earlier hints */
 	_Atomic uint64_t missed_us; /* last missed update or lost connection */
@@ -68,7 +68,7 @@ struct sync_status {
 
 /* Returns the current state: IN_SYNC and CONFLICT become UNVERIFIED if the
  * target missed an update or lost a connection after the last pass began. */
-enum sync_state sync_status_state(const struct sync_status *s);
+enum sync_state sync_status_state(const struct sync_status *status);
 /* Returns the subset of targets (bit masks) with the best state for the
  * innermost synced zone that contains name: IN_SYNC without hints, then
  * with hints or CONFLICT, then UNVERIFIED, then any other. Returns targets if

@@ -106,58 +106,58 @@ struct txn_step {
 
 /* Adds an owner name; stored has one element for each target. Returns false
  * if libcrypto fails. */
-bool txn_add_name(struct txn *x, struct txn_name *n, const struct name *owner,
-    struct stamp *stored);
-/* Notes a record of the message, whose owner is n. */
-void txn_add_record(const struct txn *x, struct txn_name *n,
+bool txn_add_name(struct txn *txn, struct txn_name *name,
+    const struct name *owner, struct stamp *stored);
+/* Notes a record of the message, whose owner is name. */
+void txn_add_record(const struct txn *txn, struct txn_name *name,
     enum msg_section section, const struct rr *rr);
 
 /* Returns the number of queries per target in a read. */
-unsigned txn_count_queries(const struct txn *x);
+unsigned txn_count_queries(const struct txn *txn);
 /* Returns that number, plus one for a dry run if there are prerequisites. */
-unsigned txn_count_requests(const struct txn *x);
+unsigned txn_count_requests(const struct txn *txn);
 /* Discards the results of the previous read. */
-void txn_begin_read(struct txn *x);
-/* Builds the query for the stamp of n, or for the marker if n is NULL, in buf
- * (DNS_MSG_MAX bytes). */
-void txn_build_query(const struct txn *x, const struct txn_name *n,
+void txn_begin_read(struct txn *txn);
+/* Builds the query for the stamp of name, or for the marker if name is NULL, in
+ * buf (DNS_MSG_MAX bytes). */
+void txn_build_query(const struct txn *txn, const struct txn_name *name,
     uint8_t *buf, struct request *query);
 /* Stores a target's authenticated response to that query; len is 0 if there was
  * none. */
-void txn_store_response(struct txn *x, struct txn_name *n, size_t target,
+void txn_store_response(struct txn *txn, struct txn_name *name, size_t target,
     const uint8_t *response, size_t len);
 /* Builds an UPDATE of only prerequisites in buf (DNS_MSG_MAX bytes). Returns
  * false if it is too large. */
-bool txn_build_dry_run(
-    const struct txn *x, size_t target, uint8_t *buf, struct request *dry_run);
+bool txn_build_dry_run(const struct txn *txn, size_t target, uint8_t *buf,
+    struct request *dry_run);
 /* Stores the result of a target's dry run. */
 void txn_store_dry_run(
-    struct txn *x, size_t target, const struct outcome *outcome);
+    struct txn *txn, size_t target, const struct outcome *outcome);
 
 /*
  * Evaluates what was read from these targets, and sets each name's stamp to its
  * highest versions. The other arguments are those of marker_classify().
  */
-void txn_find_holders(struct txn *x, uint32_t targets, uint32_t enabled,
+void txn_find_holders(struct txn *txn, uint32_t targets, uint32_t enabled,
     const struct marker *known);
 /* Returns the step that follows a read and txn_find_holders(). If it is
  * TXN_REJECTED, TXN_CONFLICT or TXN_AGGREGATE, the targets' results are those
  * of the holders' dry runs. */
 struct txn_step txn_after_read(
-    const struct txn *x, const struct txn_view *view);
+    const struct txn *txn, const struct txn_view *view);
 /* Returns the step that follows a write. required is as in struct txn_view. */
 struct txn_step txn_after_write(
     const struct txn_results *results, unsigned required);
 /* Chooses the version and raises the stamps to it. Returns false if a stamp
  * would have to cover types that the client's key may not change. */
-bool txn_choose_version(struct txn *x, uint64_t now_ms, uint32_t random);
+bool txn_choose_version(struct txn *txn, uint64_t now_ms, uint32_t random);
 /* Builds the guarded UPDATE for a holder in buf (DNS_MSG_MAX bytes). Returns
  * false if it is too large. */
 bool txn_build_update(
-    const struct txn *x, size_t target, uint8_t *buf, struct request *update);
+    const struct txn *txn, size_t target, uint8_t *buf, struct request *update);
 /* Builds the UPDATE that holder got for a target that has missed it. Their
  * markers differ if one of them is the edit source. Otherwise as above. */
-bool txn_build_hint(const struct txn *x, size_t holder, size_t target,
+bool txn_build_hint(const struct txn *txn, size_t holder, size_t target,
     bool is_edit_source, uint8_t *buf, struct request *update);
 /* Returns a description of an action, for the debug log. */
 const char *txn_action_text(enum txn_action action);

@@ -36,52 +36,54 @@ version_is_edit(uint64_t version)
 }
 
 uint64_t
-version_of(const struct stamp *s, uint16_t type)
+version_of(const struct stamp *stamp, uint16_t type)
 {
 	size_t i;
 
-	for (i = 0; i < s->count; i++) {
-		if (s->types[i] == type || s->types[i] == TYPE_ANY)
-			return s->versions[i];
+	for (i = 0; i < stamp->count; i++) {
+		if (stamp->types[i] == type || stamp->types[i] == TYPE_ANY)
+			return stamp->versions[i];
 	}
 	return 0;
 }
 
 uint64_t
-version_newest(const struct stamp *s)
+version_newest(const struct stamp *stamp)
 {
-	return s->count > 0 ? s->versions[0] : 0;
+	return stamp->count > 0 ? stamp->versions[0] : 0;
 }
 
 bool
-version_raise(struct stamp *s, uint16_t type, uint64_t version)
+version_raise(struct stamp *stamp, uint16_t type, uint64_t version)
 {
 	size_t i, n = 0;
 
-	if (version <= version_of(s, type))
+	if (version <= version_of(stamp, type))
 		return true;
 	/* Drop the entries that the new one supersedes. */
-	for (i = 0; i < s->count; i++) {
-		if (type == TYPE_ANY ? s->versions[i] <= version
-				     : s->types[i] == type)
+	for (i = 0; i < stamp->count; i++) {
+		if (type == TYPE_ANY ? stamp->versions[i] <= version
+				     : stamp->types[i] == type)
 			continue;
-		s->types[n] = s->types[i];
-		s->versions[n++] = s->versions[i];
+		stamp->types[n] = stamp->types[i];
+		stamp->versions[n++] = stamp->versions[i];
 	}
 	/* The last entry is reserved, so that ANY can always be raised. */
 	if (type != TYPE_ANY &&
-	    n - (n > 0 && s->types[n - 1] == TYPE_ANY) == STAMP_TYPES_MAX - 1)
+	    n - (n > 0 && stamp->types[n - 1] == TYPE_ANY) ==
+		STAMP_TYPES_MAX - 1)
 		return false;
-	s->count = (uint8_t)(n + 1);
+	stamp->count = (uint8_t)(n + 1);
 	for (; n > 0; n--) {
-		if (s->versions[n - 1] > version ||
-		    (s->versions[n - 1] == version && s->types[n - 1] < type))
+		if (stamp->versions[n - 1] > version ||
+		    (stamp->versions[n - 1] == version &&
+			stamp->types[n - 1] < type))
 			break;
-		s->types[n] = s->types[n - 1];
-		s->versions[n] = s->versions[n - 1];
+		stamp->types[n] = stamp->types[n - 1];
+		stamp->versions[n] = stamp->versions[n - 1];
 	}
-	s->types[n] = type;
-	s->versions[n] = version;
+	stamp->types[n] = type;
+	stamp->versions[n] = version;
 	return true;
 }
 

@@ -44,8 +44,8 @@ version_min(uint64_t a, uint64_t b)
 /* Returns a version for now_ms, or a later one if that is not above seen. */
 uint64_t version_next(uint64_t now_ms, uint64_t seen, uint32_t random);
 /* Returns the lowest ordinary version above this one. It is so little higher
- * that it cannot supersede a client's update which an unreachable target has.
- */
+ * that it cannot supersede a client's update which an unreachable target
+ * has. */
 uint64_t version_after(uint64_t version);
 /* Likewise, but returns an edit version: one that sync gives to a direct edit
  * (sync/rules/edit.h). */
@@ -53,12 +53,12 @@ uint64_t version_next_edit(uint64_t version);
 /* Returns whether a version is an edit version. */
 bool version_is_edit(uint64_t version);
 /* Returns the version of the RRset of this type. */
-uint64_t version_of(const struct stamp *s, uint16_t type);
+uint64_t version_of(const struct stamp *stamp, uint16_t type);
 /* Returns the highest version in the stamp. */
-uint64_t version_newest(const struct stamp *s);
+uint64_t version_newest(const struct stamp *stamp);
 /* Raises a type to this version, unless it is higher already. Returns false,
- * with s unchanged, if s is full. TYPE_ANY always fits. */
-bool version_raise(struct stamp *s, uint16_t type, uint64_t version);
+ * with stamp unchanged, if stamp is full. TYPE_ANY always fits. */
+bool version_raise(struct stamp *stamp, uint16_t type, uint64_t version);
 /* Returns whether two stamps give every type the same version. */
 bool version_stamps_equal(const struct stamp *a, const struct stamp *b);
 

@@ -4,8 +4,8 @@
 #include "worker/frontend/respond.h"
 
 bool
-admit_update(
-    struct frontend *fe, struct slot *s, bool is_closed, uint32_t disabled)
+admit_update(struct frontend *frontend, struct slot *slot, bool is_closed,
+    uint32_t disabled)
 {
 	static const enum counter causes[] = {
 	    [REPLAY_NEW] = STAT_ACCEPTED,
@@ -15,39 +15,40 @@ admit_update(
 	    [REPLAY_TOO_OLD] = STAT_OUTSIDE_REPLAY_WINDOW,
 	};
 	struct response cached = {.sign = RESPONSE_SIGNED, .has_zone = true};
-	struct request *req = &s->req;
-	uint32_t key = (uint32_t)(req->client - fe->conf->clients);
+	struct request *req = &slot->req;
+	uint32_t key = (uint32_t)(req->client - frontend->conf->clients);
 	const struct replay_entry *first;
 	enum counter cause;
 
 	/* Check these before replay_check() records the update, so that the
 	 * client can retry it. */
-	if (is_closed || !slot_is_available(&fe->slots, fe->conf, key))
+	if (is_closed ||
+	    !slot_is_available(&frontend->slots, frontend->conf, key))
 		cause = STAT_INFLIGHT_LIMIT;
 	else if ((req->targets & ~disabled) == 0)
 		cause = STAT_TARGETS_DISABLED;
 	else
-		cause = causes[replay_check(
-		    &fe->replay, req, &s->origin.from, fe->now_s, &first)];
+		cause = causes[replay_check(&frontend->replay, req,
+		    &slot->origin.from, frontend->now_s, &first)];
 	if (cause == STAT_RETRANSMISSION) {
 		/* Signing with the original time reproduces the original
 		 * response. */
 		cached.rcode = (enum rcode)first->rcode;
-		respond_finish(fe, s, cause, &cached, first->ended_s);
+		respond_finish(frontend, slot, cause, &cached, first->ended_s);
 		return false;
 	}
 	if (cause == STAT_DUPLICATE) {
 		/* The response to the original goes to the same socket. */
-		respond_drop(fe, s, cause);
+		respond_drop(frontend, slot, cause);
 		return false;
 	}
 	if (cause != STAT_ACCEPTED) {
-		respond_fail(fe, s, cause);
+		respond_fail(frontend, slot, cause);
 		return false;
 	}
-	req->id = ++fe->last_id;
-	worker_stats_count_accepted(&fe->stats, s);
-	slot_claim_spare(&fe->slots, SLOT_WAITING, key);
-	s->start_us = fe->now_us;
+	req->id = ++frontend->last_id;
+	worker_stats_count_accepted(&frontend->stats, slot);
+	slot_claim_spare(&frontend->slots, SLOT_WAITING, key);
+	slot->start_us = frontend->now_us;
 	return true;
 }

@@ -76,78 +76,81 @@ struct tcp_server *
 client_tcp_new(
     const struct conf *conf, struct worker_stats *stats, const uint64_t *now_us)
 {
-	struct tcp_server *t = calloc(1, sizeof(*t));
+	struct tcp_server *server = calloc(1, sizeof(*server));
 	size_t i, max = conf->max_tcp_clients;
 	uint8_t *wire;
 
-	if (t == NULL)
+	if (server == NULL)
 		return NULL;
-	t->conf = conf;
-	t->stats = stats;
-	t->now_us = now_us;
-	t->clients = calloc(max, sizeof(*t->clients));
-	t->polled = calloc(max, sizeof(*t->polled));
+	server->conf = conf;
+	server->stats = stats;
+	server->now_us = now_us;
+	server->clients = calloc(max, sizeof(*server->clients));
+	server->polled = calloc(max, sizeof(*server->polled));
 	/* Untouched pages use no memory. */
-	t->data = wire = calloc(max, STREAM_FRAME_MAX + OUT_SIZE);
-	if (t->clients == NULL || t->polled == NULL || t->data == NULL) {
-		client_tcp_free(t);
+	server->data = wire = calloc(max, STREAM_FRAME_MAX + OUT_SIZE);
+	if (server->clients == NULL || server->polled == NULL ||
+	    server->data == NULL) {
+		client_tcp_free(server);
 		return NULL;
 	}
 	for (i = 0; i < max; i++) {
-		struct tcp_client *c = &t->clients[i];
+		struct tcp_client *client = &server->clients[i];
 
-		c->in.buf = wire;
-		c->in.cap = STREAM_FRAME_MAX;
-		c->out.buf = wire + STREAM_FRAME_MAX;
-		c->out.cap = OUT_SIZE;
+		client->in.buf = wire;
+		client->in.cap = STREAM_FRAME_MAX;
+		client->out.buf = wire + STREAM_FRAME_MAX;
+		client->out.cap = OUT_SIZE;
 		wire += STREAM_FRAME_MAX + OUT_SIZE;
 	}
-	return t;
+	return server;
 }
 
 void
-client_tcp_free(struct tcp_server *t)
+client_tcp_free(struct tcp_server *server)
 {
 	size_t i;
 
-	if (t == NULL)
+	if (server == NULL)
 		return;
-	for (i = 0; t->count > 0 && i < t->conf->max_tcp_clients; i++) {
-		if (t->clients[i].state != CONN_CLOSED)
-			sock_close(t->clients[i].fd);
+	for (i = 0; server->count > 0 && i < server->conf->max_tcp_clients;
+	     i++) {
+		if (server->clients[i].state != CONN_CLOSED)
+			sock_close(server->clients[i].fd);
 	}
-	free(t->clients);
-	free(t->polled);
-	free(t->data);
-	free(t);
+	free(server->clients);
+	free(server->polled);
+	free(server->data);
+	free(server);
 }
 
 size_t
-client_tcp_count(const struct tcp_server *t)
+client_tcp_count(const struct tcp_server *server)
 {
-	return t->count;
+	return server->count;
 }
 
 static uint64_t
-after_us(const struct tcp_server *t, unsigned seconds)
+after_us(const struct tcp_server *server, unsigned seconds)
 {
-	return *t->now_us + (uint64_t)seconds * 1000000;
+	return *server->now_us + (uint64_t)seconds * 1000000;
 }
 
 static void
-set_state(struct tcp_server *t, struct tcp_client *c, enum conn_state state)
+set_state(
+    struct tcp_server *server, struct tcp_client *client, enum conn_state state)
 {
-	c->state = state;
+	client->state = state;
 	switch (state) {
 	case CONN_CLOSED:
-		if (c->fd != -1)
-			sock_close(c->fd);
-		c->serial++;
-		t->count--;
-		t->inflight -= c->inflight;
+		if (client->fd != -1)
+			sock_close(client->fd);
+		client->serial++;
+		server->count--;
+		server->inflight -= client->inflight;
 		break;
 	case CONN_OPEN:
-		t->count++;
+		server->count++;
 		break;
 	case CONN_PEER_DONE:
 		break;
@@ -156,350 +159,367 @@ set_state(struct tcp_server *t, struct tcp_client *c, enum conn_state state)
 
 /* Closes a connection and counts the cause. */
 static void
-close_and_count(struct tcp_server *t, struct tcp_client *c, enum counter cause)
+close_and_count(
+    struct tcp_server *server, struct tcp_client *client, enum counter cause)
 {
-	worker_stats_count(t->stats, cause, &c->from, &no_request);
-	set_state(t, c, CONN_CLOSED);
+	worker_stats_count(server->stats, cause, &client->from, &no_request);
+	set_state(server, client, CONN_CLOSED);
 }
 
 static bool
-has_unsent(const struct tcp_client *c)
+has_unsent(const struct tcp_client *client)
 {
-	return c->out.start < c->out.end;
+	return client->out.start < client->out.end;
 }
 
 static bool
-is_drained(const struct tcp_client *c)
+is_drained(const struct tcp_client *client)
 {
-	return c->inflight == 0 && !has_unsent(c);
+	return client->inflight == 0 && !has_unsent(client);
 }
 
 /* The order in which connections are evicted when the table is full. */
 enum rank { RANK_UNAUTHENTICATED, RANK_IDLE, RANK_RECEIVING, RANK_NEVER };
 
 static enum rank
-rank_of(const struct tcp_client *c)
+rank_of(const struct tcp_client *client)
 {
-	if (c->key == NULL)
+	if (client->key == NULL)
 		return RANK_UNAUTHENTICATED;
-	if (!is_drained(c) || stream_has_message(&c->in))
+	if (!is_drained(client) || stream_has_message(&client->in))
 		return RANK_NEVER;
-	return stream_has_data(&c->in) ? RANK_RECEIVING : RANK_IDLE;
+	return stream_has_data(&client->in) ? RANK_RECEIVING : RANK_IDLE;
 }
 
 /* Returns an entry for a new connection, or NULL. The limit per source applies
  * only when the table is full: until its first message arrives, a client with a
  * key is indistinguishable from an attacker. */
 static struct tcp_client *
-allocate_client(struct tcp_server *t, const struct addr *from)
+allocate_client(struct tcp_server *server, const struct addr *from)
 {
-	struct tcp_client *victim = t->clients;
+	struct tcp_client *victim = server->clients;
 	size_t i, same = 0;
 
-	for (i = 0; i < t->conf->max_tcp_clients; i++) {
-		struct tcp_client *c = &t->clients[i];
+	for (i = 0; i < server->conf->max_tcp_clients; i++) {
+		struct tcp_client *client = &server->clients[i];
 
-		if (c->state == CONN_CLOSED)
-			return c;
-		same += c->key == NULL && addr_same_source(&c->from, from);
-		if (rank_of(c) < rank_of(victim) ||
-		    (rank_of(c) == rank_of(victim) &&
-			c->receive_by_us < victim->receive_by_us))
-			victim = c;
+		if (client->state == CONN_CLOSED)
+			return client;
+		same += client->key == NULL &&
+			addr_same_source(&client->from, from);
+		if (rank_of(client) < rank_of(victim) ||
+		    (rank_of(client) == rank_of(victim) &&
+			client->receive_by_us < victim->receive_by_us))
+			victim = client;
 	}
-	if (same >= t->conf->max_tcp_clients_per_source ||
+	if (same >= server->conf->max_tcp_clients_per_source ||
 	    rank_of(victim) == RANK_NEVER)
 		return NULL;
-	close_and_count(t, victim, STAT_TCP_EVICTED);
+	close_and_count(server, victim, STAT_TCP_EVICTED);
 	return victim;
 }
 
 /* Returns whether the table is full, and more than half of its connections have
  * signed requests in flight. */
 static bool
-is_busy(const struct tcp_server *t)
+is_busy(const struct tcp_server *server)
 {
-	size_t i, busy = 0, max = t->conf->max_tcp_clients;
+	size_t i, busy = 0, max = server->conf->max_tcp_clients;
 
-	for (i = 0; t->count == max && i < max; i++)
-		busy += t->clients[i].key != NULL && t->clients[i].inflight > 0;
+	for (i = 0; server->count == max && i < max; i++)
+		busy += server->clients[i].key != NULL &&
+			server->clients[i].inflight > 0;
 	return busy > max / 2;
 }
 
 bool
-client_tcp_may_accept(const struct tcp_server *t)
+client_tcp_may_accept(const struct tcp_server *server)
 {
 	/* A busy table polls until it knows that a client is waiting. */
-	return !(t->has_waiting_client && is_busy(t)) &&
-	       *t->now_us >= t->accept_after_us;
+	return !(server->has_waiting_client && is_busy(server)) &&
+	       *server->now_us >= server->accept_after_us;
 }
 
 void
-client_tcp_accept(struct tcp_server *t, int listen_fd)
+client_tcp_accept(struct tcp_server *server, int listen_fd)
 {
-	struct tcp_client *c;
+	struct tcp_client *client;
 	struct addr from;
 	bool is_allowed;
 	int i, fd;
 
-	t->has_waiting_client = is_busy(t);
+	server->has_waiting_client = is_busy(server);
 	for (i = 0; i < ACCEPT_BUDGET; i++) {
-		if (is_busy(t) || *t->now_us < t->accept_after_us)
+		if (is_busy(server) ||
+		    *server->now_us < server->accept_after_us)
 			return;
 		fd = sock_accept(listen_fd, &from);
 		if (fd == -1)
 			break;
-		is_allowed = prefix_set_covers(&t->conf->sources, &from);
-		c = is_allowed ? allocate_client(t, &from) : NULL;
-		if (c == NULL) {
-			worker_stats_count(t->stats,
+		is_allowed = prefix_set_covers(&server->conf->sources, &from);
+		client = is_allowed ? allocate_client(server, &from) : NULL;
+		if (client == NULL) {
+			worker_stats_count(server->stats,
 			    is_allowed ? STAT_TCP_LIMIT
 				       : STAT_TCP_SOURCE_DENIED,
 			    &from, &no_request);
 			sock_close(fd);
 			continue;
 		}
-		t->stats->worker.count[STAT_TCP_ACCEPTED]++;
-		*c = (struct tcp_client){.fd = fd,
-		    .serial = c->serial,
+		server->stats->worker.count[STAT_TCP_ACCEPTED]++;
+		*client = (struct tcp_client){.fd = fd,
+		    .serial = client->serial,
 		    .from = from,
-		    .receive_by_us = after_us(t, READ_TIMEOUT_S),
-		    .in = {.buf = c->in.buf, .cap = c->in.cap},
-		    .out = {.buf = c->out.buf, .cap = c->out.cap}};
-		set_state(t, c, CONN_OPEN);
+		    .receive_by_us = after_us(server, READ_TIMEOUT_S),
+		    .in = {.buf = client->in.buf, .cap = client->in.cap},
+		    .out = {.buf = client->out.buf, .cap = client->out.cap}};
+		set_state(server, client, CONN_OPEN);
 	}
 	/* The connection is still queued; pause to avoid a busy loop. */
 	if (i < ACCEPT_BUDGET && (errno == EMFILE || errno == ENFILE ||
 				     errno == ENOMEM || errno == ENOBUFS))
-		t->accept_after_us = *t->now_us + ACCEPT_PAUSE_US;
+		server->accept_after_us = *server->now_us + ACCEPT_PAUSE_US;
 }
 
 /* Returns whether another request may be started: its response needs buffer
  * space, and pipelining pauses well before the worker runs out of slots. */
 static bool
-has_capacity(const struct tcp_server *t, const struct tcp_client *c)
+has_capacity(const struct tcp_server *server, const struct tcp_client *client)
 {
-	if (c->inflight > 0 && t->inflight >= t->conf->max_inflight_updates / 4)
+	if (client->inflight > 0 &&
+	    server->inflight >= server->conf->max_inflight_updates / 4)
 		return false;
-	return c->inflight < PIPELINED_MAX &&
-	       stream_has_space(&c->out, (c->inflight + 1) * RESPONSE_SPACE);
+	return client->inflight < PIPELINED_MAX &&
+	       stream_has_space(
+		   &client->out, (client->inflight + 1) * RESPONSE_SPACE);
 }
 
 /* Returns whether to read the socket. Buffered requests are processed first. */
 static bool
-may_read(const struct tcp_server *t, const struct tcp_client *c)
+may_read(const struct tcp_server *server, const struct tcp_client *client)
 {
-	return c->state == CONN_OPEN && has_capacity(t, c) &&
-	       !stream_has_message(&c->in);
+	return client->state == CONN_OPEN && has_capacity(server, client) &&
+	       !stream_has_message(&client->in);
 }
 
 /* Returns whether a buffered request can be processed now. */
 static bool
-has_ready_request(const struct tcp_server *t, const struct tcp_client *c)
+has_ready_request(
+    const struct tcp_server *server, const struct tcp_client *client)
 {
-	return stream_has_message(&c->in) && has_capacity(t, c);
+	return stream_has_message(&client->in) && has_capacity(server, client);
 }
 
-/* Returns when c times out; UINT64_MAX while it waits for the server. */
+/* Returns when client times out; UINT64_MAX while it waits for the server. */
 static uint64_t
-deadline_us(const struct tcp_server *t, const struct tcp_client *c)
+deadline_us(const struct tcp_server *server, const struct tcp_client *client)
 {
-	if (has_ready_request(t, c))
+	if (has_ready_request(server, client))
 		return UINT64_MAX;
-	if (has_unsent(c))
-		return c->send_by_us;
-	return c->inflight > 0 ? UINT64_MAX : c->receive_by_us;
+	if (has_unsent(client))
+		return client->send_by_us;
+	return client->inflight > 0 ? UINT64_MAX : client->receive_by_us;
 }
 
 size_t
 client_tcp_prepare_poll(
-    struct tcp_server *t, struct pollfd *pfd, uint64_t *due_us)
+    struct tcp_server *server, struct pollfd *pfd, uint64_t *due_us)
 {
 	size_t i;
 
-	t->npolled = 0;
-	for (i = 0; t->npolled < t->count; i++) {
-		const struct tcp_client *c = &t->clients[i];
+	server->npolled = 0;
+	for (i = 0; server->npolled < server->count; i++) {
+		const struct tcp_client *client = &server->clients[i];
 		uint64_t due;
 
-		if (c->state == CONN_CLOSED)
+		if (client->state == CONN_CLOSED)
 			continue;
-		due = has_ready_request(t, c) ? *t->now_us : deadline_us(t, c);
+		due = has_ready_request(server, client)
+			  ? *server->now_us
+			  : deadline_us(server, client);
 		if (due < *due_us)
 			*due_us = due;
-		pfd[t->npolled] = (struct pollfd){.fd = c->fd,
-		    .events = (short)((may_read(t, c) ? POLLIN : 0) |
-				      (has_unsent(c) ? POLLOUT : 0))};
-		t->polled[t->npolled++] = i;
+		pfd[server->npolled] = (struct pollfd){.fd = client->fd,
+		    .events = (short)((may_read(server, client) ? POLLIN : 0) |
+				      (has_unsent(client) ? POLLOUT : 0))};
+		server->polled[server->npolled++] = i;
 	}
-	return t->npolled;
+	return server->npolled;
 }
 
 /* Starts the read timeout if input is buffered, else the idle timeout. */
 static void
-reset_read_timer(struct tcp_server *t, struct tcp_client *c)
+reset_read_timer(struct tcp_server *server, struct tcp_client *client)
 {
-	c->receive_by_us = after_us(
-	    t, stream_has_data(&c->in) ? READ_TIMEOUT_S : IDLE_TIMEOUT_S);
+	client->receive_by_us = after_us(server,
+	    stream_has_data(&client->in) ? READ_TIMEOUT_S : IDLE_TIMEOUT_S);
 }
 
 /* Reads once; poll reports any remaining data. */
 static void
-receive(struct tcp_server *t, struct tcp_client *c)
+receive(struct tcp_server *server, struct tcp_client *client)
 {
-	size_t old_len = c->in.end - c->in.start;
+	size_t old_len = client->in.end - client->in.start;
 
-	switch (stream_fill(&c->in, c->fd)) {
+	switch (stream_fill(&client->in, client->fd)) {
 	case STREAM_OK:
 		break;
 	case STREAM_AGAIN:
 		return;
 	case STREAM_CLOSED:
-		set_state(t, c, CONN_PEER_DONE);
+		set_state(server, client, CONN_PEER_DONE);
 		return;
 	case STREAM_ERROR:
-		set_state(t, c, CONN_CLOSED);
+		set_state(server, client, CONN_CLOSED);
 		return;
 	}
-	if (stream_has_message(&c->in))
+	if (stream_has_message(&client->in))
 		return;
 	if (old_len == 0)
-		reset_read_timer(t, c);
-	if (c->in.end - c->in.start - old_len < SMALL_READ_LEN &&
-	    ++c->small_reads >= SMALL_READS_MAX)
-		close_and_count(t, c, STAT_TCP_READ_LIMIT);
+		reset_read_timer(server, client);
+	if (client->in.end - client->in.start - old_len < SMALL_READ_LEN &&
+	    ++client->small_reads >= SMALL_READS_MAX)
+		close_and_count(server, client, STAT_TCP_READ_LIMIT);
 }
 
 static void
-flush(struct tcp_server *t, struct tcp_client *c)
+flush(struct tcp_server *server, struct tcp_client *client)
 {
-	uint64_t before = c->out.sent;
+	uint64_t before = client->out.sent;
 
-	switch (stream_flush(&c->out, c->fd)) {
+	switch (stream_flush(&client->out, client->fd)) {
 	case STREAM_OK:
-		c->send_by_us = 0;
+		client->send_by_us = 0;
 		break;
 	case STREAM_AGAIN:
-		if (c->send_by_us == 0 || c->out.sent != before)
-			c->send_by_us = after_us(t, WRITE_TIMEOUT_S);
+		if (client->send_by_us == 0 || client->out.sent != before)
+			client->send_by_us = after_us(server, WRITE_TIMEOUT_S);
 		break;
 	case STREAM_CLOSED:
 	case STREAM_ERROR:
-		set_state(t, c, CONN_CLOSED);
+		set_state(server, client, CONN_CLOSED);
 		break;
 	}
 }
 
 void
-client_tcp_handle_events(struct tcp_server *t, const struct pollfd *pfd)
+client_tcp_handle_events(struct tcp_server *server, const struct pollfd *pfd)
 {
 	size_t i;
 
-	for (i = 0; i < t->npolled; i++) {
-		struct tcp_client *c = &t->clients[t->polled[i]];
+	for (i = 0; i < server->npolled; i++) {
+		struct tcp_client *client = &server->clients[server->polled[i]];
 		short revents = pfd[i].revents;
 
 		if ((revents & (POLLERR | POLLNVAL)) != 0) {
-			set_state(t, c, CONN_CLOSED);
+			set_state(server, client, CONN_CLOSED);
 			continue;
 		}
 		if ((revents & POLLOUT) != 0)
-			flush(t, c);
-		if ((revents & (POLLIN | POLLHUP)) != 0 && may_read(t, c))
-			receive(t, c);
+			flush(server, client);
+		if ((revents & (POLLIN | POLLHUP)) != 0 &&
+		    may_read(server, client))
+			receive(server, client);
 	}
 }
 
 /* Returns whether a key keeps other keys from connecting: a client is waiting,
  * and this key has more than half of the connections. */
 static bool
-has_too_many(const struct tcp_server *t, const struct conf_client *key)
+has_too_many(const struct tcp_server *server, const struct conf_client *key)
 {
-	size_t i, held = 0, max = t->conf->max_tcp_clients;
+	size_t i, held = 0, max = server->conf->max_tcp_clients;
 
-	if (key == NULL || t->conf->nclients == 1 || !t->has_waiting_client ||
-	    t->count < max)
+	if (key == NULL || server->conf->nclients == 1 ||
+	    !server->has_waiting_client || server->count < max)
 		return false;
 	for (i = 0; i < max; i++)
-		held += t->clients[i].key == key;
+		held += server->clients[i].key == key;
 	return held > (max + 1) / 2;
 }
 
 /* Discards further requests, and closes the connection once it is drained. The
  * client has to queue for a new one, behind the others (RFC 7766 6.2.3). */
 static void
-end_input(struct tcp_server *t, struct tcp_client *c)
+end_input(struct tcp_server *server, struct tcp_client *client)
 {
-	worker_stats_count(t->stats, STAT_TCP_LIMIT, &c->from, &no_request);
-	c->in.start = c->in.end = 0;
-	set_state(t, c, CONN_PEER_DONE);
+	worker_stats_count(
+	    server->stats, STAT_TCP_LIMIT, &client->from, &no_request);
+	client->in.start = client->in.end = 0;
+	set_state(server, client, CONN_PEER_DONE);
 }
 
 bool
-client_tcp_next(struct tcp_server *t, struct slot *s)
+client_tcp_next(struct tcp_server *server, struct slot *slot)
 {
-	for (; t->next < t->conf->max_tcp_clients && t->count > 0; t->next++) {
-		struct tcp_client *c = &t->clients[t->next];
+	for (;
+	     server->next < server->conf->max_tcp_clients && server->count > 0;
+	     server->next++) {
+		struct tcp_client *client = &server->clients[server->next];
 		const uint8_t *wire = NULL;
 		size_t len;
 
-		if (c->state != CONN_CLOSED && t->used < REQUEST_BUDGET &&
-		    has_capacity(t, c))
-			wire = stream_next(&c->in, &len);
+		if (client->state != CONN_CLOSED &&
+		    server->used < REQUEST_BUDGET &&
+		    has_capacity(server, client))
+			wire = stream_next(&client->in, &len);
 		if (wire != NULL) {
-			t->stats->worker.count[STAT_RECEIVED_TCP]++;
-			t->used++;
-			c->inflight++;
-			t->inflight++;
-			c->small_reads = 0;
-			reset_read_timer(t, c);
-			s->origin = (struct request_origin){.fd = -1,
-			    .from = c->from,
-			    .client = c,
-			    .client_serial = c->serial};
-			slot_store(s, wire, len);
-			if (has_too_many(t, c->key))
-				end_input(t, c);
+			server->stats->worker.count[STAT_RECEIVED_TCP]++;
+			server->used++;
+			client->inflight++;
+			server->inflight++;
+			client->small_reads = 0;
+			reset_read_timer(server, client);
+			slot->origin = (struct request_origin){.fd = -1,
+			    .from = client->from,
+			    .client = client,
+			    .client_serial = client->serial};
+			slot_store(slot, wire, len);
+			if (has_too_many(server, client->key))
+				end_input(server, client);
 			return true;
 		}
-		t->used = 0;
+		server->used = 0;
 	}
-	t->next = t->used = 0;
+	server->next = server->used = 0;
 	return false;
 }
 
 void
-client_tcp_tick(struct tcp_server *t, bool is_draining)
+client_tcp_tick(struct tcp_server *server, bool is_draining)
 {
-	struct tcp_client *c = t->clients;
+	struct tcp_client *client = server->clients;
 	size_t left;
 
-	for (left = t->count; left > 0; c++) {
-		if (c->state == CONN_CLOSED)
+	for (left = server->count; left > 0; client++) {
+		if (client->state == CONN_CLOSED)
 			continue;
 		left--;
 		/* While draining, still serve requests that have arrived in
 		 * whole or in part. */
-		if (is_draining && c->state == CONN_OPEN && may_read(t, c)) {
-			receive(t, c);
-			if (c->state == CONN_OPEN && !stream_has_data(&c->in))
-				set_state(t, c, CONN_PEER_DONE);
+		if (is_draining && client->state == CONN_OPEN &&
+		    may_read(server, client)) {
+			receive(server, client);
+			if (client->state == CONN_OPEN &&
+			    !stream_has_data(&client->in))
+				set_state(server, client, CONN_PEER_DONE);
 		}
 		/* After a write has blocked, wait for POLLOUT instead. */
-		if (c->state != CONN_CLOSED && has_unsent(c) &&
-		    c->send_by_us == 0)
-			flush(t, c);
-		if (c->state == CONN_PEER_DONE && is_drained(c) &&
-		    !has_ready_request(t, c))
-			set_state(t, c, CONN_CLOSED);
-		if (c->state == CONN_CLOSED || *t->now_us < deadline_us(t, c))
+		if (client->state != CONN_CLOSED && has_unsent(client) &&
+		    client->send_by_us == 0)
+			flush(server, client);
+		if (client->state == CONN_PEER_DONE && is_drained(client) &&
+		    !has_ready_request(server, client))
+			set_state(server, client, CONN_CLOSED);
+		if (client->state == CONN_CLOSED ||
+		    *server->now_us < deadline_us(server, client))
 			continue;
-		if (has_unsent(c))
-			close_and_count(t, c, STAT_TCP_WRITE_TIMEOUT);
-		else if (stream_has_data(&c->in))
-			close_and_count(t, c, STAT_TCP_READ_TIMEOUT);
+		if (has_unsent(client))
+			close_and_count(server, client, STAT_TCP_WRITE_TIMEOUT);
+		else if (stream_has_data(&client->in))
+			close_and_count(server, client, STAT_TCP_READ_TIMEOUT);
 		else
-			close_and_count(t, c, STAT_TCP_IDLE_TIMEOUT);
+			close_and_count(server, client, STAT_TCP_IDLE_TIMEOUT);
 	}
 }
 
@@ -514,82 +534,85 @@ void
 client_tcp_set_authenticated(
     const struct request_origin *to, const struct conf_client *key)
 {
-	struct tcp_client *c = find_client(to);
+	struct tcp_client *client = find_client(to);
 
-	if (c != NULL)
-		c->key = key;
+	if (client != NULL)
+		client->key = key;
 }
 
 void
-client_tcp_request_done(struct tcp_server *t, const struct request_origin *to)
+client_tcp_request_done(
+    struct tcp_server *server, const struct request_origin *to)
 {
-	struct tcp_client *c = find_client(to);
+	struct tcp_client *client = find_client(to);
 
-	if (c == NULL)
+	if (client == NULL)
 		return;
-	c->inflight--;
-	t->inflight--;
+	client->inflight--;
+	server->inflight--;
 	/* Processing time does not count towards the client's timeout. */
-	if (c->inflight == 0)
-		reset_read_timer(t, c);
+	if (client->inflight == 0)
+		reset_read_timer(server, client);
 }
 
 size_t
-client_tcp_response_limit(struct tcp_server *t, const struct request_origin *to)
+client_tcp_response_limit(
+    struct tcp_server *server, const struct request_origin *to)
 {
-	struct tcp_client *c;
+	struct tcp_client *client;
 	size_t used;
 
-	client_tcp_flush(t, to);
-	c = find_client(to);
-	if (c == NULL)
+	client_tcp_flush(server, to);
+	client = find_client(to);
+	if (client == NULL)
 		return 0;
-	used = c->out.end - c->out.start + c->inflight * RESPONSE_SPACE;
-	if (used + DNS_MSG_MAX <= c->out.cap)
+	used = client->out.end - client->out.start +
+	       client->inflight * RESPONSE_SPACE;
+	if (used + DNS_MSG_MAX <= client->out.cap)
 		return DNS_MSG_MAX;
-	return used < c->out.cap ? c->out.cap - used : 0;
+	return used < client->out.cap ? client->out.cap - used : 0;
 }
 
 void
 client_tcp_respond(
     const struct request_origin *to, const uint8_t *wire, size_t len)
 {
-	struct tcp_client *c = find_client(to);
+	struct tcp_client *client = find_client(to);
 
-	if (c != NULL)
-		(void)stream_put(&c->out, wire, len);
+	if (client != NULL)
+		(void)stream_put(&client->out, wire, len);
 }
 
 void
-client_tcp_flush(struct tcp_server *t, const struct request_origin *to)
+client_tcp_flush(struct tcp_server *server, const struct request_origin *to)
 {
-	struct tcp_client *c = find_client(to);
+	struct tcp_client *client = find_client(to);
 
-	if (c != NULL && has_unsent(c) && c->send_by_us == 0)
-		flush(t, c);
+	if (client != NULL && has_unsent(client) && client->send_by_us == 0)
+		flush(server, client);
 }
 
 int
-client_tcp_detach(struct tcp_server *t, const struct request_origin *to)
+client_tcp_detach(struct tcp_server *server, const struct request_origin *to)
 {
-	struct tcp_client *c;
+	struct tcp_client *client;
 	int fd;
 
-	client_tcp_flush(t, to);
-	c = find_client(to);
-	if (c == NULL || c->inflight > 1 || has_unsent(c))
+	client_tcp_flush(server, to);
+	client = find_client(to);
+	if (client == NULL || client->inflight > 1 || has_unsent(client))
 		return -1;
-	fd = c->fd;
-	c->fd = -1;
-	set_state(t, c, CONN_CLOSED);
+	fd = client->fd;
+	client->fd = -1;
+	set_state(server, client, CONN_CLOSED);
 	return fd;
 }
 
 void
-client_tcp_reject(struct tcp_server *t, const struct request_origin *to)
+client_tcp_reject(struct tcp_server *server, const struct request_origin *to)
 {
-	struct tcp_client *c = find_client(to);
+	struct tcp_client *client = find_client(to);
 
-	if (c != NULL)
-		set_state(t, c, CONN_CLOSED);
+	if (client != NULL)
+		set_state(server, client, CONN_CLOSED);
 }

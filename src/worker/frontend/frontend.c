@@ -9,19 +9,20 @@
 #include "lib/net/dgram.h"
 
 static bool
-create_hmacs(struct frontend *fe)
+create_hmacs(struct frontend *frontend)
 {
 	size_t i;
 
-	fe->hmacs = calloc(fe->conf->nclients, sizeof(*fe->hmacs));
-	if (fe->hmacs == NULL)
+	frontend->hmacs =
+	    calloc(frontend->conf->nclients, sizeof(*frontend->hmacs));
+	if (frontend->hmacs == NULL)
 		return false;
-	for (i = 0; i < fe->conf->nclients; i++) {
-		const struct conf_tsig *key = &fe->conf->clients[i].tsig;
+	for (i = 0; i < frontend->conf->nclients; i++) {
+		const struct conf_tsig *key = &frontend->conf->clients[i].tsig;
 
-		fe->hmacs[i] =
+		frontend->hmacs[i] =
 		    hmac_new(key->alg->hash, key->secret, key->secret_len);
-		if (fe->hmacs[i] == NULL) {
+		if (frontend->hmacs[i] == NULL) {
 			log_error("incoming_tsig: libcrypto cannot provide %s; "
 				  "choose another algorithm",
 			    key->alg->text);
@@ -29,77 +30,82 @@ create_hmacs(struct frontend *fe)
 			return false;
 		}
 	}
-	fe->verifier = (struct verifier){.conf = fe->conf, .hmacs = fe->hmacs};
+	frontend->verifier =
+	    (struct verifier){.conf = frontend->conf, .hmacs = frontend->hmacs};
 	return true;
 }
 
 bool
-frontend_init(struct frontend *fe, const struct conf *conf, size_t replay_sets,
-    struct replay_shared *shared)
+frontend_init(struct frontend *frontend, const struct conf *conf,
+    size_t replay_sets, struct replay_shared *shared)
 {
 	struct replay_entry *entries;
 
-	fe->conf = conf;
-	arc4random_buf(fe->rate_limit.secret, sizeof(fe->rate_limit.secret));
-	fe->tcp = client_tcp_new(conf, &fe->stats, &fe->now_us);
+	frontend->conf = conf;
+	arc4random_buf(
+	    frontend->rate_limit.secret, sizeof(frontend->rate_limit.secret));
+	frontend->tcp =
+	    client_tcp_new(conf, &frontend->stats, &frontend->now_us);
 	/* Untouched pages use no memory, and this table fills slowly. */
 	entries = calloc(replay_sets * REPLAY_WAYS, sizeof(*entries));
-	replay_init(&fe->replay, replay_sets, entries, shared);
-	return fe->tcp != NULL && entries != NULL &&
-	       slot_init(&fe->slots, conf) && create_hmacs(fe);
+	replay_init(&frontend->replay, replay_sets, entries, shared);
+	return frontend->tcp != NULL && entries != NULL &&
+	       slot_init(&frontend->slots, conf) && create_hmacs(frontend);
 }
 
 void
-frontend_free(struct frontend *fe)
+frontend_free(struct frontend *frontend)
 {
 	size_t i;
 
-	for (i = 0; fe->hmacs != NULL && i < fe->conf->nclients; i++)
-		hmac_free(fe->hmacs[i]);
-	free(fe->hmacs);
-	free(fe->replay.local);
-	client_tcp_free(fe->tcp);
-	slot_free(&fe->slots);
+	for (i = 0; frontend->hmacs != NULL && i < frontend->conf->nclients;
+	     i++)
+		hmac_free(frontend->hmacs[i]);
+	free(frontend->hmacs);
+	free(frontend->replay.local);
+	client_tcp_free(frontend->tcp);
+	slot_free(&frontend->slots);
 }
 
 void
-frontend_set_time(struct frontend *fe, uint64_t now_us, uint64_t now_s)
+frontend_set_time(struct frontend *frontend, uint64_t now_us, uint64_t now_s)
 {
-	fe->now_us = now_us;
-	fe->now_s = fe->verifier.now_s = now_s;
+	frontend->now_us = now_us;
+	frontend->now_s = frontend->verifier.now_s = now_s;
 }
 
 int
-frontend_receive_udp(struct frontend *fe, int fd)
+frontend_receive_udp(struct frontend *frontend, int fd)
 {
 	static const struct request unparsed = {.is_tcp = false};
-	struct slot *s = fe->slots.spare;
+	struct slot *slot = frontend->slots.spare;
 	struct dgram_peer peer;
-	ssize_t len = dgram_receive(fd, s->data, DNS_MSG_MAX, &peer);
+	ssize_t len = dgram_receive(fd, slot->data, DNS_MSG_MAX, &peer);
 
 	/* No datagram, or an ICMP error for an earlier response. */
 	if (len == -1)
 		return -1;
-	fe->stats.worker.count[STAT_RECEIVED_UDP]++;
+	frontend->stats.worker.count[STAT_RECEIVED_UDP]++;
 	/* The client has timed out and may have retried elsewhere. Applying the
 	 * update now could undo a later change. */
-	if (peer.waited_us >= (uint64_t)fe->conf->client_deadline_ms * 1000) {
-		worker_stats_count(
-		    &fe->stats, STAT_STALE_REQUEST, &peer.remote, &unparsed);
+	if (peer.waited_us >=
+	    (uint64_t)frontend->conf->client_deadline_ms * 1000) {
+		worker_stats_count(&frontend->stats, STAT_STALE_REQUEST,
+		    &peer.remote, &unparsed);
 		return 0;
 	}
-	s->origin = (struct request_origin){
+	slot->origin = (struct request_origin){
 	    .fd = fd, .from = peer.remote, .to = peer.local};
-	slot_store(s, s->data, (size_t)len);
+	slot_store(slot, slot->data, (size_t)len);
 	return 1;
 }
 
 void
-frontend_send_udp(struct frontend *fe, const struct request_origin *to,
+frontend_send_udp(struct frontend *frontend, const struct request_origin *to,
     const uint8_t *wire, size_t len)
 {
 	struct dgram_peer peer = {.remote = to->from, .local = to->to};
 
 	if (!dgram_send(to->fd, wire, len, &peer))
-		fe->stats.worker.count[STAT_SEND_FAILED]++;
+		frontend->stats.worker.count[STAT_SEND_FAILED]++;
 }

@@ -35,19 +35,20 @@ struct frontend {
 /* Initializes a zeroed frontend; conf and shared must outlive it. Returns false
  * and sets errno on failure. Call frontend_free() in either case. shared is the
  * replay cache, and replay_sets its size: see replay.h. */
-bool frontend_init(struct frontend *fe, const struct conf *conf,
+bool frontend_init(struct frontend *frontend, const struct conf *conf,
     size_t replay_sets, struct replay_shared *shared);
 /* Closes the client connections and frees what frontend_init() allocated. */
-void frontend_free(struct frontend *fe);
+void frontend_free(struct frontend *frontend);
 /* Sets the monotonic and the wall-clock time of this loop iteration. */
-void frontend_set_time(struct frontend *fe, uint64_t now_us, uint64_t now_s);
+void frontend_set_time(
+    struct frontend *frontend, uint64_t now_us, uint64_t now_s);
 
 /* Receives a datagram from a listener into the spare slot (slot.h). Returns 1
  * for a request, 0 if it was dropped for having waited client_deadline_ms, or
  * -1 if there is none. */
-int frontend_receive_udp(struct frontend *fe, int fd);
+int frontend_receive_udp(struct frontend *frontend, int fd);
 /* Sends a UDP response. Errors are only counted, because clients retry. */
-void frontend_send_udp(struct frontend *fe, const struct request_origin *to,
-    const uint8_t *wire, size_t len);
+void frontend_send_udp(struct frontend *frontend,
+    const struct request_origin *to, const uint8_t *wire, size_t len);
 
 #endif

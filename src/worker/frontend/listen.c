@@ -12,10 +12,10 @@
  * load-balancing bind would succeed next to another daemon's socket and
  * silently share its traffic. */
 static bool
-is_address_free(struct listener *l)
+is_address_free(struct listener *listener)
 {
-	int fd = sock_listen_udp(&l->addr, false);
-	bool is_free = fd != -1 && sock_local_addr(fd, &l->addr) == 0;
+	int fd = sock_listen_udp(&listener->addr, false);
+	bool is_free = fd != -1 && sock_local_addr(fd, &listener->addr) == 0;
 
 	if (fd != -1)
 		sock_close(fd);
@@ -34,8 +34,8 @@ bind_error_hint(int error)
 }
 
 static bool
-open_listener(
-    struct listener *l, const struct addr *addr, bool is_tcp, size_t workers)
+open_listener(struct listener *listener, const struct addr *addr, bool is_tcp,
+    size_t workers)
 {
 	bool is_shared = !is_tcp && SO_LOAD_BALANCE != 0 && workers > 1;
 	size_t n = is_shared ? workers : 1;
@@ -43,20 +43,21 @@ open_listener(
 	char text[ADDR_TEXT_MAX];
 	int fd;
 
-	*l = (struct listener){
+	*listener = (struct listener){
 	    .configured = *addr, .addr = *addr, .is_tcp = is_tcp};
-	if (is_shared && !is_address_free(l))
+	if (is_shared && !is_address_free(listener))
 		goto fail;
-	while (l->nfds < n) {
-		fd = is_tcp ? sock_listen_tcp(&l->addr)
-			    : sock_listen_udp(&l->addr, is_shared);
+	while (listener->nfds < n) {
+		fd = is_tcp ? sock_listen_tcp(&listener->addr)
+			    : sock_listen_udp(&listener->addr, is_shared);
 		if (fd == -1)
 			goto fail;
-		l->fds[l->nfds++] = fd;
+		listener->fds[listener->nfds++] = fd;
 	}
-	if (sock_local_addr(l->fds[0], &l->addr) == -1)
+	if (sock_local_addr(listener->fds[0], &listener->addr) == -1)
 		goto fail;
-	log_notice("listening on %s %s", proto, addr_text(&l->addr, text));
+	log_notice(
+	    "listening on %s %s", proto, addr_text(&listener->addr, text));
 	if (sock_is_nonlocal(addr))
 		log_warn("listen_%s %s: address not assigned to this host; "
 			 "check it, unless it is added later",
@@ -65,8 +66,8 @@ open_listener(
 fail:
 	log_error("cannot listen on %s %s: %s%s", proto, addr_text(addr, text),
 	    strerror(errno), bind_error_hint(errno));
-	while (l->nfds > 0)
-		sock_close(l->fds[--l->nfds]);
+	while (listener->nfds > 0)
+		sock_close(listener->fds[--listener->nfds]);
 	return false;
 }
 
@@ -78,10 +79,11 @@ find_listener(
 	size_t i;
 
 	for (i = 0; set != NULL && i < set->count; i++) {
-		const struct listener *l = &set->listeners[i];
+		const struct listener *listener = &set->listeners[i];
 
-		if (l->is_tcp == is_tcp && addr_eq(&l->configured, wanted))
-			return l;
+		if (listener->is_tcp == is_tcp &&
+		    addr_eq(&listener->configured, wanted))
+			return listener;
 	}
 	return NULL;
 }
@@ -142,17 +144,17 @@ listen_close(struct listen_set *set, const struct listen_set *keep)
 }
 
 size_t
-listen_worker_fds(const struct listener *l, size_t index, size_t workers,
+listen_worker_fds(const struct listener *listener, size_t index, size_t workers,
     int fds[CONF_WORKERS_MAX])
 {
 	size_t n = 0, k;
 
-	if (workers > l->nfds) {
-		fds[n++] = l->fds[index % l->nfds];
+	if (workers > listener->nfds) {
+		fds[n++] = listener->fds[index % listener->nfds];
 		return n;
 	}
-	for (k = index; k < l->nfds; k += workers)
-		fds[n++] = l->fds[k];
+	for (k = index; k < listener->nfds; k += workers)
+		fds[n++] = listener->fds[k];
 	return n;
 }
 
@@ -193,12 +195,14 @@ listen_is_own_address(const struct listen_set *set, const struct addr *from,
 	size_t i;
 
 	for (i = 0; i < set->count; i++) {
-		const struct listener *l = &set->listeners[i];
+		const struct listener *listener = &set->listeners[i];
 
-		if (l->is_tcp || addr_port(&l->addr) != addr_port(from))
+		if (listener->is_tcp ||
+		    addr_port(&listener->addr) != addr_port(from))
 			continue;
-		if (addr_same_host(&l->addr, from) ||
-		    (addr_is_wildcard(&l->addr) && addr_same_host(to, from)))
+		if (addr_same_host(&listener->addr, from) ||
+		    (addr_is_wildcard(&listener->addr) &&
+			addr_same_host(to, from)))
 			return true;
 	}
 	return false;

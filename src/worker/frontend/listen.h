@@ -44,10 +44,10 @@ bool listen_open(const struct conf *conf, const struct listen_set *old,
     struct listen_set *set);
 /* Closes the sockets of set that are not also in keep, which may be NULL. */
 void listen_close(struct listen_set *set, const struct listen_set *keep);
-/* Stores the sockets of l that worker index reads, and returns their number.
- * Every socket has a reader, even if the worker count has changed. */
-size_t listen_worker_fds(const struct listener *l, size_t index, size_t workers,
-    int fds[CONF_WORKERS_MAX]);
+/* Stores the sockets of listener that worker index reads, and returns their
+ * number. Every socket has a reader, even if the worker count has changed. */
+size_t listen_worker_fds(const struct listener *listener, size_t index,
+    size_t workers, int fds[CONF_WORKERS_MAX]);
 /* Stores in own the sockets of all listeners that worker index reads. */
 void listen_all_worker_fds(const struct listen_set *set, size_t index,
     size_t workers, struct listen_fds *own);

@@ -6,25 +6,25 @@
 #define SECOND_US 1000000
 
 bool
-rate_limit_allow(struct rate_limit *rl, unsigned per_second,
+rate_limit_allow(struct rate_limit *limit, unsigned per_second,
     const struct addr *source, uint64_t now_us)
 {
-	struct rate_limit_bucket *p;
+	struct rate_limit_bucket *bucket;
 	uint64_t hash;
 
 	if (source->sa.sa_family == AF_INET6)
-		hash = siphash(rl->secret, source->in6.sin6_addr.s6_addr, 8);
+		hash = siphash(limit->secret, source->in6.sin6_addr.s6_addr, 8);
 	else
-		hash =
-		    siphash(rl->secret, (const uint8_t *)&source->in.sin_addr,
-			sizeof(source->in.sin_addr));
-	p = &rl->buckets[hash % RATE_LIMIT_BUCKETS];
-	if (now_us - p->since_us >= SECOND_US) {
-		p->since_us = now_us;
-		p->used = 0;
+		hash = siphash(limit->secret,
+		    (const uint8_t *)&source->in.sin_addr,
+		    sizeof(source->in.sin_addr));
+	bucket = &limit->buckets[hash % RATE_LIMIT_BUCKETS];
+	if (now_us - bucket->since_us >= SECOND_US) {
+		bucket->since_us = now_us;
+		bucket->used = 0;
 	}
-	if (p->used >= per_second)
+	if (bucket->used >= per_second)
 		return false;
-	p->used++;
+	bucket->used++;
 	return true;
 }

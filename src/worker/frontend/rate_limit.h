@@ -28,7 +28,7 @@ struct rate_limit {
 
 /* Counts a response to source (an IPv4 address or an IPv6 /64). Returns false
  * if it would exceed per_second. */
-bool rate_limit_allow(struct rate_limit *rl, unsigned per_second,
+bool rate_limit_allow(struct rate_limit *limit, unsigned per_second,
     const struct addr *source, uint64_t now_us);
 
 #endif

@@ -23,23 +23,23 @@ struct packet {
 };
 
 void
-relay_init(struct relay_fds *r)
+relay_init(struct relay_fds *fds)
 {
 	size_t i;
 
-	r->count = 0;
+	fds->count = 0;
 	for (i = 0; i < CONF_WORKERS_MAX; i++)
-		r->fds[i][0] = r->fds[i][1] = -1;
+		fds->fds[i][0] = fds->fds[i][1] = -1;
 }
 
 bool
-relay_open(struct relay_fds *r, size_t workers)
+relay_open(struct relay_fds *fds, size_t workers)
 {
-	for (; r->count < workers; r->count++) {
-		if (sock_packet_pair(r->fds[r->count]) == -1) {
+	for (; fds->count < workers; fds->count++) {
+		if (sock_packet_pair(fds->fds[fds->count]) == -1) {
 			log_error(
 			    "cannot connect the workers: %s", strerror(errno));
-			relay_close(r);
+			relay_close(fds);
 			return false;
 		}
 	}
@@ -47,56 +47,57 @@ relay_open(struct relay_fds *r, size_t workers)
 }
 
 void
-relay_close(struct relay_fds *r)
+relay_close(struct relay_fds *fds)
 {
 	size_t i;
 
-	for (i = 0; i < r->count; i++) {
-		sock_close(r->fds[i][0]);
-		sock_close(r->fds[i][1]);
+	for (i = 0; i < fds->count; i++) {
+		sock_close(fds->fds[i][0]);
+		sock_close(fds->fds[i][1]);
 	}
-	relay_init(r);
+	relay_init(fds);
 }
 
 struct relay *
 relay_new(const struct relay_fds *fds, size_t self)
 {
 	/* Untouched pages use no memory. */
-	struct relay *r =
-	    calloc(1, sizeof(*r) + fds->count * sizeof(r->peers[0]));
+	struct relay *relay =
+	    calloc(1, sizeof(*relay) + fds->count * sizeof(relay->peers[0]));
 
-	if (r != NULL) {
-		r->fds = fds;
-		r->self = self;
-		r->start_us = mono_us();
-		r->retry_us = UINT64_MAX;
+	if (relay != NULL) {
+		relay->fds = fds;
+		relay->self = self;
+		relay->start_us = mono_us();
+		relay->retry_us = UINT64_MAX;
 	}
-	return r;
+	return relay;
 }
 
 static bool
-flush(struct relay *r, size_t to)
+flush(struct relay *relay, size_t to)
 {
-	struct relay_batch *b = &r->peers[to].out;
+	struct relay_batch *batch = &relay->peers[to].out;
 	struct packet packet;
 	size_t len;
 
-	for (; b->start < b->end; b->start += len) {
-		len = b->end - b->start;
+	for (; batch->start < batch->end; batch->start += len) {
+		len = batch->end - batch->start;
 		if (len > FRAGMENT_LEN_MAX)
 			len = FRAGMENT_LEN_MAX;
 		packet.head =
-		    (struct relay_fragment){.offset = (uint32_t)b->start,
-			.from = (uint16_t)r->self,
-			.is_last = b->start + len == b->end};
-		memcpy(packet.data, b->data + b->start, len);
-		if (!sock_send_packet(
-			r->fds->fds[to][1], &packet, sizeof(packet.head) + len))
+		    (struct relay_fragment){.offset = (uint32_t)batch->start,
+			.from = (uint16_t)relay->self,
+			.is_last = batch->start + len == batch->end};
+		memcpy(packet.data, batch->data + batch->start, len);
+		if (!sock_send_packet(relay->fds->fds[to][1], &packet,
+			sizeof(packet.head) + len))
 			return false;
 	}
-	if (b->end > 0)
-		memset(r->peers[to].shares, 0, sizeof(r->peers[to].shares));
-	b->start = b->end = 0;
+	if (batch->end > 0)
+		memset(relay->peers[to].shares, 0,
+		    sizeof(relay->peers[to].shares));
+	batch->start = batch->end = 0;
 	return true;
 }
 
@@ -115,31 +116,31 @@ has_space(
 }
 
 bool
-relay_send(struct relay *r, size_t to, const struct relay_msg *msg,
+relay_send(struct relay *relay, size_t to, const struct relay_msg *msg,
     const uint8_t *wire)
 {
-	struct relay_batch *b = &r->peers[to].out;
+	struct relay_batch *batch = &relay->peers[to].out;
 	size_t len = sizeof(*msg) + msg->len;
 
-	if (!has_space(&r->peers[to], msg, len) && !flush(r, to))
+	if (!has_space(&relay->peers[to], msg, len) && !flush(relay, to))
 		return false;
 	if (msg->kind == RELAY_UPDATE)
-		r->peers[to].shares[msg->key % RELAY_SHARES] += len;
-	memcpy(b->data + b->end, msg, sizeof(*msg));
+		relay->peers[to].shares[msg->key % RELAY_SHARES] += len;
+	memcpy(batch->data + batch->end, msg, sizeof(*msg));
 	if (wire != NULL)
-		memcpy(b->data + b->end + sizeof(*msg), wire, msg->len);
-	b->end += len;
+		memcpy(batch->data + batch->end + sizeof(*msg), wire, msg->len);
+	batch->end += len;
 	return true;
 }
 
 bool
-relay_flush(struct relay *r)
+relay_flush(struct relay *relay)
 {
 	bool is_flushed = true;
 	size_t i;
 
-	for (i = 0; i < r->fds->count; i++)
-		is_flushed &= flush(r, i);
+	for (i = 0; i < relay->fds->count; i++)
+		is_flushed &= flush(relay, i);
 	return is_flushed;
 }
 
@@ -147,96 +148,100 @@ relay_flush(struct relay *r)
  * it is now complete. A fragment that does not continue the batch is discarded:
  * this worker's predecessor has received the beginning. */
 static struct relay_batch *
-reassemble(struct relay *r, const struct packet *packet, size_t len)
+reassemble(struct relay *relay, const struct packet *packet, size_t len)
 {
-	struct relay_batch *b;
+	struct relay_batch *batch;
 
-	if (len < sizeof(packet->head) || packet->head.from >= r->fds->count)
+	if (len < sizeof(packet->head) ||
+	    packet->head.from >= relay->fds->count)
 		return NULL;
 	len -= sizeof(packet->head);
-	b = &r->peers[packet->head.from].in;
+	batch = &relay->peers[packet->head.from].in;
 	if (packet->head.offset == 0)
-		b->start = b->end = 0;
-	if (packet->head.offset != b->end || len > sizeof(b->data) - b->end)
+		batch->start = batch->end = 0;
+	if (packet->head.offset != batch->end ||
+	    len > sizeof(batch->data) - batch->end)
 		return NULL;
-	memcpy(b->data + b->end, packet->data, len);
-	b->end += len;
-	return packet->head.is_last ? b : NULL;
+	memcpy(batch->data + batch->end, packet->data, len);
+	batch->end += len;
+	return packet->head.is_last ? batch : NULL;
 }
 
 bool
-relay_receive(struct relay *r)
+relay_receive(struct relay *relay)
 {
 	size_t left = FRAGMENTS_MAX, len;
 	struct packet packet;
 
-	r->received = NULL;
-	while (r->received == NULL && left-- > 0 &&
-	       sock_receive_packet(
-		   r->fds->fds[r->self][0], &packet, sizeof(packet), &len))
-		r->received = reassemble(r, &packet, len);
-	return r->received != NULL;
+	relay->received = NULL;
+	while (relay->received == NULL && left-- > 0 &&
+	       sock_receive_packet(relay->fds->fds[relay->self][0], &packet,
+		   sizeof(packet), &len))
+		relay->received = reassemble(relay, &packet, len);
+	return relay->received != NULL;
 }
 
 /* The batch is untrusted: the sending worker may be compromised. */
 bool
-relay_next(struct relay *r, struct relay_msg *msg, const uint8_t **wire)
+relay_next(struct relay *relay, struct relay_msg *msg, const uint8_t **wire)
 {
-	struct relay_batch *b = r->received;
+	struct relay_batch *batch = relay->received;
 
-	if (b->end - b->start < sizeof(*msg))
+	if (batch->end - batch->start < sizeof(*msg))
 		return false;
-	memcpy(msg, b->data + b->start, sizeof(*msg));
-	b->start += sizeof(*msg);
-	*wire = b->data + b->start;
-	if (msg->len > DNS_MSG_MAX || msg->len > b->end - b->start ||
-	    msg->from >= r->fds->count)
+	memcpy(msg, batch->data + batch->start, sizeof(*msg));
+	batch->start += sizeof(*msg);
+	*wire = batch->data + batch->start;
+	if (msg->len > DNS_MSG_MAX || msg->len > batch->end - batch->start ||
+	    msg->from >= relay->fds->count)
 		return false;
-	b->start += msg->len;
+	batch->start += msg->len;
 	return true;
 }
 
 /* Responds to the client of a relayed update and frees its slot. */
 static void
-finish_relayed(struct relay *r, struct slot *s, enum rcode rcode)
+finish_relayed(struct relay *relay, struct slot *slot, enum rcode rcode)
 {
-	bool is_silent = rcode == RCODE_SERVFAIL &&
-			 fanout_is_failure_silent(r->frontend->conf, &s->req);
+	bool is_silent =
+	    rcode == RCODE_SERVFAIL &&
+	    fanout_is_failure_silent(relay->frontend->conf, &slot->req);
 
-	respond_to_update(r->frontend, s, is_silent, rcode);
-	slot_set_state(&r->frontend->slots, s, SLOT_UNUSED);
+	respond_to_update(relay->frontend, slot, is_silent, rcode);
+	slot_set_state(&relay->frontend->slots, slot, SLOT_UNUSED);
 }
 
 void
 relay_forward_update(
-    struct relay *r, struct slot *s, size_t shard, uint64_t deadline_us)
+    struct relay *relay, struct slot *slot, size_t shard, uint64_t deadline_us)
 {
-	struct frontend *fe = r->frontend;
+	struct frontend *frontend = relay->frontend;
 	struct relay_msg msg = {.kind = RELAY_UPDATE,
-	    .start_us = r->start_us,
-	    .from = (uint32_t)r->self,
-	    .slot = s->index,
-	    .id = s->req.id,
-	    .len = (uint32_t)s->req.len,
+	    .start_us = relay->start_us,
+	    .from = (uint32_t)relay->self,
+	    .slot = slot->index,
+	    .id = slot->req.id,
+	    .len = (uint32_t)slot->req.len,
 	    .deadline_us = deadline_us,
-	    .client = s->origin.from,
-	    .is_tcp = s->req.is_tcp,
-	    .key = s->key};
+	    .client = slot->origin.from,
+	    .is_tcp = slot->req.is_tcp,
+	    .key = slot->key};
 
-	if (relay_send(r, shard, &msg, s->req.data)) {
-		s->deadline_us =
-		    deadline_us + updater_limit_us(fe->conf) + RESULT_MARGIN_US;
-		slot_set_state(&fe->slots, s, SLOT_RELAYED);
+	if (relay_send(relay, shard, &msg, slot->req.data)) {
+		slot->deadline_us = deadline_us +
+				    updater_limit_us(frontend->conf) +
+				    RESULT_MARGIN_US;
+		slot_set_state(&frontend->slots, slot, SLOT_RELAYED);
 		return;
 	}
-	worker_stats_count(
-	    &fe->stats, STAT_RELAY_FAILED, &s->origin.from, &s->req);
-	finish_relayed(r, s, RCODE_SERVFAIL);
+	worker_stats_count(&frontend->stats, STAT_RELAY_FAILED,
+	    &slot->origin.from, &slot->req);
+	finish_relayed(relay, slot, RCODE_SERVFAIL);
 }
 
 static bool
 queue_result(
-    struct relay *r, const struct relay_origin *origin, enum rcode rcode)
+    struct relay *relay, const struct relay_origin *origin, enum rcode rcode)
 {
 	struct relay_msg result = {.kind = RELAY_RESULT,
 	    .from = origin->worker,
@@ -245,89 +250,92 @@ queue_result(
 	    .id = origin->id,
 	    .rcode = rcode};
 
-	return relay_send(r, result.from, &result, NULL);
+	return relay_send(relay, result.from, &result, NULL);
 }
 
 /* Submits an update that another worker has verified and relayed. */
 static void
 accept_relayed(
-    struct relay *r, const struct relay_msg *msg, const uint8_t *wire)
+    struct relay *relay, const struct relay_msg *msg, const uint8_t *wire)
 {
-	struct frontend *fe = r->frontend;
-	struct slot *s = fe->slots.spare;
+	struct frontend *frontend = relay->frontend;
+	struct slot *slot = frontend->slots.spare;
 	struct relay_origin origin = {.worker = msg->from,
 	    .slot = msg->slot,
 	    .start_us = msg->start_us,
 	    .id = msg->id};
 
-	if (msg->key >= fe->conf->nclients) {
-		fe->stats.worker.count[STAT_RELAY_FAILED]++;
-		(void)queue_result(r, &origin, RCODE_SERVFAIL);
+	if (msg->key >= frontend->conf->nclients) {
+		frontend->stats.worker.count[STAT_RELAY_FAILED]++;
+		(void)queue_result(relay, &origin, RCODE_SERVFAIL);
 		return;
 	}
-	s->origin = (struct request_origin){
+	slot->origin = (struct request_origin){
 	    .from = msg->client, .is_relayed = true, .relay = origin};
-	slot_store(s, wire, msg->len);
-	s->req.is_tcp = msg->is_tcp;
-	s->req.client = &fe->conf->clients[msg->key];
-	if (!verify_relayed(fe->conf, &s->req))
+	slot_store(slot, wire, msg->len);
+	slot->req.is_tcp = msg->is_tcp;
+	slot->req.client = &frontend->conf->clients[msg->key];
+	if (!verify_relayed(frontend->conf, &slot->req))
 		return;
-	if (!slot_is_available(&fe->slots, fe->conf, msg->key)) {
-		struct problem p = {.cause = STAT_RELAY_FAILED};
+	if (!slot_is_available(&frontend->slots, frontend->conf, msg->key)) {
+		struct problem problem = {.cause = STAT_RELAY_FAILED};
 
-		worker_stats_count_problem(&fe->stats, s, &p);
-		(void)queue_result(r, &origin, RCODE_SERVFAIL);
+		worker_stats_count_problem(&frontend->stats, slot, &problem);
+		(void)queue_result(relay, &origin, RCODE_SERVFAIL);
 		return;
 	}
-	s->req.id = ++fe->last_id;
-	slot_claim_spare(&fe->slots, SLOT_WAITING, msg->key);
-	s->start_us = fe->now_us;
-	updater_submit(r->updater, &s->update, &s->req, msg->deadline_us, s);
+	slot->req.id = ++frontend->last_id;
+	slot_claim_spare(&frontend->slots, SLOT_WAITING, msg->key);
+	slot->start_us = frontend->now_us;
+	updater_submit(
+	    relay->updater, &slot->update, &slot->req, msg->deadline_us, slot);
 }
 
 void
-relay_process(struct relay *r, bool is_readable)
+relay_process(struct relay *relay, bool is_readable)
 {
-	struct frontend *fe = r->frontend;
+	struct frontend *frontend = relay->frontend;
 	int left = RECEIVE_BUDGET;
 	struct relay_msg msg;
 	const uint8_t *wire;
-	struct slot *s;
+	struct slot *slot;
 
-	while (is_readable && left-- > 0 && relay_receive(r)) {
-		while (relay_next(r, &msg, &wire)) {
+	while (is_readable && left-- > 0 && relay_receive(relay)) {
+		while (relay_next(relay, &msg, &wire)) {
 			if (msg.kind == RELAY_UPDATE)
-				accept_relayed(r, &msg, wire);
+				accept_relayed(relay, &msg, wire);
 			if (msg.kind == RELAY_DONE)
-				r->npeers_done++;
+				relay->npeers_done++;
 			if (msg.kind != RELAY_RESULT)
 				continue;
-			s = &fe->slots.all[msg.slot % fe->slots.count];
+			slot = &frontend->slots
+				    .all[msg.slot % frontend->slots.count];
 			/* Ignore results for a slot that has been reused, or
 			 * for this worker's predecessor. */
-			if (msg.start_us == r->start_us &&
-			    s->req.id == msg.id && s->state == SLOT_RELAYED)
-				finish_relayed(r, s, msg.rcode);
+			if (msg.start_us == relay->start_us &&
+			    slot->req.id == msg.id &&
+			    slot->state == SLOT_RELAYED)
+				finish_relayed(relay, slot, msg.rcode);
 		}
 	}
-	relay_expire(r, fe->now_us);
+	relay_expire(relay, frontend->now_us);
 }
 
 void
-relay_expire(struct relay *r, uint64_t until_us)
+relay_expire(struct relay *relay, uint64_t until_us)
 {
-	struct slot *s;
+	struct slot *slot;
 
-	while (
-	    (s = TAILQ_FIRST(&r->frontend->slots.list[SLOT_RELAYED])) != NULL &&
-	    s->deadline_us <= until_us)
-		finish_relayed(r, s, RCODE_SERVFAIL);
+	while ((slot = TAILQ_FIRST(
+		    &relay->frontend->slots.list[SLOT_RELAYED])) != NULL &&
+	       slot->deadline_us <= until_us)
+		finish_relayed(relay, slot, RCODE_SERVFAIL);
 }
 
 void
-relay_send_result(struct relay *r, struct slot *s)
+relay_send_result(struct relay *relay, struct slot *slot)
 {
-	if (!queue_result(r, &s->origin.relay, s->update.rcode))
-		worker_stats_count(&r->frontend->stats, STAT_RELAY_FAILED,
-		    &s->origin.from, &s->req);
+	if (!queue_result(relay, &slot->origin.relay, slot->update.rcode))
+		worker_stats_count(&relay->frontend->stats, STAT_RELAY_FAILED,
+		    &slot->origin.from, &slot->req);
 }

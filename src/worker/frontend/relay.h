@@ -51,12 +51,12 @@ struct relay_msg {
 	enum rcode rcode;
 };
 
-/* Initializes r with no open sockets. */
-void relay_init(struct relay_fds *r);
+/* Initializes fds with no open sockets. */
+void relay_init(struct relay_fds *fds);
 /* Creates a socket pair per worker. Logs and returns false on failure. */
-bool relay_open(struct relay_fds *r, size_t workers);
+bool relay_open(struct relay_fds *fds, size_t workers);
 /* Closes all socket pairs. */
-void relay_close(struct relay_fds *r);
+void relay_close(struct relay_fds *fds);
 
 /* The bytes of a batch that updates may use. A key's share (lib/base/share.h)
  * holds one maximum-size message, or a few hundred short ones. */
@@ -105,25 +105,26 @@ struct relay {
 struct relay *relay_new(const struct relay_fds *fds, size_t self);
 /* Queues msg and msg->len bytes of wire for a worker. Returns false if the
  * buffer, or the key's share of it, and that worker's socket are full. */
-bool relay_send(struct relay *r, size_t to, const struct relay_msg *msg,
+bool relay_send(struct relay *relay, size_t to, const struct relay_msg *msg,
     const uint8_t *wire);
 /* Sends the queued messages. Returns false if some remain queued. */
-bool relay_flush(struct relay *r);
+bool relay_flush(struct relay *relay);
 /* Receives a batch for relay_next(). Returns false if none is complete. */
-bool relay_receive(struct relay *r);
+bool relay_receive(struct relay *relay);
 /* Reads the batch's next message; *wire points to its payload until the next
  * relay_receive(). Returns false at the end or on an invalid header. */
-bool relay_next(struct relay *r, struct relay_msg *msg, const uint8_t **wire);
+bool relay_next(
+    struct relay *relay, struct relay_msg *msg, const uint8_t **wire);
 
-/* Relays an accepted update to worker shard, or fails it and releases s. */
+/* Relays an accepted update to worker shard, or fails it and releases slot. */
 void relay_forward_update(
-    struct relay *r, struct slot *s, size_t shard, uint64_t deadline_us);
+    struct relay *relay, struct slot *slot, size_t shard, uint64_t deadline_us);
 /* Handles incoming updates and results if is_readable, then fails the relayed
  * updates that have timed out. */
-void relay_process(struct relay *r, bool is_readable);
+void relay_process(struct relay *relay, bool is_readable);
 /* Sends the result of an update to the worker that received it. */
-void relay_send_result(struct relay *r, struct slot *s);
+void relay_send_result(struct relay *relay, struct slot *slot);
 /* Fails the relayed updates whose result was due by until_us. */
-void relay_expire(struct relay *r, uint64_t until_us);
+void relay_expire(struct relay *relay, uint64_t until_us);
 
 #endif

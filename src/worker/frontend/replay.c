@@ -24,40 +24,40 @@ replay_shared_size(size_t nsets)
 }
 
 void
-replay_init(struct replay *r, size_t nsets, struct replay_entry *local,
+replay_init(struct replay *replay, size_t nsets, struct replay_entry *local,
     struct replay_shared *shared)
 {
-	r->nsets = nsets;
-	r->local = local;
-	r->shared = shared;
+	replay->nsets = nsets;
+	replay->local = local;
+	replay->shared = shared;
 }
 
 /* Hashes only the first MAC_LEN_MIN octets of the MAC, so that truncating a
  * captured MAC does not make an update look new. */
 static uint64_t
-tag_of(const struct replay *r, const struct request *req)
+tag_of(const struct replay *replay, const struct request *req)
 {
 	size_t len = req->request_mac.len;
 
-	return siphash(r->shared->secret, req->request_mac.data,
+	return siphash(replay->shared->secret, req->request_mac.data,
 	    len < MAC_LEN_MIN ? len : MAC_LEN_MIN);
 }
 
 static size_t
-set_of(const struct replay *r, uint64_t tag)
+set_of(const struct replay *replay, uint64_t tag)
 {
-	return (size_t)(tag & (r->nsets - 1)) * REPLAY_WAYS;
+	return (size_t)(tag & (replay->nsets - 1)) * REPLAY_WAYS;
 }
 
 static struct replay_entry *
-find_local(struct replay *r, uint64_t tag)
+find_local(struct replay *replay, uint64_t tag)
 {
-	struct replay_entry *e = r->local + set_of(r, tag);
+	struct replay_entry *entry = replay->local + set_of(replay, tag);
 	size_t i;
 
 	for (i = 0; i < REPLAY_WAYS; i++) {
-		if (e[i].state != REPLAY_UNUSED && e[i].tag == tag)
-			return &e[i];
+		if (entry[i].state != REPLAY_UNUSED && entry[i].tag == tag)
+			return &entry[i];
 	}
 	return NULL;
 }
@@ -78,21 +78,22 @@ remaining_s(uint64_t word, uint64_t now_s)
 }
 
 static _Atomic uint64_t *
-full_tag(const struct replay *r, _Atomic uint64_t *word)
+full_tag(const struct replay *replay, _Atomic uint64_t *word)
 {
-	return word + r->nsets * REPLAY_WAYS;
+	return word + replay->nsets * REPLAY_WAYS;
 }
 
 /* Returns whether the update is in its set, at an index other than skip. */
 static bool
-has_update(const struct replay *r, uint64_t new_word, uint64_t tag, size_t skip)
+has_update(
+    const struct replay *replay, uint64_t new_word, uint64_t tag, size_t skip)
 {
-	_Atomic uint64_t *set = r->shared->words + set_of(r, tag);
+	_Atomic uint64_t *set = replay->shared->words + set_of(replay, tag);
 	size_t i;
 
 	for (i = 0; i < REPLAY_WAYS; i++) {
 		if (i != skip && atomic_load(&set[i]) == new_word &&
-		    atomic_load(full_tag(r, &set[i])) == tag)
+		    atomic_load(full_tag(replay, &set[i])) == tag)
 			return true;
 	}
 	return false;
@@ -106,9 +107,9 @@ watermark_covers(uint32_t mark, uint32_t expires_s)
 }
 
 static void
-raise_watermark(struct replay *r, uint64_t word, uint64_t now_s)
+raise_watermark(struct replay *replay, uint64_t word, uint64_t now_s)
 {
-	_Atomic uint32_t *mark = &r->shared->watermarks[key_of(word)];
+	_Atomic uint32_t *mark = &replay->shared->watermarks[key_of(word)];
 	uint32_t expires_s = (uint32_t)now_s + remaining_s(word, now_s) - 1;
 	uint32_t old = atomic_load(mark);
 
@@ -138,10 +139,10 @@ is_better_victim(const uint64_t words[REPLAY_WAYS], uint64_t new_word,
 /* Stores new_word over an expired or evicted one. Returns false if another
  * process changed the set concurrently; the caller retries. */
 static bool
-insert_word(struct replay *r, uint64_t new_word, uint64_t tag, uint64_t now_s,
-    size_t *index)
+insert_word(struct replay *replay, uint64_t new_word, uint64_t tag,
+    uint64_t now_s, size_t *index)
 {
-	_Atomic uint64_t *set = r->shared->words + set_of(r, tag);
+	_Atomic uint64_t *set = replay->shared->words + set_of(replay, tag);
 	uint64_t words[REPLAY_WAYS];
 	size_t i, victim = 0;
 
@@ -151,7 +152,7 @@ insert_word(struct replay *r, uint64_t new_word, uint64_t tag, uint64_t now_s,
 			victim = i;
 	}
 	/* Another process may have added the update in the meantime. */
-	if (has_update(r, new_word, tag, REPLAY_WAYS))
+	if (has_update(replay, new_word, tag, REPLAY_WAYS))
 		return false;
 	if (remaining_s(words[victim], now_s) > 0) {
 		for (i = 0; i < REPLAY_WAYS; i++) {
@@ -163,13 +164,13 @@ insert_word(struct replay *r, uint64_t new_word, uint64_t tag, uint64_t now_s,
 				victim = i;
 		}
 		/* Raise the watermark before the word disappears. */
-		raise_watermark(r, words[victim], now_s);
+		raise_watermark(replay, words[victim], now_s);
 	}
 	*index = victim;
 	if (!atomic_compare_exchange_strong(
 		&set[victim], &words[victim], new_word))
 		return false;
-	atomic_store(full_tag(r, &set[victim]), tag);
+	atomic_store(full_tag(replay, &set[victim]), tag);
 	return true;
 }
 
@@ -177,11 +178,12 @@ insert_word(struct replay *r, uint64_t new_word, uint64_t tag, uint64_t now_s,
  * because each checks for a duplicate after inserting. If two racing processes
  * both lose, they remove their words, and a retransmission is accepted. */
 static enum replay_result
-claim(struct replay *r, const struct request *req, uint64_t tag, uint64_t now_s)
+claim(struct replay *replay, const struct request *req, uint64_t tag,
+    uint64_t now_s)
 {
-	_Atomic uint64_t *set = r->shared->words + set_of(r, tag);
+	_Atomic uint64_t *set = replay->shared->words + set_of(replay, tag);
 	const struct name *name = &req->tsig.key;
-	uint64_t key = siphash(r->shared->secret, name->data, name->len);
+	uint64_t key = siphash(replay->shared->secret, name->data, name->len);
 	/* Use a fixed fudge, so that expiry times and watermarks are ordered
 	 * like signing times. */
 	uint32_t expires_s = (uint32_t)(req->tsig.time_signed + TSIG_FUDGE_S);
@@ -194,52 +196,54 @@ claim(struct replay *r, const struct request *req, uint64_t tag, uint64_t now_s)
 	size_t index = 0;
 
 	do {
-		if (has_update(r, new_word, tag, REPLAY_WAYS))
+		if (has_update(replay, new_word, tag, REPLAY_WAYS))
 			return REPLAY_WRONG_SOURCE;
 		if (!is_fresh &&
 		    watermark_covers(
-			r->shared->watermarks[key_of(new_word)], expires_s))
+			replay->shared->watermarks[key_of(new_word)],
+			expires_s))
 			return REPLAY_TOO_OLD;
-	} while (!insert_word(r, new_word, tag, now_s, &index));
-	if (!has_update(r, new_word, tag, index))
+	} while (!insert_word(replay, new_word, tag, now_s, &index));
+	if (!has_update(replay, new_word, tag, index))
 		return REPLAY_NEW;
 	(void)atomic_compare_exchange_strong(&set[index], &new_word, 0);
 	return REPLAY_WRONG_SOURCE;
 }
 
 enum replay_result
-replay_check(struct replay *r, const struct request *req,
+replay_check(struct replay *replay, const struct request *req,
     const struct addr *source, uint64_t now_s,
     const struct replay_entry **entry)
 {
-	uint64_t tag = tag_of(r, req);
-	struct replay_entry *e = find_local(r, tag), *set;
+	uint64_t tag = tag_of(replay, req);
+	struct replay_entry *found = find_local(replay, tag), *set;
 	enum replay_result result;
 	size_t i;
 
-	*entry = e;
-	if (e != NULL) {
-		if (e->is_tcp != req->is_tcp || !addr_eq(&e->source, source))
+	*entry = found;
+	if (found != NULL) {
+		if (found->is_tcp != req->is_tcp ||
+		    !addr_eq(&found->source, source))
 			return REPLAY_WRONG_SOURCE;
-		if (e->state == REPLAY_INFLIGHT)
+		if (found->state == REPLAY_INFLIGHT)
 			return REPLAY_IGNORE;
-		if (e->state == REPLAY_RESPONDED)
+		if (found->state == REPLAY_RESPONDED)
 			return REPLAY_RESEND;
-		if (now_s > e->ended_s + REPLAY_RETRY_S)
+		if (now_s > found->ended_s + REPLAY_RETRY_S)
 			return REPLAY_WRONG_SOURCE;
-		e->state = REPLAY_INFLIGHT;
+		found->state = REPLAY_INFLIGHT;
 		return REPLAY_NEW;
 	}
-	result = claim(r, req, tag, now_s);
+	result = claim(replay, req, tag, now_s);
 	if (result != REPLAY_NEW)
 		return result;
 	/* Replace the entry that expires first; unused ones have time 0. */
-	set = r->local + set_of(r, tag);
-	for (e = set, i = 1; i < REPLAY_WAYS; i++) {
-		if (set[i].expires_s < e->expires_s)
-			e = &set[i];
+	set = replay->local + set_of(replay, tag);
+	for (found = set, i = 1; i < REPLAY_WAYS; i++) {
+		if (set[i].expires_s < found->expires_s)
+			found = &set[i];
 	}
-	*e = (struct replay_entry){.tag = tag,
+	*found = (struct replay_entry){.tag = tag,
 	    .expires_s = req->tsig.time_signed + TSIG_FUDGE_S,
 	    .source = *source,
 	    .is_tcp = req->is_tcp,
@@ -248,26 +252,26 @@ replay_check(struct replay *r, const struct request *req,
 }
 
 void
-replay_store_response(struct replay *r, const struct request *req,
+replay_store_response(struct replay *replay, const struct request *req,
     enum rcode rcode, uint64_t now_s)
 {
-	struct replay_entry *e = find_local(r, tag_of(r, req));
+	struct replay_entry *entry = find_local(replay, tag_of(replay, req));
 
-	if (e == NULL)
+	if (entry == NULL)
 		return;
-	e->state = REPLAY_RESPONDED;
-	e->rcode = (uint8_t)rcode;
-	e->ended_s = now_s;
+	entry->state = REPLAY_RESPONDED;
+	entry->rcode = (uint8_t)rcode;
+	entry->ended_s = now_s;
 }
 
 void
 replay_store_no_response(
-    struct replay *r, const struct request *req, uint64_t now_s)
+    struct replay *replay, const struct request *req, uint64_t now_s)
 {
-	struct replay_entry *e = find_local(r, tag_of(r, req));
+	struct replay_entry *entry = find_local(replay, tag_of(replay, req));
 
-	if (e == NULL)
+	if (entry == NULL)
 		return;
-	e->state = REPLAY_NO_RESPONSE;
-	e->ended_s = now_s;
+	entry->state = REPLAY_NO_RESPONSE;
+	entry->ended_s = now_s;
 }

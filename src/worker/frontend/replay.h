@@ -85,21 +85,21 @@ enum replay_result {
 /* Returns the size in bytes of a shared table with nsets sets. */
 size_t replay_shared_size(size_t nsets);
 
-/* Initializes r. local must hold nsets * REPLAY_WAYS zeroed entries. */
-void replay_init(struct replay *r, size_t nsets, struct replay_entry *local,
-    struct replay_shared *shared);
+/* Initializes replay. local must hold nsets * REPLAY_WAYS zeroed entries. */
+void replay_init(struct replay *replay, size_t nsets,
+    struct replay_entry *local, struct replay_shared *shared);
 
 /* Looks up a TSIG-verified update, and records it if it is new. With
  * REPLAY_RESEND, *entry points to the cached result. */
-enum replay_result replay_check(struct replay *r, const struct request *req,
-    const struct addr *source, uint64_t now_s,
+enum replay_result replay_check(struct replay *replay,
+    const struct request *req, const struct addr *source, uint64_t now_s,
     const struct replay_entry **entry);
 
 /* Caches the RCODE and signing time of the response to a REPLAY_NEW update. */
-void replay_store_response(struct replay *r, const struct request *req,
+void replay_store_response(struct replay *replay, const struct request *req,
     enum rcode rcode, uint64_t now_s);
 /* Records that a REPLAY_NEW update failed silently, and may be retried. */
 void replay_store_no_response(
-    struct replay *r, const struct request *req, uint64_t now_s);
+    struct replay *replay, const struct request *req, uint64_t now_s);
 
 #endif

@@ -54,7 +54,7 @@ warn(struct sbuf *line, unsigned nsuppressed)
 }
 
 void
-request_log_cause(struct worker_stats *st, enum counter cause,
+request_log_cause(struct worker_stats *stats, enum counter cause,
     const struct addr *from, const struct request *req)
 {
 	char buf[LOG_LINE_MAX];
@@ -63,7 +63,7 @@ request_log_cause(struct worker_stats *st, enum counter cause,
 	struct name first;
 
 	if (!log_is_enabled(LEVEL_WARNING) ||
-	    !log_rate_allow(&st->rates[cause], *st->now_us, &nsuppressed))
+	    !log_rate_allow(&stats->rates[cause], *stats->now_us, &nsuppressed))
 		return;
 	sbuf_init(&line, buf, sizeof(buf));
 	add_request(&line, cause, from, req);
@@ -75,135 +75,141 @@ request_log_cause(struct worker_stats *st, enum counter cause,
 }
 
 void
-request_log_problem(const struct conf *conf, const struct slot *s,
-    const struct problem *p, unsigned nsuppressed)
+request_log_problem(const struct conf *conf, const struct slot *slot,
+    const struct problem *problem, unsigned nsuppressed)
 {
 	char addr[ADDR_TEXT_MAX], type[TYPE_TEXT_MAX], buf[LOG_LINE_MAX];
 	struct sbuf line;
 	struct rr rr;
-	struct rd r;
+	struct rd reader;
 
 	sbuf_init(&line, buf, sizeof(buf));
-	add_request(&line, (enum counter)p->cause, &s->origin.from, &s->req);
-	if (p->address.sa.sa_family != AF_UNSPEC)
-		sbuf_addf(
-		    &line, " address=%s", addr_host_text(&p->address, addr));
-	if (p->cause == STAT_NAME_DENIED || p->cause == STAT_TYPE_DENIED) {
-		rd_init(&r, s->req.data, s->req.len);
-		r.pos = s->req.denied;
-		rr_read(&r, &rr);
+	add_request(&line, (enum counter)problem->cause, &slot->origin.from,
+	    &slot->req);
+	if (problem->address.sa.sa_family != AF_UNSPEC)
+		sbuf_addf(&line, " address=%s",
+		    addr_host_text(&problem->address, addr));
+	if (problem->cause == STAT_NAME_DENIED ||
+	    problem->cause == STAT_TYPE_DENIED) {
+		rd_init(&reader, slot->req.data, slot->req.len);
+		reader.pos = slot->req.denied;
+		rr_read(&reader, &rr);
 		add_name(&line, "name", &rr.owner);
 		sbuf_addf(&line, " type=%s", type_text(rr.type, type));
 	} else {
-		add_name(&line, "name", &p->name);
+		add_name(&line, "name", &problem->name);
 	}
 	sbuf_add(&line, ": ");
-	problem_add_reason(&line, p, conf);
+	problem_add_reason(&line, problem, conf);
 	warn(&line, nsuppressed);
 }
 
 static const char *
-response_text(const struct update *u)
+response_text(const struct update *update)
 {
-	return u->is_silent ? "none" : rcode_text(u->rcode);
+	return update->is_silent ? "none" : rcode_text(update->rcode);
 }
 
 /* Returns the result of the last UPDATE that was meant for a target. */
 static const char *
-outcome_text(const struct fanout *f, size_t target)
+outcome_text(const struct fanout *fanout, size_t target)
 {
-	const struct outcome *o = &f->outcomes[target];
+	const struct outcome *outcome = &fanout->outcomes[target];
 
-	if (!targets_contain(f->sent, target))
+	if (!targets_contain(fanout->sent, target))
 		return "not-sent";
-	if (o->class == OUTCOME_PENDING)
+	if (outcome->class == OUTCOME_PENDING)
 		return "abandoned";
-	if (o->class == OUTCOME_FAILED)
-		return counters_target_name((enum target_counter)o->cause);
-	return rcode_text(o->rcode);
+	if (outcome->class == OUTCOME_FAILED)
+		return counters_target_name(
+		    (enum target_counter)outcome->cause);
+	return rcode_text(outcome->rcode);
 }
 
 static void
 format_update(
-    struct sbuf *line, const struct frontend *fe, const struct slot *s)
+    struct sbuf *line, const struct frontend *frontend, const struct slot *slot)
 {
-	const struct request *req = &s->req;
-	const struct fanout *f = &s->update.fanout;
+	const struct request *req = &slot->req;
+	const struct fanout *fanout = &slot->update.fanout;
 	char addr[ADDR_TEXT_MAX];
 	struct name first;
 	size_t i;
 
-	sbuf_addf(line, "update id=%s%llu client=%s/%s", fe->id_prefix,
-	    (unsigned long long)req->id, addr_text(&s->origin.from, addr),
+	sbuf_addf(line, "update id=%s%llu client=%s/%s", frontend->id_prefix,
+	    (unsigned long long)req->id, addr_text(&slot->origin.from, addr),
 	    req->is_tcp ? "tcp" : "udp");
 	add_name(line, "key", &req->client->tsig.name);
 	add_name(line, "zone", &req->msg.zone);
 	if (update_first_name(req->data, req->len, &req->msg, &first))
 		add_name(line, "name", &first);
 	sbuf_addf(line, " records=%u", (unsigned)req->msg.counts[MSG_UPDATE]);
-	if (f->strategy == CONFIRM_ALL)
+	if (fanout->strategy == CONFIRM_ALL)
 		sbuf_add(line, " strategy=all");
-	else if (f->strategy == CONFIRM_AVAILABLE)
+	else if (fanout->strategy == CONFIRM_AVAILABLE)
 		sbuf_add(line, " strategy=available");
 	else
-		sbuf_addf(line, " strategy=%u", f->strategy);
-	sbuf_addf(line, " rcode=%s", response_text(&s->update));
+		sbuf_addf(line, " strategy=%u", fanout->strategy);
+	sbuf_addf(line, " rcode=%s", response_text(&slot->update));
 	TARGETS_FOREACH (i, req->targets) {
-		sbuf_addf(line, " %s=%s", fe->conf->targets[i].name,
-		    outcome_text(f, i));
-		if (targets_contain(f->sent, i) &&
-		    f->outcomes[i].class != OUTCOME_PENDING)
-			sbuf_addf(line, "/%ums", f->outcomes[i].ms);
+		sbuf_addf(line, " %s=%s", frontend->conf->targets[i].name,
+		    outcome_text(fanout, i));
+		if (targets_contain(fanout->sent, i) &&
+		    fanout->outcomes[i].class != OUTCOME_PENDING)
+			sbuf_addf(line, "/%ums", fanout->outcomes[i].ms);
 	}
 }
 
 /* Returns the number of the update's anomalies, and stores their counters. */
 static size_t
-find_anomalies(const struct update *u, enum counter found[3])
+find_anomalies(const struct update *update, enum counter found[3])
 {
 	size_t n = 0;
 
-	if (u->applied != u->req->targets && fanout_is_divergent(&u->fanout))
+	if (update->applied != update->req->targets &&
+	    fanout_is_divergent(&update->fanout))
 		found[n++] = STAT_RCODE_MISMATCH;
-	if (u->applied != 0 && u->applied != u->req->targets)
+	if (update->applied != 0 && update->applied != update->req->targets)
 		found[n++] = STAT_PARTIALLY_APPLIED;
-	if (u->applied != 0 && u->rcode == RCODE_SERVFAIL)
+	if (update->applied != 0 && update->rcode == RCODE_SERVFAIL)
 		found[n++] = STAT_APPLIED_UNCONFIRMED;
 	return n;
 }
 
 bool
-request_log_is_needed(const struct slot *s)
+request_log_is_needed(const struct slot *slot)
 {
 	enum counter found[3];
 
 	return log_is_enabled(LEVEL_INFO) ||
-	       find_anomalies(&s->update, found) > 0;
+	       find_anomalies(&slot->update, found) > 0;
 }
 
 void
-request_log_update(struct frontend *fe, const struct slot *s)
+request_log_update(struct frontend *frontend, const struct slot *slot)
 {
 	enum counter found[3];
-	size_t nfound = find_anomalies(&s->update, found);
+	size_t nfound = find_anomalies(&slot->update, found);
 	unsigned suppressed;
 	enum log_level level = LEVEL_INFO;
-	struct worker_stats *st = &fe->stats;
+	struct worker_stats *stats = &frontend->stats;
 	char buf[LOG_LINE_MAX];
 	struct sbuf line;
 	size_t i;
 
 	sbuf_init(&line, buf, sizeof(buf));
-	format_update(&line, fe, s);
+	format_update(&line, frontend, slot);
 	for (i = 0; i < nfound; i++) {
-		enum counter c = found[i];
+		enum counter counter = found[i];
 
-		st->worker.count[c]++;
-		sbuf_addf(&line, ": %s", counters_hint(c));
+		stats->worker.count[counter]++;
+		sbuf_addf(&line, ": %s", counters_hint(counter));
 		suppressed = 0;
 		/* In a synced zone a missed update is repaired. */
-		if (log_rate_allow(&st->rates[c], fe->now_us, &suppressed) &&
-		    (c != STAT_PARTIALLY_APPLIED || s->update.zone == NULL))
+		if (log_rate_allow(&stats->rates[counter], frontend->now_us,
+			&suppressed) &&
+		    (counter != STAT_PARTIALLY_APPLIED ||
+			slot->update.zone == NULL))
 			level = LEVEL_WARNING;
 		if (suppressed > 0)
 			sbuf_addf(&line, " (%u more suppressed)", suppressed);
@@ -214,61 +220,61 @@ request_log_update(struct frontend *fe, const struct slot *s)
 /* Returns NOERROR exactly if the target is known to have applied the update. In
  * a synced zone the last UPDATE can be a retry or a dry run. */
 static const char *
-audit_result(const struct update *u, size_t target)
+audit_result(const struct update *update, size_t target)
 {
-	if (targets_contain(u->applied, target))
+	if (targets_contain(update->applied, target))
 		return rcode_text(RCODE_NOERROR);
-	if (u->fanout.outcomes[target].class == OUTCOME_APPLIED)
+	if (update->fanout.outcomes[target].class == OUTCOME_APPLIED)
 		return "not-sent";
-	return outcome_text(&u->fanout, target);
+	return outcome_text(&update->fanout, target);
 }
 
 /* Sets what the lines of an update have in common, apart from the results.
  * Returns its update section. */
 static struct rd
-begin_audit(struct frontend *fe, const struct slot *s, struct audit *a,
-    char client[CLIENT_TEXT_MAX])
+begin_audit(struct frontend *frontend, const struct slot *slot,
+    struct audit *audit, char client[CLIENT_TEXT_MAX])
 {
-	const struct request *req = &s->req;
+	const struct request *req = &slot->req;
 	char addr[ADDR_TEXT_MAX];
 	struct rd records;
 
-	a->client = client;
-	a->key = &req->client->tsig.name;
-	a->zone = &req->msg.zone;
-	a->conf = fe->conf;
-	a->scratch = fe->audit_scratch;
-	snprintf(a->id, sizeof(a->id), "%s%llu", fe->id_prefix,
+	audit->client = client;
+	audit->key = &req->client->tsig.name;
+	audit->zone = &req->msg.zone;
+	audit->conf = frontend->conf;
+	audit->scratch = frontend->audit_scratch;
+	snprintf(audit->id, sizeof(audit->id), "%s%llu", frontend->id_prefix,
 	    (unsigned long long)req->id);
 	snprintf(client, CLIENT_TEXT_MAX, "%s/%s",
-	    addr_text(&s->origin.from, addr), req->is_tcp ? "tcp" : "udp");
+	    addr_text(&slot->origin.from, addr), req->is_tcp ? "tcp" : "udp");
 	rd_init(&records, req->data, req->msg.additional_start);
 	records.pos = req->msg.update_start;
 	return records;
 }
 
 enum counter
-request_log_reserve_audit(struct frontend *fe, struct slot *s)
+request_log_reserve_audit(struct frontend *frontend, struct slot *slot)
 {
 	const char *longest = counters_target_name(TSTAT_INVALID_TSIG_ERROR);
-	struct audit a = {.rcode = longest};
+	struct audit audit = {.rcode = longest};
 	char client[CLIENT_TEXT_MAX];
 	struct rd records;
 	size_t size, i;
 
-	s->audit_size = 0;
-	if (!fe->conf->audit_log)
+	slot->audit_size = 0;
+	if (!frontend->conf->audit_log)
 		return STAT_ACCEPTED;
 	/* No result has a longer text. */
-	TARGETS_FOREACH (i, s->req.targets)
-		a.results[i] = longest;
-	records = begin_audit(fe, s, &a, client);
-	size = audit_bound_size(&a, records);
+	TARGETS_FOREACH (i, slot->req.targets)
+		audit.results[i] = longest;
+	records = begin_audit(frontend, slot, &audit, client);
+	size = audit_bound_size(&audit, records);
 	if (size > LOG_RESERVATION_MAX)
 		return STAT_AUDIT_TOO_LARGE;
-	if (size > 0 && !log_reserve(s->key, size))
+	if (size > 0 && !log_reserve(slot->key, size))
 		return STAT_AUDIT_BACKLOG;
-	s->audit_size = size;
+	slot->audit_size = size;
 	return STAT_ACCEPTED;
 }
 
@@ -281,24 +287,24 @@ emit_reserved(void *arg, const char *line)
 }
 
 void
-request_log_audit(struct frontend *fe, const struct slot *s)
+request_log_audit(struct frontend *frontend, const struct slot *slot)
 {
-	uint32_t key = s->key;
-	struct audit a = {.emit = emit_reserved, .arg = &key};
+	uint32_t key = slot->key;
+	struct audit audit = {.emit = emit_reserved, .arg = &key};
 	char client[CLIENT_TEXT_MAX];
 	struct rd records;
 	struct rr rr;
 	size_t i;
 
-	if (s->audit_size == 0)
+	if (slot->audit_size == 0)
 		return;
-	a.rcode = response_text(&s->update);
-	TARGETS_FOREACH (i, s->req.targets)
-		a.results[i] = audit_result(&s->update, i);
-	records = begin_audit(fe, s, &a, client);
-	for (i = 1; i <= s->req.msg.counts[MSG_UPDATE]; i++) {
+	audit.rcode = response_text(&slot->update);
+	TARGETS_FOREACH (i, slot->req.targets)
+		audit.results[i] = audit_result(&slot->update, i);
+	records = begin_audit(frontend, slot, &audit, client);
+	for (i = 1; i <= slot->req.msg.counts[MSG_UPDATE]; i++) {
 		rr_read(&records, &rr);
-		audit_record(&a, i, &rr);
+		audit_record(&audit, i, &rr);
 	}
-	log_unreserve(key, s->audit_size);
+	log_unreserve(key, slot->audit_size);
 }

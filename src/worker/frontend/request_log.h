@@ -11,26 +11,27 @@
 
 /* Logs why a request was rejected or a TCP connection closed. Rate-limited per
  * cause. */
-void request_log_cause(struct worker_stats *st, enum counter cause,
+void request_log_cause(struct worker_stats *stats, enum counter cause,
     const struct addr *from, const struct request *req);
 /* Logs why the update in a slot has failed, and how many such lines of its key
  * were suppressed before. */
-void request_log_problem(const struct conf *conf, const struct slot *s,
-    const struct problem *p, unsigned nsuppressed);
+void request_log_problem(const struct conf *conf, const struct slot *slot,
+    const struct problem *problem, unsigned nsuppressed);
 
 /* Returns whether the log level or an anomaly requires request_log_update(). */
-bool request_log_is_needed(const struct slot *s);
+bool request_log_is_needed(const struct slot *slot);
 /* Logs a finished update at level info. Counts anomalies (RCODE mismatch,
  * partly applied, applied despite SERVFAIL), which can raise the level to
  * warning. */
-void request_log_update(struct frontend *fe, const struct slot *s);
+void request_log_update(struct frontend *frontend, const struct slot *slot);
 /* If audit_log is set, reserves space in the log for an update's lines. Returns
  * STAT_ACCEPTED, or why the update must not be forwarded: STAT_AUDIT_BACKLOG,
  * or STAT_AUDIT_TOO_LARGE if they can never fit. */
-enum counter request_log_reserve_audit(struct frontend *fe, struct slot *s);
+enum counter request_log_reserve_audit(
+    struct frontend *frontend, struct slot *slot);
 /* Logs each record of a decided update's update section in that space, if it
- * has any, with the results that the targets have returned so far. Call once.
- */
-void request_log_audit(struct frontend *fe, const struct slot *s);
+ * has any, with the results that the targets have returned so far. Call
+ * once. */
+void request_log_audit(struct frontend *frontend, const struct slot *slot);
 
 #endif

@@ -11,21 +11,21 @@
 
 /* Completes a request. Sends response, unless NULL or rate-limited, with Time
  * Signed signed_s. cause is STAT_ACCEPTED or the reason for rejection. */
-void respond_finish(struct frontend *fe, const struct slot *s,
+void respond_finish(struct frontend *frontend, const struct slot *slot,
     enum counter cause, const struct response *response, uint64_t signed_s);
 /* Completes a request without a response. */
 void respond_drop(
-    struct frontend *fe, const struct slot *s, enum counter cause);
+    struct frontend *frontend, const struct slot *slot, enum counter cause);
 /* Fails a verified request. A UDP client gets no response and will retry; a TCP
  * client gets SERVFAIL. */
 void respond_fail(
-    struct frontend *fe, const struct slot *s, enum counter cause);
+    struct frontend *frontend, const struct slot *slot, enum counter cause);
 /* Responds to an accepted update with rcode, or as respond_fail() does if
  * is_silent, and stores the result in the replay cache. */
-void respond_to_update(
-    struct frontend *fe, struct slot *s, bool is_silent, enum rcode rcode);
+void respond_to_update(struct frontend *frontend, struct slot *slot,
+    bool is_silent, enum rcode rcode);
 /* Charges an unsigned response to the source's rate limit, and returns whether
  * it may be sent. TCP is exempt, because its source cannot be spoofed. */
-bool respond_allow_unsigned(struct frontend *fe, const struct slot *s);
+bool respond_allow_unsigned(struct frontend *frontend, const struct slot *slot);
 
 #endif

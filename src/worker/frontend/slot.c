@@ -14,27 +14,27 @@ is_update(enum slot_state state)
 }
 
 static bool
-is_signed_query(const struct slot *s)
+is_signed_query(const struct slot *slot)
 {
-	return s->state == SLOT_QUERY && s->req.has_tsig;
+	return slot->state == SLOT_QUERY && slot->req.has_tsig;
 }
 
 void
-slot_set_state(struct slots *slots, struct slot *s, enum slot_state to)
+slot_set_state(struct slots *slots, struct slot *slot, enum slot_state to)
 {
-	TAILQ_REMOVE(&slots->list[s->state], s, link);
-	slots->count_by_state[s->state]--;
-	slots->inflight_by_key[s->key] -= is_update(s->state);
-	slots->queries_by_key[s->key] -= is_signed_query(s);
-	s->state = to;
-	slots->queries_by_key[s->key] += is_signed_query(s);
-	slots->inflight_by_key[s->key] += is_update(to);
+	TAILQ_REMOVE(&slots->list[slot->state], slot, link);
+	slots->count_by_state[slot->state]--;
+	slots->inflight_by_key[slot->key] -= is_update(slot->state);
+	slots->queries_by_key[slot->key] -= is_signed_query(slot);
+	slot->state = to;
+	slots->queries_by_key[slot->key] += is_signed_query(slot);
+	slots->inflight_by_key[slot->key] += is_update(to);
 	slots->count_by_state[to]++;
 	/* Reuse the last released slot first: it is still in the CPU cache. */
 	if (to == SLOT_UNUSED)
-		TAILQ_INSERT_HEAD(&slots->list[to], s, link);
+		TAILQ_INSERT_HEAD(&slots->list[to], slot, link);
 	else
-		TAILQ_INSERT_TAIL(&slots->list[to], s, link);
+		TAILQ_INSERT_TAIL(&slots->list[to], slot, link);
 }
 
 bool
@@ -56,11 +56,11 @@ slot_init(struct slots *slots, const struct conf *conf)
 		return false;
 	slots->count = n;
 	for (i = 0; i < n; i++) {
-		struct slot *s = &slots->all[i];
+		struct slot *slot = &slots->all[i];
 
-		s->index = (uint32_t)i;
-		s->data = slots->data + i * (DNS_MSG_MAX + 1);
-		TAILQ_INSERT_TAIL(&slots->list[SLOT_UNUSED], s, link);
+		slot->index = (uint32_t)i;
+		slot->data = slots->data + i * (DNS_MSG_MAX + 1);
+		TAILQ_INSERT_TAIL(&slots->list[SLOT_UNUSED], slot, link);
 	}
 	slots->count_by_state[SLOT_UNUSED] = n;
 	slots->spare = slots->all;
@@ -106,17 +106,17 @@ slot_is_available_for_query(const struct slots *slots, const struct conf *conf,
 }
 
 void
-slot_store(struct slot *s, const uint8_t *wire, size_t len)
+slot_store(struct slot *slot, const uint8_t *wire, size_t len)
 {
-	memmove(s->data, wire, len);
-	s->req.data = s->data;
-	s->req.len = len;
-	s->req.is_tcp = s->origin.client != NULL;
+	memmove(slot->data, wire, len);
+	slot->req.data = slot->data;
+	slot->req.len = len;
+	slot->req.is_tcp = slot->origin.client != NULL;
 	/* Do not log the previous key if this message is dropped unparsed. */
-	s->req.has_tsig = false;
-	s->req.is_anonymous = false;
-	s->req.id = 0;
-	s->req.client = NULL;
+	slot->req.has_tsig = false;
+	slot->req.is_anonymous = false;
+	slot->req.id = 0;
+	slot->req.client = NULL;
 }
 
 void

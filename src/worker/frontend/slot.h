@@ -116,13 +116,14 @@ bool slot_is_available(
  * reserved for signed queries, and several keys share them in the same way. */
 bool slot_is_available_for_query(const struct slots *slots,
     const struct conf *conf, const struct request *req);
-/* Stores a message in s; wire may be s->data. s->origin must already be set. */
-void slot_store(struct slot *s, const uint8_t *wire, size_t len);
+/* Stores a message in slot; wire may be slot->data. slot->origin must already
+ * be set. */
+void slot_store(struct slot *slot, const uint8_t *wire, size_t len);
 /* Moves the spare slot to state, and makes an unused slot, which must exist,
  * the new spare. key is the request's client key, or 0 if it is unsigned. */
 void slot_claim_spare(struct slots *slots, enum slot_state state, uint32_t key);
-/* Moves s to the list of another state. SLOT_UNUSED releases it. */
-void slot_set_state(struct slots *slots, struct slot *s, enum slot_state to);
+/* Moves slot to the list of another state. SLOT_UNUSED releases it. */
+void slot_set_state(struct slots *slots, struct slot *slot, enum slot_state to);
 /* Returns the number of updates whose response is not yet decided. */
 size_t slot_count_waiting(const struct slots *slots);
 /* Returns the number of updates that occupy a slot. */

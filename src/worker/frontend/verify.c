@@ -32,9 +32,11 @@ has_passed(struct check_result res)
 }
 
 struct hmac *
-verify_hmac(const struct verifier *v, const struct conf_client *client)
+verify_hmac(const struct verifier *verifier, const struct conf_client *client)
 {
-	return client != NULL ? v->hmacs[client - v->conf->clients] : NULL;
+	return client != NULL
+		   ? verifier->hmacs[client - verifier->conf->clients]
+		   : NULL;
 }
 
 /* Returns the key's algorithm or truncated variant with this name, or NULL. */
@@ -49,15 +51,15 @@ find_alg(const struct conf_tsig *key, const struct name *wire)
 }
 
 static bool
-is_query(const struct msg *m)
+is_query(const struct msg *msg)
 {
-	return DNS_OPCODE(m->flags) == OPCODE_QUERY;
+	return DNS_OPCODE(msg->flags) == OPCODE_QUERY;
 }
 
 static bool
-has_known_opcode(const struct msg *m)
+has_known_opcode(const struct msg *msg)
 {
-	return is_query(m) || DNS_OPCODE(m->flags) == OPCODE_UPDATE;
+	return is_query(msg) || DNS_OPCODE(msg->flags) == OPCODE_UPDATE;
 }
 
 static const struct check_result tsig_results[] = {
@@ -72,17 +74,17 @@ static const struct check_result tsig_results[] = {
 /* Checks the key (RFC 8945 5.2.1), its allowed sources, then MAC, time and
  * truncation (5.2.2 to 5.2.4). */
 static struct check_result
-check_tsig(
-    const struct verifier *v, const struct addr *from, struct request *req)
+check_tsig(const struct verifier *verifier, const struct addr *from,
+    struct request *req)
 {
 	struct tsig_policy policy = {
-	    .max_fudge_s = TSIG_FUDGE_S, .now_s = v->now_s};
+	    .max_fudge_s = TSIG_FUDGE_S, .now_s = verifier->now_s};
 	const struct conf_client *client;
 
 	if (!tsig_parse(req->data, req->len, req->msg.tsig_start, &req->tsig))
 		return reject(STAT_MALFORMED, RCODE_FORMERR);
 	req->has_tsig = true;
-	client = conf_find_client(v->conf, &req->tsig.key);
+	client = conf_find_client(verifier->conf, &req->tsig.key);
 	if (client != NULL)
 		policy.alg = find_alg(&client->tsig, &req->tsig.alg);
 	if (policy.alg == NULL)
@@ -95,7 +97,7 @@ check_tsig(
 		req->request_mac.len = (uint8_t)req->tsig.mac_len;
 		memcpy(req->request_mac.data, req->tsig.mac, req->tsig.mac_len);
 	}
-	policy.hmac = verify_hmac(v, client);
+	policy.hmac = verify_hmac(verifier, client);
 	policy.mac_min = client->tsig.mac_min;
 	return tsig_results[tsig_verify(
 	    req->data, req->msg.tsig_start, &req->tsig, &policy)];
@@ -104,7 +106,7 @@ check_tsig(
 /* Checks the zone (RFC 2136 3.1), the prerequisite and update sections (3.2,
  * 3.4.1), and the key's permissions. */
 static struct check_result
-check_update(const struct verifier *v, struct request *req)
+check_update(const struct verifier *verifier, struct request *req)
 {
 	const struct msg *msg = &req->msg;
 	enum counter cause;
@@ -112,7 +114,7 @@ check_update(const struct verifier *v, struct request *req)
 
 	if (msg->counts[MSG_ZONE] != 1 || msg->zone_type != TYPE_SOA)
 		return reject(STAT_MALFORMED, RCODE_FORMERR);
-	req->targets = route_targets(v->conf, &msg->zone);
+	req->targets = route_targets(verifier->conf, &msg->zone);
 	if (msg->zone_class != CLASS_IN || req->targets == 0)
 		return reject(STAT_UNKNOWN_ZONE, RCODE_NOTAUTH);
 	if (!zone_set_covers(&req->client->zones, &msg->zone))
@@ -128,14 +130,14 @@ check_update(const struct verifier *v, struct request *req)
 	if ((req->forms.prereqs & PREREQ_SOA_EQUALS) != 0 &&
 	    targets_count(req->targets) > 1)
 		return reject(STAT_SOA_PREREQUISITE, RCODE_REFUSED);
-	cause = acl_check(v->conf, req);
+	cause = acl_check(verifier->conf, req);
 	return cause == STAT_ACCEPTED ? passed : reject(cause, RCODE_REFUSED);
 }
 
 /* Checks that a signed or unsigned query may be proxied. */
 static struct check_result
-check_query(
-    const struct verifier *v, const struct addr *from, struct request *req)
+check_query(const struct verifier *verifier, const struct addr *from,
+    struct request *req)
 {
 	const struct msg *msg = &req->msg;
 	bool is_transfer = query_rewrite_is_transfer(req);
@@ -150,24 +152,24 @@ check_query(
 		return reject(STAT_BAD_QTYPE, RCODE_NOTIMP);
 	if (!req->has_tsig && is_transfer)
 		return reject(STAT_NO_TSIG, RCODE_REFUSED);
-	req->targets = route_targets(v->conf, &msg->zone);
+	req->targets = route_targets(verifier->conf, &msg->zone);
 	if (msg->zone_class != CLASS_IN || req->targets == 0)
 		return reject(STAT_NOT_SERVED, RCODE_REFUSED);
 	if (req->has_tsig && !zone_set_covers(&req->client->zones, &msg->zone))
 		return reject(STAT_ZONE_DENIED, RCODE_REFUSED);
 	if (!req->has_tsig) {
 		enum acl_unsigned access =
-		    acl_check_unsigned(v->conf, from, msg);
+		    acl_check_unsigned(verifier->conf, from, msg);
 
 		if (access == ACL_UNSIGNED_DENIED)
 			return reject(STAT_UNSIGNED_DENIED, RCODE_REFUSED);
 		req->is_anonymous = access == ACL_UNSIGNED_ANONYMOUS;
 	}
-	/* It could be another spelling of a denied name: see lib/request/acl.h.
-	 */
+	/* It could be another spelling of a denied name: see
+	 * lib/request/acl.h. */
 	if (name_has_nul(&msg->zone))
 		return reject(STAT_NUL_IN_NAME, RCODE_REFUSED);
-	if (conf_is_sync_metadata(v->conf, &msg->zone))
+	if (conf_is_sync_metadata(verifier->conf, &msg->zone))
 		return reject(STAT_SYNC_RESERVED, RCODE_REFUSED);
 	/* Makes aggregate_classify() treat NXDOMAIN as a valid result. */
 	req->forms = (struct update_forms){.prereqs = PREREQ_OTHER};
@@ -177,14 +179,14 @@ check_query(
 /* Checks a parsed message. TSIG comes first, so that responses to other errors
  * can be signed. */
 static struct check_result
-check_message(const struct verifier *v, const struct addr *from,
+check_message(const struct verifier *verifier, const struct addr *from,
     struct request *req, enum response_sign *sign)
 {
 	const struct msg *msg = &req->msg;
 	struct check_result res;
 
 	if (msg->tsig_start != 0) {
-		res = check_tsig(v, from, req);
+		res = check_tsig(verifier, from, req);
 		/* BADTIME and BADTRUNC imply a valid MAC. */
 		if (has_passed(res) || res.error == TSIG_ERROR_BADTIME ||
 		    res.error == TSIG_ERROR_BADTRUNC)
@@ -201,7 +203,7 @@ check_message(const struct verifier *v, const struct addr *from,
 	if (msg->opt.version != 0) /* RFC 6891 6.1.3 */
 		return reject(STAT_BAD_EDNS, RCODE_BADVERS);
 	if (is_query(msg))
-		return check_query(v, from, req);
+		return check_query(verifier, from, req);
 	if (msg->tsig_start == 0)
 		return reject(STAT_NO_TSIG, RCODE_REFUSED);
 	/* kea-dhcp-ddns sends an empty UPDATE with TC if it overflows. */
@@ -210,11 +212,11 @@ check_message(const struct verifier *v, const struct addr *from,
 	/* RFC 2931 3.1: TSIG and SIG(0) exclude each other. */
 	if (msg->has_sig)
 		return reject(STAT_MALFORMED, RCODE_FORMERR);
-	return check_update(v, req);
+	return check_update(verifier, req);
 }
 
 enum action
-verify_message(const struct verifier *v, const struct addr *from,
+verify_message(const struct verifier *verifier, const struct addr *from,
     struct request *req, struct response *response, enum counter *cause)
 {
 	enum msg_result parsed = msg_parse(req->data, req->len, &req->msg);
@@ -233,12 +235,12 @@ verify_message(const struct verifier *v, const struct addr *from,
 	response->has_zone =
 	    has_known_opcode(&req->msg) && msg_zone_is_single(&req->msg);
 	/* Reject sources that no key allows before computing a MAC. */
-	if (!prefix_set_covers(&v->conf->sources, from) &&
+	if (!prefix_set_covers(&verifier->conf->sources, from) &&
 	    (!is_query(&req->msg) ||
-		v->conf->allow_unsigned_queries != UNSIGNED_QUERIES_ANY))
+		verifier->conf->allow_unsigned_queries != UNSIGNED_QUERIES_ANY))
 		res = reject(STAT_SOURCE_DENIED, RCODE_REFUSED);
 	else if (parsed == MSG_OK)
-		res = check_message(v, from, req, &response->sign);
+		res = check_message(verifier, from, req, &response->sign);
 	else if (!has_known_opcode(&req->msg))
 		res = reject(STAT_BAD_OPCODE, RCODE_NOTIMP);
 	else

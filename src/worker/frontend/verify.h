@@ -25,8 +25,9 @@ struct verifier {
 /* Parses and checks req, whose data, len and is_tcp the caller has set, and
  * returns what to do with it. Sets *cause to STAT_ACCEPTED or the reason for
  * rejection and, for ACTION_RESPOND, *response to the error response. */
-enum action verify_message(const struct verifier *v, const struct addr *from,
-    struct request *req, struct response *response, enum counter *cause);
+enum action verify_message(const struct verifier *verifier,
+    const struct addr *from, struct request *req, struct response *response,
+    enum counter *cause);
 
 /* Parses an update that another worker has verified; data, len and client of
  * req must be set. Returns false if it is malformed or has no target. */
@@ -34,6 +35,6 @@ bool verify_relayed(const struct conf *conf, struct request *req);
 
 /* Returns the HMAC context of a client's key, or NULL if client is NULL. */
 struct hmac *verify_hmac(
-    const struct verifier *v, const struct conf_client *client);
+    const struct verifier *verifier, const struct conf_client *client);
 
 #endif

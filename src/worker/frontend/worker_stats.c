@@ -20,170 +20,176 @@
 #define PROBLEM_RETRY_US 10000000 /* a repetition within this is a retry */
 
 static void
-add_block(struct worker_stats *st, enum frame_block type, size_t index)
+add_block(struct worker_stats *stats, enum frame_block type, size_t index)
 {
-	st->blocks[st->nblocks++] = (struct metrics_block){type, index};
+	stats->blocks[stats->nblocks++] = (struct report_block){type, index};
 }
 
 bool
-worker_stats_init(struct worker_stats *st, const struct conf *conf,
+worker_stats_init(struct worker_stats *stats, const struct conf *conf,
     struct target *const *targets, const uint64_t *now_us, int fd)
 {
 	size_t i;
 
-	st->conf = conf;
-	st->targets = targets;
-	st->now_us = now_us;
-	st->fd = fd;
-	st->keys = calloc(conf->nclients, sizeof(*st->keys));
-	st->is_key_changed =
-	    calloc(conf->nclients, sizeof(*st->is_key_changed));
-	st->problem_rates = calloc(conf->nclients, sizeof(*st->problem_rates));
-	add_block(st, BLOCK_WORKER, 0);
-	add_block(st, BLOCK_WORKER, 1);
-	add_block(st, BLOCK_RESPONSES, 0);
+	stats->conf = conf;
+	stats->targets = targets;
+	stats->now_us = now_us;
+	stats->fd = fd;
+	stats->keys = calloc(conf->nclients, sizeof(*stats->keys));
+	stats->is_key_changed =
+	    calloc(conf->nclients, sizeof(*stats->is_key_changed));
+	stats->problem_rates =
+	    calloc(conf->nclients, sizeof(*stats->problem_rates));
+	add_block(stats, BLOCK_WORKER, 0);
+	add_block(stats, BLOCK_WORKER, 1);
+	add_block(stats, BLOCK_RESPONSES, 0);
 	for (i = 0; i < conf->ntargets; i++) {
-		add_block(st, BLOCK_TARGET, i);
-		add_block(st, BLOCK_TARGET_RESPONSES, i);
+		add_block(stats, BLOCK_TARGET, i);
+		add_block(stats, BLOCK_TARGET_RESPONSES, i);
 	}
-	add_block(st, BLOCK_KEYS, 0);
-	return st->keys != NULL && st->is_key_changed != NULL &&
-	       st->problem_rates != NULL;
+	add_block(stats, BLOCK_KEYS, 0);
+	return stats->keys != NULL && stats->is_key_changed != NULL &&
+	       stats->problem_rates != NULL;
 }
 
 void
-worker_stats_free(struct worker_stats *st)
+worker_stats_free(struct worker_stats *stats)
 {
-	free(st->keys);
-	free(st->is_key_changed);
-	free(st->problem_rates);
+	free(stats->keys);
+	free(stats->is_key_changed);
+	free(stats->problem_rates);
 }
 
 void
-worker_stats_count(struct worker_stats *st, enum counter cause,
+worker_stats_count(struct worker_stats *stats, enum counter cause,
     const struct addr *from, const struct request *req)
 {
-	st->worker.count[cause]++;
+	stats->worker.count[cause]++;
 	if (counters_hint(cause) != NULL)
-		request_log_cause(st, cause, from, req);
+		request_log_cause(stats, cause, from, req);
 }
 
 /* Returns a key's statistics, for a change that is to be reported. */
 static struct key_stats *
-change_key(struct worker_stats *st, const struct conf_client *client)
+change_key(struct worker_stats *stats, const struct conf_client *client)
 {
-	size_t i = (size_t)(client - st->conf->clients);
+	size_t i = (size_t)(client - stats->conf->clients);
 
-	st->is_key_changed[i] = true;
-	return &st->keys[i];
+	stats->is_key_changed[i] = true;
+	return &stats->keys[i];
 }
 
 /* Brings the next report forward, so that "ddns-muxctl status" shows a request
  * that was sent just before it. */
 static void
-report_early(struct worker_stats *st)
+report_early(struct worker_stats *stats)
 {
-	st->due_us = mono_min(st->due_us, st->early_us);
-	if (*st->now_us >= st->early_us)
-		st->early_us = *st->now_us + EARLY_INTERVAL_US;
+	stats->due_us = mono_min(stats->due_us, stats->early_us);
+	if (*stats->now_us >= stats->early_us)
+		stats->early_us = *stats->now_us + EARLY_INTERVAL_US;
 }
 
 /* Keeps the failure of a verified update as the last error of its key. */
 static void
-note_key_error(
-    struct worker_stats *st, const struct slot *s, const struct problem *p)
+note_key_error(struct worker_stats *stats, const struct slot *slot,
+    const struct problem *problem)
 {
-	struct key_error error = {.at_us = *st->now_us,
-	    .name_checksum = name_checksum(&p->name),
-	    .stage = s->state == SLOT_WAITING ? STAGE_ACCEPTED : STAGE_VERIFIED,
-	    .cause = (uint16_t)p->cause,
-	    .rcode = (uint16_t)p->rcode,
-	    .source = s->origin.from};
+	struct key_error error = {.at_us = *stats->now_us,
+	    .name_checksum = name_checksum(&problem->name),
+	    .stage =
+		slot->state == SLOT_WAITING ? STAGE_ACCEPTED : STAGE_VERIFIED,
+	    .cause = (uint16_t)problem->cause,
+	    .rcode = (uint16_t)problem->rcode,
+	    .source = slot->origin.from};
 
 	/* These are results of the zone's data, not faults. */
-	if (p->cause == STAT_NAME_TAKEN || p->cause == STAT_PREREQUISITE_FAILED)
+	if (problem->cause == STAT_NAME_TAKEN ||
+	    problem->cause == STAT_PREREQUISITE_FAILED)
 		return;
 	/* The key's holder is not at this address. */
-	if (p->cause == STAT_SOURCE_DENIED)
+	if (problem->cause == STAT_SOURCE_DENIED)
 		return;
 	/* Anyone can replay an old update. */
-	if (p->cause == STAT_OUTSIDE_REPLAY_WINDOW || p->cause == STAT_BAD_TIME)
+	if (problem->cause == STAT_OUTSIDE_REPLAY_WINDOW ||
+	    problem->cause == STAT_BAD_TIME)
 		error.stage = STAGE_UNVERIFIED;
-	counters_merge_key_error(&change_key(st, s->req.client)->error, &error);
-	report_early(st);
+	counters_merge_key_error(
+	    &change_key(stats, slot->req.client)->error, &error);
+	report_early(stats);
 }
 
 static bool
-is_retry(
-    const struct problem_rate *rate, const struct problem *p, uint64_t now_us)
+is_retry(const struct problem_rate *rate, const struct problem *problem,
+    uint64_t now_us)
 {
 	return now_us < rate->last_us + PROBLEM_RETRY_US &&
-	       p->cause == rate->last.cause &&
-	       name_eq(&p->name, &rate->last.name) &&
-	       addr_eq(&p->address, &rate->last.address);
+	       problem->cause == rate->last.cause &&
+	       name_eq(&problem->name, &rate->last.name) &&
+	       addr_eq(&problem->address, &rate->last.address);
 }
 
 /* Returns whether a key's leaky bucket has room for a problem, and adds it. */
 static bool
-charge_problem(const struct worker_stats *st, struct problem_rate *rate)
+charge_problem(const struct worker_stats *stats, struct problem_rate *rate)
 {
-	size_t nkeys = st->conf->nclients;
+	size_t nkeys = stats->conf->nclients;
 	uint64_t cost_us = PROBLEM_INTERVAL_US * (uint64_t)nkeys;
 	uint64_t burst = mono_max(PROBLEM_BURST / nkeys, PROBLEM_BURST_MIN);
-	uint64_t empty_us = mono_max(rate->empty_us, *st->now_us) + cost_us;
+	uint64_t empty_us = mono_max(rate->empty_us, *stats->now_us) + cost_us;
 
-	if (empty_us > *st->now_us + burst * cost_us)
+	if (empty_us > *stats->now_us + burst * cost_us)
 		return false;
 	rate->empty_us = empty_us;
 	return true;
 }
 
 void
-worker_stats_count_problem(
-    struct worker_stats *st, const struct slot *s, struct problem *p)
+worker_stats_count_problem(struct worker_stats *stats, const struct slot *slot,
+    struct problem *problem)
 {
-	bool has_name = update_count_records(&s->req.msg) > 0 &&
-			failure_describe(&s->req, p);
+	bool has_name = update_count_records(&slot->req.msg) > 0 &&
+			failure_describe(&slot->req, problem);
 	struct problem_rate *rate;
 
-	note_key_error(st, s, p);
+	note_key_error(stats, slot, problem);
 	if (!has_name) {
-		worker_stats_count(
-		    st, (enum counter)p->cause, &s->origin.from, &s->req);
+		worker_stats_count(stats, (enum counter)problem->cause,
+		    &slot->origin.from, &slot->req);
 		return;
 	}
-	st->worker.count[p->cause]++;
-	p->key = (uint32_t)(s->req.client - st->conf->clients);
-	rate = &st->problem_rates[p->key];
-	if (is_retry(rate, p, *st->now_us) || !charge_problem(st, rate)) {
+	stats->worker.count[problem->cause]++;
+	problem->key = (uint32_t)(slot->req.client - stats->conf->clients);
+	rate = &stats->problem_rates[problem->key];
+	if (is_retry(rate, problem, *stats->now_us) ||
+	    !charge_problem(stats, rate)) {
 		rate->nsuppressed++;
 		return;
 	}
-	request_log_problem(st->conf, s, p, rate->nsuppressed);
+	request_log_problem(stats->conf, slot, problem, rate->nsuppressed);
 	rate->nsuppressed = 0;
-	rate->last = *p;
-	rate->last_us = *st->now_us;
-	worker_stats_send_problem(st, p);
+	rate->last = *problem;
+	rate->last_us = *stats->now_us;
+	worker_stats_send_problem(stats, problem);
 }
 
 /* Counts a request for the key that it names, if that is known. */
 static void
-count_for_key(struct worker_stats *st, const struct conf_client *client,
-    enum key_counter k)
+count_for_key(struct worker_stats *stats, const struct conf_client *client,
+    enum key_counter counter)
 {
 	struct key_stats *key;
 
 	if (client == NULL)
 		return;
-	key = change_key(st, client);
-	key->count[k]++;
-	if (k == KSTAT_NOERROR)
-		key->applied_us = *st->now_us;
+	key = change_key(stats, client);
+	key->count[counter]++;
+	if (counter == KSTAT_NOERROR)
+		key->applied_us = *stats->now_us;
 }
 
 /* Counts a request that was not forwarded. sent is its response, or NULL. */
 static void
-count_rejection(struct worker_stats *st, const struct slot *s,
+count_rejection(struct worker_stats *stats, const struct slot *slot,
     enum counter cause, const struct response *sent)
 {
 	/* Over UDP, these causes drop an update after its TSIG was verified. */
@@ -191,195 +197,198 @@ count_rejection(struct worker_stats *st, const struct slot *s,
 			   cause == STAT_INFLIGHT_LIMIT ||
 			   cause == STAT_TARGETS_DISABLED ||
 			   cause == STAT_OUTSIDE_REPLAY_WINDOW;
-	const struct conf_client *client = s->req.client;
-	enum key_counter k = counters_key_cause(cause);
-	struct key_error error = {.at_us = *st->now_us,
+	const struct conf_client *client = slot->req.client;
+	enum key_counter counter = counters_key_cause(cause);
+	struct key_error error = {.at_us = *stats->now_us,
 	    .stage = STAGE_UNVERIFIED,
 	    .cause = (uint16_t)cause,
-	    .source = s->origin.from};
-	struct problem p = {.cause = cause};
+	    .source = slot->origin.from};
+	struct problem problem = {.cause = cause};
 	bool is_error;
 
 	/* The name may be known, but not with this algorithm. */
 	if (cause == STAT_BAD_KEY) {
-		client = conf_find_client(st->conf, &s->req.tsig.key);
+		client = conf_find_client(stats->conf, &slot->req.tsig.key);
 		if (client != NULL &&
-		    !prefix_set_covers(&client->sources, &s->origin.from))
-			k = KSTAT_SOURCE_DENIED;
+		    !prefix_set_covers(&client->sources, &slot->origin.from))
+			counter = KSTAT_SOURCE_DENIED;
 	}
-	count_for_key(st, client, k);
+	count_for_key(stats, client, counter);
 	is_error = client != NULL && counters_hint(cause) != NULL &&
-		   DNS_OPCODE(s->req.msg.flags) == OPCODE_UPDATE;
+		   DNS_OPCODE(slot->req.msg.flags) == OPCODE_UPDATE;
 	if (is_error && is_verified) {
-		worker_stats_count_problem(st, s, &p);
+		worker_stats_count_problem(stats, slot, &problem);
 		return;
 	}
-	worker_stats_count(st, cause, &s->origin.from, &s->req);
+	worker_stats_count(stats, cause, &slot->origin.from, &slot->req);
 	/* Anyone can name a key, so only its own sources count. */
-	if (is_error && k != KSTAT_SOURCE_DENIED)
+	if (is_error && counter != KSTAT_SOURCE_DENIED)
 		counters_merge_key_error(
-		    &change_key(st, client)->error, &error);
+		    &change_key(stats, client)->error, &error);
 }
 
 void
-worker_stats_count_accepted(struct worker_stats *st, const struct slot *s)
+worker_stats_count_accepted(struct worker_stats *stats, const struct slot *slot)
 {
-	struct key_stats *key = change_key(st, s->req.client);
+	struct key_stats *key = change_key(stats, slot->req.client);
 
-	st->worker.count[STAT_ACCEPTED]++;
+	stats->worker.count[STAT_ACCEPTED]++;
 	key->count[KSTAT_ACCEPTED]++;
-	key->accepted_us = *st->now_us;
-	key->accepted_from = s->origin.from;
+	key->accepted_us = *stats->now_us;
+	key->accepted_from = slot->origin.from;
 }
 
 void
-worker_stats_request_done(struct worker_stats *st, const struct slot *s,
+worker_stats_request_done(struct worker_stats *stats, const struct slot *slot,
     enum counter cause, const struct response *sent)
 {
 	if (sent != NULL)
-		counters_count_response(&st->worker, sent->rcode);
+		counters_count_response(&stats->worker, sent->rcode);
 	if (cause != STAT_ACCEPTED) {
-		count_rejection(st, s, cause, sent);
+		count_rejection(stats, slot, cause, sent);
 	} else if (sent != NULL) {
-		counters_record_latency(&st->worker, *st->now_us - s->start_us);
+		counters_record_latency(
+		    &stats->worker, *stats->now_us - slot->start_us);
 		count_for_key(
-		    st, s->req.client, counters_key_rcode(sent->rcode));
+		    stats, slot->req.client, counters_key_rcode(sent->rcode));
 	} else {
-		st->worker.count[STAT_NO_RESPONSE]++;
-		count_for_key(st, s->req.client, KSTAT_NO_RESPONSE);
+		stats->worker.count[STAT_NO_RESPONSE]++;
+		count_for_key(stats, slot->req.client, KSTAT_NO_RESPONSE);
 	}
-	report_early(st);
+	report_early(stats);
 }
 
 void
 worker_stats_count_missed(
-    struct worker_stats *st, const struct name *zone, uint32_t targets)
+    struct worker_stats *stats, const struct name *zone, uint32_t targets)
 {
 	size_t t;
 
 	TARGETS_FOREACH (t, targets) {
-		st->missed[t].count++;
-		st->missed[t].zone = *zone;
-		report_early(st);
+		stats->missed[t].count++;
+		stats->missed[t].zone = *zone;
+		report_early(stats);
 	}
 }
 
 bool
-worker_stats_write(const struct worker_stats *st, const struct stats_frame *f)
+worker_stats_write(
+    const struct worker_stats *stats, const struct stats_frame *frame)
 {
-	return sock_write(st->fd, f, sizeof(*f)) == sizeof(*f);
+	return sock_write(stats->fd, frame, sizeof(*frame)) == sizeof(*frame);
 }
 
 void
-worker_stats_send_problem(void *st, const struct problem *p)
+worker_stats_send_problem(void *stats, const struct problem *problem)
 {
-	struct stats_frame f;
+	struct stats_frame frame;
 
-	problem_encode(p, &f);
-	(void)worker_stats_write(st, &f);
+	problem_encode(problem, &frame);
+	(void)worker_stats_write(stats, &frame);
 }
 
 bool
 worker_stats_send_health(
-    const struct worker_stats *st, const struct probe_health *health)
+    const struct worker_stats *stats, const struct probe_health *health)
 {
-	struct stats_frame f;
+	struct stats_frame frame;
 
-	probe_encode_health(health, &f);
-	return worker_stats_write(st, &f);
+	probe_encode_health(health, &frame);
+	return worker_stats_write(stats, &frame);
 }
 
 /* Sends changed TSIG key counters. Returns false if the pipe is full. */
 static bool
-send_keys(struct worker_stats *st)
+send_keys(struct worker_stats *stats)
 {
-	while (st->next_key < st->conf->nclients) {
-		struct stats_frame f = {
+	while (stats->next_key < stats->conf->nclients) {
+		struct stats_frame frame = {
 		    .type = FRAME_STATS, .block = BLOCK_KEYS};
-		size_t i = st->next_key;
+		size_t i = stats->next_key;
 
-		while (i < st->conf->nclients &&
-		       (!st->is_key_changed[i] ||
-			   counters_add_key(&f, i, &st->keys[i])))
+		while (i < stats->conf->nclients &&
+		       (!stats->is_key_changed[i] ||
+			   counters_add_key(&frame, i, &stats->keys[i])))
 			i++;
-		if (f.nvalues > 0 && !worker_stats_write(st, &f))
+		if (frame.nvalues > 0 && !worker_stats_write(stats, &frame))
 			return false;
-		memset(st->is_key_changed + st->next_key, 0,
-		    (i - st->next_key) * sizeof(*st->is_key_changed));
-		st->next_key = i;
+		memset(stats->is_key_changed + stats->next_key, 0,
+		    (i - stats->next_key) * sizeof(*stats->is_key_changed));
+		stats->next_key = i;
 	}
-	st->next_key = 0;
+	stats->next_key = 0;
 	return true;
 }
 
 /* Returns false if the pipe is full. */
 static bool
-send_missed(struct worker_stats *st)
+send_missed(struct worker_stats *stats)
 {
-	struct stats_frame f;
+	struct stats_frame frame;
 	size_t t;
 
-	for (t = 0; t < st->conf->ntargets; t++) {
-		if (st->missed[t].count == 0)
+	for (t = 0; t < stats->conf->ntargets; t++) {
+		if (stats->missed[t].count == 0)
 			continue;
-		counters_encode_missed(t, &st->missed[t], &f);
-		if (!worker_stats_write(st, &f))
+		counters_encode_missed(t, &stats->missed[t], &frame);
+		if (!worker_stats_write(stats, &frame))
 			return false;
-		st->missed[t].count = 0;
+		stats->missed[t].count = 0;
 	}
 	return true;
 }
 
 static bool
-send_block(struct worker_stats *st, const struct metrics_block *b)
+send_block(struct worker_stats *stats, const struct report_block *block)
 {
-	struct stats_frame f = {.type = FRAME_STATS,
-	    .block = (uint16_t)b->type,
-	    .index = (uint16_t)b->index,
+	struct stats_frame frame = {.type = FRAME_STATS,
+	    .block = (uint16_t)block->type,
+	    .index = (uint16_t)block->index,
 	    .nvalues = RESPONSES_COUNT};
-	const void *values = st->worker.responses;
+	const void *values = stats->worker.responses;
 	struct target_values target = {0};
 
-	switch (b->type) {
+	switch (block->type) {
 	case BLOCK_WORKER:
-		values = (char *)&st->worker + BLOCK_WORKER_OFFSET(b->index);
-		f.nvalues = BLOCK_WORKER_VALUES;
+		values =
+		    (char *)&stats->worker + BLOCK_WORKER_OFFSET(block->index);
+		frame.nvalues = BLOCK_WORKER_VALUES;
 		break;
 	case BLOCK_RESPONSES:
 		break;
 	case BLOCK_TARGET:
-		target_read_values(st->targets[b->index], &target);
+		target_read_values(stats->targets[block->index], &target);
 		values = &target;
-		f.nvalues = BLOCK_TARGET_VALUES;
+		frame.nvalues = BLOCK_TARGET_VALUES;
 		break;
 	case BLOCK_TARGET_RESPONSES:
-		target_read_values(st->targets[b->index], &target);
+		target_read_values(stats->targets[block->index], &target);
 		values = target.responses;
 		break;
 	case BLOCK_KEYS:
-		return send_keys(st) && send_missed(st);
+		return send_keys(stats) && send_missed(stats);
 	}
-	memcpy(f.values, values, f.nvalues * sizeof(f.values[0]));
-	return worker_stats_write(st, &f);
+	memcpy(frame.values, values, frame.nvalues * sizeof(frame.values[0]));
+	return worker_stats_write(stats, &frame);
 }
 
 bool
-worker_stats_report(struct worker_stats *st)
+worker_stats_report(struct worker_stats *stats)
 {
-	while (st->next_block < st->nblocks) {
-		if (!send_block(st, &st->blocks[st->next_block])) {
-			st->due_us = *st->now_us + RETRY_US;
+	while (stats->next_block < stats->nblocks) {
+		if (!send_block(stats, &stats->blocks[stats->next_block])) {
+			stats->due_us = *stats->now_us + RETRY_US;
 			return false;
 		}
-		st->next_block++;
+		stats->next_block++;
 	}
-	st->next_block = 0;
-	st->due_us = *st->now_us + INTERVAL_US;
+	stats->next_block = 0;
+	stats->due_us = *stats->now_us + INTERVAL_US;
 	return true;
 }
 
 void
-worker_stats_restart(struct worker_stats *st)
+worker_stats_restart(struct worker_stats *stats)
 {
-	st->next_block = st->next_key = 0;
+	stats->next_block = stats->next_key = 0;
 }

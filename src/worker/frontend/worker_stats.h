@@ -20,7 +20,7 @@
 #include "worker/frontend/slot.h"
 
 /* A part of a report. */
-struct metrics_block {
+struct report_block {
 	enum frame_block type;
 	size_t index; /* the target; for BLOCK_WORKER, which half (0 or 1) */
 };
@@ -46,7 +46,7 @@ struct worker_stats {
 	struct log_rate rates[STAT_COUNT]; /* log rate limit per cause */
 	struct problem_rate *problem_rates; /* by key */
 
-	struct metrics_block blocks[4 + 2 * CONF_TARGETS_MAX];
+	struct report_block blocks[4 + 2 * CONF_TARGETS_MAX];
 	size_t nblocks;
 	size_t next_block; /* next block to send */
 	size_t next_key; /* next key to examine in BLOCK_KEYS */
@@ -55,44 +55,45 @@ struct worker_stats {
 	uint64_t early_us; /* earliest next report caused by a request */
 };
 
-/* Initializes a zeroed st; the arguments must outlive it. Returns false if out
- * of memory. */
-bool worker_stats_init(struct worker_stats *st, const struct conf *conf,
+/* Initializes zeroed statistics; the arguments must outlive it. Returns false
+ * if out of memory. */
+bool worker_stats_init(struct worker_stats *stats, const struct conf *conf,
     struct target *const *targets, const uint64_t *now_us, int fd);
 /* Frees what worker_stats_init() allocated. */
-void worker_stats_free(struct worker_stats *st);
+void worker_stats_free(struct worker_stats *stats);
 
 /* Increments a counter, and logs its counters_hint(), if any (rate-limited). */
-void worker_stats_count(struct worker_stats *st, enum counter cause,
+void worker_stats_count(struct worker_stats *stats, enum counter cause,
     const struct addr *from, const struct request *req);
 /* Counts a failed update whose TSIG is valid. Logs it, and reports it to the
- * parent, within the rate limit of its key. The caller sets p->cause, and
- * p->targets and p->rcode if they apply, and zeroes the rest. */
-void worker_stats_count_problem(
-    struct worker_stats *st, const struct slot *s, struct problem *p);
+ * parent, within the rate limit of its key. The caller sets problem->cause, and
+ * problem->targets and problem->rcode if they apply, and zeroes the rest. */
+void worker_stats_count_problem(struct worker_stats *stats,
+    const struct slot *slot, struct problem *problem);
 /* Counts an update that has been accepted for forwarding. */
-void worker_stats_count_accepted(struct worker_stats *st, const struct slot *s);
+void worker_stats_count_accepted(
+    struct worker_stats *stats, const struct slot *slot);
 /* Counts an update of a plain zone that these targets have missed. */
 void worker_stats_count_missed(
-    struct worker_stats *st, const struct name *zone, uint32_t targets);
+    struct worker_stats *stats, const struct name *zone, uint32_t targets);
 /* Counts a completed request for the worker and its key, and logs a rejection.
  * cause is STAT_ACCEPTED or the reason for rejection; sent is the response, or
  * NULL if there was none. */
-void worker_stats_request_done(struct worker_stats *st, const struct slot *s,
-    enum counter cause, const struct response *sent);
+void worker_stats_request_done(struct worker_stats *stats,
+    const struct slot *slot, enum counter cause, const struct response *sent);
 
 /* Sends a frame to the parent. Returns false if the pipe is full or closed. */
 bool worker_stats_write(
-    const struct worker_stats *st, const struct stats_frame *f);
+    const struct worker_stats *stats, const struct stats_frame *frame);
 /* Sends a problem to the parent, or drops it if the pipe is full. st is a
  * struct worker_stats. Any thread may call this. */
-void worker_stats_send_problem(void *st, const struct problem *p);
+void worker_stats_send_problem(void *stats, const struct problem *problem);
 /* Sends a target's health to the parent. Returns false if the pipe is full. */
 bool worker_stats_send_health(
-    const struct worker_stats *st, const struct probe_health *health);
+    const struct worker_stats *stats, const struct probe_health *health);
 /* Sends as much of the report as fits. Returns true if it is complete. */
-bool worker_stats_report(struct worker_stats *st);
+bool worker_stats_report(struct worker_stats *stats);
 /* Makes the next worker_stats_report() start from the first block. */
-void worker_stats_restart(struct worker_stats *st);
+void worker_stats_restart(struct worker_stats *stats);
 
 #endif

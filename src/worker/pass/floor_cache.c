@@ -4,18 +4,19 @@
 #include "lib/base/siphash.h"
 
 struct floor_cache_zone *
-floor_cache_find_zone(struct floor_cache *c, const struct name *zone,
+floor_cache_find_zone(struct floor_cache *cache, const struct name *zone,
     struct floor_cache_zone *spare)
 {
-	uint64_t id = siphash(c->key, zone->data, zone->len) | 1;
-	struct floor_cache_zone *z;
+	uint64_t id = siphash(cache->key, zone->data, zone->len) | 1;
+	struct floor_cache_zone *cached;
 
-	for (z = c->zones; z < c->zones + FLOOR_CACHE_ZONES; z++) {
+	for (cached = cache->zones; cached < cache->zones + FLOOR_CACHE_ZONES;
+	     cached++) {
 		uint64_t found = 0;
 
-		if (atomic_compare_exchange_strong(&z->id, &found, id) ||
+		if (atomic_compare_exchange_strong(&cached->id, &found, id) ||
 		    found == id)
-			return z;
+			return cached;
 	}
 	spare->id = id;
 	return spare;

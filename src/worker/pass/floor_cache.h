@@ -36,7 +36,7 @@ struct floor_cache {
 /* Returns the entry of a zone, whose name is in lower case, and creates it if
  * necessary. If the table is full, returns spare, a zeroed entry in the
  * caller's own memory. */
-struct floor_cache_zone *floor_cache_find_zone(struct floor_cache *c,
+struct floor_cache_zone *floor_cache_find_zone(struct floor_cache *cache,
     const struct name *zone, struct floor_cache_zone *spare);
 
 #endif

@@ -42,12 +42,12 @@ struct run {
 };
 
 static void
-fail_targets(struct session *s, uint32_t targets, const char *error)
+fail_targets(struct session *session, uint32_t targets, const char *error)
 {
 	size_t t;
 
-	TARGETS_FOREACH (t, targets & s->targets)
-		session_fail(s, t, "%s", error);
+	TARGETS_FOREACH (t, targets & session->targets)
+		session_fail(session, t, "%s", error);
 }
 
 /* Fails targets whose marker only an operator can replace. */
@@ -84,15 +84,15 @@ note_rollbacks(struct run *run)
 static void
 read_copies(struct run *run)
 {
-	struct session *s = run->session;
+	struct session *session = run->session;
 	uint64_t start_us = mono_us();
 
-	session_transfer(s, &run->diff);
+	session_transfer(session, &run->diff);
 	run->pass->result.transfer_us += mono_us() - start_us;
 	note_rollbacks(run);
 	fail_markers(run, run->diff.bad_markers,
 	    "the bookkeeping record at _ddns-mux is malformed");
-	plan_classify(&run->plan, run->diff.markers, s->targets);
+	plan_classify(&run->plan, run->diff.markers, session->targets);
 	fail_markers(run, run->plan.copies.unrelated,
 	    "its bookkeeping records come from an unrelated set of name "
 	    "servers");
@@ -104,9 +104,9 @@ static void
 check_marker_progress(struct run *run, size_t t)
 {
 	const uint64_t key[2] = {0, 0};
-	const struct marker *m = &run->diff.markers[t];
-	const uint64_t fields[] = {
-	    m->lineage, m->synced, m->purged, m->nonce, m->has_edit_right};
+	const struct marker *marker = &run->diff.markers[t];
+	const uint64_t fields[] = {marker->lineage, marker->synced,
+	    marker->purged, marker->nonce, marker->has_edit_right};
 
 	run->samples[t] = siphash(key, (const uint8_t *)fields, sizeof(fields));
 	if (run->samples[t] == run->pass->memory->samples[t])
@@ -157,7 +157,7 @@ static bool
 begin_filling(struct run *run)
 {
 	const struct plan *plan = &run->plan;
-	struct session *s = run->session;
+	struct session *session = run->session;
 	/* A daemon of version 0.3.0 takes the nonce for a version. */
 	uint64_t nonce = version_next(wall_ms(), 0, arc4random());
 	uint32_t outdated = 0;
@@ -173,12 +173,12 @@ begin_filling(struct run *run)
 		outdated |= target_bit(t);
 		if (write_marker(run, t, &new))
 			log_notice("zone %s: target %s: %s, resynchronising",
-			    run->zone, s->conf->targets[t].name,
+			    run->zone, session->conf->targets[t].name,
 			    marker_is_unversioned(own)
 				? "new or empty"
 				: "restored from a backup");
 	}
-	return (outdated & s->targets) != 0;
+	return (outdated & session->targets) != 0;
 }
 
 /* Sets the versions that may still be on their way to each target: those within
@@ -214,19 +214,19 @@ supersede_backlogs(struct run *run)
 	}
 }
 
-/* Returns the targets that cannot have been restored since they were verified.
- */
+/* Returns the targets that cannot have been restored since they were
+ * verified. */
 static uint32_t
-find_verified(const struct pass *p)
+find_verified(const struct pass *pass)
 {
-	struct pass_memory *memory = p->memory;
+	struct pass_memory *memory = pass->memory;
 	uint32_t verified = 0;
 	size_t t;
 
-	TARGETS_FOREACH (t, p->targets) {
+	TARGETS_FOREACH (t, pass->targets) {
 		if (targets_contain(memory->rolled_back, t))
 			memory->verified_us[t] = 0;
-		if (memory->verified_us[t] > p->reconnected_us[t])
+		if (memory->verified_us[t] > pass->reconnected_us[t])
 			verified |= target_bit(t);
 	}
 	return verified;
@@ -243,24 +243,24 @@ log_verdicts(const struct run *run)
 	    [NAME_UNSTORABLE] = "conflict: a server cannot store the edit",
 	    [NAME_CLASH] = "conflict: an update clashes with the edit source",
 	    [NAME_CONFLICT] = "conflict: no version decides"};
-	char buf[LOG_LINE_MAX], name[NAME_TEXT_MAX];
+	char buf[LOG_LINE_MAX], name_buf[NAME_TEXT_MAX];
 	struct sbuf repaired;
 	size_t i, t;
 
 	for (i = 0; i < run->diff.count; i++) {
-		const struct diff_name *n = &run->diff.names[i];
+		const struct diff_name *name = &run->diff.names[i];
 		struct name owner;
 
 		/* It has vanished between the transfers. */
-		if (n->records == NULL && n->metadata == NULL)
+		if (name->records == NULL && name->metadata == NULL)
 			continue;
-		owner = diff_owner(n);
+		owner = diff_owner(name);
 		sbuf_init(&repaired, buf, sizeof(buf));
-		TARGETS_FOREACH (t, n->repair.targets)
+		TARGETS_FOREACH (t, name->repair.targets)
 			sbuf_addf(&repaired, "; repairing %s",
 			    run->session->conf->targets[t].name);
 		log_debug("zone %.200s: %.400s: %s%s", run->zone,
-		    name_text(&owner, name), verdicts[n->verdict],
+		    name_text(&owner, name_buf), verdicts[name->verdict],
 		    repaired.text);
 	}
 }
@@ -269,8 +269,8 @@ log_verdicts(const struct run *run)
 static enum comparison
 compare(struct run *run)
 {
-	struct session *s = run->session;
-	struct pass *p = run->pass;
+	struct session *session = run->session;
+	struct pass *pass = run->pass;
 	size_t t;
 
 	read_copies(run);
@@ -280,34 +280,35 @@ compare(struct run *run)
 	if (begin_filling(run))
 		return COMPARISON_OBSOLETE;
 	if (run->diff.count > 0) {
-		if (!change_log_init(&run->log, s)) {
-			fail_targets(s, s->targets, "out of memory");
+		if (!change_log_init(&run->log, session)) {
+			fail_targets(
+			    session, session->targets, "out of memory");
 			return COMPARISON_IMPOSSIBLE;
 		}
 		if (plan_is_complete(&run->plan))
 			supersede_backlogs(run);
-		session_sleep(s, SETTLE_US);
+		session_sleep(session, SETTLE_US);
 		read_copies(run);
 		if (run->diff.changed_markers != 0)
 			return COMPARISON_OBSOLETE;
 	}
 	/* A target may have refused its marker. */
-	plan_classify(&run->plan, run->diff.markers, s->targets);
+	plan_classify(&run->plan, run->diff.markers, session->targets);
 	if (!run->plan.is_comparable)
 		return COMPARISON_IMPOSSIBLE;
 
 	find_in_flight(run);
-	run->plan.verified = find_verified(p);
+	run->plan.verified = find_verified(pass);
 	plan_repairs(&run->plan, &run->diff);
 	if (log_is_enabled(LEVEL_DEBUG))
 		log_verdicts(run);
 	TARGETS_FOREACH (t, plan_verified(&run->plan))
-		p->memory->verified_us[t] = p->start_us;
-	TARGETS_FOREACH (t, s->targets) {
+		pass->memory->verified_us[t] = pass->start_us;
+	TARGETS_FOREACH (t, session->targets) {
 		if (run->plan.findings[t].has_persistent_miss)
 			publish_behind(&run->publish, t);
 	}
-	p->is_complete = plan_is_complete(&run->plan);
+	pass->is_complete = plan_is_complete(&run->plan);
 	return COMPARISON_PLANNED;
 }
 
@@ -321,18 +322,18 @@ restore_serial(struct run *run, size_t t)
 {
 	struct sync_status *status = &run->pass->status[t];
 	struct pass_memory *memory = run->pass->memory;
-	struct session *s = run->session;
-	const char *name = s->conf->targets[t].name;
+	struct session *session = run->session;
+	const char *name = session->conf->targets[t].name;
 	int rcode = RCODE_NOERROR;
 	uint32_t serial, raised;
 	struct rr soa;
 
 	if (!targets_contain(memory->rolled_back, t) ||
-	    !session_query_soa(s, t, &soa, &serial))
+	    !session_query_soa(session, t, &soa, &serial))
 		return;
 
 	if (plan_serial(serial, status->serial, wall_s(), &raised)) {
-		rcode = repair_serial(s, t, &soa, raised);
+		rcode = repair_serial(session, t, &soa, raised);
 		if (rcode == SESSION_FAILED)
 			return;
 		if (rcode == RCODE_NOERROR)
@@ -353,23 +354,24 @@ restore_serial(struct run *run, size_t t)
 }
 
 static void
-log_change(
-    const struct repair *r, const struct rr *rr, bool is_added, bool is_certain)
+log_change(const struct repair *repair, const struct rr *rr, bool is_added,
+    bool is_certain)
 {
-	struct run *run = r->arg;
+	struct run *run = repair->arg;
 
 	if (!is_added)
-		run->pass->memory->repairs[r->target].nremoved++;
-	change_log_record(&run->log, r->target, rr, is_added, is_certain);
+		run->pass->memory->repairs[repair->target].nremoved++;
+	change_log_record(&run->log, repair->target, rr, is_added, is_certain);
 }
 
 static void
-publish_progress(const struct repair *r)
+publish_progress(const struct repair *repair)
 {
-	const struct run *run = r->arg;
+	const struct run *run = repair->arg;
 
-	run->pass->status[r->target].pending =
-	    (uint32_t)(run->plan.findings[r->target].behind - r->nwritten);
+	run->pass->status[repair->target].pending =
+	    (uint32_t)(run->plan.findings[repair->target].behind -
+		       repair->nwritten);
 }
 
 /* Fails a target that still needs the repair that the previous pass sent: the
@@ -377,12 +379,13 @@ publish_progress(const struct repair *r)
 static void
 check_progress(struct run *run, size_t t)
 {
-	const struct diff_name *n = run->plan.findings[t].sample;
-	uint64_t key[2] = {version_newest(&n->repair.stamp), 0};
-	struct name owner = diff_owner(n);
+	const struct diff_name *name = run->plan.findings[t].sample;
+	uint64_t key[2] = {version_newest(&name->repair.stamp), 0};
+	struct name owner = diff_owner(name);
 	char text[NAME_TEXT_MAX];
 
-	run->samples[t] = siphash(key, n->hash.label, sizeof(n->hash.label));
+	run->samples[t] =
+	    siphash(key, name->hash.label, sizeof(name->hash.label));
 	if (run->samples[t] == run->pass->memory->samples[t])
 		session_fail(run->session, t,
 		    "%.150s still differs after a repair; see the server's log",
@@ -414,51 +417,52 @@ summarise_repairs(struct run *run, size_t t, size_t nwritten)
 static void
 repair_target(struct run *run, size_t t)
 {
-	struct finding *f = &run->plan.findings[t];
-	struct repair r = {.session = run->session,
+	struct finding *finding = &run->plan.findings[t];
+	struct repair repair = {.session = run->session,
 	    .diff = &run->diff,
 	    .target = t,
 	    .changed = log_change,
 	    .progress = publish_progress,
 	    .arg = run};
 
-	publish_progress(&r);
+	publish_progress(&repair);
 	run->pass->status[t].missed_updates = 0;
-	repair_names(&r);
-	f->behind -= r.noverlapped;
-	publish_progress(&r);
-	run->pass->status[t].repaired += r.nwritten;
-	summarise_repairs(run, t, r.nwritten);
+	repair_names(&repair);
+	finding->behind -= repair.noverlapped;
+	publish_progress(&repair);
+	run->pass->status[t].repaired += repair.nwritten;
+	summarise_repairs(run, t, repair.nwritten);
 	if (!targets_contain(run->session->targets, t))
 		return;
-	if (r.is_obsolete)
+	if (repair.is_obsolete)
 		check_marker_progress(run, t);
-	else if (r.nrefused > 0)
-		memcpy(run->refusals[t], r.refusal, sizeof(r.refusal));
-	else if (f->sample != NULL)
+	else if (repair.nrefused > 0)
+		memcpy(
+		    run->refusals[t], repair.refusal, sizeof(repair.refusal));
+	else if (finding->sample != NULL)
 		check_progress(run, t);
 }
 
 /* Warns that a name's edit on other targets than the source is being undone. */
 static void
-report_undone(const struct run *run, const struct diff_name *n)
+report_undone(const struct run *run, const struct diff_name *name)
 {
 	const struct problem_sink *sink = &run->pass->problems;
-	struct problem p = {.cause = PROBLEM_EDIT_UNDONE,
+	struct problem problem = {.cause = PROBLEM_EDIT_UNDONE,
 	    .key = PROBLEM_NO_KEY,
 	    .dhcid_type = PROBLEM_NO_DHCID,
-	    .name = diff_owner(n)};
-	char buf[PROBLEM_REASON_SIZE], name[NAME_TEXT_MAX];
-	const struct diff_record *r;
+	    .name = diff_owner(name)};
+	char buf[PROBLEM_REASON_SIZE], name_buf[NAME_TEXT_MAX];
+	const struct diff_record *record;
 	struct sbuf reason;
 
-	for (r = n->records; r != NULL; r = r->next)
-		p.targets |= r->edited;
+	for (record = name->records; record != NULL; record = record->next)
+		problem.targets |= record->edited;
 	sbuf_init(&reason, buf, sizeof(buf));
-	problem_add_reason(&reason, &p, run->session->conf);
-	log_warn("zone %.200s: %.400s: %s", run->zone, name_text(&p.name, name),
-	    reason.text);
-	sink->report(sink->arg, &p);
+	problem_add_reason(&reason, &problem, run->session->conf);
+	log_warn("zone %.200s: %.400s: %s", run->zone,
+	    name_text(&problem.name, name_buf), reason.text);
+	sink->report(sink->arg, &problem);
 }
 
 /* Logs and counts the edits whose version the source has accepted. */
@@ -468,16 +472,16 @@ note_edits(struct run *run, size_t source)
 	size_t i, nundone = 0;
 
 	for (i = 0; i < run->diff.count; i++) {
-		const struct diff_name *n = &run->diff.names[i];
+		const struct diff_name *name = &run->diff.names[i];
 
-		if (n->verdict != NAME_EDITED ||
-		    !targets_contain(n->raise.written, source))
+		if (name->verdict != NAME_EDITED ||
+		    !targets_contain(name->raise.written, source))
 			continue;
-		edit_count_attempt(run->plan.edits, &run->plan.edit_view, n);
-		change_log_edit(&run->log, n, source);
-		if (diff_is_unchanged(&run->diff, n, source) &&
+		edit_count_attempt(run->plan.edits, &run->plan.edit_view, name);
+		change_log_edit(&run->log, name, source);
+		if (diff_is_unchanged(&run->diff, name, source) &&
 		    ++nundone <= UNDONE_WARNINGS_MAX)
-			report_undone(run, n);
+			report_undone(run, name);
 	}
 }
 
@@ -485,18 +489,19 @@ note_edits(struct run *run, size_t source)
 static void
 write_versions(struct run *run)
 {
-	struct session *s = run->session;
-	uint32_t targets = plan_versions(&run->plan, &run->diff) & s->targets;
+	struct session *session = run->session;
+	uint32_t targets =
+	    plan_versions(&run->plan, &run->diff) & session->targets;
 	size_t t;
 
 	TARGETS_FOREACH (t, targets) {
-		struct repair r = {.session = s,
+		struct repair repair = {.session = session,
 		    .diff = &run->diff,
 		    .target = t,
 		    .kind = REPAIR_VERSIONS};
 
-		repair_names(&r);
-		if (r.nwritten > 0)
+		repair_names(&repair);
+		if (repair.nwritten > 0)
 			run->pass->result.has_progress = true;
 		if (targets_contain(run->plan.edit_source, t))
 			note_edits(run, t);
@@ -506,13 +511,13 @@ write_versions(struct run *run)
 static void
 purge_target(struct run *run, size_t t)
 {
-	struct repair r = {
+	struct repair repair = {
 	    .session = run->session, .diff = &run->diff, .target = t};
 	/* The next pass has to copy what this one has written. */
 	bool is_hurried = run->pass->result.has_progress;
 	uint64_t start_us = mono_us(), took_us;
 
-	while (repair_purge_batch(&r)) {
+	while (repair_purge_batch(&repair)) {
 		took_us = mono_us() - start_us;
 		if (took_us < PURGE_MIN_US)
 			continue;
@@ -526,7 +531,7 @@ purge_target(struct run *run, size_t t)
 static void
 checkpoint(struct run *run)
 {
-	struct session *s = run->session;
+	struct session *session = run->session;
 	struct marker_plan next;
 	uint64_t random;
 	size_t t;
@@ -536,7 +541,7 @@ checkpoint(struct run *run)
 	    plan_markers(&run->plan, run->diff.markers, run->start_ms, random);
 	if (next.targets != 0 || run->plan.edits->right == RIGHT_DELAYED)
 		run->pass->result.needs_retry = true;
-	TARGETS_FOREACH (t, next.targets & s->targets) {
+	TARGETS_FOREACH (t, next.targets & session->targets) {
 		const struct marker *new = &next.markers[t];
 
 		if (write_marker(run, t, new) && next.is_checkpoint)
@@ -544,24 +549,24 @@ checkpoint(struct run *run)
 	}
 	if (!next.may_purge || run->diff.expiry > run->plan.copies.top.purged)
 		return;
-	TARGETS_FOREACH (t, s->targets)
+	TARGETS_FOREACH (t, session->targets)
 		purge_target(run, t);
 }
 
 /* Returns the targets that have missed nothing since they were compared. */
 static uint32_t
-find_compared(const struct pass *p)
+find_compared(const struct pass *pass)
 {
 	uint32_t compared = 0;
 	size_t t;
 
-	TARGETS_FOREACH (t, p->targets) {
+	TARGETS_FOREACH (t, pass->targets) {
 		enum sync_state state;
 
 		/* Read first: a hint that fails is a miss before it is gone. */
-		if (p->status[t].hints > 0)
+		if (pass->status[t].hints > 0)
 			continue;
-		state = sync_status_state(&p->status[t]);
+		state = sync_status_state(&pass->status[t]);
 		if (state == SYNC_IN_SYNC || state == SYNC_CONFLICT)
 			compared |= target_bit(t);
 	}
@@ -589,17 +594,18 @@ publish_target(struct run *run, size_t t, bool is_conclusive)
 static void
 publish_all(struct run *run, bool is_conclusive)
 {
-	struct session *s = run->session;
-	uint32_t usable = run->pass->targets & s->usable;
+	struct session *session = run->session;
+	uint32_t usable = run->pass->targets & session->usable;
 	size_t t;
 
 	/* A target that has gone down may not have been repaired. */
 	if (usable != run->pass->targets)
 		run->pass->is_complete = false;
 	TARGETS_FOREACH (t, usable) {
-		if (targets_contain(s->targets, t) || s->errors[t][0] != '\0')
+		if (targets_contain(session->targets, t) ||
+		    session->errors[t][0] != '\0')
 			publish_target(run, t, is_conclusive);
-		else if (targets_contain(s->abandoned, t))
+		else if (targets_contain(session->abandoned, t))
 			publish_abandoned(&run->publish, t);
 	}
 }
@@ -657,30 +663,30 @@ pass_memory_free(struct pass_memory *memory)
 }
 
 void
-pass_run(struct pass *p)
+pass_run(struct pass *pass)
 {
-	struct run run = {.pass = p,
-	    .session = p->session,
+	struct run run = {.pass = pass,
+	    .session = pass->session,
 	    .start_ms = wall_ms(),
-	    .diff.expiry = p->known.purged,
-	    .plan = {.targets = p->targets,
-		.enabled = p->enabled,
+	    .diff.expiry = pass->known.purged,
+	    .plan = {.targets = pass->targets,
+		.enabled = pass->enabled,
 		.edit_source =
-		    conf_edit_source(p->session->conf, p->session->zone),
-		.start_us = p->start_us,
-		.edits = &p->memory->edits,
-		.known = p->known,
-		.witnesses = p->memory->witnesses},
-	    .publish = {.conf = p->session->conf,
+		    conf_edit_source(pass->session->conf, pass->session->zone),
+		.start_us = pass->start_us,
+		.edits = &pass->memory->edits,
+		.known = pass->known,
+		.witnesses = pass->memory->witnesses},
+	    .publish = {.conf = pass->session->conf,
 		.plan = &run.plan,
 		.diff = &run.diff,
-		.status = p->status,
-		.start_us = p->start_us}};
+		.status = pass->status,
+		.start_us = pass->start_us}};
 
-	name_text(p->session->zone, run.zone);
+	name_text(pass->session->zone, run.zone);
 	if (run.plan.edit_source != 0) {
-		run.diff.baseline = &p->memory->baseline;
-		memcpy(run.diff.key, p->memory->key, sizeof(run.diff.key));
+		run.diff.baseline = &pass->memory->baseline;
+		memcpy(run.diff.key, pass->memory->key, sizeof(run.diff.key));
 	}
 	switch (compare(&run)) {
 	case COMPARISON_PLANNED:
@@ -690,14 +696,14 @@ pass_run(struct pass *p)
 		publish_all(&run, false);
 		break;
 	case COMPARISON_OBSOLETE:
-		p->result.needs_retry = true;
+		pass->result.needs_retry = true;
 		break;
 	}
 	remember(&run);
-	p->known = run.plan.known;
-	p->result.was_overdue = p->session->was_overdue;
-	p->result.was_abandoned = p->session->abandoned != 0;
-	memcpy(p->markers, run.diff.markers, sizeof(p->markers));
+	pass->known = run.plan.known;
+	pass->result.was_overdue = pass->session->was_overdue;
+	pass->result.was_abandoned = pass->session->abandoned != 0;
+	memcpy(pass->markers, run.diff.markers, sizeof(pass->markers));
 	diff_free(&run.diff);
 	change_log_free(&run.log);
 }

@@ -48,8 +48,8 @@ struct pass {
 	uint32_t enabled; /* those of them that are not disabled */
 	struct sync_status *status; /* by target */
 	struct pass_memory *memory;
-	/* By target: when it may last have restarted. Another thread sets it.
-	 */
+	/* By target: when it may last have restarted. Another thread sets
+	 * it. */
 	const _Atomic uint64_t *reconnected_us;
 	struct problem_sink problems; /* gets the undone edits */
 	uint64_t start_us;
@@ -66,6 +66,6 @@ void pass_memory_init(struct pass_memory *memory, uint32_t targets);
 /* Frees what it points to. */
 void pass_memory_free(struct pass_memory *memory);
 /* Runs the pass. Failures appear in the status and in the log. */
-void pass_run(struct pass *p);
+void pass_run(struct pass *pass);
 
 #endif

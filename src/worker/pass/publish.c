@@ -12,13 +12,14 @@
 #define SKEW_MAX_MS (TSIG_FUDGE_S * 1000)
 
 bool
-publish_unmarked(const struct publish *p, uint32_t targets, bool was_marked)
+publish_unmarked(
+    const struct publish *publish, uint32_t targets, bool was_marked)
 {
 	char zone[NAME_TEXT_MAX];
 	size_t t;
 
-	name_text(p->diff->zone, zone);
-	if (targets == p->plan->targets) {
+	name_text(publish->diff->zone, zone);
+	if (targets == publish->plan->targets) {
 		/* The same happens when sync is first enabled. */
 		log_line(was_marked ? LEVEL_WARNING : LEVEL_NOTICE,
 		    "zone %s: no bookkeeping records at _ddns-mux on any name "
@@ -27,14 +28,14 @@ publish_unmarked(const struct publish *p, uint32_t targets, bool was_marked)
 		    zone);
 		return true;
 	}
-	if (!was_marked && !marker_is_final(&p->plan->copies.top))
+	if (!was_marked && !marker_is_final(&publish->plan->copies.top))
 		return false;
 	TARGETS_FOREACH (t, targets)
 		log_warn("zone %s: target %s: no bookkeeping record at "
 			 "_ddns-mux: copying what it lacks from the other name "
 			 "servers; records that only this server has then "
 			 "count as direct edits",
-		    zone, p->conf->targets[t].name);
+		    zone, publish->conf->targets[t].name);
 	return true;
 }
 
@@ -87,14 +88,14 @@ add_argument(struct sbuf *command, const struct name *name)
 /* Adds the command that copies a target's records of owner, or of the whole
  * zone if owner is NULL. */
 static void
-add_command(const struct publish *p, size_t source, const struct name *owner,
-    struct sbuf *text)
+add_command(const struct publish *publish, size_t source,
+    const struct name *owner, struct sbuf *text)
 {
-	const char *name = p->conf->targets[source].name;
+	const char *name = publish->conf->targets[source].name;
 
 	sbuf_addf(
 	    text, "; to keep the records of %s, run \"ddns-muxctl sync ", name);
-	add_argument(text, p->diff->zone);
+	add_argument(text, publish->diff->zone);
 	sbuf_addf(text, " --from %s", name);
 	if (owner != NULL) {
 		sbuf_add(text, " --name ");
@@ -105,7 +106,7 @@ add_command(const struct publish *p, size_t source, const struct name *owner,
 
 /* Adds the commands for each of these targets, if they fit. */
 static void
-add_commands(const struct publish *p, uint32_t sources,
+add_commands(const struct publish *publish, uint32_t sources,
     const struct name *owner, struct sbuf *text)
 {
 	char buf[SYNC_REASON_SIZE];
@@ -114,7 +115,7 @@ add_commands(const struct publish *p, uint32_t sources,
 
 	sbuf_init(&commands, buf, text->cap - text->len);
 	TARGETS_FOREACH (t, sources)
-		add_command(p, t, owner, &commands);
+		add_command(publish, t, owner, &commands);
 	sbuf_add(text, commands.truncated ? "; see \"ddns-muxctl compare\""
 					  : commands.text);
 }
@@ -135,14 +136,14 @@ add_subject(struct sbuf *text, uint32_t count, const char *only)
 
 /* Says how targets a and b differ. Returns the number of names. */
 static uint32_t
-describe_difference(const struct publish *p, size_t a, size_t b,
+describe_difference(const struct publish *publish, size_t a, size_t b,
     const char *example, struct sbuf *text)
 {
-	const char *a_name = p->conf->targets[a].name;
-	const char *b_name = p->conf->targets[b].name;
-	uint32_t only_a = p->plan->findings[a].nextra[b];
-	uint32_t only_b = p->plan->findings[b].nextra[a];
-	uint32_t different = p->plan->findings[a].ndifferent[b];
+	const char *a_name = publish->conf->targets[a].name;
+	const char *b_name = publish->conf->targets[b].name;
+	uint32_t only_a = publish->plan->findings[a].nextra[b];
+	uint32_t only_b = publish->plan->findings[b].nextra[a];
+	uint32_t different = publish->plan->findings[a].ndifferent[b];
 	uint32_t count = only_a + only_b + different;
 	const char *only = count == 1 ? example : NULL;
 
@@ -166,29 +167,29 @@ describe_difference(const struct publish *p, size_t a, size_t b,
 /* Describes a target's conflicts with one other target, in the same words for
  * both. That is the edit source if possible. */
 static void
-describe_conflict(const struct publish *p, size_t t, struct sbuf *text)
+describe_conflict(const struct publish *publish, size_t t, struct sbuf *text)
 {
-	const struct finding *f = &p->plan->findings[t];
-	uint32_t source = f->opponents & p->plan->edit_source;
-	struct name owner = diff_owner(f->conflict);
+	const struct finding *finding = &publish->plan->findings[t];
+	uint32_t source = finding->opponents & publish->plan->edit_source;
+	struct name owner = diff_owner(finding->conflict);
 	char name[NAME_TEXT_MAX];
 	uint32_t count;
 	size_t other;
 
 	name_text(&owner, name);
-	if (f->opponents == 0) {
+	if (finding->opponents == 0) {
 		sbuf_addf(
 		    text, "%.140s has a malformed bookkeeping record", name);
-		add_commands(p, target_bit(t), &owner, text);
+		add_commands(publish, target_bit(t), &owner, text);
 		return;
 	}
-	other = targets_next(source != 0 ? source : f->opponents, 0);
+	other = targets_next(source != 0 ? source : finding->opponents, 0);
 	assert(other < CONF_TARGETS_MAX);
-	count = t < other ? describe_difference(p, t, other, name, text)
-			  : describe_difference(p, other, t, name, text);
-	if (f->conflict->verdict == NAME_UNSTORABLE)
+	count = t < other ? describe_difference(publish, t, other, name, text)
+			  : describe_difference(publish, other, t, name, text);
+	if (finding->conflict->verdict == NAME_UNSTORABLE)
 		sbuf_add(text, " (a server cannot store the edit)");
-	add_commands(p, target_bit(t) | target_bit(other),
+	add_commands(publish, target_bit(t) | target_bit(other),
 	    count == 1 ? &owner : NULL, text);
 }
 
@@ -231,86 +232,90 @@ describe_edit_right(const struct plan *plan, size_t target, struct sbuf *text)
 
 /* Sets a target's reason, and logs it after prefix if it has changed. */
 static void
-set_reason(
-    const struct publish *p, size_t t, const char *prefix, const char *reason)
+set_reason(const struct publish *publish, size_t t, const char *prefix,
+    const char *reason)
 {
-	struct sync_status *status = &p->status[t];
+	struct sync_status *status = &publish->status[t];
 	char zone[NAME_TEXT_MAX];
 
 	if (reason[0] != '\0' &&
 	    strncmp(reason, status->reason, sizeof(status->reason)) != 0)
 		log_warn("zone %s: target %s: %s%s",
-		    name_text(p->diff->zone, zone), p->conf->targets[t].name,
-		    prefix, reason);
+		    name_text(publish->diff->zone, zone),
+		    publish->conf->targets[t].name, prefix, reason);
 	strlcpy(status->reason, reason, sizeof(status->reason));
 }
 
 /* Ends a target's publication. Readers rely on pass_us being written last. */
 static void
-set_state(const struct publish *p, size_t t, enum sync_state state)
+set_state(const struct publish *publish, size_t t, enum sync_state state)
 {
-	struct sync_status *status = &p->status[t];
-	uint32_t conflicts = (uint32_t)p->plan->findings[t].conflicts;
+	struct sync_status *status = &publish->status[t];
+	uint32_t conflicts = (uint32_t)publish->plan->findings[t].conflicts;
 
-	if (targets_contain(p->plan->read | p->plan->copies.unrelated, t))
-		status->is_outdated = plan_is_outdated(p->plan, t);
+	if (targets_contain(
+		publish->plan->read | publish->plan->copies.unrelated, t))
+		status->is_outdated = plan_is_outdated(publish->plan, t);
 	if (conflicts > status->conflicts ||
-	    !plan_has_earlier_conflict(p->plan, t))
+	    !plan_has_earlier_conflict(publish->plan, t))
 		status->conflicts = conflicts;
-	status->has_edit_right = targets_contain(p->plan->edit_source, t) &&
-				 p->plan->edits->right == RIGHT_HELD;
+	status->has_edit_right =
+	    targets_contain(publish->plan->edit_source, t) &&
+	    publish->plan->edits->right == RIGHT_HELD;
 	status->state = state;
-	status->pass_us = p->start_us;
+	status->pass_us = publish->start_us;
 }
 
 void
-publish_behind(const struct publish *p, size_t target)
+publish_behind(const struct publish *publish, size_t target)
 {
-	struct sync_status *status = &p->status[target];
+	struct sync_status *status = &publish->status[target];
 
-	status->is_outdated = plan_is_outdated(p->plan, target);
+	status->is_outdated = plan_is_outdated(publish->plan, target);
 	if (status->state == SYNC_FAILED)
 		return;
 	if (status->is_outdated)
-		strlcpy(status->reason, outdated_text(p->plan, target),
+		strlcpy(status->reason, outdated_text(publish->plan, target),
 		    sizeof(status->reason));
 	status->state = SYNC_BEHIND;
 }
 
 void
-publish_failure(const struct publish *p, size_t target, const char *error)
+publish_failure(const struct publish *publish, size_t target, const char *error)
 {
 	char buf[SYNC_REASON_SIZE];
 	struct sbuf reason;
 
 	/* Updates take such a marker for none. */
-	if (targets_contain(p->diff->bad_markers, target))
-		p->status[target].is_outdated =
-		    marker_is_final(&p->plan->known);
+	if (targets_contain(publish->diff->bad_markers, target))
+		publish->status[target].is_outdated =
+		    marker_is_final(&publish->plan->known);
 	sbuf_init(&reason, buf, sizeof(buf));
 	sbuf_add(&reason, error);
-	if (targets_contain(p->plan->edit_source & p->plan->read, target) &&
-	    p->plan->edits->right != RIGHT_HELD)
+	if (targets_contain(
+		publish->plan->edit_source & publish->plan->read, target) &&
+	    publish->plan->edits->right != RIGHT_HELD)
 		sbuf_add(&reason, "; until then, direct edits are not copied");
-	set_reason(p, target, "not in sync: ", reason.text);
-	set_state(p, target, SYNC_FAILED);
+	set_reason(publish, target, "not in sync: ", reason.text);
+	set_state(publish, target, SYNC_FAILED);
 }
 
 void
-publish_abandoned(const struct publish *p, size_t target)
+publish_abandoned(const struct publish *publish, size_t target)
 {
-	if (sync_status_state(&p->status[target]) != SYNC_UNVERIFIED)
+	if (sync_status_state(&publish->status[target]) != SYNC_UNVERIFIED)
 		return;
-	set_reason(p, target, "",
+	set_reason(publish, target, "",
 	    "its transfer is slow, so other zones and name servers go first; "
 	    "see the server's log if this persists");
-	set_state(p, target, SYNC_UNVERIFIED);
+	set_state(publish, target, SYNC_UNVERIFIED);
 }
 
 void
-publish_state(const struct publish *p, size_t target, enum sync_state state)
+publish_state(
+    const struct publish *publish, size_t target, enum sync_state state)
 {
-	struct sync_status *status = &p->status[target];
+	struct sync_status *status = &publish->status[target];
 	char buf[SYNC_REASON_SIZE], zone[NAME_TEXT_MAX];
 	const char *prefix = "";
 	bool is_repeated = false;
@@ -318,12 +323,12 @@ publish_state(const struct publish *p, size_t target, enum sync_state state)
 
 	assert(state != SYNC_FAILED);
 	sbuf_init(&reason, buf, sizeof(buf));
-	if (p->plan->findings[target].conflicts > 0) {
+	if (publish->plan->findings[target].conflicts > 0) {
 		prefix = "conflict: ";
-		describe_conflict(p, target, &reason);
-	} else if (!marker_covers(
-		       &p->diff->markers[target], p->plan->known.purged)) {
-		sbuf_add(&reason, outdated_text(p->plan, target));
+		describe_conflict(publish, target, &reason);
+	} else if (!marker_covers(&publish->diff->markers[target],
+		       publish->plan->known.purged)) {
+		sbuf_add(&reason, outdated_text(publish->plan, target));
 	} else if (state == SYNC_CONFLICT && status->state == SYNC_CONFLICT) {
 		is_repeated = true;
 		sbuf_addf(
@@ -332,23 +337,23 @@ publish_state(const struct publish *p, size_t target, enum sync_state state)
 		prefix = "conflict: ";
 		sbuf_add(&reason, "it differed from a name server that cannot "
 				  "be compared now");
-	} else if (p->diff->newest[target] >
+	} else if (publish->diff->newest[target] >
 		   VERSION_OF_MS(wall_ms() + SKEW_MAX_MS)) {
 		sbuf_add(&reason,
 		    "its bookkeeping records have times ahead of this host's "
 		    "clock; check the clock of each host that runs ddns-mux");
 	}
 	if (!is_repeated && state != SYNC_BEHIND)
-		describe_edit_right(p->plan, target, &reason);
-	set_reason(p, target, prefix, reason.text);
+		describe_edit_right(publish->plan, target, &reason);
+	set_reason(publish, target, prefix, reason.text);
 
 	if (state == SYNC_IN_SYNC) {
 		if (sync_status_state(status) != SYNC_IN_SYNC &&
-		    status->missed_us < p->start_us)
+		    status->missed_us < publish->start_us)
 			log_notice("zone %s: target %s: in sync",
-			    name_text(p->diff->zone, zone),
-			    p->conf->targets[target].name);
+			    name_text(publish->diff->zone, zone),
+			    publish->conf->targets[target].name);
 		status->verified_s = wall_s();
 	}
-	set_state(p, target, state);
+	set_state(publish, target, state);
 }

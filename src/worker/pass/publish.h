@@ -21,15 +21,16 @@ struct publish {
  * was_marked is true if an earlier pass has seen one in the zone. Returns
  * false, without a message, if it is not yet known whether the zone had one. */
 bool publish_unmarked(
-    const struct publish *p, uint32_t targets, bool was_marked);
+    const struct publish *publish, uint32_t targets, bool was_marked);
 /* Shows, before the pass ends, that a target is being repaired. */
-void publish_behind(const struct publish *p, size_t target);
+void publish_behind(const struct publish *publish, size_t target);
 /* Publishes that a target cannot be read or repaired. */
-void publish_failure(const struct publish *p, size_t target, const char *error);
+void publish_failure(
+    const struct publish *publish, size_t target, const char *error);
 /* Publishes that a target's transfer was abandoned, unless more is known. */
-void publish_abandoned(const struct publish *p, size_t target);
+void publish_abandoned(const struct publish *publish, size_t target);
 /* Publishes the state of any other target, as plan_result() has returned it. */
 void publish_state(
-    const struct publish *p, size_t target, enum sync_state state);
+    const struct publish *publish, size_t target, enum sync_state state);
 
 #endif

@@ -49,85 +49,88 @@ static const struct {
 };
 
 bool
-schedule_note_serial(struct schedule *s, size_t target, uint32_t serial)
+schedule_note_serial(struct schedule *schedule, size_t target, uint32_t serial)
 {
-	uint32_t previous = s->serials[target];
+	uint32_t previous = schedule->serials[target];
 
 	if (serial != previous)
-		s->has_new_serial = true;
-	s->serials[target] = serial;
+		schedule->has_new_serial = true;
+	schedule->serials[target] = serial;
 	return !dns_serial_is_lower(serial, previous);
 }
 
 /* Returns when a pass is due for one reason, or NEVER. */
 static uint64_t
-due_us(const struct schedule *s, const struct schedule_triggers *triggers,
-    enum schedule_reason reason)
+due_us(const struct schedule *schedule,
+    const struct schedule_triggers *triggers, enum schedule_reason reason)
 {
 	uint64_t wait_us = triggers->has_hints ? HANDOFF_US : 0;
 
 	if (reason == PASS_REQUESTED &&
-	    triggers->requested_us >= s->compared_us)
+	    triggers->requested_us >= schedule->compared_us)
 		return triggers->requested_us + wait_us;
 	if (reason == PASS_RECONNECTED &&
-	    triggers->reconnected_us >= s->pass_us)
+	    triggers->reconnected_us >= schedule->pass_us)
 		return triggers->reconnected_us +
 		       mono_max(wait_us, RECONNECT_US);
-	if (reason == PASS_UNFINISHED && s->is_retry_prompt)
-		return s->retry_us;
-	if (reason == PASS_RETRY && s->retries > 0)
-		return s->retry_us;
-	if (reason == PASS_MISSED && triggers->missed_us >= s->pass_us)
-		return mono_max(s->retry_us, s->limit_us);
-	if (reason == PASS_SERIAL && s->has_new_serial)
+	if (reason == PASS_UNFINISHED && schedule->is_retry_prompt)
+		return schedule->retry_us;
+	if (reason == PASS_RETRY && schedule->retries > 0)
+		return schedule->retry_us;
+	if (reason == PASS_MISSED && triggers->missed_us >= schedule->pass_us)
+		return mono_max(schedule->retry_us, schedule->limit_us);
+	if (reason == PASS_SERIAL && schedule->has_new_serial)
 		return triggers->routine_us;
-	if (reason == PASS_EDITS && s->has_edit_source)
-		return mono_max(
-		    s->compared_us + EDIT_INTERVAL_US, triggers->routine_us);
+	if (reason == PASS_EDITS && schedule->has_edit_source)
+		return mono_max(schedule->compared_us + EDIT_INTERVAL_US,
+		    triggers->routine_us);
 	if (reason == PASS_PERIODIC)
-		return s->compared_us + mono_min(PASS_INTERVAL_US, KEEP_US);
+		return schedule->compared_us +
+		       mono_min(PASS_INTERVAL_US, KEEP_US);
 	return NEVER;
 }
 
 static enum schedule_priority
-priority(const struct schedule *s, const struct schedule_triggers *triggers,
-    enum schedule_reason reason)
+priority(const struct schedule *schedule,
+    const struct schedule_triggers *triggers, enum schedule_reason reason)
 {
 	if (!reasons[reason].is_urgent)
-		return s->is_slow ? PRIORITY_BACKGROUND : PRIORITY_ROUTINE;
-	if (reason == PASS_MISSED && s->nrepeats == REPEATS_MAX &&
-	    triggers->missed_us < s->pass_us + REPEAT_US)
+		return schedule->is_slow ? PRIORITY_BACKGROUND
+					 : PRIORITY_ROUTINE;
+	if (reason == PASS_MISSED && schedule->nrepeats == REPEATS_MAX &&
+	    triggers->missed_us < schedule->pass_us + REPEAT_US)
 		return PRIORITY_REPEATED;
-	if (s->is_slow)
+	if (schedule->is_slow)
 		return PRIORITY_SLOW;
-	if (s->is_retry_prompt || triggers->changed_us > s->compared_us)
+	if (schedule->is_retry_prompt ||
+	    triggers->changed_us > schedule->compared_us)
 		return PRIORITY_CHANGED;
 	return PRIORITY_UNVERIFIED;
 }
 
 struct schedule_next
-schedule_next(const struct schedule *s,
+schedule_next(const struct schedule *schedule,
     const struct schedule_triggers *triggers, uint64_t now_us)
 {
-	struct schedule_next next = {
-	    .due_us = NEVER, .may_omit = triggers->changed_us < s->compared_us};
+	struct schedule_next next = {.due_us = NEVER,
+	    .may_omit = triggers->changed_us < schedule->compared_us};
 	bool is_waiting = false;
-	enum schedule_reason r;
+	enum schedule_reason reason;
 
-	for (r = 0; r < PASS_REASONS; r++) {
-		uint64_t at_us = due_us(s, triggers, r);
+	for (reason = 0; reason < PASS_REASONS; reason++) {
+		uint64_t at_us = due_us(schedule, triggers, reason);
 
-		if (at_us <= now_us && reasons[r].needs_transfer)
+		if (at_us <= now_us && reasons[reason].needs_transfer)
 			next.may_omit = false;
 		if (at_us >= next.due_us || is_waiting)
 			continue;
 		/* An earlier time does not make a pass less urgent. */
 		if (next.due_us == NEVER || !reasons[next.reason].is_urgent)
-			next.reason = r;
+			next.reason = reason;
 		next.due_us = at_us;
-		is_waiting = reasons[r].is_awaited;
+		is_waiting = reasons[reason].is_awaited;
 	}
-	next.priority = priority(s, triggers, next.reason);
+	next.priority = priority(schedule, triggers, next.reason);
 	return next;
 }
 
@@ -138,67 +141,72 @@ schedule_reason_text(enum schedule_reason reason)
 }
 
 void
-schedule_omit_pass(struct schedule *s, uint64_t start_us)
+schedule_omit_pass(struct schedule *schedule, uint64_t start_us)
 {
-	s->pass_us = start_us;
-	s->has_new_serial = false;
+	schedule->pass_us = start_us;
+	schedule->has_new_serial = false;
 }
 
 void
-schedule_begin_pass(struct schedule *s,
+schedule_begin_pass(struct schedule *schedule,
     const struct schedule_triggers *triggers, enum schedule_reason reason,
     uint64_t now_us)
 {
-	uint64_t burst_us = mono_max(BURST_US, BURST_PASSES * s->pause_us);
+	uint64_t burst_us =
+	    mono_max(BURST_US, BURST_PASSES * schedule->pause_us);
 
 	if (reason == PASS_REQUESTED || reason == PASS_RECONNECTED) {
-		s->retries = 0;
-	} else if (triggers->missed_us >= s->pass_us) {
+		schedule->retries = 0;
+	} else if (triggers->missed_us >= schedule->pass_us) {
 		/* A token bucket, kept as the time at which it has a token. */
-		s->limit_us =
-		    mono_max(s->limit_us + burst_us, now_us) + s->pause_us;
-		s->limit_us -= mono_min(burst_us, s->limit_us);
-		if (triggers->missed_us >= s->pass_us + REPEAT_US)
-			s->nrepeats = 0;
-		else if (s->nrepeats < REPEATS_MAX)
-			s->nrepeats++;
+		schedule->limit_us =
+		    mono_max(schedule->limit_us + burst_us, now_us) +
+		    schedule->pause_us;
+		schedule->limit_us -= mono_min(burst_us, schedule->limit_us);
+		if (triggers->missed_us >= schedule->pass_us + REPEAT_US)
+			schedule->nrepeats = 0;
+		else if (schedule->nrepeats < REPEATS_MAX)
+			schedule->nrepeats++;
 	}
-	s->pass_us = s->compared_us = now_us;
+	schedule->pass_us = schedule->compared_us = now_us;
 }
 
 void
-schedule_end_pass(
-    struct schedule *s, const struct schedule_result *result, uint64_t now_us)
+schedule_end_pass(struct schedule *schedule,
+    const struct schedule_result *result, uint64_t now_us)
 {
 	bool needs_retry = result->needs_retry || result->was_abandoned;
 
-	s->has_new_serial = false;
-	s->is_slow = result->was_overdue;
-	s->nabandoned = result->was_abandoned ? s->nabandoned + 1 : 0;
+	schedule->has_new_serial = false;
+	schedule->is_slow = result->was_overdue;
+	schedule->nabandoned =
+	    result->was_abandoned ? schedule->nabandoned + 1 : 0;
 	if (result->has_progress || !needs_retry)
-		s->retries = 0;
+		schedule->retries = 0;
 	if (needs_retry)
-		s->retries++;
-	s->is_retry_prompt =
-	    result->needs_retry && s->retries <= PROMPT_RETRIES;
+		schedule->retries++;
+	schedule->is_retry_prompt =
+	    result->needs_retry && schedule->retries <= PROMPT_RETRIES;
 
 	/* A single transfer that stalled must not cause a long pause. */
-	s->pause_us = mono_min(LOAD_DIVISOR * result->transfer_us,
-	    2 * s->pause_us + SCHEDULE_PAUSE_STEP_US);
-	if (s->retries <= PROMPT_RETRIES)
-		s->backoff_us = RETRY_MIN_US;
+	schedule->pause_us = mono_min(LOAD_DIVISOR * result->transfer_us,
+	    2 * schedule->pause_us + SCHEDULE_PAUSE_STEP_US);
+	if (schedule->retries <= PROMPT_RETRIES)
+		schedule->backoff_us = RETRY_MIN_US;
 	else
-		s->backoff_us =
-		    mono_min(2 * s->backoff_us, RETRY_MAX_US + s->pause_us);
-	s->retry_us = now_us + s->pause_us / LOAD_DIVISOR + s->backoff_us;
+		schedule->backoff_us = mono_min(2 * schedule->backoff_us,
+		    RETRY_MAX_US + schedule->pause_us);
+	schedule->retry_us =
+	    now_us + schedule->pause_us / LOAD_DIVISOR + schedule->backoff_us;
 }
 
 bool
-schedule_must_yield(const struct schedule *s, uint64_t overdue_us,
+schedule_must_yield(const struct schedule *schedule, uint64_t overdue_us,
     enum schedule_priority waiting)
 {
 	if (waiting == PRIORITY_REPEATED || waiting == PRIORITY_ROUTINE)
-		return overdue_us >= ABANDON_TIMEOUT_US << mono_min(
-					 s->nabandoned, ABANDON_DOUBLINGS_MAX);
+		return overdue_us >= ABANDON_TIMEOUT_US
+					 << mono_min(schedule->nabandoned,
+						ABANDON_DOUBLINGS_MAX);
 	return waiting != PRIORITY_BACKGROUND;
 }

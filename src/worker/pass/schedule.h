@@ -86,26 +86,27 @@ struct schedule_result {
 
 /* Notes a target's serial. Returns false if it is lower than the last one
  * (RFC 1982): the target may have been restored, and is no longer in sync. */
-bool schedule_note_serial(struct schedule *s, size_t target, uint32_t serial);
+bool schedule_note_serial(
+    struct schedule *schedule, size_t target, uint32_t serial);
 /* Returns when the next pass is due, and why. */
-struct schedule_next schedule_next(const struct schedule *s,
+struct schedule_next schedule_next(const struct schedule *schedule,
     const struct schedule_triggers *triggers, uint64_t now_us);
 /* Returns a reason as a clause for the log. */
 const char *schedule_reason_text(enum schedule_reason reason);
 
 /* Notes that the pass that was due has been omitted. */
-void schedule_omit_pass(struct schedule *s, uint64_t start_us);
+void schedule_omit_pass(struct schedule *schedule, uint64_t start_us);
 /* Notes the start of a pass. */
-void schedule_begin_pass(struct schedule *s,
+void schedule_begin_pass(struct schedule *schedule,
     const struct schedule_triggers *triggers, enum schedule_reason reason,
     uint64_t now_us);
 /* Notes the end of a pass, which has compared all serials noted so far. */
-void schedule_end_pass(
-    struct schedule *s, const struct schedule_result *result, uint64_t now_us);
+void schedule_end_pass(struct schedule *schedule,
+    const struct schedule_result *result, uint64_t now_us);
 
 /* Returns whether a zone's transfer, which is overdue by overdue_us, is to be
  * abandoned for a pass that is due with this priority. */
-bool schedule_must_yield(const struct schedule *s, uint64_t overdue_us,
+bool schedule_must_yield(const struct schedule *schedule, uint64_t overdue_us,
     enum schedule_priority waiting);
 
 #endif

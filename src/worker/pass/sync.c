@@ -67,27 +67,27 @@ struct sync {
 
 /* Makes targets unverified, without a reason to think that they differ. */
 static void
-withdraw(struct sync_zone *z, uint32_t targets)
+withdraw(struct sync_zone *zone, uint32_t targets)
 {
 	uint64_t now_us = mono_us();
 	size_t t;
 
-	TARGETS_FOREACH (t, targets & z->targets)
-		z->status[t].missed_us = now_us;
-	if ((targets & z->targets & z->sync->session->usable) != 0)
-		wakeup_signal(&z->sync->wakeup);
+	TARGETS_FOREACH (t, targets & zone->targets)
+		zone->status[t].missed_us = now_us;
+	if ((targets & zone->targets & zone->sync->session->usable) != 0)
+		wakeup_signal(&zone->sync->wakeup);
 }
 
 /* The sync thread */
 
 /* Keeps the highest serial of a target, which a secondary may have. */
 static void
-note_highest_serial(struct sync_zone *z, size_t t, uint32_t serial)
+note_highest_serial(struct sync_zone *zone, size_t t, uint32_t serial)
 {
-	struct sync_status *status = &z->status[t];
+	struct sync_status *status = &zone->status[t];
 
-	if (sync_is_serial_lower(z, t, serial)) {
-		z->memory.rolled_back |= target_bit(t);
+	if (sync_is_serial_lower(zone, t, serial)) {
+		zone->memory.rolled_back |= target_bit(t);
 		return;
 	}
 	status->serial = serial;
@@ -96,73 +96,74 @@ note_highest_serial(struct sync_zone *z, size_t t, uint32_t serial)
 
 /* A target whose serial has decreased is no longer in sync. */
 static void
-note_serial(struct sync_zone *z, size_t t, uint32_t serial)
+note_serial(struct sync_zone *zone, size_t t, uint32_t serial)
 {
-	if (!schedule_note_serial(&z->schedule, t, serial))
-		sync_missed(z, target_bit(t));
-	note_highest_serial(z, t, serial);
+	if (!schedule_note_serial(&zone->schedule, t, serial))
+		sync_missed(zone, target_bit(t));
+	note_highest_serial(zone, t, serial);
 }
 
 /* Takes the serials from polls. One that began before a pass had read the
  * serials may be older than those, and would look like a restore. */
 static void
-take_polls(struct sync_zone *z)
+take_polls(struct sync_zone *zone)
 {
 	size_t t;
 
-	if (z->polled == 0)
+	if (zone->polled == 0)
 		return;
-	(void)pthread_mutex_lock(&z->sync->lock);
-	TARGETS_FOREACH (t, z->polled) {
-		if (z->polls[t].start_us > z->serials_us)
-			note_serial(z, t, z->polls[t].serial);
+	(void)pthread_mutex_lock(&zone->sync->lock);
+	TARGETS_FOREACH (t, zone->polled) {
+		if (zone->polls[t].start_us > zone->serials_us)
+			note_serial(zone, t, zone->polls[t].serial);
 	}
-	z->polled = 0;
-	(void)pthread_mutex_unlock(&z->sync->lock);
+	zone->polled = 0;
+	(void)pthread_mutex_unlock(&zone->sync->lock);
 }
 
-/* Begins a pass's session, and reads the serials that it is about to compare.
- */
+/* Begins a pass's session, and reads the serials that it is about to
+ * compare. */
 static void
-read_serials(struct sync_zone *z)
+read_serials(struct sync_zone *zone)
 {
-	struct session *s = z->sync->session;
+	struct session *session = zone->sync->session;
 	uint32_t serial;
 	struct rr soa;
 	size_t t;
 
-	session_begin(s, z->name, z->targets & s->usable);
-	TARGETS_FOREACH (t, s->targets) {
-		if (session_query_soa(s, t, &soa, &serial))
-			note_serial(z, t, serial);
+	session_begin(session, zone->name, zone->targets & session->usable);
+	TARGETS_FOREACH (t, session->targets) {
+		if (session_query_soa(session, t, &soa, &serial))
+			note_serial(zone, t, serial);
 		else
-			sync_missed(z, target_bit(t));
+			sync_missed(zone, target_bit(t));
 	}
-	z->serials_us = mono_us();
+	zone->serials_us = mono_us();
 }
 
 /* Returns a digest of the targets' identities, markers and last serials. It
  * does not depend on their order, which a reload may change. */
 static uint64_t
-digest_copies(const struct sync_zone *z, const struct marker *markers)
+digest_copies(const struct sync_zone *zone, const struct marker *markers)
 {
-	const struct conf *conf = z->sync->conf;
-	uint32_t source = conf_edit_source(conf, z->name);
+	const struct conf *conf = zone->sync->conf;
+	uint32_t source = conf_edit_source(conf, zone->name);
 	uint64_t sum = 0;
 	size_t t;
 
-	TARGETS_FOREACH (t, z->targets) {
-		struct addr addr = addr_table_get(z->sync->addrs, t);
-		const struct marker *m = &markers[t];
+	TARGETS_FOREACH (t, zone->targets) {
+		struct addr addr = addr_table_get(zone->sync->addrs, t);
+		const struct marker *marker = &markers[t];
 		char text[ADDR_TEXT_MAX];
-		uint64_t fields[] = {0, z->schedule.serials[t], m->lineage,
-		    m->synced, m->purged, m->nonce, m->has_edit_right,
+		uint64_t fields[] = {0, zone->schedule.serials[t],
+		    marker->lineage, marker->synced, marker->purged,
+		    marker->nonce, marker->has_edit_right,
 		    targets_contain(source, t)};
 
 		addr_text(&addr, text);
-		fields[0] = siphash(
-		    z->sync->cache->key, (const uint8_t *)text, strlen(text));
-		sum += siphash(z->sync->cache->key, (const uint8_t *)fields,
+		fields[0] = siphash(zone->sync->cache->key,
+		    (const uint8_t *)text, strlen(text));
+		sum += siphash(zone->sync->cache->key, (const uint8_t *)fields,
 		    sizeof(fields));
 	}
 	return sum;
@@ -171,52 +172,52 @@ digest_copies(const struct sync_zone *z, const struct marker *markers)
 /* Returns whether all targets have the serials and markers with which the last
  * pass found them in sync. Call after read_serials(). */
 static bool
-is_unchanged(struct sync_zone *z)
+is_unchanged(struct sync_zone *zone)
 {
 	struct marker markers[CONF_TARGETS_MAX];
-	struct session *s = z->sync->session;
+	struct session *session = zone->sync->session;
 	size_t t;
 
-	if (z->cached->digest == 0 || s->targets != z->targets)
+	if (zone->cached->digest == 0 || session->targets != zone->targets)
 		return false;
-	TARGETS_FOREACH (t, z->targets) {
-		if (!session_query_marker(s, t, &markers[t]))
+	TARGETS_FOREACH (t, zone->targets) {
+		if (!session_query_marker(session, t, &markers[t]))
 			return false;
 	}
-	return digest_copies(z, markers) == z->cached->digest;
+	return digest_copies(zone, markers) == zone->cached->digest;
 }
 
-/* Renews the result of the last pass, which may be that of an earlier worker.
- */
+/* Renews the result of the last pass, which may be that of an earlier
+ * worker. */
 static void
-omit_pass(struct sync_zone *z, uint64_t start_us)
+omit_pass(struct sync_zone *zone, uint64_t start_us)
 {
-	char zone[NAME_TEXT_MAX];
+	char zone_text[NAME_TEXT_MAX];
 	size_t t;
 
-	schedule_omit_pass(&z->schedule, start_us);
-	TARGETS_FOREACH (t, z->targets) {
-		if (z->status[t].state != SYNC_IN_SYNC)
+	schedule_omit_pass(&zone->schedule, start_us);
+	TARGETS_FOREACH (t, zone->targets) {
+		if (zone->status[t].state != SYNC_IN_SYNC)
 			log_info(
 			    "zone %s: target %s: in sync, as it is unchanged",
-			    name_text(z->name, zone),
-			    z->sync->conf->targets[t].name);
-		z->status[t].state = SYNC_IN_SYNC;
-		z->status[t].pass_us = z->schedule.compared_us;
-		z->status[t].unchanged_us = start_us;
-		z->memory.verified_us[t] = start_us;
+			    name_text(zone->name, zone_text),
+			    zone->sync->conf->targets[t].name);
+		zone->status[t].state = SYNC_IN_SYNC;
+		zone->status[t].pass_us = zone->schedule.compared_us;
+		zone->status[t].unchanged_us = start_us;
+		zone->memory.verified_us[t] = start_us;
 	}
 }
 
 static bool
-has_nothing_to_report(const struct sync_zone *z, const struct pass *p)
+has_nothing_to_report(const struct sync_zone *zone, const struct pass *pass)
 {
 	size_t t;
 
-	TARGETS_FOREACH (t, z->targets) {
-		const struct sync_status *status = &z->status[t];
+	TARGETS_FOREACH (t, zone->targets) {
+		const struct sync_status *status = &zone->status[t];
 
-		if (status->pass_us != p->start_us ||
+		if (status->pass_us != pass->start_us ||
 		    status->state != SYNC_IN_SYNC || status->reason[0] != '\0')
 			return false;
 	}
@@ -225,95 +226,96 @@ has_nothing_to_report(const struct sync_zone *z, const struct pass *p)
 
 /* Publishes a pass's results to the update path, and to later workers. */
 static void
-store_results(struct sync_zone *z, const struct pass *p)
+store_results(struct sync_zone *zone, const struct pass *pass)
 {
-	(void)pthread_mutex_lock(&z->sync->lock);
-	z->cached->known = p->known;
-	(void)pthread_mutex_unlock(&z->sync->lock);
-	if (!p->is_complete || p->result.needs_retry)
+	(void)pthread_mutex_lock(&zone->sync->lock);
+	zone->cached->known = pass->known;
+	(void)pthread_mutex_unlock(&zone->sync->lock);
+	if (!pass->is_complete || pass->result.needs_retry)
 		return;
-	z->cached->converged_us = p->start_us;
-	if (has_nothing_to_report(z, p)) {
-		z->cached->compared_us = p->start_us;
-		z->cached->digest = digest_copies(z, p->markers);
+	zone->cached->converged_us = pass->start_us;
+	if (has_nothing_to_report(zone, pass)) {
+		zone->cached->compared_us = pass->start_us;
+		zone->cached->digest = digest_copies(zone, pass->markers);
 	}
 }
 
 /* Returns the reasons for a pass that concern these targets. */
 static struct schedule_triggers
-find_triggers(const struct sync_zone *z, uint32_t targets)
+find_triggers(const struct sync_zone *zone, uint32_t targets)
 {
-	const struct sync *s = z->sync;
+	const struct sync *sync = zone->sync;
 	struct schedule_triggers triggers = {
-	    .requested_us = mono_max(s->requested_us, s->served_us),
-	    .reconnected_us = s->enabled_us,
-	    .changed_us = z->cached->changed_us,
-	    .routine_us = s->routine_us,
-	    .has_hints = (sync_hinted(z) & targets) != 0};
+	    .requested_us = mono_max(sync->requested_us, sync->served_us),
+	    .reconnected_us = sync->enabled_us,
+	    .changed_us = zone->cached->changed_us,
+	    .routine_us = sync->routine_us,
+	    .has_hints = (sync_hinted(zone) & targets) != 0};
 	size_t t;
 
 	TARGETS_FOREACH (t, targets) {
 		triggers.missed_us =
-		    mono_max(triggers.missed_us, z->status[t].missed_us);
+		    mono_max(triggers.missed_us, zone->status[t].missed_us);
 		triggers.reconnected_us =
-		    mono_max(triggers.reconnected_us, s->reconnected_us[t]);
+		    mono_max(triggers.reconnected_us, sync->reconnected_us[t]);
 	}
 	return triggers;
 }
 
 static void
-report_problem(void *arg, const struct problem *p)
+report_problem(void *arg, const struct problem *problem)
 {
-	struct sync *s = arg;
+	struct sync *sync = arg;
 
-	(void)pthread_mutex_lock(&s->lock);
-	if (s->problems.report != NULL)
-		s->problems.report(s->problems.arg, p);
-	(void)pthread_mutex_unlock(&s->lock);
+	(void)pthread_mutex_lock(&sync->lock);
+	if (sync->problems.report != NULL)
+		sync->problems.report(sync->problems.arg, problem);
+	(void)pthread_mutex_unlock(&sync->lock);
 }
 
 static void
-run_pass(struct sync_zone *z)
+run_pass(struct sync_zone *zone)
 {
-	struct sync *s = z->sync;
-	struct pass p = {.session = s->session,
-	    .targets = z->targets,
-	    .enabled = z->targets & s->enabled,
-	    .status = z->status,
-	    .memory = &z->memory,
-	    .problems = {report_problem, s},
-	    .reconnected_us = s->reconnected_us,
+	struct sync *sync = zone->sync;
+	struct pass pass = {.session = sync->session,
+	    .targets = zone->targets,
+	    .enabled = zone->targets & sync->enabled,
+	    .status = zone->status,
+	    .memory = &zone->memory,
+	    .problems = {report_problem, sync},
+	    .reconnected_us = sync->reconnected_us,
 	    .start_us = mono_us(),
-	    .known = z->cached->known};
+	    .known = zone->cached->known};
 	struct schedule_triggers triggers =
-	    find_triggers(z, z->targets & s->session->usable);
+	    find_triggers(zone, zone->targets & sync->session->usable);
 	struct schedule_next next =
-	    schedule_next(&z->schedule, &triggers, p.start_us);
-	bool is_limited = s->served_us >= z->schedule.compared_us &&
-			  s->requested_us < z->schedule.compared_us;
-	char zone[NAME_TEXT_MAX];
+	    schedule_next(&zone->schedule, &triggers, pass.start_us);
+	bool is_limited = sync->served_us >= zone->schedule.compared_us &&
+			  sync->requested_us < zone->schedule.compared_us;
+	char zone_text[NAME_TEXT_MAX];
 	bool is_omitted;
 
-	s->priority = next.priority;
-	read_serials(z);
-	is_omitted = next.may_omit && is_unchanged(z);
-	log_debug("zone %s: pass due: %s%s", name_text(z->name, zone),
+	sync->priority = next.priority;
+	read_serials(zone);
+	is_omitted = next.may_omit && is_unchanged(zone);
+	log_debug("zone %s: pass due: %s%s", name_text(zone->name, zone_text),
 	    schedule_reason_text(next.reason),
 	    is_omitted ? "; omitted, as no serial or marker has changed" : "");
 	if (is_omitted) {
-		omit_pass(z, p.start_us);
+		omit_pass(zone, pass.start_us);
 		return;
 	}
-	z->cached->digest = z->cached->compared_us = 0;
-	schedule_begin_pass(&z->schedule, &triggers, next.reason, p.start_us);
-	pass_run(&p);
-	store_results(z, &p);
-	schedule_end_pass(&z->schedule, &p.result, mono_us());
-	if (!p.result.needs_retry && !p.result.was_abandoned)
-		s->routine_us = mono_us() + z->schedule.pause_us;
+	zone->cached->digest = zone->cached->compared_us = 0;
+	schedule_begin_pass(
+	    &zone->schedule, &triggers, next.reason, pass.start_us);
+	pass_run(&pass);
+	store_results(zone, &pass);
+	schedule_end_pass(&zone->schedule, &pass.result, mono_us());
+	if (!pass.result.needs_retry && !pass.result.was_abandoned)
+		sync->routine_us = mono_us() + zone->schedule.pause_us;
 	if (is_limited)
-		s->serve_us =
-		    mono_max(s->serve_us, mono_us()) + z->schedule.pause_us;
+		sync->serve_us = mono_max(sync->serve_us, mono_us()) +
+				 zone->schedule.pause_us;
 }
 
 /* Returns whether zone a goes before zone b, if both are due. */
@@ -329,29 +331,31 @@ precedes(const struct sync_zone *a, struct schedule_next a_next,
 /* Returns the first of the other zones whose pass is due, and sets *first. If
  * there is none, returns NULL, and first->due_us is the time of the next. */
 static struct sync_zone *
-next_zone(struct sync *s, struct schedule_next *first)
+next_zone(struct sync *sync, struct schedule_next *first)
 {
 	uint64_t now_us = mono_us(), later_us = UINT64_MAX;
-	struct sync_zone *z, *found = NULL;
+	struct sync_zone *zone, *found = NULL;
 
-	if (s->limited_us > s->served_us && now_us >= s->serve_us)
-		s->served_us = s->limited_us;
-	else if (s->limited_us > s->served_us)
-		later_us = s->serve_us;
-	for (z = s->zones; z < s->zones + s->conf->sync_zones.count; z++) {
-		uint32_t usable = z->targets & s->session->usable;
+	if (sync->limited_us > sync->served_us && now_us >= sync->serve_us)
+		sync->served_us = sync->limited_us;
+	else if (sync->limited_us > sync->served_us)
+		later_us = sync->serve_us;
+	for (zone = sync->zones;
+	     zone < sync->zones + sync->conf->sync_zones.count; zone++) {
+		uint32_t usable = zone->targets & sync->session->usable;
 		struct schedule_triggers triggers;
 		struct schedule_next next;
 
-		if (usable == 0 || z == s->running)
+		if (usable == 0 || zone == sync->running)
 			continue;
-		take_polls(z);
-		triggers = find_triggers(z, usable);
-		next = schedule_next(&z->schedule, &triggers, now_us);
+		take_polls(zone);
+		triggers = find_triggers(zone, usable);
+		next = schedule_next(&zone->schedule, &triggers, now_us);
 		if (next.due_us > now_us) {
 			later_us = mono_min(later_us, next.due_us);
-		} else if (found == NULL || precedes(z, next, found, *first)) {
-			found = z;
+		} else if (found == NULL ||
+			   precedes(zone, next, found, *first)) {
+			found = zone;
 			*first = next;
 		}
 	}
@@ -365,39 +369,39 @@ next_zone(struct sync *s, struct schedule_next *first)
 static bool
 must_yield(void *arg, uint64_t overdue_us, uint32_t finished)
 {
-	struct sync *s = arg;
-	const struct sync_zone *z = s->running;
-	struct schedule_triggers own = find_triggers(z, finished);
-	bool is_urgent =
-	    s->priority < PRIORITY_ROUTINE ||
-	    own.requested_us >= z->schedule.pass_us ||
-	    mono_max(own.missed_us, own.reconnected_us) >= z->schedule.pass_us;
+	struct sync *sync = arg;
+	const struct sync_zone *zone = sync->running;
+	struct schedule_triggers own = find_triggers(zone, finished);
+	bool is_urgent = sync->priority < PRIORITY_ROUTINE ||
+			 own.requested_us >= zone->schedule.pass_us ||
+			 mono_max(own.missed_us, own.reconnected_us) >=
+			     zone->schedule.pass_us;
 	struct schedule_next next;
 
 	if (targets_count(finished) > 1 && is_urgent)
 		return true;
-	return next_zone(s, &next) != NULL &&
-	       schedule_must_yield(&z->schedule, overdue_us, next.priority);
+	return next_zone(sync, &next) != NULL &&
+	       schedule_must_yield(&zone->schedule, overdue_us, next.priority);
 }
 
 static void
 run_thread(void *arg)
 {
-	struct sync *s = arg;
-	struct pollfd pfd = {.fd = s->wakeup.fds[0], .events = POLLIN};
+	struct sync *sync = arg;
+	struct pollfd pfd = {.fd = sync->wakeup.fds[0], .events = POLLIN};
 	struct schedule_next next;
 
-	while (!s->wakeup.is_stopping) {
-		wakeup_begin_wait(&s->wakeup);
-		s->running = next_zone(s, &next);
-		if (s->running == NULL) {
-			session_disconnect(s->session);
+	while (!sync->wakeup.is_stopping) {
+		wakeup_begin_wait(&sync->wakeup);
+		sync->running = next_zone(sync, &next);
+		if (sync->running == NULL) {
+			session_disconnect(sync->session);
 			sock_poll(&pfd, 1, next.due_us);
-			wakeup_end_wait(&s->wakeup, pfd.revents != 0);
+			wakeup_end_wait(&sync->wakeup, pfd.revents != 0);
 			continue;
 		}
-		run_pass(s->running);
-		s->running = NULL;
+		run_pass(sync->running);
+		sync->running = NULL;
 	}
 }
 
@@ -407,276 +411,280 @@ struct sync *
 sync_new(const struct conf *conf, struct addr_table *addrs, size_t worker,
     struct sync_status *table, struct floor_cache *cache)
 {
-	struct sync *s = calloc(1, sizeof(*s));
+	struct sync *sync = calloc(1, sizeof(*sync));
 	size_t i, t;
 
-	if (s == NULL || (errno = pthread_mutex_init(&s->lock, NULL)) != 0) {
-		free(s);
+	if (sync == NULL ||
+	    (errno = pthread_mutex_init(&sync->lock, NULL)) != 0) {
+		free(sync);
 		return NULL;
 	}
-	s->conf = conf;
-	s->addrs = addrs;
-	s->cache = cache;
-	s->wakeup.fds[0] = s->wakeup.fds[1] = -1;
+	sync->conf = conf;
+	sync->addrs = addrs;
+	sync->cache = cache;
+	sync->wakeup.fds[0] = sync->wakeup.fds[1] = -1;
 	if (conf->sync_zones.count == 0)
-		return s;
-	s->zones = calloc(conf->sync_zones.count, sizeof(*s->zones));
-	s->session = session_new(conf, addrs);
-	if (s->zones == NULL || s->session == NULL ||
-	    !wakeup_init(&s->wakeup)) {
-		sync_free(s);
+		return sync;
+	sync->zones = calloc(conf->sync_zones.count, sizeof(*sync->zones));
+	sync->session = session_new(conf, addrs);
+	if (sync->zones == NULL || sync->session == NULL ||
+	    !wakeup_init(&sync->wakeup)) {
+		sync_free(sync);
 		return NULL;
 	}
-	s->session->usable = 0;
-	s->session->must_yield = must_yield;
-	s->session->arg = s;
+	sync->session->usable = 0;
+	sync->session->must_yield = must_yield;
+	sync->session->arg = sync;
 	for (i = 0; i < conf->sync_zones.count; i++) {
-		struct sync_zone *z = &s->zones[i];
+		struct sync_zone *zone = &sync->zones[i];
 
-		z->sync = s;
-		z->name = &conf->sync_zones.names[i];
-		z->cached = floor_cache_find_zone(cache, z->name, &z->spare);
-		z->schedule.has_edit_source =
-		    conf_edit_source(conf, z->name) != 0;
-		z->schedule.compared_us = z->cached->compared_us;
-		z->status = table + i * conf->ntargets;
-		if (route_shard(z->name, conf->workers) == worker)
-			z->targets = route_targets(conf, z->name);
-		pass_memory_init(&z->memory, z->targets);
-		TARGETS_FOREACH (t, z->targets) {
-			s->nzones[t]++;
-			z->status[t].hints = 0;
+		zone->sync = sync;
+		zone->name = &conf->sync_zones.names[i];
+		zone->cached =
+		    floor_cache_find_zone(cache, zone->name, &zone->spare);
+		zone->schedule.has_edit_source =
+		    conf_edit_source(conf, zone->name) != 0;
+		zone->schedule.compared_us = zone->cached->compared_us;
+		zone->status = table + i * conf->ntargets;
+		if (route_shard(zone->name, conf->workers) == worker)
+			zone->targets = route_targets(conf, zone->name);
+		pass_memory_init(&zone->memory, zone->targets);
+		TARGETS_FOREACH (t, zone->targets) {
+			sync->nzones[t]++;
+			zone->status[t].hints = 0;
 		}
 		/* A previous worker may have crashed with updates in flight. */
-		withdraw(z, z->targets);
+		withdraw(zone, zone->targets);
 	}
-	return s;
+	return sync;
 }
 
 bool
-sync_start(struct sync *s)
+sync_start(struct sync *sync)
 {
-	return s->session == NULL || thread_start(&s->thread, run_thread, s);
+	return sync->session == NULL ||
+	       thread_start(&sync->thread, run_thread, sync);
 }
 
 void
-sync_set_problem_sink(struct sync *s, struct problem_sink sink)
+sync_set_problem_sink(struct sync *sync, struct problem_sink sink)
 {
-	(void)pthread_mutex_lock(&s->lock);
-	s->problems = sink;
-	(void)pthread_mutex_unlock(&s->lock);
+	(void)pthread_mutex_lock(&sync->lock);
+	sync->problems = sink;
+	(void)pthread_mutex_unlock(&sync->lock);
 }
 
 void
-sync_free(struct sync *s)
+sync_free(struct sync *sync)
 {
 	size_t i;
 
-	if (s == NULL)
+	if (sync == NULL)
 		return;
-	if (s->session != NULL && s->thread.is_running) {
-		s->session->usable = 0;
-		wakeup_stop(&s->wakeup);
-		thread_join(&s->thread);
+	if (sync->session != NULL && sync->thread.is_running) {
+		sync->session->usable = 0;
+		wakeup_stop(&sync->wakeup);
+		thread_join(&sync->thread);
 	}
-	for (i = 0; s->zones != NULL && i < s->conf->sync_zones.count; i++)
-		pass_memory_free(&s->zones[i].memory);
-	free(s->zones);
-	session_free(s->session);
-	wakeup_free(&s->wakeup);
-	(void)pthread_mutex_destroy(&s->lock);
-	free(s);
+	for (i = 0; sync->zones != NULL && i < sync->conf->sync_zones.count;
+	     i++)
+		pass_memory_free(&sync->zones[i].memory);
+	free(sync->zones);
+	session_free(sync->session);
+	wakeup_free(&sync->wakeup);
+	(void)pthread_mutex_destroy(&sync->lock);
+	free(sync);
 }
 
 void
 sync_set_targets(
-    struct sync *s, uint32_t enabled, uint32_t usable, uint32_t closed)
+    struct sync *sync, uint32_t enabled, uint32_t usable, uint32_t closed)
 {
 	uint32_t previous, lost, reconnected, was_enabled;
 	size_t i;
 
-	if (s->session == NULL)
+	if (sync->session == NULL)
 		return;
-	was_enabled = atomic_exchange(&s->enabled, enabled);
-	previous = atomic_exchange(&s->session->usable, usable);
+	was_enabled = atomic_exchange(&sync->enabled, enabled);
+	previous = atomic_exchange(&sync->session->usable, usable);
 	lost = previous & ~usable;
 	/* A server that closes connections all the time has a short idle
 	 * timeout. Its restarts are detected only by a probe that fails. */
 	TARGETS_FOREACH (i, closed) {
-		if (mono_us() >= s->closing_until_us[i])
+		if (mono_us() >= sync->closing_until_us[i])
 			lost |= target_bit(i);
-		s->closing_until_us[i] = mono_us() + CLOSING_US;
+		sync->closing_until_us[i] = mono_us() + CLOSING_US;
 	}
 	reconnected = (lost & usable) | (usable & ~previous);
 	/* Which targets are enabled decides which copies count as current. That
 	 * needs a pass as well, but the other targets stay verified. */
 	if (enabled != was_enabled)
-		s->enabled_us = mono_us();
+		sync->enabled_us = mono_us();
 	TARGETS_FOREACH (i, reconnected)
-		s->reconnected_us[i] = mono_us();
-	for (i = 0; lost != 0 && i < s->conf->sync_zones.count; i++)
-		withdraw(&s->zones[i], lost);
+		sync->reconnected_us[i] = mono_us();
+	for (i = 0; lost != 0 && i < sync->conf->sync_zones.count; i++)
+		withdraw(&sync->zones[i], lost);
 	if (reconnected != 0 || enabled != was_enabled)
-		wakeup_signal(&s->wakeup);
+		wakeup_signal(&sync->wakeup);
 }
 
 void
-sync_target_replaced(struct sync *s, size_t target)
+sync_target_replaced(struct sync *sync, size_t target)
 {
 	size_t i;
 
-	s->reconnected_us[target] = mono_us();
-	for (i = 0; i < s->conf->sync_zones.count; i++) {
-		struct sync_zone *z = &s->zones[i];
+	sync->reconnected_us[target] = mono_us();
+	for (i = 0; i < sync->conf->sync_zones.count; i++) {
+		struct sync_zone *zone = &sync->zones[i];
 
-		sync_missed(z, target_bit(target));
-		if (!targets_contain(z->targets, target))
+		sync_missed(zone, target_bit(target));
+		if (!targets_contain(zone->targets, target))
 			continue;
-		z->status[target].verified_s = 0;
-		z->status[target].has_serial = false;
+		zone->status[target].verified_s = 0;
+		zone->status[target].has_serial = false;
 	}
 }
 
 void
-sync_request(struct sync *s, uint64_t since_us)
+sync_request(struct sync *sync, uint64_t since_us)
 {
-	if (since_us <= s->requested_us)
+	if (since_us <= sync->requested_us)
 		return;
-	s->requested_us = since_us;
-	wakeup_signal(&s->wakeup);
+	sync->requested_us = since_us;
+	wakeup_signal(&sync->wakeup);
 }
 
 void
-sync_request_limited(struct sync *s, uint64_t since_us)
+sync_request_limited(struct sync *sync, uint64_t since_us)
 {
-	if (since_us <= s->limited_us)
+	if (since_us <= sync->limited_us)
 		return;
-	s->limited_us = since_us;
-	wakeup_signal(&s->wakeup);
+	sync->limited_us = since_us;
+	wakeup_signal(&sync->wakeup);
 }
 
 size_t
-sync_count_zones(const struct sync *s, size_t target)
+sync_count_zones(const struct sync *sync, size_t target)
 {
-	return s->nzones[target];
+	return sync->nzones[target];
 }
 
 struct sync_zone *
-sync_next_zone(struct sync *s, size_t target, size_t *cursor)
+sync_next_zone(struct sync *sync, size_t target, size_t *cursor)
 {
-	struct sync_zone *z;
+	struct sync_zone *zone;
 
-	if (s->nzones[target] == 0)
+	if (sync->nzones[target] == 0)
 		return NULL;
 	do {
-		z = &s->zones[*cursor];
-		*cursor = (*cursor + 1) % s->conf->sync_zones.count;
-	} while (!targets_contain(z->targets, target));
-	return z;
+		zone = &sync->zones[*cursor];
+		*cursor = (*cursor + 1) % sync->conf->sync_zones.count;
+	} while (!targets_contain(zone->targets, target));
+	return zone;
 }
 
 const struct name *
-sync_zone_name(const struct sync_zone *z)
+sync_zone_name(const struct sync_zone *zone)
 {
-	return z->name;
+	return zone->name;
 }
 
 void
-sync_note_poll(struct sync_zone *z, size_t target, const uint8_t *response,
+sync_note_poll(struct sync_zone *zone, size_t target, const uint8_t *response,
     size_t len, uint64_t start_us)
 {
 	uint32_t serial;
 	struct rr soa;
 
 	if (!msg_find_soa(response, len, &soa, &serial)) {
-		sync_missed(z, target_bit(target));
+		sync_missed(zone, target_bit(target));
 		return;
 	}
-	(void)pthread_mutex_lock(&z->sync->lock);
-	z->polls[target].serial = serial;
-	z->polls[target].start_us = start_us;
-	z->polled |= target_bit(target);
-	(void)pthread_mutex_unlock(&z->sync->lock);
-	wakeup_signal(&z->sync->wakeup);
+	(void)pthread_mutex_lock(&zone->sync->lock);
+	zone->polls[target].serial = serial;
+	zone->polls[target].start_us = start_us;
+	zone->polled |= target_bit(target);
+	(void)pthread_mutex_unlock(&zone->sync->lock);
+	wakeup_signal(&zone->sync->wakeup);
 }
 
 struct sync_zone *
-sync_find(struct sync *s, const struct name *zone)
+sync_find(struct sync *sync, const struct name *zone)
 {
-	const struct name *found = zone_set_find(&s->conf->sync_zones, zone);
+	const struct name *found = zone_set_find(&sync->conf->sync_zones, zone);
 
 	if (found == NULL || found->len != zone->len)
 		return NULL;
-	return &s->zones[found - s->conf->sync_zones.names];
+	return &sync->zones[found - sync->conf->sync_zones.names];
 }
 
 void
-sync_missed(struct sync_zone *z, uint32_t targets)
+sync_missed(struct sync_zone *zone, uint32_t targets)
 {
 	if (targets == 0)
 		return;
-	z->cached->changed_us = mono_us();
-	withdraw(z, targets);
+	zone->cached->changed_us = mono_us();
+	withdraw(zone, targets);
 }
 
 void
-sync_missed_at(struct sync_zone *z, size_t target, uint64_t at_us)
+sync_missed_at(struct sync_zone *zone, size_t target, uint64_t at_us)
 {
-	if (at_us > z->status[target].missed_us)
-		z->status[target].missed_us = at_us;
-	wakeup_signal(&z->sync->wakeup);
+	if (at_us > zone->status[target].missed_us)
+		zone->status[target].missed_us = at_us;
+	wakeup_signal(&zone->sync->wakeup);
 }
 
 void
-sync_applied(struct sync_zone *z, uint32_t targets)
+sync_applied(struct sync_zone *zone, uint32_t targets)
 {
 	size_t t;
 
-	z->cached->changed_us = mono_us();
-	TARGETS_FOREACH (t, z->targets & ~targets)
-		z->status[t].missed_updates++;
+	zone->cached->changed_us = mono_us();
+	TARGETS_FOREACH (t, zone->targets & ~targets)
+		zone->status[t].missed_updates++;
 }
 
 uint32_t
-sync_behind(const struct sync_zone *z)
+sync_behind(const struct sync_zone *zone)
 {
 	uint32_t behind = 0;
 	size_t t;
 
-	TARGETS_FOREACH (t, z->targets) {
-		if (z->status[t].state >= SYNC_BEHIND)
+	TARGETS_FOREACH (t, zone->targets) {
+		if (zone->status[t].state >= SYNC_BEHIND)
 			behind |= target_bit(t);
 	}
 	return behind;
 }
 
 struct marker
-sync_known_marker(struct sync_zone *z)
+sync_known_marker(struct sync_zone *zone)
 {
 	struct marker known;
 
-	(void)pthread_mutex_lock(&z->sync->lock);
-	known = z->cached->known;
-	(void)pthread_mutex_unlock(&z->sync->lock);
+	(void)pthread_mutex_lock(&zone->sync->lock);
+	known = zone->cached->known;
+	(void)pthread_mutex_unlock(&zone->sync->lock);
 	return known;
 }
 
 uint64_t
-sync_converged_us(const struct sync_zone *z)
+sync_converged_us(const struct sync_zone *zone)
 {
-	return z->cached->converged_us;
+	return zone->cached->converged_us;
 }
 
 void
-sync_hint_added(struct sync_zone *z, size_t target)
+sync_hint_added(struct sync_zone *zone, size_t target)
 {
-	z->status[target].hints++;
+	zone->status[target].hints++;
 }
 
 void
-sync_hint_applied(struct sync_zone *z, size_t target)
+sync_hint_applied(struct sync_zone *zone, size_t target)
 {
-	struct sync_status *status = &z->status[target];
+	struct sync_status *status = &zone->status[target];
 	uint32_t missed = status->missed_updates;
 
 	status->repaired++;
@@ -686,51 +694,52 @@ sync_hint_applied(struct sync_zone *z, size_t target)
 		    &status->missed_updates, &missed, missed - 1);
 	/* A pass may be waiting for the last hint. */
 	if (--status->hints == 0 && status->missed_us >= status->pass_us)
-		wakeup_signal(&z->sync->wakeup);
+		wakeup_signal(&zone->sync->wakeup);
 }
 
 void
-sync_hint_failed(struct sync_zone *z, size_t target, uint64_t at_us)
+sync_hint_failed(struct sync_zone *zone, size_t target, uint64_t at_us)
 {
-	sync_missed_at(z, target, at_us);
-	z->status[target].hints--;
-	wakeup_signal(&z->sync->wakeup);
+	sync_missed_at(zone, target, at_us);
+	zone->status[target].hints--;
+	wakeup_signal(&zone->sync->wakeup);
 }
 
 uint32_t
-sync_hinted(const struct sync_zone *z)
+sync_hinted(const struct sync_zone *zone)
 {
 	uint32_t hinted = 0;
 	size_t t;
 
-	TARGETS_FOREACH (t, z->targets) {
-		if (z->status[t].hints > 0)
+	TARGETS_FOREACH (t, zone->targets) {
+		if (zone->status[t].hints > 0)
 			hinted |= target_bit(t);
 	}
 	return hinted;
 }
 
 uint64_t
-sync_reconnected_us(const struct sync *s, size_t target)
+sync_reconnected_us(const struct sync *sync, size_t target)
 {
-	return s->reconnected_us[target];
+	return sync->reconnected_us[target];
 }
 
 uint64_t
-sync_superseded_us(const struct sync_zone *z, size_t target)
+sync_superseded_us(const struct sync_zone *zone, size_t target)
 {
 	/* Read first: a pass writes it last. */
-	uint64_t pass_us = z->status[target].pass_us;
+	uint64_t pass_us = zone->status[target].pass_us;
 
-	if (z->status[target].state != SYNC_IN_SYNC)
+	if (zone->status[target].state != SYNC_IN_SYNC)
 		pass_us = 0;
-	return mono_max(pass_us, z->status[target].superseded_us);
+	return mono_max(pass_us, zone->status[target].superseded_us);
 }
 
 bool
-sync_is_serial_lower(const struct sync_zone *z, size_t target, uint32_t serial)
+sync_is_serial_lower(
+    const struct sync_zone *zone, size_t target, uint32_t serial)
 {
-	const struct sync_status *status = &z->status[target];
+	const struct sync_status *status = &zone->status[target];
 
 	return status->has_serial &&
 	       dns_serial_is_lower(serial, status->serial);

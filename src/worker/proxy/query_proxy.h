@@ -40,12 +40,12 @@ struct query_proxy {
 	uint64_t backoff_until_us[CONF_TARGETS_MAX];
 };
 
-/* Accepts the verified query in the spare slot s (worker/frontend/slot.h), or
+/* Accepts the verified query in the spare slot (worker/frontend/slot.h), or
  * fails it if too many queries are in flight or rate_limit is exceeded. */
-void query_proxy_submit(struct query_proxy *proxy, struct slot *s);
-/* Handles a target's result for s: responds, or tries the next target. */
-void query_proxy_handle_result(
-    struct query_proxy *proxy, struct slot *s, const struct target_result *r);
+void query_proxy_submit(struct query_proxy *proxy, struct slot *slot);
+/* Handles a target's result for slot: responds, or tries the next target. */
+void query_proxy_handle_result(struct query_proxy *proxy, struct slot *slot,
+    const struct target_result *result);
 /* Starts waiting queries, and fails over from targets that are too slow. */
 void query_proxy_tick(struct query_proxy *proxy);
 /* Returns when query_proxy_tick() is next due, or UINT64_MAX. */

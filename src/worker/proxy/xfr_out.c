@@ -7,94 +7,98 @@
 #define ZONE_POINTER (0xc000u | DNS_HEADER_LEN)
 
 static struct tsig_params
-tsig_params(const struct xfr_out *x, uint64_t now_s)
+tsig_params(const struct xfr_out *transfer, uint64_t now_s)
 {
 	const struct response response = {.sign = RESPONSE_SIGNED};
 
-	return response_tsig(x->query, &response, x->hmac, now_s);
+	return response_tsig(transfer->query, &response, transfer->hmac, now_s);
 }
 
 /* Each message repeats the question, as a target for name compression. */
 static void
-begin_message(struct xfr_out *x)
+begin_message(struct xfr_out *transfer)
 {
-	const struct msg *m = &x->query->msg;
-	const struct tsig_params tsig = tsig_params(x, 0);
+	const struct msg *msg = &transfer->query->msg;
+	const struct tsig_params tsig = tsig_params(transfer, 0);
 
-	x->nrecords = 0;
-	wr_init(&x->w, x->data, sizeof(x->data));
-	wr_u16(&x->w, m->id);
-	wr_u16(&x->w, DNS_FLAG_QR | DNS_FLAG_AA | (m->flags & DNS_FLAG_RD));
-	wr_u16(&x->w, 1);
-	wr_u48(&x->w, 0);
-	name_write(&x->w, &m->zone);
-	wr_u16(&x->w, m->zone_type);
-	wr_u16(&x->w, m->zone_class);
-	x->w.end -= tsig_len(&tsig) + DNS_OPT_LEN;
+	transfer->nrecords = 0;
+	wr_init(&transfer->w, transfer->data, sizeof(transfer->data));
+	wr_u16(&transfer->w, msg->id);
+	wr_u16(&transfer->w,
+	    DNS_FLAG_QR | DNS_FLAG_AA | (msg->flags & DNS_FLAG_RD));
+	wr_u16(&transfer->w, 1);
+	wr_u48(&transfer->w, 0);
+	name_write(&transfer->w, &msg->zone);
+	wr_u16(&transfer->w, msg->zone_type);
+	wr_u16(&transfer->w, msg->zone_class);
+	transfer->w.end -= tsig_len(&tsig) + DNS_OPT_LEN;
 }
 
 void
-xfr_out_init(struct xfr_out *x, const struct request *query, struct hmac *hmac)
+xfr_out_init(
+    struct xfr_out *transfer, const struct request *query, struct hmac *hmac)
 {
-	x->query = query;
-	x->hmac = hmac;
-	x->is_first = true;
-	x->w.pos = 0;
+	transfer->query = query;
+	transfer->hmac = hmac;
+	transfer->is_first = true;
+	transfer->w.pos = 0;
 }
 
 bool
-xfr_out_add(struct xfr_out *x, const struct rr *rr)
+xfr_out_add(struct xfr_out *transfer, const struct rr *rr)
 {
-	const struct name *zone = &x->query->msg.zone;
+	const struct name *zone = &transfer->query->msg.zone;
 	size_t start, rdata;
 
-	if (x->w.pos == 0)
-		begin_message(x);
-	start = x->w.pos;
+	if (transfer->w.pos == 0)
+		begin_message(transfer);
+	start = transfer->w.pos;
 	if (name_is_subdomain(&rr->owner, zone)) {
-		wr_bytes(&x->w, rr->owner.data, rr->owner.len - zone->len);
-		wr_u16(&x->w, ZONE_POINTER);
+		wr_bytes(
+		    &transfer->w, rr->owner.data, rr->owner.len - zone->len);
+		wr_u16(&transfer->w, ZONE_POINTER);
 	} else {
-		name_write(&x->w, &rr->owner);
+		name_write(&transfer->w, &rr->owner);
 	}
-	wr_u16(&x->w, rr->type);
-	wr_u16(&x->w, rr->class);
-	wr_u32(&x->w, rr->ttl);
-	rdata = x->w.pos + 2;
-	wr_u16(&x->w, 0);
-	rdata_write(&x->w, rr->type, rr->rdata);
-	if (!wr_ok(&x->w) || x->nrecords == UINT16_MAX) {
-		x->w.pos = start;
-		x->w.failed = false;
+	wr_u16(&transfer->w, rr->type);
+	wr_u16(&transfer->w, rr->class);
+	wr_u32(&transfer->w, rr->ttl);
+	rdata = transfer->w.pos + 2;
+	wr_u16(&transfer->w, 0);
+	rdata_write(&transfer->w, rr->type, rr->rdata);
+	if (!wr_ok(&transfer->w) || transfer->nrecords == UINT16_MAX) {
+		transfer->w.pos = start;
+		transfer->w.failed = false;
 		return false;
 	}
-	wr_patch_u16(&x->w, rdata - 2, (unsigned)(x->w.pos - rdata));
-	x->nrecords++;
+	wr_patch_u16(
+	    &transfer->w, rdata - 2, (unsigned)(transfer->w.pos - rdata));
+	transfer->nrecords++;
 	return true;
 }
 
 size_t
-xfr_out_end(struct xfr_out *x, uint64_t now_s)
+xfr_out_end(struct xfr_out *transfer, uint64_t now_s)
 {
-	const struct tsig_params tsig = tsig_params(x, now_s);
+	const struct tsig_params tsig = tsig_params(transfer, now_s);
 	struct mac mac;
 	size_t len;
 
-	wr_patch_u16(&x->w, 6, x->nrecords);
-	x->w.end = sizeof(x->data);
-	if (x->is_first && x->query->msg.opt.is_present) {
-		wr_patch_u16(&x->w, 10, 1);
-		msg_write_opt(
-		    &x->w, RCODE_NOERROR, x->query->msg.opt.dnssec_ok);
+	wr_patch_u16(&transfer->w, 6, transfer->nrecords);
+	transfer->w.end = sizeof(transfer->data);
+	if (transfer->is_first && transfer->query->msg.opt.is_present) {
+		wr_patch_u16(&transfer->w, 10, 1);
+		msg_write_opt(&transfer->w, RCODE_NOERROR,
+		    transfer->query->msg.opt.dnssec_ok);
 	}
-	if (x->is_first) {
-		tsig_write(&x->w, &tsig, &mac);
-		tsig_stream_init_sign(&x->stream, x->hmac, &mac);
+	if (transfer->is_first) {
+		tsig_write(&transfer->w, &tsig, &mac);
+		tsig_stream_init_sign(&transfer->stream, transfer->hmac, &mac);
 	} else {
-		tsig_stream_write(&x->stream, &x->w, &tsig);
+		tsig_stream_write(&transfer->stream, &transfer->w, &tsig);
 	}
-	len = wr_ok(&x->w) ? x->w.pos : 0;
-	x->is_first = false;
-	x->w.pos = 0;
+	len = wr_ok(&transfer->w) ? transfer->w.pos : 0;
+	transfer->is_first = false;
+	transfer->w.pos = 0;
 	return len;
 }

@@ -24,11 +24,11 @@ struct xfr_out {
 
 /* Starts a transfer. query and hmac must outlive it. */
 void xfr_out_init(
-    struct xfr_out *x, const struct request *query, struct hmac *hmac);
+    struct xfr_out *transfer, const struct request *query, struct hmac *hmac);
 /* Appends a record. Returns false if it does not fit the current message. */
-bool xfr_out_add(struct xfr_out *x, const struct rr *rr);
-/* Finishes and signs the message in x->data, which stays valid until the next
- * xfr_out_add(). Returns its length, or 0 if signing fails. */
-size_t xfr_out_end(struct xfr_out *x, uint64_t now_s);
+bool xfr_out_add(struct xfr_out *transfer, const struct rr *rr);
+/* Finishes and signs the message in transfer->data, which stays valid until the
+ * next xfr_out_add(). Returns its length, or 0 if signing fails. */
+size_t xfr_out_end(struct xfr_out *transfer, uint64_t now_s);
 
 #endif

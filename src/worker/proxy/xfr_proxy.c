@@ -50,86 +50,87 @@ struct xfr_proxy {
 
 /* Waits for events on fd. Returns false on timeout or shutdown. */
 static bool
-wait_for(struct xfr_thread *x, int fd, short events, uint64_t us)
+wait_for(struct xfr_thread *thread, int fd, short events, uint64_t us)
 {
-	struct pollfd p[] = {{.fd = fd, .events = events},
-	    {.fd = x->wakeup.fds[0], .events = POLLIN}};
+	struct pollfd pfd[] = {{.fd = fd, .events = events},
+	    {.fd = thread->wakeup.fds[0], .events = POLLIN}};
 	uint64_t until_us = mono_us() + us;
 	bool is_stopping;
 
 	do {
-		wakeup_begin_wait(&x->wakeup);
-		is_stopping = atomic_load(&x->wakeup.is_stopping);
-		sock_poll(p, 2, is_stopping ? 0 : until_us);
-		wakeup_end_wait(&x->wakeup, p[1].revents != 0);
+		wakeup_begin_wait(&thread->wakeup);
+		is_stopping = atomic_load(&thread->wakeup.is_stopping);
+		sock_poll(pfd, 2, is_stopping ? 0 : until_us);
+		wakeup_end_wait(&thread->wakeup, pfd[1].revents != 0);
 		/* Ignore a late wakeup for the current job. */
-	} while (p[0].revents == 0 && p[1].revents != 0 && !is_stopping);
-	return p[0].revents != 0 && !is_stopping;
+	} while (pfd[0].revents == 0 && pfd[1].revents != 0 && !is_stopping);
+	return pfd[0].revents != 0 && !is_stopping;
 }
 
 static bool
-send_message(struct xfr_thread *x, const uint8_t *wire, size_t len)
+send_message(struct xfr_thread *thread, const uint8_t *wire, size_t len)
 {
 	uint64_t until_us = mono_us() + WRITE_TIMEOUT_US, now_us;
 	enum stream_io io;
 
-	if (len == 0 || !stream_put(&x->out, wire, len))
+	if (len == 0 || !stream_put(&thread->out, wire, len))
 		return false;
-	while ((io = stream_flush(&x->out, x->job.fd)) == STREAM_AGAIN) {
+	while (
+	    (io = stream_flush(&thread->out, thread->job.fd)) == STREAM_AGAIN) {
 		now_us = mono_us();
-		if (now_us >= until_us ||
-		    !wait_for(x, x->job.fd, POLLOUT, until_us - now_us))
+		if (now_us >= until_us || !wait_for(thread, thread->job.fd,
+					      POLLOUT, until_us - now_us))
 			return false;
 	}
 	return io == STREAM_OK;
 }
 
 static bool
-end_message(struct xfr_thread *x)
+end_message(struct xfr_thread *thread)
 {
-	size_t len = xfr_out_end(&x->xfr_out, wall_s());
+	size_t len = xfr_out_end(&thread->xfr_out, wall_s());
 
-	return send_message(x, x->xfr_out.data, len);
+	return send_message(thread, thread->xfr_out.data, len);
 }
 
 /* Verifies a message and forwards its records. Returns an error, or NULL. */
 static const char *
-forward_records(struct xfr_thread *x, const uint8_t *wire, size_t len)
+forward_records(struct xfr_thread *thread, const uint8_t *wire, size_t len)
 {
 	struct rr rr;
 
-	if (!xfr_in_handle_response(&x->xfr, wire, len, wall_s()))
-		return x->xfr.error;
+	if (!xfr_in_handle_response(&thread->xfr, wire, len, wall_s()))
+		return thread->xfr.error;
 	/* Never sign records that are not yet verified. */
-	if (!x->xfr.is_verified)
+	if (!thread->xfr.is_verified)
 		return "target does not sign every message";
-	while (xfr_in_next_rr(&x->xfr, &rr)) {
-		if (conf_is_sync_metadata(x->conf, &rr.owner))
+	while (xfr_in_next_rr(&thread->xfr, &rr)) {
+		if (conf_is_sync_metadata(thread->conf, &rr.owner))
 			continue;
-		x->nrecords++;
-		if (xfr_out_add(&x->xfr_out, &rr))
+		thread->nrecords++;
+		if (xfr_out_add(&thread->xfr_out, &rr))
 			continue;
-		if (!end_message(x))
+		if (!end_message(thread))
 			return "cannot send to the client";
-		if (!xfr_out_add(&x->xfr_out, &rr))
+		if (!xfr_out_add(&thread->xfr_out, &rr))
 			return "record too long";
 	}
-	if (x->xfr.state == XFR_ENDED && !end_message(x))
+	if (thread->xfr.state == XFR_ENDED && !end_message(thread))
 		return "cannot send to the client";
-	return x->xfr.error;
+	return thread->xfr.error;
 }
 
 /* Proxies the zone over a new connection. Returns an error, or NULL. */
 static const char *
-stream_zone(struct xfr_thread *x, size_t target, struct hmac *hmac)
+stream_zone(struct xfr_thread *thread, size_t target, struct hmac *hmac)
 {
-	const struct conf_target *t = &x->conf->targets[target];
-	struct addr addr = addr_table_get(x->addrs, target);
+	const struct conf_target *target_conf = &thread->conf->targets[target];
+	struct addr addr = addr_table_get(thread->addrs, target);
 	uint8_t wire[STREAM_PREFIX_LEN + XFR_REQUEST_SIZE];
 	struct stream_out out = {.buf = wire, .cap = sizeof(wire)};
 	uint64_t timeout_us =
-	    (uint64_t)t->timeout_ms * 1000 * READ_TIMEOUT_FACTOR;
-	uint64_t until_us, sent = x->out.sent;
+	    (uint64_t)target_conf->timeout_ms * 1000 * READ_TIMEOUT_FACTOR;
+	uint64_t until_us, sent = thread->out.sent;
 	uint8_t request[XFR_REQUEST_SIZE];
 	const char *error = NULL;
 	const uint8_t *message;
@@ -137,32 +138,34 @@ stream_zone(struct xfr_thread *x, size_t target, struct hmac *hmac)
 	size_t len;
 	int fd;
 
-	len = xfr_in_start(&x->xfr, &x->job.query.msg.zone, &t->tsig, hmac,
-	    (uint16_t)arc4random(), wall_s(), request);
+	len = xfr_in_start(&thread->xfr, &thread->job.query.msg.zone,
+	    &target_conf->tsig, hmac, (uint16_t)arc4random(), wall_s(),
+	    request);
 	if (len == 0)
 		return "HMAC computation failed";
-	fd = sock_connect_tcp(&addr, &t->source_address);
+	fd = sock_connect_tcp(&addr, &target_conf->source_address);
 	if (fd == -1)
 		return "connection failed";
-	x->in.start = x->in.end = 0;
+	thread->in.start = thread->in.end = 0;
 	(void)stream_put(&out, request, len);
-	if (!wait_for(x, fd, POLLOUT, CONNECT_TIMEOUT_US) ||
+	if (!wait_for(thread, fd, POLLOUT, CONNECT_TIMEOUT_US) ||
 	    sock_error(fd) != 0 || stream_flush(&out, fd) != STREAM_OK)
 		error = "connection failed";
 	until_us = mono_us() + timeout_us;
-	while (error == NULL && x->xfr.state != XFR_ENDED) {
+	while (error == NULL && thread->xfr.state != XFR_ENDED) {
 		/* Only forwarded data resets the timeout, not a trickle. */
-		if (x->out.sent != sent)
+		if (thread->out.sent != sent)
 			until_us = mono_us() + timeout_us;
-		sent = x->out.sent;
-		message = stream_next(&x->in, &len);
+		sent = thread->out.sent;
+		message = stream_next(&thread->in, &len);
 		if (message != NULL) {
-			error = forward_records(x, message, len);
+			error = forward_records(thread, message, len);
 		} else if (mono_us() >= until_us ||
-			   !wait_for(x, fd, POLLIN, until_us - mono_us())) {
+			   !wait_for(
+			       thread, fd, POLLIN, until_us - mono_us())) {
 			error = "read timeout";
 		} else {
-			io = stream_fill(&x->in, fd);
+			io = stream_fill(&thread->in, fd);
 			if (io == STREAM_CLOSED || io == STREAM_ERROR)
 				error = "connection closed by the target";
 		}
@@ -173,20 +176,20 @@ stream_zone(struct xfr_thread *x, size_t target, struct hmac *hmac)
 
 /* Logs a failed transfer, rate-limited because clients may retry at once. */
 static void
-log_failure(struct xfr_thread *x, const char *target, const char *zone,
+log_failure(struct xfr_thread *thread, const char *target, const char *zone,
     const char *from, const char *error)
 {
 	char buf[LOG_LINE_MAX];
 	struct sbuf line;
 	unsigned suppressed;
 
-	if (!log_rate_allow(&x->rate, mono_us(), &suppressed))
+	if (!log_rate_allow(&thread->rate, mono_us(), &suppressed))
 		return;
 	sbuf_init(&line, buf, sizeof(buf));
 	sbuf_addf(&line,
 	    "zone %.200s: transfer failed from target %s to client %s: %s",
 	    zone, target, from, error);
-	if (x->xfr.rcode != RCODE_NOERROR)
+	if (thread->xfr.rcode != RCODE_NOERROR)
 		sbuf_add(&line, "; allow AXFR on the target");
 	if (suppressed > 0)
 		sbuf_addf(&line, " (%u more suppressed)", suppressed);
@@ -194,96 +197,101 @@ log_failure(struct xfr_thread *x, const char *target, const char *zone,
 }
 
 static bool
-transfer_from(struct xfr_thread *x, size_t target)
+transfer_from(struct xfr_thread *thread, size_t target)
 {
-	const struct conf_target *t = &x->conf->targets[target];
+	const struct conf_target *target_conf = &thread->conf->targets[target];
 	struct hmac *hmac;
 	char zone[NAME_TEXT_MAX], from[ADDR_TEXT_MAX];
 	const char *error = "out of memory";
 
-	x->nrecords = 0;
-	xfr_out_init(&x->xfr_out, &x->job.query, x->hmac);
-	if (conf_tsig_hmac(&t->tsig, &hmac))
-		error = stream_zone(x, target, hmac);
+	thread->nrecords = 0;
+	xfr_out_init(&thread->xfr_out, &thread->job.query, thread->hmac);
+	if (conf_tsig_hmac(&target_conf->tsig, &hmac))
+		error = stream_zone(thread, target, hmac);
 	hmac_free(hmac);
-	name_text(&x->job.query.msg.zone, zone);
-	addr_text(&x->job.from, from);
+	name_text(&thread->job.query.msg.zone, zone);
+	addr_text(&thread->job.from, from);
 	if (error == NULL)
 		log_info("zone %.200s: transferred %llu records "
 			 "from target %s to client %s",
-		    zone, (unsigned long long)x->nrecords, t->name, from);
+		    zone, (unsigned long long)thread->nrecords,
+		    target_conf->name, from);
 	else
-		log_failure(x, t->name, zone, from, error);
-	x->is_refused |= x->xfr.rcode != RCODE_NOERROR;
+		log_failure(thread, target_conf->name, zone, from, error);
+	thread->is_refused |= thread->xfr.rcode != RCODE_NOERROR;
 	return error == NULL;
 }
 
 /* Closes the client connection. Lingering discards unread input, which would
  * otherwise cause a reset and lose the end of the response. */
 static void
-close_client(struct xfr_thread *x, bool should_linger)
+close_client(struct xfr_thread *thread, bool should_linger)
 {
 	uint64_t until_us = mono_us() + LINGER_US;
 
-	if (should_linger && sock_shutdown_write(x->job.fd) == 0) {
-		while (
-		    mono_us() < until_us &&
-		    wait_for(x, x->job.fd, POLLIN, until_us - mono_us()) &&
-		    sock_receive(x->job.fd, x->in_buf, sizeof(x->in_buf)) > 0)
+	if (should_linger && sock_shutdown_write(thread->job.fd) == 0) {
+		while (mono_us() < until_us &&
+		       wait_for(thread, thread->job.fd, POLLIN,
+			   until_us - mono_us()) &&
+		       sock_receive(thread->job.fd, thread->in_buf,
+			   sizeof(thread->in_buf)) > 0)
 			continue;
 	}
-	sock_close(x->job.fd);
+	sock_close(thread->job.fd);
 }
 
 static void
-serve_transfer(struct xfr_thread *x)
+serve_transfer(struct xfr_thread *thread)
 {
-	const struct conf_tsig *key = &x->job.query.client->tsig;
+	const struct conf_tsig *key = &thread->job.query.client->tsig;
 	struct response refusal = {.sign = RESPONSE_SIGNED, .has_zone = true};
-	uint32_t untried = x->job.targets, set;
+	uint32_t untried = thread->job.targets, set;
 	uint8_t wire[RESPONSE_LEN_MAX];
 	bool is_done = false;
 	size_t t, len;
 
-	x->hmac = hmac_new(key->alg->hash, key->secret, key->secret_len);
-	x->out.start = x->out.end = 0;
-	x->out.sent = 0;
-	x->is_refused = false;
+	thread->hmac = hmac_new(key->alg->hash, key->secret, key->secret_len);
+	thread->out.start = thread->out.end = 0;
+	thread->out.sent = 0;
+	thread->is_refused = false;
 	/* Failover is possible only until the first message has been queued for
 	 * the client. */
-	while (x->hmac != NULL && untried != 0 && !is_done && x->out.end == 0) {
-		set = (untried & x->job.preferred) != 0
-			  ? untried & x->job.preferred
+	while (thread->hmac != NULL && untried != 0 && !is_done &&
+	       thread->out.end == 0) {
+		set = (untried & thread->job.preferred) != 0
+			  ? untried & thread->job.preferred
 			  : untried;
 		for (t = 0; (set >> t & 1) == 0; t++)
 			continue;
 		untried &= ~target_bit(t);
-		is_done = transfer_from(x, t);
+		is_done = transfer_from(thread, t);
 	}
-	if (x->hmac != NULL && x->out.end == 0) {
-		refusal.rcode = x->is_refused ? RCODE_REFUSED : RCODE_SERVFAIL;
-		len = response_write(&x->job.query, &refusal, x->hmac, wall_s(),
-		    sizeof(wire), wire);
-		(void)send_message(x, wire, len);
+	if (thread->hmac != NULL && thread->out.end == 0) {
+		refusal.rcode =
+		    thread->is_refused ? RCODE_REFUSED : RCODE_SERVFAIL;
+		len = response_write(&thread->job.query, &refusal, thread->hmac,
+		    wall_s(), sizeof(wire), wire);
+		(void)send_message(thread, wire, len);
 	}
-	close_client(x, is_done || x->out.start == x->out.end);
-	hmac_free(x->hmac);
+	close_client(thread, is_done || thread->out.start == thread->out.end);
+	hmac_free(thread->hmac);
 }
 
 static void
 thread_main(void *arg)
 {
-	struct xfr_thread *x = arg;
-	struct pollfd pfd = {.fd = x->wakeup.fds[0], .events = POLLIN};
+	struct xfr_thread *thread = arg;
+	struct pollfd pfd = {.fd = thread->wakeup.fds[0], .events = POLLIN};
 
-	while (!atomic_load(&x->wakeup.is_stopping)) {
-		wakeup_begin_wait(&x->wakeup);
-		sock_poll(&pfd, 1, atomic_load(&x->is_busy) ? 0 : UINT64_MAX);
-		wakeup_end_wait(&x->wakeup, pfd.revents != 0);
-		if (!atomic_load(&x->is_busy))
+	while (!atomic_load(&thread->wakeup.is_stopping)) {
+		wakeup_begin_wait(&thread->wakeup);
+		sock_poll(
+		    &pfd, 1, atomic_load(&thread->is_busy) ? 0 : UINT64_MAX);
+		wakeup_end_wait(&thread->wakeup, pfd.revents != 0);
+		if (!atomic_load(&thread->is_busy))
 			continue;
-		serve_transfer(x);
-		atomic_store(&x->is_busy, false);
+		serve_transfer(thread);
+		atomic_store(&thread->is_busy, false);
 	}
 }
 
@@ -294,15 +302,15 @@ xfr_proxy_new(const struct conf *conf, struct addr_table *addrs)
 	size_t i;
 
 	for (i = 0; proxy != NULL && i < XFR_PROXY_THREADS; i++) {
-		struct xfr_thread *x = &proxy->threads[i];
+		struct xfr_thread *thread = &proxy->threads[i];
 
-		x->conf = conf;
-		x->addrs = addrs;
-		x->in.buf = x->in_buf;
-		x->in.cap = sizeof(x->in_buf);
-		x->out.buf = x->out_buf;
-		x->out.cap = sizeof(x->out_buf);
-		x->wakeup.fds[0] = x->wakeup.fds[1] = -1;
+		thread->conf = conf;
+		thread->addrs = addrs;
+		thread->in.buf = thread->in_buf;
+		thread->in.cap = sizeof(thread->in_buf);
+		thread->out.buf = thread->out_buf;
+		thread->out.cap = sizeof(thread->out_buf);
+		thread->wakeup.fds[0] = thread->wakeup.fds[1] = -1;
 	}
 	for (i = 0; proxy != NULL && i < XFR_PROXY_THREADS; i++) {
 		if (!wakeup_init(&proxy->threads[i].wakeup)) {
@@ -319,9 +327,9 @@ xfr_proxy_start(struct xfr_proxy *proxy)
 	size_t i;
 
 	for (i = 0; i < XFR_PROXY_THREADS; i++) {
-		struct xfr_thread *x = &proxy->threads[i];
+		struct xfr_thread *thread = &proxy->threads[i];
 
-		if (!thread_start(&x->thread, thread_main, x))
+		if (!thread_start(&thread->thread, thread_main, thread))
 			return false;
 	}
 	return true;
@@ -385,13 +393,13 @@ xfr_proxy_has_capacity(
 void
 xfr_proxy_submit(struct xfr_proxy *proxy, const struct xfr_proxy_job *job)
 {
-	struct xfr_thread *x = find_idle(proxy);
+	struct xfr_thread *thread = find_idle(proxy);
 
-	if (x == NULL) {
+	if (thread == NULL) {
 		sock_close(job->fd);
 		return;
 	}
-	x->job = *job;
-	atomic_store(&x->is_busy, true);
-	wakeup_signal(&x->wakeup);
+	thread->job = *job;
+	atomic_store(&thread->is_busy, true);
+	wakeup_signal(&thread->wakeup);
 }

@@ -28,29 +28,30 @@ struct fanout {
 	struct outcome outcomes[CONF_TARGETS_MAX];
 };
 
-/* Initialises f for a verified update. */
-void fanout_init(struct fanout *f, const struct conf *conf,
+/* Initialises fanout for a verified update. */
+void fanout_init(struct fanout *fanout, const struct conf *conf,
     const struct request *req, uint64_t deadline_us);
 /* Returns whether a failed update gets no response, rather than SERVFAIL. */
 bool fanout_is_failure_silent(
     const struct conf *conf, const struct request *req);
-/* Sets f->required, given the zone's targets that are not disabled. */
-void fanout_require(struct fanout *f, uint32_t enabled);
+/* Sets fanout->required, given the zone's targets that are not disabled. */
+void fanout_require(struct fanout *fanout, uint32_t enabled);
 /* Notes that the update goes to these targets, and clears previous results. */
-void fanout_send(struct fanout *f, uint32_t targets, uint64_t now_us);
+void fanout_send(struct fanout *fanout, uint32_t targets, uint64_t now_us);
 /* Stores a target's result. */
-void fanout_store(struct fanout *f, size_t target, const struct outcome *o);
+void fanout_store(
+    struct fanout *fanout, size_t target, const struct outcome *outcome);
 /* Returns the targets whose result is of this class. */
-uint32_t fanout_in_class(const struct fanout *f, enum outcome_class class);
+uint32_t fanout_in_class(const struct fanout *fanout, enum outcome_class class);
 /* Returns the targets that applied the update or rejected its prerequisites. */
-uint32_t fanout_confirmed(const struct fanout *f);
+uint32_t fanout_confirmed(const struct fanout *fanout);
 /* Returns when to stop waiting for further results: UINT64_MAX as long as the
  * required confirmations are missing but still possible. */
-uint64_t fanout_due_us(const struct fanout *f);
+uint64_t fanout_due_us(const struct fanout *fanout);
 /* Returns the aggregated RCODE; SERVFAIL if too few targets have confirmed, and
  * a retry might succeed. */
-enum rcode fanout_rcode(const struct fanout *f);
+enum rcode fanout_rcode(const struct fanout *fanout);
 /* Returns whether targets responded with different RCODEs. */
-bool fanout_is_divergent(const struct fanout *f);
+bool fanout_is_divergent(const struct fanout *fanout);
 
 #endif

@@ -70,52 +70,53 @@ struct handoff *
 handoff_new(const struct handoff_setup *setup)
 {
 	const struct conf *conf = setup->conf;
-	struct handoff *h = calloc(1, sizeof(*h));
+	struct handoff *handoff = calloc(1, sizeof(*handoff));
 	bool ok;
 	size_t t;
 
-	if (h == NULL)
+	if (handoff == NULL)
 		return NULL;
-	h->setup = *setup;
+	handoff->setup = *setup;
 	if (conf->sync_zones.count == 0)
-		return h;
-	h->queues = calloc(conf->ntargets, sizeof(*h->queues));
-	h->copies =
-	    calloc(conf->sync_zones.count, conf->ntargets * sizeof(*h->copies));
-	ok = h->queues != NULL && h->copies != NULL;
+		return handoff;
+	handoff->queues = calloc(conf->ntargets, sizeof(*handoff->queues));
+	handoff->copies = calloc(
+	    conf->sync_zones.count, conf->ntargets * sizeof(*handoff->copies));
+	ok = handoff->queues != NULL && handoff->copies != NULL;
 	for (t = 0; ok && t < conf->ntargets; t++) {
 		/* Untouched pages use no memory. */
-		h->queues[t].ring.data = malloc(HANDOFF_QUEUE_SIZE);
-		h->queues[t].ring.size = HANDOFF_QUEUE_SIZE;
-		ok = h->queues[t].ring.data != NULL;
+		handoff->queues[t].ring.data = malloc(HANDOFF_QUEUE_SIZE);
+		handoff->queues[t].ring.size = HANDOFF_QUEUE_SIZE;
+		ok = handoff->queues[t].ring.data != NULL;
 	}
 	if (ok)
-		return h;
-	handoff_free(h);
+		return handoff;
+	handoff_free(handoff);
 	return NULL;
 }
 
 void
-handoff_free(struct handoff *h)
+handoff_free(struct handoff *handoff)
 {
 	size_t t;
 
-	if (h == NULL)
+	if (handoff == NULL)
 		return;
-	for (t = 0; h->queues != NULL && t < h->setup.conf->ntargets; t++)
-		free(h->queues[t].ring.data);
-	free(h->queues);
-	free(h->copies);
-	free(h);
+	for (t = 0;
+	     handoff->queues != NULL && t < handoff->setup.conf->ntargets; t++)
+		free(handoff->queues[t].ring.data);
+	free(handoff->queues);
+	free(handoff->copies);
+	free(handoff);
 }
 
 static struct copy *
-copy_of(const struct handoff *h, const struct sync_zone *z, size_t t)
+copy_of(const struct handoff *handoff, const struct sync_zone *zone, size_t t)
 {
-	const struct conf *conf = h->setup.conf;
-	size_t row = (size_t)(sync_zone_name(z) - conf->sync_zones.names);
+	const struct conf *conf = handoff->setup.conf;
+	size_t row = (size_t)(sync_zone_name(zone) - conf->sync_zones.names);
 
-	return &h->copies[row * conf->ntargets + t];
+	return &handoff->copies[row * conf->ntargets + t];
 }
 
 /* Adding hints */
@@ -123,15 +124,15 @@ copy_of(const struct handoff *h, const struct sync_zone *z, size_t t)
 /* Returns a set with one bit for each name of an update. Updates whose sets are
  * disjoint have no name in common. */
 static uint64_t
-summarise_names(const struct txn *x)
+summarise_names(const struct txn *txn)
 {
 	const uint64_t key[2] = {0, 0};
-	const struct txn_name *n;
+	const struct txn_name *name;
 	uint64_t names = 0;
 
-	for (n = x->names; n != NULL; n = n->next) {
+	for (name = txn->names; name != NULL; name = name->next) {
 		uint64_t hash =
-		    siphash(key, n->hash.label, sizeof(n->hash.label));
+		    siphash(key, name->hash.label, sizeof(name->hash.label));
 
 		names |= UINT64_C(1) << hash % (sizeof(names) * CHAR_BIT);
 	}
@@ -139,25 +140,26 @@ summarise_names(const struct txn *x)
 }
 
 uint32_t
-handoff_add(struct handoff *h, struct sync_zone *z, uint32_t targets,
-    const struct txn *x, size_t holder, uint64_t sent_us)
+handoff_add(struct handoff *handoff, struct sync_zone *zone, uint32_t targets,
+    const struct txn *txn, size_t holder, uint64_t sent_us)
 {
-	uint32_t source = conf_edit_source(h->setup.conf, sync_zone_name(z));
-	struct hint hint = {.zone = z,
-	    .id = x->req->id,
+	uint32_t source =
+	    conf_edit_source(handoff->setup.conf, sync_zone_name(zone));
+	struct hint hint = {.zone = zone,
+	    .id = txn->req->id,
 	    .sent_us = sent_us,
 	    .added_us = mono_us(),
-	    .names = summarise_names(x),
-	    .nrecords = x->req->msg.counts[MSG_UPDATE]};
+	    .names = summarise_names(txn),
+	    .nrecords = txn->req->msg.counts[MSG_UPDATE]};
 	uint32_t dropped = 0;
 	struct request req;
 	size_t t;
 
 	TARGETS_FOREACH (t, targets) {
-		struct ring *ring = &h->queues[t].ring;
+		struct ring *ring = &handoff->queues[t].ring;
 
-		if (!txn_build_hint(x, holder, t, targets_contain(source, t),
-			h->buf, &req) ||
+		if (!txn_build_hint(txn, holder, t, targets_contain(source, t),
+			handoff->buf, &req) ||
 		    req.len > HINT_LEN_MAX ||
 		    sizeof(hint) + req.len > ring->size - ring->len) {
 			dropped |= target_bit(t);
@@ -166,8 +168,8 @@ handoff_add(struct handoff *h, struct sync_zone *z, uint32_t targets,
 		hint.len = (uint16_t)req.len;
 		ring_push(ring, &hint, sizeof(hint));
 		ring_push(ring, req.data, req.len);
-		copy_of(h, z, t)->added_us = hint.added_us;
-		sync_hint_added(z, t);
+		copy_of(handoff, zone, t)->added_us = hint.added_us;
+		sync_hint_added(zone, t);
 	}
 	return dropped;
 }
@@ -175,58 +177,61 @@ handoff_add(struct handoff *h, struct sync_zone *z, uint32_t targets,
 /* Sending */
 
 static void
-submit(struct handoff *h, size_t t, enum queue_state state, uint64_t now_us)
+submit(
+    struct handoff *handoff, size_t t, enum queue_state state, uint64_t now_us)
 {
-	struct hint_queue *q = &h->queues[t];
-	struct target_job job = {.req = &q->jobs[q->njobs].req,
-	    .job_id = h->setup.first_job_id + (uint32_t)q->njobs,
+	struct hint_queue *queue = &handoff->queues[t];
+	struct target_job job = {.req = &queue->jobs[queue->njobs].req,
+	    .job_id = handoff->setup.first_job_id + (uint32_t)queue->njobs,
 	    .start_us = now_us,
-	    .response = state == QUEUE_SERIAL ? q->response : NULL};
+	    .response = state == QUEUE_SERIAL ? queue->response : NULL};
 
-	q->state = state;
-	q->njobs++;
-	target_submit(h->setup.targets[t], &job);
+	queue->state = state;
+	queue->njobs++;
+	target_submit(handoff->setup.targets[t], &job);
 }
 
 /* Queries the serial of the first hint's zone. */
 static void
-send_check(struct handoff *h, size_t t, uint64_t now_us)
+send_check(struct handoff *handoff, size_t t, uint64_t now_us)
 {
-	struct hint_queue *q = &h->queues[t];
-	struct job *j = q->jobs;
-	struct builder b;
+	struct hint_queue *queue = &handoff->queues[t];
+	struct job *job = queue->jobs;
+	struct builder builder;
 
-	builder_init(
-	    &b, h->buf, OPCODE_QUERY, sync_zone_name(j->hint.zone), TYPE_SOA);
-	(void)metadata_end_request(&b, &j->req);
-	assert(j->req.len <= sizeof(j->data));
-	j->req.data = memcpy(j->data, h->buf, j->req.len);
-	q->check_us = mono_us();
-	submit(h, t, QUEUE_SERIAL, now_us);
+	builder_init(&builder, handoff->buf, OPCODE_QUERY,
+	    sync_zone_name(job->hint.zone), TYPE_SOA);
+	(void)metadata_end_request(&builder, &job->req);
+	assert(job->req.len <= sizeof(job->data));
+	job->req.data = memcpy(job->data, handoff->buf, job->req.len);
+	queue->check_us = mono_us();
+	submit(handoff, t, QUEUE_SERIAL, now_us);
 }
 
 static bool
-needs_check(const struct handoff *h, const struct hint *hint, size_t t)
+needs_check(const struct handoff *handoff, const struct hint *hint, size_t t)
 {
-	return copy_of(h, hint->zone, t)->checked_us <
-	       sync_reconnected_us(h->setup.sync, t);
+	return copy_of(handoff, hint->zone, t)->checked_us <
+	       sync_reconnected_us(handoff->setup.sync, t);
 }
 
 /* Returns whether a pass has repaired the update, or has to. */
 static bool
-is_obsolete(const struct handoff *h, const struct hint *hint, size_t t)
+is_obsolete(const struct handoff *handoff, const struct hint *hint, size_t t)
 {
-	return hint->added_us <= copy_of(h, hint->zone, t)->discarded_us ||
+	return hint->added_us <=
+		   copy_of(handoff, hint->zone, t)->discarded_us ||
 	       hint->added_us < sync_superseded_us(hint->zone, t);
 }
 
 /* Removes the first hint. */
 static void
-pop_hint(struct handoff *h, size_t t, const struct hint *hint, bool is_applied)
+pop_hint(
+    struct handoff *handoff, size_t t, const struct hint *hint, bool is_applied)
 {
-	ring_pop(&h->queues[t].ring, sizeof(*hint) + hint->len);
+	ring_pop(&handoff->queues[t].ring, sizeof(*hint) + hint->len);
 	if (is_applied) {
-		h->queues[t].napplied++;
+		handoff->queues[t].napplied++;
 		sync_hint_applied(hint->zone, t);
 	} else {
 		sync_hint_failed(hint->zone, t, hint->added_us);
@@ -239,63 +244,64 @@ pop_hint(struct handoff *h, size_t t, const struct hint *hint, bool is_applied)
  * together as one, and then drops a CNAME that replaces other records.
  */
 static void
-send_batch(struct handoff *h, size_t t, uint64_t now_us)
+send_batch(struct handoff *handoff, size_t t, uint64_t now_us)
 {
-	struct hint_queue *q = &h->queues[t];
+	struct hint_queue *queue = &handoff->queues[t];
 	uint64_t names = 0;
 	size_t offset = 0;
 
-	assert(q->state == QUEUE_IDLE && q->njobs == 0);
-	while (offset < q->ring.len && q->njobs < HANDOFF_JOBS) {
-		struct job *j = &q->jobs[q->njobs];
+	assert(queue->state == QUEUE_IDLE && queue->njobs == 0);
+	while (offset < queue->ring.len && queue->njobs < HANDOFF_JOBS) {
+		struct job *job = &queue->jobs[queue->njobs];
 
-		ring_peek(&q->ring, offset, &j->hint, sizeof(j->hint));
-		if (is_obsolete(h, &j->hint, t) ||
-		    needs_check(h, &j->hint, t)) {
-			if (q->njobs > 0)
+		ring_peek(&queue->ring, offset, &job->hint, sizeof(job->hint));
+		if (is_obsolete(handoff, &job->hint, t) ||
+		    needs_check(handoff, &job->hint, t)) {
+			if (queue->njobs > 0)
 				return;
-			if (is_obsolete(h, &j->hint, t)) {
-				pop_hint(h, t, &j->hint, false);
+			if (is_obsolete(handoff, &job->hint, t)) {
+				pop_hint(handoff, t, &job->hint, false);
 				continue;
 			}
-			send_check(h, t, now_us);
+			send_check(handoff, t, now_us);
 			return;
 		}
-		if ((names & j->hint.names) != 0)
+		if ((names & job->hint.names) != 0)
 			return;
-		names |= j->hint.names;
-		ring_peek(
-		    &q->ring, offset + sizeof(j->hint), j->data, j->hint.len);
-		offset += sizeof(j->hint) + j->hint.len;
-		metadata_parse_request(j->data, j->hint.len, &j->req);
-		submit(h, t, QUEUE_HINTS, now_us);
+		names |= job->hint.names;
+		ring_peek(&queue->ring, offset + sizeof(job->hint), job->data,
+		    job->hint.len);
+		offset += sizeof(job->hint) + job->hint.len;
+		metadata_parse_request(job->data, job->hint.len, &job->req);
+		submit(handoff, t, QUEUE_HINTS, now_us);
 	}
 }
 
 /* Results */
 
 static void
-audit_hint(struct handoff *h, size_t t, const struct job *j, const char *result)
+audit_hint(struct handoff *handoff, size_t t, const struct job *job,
+    const char *result)
 {
-	struct audit a = {.client = "sync",
-	    .zone = sync_zone_name(j->hint.zone),
-	    .conf = h->setup.conf,
-	    .scratch = h->audit_scratch,
+	struct audit audit = {.client = "sync",
+	    .zone = sync_zone_name(job->hint.zone),
+	    .conf = handoff->setup.conf,
+	    .scratch = handoff->audit_scratch,
 	    .emit = change_log_emit};
 	struct rr rr;
-	struct rd r;
+	struct rd reader;
 	size_t i;
 
-	if (!h->setup.conf->audit_log)
+	if (!handoff->setup.conf->audit_log)
 		return;
-	snprintf(a.id, sizeof(a.id), "%s%llu.%zu", h->setup.id_prefix,
-	    (unsigned long long)j->hint.id, t);
-	a.results[t] = result;
-	rd_init(&r, j->req.data, j->req.len);
-	r.pos = j->req.msg.update_start;
-	for (i = 1; i <= j->hint.nrecords; i++) {
-		rr_read(&r, &rr);
-		audit_record(&a, i, &rr);
+	snprintf(audit.id, sizeof(audit.id), "%s%llu.%zu",
+	    handoff->setup.id_prefix, (unsigned long long)job->hint.id, t);
+	audit.results[t] = result;
+	rd_init(&reader, job->req.data, job->req.len);
+	reader.pos = job->req.msg.update_start;
+	for (i = 1; i <= job->hint.nrecords; i++) {
+		rr_read(&reader, &rr);
+		audit_record(&audit, i, &rr);
 	}
 }
 
@@ -305,124 +311,131 @@ audit_hint(struct handoff *h, size_t t, const struct job *j, const char *result)
  * successors, only if the target has become unreachable.
  */
 static void
-end_batch(struct handoff *h, size_t t, size_t njobs)
+end_batch(struct handoff *handoff, size_t t, size_t njobs)
 {
-	const struct job *j, *jobs = h->queues[t].jobs;
+	const struct job *job, *jobs = handoff->queues[t].jobs;
 	bool is_kept = false;
 
-	for (j = jobs; j < jobs + njobs; j++) {
-		const struct outcome *o = &j->result.outcome;
-		bool is_applied = o->class == OUTCOME_APPLIED;
+	for (job = jobs; job < jobs + njobs; job++) {
+		const struct outcome *outcome = &job->result.outcome;
+		bool is_applied = outcome->class == OUTCOME_APPLIED;
 
 		if (is_applied)
-			audit_hint(h, t, j, rcode_text(RCODE_NOERROR));
-		else if (o->cause == TSTAT_TIMEOUT || o->cause == TSTAT_CLOSED)
-			audit_hint(h, t, j, "no_response");
-		is_kept |= j->result.is_unreachable;
+			audit_hint(handoff, t, job, rcode_text(RCODE_NOERROR));
+		else if (outcome->cause == TSTAT_TIMEOUT ||
+			 outcome->cause == TSTAT_CLOSED)
+			audit_hint(handoff, t, job, "no_response");
+		is_kept |= job->result.is_unreachable;
 		if (!is_kept)
-			pop_hint(h, t, &j->hint, is_applied);
+			pop_hint(handoff, t, &job->hint, is_applied);
 	}
 }
 
 /* Discards the zone's hints if the serial is missing, or shows a restore. */
 static void
-end_check(struct handoff *h, size_t t)
+end_check(struct handoff *handoff, size_t t)
 {
-	const struct hint_queue *q = &h->queues[t];
-	const struct job *j = q->jobs;
-	struct copy *copy = copy_of(h, j->hint.zone, t);
+	const struct hint_queue *queue = &handoff->queues[t];
+	const struct job *job = queue->jobs;
+	struct copy *copy = copy_of(handoff, job->hint.zone, t);
 	uint32_t serial;
 	struct rr soa;
 
-	if (j->result.is_unreachable)
+	if (job->result.is_unreachable)
 		return;
-	copy->checked_us = q->check_us;
-	if (!msg_find_soa(q->response, j->result.response_len, &soa, &serial) ||
-	    sync_is_serial_lower(j->hint.zone, t, serial))
+	copy->checked_us = queue->check_us;
+	if (!msg_find_soa(
+		queue->response, job->result.response_len, &soa, &serial) ||
+	    sync_is_serial_lower(job->hint.zone, t, serial))
 		copy->discarded_us = mono_us();
 }
 
 void
-handoff_result(struct handoff *h, size_t target, const struct target_result *r)
+handoff_result(
+    struct handoff *handoff, size_t target, const struct target_result *result)
 {
-	size_t number = r->job_id - h->setup.first_job_id;
-	struct hint_queue *q = &h->queues[target];
-	enum queue_state state = q->state;
-	size_t njobs = q->njobs;
+	size_t number = result->job_id - handoff->setup.first_job_id;
+	struct hint_queue *queue = &handoff->queues[target];
+	enum queue_state state = queue->state;
+	size_t njobs = queue->njobs;
 
 	assert(state != QUEUE_IDLE && number < njobs);
-	q->jobs[number].result = *r;
-	if (++q->nresults < njobs)
+	queue->jobs[number].result = *result;
+	if (++queue->nresults < njobs)
 		return;
-	q->state = QUEUE_IDLE;
-	q->njobs = q->nresults = 0;
+	queue->state = QUEUE_IDLE;
+	queue->njobs = queue->nresults = 0;
 	if (state == QUEUE_HINTS)
-		end_batch(h, target, njobs);
+		end_batch(handoff, target, njobs);
 	else
-		end_check(h, target);
+		end_check(handoff, target);
 }
 
 /* An update that is older than timeout_ms no longer counts as in flight. If the
  * first hint is, all zones with hints are left to a pass too, which repairs a
  * backlog faster. Returns when to call it again. */
 static uint64_t
-report_late(struct handoff *h, size_t t, uint64_t now_us)
+report_late(struct handoff *handoff, size_t t, uint64_t now_us)
 {
 	uint64_t timeout_us =
-	    h->setup.conf->targets[t].timeout_ms * UINT64_C(1000);
-	size_t left = sync_count_zones(h->setup.sync, t), cursor = 0;
-	struct hint_queue *q = &h->queues[t];
+	    handoff->setup.conf->targets[t].timeout_ms * UINT64_C(1000);
+	size_t left = sync_count_zones(handoff->setup.sync, t), cursor = 0;
+	struct hint_queue *queue = &handoff->queues[t];
 	struct hint first;
 
-	if (q->ring.len == 0)
+	if (queue->ring.len == 0)
 		return UINT64_MAX;
-	ring_peek(&q->ring, 0, &first, sizeof(first));
+	ring_peek(&queue->ring, 0, &first, sizeof(first));
 	if (now_us < first.sent_us + timeout_us)
 		return first.sent_us + timeout_us;
-	if (now_us < q->reported_us + timeout_us)
-		return q->reported_us + timeout_us;
+	if (now_us < queue->reported_us + timeout_us)
+		return queue->reported_us + timeout_us;
 	while (left-- > 0) {
-		struct sync_zone *z = sync_next_zone(h->setup.sync, t, &cursor);
+		struct sync_zone *zone =
+		    sync_next_zone(handoff->setup.sync, t, &cursor);
 
-		if (targets_contain(sync_hinted(z), t))
-			sync_missed_at(z, t, copy_of(h, z, t)->added_us);
+		if (targets_contain(sync_hinted(zone), t))
+			sync_missed_at(
+			    zone, t, copy_of(handoff, zone, t)->added_us);
 	}
-	q->reported_us = now_us;
+	queue->reported_us = now_us;
 	return now_us + timeout_us;
 }
 
 /* Logs what a target has received after an outage. */
 static void
-end_backlog(struct handoff *h, size_t t)
+end_backlog(struct handoff *handoff, size_t t)
 {
-	struct hint_queue *q = &h->queues[t];
+	struct hint_queue *queue = &handoff->queues[t];
 
-	if (q->has_waited && q->napplied > 0)
+	if (queue->has_waited && queue->napplied > 0)
 		log_notice("target %s: %zu missed update%s delivered",
-		    h->setup.conf->targets[t].name, q->napplied,
-		    q->napplied == 1 ? "" : "s");
-	q->has_waited = false;
-	q->napplied = 0;
+		    handoff->setup.conf->targets[t].name, queue->napplied,
+		    queue->napplied == 1 ? "" : "s");
+	queue->has_waited = false;
+	queue->napplied = 0;
 }
 
 uint64_t
-handoff_run(struct handoff *h, uint32_t usable, uint64_t now_us)
+handoff_run(struct handoff *handoff, uint32_t usable, uint64_t now_us)
 {
 	uint64_t due_us = UINT64_MAX;
 	size_t t;
 
-	for (t = 0; h->queues != NULL && t < h->setup.conf->ntargets; t++) {
-		struct hint_queue *q = &h->queues[t];
+	for (t = 0;
+	     handoff->queues != NULL && t < handoff->setup.conf->ntargets;
+	     t++) {
+		struct hint_queue *queue = &handoff->queues[t];
 
 		if (!targets_contain(usable, t)) {
-			q->has_waited = true;
+			queue->has_waited = true;
 			continue;
 		}
-		if (q->state == QUEUE_IDLE)
-			send_batch(h, t, now_us);
-		if (q->ring.len == 0)
-			end_backlog(h, t);
-		due_us = mono_min(due_us, report_late(h, t, now_us));
+		if (queue->state == QUEUE_IDLE)
+			send_batch(handoff, t, now_us);
+		if (queue->ring.len == 0)
+			end_backlog(handoff, t);
+		due_us = mono_min(due_us, report_late(handoff, t, now_us));
 	}
 	return due_us;
 }

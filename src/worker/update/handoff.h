@@ -40,20 +40,20 @@ struct handoff_setup {
 /* Returns a new handoff, or NULL if memory allocation fails. */
 struct handoff *handoff_new(const struct handoff_setup *setup);
 /* Frees it, after the targets have stopped. Accepts NULL. */
-void handoff_free(struct handoff *h);
+void handoff_free(struct handoff *handoff);
 
 /*
- * Queues the last write of x, which holder has applied, for these targets.
+ * Queues the last write of txn, which holder has applied, for these targets.
  * sent_us is the time of that write (mono_us). Returns the targets for which
  * the hint was dropped, because it is too large or their queue is full.
  */
-uint32_t handoff_add(struct handoff *h, struct sync_zone *z, uint32_t targets,
-    const struct txn *x, size_t holder, uint64_t sent_us);
+uint32_t handoff_add(struct handoff *handoff, struct sync_zone *zone,
+    uint32_t targets, const struct txn *txn, size_t holder, uint64_t sent_us);
 /* Processes the result of one of the handoff's jobs. */
 void handoff_result(
-    struct handoff *h, size_t target, const struct target_result *r);
+    struct handoff *handoff, size_t target, const struct target_result *result);
 /* Sends hints to the usable targets. Returns when to call it again if no result
  * arrives. */
-uint64_t handoff_run(struct handoff *h, uint32_t usable, uint64_t now_us);
+uint64_t handoff_run(struct handoff *handoff, uint32_t usable, uint64_t now_us);
 
 #endif

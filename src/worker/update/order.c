@@ -4,53 +4,54 @@
 #include "lib/base/siphash.h"
 
 static struct order_entry *
-find(struct order_entry *e, uint64_t id)
+find(struct order_entry *entry, uint64_t id)
 {
-	while (e != NULL && e->id != id)
-		e = LIST_NEXT(e, link);
-	return e;
+	while (entry != NULL && entry->id != id)
+		entry = LIST_NEXT(entry, link);
+	return entry;
 }
 
 struct order_entry *
-order_join(struct order *o, struct update *u, const struct name *name,
+order_join(struct order *order, struct update *update, const struct name *name,
     struct order_entry **list)
 {
 	struct name lower = *name;
-	struct order_entry *e;
+	struct order_entry *entry;
 	uint64_t id;
 
 	name_lower(&lower);
-	id = siphash(o->key, lower.data, lower.len);
-	e = find(LIST_FIRST(&o->buckets[id % ORDER_BUCKETS]), id);
-	if (e != NULL && e->update == u)
-		return e;
-	if ((e = o->free) != NULL)
-		o->free = e->next;
-	else if (o->ntouched < o->capacity)
-		e = &o->entries[o->ntouched++];
+	id = siphash(order->key, lower.data, lower.len);
+	entry = find(LIST_FIRST(&order->buckets[id % ORDER_BUCKETS]), id);
+	if (entry != NULL && entry->update == update)
+		return entry;
+	if ((entry = order->free) != NULL)
+		order->free = entry->next;
+	else if (order->ntouched < order->capacity)
+		entry = &order->entries[order->ntouched++];
 	else
 		return NULL;
-	*e = (struct order_entry){.next = *list, .update = u, .id = id};
-	*list = e;
-	LIST_INSERT_HEAD(&o->buckets[id % ORDER_BUCKETS], e, link);
-	return e;
+	*entry =
+	    (struct order_entry){.next = *list, .update = update, .id = id};
+	*list = entry;
+	LIST_INSERT_HEAD(&order->buckets[id % ORDER_BUCKETS], entry, link);
+	return entry;
 }
 
 struct order_entry *
-order_previous(const struct order_entry *e)
+order_previous(const struct order_entry *entry)
 {
-	return find(LIST_NEXT(e, link), e->id);
+	return find(LIST_NEXT(entry, link), entry->id);
 }
 
 void
-order_leave(struct order *o, struct order_entry *list)
+order_leave(struct order *order, struct order_entry *list)
 {
-	struct order_entry *e;
+	struct order_entry *entry;
 
-	while ((e = list) != NULL) {
-		list = e->next;
-		LIST_REMOVE(e, link);
-		e->next = o->free;
-		o->free = e;
+	while ((entry = list) != NULL) {
+		list = entry->next;
+		LIST_REMOVE(entry, link);
+		entry->next = order->free;
+		order->free = entry;
 	}
 }

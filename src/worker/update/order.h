@@ -39,11 +39,11 @@ struct order {
  * the name's queue and becomes the head of *list. Returns NULL if all entries
  * are in use.
  */
-struct order_entry *order_join(struct order *o, struct update *u,
+struct order_entry *order_join(struct order *order, struct update *update,
     const struct name *name, struct order_entry **list);
-/* Returns the entry before e in the queue of its name, or NULL. */
-struct order_entry *order_previous(const struct order_entry *e);
+/* Returns the previous entry in the queue of the same name, or NULL. */
+struct order_entry *order_previous(const struct order_entry *entry);
 /* Removes all entries of a list from their queues. */
-void order_leave(struct order *o, struct order_entry *list);
+void order_leave(struct order *order, struct order_entry *list);
 
 #endif

@@ -53,161 +53,170 @@ subrequest_pool_free(struct subrequest_pool *pool)
 /* Returns the counter of the records that the update's key has at a target. */
 static size_t *
 key_records(
-    const struct subrequest_pool *pool, const struct update *u, size_t t)
+    const struct subrequest_pool *pool, const struct update *update, size_t t)
 {
-	return &pool->records[u->key * pool->setup->conf->ntargets + t];
+	return &pool->records[update->key * pool->setup->conf->ntargets + t];
 }
 
 /* Returns how many records a request counts as. Guards and stamps are ignored:
  * there are at most two for each record. */
 static size_t
-count_records(const struct update *u, enum subrequest_kind kind)
+count_records(const struct update *update, enum subrequest_kind kind)
 {
 	size_t count = 0;
 
 	if (kind == SUBREQUEST_DRY_RUN)
-		count = u->req->msg.counts[MSG_PREREQ];
+		count = update->req->msg.counts[MSG_PREREQ];
 	else if (kind == SUBREQUEST_WRITE)
-		count = update_count_records(&u->req->msg);
+		count = update_count_records(&update->req->msg);
 	return count > 0 ? count : 1;
 }
 
 bool
 subrequest_is_available(
-    const struct subrequest_pool *pool, const struct update *u, size_t t)
+    const struct subrequest_pool *pool, const struct update *update, size_t t)
 {
 	return pool->free[t] != NULL &&
-	       *key_records(pool, u, t) <
-		   acl_max_records(pool->setup->conf, u->req->client);
+	       *key_records(pool, update, t) <
+		   acl_max_records(pool->setup->conf, update->req->client);
 }
 
 /* Returns the buffer of a request for a synced zone. */
 static struct message *
-message_of(const struct subrequest_pool *pool, const struct subrequest *r)
+message_of(
+    const struct subrequest_pool *pool, const struct subrequest *subrequest)
 {
-	return &pool->messages[r - pool->requests];
+	return &pool->messages[subrequest - pool->requests];
 }
 
 /* Submits a target's first free subrequest. Returns the ID of its job. */
 static uint32_t
-submit_job(struct subrequest_pool *pool, struct update *u, size_t t,
+submit_job(struct subrequest_pool *pool, struct update *update, size_t t,
     const struct request *req, uint8_t *response, uint64_t now_us)
 {
-	struct subrequest *r = pool->free[t];
-	size_t number = (size_t)(r - pool->requests) % pool->nrequests;
+	struct subrequest *subrequest = pool->free[t];
+	size_t number = (size_t)(subrequest - pool->requests) % pool->nrequests;
 	struct target_job job = {.req = req,
 	    .job_id = pool->setup->first_job_id + (uint32_t)number,
 	    .start_us = now_us,
 	    .response = response};
 
-	r->update = u;
-	r->round = u->round;
-	r->nrecords = count_records(u, r->kind);
-	r->key_records = key_records(pool, u, t);
-	*r->key_records += r->nrecords;
-	pool->free[t] = r->next_free;
+	subrequest->update = update;
+	subrequest->round = update->round;
+	subrequest->nrecords = count_records(update, subrequest->kind);
+	subrequest->key_records = key_records(pool, update, t);
+	*subrequest->key_records += subrequest->nrecords;
+	pool->free[t] = subrequest->next_free;
 	target_submit(pool->setup->targets[t], &job);
 	return job.job_id;
 }
 
 /* Counts the result of one of a read's requests. */
 static void
-count_read_result(struct update *u, size_t t)
+count_read_result(struct update *update, size_t t)
 {
-	struct update_target *ut = &u->targets[t];
+	struct update_target *target = &update->targets[t];
 
-	assert(u->state == UPDATE_READING && ut->nresults < ut->nsubmitted);
-	if (++ut->nresults == txn_count_requests(&u->txn))
-		ut->progress = PROGRESS_DONE;
+	assert(update->state == UPDATE_READING &&
+	       target->nresults < target->nsubmitted);
+	if (++target->nresults == txn_count_requests(&update->txn))
+		target->progress = PROGRESS_DONE;
 }
 
 void
-subrequest_submit_read(
-    struct subrequest_pool *pool, struct update *u, size_t t, uint64_t now_us)
+subrequest_submit_read(struct subrequest_pool *pool, struct update *update,
+    size_t t, uint64_t now_us)
 {
-	struct update_target *ut = &u->targets[t];
-	struct subrequest *r = pool->free[t];
-	struct message *m = message_of(pool, r);
+	struct update_target *target = &update->targets[t];
+	struct subrequest *subrequest = pool->free[t];
+	struct message *message = message_of(pool, subrequest);
 
-	r->name = NULL;
-	if (ut->nsubmitted == 0) {
-		r->kind = SUBREQUEST_MARKER;
-	} else if (ut->next != NULL) {
-		r->kind = SUBREQUEST_STAMP;
-		r->name = ut->next;
-		ut->next = r->name->next;
+	subrequest->name = NULL;
+	if (target->nsubmitted == 0) {
+		subrequest->kind = SUBREQUEST_MARKER;
+	} else if (target->next != NULL) {
+		subrequest->kind = SUBREQUEST_STAMP;
+		subrequest->name = target->next;
+		target->next = subrequest->name->next;
 	} else {
-		r->kind = SUBREQUEST_DRY_RUN;
+		subrequest->kind = SUBREQUEST_DRY_RUN;
 	}
-	if (++ut->nsubmitted == txn_count_requests(&u->txn))
-		ut->progress = PROGRESS_SENT;
+	if (++target->nsubmitted == txn_count_requests(&update->txn))
+		target->progress = PROGRESS_SENT;
 
-	if (r->kind != SUBREQUEST_DRY_RUN) {
-		txn_build_query(&u->txn, r->name, m->buf, &m->parsed);
-		(void)submit_job(pool, u, t, &m->parsed, m->buf, now_us);
-	} else if (txn_build_dry_run(&u->txn, t, m->buf, &m->parsed)) {
-		(void)submit_job(pool, u, t, &m->parsed, NULL, now_us);
+	if (subrequest->kind != SUBREQUEST_DRY_RUN) {
+		txn_build_query(&update->txn, subrequest->name, message->buf,
+		    &message->parsed);
+		(void)submit_job(
+		    pool, update, t, &message->parsed, message->buf, now_us);
+	} else if (txn_build_dry_run(
+		       &update->txn, t, message->buf, &message->parsed)) {
+		(void)submit_job(
+		    pool, update, t, &message->parsed, NULL, now_us);
 	} else {
-		u->cause = STAT_SYNC_TOO_LARGE;
-		txn_store_dry_run(&u->txn, t, &too_large);
-		count_read_result(u, t);
+		update->cause = STAT_SYNC_TOO_LARGE;
+		txn_store_dry_run(&update->txn, t, &too_large);
+		count_read_result(update, t);
 	}
 }
 
 void
-subrequest_submit_write(
-    struct subrequest_pool *pool, struct update *u, size_t t, uint64_t now_us)
+subrequest_submit_write(struct subrequest_pool *pool, struct update *update,
+    size_t t, uint64_t now_us)
 {
-	struct update_target *ut = &u->targets[t];
-	struct subrequest *r = pool->free[t];
-	const struct request *req = u->req;
+	struct update_target *target = &update->targets[t];
+	struct subrequest *subrequest = pool->free[t];
+	const struct request *req = update->req;
 
-	assert(!targets_contain(u->writing, t));
-	if (u->zone != NULL) {
-		struct message *m = message_of(pool, r);
+	assert(!targets_contain(update->writing, t));
+	if (update->zone != NULL) {
+		struct message *message = message_of(pool, subrequest);
 
-		if (!txn_build_update(&u->txn, t, m->buf, &m->parsed)) {
-			ut->progress = PROGRESS_DONE;
-			u->cause = STAT_SYNC_TOO_LARGE;
-			fanout_store(&u->fanout, t, &too_large);
+		if (!txn_build_update(
+			&update->txn, t, message->buf, &message->parsed)) {
+			target->progress = PROGRESS_DONE;
+			update->cause = STAT_SYNC_TOO_LARGE;
+			fanout_store(&update->fanout, t, &too_large);
 			return;
 		}
-		req = &m->parsed;
+		req = &message->parsed;
 	}
-	r->kind = SUBREQUEST_WRITE;
-	ut->progress = PROGRESS_SENT;
-	ut->write_job_id = submit_job(pool, u, t, req, NULL, now_us);
-	u->writing |= target_bit(t);
+	subrequest->kind = SUBREQUEST_WRITE;
+	target->progress = PROGRESS_SENT;
+	target->write_job_id = submit_job(pool, update, t, req, NULL, now_us);
+	update->writing |= target_bit(t);
 }
 
 const struct subrequest *
 subrequest_release(struct subrequest_pool *pool, size_t t, uint32_t job_id)
 {
 	size_t number = job_id - pool->setup->first_job_id;
-	struct subrequest *r = &pool->requests[t * pool->nrequests + number];
+	struct subrequest *subrequest =
+	    &pool->requests[t * pool->nrequests + number];
 
 	assert(number < pool->nrequests);
-	assert(*r->key_records >= r->nrecords);
-	*r->key_records -= r->nrecords;
-	r->next_free = pool->free[t];
-	pool->free[t] = r;
-	return r;
+	assert(*subrequest->key_records >= subrequest->nrecords);
+	*subrequest->key_records -= subrequest->nrecords;
+	subrequest->next_free = pool->free[t];
+	pool->free[t] = subrequest;
+	return subrequest;
 }
 
 void
 subrequest_store_read(const struct subrequest_pool *pool,
-    const struct subrequest *r, size_t t, const struct target_result *result)
+    const struct subrequest *subrequest, size_t t,
+    const struct target_result *result)
 {
-	struct update *u = r->update;
+	struct update *update = subrequest->update;
 
-	if (r->round != u->round)
+	if (subrequest->round != update->round)
 		return;
-	if (r->kind == SUBREQUEST_DRY_RUN) {
-		txn_store_dry_run(&u->txn, t, &result->outcome);
+	if (subrequest->kind == SUBREQUEST_DRY_RUN) {
+		txn_store_dry_run(&update->txn, t, &result->outcome);
 	} else {
-		txn_store_response(&u->txn, r->name, t,
-		    message_of(pool, r)->buf, result->response_len);
-		u->targets[t].nread++;
+		txn_store_response(&update->txn, subrequest->name, t,
+		    message_of(pool, subrequest)->buf, result->response_len);
+		update->targets[t].nread++;
 	}
-	count_read_result(u, t);
+	count_read_result(update, t);
 }

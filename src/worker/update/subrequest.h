@@ -44,8 +44,8 @@ struct subrequest_pool {
 };
 
 /* Allocates nrequests for each target in a zeroed pool; setup must outlive it.
- * Returns false if out of memory. Call subrequest_pool_free() in either case.
- */
+ * Returns false if out of memory. Call subrequest_pool_free() in either
+ * case. */
 bool subrequest_pool_init(struct subrequest_pool *pool,
     const struct updater_setup *setup, size_t nrequests);
 /* Frees what subrequest_pool_init() allocated. */
@@ -53,14 +53,14 @@ void subrequest_pool_free(struct subrequest_pool *pool);
 
 /* Returns whether the update can submit a request to target t. */
 bool subrequest_is_available(
-    const struct subrequest_pool *pool, const struct update *u, size_t t);
+    const struct subrequest_pool *pool, const struct update *update, size_t t);
 /* Submits the next request of a read. A subrequest must be available. */
-void subrequest_submit_read(
-    struct subrequest_pool *pool, struct update *u, size_t t, uint64_t now_us);
+void subrequest_submit_read(struct subrequest_pool *pool, struct update *update,
+    size_t t, uint64_t now_us);
 /* Submits the client's update; in a synced zone, with guards and stamps. A
  * subrequest must be available. */
-void subrequest_submit_write(
-    struct subrequest_pool *pool, struct update *u, size_t t, uint64_t now_us);
+void subrequest_submit_write(struct subrequest_pool *pool,
+    struct update *update, size_t t, uint64_t now_us);
 
 /* Frees the subrequest of a job that has returned its result. Returns it; it
  * stays valid until the next submission. */
@@ -68,6 +68,7 @@ const struct subrequest *subrequest_release(
     struct subrequest_pool *pool, size_t t, uint32_t job_id);
 /* Stores the result of a read's request, unless that read has ended. */
 void subrequest_store_read(const struct subrequest_pool *pool,
-    const struct subrequest *r, size_t t, const struct target_result *result);
+    const struct subrequest *subrequest, size_t t,
+    const struct target_result *result);
 
 #endif

@@ -61,59 +61,62 @@ struct updater *
 updater_new(const struct updater_setup *setup)
 {
 	const struct conf *conf = setup->conf;
-	struct updater *up = calloc(1, sizeof(*up));
+	struct updater *updater = calloc(1, sizeof(*updater));
 	size_t nnames =
 	    NAMES_EXTRA + NAMES_PER_UPDATE * (size_t)conf->max_inflight_updates;
 	bool ok;
 
-	if (up == NULL)
+	if (updater == NULL)
 		return NULL;
-	up->setup = *setup;
-	up->timeout_us = conf_max_timeout_us(conf);
-	TAILQ_INIT(&up->updates);
-	arc4random_buf(up->order.key, sizeof(up->order.key));
-	up->order.capacity = nnames;
-	up->key_entries = calloc(conf->nclients, sizeof(*up->key_entries));
-	up->order.entries = calloc(nnames, sizeof(*up->order.entries));
-	ok =
-	    subrequest_pool_init(&up->pool, &up->setup, updater_requests(conf));
+	updater->setup = *setup;
+	updater->timeout_us = conf_max_timeout_us(conf);
+	TAILQ_INIT(&updater->updates);
+	arc4random_buf(updater->order.key, sizeof(updater->order.key));
+	updater->order.capacity = nnames;
+	updater->key_entries =
+	    calloc(conf->nclients, sizeof(*updater->key_entries));
+	updater->order.entries =
+	    calloc(nnames, sizeof(*updater->order.entries));
+	ok = subrequest_pool_init(
+	    &updater->pool, &updater->setup, updater_requests(conf));
 	if (conf->sync_zones.count > 0) {
-		up->names = calloc(nnames, sizeof(*up->names));
-		up->stamps =
-		    calloc(nnames, conf->ntargets * sizeof(*up->stamps));
-		ok = ok && up->names != NULL && up->stamps != NULL;
+		updater->names = calloc(nnames, sizeof(*updater->names));
+		updater->stamps =
+		    calloc(nnames, conf->ntargets * sizeof(*updater->stamps));
+		ok = ok && updater->names != NULL && updater->stamps != NULL;
 	}
-	if (!ok || up->order.entries == NULL || up->key_entries == NULL) {
-		updater_free(up);
+	if (!ok || updater->order.entries == NULL ||
+	    updater->key_entries == NULL) {
+		updater_free(updater);
 		return NULL;
 	}
-	return up;
+	return updater;
 }
 
 void
-updater_free(struct updater *up)
+updater_free(struct updater *updater)
 {
-	if (up == NULL)
+	if (updater == NULL)
 		return;
-	free(up->order.entries);
-	free(up->key_entries);
-	subrequest_pool_free(&up->pool);
-	free(up->names);
-	free(up->stamps);
-	free(up);
+	free(updater->order.entries);
+	free(updater->key_entries);
+	subrequest_pool_free(&updater->pool);
+	free(updater->names);
+	free(updater->stamps);
+	free(updater);
 }
 
 /* State changes */
 
 /* Returns the targets at which the current state has this progress. */
 static uint32_t
-targets_at(const struct update *u, enum update_progress progress)
+targets_at(const struct update *update, enum update_progress progress)
 {
 	uint32_t targets = 0;
 	size_t t;
 
-	TARGETS_FOREACH (t, u->req->targets) {
-		if (u->targets[t].progress == progress)
+	TARGETS_FOREACH (t, update->req->targets) {
+		if (update->targets[t].progress == progress)
 			targets |= target_bit(t);
 	}
 	return targets;
@@ -121,76 +124,77 @@ targets_at(const struct update *u, enum update_progress progress)
 
 /* Returns the targets that a decided update may still change. */
 static uint32_t
-unfinished_targets(const struct update *u)
+unfinished_targets(const struct update *update)
 {
-	return targets_at(u, PROGRESS_TO_SEND) | u->writing;
+	return targets_at(update, PROGRESS_TO_SEND) | update->writing;
 }
 
 /* Abandons an UPDATE that has not been submitted to these targets yet. */
 static void
-drop_unsent(struct update *u, uint32_t targets)
+drop_unsent(struct update *update, uint32_t targets)
 {
 	const struct outcome dropped = {
 	    .class = OUTCOME_FAILED, .cause = TSTAT_OVERLOADED};
 	size_t t;
 
 	TARGETS_FOREACH (t, targets) {
-		if (u->targets[t].progress != PROGRESS_TO_SEND)
+		if (update->targets[t].progress != PROGRESS_TO_SEND)
 			continue;
-		u->targets[t].progress = PROGRESS_DONE;
-		fanout_store(&u->fanout, t, &dropped);
+		update->targets[t].progress = PROGRESS_DONE;
+		fanout_store(&update->fanout, t, &dropped);
 	}
 }
 
 /* Makes all earlier requests obsolete, and schedules new ones. */
 static void
-start_round(struct updater *up, struct update *u, uint32_t targets)
+start_round(struct updater *updater, struct update *update, uint32_t targets)
 {
 	size_t t;
 
-	assert((targets & ~u->req->targets) == 0);
-	u->round = ++up->last_round;
-	TARGETS_FOREACH (t, u->req->targets)
-		u->targets[t].progress = PROGRESS_IDLE;
+	assert((targets & ~update->req->targets) == 0);
+	update->round = ++updater->last_round;
+	TARGETS_FOREACH (t, update->req->targets)
+		update->targets[t].progress = PROGRESS_IDLE;
 	TARGETS_FOREACH (t, targets)
-		u->targets[t].progress = PROGRESS_TO_SEND;
+		update->targets[t].progress = PROGRESS_TO_SEND;
 }
 
 /* Enters a state, in which requests go to these targets. */
 static void
-set_state(struct updater *up, struct update *u, enum update_state state,
-    uint32_t targets)
+set_state(struct updater *updater, struct update *update,
+    enum update_state state, uint32_t targets)
 {
 	size_t t;
 
-	assert(u->state != UPDATE_DECIDED);
+	assert(update->state != UPDATE_DECIDED);
 	/* A write continues after the decision. */
-	if (u->state != UPDATE_WRITING || state != UPDATE_DECIDED)
-		start_round(up, u, targets);
-	u->state = state;
+	if (update->state != UPDATE_WRITING || state != UPDATE_DECIDED)
+		start_round(updater, update, targets);
+	update->state = state;
 	switch (state) {
 	case UPDATE_QUEUED:
 		break;
 	case UPDATE_READING:
-		txn_begin_read(&u->txn);
-		u->hinted = sync_hinted(u->zone);
-		u->timer_us = UINT64_MAX;
+		txn_begin_read(&update->txn);
+		update->hinted = sync_hinted(update->zone);
+		update->timer_us = UINT64_MAX;
 		TARGETS_FOREACH (t, targets) {
-			struct update_target *ut = &u->targets[t];
+			struct update_target *target = &update->targets[t];
 
-			ut->nsubmitted = ut->nresults = ut->nread = 0;
-			ut->next = u->txn.names;
+			target->nsubmitted = target->nresults = target->nread =
+			    0;
+			target->next = update->txn.names;
 		}
 		break;
 	case UPDATE_DELAYED:
-		u->timer_us = up->now_us + DELAY_US;
+		update->timer_us = updater->now_us + DELAY_US;
 		break;
 	case UPDATE_WRITING:
-		u->applied = 0;
-		fanout_send(&u->fanout, targets, up->now_us);
+		update->applied = 0;
+		fanout_send(&update->fanout, targets, updater->now_us);
 		break;
 	case UPDATE_DECIDED:
-		up->ndecided++;
+		updater->ndecided++;
 		break;
 	}
 }
@@ -198,68 +202,72 @@ set_state(struct updater *up, struct update *u, enum update_state state,
 /* Returns the targets that have applied the last write of a decided update in a
  * synced zone. A read that followed it has replaced its guards. */
 static uint32_t
-targets_written(const struct update *u)
+targets_written(const struct update *update)
 {
-	return u->is_written ? u->applied : 0;
+	return update->is_written ? update->applied : 0;
 }
 
 /* Returns the targets that are to get a hint when the update is released. */
 static uint32_t
-targets_to_hint(const struct update *u)
+targets_to_hint(const struct update *update)
 {
-	uint32_t rejected = fanout_in_class(&u->fanout, OUTCOME_PREREQUISITE) |
-			    fanout_in_class(&u->fanout, OUTCOME_REFUSED);
+	uint32_t rejected =
+	    fanout_in_class(&update->fanout, OUTCOME_PREREQUISITE) |
+	    fanout_in_class(&update->fanout, OUTCOME_REFUSED);
 
-	if (targets_written(u) == 0)
+	if (targets_written(update) == 0)
 		return 0;
-	return u->req->targets & ~u->applied & ~rejected;
+	return update->req->targets & ~update->applied & ~rejected;
 }
 
-/* Reports a synced zone's other targets that may differ because of the update.
- */
+/* Reports a synced zone's other targets that may differ because of the
+ * update. */
 static void
-report_missed(const struct update *u)
+report_missed(const struct update *update)
 {
-	uint32_t missed = fanout_in_class(&u->fanout, OUTCOME_FAILED);
+	uint32_t missed = fanout_in_class(&update->fanout, OUTCOME_FAILED);
 
-	if (u->zone == NULL)
+	if (update->zone == NULL)
 		return;
-	if (u->applied != 0 || fanout_is_divergent(&u->fanout))
-		missed = u->req->targets;
-	missed &= ~u->applied & ~targets_to_hint(u);
-	sync_missed(u->zone, missed & ~unfinished_targets(u));
+	if (update->applied != 0 || fanout_is_divergent(&update->fanout))
+		missed = update->req->targets;
+	missed &= ~update->applied & ~targets_to_hint(update);
+	sync_missed(update->zone, missed & ~unfinished_targets(update));
 }
 
 static void
-decide(struct updater *up, struct update *u, enum rcode rcode)
+decide(struct updater *updater, struct update *update, enum rcode rcode)
 {
-	u->is_written = u->zone != NULL && u->state == UPDATE_WRITING;
-	set_state(up, u, UPDATE_DECIDED, 0);
-	u->rcode = route_client_rcode(u->fanout.kind, rcode);
-	u->is_silent = rcode == RCODE_SERVFAIL && u->fanout.is_failure_silent;
-	report_missed(u);
-	if (u->zone != NULL && rcode == RCODE_NOERROR &&
-	    u->applied != u->req->targets)
-		stamp_cache_store(up->setup.stamp_cache, &u->txn, mono_us());
-	up->setup.respond(up->setup.arg, u);
+	update->is_written =
+	    update->zone != NULL && update->state == UPDATE_WRITING;
+	set_state(updater, update, UPDATE_DECIDED, 0);
+	update->rcode = route_client_rcode(update->fanout.kind, rcode);
+	update->is_silent =
+	    rcode == RCODE_SERVFAIL && update->fanout.is_failure_silent;
+	report_missed(update);
+	if (update->zone != NULL && rcode == RCODE_NOERROR &&
+	    update->applied != update->req->targets)
+		stamp_cache_store(
+		    updater->setup.stamp_cache, &update->txn, mono_us());
+	updater->setup.respond(updater->setup.arg, update);
 }
 
 static void
-reject(
-    struct updater *up, struct update *u, enum counter cause, enum rcode rcode)
+reject(struct updater *updater, struct update *update, enum counter cause,
+    enum rcode rcode)
 {
-	u->cause = cause;
-	decide(up, u, rcode);
+	update->cause = cause;
+	decide(updater, update, rcode);
 }
 
 void
-updater_abort(struct updater *up)
+updater_abort(struct updater *updater)
 {
-	struct update *u;
+	struct update *update;
 
-	TAILQ_FOREACH (u, &up->updates, link) {
-		if (u->state != UPDATE_DECIDED)
-			reject(up, u, STAT_EXPIRED, RCODE_SERVFAIL);
+	TAILQ_FOREACH (update, &updater->updates, link) {
+		if (update->state != UPDATE_DECIDED)
+			reject(updater, update, STAT_EXPIRED, RCODE_SERVFAIL);
 	}
 }
 
@@ -268,102 +276,103 @@ updater_abort(struct updater *up)
 /* If there are several keys, reserves an entry of the table of names for each
  * record. Returns false if the key's share is used up. */
 static bool
-reserve_entries(struct updater *up, struct update *u)
+reserve_entries(struct updater *updater, struct update *update)
 {
-	size_t wanted = update_count_records(&u->req->msg);
+	size_t wanted = update_count_records(&update->req->msg);
 
-	if (up->setup.conf->nclients == 1)
+	if (updater->setup.conf->nclients == 1)
 		return true;
-	if (!share_allows(up->key_entries[u->key], wanted,
-		up->order.capacity - up->entries))
+	if (!share_allows(updater->key_entries[update->key], wanted,
+		updater->order.capacity - updater->entries))
 		return false;
-	u->nentries = wanted;
-	up->key_entries[u->key] += wanted;
-	up->entries += wanted;
+	update->nentries = wanted;
+	updater->key_entries[update->key] += wanted;
+	updater->entries += wanted;
 	return true;
 }
 
 /* Joins the queue of each name. Returns STAT_ACCEPTED or the error. */
 static enum counter
-add_names(struct updater *up, struct update *u)
+add_names(struct updater *updater, struct update *update)
 {
-	const struct msg *msg = &u->req->msg;
+	const struct msg *msg = &update->req->msg;
 	struct rr rr;
-	struct rd r;
+	struct rd reader;
 
-	if (!reserve_entries(up, u))
+	if (!reserve_entries(updater, update))
 		return STAT_INFLIGHT_LIMIT;
-	rd_init(&r, u->req->data, msg->additional_start);
-	r.pos = msg->prereq_start;
-	while (!rd_at_end(&r)) {
+	rd_init(&reader, update->req->data, msg->additional_start);
+	reader.pos = msg->prereq_start;
+	while (!rd_at_end(&reader)) {
 		enum msg_section section =
-		    r.pos < msg->update_start ? MSG_PREREQ : MSG_UPDATE;
-		const struct order_entry *head = u->names, *e;
+		    reader.pos < msg->update_start ? MSG_PREREQ : MSG_UPDATE;
+		const struct order_entry *head = update->names, *entry;
 		size_t i;
 
-		rr_read(&r, &rr);
-		e = order_join(&up->order, u, &rr.owner, &u->names);
-		if (e == NULL)
+		rr_read(&reader, &rr);
+		entry = order_join(
+		    &updater->order, update, &rr.owner, &update->names);
+		if (entry == NULL)
 			return STAT_INFLIGHT_LIMIT;
-		if (u->zone == NULL)
+		if (update->zone == NULL)
 			continue;
-		i = (size_t)(e - up->order.entries);
-		if (u->names != head &&
-		    !txn_add_name(&u->txn, &up->names[i], &rr.owner,
-			&up->stamps[i * up->setup.conf->ntargets]))
+		i = (size_t)(entry - updater->order.entries);
+		if (update->names != head &&
+		    !txn_add_name(&update->txn, &updater->names[i], &rr.owner,
+			&updater->stamps[i * updater->setup.conf->ntargets]))
 			return STAT_CRYPTO_ERROR;
-		txn_add_record(&u->txn, &up->names[i], section, &rr);
+		txn_add_record(&update->txn, &updater->names[i], section, &rr);
 	}
 	return STAT_ACCEPTED;
 }
 
-/* Marks the previous update of a name if u repeats it. */
+/* Marks the previous update of a name if update repeats it. */
 static void
-note_repetition(const struct update *u)
+note_repetition(const struct update *update)
 {
 	const struct order_entry *previous =
-	    u->names != NULL ? order_previous(u->names) : NULL;
+	    update->names != NULL ? order_previous(update->names) : NULL;
 
 	if (previous != NULL &&
-	    request_is_repetition(u->req, previous->update->req))
+	    request_is_repetition(update->req, previous->update->req))
 		previous->update->is_repeated = true;
 }
 
 void
-updater_submit(struct updater *up, struct update *u, const struct request *req,
-    uint64_t deadline_us, void *arg)
+updater_submit(struct updater *updater, struct update *update,
+    const struct request *req, uint64_t deadline_us, void *arg)
 {
-	*u = (struct update){.req = req,
+	*update = (struct update){.req = req,
 	    .arg = arg,
-	    .key = (size_t)(req->client - up->setup.conf->clients),
-	    .zone = sync_find(up->setup.sync, &req->msg.zone),
+	    .key = (size_t)(req->client - updater->setup.conf->clients),
+	    .zone = sync_find(updater->setup.sync, &req->msg.zone),
 	    .txn.req = req};
-	fanout_init(&u->fanout, up->setup.conf, req, deadline_us);
-	TAILQ_INSERT_TAIL(&up->updates, u, link);
-	u->cause = up->setup.admit(up->setup.arg, u);
-	if (u->cause == STAT_ACCEPTED)
-		u->cause = add_names(up, u);
-	note_repetition(u);
-	if (u->cause == STAT_AUDIT_TOO_LARGE)
-		decide(up, u, RCODE_REFUSED);
-	else if (u->cause != STAT_ACCEPTED)
-		decide(up, u, RCODE_SERVFAIL);
+	fanout_init(&update->fanout, updater->setup.conf, req, deadline_us);
+	TAILQ_INSERT_TAIL(&updater->updates, update, link);
+	update->cause = updater->setup.admit(updater->setup.arg, update);
+	if (update->cause == STAT_ACCEPTED)
+		update->cause = add_names(updater, update);
+	note_repetition(update);
+	if (update->cause == STAT_AUDIT_TOO_LARGE)
+		decide(updater, update, RCODE_REFUSED);
+	else if (update->cause != STAT_ACCEPTED)
+		decide(updater, update, RCODE_SERVFAIL);
 }
 
-/* Returns whether all earlier updates of u's names are decided. If so, *blocked
- * has the targets that have not finished one of them yet. */
+/* Returns whether all earlier updates of the same names are decided. If so,
+ * *blocked has the targets that have not finished one of them yet. */
 static bool
-is_first(const struct update *u, uint32_t *blocked)
+is_first(const struct update *update, uint32_t *blocked)
 {
-	const struct order_entry *name, *e;
+	const struct order_entry *name, *entry;
 
 	*blocked = 0;
-	for (name = u->names; name != NULL; name = name->next) {
-		for (e = order_previous(name); e != NULL;
-		     e = order_previous(e)) {
-			if (e->update->state != UPDATE_DECIDED)
+	for (name = update->names; name != NULL; name = name->next) {
+		for (entry = order_previous(name); entry != NULL;
+		     entry = order_previous(entry)) {
+			if (entry->update->state != UPDATE_DECIDED)
 				return false;
-			*blocked |= unfinished_targets(e->update);
+			*blocked |= unfinished_targets(entry->update);
 		}
 	}
 	return true;
@@ -372,98 +381,101 @@ is_first(const struct update *u, uint32_t *blocked)
 /* Returns until when an update may wait to be forwarded. After its deadline a
  * UDP client retransmits or gives up; a TCP client waits. */
 static uint64_t
-queue_limit_us(const struct updater *up, const struct update *u)
+queue_limit_us(const struct updater *updater, const struct update *update)
 {
-	if (u->req->is_tcp)
-		return u->fanout.deadline_us + up->timeout_us;
-	return u->fanout.deadline_us;
+	if (update->req->is_tcp)
+		return update->fanout.deadline_us + updater->timeout_us;
+	return update->fanout.deadline_us;
 }
 
 static void
-start_attempt(struct updater *up, struct update *u)
+start_attempt(struct updater *updater, struct update *update)
 {
-	uint32_t targets = u->req->targets & up->usable;
+	uint32_t targets = update->req->targets & updater->usable;
 
-	fanout_require(&u->fanout, u->req->targets & up->enabled);
-	if (targets_count(targets) >= u->fanout.required)
-		set_state(up, u,
-		    u->zone != NULL ? UPDATE_READING : UPDATE_WRITING, targets);
-	else if (targets != 0 && u->fanout.strategy == CONFIRM_ALL)
-		reject(up, u, STAT_TARGET_DOWN, RCODE_SERVFAIL);
+	fanout_require(
+	    &update->fanout, update->req->targets & updater->enabled);
+	if (targets_count(targets) >= update->fanout.required)
+		set_state(updater, update,
+		    update->zone != NULL ? UPDATE_READING : UPDATE_WRITING,
+		    targets);
+	else if (targets != 0 && update->fanout.strategy == CONFIRM_ALL)
+		reject(updater, update, STAT_TARGET_DOWN, RCODE_SERVFAIL);
 	else
-		reject(up, u, STAT_TOO_FEW_TARGETS, RCODE_SERVFAIL);
+		reject(updater, update, STAT_TOO_FEW_TARGETS, RCODE_SERVFAIL);
 }
 
 /* Requests and results */
 
 /* Submits what each target can accept without reordering a name's updates. */
 static void
-submit_requests(struct updater *up, struct update *u)
+submit_requests(struct updater *updater, struct update *update)
 {
-	uint32_t ready = targets_at(u, PROGRESS_TO_SEND), blocked;
+	uint32_t ready = targets_at(update, PROGRESS_TO_SEND), blocked;
 	size_t t;
 
-	if (ready == 0 || !is_first(u, &blocked))
+	if (ready == 0 || !is_first(update, &blocked))
 		return;
-	if (u->state != UPDATE_READING)
-		drop_unsent(u, ready & ~up->usable);
-	blocked |= u->writing;
-	TARGETS_FOREACH (t, ready & up->usable & ~blocked) {
-		while (u->targets[t].progress == PROGRESS_TO_SEND &&
-		       subrequest_is_available(&up->pool, u, t)) {
-			if (u->state == UPDATE_READING)
+	if (update->state != UPDATE_READING)
+		drop_unsent(update, ready & ~updater->usable);
+	blocked |= update->writing;
+	TARGETS_FOREACH (t, ready & updater->usable & ~blocked) {
+		while (update->targets[t].progress == PROGRESS_TO_SEND &&
+		       subrequest_is_available(&updater->pool, update, t)) {
+			if (update->state == UPDATE_READING)
 				subrequest_submit_read(
-				    &up->pool, u, t, up->now_us);
+				    &updater->pool, update, t, updater->now_us);
 			else
 				subrequest_submit_write(
-				    &up->pool, u, t, up->now_us);
+				    &updater->pool, update, t, updater->now_us);
 		}
 	}
 }
 
 static void
-handle_write_result(
-    const struct subrequest *r, size_t t, const struct outcome *outcome)
+handle_write_result(const struct subrequest *subrequest, size_t t,
+    const struct outcome *outcome)
 {
-	struct update *u = r->update;
+	struct update *update = subrequest->update;
 
-	assert(targets_contain(u->writing, t));
-	u->writing &= ~target_bit(t);
-	if (r->round != u->round) {
+	assert(targets_contain(update->writing, t));
+	update->writing &= ~target_bit(t);
+	if (subrequest->round != update->round) {
 		/* An abandoned attempt may have been applied after all. */
-		sync_missed(u->zone, target_bit(t));
+		sync_missed(update->zone, target_bit(t));
 		return;
 	}
-	u->targets[t].progress = PROGRESS_DONE;
-	fanout_store(&u->fanout, t, outcome);
+	update->targets[t].progress = PROGRESS_DONE;
+	fanout_store(&update->fanout, t, outcome);
 	if (outcome->class == OUTCOME_APPLIED &&
-	    u->req->msg.counts[MSG_UPDATE] > 0)
-		u->applied |= target_bit(t);
-	if (u->state == UPDATE_DECIDED)
-		report_missed(u);
+	    update->req->msg.counts[MSG_UPDATE] > 0)
+		update->applied |= target_bit(t);
+	if (update->state == UPDATE_DECIDED)
+		report_missed(update);
 }
 
 void
 updater_result(
-    struct updater *up, size_t target, const struct target_result *result)
+    struct updater *updater, size_t target, const struct target_result *result)
 {
-	const struct subrequest *r =
-	    subrequest_release(&up->pool, target, result->job_id);
+	const struct subrequest *subrequest =
+	    subrequest_release(&updater->pool, target, result->job_id);
 
 	if (result->received.kind != FORWARD_NO_RESPONSE)
-		up->stalled &= ~target_bit(target);
-	if (r->kind == SUBREQUEST_WRITE)
-		handle_write_result(r, target, &result->outcome);
+		updater->stalled &= ~target_bit(target);
+	if (subrequest->kind == SUBREQUEST_WRITE)
+		handle_write_result(subrequest, target, &result->outcome);
 	else
-		subrequest_store_read(&up->pool, r, target, result);
+		subrequest_store_read(
+		    &updater->pool, subrequest, target, result);
 }
 
 /* Synced zones */
 
 static void
-log_step(const struct update *u, struct txn_step step)
+log_step(const struct update *update, struct txn_step step)
 {
-	const struct request *req = u->req;
+	const struct request *req = update->req;
 	char text[NAME_TEXT_MAX];
 	struct name first;
 
@@ -471,47 +483,49 @@ log_step(const struct update *u, struct txn_step step)
 		log_debug(
 		    "update of %.400s: %s (current targets %#x, holders %#x)",
 		    name_text(&first, text), txn_action_text(step.action),
-		    u->txn.writable, u->txn.holders);
+		    update->txn.writable, update->txn.holders);
 }
 
 /* Carries out a decision of sync/rules/txn.h. */
 static void
-take_step(struct updater *up, struct update *u, struct txn_step step)
+take_step(struct updater *updater, struct update *update, struct txn_step step)
 {
 	if (log_is_enabled(LEVEL_DEBUG))
-		log_step(u, step);
+		log_step(update, step);
 	switch (step.action) {
 	case TXN_READ:
-		start_attempt(up, u);
+		start_attempt(updater, update);
 		break;
 	case TXN_WAIT:
-		set_state(up, u, UPDATE_DELAYED, 0);
+		set_state(updater, update, UPDATE_DELAYED, 0);
 		break;
 	case TXN_WRITE:
-		if (txn_choose_version(&u->txn, wall_ms(), arc4random()))
-			set_state(up, u, UPDATE_WRITING, step.targets);
+		if (txn_choose_version(&update->txn, wall_ms(), arc4random()))
+			set_state(
+			    updater, update, UPDATE_WRITING, step.targets);
 		else
-			reject(up, u, STAT_SYNC_TYPE_LIMIT, RCODE_REFUSED);
+			reject(updater, update, STAT_SYNC_TYPE_LIMIT,
+			    RCODE_REFUSED);
 		break;
 	case TXN_CONFIRMED:
-		decide(up, u, RCODE_NOERROR);
+		decide(updater, update, RCODE_NOERROR);
 		break;
 	case TXN_REJECTED:
-		decide(up, u,
+		decide(updater, update,
 		    aggregate_rcode(
-			KIND_OTHER, u->fanout.outcomes, step.targets));
+			KIND_OTHER, update->fanout.outcomes, step.targets));
 		break;
 	case TXN_CONFLICT:
-		reject(up, u, STAT_SYNC_CONFLICT, RCODE_REFUSED);
+		reject(updater, update, STAT_SYNC_CONFLICT, RCODE_REFUSED);
 		break;
 	case TXN_AGGREGATE:
-		decide(up, u, fanout_rcode(&u->fanout));
+		decide(updater, update, fanout_rcode(&update->fanout));
 		break;
 	case TXN_STALE:
-		reject(up, u, STAT_SYNC_STALE, RCODE_SERVFAIL);
+		reject(updater, update, STAT_SYNC_STALE, RCODE_SERVFAIL);
 		break;
 	case TXN_CONTENDED:
-		reject(up, u, STAT_SYNC_CONTENTION, RCODE_SERVFAIL);
+		reject(updater, update, STAT_SYNC_CONTENTION, RCODE_SERVFAIL);
 		break;
 	}
 }
@@ -519,14 +533,14 @@ take_step(struct updater *up, struct update *u, struct txn_step step)
 /* Returns the targets that have responded to all queries of the read. A slow
  * dry run does not hide a target's versions. */
 static uint32_t
-targets_read(const struct update *u)
+targets_read(const struct update *update)
 {
 	uint32_t read = 0;
 	size_t t;
 
-	TARGETS_FOREACH (t, u->req->targets) {
-		if (u->targets[t].progress != PROGRESS_IDLE &&
-		    u->targets[t].nread == txn_count_queries(&u->txn))
+	TARGETS_FOREACH (t, update->req->targets) {
+		if (update->targets[t].progress != PROGRESS_IDLE &&
+		    update->targets[t].nread == txn_count_queries(&update->txn))
 			read |= target_bit(t);
 	}
 	return read;
@@ -534,102 +548,110 @@ targets_read(const struct update *u)
 
 /* Makes the holders' dry runs the results of the update. */
 static void
-adopt_dry_runs(const struct updater *up, struct update *u)
+adopt_dry_runs(const struct updater *updater, struct update *update)
 {
 	size_t t;
 
-	fanout_send(&u->fanout, u->txn.holders, up->now_us);
-	TARGETS_FOREACH (t, u->txn.holders)
-		fanout_store(&u->fanout, t, &u->txn.dry_runs[t]);
+	fanout_send(&update->fanout, update->txn.holders, updater->now_us);
+	TARGETS_FOREACH (t, update->txn.holders)
+		fanout_store(&update->fanout, t, &update->txn.dry_runs[t]);
 }
 
 static void
-end_read(struct updater *up, struct update *u)
+end_read(struct updater *updater, struct update *update)
 {
-	struct marker known = sync_known_marker(u->zone);
-	uint32_t read = targets_read(u), hinted;
-	struct txn_view view = {.required = u->fanout.required};
-	struct txn *x = &u->txn;
+	struct marker known = sync_known_marker(update->zone);
+	uint32_t read = targets_read(update), hinted;
+	struct txn_view view = {.required = update->fanout.required};
+	struct txn *txn = &update->txn;
 	struct txn_step step;
 
-	txn_find_holders(x, read, u->req->targets & up->enabled, &known);
+	txn_find_holders(
+	    txn, read, update->req->targets & updater->enabled, &known);
 	/* A hint that fails, or is late, reports the target. */
-	hinted = u->hinted | sync_hinted(u->zone);
-	sync_missed(u->zone, (read | x->failed) & ~x->holders & ~hinted);
-	u->applied |= x->applied;
-	view.behind = sync_behind(u->zone);
-	view.may_wait = u->fanout.strategy == CONFIRM_AVAILABLE &&
-			up->now_us + DELAY_RESERVE_US < u->fanout.deadline_us;
-	view.is_stale =
-	    x->missing != 0 && stamp_cache_has_newer(up->setup.stamp_cache, x,
-				   sync_converged_us(u->zone));
-	step = txn_after_read(x, &view);
-	x->suspects = step.action == TXN_READ ? step.targets : 0;
+	hinted = update->hinted | sync_hinted(update->zone);
+	sync_missed(
+	    update->zone, (read | txn->failed) & ~txn->holders & ~hinted);
+	update->applied |= txn->applied;
+	view.behind = sync_behind(update->zone);
+	view.may_wait =
+	    update->fanout.strategy == CONFIRM_AVAILABLE &&
+	    updater->now_us + DELAY_RESERVE_US < update->fanout.deadline_us;
+	view.is_stale = txn->missing != 0 &&
+			stamp_cache_has_newer(updater->setup.stamp_cache, txn,
+			    sync_converged_us(update->zone));
+	step = txn_after_read(txn, &view);
+	txn->suspects = step.action == TXN_READ ? step.targets : 0;
 	if (step.action == TXN_REJECTED || step.action == TXN_CONFLICT ||
 	    step.action == TXN_AGGREGATE)
-		adopt_dry_runs(up, u);
-	take_step(up, u, step);
+		adopt_dry_runs(updater, update);
+	take_step(updater, update, step);
 }
 
 static void
-end_write(struct updater *up, struct update *u)
+end_write(struct updater *updater, struct update *update)
 {
-	struct txn_results results = {.outcomes = u->fanout.outcomes,
-	    .sent = u->fanout.sent,
-	    .applied = u->applied};
+	struct txn_results results = {.outcomes = update->fanout.outcomes,
+	    .sent = update->fanout.sent,
+	    .applied = update->applied};
 
-	take_step(up, u, txn_after_write(&results, u->fanout.required));
+	take_step(updater, update,
+	    txn_after_write(&results, update->fanout.required));
 }
 
 /* The state machine */
 
 /* Returns whether enough targets that take updates have been read. */
 static bool
-has_read_enough(const struct updater *up, const struct update *u)
+has_read_enough(const struct updater *updater, const struct update *update)
 {
-	uint32_t read = targets_at(u, PROGRESS_DONE) & ~u->txn.failed;
-	struct marker known = sync_known_marker(u->zone);
-	struct copies copies = marker_classify(
-	    u->txn.markers, read, u->req->targets & up->enabled, &known);
+	uint32_t read = targets_at(update, PROGRESS_DONE) & ~update->txn.failed;
+	struct marker known = sync_known_marker(update->zone);
+	struct copies copies = marker_classify(update->txn.markers, read,
+	    update->req->targets & updater->enabled, &known);
 
-	return targets_count(copies.writable) >= u->fanout.required;
+	return targets_count(copies.writable) >= update->fanout.required;
 }
 
 /* Returns when a read ends. Starts its timer once enough targets are read, and
  * the slower ones can be repaired from those. */
 static uint64_t
-read_due_us(const struct updater *up, struct update *u)
+read_due_us(const struct updater *updater, struct update *update)
 {
 	/* Slower targets get half of client_deadline_ms. */
-	uint64_t grace_us = up->setup.conf->client_deadline_ms * UINT64_C(500);
-	uint32_t pending =
-	    targets_at(u, PROGRESS_TO_SEND) | targets_at(u, PROGRESS_SENT);
+	uint64_t grace_us =
+	    updater->setup.conf->client_deadline_ms * UINT64_C(500);
+	uint32_t pending = targets_at(update, PROGRESS_TO_SEND) |
+			   targets_at(update, PROGRESS_SENT);
 
-	if ((pending & up->usable & ~u->txn.failed) == 0)
+	if ((pending & updater->usable & ~update->txn.failed) == 0)
 		return 0;
-	if (u->timer_us == UINT64_MAX && has_read_enough(up, u))
-		u->timer_us = up->now_us + grace_us;
+	if (update->timer_us == UINT64_MAX && has_read_enough(updater, update))
+		update->timer_us = updater->now_us + grace_us;
 	/* After a write, slower targets get no time beyond the deadline. */
-	if (u->timer_us != UINT64_MAX && u->txn.attempts > 0)
-		return mono_min(u->timer_us, u->fanout.deadline_us);
-	return u->timer_us;
+	if (update->timer_us != UINT64_MAX && update->txn.attempts > 0)
+		return mono_min(update->timer_us, update->fanout.deadline_us);
+	return update->timer_us;
 }
 
 /* Returns when the current state ends, unless a result arrives earlier. */
 static uint64_t
-state_due_us(const struct updater *up, struct update *u)
+state_due_us(const struct updater *updater, struct update *update)
 {
 	uint32_t blocked;
 
-	switch (u->state) {
+	switch (update->state) {
 	case UPDATE_QUEUED:
-		return is_first(u, &blocked) ? 0 : queue_limit_us(up, u);
+		return is_first(update, &blocked)
+			   ? 0
+			   : queue_limit_us(updater, update);
 	case UPDATE_READING:
-		return read_due_us(up, u);
+		return read_due_us(updater, update);
 	case UPDATE_DELAYED:
-		return mono_min(u->timer_us, queue_limit_us(up, u));
+		return mono_min(
+		    update->timer_us, queue_limit_us(updater, update));
 	case UPDATE_WRITING:
-		return fanout_due_us(&u->fanout);
+		return fanout_due_us(&update->fanout);
 	case UPDATE_DECIDED:
 		break;
 	}
@@ -637,26 +659,27 @@ state_due_us(const struct updater *up, struct update *u)
 }
 
 static void
-end_state(struct updater *up, struct update *u)
+end_state(struct updater *updater, struct update *update)
 {
-	switch (u->state) {
+	switch (update->state) {
 	case UPDATE_QUEUED:
 	case UPDATE_DELAYED:
-		if (up->now_us < queue_limit_us(up, u))
-			start_attempt(up, u);
-		else if (u->state == UPDATE_QUEUED)
-			reject(up, u, STAT_EXPIRED, RCODE_SERVFAIL);
+		if (updater->now_us < queue_limit_us(updater, update))
+			start_attempt(updater, update);
+		else if (update->state == UPDATE_QUEUED)
+			reject(updater, update, STAT_EXPIRED, RCODE_SERVFAIL);
 		else
-			reject(up, u, STAT_SYNC_STALE, RCODE_SERVFAIL);
+			reject(
+			    updater, update, STAT_SYNC_STALE, RCODE_SERVFAIL);
 		break;
 	case UPDATE_READING:
-		end_read(up, u);
+		end_read(updater, update);
 		break;
 	case UPDATE_WRITING:
-		if (u->zone != NULL)
-			end_write(up, u);
+		if (update->zone != NULL)
+			end_write(updater, update);
 		else
-			decide(up, u, fanout_rcode(&u->fanout));
+			decide(updater, update, fanout_rcode(&update->fanout));
 		break;
 	case UPDATE_DECIDED:
 		break;
@@ -665,19 +688,21 @@ end_state(struct updater *up, struct update *u)
 
 /* Advances an update as far as possible. Returns when to call it again. */
 static uint64_t
-advance(struct updater *up, struct update *u)
+advance(struct updater *updater, struct update *update)
 {
-	uint64_t limit_us = u->fanout.deadline_us + 2 * up->timeout_us, due_us;
+	uint64_t limit_us =
+		     update->fanout.deadline_us + 2 * updater->timeout_us,
+		 due_us;
 
 	for (;;) {
-		submit_requests(up, u);
-		if (u->state == UPDATE_DECIDED)
+		submit_requests(updater, update);
+		if (update->state == UPDATE_DECIDED)
 			return UINT64_MAX;
-		due_us = state_due_us(up, u);
-		if (due_us <= up->now_us)
-			end_state(up, u);
-		else if (limit_us <= up->now_us)
-			reject(up, u, STAT_EXPIRED, RCODE_SERVFAIL);
+		due_us = state_due_us(updater, update);
+		if (due_us <= updater->now_us)
+			end_state(updater, update);
+		else if (limit_us <= updater->now_us)
+			reject(updater, update, STAT_EXPIRED, RCODE_SERVFAIL);
 		else
 			return mono_min(due_us, limit_us);
 	}
@@ -685,40 +710,41 @@ advance(struct updater *up, struct update *u)
 
 /* Stops waiting for the slower targets of a decided update. */
 static void
-cancel(struct updater *up, struct update *u)
+cancel(struct updater *updater, struct update *update)
 {
 	size_t t;
 
-	drop_unsent(u, u->req->targets);
-	up->stalled |= u->writing;
-	if (u->is_cancelled)
+	drop_unsent(update, update->req->targets);
+	updater->stalled |= update->writing;
+	if (update->is_cancelled)
 		return;
-	u->is_cancelled = true;
-	TARGETS_FOREACH (t, u->writing)
-		target_cancel(up->setup.targets[t], u->targets[t].write_job_id);
+	update->is_cancelled = true;
+	TARGETS_FOREACH (t, update->writing)
+		target_cancel(
+		    updater->setup.targets[t], update->targets[t].write_job_id);
 }
 
 /* Returns whether a decided update has waited long enough for its slower
  * targets, or waits only for those that have stalled. */
 static bool
-may_cancel(const struct updater *up, const struct update *u)
+may_cancel(const struct updater *updater, const struct update *update)
 {
-	return up->now_us >= u->fanout.sent_us + STRAGGLER_US ||
-	       (unfinished_targets(u) & ~up->stalled) == 0;
+	return updater->now_us >= update->fanout.sent_us + STRAGGLER_US ||
+	       (unfinished_targets(update) & ~updater->stalled) == 0;
 }
 
 /* Returns whether a decided update is finished. Hints keep the order of a
  * name's updates, so one that leaves a hint also waits for the earlier ones. */
 static bool
-is_finished(const struct update *u)
+is_finished(const struct update *update)
 {
 	const struct order_entry *name;
 
-	if (unfinished_targets(u) != 0)
+	if (unfinished_targets(update) != 0)
 		return false;
-	if (targets_to_hint(u) == 0)
+	if (targets_to_hint(update) == 0)
 		return true;
-	for (name = u->names; name != NULL; name = name->next) {
+	for (name = update->names; name != NULL; name = name->next) {
 		if (order_previous(name) != NULL)
 			return false;
 	}
@@ -726,33 +752,34 @@ is_finished(const struct update *u)
 }
 
 static void
-hand_off(struct updater *up, struct update *u)
+hand_off(struct updater *updater, struct update *update)
 {
-	uint32_t written = targets_written(u), dropped;
+	uint32_t written = targets_written(update), dropped;
 
-	if (targets_to_hint(u) == 0)
+	if (targets_to_hint(update) == 0)
 		return;
-	dropped = handoff_add(up->setup.handoff, u->zone, targets_to_hint(u),
-	    &u->txn, targets_next(written, 0), u->fanout.sent_us);
-	sync_missed(u->zone, dropped);
-	u->is_hint_dropped = dropped != 0;
+	dropped = handoff_add(updater->setup.handoff, update->zone,
+	    targets_to_hint(update), &update->txn, targets_next(written, 0),
+	    update->fanout.sent_us);
+	sync_missed(update->zone, dropped);
+	update->is_hint_dropped = dropped != 0;
 }
 
 /* Returns a decided update, which no target uses any more, to its owner. */
 static void
-release(struct updater *up, struct update *u)
+release(struct updater *updater, struct update *update)
 {
-	report_missed(u);
-	hand_off(up, u);
-	order_leave(&up->order, u->names);
-	up->key_entries[u->key] -= u->nentries;
-	up->entries -= u->nentries;
-	TAILQ_REMOVE(&up->updates, u, link);
-	assert(up->ndecided > 0);
-	up->ndecided--;
-	if (u->zone != NULL && u->applied != 0)
-		sync_applied(u->zone, u->applied);
-	up->setup.release(up->setup.arg, u);
+	report_missed(update);
+	hand_off(updater, update);
+	order_leave(&updater->order, update->names);
+	updater->key_entries[update->key] -= update->nentries;
+	updater->entries -= update->nentries;
+	TAILQ_REMOVE(&updater->updates, update, link);
+	assert(updater->ndecided > 0);
+	updater->ndecided--;
+	if (update->zone != NULL && update->applied != 0)
+		sync_applied(update->zone, update->applied);
+	updater->setup.release(updater->setup.arg, update);
 }
 
 /* Returns how many decided updates may wait for slow targets: half of the slots
@@ -769,26 +796,27 @@ count_decided_max(const struct conf *conf)
 
 uint64_t
 updater_run(
-    struct updater *up, uint32_t enabled, uint32_t usable, uint64_t now_us)
+    struct updater *updater, uint32_t enabled, uint32_t usable, uint64_t now_us)
 {
-	size_t max_decided = count_decided_max(up->setup.conf);
-	size_t ndecided = up->ndecided;
+	size_t max_decided = count_decided_max(updater->setup.conf);
+	size_t ndecided = updater->ndecided;
 	uint64_t due_us = UINT64_MAX;
-	struct update *u, *next;
+	struct update *update, *next;
 
-	up->enabled = enabled;
-	up->usable = usable;
-	up->now_us = now_us;
-	for (u = TAILQ_FIRST(&up->updates); u != NULL; u = next) {
-		next = TAILQ_NEXT(u, link);
-		if (u->state == UPDATE_DECIDED && ndecided > max_decided) {
+	updater->enabled = enabled;
+	updater->usable = usable;
+	updater->now_us = now_us;
+	for (update = TAILQ_FIRST(&updater->updates); update != NULL;
+	     update = next) {
+		next = TAILQ_NEXT(update, link);
+		if (update->state == UPDATE_DECIDED && ndecided > max_decided) {
 			ndecided--;
-			if (may_cancel(up, u))
-				cancel(up, u);
+			if (may_cancel(updater, update))
+				cancel(updater, update);
 		}
-		due_us = mono_min(due_us, advance(up, u));
-		if (u->state == UPDATE_DECIDED && is_finished(u))
-			release(up, u);
+		due_us = mono_min(due_us, advance(updater, update));
+		if (update->state == UPDATE_DECIDED && is_finished(update))
+			release(updater, update);
 	}
 	return due_us;
 }

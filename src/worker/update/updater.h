@@ -91,12 +91,14 @@ struct updater_setup {
 	struct stamp_cache *stamp_cache;
 	/* The first of updater_requests() job IDs (lib/target/target.h). */
 	uint32_t first_job_id;
-	/* Called first. Returns STAT_ACCEPTED, or why u is not forwarded. */
-	enum counter (*admit)(void *arg, struct update *u);
-	/* Called once when u->rcode is final. */
-	void (*respond)(void *arg, struct update *u);
-	/* Called once after that, when u and its message are no longer used. */
-	void (*release)(void *arg, struct update *u);
+	/* Called first. Returns STAT_ACCEPTED, or why update is not
+	 * forwarded. */
+	enum counter (*admit)(void *arg, struct update *update);
+	/* Called once when update->rcode is final. */
+	void (*respond)(void *arg, struct update *update);
+	/* Called once after that, when update and its message are no longer
+	 * used. */
+	void (*release)(void *arg, struct update *update);
 	void *arg;
 };
 
@@ -107,20 +109,20 @@ uint64_t updater_limit_us(const struct conf *conf);
 /* Returns a new updater, or NULL if memory allocation fails. */
 struct updater *updater_new(const struct updater_setup *setup);
 /* Frees the updater, after the targets have stopped. Accepts NULL. */
-void updater_free(struct updater *up);
+void updater_free(struct updater *updater);
 
-/* Queues a verified update, for which u provides the memory. deadline_us is its
- * arrival plus client_deadline_ms. */
-void updater_submit(struct updater *up, struct update *u,
+/* Queues a verified update, for which update provides the memory. deadline_us
+ * is its arrival plus client_deadline_ms. */
+void updater_submit(struct updater *updater, struct update *update,
     const struct request *req, uint64_t deadline_us, void *arg);
 /* Processes the result of one of the updater's jobs. */
 void updater_result(
-    struct updater *up, size_t target, const struct target_result *r);
+    struct updater *updater, size_t target, const struct target_result *result);
 /* Advances all updates, given the targets that are enabled and those of them
  * that are up. Returns when to call it again if no result arrives. */
-uint64_t updater_run(
-    struct updater *up, uint32_t enabled, uint32_t usable, uint64_t now_us);
+uint64_t updater_run(struct updater *updater, uint32_t enabled, uint32_t usable,
+    uint64_t now_us);
 /* Fails every update that is not decided yet. */
-void updater_abort(struct updater *up);
+void updater_abort(struct updater *updater);
 
 #endif
