@@ -65,7 +65,7 @@ is_unresolved(const struct host *host, const struct problem_entry *entry)
 {
 	const struct lookup_records *subject = lookup_verdict_subject(host);
 
-	if (entry->cause == PROBLEM_EDIT_UNDONE ||
+	if (entry->cause == STAT_EDIT_UNDONE ||
 	    !name_eq(&entry->name, &subject->name))
 		return false;
 	if (has_address(&host->address) && has_address(&entry->address) &&

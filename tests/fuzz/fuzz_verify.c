@@ -46,7 +46,7 @@ check_action(const struct trial *t, enum action action, enum counter cause)
 		return;
 	}
 	FUZZ_CHECK((t->response.sign == RESPONSE_SIGNED) == t->may_sign);
-	FUZZ_CHECK((action != ACTION_RESPOND) == (cause == STAT_ACCEPTED));
+	FUZZ_CHECK((action != ACTION_RESPOND) == (cause == STAT_NO_CAUSE));
 	if (!t->may_sign) {
 		bool is_unsigned_query =
 		    action == ACTION_QUERY && t->req.msg.tsig_start == 0;

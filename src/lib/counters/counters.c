@@ -5,39 +5,57 @@
 
 #include "lib/base/mono.h"
 
-struct counter_text {
+struct counter_row {
 	const char *name;
+	unsigned flags;
 	const char *hint;
 };
 
-#define X(symbol, name, family, label, hint) {name, hint},
-static const struct counter_text client_texts[] = {STATS_LIST(X)};
-static const struct counter_text target_texts[] = {
-    {"none", NULL}, TARGET_STATS_LIST(X)};
+#define X(symbol, name, family, flags, hint) {name, flags, hint},
+static const struct counter_row client_rows[] = {
+    [STAT_NO_CAUSE] = {"none", 0, NULL},
+    [STAT_EDIT_UNDONE] = {"edit_undone", 0,
+	"direct edit undone (this is not the edit source); repeat it on the "
+	"edit source, or send it through ddns-mux"},
+    STATS_LIST(X)};
+static const struct counter_row target_rows[] = {
+    [TSTAT_NO_CAUSE] = {"none", 0, NULL}, TARGET_STATS_LIST(X)};
 #undef X
 
 const char *
 counters_name(enum counter counter)
 {
-	return client_texts[counter].name;
+	return client_rows[counter].name;
 }
 
 const char *
 counters_hint(enum counter counter)
 {
-	return client_texts[counter].hint;
+	return client_rows[counter].hint;
 }
 
 const char *
 counters_target_name(enum target_counter counter)
 {
-	return target_texts[counter].name;
+	return target_rows[counter].name;
 }
 
 const char *
 counters_target_hint(enum target_counter counter)
 {
-	return target_texts[counter].hint;
+	return target_rows[counter].hint;
+}
+
+bool
+counters_has(enum counter cause, unsigned flags)
+{
+	return (client_rows[cause].flags & flags) != 0;
+}
+
+bool
+counters_target_has(enum target_counter cause, unsigned flags)
+{
+	return (target_rows[cause].flags & flags) != 0;
 }
 
 enum key_counter
@@ -52,10 +70,6 @@ counters_key_cause(enum counter cause)
 		return KSTAT_BAD_TIME;
 	case STAT_BAD_TRUNC:
 		return KSTAT_BAD_TRUNC;
-	case STAT_ZONE_DENIED:
-	case STAT_NAME_DENIED:
-	case STAT_TYPE_DENIED:
-		return KSTAT_ACL_DENIED;
 	case STAT_RETRANSMISSION:
 	case STAT_DUPLICATE:
 		return KSTAT_RETRANSMISSION;
@@ -63,7 +77,8 @@ counters_key_cause(enum counter cause)
 	case STAT_TRANSFERS:
 		return KSTAT_QUERIES;
 	default:
-		return KSTAT_REJECTED;
+		return counters_has(cause, CAUSE_ACL) ? KSTAT_ACL_DENIED
+						      : KSTAT_REJECTED;
 	}
 }
 
@@ -101,14 +116,6 @@ counters_merge_key_error(struct key_error *last, const struct key_error *error)
 	last->other_name_us = other_us;
 }
 
-/* Returns whether a cause is known to concern only the name or the zone. */
-static bool
-is_confined(enum counter cause)
-{
-	return counters_key_cause(cause) == KSTAT_ACL_DENIED ||
-	       cause == STAT_UNKNOWN_ZONE || cause == STAT_SYNC_CONFLICT;
-}
-
 /* Returns whether the last error shows that no update of the key succeeds. */
 static bool
 is_failing(const struct key_stats *key, uint64_t since_us)
@@ -116,7 +123,7 @@ is_failing(const struct key_stats *key, uint64_t since_us)
 	const struct key_error *error = &key->error;
 
 	/* Any number of names can be denied while the others succeed. */
-	if (is_confined((enum counter)error->cause) &&
+	if (counters_has(error->cause, CAUSE_CONFINED) &&
 	    key->applied_us >= since_us)
 		return false;
 	/* A single name may have a fault of its own, but two rarely do. */
@@ -128,7 +135,8 @@ is_failing(const struct key_stats *key, uint64_t since_us)
 	if (error->stage == STAGE_UNVERIFIED)
 		return key->accepted_us < since_us ||
 		       addr_same_host(&error->source, &key->accepted_from);
-	return key->applied_us == 0 && !is_confined((enum counter)error->cause);
+	return key->applied_us == 0 &&
+	       !counters_has(error->cause, CAUSE_CONFINED);
 }
 
 enum key_state

@@ -6,7 +6,7 @@
  *   symbol  suffix of the enum constant
  *   name    name in the log and in "ddns-muxctl stats"
  *   family  Prometheus family (see metrics.c), or NONE if it is not exported
- *   label   label value that identifies it within the family, or NULL
+ *   flags   its properties as the cause of a failure
  *   hint    log text, "event (cause); remedy", or NULL if it is not logged
  *
  * Threads: struct stats and struct key_stats belong to a worker's main thread.
@@ -30,216 +30,236 @@
 /* Ends a hint. "ddns-muxctl lookup" itself omits it. */
 #define STATS_SEE_LOOKUP "; see \"ddns-muxctl lookup\""
 
+/* The properties of a cause in STATS_LIST. */
+enum cause_flag {
+	CAUSE_ACL = 1 << 0, /* the key lacks a permission */
+	CAUSE_CONFINED = 1 << 1, /* concerns only one name or zone */
+	CAUSE_NO_KEY_ERROR = 1 << 2, /* is no fault of the key's holder */
+	CAUSE_REPLAYABLE = 1 << 3, /* anyone can cause it by a replay */
+	CAUSE_VERIFIED = 1 << 4, /* drops an update whose TSIG is valid */
+	CAUSE_LOGS_ZONE = 1 << 5, /* its message names the zone */
+	CAUSE_LOGS_RECORD = 1 << 6, /* its message names the denied record */
+	CAUSE_LOGS_TIME = 1 << 7, /* its message has the Time Signed */
+	CAUSE_LOGS_RCODE = 1 << 8 /* its message has the targets' RCODE */
+};
+
 /* Client-side counters. They also serve as the result codes of a request. For
  * "confirmed", see lib/conf/conf.h; for "stamp", doc/design/SYNC.md 1. */
 #define STATS_LIST(X) \
-	X(RECEIVED_UDP, "received_udp", REQUESTS, "udp", NULL) \
-	X(RECEIVED_TCP, "received_tcp", REQUESTS, "tcp", NULL) \
-	X(ACCEPTED, "accepted", ACCEPTED, "update", NULL) \
-	X(QUERIES, "queries", ACCEPTED, "query", NULL) \
-	X(TRANSFERS, "transfers", ACCEPTED, "transfer", NULL) \
-	X(RESPONSES, "responses", NONE, NULL, NULL) \
+	X(RECEIVED_UDP, "received_udp", REQUESTS, 0, NULL) \
+	X(RECEIVED_TCP, "received_tcp", REQUESTS, 0, NULL) \
+	X(ACCEPTED, "accepted", ACCEPTED, 0, NULL) \
+	X(QUERIES, "queries", ACCEPTED, 0, NULL) \
+	X(TRANSFERS, "transfers", ACCEPTED, 0, NULL) \
+	X(RESPONSES, "responses", NONE, 0, NULL) \
 	/* Retransmitted update; the cached response was sent. */ \
-	X(RETRANSMISSION, "retransmission", ACCEPTED, "retransmission", NULL) \
+	X(RETRANSMISSION, "retransmission", ACCEPTED, 0, NULL) \
 	/* Retransmitted update whose original is still in flight. */ \
-	X(DUPLICATE, "duplicate", DROPPED, "duplicate", NULL) \
+	X(DUPLICATE, "duplicate", DROPPED, 0, NULL) \
 	/* Accepted update that finished without a response. */ \
-	X(NO_RESPONSE, "no_response", UPDATE_ERRORS, "no_response", NULL) \
+	X(NO_RESPONSE, "no_response", UPDATE_ERRORS, 0, NULL) \
 	/* Update or result that could not be passed between workers. */ \
-	X(RELAY_FAILED, "relay_failed", DROPPED, "relay_failed", \
+	X(RELAY_FAILED, "relay_failed", DROPPED, 0, \
 	    "update or result dropped (another worker is overloaded); " \
 	    "check the load on this host, or raise max_inflight_updates") \
 	/* Response that could not be sent. */ \
-	X(SEND_FAILED, "send_failed", DROPPED, "send_failed", NULL) \
+	X(SEND_FAILED, "send_failed", DROPPED, 0, NULL) \
 	/* Query for a name that no target serves. */ \
-	X(NOT_SERVED, "not_served", REJECTED, "not_served", NULL) \
-	X(TCP_ACCEPTED, "tcp_accepted", TCP_EVENTS, "accepted", NULL) \
-	X(TCP_IDLE_TIMEOUT, "tcp_idle_timeout", TCP_EVENTS, "idle_timeout", \
-	    NULL) \
-	X(TCP_LIMIT, "tcp_limit", TCP_EVENTS, "limit", \
+	X(NOT_SERVED, "not_served", REJECTED, 0, NULL) \
+	X(TCP_ACCEPTED, "tcp_accepted", TCP_EVENTS, 0, NULL) \
+	X(TCP_IDLE_TIMEOUT, "tcp_idle_timeout", TCP_EVENTS, 0, NULL) \
+	X(TCP_LIMIT, "tcp_limit", TCP_EVENTS, 0, \
 	    "connection closed (too many TCP connections); " \
 	    "raise max_tcp_clients or max_tcp_clients_per_source") \
-	X(TCP_SOURCE_DENIED, "tcp_source_denied", TCP_EVENTS, "source_denied", \
+	X(TCP_SOURCE_DENIED, "tcp_source_denied", TCP_EVENTS, 0, \
 	    "connection closed (source address not allowed for any key); " \
 	    "check \"sources\"") \
-	X(TCP_EVICTED, "tcp_evicted", TCP_EVENTS, "evicted", \
+	X(TCP_EVICTED, "tcp_evicted", TCP_EVENTS, 0, \
 	    "idle or unauthenticated connection evicted " \
 	    "(connection limit reached); raise max_tcp_clients") \
-	X(TCP_READ_TIMEOUT, "tcp_read_timeout", TCP_EVENTS, "read_timeout", \
+	X(TCP_READ_TIMEOUT, "tcp_read_timeout", TCP_EVENTS, 0, \
 	    "connection closed (read timeout)") \
-	X(TCP_READ_LIMIT, "tcp_read_limit", TCP_EVENTS, "read_limit", \
+	X(TCP_READ_LIMIT, "tcp_read_limit", TCP_EVENTS, 0, \
 	    "connection closed (message sent in too many small " \
 	    "segments)") \
-	X(TCP_WRITE_TIMEOUT, "tcp_write_timeout", TCP_EVENTS, "write_timeout", \
+	X(TCP_WRITE_TIMEOUT, "tcp_write_timeout", TCP_EVENTS, 0, \
 	    "connection closed (write timeout)") \
-	X(TCP_BAD_LENGTH, "tcp_bad_length", TCP_EVENTS, "bad_length", \
+	X(TCP_BAD_LENGTH, "tcp_bad_length", TCP_EVENTS, 0, \
 	    "connection closed (message shorter than a DNS header)") \
-	X(RCODE_MISMATCH, "rcode_mismatch", UPDATE_ERRORS, "rcode_mismatch", \
+	X(RCODE_MISMATCH, "rcode_mismatch", UPDATE_ERRORS, 0, \
 	    "RCODE mismatch between targets") \
-	X(PARTIALLY_APPLIED, "partially_applied", UPDATE_ERRORS, \
-	    "partially_applied", "not applied by every target") \
-	X(APPLIED_UNCONFIRMED, "applied_unconfirmed", UPDATE_ERRORS, \
-	    "applied_unconfirmed", "applied but not confirmed to the client") \
-	X(NAME_TAKEN, "name_taken", UPDATE_ERRORS, "name_taken", \
+	X(PARTIALLY_APPLIED, "partially_applied", UPDATE_ERRORS, 0, \
+	    "not applied by every target") \
+	X(APPLIED_UNCONFIRMED, "applied_unconfirmed", UPDATE_ERRORS, 0, \
+	    "applied but not confirmed to the client") \
+	X(NAME_TAKEN, "name_taken", UPDATE_ERRORS, CAUSE_NO_KEY_ERROR, \
 	    "not registered (a static record or another client has the " \
 	    "name)" STATS_SEE_LOOKUP) \
 	X(PREREQUISITE_FAILED, "prerequisite_failed", UPDATE_ERRORS, \
-	    "prerequisite_failed", \
+	    CAUSE_NO_KEY_ERROR, \
 	    "update not applied (its prerequisites are not met)") \
-	X(TARGET_REJECTED, "target_rejected", UPDATE_ERRORS, \
-	    "target_rejected", \
+	X(TARGET_REJECTED, "target_rejected", UPDATE_ERRORS, CAUSE_LOGS_RCODE, \
 	    "update rejected by the name server; see its log, and run " \
 	    "\"ddns-muxctl probe\"") \
-	X(UNCONFIRMED, "unconfirmed", UPDATE_ERRORS, "unconfirmed", \
+	X(UNCONFIRMED, "unconfirmed", UPDATE_ERRORS, 0, \
 	    "update failed (too few name servers have confirmed it); " \
 	    "run \"ddns-muxctl probe\", and check timeout_ms") \
-	X(TARGET_DOWN, "target_down", UPDATE_ERRORS, "target_down", \
+	X(TARGET_DOWN, "target_down", UPDATE_ERRORS, 0, \
 	    "update not forwarded (a name server is down); " \
 	    "to continue without it, " \
 	    "disable it or set require_confirmation = \"available\"") \
-	X(TOO_FEW_TARGETS, "too_few_targets", UPDATE_ERRORS, \
-	    "too_few_targets", \
+	X(TOO_FEW_TARGETS, "too_few_targets", UPDATE_ERRORS, 0, \
 	    "update not forwarded (too few name servers are up); " \
 	    "see \"ddns-muxctl status\"") \
-	X(EXPIRED, "expired", UPDATE_ERRORS, "expired", \
+	X(EXPIRED, "expired", UPDATE_ERRORS, 0, \
 	    "update failed (timed out in the queue); " \
 	    "check the latency of the servers, or raise client_deadline_ms " \
 	    "and the key's max_records") \
-	X(LATE_RESPONSE, "late_response", UPDATE_ERRORS, "late_response", \
+	X(LATE_RESPONSE, "late_response", UPDATE_ERRORS, 0, \
 	    "response sent after the client had repeated the update; if the " \
 	    "name servers are slow or distant, raise Kea's " \
 	    "dns-server-timeout") \
-	X(SYNC_STALE, "sync_stale", UPDATE_ERRORS, "sync_stale", \
+	X(SYNC_STALE, "sync_stale", UPDATE_ERRORS, 0, \
 	    "update failed (too few name servers that are up have the " \
 	    "latest change of this name); run \"ddns-muxctl probe\"") \
-	X(SYNC_CONTENTION, "sync_contention", UPDATE_ERRORS, \
-	    "sync_contention", \
+	X(SYNC_CONTENTION, "sync_contention", UPDATE_ERRORS, 0, \
 	    "update failed (the name was modified concurrently during " \
 	    "each attempt); if this persists, run \"ddns-muxctl probe\"") \
-	X(SYNC_CONFLICT, "sync_conflict", UPDATE_ERRORS, "sync_conflict", \
+	X(SYNC_CONFLICT, "sync_conflict", UPDATE_ERRORS, CAUSE_CONFINED, \
 	    "REFUSED (the name servers have different records for the " \
 	    "name); see \"ddns-muxctl status\" to resolve the conflict") \
-	X(SYNC_TYPE_LIMIT, "sync_type_limit", UPDATE_ERRORS, \
-	    "sync_type_limit", \
+	X(SYNC_TYPE_LIMIT, "sync_type_limit", UPDATE_ERRORS, 0, \
 	    "REFUSED (more than nine recently changed types at one " \
 	    "name); add \"ANY\" to the key's \"types\"") \
-	X(SYNC_TOO_LARGE, "sync_too_large", UPDATE_ERRORS, "sync_too_large", \
+	X(SYNC_TOO_LARGE, "sync_too_large", UPDATE_ERRORS, 0, \
 	    "REFUSED (the update and its bookkeeping records exceed " \
 	    "65535 bytes); send fewer names per update") \
-	X(AUDIT_BACKLOG, "audit_backlog", UPDATE_ERRORS, "audit_backlog", \
+	X(AUDIT_BACKLOG, "audit_backlog", UPDATE_ERRORS, 0, \
 	    "update not forwarded (too many audit lines of this key are " \
 	    "waiting); check the program that reads the log, or turn off " \
 	    "audit_log") \
-	X(AUDIT_TOO_LARGE, "audit_too_large", UPDATE_ERRORS, \
-	    "audit_too_large", \
+	X(AUDIT_TOO_LARGE, "audit_too_large", UPDATE_ERRORS, 0, \
 	    "REFUSED (the update's audit lines exceed 2 MiB); " \
 	    "send fewer records per update, or turn off audit_log") \
-	X(HINT_DROPPED, "hint_dropped", UPDATE_ERRORS, "hint_dropped", \
+	X(HINT_DROPPED, "hint_dropped", UPDATE_ERRORS, 0, \
 	    "missed update not queued (too large, or the server's queue is " \
 	    "full); the next comparison repairs it") \
-	X(SHORT_MESSAGE, "short_message", DROPPED, "short_message", \
+	X(SHORT_MESSAGE, "short_message", DROPPED, 0, \
 	    "message dropped (shorter than a DNS header)") \
-	X(NOT_REQUEST, "not_request", DROPPED, "not_request", \
+	X(NOT_REQUEST, "not_request", DROPPED, 0, \
 	    "message dropped (response received on a listening socket)") \
-	X(INVALID_SOURCE, "invalid_source", DROPPED, "invalid_source", \
+	X(INVALID_SOURCE, "invalid_source", DROPPED, 0, \
 	    "message dropped " \
 	    "(source is port 0 or a local listening address)") \
-	X(INFLIGHT_LIMIT, "inflight_limit", DROPPED, "inflight_limit", \
+	X(INFLIGHT_LIMIT, "inflight_limit", DROPPED, CAUSE_VERIFIED, \
 	    "update dropped (too many in flight, in total or for this " \
 	    "key); check the latency of the servers, or raise " \
 	    "max_inflight_updates") \
-	X(STALE_REQUEST, "stale_request", DROPPED, "stale_request", \
+	X(STALE_REQUEST, "stale_request", DROPPED, 0, \
 	    "request dropped (too long in the receive queue); " \
 	    "check the load on this host, or raise client_deadline_ms") \
-	X(TARGETS_DISABLED, "targets_disabled", DROPPED, "targets_disabled", \
+	X(TARGETS_DISABLED, "targets_disabled", DROPPED, CAUSE_VERIFIED, \
 	    "update dropped (every target of this zone is disabled); " \
 	    "run \"ddns-muxctl enable TARGET\"") \
-	X(CRYPTO_ERROR, "crypto_error", DROPPED, "crypto_error", \
+	X(CRYPTO_ERROR, "crypto_error", DROPPED, 0, \
 	    "request dropped (HMAC computation failed)") \
-	X(QUERY_LIMIT, "query_limit", DROPPED, "query_limit", \
+	X(QUERY_LIMIT, "query_limit", DROPPED, 0, \
 	    "query dropped (too many concurrent queries, in total or for " \
 	    "this key); check the latency of the name servers") \
-	X(RATE_LIMITED, "rate_limited", DROPPED, "rate_limited", \
+	X(RATE_LIMITED, "rate_limited", DROPPED, 0, \
 	    "response suppressed " \
 	    "(rate_limit exceeded by requests without a valid TSIG)") \
-	X(REPLAY_DETECTED, "replay_detected", DROPPED, "replay_detected", \
+	X(REPLAY_DETECTED, "replay_detected", DROPPED, 0, \
 	    "update dropped " \
 	    "(possible replay: same message from a different source)") \
 	X(OUTSIDE_REPLAY_WINDOW, "outside_replay_window", DROPPED, \
-	    "outside_replay_window", \
+	    CAUSE_REPLAYABLE | CAUSE_VERIFIED, \
 	    "update dropped " \
 	    "(signed before the oldest entry of a full replay cache); " \
 	    "check the client's clock, or raise replay_cache_size") \
-	X(QUERY_FAILED, "query_failed", REJECTED, "query_failed", \
+	X(QUERY_FAILED, "query_failed", REJECTED, 0, \
 	    "SERVFAIL (no valid response to the query from any server); " \
 	    "see \"ddns-muxctl status\"") \
-	X(TRANSFER_LIMIT, "transfer_limit", REJECTED, "transfer_limit", \
+	X(TRANSFER_LIMIT, "transfer_limit", REJECTED, 0, \
 	    "SERVFAIL (too many concurrent zone transfers, " \
 	    "or queries pending on the connection); the client can retry") \
-	X(BAD_OPCODE, "bad_opcode", REJECTED, "bad_opcode", \
+	X(BAD_OPCODE, "bad_opcode", REJECTED, 0, \
 	    "NOTIMP (opcode is neither UPDATE nor QUERY); " \
 	    "send the request directly to the name servers") \
-	X(BAD_QTYPE, "bad_qtype", REJECTED, "bad_qtype", \
+	X(BAD_QTYPE, "bad_qtype", REJECTED, 0, \
 	    "NOTIMP (unsupported query type); " \
 	    "if the client uses GSS-TSIG, configure a TSIG key instead") \
-	X(MALFORMED, "malformed", REJECTED, "malformed", \
-	    "FORMERR (malformed message)") \
-	X(TC_BIT_SET, "tc_bit_set", REJECTED, "tc_bit_set", \
+	X(MALFORMED, "malformed", REJECTED, 0, "FORMERR (malformed message)") \
+	X(TC_BIT_SET, "tc_bit_set", REJECTED, 0, \
 	    "FORMERR (update truncated by the client, TC=1); " \
 	    "use shorter names or another TSIG algorithm") \
-	X(BAD_EDNS, "bad_edns", REJECTED, "bad_edns", \
+	X(BAD_EDNS, "bad_edns", REJECTED, 0, \
 	    "request rejected " \
 	    "(malformed OPT record or unsupported EDNS version)") \
-	X(NO_TSIG, "no_tsig", REJECTED, "no_tsig", \
+	X(NO_TSIG, "no_tsig", REJECTED, 0, \
 	    "REFUSED (no TSIG); configure a key on the client") \
-	X(BAD_KEY, "bad_key", REJECTED, "bad_key", \
+	X(BAD_KEY, "bad_key", REJECTED, 0, \
 	    "BADKEY (unknown key name or algorithm); " \
 	    "compare the client's key with incoming_tsig") \
-	X(BAD_SIG, "bad_sig", REJECTED, "bad_sig", \
+	X(BAD_SIG, "bad_sig", REJECTED, 0, \
 	    "BADSIG (MAC verification failed); " \
 	    "compare the client's secret with incoming_tsig") \
-	X(BAD_TIME, "bad_time", REJECTED, "bad_time", \
+	X(BAD_TIME, "bad_time", REJECTED, CAUSE_REPLAYABLE | CAUSE_LOGS_TIME, \
 	    "BADTIME (clock skew); " \
 	    "check the clocks of the client and this host") \
-	X(BAD_TRUNC, "bad_trunc", REJECTED, "bad_trunc", \
+	X(BAD_TRUNC, "bad_trunc", REJECTED, 0, \
 	    "BADTRUNC (MAC shorter than the key allows); " \
 	    "check the key's \"algorithm\"") \
-	X(SOURCE_DENIED, "source_denied", REJECTED, "source_denied", \
+	X(SOURCE_DENIED, "source_denied", REJECTED, CAUSE_NO_KEY_ERROR, \
 	    "REFUSED (source not allowed for this key); check \"sources\"") \
-	X(ZONE_DENIED, "zone_denied", REJECTED, "zone_denied", \
+	X(ZONE_DENIED, "zone_denied", REJECTED, \
+	    CAUSE_ACL | CAUSE_CONFINED | CAUSE_LOGS_ZONE, \
 	    "REFUSED (zone not allowed for this key); check \"zones\"") \
-	X(UNSIGNED_DENIED, "unsigned_denied", REJECTED, "unsigned_denied", \
+	X(UNSIGNED_DENIED, "unsigned_denied", REJECTED, 0, \
 	    "REFUSED (unsigned query not allowed); " \
 	    "check \"zones\", \"sources\" and allow_unsigned_queries") \
-	X(NAME_DENIED, "name_denied", REJECTED, "name_denied", \
+	X(NAME_DENIED, "name_denied", REJECTED, \
+	    CAUSE_ACL | CAUSE_CONFINED | CAUSE_LOGS_ZONE | CAUSE_LOGS_RECORD, \
 	    "REFUSED (name not allowed for this key); check \"names\"") \
-	X(TYPE_DENIED, "type_denied", REJECTED, "type_denied", \
+	X(TYPE_DENIED, "type_denied", REJECTED, \
+	    CAUSE_ACL | CAUSE_CONFINED | CAUSE_LOGS_ZONE | CAUSE_LOGS_RECORD, \
 	    "REFUSED (type not allowed for this key at this name); " \
 	    "check \"types\"") \
-	X(RECORD_LIMIT, "record_limit", REJECTED, "record_limit", \
+	X(RECORD_LIMIT, "record_limit", REJECTED, 0, \
 	    "REFUSED (too many records in one update for this key); " \
 	    "send fewer, or raise \"max_records\"") \
-	X(UNKNOWN_ZONE, "unknown_zone", REJECTED, "unknown_zone", \
+	X(UNKNOWN_ZONE, "unknown_zone", REJECTED, \
+	    CAUSE_CONFINED | CAUSE_LOGS_ZONE, \
 	    "NOTAUTH (no target for this zone); " \
 	    "check \"zones\" of the targets") \
-	X(SYNC_RESERVED, "sync_reserved", REJECTED, "sync_reserved", \
+	X(SYNC_RESERVED, "sync_reserved", REJECTED, 0, \
 	    "REFUSED " \
 	    "(names at and below _ddns-mux are reserved for zone sync)") \
-	X(NUL_IN_NAME, "nul_in_name", REJECTED, "nul_in_name", \
+	X(NUL_IN_NAME, "nul_in_name", REJECTED, 0, \
 	    "REFUSED (name contains a zero octet, which some servers " \
 	    "take for a label boundary); check the client") \
-	X(SOA_PREREQUISITE, "soa_prerequisite", REJECTED, "soa_prerequisite", \
+	X(SOA_PREREQUISITE, "soa_prerequisite", REJECTED, 0, \
 	    "REFUSED (value-dependent SOA prerequisite, " \
 	    "but each name server has its own serial)") \
-	X(OUT_OF_ZONE, "out_of_zone", REJECTED, "out_of_zone", \
+	X(OUT_OF_ZONE, "out_of_zone", REJECTED, CAUSE_LOGS_ZONE, \
 	    "NOTZONE (name outside the zone)")
 
 /* An index into stats.count, generated from STATS_LIST. */
 enum counter {
+	STAT_NO_CAUSE, /* no error; never counted */
+	STAT_EDIT_UNDONE, /* a problem without a request; never counted */
 #define X(symbol, ...) STAT_##symbol,
 	STATS_LIST(X)
 #undef X
 	    STAT_COUNT
+};
+
+/* The properties of a cause in TARGET_STATS_LIST. */
+enum target_cause_flag {
+	TCAUSE_UNREACHABLE = 1
+			     << 0, /* the request has not reached the target */
+	TCAUSE_INTERRUPTED = 1 << 1, /* the target may yet apply the request */
+	TCAUSE_CLOCK = 1 << 2 /* the target's clock differs from ours */
 };
 
 /*
@@ -248,68 +268,68 @@ enum counter {
  * be spoofed; those from TIMEOUT onwards describe a failed request.
  */
 #define TARGET_STATS_LIST(X) \
-	X(SENT_UDP, "sent_udp", TARGET_REQUESTS, "udp", NULL) \
-	X(SENT_TCP, "sent_tcp", TARGET_REQUESTS, "tcp", NULL) \
-	X(TCP_CONNECTS, "tcp_connects", NONE, NULL, NULL) \
-	X(QUERIES, "queries", NONE, NULL, NULL) \
-	X(APPLIED, "applied", NONE, NULL, NULL) \
-	X(PREREQ_FAILED, "prereq_failed", NONE, NULL, NULL) \
-	X(REFUSED, "refused", TARGET_ERRORS, "refused", \
+	X(SENT_UDP, "sent_udp", TARGET_REQUESTS, 0, NULL) \
+	X(SENT_TCP, "sent_tcp", TARGET_REQUESTS, 0, NULL) \
+	X(TCP_CONNECTS, "tcp_connects", NONE, 0, NULL) \
+	X(QUERIES, "queries", NONE, 0, NULL) \
+	X(APPLIED, "applied", NONE, 0, NULL) \
+	X(PREREQ_FAILED, "prereq_failed", NONE, 0, NULL) \
+	X(REFUSED, "refused", TARGET_ERRORS, 0, \
 	    "update refused; check that the server is primary for the zone " \
 	    "and allows the key to update the name") \
-	X(SHORT_RESPONSE, "short_response", TARGET_ERRORS, "short_response", \
+	X(SHORT_RESPONSE, "short_response", TARGET_ERRORS, 0, \
 	    "response ignored (shorter than a DNS header)") \
-	X(UNKNOWN_ID, "unknown_id", TARGET_ERRORS, "unknown_id", \
+	X(UNKNOWN_ID, "unknown_id", TARGET_ERRORS, 0, \
 	    "response ignored (late, or unknown message ID)") \
-	X(MALFORMED, "malformed", TARGET_ERRORS, "malformed", \
+	X(MALFORMED, "malformed", TARGET_ERRORS, 0, \
 	    "response ignored (malformed)") \
-	X(NOT_RESPONSE, "not_response", TARGET_ERRORS, "not_response", \
+	X(NOT_RESPONSE, "not_response", TARGET_ERRORS, 0, \
 	    "message ignored (QR bit not set)") \
-	X(WRONG_OPCODE, "wrong_opcode", TARGET_ERRORS, "wrong_opcode", \
+	X(WRONG_OPCODE, "wrong_opcode", TARGET_ERRORS, 0, \
 	    "response ignored (opcode mismatch)") \
-	X(WRONG_ZONE, "wrong_zone", TARGET_ERRORS, "wrong_zone", \
+	X(WRONG_ZONE, "wrong_zone", TARGET_ERRORS, 0, \
 	    "response ignored (zone mismatch)") \
-	X(UNSIGNED, "unsigned", TARGET_ERRORS, "unsigned", \
+	X(UNSIGNED, "unsigned", TARGET_ERRORS, 0, \
 	    "unsigned response; " \
 	    "check key name, secret, clock and ACL, and that the server is " \
 	    "primary for the zone") \
-	X(WRONG_KEY, "wrong_key", TARGET_ERRORS, "wrong_key", \
+	X(WRONG_KEY, "wrong_key", TARGET_ERRORS, 0, \
 	    "response ignored (signed with a different key)") \
-	X(WRONG_MAC, "wrong_mac", TARGET_ERRORS, "wrong_mac", \
+	X(WRONG_MAC, "wrong_mac", TARGET_ERRORS, 0, \
 	    "response ignored (MAC verification failed); " \
 	    "check the secret on both sides") \
-	X(INVALID_TSIG_ERROR, "invalid_tsig_error", TARGET_ERRORS, \
-	    "invalid_tsig_error", \
+	X(INVALID_TSIG_ERROR, "invalid_tsig_error", TARGET_ERRORS, 0, \
 	    "response ignored (invalid TSIG error field)") \
-	X(TRUNCATED, "truncated", TARGET_ERRORS, "truncated", \
+	X(TRUNCATED, "truncated", TARGET_ERRORS, 0, \
 	    "response truncated; retrying over TCP") \
-	X(TIMEOUT, "timeout", TARGET_ERRORS, "timeout", "request timed out") \
-	X(OVERLOADED, "overloaded", TARGET_ERRORS, "overloaded", \
+	X(TIMEOUT, "timeout", TARGET_ERRORS, TCAUSE_INTERRUPTED, \
+	    "request timed out") \
+	X(OVERLOADED, "overloaded", TARGET_ERRORS, 0, \
 	    "request not sent (too many requests queued); " \
 	    "check the state and latency of the name server") \
-	X(UNREACHABLE, "unreachable", TARGET_ERRORS, "unreachable", \
+	X(UNREACHABLE, "unreachable", TARGET_ERRORS, TCAUSE_UNREACHABLE, \
 	    "target unreachable; check that the server is running") \
-	X(CONNECT_FAILED, "connect_failed", TARGET_ERRORS, "connect_failed", \
+	X(CONNECT_FAILED, "connect_failed", TARGET_ERRORS, TCAUSE_UNREACHABLE, \
 	    "TCP connection failed") \
-	X(CLOSED, "closed", TARGET_ERRORS, "closed", \
+	X(CLOSED, "closed", TARGET_ERRORS, TCAUSE_INTERRUPTED, \
 	    "target closed the TCP connection") \
-	X(TRUNCATED_TCP, "truncated_tcp", TARGET_ERRORS, "truncated_tcp", \
+	X(TRUNCATED_TCP, "truncated_tcp", TARGET_ERRORS, 0, \
 	    "request failed (truncated response over TCP)") \
-	X(BADTIME, "badtime", TARGET_ERRORS, "badtime", \
+	X(BADTIME, "badtime", TARGET_ERRORS, TCAUSE_CLOCK, \
 	    "target returned BADTIME (clock skew); check both clocks") \
-	X(CLOCK_SKEW, "clock_skew", TARGET_ERRORS, "clock_skew", \
+	X(CLOCK_SKEW, "clock_skew", TARGET_ERRORS, TCAUSE_CLOCK, \
 	    "response rejected (TSIG time outside the fudge window); " \
 	    "check both clocks") \
-	X(BADTRUNC, "badtrunc", TARGET_ERRORS, "badtrunc", \
+	X(BADTRUNC, "badtrunc", TARGET_ERRORS, 0, \
 	    "target returned BADTRUNC (MAC too short); " \
 	    "check the key's algorithm") \
-	X(SERVER_FAILURE, "server_failure", TARGET_ERRORS, "server_failure", \
+	X(SERVER_FAILURE, "server_failure", TARGET_ERRORS, 0, \
 	    "server failure; see the name server's log") \
-	X(TOO_LARGE, "too_large", TARGET_ERRORS, "too_large", \
+	X(TOO_LARGE, "too_large", TARGET_ERRORS, 0, \
 	    "request not sent (larger than 65535 bytes when signed)") \
-	X(CRYPTO_ERROR, "crypto_error", TARGET_ERRORS, "crypto_error", \
+	X(CRYPTO_ERROR, "crypto_error", TARGET_ERRORS, 0, \
 	    "request failed (HMAC computation failed)") \
-	X(LOCAL_ERROR, "local_error", TARGET_ERRORS, "local_error", \
+	X(LOCAL_ERROR, "local_error", TARGET_ERRORS, 0, \
 	    "request not sent (local socket error)")
 
 /* An index into target_values.count, generated from TARGET_STATS_LIST. */
@@ -327,22 +347,22 @@ enum target_counter {
  * verified need not have been caused by the key's holder.
  */
 #define KEY_STATS_LIST(X) \
-	X(ACCEPTED, "accepted", NONE, NULL) \
-	X(NOERROR, "noerror", KEY_REQUESTS, "noerror") \
-	X(PREREQ_FAILED, "prereq_failed", KEY_REQUESTS, "prereq_failed") \
-	X(SERVFAIL, "servfail", KEY_REQUESTS, "servfail") \
-	X(OTHER_RCODE, "other_rcode", KEY_REQUESTS, "other_rcode") \
-	X(NO_RESPONSE, "no_response", KEY_REQUESTS, "no_response") \
-	X(QUERIES, "queries", KEY_REQUESTS, "query") \
-	X(RETRANSMISSION, "retransmission", KEY_REQUESTS, "retransmission") \
-	X(SOURCE_DENIED, "source_denied", KEY_REQUESTS, "source_denied") \
-	X(BAD_SIG, "bad_sig", KEY_REQUESTS, "bad_sig") \
-	X(BAD_TIME, "bad_time", KEY_REQUESTS, "bad_time") \
-	X(BAD_TRUNC, "bad_trunc", KEY_REQUESTS, "bad_trunc") \
+	X(ACCEPTED, "accepted", NONE) \
+	X(NOERROR, "noerror", KEY_REQUESTS) \
+	X(PREREQ_FAILED, "prereq_failed", KEY_REQUESTS) \
+	X(SERVFAIL, "servfail", KEY_REQUESTS) \
+	X(OTHER_RCODE, "other_rcode", KEY_REQUESTS) \
+	X(NO_RESPONSE, "no_response", KEY_REQUESTS) \
+	X(QUERIES, "queries", KEY_REQUESTS) \
+	X(RETRANSMISSION, "retransmission", KEY_REQUESTS) \
+	X(SOURCE_DENIED, "source_denied", KEY_REQUESTS) \
+	X(BAD_SIG, "bad_sig", KEY_REQUESTS) \
+	X(BAD_TIME, "bad_time", KEY_REQUESTS) \
+	X(BAD_TRUNC, "bad_trunc", KEY_REQUESTS) \
 	/* Zone, name or type not allowed. */ \
-	X(ACL_DENIED, "acl_denied", KEY_REQUESTS, "acl_denied") \
+	X(ACL_DENIED, "acl_denied", KEY_REQUESTS) \
 	/* Rejected or dropped for any other reason. */ \
-	X(REJECTED, "rejected", KEY_REQUESTS, "rejected")
+	X(REJECTED, "rejected", KEY_REQUESTS)
 
 /* An index into key_stats.count, generated from KEY_STATS_LIST. */
 enum key_counter {
@@ -354,8 +374,8 @@ enum key_counter {
 
 /* Client-side gauges. */
 #define GAUGE_LIST(X) \
-	X(INFLIGHT_UPDATES, "inflight_updates", INFLIGHT_UPDATES, NULL) \
-	X(TCP_CLIENTS, "tcp_connections", TCP_CONNECTIONS, NULL)
+	X(INFLIGHT_UPDATES, "inflight_updates", INFLIGHT_UPDATES) \
+	X(TCP_CLIENTS, "tcp_connections", TCP_CONNECTIONS)
 
 /* An index into stats.gauge, generated from GAUGE_LIST. */
 enum gauge {
@@ -367,14 +387,14 @@ enum gauge {
 
 /* Per-target gauges. */
 #define TARGET_GAUGE_LIST(X) \
-	X(QUEUED, "queued", TARGET_PENDING, "queued") \
-	X(IN_FLIGHT, "in_flight", TARGET_PENDING, "in_flight") \
+	X(QUEUED, "queued", TARGET_PENDING) \
+	X(IN_FLIGHT, "in_flight", TARGET_PENDING) \
 	/* An int64_t. The total is the value of largest magnitude. */ \
-	X(CLOCK_OFFSET_S, "clock_offset_seconds", TARGET_CLOCK, NULL) \
+	X(CLOCK_OFFSET_S, "clock_offset_seconds", TARGET_CLOCK) \
 	/* The following are 0 or 1, and are set by the parent. */ \
-	X(UP, "up", TARGET_UP, NULL) \
-	X(REFUSING, "refusing", TARGET_STATE, "refusing") \
-	X(DISABLED, "disabled", TARGET_STATE, "disabled")
+	X(UP, "up", TARGET_UP) \
+	X(REFUSING, "refusing", TARGET_STATE) \
+	X(DISABLED, "disabled", TARGET_STATE)
 
 /* An index into target_values.gauge, generated from TARGET_GAUGE_LIST. */
 enum target_gauge {
@@ -482,6 +502,12 @@ const char *counters_target_name(enum target_counter counter);
 
 /* Returns the static log text of a target counter, or NULL for a non-error. */
 const char *counters_target_hint(enum target_counter counter);
+
+/* Returns whether a cause has any of these flags (enum cause_flag). */
+bool counters_has(enum counter cause, unsigned flags);
+
+/* Returns whether a cause has any of these flags (enum target_cause_flag). */
+bool counters_target_has(enum target_counter cause, unsigned flags);
 
 /* Returns the per-key counter for a query, transfer or rejected request. */
 enum key_counter counters_key_cause(enum counter cause);

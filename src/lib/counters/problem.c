@@ -8,25 +8,6 @@
 _Static_assert(sizeof(struct problem) <= STATS_VALUES_MAX * sizeof(uint64_t),
     "exceeds a frame");
 
-const char *
-problem_cause_name(uint32_t cause)
-{
-	return cause == PROBLEM_EDIT_UNDONE
-		   ? "edit_undone"
-		   : counters_name((enum counter)cause);
-}
-
-/* Returns the text of a cause, or NULL if it is no valid cause. */
-static const char *
-cause_text(uint32_t cause)
-{
-	if (cause == PROBLEM_EDIT_UNDONE)
-		return "direct edit undone (this is not the edit source); "
-		       "repeat it on the edit source, or send it through "
-		       "ddns-mux";
-	return cause < STAT_COUNT ? counters_hint((enum counter)cause) : NULL;
-}
-
 void
 problem_add_reason(
     struct sbuf *text, const struct problem *problem, const struct conf *conf)
@@ -38,11 +19,11 @@ problem_add_reason(
 		sbuf_addf(text, "%s%s", separator, conf->targets[t].name);
 		separator = ", ";
 	}
-	if (problem->cause == STAT_TARGET_REJECTED)
+	if (counters_has(problem->cause, CAUSE_LOGS_RCODE))
 		sbuf_addf(text, " returned %s", rcode_text(problem->rcode));
 	if (problem->targets != 0)
 		sbuf_add(text, ": ");
-	sbuf_add(text, cause_text(problem->cause));
+	sbuf_add(text, counters_hint(problem->cause));
 }
 
 void
@@ -57,7 +38,8 @@ is_valid(const struct problem *problem, const struct conf *conf)
 {
 	sa_family_t family = problem->address.sa.sa_family;
 
-	return cause_text(problem->cause) != NULL &&
+	return problem->cause < STAT_COUNT &&
+	       counters_hint(problem->cause) != NULL &&
 	       (problem->key < conf->nclients ||
 		   problem->key == PROBLEM_NO_KEY) &&
 	       !targets_any_from(problem->targets, conf->ntargets) &&

@@ -16,12 +16,9 @@
 #define PROBLEM_NO_KEY UINT32_MAX
 #define PROBLEM_NO_DHCID UINT32_MAX
 
-/* The only cause that is not an enum counter. */
-#define PROBLEM_EDIT_UNDONE STAT_COUNT
-
 /* A problem as a worker reports it. Indexes are those of its configuration. */
 struct problem {
-	uint32_t cause; /* enum counter, or PROBLEM_EDIT_UNDONE */
+	uint32_t cause; /* enum counter */
 	uint32_t key; /* index of the client's key, or PROBLEM_NO_KEY */
 	uint32_t targets; /* the set of those that the cause refers to */
 	uint32_t rcode; /* with STAT_TARGET_REJECTED: their RCODE */
@@ -55,8 +52,6 @@ struct problem_list {
 	size_t count;
 };
 
-/* Returns the name of a valid cause, a static string. */
-const char *problem_cause_name(uint32_t cause);
 /* Appends the cause in words, and the remedy if there is one. */
 void problem_add_reason(
     struct sbuf *text, const struct problem *problem, const struct conf *conf);

@@ -79,7 +79,7 @@ problem_text_print_json(struct json *json, const struct problem_list *list)
 		json_string(
 		    json, "requested_address", address_text(entry, text));
 		json_string(json, "key", key_text(entry, text));
-		json_string(json, "cause", problem_cause_name(entry->cause));
+		json_string(json, "cause", counters_name(entry->cause));
 		json_string(json, "reason", entry->reason);
 		json_end_object(json);
 	}
@@ -98,7 +98,7 @@ problem_text_export(FILE *out, const struct problem_list *list)
 		fprintf(out,
 		    "%" PRIu64 "\t%" PRIu64 "\t%s\t%" PRIu32
 		    "\t%s\t%s\t%s\t%s\n",
-		    entry->at_s, entry->count, problem_cause_name(entry->cause),
+		    entry->at_s, entry->count, counters_name(entry->cause),
 		    entry->dhcid_type, name_text(&entry->name, name),
 		    address_text(entry, address) != NULL ? address : "",
 		    key_text(entry, key) != NULL ? key : "", entry->reason);
@@ -122,13 +122,12 @@ problem_text_import(char *line, struct problem_entry *entry)
 	    .dhcid_type =
 		(uint32_t)strtoul(fields[FIELD_DHCID_TYPE], NULL, 10)};
 	/* Causes go by name: the daemon may be of another version. */
-	while (
-	    entry->cause <= PROBLEM_EDIT_UNDONE &&
-	    strcmp(problem_cause_name(entry->cause), fields[FIELD_CAUSE]) != 0)
+	while (entry->cause < STAT_COUNT &&
+	       strcmp(counters_name(entry->cause), fields[FIELD_CAUSE]) != 0)
 		entry->cause++;
 	snprintf(
 	    entry->reason, sizeof(entry->reason), "%s", fields[FIELD_REASON]);
-	return entry->cause <= PROBLEM_EDIT_UNDONE &&
+	return entry->cause < STAT_COUNT &&
 	       name_from_text(fields[FIELD_NAME], &entry->name) &&
 	       (fields[FIELD_ADDRESS][0] == '\0' ||
 		   addr_parse_bare(fields[FIELD_ADDRESS], &entry->address)) &&

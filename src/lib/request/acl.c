@@ -153,7 +153,7 @@ acl_check(const struct conf *conf, struct request *req)
 		    !acl_allows_type(req, &rr.owner, rr.type))
 			return STAT_TYPE_DENIED;
 	}
-	return STAT_ACCEPTED;
+	return STAT_NO_CAUSE;
 }
 
 enum acl_unsigned

@@ -12,7 +12,7 @@
 #include "lib/counters/counters.h"
 #include "lib/request/request.h"
 
-/* Checks a well-formed update against req->client. Returns STAT_ACCEPTED, or
+/* Checks a well-formed update against req->client. Returns STAT_NO_CAUSE, or
  * the reason for denial. req->denied is the offset of a denied record. */
 enum counter acl_check(const struct conf *conf, struct request *req);
 /* Returns the number of records, including prerequisites, that a key may have

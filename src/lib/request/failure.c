@@ -12,7 +12,7 @@ failure_find_cause(const struct request *req, enum rcode rcode)
 			   rcode == RCODE_YXRRSET || rcode == RCODE_NXRRSET;
 
 	if (rcode == RCODE_NOERROR)
-		return STAT_ACCEPTED;
+		return STAT_NO_CAUSE;
 	if (rcode == RCODE_SERVFAIL)
 		return STAT_UNCONFIRMED;
 	if (!is_rejected || kind == KIND_PLAIN)
@@ -22,7 +22,7 @@ failure_find_cause(const struct request *req, enum rcode rcode)
 	if (kind == KIND_OTHER && (req->forms.updates & UPDATE_ADD) != 0)
 		return STAT_PREREQUISITE_FAILED;
 	/* The client goes on to its next step, or had nothing to remove. */
-	return STAT_ACCEPTED;
+	return STAT_NO_CAUSE;
 }
 
 bool

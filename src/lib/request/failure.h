@@ -9,7 +9,7 @@
 
 /*
  * Returns why a forwarded update that ends with this RCODE has failed, or
- * STAT_ACCEPTED if it has not. The rejections that are part of the normal
+ * STAT_NO_CAUSE if it has not. The rejections that are part of the normal
  * exchange of RFC 4703 5 are no failures.
  */
 enum counter failure_find_cause(const struct request *req, enum rcode rcode);

@@ -146,7 +146,7 @@ is_bare_notauth(const struct probe_step *step)
 static bool
 is_clock_skew(const struct probe_step *step)
 {
-	return step->cause == TSTAT_BADTIME || step->cause == TSTAT_CLOCK_SKEW;
+	return counters_target_has(step->cause, TCAUSE_CLOCK);
 }
 
 static const char *

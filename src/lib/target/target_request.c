@@ -57,8 +57,8 @@ count_response(struct target *target, unsigned rcode, uint64_t us)
 static enum log_level
 level_of(enum target_counter cause)
 {
-	return cause == TSTAT_TIMEOUT || cause == TSTAT_UNREACHABLE ||
-		       cause == TSTAT_CONNECT_FAILED || cause == TSTAT_CLOSED
+	return counters_target_has(
+		   cause, TCAUSE_UNREACHABLE | TCAUSE_INTERRUPTED)
 		   ? LEVEL_INFO
 		   : LEVEL_WARNING;
 }
@@ -336,8 +336,7 @@ finish(struct target *target, struct pending *pending, struct outcome outcome,
 	    pending->job_id, outcome, pending->received, response_len, false};
 
 	result.is_unreachable =
-	    outcome.cause == TSTAT_CONNECT_FAILED ||
-	    outcome.cause == TSTAT_UNREACHABLE ||
+	    counters_target_has(outcome.cause, TCAUSE_UNREACHABLE) ||
 	    (outcome.cause == TSTAT_TIMEOUT && !pending->is_cancelled &&
 		target->now_us - target->last_seen_us >= target->timeout_us);
 	/* A proxy without a backend accepts each connection and closes it.

@@ -105,71 +105,111 @@ struct metric {
 	size_t offset; /* within the struct, in bytes */
 	const char *name; /* in the text report */
 	enum family_id family;
-	const char *label_value;
 };
 
-#define METRIC(type, field, name, family, label_value) \
+#define METRIC(type, field, name, family) \
 	{ \
-		offsetof(struct type, field), name, FAMILY_##family, \
-		    label_value \
+		offsetof(struct type, field), name, FAMILY_##family \
 	}
 
 static const struct metric daemon_metrics[] = {
-    METRIC(metrics_info, start_time_s, "start_time_seconds", START_TIME, NULL),
-    METRIC(metrics_info, generation, "config_generation", NONE, NULL),
-    METRIC(metrics_info, is_reload_ok, "config_last_reload_successful",
-	RELOAD_OK, NULL),
+    METRIC(metrics_info, start_time_s, "start_time_seconds", START_TIME),
+    METRIC(metrics_info, generation, "config_generation", NONE),
+    METRIC(
+	metrics_info, is_reload_ok, "config_last_reload_successful", RELOAD_OK),
     METRIC(metrics_info, reload_time_s,
-	"config_last_reload_success_timestamp_seconds", NONE, NULL),
-    METRIC(metrics_info, workers, "workers", WORKERS, NULL),
-    METRIC(metrics_info, restarts, "worker_restarts", RESTARTS, NULL),
-    METRIC(metrics_info, log_dropped, "log_dropped", LOG_DROPS, NULL),
+	"config_last_reload_success_timestamp_seconds", NONE),
+    METRIC(metrics_info, workers, "workers", WORKERS),
+    METRIC(metrics_info, restarts, "worker_restarts", RESTARTS),
+    METRIC(metrics_info, log_dropped, "log_dropped", LOG_DROPS),
 };
 
 static const struct metric worker_metrics[] = {
-#define X(symbol, name, family, label, hint) \
-	METRIC(stats, count[STAT_##symbol], name, family, label),
+#define X(symbol, name, family, flags, hint) \
+	METRIC(stats, count[STAT_##symbol], name, family),
     STATS_LIST(X)
 #undef X
-#define X(symbol, name, family, label) \
-	METRIC(stats, gauge[GAUGE_##symbol], name, family, label),
+#define X(symbol, name, family) \
+	METRIC(stats, gauge[GAUGE_##symbol], name, family),
 	GAUGE_LIST(X)
 #undef X
-	    METRIC(stats, responses[0], "responses", RESPONSES, NULL),
+	    METRIC(stats, responses[0], "responses", RESPONSES),
     METRIC(stats, responses[RESPONSES_BUCKET], "update_duration_seconds",
-	UPDATE_DURATION, NULL),
+	UPDATE_DURATION),
 };
 
 static const struct metric target_metrics[] = {
-#define X(symbol, name, family, label, hint) \
-	METRIC(target_values, count[TSTAT_##symbol], name, family, label),
+#define X(symbol, name, family, flags, hint) \
+	METRIC(target_values, count[TSTAT_##symbol], name, family),
     TARGET_STATS_LIST(X)
 #undef X
-#define X(symbol, name, family, label) \
-	METRIC(target_values, gauge[TGAUGE_##symbol], name, family, label),
+#define X(symbol, name, family) \
+	METRIC(target_values, gauge[TGAUGE_##symbol], name, family),
 	TARGET_GAUGE_LIST(X)
 #undef X
-	    METRIC(target_values, responses[0], "responses", TARGET_RESPONSES,
-		NULL),
+	    METRIC(target_values, responses[0], "responses", TARGET_RESPONSES),
     METRIC(target_values, responses[RESPONSES_BUCKET],
-	"request_duration_seconds", TARGET_DURATION, NULL),
+	"request_duration_seconds", TARGET_DURATION),
 };
 
 static const struct metric key_metrics[] = {
-#define X(symbol, name, family, label) \
-	METRIC(key_stats, count[KSTAT_##symbol], name, family, label),
+#define X(symbol, name, family) \
+	METRIC(key_stats, count[KSTAT_##symbol], name, family),
     KEY_STATS_LIST(X)
 #undef X
 };
 
 static const struct metric zone_metrics[] = {
-    METRIC(metrics_zone, state, "state", ZONE_STATE, NULL),
-    METRIC(metrics_zone, pending, "pending", ZONE_NAMES, "pending"),
-    METRIC(metrics_zone, conflicts, "conflicts", ZONE_NAMES, "conflict"),
-    METRIC(metrics_zone, repaired, "repaired", ZONE_REPAIRED, NULL),
-    METRIC(metrics_zone, verified_s, "verified_timestamp_seconds",
-	ZONE_VERIFIED, NULL),
+    METRIC(metrics_zone, state, "state", ZONE_STATE),
+    METRIC(metrics_zone, pending, "pending", ZONE_NAMES),
+    METRIC(metrics_zone, conflicts, "conflicts", ZONE_NAMES),
+    METRIC(metrics_zone, repaired, "repaired", ZONE_REPAIRED),
+    METRIC(
+	metrics_zone, verified_s, "verified_timestamp_seconds", ZONE_VERIFIED),
 };
+
+/* The metrics whose label value is not their name. */
+static const struct {
+	enum family_id family;
+	const char *name;
+	const char *value;
+} label_values[] = {
+    {FAMILY_REQUESTS, "received_udp", "udp"},
+    {FAMILY_REQUESTS, "received_tcp", "tcp"},
+    {FAMILY_ACCEPTED, "accepted", "update"},
+    {FAMILY_ACCEPTED, "queries", "query"},
+    {FAMILY_ACCEPTED, "transfers", "transfer"},
+    {FAMILY_TCP_EVENTS, "tcp_accepted", "accepted"},
+    {FAMILY_TCP_EVENTS, "tcp_idle_timeout", "idle_timeout"},
+    {FAMILY_TCP_EVENTS, "tcp_limit", "limit"},
+    {FAMILY_TCP_EVENTS, "tcp_source_denied", "source_denied"},
+    {FAMILY_TCP_EVENTS, "tcp_evicted", "evicted"},
+    {FAMILY_TCP_EVENTS, "tcp_read_timeout", "read_timeout"},
+    {FAMILY_TCP_EVENTS, "tcp_read_limit", "read_limit"},
+    {FAMILY_TCP_EVENTS, "tcp_write_timeout", "write_timeout"},
+    {FAMILY_TCP_EVENTS, "tcp_bad_length", "bad_length"},
+    {FAMILY_TARGET_REQUESTS, "sent_udp", "udp"},
+    {FAMILY_TARGET_REQUESTS, "sent_tcp", "tcp"},
+    {FAMILY_KEY_REQUESTS, "queries", "query"},
+    {FAMILY_ZONE_NAMES, "conflicts", "conflict"},
+};
+
+/* Returns what identifies a metric within its family, or NULL if the family has
+ * no label. */
+static const char *
+label_value(const struct metric *metric)
+{
+	size_t i;
+
+	if (families[metric->family].label == NULL)
+		return NULL;
+	for (i = 0; i < sizeof(label_values) / sizeof(label_values[0]); i++) {
+		if (label_values[i].family == metric->family &&
+		    strcmp(label_values[i].name, metric->name) == 0)
+			return label_values[i].value;
+	}
+	return metric->name;
+}
 
 /* An array of structs (rows) with the same metrics, such as one per target. */
 struct section {
@@ -488,7 +528,7 @@ print_samples(FILE *out, const struct metric *metric, const char *row_labels,
 	case KIND_GAUGE:
 	case KIND_SIGNED:
 		print_series(
-		    out, name, "", row_labels, label, metric->label_value);
+		    out, name, "", row_labels, label, label_value(metric));
 		print_value(out, metric, *values);
 		break;
 	case KIND_RCODES:

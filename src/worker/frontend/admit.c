@@ -8,7 +8,7 @@ admit_update(struct frontend *frontend, struct slot *slot, bool is_closed,
     uint32_t disabled)
 {
 	static const enum counter causes[] = {
-	    [REPLAY_NEW] = STAT_ACCEPTED,
+	    [REPLAY_NEW] = STAT_NO_CAUSE,
 	    [REPLAY_RESEND] = STAT_RETRANSMISSION,
 	    [REPLAY_IGNORE] = STAT_DUPLICATE,
 	    [REPLAY_WRONG_SOURCE] = STAT_REPLAY_DETECTED,
@@ -42,7 +42,7 @@ admit_update(struct frontend *frontend, struct slot *slot, bool is_closed,
 		respond_drop(frontend, slot, cause);
 		return false;
 	}
-	if (cause != STAT_ACCEPTED) {
+	if (cause != STAT_NO_CAUSE) {
 		respond_fail(frontend, slot, cause);
 		return false;
 	}

@@ -35,13 +35,11 @@ add_request(struct sbuf *line, enum counter cause, const struct addr *from,
 		add_name(line, "key", &req->tsig.key);
 	else if (req->client != NULL) /* relayed by another worker */
 		add_name(line, "key", &req->client->tsig.name);
-	if (cause == STAT_BAD_TIME)
+	if (counters_has(cause, CAUSE_LOGS_TIME))
 		sbuf_addf(line, " signed=%llu now=%llu",
 		    (unsigned long long)req->tsig.time_signed,
 		    (unsigned long long)wall_s());
-	if (cause == STAT_UNKNOWN_ZONE || cause == STAT_ZONE_DENIED ||
-	    cause == STAT_OUT_OF_ZONE || cause == STAT_NAME_DENIED ||
-	    cause == STAT_TYPE_DENIED)
+	if (counters_has(cause, CAUSE_LOGS_ZONE))
 		add_name(line, "zone", &req->msg.zone);
 }
 
@@ -89,8 +87,7 @@ request_log_problem(const struct conf *conf, const struct slot *slot,
 	if (problem->address.sa.sa_family != AF_UNSPEC)
 		sbuf_addf(&line, " address=%s",
 		    addr_host_text(&problem->address, addr));
-	if (problem->cause == STAT_NAME_DENIED ||
-	    problem->cause == STAT_TYPE_DENIED) {
+	if (counters_has(problem->cause, CAUSE_LOGS_RECORD)) {
 		rd_init(&reader, slot->req.data, slot->req.len);
 		reader.pos = slot->req.denied;
 		rr_read(&reader, &rr);
@@ -264,7 +261,7 @@ request_log_reserve_audit(struct frontend *frontend, struct slot *slot)
 
 	slot->audit_size = 0;
 	if (!frontend->conf->audit_log)
-		return STAT_ACCEPTED;
+		return STAT_NO_CAUSE;
 	/* No result has a longer text. */
 	TARGETS_FOREACH (i, slot->req.targets)
 		audit.results[i] = longest;
@@ -275,7 +272,7 @@ request_log_reserve_audit(struct frontend *frontend, struct slot *slot)
 	if (size > 0 && !log_reserve(slot->key, size))
 		return STAT_AUDIT_BACKLOG;
 	slot->audit_size = size;
-	return STAT_ACCEPTED;
+	return STAT_NO_CAUSE;
 }
 
 static void

@@ -25,7 +25,7 @@ bool request_log_is_needed(const struct slot *slot);
  * warning. */
 void request_log_update(struct frontend *frontend, const struct slot *slot);
 /* If audit_log is set, reserves space in the log for an update's lines. Returns
- * STAT_ACCEPTED, or why the update must not be forwarded: STAT_AUDIT_BACKLOG,
+ * STAT_NO_CAUSE, or why the update must not be forwarded: STAT_AUDIT_BACKLOG,
  * or STAT_AUDIT_TOO_LARGE if they can never fit. */
 enum counter request_log_reserve_audit(
     struct frontend *frontend, struct slot *slot);

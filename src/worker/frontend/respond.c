@@ -70,12 +70,12 @@ respond_to_update(struct frontend *frontend, struct slot *slot, bool is_silent,
 	    .rcode = rcode, .sign = RESPONSE_SIGNED, .has_zone = true};
 
 	if (is_silent) {
-		respond_fail(frontend, slot, STAT_ACCEPTED);
+		respond_fail(frontend, slot, STAT_NO_CAUSE);
 		replay_store_no_response(
 		    &frontend->replay, &slot->req, frontend->now_s);
 	} else {
 		respond_finish(
-		    frontend, slot, STAT_ACCEPTED, &response, frontend->now_s);
+		    frontend, slot, STAT_NO_CAUSE, &response, frontend->now_s);
 		replay_store_response(
 		    &frontend->replay, &slot->req, rcode, frontend->now_s);
 	}

@@ -10,7 +10,7 @@
 #include "worker/frontend/frontend.h"
 
 /* Completes a request. Sends response, unless NULL or rate-limited, with Time
- * Signed signed_s. cause is STAT_ACCEPTED or the reason for rejection. */
+ * Signed signed_s. cause is STAT_NO_CAUSE or the reason for rejection. */
 void respond_finish(struct frontend *frontend, const struct slot *slot,
     enum counter cause, const struct response *response, uint64_t signed_s);
 /* Completes a request without a response. */

@@ -9,7 +9,7 @@
 #include "lib/request/query_rewrite.h"
 #include "lib/request/route.h"
 
-/* The result of a check; cause is STAT_ACCEPTED if it passed. */
+/* The result of a check; cause is STAT_NO_CAUSE if it passed. */
 struct check_result {
 	enum counter cause;
 	enum rcode rcode;
@@ -17,7 +17,7 @@ struct check_result {
 };
 
 static const struct check_result passed = {
-    STAT_ACCEPTED, RCODE_NOERROR, TSIG_ERROR_NONE};
+    STAT_NO_CAUSE, RCODE_NOERROR, TSIG_ERROR_NONE};
 
 static struct check_result
 reject(enum counter cause, enum rcode rcode)
@@ -28,7 +28,7 @@ reject(enum counter cause, enum rcode rcode)
 static bool
 has_passed(struct check_result res)
 {
-	return res.cause == STAT_ACCEPTED;
+	return res.cause == STAT_NO_CAUSE;
 }
 
 struct hmac *
@@ -63,7 +63,7 @@ has_known_opcode(const struct msg *msg)
 }
 
 static const struct check_result tsig_results[] = {
-    [TSIG_OK] = {STAT_ACCEPTED, RCODE_NOERROR, TSIG_ERROR_NONE},
+    [TSIG_OK] = {STAT_NO_CAUSE, RCODE_NOERROR, TSIG_ERROR_NONE},
     [TSIG_FORMERR] = {STAT_MALFORMED, RCODE_FORMERR, TSIG_ERROR_NONE},
     [TSIG_BADSIG] = {STAT_BAD_SIG, RCODE_NOTAUTH, TSIG_ERROR_BADSIG},
     [TSIG_BADTIME] = {STAT_BAD_TIME, RCODE_NOTAUTH, TSIG_ERROR_BADTIME},
@@ -131,7 +131,7 @@ check_update(const struct verifier *verifier, struct request *req)
 	    targets_count(req->targets) > 1)
 		return reject(STAT_SOA_PREREQUISITE, RCODE_REFUSED);
 	cause = acl_check(verifier->conf, req);
-	return cause == STAT_ACCEPTED ? passed : reject(cause, RCODE_REFUSED);
+	return cause == STAT_NO_CAUSE ? passed : reject(cause, RCODE_REFUSED);
 }
 
 /* Checks that a signed or unsigned query may be proxied. */

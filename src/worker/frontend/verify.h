@@ -23,7 +23,7 @@ struct verifier {
 };
 
 /* Parses and checks req, whose data, len and is_tcp the caller has set, and
- * returns what to do with it. Sets *cause to STAT_ACCEPTED or the reason for
+ * returns what to do with it. Sets *cause to STAT_NO_CAUSE or the reason for
  * rejection and, for ACTION_RESPOND, *response to the error response. */
 enum action verify_message(const struct verifier *verifier,
     const struct addr *from, struct request *req, struct response *response,

@@ -102,16 +102,9 @@ note_key_error(struct worker_stats *stats, const struct slot *slot,
 	    .rcode = (uint16_t)problem->rcode,
 	    .source = slot->origin.from};
 
-	/* These are results of the zone's data, not faults. */
-	if (problem->cause == STAT_NAME_TAKEN ||
-	    problem->cause == STAT_PREREQUISITE_FAILED)
+	if (counters_has(problem->cause, CAUSE_NO_KEY_ERROR))
 		return;
-	/* The key's holder is not at this address. */
-	if (problem->cause == STAT_SOURCE_DENIED)
-		return;
-	/* Anyone can replay an old update. */
-	if (problem->cause == STAT_OUTSIDE_REPLAY_WINDOW ||
-	    problem->cause == STAT_BAD_TIME)
+	if (counters_has(problem->cause, CAUSE_REPLAYABLE))
 		error.stage = STAGE_UNVERIFIED;
 	counters_merge_key_error(
 	    &change_key(stats, slot->req.client)->error, &error);
@@ -192,11 +185,8 @@ static void
 count_rejection(struct worker_stats *stats, const struct slot *slot,
     enum counter cause, const struct response *sent)
 {
-	/* Over UDP, these causes drop an update after its TSIG was verified. */
 	bool is_verified = (sent != NULL && sent->sign == RESPONSE_SIGNED) ||
-			   cause == STAT_INFLIGHT_LIMIT ||
-			   cause == STAT_TARGETS_DISABLED ||
-			   cause == STAT_OUTSIDE_REPLAY_WINDOW;
+			   counters_has(cause, CAUSE_VERIFIED);
 	const struct conf_client *client = slot->req.client;
 	enum key_counter counter = counters_key_cause(cause);
 	struct key_error error = {.at_us = *stats->now_us,
@@ -244,7 +234,7 @@ worker_stats_request_done(struct worker_stats *stats, const struct slot *slot,
 {
 	if (sent != NULL)
 		counters_count_response(&stats->worker, sent->rcode);
-	if (cause != STAT_ACCEPTED) {
+	if (cause != STAT_NO_CAUSE) {
 		count_rejection(stats, slot, cause, sent);
 	} else if (sent != NULL) {
 		counters_record_latency(

@@ -77,7 +77,7 @@ void worker_stats_count_accepted(
 void worker_stats_count_missed(
     struct worker_stats *stats, const struct name *zone, uint32_t targets);
 /* Counts a completed request for the worker and its key, and logs a rejection.
- * cause is STAT_ACCEPTED or the reason for rejection; sent is the response, or
+ * cause is STAT_NO_CAUSE or the reason for rejection; sent is the response, or
  * NULL if there was none. */
 void worker_stats_request_done(struct worker_stats *stats,
     const struct slot *slot, enum counter cause, const struct response *sent);

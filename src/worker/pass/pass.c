@@ -448,7 +448,7 @@ static void
 report_undone(const struct run *run, const struct diff_name *name)
 {
 	const struct problem_sink *sink = &run->pass->problems;
-	struct problem problem = {.cause = PROBLEM_EDIT_UNDONE,
+	struct problem problem = {.cause = STAT_EDIT_UNDONE,
 	    .key = PROBLEM_NO_KEY,
 	    .dhcid_type = PROBLEM_NO_DHCID,
 	    .name = diff_owner(name)};

@@ -322,8 +322,8 @@ end_batch(struct handoff *handoff, size_t t, size_t njobs)
 
 		if (is_applied)
 			audit_hint(handoff, t, job, rcode_text(RCODE_NOERROR));
-		else if (outcome->cause == TSTAT_TIMEOUT ||
-			 outcome->cause == TSTAT_CLOSED)
+		else if (counters_target_has(
+			     outcome->cause, TCAUSE_INTERRUPTED))
 			audit_hint(handoff, t, job, "no_response");
 		is_kept |= job->result.is_unreachable;
 		if (!is_kept)

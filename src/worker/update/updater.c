@@ -291,7 +291,7 @@ reserve_entries(struct updater *updater, struct update *update)
 	return true;
 }
 
-/* Joins the queue of each name. Returns STAT_ACCEPTED or the error. */
+/* Joins the queue of each name. Returns STAT_NO_CAUSE or the error. */
 static enum counter
 add_names(struct updater *updater, struct update *update)
 {
@@ -323,7 +323,7 @@ add_names(struct updater *updater, struct update *update)
 			return STAT_CRYPTO_ERROR;
 		txn_add_record(&update->txn, &updater->names[i], section, &rr);
 	}
-	return STAT_ACCEPTED;
+	return STAT_NO_CAUSE;
 }
 
 /* Marks the previous update of a name if update repeats it. */
@@ -350,12 +350,12 @@ updater_submit(struct updater *updater, struct update *update,
 	fanout_init(&update->fanout, updater->setup.conf, req, deadline_us);
 	TAILQ_INSERT_TAIL(&updater->updates, update, link);
 	update->cause = updater->setup.admit(updater->setup.arg, update);
-	if (update->cause == STAT_ACCEPTED)
+	if (update->cause == STAT_NO_CAUSE)
 		update->cause = add_names(updater, update);
 	note_repetition(update);
 	if (update->cause == STAT_AUDIT_TOO_LARGE)
 		decide(updater, update, RCODE_REFUSED);
-	else if (update->cause != STAT_ACCEPTED)
+	else if (update->cause != STAT_NO_CAUSE)
 		decide(updater, update, RCODE_SERVFAIL);
 }
 

@@ -59,7 +59,7 @@ struct update {
 	uint32_t applied; /* targets known to have applied the update */
 	enum rcode rcode;
 	bool is_silent; /* the client gets no response, so that it retries */
-	enum counter cause; /* reason for rejection, or STAT_ACCEPTED */
+	enum counter cause; /* reason for rejection, or STAT_NO_CAUSE */
 	bool is_repeated; /* its client has timed out, and sent it again */
 	bool is_hint_dropped; /* see handoff_add(); set before the release */
 
@@ -91,7 +91,7 @@ struct updater_setup {
 	struct stamp_cache *stamp_cache;
 	/* The first of updater_requests() job IDs (lib/target/target.h). */
 	uint32_t first_job_id;
-	/* Called first. Returns STAT_ACCEPTED, or why update is not
+	/* Called first. Returns STAT_NO_CAUSE, or why update is not
 	 * forwarded. */
 	enum counter (*admit)(void *arg, struct update *update);
 	/* Called once when update->rcode is final. */

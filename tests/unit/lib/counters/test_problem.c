@@ -27,8 +27,8 @@ test_invalid_frames_are_rejected(void **state)
 	size_t i;
 
 	(void)state;
-	p[0].cause = PROBLEM_EDIT_UNDONE + 1;
-	p[1].cause = STAT_ACCEPTED;
+	p[0].cause = STAT_COUNT;
+	p[1].cause = STAT_NO_CAUSE;
 	p[2].key = 2;
 	p[3].targets = 2;
 	p[4].address.sa.sa_family = AF_UNIX;

@@ -19,17 +19,17 @@ struct row {
 
 static const struct row rows[] = {
     /* The default denies LUA, DNAME and the infrastructure of a zone. */
-    {NULL, NULL, HOST, "A", STAT_ACCEPTED},
-    {NULL, NULL, HOST, "NS", STAT_ACCEPTED},
-    {NULL, NULL, HOST, "ANY", STAT_ACCEPTED},
+    {NULL, NULL, HOST, "A", STAT_NO_CAUSE},
+    {NULL, NULL, HOST, "NS", STAT_NO_CAUSE},
+    {NULL, NULL, HOST, "ANY", STAT_NO_CAUSE},
     {NULL, NULL, HOST, "LUA", STAT_TYPE_DENIED},
     {NULL, NULL, HOST, "DNAME", STAT_TYPE_DENIED},
-    {NULL, "default DNAME", HOST, "DNAME", STAT_ACCEPTED},
+    {NULL, "default DNAME", HOST, "DNAME", STAT_NO_CAUSE},
     {NULL, NULL, HOST, "SOA", STAT_TYPE_DENIED},
     {NULL, NULL, HOST, "NSEC3", STAT_TYPE_DENIED},
-    {NULL, NULL, HOST, "DS", STAT_ACCEPTED},
-    {NULL, "default CDS", HOST, "CDS", STAT_ACCEPTED},
-    {NULL, NULL, APEX, "A", STAT_ACCEPTED},
+    {NULL, NULL, HOST, "DS", STAT_NO_CAUSE},
+    {NULL, "default CDS", HOST, "CDS", STAT_NO_CAUSE},
+    {NULL, NULL, APEX, "A", STAT_NO_CAUSE},
     {NULL, NULL, APEX, "LUA", STAT_TYPE_DENIED},
     {NULL, NULL, APEX, "NS", STAT_TYPE_DENIED},
     {NULL, NULL, "EXAMPLE.Test", "NS", STAT_TYPE_DENIED},
@@ -43,37 +43,37 @@ static const struct row rows[] = {
     {NULL, NULL, APEX, "ZONEMD", STAT_TYPE_DENIED},
     {NULL, NULL, APEX, "ANY", STAT_TYPE_DENIED},
     /* An explicit list allows only its types. */
-    {NULL, "A NS", HOST, "A", STAT_ACCEPTED},
-    {NULL, "A NS", APEX, "NS", STAT_ACCEPTED},
+    {NULL, "A NS", HOST, "A", STAT_NO_CAUSE},
+    {NULL, "A NS", APEX, "NS", STAT_NO_CAUSE},
     {NULL, "A NS", HOST, "TXT", STAT_TYPE_DENIED},
     {NULL, "A NS", HOST, "ANY", STAT_TYPE_DENIED},
-    {NULL, "LUA", HOST, "LUA", STAT_ACCEPTED},
-    {NULL, "default LUA", HOST, "LUA", STAT_ACCEPTED},
-    {NULL, "default LUA", HOST, "TXT", STAT_ACCEPTED},
+    {NULL, "LUA", HOST, "LUA", STAT_NO_CAUSE},
+    {NULL, "default LUA", HOST, "LUA", STAT_NO_CAUSE},
+    {NULL, "default LUA", HOST, "TXT", STAT_NO_CAUSE},
     {NULL, "default LUA", APEX, "NS", STAT_TYPE_DENIED},
     /* Names. */
-    {HOST, NULL, "H.example.test", "A", STAT_ACCEPTED},
+    {HOST, NULL, "H.example.test", "A", STAT_NO_CAUSE},
     {HOST, NULL, "a.h.example.test", "A", STAT_NAME_DENIED},
     {HOST, NULL, APEX, "A", STAT_NAME_DENIED},
-    {HOST " " APEX, NULL, APEX, "A", STAT_ACCEPTED},
-    {"*.example.test", NULL, HOST, "A", STAT_ACCEPTED},
-    {"*.example.test", NULL, "a.b.example.test", "A", STAT_ACCEPTED},
+    {HOST " " APEX, NULL, APEX, "A", STAT_NO_CAUSE},
+    {"*.example.test", NULL, HOST, "A", STAT_NO_CAUSE},
+    {"*.example.test", NULL, "a.b.example.test", "A", STAT_NO_CAUSE},
     {"*.example.test", NULL, APEX, "A", STAT_NAME_DENIED},
     {"*.ample.test", NULL, HOST, "A", STAT_NAME_DENIED},
     {"_acme-challenge.*", NULL, "_ACME-challenge.example.test", "TXT",
-	STAT_ACCEPTED},
+	STAT_NO_CAUSE},
     {"_acme-challenge.*", NULL, "_acme-challenge.a.b.example.test", "TXT",
-	STAT_ACCEPTED},
+	STAT_NO_CAUSE},
     {"_acme-challenge.*", NULL, "a._acme-challenge.example.test", "TXT",
 	STAT_NAME_DENIED},
     {"_acme-challenge.*", NULL, "_acme-challengE2.example.test", "TXT",
 	STAT_NAME_DENIED},
-    {"a.*.example.test", NULL, "a.b.example.test", "A", STAT_ACCEPTED},
-    {"a.*.example.test", NULL, "a.b.c.example.test", "A", STAT_ACCEPTED},
+    {"a.*.example.test", NULL, "a.b.example.test", "A", STAT_NO_CAUSE},
+    {"a.*.example.test", NULL, "a.b.c.example.test", "A", STAT_NO_CAUSE},
     {"a.*.example.test", NULL, "a.example.test", "A", STAT_NAME_DENIED},
     {"a.*.example.test", NULL, "b.a.example.test", "A", STAT_NAME_DENIED},
     {"a.*.a.example.test", NULL, "a.a.example.test", "A", STAT_NAME_DENIED},
-    {"*", NULL, APEX, "A", STAT_ACCEPTED},
+    {"*", NULL, APEX, "A", STAT_NO_CAUSE},
     {"*", "A", APEX, "TXT", STAT_TYPE_DENIED},
 };
 
@@ -182,8 +182,8 @@ test_sync_metadata_is_reserved(void **state)
 	} names[] = {
 	    {"_ddns-mux.example.test", STAT_SYNC_RESERVED},
 	    {"a.b._DDNS-MUX.example.test", STAT_SYNC_RESERVED},
-	    {"_ddns-mux.a.example.test", STAT_ACCEPTED},
-	    {"x_ddns-mux.example.test", STAT_ACCEPTED},
+	    {"_ddns-mux.a.example.test", STAT_NO_CAUSE},
+	    {"x_ddns-mux.example.test", STAT_NO_CAUSE},
 	};
 	struct conf_client client = {.names.count = 0};
 	uint8_t wire[1024];
@@ -202,7 +202,7 @@ test_sync_metadata_is_reserved(void **state)
 		    names[i].owner, check(&o, &client, &m), names[i].cause);
 		conf.sync_zones.count = 0;
 		check_row_int(
-		    names[i].owner, check(&o, &client, &m), STAT_ACCEPTED);
+		    names[i].owner, check(&o, &client, &m), STAT_NO_CAUSE);
 	}
 }
 
@@ -221,7 +221,7 @@ test_prerequisites_are_checked_by_name(void **state)
 	begin(&o, 0);
 	build_patch(wire, 6, 1);
 	put_record(&o, HOST, "TXT");
-	assert_int_equal(check(&o, &client, &m), STAT_ACCEPTED);
+	assert_int_equal(check(&o, &client, &m), STAT_NO_CAUSE);
 	begin(&o, 0);
 	build_patch(wire, 6, 1);
 	put_record(&o, APEX, "A");

@@ -217,7 +217,7 @@ test_prometheus_output_is_well_formed(void **state)
 	check_contains(text, "\nddns_mux_worker_restarts_total 3\n");
 	check_contains(text,
 	    "# TYPE ddns_mux_requests_total counter\n"
-	    "ddns_mux_requests_total{protocol=\"udp\"} 1000\n");
+	    "ddns_mux_requests_total{protocol=\"udp\"} 1002\n");
 	check_contains(text, "ddns_mux_tcp_connections 1001\n");
 	check_contains(text, "ddns_mux_responses_total{rcode=\"NOERROR\"} 0\n");
 	check_contains(text, "ddns_mux_responses_total{rcode=\"BADVERS\"} 5\n");

@@ -341,7 +341,7 @@ static const struct row tsig_rows[] = {
 
 #define PROXIED(signature) \
 	{ \
-		ACTION_QUERY, STAT_ACCEPTED, RCODE_NOERROR, \
+		ACTION_QUERY, STAT_NO_CAUSE, RCODE_NOERROR, \
 		    RESPONSE_##signature, TSIG_ERROR_NONE, ECHO_ZONE \
 	}
 #define QUERY(tail) ZONE_ONLY("0000", "076578616d706c65047465737400" tail)

@@ -204,11 +204,11 @@ test_request_brings_the_report_forward(void **state)
 	assert_non_null(s);
 	set_up(&x);
 	send_all(&x, SIZE_MAX);
-	worker_stats_request_done(&x.stats, s, STAT_ACCEPTED, NULL);
+	worker_stats_request_done(&x.stats, s, STAT_NO_CAUSE, NULL);
 	assert_true(x.stats.due_us <= x.now_us);
 	/* Further requests do not cause a report each. */
 	send_all(&x, SIZE_MAX);
-	worker_stats_request_done(&x.stats, s, STAT_ACCEPTED, NULL);
+	worker_stats_request_done(&x.stats, s, STAT_NO_CAUSE, NULL);
 	assert_int_equal(x.stats.due_us, x.now_us + 100000);
 	free(s);
 	clean_up(&x);

@@ -119,7 +119,8 @@ process_message(const struct verifier *v, const uint8_t *message, size_t len)
 			? verify_hmac(v, req.client)
 			: NULL,
 		    v->now_s, response_limit(&req, &response), wire);
-	fputs(counters_name(cause), stdout);
+	fputs(
+	    cause == STAT_NO_CAUSE ? "accepted" : counters_name(cause), stdout);
 	put_hex(wire, n);
 	if (action == ACTION_UPDATE)
 		put_forwarded(v, &req);

@@ -47,7 +47,7 @@ admit(void *arg, struct update *u)
 {
 	(void)arg;
 	(void)u;
-	return STAT_ACCEPTED;
+	return STAT_NO_CAUSE;
 }
 
 static void
