@@ -45,6 +45,7 @@ void
 probe_client_send(struct probe_client *client, const struct request *request)
 {
 	target_submit(client->target, &(struct target_job){.req = request,
+					  .job_id.owner = JOB_PROBE,
 					  .start_us = mono_us(),
 					  .response = client->response});
 	target_flush(client->target);

@@ -20,12 +20,11 @@ enum { FIRST_POLL = 0, FIRST_CHECK = CONF_TARGETS_MAX };
 
 bool
 monitor_init(struct monitor *monitor, const struct conf *conf,
-    struct target *const *targets, struct sync *sync, uint32_t first_job_id)
+    struct target *const *targets, struct sync *sync)
 {
 	monitor->conf = conf;
 	monitor->targets = targets;
 	monitor->sync = sync;
-	monitor->first_job_id = first_job_id;
 	monitor->states = calloc(conf->ntargets, sizeof(*monitor->states));
 	if (monitor->states == NULL)
 		return false;
@@ -204,7 +203,7 @@ send_step(struct monitor *monitor, struct monitor_job *job,
 {
 	size_t t = job->result.target, number = (size_t)(job - monitor->jobs);
 	struct target_job target_job = {.req = &job->probe.req,
-	    .job_id = monitor->first_job_id + (uint32_t)number,
+	    .job_id = {JOB_PROBE, (uint32_t)number},
 	    .start_us = now_us};
 
 	job->step = step;
@@ -451,7 +450,7 @@ void
 monitor_handle_result(struct monitor *monitor,
     const struct target_result *result, uint64_t now_us)
 {
-	size_t number = result->job_id - monitor->first_job_id;
+	size_t number = result->job_id.number;
 	struct monitor_job *job = &monitor->jobs[number];
 
 	assert(number < MONITOR_JOBS && job->is_busy);

@@ -65,7 +65,6 @@ struct monitor {
 	const struct conf *conf;
 	struct target *const *targets;
 	struct sync *sync;
-	uint32_t first_job_id; /* of MONITOR_JOBS; see lib/target/target.h */
 	/* Targets that get no requests from clients: the last request failed to
 	 * connect, or met silence. This precedes PROBE_DOWN. */
 	uint32_t unreachable;
@@ -79,7 +78,7 @@ struct monitor {
 /* Initializes a zeroed monitor; the arguments must outlive it. Returns false if
  * out of memory. */
 bool monitor_init(struct monitor *monitor, const struct conf *conf,
-    struct target *const *targets, struct sync *sync, uint32_t first_job_id);
+    struct target *const *targets, struct sync *sync);
 /* Frees what monitor_init() allocated. */
 void monitor_free(struct monitor *monitor);
 

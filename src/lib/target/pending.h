@@ -24,6 +24,15 @@
 /* The transport protocol of a request to a target. */
 enum proto { PROTO_UDP, PROTO_TCP };
 
+/* The part of a program that has submitted a job, and gets its result. */
+enum job_owner { JOB_QUERY, JOB_UPDATE, JOB_HINT, JOB_PROBE };
+
+/* Identifies a job among those that are outstanding at one target. */
+struct job_id {
+	enum job_owner owner;
+	uint32_t number; /* chosen by the owner */
+};
+
 /* The transitions are listed at the top of this file. */
 enum pending_state {
 	PENDING_UNUSED,
@@ -39,7 +48,7 @@ struct pending {
 	LIST_ENTRY(pending) hash_link; /* in a bucket, if SENT or OVERDUE */
 	enum pending_state state;
 	const struct request *req; /* borrowed from the worker */
-	uint32_t job_id; /* from struct target_job */
+	struct job_id job_id; /* from struct target_job */
 	uint64_t start_us; /* time of submission */
 	uint64_t sent_us;
 	struct forward_state forward;

@@ -21,6 +21,7 @@
 #include "lib/target/addr_table.h"
 #include "lib/target/aggregate.h"
 #include "lib/target/forward.h"
+#include "lib/target/pending.h"
 
 struct target;
 
@@ -28,14 +29,14 @@ struct target;
  * target_next_result() has returned the result with the same job_id. */
 struct target_job {
 	const struct request *req; /* NULL cancels the job with this ID */
-	uint32_t job_id; /* chosen by the caller */
+	struct job_id job_id;
 	uint64_t start_us;
 	uint8_t *response; /* DNS_MSG_MAX bytes for the response, or NULL */
 };
 
 /* The result of a job; job_id is that of its struct target_job. */
 struct target_result {
-	uint32_t job_id;
+	struct job_id job_id;
 	struct outcome outcome;
 	struct forward_response received; /* last response, even if invalid */
 	size_t response_len; /* length of the verified response, or 0 */
@@ -66,7 +67,7 @@ void target_free(struct target *target);
  * outstanding. */
 void target_submit(struct target *target, const struct target_job *job);
 /* Makes the job with this ID time out early. It still returns a result. */
-void target_cancel(struct target *target, uint32_t job_id);
+void target_cancel(struct target *target, struct job_id job_id);
 /* Dequeues a result into *result. Returns false if there is none. */
 bool target_next_result(struct target *target, struct target_result *result);
 /* Returns whether a result or a lost connection is waiting to be handled. */

@@ -129,14 +129,15 @@ proto_for(const struct target *target, const struct request *req)
 }
 
 static void
-cancel_job(struct target *target, uint32_t job_id)
+cancel_job(struct target *target, struct job_id job_id)
 {
 	struct pending *pending;
 	size_t state;
 
 	for (state = PENDING_WAITING; state < PENDING_STATES; state++) {
 		TAILQ_FOREACH (pending, &target->table.list[state], link) {
-			if (pending->job_id == job_id) {
+			if (pending->job_id.owner == job_id.owner &&
+			    pending->job_id.number == job_id.number) {
 				pending->is_cancelled = true;
 				target_request_fail(
 				    target, pending, TSTAT_TIMEOUT);

@@ -92,7 +92,7 @@ send_query(struct query_proxy *proxy, struct slot *slot)
 {
 	struct frontend *frontend = proxy->frontend;
 	struct target_job job = {.req = &slot->req,
-	    .job_id = slot->index,
+	    .job_id = {JOB_QUERY, slot->index},
 	    .start_us = frontend->now_us,
 	    .response = slot->data};
 	unsigned max =
@@ -225,8 +225,8 @@ query_proxy_tick(struct query_proxy *proxy)
 			try_next_target(proxy, slot);
 		} else if (proxy->frontend->now_us >= slot->deadline_us) {
 			/* The cancellation's result triggers the failover. */
-			target_cancel(
-			    proxy->targets[slot->query.target], slot->index);
+			target_cancel(proxy->targets[slot->query.target],
+			    (struct job_id){JOB_QUERY, slot->index});
 			slot->deadline_us = UINT64_MAX;
 		}
 	}

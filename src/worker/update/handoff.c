@@ -182,7 +182,7 @@ submit(
 {
 	struct hint_queue *queue = &handoff->queues[t];
 	struct target_job job = {.req = &queue->jobs[queue->njobs].req,
-	    .job_id = handoff->setup.first_job_id + (uint32_t)queue->njobs,
+	    .job_id = {JOB_HINT, (uint32_t)queue->njobs},
 	    .start_us = now_us,
 	    .response = state == QUEUE_SERIAL ? queue->response : NULL};
 
@@ -354,7 +354,7 @@ void
 handoff_result(
     struct handoff *handoff, size_t target, const struct target_result *result)
 {
-	size_t number = result->job_id - handoff->setup.first_job_id;
+	size_t number = result->job_id.number;
 	struct hint_queue *queue = &handoff->queues[target];
 	enum queue_state state = queue->state;
 	size_t njobs = queue->njobs;

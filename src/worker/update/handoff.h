@@ -33,7 +33,6 @@ struct handoff_setup {
 	const struct conf *conf;
 	struct target *const *targets;
 	struct sync *sync;
-	uint32_t first_job_id; /* of HANDOFF_JOBS; see lib/target/target.h */
 	const char *id_prefix; /* of update IDs in the log */
 };
 

@@ -90,14 +90,14 @@ message_of(
 }
 
 /* Submits a target's first free subrequest. Returns the ID of its job. */
-static uint32_t
+static struct job_id
 submit_job(struct subrequest_pool *pool, struct update *update, size_t t,
     const struct request *req, uint8_t *response, uint64_t now_us)
 {
 	struct subrequest *subrequest = pool->free[t];
 	size_t number = (size_t)(subrequest - pool->requests) % pool->nrequests;
 	struct target_job job = {.req = req,
-	    .job_id = pool->setup->first_job_id + (uint32_t)number,
+	    .job_id = {JOB_UPDATE, (uint32_t)number},
 	    .start_us = now_us,
 	    .response = response};
 
@@ -188,9 +188,9 @@ subrequest_submit_write(struct subrequest_pool *pool, struct update *update,
 }
 
 const struct subrequest *
-subrequest_release(struct subrequest_pool *pool, size_t t, uint32_t job_id)
+subrequest_release(struct subrequest_pool *pool, size_t t, struct job_id job_id)
 {
-	size_t number = job_id - pool->setup->first_job_id;
+	size_t number = job_id.number;
 	struct subrequest *subrequest =
 	    &pool->requests[t * pool->nrequests + number];
 

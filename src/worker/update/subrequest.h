@@ -65,7 +65,7 @@ void subrequest_submit_write(struct subrequest_pool *pool,
 /* Frees the subrequest of a job that has returned its result. Returns it; it
  * stays valid until the next submission. */
 const struct subrequest *subrequest_release(
-    struct subrequest_pool *pool, size_t t, uint32_t job_id);
+    struct subrequest_pool *pool, size_t t, struct job_id job_id);
 /* Stores the result of a read's request, unless that read has ended. */
 void subrequest_store_read(const struct subrequest_pool *pool,
     const struct subrequest *subrequest, size_t t,

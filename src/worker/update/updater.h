@@ -47,7 +47,7 @@ struct update_target {
 	unsigned nsubmitted, nresults; /* requests of a read */
 	unsigned nread; /* results of its queries */
 	struct txn_name *next; /* whose stamp is queried next */
-	uint32_t write_job_id; /* valid while the target is in "writing" */
+	struct job_id write_job_id; /* while the target is in "writing" */
 };
 
 /* One update. Sets of targets are bit masks; times are those of mono_us(). */
@@ -89,8 +89,6 @@ struct updater_setup {
 	struct sync *sync;
 	struct handoff *handoff;
 	struct stamp_cache *stamp_cache;
-	/* The first of updater_requests() job IDs (lib/target/target.h). */
-	uint32_t first_job_id;
 	/* Called first. Returns STAT_NO_CAUSE, or why update is not
 	 * forwarded. */
 	enum counter (*admit)(void *arg, struct update *update);

@@ -36,10 +36,10 @@ target_submit(struct target *t, const struct target_job *job)
 }
 
 void
-target_cancel(struct target *t, uint32_t job_id)
+target_cancel(struct target *t, struct job_id job_id)
 {
 	(void)t;
-	fail_msg("job %u is cancelled", job_id);
+	fail_msg("job %u is cancelled", job_id.number);
 }
 
 static enum counter
@@ -100,9 +100,9 @@ set_up(void **state)
 	assert_non_null(zones);
 	zone = sync_find(zones, &sync_zone);
 	handoff =
-	    handoff_new(&(struct handoff_setup){&conf, targets, zones, 0, ""});
+	    handoff_new(&(struct handoff_setup){&conf, targets, zones, ""});
 	updater = updater_new(&(struct updater_setup){&conf, targets, zones,
-	    handoff, &stamps, 0, admit, ignore, ignore, NULL});
+	    handoff, &stamps, admit, ignore, ignore, NULL});
 	assert_true(handoff != NULL && updater != NULL);
 	status[1].state = SYNC_IN_SYNC;
 	status[1].serial = SERIAL;
@@ -172,7 +172,7 @@ finish_jobs(struct target_result result)
 
 	njobs = 0;
 	for (i = 0; i < count; i++) {
-		result.job_id = (uint32_t)i;
+		result.job_id.number = (uint32_t)i;
 		handoff_result(handoff, 1, &result);
 	}
 }
