@@ -6,13 +6,10 @@
 
 #include "lib/base/log.h"
 #include "lib/base/mono.h"
-#include "lib/base/share.h"
 #include "lib/dns/text.h"
+#include "worker/update/name_table.h"
 #include "worker/update/subrequest.h"
 
-/* Name entries besides those per update: enough for ten maximal messages. */
-#define NAMES_EXTRA 49152
-#define NAMES_PER_UPDATE 4
 /* Jobs per target: one per update and some for reads, up to a number beyond
  * which they would only wait for the target's window. */
 #define REQUESTS_EXTRA 64
@@ -32,14 +29,8 @@ struct updater {
 	TAILQ_HEAD(, update) updates; /* oldest first */
 	size_t ndecided;
 	uint64_t last_round;
-	struct order order;
-	/* Entries of "order" that are reserved, by client key and in total. */
-	size_t *key_entries, entries;
+	struct name_table names;
 	struct subrequest_pool pool;
-
-	/* Only with synced zones. Untouched pages use no memory. */
-	struct txn_name *names; /* parallel to order.entries */
-	struct stamp *stamps; /* one for each name and target */
 };
 
 size_t
@@ -62,31 +53,15 @@ updater_new(const struct updater_setup *setup)
 {
 	const struct conf *conf = setup->conf;
 	struct updater *updater = calloc(1, sizeof(*updater));
-	size_t nnames =
-	    NAMES_EXTRA + NAMES_PER_UPDATE * (size_t)conf->max_inflight_updates;
-	bool ok;
 
 	if (updater == NULL)
 		return NULL;
 	updater->setup = *setup;
 	updater->timeout_us = conf_max_timeout_us(conf);
 	TAILQ_INIT(&updater->updates);
-	arc4random_buf(updater->order.key, sizeof(updater->order.key));
-	updater->order.capacity = nnames;
-	updater->key_entries =
-	    calloc(conf->nclients, sizeof(*updater->key_entries));
-	updater->order.entries =
-	    calloc(nnames, sizeof(*updater->order.entries));
-	ok = subrequest_pool_init(
-	    &updater->pool, &updater->setup, updater_requests(conf));
-	if (conf->sync_zones.count > 0) {
-		updater->names = calloc(nnames, sizeof(*updater->names));
-		updater->stamps =
-		    calloc(nnames, conf->ntargets * sizeof(*updater->stamps));
-		ok = ok && updater->names != NULL && updater->stamps != NULL;
-	}
-	if (!ok || updater->order.entries == NULL ||
-	    updater->key_entries == NULL) {
+	if (!name_table_init(&updater->names, conf) ||
+	    !subrequest_pool_init(
+		&updater->pool, &updater->setup, updater_requests(conf))) {
 		updater_free(updater);
 		return NULL;
 	}
@@ -98,11 +73,8 @@ updater_free(struct updater *updater)
 {
 	if (updater == NULL)
 		return;
-	free(updater->order.entries);
-	free(updater->key_entries);
+	name_table_free(&updater->names);
 	subrequest_pool_free(&updater->pool);
-	free(updater->names);
-	free(updater->stamps);
 	free(updater);
 }
 
@@ -273,59 +245,6 @@ updater_abort(struct updater *updater)
 
 /* Queueing */
 
-/* If there are several keys, reserves an entry of the table of names for each
- * record. Returns false if the key's share is used up. */
-static bool
-reserve_entries(struct updater *updater, struct update *update)
-{
-	size_t wanted = update_count_records(&update->req->msg);
-
-	if (updater->setup.conf->nclients == 1)
-		return true;
-	if (!share_allows(updater->key_entries[update->key], wanted,
-		updater->order.capacity - updater->entries))
-		return false;
-	update->nentries = wanted;
-	updater->key_entries[update->key] += wanted;
-	updater->entries += wanted;
-	return true;
-}
-
-/* Joins the queue of each name. Returns STAT_NO_CAUSE or the error. */
-static enum counter
-add_names(struct updater *updater, struct update *update)
-{
-	const struct msg *msg = &update->req->msg;
-	struct rr rr;
-	struct rd reader;
-
-	if (!reserve_entries(updater, update))
-		return STAT_INFLIGHT_LIMIT;
-	rd_init(&reader, update->req->data, msg->additional_start);
-	reader.pos = msg->prereq_start;
-	while (!rd_at_end(&reader)) {
-		enum msg_section section =
-		    reader.pos < msg->update_start ? MSG_PREREQ : MSG_UPDATE;
-		const struct order_entry *head = update->names, *entry;
-		size_t i;
-
-		rr_read(&reader, &rr);
-		entry = order_join(
-		    &updater->order, update, &rr.owner, &update->names);
-		if (entry == NULL)
-			return STAT_INFLIGHT_LIMIT;
-		if (update->zone == NULL)
-			continue;
-		i = (size_t)(entry - updater->order.entries);
-		if (update->names != head &&
-		    !txn_add_name(&update->txn, &updater->names[i], &rr.owner,
-			&updater->stamps[i * updater->setup.conf->ntargets]))
-			return STAT_CRYPTO_ERROR;
-		txn_add_record(&update->txn, &updater->names[i], section, &rr);
-	}
-	return STAT_NO_CAUSE;
-}
-
 /* Marks the previous update of a name if update repeats it. */
 static void
 note_repetition(const struct update *update)
@@ -351,7 +270,7 @@ updater_submit(struct updater *updater, struct update *update,
 	TAILQ_INSERT_TAIL(&updater->updates, update, link);
 	update->cause = updater->setup.admit(updater->setup.arg, update);
 	if (update->cause == STAT_NO_CAUSE)
-		update->cause = add_names(updater, update);
+		update->cause = name_table_add(&updater->names, update);
 	note_repetition(update);
 	if (update->cause == STAT_AUDIT_TOO_LARGE)
 		decide(updater, update, RCODE_REFUSED);
@@ -771,9 +690,7 @@ release(struct updater *updater, struct update *update)
 {
 	report_missed(update);
 	hand_off(updater, update);
-	order_leave(&updater->order, update->names);
-	updater->key_entries[update->key] -= update->nentries;
-	updater->entries -= update->nentries;
+	name_table_remove(&updater->names, update);
 	TAILQ_REMOVE(&updater->updates, update, link);
 	assert(updater->ndecided > 0);
 	updater->ndecided--;
