@@ -52,7 +52,7 @@ enum cause_flag {
 	X(QUERIES, "queries", ACCEPTED, 0, NULL) \
 	X(TRANSFERS, "transfers", ACCEPTED, 0, NULL) \
 	X(RESPONSES, "responses", NONE, 0, NULL) \
-	/* Retransmitted update; the cached response was sent. */ \
+	/* Repeated update; it got the result of its original. */ \
 	X(RETRANSMISSION, "retransmission", ACCEPTED, 0, NULL) \
 	/* Retransmitted update whose original is still in flight. */ \
 	X(DUPLICATE, "duplicate", DROPPED, 0, NULL) \
@@ -116,9 +116,8 @@ enum cause_flag {
 	    "check the latency of the servers, or raise client_deadline_ms " \
 	    "and the key's max_records") \
 	X(LATE_RESPONSE, "late_response", UPDATE_ERRORS, 0, \
-	    "response sent after the client had repeated the update; if the " \
-	    "name servers are slow or distant, raise Kea's " \
-	    "dns-server-timeout") \
+	    "response sent after the client had timed out twice; if names " \
+	    "are missing, raise Kea's dns-server-timeout") \
 	X(SYNC_STALE, "sync_stale", UPDATE_ERRORS, 0, \
 	    "update failed (too few name servers that are up have the " \
 	    "latest change of this name); run \"ddns-muxctl probe\"") \

@@ -37,7 +37,7 @@ struct family {
 	    "Messages received from clients.") \
 	X(ACCEPTED, "accepted_total", COUNTER, "type", \
 	    "Updates accepted, queries proxied, zone transfers started, and " \
-	    "retransmissions served from the replay cache.") \
+	    "repeated updates that got the result of their original.") \
 	X(REJECTED, "rejected_total", COUNTER, "reason", \
 	    "Client requests rejected with an error RCODE.") \
 	X(DROPPED, "dropped_total", COUNTER, "reason", \

@@ -47,7 +47,6 @@ admit_update(struct frontend *frontend, struct slot *slot, bool is_closed,
 		return false;
 	}
 	req->id = ++frontend->last_id;
-	worker_stats_count_accepted(&frontend->stats, slot);
 	slot_claim_spare(&frontend->slots, SLOT_WAITING, key);
 	slot->start_us = frontend->now_us;
 	return true;

@@ -201,13 +201,10 @@ relay_next(struct relay *relay, struct relay_msg *msg, const uint8_t **wire)
 
 /* Responds to the client of a relayed update and frees its slot. */
 static void
-finish_relayed(struct relay *relay, struct slot *slot, enum rcode rcode)
+finish_relayed(
+    struct relay *relay, struct slot *slot, enum rcode rcode, bool is_shared)
 {
-	bool is_silent =
-	    rcode == RCODE_SERVFAIL &&
-	    fanout_is_failure_silent(relay->frontend->conf, &slot->req);
-
-	respond_to_update(relay->frontend, slot, is_silent, rcode);
+	respond_to_update(relay->frontend, slot, rcode, is_shared);
 	slot_set_state(&relay->frontend->slots, slot, SLOT_UNUSED);
 }
 
@@ -234,21 +231,23 @@ relay_forward_update(
 		slot_set_state(&frontend->slots, slot, SLOT_RELAYED);
 		return;
 	}
+	worker_stats_count_accepted(&frontend->stats, slot);
 	worker_stats_count(&frontend->stats, STAT_RELAY_FAILED,
 	    &slot->origin.from, &slot->req);
-	finish_relayed(relay, slot, RCODE_SERVFAIL);
+	finish_relayed(relay, slot, RCODE_SERVFAIL, false);
 }
 
 static bool
-queue_result(
-    struct relay *relay, const struct relay_origin *origin, enum rcode rcode)
+queue_result(struct relay *relay, const struct relay_origin *origin,
+    enum rcode rcode, bool is_shared)
 {
 	struct relay_msg result = {.kind = RELAY_RESULT,
 	    .from = origin->worker,
 	    .start_us = origin->start_us,
 	    .slot = origin->slot,
 	    .id = origin->id,
-	    .rcode = rcode};
+	    .rcode = rcode,
+	    .is_shared = is_shared};
 
 	return relay_send(relay, result.from, &result, NULL);
 }
@@ -267,7 +266,7 @@ accept_relayed(
 
 	if (msg->key >= frontend->conf->nclients) {
 		frontend->stats.worker.count[STAT_RELAY_FAILED]++;
-		(void)queue_result(relay, &origin, RCODE_SERVFAIL);
+		(void)queue_result(relay, &origin, RCODE_SERVFAIL, false);
 		return;
 	}
 	slot->origin = (struct request_origin){
@@ -280,15 +279,16 @@ accept_relayed(
 	if (!slot_is_available(&frontend->slots, frontend->conf, msg->key)) {
 		struct problem problem = {.cause = STAT_RELAY_FAILED};
 
+		worker_stats_count_accepted(&frontend->stats, slot);
 		worker_stats_count_problem(&frontend->stats, slot, &problem);
-		(void)queue_result(relay, &origin, RCODE_SERVFAIL);
+		(void)queue_result(relay, &origin, RCODE_SERVFAIL, false);
 		return;
 	}
 	slot->req.id = ++frontend->last_id;
 	slot_claim_spare(&frontend->slots, SLOT_WAITING, msg->key);
 	slot->start_us = frontend->now_us;
-	updater_submit(
-	    relay->updater, &slot->update, &slot->req, msg->deadline_us, slot);
+	updater_submit(relay->updater, &slot->update, &slot->req,
+	    &slot->origin.from, msg->deadline_us, slot);
 }
 
 void
@@ -315,7 +315,8 @@ relay_process(struct relay *relay, bool is_readable)
 			if (msg.start_us == relay->start_us &&
 			    slot->req.id == msg.id &&
 			    slot->state == SLOT_RELAYED)
-				finish_relayed(relay, slot, msg.rcode);
+				finish_relayed(
+				    relay, slot, msg.rcode, msg.is_shared);
 		}
 	}
 	relay_expire(relay, frontend->now_us);
@@ -329,13 +330,14 @@ relay_expire(struct relay *relay, uint64_t until_us)
 	while ((slot = TAILQ_FIRST(
 		    &relay->frontend->slots.list[SLOT_RELAYED])) != NULL &&
 	       slot->deadline_us <= until_us)
-		finish_relayed(relay, slot, RCODE_SERVFAIL);
+		finish_relayed(relay, slot, RCODE_SERVFAIL, false);
 }
 
 void
 relay_send_result(struct relay *relay, struct slot *slot)
 {
-	if (!queue_result(relay, &slot->origin.relay, slot->update.rcode))
+	if (!queue_result(relay, &slot->origin.relay, slot->update.rcode,
+		slot->update.is_shared))
 		worker_stats_count(&relay->frontend->stats, STAT_RELAY_FAILED,
 		    &slot->origin.from, &slot->req);
 }

@@ -259,7 +259,6 @@ request_log_reserve_audit(struct frontend *frontend, struct slot *slot)
 	struct rd records;
 	size_t size, i;
 
-	slot->audit_size = 0;
 	if (!frontend->conf->audit_log)
 		return STAT_NO_CAUSE;
 	/* No result has a longer text. */

@@ -63,19 +63,21 @@ respond_fail(
 }
 
 void
-respond_to_update(struct frontend *frontend, struct slot *slot, bool is_silent,
-    enum rcode rcode)
+respond_to_update(struct frontend *frontend, struct slot *slot,
+    enum rcode rcode, bool is_shared)
 {
 	struct response response = {
 	    .rcode = rcode, .sign = RESPONSE_SIGNED, .has_zone = true};
 
-	if (is_silent) {
-		respond_fail(frontend, slot, STAT_NO_CAUSE);
+	if (rcode == RCODE_SERVFAIL &&
+	    fanout_is_failure_silent(frontend->conf, &slot->req)) {
+		respond_drop(frontend, slot, STAT_NO_CAUSE);
 		replay_store_no_response(
 		    &frontend->replay, &slot->req, frontend->now_s);
 	} else {
-		respond_finish(
-		    frontend, slot, STAT_NO_CAUSE, &response, frontend->now_s);
+		respond_finish(frontend, slot,
+		    is_shared ? STAT_RETRANSMISSION : STAT_NO_CAUSE, &response,
+		    frontend->now_s);
 		replay_store_response(
 		    &frontend->replay, &slot->req, rcode, frontend->now_s);
 	}

@@ -123,6 +123,7 @@ void
 slot_claim_spare(struct slots *slots, enum slot_state state, uint32_t key)
 {
 	slots->spare->key = key;
+	slots->spare->audit_size = 0;
 	slot_set_state(slots, slots->spare, state);
 	slots->spare = TAILQ_FIRST(&slots->list[SLOT_UNUSED]);
 	slot_set_state(slots, slots->spare, SLOT_SPARE);

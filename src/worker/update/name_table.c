@@ -91,6 +91,30 @@ name_table_add(struct name_table *table, struct update *update)
 	return STAT_NO_CAUSE;
 }
 
+struct update *
+name_table_find_original(const struct update *update)
+{
+	const struct order_entry *name, *previous;
+	struct update *original = NULL;
+
+	for (name = update->names; name != NULL; name = name->next) {
+		previous = order_previous(name);
+		if (previous == NULL)
+			return NULL;
+		if (original != NULL && previous->update != original)
+			return NULL;
+		original = previous->update;
+	}
+	if (original == NULL || original->state == UPDATE_DECIDED)
+		return NULL;
+	/* Two hosts with one key must not both learn that they have created a
+	 * name. */
+	if (!addr_same_host(update->from, original->from))
+		return NULL;
+	return request_is_repetition(update->req, original->req) ? original
+								 : NULL;
+}
+
 void
 name_table_remove(struct name_table *table, const struct update *update)
 {

@@ -30,6 +30,9 @@ void name_table_free(struct name_table *table);
 /* Appends an update to the queue of each of its names. Returns STAT_NO_CAUSE,
  * STAT_INFLIGHT_LIMIT or STAT_CRYPTO_ERROR. */
 enum counter name_table_add(struct name_table *table, struct update *update);
+/* Returns the undecided update that a newly added one repeats, or NULL. Both
+ * must come from one host, with no update of any of their names in between. */
+struct update *name_table_find_original(const struct update *update);
 /* Removes the names that an update has in the table, also after an error. */
 void name_table_remove(struct name_table *table, const struct update *update);
 

@@ -146,6 +146,9 @@ set_state(struct updater *updater, struct update *update,
 	switch (state) {
 	case UPDATE_QUEUED:
 		break;
+	case UPDATE_JOINED:
+		update->timer_us = UINT64_MAX;
+		break;
 	case UPDATE_READING:
 		txn_begin_read(&update->txn);
 		update->hinted = sync_hinted(update->zone);
@@ -218,9 +221,14 @@ decide(struct updater *updater, struct update *update, enum rcode rcode)
 	    rcode == RCODE_SERVFAIL && update->fanout.is_failure_silent;
 	report_missed(update);
 	if (update->zone != NULL && rcode == RCODE_NOERROR &&
-	    update->applied != update->req->targets)
+	    !update->is_shared && update->applied != update->req->targets)
 		stamp_cache_store(
 		    updater->setup.stamp_cache, &update->txn, mono_us());
+	if (update->retry != NULL) {
+		assert(update->retry->state == UPDATE_JOINED);
+		update->retry->original_rcode = rcode;
+		update->retry->timer_us = 0;
+	}
 	updater->setup.respond(updater->setup.arg, update);
 }
 
@@ -245,37 +253,65 @@ updater_abort(struct updater *updater)
 
 /* Queueing */
 
-/* Marks the previous update of a name if update repeats it. */
+/* Lets an update be forwarded, unless it has an error already. */
 static void
-note_repetition(const struct update *update)
+admit(struct updater *updater, struct update *update, enum counter error)
 {
-	const struct order_entry *previous =
-	    update->names != NULL ? order_previous(update->names) : NULL;
+	enum counter cause = updater->setup.admit(updater->setup.arg, update);
 
-	if (previous != NULL &&
-	    request_is_repetition(update->req, previous->update->req))
-		previous->update->is_repeated = true;
+	if (cause == STAT_NO_CAUSE)
+		cause = error;
+	if (cause == STAT_AUDIT_TOO_LARGE)
+		reject(updater, update, cause, RCODE_REFUSED);
+	else if (cause != STAT_NO_CAUSE)
+		reject(updater, update, cause, RCODE_SERVFAIL);
+}
+
+/* Gives a retry the result of its original. If that has failed, the retry
+ * proceeds as if it had arrived now. */
+static void
+end_join(struct updater *updater, struct update *update)
+{
+	if (update->original_rcode != RCODE_SERVFAIL) {
+		update->is_shared = true;
+		decide(updater, update, update->original_rcode);
+		return;
+	}
+	update->fanout.deadline_us = mono_min(update->limit_us,
+	    updater->now_us +
+		updater->setup.conf->client_deadline_ms * UINT64_C(1000));
+	set_state(updater, update, UPDATE_QUEUED, 0);
+	admit(updater, update, STAT_NO_CAUSE);
 }
 
 void
 updater_submit(struct updater *updater, struct update *update,
-    const struct request *req, uint64_t deadline_us, void *arg)
+    const struct request *req, const struct addr *from, uint64_t deadline_us,
+    void *arg)
 {
+	struct update *original = NULL;
+	enum counter error;
+
 	*update = (struct update){.req = req,
+	    .from = from,
 	    .arg = arg,
+	    .limit_us = deadline_us + updater_limit_us(updater->setup.conf),
 	    .key = (size_t)(req->client - updater->setup.conf->clients),
 	    .zone = sync_find(updater->setup.sync, &req->msg.zone),
 	    .txn.req = req};
 	fanout_init(&update->fanout, updater->setup.conf, req, deadline_us);
 	TAILQ_INSERT_TAIL(&updater->updates, update, link);
-	update->cause = updater->setup.admit(updater->setup.arg, update);
-	if (update->cause == STAT_NO_CAUSE)
-		update->cause = name_table_add(&updater->names, update);
-	note_repetition(update);
-	if (update->cause == STAT_AUDIT_TOO_LARGE)
-		decide(updater, update, RCODE_REFUSED);
-	else if (update->cause != STAT_NO_CAUSE)
-		decide(updater, update, RCODE_SERVFAIL);
+	error = name_table_add(&updater->names, update);
+	if (error == STAT_NO_CAUSE)
+		original = name_table_find_original(update);
+	if (original == NULL) {
+		admit(updater, update, error);
+		return;
+	}
+	assert(original->retry == NULL);
+	original->retry = update;
+	update->ntimeouts = original->ntimeouts + 1;
+	set_state(updater, update, UPDATE_JOINED, 0);
 }
 
 /* Returns whether all earlier updates of the same names are decided. If so,
@@ -564,6 +600,8 @@ state_due_us(const struct updater *updater, struct update *update)
 		return is_first(update, &blocked)
 			   ? 0
 			   : queue_limit_us(updater, update);
+	case UPDATE_JOINED:
+		return update->timer_us;
 	case UPDATE_READING:
 		return read_due_us(updater, update);
 	case UPDATE_DELAYED:
@@ -591,6 +629,9 @@ end_state(struct updater *updater, struct update *update)
 			reject(
 			    updater, update, STAT_SYNC_STALE, RCODE_SERVFAIL);
 		break;
+	case UPDATE_JOINED:
+		end_join(updater, update);
+		break;
 	case UPDATE_READING:
 		end_read(updater, update);
 		break;
@@ -609,9 +650,7 @@ end_state(struct updater *updater, struct update *update)
 static uint64_t
 advance(struct updater *updater, struct update *update)
 {
-	uint64_t limit_us =
-		     update->fanout.deadline_us + 2 * updater->timeout_us,
-		 due_us;
+	uint64_t due_us;
 
 	for (;;) {
 		submit_requests(updater, update);
@@ -620,10 +659,12 @@ advance(struct updater *updater, struct update *update)
 		due_us = state_due_us(updater, update);
 		if (due_us <= updater->now_us)
 			end_state(updater, update);
-		else if (limit_us <= updater->now_us)
+		else if (update->state == UPDATE_JOINED)
+			return UINT64_MAX; /* its original has a limit */
+		else if (update->limit_us <= updater->now_us)
 			reject(updater, update, STAT_EXPIRED, RCODE_SERVFAIL);
 		else
-			return mono_min(due_us, limit_us);
+			return mono_min(due_us, update->limit_us);
 	}
 }
 

@@ -11,6 +11,9 @@
  * An error leads from any state to DECIDED. A plain zone is one that is not in
  * sync_zones. doc/design/SYNC.md 1 defines guard, pass, marker and stamp.
  *
+ * A client's retry of an undecided update, its "original", starts as JOINED. It
+ * is DECIDED with the original's result, or QUEUED if the original fails.
+ *
  * Ownership: the worker. Threads: its main thread.
  */
 #ifndef WORKER_UPDATE_UPDATER_H
@@ -26,6 +29,8 @@
 /* The transitions are listed at the top of this file. */
 enum update_state {
 	UPDATE_QUEUED, /* behind an earlier update of one of its names */
+	UPDATE_JOINED, /* waiting for the result of the update that it repeats
+			*/
 	UPDATE_READING, /* querying the markers and stamps; the dry run */
 	UPDATE_DELAYED, /* too few targets hold the current version */
 	UPDATE_WRITING,
@@ -53,6 +58,7 @@ struct update_target {
 /* One update. Sets of targets are bit masks; times are those of mono_us(). */
 struct update {
 	const struct request *req;
+	const struct addr *from; /* the client's address */
 	void *arg; /* as passed to updater_submit() */
 	enum update_state state;
 	struct fanout fanout; /* results of the last UPDATE that was sent */
@@ -60,7 +66,8 @@ struct update {
 	enum rcode rcode;
 	bool is_silent; /* the client gets no response, so that it retries */
 	enum counter cause; /* reason for rejection, or STAT_NO_CAUSE */
-	bool is_repeated; /* its client has timed out, and sent it again */
+	bool is_shared; /* a retry that has got the rcode of its original */
+	unsigned ntimeouts; /* of its client: the updates that it repeats */
 	bool is_hint_dropped; /* see handoff_add(); set before the release */
 
 	/* Private. */
@@ -69,7 +76,10 @@ struct update {
 	size_t nentries; /* reserved in the table of names */
 	struct order_entry *names;
 	uint64_t round; /* identifies the requests of the current state */
-	uint64_t timer_us; /* ends READING or DELAYED */
+	struct update *retry; /* that has joined this update, or NULL */
+	enum rcode original_rcode; /* valid when JOINED ends */
+	uint64_t timer_us; /* ends JOINED, READING or DELAYED */
+	uint64_t limit_us; /* when it fails in any case */
 	/* Targets with an UPDATE in flight, possibly from an earlier state. */
 	uint32_t writing;
 	uint32_t hinted; /* targets that had hints when the read began */
@@ -89,8 +99,8 @@ struct updater_setup {
 	struct sync *sync;
 	struct handoff *handoff;
 	struct stamp_cache *stamp_cache;
-	/* Called first. Returns STAT_NO_CAUSE, or why update is not
-	 * forwarded. */
+	/* Called before an update is QUEUED. Returns STAT_NO_CAUSE, or why it
+	 * is not forwarded. */
 	enum counter (*admit)(void *arg, struct update *update);
 	/* Called once when update->rcode is final. */
 	void (*respond)(void *arg, struct update *update);
@@ -109,10 +119,12 @@ struct updater *updater_new(const struct updater_setup *setup);
 /* Frees the updater, after the targets have stopped. Accepts NULL. */
 void updater_free(struct updater *updater);
 
-/* Queues a verified update, for which update provides the memory. deadline_us
- * is its arrival plus client_deadline_ms. */
+/* Queues a verified request. The caller provides the memory of update; that,
+ * req and from must stay valid until the release. deadline_us is the time of
+ * arrival plus client_deadline_ms. */
 void updater_submit(struct updater *updater, struct update *update,
-    const struct request *req, uint64_t deadline_us, void *arg);
+    const struct request *req, const struct addr *from, uint64_t deadline_us,
+    void *arg);
 /* Processes the result of one of the updater's jobs. */
 void updater_result(
     struct updater *updater, size_t target, const struct target_result *result);

@@ -369,9 +369,10 @@ def test_retry_storm_is_absorbed(start, servers):
         rounds = storm(daemon, set(names))
     assert rounds > 1, "limits not enforced"
     assert {line.split()[0] for line in common_records(servers)} == names
-    found = wait_for_counters(daemon, lambda c: is_balanced(c) and c[
-        "accepted"] == c["responses"] + c["no_response"] and c[
-            "responses"] >= len(names))
+    found = wait_for_counters(daemon, lambda c: (
+        is_balanced(c) and c["responses"] >= len(names) and
+        c["accepted"] + c["retransmission"] ==
+        c["responses"] + c["no_response"]))
     assert found["inflight_limit"] + found["no_response"] > 0
 
 

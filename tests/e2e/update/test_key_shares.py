@@ -73,17 +73,18 @@ def wait_until_named(daemon, text):
 
 
 def test_limits_that_turn_clients_away_are_named(start, targets, gate):
-    """After its timeout, Kea repeats an update with a new ID. Another update of
-    the same name does not show that a client has timed out."""
+    """After its timeout, Kea repeats an update with a new ID. It can lose the
+    lease only after the second retry."""
     daemon = start(targets("one", default=gate), rate_limit=1,
                    control_socket=True)
     with daemon.udp_client() as client:
         client.send_all(update(GOLDEN_KEY, label)
                         for label in ("awaited", "repeated"))
         gate.wait(2)
+        client.send_all(update(GOLDEN_KEY, label)
+                        for label in ("repeated", "repeated", "awaited"))
         client.send(sign(message([address(f"awaited.n0.{ZONE}", 2)])))
-        client.send(update(GOLDEN_KEY, "repeated"))
-        daemon.wait_log("name=repeated.*timed out in the queue")
+        daemon.wait_log("name=awaited.*timed out in the queue")
         gate.open()
         assert client.receive() and client.receive()
         for _ in range(5):

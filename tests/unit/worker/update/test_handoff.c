@@ -293,7 +293,8 @@ begin_write(struct update *u, uint32_t usable)
 	size_t i;
 
 	njobs = 0;
-	updater_submit(updater, u, client_update(), tick() + TIMEOUT_US, NULL);
+	updater_submit(updater, u, client_update(), &conf.targets[0].addr,
+	    tick() + TIMEOUT_US, NULL);
 	(void)updater_run(updater, usable, usable, tick());
 	for (i = 0; i < njobs; i++) {
 		struct target_result r = {
