@@ -151,6 +151,7 @@ set_state(struct updater *updater, struct update *update,
 		break;
 	case UPDATE_READING:
 		txn_begin_read(&update->txn);
+		update->were_down = update->req->targets & ~targets;
 		update->hinted = sync_hinted(update->zone);
 		update->timer_us = UINT64_MAX;
 		TARGETS_FOREACH (t, targets) {
@@ -589,6 +590,16 @@ read_due_us(const struct updater *updater, struct update *update)
 	return update->timer_us;
 }
 
+/* Returns whether a read has too few responses, and a target that was down
+ * during the read has returned. */
+static bool
+should_restart_read(const struct updater *updater, const struct update *update)
+{
+	return update->state == UPDATE_READING &&
+	       (update->were_down & updater->usable) != 0 &&
+	       !has_read_enough(updater, update);
+}
+
 /* Returns when the current state ends, unless a result arrives earlier. */
 static uint64_t
 state_due_us(const struct updater *updater, struct update *update)
@@ -652,6 +663,9 @@ advance(struct updater *updater, struct update *update)
 {
 	uint64_t due_us;
 
+	if (should_restart_read(updater, update))
+		start_attempt(updater, update);
+	update->were_down |= update->req->targets & ~updater->usable;
 	for (;;) {
 		submit_requests(updater, update);
 		if (update->state == UPDATE_DECIDED)

@@ -83,6 +83,8 @@ struct update {
 	/* Targets with an UPDATE in flight, possibly from an earlier state. */
 	uint32_t writing;
 	uint32_t hinted; /* targets that had hints when the read began */
+	uint32_t
+	    were_down; /* targets that have been down since the read began */
 	bool is_written; /* in a synced zone, and decided during a write */
 	bool is_cancelled; /* the UPDATEs in flight have been cancelled */
 	struct sync_zone *zone; /* NULL: a plain zone */
