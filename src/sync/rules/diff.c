@@ -400,10 +400,16 @@ diff_free(struct diff *diff)
 }
 
 bool
+diff_has_baseline(const struct diff *diff)
+{
+	return diff->baseline != NULL && diff->baseline->is_set;
+}
+
+bool
 diff_is_unchanged(
     const struct diff *diff, const struct diff_name *name, size_t target)
 {
-	return diff->baseline != NULL && diff->baseline->is_set &&
+	return diff_has_baseline(diff) &&
 	       name_sums_get(&diff->baseline->sums, name->id) ==
 		   name_sums_get(&diff->sums[1][target], name->id);
 }

@@ -147,6 +147,8 @@ void diff_end_second(struct diff *diff, uint32_t targets);
 /* Frees what diff points to. */
 void diff_free(struct diff *diff);
 
+/* Returns whether the comparison has a baseline that is set. */
+bool diff_has_baseline(const struct diff *diff);
 /* Returns whether a target's copy of a name is known to be as in the
  * baseline. */
 bool diff_is_unchanged(

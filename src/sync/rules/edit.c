@@ -76,10 +76,54 @@ is_mass_deletion(const struct edit_view *view, const struct diff *diff)
 	       nlacking > nowners / EDIT_DELETIONS_DIVISOR;
 }
 
+uint32_t
+edit_find_endangered(const struct edit_view *view, const struct diff *diff,
+    const struct diff_name *name)
+{
+	bool may_be_flagged =
+	    view->flagged != 0 || (view->source & ~view->read) != 0;
+	/* Until the lineage is final, the floor is still zero. */
+	uint64_t floor =
+	    marker_is_final(&view->top) ? view->top.purged : view->top.synced;
+	uint32_t reference = view->current, endangered = 0;
+	const struct diff_record *record;
+	struct diff_versions versions;
+	size_t t;
+
+	if (!may_be_flagged)
+		return 0;
+	if ((view->source & view->current) != 0)
+		reference = view->source;
+	diff_read_versions(diff, name, view->read, view->top.purged, &versions);
+	for (record = name->records; record != NULL; record = record->next) {
+		if ((reference & ~record->targets) == 0)
+			continue;
+		TARGETS_FOREACH (t, record->targets & versions.valid) {
+			if (merge_is_unversioned(&diff->markers[t],
+				version_of(&versions.held[t], record->type),
+				floor))
+				endangered |= target_bit(t);
+		}
+	}
+	return endangered;
+}
+
+static bool
+has_endangered_records(const struct edit_view *view, const struct diff *diff)
+{
+	size_t i;
+
+	for (i = 0; i < diff->count; i++) {
+		if (edit_find_endangered(view, diff, &diff->names[i]) != 0)
+			return true;
+	}
+	return false;
+}
+
 /*
  * Rule 7 (Right to edit). A complete pass without conflicts grants it
- * (edit_plan_flags). It is lost with the marker, by a mass deletion, or to
- * another source.
+ * (edit_plan_flags). It is lost with the marker, by a mass deletion, when a
+ * copy brings records of its own, or to another source.
  *
  * A flag on another target is left from an earlier sync_edits_from, or from a
  * backup, and is removed. But if it has appeared on a verified target, another
@@ -107,7 +151,8 @@ judge_right(struct edit_state *edits, const struct edit_view *view,
 	}
 	if ((view->source & view->flagged & view->current) == 0)
 		return RIGHT_NONE;
-	if (edits->must_revoke || is_mass_deletion(view, diff)) {
+	if (edits->must_revoke || is_mass_deletion(view, diff) ||
+	    has_endangered_records(view, diff)) {
 		edits->must_revoke = true;
 		return RIGHT_REVOKED;
 	}
@@ -247,6 +292,23 @@ claim_edit_versions(
 	return has_claimed;
 }
 
+/*
+ * Returns whether the source's copy of a name cannot come from a restore. If
+ * the source returns to a snapshot together with this daemon, it stays verified
+ * and seems unchanged, but the connections to the other targets break.
+ */
+static bool
+is_restore_excluded(const struct edit_view *view, const struct diff *diff,
+    const struct diff_name *name)
+{
+	if ((view->source & view->verified) == 0)
+		return false;
+	if ((view->read & ~view->verified) == 0)
+		return true;
+	return diff_has_baseline(diff) &&
+	       !diff_is_unchanged(diff, name, source_of(view));
+}
+
 /* Returns whether a target has a CNAME beside other data, which no UPDATE can
  * reproduce (RFC 2136 3.4.2.2). */
 static bool
@@ -347,8 +409,8 @@ edit_judge_name(const struct edit_state *edits, const struct edit_view *view,
 	enum name_verdict verdict;
 
 	diff_read_versions(diff, name, view->read, view->top.purged, &versions);
-	if ((view->source & view->flagged & view->verified & versions.valid) !=
-	    0)
+	if ((view->source & view->flagged & versions.valid) != 0 &&
+	    is_restore_excluded(view, diff, name))
 		is_edited_again =
 		    claim_edit_versions(&versions, name, source_of(view));
 	*merged = merge_name(diff, name, &versions, view->top.purged);

@@ -67,6 +67,14 @@ void edit_begin_pass(struct edit_state *edits, const struct edit_view *view,
 enum name_verdict edit_judge_name(const struct edit_state *edits,
     const struct edit_view *view, const struct diff *diff,
     struct diff_name *name, struct merge_result *merged);
+/*
+ * Returns the targets that came without a marker, and have brought a record of
+ * this name that the source lacks. With a version, that record would count as
+ * an edit, and be removed. Returns the empty set once the source is known to be
+ * without the right to edit.
+ */
+uint32_t edit_find_endangered(const struct edit_view *view,
+    const struct diff *diff, const struct diff_name *name);
 /* Counts that the source has accepted name->raise. */
 void edit_count_attempt(struct edit_state *edits, const struct edit_view *view,
     const struct diff_name *name);

@@ -98,7 +98,10 @@ marker_classify(const struct marker *markers, uint32_t read, uint32_t enabled,
 			copies.current |= target_bit(t);
 		else
 			copies.joining |= target_bit(t);
-		if (marker_covers(&markers[t], required))
+		/* A reinstalled copy looks like a zone that was never synced,
+		 * until all others have been read. */
+		if (marker_covers(&markers[t], required) &&
+		    (is_unanimous || !marker_is_unversioned(&markers[t])))
 			copies.writable |= target_bit(t);
 	}
 	/* Nothing says which of several lineages is the zone's. */

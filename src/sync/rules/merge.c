@@ -30,18 +30,22 @@ find_source(const struct merge *merge, const struct diff_record *rrset)
 	return targets_next(having != 0 ? having : newest, 0);
 }
 
-/*
- * Returns whether a joining copy has brought records without a version. They
- * may be newer than any version: it may only have lost its stamps. A stamp
- * below the floor says no more about them than none.
- */
+/* A stamp below the floor says no more about the records than none. */
+bool
+merge_is_unversioned(
+    const struct marker *marker, uint64_t version, uint64_t floor)
+{
+	return marker_is_unversioned(marker) && version < floor;
+}
+
+/* Returns whether a joining copy has brought records without a version. */
 static bool
 has_unversioned_records(
     const struct merge *merge, const struct diff_record *rrset, size_t target)
 {
 	return targets_contain(diff_rrset_targets(rrset), target) &&
-	       marker_is_unversioned(&merge->markers[target]) &&
-	       version_of(&merge->held[target], rrset->type) < merge->floor;
+	       merge_is_unversioned(&merge->markers[target],
+		   version_of(&merge->held[target], rrset->type), merge->floor);
 }
 
 static void

@@ -22,6 +22,11 @@ struct merge_result {
 	uint64_t oldest_missing;
 };
 
+/* Returns whether the age of an RRset is unknown, given the marker of its copy
+ * and its version there. It may be newer than any version: the copy may only
+ * have lost its stamps. */
+bool merge_is_unversioned(
+    const struct marker *marker, uint64_t version, uint64_t floor);
 /* Sets name->repair and each record's "wanted" from the name's versions.
  * sync/rules/marker.h defines the floor. */
 struct merge_result merge_name(const struct diff *diff, struct diff_name *name,

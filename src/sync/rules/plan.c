@@ -141,6 +141,18 @@ add_behind(struct plan *plan, const struct diff_name *name,
 	}
 }
 
+/* Keeps a name without a version on these targets: they get neither its stamp
+ * nor the marker. */
+static void
+postpone_join(struct plan *plan, struct diff_name *name, uint32_t targets)
+{
+	if (targets == 0)
+		return;
+	name->repair.targets &= ~targets;
+	plan->unfilled |= targets;
+	plan->oldest_missing = 0;
+}
+
 static void
 plan_name(struct plan *plan, const struct diff *diff, struct diff_name *name)
 {
@@ -150,6 +162,8 @@ plan_name(struct plan *plan, const struct diff *diff, struct diff_name *name)
 	name->verdict =
 	    edit_judge_name(plan->edits, &plan->edit_view, diff, name, &merged);
 	assert((name->repair.targets & ~plan->read) == 0);
+	postpone_join(
+	    plan, name, edit_find_endangered(&plan->edit_view, diff, name));
 	plan->oldest_missing =
 	    version_min(plan->oldest_missing, merged.oldest_missing);
 	if (merged.oldest_missing <= plan->copies.top.synced)

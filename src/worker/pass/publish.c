@@ -34,7 +34,7 @@ publish_unmarked(
 		log_warn("zone %s: target %s: no bookkeeping record at "
 			 "_ddns-mux: copying what it lacks from the other name "
 			 "servers; records that only this server has then "
-			 "count as direct edits",
+			 "become conflicts",
 		    zone, publish->conf->targets[t].name);
 	return true;
 }
@@ -49,9 +49,9 @@ outdated_text(const struct plan *plan, size_t t)
 	if (plan->is_comparable)
 		return "it is new or was restored, and is being repaired; "
 		       "until then, updates fail if they need it";
-	return "it was restored or has lost its bookkeeping records: updates "
-	       "fail until another name server is up; if the others are lost "
-	       "permanently, run \"ddns-muxctl disable\"";
+	return "it is new, was restored, or has lost its bookkeeping records: "
+	       "updates fail until the other name servers are up; to go on "
+	       "without them, run \"ddns-muxctl disable\"";
 }
 
 /* Adds a name as one word of a shell command. Clients choose names, so any
@@ -326,7 +326,8 @@ publish_state(
 	if (publish->plan->findings[target].conflicts > 0) {
 		prefix = "conflict: ";
 		describe_conflict(publish, target, &reason);
-	} else if (!marker_covers(&publish->diff->markers[target],
+	} else if (plan_is_outdated(publish->plan, target) ||
+		   !marker_covers(&publish->diff->markers[target],
 		       publish->plan->known.purged)) {
 		sbuf_add(&reason, outdated_text(publish->plan, target));
 	} else if (state == SYNC_CONFLICT && status->state == SYNC_CONFLICT) {

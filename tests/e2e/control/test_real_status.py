@@ -38,8 +38,8 @@ def logged_at(match):
 
 
 def test_target_that_drops_packets_is_down_after_the_timeout(rig, stack):
-    rig.add("pdns")
-    silent = rig.add("pdns")
+    earlier, _, silent = rig.start("pdns", "pdns", **QUICK_START)
+    earlier.stop()
     daemon = Daemon(rig, **QUICK_START)
     daemon.links[silent].cut("silent")
     stack.enter_context(daemon)
@@ -213,8 +213,7 @@ def test_update_missed_outside_sync_zones_is_shown(rig):
 
 @pytest.mark.parametrize("kind", KINDS)
 def test_wrong_target_secret_has_one_cause(rig, stack, kind):
-    rig.add("bind")
-    rig.add(kind)
+    rig.start("bind", kind, **QUICK_START)[0].stop()
     daemon = Daemon(rig, **QUICK_START)
     targets = daemon.target_groups()
     targets[1]["tsig"] = random_key("mux.").config()

@@ -98,6 +98,12 @@ class TunedPowerDNS(PowerDNS):
         self.sql(self.INDEX)
 
 
+class UncachedPowerDNS(servers.PowerDNS):
+    """Its database can be replaced without a trace in caches or connections."""
+
+    TEMPLATE = servers.PowerDNS.TEMPLATE + "tcp-idle-timeout=600\n"
+
+
 class ApiPowerDNS(PowerDNS):
     TEMPLATE = PowerDNS.TEMPLATE + (
         f"api=yes\napi-key=test\nwebserver-address={ADMIN_HOST}\n"
@@ -183,7 +189,8 @@ class SignedKnot(servers.Knot):
 CLASSES = {**servers.KINDS, "pdns": PowerDNS, "tuned-pdns": TunedPowerDNS,
            "signed-pdns": SignedPowerDNS, "signed-bind": SignedBind,
            "inline-bind": InlineBind, "signed-knot": SignedKnot,
-           "api-pdns": ApiPowerDNS, "rndc-bind": RndcBind}
+           "api-pdns": ApiPowerDNS, "rndc-bind": RndcBind,
+           "uncached-pdns": UncachedPowerDNS}
 
 
 def reconfigure(server, old="", new=""):

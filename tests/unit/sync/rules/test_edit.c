@@ -89,6 +89,57 @@ test_right_is_granted_and_lost(void **state)
 }
 
 static void
+test_own_records_of_a_new_copy_revoke_the_right(void **state)
+{
+	static const struct step steps[] = {
+	    {"a copied record, which a client has deleted since",
+		{{FLAGGED, "a50", ""}, {FILLING, "a40", "a1"}}, RIGHT_HELD,
+		.flagged = SOURCE},
+	    {"its own record", {{FLAGGED, "", ""}, {FILLING, "", "a1"}},
+		.right = RIGHT_REVOKED},
+	    {"a conflict", {{CURRENT, "", ""}, {FILLING, "", "a1"}},
+		.right = RIGHT_NONE},
+	};
+
+	(void)state;
+	check_steps(steps, NELEM(steps));
+}
+
+/* The last copy has a record of its own, and lacks a stamp of that name. */
+static void
+test_own_records_get_no_version_before_the_right_is_gone(void **state)
+{
+	static const struct {
+		const char *name;
+		struct copy source;
+		bool is_postponed;
+	} rows[] = {
+	    {"flagged", {FLAGGED, "a50", ""}, true},
+	    {"down", DOWN, true},
+	    {"not flagged", {CURRENT, "a50", ""}, false},
+	};
+	size_t i;
+
+	(void)state;
+	for (i = 0; i < NELEM(rows); i++) {
+		const struct copy copies[COPIES] = {
+		    rows[i].source, {CURRENT, "a50", ""}, {FILLING, "", "a1"}};
+		struct passes passes = {.source = SOURCE};
+		struct marker_plan next;
+
+		plan_pass(&passes, copies);
+		next = plan_markers(&passes.plan, passes.diff.markers, 0, 0);
+		check_row_int(rows[i].name,
+		    passes.diff.names[0].repair.targets == 0,
+		    rows[i].is_postponed);
+		check_row_int(rows[i].name,
+		    marker_is_unversioned(&next.markers[2]),
+		    rows[i].is_postponed);
+		free_passes(&passes);
+	}
+}
+
+static void
 test_right_is_moved(void **state)
 {
 	static const struct step steps[] = {
@@ -141,6 +192,8 @@ test_source_lacks_a_version(void **state)
 		{{FLAGGED, "", ""}, {CURRENT, "a30+", "a2"}}, 3, true},
 	    {"perhaps restored", {{FLAGGED, "", "a3"}, {CURRENT, "a30+", "a2"}},
 		2, false},
+	    {"perhaps restored with the daemon",
+		{{FLAGGED, "", "a3"}, {CURRENT, "a30+", "a2"}}, 1, false},
 	    {"without the right",
 		{{CURRENT, "", "a3"}, {CURRENT, "a30+", "a2"}}, 3, false},
 	    {"a lease", {{FLAGGED, "", ""}, {CURRENT, "a50", "a2"}}, 3, false},
@@ -341,6 +394,9 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(test_right_is_granted_and_lost),
+	    cmocka_unit_test(test_own_records_of_a_new_copy_revoke_the_right),
+	    cmocka_unit_test(
+		test_own_records_get_no_version_before_the_right_is_gone),
 	    cmocka_unit_test(test_right_is_moved),
 	    cmocka_unit_test(test_source_lacks_a_version),
 	    cmocka_unit_test(test_version),

@@ -113,7 +113,8 @@ test_holders_are_identified(void **state)
 		{"a50 *20", "a50"}, 3, 2, 0},
 	    {"empty", &unmarked, {&unmarked, &current}, {"", ""}, 3, 2, 0},
 	    {"empty and alone", &current, {&unmarked, NULL}, {"", ""}, 1, 0, 0},
-	    {"never marked", &unmarked, {&unmarked, NULL}, {"", ""}, 1, 1, 0},
+	    {"perhaps never marked", &unmarked, {&unmarked, NULL}, {"", ""}, 1,
+		0, 0},
 	    {"wildcard", &unmarked, {&unmarked, &unmarked}, {"!", "!"}, 3, 3,
 		0},
 	    {"malformed", &current, {&current, &current}, {"!", ""}, 2, 2, 0},
@@ -293,8 +294,8 @@ test_rejection_stands_unless_guards_fail(void **state)
 	}
 }
 
-/* Reads two targets, whose dry runs have these results. Returns the next step.
- */
+/* Reads two targets, whose dry runs have these results. Returns the next
+ * step. */
 static struct txn_step
 read_with_dry_runs(const struct marker *first, const char *dry_runs)
 {
