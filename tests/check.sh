@@ -3,9 +3,9 @@
 # The test suite.  It installs missing packages, builds in build-*/, and logs
 # each step to build-check/.
 #
-#	sh tests/check.sh               the main tests: about seven minutes
-#	sh tests/check.sh --all         all tests: about 40 minutes, and many
-#	                                more packages
+#	sh tests/check.sh               all tests, unless they are slow or need a
+#	                                large package: about eight minutes
+#	sh tests/check.sh --all         those as well: about 40 minutes
 #	sh tests/check.sh step ...      only these steps
 #
 #	--list                  list the steps
@@ -29,12 +29,13 @@ export SIM_RUNS
 
 # The step "build" runs first, because others use its programs.  Then two lines
 # run at a time, longest first.  The steps on one line share a build directory.
-main_lines='unit sim e2e-asan
-real'
+main_lines='e2e
+unit sim e2e-asan sandbox lint checker demo'
+# These steps are slow, mostly because they need a build of their own, or they
+# need large packages.
 more_lines='analyse
 asan-clang
-e2e
-extended
+e2e-slow
 unit-gcc sim-long distcheck package
 valgrind
 e2e-tsan
@@ -45,11 +46,8 @@ image
 musl
 standards
 storm
-faults
-demo
-lint'
-all_lines="unit sim e2e-asan fail
-real
+faults'
+all_lines="$main_lines fail
 $more_lines"
 
 info()
@@ -86,16 +84,33 @@ build_in()
 	run_make "$dir"
 }
 
+# count_cases LOG...: prints the numbers of cases in the logs of "make check".
+# A program that does not use cmocka is one case.
+count_cases()
+{
+	awk 'FNR == 1 { has_cases = 0 }
+	    /^\[ RUN / { has_cases = is_running = 1 }
+	    /^\[ +OK \]/ { passed++; is_running = 0 }
+	    /^\[ +SKIPPED \]/ && is_running { skipped++; is_running = 0 }
+	    /^PASS / && !has_cases { passed++ }
+	    /^SKIP / && !has_cases { skipped++ }
+	    END { printf "%d passed, %d skipped\n", passed, skipped }' "$@"
+}
+
+# unit_tests DIRECTORY [PROGRAMS]: runs all programs of "make check", or these.
 unit_tests()
 {
-	run_make "$1" check || {
+	find "$1/tests" -name '*.log' -exec rm -f {} +
+	run_make "$1" check ${2:+"check_PROGRAMS=$2" check_LIBRARIES=} || {
 		cat "$1/test-suite.log"
 		return 1
 	}
+	# shellcheck disable=SC2046
+	count_cases $(find "$1/tests" -name '*.log')
 }
 
-# End-to-end tests are mostly idle, so run three per CPU.
-pytest="$python -m pytest -q -n $((3 * jobs)) --dist loadgroup"
+# End-to-end tests are mostly idle, so run five per CPU.
+pytest="$python -m pytest -q -n $((5 * jobs)) --dist loadgroup"
 pytests()
 {
 	binary=$1
@@ -109,7 +124,8 @@ marked()
 {
 	binary=$1
 	shift
-	pytests "$binary" tests/e2e --ignore-glob='*/test_real_*' -m "$@"
+	pytests "$binary" tests/e2e --ignore-glob='*/test_real_*' \
+	    -n $((2 * jobs)) -m "$@"
 }
 
 # "set -e" has no effect within steps, so they chain commands with &&.
@@ -203,6 +219,12 @@ step_sim_long()
 	} | xargs -P "$jobs" -L 1 build-gcc/tests/sim/sim
 }
 
+# The sanitizers need a build without the sandbox.
+step_sandbox()
+{
+	step_build && unit_tests build-gcc tests/unit/lib/os/test_sandbox
+}
+
 step_lint()
 {
 	step_build &&
@@ -210,22 +232,16 @@ step_lint()
 	    sh tests/lint/conformance.sh . && sh tests/lint/references.sh .
 }
 
+optional='(slow or large_package)'
 step_e2e()
 {
-	step_build &&
-	    pytests build-gcc tests/e2e --ignore-glob='*/test_real_*'
+	step_build && pytests build-gcc tests/e2e -m "not $optional"
 }
 
-step_real()
+# Many of these tests load the host.
+step_e2e_slow()
 {
-	step_build &&
-	    pytests build-gcc tests/e2e/*/test_real_*.py -m 'not extended'
-}
-
-step_extended()
-{
-	step_build &&
-	    pytests build-gcc tests/e2e/*/test_real_*.py -m extended
+	step_build && pytests build-gcc tests/e2e -m "$optional" -n $((2 * jobs))
 }
 
 step_analyse()
@@ -333,7 +349,7 @@ step_e2e_asan()
 {
 	asan_build gcc build-asan && run_sanitized asan \
 	    ASAN_OPTIONS=detect_leaks=0:detect_stack_use_after_return=1 \
-	    '(asan or sync_sample) and not timing'
+	    "(asan or sync_sample) and not timing and not $optional"
 }
 
 tsan_units='tests/unit/lib/net/test_queue'
@@ -398,12 +414,16 @@ step_fail()
 	    pytests build-asan -n 2 -c tests/e2e/pytest.ini tests/fail
 }
 
-# Tests the consistency checker, then runs fixed fault schedules against real
-# servers.
+# Tests the consistency checker of tests/faults.
+step_checker()
+{
+	$python -m pytest -q -c tests/e2e/pytest.ini tests/faults
+}
+
+# Runs fixed fault schedules against real servers.
 step_faults()
 {
-	$python -m pytest -q -c tests/e2e/pytest.ini tests/faults &&
-	    sh tests/faults.sh --schedules 32 --out "$logs/faults"
+	sh tests/faults.sh --schedules 32 --out "$logs/faults"
 }
 
 # The demo checks the repairs and the direct edit itself.  It prints the log of
@@ -471,13 +491,22 @@ soak()
 	    --soak "$@"
 }
 
-# Prints the counts from the summaries of automake, pytest and the simulator.
-summary_of()
+# summarise LOG RESULT: adds up the summaries of pytest, the simulator and
+# count_cases.  A step that has none is one case.
+summarise()
 {
-	sed -n -e 's/^# PASS: *\(.*\)/\1 programs/p' \
-	    -e 's/^\([0-9]* [pf]a[a-z]*ed.*\) in [0-9].*/\1/p' \
-	    -e 's/^\([0-9]* passed.*\), [0-9]* runs per second/\1/p' "$1" |
-	    tail -n 1
+	awk -v result="$2" '/^[0-9]+ (passed|failed|skipped|error)/ {
+		for (i = 2; i <= NF; i++) {
+			if ($i ~ /^passed/) passed += $(i - 1)
+			if ($i ~ /^(failed|error)/) failed += $(i - 1)
+			if ($i ~ /^skipped/) skipped += $(i - 1)
+		}
+	    }
+	    END {
+		if (result == "ok" && passed + skipped == 0) passed = 1
+		if (result == "FAILED" && failed == 0) failed = 1
+		printf "%d passed, %d failed, %d skipped\n", passed, failed, skipped
+	    }' "$1"
 }
 
 # Runs one step and prints its result, after the end of its log on failure.
@@ -493,9 +522,10 @@ run()
 		grep -E '^(FAIL|FAILED|ERROR):? ' "$log" || true
 		info "see $log"
 	fi
-	echo "$result" >>"$logs/results"
+	summary=$(summarise "$log" "$result")
+	echo "$summary: $result" >>"$logs/results"
 	printf '%-13s %-6s %4d s  %s\n' "$1" "$result" \
-	    $(($(date +%s) - began)) "$(summary_of "$log")"
+	    $(($(date +%s) - began)) "$summary"
 }
 
 run_each()
@@ -587,7 +617,8 @@ else
 	! grep -q ok "$logs/results" ||
 	    printf '%s\n' "$lines" | xargs -L 1 -P 2 sh tests/check.sh --line
 fi
-passed=$(grep -c ok "$logs/results" || true)
+result=FAILED
+[ "$(grep -c ok "$logs/results")" -ne $# ] || result=ok
 info "total: $(($(date +%s) - start)) s"
-info "$passed passed, $(($# - passed)) failed"
-[ "$passed" -eq $# ]
+summarise "$logs/results" "$result"
+[ "$result" = ok ]

@@ -54,26 +54,28 @@ test	procps	ps
 test	strace	strace
 test	stunnel4	stunnel4
 test	openssl	openssl
+test	clang-format-14?	clang-format-14
+test	shellcheck	shellcheck
+test	groff-base	groff
+test	mandoc	mandoc
+test	isc-dhcp-server?	dhcpd
+test	keepalived	keepalived
+test	ddclient	ddclient
+test	yadifa?	yadifad
 
 all	bmake	bmake
 all	musl-tools	musl-gcc
 all	zlib1g-dev	pc:zlib
 all	libzstd-dev	pc:libzstd
 all	clang	clang
-all	clang-format	clang-format
 all	clang-tidy	clang-tidy
 all	libclang-rt-dev	/usr/lib*/clang/*/lib/*/libclang_rt.asan*
 all	cppcheck	cppcheck
-all	shellcheck	shellcheck
 all	valgrind	valgrind
-all	groff-base	groff
-all	mandoc	mandoc
 all	curl	curl
 all	mariadb-server-core	mariadbd
 all	mariadb-client	mariadb-dump
 all	pdns-backend-mysql	/usr/lib*/pdns/*gmysql* /usr/lib/*/pdns/*gmysql*
-all	isc-dhcp-server?	dhcpd
-all	keepalived	keepalived
 all	prometheus	prometheus
 all	prometheus-node-exporter	prometheus-node-exporter
 all	certbot	certbot
@@ -82,8 +84,6 @@ all	lego	lego
 all	pebble	pebble
 all	dnsdist	dnsdist
 all	ansible	ansible-playbook
-all	ddclient	ddclient
-all	yadifa?	yadifad
 all	chromium-headless-shell	chromium-headless-shell
 all	systemd	systemd-analyze
 all	adduser	adduser

@@ -19,8 +19,8 @@ scripts=$(find src tests -name '*.sh')
 # shellcheck disable=SC2046,SC2086
 set -- $sources $headers $(find tests -name '*.[ch]')
 # The output of clang-format varies between versions; 14 is the reference.
-if clang-format --version | grep -q 'version 14\.'; then
-	clang-format --dry-run -Werror "$@" >&2 ||
+if command -v clang-format-14 >/dev/null; then
+	clang-format-14 --dry-run -Werror "$@" >&2 ||
 	    error "formatting differs from clang-format"
 else
 	echo "formatting not checked: that requires clang-format 14"

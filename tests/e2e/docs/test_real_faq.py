@@ -15,7 +15,7 @@ from guide_site import (D2, D2_CONF, MUX_CONF, bypass, follows, holds, one_site,
                         with_settings)
 from guide_site import fixture_base, fixture_site  # noqa: F401
 
-pytestmark = one_site
+pytestmark = one_site(__name__)
 
 # The messages that begin the entries of each list
 OURS, KEAS = (

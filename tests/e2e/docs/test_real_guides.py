@@ -23,7 +23,7 @@ from hosts import LIMIT
 from mux import ROOT
 from servers import wait_until
 
-pytestmark = one_site
+pytestmark = one_site(__name__)
 
 # Building, the BSDs (tests/bsd.sh), and clients (interop/test_real_clients.py)
 NOT_FOLLOWED_HERE = ("INSTALL 1", "INSTALL 2.", "INSTALL 3.", "CLIENTS 3.")
@@ -371,7 +371,7 @@ def assert_panels(site):
 
 
 @follows("MONITORING 2", "MONITORING 4")
-@pytest.mark.extended
+@pytest.mark.large_package
 def test_metrics_reach_prometheus(site):
     """Prometheus scrapes stats_file through the node exporter."""
     site.kea.run(f"mount -t tmpfs none /usr/share/doc && mkdir {SHARED}")

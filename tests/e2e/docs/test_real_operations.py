@@ -34,7 +34,7 @@ def holders(site, name, servers=SERVERS):
 # Name servers
 
 
-@one_site
+@one_site(__name__)
 @follows("MAINTENANCE 1.1")
 def test_rolling_restart_loses_no_update(site):
     with Leases(site):
@@ -42,7 +42,7 @@ def test_rolling_restart_loses_no_update(site):
     compare(site)
 
 
-@one_site
+@one_site(__name__)
 @follows("SERVERS 1.1", "MAINTENANCE 1.2", "MAINTENANCE 1.5")
 def test_server_is_added_and_removed(site):
     servers = (*SERVERS, "pdns-3")
@@ -58,7 +58,7 @@ def test_server_is_added_and_removed(site):
     site.discard("pdns-3")
 
 
-@one_site
+@one_site(__name__)
 @follows("MAINTENANCE 1.3")
 def test_replaced_server_is_filled(site):
     before = add(site, "refilled")
@@ -90,7 +90,7 @@ def restore(site, section):
     return {"added": holders(site, added), "removed": holders(site, removed)}
 
 
-@one_site
+@one_site(__name__)
 @follows("MAINTENANCE 1.4")
 def test_restored_server_gets_the_later_changes(site):
     assert restore(site, "MAINTENANCE 1.4") == {"added": SERVERS, "removed": ()}
@@ -163,7 +163,7 @@ def mail_addresses(site):
             for line in records(site.host(each)) if line.startswith("mail.")]
 
 
-@one_site
+@one_site(__name__)
 @follows("EVERYDAY 3")
 def test_static_record_reaches_all_servers(site):
     edit, update = guide.section("EVERYDAY 3")
@@ -199,7 +199,7 @@ def test_mass_deletion_is_reverted(empty_site):
     assert stored(site, "many20.") == SERVERS
 
 
-@one_site
+@one_site(__name__)
 @follows("MAINTENANCE 1.7")
 def test_edit_source_is_moved(site):
     site.follow("MAINTENANCE 1.7", with_settings)
@@ -208,7 +208,7 @@ def test_edit_source_is_moved(site):
     assert stored(site, "second.example.org") == SERVERS
 
 
-@one_site
+@one_site(__name__)
 @follows("MAINTENANCE 2.1")
 def test_rollback_undoes_the_later_changes(site):
     assert restore(site, "MAINTENANCE 2.1") == {"added": (), "removed": SERVERS}
@@ -237,7 +237,7 @@ def deploy_zone_files(site):
     assert holders(site, lease) == SERVERS
 
 
-@one_site
+@one_site(__name__)
 @follows("EVERYDAY 5", "MAINTENANCE 2.3", "MAINTENANCE 2.4")
 def test_zone_is_added_deployed_and_signed(site):
     """Both servers' answers validate with the key of the first."""
@@ -258,7 +258,7 @@ def test_zone_is_added_deployed_and_signed(site):
             f"@{site.host(server).address} {name}")
 
 
-@one_site
+@one_site(__name__)
 @follows("MAINTENANCE 5.1")
 def test_backing_out_deletes_only_the_bookkeeping_records(site):
     add(site, "stamped")
@@ -280,9 +280,8 @@ def test_backing_out_deletes_only_the_bookkeeping_records(site):
     assert site.lease("remove", **one) == "REMOVE_SUCCEEDED"
 
 
-@one_site
+@one_site(__name__)
 @follows("MAINTENANCE 2.2")
-@pytest.mark.extended
 def test_sync_is_enabled_for_zones_that_differ(site):
     site.follow("MAINTENANCE 5.1", with_settings)
     for number, label in enumerate(("scanner", "plotter"), 1):
@@ -303,7 +302,7 @@ def wait_dhcp_log(site, block, *names):
 
 
 @follows("HA 1.1", "HA 1.2", "HA 1.3")
-@pytest.mark.extended
+@pytest.mark.slow
 def test_standby_registers_a_client(empty_site):
     site = empty_site
     quick_start(site)
@@ -343,7 +342,6 @@ def wait_for_address(host):
 
 
 @follows("HA 2.1", "HA 2.2", "HA 2.3")
-@pytest.mark.extended
 def test_address_moves_to_the_working_instance(empty_site):
     """One name server is down, and one client has a wrong secret. Neither must
     count as a failure."""
@@ -374,7 +372,7 @@ def test_address_moves_to_the_working_instance(empty_site):
 # Upgrading
 
 
-@one_site
+@one_site(__name__)
 @follows("MAINTENANCE 4")
 def test_upgrade_loses_no_update(site):
     with Leases(site):
@@ -413,7 +411,7 @@ def readable_labels(site, label):
             if word.encode().hex(" ") in packets}
 
 
-@one_site
+@one_site(__name__)
 @follows("SECURITY 3")
 def test_tunnel_hides_zones_that_are_otherwise_readable(site):
     add(site, "static")

@@ -68,8 +68,12 @@ FAILURES = {
     ("MAINTENANCE 2.2", "ddns-muxctl compare example.org"),
 }
 
-# Keeps users of fixture_base in one process, because set-up is slow.
-one_site = pytest.mark.xdist_group("guides")
+
+def one_site(module):
+    """Returns a mark that keeps a module's users of fixture_base in one
+    process, because the set-up is slow."""
+    return pytest.mark.xdist_group(module)
+
 
 # Sections of guides, and the tests that follow them.
 FOLLOWED = {}

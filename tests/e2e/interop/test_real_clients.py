@@ -159,7 +159,6 @@ def test_nsupdate_discovers_the_server(env, tmp_path):
     env.wait_record(f"mname.{ZONE}", "A", "192.0.2.3")
 
 
-@pytest.mark.extended
 def test_ddclient_updates_its_address(env, tmp_path):
     write_secret(tmp_path / "acme.key", Bind.KEY.format(**key_text(KEY)))
     text, = (b.text for b in GUIDE if "protocol=nsupdate" in b.text)
@@ -208,7 +207,6 @@ subnet 192.0.2.0 netmask 255.255.255.0 { range 192.0.2.77; }
 @needs_root
 @needs_dhcpd
 @pytest.mark.parametrize("port", [53])
-@pytest.mark.extended
 def test_dhcpd_adds_and_removes_a_lease(env, tmp_path, stack):
     sh("ip link add br0 up type bridge; ip addr add 192.0.2.1/24 dev br0")
     stack.callback(sh, "ip link del br0")
@@ -272,7 +270,7 @@ def fixture_authority(env, tmp_path, stack):
         Pebble(tmp_path / "pebble", f"{HOST}:{env.port}"))
 
 
-@pytest.mark.extended
+@pytest.mark.large_package
 def test_certbot_obtains_a_certificate(env, authority, tmp_path):
     file, = (b for b in GUIDE if b.path == "/etc/rfc2136.ini")
     write_secret(tmp_path / "rfc2136.ini", env.adapt(file.text))
@@ -286,7 +284,7 @@ def test_certbot_obtains_a_certificate(env, authority, tmp_path):
     assert "Successfully received certificate" in output
 
 
-@pytest.mark.extended
+@pytest.mark.large_package
 def test_lego_obtains_a_certificate(env, authority, tmp_path):
     """The propagation check is off: the zone's NS names do not resolve here."""
     output = env.follow(
@@ -332,7 +330,7 @@ class Traefik(Server):
 
 
 @needs_traefik
-@pytest.mark.extended
+@pytest.mark.large_package
 def test_traefik_obtains_a_certificate(env, authority, tmp_path, stack):
     """Traefik uses the same environment variables as lego."""
     lego, = (c.script for b in GUIDE if b.section == "CLIENTS 3.5"
@@ -379,7 +377,7 @@ def test_large_zone_is_transferred(tmp_path, start, kind):
 # Other clients
 
 
-@pytest.mark.extended
+@pytest.mark.large_package
 def test_dnsdist_health_check_passes(env, tmp_path, stack):
     """The health check is an unsigned query for the zone's A records."""
     text, = (b.text for b in GUIDE if b.section == "CLIENTS 3.8")
@@ -400,7 +398,7 @@ def text_of(word):
     return text
 
 
-@pytest.mark.extended
+@pytest.mark.large_package
 def test_ansible_manages_a_record(env, tmp_path):
     """The nsupdate module adds a record, finds it unchanged, and deletes it."""
     task = env.adapt(text_of("nsupdate:"),
@@ -440,7 +438,7 @@ resource "dns_a_record_set" "www" {
 
 
 @needs_tofu
-@pytest.mark.extended
+@pytest.mark.large_package
 def test_terraform_reads_back_its_records(env, tmp_path):
     """Uses OpenTofu with Terraform's DNS provider."""
     (tmp_path / "main.tf").write_text(RECORD + env.adapt(

@@ -216,7 +216,7 @@ def check_degraded(node, *clients):
     note(f"{node.name}# ddns-muxctl status\n{node.status().stdout}")
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_pair_survives_power_cuts_and_a_wiped_server(stack):
     network = stack.enter_context(Network())
     nodes = one, two = [stack.enter_context(Node(network, *host))

@@ -201,7 +201,9 @@ SETTINGS = {
 
 
 @pytest.mark.parametrize("case", [
-    pytest.param(case, marks=[pytest.mark.extended] * (case == "yadifa"))
+    pytest.param(case, marks=pytest.mark.skipif(
+        case == "yadifa" and not os.path.exists("/usr/sbin/yadifad"),
+        reason="this Debian release has no YADIFA"))
     for case in SETTINGS])
 def test_probe_names_the_setting(stack, start, tmp_path, case):
     """The result is the same before and after a daemon has used the zone."""

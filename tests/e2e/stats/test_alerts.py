@@ -8,6 +8,8 @@ import re
 import signal
 import subprocess
 
+import pytest
+
 import kea_updates
 from daemon_util import needs_root, wait_for
 from fake import after, bad_time, drop, ok, rcode
@@ -160,6 +162,7 @@ def evaluate(directory, *tests):
 
 
 @needs_root
+@pytest.mark.large_package
 def test_each_alert_fires(start, targets, tmp_path):
     fakes = targets("good", *FAULTS)
     daemon = start(groups(fakes), **SETTINGS)
@@ -186,6 +189,7 @@ def test_each_alert_fires(start, targets, tmp_path):
                      fires(269, {"DdnsMuxDown"}, "critical"), fires(271, ())]))
 
 
+@pytest.mark.large_package
 def test_alerts_are_critical_only_if_updates_fail(start, targets, tmp_path):
     one, two = targets("one", "two")
     daemon = start([t.config(timeout_ms=SHORT_MS) for t in (one, two)],
@@ -211,6 +215,7 @@ def test_alerts_are_critical_only_if_updates_fail(start, targets, tmp_path):
          [fires(83, {KEY_FAILING, NO_TARGET}, "critical")]))
 
 
+@pytest.mark.large_package
 def test_zone_alerts_fire(synced, pair, tmp_path):
     daemon = synced(pair)
     healthy = samples(daemon)
@@ -227,6 +232,7 @@ def test_rules_and_dashboard_use_existing_metrics(synced, pair):
     assert set(used) <= {s.partition("{")[0] for s in samples(synced(pair))}
 
 
+@pytest.mark.large_package
 def test_disabled_target_raises_no_alert(start, targets, tmp_path):
     daemon = start(groups(targets("one", "two")), **SETTINGS)
     before = counted(daemon, target_up=2)

@@ -430,6 +430,7 @@ def test_final_counts_are_written_at_shutdown(stack, targets, stats):
 # The file
 
 
+@pytest.mark.large_package
 def test_promtool_accepts_the_metrics(start, targets, stats):
     daemon = start(targets("one", "two"), **stats.settings)
     request = update()

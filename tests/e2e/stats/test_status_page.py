@@ -97,6 +97,7 @@ def test_page_is_well_formed_and_escaped(page):
     assert "<title>stopped: ddns-mux on " in path.read_text()
 
 
+@pytest.mark.large_package
 def test_page_fits_a_narrow_browser(page, tmp_path):
     """Nothing overflows, no name runs as a script, and three targets fit on a
     desktop screen, apart from the long reasons. To keep a screenshot, set
@@ -116,6 +117,7 @@ def test_page_fits_a_narrow_browser(page, tmp_path):
     assert screenshot.stat().st_size > 10000
 
 
+@pytest.mark.large_package
 def test_page_says_when_it_is_no_longer_updated(start, shim, pair, tmp_path):
     """The daemon's clock is behind, so that the page is old at once."""
     path = tmp_path / "index.html"

@@ -22,7 +22,7 @@ from sync_rig import (CLASSES, DAY_S, STATIC, absolute, claim, data, eventually,
 assert fixture_rig
 pytestmark = pytest.mark.xdist_group("backends")
 IS_LMDB_SUPPORTED = powerdns_version() >= (5, 0)
-SQL = ["pgsql", pytest.param("mysql", marks=pytest.mark.extended)]
+SQL = ["pgsql", pytest.param("mysql", marks=pytest.mark.large_package)]
 SUPPORTED = [*SQL, "lmdb"] if IS_LMDB_SUPPORTED else SQL
 
 
@@ -150,7 +150,7 @@ def test_failures_of_the_database_are_reported_and_repaired(rig, kind):
     rig.verify(daemon)
 
 
-@pytest.mark.extended
+@pytest.mark.large_package
 @pytest.mark.parametrize("kind", SQL)
 def test_record_that_exceeds_a_column_affects_only_its_name(rig, kind):
     """The columns hold text, in which these octets take four characters."""
@@ -217,7 +217,7 @@ def edit_and_observe(server, edit):
 
 
 @pytest.mark.parametrize("kind, denial", [
-    pytest.param(kind, denial, marks=[pytest.mark.extended] * (
+    pytest.param(kind, denial, marks=[pytest.mark.slow] * (
         (kind, denial) != ("pdns", "nsec3")))
     for kind in ("pdns", "pgsql", "mysql") for denial in DENIALS])
 def test_faster_deletions_change_no_answer(rig, kind, denial):

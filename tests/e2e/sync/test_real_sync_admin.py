@@ -12,7 +12,7 @@ from sync_rig import (CLIENT_KEY, QUICK_START, STATIC, claim, data, eventually,
                       fixture_rig, leases, release, serial)
 
 assert fixture_rig
-extended = pytest.mark.extended
+slow = pytest.mark.slow
 LEASES = STATIC + leases(150)
 REFUSED = r"with an RCODE: 5\b"  # in Kea's log
 
@@ -68,7 +68,7 @@ def test_new_clients_are_registered_during_a_mass_deletion(rig):
     rig.verify(daemon)
 
 
-@pytest.mark.parametrize("edited", [0, pytest.param(1, marks=extended)],
+@pytest.mark.parametrize("edited", [0, pytest.param(1, marks=slow)],
                          ids=["first", "second"])
 def test_client_whose_lease_one_server_lacks_is_refused(rig, edited):
     daemon, *servers = rig.start("pdns", "pdns", **QUICK_START)
@@ -123,8 +123,8 @@ def test_edit_from_a_page_loaded_before_the_last_pass_is_copied(rig, name,
 
 @pytest.mark.parametrize("fault, ended", [
     ("down", 20), ("reloaded", 20), ("restored", 20),
-    pytest.param("down", 140, marks=extended),
-    pytest.param("restored", 140, marks=extended)])
+    pytest.param("down", 140, marks=slow),
+    pytest.param("restored", 140, marks=slow)])
 def test_leases_that_end_during_an_outage_are_no_mass_deletion(rig, fault,
                                                                ended):
     daemon, source, other = rig.quick_start("pdns", "pdns", records=LEASES)
@@ -214,7 +214,7 @@ def test_old_source_is_restored_from_before_the_move(rig):
     assert_wait_tells_the_truth(rig, daemon, new)
 
 
-@pytest.mark.parametrize("turns", [1, 2, pytest.param(4, marks=extended)])
+@pytest.mark.parametrize("turns", [1, 2, pytest.param(4, marks=slow)])
 def test_records_added_on_the_sources_of_two_muxes_both_stay(rig, turns):
     """The muxes take that many turns to compare before the records are added.
     Afterwards they do not fight over the right to edit."""

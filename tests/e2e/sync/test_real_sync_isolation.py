@@ -20,13 +20,13 @@ from sync_rig import (CLASSES, DAY_S, HOUR_S, KEY, QUICK_START, STATIC, claim,
                       marker, release, renew, serial, stamps)
 
 assert fixture_rig and fixture_library and fixture_shim
-extended = pytest.mark.extended
+slow = pytest.mark.slow
 MARKED = marker(DAY_S, 2 * DAY_S)
 OLD_BACKUP = marker(8 * DAY_S, 9 * DAY_S)  # older than any stamp
 
 
 @pytest.fixture(name="start", params=[
-    "edit-source", pytest.param("no-source", marks=extended)])
+    "edit-source", pytest.param("no-source", marks=slow)])
 def fixture_start(request, rig):
     """rig.start(), with or without the first server as the source of edits."""
     def start(*kinds, records=STATIC, **settings):
@@ -139,7 +139,7 @@ def test_name_deleted_during_a_refill_by_two_muxes_stays_deleted(rig, start):
     rig.verify(first)
 
 
-@extended
+@slow
 def test_two_muxes_refill_3000_leases_while_clients_move_and_leave(rig, start):
     first, _, empty = start("pdns", "pdns", records=leases(3000))
     second, *_ = start()
@@ -208,7 +208,7 @@ def start_with_clock(rig, start, clock, records=STATIC):
 
 
 @pytest.mark.parametrize("ahead_s", [
-    2 * HOUR_S, pytest.param(5 * DAY_S, marks=extended)], ids=["2h", "5d"])
+    2 * HOUR_S, pytest.param(5 * DAY_S, marks=slow)], ids=["2h", "5d"])
 def test_all_clocks_ahead_for_a_while_do_no_harm(rig, start, clock, ahead_s):
     daemon, one, two = start_with_clock(rig, start, clock)
     clock.wall_s = ahead_s
@@ -319,8 +319,8 @@ def test_outdated_server_takes_updates_once_the_lost_one_is_disabled(
 
 @pytest.mark.parametrize("primary", [
     replication.PowerDNSPrimary,
-    pytest.param(replication.KnotPrimary, marks=extended),
-    pytest.param(replication.TunedBindPrimary, marks=extended)],
+    pytest.param(replication.KnotPrimary, marks=slow),
+    pytest.param(replication.TunedBindPrimary, marks=slow)],
     ids=["pdns", "knot", "bind"])
 def test_secondary_follows_a_restored_target(rig, start, stack, primary):
     """A few updates repair the target, so its serial would stay too low."""

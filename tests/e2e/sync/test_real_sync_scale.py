@@ -102,7 +102,7 @@ def test_hint_does_not_overwrite_a_newer_update(rig):
     assert data(second) == data(first) == data(rig.control)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_pass_takes_over_a_backlog_of_hints(rig):
     daemon, _, second = rig.start("pdns", "pdns")
     link, hints = daemon.links[second], []
@@ -249,7 +249,7 @@ def test_failed_guards_do_not_enlarge_the_batches_of_a_purge(rig):
     eventually(lambda: link.updates > before + 50, True)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_long_purge_gives_way_to_another_zone(rig):
     daemon, *servers = start_long_purge(rig, sync_zones=[FORWARD, CHILD])
     zones = []

@@ -65,7 +65,7 @@ def test_large_rrset_on_knot_is_diagnosed(rig):
     assert_reported(rig, server, "RRset over 64 kB")
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_large_record_on_bind_times_out(rig):
     """named stops in mid-transfer; the short timeout saves a minute."""
     rig.add("pdns")
@@ -98,7 +98,7 @@ def test_alias_that_cannot_be_expanded_is_diagnosed(rig):
     assert_reported(rig, server, "outgoing-axfr-expand-alias")
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_expanded_alias_is_copied_as_an_address(rig):
     """doc/SERVERS.md 1.5: the transfer does not show that it was an ALIAS."""
     daemon, source, empty = rig.start("pdns", "pdns")
@@ -110,7 +110,7 @@ def test_expanded_alias_is_copied_as_an_address(rig):
     assert ("odd.example.org", "A", "192.0.2.154", 60) in empty.rows()
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_300000_leases_with_stamps_fill_an_empty_server(rig):
     """doc/design/SYNC.md 9 names this size. Its audit lines exceed what a
     worker may log at once."""

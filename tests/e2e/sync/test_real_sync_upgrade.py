@@ -11,7 +11,7 @@ import mux
 from sync_rig import claim, fixture_rig, release, renew, stamps
 
 assert fixture_rig
-pytestmark = [pytest.mark.extended, pytest.mark.xdist_group("0.3.0")]
+pytestmark = [pytest.mark.slow, pytest.mark.xdist_group("0.3.0")]
 PREVIOUS_RELEASE = "0d4400b4d86048c22ebd74a11e7a7165d9f82f35"
 CLIENTS = 24  # so that each kind of change is likely to have both parities
 NUMBERS = itertools.count()  # no name is used twice

@@ -14,7 +14,7 @@ from client import Tcp, Udp
 from daemon_util import assert_responds, needs_root, update, wait_for
 from namespace import free_port, sh
 
-pytestmark = [pytest.mark.extended, needs_root]
+pytestmark = [pytest.mark.slow, needs_root]
 
 
 @pytest.fixture

@@ -368,7 +368,7 @@ class LargePowerDNS(PowerDNS):
 
 
 @each_mode
-@pytest.mark.extended
+@pytest.mark.slow
 def test_fifty_hosts_are_added_to_a_large_powerdns_zone(site_of, sync):
     site = site_of(LargePowerDNS)
     site.start(sync, [target(s, timeout_ms=SLOW_MS) for s in site.targets])
@@ -433,7 +433,7 @@ resource "dns_a_record_set" "host" {{
 @needs_tofu
 @pytest.mark.parametrize("parallelism, sync",
                          [(10, False), (20, False), (20, True)])
-@pytest.mark.extended
+@pytest.mark.large_package
 def test_parallel_opentofu_run_succeeds(site_of, tmp_path, parallelism, sync):
     site = site_of(PowerDNS).start(sync)
     tofu = Path(find_program("tofu"))

@@ -62,7 +62,7 @@ def test_zero_octet_is_refused(launch, start, kind):
 
 
 @pytest.mark.parametrize("kind", [
-    "lmdb", *(pytest.param(kind, marks=pytest.mark.extended)
+    "lmdb", *(pytest.param(kind, marks=pytest.mark.slow)
               for kind in ("pdns", "bind", "knot"))])
 def test_no_other_octet_reaches_another_name(launch, start, kind):
     server = launch(kind)
@@ -93,7 +93,7 @@ def test_pattern_creates_no_wildcard_for_other_names(launch, start):
 
 
 @pytest.mark.parametrize("kind", [
-    "pdns", *(pytest.param(kind, marks=pytest.mark.extended)
+    "pdns", *(pytest.param(kind, marks=pytest.mark.slow)
               for kind in ("bind", "knot"))])
 def test_response_has_no_records_of_another_zone(launch, start, kind):
     server = launch(kind)
@@ -230,7 +230,7 @@ FIRST, *REST = itertools.product(["pdns", "bind", "knot"], ["synced", "plain"],
 
 
 @pytest.mark.parametrize("kind, zones, load", [
-    FIRST, *(pytest.param(*row, marks=pytest.mark.extended) for row in REST)])
+    FIRST, *(pytest.param(*row, marks=pytest.mark.slow) for row in REST)])
 def test_kea_is_unaffected_by_the_load_of_another_key(
         launch, start, stack, tmp_path, kind, zones, load):
     """On a busy host Kea's timeout can expire without any flood, so a few
@@ -297,7 +297,7 @@ def test_burst_of_leases_is_forwarded_at_once(launch, start, stack, tmp_path):
 
 
 @pytest.mark.timing
-@pytest.mark.extended
+@pytest.mark.slow
 def test_distant_servers_register_a_burst_of_leases(launch, start, stack,
                                                     tmp_path):
     """On a busy host Kea's timeout can expire anyway, so a few leases may
