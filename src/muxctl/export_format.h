@@ -23,6 +23,9 @@ struct export_data {
 	unsigned client_deadline_ms;
 };
 
+/* The functions in powerdns.sh, as a string. Makefile.am generates it. */
+extern const char export_format_powerdns_sh[];
+
 /* Returns a buffer size in bytes that is enough for any of the formats. */
 size_t export_format_size(const struct export_data *data);
 /* Appends a shell script that configures PowerDNS 4.7 to 5. */
