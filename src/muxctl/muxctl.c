@@ -524,10 +524,6 @@ main(int argc, char **argv)
 	}
 	if (is_json(&invocation))
 		ctl_client_use_json();
-	if (strcmp(invocation.command, "watch") == 0)
-		return ctl_client_fail(invocation.command,
-		    "removed; run \"ddns-muxctl log-level info\" and follow "
-		    "the log");
 	command = find_command(invocation.command);
 	if ((invocation.options & ~command->options) != 0 ||
 	    invocation.noperands < command->min_operands ||

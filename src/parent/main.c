@@ -21,8 +21,6 @@
 #include "parent/service.h"
 
 #define DEFAULT_PID_FILE RUNSTATEDIR "/ddns-mux.pid"
-/* For -t. The init script of 0.2.0 then falls back to a stop and a start. */
-#define EXIT_NO_RESTART 2
 
 struct options {
 	struct service_options service;
@@ -30,7 +28,6 @@ struct options {
 	bool is_check;
 	bool has_help;
 	bool has_version;
-	bool has_restart; /* -t, which has been removed */
 	unsigned verbosity;
 };
 
@@ -66,8 +63,8 @@ parse_options(int argc, char **argv, struct options *options)
 	int c;
 
 	*options = (struct options){.service.is_daemon = true};
-	while ((c = getopt_long(
-		    argc, argv, "df:hnp:tvV", long_options, NULL)) != -1) {
+	while ((c = getopt_long(argc, argv, "df:hnp:vV", long_options, NULL)) !=
+	       -1) {
 		switch (c) {
 		case 'd':
 			options->service.is_daemon = false;
@@ -83,9 +80,6 @@ parse_options(int argc, char **argv, struct options *options)
 			break;
 		case 'p':
 			options->service.pid_file = optarg;
-			break;
-		case 't':
-			options->has_restart = true;
 			break;
 		case 'v':
 			options->verbosity++;
@@ -243,12 +237,6 @@ main(int argc, char **argv)
 	if (!parse_options(argc, argv, &options)) {
 		print_usage(stderr);
 		return 1;
-	}
-	if (options.has_restart) {
-		fputs("ddns-mux: -t has been removed; restart the service, or "
-		      "stop the daemon and start it again\n",
-		    stderr);
-		return EXIT_NO_RESTART;
 	}
 	if (options.has_help) {
 		print_usage(stdout);

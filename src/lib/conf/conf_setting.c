@@ -184,58 +184,6 @@ find_definition(const struct conf_table *table, const char *name)
 	return NULL;
 }
 
-/* Returns the advice for a setting of earlier versions, or "". */
-static const char *
-removal_hint(const char *name)
-{
-	if (strcmp(name, "records") == 0)
-		return ": remove it, and list the zones to repair in "
-		       "\"sync_zones\"";
-	if (strcmp(name, "records_per_update") == 0)
-		return ": remove it; only the message size is limited now";
-	return "";
-}
-
-/* Returns the current name of a renamed setting of this table, or NULL. */
-static const char *
-find_new_name(const struct conf_table *table, const char *name)
-{
-	static const struct {
-		const char *old, *new;
-	} renamed[] = {
-	    {"refusals_per_source", "rate_limit"},
-	    {"replay_cache", "replay_cache_size"},
-	    {"source", "source_address"},
-	    {"tcp_clients", "max_tcp_clients"},
-	    {"tcp_clients_per_source", "max_tcp_clients_per_source"},
-	    {"unsigned_questions", "allow_unsigned_queries"},
-	    {"updates_in_hand", "max_inflight_updates"},
-	};
-	size_t i;
-
-	for (i = 0; i < sizeof(renamed) / sizeof(renamed[0]); i++) {
-		if (strcmp(renamed[i].old, name) == 0 &&
-		    find_definition(table, renamed[i].new) != NULL)
-			return renamed[i].new;
-	}
-	return NULL;
-}
-
-static void
-report_unknown(struct conf_ctx *ctx, const struct conf_table *table,
-    const config_setting_t *value)
-{
-	const char *name = config_setting_name(value);
-	const char *new_name = find_new_name(table, name);
-
-	if (new_name != NULL)
-		conf_diag_error(ctx, value,
-		    "setting \"%s\" was renamed to \"%s\"", name, new_name);
-	else
-		conf_diag_error(ctx, value, "unknown setting \"%s\" in %s%s",
-		    name, table->title, removal_hint(name));
-}
-
 void
 conf_setting_read(struct conf_ctx *ctx, const config_setting_t *group,
     const struct conf_table *table, void *base)
@@ -260,7 +208,9 @@ conf_setting_read(struct conf_ctx *ctx, const config_setting_t *group,
 		conf_diag_check_mode(ctx, value, false);
 		def = find_definition(table, config_setting_name(value));
 		if (def == NULL)
-			report_unknown(ctx, table, value);
+			conf_diag_error(ctx, value,
+			    "unknown setting \"%s\" in %s",
+			    config_setting_name(value), table->title);
 		else if (def->type == CONF_STRINGS || def->type == CONF_GROUPS)
 			read_list(ctx, def, value, base);
 		else

@@ -3,8 +3,8 @@
 
 #include "lib/dns/dns.h"
 
-/* Edit versions have all of these bits set, and all other versions are even.
- * The lowest bit would do, but ddns-mux 0.3.0 has also written odd versions. */
+/* Edit versions have all of these bits set, and other new versions are even.
+ * Stamps in existing zones can be odd without being edits. */
 #define EDIT_BITS UINT64_C(0xffff)
 #define ODD_BIT UINT64_C(1)
 

@@ -158,7 +158,6 @@ begin_filling(struct run *run)
 {
 	const struct plan *plan = &run->plan;
 	struct session *session = run->session;
-	/* A daemon of version 0.3.0 takes the nonce for a version. */
 	uint64_t nonce = version_next(wall_ms(), 0, arc4random());
 	uint32_t outdated = 0;
 	size_t t;

@@ -84,11 +84,6 @@ def test_stats_prints_counters(controlled):
     assert ["accepted", "1"] in lines
 
 
-def test_watch_names_its_replacement(controlled):
-    daemon, *_ = controlled()
-    assert "ddns-muxctl log-level info" in daemon.ctl("watch", status=3)
-
-
 def ctl_json(daemon, *words, status=0):
     """Parses all of standard output, and rejects duplicate members."""
     def unique(pairs):

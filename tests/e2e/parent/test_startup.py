@@ -226,12 +226,6 @@ def test_state_dir_in_use_is_an_error(file, start, targets, tmp_path):
     assert (tmp_path / "state" / "disabled").read_text() == "first\n"
 
 
-def test_graceful_restart_names_its_replacement(file):
-    """Status 2 makes the init script of 0.2.0 stop and start the daemon."""
-    done = run("-t", "-f", file())
-    assert done.returncode == 2 and "restart the service" in done.stderr
-
-
 def test_closed_standard_descriptors_are_not_reused(file, tmp_path):
     """No file is opened as descriptor 0 or 1."""
     done = subprocess.run(["sh", "-c", f"{mux.BINARY} -n -f {file()} <&- >&-"],

@@ -197,8 +197,8 @@ test_source_lacks_a_version(void **state)
 	    {"without the right",
 		{{CURRENT, "", "a3"}, {CURRENT, "a30+", "a2"}}, 3, false},
 	    {"a lease", {{FLAGGED, "", ""}, {CURRENT, "a50", "a2"}}, 3, false},
-	    {"a lease from 0.3.0", {{FLAGGED, "", ""}, {CURRENT, "a51", "a2"}},
-		3, false},
+	    {"an odd version", {{FLAGGED, "", ""}, {CURRENT, "a51", "a2"}}, 3,
+		false},
 	};
 	const struct row *row;
 
