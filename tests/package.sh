@@ -6,7 +6,7 @@
 #
 # Builds from the checkout and from the tarball must be identical. Also checks
 # lintian, hardening, libraries, files, versions, the unit's security score,
-# the init script (relocated to outdir), and the upgrade from 0.3.0.
+# and the init script (relocated to outdir).
 
 set -eu
 
@@ -15,7 +15,6 @@ mkdir -p "$2"
 out=$(cd "$2" && pwd)
 top=$(cd "$(dirname "$0")/.." && pwd)
 failed=0
-previous_release=0d4400b4d86048c22ebd74a11e7a7165d9f82f35 # 0.3.0
 
 error()
 {
@@ -23,10 +22,10 @@ error()
 	failed=1
 }
 
-# build_package DIRECTORY OPTION [DEB_BUILD_OPTIONS]
+# build_package DIRECTORY OPTION
 build_package()
 {
-	(cd "$out/$1" && DEB_BUILD_OPTIONS="nocheck parallel=$(nproc) ${3-}" \
+	(cd "$out/$1" && DEB_BUILD_OPTIONS="nocheck parallel=$(nproc)" \
 	    dpkg-buildpackage -us -uc "$2")
 }
 
@@ -233,35 +232,6 @@ check_init()
 	trap - EXIT
 }
 
-# Prints the reason in the form of pytest's summary, which check.sh shows.
-skip_upgrade()
-{
-	echo "0 passed, 1 skipped (upgrade test: $1) in 0 s"
-}
-
-check_upgrade()
-{
-	if [ "$(id -u)" -ne 0 ]; then
-		skip_upgrade "needs root"
-		return
-	fi
-	if ! git -C "$top" cat-file -e "$previous_release" 2>/dev/null; then
-		skip_upgrade "0.3.0 is not in the git history"
-		return
-	fi
-	mkdir -p "$out/previous/source"
-	git -C "$top" archive "$previous_release" |
-	    tar -x -C "$out/previous/source"
-	build_package previous/source --build=binary "noopt noautodbgsym"
-	# check_init has changed the programs in $root.
-	dpkg-deb -x "$deb" "$out/current"
-	OLD_DEB=$(ls "$out"/previous/*.deb) NEW_DEB=$deb \
-	    DDNS_MUX=$out/current/usr/sbin/ddns-mux \
-	    /usr/bin/python3 -I -B -m pytest -q -n 2 \
-	    "$top/tests/e2e/system/package_upgrade.py" ||
-	    error "the upgrade from 0.3.0 fails"
-}
-
 rm -rf "${out:?}"/*
 packaged=$(dpkg-parsechangelog -l "$top/debian/changelog" -S Version |
     sed 's/-[^-]*$//')
@@ -300,5 +270,4 @@ systemd-analyze security --offline=yes --threshold=20 --no-pager \
 	error "ddns-mux.service exceeds the exposure threshold"
 }
 check_init
-check_upgrade
 exit $failed

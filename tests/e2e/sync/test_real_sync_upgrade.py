@@ -1,30 +1,37 @@
 # SPDX-License-Identifier: ISC
-"""Zones that version 0.3.0 has written to. Its edits have no recognisable
-version, and the low bits of its other versions are random."""
+"""The upgrade from 0.4.0, with a synced zone under load."""
+import concurrent.futures
 import itertools
 import os
 import subprocess
 
+import dns.exception
+import dns.query
+import dns.rcode
 import pytest
 
 import mux
-from sync_rig import claim, fixture_rig, release, renew, stamps
+from daemon_util import wait_for
+from servers import HOST, make_update
+from sync_rig import (CLIENT_KEY, KINDS, QUICK_START, claim, fixture_rig,
+                      release, renew)
 
 assert fixture_rig
-pytestmark = [pytest.mark.slow, pytest.mark.xdist_group("0.3.0")]
-PREVIOUS_RELEASE = "0d4400b4d86048c22ebd74a11e7a7165d9f82f35"
-CLIENTS = 24  # so that each kind of change is likely to have both parities
-NUMBERS = itertools.count()  # no name is used twice
+pytestmark = pytest.mark.slow
+PREVIOUS_RELEASE = "a1c00f0b462d45fe946b6185b93338a413e793d6"
+CLIENTS = 4
+UPDATES_PER_PHASE = 60
+RETRY_S = 0.5  # Kea's dns-server-timeout
 
 
 @pytest.fixture(scope="module", name="previous")
 def fixture_previous(tmp_path_factory):
-    """The path of ddns-mux 0.3.0: OLD_DDNS_MUX, or else a new build."""
+    """The path of ddns-mux 0.4.0: OLD_DDNS_MUX, or else a new build."""
     if "OLD_DDNS_MUX" in os.environ:
         return os.environ["OLD_DDNS_MUX"]
     git = f"git -C '{mux.ROOT}'"
     if subprocess.call(f"{git} cat-file -e {PREVIOUS_RELEASE}", shell=True):
-        pytest.skip("0.3.0 is not in the git history")
+        pytest.skip("0.4.0 is not in the git history")
     directory = tmp_path_factory.mktemp("previous")
     subprocess.run(f"{git} archive {PREVIOUS_RELEASE} | tar -x && "
                    "autoreconf -fi && ./configure -q CFLAGS=-O0 && make -s -j2",
@@ -32,60 +39,77 @@ def fixture_previous(tmp_path_factory):
     return str(directory / "ddns-mux")
 
 
-def change_leases(daemon):
-    """New leases, of which a third move and a third end."""
-    for n in itertools.islice(NUMBERS, CLIENTS):
-        name = f"pc{n}"
-        daemon.update(*claim(name, name))
-        if n % 3 != 0:
-            daemon.update(*(renew if n % 3 == 1 else release)(name, name))
+class Load:
+    """Clients that take, renew and release leases as Kea does, over UDP. The
+    control gets each update once it has been acknowledged."""
+
+    numbers = itertools.count()  # no name is used twice
+
+    def __init__(self, control, port):
+        self.control, self.acknowledged, self.is_running = control, [], True
+        self.pool = concurrent.futures.ThreadPoolExecutor(CLIENTS)
+        self.clients = [self.pool.submit(self.run_client, port)
+                        for _ in range(CLIENTS)]
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *unused):
+        self.is_running = False
+        self.pool.shutdown()
+        for client in self.clients:
+            client.result()
+
+    def run_client(self, port):
+        while self.is_running:
+            number = next(self.numbers)
+            name = f"pc{number}"
+            self.update(port, claim(name, name), "YXDOMAIN")
+            self.update(port, renew(name, name), "NOERROR")
+            if number % 3 == 0:
+                self.update(port, release(name, name), "NXRRSET")
+
+    def update(self, port, lines, rcode_if_repeated):
+        """Retries until there is a response. An attempt without one may have
+        been applied."""
+        expected = {"NOERROR"}
+
+        def attempt():
+            try:
+                return dns.query.udp(make_update(CLIENT_KEY, lines), HOST,
+                                     RETRY_S, port)
+            except dns.exception.Timeout:
+                expected.add(rcode_if_repeated)
+                return None
+        response = wait_for(attempt, f"no response to {lines}")
+        assert dns.rcode.to_text(response.rcode()) in expected, lines
+        self.control.edit(*lines)
+        self.acknowledged.append(lines)
+
+    def proceed(self):
+        """Waits until more updates have been acknowledged."""
+        goal = len(self.acknowledged) + UPDATES_PER_PHASE
+        wait_for(lambda: len(self.acknowledged) >= goal or
+                 any(client.done() for client in self.clients),
+                 "updates are not acknowledged")
 
 
-def change_www(rig, source, *daemons):
-    """An edit, which the first daemon copies."""
-    rig.edit(source, "delete www TXT", f'add www 60 TXT "{next(NUMBERS)}"')
-    rig.verify(*daemons)
-
-
-def parities(server):
-    return {int(line.split()[-1].split("-")[0], 16) % 2
-            for line in stamps(server)}
-
-
-@pytest.mark.parametrize("fault", ["behind", "restored"])
-@pytest.mark.parametrize("which", [0, 1], ids=["source", "other"])
-def test_zone_is_taken_over_without_a_loss(rig, previous, which, fault):
-    old, *servers = rig.quick_start("pdns", "pdns", binary=previous)
-    source, stale = servers[0], servers[which]
-    change_leases(old)
-    backup = stale.backup()
-    old.wait()
-    for _ in range(2):  # consecutive edit versions differ in parity
-        change_www(rig, source, old)
-    with old.without(stale):
-        change_leases(old)
-        old.stop()
-    if fault == "restored":
-        stale.restore(backup)
-    assert parities(servers[1 - which]) == {0, 1}
-
-    new, *_ = rig.quick_start()
+def test_no_acknowledged_update_is_lost(rig, previous):
+    """One target is down, so the new daemon must deliver what the old one has
+    acknowledged. Edits are copied before and after."""
+    old, source, stale, *_ = rig.quick_start(*KINDS, binary=previous)
+    port = old.udp[1]
+    rig.edit(source, 'add www 60 TXT "before"')
+    rig.verify(old)
+    with Load(rig.control, port) as load:
+        load.proceed()
+        with stale.stopped():
+            load.proceed()
+            old.stop()
+            new = rig.daemon(**QUICK_START, sync_edits_from=source.name,
+                             listen_udp=f"{HOST}:{port}")
+            load.proceed()
+        load.proceed()
+    rig.converge(new)
+    rig.edit(source, "delete www TXT", 'add www 60 TXT "after"')
     rig.verify(new)
-    change_leases(new)
-    change_www(rig, source, new)
-
-
-@pytest.mark.parametrize("which", [0, 1], ids=["source", "other"])
-@pytest.mark.parametrize("writer", ["old", "new"])
-def test_pair_of_both_versions_loses_nothing(rig, previous, writer, which):
-    """One daemon cannot reach a server. The other has not noticed any fault,
-    and repairs that server."""
-    old, *servers = rig.quick_start("pdns", "pdns", binary=previous)
-    new, *_ = rig.quick_start()
-    cut_off, healthy = (old, new) if writer == "old" else (new, old)
-    change_www(rig, servers[0], cut_off, healthy)
-    with cut_off.without(servers[which]):
-        change_leases(cut_off)
-        rig.verify(healthy)
-    rig.verify(cut_off)
-    change_www(rig, servers[0], healthy, cut_off)
