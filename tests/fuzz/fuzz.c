@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "../unit/conf_build.h"
 #include "../unit/work.h"
 #include "lib/base/compat.h"
 
@@ -137,8 +138,6 @@ make_clients(struct fuzz_env *w)
 	    compare_clients);
 	for (i = 0; i < FUZZ_KEY_UNKNOWN; i++)
 		w->hmacs[i] = fuzz_hmac(key_of(&w->clients[i].tsig));
-	w->conf.clients = w->clients;
-	w->conf.nclients = FUZZ_KEY_UNKNOWN;
 }
 
 static void
@@ -158,7 +157,6 @@ make_targets(struct fuzz_env *w)
 	}
 	w->conf.targets[0].zones = (struct zone_set){zones, 2};
 	w->conf.targets[1].zones = (struct zone_set){&zone, 1};
-	w->conf.ntargets = FUZZ_TARGETS;
 }
 
 struct fuzz_env *
@@ -167,6 +165,8 @@ fuzz_env(void)
 	static struct fuzz_env env;
 
 	if (env.conf.nclients == 0) {
+		conf_build(
+		    &env.conf, FUZZ_TARGETS, env.clients, NELEM(env.clients));
 		make_clients(&env);
 		make_targets(&env);
 	}

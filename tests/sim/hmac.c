@@ -91,6 +91,12 @@ hmac_alg_by_text(const char *text)
 	return &alg;
 }
 
+const struct hmac_alg *
+hmac_alg_next(const struct hmac_alg *alg)
+{
+	return alg == NULL ? hmac_alg_by_text("hmac-sha256") : NULL;
+}
+
 bool
 hmac_plain_sha256(const void *data, size_t len, uint8_t digest[HMAC_SHA256_LEN])
 {

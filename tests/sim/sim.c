@@ -21,6 +21,7 @@
 #include <malloc.h>
 #endif
 
+#include "conf_build.h"
 #include "support.h"
 #include "client.h"
 #include "daemon.h"
@@ -114,16 +115,13 @@ make_keys(void)
 	static struct conf_client keys[KEYS];
 	unsigned i;
 
+	conf_build(&world.conf, SERVERS, keys, KEYS);
 	for (i = 0; i < KEYS; i++) {
 		set_key(
 		    &keys[i].tsig, (uint8_t)('a' + i), secrets[SERVERS + i]);
 		keys[i].types = (struct type_set){types[i], 2};
-		keys[i].require_confirmation = CONFIRM_DEFAULT;
-		keys[i].unconfirmed = UNCONFIRMED_DEFAULT;
 		clients.hmacs[i] = new_hmac(&keys[i].tsig);
 	}
-	world.conf.clients = keys;
-	world.conf.nclients = KEYS;
 
 	for (i = 0; i < SERVERS; i++) {
 		struct conf_target *t = &world.conf.targets[i];
@@ -228,7 +226,6 @@ choose_conf(void)
 	c->max_inflight_updates = 64;
 	c->max_tcp_clients = c->rate_limit = 1;
 	c->ntargets = world.nservers - world_has(FAULT_NEW);
-	c->client_deadline_ms = 400;
 	c->require_confirmation =
 	    strategies[below(NELEM(strategies) - (c->ntargets < 2))];
 	if (world.is_ordinary && c->require_confirmation != CONFIRM_ALL)

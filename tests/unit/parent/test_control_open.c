@@ -4,6 +4,7 @@
  * the directory replaces the socket with a link just after bind().
  */
 #include "parent/control.h"
+#include "conf_build.h"
 #include "hex.h"
 
 #include <sys/stat.h>
@@ -44,12 +45,14 @@ static void
 test_symlink_is_not_followed(void **state)
 {
 	char none[] = "";
-	struct conf conf = {
-	    .control_socket = path, .control_group = none, .user = none};
+	struct conf conf;
 	struct control control = {.fd = -1};
 	struct stat st;
 
 	(void)state;
+	conf_build(&conf, 0, NULL, 0);
+	conf.control_socket = path;
+	conf.user = none;
 	assert_non_null(mkdtemp(directory));
 	snprintf(file, sizeof(file), "%s/file", directory);
 	snprintf(path, sizeof(path), "%s/socket", directory);

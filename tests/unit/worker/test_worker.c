@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "lib/base/mono.h"
+#include "conf_build.h"
 #include "mux_build.h"
 #include "lib/net/sock.h"
 #include "lib/target/target_internal.h"
@@ -40,9 +41,9 @@ set_up(struct fixture *x, size_t workers, size_t targets)
 	int stats[2], msgs[2];
 
 	memset(x, 0, sizeof(*x));
+	conf_build(&x->conf, 0, &x->client, 1);
 	assert_true(addr_parse("127.0.0.1:0", 0, &x->conf.listen_udp[0]));
-	x->conf.nlisten_udp = x->conf.workers = 1;
-	x->conf.rate_limit = 100;
+	x->conf.nlisten_udp = 1;
 	x->conf.max_inflight_updates = QUEUED + 2;
 	x->conf.max_tcp_clients = 2;
 	x->conf.client_deadline_ms = 1;
@@ -52,10 +53,6 @@ set_up(struct fixture *x, size_t workers, size_t targets)
 	x->client.tsig.secret_len = BUILD_SECRET_LEN;
 	assert_non_null(x->client.tsig.secret);
 	build_secret(false, x->client.tsig.secret);
-	x->client.require_confirmation = CONFIRM_DEFAULT;
-	x->client.unconfirmed = UNCONFIRMED_DEFAULT;
-	x->conf.clients = &x->client;
-	x->conf.nclients = 1;
 	while (x->conf.ntargets < targets)
 		x->conf.targets[x->conf.ntargets++].tsig = x->client.tsig;
 	assert_true(listen_open(&x->conf, &none, &x->listen));

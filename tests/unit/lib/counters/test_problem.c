@@ -2,11 +2,11 @@
 /* The parent's list of recent problems. */
 #include "lib/counters/problem.h"
 
+#include "conf_build.h"
 #include "hex.h"
 
-static struct conf_client keys[2] = {
-    {.tsig.name = {3, "\1a"}}, {.tsig.name = {3, "\1b"}}};
-static const struct conf conf = {.clients = keys, .nclients = 2, .ntargets = 1};
+static struct conf_client keys[2];
+static struct conf conf;
 static const struct problem valid = {
     .cause = STAT_NAME_TAKEN, .name = {4, "\2xx"}};
 static struct problem_list list;
@@ -65,5 +65,8 @@ main(void)
 	    cmocka_unit_test(test_one_key_cannot_displace_the_others),
 	};
 
+	conf_build(&conf, 1, keys, NELEM(keys));
+	keys[0].tsig.name = (struct name){sizeof("\1a"), "\1a"};
+	keys[1].tsig.name = (struct name){sizeof("\1b"), "\1b"};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

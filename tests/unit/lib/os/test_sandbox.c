@@ -9,6 +9,7 @@
 
 #include <poll.h>
 
+#include "conf_build.h"
 #include "hex.h"
 
 #include "escapes.h"
@@ -142,13 +143,7 @@ static const struct row non_target_row = {
 
 static char conf_file[] = "/nowhere/ddns-mux.conf";
 static char none[] = "";
-static struct conf conf = {.file = conf_file,
-    .ntargets = 1,
-    .workers = 1,
-    .control_socket = none,
-    .state_dir = none,
-    .stats_file = none,
-    .status_page = none};
+static struct conf conf;
 static struct sandbox_fd worker_fds[4];
 static struct sandbox_worker setup = {
     .conf = &conf, .descriptors = 64, .fds = worker_fds, .nfds = 4};
@@ -181,6 +176,9 @@ set_up(void **state)
 	    sock_local_addr(sock_listen_tcp(&non_target), &non_target) == -1 ||
 	    sock_pipe(pipe_fds) == -1 || sock_packet_pair(log_fds) == -1)
 		return -1;
+	conf_build(&conf, 1, NULL, 0);
+	conf.file = conf_file;
+	conf.control_socket = conf.state_dir = none;
 	conf.targets[0].addr = target;
 	worker_fds[0] = (struct sandbox_fd){listening_fd, USE_TCP};
 	worker_fds[1] = (struct sandbox_fd){pipe_fds[0], USE_READ};

@@ -3,6 +3,7 @@
 #include "lib/request/acl.h"
 
 #include "lib/dns/text.h"
+#include "conf_build.h"
 #include "mux_build.h"
 
 #define APEX "example.test"
@@ -238,5 +239,6 @@ main(void)
 	    cmocka_unit_test(test_prerequisites_are_checked_by_name),
 	};
 
+	conf_build(&conf, 0, NULL, 0);
 	return cmocka_run_group_tests_name("acl", tests, NULL, NULL);
 }

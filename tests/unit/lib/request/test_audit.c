@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 /* Tests the format of the audit log. */
+#include "conf_build.h"
 #include "hex.h"
 
 #include "lib/base/log.h"
@@ -57,7 +58,7 @@ static struct audit
 make_audit(void)
 {
 	nlines = 0;
-	conf.ntargets = 3;
+	conf_build(&conf, 3, NULL, 0);
 	strlcpy(conf.targets[0].name, "a", CONF_NAME_MAX);
 	strlcpy(conf.targets[2].name, "name", CONF_NAME_MAX);
 	assert_true(name_from_text("kea", &key));

@@ -2,6 +2,7 @@
 /* Tests the classification of kea-dhcp-ddns updates, and routing by zone. */
 #include "lib/request/route.h"
 
+#include "conf_build.h"
 #include "mux_build.h"
 
 /* The label h1 and a pointer to the zone name at offset 12. */
@@ -167,7 +168,7 @@ fill_conf(struct conf *conf)
 	struct name *two = calloc(2, sizeof(*two));
 
 	assert_non_null(two);
-	conf->ntargets = 4;
+	conf_build(conf, 4, NULL, 0);
 	build_zones(&t[1].zones, "example.test");
 	build_name("test", &two[0]);
 	build_name("a.example.test", &two[1]);
@@ -227,6 +228,7 @@ test_routing_handles_0_and_32_targets(void **state)
 	struct name zone;
 
 	(void)state;
+	conf_build(&conf, 0, NULL, 0);
 	build_name("example.test", &zone);
 	check_row_int("none", route_targets(&conf, &zone), 0);
 	conf.ntargets = CONF_TARGETS_MAX;

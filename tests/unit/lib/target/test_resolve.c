@@ -6,6 +6,7 @@
 
 #include <cmocka.h>
 
+#include "conf_build.h"
 #include "lib/target/resolve.h"
 
 static struct addr
@@ -54,12 +55,13 @@ working_address_is_kept_while_listed(void **state)
 static void
 filter_distrusts_the_result(void **state)
 {
-	static struct conf conf = {.ntargets = 1};
+	static struct conf conf;
 	struct resolve_result l = {.count = UINT32_MAX,
 	    .addrs = {parse("0.0.0.0"), parse("[::ffff:192.0.2.1]:22")}};
 	struct addr expected = parse("192.0.2.1:5300");
 
 	(void)state;
+	conf_build(&conf, 1, NULL, 0);
 	l.addrs[2].sa.sa_family = AF_UNIX;
 	addr_set_port(&conf.targets[0].addr, 5300);
 	assert_null(resolve_filter(&l, &conf, &conf.targets[0].addr, 0));

@@ -5,6 +5,7 @@
  */
 #include "lib/base/mono.h"
 #include "parent/status/status_page.h"
+#include "conf_build.h"
 #include "hex.h"
 
 #define HOSTILE "<script>alert('x')</script>&amp;\\\"<b>.example.org"
@@ -74,10 +75,9 @@ site_new(void)
 	assert_non_null(site);
 	site->now_s = 86410;
 	strlcpy(site->page.host, "<dhcp-1>", sizeof(site->page.host));
+	conf_build(conf, 2, NULL, 0);
 	conf->state_dir = none;
 	conf->workers = 2;
-	conf->require_confirmation = CONFIRM_ALL;
-	conf->ntargets = 2;
 	site->generation.conf = conf;
 	site->generation.zones = &site->zone;
 	s->current = &site->generation;

@@ -2,6 +2,7 @@
 /* When "in sync" is withdrawn, and which targets serve queries. */
 #include "sync/rules/sync_status.h"
 
+#include "conf_build.h"
 #include "hex.h"
 #include "sync_build.h"
 
@@ -47,10 +48,12 @@ test_best_targets_of_innermost_zone(void **state)
 	};
 	struct name zones[] = {name_of("test"), sync_zone},
 		    other = name_of("org");
-	const struct conf conf = {.sync_zones = {zones, 2}, .ntargets = 6};
+	struct conf conf;
 	size_t t;
 
 	(void)state;
+	conf_build(&conf, NELEM(table) / NELEM(zones), NULL, 0);
+	conf.sync_zones = (struct zone_set){zones, NELEM(zones)};
 	for (t = 0; t < conf.ntargets; t++)
 		assert_int_equal(sync_status_best(table, &conf, &sync_host,
 				     target_bit(t + 1) - 1),

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 /* Tests for the kinds of TSIG vulnerability found in other DNS software. */
+#include "conf_build.h"
 #include "verify_build.h"
 
 struct decision {
@@ -296,8 +297,8 @@ test_largest_request_does_not_overflow(void **state)
 {
 	static uint8_t wire[DNS_MSG_MAX];
 	struct build_out o = {wire, 0};
-	struct conf_client client = {0};
-	struct conf conf = {.clients = &client, .nclients = 1, .ntargets = 1};
+	struct conf_client client;
+	struct conf conf;
 	struct tsig_spec s = {
 	    .key_name = &client.tsig.name, .alg = "hmac-sha512"};
 	struct decision d;
@@ -305,6 +306,7 @@ test_largest_request_does_not_overflow(void **state)
 	struct mac mac;
 
 	(void)state;
+	conf_build(&conf, 1, &client, 1);
 	build_tsig(&client.tsig, "k", s.alg, 0);
 	build_long_name(NAME_LEN_MAX, &client.tsig.name);
 	hmac = build_hmac(&client.tsig, false);

@@ -7,6 +7,7 @@
 
 #include "lib/target/forward.h"
 #include "worker/frontend/verify.h"
+#include "conf_build.h"
 #include "mux_build.h"
 
 struct hmac {
@@ -118,12 +119,10 @@ set_up(void **state)
 
 	(void)state;
 	is_failing = false;
+	conf_build(&w.conf, 1, &w.client, 1);
 	build_tsig(&w.client.tsig, "key.example", "hmac-sha256", 0);
 	w.hmac = hmac_new(HASH_SHA256, NULL, 0);
-	w.conf.clients = &w.client;
-	w.conf.nclients = 1;
 	w.conf.targets[0].tsig = w.client.tsig;
-	w.conf.ntargets = 1;
 	w.verifier = (struct verifier){&w.conf, &w.hmac, BUILD_NOW};
 	assert_true(addr_parse("192.0.2.1:53", 0, &w.from));
 	make_request();

@@ -7,6 +7,7 @@
 
 #include "lib/dns/update.h"
 #include "lib/request/route.h"
+#include "conf_build.h"
 #include "mux_build.h"
 
 #define FIXED 10000
@@ -163,7 +164,7 @@ test_cost_is_linear(void **state)
 static void
 test_routing_cost_is_bounded(void **state)
 {
-	static struct conf conf = {.ntargets = CONF_TARGETS_MAX};
+	static struct conf conf;
 	static struct name zones[1000];
 	struct name qname = {.len = NAME_LEN_MAX};
 	char text[32];
@@ -171,6 +172,7 @@ test_routing_cost_is_bounded(void **state)
 	size_t i;
 
 	(void)state;
+	conf_build(&conf, CONF_TARGETS_MAX, NULL, 0);
 	for (i = 0; i < NELEM(zones); i++) {
 		snprintf(text, sizeof(text), "z%03zu.example.test", i);
 		build_name(text, &zones[i]);

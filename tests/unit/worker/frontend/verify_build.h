@@ -9,6 +9,7 @@
 #include <signal.h>
 
 #include "worker/frontend/verify.h"
+#include "conf_build.h"
 #include "mux_build.h"
 
 #undef BADSIG /* an alias of SIG_ERR on the BSDs */
@@ -135,6 +136,7 @@ set_up(void **state)
 	size_t i;
 
 	*state = f;
+	conf_build(&f->conf, 1, f->clients, NELEM(keys));
 	for (i = 0; i < NELEM(keys); i++) {
 		struct conf_client *c = &f->clients[i];
 
@@ -152,9 +154,6 @@ set_up(void **state)
 	for (i = 0; i < NELEM(keys); i++)
 		f->hmacs[i] = build_hmac(
 		    &f->clients[i].tsig, has_other_secret(&f->clients[i]));
-	f->conf.clients = f->clients;
-	f->conf.nclients = NELEM(keys);
-	f->conf.ntargets = 1;
 	build_zones(&f->conf.targets[0].zones, "test");
 	return 0;
 }

@@ -7,6 +7,7 @@
 
 #include "lib/base/mono.h"
 #include "lib/base/thread.h"
+#include "conf_build.h"
 #include "hex.h"
 #include "sync/io/session.h"
 #include "sync_build.h"
@@ -194,8 +195,7 @@ set_up(void)
 
 	memset(&x, 0, sizeof(x));
 	synced = sync_zone;
-	x.conf.ntargets = 2;
-	x.conf.workers = 1;
+	conf_build(&x.conf, 2, NULL, 0);
 	x.conf.sync_zones = (struct zone_set){.names = &synced, .count = 1};
 	x.marker = (struct marker){.lineage = 7,
 	    .synced = VERSION_OF_MS(wall_ms() - SYNC_KEEP_MS),

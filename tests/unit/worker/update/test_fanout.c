@@ -2,6 +2,7 @@
 /* The confirmation strategies: when the client gets which RCODE. */
 #include "worker/update/fanout.h"
 
+#include "conf_build.h"
 #include "hex.h"
 
 #define SENT_US 1000
@@ -97,14 +98,15 @@ test_new_attempt_clears_results(void **state)
 static void
 test_key_overrides_global_settings(void **state)
 {
-	static struct conf conf = {
-	    .require_confirmation = 2, .unconfirmed = UNCONFIRMED_SERVFAIL};
-	struct conf_client key = {.require_confirmation = CONFIRM_DEFAULT,
-	    .unconfirmed = UNCONFIRMED_DEFAULT};
+	struct conf conf;
+	struct conf_client key;
 	struct request req = {.client = &key};
 	struct fanout f;
 
 	(void)state;
+	conf_build(&conf, 0, &key, 1);
+	conf.require_confirmation = 2;
+	conf.unconfirmed = UNCONFIRMED_SERVFAIL;
 	fanout_init(&f, &conf, &req, DEADLINE);
 	assert_true(f.strategy == 2 && !f.is_failure_silent);
 

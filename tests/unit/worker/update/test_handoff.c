@@ -4,6 +4,7 @@
 #include "worker/update/handoff.h"
 
 #include "lib/base/mono.h"
+#include "conf_build.h"
 #include "mux_build.h"
 #include "sync_build.h"
 #include "worker/update/updater.h"
@@ -24,7 +25,7 @@ static struct handoff *handoff;
 static struct target_job jobs[HANDOFF_JOBS];
 static size_t njobs;
 static struct name host; /* of the next update */
-static struct conf_client key = {.require_confirmation = 1};
+static struct conf_client key;
 static struct updater *updater;
 
 void
@@ -79,13 +80,11 @@ set_up(void **state)
 
 	(void)state;
 	synced = sync_zone;
-	conf = (struct conf){.ntargets = 2,
-	    .workers = 1,
-	    .clients = &key,
-	    .nclients = 1,
-	    .max_inflight_updates = 8,
-	    .client_deadline_ms = TIMEOUT_US / 1000,
-	    .sync_zones = {.names = &synced, .count = 1}};
+	conf_build(&conf, 2, &key, 1);
+	key.require_confirmation = 1;
+	conf.max_inflight_updates = 8;
+	conf.client_deadline_ms = TIMEOUT_US / 1000;
+	conf.sync_zones = (struct zone_set){.names = &synced, .count = 1};
 	for (t = 0; t < conf.ntargets; t++) {
 		build_tsig(&conf.targets[t].tsig, "key", "hmac-sha256", 0);
 		conf.targets[t].tsig.secret = secret;
