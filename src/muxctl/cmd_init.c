@@ -18,21 +18,12 @@
 #include "lib/os/privs.h"
 #include "muxctl/cmd_genkey.h"
 #include "muxctl/ctl_client.h"
+#include "muxctl/init_format.h"
 
-#define CLIENT_KEY "kea-ddns-key"
 #define TARGET_KEY_PREFIX "ddns-mux-"
-#define LISTEN_ADDRESS "127.0.0.1:5320"
 #define KEA_FILE "/etc/kea/kea-dhcp-ddns.conf"
 #define FILES_MAX (CONF_TARGETS_MAX + 2) /* the keys and the configuration */
-#define FIXED_TEXT_MAX 32768 /* bytes of a configuration without its zones */
-#define ZONE_LISTS 2 /* sync_zones, and the zones of the key */
 #define ANY_PORT 1
-
-struct init_target {
-	char name[CONF_NAME_MAX];
-	const char *address;
-	char key[NAME_TEXT_MAX];
-};
 
 struct init {
 	const char *file;
@@ -99,66 +90,6 @@ parse_targets(struct init *init, char *const *texts, size_t count)
 	}
 	init->ntargets = count;
 	return true;
-}
-
-/* The text of the configuration */
-
-static void
-add_zones(struct sbuf *out, const struct setup_zones *zones)
-{
-	size_t i;
-
-	for (i = 0; i < zones->count; i++) {
-		sbuf_add(out, i == 0 ? "[ " : ", ");
-		setup_text_add_name(out, &zones->names[i], QUOTING_C);
-	}
-	sbuf_add(out, " ];\n");
-}
-
-static void
-format_conf(struct sbuf *out, const struct init *init)
-{
-	size_t i;
-
-	sbuf_add(out,
-	    "# See ddns-mux.conf(5). After a change, run \"ddns-muxctl "
-	    "reload\".\n"
-	    "\n# Kea sends its updates to this address.\n"
-	    "listen_udp = \"" LISTEN_ADDRESS "\";\n"
-	    "listen_tcp = \"" LISTEN_ADDRESS "\";\n"
-	    "\n# Updates continue while a name server is down.\n"
-	    "require_confirmation = \"available\";\n"
-	    "\n# These zones are kept equal on all name servers. ddns-mux "
-	    "stores its\n"
-	    "# bookkeeping records in them, below the name _ddns-mux.\n"
-	    "sync_zones = ");
-	add_zones(out, init->zones);
-	sbuf_addf(out,
-	    "\n# The edit source. Records that you edit directly on this name "
-	    "server are\n"
-	    "# copied to the others. Direct edits of the others are undone.\n"
-	    "sync_edits_from = \"%s\";\n"
-	    "\n# Kea's key, the zones that it may update, and from which "
-	    "address.\n"
-	    "incoming_tsig = {\n"
-	    "    name = \"" CLIENT_KEY ".\"; key_file = \"" CLIENT_KEY
-	    ".key\";\n"
-	    "    zones = ",
-	    init->targets[0].name);
-	add_zones(out, init->zones);
-	sbuf_add(out, "    sources = \"127.0.0.1\"; };\n"
-		      "\n# The name servers, each with its own key.\n"
-		      "targets = (\n");
-	for (i = 0; i < init->ntargets; i++) {
-		const struct init_target *target = &init->targets[i];
-
-		sbuf_addf(out,
-		    "    { name = \"%s\"; address = \"%s\";\n"
-		    "      tsig = { name = \"%s.\"; key_file = \"%s.key\"; };\n"
-		    "    }%s\n",
-		    target->name, target->address, target->key, target->key,
-		    i + 1 < init->ntargets ? "," : " );");
-	}
 }
 
 /* The file that is replaced */
@@ -296,7 +227,7 @@ write_key(struct init *init, const char *name)
 static bool
 write_keys(struct init *init)
 {
-	bool is_ok = write_key(init, CLIENT_KEY);
+	bool is_ok = write_key(init, INIT_CLIENT_KEY);
 	size_t i;
 
 	for (i = 0; is_ok && i < init->ntargets; i++)
@@ -308,8 +239,7 @@ write_keys(struct init *init)
 static bool
 write_draft(struct init *init)
 {
-	size_t size = FIXED_TEXT_MAX +
-		      ZONE_LISTS * init->zones->count * SETUP_TEXT_NAME_MAX;
+	size_t size = init_format_size(init->zones);
 	char *buf = malloc(size);
 	struct sbuf text;
 	bool is_ok;
@@ -318,7 +248,7 @@ write_draft(struct init *init)
 	if (buf == NULL)
 		return fail("init", strerror(errno));
 	sbuf_init(&text, buf, size);
-	format_conf(&text, init);
+	init_format_conf(&text, init->zones, init->targets, init->ntargets);
 	fd = create_file(init, "ddns-muxctl-init", ".tmp");
 	is_ok = fd != -1 && finish_file(init, fd, setup_text_write(fd, &text));
 	free(buf);

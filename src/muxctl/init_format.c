@@ -1,0 +1,71 @@
+/* SPDX-License-Identifier: ISC */
+#include "muxctl/init_format.h"
+
+#define LISTEN_ADDRESS "127.0.0.1:5320"
+#define FIXED_TEXT_MAX 32768 /* bytes of a configuration without its zones */
+#define ZONE_LISTS 2 /* sync_zones, and the zones of the key */
+
+size_t
+init_format_size(const struct setup_zones *zones)
+{
+	return FIXED_TEXT_MAX + ZONE_LISTS * zones->count * SETUP_TEXT_NAME_MAX;
+}
+
+static void
+add_zones(struct sbuf *out, const struct setup_zones *zones)
+{
+	size_t i;
+
+	for (i = 0; i < zones->count; i++) {
+		sbuf_add(out, i == 0 ? "[ " : ", ");
+		setup_text_add_name(out, &zones->names[i], QUOTING_C);
+	}
+	sbuf_add(out, " ];\n");
+}
+
+void
+init_format_conf(struct sbuf *out, const struct setup_zones *zones,
+    const struct init_target *targets, size_t ntargets)
+{
+	size_t i;
+
+	sbuf_add(out,
+	    "# See ddns-mux.conf(5). After a change, run \"ddns-muxctl "
+	    "reload\".\n"
+	    "\n# Kea sends its updates to this address.\n"
+	    "listen_udp = \"" LISTEN_ADDRESS "\";\n"
+	    "listen_tcp = \"" LISTEN_ADDRESS "\";\n"
+	    "\n# Updates continue while a name server is down.\n"
+	    "require_confirmation = \"available\";\n"
+	    "\n# These zones are kept equal on all name servers. ddns-mux "
+	    "stores its\n"
+	    "# bookkeeping records in them, below the name _ddns-mux.\n"
+	    "sync_zones = ");
+	add_zones(out, zones);
+	sbuf_addf(out,
+	    "\n# The edit source. Records that you edit directly on this name "
+	    "server are\n"
+	    "# copied to the others. Direct edits of the others are undone.\n"
+	    "sync_edits_from = \"%s\";\n"
+	    "\n# Kea's key, the zones that it may update, and from which "
+	    "address.\n"
+	    "incoming_tsig = {\n"
+	    "    name = \"" INIT_CLIENT_KEY ".\"; key_file = \"" INIT_CLIENT_KEY
+	    ".key\";\n"
+	    "    zones = ",
+	    targets[0].name);
+	add_zones(out, zones);
+	sbuf_add(out, "    sources = \"127.0.0.1\"; };\n"
+		      "\n# The name servers, each with its own key.\n"
+		      "targets = (\n");
+	for (i = 0; i < ntargets; i++) {
+		const struct init_target *target = &targets[i];
+
+		sbuf_addf(out,
+		    "    { name = \"%s\"; address = \"%s\";\n"
+		    "      tsig = { name = \"%s.\"; key_file = \"%s.key\"; };\n"
+		    "    }%s\n",
+		    target->name, target->address, target->key, target->key,
+		    i + 1 < ntargets ? "," : " );");
+	}
+}

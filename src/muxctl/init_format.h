@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: ISC */
+/* The configuration that "ddns-muxctl init" writes. No I/O. Threads: any. */
+#ifndef MUXCTL_INIT_FORMAT_H
+#define MUXCTL_INIT_FORMAT_H
+
+#include "lib/conf/conf.h"
+#include "muxctl/setup_text.h"
+
+#define INIT_CLIENT_KEY "kea-ddns-key" /* also the stem of its file */
+
+/* A name server. Its strings need no escaping. */
+struct init_target {
+	char name[CONF_NAME_MAX];
+	const char *address;
+	char key[NAME_TEXT_MAX];
+};
+
+/* Returns a buffer size in bytes that is enough for init_format_conf(). */
+size_t init_format_size(const struct setup_zones *zones);
+/* Appends the configuration. The first target is the edit source. */
+void init_format_conf(struct sbuf *out, const struct setup_zones *zones,
+    const struct init_target *targets, size_t ntargets);
+
+#endif
