@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: ISC */
+/* Compares the output of ddns-muxctl with the files in expected/. */
+#ifndef UNIT_MUXCTL_EXPECTED_H
+#define UNIT_MUXCTL_EXPECTED_H
+
+#include "hex.h"
+
+#define EXPECTED_SIZE 32768 /* bytes of a text, including the NUL */
+
+/* Reads a stream from its start, and closes it. Fails the test on NULL. */
+static inline void
+expected_read(FILE *stream, char text[EXPECTED_SIZE])
+{
+	assert_non_null(stream);
+	rewind(stream);
+	text[fread(text, 1, EXPECTED_SIZE - 1, stream)] = '\0';
+	assert_true(feof(stream));
+	fclose(stream);
+}
+
+/* Fails the test, and prints text, unless the named file contains just that. */
+static inline void
+expected_check(const char *name, const char *text)
+{
+	char path[PATH_MAX], expected[EXPECTED_SIZE];
+
+	snprintf(
+	    path, sizeof(path), "%s/unit/muxctl/expected/%s", TEST_DIR, name);
+	expected_read(fopen(path, "r"), expected);
+	if (strcmp(text, expected) != 0) {
+		fputs(text, stderr);
+		fail_msg("the text above differs from %s", path);
+	}
+}
+
+#endif
