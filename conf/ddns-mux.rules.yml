@@ -21,26 +21,24 @@ groups:
           summary: ddns-mux on {{ $labels.instance }} is not writing metrics
 
       - alert: DdnsMuxKeyFailing
-        expr: ddns_mux_key_failing == 1
+        expr: |
+          ddns_mux_key_failing == 1
+          unless ignoring (key, reason) ddns_mux_down == 1
         for: 1m
         labels:
           severity: critical
         annotations:
           summary: >-
-            all updates of key {{ $labels.key }} on {{ $labels.instance }} fail
+            updates of key {{ $labels.key }} on {{ $labels.instance }} fail
             ({{ $labels.reason }}); see "ddns-muxctl status"
 
       - alert: DdnsMuxNoTarget
-        expr: |
-          max without (target) (
-            ddns_mux_target_up
-            - ignoring (state) ddns_mux_target_state{state="refusing"}
-          ) == 0
+        expr: ddns_mux_down == 1
         for: 1m
         labels:
           severity: critical
         annotations:
-          summary: no target of {{ $labels.instance }} accepts updates
+          summary: no key can update any zone through {{ $labels.instance }}
 
       - alert: DdnsMuxWorkerRestarts
         expr: increase(ddns_mux_worker_restarts_total[15m]) > 0

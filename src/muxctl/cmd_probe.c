@@ -147,7 +147,7 @@ check_zone(struct run *run, size_t t, const struct name *zone)
 	if (probe_is_fatal(&result.steps[PROBE_QUERY]))
 		return result;
 	if (result.is_synced)
-		metadata_build_probe(&probe, zone);
+		metadata_build_probe(&probe, PROBE_UPDATE, zone);
 	else
 		probe_build(&probe, PROBE_UPDATE, zone);
 	result.steps[PROBE_UPDATE] =

@@ -144,9 +144,38 @@ run_verify(struct command_request *request)
 	return DONE;
 }
 
-static int
-finish_wait(struct command_request *request, bool is_ok)
+/* Returns whether a pass that began after since_us has compared all copies of a
+ * zone, and has left a conflict on one of these targets. */
+static bool
+has_conflict(
+    const struct generation *generation, uint32_t targets, uint64_t since_us)
 {
+	const struct metrics_zone *end = generation->zones + generation->nzones;
+	const struct metrics_zone *synced = generation->zones;
+
+	while (synced < end) {
+		const struct name *zone = synced->name;
+		bool is_compared = true, is_in_conflict = false;
+
+		for (; synced < end && synced->name == zone; synced++) {
+			if (synced->pass_us < since_us ||
+			    synced->state == SYNC_BEHIND)
+				is_compared = false;
+			if (synced->state == SYNC_CONFLICT &&
+			    targets_contain(targets, synced->target))
+				is_in_conflict = true;
+		}
+		if (is_compared && is_in_conflict)
+			return true;
+	}
+	return false;
+}
+
+/* error is NULL on success. */
+static int
+finish_wait(struct command_request *request, const char *error)
+{
+	bool is_ok = error == NULL;
 	const struct generation *generation = request->supervisor->current;
 
 	if ((request->options & JSON) != 0) {
@@ -156,10 +185,9 @@ finish_wait(struct command_request *request, bool is_ok)
 		    &request->json, generation, &request->control->health);
 		json_end_object(&request->json);
 	} else if (!is_ok) {
-		fputs("timeout: a target is not up, or not in sync\n",
-		    request->out);
+		fprintf(request->out, "%s\n", error);
 		status_print_targets(
-		    request->out, generation, &request->control->health, false);
+		    request->out, generation, &request->control->health);
 	}
 	return is_ok ? DONE : FAILED;
 }
@@ -172,7 +200,8 @@ run_wait(struct command_request *request)
 	const struct conf *conf = request->supervisor->current->conf;
 	const struct conf_target *target = NULL;
 	struct peer *peer = request->peer;
-	size_t i, nbad = 0;
+	uint32_t awaited = 0;
+	size_t i;
 
 	if (request->value != NULL &&
 	    request->value[strspn(request->value, "0123456789")] != '\0')
@@ -192,17 +221,22 @@ run_wait(struct command_request *request)
 		(void)run_verify(request);
 	}
 	for (i = 0; i < conf->ntargets; i++) {
-		if (target == NULL || target == &conf->targets[i])
-			nbad += !health_is_ok(
-			    &request->control->health.targets[i], peer->number);
+		if (target != NULL && target != &conf->targets[i])
+			continue;
+		if (!health_is_ok(
+			&request->control->health.targets[i], peer->number))
+			awaited |= target_bit(i);
 	}
-	if (nbad == 0)
-		return finish_wait(request, true);
+	if (awaited == 0)
+		return finish_wait(request, NULL);
+	if (has_conflict(request->supervisor->current, awaited, peer->number))
+		return finish_wait(request, "a conflict needs your decision");
 	if (request->value == NULL ||
 	    mono_us() - peer->number <
 		strtoul(request->value, NULL, 10) * UINT64_C(1000000))
 		return DEFERRED;
-	return finish_wait(request, false);
+	return finish_wait(
+	    request, "timeout: a target is not up, or not in sync");
 }
 
 /* Administrative commands */

@@ -20,13 +20,14 @@ enum { FIRST_POLL = 0, FIRST_CHECK = CONF_TARGETS_MAX };
 
 bool
 monitor_init(struct monitor *monitor, const struct conf *conf,
-    struct target *const *targets, struct sync *sync)
+    struct target *const *targets, struct sync *sync, size_t worker)
 {
 	monitor->conf = conf;
 	monitor->targets = targets;
 	monitor->sync = sync;
 	monitor->states = calloc(conf->ntargets, sizeof(*monitor->states));
-	if (monitor->states == NULL)
+	if (monitor->states == NULL ||
+	    !zone_health_init(&monitor->zones, conf, worker))
 		return false;
 	monitor_reset(monitor, UINT32_MAX);
 	return true;
@@ -35,12 +36,13 @@ monitor_init(struct monitor *monitor, const struct conf *conf,
 void
 monitor_free(struct monitor *monitor)
 {
+	zone_health_free(&monitor->zones);
 	free(monitor->states);
 }
 
 /* Health */
 
-/* cause is the poll or check that shows the new state, or NULL. */
+/* cause is the poll that shows the new state, or NULL. */
 static void
 set_health(struct monitor *monitor, size_t t, enum probe_state state,
     const struct monitor_job *cause)
@@ -68,7 +70,7 @@ monitor_request_check(struct monitor *monitor, uint32_t targets)
 
 		if (!targets_contain(targets, t))
 			continue;
-		monitored->needs_check = true;
+		monitored->needs_round = true;
 		monitored->poll_us = mono_min(monitored->poll_us,
 		    monitor->jobs[FIRST_POLL + t].start_us + RECOVERY_US);
 		monitored->check_us = mono_min(monitored->check_us,
@@ -86,7 +88,7 @@ monitor_reset(struct monitor *monitor, uint32_t targets)
 			continue;
 		set_health(monitor, t, PROBE_CHECKING, NULL);
 		monitor->states[t].unanswered_us = UINT64_MAX;
-		monitor->states[t].unchecked = 0;
+		monitor->states[t].round_us = 0;
 	}
 	monitor_request_check(monitor, targets);
 }
@@ -108,19 +110,53 @@ monitor_note_result(
 	}
 }
 
-/* The zone to check */
+/* Zones */
 
-/* Returns a zone that the target should serve, or the root if none is known. */
+/* Returns the next zone, in a cycle from *cursor, for which select() returns a
+ * set with this target. Returns NULL if there is none. */
+static struct zone_health *
+next_zone(const struct monitor *monitor, size_t t, size_t *cursor,
+    uint32_t (*select)(const struct zone_health *zone))
+{
+	size_t i;
+
+	for (i = 0; i < monitor->zones.count; i++) {
+		struct zone_health *zone = &monitor->zones.zones[*cursor];
+
+		*cursor = (*cursor + 1) % monitor->zones.count;
+		if (targets_contain(select(zone), t))
+			return zone;
+	}
+	return NULL;
+}
+
+static uint32_t
+select_synced(const struct zone_health *zone)
+{
+	return zone->is_synced ? zone->targets : 0;
+}
+
+static uint32_t
+select_present(const struct zone_health *zone)
+{
+	return zone->present;
+}
+
+static uint32_t
+select_suspect(const struct zone_health *zone)
+{
+	return zone->suspect | zone_health_failing(zone);
+}
+
+/* Returns a name to query if this worker has no zone on the target. */
 static const struct name *
-choose_zone(const struct monitor *monitor, size_t target)
+fallback_zone(const struct monitor *monitor, size_t target)
 {
 	static const struct name root = {.len = 1};
 	const struct zone_set *served = &monitor->conf->targets[target].zones;
 	const struct zone_set *synced = &monitor->conf->sync_zones;
 	size_t i;
 
-	if (monitor->states[target].zone.len > 0)
-		return &monitor->states[target].zone;
 	for (i = 0; i < synced->count; i++) {
 		if (zone_set_covers(served, &synced->names[i]))
 			return &synced->names[i];
@@ -128,71 +164,106 @@ choose_zone(const struct monitor *monitor, size_t target)
 	return served->count > 0 ? &served->names[0] : &root;
 }
 
-/* Returns the first name in the client keys' "zones" that is routed to the
- * target, or NULL. It may be a parent domain or part of a zone. */
-static const struct name *
-guess_zone(const struct monitor *monitor, size_t target)
+static void
+suspect_zone(
+    struct monitor *monitor, struct zone_health *zone, uint32_t targets)
 {
-	const struct zone_set *served = &monitor->conf->targets[target].zones;
-	size_t key, i;
+	size_t t;
 
-	for (key = 0; key < monitor->conf->nclients; key++) {
-		const struct zone_set *zones =
-		    &monitor->conf->clients[key].zones;
+	zone->suspect |= targets;
+	TARGETS_FOREACH (t, targets)
+		monitor->states[t].needs_check = true;
+}
 
-		for (i = 0; i < zones->count; i++) {
-			if (!name_is_root(&zones->names[i]) &&
-			    zone_set_covers(served, &zones->names[i]))
-				return &zones->names[i];
-		}
+/* Returns the targets that reject our key in every zone that they may have.
+ * Knot rejects it in a single zone whose ACL does not name it. */
+static uint32_t
+find_rejecting_key(const struct monitor *monitor)
+{
+	uint32_t rejecting = 0, accepting = 0;
+	size_t i;
+
+	for (i = 0; i < monitor->zones.count; i++) {
+		const struct zone_health *zone = &monitor->zones.zones[i];
+
+		rejecting |= zone->rejecting_key;
+		accepting |= zone->present & ~zone->rejecting_key;
 	}
-	return NULL;
+	return rejecting & ~accepting;
+}
+
+static void
+store_probe(struct monitor *monitor, struct zone_health *zone,
+    const struct probe_result *probe)
+{
+	size_t index = (size_t)(zone - monitor->zones.zones);
+	bool has_changed = zone_health_store(zone, probe);
+	uint32_t failing = zone_health_failing(zone);
+
+	if (has_changed)
+		monitor->rejecting_key = find_rejecting_key(monitor);
+	suspect_zone(monitor, zone, failing);
+	/* The cause of a failure may have changed, too. */
+	if (!has_changed && !targets_contain(failing, probe->target))
+		return;
+	zone->unreported |= target_bit(probe->target);
+	if (index < monitor->first_unreported)
+		monitor->first_unreported = index;
 }
 
 void
-monitor_note_update(struct monitor *monitor, const struct name *zone,
+monitor_note_update(struct monitor *monitor, const struct name *name,
     uint32_t confirmed, uint32_t failed)
 {
+	struct zone_health *zone =
+	    confirmed != 0 ? zone_health_add(&monitor->zones, name)
+			   : zone_health_find(&monitor->zones, name);
 	size_t t;
 
-	TARGETS_FOREACH (t, (confirmed | failed) & ~monitor->suspect) {
-		if (confirmed != 0) {
-			monitor->states[t].zone = *zone;
-			monitor->unserved &= ~target_bit(t);
-		}
-		if (targets_contain(failed, t) &&
-		    name_eq(choose_zone(monitor, t), zone)) {
-			monitor->suspect |= target_bit(t);
-			monitor->states[t].needs_check = true;
-		}
+	if (zone == NULL)
+		return;
+	TARGETS_FOREACH (t, confirmed & ~zone->present) {
+		const struct probe_result success = {.target = (uint32_t)t,
+		    .steps[PROBE_UPDATE] = {.is_done = true,
+			.has_response = true,
+			.is_verified = true,
+			.rcode = RCODE_NOERROR}};
+
+		store_probe(monitor, zone, &success);
 	}
+	suspect_zone(monitor, zone, failed);
 }
 
+/* The zones come first, so that they are known when a round has ended. */
 void
-monitor_note_notauth(struct monitor *monitor, const struct name *zone)
+monitor_report(struct monitor *monitor,
+    bool (*send)(void *arg, const struct stats_frame *frame), void *arg)
 {
+	struct stats_frame frame;
 	size_t t;
 
-	for (t = 0; t < monitor->conf->ntargets; t++) {
-		if (name_eq(&monitor->states[t].zone, zone)) {
-			monitor->unserved |= target_bit(t);
-			monitor->suspect &= ~target_bit(t);
-			monitor->states[t].needs_check = true;
+	while (monitor->first_unreported < monitor->zones.count) {
+		struct zone_health *zone =
+		    &monitor->zones.zones[monitor->first_unreported];
+
+		TARGETS_FOREACH (t, zone->unreported) {
+			struct probe_result probe = zone_health_probe(zone, t);
+
+			probe_encode_result(&probe, &frame);
+			if (!send(arg, &frame))
+				return;
+			zone->unreported &= ~target_bit(t);
 		}
+		monitor->first_unreported++;
 	}
-}
+	for (t = 0; t < monitor->conf->ntargets; t++) {
+		struct monitor_target *monitored = &monitor->states[t];
 
-/* Forgets an adopted zone after NOTAUTH to an update, unless the check's query
- * blames the key: Knot 3.4 responds alike to an update in both cases. */
-static void
-forget_unserved_zone(struct monitor *monitor, const struct probe_result *check)
-{
-	struct name *zone = &monitor->states[check->target].zone;
-
-	if (targets_contain(monitor->unserved, check->target) &&
-	    name_eq(zone, &check->zone) &&
-	    !probe_is_tsig_error(&check->steps[PROBE_QUERY]))
-		zone->len = 0;
+		if (monitored->is_reported)
+			continue;
+		probe_encode_health(&monitored->health, &frame);
+		monitored->is_reported = send(arg, &frame);
+	}
 }
 
 /* Requests */
@@ -207,8 +278,8 @@ send_step(struct monitor *monitor, struct monitor_job *job,
 	    .start_us = now_us};
 
 	job->step = step;
-	if (job->result.is_synced && step == PROBE_UPDATE)
-		metadata_build_probe(&job->probe, &job->result.zone);
+	if (job->result.is_synced && step != PROBE_QUERY)
+		metadata_build_probe(&job->probe, step, &job->result.zone);
 	else
 		probe_build(&job->probe, step, &job->result.zone);
 	if (number == FIRST_POLL + t)
@@ -216,16 +287,18 @@ send_step(struct monitor *monitor, struct monitor_job *job,
 	target_submit(monitor->targets[t], &target_job);
 }
 
+/* Starts a poll or a check. Without a zone, it only asks for any response. */
 static void
 start_job(struct monitor *monitor, struct monitor_job *job, size_t t,
-    const struct name *zone, uint64_t now_us)
+    struct zone_health *zone, uint64_t now_us)
 {
 	assert(!job->is_busy);
 	*job = (struct monitor_job){.is_busy = true,
+	    .zone = zone,
 	    .start_us = now_us,
 	    .result = {.target = (uint32_t)t,
-		.zone = *zone,
-		.is_synced = conf_is_synced(monitor->conf, zone)}};
+		.zone = zone != NULL ? zone->name : *fallback_zone(monitor, t),
+		.is_synced = zone != NULL && zone->is_synced}};
 	send_step(monitor, job, PROBE_QUERY, now_us);
 }
 
@@ -252,19 +325,18 @@ run_poll(struct monitor *monitor, size_t t, uint64_t now_us)
 {
 	struct monitor_job *job = &monitor->jobs[FIRST_POLL + t];
 	struct monitor_target *monitored = &monitor->states[t];
+	bool has_synced = sync_count_zones(monitor->sync, t) > 0;
+	struct zone_health *zone;
 
 	if (job->is_busy)
 		return UINT64_MAX;
 	if (now_us < monitored->poll_us)
 		return monitored->poll_us;
-	monitored->polled =
-	    sync_next_zone(monitor->sync, t, &monitored->next_zone);
+	zone = next_zone(monitor, t, &monitored->next_polled,
+	    has_synced ? select_synced : select_present);
 	monitored->poll_us = now_us + poll_interval_us(monitor, t);
 	monitored->unanswered_us = mono_min(monitored->unanswered_us, now_us);
-	start_job(monitor, job, t,
-	    monitored->polled != NULL ? sync_zone_name(monitored->polled)
-				      : choose_zone(monitor, t),
-	    now_us);
+	start_job(monitor, job, t, zone, now_us);
 	return UINT64_MAX;
 }
 
@@ -298,6 +370,7 @@ end_poll(struct monitor *monitor, const struct monitor_job *job,
     const struct target_result *result)
 {
 	const struct probe_step *query = &job->result.steps[PROBE_QUERY];
+	bool is_tsig_error = probe_is_tsig_error(query);
 	size_t t = job->result.target;
 	struct monitor_target *monitored = &monitor->states[t];
 
@@ -306,115 +379,112 @@ end_poll(struct monitor *monitor, const struct monitor_job *job,
 			set_health(monitor, t, PROBE_DOWN, job);
 		return;
 	}
-	if (probe_is_tsig_error(query)) {
-		monitor->rejecting_key |= target_bit(t);
-		monitored->needs_check = true;
+	if (job->zone == NULL) {
+		if (is_tsig_error &&
+		    !targets_contain(monitor->rejecting_key, t))
+			monitored->needs_round = true;
 		return;
 	}
-	monitor->rejecting_key &= ~target_bit(t);
-	if (monitored->polled != NULL)
-		sync_note_poll(monitored->polled, t, monitored->response,
-		    result->response_len, job->start_us);
+	if (is_tsig_error || query->rcode != RCODE_NOERROR)
+		suspect_zone(monitor, job->zone, target_bit(t));
+	if (job->zone->is_synced && !is_tsig_error)
+		sync_note_poll(sync_find(monitor->sync, &job->zone->name), t,
+		    monitored->response, result->response_len, job->start_us);
 }
 
 /* Checks */
 
-/* Starts a check if one is due. Returns when the next one is. */
+/* Returns the next zone of a target's round, or NULL if none is left. */
+static struct zone_health *
+next_in_round(struct monitor *monitor, size_t t)
+{
+	size_t *cursor = &monitor->states[t].next_in_round;
+
+	while (*cursor < monitor->zones.count) {
+		struct zone_health *zone = &monitor->zones.zones[(*cursor)++];
+
+		if (targets_contain(zone->targets, t))
+			return zone;
+	}
+	return NULL;
+}
+
+static void
+start_check(struct monitor *monitor, size_t t, struct zone_health *zone,
+    uint64_t now_us)
+{
+	if (zone != NULL)
+		zone->suspect &= ~target_bit(t);
+	monitor->states[t].check_us =
+	    now_us + (monitor->states[t].needs_round ? CHECK_MIN_US : CHECK_US);
+	start_job(monitor, &monitor->jobs[FIRST_CHECK + t], t, zone, now_us);
+}
+
+/* Starts a round or a check if one is due. Returns when the next one is. */
 static uint64_t
 run_check(struct monitor *monitor, size_t t, uint64_t now_us)
 {
-	struct monitor_job *job = &monitor->jobs[FIRST_CHECK + t];
 	struct monitor_target *monitored = &monitor->states[t];
-	const struct name *zone, *guess;
+	bool has_work = monitored->needs_round || monitored->needs_check;
+	struct zone_health *zone;
 
-	if (job->is_busy || !monitored->needs_check ||
+	if (!has_work || monitor->jobs[FIRST_CHECK + t].is_busy ||
 	    targets_contain(monitor->unreachable, t))
 		return UINT64_MAX;
 	if (now_us < monitored->check_us)
 		return monitored->check_us;
-	monitored->needs_check = false;
-	monitored->check_us = now_us + CHECK_US;
-	monitored->unchecked = sync_count_zones(monitor->sync, t);
-	zone = choose_zone(monitor, t);
-	guess = name_is_root(zone) ? guess_zone(monitor, t) : NULL;
-	start_job(monitor, job, t, guess != NULL ? guess : zone, now_us);
-	job->is_optional = guess != NULL;
+	if (monitored->needs_round) {
+		monitored->needs_round = false;
+		monitored->round_us = now_us;
+		monitored->next_in_round = 0;
+		start_check(monitor, t, next_in_round(monitor, t), now_us);
+		return UINT64_MAX;
+	}
+	zone = next_zone(monitor, t, &monitored->next_suspect, select_suspect);
+	monitored->needs_check = zone != NULL;
+	if (zone != NULL)
+		start_check(monitor, t, zone, now_us);
 	return UINT64_MAX;
 }
 
-/* Returns whether a check goes on to the update, given its query's result. */
-static bool
-is_update_conclusive(
-    const struct monitor *monitor, const struct monitor_job *job)
+static void
+continue_round(struct monitor *monitor, size_t t, uint64_t now_us)
 {
-	const struct probe_result *check = &job->result;
-	const struct probe_step *query = &check->steps[PROBE_QUERY];
-	size_t t = check->target;
-
-	/* A wrong key is detected even if no zone is known. */
-	if (probe_is_tsig_error(query))
-		return true;
-	if (name_is_root(&check->zone))
-		return false;
-	if (job->is_optional)
-		return query->has_records;
-	/* A target's "zones" may name a parent domain of those it serves. */
-	return query->rcode != RCODE_REFUSED || check->is_synced ||
-	       monitor->states[t].zone.len > 0 ||
-	       targets_contain(monitor->suspect, t);
-}
-
-/* Goes on to the next synced zone. Returns false if none is left. */
-static bool
-continue_check(
-    struct monitor *monitor, struct monitor_job *job, uint64_t now_us)
-{
-	size_t t = job->result.target;
 	struct monitor_target *monitored = &monitor->states[t];
-	uint64_t start_us = job->start_us;
+	struct zone_health *zone = next_in_round(monitor, t);
 
-	while (monitored->unchecked > 0) {
-		const struct name *zone = sync_zone_name(
-		    sync_next_zone(monitor->sync, t, &monitored->next_checked));
-
-		monitored->unchecked--;
-		if (job->is_optional || !name_eq(zone, &job->result.zone)) {
-			start_job(monitor, job, t, zone, now_us);
-			job->is_optional = true;
-			job->start_us = start_us;
-			return true;
-		}
+	if (zone != NULL) {
+		start_check(monitor, t, zone, now_us);
+		return;
 	}
-	return false;
+	set_health(monitor, t, PROBE_UP, NULL);
+	monitored->health.start_us = monitored->round_us;
+	monitored->round_us = 0;
 }
 
 static void
 end_check(struct monitor *monitor, struct monitor_job *job, uint64_t now_us)
 {
-	const struct probe_result *check = &job->result;
-	size_t t = check->target;
+	size_t t = job->result.target;
 	struct monitor_target *monitored = &monitor->states[t];
-	bool has_failed =
-	    check->steps[PROBE_UPDATE].is_done && !probe_is_ok(check);
+	uint32_t changed = 0;
 
-	if (has_failed || !check->steps[PROBE_QUERY].has_response)
-		monitored->needs_check = true;
 	/* Only polls decide whether the target is down, or merely busy. */
-	if (!check->steps[PROBE_QUERY].has_response ||
-	    monitored->health.state == PROBE_DOWN)
+	if (!job->result.steps[PROBE_QUERY].has_response ||
+	    monitored->health.state == PROBE_DOWN) {
+		monitored->needs_round = true;
+		monitored->round_us = 0;
 		return;
-	if (probe_is_ok(check) && !job->is_optional)
-		monitor->suspect &= ~target_bit(t);
-	/* Further checks begin with the zone that has failed. */
-	if (has_failed && job->is_optional &&
-	    check->steps[PROBE_QUERY].has_records) {
-		monitored->zone = check->zone;
-		monitor->suspect |= target_bit(t);
 	}
-	if (has_failed)
-		set_health(monitor, t, PROBE_REFUSING, job);
-	else if (!continue_check(monitor, job, now_us))
-		set_health(monitor, t, PROBE_UP, job);
+	if (job->zone != NULL) {
+		changed = job->zone->refusing;
+		store_probe(monitor, job->zone, &job->result);
+		changed ^= job->zone->refusing;
+	}
+	if (monitored->round_us != 0)
+		continue_round(monitor, t, now_us);
+	else /* One change on a server often concerns all of its zones. */
+		monitor_request_check(monitor, changed);
 }
 
 uint64_t
@@ -433,17 +503,21 @@ monitor_run(struct monitor *monitor, uint32_t targets, uint64_t now_us)
 	return due_us;
 }
 
-/* Returns whether a job goes on from its query to the update. */
+/* Returns whether a check goes on after the step that has just ended. */
 static bool
-has_update_step(struct monitor *monitor, const struct monitor_job *job)
+has_next_step(const struct monitor_job *job)
 {
-	const struct probe_result *result = &job->result;
+	const struct probe_step *query = &job->result.steps[PROBE_QUERY];
+	const struct zone_health *zone = job->zone;
 
-	if (job < &monitor->jobs[FIRST_CHECK] ||
-	    probe_is_fatal(&result->steps[PROBE_QUERY]))
+	if (zone == NULL || probe_is_fatal(query) || job->step == PROBE_STAMP)
 		return false;
-	forget_unserved_zone(monitor, result);
-	return is_update_conclusive(monitor, job);
+	if (job->step == PROBE_UPDATE)
+		return zone->is_synced && probe_is_ok(&job->result);
+	/* A domain gets no update, unless that helps to explain a TSIG
+	 * error. */
+	return zone->is_synced || zone->present != 0 || query->has_records ||
+	       probe_is_tsig_error(query);
 }
 
 void
@@ -458,8 +532,8 @@ monitor_handle_result(struct monitor *monitor,
 	    result->received.kind != FORWARD_NO_RESPONSE ? &result->received
 							 : NULL,
 	    (int64_t)result->received.target_time - (int64_t)wall_s());
-	if (job->step == PROBE_QUERY && has_update_step(monitor, job)) {
-		send_step(monitor, job, PROBE_UPDATE, now_us);
+	if (number >= FIRST_CHECK && has_next_step(job)) {
+		send_step(monitor, job, job->step + 1, now_us);
 		return;
 	}
 	job->is_busy = false;

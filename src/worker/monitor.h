@@ -2,22 +2,20 @@
 /*
  * Owns the health of a worker's targets, and sends all of its periodic queries.
  *
- * A poll is an SOA query. Polls take the target's synced zones in turn, and
- * pass their serials to sync/. A check is a probe (lib/target/probe.h), which
- * also sends an update. Some servers log every update, so a target is checked
- * only while it is not known to accept them, after a lost connection or a
- * failed update, and on request. The two are independent: a zone that is frozen
- * delays only the check.
+ * A poll is an SOA query. Polls take the target's zones in turn, decide whether
+ * it is down, and pass the serials of synced zones to the sync thread.
  *
- * Servers grant permissions by zone, so a check that succeeds goes on to the
- * target's other synced zones. It skips those that the target does not serve,
- * which sync/ reports.
+ * A check is a probe (lib/target/probe.h) of one zone, which also sends an
+ * update. Some servers log every update, so checks are not periodic. A "round"
+ * checks all zones of a target: at the start, after a lost connection, and on
+ * request. Otherwise a zone is checked after a failed update, and for as long
+ * as its checks fail. A zone that is frozen delays only checks, and no polls.
  *
- *   any -> DOWN              a poll fails to connect, or the target is silent
- *                            for timeout_ms
- *   DOWN -> CHECKING         any response
- *   any -> CHECKING          the target is disabled or enabled
- *   not DOWN -> UP, REFUSING the result of a check
+ *   any -> DOWN       a poll fails to connect, or the target is silent for
+ *                     timeout_ms
+ *   DOWN -> CHECKING  any response
+ *   any -> CHECKING   the target is disabled or enabled
+ *   not DOWN -> UP    a round has ended, whatever it has found for each zone
  *
  * Ownership: the worker. Threads: its main thread.
  */
@@ -26,6 +24,7 @@
 
 #include "lib/target/probe.h"
 #include "lib/target/target.h"
+#include "lib/target/zone_health.h"
 #include "worker/pass/sync.h"
 
 /* Jobs that may be outstanding at one target: a poll and a check. */
@@ -35,7 +34,7 @@
 /* A poll or a check. */
 struct monitor_job {
 	bool is_busy;
-	bool is_optional; /* a check of a zone that need not exist */
+	struct zone_health *zone; /* NULL if it is not in the table */
 	uint64_t start_us;
 	enum probe_kind step;
 	struct probe probe;
@@ -46,17 +45,15 @@ struct monitor_job {
 struct monitor_target {
 	struct probe_health health;
 	bool is_reported; /* the parent has the current health */
-	bool needs_check;
+	bool needs_round;
+	bool needs_check; /* some zone may be suspect, or failing */
 	uint64_t poll_us, check_us; /* earliest next poll and check */
 	/* Start of the oldest poll since the last response; UINT64_MAX:
 	 * none. */
 	uint64_t unanswered_us;
-	size_t next_zone; /* cursor for sync_next_zone() */
-	size_t next_checked; /* the same for checks */
-	size_t unchecked; /* synced zones that the current check has left */
-	struct sync_zone *polled; /* of the poll in flight, or NULL */
-	/* The zone to check, known to exist on the target; len 0: none. */
-	struct name zone;
+	uint64_t round_us; /* start of the current round; 0: there is none */
+	/* Indexes into the table of zones, at which to continue. */
+	size_t next_polled, next_in_round, next_suspect;
 	uint8_t response[DNS_MSG_MAX]; /* to the poll */
 };
 
@@ -68,17 +65,17 @@ struct monitor {
 	/* Targets that get no requests from clients: the last request failed to
 	 * connect, or met silence. This precedes PROBE_DOWN. */
 	uint32_t unreachable;
-	uint32_t rejecting_key; /* the last poll had a TSIG error */
-	uint32_t suspect; /* failed an update of the zone to check */
-	uint32_t unserved; /* may no longer serve that zone */
+	uint32_t rejecting_key; /* in all of their zones */
+	struct zone_health_table zones;
+	size_t first_unreported; /* no earlier zone has news for the parent */
 	struct monitor_target *states; /* by target */
 	struct monitor_job jobs[MONITOR_JOBS];
 };
 
-/* Initializes a zeroed monitor; the arguments must outlive it. Returns false if
- * out of memory. */
+/* Initializes the zeroed monitor of a worker; the arguments must outlive it.
+ * Returns false if out of memory. */
 bool monitor_init(struct monitor *monitor, const struct conf *conf,
-    struct target *const *targets, struct sync *sync);
+    struct target *const *targets, struct sync *sync, size_t worker);
 /* Frees what monitor_init() allocated. */
 void monitor_free(struct monitor *monitor);
 
@@ -95,14 +92,16 @@ void monitor_note_result(
 /* Notes which targets confirmed an update (applied it or rejected its
  * prerequisites) and which failed. Its zone is adopted for checks only if one
  * confirmed, so that a client's wrong zone cannot affect a target's health. */
-void monitor_note_update(struct monitor *monitor, const struct name *zone,
+void monitor_note_update(struct monitor *monitor, const struct name *name,
     uint32_t confirmed, uint32_t failed);
-/* Notes that an update of zone got NOTAUTH and no target confirmed it. If the
- * zone was adopted for checks, the next one decides whether to forget it. */
-void monitor_note_notauth(struct monitor *monitor, const struct name *zone);
-/* Schedules a poll and a check of these targets, which may have restarted. */
+/* Schedules a poll and a round of checks of these targets, which may have
+ * restarted. */
 void monitor_request_check(struct monitor *monitor, uint32_t targets);
 /* Discards the health of these targets. */
 void monitor_reset(struct monitor *monitor, uint32_t targets);
+/* Passes frames with the changes of health to send(), until that returns false.
+ * The next call continues. */
+void monitor_report(struct monitor *monitor,
+    bool (*send)(void *arg, const struct stats_frame *frame), void *arg);
 
 #endif

@@ -16,6 +16,7 @@ import dns.rcode
 import dns.rdata
 
 import checker
+import status_check
 import updates
 import wire
 import world
@@ -84,6 +85,7 @@ class Run:
 
     async def schedule(self):
         await self.age()
+        await self.check_status("OK")
         await self.inject_faults()
         if self.plan.seed % 2 == 1:  # the others converge without a command
             await self.verify(EARLY_WAIT_S, must_succeed=False)
@@ -91,8 +93,10 @@ class Run:
             await self.converge(self.plan.has_refusal)
             await self.delete_refused()
         is_different = await self.converge()
+        await self.check_status("OK", *["degraded"] * is_different)
         if not (is_different and await self.has_conflicts()):
             await self.purge()
+            await self.check_status("OK")
 
     # The phases
 
@@ -129,6 +133,24 @@ class Run:
             if all(found.may_conflict(name, contents) for name in names):
                 return bool(names)
         raise AssertionError("the targets do not converge")
+
+    async def check_status(self, *states):
+        """Each mux reaches one of these states without a command, and real
+        updates agree with it."""
+        for daemon, client in zip(self.world.daemons, self.d2):
+            async for _ in polls():
+                report = json.loads((await daemon.ctl("--json")).stdout)
+                if status_check.is_settled(report, *states):
+                    break
+            else:
+                raise AssertionError(f"the status stays {report['state']}")
+            results = {}
+            for zone in sorted({row["zone"] for row in report["zones"]}):
+                rcode = await client.exchange(make_update((), [updates.delete(
+                    f"{status_check.LABEL}.{zone}", wire.A)]))
+                results[world.CLIENT_KEY.name, zone] = rcode == wire.NOERROR
+            disagreement = status_check.disagreement(report, results)
+            assert not disagreement, disagreement
 
     async def delete_refused(self):
         """Ends a refusal, and shows that each mux accepts updates."""

@@ -74,6 +74,7 @@ class Soak(run.Run):
         self.totals.update(f"faults: {f.kind}" for f in self.plan.faults)
         await self.delete_refused()  # fails if a mux accepts no updates
         await self.converge()
+        await self.check_status("OK")
         await self.verify()
         await self.sample()
 

@@ -323,6 +323,8 @@ const struct name *zone_set_find(
     const struct zone_set *set, const struct name *name);
 /* Returns whether the set is empty or contains name or an ancestor of it. */
 bool zone_set_covers(const struct zone_set *set, const struct name *name);
+/* Sorts the set and removes duplicates. */
+void zone_set_sort(struct zone_set *set);
 /* Returns whether the set is empty or one of its prefixes contains addr. */
 bool prefix_set_covers(const struct prefix_set *set, const struct addr *addr);
 

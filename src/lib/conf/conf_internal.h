@@ -173,8 +173,6 @@ void conf_check(struct conf_ctx *ctx);
 void conf_print_value(FILE *out, const struct conf_setting *def,
     const void *base, unsigned depth);
 
-/* Sorts the set and removes duplicates. */
-void zone_set_sort(struct zone_set *set);
 /* Sorts the set and removes prefixes that others contain. */
 void prefix_set_sort(struct prefix_set *set);
 /* Returns whether the set contains exactly this lowercase name. */

@@ -3,8 +3,6 @@
 
 #include <string.h>
 
-#include "lib/base/mono.h"
-
 struct counter_row {
 	const char *name;
 	unsigned flags;
@@ -100,58 +98,19 @@ counters_key_rcode(enum rcode rcode)
 	}
 }
 
-void
-counters_merge_key_error(struct key_error *last, const struct key_error *error)
-{
-	uint64_t other_us = mono_max(last->other_name_us, error->other_name_us);
-	bool is_other_name = last->stage != STAGE_UNVERIFIED &&
-			     error->stage != STAGE_UNVERIFIED &&
-			     last->name_checksum != error->name_checksum;
-
-	if (is_other_name)
-		other_us =
-		    mono_max(other_us, mono_min(last->at_us, error->at_us));
-	if (error->at_us >= last->at_us)
-		*last = *error;
-	last->other_name_us = other_us;
-}
-
-/* Returns whether the last error shows that no update of the key succeeds. */
-static bool
-is_failing(const struct key_stats *key, uint64_t since_us)
+bool
+counters_key_has_fault(const struct key_stats *key, uint64_t now_us)
 {
 	const struct key_error *error = &key->error;
 
-	/* Any number of names can be denied while the others succeed. */
-	if (counters_has(error->cause, CAUSE_CONFINED) &&
-	    key->applied_us >= since_us)
+	if (!counters_has(error->cause, CAUSE_KEY_FAULT) ||
+	    error->at_us <= key->accepted_us ||
+	    now_us >= error->at_us + KEY_FAULT_US)
 		return false;
-	/* A single name may have a fault of its own, but two rarely do. */
-	if (error->other_name_us > key->applied_us &&
-	    error->other_name_us >= since_us)
-		return true;
-	/* Anyone can name a key. Once its holder's address is known, errors
-	 * from elsewhere say nothing about the holder. */
-	if (error->stage == STAGE_UNVERIFIED)
-		return key->accepted_us < since_us ||
-		       addr_same_host(&error->source, &key->accepted_from);
-	return key->applied_us == 0 &&
-	       !counters_has(error->cause, CAUSE_CONFINED);
-}
-
-enum key_state
-counters_key_state(const struct key_stats *key, uint64_t since_us)
-{
-	const struct key_error *error = &key->error;
-	/* An update that is only accepted may fail as the previous one did. */
-	uint64_t cleared_us =
-	    error->stage == STAGE_ACCEPTED ? key->applied_us : key->accepted_us;
-
-	if (error->at_us <= cleared_us || error->at_us < since_us)
-		return KEY_OK;
-	if (is_failing(key, since_us))
-		return KEY_FAILING;
-	return error->stage == STAGE_ACCEPTED ? KEY_OK : KEY_REJECTED;
+	/* Anyone can name a key, or replay an expired update. Once the holder's
+	 * address is known, errors from elsewhere say nothing about it. */
+	return key->accepted_us == 0 ||
+	       addr_same_host(&error->source, &key->accepted_from);
 }
 
 void

@@ -33,14 +33,14 @@
 /* The properties of a cause in STATS_LIST. */
 enum cause_flag {
 	CAUSE_ACL = 1 << 0, /* the key lacks a permission */
-	CAUSE_CONFINED = 1 << 1, /* concerns only one name or zone */
+	CAUSE_KEY_FAULT = 1
+			  << 1, /* concerns every request of the key's holder */
 	CAUSE_NO_KEY_ERROR = 1 << 2, /* is no fault of the key's holder */
-	CAUSE_REPLAYABLE = 1 << 3, /* anyone can cause it by a replay */
-	CAUSE_VERIFIED = 1 << 4, /* drops an update whose TSIG is valid */
-	CAUSE_LOGS_ZONE = 1 << 5, /* its message names the zone */
-	CAUSE_LOGS_RECORD = 1 << 6, /* its message names the denied record */
-	CAUSE_LOGS_TIME = 1 << 7, /* its message has the Time Signed */
-	CAUSE_LOGS_RCODE = 1 << 8 /* its message has the targets' RCODE */
+	CAUSE_VERIFIED = 1 << 3, /* drops an update whose TSIG is valid */
+	CAUSE_LOGS_ZONE = 1 << 4, /* its message names the zone */
+	CAUSE_LOGS_RECORD = 1 << 5, /* its message names the denied record */
+	CAUSE_LOGS_TIME = 1 << 6, /* its message has the Time Signed */
+	CAUSE_LOGS_RCODE = 1 << 7 /* its message has the targets' RCODE */
 };
 
 /* Client-side counters. They also serve as the result codes of a request. For
@@ -110,7 +110,7 @@ enum cause_flag {
 	    "disable it or set require_confirmation = \"available\"") \
 	X(TOO_FEW_TARGETS, "too_few_targets", UPDATE_ERRORS, 0, \
 	    "update not forwarded (too few name servers are up); " \
-	    "see \"ddns-muxctl status\"") \
+	    "start them") \
 	X(EXPIRED, "expired", UPDATE_ERRORS, 0, \
 	    "update failed (timed out in the queue); " \
 	    "check the latency of the servers, or raise client_deadline_ms " \
@@ -124,9 +124,9 @@ enum cause_flag {
 	X(SYNC_CONTENTION, "sync_contention", UPDATE_ERRORS, 0, \
 	    "update failed (the name was modified concurrently during " \
 	    "each attempt); if this persists, run \"ddns-muxctl probe\"") \
-	X(SYNC_CONFLICT, "sync_conflict", UPDATE_ERRORS, CAUSE_CONFINED, \
+	X(SYNC_CONFLICT, "sync_conflict", UPDATE_ERRORS, 0, \
 	    "REFUSED (the name servers have different records for the " \
-	    "name); see \"ddns-muxctl status\" to resolve the conflict") \
+	    "name); run \"ddns-muxctl compare\"") \
 	X(SYNC_TYPE_LIMIT, "sync_type_limit", UPDATE_ERRORS, 0, \
 	    "REFUSED (more than nine recently changed types at one " \
 	    "name); add \"ANY\" to the key's \"types\"") \
@@ -172,13 +172,13 @@ enum cause_flag {
 	    "update dropped " \
 	    "(possible replay: same message from a different source)") \
 	X(OUTSIDE_REPLAY_WINDOW, "outside_replay_window", DROPPED, \
-	    CAUSE_REPLAYABLE | CAUSE_VERIFIED, \
+	    CAUSE_VERIFIED, \
 	    "update dropped " \
 	    "(signed before the oldest entry of a full replay cache); " \
 	    "check the client's clock, or raise replay_cache_size") \
 	X(QUERY_FAILED, "query_failed", REJECTED, 0, \
 	    "SERVFAIL (no valid response to the query from any server); " \
-	    "see \"ddns-muxctl status\"") \
+	    "run \"ddns-muxctl probe\"") \
 	X(TRANSFER_LIMIT, "transfer_limit", REJECTED, 0, \
 	    "SERVFAIL (too many concurrent zone transfers, " \
 	    "or queries pending on the connection); the client can retry") \
@@ -197,38 +197,36 @@ enum cause_flag {
 	    "(malformed OPT record or unsupported EDNS version)") \
 	X(NO_TSIG, "no_tsig", REJECTED, 0, \
 	    "REFUSED (no TSIG); configure a key on the client") \
-	X(BAD_KEY, "bad_key", REJECTED, 0, \
+	X(BAD_KEY, "bad_key", REJECTED, CAUSE_KEY_FAULT, \
 	    "BADKEY (unknown key name or algorithm); " \
 	    "compare the client's key with incoming_tsig") \
-	X(BAD_SIG, "bad_sig", REJECTED, 0, \
+	X(BAD_SIG, "bad_sig", REJECTED, CAUSE_KEY_FAULT, \
 	    "BADSIG (MAC verification failed); " \
 	    "compare the client's secret with incoming_tsig") \
-	X(BAD_TIME, "bad_time", REJECTED, CAUSE_REPLAYABLE | CAUSE_LOGS_TIME, \
+	X(BAD_TIME, "bad_time", REJECTED, CAUSE_KEY_FAULT | CAUSE_LOGS_TIME, \
 	    "BADTIME (clock skew); " \
 	    "check the clocks of the client and this host") \
-	X(BAD_TRUNC, "bad_trunc", REJECTED, 0, \
+	X(BAD_TRUNC, "bad_trunc", REJECTED, CAUSE_KEY_FAULT, \
 	    "BADTRUNC (MAC shorter than the key allows); " \
 	    "check the key's \"algorithm\"") \
 	X(SOURCE_DENIED, "source_denied", REJECTED, CAUSE_NO_KEY_ERROR, \
 	    "REFUSED (source not allowed for this key); check \"sources\"") \
-	X(ZONE_DENIED, "zone_denied", REJECTED, \
-	    CAUSE_ACL | CAUSE_CONFINED | CAUSE_LOGS_ZONE, \
+	X(ZONE_DENIED, "zone_denied", REJECTED, CAUSE_ACL | CAUSE_LOGS_ZONE, \
 	    "REFUSED (zone not allowed for this key); check \"zones\"") \
 	X(UNSIGNED_DENIED, "unsigned_denied", REJECTED, 0, \
 	    "REFUSED (unsigned query not allowed); " \
 	    "check \"zones\", \"sources\" and allow_unsigned_queries") \
 	X(NAME_DENIED, "name_denied", REJECTED, \
-	    CAUSE_ACL | CAUSE_CONFINED | CAUSE_LOGS_ZONE | CAUSE_LOGS_RECORD, \
+	    CAUSE_ACL | CAUSE_LOGS_ZONE | CAUSE_LOGS_RECORD, \
 	    "REFUSED (name not allowed for this key); check \"names\"") \
 	X(TYPE_DENIED, "type_denied", REJECTED, \
-	    CAUSE_ACL | CAUSE_CONFINED | CAUSE_LOGS_ZONE | CAUSE_LOGS_RECORD, \
+	    CAUSE_ACL | CAUSE_LOGS_ZONE | CAUSE_LOGS_RECORD, \
 	    "REFUSED (type not allowed for this key at this name); " \
 	    "check \"types\"") \
 	X(RECORD_LIMIT, "record_limit", REJECTED, 0, \
 	    "REFUSED (too many records in one update for this key); " \
 	    "send fewer, or raise \"max_records\"") \
-	X(UNKNOWN_ZONE, "unknown_zone", REJECTED, \
-	    CAUSE_CONFINED | CAUSE_LOGS_ZONE, \
+	X(UNKNOWN_ZONE, "unknown_zone", REJECTED, CAUSE_LOGS_ZONE, \
 	    "NOTAUTH (no target for this zone); " \
 	    "check \"zones\" of the targets") \
 	X(SYNC_RESERVED, "sync_reserved", REJECTED, 0, \
@@ -438,20 +436,9 @@ struct target_stats {
 	_Atomic uint64_t responses[RESPONSES_COUNT];
 };
 
-/* How far an update had got when it failed. */
-enum key_stage {
-	STAGE_UNVERIFIED, /* no valid TSIG, or a replay: anyone can send that */
-	STAGE_VERIFIED, /* signed with the key, but rejected */
-	STAGE_ACCEPTED
-};
-
 /* An update that was rejected, or that failed after it was accepted. */
 struct key_error {
 	uint64_t at_us; /* mono_us(); 0: none */
-	/* The last such time for a name other than this update's; 0: none. */
-	uint64_t other_name_us;
-	uint32_t name_checksum; /* not valid in STAGE_UNVERIFIED */
-	uint16_t stage; /* enum key_stage */
 	uint16_t cause; /* enum counter */
 	uint16_t rcode; /* with STAT_TARGET_REJECTED */
 	struct addr source;
@@ -462,17 +449,13 @@ struct key_stats {
 	uint64_t count[KSTAT_COUNT];
 	uint64_t accepted_us; /* the last accepted update */
 	struct addr accepted_from; /* its source */
-	uint64_t applied_us; /* the last update that ended with NOERROR */
 	/* The last error from a source that the key allows. */
 	struct key_error error;
 };
 
-/* The state of a client key, ordered by severity. */
-enum key_state {
-	KEY_OK,
-	KEY_REJECTED, /* its last update was rejected, but others may succeed */
-	KEY_FAILING /* all of its updates fail */
-};
+/* How long a CAUSE_KEY_FAULT counts. Only the client's next update could show
+ * that it has been corrected, and a quiet site may not send one for days. */
+#define KEY_FAULT_US (15 * 60 * UINT64_C(1000000))
 
 /* The updates of plain zones that a target has missed, and others applied. */
 struct missed_updates {
@@ -514,15 +497,9 @@ enum key_counter counters_key_cause(enum counter cause);
 /* Returns the per-key counter for an accepted update with this RCODE. */
 enum key_counter counters_key_rcode(enum rcode rcode);
 
-/* Keeps the later of two errors in *last, and updates its other_name_us. */
-void counters_merge_key_error(
-    struct key_error *last, const struct key_error *error);
-
-/* Returns the state of a key from its statistics, summed over all workers.
- * Errors before since_us, when the configuration was loaded, do not count: a
- * reload may have corrected their cause. */
-enum key_state counters_key_state(
-    const struct key_stats *key, uint64_t since_us);
+/* Returns whether the holder of a key has a wrong secret, algorithm or clock,
+ * given the key's statistics of all workers. */
+bool counters_key_has_fault(const struct key_stats *key, uint64_t now_us);
 
 /* Counts a response sent to a client. */
 void counters_count_response(struct stats *stats, enum rcode rcode);
@@ -536,7 +513,8 @@ enum frame_type {
 	FRAME_STATS = 2,
 	FRAME_HEALTH = 4, /* struct probe_health */
 	FRAME_MISSED = 5, /* struct missed_updates since the last such frame */
-	FRAME_PROBLEM = 6 /* struct problem */
+	FRAME_PROBLEM = 6, /* struct problem */
+	FRAME_ZONE = 7 /* struct probe_result */
 };
 
 /* Contents of values[] in a FRAME_STATS. */

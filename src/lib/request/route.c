@@ -16,6 +16,23 @@ route_targets(const struct conf *conf, const struct name *zone)
 	return targets;
 }
 
+unsigned
+route_strategy(const struct conf *conf, const struct conf_client *key)
+{
+	if (key->require_confirmation != CONFIRM_DEFAULT)
+		return key->require_confirmation;
+	return conf->require_confirmation;
+}
+
+bool
+route_can_confirm(const struct conf *conf, const struct conf_client *key,
+    uint32_t enabled, uint32_t able)
+{
+	return targets_count(able) >=
+	       conf_confirmations(
+		   route_strategy(conf, key), targets_count(enabled));
+}
+
 size_t
 route_shard(const struct name *zone, size_t workers)
 {

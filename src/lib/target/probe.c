@@ -123,6 +123,22 @@ probe_decode_health(const struct stats_frame *frame, size_t ntargets,
 	       is_valid_result(&health->result, ntargets);
 }
 
+void
+probe_encode_result(
+    const struct probe_result *result, struct stats_frame *frame)
+{
+	*frame = (struct stats_frame){.type = FRAME_ZONE};
+	memcpy(frame->values, result, sizeof(*result));
+}
+
+bool
+probe_decode_result(const struct stats_frame *frame, size_t ntargets,
+    struct probe_result *result)
+{
+	memcpy(result, frame->values, sizeof(*result));
+	return result->zone.len > 0 && is_valid_result(result, ntargets);
+}
+
 bool
 probe_is_valid(const struct probe_step *step)
 {
@@ -239,12 +255,21 @@ unverified_text(const struct probe_step *query, const struct probe_step *update,
 	return buf;
 }
 
+static bool
+has_invalid_stamp(const struct probe_result *result)
+{
+	const struct probe_step *step = &result->steps[PROBE_STAMP];
+
+	return step->has_response && !probe_is_valid(step);
+}
+
 bool
 probe_is_ok(const struct probe_result *result)
 {
 	const struct probe_step *step = &result->steps[PROBE_UPDATE];
 
-	return probe_is_valid(step) && step->rcode == RCODE_NOERROR;
+	return probe_is_valid(step) && step->rcode == RCODE_NOERROR &&
+	       !has_invalid_stamp(result);
 }
 
 bool
@@ -265,6 +290,11 @@ probe_text(const struct probe_result *result, char buf[PROBE_TEXT_MAX])
 		return "no zone is known yet; specify one";
 	if (probe_is_ok(result))
 		return "OK: updates are accepted";
+	if (has_invalid_stamp(result))
+		return "queries for bookkeeping records fail; run "
+		       "\"ddns-muxctl probe\"";
+	if (query->has_response && !update->is_done)
+		return "zone not served";
 	if (is_clock_skew(update))
 		return clock_text(update, buf);
 	if (is_clock_skew(query))

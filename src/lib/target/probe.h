@@ -21,6 +21,7 @@
 enum probe_kind {
 	PROBE_QUERY, /* the zone's SOA */
 	PROBE_UPDATE, /* only a prerequisite: the apex is in use */
+	PROBE_STAMP, /* in a synced zone: a query for a stamp that is absent */
 	PROBE_STEPS
 };
 
@@ -33,7 +34,7 @@ struct probe {
 	uint8_t data[PROBE_LEN_MAX];
 };
 
-/* Builds an unsigned probe for zone in probe->req. */
+/* Builds an unsigned PROBE_QUERY or PROBE_UPDATE for zone in probe->req. */
 void probe_build(
     struct probe *probe, enum probe_kind kind, const struct name *zone);
 
@@ -64,7 +65,6 @@ struct probe_result {
 enum probe_state {
 	PROBE_UP, /* the others are in order of precedence */
 	PROBE_CHECKING,
-	PROBE_REFUSING, /* responds, but failed an update */
 	PROBE_DOWN
 };
 
@@ -95,10 +95,17 @@ void probe_encode_health(
 /* Decodes such a frame. Returns false if it is invalid. */
 bool probe_decode_health(const struct stats_frame *frame, size_t ntargets,
     struct probe_health *health);
+/* Encodes the probe of a zone as a FRAME_ZONE for the parent. */
+void probe_encode_result(
+    const struct probe_result *result, struct stats_frame *frame);
+/* Decodes a FRAME_ZONE. Returns false if it is invalid. */
+bool probe_decode_result(const struct stats_frame *frame, size_t ntargets,
+    struct probe_result *result);
 
 #define PROBE_TEXT_MAX 256
 
-/* Returns whether the update received a verified NOERROR response. */
+/* Returns whether the update received a verified NOERROR response, and no later
+ * step an invalid one. */
 bool probe_is_ok(const struct probe_result *result);
 /* Returns whether the update received a verified REFUSED response. */
 bool probe_is_refused(const struct probe_result *result);

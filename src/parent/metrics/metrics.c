@@ -28,6 +28,7 @@ struct family {
 	    "Unix time at which the daemon started.") \
 	X(RELOAD_OK, "config_last_reload_successful", GAUGE, NULL, \
 	    "Whether the last configuration reload succeeded.") \
+	X(DOWN, "down", GAUGE, NULL, "Whether no key can update any zone.") \
 	X(WORKERS, "workers", GAUGE, NULL, "Running worker processes.") \
 	X(RESTARTS, "worker_restarts_total", COUNTER, NULL, \
 	    "Worker processes restarted after an unexpected exit.") \
@@ -58,7 +59,8 @@ struct family {
 	X(TARGET_UP, "target_up", GAUGE, NULL, \
 	    "Whether the target is enabled and responds to health checks.") \
 	X(TARGET_STATE, "target_state", GAUGE, "state", \
-	    "Whether the target is refusing updates, or is disabled.") \
+	    "Whether the target refuses updates of some zone, or is " \
+	    "disabled.") \
 	X(TARGET_REQUESTS, "target_requests_total", COUNTER, "protocol", \
 	    "Requests sent to the target, including health checks.") \
 	X(TARGET_RESPONSES, "target_responses_total", RCODES, "rcode", \
@@ -119,6 +121,7 @@ static const struct metric daemon_metrics[] = {
 	metrics_info, is_reload_ok, "config_last_reload_successful", RELOAD_OK),
     METRIC(metrics_info, reload_time_s,
 	"config_last_reload_success_timestamp_seconds", NONE),
+    METRIC(metrics_info, is_down, "down", DOWN),
     METRIC(metrics_info, workers, "workers", WORKERS),
     METRIC(metrics_info, restarts, "worker_restarts", RESTARTS),
     METRIC(metrics_info, log_dropped, "log_dropped", LOG_DROPS),
@@ -601,24 +604,26 @@ print_family(FILE *out, const struct conf *conf, const struct section *section,
  * empty label for none. */
 static void
 print_failing_keys(FILE *out, const struct conf *conf,
-    const struct section *section, uint64_t loaded_us)
+    const struct section *section, const struct metrics_info *info)
 {
 	static const struct family family = {"key_failing", KIND_GAUGE,
-	    "reason", "Whether all updates of the TSIG key fail, and why."};
+	    "reason", "Whether the TSIG key cannot update some zone, and why."};
 	char row_labels[LABELS_MAX];
 	size_t i;
 
 	print_metadata(out, &family);
 	for (i = 0; i < section->nrows; i++) {
 		const struct key_stats *key = section_row(section, i);
-		bool is_failing =
-		    counters_key_state(key, loaded_us) == KEY_FAILING;
+		const char *reason = "";
 
+		if (counters_key_has_fault(key, info->now_us))
+			reason = counters_name(key->error.cause);
+		else if (info->is_key_blocked[i])
+			reason = counters_name(STAT_TOO_FEW_TARGETS);
 		format_labels(conf, section, i, row_labels);
-		print_series(out, family.name, "", row_labels, family.label,
-		    is_failing ? counters_name((enum counter)key->error.cause)
-			       : "");
-		fprintf(out, "%d\n", is_failing);
+		print_series(
+		    out, family.name, "", row_labels, family.label, reason);
+		fprintf(out, "%d\n", reason[0] != '\0');
 	}
 }
 
@@ -641,6 +646,6 @@ metrics_prometheus(FILE *out, const struct conf *conf, const struct totals *sum,
 	}
 	for (section = sections; section < sections + SECTIONS; section++) {
 		if (section->metrics == key_metrics)
-			print_failing_keys(out, conf, section, info->loaded_us);
+			print_failing_keys(out, conf, section, info);
 	}
 }

@@ -23,7 +23,6 @@ struct metrics_zone {
 	uint64_t verified_s; /* Unix time when last found in sync, or 0 */
 	uint64_t
 	    pass_us; /* monotonic start of the last pass (worker/pass/pass.h) */
-	bool is_outdated; /* the copy is too old to confirm updates */
 	bool has_edit_right; /* see struct sync_status */
 	char reason[768]; /* printable ASCII */
 };
@@ -34,7 +33,9 @@ struct metrics_info {
 	uint64_t start_time_s; /* when the parent started */
 	uint64_t generation; /* serial number of the configuration in use */
 	uint64_t reload_time_s; /* when that configuration began to serve */
-	uint64_t loaded_us; /* mono_us() when it was loaded */
+	uint64_t now_us; /* mono_us() */
+	uint64_t is_down; /* 1 if no key can update any zone */
+	const bool *is_key_blocked; /* by key: it cannot update some zone */
 	uint64_t is_reload_ok; /* 1 unless the last reload failed */
 	uint64_t workers; /* running worker processes */
 	uint64_t restarts; /* worker restarts since start-up */

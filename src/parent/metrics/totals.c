@@ -156,9 +156,8 @@ add_key(struct key_stats *sum, const struct key_stats *src)
 		sum->accepted_us = src->accepted_us;
 		sum->accepted_from = src->accepted_from;
 	}
-	if (src->applied_us > sum->applied_us)
-		sum->applied_us = src->applied_us;
-	counters_merge_key_error(&sum->error, &src->error);
+	if (src->error.at_us > sum->error.at_us)
+		sum->error = src->error;
 }
 
 void
@@ -186,6 +185,23 @@ totals_retire(struct totals *base, struct totals *worker)
 	totals_clear(worker);
 }
 
+/* Adds the statistics of a key from another configuration. If the key has been
+ * changed, its last error no longer applies. */
+static void
+merge_key(struct key_stats *to, const struct conf_tsig *to_tsig,
+    struct key_stats from, const struct conf_tsig *from_tsig)
+{
+	bool is_same = to_tsig->alg == from_tsig->alg &&
+		       to_tsig->mac_min == from_tsig->mac_min &&
+		       to_tsig->secret_len == from_tsig->secret_len &&
+		       hmac_is_equal(to_tsig->secret, from_tsig->secret,
+			   to_tsig->secret_len);
+
+	if (!is_same)
+		from.error = (struct key_error){.cause = STAT_NO_CAUSE};
+	add_key(to, &from);
+}
+
 void
 totals_merge(struct totals *to, const struct conf *to_conf,
     const struct totals *from, const struct conf *from_conf)
@@ -207,7 +223,8 @@ totals_merge(struct totals *to, const struct conf *to_conf,
 		order = name_cmp(&to_conf->clients[i].tsig.name,
 		    &from_conf->clients[k].tsig.name);
 		if (order == 0)
-			add_key(&to->keys[i], &from->keys[k]);
+			merge_key(&to->keys[i], &to_conf->clients[i].tsig,
+			    from->keys[k], &from_conf->clients[k].tsig);
 		i += order <= 0;
 		k += order >= 0;
 	}

@@ -41,16 +41,12 @@ derive_state(const struct target_health *target, bool is_disabled)
 {
 	if (is_disabled)
 		return TARGET_DISABLED;
-	switch ((enum probe_state)target->report.state) {
-	case PROBE_DOWN:
+	if (target->report.state == PROBE_DOWN)
 		return TARGET_DOWN;
-	case PROBE_REFUSING:
-		return TARGET_REFUSING;
-	case PROBE_CHECKING:
+	if (target->report.state == PROBE_CHECKING)
 		return TARGET_CHECKING;
-	case PROBE_UP:
-		break;
-	}
+	if (target->nrefused > 0 && target->naccepted == 0)
+		return TARGET_REFUSING;
 	return target->synced_us == 0 ? TARGET_OUT_OF_SYNC : TARGET_UP;
 }
 
@@ -66,24 +62,37 @@ bool
 health_rejects_key(const struct target_health *target)
 {
 	return target->state == TARGET_REFUSING &&
-	       probe_is_tsig_error(&target->report.result.steps[PROBE_QUERY]);
+	       probe_is_tsig_error(&target->refusal.steps[PROBE_QUERY]);
+}
+
+static bool
+is_refusing_any(const struct target_health *target)
+{
+	return target->nrefused > 0 && target->state < TARGET_DOWN;
 }
 
 const char *
 health_reason(const struct target_health *target, char text[HEALTH_TEXT_MAX])
 {
 	char diagnosis[PROBE_TEXT_MAX], zone[NAME_TEXT_MAX];
-	const struct probe_result *result = &target->report.result;
+	const struct probe_result *refusal = &target->refusal;
+	struct sbuf reason;
 
 	if (target->state == TARGET_DOWN && target->lookup_error[0] != '\0')
 		return target->lookup_error;
-	if (target->state != TARGET_DOWN && target->state != TARGET_REFUSING)
+	if (target->state == TARGET_DOWN)
+		return probe_text(&target->report.result, text);
+	if (!is_refusing_any(target))
 		return "";
-	if (target->state == TARGET_DOWN || health_rejects_key(target) ||
-	    result->zone.len <= 1)
-		return probe_text(result, text);
-	snprintf(text, HEALTH_TEXT_MAX, "%s: %s",
-	    name_text(&result->zone, zone), probe_text(result, diagnosis));
+	if (health_rejects_key(target) || name_is_root(&refusal->zone))
+		return probe_text(refusal, text);
+	sbuf_init(&reason, text, HEALTH_TEXT_MAX);
+	sbuf_addf(&reason, "%s: %s", name_text(&refusal->zone, zone),
+	    probe_text(refusal, diagnosis));
+	if (target->nrefused > 1)
+		sbuf_addf(&reason,
+		    "; %zu zones fail, which \"ddns-muxctl probe\" lists",
+		    target->nrefused);
 	return text;
 }
 
@@ -147,10 +156,12 @@ read_zones(struct health *health, struct generation *generation)
 
 /* Publishes a target's state in the gauges that the parent owns. */
 static void
-export_state(uint64_t gauge[TGAUGE_COUNT], enum target_state state)
+export_state(uint64_t gauge[TGAUGE_COUNT], const struct target_health *target)
 {
+	enum target_state state = target->known;
+
 	gauge[TGAUGE_UP] = health_is_serving(state) || state == TARGET_REFUSING;
-	gauge[TGAUGE_REFUSING] = state == TARGET_REFUSING;
+	gauge[TGAUGE_REFUSING] = is_refusing_any(target);
 	gauge[TGAUGE_DISABLED] = state == TARGET_DISABLED;
 }
 
@@ -161,6 +172,47 @@ resolver_need_of(enum target_state state)
 	if (state == TARGET_DOWN)
 		return RESOLVER_NEXT_ADDR;
 	return state == TARGET_REFUSING ? RESOLVER_REFRESH : RESOLVER_NOTHING;
+}
+
+/* Counts the zones of target t by the result of their last check. */
+static void
+count_zones(
+    const struct generation *generation, size_t t, struct target_health *target)
+{
+	size_t worker, i;
+
+	target->nrefused = target->naccepted = 0;
+	for (worker = 0; worker < generation->conf->workers; worker++) {
+		const struct zone_health_table *table =
+		    &generation->children[worker].zones;
+
+		for (i = 0; i < table->count; i++) {
+			const struct zone_health *zone = &table->zones[i];
+
+			if (!targets_contain(zone_health_failing(zone), t))
+				target->naccepted +=
+				    targets_contain(zone->present, t);
+			else if (target->nrefused++ == 0)
+				target->refusal = zone_health_probe(zone, t);
+		}
+	}
+}
+
+/* Logs that a target which is up has begun to refuse some zones. */
+static void
+log_refusal(const struct generation *generation, struct target_health *target)
+{
+	bool is_new = target->nrefused > 0 && !target->is_refusal_logged;
+	char buf[HEALTH_TEXT_MAX];
+
+	if (!health_is_serving(target->state))
+		return;
+	target->is_refusal_logged = target->nrefused > 0;
+	if (is_new && has_flooding_worker(generation))
+		log_count_suppressed();
+	else if (is_new)
+		log_warn("target %s: refusing: %s", target->name,
+		    health_reason(target, buf));
 }
 
 static void
@@ -177,14 +229,16 @@ update_target(struct health *health, struct generation *generation, size_t i)
 		target->report.state = PROBE_CHECKING;
 	strlcpy(target->lookup_error, resolved->error,
 	    sizeof(target->lookup_error));
+	count_zones(generation, i, target);
 	state = derive_state(
 	    target, targets_contain(generation->live_settings.disabled, i));
 	if (state != target->state) {
 		set_state(generation, target, state);
 		health->changes++;
 	}
+	log_refusal(generation, target);
 	resolved->need = resolver_need_of(state);
-	export_state(generation->base->targets[i].gauge, target->known);
+	export_state(generation->base->targets[i].gauge, target);
 }
 
 void
@@ -207,7 +261,7 @@ health_tick(
 bool
 health_is_ok(const struct target_health *target, uint64_t since_us)
 {
-	return target->state == TARGET_UP &&
+	return target->state == TARGET_UP && target->nrefused == 0 &&
 	       target->report.start_us >= since_us &&
 	       target->synced_us >= since_us;
 }

@@ -6,8 +6,8 @@
  *
  *   DISABLED     disabled by the operator
  *   DOWN         a worker reports that
- *   REFUSING     likewise
  *   CHECKING     a worker has no result yet
+ *   REFUSING     it fails the checks of all of its zones
  *   OUT_OF_SYNC  a synced zone is not in sync
  *   UP           otherwise
  *
@@ -44,6 +44,9 @@ struct target_health {
 	 * verified a zone; 0: not all in sync; UINT64_MAX: no synced zones. */
 	uint64_t synced_us;
 	struct probe_health report; /* the one that takes precedence */
+	size_t nrefused, naccepted; /* zones, by their last check */
+	struct probe_result refusal; /* the first of those that have failed */
+	bool is_refusal_logged;
 	struct history history; /* maintained by status_page.c */
 	char name[CONF_NAME_MAX];
 	char lookup_error[RESOLVER_ERROR_SIZE]; /* of its host name, or "" */
@@ -62,7 +65,8 @@ struct health {
  * once per second. Each frame from a worker leads to a call. */
 void health_tick(
     struct health *health, struct supervisor *supervisor, bool is_requested);
-/* Returns whether the target was found up and in sync after since_us. */
+/* Returns whether the target was found up, in sync, and accepting updates of
+ * all zones after since_us. */
 bool health_is_ok(const struct target_health *target, uint64_t since_us);
 
 /* Returns whether a target in this state accepts updates. */
@@ -83,7 +87,7 @@ bool health_rejects_key(const struct target_health *target);
 
 #define HEALTH_TEXT_MAX 1400
 
-/* Returns why the target is down or refusing, or "". */
+/* Returns why the target is down, or refuses updates of some zone, or "". */
 const char *health_reason(
     const struct target_health *target, char text[HEALTH_TEXT_MAX]);
 

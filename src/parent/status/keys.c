@@ -14,13 +14,6 @@
 const struct keys_row keys_heading = {
     .cells = {"client key", "accepted", "rejected", "failed", "last accepted"}};
 
-/* The name of each state, and the words before the age of the last error. */
-static const struct {
-	const char *name, *error;
-} states[] = {[KEY_OK] = {"OK", "last error"},
-    [KEY_REJECTED] = {"rejected", "rejected"},
-    [KEY_FAILING] = {"failing", "all updates fail, most recently"}};
-
 /* What a row shows, for one key or for several. */
 struct summary {
 	uint64_t accepted, rejected, failed;
@@ -42,31 +35,37 @@ add_key(struct summary *summary, const struct key_stats *key)
 		summary->accepted_us = key->accepted_us;
 }
 
-static enum key_state
-key_state(const struct generation *generation, const struct key_stats *key)
+static bool
+has_fault(const struct totals *sum, size_t key)
 {
-	return counters_key_state(key, generation->created_us);
+	return counters_key_has_fault(&sum->keys[key], mono_us());
 }
 
 static bool
-has_own_row(const struct generation *generation, const struct key_stats *key,
-    bool is_full)
+is_failing(
+    const struct generation *generation, const struct totals *sum, size_t key)
 {
-	return is_full || generation->conf->nclients <= KEYS_LISTED_MAX ||
-	       key_state(generation, key) != KEY_OK;
+	return generation->is_key_blocked[key] || has_fault(sum, key);
 }
 
-enum key_state
-keys_worst_state(const struct generation *generation, const struct totals *sum)
+static bool
+has_own_row(const struct generation *generation, const struct totals *sum,
+    size_t key, bool is_full)
 {
-	enum key_state worst = KEY_OK;
+	return is_full || generation->conf->nclients <= KEYS_LISTED_MAX ||
+	       is_failing(generation, sum, key);
+}
+
+bool
+keys_have_fault(const struct totals *sum)
+{
 	size_t i;
 
 	for (i = 0; i < sum->nkeys; i++) {
-		if (key_state(generation, &sum->keys[i]) > worst)
-			worst = key_state(generation, &sum->keys[i]);
+		if (has_fault(sum, i))
+			return true;
 	}
-	return worst;
+	return false;
 }
 
 /* Converts a time of mono_us() to Unix time; 0 stays 0. */
@@ -96,11 +95,12 @@ error_text(const struct key_error *error, char text[ERROR_TEXT_MAX])
 
 static void
 print_row(FILE *out, const char *name, const struct summary *summary,
-    enum key_state state, void (*print)(FILE *out, const struct keys_row *row))
+    bool is_marked, void (*print)(FILE *out, const struct keys_row *row))
 {
 	char accepted[CELL_MAX], rejected[CELL_MAX], failed[CELL_MAX];
 	char last[CELL_MAX] = "never", age[AGE_TEXT_MAX];
-	struct keys_row row = {state, {name, accepted, rejected, failed, last}};
+	struct keys_row row = {
+	    is_marked, {name, accepted, rejected, failed, last}};
 
 	snprintf(accepted, sizeof(accepted), "%" PRIu64, summary->accepted);
 	snprintf(rejected, sizeof(rejected), "%" PRIu64, summary->rejected);
@@ -124,7 +124,7 @@ keys_print_rows(FILE *out, const struct generation *generation,
 		const struct key_stats *key = &sum->keys[i];
 		struct summary own = {0};
 
-		if (!has_own_row(generation, key, is_full)) {
+		if (!has_own_row(generation, sum, i, is_full)) {
 			add_key(&shared, key);
 			nshared++;
 			continue;
@@ -132,12 +132,40 @@ keys_print_rows(FILE *out, const struct generation *generation,
 		add_key(&own, key);
 		print_row(out,
 		    name_text(&generation->conf->clients[i].tsig.name, name),
-		    &own, key_state(generation, key), print);
+		    &own, is_failing(generation, sum, i), print);
 	}
 	snprintf(
 	    name, sizeof(name), "%zu key%s", nshared, nshared == 1 ? "" : "s");
 	if (nshared > 0)
-		print_row(out, name, &shared, KEY_OK, print);
+		print_row(out, name, &shared, false, print);
+}
+
+static void
+print_error(FILE *out, const struct conf_client *key, const char *event,
+    const struct key_error *error, void (*print)(FILE *out, const char *text))
+{
+	char name[NAME_TEXT_MAX], source[ADDR_TEXT_MAX], age[AGE_TEXT_MAX];
+	char cause[ERROR_TEXT_MAX], text[NAME_TEXT_MAX + 2 * ERROR_TEXT_MAX];
+
+	snprintf(text, sizeof(text), "key %s: %s %s ago, from %s: %s",
+	    name_text(&key->tsig.name, name), event,
+	    age_since(unix_time_s(error->at_us), age),
+	    addr_text(&error->source, source), error_text(error, cause));
+	print(out, text);
+}
+
+void
+keys_print_faults(FILE *out, const struct generation *generation,
+    const struct totals *sum, void (*print)(FILE *out, const char *text))
+{
+	size_t i;
+
+	for (i = 0; i < sum->nkeys; i++) {
+		if (has_fault(sum, i))
+			print_error(out, &generation->conf->clients[i],
+			    "all updates fail, most recently",
+			    &sum->keys[i].error, print);
+	}
 }
 
 void
@@ -145,23 +173,13 @@ keys_print_errors(FILE *out, const struct generation *generation,
     const struct totals *sum, bool is_full,
     void (*print)(FILE *out, const char *text))
 {
-	char name[NAME_TEXT_MAX], source[ADDR_TEXT_MAX], age[AGE_TEXT_MAX];
-	char error[ERROR_TEXT_MAX], text[NAME_TEXT_MAX + 2 * ERROR_TEXT_MAX];
 	size_t i;
 
 	for (i = 0; i < sum->nkeys; i++) {
-		const struct key_stats *key = &sum->keys[i];
-
-		if (key->error.at_us == 0 ||
-		    !has_own_row(generation, key, is_full))
-			continue;
-		snprintf(text, sizeof(text), "key %s: %s %s ago, from %s: %s",
-		    name_text(&generation->conf->clients[i].tsig.name, name),
-		    states[key_state(generation, key)].error,
-		    age_since(unix_time_s(key->error.at_us), age),
-		    addr_text(&key->error.source, source),
-		    error_text(&key->error, error));
-		print(out, text);
+		if (sum->keys[i].error.at_us != 0 && !has_fault(sum, i) &&
+		    has_own_row(generation, sum, i, is_full))
+			print_error(out, &generation->conf->clients[i],
+			    "last error", &sum->keys[i].error, print);
 	}
 }
 
@@ -197,8 +215,8 @@ keys_print_json(struct json *json, const struct generation *generation,
 		json_begin_object(json, NULL);
 		json_string(json, "name",
 		    name_text(&generation->conf->clients[i].tsig.name, name));
-		json_string(
-		    json, "state", states[key_state(generation, key)].name);
+		json_string(json, "state",
+		    is_failing(generation, sum, i) ? "failing" : "OK");
 		json_uint(json, "accepted", summary.accepted);
 		json_uint(json, "rejected", summary.rejected);
 		json_uint(json, "failed", summary.failed);

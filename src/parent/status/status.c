@@ -9,6 +9,11 @@
 #include "lib/counters/problem_text.h"
 #include "parent/status/keys.h"
 #include "parent/status/table.h"
+#include "parent/supervisor/availability.h"
+
+/* Pairs of a key and a zone that are listed as blocked. */
+#define BLOCKED_BRIEF_MAX 4
+#define BLOCKED_FULL_MAX 1000
 
 #define COLUMNS 80
 #define NAME_COLUMNS 29
@@ -30,95 +35,47 @@ status_exit_code(enum daemon_state state)
 	return codes[state];
 }
 
-/* Returns whether a target accepts updates, or may turn out to. */
-static bool
-may_serve(enum target_state state)
-{
-	return health_is_serving(state) || state == TARGET_CHECKING;
-}
-
-/* Returns whether a synced zone has too few targets for require_confirmation,
- * because some that are up have an outdated copy. */
-static bool
-has_blocked_zone(
-    const struct generation *generation, const struct health *health)
-{
-	const struct metrics_zone *synced = generation->zones,
-				  *end = synced + generation->nzones;
-
-	while (synced < end) {
-		unsigned enabled = 0, current = 0, outdated = 0;
-		const struct name *zone = synced->name;
-
-		for (; synced < end && synced->name == zone; synced++) {
-			if (targets_contain(generation->live_settings.disabled,
-				synced->target))
-				continue;
-			enabled++;
-			if (!may_serve(health->targets[synced->target].state))
-				continue;
-			if (synced->is_outdated)
-				outdated++;
-			else
-				current++;
-		}
-		if (outdated > 0 &&
-		    current <
-			conf_confirmations(
-			    generation->conf->require_confirmation, enabled))
-			return true;
-	}
-	return false;
-}
-
-/* Returns the state of the service as far as targets and zones decide it. */
+/* Returns the state of a service in which all updates work. */
 static enum daemon_state
 assess_targets(const struct generation *generation, const struct health *health)
 {
-	unsigned enabled = 0, serving = 0, checking = 0, faulty = 0;
-	const struct metrics_zone *synced;
+	enum daemon_state state = STATE_OK;
 	size_t i;
 
 	for (i = 0; i < generation->conf->ntargets; i++) {
-		enum target_state state = health->targets[i].state;
+		const struct target_health *target = &health->targets[i];
 
-		enabled += state != TARGET_DISABLED;
-		serving += may_serve(state);
-		checking += state == TARGET_CHECKING;
-		faulty += !may_serve(state) || generation->missed[i].count > 0;
+		if (target->state >= TARGET_DOWN || target->nrefused > 0 ||
+		    generation->missed[i].count > 0)
+			return STATE_DEGRADED;
+		if (target->state == TARGET_CHECKING)
+			state = STATE_CHECKING;
 	}
-	for (synced = generation->zones;
-	     synced < generation->zones + generation->nzones; synced++) {
-		if (health_awaits_first_pass(health, synced))
-			checking++;
-		else if (synced->state != SYNC_IN_SYNC)
-			faulty++;
+	for (i = 0; i < generation->nzones; i++) {
+		if (health_awaits_first_pass(health, &generation->zones[i]))
+			state = STATE_CHECKING;
+		else if (generation->zones[i].state != SYNC_IN_SYNC)
+			return STATE_DEGRADED;
 	}
-	if (serving < conf_confirmations(
-			  generation->conf->require_confirmation, enabled) ||
-	    has_blocked_zone(generation, health))
-		return STATE_DOWN;
-	if (faulty > 0)
-		return STATE_DEGRADED;
-	return checking > 0 ? STATE_CHECKING : STATE_OK;
+	return state;
 }
 
 static enum daemon_state
 assess(const struct status *status, const struct supervisor *supervisor,
     const struct health *health)
 {
-	enum daemon_state state = assess_targets(supervisor->current, health);
-	enum key_state keys =
-	    keys_worst_state(supervisor->current, status->sum);
+	struct generation *generation = supervisor->current;
+	struct availability updates =
+	    availability_assess(generation, NULL, NULL);
 
-	if (status->workers == 0 || state == STATE_DOWN)
+	if (status->workers == 0 || availability_is_down(updates))
 		return STATE_DOWN;
-	if (keys == KEY_FAILING)
+	if (updates.nblocked > 0 || keys_have_fault(status->sum))
 		return STATE_FAILING;
-	if (status->workers < supervisor->current->conf->workers ||
-	    !supervisor->reload.is_ok || keys == KEY_REJECTED)
+	if (status->workers < generation->conf->workers ||
+	    !supervisor->reload.is_ok)
 		return STATE_DEGRADED;
-	return state;
+	return assess_targets(generation, health);
 }
 
 void
@@ -148,6 +105,82 @@ status_read(struct status *status, const struct supervisor *supervisor,
 		status->workers += supervisor->current->children[i].pid != 0 &&
 				   supervisor->current->children[i].is_ready;
 	status->state = assess(status, supervisor, health);
+}
+
+/* Reasons */
+
+/* The output of the zones that cannot be updated, as text or as JSON. */
+struct blocked_list {
+	const struct conf *conf;
+	size_t count, max;
+	FILE *out;
+	void (*print)(FILE *out, const char *text);
+	struct json *json;
+};
+
+static void
+print_blocked(void *arg, const struct blocked_zone *blocked)
+{
+	char buf[2 * NAME_TEXT_MAX + HEALTH_TEXT_MAX], name[NAME_TEXT_MAX];
+	const struct name *zone = &blocked->zone->name;
+	struct blocked_list *list = arg;
+	struct sbuf text;
+
+	if (++list->count > list->max)
+		return;
+	sbuf_init(&text, buf, sizeof(buf));
+	sbuf_addf(&text, "key %s cannot update ",
+	    name_text(&list->conf->clients[blocked->key].tsig.name, name));
+	sbuf_addf(&text,
+	    "%s: ", name_is_root(zone) ? "its zones" : name_text(zone, name));
+	availability_add_cause(&text, list->conf, blocked);
+	list->print(list->out, text.text);
+}
+
+static void
+print_blocked_json(void *arg, const struct blocked_zone *blocked)
+{
+	char buf[HEALTH_TEXT_MAX], name[NAME_TEXT_MAX];
+	struct blocked_list *list = arg;
+	struct sbuf cause;
+
+	if (++list->count > list->max)
+		return;
+	sbuf_init(&cause, buf, sizeof(buf));
+	availability_add_cause(&cause, list->conf, blocked);
+	json_begin_object(list->json, NULL);
+	json_string(list->json, "key",
+	    name_text(&list->conf->clients[blocked->key].tsig.name, name));
+	json_string(list->json, "zone", name_text(&blocked->zone->name, name));
+	json_string(list->json, "reason", cause.text);
+	json_end_object(list->json);
+}
+
+void
+status_describe_reasons(FILE *out, const struct status *status,
+    const struct supervisor *supervisor, const struct health *health,
+    bool is_full, void (*print)(FILE *out, const char *text))
+{
+	struct generation *generation = supervisor->current;
+	struct blocked_list list = {.conf = generation->conf,
+	    .max = is_full ? BLOCKED_FULL_MAX : BLOCKED_BRIEF_MAX,
+	    .out = out,
+	    .print = print};
+	char text[LOG_LINE_MAX];
+
+	(void)availability_assess(generation, print_blocked, &list);
+	if (list.count > list.max) {
+		snprintf(text, sizeof(text),
+		    "updates fail for %zu pairs of a key and a zone in all",
+		    list.count);
+		print(out, text);
+	}
+	keys_print_faults(out, generation, status->sum, print);
+	if (status->workers < generation->conf->workers)
+		print(out, "a worker is not running; see the log");
+	if (!supervisor->reload.is_ok)
+		print(out, "the last reload has failed; see the log");
+	table_print_reasons(out, generation, health, print);
 }
 
 /* Text output */
@@ -188,10 +221,6 @@ status_describe_daemon(FILE *out, const struct status *status,
 {
 	char age[AGE_TEXT_MAX], text[200];
 
-	snprintf(text, sizeof(text), "%s, up for %s", PACKAGE_VERSION,
-	    age_text(status->uptime_s, age));
-	line(out, "ddns-mux", text);
-	line(out, "state", daemon_states[status->state]);
 	snprintf(text, sizeof(text), "%zu of %u, %llu restart%s",
 	    status->workers, supervisor->current->conf->workers,
 	    (unsigned long long)supervisor->restarts,
@@ -284,6 +313,12 @@ print_line(FILE *out, const char *label, const char *text)
 	print_wrapped(out, LABEL_COLUMNS, LABEL_COLUMNS, text);
 }
 
+static void
+print_reason(FILE *out, const char *text)
+{
+	print_line(out, "reason", text);
+}
+
 /* A name that is too long for its column gets a line of its own. */
 static void
 print_name(FILE *out, int indent, const char *name)
@@ -317,7 +352,7 @@ print_key_row(FILE *out, const struct keys_row *row)
 }
 
 static void
-print_reason(FILE *out, const char *text)
+print_paragraph(FILE *out, const char *text)
 {
 	fputc('\n', out);
 	print_wrapped(out, 0, 4, text);
@@ -330,14 +365,22 @@ print_problem(FILE *out, const char *text)
 	print_wrapped(out, 2, 4, text);
 }
 
-void
-status_print_targets(FILE *out, const struct generation *generation,
+static void
+print_table(FILE *out, const struct generation *generation,
     const struct health *health, bool is_full)
 {
+	fputc('\n', out);
 	print_row(out, &table_heading);
 	table_print_rows(out, generation, health, is_full, print_row);
+	table_print_edit_sources(out, generation, health, print_paragraph);
+}
+
+void
+status_print_targets(
+    FILE *out, const struct generation *generation, const struct health *health)
+{
 	table_print_reasons(out, generation, health, print_reason);
-	table_print_edit_sources(out, generation, health, print_reason);
+	print_table(out, generation, health, false);
 }
 
 /* JSON output */
@@ -355,6 +398,9 @@ print_json(FILE *out, const struct status *status,
     const struct supervisor *supervisor, const struct health *health)
 {
 	struct json json = {.out = out};
+	struct blocked_list blocked = {.conf = supervisor->current->conf,
+	    .max = BLOCKED_FULL_MAX,
+	    .json = &json};
 
 	json_begin_object(&json, NULL);
 	json_string(&json, "version", PACKAGE_VERSION);
@@ -374,6 +420,10 @@ print_json(FILE *out, const struct status *status,
 	json_uint(&json, "partially_applied", status->partially_applied);
 	json_number(&json, "p50_s", finite_quantile(status->p50_s));
 	json_number(&json, "p99_s", finite_quantile(status->p99_s));
+	json_begin_array(&json, "blocked");
+	(void)availability_assess(
+	    supervisor->current, print_blocked_json, &blocked);
+	json_end_array(&json);
 	table_print_json(&json, supervisor->current, health);
 	keys_print_json(&json, supervisor->current, status->sum);
 	problem_text_print_json(&json, &supervisor->env.problems);
@@ -386,6 +436,7 @@ status_print(FILE *out, const struct supervisor *supervisor,
     enum status_format format)
 {
 	bool is_full = format == STATUS_FULL;
+	char age[AGE_TEXT_MAX];
 	struct status status;
 
 	status_read(&status, supervisor, sum, health);
@@ -393,13 +444,18 @@ status_print(FILE *out, const struct supervisor *supervisor,
 		print_json(out, &status, supervisor, health);
 		return status.state;
 	}
+	fprintf(out, "%-*s%s, up for %s\n", LABEL_COLUMNS, "ddns-mux",
+	    PACKAGE_VERSION, age_text(status.uptime_s, age));
+	print_line(out, "state", daemon_states[status.state]);
+	status_describe_reasons(
+	    out, &status, supervisor, health, is_full, print_reason);
 	status_describe_daemon(out, &status, supervisor, print_line);
-	fputc('\n', out);
-	status_print_targets(out, supervisor->current, health, is_full);
+	print_table(out, supervisor->current, health, is_full);
 	fputc('\n', out);
 	print_key_row(out, &keys_heading);
 	keys_print_rows(out, supervisor->current, sum, is_full, print_key_row);
-	keys_print_errors(out, supervisor->current, sum, is_full, print_reason);
+	keys_print_errors(
+	    out, supervisor->current, sum, is_full, print_paragraph);
 	if (supervisor->env.problems.count > 0)
 		fputs("\nrecent problems\n", out);
 	problem_text_print(out, &supervisor->env.problems,

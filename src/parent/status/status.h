@@ -17,8 +17,8 @@ enum daemon_state {
 	STATE_OK, /* all targets are up, all synced zones in sync */
 	STATE_CHECKING, /* no fault is known, but not all is verified yet */
 	STATE_DEGRADED, /* serving, but needs attention */
-	STATE_FAILING, /* all updates of some client key fail */
-	STATE_DOWN /* no workers, or require_confirmation cannot be met */
+	STATE_FAILING, /* some key cannot update some zone */
+	STATE_DOWN /* no key can update any zone */
 };
 
 /* The output formats of "ddns-muxctl status". */
@@ -47,13 +47,18 @@ int status_exit_code(enum daemon_state state);
  * to sum. */
 void status_read(struct status *status, const struct supervisor *supervisor,
     const struct totals *sum, const struct health *health);
-/* Calls line() for each labelled line of the daemon's summary. */
+/* Calls print() with each reason for the state, the most severe first. Unless
+ * is_full, only the first few zones that cannot be updated are named. */
+void status_describe_reasons(FILE *out, const struct status *status,
+    const struct supervisor *supervisor, const struct health *health,
+    bool is_full, void (*print)(FILE *out, const char *text));
+/* Calls line() with a label and a text for the workers and the counters. */
 void status_describe_daemon(FILE *out, const struct status *status,
     const struct supervisor *supervisor,
     void (*line)(FILE *out, const char *label, const char *text));
 /* Prints the table (parent/status/table.h) and its reasons in 80 columns. */
 void status_print_targets(FILE *out, const struct generation *generation,
-    const struct health *health, bool is_full);
+    const struct health *health);
 
 /* Prints the complete status and returns the overall state. */
 enum daemon_state status_print(FILE *out, const struct supervisor *supervisor,

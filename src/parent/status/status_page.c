@@ -6,6 +6,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "lib/base/age.h"
 #include "lib/base/compat.h"
 #include "lib/base/mono.h"
 #include "lib/counters/problem_text.h"
@@ -42,7 +43,9 @@ static const char style[] =
     "header { justify-content: space-between; margin-bottom: .5rem }\n"
     "main { gap: .75rem 2.5rem; align-items: start }\n"
     "main div { flex: 5 1 40rem }\n"
-    "main .reasons { flex-basis: 100%; margin-top: -.75rem }\n"
+    ".reasons p { margin-bottom: .4rem; padding-left: .6rem;\n"
+    "  border-left: 3px solid var(--warn) }\n"
+    "main .notes { flex-basis: 100%; margin-top: -.75rem }\n"
     "main p { margin-top: .4rem }\n"
     "table { width: 100%; border-collapse: collapse }\n"
     "td, th { padding: 0 .75rem 0 0; text-align: left; vertical-align: top }\n"
@@ -161,10 +164,8 @@ put_key_row(FILE *out, const struct keys_row *row)
 	fprintf(out, "<tr class='%s'>", row == &keys_heading ? "" : "key");
 	for (i = 0; i < KEYS_COLUMNS; i++) {
 		fprintf(out, "<%s>", tag);
-		if (i == 0 && row->state != KEY_OK)
-			put_mark(out, row->state == KEY_FAILING
-					  ? TARGET_DOWN
-					  : TARGET_REFUSING);
+		if (i == 0 && row->is_failing)
+			put_mark(out, TARGET_DOWN);
 		put_escaped(out, row->cells[i]);
 		fprintf(out, "</%s>", tag);
 	}
@@ -264,14 +265,14 @@ put_tables(FILE *out, const struct generation *generation,
 	fputs("</table></div>\n", out);
 }
 
-/* Prints the explanations, at the full width because they can be long. */
+/* Prints the notes on keys and edit sources, at the full width because they can
+ * be long. */
 static void
-put_reasons(FILE *out, const struct generation *generation,
+put_notes(FILE *out, const struct generation *generation,
     const struct totals *sum, const struct health *health)
 {
-	fputs("<div class='reasons'>", out);
+	fputs("<div class='notes'>", out);
 	keys_print_errors(out, generation, sum, false, put_paragraph);
-	table_print_reasons(out, generation, health, put_paragraph);
 	table_print_edit_sources(out, generation, health, put_paragraph);
 	fputs("</div>\n", out);
 }
@@ -378,13 +379,19 @@ status_page_print(FILE *out, const struct status_page *page,
     const struct status *status, const struct supervisor *supervisor,
     const struct health *health)
 {
+	char age[AGE_TEXT_MAX];
+
 	put_header(out, page, status->state);
-	fputs("<main>", out);
+	fputs("<div class='reasons'>", out);
+	status_describe_reasons(
+	    out, status, supervisor, health, false, put_paragraph);
+	fputs("</div>\n<main>", out);
 	put_tables(out, supervisor->current, status->sum, health);
 	fputs("<dl>\n", out);
+	put_line(out, "up for", age_text(status->uptime_s, age));
 	status_describe_daemon(out, status, supervisor, put_line);
 	fputs("</dl>\n", out);
-	put_reasons(out, supervisor->current, status->sum, health);
+	put_notes(out, supervisor->current, status->sum, health);
 	fputs("</main>\n", out);
 	put_problems(out, &supervisor->env.problems);
 	put_charts(out, page, supervisor->current->conf, health);

@@ -158,9 +158,8 @@ table_print_rows(FILE *out, const struct generation *generation,
 
 /* Prints a reason, if there is one. zone is NULL for the target as a whole. */
 static void
-print_reason(FILE *out, const struct conf_target *target,
-    const struct name *zone, const char *reason,
-    void (*print)(FILE *out, const char *text))
+print_reason(FILE *out, const char *subject, const struct name *zone,
+    const char *reason, void (*print)(FILE *out, const char *text))
 {
 	char buf[CONF_NAME_MAX + 2 + HEALTH_TEXT_MAX], name[NAME_TEXT_MAX];
 	struct sbuf text;
@@ -168,7 +167,7 @@ print_reason(FILE *out, const struct conf_target *target,
 	if (reason[0] == '\0')
 		return;
 	sbuf_init(&text, buf, sizeof(buf));
-	sbuf_add(&text, target->name);
+	sbuf_add(&text, subject);
 	if (zone != NULL)
 		sbuf_addf(&text, ", zone %s", name_text(zone, name));
 	sbuf_addf(&text, ": %s", reason);
@@ -193,22 +192,71 @@ missed_text(const struct missed_updates *missed, char text[HEALTH_TEXT_MAX])
 	return text;
 }
 
-/* Like zone_reason(), but refers to the previous target if both have the same
- * conflict, whose description is long. */
-static const char *
-brief_zone_reason(const struct generation *generation,
-    const struct metrics_zone *synced, const struct health *health,
-    char text[HEALTH_TEXT_MAX])
+static bool
+is_edit_source(
+    const struct generation *generation, const struct metrics_zone *synced)
 {
-	const char *reason = zone_reason(synced, health);
+	return targets_contain(
+	    conf_edit_source(generation->conf, synced->name), synced->target);
+}
 
-	if (synced == generation->zones || synced[-1].name != synced->name ||
-	    synced->conflicts == 0 || reason[0] == '\0' ||
-	    strcmp(zone_reason(synced - 1, health), reason) != 0)
-		return reason;
-	snprintf(text, HEALTH_TEXT_MAX, "the same conflict as on %s",
-	    generation->conf->targets[synced[-1].target].name);
-	return text;
+static bool
+describes_conflict(const struct metrics_zone *synced)
+{
+	return synced->conflicts > 0 && synced->state != SYNC_FAILED &&
+	       synced->reason[0] != '\0';
+}
+
+/* Prints the reasons of the zone whose entries begin at first. A conflict has
+ * several sides, but is printed once. Returns the first entry of the next
+ * zone. */
+static const struct metrics_zone *
+print_zone_reasons(FILE *out, const struct generation *generation,
+    const struct metrics_zone *first, const struct health *health,
+    void (*print)(FILE *out, const char *text))
+{
+	const struct metrics_zone *end = generation->zones + generation->nzones;
+	const struct conf_target *targets = generation->conf->targets;
+	const struct metrics_zone *synced, *conflict = NULL;
+
+	for (synced = first; synced < end && synced->name == first->name;
+	     synced++) {
+		if (!describes_conflict(synced))
+			print_reason(out, targets[synced->target].name,
+			    synced->name, zone_reason(synced, health), print);
+		else if (conflict == NULL || is_edit_source(generation, synced))
+			conflict = synced;
+	}
+	if (conflict != NULL)
+		print_reason(
+		    out, "conflict", conflict->name, conflict->reason, print);
+	return synced;
+}
+
+/* Returns what is wrong with a target, unless a zone's reason says so, or
+ * "". */
+static const char *
+target_reason(const struct generation *generation, const struct health *health,
+    size_t target, char text[HEALTH_TEXT_MAX])
+{
+	const char *reason = health_reason(&health->targets[target], text);
+	bool is_unsynced = false;
+	size_t i;
+
+	if (health->targets[target].state == TARGET_DISABLED)
+		return "disabled; to use it again, run \"ddns-muxctl enable\"";
+	for (i = 0; i < generation->nzones; i++) {
+		const struct metrics_zone *synced = &generation->zones[i];
+
+		if (synced->target == target && synced->reason[0] == '\0' &&
+		    synced->state != SYNC_IN_SYNC &&
+		    !health_awaits_first_pass(health, synced))
+			is_unsynced = true;
+	}
+	if (reason[0] == '\0' && is_unsynced)
+		return "not known to be in sync; it is compared and repaired "
+		       "while all name servers are up";
+	return reason;
 }
 
 void
@@ -221,23 +269,15 @@ table_print_reasons(FILE *out, const struct generation *generation,
 	size_t i;
 
 	for (i = 0; i < generation->conf->ntargets; i++) {
-		print_reason(out, &targets[i], NULL,
-		    health_reason(&health->targets[i], buf), print);
-		print_reason(out, &targets[i], NULL,
+		print_reason(out, targets[i].name, NULL,
+		    target_reason(generation, health, i, buf), print);
+		print_reason(out, targets[i].name, NULL,
 		    missed_text(&generation->missed[i], buf), print);
 	}
-	for (synced = generation->zones;
-	     synced < generation->zones + generation->nzones; synced++)
-		print_reason(out, &targets[synced->target], synced->name,
-		    brief_zone_reason(generation, synced, health, buf), print);
-}
-
-static bool
-is_edit_source(
-    const struct generation *generation, const struct metrics_zone *synced)
-{
-	return targets_contain(
-	    conf_edit_source(generation->conf, synced->name), synced->target);
+	synced = generation->zones;
+	while (synced < generation->zones + generation->nzones)
+		synced =
+		    print_zone_reasons(out, generation, synced, health, print);
 }
 
 /* Returns whether direct edits of a zone on this target reach the others. */
@@ -290,7 +330,9 @@ table_print_edit_sources(FILE *out, const struct generation *generation,
 		if (!is_edit_source(generation, synced))
 			continue;
 		nzones[synced->target]++;
-		ncopied[synced->target] += are_edits_copied(synced, health);
+		ncopied[synced->target] +=
+		    are_edits_copied(synced, health) ||
+		    health_awaits_first_pass(health, synced);
 		nwithout--;
 	}
 	for (i = 0; i < generation->conf->ntargets; i++) {

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * The table of targets and their synced zones, and the reasons below it.
- * "ddns-muxctl status" and the status page differ only in how they print it.
- * Threads: the parent's only thread.
+ * The table of targets and their synced zones, and the reasons for their
+ * states. "ddns-muxctl status" and the status page differ only in how they
+ * print it. Threads: the parent's only thread.
  */
 #ifndef PARENT_STATUS_TABLE_H
 #define PARENT_STATUS_TABLE_H

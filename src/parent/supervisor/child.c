@@ -104,6 +104,7 @@ child_fork(struct child *child, struct worker_setup *setup)
 	for (t = 0; t < CONF_TARGETS_MAX; t++)
 		child->health[t] =
 		    (struct probe_health){.state = PROBE_CHECKING};
+	zone_health_reset(&child->zones);
 	child->has_settings = true;
 	child->started_us = child->last_seen_us = mono_us();
 	return pid;
@@ -298,16 +299,42 @@ read_lines(struct child *child)
 /* A new state of a target makes the parent log a line. That counts as this
  * worker's, and if the worker has no volume left, child_is_flooding() holds. */
 static void
+charge_change(struct child *child)
+{
+	child->log_empty_us =
+	    mono_us() +
+	    mono_min(log_volume(child) + LINE_PREFIX_MAX + LOG_LINE_MAX,
+		VOLUME_MAX + VOLUME_DEBT_MAX);
+}
+
+static void
 store_health(struct child *child, const struct probe_health *health)
 {
 	struct probe_health *stored = &child->health[health->result.target];
 
 	if (health->state != stored->state)
-		child->log_empty_us =
-		    mono_us() +
-		    mono_min(log_volume(child) + LINE_PREFIX_MAX + LOG_LINE_MAX,
-			VOLUME_MAX + VOLUME_DEBT_MAX);
+		charge_change(child);
 	*stored = *health;
+}
+
+/* Returns false if the frame is invalid. */
+static bool
+store_zone(struct child *child, const struct stats_frame *frame)
+{
+	struct probe_result probe;
+	struct zone_health *zone;
+	uint32_t failing;
+
+	if (!probe_decode_result(frame, child->conf->ntargets, &probe))
+		return false;
+	zone = zone_health_add(&child->zones, &probe.zone);
+	if (zone == NULL)
+		return false;
+	failing = zone_health_failing(zone);
+	(void)zone_health_store(zone, &probe);
+	if (zone_health_failing(zone) != failing)
+		charge_change(child);
+	return true;
 }
 
 bool
@@ -332,6 +359,8 @@ handle_frame(struct child *child, const struct stats_frame *frame)
 			return false;
 		store_health(child, &health);
 		return true;
+	case FRAME_ZONE:
+		return store_zone(child, frame);
 	case FRAME_MISSED:
 		return counters_add_missed(
 		    frame, child->missed, child->totals->ntargets);

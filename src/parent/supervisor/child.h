@@ -42,6 +42,7 @@ struct child {
 	uint64_t log_empty_us; /* when its log's leaky bucket will be empty */
 	/* By target, as last reported. */
 	struct probe_health health[CONF_TARGETS_MAX];
+	struct zone_health_table zones; /* owned by the generation */
 	struct totals *totals; /* owned by the generation */
 	struct missed_updates *missed; /* the generation's, by target */
 	const struct conf *conf; /* the generation's */

@@ -62,7 +62,8 @@ create_children(struct generation *generation)
 		child->conf = generation->conf;
 		child->problems = &generation->env->problems;
 		child->totals = totals_new(generation->conf);
-		if (child->totals == NULL)
+		if (child->totals == NULL ||
+		    !zone_health_init(&child->zones, generation->conf, i))
 			return false;
 	}
 	return true;
@@ -95,7 +96,6 @@ generation_read_zones(struct generation *generation)
 		synced->pass_us =
 		    status->pass_us; /* read first: a pass writes it last */
 		synced->state = sync_status_state(status);
-		synced->is_outdated = status->is_outdated != 0;
 		synced->has_edit_right = status->has_edit_right != 0;
 		synced->pending = status->pending;
 		synced->missed_updates = status->missed_updates;
@@ -184,11 +184,11 @@ generation_new(
 	generation->env = env;
 	generation->number = ++env->last_number;
 	generation->conf = conf;
-	generation->created_us = mono_us();
+	generation->is_key_blocked = calloc(conf->nclients, sizeof(bool));
 	resolver_init(&generation->resolver, conf, erase_secrets, env);
 	generation->base = totals_new(conf);
-	if (generation->base == NULL || !list_zones(generation) ||
-	    !create_children(generation))
+	if (generation->base == NULL || generation->is_key_blocked == NULL ||
+	    !list_zones(generation) || !create_children(generation))
 		log_error("cannot start the workers: out of memory");
 	else if ((generation->sync_status = shared_status_new(conf)) != NULL &&
 		 relay_open(&generation->relays, conf->workers) &&
@@ -207,10 +207,14 @@ generation_free(struct generation *generation, const struct listen_set *keep)
 	listen_close(&generation->listen, keep);
 	resolver_close(&generation->resolver);
 	for (i = 0;
-	     generation->children != NULL && i < generation->conf->workers; i++)
+	     generation->children != NULL && i < generation->conf->workers;
+	     i++) {
 		totals_free(generation->children[i].totals);
+		zone_health_free(&generation->children[i].zones);
+	}
 	free(generation->children);
 	totals_free(generation->base);
+	free(generation->is_key_blocked);
 	free(generation->zones);
 	shared_status_free(generation->sync_status, generation->conf);
 	relay_close(&generation->relays);

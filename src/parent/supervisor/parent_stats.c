@@ -2,6 +2,7 @@
 #include "parent/supervisor/parent_stats.h"
 
 #include "lib/base/mono.h"
+#include "parent/supervisor/availability.h"
 
 #define WRITE_INTERVAL_US 5000000 /* for stats_file */
 
@@ -26,7 +27,10 @@ parent_stats_info(const struct supervisor *supervisor)
 	    .start_time_s = supervisor->start_time_s,
 	    .generation = supervisor->current->number,
 	    .reload_time_s = supervisor->current->serving_since_s,
-	    .loaded_us = supervisor->current->created_us,
+	    .now_us = mono_us(),
+	    .is_down = availability_is_down(
+		availability_assess(supervisor->current, NULL, NULL)),
+	    .is_key_blocked = supervisor->current->is_key_blocked,
 	    .is_reload_ok = supervisor->reload.is_ok,
 	    .restarts = supervisor->restarts,
 	    .log_dropped = log_dropped(),

@@ -203,10 +203,19 @@ metadata_add_marker(struct builder *builder, enum msg_section section,
 		    encode_marker(marker, rdata));
 }
 
+/* Returns a name beside the stamps that never has records. */
+static struct name
+probe_owner(const struct name *zone)
+{
+	static const char label[] = "probe";
+
+	return make_owner(zone, label, sizeof(label) - 1);
+}
+
 void
 metadata_add_permission_check(struct builder *builder, const struct name *zone)
 {
-	struct name owner = make_owner(zone, "probe", 5);
+	struct name owner = probe_owner(zone);
 
 	add_record(builder, MSG_UPDATE, &owner, TYPE_CNAME, NULL, 0);
 	add_record(builder, MSG_UPDATE, &owner, TYPE_TXT, NULL, 0);
@@ -235,13 +244,19 @@ metadata_parse_request(const uint8_t *data, size_t len, struct request *request)
 }
 
 void
-metadata_build_probe(struct probe *probe, const struct name *zone)
+metadata_build_probe(
+    struct probe *probe, enum probe_kind kind, const struct name *zone)
 {
+	struct name owner = probe_owner(zone);
 	uint8_t buf[DNS_MSG_MAX];
 	struct builder builder;
 
-	builder_init(&builder, buf, OPCODE_UPDATE, zone, TYPE_SOA);
-	metadata_add_permission_check(&builder, zone);
+	if (kind == PROBE_UPDATE) {
+		builder_init(&builder, buf, OPCODE_UPDATE, zone, TYPE_SOA);
+		metadata_add_permission_check(&builder, zone);
+	} else {
+		builder_init(&builder, buf, OPCODE_QUERY, &owner, TYPE_CNAME);
+	}
 	(void)metadata_end_request(&builder, &probe->req);
 	probe->req.data = memcpy(probe->data, buf, probe->req.len);
 }

@@ -58,9 +58,10 @@ bool metadata_end_request(struct builder *builder, struct request *request);
 /* Makes such a request of a copy of that message. */
 void metadata_parse_request(
     const uint8_t *data, size_t len, struct request *request);
-/* Builds the PROBE_UPDATE step for a synced zone. It changes nothing, but needs
- * the permission to write markers and stamps. */
-void metadata_build_probe(struct probe *probe, const struct name *zone);
+/* Builds a PROBE_UPDATE or PROBE_STAMP for a synced zone. The update changes
+ * nothing, but needs the permission to write markers and stamps. */
+void metadata_build_probe(
+    struct probe *probe, enum probe_kind kind, const struct name *zone);
 
 /* Returns whether a failed guard can cause this RCODE (RFC 2136 3.2.5). */
 static inline bool

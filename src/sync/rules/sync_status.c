@@ -55,3 +55,54 @@ sync_status_best(const struct sync_status *table, const struct conf *conf,
 	}
 	return best;
 }
+
+static void
+store_marker(struct shared_marker *shared, const struct marker *marker)
+{
+	shared->lineage = marker->lineage;
+	shared->synced = marker->synced;
+	shared->purged = marker->purged;
+}
+
+static struct marker
+load_marker(const struct shared_marker *shared)
+{
+	return (struct marker){.lineage = shared->lineage,
+	    .synced = shared->synced,
+	    .purged = shared->purged};
+}
+
+void
+sync_status_set_marker(struct sync_status *status, const struct marker *marker,
+    const struct marker *known)
+{
+	store_marker(&status->marker, marker);
+	store_marker(&status->known, known);
+	status->has_marker = true;
+}
+
+uint32_t
+sync_status_writable(const struct sync_status *table, const struct conf *conf,
+    const struct name *zone, uint32_t read, uint32_t enabled)
+{
+	size_t t, index = (size_t)(zone_set_find(&conf->sync_zones, zone) -
+				   conf->sync_zones.names);
+	const struct sync_status *status = &table[index * conf->ntargets];
+	struct marker markers[CONF_TARGETS_MAX], known = {.lineage = 0}, top;
+	uint32_t stored = 0;
+
+	TARGETS_FOREACH (t, read) {
+		if (status[t].has_marker == 0)
+			continue;
+		stored |= target_bit(t);
+		markers[t] = load_marker(&status[t].marker);
+		if (status[t].known.purged >= known.purged)
+			known = load_marker(&status[t].known);
+	}
+	if (stored == 0)
+		return read;
+	(void)marker_join(markers, stored, &top);
+	TARGETS_FOREACH (t, read & ~stored)
+		markers[t] = top;
+	return marker_classify(markers, read, enabled, &known).writable;
+}

@@ -25,6 +25,7 @@
 #include <stdatomic.h>
 
 #include "lib/conf/conf.h"
+#include "sync/rules/marker.h"
 
 #define SYNC_REASON_SIZE 768
 
@@ -37,12 +38,18 @@ enum sync_state {
 	SYNC_FAILED /* cannot be read or repaired; see reason */
 };
 
+/* The fields of a struct marker that decide whether a copy takes updates. */
+struct shared_marker {
+	_Atomic uint64_t lineage, synced, purged;
+};
+
 /* An entry; the table has conf->ntargets of them for each of conf->sync_zones,
  * and starts zeroed. Times in microseconds are those of mono_us(). */
 struct sync_status {
 	_Atomic uint32_t state; /* enum sync_state, set by a pass */
-	/* Not 0: its copy is too old to confirm updates. */
-	_Atomic uint32_t is_outdated;
+	_Atomic uint32_t has_marker; /* not 0: a pass has set the next two */
+	struct shared_marker marker; /* the target's own */
+	struct shared_marker known; /* see marker_classify() */
 	/* Not 0: it is the edit source, with the right to edit
 	 * (sync/rules/edit.h).
 	 */
@@ -75,5 +82,14 @@ enum sync_state sync_status_state(const struct sync_status *status);
  * there is no such zone. */
 uint32_t sync_status_best(const struct sync_status *table,
     const struct conf *conf, const struct name *name, uint32_t targets);
+/* Stores the marker of a target, and the lineage and floor of its zone. */
+void sync_status_set_marker(struct sync_status *status,
+    const struct marker *marker, const struct marker *known);
+/* Returns the targets whose copies of a synced zone would take an update, by
+ * their stored markers. read and enabled are as for marker_classify(). A target
+ * without a stored marker is assumed to be like the others. */
+uint32_t sync_status_writable(const struct sync_status *table,
+    const struct conf *conf, const struct name *zone, uint32_t read,
+    uint32_t enabled);
 
 #endif

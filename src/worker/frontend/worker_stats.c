@@ -95,19 +95,13 @@ note_key_error(struct worker_stats *stats, const struct slot *slot,
     const struct problem *problem)
 {
 	struct key_error error = {.at_us = *stats->now_us,
-	    .name_checksum = name_checksum(&problem->name),
-	    .stage =
-		slot->state == SLOT_WAITING ? STAGE_ACCEPTED : STAGE_VERIFIED,
 	    .cause = (uint16_t)problem->cause,
 	    .rcode = (uint16_t)problem->rcode,
 	    .source = slot->origin.from};
 
 	if (counters_has(problem->cause, CAUSE_NO_KEY_ERROR))
 		return;
-	if (counters_has(problem->cause, CAUSE_REPLAYABLE))
-		error.stage = STAGE_UNVERIFIED;
-	counters_merge_key_error(
-	    &change_key(stats, slot->req.client)->error, &error);
+	change_key(stats, slot->req.client)->error = error;
 	report_early(stats);
 }
 
@@ -170,14 +164,8 @@ static void
 count_for_key(struct worker_stats *stats, const struct conf_client *client,
     enum key_counter counter)
 {
-	struct key_stats *key;
-
-	if (client == NULL)
-		return;
-	key = change_key(stats, client);
-	key->count[counter]++;
-	if (counter == KSTAT_NOERROR)
-		key->applied_us = *stats->now_us;
+	if (client != NULL)
+		change_key(stats, client)->count[counter]++;
 }
 
 /* Counts a request that was not forwarded. sent is its response, or NULL. */
@@ -190,7 +178,6 @@ count_rejection(struct worker_stats *stats, const struct slot *slot,
 	const struct conf_client *client = slot->req.client;
 	enum key_counter counter = counters_key_cause(cause);
 	struct key_error error = {.at_us = *stats->now_us,
-	    .stage = STAGE_UNVERIFIED,
 	    .cause = (uint16_t)cause,
 	    .source = slot->origin.from};
 	struct problem problem = {.cause = cause};
@@ -213,8 +200,7 @@ count_rejection(struct worker_stats *stats, const struct slot *slot,
 	worker_stats_count(stats, cause, &slot->origin.from, &slot->req);
 	/* Anyone can name a key, so only its own sources count. */
 	if (is_error && counter != KSTAT_SOURCE_DENIED)
-		counters_merge_key_error(
-		    &change_key(stats, client)->error, &error);
+		change_key(stats, client)->error = error;
 }
 
 void
@@ -275,16 +261,6 @@ worker_stats_send_problem(void *stats, const struct problem *problem)
 
 	problem_encode(problem, &frame);
 	(void)worker_stats_write(stats, &frame);
-}
-
-bool
-worker_stats_send_health(
-    const struct worker_stats *stats, const struct probe_health *health)
-{
-	struct stats_frame frame;
-
-	probe_encode_health(health, &frame);
-	return worker_stats_write(stats, &frame);
 }
 
 /* Sends changed TSIG key counters. Returns false if the pipe is full. */

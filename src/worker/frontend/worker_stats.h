@@ -85,12 +85,9 @@ void worker_stats_request_done(struct worker_stats *stats,
 /* Sends a frame to the parent. Returns false if the pipe is full or closed. */
 bool worker_stats_write(
     const struct worker_stats *stats, const struct stats_frame *frame);
-/* Sends a problem to the parent, or drops it if the pipe is full. st is a
+/* Sends a problem to the parent, or drops it if the pipe is full. stats is a
  * struct worker_stats. Any thread may call this. */
 void worker_stats_send_problem(void *stats, const struct problem *problem);
-/* Sends a target's health to the parent. Returns false if the pipe is full. */
-bool worker_stats_send_health(
-    const struct worker_stats *stats, const struct probe_health *health);
 /* Sends as much of the report as fits. Returns true if it is complete. */
 bool worker_stats_report(struct worker_stats *stats);
 /* Makes the next worker_stats_report() start from the first block. */

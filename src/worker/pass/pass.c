@@ -80,6 +80,22 @@ note_rollbacks(struct run *run)
 	}
 }
 
+/* Publishes the markers of these targets, as an update would read them. */
+static void
+publish_markers(const struct run *run, uint32_t targets)
+{
+	static const struct marker none = {.lineage = 0};
+	size_t t;
+
+	TARGETS_FOREACH (t, targets) {
+		bool is_malformed = targets_contain(run->diff.bad_markers, t);
+
+		sync_status_set_marker(&run->pass->status[t],
+		    is_malformed ? &none : &run->diff.markers[t],
+		    &run->plan.known);
+	}
+}
+
 /* Transfers the zone, classifies the copies, and fails the unusable ones. */
 static void
 read_copies(struct run *run)
@@ -93,6 +109,7 @@ read_copies(struct run *run)
 	fail_markers(run, run->diff.bad_markers,
 	    "the bookkeeping record at _ddns-mux is malformed");
 	plan_classify(&run->plan, run->diff.markers, session->targets);
+	publish_markers(run, session->targets | run->diff.bad_markers);
 	fail_markers(run, run->plan.copies.unrelated,
 	    "its bookkeeping records come from an unrelated set of name "
 	    "servers");

@@ -253,9 +253,6 @@ set_state(const struct publish *publish, size_t t, enum sync_state state)
 	struct sync_status *status = &publish->status[t];
 	uint32_t conflicts = (uint32_t)publish->plan->findings[t].conflicts;
 
-	if (targets_contain(
-		publish->plan->read | publish->plan->copies.unrelated, t))
-		status->is_outdated = plan_is_outdated(publish->plan, t);
 	if (conflicts > status->conflicts ||
 	    !plan_has_earlier_conflict(publish->plan, t))
 		status->conflicts = conflicts;
@@ -271,10 +268,9 @@ publish_behind(const struct publish *publish, size_t target)
 {
 	struct sync_status *status = &publish->status[target];
 
-	status->is_outdated = plan_is_outdated(publish->plan, target);
 	if (status->state == SYNC_FAILED)
 		return;
-	if (status->is_outdated)
+	if (plan_is_outdated(publish->plan, target))
 		strlcpy(status->reason, outdated_text(publish->plan, target),
 		    sizeof(status->reason));
 	status->state = SYNC_BEHIND;
@@ -286,10 +282,6 @@ publish_failure(const struct publish *publish, size_t target, const char *error)
 	char buf[SYNC_REASON_SIZE];
 	struct sbuf reason;
 
-	/* Updates take such a marker for none. */
-	if (targets_contain(publish->diff->bad_markers, target))
-		publish->status[target].is_outdated =
-		    marker_is_final(&publish->plan->known);
 	sbuf_init(&reason, buf, sizeof(buf));
 	sbuf_add(&reason, error);
 	if (targets_contain(

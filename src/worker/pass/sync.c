@@ -192,6 +192,7 @@ is_unchanged(struct sync_zone *zone)
 static void
 omit_pass(struct sync_zone *zone, uint64_t start_us)
 {
+	uint32_t source = conf_edit_source(zone->sync->conf, zone->name);
 	char zone_text[NAME_TEXT_MAX];
 	size_t t;
 
@@ -202,6 +203,8 @@ omit_pass(struct sync_zone *zone, uint64_t start_us)
 			    "zone %s: target %s: in sync, as it is unchanged",
 			    name_text(zone->name, zone_text),
 			    zone->sync->conf->targets[t].name);
+		/* A source is in sync only with the right to edit. */
+		zone->status[t].has_edit_right = targets_contain(source, t);
 		zone->status[t].state = SYNC_IN_SYNC;
 		zone->status[t].pass_us = zone->schedule.compared_us;
 		zone->status[t].unchanged_us = start_us;

@@ -5,13 +5,9 @@ void
 fanout_init(struct fanout *fanout, const struct conf *conf,
     const struct request *req, uint64_t deadline_us)
 {
-	const struct conf_client *key = req->client;
-
-	*fanout = (struct fanout){.strategy = conf->require_confirmation,
+	*fanout = (struct fanout){.strategy = route_strategy(conf, req->client),
 	    .kind = route_classify(&req->forms),
 	    .deadline_us = deadline_us};
-	if (key->require_confirmation != CONFIRM_DEFAULT)
-		fanout->strategy = key->require_confirmation;
 	fanout->is_failure_silent = fanout_is_failure_silent(conf, req);
 }
 

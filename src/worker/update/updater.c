@@ -348,10 +348,11 @@ static void
 start_attempt(struct updater *updater, struct update *update)
 {
 	uint32_t targets = update->req->targets & updater->usable;
+	uint32_t enabled = update->req->targets & updater->enabled;
 
-	fanout_require(
-	    &update->fanout, update->req->targets & updater->enabled);
-	if (targets_count(targets) >= update->fanout.required)
+	fanout_require(&update->fanout, enabled);
+	if (route_can_confirm(
+		updater->setup.conf, update->req->client, enabled, targets))
 		set_state(updater, update,
 		    update->zone != NULL ? UPDATE_READING : UPDATE_WRITING,
 		    targets);

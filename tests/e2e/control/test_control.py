@@ -68,7 +68,7 @@ def test_status_shows_health_without_traffic(start, targets):
     found = json.loads(daemon.ctl("status", "--json", status=1))
     assert [t["state"] for t in found["targets"]] == ["up", "up", "down"]
     assert found["p50_s"] is None
-    assert re.search(r"(?m)^three .* down for \d+ seconds?\n\nthree: unreach",
+    assert re.search(r"(?s)\nreason +three: unreach.*\nthree .* down for \d+ s",
                      daemon.ctl("status", status=1))
 
 

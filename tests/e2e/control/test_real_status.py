@@ -13,7 +13,7 @@ import pytest
 from probe.test_real_probe import with_dnsproxy
 from servers import FORWARD, HOST, REVERSE4, random_key
 from sync_rig import (CLIENT_KEY, KINDS, QUICK_START, Daemon, claim, eventually,
-                      fixture_rig, leases, reconfigure, renew, restrict_types)
+                      fixture_rig, leases, reconfigure)
 
 assert fixture_rig
 TIMEOUT_S = 5  # the default timeout_ms
@@ -102,45 +102,24 @@ def test_wrong_client_secret_is_critical(rig, algorithm, error):
     key, = report(daemon, 0)["keys"]
     assert key["accepted"] == 1 and key["accepted_at"] and key["last_error"]
 
-    # Once the client's address is known, a stranger causes only a warning.
-    for source, state in ("127.0.0.9", "degraded"), (HOST, "failing"):
+    # Once the client's address is known, a stranger cannot raise an alarm.
+    for source, state in ("127.0.0.9", "OK"), (HOST, "failing"):
         request = dns.update.Update(
             FORWARD, keyring=dns.tsig.Key(wrong.name, wrong.secret, algorithm))
         with contextlib.suppress(dns.tsig.PeerError):
             dns.query.tcp(request, HOST, TIMEOUT_S, daemon.tcp[1], source)
-        eventually(lambda: report(daemon)["state"], state)
+        eventually(lambda: report(daemon)["keys"][0]["last_error"]["source"]
+                   .partition(":")[0], source)
+        assert report(daemon)["state"] == state
 
 
-@pytest.mark.parametrize("workers", [1, 3])
-def test_one_refused_name_is_not_critical(rig, workers):
-    restrict_types(rig.add("bind"), "A", "DHCID")
-    daemon, _ = rig.start(**QUICK_START, workers=workers)
-    assert daemon.send("add a 60 A 192.0.2.1") == "NOERROR"
-    assert daemon.send(*renew("www", "other")) == "NXRRSET"
-    for _ in range(3):
-        assert daemon.send("add a 60 AAAA ::1") == "REFUSED"
-
-    def key():
-        return report(daemon)["keys"][0]
-    eventually(lambda: key()["failed"] == 3 and bool(key()["last_error"]), True)
-    assert key()["state"] == "OK"
-    assert daemon.send("add 1 60 PTR a.", zone=REVERSE4) == "REFUSED"
-    eventually(lambda: key()["state"], "failing")
-    assert "REFUSED: update rejected by" in text(daemon, "status", status=2)
-    assert daemon.send("add b 60 A 192.0.2.1") == "NOERROR"
-    eventually(lambda: key()["state"], "OK")
-
-
-def test_denied_names_are_critical_only_if_no_other_is_allowed(rig):
+def test_denied_names_are_only_recent_problems(rig):
     daemon, _ = rig.start("knot", keys=[
         {**CLIENT_KEY.config(), "names": [f"a.{FORWARD}"]}])
-    for nrejected, state in (2, "failing"), (4, "degraded"):
-        for name in "b", "c":
-            assert daemon.send(f"add {name} 60 A 192.0.2.1") == "REFUSED"
-        eventually(lambda: report(daemon)["keys"][0]["rejected"], nrejected)
-        assert report(daemon)["state"] == state
-        assert daemon.send("add a 60 A 192.0.2.1") == "NOERROR"
-        eventually(lambda: report(daemon)["state"], "OK")
+    for name in "b", "c":
+        assert daemon.send(f"add {name} 60 A 192.0.2.1") == "REFUSED"
+    eventually(lambda: report(daemon)["keys"][0]["rejected"], 2)
+    assert "name not allowed" in text(daemon, "status", status=0)
 
 
 def test_servers_that_fail_every_update_are_critical(rig):
@@ -148,11 +127,10 @@ def test_servers_that_fail_every_update_are_critical(rig):
     for server in rig.add("knot"), rig.add("knot"):
         with server.stopped():
             with_dnsproxy(server, rig.stack)
-    daemon, *_ = rig.quick_start()
+    daemon = rig.daemon(**QUICK_START)
+    eventually(lambda: report(daemon)["state"], "down")
+    assert "ddns-muxctl probe" in report(daemon, 2)["targets"][0]["reason"]
     assert daemon.send(*claim("laptop", "one")) == "SERVFAIL"
-    eventually(lambda: report(daemon)["state"], "failing")
-    assert "ddns-muxctl probe" in report(
-        daemon, 2)["keys"][0]["last_error"]["reason"]
     for server in rig.servers:
         reconfigure(server)
     daemon.wait()

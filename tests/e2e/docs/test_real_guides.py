@@ -207,7 +207,7 @@ def with_entry(old, part):
     return with_part(old, part)
 
 
-@follows("SERVERS 2.1", "SERVERS 2.2", "MAINTENANCE 3.3")
+@follows("SERVERS 2.1", "SERVERS 2.2", "MAINTENANCE 3.3", state="degraded")
 def test_bind_guide_works(site):
     bind = site.host("bind")
     bind.start("named")
@@ -227,7 +227,7 @@ def test_bind_guide_works(site):
     bind.stop("named")
 
 
-@follows("SERVERS 3.1", "SERVERS 3.2", "MAINTENANCE 3.4")
+@follows("SERVERS 3.1", "SERVERS 3.2", "MAINTENANCE 3.4", state="degraded")
 def test_knot_guide_works(site):
     knot = site.host("knot")
     knot.start("knot")

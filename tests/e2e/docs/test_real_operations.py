@@ -341,7 +341,7 @@ def wait_for_address(host):
                LIMIT, f"{host.name} has the address")
 
 
-@follows("HA 2.1", "HA 2.2", "HA 2.3")
+@follows("HA 2.1", "HA 2.2", "HA 2.3", state="down")
 def test_address_moves_to_the_working_instance(empty_site):
     """One name server is down, and one client has a wrong secret. Neither must
     count as a failure."""
@@ -412,7 +412,7 @@ def readable_labels(site, label):
 
 
 @one_site(__name__)
-@follows("SECURITY 3")
+@follows("SECURITY 3", state="degraded")
 def test_tunnel_hides_zones_that_are_otherwise_readable(site):
     add(site, "static")
     assert readable_labels(site, "public") == {"static", "public"}

@@ -4,6 +4,7 @@ sections the tests cover."""
 import contextlib
 import functools
 import glob
+import ipaddress
 import json
 import re
 import shlex
@@ -13,6 +14,7 @@ import threading
 import pytest
 
 import guide
+import status_check
 from hosts import LIMIT, Host, Network
 from servers import name_change, wait_until
 
@@ -26,6 +28,7 @@ ZONES = ("example.org", "2.0.192.in-addr.arpa")
 MUX_CONF = "/etc/ddns-mux/ddns-mux.conf"
 D2_CONF = "/etc/kea/kea-dhcp-ddns.conf"
 D2 = "kea-dhcp-ddns-server"
+UPDATE_TIMEOUT_S = 6  # as long as Kea tries
 
 # Prerequisites of the guides: servers that have the zones but allow no updates
 # by ddns-mux yet, and the installation described in README.
@@ -79,9 +82,9 @@ def one_site(module):
 FOLLOWED = {}
 
 
-def follows(*sections):
+def follows(*sections, state="OK"):
     """Decorates a test that takes a Site and must execute every block of the
-    sections."""
+    sections. Afterwards, each ddns-mux must truthfully report this state."""
     def decorate(test):
         FOLLOWED.update(dict.fromkeys(sections, test.__name__))
 
@@ -91,6 +94,7 @@ def follows(*sections):
             site.undone = [b for s in sections for b in guide.section(s)]
             test(*args, **kwargs)
             assert not site.undone
+            site.check_status(state)
         return followed
     return decorate
 
@@ -251,6 +255,49 @@ class Site:
             self.host(name).write(copy, host.run(f"cat {path}"))
             self.host(name).run(f"chmod {mode} {copy}")
 
+    # The status
+
+    def check_status(self, state):
+        """Applies status_check.py to each ddns-mux that is running."""
+        for host in list(self.hosts.values()):
+            if "ddns-mux" in host.running:
+                self.check_daemon(host, state)
+
+    def check_daemon(self, host, state):
+        head, groups = host.run("ddns-mux -nv").split("\nincoming_tsig = ")
+        top = parse_settings(head)
+        keys = {key["name"][0]: key for key in map(
+            parse_settings, groups.split("\ntargets = ")[0].split("\t{\n")[1:])}
+
+        def send(name, zone):
+            key = keys[name]
+            sender, server = self.route(host, key, top["listen_udp"])
+            owner = key["names"][0].replace("*", status_check.LABEL)
+            if not owner.endswith(zone):
+                owner += zone
+            secret = re.search(r'(?:secret|\bkey =) "(.*?)"', host.run(
+                "cat " + key.get("key_file", [MUX_CONF])[0]))[1]
+            rtype = key["types"][0].replace("default", "TXT")
+            return sender.shell(
+                f"printf '%s\\n' 'server {server}' 'zone {zone}' "
+                f"'key {key['algorithm'][0]}:{name} {secret}' "
+                f"'update delete {owner} {rtype}' send | "
+                f"nsupdate -u {UPDATE_TIMEOUT_S} -r 0").returncode == 0
+        status_check.check(
+            lambda: json.loads(host.shell("ddns-muxctl --json").stdout), send,
+            [(name, f"{ZONES[0]}." if zone == "." else zone)
+             for name, key in keys.items() for zone in key["zones"]], state)
+
+    def route(self, host, key, listeners):
+        """Returns a host that may use a key of the ddns-mux on host, and the
+        address and port to which it sends."""
+        allowed = ipaddress.ip_network(key["sources"][0])
+        if ipaddress.ip_address("127.0.0.1") in allowed:
+            return host, listeners[0].replace(":", " ")
+        name = next(name for name, address in ADDRESSES.items()
+                    if ipaddress.ip_address(address) in allowed)
+        return self.host(name), listeners[-1].replace(":", " ")
+
     # Logs of D2 and ddns-mux
 
     def logs(self):
@@ -321,6 +368,12 @@ class Site:
 
 
 READERS = {MUX_CONF: "ddns-mux", D2_CONF: D2}
+
+
+def parse_settings(text):
+    """Returns {name: strings} for lines of "ddns-mux -nv"."""
+    return {name: re.findall('"(.*?)"', value)
+            for name, value in re.findall(r"(\w+) = (.*);", text)}
 
 
 def check_output(command, found):

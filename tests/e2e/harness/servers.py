@@ -282,7 +282,12 @@ class DnsServer(Server):
         super().__init__(directory)
         self.keys = list(keys)
         self.known_keys = list(known_keys)
-        self.zones = tuple(zones)
+        self.zones, self.denied = tuple(zones), ()
+
+    def deny_keys(self, *zones):
+        """Restarts it so that the keys may update all zones except these."""
+        with self.stopped():
+            self.denied = zones
 
     def answers(self):
         query = dns.message.make_query(self.zones[0], "SOA")
@@ -395,6 +400,13 @@ enable-lua-record-updates=yes
                 self.add_zone(db, zone)
         db.close()
 
+    def deny_keys(self, *zones):
+        allowed = [key_text(key)["name"] for key in self.keys]
+        with self.stopped():
+            for zone in self.zones:
+                self.pdnsutil("set-meta", zone, "TSIG-ALLOW-DNSUPDATE",
+                              *(["nobody"] if zone in zones else allowed))
+
     def add_zone(self, db, zone):
         apex = zone.rstrip(".")
         row = db.execute("INSERT INTO domains (name, type)"
@@ -494,8 +506,9 @@ zone "{zone}" {{
         text = self.TEMPLATE.format(dir=self.dir, host=HOST, port=self.port)
         text += "".join(self.KEY.format(**key_text(key))
                         for key in self.keys + self.known_keys)
-        text += "".join(self.ZONE.format(zone=zone, keys=allowed)
-                        for zone in self.zones)
+        text += "".join(self.ZONE.format(
+            zone=zone, keys='key "nobody";' if zone in self.denied else allowed)
+            for zone in self.zones)
         self.dir.joinpath("named.conf").write_text(text)
 
     def command(self):
@@ -551,7 +564,9 @@ zone:
                            for key in self.keys + self.known_keys),
             allowed=", ".join(key_text(key)["name"]
                               for key in self.keys),
-            zones="\n".join(f"  - domain: {zone}" for zone in self.zones)))
+            zones="\n".join(f"  - domain: {zone}" +
+                            "\n    acl: transfer" * (zone in self.denied)
+                            for zone in self.zones)))
 
     def command(self):
         return [find_program("knotd"), "-c", str(self.dir / "knot.conf")]

@@ -192,7 +192,7 @@ def health_frame(state):
 def test_outages_that_a_worker_reports_count_as_its_log(start, targets, shim):
     """The parent stops logging them once the worker's volume is used up."""
     daemon = start(targets("one"), popen=shim.popen, control_socket=True)
-    up, down = health_frame(0), health_frame(3)
+    up, down = health_frame(0), health_frame(2)
     shim.send_line((down + up) * 3 + down, FRAME_PIPE, repeat_ms=9000)
     wait_for(lambda: "\nddns_mux_log_dropped_total 0\n" not in
              daemon.ctl("stats", "--prometheus"), "all lines are logged")

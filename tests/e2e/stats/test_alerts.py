@@ -212,7 +212,7 @@ def test_alerts_are_critical_only_if_updates_fail(start, targets, tmp_path):
         (steps(healthy, wrong_secret, one_down),
          [fires(74, {KEY_FAILING}, "critical"), fires(83, (), "critical")]),
         (steps(healthy, healthy, both_down),
-         [fires(83, {KEY_FAILING, NO_TARGET}, "critical")]))
+         [fires(83, {NO_TARGET}, "critical")]))
 
 
 @pytest.mark.large_package

@@ -31,7 +31,7 @@ function look(frame) {
     const r = e.getBoundingClientRect();
     return r.width > 0 && (r.left < 0 || r.right > wide + 0.5) });
   const paper = frame.contentWindow.getComputedStyle(page.body);
-  const high = [...page.querySelectorAll('main p')].reduce(
+  const high = [...page.querySelectorAll('.reasons p, main p')].reduce(
     (rest, reason) => rest - reason.offsetHeight, page.body.offsetHeight);
   said.push(`width=${wide} out=${out.map(e => e.outerHTML.slice(0, 80))}` +
     ` title=${page.title.split(':')[0]} fits=${high <= 720}` +
@@ -56,7 +56,7 @@ def fixture_page(start, pair, tmp_path):
     daemon = start([*pair, fake.closed("three").config(zones="other.test")],
                    status_page=str(path), sync_zones=[kea_updates.FORWARD],
                    require_confirmation="available", control_socket=True)
-    wait_for(lambda: path.exists() and "same conflict" in path.read_text(),
+    wait_for(lambda: path.exists() and "conflict, zone" in path.read_text(),
              "the conflict is not shown", LIMIT)
     return daemon, path
 

@@ -80,7 +80,7 @@ set_up(struct fixture *x, size_t workers, size_t targets)
 	/* The tests act as the targets, and expect no polls or checks. */
 	while (targets-- > 0) {
 		x->w->monitor.states[targets].poll_us = UINT64_MAX;
-		x->w->monitor.states[targets].needs_check = false;
+		x->w->monitor.states[targets].needs_round = false;
 	}
 	x->client_fd = sock_connect_udp(&x->listen.listeners[0].addr, NULL);
 	assert_int_not_equal(x->client_fd, -1);

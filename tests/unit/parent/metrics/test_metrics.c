@@ -7,7 +7,9 @@
 
 #include "stats_build.h"
 
-static const struct metrics_info info = {.version = "1.2.3",
+static const bool no_key_blocked[UINT16_MAX];
+static const struct metrics_info info = {.is_key_blocked = no_key_blocked,
+    .version = "1.2.3",
     .start_time_s = 1700000000,
     .generation = 4,
     .reload_time_s = 1700000100,
@@ -301,6 +303,8 @@ test_extreme_input_is_escaped(void **state)
 	memset(sum->targets, 0xff, CONF_TARGETS_MAX * sizeof(*sum->targets));
 	memset(&sum->worker, 0xff, sizeof(sum->worker));
 	memset(sum->keys, 0xff, 2 * sizeof(*sum->keys));
+	/* totals_store_frame() rejects invalid causes. */
+	sum->keys[0].error.cause = sum->keys[1].error.cause = STAT_COUNT - 1;
 	for (f = 0; f < 2; f++) {
 		char *text =
 		    render(f == 0 ? metrics_text : metrics_prometheus, b, sum);

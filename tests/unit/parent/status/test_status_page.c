@@ -169,7 +169,7 @@ test_shows_one_target_down(void **state)
 
 	(void)state;
 	set_state(site, 1, TARGET_DOWN, 42);
-	t->report.result.steps[PROBE_QUERY] =
+	t->refusal.steps[PROBE_QUERY] =
 	    (struct probe_step){.is_done = true, .cause = TSTAT_TIMEOUT};
 	set_zone(site, SYNC_FAILED, "connection refused");
 	text = render(site, "rebooting", STATE_DEGRADED);
@@ -207,14 +207,14 @@ test_untrusted_text_is_escaped(void **state)
 
 	(void)state;
 	set_state(site, 1, TARGET_REFUSING, 7000);
-	t->report.result.steps[PROBE_QUERY] =
-	    t->report.result.steps[PROBE_UPDATE] =
+	t->refusal.steps[PROBE_QUERY] =
+	    t->refusal.steps[PROBE_UPDATE] =
 		(struct probe_step){.is_done = true,
 		    .has_response = true,
 		    .is_verified = true,
 		    .has_records = true};
-	t->report.result.steps[PROBE_UPDATE].rcode = RCODE_REFUSED;
-	assert_true(name_from_text(HOSTILE, &t->report.result.zone));
+	t->refusal.steps[PROBE_UPDATE].rcode = RCODE_REFUSED;
+	assert_true(name_from_text(HOSTILE, &t->refusal.zone));
 	set_zone(site, SYNC_FAILED, HOSTILE);
 	text = render(site, "refusing", STATE_DEGRADED);
 	check_contains(text,

@@ -1,0 +1,75 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * What the last probe (probe.h) of each zone on each target has shown. A table
+ * has the zones of one worker: those that the configuration names, and some
+ * that clients have updated. The worker fills its table, and the parent fills a
+ * copy from the worker's reports.
+ *
+ * A name in "zones" may be a "domain": it stands for the zones below it, and is
+ * no zone itself. A target for which no name is configured gets the root
+ * domain.
+ *
+ * No I/O. Sets of targets are bit masks. Threads: no locking.
+ */
+#ifndef LIB_TARGET_ZONE_HEALTH_H
+#define LIB_TARGET_ZONE_HEALTH_H
+
+#include "lib/target/probe.h"
+
+/* Zones per table that the configuration does not name. */
+#define ZONE_HEALTH_LEARNED_MAX 256
+
+/* One zone or domain. */
+struct zone_health {
+	struct name name; /* in lower case */
+	bool is_synced;
+	uint32_t targets; /* to which its updates are routed */
+	uint32_t present; /* those known to have the zone */
+	uint32_t absent; /* those known not to have it */
+	uint32_t refusing; /* those whose probe has failed for another reason */
+	uint32_t rejecting_key; /* those of them that had a TSIG error */
+	struct probe_step (*steps)[PROBE_STEPS]; /* the last probe, by target */
+
+	/* For the worker's use. */
+	uint32_t suspect; /* targets that need another probe */
+	uint32_t unreported; /* targets whose last probe the parent lacks */
+};
+
+/* The first nconfigured zones are sorted by name. */
+struct zone_health_table {
+	const struct conf *conf;
+	struct zone_health *zones;
+	size_t count, nconfigured;
+	struct probe_step (*steps)[PROBE_STEPS]; /* storage for all zones */
+};
+
+/* Creates the table of a worker; conf must outlive it. Returns false if out of
+ * memory. Call zone_health_free() in either case. */
+bool zone_health_init(
+    struct zone_health_table *table, const struct conf *conf, size_t worker);
+/* Frees what a table points to. Accepts a zeroed table. */
+void zone_health_free(struct zone_health_table *table);
+/* Returns a table to its initial state. */
+void zone_health_reset(struct zone_health_table *table);
+
+/* Returns the zone of this name, or NULL. */
+struct zone_health *zone_health_find(
+    const struct zone_health_table *table, const struct name *name);
+/* Returns the zone of this name, and adds it if necessary. Returns NULL if the
+ * table is full. */
+struct zone_health *zone_health_add(
+    struct zone_health_table *table, const struct name *name);
+/* Stores a probe whose query has had a response. Returns whether it has changed
+ * a set of targets. */
+bool zone_health_store(
+    struct zone_health *zone, const struct probe_result *probe);
+/* Returns the last probe of a zone on a target. */
+struct probe_result zone_health_probe(
+    const struct zone_health *zone, size_t target);
+
+/* Returns whether an entry has turned out to be a domain. */
+bool zone_health_is_domain(const struct zone_health *zone);
+/* Returns the targets that would fail an update of the zone. */
+uint32_t zone_health_failing(const struct zone_health *zone);
+
+#endif

@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * Which client key can update which zone now. This applies the updater's own
+ * rules, route_can_confirm() and marker_classify(), to what the zone's worker
+ * has reported about the targets. Earlier errors play no part. Threads: the
+ * parent's only thread.
+ */
+#ifndef PARENT_SUPERVISOR_AVAILABILITY_H
+#define PARENT_SUPERVISOR_AVAILABILITY_H
+
+#include "parent/supervisor/generation.h"
+
+/* A zone that a key cannot update. The sets of targets are disjoint. */
+struct blocked_zone {
+	size_t key; /* index into conf->clients */
+	const struct zone_health *zone;
+	bool has_worker; /* the worker that owns the zone is running */
+	uint32_t disabled, down, refusing;
+	uint32_t outdated; /* their copies of a synced zone take no updates */
+};
+
+/* The numbers of pairs of a key and one of its zones. */
+struct availability {
+	size_t nworking, nblocked;
+};
+
+/* Judges all pairs, and sets generation->is_key_blocked. Calls visit(), unless
+ * it is NULL, for each one that is blocked. A target that has not been checked
+ * yet is assumed to work. */
+struct availability availability_assess(struct generation *generation,
+    void (*visit)(void *arg, const struct blocked_zone *blocked), void *arg);
+/* Returns whether no key can update any zone. */
+bool availability_is_down(struct availability availability);
+/* Appends why a zone is blocked. */
+void availability_add_cause(struct sbuf *text, const struct conf *conf,
+    const struct blocked_zone *blocked);
+
+#endif

@@ -1,0 +1,217 @@
+# SPDX-License-Identifier: ISC
+"""The status says which key can update which zone: see status_check.py."""
+import json
+import random
+import re
+
+import pytest
+
+import mux
+import status_check
+import wire
+from servers import FORWARD, REVERSE4, random_key
+from shim import fixture_library, fixture_shim  # noqa: F401
+from sync_rig import (CHILD, CLIENT_KEY, KINDS, QUICK_START, STATIC, Daemon,
+                      claim, eventually, fixture_rig, reconfigure)
+
+assert fixture_rig
+ZONES = [FORWARD, REVERSE4]
+EXIT_STATUS = {"OK": 0, "degraded": 1, "failing": 2, "down": 2}
+KEY_FAULT_S = 15 * 60
+
+
+def report(daemon):
+    return json.loads(daemon.ctl("status", "--json", status=None))
+
+
+def check(daemon, state, zones_by_key=None):
+    """Also compares the other forms of the status, and returns its text."""
+    zones_by_key = zones_by_key or {CLIENT_KEY: ZONES}
+    keys = {key.name: key for key in zones_by_key}
+    forms = {}
+
+    def read():
+        before = report(daemon)
+        forms["text"] = daemon.ctl("status", status=None)
+        forms["metrics"] = daemon.ctl("stats", "--prometheus")
+        is_steady = f"\nstate      {before['state']}\n" in forms["text"]
+        return before if is_steady else read()
+
+    found = status_check.check(
+        read, lambda key, zone: daemon.send(
+            f"delete {status_check.LABEL} TXT", zone=zone,
+            key=keys[key]) == "NOERROR",
+        [(key.name, zone) for key, zones in zones_by_key.items()
+         for zone in zones], state)
+    assert f"\nddns_mux_down {state == 'down':d}\n" in forms["metrics"]
+    assert set(re.findall(r'key_failing{key="(.*?)".*} 1', forms["metrics"])
+               ) == {row["key"] for row in found["blocked"]}
+    assert (f"{state}\nreason " in forms["text"]) == (state != "OK")
+    text = " ".join(forms["text"].split())
+    assert "ddns-muxctl status" not in text
+    if state != "OK":
+        daemon.ctl("status", status=EXIT_STATUS[state])
+    return text
+
+
+def wait_down(daemon, *servers):
+    eventually(lambda: [row["name"] for row in report(daemon)["targets"]
+                        if row["state"] == "down"],
+               [server.name for server in servers])
+
+
+@pytest.mark.parametrize("fault", ["refused", "silent"])
+def test_outage_that_has_ended_is_only_a_recent_problem(rig, fault):
+    daemon, *servers = rig.quick_start("pdns", "pdns")
+    with daemon.without(*servers, fault=fault):
+        eventually(lambda: report(daemon)["state"], "down")
+        for name in "laptop", "phone":
+            assert daemon.send(*claim(name, name)) == "SERVFAIL"
+        check(daemon, "down")
+    assert "recent problems" in check(daemon, "OK")
+
+
+def test_reload_that_changes_nothing_changes_no_status(rig):
+    daemon, *_ = rig.quick_start("pdns", "pdns")
+    daemon.reload()
+    assert "make direct edits only there" in check(daemon, "OK")
+
+
+def test_key_fault_lasts_until_the_key_changes_or_for_a_while(rig, shim):
+    daemon, _ = rig.quick_start("knot", popen=shim.popen)
+
+    def send_with_wrong_secret():
+        with daemon.tcp_client() as client:
+            client.exchange(wire.sign(wire.golden(),
+                                      random_key(CLIENT_KEY.name)))
+        eventually(lambda: report(daemon)["state"], "failing")
+    send_with_wrong_secret()
+    daemon.reload()
+    assert report(daemon)["state"] == "failing"
+    daemon.keys = [random_key(CLIENT_KEY.name)]
+    daemon.reload()
+    eventually(lambda: report(daemon)["state"], "OK")
+    send_with_wrong_secret()
+    shim.mono_s += KEY_FAULT_S
+    check(daemon, "OK", {daemon.keys[0]: ZONES})
+
+
+@pytest.mark.parametrize("is_synced", [True, False])
+@pytest.mark.parametrize("kind", KINDS)
+def test_zone_that_the_servers_do_not_allow_fails_alone(rig, kind, is_synced):
+    daemon, *servers = rig.quick_start(kind, kind)
+    for server in servers:
+        server.deny_keys(CHILD)
+    zones = [*ZONES, CHILD]
+    daemon.keys = [CLIENT_KEY.config(zones=zones)]
+    daemon.reload(sync_zones=zones if is_synced else ZONES)
+    assert f"key client. cannot update {CHILD}: {kind}-1 refuses" in check(
+        daemon, "failing", {CLIENT_KEY: zones})
+    eventually(lambda: {daemon.status(server)["state"] for server in servers},
+               {"in sync"})
+    for server in servers:
+        server.deny_keys()
+    check(daemon, "OK", {CLIENT_KEY: zones})
+
+
+def test_strategy_of_the_key_decides(rig):
+    daemon, _, other = rig.quick_start(
+        "pdns", "pdns", require_confirmation="all",
+        keys=[CLIENT_KEY.config(require_confirmation="available")])
+    with daemon.without(other):
+        wait_down(daemon, other)
+        check(daemon, "degraded")
+
+
+def start_with_zones(rig, zones_by_server, **settings):
+    daemon = Daemon(rig, **settings)
+    daemon.rewrite([{**group, "zones": zones} for group, zones in
+                    zip(daemon.target_groups(), zones_by_server)],
+                   daemon.keys, **daemon.settings)
+    return rig.stack.enter_context(daemon)
+
+
+@pytest.mark.parametrize("synced", [ZONES, []], ids=["synced", "plain"])
+def test_zone_whose_only_server_is_down_fails(rig, synced):
+    _, only = rig.add("pdns"), rig.add("knot")
+    daemon = start_with_zones(rig, [[FORWARD], ZONES], sync_zones=synced)
+    check(daemon, "OK")
+    with daemon.without(only):
+        assert f"cannot update {REVERSE4}: knot-2 is down" in check(
+            daemon, "failing")
+
+
+@pytest.mark.parametrize("seed", range(4))
+def test_any_strategies_zones_and_outages(rig, seed):
+    choose = random.Random(seed)
+    servers = [rig.add(kind) for kind in KINDS]
+    served = choose.sample([ZONES, [FORWARD], [REVERSE4]], len(servers))
+    keys = {random_key(f"{strategy}."): (strategy, choose.choice(served))
+            for strategy in choose.sample(["all", "available", "any", 2], 3)}
+    daemon = start_with_zones(
+        rig, served, sync_zones=choose.choice(served), workers=1 + seed % 3,
+        keys=[key.config(require_confirmation=strategy, zones=zones)
+              for key, (strategy, zones) in keys.items()])
+    zones_by_key = {key: zones for key, (_, zones) in keys.items()}
+    check(daemon, "OK", zones_by_key)
+    for server in choose.sample(servers, len(servers)):
+        if choose.random() < 0.3:
+            daemon.ctl("disable", server.name)
+        else:
+            daemon.links[server].cut(choose.choice(["refused", "reset"]))
+            daemon.wait_log(f"target {server.name}: down")
+            daemon.ctl("reload")  # so that each worker has noticed
+        check(daemon, report(daemon)["state"], zones_by_key)
+
+
+def test_zone_that_was_never_synced_needs_all_servers(rig):
+    _, down = rig.add("pdns"), rig.add("bind")
+    daemon = Daemon(rig, **QUICK_START)
+    daemon.links[down].cut("refused")
+    rig.stack.enter_context(daemon)
+    assert "ddns-muxctl disable" in check(daemon, "down")
+    daemon.ctl("disable", down.name)
+    check(daemon, "degraded")
+
+
+def test_refused_transfer_does_not_stop_updates(rig):
+    rig.add("pdns")
+    reconfigure(rig.add("pdns"), "dnsupdate=yes",
+                "dnsupdate=yes\ndisable-axfr=yes")
+    check(rig.daemon(**QUICK_START), "degraded")
+
+
+def test_names_that_a_server_rejects_are_not_critical(rig):
+    daemon, *servers = rig.quick_start("bind", "bind")
+    for server in servers:
+        reconfigure(server, "primary;", "primary; check-names fail;")
+    daemon.wait()
+    for name in "tv-", "radio-":
+        assert daemon.send(*claim(name, name)) == "REFUSED"
+    eventually(lambda: report(daemon)["keys"][0]["failed"], 2)
+    check(daemon, "OK")
+
+
+def test_replays_of_a_stranger_are_not_critical(rig):
+    daemon, _ = rig.quick_start("knot")
+    updates = [wire.message([wire.address(f"{label}.{FORWARD}")], zone=FORWARD)
+               for label in ("laptop", "phone")]
+    requests = [wire.sign(update, CLIENT_KEY) for update in updates]
+    expired = wire.sign(updates[0], CLIENT_KEY, time=1)
+    with daemon.tcp_client() as client:
+        client.pipeline(requests)
+    for request in *requests, expired:
+        with daemon.tcp_client(source="127.0.0.9") as client:
+            client.exchange(request)
+    eventually(lambda: report(daemon)["keys"][0]["rejected"], 3)
+    check(daemon, "OK")
+
+
+def test_conflict_ends_wait_and_is_printed_once(rig):
+    source = rig.add("pdns", STATIC + "printer A 192.0.2.9\n")
+    rig.add("bind")
+    rig.add("knot")
+    daemon = rig.daemon(**QUICK_START, sync_edits_from=source.name)
+    waited = daemon.ctl("wait", "--timeout", str(mux.ENDLESS_MS), status=1)
+    for text in " ".join(waited.split()), check(daemon, "degraded"):
+        assert text.count(f"printer.{FORWARD} is on") == 1
