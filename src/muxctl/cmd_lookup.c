@@ -9,6 +9,7 @@
 #include "lib/counters/problem_text.h"
 #include "lib/dns/text.h"
 #include "lib/request/route.h"
+#include "muxctl/cmd_compare.h"
 #include "muxctl/ctl_client.h"
 #include "muxctl/lookup_verdict.h"
 
@@ -18,6 +19,7 @@
 #define NIBBLE_BITS 4
 
 static const char *const verdict_names[] = {[HOST_REGISTERED] = "registered",
+    [HOST_BAD_PTR] = "bad_ptr",
     [HOST_TAKEN_BY_STATIC] = "taken_by_static_record",
     [HOST_TAKEN_BY_CLIENT] = "taken_by_client",
     [HOST_REJECTED] = "rejected",
@@ -82,7 +84,9 @@ read_history(struct host_lookup *lookup)
 	lookup->host.has_history = true;
 	while (list->count < PROBLEMS_MAX &&
 	       fgets(line, sizeof(line), daemon) != NULL) {
-		if (problem_text_import(line, &list->entries[list->count]))
+		if (strcmp(line, PROBLEM_TEXT_OVERFLOW) == 0)
+			lookup->host.problems.has_overflowed = true;
+		else if (problem_text_import(line, &list->entries[list->count]))
 			remove_self_reference(
 			    list->entries[list->count++].reason);
 	}
@@ -98,52 +102,125 @@ is_about_address(const struct problem_entry *entry, const struct addr *address)
 }
 
 static void
-query_reverse(struct host_lookup *lookup, struct name name)
+query_records(struct host_lookup *lookup, struct lookup_records *records,
+    struct name name)
 {
-	struct lookup_records *reverse =
-	    &lookup->host.reverses[lookup->host.nreverses++];
+	memset(records, 0, sizeof(*records));
+	records->name = name;
+	name_lower(&records->name);
+	lookup_records_query(lookup->session, records);
+}
 
-	reverse->name = name;
-	name_lower(&reverse->name);
-	lookup_records_query(lookup->session, reverse);
+/* Queries the PTR record of an address, which takes up to two of the host's
+ * reverse names. Returns the last one. */
+static const struct lookup_records *
+query_reverse(struct host_lookup *lookup, const struct addr *address)
+{
+	struct host *host = &lookup->host;
+	struct lookup_records *first = &host->reverses[host->nreverses++];
+
+	query_records(lookup, first, make_reverse_name(address));
+	/* A classless delegation uses an alias (RFC 2317 4). */
+	if (first->cname.len > 0)
+		query_records(
+		    lookup, &host->reverses[host->nreverses++], first->cname);
+	return &host->reverses[host->nreverses - 1];
+}
+
+static bool
+has_problem(const struct problem_list *history, const struct name *name)
+{
+	size_t i;
+
+	for (i = 0; i < history->count; i++) {
+		if (name_eq(&history->entries[i].name, name))
+			return true;
+	}
+	return false;
+}
+
+static bool
+is_reverse_zone(const struct name *zone)
+{
+	struct name v4, v6;
+
+	(void)name_from_text("in-addr.arpa", &v4);
+	(void)name_from_text("ip6.arpa", &v6);
+	return name_is_subdomain(zone, &v4) || name_is_subdomain(zone, &v6);
+}
+
+/* Completes a single label with the first configured forward zone in which it
+ * has records or a problem, or else with the first one that exists. */
+static struct name
+complete_name(struct host_lookup *lookup, const char *label)
+{
+	struct lookup_records *forward = &lookup->host.forward;
+	char text[2 * NAME_TEXT_MAX], suffix[NAME_TEXT_MAX];
+	struct name name, fallback = forward->name;
+	const struct name *zone = NULL;
+	bool has_zone = false;
+
+	while ((zone = cmd_compare_next_zone(lookup->session->conf, zone)) !=
+	       NULL) {
+		snprintf(text, sizeof(text), "%s.%s", label,
+		    name_text(zone, suffix));
+		if (is_reverse_zone(zone) || !name_from_text(text, &name))
+			continue;
+		query_records(lookup, forward, name);
+		if (forward->having != 0 ||
+		    has_problem(&lookup->history, &name))
+			return name;
+		if (!has_zone)
+			fallback = name;
+		has_zone |= forward->authoritative != 0;
+	}
+	return fallback;
 }
 
 static void
-query_by_name(struct host_lookup *lookup)
+query_by_name(struct host_lookup *lookup, const char *operand)
 {
 	struct lookup_records *forward = &lookup->host.forward;
+	bool is_label = strchr(operand, '.') == NULL;
 	size_t i;
 
-	name_lower(&forward->name);
-	lookup_records_query(lookup->session, forward);
-	for (i = 0; i < forward->naddresses && i < HOST_REVERSES_MAX; i++)
-		query_reverse(
-		    lookup, make_reverse_name(&forward->addresses[i]));
+	query_records(lookup, forward,
+	    is_label ? complete_name(lookup, operand) : forward->name);
+	for (i = 0; i < forward->naddresses && i < HOST_REVERSES_MAX / 2; i++)
+		(void)query_reverse(lookup, &forward->addresses[i]);
 }
 
-/* Kea writes no PTR record for an address that did not get its name. That name
- * then comes from the history. */
+/* Returns the name of the host that has the address now. Kea writes no PTR
+ * record for a host that did not get its name, so a recent failure can show
+ * that the PTR record is that of a previous host. */
+static struct name
+find_host_name(
+    const struct host_lookup *lookup, const struct lookup_records *reverse)
+{
+	size_t i;
+
+	for (i = 0; i < lookup->history.count; i++) {
+		const struct problem_entry *entry = &lookup->history.entries[i];
+		bool is_later =
+		    entry->at_s >= reverse->changed_s &&
+		    entry->at_s + HOST_PROBLEM_AGE_MAX_S > lookup->host.now_s;
+
+		if (is_about_address(entry, &lookup->host.address) &&
+		    (reverse->ptr.len == 0 || is_later))
+			return entry->name;
+	}
+	return reverse->ptr;
+}
+
 static void
 query_by_address(struct host_lookup *lookup)
 {
 	struct host *host = &lookup->host;
-	size_t i;
+	struct name name =
+	    find_host_name(lookup, query_reverse(lookup, &host->address));
 
-	query_reverse(lookup, make_reverse_name(&host->address));
-	/* A classless delegation uses an alias (RFC 2317 4). */
-	if (host->reverses[0].cname.len > 0)
-		query_reverse(lookup, host->reverses[0].cname);
-	host->forward.name = host->reverses[host->nreverses - 1].ptr;
-	for (i = 0; i < lookup->history.count && host->forward.name.len == 0;
-	     i++) {
-		if (is_about_address(
-			&lookup->history.entries[i], &host->address))
-			host->forward.name = lookup->history.entries[i].name;
-	}
-	if (host->forward.name.len == 0)
-		return;
-	name_lower(&host->forward.name);
-	lookup_records_query(lookup->session, &host->forward);
+	if (name.len > 0)
+		query_records(lookup, &host->forward, name);
 }
 
 static void
@@ -223,8 +300,11 @@ print_text(const struct host_lookup *lookup, const char *sentence)
 	printf("\nname servers  %s%s\n",
 	    lookup_verdict_is_equal(host) ? "agree" : "DIFFER",
 	    host->silent != 0 ? ", as far as they have responded" : "");
-	if (host->forward.having != 0 &&
-	    host->forward.dhcid_type == PROBLEM_NO_DHCID)
+	if (host->forward.has_dhcpd_txt)
+		puts("owner         a client of ISC dhcpd, known by its TXT "
+		     "record");
+	else if (host->forward.having != 0 &&
+		 host->forward.dhcid_type == PROBLEM_NO_DHCID)
 		puts("owner         static: it has no DHCID record");
 	else if (host->forward.having != 0)
 		printf("owner         a DHCP client, known by its %s\n",
@@ -272,8 +352,9 @@ print_json(const struct host_lookup *lookup, enum lookup_verdict verdict,
     const char *sentence)
 {
 	const struct host *host = &lookup->host;
-	const char *owner =
-	    host->forward.dhcid_type == PROBLEM_NO_DHCID ? "static" : "client";
+	bool is_static = host->forward.dhcid_type == PROBLEM_NO_DHCID &&
+			 !host->forward.has_dhcpd_txt;
+	const char *owner = is_static ? "static" : "client";
 	struct json json = {.out = stdout};
 	size_t i;
 
@@ -316,16 +397,16 @@ look_up(struct host_lookup *lookup, const char *operand, bool is_json)
 	if (!addr_parse_bare(operand, &host->address) &&
 	    !name_from_text(operand, &host->forward.name))
 		return fail(operand, "neither a host name nor an IP address");
+	host->now_s = wall_s();
 	read_history(lookup);
 	session_begin(session, NULL, targets);
 	session->timeout_max_ms = TIMEOUT_MS;
 	if (host->forward.name.len > 0)
-		query_by_name(lookup);
+		query_by_name(lookup, operand);
 	else
 		query_by_address(lookup);
 	select_problems(lookup);
 	host->silent = targets & ~session->targets;
-	host->now_s = wall_s();
 	silent = host->silent & route_targets(session->conf,
 				    &lookup_verdict_subject(host)->name);
 	if (lookup_verdict_subject(host)->authoritative == 0 && silent != 0)

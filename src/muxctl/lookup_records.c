@@ -9,10 +9,14 @@
 #include "lib/request/route.h"
 
 #define MS_PER_S 1000
+#define DHCPD_TXT_DIGITS 34
 
 /* Many servers do not return all types for ANY (RFC 8482). */
 static const uint16_t types[] = {
     TYPE_A, TYPE_AAAA, TYPE_CNAME, TYPE_PTR, TYPE_TXT, TYPE_DHCID};
+/* These are queried only to explain a name that has none of the above. */
+static const uint16_t other_types[] = {TYPE_MX, TYPE_SRV, TYPE_SSHFP, TYPE_CAA,
+    TYPE_HTTPS, TYPE_NAPTR, TYPE_HINFO, TYPE_DNAME};
 
 static void
 add_line(struct record_lines *set, const struct rr *rr)
@@ -27,16 +31,35 @@ add_line(struct record_lines *set, const struct rr *rr)
 	c = line.text + line.len;
 	rdata_add_text(&line, rr->type, rr->rdata);
 	/* Not every server preserves the case of a name (RFC 4343 4). */
-	if (rr->type == TYPE_CNAME || rr->type == TYPE_PTR) {
+	if (rr->type != TYPE_TXT && rr->type != TYPE_DHCID) {
 		for (; *c != '\0'; c++)
 			*c = (char)tolower((unsigned char)*c);
 	}
 }
 
+/* Returns whether a TXT record identifies a client of ISC dhcpd. In its update
+ * style "interim", that is a type and an MD5 digest in hexadecimal. */
+static bool
+is_dhcpd_txt(struct rd rdata)
+{
+	size_t i;
+
+	if (rd_u8(&rdata) != DHCPD_TXT_DIGITS)
+		return false;
+	for (i = 0; i < DHCPD_TXT_DIGITS; i++) {
+		if (!isxdigit(rd_u8(&rdata)))
+			return false;
+	}
+	return rd_at_end(&rdata);
+}
+
 static void
 add_fact(struct lookup_records *records, struct rr *rr)
 {
-	if (rr->type == TYPE_DHCID)
+	records->last_type = rr->type;
+	if (rr->type == TYPE_TXT)
+		records->has_dhcpd_txt |= is_dhcpd_txt(rr->rdata);
+	else if (rr->type == TYPE_DHCID)
 		records->dhcid_type = rd_u16(&rr->rdata);
 	else if (rr->type == TYPE_PTR)
 		name_read(&rr->rdata, &records->ptr);
@@ -92,6 +115,13 @@ query_types(struct session *session, size_t target, const struct name *owner,
 		    MSG_ANSWER_FAILED)
 			return false;
 		add_answers(session, owner, types[i], set, facts);
+	}
+	for (i = 0; set->count == 0 &&
+		    i < sizeof(other_types) / sizeof(other_types[0]);
+	     i++) {
+		if (session_query(session, target, owner, other_types[i],
+			&rr) == MSG_ANSWER_FOUND)
+			add_answers(session, owner, other_types[i], set, facts);
 	}
 	qsort(set->lines, set->count, sizeof(set->lines[0]), compare_lines);
 	return true;
@@ -213,6 +243,7 @@ lookup_records_query(struct session *session, struct lookup_records *records)
 		if (records->having == 0) {
 			records->naddresses = records->ptr.len =
 			    records->cname.len = 0;
+			records->has_dhcpd_txt = false;
 			records->dhcid_type = PROBLEM_NO_DHCID;
 		}
 	}
@@ -241,6 +272,25 @@ lookup_records_have_address(
 	for (i = 0; i < records->naddresses; i++) {
 		if (addr_cmp(&records->addresses[i], address) == 0)
 			return true;
+	}
+	return false;
+}
+
+bool
+lookup_records_have_ptr(
+    const struct lookup_records *records, const struct name *name)
+{
+	char text[NAME_TEXT_MAX], wanted[sizeof(" PTR ") + NAME_TEXT_MAX];
+	size_t t, i;
+
+	snprintf(wanted, sizeof(wanted), " PTR %s", name_text(name, text));
+	TARGETS_FOREACH (t, records->having) {
+		const struct record_lines *set = &records->targets[t];
+
+		for (i = 0; i < set->count; i++) {
+			if (strcmp(strchr(set->lines[i], ' '), wanted) == 0)
+				return true;
+		}
 	}
 	return false;
 }

@@ -30,6 +30,8 @@ struct lookup_records {
 	size_t naddresses;
 	struct name ptr, cname; /* len 0: none */
 	uint32_t dhcid_type; /* as in struct problem */
+	bool has_dhcpd_txt; /* ISC dhcpd has registered the name */
+	uint16_t last_type; /* of the last record that was found */
 
 	/* These come from the stamps of a synced zone. */
 	uint64_t changed_s; /* Unix time of the last update; 0: unknown */
@@ -45,5 +47,8 @@ bool lookup_records_are_equal(const struct lookup_records *records);
 /* Returns whether the name has this address. */
 bool lookup_records_have_address(
     const struct lookup_records *records, const struct addr *address);
+/* Returns whether any target has a PTR record with this lower-case name. */
+bool lookup_records_have_ptr(
+    const struct lookup_records *records, const struct name *name);
 
 #endif

@@ -13,16 +13,26 @@ lookup_verdict_subject(const struct host *host)
 	return host->forward.name.len > 0 ? &host->forward : &host->reverses[0];
 }
 
-bool
-lookup_verdict_is_equal(const struct host *host)
+/* Returns the first of the host's names at which the targets differ, or
+ * NULL. */
+static const struct lookup_records *
+find_differing(const struct host *host)
 {
 	size_t i;
 
+	if (!lookup_records_are_equal(&host->forward))
+		return &host->forward;
 	for (i = 0; i < host->nreverses; i++) {
 		if (!lookup_records_are_equal(&host->reverses[i]))
-			return false;
+			return &host->reverses[i];
 	}
-	return lookup_records_are_equal(&host->forward);
+	return NULL;
+}
+
+bool
+lookup_verdict_is_equal(const struct host *host)
+{
+	return find_differing(host) == NULL;
 }
 
 const char *
@@ -46,6 +56,15 @@ has_address(const struct addr *address)
 	return address->sa.sa_family != AF_UNSPEC;
 }
 
+/* Returns whether the name leads to a host. It may have only other records,
+ * such as the DHCID after an incomplete removal (RFC 4703 5.5). */
+static bool
+is_host_name(const struct lookup_records *records)
+{
+	return records->naddresses > 0 || records->ptr.len > 0 ||
+	       records->cname.len > 0;
+}
+
 static bool
 is_registered(const struct host *host)
 {
@@ -53,10 +72,7 @@ is_registered(const struct host *host)
 
 	if (has_address(&host->address))
 		return lookup_records_have_address(forward, &host->address);
-	/* An incomplete removal leaves only the DHCID (RFC 4703 5.5). */
-	if (forward->dhcid_type != PROBLEM_NO_DHCID)
-		return forward->naddresses > 0 || forward->ptr.len > 0;
-	return forward->having != 0;
+	return is_host_name(forward);
 }
 
 /* Returns whether a failed update still explains the state of the host. */
@@ -81,20 +97,41 @@ is_unresolved(const struct host *host, const struct problem_entry *entry)
 	       entry->at_s + HOST_PROBLEM_AGE_MAX_S > host->now_s;
 }
 
+/* Says what has a name that is in use. */
+static enum lookup_verdict
+describe_owner(const struct lookup_records *owner, struct sbuf *text)
+{
+	char type[TYPE_TEXT_MAX];
+
+	sbuf_add(text, " is taken by ");
+	if (owner->dhcid_type != PROBLEM_NO_DHCID) {
+		sbuf_add(text, "another client");
+		return HOST_TAKEN_BY_CLIENT;
+	}
+	if (owner->has_dhcpd_txt) {
+		sbuf_add(text, "a lease of ISC dhcpd");
+		return HOST_TAKEN_BY_CLIENT;
+	}
+	if (is_host_name(owner))
+		sbuf_add(text, "a static record");
+	else
+		sbuf_addf(text, "a static %s record",
+		    type_text(owner->last_type, type));
+	return HOST_TAKEN_BY_STATIC;
+}
+
 static enum lookup_verdict
 describe_taken(const struct lookup_records *owner,
     const struct problem_entry *entry, struct sbuf *text)
 {
+	enum lookup_verdict verdict = describe_owner(owner, text);
 	char address[ADDR_TEXT_MAX];
-	bool is_static = owner->dhcid_type == PROBLEM_NO_DHCID;
 
-	sbuf_addf(text, " is taken by %s",
-	    is_static ? "a static record" : "another client");
 	if (has_address(&entry->address))
 		sbuf_addf(text, ", so %s did not get it",
 		    addr_host_text(&entry->address, address));
-	if (is_static)
-		return HOST_TAKEN_BY_STATIC;
+	if (owner->dhcid_type == PROBLEM_NO_DHCID)
+		return verdict;
 	if (entry->dhcid_type != PROBLEM_NO_DHCID &&
 	    entry->dhcid_type != owner->dhcid_type)
 		sbuf_addf(text,
@@ -123,23 +160,9 @@ describe_failure(const struct lookup_records *subject,
 	sbuf_addf(text, " could not be updated: %s", entry->reason);
 	if (entry->cause == STAT_UNKNOWN_ZONE)
 		return HOST_NO_ZONE;
-	if (entry->cause == STAT_ZONE_DENIED ||
-	    entry->cause == STAT_NAME_DENIED)
+	if (counters_has(entry->cause, CAUSE_ACL))
 		return HOST_NO_KEY;
 	return HOST_FAILED;
-}
-
-static void
-describe_registered(const struct host *host, struct sbuf *text)
-{
-	sbuf_add(text, " is registered");
-	if (host->forward.dhcid_type == PROBLEM_NO_DHCID)
-		sbuf_add(text, " as a static name");
-	if (!lookup_verdict_is_equal(host))
-		sbuf_add(text, ", but the name servers differ: see "
-			       "\"ddns-muxctl status\"");
-	else if (host->silent != 0)
-		sbuf_add(text, ", but not every name server has responded");
 }
 
 static bool
@@ -155,6 +178,84 @@ has_key(const struct conf *conf, const struct name *name)
 	return false;
 }
 
+/* Returns the latest failed update of a name since its last change, or NULL. */
+static const struct problem_entry *
+find_failure(const struct host *host, const struct lookup_records *records)
+{
+	size_t i;
+
+	for (i = 0; i < host->problems.count; i++) {
+		const struct problem_entry *entry = &host->problems.entries[i];
+
+		if (entry->cause != STAT_EDIT_UNDONE &&
+		    name_eq(&entry->name, &records->name) &&
+		    entry->at_s >= records->changed_s)
+			return entry;
+	}
+	return NULL;
+}
+
+/* Returns a reverse name of a DHCP client that should point to it, but does
+ * not, or NULL. */
+static const struct lookup_records *
+find_bad_ptr(const struct host *host, const struct conf *conf)
+{
+	size_t i;
+
+	if (host->forward.dhcid_type == PROBLEM_NO_DHCID)
+		return NULL;
+	for (i = 0; i < host->nreverses; i++) {
+		const struct lookup_records *reverse = &host->reverses[i];
+		bool is_ours = reverse->authoritative != 0 &&
+			       has_key(conf, &reverse->name);
+		bool is_alias = reverse->cname.len > 0;
+
+		if ((is_ours || find_failure(host, reverse) != NULL) &&
+		    !is_alias &&
+		    !lookup_records_have_ptr(reverse, &host->forward.name))
+			return reverse;
+	}
+	return NULL;
+}
+
+static void
+describe_bad_ptr(const struct host *host, const struct lookup_records *reverse,
+    struct sbuf *text)
+{
+	const struct problem_entry *failure = find_failure(host, reverse);
+	char name[NAME_TEXT_MAX];
+
+	sbuf_addf(text, " has its address, but the PTR record at %s ",
+	    name_text(&reverse->name, name));
+	if (reverse->ptr.len > 0)
+		sbuf_addf(
+		    text, "names %s instead", name_text(&reverse->ptr, name));
+	else
+		sbuf_add(text, "is missing");
+	if (failure != NULL)
+		sbuf_addf(text, ": %s", failure->reason);
+}
+
+static enum lookup_verdict
+describe_registered(
+    const struct host *host, const struct conf *conf, struct sbuf *text)
+{
+	const struct lookup_records *reverse = find_bad_ptr(host, conf);
+
+	if (reverse != NULL) {
+		describe_bad_ptr(host, reverse, text);
+		return HOST_BAD_PTR;
+	}
+	sbuf_add(text, " is registered");
+	if (host->forward.dhcid_type == PROBLEM_NO_DHCID)
+		sbuf_add(text, host->forward.has_dhcpd_txt
+				   ? " by ISC dhcpd, so Kea finds it taken"
+				   : " as a static name");
+	if (host->silent != 0)
+		sbuf_add(text, ", but not every name server has responded");
+	return HOST_REGISTERED;
+}
+
 static enum lookup_verdict
 describe_absent(
     const struct host *host, const struct conf *conf, struct sbuf *text)
@@ -166,6 +267,9 @@ describe_absent(
 		sbuf_add(text, " is in no zone of these name servers");
 		return HOST_NO_ZONE;
 	}
+	if (subject->having != 0 && !is_host_name(subject) &&
+	    subject->dhcid_type == PROBLEM_NO_DHCID)
+		return describe_owner(subject, text);
 	if (!has_key(conf, &subject->name)) {
 		sbuf_add(text, " is not allowed for any key: see \"zones\" and "
 			       "\"names\" in incoming_tsig");
@@ -176,31 +280,51 @@ describe_absent(
 		    addr_host_text(&host->address, address));
 	else
 		sbuf_add(text, " is not registered");
-	sbuf_add(text,
-	    host->has_history
-		? ", and ddns-mux knows of no failed update of it: look at "
-		  "\"ddns-muxctl status\" and Kea's log"
-		: ", and ddns-mux does not respond: start it, and look at "
-		  "Kea's log");
+	if (!host->has_history)
+		sbuf_add(text, ", and ddns-mux does not respond: start it, and "
+			       "look at Kea's log");
+	else if (host->problems.has_overflowed)
+		sbuf_add(text,
+		    ", and its update may have failed, because the list of "
+		    "failed updates has overflowed: look at Kea's log");
+	else
+		sbuf_add(
+		    text, ", and ddns-mux knows of no failed update of it: "
+			  "look at \"ddns-muxctl status\" and Kea's log");
 	return HOST_UNKNOWN;
+}
+
+static enum lookup_verdict
+describe_host(
+    const struct host *host, const struct conf *conf, struct sbuf *text)
+{
+	size_t i;
+
+	for (i = 0; i < host->problems.count; i++) {
+		if (is_unresolved(host, &host->problems.entries[i]))
+			return describe_failure(lookup_verdict_subject(host),
+			    &host->problems.entries[i], text);
+	}
+	if (is_registered(host))
+		return describe_registered(host, conf, text);
+	return describe_absent(host, conf, text);
 }
 
 enum lookup_verdict
 lookup_verdict_judge(
     const struct host *host, const struct conf *conf, struct sbuf *text)
 {
-	const struct lookup_records *subject = lookup_verdict_subject(host);
+	const struct lookup_records *differing = find_differing(host);
+	enum lookup_verdict verdict;
 	char name[NAME_TEXT_MAX];
-	size_t i;
 
-	sbuf_add(text, name_text(&subject->name, name));
-	for (i = 0; i < host->problems.count; i++) {
-		if (is_unresolved(host, &host->problems.entries[i]))
-			return describe_failure(
-			    subject, &host->problems.entries[i], text);
-	}
-	if (!is_registered(host))
-		return describe_absent(host, conf, text);
-	describe_registered(host, text);
-	return HOST_REGISTERED;
+	sbuf_add(text, name_text(&lookup_verdict_subject(host)->name, name));
+	verdict = describe_host(host, conf, text);
+	if (differing != NULL)
+		sbuf_addf(text,
+		    "; the name servers differ: run \"ddns-muxctl %s\"",
+		    zone_set_find(&conf->sync_zones, &differing->name) != NULL
+			? "wait"
+			: "compare");
+	return verdict;
 }

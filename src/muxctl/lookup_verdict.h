@@ -5,13 +5,14 @@
 
 #include "muxctl/lookup_records.h"
 
-#define HOST_REVERSES_MAX 4
+#define HOST_REVERSES_MAX 8
 /* An older failure does not explain why a registered name lacks an address. */
 #define HOST_PROBLEM_AGE_MAX_S 86400
 
 /* The answer to "why is this host not in DNS?" */
 enum lookup_verdict {
 	HOST_REGISTERED,
+	HOST_BAD_PTR, /* a DHCP client has its name, but not its PTR record */
 	HOST_TAKEN_BY_STATIC,
 	HOST_TAKEN_BY_CLIENT,
 	HOST_REJECTED, /* by a name server */

@@ -122,7 +122,12 @@ run_stats(struct command_request *request)
 static int
 run_problems(struct command_request *request)
 {
-	problem_text_export(request->out, &request->supervisor->env.problems);
+	const struct problem_list *list = &request->supervisor->env.problems;
+
+	if (list->has_overflowed ||
+	    request->sum->worker.count[STAT_PROBLEM_DROPPED] > 0)
+		fputs(PROBLEM_TEXT_OVERFLOW, request->out);
+	problem_text_export(request->out, list);
 	return DONE;
 }
 
@@ -305,7 +310,7 @@ static const struct command {
 } commands[] = {
     {"status", 0, 0, JSON | VERBOSE | TOTALS, run_status},
     {"ping", 0, 0, JSON, run_ping},
-    {"problems", 0, 0, 0, run_problems},
+    {"problems", 0, 0, TOTALS | SERVING, run_problems},
     {"wait", 0, 1, JSON | TIMEOUT | SERVING, run_wait},
     {"stats", 0, 0, JSON | PROMETHEUS | TOTALS | SERVING, run_stats},
     {"reload", 0, 0, ADMIN, run_reload},

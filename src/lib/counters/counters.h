@@ -64,6 +64,8 @@ enum cause_flag {
 	    "check the load on this host, or raise max_inflight_updates") \
 	/* Response that could not be sent. */ \
 	X(SEND_FAILED, "send_failed", DROPPED, 0, NULL) \
+	/* Failed update that is not among the recent problems. */ \
+	X(PROBLEM_DROPPED, "problem_dropped", NONE, 0, NULL) \
 	/* Query for a name that no target serves. */ \
 	X(NOT_SERVED, "not_served", REJECTED, 0, NULL) \
 	X(TCP_ACCEPTED, "tcp_accepted", TCP_EVENTS, 0, NULL) \

@@ -113,6 +113,8 @@ problem_list_add(struct problem_list *list, const struct stats_frame *frame,
 		list->count++;
 	else if (is_repetition(old, &added))
 		added.count += old->count;
+	else
+		list->has_overflowed = true;
 	memmove(list->entries + 1, list->entries, replaced * sizeof(added));
 	list->entries[0] = added;
 	return true;

@@ -11,7 +11,7 @@
 #include "lib/conf/conf.h"
 #include "lib/counters/counters.h"
 
-#define PROBLEMS_MAX 256 /* that the parent keeps */
+#define PROBLEMS_MAX 512 /* that the parent keeps */
 #define PROBLEM_REASON_SIZE 256
 #define PROBLEM_NO_KEY UINT32_MAX
 #define PROBLEM_NO_DHCID UINT32_MAX
@@ -50,6 +50,7 @@ struct problem_entry {
 struct problem_list {
 	struct problem_entry entries[PROBLEMS_MAX];
 	size_t count;
+	bool has_overflowed; /* some problems are missing */
 };
 
 /* Appends the cause in words, and the remedy if there is one. */

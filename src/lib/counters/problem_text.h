@@ -11,6 +11,8 @@
 
 #define PROBLEMS_IN_STATUS 3
 #define PROBLEMS_ON_PAGE 10
+/* Precedes the exported problems if some are missing. */
+#define PROBLEM_TEXT_OVERFLOW "overflow\n"
 
 /* Calls print() with one sentence for each of the newest max problems. Names
  * are escaped as in a zone file. */

@@ -47,11 +47,16 @@ enum rcode {
 #define TYPE_CNAME 5
 #define TYPE_SOA 6
 #define TYPE_PTR 12
+#define TYPE_HINFO 13
+#define TYPE_MX 15
 #define TYPE_TXT 16
 #define TYPE_SIG 24
 #define TYPE_AAAA 28
+#define TYPE_SRV 33
+#define TYPE_NAPTR 35
 #define TYPE_DNAME 39
 #define TYPE_OPT 41
+#define TYPE_SSHFP 44
 #define TYPE_RRSIG 46
 #define TYPE_NSEC 47
 #define TYPE_DNSKEY 48
@@ -62,11 +67,13 @@ enum rcode {
 #define TYPE_CDNSKEY 60
 #define TYPE_CSYNC 62
 #define TYPE_ZONEMD 63
+#define TYPE_HTTPS 65
 #define TYPE_TKEY 249
 #define TYPE_TSIG 250
 #define TYPE_IXFR 251
 #define TYPE_AXFR 252
 #define TYPE_ANY 255
+#define TYPE_CAA 257
 #define TYPE_LUA 65402 /* PowerDNS: a script that the server executes */
 
 #define CLASS_IN 1

@@ -12,12 +12,21 @@
 #define INTERVAL_US 1000000
 #define EARLY_INTERVAL_US 100000 /* between reports caused by requests */
 #define RETRY_US 50000 /* after the pipe was full */
-/* All keys together may report a burst of failed updates, and then one per
- * interval. Each has an equal share, but a minimum burst. */
-#define PROBLEM_INTERVAL_US 1000000
-#define PROBLEM_BURST 64
-#define PROBLEM_BURST_MIN 8
 #define PROBLEM_RETRY_US 10000000 /* a repetition within this is a retry */
+
+/* All keys together may have a burst of failed updates, and then one per
+ * interval. Each has an equal share, but a minimum burst. */
+struct problem_limit {
+	uint64_t interval_us, burst, burst_min;
+};
+
+static const struct problem_limit log_limit = {
+    .interval_us = 1000000, .burst = 64, .burst_min = 8};
+/* During an outage, Kea with its default timeout sends 64 updates per
+ * second. */
+static const struct problem_limit report_limit = {.interval_us = 10000,
+    .burst = 4 * PROBLEMS_MAX,
+    .burst_min = PROBLEMS_MAX / 2};
 
 static void
 add_block(struct worker_stats *stats, enum frame_block type, size_t index)
@@ -40,6 +49,7 @@ worker_stats_init(struct worker_stats *stats, const struct conf *conf,
 	    calloc(conf->nclients, sizeof(*stats->is_key_changed));
 	stats->problem_rates =
 	    calloc(conf->nclients, sizeof(*stats->problem_rates));
+	stats->problems = calloc(PROBLEMS_MAX, sizeof(*stats->problems));
 	add_block(stats, BLOCK_WORKER, 0);
 	add_block(stats, BLOCK_WORKER, 1);
 	add_block(stats, BLOCK_RESPONSES, 0);
@@ -49,12 +59,13 @@ worker_stats_init(struct worker_stats *stats, const struct conf *conf,
 	}
 	add_block(stats, BLOCK_KEYS, 0);
 	return stats->keys != NULL && stats->is_key_changed != NULL &&
-	       stats->problem_rates != NULL;
+	       stats->problem_rates != NULL && stats->problems != NULL;
 }
 
 void
 worker_stats_free(struct worker_stats *stats)
 {
+	free(stats->problems);
 	free(stats->keys);
 	free(stats->is_key_changed);
 	free(stats->problem_rates);
@@ -115,19 +126,53 @@ is_retry(const struct problem_rate *rate, const struct problem *problem,
 	       addr_eq(&problem->address, &rate->last.address);
 }
 
-/* Returns whether a key's leaky bucket has room for a problem, and adds it. */
+/* Returns whether a key's leaky bucket has space for a problem, and adds it.
+ * *empty_us is when the bucket will be empty. */
 static bool
-charge_problem(const struct worker_stats *stats, struct problem_rate *rate)
+charge_problem(const struct worker_stats *stats,
+    const struct problem_limit *limit, uint64_t *empty_us)
 {
 	size_t nkeys = stats->conf->nclients;
-	uint64_t cost_us = PROBLEM_INTERVAL_US * (uint64_t)nkeys;
-	uint64_t burst = mono_max(PROBLEM_BURST / nkeys, PROBLEM_BURST_MIN);
-	uint64_t empty_us = mono_max(rate->empty_us, *stats->now_us) + cost_us;
+	uint64_t cost_us = limit->interval_us * nkeys;
+	uint64_t burst = mono_max(limit->burst / nkeys, limit->burst_min);
+	uint64_t later_us = mono_max(*empty_us, *stats->now_us) + cost_us;
 
-	if (empty_us > *stats->now_us + burst * cost_us)
+	if (later_us > *stats->now_us + burst * cost_us)
 		return false;
-	rate->empty_us = empty_us;
+	*empty_us = later_us;
 	return true;
+}
+
+/* Sends the queued problems. Returns false if the pipe is full. */
+static bool
+send_problems(struct worker_stats *stats)
+{
+	struct stats_frame frame;
+
+	for (; stats->nproblems > 0; stats->nproblems--) {
+		problem_encode(&stats->problems[stats->first_problem], &frame);
+		if (!worker_stats_write(stats, &frame))
+			return false;
+		stats->first_problem =
+		    (stats->first_problem + 1) % PROBLEMS_MAX;
+	}
+	return true;
+}
+
+static void
+report_problem(struct worker_stats *stats, struct problem_rate *rate,
+    const struct problem *problem)
+{
+	size_t end = (stats->first_problem + stats->nproblems) % PROBLEMS_MAX;
+
+	if (stats->nproblems == PROBLEMS_MAX ||
+	    !charge_problem(stats, &report_limit, &rate->report_empty_us)) {
+		stats->worker.count[STAT_PROBLEM_DROPPED]++;
+		return;
+	}
+	stats->problems[end] = *problem;
+	stats->nproblems++;
+	(void)send_problems(stats);
 }
 
 void
@@ -147,16 +192,19 @@ worker_stats_count_problem(struct worker_stats *stats, const struct slot *slot,
 	stats->worker.count[problem->cause]++;
 	problem->key = (uint32_t)(slot->req.client - stats->conf->clients);
 	rate = &stats->problem_rates[problem->key];
-	if (is_retry(rate, problem, *stats->now_us) ||
-	    !charge_problem(stats, rate)) {
+	if (is_retry(rate, problem, *stats->now_us)) {
+		rate->nsuppressed++;
+		return;
+	}
+	rate->last = *problem;
+	rate->last_us = *stats->now_us;
+	report_problem(stats, rate, problem);
+	if (!charge_problem(stats, &log_limit, &rate->log_empty_us)) {
 		rate->nsuppressed++;
 		return;
 	}
 	request_log_problem(stats->conf, slot, problem, rate->nsuppressed);
 	rate->nsuppressed = 0;
-	rate->last = *problem;
-	rate->last_us = *stats->now_us;
-	worker_stats_send_problem(stats, problem);
 }
 
 /* Counts a request for the key that it names, if that is known. */
@@ -332,7 +380,8 @@ send_block(struct worker_stats *stats, const struct report_block *block)
 		values = target.responses;
 		break;
 	case BLOCK_KEYS:
-		return send_keys(stats) && send_missed(stats);
+		return send_keys(stats) && send_missed(stats) &&
+		       send_problems(stats);
 	}
 	memcpy(frame.values, values, frame.nvalues * sizeof(frame.values[0]));
 	return worker_stats_write(stats, &frame);

@@ -27,9 +27,9 @@ struct report_block {
 
 /* Limits the failed updates of one key that are logged and reported. */
 struct problem_rate {
-	uint64_t empty_us; /* when its leaky bucket will be empty */
-	unsigned nsuppressed;
-	struct problem last; /* that was reported */
+	uint64_t log_empty_us, report_empty_us; /* of its two leaky buckets */
+	unsigned nsuppressed; /* lines of the log */
+	struct problem last; /* to recognise a retry */
 	uint64_t last_us;
 };
 
@@ -45,6 +45,9 @@ struct worker_stats {
 	struct missed_updates missed[CONF_TARGETS_MAX]; /* not yet reported */
 	struct log_rate rates[STAT_COUNT]; /* log rate limit per cause */
 	struct problem_rate *problem_rates; /* by key */
+	/* A ring of PROBLEMS_MAX problems that the parent does not have yet. */
+	struct problem *problems;
+	size_t first_problem, nproblems;
 
 	struct report_block blocks[4 + 2 * CONF_TARGETS_MAX];
 	size_t nblocks;

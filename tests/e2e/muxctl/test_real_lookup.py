@@ -5,6 +5,7 @@ import subprocess
 import time
 
 import mux
+import wire
 from servers import FORWARD, REVERSE4, KeaD2, name_change, random_key
 from sync_rig import (CLIENT_KEY, STATIC, claim, dhcid, eventually, fixture_rig,
                       renew, restrict_types)
@@ -75,7 +76,7 @@ def test_names_that_kea_did_not_get(rig):
 
 
 def test_rejections_are_explained(rig):
-    restrict_types(rig.add("bind"), "A", "DHCID")
+    restrict_types(rig.add("bind"), "A", "DHCID", "PTR")
     limited = random_key("limited.")
     keys = (CLIENT_KEY, {**limited.config(), "names": [f"a.{FORWARD}"]})
     daemon, server = rig.start(keys=keys)
@@ -87,6 +88,7 @@ def test_rejections_are_explained(rig):
     assert verdict(daemon, f"b.{FORWARD}") == "no_key"
 
     daemon.update(*claim("b", "b", "192.0.2.1"))
+    daemon.update(f"add 1 600 PTR b.{FORWARD}", zone=REVERSE4)
     assert verdict(daemon, f"b.{FORWARD}", 0) == "registered"
     daemon.update(*renew("b", "c"), rcode="NXRRSET")
     eventually(lambda: len(problems(daemon)), 3)
@@ -124,3 +126,65 @@ def test_only_an_undone_edit_is_a_problem(rig):
                     "direct edit undone")
     eventually(lambda: [(p["name"], p["cause"]) for p in problems(daemon)],
                [(f"<undone>.{FORWARD}", "edit_undone")])
+
+
+def test_client_needs_its_ptr_record(rig):
+    daemon, server = rig.quick_start("bind")
+    daemon.update(*claim("laptop", "a"))
+    assert f"100.{REVERSE4} is missing." in look_up(daemon, "laptop", 1)
+    daemon.update(f"add 100 600 PTR tv.{FORWARD}", zone=REVERSE4)
+    assert f"names tv.{FORWARD} instead." in look_up(daemon, "laptop", 1)
+    daemon.update(f"add 100 600 PTR Laptop.{FORWARD}", zone=REVERSE4)
+    assert verdict(daemon, "laptop", 0) == "registered"
+    daemon.update(*claim("remote", "b", "198.18.0.1"))  # in none of our zones
+    assert verdict(daemon, "remote", 0) == "registered"
+
+    restrict_types(server, "A", "DHCID")
+    daemon.wait()
+    daemon.update(*claim("phone", "c", "192.0.2.101"))
+    assert daemon.send(f"add 101 600 PTR phone.{FORWARD}",
+                       zone=REVERSE4) == "REFUSED"
+    eventually(lambda: len(problems(daemon)), 1)
+    assert "is missing: bind-1 returned REFUSED" in look_up(daemon, "phone", 1)
+
+
+def test_owner_of_a_taken_name_is_named(rig):
+    daemon, *_ = rig.quick_start("pdns", "knot", records=STATIC + (
+        f'lists MX 10 Mail\nolder A 192.0.2.5\nolder TXT "31{"ab" * 16}"\n'))
+    daemon.update(*claim("previous", "a", "192.0.2.101"))
+    daemon.update(f"add 101 600 PTR previous.{FORWARD}", zone=REVERSE4)
+    assert look_up(daemon, "lists", 1).endswith("by a static MX record.\n")
+    assert "by ISC dhcpd, so Kea finds it taken" in look_up(daemon, "older", 0)
+    for count, (name, owner) in enumerate(
+            [("lists", "a static MX record"), ("older", "a lease of ISC dhcpd")]):
+        daemon.update(*renew(name, "b", "192.0.2.101"), rcode="NXRRSET")
+        eventually(lambda: len(problems(daemon)), count + 1)
+        for operand in name, "192.0.2.101":
+            assert f"{name}.{FORWARD} is taken by {owner}, so " in look_up(
+                daemon, operand, 1)
+
+
+def test_every_host_of_an_outage_is_known_until_the_list_overflows(rig):
+    daemon, server = rig.quick_start("knot")
+
+    def fail(numbers):
+        with daemon.without(server), daemon.tcp_client() as client:
+            client.pipeline([wire.sign(wire.message(
+                [wire.address(f"h{n}.{FORWARD}")], zone=FORWARD), CLIENT_KEY)
+                for n in numbers])
+        daemon.wait()
+    fail(range(200))
+    eventually(lambda: len({row["name"] for row in problems(daemon)}), 200)
+    assert verdict(daemon, "h0") == verdict(daemon, "h199") == "failed"
+    assert "knows of no failed update" in look_up(daemon, "other", 1)
+    fail(range(200, 800))
+    eventually(lambda: "has overflowed" in look_up(daemon, "h0", 1), True)
+
+
+def test_edit_that_is_not_copied_yet_advises_wait(rig):
+    daemon, source, other = rig.quick_start("pdns", "knot")
+    with daemon.without_transfers(source, other):
+        source.edit("add printer 600 A 192.0.2.9")
+        assert 'run "ddns-muxctl wait"' in look_up(daemon, "printer", 1)
+    daemon.wait()
+    assert verdict(daemon, "printer", 0) == "registered"

@@ -27,6 +27,7 @@ static const struct row {
 	bool is_changed_since;
 	const char *key_zone, *key_name; /* NULL: any */
 	bool a_differs, ptr_differs;
+	const char *ptr; /* on all targets, instead of the host's name */
 } rows[] = {
     {"lease", LEASE, .verdict = HOST_REGISTERED},
     {"static", STATIC, .verdict = HOST_REGISTERED},
@@ -35,6 +36,11 @@ static const struct row {
     {"no zone", NO_ZONE, .verdict = HOST_NO_ZONE},
     {"A differs", LEASE, HOST_REGISTERED, .a_differs = true},
     {"PTR differs", LEASE, HOST_REGISTERED, .ptr_differs = true},
+    {"PTR of another host", LEASE, HOST_BAD_PTR, .ptr = "tv.example.org."},
+    {"static, with that PTR", STATIC, HOST_REGISTERED,
+	.ptr = "tv.example.org."},
+    {"that PTR is not ours", LEASE, HOST_REGISTERED, .key_zone = "example.org",
+	.ptr = "tv.example.org."},
     {"key of the zone", ABSENT, HOST_UNKNOWN, .key_zone = "example.org"},
     {"key of another zone", ABSENT, HOST_NO_KEY, .key_zone = "example.net"},
     {"key of another name", ABSENT, HOST_NO_KEY, .key_name = "tv.example.org"},
@@ -76,6 +82,8 @@ static void
 add_records(struct host *host, const struct row *row)
 {
 	struct lookup_records *forward = &host->forward;
+	const char *ptr = row->ptr != NULL ? row->ptr : HOST_NAME ".";
+	char line[RECORDS_TEXT_SIZE];
 
 	build_name(HOST_NAME, &forward->name);
 	forward->authoritative = row->content == NO_ZONE ? 0 : ALL_TARGETS;
@@ -90,7 +98,10 @@ add_records(struct host *host, const struct row *row)
 	    OWN_ADDRESS, 0, &forward->addresses[forward->naddresses++]));
 	set_lines(forward, "60 A 192.0.2.1",
 	    row->a_differs ? "60 A 192.0.2.2" : NULL);
-	set_lines(&host->reverses[host->nreverses++], "60 PTR pc.example.org.",
+	build_name("1.2.0.192.in-addr.arpa", &host->reverses[0].name);
+	build_name(ptr, &host->reverses[0].ptr);
+	snprintf(line, sizeof(line), "60 PTR %s", ptr);
+	set_lines(&host->reverses[host->nreverses++], line,
 	    row->ptr_differs ? "60 PTR tv.example.org." : NULL);
 }
 
