@@ -3,6 +3,7 @@
  * (parent/control.h). The others run here, and need no daemon. */
 #include <errno.h>
 #include <getopt.h>
+#include <limits.h>
 #include <signal.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -34,19 +35,22 @@ enum {
 	OPT_FILE = 1 << 0,
 	OPT_SOCKET = 1 << 1,
 	OPT_JSON = 1 << 2,
-	OPT_FORMAT = 1 << 3, /* -v or --prometheus */
-	OPT_TIMEOUT = 1 << 4,
-	OPT_SYNC = 1 << 5, /* those in struct cmd_sync_options */
-	OPT_HELP = 1 << 6,
-	OPT_VERSION = 1 << 7,
-	OPT_ZONE = 1 << 8,
-	/* The daemon checks which of these a command accepts. */
-	OPT_REQUEST = OPT_SOCKET | OPT_JSON | OPT_FORMAT | OPT_TIMEOUT
+	OPT_VERBOSE = 1 << 3,
+	OPT_PROMETHEUS = 1 << 4,
+	OPT_TIMEOUT = 1 << 5,
+	OPT_FROM = 1 << 6,
+	OPT_NAME = 1 << 7,
+	OPT_DRY_RUN = 1 << 8,
+	OPT_YES = 1 << 9,
+	OPT_ZONE = 1 << 10,
+	OPT_HELP = 1 << 11,
+	OPT_VERSION = 1 << 12,
+	OPT_SYNC = OPT_FROM | OPT_NAME | OPT_DRY_RUN | OPT_YES
 };
 
 /* The command line. */
 struct invocation {
-	const char *command;
+	const char *command; /* NULL if none was given */
 	char **operands; /* followed by NULL */
 	size_t noperands;
 	unsigned options; /* those that were given */
@@ -57,12 +61,34 @@ struct invocation {
 	struct setup_zones zones; /* of --zone */
 };
 
-static int usage(void);
+static int usage_error(const struct invocation *invocation, const char *error);
 
 static bool
 is_json(const struct invocation *invocation)
 {
 	return (invocation->options & OPT_JSON) != 0;
+}
+
+/* Returns the configuration, or NULL after printing why it cannot be loaded. */
+static struct conf *
+load_conf(const struct invocation *invocation)
+{
+	struct conf *conf;
+
+	detach_open_stdio();
+	(void)signal(SIGPIPE, SIG_IGN);
+	log_init(LEVEL_ERROR, FORMAT_PLAIN);
+	if (!privs_protect_memory()) {
+		(void)ctl_client_fail(
+		    invocation->command, "cannot protect the keys");
+		return NULL;
+	}
+	conf =
+	    conf_reader_load(invocation->file, &conf_diag_stderr_errors, false);
+	if (conf == NULL && is_json(invocation))
+		(void)ctl_client_fail(
+		    invocation->file, "cannot load the configuration");
+	return conf;
 }
 
 /* Commands that the daemon runs */
@@ -114,7 +140,7 @@ command_timeout_s(const char *command)
 
 /* Sends the command, its operands and its options, in that order. */
 static int
-run_request(const struct invocation *invocation)
+send_request(const struct invocation *invocation, const char *socket)
 {
 	char request[CONTROL_REQUEST_SIZE] = "";
 	bool ok = add_word(request, invocation->command);
@@ -128,36 +154,36 @@ run_request(const struct invocation *invocation)
 	if (invocation->format != NULL)
 		ok = ok && add_word(request, invocation->format);
 	if (!ok)
-		return usage();
+		return usage_error(invocation,
+		    "an argument is empty, too long, or contains a space");
 	(void)signal(SIGALRM,
 	    is_json(invocation) ? handle_timeout_json : handle_timeout);
 	(void)alarm(command_timeout_s(invocation->command));
-	return ctl_client_run(invocation->socket, request);
+	return ctl_client_run(socket, request);
+}
+
+/* Reads the configuration only for -f, since not every user may read it. */
+static int
+run_request(const struct invocation *invocation)
+{
+	struct conf *conf;
+	int status;
+
+	if ((invocation->options & (OPT_FILE | OPT_SOCKET)) != OPT_FILE)
+		return send_request(invocation, invocation->socket);
+	conf = load_conf(invocation);
+	if (conf == NULL)
+		return EXIT_CTL_ERROR;
+	if (conf->control_socket[0] == '\0')
+		status = ctl_client_fail(
+		    invocation->file, "control_socket is turned off");
+	else
+		status = send_request(invocation, conf->control_socket);
+	conf_free(conf);
+	return status;
 }
 
 /* Commands that run here */
-
-/* Returns the configuration, or NULL after printing why it cannot be loaded. */
-static struct conf *
-load_conf(const struct invocation *invocation)
-{
-	struct conf *conf;
-
-	detach_open_stdio();
-	(void)signal(SIGPIPE, SIG_IGN);
-	log_init(LEVEL_ERROR, FORMAT_PLAIN);
-	if (!privs_protect_memory()) {
-		(void)ctl_client_fail(
-		    invocation->command, "cannot protect the keys");
-		return NULL;
-	}
-	conf =
-	    conf_reader_load(invocation->file, &conf_diag_stderr_errors, false);
-	if (conf == NULL && is_json(invocation))
-		(void)ctl_client_fail(
-		    invocation->file, "cannot load the configuration");
-	return conf;
-}
 
 /* Runs a command that connects to the targets itself. */
 static int
@@ -242,10 +268,12 @@ sync_in_session(struct session *session, const struct invocation *invocation)
 static int
 run_sync(const struct invocation *invocation)
 {
-	if (invocation->sync.source == NULL ||
-	    (invocation->sync.is_dry_run ? invocation->sync.is_confirmed
-					 : is_json(invocation)))
-		return usage();
+	if (invocation->sync.source == NULL)
+		return usage_error(invocation, "--from is required");
+	if (invocation->sync.is_dry_run && invocation->sync.is_confirmed)
+		return usage_error(invocation, "--dry-run excludes --yes");
+	if (is_json(invocation) && !invocation->sync.is_dry_run)
+		return usage_error(invocation, "--json requires --dry-run");
 	return run_in_session(invocation, sync_in_session);
 }
 
@@ -262,7 +290,7 @@ static int
 run_init(const struct invocation *invocation)
 {
 	if (invocation->zones.count == 0)
-		return usage();
+		return usage_error(invocation, "--zone is required");
 	return cmd_init_run(invocation->file, &invocation->zones,
 	    invocation->operands, invocation->noperands);
 }
@@ -286,107 +314,161 @@ run_export(const struct invocation *invocation)
 static const struct command {
 	const char *name;
 	const char *summary;
-	const char *synopsis; /* as in ddns-muxctl(8); NULL: in the previous */
-	unsigned options;
+	const char *synopsis; /* as in ddns-muxctl(8) */
+	const char *example;
+	unsigned options; /* besides OPT_FILE, which all accept */
 	size_t min_operands, max_operands;
 	int (*run)(const struct invocation *invocation);
 } commands[] = {
-#define REQUEST OPT_REQUEST, 0, OPERANDS_ANY, run_request
     {"status", "show the state of the daemon and its targets (default)",
-	"[-s socket] [--json | -v] [status]", REQUEST},
-    {"stats", "show the counters", "[-s socket] [--json | --prometheus] stats",
-	REQUEST},
+	"[-f file | -s socket] [--json | -v] [status]", "status -v",
+	OPT_SOCKET | OPT_JSON | OPT_VERBOSE, 0, 0, run_request},
+    {"stats", "show the counters",
+	"[-f file | -s socket] [--json | --prometheus] stats",
+	"stats --prometheus", OPT_SOCKET | OPT_JSON | OPT_PROMETHEUS, 0, 0,
+	run_request},
     {"probe", "test whether each target can be used for its zones",
-	"[-f file] [--json] probe [target [zone]]", OPT_FILE | OPT_JSON, 0, 2,
-	run_probe},
+	"[-f file] [--json] probe [target [zone]]", "probe pdns-2 example.org",
+	OPT_JSON, 0, 2, run_probe},
     {"disable", "stop forwarding to a target",
-	"[-s socket] disable target | enable target", REQUEST},
-    {"enable", "resume forwarding to a target", NULL, REQUEST},
+	"[-f file | -s socket] disable target", "disable pdns-2", OPT_SOCKET, 1,
+	1, run_request},
+    {"enable", "resume forwarding to a target",
+	"[-f file | -s socket] enable target", "enable pdns-2", OPT_SOCKET, 1,
+	1, run_request},
     {"log-level", "set the log level: error, warning, notice, info, debug",
-	"[-s socket] log-level level | reload | verify", REQUEST},
-    {"reload", "reload the configuration", NULL, REQUEST},
-    {"verify", "make the daemon compare all synced zones now", NULL, REQUEST},
+	"[-f file | -s socket] log-level level", "log-level info", OPT_SOCKET,
+	1, 1, run_request},
+    {"reload", "reload the configuration", "[-f file | -s socket] reload",
+	"reload", OPT_SOCKET, 0, 0, run_request},
+    {"verify", "make the daemon compare all synced zones now",
+	"[-f file | -s socket] verify", "verify", OPT_SOCKET, 0, 0,
+	run_request},
     {"wait", "wait until the targets are up and in sync",
-	"[-s socket] [--json] wait [--timeout seconds] [target]", REQUEST},
+	"[-f file | -s socket] [--json] wait\n"
+	"                   [--timeout seconds] [target]",
+	"wait --timeout 600", OPT_SOCKET | OPT_JSON | OPT_TIMEOUT, 0, 1,
+	run_request},
     {"ping", "test whether the daemon runs, regardless of its targets",
-	"[-s socket] [--json] ping", REQUEST},
+	"[-f file | -s socket] [--json] ping", "ping", OPT_SOCKET | OPT_JSON, 0,
+	0, run_request},
     {"lookup", "show why a host is, or is not, in DNS",
-	"[-f file] [--json] lookup name | address", OPT_FILE | OPT_JSON, 1, 1,
-	run_lookup},
+	"[-f file] [--json] lookup name | address", "lookup laptop", OPT_JSON,
+	1, 1, run_lookup},
     {"compare", "print the records that differ between targets",
-	"[-f file] [--json] compare [zone] [target ...]", OPT_FILE | OPT_JSON,
-	0, OPERANDS_ANY, run_compare},
+	"[-f file] [--json] compare [zone] [target ...]", "compare example.org",
+	OPT_JSON, 0, OPERANDS_ANY, run_compare},
     {"sync", "copy a zone from one target to the others",
 	"[-f file] sync zone --from target\n"
 	"                   [--name name] [--dry-run [--json] | --yes]",
-	OPT_FILE | OPT_JSON | OPT_SYNC, 1, 1, run_sync},
+	"sync example.org --from pdns-1", OPT_JSON | OPT_SYNC, 1, 1, run_sync},
     {"init", "write a first configuration, with new keys",
 	"[-f file] init --zone zone ... target=address ...",
-	OPT_FILE | OPT_ZONE, 1, OPERANDS_ANY, run_init},
+	"init --zone example.org ns1=192.0.2.1 ns2=192.0.2.2", OPT_ZONE, 1,
+	OPERANDS_ANY, run_init},
     {"export", "print the settings for powerdns, bind, knot or kea",
 	"[-f file] export [--zone zone ...] program [target | key]",
-	OPT_FILE | OPT_ZONE, 1, 2, run_export},
-    {"genkey", "generate a TSIG key", "genkey name [algorithm]", 0, 1, 2,
-	run_genkey},
+	"export powerdns pdns-1", OPT_ZONE, 1, 2, run_export},
+    {"genkey", "generate a TSIG key", "genkey name [algorithm]", "genkey acme",
+	0, 1, 2, run_genkey},
 };
-
-/* The daemon reports that it does not know the command either. */
-static const struct command unknown_command = {NULL, NULL, NULL, REQUEST};
 
 #define NCOMMANDS (sizeof(commands) / sizeof(commands[0]))
 
-static const char options_help[] =
-    "\n"
-    "Options:\n"
-    "  -f file            use this configuration file\n"
-    "  -s socket          connect to this control socket\n"
-    "  -v                 status: list every synced zone\n"
-    "  --json             read-only commands: print JSON\n"
-    "  --prometheus       stats: print Prometheus metrics\n"
-    "  --timeout seconds  wait: fail after this time\n"
-    "  --from target      sync: copy from this target\n"
-    "  --name name        sync: change only this fully qualified name\n"
-    "  --dry-run          sync: print the changes without applying them\n"
-    "  --yes              sync: do not ask for confirmation\n"
-    "  --zone zone        init, export: a zone; repeat it for each\n"
-    "  -h, --help         print this help\n"
-    "  -V, --version      print the version\n"
-    "\n"
-    "Default configuration: " CONF_FILE_DEFAULT "\n"
-    "Default socket: " CONF_CONTROL_SOCKET_DEFAULT "\n"
-    "See ddns-muxctl(8).\n";
+static const struct {
+	unsigned option;
+	const char *name, *text;
+} option_help[] = {
+    {OPT_FILE, "-f file", "use this configuration file"},
+    {OPT_SOCKET, "-s socket", "connect to this control socket"},
+    {OPT_VERBOSE, "-v", "status: list every synced zone"},
+    {OPT_JSON, "--json", "read-only commands: print JSON"},
+    {OPT_PROMETHEUS, "--prometheus", "stats: print Prometheus metrics"},
+    {OPT_TIMEOUT, "--timeout seconds", "wait: fail after this time"},
+    {OPT_FROM, "--from target", "sync: copy from this target"},
+    {OPT_NAME, "--name name", "sync: change only this fully qualified name"},
+    {OPT_DRY_RUN, "--dry-run", "sync: print the changes without applying them"},
+    {OPT_YES, "--yes", "sync: do not ask for confirmation"},
+    {OPT_ZONE, "--zone zone", "init, export: a zone; repeat it for each"},
+    {OPT_HELP, "-h, --help", "print this help, or that of a command"},
+    {OPT_VERSION, "-V, --version", "print the version"},
+};
 
-static void
-print_usage(FILE *out)
+#define NOPTIONS (sizeof(option_help) / sizeof(option_help[0]))
+
+/* Returns the command of this name, or NULL. Accepts NULL. */
+static const struct command *
+find_command(const char *name)
 {
 	size_t i;
 
-	for (i = 0; i < NCOMMANDS; i++) {
-		if (commands[i].synopsis != NULL)
-			fprintf(out, "%6s ddns-muxctl %s\n",
-			    i == 0 ? "usage:" : "", commands[i].synopsis);
+	for (i = 0; name != NULL && i < NCOMMANDS; i++) {
+		if (strcmp(name, commands[i].name) == 0)
+			return &commands[i];
 	}
-	fputs("       ddns-muxctl help | -V\n", out);
+	return NULL;
+}
+
+/* Prints the synopsis of a command, or of all if command is NULL. */
+static void
+print_usage(FILE *out, const struct command *command)
+{
+	size_t i;
+
+	if (command != NULL) {
+		fprintf(out, "usage: ddns-muxctl %s\n", command->synopsis);
+		return;
+	}
+	for (i = 0; i < NCOMMANDS; i++)
+		fprintf(out, "%6s ddns-muxctl %s\n", i == 0 ? "usage:" : "",
+		    commands[i].synopsis);
+	fputs("       ddns-muxctl help [command] | -V\n", out);
 }
 
 static int
-usage(void)
+usage_error(const struct invocation *invocation, const char *error)
 {
-	print_usage(stderr);
-	return EXIT_CTL_ERROR;
+	int status = ctl_client_fail(invocation->command, error);
+
+	print_usage(stderr, find_command(invocation->command));
+	return status;
 }
 
 static void
-print_help(void)
+print_options(unsigned options)
 {
 	size_t i;
 
-	print_usage(stdout);
-	puts("\nCommands:");
-	for (i = 0; i < NCOMMANDS; i++)
-		printf("  %-10s %s\n", commands[i].name, commands[i].summary);
-	puts("  help       print this help");
-	fputs(options_help, stdout);
+	puts("\nOptions:");
+	for (i = 0; i < NOPTIONS; i++) {
+		if ((option_help[i].option & options) != 0)
+			printf("  %-18s %s\n", option_help[i].name,
+			    option_help[i].text);
+	}
+}
+
+/* Prints the help for a command, or for all if command is NULL. */
+static void
+print_help(const struct command *command)
+{
+	size_t i;
+
+	print_usage(stdout, command);
+	if (command != NULL) {
+		printf("\n%s: %s\n", command->name, command->summary);
+		print_options(command->options | OPT_FILE);
+		printf("\nExample:\n  ddns-muxctl %s\n", command->example);
+	} else {
+		puts("\nCommands:");
+		for (i = 0; i < NCOMMANDS; i++)
+			printf("  %-10s %s\n", commands[i].name,
+			    commands[i].summary);
+		puts("  help       print this help");
+		print_options(UINT_MAX);
+	}
+	puts("\nDefault configuration: " CONF_FILE_DEFAULT "\n"
+	     "Default socket: " CONF_CONTROL_SOCKET_DEFAULT "\n"
+	     "See ddns-muxctl(8).");
 }
 
 /* Adds the argument of --zone. Prints an error and returns false on failure. */
@@ -428,25 +510,25 @@ store_option(struct invocation *invocation, int option)
 		return OPT_JSON;
 	case 'P':
 		invocation->format = "--prometheus";
-		return OPT_FORMAT;
+		return OPT_PROMETHEUS;
 	case 'v':
 		invocation->format = "-v";
-		return OPT_FORMAT;
+		return OPT_VERBOSE;
 	case 'T':
 		invocation->timeout = optarg;
 		return OPT_TIMEOUT;
 	case 'F':
 		invocation->sync.source = optarg;
-		return OPT_SYNC;
+		return OPT_FROM;
 	case 'N':
 		invocation->sync.name = optarg;
-		return OPT_SYNC;
+		return OPT_NAME;
 	case 'n':
 		invocation->sync.is_dry_run = true;
-		return OPT_SYNC;
+		return OPT_DRY_RUN;
 	case 'y':
 		invocation->sync.is_confirmed = true;
-		return OPT_SYNC;
+		return OPT_YES;
 	case 'Z':
 		return store_zone(&invocation->zones, optarg) ? OPT_ZONE : 0;
 	case 'h':
@@ -484,24 +566,36 @@ parse_arguments(int argc, char **argv, struct invocation *invocation)
 			return false;
 		invocation->options |= option;
 	}
-	if (optind < argc && (invocation->options & OPT_VERSION) != 0)
-		return false;
-	invocation->command = optind < argc ? argv[optind++] : "status";
+	invocation->command = optind < argc ? argv[optind++] : NULL;
 	invocation->operands = argv + optind;
 	invocation->noperands = (size_t)(argc - optind);
 	return true;
 }
 
-static const struct command *
-find_command(const char *name)
+/* Checks the options and the number of operands, and runs the command. */
+static int
+run_command(const struct invocation *invocation)
 {
+	const struct command *command = find_command(invocation->command);
+	char error[LOG_LINE_MAX];
+	unsigned invalid;
 	size_t i;
 
-	for (i = 0; i < NCOMMANDS; i++) {
-		if (strcmp(name, commands[i].name) == 0)
-			return &commands[i];
+	if (command == NULL)
+		return usage_error(invocation, "unknown command");
+	invalid = invocation->options & ~(command->options | OPT_FILE);
+	for (i = 0; i < NOPTIONS; i++) {
+		if ((option_help[i].option & invalid) == 0)
+			continue;
+		snprintf(error, sizeof(error),
+		    "the option \"%s\" does not apply", option_help[i].name);
+		return usage_error(invocation, error);
 	}
-	return &unknown_command;
+	if (invocation->noperands < command->min_operands)
+		return usage_error(invocation, "an argument is missing");
+	if (invocation->noperands > command->max_operands)
+		return usage_error(invocation, "too many arguments");
+	return command->run(invocation);
 }
 
 int
@@ -509,25 +603,27 @@ main(int argc, char **argv)
 {
 	struct invocation invocation = {
 	    .file = CONF_FILE_DEFAULT, .socket = CONF_CONTROL_SOCKET_DEFAULT};
-	const struct command *command;
 
-	if (!parse_arguments(argc, argv, &invocation))
-		return usage();
-	if ((invocation.options & OPT_HELP) != 0 ||
-	    strcmp(invocation.command, "help") == 0) {
-		print_help();
+	if (!parse_arguments(argc, argv, &invocation)) {
+		print_usage(stderr, NULL);
+		return EXIT_CTL_ERROR;
+	}
+	if ((invocation.options & OPT_HELP) != 0) {
+		print_help(find_command(invocation.command));
 		return 0;
 	}
-	if ((invocation.options & OPT_VERSION) != 0) {
+	if (invocation.command == NULL &&
+	    (invocation.options & OPT_VERSION) != 0) {
 		printf("ddns-muxctl %s\n", PACKAGE_VERSION);
+		return 0;
+	}
+	if (invocation.command == NULL)
+		invocation.command = "status";
+	if (strcmp(invocation.command, "help") == 0) {
+		print_help(find_command(invocation.operands[0]));
 		return 0;
 	}
 	if (is_json(&invocation))
 		ctl_client_use_json();
-	command = find_command(invocation.command);
-	if ((invocation.options & ~command->options) != 0 ||
-	    invocation.noperands < command->min_operands ||
-	    invocation.noperands > command->max_operands)
-		return usage();
-	return command->run(&invocation);
+	return run_command(&invocation);
 }

@@ -405,7 +405,7 @@ def test_invalid_commands_are_rejected(controlled):
     for words in (["frobnicate"], ["status", "x"], ["disable"],
                   ["disable", "one", "two"], ["--prometheus", "status"],
                   ["--json", "reload"]):
-        assert "unknown command" in daemon.ctl(*words, status=3)
+        assert "usage: " in daemon.ctl(*words, status=3)
     assert "no such target" in daemon.ctl("disable", "three", status=3)
 
 
@@ -422,7 +422,24 @@ def test_invalid_option_prints_usage():
         done = subprocess.run([mux.CTL, *words], capture_output=True,
                               text=True, check=False)
         assert done.returncode == 3
-        assert "usage: ddns-muxctl" in done.stderr
+        assert re.match(r"\S*ddns-muxctl: .+\nusage: ddns-muxctl", done.stderr)
+
+
+def test_each_command_has_help_and_accepts_a_file(tmp_path):
+    def run(*words):
+        return subprocess.run([mux.CTL, *words], capture_output=True, text=True,
+                              check=False)
+    listed = run("help").stdout.split("\n\n")[1]
+    for command in set(re.findall(r"(?m)^  (\S+)", listed)) - {"help"}:
+        text = run(command, "--help").stdout
+        example = re.search(r"Example:\n  ddns-muxctl (.*)", text)[1].split()
+        assert example[0] == command and "Commands:" not in text
+        assert "usage" not in run("-f", tmp_path / "a/b/c", *example).stderr
+
+
+def test_file_names_the_control_socket(controlled):
+    daemon, *_ = controlled()
+    subprocess.run([mux.CTL, "-f", daemon.file, "wait"], check=True)
 
 
 def test_missing_daemon_is_reported(tmp_path):
