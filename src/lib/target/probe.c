@@ -194,7 +194,8 @@ probe_no_response_text(const struct probe_step *step)
 	case TSTAT_CONNECT_FAILED:
 		return "unreachable: connection refused or no route";
 	case TSTAT_TIMEOUT:
-		return "timeout: check the server and any firewall";
+		return "timeout: check the server, and that any firewall "
+		       "allows TCP and UDP";
 	default:
 		return cause_text(step);
 	}

@@ -237,7 +237,9 @@ poll_targets(struct session *session, uint32_t targets, unsigned max_idle,
 		else if (is_ready)
 			handle_ready(session, t);
 		else if (now_us - conn->active_us >= idle_us)
-			session_fail(session, t, "timeout");
+			session_fail(session, t,
+			    "timeout over TCP: check the server and any "
+			    "firewall");
 	}
 }
 

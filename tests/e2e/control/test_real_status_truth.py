@@ -215,3 +215,10 @@ def test_conflict_ends_wait_and_is_printed_once(rig):
     waited = daemon.ctl("wait", "--timeout", str(mux.ENDLESS_MS), status=1)
     for text in " ".join(waited.split()), check(daemon, "degraded"):
         assert text.count(f"printer.{FORWARD} is on") == 1
+
+
+def test_probe_names_tcp_if_a_firewall_drops_only_that(rig):
+    daemon, _, server = rig.quick_start("knot", "knot")
+    with daemon.without(server, fault="silent TCP"):
+        assert "timeout over TCP" in daemon.ctl("probe", server.name, FORWARD,
+                                                status=1)

@@ -87,8 +87,10 @@ class Relay:
             self._listen()
         if self.faults["reset"]:
             self.reset_connections()
-        option = ATTACH_FILTER if self.faults["silent"] else DETACH_FILTER
         for sock in *self.listeners, *(c.front for c in self.connections):
+            is_silent = self.faults["silent"] or (
+                self.faults["silent TCP"] and sock.type == socket.SOCK_STREAM)
+            option = ATTACH_FILTER if is_silent else DETACH_FILTER
             with contextlib.suppress(OSError):  # closed, or has no filter
                 sock.setsockopt(socket.SOL_SOCKET, option, FILTER)
         for connection in list(self.connections):

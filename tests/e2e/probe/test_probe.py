@@ -77,7 +77,7 @@ def test_probe_covers_every_target_and_zone(start, targets):
     daemon.stop()
     before = len(dead.received)
     good = "OK: updates are accepted"
-    bad = "timeout: check the server and any firewall"
+    bad = "timeout: check the server, and that any firewall allows TCP and UDP"
     assert daemon.ctl("probe", status=1).splitlines() == [
         f"one a.example.: {good}", f"one b.example.: {good}",
         f"two b.example.: {good}",
