@@ -146,8 +146,9 @@ privs_is_out_of_reach(const char *path, const char *user)
 	return is_denied;
 }
 
+/* The type of resource fits both an int and the unsigned enum of glibc. */
 static bool
-set_limit(int resource, rlim_t count)
+set_limit(unsigned short resource, rlim_t count)
 {
 	const struct rlimit limit = {count, count};
 

@@ -169,7 +169,7 @@ test_shows_one_target_down(void **state)
 
 	(void)state;
 	set_state(site, 1, TARGET_DOWN, 42);
-	t->refusal.steps[PROBE_QUERY] =
+	t->report.result.steps[PROBE_QUERY] =
 	    (struct probe_step){.is_done = true, .cause = TSTAT_TIMEOUT};
 	set_zone(site, SYNC_FAILED, "connection refused");
 	text = render(site, "rebooting", STATE_DEGRADED);
@@ -207,6 +207,7 @@ test_untrusted_text_is_escaped(void **state)
 
 	(void)state;
 	set_state(site, 1, TARGET_REFUSING, 7000);
+	t->nrefused = 1;
 	t->refusal.steps[PROBE_QUERY] =
 	    t->refusal.steps[PROBE_UPDATE] =
 		(struct probe_step){.is_done = true,
