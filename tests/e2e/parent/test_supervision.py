@@ -14,6 +14,7 @@ import pytest
 
 import fake
 import mux
+import namespace
 import wire
 from client import TIMEOUT_S
 from daemon_util import (assert_responds, is_running, needs_root, update,
@@ -75,20 +76,25 @@ def test_hung_worker_exits_with_its_parent(start, targets):
     wait_for(lambda: not is_running(worker), "still running")
 
 
+@needs_root
 def test_repeated_starts_leak_nothing(targets, tmp_path):
     """No lock, socket, shared memory or process is left behind."""
     one, = targets("one")
     file = mux.write_secret(tmp_path / "ddns-mux.conf", mux.config_text(
         [one], control_socket=str(tmp_path / "control.sock")))
     pid_file = tmp_path / "pid"
-    before = set(os.listdir("/dev/shm"))
-    for _ in range(int(os.environ.get("DDNS_MUX_STARTS", "20"))):
-        assert run("-f", str(file), "-p", str(pid_file)).returncode == 0
-        pid = int(pid_file.read_text())
-        os.kill(pid, signal.SIGTERM)
-        wait_for(lambda: not is_running(pid), "still running")
+
+    def start_repeatedly():
+        """Has a /dev/shm of its own, because other tests use the host's."""
+        namespace.sh("mount --make-rprivate /; mount -t tmpfs none /dev/shm")
+        for _ in range(int(os.environ.get("DDNS_MUX_STARTS", "20"))):
+            assert run("-f", str(file), "-p", str(pid_file)).returncode == 0
+            pid = int(pid_file.read_text())
+            os.kill(pid, signal.SIGTERM)
+            wait_for(lambda: not is_running(pid), "still running")
+        assert not os.listdir("/dev/shm")
+    namespace.run_unshared(namespace.MOUNTS, start_repeatedly)
     assert sorted(os.listdir(tmp_path)) == ["ddns-mux.conf"]
-    assert set(os.listdir("/dev/shm")) == before
 
 
 def test_update_ids_are_unique_across_reloads(start, targets):
