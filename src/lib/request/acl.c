@@ -24,6 +24,22 @@ has_type(const uint16_t *types, size_t count, uint16_t type)
 	return count > 0;
 }
 
+/* Returns whether a set of zones or patterns has other than this default. */
+static bool
+is_custom(const struct zone_set *set, const struct name *default_name)
+{
+	return set->count > 1 ||
+	       (set->count == 1 && !name_eq(&set->names[0], default_name));
+}
+
+static bool
+has_custom_names(const struct conf_client *key)
+{
+	static const struct name any_name = {3, {1, '*'}};
+
+	return is_custom(&key->names, &any_name);
+}
+
 bool
 acl_allows_type(
     const struct request *req, const struct name *owner, uint16_t type)
@@ -32,6 +48,9 @@ acl_allows_type(
 
 	if (has_type(set->types, set->count, type))
 		return true;
+	/* A delegation takes over all names below it (RFC 1034 4.2.1). */
+	if (type == TYPE_NS && has_custom_names(req->client))
+		return false;
 	/* Sync does not repair these, and some of them crash Knot 3.2. */
 	if (rdata_is_server_generated(type))
 		return false;
@@ -96,14 +115,6 @@ acl_allows_name(const struct conf_client *key, const struct name *owner)
 	return key->names.count == 0;
 }
 
-/* Returns whether a set of zones or patterns has other than this default. */
-static bool
-is_custom(const struct zone_set *set, const struct name *default_name)
-{
-	return set->count > 1 ||
-	       (set->count == 1 && !name_eq(&set->names[0], default_name));
-}
-
 static bool
 has_custom_types(const struct type_set *set)
 {
@@ -114,14 +125,14 @@ has_custom_types(const struct type_set *set)
 size_t
 acl_max_records(const struct conf *conf, const struct conf_client *key)
 {
-	static const struct name any_name = {3, {1, '*'}}, root = {.len = 1};
+	static const struct name root = {.len = 1};
 
 	if (conf->nclients <= 1)
 		return SIZE_MAX;
 	if (key->max_records != CONF_RECORDS_DEFAULT)
 		return key->max_records;
-	if (is_custom(&key->names, &any_name) ||
-	    is_custom(&key->zones, &root) || has_custom_types(&key->types))
+	if (has_custom_names(key) || is_custom(&key->zones, &root) ||
+	    has_custom_types(&key->types))
 		return RECORDS_RESTRICTED;
 	/* It can overwrite the records of the other keys anyway. */
 	return SIZE_MAX;

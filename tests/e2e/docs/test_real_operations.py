@@ -350,8 +350,8 @@ def test_address_moves_to_the_working_instance(empty_site):
     site.follow("HA 1.1")
     site.follow("HA 2.1", with_address)
     site.host("pdns-2").stop("pdns")
-    site.kea.shell("ddns-muxctl genkey acme >/run/wrong.key; printf '%s\\n' "
-                   "'server 127.0.0.1 5320' 'zone example.org' "
+    site.kea.shell("ddns-muxctl genkey kea-ddns-key >/run/wrong.key; "
+                   "printf '%s\\n' 'server 127.0.0.1 5320' 'zone example.org' "
                    "'update delete a.example.org' send | "
                    "nsupdate -k /run/wrong.key")
     wait_until(lambda: site.kea.shell("ddns-muxctl status").returncode == 2,
@@ -363,7 +363,11 @@ def test_address_moves_to_the_working_instance(empty_site):
             site.do(block)
         wait_for_address(site.host(holder))
         site.do(check)
-    assert holds(site.host("pdns-1"), "web.example.org") == ["192.0.2.21"]
+    assert holds(site.host("pdns-1"), "_acme-challenge.example.org",
+                 "TXT") == ['"test"']
+    assert "REFUSED" in site.host("web").shell(
+        "printf '%s\\n' 'server 192.0.2.12' 'update delete example.org MX' "
+        "send | nsupdate -k acme.key").stdout
     site.host("pdns-1").stop("pdns")
     wait_until(lambda: site.kea.shell("/etc/keepalived/check-ddns-mux")
                .returncode == 1, LIMIT, "the check fails without name servers")

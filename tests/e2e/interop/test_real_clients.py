@@ -36,7 +36,7 @@ needs_traefik = pytest.mark.skipif(not shutil.which("traefik"),
 needs_dhcpd = pytest.mark.skipif(
     not shutil.which("dhcpd", path="/usr/sbin:/usr/local/sbin"),
     reason="no ISC DHCP: Debian has none after release 13")
-KEY = random_key("acme.")
+KEY, ACME_KEY = random_key("admin."), random_key("acme.")
 GUIDE = [block for block in guide.read("CLIENTS")
          if block.section.startswith("CLIENTS 3.")]
 ZONE = FORWARD.rstrip(".")
@@ -51,7 +51,8 @@ class Env:
     def adapt(self, text, *changes):
         """Substitutes the test's address, port and secret in the guide's
         text."""
-        for old, new in (*changes, ("SECRET==", key_text(KEY)["secret"]),
+        key = ACME_KEY if "acme." in text else KEY
+        for old, new in (*changes, ("SECRET==", key_text(key)["secret"]),
                          ("192.0.2.10:53", f"{HOST}:{self.port}"),
                          ("port = 53", f"port = {self.port}"),
                          ("server 192.0.2.10", f"server {HOST} {self.port}"),
@@ -100,7 +101,8 @@ def fixture_port():
 
 @pytest.fixture(name="env", params=["both", "one-down"])
 def fixture_env(request, servers, start, port):
-    daemon = start([s.as_target(s.dir.name) for s in servers], [KEY],
+    acme = ACME_KEY.config(names="_acme-challenge.*", types="TXT")
+    daemon = start([s.as_target(s.dir.name) for s in servers], [KEY, acme],
                    listen_udp=f"{HOST}:{port}", listen_tcp=f"{HOST}:{port}",
                    client_deadline_ms=400, workers=2, control_socket=True,
                    require_confirmation="available",
@@ -117,7 +119,7 @@ def fixture_env(request, servers, start, port):
 def test_documented_configuration_is_valid(tmp_path):
     """Combines the guide's settings with an unsigned target."""
     part, = (b for b in GUIDE if b.path == "/etc/ddns-mux/ddns-mux.conf")
-    for name in ("acme", "kea-ddns-key"):
+    for name in ("acme", "admin", "kea-ddns-key"):
         write_secret(tmp_path / f"{name}.key", subprocess.run(
             [CTL, "genkey", name], capture_output=True, text=True,
             check=True).stdout)
@@ -132,7 +134,7 @@ def test_documented_configuration_is_valid(tmp_path):
 @pytest.mark.parametrize("option", ["", " -v"], ids=["udp", "tcp"])
 def test_nsupdate_discovers_the_zone(env, tmp_path, option):
     """Without a "zone" command, nsupdate queries the name's SOA."""
-    write_secret(tmp_path / "acme.key", Bind.KEY.format(**key_text(KEY)))
+    write_secret(tmp_path / "admin.key", Bind.KEY.format(**key_text(KEY)))
     name = f"nsupdate{len(option)}.{ZONE}"
     env.follow("CLIENTS 3.2", tmp_path, ("nsupdate", "nsupdate" + option),
                ("test.example.org", name))
@@ -160,10 +162,10 @@ def test_nsupdate_discovers_the_server(env, tmp_path):
 
 
 def test_ddclient_updates_its_address(env, tmp_path):
-    write_secret(tmp_path / "acme.key", Bind.KEY.format(**key_text(KEY)))
+    write_secret(tmp_path / "admin.key", Bind.KEY.format(**key_text(KEY)))
     text, = (b.text for b in GUIDE if "protocol=nsupdate" in b.text)
     write_secret(tmp_path / "conf", env.adapt(
-        text, ("/etc/acme.key", "acme.key"),
+        text, ("/etc/admin.key", "admin.key"),
         ("server=192.0.2.10", f"server={HOST}:{env.port}")))
     done = subprocess.run(
         [find_program("ddclient"), "-daemon=0", "-force", "-use=ip",

@@ -22,6 +22,9 @@ static const struct row rows[] = {
     /* The default denies LUA, DNAME and the infrastructure of a zone. */
     {NULL, NULL, HOST, "A", STAT_NO_CAUSE},
     {NULL, NULL, HOST, "NS", STAT_NO_CAUSE},
+    {"*", NULL, HOST, "NS", STAT_NO_CAUSE},
+    {HOST, NULL, HOST, "NS", STAT_TYPE_DENIED},
+    {HOST, "default NS", HOST, "NS", STAT_NO_CAUSE},
     {NULL, NULL, HOST, "ANY", STAT_NO_CAUSE},
     {NULL, NULL, HOST, "LUA", STAT_TYPE_DENIED},
     {NULL, NULL, HOST, "DNAME", STAT_TYPE_DENIED},
