@@ -55,8 +55,8 @@ sed -e '/^@/d' -e 's,%%DOCSDIR%%,share/doc/ddns-mux,' -e 's/\.gz$//' \
     conf/freebsd/pkg-plist >"$work/listed"
 same_as_installed conf/freebsd/pkg-plist
 for list in conf/openbsd/pkg/PLIST conf/freebsd/pkg-plist; do
-	grep -q '^@sample.*/ddns-mux\.conf' "$list" ||
-	    error "$list: no sample configuration"
+	! grep -q '^@sample.*/ddns-mux\.conf' "$list" ||
+	    error "$list: a sample configuration makes init refuse"
 	grep -q '^@.*/db/ddns-mux' "$list" || error "$list: no state directory"
 done
 

@@ -31,7 +31,5 @@ GROUPS=		_ddnsmux
 
 post-install:
 	@${MKDIR} ${STAGEDIR}${ETCDIR} ${STAGEDIR}/var/db/ddns-mux
-	${INSTALL_DATA} ${STAGEDIR}${DOCSDIR}/ddns-mux.conf.example \
-		${STAGEDIR}${ETCDIR}/ddns-mux.conf.sample
 
 .include <bsd.port.mk>

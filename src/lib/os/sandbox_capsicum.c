@@ -1,16 +1,21 @@
 /* SPDX-License-Identifier: ISC */
-/* FreeBSD: Capsicum rights on descriptors. Capability mode is not entered,
- * because it forbids connect() and sending to a UDP client's address. */
+/* FreeBSD: Capsicum rights on descriptors, and an empty root directory.
+ * Capability mode is not entered, because it forbids connect() and sending to a
+ * UDP client's address. */
 #include "lib/os/sandbox.h"
 
 #include <sys/types.h>
 #include <sys/capsicum.h>
 #include <sys/procctl.h>
 
+#include <errno.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "lib/base/log.h"
 #include "lib/os/privs.h"
+
+#define EMPTY_DIR "/var/empty"
 
 const char sandbox_name[] = "Capsicum rights, no new privileges";
 const char sandbox_write_hint[] = "";
@@ -91,11 +96,29 @@ sandbox_worker_early(const struct sandbox_worker *worker)
 	return limit_all(worker) || sandbox_fail("Capsicum rights");
 }
 
+/* The host may allow chroot(2) to a process that cannot gain privileges. If it
+ * does not, the worker runs without. */
+static bool
+enter_empty_root(void)
+{
+	if (chroot(EMPTY_DIR) == -1) {
+		log_notice(
+		    "sandbox: no chroot to " EMPTY_DIR
+		    ": %s; check the sysctl security.bsd.unprivileged_chroot",
+		    strerror(errno));
+		return true;
+	}
+	if (chdir("/") == -1)
+		return sandbox_fail("chdir");
+	log_notice("sandbox: chroot to " EMPTY_DIR);
+	return true;
+}
+
 bool
 sandbox_worker(const struct sandbox_worker *worker)
 {
 	(void)worker;
-	return privs_forbid_fork();
+	return enter_empty_root() && privs_forbid_fork();
 }
 
 const char *

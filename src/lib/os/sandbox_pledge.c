@@ -94,7 +94,8 @@ sandbox_worker(const struct sandbox_worker *worker)
 const char *
 sandbox_hint(int signo)
 {
-	return signo == SIGABRT ? ": possible pledge violation; please "
-				  "report the system call in dmesg"
-				: "";
+	return signo == SIGABRT
+		   ? ": possible pledge violation; run \"ddns-mux -d\" in a "
+		     "terminal, and report the system call that it shows"
+		   : "";
 }

@@ -14,6 +14,7 @@ import subprocess
 import pytest
 
 import mux
+import namespace
 import wire
 from client import TIMEOUT_S
 from daemon_util import (assert_responds, is_running, needs_root, proc_status,
@@ -289,3 +290,22 @@ def test_memory_has_no_stray_secrets(stack, targets, tmp_path):
             limit = 0 if form == "base64" else 1 + (pid != daemon.pid)
             assert copies <= limit, f"{copies} of {name}, {form}, in {pid}"
             assert copies or form == "base64", f"{name} not found"
+
+
+@pytest.mark.bsd_sandbox
+@pytest.mark.skipif("Capsicum" not in FEATURES, reason="not built for FreeBSD")
+@pytest.mark.parametrize("user", ["", "nobody"])
+def test_freebsd_worker_has_an_empty_root_if_allowed(targets, user):
+    """Root stands for a host that allows an unprivileged chroot."""
+    def run():
+        namespace.sh("mount --make-rprivate /; mount -t tmpfs none /var; "
+                     "mkdir /var/empty")
+        with Mux(targets("one"), user=user) as daemon:
+            assert_responds(daemon.udp)
+            is_claimed = not daemon.wait_log("sandbox: (no )?chroot")[1]
+            return is_claimed, [not os.listdir(f"/proc/{worker}/{link}")
+                                for worker in daemon.workers()
+                                for link in ("root", "cwd")]
+    is_allowed = user == ""
+    assert namespace.run_unshared(namespace.MOUNTS, run) == (
+        is_allowed, [is_allowed] * 2)

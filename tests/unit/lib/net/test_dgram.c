@@ -93,14 +93,13 @@ test_datagrams_arrive_intact(void **state)
 static void
 test_response_source_matches_request(void **state)
 {
-	struct addr local;
-	/* On the BSDs, 127.0.0.1 is the only local address in its network. */
-	int fd = listen_on("127.0.0.5", &local);
+	struct addr other;
 
 	(void)state;
-	if (fd != -1)
-		close(fd);
-	check_echo("0.0.0.0", fd != -1 ? "127.0.0.5" : "127.0.0.1");
+	/* On the BSDs, 127.0.0.1 is the only local address in its network. */
+	assert_true(addr_parse_bare("127.0.0.5", &other));
+	check_echo(
+	    "0.0.0.0", sock_is_nonlocal(&other) ? "127.0.0.1" : "127.0.0.5");
 	check_echo("[::]", "[::1]");
 }
 
