@@ -119,7 +119,7 @@ def test_images_forward_repair_and_serve_metrics(tmp_path):
 
         with ns2.stopped():
             assert servers.send_update(
-                5300, keys["kea."], ["add www 60 A 192.0.2.1"]) == "NOERROR"
+                5320, keys["kea."], ["add www 60 A 192.0.2.1"]) == "NOERROR"
         daemon.run(*wait)
         for server in ns1, ns2:
             assert "www.example.org. 60 A 192.0.2.1" in server.axfr()
@@ -127,3 +127,16 @@ def test_images_forward_repair_and_serve_metrics(tmp_path):
         wait_for(lambda: "\nddns_mux_build_info{" in metrics(), "no metrics")
         assert "\nnode_textfile_scrape_error 0\n" in metrics()
         assert daemon.stop(signal.SIGTERM) == 0
+
+
+def test_init_works_in_the_image():
+    image = dict(containerfile.stages()["ddns-mux"])
+    done = subprocess.run(["unshare", "--mount", "sh", "-ec", f"""
+        mkdir -p etc/ddns-mux
+        mount -t tmpfs -o mode=755 none etc/ddns-mux
+        mount --rbind /dev dev
+        chroot . /usr/local/sbin/ddns-muxctl init --zone example.org a=192.0.2.1
+        chroot --userspec={image["USER"]} . /usr/local/sbin/ddns-mux -n"""],
+        cwd=containerfile.ROOTS / "ddns-mux", stdout=subprocess.PIPE, text=True,
+        check=True)
+    assert all(f":{port}" in done.stdout for port in image["EXPOSE"].split())

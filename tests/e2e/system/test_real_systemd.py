@@ -55,6 +55,16 @@ def test_start_reload_upgrade_and_stop(host, targets):
 # The journal
 
 
+def test_service_starts_once_a_typo_is_corrected(host, targets):
+    one = targets("one")
+    host.configure(one, nonsense=1)
+    host.systemctl("start", check=False)
+    wait_for(lambda: int(host.show("NRestarts")) > 6, "systemd has given up")
+    host.configure(one, **listen("127.0.0.1"))
+    host.systemctl("restart")
+    assert_serves("127.0.0.1")
+
+
 def test_outage_is_a_warning_in_the_journal(host, targets):
     one, = targets("one")
     host.configure([{**one.config(), "address": f"127.0.0.1:{free_port()}"}],
@@ -123,7 +133,6 @@ def test_restart_changes_to_and_from_the_wildcard_address(host, targets):
         host.configure(one, workers=4, **listen(address))
         host.systemctl("restart")
         assert_serves("127.0.0.1")
-        host.systemctl("reset-failed")  # resets the start rate limit
     # systemd 257 closes stored sockets asynchronously; 252 hides the race.
     assert host.show("NFileDescriptorStore") == "0"
 
