@@ -426,12 +426,10 @@ step_faults()
 	sh tests/faults.sh --schedules 32 --out "$logs/faults"
 }
 
-# The demo checks the repairs and the direct edit itself.  It prints the log of
-# the start-up, which must be free of warnings.
+# The demo checks each of its steps itself.
 step_demo()
 {
-	sh tests/demo.sh --once --port 5453 &&
-	    ! grep -E 'ddns-mux: .* (warning|error): ' "$logs/demo.log"
+	sh tests/demo.sh --once --port 5453
 }
 
 # The tarball needs neither the autotools nor git.

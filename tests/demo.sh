@@ -7,7 +7,7 @@
 #
 #	sh tests/demo.sh [--once] [--port number]
 #
-# --once  exit at the end, instead of running until Ctrl-C
+# --once  do not wait for Enter between the steps, or for Ctrl-C at the end
 # --port  where ddns-mux listens on 127.0.0.1; default 5320
 
 set -eu
@@ -23,6 +23,17 @@ once=
 heading()
 {
 	printf '\n==> %s\n' "$*"
+}
+
+# Begins a step.  On a terminal, each step has a screen of its own.
+next_screen()
+{
+	if [ -z "$once" ] && [ -t 0 ] && [ -t 1 ]; then
+		printf '\nPress Enter to continue. '
+		read -r _ || :
+		clear 2>/dev/null || :
+	fi
+	heading "$@"
 }
 
 fail()
@@ -326,6 +337,14 @@ ctl()
 	"$build/ddns-muxctl" -s "$socket" "$@"
 }
 
+# Prints the state, its reasons, and the table of name servers.
+show_status()
+{
+	printf '\nFrom "ddns-muxctl status":\n'
+	ctl status | sed -n -e '/^workers/,/^target \//{/^target \//!d;}' \
+	    -e '/^state/,/^$/s/^./    &/p'
+}
+
 is_down()
 {
 	ctl status | grep -q "$1 .* down"
@@ -343,8 +362,7 @@ show_in_sync()
 	[ "$(addresses target-1)" = "$(addresses target-2)" ] &&
 	    [ "$(addresses target-2 | wc -l)" -eq "$1" ] ||
 	    fail "a target has the wrong records"
-	echo
-	ctl status
+	show_status
 }
 
 start_mux()
@@ -385,8 +403,9 @@ ask_for_name()
 	! printf '%s\n' "server $host $port" "zone $zone" \
 	    "prereq yxdomain $1.$zone" "prereq yxrrset $1.$zone DHCID $dhcid" \
 	    "update delete $1.$zone A" "update add $1.$zone 300 A $2" send |
-	    nsupdate -k "$work/demo-client.key" || fail "the name was replaced"
-	echo
+	    nsupdate -k "$work/demo-client.key" 2>/dev/null ||
+	    fail "the name was replaced"
+	printf 'The name is protected.  "ddns-muxctl lookup %s" says why:\n\n' "$1"
 }
 
 has_problem()
@@ -438,58 +457,65 @@ second=$started
 heading "starting ddns-mux on $host:$port, with sync for $zone"
 start_mux
 ctl wait --timeout 60
-cat "$work/ddns-mux.log"
+! grep -E ' (warning|error): ' "$work/ddns-mux.log" ||
+    fail "the start has caused warnings"
 
-heading "1. One update reaches both servers"
+next_screen "1. One update reaches both servers"
 send_update hello 192.0.2.1
 show_in_sync 1
 
-heading "2. target-2 is stopped; updates still succeed"
+next_screen "2. target-2 is stopped; updates still succeed"
 stop "$second"
 send_update outage 192.0.2.2
 show_targets
 wait_for "the outage in the status" "$mux" "$work/ddns-mux.log" is_down target-2
-echo
-ctl status || :
+show_status
 
-heading "3. target-2 is restarted, and gets the update that it missed"
+next_screen "3. target-2 is restarted, and gets the update that it missed"
 start_powerdns target-2 "$port_2"
 second=$started
 show_in_sync 2
 
-heading "4. target-2 is wiped: a new database with an empty zone"
+next_screen "4. target-2 is wiped: a new database with an empty zone"
 stop "$second"
 install_powerdns target-2 "$port_2"
 show_targets
 
-heading "5. target-2 is restarted, and is filled from target-1"
+next_screen "5. target-2 is restarted, and is filled from target-1"
 start_powerdns target-2 "$port_2"
 show_in_sync 2
 
-heading "6. target-1 is edited directly, and the edit is copied to target-2"
+next_screen "6. target-1 is edited directly, and the edit is copied to target-2"
 edit_directly target-1 printer 192.0.2.9
-show_targets
-printf '\nafter "ddns-muxctl wait":\n'
 show_in_sync 3
-echo
-grep "direct edit: printer" "$work/ddns-mux.log" ||
+grep -q "direct edit: printer" "$work/ddns-mux.log" ||
     fail "the edit was not logged"
 
-heading "7. A DHCP client asks for the name printer; \"lookup\" explains"
+next_screen "7. A DHCP client cannot take the name of the printer"
 ask_for_name printer 192.0.2.77
 wait_for "the problem in the status" "$mux" "$work/ddns-mux.log" has_problem
-"$build/ddns-muxctl" -f "$work/ddns-mux.conf" lookup "printer.$zone" |
-    tee "$work/lookup.txt"
+"$build/ddns-muxctl" -f "$work/ddns-mux.conf" lookup printer |
+    tee "$work/lookup.txt" | fold -s
 grep -q "taken by a static record" "$work/lookup.txt" ||
     fail "lookup did not find the cause"
+
+next_screen "The demo has succeeded"
+cat <<EOF
+Two servers without a shared database ended with the same records, after an
+outage, a wiped disk, and an edit by hand.  A static name stayed protected.
+To set up your own site, see the quick start in README.
+EOF
 [ -z "$once" ] || exit 0
 
-heading "commands to try in another terminal:"
+heading "Try these in another terminal"
+echo "# Show the whole status:"
+echo "$build/ddns-muxctl -s $socket"
+echo "# Add a host:"
 update_command again 192.0.2.3
+echo "# List the zone on each server, with its bookkeeping records:"
 echo "dig @$host -p $port_1 $zone AXFR"
 echo "dig @$host -p $port_2 $zone AXFR"
-echo "$build/ddns-muxctl -s $socket"
-heading "the log of ddns-mux; Ctrl-C ends the demo"
+heading "The log of ddns-mux follows; Ctrl-C ends the demo"
 tail -n 0 -f "$work/ddns-mux.log" &
 pids="$! $pids"
 trap 'exit 0' INT
