@@ -85,28 +85,39 @@ build_in()
 }
 
 # count_cases LOG...: prints the numbers of cases in the logs of "make check".
-# A program that does not use cmocka is one case.
+# A program is one case, unless it uses cmocka or is the simulator.  A case
+# counts as failed from its start to its result, because it may crash.
 count_cases()
 {
-	awk 'FNR == 1 { has_cases = 0 }
-	    /^\[ RUN / { has_cases = is_running = 1 }
-	    /^\[ +OK \]/ { passed++; is_running = 0 }
-	    /^\[ +SKIPPED \]/ && is_running { skipped++; is_running = 0 }
+	awk 'FNR == 1 { has_cases = is_running = 0; failed_before = failed }
+	    /^\[ RUN / { failed++; has_cases = is_running = 1 }
+	    /^\[ +(OK|SKIPPED) \]/ && is_running {
+		if ($2 == "OK") passed++; else skipped++
+		failed--
+	    }
+	    /^\[ +(OK|SKIPPED|FAILED) +\]/ { is_running = 0 }
+	    /^[0-9]+ passed, / { passed += $1; failed += $3; has_cases = 1 }
 	    /^PASS / && !has_cases { passed++ }
 	    /^SKIP / && !has_cases { skipped++ }
-	    END { printf "%d passed, %d skipped\n", passed, skipped }' "$@"
+	    /^(FAIL|ERROR) / && failed == failed_before { failed++ }
+	    END {
+		printf "%d passed, %d failed, %d skipped\n", passed, failed, skipped
+	    }' "$@"
 }
 
 # unit_tests DIRECTORY [PROGRAMS]: runs all programs of "make check", or these.
 unit_tests()
 {
+	status=0
 	find "$1/tests" -name '*.log' -exec rm -f {} +
 	run_make "$1" check ${2:+"check_PROGRAMS=$2" check_LIBRARIES=} || {
-		cat "$1/test-suite.log"
-		return 1
+		# Indented, so that the simulator's summary is not counted twice.
+		sed 's/^/  /' "$1/test-suite.log"
+		status=1
 	}
 	# shellcheck disable=SC2046
 	count_cases $(find "$1/tests" -name '*.log')
+	return "$status"
 }
 
 # End-to-end tests are mostly idle, so run five per CPU.
@@ -225,11 +236,17 @@ step_sandbox()
 	step_build && unit_tests build-gcc tests/unit/lib/os/test_sandbox
 }
 
+# Each script is one case.
 step_lint()
 {
-	step_build &&
-	    sh tests/lint/layers.sh . build-gcc && sh tests/lint/style.sh . &&
-	    sh tests/lint/conformance.sh . && sh tests/lint/references.sh .
+	step_build || return
+	failed=0
+	sh tests/lint/layers.sh . build-gcc || failed=1
+	for script in style conformance references; do
+		sh "tests/lint/$script.sh" . || failed=$((failed + 1))
+	done
+	info "$((4 - failed)) passed, $failed failed"
+	[ "$failed" -eq 0 ]
 }
 
 optional='(slow or large_package)'
