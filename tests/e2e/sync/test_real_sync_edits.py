@@ -19,7 +19,6 @@ from sync_rig import (DAY_S, HOUR_S, KEY, QUICK_START, STATIC, claim, data,
                       release, renew, restrict_types, serial, stamp)
 
 assert fixture_rig
-slow = pytest.mark.slow
 NO_RIGHT = "direct edits are not copied"
 
 
