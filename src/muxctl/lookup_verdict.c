@@ -288,9 +288,9 @@ describe_absent(
 		    ", and its update may have failed, because the list of "
 		    "failed updates has overflowed: look at Kea's log");
 	else
-		sbuf_add(
-		    text, ", and ddns-mux knows of no failed update of it: "
-			  "look at \"ddns-muxctl status\" and Kea's log");
+		sbuf_add(text,
+		    ", and ddns-mux knows of no failed update of it: "
+		    "look at \"ddns-muxctl status\" and Kea's log");
 	return HOST_UNKNOWN;
 }
 

@@ -208,12 +208,11 @@ test_untrusted_text_is_escaped(void **state)
 	(void)state;
 	set_state(site, 1, TARGET_REFUSING, 7000);
 	t->nrefused = 1;
-	t->refusal.steps[PROBE_QUERY] =
-	    t->refusal.steps[PROBE_UPDATE] =
-		(struct probe_step){.is_done = true,
-		    .has_response = true,
-		    .is_verified = true,
-		    .has_records = true};
+	t->refusal.steps[PROBE_QUERY] = t->refusal.steps[PROBE_UPDATE] =
+	    (struct probe_step){.is_done = true,
+		.has_response = true,
+		.is_verified = true,
+		.has_records = true};
 	t->refusal.steps[PROBE_UPDATE].rcode = RCODE_REFUSED;
 	assert_true(name_from_text(HOSTILE, &t->refusal.zone));
 	set_zone(site, SYNC_FAILED, HOSTILE);
