@@ -471,20 +471,37 @@ print_help(const struct command *command)
 	     "See ddns-muxctl(8).");
 }
 
+/* Returns an error message, or NULL on success. A list and a network are valid
+ * domain names, but are not what the operator means. */
+static const char *
+parse_zone(const char *text, struct name *name)
+{
+	if (!name_from_text(text, name) || name_is_root(name))
+		return "invalid zone name; expected e.g. example.org";
+	if (strchr(text, ',') != NULL)
+		return "expected one zone; repeat --zone for each";
+	if (strchr(text, ':') != NULL ||
+	    text[strspn(text, "0123456789./")] == '\0')
+		return "this is a network; give its reverse zone, e.g. "
+		       "2.0.192.in-addr.arpa for 192.0.2.0/24";
+	return NULL;
+}
+
 /* Adds the argument of --zone. Prints an error and returns false on failure. */
 static bool
 store_zone(struct setup_zones *zones, const char *text)
 {
 	static struct name names[ZONE_OPTIONS_MAX];
 	struct name *name = &names[zones->count];
+	const char *error;
 
 	if (zones->count == ZONE_OPTIONS_MAX) {
 		(void)ctl_client_fail(text, "too many zones");
 		return false;
 	}
-	if (!name_from_text(text, name) || name_is_root(name)) {
-		(void)ctl_client_fail(
-		    text, "invalid zone name; expected e.g. example.org");
+	error = parse_zone(text, name);
+	if (error != NULL) {
+		(void)ctl_client_fail(text, error);
 		return false;
 	}
 	name_lower(name);
