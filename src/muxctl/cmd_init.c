@@ -21,7 +21,6 @@
 #include "muxctl/init_format.h"
 
 #define TARGET_KEY_PREFIX "ddns-mux-"
-#define KEA_FILE "/etc/kea/kea-dhcp-ddns.conf"
 #define FILES_MAX (CONF_TARGETS_MAX + 2) /* the keys and the configuration */
 #define ANY_PORT 1
 
@@ -311,23 +310,22 @@ print_next_steps(const struct init *init)
 	printf("Wrote %s, and %zu key files beside it.\n"
 	       "%s is the edit source: direct edits of other name servers will "
 	       "be undone.\n"
-	       "\n1. Set up each name server. For BIND or Knot, see \"export\" "
-	       "in ddns-muxctl(8).\n",
+	       "If Kea already updates DNS, continue with the guide "
+	       "ADOPTING.md. Otherwise:\n"
+	       "\n1. Set up each name server as in the guide SERVERS.md. "
+	       "PROGRAM is powerdns,\n"
+	       "   bind or knot.\n",
 	    init->file, init->ntargets + 1, init->targets[0].name);
 	for (i = 0; i < init->ntargets; i++)
-		printf("   ddns-muxctl%s%s export powerdns %s | ssh root@%s "
-		       "sh\n",
-		    option, file, init->targets[i].name, init->targets[i].name);
-	printf("\n2. Start ddns-mux, and test the name servers.\n"
-	       "   %s%s && ddns-muxctl%s%s probe\n"
-	       "\n3. Replace Kea's DDNS configuration, in a file that only Kea "
-	       "can read.\n"
-	       "   install -m 640 -g _kea /dev/null " KEA_FILE "\n"
-	       "   ddns-muxctl%s%s export kea >" KEA_FILE "\n"
-	       "   service kea-dhcp-ddns-server restart\n"
-	       "\n4. Enable DNS updates in Kea's DHCP server: see the quick "
-	       "start in README.\n",
-	    is_default ? "service ddns-mux restart" : "ddns-mux -f ", file,
+		printf("   ddns-muxctl%s%s export PROGRAM %s\n", option, file,
+		    init->targets[i].name);
+	printf("\n2. Test the name servers.\n"
+	       "   ddns-muxctl%s%s probe\n"
+	       "\n3. Start ddns-mux, and wait until the name servers are in "
+	       "sync.\n"
+	       "   ddns-muxctl%s%s wait --timeout 60\n"
+	       "\n4. Set up Kea as in the quick start in README. On a BSD, see "
+	       "also INSTALL.md.\n",
 	    option, file, option, file);
 }
 

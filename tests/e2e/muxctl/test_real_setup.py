@@ -91,6 +91,17 @@ def test_init_writes_nothing_after_an_error(kea, before, words, error):
     assert files(kea) == old
 
 
+def test_steps_that_init_prints_work(empty_site):
+    site, kea = empty_site, empty_site.kea
+    printed = kea.run(INIT + "a=192.0.2.1")
+    assert not re.search("service |_kea|/etc/kea", printed)
+    export, probe, wait = re.findall("(?m)^ +(ddns-muxctl .*)", printed)
+    site.ssh(kea.run(export.replace("PROGRAM", "powerdns")), "pdns-1")
+    kea.run(probe)
+    kea.start("ddns-mux")
+    kea.run(wait)
+
+
 # export
 
 
