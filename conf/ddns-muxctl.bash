@@ -34,7 +34,7 @@ _ddns_muxctl()
 		esac
 	done
 	case ${COMP_WORDS[COMP_CWORD - 1]} in
-	-s | -f)
+	-s | -f | --key-file)
 		mapfile -t COMPREPLY < <(compgen -f -- "$word")
 		return
 		;;
@@ -77,7 +77,7 @@ _ddns_muxctl()
 		((COMP_CWORD == i + 1)) &&
 		    words='error warning notice info debug'
 		;;
-	init) words=--zone ;;
+	init) words='--key-file --zone' ;;
 	export)
 		words=--zone
 		((COMP_CWORD == i + 1)) && words='powerdns bind knot kea'

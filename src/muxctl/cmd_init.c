@@ -14,6 +14,7 @@
 #include <strings.h>
 
 #include "lib/conf/conf.h"
+#include "lib/conf/conf_key_file.h"
 #include "lib/os/conf_reader.h"
 #include "lib/os/privs.h"
 #include "muxctl/cmd_genkey.h"
@@ -26,6 +27,8 @@
 
 struct init {
 	const char *file;
+	const char *key_file; /* with the key that Kea has, or NULL */
+	struct init_client client;
 	const struct setup_zones *zones;
 	struct init_target targets[CONF_TARGETS_MAX];
 	size_t ntargets;
@@ -223,10 +226,48 @@ write_key(struct init *init, const char *name)
 	return fd != -1 && finish_file(init, fd, cmd_genkey_write(fd, name));
 }
 
+/* Writes Kea's key in the format of genkey, which nsupdate can read. */
+static bool
+write_client_key(struct init *init, const char *secret)
+{
+	int fd = create_file(init, INIT_CLIENT_KEY, ".key");
+	char buf[CONF_KEY_FILE_MAX];
+	struct sbuf text;
+	bool is_ok;
+
+	sbuf_init(&text, buf, sizeof(buf));
+	sbuf_addf(&text,
+	    "key \"%s\" {\n\talgorithm %s;\n\tsecret \"%s\";\n};\n",
+	    init->client.key, init->client.algorithm, secret);
+	is_ok = fd != -1 && finish_file(init, fd, setup_text_write(fd, &text));
+	explicit_bzero(buf, sizeof(buf));
+	return is_ok;
+}
+
+/* Makes a copy, because the daemon may not be able to read the original. */
+static bool
+import_client_key(struct init *init)
+{
+	struct conf_key_file key;
+	const char *error = conf_key_file_read_single(init->key_file, &key);
+	bool is_ok;
+
+	if (error != NULL)
+		is_ok = fail(init->key_file, error);
+	else if (!cmd_genkey_parse_name(key.name, init->client.key) ||
+		 !cmd_genkey_parse_name(key.algorithm, init->client.algorithm))
+		is_ok = fail(init->key_file, "invalid key name or algorithm");
+	else
+		is_ok = write_client_key(init, key.secret);
+	explicit_bzero(&key, sizeof(key));
+	return is_ok;
+}
+
 static bool
 write_keys(struct init *init)
 {
-	bool is_ok = write_key(init, INIT_CLIENT_KEY);
+	bool is_ok = init->key_file != NULL ? import_client_key(init)
+					    : write_key(init, INIT_CLIENT_KEY);
 	size_t i;
 
 	for (i = 0; is_ok && i < init->ntargets; i++)
@@ -247,7 +288,8 @@ write_draft(struct init *init)
 	if (buf == NULL)
 		return fail("init", strerror(errno));
 	sbuf_init(&text, buf, size);
-	init_format_conf(&text, init->zones, init->targets, init->ntargets);
+	init_format_conf(
+	    &text, init->zones, &init->client, init->targets, init->ntargets);
 	fd = create_file(init, "ddns-muxctl-init", ".tmp");
 	is_ok = fd != -1 && finish_file(init, fd, setup_text_write(fd, &text));
 	free(buf);
@@ -330,10 +372,13 @@ print_next_steps(const struct init *init)
 }
 
 int
-cmd_init_run(const char *file, const struct setup_zones *zones,
-    char *const *targets, size_t ntargets)
+cmd_init_run(const char *file, const char *key_file,
+    const struct setup_zones *zones, char *const *targets, size_t ntargets)
 {
-	struct init init = {.file = file, .zones = zones};
+	struct init init = {.file = file,
+	    .key_file = key_file,
+	    .client.key = INIT_CLIENT_KEY,
+	    .zones = zones};
 	bool is_ok;
 	size_t i;
 

@@ -25,7 +25,8 @@ add_zones(struct sbuf *out, const struct setup_zones *zones)
 
 void
 init_format_conf(struct sbuf *out, const struct setup_zones *zones,
-    const struct init_target *targets, size_t ntargets)
+    const struct init_client *client, const struct init_target *targets,
+    size_t ntargets)
 {
 	size_t i;
 
@@ -50,10 +51,12 @@ init_format_conf(struct sbuf *out, const struct setup_zones *zones,
 	    "\n# Kea's key, the zones that it may update, and from which "
 	    "address.\n"
 	    "incoming_tsig = {\n"
-	    "    name = \"" INIT_CLIENT_KEY ".\"; key_file = \"" INIT_CLIENT_KEY
-	    ".key\";\n"
-	    "    zones = ",
-	    targets[0].name);
+	    "    name = \"%s.\"; key_file = \"" INIT_CLIENT_KEY ".key\";\n",
+	    targets[0].name, client->key);
+	/* The daemon accepts a weak algorithm only from this setting. */
+	if (client->algorithm[0] != '\0')
+		sbuf_addf(out, "    algorithm = \"%s\";\n", client->algorithm);
+	sbuf_add(out, "    zones = ");
 	add_zones(out, zones);
 	sbuf_add(out, "    sources = \"127.0.0.1\"; };\n"
 		      "\n# The name servers, each with its own key.\n"

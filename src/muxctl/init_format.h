@@ -8,6 +8,12 @@
 
 #define INIT_CLIENT_KEY "kea-ddns-key" /* also the stem of its file */
 
+/* Kea's key. Its strings need no escaping. */
+struct init_client {
+	char key[NAME_TEXT_MAX];
+	char algorithm[NAME_TEXT_MAX]; /* "": only the key file names it */
+};
+
 /* A name server. Its strings need no escaping. */
 struct init_target {
 	char name[CONF_NAME_MAX];
@@ -19,6 +25,7 @@ struct init_target {
 size_t init_format_size(const struct setup_zones *zones);
 /* Appends the configuration. The first target is the edit source. */
 void init_format_conf(struct sbuf *out, const struct setup_zones *zones,
-    const struct init_target *targets, size_t ntargets);
+    const struct init_client *client, const struct init_target *targets,
+    size_t ntargets);
 
 #endif

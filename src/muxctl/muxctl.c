@@ -45,6 +45,7 @@ enum {
 	OPT_ZONE = 1 << 10,
 	OPT_HELP = 1 << 11,
 	OPT_VERSION = 1 << 12,
+	OPT_KEY_FILE = 1 << 13,
 	OPT_SYNC = OPT_FROM | OPT_NAME | OPT_DRY_RUN | OPT_YES
 };
 
@@ -55,6 +56,7 @@ struct invocation {
 	size_t noperands;
 	unsigned options; /* those that were given */
 	const char *file, *socket;
+	const char *key_file; /* or NULL */
 	const char *format; /* the output option as given, or NULL */
 	const char *timeout; /* seconds, or NULL */
 	struct cmd_sync_options sync;
@@ -291,8 +293,8 @@ run_init(const struct invocation *invocation)
 {
 	if (invocation->zones.count == 0)
 		return usage_error(invocation, "--zone is required");
-	return cmd_init_run(invocation->file, &invocation->zones,
-	    invocation->operands, invocation->noperands);
+	return cmd_init_run(invocation->file, invocation->key_file,
+	    &invocation->zones, invocation->operands, invocation->noperands);
 }
 
 static int
@@ -363,9 +365,10 @@ static const struct command {
 	"                   [--name name] [--dry-run [--json] | --yes]",
 	"sync example.org --from pdns-1", OPT_JSON | OPT_SYNC, 1, 1, run_sync},
     {"init", "write a first configuration, with new keys",
-	"[-f file] init --zone zone ... target=address ...",
-	"init --zone example.org ns1=192.0.2.1 ns2=192.0.2.2", OPT_ZONE, 1,
-	OPERANDS_ANY, run_init},
+	"[-f file] init [--key-file file]\n"
+	"                   --zone zone ... target=address ...",
+	"init --zone example.org ns1=192.0.2.1 ns2=192.0.2.2",
+	OPT_ZONE | OPT_KEY_FILE, 1, OPERANDS_ANY, run_init},
     {"export", "print the settings for powerdns, bind, knot or kea",
 	"[-f file] export [--zone zone ...] program [target | key]",
 	"export powerdns pdns-1", OPT_ZONE, 1, 2, run_export},
@@ -390,6 +393,7 @@ static const struct {
     {OPT_DRY_RUN, "--dry-run", "sync: print the changes without applying them"},
     {OPT_YES, "--yes", "sync: do not ask for confirmation"},
     {OPT_ZONE, "--zone zone", "init, export: a zone; repeat it for each"},
+    {OPT_KEY_FILE, "--key-file file", "init: use the key that Kea already has"},
     {OPT_HELP, "-h, --help", "print this help, or that of a command"},
     {OPT_VERSION, "-V, --version", "print the version"},
 };
@@ -548,6 +552,9 @@ store_option(struct invocation *invocation, int option)
 		return OPT_YES;
 	case 'Z':
 		return store_zone(&invocation->zones, optarg) ? OPT_ZONE : 0;
+	case 'K':
+		invocation->key_file = optarg;
+		return OPT_KEY_FILE;
 	case 'h':
 		return OPT_HELP;
 	case 'V':
@@ -566,6 +573,7 @@ parse_arguments(int argc, char **argv, struct invocation *invocation)
 	    {"help", no_argument, NULL, 'h'},
 	    {"name", required_argument, NULL, 'N'},
 	    {"json", no_argument, NULL, 'j'},
+	    {"key-file", required_argument, NULL, 'K'},
 	    {"prometheus", no_argument, NULL, 'P'},
 	    {"timeout", required_argument, NULL, 'T'},
 	    {"version", no_argument, NULL, 'V'},

@@ -19,6 +19,7 @@
 
 #include "lib/base/compat.h"
 #include "lib/conf/conf.h"
+#include "lib/conf/conf_key_file.h"
 
 /* Printed instead of a secret: "secret not shown" in base64. */
 #define CONF_PLACEHOLDER "c2VjcmV0IG5vdCBzaG93bg=="
@@ -151,15 +152,6 @@ void conf_tsig_read(
 
 /* Returns the algorithm as configured, or NULL if it was invalid. */
 const struct hmac_alg *conf_tsig_algorithm(const struct conf_tsig *tsig);
-
-#define CONF_KEY_FILE_MAX 8192 /* bytes */
-
-/* A parsed key file. The caller erases it after use. */
-struct conf_key_file {
-	char text[CONF_KEY_FILE_MAX + 1];
-	const char *algorithm; /* NULL if the file names none */
-	const char *secret; /* in base64 */
-};
 
 /* Reads the key called name from the file at path; "at" is the key_file
  * setting. Returns false after reporting an error. */

@@ -34,7 +34,7 @@ struct token {
 /* The search for one key among those of a file. */
 struct search {
 	struct lexer lex;
-	const struct name *wanted;
+	const struct name *wanted; /* NULL: the only key */
 	const char *other; /* the name of some other key, for the diagnostic */
 	struct conf_key_file *out;
 };
@@ -130,14 +130,16 @@ add_key(struct search *search, const char *name, const char *algorithm,
 	if (secret == NULL)
 		return lexer_fail(
 		    &search->lex, search->lex.line, "no secret in this key");
-	if (!name_from_text(name, &parsed) ||
-	    !name_eq(&parsed, search->wanted)) {
+	if (search->wanted != NULL && (!name_from_text(name, &parsed) ||
+					  !name_eq(&parsed, search->wanted))) {
 		search->other = name;
 		return true;
 	}
 	if (search->out->secret != NULL)
-		return lexer_fail(
-		    &search->lex, search->lex.line, "duplicate key name");
+		return lexer_fail(&search->lex, search->lex.line,
+		    search->wanted != NULL ? "duplicate key name"
+					   : "more than one key");
+	search->out->name = name;
 	search->out->algorithm = algorithm;
 	search->out->secret = secret;
 	return true;
@@ -283,7 +285,21 @@ parse_knot(struct search *search)
 	       (name == NULL || add_key(search, name, algorithm, secret));
 }
 
-/* Reads a file as a string. Returns an error message, or NULL on success. */
+static bool
+is_bare_secret(const char *text)
+{
+	return strpbrk(text, "{:") == NULL;
+}
+
+static bool
+parse_keys(struct search *search)
+{
+	return strchr(search->lex.at, '{') != NULL ? parse_bind(search)
+						   : parse_knot(search);
+}
+
+/* Reads a file as a string. If ctx is NULL, the file may be world-readable.
+ * Returns an error message, or NULL on success. */
 static const char *
 read_text(const struct conf_ctx *ctx, const char *path,
     char text[CONF_KEY_FILE_MAX + 1])
@@ -300,7 +316,7 @@ read_text(const struct conf_ctx *ctx, const char *path,
 		error = "not a regular file";
 	else if ((st.st_mode & (S_IWOTH | S_IWGRP)) != 0)
 		error = "permissions are too open: run chmod 640";
-	else if (conf_diag_is_exposed(ctx, st.st_mode))
+	else if (ctx != NULL && conf_diag_is_exposed(ctx, st.st_mode))
 		error = "permissions are too open: "
 			"run chmod 640, or set allow_world_readable_secrets";
 	else if (st.st_size > CONF_KEY_FILE_MAX)
@@ -333,18 +349,17 @@ conf_key_file_read(struct conf_ctx *ctx, const config_setting_t *at,
 	const char *error = read_text(ctx, path, out->text);
 	char buf[NAME_TEXT_MAX];
 
-	out->algorithm = out->secret = NULL;
+	out->name = out->algorithm = out->secret = NULL;
 	if (error != NULL) {
 		conf_diag_error(ctx, at, "key_file \"%s\": %s",
 		    config_setting_get_string(at), error);
 		return false;
 	}
-	if (strpbrk(out->text, "{:") == NULL) {
+	if (is_bare_secret(out->text)) {
 		out->secret = trim(out->text, BLANK);
 		return true;
 	}
-	if (!(strchr(out->text, '{') != NULL ? parse_bind(&search)
-					     : parse_knot(&search))) {
+	if (!parse_keys(&search)) {
 		conf_diag_error_at_line(
 		    ctx, path, search.lex.error_line, search.lex.error);
 		return false;
@@ -355,4 +370,21 @@ conf_key_file_read(struct conf_ctx *ctx, const config_setting_t *at,
 		    config_setting_get_string(at), name_text(name, buf),
 		    search.other);
 	return out->secret != NULL;
+}
+
+const char *
+conf_key_file_read_single(const char *path, struct conf_key_file *out)
+{
+	struct search search = {
+	    .lex = {.at = out->text, .line = 1}, .out = out};
+	const char *error = read_text(NULL, path, out->text);
+
+	out->name = out->algorithm = out->secret = NULL;
+	if (error != NULL)
+		return error;
+	if (!is_bare_secret(out->text) && !parse_keys(&search))
+		return search.lex.error;
+	if (out->name == NULL || out->algorithm == NULL)
+		return "the name or the algorithm of the key is missing";
+	return NULL;
 }

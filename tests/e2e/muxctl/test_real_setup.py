@@ -17,7 +17,8 @@ pytestmark = pytest.mark.xdist_group("setup")
 IP6 = "8.b.d.0.1.0.0.2.ip6.arpa"
 HOSTILE = ("0/25.2.0.192.in-addr.arpa", "-a'b\"c $(reboot)`d`;\\\\#*/}\n.test")
 INIT = "ddns-muxctl init --zone example.org "
-KEY = 'name = "%s"; key = "c2VjcmV0IHNlY3JldCBzZWNyZXQgc2VjcmV0IHNlY3JldA==";'
+SECRET = "c2VjcmV0IHNlY3JldCBzZWNyZXQgc2VjcmV0IHNlY3JldA=="
+KEY = f'name = "%s"; key = "{SECRET}";'
 TARGET = 'targets = ({ name = "t"; address = "192.0.2.1"; unsigned = true; });'
 
 
@@ -80,6 +81,11 @@ def test_init_writes_another_file_for_a_user(kea):
     ("", "--zone a,b a=192.0.2.1", "repeat --zone"),
     ("", "--zone 192.0.2.0/24 a=192.0.2.1", "its reverse zone"),
     ("", "--zone 2001:db8::/64 a=192.0.2.1", "its reverse zone"),
+    ("", "--key-file /none a=b", "/none: No such file"),
+    (f"echo {SECRET} >key", "--key-file key a=b", "name or the algorithm"),
+    ("(echo a:b:c; echo a:d:c) >key", "--key-file key a=b", "more than one"),
+    ("echo 'a:b\"c:d' >key", "--key-file key a=b", "invalid key name"),
+    ("echo hmac-sha256:a:YQ== >key", "--key-file key a=b", "too short"),
     ("", "-f /none/c a=192.0.2.1", "No such file"),
     (f"echo '/**/ a = 1;' >{MUX_CONF}", "a=b", "already has settings"),
     (f"ln -sf /dev/null {MUX_CONF}", "a=b", "not a regular file"),
@@ -89,6 +95,19 @@ def test_init_writes_nothing_after_an_error(kea, before, words, error):
     old = files(kea)
     assert error in fails(kea, INIT + words)
     assert files(kea) == old
+
+
+@pytest.mark.parametrize("text", [
+    'key "DHCP_UPDATER" { algorithm HMAC-MD5.SIG-ALG.REG.INT; secret "%s"; };',
+    "key:\n  - id: dhcp_updater.\n    algorithm: hmac-md5\n    secret: %s\n",
+    "HMAC-MD5:dhcp_updater:%s\n"], ids=["bind", "knot", "line"])
+def test_init_takes_the_key_that_kea_has(kea, text):
+    kea.write("/root/key", text % SECRET)
+    kea.run(INIT + "--key-file key a=192.0.2.1 && rm key")
+    assert "hmac-md5 is weak" in kea.run("ddns-mux -n")
+    found = json.loads(kea.run("ddns-muxctl export kea"))["DhcpDdns"]
+    assert found["tsig-keys"] == [
+        {"name": "dhcp_updater.", "algorithm": "HMAC-MD5", "secret": SECRET}]
 
 
 def test_steps_that_init_prints_work(empty_site):

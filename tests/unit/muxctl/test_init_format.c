@@ -11,6 +11,7 @@ test_conf_matches_expected_file(void **state)
 	    {"ns1", "192.0.2.1", "ddns-mux-ns1"},
 	    {"ns2", "[2001:db8::2]:53", "ddns-mux-ns2"},
 	};
+	static const struct init_client client = {.key = INIT_CLIENT_KEY};
 	struct name names[2];
 	struct setup_zones zones = {names, NELEM(names)};
 	char text[EXPECTED_SIZE];
@@ -20,7 +21,7 @@ test_conf_matches_expected_file(void **state)
 	build_name("example.org", &names[0]);
 	build_name("2.0.192.in-addr.arpa", &names[1]);
 	sbuf_init(&out, text, sizeof(text));
-	init_format_conf(&out, &zones, targets, NELEM(targets));
+	init_format_conf(&out, &zones, &client, targets, NELEM(targets));
 	expected_check("init", text);
 }
 
