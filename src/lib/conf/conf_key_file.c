@@ -338,6 +338,18 @@ read_text(const struct conf_ctx *ctx, const char *path,
 	return text[strspn(text, BLANK)] == '\0' ? "empty" : NULL;
 }
 
+/* Returns whether a key file was not found beside the installed configuration.
+ * It may still exist beside the copy that is being checked. */
+static bool
+is_missing_for_copy(
+    const struct conf_ctx *ctx, const config_setting_t *at, const char *path)
+{
+	struct stat st;
+
+	return ctx->conf->is_copy && config_setting_get_string(at)[0] != '/' &&
+	       stat(path, &st) == -1 && errno == ENOENT;
+}
+
 bool
 conf_key_file_read(struct conf_ctx *ctx, const config_setting_t *at,
     const char *path, const struct name *name, struct conf_key_file *out)
@@ -350,6 +362,9 @@ conf_key_file_read(struct conf_ctx *ctx, const config_setting_t *at,
 	char buf[NAME_TEXT_MAX];
 
 	out->name = out->algorithm = out->secret = NULL;
+	if (error != NULL && is_missing_for_copy(ctx, at, path))
+		error = "not in " CONF_DIR_DEFAULT "; install it there, or let "
+			"the daemon's user enter the directory of this file";
 	if (error != NULL) {
 		conf_diag_error(ctx, at, "key_file \"%s\": %s",
 		    config_setting_get_string(at), error);

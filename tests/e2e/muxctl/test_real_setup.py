@@ -110,6 +110,15 @@ def test_init_takes_the_key_that_kea_has(kea, text):
         {"name": "dhcp_updater.", "algorithm": "HMAC-MD5", "secret": SECRET}]
 
 
+@pytest.mark.parametrize("advice", ["cp -p *.key /etc/ddns-mux", "chmod 755 ."])
+def test_check_in_a_private_directory_names_the_cause(kea, advice):
+    enter = "cd " + kea.run("mktemp -d -p /run")
+    done = kea.shell(f"{enter}{INIT} -f conf a=b && ddns-mux -n -f conf")
+    assert done.returncode == 1 and "No such file" not in done.stdout
+    assert "not in /etc/ddns-mux; install it there, or let" in done.stdout
+    kea.run(f"{enter}{advice} && ddns-mux -n -f conf")
+
+
 def test_steps_that_init_prints_work(empty_site):
     site, kea = empty_site, empty_site.kea
     printed = kea.run(INIT + "a=192.0.2.1")
