@@ -5,7 +5,7 @@
 
 #include <ctype.h>
 
-#define FIXED_TEXT_MAX 16384 /* bytes, without the zones and the secret */
+#define FIXED_TEXT_MAX 32768 /* bytes, without the zones and the secret */
 /* The bytes for one zone: its name, the key's name twice, and their lines. */
 #define ZONE_TEXT_MAX (4 * SETUP_TEXT_NAME_MAX)
 /* A response comes after the deadline if no name server has confirmed the
@@ -61,7 +61,8 @@ export_format_powerdns(struct sbuf *out, const struct export_data *data)
 		      "as root on the\n"
 		      "# PowerDNS server. It can be run again, and contains a "
 		      "secret.\n"
-		      "set -efu\n\n");
+		      "set -efu\n"
+		      "{ # Nothing runs if the closing brace is cut off.\n\n");
 	if (data->key->is_unsigned) {
 		sbuf_add(out, "key=\n");
 	} else {
@@ -75,9 +76,8 @@ export_format_powerdns(struct sbuf *out, const struct export_data *data)
 	for (i = 0; i < data->zones.count; i++)
 		add_name(
 		    out, " \\\n  ", &data->zones.names[i], QUOTING_SHELL, "");
-	/* Nothing runs before the last line, in case the text is truncated. */
-	sbuf_addf(
-	    out, "\n\n%s\nmain \"$@\" </dev/null\n", export_format_powerdns_sh);
+	sbuf_addf(out, "\n\n%s\nmain \"$@\" </dev/null\n}\n",
+	    export_format_powerdns_sh);
 }
 
 /* BIND */

@@ -12,92 +12,219 @@ fail() {
   exit 1
 }
 
+# Ends the script during the checks, which precede all changes.
+refuse() { fail "$@" 'Nothing was changed.'; }
+
 # Shows the output of a command only if it fails.
 quietly() {
   output=$("$@" 2>&1) || { printf '%s\n' "$output" >&2; return 1; }
 }
 
+pdnsutil() { command pdnsutil ${PDNS_OPTIONS-} "$@"; }
+pdns_control() { command pdns_control ${PDNS_OPTIONS-} "$@"; }
+
+# Settings and metadata
+
+# Reads the settings in the files, and those of the running server. They differ
+# if it has command-line arguments, or has not been restarted after an edit.
+read_settings() {
+  stored=$(pdns_server ${PDNS_OPTIONS-} --config 2>/dev/null) || :
+  running=$(pdns_control current-config 2>/dev/null) || running=
+  active=${running:-$stored}
+}
+
+# value SETTINGS NAME: prints a setting. Defaults are listed as comments.
+value() { printf '%s\n' "$1" | sed -n "s/^# //; s/^$2=//p"; }
+
+# is_on SETTINGS NAME: an empty value, as from --dnsupdate, also means yes.
+is_on() { value "$1" "$2" | grep -Eqv '^(no|off)$'; }
+
+# metadata ZONE KIND: prints the values, one on each line, without a final dot.
+metadata() {
+  listing=$(pdnsutil get-meta -- "$1" "$2" 2>/dev/null) ||
+      fail "cannot read the metadata of the zone $1"
+  printf '%s\n' "$listing" | sed -n "s/^$2 =//p" | tr ',' '\n' |
+      sed 's/^ *//; s/\.$//; /^$/d'
+}
+
+# is_among WORD WORD...: compares without final dots.
+is_among() {
+  wanted=${1%.}
+  shift
+  for word; do
+    [ "${word%.}" != "$wanted" ] || return 0
+  done
+  return 1
+}
+
+is_primary() {
+  pdnsutil show-zone -- "$1" 2>/dev/null |
+      grep -Eiq '^This is a (master|primary) zone'
+}
+
+# Checks
+
+check_database() {
+  elsewhere='If PowerDNS runs with --config-dir, run this script with'
+  elsewhere="$elsewhere \"env PDNS_OPTIONS=--config-dir=DIRECTORY sh\"."
+  quietly pdnsutil list-all-zones ||
+      refuse 'pdnsutil cannot read the database. It needs a root shell on' \
+      "the name server. $elsewhere"
+  [ "$(value "$active" config-dir)" -ef "$(value "$stored" config-dir)" ] ||
+      refuse "PowerDNS uses other files than pdnsutil. $elsewhere"
+  all_zones=$(pdnsutil list-all-zones 2>/dev/null)
+  for zone; do
+    quietly pdnsutil get-meta "$zone" ||
+        refuse "the zone $zone does not exist here. If it is only a parent" \
+        'domain of your zones, list those with "export --zone".' \
+        "$elsewhere" 'Otherwise create it with "pdnsutil create-zone".'
+  done
+}
+
+check_key() {
+  keys=$(pdnsutil list-tsig-keys 2>/dev/null) || refuse 'cannot list the keys.'
+  case $(printf '%s\n' "$keys" | sed 's/\. / /g; s/.*/<&>/') in
+  *"<${key%.} $algorithm $secret>"*) has_key=true ;;
+  *"<${key%.} "*)
+    refuse "a different key is already named $key If another site uses it," \
+        'give our key a new name (MAINTENANCE.md 3.2). If nothing uses it,' \
+        "run \"pdnsutil delete-tsig-key $key\"." ;;
+  *) has_key=false ;;
+  esac
+}
+
+# The first key of a zone locks out the clients that it allows by address.
+check_unsigned_clients() {
+  is_on "$active" dnsupdate || return 0
+  [ -z "$(value "$active" lua-dnsupdate-policy-script)" ] || return 0
+  [ -z "$(metadata "$1" TSIG-ALLOW-DNSUPDATE)" ] || return 0
+  clients=$(value "$active" allow-dnsupdate-from
+      metadata "$1" ALLOW-DNSUPDATE-FROM)
+  [ -z "$clients" ] ||
+      refuse "the zone $1 requires no key for updates from" $clients \
+      'and our key would lock those clients out. Give them a key first.' \
+      'If there are none, run' \
+      "\"pdnsutil add-meta $1 TSIG-ALLOW-DNSUPDATE $key\"."
+}
+
+# PowerDNS signs NOTIFY with the first key in TSIG-ALLOW-AXFR. The setting that
+# prevents this applies to all zones.
+check_notify() {
+  is_on "$active" primary || is_on "$active" master || return 0
+  is_on "$active" send-signed-notify && is_primary "$1" || return 0
+  [ -z "$(metadata "$1" TSIG-ALLOW-AXFR)" ] || return 0
+  problem="NOTIFY for $1 would be signed with our key, which secondaries lack."
+  for other in $all_zones; do
+    signer=$(metadata "$other" TSIG-ALLOW-AXFR | sed -n 1p)
+    if ! is_among "$signer" '' "$key" && is_primary "$other"; then
+      refuse "$problem Signing must stay on for $other. Give the secondaries" \
+          "a key, and run \"pdnsutil add-meta $1 TSIG-ALLOW-AXFR THEIR-KEY\"."
+    fi
+  done
+  refuse "$problem Set send-signed-notify=no, and restart PowerDNS."
+}
+
+# Permissions that have no effect now would take effect with dnsupdate=yes.
+check_leftovers() {
+  problem='turning on updates would also activate'
+  for name in allow-dnsupdate-from lua-dnsupdate-policy-script; do
+    if printf '%s\n' "$stored" "$running" | grep -q "^$name=."; then
+      refuse "$problem $name, for all zones. Remove that setting, and" \
+          'restart PowerDNS.'
+    fi
+  done
+  for other in $all_zones; do
+    clients=$(metadata "$other" ALLOW-DNSUPDATE-FROM)
+    for client in $clients; do
+      is_among "$other" "$@" && is_among "$client" $addresses ||
+          refuse "$problem the permission of $client to update $other." \
+          "Remove it with \"pdnsutil set-meta $other ALLOW-DNSUPDATE-FROM\"."
+    done
+  done
+}
+
+# Changes
+
+# store NAME VALUE: changes a setting in the files, if it differs.
+store() {
+  [ "$(value "$stored" "$1")" != "$2" ] || return 0
+  directory=$(value "$stored" include-dir)
+  [ -d "$directory" ] ||
+      refuse 'add the two lines "allow-dnsupdate-from=" and "dnsupdate=yes"' \
+      'to the end of pdns.conf, and run this script again. Without the' \
+      'first, local users could update all your zones.'
+  (umask 022 && printf '\n%s=%s\n' "$1" "$2" >>"$directory/ddns-mux.conf")
+  read_settings
+  [ "$(value "$stored" "$1")" = "$2" ] ||
+      fail "remove $1 from the other files in $directory, and run this" \
+      'script again'
+  echo "set $1=$2 in $directory/ddns-mux.conf"
+}
+
 # allow ZONE KIND VALUE: adds a value to the zone's metadata, if it is new.
 allow() {
-  present=$(pdnsutil get-meta "$1" "$2" 2>/dev/null | sed -n "s/^$2 =//p")
-  case $present, in *" $3,"* | *" ${3%.},"*) return 0 ;; esac
+  present=$(metadata "$1" "$2")
+  ! is_among "$3" $present || return 0
   quietly pdnsutil add-meta "$1" "$2" "$3"
   printf '%s: added %s %s\n' "$1" "$2" "$3"
 }
 
-import_key() {
-  case $(pdnsutil list-tsig-keys 2>/dev/null | sed 's/\. / /g; s/.*/<&>/') in
-  *"<${key%.} $algorithm $secret>"*) return 0 ;;
-  esac
-  # With PostgreSQL, an import does not replace a key of the same name.
-  pdnsutil delete-tsig-key "$key" >/dev/null 2>&1 || :
-  quietly pdnsutil import-tsig-key "$key" "$algorithm" "$secret"
-  printf 'imported the key %s\n' "$key"
-}
-
-# Prints the settings in PowerDNS's files that differ from their defaults.
-settings() { pdns_server --config=diff 2>/dev/null; }
-
-has_updates() { grep '^dnsupdate=' | grep -Eqv '=(no|off)$'; }
-
-enable_updates() {
-  directory=$(settings | sed -n 's/^include-dir=//p')
-  [ -d "$directory" ] ||
-      fail 'set dnsupdate=yes in pdns.conf, and run this script again'
-  lines=dnsupdate=yes
-  # The default would let every local user update the other zones.
-  settings | grep -q '^allow-dnsupdate-from=' ||
-      lines="$lines allow-dnsupdate-from="
-  (umask 022 && printf '%s\n' '' $lines >>"$directory/ddns-mux.conf")
-  settings | has_updates ||
-      fail "remove dnsupdate=no from $directory, and run this script again"
-  echo "set dnsupdate=yes in $directory/ddns-mux.conf"
-}
-
-activate() {
-  if ! running=$(pdns_control current-config 2>/dev/null); then
-    echo 'PowerDNS is not running; start it'
-  elif printf '%s\n' "$running" | has_updates; then
-    quietly pdns_control rediscover # finds zones that are new
-  else
-    service pdns restart || systemctl restart pdns ||
-        fail 'restart PowerDNS to enable updates'
-    echo 'restarted PowerDNS'
+allow_zones() {
+  if [ -n "$key" ] && ! $has_key; then
+    quietly pdnsutil import-tsig-key "$key" "$algorithm" "$secret"
+    printf 'imported the key %s\n' "$key"
   fi
-}
-
-# PowerDNS signs NOTIFY with a key from TSIG-ALLOW-AXFR.
-warn_of_notify() {
-  pdnsutil show-zone "$1" 2>/dev/null |
-      grep -Eiq '^This is a (master|primary) zone' || return 0
-  ! settings | grep -Eq '^send-signed-notify=(no|off)$' || return 0
-  printf 'warning: %s: %s %s\n' "$1" \
-      'NOTIFY may now be signed with this key, which secondaries' \
-      'reject; if it has any, set send-signed-notify=no' >&2
-}
-
-main() {
-  command -v pdnsutil >/dev/null ||
-      fail 'pdnsutil not found; run this script as root on the name server'
-  for zone; do
-    quietly pdnsutil get-meta "$zone" ||
-        fail "the zone $zone does not exist here, or cannot be read;" \
-      'create it with "pdnsutil create-zone". Nothing was changed.'
-  done
-  [ -z "$key" ] || import_key
   for zone; do
     # The key comes first: a zone without one accepts unsigned updates.
     if [ -n "$key" ]; then
       allow "$zone" TSIG-ALLOW-DNSUPDATE "$key"
       allow "$zone" TSIG-ALLOW-AXFR "$key"
-      warn_of_notify "$zone"
     fi
     for address in $addresses; do
       allow "$zone" ALLOW-DNSUPDATE-FROM "$address"
       [ -n "$key" ] || allow "$zone" ALLOW-AXFR-FROM "$address"
     done
   done
-  settings | has_updates || enable_updates
+}
+
+restart() {
+  service pdns restart || systemctl restart pdns || rcctl restart pdns_server
+}
+
+activate() {
+  if [ -z "$running" ]; then
+    echo 'PowerDNS is not running; start it'
+  elif is_on "$running" dnsupdate; then
+    quietly pdns_control rediscover # finds zones that are new
+  else
+    quietly pdns_server ${PDNS_OPTIONS-} --config=check ||
+        fail 'correct the files of PowerDNS, and run this script again'
+    # With other files, the usual service may be another instance.
+    [ -z "${PDNS_OPTIONS-}" ] && quietly restart ||
+        fail 'restart PowerDNS to enable updates'
+    echo 'restarted PowerDNS'
+  fi
+}
+
+main() {
+  read_settings
+  check_database "$@"
+  if [ -n "$key" ]; then
+    check_key
+    for zone; do
+      check_unsigned_clients "$zone"
+      check_notify "$zone"
+    done
+  fi
+  if ! is_on "$active" dnsupdate; then
+    check_leftovers "$@"
+    # The default would let every local user update the other zones.
+    store allow-dnsupdate-from ''
+    store dnsupdate yes
+  fi
+  allow_zones "$@"
   activate
+  ! is_on "$active" disable-axfr ||
+      echo 'warning: no zone can be synced while disable-axfr is set' >&2
   echo 'PowerDNS is set up for ddns-mux'
 }

@@ -132,6 +132,7 @@ class Host(Namespace):
         self.network, self.name, self.address = network, name, address
         self.label, self.directory = name, "/root"
         self.running = {}
+        self.arguments = {}  # for each service, more command-line arguments
 
     def __enter__(self):
         super().__enter__()
@@ -181,7 +182,7 @@ class Host(Namespace):
                                         **environment}.items()]
         process = subprocess.Popen(
             self.enter(*prefix.split(), "env", *more,
-                       *service.command.split()),
+                       *service.command.split(), *self.arguments.get(name, ())),
             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
             stderr=subprocess.STDOUT, cwd="/", start_new_session=True,
             env=ENVIRONMENT)

@@ -259,28 +259,3 @@ def test_export_lets_kea_register_a_lease(empty_site, program, address, feed,
         assert site.lease(name=name, address=lease) == "ADD_SUCCEEDED"
         assert holds(server, name, kind) == [lease]
         assert holds(server, "-x", lease) == [name]
-
-
-def test_powerdns_gets_a_new_secret_and_keeps_its_settings(empty_site):
-    site, host = empty_site, empty_site.host("pdns-1")
-    host.write("/etc/powerdns/pdns.d/ddns-mux.conf",
-               "allow-dnsupdate-from=192.0.2.7")
-    site.kea.run(INIT + "a=192.0.2.1")
-    for _ in range(2):
-        site.kea.run("ddns-muxctl genkey ddns-mux-a "
-                     ">/etc/ddns-mux/ddns-mux-a.key")
-        site.ssh(site.kea.run("ddns-muxctl export powerdns a"), host.name)
-        assert host.run("pdnsutil list-tsig-keys 2>/dev/null").split() == [
-            "ddns-mux-a.", "hmac-sha256.", site.secret("ddns-mux-a.key")]
-    assert "\nallow-dnsupdate-from=192.0.2.7\n" in host.run(
-        "pdns_control current-config")
-
-
-def test_powerdns_script_warns_that_notifications_will_be_signed(empty_site):
-    site, host = empty_site, empty_site.host("pdns-1")
-    site.kea.run(INIT + "a=192.0.2.1")
-    script = site.kea.run("ddns-muxctl export powerdns a")
-    host.run("pdnsutil set-kind example.org master")
-    assert "send-signed-notify=no" in site.ssh(script, host.name)
-    host.write("/etc/powerdns/pdns.d/notify.conf", "send-signed-notify=no")
-    assert "warning" not in site.ssh(script, host.name)

@@ -1,0 +1,186 @@
+# SPDX-License-Identifier: ISC
+"""The script of "export powerdns", on servers that are already in use. Where
+the script stops, the test follows its advice."""
+import re
+
+import pytest
+
+from guide_site import MUX_CONF
+from guide_site import fixture_empty_site  # noqa: F401
+from muxctl.test_real_setup import INIT, metadata
+
+CONF = "/etc/powerdns/pdns.conf"
+SUCCESS = "PowerDNS is set up for ddns-mux\n"
+OTHER_ZONE = "2.0.192.in-addr.arpa"
+
+
+class Server:
+    """A PowerDNS without metadata. ddns-mux manages only example.org."""
+
+    def __init__(self, site):
+        self.site, self.kea, self.host = site, site.kea, site.host("pdns-1")
+        self.kea.run(INIT + "ns1=192.0.2.1")
+        self.host.run("sqlite3 /var/lib/powerdns/pdns.sqlite3 "
+                      "'DELETE FROM domainmetadata'")
+
+    def configure(self, *lines):
+        self.host.run(f"printf '%s\\n' {' '.join(lines)} >>{CONF}")
+
+    def script(self, options=""):
+        return self.kea.run(f"ddns-muxctl export {options} powerdns ns1")
+
+    def set_up(self, options="", shell="sh"):
+        output = self.site.ssh(self.script(options), self.host.name, shell)
+        assert output.endswith(SUCCESS)
+        assert self.kea.run("ddns-muxctl probe ns1 example.org") == (
+            "OK: updates are accepted\n")
+        return output
+
+    def refusal(self, cause):
+        """Expects the script to stop for this cause without any change.
+        Returns the texts that its message has in quotes."""
+        old = metadata(self.host)
+        with pytest.raises(AssertionError, match=cause) as error:
+            self.site.ssh(self.script(), self.host.name)
+        assert metadata(self.host) == old
+        message = re.search("ddns-mux: .*Nothing was changed", str(error.value))
+        return re.findall('"(.*?)"', message[0])
+
+    def accepts_local_update(self, zone=OTHER_ZONE):
+        output = self.host.shell(
+            f"printf '%s\\n' 'server 127.0.0.1' 'zone {zone}' "
+            f"'add {zone} 1 TXT local' send | nsupdate").stdout
+        assert output in ("", "update failed: REFUSED\n")
+        return not output
+
+
+@pytest.fixture(name="server")
+def fixture_server(empty_site):
+    return Server(empty_site)
+
+
+@pytest.mark.parametrize("name, value", [
+    ("allow-dnsupdate-from", "0.0.0.0/0"),
+    ("lua-dnsupdate-policy-script", "/dev/null")])
+def test_leftover_setting_is_not_activated(server, name, value):
+    server.configure(f"{name}={value}")
+    server.refusal(f"activate {name}")
+    server.host.run(f"sed -i /^{name}=/d {CONF}")
+    server.host.restart("pdns")
+    server.set_up()
+    assert not server.accepts_local_update()
+
+
+@pytest.mark.parametrize("address", ["127.0.0.1", "192.0.2.10"])
+def test_leftover_metadata_is_not_activated(server, address):
+    server.host.run(
+        f"pdnsutil set-meta {OTHER_ZONE} ALLOW-DNSUPDATE-FROM {address}")
+    server.host.run(*server.refusal(f"{address} to update {OTHER_ZONE}"))
+    server.set_up()
+    assert not server.accepts_local_update()
+
+
+def test_advice_without_include_dir_opens_no_zone(server):
+    server.host.run(f"cat /etc/powerdns/pdns.d/* >{CONF}")
+    closing, enabling = server.refusal("add the two lines")
+    server.configure(enabling)
+    server.refusal("add the two lines")
+    server.configure(closing)
+    server.set_up()
+    assert not server.accepts_local_update()
+
+
+@pytest.mark.parametrize("argument", ["--dnsupdate=yes", "--dnsupdate"])
+def test_local_clients_are_not_locked_out(server, argument):
+    server.host.arguments["pdns"] = [argument]
+    advice, = server.refusal("would lock those clients out")
+    assert server.accepts_local_update("example.org")
+    server.host.run(advice)
+    server.set_up()
+    server.host.restart("pdns")
+    assert server.accepts_local_update()
+
+
+def test_key_of_another_site_is_kept(server):
+    server.set_up()
+    server.kea.run(f"mv /etc/ddns-mux /etc/first; mkdir /etc/ddns-mux; "
+                   f"{INIT} ns1=192.0.2.1")
+    deletion, = server.refusal("a different key")
+    rename = "sed -i 's/\"%s\\(\\.\\?\\)\"/\"%s\\1\"/' /etc/ddns-mux/*"
+    server.kea.run(rename % ("ddns-mux-ns1", "second"))
+    server.set_up()
+    server.kea.run("ddns-muxctl -f /etc/first/ddns-mux.conf probe")
+    server.kea.run(rename % ("second", "ddns-mux-ns1"))
+    server.host.run(deletion)
+    server.set_up()
+
+
+def test_unsigned_notify_stays_unsigned(server):
+    server.configure("primary=yes")
+    server.host.run("pdnsutil set-kind example.org primary")
+    server.refusal("Set send-signed-notify=no")
+    server.configure("send-signed-notify=no")
+    server.host.restart("pdns")
+    server.set_up()
+
+
+def test_signed_notify_stays_signed(server):
+    """docs/test_real_adopting.py has a secondary that depends on this."""
+    server.configure("primary=yes")
+    server.host.run("pdnsutil set-kind example.org primary; "
+                    f"pdnsutil set-kind {OTHER_ZONE} primary; "
+                    f"pdnsutil set-meta {OTHER_ZONE} TSIG-ALLOW-AXFR transfer")
+    advice, = server.refusal(f"Signing must stay on for {OTHER_ZONE}")
+    server.host.run(advice.replace("THEIR-KEY", "transfer"))
+    assert "notify" not in server.set_up().lower()
+    assert re.search(r"TSIG-ALLOW-AXFR = (\w+)", server.host.run(
+        "pdnsutil get-meta example.org"))[1] == "transfer"
+
+
+@pytest.mark.parametrize("default_files", [f"echo launch= >{CONF}", "true"],
+                         ids=["unusable", "usable"])
+def test_other_config_dir_is_named(server, default_files):
+    server.host.run("cp -a /etc/powerdns /etc/other; sed -i "
+                    f"s,/etc/powerdns,/etc/other, /etc/other/pdns.conf; "
+                    + default_files)
+    server.host.arguments["pdns"] = ["--config-dir=/etc/other"]
+    advice, = server.refusal("runs with --config-dir")
+    shell = repr(advice.replace("DIRECTORY", "/etc/other"))
+    with pytest.raises(AssertionError, match="restart PowerDNS to enable"):
+        server.set_up(shell=shell)
+    server.host.restart("pdns")
+    server.set_up(shell=shell)
+
+
+def test_truncated_script_fails(server):
+    script, old = server.script(), metadata(server.host)
+    for rest in "fail()", 'main "$@"', ' "$@" </dev/null', "}\n":
+        with pytest.raises(AssertionError, match="(?i)syntax error"):
+            server.site.ssh(script.rpartition(rest)[0], server.host.name)
+    assert metadata(server.host) == old
+
+
+def test_invalid_file_prevents_the_restart(server):
+    server.host.start("pdns")
+    server.configure("no-such-setting=1")
+    with pytest.raises(AssertionError, match="correct the files"):
+        server.set_up()
+    assert not server.host.run("cat /run/calls")
+    server.host.run(f"sed -i /^no-such/d {CONF}")
+    server.set_up()
+
+
+def test_rcctl_restarts_powerdns(server):
+    server.host.start("pdns")
+    server.host.write("/run/script", "service() { false; }; systemctl() { "
+                      'false; }; rcctl() { echo "$@" >/run/calls; }\n'
+                      + server.script())
+    assert server.host.run("sh /run/script && cat /run/calls").endswith(
+        SUCCESS + "restart pdns_server\n")
+
+
+def test_parent_domain_is_not_taken_for_a_zone(server):
+    server.site.edit(MUX_CONF, lambda old: old.replace(
+        " zones = [", ' zones = [ "in-addr.arpa",'))
+    assert "export --zone" in server.refusal("only a parent domain")
+    server.set_up(f"--zone example.org --zone {OTHER_ZONE}")
