@@ -82,6 +82,18 @@ export_format_powerdns(struct sbuf *out, const struct export_data *data)
 
 /* BIND */
 
+#define BIND_ADVICE \
+	"# Keep the permissions that each zone has; ADOPTING.md 2.2 has an " \
+	"example.\n" \
+	"# - A zone cannot have both allow-update and update-policy. If it " \
+	"has or\n" \
+	"#   inherits one of them, add ddns-mux to that one.\n" \
+	"# - A zone's list replaces the list in the options or the view, so " \
+	"repeat\n" \
+	"#   those entries. In BIND 9.18, allow-transfer is \"any\" by " \
+	"default.\n" \
+	"# Merge these lines into the zones in named.conf:\n"
+
 static void
 add_bind_zone(
     struct sbuf *out, const struct export_data *data, const struct name *zone)
@@ -116,12 +128,19 @@ export_format_bind(struct sbuf *out, const struct export_data *data)
 		sbuf_addf(out, "    algorithm %s;\n    secret \"%s\";\n};\n\n",
 		    data->key->alg->text, data->secret);
 	}
-	sbuf_add(out, "# Merge these lines into the zones in named.conf:\n");
+	sbuf_add(out, BIND_ADVICE);
 	for (i = 0; i < data->zones.count; i++)
 		add_bind_zone(out, data, &data->zones.names[i]);
 }
 
 /* Knot DNS */
+
+#define KNOT_ADVICE \
+	"# Keep the rules that each zone has; ADOPTING.md 2.3 has an " \
+	"example.\n" \
+	"# A zone's acl replaces that of its template, so repeat those " \
+	"rules.\n" \
+	"# Merge these lines into the zones in knot.conf:\n"
 
 /* A rule is named after its key, so that an old and a new one can coexist. */
 static void
@@ -153,9 +172,8 @@ export_format_knot(struct sbuf *out, const struct export_data *data)
 	sbuf_add(out, "]\n");
 	if (!data->key->is_unsigned)
 		add_name(out, "    key: ", key, QUOTING_DNS, "\n");
-	sbuf_add(out, "    action: [update, transfer]\n"
-		      "\n# Merge these lines into the zones in knot.conf:\n"
-		      "#\n# zone:\n");
+	sbuf_add(out,
+	    "    action: [update, transfer]\n\n" KNOT_ADVICE "#\n# zone:\n");
 	for (i = 0; i < data->zones.count; i++) {
 		add_name(out, "#   - domain: ", &data->zones.names[i],
 		    QUOTING_DNS, "\n");
