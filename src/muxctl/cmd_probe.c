@@ -24,6 +24,7 @@ struct run {
 	struct session *session;
 	struct conf conf; /* the session's, with shorter timeouts */
 	uint32_t targets;
+	uint32_t responsive; /* the targets that are done, and have responded */
 	struct name named; /* the zone on the command line; len 0: none */
 	struct probe_client *clients[CONF_TARGETS_MAX];
 	struct probe first_queries[CONF_TARGETS_MAX];
@@ -171,6 +172,49 @@ warn_if_slow(const struct probe_result *check, struct verdict *verdict)
 		    ms, deadline_ms, export_format_kea_timeout_ms(deadline_ms));
 }
 
+static enum msg_answer
+query_dnskey(struct probe_client *client, const struct name *zone)
+{
+	uint8_t wire[DNS_MSG_MAX];
+	struct builder builder;
+	struct request request;
+	struct rr dnskey;
+
+	builder_init(&builder, wire, OPCODE_QUERY, zone, TYPE_DNSKEY);
+	(void)metadata_end_request(&builder, &request);
+	(void)probe_client_exchange(client, &request);
+	return msg_find_answer(client->response, client->response_len, &dnskey);
+}
+
+/* Compares a target with those that were probed before it. */
+static void
+warn_if_partly_signed(
+    struct run *run, size_t t, const struct name *zone, struct verdict *verdict)
+{
+	uint32_t others = run->responsive & route_targets(&run->conf, zone);
+	enum msg_answer own, opposite;
+	bool is_signed;
+	size_t other;
+
+	if (others == 0)
+		return;
+	own = query_dnskey(run->clients[t], zone);
+	if (own == MSG_ANSWER_FAILED)
+		return;
+	is_signed = own == MSG_ANSWER_FOUND;
+	opposite = is_signed ? MSG_ANSWER_NONE : MSG_ANSWER_FOUND;
+	TARGETS_FOREACH (other, others) {
+		if (query_dnskey(run->clients[other], zone) != opposite)
+			continue;
+		sbuf_addf(begin_warning(verdict),
+		    "the zone is signed on %s, but not on %s: sign it on all "
+		    "servers with the same keys (doc/MAINTENANCE.md 2.3)",
+		    run->conf.targets[is_signed ? t : other].name,
+		    run->conf.targets[is_signed ? other : t].name);
+		return;
+	}
+}
+
 /* Judges a zone whose check is done. A synced one must also pass a trial. */
 static void
 judge_zone(struct run *run, size_t t, const struct probe_result *check,
@@ -195,6 +239,8 @@ judge_zone(struct run *run, size_t t, const struct probe_result *check,
 		warn_if_slow(check, verdict);
 	}
 	verdict->is_ok = probe_is_ok(check);
+	if (verdict->is_ok)
+		warn_if_partly_signed(run, t, &check->zone, verdict);
 	sbuf_add(&verdict->text, probe_text(check, diagnosis));
 	if (probe_is_refused(check))
 		sbuf_addf(&verdict->text,
@@ -255,6 +301,8 @@ probe_target(struct run *run, size_t t)
 		else
 			probe_zone(run, t, zone, &last);
 	}
+	if (last.steps[PROBE_QUERY].has_response)
+		run->responsive |= target_bit(t);
 }
 
 /* Queries all targets at once, so that the timeouts of dead ones overlap. */
