@@ -269,7 +269,11 @@ probe_zone(struct run *run, size_t t, const struct name *zone,
 	if (is_absent && overlaps_synced_zone(&run->conf, zone))
 		return;
 	init_verdict(&verdict);
-	judge_zone(run, t, last, &verdict);
+	/* PowerDNS checks its permissions before it looks for the zone. */
+	if (is_absent && probe_is_refused(last))
+		sbuf_add(&verdict.text, "zone not served");
+	else
+		judge_zone(run, t, last, &verdict);
 	if (is_absent)
 		sbuf_add(&verdict.text,
 		    "; if this name in \"zones\" is not itself a "

@@ -383,7 +383,8 @@ fail_transfer(struct session *session, size_t target)
 		    rcode_text(transfer->rcode),
 		    transfer->rcode == RCODE_REFUSED
 			? ". PowerDNS also refuses it in NSEC3 narrow mode"
-			: "");
+			: ". Other causes are that the server has no such "
+			  "zone, and disable-axfr in PowerDNS");
 	else if (transfer->bad_owner.len > 0)
 		session_fail(session, target, "AXFR failed: %s at %.200s",
 		    transfer->error, name_text(&transfer->bad_owner, owner));

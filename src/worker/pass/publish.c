@@ -205,9 +205,8 @@ explain_edit_right(const struct plan *plan)
 		return NULL;
 	if (plan->edits->right == RIGHT_CONTESTED)
 		return "because another ddns-mux has another sync_edits_from, "
-		       "or "
-		       "another server was cloned from this one; correct that, "
-		       "and reload each ddns-mux";
+		       "or another server is a clone of this one or shares its "
+		       "database; correct that, and reload each ddns-mux";
 	TARGETS_FOREACH (t, plan->read) {
 		if (plan->findings[t].conflicts > 0)
 			return "until all conflicts are resolved";

@@ -5,7 +5,7 @@ import re
 
 import pytest
 
-from guide_site import MUX_CONF
+from guide_site import MUX_CONF, one_more_target
 from guide_site import fixture_empty_site  # noqa: F401
 from muxctl.test_real_setup import INIT, metadata
 
@@ -103,7 +103,7 @@ def test_local_clients_are_not_locked_out(server, argument):
 
 def test_key_of_another_site_is_kept(server):
     server.set_up()
-    server.kea.run(f"mv /etc/ddns-mux /etc/first; mkdir /etc/ddns-mux; "
+    server.kea.run("mv /etc/ddns-mux /etc/first; mkdir /etc/ddns-mux; "
                    f"{INIT} ns1=192.0.2.1")
     deletion, = server.refusal("a different key")
     rename = "sed -i 's/\"%s\\(\\.\\?\\)\"/\"%s\\1\"/' /etc/ddns-mux/*"
@@ -141,7 +141,7 @@ def test_signed_notify_stays_signed(server):
                          ids=["unusable", "usable"])
 def test_other_config_dir_is_named(server, default_files):
     server.host.run("cp -a /etc/powerdns /etc/other; sed -i "
-                    f"s,/etc/powerdns,/etc/other, /etc/other/pdns.conf; "
+                    "s,/etc/powerdns,/etc/other, /etc/other/pdns.conf; "
                     + default_files)
     server.host.arguments["pdns"] = ["--config-dir=/etc/other"]
     advice, = server.refusal("runs with --config-dir")
@@ -184,3 +184,29 @@ def test_parent_domain_is_not_taken_for_a_zone(server):
         " zones = [", ' zones = [ "in-addr.arpa",'))
     assert "export --zone" in server.refusal("only a parent domain")
     server.set_up(f"--zone example.org --zone {OTHER_ZONE}")
+    assert "in-addr.arpa.: zone not served; if this name" in server.kea.shell(
+        "ddns-muxctl probe").stdout
+    server.kea.run(f"ddns-muxctl probe ns1 {OTHER_ZONE}")
+
+
+def test_disable_axfr_is_named(server):
+    server.configure("disable-axfr=yes")
+    assert "disable-axfr" in server.site.ssh(server.script(), server.host.name)
+    assert "disable-axfr" in server.kea.shell("ddns-muxctl probe").stdout
+    server.configure("disable-axfr=no")
+    server.host.restart("pdns")
+    server.set_up()
+
+
+def test_shared_database_is_named(server):
+    """One server with two addresses stands for two with one database."""
+    server.set_up()
+    server.host.run("ip address add 192.0.2.2/24 dev eth0")
+    single = server.kea.run(f"cat {MUX_CONF}")
+    server.kea.write(MUX_CONF, one_more_target(
+        single, '{ name = "ns2"; address = "192.0.2.2"; %s }'
+        % re.search(r"\btsig = .*", single)[0]))
+    server.kea.start("ddns-mux")
+    server.site.wait_log("shares its database")
+    server.kea.write(MUX_CONF, single)
+    server.kea.run("ddns-muxctl reload && ddns-muxctl wait --timeout 50")
