@@ -79,6 +79,26 @@ def test_quick_start_works(empty_site):
             site.host(n), "laptop.example.org"), LIMIT, "the name is gone")
 
 
+def test_invalid_files_do_not_stop_kea(empty_site):
+    site, kea = empty_site, empty_site.kea
+    quick_start(site)
+    export, settings, restart = guide.section("README 4")[:3]
+    processes, old = dict(kea.running), kea.run(f"cat {D2_CONF}")
+    site.do(settings, merged_into_kea)
+    with pytest.raises(AssertionError, match="duplicate dhcp-ddns"):
+        site.do(restart)
+    kea.run("rm /etc/ddns-mux/kea-ddns-key.key")
+    with pytest.raises(AssertionError, match="No such file"):
+        site.do(export)
+    assert (kea.running, kea.run(f"cat {D2_CONF}")) == (processes, old)
+
+
+@pytest.mark.parametrize("name", guide.NAMES)
+def test_guide_tests_the_files_of_kea_before_their_use(name):
+    assert not re.search(r"> ?/etc/kea/\S+\.conf|# service kea-dhcp[46]\S+ res",
+                         guide.path(name).read_text())
+
+
 # OPNsense as the DHCP server
 
 

@@ -116,6 +116,7 @@ def with_local_hooks(text):
 RESULT = (r"DHCP_DDNS_(ADD_SUCCEEDED|REMOVE_SUCCEEDED|ADD_FAILED"
           r"|REMOVE_FAILED|NO_FWD_MATCH_ERROR) ")
 SSH = re.compile(r"(?s)(.*)\|\s+ssh root@(\S+) (.*)")
+CHECKED_RESTART = re.compile(r"(?s)(.*) &&\s+service (\S+) restart")
 SENDER = """
 import socket, sys
 udp = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
@@ -213,6 +214,9 @@ class Site:
             host.run("true")
         elif words[0] == "service":  # no init system
             getattr(host, words[2])(words[1])
+        elif match := CHECKED_RESTART.fullmatch(command.script):
+            check_output(command, host.run(match[1]))
+            host.restart(match[2])
         elif words[:2] == ["apt-get", "install"]:  # no network
             host.run("dpkg -s " + " ".join(
                 word for word in words[2:] if word[0].isalpha()))
