@@ -47,6 +47,7 @@ test	kea-dhcp-ddns-server	kea-dhcp-ddns
 test	kea-dhcp4-server	kea-dhcp4
 test	kea-dhcp6-server	kea-dhcp6
 test	socat	socat
+test	jq	jq
 test	dhcpcd-base	dhcpcd
 test	faketime	faketime
 test	iproute2	ip

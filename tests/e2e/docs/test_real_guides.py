@@ -153,17 +153,53 @@ def test_leases_work_with_the_faster_query(site):
         site.host(name).restart("pdns")
 
 
-@follows("CLIENTS 1.3", "CLIENTS 1.4")
-def test_dual_stack_host_gets_its_missing_name_back(empty_site):
+@follows("CLIENTS 1.4")
+def test_updates_that_kea_has_discarded_can_be_made_up_for(empty_site):
     site = empty_site
     quick_start(site)
-    laptop = site.host("laptop")
-    site.kea.stop("ddns-mux")
+    settings, resend, remove = guide.section("CLIENTS 1.4")
+    laptop, server = site.host("laptop"), site.host("pdns-2")
     try:
+        site.kea.stop("ddns-mux")
         laptop.run("dhcpcd -4 --hostname=laptop eth0")
         site.wait_log("DHCP_DDNS_ADD_FAILED")
         site.kea.start("ddns-mux")
-        site.follow("CLIENTS 1.4", merged_into_kea)
+        site.do(settings, merged_into_kea)
+        site.do(resend)
+        site.wait_log("DHCP_DDNS_ADD_SUCCEEDED")
+
+        # A name that is not missing keeps its other records.
+        site.kea.run(
+            "printf '%s\\n' 'server 127.0.0.1 5320' 'zone example.org' "
+            "'update add laptop.example.org 60 TXT kept' send | "
+            "nsupdate -k /etc/ddns-mux/kea-ddns-key.key")
+        compare(site)
+        site.mark()
+        site.command(resend.commands[-1], resend.section)
+        site.wait_log("DHCP_DDNS_ADD_SUCCEEDED")
+        compare(site)
+        assert holds(server, "laptop.example.org", "TXT") == ['"kept"']
+        site.kea.stop("ddns-mux")
+    finally:
+        laptop.run("dhcpcd -4 --release eth0")
+    site.wait_log("DHCP_DDNS_REMOVE_FAILED")
+    site.kea.start("ddns-mux")
+    compare(site)
+    assert holds(server, "laptop.example.org") == ["192.0.2.100"]
+    site.do(remove)
+    compare(site)
+    assert not holds(server, "100.2.0.192.in-addr.arpa", "PTR")
+    assert site.lease(client="another",
+                      name="laptop.example.org.") == "ADD_SUCCEEDED"
+
+
+@follows("CLIENTS 1.3")
+def test_dual_stack_host_gets_both_addresses(empty_site):
+    site = empty_site
+    quick_start(site)
+    laptop = site.host("laptop")
+    try:
+        laptop.run("dhcpcd -4 --hostname=laptop eth0")
         site.wait_log("DHCP_DDNS_ADD_SUCCEEDED")
 
         site.mark()
