@@ -48,7 +48,15 @@ def test_base_setup_works(site):
     assert site.lease() == "ADD_SUCCEEDED"
     for block in logs:
         site.do(block)
-    site.follow("EVERYDAY 1")
+    compare(site)
+    documented, = map(site.take, guide.section("EVERYDAY 1"))
+    assert words(site.kea.run("ddns-muxctl")).startswith(words(documented.text))
+
+
+def words(status):
+    """Returns a status without its numbers, durations and alignment."""
+    return " ".join(
+        re.sub(r"\b\d[\d.]*( seconds?| minutes?)?", "", status).split())
 
 
 def test_every_section_is_followed():
@@ -97,6 +105,23 @@ def test_invalid_files_do_not_stop_kea(empty_site):
 def test_guide_tests_the_files_of_kea_before_their_use(name):
     assert not re.search(r"> ?/etc/kea/\S+\.conf|# service kea-dhcp[46]\S+ res",
                          guide.path(name).read_text())
+
+
+def test_plain_forwarding_adds_no_records(empty_site):
+    """README: the quick start without three of its settings."""
+    site = empty_site
+    site.follow("README 1")
+    site.edit(MUX_CONF, lambda old: re.sub(
+        r"(?ms)^(sync_\w+|require_confirmation) =.*?;", "", old))
+    site.follow("README 2")
+    *commands, _wait = guide.section("README 3")[0].commands
+    for command in commands:
+        site.command(command, "README 3")
+    site.follow("CLIENTS 1.1")
+    assert site.lease(name="plain.example.org.") == "ADD_SUCCEEDED"
+    for name in ("pdns-1", "pdns-2"):
+        records = site.host(name).run("pdnsutil list-zone example.org")
+        assert "plain" in records and "_ddns-mux" not in records
 
 
 # OPNsense as the DHCP server
