@@ -83,7 +83,7 @@ export_format_powerdns(struct sbuf *out, const struct export_data *data)
 /* BIND */
 
 #define BIND_ADVICE \
-	"# Keep the permissions that each zone has; ADOPTING.md 2.2 has an " \
+	"# Keep the permissions that each zone has; ADOPTING.md 3.2 has an " \
 	"example.\n" \
 	"# - A zone cannot have both allow-update and update-policy. If it " \
 	"has or\n" \
@@ -136,7 +136,7 @@ export_format_bind(struct sbuf *out, const struct export_data *data)
 /* Knot DNS */
 
 #define KNOT_ADVICE \
-	"# Keep the rules that each zone has; ADOPTING.md 2.3 has an " \
+	"# Keep the rules that each zone has; ADOPTING.md 3.3 has an " \
 	"example.\n" \
 	"# A zone's acl replaces that of its template, so repeat those " \
 	"rules.\n" \

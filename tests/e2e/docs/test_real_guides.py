@@ -12,7 +12,7 @@ import tomllib
 import pytest
 
 import guide
-from docs import test_real_faq, test_real_operations
+from docs import test_real_adopting, test_real_faq, test_real_operations
 from guide_site import (BASE, D2, D2_CONF, FOLLOWED, MUX_CONF, Leases, compare,
                         follows, holds, merged_into_kea, one_more_target,
                         one_site, quick_start, set_up, with_long_timeouts,
@@ -60,7 +60,7 @@ def words(status):
 
 
 def test_every_section_is_followed():
-    assert test_real_faq and test_real_operations
+    assert test_real_adopting and test_real_faq and test_real_operations
     assert set(FOLLOWED) == {section for section in guide.sections()
                              if not section.startswith(NOT_FOLLOWED_HERE)}
 

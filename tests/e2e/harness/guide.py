@@ -17,7 +17,7 @@ from typing import NamedTuple
 from mux import ROOT
 
 NAMES = ("README", "EVERYDAY", "MAINTENANCE", "HA", "MONITORING", "SERVERS",
-         "CLIENTS", "FAQ", "SECURITY", "INSTALL")
+         "CLIENTS", "FAQ", "SECURITY", "INSTALL", "ADOPTING")
 PROMPT = re.compile(r"([a-z][\w-]*)# (.*)")
 HEADING = re.compile(r"(?:#+ )?(\d+(?:\.\d+)?)\. \S")
 FILE = re.compile(r"\b[Oo]n ([\w-]+)(?: and ([\w-]+))?, (in )?(/\S+):$")

@@ -21,9 +21,11 @@ from servers import name_change, wait_until
 ADDRESSES = {"kea": "192.0.2.10", "kea-2": "192.0.2.11",
              "pdns-1": "192.0.2.1", "pdns-2": "192.0.2.2",
              "pdns-3": "192.0.2.5", "web": "192.0.2.21",
-             "laptop": "192.0.2.20", "bind": "192.0.2.3", "knot": "192.0.2.4"}
+             "laptop": "192.0.2.20", "bind": "192.0.2.3", "knot": "192.0.2.4",
+             "ns1": "192.0.2.31", "ns2": "192.0.2.32", "ns3": "192.0.2.33"}
 # Prompts that stand for several hosts
-BOTH = {"pdns": ("pdns-1", "pdns-2"), "both": ("kea", "kea-2")}
+BOTH = {"pdns": ("pdns-1", "pdns-2"), "both": ("kea", "kea-2"),
+        "ns": ("ns1", "ns2")}
 ZONES = ("example.org", "2.0.192.in-addr.arpa")
 MUX_CONF = "/etc/ddns-mux/ddns-mux.conf"
 D2_CONF = "/etc/kea/kea-dhcp-ddns.conf"
@@ -69,7 +71,10 @@ FAILURES = {
     ("EVERYDAY 4", "ddns-muxctl compare example.org"),
     ("MAINTENANCE 1.6", "ddns-muxctl probe pdns-2 2.0.192.in-addr.arpa"),
     ("MAINTENANCE 2.2", "ddns-muxctl compare example.org"),
+    ("ADOPTING 4.1", "ddns-muxctl compare"),
 }
+# This fails if an update reaches only ns1 while it runs, as the guide says.
+RACING_SYNC = "ADOPTING 4.3"
 
 
 def one_site(module):
@@ -229,6 +234,8 @@ class Site:
             done = host.shell(command.script)
             check_output(command, done.stdout)
             has_failed = (section, command.script) in FAILURES
+            if section == RACING_SYNC:
+                has_failed = done.returncode == 1
             assert (done.returncode != 0) == has_failed, done
             if words[:2] == ["ddns-muxctl", "init"]:
                 self.edit(MUX_CONF, functools.partial(
@@ -456,19 +463,23 @@ class Leases:
 
     INTERVAL_S = 0.02
 
-    def __init__(self, site):
-        self.site, self.sent = site, 0
+    def __init__(self, site, interval_s=INTERVAL_S):
+        self.site, self.sent, self.interval_s = site, 0, interval_s
         self.log = site.kea.log(D2)
         self.start = len(self.log.lines)
         self.stopping, self.lock = threading.Event(), threading.Lock()
         self.thread = threading.Thread(target=self.send)
 
+    def lease(self, index):
+        """Returns the name and the address of a lease."""
+        return (f"key-{self.start}-{index}.example.org.",
+                f"192.0.2.{index % 100}")
+
     def send(self):
-        while not self.stopping.wait(self.INTERVAL_S):
+        while not self.stopping.wait(self.interval_s):
             with self.lock:
-                name = f"key-{self.start}-{self.sent}.example.org."
-                self.site.send("add", name, name,
-                               f"192.0.2.{self.sent % 100}")
+                name, address = self.lease(self.sent)
+                self.site.send("add", name, name, address)
                 self.sent += 1
 
     def results(self):

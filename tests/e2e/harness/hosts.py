@@ -3,6 +3,7 @@
 bridge, an empty /run, and overlays on /etc, /root, /usr/local/share and /var,
 which are discarded with the host."""
 import contextlib
+import ctypes
 import pathlib
 import re
 import signal
@@ -17,6 +18,7 @@ PATH = ":".join([str(pathlib.Path(mux.BINARY).resolve().parent),
                  "/usr/sbin", "/usr/bin", "/sbin", "/bin"])
 ENVIRONMENT = {"PATH": PATH, "LC_ALL": "C", "HOME": "/root"}
 LIMIT = 60
+LIBC = ctypes.CDLL(None)
 
 HOST = """
 mount --make-rprivate /
@@ -97,6 +99,11 @@ AS_USER = ("setpriv --reuid={0} --regid={0} --init-groups "
            "--ambient-caps=+net_bind_service,+net_raw ")
 
 
+def join_network(namespace):
+    """Moves this thread into the network namespace of an open file."""
+    assert LIBC.setns(namespace.fileno(), 0) == 0
+
+
 class Namespace:
     """A process that keeps namespaces alive until its input ends."""
 
@@ -152,6 +159,17 @@ class Host(Namespace):
 
     def enter(self, *command):
         return ["nsenter", "-t", self.pid, "-m", "-n", "-u", "--", *command]
+
+    @contextlib.contextmanager
+    def as_origin(self):
+        """Puts this thread, and those that it starts, on the host's network."""
+        with (open("/proc/thread-self/ns/net", "rb") as previous,
+              open(f"/proc/{self.pid}/ns/net", "rb") as own):
+            join_network(own)
+            try:
+                yield
+            finally:
+                join_network(previous)
 
     def shell(self, script):
         """Runs a script; returns the CompletedProcess, even on failure."""
