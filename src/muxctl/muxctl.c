@@ -365,8 +365,8 @@ static const struct command {
 	"                   [--name name] [--dry-run [--json] | --yes]",
 	"sync example.org --from pdns-1", OPT_JSON | OPT_SYNC, 1, 1, run_sync},
     {"init", "write a first configuration, with new keys",
-	"[-f file] init [--key-file file]\n"
-	"                   --zone zone ... target=address ...",
+	"[-f file] init --zone zone ...\n"
+	"                   [--key-file file] target=address ...",
 	"init --zone example.org ns1=192.0.2.1 ns2=192.0.2.2",
 	OPT_ZONE | OPT_KEY_FILE, 1, OPERANDS_ANY, run_init},
     {"export", "print the settings for powerdns, bind, knot or kea",
