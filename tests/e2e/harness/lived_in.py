@@ -40,7 +40,7 @@ def write_zones(host, role, directory):
 
 
 def start_powerdns(host, role):
-    settings = ["gsqlite3-dnssec=yes", "xfr-cycle-interval=1"]
+    settings = ["gsqlite3-dnssec=yes"]
     commands = [f"import-tsig-key {name} hmac-sha256 {secret}"
                 for name, secret in SECRETS.items()]
     commands += [f"delete-zone {zone}" for zone in ZONES]
@@ -59,9 +59,10 @@ def start_powerdns(host, role):
                      f"also-notify={NS2},{NS3}"]
         for zone in ZONES:
             commands += [f"set-meta {zone} TSIG-ALLOW-DNSUPDATE dhcp web",
+                         f"set-meta {zone} NOTIFY-DNSUPDATE 1",
                          f"set-meta {zone} ALLOW-DNSUPDATE-FROM 192.0.2.0/24"]
     else:
-        settings += ["secondary=yes"]
+        settings += ["secondary=yes", "xfr-cycle-interval=1"]
     host.write("/etc/powerdns/pdns.d/site.conf", "\n".join(settings))
     host.run(" && ".join(f"pdnsutil {command}" for command in commands))
     host.start("pdns")
