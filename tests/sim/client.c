@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "lib/base/mono.h"
+#include "lib/request/request.h"
 #include "support.h"
 #include "daemon.h"
 #include "oracle.h"
@@ -266,6 +267,62 @@ identify(struct zone_update *u, unsigned op)
 }
 
 static size_t
+measure_update(const struct zone_update *update)
+{
+	uint8_t data[MSG_OCTETS];
+	struct wr writer;
+
+	wr_init(&writer, data, sizeof(data));
+	zone_write_update(&writer, update);
+	return writer.pos;
+}
+
+bool __real_request_is_repetition(
+    const struct request *retry, const struct request *original);
+bool __wrap_request_is_repetition(
+    const struct request *retry, const struct request *original);
+
+/* Hides the record of identify() from the product's comparison, because a real
+ * retry has the same records as its original. */
+bool
+__wrap_request_is_repetition(
+    const struct request *retry, const struct request *original)
+{
+	struct request bare_retry = *retry, bare_original = *original;
+	struct op *op = clients.ops[retry->msg.id];
+	struct op *earlier = clients.ops[original->msg.id];
+
+	bare_retry.msg.additional_start = op->tag_start;
+	bare_original.msg.additional_start = earlier->tag_start;
+	if (!__real_request_is_repetition(&bare_retry, &bare_original))
+		return false;
+	oracle_joined(op, earlier);
+	return true;
+}
+
+struct addr
+client_address(unsigned op, uint16_t port)
+{
+	char text[sizeof("[2001:db8::ffffffff]")];
+	struct addr address;
+
+	snprintf(text, sizeof(text), "[2001:db8::%x]", clients.ops[op]->client);
+	must(addr_parse(text, port, &address));
+	return address;
+}
+
+/* The case of the names is random, but the same in a retry. */
+static void
+write_update(struct wr *writer, const struct op *op)
+{
+	uint64_t state = simulation.state;
+
+	simulation.state = simulation.seed * CLIENTS + op->client;
+	zone_write_update(writer, &op->update);
+	simulation.state = state;
+}
+
+static size_t
 write_msg(struct op *op, uint8_t data[MSG_OCTETS])
 {
 	const struct conf_tsig *key = &world.conf.clients[op->key].tsig;
@@ -279,7 +336,7 @@ write_msg(struct op *op, uint8_t data[MSG_OCTETS])
 
 	wr_init(&w, data, MSG_OCTETS);
 	if (op->update.nrrs > 0) {
-		zone_write_update(&w, &op->update);
+		write_update(&w, op);
 	} else {
 		wr_u16(&w, op->update.op);
 		wr_u16(&w, 0);
@@ -363,7 +420,8 @@ try_now(struct client *c)
 	char text[ZONE_TEXT];
 
 	must(clients.nops < OPS);
-	c->tries++;
+	if (c->tries++ > 0)
+		clients.ops[c->op]->retry = op;
 	c->op = clients.nops++;
 	clients.ops[c->op] = op;
 	op->client = (unsigned)(c - table);
@@ -372,6 +430,7 @@ try_now(struct client *c)
 	op->start_us = clock_now.now_us;
 	op->is_removal = c->step == DDNS_REMOVE_2;
 	compose(c, &op->update);
+	op->tag_start = measure_update(&op->update);
 	identify(&op->update, c->op);
 	trace("op %u: to mux %u: %s", c->op, c->daemon,
 	    zone_text(&op->update, text));

@@ -7,6 +7,7 @@
 #define SIM_CLIENT_H
 
 #include "lib/dns/tsig.h"
+#include "lib/base/addr.h"
 #include "zone.h"
 
 #define OPS 4000
@@ -14,7 +15,7 @@
 /* KEY_LIMITED may change only A and TXT. */
 enum client_key { KEY_FULL, KEY_LIMITED, KEYS };
 
-/* One request. A retry is another one. */
+/* One request. A retry is another one, with a new ID and port. */
 struct op {
 	struct zone_update update; /* without records for a query */
 	unsigned client, daemon;
@@ -23,9 +24,13 @@ struct op {
 	uint64_t start_us;
 	bool is_removal; /* the second step of RFC 4703 5.5 */
 	bool is_over; /* the client no longer waits */
+	size_t tag_start; /* offset of the record that identifies it */
+	struct op *retry; /* sent after its timeout, or NULL */
 
 	/* For the oracle. */
 	const struct process *process; /* the worker that forwarded it */
+	struct op *original; /* the request that the mux has joined it to */
+	enum rcode rcode; /* of its response */
 	uint64_t responded_us, acked_us; /* 0: not yet */
 	uint64_t version; /* of its last attempt */
 	uint32_t applied; /* a bit for each server that has had it */
@@ -44,6 +49,8 @@ extern struct clients clients;
 void client_start(uint64_t at_us);
 /* Starts a client that moves to this name, or leaves it, now. */
 void client_touch(unsigned zone, unsigned name);
+/* Returns the source of a request. Each client has an address of its own. */
+struct addr client_address(unsigned op, uint16_t port);
 /* Delivers the response to a request. */
 void client_receive(unsigned op, const uint8_t *data, size_t len);
 

@@ -12,6 +12,9 @@
 #define EDIT_TTL_MIN 9 /* no client uses it */
 #define SOURCE_EDITS_MAX 6 /* in one period */
 #define REFILL_US 20000 /* for each message to a target in FAULT_REFILL */
+/* A write in FAULT_STORAGE outlasts up to two of a client's three attempts. */
+#define STORAGE_MIN_US 300000
+#define STORAGE_MAX_US 1300000
 
 struct incident {
 	enum fault fault;
@@ -84,6 +87,18 @@ set_links(const struct incident *in, enum link link)
 			server_set_link(&servers[i], d, link);
 			mark_faulty(in, d, i);
 		}
+	}
+}
+
+static void
+set_storage(const struct incident *in, uint64_t storage_us)
+{
+	unsigned daemon, i;
+
+	for (i = 0; i < world.nservers; i++) {
+		servers[i].storage_us = storage_us;
+		for (daemon = 0; daemon < DAEMONS; daemon++)
+			mark_faulty(in, daemon, i);
 	}
 }
 
@@ -375,6 +390,11 @@ begin(void *incident, uint64_t arg)
 	case FAULT_PARTITION:
 		set_links(in, percent(50) ? LINK_SILENT : LINK_REJECTING);
 		break;
+	case FAULT_STORAGE:
+		set_storage(in,
+		    STORAGE_MIN_US + below(STORAGE_MAX_US - STORAGE_MIN_US));
+		client_start(clock_now.now_us);
+		break;
 	case FAULT_CUT:
 		server_cut(s);
 		s->cuts = percent(70) ? 10 + below(40) : 0;
@@ -485,6 +505,9 @@ end(void *incident, uint64_t arg)
 	case FAULT_UNREACHABLE:
 	case FAULT_PARTITION:
 		set_links(in, LINK_GOOD);
+		break;
+	case FAULT_STORAGE:
+		set_storage(in, 0);
 		break;
 	case FAULT_CUT:
 		s->cuts = 0;

@@ -37,6 +37,7 @@
 	X('D', UNSTAMPED, "a tool deletes the stamps, and keeps the marker") \
 	X('L', ALL_UNMARKED, "all targets lose their markers") \
 	X('P', PARTITION, "each of two muxes reaches only some targets") \
+	X('y', STORAGE, "all targets are slow to store a write") \
 	X('E', EDIT, "a target is edited by hand") \
 	X('S', SOURCE, "sync_edits_from changes, on one mux after the other") \
 	X('T', CLOCK, "clocks are ahead, and are then corrected") \

@@ -200,8 +200,7 @@ host_receive(int fd, void *data, size_t cap, struct dgram_peer *peer)
 
 	if (d == NULL)
 		return -1;
-	must(addr_parse(
-	    "192.0.2.1", (uint16_t)(CLIENT_PORT + d->op), &peer->remote));
+	peer->remote = client_address(d->op, (uint16_t)(CLIENT_PORT + d->op));
 	peer->local = (struct addr){0};
 	peer->waited_us = clock_now.now_us - d->sent_us;
 	must(d->len <= cap);

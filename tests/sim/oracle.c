@@ -214,6 +214,75 @@ check_copies(const struct op *op)
 		fail("acknowledged with too few copies: op %u", op->update.op);
 }
 
+/* Returns true if another request may have kept a retry from its original: it
+ * has come in between, or there are so many that a key's slots can run out. */
+static bool
+is_retry_obstructed(const struct op *op)
+{
+	unsigned nrecent = 0, i;
+
+	for (i = 0; i < clients.nops; i++) {
+		const struct op *other = clients.ops[i];
+
+		if (other->start_us > op->retry->start_us + ARRIVAL_US)
+			break;
+		nrecent += other->start_us + TIMEOUT_US > op->start_us;
+		if (other->client != op->client &&
+		    other->start_us + ARRIVAL_US > op->start_us &&
+		    zone_share_name(&other->update, &op->update))
+			return true;
+	}
+	return nrecent > world.conf.max_inflight_updates / KEYS;
+}
+
+/* An update has just got a result, although its client had sent a retry. */
+static void
+check_retry(void *original, uint64_t arg)
+{
+	const struct op *op = original, *retry = op->retry;
+
+	(void)arg;
+	if (retry->daemon != op->daemon ||
+	    retry->start_us + ARRIVAL_US > op->responded_us ||
+	    !daemon_is_steady(
+		&daemons[op->daemon], larger(op->start_us, SECOND) - SECOND) ||
+	    is_retry_obstructed(op))
+		return;
+	if (retry->responded_us == 0 || retry->rcode != op->rcode ||
+	    retry->applied != 0)
+		fail("a retry does not share its original's result: op %u",
+		    retry->update.op);
+}
+
+void
+oracle_joined(struct op *op, struct op *original)
+{
+	const struct op *earlier;
+
+	trace("op %u: joins op %u", op->update.op, original->update.op);
+	if (op->client != original->client)
+		fail("the requests of two hosts are joined: op %u",
+		    op->update.op);
+	op->rcodes |= original->rcodes;
+	/* The network can deliver a request twice. */
+	for (earlier = original; earlier != NULL; earlier = earlier->original) {
+		if (earlier == op)
+			return;
+	}
+	op->original = original;
+}
+
+/* A retry that was not written itself acknowledges its original's write. */
+static void
+acknowledge(struct op *op)
+{
+	while (op->applied == 0 && op->original != NULL)
+		op = op->original;
+	if (op->acked_us == 0)
+		op->acked_us = clock_now.now_us;
+	check_copies(op);
+}
+
 void
 oracle_response(struct op *op, enum rcode rcode)
 {
@@ -225,6 +294,9 @@ oracle_response(struct op *op, enum rcode rcode)
 	if (op->responded_us != 0)
 		return;
 	op->responded_us = clock_now.now_us;
+	op->rcode = rcode;
+	if (op->retry != NULL && u->nrrs > 0 && (results >> rcode & 1) != 0)
+		clock_at(clock_now.now_us + ARRIVAL_US, check_retry, op, 0);
 	/* Targets that disagree about the prerequisites. */
 	if (targets_count(op->rcodes) > 1)
 		op->rcodes |= 1u << RCODE_REFUSED;
@@ -233,10 +305,8 @@ oracle_response(struct op *op, enum rcode rcode)
 		op->rcodes |= 1u << RCODE_NXRRSET;
 
 	if ((op->rcodes >> rcode & 1) != 0) {
-		if (rcode != RCODE_NOERROR || u->nrrs == u->nprereqs)
-			return;
-		op->acked_us = clock_now.now_us;
-		check_copies(op);
+		if (rcode == RCODE_NOERROR && u->nrrs > u->nprereqs)
+			acknowledge(op);
 	} else if ((results >> rcode & 1) == 0) {
 		check_unserved(op, "an error");
 	} else if (u->nrrs > 0) {

@@ -11,7 +11,8 @@
  * 3. Reachable targets become equal, or a conflict is reported. Only an edit
  *    causes a conflict.
  * 4. "In sync" is true.
- * 5. Every request ends, with an RCODE that a target would give it.
+ * 5. Every request ends, with an RCODE that a target would give it. The retry
+ *    of an undecided update gets its result, and causes no second write.
  *
  * Besides: a plain zone gets clients' updates only, in order per name; a worker
  * that is not killed logs the records that it knows it has removed; sync
@@ -36,6 +37,8 @@ void oracle_reset(void);
 void oracle_sent(struct op *op);
 void oracle_response(struct op *op, enum rcode rcode);
 void oracle_timeout(const struct op *op);
+/* A mux takes a request for the retry of an undecided one. */
+void oracle_joined(struct op *op, struct op *original);
 /* A client has alternated between RFC 4703 5.3.1 and 5.3.2 since a time. */
 void oracle_looping(const struct op *op, uint64_t since_us);
 

@@ -22,6 +22,7 @@ static const struct listed_seed {
     {false, "quk", 108, 1, "an update fails if the mux knows a higher version"},
     {true, "E", 19, 1, "an update is refused if the holders disagree"},
     {true, "Gi", 10, 6, "a source that lacks an edit was edited again"},
+    {false, "y", 1, 8, "a retry joins the update that it repeats"},
 };
 
 #endif

@@ -251,6 +251,18 @@ handle(struct conn *c, const uint8_t *data, size_t len)
 	}
 }
 
+/* Returns how long a request has to wait for the server's storage. */
+static uint64_t
+storage_us(const struct server *server, const uint8_t *data, size_t len)
+{
+	struct msg msg;
+
+	if (server->storage_us == 0 || len == 0)
+		return 0;
+	must(msg_parse(data, len, &msg) == MSG_OK);
+	return msg.counts[MSG_UPDATE] > 0 ? server->storage_us : 0;
+}
+
 /* ---- by TCP */
 
 static void serve(struct conn *c);
@@ -276,6 +288,40 @@ orphan_us(const struct conn *c)
 }
 
 static void
+stored(void *who, uint64_t arg)
+{
+	const struct datagram *request = who;
+	struct conn *conn = request->conn;
+
+	if (conn->server->is_stopped) {
+		clock_at(clock_now.now_us + SECOND, stored, who, arg);
+		return;
+	}
+	conn->is_served = false;
+	if (conn->is_gone || !conn->server->is_running)
+		return;
+	handle(conn, request->data, request->len);
+	conn->used_us = clock_now.now_us;
+	serve(conn);
+}
+
+/* Returns true if a request blocks its connection until it is stored. */
+static bool
+wait_for_storage(struct conn *conn, const uint8_t *data, size_t len)
+{
+	uint64_t delay_us = storage_us(conn->server, data, len);
+	struct datagram *request;
+
+	if (delay_us == 0)
+		return false;
+	request = net_datagram(data, len);
+	request->conn = conn;
+	conn->is_served = true;
+	clock_at(clock_now.now_us + delay_us, stored, request, 0);
+	return true;
+}
+
+static void
 served(void *who, uint64_t arg)
 {
 	static uint8_t data[FLOW_CAPACITY];
@@ -287,7 +333,7 @@ served(void *who, uint64_t arg)
 	if (c->is_gone || !c->server->is_running || c->server->is_stopped)
 		return;
 	len = net_read_message(c, data, sizeof(data));
-	if (len > 0)
+	if (len > 0 && !wait_for_storage(c, data, len))
 		handle(c, data, len);
 	c->used_us = clock_now.now_us;
 	serve(c);
@@ -352,7 +398,8 @@ server_receive(struct server *s, struct datagram *d)
 	unsigned n = 0;
 
 	if (!s->is_stopped) {
-		clock_at(service(s), served_datagram, d, 0);
+		clock_at(service(s) + storage_us(s, d->data, d->len),
+		    served_datagram, d, 0);
 		return;
 	}
 	for (; *last != NULL; last = &(*last)->next)

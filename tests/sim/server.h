@@ -34,6 +34,7 @@ struct server {
 	enum link links[DAEMONS];
 	uint64_t down_since_us[DAEMONS];
 	uint64_t slow_us; /* added to service_us */
+	uint64_t storage_us; /* added for an UPDATE that has records to write */
 	unsigned failing; /* percent of updates that get SERVFAIL */
 	unsigned cuts; /* percent of TCP writes that break the connection */
 	enum zone_state states[ZONES];

@@ -272,6 +272,18 @@ write_rdata(struct wr *w, unsigned rrset, unsigned value)
 		write_name(w, &owners[0][APEX]);
 }
 
+bool
+zone_share_name(const struct zone_update *one, const struct zone_update *other)
+{
+	unsigned i;
+
+	for (i = 0; i < one->nrrs && one->zone == other->zone; i++) {
+		if (zone_mentions(other, one->rrs[i].name, RRSET_ANY))
+			return true;
+	}
+	return false;
+}
+
 void
 zone_write_update(struct wr *w, const struct zone_update *u)
 {

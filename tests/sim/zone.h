@@ -105,6 +105,9 @@ bool zone_updates_eq(const struct zone_update *a, const struct zone_update *b);
 bool zone_changes(const struct zone_update *u, unsigned name, unsigned rrset);
 /* The same, or if u requires its records; with RRSET_ANY, any prerequisite. */
 bool zone_mentions(const struct zone_update *u, unsigned name, unsigned rrset);
+/* Returns true if some name occurs in both updates. */
+bool zone_share_name(
+    const struct zone_update *one, const struct zone_update *other);
 
 /* Writes an UPDATE, with u->op as its ID. */
 void zone_write_update(struct wr *w, const struct zone_update *u);
