@@ -413,12 +413,44 @@ give_up(void *who, uint64_t op)
 		try_now(c);
 }
 
+/* Returns true if a mux other than this one may be working on one of the names
+ * of an update. */
+static bool
+is_contended(const struct zone_update *update, unsigned daemon)
+{
+	unsigned i;
+
+	for (i = 0; i < clients.nops; i++) {
+		const struct op *op = clients.ops[i];
+
+		if (op->daemon != daemon && daemons[op->daemon].has_power &&
+		    op->responded_us == 0 &&
+		    op->start_us + UPDATE_LIMIT_US > clock_now.now_us &&
+		    zone_share_name(update, &op->update))
+			return true;
+	}
+	return false;
+}
+
+/* Moves a client to the mux that is working on the names of its update. Returns
+ * false if both muxes are. */
+static bool
+take_turn(struct client *client, const struct zone_update *update)
+{
+	if (is_contended(update, client->daemon))
+		client->daemon = (client->daemon + 1) % world.ndaemons;
+	return !is_contended(update, client->daemon);
+}
+
 static void
 try_now(struct client *c)
 {
 	struct op *op = process_alloc(sizeof(*op));
 	char text[ZONE_TEXT];
 
+	compose(c, &op->update);
+	if (world.takes_turns && !take_turn(c, &op->update))
+		return;
 	must(clients.nops < OPS);
 	if (c->tries++ > 0)
 		clients.ops[c->op]->retry = op;
@@ -429,7 +461,6 @@ try_now(struct client *c)
 	op->key = c->key;
 	op->start_us = clock_now.now_us;
 	op->is_removal = c->step == DDNS_REMOVE_2;
-	compose(c, &op->update);
 	op->tag_start = measure_update(&op->update);
 	identify(&op->update, c->op);
 	trace("op %u: to mux %u: %s", c->op, c->daemon,

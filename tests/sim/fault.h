@@ -4,6 +4,7 @@
  * ones: one of FAULTS_ORDINARY at a time, which is repaired before the next.
  * Meanwhile, clients use one mux or two, and the source is edited. Further:
  * - require_confirmation is "all" or "available";
+ * - two muxes do not update one name at the same moment;
  * - a restore restarts the server, and destroys no write that only it has;
  * - a tool's copy is younger than the oldest stamp;
  * - no name is edited on a target that has missed a write of it;

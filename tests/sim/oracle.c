@@ -5,7 +5,6 @@
 #include "daemon.h"
 
 #define STAMP_TYPES 9 /* besides ANY */
-#define TIMEOUT_US (11 * SECOND) /* of an update, queued or in flight */
 #define NOTICE_US (30 * SECOND) /* for a change that only polling finds */
 #define PROMPT_US (SECOND / 10) /* until then a mux waits for all targets */
 /* Transfers of each copy of a zone: a dozen for each checkpoint and purge. */
@@ -226,7 +225,7 @@ is_retry_obstructed(const struct op *op)
 
 		if (other->start_us > op->retry->start_us + ARRIVAL_US)
 			break;
-		nrecent += other->start_us + TIMEOUT_US > op->start_us;
+		nrecent += other->start_us + UPDATE_LIMIT_US > op->start_us;
 		if (other->client != op->client &&
 		    other->start_us + ARRIVAL_US > op->start_us &&
 		    zone_share_name(&other->update, &op->update))
@@ -623,7 +622,8 @@ static void
 check_in_sync(const struct daemon *d, unsigned zone, const struct server *s)
 {
 	const struct sync_status *status = daemon_status(d, zone, s->index);
-	uint64_t settled_us = larger(clock_now.now_us, TIMEOUT_US) - TIMEOUT_US;
+	uint64_t settled_us =
+	    larger(clock_now.now_us, UPDATE_LIMIT_US) - UPDATE_LIMIT_US;
 	uint64_t flight_us = world.conf.targets[s->index].timeout_ms * 1000u;
 	uint64_t compared_us = larger(status->pass_us, flight_us) - flight_us;
 	uint64_t damaged_us = run.damaged_us[zone][s->index];
@@ -770,7 +770,7 @@ check_final_status(const struct daemon *d, unsigned zone, bool differs)
 		enum verdict verdict = VERDICT_BROKEN;
 
 		/* A connection has just been closed, as for being idle. */
-		if (status->missed_us + TIMEOUT_US > clock_now.now_us &&
+		if (status->missed_us + UPDATE_LIMIT_US > clock_now.now_us &&
 		    !world_has(FAULT_NETWORK))
 			state = (enum sync_state)status->state;
 		if (status->pass_us < d->compare_us)

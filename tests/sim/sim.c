@@ -188,6 +188,7 @@ choose_world(void)
 	world.is_ordinary =
 	    is_all_ordinary ||
 	    (chosen_faults == NULL && simulation.seed % ORDINARY_SHARE == 0);
+	world.takes_turns = world.is_ordinary;
 	world.faults = choose_faults();
 	settings_queue_size =
 	    world_has(FAULT_OVERFLOW) ? QUEUE_SIZE_SMALL : QUEUE_SIZE;

@@ -13,6 +13,7 @@
 #define PLAIN_ZONE 1 /* the others are in sync_zones */
 
 #define SECOND UINT64_C(1000000)
+#define UPDATE_LIMIT_US (11 * SECOND) /* in a mux, queued or in flight */
 #define WALL_START_MS UINT64_C(1700000000000)
 /* KEEP (settings.h) must exceed the TSIG fudge plus the clock skew. */
 #define KEEP_US (SYNC_KEEP_MS * UINT64_C(1000))
@@ -23,6 +24,7 @@
 struct world {
 	struct conf conf;
 	bool is_ordinary; /* see fault.h */
+	bool takes_turns; /* one mux at a time updates a name */
 	uint64_t faults; /* a bit for each enum fault */
 	enum zone_flavour flavour;
 	unsigned ndaemons, nservers, nzones;
