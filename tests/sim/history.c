@@ -155,6 +155,7 @@ history_note_damage(struct history *h, const struct server *s)
 	    history_judge(h, none) == VERDICT_BROKEN)
 		history_add(h, none)->if_kept = LIMIT_ONLY_COPY;
 	h->brought[s->index] = NULL;
+	h->replaced[s->index] = none;
 	if (!has_lost_version(h, s))
 		return;
 	c = history_add(h, history_data(h, s));

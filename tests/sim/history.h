@@ -37,6 +37,10 @@ struct history {
 	struct change *changes; /* the newest first */
 	uint64_t written_us[SERVERS]; /* when its version last rose there */
 	struct change *brought[SERVERS]; /* by a copy without a marker */
+	/* Sync replaces a CNAME in two messages. Between them, these are the
+	 * records that the target's version stands for. */
+	struct zone_rrset replaced[SERVERS];
+	uint32_t excluded; /* targets on which an edit has kept it out */
 	int unlogged[SERVERS]; /* removed records, less those logged */
 	const struct process *remover[SERVERS];
 	bool is_removal_unseen; /* sync cannot have known what it removed */

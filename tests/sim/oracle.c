@@ -76,6 +76,15 @@ is_refused(unsigned zone, unsigned name)
 	return false;
 }
 
+/* Returns a target's records, without the effect of an unfinished repair. */
+static struct zone_rrset
+committed_data(const struct history *history, const struct server *server)
+{
+	struct zone_rrset data = history_data(history, server);
+
+	return data.values != 0 ? data : history->replaced[server->index];
+}
+
 /* ---- clients */
 
 /* Evaluates the prerequisites of open requests on new contents of a zone. */
@@ -375,7 +384,7 @@ check_update(const struct server *s, struct history *h, struct op *op,
 	if (!zone_changes(&op->update, h->name, RRSET_ANY))
 		return;
 	run.updated_us[h->zone][h->name] = clock_now.now_us;
-	missing = history_find_missing(h, history_data(h, s), op->start_us);
+	missing = history_find_missing(h, committed_data(h, s), op->start_us);
 	if (missing != NULL)
 		check(
 		    broken_unless(!was_visible(h, missing, op), LIMIT_OUTDATED),
@@ -467,6 +476,8 @@ check_rrset(const struct conn *c, struct history *h, struct op *op,
 	uint64_t version = zone_version(new, h->rrset);
 	const struct change *change;
 
+	if (new->rrsets[h->rrset].values != 0)
+		h->excluded &= ~target_bit(s->index);
 	if (op != NULL)
 		check_update(s, h, op, new);
 	if (op == NULL && has_clash(h->zone, h->name))
@@ -474,8 +485,12 @@ check_rrset(const struct conn *c, struct history *h, struct op *op,
 	if (op == NULL &&
 	    !zone_rrset_eq(history_data(h, s), new->rrsets[h->rrset]))
 		note_repair(c, h, new->rrsets[h->rrset]);
+	if (op == NULL && h->rrset == RRSET_CNAME &&
+	    new->rrsets[h->rrset].values == 0)
+		h->replaced[s->index] = committed_data(h, s);
 	if (version <= history_version(h, s))
 		return;
+	h->replaced[s->index] = (struct zone_rrset){0};
 	h->written_us[s->index] = clock_now.now_us;
 	for (change = h->changes; change != NULL; change = change->next) {
 		if (change->op != NULL && change->version <= version)
@@ -565,6 +580,21 @@ find_source(unsigned zone)
 	return NULL;
 }
 
+/* A CNAME excludes all other types. An edit that adds either side thus also
+ * explains why its target does not get the other side. */
+static void
+note_excluded(const struct history *edited, const struct server *server)
+{
+	struct history *history;
+
+	TYPES_FOREACH (history, edited->zone, edited->name) {
+		if ((history->rrset == RRSET_CNAME) !=
+			(edited->rrset == RRSET_CNAME) &&
+		    history_is_behind(history, server))
+			history->excluded |= target_bit(server->index);
+	}
+}
+
 void
 oracle_edited(struct history *h, const struct server *s)
 {
@@ -576,6 +606,8 @@ oracle_edited(struct history *h, const struct server *s)
 	run.is_edited[h->zone][h->name] = true;
 	if (s->zones[h->zone].synced == 0)
 		h->brought[s->index] = c;
+	if (c->data.values != 0)
+		note_excluded(h, s);
 	c->editor = s;
 	c->version = history_version(h, s) + 1;
 	c->explains_conflict = true;
@@ -646,10 +678,7 @@ check_in_sync(const struct daemon *d, unsigned zone, const struct server *s)
 			continue;
 		if (run.changed_us[zone][h->name] < compared_us)
 			check(VERDICT_BROKEN, h, s, "in sync, but different");
-		/* A repair of a CNAME begins by deleting it. */
-		if (h->rrset == RRSET_CNAME && data.values == 0)
-			continue;
-		c = history_find_missing(h, data, settled_us);
+		c = history_find_missing(h, committed_data(h, s), settled_us);
 		if (c != NULL && c->op->daemon == d->index &&
 		    daemon_is_steady(d, settled_us))
 			check(broken_unless(
@@ -693,6 +722,8 @@ judge_conflict(const struct history *h)
 		verdict = LIMIT_REFUSED;
 	for (c = h->changes; c != NULL && !has_source; c = c->next) {
 		SERVERS_FOREACH (s, h->zone) {
+			if (targets_contain(h->excluded, s->index))
+				return VERDICT_KEPT;
 			if (!zone_rrset_eq(history_data(h, s), c->data))
 				continue;
 			if (c->explains_conflict)
