@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 #include "history.h"
 
+#include <string.h>
+
 #include "support.h"
 
 struct history histories[ZONES][NAMES * RRSETS];
@@ -31,6 +33,7 @@ history_add(struct history *h, struct zone_rrset data)
 	    .data = data,
 	    .made_us = clock_now.now_us,
 	    .if_lost = VERDICT_BROKEN};
+	memset(h->own, 0, sizeof(h->own));
 	return h->changes = c;
 }
 
@@ -113,6 +116,19 @@ has_copy(const struct history *h, const struct change *c)
 	return false;
 }
 
+/* Returns true if some copy of a zone has a final marker. */
+static bool
+is_marked(unsigned zone)
+{
+	const struct server *server;
+
+	SERVERS_FOREACH (server, zone) {
+		if (server->zones[zone].purged != 0)
+			return true;
+	}
+	return false;
+}
+
 /* Returns true if nothing shows that a target's records are older than the
  * others', so that they look like an edit. */
 static bool
@@ -120,15 +136,12 @@ has_lost_version(const struct history *h, const struct server *s)
 {
 	const struct server *other;
 	const struct change *c;
-	bool has_marked = false;
 	uint64_t highest = 0;
 
-	SERVERS_FOREACH (other, h->zone) {
-		has_marked |= other->zones[h->zone].purged != 0;
+	SERVERS_FOREACH (other, h->zone)
 		highest = larger(highest, stamped_version(h, other));
-	}
 	if (s->zones[h->zone].synced == 0)
-		return history_data(h, s).values != 0 || !has_marked;
+		return history_data(h, s).values != 0 || !is_marked(h->zone);
 	for (c = h->changes; c != NULL; c = c->next) {
 		if (c->op != NULL && c->version == highest &&
 		    history_version(h, s) < highest)
@@ -136,6 +149,21 @@ has_lost_version(const struct history *h, const struct server *s)
 	}
 	return server_is_current(s, h->zone) &&
 	       history_differs(h, history_data(h, s));
+}
+
+/* Returns the values of an RRset that no other target has. */
+static unsigned
+unique_values(const struct history *history, const struct server *server)
+{
+	unsigned values = history_data(history, server).values;
+	const struct server *other;
+
+	SERVERS_FOREACH (other, history->zone) {
+		if (other != server)
+			values &=
+			    ~(unsigned)history_data(history, other).values;
+	}
+	return values;
 }
 
 void
@@ -154,14 +182,18 @@ history_note_damage(struct history *h, const struct server *s)
 	if (!history_differs(h, none) &&
 	    history_judge(h, none) == VERDICT_BROKEN)
 		history_add(h, none)->if_kept = LIMIT_ONLY_COPY;
+	memset(h->own, 0, sizeof(h->own));
 	h->brought[s->index] = NULL;
 	h->replaced[s->index] = none;
 	if (!has_lost_version(h, s))
 		return;
 	c = history_add(h, history_data(h, s));
 	c->if_kept = LIMIT_NO_VERSION;
-	if (s->zones[h->zone].synced == 0)
-		h->brought[s->index] = c;
+	if (s->zones[h->zone].synced != 0)
+		return;
+	h->brought[s->index] = c;
+	if (stamped_version(h, s) == 0 && is_marked(h->zone))
+		h->own[s->index] = unique_values(h, s);
 }
 
 /* The records that the target has brought may get any version until now. */

@@ -41,6 +41,9 @@ struct history {
 	 * records that the target's version stands for. */
 	struct zone_rrset replaced[SERVERS];
 	uint32_t excluded; /* targets on which an edit has kept it out */
+	/* The values without a version that only this target has brought. Sync
+	 * must keep them until the RRset is written or damaged again. */
+	unsigned own[SERVERS];
 	int unlogged[SERVERS]; /* removed records, less those logged */
 	const struct process *remover[SERVERS];
 	bool is_removal_unseen; /* sync cannot have known what it removed */

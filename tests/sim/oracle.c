@@ -435,6 +435,9 @@ note_repair(const struct conn *c, struct history *h, struct zone_rrset new)
 	bool is_copy = false;
 
 	run.nrepairs++;
+	if ((h->own[s->index] & ~(unsigned)new.values) != 0)
+		check(VERDICT_BROKEN, h, s,
+		    "a record is removed at first contact");
 	SERVERS_FOREACH (other, h->zone)
 		is_copy |= zone_rrset_eq(history_data(h, other), new);
 	/* What was made or restored after the transfer is not removed. */

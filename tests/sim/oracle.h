@@ -7,7 +7,8 @@
  *    back, and sync writes only what some client or operator has written.
  *    Of two updates that race, one sees the other or is not acknowledged.
  * 2. An edit on a source with the right survives, and one on another target is
- *    undone. Without a source, an edit is not undone.
+ *    undone. Without a source, an edit is not undone. Records that a copy
+ *    without a marker has brought are not removed.
  * 3. Reachable targets become equal, or a conflict is reported. Only an edit
  *    causes a conflict.
  * 4. "In sync" is true.

@@ -23,6 +23,7 @@ static const struct listed_seed {
     {true, "E", 19, 1, "an update is refused if the holders disagree"},
     {true, "Gi", 10, 6, "a source that lacks an edit was edited again"},
     {false, "y", 1, 8, "a retry joins the update that it repeats"},
+    {false, "Mi", 1, 12, "no record is removed at first contact"},
 };
 
 #endif
