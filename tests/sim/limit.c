@@ -21,7 +21,14 @@ limit_is_failure(enum verdict verdict)
 		return verdict == VERDICT_BROKEN;
 	trace("LIMIT: %s", limits[verdict].text);
 	limits[verdict].is_needed = true;
-	return world.is_ordinary;
+	return world.is_ordinary ||
+	       (world.has_majority && verdict == LIMIT_OUTDATED);
+}
+
+unsigned long long
+limit_count_runs(enum verdict limit)
+{
+	return limits[limit].nruns;
 }
 
 void

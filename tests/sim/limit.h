@@ -46,9 +46,12 @@ enum verdict {
 
 /*
  * Applies a verdict. Returns true if the run has to fail: the promise is
- * broken, or the faults are ordinary. Counts a limit once for each run.
+ * broken, or the run's class excludes the limit. Counts a limit once for each
+ * run.
  */
 bool limit_is_failure(enum verdict verdict);
+/* Returns the number of runs that have needed a limit. */
+unsigned long long limit_count_runs(enum verdict limit);
 /* Ends a run. */
 void limit_end_run(void);
 /* Prints the number of runs that needed each limit. */

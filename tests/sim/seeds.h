@@ -7,23 +7,43 @@
 #ifndef SIM_SEEDS_H
 #define SIM_SEEDS_H
 
-#include <stdbool.h>
+#include <stddef.h>
+
+/* Kills, partitions and power loss. */
+#define MAJORITY_FAULTS "kPl"
+#define MAJORITY_SERVERS 3
+#define MAJORITY_SEEDS 30
+
+/* The values are the letters of the options. */
+enum seed_class {
+	CLASS_MIXED, /* the seed decides whether its faults are ordinary */
+	CLASS_ORDINARY = 'o',
+	/* Two of three targets must confirm, and one mux at a time updates a
+	 * name. No name is given twice: L2 is not accepted. */
+	CLASS_MAJORITY = 'm',
+	/* Its control, with "available". Some seed must need L2. */
+	CLASS_AVAILABLE = 'a'
+};
 
 static const struct listed_seed {
-	bool is_ordinary;
+	enum seed_class class;
 	const char *faults;
 	unsigned first, count;
 	const char *rule;
 } listed_seeds[] = {
-    {false, "x", 1, 8, "a client's update has guards"},
-    {false, "qxz", 1, 8, "a repair has guards"},
-    {false, "x", 36, 6, "an update waits for another mux's update"},
-    {false, "u", 9, 6, "a missed update ends \"in sync\""},
-    {false, "quk", 108, 1, "an update fails if the mux knows a higher version"},
-    {true, "E", 19, 1, "an update is refused if the holders disagree"},
-    {true, "Gi", 10, 6, "a source that lacks an edit was edited again"},
-    {false, "y", 1, 8, "a retry joins the update that it repeats"},
-    {false, "Mi", 1, 12, "no record is removed at first contact"},
+    {CLASS_MIXED, "x", 1, 8, "a client's update has guards"},
+    {CLASS_MIXED, "qxz", 1, 8, "a repair has guards"},
+    {CLASS_MIXED, "x", 36, 6, "an update waits for another mux's update"},
+    {CLASS_MIXED, "u", 9, 6, "a missed update ends \"in sync\""},
+    {CLASS_MIXED, "quk", 108, 1,
+	"an update fails if the mux knows a higher version"},
+    {CLASS_ORDINARY, "E", 19, 1,
+	"an update is refused if the holders disagree"},
+    {CLASS_ORDINARY, "Gi", 10, 6,
+	"a source that lacks an edit was edited again"},
+    {CLASS_MIXED, "y", 1, 8, "a retry joins the update that it repeats"},
+    {CLASS_MIXED, "Mi", 1, 12, "no record is removed at first contact"},
+    {CLASS_MAJORITY, NULL, 1, MAJORITY_SEEDS, "a majority gives no name twice"},
 };
 
 #endif

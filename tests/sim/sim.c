@@ -4,12 +4,13 @@
  * product's workers, with their target and sync threads, run unchanged on a
  * simulated clock and network. The seed determines everything.
  *
- *   sim [-o] [-f FAULTS] SEED           one run, with a trace
- *   sim [-o] [-f FAULTS] FIRST COUNT    many
+ *   sim [-amo] [-f FAULTS] SEED         one run, with a trace
+ *   sim [-amo] [-f FAULTS] FIRST COUNT  many
  *   sim                                 the first SIM_RUNS, and seeds.h
  *
  * One seed in ORDINARY_SHARE has ordinary faults; with -o, all have. With -f,
  * the faults are these; with both, the ordinary ones are chosen from them.
+ * seeds.h describes the classes of seeds that -m and -a select.
  * fault.h lists the letters of FAULTS, and oracle.h what is checked.
  */
 #include <stdarg.h>
@@ -41,7 +42,7 @@ struct world world;
 unsigned settings_queue_size;
 
 /* The options. */
-static bool is_all_ordinary;
+static enum seed_class chosen_class;
 static const char *chosen_faults; /* or NULL */
 
 static char failure[300];
@@ -147,6 +148,13 @@ read_faults(const char *letters)
 	return faults;
 }
 
+static bool
+is_majority_or_control(void)
+{
+	return chosen_class == CLASS_MAJORITY ||
+	       chosen_class == CLASS_AVAILABLE;
+}
+
 /* Ordinary faults are added later, one at a time. */
 static uint64_t
 choose_faults(void)
@@ -160,6 +168,8 @@ choose_faults(void)
 	is_edited = world.is_ordinary || (faults & read_faults("EG")) != 0;
 	if (percent(is_edited ? 70 : 30))
 		faults |= FAULT_BIT(FAULT_EDITS_FROM);
+	if (is_majority_or_control())
+		faults = read_faults(MAJORITY_FAULTS);
 	if (chosen_faults != NULL)
 		faults = read_faults(chosen_faults);
 	return world.is_ordinary ? faults & ~read_faults(FAULTS_ORDINARY)
@@ -186,9 +196,11 @@ choose_world(void)
 	unsigned i;
 
 	world.is_ordinary =
-	    is_all_ordinary ||
-	    (chosen_faults == NULL && simulation.seed % ORDINARY_SHARE == 0);
-	world.takes_turns = world.is_ordinary;
+	    chosen_class == CLASS_ORDINARY ||
+	    (chosen_class == CLASS_MIXED && chosen_faults == NULL &&
+		simulation.seed % ORDINARY_SHARE == 0);
+	world.takes_turns = world.is_ordinary || is_majority_or_control();
+	world.has_majority = chosen_class == CLASS_MAJORITY;
 	world.faults = choose_faults();
 	settings_queue_size =
 	    world_has(FAULT_OVERFLOW) ? QUEUE_SIZE_SMALL : QUEUE_SIZE;
@@ -197,6 +209,8 @@ choose_world(void)
 	    world_has(FAULT_PARTITION) || world_has(FAULT_REFILL))
 		world.ndaemons = 2;
 	world.nservers = 2 + below(percent(80) ? 2 : SERVERS - 1);
+	if (is_majority_or_control())
+		world.nservers = MAJORITY_SERVERS;
 	world.nzones = 1 + below(ZONES);
 	world.nhosts = world_has(FAULT_RACE) ? 1 : 1 + below(HOSTS);
 	world.flavour = (enum zone_flavour)below(FLAVOURS);
@@ -231,6 +245,10 @@ choose_conf(void)
 	    strategies[below(NELEM(strategies) - (c->ntargets < 2))];
 	if (world.is_ordinary && c->require_confirmation != CONFIRM_ALL)
 		c->require_confirmation = CONFIRM_AVAILABLE;
+	if (is_majority_or_control())
+		c->require_confirmation = world.has_majority
+					      ? MAJORITY_SERVERS / 2 + 1
+					      : CONFIRM_AVAILABLE;
 	c->unconfirmed =
 	    percent(70) ? UNCONFIRMED_SILENT : UNCONFIRMED_SERVFAIL;
 	c->sync_zones = (struct zone_set){.names = synced};
@@ -251,7 +269,7 @@ choose_server(unsigned i)
 	static struct name names[SERVERS][ZONES];
 	struct conf_target *t = &world.conf.targets[i];
 	struct server *s = &servers[i];
-	bool has_all_zones = i < 2 || percent(70);
+	bool has_all_zones = i < 2 || is_majority_or_control() || percent(70);
 	unsigned zone;
 
 	*s = (struct server){.index = i, .hmac = s->hmac, .is_running = true};
@@ -406,7 +424,9 @@ print_failure(uint64_t seed)
 {
 	unsigned i;
 
-	printf("sim %s", is_all_ordinary ? "-o " : "");
+	printf("sim ");
+	if (chosen_class != CLASS_MIXED)
+		printf("-%c ", (int)chosen_class);
 	if (chosen_faults != NULL)
 		printf("-f %s ", chosen_faults);
 	printf("%llu (%s", (unsigned long long)seed,
@@ -444,10 +464,25 @@ run_listed_seeds(void)
 	const struct listed_seed *s;
 
 	for (s = listed_seeds; s < listed_seeds + NELEM(listed_seeds); s++) {
-		is_all_ordinary = s->is_ordinary;
+		chosen_class = s->class;
 		chosen_faults = s->faults;
 		if (!run_seeds(s->first, s->count))
 			printf("these seeds protect the rule: %s\n", s->rule);
+	}
+}
+
+/* Shows that the faults of CLASS_MAJORITY can make a mux give a name twice. */
+static void
+run_control(void)
+{
+	unsigned long long nruns_before = limit_count_runs(LIMIT_OUTDATED);
+
+	chosen_class = CLASS_AVAILABLE;
+	chosen_faults = NULL;
+	run_seeds(1, MAJORITY_SEEDS);
+	if (limit_count_runs(LIMIT_OUTDATED) == nruns_before) {
+		printf("sim -a 1 %d: no run needs L2\n", MAJORITY_SEEDS);
+		nfailed++;
 	}
 }
 
@@ -459,13 +494,13 @@ main(int argc, char *argv[])
 	clock_t began = clock();
 	int option;
 
-	while ((option = getopt(argc, argv, "f:o")) != -1) {
+	while ((option = getopt(argc, argv, "af:mo")) != -1) {
 		if (option == '?')
 			return 2;
 		if (option == 'f')
 			chosen_faults = optarg;
 		else
-			is_all_ordinary = true;
+			chosen_class = (enum seed_class)option;
 	}
 #ifdef __GLIBC__
 	/* Workers touch little of their large blocks: do not clear those. */
@@ -480,8 +515,10 @@ main(int argc, char *argv[])
 				      : 1);
 	else
 		run_seeds(1, runs != NULL ? strtoull(runs, NULL, 10) : 200);
-	if (argc == 1)
+	if (argc == 1) {
 		run_listed_seeds();
+		run_control();
+	}
 	printf("%llu runs with ordinary faults; the others needed", nordinary);
 	limit_print_totals();
 	printf("%llu passed, %llu failed, %.0f runs per second\n", npassed,

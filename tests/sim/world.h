@@ -24,6 +24,7 @@
 struct world {
 	struct conf conf;
 	bool is_ordinary; /* see fault.h */
+	bool has_majority; /* see CLASS_MAJORITY */
 	bool takes_turns; /* one mux at a time updates a name */
 	uint64_t faults; /* a bit for each enum fault */
 	enum zone_flavour flavour;
