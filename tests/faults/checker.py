@@ -6,13 +6,14 @@ import collections
 import math
 from typing import NamedTuple
 
-from history import Write
+from history import Write, stamps_in
 from servers import ZONES
 from updates import is_internal, parse, zone_of
 from wire import NOERROR, SOA
 from zone import apply_record
 
 EMPTY = frozenset()
+UPDATE_LIMIT_S = 11  # until a mux has decided an update in any case
 
 
 def marker(content, zone):
@@ -47,6 +48,19 @@ def payload(write):
     update = parse(write.data).visible()
     return update._replace(
         records=tuple(r for r in update.records if r.rtype != SOA))
+
+
+def late_writes(message, equal, writes):
+    """The writes of a message that the network delivered after its end. A hint
+    of an earlier, equal message has the stamps of that message's write."""
+    def stamps(write):
+        return stamps_in(parse(write.data).records)
+
+    until = min((other.begin for other in equal if other.begin > message.end),
+                default=math.inf)
+    return [write for write in writes if message.end < write.sent < until and
+            not any(stamps(write) & stamps(earlier)
+                    for earlier in writes if earlier.sent < message.begin)]
 
 
 class Change(NamedTuple):
@@ -87,10 +101,13 @@ class Checker:
                 self.add_edit(write)
             elif write.rcode in (NOERROR, None):
                 writes[write.mux, payload(write)].append(write)
+        equal = collections.defaultdict(list)
         for message in history.messages:
             if message.update.records:
-                self.add_message(
-                    message, writes[message.mux, message.update.lower()])
+                equal[message.mux, message.update.lower()].append(message)
+        for key, messages in equal.items():
+            for message in messages:
+                self.add_message(message, messages, writes[key])
 
     def add(self, change):
         for name in {r.owner.lower() for r in change.update.records}:
@@ -101,13 +118,33 @@ class Checker:
         self.add(Change(write.sent, write.end, payload(write), {write.target},
                         write.has_right, is_edit=True))
 
-    def add_message(self, message, writes):
-        """An update with an unknown outcome may take effect for as long as it
-        reaches servers."""
+    def may_join(self, retry, original):
+        """True if an equal message may have been undecided when a retry began,
+        with no update of its names in between."""
+        if not 0 < retry.begin - original.begin < UPDATE_LIMIT_S:
+            return False
+        if original.has_result:
+            return original.end > retry.begin
+        return not any(
+            original.end < other.begin and other.end < retry.begin and
+            other.mux == retry.mux and other.has_result and
+            other.update.names() & retry.update.names()
+            for other in self.history.messages)
+
+    def add_message(self, message, equal, writes):
+        """equal and writes are those with the same update and mux. An update
+        with an unknown outcome may take effect for as long as it reaches
+        servers. A rejected update may still reach a slow server (L2)."""
         is_open = message.is_repeated or not message.has_result
-        writes = [w for w in writes if message.begin <= w.sent and
-                  (is_open or w.sent <= message.end)]
         is_acknowledged = message.rcode == NOERROR
+        begin, late = message.begin, []
+        if is_acknowledged:
+            begin = min((other.begin for other in equal
+                         if self.may_join(message, other)), default=begin)
+        elif not is_open:
+            late = late_writes(message, equal, writes)
+        writes = [w for w in writes if begin <= w.sent and
+                  (is_open or w.sent <= message.end)] + late
         if not writes:
             if is_acknowledged:
                 self.unapplied |= message.update.names()
@@ -115,7 +152,7 @@ class Checker:
         reached = {w.target for w in writes
                    if w.rcode == NOERROR and w.end <= message.end}
         end = max(message.end, *(w.end for w in writes if is_open), 0)
-        self.add(Change(message.begin, end, message.update,
+        self.add(Change(begin, end, message.update,
                         reached or {writes[0].target}, is_acknowledged))
 
     def is_stray(self, change):

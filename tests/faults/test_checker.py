@@ -13,7 +13,7 @@ from checker import Checker  # noqa: E402
 from clients import Message, make_update  # noqa: E402
 from history import History, Loss, Write  # noqa: E402
 from updates import add, delete  # noqa: E402
-from wire import A, GOLDEN_KEY, NOERROR  # noqa: E402
+from wire import A, GOLDEN_KEY, NOERROR, YXDOMAIN  # noqa: E402
 
 NAME, BOTH, SOURCE = "h.example.org.", (0, 1), 0
 CLIENT, TIMEOUT, EDIT, REPAIR, WIPE, UNMARK = range(6)
@@ -78,6 +78,22 @@ def test_lost_writes(steps, good, bad, expected):
 
 def test_acknowledged_update_must_reach_a_server():
     assert Checker(history_of([(CLIENT, [], 1)]), {}).unapplied == {NAME}
+
+
+@pytest.mark.parametrize("earlier, unapplied", [
+    ([(TIMEOUT, BOTH, 2)], set()),
+    ([(TIMEOUT, BOTH, 2), FIRST], {NAME}),
+    ([(CLIENT, BOTH, 2)], {NAME}),
+])
+def test_retry_shares_only_an_undecided_write(earlier, unapplied):
+    history = history_of([*earlier, (CLIENT, [], 2)])
+    assert Checker(history, {}).unapplied == unapplied
+
+
+def test_write_that_arrives_after_its_rejection_is_connected_with_it():
+    history = history_of([(CLIENT, [0], 1), (CLIENT, [], 2), (REPAIR, [1], 2)])
+    history.messages[-1].rcode = YXDOMAIN
+    assert Checker(history, {}).limit(NAME, len(BOTH)).startswith("L2")
 
 
 def test_only_repairs_count_as_removals():
