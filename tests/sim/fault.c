@@ -259,6 +259,9 @@ edit(struct server *s)
 	if (!server_serves(s, EDITED_ZONE) ||
 	    (world.is_ordinary && !is_settled(name, s)))
 		return;
+	if (world.is_ordinary && world.has_aliases &&
+	    !daemon_all_name(s->index, EDITED_ZONE))
+		return;
 	TYPES_FOREACH (h, EDITED_ZONE, name) {
 		struct zone_rrset new = {.ttl_min = EDIT_TTL_MIN};
 
