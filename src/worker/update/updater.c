@@ -558,7 +558,8 @@ end_write(struct updater *updater, struct update *update)
 
 /* The state machine */
 
-/* Returns whether enough targets that take updates have been read. */
+/* Returns whether enough targets that take updates have been read. One must
+ * have the last write, if any has, or it could be repeated on old records. */
 static bool
 has_read_enough(const struct updater *updater, const struct update *update)
 {
@@ -567,6 +568,8 @@ has_read_enough(const struct updater *updater, const struct update *update)
 	struct copies copies = marker_classify(update->txn.markers, read,
 	    update->req->targets & updater->enabled, &known);
 
+	if (update->applied != 0 && (read & update->applied) == 0)
+		return false;
 	return targets_count(copies.writable) >= update->fanout.required;
 }
 

@@ -4,7 +4,8 @@ import concurrent.futures
 import threading
 
 from client import TIMEOUT_S
-from sync_rig import data, eventually, fixture_rig, leases, release, serial
+from sync_rig import (HOUR_S, data, eventually, fixture_rig, leases, release,
+                      serial, stamp, stamps)
 
 assert fixture_rig
 # A request that a test holds back must not time out, however busy the host is.
@@ -133,3 +134,23 @@ def test_right_that_another_mux_has_granted_again_is_kept(rig):
     with rig.unchanged(serial):
         granted.set()
         rig.verify(daemon)
+
+
+def test_applied_write_is_not_repeated_on_a_faster_target(rig):
+    """The second version would overwrite whatever another mux has added. The
+    delay is below the deadline, but above the half that a read allows."""
+    daemon, slow, fast = rig.start("bind", "bind", client_deadline_ms=2000)
+    written = []
+
+    def fail_the_guard():
+        if not written:
+            eventually(lambda: len(stamps(slow)), 1)
+            written.append(stamps(slow))
+            daemon.links[slow].delay_s = 1.5
+            fast.edit("add " + stamp("token", HOUR_S, "TXT").strip())
+    daemon.links[fast].on_update = fail_the_guard
+    with daemon.without_transfers(slow, fast):
+        daemon.update('add token 60 TXT "one"')
+        daemon.links[slow].delay_s = 0
+    rig.verify(daemon)
+    assert [stamps(fast)] == written
