@@ -4,7 +4,7 @@
  * clock steps, worker crashes and stalls, forged log lines and failing calls.
  * shim.py controls it through a file that all processes map (SHIM_CONTROL).
  * Only the clocks also affect the parent. A name server that preloads it shares
- * the clock.
+ * the clock, and has slow storage if fsync_ms is set.
  */
 #include <sys/mman.h>
 #include <sys/socket.h>
@@ -47,6 +47,7 @@ struct control {
 	_Atomic uint32_t has_stalled;
 	_Atomic uint32_t error[NCALLS];
 	_Atomic uint32_t failed[NCALLS];
+	_Atomic uint32_t fsync_ms;
 };
 
 static struct control *control;
@@ -146,6 +147,21 @@ pthread_cond_timedwait(
 		ts.tv_sec -= control->wall_s;
 	return pthread_cond_clockwait(cond, mutex, CLOCK_REALTIME, &ts);
 }
+
+/* Slow storage. The delay replaces the call, so the host's disk has no part. */
+
+#define FLUSH(f) \
+	int f(int fd) \
+	{ \
+		NEXT(f); \
+		if (control == NULL || control->fsync_ms == 0) \
+			return next(fd); \
+		(void)poll(NULL, 0, (int)control->fsync_ms); \
+		return 0; \
+	}
+
+FLUSH(fsync)
+FLUSH(fdatasync)
 
 /* Worker crashes */
 

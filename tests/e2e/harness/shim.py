@@ -25,7 +25,13 @@ class Control(ctypes.Structure):
         ("must_stall", ctypes.c_uint32), ("has_stalled", ctypes.c_uint32),
         ("_error", ctypes.c_uint32 * len(CALLS)),
         ("_failed", ctypes.c_uint32 * len(CALLS)),
+        ("fsync_ms", ctypes.c_uint32),
     ]
+
+    def preload(self, server):
+        """Takes effect when the server next starts. Returns the server."""
+        server.environment = lambda: self.popen["env"]
+        return server
 
     def crash_on(self, octets):
         """Makes a worker abort when it computes a MAC over these octets."""
@@ -68,8 +74,8 @@ def fixture_library(tmp_path_factory):
     return build(tmp_path_factory.mktemp("shim"))
 
 
-@pytest.fixture(name="shim")
-def fixture_shim(library):
+@contextlib.contextmanager
+def controlled(library):
     """Yields a Control. Pass shim.popen to Mux to preload the shim."""
     with tempfile.NamedTemporaryFile(prefix="ddns-mux-shim.") as file:
         file.truncate(ctypes.sizeof(Control))
@@ -77,4 +83,10 @@ def fixture_shim(library):
         control.popen = dict(env={
             **os.environ, "LD_PRELOAD": str(library),
             "SHIM_CONTROL": file.name})
+        yield control
+
+
+@pytest.fixture(name="shim")
+def fixture_shim(library):
+    with controlled(library) as control:
         yield control

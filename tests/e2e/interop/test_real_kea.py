@@ -17,10 +17,12 @@ import pytest
 
 import mux
 from relay import Link
-from servers import (FORWARD, HOST, REVERSE4, ZONES, KeaD2, PowerDNS, dhcid,
-                     free_port, name_change, random_key, wait_until,
+from servers import (FORWARD, HOST, REVERSE4, ZONES, KeaD2, Knot, PowerDNS,
+                     dhcid, free_port, name_change, random_key, wait_until,
                      without_metadata, zone_at_start)
+from shim import fixture_library, fixture_shim
 
+assert fixture_library and fixture_shim
 KEA_KEY = random_key("kea-ddns-key.")
 LEASE = 1200
 EMPTY = set().union(*map(zone_at_start, ZONES))
@@ -30,6 +32,8 @@ FINISHED = re.compile(r"update id=\S+ client=\S+ key=\S+ zone=(\S+)"
 D2_TIMEOUT = {"timeout_ms": 500}
 BURST = 90  # a larger burst overflows D2's socket buffer
 LEASE_INTERVAL_S = 0.01
+# A write outlasts D2's first attempt, and the deadline of its second.
+SLOW_D2_TIMEOUT_MS, SLOW_FSYNC_MS = 1000, 1500
 
 LAPTOP = ("client-1", "laptop.example.org.", "192.0.2.10")
 LAPTOP_MOVED = ("client-1", "laptop.example.org.", "192.0.2.11")
@@ -386,3 +390,23 @@ def test_slow_target_does_not_delay_d2(site, stack, pair, strategy):
              client_deadline_ms=400)
     assert s.add(LAPTOP).result == "ADD_SUCCEEDED"
     s.wait_for_records(lease(*LAPTOP))
+
+
+# Slow storage
+
+
+def test_lease_is_registered_if_a_write_outlasts_the_timeout(
+        stack, start, tmp_path, shim):
+    """Knot calls fsync once for an update. D2 has half of the exported timeout,
+    to keep the test short."""
+    knot = stack.enter_context(
+        shim.preload(Knot(tmp_path / "knot", [random_key("knot.")])))
+    daemon = start([knot.as_target("knot")], [KEA_KEY.config()],
+                   client_deadline_ms=400)
+    kea = stack.enter_context(KeaD2(tmp_path / "d2", KEA_KEY, daemon.udp[1],
+                                    SLOW_D2_TIMEOUT_MS))
+    shim.fsync_ms = SLOW_FSYNC_MS
+    outcome = kea.add(*LAPTOP)
+    shim.fsync_ms = 0
+    assert outcome.result == "ADD_SUCCEEDED"
+    assert knot.contents() == EMPTY | lease(*LAPTOP)
