@@ -126,12 +126,15 @@ count_required(const struct op *op)
 }
 
 /* Returns true if a target has never had a fault, and has all writes of the
- * names of an update. */
+ * names of an update. A copy without a marker depends on the others. */
 static bool
 can_serve(const struct server *s, const struct op *op)
 {
 	const struct history *h;
 
+	if (op->update.zone != PLAIN_ZONE &&
+	    s->zones[op->update.zone].synced == 0)
+		return false;
 	RRSETS_FOREACH (h, op->update.zone) {
 		if (zone_mentions(&op->update, h->name, RRSET_ANY) &&
 		    history_is_behind(h, s))
