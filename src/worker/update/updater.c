@@ -588,8 +588,11 @@ read_due_us(const struct updater *updater, struct update *update)
 		return 0;
 	if (update->timer_us == UINT64_MAX && has_read_enough(updater, update))
 		update->timer_us = updater->now_us + grace_us;
-	/* After a write, slower targets get no time beyond the deadline. */
-	if (update->timer_us != UINT64_MAX && update->txn.attempts > 0)
+	/* After a write, slower targets get no time beyond the deadline, unless
+	 * they have rejected it: those probably have a higher version. */
+	if (update->timer_us != UINT64_MAX && update->txn.attempts > 0 &&
+	    (pending &
+		fanout_in_class(&update->fanout, OUTCOME_PREREQUISITE)) == 0)
 		return mono_min(update->timer_us, update->fanout.deadline_us);
 	return update->timer_us;
 }
