@@ -17,7 +17,15 @@ from real import (KINDS, cpu_s, parse_args, plain_mux, ratio, servers,
                   synced_mux)
 
 MAX_INFLIGHT = 96  # kea-dhcp-ddns drops requests above this
-TIMEOUT_S = 60.0
+TIMEOUT_S = 120.0
+
+
+def name_of(host):
+    return f"host-{host}.{servers.FORWARD}"
+
+
+def address_of(host):
+    return f"2001:db8::{host >> 16:x}:{host & 65535:x}"
 
 
 class Kea:
@@ -35,12 +43,12 @@ class Kea:
         return self.change("add", range(self.hosts - count, self.hosts),
                            inflight)
 
-    def change(self, kind, hosts, inflight):
+    def change(self, kind, hosts, inflight, **lease):
         """Adds or removes hosts by number. Returns the seconds taken."""
         count = len(hosts)
         requests = [servers.name_change(
-            kind, f"client-{n}", f"host-{n}.{servers.FORWARD}",
-            f"2001:db8::{n >> 16:x}:{n & 65535:x}") for n in hosts]
+            kind, f"client-{n}", name_of(n), address_of(n), **lease)
+            for n in hosts]
         self.log.seek(0, 2)
         text, sent, done, start_s = "", 0, 0, time.perf_counter()
         while done < count:

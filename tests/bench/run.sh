@@ -8,7 +8,7 @@
 # Each benchmark with real servers has its own script in this directory:
 #
 #	sh tests/bench/run.sh --kea | --repair | --fill | --compare |
-#	    --transfer | --queries | --secondary | --sync
+#	    --transfer | --queries | --secondary | --sync | --burst
 #
 # Not part of the test suite. doc/design/BENCHMARKS.md explains the results.
 
@@ -37,7 +37,7 @@ PYTHONDONTWRITEBYTECODE=1
 export PYTHONDONTWRITEBYTECODE
 case ${1-} in
 --kea | --repair | --fill | --compare | --transfer | --queries | --secondary | \
-    --sync)
+    --sync | --burst)
 	file=${1#--}.py
 	shift
 	;;
