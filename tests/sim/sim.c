@@ -338,6 +338,39 @@ run_until(uint64_t until_us)
 	}
 }
 
+/* Returns true if a mux has yet to verify some copy of a synced zone. */
+static bool
+is_verifying(const struct daemon *daemon)
+{
+	const struct server *server;
+	unsigned zone;
+
+	for (zone = 0; zone < world.nzones; zone++) {
+		SERVERS_FOREACH (server, zone) {
+			if (zone != PLAIN_ZONE &&
+			    sync_status_state(daemon_status(daemon, zone,
+				server->index)) == SYNC_UNVERIFIED)
+				return true;
+		}
+	}
+	return false;
+}
+
+/* The loss of datagrams never ends, so a target may just have timed out. That
+ * fault needs time for its repair like any other, but gets it only once. */
+static void
+check_converged(void)
+{
+	bool must_wait = false;
+	unsigned i;
+
+	for (i = 0; i < world.ndaemons && net.lost > 0; i++)
+		must_wait |= is_verifying(&daemons[i]);
+	if (must_wait)
+		run_until(clock_now.now_us + UPDATE_LIMIT_US);
+	oracle_converged();
+}
+
 static void
 start_clients(uint64_t from_us, uint64_t window_us)
 {
@@ -368,7 +401,7 @@ run_period(uint64_t from_us)
 	else
 		end_us = fault_plan(from_us, window_us);
 	run_until(end_us + ORACLE_REPAIR_US);
-	oracle_converged();
+	check_converged();
 }
 
 static void
@@ -405,7 +438,7 @@ run(uint64_t seed)
 		oracle_idle();
 		daemon_compare(daemons);
 		run_until(clock_now.now_us + 15 * SECOND);
-		oracle_converged();
+		check_converged();
 	}
 
 	for (i = 0; i < world.ndaemons; i++)
