@@ -494,14 +494,14 @@ check_rrset(const struct conn *c, struct history *h, struct op *op,
 	if (op == NULL && h->rrset == RRSET_CNAME &&
 	    new->rrsets[h->rrset].values == 0)
 		h->replaced[s->index] = committed_data(h, s);
-	if (version <= history_version(h, s))
-		return;
-	h->replaced[s->index] = (struct zone_rrset){0};
-	h->written_us[s->index] = clock_now.now_us;
 	for (change = h->changes; change != NULL; change = change->next) {
 		if (change->op != NULL && change->version <= version)
 			change->op->applied |= target_bit(s->index);
 	}
+	if (version <= history_version(h, s))
+		return;
+	h->replaced[s->index] = (struct zone_rrset){0};
+	h->written_us[s->index] = clock_now.now_us;
 }
 
 void
@@ -533,8 +533,11 @@ oracle_write(
 			continue;
 		run.changed_us[u->zone][name] = clock_now.now_us;
 		if (u->zone != PLAIN_ZONE) {
-			TYPES_FOREACH (h, u->zone, name)
+			TYPES_FOREACH (h, u->zone, name) {
 				check_rrset(c, h, op, new);
+				if (zone_changes(u, name, h->rrset))
+					h->own[c->server->index] = 0;
+			}
 		} else if (op == NULL || new->stamp.len > 0) {
 			fail("a plain zone gets what no client has sent");
 		}
