@@ -107,8 +107,11 @@ oracle_sent(struct op *op)
 	const struct zone_update *u = &op->update;
 	const struct server *s;
 
-	SERVERS_FOREACH (s, u->zone)
+	SERVERS_FOREACH (s, u->zone) {
 		op->rcodes |= 1u << zone_check(&s->zones[u->zone], u);
+		op->has_target |=
+		    !targets_contain(daemons[op->daemon].disabled, s->index);
+	}
 }
 
 /* Returns how many targets must confirm an update. */
@@ -253,7 +256,7 @@ check_retry(void *original, uint64_t arg)
 	const struct op *op = original, *retry = op->retry;
 
 	(void)arg;
-	if (retry->daemon != op->daemon ||
+	if (retry->daemon != op->daemon || !retry->has_target ||
 	    retry->start_us + ARRIVAL_US > op->responded_us ||
 	    !daemon_is_steady(
 		&daemons[op->daemon], larger(op->start_us, SECOND) - SECOND) ||
