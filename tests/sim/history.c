@@ -192,7 +192,8 @@ history_note_damage(struct history *h, const struct server *s)
 	if (s->zones[h->zone].synced != 0)
 		return;
 	h->brought[s->index] = c;
-	if (stamped_version(h, s) == 0 && is_marked(h->zone))
+	if (stamped_version(h, s) == 0 && s->zones[h->zone].purged == 0 &&
+	    is_marked(h->zone))
 		h->own[s->index] = unique_values(h, s);
 }
 
