@@ -288,7 +288,9 @@ lookup_records_have_ptr(
 		const struct record_lines *set = &records->targets[t];
 
 		for (i = 0; i < set->count; i++) {
-			if (strcmp(strchr(set->lines[i], ' '), wanted) == 0)
+			size_t ttl_len = strcspn(set->lines[i], " ");
+
+			if (strcmp(set->lines[i] + ttl_len, wanted) == 0)
 				return true;
 		}
 	}

@@ -133,7 +133,7 @@ run(struct service *svc, struct generation *first)
 		control_prepare_poll(&svc->control, control);
 		n = 1 + CONTROL_PFDS_MAX +
 		    supervisor_prepare_poll(supervisor, workers);
-		if (poll(svc->pfd, n, mono_timeout_ms(due)) == -1)
+		if (poll(svc->pfd, (nfds_t)n, mono_timeout_ms(due)) == -1)
 			continue;
 		supervisor_handle_events(supervisor, workers);
 		control_handle_events(&svc->control, control);

@@ -19,6 +19,12 @@ union control {
 		     CMSG_SPACE(sizeof(struct timeval))];
 };
 
+/* The CMSG macros and the fields of their results have other types on each
+ * system, and those of musl convert signs internally. */
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wconversion"
+#pragma GCC diagnostic ignored "-Wsign-conversion"
+
 /* Makes len bytes of data the only control message of msg. control must stay
  * valid until msg is sent. */
 static void
@@ -52,6 +58,8 @@ cmsg_get(struct msghdr *msg, int level, int type, void *data, size_t len)
 	}
 	return false;
 }
+
+#pragma GCC diagnostic pop
 
 bool
 dgram_enable_pktinfo(int fd, sa_family_t family)

@@ -33,9 +33,9 @@ sandbox_parent(const struct conf *conf, const char *pidfile)
 
 	(void)conf;
 	(void)pidfile;
-	if (procctl(P_PID, getpid(), PROC_TRACE_CTL, &no_trace) == -1 ||
-	    procctl(P_PID, getpid(), PROC_NO_NEW_PRIVS_CTL, &no_new_privs) ==
-		-1)
+	if (procctl(P_PID, (id_t)getpid(), PROC_TRACE_CTL, &no_trace) == -1 ||
+	    procctl(P_PID, (id_t)getpid(), PROC_NO_NEW_PRIVS_CTL,
+		&no_new_privs) == -1)
 		return sandbox_fail("procctl");
 	log_notice("sandbox: %s", sandbox_name);
 	return true;

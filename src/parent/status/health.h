@@ -46,8 +46,8 @@ struct target_health {
 	struct probe_health report; /* the one that takes precedence */
 	size_t nrefused, naccepted; /* zones, by their last check */
 	struct probe_result refusal; /* the first of those that have failed */
-	bool is_refusal_logged;
 	struct history history; /* maintained by status_page.c */
+	bool is_refusal_logged;
 	char name[CONF_NAME_MAX];
 	char lookup_error[RESOLVER_ERROR_SIZE]; /* of its host name, or "" */
 };
