@@ -161,7 +161,7 @@ def test_help_describes_each_option_and_command(command):
         words |= {f"-{c}" for c in word[1:]} if is_short else {word}
     words -= {"usage", "ddns-mux", "ddns-muxctl", "address", "algorithm",
               "file", "key", "level", "name", "pidfile", "program", "seconds",
-              "socket", "target", "zone"}
+              "socket", "target", "zone", "command"}
     assert words <= set(re.findall(r"(?m)^  ([\w-]+).*  \w", details))
 
 

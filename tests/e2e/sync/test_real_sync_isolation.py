@@ -40,8 +40,8 @@ def fixture_start(request, rig):
 
 def wait_until_updates_fail(daemon, outdated):
     """The stopped server counts as up until a probe has failed."""
-    eventually(lambda: json.loads(
-        daemon.ctl("status", "--json", status=None))["state"], "down")
+    eventually(lambda: FORWARD in str(json.loads(
+        daemon.ctl("status", "--json", status=None))["blocked"]), True)
     daemon.ctl("status", status=2)
     daemon.wait_reason(outdated, "updates fail")
 

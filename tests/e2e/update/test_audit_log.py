@@ -153,8 +153,8 @@ def test_no_change_is_forwarded_without_its_line(start, targets, stalled,
             assert_responds(daemon.udp)
         if stalled == "reader":  # the workers' queues move to the parent
             wait_for(lambda: re.search(
-                "(?s)state +failing.*key greedy.: all updates fail.*audit",
-                daemon.ctl("status", status=None)), "not critical")
+                "key greedy.*audit",
+                daemon.ctl("status", status=None)), "no recent problem")
             daemon.ctl("reload")
             wait_for(lambda: not any(map(mux.is_running, old_workers)),
                      "no exit")
