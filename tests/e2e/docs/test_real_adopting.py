@@ -13,6 +13,7 @@ from hosts import LIMIT
 from lived_in import (DRIFTED, KEYS, NEW, NS1, NS2, NS3, SECONDARY, SECRETS,
                       records, rights)
 from servers import wait_until
+from sync_rig import eventually
 
 LEASE_INTERVAL_S = 0.2
 OTHERS = (None, *KEYS.values())
@@ -48,9 +49,8 @@ def merged(old, part):
 class Adoption:
     """Executes steps of the guide, and checks the site after each."""
 
-    def __init__(self, site, leases):
-        self.site, self.leases = site, leases
-        self.old_records = records(site, NS1)
+    def __init__(self, site, leases, old_records):
+        self.site, self.leases, self.old_records = site, leases, old_records
         self.old_rights = rights(site, OTHERS)
         for key, operation, is_allowed in (
                 ("web.", "update", True), ("transfer.", "transfer", True),
@@ -101,8 +101,7 @@ class Adoption:
         with self.leases.paused():
             failure = self.leases.log.find("DHCP_DDNS_ADD_FAILED.*", 0)
             assert not failure, failure[0]
-        wait_until(lambda: wanted <= records(self.site, address, ZONES), LIMIT,
-                   f"{address} has all leases")
+        eventually(lambda: wanted - records(self.site, address, ZONES), set())
 
     def our_rights(self):
         """Returns what our keys allow beyond what needs no key."""
@@ -139,8 +138,10 @@ class Adoption:
 def adopting(site, *kind, **options):
     """Yields an Adoption that has taken the first step."""
     lived_in.populate(site, *kind, **options)
+    # Before the first new lease, whose PTR record a later one replaces.
+    old_records = records(site, NS1)
     with Leases(site, LEASE_INTERVAL_S) as leases:
-        adoption = Adoption(site, leases)
+        adoption = Adoption(site, leases, old_records)
         adoption.follow("1")
         yield adoption
 
@@ -212,3 +213,31 @@ def test_drifted_servers_are_merged(empty_site):
     owners = {owner for owner, *_ in records(empty_site, NS2)}
     assert "plotter.example.org." in owners
     assert "retired.example.org." not in owners
+
+
+def test_leases_that_ns2_has_missed_can_change_during_the_switch(empty_site):
+    site = empty_site
+    returning = dict(name="returning.example.org.", address="192.0.2.150")
+    leaving = dict(name="leaving.example.org.", address="192.0.2.151")
+
+    def do(*blocks):
+        for block in blocks:
+            site.do(block._replace(
+                text=block.text.replace("SECRET==", SECRETS["dhcp"])), merged)
+
+    lived_in.populate(site, "bind", NEW)
+    assert site.lease(**returning) == "ADD_SUCCEEDED"
+    copy, start = guide.section("ADOPTING 4.3")
+    *switch, finish = guide.section("ADOPTING 5")
+    do(*guide.section("ADOPTING 1"), *guide.section("ADOPTING 3.2"), copy)
+    assert site.lease("remove", **returning) == "REMOVE_SUCCEEDED"
+    assert site.lease(**leaving) == "ADD_SUCCEEDED"
+    site.mark()
+    do(start, *switch)
+    site.wait_log("DCTL_CONFIG_COMPLETE")
+    assert site.lease(**returning) == "ADD_SUCCEEDED"
+    assert site.lease("remove", **leaving) == "REMOVE_SUCCEEDED"
+    do(finish)
+    for address in NS1, NS2:
+        owners = {owner for owner, *_ in records(site, address)}
+        assert returning["name"] in owners and leaving["name"] not in owners

@@ -74,7 +74,7 @@ FAILURES = {
     ("ADOPTING 4.1", "ddns-muxctl compare"),
 }
 # This fails if an update reaches only ns1 while it runs, as the guide says.
-RACING_SYNC = "ADOPTING 4.3"
+RACING_SYNC = ("ADOPTING 4.3", "ADOPTING 5")
 
 
 def one_site(module):
@@ -234,7 +234,7 @@ class Site:
             done = host.shell(command.script)
             check_output(command, done.stdout)
             has_failed = (section, command.script) in FAILURES
-            if section == RACING_SYNC:
+            if section in RACING_SYNC:
                 has_failed = done.returncode == 1
             assert (done.returncode != 0) == has_failed, done
             if words[:2] == ["ddns-muxctl", "init"]:
