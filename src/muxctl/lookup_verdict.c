@@ -288,9 +288,10 @@ describe_absent(
 		    ", and its update may have failed, because the list of "
 		    "failed updates has overflowed: look at Kea's log");
 	else
-		sbuf_add(text,
-		    ", and ddns-mux knows of no failed update of it: "
-		    "look at \"ddns-muxctl status\" and Kea's log");
+		sbuf_addf(text,
+		    ", and ddns-mux knows of no failed update of it%s: "
+		    "look at \"ddns-muxctl status\" and Kea's log",
+		    subject->changed_s != 0 ? " since its last change" : "");
 	return HOST_UNKNOWN;
 }
 
