@@ -267,8 +267,8 @@ find_holders(const struct plan *plan, const struct diff *diff,
 /*
  * Plans a version above SYNCED for the RRsets that joining copies have refused,
  * on the holders. Such a copy can then get the marker, and stays behind on
- * them. If the holders differ, a version that reached only some of them would
- * decide their conflict, so none is planned.
+ * them. A version would decide a conflict, so none is planned while a target
+ * keeps other records.
  */
 static void
 raise_refused(
@@ -287,15 +287,18 @@ raise_refused(
 	first = targets_next(holders, 0);
 	for (rrset = name->records; rrset != NULL;
 	     rrset = diff_next_rrset(rrset)) {
-		if ((diff_rrset_changes(rrset) & refusing) == 0 ||
+		uint32_t changing = diff_rrset_changes(rrset);
+		uint32_t keeping = holders | (plan->read & ~changing);
+
+		if ((changing & refusing) == 0 ||
 		    version_of(&stamp, rrset->type) > synced)
 			continue;
-		if ((diff_rrset_differing(rrset, first) & holders) != 0)
+		if ((diff_rrset_differing(rrset, first) & keeping) != 0)
 			return;
 		fits &=
 		    version_raise(&stamp, rrset->type, version_after(synced));
 	}
-	if (!fits && (find_differing(name, first) & holders) != 0)
+	if (!fits && name->verdict != NAME_BEHIND)
 		return;
 	if (!fits)
 		(void)version_raise(&stamp, TYPE_ANY,

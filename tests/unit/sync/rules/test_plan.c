@@ -152,6 +152,13 @@ test_versions_of_refused_rrsets(void **state)
 	    {"the holders differ",
 		{{CURRENT, "", "a1"}, {FILLING, "", ""}, {CURRENT, "", "a2"}},
 		.written = 0},
+	    {"another new copy differs",
+		{{CURRENT, "", "a1"}, {FILLING, "", ""}, {FILLING, "", "a2"}},
+		.written = 0},
+	    {"the same with a full stamp",
+		{{CURRENT, NINE_TYPES, "a1 t1"}, {FILLING, "", "t1"},
+		    {FILLING, "", "a1 t2"}},
+		.written = 0},
 	};
 	const struct row *row;
 
