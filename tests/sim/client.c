@@ -220,7 +220,8 @@ choose_plain(struct client *c)
 		end_prereqs(u);
 		break;
 	case 8: /* requires a type that its key may not change */
-		c->key = KEY_LIMITED;
+		/* A full stamp needs a key with ANY (SYNC.md 7, L4). */
+		c->key = world.has_many_types ? KEY_FULL : KEY_LIMITED;
 		put(u, host, RRSET_DHCID, CLASS_IN, c->dhcid);
 		end_prereqs(u);
 		put(u, host, RRSET_TXT, CLASS_IN, value);
