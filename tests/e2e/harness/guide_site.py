@@ -234,7 +234,7 @@ class Site:
             done = host.shell(command.script)
             check_output(command, done.stdout)
             has_failed = (section, command.script) in FAILURES
-            if section in RACING_SYNC:
+            if section in RACING_SYNC and "--from ns1" in command.script:
                 has_failed = done.returncode == 1
             assert (done.returncode != 0) == has_failed, done
             if words[:2] == ["ddns-muxctl", "init"]:
