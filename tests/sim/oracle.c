@@ -607,6 +607,21 @@ note_excluded(const struct history *edited, const struct server *server)
 	}
 }
 
+/* Returns whether a target lacks an update. No other target need have it: a
+ * frozen one may apply it later. */
+static bool
+lacks_update(const struct history *history, const struct server *server)
+{
+	const struct change *change;
+
+	for (change = history->changes; change != NULL; change = change->next) {
+		if (change->op != NULL &&
+		    change->version > history_version(history, server))
+			return true;
+	}
+	return history_is_behind(history, server);
+}
+
 void
 oracle_edited(struct history *h, const struct server *s)
 {
@@ -624,7 +639,7 @@ oracle_edited(struct history *h, const struct server *s)
 	c->version = history_version(h, s) + 1;
 	c->explains_conflict = true;
 	c->is_promised = s == source || has_no_source;
-	if (history_is_behind(h, s))
+	if (lacks_update(h, s))
 		c->if_lost = LIMIT_EDIT_BEHIND;
 	if (source != NULL && s != source) {
 		c->if_kept = VERDICT_BROKEN;
