@@ -6,6 +6,11 @@
 
 #include "lib/request/acl.h"
 
+/* Jobs per target: one per update and some for reads, up to a number beyond
+ * which they would only wait for the target's window. */
+#define REQUESTS_EXTRA 64
+#define REQUESTS_MAX 512
+
 /* The message of a request for a synced zone. A response replaces its query. */
 struct message {
 	struct request parsed;
@@ -16,10 +21,19 @@ struct message {
 static const struct outcome too_large = {
     .class = OUTCOME_REFUSED, .rcode = RCODE_REFUSED, .cause = TSTAT_TOO_LARGE};
 
-bool
-subrequest_pool_init(struct subrequest_pool *pool,
-    const struct updater_setup *setup, size_t nrequests)
+size_t
+subrequest_limit(const struct conf *conf)
 {
+	size_t wanted = (size_t)conf->max_inflight_updates + REQUESTS_EXTRA;
+
+	return wanted < REQUESTS_MAX ? wanted : REQUESTS_MAX;
+}
+
+bool
+subrequest_pool_init(
+    struct subrequest_pool *pool, const struct updater_setup *setup)
+{
+	size_t nrequests = subrequest_limit(setup->conf);
 	size_t i = nrequests * setup->conf->ntargets;
 
 	pool->setup = setup;

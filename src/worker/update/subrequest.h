@@ -43,11 +43,13 @@ struct subrequest_pool {
 	struct message *messages; /* parallel to requests; only for sync */
 };
 
-/* Allocates nrequests for each target in a zeroed pool; setup must outlive it.
+/* Returns how many jobs an updater may have outstanding at one target. */
+size_t subrequest_limit(const struct conf *conf);
+/* Allocates the jobs of each target in a zeroed pool; setup must outlive it.
  * Returns false if out of memory. Call subrequest_pool_free() in either
  * case. */
-bool subrequest_pool_init(struct subrequest_pool *pool,
-    const struct updater_setup *setup, size_t nrequests);
+bool subrequest_pool_init(
+    struct subrequest_pool *pool, const struct updater_setup *setup);
 /* Frees what subrequest_pool_init() allocated. */
 void subrequest_pool_free(struct subrequest_pool *pool);
 

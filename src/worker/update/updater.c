@@ -10,10 +10,6 @@
 #include "worker/update/name_table.h"
 #include "worker/update/subrequest.h"
 
-/* Jobs per target: one per update and some for reads, up to a number beyond
- * which they would only wait for the target's window. */
-#define REQUESTS_EXTRA 64
-#define REQUESTS_MAX 512
 #define DELAY_US 100000 /* between two reads, while a pass repairs a name */
 /* An update waits voluntarily only if its deadline is this far away. */
 #define DELAY_RESERVE_US (3 * DELAY_US)
@@ -32,14 +28,6 @@ struct updater {
 	struct name_table names;
 	struct subrequest_pool pool;
 };
-
-size_t
-updater_requests(const struct conf *conf)
-{
-	size_t wanted = (size_t)conf->max_inflight_updates + REQUESTS_EXTRA;
-
-	return wanted < REQUESTS_MAX ? wanted : REQUESTS_MAX;
-}
 
 uint64_t
 updater_limit_us(const struct conf *conf)
@@ -60,8 +48,7 @@ updater_new(const struct updater_setup *setup)
 	updater->timeout_us = conf_max_timeout_us(conf);
 	TAILQ_INIT(&updater->updates);
 	if (!name_table_init(&updater->names, conf) ||
-	    !subrequest_pool_init(
-		&updater->pool, &updater->setup, updater_requests(conf))) {
+	    !subrequest_pool_init(&updater->pool, &updater->setup)) {
 		updater_free(updater);
 		return NULL;
 	}

@@ -112,8 +112,6 @@ struct updater_setup {
 	void *arg;
 };
 
-/* Returns how many jobs an updater may have outstanding at one target. */
-size_t updater_requests(const struct conf *conf);
 /* Returns the longest time from an update's deadline to UPDATE_DECIDED. */
 uint64_t updater_limit_us(const struct conf *conf);
 /* Returns a new updater, or NULL if memory allocation fails. */
