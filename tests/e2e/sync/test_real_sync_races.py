@@ -2,6 +2,7 @@
 """Interleavings that random faults have found, made deterministic."""
 import concurrent.futures
 import threading
+import time
 
 from client import TIMEOUT_S
 from sync_rig import (HOUR_S, data, eventually, fixture_rig, leases, release,
@@ -154,3 +155,25 @@ def test_applied_write_is_not_repeated_on_a_faster_target(rig):
         daemon.links[slow].delay_s = 0
     rig.verify(daemon)
     assert [stamps(fast)] == written
+
+
+def test_late_read_waits_for_the_target_whose_guard_has_failed(rig):
+    """The other target responds first, but lacks a record of the RRset."""
+    deadline_s = 4
+    daemon, holder, behind = rig.start("bind", "bind", **HELD,
+                                       client_deadline_ms=1000 * deadline_s)
+    old, new = (stamp("token", age_s, "TXT").strip() for age_s in (2, 1))
+    link = daemon.links[holder]
+
+    def fail_the_guard_late():
+        link.on_update = lambda: None
+        time.sleep(deadline_s)
+        holder.edit(f"add {new}")
+        link.delay_s = 0.2
+    with daemon.without_transfers(holder, behind):
+        holder.edit('add token 60 TXT "one"', f"add {old}")
+        rig.control.edit('add token 60 TXT "one"')
+        link.on_update = fail_the_guard_late
+        daemon.update('add token 60 TXT "two"')
+        link.delay_s = 0
+    rig.verify(daemon)
