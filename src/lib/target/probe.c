@@ -218,6 +218,9 @@ update_text(
 		return REFUSED_TEXT;
 	else if (has_rcode(step, RCODE_NOTIMP))
 		return "updates refused: not implemented (NOTIMP)";
+	else if (has_rcode(step, RCODE_NOERROR))
+		snprintf(buf, PROBE_TEXT_MAX,
+		    "invalid response to an update: %s", cause_text(step));
 	else
 		snprintf(buf, PROBE_TEXT_MAX,
 		    "update failed with %s: see the server's log",

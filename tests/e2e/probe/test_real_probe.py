@@ -196,7 +196,8 @@ SETTINGS = {
     "address": (PowerDNS, with_other_network, 1,
                 f"{REFUSED}.*address is {HOST},.* allow-dnsupdate-from .*"),
     "yadifa": (Yadifa, lambda server, stack: None, 1,
-               ".*prerequisite by value.*YADIFA.*sync_zones"),
+               "(.*prerequisite by value.*YADIFA.*sync_zones"  # 2.6
+               "|invalid response to an update: .*)"),  # 3.0
 }
 
 
