@@ -189,8 +189,14 @@ test_writes(struct trial *trial)
 	unsigned n;
 
 	for (n = 1; n < ATTEMPTS && fault >= FAULT_DROPPED; n++) {
+		enum fault next;
+
 		(void)remove_stamp(trial);
-		fault = attempt_writes(trial);
+		next = attempt_writes(trial);
+		/* A daemon that writes the marker also fails the first guard.
+		 * That must not hide what an earlier attempt has found. */
+		if (next != FAULT_CREATE_GUARD)
+			fault = next;
 	}
 	return fault;
 }
