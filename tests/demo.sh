@@ -342,7 +342,7 @@ show_status()
 {
 	printf '\nFrom "ddns-muxctl status":\n'
 	ctl status | sed -n -e '/^workers/,/^target \//{/^target \//!d;}' \
-	    -e '/^state/,/^$/s/^./    &/p'
+	    -e '/^state/,/^$/{/./p;}'
 }
 
 is_down()
