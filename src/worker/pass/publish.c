@@ -294,7 +294,11 @@ publish_failure(const struct publish *publish, size_t target, const char *error)
 void
 publish_abandoned(const struct publish *publish, size_t target)
 {
-	if (sync_status_state(&publish->status[target]) != SYNC_UNVERIFIED)
+	const struct sync_status *status = &publish->status[target];
+
+	/* An earlier conflict must not appear to be a result of this pass. */
+	if (sync_status_state(status) != SYNC_UNVERIFIED ||
+	    status->conflicts > 0)
 		return;
 	set_reason(publish, target, "",
 	    "its transfer is slow, so other zones and name servers go first; "

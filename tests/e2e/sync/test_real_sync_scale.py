@@ -179,6 +179,19 @@ def test_stalled_transfers_do_not_delay_other_zones(rig):
     rig.verify(daemon)
 
 
+def test_wait_does_not_take_an_abandoned_transfer_for_a_conflict(rig):
+    """The conflict is resolved, but no pass has been able to see that."""
+    daemon, first, second = rig.start("pdns", "bind", sync_zones=ZONES)
+    rig.edit(first, "add printer 60 A 192.0.2.9")
+    daemon.ctl("wait", status=1)
+    daemon.ctl("disable", second.name)
+    daemon.sync_from(first)
+    with daemon.without_transfers(second):
+        daemon.ctl("enable", second.name)
+        assert "timeout: " in daemon.ctl("wait", "--timeout", "5", status=1)
+    rig.verify(daemon)
+
+
 def test_edit_is_copied_while_the_transfers_of_two_zones_stall(rig):
     """No command asks for the pass. A stalled transfer would fail only when
     BIND closes the idle connection, after 30 seconds."""
