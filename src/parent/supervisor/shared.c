@@ -4,8 +4,8 @@
 #include <sys/mman.h>
 
 #include <errno.h>
-#include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "lib/base/compat.h"
 #include "lib/base/log.h"
@@ -22,6 +22,17 @@ map_shared(size_t size)
 	return NULL;
 }
 
+/* These are the daemon's first random numbers. If the system provides none,
+ * arc4random() may kill the process without a message. */
+static bool
+generate_key(void *key, size_t size)
+{
+	if (getentropy(key, size) == 0)
+		return true;
+	log_error("cannot get random numbers: %s", strerror(errno));
+	return false;
+}
+
 bool
 shared_open(struct shared *shared, const struct conf *conf)
 {
@@ -35,13 +46,12 @@ shared_open(struct shared *shared, const struct conf *conf)
 	if (shared->replay_table == NULL || shared->sync_cache == NULL ||
 	    shared->stamp_cache == NULL)
 		return false;
-	arc4random_buf(
-	    shared->sync_cache->key, sizeof(shared->sync_cache->key));
-	arc4random_buf(
-	    shared->stamp_cache->key, sizeof(shared->stamp_cache->key));
-	arc4random_buf(
-	    shared->replay_table->secret, sizeof(shared->replay_table->secret));
-	return true;
+	return generate_key(
+		   shared->sync_cache->key, sizeof(shared->sync_cache->key)) &&
+	       generate_key(shared->stamp_cache->key,
+		   sizeof(shared->stamp_cache->key)) &&
+	       generate_key(shared->replay_table->secret,
+		   sizeof(shared->replay_table->secret));
 }
 
 /* Includes a spare entry, because mmap() rejects a size of 0. */

@@ -390,10 +390,8 @@ def test_startup_fails_without_entropy(targets, tmp_path):
     done = subprocess.run(
         [mux.BINARY, "-d", "-f", str(file)], capture_output=True, text=True,
         timeout=mux.START_LIMIT, check=False, preexec_fn=without_entropy)
-    # On Debian 13, the process is killed before it gets to its own check.
-    if done.returncode != -signal.SIGKILL:
-        assert done.returncode == 1, done.stderr
-        assert "error: sandbox: getrandom: " in done.stderr
+    assert done.returncode == 1, done.stderr
+    assert "error: cannot get random numbers: " in done.stderr
     assert "notice: ready" not in done.stderr
 
 
