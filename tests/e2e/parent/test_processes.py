@@ -227,6 +227,7 @@ def test_listeners_damaged_by_a_worker_are_restored(start, targets, damage):
 
 SANITIZERS = {"libasan", "libubsan", "libtsan"}
 DIRECT = {"libcrypto", "libconfig", "libbsd", "libc"}
+# On Debian 13, libcrypto loads the two compression libraries.
 ALL_LOADED = DIRECT | {"libmd", "libseccomp", "linux-vdso", "ld-linux-x86-64",
                        "ld-linux-aarch64", "libz", "libzstd"}
 

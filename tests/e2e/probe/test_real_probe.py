@@ -13,8 +13,10 @@ from functools import partial
 
 import pytest
 
+from relay import Link
 from servers import (FORWARD, HOST, KINDS, Knot, PowerDNS, Yadifa, find_program,
                      random_key, wait_until, without_metadata)
+from sync_rig import marker
 from target.test_real_targets import fixture_group
 
 assert fixture_group
@@ -196,8 +198,7 @@ SETTINGS = {
     "address": (PowerDNS, with_other_network, 1,
                 f"{REFUSED}.*address is {HOST},.* allow-dnsupdate-from .*"),
     "yadifa": (Yadifa, lambda server, stack: None, 1,
-               "(.*prerequisite by value.*YADIFA.*sync_zones"  # 2.6
-               "|invalid response to an update: .*)"),  # 3.0
+               ".*prerequisite by value.*YADIFA.*sync_zones"),
 }
 
 
@@ -209,17 +210,43 @@ SETTINGS = {
 def test_probe_names_the_setting(stack, start, tmp_path, case):
     """The result is the same before and after a daemon has used the zone."""
     kind, change, status, expected = SETTINGS[case]
+    if kind is Yadifa and b"yadifad 3." in subprocess.run(
+            [find_program("yadifad"), "-V"], stdout=subprocess.PIPE,
+            check=False).stdout:
+        expected = "invalid response to an update: .*"
     server = kind(tmp_path / "ns", [random_key("mux.")], [FORWARD])
     change(server, stack)
     stack.enter_context(server)
     daemon = start([server.as_target("ns")], [CLIENT_KEY], control_socket=True)
     daemon.rewrite([server.as_target("ns")], [CLIENT_KEY],
-                        control_socket=True, sync_zones=[FORWARD])
+                   control_socket=True, sync_zones=[FORWARD])
     for command in ["reload"], ["ping"]:
         assert re.fullmatch(f"ns {FORWARD}: {expected}\n",
                             daemon.ctl("probe", status=status))
         assert not stamps(server)
         daemon.ctl(*command)
+
+
+@pytest.mark.parametrize("case", ["lua-types", "lua-key"])
+def test_new_marker_does_not_change_the_result(stack, start, tmp_path, case):
+    """A daemon can write the marker before any of the updates of probe."""
+    kind, change, status, expected = SETTINGS[case]
+    server = kind(tmp_path / "ns", [random_key("mux.")], [FORWARD])
+    change(server, stack)
+    link = stack.enter_context(Link(stack.enter_context(server)))
+    daemon = start([server.as_target("ns")], [CLIENT_KEY], control_socket=True)
+    daemon.rewrite([server.as_target("ns", port=link.port)], [CLIENT_KEY],
+                   control_socket=True, sync_zones=[FORWARD])
+
+    def write_marker(number):
+        if link.updates == number:
+            server.edit("delete _ddns-mux TXT",
+                        "add " + marker(0, 0, lineage=number).strip())
+    daemon.ctl("probe", status=status)
+    for number in range(1, link.updates + 1):
+        link.updates, link.on_update = 0, partial(write_marker, number)
+        assert re.fullmatch(f"ns {FORWARD}: {expected}\n",
+                            daemon.ctl("probe", status=status))
 
 
 @pytest.mark.parametrize("is_marked", [False, True])
