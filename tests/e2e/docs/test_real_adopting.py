@@ -16,6 +16,9 @@ from servers import wait_until
 from sync_rig import eventually
 
 LEASE_INTERVAL_S = 0.2
+# Each lease makes the zones larger, and causes a transfer of them. Without a
+# limit, a busy host thus gets more work the further it falls behind.
+LEASES_IN_FLIGHT = 2
 OTHERS = (None, *KEYS.values())
 SWITCH = ("4.1", "4.3", "5")
 
@@ -30,7 +33,7 @@ def merged(old, part):
     """Edits a file as the text around a fragment says."""
     if part.startswith('"dns-server-timeout"'):
         timeout, servers = part.splitlines()
-        old = re.sub(r'"dns-server-timeout": \d+,', timeout, old)
+        assert int(re.search(r"\d+", timeout)[0]) <= lived_in.KEA_TIMEOUT_MS
         return re.sub(r'"dns-servers": \[.*?\]', servers, old)
     if part.startswith("type primary"):
         return old.replace(lived_in.BIND_SECONDARY, part, len(ZONES))
@@ -77,7 +80,7 @@ class Adoption:
             self.site.wait_log("DCTL_CONFIG_COMPLETE")
             with self.leases.paused():
                 pass  # the updates to the previous address have ended
-        assert set(self.leases.results()) <= {"ADD_SUCCEEDED"}, block.text
+        self.leases.check(block.text)
         if block.kind == guide.COMMANDS:
             self.check_rights(block)
 
@@ -99,8 +102,7 @@ class Adoption:
                   if not record[0].endswith(f"{lived_in.OTHER_ZONE}.")}
         wait_until(lambda: self.leases.sent >= len(leases), LIMIT, "a lease")
         with self.leases.paused():
-            failure = self.leases.log.find("DHCP_DDNS_ADD_FAILED.*", 0)
-            assert not failure, failure[0]
+            self.leases.check()
         eventually(lambda: wanted - records(self.site, address, ZONES), set())
 
     def our_rights(self):
@@ -140,7 +142,7 @@ def adopting(site, *kind, **options):
     lived_in.populate(site, *kind, **options)
     # Before the first new lease, whose PTR record a later one replaces.
     old_records = records(site, NS1)
-    with Leases(site, LEASE_INTERVAL_S) as leases:
+    with Leases(site, LEASE_INTERVAL_S, LEASES_IN_FLIGHT) as leases:
         adoption = Adoption(site, leases, old_records)
         adoption.follow("1")
         yield adoption

@@ -6,6 +6,7 @@ import functools
 import glob
 import ipaddress
 import json
+import math
 import re
 import shlex
 import subprocess
@@ -463,8 +464,9 @@ class Leases:
 
     INTERVAL_S = 0.02
 
-    def __init__(self, site, interval_s=INTERVAL_S):
+    def __init__(self, site, interval_s=INTERVAL_S, in_flight_max=math.inf):
         self.site, self.sent, self.interval_s = site, 0, interval_s
+        self.in_flight_max = in_flight_max
         self.log = site.kea.log(D2)
         self.start = len(self.log.lines)
         self.stopping, self.lock = threading.Event(), threading.Lock()
@@ -477,6 +479,8 @@ class Leases:
 
     def send(self):
         while not self.stopping.wait(self.interval_s):
+            if self.sent - len(self.results()) >= self.in_flight_max:
+                continue
             with self.lock:
                 name, address = self.lease(self.sent)
                 self.site.send("add", name, name, address)
@@ -486,6 +490,15 @@ class Leases:
         found = (re.search(RESULT, line) for line in
                  self.log.lines[self.start:])
         return [match[1] for match in found if match]
+
+    def check(self, step=""):
+        """No lease has failed so far. The message has the lines about the first
+        one that did, which may be far from the ends of the logs."""
+        failure = self.log.find(r"ADD_FAILED .* ID (\w+)", self.start)
+        assert set(self.results()) <= {"ADD_SUCCEEDED"}, "\n".join([step, *(
+            line for log in self.site.logs() for line in log.lines
+            if re.search("warning: (client|target)|error: ", line)
+            or (failure and failure[1] in line))])
 
     def settle(self):
         wait_until(lambda: len(self.results()) >= self.sent, LIMIT,
@@ -507,7 +520,7 @@ class Leases:
         self.thread.join()
         if failure[0] is None:
             self.settle()
-            assert set(self.results()) == {"ADD_SUCCEEDED"}
+            self.check()
 
 
 @pytest.fixture(name="empty_site")

@@ -25,6 +25,7 @@ NS1, NS2, NS3 = (ADDRESSES[name] for name in ("ns1", "ns2", "ns3"))
 DNS_PORT, NOERROR = 53, 0
 CONNECTIONS = 8  # at a time, because Knot can delay each update by a second
 OLD_LEASES = 3
+KEA_TIMEOUT_MS = 3400  # as exported after guide_site.with_long_timeouts()
 
 # What a server is before the guide is followed.
 PRIMARY, SECONDARY, NEW, DRIFTED = "primary", "secondary", "new", "drifted"
@@ -138,7 +139,7 @@ def start_kea(host):
         "name": f"{zone}.", "key-name": "dhcp",
         "dns-servers": [{"ip-address": NS1}]}]} for zone in ZONES)
     host.write(D2_CONF, json.dumps({"DhcpDdns": {
-        "dns-server-timeout": 3000,  # all servers share one busy host
+        "dns-server-timeout": KEA_TIMEOUT_MS,
         "tsig-keys": [{"name": "dhcp", "algorithm": "HMAC-SHA256",
                        "secret": SECRETS["dhcp"]}],
         "forward-ddns": forward, "reverse-ddns": reverse,
