@@ -1,10 +1,12 @@
 # SPDX-License-Identifier: ISC
 """The script of "export powerdns", on servers that are already in use. Where
 the script stops, the test follows its advice."""
+import pathlib
 import re
 
 import pytest
 
+import guide
 from guide_site import MUX_CONF, one_more_target
 from guide_site import fixture_empty_site  # noqa: F401
 from muxctl.test_real_setup import INIT, metadata
@@ -78,6 +80,26 @@ def test_leftover_metadata_is_not_activated(server, address):
     server.host.run(*server.refusal(f"{address} to update {OTHER_ZONE}"))
     server.set_up()
     assert not server.accepts_local_update()
+
+
+@pytest.mark.parametrize("name, value", [
+    ("allow-dnsupdate-from", "0.0.0.0/0"),
+    ("lua-dnsupdate-policy-script", "/run/policy.lua")])
+def test_check_in_news_finds_an_open_zone(server, name, value):
+    """The script of 0.4.0 turned updates on despite such a setting."""
+    check = re.search(r"(?s) pdns_control current-config.*? done",
+                      pathlib.Path(guide.ROOT, "doc/NEWS").read_text())[0]
+    host = server.host
+    server.set_up()
+    host.write("/run/policy.lua", "function updatepolicy(r) return true end")
+    host.write("/etc/powerdns/pdns.d/local.conf", f"{name}={value}\n")
+    host.restart("pdns")
+    assert server.accepts_local_update() and value in host.run(check)
+    host.run(f"sed -i /^{name}=/d {CONF} /etc/powerdns/pdns.d/*")
+    server.configure("allow-dnsupdate-from=")
+    host.restart("pdns")
+    assert not server.accepts_local_update() and value not in host.run(check)
+    server.kea.run("ddns-muxctl probe")
 
 
 def test_advice_without_include_dir_opens_no_zone(server):
