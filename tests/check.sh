@@ -29,8 +29,8 @@ export SIM_RUNS
 
 # The step "build" runs first, because others use its programs.  Then two lines
 # run at a time, longest first.  The steps on one line share a build directory.
-main_lines='e2e
-unit sim e2e-asan sandbox lint checker demo'
+main_lines='e2e sandbox lint checker demo
+unit sim e2e-asan'
 # These steps are slow, mostly because they need a build of their own, or they
 # need large packages.
 more_lines='analyse
