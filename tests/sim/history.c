@@ -197,6 +197,21 @@ history_note_damage(struct history *h, const struct server *s)
 		h->own[s->index] = unique_values(h, s);
 }
 
+/* Rule 8: if records come without a DHCID, its absence belongs to them. */
+static void
+note_missing_dhcid(const struct history *brought, const struct server *server)
+{
+	struct history *dhcid =
+	    &histories[brought->zone][brought->name * RRSETS + RRSET_DHCID];
+	struct zone_rrset data = history_data(dhcid, server);
+
+	if (data.values != 0 || dhcid->brought[server->index] != NULL ||
+	    !history_differs(brought, history_data(brought, server)))
+		return;
+	dhcid->brought[server->index] = history_add(dhcid, data);
+	dhcid->brought[server->index]->if_kept = LIMIT_NO_VERSION;
+}
+
 /* The records that the target has brought may get any version until now. */
 void
 history_note_fill(const struct server *s, unsigned zone)
@@ -204,8 +219,11 @@ history_note_fill(const struct server *s, unsigned zone)
 	struct history *h;
 
 	RRSETS_FOREACH (h, zone) {
-		if (h->brought[s->index] != NULL)
-			h->brought[s->index]->made_us = clock_now.now_us;
+		if (h->brought[s->index] == NULL)
+			continue;
+		h->brought[s->index]->made_us = clock_now.now_us;
+		if (history_data(h, s).values != 0)
+			note_missing_dhcid(h, s);
 	}
 }
 

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * Inputs for the tests and fuzz targets of sync, in a short notation. A
- * letter is a type: a is A, c is CNAME, t is TXT, * is ANY, and any other one
- * is the type with its ASCII code. In a stamp, such as "a50 *20", the numbers
- * are versions; each "+" after one gives the next edit version. In a list of
- * records, such as "a1 a2 T1", they are RDATA, and upper case stands for
+ * letter is a type: a is A, c is CNAME, t is TXT, z is DHCID, * is ANY, and any
+ * other one is the type with its ASCII code. In a stamp, such as "a50 *20", the
+ * numbers are versions; each "+" after one gives the next edit version. In a
+ * list of records, such as "a1 a2 T1", they are RDATA, and upper case means
  * another TTL.
  */
 #ifndef UNIT_SYNC_BUILD_H
@@ -42,6 +42,8 @@ type_of(char letter)
 		return TYPE_A;
 	case 'c':
 		return TYPE_CNAME;
+	case 'z':
+		return TYPE_DHCID;
 	case 't':
 		return TYPE_TXT;
 	case '*':

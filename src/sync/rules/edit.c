@@ -111,8 +111,12 @@ edit_find_endangered(const struct edit_view *view, const struct diff *diff,
 static bool
 has_endangered_records(const struct edit_view *view, const struct diff *diff)
 {
-	size_t i;
+	size_t i, t;
 
+	TARGETS_FOREACH (t, view->read) {
+		if (marker_is_unresolved(&diff->markers[t]))
+			return true;
+	}
 	for (i = 0; i < diff->count; i++) {
 		if (edit_find_endangered(view, diff, &diff->names[i]) != 0)
 			return true;

@@ -40,6 +40,12 @@ marker_is_filling(const struct marker *marker, uint64_t floor)
 }
 
 bool
+marker_is_unresolved(const struct marker *marker)
+{
+	return marker->nonce != 0 && marker_covers(marker, marker->purged);
+}
+
+bool
 marker_join(const struct marker *markers, uint32_t targets, struct marker *top)
 {
 	bool is_related = true;
@@ -132,6 +138,8 @@ marker_checkpoint(const struct marker *markers, uint32_t targets,
 		struct marker own = markers[t];
 
 		own.has_edit_right = false;
+		if (marker_is_unresolved(&own))
+			own.nonce = 0;
 		if (!marker_equal(&own, &next))
 			return next;
 	}

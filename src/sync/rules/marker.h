@@ -23,8 +23,9 @@ struct marker {
 	uint64_t lineage; /* provisional (may still change) while purged is 0 */
 	uint64_t synced; /* the target has every update up to this version */
 	uint64_t purged; /* stamps up to this version may have been deleted */
-	/* Not 0 while the copy is being filled. If the target is restored
-	 * again, the nonce is gone, and the guards of the fill fail. */
+	/* Not 0 until the copy has been filled, and the conflicts that it has
+	 * brought are resolved. If the target is restored again, the nonce is
+	 * gone, and the guards of the fill fail. */
 	uint64_t nonce;
 	bool has_edit_right; /* see sync/rules/edit.h */
 };
@@ -53,6 +54,9 @@ bool marker_covers(const struct marker *marker, uint64_t version);
 bool marker_is_unversioned(const struct marker *marker);
 /* Returns whether a joining copy has been given a nonce for this floor. */
 bool marker_is_filling(const struct marker *marker, uint64_t floor);
+/* Returns whether a copy has been filled, but has brought conflicts that no
+ * pass has found resolved. */
+bool marker_is_unresolved(const struct marker *marker);
 
 /* Sets *top to the targets' lineage and their highest synced and purged.
  * Returns false if they have different lineages that are final. */
@@ -66,10 +70,10 @@ bool marker_join(
 struct copies marker_classify(const struct marker *markers, uint32_t read,
     uint32_t enabled, const struct marker *known);
 /*
- * Returns the marker, without the right to edit, that all targets of a zone
- * should have after a comparison that began at start_ms (Unix time). It may be
- * written only if no target was missing a version up to its "synced". A new
- * lineage is taken from random.
+ * Returns the marker, without a nonce or the right to edit, that all targets of
+ * a zone should have after a comparison that began at start_ms (Unix time). It
+ * may be written only if no target was missing a version up to its "synced". A
+ * new lineage is taken from random.
  */
 struct marker marker_checkpoint(const struct marker *markers, uint32_t targets,
     uint64_t start_ms, uint64_t random);

@@ -8,6 +8,8 @@ struct merge {
 	uint64_t floor;
 	const struct diff_versions *versions;
 	const struct stamp *held; /* versions->held */
+	/* Targets that differ by records without a version. */
+	uint32_t unversioned;
 	struct merge_result result;
 };
 
@@ -56,8 +58,12 @@ merge_rrset(struct merge *merge, struct diff_record *rrset)
 	uint32_t different = differing(merge, rrset, source), behind = 0;
 
 	TARGETS_FOREACH (t, different) {
-		if (version_of(&merge->held[t], rrset->type) == highest ||
-		    has_unversioned_records(merge, rrset, t))
+		bool is_unversioned = has_unversioned_records(merge, rrset, t);
+
+		if (is_unversioned)
+			merge->unversioned |= target_bit(t);
+		if (is_unversioned ||
+		    version_of(&merge->held[t], rrset->type) == highest)
 			merge->result.conflicts = merge->targets;
 		else
 			behind |= target_bit(t);
@@ -113,6 +119,27 @@ merge_whole_name(struct merge *merge)
 		(void)version_raise(&merge->name->repair.stamp, TYPE_ANY,
 		    version_after(version_newest(&merge->held[source])));
 	return is_safe;
+}
+
+/* Adds no DHCID beside the records that a joining copy has brought, because its
+ * client could then replace or delete them (RFC 4703 5.3.2 and 5.5). The DHCID
+ * becomes part of the name's conflict. */
+static void
+withhold_dhcid(struct merge *merge)
+{
+	struct diff_record *record;
+	uint32_t lacking = merge->unversioned;
+
+	for (record = merge->name->records; record != NULL;
+	     record = record->next) {
+		if (record->type == TYPE_DHCID)
+			lacking &= ~record->targets;
+	}
+	for (record = merge->name->records; record != NULL;
+	     record = record->next) {
+		if (record->type == TYPE_DHCID)
+			record->wanted &= ~lacking;
+	}
 }
 
 static void
@@ -177,6 +204,7 @@ merge_name(const struct diff *diff, struct diff_name *name,
 	unmergeable = fits ? find_cname_clashes(&merge) : merge.targets;
 	if (unmergeable != 0 && !merge_whole_name(&merge))
 		merge.result.unmergeable = unmergeable;
+	withhold_dhcid(&merge);
 	/* Also if there is no repair: a checkpoint past a missing update would
 	 * make it look like an edit of the target that has it. */
 	find_behind(&merge);

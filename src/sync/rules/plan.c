@@ -359,6 +359,20 @@ find_entitled(const struct plan *plan)
 	return edit_plan_flags(plan->edits, &plan->edit_view, is_in_sync);
 }
 
+/* Returns whether a copy keeps its nonce after the fill. That protects the
+ * records which it has brought from a right to edit that was granted while the
+ * copy was not configured as a target. */
+static bool
+is_unresolved(const struct plan *plan, size_t t, const struct marker *own)
+{
+	bool has_conflict = plan->findings[t].conflicts > 0;
+
+	if (marker_is_unresolved(own))
+		return has_conflict || !plan_is_complete(plan);
+	return has_conflict && marker_is_unversioned(own) &&
+	       plan->edit_source != 0 && plan->edit_view.flagged == 0;
+}
+
 struct marker_plan
 plan_markers(const struct plan *plan, const struct marker *markers,
     uint64_t start_ms, uint64_t random)
@@ -381,6 +395,10 @@ plan_markers(const struct plan *plan, const struct marker *markers,
 			*new = plan->copies.top;
 		else
 			*new = markers[t];
+		if (targets_contain(plan->copies.current | filled, t))
+			new->nonce = is_unresolved(plan, t, &markers[t])
+					 ? markers[t].nonce
+					 : 0;
 		new->has_edit_right =
 		    targets_contain(entitled, t) && marker_exists(new);
 		if (!marker_equal(new, &markers[t]))

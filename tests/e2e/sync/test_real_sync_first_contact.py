@@ -53,6 +53,35 @@ def test_server_that_joins_while_the_source_is_down_keeps_its_records(rig):
     resolve_as_advised(rig, daemon, source, production)
 
 
+def test_static_name_does_not_get_the_owner_of_a_lease(rig):
+    """With the DHCID, the client could replace or delete the static records."""
+    rig.control = rig.launch("bind", "control", PRODUCTION)
+    daemon, rehearsal = rig.quick_start("pdns", records="")
+    assert daemon.send(*claim("h2", "guest")) == "NOERROR"
+    production = rig.add("bind", PRODUCTION)
+    daemon.reload()
+    resolve_as_advised(rig, daemon, rehearsal, production)
+    daemon.update(*release("h2", "guest"), rcode="NXRRSET")
+
+
+def test_server_that_is_removed_and_added_again_keeps_its_records(rig):
+    """Meanwhile the source is alone, and gets the right to edit back."""
+    rig.control = rig.launch("bind", "control", PRODUCTION)
+    daemon, rehearsal = rig.quick_start("pdns", records="")
+    production = rig.add("bind", PRODUCTION)
+    daemon.reload()
+    daemon.wait_state(production, "conflict")
+    daemon.update(*claim("laptop", "one"))
+    rig.servers.remove(production)
+    daemon.reload()
+    daemon.wait()
+    daemon.stop()
+    rig.servers.append(production)
+    daemon = boot(rig, {})
+    daemon.ctl("wait", status=1)
+    resolve_as_advised(rig, daemon, rehearsal, production)
+
+
 def test_empty_server_needs_no_operator_while_clients_come_and_go(rig):
     daemon, source = rig.quick_start("pdns", records=leases(40))
     empty = rig.add("bind", "")

@@ -19,6 +19,7 @@
 	MARKER(.synced = SYNCED, .purged = FLOOR, .has_edit_right = true)
 #define RESTORED MARKER(.synced = 10, .purged = 5)
 #define FILLING MARKER(.purged = FLOOR, .nonce = NONCE)
+#define UNRESOLVED MARKER(.synced = SYNCED, .purged = FLOOR, .nonce = NONCE)
 #define UNMARKED {.lineage = 0}
 #define DOWN {UNMARKED, "", NULL}
 /* clang-format on */

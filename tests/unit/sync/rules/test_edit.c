@@ -99,6 +99,9 @@ test_own_records_of_a_new_copy_revoke_the_right(void **state)
 		.right = RIGHT_REVOKED},
 	    {"a conflict", {{CURRENT, "", ""}, {FILLING, "", "a1"}},
 		.right = RIGHT_NONE},
+	    {"a grant while the copy was no target",
+		{{FLAGGED, "", ""}, {UNRESOLVED, "", "a1"}},
+		.right = RIGHT_REVOKED},
 	};
 
 	(void)state;
@@ -135,6 +138,40 @@ test_own_records_get_no_version_before_the_right_is_gone(void **state)
 		check_row_int(rows[i].name,
 		    marker_is_unversioned(&next.markers[2]),
 		    rows[i].is_postponed);
+		free_passes(&passes);
+	}
+}
+
+static void
+test_nonce_stays_until_the_conflicts_are_resolved(void **state)
+{
+	static const struct row {
+		const char *name;
+		struct copy copies[COPIES];
+		uint64_t nonce; /* of the second copy, after the pass */
+	} rows[] = {
+	    {"no conflict", {{CURRENT, "", ""}, {FILLING, "", ""}}, 0},
+	    {"its own record", {{CURRENT, "", ""}, {FILLING, "", "a1"}}, NONCE},
+	    {"a clash between the others",
+		{{FLAGGED, "", "a1"}, {FILLING, "", ""},
+		    {CURRENT, "c50", "c1"}},
+		0},
+	    {"not resolved", {{CURRENT, "", ""}, {UNRESOLVED, "", "a1"}},
+		NONCE},
+	    {"the source is down", {DOWN, {UNRESOLVED, "", "a1"}}, NONCE},
+	    {"resolved", {{CURRENT, "", "a1"}, {UNRESOLVED, "", "a1"}}, 0},
+	};
+	const struct row *row;
+
+	(void)state;
+	for (row = rows; row < rows + NELEM(rows); row++) {
+		struct passes passes = {.source = SOURCE};
+		struct marker_plan next;
+
+		plan_pass(&passes, row->copies);
+		next = plan_markers(&passes.plan, passes.diff.markers, 0, 0);
+		check_row_int(row->name, next.markers[1].synced, SYNCED);
+		check_row_int(row->name, next.markers[1].nonce, row->nonce);
 		free_passes(&passes);
 	}
 }
@@ -397,6 +434,7 @@ main(void)
 	    cmocka_unit_test(test_own_records_of_a_new_copy_revoke_the_right),
 	    cmocka_unit_test(
 		test_own_records_get_no_version_before_the_right_is_gone),
+	    cmocka_unit_test(test_nonce_stays_until_the_conflicts_are_resolved),
 	    cmocka_unit_test(test_right_is_moved),
 	    cmocka_unit_test(test_source_lacks_a_version),
 	    cmocka_unit_test(test_version),

@@ -83,6 +83,8 @@ test_markers(void **state)
 	    {"due", {{CURRENT, "", ""}, {CURRENT, "", ""}}, 3, .is_due = true},
 	    {"due, a conflict", {{CURRENT, "", "a1"}, {CURRENT, "", "a2"}}, 3,
 		.is_due = true},
+	    {"due, a nonce is left", {{CURRENT, "", ""}, {UNRESOLVED, "", ""}},
+		3, .is_due = true},
 	    {"due, a target down", {{CURRENT, "", ""}, DOWN}, .is_due = true},
 	    {"due, a missed update",
 		{{CURRENT, "a50", "a1"}, {CURRENT, "", ""}}, .is_due = true},
