@@ -141,6 +141,13 @@ def test_zone_whose_only_server_is_down_fails(rig, synced):
             daemon, "failing")
 
 
+def can_confirm(strategy, states):
+    """states has "up", "down" or "disabled" for each server of a zone."""
+    if strategy == "all":
+        return "up" in states and "down" not in states
+    return states.count("up") >= (strategy if isinstance(strategy, int) else 1)
+
+
 @pytest.mark.parametrize("seed", range(4))
 def test_any_strategies_zones_and_outages(rig, seed):
     choose = random.Random(seed)
@@ -154,14 +161,27 @@ def test_any_strategies_zones_and_outages(rig, seed):
               for key, (strategy, zones) in keys.items()])
     zones_by_key = {key: zones for key, (_, zones) in keys.items()}
     check(daemon, "OK", zones_by_key)
+    states = dict.fromkeys(servers, "up")
+
+    def states_of(zone):
+        return [states[server] for server, zones in zip(servers, served)
+                if zone in zones]
+
     for server in choose.sample(servers, len(servers)):
-        if choose.random() < 0.3:
+        states[server] = "disabled" if choose.random() < 0.3 else "down"
+        if states[server] == "disabled":
             daemon.ctl("disable", server.name)
         else:
             daemon.links[server].cut(choose.choice(["refused", "reset"]))
-            daemon.wait_log(f"target {server.name}: down")
-            daemon.ctl("reload")  # so that each worker has noticed
-        check(daemon, report(daemon)["state"], zones_by_key)
+        expected = {(key.name, zone): can_confirm(strategy, states_of(zone))
+                    for key, (strategy, zones) in keys.items()
+                    for zone in zones}
+        # Each worker notices an outage by its own polls.
+        eventually(lambda: status_check.disagreement(report(daemon), expected),
+                   None)
+        state = ("degraded" if all(expected.values()) else
+                 "failing" if any(expected.values()) else "down")
+        check(daemon, state, zones_by_key)
 
 
 def test_zone_that_was_never_synced_needs_all_servers(rig):
