@@ -26,12 +26,11 @@ def is_signed(server):
     return len(response.answer) == 2
 
 
-@pytest.fixture(scope="module", name="servers")
-def fixture_servers(tmp_path_factory):
-    directory = tmp_path_factory.mktemp("compare")
+@pytest.fixture(name="servers")
+def fixture_servers(tmp_path):
     with contextlib.ExitStack() as exit_stack:
         found = {name: exit_stack.enter_context(server(
-            directory / name, [KEY], zones=[FORWARD]))
+            tmp_path / name, [KEY], zones=[FORWARD]))
             for name, server in SERVERS.items()}
         for server in found.values():
             wait_until(lambda s=server: is_signed(s), START_TIMEOUT,
