@@ -167,12 +167,7 @@ def test_any_strategies_zones_and_outages(rig, seed):
         return [states[server] for server, zones in zip(servers, served)
                 if zone in zones]
 
-    for server in choose.sample(servers, len(servers)):
-        states[server] = "disabled" if choose.random() < 0.3 else "down"
-        if states[server] == "disabled":
-            daemon.ctl("disable", server.name)
-        else:
-            daemon.links[server].cut(choose.choice(["refused", "reset"]))
+    def check_expected():
         expected = {(key.name, zone): can_confirm(strategy, states_of(zone))
                     for key, (strategy, zones) in keys.items()
                     for zone in zones}
@@ -182,6 +177,17 @@ def test_any_strategies_zones_and_outages(rig, seed):
         state = ("degraded" if all(expected.values()) else
                  "failing" if any(expected.values()) else "down")
         check(daemon, state, zones_by_key)
+
+    for server in choose.sample(servers, len(servers)):
+        states[server] = "disabled" if choose.random() < 0.3 else "down"
+        if states[server] == "disabled":
+            daemon.ctl("disable", server.name)
+        else:
+            daemon.links[server].cut(choose.choice(["refused", "reset"]))
+            daemon.wait_log(f"target {server.name}: down")
+        check_expected()
+        daemon.ctl("reload")
+        check_expected()
 
 
 def test_zone_that_was_never_synced_needs_all_servers(rig):
