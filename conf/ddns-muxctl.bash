@@ -34,7 +34,7 @@ _ddns_muxctl()
 		esac
 	done
 	case ${COMP_WORDS[COMP_CWORD - 1]} in
-	-s | -f | --key-file)
+	-s | -f | --key-file | --secret-file)
 		mapfile -t COMPREPLY < <(compgen -f -- "$word")
 		return
 		;;
@@ -79,7 +79,7 @@ _ddns_muxctl()
 		;;
 	init) words='--key-file --zone' ;;
 	export)
-		words=--zone
+		words='--secret-file --zone'
 		((COMP_CWORD == i + 1)) && words='powerdns bind knot kea'
 		((COMP_CWORD == i + 2)) && [[ ${COMP_WORDS[i + 1]} != kea ]] &&
 		    words=$(_ddns_muxctl_targets "${socket[@]}")

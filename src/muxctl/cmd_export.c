@@ -11,6 +11,7 @@
 #include "lib/target/resolve.h"
 #include "muxctl/ctl_client.h"
 #include "muxctl/export_format.h"
+#include "muxctl/secret_file.h"
 
 static const struct program {
 	const char *name;
@@ -343,16 +344,19 @@ print_with_secret(const struct program *program, struct export_data data)
 {
 	size_t size = BASE64_TEXT_MAX(data.key->secret_len);
 	char *secret = calloc(1, size);
-	bool is_ok;
+	bool is_ok = true;
 
 	if (secret == NULL)
 		return fail("export", strerror(errno));
 	if (!data.key->is_unsigned) {
 		base64_encode(data.key->secret, data.key->secret_len, secret);
-		warn_if_world_readable();
+		if (data.secret_file != NULL)
+			is_ok = secret_file_provide(data.secret_file, secret);
+		else
+			warn_if_world_readable();
 	}
 	data.secret = secret;
-	is_ok = print_text(program, &data);
+	is_ok = is_ok && print_text(program, &data);
 	explicit_bzero(secret, size);
 	free(secret);
 	return is_ok;
@@ -372,16 +376,19 @@ find_program(const char *name)
 
 int
 cmd_export_run(const struct conf *conf, const char *name, const char *subject,
-    const struct setup_zones *chosen)
+    const struct setup_zones *chosen, const char *secret_file)
 {
 	const struct program *program = find_program(name);
-	struct export_job job = {
-	    .conf = conf, .data.client_deadline_ms = conf->client_deadline_ms};
+	struct export_job job = {.conf = conf,
+	    .data.secret_file = secret_file,
+	    .data.client_deadline_ms = conf->client_deadline_ms};
 	bool is_ok;
 
 	if (program == NULL)
 		return ctl_client_fail(
 		    name, "unknown program; use powerdns, bind, knot or kea");
+	if (secret_file != NULL && !program->is_client)
+		return ctl_client_fail(name, "--secret-file is only for kea");
 	is_ok = program->is_client ? select_client(&job, subject)
 				   : select_target(&job, program, subject);
 	is_ok = is_ok && find_zones(&job, chosen) &&

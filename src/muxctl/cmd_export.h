@@ -10,9 +10,11 @@
 /*
  * Prints the settings for a program. subject names a target or, for Kea, a
  * client key; it may be NULL. If chosen is empty, the zones are those in conf.
- * Blocks while it resolves a host name. Returns the exit status.
+ * Unless secret_file is NULL, Kea's secret is stored in that file instead of
+ * being printed. Blocks while it resolves a host name. Returns the exit status.
  */
 int cmd_export_run(const struct conf *conf, const char *name,
-    const char *subject, const struct setup_zones *chosen);
+    const char *subject, const struct setup_zones *chosen,
+    const char *secret_file);
 
 #endif

@@ -25,9 +25,15 @@
 #define FILES_MAX (CONF_TARGETS_MAX + 2) /* the keys and the configuration */
 #define ANY_PORT 1
 
+/* The parts of the argument of --key-file. */
+struct key_argument {
+	const char *algorithm, *name; /* both NULL if there is only a path */
+	const char *path;
+};
+
 struct init {
 	const char *file;
-	const char *key_file; /* with the key that Kea has, or NULL */
+	char *key_file; /* the argument of --key-file, or NULL */
 	struct init_client client;
 	const struct setup_zones *zones;
 	struct init_target targets[CONF_TARGETS_MAX];
@@ -244,19 +250,66 @@ write_client_key(struct init *init, const char *secret)
 	return is_ok;
 }
 
+/*
+ * Splits the argument of --key-file, [ALGORITHM:NAME:]PATH, in place. The
+ * prefix is for Kea's "secret-file", which contains only the secret. A colon
+ * after a slash belongs to the path.
+ */
+static struct key_argument
+split_key_argument(char *text)
+{
+	struct key_argument argument = {.path = text};
+	char *first = text + strcspn(text, ":/");
+	char *second;
+
+	if (*first != ':')
+		return argument;
+	second = first + 1 + strcspn(first + 1, ":/");
+	if (*second != ':')
+		return argument;
+	*first = *second = '\0';
+	argument.algorithm = text;
+	argument.name = first + 1;
+	argument.path = second + 1;
+	return argument;
+}
+
+/* Reads a complete key. Returns an error message, or NULL on success. */
+static const char *
+read_client_key(const struct key_argument *argument, struct conf_key_file *key)
+{
+	const char *error = conf_key_file_read_single(argument->path, key);
+
+	if (error != NULL)
+		return error;
+	if (key->name != NULL && argument->name != NULL)
+		return "the file names its key; give --key-file only the path";
+	if (key->name == NULL && argument->name == NULL)
+		return "the file has only a secret; add the algorithm and the "
+		       "name of Kea's key, as in --key-file "
+		       "hmac-sha256:NAME:FILE";
+	if (key->name == NULL) {
+		key->name = argument->name;
+		key->algorithm = argument->algorithm;
+	}
+	return key->algorithm == NULL ? "the algorithm of the key is missing"
+				      : NULL;
+}
+
 /* Makes a copy, because the daemon may not be able to read the original. */
 static bool
 import_client_key(struct init *init)
 {
+	struct key_argument argument = split_key_argument(init->key_file);
 	struct conf_key_file key;
-	const char *error = conf_key_file_read_single(init->key_file, &key);
+	const char *error = read_client_key(&argument, &key);
 	bool is_ok;
 
 	if (error != NULL)
-		is_ok = fail(init->key_file, error);
+		is_ok = fail(argument.path, error);
 	else if (!cmd_genkey_parse_name(key.name, init->client.key) ||
 		 !cmd_genkey_parse_name(key.algorithm, init->client.algorithm))
-		is_ok = fail(init->key_file, "invalid key name or algorithm");
+		is_ok = fail(argument.path, "invalid key name or algorithm");
 	else
 		is_ok = write_client_key(init, key.secret);
 	explicit_bzero(&key, sizeof(key));
@@ -372,8 +425,8 @@ print_next_steps(const struct init *init)
 }
 
 int
-cmd_init_run(const char *file, const char *key_file,
-    const struct setup_zones *zones, char *const *targets, size_t ntargets)
+cmd_init_run(const char *file, char *key_file, const struct setup_zones *zones,
+    char *const *targets, size_t ntargets)
 {
 	struct init init = {.file = file,
 	    .key_file = key_file,

@@ -241,7 +241,12 @@ export_format_kea(struct sbuf *out, const struct export_data *data)
 	    ", \"algorithm\": \"");
 	for (c = data->key->alg->text; *c != '\0'; c++)
 		sbuf_addf(out, "%c", toupper((unsigned char)*c));
-	sbuf_addf(out, "\",\n      \"secret\": \"%s\" }\n  ],\n", data->secret);
+	sbuf_add(out, "\",\n      ");
+	if (data->secret_file != NULL)
+		sbuf_addf(out, "\"secret-file\": \"%s\"", data->secret_file);
+	else
+		sbuf_addf(out, "\"secret\": \"%s\"", data->secret);
+	sbuf_add(out, " }\n  ],\n");
 	add_kea_domains(out, data, false);
 	add_kea_domains(out, data, true);
 	sbuf_add(out,

@@ -46,6 +46,7 @@ enum {
 	OPT_HELP = 1 << 11,
 	OPT_VERSION = 1 << 12,
 	OPT_KEY_FILE = 1 << 13,
+	OPT_SECRET_FILE = 1 << 14,
 	OPT_SYNC = OPT_FROM | OPT_NAME | OPT_DRY_RUN | OPT_YES
 };
 
@@ -56,7 +57,8 @@ struct invocation {
 	size_t noperands;
 	unsigned options; /* those that were given */
 	const char *file, *socket;
-	const char *key_file; /* or NULL */
+	char *key_file; /* or NULL */
+	const char *secret_file; /* or NULL */
 	const char *format; /* the output option as given, or NULL */
 	const char *timeout; /* seconds, or NULL */
 	struct cmd_sync_options sync;
@@ -306,7 +308,8 @@ run_export(const struct invocation *invocation)
 	if (conf == NULL)
 		return EXIT_CTL_ERROR;
 	status = cmd_export_run(conf, invocation->operands[0],
-	    invocation->operands[1], &invocation->zones);
+	    invocation->operands[1], &invocation->zones,
+	    invocation->secret_file);
 	conf_free(conf);
 	return status;
 }
@@ -366,12 +369,14 @@ static const struct command {
 	"sync example.org --from pdns-1", OPT_JSON | OPT_SYNC, 1, 1, run_sync},
     {"init", "write a first configuration, with new keys",
 	"[-f file] init --zone zone ...\n"
-	"                   [--key-file file] target=address ...",
+	"                   [--key-file [algorithm:name:]file] target=address "
+	"...",
 	"init --zone example.org ns1=192.0.2.1 ns2=192.0.2.2",
 	OPT_ZONE | OPT_KEY_FILE, 1, OPERANDS_ANY, run_init},
     {"export", "print the settings for powerdns, bind, knot or kea",
-	"[-f file] export [--zone zone ...] program [target | key]",
-	"export powerdns pdns-1", OPT_ZONE, 1, 2, run_export},
+	"[-f file] export [--zone zone ...]\n"
+	"                   [--secret-file file] program [target | key]",
+	"export powerdns pdns-1", OPT_ZONE | OPT_SECRET_FILE, 1, 2, run_export},
     {"genkey", "generate a TSIG key", "genkey name [algorithm]", "genkey acme",
 	0, 1, 2, run_genkey},
 };
@@ -394,6 +399,8 @@ static const struct {
     {OPT_YES, "--yes", "sync: do not ask for confirmation"},
     {OPT_ZONE, "--zone zone", "init, export: a zone; repeat it for each"},
     {OPT_KEY_FILE, "--key-file file", "init: use the key that Kea already has"},
+    {OPT_SECRET_FILE, "--secret-file file",
+	"export kea: put the secret there, as Kea 3.2 requires"},
     {OPT_HELP, "-h, --help", "print this help, or that of a command"},
     {OPT_VERSION, "-V, --version", "print the version"},
 };
@@ -446,7 +453,7 @@ print_options(unsigned options)
 	puts("\nOptions:");
 	for (i = 0; i < NOPTIONS; i++) {
 		if ((option_help[i].option & options) != 0)
-			printf("  %-18s %s\n", option_help[i].name,
+			printf("  %-19s %s\n", option_help[i].name,
 			    option_help[i].text);
 	}
 }
@@ -555,6 +562,9 @@ store_option(struct invocation *invocation, int option)
 	case 'K':
 		invocation->key_file = optarg;
 		return OPT_KEY_FILE;
+	case 'S':
+		invocation->secret_file = optarg;
+		return OPT_SECRET_FILE;
 	case 'h':
 		return OPT_HELP;
 	case 'V':
@@ -575,6 +585,7 @@ parse_arguments(int argc, char **argv, struct invocation *invocation)
 	    {"json", no_argument, NULL, 'j'},
 	    {"key-file", required_argument, NULL, 'K'},
 	    {"prometheus", no_argument, NULL, 'P'},
+	    {"secret-file", required_argument, NULL, 'S'},
 	    {"timeout", required_argument, NULL, 'T'},
 	    {"version", no_argument, NULL, 'V'},
 	    {"yes", no_argument, NULL, 'y'},

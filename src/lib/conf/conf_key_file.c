@@ -397,9 +397,9 @@ conf_key_file_read_single(const char *path, struct conf_key_file *out)
 	out->name = out->algorithm = out->secret = NULL;
 	if (error != NULL)
 		return error;
-	if (!is_bare_secret(out->text) && !parse_keys(&search))
+	if (is_bare_secret(out->text))
+		out->secret = trim(out->text, BLANK);
+	else if (!parse_keys(&search))
 		return search.lex.error;
-	if (out->name == NULL || out->algorithm == NULL)
-		return "the name or the algorithm of the key is missing";
-	return NULL;
+	return out->secret == NULL ? "no key in this file" : NULL;
 }

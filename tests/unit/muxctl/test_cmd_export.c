@@ -67,7 +67,7 @@ run_export(const char *program, const char *subject, const char *zone,
 		build_name(zone, &name);
 	fflush(stdout);
 	assert_int_not_equal(dup2(fileno(output), STDOUT_FILENO), -1);
-	status = cmd_export_run(&conf, program, subject, &chosen);
+	status = cmd_export_run(&conf, program, subject, &chosen, NULL);
 	assert_int_not_equal(dup2(saved, STDOUT_FILENO), -1);
 	close(saved);
 	expected_read(output, text);
