@@ -20,6 +20,7 @@ HOST = "127.0.0.1"
 ATTACH_FILTER, DETACH_FILTER = 26, 27  # SO_... of Linux
 DROP_ALL = ctypes.create_string_buffer(struct.pack("HBBI", 6, 0, 0, 0))
 FILTER = struct.pack("HP", 1, ctypes.addressof(DROP_ALL))
+IP_MINTTL, TTL_MAX = 21, 255
 RESET = struct.pack("ii", 1, 0)
 # Probabilities per message in a bad network.
 LOST, DUPLICATED, LATE, CUT = 0.1, 0.1, 0.1, 0.03
@@ -36,6 +37,20 @@ def is_update(request):
 
 def is_transfer(request):
     return request[HEADER_LEN:].partition(b"\0")[2].startswith(QTYPE_AXFR)
+
+
+def set_dropping(sock, is_dropping):
+    """Makes the kernel drop all packets for a socket, or ends that. A filter on
+    a TCP socket can require CAP_NET_ADMIN, so TCP instead demands a higher TTL
+    than the packets have."""
+    if sock.type == socket.SOCK_STREAM:
+        sock.setsockopt(socket.IPPROTO_IP, IP_MINTTL,
+                        TTL_MAX if is_dropping else 0)
+    elif is_dropping:
+        sock.setsockopt(socket.SOL_SOCKET, ATTACH_FILTER, FILTER)
+    else:
+        with contextlib.suppress(FileNotFoundError):  # it has no filter
+            sock.setsockopt(socket.SOL_SOCKET, DETACH_FILTER, FILTER)
 
 
 class Relay:
@@ -90,9 +105,8 @@ class Relay:
         for sock in *self.listeners, *(c.front for c in self.connections):
             is_silent = self.faults["silent"] or (
                 self.faults["silent TCP"] and sock.type == socket.SOCK_STREAM)
-            option = ATTACH_FILTER if is_silent else DETACH_FILTER
-            with contextlib.suppress(OSError):  # closed, or has no filter
-                sock.setsockopt(socket.SOL_SOCKET, option, FILTER)
+            if sock.fileno() != -1:
+                set_dropping(sock, is_silent)
         for connection in list(self.connections):
             connection.flush()
 
