@@ -13,15 +13,15 @@ import pytest
 
 import guide
 from docs import test_real_adopting, test_real_faq, test_real_operations
-from guide_site import (BASE, D2, D2_CONF, FOLLOWED, MUX_CONF, Leases, compare,
-                        follows, holds, merged_into_kea, one_more_target,
-                        one_site, quick_start, set_up, with_long_timeouts,
-                        with_settings)
+from guide_site import (ADDRESSES, BASE, D2, D2_CONF, EXISTING_DHCP, FOLLOWED,
+                        MUX_CONF, Leases, compare, follows, holds,
+                        merged_into_kea, one_more_target, one_site, quick_start,
+                        set_up, with_long_timeouts, with_settings)
 from guide_site import (fixture_base, fixture_empty_site,  # noqa: F401
                         fixture_site)
-from hosts import LIMIT
+from hosts import LIMIT, DhcpClient
 from mux import ROOT
-from servers import wait_until
+from servers import kea_secret, wait_until
 
 pytestmark = one_site(__name__)
 
@@ -87,6 +87,21 @@ def test_quick_start_works(empty_site):
             site.host(n), "laptop.example.org"), LIMIT, "the name is gone")
 
 
+def test_existing_lease_gets_its_name_at_renewal(empty_site, stack):
+    site = empty_site
+    site.kea.write("/etc/kea/kea-dhcp4.conf", EXISTING_DHCP)
+    site.kea.start("kea-dhcp4-server")
+    laptop = stack.enter_context(
+        DhcpClient(site.network, "laptop", ADDRESSES["laptop"]))
+    laptop.lease("laptop")
+    quick_start(site)
+    server = site.host("pdns-1")
+    assert not holds(server, "laptop.example.org")
+    laptop.run("dhcpcd -4 --renew eth0")
+    wait_until(lambda: holds(server, "laptop.example.org") == [laptop.address],
+               LIMIT, "the name is registered")
+
+
 def test_invalid_files_do_not_stop_kea(empty_site):
     site, kea = empty_site, empty_site.kea
     quick_start(site)
@@ -107,27 +122,18 @@ def test_guide_tests_the_files_of_kea_before_their_use(name):
                          guide.path(name).read_text())
 
 
-def test_plain_forwarding_adds_no_records(empty_site):
-    """README: the quick start without three of its settings."""
-    site = empty_site
-    site.follow("README 1")
-    site.edit(MUX_CONF, lambda old: re.sub(
-        r"(?ms)^(sync_\w+|require_confirmation) =.*?;", "", old))
-    site.follow("README 2")
-    *commands, _wait = guide.section("README 3")[0].commands
-    for command in commands:
-        site.command(command, "README 3")
-    site.follow("CLIENTS 1.1")
-    assert site.lease(name="plain.example.org.") == "ADD_SUCCEEDED"
-    for name in ("pdns-1", "pdns-2"):
-        records = site.host(name).run("pdnsutil list-zone example.org")
-        assert "plain" in records and "_ddns-mux" not in records
+@pytest.mark.parametrize("name", guide.NAMES)
+def test_guide_exports_for_both_old_and_new_kea(name):
+    text = " ".join(guide.path(name).read_text().split())
+    for options in re.findall("# ddns-muxctl export kea(.*?)>", text):
+        assert "--secret-file /etc/kea/" in options
+        assert "With Kea 2.4 or older" in text
 
 
 # OPNsense as the DHCP server
 
 
-def opnsense(form):
+def opnsense(host, form):
     """Returns the D2 configuration that OPNsense generates from a subnet
     form."""
     server = {"ip-address": form["DNS server address"],
@@ -141,7 +147,8 @@ def opnsense(form):
         "ip-address": "127.0.0.1", "port": 53001,
         "tsig-keys": [{"name": form["TSIG key name"],
                        "algorithm": form["TSIG algorithm"],
-                       "secret": form["TSIG secret"]}],
+                       **kea_secret(form["TSIG secret"], "/etc/kea/form.secret",
+                                    host.write)}],
         "forward-ddns": domains("DNS forward zone"),
         "reverse-ddns": domains("DNS reverse zone"),
         "loggers": [{"name": "kea-dhcp-ddns", "severity": "INFO",
@@ -155,7 +162,7 @@ def test_opnsense_guide_works(site):
     secret = site.secret("kea-ddns-key.key")
     fields = (re.split("  +", line.replace("SECRET==", secret))
               for line in form.text.splitlines())
-    site.kea.write(D2_CONF, opnsense(dict(fields)).replace(
+    site.kea.write(D2_CONF, opnsense(site.kea, dict(fields)).replace(
         '"port": 53001', '"port": 53001, "dns-server-timeout": 2000'))
     site.kea.restart(D2)
     assert site.lease(name="one.example.org.") == "ADD_SUCCEEDED"
@@ -248,7 +255,7 @@ def without_timeout(old):
 def test_kea_default_timeout_is_as_documented(site):
     """CLIENTS 1.2: three attempts of 0.1 s before Kea 2.3.4, of 0.5 s since."""
     version = site.kea.run("kea-dhcp-ddns -v").strip()
-    is_old = tuple(map(int, version.split(".")[:3])) < (2, 3, 4)
+    is_old = tuple(map(int, re.findall(r"\d+", version)[:3])) < (2, 3, 4)
     site.change(D2_CONF, without_timeout)
     site.kea.stop("ddns-mux")
 

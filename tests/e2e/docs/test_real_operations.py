@@ -6,9 +6,9 @@ import subprocess
 import pytest
 
 import guide
-from guide_site import (D2_CONF, EMPTY_ZONE, MUX_CONF, ZONES, Leases, bypass,
-                        compare, follows, holds, one_more_target, one_site,
-                        quick_start, set_up, with_settings)
+from guide_site import (D2_CONF, D2_SECRET, EMPTY_ZONE, MUX_CONF, ZONES,
+                        Leases, bypass, compare, follows, holds, one_more_target,
+                        one_site, quick_start, set_up, with_settings)
 from guide_site import (fixture_base, fixture_empty_site,  # noqa: F401
                         fixture_site)
 from hosts import LIMIT
@@ -270,9 +270,12 @@ def test_backing_out_deletes_only_the_bookkeeping_records(site):
         assert records(site.host(name)) == before - metadata
     assert site.lease() == "ADD_SUCCEEDED"
     # The steps of section 5.2
+    secret_file = "/etc/kea/pdns-1.secret"
+    site.kea.write(secret_file, site.secret("ddns-mux-pdns-1.key"))
     site.change(D2_CONF, lambda old: old.replace(
         '"127.0.0.1", "port": 5320', '"192.0.2.1", "port": 53').replace(
         "kea-ddns-key", "ddns-mux-pdns-1").replace(
+        D2_SECRET, secret_file).replace(
         site.secret("kea-ddns-key.key"), site.secret("ddns-mux-pdns-1.key")))
     site.kea.stop("ddns-mux")
     one = dict(name="direct.example.org.", address="192.0.2.93")

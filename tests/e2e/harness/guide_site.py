@@ -17,7 +17,7 @@ import pytest
 import guide
 import status_check
 from hosts import LIMIT, Host, Network
-from servers import name_change, wait_until
+from servers import kea_reads_secret_files, name_change, wait_until
 
 ADDRESSES = {"kea": "192.0.2.10", "kea-2": "192.0.2.11",
              "pdns-1": "192.0.2.1", "pdns-2": "192.0.2.2",
@@ -30,6 +30,7 @@ BOTH = {"pdns": ("pdns-1", "pdns-2"), "both": ("kea", "kea-2"),
 ZONES = ("example.org", "2.0.192.in-addr.arpa")
 MUX_CONF = "/etc/ddns-mux/ddns-mux.conf"
 D2_CONF = "/etc/kea/kea-dhcp-ddns.conf"
+D2_SECRET = "/etc/kea/ddns.secret"
 D2 = "kea-dhcp-ddns-server"
 UPDATE_TIMEOUT_S = 6  # as long as Kea tries
 
@@ -117,6 +118,13 @@ def with_local_hooks(text):
     """Adapts the directory of Kea's hook libraries to this architecture."""
     return re.sub(r"/usr/lib/[\w-]+/kea/hooks",
                   lambda _: glob.glob("/usr/lib/*/kea/hooks")[0], text)
+
+
+def for_installed_kea(script):
+    """Omits --secret-file for an old Kea, as the guides say."""
+    if kea_reads_secret_files():
+        return script
+    return re.sub(r" --secret-file \S+", "", script)
 
 
 RESULT = (r"DHCP_DDNS_(ADD_SUCCEEDED|REMOVE_SUCCEEDED|ADD_FAILED"
@@ -232,7 +240,7 @@ class Site:
             check_output(command, self.ssh(host.run(match[1]), *match.group(
                 2, 3)))
         else:
-            done = host.shell(command.script)
+            done = host.shell(for_installed_kea(command.script))
             check_output(command, done.stdout)
             has_failed = (section, command.script) in FAILURES
             if section in RACING_SYNC and "--from ns1" in command.script:

@@ -14,7 +14,7 @@ import wire
 from client import Tcp
 from guide_site import ADDRESSES, D2, D2_CONF, EMPTY_ZONE, ZONES
 from hosts import LIMIT
-from servers import wait_until
+from servers import kea_secret, wait_until
 
 OTHER_ZONE = "example.com"
 ALL_ZONES = (*ZONES, OTHER_ZONE)
@@ -25,6 +25,7 @@ NS1, NS2, NS3 = (ADDRESSES[name] for name in ("ns1", "ns2", "ns3"))
 DNS_PORT, NOERROR = 53, 0
 CONNECTIONS = 8  # at a time, because Knot can delay each update by a second
 OLD_LEASES = 3
+SECRET_FILE = "/etc/kea/dhcp.secret"
 KEA_TIMEOUT_MS = 3400  # as exported after guide_site.with_long_timeouts()
 
 # What a server is before the guide is followed.
@@ -141,7 +142,7 @@ def start_kea(host):
     host.write(D2_CONF, json.dumps({"DhcpDdns": {
         "dns-server-timeout": KEA_TIMEOUT_MS,
         "tsig-keys": [{"name": "dhcp", "algorithm": "HMAC-SHA256",
-                       "secret": SECRETS["dhcp"]}],
+                       **kea_secret(SECRETS["dhcp"], SECRET_FILE, host.write)}],
         "forward-ddns": forward, "reverse-ddns": reverse,
         "loggers": [{"name": "kea-dhcp-ddns", "severity": "INFO",
                      "output_options": [{"output": "stdout"}]}]}}))

@@ -7,6 +7,7 @@ that was started."""
 
 import base64
 import contextlib
+import functools
 import hashlib
 import json
 import os
@@ -77,7 +78,7 @@ def find_program(name):
     path = shutil.which(name, path=os.environ.get("PATH", "") +
                         ":/usr/sbin:/usr/bin:/sbin:/bin")
     if path is None:
-        pytest.fail(f"{name} is not installed: sh tests/install.sh test")
+        pytest.fail(f"{name} is not installed: sh tests/install.sh demo e2e")
     return path
 
 
@@ -665,6 +666,21 @@ def name_change(kind, client, fqdn, address, ttl=1200):
     }
 
 
+@functools.cache
+def kea_reads_secret_files():
+    version = subprocess.check_output([find_program("kea-dhcp-ddns"), "-v"])
+    return tuple(map(int, version.split(b".")[:2])) >= (2, 6)
+
+
+def kea_secret(secret, path, write):
+    """Returns the setting for a key's secret that the installed Kea accepts.
+    If that names a file, write(path, secret) creates it."""
+    if not kea_reads_secret_files():
+        return {"secret": secret}
+    write(path, secret)
+    return {"secret-file": str(path)}
+
+
 class KeaD2(Server):
     """kea-dhcp-ddns, which sends its updates to one address and port."""
 
@@ -692,7 +708,8 @@ class KeaD2(Server):
             "tsig-keys": [{"name": self.key.name,
                            "algorithm": self.key.algorithm.upper(),
                            "digest-bits": self.digest_bits,
-                           "secret": key_text(self.key)["secret"]}],
+                           **kea_secret(key_text(self.key)["secret"],
+                                        self.dir / "secret", write_secret)}],
             "forward-ddns": {"ddns-domains": [self.domain(FORWARD)]},
             "reverse-ddns": {"ddns-domains": [self.domain(REVERSE4),
                                               self.domain(REVERSE6)]},

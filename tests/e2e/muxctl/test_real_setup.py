@@ -8,8 +8,10 @@ import shlex
 
 import pytest
 
-from guide_site import (D2, D2_CONF, EMPTY_ZONE, MUX_CONF, ZONE_DIR, ZONES,
-                        Site, holds, with_long_timeouts)
+import guide
+from guide_site import (D2, D2_CONF, D2_SECRET, EMPTY_ZONE, MUX_CONF, ZONE_DIR,
+                        ZONES, Site, for_installed_kea, holds,
+                        with_long_timeouts)
 from guide_site import fixture_empty_site  # noqa: F401
 
 pytestmark = pytest.mark.xdist_group("setup")
@@ -17,6 +19,7 @@ pytestmark = pytest.mark.xdist_group("setup")
 IP6 = "8.b.d.0.1.0.0.2.ip6.arpa"
 HOSTILE = ("0/25.2.0.192.in-addr.arpa", "-a'b\"c $(reboot)`d`;\\\\#*/}\n.test")
 INIT = "ddns-muxctl init --zone example.org "
+EXPORT = "ddns-muxctl export kea --secret-file "
 SECRET = "c2VjcmV0IHNlY3JldCBzZWNyZXQgc2VjcmV0IHNlY3JldA=="
 KEY = f'name = "%s"; key = "{SECRET}";'
 TARGET = 'targets = ({ name = "t"; address = "192.0.2.1"; unsigned = true; });'
@@ -31,13 +34,18 @@ def fixture_shared_site():
 @pytest.fixture(name="kea")
 def fixture_kea(shared_site):
     """A host whose configuration is empty."""
-    shared_site.kea.run("rm -rf /etc/ddns-mux/*; "
+    shared_site.kea.run(f"rm -rf /etc/ddns-mux/* {D2_SECRET}; "
                         f"install -m 640 /dev/null {MUX_CONF}")
     return shared_site.kea
 
 
 def files(host):
     return host.run("cd /etc/ddns-mux; ls -A; cat *")
+
+
+def file_state(host, path):
+    """Returns a text that any modification of the file changes."""
+    return host.run(f"stat -c '%i %s %a %U:%G %z' {path}")
 
 
 def fails(host, script):
@@ -82,7 +90,13 @@ def test_init_writes_another_file_for_a_user(kea):
     ("", "--zone 192.0.2.0/24 a=192.0.2.1", "its reverse zone"),
     ("", "--zone 2001:db8::/64 a=192.0.2.1", "its reverse zone"),
     ("", "--key-file /none a=b", "/none: No such file"),
-    (f"echo {SECRET} >key", "--key-file key a=b", "name or the algorithm"),
+    (f"echo {SECRET} >key", "--key-file key a=b", "hmac-sha256:NAME:FILE"),
+    (f"echo {SECRET} >key", "--key-file hmac-md5::key a=b", "invalid key name"),
+    (f"echo {SECRET} >key", "--key-file a:b:key a=b", "unknown algorithm"),
+    ("echo a:b:c >key", "--key-file a:b:key a=b", "only the path"),
+    ("echo 'key a { secret b; }' >key", "--key-file key a=b", "algorithm of"),
+    ("echo key: >key", "--key-file a:b:key a=b", "no key in this file"),
+    ("", "--key-file ./a:b:key a=b", "./a:b:key: No such file"),
     ("(echo a:b:c; echo a:d:c) >key", "--key-file key a=b", "more than one"),
     ("echo 'a:b\"c:d' >key", "--key-file key a=b", "invalid key name"),
     ("echo hmac-sha256:a:YQ== >key", "--key-file key a=b", "too short"),
@@ -108,6 +122,20 @@ def test_init_takes_the_key_that_kea_has(kea, text):
     found = json.loads(kea.run("ddns-muxctl export kea"))["DhcpDdns"]
     assert found["tsig-keys"] == [
         {"name": "dhcp_updater.", "algorithm": "HMAC-MD5", "secret": SECRET}]
+
+
+@pytest.mark.parametrize("end", ["", "\n"], ids=["bare", "newline"])
+def test_init_and_export_take_the_secret_file_that_kea_has(kea, end):
+    """The option is that of doc/ADOPTING.md 1."""
+    option, path = re.search(r"`(--key-file \S+:(\S+))`",
+                             guide.path("ADOPTING").read_text()).groups()
+    kea.run(f"install -m 400 -o _kea /dev/null {path}")
+    kea.write(path, SECRET + end)
+    old = file_state(kea, path)
+    kea.run(f"{INIT}{option} a=192.0.2.1")
+    assert json.loads(kea.run(EXPORT + path))["DhcpDdns"]["tsig-keys"] == [
+        {"name": "dhcp.", "algorithm": "HMAC-SHA256", "secret-file": path}]
+    assert file_state(kea, path) == old
 
 
 @pytest.mark.parametrize("advice", ["cp -p *.key /etc/ddns-mux", "chmod 755 ."])
@@ -161,6 +189,51 @@ def test_export_says_what_is_missing(kea):
     export = "ddns-muxctl export --zone z kea a"
     assert "world-readable" in kea.run(f"umask 022; {export} >/run/public")
     assert not kea.run(f"umask 027; {export} >/run/private")
+
+
+@pytest.mark.parametrize("umask", ["0", "077"])
+def test_secret_file_is_readable_only_by_kea(shared_site, kea, umask):
+    kea.run(INIT + "a=192.0.2.1")
+    secret = shared_site.secret("kea-ddns-key.key")
+    assert not kea.run(f"umask {umask}; {EXPORT}{D2_SECRET} >/run/out{umask}")
+    assert secret not in kea.run(f"cat /run/out{umask}")
+    assert " 640 root:_kea " in file_state(kea, D2_SECRET)
+    assert kea.run(f"runuser -u _kea cat {D2_SECRET}") == secret + "\n"
+    assert "world-readable" in kea.run(
+        f"chmod 644 {D2_SECRET}; {EXPORT}{D2_SECRET}")
+
+
+def test_secret_file_is_private_without_the_group_of_kea(empty_site):
+    kea = empty_site.kea
+    kea.run(f"groupmod -n dhcp _kea; {INIT} a=192.0.2.1")
+    assert "only you can read" in kea.run(f"umask 0; {EXPORT}{D2_SECRET}")
+    assert " 600 root:root " in file_state(kea, D2_SECRET)
+
+
+@pytest.mark.parametrize("create", [
+    "openssl rand -base64 32 >", f"echo {SECRET} >", "touch", "mkfifo", "mkdir",
+    "cp /etc/ddns-mux/kea-ddns-key.key", "ln -s /run/absent"])
+def test_secret_file_is_never_modified(kea, create):
+    kea.run(f"{INIT} a=192.0.2.1 && {create} {D2_SECRET}")
+    old = file_state(kea, D2_SECRET)
+    assert re.fullmatch(".*the name of a new file\n",
+                        fails(kea, EXPORT + D2_SECRET))
+    assert file_state(kea, D2_SECRET) == old
+    kea.run(f"{EXPORT}{D2_SECRET}.2 && rm {D2_SECRET}.2")
+
+
+@pytest.mark.parametrize("command, error", [
+    (EXPORT + "secret", "absolute path"),
+    (EXPORT + "$PWD/'a\"b'", "without quotes"),
+    (EXPORT + "$PWD/absent/secret", "No such file"),
+    (EXPORT + "$PWD/secret --zone other.test", 'not in the "zones"'),
+    (f"trap '' XFSZ; ulimit -f 0; {EXPORT}$PWD/secret", "File too large"),
+    ("ddns-muxctl export bind a --secret-file $PWD/secret", "only for kea")])
+def test_failed_export_leaves_no_secret_file(kea, command, error):
+    kea.run(INIT + "a=192.0.2.1")
+    enter = "cd " + kea.run("mktemp -d -p /run")
+    assert re.fullmatch(f".*{error}.*\n", fails(kea, enter + command))
+    assert not kea.run(enter + "ls")
 
 
 @pytest.mark.parametrize("settings, expected", [
@@ -250,7 +323,8 @@ def test_export_lets_kea_register_a_lease(empty_site, program, address, feed,
             'key_file = "kea-ddns-key.key"',
             f'algorithm = "hmac-sha512-256"; key = "{"a2Vh" * 22}"')))
     server = feed(site, kea.run(f"ddns-muxctl export {program} t"), more)
-    kea.run(f"ddns-muxctl export kea >{D2_CONF}; kea-dhcp-ddns -t {D2_CONF}")
+    kea.run(for_installed_kea(
+        f"{EXPORT}{D2_SECRET} >{D2_CONF} && kea-dhcp-ddns -t {D2_CONF}"))
     kea.start("ddns-mux")
     kea.start(D2)
     kea.run("ddns-muxctl wait --timeout 50")
