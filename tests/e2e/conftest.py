@@ -15,10 +15,6 @@ import mux  # noqa: E402
 import namespace  # noqa: E402
 
 namespace.private_network()
-# Scripted targets are threads of this process, and some tests give them short
-# timeouts: raise its priority, if permitted.
-with contextlib.suppress(PermissionError):
-    os.setpriority(os.PRIO_PROCESS, 0, -10)
 
 
 def pytest_collection_modifyitems(items):

@@ -6,10 +6,10 @@ import itertools
 
 import pytest
 
+import needs
 import wire
 from authority import ZoneServer
 from control import ERRORS, MAIN_THREAD, TARGET_THREAD, WORKER, Call, shared
-from daemon_util import needs_root
 from mux import LONG_DEADLINE, Mux
 from test_update import Rig
 
@@ -64,7 +64,7 @@ class SyncedRig(Rig):
         return reached
 
 
-@needs_root  # to count the worker's descriptors
+@needs.ptrace  # to count the worker's descriptors
 def test_pass_repairs_a_restored_target(shim):
     with SyncedRig(shim, "udp to udp") as rig:
         restored = rig.servers[1]

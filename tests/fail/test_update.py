@@ -9,11 +9,12 @@ import time
 import pytest
 
 import fake
+import needs
 import wire
 from client import Closed, Tcp, Udp
 from control import (ERRORS, MAIN_THREAD, REPORTS, TARGET_THREAD, WORKER, Call,
                      calls_of, each, shared)
-from daemon_util import needs_root, update, wait_for
+from daemon_util import update, wait_for
 from expect import SIGNED, check
 from mux import LONG_DEADLINE, SHORT_MS, Mux
 
@@ -139,7 +140,7 @@ def every_call(rig, thread):
     return reached
 
 
-@needs_root  # to count the worker's descriptors
+@needs.ptrace  # to count the worker's descriptors
 @pytest.mark.parametrize("scenario", SCENARIOS)
 @pytest.mark.parametrize("thread", [MAIN_THREAD, TARGET_THREAD],
                          ids=["main-thread", "target-thread"])

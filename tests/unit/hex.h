@@ -20,6 +20,14 @@
 
 #include "octets.h"
 
+/* Skips the test. The line has the format of pytest's, which check.sh counts.
+ */
+#define skip_because(reason) \
+	do { \
+		print_message("SKIPPED [1] %s: %s\n", __FILE__, reason); \
+		skip(); \
+	} while (0)
+
 /* Fails the test, with the row's name, unless cond holds. */
 #define check_row(row, cond) \
 	do { \

@@ -18,9 +18,10 @@ import pytest
 import fake
 import kea_updates
 import mux
+import needs
 import wire
 from client import TIMEOUT_S
-from daemon_util import assert_responds, needs_root, update, wait_for
+from daemon_util import assert_responds, update, wait_for
 from mux import run
 from servers import send_update
 from target.test_health import fixture_pair, fixture_synced  # noqa: F401
@@ -452,7 +453,7 @@ def test_missing_daemon_is_reported(tmp_path):
 # Access control
 
 
-@needs_root
+@needs.root
 @pytest.mark.bsd_sandbox
 def test_control_group_has_read_only_access(controlled):
     daemon, *_ = controlled(user="nobody", control_group="daemon")
@@ -473,7 +474,7 @@ def test_control_group_has_read_only_access(controlled):
         "status", status=3, user=4242, group=4242, extra_groups=[])
 
 
-@needs_root
+@needs.root
 def test_socket_directory_is_created(start, targets, stack):
     """/run is empty after each boot."""
     directory = stack.enter_context(tempfile.TemporaryDirectory())
@@ -485,7 +486,7 @@ def test_socket_directory_is_created(start, targets, stack):
     assert not path.exists(), "directory not cleaned up"
 
 
-@needs_root
+@needs.root
 def test_socket_does_not_inherit_a_group(start, targets, stack):
     """The directory remains from a run with another control_group. Its
     set-group-ID bit makes Linux behave as the BSDs always do."""
@@ -538,7 +539,7 @@ def refused_waits(daemon, stack, count, **user):
     return {w.stderr.read() for w in waits if w.poll() is not None}
 
 
-@needs_root
+@needs.root
 def test_read_only_users_cannot_lock_out_admins(controlled, stack):
     """Read-only users get at most four control connections."""
     daemon, *_ = controlled(user="nobody", control_group="daemon")

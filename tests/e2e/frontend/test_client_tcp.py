@@ -9,6 +9,7 @@ import pytest
 
 import cases
 import fake
+import needs
 import wire
 from client import Closed, framed
 from expect import BARE, SIGNED, TSIG_ERROR, check, check_all
@@ -312,6 +313,7 @@ def test_responses_may_be_out_of_order(env, client):
     check(client.receive(), held, SIGNED())
 
 
+@needs.ipv6
 def test_unauthenticated_clients_cannot_hold_slots(start, targets, stack):
     """A source that no key allows is disconnected at once. A connection that
     has sent no signed request is evicted in favour of a new one."""

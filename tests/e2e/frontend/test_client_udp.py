@@ -8,6 +8,7 @@ import struct
 import pytest
 
 import cases
+import needs
 import wire
 from expect import BARE, DROP, SIGNED, TSIG_ERROR, check
 from wire import (A, ANY, CH, FORMERR, IN, NONE, NOTAUTH, NOTIMP, NOTZONE,
@@ -309,14 +310,12 @@ def test_names_are_escaped_in_the_log(start, targets, first):
 
 
 @pytest.mark.parametrize("case", ["from-port-0", "from-own-address"])
+@needs.raw_sockets
 def test_impossible_source_is_dropped(env, case):
     env.target.reset()
     server = env.mux.udp
     source = ("127.0.0.1", 0) if case == "from-port-0" else server
-    try:
-        raw_datagram(source, server, sign(golden()))
-    except PermissionError:
-        pytest.skip("raw sockets not permitted")
+    raw_datagram(source, server, sign(golden()))
     request = sign(golden(updates=[address("probe." + wire.ZONE)]))
     with env.mux.udp_client() as client:
         check(client.exchange(request), request, SIGNED())

@@ -13,6 +13,7 @@ import time
 import pytest
 
 import cases
+import needs
 import wire
 from authority import ZoneServer
 from client import TIMEOUT_S, Closed, framed, remaining
@@ -228,6 +229,7 @@ def flood_of_connections(daemon, stack, sources, each, first=b""):
                 client.raw(first)
 
 
+@needs.root
 def test_connection_flood_evicts_idle_connections(start, targets):
     daemon = start(targets("one"), max_tcp_clients=20,
                    max_tcp_clients_per_source=5)

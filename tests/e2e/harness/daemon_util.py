@@ -6,17 +6,11 @@ import re
 import signal
 import time
 
-import pytest
-
 import wire
 from client import TIMEOUT_S, Udp
 from expect import SIGNED, check
 from mux import is_running  # noqa: F401
 from wire import address, golden, sign
-
-
-# Only root can inspect the daemon's processes.
-needs_root = pytest.mark.skipif(os.geteuid() != 0, reason="needs root")
 
 
 def update(owner="h1"):

@@ -12,6 +12,7 @@ from typing import NamedTuple
 
 import fake
 import mux
+import needs
 from servers import wait_until
 
 PATH = ":".join([str(pathlib.Path(mux.BINARY).resolve().parent),
@@ -108,6 +109,7 @@ class Namespace:
     """A process that keeps namespaces alive until its input ends."""
 
     def __init__(self, kinds, script):
+        needs.require(needs.namespaces)
         self.process = subprocess.Popen(
             ["unshare", *kinds, "sh", "-euc", script],
             stdin=subprocess.PIPE, stdout=subprocess.PIPE)

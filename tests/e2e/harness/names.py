@@ -4,6 +4,7 @@ import json
 import subprocess
 
 import mux
+import needs
 
 FILES = ("hosts", "nsswitch.conf", "resolv.conf")
 NAME_SERVER = "127.0.0.153"  # nothing listens there, unless a test does
@@ -13,6 +14,7 @@ class Names:
     """Replacements for the resolver's files in /etc."""
 
     def __init__(self, directory, sources="files"):
+        needs.require(needs.namespaces)
         self.directory = directory
         (directory / "hosts").touch()
         (directory / "nsswitch.conf").write_text(

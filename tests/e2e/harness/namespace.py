@@ -9,6 +9,8 @@ import random
 import socket
 import subprocess
 
+import needs
+
 MOUNTS, NETWORK = 0x20000, 0x40000000  # CLONE_NEWNS, CLONE_NEWNET
 
 
@@ -21,6 +23,8 @@ def unshare(kinds):
 
 def run_unshared(kinds, body):
     """Runs body in a new thread with private namespaces."""
+    needs.require(needs.namespaces)
+
     def run():
         unshare(kinds)
         return body()
@@ -33,9 +37,9 @@ def run_unshared(kinds, body):
 
 
 def private_network():
-    """Enters a private network namespace, if permitted. Otherwise only random
-    port numbers prevent collisions."""
-    with contextlib.suppress(PermissionError):
+    """Enters a private network namespace, if permitted. Otherwise only
+    reserve() prevents collisions."""
+    if not needs.is_missing(needs.namespaces):
         unshare(NETWORK)
         sh("ip link set lo up")
 
@@ -43,6 +47,19 @@ def private_network():
 EPHEMERAL_MIN = 32768  # start of the ephemeral port range
 FIRST = 10000
 _numbers = itertools.count(random.randrange(FIRST))
+BLOCK_SIZE = 50  # ports
+_reserved = {}  # block number: the socket that locks it
+
+
+def reserve(port):
+    """Reserves a port's block until this process exits. Raises OSError if
+    another process has it. The lock is the name of an abstract socket, which
+    belongs to the network namespace, as the ports do."""
+    block = port // BLOCK_SIZE
+    if block not in _reserved:
+        with socket.socket(socket.AF_UNIX) as lock:
+            lock.bind(f"\0ddns-mux-test-ports-{block}")
+            _reserved[block] = lock.dup()
 
 
 def free_port(host="127.0.0.1"):
@@ -51,6 +68,7 @@ def free_port(host="127.0.0.1"):
         port = FIRST + next(_numbers) % (EPHEMERAL_MIN - FIRST)
         with contextlib.suppress(OSError), socket.socket() as tcp, \
                 socket.socket(type=socket.SOCK_DGRAM) as udp:
+            reserve(port)
             tcp.bind((host, port))
             udp.bind((host, port))
             return port

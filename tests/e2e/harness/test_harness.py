@@ -1,5 +1,9 @@
 # SPDX-License-Identifier: ISC
 """Tests of the harness itself. For its TSIG code, see test_oracle.py."""
+import os
+import pathlib
+import subprocess
+import sys
 import time
 
 import dns.message
@@ -8,6 +12,8 @@ import dns.zone
 import pytest
 
 import kea_updates
+import namespace
+import needs
 import oracle
 import wire
 from authority import ZoneServer
@@ -18,6 +24,32 @@ from wire import (NOERROR, NXDOMAIN, NXRRSET, YXDOMAIN, YXRRSET, address,
                   golden, message, opt, rr, sign)
 
 NOW = 1700000000
+
+
+# Privileges
+
+
+def test_full_root_skips_nothing_for_lack_of_privileges():
+    """Otherwise a fault in needs.py would remove tests unnoticed. Root is not
+    full in a user namespace, or in a plain chroot."""
+    uid_map = pathlib.Path("/proc/self/uid_map").read_text().split()
+    is_full_root = (
+        os.geteuid() == 0 and uid_map == ["0", "0", str(2**32 - 1)]
+        and subprocess.run(
+            ["setpriv", "--ambient-caps=+net_admin,+net_raw,+sys_ptrace",
+             "--inh-caps=+net_admin,+net_raw,+sys_ptrace",
+             "unshare", "--mount", "true"], check=False).returncode == 0)
+    for mark in needs.root, needs.namespaces, needs.ptrace, needs.raw_sockets:
+        assert not (is_full_root and needs.is_missing(mark)), mark.kwargs
+
+
+def test_released_port_is_not_given_to_another_process():
+    port = namespace.free_port()
+    other = subprocess.check_output(
+        [sys.executable, "-Bc", "import itertools, namespace; "
+         f"namespace._numbers = itertools.count({port - namespace.FIRST}); "
+         "print(namespace.free_port())"], cwd=os.path.dirname(__file__))
+    assert int(other) != port
 
 
 # expect.check()

@@ -20,7 +20,7 @@ import dns.zone
 import pytest
 
 import guide
-from daemon_util import needs_root
+import needs
 from hosts import DhcpClient
 from mux import CTL, ROOT, run, write_secret
 from muxctl.test_real_compare import SERVERS
@@ -141,7 +141,7 @@ def test_nsupdate_discovers_the_zone(env, tmp_path, option):
     env.wait_record(name, "A", "192.0.2.99")
 
 
-@needs_root
+@needs.namespaces
 @pytest.mark.parametrize("port", [53])
 def test_nsupdate_discovers_the_server(env, tmp_path):
     """Without a "server" command, nsupdate resolves the SOA's MNAME, which
@@ -206,7 +206,7 @@ subnet 192.0.2.0 netmask 255.255.255.0 { range 192.0.2.77; }
         return "Server starting service" in self.log()
 
 
-@needs_root
+@needs.namespaces
 @needs_dhcpd
 @pytest.mark.parametrize("port", [53])
 def test_dhcpd_adds_and_removes_a_lease(env, tmp_path, stack):

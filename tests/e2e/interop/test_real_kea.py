@@ -16,6 +16,7 @@ import dns.reversename
 import pytest
 
 import mux
+import needs
 from relay import Link
 from servers import (FORWARD, HOST, REVERSE4, ZONES, KeaD2, Knot, PowerDNS,
                      dhcid, free_port, name_change, random_key, wait_until,
@@ -211,6 +212,7 @@ def test_truncated_d2_mac_is_accepted(site):
     s.wait_for_records(lease(*LAPTOP))
 
 
+@needs.ipv6
 def test_d2_connects_over_ipv6(site):
     s = site(listen_udp="[::1]:0", listen_tcp="[::1]:0")
     assert s.add(LAPTOP).result == "ADD_SUCCEEDED"

@@ -17,9 +17,9 @@ import pytest
 
 import fake
 import mux
+import needs
 import wire
 from authority import SOA_RR, Primary, host, zone
-from daemon_util import needs_root
 from shim import fixture_library, fixture_shim  # noqa: F401
 from wire import GOLDEN_KEY, PTR, TXT, ZONE, rr
 
@@ -253,7 +253,7 @@ def test_endless_transfer_hits_the_memory_limit(compare, tmp_path):
     assert "t2: out of memory" in done.stderr
 
 
-@needs_root
+@needs.root
 def test_transfers_are_parsed_without_privileges(compare):
     """ddns-muxctl switches to the daemon's user before it connects."""
     seen = []

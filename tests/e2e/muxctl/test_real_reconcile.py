@@ -13,7 +13,6 @@ import pytest
 import mux
 import namespace
 from client import TIMEOUT_S
-from daemon_util import needs_root
 from muxctl.test_compare import muxctl
 from servers import Bind, Knot, PowerDNS, random_key, send_update, wait_until
 from sync_rig import data, stamp_owner, version
@@ -158,7 +157,6 @@ def audited(site, directory, *words):
     return namespace.run_unshared(namespace.MOUNTS, body)
 
 
-@needs_root
 def test_changes_are_audited(make_site, tmp_path):
     site = make_site(("pdns", "bind"))
     site.daemon.stop()

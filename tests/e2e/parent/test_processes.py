@@ -17,10 +17,10 @@ import time
 import pytest
 
 import fake
+import needs
 import wire
 from client import TIMEOUT_S, Tcp
-from daemon_util import (assert_responds, needs_root, proc_status, update,
-                         wait_for)
+from daemon_util import assert_responds, proc_status, update, wait_for
 from expect import SIGNED, check
 from fake import FakeTarget, Gate
 from mux import BINARY, ENDLESS_MS, NO_DEADLINE, Mux
@@ -166,7 +166,7 @@ def write_as_worker(daemon, worker, payload):
         os.close(pipe)
 
 
-@needs_root
+@needs.ptrace
 @pytest.mark.parametrize("payload", [
     random.Random(1).randbytes(512), random.Random(2).randbytes(1 << 14),
     b"x", b"%s%n" * 128, bytes(512), b"\xff" * 512,
@@ -207,7 +207,7 @@ def shut_tcp_down(sock):
         sock.shutdown(socket.SHUT_RDWR)
 
 
-@needs_root
+@needs.ptrace
 @pytest.mark.parametrize("damage", [connect_udp, shut_tcp_down])
 def test_listeners_damaged_by_a_worker_are_restored(start, targets, damage):
     """The replacement worker can use the listeners."""
@@ -243,7 +243,7 @@ def test_only_expected_libraries_are_linked():
     """Every direct or indirect dependency adds attack surface."""
     direct = libraries(["readelf", "-d"], r"NEEDED.*\[(.*?)\]")
     if direct & SANITIZERS:
-        pytest.skip("built with a sanitizer")
+        pytest.skip("for a build without sanitizers")
     assert direct - {"libseccomp"} == DIRECT  # libseccomp is optional
     loaded = libraries(["ldd"], r"^\s*(\S+)")
     assert {pathlib.Path(name).name for name in loaded} <= ALL_LOADED
@@ -256,7 +256,7 @@ def test_reloads_do_not_enlarge_the_parent(start, targets):
         status = proc_status(daemon.pid)
         return int(status["RssAnon"][0]) + int(status["VmSwap"][0])
     if libraries(["readelf", "-d"], r"NEEDED.*\[(.*?)\]") & SANITIZERS:
-        pytest.skip("built with a sanitizer")
+        pytest.skip("for a build without sanitizers")
     daemon = start(targets("one"), control_socket=True)
     before_kib = memory_kib()
     for _ in range(8):
@@ -264,7 +264,7 @@ def test_reloads_do_not_enlarge_the_parent(start, targets):
     assert memory_kib() - before_kib < 768
 
 
-@needs_root
+@needs.root
 def test_privileges_are_dropped(start, targets):
     """Checks the real, effective, saved and file-system IDs and the
     supplementary groups of every process."""

@@ -9,10 +9,11 @@ import pytest
 
 import fake
 import mux
+import needs
 import wire
 from client import TIMEOUT_S, Closed, Tcp, Udp
-from daemon_util import (assert_responds, descriptors, is_running, needs_root,
-                         update, wait_for)
+from daemon_util import (assert_responds, descriptors, is_running, update,
+                         wait_for)
 from expect import SIGNED, check
 from fake import Gate
 from mux import NO_DEADLINE
@@ -250,7 +251,7 @@ def test_failed_reload_suggests_a_remedy(start, targets):
     assert "see the log" in text and "restart the service" in text
 
 
-@needs_root
+@needs.namespaces
 def test_privileged_port_requires_a_restart(start, targets):
     one, = targets("one")
     daemon = start([one], user="nobody")
@@ -392,7 +393,7 @@ def exchange_tcp(sender):
     raise AssertionError("connection closed repeatedly")
 
 
-@needs_root
+@needs.ptrace
 @pytest.mark.parametrize("period_s", [
     pytest.param(0.01, id="brief"),
     pytest.param(0.05, id="under-load", marks=pytest.mark.storm)])

@@ -14,9 +14,10 @@ import tempfile
 import pytest
 
 import mux
+import needs
 import wire
 from client import Tcp
-from daemon_util import assert_responds, is_running, needs_root, wait_for
+from daemon_util import assert_responds, is_running, wait_for
 from expect import SIGNED, check
 from mux import children, run
 from namespace import free_port
@@ -67,7 +68,7 @@ def test_check_summarises_the_configuration(file):
                         r"127\.0\.0\.1:\d+/udp, \S+/tcp\n", done.stdout)
 
 
-@needs_root
+@needs.root
 def test_check_reads_as_the_service_user(file, stack):
     """A reload reads the files as that user, too."""
     directory = stack.enter_context(tempfile.TemporaryDirectory())
@@ -77,7 +78,7 @@ def test_check_reads_as_the_service_user(file, stack):
     assert "user nobody cannot read the configuration" in done.stderr
 
 
-@needs_root
+@needs.namespaces
 @pytest.mark.parametrize("owner", ["root", "daemon"])
 def test_check_takes_a_file_in_a_private_directory_as_a_copy(tmp_path, owner):
     """As for the parameter "validate" of Ansible."""
@@ -214,7 +215,6 @@ def test_address_in_use_is_an_error(file, start, targets):
     assert_responds(daemon.udp)
 
 
-@needs_root
 def test_state_dir_in_use_is_an_error(file, start, targets, tmp_path):
     """Two daemons would corrupt each other's state."""
     directory = str(tmp_path / "state")
@@ -244,6 +244,7 @@ def test_relative_pid_file_is_resolved_before_chdir(file, tmp_path):
     wait_for(lambda: not (tmp_path / "run.pid").exists(), "PID file remains")
 
 
+@needs.root
 def test_unknown_user_is_an_error(file):
     done = run("-d", "-f", file(user="no-such-user"))
     assert done.returncode == 1 and "no-such-user" in done.stderr
@@ -252,19 +253,7 @@ def test_unknown_user_is_an_error(file):
 # Listeners
 
 
-def has_ipv6():
-    try:
-        with socket.socket(socket.AF_INET6, socket.SOCK_DGRAM) as sock:
-            sock.bind(("::1", 0))
-        return True
-    except OSError:
-        return False
-
-
-needs_ipv6 = pytest.mark.skipif(not has_ipv6(), reason="no ::1 here")
-
-
-@needs_ipv6
+@needs.ipv6
 def test_every_listener_responds(start, targets):
     addresses = ["127.0.0.1:0", "127.0.0.3:0", "[::1]:0"]
     daemon = start(targets("one"), listen_udp=addresses,
@@ -288,7 +277,7 @@ def test_wildcard_responds_from_the_destination_address(start, targets, host):
     assert_responds((host, daemon.tcp[1]), Tcp)
 
 
-@needs_ipv6
+@needs.ipv6
 @pytest.mark.bsd_sandbox
 def test_ipv6_wildcard_listener_responds(start, targets):
     daemon = start(targets("one"), listen_udp="[::]:0", listen_tcp=[])
@@ -367,7 +356,7 @@ def test_pid_file_contains_the_pid(detached):
     assert "ddns-mux" in status.splitlines()[0]
 
 
-@needs_root
+@needs.ptrace
 def test_daemon_detaches_from_its_session(detached):
     """Checks the session, the working directory and the standard
     descriptors."""

@@ -15,10 +15,10 @@ import pytest
 import fake
 import mux
 import namespace
+import needs
 import wire
 from client import TIMEOUT_S
-from daemon_util import (assert_responds, is_running, needs_root, update,
-                         wait_for)
+from daemon_util import assert_responds, is_running, update, wait_for
 from mux import run
 
 # Time limit for events that should be immediate.
@@ -64,7 +64,6 @@ def test_killed_parent_leaves_no_worker_or_socket(start, targets):
     assert_responds(second.udp)
 
 
-@needs_root
 def test_hung_worker_exits_with_its_parent(start, targets):
     """A stopped worker cannot see end-of-file on its pipe."""
     daemon = start(targets("one"))
@@ -76,7 +75,6 @@ def test_hung_worker_exits_with_its_parent(start, targets):
     wait_for(lambda: not is_running(worker), "still running")
 
 
-@needs_root
 def test_repeated_starts_leak_nothing(targets, tmp_path):
     """No lock, socket, shared memory or process is left behind."""
     one, = targets("one")
@@ -204,10 +202,9 @@ def test_watchdog_is_notified(start, targets, manager):
         os.kill(daemon.pid, signal.SIGCONT)
 
 
+@needs.ptrace
 def test_workers_do_not_inherit_the_notify_socket(start, targets, manager):
     daemon = start(targets("one"), popen=environment(manager))
-    if os.geteuid() != 0:
-        pytest.skip("needs root")
     for pid in daemon.workers():
         local = {line.split()[6] for line in pathlib.Path(
             f"/proc/{pid}/net/unix").read_text().splitlines()[1:]}

@@ -10,8 +10,8 @@ import pytest
 
 import fake
 import kea_updates
+import needs
 import wire
-from daemon_util import needs_root
 from fake import (by_transport, clock_ahead, custom_reply, drop, healthy, ok,
                   unsigned)
 from target.test_health import fixture_pair, fixture_synced  # noqa: F401
@@ -89,6 +89,7 @@ def test_probe_covers_every_target_and_zone(start, targets):
                                  "ok": True, "result": good, "warning": None}]}
 
 
+@needs.namespaces  # or its queries would reach the host's resolver
 def test_probe_reports_what_it_cannot_test(start, targets):
     one, = targets("one")
     daemon = start([one.config(), {**one.config(), "name": "two",
@@ -111,7 +112,7 @@ def test_probe_warns_of_high_latency_in_a_synced_zone(synced, pair):
     assert "timeout" not in daemon.ctl("probe", "mem-1", kea_updates.REVERSE)
 
 
-@needs_root
+@needs.raw_sockets
 def test_forged_icmp_error_only_triggers_a_probe(start, targets):
     """An off-path attacker can cause only a retransmission."""
     def forge(r):

@@ -11,7 +11,8 @@ import subprocess
 import pytest
 
 import kea_updates
-from daemon_util import needs_root, wait_for
+import needs
+from daemon_util import wait_for
 from fake import after, bad_time, drop, ok, rcode
 from mux import ROOT, SHORT_MS
 from servers import send_update
@@ -161,7 +162,7 @@ def evaluate(directory, *tests):
     assert done.returncode == 0, done.stdout + done.stderr
 
 
-@needs_root
+@needs.root
 @pytest.mark.large_package
 def test_each_alert_fires(start, targets, tmp_path):
     fakes = targets("good", *FAULTS)

@@ -7,7 +7,7 @@ import time
 
 import pytest
 
-from daemon_util import needs_root
+import needs
 from mux import ENDLESS_MS
 from servers import FORWARD, REVERSE4
 from sync_rig import (CHILD, DAY_S, KINDS, QUICK_START, Daemon, claim, data,
@@ -303,7 +303,7 @@ def test_failing_updates_do_not_exceed_the_load_limit(rig):
     assert transfers(daemon) - before <= 2 * 4  # the burst
 
 
-@needs_root
+@needs.root
 def test_read_only_waits_do_not_exceed_the_load_limit(rig):
     daemon, *_ = rig.start("pdns", "pdns", control_group="daemon")
     os.chmod(daemon.directory, 0o755)

@@ -12,10 +12,9 @@ import pytest
 
 import mux
 import wire
-from daemon_util import assert_responds, needs_root, wait_for
+from daemon_util import assert_responds, wait_for
 from names import Names
 
-pytestmark = needs_root
 UID = "54321"
 AS_USER = ["setpriv", "--reuid", UID, "--regid", UID, "--clear-groups",
            "--bounding-set=-all", "--no-new-privs"]

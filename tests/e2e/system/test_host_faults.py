@@ -18,10 +18,11 @@ import pytest
 
 import mux
 import namespace
+import needs
 from client import TIMEOUT_S, Tcp, Udp
 from control.test_control import connect, read_response, request as command
-from daemon_util import (assert_responds, descriptors, memory_kb, needs_root,
-                         update, wait_for)
+from daemon_util import (assert_responds, descriptors, memory_kb, update,
+                         wait_for)
 from expect import SIGNED, check
 from mux import NO_DEADLINE
 from parent.test_startup import Detached
@@ -53,7 +54,7 @@ def cpu_s(pid):
     return used / os.sysconf("SC_CLK_TCK")
 
 
-@needs_root
+@needs.ptrace
 def test_accept_pauses_without_descriptors(start, targets, stack):
     """UDP is still served, and queued connections are accepted later."""
     daemon = start(targets("one"))
@@ -95,7 +96,6 @@ def test_descriptor_shortage_fails_only_one_update(start, targets, shim,
         check(client.exchange(request), request, SIGNED())
 
 
-@needs_root
 def test_descriptors_are_reserved(start, targets):
     """The daemon raises an inherited soft limit that is too low."""
     def few():
@@ -243,7 +243,6 @@ def is_served(daemon):
     return response is not None and check(response, request, SIGNED())
 
 
-@needs_root
 def test_service_resumes_after_an_interface_flap(start, targets):
     """A new address on the interface requires a reload."""
     namespace.run_unshared(namespace.NETWORK, lambda: without_interface(
@@ -290,7 +289,6 @@ class Syslog:
         os.unlink("/dev/log")
 
 
-@needs_root
 def test_logging_resumes_after_a_syslog_restart(targets, tmp_path):
     """A missing or stalled syslogd blocks no process."""
     one, = targets("one")
@@ -395,7 +393,7 @@ def test_startup_fails_without_entropy(targets, tmp_path):
     assert "notice: ready" not in done.stderr
 
 
-@needs_root
+@needs.raw_sockets
 def test_spurious_wakeups_are_harmless(start, targets):
     """Causes: a datagram whose bad checksum is detected only when it is read,
     and connections that are reset before accept()."""

@@ -8,13 +8,14 @@ import pytest
 
 import guide
 import mux
+import needs
 import systemd_host
 import wire
 from client import Tcp, Udp
-from daemon_util import assert_responds, needs_root, update, wait_for
+from daemon_util import assert_responds, update, wait_for
 from namespace import free_port, sh
 
-pytestmark = [pytest.mark.slow, needs_root]
+pytestmark = [pytest.mark.slow, needs.namespaces]
 
 
 @pytest.fixture

@@ -15,21 +15,21 @@ import pytest
 
 import mux
 import namespace
+import needs
 import wire
 from client import TIMEOUT_S
-from daemon_util import (assert_responds, is_running, needs_root, proc_status,
-                         update, wait_for)
+from daemon_util import (assert_responds, is_running, proc_status, update,
+                         wait_for)
 from expect import SIGNED, check
 from fake import Gate
 from mux import NO_DEADLINE, Mux
 
-pytestmark = needs_root  # only root can inspect the processes
-
 XFR_THREADS = 4  # see src/worker/proxy/xfr_proxy.h
 FEATURES = subprocess.run([mux.BINARY, "-V"], capture_output=True, text=True,
                           check=True).stdout
+NOT_IN_BUILD = "for a build with another sandbox"
 has_sandbox = pytest.mark.skipif("landlock" not in FEATURES,
-                                 reason="built without the sandbox of Linux")
+                                 reason=NOT_IN_BUILD)
 
 
 def processes(daemon):
@@ -41,6 +41,7 @@ def processes(daemon):
 
 @has_sandbox
 @pytest.mark.parametrize("user", ["nobody", ""])
+@needs.root
 def test_every_process_is_confined(start, targets, user):
     daemon = start(targets("one", "two", "three"), user=user, workers=2,
                    **NO_DEADLINE)
@@ -193,6 +194,7 @@ def kinds_of_descriptors(daemon, pid):
     return collections.Counter(map(kind, links.values()))
 
 
+@needs.ptrace
 def test_only_expected_descriptors_are_open(start, targets, tmp_path):
     lock = str(tmp_path / "pid")
     daemon = start(targets("one", "two"), workers=2, user="nobody",
@@ -273,6 +275,7 @@ def writable_memory(pid):
 
 
 @has_sandbox  # a sanitizer's allocator keeps what was freed
+@needs.ptrace
 def test_memory_has_no_stray_secrets(stack, targets, tmp_path):
     """Each secret occurs once in the parsed configuration, and at most once
     more in a worker's HMAC state. No base64 text remains."""
@@ -293,7 +296,7 @@ def test_memory_has_no_stray_secrets(stack, targets, tmp_path):
 
 
 @pytest.mark.bsd_sandbox
-@pytest.mark.skipif("Capsicum" not in FEATURES, reason="not built for FreeBSD")
+@pytest.mark.skipif("Capsicum" not in FEATURES, reason=NOT_IN_BUILD)
 @pytest.mark.parametrize("user", ["", "nobody"])
 def test_freebsd_worker_has_an_empty_root_if_allowed(targets, user):
     """Root stands for a host that allows an unprivileged chroot."""

@@ -7,11 +7,11 @@ import socket
 import pytest
 
 import mux
-from daemon_util import assert_responds, needs_root, wait_for
+import needs
+from daemon_util import assert_responds, wait_for
 from names import NAME_SERVER, Names, status
 from namespace import free_port
 
-pytestmark = needs_root
 
 
 @pytest.fixture(name="names")
@@ -116,6 +116,7 @@ def test_address_is_kept_while_the_resolver_fails(stack, targets, tmp_path):
     wait_up(daemon)
 
 
+@needs.namespaces
 def test_silent_resolver_delays_nothing_else(stack, targets, tmp_path):
     a, b = targets("a", "b")
     silent = stack.enter_context(socket.socket(type=socket.SOCK_DGRAM))

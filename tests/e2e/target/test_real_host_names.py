@@ -6,14 +6,13 @@ import dns.query
 import dns.tsig
 
 import mux
-from daemon_util import needs_root, wait_for
+from daemon_util import wait_for
 from names import Names
 from namespace import free_port
 from servers import FORWARD, HOST, send_update
 from sync_rig import CLIENT_KEY, Link, data, eventually, fixture_rig
 
 assert fixture_rig
-pytestmark = needs_root
 
 
 def test_replaced_server_is_found_and_filled(rig, stack, tmp_path):

@@ -24,8 +24,9 @@ import dns.update
 import pytest
 
 import mux
+import needs
 from client import TIMEOUT_S, Tcp, Udp
-from daemon_util import needs_root, wait_for
+from daemon_util import wait_for
 from interop.test_real_clients import needs_tofu
 from namespace import free_port
 from servers import (FORWARD, HOST, Bind, Knot, PowerDNS, find_program,
@@ -189,7 +190,7 @@ def test_slow_update_survives_a_reload(site_of):
         assert rcode(client.receive()) == "NOERROR"
 
 
-@needs_root
+@needs.ptrace
 def test_each_target_has_a_thread_that_does_its_io(site_of, tmp_path):
     site = site_of(PowerDNS).start()
     worker, = site.daemon.workers()
@@ -243,7 +244,7 @@ def test_updates_work_over_udp(site_of, kind, sync):
 # Configuration
 
 
-@needs_root
+@needs.root
 def test_original_configuration_is_accepted_as_an_operand(site_of, stack):
     """Five settings, no option, and a user who may write nowhere."""
     site = site_of(PowerDNS)

@@ -50,13 +50,13 @@ check_echo(const char *bound, const char *host)
 	int fd = listen_on(bound, &local), client, on = 1;
 	size_t i;
 
-	if (fd == -1 && local.sa.sa_family == AF_INET6)
-		skip();
+	assert_true(addr_parse(host, addr_port(&local), &dest));
+	client = sock_connect_udp(&dest, NULL);
+	if (client == -1 && dest.sa.sa_family == AF_INET6)
+		skip_because("no IPv6 on the loopback interface");
 	/* The timestamp must not displace the destination address. */
 	assert_int_equal(
 	    setsockopt(fd, SOL_SOCKET, SO_TIMESTAMP, &on, sizeof(on)), 0);
-	assert_true(addr_parse(host, addr_port(&local), &dest));
-	client = sock_connect_udp(&dest, NULL);
 	assert_int_equal(sock_local_addr(client, &from), 0);
 	for (i = 0; i < sizeof(out); i++)
 		out[i] = (uint8_t)(i + i / 256);

@@ -28,6 +28,8 @@
 #include "lib/os/signals.h"
 #include "worker/worker.h"
 
+#define NOT_IN_BUILD "for a build with another sandbox"
+
 #ifndef RLIMIT_AS /* OpenBSD */
 #define RLIMIT_AS RLIMIT_DATA
 #endif
@@ -274,7 +276,7 @@ check_rows(const struct row *rows, size_t n, bool is_worker)
 	size_t i;
 
 	if (this_kind() == NONE)
-		skip();
+		skip_because(NOT_IN_BUILD);
 	for (i = 0; i < n; i++) {
 		int want = rows[i].want[this_kind()];
 		int got = attempt(&rows[i], is_worker);
@@ -306,7 +308,7 @@ test_connect_to_non_target_is_denied(void **state)
 	(void)state;
 #ifdef HAVE_LANDLOCK
 	if (landlock_version() < 4)
-		skip();
+		skip_because("the kernel has no Landlock for TCP (Linux 6.7)");
 #endif
 	check_rows(&non_target_row, 1, true);
 }
@@ -326,7 +328,7 @@ test_landlock_is_described_truthfully(void **state)
 		assert_int_equal(strstr(text, "files") != NULL, version > 0);
 	}
 #else
-	skip();
+	skip_because(NOT_IN_BUILD);
 #endif
 }
 
@@ -350,7 +352,7 @@ test_getrandom_is_required(void **state)
 	}
 	check_row_int("no getrandom", wait_for(pid), 0);
 #else
-	skip();
+	skip_because(NOT_IN_BUILD);
 #endif
 }
 
@@ -368,7 +370,7 @@ test_low_memory_does_not_crash(void **state)
 
 	(void)state;
 	if (this_kind() != SECCOMP)
-		skip();
+		skip_because(NOT_IN_BUILD);
 	in = fopen("/proc/self/statm", "r");
 	assert_non_null(in);
 	assert_int_equal(fscanf(in, "%lu", &pages), 1);
@@ -399,7 +401,7 @@ test_orphaned_worker_exits(void **state)
 
 	(void)state;
 	if (this_kind() == PLEDGE)
-		skip();
+		skip_because(NOT_IN_BUILD);
 	check_row("pipes", pipe(alive) == 0 && pipe(ready) == 0);
 	pid = fork();
 	if (pid == 0) {
