@@ -1,10 +1,11 @@
 #!/bin/sh
 # SPDX-License-Identifier: ISC
 # The test suite.  It installs missing packages, builds in build-*/, and logs
-# each step to build-check/.
+# each step to build-check/.  It skips the tests for which it lacks privileges,
+# and lists the reasons.
 #
 #	sh tests/check.sh               all tests, unless they are slow or need a
-#	                                large package: about eight minutes
+#	                                large package: about six minutes
 #	sh tests/check.sh --all         those as well: about 40 minutes
 #	sh tests/check.sh step ...      only these steps
 #
@@ -15,10 +16,12 @@
 #	--foreign i386|s390x    unit tests on a 32-bit or big-endian system
 
 set -eu
+umask 022 # ddns-mux rejects a key file that its group can write
 
 top=$(cd "$(dirname "$0")/.." && pwd)
 cd "$top"
 logs=$top/build-check
+PATH=$PATH:/usr/sbin:/sbin # an ordinary user does not have these
 python='/usr/bin/python3 -I -B' # the one that has Debian's dnspython and pytest
 jobs=$(nproc 2>/dev/null || echo 2)
 PYTHONDONTWRITEBYTECODE=1
@@ -29,8 +32,9 @@ export SIM_RUNS
 
 # The step "build" runs first, because others use its programs.  Then two lines
 # run at a time, longest first.  The steps on one line share a build directory.
+# End-to-end tests often wait, so they come first, and overlap with the rest.
 main_lines='e2e sandbox lint checker demo
-unit sim e2e-asan'
+e2e-asan unit sim'
 # These steps are slow, mostly because they need a build of their own, or they
 # need large packages.
 more_lines='analyse
@@ -98,7 +102,11 @@ count_cases()
 	    /^\[ +(OK|SKIPPED|FAILED) +\]/ { is_running = 0 }
 	    /^[0-9]+ passed, / { passed += $1; failed += $3; has_cases = 1 }
 	    /^PASS / && !has_cases { passed++ }
-	    /^SKIP / && !has_cases { skipped++ }
+	    /^SKIPPED / { print }
+	    /^SKIP / && !has_cases {
+		print "SKIPPED [1] make: see " FILENAME
+		skipped++
+	    }
 	    /^(FAIL|ERROR) / && failed == failed_before { failed++ }
 	    END {
 		printf "%d passed, %d failed, %d skipped\n", passed, failed, skipped
@@ -138,6 +146,14 @@ marked()
 	pytests "$binary" tests/e2e --ignore-glob='*/test_real_*' \
 	    -n $((2 * jobs)) -m "$@"
 }
+
+# skip_step REASON: reports a whole step as one skipped case.
+skip_step()
+{
+	info "SKIPPED [1] check.sh: $1"
+	info "0 passed, 1 skipped"
+}
+no_namespaces='no permission to create hosts from namespaces (CAP_SYS_ADMIN)'
 
 # "set -e" has no effect within steps, so they chain commands with &&.
 step_build()
@@ -189,11 +205,14 @@ step_portable()
 	    sh tests/bsd.sh build-portable bmake
 )
 
-# asan_build COMPILER DIRECTORY
+# asan_build COMPILER DIRECTORY: fills uninitialised variables with a pattern,
+# so that their use is noticed.  -g1 is enough for the line numbers in reports,
+# and compiles faster than -g.
 asan_build()
 {
+	sanitizers='-fsanitize=address,undefined -fno-sanitize-recover'
 	build_in "$2" "$1" --disable-hardening --disable-sandbox \
-	    CFLAGS='-g -O1 -fsanitize=address,undefined -fno-sanitize-recover'
+	    CFLAGS="-g1 -O1 $sanitizers -ftrivial-auto-var-init=pattern"
 }
 
 step_unit()
@@ -203,12 +222,14 @@ step_unit()
 		unit_tests build-asan
 }
 
-# The sanitizers of clang and gcc detect different errors.
+# The sanitizers of clang and gcc detect different errors.  For example, the
+# pattern makes an uninitialised bool invalid with clang, but false with gcc 12.
 step_asan_clang()
 {
 	asan_build clang build-asan-clang &&
 	    ASAN_OPTIONS=detect_stack_use_after_return=1 \
-		unit_tests build-asan-clang
+		unit_tests build-asan-clang &&
+	    run_with_asan asan-clang
 }
 
 # Simulated runs with random faults, after those that "make check" has done.
@@ -338,7 +359,7 @@ step_freebsd_link()
 	if command -v zig >/dev/null; then
 		step_build && sh tests/bsd/cross.sh build-freebsd-link
 	else
-		info "0 passed, 1 skipped for lack of zig in 0 s"
+		skip_step "no zig: Debian has none"
 	fi
 }
 
@@ -353,20 +374,25 @@ step_musl()
 # Builds and runs conf/Containerfile without a container engine.
 step_image()
 {
-	if [ "$(id -u)" -eq 0 ]; then
+	if unshare --mount --net true; then
 		$python tests/image/containerfile.py &&
 		    $python -m pytest -q -c tests/e2e/pytest.ini tests/image
 	else
-		info "0 passed, 1 skipped for lack of root in 0 s"
+		skip_step "$no_namespaces"
 	fi
 }
 
-# Leak detection requires ptrace, which the daemon disables.
-step_e2e_asan()
+# run_with_asan KIND: leak detection requires ptrace, which the daemon disables.
+run_with_asan()
 {
-	asan_build gcc build-asan && run_sanitized asan \
+	run_sanitized "$1" \
 	    ASAN_OPTIONS=detect_leaks=0:detect_stack_use_after_return=1 \
 	    "(asan or sync_sample) and not timing and not $optional"
+}
+
+step_e2e_asan()
+{
+	asan_build gcc build-asan && run_with_asan asan
 }
 
 tsan_units='tests/unit/lib/net/test_queue'
@@ -393,7 +419,8 @@ memchecked_units='lib/base/test_base lib/counters/test_counters
 memcheck='valgrind -q --leak-check=full --show-leak-kinds=definite
     --errors-for-leak-kinds=definite'
 
-# Detects uninitialised reads, and memory leaks in the daemon.
+# Detects uninitialised reads, and memory leaks in the daemon.  Hardening would
+# initialise all variables.
 step_valgrind()
 {
 	report=$logs/valgrind-report
@@ -406,7 +433,7 @@ step_valgrind()
 	chmod +x "$logs/ddns-mux"
 	ln -sf "$top/build-valgrind/ddns-muxctl" "$logs"
 	# shellcheck disable=SC2046,SC2086
-	build_in build-valgrind gcc --disable-sandbox &&
+	build_in build-valgrind gcc --disable-hardening --disable-sandbox &&
 	    make -C build-valgrind -j"$jobs" --no-print-directory \
 		$(printf 'tests/unit/%s ' $memchecked_units) tests/sim/sim &&
 	    printf '%s\n' $memchecked_units | xargs -P "$jobs" -I '{}' \
@@ -440,13 +467,19 @@ step_checker()
 # Runs fixed fault schedules against real servers.
 step_faults()
 {
-	sh tests/faults.sh --schedules 32 --out "$logs/faults"
+	if unshare --mount --net true ||
+	    { [ "$(id -u)" -ne 0 ] && unshare -r --mount --net true; }; then
+		sh tests/faults.sh --schedules 32 --out "$logs/faults"
+	else
+		skip_step "$no_namespaces"
+	fi
 }
 
-# The demo checks each of its steps itself.
+# The demo checks each of its steps itself.  It has no terminal, and so must end.
 step_demo()
 {
-	sh tests/demo.sh --once --port 5453
+	step_build && DEMO_BUILD=build-gcc \
+	    timeout --foreground 10m sh tests/demo.sh --port 5453
 }
 
 # The tarball needs neither the autotools nor git.
@@ -539,6 +572,7 @@ run()
 	fi
 	summary=$(summarise "$log" "$result")
 	echo "$summary: $result" >>"$logs/results"
+	case $summary in "0 passed, 0 failed"*) result=skip ;; esac
 	printf '%-13s %-6s %4d s  %s\n' "$1" "$result" \
 	    $(($(date +%s) - began)) "$summary"
 }
@@ -554,7 +588,7 @@ run_each()
 # from conda-forge, their tests are skipped.
 install_all()
 {
-	sh tests/install.sh build demo test all package
+	sh tests/install.sh build demo unit lint python e2e all package
 	conda=$top/build-conda
 	[ -x "$conda/bin/zig" ] || ! command -v micromamba >/dev/null ||
 	    micromamba create -q -y -p "$conda" -c conda-forge \
@@ -562,14 +596,47 @@ install_all()
 	PATH=$PATH:$conda/bin
 }
 
-# The guides are tested on hosts that consist of namespaces.
-require_namespaces()
+# install_for STEP...: installs the sets of tests/install.sh that they need.
+install_for()
 {
-	unshare --mount --net --uts true 2>/dev/null || {
-		info "cannot create namespaces: run this as root, and not in" \
-		    "a plain chroot" >&2
-		exit 1
-	}
+	sets=build
+	for step; do
+		case $step in
+		build | sim | sim-long) ;;
+		unit | unit-gcc | sandbox | distcheck) sets="$sets unit" ;;
+		lint | demo) sets="$sets $step" ;;
+		checker) sets="$sets python" ;;
+		e2e | e2e-asan | e2e-tsan | fail | storm)
+			sets="$sets demo unit python e2e"
+			;;
+		*)
+			install_all
+			return
+			;;
+		esac
+	done
+	# shellcheck disable=SC2086
+	sh tests/install.sh $sets
+}
+
+# report_skips STEP...: prints each reason for skipping, with its number of
+# cases.  The logs have them in pytest's format: SKIPPED [COUNT] PLACE: REASON
+report_skips()
+{
+	for step; do
+		cat "$logs/$step.log" 2>/dev/null || :
+	done | awk '/^SKIPPED \[[0-9]+\] / {
+		count[substr($0, index($0, ": ") + 2)] += substr($2, 2)
+	    }
+	    END {
+		for (reason in count)
+			printf "skipped %4d: %s\n", count[reason], reason
+	    }' | sort -k 2nr
+}
+
+usage()
+{
+	sed -n '3,/^$/s/^# \{0,1\}//p' tests/check.sh
 }
 
 mkdir -p "$logs"
@@ -578,6 +645,10 @@ case ${1-} in
 --line) # internal
 	shift
 	run_each "$@"
+	exit
+	;;
+-h | --help)
+	usage
 	exit
 	;;
 --list)
@@ -599,23 +670,22 @@ case ${1-} in
 	exit
 	;;
 --all)
-	require_namespaces
 	install_all
 	lines=$all_lines
 	;;
 "")
-	require_namespaces
-	sh tests/install.sh build demo test
+	# shellcheck disable=SC2086
+	install_for $main_lines
 	lines=$main_lines
 	;;
 *)
 	for step; do
 		echo " build $(echo $all_lines) " | grep -Fq -e " $step " || {
-			sed -n '3,/^$/s/^# \{0,1\}//p' tests/check.sh >&2
+			usage >&2
 			exit 2
 		}
 	done
-	install_all
+	install_for "$@"
 	;;
 esac
 
@@ -627,6 +697,7 @@ if [ -z "$lines" ]; then
 	run_each "$@"
 else
 	set -- build $lines
+	rm -f "$logs"/*.log
 	info "running $# steps; their logs are in build-check/"
 	run build
 	! grep -q ok "$logs/results" ||
@@ -634,6 +705,7 @@ else
 fi
 result=FAILED
 [ "$(grep -c ok "$logs/results")" -ne $# ] || result=ok
+report_skips "$@"
 info "total: $(($(date +%s) - start)) s"
 summarise "$logs/results" "$result"
 [ "$result" = ok ]

@@ -3,22 +3,24 @@
 # Runs ddns-mux in front of two PowerDNS servers on loopback.  Stops one server,
 # sends an update, restarts the server, then wipes it, and shows it back in sync
 # both times.  Then edits the other server directly, and shows the edit on both.
-# Installs missing packages, and builds in ./build-demo.
+# Installs missing packages, and builds in ./build-demo, or in ./$DEMO_BUILD.
 #
 #	sh tests/demo.sh [--once] [--port number]
 #
-# --once  do not wait for Enter between the steps, or for Ctrl-C at the end
+# --once  do not wait for Enter between the steps, or for Ctrl-C at the end; this
+#         is the default without a terminal
 # --port  where ddns-mux listens on 127.0.0.1; default 5320
 
 set -eu
 umask 077
 
 top=$(cd "$(dirname "$0")/.." && pwd)
-build=$top/build-demo
+build=$top/${DEMO_BUILD:-build-demo}
 zone=example.org
 host=127.0.0.1
 port=5320
 once=
+[ -t 0 ] && [ -t 1 ] || once=yes
 
 heading()
 {
@@ -28,7 +30,7 @@ heading()
 # Begins a step.  On a terminal, each step has a screen of its own.
 next_screen()
 {
-	if [ -z "$once" ] && [ -t 0 ] && [ -t 1 ]; then
+	if [ -z "$once" ]; then
 		printf '\nPress Enter to continue. '
 		read -r _ || :
 		clear 2>/dev/null || :
@@ -49,6 +51,10 @@ usage()
 
 while [ $# -gt 0 ]; do
 	case $1 in
+	-h | --help)
+		sed -n '3,/^$/s/^# \{0,1\}//p' "$0"
+		exit
+		;;
 	--once)
 		once=yes
 		;;

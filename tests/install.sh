@@ -8,6 +8,7 @@
 # service is started or enabled.  Elsewhere, the script lists what is missing.
 
 set -eu
+umask 022 # the demo has a stricter one, which apt-get would inherit
 PATH=$PATH:/usr/sbin:/sbin
 
 # Each line has a set, a Debian package, and the ways to detect it: a command,
@@ -26,43 +27,49 @@ build	libbsd-dev	pc:libbsd-overlay
 build	libseccomp-dev	pc:libseccomp
 
 demo	bind9-dnsutils	nsupdate
-demo	python3-dnspython	py:dns
+demo	python3	/usr/bin/python[3]
 demo	pdns-server	pdns_server
 demo	pdns-backend-sqlite3	/usr/lib*/pdns/*sqlite3* /usr/lib/*/pdns/*sqlite3*
 demo	sqlite3	sqlite3
 
-test	libcmocka-dev	pc:cmocka
-test	libldns-dev	pc:ldns
-test	python3-pytest	py:pytest
-test	python3-pytest-xdist	py:xdist
-test	python3-prometheus-client	py:prometheus_client
-test	pdns-backend-pgsql	/usr/lib*/pdns/*gpgsql* /usr/lib/*/pdns/*gpgsql*
-test	pdns-backend-lmdb	/usr/lib*/pdns/*lmdb* /usr/lib/*/pdns/*lmdb*
-test	postgresql	initdb /usr/lib/postgresql/*/bin/initdb
-test	bind9	named
-test	knot	knotd
-test	knot-keymgr?	keymgr
-test	knot-dnsutils	knsupdate
-test	kea-dhcp-ddns-server	kea-dhcp-ddns
-test	kea-dhcp4-server	kea-dhcp4
-test	kea-dhcp6-server	kea-dhcp6
-test	socat	socat
-test	jq	jq
-test	dhcpcd-base	dhcpcd
-test	faketime	faketime
-test	iproute2	ip
-test	procps	ps
-test	strace	strace
-test	stunnel4	stunnel4
-test	openssl	openssl
-test	clang-format-14?	clang-format-14
-test	shellcheck	shellcheck
-test	groff-base	groff
-test	mandoc	mandoc
-test	isc-dhcp-server?	dhcpd
-test	keepalived	keepalived
-test	ddclient	ddclient
-test	yadifa?	yadifad
+unit	libcmocka-dev	pc:cmocka
+unit	python3-dnspython	py:dns
+
+lint	clang-format-14?	clang-format-14
+lint	shellcheck	shellcheck
+lint	mandoc	mandoc
+
+python	python3-dnspython	py:dns
+python	python3-pytest	py:pytest
+python	python3-pytest-xdist	py:xdist
+
+e2e	libldns-dev	pc:ldns
+e2e	python3-prometheus-client	py:prometheus_client
+e2e	pdns-backend-pgsql	/usr/lib*/pdns/*gpgsql* /usr/lib/*/pdns/*gpgsql*
+e2e	pdns-backend-lmdb	/usr/lib*/pdns/*lmdb* /usr/lib/*/pdns/*lmdb*
+e2e	postgresql	initdb /usr/lib/postgresql/*/bin/initdb
+e2e	bind9	named
+e2e	knot	knotd
+e2e	knot-keymgr?	keymgr
+e2e	knot-dnsutils	knsupdate
+e2e	kea-dhcp-ddns-server	kea-dhcp-ddns
+e2e	kea-dhcp4-server	kea-dhcp4
+e2e	kea-dhcp6-server	kea-dhcp6
+e2e	socat	socat
+e2e	jq	jq
+e2e	dhcpcd-base	dhcpcd
+e2e	faketime	faketime
+e2e	iproute2	ip
+e2e	procps	ps
+e2e	strace	strace
+e2e	stunnel4	stunnel4
+e2e	openssl	openssl
+e2e	groff-base	groff
+e2e	mandoc	mandoc
+e2e	isc-dhcp-server?	dhcpd
+e2e	keepalived	keepalived
+e2e	ddclient	ddclient
+e2e	yadifa?	yadifad
 
 all	bmake	bmake
 all	musl-tools	musl-gcc
@@ -101,6 +108,7 @@ i386	gcc-i686-linux-gnu	i686-linux-gnu-gcc
 s390x	gcc-s390x-linux-gnu	s390x-linux-gnu-gcc
 s390x	qemu-user	qemu-s390x
 clean	debootstrap	debootstrap
+sudo	sudo	sudo
 '
 
 info()
@@ -111,6 +119,23 @@ info()
 fail()
 {
 	printf '%s\n' "install: $*" >&2
+	exit 1
+}
+
+# cannot_install REASON: says what is missing, and what works without it.
+cannot_install()
+{
+	fold -s >&2 <<-EOF
+	install: $1.  These Debian packages, or their equivalents, are missing:
+
+	$packages
+
+	The demo and the tests with real servers need Linux.  The programs and their
+	unit tests need only a C compiler, make, autoconf, automake, pkg-config,
+	OpenSSL, libconfig, cmocka and, except on a BSD, libbsd (see doc/INSTALL.md):
+
+	    autoreconf -fi && ./configure && make check
+	EOF
 	exit 1
 }
 
@@ -155,7 +180,7 @@ to_install()
 		[ "$package" = "${package%\?}" ] ||
 		    is_available "${package%\?}" || continue
 		echo "${package%\?}"
-	done | xargs
+	done | awk '!is_listed[$0]++' | xargs
 }
 
 # A temporary policy-rc.d prevents daemons from starting during installation. An
@@ -254,9 +279,9 @@ done
 packages=$(to_install "$@")
 [ -n "$packages" ] || exit 0
 command -v dpkg >/dev/null && command -v apt-get >/dev/null ||
-    fail "please install the equivalent of these Debian packages: $packages"
-[ "$(id -u)" -eq 0 ] || command -v sudo >/dev/null ||
-    fail "run as root, or install sudo; missing: $packages"
+    cannot_install "this system is not Debian"
+[ "$(id -u)" -eq 0 ] || { command -v sudo >/dev/null && sudo true; } ||
+    cannot_install "only root or a user of sudo can install packages"
 
 work=$(mktemp -d)
 forbidden=
