@@ -48,6 +48,7 @@ disabled_load(const struct conf *conf, bool *is_stale)
 	char *line, *end;
 	ssize_t len;
 
+	*is_stale = false;
 	if (!file_path(conf, path) ||
 	    (len = read_file(path, text, sizeof(text) - 1)) <= 0)
 		return 0;

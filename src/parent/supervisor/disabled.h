@@ -13,8 +13,8 @@
 #include "lib/conf/conf.h"
 
 /* Returns the targets that the file names; none if it does not exist, or if
- * there is no state_dir. Logs a read error. If a line names no target, logs
- * that and sets *is_stale. */
+ * there is no state_dir. Logs a read error. Sets *is_stale to whether a line
+ * names no target, which is also logged. */
 uint32_t disabled_load(const struct conf *conf, bool *is_stale);
 /* Replaces the file atomically, and flushes it to disk. Does nothing without a
  * state_dir. Returns 0, or an errno value after logging it. */
