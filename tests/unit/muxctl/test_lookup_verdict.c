@@ -12,9 +12,12 @@
 #define HOST_NAME "pc.example.org"
 #define OWN_ADDRESS "192.0.2.1:0"
 #define OTHER_ADDRESS "192.0.2.2:0"
+#define CLASSLESS_NAME "1.0/25.2.0.192.in-addr.arpa." /* RFC 2317 4 */
 
 /* What the name servers have at the name. */
 enum content { NO_ZONE, ABSENT, STATIC, LEASE, DHCID_ONLY };
+/* What they have at the reverse name of its address. */
+enum reverse { REVERSE_PTR, REVERSE_ABSENT, REVERSE_ALIAS };
 
 /* The sentence for each row is in expected/lookup. */
 static const struct row {
@@ -28,6 +31,8 @@ static const struct row {
 	const char *key_zone, *key_name; /* NULL: any */
 	bool a_differs, ptr_differs;
 	const char *ptr; /* on all targets, instead of the host's name */
+	enum reverse reverse;
+	bool is_reverse_failure; /* the failed update was of the reverse name */
 } rows[] = {
     {"lease", LEASE, .verdict = HOST_REGISTERED},
     {"static", STATIC, .verdict = HOST_REGISTERED},
@@ -41,6 +46,13 @@ static const struct row {
 	.ptr = "tv.example.org."},
     {"that PTR is not ours", LEASE, HOST_REGISTERED, .key_zone = "example.org",
 	.ptr = "tv.example.org."},
+    {"no PTR", LEASE, HOST_BAD_PTR, .reverse = REVERSE_ABSENT},
+    {"no PTR, rejected", LEASE, HOST_BAD_PTR, OWN_ADDRESS, STAT_TARGET_REJECTED,
+	.reverse = REVERSE_ABSENT, .is_reverse_failure = true},
+    {"RFC 2317 alias", LEASE, HOST_REGISTERED, .reverse = REVERSE_ALIAS},
+    {"RFC 2317 alias, rejected", LEASE, HOST_REGISTERED, OWN_ADDRESS,
+	STAT_TARGET_REJECTED, .reverse = REVERSE_ALIAS,
+	.is_reverse_failure = true},
     {"key of the zone", ABSENT, HOST_UNKNOWN, .key_zone = "example.org"},
     {"key of another zone", ABSENT, HOST_NO_KEY, .key_zone = "example.net"},
     {"key of another name", ABSENT, HOST_NO_KEY, .key_name = "tv.example.org"},
@@ -79,11 +91,33 @@ set_lines(struct lookup_records *records, const char *line, const char *other)
 }
 
 static void
+set_reverse(struct lookup_records *reverse, const struct row *row)
+{
+	const char *ptr = row->ptr != NULL ? row->ptr : HOST_NAME ".";
+	char line[RECORDS_TEXT_SIZE];
+
+	build_name("1.2.0.192.in-addr.arpa", &reverse->name);
+	switch (row->reverse) {
+	case REVERSE_PTR:
+		build_name(ptr, &reverse->ptr);
+		snprintf(line, sizeof(line), "60 PTR %s", ptr);
+		set_lines(reverse, line,
+		    row->ptr_differs ? "60 PTR tv.example.org." : NULL);
+		break;
+	case REVERSE_ABSENT:
+		reverse->authoritative = ALL_TARGETS;
+		break;
+	case REVERSE_ALIAS:
+		build_name(CLASSLESS_NAME, &reverse->cname);
+		set_lines(reverse, "60 CNAME " CLASSLESS_NAME, NULL);
+		break;
+	}
+}
+
+static void
 add_records(struct host *host, const struct row *row)
 {
 	struct lookup_records *forward = &host->forward;
-	const char *ptr = row->ptr != NULL ? row->ptr : HOST_NAME ".";
-	char line[RECORDS_TEXT_SIZE];
 
 	build_name(HOST_NAME, &forward->name);
 	forward->authoritative = row->content == NO_ZONE ? 0 : ALL_TARGETS;
@@ -98,11 +132,7 @@ add_records(struct host *host, const struct row *row)
 	    OWN_ADDRESS, 0, &forward->addresses[forward->naddresses++]));
 	set_lines(forward, "60 A 192.0.2.1",
 	    row->a_differs ? "60 A 192.0.2.2" : NULL);
-	build_name("1.2.0.192.in-addr.arpa", &host->reverses[0].name);
-	build_name(ptr, &host->reverses[0].ptr);
-	snprintf(line, sizeof(line), "60 PTR %s", ptr);
-	set_lines(&host->reverses[host->nreverses++], line,
-	    row->ptr_differs ? "60 PTR tv.example.org." : NULL);
+	set_reverse(&host->reverses[host->nreverses++], row);
 }
 
 static void
@@ -117,6 +147,8 @@ add_failure(struct host *host, const struct row *row)
 	    .name = host->forward.name,
 	    .reason = "REASON"};
 	assert_true(addr_parse(row->failed, 0, &entry->address));
+	if (row->is_reverse_failure)
+		entry->name = host->reverses[0].name;
 	if (row->is_changed_since)
 		host->forward.changed_s = entry->at_s + 1;
 }
