@@ -225,7 +225,9 @@ def test_listeners_damaged_by_a_worker_are_restored(start, targets, damage):
         assert_responds(server, Tcp)
 
 
-SANITIZERS = {"libasan", "libubsan", "libtsan"}
+without_sanitizers = pytest.mark.skipif(
+    bool(re.search(b"__[at]san_init", pathlib.Path(BINARY).read_bytes())),
+    reason="for a build without sanitizers")
 DIRECT = {"libcrypto", "libconfig", "libbsd", "libc"}
 # On Debian 13, libcrypto loads the two compression libraries.
 ALL_LOADED = DIRECT | {"libmd", "libseccomp", "linux-vdso", "ld-linux-x86-64",
@@ -239,24 +241,22 @@ def libraries(command, pattern):
             for name in re.findall(pattern, done.stdout, re.MULTILINE)}
 
 
+@without_sanitizers
 def test_only_expected_libraries_are_linked():
     """Every direct or indirect dependency adds attack surface."""
     direct = libraries(["readelf", "-d"], r"NEEDED.*\[(.*?)\]")
-    if direct & SANITIZERS:
-        pytest.skip("for a build without sanitizers")
     assert direct - {"libseccomp"} == DIRECT  # libseccomp is optional
     loaded = libraries(["ldd"], r"^\s*(\S+)")
     assert {pathlib.Path(name).name for name in loaded} <= ALL_LOADED
 
 
+@without_sanitizers
 def test_reloads_do_not_enlarge_the_parent(start, targets):
     """Freeing one large block changes how glibc lays out the heap, which every
     later worker inherits. That once cost each process over 1.5 MB."""
     def memory_kib():
         status = proc_status(daemon.pid)
         return int(status["RssAnon"][0]) + int(status["VmSwap"][0])
-    if libraries(["readelf", "-d"], r"NEEDED.*\[(.*?)\]") & SANITIZERS:
-        pytest.skip("for a build without sanitizers")
     daemon = start(targets("one"), control_socket=True)
     before_kib = memory_kib()
     for _ in range(8):
