@@ -5,7 +5,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <grp.h>
+#include <pwd.h>
 #include <stdio.h>
 
 #include "lib/base/compat.h"
@@ -14,7 +14,7 @@
 #include "muxctl/ctl_client.h"
 #include "muxctl/setup_text.h"
 
-#define KEA_GROUP "_kea" /* of Debian's packages */
+#define KEA_USER "_kea" /* of Debian's packages */
 
 /* Returns why Kea's configuration cannot name this path, or NULL if it can. */
 static const char *
@@ -64,24 +64,16 @@ check_existing(const char *path, const char *secret)
 }
 
 static bool
-keep_existing(const char *path, const char *secret)
+accept_existing(const char *path, const char *secret)
 {
 	const char *error = check_existing(path, secret);
-	struct stat st;
 
-	if (error != NULL) {
+	if (error != NULL)
 		fprintf(stderr,
 		    "ddns-muxctl: %s: cannot use the existing file (%s); give "
 		    "--secret-file the name of a new file\n",
 		    path, error);
-		return false;
-	}
-	if (stat(path, &st) == 0 && (st.st_mode & S_IROTH) != 0)
-		fprintf(stderr,
-		    "ddns-muxctl: warning: %s is world-readable; give it Kea's "
-		    "group, and mode 640\n",
-		    path);
-	return true;
+	return error == NULL;
 }
 
 /* Returns false and sets errno on failure. */
@@ -99,17 +91,55 @@ write_secret(int fd, const char *secret)
 	return is_written && fsync(fd) == 0;
 }
 
-/* A failure is only a warning, because Kea may run as the file's owner. */
-static void
-let_kea_read(int fd, const char *path)
+/*
+ * Creates a file that only its owner and, if possible, Kea's group can read.
+ * kea is NULL if there is no such user. Returns 0 or an errno value.
+ */
+static int
+create_file(const char *path, const char *secret, const struct passwd *kea)
 {
-	const struct group *group = getgrnam(KEA_GROUP);
+	int fd = open(
+	    path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR);
+	int error = 0;
 
-	if (group == NULL || fchown(fd, (uid_t)-1, group->gr_gid) == -1 ||
-	    fchmod(fd, S_IRUSR | S_IWUSR | S_IRGRP) == -1)
+	if (fd == -1)
+		return errno;
+	if (kea != NULL && fchown(fd, (uid_t)-1, kea->pw_gid) == 0)
+		(void)fchmod(fd, S_IRUSR | S_IWUSR | S_IRGRP);
+	if (!write_secret(fd, secret)) {
+		error = errno;
+		(void)unlink(path);
+	}
+	close(fd);
+	return error;
+}
+
+static bool
+is_readable_by(const struct stat *st, const struct passwd *user)
+{
+	if (st->st_uid == user->pw_uid)
+		return (st->st_mode & S_IRUSR) != 0;
+	return st->st_gid == user->pw_gid && (st->st_mode & S_IRGRP) != 0;
+}
+
+/* These are only warnings, because Kea may run as another user. */
+static void
+warn_of_permissions(const char *path, const struct passwd *kea)
+{
+	struct stat st;
+
+	if (stat(path, &st) == -1)
+		return;
+	if ((st.st_mode & S_IROTH) != 0)
 		fprintf(stderr,
-		    "ddns-muxctl: warning: only you can read %s; if Kea runs "
-		    "as another user, give the file Kea's group, and mode "
+		    "ddns-muxctl: warning: %s is world-readable; give it Kea's "
+		    "group, and mode 640\n",
+		    path);
+	else if (kea == NULL || !is_readable_by(&st, kea))
+		fprintf(stderr,
+		    "ddns-muxctl: warning: Kea may be unable to read %s; "
+		    "unless "
+		    "Kea runs as its owner, give it Kea's group, and mode "
 		    "640\n",
 		    path);
 }
@@ -117,29 +147,22 @@ let_kea_read(int fd, const char *path)
 bool
 secret_file_provide(const char *path, const char *secret)
 {
-	const char *error = check_path(path);
-	bool is_written;
-	int fd;
+	const struct passwd *kea = getpwnam(KEA_USER);
+	const char *path_error = check_path(path);
+	int error;
 
-	if (error != NULL) {
-		(void)ctl_client_fail(path, error);
+	if (path_error != NULL) {
+		(void)ctl_client_fail(path, path_error);
 		return false;
 	}
-	fd = open(
-	    path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR);
-	if (fd == -1 && errno == EEXIST)
-		return keep_existing(path, secret);
-	if (fd == -1) {
-		(void)ctl_client_fail(path, strerror(errno));
+	error = create_file(path, secret, kea);
+	if (error == EEXIST) {
+		if (!accept_existing(path, secret))
+			return false;
+	} else if (error != 0) {
+		(void)ctl_client_fail(path, strerror(error));
 		return false;
 	}
-	is_written = write_secret(fd, secret);
-	if (is_written) {
-		let_kea_read(fd, path);
-	} else {
-		(void)ctl_client_fail(path, strerror(errno));
-		(void)unlink(path);
-	}
-	close(fd);
-	return is_written;
+	warn_of_permissions(path, kea);
+	return true;
 }

@@ -199,14 +199,23 @@ def test_secret_file_is_readable_only_by_kea(shared_site, kea, umask):
     assert secret not in kea.run(f"cat /run/out{umask}")
     assert " 640 root:_kea " in file_state(kea, D2_SECRET)
     assert kea.run(f"runuser -u _kea cat {D2_SECRET}") == secret + "\n"
-    assert "world-readable" in kea.run(
-        f"chmod 644 {D2_SECRET}; {EXPORT}{D2_SECRET}")
 
 
-def test_secret_file_is_private_without_the_group_of_kea(empty_site):
+@pytest.mark.parametrize("change, warning", [
+    ("chmod 644", "world-readable"), ("chmod 600", "unable to read"),
+    ("chgrp root", "unable to read")])
+def test_export_warns_of_the_mode_of_a_secret_file(kea, change, warning):
+    export = f"{EXPORT}{D2_SECRET} >/dev/null"
+    kea.run(f"{INIT} a=192.0.2.1 && {export} && {change} {D2_SECRET}")
+    assert warning in kea.run(export)
+    kea.run(f"chgrp _kea {D2_SECRET} && chmod 640 {D2_SECRET}")
+    assert not kea.run(export)
+
+
+def test_secret_file_is_private_without_the_user_of_kea(empty_site):
     kea = empty_site.kea
-    kea.run(f"groupmod -n dhcp _kea; {INIT} a=192.0.2.1")
-    assert "only you can read" in kea.run(f"umask 0; {EXPORT}{D2_SECRET}")
+    kea.run(f"sed -i /^_kea:/d /etc/passwd; {INIT} a=192.0.2.1")
+    assert "unable to read" in kea.run(f"umask 0; {EXPORT}{D2_SECRET}")
     assert " 600 root:root " in file_state(kea, D2_SECRET)
 
 
