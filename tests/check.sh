@@ -639,16 +639,19 @@ usage()
 	sed -n '3,/^$/s/^# \{0,1\}//p' tests/check.sh
 }
 
+case ${1-} in
+-h | --help)
+	usage
+	exit
+	;;
+esac
+
 mkdir -p "$logs"
 lines=
 case ${1-} in
 --line) # internal
 	shift
 	run_each "$@"
-	exit
-	;;
--h | --help)
-	usage
 	exit
 	;;
 --list)

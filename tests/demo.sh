@@ -445,7 +445,7 @@ heading "building in $build"
 work=$(mktemp -d)
 socket=$work/run/control.sock
 user=
-if [ "$(id -u)" -eq 0 ]; then
+if [ "$(id -u)" -eq 0 ] && setpriv --reuid=nobody true 2>/dev/null; then
 	user=nobody
 	chmod 711 "$work"
 fi
@@ -463,8 +463,9 @@ second=$started
 heading "starting ddns-mux on $host:$port, with sync for $zone"
 start_mux
 ctl wait --timeout 60
-! grep -E ' (warning|error): ' "$work/ddns-mux.log" ||
-    fail "the start has caused warnings"
+# In a container, root may be unable to change to another user.
+! grep -E ' (warning|error): ' "$work/ddns-mux.log" |
+    grep -v 'running as root' || fail "the start has caused warnings"
 
 next_screen "1. One update reaches both servers"
 send_update hello 192.0.2.1

@@ -21,7 +21,7 @@ from daemon_util import is_running, update, wait_for
 from expect import SIGNED, check
 
 TIMEOUT_S = 60.0
-USER = "nobody" if os.geteuid() == 0 else ""
+USER = "nobody" if needs.IS_ROOT else ""
 # glibc does not check its allocations in this function, which is called only
 # before serving begins.
 EXCUSED = "getpwnam"

@@ -12,6 +12,7 @@ import tempfile
 import threading
 import time
 
+import needs
 import wire
 from client import TIMEOUT_S, Tcp, Udp
 
@@ -171,6 +172,7 @@ class Mux:
         self.directory = pathlib.Path(tempfile.mkdtemp(prefix="ddns-mux-e2e."))
         owner = settings.get("user")
         if owner and os.geteuid() == 0:
+            needs.require(needs.root)
             shutil.chown(self.directory, owner)  # for the control socket
         self._name_socket(settings)
         self.file = write_secret(self.directory / "ddns-mux.conf",

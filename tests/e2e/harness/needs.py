@@ -11,8 +11,7 @@ import pytest
 
 # From capabilities(7)
 CAP_CHOWN, CAP_DAC_OVERRIDE, CAP_FOWNER, CAP_KILL = 0, 1, 3, 5
-CAP_SETGID, CAP_SETUID, CAP_SETPCAP = 6, 7, 8
-CAP_NET_RAW, CAP_SYS_PTRACE = 13, 19
+CAP_SETGID, CAP_SETPCAP, CAP_NET_RAW, CAP_SYS_PTRACE = 6, 8, 13, 19
 
 # The operations with which hosts.py creates a host.
 NAMESPACE_TRIAL = """
@@ -59,9 +58,11 @@ def require(mark):
         pytest.skip(mark.kwargs["reason"])
 
 
-IS_ROOT = os.geteuid() == 0 and has_capabilities(
-    CAP_CHOWN, CAP_DAC_OVERRIDE, CAP_FOWNER, CAP_KILL, CAP_SETGID, CAP_SETUID,
-    CAP_SETPCAP)
+# In a user namespace, root may have the capabilities, but no other users.
+IS_ROOT = (os.geteuid() == 0
+           and has_capabilities(CAP_CHOWN, CAP_DAC_OVERRIDE, CAP_FOWNER,
+                                CAP_KILL, CAP_SETGID, CAP_SETPCAP)
+           and succeeds("setpriv", "--reuid=nobody", "true"))
 
 root = condition(IS_ROOT, "no permission to act as another user (root)")
 namespaces = condition(

@@ -11,6 +11,7 @@ import tempfile
 from pathlib import Path
 
 import guide
+import needs
 import servers
 from servers import find_program, key_text, wait_until
 
@@ -95,6 +96,7 @@ class PostgreSQL(SqlServer):
         super().__init__()
         self.as_owner = []
         if os.geteuid() == 0:
+            needs.require(needs.root)
             user = pwd.getpwnam("nobody")
             os.chown(self.dir, user.pw_uid, user.pw_gid)
             self.as_owner = [find_program("setpriv"), "--clear-groups",

@@ -36,8 +36,8 @@ def test_full_root_skips_nothing_for_lack_of_privileges():
     is_full_root = (
         os.geteuid() == 0 and uid_map == ["0", "0", str(2**32 - 1)]
         and subprocess.run(
-            ["setpriv", "--ambient-caps=+net_admin,+net_raw,+sys_ptrace",
-             "--inh-caps=+net_admin,+net_raw,+sys_ptrace",
+            ["setpriv", "--inh-caps=+chown,+dac_override,+fowner,+kill,+setgid,"
+             "+setuid,+setpcap,+net_admin,+net_raw,+sys_ptrace",
              "unshare", "--mount", "true"], check=False).returncode == 0)
     for mark in needs.root, needs.namespaces, needs.ptrace, needs.raw_sockets:
         assert not (is_full_root and needs.is_missing(mark)), mark.kwargs

@@ -28,6 +28,7 @@
 #include "lib/os/signals.h"
 #include "worker/worker.h"
 
+#define OTHER_UID 65534
 #define NOT_IN_BUILD "for a build with another sandbox"
 
 #ifndef RLIMIT_AS /* OpenBSD */
@@ -206,6 +207,21 @@ wait_for(pid_t pid)
 	return waitpid(pid, &status, 0) == pid ? outcome(status) : ANY + 1;
 }
 
+/* In a container, root may be unable to change its user ID. */
+static void
+skip_unless_root_can_drop(void)
+{
+	pid_t pid;
+
+	if (geteuid() != 0)
+		return;
+	pid = fork();
+	if (pid == 0)
+		_exit(setuid(OTHER_UID) == -1);
+	if (wait_for(pid) != 0)
+		skip_because("no permission to act as another user (root)");
+}
+
 /* Drops privileges and enters the sandbox, as the daemon's parent does. */
 static void
 become_parent(void)
@@ -277,6 +293,7 @@ check_rows(const struct row *rows, size_t n, bool is_worker)
 
 	if (this_kind() == NONE)
 		skip_because(NOT_IN_BUILD);
+	skip_unless_root_can_drop();
 	for (i = 0; i < n; i++) {
 		int want = rows[i].want[this_kind()];
 		int got = attempt(&rows[i], is_worker);
@@ -402,6 +419,7 @@ test_orphaned_worker_exits(void **state)
 	(void)state;
 	if (this_kind() == PLEDGE)
 		skip_because(NOT_IN_BUILD);
+	skip_unless_root_can_drop();
 	check_row("pipes", pipe(alive) == 0 && pipe(ready) == 0);
 	pid = fork();
 	if (pid == 0) {
