@@ -152,9 +152,9 @@ def test_no_change_is_forwarded_without_its_line(start, targets, stalled,
         for _ in range(20):
             assert_responds(daemon.udp)
         if stalled == "reader":  # the workers' queues move to the parent
-            wait_for(lambda: re.search(
-                "key greedy.*audit",
-                daemon.ctl("status", status=None)), "no recent problem")
+            wait_for(lambda: "key greedy.: update not forwarded (too many audit"
+                     in " ".join(daemon.ctl("status", status=None).split()),
+                     "no recent problem")
             daemon.ctl("reload")
             wait_for(lambda: not any(map(mux.is_running, old_workers)),
                      "no exit")
