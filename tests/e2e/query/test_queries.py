@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: ISC
 """The query proxy: target selection, responses and limits."""
+import time
 
 import pytest
 
@@ -16,6 +17,7 @@ from wire import (GOLDEN_KEY, NOERROR, NXDOMAIN, REFUSED, SERVFAIL, SOA, TXT,
 NAME = "h1." + wire.ZONE
 VALID = rcode(NXDOMAIN)
 SLOTS, IN_FLIGHT = 1024, 16  # SLOT_QUERIES_MAX, QUERY_PROXY_INFLIGHT_MAX
+WAIT_MAX_S = 4  # after which a query that is still queued gets SERVFAIL
 
 
 def query(name=NAME, rtype=TXT, **more):
@@ -102,6 +104,7 @@ def test_queries_cannot_starve_updates(start, targets):
     one.own_default = gate = Gate()
     daemon = start([one], **NO_RATE_LIMIT)
     with daemon.udp_client() as client, daemon.tcp_client() as other:
+        expiry = time.monotonic() + WAIT_MAX_S
         for _ in range(SLOTS + 5):
             client.send(sign(query()))
         gate.wait(IN_FLIGHT)
@@ -113,7 +116,9 @@ def test_queries_cannot_starve_updates(start, targets):
         one.own_default = VALID
         gate.open(VALID)
         for _ in range(SLOTS):
-            assert client.receive()[3] == NXDOMAIN
+            found = client.receive()[3]
+            has_expired = found == SERVFAIL and time.monotonic() >= expiry
+            assert found == NXDOMAIN or has_expired
         daemon.wait_log("too many concurrent queries")
 
 
