@@ -244,7 +244,7 @@ def test_updates_work_over_udp(site_of, kind, sync):
 # Configuration
 
 
-@needs.root
+@needs.ptrace  # to find the daemon, which has no PID file
 def test_original_configuration_is_accepted_as_an_operand(site_of, stack):
     """Five settings, no option, and a user who may write nowhere."""
     site = site_of(PowerDNS)
