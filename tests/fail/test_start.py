@@ -13,6 +13,7 @@ import pytest
 
 import fake
 import mux
+import needs
 import wire
 from client import Closed, Tcp, Udp
 from control import (ERRORS, PARENT, READER, REPORTS, WORKER, Call, calls_of,
