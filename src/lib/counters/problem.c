@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "lib/counters/problem.h"
 
+#include <stddef.h>
 #include <string.h>
 
 #include "lib/dns/text.h"
@@ -29,8 +30,11 @@ problem_add_reason(
 void
 problem_encode(const struct problem *problem, struct stats_frame *frame)
 {
+	/* The bytes after the end of the name may be uninitialised. */
+	size_t len = offsetof(struct problem, name.data) + problem->name.len;
+
 	*frame = (struct stats_frame){.type = FRAME_PROBLEM};
-	memcpy(frame->values, problem, sizeof(*problem));
+	memcpy(frame->values, problem, len);
 }
 
 static bool

@@ -26,7 +26,7 @@ struct problem {
 	 * PROBLEM_NO_DHCID. */
 	uint32_t dhcid_type;
 	struct addr address; /* that the update adds; AF_UNSPEC: none */
-	struct name name;
+	struct name name; /* must be last, for problem_encode() */
 };
 
 /* Receives problems, without blocking. */

@@ -2,6 +2,7 @@
 #include "parent/supervisor/generation.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "lib/base/log.h"
 #include "lib/base/mono.h"
@@ -339,9 +340,12 @@ send_addrs(const struct generation *generation, const struct child *child)
 static void
 send_settings(const struct generation *generation, struct child *child)
 {
-	struct worker_msg msg = {.type = WORKER_MSG_SETTINGS,
-	    .live_settings = generation->live_settings};
+	struct worker_msg msg;
 
+	/* An initialiser would leave the parent's stack in the padding. */
+	memset(&msg, 0, sizeof(msg));
+	msg.type = WORKER_MSG_SETTINGS;
+	msg.live_settings = generation->live_settings;
 	if (child->msg_fd != -1)
 		child->has_settings = send_addrs(generation, child) &&
 				      worker_msg_write(child->msg_fd, &msg);
