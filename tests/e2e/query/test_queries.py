@@ -115,10 +115,13 @@ def test_queries_cannot_starve_updates(start, targets):
         check(other.exchange(request), request, SIGNED(SERVFAIL))
         one.own_default = VALID
         gate.open(VALID)
+        answered = 0
         for _ in range(SLOTS):
             found = client.receive()[3]
             has_expired = found == SERVFAIL and time.monotonic() >= expiry
             assert found == NXDOMAIN or has_expired
+            answered += found == NXDOMAIN
+        assert answered > IN_FLIGHT, "no queued query was sent"
         daemon.wait_log("too many concurrent queries")
 
 
