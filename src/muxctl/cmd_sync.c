@@ -63,8 +63,8 @@ static void
 plan_stamp(struct reconcile *reconcile, struct diff_name *name,
     const struct stamp *stamps)
 {
-	bool fits = version_join_stamps(
-	    stamps, reconcile->targets, &name->repair.stamp);
+	bool fits =
+	    version_max_stamps(stamps, reconcile->targets, &name->repair.stamp);
 	uint64_t seen = reconcile->marker.synced, version, highest;
 	const struct diff_record *rrset;
 	size_t t;
@@ -275,7 +275,7 @@ warn_of_source(const struct reconcile *reconcile)
 	const struct marker *own = &reconcile->diff.markers[reconcile->source];
 	struct marker top;
 
-	(void)marker_join(reconcile->diff.markers,
+	(void)marker_max(reconcile->diff.markers,
 	    reconcile->targets & ~reconcile->wrong_markers, &top);
 	if (reconcile->is_synced && !marker_covers(own, top.purged))
 		printf("; warning: %s is %s: what it lacks would be deleted "

@@ -118,7 +118,7 @@ class Checker:
         self.add(Change(write.sent, write.end, payload(write), {write.target},
                         write.has_right, is_edit=True))
 
-    def may_join(self, retry, original):
+    def may_coalesce(self, retry, original):
         """True if an equal message may have been undecided when a retry began,
         with no update of its names in between."""
         if not 0 < retry.begin - original.begin < UPDATE_LIMIT_S:
@@ -140,7 +140,7 @@ class Checker:
         begin, late = message.begin, []
         if is_acknowledged:
             begin = min((other.begin for other in equal
-                         if self.may_join(message, other)), default=begin)
+                         if self.may_coalesce(message, other)), default=begin)
         elif not is_open:
             late = late_writes(message, equal, writes)
         writes = [w for w in writes if begin <= w.sent and

@@ -297,7 +297,7 @@ __wrap_request_is_repetition(
 	bare_original.msg.additional_start = earlier->tag_start;
 	if (!__real_request_is_repetition(&bare_retry, &bare_original))
 		return false;
-	oracle_joined(op, earlier);
+	oracle_coalesced(op, earlier);
 	return true;
 }
 

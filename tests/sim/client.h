@@ -29,7 +29,7 @@ struct op {
 
 	/* For the oracle. */
 	const struct process *process; /* the worker that forwarded it */
-	struct op *original; /* the request that the mux has joined it to */
+	struct op *original; /* with which the mux has coalesced it */
 	bool has_target; /* that is enabled; otherwise the mux drops it */
 	enum rcode rcode; /* of its response */
 	uint64_t responded_us, acked_us; /* 0: not yet */

@@ -269,13 +269,14 @@ check_retry(void *original, uint64_t arg)
 }
 
 void
-oracle_joined(struct op *op, struct op *original)
+oracle_coalesced(struct op *op, struct op *original)
 {
 	const struct op *earlier;
 
-	trace("op %u: joins op %u", op->update.op, original->update.op);
+	trace("op %u: is coalesced with op %u", op->update.op,
+	    original->update.op);
 	if (op->client != original->client)
-		fail("the requests of two hosts are joined: op %u",
+		fail("the requests of two hosts are coalesced: op %u",
 		    op->update.op);
 	op->rcodes |= original->rcodes;
 	/* The network can deliver a request twice. */

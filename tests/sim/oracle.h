@@ -39,7 +39,7 @@ void oracle_sent(struct op *op);
 void oracle_response(struct op *op, enum rcode rcode);
 void oracle_timeout(const struct op *op);
 /* A mux takes a request for the retry of an undecided one. */
-void oracle_joined(struct op *op, struct op *original);
+void oracle_coalesced(struct op *op, struct op *original);
 /* A client has alternated between RFC 4703 5.3.1 and 5.3.2 since a time. */
 void oracle_looping(const struct op *op, uint64_t since_us);
 

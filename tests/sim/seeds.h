@@ -40,7 +40,7 @@ static const struct listed_seed {
     {CLASS_ORDINARY, "E", 6, 5, "an update is refused if the holders disagree"},
     {CLASS_ORDINARY, "Gi", 73, 8,
 	"a source that lacks an edit was edited again"},
-    {CLASS_MIXED, "y", 1, 8, "a retry joins the update that it repeats"},
+    {CLASS_MIXED, "y", 1, 8, "a retry is coalesced with its original"},
     {CLASS_MIXED, "Mi", 1, 12, "no record is removed at first contact"},
     {CLASS_MAJORITY, NULL, 1, MAJORITY_SEEDS, "a majority gives no name twice"},
 };

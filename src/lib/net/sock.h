@@ -25,8 +25,8 @@
  * bind such an address (on the BSDs only as root), and receives once it is
  * added. */
 bool sock_is_nonlocal(const struct addr *addr);
-/* Opens a UDP listener. is_shared: one per worker (SO_REUSEPORT[_LB]). */
-int sock_listen_udp(const struct addr *local, bool is_shared);
+/* Opens a UDP listener. is_balanced: one per worker (SO_REUSEPORT[_LB]). */
+int sock_listen_udp(const struct addr *local, bool is_balanced);
 /* Opens a TCP listener. */
 int sock_listen_tcp(const struct addr *local);
 /* Stores the local address and port of fd in *out. */

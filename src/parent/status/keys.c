@@ -116,17 +116,17 @@ keys_print_rows(FILE *out, const struct generation *generation,
     const struct totals *sum, bool is_full,
     void (*print)(FILE *out, const struct keys_row *row))
 {
-	struct summary shared = {0};
+	struct summary combined = {0};
 	char name[NAME_TEXT_MAX];
-	size_t nshared = 0, i;
+	size_t ncombined = 0, i;
 
 	for (i = 0; i < sum->nkeys; i++) {
 		const struct key_stats *key = &sum->keys[i];
 		struct summary own = {0};
 
 		if (!has_own_row(generation, sum, i, is_full)) {
-			add_key(&shared, key);
-			nshared++;
+			add_key(&combined, key);
+			ncombined++;
 			continue;
 		}
 		add_key(&own, key);
@@ -134,10 +134,10 @@ keys_print_rows(FILE *out, const struct generation *generation,
 		    name_text(&generation->conf->clients[i].tsig.name, name),
 		    &own, is_failing(generation, sum, i), print);
 	}
-	snprintf(
-	    name, sizeof(name), "%zu key%s", nshared, nshared == 1 ? "" : "s");
-	if (nshared > 0)
-		print_row(out, name, &shared, false, print);
+	snprintf(name, sizeof(name), "%zu key%s", ncombined,
+	    ncombined == 1 ? "" : "s");
+	if (ncombined > 0)
+		print_row(out, name, &combined, false, print);
 }
 
 static void

@@ -89,8 +89,8 @@ print_zones(FILE *out, const struct generation *generation,
     const struct health *health, size_t target, bool is_full,
     void (*print)(FILE *out, const struct table_row *row))
 {
-	/* The shared rows, by state. They show the oldest verification. */
-	struct metrics_zone shared[ZONE_STATES] = {0};
+	/* The combined rows, by state. They show the oldest verification. */
+	struct metrics_zone combined[ZONE_STATES] = {0};
 	size_t count[ZONE_STATES] = {0};
 	const struct metrics_zone *synced;
 	char name[NAME_TEXT_MAX];
@@ -111,14 +111,14 @@ print_zones(FILE *out, const struct generation *generation,
 			continue;
 		}
 		if (count[state]++ == 0 ||
-		    synced->verified_s < shared[state].verified_s)
-			shared[state].verified_s = synced->verified_s;
+		    synced->verified_s < combined[state].verified_s)
+			combined[state].verified_s = synced->verified_s;
 	}
 	for (state = 0; state < ZONE_STATES; state++) {
 		snprintf(name, sizeof(name), "%zu zone%s", count[state],
 		    count[state] == 1 ? "" : "s");
 		if (count[state] > 0)
-			print_zone(out, name, &shared[state], state, print);
+			print_zone(out, name, &combined[state], state, print);
 	}
 }
 

@@ -46,7 +46,7 @@ marker_is_unresolved(const struct marker *marker)
 }
 
 bool
-marker_join(const struct marker *markers, uint32_t targets, struct marker *top)
+marker_max(const struct marker *markers, uint32_t targets, struct marker *top)
 {
 	bool is_related = true;
 	size_t t;
@@ -80,7 +80,7 @@ marker_classify(const struct marker *markers, uint32_t read, uint32_t enabled,
     const struct marker *known)
 {
 	struct copies copies = {.current = 0};
-	bool is_one_lineage = marker_join(markers, read, &copies.top);
+	bool is_one_lineage = marker_max(markers, read, &copies.top);
 	bool is_unanimous = is_one_lineage && (enabled & ~read) == 0;
 	uint64_t required;
 	size_t t;
@@ -93,7 +93,7 @@ marker_classify(const struct marker *markers, uint32_t read, uint32_t enabled,
 		if (marker_is_final(&markers[t]) && !is_related)
 			copies.unrelated |= target_bit(t);
 	}
-	(void)marker_join(markers, read & ~copies.unrelated, &copies.top);
+	(void)marker_max(markers, read & ~copies.unrelated, &copies.top);
 
 	if (is_unanimous)
 		required = version_min(copies.top.purged, copies.top.synced);
@@ -133,7 +133,7 @@ marker_checkpoint(const struct marker *markers, uint32_t targets,
 	/* Markers advance only when all are equal. So "purged" follows one
 	 * comparison behind "synced", and two muxes that mark a zone at the
 	 * same time agree on a lineage before it becomes final. */
-	(void)marker_join(markers, targets, &next);
+	(void)marker_max(markers, targets, &next);
 	TARGETS_FOREACH (t, targets) {
 		struct marker own = markers[t];
 

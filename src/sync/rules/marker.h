@@ -60,7 +60,7 @@ bool marker_is_unresolved(const struct marker *marker);
 
 /* Sets *top to the targets' lineage and their highest synced and purged.
  * Returns false if they have different lineages that are final. */
-bool marker_join(
+bool marker_max(
     const struct marker *markers, uint32_t targets, struct marker *top);
 /*
  * Classifies the copies of the targets in read. enabled has the zone's targets

@@ -197,7 +197,7 @@ merge_name(const struct diff *diff, struct diff_name *name,
 	if (merge.targets == 0)
 		return merge.result;
 	fits =
-	    version_join_stamps(merge.held, merge.targets, &name->repair.stamp);
+	    version_max_stamps(merge.held, merge.targets, &name->repair.stamp);
 	for (record = name->records; record != NULL;
 	     record = diff_next_rrset(record))
 		merge_rrset(&merge, record);

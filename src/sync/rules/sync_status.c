@@ -101,7 +101,7 @@ sync_status_writable(const struct sync_status *table, const struct conf *conf,
 	}
 	if (stored == 0)
 		return read;
-	(void)marker_join(markers, stored, &top);
+	(void)marker_max(markers, stored, &top);
 	TARGETS_FOREACH (t, read & ~stored)
 		markers[t] = top;
 	return marker_classify(markers, read, enabled, &known).writable;

@@ -149,7 +149,7 @@ txn_find_holders(struct txn *txn, uint32_t targets, uint32_t enabled,
 		TARGETS_FOREACH (t, txn->valid)
 			held[t] = version_held(&name->stored[t],
 			    txn->markers[t].synced, txn->top.purged);
-		if (!version_join_stamps(held, txn->valid, &name->stamp))
+		if (!version_max_stamps(held, txn->valid, &name->stamp))
 			txn->holders = 0;
 		TARGETS_FOREACH (t, txn->writable) {
 			if (!version_stamps_equal(&held[t], &name->stamp))

@@ -110,7 +110,7 @@ version_held(const struct stamp *stored, uint64_t synced, uint64_t floor)
 }
 
 bool
-version_join_stamps(
+version_max_stamps(
     const struct stamp *stamps, uint32_t targets, struct stamp *best)
 {
 	bool fits = true;

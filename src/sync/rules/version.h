@@ -68,7 +68,7 @@ struct stamp version_held(
     const struct stamp *stored, uint64_t synced, uint64_t floor);
 /* Sets *best to the highest version of each type among the targets. Returns
  * false if the types do not fit in one stamp. */
-bool version_join_stamps(
+bool version_max_stamps(
     const struct stamp *stamps, uint32_t targets, struct stamp *best);
 
 #endif

@@ -37,19 +37,19 @@ static bool
 open_listener(struct listener *listener, const struct addr *addr, bool is_tcp,
     size_t workers)
 {
-	bool is_shared = !is_tcp && SO_LOAD_BALANCE != 0 && workers > 1;
-	size_t n = is_shared ? workers : 1;
+	bool is_balanced = !is_tcp && SO_LOAD_BALANCE != 0 && workers > 1;
+	size_t n = is_balanced ? workers : 1;
 	const char *proto = is_tcp ? "tcp" : "udp";
 	char text[ADDR_TEXT_MAX];
 	int fd;
 
 	*listener = (struct listener){
 	    .configured = *addr, .addr = *addr, .is_tcp = is_tcp};
-	if (is_shared && !is_address_free(listener))
+	if (is_balanced && !is_address_free(listener))
 		goto fail;
 	while (listener->nfds < n) {
 		fd = is_tcp ? sock_listen_tcp(&listener->addr)
-			    : sock_listen_udp(&listener->addr, is_shared);
+			    : sock_listen_udp(&listener->addr, is_balanced);
 		if (fd == -1)
 			goto fail;
 		listener->fds[listener->nfds++] = fd;

@@ -101,7 +101,7 @@ flush(struct relay *relay, size_t to)
 	return true;
 }
 
-/* Returns whether a message of len bytes may join the batch for a worker. */
+/* Returns whether a message of len bytes fits into the batch for a worker. */
 static bool
 has_space(
     const struct relay_peer *peer, const struct relay_msg *msg, size_t len)
@@ -202,9 +202,9 @@ relay_next(struct relay *relay, struct relay_msg *msg, const uint8_t **wire)
 /* Responds to the client of a relayed update and frees its slot. */
 static void
 finish_relayed(
-    struct relay *relay, struct slot *slot, enum rcode rcode, bool is_shared)
+    struct relay *relay, struct slot *slot, enum rcode rcode, bool is_coalesced)
 {
-	respond_to_update(relay->frontend, slot, rcode, is_shared);
+	respond_to_update(relay->frontend, slot, rcode, is_coalesced);
 	slot_set_state(&relay->frontend->slots, slot, SLOT_UNUSED);
 }
 
@@ -239,7 +239,7 @@ relay_forward_update(
 
 static bool
 queue_result(struct relay *relay, const struct relay_origin *origin,
-    enum rcode rcode, bool is_shared)
+    enum rcode rcode, bool is_coalesced)
 {
 	struct relay_msg result = {.kind = RELAY_RESULT,
 	    .from = origin->worker,
@@ -247,7 +247,7 @@ queue_result(struct relay *relay, const struct relay_origin *origin,
 	    .slot = origin->slot,
 	    .id = origin->id,
 	    .rcode = rcode,
-	    .is_shared = is_shared};
+	    .is_coalesced = is_coalesced};
 
 	return relay_send(relay, result.from, &result, NULL);
 }
@@ -316,7 +316,7 @@ relay_process(struct relay *relay, bool is_readable)
 			    slot->req.id == msg.id &&
 			    slot->state == SLOT_RELAYED)
 				finish_relayed(
-				    relay, slot, msg.rcode, msg.is_shared);
+				    relay, slot, msg.rcode, msg.is_coalesced);
 		}
 	}
 	relay_expire(relay, frontend->now_us);
@@ -337,7 +337,7 @@ void
 relay_send_result(struct relay *relay, struct slot *slot)
 {
 	if (!queue_result(relay, &slot->origin.relay, slot->update.rcode,
-		slot->update.is_shared))
+		slot->update.is_coalesced))
 		worker_stats_count(&relay->frontend->stats, STAT_RELAY_FAILED,
 		    &slot->origin.from, &slot->req);
 }

@@ -49,7 +49,7 @@ struct relay_msg {
 	uint32_t key; /* index of conf->clients */
 	/* RELAY_RESULT */
 	enum rcode rcode;
-	bool is_shared; /* see struct update */
+	bool is_coalesced; /* see struct update */
 };
 
 /* Initializes fds with no open sockets. */

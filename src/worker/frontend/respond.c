@@ -64,7 +64,7 @@ respond_fail(
 
 void
 respond_to_update(struct frontend *frontend, struct slot *slot,
-    enum rcode rcode, bool is_shared)
+    enum rcode rcode, bool is_coalesced)
 {
 	struct response response = {
 	    .rcode = rcode, .sign = RESPONSE_SIGNED, .has_zone = true};
@@ -76,8 +76,8 @@ respond_to_update(struct frontend *frontend, struct slot *slot,
 		    &frontend->replay, &slot->req, frontend->now_s);
 	} else {
 		respond_finish(frontend, slot,
-		    is_shared ? STAT_RETRANSMISSION : STAT_NO_CAUSE, &response,
-		    frontend->now_s);
+		    is_coalesced ? STAT_RETRANSMISSION : STAT_NO_CAUSE,
+		    &response, frontend->now_s);
 		replay_store_response(
 		    &frontend->replay, &slot->req, rcode, frontend->now_s);
 	}

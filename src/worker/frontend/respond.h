@@ -21,11 +21,11 @@ void respond_drop(
 void respond_fail(
     struct frontend *frontend, const struct slot *slot, enum counter cause);
 /* Responds to an accepted update with rcode, unless the setting "unconfirmed"
- * suppresses that, and stores the result in the replay cache. If is_shared, the
- * result is that of an earlier update, and this one counts as a
+ * suppresses that, and stores the result in the replay cache. If is_coalesced,
+ * the result is that of an earlier update, and this one counts as a
  * retransmission. */
 void respond_to_update(struct frontend *frontend, struct slot *slot,
-    enum rcode rcode, bool is_shared);
+    enum rcode rcode, bool is_coalesced);
 /* Charges an unsigned response to the source's rate limit, and returns whether
  * it may be sent. TCP is exempt, because its source cannot be spoofed. */
 bool respond_allow_unsigned(struct frontend *frontend, const struct slot *slot);

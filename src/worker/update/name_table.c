@@ -75,7 +75,7 @@ name_table_add(struct name_table *table, struct update *update)
 		size_t i;
 
 		rr_read(&reader, &rr);
-		entry = order_join(
+		entry = order_enqueue(
 		    &table->order, update, &rr.owner, &update->names);
 		if (entry == NULL)
 			return STAT_INFLIGHT_LIMIT;
@@ -118,7 +118,7 @@ name_table_find_original(const struct update *update)
 void
 name_table_remove(struct name_table *table, const struct update *update)
 {
-	order_leave(&table->order, update->names);
+	order_dequeue(&table->order, update->names);
 	table->key_entries[update->key] -= update->nentries;
 	table->entries -= update->nentries;
 }

@@ -12,8 +12,8 @@ find(struct order_entry *entry, uint64_t id)
 }
 
 struct order_entry *
-order_join(struct order *order, struct update *update, const struct name *name,
-    struct order_entry **list)
+order_enqueue(struct order *order, struct update *update,
+    const struct name *name, struct order_entry **list)
 {
 	struct name lower = *name;
 	struct order_entry *entry;
@@ -44,7 +44,7 @@ order_previous(const struct order_entry *entry)
 }
 
 void
-order_leave(struct order *order, struct order_entry *list)
+order_dequeue(struct order *order, struct order_entry *list)
 {
 	struct order_entry *entry;
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * The order of updates per name: a FIFO queue for each owner name that an
- * update in flight uses. An update joins all of its queues at once, so there is
- * neither deadlock nor starvation. Entries are preallocated. Threads: the
+ * update in flight uses. An update enters all of its queues at once, so there
+ * is neither deadlock nor starvation. Entries are preallocated. Threads: the
  * worker's main thread.
  */
 #ifndef WORKER_UPDATE_ORDER_H
@@ -39,11 +39,11 @@ struct order {
  * the name's queue and becomes the head of *list. Returns NULL if all entries
  * are in use.
  */
-struct order_entry *order_join(struct order *order, struct update *update,
+struct order_entry *order_enqueue(struct order *order, struct update *update,
     const struct name *name, struct order_entry **list);
 /* Returns the previous entry in the queue of the same name, or NULL. */
 struct order_entry *order_previous(const struct order_entry *entry);
 /* Removes all entries of a list from their queues. */
-void order_leave(struct order *order, struct order_entry *list);
+void order_dequeue(struct order *order, struct order_entry *list);
 
 #endif

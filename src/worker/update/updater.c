@@ -133,7 +133,7 @@ set_state(struct updater *updater, struct update *update,
 	switch (state) {
 	case UPDATE_QUEUED:
 		break;
-	case UPDATE_JOINED:
+	case UPDATE_COALESCED:
 		update->timer_us = UINT64_MAX;
 		break;
 	case UPDATE_READING:
@@ -209,11 +209,11 @@ decide(struct updater *updater, struct update *update, enum rcode rcode)
 	    rcode == RCODE_SERVFAIL && update->fanout.is_failure_silent;
 	report_missed(update);
 	if (update->zone != NULL && rcode == RCODE_NOERROR &&
-	    !update->is_shared && update->applied != update->req->targets)
+	    !update->is_coalesced && update->applied != update->req->targets)
 		stamp_cache_store(
 		    updater->setup.stamp_cache, &update->txn, mono_us());
 	if (update->retry != NULL) {
-		assert(update->retry->state == UPDATE_JOINED);
+		assert(update->retry->state == UPDATE_COALESCED);
 		update->retry->original_rcode = rcode;
 		update->retry->timer_us = 0;
 	}
@@ -258,10 +258,10 @@ admit(struct updater *updater, struct update *update, enum counter error)
 /* Gives a retry the result of its original. If that has failed, the retry
  * proceeds as if it had arrived now. */
 static void
-end_join(struct updater *updater, struct update *update)
+end_coalescing(struct updater *updater, struct update *update)
 {
 	if (update->original_rcode != RCODE_SERVFAIL) {
-		update->is_shared = true;
+		update->is_coalesced = true;
 		decide(updater, update, update->original_rcode);
 		return;
 	}
@@ -299,7 +299,7 @@ updater_submit(struct updater *updater, struct update *update,
 	assert(original->retry == NULL);
 	original->retry = update;
 	update->ntimeouts = original->ntimeouts + 1;
-	set_state(updater, update, UPDATE_JOINED, 0);
+	set_state(updater, update, UPDATE_COALESCED, 0);
 }
 
 /* Returns whether all earlier updates of the same names are decided. If so,
@@ -605,7 +605,7 @@ state_due_us(const struct updater *updater, struct update *update)
 		return is_first(update, &blocked)
 			   ? 0
 			   : queue_limit_us(updater, update);
-	case UPDATE_JOINED:
+	case UPDATE_COALESCED:
 		return update->timer_us;
 	case UPDATE_READING:
 		return read_due_us(updater, update);
@@ -634,8 +634,8 @@ end_state(struct updater *updater, struct update *update)
 			reject(
 			    updater, update, STAT_SYNC_STALE, RCODE_SERVFAIL);
 		break;
-	case UPDATE_JOINED:
-		end_join(updater, update);
+	case UPDATE_COALESCED:
+		end_coalescing(updater, update);
 		break;
 	case UPDATE_READING:
 		end_read(updater, update);
@@ -667,7 +667,7 @@ advance(struct updater *updater, struct update *update)
 		due_us = state_due_us(updater, update);
 		if (due_us <= updater->now_us)
 			end_state(updater, update);
-		else if (update->state == UPDATE_JOINED)
+		else if (update->state == UPDATE_COALESCED)
 			return UINT64_MAX; /* its original has a limit */
 		else if (update->limit_us <= updater->now_us)
 			reject(updater, update, STAT_EXPIRED, RCODE_SERVFAIL);

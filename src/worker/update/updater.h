@@ -11,8 +11,8 @@
  * An error leads from any state to DECIDED. A plain zone is one that is not in
  * sync_zones. doc/design/SYNC.md 1 defines guard, pass, marker and stamp.
  *
- * A client's retry of an undecided update, its "original", starts as JOINED. It
- * is DECIDED with the original's result, or QUEUED if the original fails.
+ * A client's retry of an undecided update, its "original", starts as COALESCED.
+ * It is DECIDED with the original's result, or QUEUED if the original fails.
  *
  * Ownership: the worker. Threads: its main thread.
  */
@@ -29,8 +29,9 @@
 /* The transitions are listed at the top of this file. */
 enum update_state {
 	UPDATE_QUEUED, /* behind an earlier update of one of its names */
-	UPDATE_JOINED, /* waiting for the result of the update that it repeats
-			*/
+	UPDATE_COALESCED, /* waiting for the result of the update that it
+			   * repeats
+			   */
 	UPDATE_READING, /* querying the markers and stamps; the dry run */
 	UPDATE_DELAYED, /* too few targets hold the current version */
 	UPDATE_WRITING,
@@ -66,7 +67,7 @@ struct update {
 	enum rcode rcode;
 	bool is_silent; /* the client gets no response, so that it retries */
 	enum counter cause; /* reason for rejection, or STAT_NO_CAUSE */
-	bool is_shared; /* a retry that has got the rcode of its original */
+	bool is_coalesced; /* a retry that has got the rcode of its original */
 	unsigned ntimeouts; /* of its client: the updates that it repeats */
 	bool is_hint_dropped; /* see handoff_add(); set before the release */
 
@@ -76,9 +77,9 @@ struct update {
 	size_t nentries; /* reserved in the table of names */
 	struct order_entry *names;
 	uint64_t round; /* identifies the requests of the current state */
-	struct update *retry; /* that has joined this update, or NULL */
-	enum rcode original_rcode; /* valid when JOINED ends */
-	uint64_t timer_us; /* ends JOINED, READING or DELAYED */
+	struct update *retry; /* coalesced with this update, or NULL */
+	enum rcode original_rcode; /* valid when COALESCED ends */
+	uint64_t timer_us; /* ends COALESCED, READING or DELAYED */
 	uint64_t limit_us; /* when it fails in any case */
 	/* Targets with an UPDATE in flight, possibly from an earlier state. */
 	uint32_t writing;

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: ISC
 """After its timeout, Kea repeats an update from a new port and with a new ID.
-Such a retry joins the update that it repeats, while that one is undecided."""
+Such a retry is coalesced with its original, while that one is undecided."""
 import pytest
 
 import audit_lines
@@ -54,7 +54,7 @@ def fixture_site(stack, start, targets):
 
 @pytest.mark.parametrize("workers", [1, 3])
 @pytest.mark.parametrize("rcode", [wire.NOERROR, wire.REFUSED])
-def test_retries_share_one_write(site, workers, rcode):
+def test_retries_cause_one_write(site, workers, rcode):
     site = site(workers=workers)
     for _ in range(5):
         site.send()
@@ -102,7 +102,7 @@ def test_same_update_of_another_sender_gets_its_own_result(site, workers,
 
 
 @pytest.mark.parametrize("label", ["a", "b"])
-def test_update_of_any_name_in_between_prevents_the_join(site, label):
+def test_update_of_any_name_in_between_prevents_coalescing(site, label):
     site = site(**mux.NO_DEADLINE)
     site.send()
     site.send([label])

@@ -89,20 +89,20 @@ test_marker_counts_up_to_the_floor(void **state)
 }
 
 static void
-test_join_stamps(void **state)
+test_maximum_of_stamps(void **state)
 {
 	const struct stamp stamps[] = {
 	    stamp_of(NINE_TYPES), stamp_of("a70 t60"), stamp_of("t80 *55")};
 	struct stamp best;
 
 	(void)state;
-	assert_false(version_join_stamps(stamps, 3, &best));
-	assert_true(version_join_stamps(stamps, 7, &best));
+	assert_false(version_max_stamps(stamps, 3, &best));
+	assert_true(version_max_stamps(stamps, 7, &best));
 	assert_true(stamp_is(&best, "t80 a70 *55"));
 }
 
 static void
-test_join_markers(void **state)
+test_maximum_of_markers(void **state)
 {
 	static const struct {
 		const char *name;
@@ -125,7 +125,7 @@ test_join_markers(void **state)
 		const struct marker m[] = {rows[i].a, rows[i].b, rows[i].a};
 
 		for (first = 0; first < 2; first++) {
-			if (!marker_join(m + first, 3, &top))
+			if (!marker_max(m + first, 3, &top))
 				top = (struct marker){0};
 			check_row(
 			    rows[i].name, marker_equal(&top, &rows[i].top));
@@ -195,8 +195,8 @@ main(void)
 	    cmocka_unit_test(test_raise_keeps_stamps_canonical),
 	    cmocka_unit_test(test_equality_covers_all_fields),
 	    cmocka_unit_test(test_marker_counts_up_to_the_floor),
-	    cmocka_unit_test(test_join_stamps),
-	    cmocka_unit_test(test_join_markers),
+	    cmocka_unit_test(test_maximum_of_stamps),
+	    cmocka_unit_test(test_maximum_of_markers),
 	    cmocka_unit_test(test_checkpoint_advances_markers),
 	    cmocka_unit_test(test_unset_clock_does_not_advance_markers),
 	};

@@ -18,11 +18,11 @@ begin(size_t capacity)
 }
 
 static struct order_entry *
-join(size_t update, const char *text)
+enqueue(size_t update, const char *text)
 {
 	struct name name = name_of(text);
 
-	return order_join(
+	return order_enqueue(
 	    &order, &updates[update], &name, &updates[update].names);
 }
 
@@ -33,18 +33,18 @@ test_fifo_per_name(void **state)
 
 	(void)state;
 	begin(4);
-	first = join(0, "a");
-	second = join(1, "A");
-	assert_null(order_previous(join(1, "b")));
-	assert_ptr_equal(join(1, "a"), second);
-	third = join(2, "a");
+	first = enqueue(0, "a");
+	second = enqueue(1, "A");
+	assert_null(order_previous(enqueue(1, "b")));
+	assert_ptr_equal(enqueue(1, "a"), second);
+	third = enqueue(2, "a");
 	assert_null(order_previous(first));
 	assert_ptr_equal(order_previous(second), first);
 	assert_ptr_equal(order_previous(third), second);
 
-	order_leave(&order, updates[1].names);
+	order_dequeue(&order, updates[1].names);
 	assert_ptr_equal(order_previous(third), first);
-	order_leave(&order, updates[0].names);
+	order_dequeue(&order, updates[0].names);
 	assert_null(order_previous(third));
 }
 
@@ -60,10 +60,10 @@ test_full_table_is_reused(void **state)
 	for (update = 0; update < 2; update++) {
 		for (i = 0; i < NELEM(entries); i++) {
 			snprintf(text, sizeof(text), "%u", i);
-			assert_null(order_previous(join(update, text)));
+			assert_null(order_previous(enqueue(update, text)));
 		}
-		assert_null(join(update, "more"));
-		order_leave(&order, updates[update].names);
+		assert_null(enqueue(update, "more"));
+		order_dequeue(&order, updates[update].names);
 	}
 }
 
