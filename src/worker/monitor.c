@@ -143,9 +143,9 @@ select_present(const struct zone_health *zone)
 }
 
 static uint32_t
-select_suspect(const struct zone_health *zone)
+select_to_probe(const struct zone_health *zone)
 {
-	return zone->suspect | zone_health_failing(zone);
+	return zone->to_probe | zone_health_failing(zone);
 }
 
 /* Returns a name to query if this worker has no zone on the target. */
@@ -165,12 +165,12 @@ fallback_zone(const struct monitor *monitor, size_t target)
 }
 
 static void
-suspect_zone(
+request_probe(
     struct monitor *monitor, struct zone_health *zone, uint32_t targets)
 {
 	size_t t;
 
-	zone->suspect |= targets;
+	zone->to_probe |= targets;
 	TARGETS_FOREACH (t, targets)
 		monitor->states[t].needs_check = true;
 }
@@ -202,7 +202,7 @@ store_probe(struct monitor *monitor, struct zone_health *zone,
 
 	if (has_changed)
 		monitor->rejecting_key = find_rejecting_key(monitor);
-	suspect_zone(monitor, zone, failing);
+	request_probe(monitor, zone, failing);
 	/* The cause of a failure may have changed, too. */
 	if (!has_changed && !targets_contain(failing, probe->target))
 		return;
@@ -231,7 +231,7 @@ monitor_note_update(struct monitor *monitor, const struct name *name,
 
 		store_probe(monitor, zone, &success);
 	}
-	suspect_zone(monitor, zone, failed);
+	request_probe(monitor, zone, failed);
 }
 
 /* The zones come first, so that they are known when a round has ended. */
@@ -386,7 +386,7 @@ end_poll(struct monitor *monitor, const struct monitor_job *job,
 		return;
 	}
 	if (is_tsig_error || query->rcode != RCODE_NOERROR)
-		suspect_zone(monitor, job->zone, target_bit(t));
+		request_probe(monitor, job->zone, target_bit(t));
 	if (job->zone->is_synced && !is_tsig_error)
 		sync_note_poll(sync_find(monitor->sync, &job->zone->name), t,
 		    monitored->response, result->response_len, job->start_us);
@@ -414,7 +414,7 @@ start_check(struct monitor *monitor, size_t t, struct zone_health *zone,
     uint64_t now_us)
 {
 	if (zone != NULL)
-		zone->suspect &= ~target_bit(t);
+		zone->to_probe &= ~target_bit(t);
 	monitor->states[t].check_us =
 	    now_us + (monitor->states[t].needs_round ? CHECK_MIN_US : CHECK_US);
 	start_job(monitor, &monitor->jobs[FIRST_CHECK + t], t, zone, now_us);
@@ -440,7 +440,8 @@ run_check(struct monitor *monitor, size_t t, uint64_t now_us)
 		start_check(monitor, t, next_in_round(monitor, t), now_us);
 		return UINT64_MAX;
 	}
-	zone = next_zone(monitor, t, &monitored->next_suspect, select_suspect);
+	zone =
+	    next_zone(monitor, t, &monitored->next_to_probe, select_to_probe);
 	monitored->needs_check = zone != NULL;
 	if (zone != NULL)
 		start_check(monitor, t, zone, now_us);

@@ -46,14 +46,14 @@ struct monitor_target {
 	struct probe_health health;
 	bool is_reported; /* the parent has the current health */
 	bool needs_round;
-	bool needs_check; /* some zone may be suspect, or failing */
+	bool needs_check; /* some zone may be failing, or need a probe */
 	uint64_t poll_us, check_us; /* earliest next poll and check */
 	/* Start of the oldest poll since the last response; UINT64_MAX:
 	 * none. */
 	uint64_t unanswered_us;
 	uint64_t round_us; /* start of the current round; 0: there is none */
 	/* Indexes into the table of zones, at which to continue. */
-	size_t next_polled, next_in_round, next_suspect;
+	size_t next_polled, next_in_round, next_to_probe;
 	uint8_t response[DNS_MSG_MAX]; /* to the poll */
 };
 

@@ -3,7 +3,7 @@
 
 #include <stdarg.h>
 
-#define FILL_HINT "fill zones outside sync_zones with \"ddns-muxctl sync\""
+#define FILL_ADVICE "fill zones outside sync_zones with \"ddns-muxctl sync\""
 
 struct diff {
 	void (*emit)(void *arg, const char *line);
@@ -106,13 +106,13 @@ compare_targets(
 		const struct conf_target *a = conf_find_target(old, b->name);
 
 		if (a == NULL) {
-			emit(diff, "target %s: added: " FILL_HINT, b->name);
+			emit(diff, "target %s: added: " FILL_ADVICE, b->name);
 			continue;
 		}
 		snprintf(prefix, sizeof(prefix), "target %s: ", b->name);
 		compare_group(diff, prefix, &conf_table_target, a, b);
 		if (has_new_zones(&a->zones, &b->zones))
-			emit(diff, "%snew zones: " FILL_HINT, prefix);
+			emit(diff, "%snew zones: " FILL_ADVICE, prefix);
 		if (a->tsig.is_unsigned || b->tsig.is_unsigned)
 			continue;
 		strlcat(prefix, "tsig ", sizeof(prefix));

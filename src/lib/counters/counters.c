@@ -6,10 +6,10 @@
 struct counter_row {
 	const char *name;
 	unsigned flags;
-	const char *hint;
+	const char *message;
 };
 
-#define X(symbol, name, family, flags, hint) {name, flags, hint},
+#define X(symbol, name, family, flags, message) {name, flags, message},
 static const struct counter_row client_rows[] = {
     [STAT_NO_CAUSE] = {"none", 0, NULL},
     [STAT_EDIT_UNDONE] = {"edit_undone", 0,
@@ -27,9 +27,9 @@ counters_name(enum counter counter)
 }
 
 const char *
-counters_hint(enum counter counter)
+counters_message(enum counter counter)
 {
-	return client_rows[counter].hint;
+	return client_rows[counter].message;
 }
 
 const char *
@@ -39,9 +39,9 @@ counters_target_name(enum target_counter counter)
 }
 
 const char *
-counters_target_hint(enum target_counter counter)
+counters_target_message(enum target_counter counter)
 {
-	return target_rows[counter].hint;
+	return target_rows[counter].message;
 }
 
 bool

@@ -7,7 +7,7 @@
  *   name    name in the log and in "ddns-muxctl stats"
  *   family  Prometheus family (see metrics.c), or NONE if it is not exported
  *   flags   its properties as the cause of a failure
- *   hint    log text, "event (cause); remedy", or NULL if it is not logged
+ *   message log text, "event (cause); remedy", or NULL if it is not logged
  *
  * Threads: struct stats and struct key_stats belong to a worker's main thread.
  *   struct target_stats is written by the thread that performs the target's
@@ -27,7 +27,7 @@
 #include "lib/dns/dns.h"
 #include "lib/dns/name.h"
 
-/* Ends a hint. "ddns-muxctl lookup" itself omits it. */
+/* Ends a message. "ddns-muxctl lookup" itself omits it. */
 #define STATS_SEE_LOOKUP "; see \"ddns-muxctl lookup\""
 
 /* The properties of a cause in STATS_LIST. */
@@ -262,7 +262,7 @@ enum target_cause_flag {
 };
 
 /*
- * Per-target counters. Those with a hint also serve as error codes.
+ * Per-target counters. Those with a message also serve as error codes.
  * SHORT_RESPONSE to INVALID_TSIG_ERROR describe an invalid response, which may
  * be spoofed; those from TIMEOUT onwards describe a failed request.
  */
@@ -479,13 +479,13 @@ struct totals {
 const char *counters_name(enum counter counter);
 
 /* Returns the static log text of a counter, or NULL if it is not logged. */
-const char *counters_hint(enum counter counter);
+const char *counters_message(enum counter counter);
 
 /* Returns the name of a target counter, a static string. */
 const char *counters_target_name(enum target_counter counter);
 
 /* Returns the static log text of a target counter, or NULL for a non-error. */
-const char *counters_target_hint(enum target_counter counter);
+const char *counters_target_message(enum target_counter counter);
 
 /* Returns whether a cause has any of these flags (enum cause_flag). */
 bool counters_has(enum counter cause, unsigned flags);

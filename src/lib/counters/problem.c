@@ -24,7 +24,7 @@ problem_add_reason(
 		sbuf_addf(text, " returned %s", rcode_text(problem->rcode));
 	if (problem->targets != 0)
 		sbuf_add(text, ": ");
-	sbuf_add(text, counters_hint(problem->cause));
+	sbuf_add(text, counters_message(problem->cause));
 }
 
 void
@@ -43,7 +43,7 @@ is_valid(const struct problem *problem, const struct conf *conf)
 	sa_family_t family = problem->address.sa.sa_family;
 
 	return problem->cause < STAT_COUNT &&
-	       counters_hint(problem->cause) != NULL &&
+	       counters_message(problem->cause) != NULL &&
 	       (problem->key < conf->nclients ||
 		   problem->key == PROBLEM_NO_KEY) &&
 	       !targets_any_from(problem->targets, conf->ntargets) &&

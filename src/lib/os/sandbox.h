@@ -42,7 +42,7 @@ struct sandbox_worker {
 extern const char sandbox_name[];
 /* Precedes other advice in the log if the parent cannot write a file: how the
  * sandbox can cause that, or "" if it cannot. */
-extern const char sandbox_write_hint[];
+extern const char sandbox_write_advice[];
 
 /* Performs the steps that require root. Call before privs_drop(). */
 void sandbox_init_privileged(void);
@@ -60,6 +60,6 @@ bool sandbox_fail(const char *what);
 
 /* Returns a static log message suffix if termination by signo suggests a
  * sandbox violation, otherwise "". */
-const char *sandbox_hint(int signo);
+const char *sandbox_advice(int signo);
 
 #endif

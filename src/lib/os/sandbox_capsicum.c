@@ -18,7 +18,7 @@
 #define EMPTY_DIR "/var/empty"
 
 const char sandbox_name[] = "Capsicum rights, no new privileges";
-const char sandbox_write_hint[] = "";
+const char sandbox_write_advice[] = "";
 
 void
 sandbox_init_privileged(void)
@@ -122,7 +122,7 @@ sandbox_worker(const struct sandbox_worker *worker)
 }
 
 const char *
-sandbox_hint(int signo)
+sandbox_advice(int signo)
 {
 	(void)signo;
 	return "";

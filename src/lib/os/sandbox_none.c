@@ -3,7 +3,7 @@
 #include "lib/os/sandbox.h"
 
 const char sandbox_name[] = "none";
-const char sandbox_write_hint[] = "";
+const char sandbox_write_advice[] = "";
 
 void
 sandbox_init_privileged(void)
@@ -33,7 +33,7 @@ sandbox_worker(const struct sandbox_worker *worker)
 }
 
 const char *
-sandbox_hint(int signo)
+sandbox_advice(int signo)
 {
 	(void)signo;
 	return "";

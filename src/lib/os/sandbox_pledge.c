@@ -14,7 +14,7 @@
 #include "lib/os/privs.h"
 
 const char sandbox_name[] = "pledge, unveil";
-const char sandbox_write_hint[] =
+const char sandbox_write_advice[] =
     "a directory that was created or configured after start-up requires a "
     "restart (unveil); otherwise, ";
 
@@ -92,7 +92,7 @@ sandbox_worker(const struct sandbox_worker *worker)
 }
 
 const char *
-sandbox_hint(int signo)
+sandbox_advice(int signo)
 {
 	return signo == SIGABRT
 		   ? ": possible pledge violation; run \"ddns-mux -d\" in a "

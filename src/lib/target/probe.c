@@ -176,14 +176,14 @@ clock_text(const struct probe_step *step, char buf[PROBE_TEXT_MAX])
 	return buf;
 }
 
-/* The cause is untrusted input and may name a counter that has no hint. */
+/* The cause is untrusted input and may name a counter that has no message. */
 static const char *
 cause_text(const struct probe_step *step)
 {
-	const char *hint =
-	    counters_target_hint((enum target_counter)step->cause);
+	const char *message =
+	    counters_target_message((enum target_counter)step->cause);
 
-	return hint != NULL ? hint : "no valid response";
+	return message != NULL ? message : "no valid response";
 }
 
 const char *

@@ -63,21 +63,22 @@ level_of(enum target_counter cause)
 		   : LEVEL_WARNING;
 }
 
-/* Logs "event: detail; remedy", with event and remedy from the cause's hint. */
+/* Logs "event: detail; remedy", with event and remedy from the cause's message.
+ */
 static void
 log_failure(const struct target *target, const struct request *req,
     enum target_counter cause, const char *detail, unsigned suppressed)
 {
 	char addr[ADDR_TEXT_MAX], name_buf[NAME_TEXT_MAX], buf[LOG_LINE_MAX];
-	const char *hint = counters_target_hint(cause);
-	size_t event_len = strcspn(hint, ";");
+	const char *message = counters_target_message(cause);
+	size_t event_len = strcspn(message, ";");
 	struct sbuf line;
 	struct name name;
 
 	sbuf_init(&line, buf, sizeof(buf));
 	sbuf_addf(&line, "target %s %s: %.*s%s%s%s", target->target->name,
-	    addr_text(&target->addr, addr), (int)event_len, hint,
-	    detail[0] != '\0' ? ": " : "", detail, hint + event_len);
+	    addr_text(&target->addr, addr), (int)event_len, message,
+	    detail[0] != '\0' ? ": " : "", detail, message + event_len);
 	/* Identify the update, so that an operator can check the zone. */
 	if (req != NULL && req->id != 0) {
 		sbuf_addf(&line, " (update id=%s%llu zone=%.*s",

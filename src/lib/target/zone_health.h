@@ -31,7 +31,7 @@ struct zone_health {
 	struct probe_step (*steps)[PROBE_STEPS]; /* the last probe, by target */
 
 	/* For the worker's use. */
-	uint32_t suspect; /* targets that need another probe */
+	uint32_t to_probe; /* targets that need another probe */
 	uint32_t unreported; /* targets whose last probe the parent lacks */
 };
 

@@ -128,7 +128,7 @@ static const struct metric daemon_metrics[] = {
 };
 
 static const struct metric worker_metrics[] = {
-#define X(symbol, name, family, flags, hint) \
+#define X(symbol, name, family, flags, message) \
 	METRIC(stats, count[STAT_##symbol], name, family),
     STATS_LIST(X)
 #undef X
@@ -142,7 +142,7 @@ static const struct metric worker_metrics[] = {
 };
 
 static const struct metric target_metrics[] = {
-#define X(symbol, name, family, flags, hint) \
+#define X(symbol, name, family, flags, message) \
 	METRIC(target_values, count[TSTAT_##symbol], name, family),
     TARGET_STATS_LIST(X)
 #undef X

@@ -86,10 +86,10 @@ error_text(const struct key_error *error, char text[ERROR_TEXT_MAX])
 	enum counter cause = (enum counter)error->cause;
 
 	if (!counters_has(cause, CAUSE_LOGS_RCODE))
-		return counters_hint(cause) != NULL ? counters_hint(cause)
-						    : counters_name(cause);
+		return counters_message(cause) != NULL ? counters_message(cause)
+						       : counters_name(cause);
 	snprintf(text, ERROR_TEXT_MAX, "%s: %s", rcode_text(error->rcode),
-	    counters_hint(cause));
+	    counters_message(cause));
 	return text;
 }
 

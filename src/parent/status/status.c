@@ -208,7 +208,7 @@ describe_limits(FILE *out, const struct status *status,
 		unsigned long long count = status->sum->worker.count[limits[i]];
 
 		snprintf(text, sizeof(text), "%llu time%s since the start: %s",
-		    count, count == 1 ? "" : "s", counters_hint(limits[i]));
+		    count, count == 1 ? "" : "s", counters_message(limits[i]));
 		if (count > 0)
 			line(out, "limit", text);
 	}

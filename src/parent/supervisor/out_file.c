@@ -77,5 +77,5 @@ out_file_end(
 	else
 		log_warn("%s \"%s\": %s; %scheck that the service user can "
 			 "write to the directory",
-		    setting, path, strerror(error), sandbox_write_hint);
+		    setting, path, strerror(error), sandbox_write_advice);
 }

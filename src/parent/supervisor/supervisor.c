@@ -258,7 +258,7 @@ handle_worker_exit(struct supervisor *supervisor, struct generation *generation,
 	if (WIFSIGNALED(status))
 		log_error("worker %zu, pid %ld, was killed by signal %d%s",
 		    child->index, (long)child->pid, WTERMSIG(status),
-		    sandbox_hint(WTERMSIG(status)));
+		    sandbox_advice(WTERMSIG(status)));
 	else if (generation->state != GENERATION_DRAINING ||
 		 WEXITSTATUS(status) != 0)
 		log_error("worker %zu, pid %ld, exited with status %d",

@@ -23,7 +23,7 @@ is_address_free(struct listener *listener)
 }
 
 static const char *
-bind_error_hint(int error)
+bind_error_advice(int error)
 {
 	if (error == EADDRINUSE)
 		return "; check for another daemon (changing to or from a "
@@ -65,7 +65,7 @@ open_listener(struct listener *listener, const struct addr *addr, bool is_tcp,
 	return true;
 fail:
 	log_error("cannot listen on %s %s: %s%s", proto, addr_text(addr, text),
-	    strerror(errno), bind_error_hint(errno));
+	    strerror(errno), bind_error_advice(errno));
 	while (listener->nfds > 0)
 		sock_close(listener->fds[--listener->nfds]);
 	return false;

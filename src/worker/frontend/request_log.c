@@ -68,7 +68,7 @@ request_log_cause(struct worker_stats *stats, enum counter cause,
 	if (req->id != 0 &&
 	    update_first_name(req->data, req->len, &req->msg, &first))
 		add_name(&line, "name", &first);
-	sbuf_addf(&line, ": %s", counters_hint(cause));
+	sbuf_addf(&line, ": %s", counters_message(cause));
 	warn(&line, nsuppressed);
 }
 
@@ -200,7 +200,7 @@ request_log_update(struct frontend *frontend, const struct slot *slot)
 		enum counter counter = found[i];
 
 		stats->worker.count[counter]++;
-		sbuf_addf(&line, ": %s", counters_hint(counter));
+		sbuf_addf(&line, ": %s", counters_message(counter));
 		suppressed = 0;
 		/* In a synced zone a missed update is repaired. */
 		if (log_rate_allow(&stats->rates[counter], frontend->now_us,

@@ -76,7 +76,7 @@ worker_stats_count(struct worker_stats *stats, enum counter cause,
     const struct addr *from, const struct request *req)
 {
 	stats->worker.count[cause]++;
-	if (counters_hint(cause) != NULL)
+	if (counters_message(cause) != NULL)
 		request_log_cause(stats, cause, from, req);
 }
 
@@ -239,7 +239,7 @@ count_rejection(struct worker_stats *stats, const struct slot *slot,
 			counter = KSTAT_SOURCE_DENIED;
 	}
 	count_for_key(stats, client, counter);
-	is_error = client != NULL && counters_hint(cause) != NULL &&
+	is_error = client != NULL && counters_message(cause) != NULL &&
 		   DNS_OPCODE(slot->req.msg.flags) == OPCODE_UPDATE;
 	if (is_error && is_verified) {
 		worker_stats_count_problem(stats, slot, &problem);

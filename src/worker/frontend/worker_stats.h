@@ -65,7 +65,8 @@ bool worker_stats_init(struct worker_stats *stats, const struct conf *conf,
 /* Frees what worker_stats_init() allocated. */
 void worker_stats_free(struct worker_stats *stats);
 
-/* Increments a counter, and logs its counters_hint(), if any (rate-limited). */
+/* Increments a counter, and logs its counters_message(), if any (rate-limited).
+ */
 void worker_stats_count(struct worker_stats *stats, enum counter cause,
     const struct addr *from, const struct request *req);
 /* Counts a failed update whose TSIG is valid. Logs it, and reports it to the

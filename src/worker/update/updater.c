@@ -243,9 +243,9 @@ updater_abort(struct updater *updater)
 
 /* Lets an update be forwarded, unless it has an error already. */
 static void
-admit(struct updater *updater, struct update *update, enum counter error)
+reserve(struct updater *updater, struct update *update, enum counter error)
 {
-	enum counter cause = updater->setup.admit(updater->setup.arg, update);
+	enum counter cause = updater->setup.reserve(updater->setup.arg, update);
 
 	if (cause == STAT_NO_CAUSE)
 		cause = error;
@@ -269,7 +269,7 @@ end_coalescing(struct updater *updater, struct update *update)
 	    updater->now_us +
 		updater->setup.conf->client_deadline_ms * UINT64_C(1000));
 	set_state(updater, update, UPDATE_QUEUED, 0);
-	admit(updater, update, STAT_NO_CAUSE);
+	reserve(updater, update, STAT_NO_CAUSE);
 }
 
 void
@@ -293,7 +293,7 @@ updater_submit(struct updater *updater, struct update *update,
 	if (error == STAT_NO_CAUSE)
 		original = name_table_find_original(update);
 	if (original == NULL) {
-		admit(updater, update, error);
+		reserve(updater, update, error);
 		return;
 	}
 	assert(original->retry == NULL);

@@ -104,7 +104,7 @@ struct updater_setup {
 	struct stamp_cache *stamp_cache;
 	/* Called before an update is QUEUED. Returns STAT_NO_CAUSE, or why it
 	 * is not forwarded. */
-	enum counter (*admit)(void *arg, struct update *update);
+	enum counter (*reserve)(void *arg, struct update *update);
 	/* Called once when update->rcode is final. */
 	void (*respond)(void *arg, struct update *update);
 	/* Called once after that, when update and its message are no longer

@@ -31,15 +31,15 @@ test_names_are_valid_and_unique(void **state)
 		names[i] = counters_target_name((enum target_counter)i);
 		check_name(names[i], names, i);
 	}
-	/* Every error counter has a hint for the log. */
+	/* Every error counter has a message for the log. */
 	for (i = STAT_TCP_LIMIT; i < STAT_COUNT; i++)
 		check_row(counters_name((enum counter)i),
-		    counters_hint((enum counter)i) != NULL);
+		    counters_message((enum counter)i) != NULL);
 	for (i = TSTAT_SHORT_RESPONSE; i < TSTAT_COUNT; i++)
 		check_row(counters_target_name((enum target_counter)i),
-		    counters_target_hint((enum target_counter)i) != NULL);
-	check_row("accepted", counters_hint(STAT_ACCEPTED) == NULL);
-	check_row("none", counters_target_hint(TSTAT_NO_CAUSE) == NULL);
+		    counters_target_message((enum target_counter)i) != NULL);
+	check_row("accepted", counters_message(STAT_ACCEPTED) == NULL);
+	check_row("none", counters_target_message(TSTAT_NO_CAUSE) == NULL);
 }
 
 /* A frame holds BLOCK_KEYS_MAX keys, each preceded by its index. */

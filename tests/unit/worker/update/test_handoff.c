@@ -44,7 +44,7 @@ target_cancel(struct target *t, struct job_id job_id)
 }
 
 static enum counter
-admit(void *arg, struct update *u)
+reserve(void *arg, struct update *u)
 {
 	(void)arg;
 	(void)u;
@@ -101,7 +101,7 @@ set_up(void **state)
 	handoff =
 	    handoff_new(&(struct handoff_setup){&conf, targets, zones, ""});
 	updater = updater_new(&(struct updater_setup){&conf, targets, zones,
-	    handoff, &stamps, admit, ignore, ignore, NULL});
+	    handoff, &stamps, reserve, ignore, ignore, NULL});
 	assert_true(handoff != NULL && updater != NULL);
 	status[1].state = SYNC_IN_SYNC;
 	status[1].serial = SERIAL;
