@@ -16,7 +16,7 @@ struct probe_client {
 	struct target *target;
 	struct wakeup wakeup;
 	uint8_t response[DNS_MSG_MAX];
-	size_t response_len; /* 0: there was no verified response */
+	size_t response_len; /* 0: there was no authenticated response */
 };
 
 /* Starts a client for conf->targets[index]; the arguments must outlive it.

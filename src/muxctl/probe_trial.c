@@ -244,7 +244,7 @@ describe_query(const struct probe_step *step, struct sbuf *error)
 	if (!step->has_response)
 		sbuf_addf(error, "no response to a query below _ddns-mux: %s",
 		    probe_no_response_text(step));
-	else if (!step->is_verified)
+	else if (!step->is_authenticated)
 		sbuf_addf(error,
 		    "the response for a missing bookkeeping record is not "
 		    "signed with our key (%s), so it comes from another "

@@ -226,7 +226,7 @@ monitor_note_update(struct monitor *monitor, const struct name *name,
 		const struct probe_result success = {.target = (uint32_t)t,
 		    .steps[PROBE_UPDATE] = {.is_done = true,
 			.has_response = true,
-			.is_verified = true,
+			.is_authenticated = true,
 			.rcode = RCODE_NOERROR}};
 
 		store_probe(monitor, zone, &success);

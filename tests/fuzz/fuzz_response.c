@@ -77,7 +77,7 @@ check(const uint8_t *data, size_t len, const struct forward_response *a)
 	bool has_tc = len > 2 && (data[2] & 2) != 0;
 
 	FUZZ_CHECK(len < 12 || a->rcode == (data[3] & 15u));
-	FUZZ_CHECK(!a->is_verified || is_ours);
+	FUZZ_CHECK(!a->is_authenticated || is_ours);
 	FUZZ_CHECK((a->kind == FORWARD_VALID) ==
 		   (is_valid && !has_tc && t.error == 0));
 	FUZZ_CHECK(a->kind != FORWARD_FAILED || is_ours);

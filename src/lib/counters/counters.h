@@ -36,7 +36,7 @@ enum cause_flag {
 	CAUSE_KEY_FAULT = 1
 			  << 1, /* concerns every request of the key's holder */
 	CAUSE_NO_KEY_ERROR = 1 << 2, /* is no fault of the key's holder */
-	CAUSE_VERIFIED = 1 << 3, /* drops an update whose TSIG is valid */
+	CAUSE_AUTHENTICATED = 1 << 3, /* drops an update whose TSIG is valid */
 	CAUSE_LOGS_ZONE = 1 << 4, /* its message names the zone */
 	CAUSE_LOGS_RECORD = 1 << 5, /* its message names the denied record */
 	CAUSE_LOGS_TIME = 1 << 6, /* its message has the Time Signed */
@@ -152,14 +152,14 @@ enum cause_flag {
 	X(INVALID_SOURCE, "invalid_source", DROPPED, 0, \
 	    "message dropped " \
 	    "(source is port 0 or a local listening address)") \
-	X(INFLIGHT_LIMIT, "inflight_limit", DROPPED, CAUSE_VERIFIED, \
+	X(INFLIGHT_LIMIT, "inflight_limit", DROPPED, CAUSE_AUTHENTICATED, \
 	    "update dropped (too many in flight, in total or for this " \
 	    "key); check the latency of the servers, or raise " \
 	    "max_inflight_updates") \
 	X(STALE_REQUEST, "stale_request", DROPPED, 0, \
 	    "request dropped (too long in the receive queue); " \
 	    "check the load on this host, or raise client_deadline_ms") \
-	X(TARGETS_DISABLED, "targets_disabled", DROPPED, CAUSE_VERIFIED, \
+	X(TARGETS_DISABLED, "targets_disabled", DROPPED, CAUSE_AUTHENTICATED, \
 	    "update dropped (every target of this zone is disabled); " \
 	    "run \"ddns-muxctl enable TARGET\"") \
 	X(CRYPTO_ERROR, "crypto_error", DROPPED, 0, \
@@ -174,7 +174,7 @@ enum cause_flag {
 	    "update dropped " \
 	    "(possible replay: same message from a different source)") \
 	X(OUTSIDE_REPLAY_WINDOW, "outside_replay_window", DROPPED, \
-	    CAUSE_VERIFIED, \
+	    CAUSE_AUTHENTICATED, \
 	    "update dropped " \
 	    "(signed before the oldest entry of a full replay cache); " \
 	    "check the client's clock, or raise replay_cache_size") \
@@ -343,7 +343,7 @@ enum target_counter {
 /*
  * Per-key counters. NOERROR to NO_RESPONSE are the results of accepted updates.
  * Anyone can put a key's name in a request, so a rejection before the MAC is
- * verified need not have been caused by the key's holder.
+ * authenticated need not have been caused by the key's holder.
  */
 #define KEY_STATS_LIST(X) \
 	X(ACCEPTED, "accepted", NONE) \
@@ -423,8 +423,8 @@ struct stats {
 	uint64_t responses[RESPONSES_COUNT];
 };
 
-/* Snapshot of a target's statistics. Only verified responses are counted by
- * RCODE. */
+/* Snapshot of a target's statistics. Only authenticated responses are counted
+ * by RCODE. */
 struct target_values {
 	uint64_t count[TSTAT_COUNT];
 	uint64_t gauge[TGAUGE_COUNT];

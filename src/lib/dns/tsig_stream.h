@@ -22,8 +22,8 @@ struct tsig_stream {
 };
 
 /*
- * Starts verifying a stream, given the verified TSIG of its first message. All
- * later MACs must have the same length.
+ * Starts verifying a stream, given the authenticated TSIG of its first message.
+ * All later MACs must have the same length.
  */
 void tsig_stream_init_verify(
     struct tsig_stream *stream, struct hmac *hmac, const struct tsig *first);
@@ -33,7 +33,8 @@ void tsig_stream_init_sign(
 /* Signs the next message, which is in writer. Sets writer->failed on error. */
 void tsig_stream_write(struct tsig_stream *stream, struct wr *writer,
     const struct tsig_params *params);
-/* Adds an unsigned message; it is untrusted until a later one is verified. */
+/* Adds an unsigned message; it is untrusted until a later one is authenticated.
+ */
 enum tsig_result tsig_stream_add_unsigned(
     struct tsig_stream *stream, const uint8_t *wire, size_t len);
 /*

@@ -34,9 +34,9 @@ size_t query_rewrite_remove_foreign(
     const struct request *req, uint8_t *wire, size_t len);
 
 /*
- * Rewrites a target's verified response in place: restores the client's ID, and
- * signs with hmac if the query was signed. If it exceeds limit, omits the
- * additional section or sets TC. wire holds DNS_MSG_MAX bytes, len of them
+ * Rewrites a target's authenticated response in place: restores the client's
+ * ID, and signs with hmac if the query was signed. If it exceeds limit, omits
+ * the additional section or sets TC. wire holds DNS_MSG_MAX bytes, len of them
  * used. Returns the new length, or 0 if parsing or signing fails.
  */
 size_t query_rewrite_response(const struct request *req, struct hmac *hmac,

@@ -39,9 +39,9 @@ struct request {
 	bool is_dry_run; /* a client's update, reduced to its prerequisites */
 };
 
-/* Returns whether two verified UDP requests have the same key, and are equal
- * apart from their IDs and additional sections. Kea repeats an update in this
- * way after its timeout. */
+/* Returns whether two authenticated UDP requests have the same key, and are
+ * equal apart from their IDs and additional sections. Kea repeats an update in
+ * this way after its timeout. */
 bool request_is_repetition(const struct request *a, const struct request *b);
 
 #endif

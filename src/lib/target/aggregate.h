@@ -17,8 +17,8 @@
 /* What a target's result means for the confirmation of an update. */
 enum outcome_class {
 	OUTCOME_PENDING, /* no result yet */
-	OUTCOME_APPLIED, /* verified NOERROR */
-	OUTCOME_PREREQUISITE, /* verified prerequisite failure */
+	OUTCOME_APPLIED, /* authenticated NOERROR */
+	OUTCOME_PREREQUISITE, /* authenticated prerequisite failure */
 	OUTCOME_REFUSED, /* definite rejection, such as REFUSED or NOTAUTH */
 	OUTCOME_FAILED /* no valid response, or SERVFAIL; may be transient */
 };
@@ -31,7 +31,7 @@ struct outcome {
 	uint32_t ms; /* time from submission to result */
 };
 
-/* Returns the class of a verified RCODE for this kind of update. */
+/* Returns the class of an authenticated RCODE for this kind of update. */
 enum outcome_class aggregate_classify(unsigned rcode, enum update_kind kind);
 
 /* Returns the targets in set (bit i is outcomes[i]) with an outcome of this

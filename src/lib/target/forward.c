@@ -108,12 +108,12 @@ zone_matches(const struct forward_context *ctx, const struct msg *msg)
 }
 
 static void
-classify_verified(const struct msg *msg, const struct tsig *tsig,
+classify_authenticated(const struct msg *msg, const struct tsig *tsig,
     struct forward_response *resp)
 {
 	struct rd other;
 
-	resp->is_verified = true;
+	resp->is_authenticated = true;
 	resp->target_time = tsig->time_signed;
 	if (tsig->error == TSIG_ERROR_NONE) {
 		resp->kind = (msg->flags & DNS_FLAG_TC) != 0 ? FORWARD_TRUNCATED
@@ -169,10 +169,10 @@ classify_signed(const struct forward_context *ctx, const uint8_t *wire,
 	}
 	switch (tsig_verify(wire, msg->tsig_start, tsig, &policy)) {
 	case TSIG_OK:
-		classify_verified(msg, tsig, resp);
+		classify_authenticated(msg, tsig, resp);
 		return;
 	case TSIG_BADTIME:
-		resp->is_verified = true;
+		resp->is_authenticated = true;
 		resp->target_time = tsig->time_signed;
 		set_failed(resp, TSTAT_CLOCK_SKEW);
 		return;
@@ -217,7 +217,7 @@ forward_check_response(const struct forward_context *ctx, const uint8_t *wire,
 	} else if (!zone_matches(ctx, &msg)) {
 		set_ignored(resp, TSTAT_WRONG_ZONE);
 	} else if (ctx->tsig->is_unsigned) {
-		classify_verified(&msg, &no_tsig, resp);
+		classify_authenticated(&msg, &no_tsig, resp);
 	} else if (msg.tsig_start == 0) {
 		classify_unsigned(&msg, resp);
 	} else {

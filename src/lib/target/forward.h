@@ -39,8 +39,8 @@ size_t forward_write(const struct request *req, const struct conf_tsig *tsig,
 /* What the validation of a response has found. */
 enum forward_status {
 	FORWARD_NO_RESPONSE, /* nothing received */
-	FORWARD_IGNORED, /* invalid or unverified; see cause */
-	FORWARD_VALID, /* verified; see rcode */
+	FORWARD_IGNORED, /* invalid or unauthenticated; see cause */
+	FORWARD_VALID, /* authenticated; see rcode */
 	FORWARD_FAILED, /* TSIG error, clock skew or HMAC failure; see cause */
 	FORWARD_TRUNCATED, /* retry over TCP */
 };
@@ -49,11 +49,11 @@ enum forward_status {
 struct forward_response {
 	enum forward_status kind;
 	enum target_counter cause;
-	unsigned rcode; /* from the header, even if unverified */
-	unsigned error; /* TSIG error, even if unverified */
+	unsigned rcode; /* from the header, even if unauthenticated */
+	unsigned error; /* TSIG error, even if unauthenticated */
 	bool has_records; /* the answer section is not empty */
-	bool is_verified;
-	uint64_t target_time; /* Unix time from a verified TSIG, else 0 */
+	bool is_authenticated;
+	uint64_t target_time; /* Unix time from an authenticated TSIG, else 0 */
 };
 
 /* The request and the key against which a response is validated. */

@@ -59,9 +59,10 @@ probe_store_result(struct probe_step *step, const struct outcome *outcome,
 	if (received == NULL)
 		return;
 	step->has_response = true;
-	step->is_verified = received->is_verified;
+	step->is_authenticated = received->is_authenticated;
 	step->has_records = received->has_records;
-	step->has_clock = received->is_verified && received->target_time != 0;
+	step->has_clock =
+	    received->is_authenticated && received->target_time != 0;
 	step->rcode = (uint8_t)received->rcode;
 	step->error = (uint16_t)received->error;
 	step->offset_s = step->has_clock ? offset_s : 0;
@@ -142,7 +143,7 @@ probe_decode_result(const struct stats_frame *frame, size_t ntargets,
 bool
 probe_is_valid(const struct probe_step *step)
 {
-	return step->is_verified && step->cause == TSTAT_NO_CAUSE;
+	return step->is_authenticated && step->cause == TSTAT_NO_CAUSE;
 }
 
 static bool
@@ -228,13 +229,13 @@ update_text(
 	return buf;
 }
 
-/* Infers a likely cause from unverified responses. For an unknown zone, Knot
- * returns REFUSED to the query and NOTAUTH to the update. For an unknown key,
- * Knot 3.4 returns NOTAUTH to both, without a TSIG record. For any TSIG
+/* Infers a likely cause from unauthenticated responses. For an unknown zone,
+ * Knot returns REFUSED to the query and NOTAUTH to the update. For an unknown
+ * key, Knot 3.4 returns NOTAUTH to both, without a TSIG record. For any TSIG
  * failure, PowerDNS returns NOTAUTH to the query and REFUSED to the update. */
 static const char *
-unverified_text(const struct probe_step *query, const struct probe_step *update,
-    char buf[PROBE_TEXT_MAX])
+unauthenticated_text(const struct probe_step *query,
+    const struct probe_step *update, char buf[PROBE_TEXT_MAX])
 {
 	const struct probe_step *step = query->has_response ? query : update;
 	unsigned error = query->error != 0 ? query->error : update->error;
@@ -313,5 +314,5 @@ probe_text(const struct probe_result *result, char buf[PROBE_TEXT_MAX])
 	if (probe_is_valid(query) || probe_is_valid(update))
 		return update_text(
 		    update, query->has_records || probe_is_valid(update), buf);
-	return unverified_text(query, update, buf);
+	return unauthenticated_text(query, update, buf);
 }

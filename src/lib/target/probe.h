@@ -43,7 +43,7 @@ void probe_build(
 struct probe_step {
 	bool is_done : 1; /* the step was attempted */
 	bool has_response : 1; /* rcode and error are valid */
-	bool is_verified : 1;
+	bool is_authenticated : 1;
 	bool has_records : 1; /* the answer section is not empty */
 	bool has_clock : 1; /* offset_s is valid */
 	uint8_t rcode;
@@ -84,7 +84,7 @@ void probe_store_result(struct probe_step *step, const struct outcome *outcome,
 bool probe_is_tsig_error(const struct probe_step *step);
 /* Returns whether the step failed without a response, which ends the probe. */
 bool probe_is_fatal(const struct probe_step *step);
-/* Returns whether the response is TSIG-verified and has no TSIG error. */
+/* Returns whether the response is authenticated and has no TSIG error. */
 bool probe_is_valid(const struct probe_step *step);
 /* Explains why a step received no response. */
 const char *probe_no_response_text(const struct probe_step *step);
@@ -104,10 +104,10 @@ bool probe_decode_result(const struct stats_frame *frame, size_t ntargets,
 
 #define PROBE_TEXT_MAX 256
 
-/* Returns whether the update received a verified NOERROR response, and no later
- * step an invalid one. */
+/* Returns whether the update received an authenticated NOERROR response, and no
+ * later step an invalid one. */
 bool probe_is_ok(const struct probe_result *result);
-/* Returns whether the update received a verified REFUSED response. */
+/* Returns whether the update received an authenticated REFUSED response. */
 bool probe_is_refused(const struct probe_result *result);
 /* Returns the diagnosis for operators, either in buf or as a static string. */
 const char *probe_text(

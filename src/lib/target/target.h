@@ -39,7 +39,7 @@ struct target_result {
 	struct job_id job_id;
 	struct outcome outcome;
 	struct forward_response received; /* last response, even if invalid */
-	size_t response_len; /* length of the verified response, or 0 */
+	size_t response_len; /* length of the authenticated response, or 0 */
 	bool is_unreachable; /* connecting failed, or the target is silent */
 };
 

@@ -16,7 +16,7 @@
 
 #define ID_TRIES 64 /* at most a few hundred of 65536 IDs are in use */
 
-static void handle_verified(
+static void handle_authenticated(
     struct target *target, struct pending *pending, size_t response_len);
 static void handle_invalid(struct target *target, struct pending *pending);
 static void retry_over_tcp(struct target *target, struct pending *pending);
@@ -192,7 +192,7 @@ target_request_handle_response(
 	case FORWARD_VALID:
 		if (pending->response != NULL)
 			memcpy(pending->response, wire, len);
-		handle_verified(target, pending, len);
+		handle_authenticated(target, pending, len);
 		break;
 	case FORWARD_TRUNCATED:
 		retry_over_tcp(target, pending);
@@ -214,9 +214,9 @@ target_request_handle_response(
 	return true;
 }
 
-/* Completes the request with the RCODE of its verified response. */
+/* Completes the request with the RCODE of its authenticated response. */
 static void
-handle_verified(
+handle_authenticated(
     struct target *target, struct pending *pending, size_t response_len)
 {
 	static const enum target_counter counters[] = {
@@ -301,8 +301,8 @@ static void
 retry_over_tcp(struct target *target, struct pending *pending)
 {
 	target_request_warn(target, pending, TSTAT_TRUNCATED, "%s",
-	    pending->received.is_verified ? "possibly already applied"
-					  : "unsigned");
+	    pending->received.is_authenticated ? "possibly already applied"
+					       : "unsigned");
 	if (pending->proto == PROTO_TCP) {
 		target_request_fail(target, pending, TSTAT_TRUNCATED_TCP);
 		return;

@@ -63,23 +63,24 @@ verify(struct xfr_in *transfer, const uint8_t *wire, size_t len,
 	    .now_s = now_s};
 	enum tsig_result result;
 
-	transfer->is_verified =
+	transfer->is_authenticated =
 	    transfer->tsig->is_unsigned || msg->tsig_start != 0;
 	if (transfer->tsig->is_unsigned)
 		return true;
-	if (transfer->is_verified &&
+	if (transfer->is_authenticated &&
 	    (!name_eq(&tsig->key, &transfer->tsig->name) ||
 		!name_eq(&tsig->alg, &transfer->tsig->alg->wire)))
 		return fail(transfer, "response is signed with the wrong key");
-	if (transfer->state == XFR_REQUESTED && transfer->is_verified) {
-		/* The first message is verified like any signed response. */
+	if (transfer->state == XFR_REQUESTED && transfer->is_authenticated) {
+		/* The first message is authenticated like any signed response.
+		 */
 		result = tsig_verify(wire, msg->tsig_start, tsig, &policy);
 		if (result == TSIG_OK)
 			tsig_stream_init_verify(
 			    &transfer->stream, transfer->hmac, tsig);
 	} else if (transfer->state == XFR_REQUESTED) {
 		result = TSIG_BADSIG;
-	} else if (transfer->is_verified) {
+	} else if (transfer->is_authenticated) {
 		result = tsig_stream_verify(
 		    &transfer->stream, wire, msg->tsig_start, tsig);
 	} else {
@@ -93,7 +94,7 @@ verify(struct xfr_in *transfer, const uint8_t *wire, size_t len,
 	case TSIG_FAILED:
 		return fail(transfer, "HMAC computation failed");
 	default:
-		return fail(transfer, transfer->is_verified
+		return fail(transfer, transfer->is_authenticated
 					  ? "TSIG verification failed"
 					  : "response is not signed");
 	}
@@ -168,7 +169,7 @@ xfr_in_next_rr(struct xfr_in *transfer, struct rr *rr)
 	/* The apex SOA starts and ends the transfer (RFC 5936 2.2). */
 	if (!name_eq(&rr->owner, transfer->zone))
 		return fail_record(transfer, rr, "out-of-zone record");
-	if (transfer->state == XFR_STARTED && !transfer->is_verified)
+	if (transfer->state == XFR_STARTED && !transfer->is_authenticated)
 		return fail(transfer, "last response is not signed");
 	if (transfer->state == XFR_REQUESTED)
 		transfer->serial = msg_soa_serial(rr);

@@ -54,7 +54,7 @@ struct xfr_in {
 	struct tsig_stream stream;
 
 	/* State of the current response. */
-	bool is_verified; /* has a valid TSIG, or the target has no key */
+	bool is_authenticated; /* has a valid TSIG, or the target has no key */
 	struct rd records;
 	unsigned nrecords; /* still to be read */
 	unsigned steps_left; /* work limit for name decompression */

@@ -72,9 +72,9 @@ bool session_delays_urgent_work(struct session *session);
 
 /* Starts a request: a SOA query, or an UPDATE to which the caller adds. */
 struct builder *session_request(struct session *session, unsigned opcode);
-/* Returns whether a response's RCODE is accepted: it is verified, or is REFUSED
- * or NOTAUTH without a TSIG. Knot does not sign what its ACL denies, and a
- * forged refusal only causes a retry. No I/O. */
+/* Returns whether a response's RCODE is accepted: it is authenticated, or is
+ * REFUSED or NOTAUTH without a TSIG. Knot does not sign what its ACL denies,
+ * and a forged refusal only causes a retry. No I/O. */
 bool session_accepts_response(const struct forward_response *response);
 /* Sends the session_request() and waits for the response, subject to
  * timeout_ms. Returns the RCODE, SESSION_FAILED or SESSION_TOO_LARGE. After an

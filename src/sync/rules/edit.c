@@ -130,8 +130,8 @@ has_endangered_records(const struct edit_view *view, const struct diff *diff)
  * copy brings records of its own, or to another source.
  *
  * A flag on another target is left from an earlier sync_edits_from, or from a
- * backup, and is removed. But if it has appeared on a verified target, another
- * daemon has written it. Then both flags stay, and neither counts.
+ * backup, and is removed. But if it has appeared on an uninterrupted target,
+ * another daemon has written it. Then both flags stay, and neither counts.
  */
 static enum edit_right
 judge_right(struct edit_state *edits, const struct edit_view *view,
@@ -141,14 +141,14 @@ judge_right(struct edit_state *edits, const struct edit_view *view,
 
 	if ((view->source & view->read & ~view->flagged) != 0)
 		edits->must_revoke = false;
-	if ((others & view->verified) != 0)
+	if ((others & view->uninterrupted) != 0)
 		return RIGHT_CONTESTED;
 	if (edits->right == RIGHT_CONTESTED &&
 	    (others != 0 || !view->is_complete))
 		return RIGHT_CONTESTED;
 	if (others != 0) {
 		/* The copies may have diverged while both had a flag. */
-		if ((view->source & view->verified) == 0)
+		if ((view->source & view->uninterrupted) == 0)
 			edits->must_revoke = true;
 		edits->delayed_until_us = view->now_us + EDIT_DELAY_US;
 		return RIGHT_REVOKED;
@@ -298,16 +298,17 @@ claim_edit_versions(
 
 /*
  * Returns whether the source's copy of a name cannot come from a restore. If
- * the source returns to a snapshot together with this daemon, it stays verified
- * and seems unchanged, but the connections to the other targets break.
+ * the source returns to a snapshot together with this daemon, it stays
+ * uninterrupted and seems unchanged, but the connections to the other targets
+ * break.
  */
 static bool
 is_restore_excluded(const struct edit_view *view, const struct diff *diff,
     const struct diff_name *name)
 {
-	if ((view->source & view->verified) == 0)
+	if ((view->source & view->uninterrupted) == 0)
 		return false;
-	if ((view->read & ~view->verified) == 0)
+	if ((view->read & ~view->uninterrupted) == 0)
 		return true;
 	return diff_has_baseline(diff) &&
 	       !diff_is_unchanged(diff, name, source_of(view));
@@ -394,9 +395,9 @@ plan_edit_version(const struct edit_view *view, const struct stamp *held,
  * Rule 6 (Edit). Different data at one version is a conflict, unless the source
  * has the right to edit. Then its RRset gets the next edit version.
  *
- * A verified source is never behind on an edit version: if it lacks one, it was
- * edited again. It gets that version without the records, and the next pass
- * finds an ordinary edit.
+ * An uninterrupted source is never behind on an edit version: if it lacks one,
+ * it was edited again. It gets that version without the records, and the next
+ * pass finds an ordinary edit.
  *
  * What has appeared between the two transfers waits for the next pass. It may
  * be part of a larger loss, or of a restore.

@@ -53,7 +53,7 @@ struct edit_view {
 	uint32_t flagged; /* those of them with the right in their marker */
 	/* A pass has found them in sync, and they have since neither lost a
 	 * connection nor lowered their serial. So they were not restored. */
-	uint32_t verified;
+	uint32_t uninterrupted;
 	bool is_complete; /* all targets were read */
 	struct marker top; /* see struct copies */
 	uint64_t now_us;

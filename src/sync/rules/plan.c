@@ -188,7 +188,7 @@ plan_repairs(struct plan *plan, struct diff *diff)
 	plan->edit_view = (struct edit_view){.source = plan->edit_source,
 	    .read = plan->read,
 	    .current = plan->copies.current,
-	    .verified = plan->verified,
+	    .uninterrupted = plan->uninterrupted,
 	    .is_complete = plan_is_complete(plan),
 	    .top = plan->copies.top,
 	    .now_us = plan->start_us};
@@ -210,11 +210,11 @@ plan_repairs(struct plan *plan, struct diff *diff)
 }
 
 uint32_t
-plan_verified(const struct plan *plan)
+plan_uninterrupted(const struct plan *plan)
 {
 	bool has_other_flag =
 	    (plan->edit_view.flagged & ~plan->edit_source) != 0;
-	uint32_t verified = 0;
+	uint32_t uninterrupted = 0;
 	size_t t;
 
 	/* A flag that is still being removed must not pass for a new one. */
@@ -222,9 +222,9 @@ plan_verified(const struct plan *plan)
 		return 0;
 	TARGETS_FOREACH (t, plan->copies.current) {
 		if (plan->findings[t].overdue == 0)
-			verified |= target_bit(t);
+			uninterrupted |= target_bit(t);
 	}
-	return verified;
+	return uninterrupted;
 }
 
 /* Joining copies */

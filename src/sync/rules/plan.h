@@ -39,7 +39,7 @@ struct plan {
 	uint32_t targets; /* that serve the zone */
 	uint32_t enabled; /* those of them that are not disabled */
 	uint32_t edit_source; /* see conf_edit_source() */
-	uint32_t verified; /* see struct edit_view */
+	uint32_t uninterrupted; /* see struct edit_view */
 	uint64_t start_us; /* of the pass, by mono_us() */
 	struct edit_state *edits; /* updated by plan_repairs() */
 	/* The lineage and the floor that earlier passes saw; updated. */
@@ -92,7 +92,7 @@ void plan_repairs(struct plan *plan, struct diff *diff);
  * that get a new version of any name. */
 uint32_t plan_versions(const struct plan *plan, struct diff *diff);
 /* Returns the targets that this pass verifies; see struct edit_view. */
-uint32_t plan_verified(const struct plan *plan);
+uint32_t plan_uninterrupted(const struct plan *plan);
 /* Returns the marker with which a joining copy is filled. */
 struct marker plan_join(
     const struct plan *plan, const struct marker *own, uint64_t nonce);

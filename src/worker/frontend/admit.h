@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * Admission control for verified updates: capacity and the replay cache.
+ * Admission control for authenticated updates: capacity and the replay cache.
  * Threads: the worker's main thread.
  */
 #ifndef WORKER_FRONTEND_ADMIT_H

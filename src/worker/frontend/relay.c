@@ -252,7 +252,7 @@ queue_result(struct relay *relay, const struct relay_origin *origin,
 	return relay_send(relay, result.from, &result, NULL);
 }
 
-/* Submits an update that another worker has verified and relayed. */
+/* Submits an update that another worker has authenticated and relayed. */
 static void
 accept_relayed(
     struct relay *relay, const struct relay_msg *msg, const uint8_t *wire)

@@ -2,7 +2,7 @@
 /*
  * Forwarding between workers. An update is relayed to the worker that owns its
  * zone: the shard, chosen by route_shard(). The result returns to the origin
- * worker, which verified the request and signs the response.
+ * worker, which authenticated the request and signs the response.
  * Ownership: the parent creates a socket pair per worker before forking, so
  * queued messages survive a worker's restart.
  * Threads: the worker's main thread.

@@ -89,7 +89,7 @@ size_t replay_shared_size(size_t nsets);
 void replay_init(struct replay *replay, size_t nsets,
     struct replay_entry *local, struct replay_shared *shared);
 
-/* Looks up a TSIG-verified update, and records it if it is new. With
+/* Looks up an authenticated update, and records it if it is new. With
  * REPLAY_RESEND, *entry points to the cached result. */
 enum replay_result replay_check(struct replay *replay,
     const struct request *req, const struct addr *source, uint64_t now_s,

@@ -16,8 +16,8 @@ void respond_finish(struct frontend *frontend, const struct slot *slot,
 /* Completes a request without a response. */
 void respond_drop(
     struct frontend *frontend, const struct slot *slot, enum counter cause);
-/* Fails a verified request. A UDP client gets no response and will retry; a TCP
- * client gets SERVFAIL. */
+/* Fails an authenticated request. A UDP client gets no response and will retry;
+ * a TCP client gets SERVFAIL. */
 void respond_fail(
     struct frontend *frontend, const struct slot *slot, enum counter cause);
 /* Responds to an accepted update with rcode, unless the setting "unconfirmed"

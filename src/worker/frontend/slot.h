@@ -34,7 +34,7 @@ struct query_state {
 	bool is_sent;
 	bool is_refused; /* the last target returned REFUSED */
 	uint32_t untried; /* set of targets not yet tried */
-	size_t response_len; /* last verified response's length, or 0 */
+	size_t response_len; /* last authenticated response's length, or 0 */
 };
 
 /* Identifies a relayed update (relay.h) in the worker that received it. */
@@ -112,8 +112,9 @@ void slot_free(struct slots *slots);
  * are several keys, each has a share of the update slots (lib/base/share.h). */
 bool slot_is_available(
     const struct slots *slots, const struct conf *conf, uint32_t key);
-/* Returns whether a verified query can be accepted. Half of the query slots are
- * reserved for signed queries, and several keys share them in the same way. */
+/* Returns whether an authenticated query can be accepted. Half of the query
+ * slots are reserved for signed queries, and several keys share them in the
+ * same way. */
 bool slot_is_available_for_query(const struct slots *slots,
     const struct conf *conf, const struct request *req);
 /* Stores a message in slot; wire may be slot->data. slot->origin must already

@@ -100,7 +100,7 @@ report_early(struct worker_stats *stats)
 		stats->early_us = *stats->now_us + EARLY_INTERVAL_US;
 }
 
-/* Keeps the failure of a verified update as the last error of its key. */
+/* Keeps the failure of an authenticated update as the last error of its key. */
 static void
 note_key_error(struct worker_stats *stats, const struct slot *slot,
     const struct problem *problem)
@@ -221,8 +221,9 @@ static void
 count_rejection(struct worker_stats *stats, const struct slot *slot,
     enum counter cause, const struct response *sent)
 {
-	bool is_verified = (sent != NULL && sent->sign == RESPONSE_SIGNED) ||
-			   counters_has(cause, CAUSE_VERIFIED);
+	bool is_authenticated =
+	    (sent != NULL && sent->sign == RESPONSE_SIGNED) ||
+	    counters_has(cause, CAUSE_AUTHENTICATED);
 	const struct conf_client *client = slot->req.client;
 	enum key_counter counter = counters_key_cause(cause);
 	struct key_error error = {.at_us = *stats->now_us,
@@ -241,7 +242,7 @@ count_rejection(struct worker_stats *stats, const struct slot *slot,
 	count_for_key(stats, client, counter);
 	is_error = client != NULL && counters_message(cause) != NULL &&
 		   DNS_OPCODE(slot->req.msg.flags) == OPCODE_UPDATE;
-	if (is_error && is_verified) {
+	if (is_error && is_authenticated) {
 		worker_stats_count_problem(stats, slot, &problem);
 		return;
 	}

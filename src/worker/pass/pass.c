@@ -230,22 +230,22 @@ supersede_backlogs(struct run *run)
 	}
 }
 
-/* Returns the targets that cannot have been restored since they were
- * verified. */
+/* Returns the targets that cannot have been restored since a pass found them in
+ * sync. */
 static uint32_t
-find_verified(const struct pass *pass)
+find_uninterrupted(const struct pass *pass)
 {
 	struct pass_memory *memory = pass->memory;
-	uint32_t verified = 0;
+	uint32_t uninterrupted = 0;
 	size_t t;
 
 	TARGETS_FOREACH (t, pass->targets) {
 		if (targets_contain(memory->rolled_back, t))
-			memory->verified_us[t] = 0;
-		if (memory->verified_us[t] > pass->reconnected_us[t])
-			verified |= target_bit(t);
+			memory->uninterrupted_us[t] = 0;
+		if (memory->uninterrupted_us[t] > pass->reconnected_us[t])
+			uninterrupted |= target_bit(t);
 	}
-	return verified;
+	return uninterrupted;
 }
 
 /* Logs what the pass has decided about each name that differs. */
@@ -314,12 +314,12 @@ compare(struct run *run)
 		return COMPARISON_IMPOSSIBLE;
 
 	find_in_flight(run);
-	run->plan.verified = find_verified(pass);
+	run->plan.uninterrupted = find_uninterrupted(pass);
 	plan_repairs(&run->plan, &run->diff);
 	if (log_is_enabled(LEVEL_DEBUG))
 		log_verdicts(run);
-	TARGETS_FOREACH (t, plan_verified(&run->plan))
-		pass->memory->verified_us[t] = pass->start_us;
+	TARGETS_FOREACH (t, plan_uninterrupted(&run->plan))
+		pass->memory->uninterrupted_us[t] = pass->start_us;
 	TARGETS_FOREACH (t, session->targets) {
 		if (run->plan.findings[t].has_persistent_miss)
 			publish_behind(&run->publish, t);

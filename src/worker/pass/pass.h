@@ -30,8 +30,8 @@ struct pass_memory {
 	uint32_t witnesses[CONF_TARGETS_MAX]; /* see struct plan */
 	/* Targets whose serial has decreased; the caller adds to this. */
 	uint32_t rolled_back;
-	/* By target: the start of the last pass that has verified it, or 0. */
-	uint64_t verified_us[CONF_TARGETS_MAX];
+	/* By target: the start of the last pass that found it in sync, or 0. */
+	uint64_t uninterrupted_us[CONF_TARGETS_MAX];
 	uint32_t unmarked; /* targets whose missing marker has been logged */
 	struct pass_repairs repairs[CONF_TARGETS_MAX]; /* not yet logged */
 	struct edit_state edits;

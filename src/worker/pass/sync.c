@@ -208,7 +208,7 @@ omit_pass(struct sync_zone *zone, uint64_t start_us)
 		zone->status[t].state = SYNC_IN_SYNC;
 		zone->status[t].pass_us = zone->schedule.compared_us;
 		zone->status[t].unchanged_us = start_us;
-		zone->memory.verified_us[t] = start_us;
+		zone->memory.uninterrupted_us[t] = start_us;
 	}
 }
 

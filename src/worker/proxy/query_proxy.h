@@ -6,7 +6,7 @@
  *
  *   waiting -> sent  the best remaining target has capacity
  *   sent -> waiting  an error RCODE, or a timeout
- *   sent -> done     a verified NOERROR or NXDOMAIN
+ *   sent -> done     an authenticated NOERROR or NXDOMAIN
  *   waiting -> done  no target is left, or none had capacity in time
  *
  * Ownership: the worker. Threads: its main thread.
@@ -40,8 +40,8 @@ struct query_proxy {
 	uint64_t backoff_until_us[CONF_TARGETS_MAX];
 };
 
-/* Accepts the verified query in the spare slot (worker/frontend/slot.h), or
- * fails it if too many queries are in flight or rate_limit is exceeded. */
+/* Accepts the authenticated query in the spare slot (worker/frontend/slot.h),
+ * or fails it if too many queries are in flight or rate_limit is exceeded. */
 void query_proxy_submit(struct query_proxy *proxy, struct slot *slot);
 /* Handles a target's result for slot: responds, or tries the next target. */
 void query_proxy_handle_result(struct query_proxy *proxy, struct slot *slot,

@@ -101,8 +101,8 @@ forward_records(struct xfr_thread *thread, const uint8_t *wire, size_t len)
 
 	if (!xfr_in_handle_response(&thread->xfr, wire, len, wall_s()))
 		return thread->xfr.error;
-	/* Never sign records that are not yet verified. */
-	if (!thread->xfr.is_verified)
+	/* Never sign records that are not yet authenticated. */
+	if (!thread->xfr.is_authenticated)
 		return "target does not sign every message";
 	while (xfr_in_next_rr(&thread->xfr, &rr)) {
 		if (conf_is_sync_metadata(thread->conf, &rr.owner))

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * Proxies zone transfers in a small thread pool, so that large zones and slow
- * clients do not delay updates. Each message from the target is verified before
- * its records are re-signed; sync metadata is left out. Memory use is
+ * clients do not delay updates. Each message from the target is authenticated
+ * before its records are re-signed; sync metadata is left out. Memory use is
  * independent of the zone's size.
  * Ownership: the worker. Threads: its main thread calls these functions.
  * Errors: logged. The client gets an error RCODE or, once the transfer has

@@ -28,7 +28,7 @@ struct fanout {
 	struct outcome outcomes[CONF_TARGETS_MAX];
 };
 
-/* Initialises fanout for a verified update. */
+/* Initialises fanout for an authenticated update. */
 void fanout_init(struct fanout *fanout, const struct conf *conf,
     const struct request *req, uint64_t deadline_us);
 /* Returns whether a failed update gets no response, rather than SERVFAIL. */

@@ -120,9 +120,9 @@ struct updater *updater_new(const struct updater_setup *setup);
 /* Frees the updater, after the targets have stopped. Accepts NULL. */
 void updater_free(struct updater *updater);
 
-/* Queues a verified request. The caller provides the memory of update; that,
- * req and from must stay valid until the release. deadline_us is the time of
- * arrival plus client_deadline_ms. */
+/* Queues an authenticated request. The caller provides the memory of update;
+ * that, req and from must stay valid until the release. deadline_us is the time
+ * of arrival plus client_deadline_ms. */
 void updater_submit(struct updater *updater, struct update *update,
     const struct request *req, const struct addr *from, uint64_t deadline_us,
     void *arg);

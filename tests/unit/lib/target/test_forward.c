@@ -228,7 +228,7 @@ struct row {
 	size_t cut;
 	unsigned more; /* added to ARCOUNT for .after */
 	const char *after;
-	bool is_verified;
+	bool is_authenticated;
 	unsigned rcode;
 	long long target_off; /* clock skew, if not time_off */
 };
@@ -242,14 +242,14 @@ struct row {
 		__VA_ARGS__ \
 	}
 #define VALID(n, m, ...) \
-	ROW(n, m, VALID, TSTAT_NO_CAUSE, .is_verified = true, __VA_ARGS__)
+	ROW(n, m, VALID, TSTAT_NO_CAUSE, .is_authenticated = true, __VA_ARGS__)
 #define IGN(n, m, c, ...) ROW(n, m, IGNORED, TSTAT_##c, __VA_ARGS__)
 /* A response with a valid MAC that is ignored for its TSIG Error field. */
 #define BAD_ERROR(n, m, ...) \
-	ROW(n, m, IGNORED, TSTAT_INVALID_TSIG_ERROR, .is_verified = true, \
+	ROW(n, m, IGNORED, TSTAT_INVALID_TSIG_ERROR, .is_authenticated = true, \
 	    __VA_ARGS__)
 #define FAIL(n, m, c, ...) \
-	ROW(n, m, FAILED, TSTAT_##c, .is_verified = true, __VA_ARGS__)
+	ROW(n, m, FAILED, TSTAT_##c, .is_authenticated = true, __VA_ARGS__)
 
 static const struct row responses[] = {
     VALID("NOERROR", RESPONSE("a800")),
@@ -334,9 +334,9 @@ static const struct row responses[] = {
     BAD_ERROR("error 1, signed", RESPONSE("a800"), .tsig = {.error = 1}),
 
     ROW("signed TC", RESPONSE("aa00"), TRUNCATED, TSTAT_NO_CAUSE,
-	.is_verified = true),
+	.is_authenticated = true),
     ROW("signed TC: RCODE", RESPONSE("aa06"), TRUNCATED, TSTAT_NO_CAUSE,
-	.is_verified = true, .rcode = 6),
+	.is_authenticated = true, .rcode = 6),
     ROW("TC: unsigned", RESPONSE("aa00"), TRUNCATED, TSTAT_UNSIGNED, UNSIGNED),
     ROW("TC: truncated in the TSIG", RESPONSE("aa00"), TRUNCATED,
 	TSTAT_MALFORMED, .cut = 10),
@@ -436,8 +436,9 @@ test_responses_are_verified(void **state)
 		check_row_int(row->name, a.kind, row->kind);
 		check_row_int(row->name, a.cause, row->cause);
 		check_row_int(row->name, a.rcode, row->rcode);
-		check_row_int(row->name, a.is_verified, row->is_verified);
-		if (row->is_verified && row->kind != FORWARD_IGNORED)
+		check_row_int(
+		    row->name, a.is_authenticated, row->is_authenticated);
+		if (row->is_authenticated && row->kind != FORWARD_IGNORED)
 			check_row_int(row->name, a.target_time,
 			    BUILD_NOW + (row->target_off != 0
 						? row->target_off
@@ -545,7 +546,7 @@ check_flips(const struct sent *sent, struct build_out *o)
 		    row, sizeof(row), "octet %zu bit %zu", bit / 8, bit % 8);
 		check_row_int(
 		    row, a.kind, harmless ? FORWARD_VALID : FORWARD_IGNORED);
-		check_row_int(row, a.is_verified, harmless);
+		check_row_int(row, a.is_authenticated, harmless);
 	}
 }
 
@@ -573,7 +574,7 @@ test_mutated_responses_are_ignored(void **state)
 		for (len = 0; len < o.len; len++) {
 			check_exact(&sent.e, o.data, len, &a);
 			check_row_int(rows[i].name, a.kind, FORWARD_IGNORED);
-			check_row_int(rows[i].name, a.is_verified, false);
+			check_row_int(rows[i].name, a.is_authenticated, false);
 		}
 	}
 }

@@ -71,8 +71,8 @@ test_shortest_and_longest_zones_fit(void **state)
 	}
 #define SIGNED(code, ...) \
 	{ \
-		.is_done = true, .has_response = true, .is_verified = true, \
-		.rcode = RCODE_##code, __VA_ARGS__ \
+		.is_done = true, .has_response = true, \
+		.is_authenticated = true, .rcode = RCODE_##code, __VA_ARGS__ \
 	}
 #define UNSIGNED(code, ...) \
 	{ \
@@ -178,7 +178,7 @@ test_every_cause_has_a_diagnosis(void **state)
 		for (flags = 0; flags < 64; flags++) {
 			struct probe_step q = {.is_done = (flags & 1) != 0,
 			    .has_response = (flags & 2) != 0,
-			    .is_verified = (flags & 4) != 0,
+			    .is_authenticated = (flags & 4) != 0,
 			    .cause = (flags & 8) != 0 ? (uint16_t)cause : 0};
 			struct probe_step u = q;
 			struct probe_result r = {.steps = {q, u}};
@@ -243,7 +243,7 @@ test_results_are_stored(void **state)
 	struct forward_response received = {.rcode = RCODE_REFUSED,
 	    .error = 17,
 	    .has_records = true,
-	    .is_verified = true,
+	    .is_authenticated = true,
 	    .target_time = 1};
 	struct probe_step s;
 
@@ -255,11 +255,11 @@ test_results_are_stored(void **state)
 	check_row("timeout is fatal", probe_is_fatal(&s));
 	probe_store_result(&s, &good, &received, -5);
 	check_row("signed response",
-	    s.has_response && s.is_verified && s.has_records && s.has_clock &&
-		s.offset_s == -5 && s.rcode == RCODE_REFUSED && s.error == 17 &&
-		s.cause == TSTAT_NO_CAUSE);
+	    s.has_response && s.is_authenticated && s.has_records &&
+		s.has_clock && s.offset_s == -5 && s.rcode == RCODE_REFUSED &&
+		s.error == 17 && s.cause == TSTAT_NO_CAUSE);
 	check_row("response is not fatal", !probe_is_fatal(&s));
-	received.is_verified = false;
+	received.is_authenticated = false;
 	probe_store_result(&s, &timed_out, &received, -5);
 	check_row("unsigned response", s.has_response && !s.has_clock &&
 					   s.offset_s == 0 &&

@@ -287,7 +287,7 @@ test_unsigned_target_is_supported(void **state)
 	assert_int_equal(msg_parse(wire, len, &m), MSG_OK);
 	assert_int_equal(m.tsig_start, 0);
 	deliver(x, wire, write_response("-2 " SOA H1_A, wire), &out);
-	assert_true(x->is_verified);
+	assert_true(x->is_authenticated);
 	deliver(x, wire, write_response("-1 " SOA, wire), &out);
 	assert_int_equal(x->state, XFR_ENDED);
 	assert_string_equal(text, H1_TEXT);

@@ -211,7 +211,7 @@ test_untrusted_text_is_escaped(void **state)
 	t->refusal.steps[PROBE_QUERY] = t->refusal.steps[PROBE_UPDATE] =
 	    (struct probe_step){.is_done = true,
 		.has_response = true,
-		.is_verified = true,
+		.is_authenticated = true,
 		.has_records = true};
 	t->refusal.steps[PROBE_UPDATE].rcode = RCODE_REFUSED;
 	assert_true(name_from_text(HOSTILE, &t->refusal.zone));

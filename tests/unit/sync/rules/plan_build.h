@@ -32,7 +32,7 @@ struct copy {
 
 /* The last pass, and what passes remember. */
 struct passes {
-	uint32_t source, verified;
+	uint32_t source, uninterrupted;
 	uint64_t now_us;
 	struct diff diff;
 	struct plan plan;
@@ -66,7 +66,7 @@ plan_pass(struct passes *p, const struct copy copies[COPIES])
 	p->plan = (struct plan){.targets = targets,
 	    .enabled = targets,
 	    .edit_source = p->source,
-	    .verified = p->verified,
+	    .uninterrupted = p->uninterrupted,
 	    .start_us = p->now_us,
 	    .edits = &p->edits,
 	    .witnesses = p->witnesses};

@@ -33,10 +33,10 @@ check_step(struct passes *p, const struct step *s)
 	uint32_t flagged = 0;
 	size_t t;
 
-	p->verified &= ~s->restarted;
+	p->uninterrupted &= ~s->restarted;
 	p->now_us += s->is_later ? EDIT_DELAY_US : 0;
 	plan_pass(p, s->copies);
-	p->verified |= plan_verified(&p->plan);
+	p->uninterrupted |= plan_uninterrupted(&p->plan);
 	next = plan_markers(&p->plan, p->diff.markers, 0, 0);
 	TARGETS_FOREACH (t, p->plan.read) {
 		if (next.markers[t].has_edit_right)
@@ -220,7 +220,7 @@ test_source_lacks_a_version(void **state)
 	static const struct row {
 		const char *name;
 		struct copy copies[COPIES];
-		uint32_t verified;
+		uint32_t uninterrupted;
 		bool is_kept; /* the source's records */
 	} rows[] = {
 	    {"edited again", {{FLAGGED, "", "a3"}, {CURRENT, "a30+", "a2"}}, 3,
@@ -241,7 +241,8 @@ test_source_lacks_a_version(void **state)
 
 	(void)state;
 	for (row = rows; row < rows + NELEM(rows); row++) {
-		struct passes p = {.source = SOURCE, .verified = row->verified};
+		struct passes p = {
+		    .source = SOURCE, .uninterrupted = row->uninterrupted};
 		const struct diff_name *n;
 
 		plan_pass(&p, row->copies);

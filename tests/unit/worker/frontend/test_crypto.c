@@ -176,7 +176,7 @@ test_target_response_fails(void **state)
 	forward_check_response(&e, w.response, w.response_len, &a);
 	assert_int_equal(a.kind, FORWARD_FAILED);
 	assert_int_equal(a.cause, TSTAT_CRYPTO_ERROR);
-	assert_false(a.is_verified);
+	assert_false(a.is_authenticated);
 }
 
 static void

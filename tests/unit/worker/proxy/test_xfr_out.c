@@ -64,7 +64,7 @@ deliver(struct xfr_in *x, bool is_first)
 	assert_int_equal(m.flags, 0x8400);
 	if (!xfr_in_handle_response(x, out.data, len, BUILD_NOW))
 		fail_msg("rejected: %s", x->error);
-	assert_true(x->is_verified);
+	assert_true(x->is_authenticated);
 	while (xfr_in_next_rr(x, &rr))
 		n++;
 	return n;
