@@ -6,7 +6,7 @@
 
 struct compare {
 	struct session *session;
-	uint32_t targets;
+	target_set targets;
 	bool is_json;
 	struct json json; /* opened at the first zone */
 	size_t nzones; /* compared so far */
@@ -99,7 +99,7 @@ cmd_compare_run(struct session *session, char **words, bool is_json)
 			return ctl_client_fail(
 			    *words, "no such target in the configuration");
 		compare.targets |=
-		    target_bit((size_t)(target - session->conf->targets));
+		    targets_only((size_t)(target - session->conf->targets));
 	}
 	if (named.len > 0)
 		compare_zone(&compare, &named);

@@ -386,9 +386,9 @@ static int
 look_up(struct host_lookup *lookup, const char *operand, bool is_json)
 {
 	struct session *session = lookup->session;
-	uint32_t targets =
-		     UINT32_MAX >> (CONF_TARGETS_MAX - session->conf->ntargets),
-		 silent;
+	target_set targets = UINT32_MAX >>
+			     (CONF_TARGETS_MAX - session->conf->ntargets),
+		   silent;
 	struct host *host = &lookup->host;
 	enum lookup_verdict verdict;
 	char buf[LINE_SIZE];
@@ -406,13 +406,12 @@ look_up(struct host_lookup *lookup, const char *operand, bool is_json)
 	else
 		query_by_address(lookup);
 	select_problems(lookup);
-	host->silent = targets & ~session->targets;
+	host->silent = targets_without(targets, session->targets);
 	silent = host->silent & route_targets(session->conf,
 				    &lookup_verdict_subject(host)->name);
 	if (lookup_verdict_subject(host)->authoritative == 0 && silent != 0)
-		return fail(
-		    session->conf->targets[targets_next(silent, 0)].name,
-		    session->errors[targets_next(silent, 0)]);
+		return fail(session->conf->targets[targets_first(silent)].name,
+		    session->errors[targets_first(silent)]);
 
 	sbuf_init(&sentence, buf, sizeof(buf));
 	verdict = lookup_verdict_judge(host, session->conf, &sentence);

@@ -23,8 +23,9 @@ enum { EXIT_USABLE = 0, EXIT_UNUSABLE = 1 };
 struct run {
 	struct session *session;
 	struct conf conf; /* the session's, with shorter timeouts */
-	uint32_t targets;
-	uint32_t responsive; /* the targets that are done, and have responded */
+	target_set targets;
+	target_set
+	    responsive; /* the targets that are done, and have responded */
 	struct name named; /* the zone on the command line; len 0: none */
 	struct probe_client *clients[CONF_TARGETS_MAX];
 	struct probe first_queries[CONF_TARGETS_MAX];
@@ -191,7 +192,7 @@ static void
 warn_if_partly_signed(
     struct run *run, size_t t, const struct name *zone, struct verdict *verdict)
 {
-	uint32_t others = run->responsive & route_targets(&run->conf, zone);
+	target_set others = run->responsive & route_targets(&run->conf, zone);
 	enum msg_answer own, opposite;
 	bool is_signed;
 	size_t other;
@@ -306,7 +307,7 @@ probe_target(struct run *run, size_t t)
 			probe_zone(run, t, zone, &last);
 	}
 	if (last.steps[PROBE_QUERY].has_response)
-		run->responsive |= target_bit(t);
+		targets_add(&run->responsive, t);
 }
 
 /* Queries all targets at once, so that the timeouts of dead ones overlap. */
@@ -353,7 +354,7 @@ parse_operands(struct run *run, char **words)
 
 	if (words[0] == NULL) {
 		for (t = 0; t < run->conf.ntargets; t++)
-			run->targets |= target_bit(t);
+			targets_add(&run->targets, t);
 		return true;
 	}
 	target = conf_find_target(&run->conf, words[0]);
@@ -362,7 +363,7 @@ parse_operands(struct run *run, char **words)
 		    words[0], "no such target in the configuration");
 		return false;
 	}
-	run->targets = target_bit((size_t)(target - run->conf.targets));
+	run->targets = targets_only((size_t)(target - run->conf.targets));
 	if (words[1] != NULL && !name_from_text(words[1], &run->named)) {
 		(void)ctl_client_fail(words[1], "invalid zone name");
 		return false;

@@ -20,7 +20,7 @@ struct reconcile {
 	struct session *session;
 	struct name zone;
 	struct name_hash hash; /* of options->name */
-	uint32_t targets;
+	target_set targets;
 	size_t source;
 	bool is_synced;
 	bool is_json;
@@ -30,7 +30,7 @@ struct reconcile {
 	/* Results of one comparison. */
 	struct diff diff;
 	struct marker marker; /* the valid one, or none */
-	uint32_t wrong_markers; /* targets whose marker must be replaced */
+	target_set wrong_markers; /* targets whose marker must be replaced */
 	size_t nnames; /* names that differ or have invalid metadata */
 	size_t nreverted; /* RRsets with a higher version than the source's */
 	bool is_refused;
@@ -44,7 +44,8 @@ plan_markers(struct reconcile *reconcile)
 	size_t t;
 
 	reconcile->wrong_markers = reconcile->diff.bad_markers;
-	TARGETS_FOREACH (t, reconcile->targets & ~reconcile->wrong_markers) {
+	TARGETS_FOREACH (
+	    t, targets_without(reconcile->targets, reconcile->wrong_markers)) {
 		if (marker_is_final(&markers[t]) &&
 		    (t == reconcile->source ||
 			!marker_is_final(&reconcile->marker)))
@@ -54,7 +55,7 @@ plan_markers(struct reconcile *reconcile)
 	TARGETS_FOREACH (t, reconcile->targets) {
 		if (marker_is_final(&markers[t]) &&
 		    markers[t].lineage != reconcile->marker.lineage)
-			reconcile->wrong_markers |= target_bit(t);
+			targets_add(&reconcile->wrong_markers, t);
 	}
 }
 
@@ -75,7 +76,7 @@ plan_stamp(struct reconcile *reconcile, struct diff_name *name,
 	name->repair.targets = reconcile->targets;
 	for (rrset = name->records; rrset != NULL;
 	     rrset = diff_next_rrset(rrset)) {
-		if (diff_rrset_changes(rrset) == 0)
+		if (targets_is_empty(diff_rrset_changes(rrset)))
 			continue;
 		highest = version_of(&name->repair.stamp, rrset->type);
 		fits &=
@@ -85,7 +86,7 @@ plan_stamp(struct reconcile *reconcile, struct diff_name *name,
 			continue;
 		/* An update that is newer than this command is not undone. */
 		if (highest > reconcile->start_version)
-			name->repair.targets = 0;
+			name->repair.targets = TARGETS_EMPTY;
 		else
 			reconcile->nreverted++;
 	}
@@ -121,12 +122,13 @@ plan_name(struct reconcile *reconcile, struct diff_name *name)
 		stamps[t].count = 0;
 		is_invalid = true;
 		for (rrset = name->metadata; rrset != NULL; rrset = rrset->next)
-			rrset->wanted &= ~target_bit(t);
+			targets_remove(&rrset->wanted, t);
 	}
-	reconcile->nnames += name->repair.targets != 0 || is_invalid;
+	reconcile->nnames +=
+	    !targets_is_empty(name->repair.targets) || is_invalid;
 	if (reconcile->is_synced && name->repair.targets != 0) {
 		plan_stamp(reconcile, name, stamps);
-		name->is_persistent = name->repair.targets != 0;
+		name->is_persistent = !targets_is_empty(name->repair.targets);
 	}
 }
 
@@ -165,7 +167,7 @@ static void
 remove_invalid(
     struct reconcile *reconcile, struct repair *repair, struct diff_name *name)
 {
-	uint32_t bit = target_bit(repair->target);
+	target_set bit = targets_only(repair->target);
 	struct diff_record *record;
 	struct builder *builder;
 	struct rr rr;
@@ -174,7 +176,7 @@ remove_invalid(
 	for (record = name->metadata; record != NULL; record = record->next) {
 		bool is_replaced = record->type == TYPE_CNAME &&
 				   repair->target == reconcile->source &&
-				   name->repair.targets != 0;
+				   !targets_is_empty(name->repair.targets);
 
 		if ((record->targets & ~record->wanted & bit) == 0)
 			continue;
@@ -202,7 +204,7 @@ remove_invalid(
 			    repair, &rr, false, rcode == RCODE_NOERROR);
 		if (rcode != RCODE_NOERROR)
 			return;
-		record->targets &= ~bit;
+		record->targets = targets_without(record->targets, bit);
 		if (is_replaced)
 			name->repair.written |= bit;
 	}
@@ -238,7 +240,7 @@ write_target(struct reconcile *reconcile, size_t target)
 			continue;
 		is_complete = false;
 		if (target == reconcile->source) {
-			names[i].repair.targets = 0;
+			names[i].repair.targets = TARGETS_EMPTY;
 			names[i].is_persistent = false;
 		}
 	}
@@ -252,7 +254,8 @@ write_plan(struct reconcile *reconcile)
 	    !reconcile->is_synced || write_target(reconcile, reconcile->source);
 	size_t t;
 
-	TARGETS_FOREACH (t, reconcile->targets & ~target_bit(reconcile->source))
+	TARGETS_FOREACH (t, targets_without(reconcile->targets,
+				targets_only(reconcile->source)))
 		is_complete &= write_target(reconcile, t);
 	TARGETS_FOREACH (t, is_complete ? reconcile->wrong_markers : 0) {
 		bool is_invalid =
@@ -276,7 +279,8 @@ warn_of_source(const struct reconcile *reconcile)
 	struct marker top;
 
 	(void)marker_max(reconcile->diff.markers,
-	    reconcile->targets & ~reconcile->wrong_markers, &top);
+	    targets_without(reconcile->targets, reconcile->wrong_markers),
+	    &top);
 	if (reconcile->is_synced && !marker_covers(own, top.purged))
 		printf("; warning: %s is %s: what it lacks would be deleted "
 		       "everywhere\n",
@@ -387,7 +391,8 @@ attempt(struct reconcile *reconcile, bool may_write)
 		skip_future_versions(reconcile);
 	if (reconcile->is_synced)
 		plan_markers(reconcile);
-	if (reconcile->wrong_markers != 0 && reconcile->options->name != NULL)
+	if (!targets_is_empty(reconcile->wrong_markers) &&
+	    reconcile->options->name != NULL)
 		return ctl_client_fail(
 		    "the bookkeeping records are malformed, or come from an "
 		    "unrelated set of name servers",

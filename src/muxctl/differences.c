@@ -56,7 +56,7 @@ next_record(const struct session *session, const struct diff *diff,
 enum differences_status
 differences_find(struct session *session, struct diff *diff, uint64_t settle_us)
 {
-	uint32_t targets = session->targets;
+	target_set targets = session->targets;
 	size_t i = 0;
 
 	session_transfer(session, diff);
@@ -96,7 +96,7 @@ differences_print_rr(const char *prefix, const struct rr *rr)
 
 static void
 print_targets(const struct session *session, const char *prefix,
-    const char *separator, uint32_t targets)
+    const char *separator, target_set targets)
 {
 	size_t t;
 
@@ -108,7 +108,7 @@ print_targets(const struct session *session, const char *prefix,
 
 /* Prints the comment above a group, and returns the prefix of its records. */
 static const char *
-print_heading(const struct session *session, uint32_t targets, size_t source)
+print_heading(const struct session *session, target_set targets, size_t source)
 {
 	bool is_added = (uint64_t)targets >> source & 1;
 	char zone[NAME_TEXT_MAX];
@@ -157,7 +157,7 @@ differences_print(
 
 static void
 print_targets_json(struct json *json, const char *name,
-    const struct session *session, uint32_t targets)
+    const struct session *session, target_set targets)
 {
 	size_t t;
 

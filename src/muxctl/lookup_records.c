@@ -234,12 +234,12 @@ lookup_records_query(struct session *session, struct lookup_records *records)
 		    set, records->having == 0 ? records : NULL);
 
 		if (is_authoritative)
-			records->authoritative |= target_bit(t);
+			targets_add(&records->authoritative, t);
 		if (!is_authoritative ||
 		    (set->count > 0 && is_from_wildcard(session, t, records)))
 			set->count = 0;
 		if (set->count > 0)
-			records->having |= target_bit(t);
+			targets_add(&records->having, t);
 		if (records->having == 0) {
 			records->naddresses = records->ptr.len =
 			    records->cname.len = 0;
@@ -253,7 +253,7 @@ lookup_records_query(struct session *session, struct lookup_records *records)
 bool
 lookup_records_are_equal(const struct lookup_records *records)
 {
-	size_t t, first = targets_next(records->authoritative, 0);
+	size_t t, first = targets_first(records->authoritative);
 
 	TARGETS_FOREACH (t, records->authoritative) {
 		if (!lines_equal(

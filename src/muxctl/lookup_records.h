@@ -21,8 +21,9 @@ struct record_lines {
 /* Zeroed before use, except for the name. */
 struct lookup_records {
 	struct name name;
-	uint32_t authoritative; /* targets that have its zone, and responded */
-	uint32_t having; /* those of them that have records */
+	target_set
+	    authoritative; /* targets that have its zone, and responded */
+	target_set having; /* those of them that have records */
 	struct record_lines targets[CONF_TARGETS_MAX];
 
 	/* These come from the first target in "having". */

@@ -219,7 +219,7 @@ test_transfer(struct session *session, size_t index, const struct name *zone,
 {
 	struct diff diff = {.zone = zone};
 
-	session_begin(session, zone, target_bit(index));
+	session_begin(session, zone, targets_only(index));
 	session_transfer(session, &diff);
 	if (targets_contain(diff.bad_markers, index))
 		session_fail(session, index,

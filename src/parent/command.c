@@ -153,7 +153,7 @@ run_verify(struct command_request *request)
  * zone, and has left a conflict on one of these targets. */
 static bool
 has_conflict(
-    const struct generation *generation, uint32_t targets, uint64_t since_us)
+    const struct generation *generation, target_set targets, uint64_t since_us)
 {
 	const struct metrics_zone *end = generation->zones + generation->nzones;
 	const struct metrics_zone *synced = generation->zones;
@@ -205,7 +205,7 @@ run_wait(struct command_request *request)
 	const struct conf *conf = request->supervisor->current->conf;
 	const struct conf_target *target = NULL;
 	struct peer *peer = request->peer;
-	uint32_t awaited = 0;
+	target_set awaited = TARGETS_EMPTY;
 	size_t i;
 
 	if (request->value != NULL &&
@@ -230,7 +230,7 @@ run_wait(struct command_request *request)
 			continue;
 		if (!health_is_ok(
 			&request->control->health.targets[i], peer->number))
-			awaited |= target_bit(i);
+			targets_add(&awaited, i);
 	}
 	if (awaited == 0)
 		return finish_wait(request, NULL);

@@ -57,11 +57,11 @@ set_health(struct monitor *monitor, size_t t, enum probe_state state,
 	}
 	monitored->is_reported = false;
 	if (state == PROBE_DOWN)
-		monitor->unreachable |= target_bit(t);
+		targets_add(&monitor->unreachable, t);
 }
 
 void
-monitor_request_check(struct monitor *monitor, uint32_t targets)
+monitor_request_check(struct monitor *monitor, target_set targets)
 {
 	size_t t;
 
@@ -79,7 +79,7 @@ monitor_request_check(struct monitor *monitor, uint32_t targets)
 }
 
 void
-monitor_reset(struct monitor *monitor, uint32_t targets)
+monitor_reset(struct monitor *monitor, target_set targets)
 {
 	size_t t;
 
@@ -100,13 +100,13 @@ monitor_note_result(
 	struct monitor_target *monitored = &monitor->states[target];
 
 	if (result->received.kind != FORWARD_NO_RESPONSE) {
-		monitor->unreachable &= ~target_bit(target);
+		targets_remove(&monitor->unreachable, target);
 		monitored->unanswered_us = UINT64_MAX;
 		if (monitored->health.state == PROBE_DOWN)
-			monitor_reset(monitor, target_bit(target));
+			monitor_reset(monitor, targets_only(target));
 	} else if (result->is_unreachable) {
-		monitor->unreachable |= target_bit(target);
-		monitor_request_check(monitor, target_bit(target));
+		targets_add(&monitor->unreachable, target);
+		monitor_request_check(monitor, targets_only(target));
 	}
 }
 
@@ -116,7 +116,7 @@ monitor_note_result(
  * set with this target. Returns NULL if there is none. */
 static struct zone_health *
 next_zone(const struct monitor *monitor, size_t t, size_t *cursor,
-    uint32_t (*select)(const struct zone_health *zone))
+    target_set (*select)(const struct zone_health *zone))
 {
 	size_t i;
 
@@ -130,19 +130,19 @@ next_zone(const struct monitor *monitor, size_t t, size_t *cursor,
 	return NULL;
 }
 
-static uint32_t
+static target_set
 select_synced(const struct zone_health *zone)
 {
 	return zone->is_synced ? zone->targets : 0;
 }
 
-static uint32_t
+static target_set
 select_present(const struct zone_health *zone)
 {
 	return zone->present;
 }
 
-static uint32_t
+static target_set
 select_to_probe(const struct zone_health *zone)
 {
 	return zone->to_probe | zone_health_failing(zone);
@@ -166,7 +166,7 @@ fallback_zone(const struct monitor *monitor, size_t target)
 
 static void
 request_probe(
-    struct monitor *monitor, struct zone_health *zone, uint32_t targets)
+    struct monitor *monitor, struct zone_health *zone, target_set targets)
 {
 	size_t t;
 
@@ -177,19 +177,20 @@ request_probe(
 
 /* Returns the targets that reject our key in every zone that they may have.
  * Knot rejects it in a single zone whose ACL does not name it. */
-static uint32_t
+static target_set
 find_rejecting_key(const struct monitor *monitor)
 {
-	uint32_t rejecting = 0, accepting = 0;
+	target_set rejecting = TARGETS_EMPTY, accepting = TARGETS_EMPTY;
 	size_t i;
 
 	for (i = 0; i < monitor->zones.count; i++) {
 		const struct zone_health *zone = &monitor->zones.zones[i];
 
 		rejecting |= zone->rejecting_key;
-		accepting |= zone->present & ~zone->rejecting_key;
+		accepting |=
+		    targets_without(zone->present, zone->rejecting_key);
 	}
-	return rejecting & ~accepting;
+	return targets_without(rejecting, accepting);
 }
 
 static void
@@ -198,7 +199,7 @@ store_probe(struct monitor *monitor, struct zone_health *zone,
 {
 	size_t index = (size_t)(zone - monitor->zones.zones);
 	bool has_changed = zone_health_store(zone, probe);
-	uint32_t failing = zone_health_failing(zone);
+	target_set failing = zone_health_failing(zone);
 
 	if (has_changed)
 		monitor->rejecting_key = find_rejecting_key(monitor);
@@ -206,14 +207,14 @@ store_probe(struct monitor *monitor, struct zone_health *zone,
 	/* The cause of a failure may have changed, too. */
 	if (!has_changed && !targets_contain(failing, probe->target))
 		return;
-	zone->unreported |= target_bit(probe->target);
+	targets_add(&zone->unreported, probe->target);
 	if (index < monitor->first_unreported)
 		monitor->first_unreported = index;
 }
 
 void
 monitor_note_update(struct monitor *monitor, const struct name *name,
-    uint32_t confirmed, uint32_t failed)
+    target_set confirmed, target_set failed)
 {
 	struct zone_health *zone =
 	    confirmed != 0 ? zone_health_add(&monitor->zones, name)
@@ -222,7 +223,7 @@ monitor_note_update(struct monitor *monitor, const struct name *name,
 
 	if (zone == NULL)
 		return;
-	TARGETS_FOREACH (t, confirmed & ~zone->present) {
+	TARGETS_FOREACH (t, targets_without(confirmed, zone->present)) {
 		const struct probe_result success = {.target = (uint32_t)t,
 		    .steps[PROBE_UPDATE] = {.is_done = true,
 			.has_response = true,
@@ -252,7 +253,7 @@ monitor_report(struct monitor *monitor,
 			probe_encode_result(&probe, &frame);
 			if (!send(arg, &frame))
 				return;
-			zone->unreported &= ~target_bit(t);
+			targets_remove(&zone->unreported, t);
 		}
 		monitor->first_unreported++;
 	}
@@ -386,7 +387,7 @@ end_poll(struct monitor *monitor, const struct monitor_job *job,
 		return;
 	}
 	if (is_tsig_error || query->rcode != RCODE_NOERROR)
-		request_probe(monitor, job->zone, target_bit(t));
+		request_probe(monitor, job->zone, targets_only(t));
 	if (job->zone->is_synced && !is_tsig_error)
 		sync_note_poll(sync_find(monitor->sync, &job->zone->name), t,
 		    monitored->response, result->response_len, job->start_us);
@@ -414,7 +415,7 @@ start_check(struct monitor *monitor, size_t t, struct zone_health *zone,
     uint64_t now_us)
 {
 	if (zone != NULL)
-		zone->to_probe &= ~target_bit(t);
+		targets_remove(&zone->to_probe, t);
 	monitor->states[t].check_us =
 	    now_us + (monitor->states[t].needs_round ? CHECK_MIN_US : CHECK_US);
 	start_job(monitor, &monitor->jobs[FIRST_CHECK + t], t, zone, now_us);
@@ -468,7 +469,7 @@ end_check(struct monitor *monitor, struct monitor_job *job, uint64_t now_us)
 {
 	size_t t = job->result.target;
 	struct monitor_target *monitored = &monitor->states[t];
-	uint32_t changed = 0;
+	target_set changed = TARGETS_EMPTY;
 
 	/* Only polls decide whether the target is down, or merely busy. */
 	if (!job->result.steps[PROBE_QUERY].has_response ||
@@ -489,7 +490,7 @@ end_check(struct monitor *monitor, struct monitor_job *job, uint64_t now_us)
 }
 
 uint64_t
-monitor_run(struct monitor *monitor, uint32_t targets, uint64_t now_us)
+monitor_run(struct monitor *monitor, target_set targets, uint64_t now_us)
 {
 	uint64_t due_us = UINT64_MAX;
 	size_t t;

@@ -64,8 +64,8 @@ struct monitor {
 	struct sync *sync;
 	/* Targets that get no requests from clients: the last request failed to
 	 * connect, or met silence. This precedes PROBE_DOWN. */
-	uint32_t unreachable;
-	uint32_t rejecting_key; /* in all of their zones */
+	target_set unreachable;
+	target_set rejecting_key; /* in all of their zones */
 	struct zone_health_table zones;
 	size_t first_unreported; /* no earlier zone has news for the parent */
 	struct monitor_target *states; /* by target */
@@ -81,7 +81,7 @@ void monitor_free(struct monitor *monitor);
 
 /* Polls and checks these targets when due. Returns when to call it again. */
 uint64_t monitor_run(
-    struct monitor *monitor, uint32_t targets, uint64_t now_us);
+    struct monitor *monitor, target_set targets, uint64_t now_us);
 /* Processes the result of one of the monitor's jobs. */
 void monitor_handle_result(struct monitor *monitor,
     const struct target_result *result, uint64_t now_us);
@@ -93,12 +93,12 @@ void monitor_note_result(
  * prerequisites) and which failed. Its zone is adopted for checks only if one
  * confirmed, so that a client's wrong zone cannot affect a target's health. */
 void monitor_note_update(struct monitor *monitor, const struct name *name,
-    uint32_t confirmed, uint32_t failed);
+    target_set confirmed, target_set failed);
 /* Schedules a poll and a round of checks of these targets, which may have
  * restarted. */
-void monitor_request_check(struct monitor *monitor, uint32_t targets);
+void monitor_request_check(struct monitor *monitor, target_set targets);
 /* Discards the health of these targets. */
-void monitor_reset(struct monitor *monitor, uint32_t targets);
+void monitor_reset(struct monitor *monitor, target_set targets);
 /* Passes frames with the changes of health to send(), until that returns false.
  * The next call continues. */
 void monitor_report(struct monitor *monitor,

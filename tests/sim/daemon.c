@@ -78,7 +78,7 @@ send_settings(struct daemon *d)
 
 	TARGETS_FOREACH (i, d->disabled)
 		s->disabled |=
-		    target_bit(target_of(&d->current->conf, (unsigned)i));
+		    targets_only(target_of(&d->current->conf, (unsigned)i));
 	s->may_serve = count_children(d->previous) == 0;
 	s->verify_us = d->compare_us;
 	CHILDREN_FOREACH (c, d->current)
@@ -366,8 +366,8 @@ daemon_has_target(const struct daemon *d, unsigned server)
 static bool
 is_source(const struct conf *c, unsigned server, unsigned zone)
 {
-	return targets_contain(
-	    conf_edit_source(c, zone_name(zone, APEX)), target_of(c, server));
+	return conf_edit_source(c, zone_name(zone, APEX)) ==
+	       target_of(c, server);
 }
 
 bool

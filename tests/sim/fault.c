@@ -417,7 +417,7 @@ begin(void *incident, uint64_t arg)
 		s->refuses_aaaa = true;
 		break;
 	case FAULT_DISABLED:
-		daemon_disable(d, target_bit(s->index));
+		daemon_disable(d, targets_only(s->index));
 		break;
 	case FAULT_RESTORE:
 	case FAULT_WIPE:

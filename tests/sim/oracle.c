@@ -487,7 +487,7 @@ check_rrset(const struct conn *c, struct history *h, struct op *op,
 	const struct change *change;
 
 	if (new->rrsets[h->rrset].values != 0)
-		h->excluded &= ~target_bit(s->index);
+		h->excluded &= ~targets_only(s->index);
 	if (op != NULL)
 		check_update(s, h, op, new);
 	if (op == NULL && has_clash(h->zone, h->name))
@@ -500,7 +500,7 @@ check_rrset(const struct conn *c, struct history *h, struct op *op,
 		h->replaced[s->index] = committed_data(h, s);
 	for (change = h->changes; change != NULL; change = change->next) {
 		if (change->op != NULL && change->version <= version)
-			change->op->applied |= target_bit(s->index);
+			change->op->applied |= targets_only(s->index);
 	}
 	if (version <= history_version(h, s))
 		return;
@@ -522,7 +522,7 @@ oracle_write(
 		if (!zone_updates_eq(u, &op->update))
 			fail("an update is altered: op %u", u->op);
 		op->process = c->process;
-		op->applied |= target_bit(c->server->index);
+		op->applied |= targets_only(c->server->index);
 	}
 	if (u->zone == PLAIN_ZONE && op != NULL)
 		check_plain_order(c, op);
@@ -604,7 +604,7 @@ note_excluded(const struct history *edited, const struct server *server)
 		if ((history->rrset == RRSET_CNAME) !=
 			(edited->rrset == RRSET_CNAME) &&
 		    history_is_behind(history, server))
-			history->excluded |= target_bit(server->index);
+			history->excluded |= targets_only(server->index);
 	}
 }
 

@@ -109,7 +109,7 @@ conf_is_synced(const struct conf *conf, const struct name *zone)
 	return found != NULL && found->len == zone->len;
 }
 
-uint32_t
+size_t
 conf_edit_source(const struct conf *conf, const struct name *zone)
 {
 	const struct conf_target *target;
@@ -118,9 +118,9 @@ conf_edit_source(const struct conf *conf, const struct name *zone)
 	for (i = 0; i < conf->nsync_edits_from; i++) {
 		target = conf_find_target(conf, conf->sync_edits_from[i]);
 		if (target != NULL && zone_set_covers(&target->zones, zone))
-			return target_bit((size_t)(target - conf->targets));
+			return (size_t)(target - conf->targets);
 	}
-	return 0;
+	return TARGET_NONE;
 }
 
 bool

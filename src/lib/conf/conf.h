@@ -20,61 +20,13 @@
 
 #include "lib/base/addr.h"
 #include "lib/base/log.h"
+#include "lib/conf/targets.h"
 #include "lib/dns/hmac.h"
 #include "lib/dns/name.h"
 
-#define CONF_TARGETS_MAX 32
 #define CONF_WORKERS_MAX 64
 #define CONF_LISTEN_MAX 64
 #define CONF_NAME_MAX 64 /* size of a target's name, including the NUL */
-
-/* Returns the bit of target i in a set of targets, which is a bit mask. */
-static inline uint32_t
-target_bit(size_t i)
-{
-	return UINT32_C(1) << i;
-}
-
-/* Returns whether the set has a target with an index of i (0..32) or more. */
-static inline bool
-targets_any_from(uint32_t set, size_t i)
-{
-	return (uint64_t)set >> i != 0;
-}
-
-/* Returns whether target i is in the set. */
-static inline bool
-targets_contain(uint32_t set, size_t i)
-{
-	return (set >> i & 1) != 0;
-}
-
-/* Returns the first target in the set from number i on, or CONF_TARGETS_MAX. */
-static inline size_t
-targets_next(uint32_t set, size_t i)
-{
-	for (; i < CONF_TARGETS_MAX && set >> i != 0; i++) {
-		if (targets_contain(set, i))
-			return i;
-	}
-	return CONF_TARGETS_MAX;
-}
-
-/* Iterates over a set, which is evaluated again for each step. */
-#define TARGETS_FOREACH(t, set) \
-	for ((t) = 0; ((t) = targets_next((set), (t))) < CONF_TARGETS_MAX; \
-	     (t)++)
-
-/* Returns the number of targets in the set. */
-static inline unsigned
-targets_count(uint32_t set)
-{
-	unsigned n = 0;
-
-	for (; set != 0; set &= set - 1)
-		n++;
-	return n;
-}
 
 /* Lowercase domain names, sorted by name_cmp(). */
 struct zone_set {
@@ -310,11 +262,11 @@ uint64_t conf_max_timeout_us(const struct conf *conf);
 /* Returns whether the zone is one of sync_zones. */
 bool conf_is_synced(const struct conf *conf, const struct name *zone);
 /*
- * Returns the target whose direct edits of a synced zone are replicated, as a
- * set of one: the first in sync_edits_from that serves the zone. Returns 0 if
- * there is none.
+ * Returns the target whose direct edits of a synced zone are replicated: the
+ * first in sync_edits_from that serves the zone, or else TARGET_NONE
+ * (doc/design/SYNC.md 2, rule 6).
  */
-uint32_t conf_edit_source(const struct conf *conf, const struct name *zone);
+size_t conf_edit_source(const struct conf *conf, const struct name *zone);
 /* Returns whether name is at or below _ddns-mux in a synced zone. */
 bool conf_is_sync_metadata(const struct conf *conf, const struct name *name);
 

@@ -324,14 +324,15 @@ warn_sync_zones(struct conf_ctx *ctx)
 }
 
 /* Returns the targets that are the edit source of a zone in sync_zones. */
-static uint32_t
+static target_set
 find_edit_sources(const struct conf *conf)
 {
-	uint32_t sources = 0;
+	target_set sources = TARGETS_EMPTY;
 	size_t i;
 
 	for (i = 0; i < conf->sync_zones.count; i++)
-		sources |= conf_edit_source(conf, &conf->sync_zones.names[i]);
+		sources |= targets_only(
+		    conf_edit_source(conf, &conf->sync_zones.names[i]));
 	return sources;
 }
 
@@ -341,7 +342,7 @@ check_sync_edits_from(struct conf_ctx *ctx)
 	const config_setting_t *list =
 	    config_lookup(&ctx->tree, "sync_edits_from");
 	const struct conf *conf = ctx->conf;
-	uint32_t sources, listed = 0;
+	target_set sources, listed = TARGETS_EMPTY;
 	size_t i, t;
 
 	/* After an error, the names of targets may be missing. */
@@ -370,7 +371,7 @@ check_sync_edits_from(struct conf_ctx *ctx)
 			    "it is not the first listed target of any zone in "
 			    "\"sync_zones\"",
 			    name);
-		listed |= target_bit(t);
+		targets_add(&listed, t);
 	}
 }
 

@@ -46,7 +46,8 @@ is_valid(const struct problem *problem, const struct conf *conf)
 	       counters_message(problem->cause) != NULL &&
 	       (problem->key < conf->nclients ||
 		   problem->key == PROBLEM_NO_KEY) &&
-	       !targets_any_from(problem->targets, conf->ntargets) &&
+	       targets_contain_all(
+		   targets_below(conf->ntargets), problem->targets) &&
 	       (family == AF_UNSPEC || family == AF_INET || family == AF_INET6);
 }
 

@@ -3,15 +3,15 @@
 
 _Static_assert(CONF_TARGETS_MAX <= 32, "target sets are 32-bit masks");
 
-uint32_t
+target_set
 route_targets(const struct conf *conf, const struct name *zone)
 {
-	uint32_t targets = 0;
+	target_set targets = TARGETS_EMPTY;
 	size_t i;
 
 	for (i = 0; i < conf->ntargets; i++) {
 		if (zone_set_covers(&conf->targets[i].zones, zone))
-			targets |= target_bit(i);
+			targets_add(&targets, i);
 	}
 	return targets;
 }
@@ -26,7 +26,7 @@ route_strategy(const struct conf *conf, const struct conf_client *key)
 
 bool
 route_can_confirm(const struct conf *conf, const struct conf_client *key,
-    uint32_t enabled, uint32_t able)
+    target_set enabled, target_set able)
 {
 	return targets_count(able) >=
 	       conf_confirmations(

@@ -21,7 +21,7 @@ enum update_kind {
 };
 
 /* Returns the targets that serve the zone: bit i is conf->targets[i]. */
-uint32_t route_targets(const struct conf *conf, const struct name *zone);
+target_set route_targets(const struct conf *conf, const struct name *zone);
 
 /* Returns the require_confirmation that is in effect for a key. */
 unsigned route_strategy(const struct conf *conf, const struct conf_client *key);
@@ -29,7 +29,7 @@ unsigned route_strategy(const struct conf *conf, const struct conf_client *key);
 /* Returns whether the targets in able suffice to confirm an update of this key.
  * enabled has the zone's targets that are not disabled. */
 bool route_can_confirm(const struct conf *conf, const struct conf_client *key,
-    uint32_t enabled, uint32_t able);
+    target_set enabled, target_set able);
 
 /* Returns the index of the worker that "owns" the zone (its shard): it alone
  * forwards the zone's updates and syncs it. */

@@ -47,16 +47,16 @@ aggregate_classify(unsigned rcode, enum update_kind kind)
 	}
 }
 
-uint32_t
+target_set
 aggregate_in_class(const struct outcome outcomes[CONF_TARGETS_MAX],
-    uint32_t set, enum outcome_class class)
+    target_set set, enum outcome_class class)
 {
-	uint32_t targets = 0;
+	target_set targets = TARGETS_EMPTY;
 	size_t t;
 
 	TARGETS_FOREACH (t, set) {
 		if (outcomes[t].class == class)
-			targets |= target_bit(t);
+			targets_add(&targets, t);
 	}
 	return targets;
 }
@@ -71,18 +71,17 @@ is_listed(const uint8_t *list, uint8_t rcode)
 
 enum rcode
 aggregate_rcode(enum update_kind kind,
-    const struct outcome outcomes[CONF_TARGETS_MAX], uint32_t set)
+    const struct outcome outcomes[CONF_TARGETS_MAX], target_set set)
 {
 	const uint8_t *list = precedence[kind], *entry;
 	size_t i;
 
 	for (entry = list; *entry != LIST_END; entry++) {
-		for (i = 0; targets_any_from(set, i); i++) {
+		TARGETS_FOREACH (i, set) {
 			uint8_t rcode = outcomes[i].rcode;
 
-			if ((set >> i & 1) != 0 &&
-			    (*entry == UNLISTED ? !is_listed(list, rcode)
-						: *entry == rcode))
+			if (*entry == UNLISTED ? !is_listed(list, rcode)
+					       : *entry == rcode)
 				return (enum rcode)rcode;
 		}
 	}

@@ -36,14 +36,14 @@ enum outcome_class aggregate_classify(unsigned rcode, enum update_kind kind);
 
 /* Returns the targets in set (bit i is outcomes[i]) with an outcome of this
  * class. */
-uint32_t aggregate_in_class(const struct outcome outcomes[CONF_TARGETS_MAX],
-    uint32_t set, enum outcome_class class);
+target_set aggregate_in_class(const struct outcome outcomes[CONF_TARGETS_MAX],
+    target_set set, enum outcome_class class);
 
 /* Selects an RCODE among the outcomes in set (bit i is outcomes[i]), none of
  * which may be PENDING or FAILED. Prefers the RCODE that makes an RFC 4703
  * client's next step bring the targets into sync. Returns SERVFAIL if none
  * qualifies. */
 enum rcode aggregate_rcode(enum update_kind kind,
-    const struct outcome outcomes[CONF_TARGETS_MAX], uint32_t set);
+    const struct outcome outcomes[CONF_TARGETS_MAX], target_set set);
 
 #endif

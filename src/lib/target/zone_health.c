@@ -43,7 +43,7 @@ collect_names(const struct conf *conf, struct zone_set *names)
 }
 
 static struct zone_health *
-append(struct zone_health_table *table, struct name name, uint32_t targets)
+append(struct zone_health_table *table, struct name name, target_set targets)
 {
 	struct zone_health *zone = &table->zones[table->count];
 
@@ -63,7 +63,7 @@ append_configured(struct zone_health_table *table, const struct zone_set *names,
     size_t worker)
 {
 	const struct conf *conf = table->conf;
-	uint32_t named = 0;
+	target_set named = TARGETS_EMPTY;
 	size_t i;
 
 	for (i = 0; i < names->count; i++) {
@@ -72,10 +72,10 @@ append_configured(struct zone_health_table *table, const struct zone_set *names,
 	}
 	for (i = 0; i < names->count; i++) {
 		const struct name *name = &names->names[i];
-		uint32_t targets = route_targets(conf, name);
+		target_set targets = route_targets(conf, name);
 
 		if (name_is_root(name) && !conf_is_synced(conf, name))
-			targets &= ~named;
+			targets = targets_without(targets, named);
 		if (targets != 0 && route_shard(name, conf->workers) == worker)
 			(void)append(table, *name, targets);
 	}
@@ -159,11 +159,11 @@ zone_health_add(struct zone_health_table *table, const struct name *name)
 
 /* Adds a target to a set, or removes it. Returns whether that is a change. */
 static bool
-assign(uint32_t *set, size_t target, bool is_member)
+assign(target_set *set, size_t target, bool is_member)
 {
 	if (targets_contain(*set, target) == is_member)
 		return false;
-	*set ^= target_bit(target);
+	*set ^= targets_only(target);
 	return true;
 }
 
@@ -209,7 +209,7 @@ zone_health_is_domain(const struct zone_health *zone)
 	return zone->absent != 0 || name_is_root(&zone->name);
 }
 
-uint32_t
+target_set
 zone_health_failing(const struct zone_health *zone)
 {
 	if (zone_health_is_domain(zone))

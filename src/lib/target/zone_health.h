@@ -23,16 +23,17 @@
 struct zone_health {
 	struct name name; /* in lower case */
 	bool is_synced;
-	uint32_t targets; /* to which its updates are routed */
-	uint32_t present; /* those known to have the zone */
-	uint32_t absent; /* those known not to have it */
-	uint32_t refusing; /* those whose probe has failed for another reason */
-	uint32_t rejecting_key; /* those of them that had a TSIG error */
+	target_set targets; /* to which its updates are routed */
+	target_set present; /* those known to have the zone */
+	target_set absent; /* those known not to have it */
+	target_set
+	    refusing; /* those whose probe has failed for another reason */
+	target_set rejecting_key; /* those of them that had a TSIG error */
 	struct probe_step (*steps)[PROBE_STEPS]; /* the last probe, by target */
 
 	/* For the worker's use. */
-	uint32_t to_probe; /* targets that need another probe */
-	uint32_t unreported; /* targets whose last probe the parent lacks */
+	target_set to_probe; /* targets that need another probe */
+	target_set unreported; /* targets whose last probe the parent lacks */
 };
 
 /* The first nconfigured zones are sorted by name. */
@@ -70,6 +71,6 @@ struct probe_result zone_health_probe(
 /* Returns whether an entry has turned out to be a domain. */
 bool zone_health_is_domain(const struct zone_health *zone);
 /* Returns the targets that would fail an update of the zone. */
-uint32_t zone_health_failing(const struct zone_health *zone);
+target_set zone_health_failing(const struct zone_health *zone);
 
 #endif

@@ -196,8 +196,8 @@ static bool
 is_edit_source(
     const struct generation *generation, const struct metrics_zone *synced)
 {
-	return targets_contain(
-	    conf_edit_source(generation->conf, synced->name), synced->target);
+	return conf_edit_source(generation->conf, synced->name) ==
+	       synced->target;
 }
 
 static bool

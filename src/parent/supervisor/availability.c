@@ -15,18 +15,19 @@ static struct blocked_zone
 find_obstacles(const struct generation *generation, const struct child *owner,
     const struct zone_health *zone)
 {
-	uint32_t enabled = zone->targets & ~generation->live_settings.disabled;
+	target_set enabled =
+	    targets_without(zone->targets, generation->live_settings.disabled);
 	struct blocked_zone found = {.zone = zone,
 	    .has_worker = owner->pid != 0 && owner->is_ready,
 	    .disabled = zone->targets & ~enabled};
-	uint32_t up, readable;
+	target_set up, readable;
 	size_t t;
 
 	TARGETS_FOREACH (t, enabled) {
 		if (owner->health[t].state == PROBE_DOWN)
-			found.down |= target_bit(t);
+			targets_add(&found.down, t);
 	}
-	up = enabled & ~found.down;
+	up = targets_without(enabled, found.down);
 	readable = up & ~zone->absent & ~zone->rejecting_key;
 	found.refusing = up & zone_health_failing(zone);
 	if (zone->is_synced)
@@ -44,8 +45,8 @@ judge_pair(struct assessment *assessment, size_t key, const struct child *owner,
 	const struct conf *conf = assessment->generation->conf;
 	struct blocked_zone found =
 	    find_obstacles(assessment->generation, owner, zone);
-	uint32_t enabled = zone->targets & ~found.disabled;
-	uint32_t able =
+	target_set enabled = targets_without(zone->targets, found.disabled);
+	target_set able =
 	    enabled & ~(found.down | found.refusing | found.outdated);
 
 	if (found.has_worker &&
@@ -61,12 +62,12 @@ judge_pair(struct assessment *assessment, size_t key, const struct child *owner,
 
 /* Judges either the zones or the domains of a key, as far as they involve one
  * of these targets. Returns the targets of those that it has judged. */
-static uint32_t
+static target_set
 judge_key(struct assessment *assessment, size_t key, bool of_domains,
-    uint32_t targets)
+    target_set targets)
 {
 	const struct conf *conf = assessment->generation->conf;
-	uint32_t involved = 0;
+	target_set involved = TARGETS_EMPTY;
 	size_t worker, i;
 
 	for (worker = 0; worker < conf->workers; worker++) {
@@ -77,7 +78,7 @@ judge_key(struct assessment *assessment, size_t key, bool of_domains,
 			const struct zone_health *zone = &owner->zones.zones[i];
 
 			if (zone_health_is_domain(zone) != of_domains ||
-			    (zone->targets & targets) == 0 ||
+			    !targets_overlap(zone->targets, targets) ||
 			    !zone_set_covers(
 				&conf->clients[key].zones, &zone->name))
 				continue;
@@ -98,7 +99,7 @@ availability_assess(struct generation *generation,
 
 	for (key = 0; key < generation->conf->nclients; key++) {
 		size_t nblocked = assessment.result.nblocked;
-		uint32_t with_zones =
+		target_set with_zones =
 		    judge_key(&assessment, key, false, UINT32_MAX);
 
 		/* A domain stands in for zones that are not known yet. */
@@ -116,7 +117,7 @@ availability_is_down(struct availability availability)
 }
 
 static void
-add_targets(struct sbuf *text, const struct conf *conf, uint32_t targets,
+add_targets(struct sbuf *text, const struct conf *conf, target_set targets,
     const char *predicate)
 {
 	size_t t;
@@ -132,7 +133,7 @@ availability_add_cause(struct sbuf *text, const struct conf *conf,
 	const struct zone_health *zone = blocked->zone;
 	unsigned required = conf_confirmations(
 	    route_strategy(conf, &conf->clients[blocked->key]),
-	    targets_count(zone->targets & ~blocked->disabled));
+	    targets_count(targets_without(zone->targets, blocked->disabled)));
 
 	if (!blocked->has_worker) {
 		sbuf_add(text, "its worker is not running; see the log");
@@ -142,8 +143,9 @@ availability_add_cause(struct sbuf *text, const struct conf *conf,
 	add_targets(text, conf, blocked->down, "is down");
 	add_targets(text, conf, blocked->refusing & zone->absent,
 	    "does not have the zone");
-	add_targets(
-	    text, conf, blocked->refusing & ~zone->absent, "refuses updates");
+	add_targets(text, conf,
+	    targets_without(blocked->refusing, zone->absent),
+	    "refuses updates");
 	add_targets(text, conf, blocked->outdated, "may be out of date");
 	if (required == 1)
 		sbuf_add(text, "and there is no other name server");

@@ -15,8 +15,8 @@ struct blocked_zone {
 	size_t key; /* index into conf->clients */
 	const struct zone_health *zone;
 	bool has_worker; /* the worker that owns the zone is running */
-	uint32_t disabled, down, refusing;
-	uint32_t outdated; /* their copies of a synced zone take no updates */
+	target_set disabled, down, refusing;
+	target_set outdated; /* their copies of a synced zone take no updates */
 };
 
 /* The numbers of pairs of a key and one of its zones. */

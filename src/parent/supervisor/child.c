@@ -323,7 +323,7 @@ store_zone(struct child *child, const struct stats_frame *frame)
 {
 	struct probe_result probe;
 	struct zone_health *zone;
-	uint32_t failing;
+	target_set failing;
 
 	if (!probe_decode_result(frame, child->conf->ntargets, &probe))
 		return false;

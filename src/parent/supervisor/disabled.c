@@ -38,20 +38,20 @@ read_file(const char *path, char *text, size_t size)
 	return len;
 }
 
-uint32_t
+target_set
 disabled_load(const struct conf *conf, bool *is_stale)
 {
 	char path[PATH_MAX], text[CONF_TARGETS_MAX * CONF_NAME_MAX + 1];
 	const struct conf_target *target;
 	unsigned number = 0, invalid = 0;
-	uint32_t targets = 0;
+	target_set targets = TARGETS_EMPTY;
 	char *line, *end;
 	ssize_t len;
 
 	*is_stale = false;
 	if (!file_path(conf, path) ||
 	    (len = read_file(path, text, sizeof(text) - 1)) <= 0)
-		return 0;
+		return TARGETS_EMPTY;
 	text[len] = '\n';
 	for (line = text; line < text + len; line = end + 1) {
 		end = memchr(line, '\n', (size_t)(text + len + 1 - line));
@@ -59,7 +59,8 @@ disabled_load(const struct conf *conf, bool *is_stale)
 		number++;
 		target = conf_find_target(conf, line);
 		if (target != NULL) {
-			targets |= target_bit((size_t)(target - conf->targets));
+			targets |=
+			    targets_only((size_t)(target - conf->targets));
 			log_notice("target %s: still disabled", target->name);
 		} else if (invalid == 0) {
 			invalid = number;
@@ -86,7 +87,7 @@ sync_directory(const char *path)
 }
 
 int
-disabled_save(const struct conf *conf, uint32_t targets)
+disabled_save(const struct conf *conf, target_set targets)
 {
 	struct out_file file = {.is_durable = true};
 	char path[PATH_MAX];

@@ -15,10 +15,10 @@
 /* Returns the targets that the file names; none if it does not exist, or if
  * there is no state_dir. Logs a read error. Sets *is_stale to whether a line
  * names no target, which is also logged. */
-uint32_t disabled_load(const struct conf *conf, bool *is_stale);
+target_set disabled_load(const struct conf *conf, bool *is_stale);
 /* Replaces the file atomically, and flushes it to disk. Does nothing without a
  * state_dir. Returns 0, or an errno value after logging it. */
-int disabled_save(const struct conf *conf, uint32_t targets);
+int disabled_save(const struct conf *conf, target_set targets);
 /* Locks state_dir against other instances, until *fd is closed. Returns false,
  * after logging an error, if another has the lock. If the directory is unset,
  * or unusable, which is logged, *fd is -1. */

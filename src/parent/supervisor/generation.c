@@ -355,7 +355,7 @@ void
 generation_send_settings(
     struct generation *generation, const struct live_settings *live)
 {
-	uint32_t disabled = generation->live_settings.disabled;
+	target_set disabled = generation->live_settings.disabled;
 	size_t i;
 
 	generation->live_settings = *live;

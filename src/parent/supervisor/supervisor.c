@@ -102,7 +102,7 @@ inherit_disabled(
 		    previous->conf, generation->conf->targets[i].name);
 		if (same != NULL &&
 		    (previous->live_settings.disabled >> (same - targets) & 1))
-			generation->live_settings.disabled |= target_bit(i);
+			targets_add(&generation->live_settings.disabled, i);
 	}
 }
 
@@ -423,17 +423,19 @@ supervisor_set_disabled(
 {
 	const struct conf_target *target;
 	struct generation *generation;
-	uint32_t bit;
+	target_set bit;
 
 	TAILQ_FOREACH (generation, &supervisor->env.list, link) {
 		target = conf_find_target(generation->conf, name);
 		if (target == NULL)
 			continue;
-		bit = target_bit((size_t)(target - generation->conf->targets));
+		bit =
+		    targets_only((size_t)(target - generation->conf->targets));
 		if (is_disabled)
 			generation->live_settings.disabled |= bit;
 		else
-			generation->live_settings.disabled &= ~bit;
+			generation->live_settings.disabled = targets_without(
+			    generation->live_settings.disabled, bit);
 	}
 	supervisor_send_settings(supervisor);
 	return disabled_save(supervisor->current->conf,

@@ -119,7 +119,7 @@ change_log_edit(
 
 	for (rrset = name->records; rrset != NULL;
 	     rrset = diff_next_rrset(rrset)) {
-		if (rrset->edited == 0)
+		if (targets_is_empty(rrset->edited))
 			continue;
 		sbuf_init(&line, buf, sizeof(buf));
 		sbuf_addf(&line, "zone %.200s: direct edit: ",

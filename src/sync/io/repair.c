@@ -75,7 +75,8 @@ is_running(const struct repair *repair)
 bool
 repair_is_pending(const struct diff_write *write, size_t target)
 {
-	return targets_contain(write->targets & ~write->written, target);
+	return targets_contain(
+	    targets_without(write->targets, write->written), target);
 }
 
 static struct diff_write *
@@ -218,11 +219,11 @@ static void
 mark_written(struct repair *repair, struct diff_record *rrset)
 {
 	const struct diff_record *end = diff_next_rrset(rrset);
-	uint32_t bit = target_bit(repair->target);
+	target_set bit = targets_only(repair->target);
 
 	for (; rrset != end; rrset = rrset->next)
-		rrset->targets =
-		    (rrset->targets & ~bit) | (rrset->wanted & bit);
+		rrset->targets = (targets_without(rrset->targets, bit)) |
+				 (rrset->wanted & bit);
 	repair->has_progress = true;
 }
 
@@ -271,7 +272,7 @@ prepare_cname(struct repair *repair, const struct diff_name *name,
 		rcode = session_exchange(repair->session, repair->target);
 		report_changes(repair, old, old->next, rcode);
 		if (rcode == RCODE_NOERROR)
-			old->targets &= ~target_bit(repair->target);
+			targets_remove(&old->targets, repair->target);
 	}
 	return rcode;
 }
@@ -308,13 +309,14 @@ describe_refusal(
 static bool
 replaces_cname(const struct repair *repair, const struct diff_name *name)
 {
-	uint32_t cname = 0, added = 0, removed = 0;
+	target_set cname = TARGETS_EMPTY, added = TARGETS_EMPTY,
+		   removed = TARGETS_EMPTY;
 	const struct diff_record *record;
 
 	for (record = records_of(repair, name); record != NULL;
 	     record = record->next) {
-		added |= record->wanted & ~record->targets;
-		removed |= record->targets & ~record->wanted;
+		added |= targets_without(record->wanted, record->targets);
+		removed |= targets_without(record->targets, record->wanted);
 		if (record->type == TYPE_CNAME)
 			cname |= record->targets ^ record->wanted;
 	}
@@ -434,11 +436,11 @@ static void
 count_result(struct repair *repair, struct diff_name *name, int rcode)
 {
 	if (rcode == RCODE_NOERROR) {
-		write_of(repair, name)->written |= target_bit(repair->target);
+		write_of(repair, name)->written |= targets_only(repair->target);
 		repair->nwritten++;
 		repair->has_progress = true;
 	} else if (is_refusal(rcode)) {
-		write_of(repair, name)->refused |= target_bit(repair->target);
+		write_of(repair, name)->refused |= targets_only(repair->target);
 		repair->nrefused++;
 	} else if (metadata_is_guard_rcode(rcode) && !name->is_persistent) {
 		repair->noverlapped++;

@@ -83,14 +83,14 @@ session_free(struct session *session)
 
 void
 session_begin(
-    struct session *session, const struct name *zone, uint32_t targets)
+    struct session *session, const struct name *zone, target_set targets)
 {
 	size_t t;
 
 	session->zone = zone;
 	session->targets = targets;
 	session->was_overdue = false;
-	session->abandoned = 0;
+	session->abandoned = TARGETS_EMPTY;
 	memset(session->errors, 0, sizeof(session->errors));
 	for (t = 0; t < session->conf->ntargets; t++) {
 		struct addr addr = addr_table_get(session->addrs, t);
@@ -118,7 +118,7 @@ session_fail(struct session *session, size_t target, const char *fmt, ...)
 	va_start(ap, fmt);
 	vsnprintf(session->errors[target], SESSION_ERROR_SIZE, fmt, ap);
 	va_end(ap);
-	session->targets &= ~target_bit(target);
+	targets_remove(&session->targets, target);
 	disconnect(&session->conns[target]);
 }
 
@@ -127,8 +127,8 @@ session_sleep(struct session *session, uint64_t duration_us)
 {
 	uint64_t until_us = mono_us() + duration_us;
 
-	while (
-	    mono_us() < until_us && (session->targets & session->usable) != 0)
+	while (mono_us() < until_us &&
+	       targets_overlap(session->targets, session->usable))
 		sock_poll(
 		    NULL, 0, mono_min(until_us, mono_us() + ABORT_CHECK_US));
 }
@@ -201,7 +201,7 @@ handle_ready(struct session *session, size_t target)
 
 /* Polls once, and sends or receives. Both limits are in units of timeout_ms. */
 static void
-poll_targets(struct session *session, uint32_t targets, unsigned max_idle,
+poll_targets(struct session *session, target_set targets, unsigned max_idle,
     unsigned max_duration)
 {
 	struct pollfd pfds[CONF_TARGETS_MAX], *pfd = pfds;
@@ -283,7 +283,7 @@ session_exchange(struct session *session, size_t target)
 	do {
 		if (!targets_contain(session->targets, target))
 			return SESSION_FAILED;
-		poll_targets(session, target_bit(target), 1, 1);
+		poll_targets(session, targets_only(target), 1, 1);
 	} while ((session->response = stream_next(
 		      &conn->in, &session->response_len)) == NULL);
 
@@ -422,7 +422,7 @@ read_transfer(struct session *session, size_t target, struct diff *diff)
 
 /* Abandons the running transfers if they are overdue and delay other work. */
 static void
-yield_if_overdue(struct session *session, uint32_t running, uint64_t start_us)
+yield_if_overdue(struct session *session, target_set running, uint64_t start_us)
 {
 	uint64_t received = 0, due_us, now_us = mono_us();
 	size_t t;
@@ -432,21 +432,22 @@ yield_if_overdue(struct session *session, uint32_t running, uint64_t start_us)
 			received = session->conns[t].received;
 	}
 	due_us = start_us + OVERDUE_US + received;
-	if (running == 0 || now_us < due_us || session->must_yield == NULL)
+	if (targets_is_empty(running) || now_us < due_us ||
+	    session->must_yield == NULL)
 		return;
 	session->was_overdue = true;
-	if (!session->must_yield(
-		session->arg, now_us - due_us, session->targets & ~running))
+	if (!session->must_yield(session->arg, now_us - due_us,
+		targets_without(session->targets, running)))
 		return;
 	session->abandoned |= running;
-	session->targets &= ~running;
+	session->targets = targets_without(session->targets, running);
 }
 
 void
 session_transfer(struct session *session, struct diff *diff)
 {
 	uint64_t start_us = mono_us();
-	uint32_t running = session->targets;
+	target_set running = session->targets;
 	size_t t;
 
 	diff->zone = session->zone;
@@ -463,7 +464,7 @@ session_transfer(struct session *session, struct diff *diff)
 		    session, running, TRANSFER_IDLE, TRANSFER_DURATION);
 		TARGETS_FOREACH (t, running & session->targets) {
 			if (!read_transfer(session, t, diff))
-				running &= ~target_bit(t);
+				targets_remove(&running, t);
 		}
 		yield_if_overdue(session, running & session->targets, start_us);
 	}

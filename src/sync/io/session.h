@@ -27,19 +27,19 @@ struct session {
 	const struct conf *conf;
 	struct addr_table *addrs;
 	const struct name *zone;
-	uint32_t targets;
+	target_set targets;
 	char errors[CONF_TARGETS_MAX][SESSION_ERROR_SIZE]; /* "": none */
 	unsigned
 	    timeout_max_ms; /* the caller may lower the targets' timeout_ms */
 	/* Another thread may clear bits to abort the work on those targets. */
-	_Atomic uint32_t usable;
+	_Atomic target_set usable;
 	/* Unless NULL, decides whether to abandon the transfers that are
 	 * overdue by overdue_us. finished is the set of the other targets. */
-	bool (*must_yield)(void *arg, uint64_t overdue_us, uint32_t finished);
+	bool (*must_yield)(void *arg, uint64_t overdue_us, target_set finished);
 	void *arg;
 	/* The results of that, since session_begin(). */
 	bool was_overdue;
-	uint32_t abandoned;
+	target_set abandoned;
 	/* The last response; valid until the next call. */
 	const uint8_t *response;
 	size_t response_len;
@@ -59,7 +59,7 @@ void session_free(struct session *session);
 /* Selects the zone and targets for the next calls, and clears all errors. Those
  * calls use the addresses that the targets have now. */
 void session_begin(
-    struct session *session, const struct name *zone, uint32_t targets);
+    struct session *session, const struct name *zone, target_set targets);
 /* Closes the connections. They are opened again on demand. */
 void session_disconnect(struct session *session);
 /* Records an error of a target, and removes it from session->targets. */

@@ -27,7 +27,7 @@ add_marker(struct diff *diff, size_t target, const struct rr *rr)
 						: &diff->markers[target];
 
 	if (marker_exists(marker) || !metadata_parse_marker(rr->rdata, marker))
-		diff->bad_markers |= target_bit(target);
+		targets_add(&diff->bad_markers, target);
 	else
 		diff->newest[target] =
 		    version_max(diff->newest[target], marker->synced);
@@ -117,13 +117,13 @@ push_record(struct diff *diff, struct diff_record **list, size_t target,
 
 	diff->sizes[target] += size + MALLOC_OVERHEAD;
 	if (diff->sizes[target] > DIFF_SIZE_MAX) {
-		diff->too_large |= target_bit(target);
+		targets_add(&diff->too_large, target);
 		return false;
 	}
 	record = calloc(1, size);
 	if (record == NULL)
 		return false;
-	record->targets = record->wanted = target_bit(target);
+	record->targets = record->wanted = targets_only(target);
 	record->ttl = rr->ttl;
 	record->type = rr->type;
 	record->len = (uint32_t)len;
@@ -146,7 +146,7 @@ add_sum(struct diff *diff, size_t target, uint64_t id, uint64_t digest)
 	if (name_sums_add(sums, id, digest))
 		return true;
 	if (sums->capacity == NAME_SUMS_MAX)
-		diff->too_large |= target_bit(target);
+		targets_add(&diff->too_large, target);
 	return false;
 }
 
@@ -239,7 +239,7 @@ diff_add(struct diff *diff, size_t target, const struct record *record)
 
 /* Removes the names on which the targets agree from their first transfers. */
 static void
-keep_different(struct diff *diff, uint32_t targets)
+keep_different(struct diff *diff, target_set targets)
 {
 	struct name_sums tables[CONF_TARGETS_MAX];
 	size_t t, n = 0;
@@ -255,17 +255,17 @@ keep_different(struct diff *diff, uint32_t targets)
 
 /* Charges the targets for their names that differ. Returns the one with the
  * most, as a set, if it exceeds the limit, and otherwise 0. */
-static uint32_t
-charge_names(struct diff *diff, uint32_t targets)
+static target_set
+charge_names(struct diff *diff, target_set targets)
 {
 	size_t t, largest = DIFF_SIZE_MAX;
-	uint32_t found = 0;
+	target_set found = TARGETS_EMPTY;
 
 	TARGETS_FOREACH (t, targets) {
 		diff->sizes[t] = diff->sums[0][t].count * NAME_SIZE;
 		if (diff->sizes[t] > largest) {
 			largest = diff->sizes[t];
-			found = target_bit(t);
+			found = targets_only(t);
 		}
 	}
 	return found;
@@ -274,14 +274,14 @@ charge_names(struct diff *diff, uint32_t targets)
 /* Moves one of the first transfers into the baseline if all are equal. Returns
  * whether it has. */
 static bool
-renew_baseline(struct diff *diff, uint32_t targets)
+renew_baseline(struct diff *diff, target_set targets)
 {
 	struct name_sums *first;
 	size_t t;
 
 	if (diff->baseline == NULL || targets != diff->baseline->targets)
 		return false;
-	first = &diff->sums[0][targets_next(targets, 0)];
+	first = &diff->sums[0][targets_first(targets)];
 	TARGETS_FOREACH (t, targets) {
 		if (!name_sums_equal(first, &diff->sums[0][t]))
 			return false;
@@ -294,10 +294,10 @@ renew_baseline(struct diff *diff, uint32_t targets)
 }
 
 bool
-diff_end_first(struct diff *diff, uint32_t targets)
+diff_end_first(struct diff *diff, target_set targets)
 {
 	struct name_sums all = {.count = 0};
-	uint32_t excluded;
+	target_set excluded;
 	bool ok = true;
 	size_t t, i;
 
@@ -312,8 +312,8 @@ diff_end_first(struct diff *diff, uint32_t targets)
 		keep_different(diff, targets);
 		excluded = charge_names(diff, targets);
 		diff->too_large |= excluded;
-		targets &= ~excluded;
-	} while (excluded != 0);
+		targets = targets_without(targets, excluded);
+	} while (!targets_is_empty(excluded));
 
 	TARGETS_FOREACH (t, targets) {
 		for (i = 0; ok && i < diff->sums[0][t].count; i++)
@@ -334,7 +334,7 @@ diff_end_first(struct diff *diff, uint32_t targets)
 /* Returns whether a target did not change between the transfers, and differed
  * from some other target in both. */
 static bool
-is_persistent(const struct diff *diff, uint64_t id, uint32_t targets)
+is_persistent(const struct diff *diff, uint64_t id, target_set targets)
 {
 	size_t t, other;
 
@@ -353,14 +353,14 @@ is_persistent(const struct diff *diff, uint64_t id, uint32_t targets)
 }
 
 void
-diff_end_second(struct diff *diff, uint32_t targets)
+diff_end_second(struct diff *diff, target_set targets)
 {
 	size_t t, i;
 
 	TARGETS_FOREACH (t, targets) {
 		name_sums_finish(&diff->sums[1][t]);
 		if (!marker_equal(&diff->markers[t], &diff->second_markers[t]))
-			diff->changed_markers |= target_bit(t);
+			targets_add(&diff->changed_markers, t);
 	}
 	for (i = 0; i < diff->count; i++) {
 		struct diff_name *name = &diff->names[i];
@@ -458,11 +458,11 @@ diff_next_rrset(const struct diff_record *rrset)
 	return record;
 }
 
-uint32_t
+target_set
 diff_rrset_targets(const struct diff_record *rrset)
 {
 	const struct diff_record *record;
-	uint32_t targets = 0;
+	target_set targets = TARGETS_EMPTY;
 
 	for (record = rrset; record != NULL && record->type == rrset->type;
 	     record = record->next)
@@ -470,11 +470,11 @@ diff_rrset_targets(const struct diff_record *rrset)
 	return targets;
 }
 
-uint32_t
+target_set
 diff_rrset_changes(const struct diff_record *rrset)
 {
 	const struct diff_record *record;
-	uint32_t targets = 0;
+	target_set targets = TARGETS_EMPTY;
 
 	for (record = rrset; record != NULL && record->type == rrset->type;
 	     record = record->next)
@@ -482,11 +482,11 @@ diff_rrset_changes(const struct diff_record *rrset)
 	return targets;
 }
 
-uint32_t
+target_set
 diff_rrset_differing(const struct diff_record *rrset, size_t source)
 {
 	const struct diff_record *record;
-	uint32_t targets = 0;
+	target_set targets = TARGETS_EMPTY;
 
 	for (record = rrset; record != NULL && record->type == rrset->type;
 	     record = record->next) {
@@ -499,15 +499,16 @@ diff_rrset_differing(const struct diff_record *rrset, size_t source)
 }
 
 void
-diff_copy_rrset(struct diff_record *rrset, size_t source, uint32_t targets)
+diff_copy_rrset(struct diff_record *rrset, size_t source, target_set targets)
 {
 	struct diff_record *record;
 
 	for (record = rrset; record != NULL && record->type == rrset->type;
 	     record = record->next)
-		record->wanted = targets_contain(record->targets, source)
-				     ? record->targets | targets
-				     : record->targets & ~targets;
+		record->wanted =
+		    targets_contain(record->targets, source)
+			? record->targets | targets
+			: targets_without(record->targets, targets);
 }
 
 bool
@@ -530,27 +531,27 @@ diff_stamp(const struct diff *diff, const struct diff_name *name, size_t target,
 
 void
 diff_read_versions(const struct diff *diff, const struct diff_name *name,
-    uint32_t targets, uint64_t floor, struct diff_versions *versions)
+    target_set targets, uint64_t floor, struct diff_versions *versions)
 {
 	struct stamp stored;
 	size_t t;
 
-	versions->malformed = 0;
+	versions->malformed = TARGETS_EMPTY;
 	TARGETS_FOREACH (t, targets) {
 		if (diff_stamp(diff, name, t, &stored))
 			versions->held[t] = version_held(
 			    &stored, diff->markers[t].synced, floor);
 		else
-			versions->malformed |= target_bit(t);
+			targets_add(&versions->malformed, t);
 	}
-	versions->valid = targets & ~versions->malformed;
+	versions->valid = targets_without(targets, versions->malformed);
 }
 
-uint32_t
+target_set
 diff_find_newest(const struct diff_versions *versions, uint16_t type)
 {
 	uint64_t highest = 0;
-	uint32_t newest = 0;
+	target_set newest = TARGETS_EMPTY;
 	size_t t;
 
 	TARGETS_FOREACH (t, versions->valid) {
@@ -558,10 +559,10 @@ diff_find_newest(const struct diff_versions *versions, uint16_t type)
 
 		if (version > highest) {
 			highest = version;
-			newest = 0;
+			newest = TARGETS_EMPTY;
 		}
 		if (version == highest)
-			newest |= target_bit(t);
+			targets_add(&newest, t);
 	}
 	return newest;
 }

@@ -22,12 +22,12 @@
 /* A record, in a list that is sorted by owner, type, RDATA and TTL. */
 struct diff_record {
 	struct diff_record *next;
-	uint32_t targets; /* bit i: target i has it */
+	target_set targets; /* bit i: target i has it */
 	/* Bit i: target i should have the record. Starts equal to targets. */
-	uint32_t wanted;
+	target_set wanted;
 	/* In the first record of an edited RRset: the targets that differ from
 	 * the edit source. */
-	uint32_t edited;
+	target_set edited;
 	uint32_t ttl;
 	uint32_t len; /* of data */
 	uint16_t type;
@@ -49,12 +49,12 @@ enum name_verdict {
 /* A write of one name by sync/io/repair.h. All are sets of targets. */
 struct diff_write {
 	/* The plan. */
-	uint32_t targets;
+	target_set targets;
 	struct stamp stamp;
 
 	/* The results. */
-	uint32_t written;
-	uint32_t refused; /* in whole or in part */
+	target_set written;
+	target_set refused; /* in whole or in part */
 };
 
 /* A name whose records or stamps differed in the first transfer. */
@@ -75,8 +75,8 @@ struct diff_name {
 
 /* The versions of one name on each target: see version_held(). */
 struct diff_versions {
-	uint32_t valid; /* set of targets with a well-formed stamp, or none */
-	uint32_t malformed; /* set of the other targets that were read */
+	target_set valid; /* set of targets with a well-formed stamp, or none */
+	target_set malformed; /* set of the other targets that were read */
 	struct stamp held[CONF_TARGETS_MAX]; /* of the valid targets */
 };
 
@@ -89,7 +89,7 @@ struct diff_expired {
 /* The digests of all names when the targets were last equal. It shows which
  * side of a later difference has changed. The owner frees the sums. */
 struct diff_baseline {
-	uint32_t targets; /* all of the zone's */
+	target_set targets; /* all of the zone's */
 	bool is_set;
 	struct name_sums sums;
 };
@@ -108,7 +108,7 @@ struct diff {
 
 	/* Results of the first transfer, by target. */
 	struct marker markers[CONF_TARGETS_MAX];
-	uint32_t bad_markers; /* set of targets with an invalid marker */
+	target_set bad_markers; /* set of targets with an invalid marker */
 	uint64_t newest[CONF_TARGETS_MAX]; /* highest stamp or "synced" */
 	size_t nnames[CONF_TARGETS_MAX]; /* with records or a stamp */
 	size_t nowners[CONF_TARGETS_MAX]; /* names with records */
@@ -118,11 +118,12 @@ struct diff {
 	/* Results of the second transfer. */
 	struct diff_name *names;
 	size_t count;
-	uint32_t changed_markers; /* set of targets whose marker has changed */
+	target_set
+	    changed_markers; /* set of targets whose marker has changed */
 
 	/* Result of both: the set of targets that have exceeded DIFF_SIZE_MAX
 	 * or NAME_SUMS_MAX. */
-	uint32_t too_large;
+	target_set too_large;
 
 	/* Private. */
 	bool is_second;
@@ -140,10 +141,10 @@ bool diff_add(struct diff *diff, size_t target, const struct record *record);
 /* Ends the first transfer, which these targets completed. A second one is
  * needed unless diff->count is 0. Targets with too many differing names are
  * left out, and added to diff->too_large. Returns false if out of memory. */
-bool diff_end_first(struct diff *diff, uint32_t targets);
+bool diff_end_first(struct diff *diff, target_set targets);
 /* Ends the second transfer, which these targets completed, and sorts the
  * records. The bits of other targets in the records are meaningless. */
-void diff_end_second(struct diff *diff, uint32_t targets);
+void diff_end_second(struct diff *diff, target_set targets);
 /* Frees what diff points to. */
 void diff_free(struct diff *diff);
 
@@ -167,23 +168,24 @@ bool diff_same_data(const struct diff_record *a, const struct diff_record *b);
 /* Returns the first record after the RRset that starts at rrset, or NULL. */
 struct diff_record *diff_next_rrset(const struct diff_record *rrset);
 /* Returns the targets that have any record of the RRset starting at rrset. */
-uint32_t diff_rrset_targets(const struct diff_record *rrset);
+target_set diff_rrset_targets(const struct diff_record *rrset);
 /* Returns the targets on which the repair changes that RRset. */
-uint32_t diff_rrset_changes(const struct diff_record *rrset);
+target_set diff_rrset_changes(const struct diff_record *rrset);
 /* Returns the targets whose copy of that RRset differs from target source's.
  * The set may include targets that were not compared. */
-uint32_t diff_rrset_differing(const struct diff_record *rrset, size_t source);
+target_set diff_rrset_differing(const struct diff_record *rrset, size_t source);
 /* Sets "wanted" so that these targets get target source's copy of the RRset. */
 void diff_copy_rrset(
-    struct diff_record *rrset, size_t source, uint32_t targets);
+    struct diff_record *rrset, size_t source, target_set targets);
 /* Reads a target's stamp of the name; it is empty if there is none. Returns
  * false if the target has invalid metadata there. */
 bool diff_stamp(const struct diff *diff, const struct diff_name *name,
     size_t target, struct stamp *stamp);
 /* Reads the versions of a name on these targets, given the floor. */
 void diff_read_versions(const struct diff *diff, const struct diff_name *name,
-    uint32_t targets, uint64_t floor, struct diff_versions *versions);
+    target_set targets, uint64_t floor, struct diff_versions *versions);
 /* Returns the valid targets that have the highest version of a type. */
-uint32_t diff_find_newest(const struct diff_versions *versions, uint16_t type);
+target_set diff_find_newest(
+    const struct diff_versions *versions, uint16_t type);
 
 #endif

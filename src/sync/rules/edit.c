@@ -5,23 +5,16 @@
 
 #include "lib/base/siphash.h"
 
-static size_t
-source_of(const struct edit_view *view)
-{
-	assert(targets_count(view->source) == 1);
-	return targets_next(view->source, 0);
-}
-
 /* Returns the targets that have the source's version of an RRset but other
  * records, or none if the source is behind. */
-static uint32_t
+static target_set
 find_edited(const struct diff_versions *versions,
     const struct diff_record *rrset, size_t source)
 {
-	uint32_t newest = diff_find_newest(versions, rrset->type);
+	target_set newest = diff_find_newest(versions, rrset->type);
 
 	if (!targets_contain(newest, source))
-		return 0;
+		return TARGETS_EMPTY;
 	return newest & diff_rrset_differing(rrset, source);
 }
 
@@ -33,10 +26,10 @@ static bool
 is_lacking(const struct diff_versions *versions,
     const struct diff_record *rrset, size_t source)
 {
-	uint32_t have = diff_rrset_targets(rrset);
+	target_set have = diff_rrset_targets(rrset);
 
 	return !targets_contain(have, source) &&
-	       (have & diff_find_newest(versions, rrset->type)) != 0;
+	       targets_overlap(have, diff_find_newest(versions, rrset->type));
 }
 
 /*
@@ -47,7 +40,7 @@ is_lacking(const struct diff_versions *versions,
 static bool
 is_mass_deletion(const struct edit_view *view, const struct diff *diff)
 {
-	size_t i, t, source = source_of(view), nlacking = 0, nowners = 0;
+	size_t i, t, source = view->source, nlacking = 0, nowners = 0;
 	const struct diff_record *rrset;
 	struct diff_versions versions;
 	bool has_deletion = false;
@@ -62,7 +55,8 @@ is_mass_deletion(const struct edit_view *view, const struct diff *diff)
 			if (!is_lacking(&versions, rrset, source))
 				continue;
 			has_lacking = true;
-			if (find_edited(&versions, rrset, source) != 0)
+			if (!targets_is_empty(
+				find_edited(&versions, rrset, source)))
 				has_deletion = true;
 		}
 		if (has_lacking)
@@ -76,33 +70,34 @@ is_mass_deletion(const struct edit_view *view, const struct diff *diff)
 	       nlacking > nowners / EDIT_DELETIONS_DIVISOR;
 }
 
-uint32_t
+target_set
 edit_find_endangered(const struct edit_view *view, const struct diff *diff,
     const struct diff_name *name)
 {
 	bool may_be_flagged =
-	    view->flagged != 0 || (view->source & ~view->read) != 0;
+	    !targets_is_empty(view->flagged) ||
+	    !targets_contain_all(view->read, targets_only(view->source));
 	/* Until the lineage is final, the floor is still zero. */
 	uint64_t floor =
 	    marker_is_final(&view->top) ? view->top.purged : view->top.synced;
-	uint32_t reference = view->current, endangered = 0;
+	target_set reference = view->current, endangered = TARGETS_EMPTY;
 	const struct diff_record *record;
 	struct diff_versions versions;
 	size_t t;
 
 	if (!may_be_flagged)
-		return 0;
-	if ((view->source & view->current) != 0)
-		reference = view->source;
+		return TARGETS_EMPTY;
+	if (targets_contain(view->current, view->source))
+		reference = targets_only(view->source);
 	diff_read_versions(diff, name, view->read, view->top.purged, &versions);
 	for (record = name->records; record != NULL; record = record->next) {
-		if ((reference & ~record->targets) == 0)
+		if (targets_contain_all(record->targets, reference))
 			continue;
 		TARGETS_FOREACH (t, record->targets & versions.valid) {
 			if (merge_is_unversioned(&diff->markers[t],
 				version_of(&versions.held[t], record->type),
 				floor))
-				endangered |= target_bit(t);
+				targets_add(&endangered, t);
 		}
 	}
 	return endangered;
@@ -118,7 +113,8 @@ has_endangered_records(const struct edit_view *view, const struct diff *diff)
 			return true;
 	}
 	for (i = 0; i < diff->count; i++) {
-		if (edit_find_endangered(view, diff, &diff->names[i]) != 0)
+		if (!targets_is_empty(
+			edit_find_endangered(view, diff, &diff->names[i])))
 			return true;
 	}
 	return false;
@@ -137,23 +133,24 @@ static enum edit_right
 judge_right(struct edit_state *edits, const struct edit_view *view,
     const struct diff *diff)
 {
-	uint32_t others = view->flagged & ~view->source;
+	target_set others =
+	    targets_without(view->flagged, targets_only(view->source));
 
-	if ((view->source & view->read & ~view->flagged) != 0)
+	if ((targets_only(view->source) & view->read & ~view->flagged) != 0)
 		edits->must_revoke = false;
-	if ((others & view->uninterrupted) != 0)
+	if (targets_overlap(others, view->uninterrupted))
 		return RIGHT_CONTESTED;
 	if (edits->right == RIGHT_CONTESTED &&
-	    (others != 0 || !view->is_complete))
+	    (!targets_is_empty(others) || !view->is_complete))
 		return RIGHT_CONTESTED;
-	if (others != 0) {
+	if (!targets_is_empty(others)) {
 		/* The copies may have diverged while both had a flag. */
-		if ((view->source & view->uninterrupted) == 0)
+		if (!targets_contain(view->uninterrupted, view->source))
 			edits->must_revoke = true;
 		edits->delayed_until_us = view->now_us + EDIT_DELAY_US;
 		return RIGHT_REVOKED;
 	}
-	if ((view->source & view->flagged & view->current) == 0)
+	if ((targets_only(view->source) & view->flagged & view->current) == 0)
 		return RIGHT_NONE;
 	if (edits->must_revoke || is_mass_deletion(view, diff) ||
 	    has_endangered_records(view, diff)) {
@@ -164,7 +161,7 @@ judge_right(struct edit_state *edits, const struct edit_view *view,
 						      : RIGHT_HELD;
 }
 
-uint32_t
+target_set
 edit_plan_flags(const struct edit_state *edits, const struct edit_view *view,
     bool is_in_sync)
 {
@@ -172,10 +169,13 @@ edit_plan_flags(const struct edit_state *edits, const struct edit_view *view,
 	    edits->right == RIGHT_NONE && view->is_complete && is_in_sync;
 
 	if (edits->right == RIGHT_REVOKED)
-		return edits->must_revoke ? 0 : view->flagged & view->source;
+		return edits->must_revoke
+			   ? 0
+			   : view->flagged & targets_only(view->source);
 	/* A contest needs our flag, which stops the other daemon's edits. */
 	if (is_granted || edits->right == RIGHT_CONTESTED)
-		return view->flagged | (view->source & view->current);
+		return view->flagged |
+		       (targets_only(view->source) & view->current);
 	return view->flagged;
 }
 
@@ -190,14 +190,14 @@ edit_note_revoked(struct edit_state *edits)
 /* Returns a digest of the owner, the type, and the source's records. */
 static uint64_t
 digest_rrset(const struct diff_name *name, const struct diff_record *rrset,
-    uint32_t source)
+    size_t source)
 {
 	const struct diff_record *end = diff_next_rrset(rrset);
 	uint64_t key[2] = {0, rrset->type};
 
 	key[0] = siphash(key, name->hash.label, sizeof(name->hash.label));
 	for (; rrset != end; rrset = rrset->next) {
-		if ((rrset->targets & source) == 0)
+		if (!targets_contain(rrset->targets, source))
 			continue;
 		key[1] = rrset->ttl;
 		key[0] = siphash(key, rrset->data, rrset->len);
@@ -222,10 +222,10 @@ expire_attempts(struct edit_state *edits, const struct edit_view *view,
 			    digest_rrset(&diff->names[i], rrset, view->source);
 			uint64_t count =
 			    name_sums_get(&edits->attempts, digest);
-			uint32_t different =
-			    diff_rrset_differing(rrset, source_of(view));
+			target_set different =
+			    diff_rrset_differing(rrset, view->source);
 
-			if (count > 0 && (different & view->read) != 0)
+			if (count > 0 && targets_overlap(different, view->read))
 				(void)name_sums_add(&kept, digest, count);
 		}
 	}
@@ -243,7 +243,7 @@ edit_count_attempt(struct edit_state *edits, const struct edit_view *view,
 	/* Without memory, the edit merely gets another attempt. */
 	for (rrset = name->records; rrset != NULL;
 	     rrset = diff_next_rrset(rrset)) {
-		if (rrset->edited != 0)
+		if (!targets_is_empty(rrset->edited))
 			(void)name_sums_add(&edits->attempts,
 			    digest_rrset(name, rrset, view->source), 1);
 	}
@@ -253,7 +253,7 @@ void
 edit_begin_pass(struct edit_state *edits, const struct edit_view *view,
     const struct diff *diff)
 {
-	assert((view->flagged & ~view->read) == 0);
+	assert(targets_contain_all(view->read, view->flagged));
 	edits->right = judge_right(edits, view, diff);
 	if (edits->right == RIGHT_HELD || edits->right == RIGHT_DELAYED)
 		expire_attempts(edits, view, diff);
@@ -281,13 +281,14 @@ claim_edit_versions(
 
 	for (rrset = name->records; rrset != NULL;
 	     rrset = diff_next_rrset(rrset)) {
-		uint32_t newest = diff_find_newest(versions, rrset->type);
+		target_set newest = diff_find_newest(versions, rrset->type);
 		uint64_t version = version_of(
-		    &versions->held[targets_next(newest, 0)], rrset->type);
+		    &versions->held[targets_first(newest)], rrset->type);
 
 		if (targets_contain(newest, source) ||
 		    !version_is_edit(version) ||
-		    (newest & diff_rrset_differing(rrset, source)) == 0)
+		    !targets_overlap(
+			newest, diff_rrset_differing(rrset, source)))
 			continue;
 		(void)version_raise(
 		    &versions->held[source], rrset->type, version);
@@ -306,20 +307,20 @@ static bool
 is_restore_excluded(const struct edit_view *view, const struct diff *diff,
     const struct diff_name *name)
 {
-	if ((view->source & view->uninterrupted) == 0)
+	if (!targets_contain(view->uninterrupted, view->source))
 		return false;
-	if ((view->read & ~view->uninterrupted) == 0)
+	if (targets_contain_all(view->uninterrupted, view->read))
 		return true;
 	return diff_has_baseline(diff) &&
-	       !diff_is_unchanged(diff, name, source_of(view));
+	       !diff_is_unchanged(diff, name, view->source);
 }
 
 /* Returns whether a target has a CNAME beside other data, which no UPDATE can
  * reproduce (RFC 2136 3.4.2.2). */
 static bool
-has_cname_clash(const struct diff_name *name, uint32_t target)
+has_cname_clash(const struct diff_name *name, size_t target)
 {
-	uint32_t cname = 0, other = 0;
+	target_set cname = TARGETS_EMPTY, other = TARGETS_EMPTY;
 	const struct diff_record *record;
 
 	for (record = name->records; record != NULL; record = record->next) {
@@ -328,7 +329,7 @@ has_cname_clash(const struct diff_name *name, uint32_t target)
 		else
 			other |= record->targets;
 	}
-	return (cname & other & target) != 0;
+	return targets_contain(cname & other, target);
 }
 
 /* Sets diff_record.edited where an edit can be copied. Returns NAME_EDITED if
@@ -342,11 +343,11 @@ mark_edited(const struct edit_state *edits, const struct edit_view *view,
 
 	for (rrset = name->records; rrset != NULL;
 	     rrset = diff_next_rrset(rrset)) {
-		uint32_t edited = find_edited(versions, rrset, source_of(view));
+		target_set edited = find_edited(versions, rrset, view->source);
 		uint64_t attempts = name_sums_get(
 		    &edits->attempts, digest_rrset(name, rrset, view->source));
 
-		if (edited == 0)
+		if (targets_is_empty(edited))
 			continue;
 		if (attempts < EDIT_ATTEMPTS_MAX &&
 		    !has_cname_clash(name, view->source)) {
@@ -373,7 +374,7 @@ plan_edit_version(const struct edit_view *view, const struct stamp *held,
 		uint64_t version = version_max(
 		    version_of(held, rrset->type), view->top.synced);
 
-		if (rrset->edited != 0)
+		if (!targets_is_empty(rrset->edited))
 			fits = version_raise(
 			    &stamp, rrset->type, version_next_edit(version));
 	}
@@ -387,7 +388,7 @@ plan_edit_version(const struct edit_view *view, const struct stamp *held,
 		    version_next_edit(
 			version_max(version_newest(held), view->top.synced)));
 	}
-	name->raise.targets = view->source;
+	name->raise.targets = targets_only(view->source);
 	name->raise.stamp = stamp;
 }
 
@@ -414,29 +415,30 @@ edit_judge_name(const struct edit_state *edits, const struct edit_view *view,
 	enum name_verdict verdict;
 
 	diff_read_versions(diff, name, view->read, view->top.purged, &versions);
-	if ((view->source & view->flagged & versions.valid) != 0 &&
+	if ((targets_only(view->source) & view->flagged & versions.valid) !=
+		0 &&
 	    is_restore_excluded(view, diff, name))
 		is_edited_again =
-		    claim_edit_versions(&versions, name, source_of(view));
+		    claim_edit_versions(&versions, name, view->source);
 	*merged = merge_name(diff, name, &versions, view->top.purged);
 
 	if (merged->conflicts == 0)
 		return NAME_BEHIND;
 	/* With a version, an edit that clashes with a client's update would
 	 * pass for an earlier update, and be removed. */
-	if ((merged->unmergeable & view->source) != 0)
+	if (targets_contain(merged->unmergeable, view->source))
 		return NAME_CLASH;
 	if (is_edited_again && merged->unmergeable == 0) {
-		name->repair.targets &= ~view->source;
+		targets_remove(&name->repair.targets, view->source);
 		if (name->is_persistent)
-			name->repair.targets |= view->source;
+			targets_add(&name->repair.targets, view->source);
 		return NAME_EDITED_AGAIN;
 	}
-	if (!has_right || (view->source & versions.valid) == 0)
+	if (!has_right || !targets_contain(versions.valid, view->source))
 		return NAME_CONFLICT;
 	verdict = mark_edited(edits, view, &versions, name);
 	if (verdict == NAME_EDITED && edits->right == RIGHT_HELD &&
 	    name->is_persistent)
-		plan_edit_version(view, &versions.held[source_of(view)], name);
+		plan_edit_version(view, &versions.held[view->source], name);
 	return verdict;
 }

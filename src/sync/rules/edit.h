@@ -47,13 +47,13 @@ struct edit_state {
 
 /* What a pass has read. */
 struct edit_view {
-	uint32_t source; /* a set of one, or empty without sync_edits_from */
-	uint32_t read;
-	uint32_t current; /* those of them with a current copy */
-	uint32_t flagged; /* those of them with the right in their marker */
+	size_t source; /* TARGET_NONE without sync_edits_from */
+	target_set read;
+	target_set current; /* those of them with a current copy */
+	target_set flagged; /* those of them with the right in their marker */
 	/* A pass has found them in sync, and they have since neither lost a
 	 * connection nor lowered their serial. So they were not restored. */
-	uint32_t uninterrupted;
+	target_set uninterrupted;
 	bool is_complete; /* all targets were read */
 	struct marker top; /* see struct copies */
 	uint64_t now_us;
@@ -73,14 +73,14 @@ enum name_verdict edit_judge_name(const struct edit_state *edits,
  * an edit, and be removed. Returns the empty set once the source is known to be
  * without the right to edit.
  */
-uint32_t edit_find_endangered(const struct edit_view *view,
+target_set edit_find_endangered(const struct edit_view *view,
     const struct diff *diff, const struct diff_name *name);
 /* Counts that the source has accepted name->raise. */
 void edit_count_attempt(struct edit_state *edits, const struct edit_view *view,
     const struct diff_name *name);
 /* Returns the targets whose marker is to have the flag after the pass.
  * is_in_sync: there is no conflict, and the source is missing nothing. */
-uint32_t edit_plan_flags(const struct edit_state *edits,
+target_set edit_plan_flags(const struct edit_state *edits,
     const struct edit_view *view, bool is_in_sync);
 /* Notes that the source has accepted a marker without the flag. A flag that a
  * later pass finds there is a new grant, by another daemon. */

@@ -46,7 +46,7 @@ marker_is_unresolved(const struct marker *marker)
 }
 
 bool
-marker_max(const struct marker *markers, uint32_t targets, struct marker *top)
+marker_max(const struct marker *markers, target_set targets, struct marker *top)
 {
 	bool is_related = true;
 	size_t t;
@@ -76,12 +76,13 @@ marker_max(const struct marker *markers, uint32_t targets, struct marker *top)
  * has disabled the others, and the best of them count as current for updates.
  */
 struct copies
-marker_classify(const struct marker *markers, uint32_t read, uint32_t enabled,
-    const struct marker *known)
+marker_classify(const struct marker *markers, target_set read,
+    target_set enabled, const struct marker *known)
 {
 	struct copies copies = {.current = 0};
 	bool is_one_lineage = marker_max(markers, read, &copies.top);
-	bool is_unanimous = is_one_lineage && (enabled & ~read) == 0;
+	bool is_unanimous =
+	    is_one_lineage && targets_contain_all(read, enabled);
 	uint64_t required;
 	size_t t;
 
@@ -91,24 +92,25 @@ marker_classify(const struct marker *markers, uint32_t read, uint32_t enabled,
 		if (!is_unanimous && marker_is_final(known))
 			is_related = markers[t].lineage == known->lineage;
 		if (marker_is_final(&markers[t]) && !is_related)
-			copies.unrelated |= target_bit(t);
+			targets_add(&copies.unrelated, t);
 	}
-	(void)marker_max(markers, read & ~copies.unrelated, &copies.top);
+	(void)marker_max(
+	    markers, targets_without(read, copies.unrelated), &copies.top);
 
 	if (is_unanimous)
 		required = version_min(copies.top.purged, copies.top.synced);
 	else
 		required = version_max(copies.top.purged, known->purged);
-	TARGETS_FOREACH (t, read & ~copies.unrelated) {
+	TARGETS_FOREACH (t, targets_without(read, copies.unrelated)) {
 		if (marker_covers(&markers[t], copies.top.purged))
-			copies.current |= target_bit(t);
+			targets_add(&copies.current, t);
 		else
-			copies.joining |= target_bit(t);
+			targets_add(&copies.joining, t);
 		/* A reinstalled copy looks like a zone that was never synced,
 		 * until all others have been read. */
 		if (marker_covers(&markers[t], required) &&
 		    (is_unanimous || !marker_is_unversioned(&markers[t])))
-			copies.writable |= target_bit(t);
+			targets_add(&copies.writable, t);
 	}
 	/* Nothing says which of several lineages is the zone's. */
 	if (!marker_is_final(known))
@@ -121,7 +123,7 @@ marker_classify(const struct marker *markers, uint32_t read, uint32_t enabled,
  * day ago. The next pass then deletes the stamps up to PURGED.
  */
 struct marker
-marker_checkpoint(const struct marker *markers, uint32_t targets,
+marker_checkpoint(const struct marker *markers, target_set targets,
     uint64_t start_ms, uint64_t random)
 {
 	uint64_t horizon = start_ms > SYNC_KEEP_MS

@@ -32,10 +32,10 @@ struct marker {
 
 /* The copies of a zone that were read, by what their markers say. */
 struct copies {
-	uint32_t current; /* they have every version up to the floor */
-	uint32_t joining; /* new, or restored from before the floor */
-	uint32_t unrelated; /* of another lineage; sync leaves them alone */
-	uint32_t writable; /* those that take clients' updates */
+	target_set current; /* they have every version up to the floor */
+	target_set joining; /* new, or restored from before the floor */
+	target_set unrelated; /* of another lineage; sync leaves them alone */
+	target_set writable; /* those that take clients' updates */
 	/* The lineage and the highest values of the current and joining copies.
 	 * top.purged is the floor. */
 	struct marker top;
@@ -61,21 +61,21 @@ bool marker_is_unresolved(const struct marker *marker);
 /* Sets *top to the targets' lineage and their highest synced and purged.
  * Returns false if they have different lineages that are final. */
 bool marker_max(
-    const struct marker *markers, uint32_t targets, struct marker *top);
+    const struct marker *markers, target_set targets, struct marker *top);
 /*
  * Classifies the copies of the targets in read. enabled has the zone's targets
  * that are not disabled. known has the lineage and the floor that earlier
  * passes saw; they identify a restored target while the others are down.
  */
-struct copies marker_classify(const struct marker *markers, uint32_t read,
-    uint32_t enabled, const struct marker *known);
+struct copies marker_classify(const struct marker *markers, target_set read,
+    target_set enabled, const struct marker *known);
 /*
  * Returns the marker, without a nonce or the right to edit, that all targets of
  * a zone should have after a comparison that began at start_ms (Unix time). It
  * may be written only if no target was missing a version up to its "synced". A
  * new lineage is taken from random.
  */
-struct marker marker_checkpoint(const struct marker *markers, uint32_t targets,
-    uint64_t start_ms, uint64_t random);
+struct marker marker_checkpoint(const struct marker *markers,
+    target_set targets, uint64_t start_ms, uint64_t random);
 
 #endif

@@ -3,18 +3,18 @@
 
 struct merge {
 	struct diff_name *name;
-	uint32_t targets;
+	target_set targets;
 	const struct marker *markers;
 	uint64_t floor;
 	const struct diff_versions *versions;
 	const struct stamp *held; /* versions->held */
 	/* Targets that differ by records without a version. */
-	uint32_t unversioned;
+	target_set unversioned;
 	struct merge_result result;
 };
 
 /* Returns the targets whose copy of the RRset differs from that of source. */
-static uint32_t
+static target_set
 differing(
     const struct merge *merge, const struct diff_record *rrset, size_t source)
 {
@@ -26,10 +26,10 @@ differing(
 static size_t
 find_source(const struct merge *merge, const struct diff_record *rrset)
 {
-	uint32_t newest = diff_find_newest(merge->versions, rrset->type);
-	uint32_t having = newest & diff_rrset_targets(rrset);
+	target_set newest = diff_find_newest(merge->versions, rrset->type);
+	target_set having = newest & diff_rrset_targets(rrset);
 
-	return targets_next(having != 0 ? having : newest, 0);
+	return targets_first(!targets_is_empty(having) ? having : newest);
 }
 
 /* A stamp below the floor says no more about the records than none. */
@@ -55,35 +55,37 @@ merge_rrset(struct merge *merge, struct diff_record *rrset)
 {
 	size_t t, source = find_source(merge, rrset);
 	uint64_t highest = version_of(&merge->held[source], rrset->type);
-	uint32_t different = differing(merge, rrset, source), behind = 0;
+	target_set different = differing(merge, rrset, source),
+		   behind = TARGETS_EMPTY;
 
 	TARGETS_FOREACH (t, different) {
 		bool is_unversioned = has_unversioned_records(merge, rrset, t);
 
 		if (is_unversioned)
-			merge->unversioned |= target_bit(t);
+			targets_add(&merge->unversioned, t);
 		if (is_unversioned ||
 		    version_of(&merge->held[t], rrset->type) == highest)
 			merge->result.conflicts = merge->targets;
 		else
-			behind |= target_bit(t);
+			targets_add(&behind, t);
 	}
 	diff_copy_rrset(rrset, source, behind);
 }
 
 /* Returns the targets on which the planned repair puts a CNAME beside other
  * data (RFC 1034 3.6.2). */
-static uint32_t
+static target_set
 find_cname_clashes(const struct merge *merge)
 {
-	uint32_t cname = 0, other = 0, added = 0;
+	target_set cname = TARGETS_EMPTY, other = TARGETS_EMPTY,
+		   added = TARGETS_EMPTY;
 	const struct diff_record *record;
 
 	for (record = merge->name->records; record != NULL;
 	     record = record->next) {
 		*(record->type == TYPE_CNAME ? &cname : &other) |=
 		    record->wanted;
-		added |= record->wanted & ~record->targets;
+		added |= targets_without(record->wanted, record->targets);
 	}
 	return cname & other & added;
 }
@@ -96,8 +98,8 @@ find_cname_clashes(const struct merge *merge)
 static bool
 merge_whole_name(struct merge *merge)
 {
-	size_t t, source = targets_next(merge->targets, 0);
-	bool is_safe = merge->result.conflicts == 0;
+	size_t t, source = targets_first(merge->targets);
+	bool is_safe = targets_is_empty(merge->result.conflicts);
 	struct diff_record *record;
 
 	TARGETS_FOREACH (t, merge->targets) {
@@ -107,7 +109,7 @@ merge_whole_name(struct merge *merge)
 	}
 	for (record = merge->name->records; record != NULL;
 	     record = diff_next_rrset(record)) {
-		if (differing(merge, record, source) != 0 &&
+		if (!targets_is_empty(differing(merge, record, source)) &&
 		    version_of(&merge->held[find_source(merge, record)],
 			record->type) <= merge->floor)
 			is_safe = false;
@@ -128,25 +130,27 @@ static void
 withhold_dhcid(struct merge *merge)
 {
 	struct diff_record *record;
-	uint32_t lacking = merge->unversioned;
+	target_set lacking = merge->unversioned;
 
 	for (record = merge->name->records; record != NULL;
 	     record = record->next) {
 		if (record->type == TYPE_DHCID)
-			lacking &= ~record->targets;
+			lacking = targets_without(lacking, record->targets);
 	}
 	for (record = merge->name->records; record != NULL;
 	     record = record->next) {
 		if (record->type == TYPE_DHCID)
-			record->wanted &= ~lacking;
+			record->wanted =
+			    targets_without(record->wanted, lacking);
 	}
 }
 
 static void
-add_missing(struct merge *merge, uint32_t targets, uint64_t version)
+add_missing(struct merge *merge, target_set targets, uint64_t version)
 {
 	merge->name->repair.targets |= targets;
-	if (targets != 0 && version < merge->result.oldest_missing)
+	if (!targets_is_empty(targets) &&
+	    version < merge->result.oldest_missing)
 		merge->result.oldest_missing = version;
 }
 
@@ -168,7 +172,7 @@ find_behind(struct merge *merge)
 			if (version > merge->floor &&
 			    version > version_of(&merge->held[t],
 					  name->repair.stamp.types[i]))
-				add_missing(merge, target_bit(t), version);
+				add_missing(merge, targets_only(t), version);
 		}
 	}
 }
@@ -190,11 +194,11 @@ merge_name(const struct diff *diff, struct diff_name *name,
 	    .held = versions->held,
 	    .result.malformed = versions->malformed,
 	    .result.oldest_missing = UINT64_MAX};
-	uint32_t unmergeable;
+	target_set unmergeable;
 	struct diff_record *record;
 	bool fits;
 
-	if (merge.targets == 0)
+	if (targets_is_empty(merge.targets))
 		return merge.result;
 	fits =
 	    version_max_stamps(merge.held, merge.targets, &name->repair.stamp);
@@ -202,15 +206,15 @@ merge_name(const struct diff *diff, struct diff_name *name,
 	     record = diff_next_rrset(record))
 		merge_rrset(&merge, record);
 	unmergeable = fits ? find_cname_clashes(&merge) : merge.targets;
-	if (unmergeable != 0 && !merge_whole_name(&merge))
+	if (!targets_is_empty(unmergeable) && !merge_whole_name(&merge))
 		merge.result.unmergeable = unmergeable;
 	withhold_dhcid(&merge);
 	/* Also if there is no repair: a checkpoint past a missing update would
 	 * make it look like an edit of the target that has it. */
 	find_behind(&merge);
-	if (merge.result.unmergeable != 0) {
+	if (!targets_is_empty(merge.result.unmergeable)) {
 		merge.result.conflicts = merge.targets;
-		name->repair.targets = 0;
+		name->repair.targets = TARGETS_EMPTY;
 	}
 	return merge.result;
 }

@@ -12,12 +12,12 @@
 
 /* What a merge found, as sets of targets. */
 struct merge_result {
-	uint32_t malformed; /* targets left out because of their stamp */
+	target_set malformed; /* targets left out because of their stamp */
 	/* Targets with a difference that may not be repaired. */
-	uint32_t conflicts;
+	target_set conflicts;
 	/* Those of them on which the newest RRsets cannot coexist. If there is
 	 * one, no part of the name is repaired. */
-	uint32_t unmergeable;
+	target_set unmergeable;
 	/* The lowest version that a target lacks, or UINT64_MAX. */
 	uint64_t oldest_missing;
 };

@@ -5,17 +5,18 @@
 
 void
 plan_classify(
-    struct plan *plan, const struct marker *markers, uint32_t transferred)
+    struct plan *plan, const struct marker *markers, target_set transferred)
 {
 	const struct marker *top = &plan->copies.top;
 	bool is_same_lineage;
 
-	assert((transferred & ~plan->targets) == 0);
+	assert(targets_contain_all(plan->targets, transferred));
 	plan->copies =
 	    marker_classify(markers, transferred, plan->enabled, &plan->known);
 	plan->read = plan->copies.current | plan->copies.joining;
 	/* Restored targets wait for one that has everything up to the floor. */
-	plan->is_comparable = (plan->copies.writable & plan->read) != 0;
+	plan->is_comparable =
+	    targets_overlap(plan->copies.writable, plan->read);
 
 	/* Only all targets together can lower the floor or change the
 	 * lineage. */
@@ -29,9 +30,10 @@ plan_classify(
 bool
 plan_is_outdated(const struct plan *plan, size_t target)
 {
-	uint32_t transferred = plan->read | plan->copies.unrelated;
+	target_set transferred = plan->read | plan->copies.unrelated;
 
-	return targets_contain(transferred & ~plan->copies.writable, target);
+	return targets_contain(
+	    targets_without(transferred, plan->copies.writable), target);
 }
 
 bool
@@ -62,11 +64,11 @@ is_better_example(const struct diff_name *name, const struct diff_name *example)
 }
 
 /* Returns the targets whose records of a name differ from those of target. */
-static uint32_t
+static target_set
 find_differing(const struct diff_name *name, size_t target)
 {
 	const struct diff_record *rrset;
-	uint32_t differing = 0;
+	target_set differing = TARGETS_EMPTY;
 
 	for (rrset = name->records; rrset != NULL;
 	     rrset = diff_next_rrset(rrset))
@@ -77,11 +79,11 @@ find_differing(const struct diff_name *name, size_t target)
 /* Counts a name at which target t is in conflict with these opponents. */
 static void
 add_conflict(struct plan *plan, size_t t, const struct diff_name *name,
-    uint32_t opponents)
+    target_set opponents)
 {
 	struct finding *finding = &plan->findings[t];
 	const struct diff_record *record;
-	uint32_t having = 0;
+	target_set having = TARGETS_EMPTY;
 	size_t other;
 
 	finding->conflicts++;
@@ -102,15 +104,14 @@ add_conflict(struct plan *plan, size_t t, const struct diff_name *name,
 }
 
 /* Returns the targets that a later pass repairs because of an edit. */
-static uint32_t
+static target_set
 find_awaiting_edit(const struct plan *plan, const struct diff_name *name)
 {
 	const struct diff_record *record;
-	uint32_t targets = 0;
+	target_set targets = TARGETS_EMPTY;
 
 	if (name->verdict == NAME_EDITED_AGAIN)
-		return plan->read &
-		       find_differing(name, targets_next(plan->edit_source, 0));
+		return plan->read & find_differing(name, plan->edit_source);
 	for (record = name->records; record != NULL; record = record->next)
 		targets |= record->edited;
 	return targets;
@@ -122,8 +123,8 @@ add_behind(struct plan *plan, const struct diff_name *name,
 {
 	size_t t;
 
-	TARGETS_FOREACH (
-	    t, find_awaiting_edit(plan, name) & ~name->repair.targets) {
+	TARGETS_FOREACH (t, targets_without(find_awaiting_edit(plan, name),
+				name->repair.targets)) {
 		plan->findings[t].behind++;
 		plan->findings[t].overdue++;
 	}
@@ -144,11 +145,11 @@ add_behind(struct plan *plan, const struct diff_name *name,
 /* Keeps a name without a version on these targets: they get neither its stamp
  * nor the marker. */
 static void
-postpone_join(struct plan *plan, struct diff_name *name, uint32_t targets)
+postpone_join(struct plan *plan, struct diff_name *name, target_set targets)
 {
-	if (targets == 0)
+	if (targets_is_empty(targets))
 		return;
-	name->repair.targets &= ~targets;
+	name->repair.targets = targets_without(name->repair.targets, targets);
 	plan->unfilled |= targets;
 	plan->oldest_missing = 0;
 }
@@ -161,7 +162,7 @@ plan_name(struct plan *plan, const struct diff *diff, struct diff_name *name)
 
 	name->verdict =
 	    edit_judge_name(plan->edits, &plan->edit_view, diff, name, &merged);
-	assert((name->repair.targets & ~plan->read) == 0);
+	assert(targets_contain_all(plan->read, name->repair.targets));
 	postpone_join(
 	    plan, name, edit_find_endangered(&plan->edit_view, diff, name));
 	plan->oldest_missing =
@@ -194,7 +195,7 @@ plan_repairs(struct plan *plan, struct diff *diff)
 	    .now_us = plan->start_us};
 	TARGETS_FOREACH (t, plan->read) {
 		if (diff->markers[t].has_edit_right)
-			plan->edit_view.flagged |= target_bit(t);
+			targets_add(&plan->edit_view.flagged, t);
 	}
 	edit_begin_pass(plan->edits, &plan->edit_view, diff);
 
@@ -209,20 +210,20 @@ plan_repairs(struct plan *plan, struct diff *diff)
 	}
 }
 
-uint32_t
+target_set
 plan_uninterrupted(const struct plan *plan)
 {
-	bool has_other_flag =
-	    (plan->edit_view.flagged & ~plan->edit_source) != 0;
-	uint32_t uninterrupted = 0;
+	bool has_other_flag = !targets_contain_all(
+	    targets_only(plan->edit_source), plan->edit_view.flagged);
+	target_set uninterrupted = TARGETS_EMPTY;
 	size_t t;
 
 	/* A flag that is still being removed must not pass for a new one. */
 	if (!plan_is_complete(plan) || has_other_flag)
-		return 0;
+		return TARGETS_EMPTY;
 	TARGETS_FOREACH (t, plan->copies.current) {
 		if (plan->findings[t].overdue == 0)
-			uninterrupted |= target_bit(t);
+			targets_add(&uninterrupted, t);
 	}
 	return uninterrupted;
 }
@@ -246,12 +247,12 @@ plan_join(const struct plan *plan, const struct marker *own, uint64_t nonce)
 }
 
 /* Returns the targets that have the highest version of every type of a name. */
-static uint32_t
+static target_set
 find_holders(const struct plan *plan, const struct diff *diff,
     const struct diff_name *name)
 {
 	struct diff_versions versions;
-	uint32_t holders = 0;
+	target_set holders = TARGETS_EMPTY;
 	size_t t;
 
 	diff_read_versions(
@@ -259,7 +260,7 @@ find_holders(const struct plan *plan, const struct diff *diff,
 	TARGETS_FOREACH (t, versions.valid) {
 		if (version_stamps_equal(
 			&versions.held[t], &name->repair.stamp))
-			holders |= target_bit(t);
+			targets_add(&holders, t);
 	}
 	return holders;
 }
@@ -274,26 +275,29 @@ static void
 raise_refused(
     const struct plan *plan, const struct diff *diff, struct diff_name *name)
 {
-	uint32_t refusing = name->repair.refused & plan->copies.joining,
-		 holders;
+	target_set refusing = name->repair.refused & plan->copies.joining,
+		   holders;
 	uint64_t synced = plan->copies.top.synced;
 	struct stamp stamp = name->repair.stamp;
 	const struct diff_record *rrset;
 	bool fits = true;
 	size_t first;
 
-	if (refusing == 0 || (holders = find_holders(plan, diff, name)) == 0)
+	if (targets_is_empty(refusing) ||
+	    (holders = find_holders(plan, diff, name)) == 0)
 		return;
-	first = targets_next(holders, 0);
+	first = targets_first(holders);
 	for (rrset = name->records; rrset != NULL;
 	     rrset = diff_next_rrset(rrset)) {
-		uint32_t changing = diff_rrset_changes(rrset);
-		uint32_t keeping = holders | (plan->read & ~changing);
+		target_set changing = diff_rrset_changes(rrset);
+		target_set keeping =
+		    holders | (targets_without(plan->read, changing));
 
-		if ((changing & refusing) == 0 ||
+		if (!targets_overlap(changing, refusing) ||
 		    version_of(&stamp, rrset->type) > synced)
 			continue;
-		if ((diff_rrset_differing(rrset, first) & keeping) != 0)
+		if (targets_overlap(
+			diff_rrset_differing(rrset, first), keeping))
 			return;
 		fits &=
 		    version_raise(&stamp, rrset->type, version_after(synced));
@@ -309,10 +313,10 @@ raise_refused(
 	name->raise.stamp = stamp;
 }
 
-uint32_t
+target_set
 plan_versions(const struct plan *plan, struct diff *diff)
 {
-	uint32_t targets = 0;
+	target_set targets = TARGETS_EMPTY;
 	size_t i;
 
 	for (i = 0; i < diff->count; i++) {
@@ -320,7 +324,8 @@ plan_versions(const struct plan *plan, struct diff *diff)
 
 		/* A target that was not read may have other records at the
 		 * holders' version. */
-		if (name->raise.targets == 0 && plan_is_complete(plan))
+		if (targets_is_empty(name->raise.targets) &&
+		    plan_is_complete(plan))
 			raise_refused(plan, diff, name);
 		targets |= name->raise.targets;
 	}
@@ -329,10 +334,10 @@ plan_versions(const struct plan *plan, struct diff *diff)
 
 /* Returns the copies that have been filled. They get the marker of the current
  * ones. That advances nothing, so it need not wait for the other targets. */
-static uint32_t
+static target_set
 find_filled(const struct plan *plan)
 {
-	return plan->copies.current != 0
+	return !targets_is_empty(plan->copies.current)
 		   ? plan->copies.joining & ~plan->unfilled
 		   : 0;
 }
@@ -340,7 +345,7 @@ find_filled(const struct plan *plan)
 /* Markers and results */
 
 /* Returns the targets whose marker is to have the right to edit. */
-static uint32_t
+static target_set
 find_entitled(const struct plan *plan)
 {
 	bool is_in_sync = true;
@@ -352,7 +357,7 @@ find_entitled(const struct plan *plan)
 	}
 	/* If its holder were restored, an RRset that the source refuses would
 	 * look like one that it has deleted. */
-	TARGETS_FOREACH (t, plan->edit_source) {
+	TARGETS_FOREACH (t, targets_only(plan->edit_source)) {
 		if (plan->findings[t].has_persistent_miss)
 			is_in_sync = false;
 	}
@@ -370,7 +375,7 @@ is_unresolved(const struct plan *plan, size_t t, const struct marker *own)
 	if (marker_is_unresolved(own))
 		return has_conflict || !plan_is_complete(plan);
 	return has_conflict && marker_is_unversioned(own) &&
-	       plan->edit_source != 0 && plan->edit_view.flagged == 0;
+	       plan->edit_source != TARGET_NONE && plan->edit_view.flagged == 0;
 }
 
 struct marker_plan
@@ -379,7 +384,7 @@ plan_markers(const struct plan *plan, const struct marker *markers,
 {
 	struct marker next =
 	    marker_checkpoint(markers, plan->targets, start_ms, random);
-	uint32_t filled = find_filled(plan), entitled = find_entitled(plan);
+	target_set filled = find_filled(plan), entitled = find_entitled(plan);
 	struct marker_plan planned = {.targets = 0};
 	size_t t;
 
@@ -402,24 +407,24 @@ plan_markers(const struct plan *plan, const struct marker *markers,
 		new->has_edit_right =
 		    targets_contain(entitled, t) && marker_exists(new);
 		if (!marker_equal(new, &markers[t]))
-			planned.targets |= target_bit(t);
+			targets_add(&planned.targets, t);
 	}
 	planned.may_purge = planned.is_checkpoint && planned.targets == 0;
 	return planned;
 }
 
 bool
-plan_is_conclusive(const struct plan *plan, uint32_t compared)
+plan_is_conclusive(const struct plan *plan, target_set compared)
 {
 	if (!plan->is_comparable || !marker_is_final(&plan->copies.top))
 		return false;
-	return plan_is_complete(plan) || (plan->read & compared) != 0;
+	return plan_is_complete(plan) || targets_overlap(plan->read, compared);
 }
 
 bool
 plan_has_earlier_conflict(const struct plan *plan, size_t target)
 {
-	uint32_t compared = plan->is_comparable ? plan->read : 0;
+	target_set compared = plan->is_comparable ? plan->read : 0;
 
 	return (plan->witnesses[target] & ~compared) != 0;
 }
@@ -439,8 +444,7 @@ plan_result(const struct plan *plan, size_t target, const struct marker *marker,
 	if (finding->conflicts > 0)
 		return SYNC_CONFLICT;
 	/* An edit that follows a successful "wait" must be replicated. */
-	if (targets_contain(plan->edit_source, target) &&
-	    plan->edits->right != RIGHT_HELD)
+	if (target == plan->edit_source && plan->edits->right != RIGHT_HELD)
 		return SYNC_UNVERIFIED;
 	return SYNC_IN_SYNC;
 }

@@ -27,7 +27,7 @@ struct finding {
 	const struct diff_name *conflict;
 	/* The targets that differ from this one at that conflict; the empty set
 	 * if this one's stamp is malformed. */
-	uint32_t opponents;
+	target_set opponents;
 	/* By other target: the conflicts that have no records there, and those
 	 * that have other records there. */
 	uint32_t nextra[CONF_TARGETS_MAX], ndifferent[CONF_TARGETS_MAX];
@@ -36,35 +36,35 @@ struct finding {
 /* The caller sets the parameters and zeroes the rest. */
 struct plan {
 	/* Parameters. */
-	uint32_t targets; /* that serve the zone */
-	uint32_t enabled; /* those of them that are not disabled */
-	uint32_t edit_source; /* see conf_edit_source() */
-	uint32_t uninterrupted; /* see struct edit_view */
+	target_set targets; /* that serve the zone */
+	target_set enabled; /* those of them that are not disabled */
+	size_t edit_source; /* see conf_edit_source() */
+	target_set uninterrupted; /* see struct edit_view */
 	uint64_t start_us; /* of the pass, by mono_us() */
 	struct edit_state *edits; /* updated by plan_repairs() */
 	/* The lineage and the floor that earlier passes saw; updated. */
 	struct marker known;
 	/* The targets that were read when this one was found in conflict; the
 	 * empty set if it is not. Updated by plan_repairs(). */
-	uint32_t *witnesses;
+	target_set *witnesses;
 	/* Higher versions may still be on their way to the target. */
 	uint64_t in_flight_above[CONF_TARGETS_MAX];
 
 	/* Results of plan_classify(). */
 	struct copies copies;
-	uint32_t read; /* the current and the joining copies */
+	target_set read; /* the current and the joining copies */
 	bool is_comparable; /* they can repair each other */
 
 	/* Results of plan_repairs(). */
 	struct edit_view edit_view;
 	struct finding findings[CONF_TARGETS_MAX];
 	uint64_t oldest_missing; /* lowest version to write, or UINT64_MAX */
-	uint32_t unfilled; /* may be missing a version up to top.synced */
+	target_set unfilled; /* may be missing a version up to top.synced */
 };
 
 /* The markers to write after the repairs. */
 struct marker_plan {
-	uint32_t targets;
+	target_set targets;
 	struct marker markers[CONF_TARGETS_MAX]; /* for all that were read */
 	bool is_checkpoint; /* they have the same versions for all targets */
 	bool may_purge; /* no marker changes: stamps up to the floor can go */
@@ -72,7 +72,7 @@ struct marker_plan {
 
 /* Classifies the copies, given the targets that were transferred. */
 void plan_classify(
-    struct plan *plan, const struct marker *markers, uint32_t transferred);
+    struct plan *plan, const struct marker *markers, target_set transferred);
 /* Returns whether a target was transferred, and takes no clients' updates. */
 bool plan_is_outdated(const struct plan *plan, size_t target);
 /* Returns whether all targets of the zone were compared. */
@@ -90,9 +90,9 @@ bool plan_serial(
 void plan_repairs(struct plan *plan, struct diff *diff);
 /* After the repairs, completes the plan in diff_name.raise. Returns the targets
  * that get a new version of any name. */
-uint32_t plan_versions(const struct plan *plan, struct diff *diff);
+target_set plan_versions(const struct plan *plan, struct diff *diff);
 /* Returns the targets that this pass verifies; see struct edit_view. */
-uint32_t plan_uninterrupted(const struct plan *plan);
+target_set plan_uninterrupted(const struct plan *plan);
 /* Returns the marker with which a joining copy is filled. */
 struct marker plan_join(
     const struct plan *plan, const struct marker *own, uint64_t nonce);
@@ -103,7 +103,7 @@ struct marker_plan plan_markers(const struct plan *plan,
 
 /* Returns whether the pass can verify targets: it compared all of them, or one
  * of those in "compared", which have missed nothing since they were. */
-bool plan_is_conclusive(const struct plan *plan, uint32_t compared);
+bool plan_is_conclusive(const struct plan *plan, target_set compared);
 /* Returns whether an earlier conflict of the target stands, because this pass
  * has not compared it with all targets that could show it. */
 bool plan_has_earlier_conflict(const struct plan *plan, size_t target);

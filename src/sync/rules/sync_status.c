@@ -31,13 +31,13 @@ rank(const struct sync_status *status)
 	}
 }
 
-uint32_t
+target_set
 sync_status_best(const struct sync_status *table, const struct conf *conf,
-    const struct name *name, uint32_t targets)
+    const struct name *name, target_set targets)
 {
 	const struct name *zone = zone_set_find(&conf->sync_zones, name);
 	uint64_t lowest = UINT64_MAX;
-	uint32_t best = 0;
+	target_set best = TARGETS_EMPTY;
 	size_t t;
 
 	if (zone == NULL)
@@ -48,10 +48,10 @@ sync_status_best(const struct sync_status *table, const struct conf *conf,
 
 		if (r < lowest) {
 			lowest = r;
-			best = 0;
+			best = TARGETS_EMPTY;
 		}
 		if (r == lowest)
-			best |= target_bit(t);
+			targets_add(&best, t);
 	}
 	return best;
 }
@@ -81,28 +81,28 @@ sync_status_set_marker(struct sync_status *status, const struct marker *marker,
 	status->has_marker = true;
 }
 
-uint32_t
+target_set
 sync_status_writable(const struct sync_status *table, const struct conf *conf,
-    const struct name *zone, uint32_t read, uint32_t enabled)
+    const struct name *zone, target_set read, target_set enabled)
 {
 	size_t t, index = (size_t)(zone_set_find(&conf->sync_zones, zone) -
 				   conf->sync_zones.names);
 	const struct sync_status *status = &table[index * conf->ntargets];
 	struct marker markers[CONF_TARGETS_MAX], known = {.lineage = 0}, top;
-	uint32_t stored = 0;
+	target_set stored = TARGETS_EMPTY;
 
 	TARGETS_FOREACH (t, read) {
 		if (status[t].has_marker == 0)
 			continue;
-		stored |= target_bit(t);
+		targets_add(&stored, t);
 		markers[t] = load_marker(&status[t].marker);
 		if (status[t].known.purged >= known.purged)
 			known = load_marker(&status[t].known);
 	}
-	if (stored == 0)
+	if (targets_is_empty(stored))
 		return read;
 	(void)marker_max(markers, stored, &top);
-	TARGETS_FOREACH (t, read & ~stored)
+	TARGETS_FOREACH (t, targets_without(read, stored))
 		markers[t] = top;
 	return marker_classify(markers, read, enabled, &known).writable;
 }

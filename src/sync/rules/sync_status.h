@@ -80,16 +80,16 @@ enum sync_state sync_status_state(const struct sync_status *status);
  * innermost synced zone that contains name: IN_SYNC without hints, then
  * with hints or CONFLICT, then UNVERIFIED, then any other. Returns targets if
  * there is no such zone. */
-uint32_t sync_status_best(const struct sync_status *table,
-    const struct conf *conf, const struct name *name, uint32_t targets);
+target_set sync_status_best(const struct sync_status *table,
+    const struct conf *conf, const struct name *name, target_set targets);
 /* Stores the marker of a target, and the lineage and floor of its zone. */
 void sync_status_set_marker(struct sync_status *status,
     const struct marker *marker, const struct marker *known);
 /* Returns the targets whose copies of a synced zone would take an update, by
  * their stored markers. read and enabled are as for marker_classify(). A target
  * without a stored marker is assumed to be like the others. */
-uint32_t sync_status_writable(const struct sync_status *table,
-    const struct conf *conf, const struct name *zone, uint32_t read,
-    uint32_t enabled);
+target_set sync_status_writable(const struct sync_status *table,
+    const struct conf *conf, const struct name *zone, target_set read,
+    target_set enabled);
 
 #endif

@@ -53,10 +53,10 @@ txn_begin_read(struct txn *txn)
 {
 	size_t t;
 
-	txn->failed = txn->unparsed = 0;
-	txn->guards_failed &= ~txn->suspects;
+	txn->failed = txn->unparsed = TARGETS_EMPTY;
+	txn->guards_failed = targets_without(txn->guards_failed, txn->suspects);
 	txn->unchanged |= txn->suspects;
-	TARGETS_FOREACH (t, txn->req->targets & ~txn->suspects)
+	TARGETS_FOREACH (t, targets_without(txn->req->targets, txn->suspects))
 		txn->dry_runs[t] = no_result;
 }
 
@@ -89,7 +89,7 @@ txn_store_response(struct txn *txn, struct txn_name *name, size_t target,
 	bool exists = answer == MSG_ANSWER_FOUND, is_unchanged;
 
 	if (answer == MSG_ANSWER_FAILED) {
-		txn->failed |= target_bit(target);
+		targets_add(&txn->failed, target);
 		return;
 	}
 	if (name == NULL) {
@@ -101,18 +101,18 @@ txn_store_response(struct txn *txn, struct txn_name *name, size_t target,
 		if (!exists || !metadata_parse_stamp(rr.rdata, &stamp))
 			stamp = (struct stamp){.count = 0};
 		if (exists && stamp.count == 0)
-			txn->unparsed |= target_bit(target);
+			targets_add(&txn->unparsed, target);
 		is_unchanged =
 		    version_stamps_equal(&stamp, &name->stored[target]);
 		name->stored[target] = stamp;
 	}
 	if (!is_unchanged)
-		txn->unchanged &= ~target_bit(target);
+		targets_remove(&txn->unchanged, target);
 }
 
 /* Sets txn->valid, txn->writable and txn->top. */
 static void
-classify_copies(struct txn *txn, uint32_t targets, uint32_t enabled,
+classify_copies(struct txn *txn, target_set targets, target_set enabled,
     const struct marker *known)
 {
 	struct copies copies =
@@ -122,7 +122,7 @@ classify_copies(struct txn *txn, uint32_t targets, uint32_t enabled,
 	txn->valid = copies.current | copies.joining | copies.writable;
 	TARGETS_FOREACH (t, txn->unparsed) {
 		if (marker_exists(&txn->markers[t]))
-			txn->valid &= ~target_bit(t);
+			targets_remove(&txn->valid, t);
 	}
 	txn->writable = copies.writable & txn->valid;
 	txn->top = copies.top;
@@ -131,16 +131,17 @@ classify_copies(struct txn *txn, uint32_t targets, uint32_t enabled,
 /* The versions of a joining copy count, although it is no holder: it may have
  * lost only its marker, and have an update that the others are missing. */
 void
-txn_find_holders(struct txn *txn, uint32_t targets, uint32_t enabled,
+txn_find_holders(struct txn *txn, target_set targets, target_set enabled,
     const struct marker *known)
 {
 	struct stamp held[CONF_TARGETS_MAX];
 	struct txn_name *name;
 	size_t t;
 
-	assert((enabled & ~txn->req->targets) == 0);
-	classify_copies(txn, targets & ~txn->failed, enabled, known);
-	txn->missing = enabled & ~txn->valid;
+	assert(targets_contain_all(txn->req->targets, enabled));
+	classify_copies(
+	    txn, targets_without(targets, txn->failed), enabled, known);
+	txn->missing = targets_without(enabled, txn->valid);
 	txn->holders = txn->writable;
 	txn->applied = txn->version != 0 && txn->req->msg.counts[MSG_UPDATE] > 0
 			   ? txn->writable
@@ -150,20 +151,20 @@ txn_find_holders(struct txn *txn, uint32_t targets, uint32_t enabled,
 			held[t] = version_held(&name->stored[t],
 			    txn->markers[t].synced, txn->top.purged);
 		if (!version_max_stamps(held, txn->valid, &name->stamp))
-			txn->holders = 0;
+			txn->holders = TARGETS_EMPTY;
 		TARGETS_FOREACH (t, txn->writable) {
 			if (!version_stamps_equal(&held[t], &name->stamp))
-				txn->holders &= ~target_bit(t);
+				targets_remove(&txn->holders, t);
 			if (name->is_updated &&
 			    (version_newest(&held[t]) != txn->version ||
 				version_newest(&name->stamp) != txn->version))
-				txn->applied &= ~target_bit(t);
+				targets_remove(&txn->applied, t);
 		}
 	}
 }
 
 static bool
-has_quorum(uint32_t targets, unsigned required)
+has_quorum(target_set targets, unsigned required)
 {
 	return targets_count(targets) >= required;
 }
@@ -172,9 +173,9 @@ has_quorum(uint32_t targets, unsigned required)
 static bool
 is_unexpectedly_behind(const struct txn *txn, const struct txn_view *view)
 {
-	uint32_t not_holders = txn->writable & ~txn->holders;
+	target_set not_holders = targets_without(txn->writable, txn->holders);
 
-	return (not_holders & ~view->behind) != 0;
+	return !targets_contain_all(view->behind, not_holders);
 }
 
 /*
@@ -190,26 +191,27 @@ deletion_unblocks_repair(const struct txn *txn, const struct txn_view *view)
 	    forms->prereqs == 0 && (forms->updates & UPDATE_ADD) == 0;
 
 	return is_unconditional_deletion && txn->attempts == 0 &&
-	       txn->holders != 0 && !is_unexpectedly_behind(txn, view);
+	       !targets_is_empty(txn->holders) &&
+	       !is_unexpectedly_behind(txn, view);
 }
 
 static struct txn_step
-step(enum txn_action action, uint32_t targets)
+step(enum txn_action action, target_set targets)
 {
 	return (struct txn_step){action, targets};
 }
 
 /* Returns the holder with the right to edit as a set, or the empty set unless
  * there is exactly one. */
-static uint32_t
+static target_set
 find_edit_source(const struct txn *txn)
 {
-	uint32_t entitled = 0;
+	target_set entitled = TARGETS_EMPTY;
 	size_t t;
 
 	TARGETS_FOREACH (t, txn->valid) {
 		if (txn->markers[t].has_edit_right)
-			entitled |= target_bit(t);
+			targets_add(&entitled, t);
 	}
 	return targets_count(entitled) == 1 ? entitled & txn->holders : 0;
 }
@@ -219,16 +221,16 @@ static struct txn_step
 evaluate_dry_runs(const struct txn *txn, unsigned required)
 {
 	const struct outcome *results = txn->dry_runs;
-	uint32_t cached = txn->guards_failed & txn->unchanged;
-	uint32_t accepted = aggregate_in_class(
-	    results, txn->holders & ~cached, OUTCOME_APPLIED);
-	uint32_t rejected = aggregate_in_class(
-	    results, txn->holders & ~cached, OUTCOME_PREREQUISITE);
-	uint32_t failed =
+	target_set cached = txn->guards_failed & txn->unchanged;
+	target_set accepted = aggregate_in_class(
+	    results, targets_without(txn->holders, cached), OUTCOME_APPLIED);
+	target_set rejected = aggregate_in_class(results,
+	    targets_without(txn->holders, cached), OUTCOME_PREREQUISITE);
+	target_set failed =
 	    aggregate_in_class(results, txn->holders, OUTCOME_REFUSED) |
 	    aggregate_in_class(results, txn->holders, OUTCOME_FAILED);
-	uint32_t source = find_edit_source(txn);
-	bool is_disputed = rejected != 0 && accepted != 0;
+	target_set source = find_edit_source(txn);
+	bool is_disputed = !targets_is_empty(rejected) && accepted != 0;
 
 	/* A dry run counts only if it is about the versions that were read.
 	 * A restored PowerDNS, for one, still answers queries from its
@@ -236,21 +238,22 @@ evaluate_dry_runs(const struct txn *txn, unsigned required)
 	if (is_disputed && txn->suspects == 0)
 		return step(TXN_READ, rejected | accepted);
 	/* Only a later read tells a cache from a concurrent write. */
-	if ((txn->suspects & txn->guards_failed) != 0)
+	if (targets_overlap(txn->suspects, txn->guards_failed))
 		return step(TXN_READ, 0);
-	if ((rejected & source) != 0)
+	if (targets_overlap(rejected, source))
 		return step(TXN_REJECTED, source);
-	if (rejected != 0 && !is_disputed)
+	if (!targets_is_empty(rejected) && !is_disputed)
 		return step(TXN_REJECTED, rejected);
 	/* One holder's RCODE would send an RFC 4703 client to its next step,
 	 * which the other holder rejects, and so on without end. */
-	if (is_disputed && (accepted & source) == 0)
+	if (is_disputed && !targets_overlap(accepted, source))
 		return step(TXN_CONFLICT, 0);
-	if (failed != 0 && !has_quorum(txn->holders & ~failed, required))
+	if (!targets_is_empty(failed) &&
+	    !has_quorum(targets_without(txn->holders, failed), required))
 		return step(TXN_AGGREGATE, 0);
 	if (txn->attempts == TXN_ATTEMPTS_MAX)
 		return step(TXN_CONTENDED, 0);
-	return step(TXN_WRITE, txn->holders & ~rejected);
+	return step(TXN_WRITE, targets_without(txn->holders, rejected));
 }
 
 /*
@@ -263,7 +266,7 @@ struct txn_step
 txn_after_read(const struct txn *txn, const struct txn_view *view)
 {
 	assert(view->required > 0);
-	assert((txn->holders & ~txn->writable) == 0);
+	assert(targets_contain_all(txn->writable, txn->holders));
 	if (has_quorum(txn->applied, view->required))
 		return step(TXN_CONFIRMED, 0);
 	if (!has_quorum(txn->writable, view->required) || view->is_stale)
@@ -284,14 +287,14 @@ txn_after_read(const struct txn *txn, const struct txn_view *view)
 struct txn_step
 txn_after_write(const struct txn_results *results, unsigned required)
 {
-	uint32_t rejected = aggregate_in_class(
+	target_set rejected = aggregate_in_class(
 	    results->outcomes, results->sent, OUTCOME_PREREQUISITE);
 
 	assert(required > 0);
 	/* A guard may have failed, or a duplicate of this write may have been
 	 * applied. The next read shows that, or else its dry run shows that the
 	 * client's prerequisite has failed. */
-	if (rejected != 0)
+	if (!targets_is_empty(rejected))
 		return step(TXN_READ, 0);
 	/* The others get it from a pass, and a later read shows that. */
 	if (!has_quorum(results->sent, required))
@@ -407,7 +410,7 @@ txn_store_dry_run(struct txn *txn, size_t target, const struct outcome *outcome)
 		txn->dry_runs[target] = *outcome;
 	} else if (outcome->class == OUTCOME_PREREQUISITE) {
 		txn->dry_runs[target] = no_result;
-		txn->guards_failed |= target_bit(target);
+		targets_add(&txn->guards_failed, target);
 	}
 }
 

@@ -39,35 +39,35 @@ struct txn {
 	unsigned nnames;
 	/* Holders that disagreed about the prerequisites. For one read, their
 	 * dry run tests only the guards. The caller sets this. */
-	uint32_t suspects;
+	target_set suspects;
 	/* Of the present and former suspects: those whose guards have failed,
 	 * and those whose marker and stamps have read the same ever since the
 	 * dispute. A target in both sets answers queries from a cache. */
-	uint32_t guards_failed, unchanged;
+	target_set guards_failed, unchanged;
 	unsigned attempts; /* number of versions chosen */
 	uint64_t version; /* version chosen for the last attempt; 0: none */
 	struct marker markers[CONF_TARGETS_MAX];
 
 	/* Results of the last read, as sets of targets. */
-	uint32_t failed; /* no usable response */
-	uint32_t unparsed; /* a stamp is invalid, or comes from a wildcard */
+	target_set failed; /* no usable response */
+	target_set unparsed; /* a stamp is invalid, or comes from a wildcard */
 	/* By target; OUTCOME_PENDING without a response, or a dry run. */
 	struct outcome dry_runs[CONF_TARGETS_MAX];
 
 	/* Results of txn_find_holders(). */
-	uint32_t valid; /* set of targets whose metadata is accepted */
-	uint32_t writable; /* those of them that take updates */
-	uint32_t missing; /* enabled, but not valid */
-	uint32_t holders;
+	target_set valid; /* set of targets whose metadata is accepted */
+	target_set writable; /* those of them that take updates */
+	target_set missing; /* enabled, but not valid */
+	target_set holders;
 	/* Targets that have the last attempt's version, still the highest. */
-	uint32_t applied;
+	target_set applied;
 	struct marker top; /* see struct copies */
 };
 
 /* What the worker knows, apart from the transaction's reads. */
 struct txn_view {
 	unsigned required; /* number of targets that must confirm */
-	uint32_t behind; /* targets that a pass has found behind or failed */
+	target_set behind; /* targets that a pass has found behind or failed */
 	/* require_confirmation is "available", and the client's deadline leaves
 	 * time for another read. */
 	bool may_wait;
@@ -79,8 +79,8 @@ struct txn_view {
 /* The responses to a write. */
 struct txn_results {
 	const struct outcome *outcomes; /* by target */
-	uint32_t sent;
-	uint32_t applied; /* targets known to have applied the update */
+	target_set sent;
+	target_set applied; /* targets known to have applied the update */
 };
 
 /* What the caller does next. */
@@ -101,7 +101,7 @@ enum txn_action {
 /* An action, and the set of targets that it refers to, if any. */
 struct txn_step {
 	enum txn_action action;
-	uint32_t targets;
+	target_set targets;
 };
 
 /* Adds an owner name; stored has one element for each target. Returns false
@@ -138,7 +138,7 @@ void txn_store_dry_run(
  * Evaluates what was read from these targets, and sets each name's stamp to its
  * highest versions. The other arguments are those of marker_classify().
  */
-void txn_find_holders(struct txn *txn, uint32_t targets, uint32_t enabled,
+void txn_find_holders(struct txn *txn, target_set targets, target_set enabled,
     const struct marker *known);
 /* Returns the step that follows a read and txn_find_holders(). If it is
  * TXN_REJECTED, TXN_CONFLICT or TXN_AGGREGATE, the targets' results are those

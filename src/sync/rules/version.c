@@ -111,7 +111,7 @@ version_held(const struct stamp *stored, uint64_t synced, uint64_t floor)
 
 bool
 version_max_stamps(
-    const struct stamp *stamps, uint32_t targets, struct stamp *best)
+    const struct stamp *stamps, target_set targets, struct stamp *best)
 {
 	bool fits = true;
 	size_t t, i;

@@ -69,6 +69,6 @@ struct stamp version_held(
 /* Sets *best to the highest version of each type among the targets. Returns
  * false if the types do not fit in one stamp. */
 bool version_max_stamps(
-    const struct stamp *stamps, uint32_t targets, struct stamp *best);
+    const struct stamp *stamps, target_set targets, struct stamp *best);
 
 #endif

@@ -5,7 +5,7 @@
 
 bool
 admit_update(struct frontend *frontend, struct slot *slot, bool is_closed,
-    uint32_t disabled)
+    target_set disabled)
 {
 	static const enum counter causes[] = {
 	    [REPLAY_NEW] = STAT_NO_CAUSE,
@@ -25,7 +25,7 @@ admit_update(struct frontend *frontend, struct slot *slot, bool is_closed,
 	if (is_closed ||
 	    !slot_is_available(&frontend->slots, frontend->conf, key))
 		cause = STAT_INFLIGHT_LIMIT;
-	else if ((req->targets & ~disabled) == 0)
+	else if (targets_contain_all(disabled, req->targets))
 		cause = STAT_TARGETS_DISABLED;
 	else
 		cause = causes[replay_check(&frontend->replay, req,

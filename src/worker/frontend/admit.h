@@ -16,6 +16,6 @@
  * the replay cache does not return REPLAY_NEW.
  */
 bool admit_update(struct frontend *frontend, struct slot *slot, bool is_closed,
-    uint32_t disabled);
+    target_set disabled);
 
 #endif

@@ -285,7 +285,7 @@ worker_stats_request_done(struct worker_stats *stats, const struct slot *slot,
 
 void
 worker_stats_count_missed(
-    struct worker_stats *stats, const struct name *zone, uint32_t targets)
+    struct worker_stats *stats, const struct name *zone, target_set targets)
 {
 	size_t t;
 

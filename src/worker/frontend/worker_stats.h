@@ -79,7 +79,7 @@ void worker_stats_count_accepted(
     struct worker_stats *stats, const struct slot *slot);
 /* Counts an update of a plain zone that these targets have missed. */
 void worker_stats_count_missed(
-    struct worker_stats *stats, const struct name *zone, uint32_t targets);
+    struct worker_stats *stats, const struct name *zone, target_set targets);
 /* Counts a completed request for the worker and its key, and logs a rejection.
  * cause is STAT_NO_CAUSE or the reason for rejection; sent is the response, or
  * NULL if there was none. */

@@ -42,7 +42,7 @@ struct run {
 };
 
 static void
-fail_targets(struct session *session, uint32_t targets, const char *error)
+fail_targets(struct session *session, target_set targets, const char *error)
 {
 	size_t t;
 
@@ -52,7 +52,7 @@ fail_targets(struct session *session, uint32_t targets, const char *error)
 
 /* Fails targets whose marker only an operator can replace. */
 static void
-fail_markers(struct run *run, uint32_t targets, const char *error)
+fail_markers(struct run *run, target_set targets, const char *error)
 {
 	size_t t;
 
@@ -76,13 +76,13 @@ note_rollbacks(struct run *run)
 
 		if (status->has_serial &&
 		    dns_serial_is_lower(serial, status->serial))
-			run->pass->memory->rolled_back |= target_bit(t);
+			targets_add(&run->pass->memory->rolled_back, t);
 	}
 }
 
 /* Publishes the markers of these targets, as an update would read them. */
 static void
-publish_markers(const struct run *run, uint32_t targets)
+publish_markers(const struct run *run, target_set targets)
 {
 	static const struct marker none = {.lineage = 0};
 	size_t t;
@@ -127,7 +127,7 @@ check_marker_progress(struct run *run, size_t t)
 
 	run->samples[t] = siphash(key, (const uint8_t *)fields, sizeof(fields));
 	if (run->samples[t] == run->pass->memory->samples[t])
-		fail_targets(run->session, target_bit(t),
+		fail_targets(run->session, targets_only(t),
 		    "the bookkeeping record at _ddns-mux does not change when "
 		    "it is updated; see the server's log");
 }
@@ -137,7 +137,7 @@ static bool
 write_marker(struct run *run, size_t t, const struct marker *new)
 {
 	bool ok = repair_marker(run->session, t, &run->diff.markers[t], new);
-	bool is_source = targets_contain(run->plan.edit_source, t);
+	bool is_source = t == run->plan.edit_source;
 
 	if (ok && is_source && !new->has_edit_right)
 		edit_note_revoked(run->plan.edits);
@@ -151,18 +151,18 @@ static void
 report_unmarked(struct run *run)
 {
 	struct pass_memory *memory = run->pass->memory;
-	uint32_t read = run->plan.read, unmarked = 0;
+	target_set read = run->plan.read, unmarked = TARGETS_EMPTY;
 	size_t t;
 
 	TARGETS_FOREACH (t, read) {
 		if (!marker_exists(&run->diff.markers[t]))
-			unmarked |= target_bit(t);
+			targets_add(&unmarked, t);
 	}
-	if ((unmarked & ~memory->unmarked) != 0 &&
+	if (!targets_contain_all(memory->unmarked, unmarked) &&
 	    !publish_unmarked(
 		&run->publish, unmarked, marker_is_final(&run->pass->known)))
 		return;
-	memory->unmarked = (memory->unmarked & ~read) | unmarked;
+	memory->unmarked = (targets_without(memory->unmarked, read)) | unmarked;
 }
 
 /*
@@ -176,7 +176,7 @@ begin_filling(struct run *run)
 	const struct plan *plan = &run->plan;
 	struct session *session = run->session;
 	uint64_t nonce = version_next(wall_ms(), 0, arc4random());
-	uint32_t outdated = 0;
+	target_set outdated = TARGETS_EMPTY;
 	size_t t;
 
 	TARGETS_FOREACH (t, plan->copies.joining) {
@@ -186,7 +186,7 @@ begin_filling(struct run *run)
 		publish_behind(&run->publish, t);
 		if (marker_is_filling(own, plan->copies.top.purged))
 			continue;
-		outdated |= target_bit(t);
+		targets_add(&outdated, t);
 		if (write_marker(run, t, &new))
 			log_notice("zone %s: target %s: %s, resynchronising",
 			    run->zone, session->conf->targets[t].name,
@@ -194,7 +194,7 @@ begin_filling(struct run *run)
 				? "new or empty"
 				: "restored from a backup");
 	}
-	return (outdated & session->targets) != 0;
+	return targets_overlap(outdated, session->targets);
 }
 
 /* Sets the versions that may still be on their way to each target: those within
@@ -232,18 +232,18 @@ supersede_backlogs(struct run *run)
 
 /* Returns the targets that cannot have been restored since a pass found them in
  * sync. */
-static uint32_t
+static target_set
 find_uninterrupted(const struct pass *pass)
 {
 	struct pass_memory *memory = pass->memory;
-	uint32_t uninterrupted = 0;
+	target_set uninterrupted = TARGETS_EMPTY;
 	size_t t;
 
 	TARGETS_FOREACH (t, pass->targets) {
 		if (targets_contain(memory->rolled_back, t))
 			memory->uninterrupted_us[t] = 0;
 		if (memory->uninterrupted_us[t] > pass->reconnected_us[t])
-			uninterrupted |= target_bit(t);
+			targets_add(&uninterrupted, t);
 	}
 	return uninterrupted;
 }
@@ -305,7 +305,7 @@ compare(struct run *run)
 			supersede_backlogs(run);
 		session_sleep(session, SETTLE_US);
 		read_copies(run);
-		if (run->diff.changed_markers != 0)
+		if (!targets_is_empty(run->diff.changed_markers))
 			return COMPARISON_OBSOLETE;
 	}
 	/* A target may have refused its marker. */
@@ -364,7 +364,7 @@ restore_serial(struct run *run, size_t t)
 			    run->zone, name, rcode_text((unsigned)rcode),
 			    raised);
 	}
-	memory->rolled_back &= ~target_bit(t);
+	targets_remove(&memory->rolled_back, t);
 	status->has_serial = false;
 	run->pass->result.needs_retry = true;
 }
@@ -506,7 +506,7 @@ static void
 write_versions(struct run *run)
 {
 	struct session *session = run->session;
-	uint32_t targets =
+	target_set targets =
 	    plan_versions(&run->plan, &run->diff) & session->targets;
 	size_t t;
 
@@ -519,7 +519,7 @@ write_versions(struct run *run)
 		repair_names(&repair);
 		if (repair.nwritten > 0)
 			run->pass->result.has_progress = true;
-		if (targets_contain(run->plan.edit_source, t))
+		if (t == run->plan.edit_source)
 			note_edits(run, t);
 	}
 }
@@ -555,7 +555,8 @@ checkpoint(struct run *run)
 	arc4random_buf(&random, sizeof(random));
 	next =
 	    plan_markers(&run->plan, run->diff.markers, run->start_ms, random);
-	if (next.targets != 0 || run->plan.edits->right == RIGHT_DELAYED)
+	if (!targets_is_empty(next.targets) ||
+	    run->plan.edits->right == RIGHT_DELAYED)
 		run->pass->result.needs_retry = true;
 	TARGETS_FOREACH (t, next.targets & session->targets) {
 		const struct marker *new = &next.markers[t];
@@ -570,10 +571,10 @@ checkpoint(struct run *run)
 }
 
 /* Returns the targets that have missed nothing since they were compared. */
-static uint32_t
+static target_set
 find_compared(const struct pass *pass)
 {
-	uint32_t compared = 0;
+	target_set compared = TARGETS_EMPTY;
 	size_t t;
 
 	TARGETS_FOREACH (t, pass->targets) {
@@ -584,7 +585,7 @@ find_compared(const struct pass *pass)
 			continue;
 		state = sync_status_state(&pass->status[t]);
 		if (state == SYNC_IN_SYNC || state == SYNC_CONFLICT)
-			compared |= target_bit(t);
+			targets_add(&compared, t);
 	}
 	return compared;
 }
@@ -611,7 +612,7 @@ static void
 publish_all(struct run *run, bool is_conclusive)
 {
 	struct session *session = run->session;
-	uint32_t usable = run->pass->targets & session->usable;
+	target_set usable = run->pass->targets & session->usable;
 	size_t t;
 
 	/* A target that has gone down may not have been repaired. */
@@ -665,7 +666,7 @@ remember(const struct run *run)
 }
 
 void
-pass_memory_init(struct pass_memory *memory, uint32_t targets)
+pass_memory_init(struct pass_memory *memory, target_set targets)
 {
 	arc4random_buf(memory->key, sizeof(memory->key));
 	memory->baseline.targets = targets;
@@ -700,7 +701,7 @@ pass_run(struct pass *pass)
 		.start_us = pass->start_us}};
 
 	name_text(pass->session->zone, run.zone);
-	if (run.plan.edit_source != 0) {
+	if (run.plan.edit_source != TARGET_NONE) {
 		run.diff.baseline = &pass->memory->baseline;
 		memcpy(run.diff.key, pass->memory->key, sizeof(run.diff.key));
 	}
@@ -718,7 +719,8 @@ pass_run(struct pass *pass)
 	remember(&run);
 	pass->known = run.plan.known;
 	pass->result.was_overdue = pass->session->was_overdue;
-	pass->result.was_abandoned = pass->session->abandoned != 0;
+	pass->result.was_abandoned =
+	    !targets_is_empty(pass->session->abandoned);
 	memcpy(pass->markers, run.diff.markers, sizeof(pass->markers));
 	diff_free(&run.diff);
 	change_log_free(&run.log);

@@ -27,12 +27,12 @@ struct pass_memory {
 	 * repair was sent, or 0. The same digest again means no progress. */
 	uint64_t samples[CONF_TARGETS_MAX];
 	uint64_t marker_sum; /* checksum of the markers, to detect a change */
-	uint32_t witnesses[CONF_TARGETS_MAX]; /* see struct plan */
+	target_set witnesses[CONF_TARGETS_MAX]; /* see struct plan */
 	/* Targets whose serial has decreased; the caller adds to this. */
-	uint32_t rolled_back;
+	target_set rolled_back;
 	/* By target: the start of the last pass that found it in sync, or 0. */
 	uint64_t uninterrupted_us[CONF_TARGETS_MAX];
-	uint32_t unmarked; /* targets whose missing marker has been logged */
+	target_set unmarked; /* targets whose missing marker has been logged */
 	struct pass_repairs repairs[CONF_TARGETS_MAX]; /* not yet logged */
 	struct edit_state edits;
 	uint64_t key[2]; /* of the comparisons with the baseline */
@@ -44,8 +44,8 @@ struct pass {
 	/* Parameters. */
 	/* After session_begin() with the targets that are up. */
 	struct session *session;
-	uint32_t targets; /* bit i: target i serves the zone */
-	uint32_t enabled; /* those of them that are not disabled */
+	target_set targets; /* bit i: target i serves the zone */
+	target_set enabled; /* those of them that are not disabled */
 	struct sync_status *status; /* by target */
 	struct pass_memory *memory;
 	/* By target: when it may last have restarted. Another thread sets
@@ -62,7 +62,7 @@ struct pass {
 };
 
 /* Prepares zeroed memory for a zone with these targets. */
-void pass_memory_init(struct pass_memory *memory, uint32_t targets);
+void pass_memory_init(struct pass_memory *memory, target_set targets);
 /* Frees what it points to. */
 void pass_memory_free(struct pass_memory *memory);
 /* Runs the pass. Failures appear in the status and in the log. */

@@ -13,7 +13,7 @@
 
 bool
 publish_unmarked(
-    const struct publish *publish, uint32_t targets, bool was_marked)
+    const struct publish *publish, target_set targets, bool was_marked)
 {
 	char zone[NAME_TEXT_MAX];
 	size_t t;
@@ -106,7 +106,7 @@ add_command(const struct publish *publish, size_t source,
 
 /* Adds the commands for each of these targets, if they fit. */
 static void
-add_commands(const struct publish *publish, uint32_t sources,
+add_commands(const struct publish *publish, target_set sources,
     const struct name *owner, struct sbuf *text)
 {
 	char buf[SYNC_REASON_SIZE];
@@ -170,26 +170,28 @@ static void
 describe_conflict(const struct publish *publish, size_t t, struct sbuf *text)
 {
 	const struct finding *finding = &publish->plan->findings[t];
-	uint32_t source = finding->opponents & publish->plan->edit_source;
+	size_t source = publish->plan->edit_source;
 	struct name owner = diff_owner(finding->conflict);
 	char name[NAME_TEXT_MAX];
 	uint32_t count;
 	size_t other;
 
 	name_text(&owner, name);
-	if (finding->opponents == 0) {
+	if (targets_is_empty(finding->opponents)) {
 		sbuf_addf(
 		    text, "%.140s has a malformed bookkeeping record", name);
-		add_commands(publish, target_bit(t), &owner, text);
+		add_commands(publish, targets_only(t), &owner, text);
 		return;
 	}
-	other = targets_next(source != 0 ? source : finding->opponents, 0);
+	other = targets_contain(finding->opponents, source)
+		    ? source
+		    : targets_first(finding->opponents);
 	assert(other < CONF_TARGETS_MAX);
 	count = t < other ? describe_difference(publish, t, other, name, text)
 			  : describe_difference(publish, other, t, name, text);
 	if (finding->conflict->verdict == NAME_UNSTORABLE)
 		sbuf_add(text, " (a server cannot store the edit)");
-	add_commands(publish, target_bit(t) | target_bit(other),
+	add_commands(publish, targets_only(t) | targets_only(other),
 	    count == 1 ? &owner : NULL, text);
 }
 
@@ -222,8 +224,7 @@ describe_edit_right(const struct plan *plan, size_t target, struct sbuf *text)
 {
 	const char *why = explain_edit_right(plan);
 
-	if (!targets_contain(plan->edit_source, target) ||
-	    !plan->is_comparable || why == NULL)
+	if (target != plan->edit_source || !plan->is_comparable || why == NULL)
 		return;
 	sbuf_addf(text, "%sdirect edits are not copied %s",
 	    text->len > 0 ? "; " : "", why);
@@ -255,9 +256,8 @@ set_state(const struct publish *publish, size_t t, enum sync_state state)
 	if (conflicts > status->conflicts ||
 	    !plan_has_earlier_conflict(publish->plan, t))
 		status->conflicts = conflicts;
-	status->has_edit_right =
-	    targets_contain(publish->plan->edit_source, t) &&
-	    publish->plan->edits->right == RIGHT_HELD;
+	status->has_edit_right = t == publish->plan->edit_source &&
+				 publish->plan->edits->right == RIGHT_HELD;
 	status->state = state;
 	status->pass_us = publish->start_us;
 }
@@ -283,8 +283,8 @@ publish_failure(const struct publish *publish, size_t target, const char *error)
 
 	sbuf_init(&reason, buf, sizeof(buf));
 	sbuf_add(&reason, error);
-	if (targets_contain(
-		publish->plan->edit_source & publish->plan->read, target) &&
+	if (target == publish->plan->edit_source &&
+	    targets_contain(publish->plan->read, target) &&
 	    publish->plan->edits->right != RIGHT_HELD)
 		sbuf_add(&reason, "; until then, direct edits are not copied");
 	set_reason(publish, target, "not in sync: ", reason.text);

@@ -21,7 +21,7 @@ struct publish {
  * was_marked is true if an earlier pass has seen one in the zone. Returns
  * false, without a message, if it is not yet known whether the zone had one. */
 bool publish_unmarked(
-    const struct publish *publish, uint32_t targets, bool was_marked);
+    const struct publish *publish, target_set targets, bool was_marked);
 /* Shows, before the pass ends, that a target is being repaired. */
 void publish_behind(const struct publish *publish, size_t target);
 /* Publishes that a target cannot be read or repaired. */

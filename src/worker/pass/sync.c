@@ -20,7 +20,7 @@
 struct sync_zone {
 	struct sync *sync;
 	const struct name *name;
-	uint32_t targets; /* 0: another worker owns the zone */
+	target_set targets; /* 0: another worker owns the zone */
 	struct sync_status *status; /* by target */
 	struct floor_cache_zone
 	    *cached; /* its marker is protected by sync->lock */
@@ -28,7 +28,7 @@ struct sync_zone {
 
 	/* The targets whose last poll the sync thread has not taken yet. The
 	 * polls are protected by sync->lock. */
-	_Atomic uint32_t polled;
+	_Atomic target_set polled;
 	struct {
 		uint32_t serial;
 		uint64_t start_us;
@@ -51,7 +51,7 @@ struct sync {
 	struct thread thread;
 	struct wakeup wakeup;
 	pthread_mutex_t lock;
-	_Atomic uint32_t enabled; /* set of targets */
+	_Atomic target_set enabled; /* set of targets */
 	_Atomic uint64_t enabled_us; /* when that set last changed */
 	_Atomic uint64_t requested_us, limited_us; /* the last requests */
 	_Atomic uint64_t reconnected_us[CONF_TARGETS_MAX];
@@ -67,7 +67,7 @@ struct sync {
 
 /* Makes targets unverified, without a reason to think that they differ. */
 static void
-withdraw(struct sync_zone *zone, uint32_t targets)
+withdraw(struct sync_zone *zone, target_set targets)
 {
 	uint64_t now_us = mono_us();
 	size_t t;
@@ -87,7 +87,7 @@ note_highest_serial(struct sync_zone *zone, size_t t, uint32_t serial)
 	struct sync_status *status = &zone->status[t];
 
 	if (sync_is_serial_lower(zone, t, serial)) {
-		zone->memory.rolled_back |= target_bit(t);
+		targets_add(&zone->memory.rolled_back, t);
 		return;
 	}
 	status->serial = serial;
@@ -99,7 +99,7 @@ static void
 note_serial(struct sync_zone *zone, size_t t, uint32_t serial)
 {
 	if (!schedule_note_serial(&zone->schedule, t, serial))
-		sync_missed(zone, target_bit(t));
+		sync_missed(zone, targets_only(t));
 	note_highest_serial(zone, t, serial);
 }
 
@@ -110,14 +110,14 @@ take_polls(struct sync_zone *zone)
 {
 	size_t t;
 
-	if (zone->polled == 0)
+	if (targets_is_empty(zone->polled))
 		return;
 	(void)pthread_mutex_lock(&zone->sync->lock);
 	TARGETS_FOREACH (t, zone->polled) {
 		if (zone->polls[t].start_us > zone->serials_us)
 			note_serial(zone, t, zone->polls[t].serial);
 	}
-	zone->polled = 0;
+	zone->polled = TARGETS_EMPTY;
 	(void)pthread_mutex_unlock(&zone->sync->lock);
 }
 
@@ -136,7 +136,7 @@ read_serials(struct sync_zone *zone)
 		if (session_query_soa(session, t, &soa, &serial))
 			note_serial(zone, t, serial);
 		else
-			sync_missed(zone, target_bit(t));
+			sync_missed(zone, targets_only(t));
 	}
 	zone->serials_us = mono_us();
 }
@@ -147,7 +147,7 @@ static uint64_t
 digest_copies(const struct sync_zone *zone, const struct marker *markers)
 {
 	const struct conf *conf = zone->sync->conf;
-	uint32_t source = conf_edit_source(conf, zone->name);
+	size_t source = conf_edit_source(conf, zone->name);
 	uint64_t sum = 0;
 	size_t t;
 
@@ -157,8 +157,7 @@ digest_copies(const struct sync_zone *zone, const struct marker *markers)
 		char text[ADDR_TEXT_MAX];
 		uint64_t fields[] = {0, zone->schedule.serials[t],
 		    marker->lineage, marker->synced, marker->purged,
-		    marker->nonce, marker->has_edit_right,
-		    targets_contain(source, t)};
+		    marker->nonce, marker->has_edit_right, t == source};
 
 		addr_text(&addr, text);
 		fields[0] = siphash(zone->sync->cache->key,
@@ -192,7 +191,7 @@ is_unchanged(struct sync_zone *zone)
 static void
 omit_pass(struct sync_zone *zone, uint64_t start_us)
 {
-	uint32_t source = conf_edit_source(zone->sync->conf, zone->name);
+	size_t source = conf_edit_source(zone->sync->conf, zone->name);
 	char zone_text[NAME_TEXT_MAX];
 	size_t t;
 
@@ -204,7 +203,7 @@ omit_pass(struct sync_zone *zone, uint64_t start_us)
 			    name_text(zone->name, zone_text),
 			    zone->sync->conf->targets[t].name);
 		/* A source is in sync only with the right to edit. */
-		zone->status[t].has_edit_right = targets_contain(source, t);
+		zone->status[t].has_edit_right = t == source;
 		zone->status[t].state = SYNC_IN_SYNC;
 		zone->status[t].pass_us = zone->schedule.compared_us;
 		zone->status[t].unchanged_us = start_us;
@@ -245,7 +244,7 @@ store_results(struct sync_zone *zone, const struct pass *pass)
 
 /* Returns the reasons for a pass that concern these targets. */
 static struct schedule_triggers
-find_triggers(const struct sync_zone *zone, uint32_t targets)
+find_triggers(const struct sync_zone *zone, target_set targets)
 {
 	const struct sync *sync = zone->sync;
 	struct schedule_triggers triggers = {
@@ -253,7 +252,7 @@ find_triggers(const struct sync_zone *zone, uint32_t targets)
 	    .reconnected_us = sync->enabled_us,
 	    .changed_us = zone->cached->changed_us,
 	    .routine_us = sync->routine_us,
-	    .has_hints = (sync_hinted(zone) & targets) != 0};
+	    .has_hints = targets_overlap(sync_hinted(zone), targets)};
 	size_t t;
 
 	TARGETS_FOREACH (t, targets) {
@@ -345,11 +344,11 @@ next_zone(struct sync *sync, struct schedule_next *first)
 		later_us = sync->serve_us;
 	for (zone = sync->zones;
 	     zone < sync->zones + sync->conf->sync_zones.count; zone++) {
-		uint32_t usable = zone->targets & sync->session->usable;
+		target_set usable = zone->targets & sync->session->usable;
 		struct schedule_triggers triggers;
 		struct schedule_next next;
 
-		if (usable == 0 || zone == sync->running)
+		if (targets_is_empty(usable) || zone == sync->running)
 			continue;
 		take_polls(zone);
 		triggers = find_triggers(zone, usable);
@@ -370,7 +369,7 @@ next_zone(struct sync *sync, struct schedule_next *first)
 /* An overdue transfer, or a long purge, gives way to other zones, and to the
  * targets of its own zone that could repair each other. */
 static bool
-must_yield(void *arg, uint64_t overdue_us, uint32_t finished)
+must_yield(void *arg, uint64_t overdue_us, target_set finished)
 {
 	struct sync *sync = arg;
 	const struct sync_zone *zone = sync->running;
@@ -435,7 +434,7 @@ sync_new(const struct conf *conf, struct addr_table *addrs, size_t worker,
 		sync_free(sync);
 		return NULL;
 	}
-	sync->session->usable = 0;
+	sync->session->usable = TARGETS_EMPTY;
 	sync->session->must_yield = must_yield;
 	sync->session->arg = sync;
 	for (i = 0; i < conf->sync_zones.count; i++) {
@@ -446,7 +445,7 @@ sync_new(const struct conf *conf, struct addr_table *addrs, size_t worker,
 		zone->cached =
 		    floor_cache_find_zone(cache, zone->name, &zone->spare);
 		zone->schedule.has_edit_source =
-		    conf_edit_source(conf, zone->name) != 0;
+		    conf_edit_source(conf, zone->name) != TARGET_NONE;
 		zone->schedule.compared_us = zone->cached->compared_us;
 		zone->status = table + i * conf->ntargets;
 		if (route_shard(zone->name, conf->workers) == worker)
@@ -485,7 +484,7 @@ sync_free(struct sync *sync)
 	if (sync == NULL)
 		return;
 	if (sync->session != NULL && sync->thread.is_running) {
-		sync->session->usable = 0;
+		sync->session->usable = TARGETS_EMPTY;
 		wakeup_stop(&sync->wakeup);
 		thread_join(&sync->thread);
 	}
@@ -501,24 +500,24 @@ sync_free(struct sync *sync)
 
 void
 sync_set_targets(
-    struct sync *sync, uint32_t enabled, uint32_t usable, uint32_t closed)
+    struct sync *sync, target_set enabled, target_set usable, target_set closed)
 {
-	uint32_t previous, lost, reconnected, was_enabled;
+	target_set previous, lost, reconnected, was_enabled;
 	size_t i;
 
 	if (sync->session == NULL)
 		return;
 	was_enabled = atomic_exchange(&sync->enabled, enabled);
 	previous = atomic_exchange(&sync->session->usable, usable);
-	lost = previous & ~usable;
+	lost = targets_without(previous, usable);
 	/* A server that closes connections all the time has a short idle
 	 * timeout. Its restarts are detected only by a probe that fails. */
 	TARGETS_FOREACH (i, closed) {
 		if (mono_us() >= sync->closing_until_us[i])
-			lost |= target_bit(i);
+			targets_add(&lost, i);
 		sync->closing_until_us[i] = mono_us() + CLOSING_US;
 	}
-	reconnected = (lost & usable) | (usable & ~previous);
+	reconnected = (lost & usable) | (targets_without(usable, previous));
 	/* Which targets are enabled decides which copies count as current. That
 	 * needs a pass as well, but the other targets stay verified. */
 	if (enabled != was_enabled)
@@ -540,7 +539,7 @@ sync_target_replaced(struct sync *sync, size_t target)
 	for (i = 0; i < sync->conf->sync_zones.count; i++) {
 		struct sync_zone *zone = &sync->zones[i];
 
-		sync_missed(zone, target_bit(target));
+		sync_missed(zone, targets_only(target));
 		if (!targets_contain(zone->targets, target))
 			continue;
 		zone->status[target].verified_s = 0;
@@ -600,13 +599,13 @@ sync_note_poll(struct sync_zone *zone, size_t target, const uint8_t *response,
 	struct rr soa;
 
 	if (!msg_find_soa(response, len, &soa, &serial)) {
-		sync_missed(zone, target_bit(target));
+		sync_missed(zone, targets_only(target));
 		return;
 	}
 	(void)pthread_mutex_lock(&zone->sync->lock);
 	zone->polls[target].serial = serial;
 	zone->polls[target].start_us = start_us;
-	zone->polled |= target_bit(target);
+	zone->polled |= targets_only(target);
 	(void)pthread_mutex_unlock(&zone->sync->lock);
 	wakeup_signal(&zone->sync->wakeup);
 }
@@ -622,9 +621,9 @@ sync_find(struct sync *sync, const struct name *zone)
 }
 
 void
-sync_missed(struct sync_zone *zone, uint32_t targets)
+sync_missed(struct sync_zone *zone, target_set targets)
 {
-	if (targets == 0)
+	if (targets_is_empty(targets))
 		return;
 	zone->cached->changed_us = mono_us();
 	withdraw(zone, targets);
@@ -639,24 +638,24 @@ sync_missed_at(struct sync_zone *zone, size_t target, uint64_t at_us)
 }
 
 void
-sync_applied(struct sync_zone *zone, uint32_t targets)
+sync_applied(struct sync_zone *zone, target_set targets)
 {
 	size_t t;
 
 	zone->cached->changed_us = mono_us();
-	TARGETS_FOREACH (t, zone->targets & ~targets)
+	TARGETS_FOREACH (t, targets_without(zone->targets, targets))
 		zone->status[t].missed_updates++;
 }
 
-uint32_t
+target_set
 sync_behind(const struct sync_zone *zone)
 {
-	uint32_t behind = 0;
+	target_set behind = TARGETS_EMPTY;
 	size_t t;
 
 	TARGETS_FOREACH (t, zone->targets) {
 		if (zone->status[t].state >= SYNC_BEHIND)
-			behind |= target_bit(t);
+			targets_add(&behind, t);
 	}
 	return behind;
 }
@@ -708,15 +707,15 @@ sync_hint_failed(struct sync_zone *zone, size_t target, uint64_t at_us)
 	wakeup_signal(&zone->sync->wakeup);
 }
 
-uint32_t
+target_set
 sync_hinted(const struct sync_zone *zone)
 {
-	uint32_t hinted = 0;
+	target_set hinted = TARGETS_EMPTY;
 	size_t t;
 
 	TARGETS_FOREACH (t, zone->targets) {
 		if (zone->status[t].hints > 0)
-			hinted |= target_bit(t);
+			targets_add(&hinted, t);
 	}
 	return hinted;
 }

@@ -34,8 +34,8 @@ void sync_free(struct sync *sync);
  * those that have closed a connection. A target that becomes unusable, or
  * closes a connection for the first time in 30 s, may have restarted: it is
  * unverified until the next pass. */
-void sync_set_targets(
-    struct sync *sync, uint32_t enabled, uint32_t usable, uint32_t closed);
+void sync_set_targets(struct sync *sync, target_set enabled, target_set usable,
+    target_set closed);
 /* Reports that a target has a new address, and so may be another server. It is
  * unverified until the next pass. Call after addr_table_set(). */
 void sync_target_replaced(struct sync *sync, size_t target);
@@ -61,14 +61,14 @@ void sync_note_poll(struct sync_zone *zone, size_t target,
 struct sync_zone *sync_find(struct sync *sync, const struct name *zone);
 /* Marks targets that may be missing an update of the zone as unverified,
  * and schedules a pass. */
-void sync_missed(struct sync_zone *zone, uint32_t targets);
+void sync_missed(struct sync_zone *zone, target_set targets);
 /* Likewise for an update that the holders had finished at at_us (mono_us): a
  * pass that has begun since then is enough. */
 void sync_missed_at(struct sync_zone *zone, size_t target, uint64_t at_us);
 /* Notes a finished update, which only these targets applied. */
-void sync_applied(struct sync_zone *zone, uint32_t targets);
+void sync_applied(struct sync_zone *zone, target_set targets);
 /* Returns the targets that a pass has set to SYNC_BEHIND or SYNC_FAILED. */
-uint32_t sync_behind(const struct sync_zone *zone);
+target_set sync_behind(const struct sync_zone *zone);
 /* Returns the .lineage and the highest .purged that passes have seen. */
 struct marker sync_known_marker(struct sync_zone *zone);
 /* Returns the start (mono_us) of the last pass that compared all targets and
@@ -84,7 +84,7 @@ void sync_hint_applied(struct sync_zone *zone, size_t target);
 /* Notes that a hint is left to a pass; at_us is as for sync_missed_at(). */
 void sync_hint_failed(struct sync_zone *zone, size_t target, uint64_t at_us);
 /* Returns the targets for which the zone has hints. */
-uint32_t sync_hinted(const struct sync_zone *zone);
+target_set sync_hinted(const struct sync_zone *zone);
 /* Returns when a target may last have restarted, or changed its address. */
 uint64_t sync_reconnected_us(const struct sync *sync, size_t target);
 /* Returns the time before which a target's hints are not needed, because a pass

@@ -44,20 +44,20 @@ query_proxy_submit(struct query_proxy *proxy, struct slot *slot)
 }
 
 /* Returns the best of these targets: up, then in sync, then responsive. */
-static uint32_t
-best_targets(
-    const struct query_proxy *proxy, uint32_t targets, const struct name *name)
+static target_set
+best_targets(const struct query_proxy *proxy, target_set targets,
+    const struct name *name)
 {
-	uint32_t responsive = 0;
+	target_set responsive = TARGETS_EMPTY;
 	size_t t;
 
-	if ((targets & proxy->usable) != 0)
+	if (targets_overlap(targets, proxy->usable))
 		targets &= proxy->usable;
 	targets = sync_status_best(
 	    proxy->sync_status, proxy->frontend->conf, name, targets);
 	TARGETS_FOREACH (t, targets) {
 		if (proxy->frontend->now_us >= proxy->backoff_until_us[t])
-			responsive |= target_bit(t);
+			targets_add(&responsive, t);
 	}
 	return responsive != 0 ? responsive : targets;
 }
@@ -99,10 +99,10 @@ send_query(struct query_proxy *proxy, struct slot *slot)
 	    QUERY_PROXY_INFLIGHT_MAX / (slot->req.has_tsig ? 1U : 2U);
 	const struct name *name = &slot->req.msg.zone;
 	struct query_state *query = &slot->query;
-	uint32_t best;
+	target_set best;
 
 	query->target =
-	    targets_next(best_targets(proxy, query->untried, name), 0);
+	    targets_first(best_targets(proxy, query->untried, name));
 	if (proxy->inflight[query->target] >= max)
 		return false;
 	proxy->inflight[query->target]++;
@@ -111,8 +111,8 @@ send_query(struct query_proxy *proxy, struct slot *slot)
 	/* Do not fail over to a target that is down or out of sync. */
 	best = sync_status_best(proxy->sync_status, frontend->conf, name,
 	    query->untried & proxy->usable);
-	query->untried &= ~target_bit(query->target);
-	slot->deadline_us = (query->untried & best) != 0
+	targets_remove(&query->untried, query->target);
+	slot->deadline_us = targets_overlap(query->untried, best)
 				? frontend->now_us + FAILOVER_US
 				: UINT64_MAX;
 	return true;
@@ -124,12 +124,12 @@ try_next_target(struct query_proxy *proxy, struct slot *slot)
 {
 	struct query_state *query = &slot->query;
 
-	query->untried &= ~proxy->disabled;
+	query->untried = targets_without(query->untried, proxy->disabled);
 	if (query->untried != 0 &&
 	    (query_rewrite_is_transfer(&slot->req) ? start_transfer(proxy, slot)
 						   : send_query(proxy, slot)))
 		return;
-	if ((query->untried & proxy->usable) != 0 &&
+	if (targets_overlap(query->untried, proxy->usable) &&
 	    proxy->frontend->now_us < slot->start_us + WAIT_MAX_US)
 		slot->deadline_us = proxy->frontend->now_us + RETRY_US;
 	else

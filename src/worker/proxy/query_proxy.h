@@ -31,8 +31,8 @@ struct query_proxy {
 	struct xfr_proxy *xfr_proxy;
 
 	/* Sets of targets that the worker keeps current. */
-	uint32_t usable; /* up and enabled */
-	uint32_t disabled;
+	target_set usable; /* up and enabled */
+	target_set disabled;
 
 	/* Private. */
 	unsigned inflight[CONF_TARGETS_MAX];

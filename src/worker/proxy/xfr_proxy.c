@@ -245,7 +245,7 @@ serve_transfer(struct xfr_thread *thread)
 {
 	const struct conf_tsig *key = &thread->job.query.client->tsig;
 	struct response refusal = {.sign = RESPONSE_SIGNED, .has_zone = true};
-	uint32_t untried = thread->job.targets, set;
+	target_set untried = thread->job.targets, set;
 	uint8_t wire[RESPONSE_LEN_MAX];
 	bool is_done = false;
 	size_t t, len;
@@ -258,12 +258,12 @@ serve_transfer(struct xfr_thread *thread)
 	 * the client. */
 	while (thread->hmac != NULL && untried != 0 && !is_done &&
 	       thread->out.end == 0) {
-		set = (untried & thread->job.preferred) != 0
+		set = targets_overlap(untried, thread->job.preferred)
 			  ? untried & thread->job.preferred
 			  : untried;
 		for (t = 0; (set >> t & 1) == 0; t++)
 			continue;
-		untried &= ~target_bit(t);
+		targets_remove(&untried, t);
 		is_done = transfer_from(thread, t);
 	}
 	if (thread->hmac != NULL && thread->out.end == 0) {
@@ -370,7 +370,7 @@ find_idle(struct xfr_proxy *proxy)
 
 bool
 xfr_proxy_has_capacity(
-    struct xfr_proxy *proxy, const struct conf_client *key, uint32_t targets)
+    struct xfr_proxy *proxy, const struct conf_client *key, target_set targets)
 {
 	const struct conf *conf = proxy->threads[0].conf;
 	size_t i, inflight_by_key = 0, inflight_by_targets = 0;
@@ -381,7 +381,8 @@ xfr_proxy_has_capacity(
 		if (!atomic_load(&proxy->threads[i].is_busy))
 			continue;
 		inflight_by_key += job->query.client == key;
-		inflight_by_targets += (job->targets & ~targets) == 0;
+		inflight_by_targets +=
+		    targets_contain_all(targets, job->targets);
 	}
 	return find_idle(proxy) != NULL &&
 	       (conf->nclients == 1 ||

@@ -24,8 +24,8 @@ struct xfr_proxy_job {
 	struct request query; /* only the parsed fields are used */
 	struct addr from;
 	int fd; /* client connection; the proxy closes it */
-	uint32_t targets; /* set of eligible targets */
-	uint32_t preferred; /* subset to try first */
+	target_set targets; /* set of eligible targets */
+	target_set preferred; /* subset to try first */
 };
 
 /* Creates a proxy; the arguments must outlive it. Returns NULL with errno on
@@ -43,7 +43,7 @@ void xfr_proxy_free(struct xfr_proxy *proxy);
  * occupy at most half of the threads. Likewise, a proper subset of the targets
  * may occupy at most half, so that a stalled target cannot block the others. */
 bool xfr_proxy_has_capacity(
-    struct xfr_proxy *proxy, const struct conf_client *key, uint32_t targets);
+    struct xfr_proxy *proxy, const struct conf_client *key, target_set targets);
 /* Copies job to an idle thread, or closes job->fd if there is none. */
 void xfr_proxy_submit(struct xfr_proxy *proxy, const struct xfr_proxy_job *job);
 

@@ -22,14 +22,14 @@ fanout_is_failure_silent(const struct conf *conf, const struct request *req)
 }
 
 void
-fanout_require(struct fanout *fanout, uint32_t enabled)
+fanout_require(struct fanout *fanout, target_set enabled)
 {
 	fanout->required =
 	    conf_confirmations(fanout->strategy, targets_count(enabled));
 }
 
 void
-fanout_send(struct fanout *fanout, uint32_t targets, uint64_t now_us)
+fanout_send(struct fanout *fanout, target_set targets, uint64_t now_us)
 {
 	fanout->sent = fanout->awaited = targets;
 	fanout->sent_us = now_us;
@@ -41,16 +41,16 @@ fanout_store(
     struct fanout *fanout, size_t target, const struct outcome *outcome)
 {
 	fanout->outcomes[target] = *outcome;
-	fanout->awaited &= ~target_bit(target);
+	targets_remove(&fanout->awaited, target);
 }
 
-uint32_t
+target_set
 fanout_in_class(const struct fanout *fanout, enum outcome_class class)
 {
 	return aggregate_in_class(fanout->outcomes, fanout->sent, class);
 }
 
-uint32_t
+target_set
 fanout_confirmed(const struct fanout *fanout)
 {
 	return fanout_in_class(fanout, OUTCOME_APPLIED) |
@@ -60,9 +60,9 @@ fanout_confirmed(const struct fanout *fanout)
 uint64_t
 fanout_due_us(const struct fanout *fanout)
 {
-	uint32_t confirmed = fanout_confirmed(fanout);
+	target_set confirmed = fanout_confirmed(fanout);
 
-	if (fanout->awaited == 0)
+	if (targets_is_empty(fanout->awaited))
 		return 0;
 	if (targets_count(confirmed | fanout->awaited) < fanout->required)
 		return fanout->deadline_us;
@@ -77,13 +77,14 @@ fanout_due_us(const struct fanout *fanout)
 enum rcode
 fanout_rcode(const struct fanout *fanout)
 {
-	uint32_t confirmed = fanout_confirmed(fanout);
-	uint32_t refused = fanout_in_class(fanout, OUTCOME_REFUSED);
+	target_set confirmed = fanout_confirmed(fanout);
+	target_set refused = fanout_in_class(fanout, OUTCOME_REFUSED);
 
 	if (targets_count(confirmed) >= fanout->required)
 		return aggregate_rcode(
 		    fanout->kind, fanout->outcomes, confirmed);
-	if (targets_count(fanout->sent & ~refused) < fanout->required)
+	if (targets_count(targets_without(fanout->sent, refused)) <
+	    fanout->required)
 		return aggregate_rcode(KIND_OTHER, fanout->outcomes, refused);
 	return RCODE_SERVFAIL;
 }
@@ -91,9 +92,9 @@ fanout_rcode(const struct fanout *fanout)
 bool
 fanout_is_divergent(const struct fanout *fanout)
 {
-	uint32_t responded =
+	target_set responded =
 	    fanout_confirmed(fanout) | fanout_in_class(fanout, OUTCOME_REFUSED);
-	size_t t, first = targets_next(responded, 0);
+	size_t t, first = targets_first(responded);
 
 	TARGETS_FOREACH (t, responded) {
 		if (fanout->outcomes[t].rcode != fanout->outcomes[first].rcode)

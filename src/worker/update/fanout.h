@@ -23,8 +23,8 @@ struct fanout {
 	uint64_t deadline_us; /* arrival plus client_deadline_ms */
 	unsigned required; /* number of confirmations needed */
 	uint64_t sent_us;
-	uint32_t sent; /* targets to which the update goes */
-	uint32_t awaited; /* targets in sent that have no result yet */
+	target_set sent; /* targets to which the update goes */
+	target_set awaited; /* targets in sent that have no result yet */
 	struct outcome outcomes[CONF_TARGETS_MAX];
 };
 
@@ -35,16 +35,17 @@ void fanout_init(struct fanout *fanout, const struct conf *conf,
 bool fanout_is_failure_silent(
     const struct conf *conf, const struct request *req);
 /* Sets fanout->required, given the zone's targets that are not disabled. */
-void fanout_require(struct fanout *fanout, uint32_t enabled);
+void fanout_require(struct fanout *fanout, target_set enabled);
 /* Notes that the update goes to these targets, and clears previous results. */
-void fanout_send(struct fanout *fanout, uint32_t targets, uint64_t now_us);
+void fanout_send(struct fanout *fanout, target_set targets, uint64_t now_us);
 /* Stores a target's result. */
 void fanout_store(
     struct fanout *fanout, size_t target, const struct outcome *outcome);
 /* Returns the targets whose result is of this class. */
-uint32_t fanout_in_class(const struct fanout *fanout, enum outcome_class class);
+target_set fanout_in_class(
+    const struct fanout *fanout, enum outcome_class class);
 /* Returns the targets that applied the update or rejected its prerequisites. */
-uint32_t fanout_confirmed(const struct fanout *fanout);
+target_set fanout_confirmed(const struct fanout *fanout);
 /* Returns when to stop waiting for further results: UINT64_MAX as long as the
  * required confirmations are missing but still possible. */
 uint64_t fanout_due_us(const struct fanout *fanout);

@@ -139,11 +139,11 @@ summarise_names(const struct txn *txn)
 	return names;
 }
 
-uint32_t
-handoff_add(struct handoff *handoff, struct sync_zone *zone, uint32_t targets,
+target_set
+handoff_add(struct handoff *handoff, struct sync_zone *zone, target_set targets,
     const struct txn *txn, size_t holder, uint64_t sent_us)
 {
-	uint32_t source =
+	size_t source =
 	    conf_edit_source(handoff->setup.conf, sync_zone_name(zone));
 	struct hint hint = {.zone = zone,
 	    .id = txn->req->id,
@@ -151,18 +151,18 @@ handoff_add(struct handoff *handoff, struct sync_zone *zone, uint32_t targets,
 	    .added_us = mono_us(),
 	    .names = summarise_names(txn),
 	    .nrecords = txn->req->msg.counts[MSG_UPDATE]};
-	uint32_t dropped = 0;
+	target_set dropped = TARGETS_EMPTY;
 	struct request req;
 	size_t t;
 
 	TARGETS_FOREACH (t, targets) {
 		struct ring *ring = &handoff->queues[t].ring;
 
-		if (!txn_build_hint(txn, holder, t, targets_contain(source, t),
-			handoff->buf, &req) ||
+		if (!txn_build_hint(
+			txn, holder, t, t == source, handoff->buf, &req) ||
 		    req.len > HINT_LEN_MAX ||
 		    sizeof(hint) + req.len > ring->size - ring->len) {
-			dropped |= target_bit(t);
+			targets_add(&dropped, t);
 			continue;
 		}
 		hint.len = (uint16_t)req.len;
@@ -417,7 +417,7 @@ end_backlog(struct handoff *handoff, size_t t)
 }
 
 uint64_t
-handoff_run(struct handoff *handoff, uint32_t usable, uint64_t now_us)
+handoff_run(struct handoff *handoff, target_set usable, uint64_t now_us)
 {
 	uint64_t due_us = UINT64_MAX;
 	size_t t;

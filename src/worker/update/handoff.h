@@ -46,13 +46,14 @@ void handoff_free(struct handoff *handoff);
  * sent_us is the time of that write (mono_us). Returns the targets for which
  * the hint was dropped, because it is too large or their queue is full.
  */
-uint32_t handoff_add(struct handoff *handoff, struct sync_zone *zone,
-    uint32_t targets, const struct txn *txn, size_t holder, uint64_t sent_us);
+target_set handoff_add(struct handoff *handoff, struct sync_zone *zone,
+    target_set targets, const struct txn *txn, size_t holder, uint64_t sent_us);
 /* Processes the result of one of the handoff's jobs. */
 void handoff_result(
     struct handoff *handoff, size_t target, const struct target_result *result);
 /* Sends hints to the usable targets. Returns when to call it again if no result
  * arrives. */
-uint64_t handoff_run(struct handoff *handoff, uint32_t usable, uint64_t now_us);
+uint64_t handoff_run(
+    struct handoff *handoff, target_set usable, uint64_t now_us);
 
 #endif

@@ -198,7 +198,7 @@ subrequest_submit_write(struct subrequest_pool *pool, struct update *update,
 	subrequest->kind = SUBREQUEST_WRITE;
 	target->progress = PROGRESS_SENT;
 	target->write_job_id = submit_job(pool, update, t, req, NULL, now_us);
-	update->writing |= target_bit(t);
+	targets_add(&update->writing, t);
 }
 
 const struct subrequest *

@@ -20,8 +20,8 @@ struct updater {
 	struct updater_setup setup;
 	uint64_t timeout_us; /* the longest of any target */
 	uint64_t now_us;
-	uint32_t enabled, usable;
-	uint32_t stalled; /* no response since a request was cancelled */
+	target_set enabled, usable;
+	target_set stalled; /* no response since a request was cancelled */
 	TAILQ_HEAD(, update) updates; /* oldest first */
 	size_t ndecided;
 	uint64_t last_round;
@@ -68,21 +68,21 @@ updater_free(struct updater *updater)
 /* State changes */
 
 /* Returns the targets at which the current state has this progress. */
-static uint32_t
+static target_set
 targets_at(const struct update *update, enum update_progress progress)
 {
-	uint32_t targets = 0;
+	target_set targets = TARGETS_EMPTY;
 	size_t t;
 
 	TARGETS_FOREACH (t, update->req->targets) {
 		if (update->targets[t].progress == progress)
-			targets |= target_bit(t);
+			targets_add(&targets, t);
 	}
 	return targets;
 }
 
 /* Returns the targets that a decided update may still change. */
-static uint32_t
+static target_set
 unfinished_targets(const struct update *update)
 {
 	return targets_at(update, PROGRESS_TO_SEND) | update->writing;
@@ -90,7 +90,7 @@ unfinished_targets(const struct update *update)
 
 /* Abandons an UPDATE that has not been submitted to these targets yet. */
 static void
-drop_unsent(struct update *update, uint32_t targets)
+drop_unsent(struct update *update, target_set targets)
 {
 	const struct outcome dropped = {
 	    .class = OUTCOME_FAILED, .cause = TSTAT_OVERLOADED};
@@ -106,11 +106,11 @@ drop_unsent(struct update *update, uint32_t targets)
 
 /* Makes all earlier requests obsolete, and schedules new ones. */
 static void
-start_round(struct updater *updater, struct update *update, uint32_t targets)
+start_round(struct updater *updater, struct update *update, target_set targets)
 {
 	size_t t;
 
-	assert((targets & ~update->req->targets) == 0);
+	assert(targets_contain_all(update->req->targets, targets));
 	update->round = ++updater->last_round;
 	TARGETS_FOREACH (t, update->req->targets)
 		update->targets[t].progress = PROGRESS_IDLE;
@@ -121,7 +121,7 @@ start_round(struct updater *updater, struct update *update, uint32_t targets)
 /* Enters a state, in which requests go to these targets. */
 static void
 set_state(struct updater *updater, struct update *update,
-    enum update_state state, uint32_t targets)
+    enum update_state state, target_set targets)
 {
 	size_t t;
 
@@ -138,7 +138,8 @@ set_state(struct updater *updater, struct update *update,
 		break;
 	case UPDATE_READING:
 		txn_begin_read(&update->txn);
-		update->were_down = update->req->targets & ~targets;
+		update->were_down =
+		    targets_without(update->req->targets, targets);
 		update->hinted = sync_hinted(update->zone);
 		update->timer_us = UINT64_MAX;
 		TARGETS_FOREACH (t, targets) {
@@ -153,7 +154,7 @@ set_state(struct updater *updater, struct update *update,
 		update->timer_us = updater->now_us + DELAY_US;
 		break;
 	case UPDATE_WRITING:
-		update->applied = 0;
+		update->applied = TARGETS_EMPTY;
 		fanout_send(&update->fanout, targets, updater->now_us);
 		break;
 	case UPDATE_DECIDED:
@@ -164,22 +165,22 @@ set_state(struct updater *updater, struct update *update,
 
 /* Returns the targets that have applied the last write of a decided update in a
  * synced zone. A read that followed it has replaced its guards. */
-static uint32_t
+static target_set
 targets_written(const struct update *update)
 {
 	return update->is_written ? update->applied : 0;
 }
 
 /* Returns the targets that are to get a hint when the update is released. */
-static uint32_t
+static target_set
 targets_to_hint(const struct update *update)
 {
-	uint32_t rejected =
+	target_set rejected =
 	    fanout_in_class(&update->fanout, OUTCOME_PREREQUISITE) |
 	    fanout_in_class(&update->fanout, OUTCOME_REFUSED);
 
-	if (targets_written(update) == 0)
-		return 0;
+	if (targets_is_empty(targets_written(update)))
+		return TARGETS_EMPTY;
 	return update->req->targets & ~update->applied & ~rejected;
 }
 
@@ -188,14 +189,16 @@ targets_to_hint(const struct update *update)
 static void
 report_missed(const struct update *update)
 {
-	uint32_t missed = fanout_in_class(&update->fanout, OUTCOME_FAILED);
+	target_set missed = fanout_in_class(&update->fanout, OUTCOME_FAILED);
 
 	if (update->zone == NULL)
 		return;
-	if (update->applied != 0 || fanout_is_divergent(&update->fanout))
+	if (!targets_is_empty(update->applied) ||
+	    fanout_is_divergent(&update->fanout))
 		missed = update->req->targets;
 	missed &= ~update->applied & ~targets_to_hint(update);
-	sync_missed(update->zone, missed & ~unfinished_targets(update));
+	sync_missed(
+	    update->zone, targets_without(missed, unfinished_targets(update)));
 }
 
 static void
@@ -305,7 +308,7 @@ updater_submit(struct updater *updater, struct update *update,
 /* Returns whether all earlier updates of the same names are decided. If so,
  * *blocked has the targets that have not finished one of them yet. */
 static bool
-is_first(const struct update *update, uint32_t *blocked)
+is_first(const struct update *update, target_set *blocked)
 {
 	const struct order_entry *name, *entry;
 
@@ -334,8 +337,8 @@ queue_limit_us(const struct updater *updater, const struct update *update)
 static void
 start_attempt(struct updater *updater, struct update *update)
 {
-	uint32_t targets = update->req->targets & updater->usable;
-	uint32_t enabled = update->req->targets & updater->enabled;
+	target_set targets = update->req->targets & updater->usable;
+	target_set enabled = update->req->targets & updater->enabled;
 
 	fanout_require(&update->fanout, enabled);
 	if (route_can_confirm(
@@ -343,7 +346,8 @@ start_attempt(struct updater *updater, struct update *update)
 		set_state(updater, update,
 		    update->zone != NULL ? UPDATE_READING : UPDATE_WRITING,
 		    targets);
-	else if (targets != 0 && update->fanout.strategy == CONFIRM_ALL)
+	else if (!targets_is_empty(targets) &&
+		 update->fanout.strategy == CONFIRM_ALL)
 		reject(updater, update, STAT_TARGET_DOWN, RCODE_SERVFAIL);
 	else
 		reject(updater, update, STAT_TOO_FEW_TARGETS, RCODE_SERVFAIL);
@@ -355,13 +359,13 @@ start_attempt(struct updater *updater, struct update *update)
 static void
 submit_requests(struct updater *updater, struct update *update)
 {
-	uint32_t ready = targets_at(update, PROGRESS_TO_SEND), blocked;
+	target_set ready = targets_at(update, PROGRESS_TO_SEND), blocked;
 	size_t t;
 
-	if (ready == 0 || !is_first(update, &blocked))
+	if (targets_is_empty(ready) || !is_first(update, &blocked))
 		return;
 	if (update->state != UPDATE_READING)
-		drop_unsent(update, ready & ~updater->usable);
+		drop_unsent(update, targets_without(ready, updater->usable));
 	blocked |= update->writing;
 	TARGETS_FOREACH (t, ready & updater->usable & ~blocked) {
 		while (update->targets[t].progress == PROGRESS_TO_SEND &&
@@ -383,17 +387,17 @@ handle_write_result(const struct subrequest *subrequest, size_t t,
 	struct update *update = subrequest->update;
 
 	assert(targets_contain(update->writing, t));
-	update->writing &= ~target_bit(t);
+	targets_remove(&update->writing, t);
 	if (subrequest->round != update->round) {
 		/* An abandoned attempt may have been applied after all. */
-		sync_missed(update->zone, target_bit(t));
+		sync_missed(update->zone, targets_only(t));
 		return;
 	}
 	update->targets[t].progress = PROGRESS_DONE;
 	fanout_store(&update->fanout, t, outcome);
 	if (outcome->class == OUTCOME_APPLIED &&
 	    update->req->msg.counts[MSG_UPDATE] > 0)
-		update->applied |= target_bit(t);
+		targets_add(&update->applied, t);
 	if (update->state == UPDATE_DECIDED)
 		report_missed(update);
 }
@@ -406,7 +410,7 @@ updater_result(
 	    subrequest_release(&updater->pool, target, result->job_id);
 
 	if (result->received.kind != FORWARD_NO_RESPONSE)
-		updater->stalled &= ~target_bit(target);
+		targets_remove(&updater->stalled, target);
 	if (subrequest->kind == SUBREQUEST_WRITE)
 		handle_write_result(subrequest, target, &result->outcome);
 	else
@@ -476,16 +480,16 @@ take_step(struct updater *updater, struct update *update, struct txn_step step)
 
 /* Returns the targets that have responded to all queries of the read. A slow
  * dry run does not hide a target's versions. */
-static uint32_t
+static target_set
 targets_read(const struct update *update)
 {
-	uint32_t read = 0;
+	target_set read = TARGETS_EMPTY;
 	size_t t;
 
 	TARGETS_FOREACH (t, update->req->targets) {
 		if (update->targets[t].progress != PROGRESS_IDLE &&
 		    update->targets[t].nread == txn_count_queries(&update->txn))
-			read |= target_bit(t);
+			targets_add(&read, t);
 	}
 	return read;
 }
@@ -505,7 +509,7 @@ static void
 end_read(struct updater *updater, struct update *update)
 {
 	struct marker known = sync_known_marker(update->zone);
-	uint32_t read = targets_read(update), hinted;
+	target_set read = targets_read(update), hinted;
 	struct txn_view view = {.required = update->fanout.required};
 	struct txn *txn = &update->txn;
 	struct txn_step step;
@@ -521,7 +525,7 @@ end_read(struct updater *updater, struct update *update)
 	view.may_wait =
 	    update->fanout.strategy == CONFIRM_AVAILABLE &&
 	    updater->now_us + DELAY_RESERVE_US < update->fanout.deadline_us;
-	view.is_stale = txn->missing != 0 &&
+	view.is_stale = !targets_is_empty(txn->missing) &&
 			stamp_cache_has_newer(updater->setup.stamp_cache, txn,
 			    sync_converged_us(update->zone));
 	step = txn_after_read(txn, &view);
@@ -550,12 +554,14 @@ end_write(struct updater *updater, struct update *update)
 static bool
 has_read_enough(const struct updater *updater, const struct update *update)
 {
-	uint32_t read = targets_at(update, PROGRESS_DONE) & ~update->txn.failed;
+	target_set read = targets_without(
+	    targets_at(update, PROGRESS_DONE), update->txn.failed);
 	struct marker known = sync_known_marker(update->zone);
 	struct copies copies = marker_classify(update->txn.markers, read,
 	    update->req->targets & updater->enabled, &known);
 
-	if (update->applied != 0 && (read & update->applied) == 0)
+	if (!targets_is_empty(update->applied) &&
+	    !targets_overlap(read, update->applied))
 		return false;
 	return targets_count(copies.writable) >= update->fanout.required;
 }
@@ -568,8 +574,8 @@ read_due_us(const struct updater *updater, struct update *update)
 	/* Slower targets get half of client_deadline_ms. */
 	uint64_t grace_us =
 	    updater->setup.conf->client_deadline_ms * UINT64_C(500);
-	uint32_t pending = targets_at(update, PROGRESS_TO_SEND) |
-			   targets_at(update, PROGRESS_SENT);
+	target_set pending = targets_at(update, PROGRESS_TO_SEND) |
+			     targets_at(update, PROGRESS_SENT);
 
 	if ((pending & updater->usable & ~update->txn.failed) == 0)
 		return 0;
@@ -590,7 +596,7 @@ static bool
 should_restart_read(const struct updater *updater, const struct update *update)
 {
 	return update->state == UPDATE_READING &&
-	       (update->were_down & updater->usable) != 0 &&
+	       targets_overlap(update->were_down, updater->usable) &&
 	       !has_read_enough(updater, update);
 }
 
@@ -598,7 +604,7 @@ should_restart_read(const struct updater *updater, const struct update *update)
 static uint64_t
 state_due_us(const struct updater *updater, struct update *update)
 {
-	uint32_t blocked;
+	target_set blocked;
 
 	switch (update->state) {
 	case UPDATE_QUEUED:
@@ -659,7 +665,8 @@ advance(struct updater *updater, struct update *update)
 
 	if (should_restart_read(updater, update))
 		start_attempt(updater, update);
-	update->were_down |= update->req->targets & ~updater->usable;
+	update->were_down |=
+	    targets_without(update->req->targets, updater->usable);
 	for (;;) {
 		submit_requests(updater, update);
 		if (update->state == UPDATE_DECIDED)
@@ -698,7 +705,8 @@ static bool
 may_cancel(const struct updater *updater, const struct update *update)
 {
 	return updater->now_us >= update->fanout.sent_us + STRAGGLER_US ||
-	       (unfinished_targets(update) & ~updater->stalled) == 0;
+	       targets_contain_all(
+		   updater->stalled, unfinished_targets(update));
 }
 
 /* Returns whether a decided update is finished. Hints keep the order of a
@@ -708,9 +716,9 @@ is_finished(const struct update *update)
 {
 	const struct order_entry *name;
 
-	if (unfinished_targets(update) != 0)
+	if (!targets_is_empty(unfinished_targets(update)))
 		return false;
-	if (targets_to_hint(update) == 0)
+	if (targets_is_empty(targets_to_hint(update)))
 		return true;
 	for (name = update->names; name != NULL; name = name->next) {
 		if (order_previous(name) != NULL)
@@ -722,15 +730,15 @@ is_finished(const struct update *update)
 static void
 hand_off(struct updater *updater, struct update *update)
 {
-	uint32_t written = targets_written(update), dropped;
+	target_set written = targets_written(update), dropped;
 
-	if (targets_to_hint(update) == 0)
+	if (targets_is_empty(targets_to_hint(update)))
 		return;
 	dropped = handoff_add(updater->setup.handoff, update->zone,
-	    targets_to_hint(update), &update->txn, targets_next(written, 0),
+	    targets_to_hint(update), &update->txn, targets_first(written),
 	    update->fanout.sent_us);
 	sync_missed(update->zone, dropped);
-	update->is_hint_dropped = dropped != 0;
+	update->is_hint_dropped = !targets_is_empty(dropped);
 }
 
 /* Returns a decided update, which no target uses any more, to its owner. */
@@ -761,8 +769,8 @@ count_decided_max(const struct conf *conf)
 }
 
 uint64_t
-updater_run(
-    struct updater *updater, uint32_t enabled, uint32_t usable, uint64_t now_us)
+updater_run(struct updater *updater, target_set enabled, target_set usable,
+    uint64_t now_us)
 {
 	size_t max_decided = count_decided_max(updater->setup.conf);
 	size_t ndecided = updater->ndecided;

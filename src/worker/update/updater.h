@@ -63,7 +63,7 @@ struct update {
 	void *arg; /* as passed to updater_submit() */
 	enum update_state state;
 	struct fanout fanout; /* results of the last UPDATE that was sent */
-	uint32_t applied; /* targets known to have applied the update */
+	target_set applied; /* targets known to have applied the update */
 	enum rcode rcode;
 	bool is_silent; /* the client gets no response, so that it retries */
 	enum counter cause; /* reason for rejection, or STAT_NO_CAUSE */
@@ -82,9 +82,9 @@ struct update {
 	uint64_t timer_us; /* ends COALESCED, READING or DELAYED */
 	uint64_t limit_us; /* when it fails in any case */
 	/* Targets with an UPDATE in flight, possibly from an earlier state. */
-	uint32_t writing;
-	uint32_t hinted; /* targets that had hints when the read began */
-	uint32_t
+	target_set writing;
+	target_set hinted; /* targets that had hints when the read began */
+	target_set
 	    were_down; /* targets that have been down since the read began */
 	bool is_written; /* in a synced zone, and decided during a write */
 	bool is_cancelled; /* the UPDATEs in flight have been cancelled */
@@ -131,8 +131,8 @@ void updater_result(
     struct updater *updater, size_t target, const struct target_result *result);
 /* Advances all updates, given the targets that are enabled and those of them
  * that are up. Returns when to call it again if no result arrives. */
-uint64_t updater_run(struct updater *updater, uint32_t enabled, uint32_t usable,
-    uint64_t now_us);
+uint64_t updater_run(struct updater *updater, target_set enabled,
+    target_set usable, uint64_t now_us);
 /* Fails every update that is not decided yet. */
 void updater_abort(struct updater *updater);
 

@@ -6,7 +6,7 @@
 #include "mux_build.h"
 
 #define TARGETS 2
-#define ALL_TARGETS (target_bit(TARGETS) - 1)
+#define ALL_TARGETS (targets_only(TARGETS) - 1)
 #define NOW_S 1800000000
 #define DHCID_CLIENT_ID 1 /* RFC 4701 3.3 */
 #define HOST_NAME "pc.example.org"

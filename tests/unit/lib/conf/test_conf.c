@@ -821,7 +821,7 @@ edit_source_is_first_listed_for_zone(void **state)
 		const char *zone;
 		uint32_t source;
 	} rows[] = {
-	    {"sub.org", target_bit(2)}, {"org", target_bit(1)}, {"net", 0}};
+	    {"sub.org", targets_only(2)}, {"org", targets_only(1)}, {"net", 0}};
 	struct conf *conf;
 	struct name zone;
 	size_t i;
@@ -834,7 +834,8 @@ edit_source_is_first_listed_for_zone(void **state)
 	assert_non_null(conf);
 	for (i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
 		assert_true(name_from_text(rows[i].zone, &zone));
-		assert_int_equal(conf_edit_source(conf, &zone), rows[i].source);
+		assert_int_equal(targets_only(conf_edit_source(conf, &zone)),
+		    rows[i].source);
 	}
 	conf_free(conf);
 }

@@ -73,7 +73,7 @@ test_load_always_sets_both_results(void **state)
 		bool is_stale = !row->is_stale;
 
 		check_row_int(row->name, load(row, &is_stale),
-		    row->is_disabled ? target_bit(0) : 0);
+		    row->is_disabled ? targets_only(0) : 0);
 		check_row_int(row->name, is_stale, row->is_stale);
 	}
 }

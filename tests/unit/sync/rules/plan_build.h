@@ -32,28 +32,29 @@ struct copy {
 
 /* The last pass, and what passes remember. */
 struct passes {
-	uint32_t source, uninterrupted;
+	size_t source;
+	target_set uninterrupted;
 	uint64_t now_us;
 	struct diff diff;
 	struct plan plan;
 	struct edit_state edits;
-	uint32_t witnesses[CONF_TARGETS_MAX];
+	target_set witnesses[CONF_TARGETS_MAX];
 };
 
 /* Transfers the copies, and runs plan_classify() and plan_repairs(). */
 static inline void
 plan_pass(struct passes *p, const struct copy copies[COPIES])
 {
-	uint32_t targets = 0, read = 0;
+	target_set targets = 0, read = 0;
 	size_t t;
 
 	diff_free(&p->diff);
 	p->diff = (struct diff){.zone = &sync_zone};
 	for (t = 0; t < COPIES && copies[t].stamp != NULL; t++) {
-		targets |= target_bit(t);
+		targets |= targets_only(t);
 		if (copies[t].records == NULL)
 			continue;
-		read |= target_bit(t);
+		read |= targets_only(t);
 		p->diff.markers[t] = copies[t].marker;
 		transfer_host(&p->diff, t, copies[t].stamp, copies[t].records);
 	}

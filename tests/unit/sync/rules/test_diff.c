@@ -59,9 +59,9 @@ test_apex_ns_and_metadata_are_special(void **state)
 		const char *owner;
 		uint16_t type;
 		bool has_apex_ns;
-		uint32_t targets; /* that have the record */
+		target_set targets; /* that have the record */
 		size_t count;
-		uint32_t bad_markers;
+		target_set bad_markers;
 	} rows[] = {
 	    {"example.test", TYPE_NS, false, 1, 0, 0},
 	    {"example.test", TYPE_NS, true, 1, 1, 0},

@@ -7,7 +7,8 @@
 #include "hex.h"
 #include "plan_build.h"
 
-#define SOURCE 1u
+#define SOURCE 0
+#define ONLY_SOURCE (1u << SOURCE) /* as a target_set */
 
 /* clang-format off */
 #define RESTORED_FLAGGED \
@@ -19,7 +20,7 @@ struct step {
 	const char *name;
 	struct copy copies[COPIES];
 	enum edit_right right;
-	uint32_t flagged; /* of the targets that were read */
+	target_set flagged; /* of the targets that were read */
 	bool is_edit; /* the source gets a new version */
 	uint32_t restarted; /* since the previous pass */
 	bool is_later; /* EDIT_DELAY_US have passed */
@@ -30,7 +31,7 @@ static void
 check_step(struct passes *p, const struct step *s)
 {
 	struct marker_plan next;
-	uint32_t flagged = 0;
+	target_set flagged = 0;
 	size_t t;
 
 	p->uninterrupted &= ~s->restarted;
@@ -40,10 +41,10 @@ check_step(struct passes *p, const struct step *s)
 	next = plan_markers(&p->plan, p->diff.markers, 0, 0);
 	TARGETS_FOREACH (t, p->plan.read) {
 		if (next.markers[t].has_edit_right)
-			flagged |= target_bit(t);
+			flagged |= targets_only(t);
 	}
 	check_row_int(s->name, plan_versions(&p->plan, &p->diff),
-	    s->is_edit ? SOURCE : 0);
+	    s->is_edit ? ONLY_SOURCE : 0);
 	check_row_int(s->name, flagged, s->flagged);
 	check_row_int(s->name, p->edits.right, s->right);
 	check_row(s->name,
@@ -74,9 +75,9 @@ test_right_is_granted_and_lost(void **state)
 		{{CURRENT, "", ""}, {CURRENT, "a50", "a1"}},
 		.right = RIGHT_NONE},
 	    {"grant", {{CURRENT, "", ""}, {CURRENT, "", ""}}, RIGHT_NONE,
-		.flagged = SOURCE},
+		.flagged = ONLY_SOURCE},
 	    {"edit", {{FLAGGED, "", "a1"}, {CURRENT, "", ""}}, RIGHT_HELD,
-		SOURCE, .is_edit = true},
+		ONLY_SOURCE, .is_edit = true},
 	    {"lost with the marker", {{FILLING, "", "a1"}, {CURRENT, "", "a2"}},
 		.right = RIGHT_NONE},
 	    {"the difference stays a conflict",
@@ -94,7 +95,7 @@ test_own_records_of_a_new_copy_revoke_the_right(void **state)
 	static const struct step steps[] = {
 	    {"a copied record, which a client has deleted since",
 		{{FLAGGED, "a50", ""}, {FILLING, "a40", "a1"}}, RIGHT_HELD,
-		.flagged = SOURCE},
+		.flagged = ONLY_SOURCE},
 	    {"its own record", {{FLAGGED, "", ""}, {FILLING, "", "a1"}},
 		.right = RIGHT_REVOKED},
 	    {"a conflict", {{CURRENT, "", ""}, {FILLING, "", "a1"}},
@@ -187,16 +188,16 @@ test_right_is_moved(void **state)
 	    {"the source has kept it", {{FLAGGED, "", "a1"}, {CURRENT, "", ""}},
 		.right = RIGHT_REVOKED},
 	    {"granted", {{CURRENT, "", ""}, {CURRENT, "", ""}}, RIGHT_NONE,
-		.flagged = SOURCE},
+		.flagged = ONLY_SOURCE},
 	    {"not used at once", {{FLAGGED, "", "a1"}, {CURRENT, "", ""}},
-		RIGHT_DELAYED, .flagged = SOURCE},
+		RIGHT_DELAYED, .flagged = ONLY_SOURCE},
 	    {"used", {{FLAGGED, "", "a1"}, {CURRENT, "", ""}}, RIGHT_HELD,
-		SOURCE, true, .is_later = true},
+		ONLY_SOURCE, true, .is_later = true},
 	    {"the old source is restored",
-		{{FLAGGED, "", ""}, {FLAGGED, "", ""}}, RIGHT_REVOKED, SOURCE,
-		.restarted = 2},
+		{{FLAGGED, "", ""}, {FLAGGED, "", ""}}, RIGHT_REVOKED,
+		ONLY_SOURCE, .restarted = 2},
 	    {"still held", {{FLAGGED, "", ""}, {CURRENT, "", ""}}, RIGHT_HELD,
-		SOURCE, .is_later = true},
+		ONLY_SOURCE, .is_later = true},
 	    {"another daemon takes it",
 		{{CURRENT, "", "a1"}, {FLAGGED, "", ""}}, RIGHT_CONTESTED,
 		.flagged = 3},
@@ -204,9 +205,9 @@ test_right_is_moved(void **state)
 		{{FLAGGED, "", "a1"}, {FLAGGED, "", ""}}, RIGHT_CONTESTED, 3,
 		.restarted = 3},
 	    {"contested, the other down", {{FLAGGED, "", "a1"}, DOWN},
-		RIGHT_CONTESTED, .flagged = SOURCE},
+		RIGHT_CONTESTED, .flagged = ONLY_SOURCE},
 	    {"that daemon is corrected", {{CURRENT, "", ""}, {CURRENT, "", ""}},
-		RIGHT_NONE, .flagged = SOURCE},
+		RIGHT_NONE, .flagged = ONLY_SOURCE},
 	};
 
 	(void)state;
@@ -220,7 +221,7 @@ test_source_lacks_a_version(void **state)
 	static const struct row {
 		const char *name;
 		struct copy copies[COPIES];
-		uint32_t uninterrupted;
+		target_set uninterrupted;
 		bool is_kept; /* the source's records */
 	} rows[] = {
 	    {"edited again", {{FLAGGED, "", "a3"}, {CURRENT, "a30+", "a2"}}, 3,
@@ -248,8 +249,8 @@ test_source_lacks_a_version(void **state)
 		plan_pass(&p, row->copies);
 		n = p.diff.names;
 		check_row_int(row->name, diff_rrset_changes(n->records),
-		    row->is_kept ? 0 : SOURCE);
-		check_row_int(row->name, n->repair.targets, SOURCE);
+		    row->is_kept ? 0 : ONLY_SOURCE);
+		check_row_int(row->name, n->repair.targets, ONLY_SOURCE);
 		check_row_int(row->name, p.plan.findings[0].conflicts, 0);
 		free_passes(&p);
 	}
@@ -313,7 +314,7 @@ test_version(void **state)
 			plan_repairs(&p.plan, &p.diff);
 		}
 		check_row_int(row->name, plan_versions(&p.plan, &p.diff),
-		    row->stamp != NULL ? SOURCE : 0);
+		    row->stamp != NULL ? ONLY_SOURCE : 0);
 		check_row(row->name,
 		    row->stamp == NULL ||
 			stamp_is(&p.diff.names->raise.stamp, row->stamp));
@@ -336,7 +337,7 @@ test_attempts_are_limited(void **state)
 	(void)state;
 	for (i = 0; i < EDIT_ATTEMPTS_MAX; i++) {
 		plan_pass(&p, edited);
-		assert_int_equal(plan_versions(&p.plan, &p.diff), SOURCE);
+		assert_int_equal(plan_versions(&p.plan, &p.diff), ONLY_SOURCE);
 		assert_int_equal(p.plan.findings[1].conflicts, 0);
 		edit_count_attempt(&p.edits, &p.plan.edit_view, p.diff.names);
 		plan_pass(&p, copying);
@@ -346,7 +347,7 @@ test_attempts_are_limited(void **state)
 	assert_int_equal(p.plan.findings[1].conflict->verdict, NAME_UNSTORABLE);
 
 	plan_pass(&p, corrected);
-	assert_int_equal(plan_versions(&p.plan, &p.diff), SOURCE);
+	assert_int_equal(plan_versions(&p.plan, &p.diff), ONLY_SOURCE);
 	free_passes(&p);
 }
 
@@ -360,7 +361,7 @@ begin_with_deletions(
 	struct edit_view view = {.source = SOURCE,
 	    .read = 3,
 	    .current = 3,
-	    .flagged = SOURCE,
+	    .flagged = ONLY_SOURCE,
 	    .top = CURRENT};
 	unsigned transfer, i;
 	char text[32];
@@ -407,9 +408,9 @@ test_mass_deletion(void **state)
 	    {"it stays revoked", {{CURRENT, "", ""}, {CURRENT, "", "a1"}},
 		.right = RIGHT_NONE},
 	    {"resolved", {{CURRENT, "", ""}, {CURRENT, "", ""}}, RIGHT_NONE,
-		.flagged = SOURCE},
+		.flagged = ONLY_SOURCE},
 	    {"held again", {{FLAGGED, "", ""}, {CURRENT, "", ""}}, RIGHT_HELD,
-		.flagged = SOURCE},
+		.flagged = ONLY_SOURCE},
 	};
 	const struct row *row;
 	size_t i;

@@ -19,7 +19,7 @@ static const struct row {
 	} targets[3];
 	const char *stamp; /* written to the targets that are behind */
 	uint64_t oldest_missing;
-	uint32_t behind, conflicts, invalid;
+	target_set behind, conflicts, invalid;
 } rows[] = {
     {"missed addition", {{CURRENT, "a50", "a1", "a1"}, {CURRENT, "", "", "a1"}},
 	"a50 *20", 50, .behind = 2},
@@ -167,7 +167,7 @@ check_wanted(const char *row, const struct diff_record *r, size_t target,
 }
 
 static uint32_t
-rotate(uint32_t targets, size_t shift)
+rotate(target_set targets, size_t shift)
 {
 	return (targets << shift | targets >> (3 - shift)) & 7;
 }
@@ -178,7 +178,7 @@ check_merge(const struct row *row, size_t shift)
 {
 	struct diff d = {.zone = &sync_zone};
 	uint32_t listed = row->targets[2].stamp != NULL ? 7 : 3;
-	uint32_t targets = rotate(listed, shift);
+	target_set targets = rotate(listed, shift);
 	struct diff_versions versions;
 	struct merge_result m;
 	size_t t, transfer;

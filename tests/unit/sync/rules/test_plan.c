@@ -17,7 +17,7 @@ test_classification(void **state)
 		const char *name, *copies;
 		struct marker markers[COPIES], known;
 		uint64_t floor; /* that is known afterwards */
-		uint32_t disabled, outdated;
+		target_set disabled, outdated;
 		bool is_incomparable;
 	} rows[] = {
 	    {"never marked", "cc", {UNMARKED, UNMARKED}, .floor = 0},
@@ -43,12 +43,12 @@ test_classification(void **state)
 	(void)state;
 	for (row = rows; row < rows + NELEM(rows); row++) {
 		struct plan p = {.known = row->known};
-		uint32_t transferred = 0;
+		target_set transferred = 0;
 
 		for (t = 0; row->copies[t] != '\0'; t++) {
-			p.targets |= target_bit(t);
+			p.targets |= targets_only(t);
 			if (row->copies[t] != '-')
-				transferred |= target_bit(t);
+				transferred |= targets_only(t);
 		}
 		p.enabled = p.targets & ~row->disabled;
 		plan_classify(&p, row->markers, transferred);
@@ -73,7 +73,7 @@ test_markers(void **state)
 	static const struct row {
 		const char *name;
 		struct copy copies[COPIES];
-		uint32_t written;
+		target_set written;
 		bool is_due; /* the markers are old enough to advance */
 		bool may_purge;
 	} rows[] = {
@@ -110,7 +110,7 @@ test_markers(void **state)
 	for (row = rows; row < rows + NELEM(rows); row++) {
 		uint64_t start_ms = row->is_due ? SYNC_NOW_MS : 0;
 		struct marker expected = CURRENT;
-		struct passes p = {.source = 0};
+		struct passes p = {.source = TARGET_NONE};
 		struct marker_plan next;
 
 		if (row->is_due) {
@@ -137,7 +137,7 @@ test_versions_of_refused_rrsets(void **state)
 		const char *name;
 		struct copy copies[COPIES];
 		const char *stamp;
-		uint32_t written;
+		target_set written;
 	} rows[] = {
 	    {"old RRset",
 		{{CURRENT, "", "a1 t1"}, {FILLING, "", "t1"},
@@ -166,7 +166,7 @@ test_versions_of_refused_rrsets(void **state)
 
 	(void)state;
 	for (row = rows; row < rows + NELEM(rows); row++) {
-		struct passes p = {.source = 0};
+		struct passes p = {.source = TARGET_NONE};
 		struct diff_name *n;
 
 		plan_pass(&p, row->copies);
@@ -216,7 +216,7 @@ test_results(void **state)
 	    {"invalid stamp", {{CURRENT, "!", ""}, {CURRENT, "", ""}}, 0,
 		SYNC_CONFLICT},
 	};
-	struct passes p = {.source = 0};
+	struct passes p = {.source = TARGET_NONE};
 	const struct row *row;
 
 	(void)state;
@@ -236,7 +236,7 @@ test_conflicts_are_counted(void **state)
 {
 	static const struct copy copies[COPIES] = {
 	    {CURRENT, "", "a1"}, {CURRENT, "", ""}, {CURRENT, "", "a2"}};
-	struct passes p = {.source = 0};
+	struct passes p = {.source = TARGET_NONE};
 	const struct finding *f = p.plan.findings;
 
 	(void)state;

@@ -56,8 +56,8 @@ test_best_targets_of_innermost_zone(void **state)
 	conf.sync_zones = (struct zone_set){zones, NELEM(zones)};
 	for (t = 0; t < conf.ntargets; t++)
 		assert_int_equal(sync_status_best(table, &conf, &sync_host,
-				     target_bit(t + 1) - 1),
-		    target_bit(t));
+				     targets_only(t + 1) - 1),
+		    targets_only(t));
 	assert_int_equal(sync_status_best(table, &conf, zones, 7), 7);
 	assert_int_equal(sync_status_best(table, &conf, &other, 7), 7);
 }

@@ -87,7 +87,7 @@ test_holders_are_identified(void **state)
 		const char *name;
 		const struct marker *known, *markers[2];
 		const char *stamps[2];
-		uint32_t valid, holders, applied;
+		target_set valid, holders, applied;
 	} rows[] = {
 	    {"in sync", &current, {&current, &current}, {"a50", "a50"}, 3, 3,
 		0},
@@ -192,11 +192,11 @@ test_step_after_a_read(void **state)
 		const char *name;
 		struct txn_step step;
 		struct txn_view view;
-		uint32_t valid, holders, applied;
+		target_set valid, holders, applied;
 		const char *dry_runs;
 		unsigned attempts;
 		bool is_reread, is_deletion;
-		uint32_t entitled; /* targets with the right to edit */
+		target_set entitled; /* targets with the right to edit */
 	} rows[] = {
 	    {"no prerequisites", {TXN_WRITE, 3}, {.required = 2}, .valid = 3,
 		.holders = 3},
@@ -375,7 +375,7 @@ test_step_after_a_write(void **state)
 		const char *name = rows[i].outcomes;
 
 		set_outcomes(outcomes, name);
-		results.sent = target_bit(strlen(name)) - 1;
+		results.sent = targets_only(strlen(name)) - 1;
 		results.applied =
 		    aggregate_in_class(outcomes, results.sent, OUTCOME_APPLIED);
 		step = txn_after_write(&results, rows[i].required);

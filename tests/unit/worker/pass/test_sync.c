@@ -241,10 +241,10 @@ test_pass(void **state)
 			break;
 		case UPDATE:
 			x.is_behind = true;
-			sync_missed(x.zone, target_bit(1));
+			sync_missed(x.zone, targets_only(1));
 			break;
 		case OUTAGE:
-			sync_set_targets(x.sync, BOTH, target_bit(0), 0);
+			sync_set_targets(x.sync, BOTH, targets_only(0), 0);
 			sync_request(x.sync, mono_us());
 			break;
 		}

@@ -18,12 +18,12 @@ fanout_of(unsigned strategy, const char *results)
 {
 	struct fanout f = {
 	    .strategy = strategy, .kind = KIND_ADD, .deadline_us = DEADLINE};
-	uint32_t sent = 0;
+	target_set sent = 0;
 	size_t t;
 
 	for (t = 0; results[t] != '\0'; t++)
-		sent |= results[t] != '-' ? target_bit(t) : 0;
-	fanout_require(&f, target_bit(t) - 1);
+		sent |= results[t] != '-' ? targets_only(t) : 0;
+	fanout_require(&f, targets_only(t) - 1);
 	fanout_send(&f, sent, SENT_US);
 	TARGETS_FOREACH (t, sent) {
 		struct outcome o = {.rcode = (uint8_t)(results[t] - '0')};

@@ -143,7 +143,7 @@ client_update(void)
 /* Makes an update that the targets in applied have, and the others miss.
  * Returns those for which the hint was dropped. */
 static uint32_t
-update(uint32_t applied)
+update(target_set applied)
 {
 	struct txn x = {.req = client_update(), .markers = {marker}};
 	struct stamp stored[2] = {stamp_of("a40")};
@@ -287,7 +287,7 @@ test_late_hint_ends_in_sync(void **state)
 /* Submits an update, and responds to its reads as an unmarked zone does. Then
  * jobs[t] is the write to target t. Target 1 is disabled unless usable. */
 static void
-begin_write(struct update *u, uint32_t usable)
+begin_write(struct update *u, target_set usable)
 {
 	size_t i;
 
@@ -309,7 +309,7 @@ begin_write(struct update *u, uint32_t usable)
 }
 
 static void
-end_write(size_t t, enum outcome_class class, uint32_t usable)
+end_write(size_t t, enum outcome_class class, target_set usable)
 {
 	struct target_result r = {
 	    .job_id = jobs[t].job_id, .outcome.class = class};
@@ -328,8 +328,8 @@ test_hint_that_does_not_fit_is_a_miss(void **state)
 	for (count = 0; !u.is_hint_dropped; count++) {
 		assert_state(SYNC_IN_SYNC, count);
 		assert_true(count < 100000);
-		begin_write(&u, target_bit(0));
-		end_write(0, OUTCOME_APPLIED, target_bit(0));
+		begin_write(&u, targets_only(0));
+		end_write(0, OUTCOME_APPLIED, targets_only(0));
 	}
 	assert_state(SYNC_UNVERIFIED, count - 1);
 }
