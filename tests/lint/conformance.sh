@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: ISC
 # Checks that every test named in doc/design/ARCHITECTURE.md 9 exists, and that
 # every numbered statement in doc/design/THREATS.md has one in
-# tests/lint/claims.
+# tests/lint/claims.  Also checks the tests that comments in src/ name.
 #   sh conformance.sh SRCDIR
 set -eu
 cd "$1"
@@ -35,3 +35,18 @@ stated=$(sed -n 's/^\* \*\*\([A-Z][0-9][0-9]*\)\*\* .*/\1/p' \
 tested=$(printf '%s\n' "$claims" | cut -d ' ' -f 1 | uniq | xargs)
 [ "$stated" = "$tested" ] ||
     fail "doc/design/THREATS.md has $stated, but tests/lint/claims has $tested"
+
+# A comment names a test function, or seeds.h, and perhaps a row of its table:
+#   Test: test_markers, "not filled".
+find src -name '*.[ch]' -exec sed 's/^[[:blank:]*]*//' {} + | tr '\n' ' ' |
+    grep -oE ' (test_[a-z0-9_]+|seeds\.h)(, "[^"]*"|[.,; ])' | sort -u |
+    while IFS=',; ' read -r name row; do
+	name=${name%.}
+	case $name in
+	seeds.h) files=tests/sim/seeds.h ;;
+	*) files=$(grep -rlE "^(def )?$name\\(" tests/unit tests/e2e \
+	    tests/fail) || fail "src/ names $name, which does not exist" ;;
+	esac
+	# shellcheck disable=SC2086
+	grep -qF -e "$row" $files || fail "src/: $name has no row $row"
+done
