@@ -26,6 +26,11 @@ add_marker(struct diff *diff, size_t target, const struct rr *rr)
 	struct marker *marker = diff->is_second ? &diff->second_markers[target]
 						: &diff->markers[target];
 
+	/*
+	 * An operator loads a backup on top of the zone, which then has two
+	 * markers. Nothing says which one describes the records.
+	 * Test: test_changed_and_duplicate_markers.
+	 */
 	if (marker_exists(marker) || !metadata_parse_marker(rr->rdata, marker))
 		targets_add(&diff->bad_markers, target);
 	else
@@ -110,12 +115,18 @@ push_record(struct diff *diff, struct diff_record **list, size_t target,
     const struct rr *rr, struct rd received)
 {
 	size_t rdata_len = rr->rdata.end - rr->rdata.pos;
-	size_t len = rr->owner.len + 2u + rdata_len;
+	size_t len = rr->owner.len + sizeof(rr->type) + rdata_len;
 	size_t size = sizeof(struct diff_record) + len + rdata_len;
 	struct diff_record *record;
 	struct wr writer;
 
 	diff->sizes[target] += size + MALLOC_OVERHEAD;
+	/*
+	 * One target sends an endless transfer. Without a limit, the worker
+	 * would use gigabytes. With a common limit, whichever target happened
+	 * to cross it would fail.
+	 * Test: test_flood_is_bounded_and_fails_only_its_target.
+	 */
 	if (diff->sizes[target] > DIFF_SIZE_MAX) {
 		targets_add(&diff->too_large, target);
 		return false;
@@ -131,6 +142,12 @@ push_record(struct diff *diff, struct diff_record **list, size_t target,
 	name_write(&writer, &rr->owner);
 	wr_u16(&writer, rr->type);
 	wr_bytes(&writer, rr->rdata.base + rr->rdata.pos, rdata_len);
+	/*
+	 * A client adds a record in mixed case, B gets it from a repair, and
+	 * the client deletes it by value. PowerDNS does that only if the case
+	 * matches, so the repair needs the RDATA as it was received.
+	 * Test: test_repaired_record_in_mixed_case_can_be_deleted_by_value.
+	 */
 	rdata_write(
 	    &writer, rr->type, received.base != NULL ? received : rr->rdata);
 	record->next = *list;
@@ -141,7 +158,9 @@ push_record(struct diff *diff, struct diff_record **list, size_t target,
 static bool
 add_sum(struct diff *diff, size_t target, uint64_t id, uint64_t digest)
 {
-	struct name_sums *sums = &diff->sums[diff->is_second][target];
+	enum diff_transfer transfer =
+	    diff->is_second ? DIFF_SECOND : DIFF_FIRST;
+	struct name_sums *sums = &diff->sums[transfer][target];
 
 	if (name_sums_add(sums, id, digest))
 		return true;
@@ -179,8 +198,9 @@ add_record(struct diff *diff, size_t target, const struct rr *rr,
 	name =
 	    bsearch(&id, diff->names, diff->count, sizeof(*name), compare_id);
 	if (name == NULL)
-		return true;
-	/* If two names collide, the next comparison has another key. */
+		return true; /* it was equal in the first transfer */
+	/* Two names have the same 64-bit ID by chance. Their records would be
+	 * repaired as those of one name, so the comparison fails instead. */
 	if ((name->records != NULL || name->metadata != NULL) &&
 	    memcmp(&name->hash, &diff->last_hash, sizeof(name->hash)) != 0)
 		return false;
@@ -188,6 +208,26 @@ add_record(struct diff *diff, size_t target, const struct rr *rr,
 	return add_sum(diff, target, id, digest) &&
 	       push_record(diff, is_metadata ? &name->metadata : &name->records,
 		   target, rr, received);
+}
+
+/*
+ * Sets diff->last_hash to the hash under which the owner's records are filed.
+ * For a stamp, that is the hash of the name that it belongs to. Returns false
+ * if libcrypto fails.
+ */
+static bool
+hash_owner(struct diff *diff, const struct name *owner, bool is_metadata)
+{
+	bool is_stamp;
+
+	if (name_eq(owner, &diff->last_owner))
+		return true;
+	is_stamp = is_metadata &&
+		   metadata_parse_owner(owner, diff->zone, &diff->last_hash);
+	if (!is_stamp && !metadata_hash(owner, &diff->last_hash))
+		return false;
+	diff->last_owner = *owner;
+	return true;
 }
 
 bool
@@ -203,9 +243,17 @@ diff_add(struct diff *diff, size_t target, const struct record *record)
 	name_read(&rr.rdata, &rr.owner);
 	rr.type = rd_u16(&rr.rdata);
 	rr.ttl = rd_u32(&rr.rdata);
+	/*
+	 * Each server may list other name servers at the apex, and an UPDATE
+	 * cannot delete that RRset (RFC 2136 3.4.2.3), as a repair would. It
+	 * would stay a difference for ever.
+	 * Test: test_apex_ns_and_metadata_are_special.
+	 */
 	if (rr.type == TYPE_NS && !diff->has_apex_ns &&
 	    rr.owner.len == diff->zone->len)
 		return true;
+	/* ddns-muxctl also compares zones that are not synced, and whose names
+	 * may be too long to have a marker. */
 	is_metadata = diff->zone->len <= CONF_SYNC_ZONE_LEN_MAX &&
 		      name_is_subdomain(&rr.owner, &marker);
 	if (is_metadata && rr.type == TYPE_TXT && rr.owner.len == marker.len) {
@@ -213,18 +261,18 @@ diff_add(struct diff *diff, size_t target, const struct record *record)
 		return true;
 	}
 
-	/* A stamp is filed under the name that it belongs to. */
-	if (!name_eq(&rr.owner, &diff->last_owner) &&
-	    !(is_metadata && metadata_parse_owner(
-				 &rr.owner, diff->zone, &diff->last_hash)) &&
-	    !metadata_hash(&rr.owner, &diff->last_hash))
+	if (!hash_owner(diff, &rr.owner, is_metadata))
 		return false;
-	diff->last_owner = rr.owner;
 	if (!is_metadata)
 		return add_record(
 		    diff, target, &rr, record->rdata, digest, false);
 
-	/* Invalid metadata is a difference even if all targets have it. */
+	/*
+	 * A tool damages a stamp in the same way on all targets. Updates of
+	 * that name now fail, but equal digests would show the zone as in sync.
+	 * So each target gets another digest.
+	 * Test: test_plan_in_any_order_of_targets, "all stamps invalid".
+	 */
 	if (!parse_stamp(diff, &rr, &stamp)) {
 		digest += target;
 	} else if (!diff->is_second) {
@@ -245,27 +293,26 @@ keep_different(struct diff *diff, target_set targets)
 	size_t t, n = 0;
 
 	TARGETS_FOREACH (t, targets)
-		tables[n++] = diff->sums[0][t];
+		tables[n++] = diff->sums[DIFF_FIRST][t];
 	if (n > 0)
 		(void)name_sums_keep_different(tables, n);
 	n = 0;
 	TARGETS_FOREACH (t, targets)
-		diff->sums[0][t] = tables[n++];
+		diff->sums[DIFF_FIRST][t] = tables[n++];
 }
 
 /* Charges the targets for their names that differ. Returns the one with the
- * most, as a set, if it exceeds the limit, and otherwise 0. */
-static target_set
+ * most if it exceeds the limit, and otherwise TARGET_NONE. */
+static size_t
 charge_names(struct diff *diff, target_set targets)
 {
-	size_t t, largest = DIFF_SIZE_MAX;
-	target_set found = TARGETS_EMPTY;
+	size_t t, largest = DIFF_SIZE_MAX, found = TARGET_NONE;
 
 	TARGETS_FOREACH (t, targets) {
-		diff->sizes[t] = diff->sums[0][t].count * NAME_SIZE;
+		diff->sizes[t] = diff->sums[DIFF_FIRST][t].count * NAME_SIZE;
 		if (diff->sizes[t] > largest) {
 			largest = diff->sizes[t];
-			found = targets_only(t);
+			found = t;
 		}
 	}
 	return found;
@@ -279,11 +326,17 @@ renew_baseline(struct diff *diff, target_set targets)
 	struct name_sums *first;
 	size_t t;
 
+	/*
+	 * The source is edited while B is down. If the edit entered the
+	 * baseline, it would later seem that B has changed, and the operator
+	 * would be warned of an undone edit there.
+	 * Test: test_baseline_needs_all_targets.
+	 */
 	if (diff->baseline == NULL || targets != diff->baseline->targets)
 		return false;
-	first = &diff->sums[0][targets_first(targets)];
+	first = &diff->sums[DIFF_FIRST][targets_first(targets)];
 	TARGETS_FOREACH (t, targets) {
-		if (!name_sums_equal(first, &diff->sums[0][t]))
+		if (!name_sums_equal(first, &diff->sums[DIFF_FIRST][t]))
 			return false;
 	}
 	name_sums_free(&diff->baseline->sums);
@@ -297,28 +350,34 @@ bool
 diff_end_first(struct diff *diff, target_set targets)
 {
 	struct name_sums all = {.count = 0};
-	target_set excluded;
+	size_t excluded;
 	bool ok = true;
 	size_t t, i;
 
 	TARGETS_FOREACH (t, targets) {
-		name_sums_finish(&diff->sums[0][t]);
-		diff->nnames[t] = diff->sums[0][t].count;
+		name_sums_finish(&diff->sums[DIFF_FIRST][t]);
+		diff->nnames[t] = diff->sums[DIFF_FIRST][t].count;
 	}
 	diff->is_second = true;
 	if (renew_baseline(diff, targets))
 		return true;
+	/*
+	 * One target has a huge zone of other names. All names of the other
+	 * targets differ from it too, and could put them over the limit. So
+	 * only the largest is left out, and the rest is compared again.
+	 * Test: test_target_with_too_many_names_is_left_out.
+	 */
 	do {
 		keep_different(diff, targets);
 		excluded = charge_names(diff, targets);
-		diff->too_large |= excluded;
-		targets = targets_without(targets, excluded);
-	} while (!targets_is_empty(excluded));
+		targets_add(&diff->too_large, excluded);
+		targets_remove(&targets, excluded);
+	} while (excluded != TARGET_NONE);
 
 	TARGETS_FOREACH (t, targets) {
-		for (i = 0; ok && i < diff->sums[0][t].count; i++)
+		for (i = 0; ok && i < diff->sums[DIFF_FIRST][t].count; i++)
 			ok = name_sums_add(
-			    &all, diff->sums[0][t].sums[i].name, 0);
+			    &all, diff->sums[DIFF_FIRST][t].sums[i].name, 0);
 	}
 	if (ok && all.count == 0)
 		return true;
@@ -339,13 +398,21 @@ is_persistent(const struct diff *diff, uint64_t id, target_set targets)
 	size_t t, other;
 
 	TARGETS_FOREACH (t, targets) {
-		uint64_t sum = name_sums_get(&diff->sums[0][t], id);
+		uint64_t sum = name_sums_get(&diff->sums[DIFF_FIRST][t], id);
 
-		if (name_sums_get(&diff->sums[1][t], id) != sum)
+		/*
+		 * An update is in flight during each transfer, so a busy name
+		 * differs both times. Yet no target is behind if each has moved
+		 * on.
+		 * Test: test_persistent_differences_are_found.
+		 */
+		if (name_sums_get(&diff->sums[DIFF_SECOND][t], id) != sum)
 			continue;
 		TARGETS_FOREACH (other, targets) {
-			if (name_sums_get(&diff->sums[0][other], id) != sum &&
-			    name_sums_get(&diff->sums[1][other], id) != sum)
+			if (name_sums_get(&diff->sums[DIFF_FIRST][other], id) !=
+				sum &&
+			    name_sums_get(
+				&diff->sums[DIFF_SECOND][other], id) != sum)
 				return true;
 		}
 	}
@@ -358,7 +425,7 @@ diff_end_second(struct diff *diff, target_set targets)
 	size_t t, i;
 
 	TARGETS_FOREACH (t, targets) {
-		name_sums_finish(&diff->sums[1][t]);
+		name_sums_finish(&diff->sums[DIFF_SECOND][t]);
 		if (!marker_equal(&diff->markers[t], &diff->second_markers[t]))
 			targets_add(&diff->changed_markers, t);
 	}
@@ -393,8 +460,8 @@ diff_free(struct diff *diff)
 	}
 	free(diff->names);
 	for (i = 0; i < CONF_TARGETS_MAX; i++) {
-		name_sums_free(&diff->sums[0][i]);
-		name_sums_free(&diff->sums[1][i]);
+		name_sums_free(&diff->sums[DIFF_FIRST][i]);
+		name_sums_free(&diff->sums[DIFF_SECOND][i]);
 		free(diff->expired[i]);
 	}
 }
@@ -411,7 +478,7 @@ diff_is_unchanged(
 {
 	return diff_has_baseline(diff) &&
 	       name_sums_get(&diff->baseline->sums, name->id) ==
-		   name_sums_get(&diff->sums[1][target], name->id);
+		   name_sums_get(&diff->sums[DIFF_SECOND][target], name->id);
 }
 
 void
@@ -440,6 +507,13 @@ diff_record_read_original(const struct diff_record *record, struct rr *rr)
 	diff_record_read(record, rr);
 	rd_init(&rr->rdata, record->data + record->len,
 	    rr->rdata.end - rr->rdata.pos);
+}
+
+target_set
+diff_record_changes(const struct diff_record *record)
+{
+	return targets_without(record->wanted, record->targets) |
+	       targets_without(record->targets, record->wanted);
 }
 
 bool
@@ -478,7 +552,7 @@ diff_rrset_changes(const struct diff_record *rrset)
 
 	for (record = rrset; record != NULL && record->type == rrset->type;
 	     record = record->next)
-		targets |= record->targets ^ record->wanted;
+		targets |= diff_record_changes(record);
 	return targets;
 }
 
@@ -491,7 +565,8 @@ diff_rrset_differing(const struct diff_record *rrset, size_t source)
 	for (record = rrset; record != NULL && record->type == rrset->type;
 	     record = record->next) {
 		if (targets_contain(record->targets, source))
-			targets |= ~record->targets;
+			targets |=
+			    targets_without(TARGETS_ALL, record->targets);
 		else
 			targets |= record->targets;
 	}
@@ -511,6 +586,16 @@ diff_copy_rrset(struct diff_record *rrset, size_t source, target_set targets)
 			: targets_without(record->targets, targets);
 }
 
+void
+diff_copy_name(struct diff_name *name, size_t source, target_set targets)
+{
+	struct diff_record *rrset;
+
+	for (rrset = name->records; rrset != NULL;
+	     rrset = diff_next_rrset(rrset))
+		diff_copy_rrset(rrset, source, targets);
+}
+
 bool
 diff_stamp(const struct diff *diff, const struct diff_name *name, size_t target,
     struct stamp *stamp)
@@ -523,6 +608,11 @@ diff_stamp(const struct diff *diff, const struct diff_name *name, size_t target,
 		if (!targets_contain(record->targets, target))
 			continue;
 		diff_record_read(record, &rr);
+		/*
+		 * A backup that is loaded on top of a database can leave two
+		 * stamps for one name. Neither can be trusted.
+		 * Test: test_two_stamps_are_invalid.
+		 */
 		if (stamp->count > 0 || !parse_stamp(diff, &rr, stamp))
 			return false;
 	}
@@ -550,7 +640,7 @@ diff_read_versions(const struct diff *diff, const struct diff_name *name,
 target_set
 diff_find_newest(const struct diff_versions *versions, uint16_t type)
 {
-	uint64_t highest = 0;
+	uint64_t highest = VERSION_NONE;
 	target_set newest = TARGETS_EMPTY;
 	size_t t;
 

@@ -3,7 +3,7 @@
  * The differences between the targets' copies of a zone, found from two
  * transfers of each. The first reduces every name to a 16-byte digest. The
  * second collects the records of the names whose digests differ. No I/O, but
- * allocates. sync/rules/version.h defines stamps and markers.
+ * allocates. doc/design/SYNC.md 1 defines stamp, marker and floor.
  * Ownership: the caller, who zeroes it, sets the parameters, and calls
  * diff_free().
  */
@@ -22,8 +22,8 @@
 /* A record, in a list that is sorted by owner, type, RDATA and TTL. */
 struct diff_record {
 	struct diff_record *next;
-	target_set targets; /* bit i: target i has it */
-	/* Bit i: target i should have the record. Starts equal to targets. */
+	target_set targets; /* that have the record */
+	/* The targets that have it after the repair; at first the same. */
 	target_set wanted;
 	/* In the first record of an edited RRset: the targets that differ from
 	 * the edit source. */
@@ -38,7 +38,7 @@ struct diff_record {
 enum name_verdict {
 	NAME_BEHIND, /* versions decide all differences */
 	NAME_EDITED, /* the edit source's records get a new version */
-	NAME_EDITED_AGAIN, /* it gets back the version of an earlier edit */
+	NAME_EDITED_AGAIN, /* the source gets a lost edit version back */
 
 	/* These need an operator. */
 	NAME_UNSTORABLE, /* some server cannot store the edit */
@@ -46,7 +46,8 @@ enum name_verdict {
 	NAME_CONFLICT /* nothing says which records are right */
 };
 
-/* A write of one name by sync/io/repair.h. All are sets of targets. */
+/* A write of one name by sync/io/repair.h. Only planned targets enter written
+ * or refused. One that accepts the write at the second attempt is in both. */
 struct diff_write {
 	/* The plan. */
 	target_set targets;
@@ -73,10 +74,11 @@ struct diff_name {
 	struct stamp guard; /* the stamp of the target that is being written */
 };
 
-/* The versions of one name on each target: see version_held(). */
+/* The versions of one name on each target: see version_held(). Each target that
+ * was read is in exactly one of the two sets. */
 struct diff_versions {
-	target_set valid; /* set of targets with a well-formed stamp, or none */
-	target_set malformed; /* set of the other targets that were read */
+	target_set valid; /* with a well-formed stamp, or without one */
+	target_set malformed;
 	struct stamp held[CONF_TARGETS_MAX]; /* of the valid targets */
 };
 
@@ -94,12 +96,15 @@ struct diff_baseline {
 	struct name_sums sums;
 };
 
-/* One comparison of a zone across targets. */
+/* The two transfers of a comparison (doc/design/SYNC.md 2, rule 5). */
+enum diff_transfer { DIFF_FIRST, DIFF_SECOND, DIFF_TRANSFERS };
+
+/* One comparison of a zone across targets. Its sets may overlap. */
 struct diff {
 	/* Parameters. */
 	const struct name *zone;
 	uint64_t key[2]; /* random */
-	/* Stamps up to this version go into expired[]; 0: none. */
+	/* Stamps up to this version go into expired[]. */
 	uint64_t expiry;
 	/* Unless NULL, it is renewed if the targets are equal. All comparisons
 	 * with one baseline have the same key. */
@@ -108,7 +113,7 @@ struct diff {
 
 	/* Results of the first transfer, by target. */
 	struct marker markers[CONF_TARGETS_MAX];
-	target_set bad_markers; /* set of targets with an invalid marker */
+	target_set bad_markers; /* targets with an invalid marker */
 	uint64_t newest[CONF_TARGETS_MAX]; /* highest stamp or "synced" */
 	size_t nnames[CONF_TARGETS_MAX]; /* with records or a stamp */
 	size_t nowners[CONF_TARGETS_MAX]; /* names with records */
@@ -118,8 +123,7 @@ struct diff {
 	/* Results of the second transfer. */
 	struct diff_name *names;
 	size_t count;
-	target_set
-	    changed_markers; /* set of targets whose marker has changed */
+	target_set changed_markers; /* targets whose marker has changed */
 
 	/* Result of both: the set of targets that have exceeded DIFF_SIZE_MAX
 	 * or NAME_SUMS_MAX. */
@@ -128,7 +132,7 @@ struct diff {
 	/* Private. */
 	bool is_second;
 	struct marker second_markers[CONF_TARGETS_MAX];
-	struct name_sums sums[2][CONF_TARGETS_MAX];
+	struct name_sums sums[DIFF_TRANSFERS][CONF_TARGETS_MAX];
 	uint64_t last_ids[CONF_TARGETS_MAX]; /* to count nowners */
 	struct name last_owner; /* cache for last_hash */
 	struct name_hash last_hash;
@@ -143,7 +147,7 @@ bool diff_add(struct diff *diff, size_t target, const struct record *record);
  * left out, and added to diff->too_large. Returns false if out of memory. */
 bool diff_end_first(struct diff *diff, target_set targets);
 /* Ends the second transfer, which these targets completed, and sorts the
- * records. The bits of other targets in the records are meaningless. */
+ * records. Whether a record's sets contain any other target is meaningless. */
 void diff_end_second(struct diff *diff, target_set targets);
 /* Frees what diff points to. */
 void diff_free(struct diff *diff);
@@ -157,31 +161,39 @@ bool diff_is_unchanged(
 /* Returns the owner of a differing name, or if it has no records, the owner of
  * its metadata. */
 struct name diff_owner(const struct diff_name *name);
-/* Decodes a record. rr->rdata points into it. */
+/* Decodes a record in canonical form (RFC 4034 6.2). rr->rdata points into the
+ * record. */
 void diff_record_read(const struct diff_record *record, struct rr *rr);
-/* Like diff_record_read(), but with the RDATA in its original case, which is
- * stored after the len bytes of data. PowerDNS deletes by value only if the
- * case matches. */
+/* Decodes a record with the RDATA in its original case, which is stored after
+ * the len bytes of data. rr->rdata points into the record. */
 void diff_record_read_original(const struct diff_record *record, struct rr *rr);
+/* Returns the targets on which the repair adds or removes a record. */
+target_set diff_record_changes(const struct diff_record *record);
 /* Returns whether two records differ at most in their TTL. */
 bool diff_same_data(const struct diff_record *a, const struct diff_record *b);
 /* Returns the first record after the RRset that starts at rrset, or NULL. */
 struct diff_record *diff_next_rrset(const struct diff_record *rrset);
 /* Returns the targets that have any record of the RRset starting at rrset. */
 target_set diff_rrset_targets(const struct diff_record *rrset);
-/* Returns the targets on which the repair changes that RRset. */
+/* Returns the targets on which the repair changes the RRset that starts at
+ * rrset. */
 target_set diff_rrset_changes(const struct diff_record *rrset);
-/* Returns the targets whose copy of that RRset differs from target source's.
- * The set may include targets that were not compared. */
+/* Returns the targets that differ from source in the RRset that starts at
+ * rrset. The set may include targets that were not compared. */
 target_set diff_rrset_differing(const struct diff_record *rrset, size_t source);
-/* Sets "wanted" so that these targets get target source's copy of the RRset. */
+/* Plans, in "wanted", that these targets get source's copy of the RRset that
+ * starts at rrset, and that all others keep their own. */
 void diff_copy_rrset(
     struct diff_record *rrset, size_t source, target_set targets);
+/* Plans, in "wanted", that these targets get source's copy of all RRsets of a
+ * name, and that all others keep their own. */
+void diff_copy_name(struct diff_name *name, size_t source, target_set targets);
 /* Reads a target's stamp of the name; it is empty if there is none. Returns
  * false if the target has invalid metadata there. */
 bool diff_stamp(const struct diff *diff, const struct diff_name *name,
     size_t target, struct stamp *stamp);
-/* Reads the versions of a name on these targets, given the floor. */
+/* Reads the versions of a name on these targets, given the floor
+ * (doc/design/SYNC.md 2, rule 1). */
 void diff_read_versions(const struct diff *diff, const struct diff_name *name,
     target_set targets, uint64_t floor, struct diff_versions *versions);
 /* Returns the valid targets that have the highest version of a type. */

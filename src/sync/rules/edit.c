@@ -5,6 +5,13 @@
 
 #include "lib/base/siphash.h"
 
+/* Returns whether the zone has a source, and it is one of these targets. */
+static bool
+source_in(const struct edit_view *view, target_set targets)
+{
+	return targets_contain(targets, view->source);
+}
+
 /* Returns the targets that have the source's version of an RRset but other
  * records, or none if the source is behind. */
 static target_set
@@ -13,6 +20,11 @@ find_edited(const struct diff_versions *versions,
 {
 	target_set newest = diff_find_newest(versions, rrset->type);
 
+	/*
+	 * The source has missed an update of the RRset. That difference is no
+	 * edit, and a new version could put the old records above the update.
+	 * Test: test_version_of_an_edit, "beside a missed update".
+	 */
 	if (!targets_contain(newest, source))
 		return TARGETS_EMPTY;
 	return newest & diff_rrset_differing(rrset, source);
@@ -26,16 +38,24 @@ static bool
 is_lacking(const struct diff_versions *versions,
     const struct diff_record *rrset, size_t source)
 {
-	target_set have = diff_rrset_targets(rrset);
+	target_set having = diff_rrset_targets(rrset);
+	target_set newest = diff_find_newest(versions, rrset->type);
 
-	return !targets_contain(have, source) &&
-	       targets_overlap(have, diff_find_newest(versions, rrset->type));
+	/*
+	 * Many leases end while B is down, and the operator deletes one name on
+	 * the source. If the leases counted too, that edit would cost the
+	 * source its right.
+	 * Test: test_mass_deletion, "one edit, and deletions by clients".
+	 */
+	return !targets_contain(having, source) &&
+	       targets_overlap(having, newest);
 }
 
 /*
- * Returns whether edits delete RRsets while the source lacks too many. Those
- * that it lacks together with their stamps count too: they are no edits, but
- * may belong to the same loss.
+ * Returns whether edits delete RRsets while the source lacks too many. An
+ * operator loads a truncated zone into the source, and the marker survives. As
+ * edits, the missing records would be deleted from all other targets too.
+ * Test: test_mass_deletion, "11 of 11".
  */
 static bool
 is_mass_deletion(const struct edit_view *view, const struct diff *diff)
@@ -54,6 +74,13 @@ is_mass_deletion(const struct edit_view *view, const struct diff *diff)
 		     rrset = diff_next_rrset(rrset)) {
 			if (!is_lacking(&versions, rrset, source))
 				continue;
+			/*
+			 * The source loses many leases with their stamps, and a
+			 * few static records. Only the latter are edits. Unless
+			 * the leases count too, the loss stays below the limit.
+			 * Test:
+			 * test_loss_of_leases_with_their_stamps_counts_as_deletions.
+			 */
 			has_lacking = true;
 			if (!targets_is_empty(
 				find_edited(&versions, rrset, source)))
@@ -66,6 +93,11 @@ is_mass_deletion(const struct edit_view *view, const struct diff *diff)
 		if (diff->nowners[t] > nowners)
 			nowners = diff->nowners[t];
 	}
+	/*
+	 * The source returns from an outage, and lacks many leases. If no edit
+	 * deletes anything, there is no reason to stop copying its edits.
+	 * Test: test_missed_leases_are_no_mass_deletion.
+	 */
 	return has_deletion && nlacking > EDIT_DELETIONS_ALLOWED &&
 	       nlacking > nowners / EDIT_DELETIONS_DIVISOR;
 }
@@ -74,24 +106,43 @@ target_set
 edit_find_endangered(const struct edit_view *view, const struct diff *diff,
     const struct diff_name *name)
 {
-	bool may_be_flagged =
-	    !targets_is_empty(view->flagged) ||
-	    !targets_contain_all(view->read, targets_only(view->source));
-	/* Until the lineage is final, the floor is still zero. */
-	uint64_t floor =
-	    marker_is_final(&view->top) ? view->top.purged : view->top.synced;
-	target_set reference = view->current, endangered = TARGETS_EMPTY;
+	bool is_source_unread =
+	    view->source != TARGET_NONE && !source_in(view, view->read);
+	target_set references = view->current, endangered = TARGETS_EMPTY;
+	uint64_t floor = view->top.purged;
 	const struct diff_record *record;
 	struct diff_versions versions;
 	size_t t;
 
-	if (!may_be_flagged)
+	/*
+	 * A server with records of its own is added while the source is down.
+	 * If it joined now, the source would return with its right, and those
+	 * records would be undone as edits. But once no flag can exist, they
+	 * are safe as a conflict, and the copy must be allowed to join.
+	 * Test: test_own_records_get_no_version_before_the_right_is_gone.
+	 */
+	if (targets_is_empty(view->flagged) && !is_source_unread)
 		return TARGETS_EMPTY;
-	if (targets_contain(view->current, view->source))
-		reference = targets_only(view->source);
+	/*
+	 * The server is added between the first two passes. The source has its
+	 * right already, but the floor is still zero, so no record would count
+	 * as unversioned. The next pass makes SYNCED the floor.
+	 * Test: test_own_records_are_protected_before_the_second_pass.
+	 */
+	if (!marker_is_final(&view->top))
+		floor = view->top.synced;
+	/*
+	 * The new server is loaded from the source, including an edit that B
+	 * does not have yet. Nothing threatens that record, so it must not cost
+	 * the source its right. Only without the source do the other current
+	 * copies stand in for it.
+	 * Test: test_version_of_an_edit, "a new target has the RRset".
+	 */
+	if (source_in(view, view->current))
+		references = targets_only(view->source);
 	diff_read_versions(diff, name, view->read, view->top.purged, &versions);
 	for (record = name->records; record != NULL; record = record->next) {
-		if (targets_contain_all(record->targets, reference))
+		if (targets_contain_all(record->targets, references))
 			continue;
 		TARGETS_FOREACH (t, record->targets & versions.valid) {
 			if (merge_is_unversioned(&diff->markers[t],
@@ -103,12 +154,25 @@ edit_find_endangered(const struct edit_view *view, const struct diff *diff,
 	return endangered;
 }
 
+/*
+ * Returns whether the right to edit would remove what a copy has brought. An
+ * operator starts with an empty source, and then adds the server that has the
+ * real zone. After its fill, all its records would be undone as edits.
+ * Test: test_own_records_of_a_new_copy_revoke_the_right, "its own record".
+ */
 static bool
 has_endangered_records(const struct edit_view *view, const struct diff *diff)
 {
 	size_t i, t;
 
 	TARGETS_FOREACH (t, view->read) {
+		/*
+		 * The operator sees the conflict, and removes the new server.
+		 * The source regains its right, and the server is added again.
+		 * By now only the nonce shows that its records are its own.
+		 * Test: test_own_records_of_a_new_copy_revoke_the_right, "a
+		 * grant while the copy was no target".
+		 */
 		if (marker_is_unresolved(&diff->markers[t]))
 			return true;
 	}
@@ -120,39 +184,90 @@ has_endangered_records(const struct edit_view *view, const struct diff *diff)
 	return false;
 }
 
+/* Returns whether another daemon has given the right to one of the rivals,
+ * which are the flagged targets other than the source. */
+static bool
+is_contested(const struct edit_state *edits, const struct edit_view *view,
+    target_set rivals)
+{
+	/*
+	 * Two daemons have different sync_edits_from. If each removed the
+	 * other's flag, they would undo each other's edits in turn. A flag that
+	 * appears on an uninterrupted target cannot come from a backup.
+	 * Test: test_right_is_moved, "another daemon takes it".
+	 */
+	if (targets_overlap(rivals, view->uninterrupted))
+		return true;
+	/*
+	 * The rival then restarts, or is down. The other daemon is still
+	 * configured as before, so only a complete pass without a rival ends
+	 * the contest.
+	 * Test: test_right_is_moved, "contested after a restart".
+	 */
+	return edits->right == RIGHT_CONTESTED &&
+	       (!targets_is_empty(rivals) || !view->is_complete);
+}
+
 /*
  * Rule 7 (Right to edit). A complete pass without conflicts grants it
  * (edit_plan_flags). It is lost with the marker, by a mass deletion, when a
  * copy brings records of its own, or to another source.
  *
  * A flag on another target is left from an earlier sync_edits_from, or from a
- * backup, and is removed. But if it has appeared on an uninterrupted target,
- * another daemon has written it. Then both flags stay, and neither counts.
+ * backup, and is removed. But in a contest both flags stay, and neither counts.
  */
 static enum edit_right
 judge_right(struct edit_state *edits, const struct edit_view *view,
     const struct diff *diff)
 {
-	target_set others =
+	target_set rivals =
 	    targets_without(view->flagged, targets_only(view->source));
 
-	if ((targets_only(view->source) & view->read & ~view->flagged) != 0)
+	/*
+	 * Our revocation has arrived although its response was lost, or another
+	 * daemon was faster. If it stayed pending, it would hit the next grant.
+	 * Test: test_mass_deletion, "held again".
+	 */
+	if (source_in(view, view->read) && !source_in(view, view->flagged))
 		edits->must_revoke = false;
-	if (targets_overlap(others, view->uninterrupted))
+	if (is_contested(edits, view, rivals))
 		return RIGHT_CONTESTED;
-	if (edits->right == RIGHT_CONTESTED &&
-	    (!targets_is_empty(others) || !view->is_complete))
-		return RIGHT_CONTESTED;
-	if (!targets_is_empty(others)) {
-		/* The copies may have diverged while both had a flag. */
-		if (!targets_contain(view->uninterrupted, view->source))
+	if (!targets_is_empty(rivals)) {
+		/*
+		 * Both flagged targets are edited during a contest, and this
+		 * daemon is then reloaded. If the source kept its flag, the
+		 * rival's edits would be undone, instead of being conflicts. An
+		 * uninterrupted source was in sync with the only flag, so the
+		 * rival has merely been restored.
+		 * Test: test_right_is_moved, "taken from both".
+		 */
+		if (!source_in(view, view->uninterrupted))
 			edits->must_revoke = true;
+		/*
+		 * The operator changes sync_edits_from on one of two daemons.
+		 * The other needs time to contest that, or else edits of its
+		 * source would be undone meanwhile.
+		 * Test: test_right_is_moved, "not used at once".
+		 */
 		edits->delayed_until_us = view->now_us + EDIT_DELAY_US;
 		return RIGHT_REVOKED;
 	}
-	if ((targets_only(view->source) & view->flagged & view->current) == 0)
+	/*
+	 * The source is restored from an old backup, which includes the flag.
+	 * Until it has been filled, its old records must not pass for edits.
+	 * Test: test_version_of_an_edit, "restored source".
+	 */
+	if (!source_in(view, view->flagged) || !source_in(view, view->current))
 		return RIGHT_NONE;
-	if (edits->must_revoke || is_mass_deletion(view, diff) ||
+	/*
+	 * After a mass deletion, the source refuses the marker without the
+	 * flag, but gets its leases back. The rest of the loss is now below the
+	 * limit, and would be copied. So the revocation stays pending.
+	 * Test: test_mass_deletion, "revoked, though few deletions are left".
+	 */
+	if (edits->must_revoke)
+		return RIGHT_REVOKED;
+	if (is_mass_deletion(view, diff) ||
 	    has_endangered_records(view, diff)) {
 		edits->must_revoke = true;
 		return RIGHT_REVOKED;
@@ -165,20 +280,45 @@ target_set
 edit_plan_flags(const struct edit_state *edits, const struct edit_view *view,
     bool is_in_sync)
 {
-	bool is_granted =
-	    edits->right == RIGHT_NONE && view->is_complete && is_in_sync;
+	target_set granted = view->flagged;
 
-	if (edits->right == RIGHT_REVOKED)
-		return edits->must_revoke
-			   ? 0
-			   : view->flagged & targets_only(view->source);
-	/* A contest needs our flag, which stops the other daemon's edits. */
-	if (is_granted || edits->right == RIGHT_CONTESTED)
-		return view->flagged |
-		       (targets_only(view->source) & view->current);
+	if (source_in(view, view->current))
+		targets_add(&granted, view->source);
+	switch (edits->right) {
+	case RIGHT_NONE:
+		/*
+		 * The copies differ when sync_edits_from is first set, perhaps
+		 * on a target that is down. With the right, the source would
+		 * overwrite all those differences, which nobody has reviewed.
+		 * Test: test_right_is_granted_and_lost.
+		 */
+		return view->is_complete && is_in_sync ? granted
+						       : view->flagged;
+	case RIGHT_CONTESTED:
+		/*
+		 * The other daemon has removed our source's flag. Unless the
+		 * flag returns, that daemon sees no contest, and undoes the
+		 * edits of our source.
+		 * Test: test_right_is_moved, "another daemon takes it".
+		 */
+		return granted;
+	case RIGHT_REVOKED:
+		if (edits->must_revoke || !source_in(view, view->flagged))
+			return TARGETS_EMPTY;
+		return targets_only(view->source);
+	case RIGHT_HELD:
+	case RIGHT_DELAYED:
+		break;
+	}
 	return view->flagged;
 }
 
+/*
+ * We remove the flag, and another daemon grants it again before our next pass.
+ * If we waited to read a marker without the flag, the two daemons would undo
+ * each other's markers without end.
+ * Test: test_right_that_another_mux_has_granted_again_is_kept.
+ */
 void
 edit_note_revoked(struct edit_state *edits)
 {
@@ -187,7 +327,12 @@ edit_note_revoked(struct edit_state *edits)
 
 /* Attempts */
 
-/* Returns a digest of the owner, the type, and the source's records. */
+/*
+ * Returns a digest of the owner, the type, and the source's records. If the
+ * operator corrects an edit that could not be stored, the digest changes, and
+ * the new records get their own attempts.
+ * Test: test_attempts_are_limited.
+ */
 static uint64_t
 digest_rrset(const struct diff_name *name, const struct diff_record *rrset,
     size_t source)
@@ -205,7 +350,12 @@ digest_rrset(const struct diff_name *name, const struct diff_record *rrset,
 	return key[0];
 }
 
-/* Forgets the attempts of the RRsets that no longer differ. */
+/*
+ * Forgets the attempts of the RRsets that no longer differ. An operator
+ * switches a name back and forth between two addresses. Each edit is copied,
+ * but the fourth with the same address would otherwise count as unstorable.
+ * Test: test_attempts_of_a_copied_edit_expire.
+ */
 static void
 expire_attempts(struct edit_state *edits, const struct edit_view *view,
     const struct diff *diff)
@@ -253,7 +403,7 @@ void
 edit_begin_pass(struct edit_state *edits, const struct edit_view *view,
     const struct diff *diff)
 {
-	assert(targets_contain_all(view->read, view->flagged));
+	assert(targets_contain_all(view->read, view->current | view->flagged));
 	edits->right = judge_right(edits, view, diff);
 	if (edits->right == RIGHT_HELD || edits->right == RIGHT_DELAYED)
 		expire_attempts(edits, view, diff);
@@ -269,8 +419,13 @@ edit_free(struct edit_state *edits)
 
 /*
  * Gives the source, in *versions, each edit version that it lacks together with
- * the records. Returns whether there is one. Tools such as PowerDNS-Admin make
- * the zone equal to a copy that they have read earlier, and so delete stamps.
+ * the records. Returns whether there is one.
+ *
+ * An operator edits a name, and a pass gives the edit a stamp. The operator
+ * then corrects the name with a tool such as PowerDNS-Admin, which makes the
+ * zone equal to a copy that it has read earlier, and so deletes the stamp. The
+ * source now seems to be behind, and its repair would undo the correction.
+ * Test: test_source_lacks_a_version, "edited again".
  */
 static bool
 claim_edit_versions(
@@ -285,9 +440,21 @@ claim_edit_versions(
 		uint64_t version = version_of(
 		    &versions->held[targets_first(newest)], rrset->type);
 
-		if (targets_contain(newest, source) ||
-		    !version_is_edit(version) ||
-		    !targets_overlap(
+		if (targets_contain(newest, source))
+			continue;
+		/*
+		 * The tool also deletes a lease that was registered meanwhile.
+		 * The operator never saw it, so it is repaired as usual.
+		 * Test: test_source_lacks_a_version, "a lease".
+		 */
+		if (!version_is_edit(version))
+			continue;
+		/*
+		 * The tool has deleted only the stamp. With a claim, the source
+		 * would seem to lack nothing, and never get the stamp back.
+		 * Test: test_source_lacks_a_version, "only the stamp".
+		 */
+		if (!targets_overlap(
 			newest, diff_rrset_differing(rrset, source)))
 			continue;
 		(void)version_raise(
@@ -297,20 +464,28 @@ claim_edit_versions(
 	return has_claimed;
 }
 
-/*
- * Returns whether the source's copy of a name cannot come from a restore. If
- * the source returns to a snapshot together with this daemon, it stays
- * uninterrupted and seems unchanged, but the connections to the other targets
- * break.
- */
+/* Returns whether the source's copy of a name cannot come from a restore. */
 static bool
 is_restore_excluded(const struct edit_view *view, const struct diff *diff,
     const struct diff_name *name)
 {
-	if (!targets_contain(view->uninterrupted, view->source))
+	/*
+	 * The source is stopped, and restored from before an edit. If its old
+	 * records passed for a second edit, the first would be lost everywhere.
+	 * Test: test_change_is_an_edit_only_on_an_uninterrupted_source.
+	 */
+	if (!source_in(view, view->uninterrupted))
 		return false;
 	if (targets_contain_all(view->uninterrupted, view->read))
 		return true;
+	/*
+	 * The source and this daemon return to one snapshot, with memory. The
+	 * source still seems uninterrupted, and only the connections to the
+	 * other targets break. But then the source also seems unchanged, so a
+	 * name that we have seen change there was really edited.
+	 * Test: test_source_lacks_a_version, "perhaps restored with the
+	 * daemon".
+	 */
 	return diff_has_baseline(diff) &&
 	       !diff_is_unchanged(diff, name, view->source);
 }
@@ -320,16 +495,16 @@ is_restore_excluded(const struct edit_view *view, const struct diff *diff,
 static bool
 has_cname_clash(const struct diff_name *name, size_t target)
 {
-	target_set cname = TARGETS_EMPTY, other = TARGETS_EMPTY;
+	target_set with_cname = TARGETS_EMPTY, with_other = TARGETS_EMPTY;
 	const struct diff_record *record;
 
 	for (record = name->records; record != NULL; record = record->next) {
 		if (record->type == TYPE_CNAME)
-			cname |= record->targets;
+			with_cname |= record->targets;
 		else
-			other |= record->targets;
+			with_other |= record->targets;
 	}
-	return targets_contain(cname & other, target);
+	return targets_contain(with_cname & with_other, target);
 }
 
 /* Sets diff_record.edited where an edit can be copied. Returns NAME_EDITED if
@@ -349,6 +524,13 @@ mark_edited(const struct edit_state *edits, const struct edit_view *view,
 
 		if (targets_is_empty(edited))
 			continue;
+		/*
+		 * An operator adds a record that B stores in another form, or a
+		 * CNAME beside other data. The RRset differs again after each
+		 * repair, and would get new versions without end.
+		 * Tests: test_attempts_are_limited, and
+		 * test_version_of_an_edit, "a CNAME beside other data".
+		 */
 		if (attempts < EDIT_ATTEMPTS_MAX &&
 		    !has_cname_clash(name, view->source)) {
 			rrset->edited = edited;
@@ -371,6 +553,13 @@ plan_edit_version(const struct edit_view *view, const struct stamp *held,
 
 	for (rrset = name->records; rrset != NULL && fits;
 	     rrset = diff_next_rrset(rrset)) {
+		/*
+		 * A static record is edited. A version just above the floor
+		 * would be below SYNCED, up to which the markers promise that
+		 * no target lacks a write. But with the current time, the edit
+		 * would replace an update that only an unreachable target has.
+		 * Test: test_version_of_an_edit, "far below SYNCED".
+		 */
 		uint64_t version = version_max(
 		    version_of(held, rrset->type), view->top.synced);
 
@@ -379,8 +568,13 @@ plan_edit_version(const struct edit_view *view, const struct stamp *held,
 			    &stamp, rrset->type, version_next_edit(version));
 	}
 	if (!fits) {
-		/* One version for all types must not hide one that the source
-		 * has missed. */
+		/*
+		 * The stamp is full, so all types get one version. If the
+		 * source has missed an update of another type, that version
+		 * could hide the update. The edit then waits for the repair.
+		 * Test: test_version_of_an_edit, "ten types and a missed
+		 * update".
+		 */
 		if (!version_stamps_equal(held, &name->repair.stamp))
 			return;
 		stamp = *held;
@@ -399,9 +593,6 @@ plan_edit_version(const struct edit_view *view, const struct stamp *held,
  * An uninterrupted source is never behind on an edit version: if it lacks one,
  * it was edited again. It gets that version without the records, and the next
  * pass finds an ordinary edit.
- *
- * What has appeared between the two transfers waits for the next pass. It may
- * be part of a larger loss, or of a restore.
  */
 enum name_verdict
 edit_judge_name(const struct edit_state *edits, const struct edit_view *view,
@@ -411,34 +602,52 @@ edit_judge_name(const struct edit_state *edits, const struct edit_view *view,
 	bool has_right =
 	    edits->right == RIGHT_HELD || edits->right == RIGHT_DELAYED;
 	bool is_edited_again = false;
+	/*
+	 * The source is being reloaded or restored during the pass, and this
+	 * name has changed between the two transfers. The pass has seen only a
+	 * part of the loss, which may be below the limit of a mass deletion. So
+	 * the name gets no version before the next pass.
+	 * Test: test_version_of_an_edit, "between the transfers".
+	 */
+	bool may_write = name->is_persistent;
 	struct diff_versions versions;
 	enum name_verdict verdict;
 
 	diff_read_versions(diff, name, view->read, view->top.purged, &versions);
-	if ((targets_only(view->source) & view->flagged & versions.valid) !=
-		0 &&
+	if (source_in(view, view->flagged) && source_in(view, versions.valid) &&
 	    is_restore_excluded(view, diff, name))
 		is_edited_again =
 		    claim_edit_versions(&versions, name, view->source);
 	*merged = merge_name(diff, name, &versions, view->top.purged);
 
-	if (merged->conflicts == 0)
+	if (targets_is_empty(merged->conflicts))
 		return NAME_BEHIND;
-	/* With a version, an edit that clashes with a client's update would
-	 * pass for an earlier update, and be removed. */
-	if (targets_contain(merged->unmergeable, view->source))
+	/*
+	 * An operator adds a CNAME on the source, and a lease of that name
+	 * reaches only B. An edit version would be lower than the lease's, so
+	 * the next pass would take the CNAME for an earlier update, and remove
+	 * it.
+	 * Test: test_version_of_an_edit, "a CNAME that clashes with an update".
+	 */
+	if (source_in(view, merged->unmergeable))
 		return NAME_CLASH;
-	if (is_edited_again && merged->unmergeable == 0) {
-		targets_remove(&name->repair.targets, view->source);
-		if (name->is_persistent)
+	/*
+	 * The repair writes the claimed version to the source. But if a clash
+	 * on another target has cancelled the repair of the records, its stamp
+	 * would also give the source the versions of updates that it lacks.
+	 * Test: test_second_edit_waits_for_a_clash_elsewhere.
+	 */
+	if (is_edited_again && targets_is_empty(merged->unmergeable)) {
+		if (may_write)
 			targets_add(&name->repair.targets, view->source);
+		else
+			targets_remove(&name->repair.targets, view->source);
 		return NAME_EDITED_AGAIN;
 	}
-	if (!has_right || !targets_contain(versions.valid, view->source))
+	if (!has_right || !source_in(view, versions.valid))
 		return NAME_CONFLICT;
 	verdict = mark_edited(edits, view, &versions, name);
-	if (verdict == NAME_EDITED && edits->right == RIGHT_HELD &&
-	    name->is_persistent)
+	if (verdict == NAME_EDITED && edits->right == RIGHT_HELD && may_write)
 		plan_edit_version(view, &versions.held[view->source], name);
 	return verdict;
 }

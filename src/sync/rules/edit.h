@@ -7,16 +7,16 @@
  * Lost data looks like an edit. So the source needs the "right to edit", a flag
  * in its marker that is lost together with the marker.
  *
- * No I/O, but allocates. Sets of targets are bit masks; times are those of
- * mono_us(). Ownership: the caller, who zeroes struct edit_state and calls
- * edit_free().
+ * No I/O, but allocates. Times are those of mono_us().
+ * Ownership: the caller, who zeroes struct edit_state and calls edit_free().
  */
 #ifndef SYNC_RULES_EDIT_H
 #define SYNC_RULES_EDIT_H
 
 #include "sync/rules/merge.h"
 
-/* The source may delete RRsets of this many names at once, or of a tenth. */
+/* A mass deletion affects more than 10 names, and more than a tenth of the
+ * zone's names (doc/design/SYNC.md 2, rule 7). */
 #define EDIT_DELETIONS_ALLOWED 10
 #define EDIT_DELETIONS_DIVISOR 10
 /* Versions that one edit gets before it is a conflict: some server cannot store
@@ -45,25 +45,32 @@ struct edit_state {
 	struct name_sums attempts;
 };
 
-/* What a pass has read. */
+/* What a pass has read. read contains current and flagged. */
 struct edit_view {
 	size_t source; /* TARGET_NONE without sync_edits_from */
-	target_set read;
-	target_set current; /* those of them with a current copy */
-	target_set flagged; /* those of them with the right in their marker */
-	/* A pass has found them in sync, and they have since neither lost a
-	 * connection nor lowered their serial. So they were not restored. */
+	target_set read; /* the current and the joining copies */
+	target_set current;
+	target_set flagged; /* their marker has the right to edit */
+	/*
+	 * Targets that cannot have been restored: a pass has found them in
+	 * sync, and they have since neither lost a connection nor lowered their
+	 * serial. This pass need not have read them.
+	 */
 	target_set uninterrupted;
 	bool is_complete; /* all targets were read */
 	struct marker top; /* see struct copies */
 	uint64_t now_us;
 };
 
-/* Sets edits->right for a new comparison. Call before the functions below. */
+/* Sets edits->right for a new comparison (doc/design/SYNC.md 2, rule 7). Call
+ * it before edit_judge_name() and edit_plan_flags(). */
 void edit_begin_pass(struct edit_state *edits, const struct edit_view *view,
     const struct diff *diff);
-/* Plans the repair of a name (sync/rules/merge.h), and a new version for its
- * edited RRsets. Sets *merged, and returns the verdict. */
+/*
+ * Plans the repair of a name in name->repair, and a new version for its edited
+ * RRsets in name->raise (doc/design/SYNC.md 2, rule 6). Sets *merged to the
+ * result of merge_name(), and returns the verdict.
+ */
 enum name_verdict edit_judge_name(const struct edit_state *edits,
     const struct edit_view *view, const struct diff *diff,
     struct diff_name *name, struct merge_result *merged);
@@ -71,19 +78,26 @@ enum name_verdict edit_judge_name(const struct edit_state *edits,
  * Returns the targets that came without a marker, and have brought a record of
  * this name that the source lacks. With a version, that record would count as
  * an edit, and be removed. Returns the empty set once the source is known to be
- * without the right to edit.
+ * without the right to edit (doc/design/SYNC.md 2, rule 8).
  */
 target_set edit_find_endangered(const struct edit_view *view,
     const struct diff *diff, const struct diff_name *name);
-/* Counts that the source has accepted name->raise. */
+/*
+ * Counts one of the EDIT_ATTEMPTS_MAX attempts to copy each edited RRset of a
+ * name. Call it when the source has accepted the name's edit versions. If
+ * memory runs out, the attempt is not counted.
+ */
 void edit_count_attempt(struct edit_state *edits, const struct edit_view *view,
     const struct diff_name *name);
-/* Returns the targets whose marker is to have the flag after the pass.
- * is_in_sync: there is no conflict, and the source is missing nothing. */
+/*
+ * Returns the targets whose marker is to have the right to edit after the pass
+ * (doc/design/SYNC.md 2, rule 7). is_in_sync means that there is no conflict,
+ * and that the source is missing nothing.
+ */
 target_set edit_plan_flags(const struct edit_state *edits,
     const struct edit_view *view, bool is_in_sync);
-/* Notes that the source has accepted a marker without the flag. A flag that a
- * later pass finds there is a new grant, by another daemon. */
+/* Notes that the source has accepted a marker without the right to edit. A
+ * right that a later pass finds there is a new grant, by another daemon. */
 void edit_note_revoked(struct edit_state *edits);
 /* Frees what edits points to. */
 void edit_free(struct edit_state *edits);

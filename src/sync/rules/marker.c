@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 #include "sync/rules/marker.h"
 
+#include <assert.h>
+
 bool
 marker_equal(const struct marker *a, const struct marker *b)
 {
@@ -18,7 +20,7 @@ marker_exists(const struct marker *marker)
 bool
 marker_is_final(const struct marker *marker)
 {
-	return marker->purged != 0;
+	return marker->purged != VERSION_NONE;
 }
 
 bool
@@ -30,7 +32,7 @@ marker_covers(const struct marker *marker, uint64_t version)
 bool
 marker_is_unversioned(const struct marker *marker)
 {
-	return marker->synced == 0;
+	return marker->synced == VERSION_NONE;
 }
 
 bool
@@ -45,6 +47,21 @@ marker_is_unresolved(const struct marker *marker)
 	return marker->nonce != 0 && marker_covers(marker, marker->purged);
 }
 
+/*
+ * Returns whether a's lineage replaces b's; at most one of them is final. Two
+ * muxes mark a new zone at the same time, each on another target. Both must
+ * choose the same lineage, or the copies would become unrelated. So a final one
+ * wins, and otherwise the higher number.
+ * Test: test_maximum_of_markers, "both provisional".
+ */
+static bool
+lineage_wins(const struct marker *a, const struct marker *b)
+{
+	if (marker_is_final(a) || marker_is_final(b))
+		return marker_is_final(a);
+	return a->lineage > b->lineage;
+}
+
 bool
 marker_max(const struct marker *markers, target_set targets, struct marker *top)
 {
@@ -57,9 +74,7 @@ marker_max(const struct marker *markers, target_set targets, struct marker *top)
 
 		if (marker_is_final(marker) && marker_is_final(top))
 			is_related &= marker->lineage == top->lineage;
-		else if (marker_is_final(marker) ||
-			 (!marker_is_final(top) &&
-			     marker->lineage > top->lineage))
+		else if (lineage_wins(marker, top))
 			top->lineage = marker->lineage;
 		top->synced = version_max(top->synced, marker->synced);
 		top->purged = version_max(top->purged, marker->purged);
@@ -67,55 +82,121 @@ marker_max(const struct marker *markers, target_set targets, struct marker *top)
 	return is_related;
 }
 
-/*
- * Rule 2 (Copy). A copy is current, joining or unrelated. Only current copies
- * take clients' updates.
- *
- * If all enabled targets were read and have one lineage, then they are the zone
- * now, whatever earlier passes saw. The operator has restored all of them, or
- * has disabled the others, and the best of them count as current for updates.
- */
-struct copies
-marker_classify(const struct marker *markers, target_set read,
-    target_set enabled, const struct marker *known)
+/* Returns the targets in read whose copies have a final lineage that is not
+ * known to be the zone's. */
+static target_set
+find_unrelated(
+    const struct marker *markers, target_set read, const struct marker *known)
 {
-	struct copies copies = {.current = 0};
-	bool is_one_lineage = marker_max(markers, read, &copies.top);
-	bool is_unanimous =
-	    is_one_lineage && targets_contain_all(read, enabled);
-	uint64_t required;
+	struct marker top;
+	bool is_one_lineage = marker_max(markers, read, &top);
+	target_set unrelated = TARGETS_EMPTY;
 	size_t t;
 
 	TARGETS_FOREACH (t, read) {
 		bool is_related = is_one_lineage;
 
-		if (!is_unanimous && marker_is_final(known))
+		/*
+		 * B is loaded with the zone of another site while A is down.
+		 * Only the lineage that earlier passes saw shows that B must
+		 * not decide about clients' updates.
+		 * Test: test_holders_are_identified, "unrelated".
+		 */
+		if (marker_is_final(known))
 			is_related = markers[t].lineage == known->lineage;
 		if (marker_is_final(&markers[t]) && !is_related)
-			targets_add(&copies.unrelated, t);
+			targets_add(&unrelated, t);
 	}
-	(void)marker_max(
-	    markers, targets_without(read, copies.unrelated), &copies.top);
+	return unrelated;
+}
 
+/* Returns whether a current or joining copy takes clients' updates. */
+static bool
+is_writable(const struct marker *marker, const struct marker *top,
+    const struct marker *known, bool is_unanimous)
+{
+	/*
+	 * The only current copy is lost during a fill, and the operator
+	 * disables its target. No copy can reach the floor now, so the most
+	 * recent ones take updates, which would otherwise fail for ever.
+	 * Test: test_disabled_target_is_not_awaited.
+	 */
 	if (is_unanimous)
-		required = version_min(copies.top.purged, copies.top.synced);
-	else
-		required = version_max(copies.top.purged, known->purged);
-	TARGETS_FOREACH (t, targets_without(read, copies.unrelated)) {
+		return marker_covers(
+		    marker, version_min(top->purged, top->synced));
+	/*
+	 * A host with a mux and target B is reinstalled, and starts while A is
+	 * down. B looks like a zone that was never synced. It would give a
+	 * client a name that exists on A, and a pass would then overwrite A's.
+	 * Test: test_holders_are_identified, "perhaps never marked".
+	 */
+	if (marker_is_unversioned(marker))
+		return false;
+	/*
+	 * B is restored from an old backup while A is down. By its own floor B
+	 * is current, and it would give away the names that were registered
+	 * since. The floor that earlier passes saw excludes it.
+	 * Test: test_holders_are_identified, "restored and alone".
+	 */
+	return marker_covers(marker, version_max(top->purged, known->purged));
+}
+
+/* Rule 2 (Copy). A copy is current, joining or unrelated. Only current copies
+ * take clients' updates. */
+struct copies
+marker_classify(const struct marker *markers, target_set read,
+    target_set enabled, const struct marker *known)
+{
+	struct copies copies = {.writable = TARGETS_EMPTY};
+	bool is_one_lineage = marker_max(markers, read, &copies.top);
+	/*
+	 * The operator restores or replaces all targets, or disables the
+	 * others. These copies are the zone now. Judged by what earlier passes
+	 * saw, they would take no updates until the daemon is restarted.
+	 * Test: test_classification, "restored, the other disabled".
+	 */
+	bool is_unanimous =
+	    is_one_lineage && targets_contain_all(read, enabled);
+	target_set unrelated =
+	    is_unanimous ? TARGETS_EMPTY : find_unrelated(markers, read, known);
+	target_set related = targets_without(read, unrelated);
+	size_t t;
+
+	(void)marker_max(markers, related, &copies.top);
+	TARGETS_FOREACH (t, unrelated)
+		copies.states[t] = COPY_UNRELATED;
+	TARGETS_FOREACH (t, related) {
 		if (marker_covers(&markers[t], copies.top.purged))
-			targets_add(&copies.current, t);
+			copies.states[t] = COPY_CURRENT;
 		else
-			targets_add(&copies.joining, t);
-		/* A reinstalled copy looks like a zone that was never synced,
-		 * until all others have been read. */
-		if (marker_covers(&markers[t], required) &&
-		    (is_unanimous || !marker_is_unversioned(&markers[t])))
+			copies.states[t] = COPY_JOINING;
+		if (is_writable(&markers[t], &copies.top, known, is_unanimous))
 			targets_add(&copies.writable, t);
 	}
-	/* Nothing says which of several lineages is the zone's. */
+	/*
+	 * The daemon starts, and finds two lineages. Nothing says which is the
+	 * zone's, so all copies are unrelated. Unless they take updates anyway,
+	 * no lease is registered until an operator has chosen one.
+	 * Test: test_holders_are_identified, "unknown lineage".
+	 */
 	if (!marker_is_final(known))
-		copies.writable |= copies.unrelated;
+		copies.writable |= unrelated;
+	assert(targets_contain_all(read, copies.writable));
 	return copies;
+}
+
+target_set
+marker_select(const struct copies *copies, enum copy_state state)
+{
+	target_set selected = TARGETS_EMPTY;
+	size_t t;
+
+	assert(state != COPY_UNREAD);
+	for (t = 0; t < CONF_TARGETS_MAX; t++) {
+		if (copies->states[t] == state)
+			targets_add(&selected, t);
+	}
+	return selected;
 }
 
 /*
@@ -126,33 +207,60 @@ struct marker
 marker_checkpoint(const struct marker *markers, target_set targets,
     uint64_t start_ms, uint64_t random)
 {
-	uint64_t horizon = start_ms > SYNC_KEEP_MS
-			       ? VERSION_OF_MS(start_ms - SYNC_KEEP_MS)
-			       : 0;
+	uint64_t horizon = VERSION_NONE;
 	struct marker next;
 	size_t t;
 
-	/* Markers advance only when all are equal. So "purged" follows one
-	 * comparison behind "synced", and two muxes that mark a zone at the
-	 * same time agree on a lineage before it becomes final. */
+	/*
+	 * A host without a real-time clock starts in 1970. The subtraction
+	 * would wrap around, and give the zone a marker from the far future.
+	 * Test: test_unset_clock_does_not_advance_markers.
+	 */
+	if (start_ms > SYNC_KEEP_MS)
+		horizon = VERSION_OF_MS(start_ms - SYNC_KEEP_MS);
 	(void)marker_max(markers, targets, &next);
 	TARGETS_FOREACH (t, targets) {
 		struct marker own = markers[t];
 
+		/*
+		 * The source keeps its flag, and a copy that has brought a
+		 * conflict keeps its nonce. If that counted as a difference,
+		 * the markers would never advance, and no stamp would expire.
+		 * Test: test_markers, "due, a nonce is left".
+		 */
 		own.has_edit_right = false;
 		if (marker_is_unresolved(&own))
 			own.nonce = 0;
+		/*
+		 * The last checkpoint has reached only A, or two muxes have
+		 * marked the zone at once. Advancing now would put the floor
+		 * above B's SYNCED, or could make two lineages final. So the
+		 * markers first become equal.
+		 * Test: test_checkpoint_advances_markers, "two founders".
+		 */
 		if (!marker_equal(&own, &next))
 			return next;
 	}
-	/* Targets that lost their source while being filled start a lineage of
-	 * their own, so that they do not overwrite it if it returns. */
+	/*
+	 * A is removed from the configuration while it fills B. If B kept the
+	 * lineage, checkpoints would declare it complete. On its return, A
+	 * would count as outdated, and lose the records that B never got. With
+	 * a new lineage, which must not be 0, the operator decides.
+	 * Test: test_checkpoint_advances_markers, "never filled".
+	 */
 	if (!marker_exists(&next) || !marker_covers(&next, next.purged))
 		next = (struct marker){.lineage = random | 1};
 	if (horizon >= next.synced + VERSION_OF_MS(SYNC_KEEP_MS)) {
 		next.purged = next.synced;
 		next.synced = horizon;
 	} else if (!marker_is_final(&next)) {
+		/*
+		 * The previous pass has marked a new zone. If the lineage
+		 * stayed provisional for a day, no target would be "in sync"
+		 * until then, and a reinstalled one would not be filled.
+		 * Test: test_checkpoint_advances_markers, "lineage becomes
+		 * final".
+		 */
 		next.purged = next.synced;
 	}
 	return next;

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 #include "sync/rules/merge.h"
 
+#include <assert.h>
+
 struct merge {
 	struct diff_name *name;
 	target_set targets;
@@ -8,7 +10,7 @@ struct merge {
 	uint64_t floor;
 	const struct diff_versions *versions;
 	const struct stamp *held; /* versions->held */
-	/* Targets that differ by records without a version. */
+	/* Those of "targets" that differ by records without a version. */
 	target_set unversioned;
 	struct merge_result result;
 };
@@ -21,18 +23,31 @@ differing(
 	return diff_rrset_differing(rrset, source) & merge->targets;
 }
 
-/* Returns the target with the highest version of the RRset. Among equals, one
- * that has records is preferred to one that has none. */
+/* Returns a target with the highest version of the RRset. */
 static size_t
 find_source(const struct merge *merge, const struct diff_record *rrset)
 {
 	target_set newest = diff_find_newest(merge->versions, rrset->type);
 	target_set having = newest & diff_rrset_targets(rrset);
 
-	return targets_first(!targets_is_empty(having) ? having : newest);
+	/*
+	 * The RRset is deleted by hand on A, but not on B, and C is behind
+	 * both. Nothing says whether A or B is right. A repair of C from A
+	 * would remove records on a guess, so the target with records is
+	 * preferred.
+	 * Test: test_plan_in_any_order_of_targets, "edit: absence does not
+	 * spread".
+	 */
+	return targets_first(targets_is_empty(having) ? newest : having);
 }
 
-/* A stamp below the floor says no more about the records than none. */
+/*
+ * A copy loses its marker, but keeps stamps that name an earlier floor. If
+ * those counted as versions, it would pass for a restored copy, and its records
+ * would be overwritten. So a version below the floor is as good as none.
+ * Test: test_plan_in_any_order_of_targets, "new: own data with an expired
+ * stamp".
+ */
 bool
 merge_is_unversioned(
     const struct marker *marker, uint64_t version, uint64_t floor)
@@ -55,19 +70,29 @@ merge_rrset(struct merge *merge, struct diff_record *rrset)
 {
 	size_t t, source = find_source(merge, rrset);
 	uint64_t highest = version_of(&merge->held[source], rrset->type);
-	target_set different = differing(merge, rrset, source),
-		   behind = TARGETS_EMPTY;
+	target_set different = differing(merge, rrset, source);
+	target_set behind = TARGETS_EMPTY;
 
 	TARGETS_FOREACH (t, different) {
-		bool is_unversioned = has_unversioned_records(merge, rrset, t);
+		uint64_t version = version_of(&merge->held[t], rrset->type);
 
-		if (is_unversioned)
+		if (has_unversioned_records(merge, rrset, t)) {
+			/*
+			 * An operator adds a server that has static records of
+			 * its own. Without a marker they have the lowest
+			 * version, so the fill would delete them.
+			 * Test: test_plan_in_any_order_of_targets, "new: own
+			 * name".
+			 */
 			targets_add(&merge->unversioned, t);
-		if (is_unversioned ||
-		    version_of(&merge->held[t], rrset->type) == highest)
 			merge->result.conflicts = merge->targets;
-		else
+		} else if (version == highest) {
+			/* One side was edited, and no version says which. A
+			 * repair could undo the edit (rule 6). */
+			merge->result.conflicts = merge->targets;
+		} else {
 			targets_add(&behind, t);
+		}
 	}
 	diff_copy_rrset(rrset, source, behind);
 }
@@ -77,17 +102,61 @@ merge_rrset(struct merge *merge, struct diff_record *rrset)
 static target_set
 find_cname_clashes(const struct merge *merge)
 {
-	target_set cname = TARGETS_EMPTY, other = TARGETS_EMPTY,
-		   added = TARGETS_EMPTY;
+	target_set with_cname = TARGETS_EMPTY, with_other = TARGETS_EMPTY;
+	target_set gaining = TARGETS_EMPTY;
 	const struct diff_record *record;
 
 	for (record = merge->name->records; record != NULL;
 	     record = record->next) {
-		*(record->type == TYPE_CNAME ? &cname : &other) |=
-		    record->wanted;
-		added |= targets_without(record->wanted, record->targets);
+		if (record->type == TYPE_CNAME)
+			with_cname |= record->wanted;
+		else
+			with_other |= record->wanted;
+		gaining |= targets_without(record->wanted, record->targets);
 	}
-	return cname & other & added;
+	/*
+	 * An operator has loaded a CNAME beside other data into all servers,
+	 * and one of them lacks only a stamp. That repair adds no record, so it
+	 * is no reason to replace the whole name.
+	 * Test: test_plan_in_any_order_of_targets, "clash that all have".
+	 */
+	return with_cname & with_other & gaining;
+}
+
+/* Returns whether the source's copy of the whole name may replace the
+ * others. */
+static bool
+may_replace_name(const struct merge *merge, size_t source)
+{
+	const struct diff_record *rrset;
+
+	/*
+	 * An operator adds an address on B, and a client adds a CNAME on A. The
+	 * edit has no version, so the CNAME is not known to be the later
+	 * change, and must not remove the address.
+	 * Test: test_plan_in_any_order_of_targets, "clash with a stamped edit".
+	 */
+	if (!targets_is_empty(merge->result.conflicts))
+		return false;
+	for (rrset = merge->name->records; rrset != NULL;
+	     rrset = diff_next_rrset(rrset)) {
+		const struct stamp *newest =
+		    &merge->held[find_source(merge, rrset)];
+		bool is_static =
+		    version_of(newest, rrset->type) <= merge->floor;
+
+		/*
+		 * A is restored from before a static address was added, and
+		 * accepts a client's CNAME while B is disabled. B would have
+		 * ignored that update, so it must not cost B the address.
+		 * Test: test_plan_in_any_order_of_targets, "clash with a static
+		 * record".
+		 */
+		if (is_static &&
+		    !targets_is_empty(differing(merge, rrset, source)))
+			return false;
+	}
+	return true;
 }
 
 /*
@@ -99,33 +168,30 @@ static bool
 merge_whole_name(struct merge *merge)
 {
 	size_t t, source = targets_first(merge->targets);
-	bool is_safe = targets_is_empty(merge->result.conflicts);
-	struct diff_record *record;
 
 	TARGETS_FOREACH (t, merge->targets) {
 		if (version_newest(&merge->held[t]) >
 		    version_newest(&merge->held[source]))
 			source = t;
 	}
-	for (record = merge->name->records; record != NULL;
-	     record = diff_next_rrset(record)) {
-		if (!targets_is_empty(differing(merge, record, source)) &&
-		    version_of(&merge->held[find_source(merge, record)],
-			record->type) <= merge->floor)
-			is_safe = false;
+	if (!may_replace_name(merge, source)) {
+		/* This cancels what merge_rrset() has planned. */
+		diff_copy_name(merge->name, source, TARGETS_EMPTY);
+		return false;
 	}
-	for (record = merge->name->records; record != NULL;
-	     record = diff_next_rrset(record))
-		diff_copy_rrset(record, source, is_safe ? merge->targets : 0);
-	if (is_safe)
-		(void)version_raise(&merge->name->repair.stamp, TYPE_ANY,
-		    version_after(version_newest(&merge->held[source])));
-	return is_safe;
+	diff_copy_name(merge->name, source, merge->targets);
+	(void)version_raise(&merge->name->repair.stamp, TYPE_ANY,
+	    version_after(version_newest(&merge->held[source])));
+	return true;
 }
 
-/* Adds no DHCID beside the records that a joining copy has brought, because its
- * client could then replace or delete them (RFC 4703 5.3.2 and 5.5). The DHCID
- * becomes part of the name's conflict. */
+/*
+ * A new server brings a static address, and the others have a lease of the same
+ * name. If the fill added the lease's DHCID, its client could replace or delete
+ * the static address (RFC 4703 5.3.2 and 5.5). So the DHCID becomes part of the
+ * name's conflict. A copy that has a DHCID already is repaired as usual.
+ * Test: test_plan_in_any_order_of_targets, "new: own data gets no DHCID".
+ */
 static void
 withhold_dhcid(struct merge *merge)
 {
@@ -163,15 +229,23 @@ find_behind(struct merge *merge)
 	size_t t, i;
 
 	for (record = name->records; record != NULL; record = record->next)
-		add_missing(merge, record->targets ^ record->wanted,
+		add_missing(merge, diff_record_changes(record),
 		    version_of(&name->repair.stamp, record->type));
 	TARGETS_FOREACH (t, merge->targets) {
 		for (i = 0; i < name->repair.stamp.count; i++) {
 			uint64_t version = name->repair.stamp.versions[i];
+			uint64_t held = version_of(
+			    &merge->held[t], name->repair.stamp.types[i]);
 
-			if (version > merge->floor &&
-			    version > version_of(&merge->held[t],
-					  name->repair.stamp.types[i]))
+			/*
+			 * B misses a renewal that changes no record. Without
+			 * the stamp, B is no holder for the next update. A
+			 * version up to the floor needs no write, because a
+			 * joining copy gets it with the marker.
+			 * Tests: test_plan_in_any_order_of_targets, "missed
+			 * only the stamp" and "restored: only an old stamp".
+			 */
+			if (version > held && version > merge->floor)
 				add_missing(merge, targets_only(t), version);
 		}
 	}
@@ -193,11 +267,12 @@ merge_name(const struct diff *diff, struct diff_name *name,
 	    .versions = versions,
 	    .held = versions->held,
 	    .result.malformed = versions->malformed,
-	    .result.oldest_missing = UINT64_MAX};
+	    .result.oldest_missing = VERSION_INFINITE};
 	target_set unmergeable;
 	struct diff_record *record;
 	bool fits;
 
+	/* Every target has a malformed stamp, so none can be the source. */
 	if (targets_is_empty(merge.targets))
 		return merge.result;
 	fits =
@@ -205,16 +280,31 @@ merge_name(const struct diff *diff, struct diff_name *name,
 	for (record = name->records; record != NULL;
 	     record = diff_next_rrset(record))
 		merge_rrset(&merge, record);
+	/*
+	 * During a partition, A gets a CNAME and B an address. Each would
+	 * ignore the other's record (RFC 2136 3.4.2.2), so a repair by RRset
+	 * cannot make them equal. Nor can it if the versions of both sides do
+	 * not fit into one stamp.
+	 * Test: test_plan_in_any_order_of_targets, "clash: CNAME is newer".
+	 */
 	unmergeable = fits ? find_cname_clashes(&merge) : merge.targets;
 	if (!targets_is_empty(unmergeable) && !merge_whole_name(&merge))
 		merge.result.unmergeable = unmergeable;
 	withhold_dhcid(&merge);
-	/* Also if there is no repair: a checkpoint past a missing update would
-	 * make it look like an edit of the target that has it. */
+	/*
+	 * An operator adds a CNAME on the source, and a lease of that name
+	 * reaches only B. Nothing can be repaired, but the missing version must
+	 * still hold back checkpoints. Once it was below the floor, the lease
+	 * would pass for an edit of B, and be removed.
+	 * Test: test_plan_in_any_order_of_targets, "clash with an edit".
+	 */
 	find_behind(&merge);
 	if (!targets_is_empty(merge.result.unmergeable)) {
 		merge.result.conflicts = merge.targets;
 		name->repair.targets = TARGETS_EMPTY;
 	}
+	assert(targets_contain_all(
+	    merge.result.conflicts, merge.result.unmergeable));
+	assert(!targets_overlap(merge.result.conflicts, versions->malformed));
 	return merge.result;
 }

@@ -98,8 +98,8 @@ encode_marker(const struct marker *marker, uint8_t rdata[MARKER_SIZE])
 	return 1u + rdata[0];
 }
 
-/* Reads a hexadecimal number and the separator after it. The parsers detect
- * all errors by encoding the result again: a guard must match exactly. */
+/* Reads a hexadecimal number and the separator after it. The parsers detect all
+ * errors by encoding the result again. */
 static uint64_t
 read_hex(struct rd *reader)
 {
@@ -134,6 +134,12 @@ metadata_parse_stamp(struct rd rdata, struct stamp *stamp)
 	}
 	if (stamp->count == 0)
 		return false;
+	/*
+	 * A tool rewrites a stamp with the same values in another form. Our
+	 * guard has the canonical form, so every write of the name would fail
+	 * without a visible cause. As a malformed stamp, it is reported.
+	 * Test: test_only_canonical_stamps_parse.
+	 */
 	encode_stamp(stamp, &encoded);
 	return name_eq(&name, &encoded) && version_newest(stamp) <= VERSION_MAX;
 }
@@ -196,6 +202,11 @@ metadata_add_marker(struct builder *builder, enum msg_section section,
 	struct name owner = metadata_owner(zone, NULL);
 	uint8_t rdata[MARKER_SIZE];
 
+	/*
+	 * Unlike a CNAME, a TXT record does not replace its predecessor.
+	 * Without the deletion, the first checkpoint would leave two markers.
+	 * Test: test_guards_and_writes_follow_rfc2136.
+	 */
 	if (section == MSG_UPDATE || !marker_exists(marker))
 		add_record(builder, section, &owner, TYPE_TXT, NULL, 0);
 	if (marker_exists(marker))
@@ -221,7 +232,11 @@ metadata_add_permission_check(struct builder *builder, const struct name *zone)
 	add_record(builder, MSG_UPDATE, &owner, TYPE_TXT, NULL, 0);
 }
 
-/* With this shape, NXDOMAIN and NXRRSET are results, not refusals. */
+/*
+ * These requests count as having prerequisites. Otherwise the NXDOMAIN for a
+ * name without a stamp, and the NXRRSET of a failed guard, would be classified
+ * as refusals (lib/target/aggregate.h).
+ */
 static const struct request own_request = {
     .forms.prereqs = PREREQ_OTHER, .is_internal = true};
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * Zone markers and per-name stamps (sync/rules/version.h) as records. No I/O.
+ * Zone markers and per-name stamps as records (doc/design/SYNC.md 4). No I/O.
  *
  *   _ddns-mux.ZONE       TXT    "ddns-mux1 LINEAGE SYNCED PURGED NONCE[ edits]"
  *   HASH._ddns-mux.ZONE  CNAME  VERSION-TYPE[-TYPE...][.VERSION-...].invalid.
@@ -33,19 +33,26 @@ bool metadata_parse_owner(
 struct name metadata_owner(
     const struct name *zone, const struct name_hash *hash);
 
-/* Parses the RDATA of a stamp. Returns false if it is malformed, or a version
- * exceeds VERSION_MAX. */
+/* Parses the RDATA of a stamp (doc/design/SYNC.md 4). Returns false if it is
+ * malformed, or a version exceeds VERSION_MAX. */
 bool metadata_parse_stamp(struct rd rdata, struct stamp *stamp);
-/* Parses the RDATA of a marker, with the errors of metadata_parse_stamp(). */
+/* Parses the RDATA of a marker (doc/design/SYNC.md 4). Returns false if it is
+ * malformed, has no lineage, or a version or the nonce exceeds VERSION_MAX. */
 bool metadata_parse_marker(struct rd rdata, struct marker *marker);
 
-/* Adds a stamp to an UPDATE. In MSG_PREREQ it is a guard: the target must have
- * exactly this stamp. An empty stamp requires absence, or deletes. */
+/*
+ * Adds a stamp to an UPDATE. In MSG_PREREQ it is a guard: the target must have
+ * exactly this stamp (RFC 2136 2.4.2). An empty stamp requires absence (2.4.3),
+ * or in MSG_UPDATE deletes (2.5.2). metadata_end_request() reports an overflow.
+ */
 void metadata_add_stamp(struct builder *builder, enum msg_section section,
     const struct name *zone, const struct name_hash *hash,
     const struct stamp *stamp);
-/* Adds a marker to an UPDATE: a guard in MSG_PREREQ, a replacement in
- * MSG_UPDATE. */
+/*
+ * Adds a marker to an UPDATE: a guard in MSG_PREREQ (RFC 2136 2.4), and a
+ * replacement in MSG_UPDATE (2.5). A zeroed marker requires absence, or
+ * deletes. metadata_end_request() reports an overflow.
+ */
 void metadata_add_marker(struct builder *builder, enum msg_section section,
     const struct name *zone, const struct marker *marker);
 /* Adds updates that change nothing, but that a target refuses unless it lets
@@ -55,7 +62,8 @@ void metadata_add_permission_check(
 /* Finishes a message as a request to a target. *request points into the
  * builder's buffer. Returns false if the message is too large. */
 bool metadata_end_request(struct builder *builder, struct request *request);
-/* Makes such a request of a copy of that message. */
+/* Makes *request a request to a target from len bytes that
+ * metadata_end_request() has produced earlier. *request points into data. */
 void metadata_parse_request(
     const uint8_t *data, size_t len, struct request *request);
 /* Builds a PROBE_UPDATE or PROBE_STAMP for a synced zone. The update changes

@@ -36,7 +36,7 @@ bool name_sums_add(struct name_sums *sums, uint64_t name, uint64_t record);
 void name_sums_finish(struct name_sums *sums);
 /* Returns the sum for a name's hash, or 0 if the name is absent. */
 uint64_t name_sums_get(const struct name_sums *sums, uint64_t name);
-/* Returns whether two finished tables are equal. */
+/* Returns whether two tables are equal, after name_sums_finish() of both. */
 bool name_sums_equal(const struct name_sums *a, const struct name_sums *b);
 /* Removes the names whose sums are equal in all count tables (at most
  * CONF_TARGETS_MAX). Returns the number of distinct names that remain. */

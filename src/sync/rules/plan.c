@@ -3,6 +3,18 @@
 
 #include <assert.h>
 
+static target_set
+current_copies(const struct plan *plan)
+{
+	return marker_select(&plan->copies, COPY_CURRENT);
+}
+
+static target_set
+joining_copies(const struct plan *plan)
+{
+	return marker_select(&plan->copies, COPY_JOINING);
+}
+
 void
 plan_classify(
     struct plan *plan, const struct marker *markers, target_set transferred)
@@ -10,16 +22,26 @@ plan_classify(
 	const struct marker *top = &plan->copies.top;
 	bool is_same_lineage;
 
-	assert(targets_contain_all(plan->targets, transferred));
+	assert(targets_contain_all(plan->targets, plan->enabled | transferred));
 	plan->copies =
 	    marker_classify(markers, transferred, plan->enabled, &plan->known);
-	plan->read = plan->copies.current | plan->copies.joining;
-	/* Restored targets wait for one that has everything up to the floor. */
+	plan->read = current_copies(plan) | joining_copies(plan);
+	/*
+	 * B is restored from an old backup while A is down. A comparison with B
+	 * could fill a new copy with outdated records, and shows nothing about
+	 * B. So the pass needs a copy that has everything up to the floor.
+	 * Test: test_classification, "restored, the other down".
+	 */
 	plan->is_comparable =
 	    targets_overlap(plan->copies.writable, plan->read);
 
-	/* Only all targets together can lower the floor or change the
-	 * lineage. */
+	/*
+	 * If that pass lowered the known floor to B's, or adopted a lineage
+	 * from B, then B would take updates while A has the real zone. Only all
+	 * targets together can show that the zone itself has gone back.
+	 * Tests: test_classification, "restored, the other down" and "all
+	 * restored".
+	 */
 	is_same_lineage = !marker_is_final(&plan->known) ||
 			  top->lineage == plan->known.lineage;
 	if (plan->read == plan->targets ||
@@ -30,10 +52,8 @@ plan_classify(
 bool
 plan_is_outdated(const struct plan *plan, size_t target)
 {
-	target_set transferred = plan->read | plan->copies.unrelated;
-
-	return targets_contain(
-	    targets_without(transferred, plan->copies.writable), target);
+	return plan->copies.states[target] != COPY_UNREAD &&
+	       !targets_contain(plan->copies.writable, target);
 }
 
 bool
@@ -48,14 +68,29 @@ plan_serial(uint32_t serial, uint32_t highest, uint64_t now_s, uint32_t *raised)
 	bool is_current_time =
 	    serial + TSIG_FUDGE_S >= now_s && serial <= now_s + TSIG_FUDGE_S;
 
+	/*
+	 * Updates since the restore have taken the serial past the highest that
+	 * we have seen. A server ignores an SOA record whose serial is lower
+	 * than its own (RFC 2136 3.4.2.2).
+	 * Test: test_serial, "higher than any seen".
+	 */
 	if (dns_serial_is_lower(highest, serial))
 		highest = serial;
 	*raised = highest + PLAN_SERIAL_MARGIN;
-	/* A server that takes serials from its clock would lower it again. */
+	/*
+	 * A server that takes serials from its clock would lower ours again
+	 * with the next update, and its secondaries would then stop following.
+	 * Test: test_serial, "from a slow clock".
+	 */
 	return !is_current_time;
 }
 
-/* Returns whether name replaces a finding's example, which may be NULL. */
+/*
+ * Returns whether name replaces a finding's example, which may be NULL. The
+ * order of the names can change from pass to pass. With another example each
+ * time, a lasting conflict would be logged again and again, and a repair
+ * without effect would go unnoticed. So the lowest hash wins.
+ */
 static bool
 is_better_example(const struct diff_name *name, const struct diff_name *example)
 {
@@ -76,11 +111,15 @@ find_differing(const struct diff_name *name, size_t target)
 	return differing;
 }
 
-/* Counts a name at which target t is in conflict with these opponents. */
+/* Counts a name at which target t has a malformed stamp, or is in conflict. */
 static void
 add_conflict(struct plan *plan, size_t t, const struct diff_name *name,
-    target_set opponents)
+    const struct merge_result *merged)
 {
+	bool is_malformed = targets_contain(merged->malformed, t);
+	target_set opponents =
+	    is_malformed ? TARGETS_EMPTY
+			 : find_differing(name, t) & merged->conflicts;
 	struct finding *finding = &plan->findings[t];
 	const struct diff_record *record;
 	target_set having = TARGETS_EMPTY;
@@ -90,9 +129,11 @@ add_conflict(struct plan *plan, size_t t, const struct diff_name *name,
 	if (is_better_example(name, finding->conflict)) {
 		finding->conflict = name;
 		finding->opponents = opponents;
+		finding->is_malformed = is_malformed;
 	}
 	for (record = name->records; record != NULL; record = record->next)
 		having |= record->targets;
+	/* A name that t lacks is counted as an extra name of the opponent. */
 	if (!targets_contain(having, t))
 		return;
 	TARGETS_FOREACH (other, opponents) {
@@ -121,10 +162,15 @@ static void
 add_behind(struct plan *plan, const struct diff_name *name,
     const struct merge_result *merged)
 {
+	target_set awaiting = find_awaiting_edit(plan, name);
 	size_t t;
 
-	TARGETS_FOREACH (t, targets_without(find_awaiting_edit(plan, name),
-				name->repair.targets)) {
+	/*
+	 * This pass only gives an edit its version, and the next one copies it.
+	 * Unless B counts as behind meanwhile, "wait" succeeds too early.
+	 * Test: test_target_is_behind_on_an_edit.
+	 */
+	TARGETS_FOREACH (t, targets_without(awaiting, name->repair.targets)) {
 		plan->findings[t].behind++;
 		plan->findings[t].overdue++;
 	}
@@ -134,6 +180,12 @@ add_behind(struct plan *plan, const struct diff_name *name,
 		finding->behind++;
 		if (is_better_example(name, finding->sample))
 			finding->sample = name;
+		/*
+		 * Knot can take longer to commit an update than a pass waits
+		 * between its transfers. Under steady load, a healthy server
+		 * would keep changing to "behind".
+		 * Test: test_update_in_flight_does_not_withdraw_in_sync.
+		 */
 		if (merged->oldest_missing > plan->in_flight_above[t])
 			continue;
 		finding->overdue++;
@@ -142,8 +194,13 @@ add_behind(struct plan *plan, const struct diff_name *name,
 	}
 }
 
-/* Keeps a name without a version on these targets: they get neither its stamp
- * nor the marker. */
+/*
+ * Keeps a name without a version on these targets: they get neither its stamp
+ * nor the marker. A new server has brought a record, and the pass revokes the
+ * right to edit, but that write may fail. If the record got a version anyway,
+ * the next pass of another daemon would undo it as an edit.
+ * Test: test_own_records_get_no_version_before_the_right_is_gone, "flagged".
+ */
 static void
 postpone_join(struct plan *plan, struct diff_name *name, target_set targets)
 {
@@ -151,7 +208,7 @@ postpone_join(struct plan *plan, struct diff_name *name, target_set targets)
 		return;
 	name->repair.targets = targets_without(name->repair.targets, targets);
 	plan->unfilled |= targets;
-	plan->oldest_missing = 0;
+	plan->has_postponed_join = true;
 }
 
 static void
@@ -167,17 +224,28 @@ plan_name(struct plan *plan, const struct diff *diff, struct diff_name *name)
 	    plan, name, edit_find_endangered(&plan->edit_view, diff, name));
 	plan->oldest_missing =
 	    version_min(plan->oldest_missing, merged.oldest_missing);
+	/*
+	 * The marker promises every write up to SYNCED. If a joining copy got
+	 * it before a transfer has shown such a write there, a failed repair
+	 * would look like a deletion by hand. Later writes have stamps, and on
+	 * a busy site a copy that waited for those too would never join.
+	 * Tests: test_markers, "not filled" and "filled but for a recent
+	 * update, a target down".
+	 */
 	if (merged.oldest_missing <= plan->copies.top.synced)
 		plan->unfilled |= name->repair.targets;
 	add_behind(plan, name, &merged);
 	TARGETS_FOREACH (t, merged.malformed)
-		add_conflict(plan, t, name, 0);
-	/* The next pass shows whether more than the edit differs. */
+		add_conflict(plan, t, name, &merged);
+	/*
+	 * To the merge, an edit is a conflict. Reported as one, each edit would
+	 * raise an alarm. The next pass shows whether more than that differs.
+	 * Test: test_target_is_behind_on_an_edit.
+	 */
 	if (name->verdict == NAME_EDITED || name->verdict == NAME_EDITED_AGAIN)
 		return;
 	TARGETS_FOREACH (t, merged.conflicts)
-		add_conflict(
-		    plan, t, name, find_differing(name, t) & merged.conflicts);
+		add_conflict(plan, t, name, &merged);
 }
 
 void
@@ -188,7 +256,7 @@ plan_repairs(struct plan *plan, struct diff *diff)
 	assert(plan->is_comparable);
 	plan->edit_view = (struct edit_view){.source = plan->edit_source,
 	    .read = plan->read,
-	    .current = plan->copies.current,
+	    .current = current_copies(plan),
 	    .uninterrupted = plan->uninterrupted,
 	    .is_complete = plan_is_complete(plan),
 	    .top = plan->copies.top,
@@ -199,29 +267,43 @@ plan_repairs(struct plan *plan, struct diff *diff)
 	}
 	edit_begin_pass(plan->edits, &plan->edit_view, diff);
 
-	plan->oldest_missing = UINT64_MAX;
+	plan->oldest_missing = VERSION_INFINITE;
 	for (i = 0; i < diff->count; i++)
 		plan_name(plan, diff, &diff->names[i]);
+	assert(targets_contain_all(plan->read, plan->unfilled));
 	TARGETS_FOREACH (t, plan->read) {
 		if (plan->findings[t].conflicts > 0)
 			plan->witnesses[t] |= plan->read;
 		else if (!plan_has_earlier_conflict(plan, t))
-			plan->witnesses[t] = 0;
+			plan->witnesses[t] = TARGETS_EMPTY;
 	}
 }
 
 target_set
 plan_uninterrupted(const struct plan *plan)
 {
-	bool has_other_flag = !targets_contain_all(
-	    targets_only(plan->edit_source), plan->edit_view.flagged);
+	target_set rivals = targets_without(
+	    plan->edit_view.flagged, targets_only(plan->edit_source));
 	target_set uninterrupted = TARGETS_EMPTY;
 	size_t t;
 
-	/* A flag that is still being removed must not pass for a new one. */
-	if (!plan_is_complete(plan) || has_other_flag)
+	/*
+	 * The operator moves the source from A to B, and this pass fails to
+	 * remove A's flag. If A were uninterrupted from now on, the next pass
+	 * would take that old flag for another daemon's, and begin a contest.
+	 * Test: test_right_is_moved, "the other has kept it".
+	 */
+	if (!targets_is_empty(rivals))
 		return TARGETS_EMPTY;
-	TARGETS_FOREACH (t, plan->copies.current) {
+	/*
+	 * The source is restored from before an edit. The target that has the
+	 * edit is down, or the repair fails. If the source were uninterrupted
+	 * from now on, its old records would later pass for a second edit.
+	 * Test: test_restored_source_is_not_uninterrupted.
+	 */
+	if (!plan_is_complete(plan))
+		return TARGETS_EMPTY;
+	TARGETS_FOREACH (t, current_copies(plan)) {
 		if (plan->findings[t].overdue == 0)
 			targets_add(&uninterrupted, t);
 	}
@@ -267,46 +349,65 @@ find_holders(const struct plan *plan, const struct diff *diff,
 
 /*
  * Plans a version above SYNCED for the RRsets that joining copies have refused,
- * on the holders. Such a copy can then get the marker, and stays behind on
- * them. A version would decide a conflict, so none is planned while a target
- * keeps other records.
+ * on the holders. A new server's policy refuses one static RRset. Without the
+ * marker, that server would never take an update. With the marker alone, the
+ * missing RRset would look like an edit. With a higher version on the others,
+ * the server joins, and stays behind on that RRset only.
+ * Test: test_versions_of_refused_rrsets, "old RRset".
  */
 static void
 raise_refused(
     const struct plan *plan, const struct diff *diff, struct diff_name *name)
 {
-	target_set refusing = name->repair.refused & plan->copies.joining,
-		   holders;
+	target_set refusing = name->repair.refused & joining_copies(plan);
 	uint64_t synced = plan->copies.top.synced;
 	struct stamp stamp = name->repair.stamp;
 	const struct diff_record *rrset;
+	target_set holders;
 	bool fits = true;
-	size_t first;
 
-	if (targets_is_empty(refusing) ||
-	    (holders = find_holders(plan, diff, name)) == 0)
+	if (targets_is_empty(refusing))
 		return;
-	first = targets_first(holders);
+	holders = find_holders(plan, diff, name);
+	if (targets_is_empty(holders))
+		return; /* each copy lacks some type until it is repaired */
 	for (rrset = name->records; rrset != NULL;
 	     rrset = diff_next_rrset(rrset)) {
 		target_set changing = diff_rrset_changes(rrset);
 		target_set keeping =
-		    holders | (targets_without(plan->read, changing));
+		    holders | targets_without(plan->read, changing);
+		target_set differing =
+		    diff_rrset_differing(rrset, targets_first(holders));
 
 		if (!targets_overlap(changing, refusing) ||
 		    version_of(&stamp, rrset->type) > synced)
 			continue;
-		if (targets_overlap(
-			diff_rrset_differing(rrset, first), keeping))
+		/*
+		 * One new copy refuses the RRset, and another has brought its
+		 * own records there. A higher version would decide that
+		 * conflict, and those records would be removed.
+		 * Tests: test_versions_of_refused_rrsets, "the holders differ"
+		 * and "another new copy differs".
+		 */
+		if (targets_overlap(differing, keeping))
 			return;
 		fits &=
 		    version_raise(&stamp, rrset->type, version_after(synced));
 	}
-	if (!fits && name->verdict != NAME_BEHIND)
-		return;
-	if (!fits)
+	if (!fits) {
+		/*
+		 * The stamp is full, so all types get the version. That would
+		 * also decide a conflict in another RRset of the name.
+		 * Test: test_versions_of_refused_rrsets, "the same with a full
+		 * stamp".
+		 */
+		if (name->verdict != NAME_BEHIND)
+			return;
 		(void)version_raise(&stamp, TYPE_ANY,
 		    version_after(version_max(version_newest(&stamp), synced)));
+	}
+	/* An earlier pass has raised it. Each pass would write it again.
+	 * Test: test_versions_of_refused_rrsets, "recent RRset". */
 	if (version_stamps_equal(&stamp, &name->repair.stamp))
 		return;
 	name->raise.targets = holders;
@@ -322,8 +423,13 @@ plan_versions(const struct plan *plan, struct diff *diff)
 	for (i = 0; i < diff->count; i++) {
 		struct diff_name *name = &diff->names[i];
 
-		/* A target that was not read may have other records at the
-		 * holders' version. */
+		/*
+		 * A is edited while C is down, and the new copy B refuses that
+		 * RRset. With a higher version, A's edit would overwrite C on
+		 * its return, instead of being a conflict. So the pass must be
+		 * complete. An edit version that is planned already goes first.
+		 * Test: test_versions_of_refused_rrsets, "a target down".
+		 */
 		if (targets_is_empty(name->raise.targets) &&
 		    plan_is_complete(plan))
 			raise_refused(plan, diff, name);
@@ -332,14 +438,24 @@ plan_versions(const struct plan *plan, struct diff *diff)
 	return targets;
 }
 
-/* Returns the copies that have been filled. They get the marker of the current
- * ones. That advances nothing, so it need not wait for the other targets. */
+/*
+ * Returns the copies that have been filled. They get the marker of the current
+ * ones, which advances nothing. If they waited for a checkpoint, they would
+ * take no updates for as long as a third target is down or disabled.
+ * Test: test_markers, "filled, a target down".
+ */
 static target_set
 find_filled(const struct plan *plan)
 {
-	return !targets_is_empty(plan->copies.current)
-		   ? plan->copies.joining & ~plan->unfilled
-		   : 0;
+	/*
+	 * The only current target is disabled during a fill. The joining copy
+	 * then seems to lack nothing. It would lose its nonce, and the rest of
+	 * the fill would not notice another restore.
+	 * Test: test_fill_needs_a_current_copy.
+	 */
+	if (targets_is_empty(current_copies(plan)))
+		return TARGETS_EMPTY;
+	return targets_without(joining_copies(plan), plan->unfilled);
 }
 
 /* Markers and results */
@@ -355,27 +471,67 @@ find_entitled(const struct plan *plan)
 		if (plan->findings[t].conflicts > 0)
 			is_in_sync = false;
 	}
-	/* If its holder were restored, an RRset that the source refuses would
-	 * look like one that it has deleted. */
-	TARGETS_FOREACH (t, targets_only(plan->edit_source)) {
-		if (plan->findings[t].has_persistent_miss)
-			is_in_sync = false;
-	}
+	/*
+	 * The source refuses an RRset that B has, so B gets a higher version. B
+	 * is then restored from before that version. To a source with the
+	 * right, the RRset would now look like one that it has deleted.
+	 * Test: test_right_is_granted_and_lost, "no grant while the source is
+	 * behind".
+	 */
+	if (plan->edit_source != TARGET_NONE &&
+	    plan->findings[plan->edit_source].has_persistent_miss)
+		is_in_sync = false;
 	return edit_plan_flags(plan->edits, &plan->edit_view, is_in_sync);
 }
 
-/* Returns whether a copy keeps its nonce after the fill. That protects the
- * records which it has brought from a right to edit that was granted while the
- * copy was not configured as a target. */
+/*
+ * Returns whether a copy keeps its nonce after the fill. A new server brings a
+ * record, and the operator removes the server because of the conflict. The
+ * source regains its right to edit, and the server is added again. Without the
+ * nonce, its record would now be undone as an edit.
+ * Test: test_nonce_stays_until_the_conflicts_are_resolved, "its own record".
+ */
 static bool
 is_unresolved(const struct plan *plan, size_t t, const struct marker *own)
 {
 	bool has_conflict = plan->findings[t].conflicts > 0;
 
+	/*
+	 * The other side of the conflict is down, so this pass finds none. That
+	 * must not end the protection.
+	 * Test: test_nonce_stays_until_the_conflicts_are_resolved, "the source
+	 * is down".
+	 */
 	if (marker_is_unresolved(own))
 		return has_conflict || !plan_is_complete(plan);
+	/*
+	 * An empty server is added while two others have a conflict. Records of
+	 * its own would have postponed its join until the flag was gone, so it
+	 * has none. A nonce would needlessly cost the source its right.
+	 * Test: test_nonce_stays_until_the_conflicts_are_resolved, "a clash
+	 * between the others".
+	 */
+	if (!targets_is_empty(plan->edit_view.flagged))
+		return false;
+	/* A restored copy has versions for all its records, and without a
+	 * source nothing is ever undone as an edit. */
 	return has_conflict && marker_is_unversioned(own) &&
-	       plan->edit_source != TARGET_NONE && plan->edit_view.flagged == 0;
+	       plan->edit_source != TARGET_NONE;
+}
+
+/* Returns whether all targets may get the marker next. */
+static bool
+may_checkpoint(const struct plan *plan, const struct marker *next)
+{
+	if (plan->has_postponed_join)
+		return false; /* see postpone_join() */
+	/*
+	 * B has missed a deletion, and is down or not repaired yet. If SYNCED
+	 * passed that version, the stamp would be purged, and nothing would say
+	 * any more that B's record is the older state.
+	 * Tests: test_markers, "due, a target down" and "due, a missed update".
+	 */
+	return plan_is_complete(plan) && plan->oldest_missing > next->synced;
 }
 
 struct marker_plan
@@ -385,12 +541,11 @@ plan_markers(const struct plan *plan, const struct marker *markers,
 	struct marker next =
 	    marker_checkpoint(markers, plan->targets, start_ms, random);
 	target_set filled = find_filled(plan), entitled = find_entitled(plan);
-	struct marker_plan planned = {.targets = 0};
+	struct marker_plan planned = {.targets = TARGETS_EMPTY};
 	size_t t;
 
 	assert(plan->is_comparable);
-	planned.is_checkpoint =
-	    plan_is_complete(plan) && plan->oldest_missing > next.synced;
+	planned.is_checkpoint = may_checkpoint(plan, &next);
 	TARGETS_FOREACH (t, plan->read) {
 		struct marker *new = &planned.markers[t];
 
@@ -400,31 +555,55 @@ plan_markers(const struct plan *plan, const struct marker *markers,
 			*new = plan->copies.top;
 		else
 			*new = markers[t];
-		if (targets_contain(plan->copies.current | filled, t))
+		if (targets_contain(current_copies(plan) | filled, t))
 			new->nonce = is_unresolved(plan, t, &markers[t])
 					 ? markers[t].nonce
 					 : 0;
+		/*
+		 * All markers are lost, and a missing update delays the new
+		 * ones. The flag cannot be stored without a marker, so the
+		 * source would be reported for ignoring our write.
+		 * Test: test_no_right_without_a_marker.
+		 */
 		new->has_edit_right =
 		    targets_contain(entitled, t) && marker_exists(new);
 		if (!marker_equal(new, &markers[t]))
 			targets_add(&planned.targets, t);
 	}
-	planned.may_purge = planned.is_checkpoint && planned.targets == 0;
+	/*
+	 * A new marker may fail to arrive. A stamp that was purged there anyway
+	 * would not be covered by that copy's floor. So stamps go only when a
+	 * pass has read the same marker everywhere.
+	 * Test: test_markers, "due".
+	 */
+	planned.may_purge =
+	    planned.is_checkpoint && targets_is_empty(planned.targets);
 	return planned;
 }
 
 bool
-plan_is_conclusive(const struct plan *plan, target_set compared)
+plan_is_conclusive(const struct plan *plan, target_set verified)
 {
+	/*
+	 * Sync has just been turned on. Until the lineage is final there is no
+	 * floor, and a reinstalled target would not be filled. "wait" must not
+	 * tell the operator yet that the zone is protected.
+	 * Test: test_results, "not yet marked".
+	 */
 	if (!plan->is_comparable || !marker_is_final(&plan->copies.top))
 		return false;
-	return plan_is_complete(plan) || targets_overlap(plan->read, compared);
+	/*
+	 * A and B miss an update that only C gets, and C goes down. A and B are
+	 * equal, but they are not in sync.
+	 * Test: test_results, "partial, the verified target down".
+	 */
+	return plan_is_complete(plan) || targets_overlap(plan->read, verified);
 }
 
 bool
 plan_has_earlier_conflict(const struct plan *plan, size_t target)
 {
-	target_set compared = plan->is_comparable ? plan->read : 0;
+	target_set compared = plan->is_comparable ? plan->read : TARGETS_EMPTY;
 
 	return (plan->witnesses[target] & ~compared) != 0;
 }
@@ -435,15 +614,30 @@ plan_result(const struct plan *plan, size_t target, const struct marker *marker,
 {
 	const struct finding *finding = &plan->findings[target];
 
+	/*
+	 * A joining copy has all records, but its marker has yet to be read
+	 * back. It may still take no updates, so the operator must not be told
+	 * that another server can be stopped.
+	 * Test: test_results, "filled, but no marker".
+	 */
 	if (finding->behind > 0 || !marker_covers(marker, plan->known.purged))
 		return SYNC_BEHIND;
+	/*
+	 * A and B are in conflict, and B stops. The next pass finds no
+	 * difference, and would report A as in sync.
+	 * Test: test_results, "conflict survives a partial pass".
+	 */
 	if (plan_has_earlier_conflict(plan, target))
 		return SYNC_CONFLICT;
 	if (!is_conclusive)
 		return SYNC_UNVERIFIED;
 	if (finding->conflicts > 0)
 		return SYNC_CONFLICT;
-	/* An edit that follows a successful "wait" must be replicated. */
+	/*
+	 * An operator runs "wait", and then edits the source. If the source did
+	 * not have its right yet, the edit would become a conflict.
+	 * Test: test_right_is_granted_and_lost.
+	 */
 	if (target == plan->edit_source && plan->edits->right != RIGHT_HELD)
 		return SYNC_UNVERIFIED;
 	return SYNC_IN_SYNC;

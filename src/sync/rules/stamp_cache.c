@@ -3,7 +3,12 @@
 
 #include "lib/base/siphash.h"
 
-/* The zone is part of the ID, because a delegated name is in two zones. */
+/*
+ * A delegated name is in two zones. Unless the zone is part of the ID, an
+ * update in the child that one target misses would make updates of that name
+ * fail in the parent.
+ * Test: test_remembered_versions, "another zone".
+ */
 static uint64_t
 make_id(const struct stamp_cache *cache, const struct txn *txn,
     const struct txn_name *name)
@@ -58,9 +63,21 @@ stamp_cache_has_newer(
 		uint64_t id = make_id(cache, txn, name);
 		const struct stamp_cache_entry *entry = find_entry(cache, id);
 
+		/*
+		 * The only target with an update is restored, and a pass then
+		 * finds all copies equal. That version is gone, and must not
+		 * make updates of the name fail in every later outage.
+		 * Test: test_remembered_versions, "converged since".
+		 */
 		if (entry->id != id || entry->at_us < converged_us)
 			continue;
-		/* The count is in shared memory, and so is not trusted. */
+		/*
+		 * B misses updates of two types, and gets only the later one
+		 * before A goes down. By its newest version alone, B would seem
+		 * complete, so each type is compared. The count is in shared
+		 * memory, and so is not trusted.
+		 * Test: test_remembered_versions, "an older type".
+		 */
 		for (i = 0; i < entry->stamp.count && i < STAMP_TYPES_MAX;
 		     i++) {
 			if (entry->stamp.versions[i] >

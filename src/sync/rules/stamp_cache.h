@@ -14,7 +14,7 @@
 #define STAMP_CACHE_SETS 8192
 #define STAMP_CACHE_WAYS 8
 
-/* Zeroed before use, except for the key. */
+/* A set-associative table of stamps. Zeroed before use, except for the key. */
 struct stamp_cache {
 	uint64_t key[2]; /* random */
 	struct stamp_cache_entry {
@@ -24,7 +24,8 @@ struct stamp_cache {
 	} entries[STAMP_CACHE_SETS][STAMP_CACHE_WAYS];
 };
 
-/* Stores the new stamps of an update, and evicts the oldest entries. */
+/* Stores the new stamps of an update, and evicts the oldest entries of full
+ * sets (doc/design/SYNC.md 2, rule 3). */
 void stamp_cache_store(
     struct stamp_cache *cache, const struct txn *txn, uint64_t now_us);
 /* Returns whether a stored version of one of the update's names is higher than

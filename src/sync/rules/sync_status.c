@@ -1,6 +1,13 @@
 /* SPDX-License-Identifier: ISC */
 #include "sync/rules/sync_status.h"
 
+/* How suitable a target is for queries. Lower is better. */
+#define RANK_IN_SYNC 0
+#define RANK_FEW_DIFFERENCES 1
+#define RANK_UNVERIFIED 2 /* plus the time of its last miss */
+#define RANK_NEVER_VERIFIED (UINT64_MAX / 2) /* plus that time, too */
+#define RANK_WORST UINT64_MAX
+
 enum sync_state
 sync_status_state(const struct sync_status *status)
 {
@@ -8,26 +15,44 @@ sync_status_state(const struct sync_status *status)
 			    status->missed_us >= status->unchanged_us;
 	uint32_t state = status->state;
 
-	if (state > SYNC_FAILED || (state < SYNC_BEHIND && is_withdrawn))
+	if (state > SYNC_FAILED)
+		return SYNC_UNVERIFIED; /* shared memory is not trusted */
+	/*
+	 * A pass transfers the zone, B then misses an update, and the pass
+	 * publishes "in sync". So a result holds only if the last miss came
+	 * before the start of its pass.
+	 * Test: test_miss_withdraws_the_result.
+	 */
+	if (is_withdrawn && (state == SYNC_IN_SYNC || state == SYNC_CONFLICT))
 		return SYNC_UNVERIFIED;
 	return (enum sync_state)state;
 }
 
-/* Lower is better. Of unverified targets, those that were in sync before come
- * first, and then the one whose last miss is oldest. */
 static uint64_t
 rank(const struct sync_status *status)
 {
 	switch (sync_status_state(status)) {
 	case SYNC_IN_SYNC:
-		return status->hints > 0;
+		/*
+		 * A client adds a record, and then queries it. A target whose
+		 * hint is still queued would deny that the record exists.
+		 * Test: test_target_with_hints_is_second_best.
+		 */
+		return status->hints > 0 ? RANK_FEW_DIFFERENCES : RANK_IN_SYNC;
 	case SYNC_CONFLICT:
-		return 1;
+		return RANK_FEW_DIFFERENCES;
 	case SYNC_UNVERIFIED:
-		return 2 + status->missed_us +
-		       (status->verified_s == 0 ? UINT64_MAX / 2 : 0);
+		/*
+		 * An operator adds an empty server, and the reload makes all
+		 * targets unverified. Queries must go to one that was in sync
+		 * before, and that has gone longest without a miss.
+		 * Test: test_best_targets_of_innermost_zone.
+		 */
+		if (status->verified_s == 0)
+			return RANK_NEVER_VERIFIED + status->missed_us;
+		return RANK_UNVERIFIED + status->missed_us;
 	default:
-		return UINT64_MAX;
+		return RANK_WORST;
 	}
 }
 
@@ -36,7 +61,7 @@ sync_status_best(const struct sync_status *table, const struct conf *conf,
     const struct name *name, target_set targets)
 {
 	const struct name *zone = zone_set_find(&conf->sync_zones, name);
-	uint64_t lowest = UINT64_MAX;
+	uint64_t lowest = RANK_WORST;
 	target_set best = TARGETS_EMPTY;
 	size_t t;
 
@@ -44,13 +69,13 @@ sync_status_best(const struct sync_status *table, const struct conf *conf,
 		return targets;
 	table += (size_t)(zone - conf->sync_zones.names) * conf->ntargets;
 	TARGETS_FOREACH (t, targets) {
-		uint64_t r = rank(&table[t]);
+		uint64_t own = rank(&table[t]);
 
-		if (r < lowest) {
-			lowest = r;
+		if (own < lowest) {
+			lowest = own;
 			best = TARGETS_EMPTY;
 		}
-		if (r == lowest)
+		if (own == lowest)
 			targets_add(&best, t);
 	}
 	return best;
@@ -99,6 +124,12 @@ sync_status_writable(const struct sync_status *table, const struct conf *conf,
 		if (status[t].known.purged >= known.purged)
 			known = load_marker(&status[t].known);
 	}
+	/*
+	 * A target refuses transfers, so no pass has read its marker. Updates
+	 * query the marker, and work. If the target counted as unmarked, the
+	 * status would claim that they fail.
+	 * Test: test_target_without_a_stored_marker_is_writable.
+	 */
 	if (targets_is_empty(stored))
 		return read;
 	(void)marker_max(markers, stored, &top);

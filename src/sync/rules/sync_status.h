@@ -29,7 +29,7 @@
 
 #define SYNC_REASON_SIZE 768
 
-/* The transitions are listed at the top of this file. */
+/* The state of one zone on one target (doc/design/SYNC.md 6). */
 enum sync_state {
 	SYNC_UNVERIFIED, /* not compared since it may have missed an update */
 	SYNC_IN_SYNC,
@@ -43,29 +43,28 @@ struct shared_marker {
 	_Atomic uint64_t lineage, synced, purged;
 };
 
-/* An entry; the table has conf->ntargets of them for each of conf->sync_zones,
- * and starts zeroed. Times in microseconds are those of mono_us(). */
+/*
+ * The status of one zone on one target. A table has conf->ntargets entries for
+ * each of conf->sync_zones, and starts zeroed. Times in microseconds are those
+ * of mono_us().
+ */
 struct sync_status {
 	_Atomic uint32_t state; /* enum sync_state, set by a pass */
-	_Atomic uint32_t has_marker; /* not 0: a pass has set the next two */
+	_Atomic uint32_t has_marker; /* not 0: marker and known are set */
 	struct shared_marker marker; /* the target's own */
 	struct shared_marker known; /* see marker_classify() */
-	/* Not 0: it is the edit source, with the right to edit
-	 * (sync/rules/edit.h).
-	 */
+	/* Not 0: the target is the edit source, and has the right to edit. */
 	_Atomic uint32_t has_edit_right;
 	_Atomic uint32_t pending; /* number of names to be repaired */
 	/* Updates applied only elsewhere since the last comparison. */
 	_Atomic uint32_t missed_updates;
-	_Atomic uint32_t
-	    hints; /* updates queued for it: worker/update/handoff.h */
+	_Atomic uint32_t hints; /* number queued: worker/update/handoff.h */
 	_Atomic uint32_t conflicts; /* number of names in conflict */
 	_Atomic uint64_t repaired; /* total number of names repaired */
 	_Atomic uint64_t pass_us; /* start of the last pass that has ended */
-	/* When serials and markers were last found unchanged since that
-	 * pass. */
+	/* When serials and markers were last found as they were at pass_us. */
 	_Atomic uint64_t unchanged_us;
-	_Atomic uint64_t superseded_us; /* a pass replaces the earlier hints */
+	_Atomic uint64_t superseded_us; /* a pass replaces hints before this */
 	_Atomic uint64_t missed_us; /* last missed update or lost connection */
 	_Atomic uint64_t verified_s; /* Unix time when last in sync; 0: never */
 	/* The highest SOA serial seen, if has_serial is not 0. */
@@ -76,18 +75,23 @@ struct sync_status {
 /* Returns the current state: IN_SYNC and CONFLICT become UNVERIFIED if the
  * target missed an update or lost a connection after the last pass began. */
 enum sync_state sync_status_state(const struct sync_status *status);
-/* Returns the subset of targets (bit masks) with the best state for the
- * innermost synced zone that contains name: IN_SYNC without hints, then
- * with hints or CONFLICT, then UNVERIFIED, then any other. Returns targets if
- * there is no such zone. */
+/*
+ * Returns those of the targets that have the best state for the innermost
+ * synced zone that contains name: IN_SYNC without hints, then with hints or
+ * CONFLICT, then UNVERIFIED, then any other. Returns targets if there is no
+ * such zone.
+ */
 target_set sync_status_best(const struct sync_status *table,
     const struct conf *conf, const struct name *name, target_set targets);
 /* Stores the marker of a target, and the lineage and floor of its zone. */
 void sync_status_set_marker(struct sync_status *status,
     const struct marker *marker, const struct marker *known);
-/* Returns the targets whose copies of a synced zone would take an update, by
- * their stored markers. read and enabled are as for marker_classify(). A target
- * without a stored marker is assumed to be like the others. */
+/*
+ * Returns those of the targets in read whose copies of a synced zone would take
+ * an update, by their stored markers (doc/design/SYNC.md 2, rule 2). enabled
+ * has the zone's targets that are not disabled. A target without a stored
+ * marker is assumed to be like the others.
+ */
 target_set sync_status_writable(const struct sync_status *table,
     const struct conf *conf, const struct name *zone, target_set read,
     target_set enabled);

@@ -5,6 +5,9 @@
 
 #include "lib/request/acl.h"
 
+/* txn_name.types gives this version to the types that it lists. */
+#define PLACEHOLDER_VERSION 1
+
 static const struct outcome no_result = {.class = OUTCOME_PENDING};
 
 bool
@@ -23,15 +26,27 @@ void
 txn_add_record(const struct txn *txn, struct txn_name *name,
     enum msg_section section, const struct rr *rr)
 {
-	/* An RRset that is required by value, such as a DHCID, gets the version
-	 * too, so it stays with the records it protects. */
-	if (section == MSG_UPDATE)
+	if (section == MSG_UPDATE) {
 		name->is_updated = true;
-	else if (rr->class != CLASS_IN ||
-		 !acl_allows_type(txn->req, &rr->owner, rr->type))
-		return;
-	if (!version_raise(&name->types, rr->type, 1))
-		(void)version_raise(&name->types, TYPE_ANY, 1);
+	} else {
+		/*
+		 * During a partition, a second client takes a name on B, and
+		 * its owner then renews it on A. The renewal only requires the
+		 * DHCID (RFC 2136 2.4.2). Unless such an RRset gets the version
+		 * too, the repair combines A's address with B's DHCID.
+		 * Test: test_types_that_get_the_version, "required by value".
+		 */
+		if (rr->class != CLASS_IN)
+			return;
+		/*
+		 * A key that may not write a type could otherwise give its old
+		 * records a new version, and so undo another key's update.
+		 * Test: test_types_that_get_the_version, "not the key's type".
+		 */
+		if (!acl_allows_type(txn->req, &rr->owner, rr->type))
+			return;
+	}
+	version_raise_or_widen(&name->types, rr->type, PLACEHOLDER_VERSION);
 }
 
 unsigned
@@ -56,6 +71,11 @@ txn_begin_read(struct txn *txn)
 	txn->failed = txn->unparsed = TARGETS_EMPTY;
 	txn->guards_failed = targets_without(txn->guards_failed, txn->suspects);
 	txn->unchanged |= txn->suspects;
+	/*
+	 * This read tests only the guards of a suspect. If its earlier result
+	 * were discarded, the dispute would vanish, and the update be written.
+	 * Test: test_rejection_stands_unless_guards_fail.
+	 */
 	TARGETS_FOREACH (t, targets_without(txn->req->targets, txn->suspects))
 		txn->dry_runs[t] = no_result;
 }
@@ -74,9 +94,11 @@ txn_build_query(const struct txn *txn, const struct txn_name *name,
 }
 
 /*
- * In an unmarked zone a wildcard may answer both queries (RFC 4592). So a
- * record that does not parse counts as absent here; the guard, to which
- * wildcards do not apply, fails if it really exists.
+ * Sync is turned on for a zone with a wildcard, which answers both queries
+ * until the marker exists (RFC 4592). If those answers were errors, all updates
+ * would fail meanwhile. So a record that does not parse counts as absent. The
+ * guard, to which wildcards do not apply, fails if the record really exists.
+ * Test: test_holders_are_identified, "wildcard".
  */
 void
 txn_store_response(struct txn *txn, struct txn_name *name, size_t target,
@@ -119,7 +141,14 @@ classify_copies(struct txn *txn, target_set targets, target_set enabled,
 	    marker_classify(txn->markers, targets, enabled, known);
 	size_t t;
 
-	txn->valid = copies.current | copies.joining | copies.writable;
+	txn->valid = marker_select(&copies, COPY_CURRENT) |
+		     marker_select(&copies, COPY_JOINING) | copies.writable;
+	/*
+	 * No wildcard answers below a marker, so somebody has damaged this
+	 * stamp. Its target would pass for a holder, and fail the guards of
+	 * every attempt.
+	 * Test: test_holders_are_identified, "malformed".
+	 */
 	TARGETS_FOREACH (t, txn->unparsed) {
 		if (marker_exists(&txn->markers[t]))
 			targets_remove(&txn->valid, t);
@@ -128,39 +157,70 @@ classify_copies(struct txn *txn, target_set targets, target_set enabled,
 	txn->top = copies.top;
 }
 
-/* The versions of a joining copy count, although it is no holder: it may have
- * lost only its marker, and have an update that the others are missing. */
+/* Sets a name's stamp to its highest versions, and removes the targets that
+ * lack them from txn->holders and txn->applied. */
+static void
+compare_versions(struct txn *txn, struct txn_name *name)
+{
+	struct stamp held[CONF_TARGETS_MAX];
+	bool is_superseded;
+	size_t t;
+
+	/*
+	 * Only A gets an update, and A then loses its marker. A is no holder
+	 * now, but its versions count, or else B would decide about the next
+	 * update by outdated records.
+	 * Test: test_holders_are_identified, "only a joining copy has the
+	 * update".
+	 */
+	TARGETS_FOREACH (t, txn->valid)
+		held[t] = version_held(
+		    &name->stored[t], txn->markers[t].synced, txn->top.purged);
+	/*
+	 * A has updates of nine types, and B of a tenth. The truncated maximum
+	 * equals A's stamp, although A lacks B's update.
+	 * Test: test_holders_are_identified, "ten types".
+	 */
+	if (!version_max_stamps(held, txn->valid, &name->stamp))
+		txn->holders = TARGETS_EMPTY;
+	/*
+	 * A has applied our write, but another mux has written a higher version
+	 * to B. A pass will replace ours, so it must not be acknowledged.
+	 * Test: test_holders_are_identified, "race lost".
+	 */
+	is_superseded = version_newest(&name->stamp) != txn->version;
+	TARGETS_FOREACH (t, txn->writable) {
+		bool has_our_write = version_newest(&held[t]) == txn->version;
+
+		if (!version_stamps_equal(&held[t], &name->stamp))
+			targets_remove(&txn->holders, t);
+		if (name->is_updated && (is_superseded || !has_our_write))
+			targets_remove(&txn->applied, t);
+	}
+}
+
 void
 txn_find_holders(struct txn *txn, target_set targets, target_set enabled,
     const struct marker *known)
 {
-	struct stamp held[CONF_TARGETS_MAX];
+	/*
+	 * A message with only prerequisites writes no stamp. After a failed
+	 * guard, every target would seem to have applied it, and the client
+	 * would get NOERROR although its prerequisites may fail by now.
+	 * Test: test_types_that_get_the_version, "only prerequisites".
+	 */
+	bool has_written = txn->version != VERSION_NONE &&
+			   txn->req->msg.counts[MSG_UPDATE] > 0;
 	struct txn_name *name;
-	size_t t;
 
 	assert(targets_contain_all(txn->req->targets, enabled));
 	classify_copies(
 	    txn, targets_without(targets, txn->failed), enabled, known);
 	txn->missing = targets_without(enabled, txn->valid);
 	txn->holders = txn->writable;
-	txn->applied = txn->version != 0 && txn->req->msg.counts[MSG_UPDATE] > 0
-			   ? txn->writable
-			   : 0;
-	for (name = txn->names; name != NULL; name = name->next) {
-		TARGETS_FOREACH (t, txn->valid)
-			held[t] = version_held(&name->stored[t],
-			    txn->markers[t].synced, txn->top.purged);
-		if (!version_max_stamps(held, txn->valid, &name->stamp))
-			txn->holders = TARGETS_EMPTY;
-		TARGETS_FOREACH (t, txn->writable) {
-			if (!version_stamps_equal(&held[t], &name->stamp))
-				targets_remove(&txn->holders, t);
-			if (name->is_updated &&
-			    (version_newest(&held[t]) != txn->version ||
-				version_newest(&name->stamp) != txn->version))
-				targets_remove(&txn->applied, t);
-		}
-	}
+	txn->applied = has_written ? txn->writable : TARGETS_EMPTY;
+	for (name = txn->names; name != NULL; name = name->next)
+		compare_versions(txn, name);
 }
 
 static bool
@@ -180,8 +240,11 @@ is_unexpectedly_behind(const struct txn *txn, const struct txn_view *view)
 
 /*
  * Returns whether to send a deletion although there are too few holders. A
- * target that refuses a record stays behind until that record is deleted. The
- * client is confirmed only after a pass has repaired enough targets.
+ * accepts a record that B's policy refuses, so B is never a holder of that name
+ * again. With "all", every further update would fail, including the deletion
+ * that removes the cause. The client is confirmed only after a pass has
+ * repaired enough targets.
+ * Test: test_step_after_a_read, "deletion unblocks the repair".
  */
 static bool
 deletion_unblocks_repair(const struct txn *txn, const struct txn_view *view)
@@ -190,20 +253,26 @@ deletion_unblocks_repair(const struct txn *txn, const struct txn_view *view)
 	bool is_unconditional_deletion =
 	    forms->prereqs == 0 && (forms->updates & UPDATE_ADD) == 0;
 
+	/*
+	 * A second write would raise the version while the pass repairs B. And
+	 * until a pass has found B behind, another mux's write may merely be on
+	 * its way there.
+	 * Tests: test_step_after_a_read, "but only once" and "and not before a
+	 * pass".
+	 */
 	return is_unconditional_deletion && txn->attempts == 0 &&
 	       !targets_is_empty(txn->holders) &&
 	       !is_unexpectedly_behind(txn, view);
 }
 
 static struct txn_step
-step(enum txn_action action, target_set targets)
+step(enum txn_action action)
 {
-	return (struct txn_step){action, targets};
+	return (struct txn_step){.action = action};
 }
 
-/* Returns the holder with the right to edit as a set, or the empty set unless
- * there is exactly one. */
-static target_set
+/* Returns the target with the right to edit, or TARGET_NONE. */
+static size_t
 find_edit_source(const struct txn *txn)
 {
 	target_set entitled = TARGETS_EMPTY;
@@ -213,7 +282,13 @@ find_edit_source(const struct txn *txn)
 		if (txn->markers[t].has_edit_right)
 			targets_add(&entitled, t);
 	}
-	return targets_count(entitled) == 1 ? entitled & txn->holders : 0;
+	/*
+	 * Two muxes have given the right to different targets. If either one
+	 * decided, a client could overwrite an edit of the other.
+	 * Test: test_step_after_a_read, "the right is contested".
+	 */
+	return targets_count(entitled) == 1 ? targets_first(entitled)
+					    : TARGET_NONE;
 }
 
 /* Returns the step for an update that has enough holders to be written. */
@@ -222,38 +297,79 @@ evaluate_dry_runs(const struct txn *txn, unsigned required)
 {
 	const struct outcome *results = txn->dry_runs;
 	target_set cached = txn->guards_failed & txn->unchanged;
-	target_set accepted = aggregate_in_class(
-	    results, targets_without(txn->holders, cached), OUTCOME_APPLIED);
-	target_set rejected = aggregate_in_class(results,
-	    targets_without(txn->holders, cached), OUTCOME_PREREQUISITE);
+	target_set trusted = targets_without(txn->holders, cached);
+	target_set accepting =
+	    aggregate_in_class(results, trusted, OUTCOME_APPLIED);
+	target_set rejecting =
+	    aggregate_in_class(results, trusted, OUTCOME_PREREQUISITE);
 	target_set failed =
 	    aggregate_in_class(results, txn->holders, OUTCOME_REFUSED) |
 	    aggregate_in_class(results, txn->holders, OUTCOME_FAILED);
-	target_set source = find_edit_source(txn);
-	bool is_disputed = !targets_is_empty(rejected) && accepted != 0;
+	size_t source = find_edit_source(txn);
+	bool is_disputed =
+	    !targets_is_empty(rejecting) && !targets_is_empty(accepting);
 
-	/* A dry run counts only if it is about the versions that were read.
-	 * A restored PowerDNS, for one, still answers queries from its
-	 * cache. */
-	if (is_disputed && txn->suspects == 0)
-		return step(TXN_READ, rejected | accepted);
-	/* Only a later read tells a cache from a concurrent write. */
+	/*
+	 * The database of a running PowerDNS is restored. It still answers for
+	 * the stamps from its cache, and so passes for a holder, but its dry
+	 * run sees the old records. A valid renewal would be refused. So test
+	 * the guards of both sides first, which no cache can answer.
+	 * Test: test_dry_run_is_ignored_if_queries_are_cached.
+	 */
+	if (is_disputed && targets_is_empty(txn->suspects))
+		return (struct txn_step){
+		    .action = TXN_READ, .suspects = rejecting | accepting};
+	/*
+	 * A suspect's guards have failed. Either it answers from a cache, or a
+	 * pass or another mux has just written there. If we ignored a real
+	 * rejection, the update would replace the records that caused it. Read
+	 * once more: a write changes what we see, and a cache does not.
+	 * Test: test_rejection_stands_if_the_marker_has_changed.
+	 */
 	if (targets_overlap(txn->suspects, txn->guards_failed))
-		return step(TXN_READ, 0);
-	if (targets_overlap(rejected, source))
-		return step(TXN_REJECTED, source);
-	if (!targets_is_empty(rejected) && !is_disputed)
-		return step(TXN_REJECTED, rejected);
-	/* One holder's RCODE would send an RFC 4703 client to its next step,
-	 * which the other holder rejects, and so on without end. */
-	if (is_disputed && !targets_overlap(accepted, source))
-		return step(TXN_CONFLICT, 0);
+		return step(TXN_READ);
+	/*
+	 * An operator has just added the name on the source, and a client asks
+	 * for it. The client gets the RCODE that all targets will give once the
+	 * edit has been copied.
+	 * Test: test_step_after_a_read, "the edit source rejects".
+	 */
+	if (targets_contain(rejecting, source))
+		return (struct txn_step){
+		    .action = TXN_REJECTED, .rejecting = targets_only(source)};
+	if (!targets_is_empty(rejecting) && !is_disputed)
+		return (struct txn_step){
+		    .action = TXN_REJECTED, .rejecting = rejecting};
+	/*
+	 * After an edit only A has the name, and no source decides. A rejects
+	 * Kea's request to add the name, and B its request to replace it (RFC
+	 * 4703 5.3). With those RCODEs, Kea would start again without end.
+	 * Test: test_step_after_a_read, "they disagree again".
+	 */
+	if (is_disputed && !targets_contain(accepting, source))
+		return step(TXN_CONFLICT);
+	/*
+	 * With "all", B refuses or fails the dry run. The client will get an
+	 * error, so a write to A would only make the copies differ.
+	 * Test: test_step_after_a_read, "refused by one of all".
+	 */
 	if (!targets_is_empty(failed) &&
 	    !has_quorum(targets_without(txn->holders, failed), required))
-		return step(TXN_AGGREGATE, 0);
+		return step(TXN_AGGREGATE);
+	/*
+	 * Another mux keeps writing the name, or a target fails all guards. The
+	 * update would load the targets until its time runs out.
+	 * Test: test_step_after_a_read, "contention".
+	 */
 	if (txn->attempts == TXN_ATTEMPTS_MAX)
-		return step(TXN_CONTENDED, 0);
-	return step(TXN_WRITE, targets_without(txn->holders, rejected));
+		return step(TXN_CONTENDED);
+	/*
+	 * The operator has deleted the name on the source, but B still has it.
+	 * B would reject each write, so it gets the update from a pass.
+	 * Test: test_step_after_a_read, "the edit source accepts".
+	 */
+	return (struct txn_step){.action = TXN_WRITE,
+	    .recipients = targets_without(txn->holders, rejecting)};
 }
 
 /*
@@ -266,20 +382,39 @@ struct txn_step
 txn_after_read(const struct txn *txn, const struct txn_view *view)
 {
 	assert(view->required > 0);
-	assert(targets_contain_all(txn->writable, txn->holders));
+	assert(targets_contain_all(txn->valid, txn->writable));
+	assert(targets_contain_all(txn->writable, txn->holders | txn->applied));
+	assert(!targets_overlap(txn->valid, txn->failed | txn->missing));
+
+	/*
+	 * The network duplicates our write, and we see only the rejection of
+	 * the duplicate. The dry runs now fail because of our own records, and
+	 * the client would get YXDOMAIN for the name that it was just given.
+	 * Test: test_step_after_a_read, "own write is found".
+	 */
 	if (has_quorum(txn->applied, view->required))
-		return step(TXN_CONFIRMED, 0);
-	if (!has_quorum(txn->writable, view->required) || view->is_stale)
-		return step(TXN_STALE, 0);
+		return step(TXN_CONFIRMED);
+	if (!has_quorum(txn->writable, view->required))
+		return step(TXN_STALE);
+	/*
+	 * A client gets a name while B is down. Then A fails and B returns. B
+	 * would give the same name to a second client.
+	 * Test: test_step_after_a_read, "newer version is down".
+	 */
+	if (view->is_stale)
+		return step(TXN_STALE);
 
 	if (!has_quorum(txn->holders, view->required)) {
 		if (!deletion_unblocks_repair(txn, view))
-			return step(TXN_WAIT, 0);
+			return step(TXN_WAIT);
 	} else if (view->may_wait && is_unexpectedly_behind(txn, view)) {
-		/* Another mux's update may be in flight to that target. If it
-		 * were left out, no guard there would stop that mux's next
-		 * update from superseding this one. */
-		return step(TXN_WAIT, 0);
+		/*
+		 * Another mux's update has reached A, and is in flight to B. If
+		 * we wrote to A alone, no guard on B would stop that mux's next
+		 * update from superseding ours, which it has never seen.
+		 * Test: test_step_after_a_read, "another mux may be writing".
+		 */
+		return step(TXN_WAIT);
 	}
 	return evaluate_dry_runs(txn, view->required);
 }
@@ -291,23 +426,39 @@ txn_after_write(const struct txn_results *results, unsigned required)
 	    results->outcomes, results->sent, OUTCOME_PREREQUISITE);
 
 	assert(required > 0);
-	/* A guard may have failed, or a duplicate of this write may have been
-	 * applied. The next read shows that, or else its dry run shows that the
-	 * client's prerequisite has failed. */
+	assert(targets_contain_all(results->sent, results->applied));
+	/*
+	 * Two muxes race for a name: A applies our write, and B rejects it.
+	 * Even YXDOMAIN can hide a failed guard, because servers compare values
+	 * last (RFC 2136 3.2.5). The loser must not be acknowledged, and only
+	 * another read shows who that is.
+	 * Test: test_step_after_a_write, "+y".
+	 */
 	if (!targets_is_empty(rejected))
-		return step(TXN_READ, 0);
-	/* The others get it from a pass, and a later read shows that. */
+		return step(TXN_READ);
+	/*
+	 * The write went to too few targets on purpose, because the source has
+	 * overruled B, or to unblock a repair. The client would get an error,
+	 * although a pass is about to bring the write to the others.
+	 * Test: test_step_after_a_write, "+".
+	 */
 	if (!has_quorum(results->sent, required))
-		return step(TXN_READ, 0);
+		return step(TXN_READ);
 	if (has_quorum(results->applied, required))
-		return step(TXN_CONFIRMED, 0);
-	return step(TXN_AGGREGATE, 0);
+		return step(TXN_CONFIRMED);
+	return step(TXN_AGGREGATE);
 }
 
 /* Returns the version that the next one must exceed. */
 static uint64_t
 highest_seen(const struct txn *txn)
 {
+	/*
+	 * After a clock has been ahead, so is SYNCED, and a write below it
+	 * could vanish under the floor. Our previous attempt may be on a target
+	 * that was not read this time, and must lose against this one.
+	 * Test: test_version_exceeds_all_seen.
+	 */
 	uint64_t seen = version_max(txn->top.synced, txn->version);
 	const struct txn_name *name;
 
@@ -325,12 +476,15 @@ txn_choose_version(struct txn *txn, uint64_t now_ms, uint32_t random)
 	txn->attempts++;
 	txn->version = version_next(now_ms, highest_seen(txn), random);
 	for (name = txn->names; name != NULL; name = name->next) {
-		for (i = 0; name->is_updated && i < name->types.count; i++) {
-			if (!version_raise(&name->stamp, name->types.types[i],
-				txn->version))
-				(void)version_raise(
-				    &name->stamp, TYPE_ANY, txn->version);
-		}
+		for (i = 0; name->is_updated && i < name->types.count; i++)
+			version_raise_or_widen(
+			    &name->stamp, name->types.types[i], txn->version);
+		/*
+		 * A key that is limited to one type updates a name whose stamp
+		 * is full. A version for all types would let its write replace
+		 * RRsets of other types on a target that has missed it.
+		 * Test: test_types_that_get_the_version, "tenth type denied".
+		 */
 		if (version_of(&name->stamp, TYPE_ANY) == txn->version &&
 		    !name->may_delete)
 			return false;
@@ -405,7 +559,12 @@ txn_build_dry_run(
 void
 txn_store_dry_run(struct txn *txn, size_t target, const struct outcome *outcome)
 {
-	/* A suspect's first result stands unless its guards fail. */
+	/*
+	 * B has rejected the client's prerequisites, and now accepts its
+	 * guards. Stored as its result, that would pass for consent to the
+	 * update. So a suspect's first result stands unless its guards fail.
+	 * Test: test_rejection_stands_unless_guards_fail.
+	 */
 	if (!targets_contain(txn->suspects, target)) {
 		txn->dry_runs[target] = *outcome;
 	} else if (outcome->class == OUTCOME_PREREQUISITE) {
@@ -447,7 +606,12 @@ txn_build_hint(const struct txn *txn, size_t holder, size_t target,
 {
 	struct marker marker = txn->markers[holder];
 
-	/* A source that was not read most likely has the right to edit. */
+	/*
+	 * The source is down, and B applies the write. With B's marker in its
+	 * guard, each hint would fail on the source, whose marker has the flag.
+	 * A source that was not read most likely has the right to edit.
+	 * Test: test_hint_requires_the_flag_of_its_target.
+	 */
 	if (targets_contain(txn->valid, target))
 		marker.has_edit_right = txn->markers[target].has_edit_right;
 	else

@@ -25,38 +25,43 @@ struct txn_name {
 	struct name_hash hash;
 	bool is_updated;
 	bool may_delete; /* the client's key may delete the whole name */
-	/* The set of RR types that get the new version; .versions is dummy. */
+	/* The RR types that get the new version; .versions is not used. */
 	struct stamp types;
 	struct stamp stamp; /* the new stamp */
 	/* The stamp read from each target; the caller's array. */
 	struct stamp *stored;
 };
 
-/* Zeroed before use, except for req. Sets of targets are bit masks. */
+/* The transaction of one update. Zeroed before use, except for req. */
 struct txn {
 	const struct request *req;
 	struct txn_name *names;
 	unsigned nnames;
-	/* Holders that disagreed about the prerequisites. For one read, their
-	 * dry run tests only the guards. The caller sets this. */
+	/*
+	 * Holders that disagreed about the prerequisites. For one read, their
+	 * dry run tests only the guards. The caller copies txn_step.suspects.
+	 */
 	target_set suspects;
 	/* Of the present and former suspects: those whose guards have failed,
 	 * and those whose marker and stamps have read the same ever since the
 	 * dispute. A target in both sets answers queries from a cache. */
 	target_set guards_failed, unchanged;
 	unsigned attempts; /* number of versions chosen */
-	uint64_t version; /* version chosen for the last attempt; 0: none */
+	uint64_t version; /* of the last attempt, or VERSION_NONE */
 	struct marker markers[CONF_TARGETS_MAX];
 
-	/* Results of the last read, as sets of targets. */
+	/* Results of the last read. The two sets may overlap. */
 	target_set failed; /* no usable response */
 	target_set unparsed; /* a stamp is invalid, or comes from a wildcard */
 	/* By target; OUTCOME_PENDING without a response, or a dry run. */
 	struct outcome dry_runs[CONF_TARGETS_MAX];
 
-	/* Results of txn_find_holders(). */
-	target_set valid; /* set of targets whose metadata is accepted */
-	target_set writable; /* those of them that take updates */
+	/*
+	 * Results of txn_find_holders(). valid contains writable, and that
+	 * contains holders and applied. No valid target is failed or missing.
+	 */
+	target_set valid; /* their marker and stamps are accepted */
+	target_set writable; /* they take updates */
 	target_set missing; /* enabled, but not valid */
 	target_set holders;
 	/* Targets that have the last attempt's version, still the highest. */
@@ -76,7 +81,7 @@ struct txn_view {
 	bool is_stale;
 };
 
-/* The responses to a write. */
+/* The responses to a write. sent contains applied. */
 struct txn_results {
 	const struct outcome *outcomes; /* by target */
 	target_set sent;
@@ -85,36 +90,40 @@ struct txn_results {
 
 /* What the caller does next. */
 enum txn_action {
-	TXN_READ, /* read again at once; the targets are the suspects */
+	TXN_READ, /* read again at once */
 	TXN_WAIT, /* read again after a delay, while a pass repairs the names */
-	TXN_WRITE, /* choose a version, and send the update to the targets */
+	TXN_WRITE, /* choose a version, and send the update */
 
 	/* These end the transaction. */
 	TXN_CONFIRMED, /* enough targets have applied the update */
-	TXN_REJECTED, /* the targets have rejected the client's prerequisites */
+	TXN_REJECTED, /* the client's prerequisites have failed */
 	TXN_CONFLICT, /* the holders disagree about the prerequisites */
 	TXN_AGGREGATE, /* the confirmation strategy selects the RCODE */
 	TXN_STALE, /* too few targets have the current version */
 	TXN_CONTENDED /* the guards of every attempt have failed */
 };
 
-/* An action, and the set of targets that it refers to, if any. */
+/* The next step of a transaction. Each set is empty except for one action. */
 struct txn_step {
 	enum txn_action action;
-	target_set targets;
+	target_set suspects; /* TXN_READ tests their guards */
+	target_set recipients; /* TXN_WRITE sends them the update */
+	target_set rejecting; /* TXN_REJECTED returns their RCODE */
 };
 
-/* Adds an owner name; stored has one element for each target. Returns false
- * if libcrypto fails. */
+/* Adds an owner name to the transaction. The caller provides name, and stored
+ * with one element for each target. Returns false if libcrypto fails. */
 bool txn_add_name(struct txn *txn, struct txn_name *name,
     const struct name *owner, struct stamp *stored);
 /* Notes a record of the message, whose owner is name. */
 void txn_add_record(const struct txn *txn, struct txn_name *name,
     enum msg_section section, const struct rr *rr);
 
-/* Returns the number of queries per target in a read. */
+/* Returns the number of queries per target in a read: one for the marker, and
+ * one for each name's stamp. */
 unsigned txn_count_queries(const struct txn *txn);
-/* Returns that number, plus one for a dry run if there are prerequisites. */
+/* Returns the number of requests per target in a read: the queries, and a dry
+ * run if the update has prerequisites. */
 unsigned txn_count_requests(const struct txn *txn);
 /* Discards the results of the previous read. */
 void txn_begin_read(struct txn *txn);
@@ -122,12 +131,18 @@ void txn_begin_read(struct txn *txn);
  * buf (DNS_MSG_MAX bytes). */
 void txn_build_query(const struct txn *txn, const struct txn_name *name,
     uint8_t *buf, struct request *query);
-/* Stores a target's authenticated response to that query; len is 0 if there was
- * none. */
+/*
+ * Stores a target's authenticated response to the query for the stamp of name,
+ * or for the marker if name is NULL. len is 0 if there was no response. Unless
+ * the response is usable, the target is added to txn->failed.
+ */
 void txn_store_response(struct txn *txn, struct txn_name *name, size_t target,
     const uint8_t *response, size_t len);
-/* Builds an UPDATE of only prerequisites in buf (DNS_MSG_MAX bytes). Returns
- * false if it is too large. */
+/*
+ * Builds a dry run in buf (DNS_MSG_MAX bytes): an UPDATE with only the client's
+ * prerequisites (RFC 2136 2.4), or for a suspect with only the guards. Returns
+ * false if it is too large.
+ */
 bool txn_build_dry_run(const struct txn *txn, size_t target, uint8_t *buf,
     struct request *dry_run);
 /* Stores the result of a target's dry run. */
@@ -136,27 +151,41 @@ void txn_store_dry_run(
 
 /*
  * Evaluates what was read from these targets, and sets each name's stamp to its
- * highest versions. The other arguments are those of marker_classify().
+ * highest versions (doc/design/SYNC.md 2, rules 1 and 2). enabled has the
+ * zone's targets that are not disabled. known has the lineage and the floor
+ * that passes have seen.
  */
 void txn_find_holders(struct txn *txn, target_set targets, target_set enabled,
     const struct marker *known);
-/* Returns the step that follows a read and txn_find_holders(). If it is
+/*
+ * Returns the step that follows a read and txn_find_holders(). If it is
  * TXN_REJECTED, TXN_CONFLICT or TXN_AGGREGATE, the targets' results are those
- * of the holders' dry runs. */
+ * of the holders' dry runs (doc/design/SYNC.md 2, rule 3).
+ */
 struct txn_step txn_after_read(
     const struct txn *txn, const struct txn_view *view);
-/* Returns the step that follows a write. required is as in struct txn_view. */
+/* Returns the step that follows a write, given the number of targets that must
+ * confirm it (doc/design/SYNC.md 2, rule 3). */
 struct txn_step txn_after_write(
     const struct txn_results *results, unsigned required);
-/* Chooses the version and raises the stamps to it. Returns false if a stamp
- * would have to cover types that the client's key may not change. */
+/*
+ * Chooses the version for a write at now_ms (Unix time), and raises the stamps
+ * to it. Returns false if a stamp would have to cover types that the client's
+ * key may not change (doc/design/SYNC.md 2, rule 3).
+ */
 bool txn_choose_version(struct txn *txn, uint64_t now_ms, uint32_t random);
-/* Builds the guarded UPDATE for a holder in buf (DNS_MSG_MAX bytes). Returns
- * false if it is too large. */
+/*
+ * Builds the UPDATE for a holder in buf (DNS_MSG_MAX bytes): the guards, the
+ * client's records and the new stamps (doc/design/SYNC.md 2, rule 3). Returns
+ * false if it is too large.
+ */
 bool txn_build_update(
     const struct txn *txn, size_t target, uint8_t *buf, struct request *update);
-/* Builds the UPDATE that holder got for a target that has missed it. Their
- * markers differ if one of them is the edit source. Otherwise as above. */
+/*
+ * Builds the UPDATE that holder got, for a target that has missed it, in buf
+ * (DNS_MSG_MAX bytes). is_edit_source refers to that target. Returns false if
+ * the message is too large (doc/design/SYNC.md 2, rule 4).
+ */
 bool txn_build_hint(const struct txn *txn, size_t holder, size_t target,
     bool is_edit_source, uint8_t *buf, struct request *update);
 /* Returns a description of an action, for the debug log. */

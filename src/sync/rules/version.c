@@ -3,8 +3,13 @@
 
 #include "lib/dns/dns.h"
 
-/* Edit versions have all of these bits set, and other new versions are even.
- * Stamps in existing zones can be odd without being edits. */
+/*
+ * Edit versions have all of these bits set, and other new versions are even.
+ * One bit is not enough, because earlier releases gave odd versions to leases.
+ * If the source lacked such a lease, it would seem to have deleted an earlier
+ * edit, and the lease would be removed everywhere.
+ * Test: test_source_lacks_a_version, "an odd version".
+ */
 #define EDIT_BITS UINT64_C(0xffff)
 #define ODD_BIT UINT64_C(1)
 
@@ -13,8 +18,14 @@ version_next(uint64_t now_ms, uint64_t seen, uint32_t random)
 {
 	uint64_t seen_ms = seen >> VERSION_RANDOM_BITS;
 
-	return VERSION_OF_MS(now_ms > seen_ms ? now_ms : seen_ms + 1) |
-	       (random % VERSION_OF_MS(1) & ~ODD_BIT);
+	/*
+	 * Another mux, whose clock is ahead, has written the name. With the
+	 * time of our clock, our later write would lose against that one.
+	 * Test: test_next_is_above_clock_and_seen.
+	 */
+	if (now_ms <= seen_ms)
+		now_ms = seen_ms + 1;
+	return VERSION_OF_MS(now_ms) | (random % VERSION_OF_MS(1) & ~ODD_BIT);
 }
 
 uint64_t
@@ -44,19 +55,19 @@ version_of(const struct stamp *stamp, uint16_t type)
 		if (stamp->types[i] == type || stamp->types[i] == TYPE_ANY)
 			return stamp->versions[i];
 	}
-	return 0;
+	return VERSION_NONE;
 }
 
 uint64_t
 version_newest(const struct stamp *stamp)
 {
-	return stamp->count > 0 ? stamp->versions[0] : 0;
+	return stamp->count > 0 ? stamp->versions[0] : VERSION_NONE;
 }
 
 bool
 version_raise(struct stamp *stamp, uint16_t type, uint64_t version)
 {
-	size_t i, n = 0;
+	size_t i, n = 0, nlisted;
 
 	if (version <= version_of(stamp, type))
 		return true;
@@ -68,10 +79,14 @@ version_raise(struct stamp *stamp, uint16_t type, uint64_t version)
 		stamp->types[n] = stamp->types[i];
 		stamp->versions[n++] = stamp->versions[i];
 	}
-	/* The last entry is reserved, so that ANY can always be raised. */
-	if (type != TYPE_ANY &&
-	    n - (n > 0 && stamp->types[n - 1] == TYPE_ANY) ==
-		STAMP_TYPES_MAX - 1)
+	/*
+	 * The last entry is reserved for ANY. Otherwise, after updates of ten
+	 * types, version_held() could not add the floor, and the name's other
+	 * RRsets would have no version.
+	 * Test: test_raise_keeps_stamps_canonical, "tenth type".
+	 */
+	nlisted = n > 0 && stamp->types[n - 1] == TYPE_ANY ? n - 1 : n;
+	if (type != TYPE_ANY && nlisted == STAMP_TYPES_MAX - 1)
 		return false;
 	stamp->count = (uint8_t)(n + 1);
 	for (; n > 0; n--) {
@@ -85,6 +100,13 @@ version_raise(struct stamp *stamp, uint16_t type, uint64_t version)
 	stamp->types[n] = type;
 	stamp->versions[n] = version;
 	return true;
+}
+
+void
+version_raise_or_widen(struct stamp *stamp, uint16_t type, uint64_t version)
+{
+	if (!version_raise(stamp, type, version))
+		(void)version_raise(stamp, TYPE_ANY, version);
 }
 
 bool
@@ -105,6 +127,14 @@ version_held(const struct stamp *stored, uint64_t synced, uint64_t floor)
 {
 	struct stamp held = *stored;
 
+	/*
+	 * A target is restored from before the floor. With the floor as their
+	 * version, its outdated records would be equal in age to the current
+	 * ones, and would never be repaired. But SYNCED alone is too high for a
+	 * current copy: a mux with a slow clock writes a version below SYNCED
+	 * to A, and B would seem to have that write.
+	 * Test: test_marker_counts_up_to_the_floor.
+	 */
 	(void)version_raise(&held, TYPE_ANY, version_min(synced, floor));
 	return held;
 }
@@ -117,7 +147,12 @@ version_max_stamps(
 	size_t t, i;
 
 	*best = (struct stamp){.count = 0};
-	/* ANY comes first, because it may make other entries unnecessary. */
+	/*
+	 * A has nine types and B a tenth, but C has deleted the whole name
+	 * since. Without C's ANY, which supersedes them, the types would
+	 * overflow the stamp. So ANY comes first.
+	 * Test: test_maximum_of_stamps.
+	 */
 	TARGETS_FOREACH (t, targets)
 		(void)version_raise(
 		    best, TYPE_ANY, version_of(&stamps[t], TYPE_ANY));

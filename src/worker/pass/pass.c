@@ -110,7 +110,7 @@ read_copies(struct run *run)
 	    "the bookkeeping record at _ddns-mux is malformed");
 	plan_classify(&run->plan, run->diff.markers, session->targets);
 	publish_markers(run, session->targets | run->diff.bad_markers);
-	fail_markers(run, run->plan.copies.unrelated,
+	fail_markers(run, marker_select(&run->plan.copies, COPY_UNRELATED),
 	    "its bookkeeping records come from an unrelated set of name "
 	    "servers");
 }
@@ -179,7 +179,7 @@ begin_filling(struct run *run)
 	target_set outdated = TARGETS_EMPTY;
 	size_t t;
 
-	TARGETS_FOREACH (t, plan->copies.joining) {
+	TARGETS_FOREACH (t, marker_select(&plan->copies, COPY_JOINING)) {
 		const struct marker *own = &run->diff.markers[t];
 		struct marker new = plan_join(plan, own, nonce);
 

@@ -177,7 +177,7 @@ describe_conflict(const struct publish *publish, size_t t, struct sbuf *text)
 	size_t other;
 
 	name_text(&owner, name);
-	if (targets_is_empty(finding->opponents)) {
+	if (finding->is_malformed) {
 		sbuf_addf(
 		    text, "%.140s has a malformed bookkeeping record", name);
 		add_commands(publish, targets_only(t), &owner, text);

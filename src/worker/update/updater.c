@@ -450,7 +450,7 @@ take_step(struct updater *updater, struct update *update, struct txn_step step)
 	case TXN_WRITE:
 		if (txn_choose_version(&update->txn, wall_ms(), arc4random()))
 			set_state(
-			    updater, update, UPDATE_WRITING, step.targets);
+			    updater, update, UPDATE_WRITING, step.recipients);
 		else
 			reject(updater, update, STAT_SYNC_TYPE_LIMIT,
 			    RCODE_REFUSED);
@@ -461,7 +461,7 @@ take_step(struct updater *updater, struct update *update, struct txn_step step)
 	case TXN_REJECTED:
 		decide(updater, update,
 		    aggregate_rcode(
-			KIND_OTHER, update->fanout.outcomes, step.targets));
+			KIND_OTHER, update->fanout.outcomes, step.rejecting));
 		break;
 	case TXN_CONFLICT:
 		reject(updater, update, STAT_SYNC_CONFLICT, RCODE_REFUSED);
@@ -529,7 +529,7 @@ end_read(struct updater *updater, struct update *update)
 			stamp_cache_has_newer(updater->setup.stamp_cache, txn,
 			    sync_converged_us(update->zone));
 	step = txn_after_read(txn, &view);
-	txn->suspects = step.action == TXN_READ ? step.targets : 0;
+	txn->suspects = step.suspects;
 	if (step.action == TXN_REJECTED || step.action == TXN_CONFLICT ||
 	    step.action == TXN_AGGREGATE)
 		adopt_dry_runs(updater, update);

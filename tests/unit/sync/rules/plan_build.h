@@ -20,6 +20,8 @@
 #define RESTORED MARKER(.synced = 10, .purged = 5)
 #define FILLING MARKER(.purged = FLOOR, .nonce = NONCE)
 #define UNRESOLVED MARKER(.synced = SYNCED, .purged = FLOOR, .nonce = NONCE)
+#define PROVISIONAL MARKER(.synced = SYNCED, .has_edit_right = true)
+#define FOREIGN {.lineage = 2, .synced = SYNCED, .purged = FLOOR}
 #define UNMARKED {.lineage = 0}
 #define DOWN {UNMARKED, "", NULL}
 /* clang-format on */
@@ -33,39 +35,51 @@ struct copy {
 /* The last pass, and what passes remember. */
 struct passes {
 	size_t source;
-	target_set uninterrupted;
+	target_set uninterrupted, disabled;
 	uint64_t now_us;
+	struct diff_baseline *baseline; /* or NULL */
 	struct diff diff;
 	struct plan plan;
 	struct edit_state edits;
 	target_set witnesses[CONF_TARGETS_MAX];
 };
 
+/* Transfers the copies into diff. Returns the targets that are not down. */
+static inline target_set
+transfer_copies(struct diff *diff, const struct copy copies[COPIES])
+{
+	target_set read = TARGETS_EMPTY;
+	size_t t;
+
+	for (t = 0; t < COPIES; t++) {
+		if (copies[t].records == NULL)
+			continue;
+		targets_add(&read, t);
+		diff->markers[t] = copies[t].marker;
+		transfer_host(diff, t, copies[t].stamp, copies[t].records);
+	}
+	if (!diff_end_first(diff, read))
+		abort();
+	TARGETS_FOREACH (t, diff->count > 0 ? read : TARGETS_EMPTY)
+		transfer_host(diff, t, copies[t].stamp, copies[t].records);
+	diff_end_second(diff, read);
+	return read;
+}
+
 /* Transfers the copies, and runs plan_classify() and plan_repairs(). */
 static inline void
 plan_pass(struct passes *p, const struct copy copies[COPIES])
 {
-	target_set targets = 0, read = 0;
+	target_set targets = TARGETS_EMPTY, read;
 	size_t t;
 
+	for (t = 0; t < COPIES && copies[t].stamp != NULL; t++)
+		targets_add(&targets, t);
 	diff_free(&p->diff);
-	p->diff = (struct diff){.zone = &sync_zone};
-	for (t = 0; t < COPIES && copies[t].stamp != NULL; t++) {
-		targets |= targets_only(t);
-		if (copies[t].records == NULL)
-			continue;
-		read |= targets_only(t);
-		p->diff.markers[t] = copies[t].marker;
-		transfer_host(&p->diff, t, copies[t].stamp, copies[t].records);
-	}
-	if (!diff_end_first(&p->diff, read))
-		abort();
-	TARGETS_FOREACH (t, p->diff.count > 0 ? read : 0)
-		transfer_host(&p->diff, t, copies[t].stamp, copies[t].records);
-	diff_end_second(&p->diff, read);
-
+	p->diff = (struct diff){.zone = &sync_zone, .baseline = p->baseline};
+	read = transfer_copies(&p->diff, copies);
 	p->plan = (struct plan){.targets = targets,
-	    .enabled = targets,
+	    .enabled = targets_without(targets, p->disabled),
 	    .edit_source = p->source,
 	    .uninterrupted = p->uninterrupted,
 	    .start_us = p->now_us,

@@ -179,6 +179,8 @@ test_target_with_too_many_names_is_left_out(void **state)
 	(void)state;
 	transfer_host(&d, 0, "", "a1");
 	transfer_host(&d, 2, "", "a2");
+	transfer_rr(&d, 0, rr_of(&sync_zone, "t1"));
+	transfer_rr(&d, 2, rr_of(&sync_zone, "t1"));
 	for (id = 0; id < DIFF_SIZE_MAX / sizeof(struct diff_name); id++)
 		assert_true(name_sums_add(&d.sums[0][1], id, 1));
 	assert_true(diff_end_first(&d, 7));
@@ -204,6 +206,22 @@ test_full_digest_table_fails_its_target(void **state)
 	diff_free(&d);
 }
 
+static void
+test_baseline_needs_all_targets(void **state)
+{
+	struct diff_baseline baseline = {.targets = targets_below(2)};
+	size_t nread;
+
+	(void)state;
+	for (nread = 1; nread <= 2; nread++) {
+		struct diff d = {.zone = &sync_zone, .baseline = &baseline};
+
+		assert_true(diff_end_first(&d, targets_below(nread)));
+		assert_int_equal(baseline.is_set, nread == 2);
+		diff_free(&d);
+	}
+}
+
 int
 main(void)
 {
@@ -216,6 +234,7 @@ main(void)
 	    cmocka_unit_test(test_changes_are_per_rrset),
 	    cmocka_unit_test(test_target_with_too_many_names_is_left_out),
 	    cmocka_unit_test(test_full_digest_table_fails_its_target),
+	    cmocka_unit_test(test_baseline_needs_all_targets),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -234,6 +234,8 @@ test_source_lacks_a_version(void **state)
 		{{FLAGGED, "", "a3"}, {CURRENT, "a30+", "a2"}}, 1, false},
 	    {"without the right",
 		{{CURRENT, "", "a3"}, {CURRENT, "a30+", "a2"}}, 3, false},
+	    {"only the stamp", {{FLAGGED, "", "a2"}, {CURRENT, "a30+", "a2"}},
+		3, true},
 	    {"a lease", {{FLAGGED, "", ""}, {CURRENT, "a50", "a2"}}, 3, false},
 	    {"an odd version", {{FLAGGED, "", ""}, {CURRENT, "a51", "a2"}}, 3,
 		false},
@@ -257,7 +259,7 @@ test_source_lacks_a_version(void **state)
 }
 
 static void
-test_version(void **state)
+test_version_of_an_edit(void **state)
 {
 	static const struct row {
 		const char *name;
@@ -267,6 +269,10 @@ test_version(void **state)
 	} rows[] = {
 	    {"old data", {{FLAGGED, "", "a2 t1"}, {CURRENT, "", "a1 t1"}},
 		.stamp = "a30+ *20"},
+	    {"far below SYNCED",
+		{{FLAGGED, "", "a2"},
+		    {MARKER(.synced = 100000, .purged = FLOOR), "", "a1"}},
+		.stamp = "a100000+ *20"},
 	    {"recent data", {{FLAGGED, "a50", "a2"}, {CURRENT, "a50", "a1"}},
 		.stamp = "a50+ *20"},
 	    {"deletion and TTL", {{FLAGGED, "", "T1"}, {CURRENT, "", "a1 t1"}},
@@ -291,6 +297,8 @@ test_version(void **state)
 	    {"such a CNAME on another target",
 		{{FLAGGED, "a50", "a1"}, {CURRENT, "", "c1"}},
 		.stamp = "c30+ a50 *20"},
+	    {"a CNAME beside other data",
+		{{FLAGGED, "", "a1 c1"}, {CURRENT, "", "a1"}}, .stamp = NULL},
 	    {"restored source",
 		{{RESTORED_FLAGGED, "a25", "a2"}, {CURRENT, "a25", "a1"}},
 		.stamp = NULL},
@@ -352,10 +360,11 @@ test_attempts_are_limited(void **state)
 }
 
 /* Begins a pass over a zone in which the source lacks some of the names. It has
- * this stamp for each of them but the first. */
+ * this stamp for each of them but the first. The other target has other_stamp
+ * for all of them. Either may be NULL. */
 static void
-begin_with_deletions(
-    struct edit_state *e, unsigned nnames, unsigned ndeleted, const char *stamp)
+begin_with_deletions(struct edit_state *e, unsigned nnames, unsigned ndeleted,
+    const char *stamp, const char *other_stamp)
 {
 	struct diff d = {.zone = &sync_zone, .markers = {FLAGGED, CURRENT}};
 	struct edit_view view = {.source = SOURCE,
@@ -377,6 +386,9 @@ begin_with_deletions(
 			else if (i > 0 && stamp != NULL)
 				transfer_rr(&d, 0, stamp_rr(&name, stamp));
 			transfer_rr(&d, 1, rr_of(&name, "a1"));
+			if (i < ndeleted && other_stamp != NULL)
+				transfer_rr(
+				    &d, 1, stamp_rr(&name, other_stamp));
 		}
 		if (transfer == 0)
 			assert_true(diff_end_first(&d, view.read));
@@ -420,12 +432,144 @@ test_mass_deletion(void **state)
 		struct passes p = {.source = SOURCE};
 
 		begin_with_deletions(
-		    &p.edits, row->nnames, row->ndeleted, row->stamp);
+		    &p.edits, row->nnames, row->ndeleted, row->stamp, NULL);
 		check_row_int(row->name, p.edits.right, row->right);
 		for (i = 0; row->right != RIGHT_HELD && i < NELEM(after); i++)
 			check_step(&p, &after[i]);
 		free_passes(&p);
 	}
+}
+
+static void
+test_missed_leases_are_no_mass_deletion(void **state)
+{
+	struct edit_state edits = {.right = RIGHT_NONE};
+
+	(void)state;
+	begin_with_deletions(&edits, 200, 100, NULL, "a50");
+	assert_int_equal(edits.right, RIGHT_HELD);
+	edit_free(&edits);
+}
+
+static void
+test_own_records_are_protected_before_the_second_pass(void **state)
+{
+	static const struct step step = {"provisional lineage",
+	    {{PROVISIONAL, "", ""}, {UNMARKED, "", "a1"}},
+	    .right = RIGHT_REVOKED};
+
+	(void)state;
+	check_steps(&step, 1);
+}
+
+static void
+test_attempts_of_a_copied_edit_expire(void **state)
+{
+	static const struct copy edited[COPIES] = {
+	    {FLAGGED, "", "a2"}, {CURRENT, "", "a1"}};
+	static const struct copy copied[COPIES] = {
+	    {FLAGGED, "", "a2"}, {CURRENT, "", "a2"}};
+	struct passes p = {.source = SOURCE};
+	unsigned i;
+
+	(void)state;
+	for (i = 0; i <= EDIT_ATTEMPTS_MAX; i++) {
+		plan_pass(&p, edited);
+		assert_int_equal(p.diff.names->verdict, NAME_EDITED);
+		edit_count_attempt(&p.edits, &p.plan.edit_view, p.diff.names);
+		plan_pass(&p, copied);
+	}
+	free_passes(&p);
+}
+
+static void
+test_target_is_behind_on_an_edit(void **state)
+{
+	static const struct copy copies[COPIES] = {
+	    {FLAGGED, "", "a2"}, {CURRENT, "", "a1"}};
+	struct passes p = {.source = SOURCE};
+
+	(void)state;
+	plan_pass(&p, copies);
+	assert_int_equal(
+	    plan_result(&p.plan, SOURCE, p.diff.markers, true), SYNC_IN_SYNC);
+	assert_int_equal(
+	    plan_result(&p.plan, 1, &p.diff.markers[1], true), SYNC_BEHIND);
+	free_passes(&p);
+}
+
+static void
+test_restored_source_is_not_uninterrupted(void **state)
+{
+	static const struct copy rows[][COPIES] = {
+	    {{FLAGGED, "", "a1"}, DOWN},
+	    {{FLAGGED, "", "a1"}, {CURRENT, "a30+", "a2"}},
+	};
+	struct passes p = {.source = SOURCE};
+	size_t i;
+
+	(void)state;
+	for (i = 0; i < NELEM(rows); i++) {
+		plan_pass(&p, rows[i]);
+		assert_false(
+		    targets_contain(plan_uninterrupted(&p.plan), SOURCE));
+	}
+	free_passes(&p);
+}
+
+/* The source also lacks a TXT record, which clashes with an edit of
+ * target 2. */
+static void
+test_second_edit_waits_for_a_clash_elsewhere(void **state)
+{
+	static const struct copy copies[COPIES] = {{FLAGGED, "", "a3"},
+	    {CURRENT, "a30+ t50", "a2 t1"}, {CURRENT, "a30+", "c1"}};
+	struct passes p = {.source = SOURCE, .uninterrupted = 7};
+
+	(void)state;
+	plan_pass(&p, copies);
+	assert_int_equal(p.diff.names->repair.targets, TARGETS_EMPTY);
+	free_passes(&p);
+}
+
+/* The source loses an edit after a pass has found the copies equal. One of the
+ * two targets has stayed connected. */
+static void
+test_change_is_an_edit_only_on_an_uninterrupted_source(void **state)
+{
+	static const struct copy before[COPIES] = {
+	    {FLAGGED, "a30+", "a2"}, {CURRENT, "a30+", "a2"}};
+	static const struct copy after[COPIES] = {
+	    {FLAGGED, "", "a1"}, {CURRENT, "a30+", "a2"}};
+	struct diff_baseline baseline = {.targets = targets_below(2)};
+	struct passes p = {.source = SOURCE, .baseline = &baseline};
+	size_t t;
+
+	(void)state;
+	TARGETS_FOREACH (t, baseline.targets) {
+		p.uninterrupted = targets_only(t);
+		plan_pass(&p, before);
+		plan_pass(&p, after);
+		assert_int_equal(p.diff.names->verdict,
+		    t == SOURCE ? NAME_EDITED_AGAIN : NAME_BEHIND);
+	}
+	free_passes(&p);
+	name_sums_free(&baseline.sums);
+}
+
+static void
+test_no_right_without_a_marker(void **state)
+{
+	static const struct copy copies[COPIES] = {
+	    {UNMARKED, "a50", "a1"}, {UNMARKED, "", ""}};
+	struct passes p = {.source = SOURCE};
+
+	(void)state;
+	plan_pass(&p, copies);
+	assert_int_equal(
+	    plan_markers(&p.plan, p.diff.markers, SYNC_NOW_MS, 0).targets,
+	    TARGETS_EMPTY);
+	free_passes(&p);
 }
 
 int
@@ -439,9 +583,19 @@ main(void)
 	    cmocka_unit_test(test_nonce_stays_until_the_conflicts_are_resolved),
 	    cmocka_unit_test(test_right_is_moved),
 	    cmocka_unit_test(test_source_lacks_a_version),
-	    cmocka_unit_test(test_version),
+	    cmocka_unit_test(test_version_of_an_edit),
 	    cmocka_unit_test(test_attempts_are_limited),
 	    cmocka_unit_test(test_mass_deletion),
+	    cmocka_unit_test(test_missed_leases_are_no_mass_deletion),
+	    cmocka_unit_test(
+		test_own_records_are_protected_before_the_second_pass),
+	    cmocka_unit_test(test_attempts_of_a_copied_edit_expire),
+	    cmocka_unit_test(test_target_is_behind_on_an_edit),
+	    cmocka_unit_test(test_restored_source_is_not_uninterrupted),
+	    cmocka_unit_test(test_second_edit_waits_for_a_clash_elsewhere),
+	    cmocka_unit_test(test_no_right_without_a_marker),
+	    cmocka_unit_test(
+		test_change_is_an_edit_only_on_an_uninterrupted_source),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -5,10 +5,6 @@
 #include "hex.h"
 #include "plan_build.h"
 
-/* clang-format off */
-#define FOREIGN {.lineage = 2, .synced = SYNCED, .purged = FLOOR}
-/* clang-format on */
-
 /* A letter per copy: c is current, j joining, x unrelated, and - unread. */
 static void
 test_classification(void **state)
@@ -54,10 +50,10 @@ test_classification(void **state)
 		plan_classify(&p, row->markers, transferred);
 		TARGETS_FOREACH (t, p.targets) {
 			check_row_int(row->name,
-			    targets_contain(p.copies.current, t),
+			    p.copies.states[t] == COPY_CURRENT,
 			    row->copies[t] == 'c');
 			check_row_int(row->name,
-			    targets_contain(p.copies.joining, t),
+			    p.copies.states[t] == COPY_JOINING,
 			    row->copies[t] == 'j');
 			check_row_int(row->name, plan_is_outdated(&p, t),
 			    targets_contain(row->outdated, t));
@@ -89,6 +85,9 @@ test_markers(void **state)
 	    {"due, a missed update",
 		{{CURRENT, "a50", "a1"}, {CURRENT, "", ""}}, .is_due = true},
 
+	    {"filled but for a recent update, a target down",
+		{{CURRENT, "a50", "a1"}, {FILLING, "", ""}, DOWN},
+		.written = 2},
 	    {"not filled", {{CURRENT, "", "a1"}, {FILLING, "", ""}},
 		.written = 0},
 	    {"filled", {{CURRENT, "", "a1"}, {FILLING, "*20", "a1"}},
@@ -277,6 +276,19 @@ test_serial(void **state)
 	}
 }
 
+static void
+test_fill_needs_a_current_copy(void **state)
+{
+	static const struct copy copies[COPIES] = {DOWN, {FILLING, "", ""}};
+	struct passes p = {.source = TARGET_NONE, .disabled = 1};
+
+	(void)state;
+	plan_pass(&p, copies);
+	assert_int_equal(
+	    plan_markers(&p.plan, p.diff.markers, 0, 0).targets, TARGETS_EMPTY);
+	free_passes(&p);
+}
+
 int
 main(void)
 {
@@ -287,6 +299,7 @@ main(void)
 	    cmocka_unit_test(test_results),
 	    cmocka_unit_test(test_conflicts_are_counted),
 	    cmocka_unit_test(test_serial),
+	    cmocka_unit_test(test_fill_needs_a_current_copy),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

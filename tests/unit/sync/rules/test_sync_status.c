@@ -62,12 +62,46 @@ test_best_targets_of_innermost_zone(void **state)
 	assert_int_equal(sync_status_best(table, &conf, &other, 7), 7);
 }
 
+static void
+test_target_with_hints_is_second_best(void **state)
+{
+	static struct sync_status table[] = {
+	    {.state = SYNC_IN_SYNC, .pass_us = 1, .hints = 1},
+	    {.state = SYNC_IN_SYNC, .pass_us = 1},
+	};
+	struct name zone = sync_zone;
+	struct conf conf;
+
+	(void)state;
+	conf_build(&conf, NELEM(table), NULL, 0);
+	conf.sync_zones = (struct zone_set){&zone, 1};
+	assert_int_equal(sync_status_best(table, &conf, &sync_host, 3), 2);
+}
+
+static void
+test_target_without_a_stored_marker_is_writable(void **state)
+{
+	const struct marker marker = {.lineage = 1, .synced = 30, .purged = 20};
+	static struct sync_status table[2];
+	struct name zone = sync_zone;
+	struct conf conf;
+
+	(void)state;
+	conf_build(&conf, NELEM(table), NULL, 0);
+	conf.sync_zones = (struct zone_set){&zone, 1};
+	sync_status_set_marker(&table[0], &marker, &marker);
+	assert_int_equal(sync_status_writable(table, &conf, &zone, 3, 3), 3);
+	assert_int_equal(sync_status_writable(table, &conf, &zone, 2, 3), 2);
+}
+
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(test_miss_withdraws_the_result),
 	    cmocka_unit_test(test_best_targets_of_innermost_zone),
+	    cmocka_unit_test(test_target_with_hints_is_second_best),
+	    cmocka_unit_test(test_target_without_a_stored_marker_is_writable),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

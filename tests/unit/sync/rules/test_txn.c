@@ -3,6 +3,7 @@
 #include "sync/rules/txn.h"
 
 #include "hex.h"
+#include "sync/rules/stamp_cache.h"
 #include "sync_build.h"
 
 #define NAMES_MAX 700
@@ -198,56 +199,61 @@ test_step_after_a_read(void **state)
 		bool is_reread, is_deletion;
 		target_set entitled; /* targets with the right to edit */
 	} rows[] = {
-	    {"no prerequisites", {TXN_WRITE, 3}, {.required = 2}, .valid = 3,
-		.holders = 3},
-	    {"accepted", {TXN_WRITE, 3}, {.required = 2}, 3, 3,
+	    {"no prerequisites", {TXN_WRITE, .recipients = 3}, {.required = 2},
+		.valid = 3, .holders = 3},
+	    {"accepted", {TXN_WRITE, .recipients = 3}, {.required = 2}, 3, 3,
 		.dry_runs = "++"},
-	    {"rejected", {TXN_REJECTED, 3}, {.required = 1}, 3, 3,
+	    {"rejected", {TXN_REJECTED, .rejecting = 3}, {.required = 1}, 3, 3,
 		.dry_runs = "yy"},
-	    {"holders disagree", {TXN_READ, 3}, {.required = 1}, 3, 3,
-		.dry_runs = "y+"},
-	    {"they disagree again", {TXN_CONFLICT, 0}, {.required = 1}, 3, 3,
-		.dry_runs = "y+", .is_reread = true},
-	    {"the edit source accepts", {TXN_WRITE, 2}, {.required = 2}, 3, 3,
-		.dry_runs = "y+", .is_reread = true, .entitled = 2},
-	    {"the edit source rejects", {TXN_REJECTED, 1}, {.required = 1}, 3,
-		3, .dry_runs = "y+", .is_reread = true, .entitled = 1},
-	    {"the edit source has another RCODE", {TXN_REJECTED, 2},
-		{.required = 1}, 3, 3, .dry_runs = "ny", .entitled = 2},
-	    {"the right is contested", {TXN_CONFLICT, 0}, {.required = 1}, 3, 3,
-		.dry_runs = "y+", .is_reread = true, .entitled = 3},
-	    {"rejected by a stale target", {TXN_WRITE, 2}, {.required = 1}, 3,
-		2, .dry_runs = "n+"},
-	    {"refused by one of all", {TXN_AGGREGATE, 0}, {.required = 2}, 3, 3,
-		.dry_runs = "r+"},
-	    {"failed on all", {TXN_AGGREGATE, 0}, {.required = 1}, 3, 3,
+	    {"holders disagree", {TXN_READ, .suspects = 3}, {.required = 1}, 3,
+		3, .dry_runs = "y+"},
+	    {"they disagree again", {.action = TXN_CONFLICT}, {.required = 1},
+		3, 3, .dry_runs = "y+", .is_reread = true},
+	    {"the edit source accepts", {TXN_WRITE, .recipients = 2},
+		{.required = 2}, 3, 3, .dry_runs = "y+", .is_reread = true,
+		.entitled = 2},
+	    {"the edit source rejects", {TXN_REJECTED, .rejecting = 1},
+		{.required = 1}, 3, 3, .dry_runs = "y+", .is_reread = true,
+		.entitled = 1},
+	    {"the edit source has another RCODE",
+		{TXN_REJECTED, .rejecting = 2}, {.required = 1}, 3, 3,
+		.dry_runs = "ny", .entitled = 2},
+	    {"the right is contested", {.action = TXN_CONFLICT},
+		{.required = 1}, 3, 3, .dry_runs = "y+", .is_reread = true,
+		.entitled = 3},
+	    {"rejected by a stale target", {TXN_WRITE, .recipients = 2},
+		{.required = 1}, 3, 2, .dry_runs = "n+"},
+	    {"refused by one of all", {.action = TXN_AGGREGATE},
+		{.required = 2}, 3, 3, .dry_runs = "r+"},
+	    {"failed on all", {.action = TXN_AGGREGATE}, {.required = 1}, 3, 3,
 		.dry_runs = "ff"},
-	    {"refused by a spare", {TXN_WRITE, 3}, {.required = 1}, 3, 3,
-		.dry_runs = "r+"},
-	    {"slow dry run", {TXN_WRITE, 3}, {.required = 1}, 3, 3,
-		.dry_runs = "?+"},
-	    {"own write is found", {TXN_CONFIRMED, 0}, {.required = 2}, 3, 3, 3,
-		.dry_runs = "yy"},
-	    {"own write on too few", {TXN_WAIT, 0}, {.required = 2}, 3, 1, 1,
-		.dry_runs = "y+"},
-	    {"too few read", {TXN_STALE, 0}, {.required = 2}, .valid = 1,
+	    {"refused by a spare", {TXN_WRITE, .recipients = 3},
+		{.required = 1}, 3, 3, .dry_runs = "r+"},
+	    {"slow dry run", {TXN_WRITE, .recipients = 3}, {.required = 1}, 3,
+		3, .dry_runs = "?+"},
+	    {"own write is found", {.action = TXN_CONFIRMED}, {.required = 2},
+		3, 3, 3, .dry_runs = "yy"},
+	    {"own write on too few", {.action = TXN_WAIT}, {.required = 2}, 3,
+		1, 1, .dry_runs = "y+"},
+	    {"too few read", {.action = TXN_STALE}, {.required = 2}, .valid = 1,
 		.holders = 1},
-	    {"newer version is down", {TXN_STALE, 0},
+	    {"newer version is down", {.action = TXN_STALE},
 		{.required = 1, .is_stale = true}, 1, 1, .dry_runs = "n"},
-	    {"another mux may be writing", {TXN_WAIT, 0},
+	    {"another mux may be writing", {.action = TXN_WAIT},
 		{.required = 1, .may_wait = true}, .valid = 3, .holders = 1},
-	    {"known to be behind", {TXN_WRITE, 1},
+	    {"known to be behind", {TXN_WRITE, .recipients = 1},
 		{.required = 1, .behind = 2, .may_wait = true}, .valid = 3,
 		.holders = 1},
-	    {"addition awaits the repair", {TXN_WAIT, 0},
+	    {"addition awaits the repair", {.action = TXN_WAIT},
 		{.required = 2, .behind = 2}, .valid = 3, .holders = 1},
-	    {"deletion unblocks the repair", {TXN_WRITE, 1},
+	    {"deletion unblocks the repair", {TXN_WRITE, .recipients = 1},
 		{.required = 2, .behind = 2}, 3, 1, .is_deletion = true},
-	    {"but only once", {TXN_WAIT, 0}, {.required = 2, .behind = 2}, 3, 1,
-		.attempts = 1, .is_deletion = true},
-	    {"and not before a pass", {TXN_WAIT, 0}, {.required = 2}, 3, 1,
+	    {"but only once", {.action = TXN_WAIT},
+		{.required = 2, .behind = 2}, 3, 1, .attempts = 1,
 		.is_deletion = true},
-	    {"contention", {TXN_CONTENDED, 0}, {.required = 1}, 3, 3,
+	    {"and not before a pass", {.action = TXN_WAIT}, {.required = 2}, 3,
+		1, .is_deletion = true},
+	    {"contention", {.action = TXN_CONTENDED}, {.required = 1}, 3, 3,
 		.attempts = TXN_ATTEMPTS_MAX},
 	};
 	struct txn_step step;
@@ -268,7 +274,12 @@ test_step_after_a_read(void **state)
 		set_outcomes(x.dry_runs, rows[i].dry_runs);
 		step = txn_after_read(&x, &rows[i].view);
 		check_row_int(rows[i].name, step.action, rows[i].step.action);
-		check_row_int(rows[i].name, step.targets, rows[i].step.targets);
+		check_row_int(
+		    rows[i].name, step.suspects, rows[i].step.suspects);
+		check_row_int(
+		    rows[i].name, step.recipients, rows[i].step.recipients);
+		check_row_int(
+		    rows[i].name, step.rejecting, rows[i].step.rejecting);
 	}
 }
 
@@ -312,7 +323,7 @@ read_with_dry_runs(const struct marker *first, const char *dry_runs)
 		txn_store_dry_run(&x, t, &outcomes[t]);
 	txn_find_holders(&x, 3, 3, &current);
 	step = txn_after_read(&x, &view);
-	x.suspects = step.action == TXN_READ ? step.targets : 0;
+	x.suspects = step.suspects;
 	return step;
 }
 
@@ -357,13 +368,13 @@ test_step_after_a_write(void **state)
 		unsigned required;
 		struct txn_step step;
 	} rows[] = {
-	    {"++", 2, {TXN_CONFIRMED, 0}},
-	    {"+f", 1, {TXN_CONFIRMED, 0}},
-	    {"+f", 2, {TXN_AGGREGATE, 0}},
-	    {"+n", 1, {TXN_READ, 0}},
-	    {"+y", 1, {TXN_READ, 0}},
-	    {"+", 2, {TXN_READ, 0}},
-	    {"y", 1, {TXN_READ, 0}},
+	    {"++", 2, {.action = TXN_CONFIRMED}},
+	    {"+f", 1, {.action = TXN_CONFIRMED}},
+	    {"+f", 2, {.action = TXN_AGGREGATE}},
+	    {"+n", 1, {.action = TXN_READ}},
+	    {"+y", 1, {.action = TXN_READ}},
+	    {"+", 2, {.action = TXN_READ}},
+	    {"y", 1, {.action = TXN_READ}},
 	};
 	struct outcome outcomes[CONF_TARGETS_MAX];
 	struct txn_results results = {.outcomes = outcomes};
@@ -380,7 +391,7 @@ test_step_after_a_write(void **state)
 		    aggregate_in_class(outcomes, results.sent, OUTCOME_APPLIED);
 		step = txn_after_write(&results, rows[i].required);
 		check_row_int(name, step.action, rows[i].step.action);
-		check_row_int(name, step.targets, rows[i].step.targets);
+		check_row_int(name, step.suspects, TARGETS_EMPTY);
 	}
 }
 
@@ -530,6 +541,57 @@ test_300_names_fit(void **state)
 	assert_false(names_fit(NAMES_MAX));
 }
 
+/* The hint for the source, which was not read, is what it would have got. */
+static void
+test_hint_requires_the_flag_of_its_target(void **state)
+{
+	static uint8_t expected[DNS_MSG_MAX];
+	struct request hint, update;
+
+	(void)state;
+	begin();
+	add(MSG_UPDATE, "a=");
+	read_target(0, &current, "");
+	txn_find_holders(&x, 1, 3, &current);
+	assert_true(txn_choose_version(&x, 1, 0));
+	assert_true(txn_build_hint(&x, 0, 1, true, buf, &hint));
+	x.markers[0].has_edit_right = true;
+	assert_true(txn_build_update(&x, 0, expected, &update));
+	check_row_octets("hint", buf, hint.len, expected, update.len);
+}
+
+/* The stamp "a50 t40" is remembered at time 5. */
+static void
+test_remembered_versions(void **state)
+{
+	static const struct row {
+		const char *name, *zone, *stamp;
+		uint64_t converged_us;
+		bool has_newer;
+	} rows[] = {
+	    {"equal", "example.test", "a50 t40", 0, false},
+	    {"behind", "EXAMPLE.test", "t40", 0, true},
+	    {"an older type", "example.test", "a50", 0, true},
+	    {"another zone", "test", "", 0, false},
+	    {"converged since", "example.test", "", 6, false},
+	};
+	static struct stamp_cache cache;
+	const struct row *row;
+
+	(void)state;
+	begin();
+	add(MSG_UPDATE, "a=");
+	names->stamp = stamp_of("a50 t40");
+	stamp_cache_store(&cache, &x, 5);
+	for (row = rows; row < rows + NELEM(rows); row++) {
+		in.msg.zone = name_of(row->zone);
+		names->stamp = stamp_of(row->stamp);
+		check_row_int(row->name,
+		    stamp_cache_has_newer(&cache, &x, row->converged_us),
+		    row->has_newer);
+	}
+}
+
 int
 main(void)
 {
@@ -545,6 +607,8 @@ main(void)
 	    cmocka_unit_test(test_version_exceeds_all_seen),
 	    cmocka_unit_test(test_guards_are_the_stored_metadata),
 	    cmocka_unit_test(test_300_names_fit),
+	    cmocka_unit_test(test_hint_requires_the_flag_of_its_target),
+	    cmocka_unit_test(test_remembered_versions),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
