@@ -6,6 +6,10 @@
 #include <stdint.h>
 #include <time.h>
 
+/* Deadlines that are before and after every result of mono_us(). */
+#define MONO_AT_ONCE UINT64_C(0)
+#define MONO_NEVER UINT64_MAX
+
 /* Returns the monotonic time in microseconds. */
 uint64_t mono_us(void);
 

@@ -75,8 +75,9 @@ conf_tsig_hmac(const struct conf_tsig *tsig, struct hmac **hmac)
 }
 
 /* A target confirms an update by applying it or rejecting its prerequisites.
- * require_confirmation is a number of targets (1 is "any"), or one of these. */
+ * require_confirmation is a number of targets, or one of these. */
 #define CONFIRM_ALL 0 /* every target that is not disabled */
+#define CONFIRM_ANY 1
 #define CONFIRM_AVAILABLE (UINT_MAX - 1) /* all that are up; at least 1 */
 #define CONFIRM_DEFAULT UINT_MAX /* per key: use the global setting */
 

@@ -309,7 +309,7 @@ finish_target(struct conf_ctx *ctx, const config_setting_t *group, void *base)
 static const struct conf_keyword confirmations[] = {
     {"all", CONFIRM_ALL},
     {"available", CONFIRM_AVAILABLE},
-    {"any", 1},
+    {"any", CONFIRM_ANY},
     {NULL, 0},
 };
 
@@ -329,7 +329,7 @@ static const struct conf_keyword key_confirmations[] = {
     {"default", CONFIRM_DEFAULT},
     {"all", CONFIRM_ALL},
     {"available", CONFIRM_AVAILABLE},
-    {"any", 1},
+    {"any", CONFIRM_ANY},
     {NULL, 0},
 };
 

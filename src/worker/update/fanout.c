@@ -1,6 +1,10 @@
 /* SPDX-License-Identifier: ISC */
 #include "worker/update/fanout.h"
 
+#include <assert.h>
+
+#include "lib/base/mono.h"
+
 void
 fanout_init(struct fanout *fanout, const struct conf *conf,
     const struct request *req, uint64_t deadline_us)
@@ -18,6 +22,8 @@ fanout_is_failure_silent(const struct conf *conf, const struct request *req)
 
 	if (unconfirmed == UNCONFIRMED_DEFAULT)
 		unconfirmed = conf->unconfirmed;
+	/* Silence makes a UDP client retry. A TCP client would only wait.
+	 * Test: test_key_overrides_global_settings. */
 	return unconfirmed == UNCONFIRMED_SILENT && !req->is_tcp;
 }
 
@@ -62,16 +68,39 @@ fanout_due_us(const struct fanout *fanout)
 {
 	target_set confirmed = fanout_confirmed(fanout);
 
+	assert(targets_contain_all(fanout->sent, fanout->awaited));
 	if (targets_is_empty(fanout->awaited))
-		return 0;
+		return MONO_AT_ONCE;
+	/*
+	 * The update has failed already. A refusal by another target would
+	 * still tell the client that a retry is useless, so wait for that.
+	 * Test: test_strategy_decides_rcode_and_time, "2?".
+	 */
 	if (targets_count(confirmed | fanout->awaited) < fanout->required)
 		return fanout->deadline_us;
+	/*
+	 * A required target is slow. At the deadline, we would fail an update
+	 * that it is about to apply, so only its timeout_ms ends the wait.
+	 * Test: test_strategy_decides_rcode_and_time, "0?".
+	 */
 	if (targets_count(confirmed) < fanout->required)
-		return UINT64_MAX;
+		return MONO_NEVER;
+	/*
+	 * The update is confirmed. "available" promises all targets that are
+	 * up, but one that has just died must not make the client time out.
+	 * Test: test_strategy_decides_rcode_and_time, "?0".
+	 */
 	if (fanout->strategy == CONFIRM_AVAILABLE)
 		return fanout->deadline_us;
-	return fanout->strategy == 1 ? 0
-				     : fanout->sent_us + FANOUT_QUORUM_WAIT_US;
+	if (fanout->strategy == CONFIRM_ANY)
+		return MONO_AT_ONCE;
+	/*
+	 * A quorum has applied the update, but a third target may reject its
+	 * prerequisites. Without a short wait, the order of the responses would
+	 * decide the RCODE.
+	 * Test: test_strategy_decides_rcode_and_time, "00?".
+	 */
+	return fanout->sent_us + FANOUT_QUORUM_WAIT_US;
 }
 
 enum rcode
@@ -79,12 +108,17 @@ fanout_rcode(const struct fanout *fanout)
 {
 	target_set confirmed = fanout_confirmed(fanout);
 	target_set refused = fanout_in_class(fanout, OUTCOME_REFUSED);
+	target_set willing = targets_without(fanout->sent, refused);
 
 	if (targets_count(confirmed) >= fanout->required)
 		return aggregate_rcode(
 		    fanout->kind, fanout->outcomes, confirmed);
-	if (targets_count(targets_without(fanout->sent, refused)) <
-	    fanout->required)
+	/*
+	 * So many targets refuse the update that no retry can succeed. With
+	 * SERVFAIL, or silence, the client would retry, and not log the cause.
+	 * Test: test_strategy_decides_rcode_and_time, "05".
+	 */
+	if (targets_count(willing) < fanout->required)
 		return aggregate_rcode(KIND_OTHER, fanout->outcomes, refused);
 	return RCODE_SERVFAIL;
 }

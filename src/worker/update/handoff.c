@@ -158,6 +158,11 @@ handoff_add(struct handoff *handoff, struct sync_zone *zone, target_set targets,
 	TARGETS_FOREACH (t, targets) {
 		struct ring *ring = &handoff->queues[t].ring;
 
+		/*
+		 * A long outage fills the queue, which must not grow. The
+		 * caller then leaves this update to a pass.
+		 * Test: test_hint_that_does_not_fit_is_a_miss.
+		 */
 		if (!txn_build_hint(
 			txn, holder, t, t == source, handoff->buf, &req) ||
 		    req.len > HINT_LEN_MAX ||
@@ -208,6 +213,13 @@ send_check(struct handoff *handoff, size_t t, uint64_t now_us)
 	submit(handoff, t, QUEUE_SERIAL, now_us);
 }
 
+/*
+ * Returns whether the target may have been restored since its serial was last
+ * checked. B is stopped and restored, and hints gather meanwhile. Each hint
+ * raises B's serial. If they were sent first, no pass would see that the serial
+ * has gone back, and B's secondaries would keep other data under that serial.
+ * Test: test_restored_target_gets_no_hints.
+ */
 static bool
 needs_check(const struct handoff *handoff, const struct hint *hint, size_t t)
 {
@@ -215,7 +227,13 @@ needs_check(const struct handoff *handoff, const struct hint *hint, size_t t)
 	       sync_reconnected_us(handoff->setup.sync, t);
 }
 
-/* Returns whether a pass has repaired the update, or has to. */
+/*
+ * Returns whether a hint is left to a pass, because the target was restored or
+ * a pass has taken over. That pass transfers the zone, and repairs names in
+ * batches. A hint that arrived in between would break the guards of a whole
+ * batch, and a later one would only fail.
+ * Test: test_hint_outlasts_an_outage_but_not_a_pass.
+ */
 static bool
 is_obsolete(const struct handoff *handoff, const struct hint *hint, size_t t)
 {
@@ -238,11 +256,7 @@ pop_hint(
 	}
 }
 
-/*
- * Sends the first hints of an idle queue, or else the check that they need. A
- * batch has no two hints for one name: Knot applies the updates that arrive
- * together as one, and then drops a CNAME that replaces other records.
- */
+/* Sends the first hints of an idle queue, or else the check that they need. */
 static void
 send_batch(struct handoff *handoff, size_t t, uint64_t now_us)
 {
@@ -257,6 +271,8 @@ send_batch(struct handoff *handoff, size_t t, uint64_t now_us)
 		ring_peek(&queue->ring, offset, &job->hint, sizeof(job->hint));
 		if (is_obsolete(handoff, &job->hint, t) ||
 		    needs_check(handoff, &job->hint, t)) {
+			/* Only the first hint can be removed or checked, so
+			 * this one waits for the batch before it. */
 			if (queue->njobs > 0)
 				return;
 			if (is_obsolete(handoff, &job->hint, t)) {
@@ -266,6 +282,13 @@ send_batch(struct handoff *handoff, size_t t, uint64_t now_us)
 			send_check(handoff, t, now_us);
 			return;
 		}
+		/*
+		 * A client deletes an address, and then adds a CNAME. Knot
+		 * applies updates that arrive together as one. In a signed zone
+		 * it then drops the CNAME, but stores its stamp. So a batch has
+		 * at most one hint for each name.
+		 * Test: test_hints_of_one_name_are_sent_in_turn.
+		 */
 		if ((names & job->hint.names) != 0)
 			return;
 		names |= job->hint.names;
@@ -320,11 +343,19 @@ end_batch(struct handoff *handoff, size_t t, size_t njobs)
 		const struct outcome *outcome = &job->result.outcome;
 		bool is_applied = outcome->class == OUTCOME_APPLIED;
 
+		/* If the connection broke, the target may have applied the
+		 * hint. The audit log must not miss such a change. */
 		if (is_applied)
 			audit_hint(handoff, t, job, rcode_text(RCODE_NOERROR));
 		else if (counters_target_has(
 			     outcome->cause, TCAUSE_INTERRUPTED))
 			audit_hint(handoff, t, job, "no_response");
+		/*
+		 * The target fails again during the batch. If the hint were
+		 * dropped, the update could not arrive while its holder is down
+		 * or transfers fail.
+		 * Test: test_hint_outlasts_an_outage_but_not_a_pass.
+		 */
 		is_kept |= job->result.is_unreachable;
 		if (!is_kept)
 			pop_hint(handoff, t, &job->hint, is_applied);
@@ -341,6 +372,11 @@ end_check(struct handoff *handoff, size_t t)
 	uint32_t serial;
 	struct rr soa;
 
+	/*
+	 * The target fails again before it responds. That is no sign of a
+	 * restore, so it keeps its hints, and is checked on its next return.
+	 * Test: test_hint_outlasts_an_outage_during_the_check.
+	 */
 	if (job->result.is_unreachable)
 		return;
 	copy->checked_us = queue->check_us;
@@ -371,9 +407,13 @@ handoff_result(
 		end_check(handoff, target);
 }
 
-/* An update that is older than timeout_ms no longer counts as in flight. If the
- * first hint is, all zones with hints are left to a pass too, which repairs a
- * backlog faster. Returns when to call it again. */
+/*
+ * If the first hint is older than timeout_ms, reports all zones with hints as
+ * missed. A target stays up, but applies updates more slowly than they arrive.
+ * It would fall further and further behind, and still be shown as in sync. A
+ * pass also repairs a backlog faster. Returns when to call it again.
+ * Test: test_late_hint_ends_in_sync.
+ */
 static uint64_t
 report_late(struct handoff *handoff, size_t t, uint64_t now_us)
 {
@@ -384,10 +424,12 @@ report_late(struct handoff *handoff, size_t t, uint64_t now_us)
 	struct hint first;
 
 	if (queue->ring.len == 0)
-		return UINT64_MAX;
+		return MONO_NEVER;
 	ring_peek(&queue->ring, 0, &first, sizeof(first));
 	if (now_us < first.sent_us + timeout_us)
 		return first.sent_us + timeout_us;
+	/* Otherwise each iteration of the worker's loop would visit all zones,
+	 * and wake the sync thread, for as long as the backlog lasts. */
 	if (now_us < queue->reported_us + timeout_us)
 		return queue->reported_us + timeout_us;
 	while (left-- > 0) {
@@ -408,6 +450,8 @@ end_backlog(struct handoff *handoff, size_t t)
 {
 	struct hint_queue *queue = &handoff->queues[t];
 
+	/* A distant target gets hints all the time, which would fill the
+	 * log. */
 	if (queue->has_waited && queue->napplied > 0)
 		log_notice("target %s: %zu missed update%s delivered",
 		    handoff->setup.conf->targets[t].name, queue->napplied,
@@ -419,7 +463,7 @@ end_backlog(struct handoff *handoff, size_t t)
 uint64_t
 handoff_run(struct handoff *handoff, target_set usable, uint64_t now_us)
 {
-	uint64_t due_us = UINT64_MAX;
+	uint64_t due_us = MONO_NEVER;
 	size_t t;
 
 	for (t = 0;

@@ -28,7 +28,8 @@
 
 struct handoff;
 
-/* Everything that is pointed to must outlive the handoff. */
+/* The parameters of a handoff. Everything that they point to must outlive
+ * it. */
 struct handoff_setup {
 	const struct conf *conf;
 	struct target *const *targets;
@@ -38,21 +39,23 @@ struct handoff_setup {
 
 /* Returns a new handoff, or NULL if memory allocation fails. */
 struct handoff *handoff_new(const struct handoff_setup *setup);
-/* Frees it, after the targets have stopped. Accepts NULL. */
+/* Frees a handoff and its hints, after the targets have stopped. Accepts
+ * NULL. */
 void handoff_free(struct handoff *handoff);
 
 /*
- * Queues the last write of txn, which holder has applied, for these targets.
- * sent_us is the time of that write (mono_us). Returns the targets for which
- * the hint was dropped, because it is too large or their queue is full.
+ * Queues the last write of txn, which holder has applied, for these targets
+ * (doc/design/SYNC.md 2, rule 4). sent_us is the time of that write (mono_us).
+ * Returns the targets for which the hint was dropped, because it is too large
+ * or their queue is full.
  */
 target_set handoff_add(struct handoff *handoff, struct sync_zone *zone,
     target_set targets, const struct txn *txn, size_t holder, uint64_t sent_us);
 /* Processes the result of one of the handoff's jobs. */
 void handoff_result(
     struct handoff *handoff, size_t target, const struct target_result *result);
-/* Sends hints to the usable targets. Returns when to call it again if no result
- * arrives. */
+/* Sends hints to the usable targets. Returns when (mono_us) to call it again if
+ * no result arrives, or MONO_NEVER. */
 uint64_t handoff_run(
     struct handoff *handoff, target_set usable, uint64_t now_us);
 

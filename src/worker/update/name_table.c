@@ -46,6 +46,12 @@ reserve_entries(struct name_table *table, struct update *update)
 {
 	size_t wanted = update_count_records(&update->req->msg);
 
+	/*
+	 * One key queues updates with thousands of names. Without shares it
+	 * would fill the table, and the updates of all other keys would fail. A
+	 * sole key has nobody to leave room for.
+	 * Test: test_key_leaves_room_in_the_table_of_names.
+	 */
 	if (table->conf->nclients == 1)
 		return true;
 	if (!share_allows(table->key_entries[update->key], wanted,
@@ -72,6 +78,7 @@ name_table_add(struct name_table *table, struct update *update)
 		enum msg_section section =
 		    reader.pos < msg->update_start ? MSG_PREREQ : MSG_UPDATE;
 		const struct order_entry *head = update->names, *entry;
+		bool is_new_name;
 		size_t i;
 
 		rr_read(&reader, &rr);
@@ -82,7 +89,8 @@ name_table_add(struct name_table *table, struct update *update)
 		if (update->zone == NULL)
 			continue;
 		i = (size_t)(entry - table->order.entries);
-		if (update->names != head &&
+		is_new_name = update->names != head;
+		if (is_new_name &&
 		    !txn_add_name(&update->txn, &table->names[i], &rr.owner,
 			&table->stamps[i * table->conf->ntargets]))
 			return STAT_CRYPTO_ERROR;
@@ -101,14 +109,28 @@ name_table_find_original(const struct update *update)
 		previous = order_previous(name);
 		if (previous == NULL)
 			return NULL;
+		/*
+		 * A client adds two names, deletes one, and adds both again. If
+		 * the third update got the result of the first, the deletion
+		 * would be the last write.
+		 * Test: test_update_of_any_name_in_between_prevents_coalescing.
+		 */
 		if (original != NULL && previous->update != original)
 			return NULL;
 		original = previous->update;
 	}
+	/*
+	 * The original has its result already, and waits only for a slow
+	 * target. Nothing would ever wake a retry that waited for it.
+	 * Test: test_retry_of_a_decided_update_is_forwarded.
+	 */
 	if (original == NULL || original->state == UPDATE_DECIDED)
 		return NULL;
-	/* Two hosts with one key must not both learn that they have created a
-	 * name. */
+	/*
+	 * Two hosts with one key send the same request to create a name. If the
+	 * second were taken for a retry, both would learn that they own it.
+	 * Test: test_same_update_of_another_sender_gets_its_own_result.
+	 */
 	if (!addr_same_host(update->from, original->from))
 		return NULL;
 	return request_is_repetition(update->req, original->req) ? original

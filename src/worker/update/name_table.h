@@ -10,7 +10,7 @@
 
 #include "worker/update/updater.h"
 
-/* The fields are private. */
+/* The names of a worker's updates. The fields are private. */
 struct name_table {
 	const struct conf *conf;
 	struct order order;
@@ -27,11 +27,17 @@ struct name_table {
 bool name_table_init(struct name_table *table, const struct conf *conf);
 /* Frees what name_table_init() has allocated. */
 void name_table_free(struct name_table *table);
-/* Appends an update to the queue of each of its names. Returns STAT_NO_CAUSE,
- * STAT_INFLIGHT_LIMIT or STAT_CRYPTO_ERROR. */
+/*
+ * Appends an update to the queue of each of its names. Returns STAT_NO_CAUSE,
+ * STAT_INFLIGHT_LIMIT if the table or the key's share is full, or
+ * STAT_CRYPTO_ERROR if libcrypto fails.
+ */
 enum counter name_table_add(struct name_table *table, struct update *update);
-/* Returns the undecided update that a newly added one repeats, or NULL. Both
- * must come from one host, with no update of any of their names in between. */
+/*
+ * Returns the undecided update that a newly added one repeats, or NULL. Both
+ * must come from one host, with no update of any of their names in between
+ * (doc/design/SYNC.md 9).
+ */
 struct update *name_table_find_original(const struct update *update);
 /* Removes the names that an update has in the table, also after an error. */
 void name_table_remove(struct name_table *table, const struct update *update);

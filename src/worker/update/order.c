@@ -22,6 +22,11 @@ order_enqueue(struct order *order, struct update *update,
 	name_lower(&lower);
 	id = siphash(order->key, lower.data, lower.len);
 	entry = find(LIST_FIRST(&order->buckets[id % ORDER_BUCKETS]), id);
+	/*
+	 * The update has several records of this name. With a second entry, it
+	 * would wait for itself.
+	 * Test: test_fifo_per_name.
+	 */
 	if (entry != NULL && entry->update == update)
 		return entry;
 	if ((entry = order->free) != NULL)

@@ -24,7 +24,8 @@ struct order_entry {
 	uint64_t id; /* keyed hash of the name */
 };
 
-/* The caller sets the first three fields and zeroes the rest. */
+/* The queues of all names. The caller sets entries, capacity and key, and
+ * zeroes the rest. */
 struct order {
 	struct order_entry *entries;
 	size_t capacity;

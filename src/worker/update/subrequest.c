@@ -83,6 +83,7 @@ count_records(const struct update *update, enum subrequest_kind kind)
 		count = update->req->msg.counts[MSG_PREREQ];
 	else if (kind == SUBREQUEST_WRITE)
 		count = update_count_records(&update->req->msg);
+	/* A query has no records, but a flood of them delays other keys too. */
 	return count > 0 ? count : 1;
 }
 
@@ -90,6 +91,12 @@ bool
 subrequest_is_available(
     const struct subrequest_pool *pool, const struct update *update, size_t t)
 {
+	/*
+	 * One key floods a target, which works off its requests in order. Kea's
+	 * updates would time out behind them. With the limit, the flood waits
+	 * in the updater, where the updates of other keys pass it.
+	 * Test: test_key_has_at_most_max_records_at_a_target.
+	 */
 	return pool->free[t] != NULL &&
 	       *key_records(pool, update, t) <
 		   acl_max_records(pool->setup->conf, update->req->client);
@@ -146,6 +153,12 @@ subrequest_submit_read(struct subrequest_pool *pool, struct update *update,
 	struct message *message = message_of(pool, subrequest);
 
 	subrequest->name = NULL;
+	/*
+	 * The marker is queried first. Otherwise a wildcard could answer for a
+	 * stamp, a pass could then create the marker, and that answer would
+	 * count as a malformed stamp, and fail the update.
+	 * Test: test_marker_is_read_first.
+	 */
 	if (target->nsubmitted == 0) {
 		subrequest->kind = SUBREQUEST_MARKER;
 	} else if (target->next != NULL) {
@@ -189,6 +202,13 @@ subrequest_submit_write(struct subrequest_pool *pool, struct update *update,
 		if (!txn_build_update(
 			&update->txn, t, message->buf, &message->parsed)) {
 			target->progress = PROGRESS_DONE;
+			/*
+			 * The client's message fits, but not with the guards
+			 * and stamps. In several messages it would not be
+			 * atomic.
+			 * Test:
+			 * test_update_too_large_for_its_stamps_is_refused_whole.
+			 */
 			update->cause = STAT_SYNC_TOO_LARGE;
 			fanout_store(&update->fanout, t, &too_large);
 			return;
@@ -223,6 +243,11 @@ subrequest_store_read(const struct subrequest_pool *pool,
 {
 	struct update *update = subrequest->update;
 
+	/*
+	 * The read has ended without this slow target. Its late response would
+	 * be mixed into the next read, or into another client's update.
+	 * Test: test_late_response_to_a_read_is_ignored.
+	 */
 	if (subrequest->round != update->round)
 		return;
 	if (subrequest->kind == SUBREQUEST_DRY_RUN) {

@@ -13,8 +13,7 @@
 
 #include "worker/update/updater.h"
 
-/* A read consists of the first three, in this order. The marker is first: once
- * it exists, no wildcard answers for a stamp. */
+/* What a request does. A read consists of the first three, in this order. */
 enum subrequest_kind {
 	SUBREQUEST_MARKER,
 	SUBREQUEST_STAMP, /* one for each name */
@@ -45,9 +44,10 @@ struct subrequest_pool {
 
 /* Returns how many jobs an updater may have outstanding at one target. */
 size_t subrequest_limit(const struct conf *conf);
-/* Allocates the jobs of each target in a zeroed pool; setup must outlive it.
- * Returns false if out of memory. Call subrequest_pool_free() in either
- * case. */
+/*
+ * Allocates the jobs of each target in a zeroed pool; setup must outlive it.
+ * Returns false if out of memory. Call subrequest_pool_free() in either case.
+ */
 bool subrequest_pool_init(
     struct subrequest_pool *pool, const struct updater_setup *setup);
 /* Frees what subrequest_pool_init() allocated. */
@@ -56,11 +56,18 @@ void subrequest_pool_free(struct subrequest_pool *pool);
 /* Returns whether the update can submit a request to target t. */
 bool subrequest_is_available(
     const struct subrequest_pool *pool, const struct update *update, size_t t);
-/* Submits the next request of a read. A subrequest must be available. */
+/*
+ * Submits the next request of an update's read to target t, which requires
+ * subrequest_is_available(). A dry run that is too large for a message gets the
+ * result REFUSED at once, and sets update->cause.
+ */
 void subrequest_submit_read(struct subrequest_pool *pool, struct update *update,
     size_t t, uint64_t now_us);
-/* Submits the client's update; in a synced zone, with guards and stamps. A
- * subrequest must be available. */
+/*
+ * Submits the client's update to target t (RFC 2136 6), which requires
+ * subrequest_is_available(). In a synced zone it has guards and stamps. If they
+ * do not fit, it gets the result REFUSED at once, and sets update->cause.
+ */
 void subrequest_submit_write(struct subrequest_pool *pool,
     struct update *update, size_t t, uint64_t now_us);
 

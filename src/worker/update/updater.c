@@ -20,7 +20,7 @@ struct updater {
 	struct updater_setup setup;
 	uint64_t timeout_us; /* the longest of any target */
 	uint64_t now_us;
-	target_set enabled, usable;
+	target_set enabled, usable; /* enabled contains usable */
 	target_set stalled; /* no response since a request was cancelled */
 	TAILQ_HEAD(, update) updates; /* oldest first */
 	size_t ndecided;
@@ -69,7 +69,7 @@ updater_free(struct updater *updater)
 
 /* Returns the targets at which the current state has this progress. */
 static target_set
-targets_at(const struct update *update, enum update_progress progress)
+find_at(const struct update *update, enum update_progress progress)
 {
 	target_set targets = TARGETS_EMPTY;
 	size_t t;
@@ -83,9 +83,9 @@ targets_at(const struct update *update, enum update_progress progress)
 
 /* Returns the targets that a decided update may still change. */
 static target_set
-unfinished_targets(const struct update *update)
+find_unfinished(const struct update *update)
 {
-	return targets_at(update, PROGRESS_TO_SEND) | update->writing;
+	return find_at(update, PROGRESS_TO_SEND) | update->writing;
 }
 
 /* Abandons an UPDATE that has not been submitted to these targets yet. */
@@ -126,34 +126,43 @@ set_state(struct updater *updater, struct update *update,
 	size_t t;
 
 	assert(update->state != UPDATE_DECIDED);
-	/* A write continues after the decision. */
+	/*
+	 * A confirms the update while B has not applied it, or not even got it
+	 * yet. That write continues after the decision. Otherwise B would miss
+	 * each update for which it is not the fastest target.
+	 * Test: test_write_continues_after_the_response.
+	 */
 	if (update->state != UPDATE_WRITING || state != UPDATE_DECIDED)
 		start_round(updater, update, targets);
 	update->state = state;
 	switch (state) {
 	case UPDATE_QUEUED:
-		break;
 	case UPDATE_COALESCED:
-		update->timer_us = UINT64_MAX;
 		break;
 	case UPDATE_READING:
 		txn_begin_read(&update->txn);
 		update->were_down =
 		    targets_without(update->req->targets, targets);
 		update->hinted = sync_hinted(update->zone);
-		update->timer_us = UINT64_MAX;
+		update->has_grace = false;
 		TARGETS_FOREACH (t, targets) {
 			struct update_target *target = &update->targets[t];
 
-			target->nsubmitted = target->nresults = target->nread =
-			    0;
+			target->nsubmitted = 0;
+			target->nresults = 0;
+			target->nread = 0;
 			target->next = update->txn.names;
 		}
 		break;
 	case UPDATE_DELAYED:
-		update->timer_us = updater->now_us + DELAY_US;
+		update->delay_end_us = updater->now_us + DELAY_US;
 		break;
 	case UPDATE_WRITING:
+		/*
+		 * A has applied our first attempt, which another mux has
+		 * superseded. That must not confirm the second attempt.
+		 * Test: test_superseded_write_confirms_nothing.
+		 */
 		update->applied = TARGETS_EMPTY;
 		fanout_send(&update->fanout, targets, updater->now_us);
 		break;
@@ -163,42 +172,86 @@ set_state(struct updater *updater, struct update *update,
 	}
 }
 
-/* Returns the targets that have applied the last write of a decided update in a
- * synced zone. A read that followed it has replaced its guards. */
+/* Returns the targets whose guards can serve for a hint: they have applied the
+ * write during which the update was decided. */
 static target_set
-targets_written(const struct update *update)
+find_written(const struct update *update)
 {
-	return update->is_written ? update->applied : 0;
+	/*
+	 * A applies the write, B rejects it, and the next read confirms it.
+	 * That read has replaced the stamps of the guards with the new ones, so
+	 * a hint for C could only fail. C is left to a pass at once.
+	 * Test: test_write_that_a_read_confirms_leaves_no_hint.
+	 */
+	return update->is_written ? update->applied : TARGETS_EMPTY;
 }
 
 /* Returns the targets that are to get a hint when the update is released. */
 static target_set
-targets_to_hint(const struct update *update)
+find_to_hint(const struct update *update)
 {
 	target_set rejected =
 	    fanout_in_class(&update->fanout, OUTCOME_PREREQUISITE) |
 	    fanout_in_class(&update->fanout, OUTCOME_REFUSED);
 
-	if (targets_is_empty(targets_written(update)))
+	if (targets_is_empty(find_written(update)))
 		return TARGETS_EMPTY;
-	return update->req->targets & ~update->applied & ~rejected;
+	/*
+	 * B has refused the write, or its guards have failed. The same message
+	 * would fail again, and would only delay the pass that B needs.
+	 * Test: test_results_that_need_a_pass, "refused by one".
+	 */
+	return targets_without(
+	    update->req->targets, update->applied | rejected);
 }
 
-/* Reports a synced zone's other targets that may differ because of the
- * update. */
+/* Requests a pass for the targets of a synced zone that may differ because of
+ * the update, and that get no hint. */
 static void
 report_missed(const struct update *update)
 {
-	target_set missed = fanout_in_class(&update->fanout, OUTCOME_FAILED);
+	target_set differing, settled;
 
 	if (update->zone == NULL)
 		return;
+	/*
+	 * Even if no target is known to have the write, the copies may differ.
+	 * One that has timed out may have applied it. And different RCODEs for
+	 * one request reveal an edit, or a target that refuses updates. Without
+	 * a pass, all would still be shown as in sync.
+	 * Test: test_results_that_need_a_pass.
+	 */
 	if (!targets_is_empty(update->applied) ||
 	    fanout_is_divergent(&update->fanout))
-		missed = update->req->targets;
-	missed &= ~update->applied & ~targets_to_hint(update);
-	sync_missed(
-	    update->zone, targets_without(missed, unfinished_targets(update)));
+		differing = update->req->targets;
+	else
+		differing = fanout_in_class(&update->fanout, OUTCOME_FAILED);
+	/*
+	 * A slow target is still writing, or will get a hint. If that counted
+	 * as a miss, each update would cause two transfers of the zone.
+	 * Test: test_write_continues_after_the_response.
+	 */
+	settled =
+	    update->applied | find_to_hint(update) | find_unfinished(update);
+	sync_missed(update->zone, targets_without(differing, settled));
+}
+
+/* Remembers the versions of an acknowledged update that some target lacks; see
+ * txn_view.is_stale. */
+static void
+remember_versions(struct updater *updater, const struct update *update)
+{
+	/*
+	 * A coalesced retry has read nothing. Its empty stamps would replace
+	 * those of its original, and B could then give the name away.
+	 * Test: test_version_is_remembered_after_a_retry.
+	 */
+	if (update->zone == NULL || update->is_coalesced)
+		return;
+	/* An update that all targets have would only evict a useful entry. */
+	if (update->applied != update->req->targets)
+		stamp_cache_store(
+		    updater->setup.stamp_cache, &update->txn, mono_us());
 }
 
 static void
@@ -206,19 +259,17 @@ decide(struct updater *updater, struct update *update, enum rcode rcode)
 {
 	update->is_written =
 	    update->zone != NULL && update->state == UPDATE_WRITING;
-	set_state(updater, update, UPDATE_DECIDED, 0);
+	set_state(updater, update, UPDATE_DECIDED, TARGETS_EMPTY);
 	update->rcode = route_client_rcode(update->fanout.kind, rcode);
 	update->is_silent =
 	    rcode == RCODE_SERVFAIL && update->fanout.is_failure_silent;
 	report_missed(update);
-	if (update->zone != NULL && rcode == RCODE_NOERROR &&
-	    !update->is_coalesced && update->applied != update->req->targets)
-		stamp_cache_store(
-		    updater->setup.stamp_cache, &update->txn, mono_us());
+	if (rcode == RCODE_NOERROR)
+		remember_versions(updater, update);
 	if (update->retry != NULL) {
 		assert(update->retry->state == UPDATE_COALESCED);
 		update->retry->original_rcode = rcode;
-		update->retry->timer_us = 0;
+		update->retry->has_original_rcode = true;
 	}
 	updater->setup.respond(updater->setup.arg, update);
 }
@@ -244,7 +295,8 @@ updater_abort(struct updater *updater)
 
 /* Queueing */
 
-/* Lets an update be forwarded, unless it has an error already. */
+/* Calls setup.reserve, and rejects the update if that fails, or if error is a
+ * cause. Even then the update has to be counted and audited. */
 static void
 reserve(struct updater *updater, struct update *update, enum counter error)
 {
@@ -252,6 +304,11 @@ reserve(struct updater *updater, struct update *update, enum counter error)
 
 	if (cause == STAT_NO_CAUSE)
 		cause = error;
+	/*
+	 * The audit lines of this update can never fit into the log. After
+	 * SERVFAIL, the client would retry in vain.
+	 * Test: test_update_whose_lines_can_never_fit_is_refused.
+	 */
 	if (cause == STAT_AUDIT_TOO_LARGE)
 		reject(updater, update, cause, RCODE_REFUSED);
 	else if (cause != STAT_NO_CAUSE)
@@ -268,10 +325,15 @@ end_coalescing(struct updater *updater, struct update *update)
 		decide(updater, update, update->original_rcode);
 		return;
 	}
+	/*
+	 * A target has lost the original, which fails only after a timeout. The
+	 * retry's own deadline has passed by then, and it would expire unsent.
+	 * Test: test_retry_of_a_failed_update_is_forwarded_after_its_deadline.
+	 */
 	update->fanout.deadline_us = mono_min(update->limit_us,
 	    updater->now_us +
 		updater->setup.conf->client_deadline_ms * UINT64_C(1000));
-	set_state(updater, update, UPDATE_QUEUED, 0);
+	set_state(updater, update, UPDATE_QUEUED, TARGETS_EMPTY);
 	reserve(updater, update, STAT_NO_CAUSE);
 }
 
@@ -299,10 +361,16 @@ updater_submit(struct updater *updater, struct update *update,
 		reserve(updater, update, error);
 		return;
 	}
+	/*
+	 * On slow storage, an update takes longer than Kea's timeout. Kea
+	 * closes its socket, and sends the update again. Queued behind the
+	 * original, each retry would expire, and Kea would never see a result.
+	 * Test: test_retries_cause_one_write.
+	 */
 	assert(original->retry == NULL);
 	original->retry = update;
 	update->ntimeouts = original->ntimeouts + 1;
-	set_state(updater, update, UPDATE_COALESCED, 0);
+	set_state(updater, update, UPDATE_COALESCED, TARGETS_EMPTY);
 }
 
 /* Returns whether all earlier updates of the same names are decided. If so,
@@ -312,23 +380,34 @@ is_first(const struct update *update, target_set *blocked)
 {
 	const struct order_entry *name, *entry;
 
-	*blocked = 0;
+	*blocked = TARGETS_EMPTY;
 	for (name = update->names; name != NULL; name = name->next) {
 		for (entry = order_previous(name); entry != NULL;
 		     entry = order_previous(entry)) {
 			if (entry->update->state != UPDATE_DECIDED)
 				return false;
-			*blocked |= unfinished_targets(entry->update);
+			/*
+			 * A has confirmed an addition that is still on its way
+			 * to B. If the deletion that follows overtook it there,
+			 * B would keep the record.
+			 * Test: test_slow_target_gets_a_name_in_order.
+			 */
+			*blocked |= find_unfinished(entry->update);
 		}
 	}
 	return true;
 }
 
-/* Returns until when an update may wait to be forwarded. After its deadline a
- * UDP client retransmits or gives up; a TCP client waits. */
+/* Returns until when an update may wait to be forwarded. */
 static uint64_t
 queue_limit_us(const struct updater *updater, const struct update *update)
 {
+	/*
+	 * After its deadline, a UDP client retries or gives up, and the update
+	 * would only lengthen the queue. A TCP client still waits, and would
+	 * get an error merely because an earlier update of the name was slow.
+	 * Test: test_deadline_limits_queueing_only_over_udp.
+	 */
 	if (update->req->is_tcp)
 		return update->fanout.deadline_us + updater->timeout_us;
 	return update->fanout.deadline_us;
@@ -341,6 +420,11 @@ start_attempt(struct updater *updater, struct update *update)
 	target_set enabled = update->req->targets & updater->enabled;
 
 	fanout_require(&update->fanout, enabled);
+	/*
+	 * With "all", B is known to be down. The update must fail, and there is
+	 * no rollback, so sending it to A would only make the copies differ.
+	 * Test: test_forwarded_only_if_enough_targets_are_up.
+	 */
 	if (route_can_confirm(
 		updater->setup.conf, update->req->client, enabled, targets))
 		set_state(updater, update,
@@ -359,15 +443,25 @@ start_attempt(struct updater *updater, struct update *update)
 static void
 submit_requests(struct updater *updater, struct update *update)
 {
-	target_set ready = targets_at(update, PROGRESS_TO_SEND), blocked;
+	target_set ready = find_at(update, PROGRESS_TO_SEND), blocked;
 	size_t t;
 
 	if (targets_is_empty(ready) || !is_first(update, &blocked))
 		return;
+	/*
+	 * B goes down while the write waits for its turn there. The update
+	 * would keep its slot, and block its names, until B returns.
+	 * Test: test_unsent_write_is_dropped_if_its_target_goes_down.
+	 */
 	if (update->state != UPDATE_READING)
 		drop_unsent(update, targets_without(ready, updater->usable));
+	/*
+	 * A has rejected our write, which is still in flight to B. A read that
+	 * overtook it would return stamps that are about to change.
+	 * Test: test_read_waits_for_the_write_in_flight.
+	 */
 	blocked |= update->writing;
-	TARGETS_FOREACH (t, ready & updater->usable & ~blocked) {
+	TARGETS_FOREACH (t, targets_without(ready & updater->usable, blocked)) {
 		while (update->targets[t].progress == PROGRESS_TO_SEND &&
 		       subrequest_is_available(&updater->pool, update, t)) {
 			if (update->state == UPDATE_READING)
@@ -389,15 +483,30 @@ handle_write_result(const struct subrequest *subrequest, size_t t,
 	assert(targets_contain(update->writing, t));
 	targets_remove(&update->writing, t);
 	if (subrequest->round != update->round) {
-		/* An abandoned attempt may have been applied after all. */
+		/*
+		 * A rejected this attempt, and we went on without B, which may
+		 * have applied it since. No hint covers that difference.
+		 * Test: test_result_of_an_abandoned_attempt_is_a_miss.
+		 */
 		sync_missed(update->zone, targets_only(t));
 		return;
 	}
 	update->targets[t].progress = PROGRESS_DONE;
 	fanout_store(&update->fanout, t, outcome);
+	/*
+	 * A message with only prerequisites changes nothing. A target that is
+	 * down must not count as one update behind because of it.
+	 * Test: test_prerequisites_alone_are_not_missed.
+	 */
 	if (outcome->class == OUTCOME_APPLIED &&
 	    update->req->msg.counts[MSG_UPDATE] > 0)
 		targets_add(&update->applied, t);
+	/*
+	 * B refuses the write after the client has its response. If the report
+	 * waited for the release, which a silent C delays by a timeout, B would
+	 * be "in sync" meanwhile, and serve queries.
+	 * Test: test_late_refusal_is_reported_at_once.
+	 */
 	if (update->state == UPDATE_DECIDED)
 		report_missed(update);
 }
@@ -445,7 +554,7 @@ take_step(struct updater *updater, struct update *update, struct txn_step step)
 		start_attempt(updater, update);
 		break;
 	case TXN_WAIT:
-		set_state(updater, update, UPDATE_DELAYED, 0);
+		set_state(updater, update, UPDATE_DELAYED, TARGETS_EMPTY);
 		break;
 	case TXN_WRITE:
 		if (txn_choose_version(&update->txn, wall_ms(), arc4random()))
@@ -478,17 +587,22 @@ take_step(struct updater *updater, struct update *update, struct txn_step step)
 	}
 }
 
-/* Returns the targets that have responded to all queries of the read. A slow
- * dry run does not hide a target's versions. */
+/*
+ * Returns the targets that have responded to all queries of the read. B has the
+ * newest version of a name, but its zone is frozen, so its dry run hangs. If B
+ * counted as unread, the update would be applied to A's outdated records.
+ * Test: test_slow_dry_run_does_not_hide_a_version.
+ */
 static target_set
-targets_read(const struct update *update)
+find_read(const struct update *update)
 {
 	target_set read = TARGETS_EMPTY;
 	size_t t;
 
 	TARGETS_FOREACH (t, update->req->targets) {
-		if (update->targets[t].progress != PROGRESS_IDLE &&
-		    update->targets[t].nread == txn_count_queries(&update->txn))
+		if (update->targets[t].progress == PROGRESS_IDLE)
+			continue; /* its nread is left from an earlier read */
+		if (update->targets[t].nread == txn_count_queries(&update->txn))
 			targets_add(&read, t);
 	}
 	return read;
@@ -505,26 +619,46 @@ adopt_dry_runs(const struct updater *updater, struct update *update)
 		fanout_store(&update->fanout, t, &update->txn.dry_runs[t]);
 }
 
+/* Requests a pass for the targets that a read has not found to be holders. */
+static void
+report_behind(const struct update *update, target_set read)
+{
+	target_set responded = read | update->txn.failed;
+	/*
+	 * B lacks the name's previous update, but has a hint for it, or had one
+	 * when the read began. A pass for that would cost a distant target two
+	 * transfers per lease. A hint that fails, or is late, requests its own.
+	 * Test: test_target_with_a_hint_needs_no_pass.
+	 */
+	target_set hinted = update->hinted | sync_hinted(update->zone);
+
+	sync_missed(update->zone,
+	    targets_without(responded, update->txn.holders | hinted));
+}
+
 static void
 end_read(struct updater *updater, struct update *update)
 {
 	struct marker known = sync_known_marker(update->zone);
-	target_set read = targets_read(update), hinted;
+	target_set read = find_read(update);
 	struct txn_view view = {.required = update->fanout.required};
 	struct txn *txn = &update->txn;
 	struct txn_step step;
 
 	txn_find_holders(
 	    txn, read, update->req->targets & updater->enabled, &known);
-	/* A hint that fails, or is late, reports the target. */
-	hinted = update->hinted | sync_hinted(update->zone);
-	sync_missed(
-	    update->zone, (read | txn->failed) & ~txn->holders & ~hinted);
+	report_behind(update, read);
 	update->applied |= txn->applied;
 	view.behind = sync_behind(update->zone);
 	view.may_wait =
 	    update->fanout.strategy == CONFIRM_AVAILABLE &&
 	    updater->now_us + DELAY_RESERVE_US < update->fanout.deadline_us;
+	/*
+	 * The only target with a remembered version is restored, or disabled.
+	 * If all enabled targets have been read, no other can supply that
+	 * version, and updates of the name would fail for nothing.
+	 * Test: test_remembered_version_needs_a_missing_target.
+	 */
 	view.is_stale = !targets_is_empty(txn->missing) &&
 			stamp_cache_has_newer(updater->setup.stamp_cache, txn,
 			    sync_converged_us(update->zone));
@@ -549,49 +683,87 @@ end_write(struct updater *updater, struct update *update)
 
 /* The state machine */
 
-/* Returns whether enough targets that take updates have been read. One must
- * have the last write, if any has, or it could be repeated on old records. */
+/* Returns whether a read could end without the targets that are slower. */
 static bool
 has_read_enough(const struct updater *updater, const struct update *update)
 {
-	target_set read = targets_without(
-	    targets_at(update, PROGRESS_DONE), update->txn.failed);
+	target_set read =
+	    targets_without(find_at(update, PROGRESS_DONE), update->txn.failed);
 	struct marker known = sync_known_marker(update->zone);
 	struct copies copies = marker_classify(update->txn.markers, read,
 	    update->req->targets & updater->enabled, &known);
 
+	/*
+	 * A applied our write, and B rejected it because another mux wrote
+	 * there first. If only B has been read, we would write again with a
+	 * higher version, and erase the other mux's record. So wait for A.
+	 * Test: test_applied_write_is_not_repeated_on_a_faster_target.
+	 */
 	if (!targets_is_empty(update->applied) &&
 	    !targets_overlap(read, update->applied))
 		return false;
+	/*
+	 * A is slow, and B responds quickly, but is being filled. If B counted,
+	 * the read would end without any target that can take the update.
+	 * Test: test_update_waits_for_a_slow_target_during_a_refill.
+	 */
 	return targets_count(copies.writable) >= update->fanout.required;
 }
 
-/* Returns when a read ends. Starts its timer once enough targets are read, and
- * the slower ones can be repaired from those. */
+/* Returns when a read ends. Once enough targets have been read, the slower ones
+ * get a grace period, and are then left to a hint or a pass. */
 static uint64_t
 read_due_us(const struct updater *updater, struct update *update)
 {
-	/* Slower targets get half of client_deadline_ms. */
-	uint64_t grace_us =
-	    updater->setup.conf->client_deadline_ms * UINT64_C(500);
-	target_set pending = targets_at(update, PROGRESS_TO_SEND) |
-			     targets_at(update, PROGRESS_SENT);
+	uint64_t deadline_us =
+	    updater->setup.conf->client_deadline_ms * UINT64_C(1000);
+	target_set pending =
+	    find_at(update, PROGRESS_TO_SEND) | find_at(update, PROGRESS_SENT);
+	target_set awaited =
+	    targets_without(pending & updater->usable, update->txn.failed);
+	target_set rejecting =
+	    fanout_in_class(&update->fanout, OUTCOME_PREREQUISITE);
 
-	if ((pending & updater->usable & ~update->txn.failed) == 0)
-		return 0;
-	if (update->timer_us == UINT64_MAX && has_read_enough(updater, update))
-		update->timer_us = updater->now_us + grace_us;
-	/* After a write, slower targets get no time beyond the deadline, unless
-	 * they have rejected it: those probably have a higher version. */
-	if (update->timer_us != UINT64_MAX && update->txn.attempts > 0 &&
-	    (pending &
-		fanout_in_class(&update->fanout, OUTCOME_PREREQUISITE)) == 0)
-		return mono_min(update->timer_us, update->fanout.deadline_us);
-	return update->timer_us;
+	if (targets_is_empty(awaited))
+		return MONO_AT_ONCE;
+	/*
+	 * B drops packets, and is not known to be down yet. If each read waited
+	 * for its timeout, Kea would give up. Half of the client's time is left
+	 * for the write.
+	 * Test: test_late_response_to_a_read_is_ignored.
+	 */
+	if (!update->has_grace && has_read_enough(updater, update)) {
+		update->has_grace = true;
+		update->grace_end_us = updater->now_us + deadline_us / 2;
+	}
+	if (!update->has_grace)
+		return MONO_NEVER;
+	if (update->txn.attempts == 0)
+		return update->grace_end_us;
+	/*
+	 * B has rejected our write, so it probably has a higher version. If the
+	 * deadline ended this read with A's response alone, the update would be
+	 * applied to outdated records.
+	 * Test: test_late_read_waits_for_the_target_whose_guard_has_failed.
+	 */
+	if (targets_overlap(pending, rejecting))
+		return update->grace_end_us;
+	/*
+	 * One slow target has delayed the first read and the write already. If
+	 * it delayed this read too, Kea would time out, although another target
+	 * has responded each time.
+	 * Test: test_second_read_ends_at_the_deadline.
+	 */
+	return mono_min(update->grace_end_us, update->fanout.deadline_us);
 }
 
-/* Returns whether a read has too few responses, and a target that was down
- * during the read has returned. */
+/*
+ * Returns whether a read has too few responses, and a target that was down
+ * during the read has returned. A host boots while B is switched off, and its
+ * own server A starts a moment after the daemon. The first reads go to B alone,
+ * and would wait for B's timeout, although A is up by then.
+ * Test: test_read_restarts_when_a_target_returns.
+ */
 static bool
 should_restart_read(const struct updater *updater, const struct update *update)
 {
@@ -609,21 +781,21 @@ state_due_us(const struct updater *updater, struct update *update)
 	switch (update->state) {
 	case UPDATE_QUEUED:
 		return is_first(update, &blocked)
-			   ? 0
+			   ? MONO_AT_ONCE
 			   : queue_limit_us(updater, update);
 	case UPDATE_COALESCED:
-		return update->timer_us;
+		return update->has_original_rcode ? MONO_AT_ONCE : MONO_NEVER;
 	case UPDATE_READING:
 		return read_due_us(updater, update);
 	case UPDATE_DELAYED:
 		return mono_min(
-		    update->timer_us, queue_limit_us(updater, update));
+		    update->delay_end_us, queue_limit_us(updater, update));
 	case UPDATE_WRITING:
 		return fanout_due_us(&update->fanout);
 	case UPDATE_DECIDED:
 		break;
 	}
-	return UINT64_MAX;
+	return MONO_NEVER;
 }
 
 static void
@@ -670,16 +842,31 @@ advance(struct updater *updater, struct update *update)
 	for (;;) {
 		submit_requests(updater, update);
 		if (update->state == UPDATE_DECIDED)
-			return UINT64_MAX;
+			return MONO_NEVER;
 		due_us = state_due_us(updater, update);
-		if (due_us <= updater->now_us)
+		if (due_us <= updater->now_us) {
 			end_state(updater, update);
-		else if (update->state == UPDATE_COALESCED)
-			return UINT64_MAX; /* its original has a limit */
-		else if (update->limit_us <= updater->now_us)
+		} else if (update->state == UPDATE_COALESCED) {
+			/*
+			 * A retry that another worker has relayed can have an
+			 * earlier limit than its original. If it expired first,
+			 * the original would keep a pointer to a released
+			 * update. So the original's limit ends both.
+			 * Test: test_retry_does_not_expire_before_its_original.
+			 */
+			return MONO_NEVER;
+		} else if (update->limit_us <= updater->now_us) {
+			/*
+			 * A target responds to each read and write just within
+			 * its timeout. Their sum needs a bound too, because a
+			 * reload waits only that long for the client's
+			 * response.
+			 * Test: test_retry_does_not_expire_before_its_original.
+			 */
 			reject(updater, update, STAT_EXPIRED, RCODE_SERVFAIL);
-		else
+		} else {
 			return mono_min(due_us, update->limit_us);
+		}
 	}
 }
 
@@ -691,6 +878,11 @@ cancel(struct updater *updater, struct update *update)
 
 	drop_unsent(update, update->req->targets);
 	updater->stalled |= update->writing;
+	/*
+	 * This is called in each iteration until the results arrive. Repeated
+	 * cancellations would fill the queue to the target's thread.
+	 * Test: test_silent_target_does_not_fill_the_slots.
+	 */
 	if (update->is_cancelled)
 		return;
 	update->is_cancelled = true;
@@ -700,26 +892,38 @@ cancel(struct updater *updater, struct update *update)
 }
 
 /* Returns whether a decided update has waited long enough for its slower
- * targets, or waits only for those that have stalled. */
+ * targets. */
 static bool
 may_cancel(const struct updater *updater, const struct update *update)
 {
-	return updater->now_us >= update->fanout.sent_us + STRAGGLER_US ||
-	       targets_contain_all(
-		   updater->stalled, unfinished_targets(update));
+	/* In a burst, a healthy target is a little behind the fastest one. It
+	 * would miss updates if they were cancelled at once. */
+	if (updater->now_us >= update->fanout.sent_us + STRAGGLER_US)
+		return true;
+	/*
+	 * B has stopped responding. If each update waited that long for it, a
+	 * burst would fill all slots before B is known to be down.
+	 * Test: test_silent_target_does_not_fill_the_slots.
+	 */
+	return targets_contain_all(updater->stalled, find_unfinished(update));
 }
 
-/* Returns whether a decided update is finished. Hints keep the order of a
- * name's updates, so one that leaves a hint also waits for the earlier ones. */
+/* Returns whether a decided update can be released. */
 static bool
 is_finished(const struct update *update)
 {
 	const struct order_entry *name;
 
-	if (!targets_is_empty(unfinished_targets(update)))
+	if (!targets_is_empty(find_unfinished(update)))
 		return false;
-	if (targets_is_empty(targets_to_hint(update)))
+	if (targets_is_empty(find_to_hint(update)))
 		return true;
+	/*
+	 * An earlier update of the name still waits for B, and will leave its
+	 * hint later. If ours came first, its guards would fail, because they
+	 * require the earlier version.
+	 * Test: test_hints_keep_the_order_of_a_name.
+	 */
 	for (name = update->names; name != NULL; name = name->next) {
 		if (order_previous(name) != NULL)
 			return false;
@@ -730,12 +934,12 @@ is_finished(const struct update *update)
 static void
 hand_off(struct updater *updater, struct update *update)
 {
-	target_set written = targets_written(update), dropped;
+	target_set written = find_written(update), dropped;
 
-	if (targets_is_empty(targets_to_hint(update)))
+	if (targets_is_empty(find_to_hint(update)))
 		return;
 	dropped = handoff_add(updater->setup.handoff, update->zone,
-	    targets_to_hint(update), &update->txn, targets_first(written),
+	    find_to_hint(update), &update->txn, targets_first(written),
 	    update->fanout.sent_us);
 	sync_missed(update->zone, dropped);
 	update->is_hint_dropped = !targets_is_empty(dropped);
@@ -745,6 +949,8 @@ hand_off(struct updater *updater, struct update *update)
 static void
 release(struct updater *updater, struct update *update)
 {
+	assert(targets_contain_all(update->req->targets,
+	    update->applied | update->hinted | update->were_down));
 	report_missed(update);
 	hand_off(updater, update);
 	name_table_remove(&updater->names, update);
@@ -763,6 +969,11 @@ count_decided_max(const struct conf *conf)
 {
 	size_t slots = conf->max_inflight_updates;
 
+	/*
+	 * With several keys, one key gets only half of the slots. It would run
+	 * out of them before the limit is reached.
+	 * Test: test_dead_target_delays_no_client_among_several_keys.
+	 */
 	if (conf->nclients > 1)
 		slots /= 2;
 	return slots / 2;
@@ -774,15 +985,22 @@ updater_run(struct updater *updater, target_set enabled, target_set usable,
 {
 	size_t max_decided = count_decided_max(updater->setup.conf);
 	size_t ndecided = updater->ndecided;
-	uint64_t due_us = UINT64_MAX;
+	uint64_t due_us = MONO_NEVER;
 	struct update *update, *next;
 
+	assert(targets_contain_all(enabled, usable));
 	updater->enabled = enabled;
 	updater->usable = usable;
 	updater->now_us = now_us;
 	for (update = TAILQ_FIRST(&updater->updates); update != NULL;
 	     update = next) {
 		next = TAILQ_NEXT(update, link);
+		/*
+		 * With "any", B drops packets. Each update is confirmed by A,
+		 * but would keep its slot until B's timeout, and new updates
+		 * would be dropped. So the oldest ones stop waiting.
+		 * Test: test_silent_target_does_not_fill_the_slots.
+		 */
 		if (update->state == UPDATE_DECIDED && ndecided > max_decided) {
 			ndecided--;
 			if (may_cancel(updater, update))

@@ -13,6 +13,7 @@
  *
  * A client's retry of an undecided update, its "original", starts as COALESCED.
  * It is DECIDED with the original's result, or QUEUED if the original fails.
+ * doc/design/ARCHITECTURE.md 2 has a diagram.
  *
  * Ownership: the worker. Threads: its main thread.
  */
@@ -26,12 +27,10 @@
 #include "worker/update/handoff.h"
 #include "worker/update/order.h"
 
-/* The transitions are listed at the top of this file. */
+/* The state of an update (doc/design/ARCHITECTURE.md 2). */
 enum update_state {
 	UPDATE_QUEUED, /* behind an earlier update of one of its names */
-	UPDATE_COALESCED, /* waiting for the result of the update that it
-			   * repeats
-			   */
+	UPDATE_COALESCED, /* a retry that waits for its original's result */
 	UPDATE_READING, /* querying the markers and stamps; the dry run */
 	UPDATE_DELAYED, /* too few targets hold the current version */
 	UPDATE_WRITING,
@@ -41,8 +40,7 @@ enum update_state {
 /* The progress of an update's current state at one target. */
 enum update_progress {
 	PROGRESS_IDLE, /* the state has no requests for the target */
-	PROGRESS_TO_SEND, /* a request waits for a job, or for earlier updates
-			   */
+	PROGRESS_TO_SEND, /* waiting for a free job, or for earlier updates */
 	PROGRESS_SENT, /* all requests are submitted, and results are awaited */
 	PROGRESS_DONE
 };
@@ -56,7 +54,8 @@ struct update_target {
 	struct job_id write_job_id; /* while the target is in "writing" */
 };
 
-/* One update. Sets of targets are bit masks; times are those of mono_us(). */
+/* One update. Its sets are within req->targets, and are independent of each
+ * other. Times are those of mono_us(). */
 struct update {
 	const struct request *req;
 	const struct addr *from; /* the client's address */
@@ -68,7 +67,7 @@ struct update {
 	bool is_silent; /* the client gets no response, so that it retries */
 	enum counter cause; /* reason for rejection, or STAT_NO_CAUSE */
 	bool is_coalesced; /* a retry that has got the rcode of its original */
-	unsigned ntimeouts; /* of its client: the updates that it repeats */
+	unsigned ntimeouts; /* of its client: 1 for the first coalesced retry */
 	bool is_hint_dropped; /* see handoff_add(); set before the release */
 
 	/* Private. */
@@ -78,14 +77,16 @@ struct update {
 	struct order_entry *names;
 	uint64_t round; /* identifies the requests of the current state */
 	struct update *retry; /* coalesced with this update, or NULL */
-	enum rcode original_rcode; /* valid when COALESCED ends */
-	uint64_t timer_us; /* ends COALESCED, READING or DELAYED */
+	bool has_original_rcode; /* which ends COALESCED */
+	enum rcode original_rcode;
+	bool has_grace; /* READING waits only for targets that it can spare */
+	uint64_t grace_end_us; /* ends READING, if has_grace */
+	uint64_t delay_end_us; /* ends DELAYED */
 	uint64_t limit_us; /* when it fails in any case */
 	/* Targets with an UPDATE in flight, possibly from an earlier state. */
 	target_set writing;
 	target_set hinted; /* targets that had hints when the read began */
-	target_set
-	    were_down; /* targets that have been down since the read began */
+	target_set were_down; /* at any time since the read began */
 	bool is_written; /* in a synced zone, and decided during a write */
 	bool is_cancelled; /* the UPDATEs in flight have been cancelled */
 	struct sync_zone *zone; /* NULL: a plain zone */
@@ -95,19 +96,22 @@ struct update {
 
 struct updater;
 
-/* Everything that is pointed to must outlive the updater. */
+/* The parameters of an updater. Everything that they point to must
+ * outlive it. */
 struct updater_setup {
 	const struct conf *conf;
 	struct target *const *targets;
 	struct sync *sync;
 	struct handoff *handoff;
 	struct stamp_cache *stamp_cache;
-	/* Called before an update is QUEUED. Returns STAT_NO_CAUSE, or why it
-	 * is not forwarded. */
+	/*
+	 * Counts an update that is about to be QUEUED, and reserves space for
+	 * its audit lines. Returns STAT_NO_CAUSE, or why it is not forwarded.
+	 */
 	enum counter (*reserve)(void *arg, struct update *update);
 	/* Called once when update->rcode is final. */
 	void (*respond)(void *arg, struct update *update);
-	/* Called once after that, when update and its message are no longer
+	/* Called once after respond, when update and its message are no longer
 	 * used. */
 	void (*release)(void *arg, struct update *update);
 	void *arg;
@@ -120,20 +124,26 @@ struct updater *updater_new(const struct updater_setup *setup);
 /* Frees the updater, after the targets have stopped. Accepts NULL. */
 void updater_free(struct updater *updater);
 
-/* Queues an authenticated request. The caller provides the memory of update;
- * that, req and from must stay valid until the release. deadline_us is the time
- * of arrival plus client_deadline_ms. */
+/*
+ * Queues an authenticated update for forwarding (RFC 2136 6). The caller
+ * provides the memory of update; that, req and from must stay valid until the
+ * release. deadline_us is the time of arrival plus client_deadline_ms. If the
+ * update cannot be queued, respond is called before this function returns.
+ */
 void updater_submit(struct updater *updater, struct update *update,
     const struct request *req, const struct addr *from, uint64_t deadline_us,
     void *arg);
 /* Processes the result of one of the updater's jobs. */
 void updater_result(
     struct updater *updater, size_t target, const struct target_result *result);
-/* Advances all updates, given the targets that are enabled and those of them
- * that are up. Returns when to call it again if no result arrives. */
+/*
+ * Advances all updates, given the targets that are enabled and those of them
+ * that are up. Returns when (mono_us) to call it again if no result arrives, or
+ * MONO_NEVER.
+ */
 uint64_t updater_run(struct updater *updater, target_set enabled,
     target_set usable, uint64_t now_us);
-/* Fails every update that is not decided yet. */
+/* Fails every update that is not decided yet, with SERVFAIL. */
 void updater_abort(struct updater *updater);
 
 #endif

@@ -1,128 +1,8 @@
 /* SPDX-License-Identifier: ISC */
-/* Hinted handoff to target 1, which the tests play. The sync thread is not
- * started, so its status table shows what is left to a pass. */
+/* Hinted handoff to target 1, which the tests play. */
 #include "worker/update/handoff.h"
 
-#include "lib/base/mono.h"
-#include "conf_build.h"
-#include "mux_build.h"
-#include "sync_build.h"
-#include "worker/update/updater.h"
-
-#define BOTH 3
-#define TIMEOUT_US 5000000
-#define SERIAL 100
-
-static const struct marker marker = {7, 30, 20, 0, false};
-
-static struct conf conf;
-static struct addr_table *addrs;
-static struct floor_cache *cache;
-static struct sync_status status[2];
-static struct sync *zones;
-static struct sync_zone *zone;
-static struct handoff *handoff;
-static struct target_job jobs[HANDOFF_JOBS];
-static size_t njobs;
-static struct name host; /* of the next update */
-static struct conf_client key;
-static struct updater *updater;
-
-void
-target_submit(struct target *t, const struct target_job *job)
-{
-	(void)t;
-	assert_true(njobs < HANDOFF_JOBS);
-	jobs[njobs++] = *job;
-}
-
-void
-target_cancel(struct target *t, struct job_id job_id)
-{
-	(void)t;
-	fail_msg("job %u is cancelled", job_id.number);
-}
-
-static enum counter
-reserve(void *arg, struct update *u)
-{
-	(void)arg;
-	(void)u;
-	return STAT_NO_CAUSE;
-}
-
-static void
-ignore(void *arg, struct update *u)
-{
-	(void)arg;
-	(void)u;
-}
-
-/* Returns a time after all earlier ones. */
-static uint64_t
-tick(void)
-{
-	uint64_t start_us = mono_us();
-
-	while (mono_us() < start_us + 2)
-		continue;
-	return start_us + 1;
-}
-
-static int
-set_up(void **state)
-{
-	static struct target *targets[2];
-	static uint8_t secret[BUILD_SECRET_LEN];
-	static struct name synced;
-	static struct stamp_cache stamps;
-	size_t t;
-
-	(void)state;
-	synced = sync_zone;
-	conf_build(&conf, 2, &key, 1);
-	key.require_confirmation = 1;
-	conf.max_inflight_updates = 8;
-	conf.client_deadline_ms = TIMEOUT_US / 1000;
-	conf.sync_zones = (struct zone_set){.names = &synced, .count = 1};
-	for (t = 0; t < conf.ntargets; t++) {
-		build_tsig(&conf.targets[t].tsig, "key", "hmac-sha256", 0);
-		conf.targets[t].tsig.secret = secret;
-		conf.targets[t].tsig.secret_len = sizeof(secret);
-		conf.targets[t].timeout_ms = TIMEOUT_US / 1000;
-	}
-	memset(status, 0, sizeof(status));
-	addrs = addr_table_new(&conf);
-	cache = calloc(1, sizeof(*cache));
-	assert_true(addrs != NULL && cache != NULL);
-	zones = sync_new(&conf, addrs, 0, status, cache);
-	assert_non_null(zones);
-	zone = sync_find(zones, &sync_zone);
-	handoff =
-	    handoff_new(&(struct handoff_setup){&conf, targets, zones, ""});
-	updater = updater_new(&(struct updater_setup){&conf, targets, zones,
-	    handoff, &stamps, reserve, ignore, ignore, NULL});
-	assert_true(handoff != NULL && updater != NULL);
-	status[1].state = SYNC_IN_SYNC;
-	status[1].serial = SERIAL;
-	status[1].has_serial = true;
-	status[1].pass_us = tick();
-	njobs = 0;
-	host = sync_host;
-	return 0;
-}
-
-static int
-tear_down(void **state)
-{
-	(void)state;
-	updater_free(updater);
-	handoff_free(handoff);
-	sync_free(zones);
-	free(cache);
-	addr_table_free(addrs);
-	return 0;
-}
+#include "update_rig.h"
 
 /* Returns a client's update that adds a record. */
 static const struct request *
@@ -376,6 +256,19 @@ test_restored_target_gets_no_hints(void **state)
 	}
 }
 
+static void
+test_hint_outlasts_an_outage_during_the_check(void **state)
+{
+	(void)state;
+	update(1);
+	sync_set_targets(zones, BOTH, BOTH, TARGETS_EMPTY);
+	assert_int_equal(run(), 1);
+	finish_jobs((struct target_result){.is_unreachable = true});
+	assert_int_equal(run(), 1);
+	respond_with_serial(SERIAL);
+	assert_int_equal(run(), 1);
+}
+
 #define TEST(f) cmocka_unit_test_setup_teardown(f, set_up, tear_down)
 
 int
@@ -391,6 +284,7 @@ main(void)
 	    TEST(test_hint_that_does_not_fit_is_a_miss),
 	    TEST(test_result_of_an_abandoned_attempt_is_a_miss),
 	    TEST(test_restored_target_gets_no_hints),
+	    TEST(test_hint_outlasts_an_outage_during_the_check),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,505 @@
+/* SPDX-License-Identifier: ISC */
+/* The updater's state machine, in exact orders of events at targets A, B and C.
+ * Unless a test says otherwise, the key has require_confirmation = "any". */
+#include "worker/update/updater.h"
+
+#include "update_rig.h"
+
+#define UPDATES_MAX 8
+#define DEADLINE_US TIMEOUT_US
+#define GRACE_US (DEADLINE_US / 2)
+
+enum { A, B, C };
+
+/* What a client's message contains, and for which zone. */
+enum form { ADD, ADD_IF, ONLY_IF, ADD_PLAIN };
+
+static struct client {
+	uint8_t buf[DNS_MSG_MAX];
+	struct request req;
+	struct update update;
+} clients[UPDATES_MAX];
+static size_t nclients;
+static target_set served, usable;
+static uint64_t now_us;
+
+static const struct stamp no_stamp;
+static const struct outcome applied = {.class = OUTCOME_APPLIED};
+static const struct outcome timed_out = {.class = OUTCOME_FAILED};
+static const struct outcome rejected = {
+    .class = OUTCOME_PREREQUISITE, .rcode = RCODE_NXRRSET};
+static const struct outcome refused = {
+    .class = OUTCOME_REFUSED, .rcode = RCODE_REFUSED};
+static const struct outcome not_auth = {
+    .class = OUTCOME_REFUSED, .rcode = RCODE_NOTAUTH};
+
+static int
+set_up_clients(void **state)
+{
+	nclients = 0;
+	served = usable = BOTH;
+	now_us = tick();
+	return set_up(state);
+}
+
+static void
+run_after(uint64_t delay_us)
+{
+	now_us += delay_us;
+	(void)updater_run(updater, served, usable, now_us);
+}
+
+static struct update *
+submit_until(enum form form, uint64_t deadline_us)
+{
+	struct name origin = form == ADD_PLAIN ? name_of("test") : sync_zone;
+	struct client *client = &clients[nclients++];
+	struct rr rr = rr_of(&host, "a1");
+	static struct builder builder;
+
+	assert_true(nclients <= UPDATES_MAX);
+	client->req = (struct request){
+	    .data = client->buf, .client = &key, .targets = served};
+	builder_init(&builder, client->buf, OPCODE_UPDATE, &origin, TYPE_SOA);
+	if (form == ADD_IF || form == ONLY_IF)
+		builder_add(&builder, MSG_PREREQ, &rr);
+	if (form != ONLY_IF)
+		builder_add(&builder, MSG_UPDATE, &rr);
+	client->req.len = builder_end(&builder, &client->req.msg);
+	assert_true(addr_parse("192.0.2.1", 53, &conf.targets[A].addr));
+	updater_submit(updater, &client->update, &client->req,
+	    &conf.targets[A].addr, deadline_us, NULL);
+	run_after(0);
+	return &client->update;
+}
+
+static struct update *
+submit(enum form form)
+{
+	return submit_until(form, now_us + DEADLINE_US);
+}
+
+static size_t
+count_jobs(size_t target)
+{
+	size_t i, count = 0;
+
+	for (i = 0; i < njobs; i++)
+		count += job_targets[i] == target;
+	return count;
+}
+
+/* Removes the oldest job of a target, and returns it. */
+static struct target_job
+take_job(size_t target)
+{
+	struct target_job job;
+	size_t i = 0;
+
+	assert_true(count_jobs(target) > 0);
+	while (job_targets[i] != target)
+		i++;
+	job = jobs[i];
+	for (njobs--; i < njobs; i++) {
+		jobs[i] = jobs[i + 1];
+		job_targets[i] = job_targets[i + 1];
+	}
+	return job;
+}
+
+/* Responds to a target's next query with rr, unless that has no RDATA. */
+static void
+answer_query(size_t target, struct rr rr)
+{
+	struct target_job job = take_job(target);
+	struct target_result result = {.job_id = job.job_id};
+	static struct builder builder;
+	struct msg msg;
+
+	assert_int_equal(job.req->msg.zone_type, rr.type);
+	builder_init(&builder, job.response, OPCODE_QUERY, &rr.owner, rr.type);
+	wr_patch_u16(&builder.w, 2, DNS_FLAG_QR | DNS_FLAG_AA);
+	if (!rd_at_end(&rr.rdata))
+		builder_add(&builder, MSG_PREREQ, &rr);
+	result.response_len = builder_end(&builder, &msg);
+	updater_result(updater, target, &result);
+}
+
+static void
+answer_read(size_t target, struct stamp stamp)
+{
+	answer_query(target, metadata_rr(NULL, NULL, &marker));
+	answer_query(target, metadata_rr(&host, &stamp, NULL));
+	run_after(0);
+}
+
+/* Responds to a target's next dry run or write. */
+static void
+answer_update(size_t target, struct outcome outcome)
+{
+	struct target_job job = take_job(target);
+	struct target_result result = {
+	    .job_id = job.job_id, .outcome = outcome};
+
+	assert_null(job.response);
+	updater_result(updater, target, &result);
+	run_after(0);
+}
+
+/* Submits an update of a name that has no stamp, and completes its read. */
+static struct update *
+submit_and_read(void)
+{
+	struct update *update = submit(ADD);
+	size_t t;
+
+	TARGETS_FOREACH (t, usable)
+		answer_read(t, no_stamp);
+	return update;
+}
+
+static bool
+is_in_sync(size_t target)
+{
+	return sync_status_state(&status[target]) == SYNC_IN_SYNC;
+}
+
+static bool
+has_rcode(const struct update *update, enum rcode rcode)
+{
+	return update->state == UPDATE_DECIDED && update->rcode == rcode;
+}
+
+/* Reads */
+
+static void
+test_marker_is_read_first(void **state)
+{
+	(void)state;
+	submit(ADD);
+	assert_int_equal(take_job(A).req->msg.zone_type, TYPE_TXT);
+	assert_int_equal(take_job(A).req->msg.zone_type, TYPE_CNAME);
+}
+
+static void
+test_late_response_to_a_read_is_ignored(void **state)
+{
+	struct update *update = submit(ADD);
+
+	(void)state;
+	answer_read(A, no_stamp);
+	run_after(GRACE_US);
+	answer_update(A, rejected);
+	answer_read(A, no_stamp);
+	answer_read(B, no_stamp); /* the first read */
+	assert_int_equal(update->state, UPDATE_READING);
+	answer_read(B, no_stamp);
+	assert_int_equal(update->state, UPDATE_WRITING);
+}
+
+static void
+test_second_read_ends_at_the_deadline(void **state)
+{
+	struct update *update = submit(ADD);
+
+	(void)state;
+	answer_read(A, no_stamp);
+	run_after(DEADLINE_US - 1);
+	answer_update(A, rejected);
+	answer_read(A, no_stamp);
+	assert_int_equal(update->state, UPDATE_READING);
+	run_after(1);
+	assert_int_equal(update->state, UPDATE_WRITING);
+}
+
+static void
+test_slow_dry_run_does_not_hide_a_version(void **state)
+{
+	struct update *update = submit(ADD_IF);
+
+	(void)state;
+	answer_read(A, no_stamp);
+	answer_update(A, applied);
+	answer_read(B, stamp_of("a50"));
+	run_after(GRACE_US);
+	assert_int_equal(update->fanout.sent, targets_only(B));
+}
+
+static void
+test_read_restarts_when_a_target_returns(void **state)
+{
+	(void)state;
+	usable = targets_only(B);
+	submit(ADD);
+	usable = BOTH;
+	run_after(0);
+	assert_int_not_equal(count_jobs(A), 0);
+}
+
+static void
+test_read_waits_for_the_write_in_flight(void **state)
+{
+	(void)state;
+	submit_and_read();
+	answer_update(A, rejected);
+	assert_int_equal(count_jobs(B), 1);
+	answer_update(B, rejected);
+	answer_read(B, no_stamp);
+}
+
+/* Writes */
+
+static void
+test_write_continues_after_the_response(void **state)
+{
+	struct update *update = submit_and_read();
+
+	(void)state;
+	answer_update(A, applied);
+	assert_true(has_rcode(update, RCODE_NOERROR) && nreleased == 0);
+	answer_update(B, applied);
+	assert_true(update->applied == BOTH && nreleased == 1);
+	assert_true(is_in_sync(B) && status[B].hints == 0);
+}
+
+static void
+test_superseded_write_confirms_nothing(void **state)
+{
+	struct update *update;
+
+	(void)state;
+	key.require_confirmation = CONFIRM_AVAILABLE;
+	update = submit_and_read();
+	answer_update(A, applied);
+	answer_update(B, rejected);
+	answer_read(A, stamp_of("a" FUTURE));
+	answer_read(B, stamp_of("a" FUTURE));
+	answer_update(A, timed_out);
+	answer_update(B, timed_out);
+	assert_true(has_rcode(update, RCODE_SERVFAIL));
+}
+
+static void
+test_unsent_write_is_dropped_if_its_target_goes_down(void **state)
+{
+	(void)state;
+	submit(ADD_PLAIN);
+	answer_update(A, applied);
+	submit(ADD_PLAIN);
+	answer_update(A, applied);
+	usable = targets_only(A);
+	answer_update(B, timed_out);
+	assert_int_equal(nreleased, 2);
+}
+
+/* Half of the rig's eight slots may wait for B. */
+static void
+test_silent_target_does_not_fill_the_slots(void **state)
+{
+	size_t i;
+
+	(void)state;
+	for (i = 0; i < 5; i++) {
+		host.data[1]++;
+		submit(ADD_PLAIN);
+		answer_update(A, applied);
+		run_after(0);
+		assert_int_equal(ncancelled, 0);
+		if (i == 0)
+			run_after(200000);
+	}
+	run_after(100000); /* only the first update is overdue */
+	run_after(0);
+	assert_int_equal(ncancelled, 1);
+
+	host.data[1]++;
+	submit(ADD_PLAIN);
+	answer_update(A, applied);
+	run_after(0);
+	assert_int_equal(ncancelled, 2);
+}
+
+/* Misses and hints */
+
+static void
+test_results_that_need_a_pass(void **state)
+{
+	static const struct row {
+		const char *name;
+		const struct outcome *at_a, *at_b;
+		bool needs_pass;
+		uint32_t hints;
+	} rows[] = {
+	    {"applied", &applied, &applied, false, 0},
+	    {"timed out on one", &applied, &timed_out, false, 1},
+	    {"timed out on all", &timed_out, &timed_out, true, 0},
+	    {"refused by one", &applied, &refused, true, 0},
+	    {"refused by all", &refused, &refused, false, 0},
+	    {"different RCODEs", &refused, &not_auth, true, 0},
+	};
+	const struct row *row;
+
+	for (row = rows; row < rows + NELEM(rows); row++) {
+		submit_and_read();
+		answer_update(A, *row->at_a);
+		answer_update(B, *row->at_b);
+		check_row_int(row->name, !is_in_sync(B), row->needs_pass);
+		check_row_int(row->name, status[B].hints, row->hints);
+		tear_down(state);
+		set_up_clients(state);
+	}
+}
+
+static void
+test_late_refusal_is_reported_at_once(void **state)
+{
+	(void)state;
+	served = usable = targets_below(TARGETS);
+	submit_and_read();
+	answer_update(A, applied);
+	answer_update(B, refused);
+	assert_true(!is_in_sync(B) && is_in_sync(C) && nreleased == 0);
+}
+
+static void
+test_prerequisites_alone_are_not_missed(void **state)
+{
+	struct update *update;
+
+	(void)state;
+	usable = targets_only(A);
+	update = submit(ONLY_IF);
+	answer_read(A, no_stamp);
+	answer_update(A, applied);
+	answer_update(A, applied);
+	assert_true(has_rcode(update, RCODE_NOERROR));
+	assert_true(status[B].missed_updates == 0 && status[B].hints == 0);
+}
+
+static void
+test_write_that_a_read_confirms_leaves_no_hint(void **state)
+{
+	struct update *update;
+
+	(void)state;
+	key.require_confirmation = CONFIRM_AVAILABLE;
+	served = targets_below(TARGETS);
+	update = submit_and_read();
+	answer_update(A, applied);
+	answer_update(B, rejected);
+	answer_read(A, update->txn.names->stamp);
+	answer_read(B, update->txn.names->stamp);
+	assert_true(has_rcode(update, RCODE_NOERROR));
+	assert_true(status[C].hints == 0 && !is_in_sync(C));
+}
+
+static void
+test_target_with_a_hint_needs_no_pass(void **state)
+{
+	struct stamp written = submit_and_read()->txn.names->stamp;
+
+	(void)state;
+	answer_update(A, applied);
+	answer_update(B, timed_out);
+	submit(ADD);
+	answer_read(B, no_stamp);
+	sync_hint_applied(zone, B);
+	answer_read(A, written);
+	assert_true(is_in_sync(B));
+}
+
+static void
+test_hints_keep_the_order_of_a_name(void **state)
+{
+	struct stamp written = submit_and_read()->txn.names->stamp;
+
+	(void)state;
+	answer_update(A, applied);
+	submit(ADD);
+	answer_read(A, written);
+	run_after(GRACE_US);
+	answer_update(A, applied);
+	assert_int_equal(status[B].hints, 0);
+	answer_update(B, timed_out);
+	assert_int_equal(status[B].hints, 2);
+}
+
+/* A is restored after an update that only it has got. */
+static void
+test_remembered_version_needs_a_missing_target(void **state)
+{
+	(void)state;
+	usable = targets_only(A);
+	submit_and_read();
+	answer_update(A, applied);
+	usable = BOTH;
+	assert_int_equal(submit_and_read()->state, UPDATE_WRITING);
+}
+
+/* Retries */
+
+static void
+test_version_is_remembered_after_a_retry(void **state)
+{
+	(void)state;
+	usable = targets_only(A);
+	submit_and_read();
+	assert_int_equal(submit(ADD)->state, UPDATE_COALESCED);
+	answer_update(A, applied);
+	usable = targets_only(B);
+	assert_int_equal(submit_and_read()->cause, STAT_SYNC_STALE);
+}
+
+static void
+test_retry_of_a_decided_update_is_forwarded(void **state)
+{
+	(void)state;
+	submit_and_read();
+	answer_update(A, applied);
+	assert_int_equal(submit(ADD)->state, UPDATE_READING);
+}
+
+static void
+test_retry_does_not_expire_before_its_original(void **state)
+{
+	struct update *original = submit(ADD);
+	struct update *retry = submit_until(ADD, now_us);
+
+	(void)state;
+	run_after(updater_limit_us(&conf));
+	assert_int_equal(retry->state, UPDATE_COALESCED);
+	run_after(DEADLINE_US);
+	assert_true(has_rcode(original, RCODE_SERVFAIL));
+	assert_true(has_rcode(retry, RCODE_SERVFAIL));
+}
+
+#define TEST(f) cmocka_unit_test_setup_teardown(f, set_up_clients, tear_down)
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+	    TEST(test_marker_is_read_first),
+	    TEST(test_late_response_to_a_read_is_ignored),
+	    TEST(test_second_read_ends_at_the_deadline),
+	    TEST(test_slow_dry_run_does_not_hide_a_version),
+	    TEST(test_read_restarts_when_a_target_returns),
+	    TEST(test_read_waits_for_the_write_in_flight),
+	    TEST(test_write_continues_after_the_response),
+	    TEST(test_superseded_write_confirms_nothing),
+	    TEST(test_unsent_write_is_dropped_if_its_target_goes_down),
+	    TEST(test_silent_target_does_not_fill_the_slots),
+	    TEST(test_results_that_need_a_pass),
+	    TEST(test_late_refusal_is_reported_at_once),
+	    TEST(test_prerequisites_alone_are_not_missed),
+	    TEST(test_write_that_a_read_confirms_leaves_no_hint),
+	    TEST(test_target_with_a_hint_needs_no_pass),
+	    TEST(test_hints_keep_the_order_of_a_name),
+	    TEST(test_remembered_version_needs_a_missing_target),
+	    TEST(test_version_is_remembered_after_a_retry),
+	    TEST(test_retry_of_a_decided_update_is_forwarded),
+	    TEST(test_retry_does_not_expire_before_its_original),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
