@@ -11,126 +11,25 @@
 #include "muxctl/ctl_client.h"
 #include "muxctl/sync_audit.h"
 #include "sync/io/repair.h"
+#include "sync/rules/reconcile.h"
 
+#define COMPARE_AGAIN (-1) /* in place of an exit status */
 #define ATTEMPTS 3 /* concurrent updates make guards fail */
 #define SETTLE_US 1000000 /* maximum delay between transfers, if synced */
 
-struct reconcile {
+struct run {
 	const struct cmd_sync_options *options;
 	struct session *session;
 	struct name zone;
 	struct name_hash hash; /* of options->name */
-	target_set targets;
-	size_t source;
-	bool is_synced;
 	bool is_json;
-	uint64_t start_version; /* higher ones are newer than this command */
 	size_t ncomparisons; /* before this one */
 
-	/* Results of one comparison. */
+	/* One comparison. */
 	struct diff diff;
-	struct marker marker; /* the valid one, or none */
-	target_set wrong_markers; /* targets whose marker must be replaced */
-	size_t nnames; /* names that differ or have invalid metadata */
-	size_t nreverted; /* RRsets with a higher version than the source's */
+	struct reconcile plan;
 	bool is_refused;
 };
-
-/* Keeps the source's lineage if it has one, or else that of another target. */
-static void
-plan_markers(struct reconcile *reconcile)
-{
-	const struct marker *markers = reconcile->diff.markers;
-	size_t t;
-
-	reconcile->wrong_markers = reconcile->diff.bad_markers;
-	TARGETS_FOREACH (
-	    t, targets_without(reconcile->targets, reconcile->wrong_markers)) {
-		if (marker_is_final(&markers[t]) &&
-		    (t == reconcile->source ||
-			!marker_is_final(&reconcile->marker)))
-			reconcile->marker = markers[t];
-	}
-	reconcile->marker.has_edit_right = false;
-	TARGETS_FOREACH (t, reconcile->targets) {
-		if (marker_is_final(&markers[t]) &&
-		    markers[t].lineage != reconcile->marker.lineage)
-			targets_add(&reconcile->wrong_markers, t);
-	}
-}
-
-/* Gives each RRset that differs a version above all that the targets hold. */
-static void
-plan_stamp(struct reconcile *reconcile, struct diff_name *name,
-    const struct stamp *stamps)
-{
-	bool fits =
-	    version_max_stamps(stamps, reconcile->targets, &name->repair.stamp);
-	uint64_t seen = reconcile->marker.synced, version, highest;
-	const struct diff_record *rrset;
-	size_t t;
-
-	TARGETS_FOREACH (t, reconcile->targets)
-		seen = version_max(seen, version_newest(&stamps[t]));
-	version = version_next(wall_ms(), seen, arc4random());
-	name->repair.targets = reconcile->targets;
-	for (rrset = name->records; rrset != NULL;
-	     rrset = diff_next_rrset(rrset)) {
-		if (targets_is_empty(diff_rrset_changes(rrset)))
-			continue;
-		highest = version_of(&name->repair.stamp, rrset->type);
-		fits &=
-		    version_raise(&name->repair.stamp, rrset->type, version);
-		if (highest <=
-		    version_of(&stamps[reconcile->source], rrset->type))
-			continue;
-		/* An update that is newer than this command is not undone. */
-		if (highest > reconcile->start_version)
-			name->repair.targets = TARGETS_EMPTY;
-		else
-			reconcile->nreverted++;
-	}
-	if (!fits)
-		(void)version_raise(&name->repair.stamp, TYPE_ANY, version);
-}
-
-/* Afterwards name->is_persistent means that the name is to be written. */
-static void
-plan_name(struct reconcile *reconcile, struct diff_name *name)
-{
-	struct stamp stamps[CONF_TARGETS_MAX] = {0};
-	struct diff_record *rrset;
-	bool is_invalid = false;
-	size_t t;
-
-	/* With equal stamps, an update in flight cannot be the cause. */
-	name->is_persistent |= reconcile->is_synced && name->metadata != NULL &&
-			       name->metadata->targets == reconcile->targets;
-	name->is_persistent &=
-	    reconcile->options->name == NULL ||
-	    memcmp(&name->hash, &reconcile->hash, sizeof(reconcile->hash)) == 0;
-	if (!name->is_persistent)
-		return;
-	for (rrset = name->records; rrset != NULL;
-	     rrset = diff_next_rrset(rrset)) {
-		diff_copy_rrset(rrset, reconcile->source, reconcile->targets);
-		name->repair.targets |= diff_rrset_changes(rrset);
-	}
-	TARGETS_FOREACH (t, reconcile->is_synced ? reconcile->targets : 0) {
-		if (diff_stamp(&reconcile->diff, name, t, &stamps[t]))
-			continue;
-		stamps[t].count = 0;
-		is_invalid = true;
-		for (rrset = name->metadata; rrset != NULL; rrset = rrset->next)
-			targets_remove(&rrset->wanted, t);
-	}
-	reconcile->nnames +=
-	    !targets_is_empty(name->repair.targets) || is_invalid;
-	if (reconcile->is_synced && name->repair.targets != 0) {
-		plan_stamp(reconcile, name, stamps);
-		name->is_persistent = !targets_is_empty(name->repair.targets);
-	}
-}
 
 /* Audits a change, and prints a removal. */
 static void
@@ -152,22 +51,21 @@ report_change(const struct repair *repair, const struct rr *rr, bool is_added,
 static void
 print_progress(const struct repair *repair)
 {
-	const struct reconcile *reconcile = repair->arg;
+	const struct run *run = repair->arg;
 
 	(void)fflush(stdout);
 	if (isatty(STDERR_FILENO))
 		fprintf(stderr, "%s: %zu of %zu names\r",
 		    repair->session->conf->targets[repair->target].name,
-		    repair->nwritten, reconcile->nnames);
+		    repair->nwritten, run->plan.nnames);
 }
 
 /* Deletes a name's invalid metadata. The source's stamp is replaced instead:
  * without one, its records could lose against those of another target. */
 static void
-remove_invalid(
-    struct reconcile *reconcile, struct repair *repair, struct diff_name *name)
+remove_invalid(struct run *run, struct repair *repair, struct diff_name *name)
 {
-	target_set bit = targets_only(repair->target);
+	size_t target = repair->target;
 	struct diff_record *record;
 	struct builder *builder;
 	struct rr rr;
@@ -175,12 +73,12 @@ remove_invalid(
 
 	for (record = name->metadata; record != NULL; record = record->next) {
 		bool is_replaced = record->type == TYPE_CNAME &&
-				   repair->target == reconcile->source &&
+				   repair->target == run->plan.source &&
 				   !targets_is_empty(name->repair.targets);
 
-		if ((record->targets & ~record->wanted & bit) == 0)
+		if (!targets_contain(diff_record_changes(record), target))
 			continue;
-		builder = session_request(reconcile->session, OPCODE_UPDATE);
+		builder = session_request(run->session, OPCODE_UPDATE);
 		diff_record_read(record, &rr);
 		rr.ttl = 0;
 		if (record->type == TYPE_CNAME)
@@ -188,13 +86,13 @@ remove_invalid(
 		rr.class = CLASS_ANY;
 		rr.rdata.pos = rr.rdata.end;
 		if (is_replaced)
-			metadata_add_stamp(builder, MSG_UPDATE,
-			    &reconcile->zone, &name->hash, &name->repair.stamp);
+			metadata_add_stamp(builder, MSG_UPDATE, &run->zone,
+			    &name->hash, &name->repair.stamp);
 		else
 			builder_add(builder, MSG_UPDATE, &rr);
-		rcode = session_exchange(reconcile->session, repair->target);
+		rcode = session_exchange(run->session, repair->target);
 		if (rcode > RCODE_NOERROR && !metadata_is_guard_rcode(rcode))
-			session_fail(reconcile->session, repair->target,
+			session_fail(run->session, repair->target,
 			    "cannot delete an invalid record below _ddns-mux "
 			    "(%s); check the server's update policy",
 			    rcode_text((unsigned)rcode));
@@ -204,127 +102,123 @@ remove_invalid(
 			    repair, &rr, false, rcode == RCODE_NOERROR);
 		if (rcode != RCODE_NOERROR)
 			return;
-		record->targets = targets_without(record->targets, bit);
+		targets_remove(&record->targets, target);
 		if (is_replaced)
-			name->repair.written |= bit;
+			targets_add(&name->repair.written, target);
 	}
 }
 
 /* Returns whether the target accepted everything. A name that the source has
  * not accepted is withdrawn from the plan. */
 static bool
-write_target(struct reconcile *reconcile, size_t target)
+write_target(struct run *run, size_t target)
 {
-	struct repair repair = {.session = reconcile->session,
-	    .diff = &reconcile->diff,
+	struct repair repair = {.session = run->session,
+	    .diff = &run->diff,
 	    .target = target,
-	    .kind = reconcile->is_synced ? REPAIR_RECORDS : REPAIR_PLAIN,
+	    .kind = run->plan.is_synced ? REPAIR_RECORDS : REPAIR_PLAIN,
 	    .changed = report_change,
 	    .progress = print_progress,
-	    .arg = reconcile};
-	struct diff_name *names = reconcile->diff.names;
+	    .arg = run};
+	struct diff_name *names = run->diff.names;
 	bool is_complete = true;
 	size_t i;
 
-	for (i = 0; i < reconcile->diff.count; i++) {
-		if (names[i].is_persistent)
-			remove_invalid(reconcile, &repair, &names[i]);
+	for (i = 0; i < run->diff.count; i++) {
+		if (names[i].is_selected)
+			remove_invalid(run, &repair, &names[i]);
 	}
 	repair_names(&repair);
 	if (isatty(STDERR_FILENO))
 		fputc('\n', stderr);
-	differences_warn(reconcile->session, target, repair.refusal);
-	reconcile->is_refused |= repair.nrefused > 0;
-	for (i = 0; i < reconcile->diff.count; i++) {
+	differences_warn(run->session, target, repair.refusal);
+	run->is_refused |= repair.nrefused > 0;
+	for (i = 0; i < run->diff.count; i++) {
 		if (!repair_is_pending(&names[i].repair, target))
 			continue;
 		is_complete = false;
-		if (target == reconcile->source) {
+		if (target == run->plan.source) {
 			names[i].repair.targets = TARGETS_EMPTY;
-			names[i].is_persistent = false;
+			names[i].is_selected = false;
 		}
 	}
 	return is_complete;
 }
 
 static void
-write_plan(struct reconcile *reconcile)
+write_plan(struct run *run)
 {
 	bool is_complete =
-	    !reconcile->is_synced || write_target(reconcile, reconcile->source);
+	    !run->plan.is_synced || write_target(run, run->plan.source);
 	size_t t;
 
-	TARGETS_FOREACH (t, targets_without(reconcile->targets,
-				targets_only(reconcile->source)))
-		is_complete &= write_target(reconcile, t);
-	TARGETS_FOREACH (t, is_complete ? reconcile->wrong_markers : 0) {
-		bool is_invalid =
-		    targets_contain(reconcile->diff.bad_markers, t);
+	TARGETS_FOREACH (t,
+	    targets_without(run->plan.targets, targets_only(run->plan.source)))
+		is_complete &= write_target(run, t);
+	if (!is_complete)
+		return;
+	TARGETS_FOREACH (t, run->plan.wrong_markers) {
+		bool is_invalid = targets_contain(run->diff.bad_markers, t);
 
-		if (repair_marker(reconcile->session, t,
-			is_invalid ? NULL : &reconcile->diff.markers[t],
-			&reconcile->marker))
-			sync_audit_marker(
-			    reconcile->session, t, &reconcile->marker);
+		if (repair_marker(run->session, t,
+			is_invalid ? NULL : &run->diff.markers[t],
+			&run->plan.marker))
+			sync_audit_marker(run->session, t, &run->plan.marker);
 	}
 }
 
 /* Warns if the source is not a current copy of a synced zone. */
 static void
-warn_of_source(const struct reconcile *reconcile)
+warn_of_source(const struct run *run)
 {
-	const char *name =
-	    reconcile->session->conf->targets[reconcile->source].name;
-	const struct marker *own = &reconcile->diff.markers[reconcile->source];
+	const char *name = run->session->conf->targets[run->plan.source].name;
+	const struct marker *own = &run->diff.markers[run->plan.source];
 	struct marker top;
 
-	(void)marker_max(reconcile->diff.markers,
-	    targets_without(reconcile->targets, reconcile->wrong_markers),
-	    &top);
-	if (reconcile->is_synced && !marker_covers(own, top.purged))
+	(void)marker_max(run->diff.markers,
+	    targets_without(run->plan.targets, run->plan.wrong_markers), &top);
+	if (run->plan.is_synced && !marker_covers(own, top.purged))
 		printf("; warning: %s is %s: what it lacks would be deleted "
 		       "everywhere\n",
 		    name,
 		    marker_is_unversioned(own)
 			? "new, or has lost its bookkeeping records"
 			: "restored from a backup");
-	if (reconcile->nreverted > 0)
+	if (run->plan.nreverted > 0)
 		printf("; warning: %s is behind; "
 		       "RRsets whose last update would be undone: %zu\n",
-		    name, reconcile->nreverted);
+		    name, run->plan.nreverted);
 }
 
 /* Prints the plan, and returns whether to apply it. */
 static bool
-confirm(const struct reconcile *reconcile)
+confirm(const struct run *run)
 {
-	const struct conf_target *targets = reconcile->session->conf->targets;
+	const struct conf_target *targets = run->session->conf->targets;
 	const struct diff_record *record;
 	char line[80];
 	struct rr rr;
 	size_t i, t;
 
-	differences_print(
-	    reconcile->session, &reconcile->diff, reconcile->source);
-	for (i = 0; i < reconcile->diff.count; i++) {
-		for (record = reconcile->diff.names[i].metadata; record != NULL;
+	differences_print(run->session, &run->diff, run->plan.source);
+	for (i = 0; i < run->diff.count; i++) {
+		for (record = run->diff.names[i].metadata; record != NULL;
 		     record = record->next) {
 			diff_record_read(record, &rr);
 			if (record->wanted != record->targets)
 				differences_print_rr("; invalid: ", &rr);
 		}
 	}
-	TARGETS_FOREACH (t, reconcile->wrong_markers)
+	TARGETS_FOREACH (t, run->plan.wrong_markers)
 		printf("; %s: its bookkeeping records are malformed, or come "
 		       "from an unrelated set of name servers\n",
 		    targets[t].name);
-	printf("; names to change: %zu; %s has %zu\n", reconcile->nnames,
-	    targets[reconcile->source].name,
-	    reconcile->diff.nnames[reconcile->source]);
-	warn_of_source(reconcile);
-	if (fflush(stdout) != 0 || reconcile->options->is_dry_run)
+	printf("; names to change: %zu; %s has %zu\n", run->plan.nnames,
+	    targets[run->plan.source].name, run->diff.nnames[run->plan.source]);
+	warn_of_source(run);
+	if (fflush(stdout) != 0 || run->options->is_dry_run)
 		return false;
-	if (reconcile->options->is_confirmed)
+	if (run->options->is_confirmed)
 		return true;
 	if (!isatty(STDIN_FILENO)) {
 		(void)ctl_client_fail("nothing changed", "confirm with --yes");
@@ -337,72 +231,55 @@ confirm(const struct reconcile *reconcile)
 
 /* Prints the result of a dry run as JSON, and returns status. */
 static int
-print_json(const struct reconcile *reconcile, enum differences_status status)
+print_json(const struct run *run, enum differences_status status)
 {
-	const struct conf_target *targets = reconcile->session->conf->targets;
+	const struct conf_target *targets = run->session->conf->targets;
 	struct json json = {.out = stdout};
 	size_t t;
 
 	json_begin_object(&json, NULL);
-	json_string(&json, "source", targets[reconcile->source].name);
-	json_uint(&json, "names_to_change", reconcile->nnames);
-	json_uint(&json, "reverted_rrsets", reconcile->nreverted);
+	json_string(&json, "source", targets[run->plan.source].name);
+	json_uint(&json, "names_to_change", run->plan.nnames);
+	json_uint(&json, "reverted_rrsets", run->plan.nreverted);
 	json_begin_array(&json, "wrong_markers");
-	TARGETS_FOREACH (t, reconcile->wrong_markers)
+	TARGETS_FOREACH (t, run->plan.wrong_markers)
 		json_string(&json, NULL, targets[t].name);
 	json_end_array(&json);
 	differences_print_json(
-	    &json, "comparison", reconcile->session, &reconcile->diff, status);
+	    &json, "comparison", run->session, &run->diff, status);
 	json_end_object(&json);
 	return (int)status;
 }
 
-/* A version from the future that exists at the start is not a new update. */
-static void
-skip_future_versions(struct reconcile *reconcile)
-{
-	uint64_t now = VERSION_OF_MS(wall_ms() + 1);
-	size_t t;
-
-	TARGETS_FOREACH (t, reconcile->targets) {
-		if (reconcile->diff.newest[t] > now)
-			reconcile->start_version =
-			    version_max(reconcile->start_version,
-				reconcile->diff.newest[t]);
-	}
-}
-
-/* Compares and writes once. Returns the exit status, or -1 to compare again. */
+/* Compares and writes once. Returns the exit status, or COMPARE_AGAIN. */
 static int
-attempt(struct reconcile *reconcile, bool may_write)
+attempt(struct run *run, bool may_write)
 {
-	struct session *session = reconcile->session;
+	struct session *session = run->session;
 	uint64_t settle_us = conf_max_timeout_us(session->conf);
 	bool is_equal;
 	size_t i;
 
-	if (reconcile->is_synced && settle_us > SETTLE_US)
+	if (run->plan.is_synced && settle_us > SETTLE_US)
 		settle_us = SETTLE_US;
-	if (differences_find(session, &reconcile->diff, settle_us) ==
-	    ZONE_FAILED)
-		return reconcile->is_json ? print_json(reconcile, ZONE_FAILED)
-					  : ZONE_FAILED;
-	if (reconcile->ncomparisons == 0)
-		skip_future_versions(reconcile);
-	if (reconcile->is_synced)
-		plan_markers(reconcile);
-	if (!targets_is_empty(reconcile->wrong_markers) &&
-	    reconcile->options->name != NULL)
+	if (differences_find(session, &run->diff, settle_us) == ZONE_FAILED)
+		return run->is_json ? print_json(run, ZONE_FAILED)
+				    : ZONE_FAILED;
+	if (run->ncomparisons == 0)
+		reconcile_skip_future(&run->plan, &run->diff, wall_ms());
+	reconcile_markers(&run->plan, &run->diff);
+	if (!targets_is_empty(run->plan.wrong_markers) &&
+	    run->options->name != NULL)
 		return ctl_client_fail(
 		    "the bookkeeping records are malformed, or come from an "
 		    "unrelated set of name servers",
 		    "sync the whole zone, without --name");
-	for (i = 0; i < reconcile->diff.count; i++)
-		plan_name(reconcile, &reconcile->diff.names[i]);
-	is_equal = reconcile->nnames == 0 && reconcile->wrong_markers == 0;
-	if (reconcile->is_json)
-		return print_json(
-		    reconcile, is_equal ? ZONE_EQUAL : ZONE_DIFFERENT);
+	for (i = 0; i < run->diff.count; i++)
+		reconcile_name(&run->plan, &run->diff, &run->diff.names[i],
+		    wall_ms(), arc4random());
+	is_equal = run->plan.nnames == 0 && run->plan.wrong_markers == 0;
+	if (run->is_json)
+		return print_json(run, is_equal ? ZONE_EQUAL : ZONE_DIFFERENT);
 	if (is_equal) {
 		puts("; verified: no differences");
 		return ZONE_EQUAL;
@@ -410,29 +287,29 @@ attempt(struct reconcile *reconcile, bool may_write)
 	if (!may_write)
 		(void)ctl_client_fail("differences remain",
 		    "see \"ddns-muxctl compare\" and the servers' logs");
-	if (!may_write || !confirm(reconcile))
+	if (!may_write || !confirm(run))
 		return ZONE_DIFFERENT;
-	write_plan(reconcile);
-	return reconcile->is_refused || session->targets != reconcile->targets
+	write_plan(run);
+	return run->is_refused || session->targets != run->plan.targets
 		   ? ZONE_FAILED
-		   : -1;
+		   : COMPARE_AGAIN;
 }
 
-/* Sets reconcile->hash from --name. The owner of a stamp selects the stamp's
+/* Sets run->hash from --name. The owner of a stamp selects the stamp's
  * name. */
 static bool
-parse_name(struct reconcile *reconcile, const struct conf *conf)
+parse_name(struct run *run, const struct conf *conf)
 {
 	struct name name;
 
-	if (!name_from_text(reconcile->options->name, &name) ||
-	    !name_is_subdomain(&name, &reconcile->zone))
+	if (!name_from_text(run->options->name, &name) ||
+	    !name_is_subdomain(&name, &run->zone))
 		return false;
 	name_lower(&name);
 	if (conf_is_sync_metadata(conf, &name) &&
-	    metadata_parse_owner(&name, &reconcile->zone, &reconcile->hash))
+	    metadata_parse_owner(&name, &run->zone, &run->hash))
 		return true;
-	return metadata_hash(&name, &reconcile->hash);
+	return metadata_hash(&name, &run->hash);
 }
 
 int
@@ -442,37 +319,39 @@ cmd_sync_run(struct session *session, const char *zone,
 	static const char verify[CONTROL_REQUEST_SIZE] = "verify";
 	const struct conf_target *source =
 	    conf_find_target(session->conf, options->source);
-	struct reconcile reconcile = {.options = options,
+	struct run run = {.options = options,
 	    .session = session,
 	    .is_json = is_json,
-	    .start_version = VERSION_OF_MS(wall_ms())};
-	int status = -1;
+	    .plan.start_version = VERSION_OF_MS(wall_ms())};
+	int status = COMPARE_AGAIN;
 	size_t i;
 
-	if (!name_from_text(zone, &reconcile.zone))
+	if (!name_from_text(zone, &run.zone))
 		return ctl_client_fail(zone, "invalid zone name");
-	name_lower(&reconcile.zone);
-	if (source == NULL || !zone_set_covers(&source->zones, &reconcile.zone))
+	name_lower(&run.zone);
+	if (source == NULL || !zone_set_covers(&source->zones, &run.zone))
 		return ctl_client_fail(
 		    options->source, "no such target for this zone");
-	if (options->name != NULL && !parse_name(&reconcile, session->conf))
+	if (options->name != NULL && !parse_name(&run, session->conf))
 		return ctl_client_fail(
 		    options->name, "not a fully qualified name in the zone");
-	reconcile.source = (size_t)(source - session->conf->targets);
-	reconcile.targets = route_targets(session->conf, &reconcile.zone);
-	reconcile.is_synced = conf_is_synced(session->conf, &reconcile.zone);
-	session_begin(session, &reconcile.zone, reconcile.targets);
-	for (; status == -1; reconcile.ncomparisons++) {
-		struct reconcile fresh = reconcile;
+	if (options->name != NULL)
+		run.plan.only_name = &run.hash;
+	run.plan.source = (size_t)(source - session->conf->targets);
+	run.plan.targets = route_targets(session->conf, &run.zone);
+	run.plan.is_synced = conf_is_synced(session->conf, &run.zone);
+	session_begin(session, &run.zone, run.plan.targets);
+	for (; status == COMPARE_AGAIN; run.ncomparisons++) {
+		struct run fresh = run;
 
-		status = attempt(&fresh, reconcile.ncomparisons < ATTEMPTS);
-		reconcile.start_version = fresh.start_version;
+		status = attempt(&fresh, run.ncomparisons < ATTEMPTS);
+		run.plan.start_version = fresh.plan.start_version;
 		diff_free(&fresh.diff);
-		if (reconcile.is_synced && !options->is_dry_run)
+		if (run.plan.is_synced && !options->is_dry_run)
 			ctl_client_notify(
 			    session->conf->control_socket, verify);
 	}
-	TARGETS_FOREACH (i, reconcile.targets)
+	TARGETS_FOREACH (i, run.plan.targets)
 		differences_warn(session, i, session->errors[i]);
 	return status;
 }

@@ -22,7 +22,11 @@ struct cmd_sync_options {
 	bool is_confirmed; /* do not prompt the operator */
 };
 
-/* Runs the command, and returns its exit status. is_json requires a dry run. */
+/*
+ * Runs "ddns-muxctl sync" (ddns-muxctl(8)). is_json requires a dry run. Returns
+ * the exit status: an enum differences_status, or EXIT_CTL_ERROR after printing
+ * an error if the zone, the source or the name cannot be used.
+ */
 int cmd_sync_run(struct session *session, const char *zone,
     const struct cmd_sync_options *options, bool is_json);
 

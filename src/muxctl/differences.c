@@ -46,7 +46,7 @@ next_record(const struct session *session, const struct diff *diff,
 	do {
 		record = record != NULL ? record->next : NULL;
 		for (; record == NULL && *name < diff->count; ++*name) {
-			if (diff->names[*name].is_persistent)
+			if (diff->names[*name].is_selected)
 				record = diff->names[*name].records;
 		}
 	} while (record != NULL && record->targets == session->targets);
@@ -57,7 +57,7 @@ enum differences_status
 differences_find(struct session *session, struct diff *diff, uint64_t settle_us)
 {
 	target_set targets = session->targets;
-	size_t i = 0;
+	size_t i, cursor = 0;
 
 	session_transfer(session, diff);
 	if (session->targets == targets && diff->count > 0) {
@@ -66,10 +66,13 @@ differences_find(struct session *session, struct diff *diff, uint64_t settle_us)
 		qsort(diff->names, diff->count, sizeof(*diff->names),
 		    order_names);
 	}
+	for (i = 0; i < diff->count; i++)
+		diff->names[i].is_selected = diff->names[i].is_persistent;
 	if (session->targets != targets)
 		return ZONE_FAILED;
-	return next_record(session, diff, &i, NULL) != NULL ? ZONE_DIFFERENT
-							    : ZONE_EQUAL;
+	return next_record(session, diff, &cursor, NULL) != NULL
+		   ? ZONE_DIFFERENT
+		   : ZONE_EQUAL;
 }
 
 void

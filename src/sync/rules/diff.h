@@ -67,6 +67,7 @@ struct diff_name {
 	/* A target's copy was the same in both transfers and differed from
 	 * another's in both, so no update in flight is the cause. */
 	bool is_persistent;
+	bool is_selected; /* ddns-muxctl prints it, and "sync" writes it */
 
 	enum name_verdict verdict;
 	struct diff_write repair; /* of the "wanted" records, and a stamp */

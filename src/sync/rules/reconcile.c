@@ -1,0 +1,185 @@
+/* SPDX-License-Identifier: ISC */
+#include "sync/rules/reconcile.h"
+
+#include <assert.h>
+
+/*
+ * A mux whose clock was ahead has written a name. That version would pass for
+ * an update that has arrived during the command, so the operator could not
+ * resolve the name until the time has caught up.
+ * Test: test_names_are_reconciled, "a version from the future".
+ */
+void
+reconcile_skip_future(
+    struct reconcile *reconcile, const struct diff *diff, uint64_t now_ms)
+{
+	size_t t;
+
+	TARGETS_FOREACH (t, reconcile->targets) {
+		if (diff->newest[t] > VERSION_OF_MS(now_ms + 1))
+			reconcile->start_version = version_max(
+			    reconcile->start_version, diff->newest[t]);
+	}
+}
+
+void
+reconcile_markers(struct reconcile *reconcile, const struct diff *diff)
+{
+	target_set final = TARGETS_EMPTY;
+	size_t t, supplier = reconcile->source;
+
+	assert(targets_contain(reconcile->targets, reconcile->source));
+	assert(targets_contain_all(reconcile->targets, diff->bad_markers));
+	if (!reconcile->is_synced)
+		return;
+	reconcile->wrong_markers = diff->bad_markers;
+	TARGETS_FOREACH (
+	    t, targets_without(reconcile->targets, diff->bad_markers)) {
+		if (marker_is_final(&diff->markers[t]))
+			targets_add(&final, t);
+	}
+	if (targets_is_empty(final))
+		return;
+	/*
+	 * The source's own marker is damaged. If all markers were deleted for
+	 * that, the zone's backups would become unrelated to it.
+	 * Test: test_markers_are_reconciled, "malformed on the source".
+	 */
+	if (!targets_contain(final, supplier))
+		supplier = targets_first(final);
+	reconcile->marker = diff->markers[supplier];
+	/* A copy of the flag would give a second target the right to edit.
+	 * Test: test_markers_are_reconciled, "unrelated". */
+	reconcile->marker.has_edit_right = false;
+	TARGETS_FOREACH (t, final) {
+		if (diff->markers[t].lineage != reconcile->marker.lineage)
+			targets_add(&reconcile->wrong_markers, t);
+	}
+}
+
+/* Returns whether the command deals with a name that differs. */
+static bool
+is_selected(const struct reconcile *reconcile, const struct diff_name *name)
+{
+	if (reconcile->only_name != NULL &&
+	    memcmp(&name->hash, reconcile->only_name, sizeof(name->hash)) != 0)
+		return false;
+	if (name->is_persistent)
+		return true;
+	/*
+	 * A client keeps renewing a name at which another RRset is in conflict.
+	 * The name changes between the transfers, and would never be resolved.
+	 * But with equal stamps, no update in flight can cause the difference.
+	 * Test: test_names_are_reconciled, "busy, with equal stamps".
+	 */
+	return reconcile->is_synced && name->metadata != NULL &&
+	       name->metadata->targets == reconcile->targets;
+}
+
+/* Reads each target's stamp of a name. Invalid metadata counts as no stamp, and
+ * is planned for removal. Returns whether there is any. */
+static bool
+read_stamps(const struct reconcile *reconcile, const struct diff *diff,
+    struct diff_name *name, struct stamp *stamps)
+{
+	struct diff_record *record;
+	bool has_invalid = false;
+	size_t t;
+
+	TARGETS_FOREACH (t, reconcile->targets) {
+		if (diff_stamp(diff, name, t, &stamps[t]))
+			continue;
+		stamps[t].count = 0;
+		has_invalid = true;
+		for (record = name->metadata; record != NULL;
+		     record = record->next)
+			targets_remove(&record->wanted, t);
+	}
+	return has_invalid;
+}
+
+/* Gives each RRset that differs a version above all that the targets hold.
+ * Returns false if the name has to be left alone. */
+static bool
+raise_changed(struct reconcile *reconcile, struct diff_name *name,
+    const struct stamp *stamps, uint64_t now_ms, uint32_t random)
+{
+	uint64_t seen = reconcile->marker.synced, version;
+	struct stamp *stamp = &name->repair.stamp, best;
+	bool fits = version_max_stamps(stamps, reconcile->targets, &best);
+	const struct diff_record *rrset;
+	bool may_write = true;
+	size_t t;
+
+	TARGETS_FOREACH (t, reconcile->targets)
+		seen = version_max(seen, version_newest(&stamps[t]));
+	version = version_next(now_ms, seen, random);
+	*stamp = best;
+	/*
+	 * The targets have updates of more than nine types between them. A
+	 * truncated stamp would lower the version of some RRset.
+	 * Test: test_names_are_reconciled, "ten types in two stamps".
+	 */
+	if (!fits)
+		(void)version_raise(stamp, TYPE_ANY, version);
+	for (rrset = name->records; rrset != NULL;
+	     rrset = diff_next_rrset(rrset)) {
+		uint64_t highest = version_of(&best, rrset->type);
+		uint64_t own =
+		    version_of(&stamps[reconcile->source], rrset->type);
+
+		if (targets_is_empty(diff_rrset_changes(rrset)))
+			continue;
+		version_raise_or_widen(stamp, rrset->type, version);
+		if (highest <= own)
+			continue;
+		/*
+		 * The operator starts the command, and a lease then reaches B,
+		 * but not yet the source. The operator cannot have meant to
+		 * undo that update.
+		 * Test: test_names_are_reconciled, "updated during the
+		 * command".
+		 */
+		if (highest > reconcile->start_version)
+			may_write = false;
+		else
+			reconcile->nreverted++;
+	}
+	return may_write;
+}
+
+void
+reconcile_name(struct reconcile *reconcile, const struct diff *diff,
+    struct diff_name *name, uint64_t now_ms, uint32_t random)
+{
+	struct stamp stamps[CONF_TARGETS_MAX] = {0};
+	target_set changing = TARGETS_EMPTY;
+	const struct diff_record *record;
+	bool has_invalid;
+
+	name->is_selected = is_selected(reconcile, name);
+	if (!name->is_selected)
+		return;
+	diff_copy_name(name, reconcile->source, reconcile->targets);
+	for (record = name->records; record != NULL; record = record->next)
+		changing |= diff_record_changes(record);
+	has_invalid =
+	    reconcile->is_synced && read_stamps(reconcile, diff, name, stamps);
+	if (has_invalid || !targets_is_empty(changing))
+		reconcile->nnames++;
+	if (targets_is_empty(changing))
+		return;
+
+	if (!reconcile->is_synced) {
+		name->repair.targets = changing;
+	} else if (raise_changed(reconcile, name, stamps, now_ms, random)) {
+		/*
+		 * The source gets the version too, and first. Otherwise a pass
+		 * could meanwhile copy the rejected records to it.
+		 * Test: test_names_are_reconciled, "the source is behind".
+		 */
+		name->repair.targets = reconcile->targets;
+	} else {
+		name->is_selected = false;
+	}
+}
