@@ -81,8 +81,8 @@ add_answers(const struct session *session, const struct name *owner,
 	struct rd reader;
 
 	(void)msg_parse(session->response, session->response_len, &msg);
-	rd_init(&reader, session->response, msg.update_start);
-	reader.pos = msg.prereq_start;
+	rd_init(&reader, session->response, msg.authority_start);
+	reader.pos = msg.answer_start;
 	while (!rd_at_end(&reader) && set->count < RECORDS_MAX) {
 		rr_read(&reader, &rr);
 		if (!rd_ok(&reader))

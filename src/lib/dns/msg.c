@@ -139,8 +139,8 @@ msg_find_answer(const uint8_t *wire, size_t len, struct rr *rr)
 	if (msg_parse(wire, len, &msg) != MSG_OK || !msg.has_zone ||
 	    (msg.flags & DNS_FLAG_AA) == 0)
 		return MSG_ANSWER_FAILED;
-	rd_init(&reader, wire, msg.update_start);
-	reader.pos = msg.prereq_start;
+	rd_init(&reader, wire, msg.authority_start);
+	reader.pos = msg.answer_start;
 	while (rd_ok(&reader) && !rd_at_end(&reader)) {
 		rr_read(&reader, rr);
 		if (rd_ok(&reader) && rr->type == msg.zone_type &&
@@ -148,7 +148,7 @@ msg_find_answer(const uint8_t *wire, size_t len, struct rr *rr)
 			return MSG_ANSWER_FOUND;
 	}
 	/* After a CNAME, the RCODE is about its target (RFC 6604 3). */
-	return msg.counts[MSG_PREREQ] > 0 ||
+	return msg.counts[MSG_ANSWER] > 0 ||
 		       DNS_RCODE(msg.flags) == RCODE_NOERROR ||
 		       DNS_RCODE(msg.flags) == RCODE_NXDOMAIN
 		   ? MSG_ANSWER_NONE

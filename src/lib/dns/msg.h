@@ -18,8 +18,20 @@
 #include "lib/dns/name.h"
 #include "lib/dns/wire.h"
 
-/* In a query, these are question, answer, authority and additional. */
-enum msg_section { MSG_ZONE, MSG_PREREQ, MSG_UPDATE, MSG_ADDITIONAL };
+/* The sections of a message. Code that handles both updates and queries uses
+ * the names of an update. */
+enum msg_section {
+	/* In an update (RFC 2136 2). */
+	MSG_ZONE,
+	MSG_PREREQ,
+	MSG_UPDATE,
+	MSG_ADDITIONAL,
+
+	/* The first three in a query or its response (RFC 1035 4.1). */
+	MSG_QUESTION = MSG_ZONE,
+	MSG_ANSWER = MSG_PREREQ,
+	MSG_AUTHORITY = MSG_UPDATE
+};
 
 /* A resource record (RFC 1035 4.1.3), with its owner decompressed. */
 struct rr {
@@ -52,8 +64,15 @@ struct msg {
 	uint16_t zone_class;
 	size_t zone_end; /* offset of the end of that entry */
 
-	size_t prereq_start;
-	size_t update_start;
+	/* The offsets of the sections, named as in enum msg_section. */
+	union {
+		size_t prereq_start;
+		size_t answer_start;
+	};
+	union {
+		size_t update_start;
+		size_t authority_start;
+	};
 	size_t additional_start;
 	struct msg_opt opt;
 	bool has_sig; /* a SIG record in the additional section */

@@ -7,6 +7,7 @@
 /* In the header (RFC 1035 4.1.1). */
 #define FLAGS_OFFSET 2
 #define COUNTS_OFFSET 4
+#define ARCOUNT_OFFSET 10
 
 bool
 query_rewrite_is_transfer(const struct request *req)
@@ -47,8 +48,8 @@ query_rewrite_reveals_metadata(
 
 	if (conf->sync_zones.count == 0 || msg_parse(wire, len, &msg) != MSG_OK)
 		return false;
-	rd_init(&reader, wire, msg.update_start);
-	reader.pos = msg.prereq_start;
+	rd_init(&reader, wire, msg.authority_start);
+	reader.pos = msg.answer_start;
 	while (rd_ok(&reader) && !rd_at_end(&reader)) {
 		rr_read(&reader, &rr);
 		if (rd_ok(&reader) && conf_is_sync_metadata(conf, &rr.owner))
@@ -81,9 +82,9 @@ query_rewrite_remove_foreign(
 	if (msg_parse(wire, len, &msg) != MSG_OK)
 		return len;
 	rd_init(&reader, wire, len);
-	reader.pos = msg.prereq_start;
+	reader.pos = msg.answer_start;
 	wr_init(&writer, wire, DNS_MSG_MAX);
-	for (section = MSG_PREREQ; section <= MSG_ADDITIONAL; section++) {
+	for (section = MSG_ANSWER; section <= MSG_ADDITIONAL; section++) {
 		for (; kept[section] < msg.counts[section]; kept[section]++) {
 			writer.pos = reader.pos;
 			rr_read(&reader, &rr);
@@ -104,11 +105,11 @@ query_rewrite_remove_foreign(
 	kept[MSG_ADDITIONAL] = req->msg.opt.is_present;
 	if (req->msg.opt.is_present)
 		msg_write_opt(&writer, RCODE_NOERROR, req->msg.opt.dnssec_ok);
-	for (section = MSG_PREREQ; section <= MSG_ADDITIONAL; section++)
+	for (section = MSG_ANSWER; section <= MSG_ADDITIONAL; section++)
 		wr_patch_u16(&writer,
 		    COUNTS_OFFSET + section * sizeof(uint16_t), kept[section]);
 	/* After an alias, the RCODE is about its target (RFC 6604 3). */
-	if (msg.counts[MSG_PREREQ] > 0)
+	if (msg.counts[MSG_ANSWER] > 0)
 		wr_patch_u16(
 		    &writer, FLAGS_OFFSET, msg.flags - DNS_RCODE(msg.flags));
 	return wr_ok(&writer) ? writer.pos : 0;
@@ -150,11 +151,12 @@ query_rewrite_response(const struct request *req, struct hmac *hmac,
 	if (fits) {
 		wr_u16(&writer, flags);
 		writer.pos = end;
-		wr_patch_u16(&writer, 10, parsed.counts[MSG_ADDITIONAL]);
+		wr_patch_u16(
+		    &writer, ARCOUNT_OFFSET, parsed.counts[MSG_ADDITIONAL]);
 	} else if (fits_minimal) {
 		wr_u16(&writer, flags);
 		writer.pos = parsed.additional_start;
-		wr_patch_u16(&writer, 10, req->msg.opt.is_present);
+		wr_patch_u16(&writer, ARCOUNT_OFFSET, req->msg.opt.is_present);
 		if (req->msg.opt.is_present)
 			msg_write_opt(
 			    &writer, RCODE_NOERROR, req->msg.opt.dnssec_ok);

@@ -203,7 +203,7 @@ forward_check_response(const struct forward_context *ctx, const uint8_t *wire,
 		return;
 	}
 	resp->rcode = DNS_RCODE(msg.flags);
-	resp->has_records = msg.counts[MSG_PREREQ] > 0;
+	resp->has_records = msg.counts[MSG_ANSWER] > 0;
 	if ((msg.flags & DNS_FLAG_QR) == 0) {
 		set_ignored(resp, TSTAT_NOT_RESPONSE);
 	} else if (DNS_OPCODE(msg.flags) != DNS_OPCODE(ctx->req->msg.flags)) {

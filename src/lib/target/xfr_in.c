@@ -108,7 +108,7 @@ matches_query(const struct xfr_in *transfer, const struct msg *msg)
 	if (msg->id != transfer->id || (msg->flags & DNS_FLAG_QR) == 0 ||
 	    DNS_OPCODE(msg->flags) != OPCODE_QUERY)
 		return false;
-	if (msg->counts[MSG_ZONE] == 0)
+	if (msg->counts[MSG_QUESTION] == 0)
 		return transfer->state != XFR_REQUESTED ||
 		       !transfer->tsig->is_unsigned;
 	return msg_zone_is_single(msg) && name_eq(&msg->zone, transfer->zone) &&
@@ -138,12 +138,12 @@ xfr_in_handle_response(
 		return fail(transfer, "refused");
 	if (!verify(transfer, wire, len, &msg, &tsig, now_s))
 		return false;
-	transfer->nrecords = msg.counts[MSG_PREREQ]; /* ANCOUNT */
+	transfer->nrecords = msg.counts[MSG_ANSWER];
 	if (transfer->nrecords == 0)
 		return fail(transfer, "response has no records");
 	transfer->steps_left = (unsigned)len * NAME_STEPS_PER_OCTET;
 	rd_init(&transfer->records, wire, len);
-	transfer->records.pos = msg.prereq_start;
+	transfer->records.pos = msg.answer_start;
 	transfer->records.steps_left = &transfer->steps_left;
 	return true;
 }

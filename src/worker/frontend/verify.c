@@ -143,8 +143,8 @@ check_query(const struct verifier *verifier, const struct addr *from,
 	bool is_transfer = query_rewrite_is_transfer(req);
 
 	/* Only IXFR has an authority record. Transfers require TCP. */
-	if (msg->counts[MSG_ZONE] != 1 || msg->counts[MSG_PREREQ] != 0 ||
-	    msg->counts[MSG_UPDATE] != (msg->zone_type == TYPE_IXFR) ||
+	if (msg->counts[MSG_QUESTION] != 1 || msg->counts[MSG_ANSWER] != 0 ||
+	    msg->counts[MSG_AUTHORITY] != (msg->zone_type == TYPE_IXFR) ||
 	    (is_transfer && !req->is_tcp))
 		return reject(STAT_MALFORMED, RCODE_FORMERR);
 	if (rdata_is_meta_type(msg->zone_type) && msg->zone_type != TYPE_ANY &&
