@@ -38,7 +38,7 @@ compare_zone(struct compare *compare, const struct name *zone)
 		TARGETS_FOREACH (t, compare->targets)
 			differences_warn(session, t, session->errors[t]);
 	} else {
-		differences_print(session, &diff, DIFFERENCES_NO_SOURCE);
+		differences_print(session, &diff, TARGET_NONE);
 	}
 	compare->nzones++;
 	compare->status = status > compare->status ? status : compare->status;
@@ -92,14 +92,14 @@ cmd_compare_run(struct session *session, char **words, bool is_json)
 		name_lower(&named);
 		words++;
 	}
-	for (compare.targets = *words == NULL ? UINT32_MAX : 0; *words != NULL;
-	     words++) {
+	compare.targets = *words == NULL ? TARGETS_ALL : TARGETS_EMPTY;
+	for (; *words != NULL; words++) {
 		target = conf_find_target(session->conf, *words);
 		if (target == NULL)
 			return ctl_client_fail(
 			    *words, "no such target in the configuration");
-		compare.targets |=
-		    targets_only((size_t)(target - session->conf->targets));
+		targets_add(&compare.targets,
+		    (size_t)(target - session->conf->targets));
 	}
 	if (named.len > 0)
 		compare_zone(&compare, &named);

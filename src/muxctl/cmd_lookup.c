@@ -167,12 +167,12 @@ complete_name(struct host_lookup *lookup, const char *label)
 		if (is_reverse_zone(zone) || !name_from_text(text, &name))
 			continue;
 		query_records(lookup, forward, name);
-		if (forward->having != 0 ||
+		if (!targets_is_empty(forward->having) ||
 		    has_problem(&lookup->history, &name))
 			return name;
 		if (!has_zone)
 			fallback = name;
-		has_zone |= forward->authoritative != 0;
+		has_zone |= !targets_is_empty(forward->authoritative);
 	}
 	return fallback;
 }
@@ -244,7 +244,7 @@ select_problems(struct host_lookup *lookup)
 
 /* Output */
 
-/* Returns why a target has no say about a name, or NULL if it has. */
+/* Returns why a target is not authoritative for a name, or NULL if it is. */
 static const char *
 find_error(const struct session *session, const struct lookup_records *records,
     size_t target)
@@ -299,14 +299,15 @@ print_text(const struct host_lookup *lookup, const char *sentence)
 		print_records(lookup->session, &host->reverses[i]);
 	printf("\nname servers  %s%s\n",
 	    lookup_verdict_is_equal(host) ? "agree" : "DIFFER",
-	    host->silent != 0 ? ", as far as they have responded" : "");
+	    !targets_is_empty(host->silent) ? ", as far as they have responded"
+					    : "");
 	if (host->forward.has_dhcpd_txt)
 		puts("owner         a client of ISC dhcpd, known by its TXT "
 		     "record");
-	else if (host->forward.having != 0 &&
+	else if (!targets_is_empty(host->forward.having) &&
 		 host->forward.dhcid_type == PROBLEM_NO_DHCID)
 		puts("owner         static: it has no DHCID record");
-	else if (host->forward.having != 0)
+	else if (!targets_is_empty(host->forward.having))
 		printf("owner         a DHCP client, known by its %s\n",
 		    lookup_verdict_dhcid_text(host->forward.dhcid_type));
 	if (subject->is_edited)
@@ -361,9 +362,10 @@ print_json(const struct host_lookup *lookup, enum lookup_verdict verdict,
 	json_begin_object(&json, NULL);
 	json_string(&json, "verdict", verdict_names[verdict]);
 	json_string(&json, "summary", sentence);
-	json_bool(
-	    &json, "equal", lookup_verdict_is_equal(host) && host->silent == 0);
-	json_string(&json, "owner", host->forward.having != 0 ? owner : NULL);
+	json_bool(&json, "equal",
+	    lookup_verdict_is_equal(host) && targets_is_empty(host->silent));
+	json_string(&json, "owner",
+	    !targets_is_empty(host->forward.having) ? owner : NULL);
 	json_uint(&json, "changed_at", lookup_verdict_subject(host)->changed_s);
 	json_begin_array(&json, "names");
 	print_records_json(&json, lookup->session, &host->forward);
@@ -386,9 +388,9 @@ static int
 look_up(struct host_lookup *lookup, const char *operand, bool is_json)
 {
 	struct session *session = lookup->session;
-	target_set targets = UINT32_MAX >>
-			     (CONF_TARGETS_MAX - session->conf->ntargets),
-		   silent;
+	target_set targets = targets_below(session->conf->ntargets);
+	const struct lookup_records *subject;
+	size_t first_silent;
 	struct host *host = &lookup->host;
 	enum lookup_verdict verdict;
 	char buf[LINE_SIZE];
@@ -407,11 +409,13 @@ look_up(struct host_lookup *lookup, const char *operand, bool is_json)
 		query_by_address(lookup);
 	select_problems(lookup);
 	host->silent = targets_without(targets, session->targets);
-	silent = host->silent & route_targets(session->conf,
-				    &lookup_verdict_subject(host)->name);
-	if (lookup_verdict_subject(host)->authoritative == 0 && silent != 0)
-		return fail(session->conf->targets[targets_first(silent)].name,
-		    session->errors[targets_first(silent)]);
+	subject = lookup_verdict_subject(host);
+	first_silent = targets_first(
+	    host->silent & route_targets(session->conf, &subject->name));
+	if (targets_is_empty(subject->authoritative) &&
+	    first_silent != TARGET_NONE)
+		return fail(session->conf->targets[first_silent].name,
+		    session->errors[first_silent]);
 
 	sbuf_init(&sentence, buf, sizeof(buf));
 	verdict = lookup_verdict_judge(host, session->conf, &sentence);
@@ -419,10 +423,10 @@ look_up(struct host_lookup *lookup, const char *operand, bool is_json)
 		print_json(lookup, verdict, sentence.text);
 	else
 		print_text(lookup, sentence.text);
-	return verdict == HOST_REGISTERED && lookup_verdict_is_equal(host) &&
-		       host->silent == 0
-		   ? HOST_LOOKUP_OK
-		   : HOST_LOOKUP_NOT_OK;
+	if (verdict == HOST_REGISTERED && lookup_verdict_is_equal(host) &&
+	    targets_is_empty(host->silent))
+		return HOST_LOOKUP_OK;
+	return HOST_LOOKUP_NOT_OK;
 }
 
 int

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "muxctl/cmd_probe.h"
 
+#include <assert.h>
 #include <stdlib.h>
 
 #include "lib/base/json.h"
@@ -23,9 +24,8 @@ enum { EXIT_USABLE = 0, EXIT_UNUSABLE = 1 };
 struct run {
 	struct session *session;
 	struct conf conf; /* the session's, with shorter timeouts */
-	target_set targets;
-	target_set
-	    responsive; /* the targets that are done, and have responded */
+	target_set targets; /* to be probed */
+	target_set responsive; /* subset of targets: done, and have responded */
 	struct name named; /* the zone on the command line; len 0: none */
 	struct probe_client *clients[CONF_TARGETS_MAX];
 	struct probe first_queries[CONF_TARGETS_MAX];
@@ -197,7 +197,7 @@ warn_if_partly_signed(
 	bool is_signed;
 	size_t other;
 
-	if (others == 0)
+	if (targets_is_empty(others))
 		return;
 	own = query_dnskey(run->clients[t], zone);
 	if (own == MSG_ANSWER_FAILED)
@@ -308,6 +308,7 @@ probe_target(struct run *run, size_t t)
 	}
 	if (last.steps[PROBE_QUERY].has_response)
 		targets_add(&run->responsive, t);
+	assert(targets_contain_all(run->targets, run->responsive));
 }
 
 /* Queries all targets at once, so that the timeouts of dead ones overlap. */
@@ -350,11 +351,9 @@ static bool
 parse_operands(struct run *run, char **words)
 {
 	const struct conf_target *target;
-	size_t t;
 
 	if (words[0] == NULL) {
-		for (t = 0; t < run->conf.ntargets; t++)
-			targets_add(&run->targets, t);
+		run->targets = targets_below(run->conf.ntargets);
 		return true;
 	}
 	target = conf_find_target(&run->conf, words[0]);

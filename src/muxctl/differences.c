@@ -113,49 +113,87 @@ print_targets(const struct session *session, const char *prefix,
 static const char *
 print_heading(const struct session *session, target_set targets, size_t source)
 {
-	bool is_added = (uint64_t)targets >> source & 1;
+	target_set lacking = targets_without(session->targets, targets);
+	bool is_added = targets_contain(targets, source);
 	char zone[NAME_TEXT_MAX];
 
 	printf("; %s: ", name_text(session->zone, zone));
-	if (source == DIFFERENCES_NO_SOURCE) {
+	if (source == TARGET_NONE) {
 		print_targets(session, "on ", " ", targets);
-		print_targets(session, ", not on ", " ", ~targets);
+		print_targets(session, ", not on ", " ", lacking);
 		putchar('\n');
 		return "";
 	}
-	print_targets(session, "at ", " ", is_added ? ~targets : targets);
+	print_targets(session, "at ", " ", is_added ? lacking : targets);
 	putchar('\n');
 	return is_added ? "update add " : "update delete ";
+}
+
+/*
+ * Orders the groups of records, each given by the targets that have its
+ * records. If only a TTL differs, the same data is both deleted and added. A
+ * deletion ignores the TTL (RFC 2136 2.5.4), and would remove the added record
+ * again. So the groups that the source lacks come first.
+ */
+static bool
+is_group_before(target_set first, target_set second, size_t source)
+{
+	bool is_first_added = targets_contain(first, source);
+	bool is_second_added = targets_contain(second, source);
+
+	if (is_first_added != is_second_added)
+		return is_second_added;
+	return targets_sort_before(first, second);
+}
+
+/* Advances *having, which starts empty, to the targets of the next group of
+ * records. Returns false after the last group. */
+static bool
+next_group(const struct session *session, const struct diff *diff,
+    size_t source, target_set *having)
+{
+	const struct diff_record *record = NULL;
+	target_set previous = *having;
+	bool is_found = false;
+	size_t i = 0;
+
+	while ((record = next_record(session, diff, &i, record)) != NULL) {
+		if (!is_group_before(previous, record->targets, source))
+			continue;
+		if (!is_found ||
+		    is_group_before(record->targets, *having, source))
+			*having = record->targets;
+		is_found = true;
+	}
+	return is_found;
+}
+
+/* Prints the records that exactly these targets have. */
+static void
+print_group(const struct session *session, const struct diff *diff,
+    size_t source, target_set having)
+{
+	const char *prefix = print_heading(session, having, source);
+	const struct diff_record *record = NULL;
+	struct rr rr;
+	size_t i = 0;
+
+	while ((record = next_record(session, diff, &i, record)) != NULL) {
+		if (record->targets != having)
+			continue;
+		diff_record_read(record, &rr);
+		differences_print_rr(prefix, &rr);
+	}
 }
 
 void
 differences_print(
     const struct session *session, const struct diff *diff, size_t source)
 {
-	const struct diff_record *record = NULL;
-	uint64_t group, next, key;
-	const char *prefix = "";
-	struct rr rr;
-	size_t i;
+	target_set having = TARGETS_EMPTY;
 
-	for (group = 0; group != UINT64_MAX; group = next) {
-		if (group != 0)
-			prefix =
-			    print_heading(session, (uint32_t)group, source);
-		next = UINT64_MAX;
-		for (i = 0; (record = next_record(session, diff, &i, record)) !=
-			    NULL;) {
-			/* Deletions come first, because they ignore the TTL. */
-			key = record->targets;
-			key |= (key >> source & 1) << 32;
-			if (key > group && key < next)
-				next = key;
-			if (key != group)
-				continue;
-			diff_record_read(record, &rr);
-			differences_print_rr(prefix, &rr);
-		}
-	}
+	while (next_group(session, diff, source, &having))
+		print_group(session, diff, source, having);
 }
 
 static void
@@ -186,7 +224,8 @@ print_record_json(struct json *json, const struct session *session,
 	rdata_add_text(&rdata, rr.type, rr.rdata);
 	json_string(json, "data", rr_text);
 	print_targets_json(json, "on", session, record->targets);
-	print_targets_json(json, "not_on", session, ~record->targets);
+	print_targets_json(json, "not_on", session,
+	    targets_without(session->targets, record->targets));
 	json_end_object(json);
 }
 

@@ -12,8 +12,6 @@
 #include "lib/base/json.h"
 #include "sync/io/session.h"
 
-#define DIFFERENCES_NO_SOURCE CONF_TARGETS_MAX
-
 /* Also the exit statuses of "compare" and "sync". */
 enum differences_status { ZONE_EQUAL, ZONE_DIFFERENT, ZONE_FAILED };
 

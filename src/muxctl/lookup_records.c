@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "muxctl/lookup_records.h"
 
+#include <assert.h>
 #include <ctype.h>
 #include <stdlib.h>
 
@@ -231,7 +232,7 @@ lookup_records_query(struct session *session, struct lookup_records *records)
 	TARGETS_FOREACH (t, route_targets(session->conf, &records->name)) {
 		struct record_lines *set = &records->targets[t];
 		bool is_authoritative = query_types(session, t, &records->name,
-		    set, records->having == 0 ? records : NULL);
+		    set, targets_is_empty(records->having) ? records : NULL);
 
 		if (is_authoritative)
 			targets_add(&records->authoritative, t);
@@ -240,13 +241,14 @@ lookup_records_query(struct session *session, struct lookup_records *records)
 			set->count = 0;
 		if (set->count > 0)
 			targets_add(&records->having, t);
-		if (records->having == 0) {
+		if (targets_is_empty(records->having)) {
 			records->naddresses = records->ptr.len =
 			    records->cname.len = 0;
 			records->has_dhcpd_txt = false;
 			records->dhcid_type = PROBLEM_NO_DHCID;
 		}
 	}
+	assert(targets_contain_all(records->authoritative, records->having));
 	query_last_change(session, records);
 }
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * The records of one host name or reverse name on each target, by queries.
- * Errors: those of the session. Sets of targets are bit masks.
+ * Errors: stored in the session (sync/io/session.h).
  */
 #ifndef MUXCTL_LOOKUP_RECORDS_H
 #define MUXCTL_LOOKUP_RECORDS_H
@@ -21,9 +21,8 @@ struct record_lines {
 /* Zeroed before use, except for the name. */
 struct lookup_records {
 	struct name name;
-	target_set
-	    authoritative; /* targets that have its zone, and responded */
-	target_set having; /* those of them that have records */
+	target_set authoritative; /* have the zone, and have responded */
+	target_set having; /* subset of authoritative: have records */
 	struct record_lines targets[CONF_TARGETS_MAX];
 
 	/* These come from the first target in "having". */

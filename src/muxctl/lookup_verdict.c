@@ -146,7 +146,8 @@ static enum lookup_verdict
 describe_failure(const struct lookup_records *subject,
     const struct problem_entry *entry, struct sbuf *text)
 {
-	if (entry->cause == STAT_NAME_TAKEN && subject->having != 0)
+	if (entry->cause == STAT_NAME_TAKEN &&
+	    !targets_is_empty(subject->having))
 		return describe_taken(subject, entry, text);
 	if (entry->cause == STAT_NAME_TAKEN) {
 		sbuf_add(text, " is not registered: it was taken at the time "
@@ -206,7 +207,7 @@ find_bad_ptr(const struct host *host, const struct conf *conf)
 		return NULL;
 	for (i = 0; i < host->nreverses; i++) {
 		const struct lookup_records *reverse = &host->reverses[i];
-		bool is_ours = reverse->authoritative != 0 &&
+		bool is_ours = !targets_is_empty(reverse->authoritative) &&
 			       has_key(conf, &reverse->name);
 		bool is_alias = reverse->cname.len > 0;
 
@@ -251,7 +252,7 @@ describe_registered(
 		sbuf_add(text, host->forward.has_dhcpd_txt
 				   ? " by ISC dhcpd, so Kea finds it taken"
 				   : " as a static name");
-	if (host->silent != 0)
+	if (!targets_is_empty(host->silent))
 		sbuf_add(text, ", but not every name server has responded");
 	return HOST_REGISTERED;
 }
@@ -263,11 +264,11 @@ describe_absent(
 	const struct lookup_records *subject = lookup_verdict_subject(host);
 	char address[ADDR_TEXT_MAX];
 
-	if (subject->authoritative == 0) {
+	if (targets_is_empty(subject->authoritative)) {
 		sbuf_add(text, " is in no zone of these name servers");
 		return HOST_NO_ZONE;
 	}
-	if (subject->having != 0 && !is_host_name(subject) &&
+	if (!targets_is_empty(subject->having) && !is_host_name(subject) &&
 	    subject->dhcid_type == PROBLEM_NO_DHCID)
 		return describe_owner(subject, text);
 	if (!has_key(conf, &subject->name)) {

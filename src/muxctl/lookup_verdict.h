@@ -28,7 +28,7 @@ struct host {
 	struct lookup_records forward; /* name.len 0: no name is known */
 	struct lookup_records reverses[HOST_REVERSES_MAX];
 	size_t nreverses;
-	target_set silent; /* set of the targets that did not respond */
+	target_set silent; /* the targets that did not respond */
 	bool has_history; /* the daemon has responded */
 	struct problem_list problems; /* of this host only */
 	uint64_t now_s; /* Unix time */

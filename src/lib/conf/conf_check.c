@@ -182,7 +182,7 @@ count_targets(const struct conf *conf, const struct name *zone)
 
 /* The value and location of a require_confirmation setting. */
 struct quorum {
-	unsigned targets;
+	unsigned required; /* number of targets */
 	const config_setting_t *at;
 };
 
@@ -194,12 +194,12 @@ check_zone_quorum(
 	unsigned n = count_targets(ctx->conf, zone != NULL ? zone : &root);
 	char buf[NAME_TEXT_MAX];
 
-	if (n >= quorum->targets)
+	if (n >= quorum->required)
 		return;
 	conf_diag_error(ctx, quorum->at,
 	    "require_confirmation is %u, "
 	    "but the number of targets for %s%s is %u",
-	    quorum->targets, zone != NULL ? "" : "any other zone",
+	    quorum->required, zone != NULL ? "" : "any other zone",
 	    zone != NULL ? name_text(zone, buf) : "", n);
 }
 
@@ -223,11 +223,11 @@ check_quorum(struct conf_ctx *ctx, const struct quorum *quorum)
 	bool has_catch_all = false;
 	size_t i, j;
 
-	if (quorum->targets > conf->ntargets) {
+	if (quorum->required > conf->ntargets) {
 		conf_diag_error(ctx, quorum->at,
 		    "require_confirmation is %u, "
 		    "but the number of targets is %zu",
-		    quorum->targets, conf->ntargets);
+		    quorum->required, conf->ntargets);
 		return;
 	}
 	/* After an error, the sets may contain invalid names. */
@@ -331,7 +331,7 @@ find_edit_sources(const struct conf *conf)
 	size_t i;
 
 	for (i = 0; i < conf->sync_zones.count; i++)
-		sources |= targets_only(
+		targets_add(&sources,
 		    conf_edit_source(conf, &conf->sync_zones.names[i]));
 	return sources;
 }
@@ -462,7 +462,7 @@ conf_check(struct conf_ctx *ctx)
 	struct conf_client *clients = conf->clients;
 	struct quorum global = {conf->require_confirmation,
 	    config_lookup(&ctx->tree, "require_confirmation")};
-	struct quorum per_key = {.targets = 0}; /* the largest of any key */
+	struct quorum per_key = {.required = 0}; /* the largest of any key */
 	char buf[NAME_TEXT_MAX];
 	size_t i;
 
@@ -477,11 +477,11 @@ conf_check(struct conf_ctx *ctx)
 	check_listeners(ctx, "listen_tcp", conf->listen_tcp, conf->nlisten_tcp);
 
 	for (i = 0; i < conf->nclients; i++) {
-		unsigned targets = clients[i].require_confirmation;
+		unsigned required = clients[i].require_confirmation;
 
-		if (targets > CONF_TARGETS_MAX || targets <= per_key.targets)
+		if (required > CONF_TARGETS_MAX || required <= per_key.required)
 			continue;
-		per_key.targets = targets;
+		per_key.required = required;
 		per_key.at = locate_setting(
 		    ctx, "incoming_tsig", i, "require_confirmation");
 	}
@@ -504,7 +504,7 @@ conf_check(struct conf_ctx *ctx)
 
 	for (i = 0; i < conf->ntargets; i++)
 		check_target(ctx, i);
-	if (global.targets != CONFIRM_AVAILABLE)
+	if (global.required != CONFIRM_AVAILABLE)
 		check_quorum(ctx, &global);
 	check_quorum(ctx, &per_key);
 	check_sync_zones(ctx);

@@ -16,6 +16,7 @@
 
 /* Bit i stands for conf->targets[i]. Zeroed memory is the empty set. */
 typedef uint32_t target_set;
+_Static_assert(CONF_TARGETS_MAX <= 32, "a target_set has 32 bits");
 
 #define TARGETS_EMPTY ((target_set)0)
 /* Every possible index, including those that are not configured. */
@@ -86,6 +87,14 @@ static inline bool
 targets_contain_all(target_set set, target_set subset)
 {
 	return targets_is_empty(targets_without(subset, set));
+}
+
+/* Returns whether first sorts before second. The highest target that is in only
+ * one of the sets decides: the set without it comes first. */
+static inline bool
+targets_sort_before(target_set first, target_set second)
+{
+	return first < second;
 }
 
 /* Returns the number of targets in the set. */

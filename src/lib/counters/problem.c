@@ -22,7 +22,7 @@ problem_add_reason(
 	}
 	if (counters_has(problem->cause, CAUSE_LOGS_RCODE))
 		sbuf_addf(text, " returned %s", rcode_text(problem->rcode));
-	if (problem->targets != 0)
+	if (!targets_is_empty(problem->targets))
 		sbuf_add(text, ": ");
 	sbuf_add(text, counters_message(problem->cause));
 }

@@ -20,7 +20,7 @@
 struct problem {
 	uint32_t cause; /* enum counter */
 	uint32_t key; /* index of the client's key, or PROBLEM_NO_KEY */
-	target_set targets; /* the set of those that the cause refers to */
+	target_set targets; /* those that the cause refers to */
 	uint32_t rcode; /* with STAT_TARGET_REJECTED: their RCODE */
 	/* The identifier type in the update's DHCID (RFC 4701 3.3), or
 	 * PROBLEM_NO_DHCID. */

@@ -32,7 +32,7 @@ struct request {
 	size_t denied;
 	/* The kinds of prerequisite and update records in the message. */
 	struct update_forms forms;
-	target_set targets; /* that serve the zone, as a bit mask */
+	target_set targets; /* that serve the zone */
 	/* An unsigned query that is forwarded without the target's key. */
 	bool is_anonymous;
 	bool is_internal; /* the daemon's own request, such as a probe */

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "lib/request/route.h"
 
-_Static_assert(CONF_TARGETS_MAX <= 32, "target sets are 32-bit masks");
-
 target_set
 route_targets(const struct conf *conf, const struct name *zone)
 {

@@ -20,7 +20,8 @@ enum update_kind {
 	KIND_OTHER
 };
 
-/* Returns the targets that serve the zone: bit i is conf->targets[i]. */
+/* Returns the targets whose "zones" cover the zone (ddns-mux.conf(5)),
+ * including those that are disabled or down. The set may be empty. */
 target_set route_targets(const struct conf *conf, const struct name *zone);
 
 /* Returns the require_confirmation that is in effect for a key. */

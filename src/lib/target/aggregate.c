@@ -49,16 +49,16 @@ aggregate_classify(unsigned rcode, enum update_kind kind)
 
 target_set
 aggregate_in_class(const struct outcome outcomes[CONF_TARGETS_MAX],
-    target_set set, enum outcome_class class)
+    target_set targets, enum outcome_class class)
 {
-	target_set targets = TARGETS_EMPTY;
+	target_set matching = TARGETS_EMPTY;
 	size_t t;
 
-	TARGETS_FOREACH (t, set) {
+	TARGETS_FOREACH (t, targets) {
 		if (outcomes[t].class == class)
-			targets_add(&targets, t);
+			targets_add(&matching, t);
 	}
-	return targets;
+	return matching;
 }
 
 static bool
@@ -71,13 +71,13 @@ is_listed(const uint8_t *list, uint8_t rcode)
 
 enum rcode
 aggregate_rcode(enum update_kind kind,
-    const struct outcome outcomes[CONF_TARGETS_MAX], target_set set)
+    const struct outcome outcomes[CONF_TARGETS_MAX], target_set targets)
 {
 	const uint8_t *list = precedence[kind], *entry;
 	size_t i;
 
 	for (entry = list; *entry != LIST_END; entry++) {
-		TARGETS_FOREACH (i, set) {
+		TARGETS_FOREACH (i, targets) {
 			uint8_t rcode = outcomes[i].rcode;
 
 			if (*entry == UNLISTED ? !is_listed(list, rcode)

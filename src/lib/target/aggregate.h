@@ -34,16 +34,17 @@ struct outcome {
 /* Returns the class of an authenticated RCODE for this kind of update. */
 enum outcome_class aggregate_classify(unsigned rcode, enum update_kind kind);
 
-/* Returns the targets in set (bit i is outcomes[i]) with an outcome of this
- * class. */
+/* Returns those of the targets whose outcome has this class. outcomes is
+ * indexed by target. */
 target_set aggregate_in_class(const struct outcome outcomes[CONF_TARGETS_MAX],
-    target_set set, enum outcome_class class);
+    target_set targets, enum outcome_class class);
 
-/* Selects an RCODE among the outcomes in set (bit i is outcomes[i]), none of
- * which may be PENDING or FAILED. Prefers the RCODE that makes an RFC 4703
- * client's next step bring the targets into sync. Returns SERVFAIL if none
- * qualifies. */
+/*
+ * Selects an RCODE among the outcomes of these targets, none of which may be
+ * PENDING or FAILED. Prefers the RCODE that makes an RFC 4703 client's next
+ * step bring the targets into sync. Returns SERVFAIL if none qualifies.
+ */
 enum rcode aggregate_rcode(enum update_kind kind,
-    const struct outcome outcomes[CONF_TARGETS_MAX], target_set set);
+    const struct outcome outcomes[CONF_TARGETS_MAX], target_set targets);
 
 #endif

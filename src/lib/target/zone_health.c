@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "lib/target/zone_health.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -76,7 +77,8 @@ append_configured(struct zone_health_table *table, const struct zone_set *names,
 
 		if (name_is_root(name) && !conf_is_synced(conf, name))
 			targets = targets_without(targets, named);
-		if (targets != 0 && route_shard(name, conf->workers) == worker)
+		if (!targets_is_empty(targets) &&
+		    route_shard(name, conf->workers) == worker)
 			(void)append(table, *name, targets);
 	}
 	table->nconfigured = table->count;
@@ -163,7 +165,10 @@ assign(target_set *set, size_t target, bool is_member)
 {
 	if (targets_contain(*set, target) == is_member)
 		return false;
-	*set ^= targets_only(target);
+	if (is_member)
+		targets_add(set, target);
+	else
+		targets_remove(set, target);
 	return true;
 }
 
@@ -187,6 +192,11 @@ zone_health_store(struct zone_health *zone, const struct probe_result *probe)
 	if (is_present || is_absent)
 		has_changed |= assign(&zone->present, t, is_present);
 	memcpy(zone->steps[t], probe->steps, sizeof(probe->steps));
+
+	/* These follow from the code above, whatever the probe contains. */
+	assert(!targets_overlap(zone->absent, zone->present));
+	assert(!targets_overlap(zone->absent, zone->refusing));
+	assert(targets_contain_all(zone->refusing, zone->rejecting_key));
 	return has_changed;
 }
 
@@ -204,9 +214,9 @@ zone_health_probe(const struct zone_health *zone, size_t target)
 bool
 zone_health_is_domain(const struct zone_health *zone)
 {
-	if (zone->is_synced || zone->present != 0)
+	if (zone->is_synced || !targets_is_empty(zone->present))
 		return false;
-	return zone->absent != 0 || name_is_root(&zone->name);
+	return !targets_is_empty(zone->absent) || name_is_root(&zone->name);
 }
 
 target_set

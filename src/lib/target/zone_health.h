@@ -9,7 +9,7 @@
  * no zone itself. A target for which no name is configured gets the root
  * domain.
  *
- * No I/O. Sets of targets are bit masks. Threads: no locking.
+ * No I/O. Threads: no locking.
  */
 #ifndef LIB_TARGET_ZONE_HEALTH_H
 #define LIB_TARGET_ZONE_HEALTH_H
@@ -19,16 +19,23 @@
 /* Zones per table that the configuration does not name. */
 #define ZONE_HEALTH_LEARNED_MAX 256
 
-/* One zone or domain. */
+/*
+ * One zone or domain.
+ *
+ * absent has no target in common with present or refusing, and rejecting_key is
+ * a subset of refusing. A refusing target may be present or not: a probe that
+ * does not show whether the zone exists leaves present as it was. The targets
+ * of a synced zone start as present. to_probe and unreported are independent of
+ * the other sets.
+ */
 struct zone_health {
 	struct name name; /* in lower case */
 	bool is_synced;
 	target_set targets; /* to which its updates are routed */
 	target_set present; /* those known to have the zone */
 	target_set absent; /* those known not to have it */
-	target_set
-	    refusing; /* those whose probe has failed for another reason */
-	target_set rejecting_key; /* those of them that had a TSIG error */
+	target_set refusing; /* the last probe has failed for another reason */
+	target_set rejecting_key; /* the last probe had a TSIG error */
 	struct probe_step (*steps)[PROBE_STEPS]; /* the last probe, by target */
 
 	/* For the worker's use. */
