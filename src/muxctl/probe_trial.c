@@ -25,7 +25,7 @@ enum fault {
 };
 
 struct trial {
-	struct probe_client *target;
+	struct probe_client *client;
 	const struct name *zone;
 	struct name_hash hash;
 	struct marker marker; /* as read */
@@ -66,7 +66,7 @@ exchange(struct trial *trial, bool is_signed)
 
 	(void)metadata_end_request(&trial->builder, &request);
 	request.is_anonymous = !is_signed;
-	trial->last = probe_client_exchange(trial->target, &request);
+	trial->last = probe_client_exchange(trial->client, &request);
 	return probe_is_valid(&trial->last) &&
 	       trial->last.rcode == RCODE_NOERROR;
 }
@@ -81,7 +81,7 @@ query(struct trial *trial, const struct name_hash *hash, struct rr *rr)
 	    hash != NULL ? TYPE_CNAME : TYPE_TXT);
 	(void)exchange(trial, true);
 	return msg_find_answer(
-	    trial->target->response, trial->target->response_len, rr);
+	    trial->client->response, trial->client->response_len, rr);
 }
 
 /* Starts an update that stores this stamp. Unless old is NULL, it has guards
@@ -214,21 +214,21 @@ applies_unsigned_update(struct trial *trial)
 /* Returns false, after appending the cause to error, if no pass could use the
  * target's copy of the zone. */
 static bool
-test_transfer(struct session *session, size_t index, const struct name *zone,
+test_transfer(struct session *session, size_t target, const struct name *zone,
     struct sbuf *error)
 {
 	struct diff diff = {.zone = zone};
 
-	session_begin(session, zone, targets_only(index));
+	session_begin(session, zone, targets_only(target));
 	session_transfer(session, &diff);
-	if (targets_contain(diff.bad_markers, index))
-		session_fail(session, index,
+	if (targets_contain(diff.bad_markers, target))
+		session_fail(session, target,
 		    "the bookkeeping record at _ddns-mux is malformed; run "
 		    "\"ddns-muxctl sync ZONE --from TARGET\" with the name "
 		    "server that has the correct zone");
 	diff_free(&diff);
-	sbuf_add(error, session->errors[index]);
-	return targets_contain(session->targets, index);
+	sbuf_add(error, session->errors[target]);
+	return targets_contain(session->targets, target);
 }
 
 /* Diagnoses */
@@ -311,20 +311,20 @@ describe_fault(const struct trial *trial, enum fault fault, struct sbuf *error)
 }
 
 enum probe_trial_result
-probe_trial_run(struct probe_client *target, struct session *session,
-    size_t index, const struct name *zone, struct sbuf *error)
+probe_trial_run(struct probe_client *client, struct session *session,
+    size_t target, const struct name *zone, struct sbuf *error)
 {
-	struct trial trial = {.target = target, .zone = zone};
+	struct trial trial = {.client = client, .zone = zone};
 	enum probe_trial_result result = TRIAL_FAILED;
 	enum fault fault = test_writes(&trial);
 
 	describe_fault(&trial, fault, error);
 	if (fault == FAULT_NONE) {
 		bool is_unprotected =
-		    !session->conf->targets[index].tsig.is_unsigned &&
+		    !session->conf->targets[target].tsig.is_unsigned &&
 		    applies_unsigned_update(&trial);
 
-		if (test_transfer(session, index, zone, error))
+		if (test_transfer(session, target, zone, error))
 			result =
 			    is_unprotected ? TRIAL_UNPROTECTED : TRIAL_PASSED;
 	}

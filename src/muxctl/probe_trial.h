@@ -24,10 +24,13 @@ enum probe_trial_result {
 	TRIAL_FAILED
 };
 
-/* Runs a trial on the session's target with this index; target is its client.
- * After TRIAL_FAILED, the cause has been appended to error. */
-enum probe_trial_result probe_trial_run(struct probe_client *target,
-    struct session *session, size_t index, const struct name *zone,
+/*
+ * Runs a trial of the zone on one target, and blocks until it has ended. client
+ * must belong to that target. The session is restarted for the transfer. After
+ * TRIAL_FAILED, the cause has been appended to error.
+ */
+enum probe_trial_result probe_trial_run(struct probe_client *client,
+    struct session *session, size_t target, const struct name *zone,
     struct sbuf *error);
 
 #endif

@@ -107,7 +107,7 @@ counters_key_has_fault(const struct key_stats *key, uint64_t now_us)
 	    error->at_us <= key->accepted_us ||
 	    now_us >= error->at_us + KEY_FAULT_US)
 		return false;
-	/* Anyone can name a key, or replay an expired update. Once the holder's
+	/* Anyone can name a key, or replay an expired update. Once the client's
 	 * address is known, errors from elsewhere say nothing about it. */
 	return key->accepted_us == 0 ||
 	       addr_same_host(&error->source, &key->accepted_from);

@@ -33,9 +33,8 @@
 /* The properties of a cause in STATS_LIST. */
 enum cause_flag {
 	CAUSE_ACL = 1 << 0, /* the key lacks a permission */
-	CAUSE_KEY_FAULT = 1
-			  << 1, /* concerns every request of the key's holder */
-	CAUSE_NO_KEY_ERROR = 1 << 2, /* is no fault of the key's holder */
+	CAUSE_KEY_FAULT = 1 << 1, /* concerns every request of the client */
+	CAUSE_NO_KEY_ERROR = 1 << 2, /* is no fault of the key's client */
 	CAUSE_AUTHENTICATED = 1 << 3, /* drops an update whose TSIG is valid */
 	CAUSE_LOGS_ZONE = 1 << 4, /* its message names the zone */
 	CAUSE_LOGS_RECORD = 1 << 5, /* its message names the denied record */
@@ -342,8 +341,8 @@ enum target_counter {
 
 /*
  * Per-key counters. NOERROR to NO_RESPONSE are the results of accepted updates.
- * Anyone can put a key's name in a request, so a rejection before the MAC is
- * authenticated need not have been caused by the key's holder.
+ * Anyone can put a key's name in a request, so a rejection before the request
+ * is authenticated need not have been caused by the key's client.
  */
 #define KEY_STATS_LIST(X) \
 	X(ACCEPTED, "accepted", NONE) \
@@ -499,7 +498,7 @@ enum key_counter counters_key_cause(enum counter cause);
 /* Returns the per-key counter for an accepted update with this RCODE. */
 enum key_counter counters_key_rcode(enum rcode rcode);
 
-/* Returns whether the holder of a key has a wrong secret, algorithm or clock,
+/* Returns whether the client of a key has a wrong secret, algorithm or clock,
  * given the key's statistics of all workers. */
 bool counters_key_has_fault(const struct key_stats *key, uint64_t now_us);
 

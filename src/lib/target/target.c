@@ -104,7 +104,7 @@ target_submit(struct target *target, const struct target_job *job)
 void
 target_cancel(struct target *target, struct job_id job_id)
 {
-	struct target_job job = {.job_id = job_id};
+	struct target_job job = {.job_id = job_id, .is_cancellation = true};
 
 	(void)queue_push(&target->jobs, &job);
 }

@@ -28,10 +28,11 @@ struct target;
 /* A request to send. req and response must stay valid until
  * target_next_result() has returned the result with the same job_id. */
 struct target_job {
-	const struct request *req; /* NULL cancels the job with this ID */
+	const struct request *req;
 	struct job_id job_id;
-	uint64_t start_us;
+	uint64_t start_us; /* time of submission (mono_us) */
 	uint8_t *response; /* DNS_MSG_MAX bytes for the response, or NULL */
+	bool is_cancellation; /* set only by target_cancel(), with job_id */
 };
 
 /* The result of a job; job_id is that of its struct target_job. */

@@ -154,7 +154,7 @@ dequeue_jobs(struct target *target)
 	struct target_job job;
 
 	while (queue_pop(&target->jobs, &job)) {
-		if (job.req == NULL) {
+		if (job.is_cancellation) {
 			cancel_job(target, job.job_id);
 			continue;
 		}

@@ -72,8 +72,7 @@ verify(struct xfr_in *transfer, const uint8_t *wire, size_t len,
 		!name_eq(&tsig->alg, &transfer->tsig->alg->wire)))
 		return fail(transfer, "response is signed with the wrong key");
 	if (transfer->state == XFR_REQUESTED && transfer->is_authenticated) {
-		/* The first message is authenticated like any signed response.
-		 */
+		/* Verify the first TSIG like that of any signed response. */
 		result = tsig_verify(wire, msg->tsig_start, tsig, &policy);
 		if (result == TSIG_OK)
 			tsig_stream_init_verify(
